@@ -155,10 +155,15 @@ func failureRow(f *Failure) []string {
 type HistoryFilter struct {
 	Kind                       string // of events; several are separated by commas
 	Service, Protocol, Backend string
+	After                      uint64 // selects higher IDs
 }
 
 func (f *HistoryFilter) query() string {
-	return queryOf("kind", f.Kind, "service", f.Service, "protocol", f.Protocol, "backend", f.Backend)
+	after := ""
+	if f.After > 0 {
+		after = strconv.FormatUint(f.After, 10)
+	}
+	return queryOf("kind", f.Kind, "service", f.Service, "protocol", f.Protocol, "backend", f.Backend, "after", after)
 }
 
 // queryOf returns a query with the pairs whose value is not empty.

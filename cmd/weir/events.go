@@ -15,9 +15,13 @@ func newEvents() *cobra.Command {
 		Use:   "events",
 		Short: "List recent events, such as failed servers and reloads",
 		Long: `List the last 1,000 events, oldest first: servers that went up or down, ejections, reloads, overrides
-and cluster changes.`,
+and cluster changes.
+
+With --follow, keep printing new events, also after an upgrade or a restart of weir. With -o json,
+each event is then one line.`,
 		Example: `  weir events
-  weir events --service orders --kind backend-down,ejected`,
+  weir events --service orders --kind backend-down,ejected
+  weir events --follow --kind cluster -o json`,
 	}, func(ctx context.Context, c *admin.Client) ([]admin.Event, error) {
 		events, err := c.Events(ctx, filter)
 		slices.Reverse(events)
@@ -25,6 +29,13 @@ and cluster changes.`,
 	})
 	addHistoryFlags(cmd, &filter)
 	cmd.Flags().StringVar(&filter.Kind, "kind", "", "only these `kinds`, separated by commas")
+	follow, list := cmd.Flags().BoolP("follow", "f", false, "keep printing new events until interrupted"), cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if *follow {
+			return followEvents(cmd, &filter)
+		}
+		return list(cmd, args)
+	}
 	return cmd
 }
 
