@@ -93,6 +93,8 @@ func (n *Cluster) checkAddresses(c *checker) {
 		for j, with := range a.With {
 			checkVirtualAddress(c, fmt.Sprintf("%s.with[%d]", at, j), with, i, first)
 		}
+		a.Driver.check(c, at+".driver", a)
+		checkConditions(c, at+".track", a.Track)
 	}
 	if total > MaxClusterAddresses {
 		c.failf("cluster.addresses", "more than %d virtual IPs", MaxClusterAddresses)
@@ -157,9 +159,12 @@ const maxWitnesses = 8
 type ClusterAddress struct {
 	Address   string   `yaml:"address" need:"true" secret:"no" doc:"The virtual IP, IPv4 or IPv6. Entrypoints on every node may listen on it."`
 	With      []string `yaml:"with" secret:"no" doc:"Additional virtual IPs that always stay on the same node as address, such as the servers' gateway address."`
-	Interface string   `yaml:"interface" secret:"no" doc:"Network interface for the virtual IP. Default: the interface whose subnet contains the address."`
+	Interface string   `yaml:"interface" secret:"no" doc:"Network interface for the virtual IP. Default: the interface whose subnet contains the address, or else lo if the address has a driver."`
 	Prefer    []string `yaml:"prefer" secret:"no" doc:"Names of the nodes that should have the virtual IP, in order of preference. Default: the node with the fewest virtual IPs."`
 	Preempt   bool     `yaml:"preempt" doc:"Moves the virtual IP back to a preferred node, or to a node with fewer virtual IPs, ten seconds after that node is ready. By default the virtual IP stays, because the previous node serves open connections for at most a minute after a move."`
+
+	Driver *AddressDriver     `yaml:"driver" doc:"Moves the virtual IP in a network that ignores ARP, such as a public cloud. A node counts as the owner once its driver has succeeded."`
+	Track  []AddressCondition `yaml:"track" doc:"Conditions that a node must all meet to have the virtual IP. If no node meets them, no node has it."`
 }
 
 // checkVirtualAddress checks one address. first has the number of the entry for those before it.

@@ -259,6 +259,11 @@ func (c *Config) accessFiles() []NamedFile {
 			}
 		}
 	}
+	for i, a := range c.virtualIPs() {
+		if a.Driver != nil && a.Driver.Hetzner != nil {
+			add(fmt.Sprintf("cluster.addresses[%d].driver.hetzner.tokenFile", i), a.Driver.Hetzner.TokenFile)
+		}
+	}
 	middlewareFiles("http", c.http().Middlewares, add)
 	middlewareFiles("tcp", c.TCP.Middlewares, add)
 	middlewareFiles("udp", c.udp().Middlewares, add)

@@ -12,7 +12,7 @@ import (
 // HealthCheck is an active health check. Which keys are allowed, apart from those
 // for timing, depends on Type.
 type HealthCheck struct {
-	Type            string            `yaml:"type" enum:"tcp|tls|http|grpc|postgres|mysql|redis|patroni|dns|udp|tftp" provider:"yes" doc:"Protocol of the health check. Default: tcp for a TCP service, udp for a UDP service, and http for an HTTP service."`
+	Type            string            `yaml:"type" enum:"tcp|tls|http|grpc|postgres|mysql|redis|patroni|dns|udp|tftp|command" provider:"yes" doc:"Protocol of the health check. Default: tcp for a TCP service, udp for a UDP service, and http for an HTTP service."`
 	Mode            string            `yaml:"mode" enum:"http|grpc" provider:"yes" doc:"Traefik's name for type, only for HTTP services. Cannot be combined with type."`
 	Interval        Duration          `yaml:"interval" min:"1ms" provider:"yes" doc:"Time between checks of one server."`
 	Timeout         Duration          `yaml:"timeout" min:"1ms" provider:"yes" doc:"Timeout of one check."`
@@ -23,7 +23,7 @@ type HealthCheck struct {
 	Unhealthy       Duration          `yaml:"unhealthyInterval" min:"1ms" provider:"yes" doc:"Time between checks while a server is down. Default: interval."`
 	Port            int               `yaml:"port" min:"1" max:"65535" provider:"yes" doc:"Port to check instead of the server's own port. For the type patroni, the default is 8008."`
 	Send            string            `yaml:"send" secret:"all" provider:"yes" doc:"Data to send, for the types tcp, tls and udp. Required for udp."`
-	Expect          string            `yaml:"expect" secret:"all" provider:"yes" doc:"Data that the response must contain, in the same notation as send, for the types tcp, tls and udp. Without it, any response passes a udp check."`
+	Expect          string            `yaml:"expect" secret:"all" provider:"yes" doc:"Data that the response must contain, in the same notation as send, for the types tcp, tls and udp. Without it, any response passes a udp check. With query, it is the exact text of the first column of the first row."`
 	Scheme          string            `yaml:"scheme" enum:"http|https" provider:"yes" doc:"Scheme of the check, for the types http, grpc and patroni. Default: the servers' scheme, or else http."`
 	Service         string            `yaml:"service" secret:"no" provider:"yes" doc:"Service name to check, for the type grpc. Default: the server as a whole."`
 	Path            string            `yaml:"path" secret:"url" provider:"yes" doc:"Request path, for the types http and patroni. The default is / for http, and /primary or /replica for patroni, depending on role. For tftp, it names a file that the server must have."`
@@ -35,11 +35,24 @@ type HealthCheck struct {
 	Role            string            `yaml:"role" enum:"primary|replica" provider:"yes" doc:"Replication role that a server must have, for the types postgres, mysql, redis and patroni. Except for patroni, the check needs a user that can log in. For patroni, the default is primary."`
 	MaxLag          Duration          `yaml:"maxLag" min:"1ms" provider:"yes" doc:"Maximum replication lag of a server. Requires role: replica, and does not apply to patroni. Default: no limit."`
 	Sentinel        *Sentinel         `yaml:"sentinel" provider:"yes" doc:"Redis Sentinels that determine which server is the master. Requires the type redis and a role."`
-	User            string            `yaml:"user" secret:"no" provider:"yes" doc:"User name for the types postgres and mysql, where the default is weir and no password is sent unless role is set. For redis it requires role, and the default is Redis's default user."`
-	PasswordFile    string            `yaml:"passwordFile" secret:"no" provider:"no" doc:"File that contains the user's password. Requires role. weir reads the file again when it changes."`
-	Database        string            `yaml:"database" secret:"no" provider:"yes" doc:"Database name, for the type postgres. Default: the user name, or postgres if role is set."`
+	User            string            `yaml:"user" secret:"no" provider:"yes" doc:"User name for the types postgres and mysql, where the default is weir and no password is sent unless role or query is set. For redis it requires role, and the default is Redis's default user."`
+	PasswordFile    string            `yaml:"passwordFile" secret:"no" provider:"no" doc:"File that contains the user's password. Requires role or query. weir reads the file again when it changes."`
+	Database        string            `yaml:"database" secret:"no" provider:"yes" doc:"Database name, for the type postgres. Default: the user name, or postgres if role or query is set."`
 	Name            string            `yaml:"name" secret:"no" provider:"yes" doc:"Name to query, for the type dns. NOERROR and NXDOMAIN pass the check. SERVFAIL, REFUSED and other response codes fail it."`
 	RecordType      string            `yaml:"recordType" enum:"A|AAAA|SOA|NS|SRV|TXT|MX|PTR|CNAME" default:"\"A\"" provider:"yes" doc:"Record type to query, for the type dns."`
+
+	// Nodes of different releases compare the JSON of this type, so further fields must be omitted if they are unset.
+
+	Command []string    `yaml:"command" json:",omitempty" secret:"all" provider:"no" doc:"Program and arguments, for the type command, which this key implies. Exit status 0 passes the check. The program runs without a shell, and finds the server in WEIR_SERVER_ADDRESS and WEIR_SERVER_PORT."`
+	Query   string      `yaml:"query" json:",omitempty" secret:"all" provider:"no" doc:"SQL query, for the types postgres and mysql. It must return a row that begins with expect, or any row if expect is not set. The check needs a user that can log in."`
+	Agent   *AgentCheck `yaml:"agent" json:",omitempty" provider:"yes" doc:"Also polls an agent on each server, which sets the server's weight and state with HAProxy's agent protocol."`
+}
+
+// AgentCheck polls an agent that speaks HAProxy's agent protocol.
+type AgentCheck struct {
+	Port     int      `yaml:"port" need:"true" min:"1" max:"65535" provider:"yes" doc:"TCP port of the agent, at the server's IP address."`
+	Send     string   `yaml:"send" secret:"all" provider:"yes" doc:"Data to send to the agent after connecting, in the same notation as the health check's send."`
+	Interval Duration `yaml:"interval" min:"1ms" provider:"yes" doc:"Time between polls of one agent. Default: the health check's interval."`
 }
 
 // Sentinel says who decides which Redis server is the master.
@@ -60,6 +73,9 @@ func (h *HealthCheck) setDefaults() {
 
 func (h *HealthCheck) check(c *checker, at, family string) {
 	h.checkMode(c, at, family)
+	if h.Type == "" && len(h.Command) > 0 {
+		h.Type = "command"
+	}
 	if h.Type == "" {
 		h.Type = healthTypes[family][0]
 	}
@@ -73,7 +89,7 @@ func (h *HealthCheck) check(c *checker, at, family string) {
 	}
 	for _, f := range keysOf(reflect.TypeFor[HealthCheck]()) {
 		key, given := f.key, !reflect.ValueOf(h).Elem().Field(f.index).IsZero()
-		if key == "user" && h.Type == "redis" && h.Role != "" {
+		if key == "user" && h.Type == "redis" && h.Role != "" || key == "expect" && h.Query != "" {
 			continue
 		}
 		if fits := healthKeys[key]; given && fits != nil && !slices.Contains(fits, h.Type) {
@@ -114,6 +130,12 @@ func (h *HealthCheck) checkValues(c *checker, at string) {
 		c.failf(at+".send", "longer than %d bytes", maxPayload)
 	case len(h.Expect) > maxPayload:
 		c.failf(at+".expect", "longer than %d bytes", maxPayload)
+	case len(h.Query) > maxPayload:
+		c.failf(at+".query", "longer than %d bytes", maxPayload)
+	case h.Agent != nil && len(h.Agent.Send) > maxPayload:
+		c.failf(at+".agent.send", "longer than %d bytes", maxPayload)
+	case h.Type == "command" && len(h.Command) == 0:
+		c.fail(at+".command", "missing", "list the program and its arguments")
 	case h.Type == "dns" && h.Name == "":
 		c.fail(at+".name", "missing", "the name to ask for")
 	case h.Type == "dns" && !isDomainName(h.Name):
@@ -128,7 +150,7 @@ func (h *HealthCheck) checkValues(c *checker, at string) {
 		c.fail(at+".maxLag", "has no effect without role: replica", "")
 	case h.Sentinel != nil && h.Role == "":
 		c.fail(at+".sentinel", "has no effect without role", "add role: primary")
-	case h.PasswordFile != "" && h.Role == "":
+	case h.PasswordFile != "" && h.Role == "" && h.Query == "":
 		c.fail(at+".passwordFile", "has no effect without role", "remove it: a server that refuses a login without a password is working")
 	case h.Type == "udp" && h.Send == "":
 		c.fail(at+".send", "missing", "set the data to send: UDP has no connection to check")
@@ -139,6 +161,7 @@ func (h *HealthCheck) checkValues(c *checker, at string) {
 	if h.Path != "" && h.Type != "tftp" && (!strings.HasPrefix(h.Path, "/") || strings.ContainsFunc(h.Path, notVisible)) {
 		c.failf(at+".path", "%q is not the path of a request: it must start with / and have no spaces", abbreviated(h.Path))
 	}
+	c.command(at+".command", h.Command)
 	c.token(at+".method", h.Method, "a method")
 	c.serverName(at+".hostname", h.Hostname)
 	c.headers(at+".headers", h.Headers)
@@ -185,9 +208,9 @@ func (h *HealthCheck) normalize(family string) {
 // healthTypes lists the check types for each kind of service. The first is the
 // default.
 var healthTypes = map[string][]string{
-	"TCP":  {"tcp", "tls", "http", "postgres", "mysql", "redis", "patroni", "grpc"},
-	"UDP":  {"udp", "dns", "tftp", "tcp", "http"},
-	"HTTP": {"http", "grpc", "tcp", "tls"},
+	"TCP":  {"tcp", "tls", "http", "postgres", "mysql", "redis", "patroni", "grpc", "command"},
+	"UDP":  {"udp", "dns", "tftp", "tcp", "http", "command"},
+	"HTTP": {"http", "grpc", "tcp", "tls", "command"},
 }
 
 // healthKeys lists the keys that apply to some check types only, with those types.
@@ -206,6 +229,8 @@ var healthKeys = map[string][]string{
 	"sentinel":        {"redis"},
 	"user":            {"postgres", "mysql"}, // and redis, with role
 	"database":        {"postgres"},
+	"query":           {"postgres", "mysql"},
+	"command":         {"command"},
 	"name":            {"dns"},
 	"recordType":      {"dns"},
 }

@@ -55,7 +55,8 @@ func keepIdentity(c, loaded, own *config.Config) {
 		for i, a := range cluster.Addresses {
 			same := func(b config.ClusterAddress) bool { return b.Address == a.Address }
 			if j := slices.IndexFunc(own.Cluster.Addresses, same); j >= 0 {
-				cluster.Addresses[i].Interface = own.Cluster.Addresses[j].Interface
+				local, merged := own.Cluster.Addresses[j], &cluster.Addresses[i]
+				merged.Interface, merged.Driver, merged.Track = local.Interface, local.Driver, local.Track
 			}
 		}
 		c.Cluster = &cluster

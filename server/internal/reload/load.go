@@ -146,12 +146,27 @@ func (r *Reloader) LoadSnapshot(s history.Snapshot) (*Candidate, error) {
 	c := &Candidate{results: r.options.Providers.Latest(), Addresses: s.Addresses}
 	var err error
 	if c.Config, err = loadSnapshot(s, local); err == nil {
+		err = r.checkCommands(c.Config, local)
+	}
+	if err == nil {
 		err = r.compile(c)
 	}
 	if _, crashed := errors.AsType[*panics.Error](err); crashed { // the caller passes on only the text
 		r.log.Error("cannot load a configuration", "error", err, panics.Stack(err))
 	}
 	return c, err
+}
+
+// checkCommands refuses commands that this node's files do not name. The files may be newer than local, for example
+// while another node tries the same change.
+func (r *Reloader) checkCommands(cfg, local *config.Config) error {
+	err := cfg.CheckCommands(local)
+	if err != nil && r.options.Load != nil {
+		if files, loadErr := r.loadFiles(); loadErr == nil {
+			return cfg.CheckCommands(files)
+		}
+	}
+	return err
 }
 
 // Preview returns what a candidate would change. It is safe on any goroutine.

@@ -1,18 +1,16 @@
 package topology
 
 import (
-	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net/http"
-	"os"
-	"os/exec"
-	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/weirlb/weir/health"
+	"github.com/weirlb/weir/internal/command"
 	"github.com/weirlb/weir/internal/httpclient"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/upstream"
@@ -101,13 +99,6 @@ func (b *Backend) ProbeNow() {
 	}()
 }
 
-const (
-	// maxStarterOutput is how much of a command's output the log shows.
-	maxStarterOutput = 1 << 10
-	// outputDelay is how long output is read after a command exits. A server that it started may keep the pipe open.
-	outputDelay = time.Second
-)
-
 // starter runs the onDemand hook of a pool, once for all waiting clients.
 type starter struct {
 	running atomic.Bool
@@ -158,30 +149,9 @@ func requestStart(ctx context.Context, p plan.OnDemand, _ string) error {
 
 // executeStart runs the command, without a shell.
 func executeStart(ctx context.Context, p plan.OnDemand, service string) error {
-	cmd := exec.CommandContext(ctx, p.Command[0], p.Command[1:]...)
-	cmd.Env, cmd.WaitDelay = append(os.Environ(), "WEIR_SERVICE="+service), outputDelay
-	var out lastOutput
-	cmd.Stdout, cmd.Stderr = &out, &out
-	err := cmd.Run()
-	if ctx.Err() != nil {
+	err := command.Launch(ctx, p.Command, "WEIR_SERVICE="+service)
+	if errors.Is(err, context.DeadlineExceeded) {
 		return fmt.Errorf("%s did not exit within %v", p.Command[0], p.Timeout)
 	}
-	if err != nil && cmd.ProcessState != nil && cmd.ProcessState.Success() {
-		return nil // the command succeeded, and a server that it started still holds the pipe
-	}
-	if err != nil && len(out.text) > 0 {
-		return fmt.Errorf("%s: %w: %s", p.Command[0], err, strings.TrimSpace(string(out.text)))
-	}
 	return err
-}
-
-// lastOutput is a writer that keeps only the last maxStarterOutput bytes.
-type lastOutput struct{ text []byte }
-
-func (o *lastOutput) Write(b []byte) (int, error) {
-	o.text = append(o.text, b...)
-	if more := len(o.text) - maxStarterOutput; more > 0 {
-		o.text = bytes.Clone(o.text[more:])
-	}
-	return len(b), nil
 }
