@@ -43,6 +43,8 @@ type Options struct {
 	// Pace is shared by all checkers of the process. It spreads the first probes, aligns later ones, and makes checkers
 	// ignore timeouts that this process may have caused by being late. nil disables this.
 	Pace *Pace
+
+	Agent *Agent // nil means that the server has no agent
 }
 
 func (o Options) withDefaults() Options {
@@ -89,6 +91,8 @@ type Status struct {
 	Lag      time.Duration // of a replica in a check for replicas
 	Conflict bool          // the server claims to be the primary, but is not accepted as such; Err says why
 	Warning  string        // a problem that an operator should fix; empty = none
+
+	Agent AgentState // as of the last poll, which is independent of the probes
 }
 
 // Ended returns when the last probe ended; zero = none yet.
@@ -125,6 +129,7 @@ type Checker struct {
 	onChange func()                 // may be nil; see OnChange
 	onWarn   func(Status)           // may be nil; see OnWarning
 	status   atomic.Pointer[Status] // written by Run, and by Resume before it
+	agent    *agentPoller           // nil without Options.Agent
 
 	schedule    atomic.Pointer[ProbeSchedule] // written by SetSchedule
 	rescheduled chan struct{}                 // capacity 1: the schedule has changed
@@ -154,8 +159,15 @@ func NewChecker(b *upstream.Backend, o Options, emit func(Transition)) *Checker 
 	}
 	c.status.Store(&Status{})
 	c.schedule.Store(&ProbeSchedule{})
+	if o.Agent != nil {
+		c.agent = newAgentPoller(c)
+	}
 	return c
 }
+
+// OnAgent sets a function that is called when Status.Agent may have changed. It must return when the context of Run
+// ends. Call OnAgent before Run, and only with Options.Agent.
+func (c *Checker) OnAgent(f func()) { c.agent.onChange = f }
 
 // OnChange sets a function that Run calls after each probe that failed or had another result than the one before. It
 // must not block. Call OnChange before Run.
@@ -188,13 +200,25 @@ func (c *Checker) ProbeSoon(within time.Duration) {
 // Resume continues from the status of another checker of the same backend: health state, streak, counts and timing. It
 // is for a reload that changes how a backend is probed. Call it before Run, after Run of the other checker has
 // returned.
-func (c *Checker) Resume(s Status) { c.status.Store(&s) }
+func (c *Checker) Resume(s Status) {
+	if c.agent != nil {
+		c.agent.state.Store(new(s.Agent))
+	}
+	s.Agent = AgentState{}
+	c.status.Store(&s)
+}
 
 // Backend returns the backend that is probed.
 func (c *Checker) Backend() *upstream.Backend { return c.backend }
 
 // Status returns the current snapshot. It is safe for concurrent use and takes no lock.
-func (c *Checker) Status() Status { return *c.status.Load() }
+func (c *Checker) Status() Status {
+	s := *c.status.Load()
+	if c.agent != nil {
+		s.Agent = *c.agent.state.Load()
+	}
+	return s
+}
 
 // Run probes until ctx is done. The first probe is due immediately, or according to the resumed status. A probe that
 // ctx interrupts is ignored. Call Run only once.
@@ -208,6 +232,9 @@ func (c *Checker) Run(ctx context.Context) {
 	}
 	if _, ok := c.options.Prober.(roleProber); ok && c.first.IsZero() {
 		c.ProbeSoon(0) // the other servers cannot be judged without this one, whatever the resumed status says
+	}
+	if c.agent != nil {
+		defer c.agent.start(ctx)()
 	}
 	due := c.due(time.Now())
 	timer := time.NewTimer(0)
@@ -297,9 +324,10 @@ func jitter(d time.Duration, percent int, r float64) time.Duration {
 // the primary is not decided yet, because the probe was inconclusive, or because of a timeout that this process may
 // have caused by being late.
 func (c *Checker) probe(ctx context.Context, late time.Duration) bool {
+	defer awaitSlot(ctx, c.options.Prober)()
 	start, pace := time.Now(), c.options.Pace
 	pace.noteDelay(start, late)
-	err := c.runProber(ctx)
+	err := c.agent.override(c.runProber(ctx))
 	if ctx.Err() != nil {
 		return false
 	}
@@ -360,12 +388,18 @@ func (c *Checker) observe(s streak, err error) (next streak, changed bool) {
 			return streak{health: s.health}, false
 		}
 	}
+	if errors.Is(err, errAgentDown) {
+		fall = 1
+	}
 	return s.observe(err == nil, rise, fall)
 }
 
-// isShortage reports whether err means that this process or host has run out of descriptors or memory.
+// isShortage reports whether err means that this process or host has run out of descriptors, memory or processes.
 func isShortage(err error) bool {
 	errno, _ := errors.AsType[syscall.Errno](err)
+	if start, ok := errors.AsType[*os.PathError](err); ok && start.Op == "fork/exec" && errno == syscall.EAGAIN {
+		return true
+	}
 	return errno == syscall.EMFILE || errno == syscall.ENFILE || errno == syscall.ENOMEM || errno == syscall.ENOBUFS
 }
 

@@ -23,7 +23,9 @@ func allDatagramKinds() []string { return append(datagramKinds(), "tftp") }
 
 // streamKinds returns the kinds that use connections.
 func streamKinds() []string {
-	return slices.DeleteFunc(Kinds(), func(kind string) bool { return slices.Contains(allDatagramKinds(), kind) })
+	return slices.DeleteFunc(Kinds(), func(kind string) bool {
+		return kind == "command" || slices.Contains(allDatagramKinds(), kind)
+	})
 }
 
 // needle is what the probes in these tests expect; dns ignores it.

@@ -54,12 +54,12 @@ const (
 )
 
 func newMySQL(t target, p Params) (Prober, error) {
-	if p.Role.Want != "" {
+	if p.Role.Want != "" || p.Query.Text != "" {
 		l, err := newMySQLAccount(t, p.Login, p.Role.MaxLag > 0)
 		if err != nil {
 			return nil, err
 		}
-		return newRoleProber(p.Role, l)
+		return newSQLProber(p, l)
 	}
 	user := p.Login.User
 	if user == "" {

@@ -279,6 +279,9 @@ func readMySQLRow(r *bufio.Reader, n int) ([]string, error) {
 	if len(b) > 0 && len(b) < 9 && b[0] == mysqlSwitch {
 		return nil, nil
 	}
+	if e, err := parseMySQLError(b); err == nil { // the query has failed after its first results
+		return nil, e
+	}
 	wrong := fmt.Errorf("not MySQL: row begins with %s", quoted(b))
 	row := make([]string, n)
 	for i := range row {

@@ -42,12 +42,12 @@ const (
 )
 
 func newPostgres(t target, p Params) (Prober, error) {
-	if p.Role.Want != "" {
+	if p.Role.Want != "" || p.Query.Text != "" {
 		l, err := newPostgresLogin(t, p.Login)
 		if err != nil {
 			return nil, err
 		}
-		return newRoleProber(p.Role, l)
+		return newSQLProber(p, l)
 	}
 	user := p.Login.User
 	if user == "" {

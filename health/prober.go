@@ -19,7 +19,8 @@ type Prober interface {
 	Probe(ctx context.Context, addr netip.AddrPort) error
 }
 
-// Params configures a Prober. Each field applies only to the kinds named with it. The zero value is valid for every kind.
+// Params configures a Prober. Each field applies only to the kinds named with it. The zero value is valid for every kind
+// except command.
 type Params struct {
 	// Port is used instead of the port of the backend unless it is 0. Patroni, for example, has its HTTP API on another
 	// port than the database.
@@ -41,6 +42,8 @@ type Params struct {
 	GRPC     GRPC       // grpc
 	Login    Login      // postgres, mysql
 	Role     RoleCheck  // postgres, mysql, redis; patroni: only Want
+	Query    Query      // postgres, mysql
+	Command  []string   // command: the program and its arguments
 }
 
 // TLS configures TLS for probes. By default certificates are not verified: the probe checks whether the server is working.
@@ -101,8 +104,8 @@ type GRPC struct {
 	Host    string // :authority, and default server name for TLS; default: the address of the server
 }
 
-// Login has the login data for database probes. Without RoleCheck.Want the password is not used: a rejected login shows
-// that the server is working, too.
+// Login has the login data for database probes. Without RoleCheck.Want or a Query the password is not used: a rejected
+// login shows that the server is working, too.
 type Login struct {
 	User     string // default: weir; redis: default. If an account without password and privileges exists, the database logs nothing
 	Password string
@@ -122,9 +125,10 @@ var kinds = map[string]func(target, Params) (Prober, error){
 	"redis":    newRedis,
 	"patroni":  newPatroni,
 	"tftp":     newTFTP,
+	"command":  newCommand,
 }
 
-// New returns a prober of the given kind: tcp, tls, udp, dns, http, grpc, postgres, mysql, redis, patroni or tftp.
+// New returns a prober of one of the [Kinds].
 func New(kind string, p Params) (Prober, error) {
 	build, ok := kinds[kind]
 	if !ok {

@@ -455,7 +455,7 @@ func FuzzParsePayload(f *testing.F) {
 }
 
 func TestKindsAreInOrder(t *testing.T) {
-	if kinds := Kinds(); !slices.IsSorted(kinds) || len(kinds) != 11 {
+	if kinds := Kinds(); !slices.IsSorted(kinds) || len(kinds) != 12 {
 		t.Errorf("kinds %v", kinds)
 	}
 }

@@ -25,7 +25,7 @@ const redisNoAuth = "-NOAUTH"
 
 func newRedis(t target, p Params) (Prober, error) {
 	if p.Role.Want != "" {
-		return newRoleProber(p.Role, newRedisLogin(t, p.Login))
+		return newRoleProber(p.Role, newRedisLogin(t, p.Login), nil)
 	}
 	return redisProber{target: t}, nil
 }

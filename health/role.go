@@ -71,6 +71,8 @@ type standing struct {
 
 	fault   *RoleError // why it must not be used, whatever its role is
 	warning string     // for the operator
+
+	mismatch error // why the result of a Query is not the expected result
 }
 
 // link is the state of the connection from a replica to its source.
@@ -88,14 +90,15 @@ type roleProber struct {
 	login    login
 	sessions *Sessions
 	peers    *Peers
+	query    *queryProber // runs if the server has the role; may be nil
 }
 
-func newRoleProber(c RoleCheck, l login) (Prober, error) {
+func newRoleProber(c RoleCheck, l login, query *queryProber) (Prober, error) {
 	if c.Want != Primary && c.Want != Replica {
 		return nil, fmt.Errorf("role %q is not %s or %s", c.Want, Primary, Replica)
 	}
 	c.Fall = positive(c.Fall, DefaultFall)
-	p := roleProber{check: c, login: l, sessions: c.Sessions, peers: c.Peers}
+	p := roleProber{check: c, login: l, sessions: c.Sessions, peers: c.Peers, query: query}
 	if p.sessions == nil {
 		p.sessions = new(Sessions)
 	}
@@ -106,6 +109,13 @@ func newRoleProber(c RoleCheck, l login) (Prober, error) {
 }
 
 func (p roleProber) Probe(ctx context.Context, addr netip.AddrPort) error {
+	if err := p.probeRole(ctx, addr); err != nil || p.query == nil {
+		return err
+	}
+	return p.query.Probe(ctx, addr)
+}
+
+func (p roleProber) probeRole(ctx context.Context, addr netip.AddrPort) error {
 	s := p.sessions.use(addr, p.login, nil)
 	defer p.sessions.leave(s, nil)
 	ctx, interrupt := context.WithCancel(ctx)
@@ -127,7 +137,12 @@ func (p roleProber) follow(addr netip.AddrPort, changed func()) (stop func()) {
 	s := p.sessions.use(addr, p.login, f)
 	p.peers.join(addr, f)
 	p.peers.watch(p.check.Sentinel)
+	stopQuery := func() {}
+	if p.query != nil {
+		stopQuery = p.query.follow(addr, changed)
+	}
 	return func() {
+		stopQuery()
 		p.peers.leave(addr, f)
 		p.sessions.leave(s, f)
 	}

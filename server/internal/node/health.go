@@ -87,7 +87,8 @@ func (n *Node) syncEvaluator() {
 // probedBackends registers and returns the backends of a pool that have a checker.
 func (n *Node) probedBackends(p *topology.Pool, check *plan.HealthCheck) (probed []cluster.ProbedBackend) {
 	// If a check only connects, an accepted client connection proves as much as a probe.
-	connectOnly := check.Kind == "tcp" && len(check.Params.Exchange.Expect) == 0 && check.Params.Port == 0
+	connectOnly := check.Kind == "tcp" && len(check.Params.Exchange.Expect) == 0 && check.Params.Port == 0 &&
+		!check.HasAgent()
 	for _, b := range p.Backends() {
 		if b.Checker() == nil {
 			continue
@@ -98,8 +99,8 @@ func (n *Node) probedBackends(p *topology.Pool, check *plan.HealthCheck) (probed
 		probed = append(probed, cluster.ProbedBackend{
 			ID: id, Spec: spec, State: clusterHealth[live.Health()], Last: b.Decision(), Reset: live.Status().Unproven,
 			Look: func() cluster.LocalView { return localView(p, b, connectOnly && live.Endpoint().CheckPort == 0) },
-			// A role check needs no votes, because each node checks roles itself.
-			Alone: n.localOnly(p.Service(), live.Addr()) || check.Params.Role.Want != "",
+			// Roles and agents need no votes, because each node asks the server itself.
+			Alone: n.localOnly(p.Service(), live.Addr()) || check.Params.Role.Want != "" || check.HasAgent(),
 		})
 	}
 	return probed

@@ -33,6 +33,8 @@ func (c *compiler) check(at string, h *config.HealthCheck, proxyVersion int) *He
 		}
 	}
 	switch h.Type {
+	case "postgres", "mysql":
+		p.Params.Query = health.Query{Text: h.Query, Expect: h.Expect, Timeout: time.Duration(h.Timeout)}
 	case "dns":
 		p.Params.DNS = health.DNS{Name: h.Name, RecordType: h.RecordType}
 	case "tcp", "tls", "udp":
@@ -66,7 +68,7 @@ func checkRequest(h *config.HealthCheck) health.HTTP {
 func baseCheck(h *config.HealthCheck, proxyVersion int) *HealthCheck {
 	p := &HealthCheck{
 		Kind:   h.Type,
-		Params: health.Params{Port: uint16(h.Port)},
+		Params: health.Params{Port: uint16(h.Port), Command: h.Command},
 		Options: health.Options{
 			Interval:          time.Duration(h.Interval),
 			FastInterval:      time.Duration(h.FastInterval),
@@ -85,6 +87,11 @@ func baseCheck(h *config.HealthCheck, proxyVersion int) *HealthCheck {
 
 // finishCheck validates a check and sets its spec. Nodes compare specs, so the format must not change.
 func (c *compiler) finishCheck(at string, h *config.HealthCheck, p *HealthCheck) *HealthCheck {
+	if a := h.Agent; a != nil {
+		p.Options.Agent = &health.Agent{
+			Port: uint16(a.Port), Send: c.payload(at+".agent.send", a.Send), Interval: time.Duration(a.Interval),
+		}
+	}
 	text, _ := json.Marshal(h) // all its fields can be encoded
 	p.spec = fmt.Sprintf("%s %s proxy=%d", p.Kind, text, p.Params.ProxyProtocol)
 	if t := p.tls; t != nil {
@@ -142,6 +149,9 @@ func (c *HealthCheck) Role() string {
 	}
 	return c.Kind + " " + string(c.Params.Role.Want)
 }
+
+// HasAgent reports whether the check, which may be nil, polls an agent.
+func (c *HealthCheck) HasAgent() bool { return c != nil && c.Options.Agent != nil }
 
 // RequiresNewRole reports whether the check requires a role that differs from before, an earlier result of Role.
 func (c *HealthCheck) RequiresNewRole(before string) bool {

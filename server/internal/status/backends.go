@@ -112,6 +112,8 @@ func backendCondition(b topology.BackendView, status *upstream.Status, minute *T
 		return "ejected", "gets no new connections until " + until + " UTC, because connections failed"
 	case b.Removed:
 		return "draining", "gets no new connections, because it was removed from the service"
+	case b.Checker != nil && (b.Checker.Status().Agent.Drain || b.Checker.Status().Agent.Maintenance):
+		return "draining", "gets no new clients, because its agent has drained it"
 	case status.Draining:
 		return "draining", "gets no new connections, because an operator has drained it"
 	case failures != "":

@@ -29,6 +29,9 @@ func (t *Topology) updateChecks(p *Pool, want *plan.Pool, now time.Time) {
 		o.Probed = probed
 		p.setOptions(o, now)
 	}
+	if p.agents.scale != 0 && !c.HasAgent() { // restore the weights once the new plan is active
+		t.loop.Go(func() { t.applyAgents(t.loop.Context(), p) })
+	}
 	if c == nil {
 		for _, b := range p.backends {
 			b.stopCheck()
@@ -63,7 +66,7 @@ func (t *Topology) updateChecks(p *Pool, want *plan.Pool, now time.Time) {
 			b.status = nil // it belongs to a server with another name, or says nothing about the role
 		}
 		b.target = target
-		t.startCheck(b, c, probers[target])
+		t.startCheck(p, b, c, probers[target])
 	}
 }
 
@@ -98,7 +101,7 @@ func (p *Pool) stopChecks() {
 }
 
 // startCheck starts a checker that continues from the status of the previous checker.
-func (t *Topology) startCheck(b *Backend, c *plan.HealthCheck, prober health.Prober) {
+func (t *Topology) startCheck(p *Pool, b *Backend, c *plan.HealthCheck, prober health.Prober) {
 	ctx, cancel := context.WithCancel(context.Background())
 	o := c.Options
 	o.Prober, o.Pace = prober, &t.probes.pace
@@ -112,6 +115,9 @@ func (t *Topology) startCheck(b *Backend, c *plan.HealthCheck, prober health.Pro
 		checker.OnChange(func() { onProbe(key) })
 	}
 	checker.Resume(valueOf(b.status))
+	if c.HasAgent() {
+		t.followAgent(ctx, p, b, checker)
+	}
 	done := make(chan struct{})
 	b.check, b.checker, b.cancel, b.done = c, checker, cancel, done
 	b.assignment, b.inheritedRole = cluster.ProbeAssignment{}, ""

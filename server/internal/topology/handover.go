@@ -47,6 +47,8 @@ type backendState struct {
 	Warning     string           `json:"warning,omitempty"`
 	InService   time.Time        `json:"inService,omitzero"` // when its slow start began
 	Decision    cluster.Decision `json:"decision,omitzero"`  // only in a cluster
+
+	Agent health.AgentState `json:"agent,omitzero"`
 }
 
 func (t *Topology) inheritedState() inheritedState {
@@ -71,7 +73,7 @@ func (t *Topology) inheritedState() inheritedState {
 			saved := backendState{
 				Key: b.live.Key(), Health: b.live.Health(), Since: s.Since, At: s.At, Duration: s.Duration,
 				Streak: s.Streak, CheckedRole: b.checkedRole(), Role: s.Role, Lag: s.Lag, Conflict: s.Conflict,
-				Warning: s.Warning, InService: b.live.Status().Since, Decision: b.Decision(),
+				Warning: s.Warning, InService: b.live.Status().Since, Decision: b.Decision(), Agent: s.Agent,
 			}
 			if s.Err != nil {
 				saved.Error = s.Err.Error()
@@ -98,7 +100,7 @@ func (t *Topology) inherit(state inheritedState, now time.Time) {
 	for _, b := range state.Backends {
 		status := health.Status{
 			Health: b.Health, Since: b.Since, At: b.At, Duration: b.Duration, Streak: b.Streak,
-			Role: b.Role, Lag: b.Lag, Conflict: b.Conflict, Warning: b.Warning,
+			Role: b.Role, Lag: b.Lag, Conflict: b.Conflict, Warning: b.Warning, Agent: b.Agent,
 		}
 		if b.Error != "" {
 			status.Err = errors.New(b.Error)

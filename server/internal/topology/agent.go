@@ -1,0 +1,69 @@
+package topology
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirlb/weir/health"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/upstream"
+)
+
+// agents applies the settings of the agents of a pool's servers. The checkers handle the state "down".
+type agents struct {
+	scale   int         // factor for all weights, so that percentages of small weights differ; 0 without agents
+	changed atomic.Bool // an agent's settings have not been applied yet
+}
+
+// prepare chooses the scale for a pool's endpoints.
+func (a *agents) prepare(check *plan.HealthCheck, endpoints []upstream.Endpoint) {
+	if a.scale = 0; !check.HasAgent() {
+		return
+	}
+	a.scale = 100
+	for _, e := range endpoints {
+		a.scale = min(a.scale, max(upstream.MaxWeight/max(e.Weight, 1), 1))
+	}
+}
+
+// adjust applies the settings of a backend's agent to its endpoint, and returns them.
+func (a *agents) adjust(b *Backend, e *upstream.Endpoint) (s health.AgentState) {
+	if a.scale == 0 {
+		return s
+	}
+	s = b.lastStatus().Agent
+	switch e.Weight *= a.scale; {
+	case s.Drain:
+		e.Weight = 0 // sticky clients stay
+	case s.HasPercent:
+		e.Weight = min((e.Weight*s.Percent+99)/100, upstream.MaxWeight)
+	}
+	if s.HasLimit {
+		e.MaxConnections = s.MaxConnections
+	}
+	return s
+}
+
+// applyAgents updates a pool, once for concurrent calls. The control goroutine must not call it.
+func (t *Topology) applyAgents(ctx context.Context, p *Pool) {
+	p.agents.changed.Store(true)
+	t.loop.Send(ctx, func() {
+		if p.agents.changed.Swap(false) && t.pools[p.service] == p {
+			t.applyPoolOverrides(p, time.Now())
+		}
+	})
+}
+
+// followAgent applies and logs the changes that a checker's agent makes. Call it before the checker runs.
+func (t *Topology) followAgent(ctx context.Context, p *Pool, b *Backend, checker *health.Checker) {
+	last := checker.Status().Agent
+	checker.OnAgent(func() {
+		s := checker.Status().Agent
+		if s.Drain != last.Drain || s.Maintenance != last.Maintenance {
+			t.backendLog(b).Info("agent has changed the server's state", "drain", s.Drain, "maint", s.Maintenance)
+		}
+		last = s
+		t.applyAgents(ctx, p)
+	})
+}
