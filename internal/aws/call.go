@@ -21,7 +21,7 @@ import (
 	"github.com/weirlb/weir/internal/backoff"
 )
 
-// weir needs one operation each of EC2 and Systems Manager, whose packages are among the SDK's largest. It therefore
+// weir needs few operations of EC2 and Systems Manager, whose packages are among the SDK's largest. It therefore
 // encodes these requests itself. The credentials, the signature and the rules for retries come from the SDK.
 
 const (

@@ -1,4 +1,4 @@
-// Package aws loads the configuration of the AWS SDK, and looks up instances in EC2 and Systems Manager.
+// Package aws loads the configuration of the AWS SDK, looks up instances, and moves addresses in EC2.
 package aws
 
 import (

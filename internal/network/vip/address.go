@@ -14,6 +14,21 @@ type Address struct {
 	Prefer        []string     // node names, most preferred first
 	Preempt       bool         // move back to a preferred node that is ready again, or to a node with fewer addresses
 	FlowsFailOver bool         // the next owner takes over open flows, so the previous owner must not drain them
+	Driver        *Driver      // nil means that ARP or NDP moves the address
+
+	// Conditions returns whether this node meets the conditions for the address. It must not block, and may be nil.
+	Conditions func() Conditions
+}
+
+// Conditions is the state of the conditions for an address. The zero value means that all are met.
+type Conditions struct {
+	Failure string // why a condition has failed; the owner must give up the address
+	Unknown bool   // a first result is missing; an owner keeps the address, but no other node takes it
+}
+
+// canDrain reports whether the previous owner can serve its connections after a move.
+func (a *Address) canDrain() bool {
+	return !a.FlowsFailOver && len(a.Secondary) == 0 && a.Driver == nil
 }
 
 // Has reports whether ip is the address or one of its secondary addresses.
@@ -21,9 +36,9 @@ func (a *Address) Has(ip netip.Addr) bool { return a.IP == ip || slices.Contains
 
 // group returns the address and its secondary addresses as separate entries.
 func (a *Address) group() []Address {
-	all := []Address{{IP: a.IP, Interface: a.Interface}}
+	all := []Address{{IP: a.IP, Interface: a.Interface, Driver: a.Driver}}
 	for _, ip := range a.Secondary {
-		all = append(all, Address{IP: ip})
+		all = append(all, Address{IP: ip, Driver: a.Driver})
 	}
 	return all
 }
@@ -59,6 +74,9 @@ type address struct {
 	contested     bool // another node also claims the address
 	preemptions   []time.Time
 
+	acquisition acquisition // only with a driver
+	conditions  Conditions
+
 	coverage     Coverage
 	shortfall    uint16 // from coverage, or as the previous process reported it
 	connectivity Connectivity
@@ -83,9 +101,10 @@ func (a *address) drainMAC() macAddr {
 	return a.mac
 }
 
-// available reports whether this node could add the address to its interface.
+// available reports whether this node could take the address.
 func (a *address) available(now time.Time) bool {
-	return a.usable && (a.failedAt.IsZero() || now.Sub(a.failedAt) > retryDelay)
+	return a.usable && a.conditions == Conditions{} && !now.Before(a.acquisition.benchedUntil) &&
+		(a.failedAt.IsZero() || now.Sub(a.failedAt) > retryDelay)
 }
 
 // During an upgrade, the addresses and nftables rules stay in the kernel. The new process reads its roles from there,
@@ -101,7 +120,9 @@ type AddressState struct {
 	Preemptions []time.Time `json:"returns,omitempty"`
 	DrainStart  time.Time   `json:"retired,omitzero"`
 	Shortfall   uint16      `json:"shortfall,omitempty"`
-	Successor   string      `json:"successor,omitempty"` // the next owner, if a move is in progress
+	Successor   string      `json:"successor,omitempty"`  // the next owner, if a move is in progress
+	Pending     bool        `json:"pending,omitempty"`    // the driver has not acquired the address yet
+	Unreleased  bool        `json:"unreleased,omitempty"` // the driver has not released the address yet
 }
 
 // kernelState is what a previous process has left in the kernel for an address.
@@ -123,6 +144,7 @@ func (e *Elector) ExportState() (all []AddressState) {
 		state := AddressState{
 			IP: a.IP, Owner: a.role != Standby, Since: a.since, Term: a.term, Pinned: a.pinned,
 			Preemptions: slices.Clone(a.preemptions), DrainStart: a.drainStart, Shortfall: a.shortfall,
+			Pending: a.pending(), Unreleased: e.calls[a.IP] != nil && e.calls[a.IP].unreleased,
 		}
 		if a.role == Leaving {
 			state.Successor = a.successor
@@ -141,6 +163,10 @@ func (e *Elector) adopt(m AddressState, state kernelState, now time.Time) {
 	a.term, a.preemptions = m.Term, m.Preemptions
 	if e.status.Services == nil {
 		a.shortfall = m.Shortfall
+	}
+	if a.Driver != nil {
+		e.calls[a.IP] = &driverCalls{unreleased: m.Unreleased || state != stateNone}
+		a.acquisition.pendingSince = trueSince(time.Time{}, m.Pending || !m.Owner, now)
 	}
 	switch state {
 	case stateNone:

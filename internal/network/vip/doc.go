@@ -27,4 +27,9 @@
 //
 // The owner names a successor, and keeps serving until the successor has announced the address. It then drains its open
 // connections, whose packets the successor forwards to it (drain.go, forwarding.go).
+//
+// # Drivers
+//
+// In a network that ignores ARP, a Driver moves the address. The elected node's claim is pending until its driver has
+// succeeded, and the previous owner keeps serving until then (driver.go, drivercalls.go).
 package vip

@@ -139,7 +139,9 @@ func (e *Elector) claim(now time.Time) {
 		if a.wantedSince.IsZero() {
 			a.wantedSince, a.nextQuery = now, now
 		}
-		if !a.querying && !now.Before(a.nextQuery) {
+		if a.Driver != nil {
+			e.claimWithDriver(a, now)
+		} else if !a.querying && !now.Before(a.nextQuery) {
 			a.querying = true
 			ask := Action{Kind: Query, Address: a.Address}
 			if a.coverage.Confirmed {
@@ -199,7 +201,11 @@ func (e *Elector) takeOver(a *address, now time.Time) {
 	a.announcements, a.nextAnnounce = 0, now
 	e.actions = append(e.actions, Action{Take, a.Address, previous})
 	e.changed = true
-	e.events = append(e.events, Event{a.IP, Taken, from, reason})
+	if a.acquisition = (acquisition{}); a.Driver != nil {
+		e.reacquire(a, now)
+	} else {
+		e.events = append(e.events, Event{a.IP, Taken, from, reason})
+	}
 	e.maintain(a, now) // announces the address
 }
 

@@ -74,6 +74,9 @@ const (
 	Announce                          // send gratuitous ARP or an unsolicited neighbor advertisement
 	Query                             // check whether any host answers for the address; see QueryDone
 	Probe                             // send one probe for an owned address; see Observe
+	CallAcquire                       // call Driver.Acquire; see DriverDone
+	CallRelease                       // call Driver.Release; see DriverDone
+	AbortDriver                       // cancel the running call
 )
 
 // Action is an operation that the Elector wants done on an address.
@@ -95,13 +98,14 @@ type Event struct {
 type EventKind byte
 
 const (
-	Taken     EventKind = iota // this node now owns the address
-	Moving                     // this node is handing the address over to Node
-	Released                   // this node no longer owns the address
-	InUse                      // this node would take the address, but another host answers for it
-	Blocked                    // the network drops the packets that Node forwards, so connections have ended
-	Duplicate                  // this node owns the address, and another host also answers for it
-	Yielded                    // this node has given up the address to a host that sends it no heartbeats
+	Taken        EventKind = iota // this node now owns the address
+	Moving                        // this node is handing the address over to Node
+	Released                      // this node no longer owns the address
+	InUse                         // this node would take the address, but another host answers for it
+	Blocked                       // the network drops the packets that Node forwards, so connections have ended
+	Duplicate                     // this node owns the address, and another host also answers for it
+	Yielded                       // this node has given up the address to a host that sends it no heartbeats
+	DriverFailed                  // a call of the driver has failed, and will be retried
 )
 
 // Elector decides which addresses this node owns. It is not safe for concurrent use.
@@ -115,6 +119,7 @@ type Elector struct {
 	noWitness   bool      // witnesses are configured, and none replies
 	addrs       []*address
 	peers       map[string]*peer
+	calls       map[netip.Addr]*driverCalls
 	move        MoveRequest
 	moveUntil   time.Time
 	replicate   func(time.Time) bool // see SetReplicator; may be nil
@@ -137,8 +142,8 @@ type Elector struct {
 func NewElector(self string, epoch uint64, now time.Time) *Elector {
 	return &Elector{
 		self: self, id: idOf(self), epoch: epoch, listenStart: now, peers: make(map[string]*peer),
-		reports: make(map[string]peerReport),
-		move:    MoveRequest{ID: uint32(epoch) >> 1}, // peers remember the previous process's last ID
+		reports: make(map[string]peerReport), calls: make(map[netip.Addr]*driverCalls),
+		move: MoveRequest{ID: uint32(epoch) >> 1}, // peers remember the previous process's last ID
 	}
 }
 
@@ -202,6 +207,13 @@ func (e *Elector) SetUsable(ip netip.Addr, usable bool) {
 	}
 }
 
+// SetConditions sets whether this node meets the conditions for an address.
+func (e *Elector) SetConditions(ip netip.Addr, c Conditions) {
+	if a := e.find(ip); a != nil && a.conditions != c {
+		a.conditions, e.changed = c, true
+	}
+}
+
 // SetMAC sets the MAC address at which this node can drain the connections to an address. Zero means that it cannot.
 func (e *Elector) SetMAC(ip netip.Addr, at macAddr) {
 	if a := e.find(ip); a != nil {
@@ -233,6 +245,7 @@ func (e *Elector) Tick(now time.Time) {
 		}
 	}
 	e.claim(now)
+	e.callDrivers(now)
 }
 
 // Flush returns the actions and events since the last call, and whether a heartbeat is due immediately.
@@ -269,6 +282,9 @@ func (e *Elector) Heartbeat(now time.Time) *Heartbeat {
 				c.Node = p.id
 			}
 		}
+		if a.pending() {
+			hb.Pending |= 1 << len(hb.Claims)
+		}
 		hb.Claims = append(hb.Claims, c)
 		if (a.role == Leaving || !a.drainStart.IsZero() || a.previous != "" && a.forwarded) &&
 			a.drainMAC() != (macAddr{}) && len(hb.Drains) < maxDrains {
@@ -286,9 +302,10 @@ func (e *Elector) Assignments(now time.Time) []Assignment {
 	all := make([]Assignment, 0, len(e.addrs))
 	for _, a := range e.addrs {
 		entry := Assignment{IP: a.IP}
-		if a.role != Standby {
+		lingering := a.Driver != nil && a.role == Leaving && !a.replaced.IsZero()
+		if a.role != Standby && !a.pending() && !lingering {
 			entry.Node, entry.Since = e.self, a.since
-		} else if p, c := e.owner(a, now); p != nil {
+		} else if p, c := e.acquiredBy(a, now); p != nil {
 			entry.Node, entry.Since = p.name, now.Add(-c.Age)
 		}
 		all = append(all, entry)
@@ -344,46 +361,22 @@ func (e *Elector) maintain(a *address, now time.Time) {
 		e.release(a, "", isolatedReason, now)
 		return
 	}
-	if a.previous != "" {
-		e.maintainForwarding(a, now)
-	}
-	other, claim := e.rival(a, now)
-	switch {
-	case other != nil && a.role == Leaving && a.drainMAC() != (macAddr{}):
-		e.startDrain(a, other.name, now)
-		return
-	case other != nil && a.role == Leaving:
-		if a.replaced.IsZero() {
-			a.replaced = now
-		}
-		if now.Sub(a.replaced) >= overlap {
-			e.release(a, other.name, "", now)
-			return
-		}
-	case other != nil && e.shouldYield(a, other, claim, now):
-		e.release(a, other.name, "it has the address, too", now)
-		e.actions[len(e.actions)-1].Kind = Yield
-		return
-	case e.hasOtherOwner(a, now):
-		a.contested = true
-	case a.contested: // neighbors may have cached the other owner's MAC address
-		a.contested = false
-		a.announcements, a.nextAnnounce = 0, now
-	}
-	if reason := e.detectConflict(a, now); reason != "" {
-		e.yieldToUnknown(a, reason, now)
+	if reason := a.conditions.Failure; reason != "" && e.choose(a, e.loads(now), now, e.self) == "" {
+		e.release(a, "", reason, now)
 		return
 	}
-	if e.outbid(a, now) {
-		e.yieldToUnknown(a, "this node has no usable server behind it, and a node that does not hear this one has", now)
-		a.failedAt = now // gives the other node time to take the address
+	resolve := e.resolveByARP
+	if a.Driver != nil {
+		resolve = e.resolveWithDriver
+	}
+	if !resolve(a, now) {
 		return
 	}
 	e.considerHandover(a, now)
 	if now.Sub(a.renewed) >= renewInterval {
 		e.emit(Renew, a)
 	}
-	if !now.Before(a.nextAnnounce) && a.role == Owner {
+	if !now.Before(a.nextAnnounce) && a.role == Owner && !a.pending() {
 		e.emit(Announce, a)
 		a.announcements++
 		a.nextAnnounce = now.Add(announceInterval)
@@ -393,11 +386,55 @@ func (e *Elector) maintain(a *address, now time.Time) {
 	}
 }
 
+// resolveByARP completes a move, and resolves conflicts with other owners. It reports whether this node still has the
+// address.
+func (e *Elector) resolveByARP(a *address, now time.Time) (kept bool) {
+	if a.previous != "" {
+		e.maintainForwarding(a, now)
+	}
+	other, claim := e.rival(a, now)
+	switch {
+	case other != nil && a.role == Leaving && a.drainMAC() != (macAddr{}):
+		e.startDrain(a, other.name, now)
+		return false
+	case other != nil && a.role == Leaving:
+		if a.replaced.IsZero() {
+			a.replaced = now
+		}
+		if now.Sub(a.replaced) >= overlap {
+			e.release(a, other.name, "", now)
+			return false
+		}
+	case other != nil && e.shouldYield(a, other, claim, now):
+		e.release(a, other.name, "it has the address, too", now)
+		e.actions[len(e.actions)-1].Kind = Yield
+		return false
+	case e.hasOtherOwner(a, now):
+		a.contested = true
+	case a.contested: // neighbors may have cached the other owner's MAC address
+		a.contested = false
+		a.announcements, a.nextAnnounce = 0, now
+	}
+	if reason := e.detectConflict(a, now); reason != "" {
+		e.yieldToUnknown(a, reason, now)
+		return false
+	}
+	if e.outbid(a, now) {
+		e.yieldToUnknown(a, "this node has no usable server behind it, and a node that does not hear this one has", now)
+		a.failedAt = now // gives the other node time to take the address
+		return false
+	}
+	return true
+}
+
 // shouldYield reports whether this node yields to another owner, which applies the same rule.
 func (e *Elector) shouldYield(a *address, other *peer, c Claim, now time.Time) bool {
 	if !other.sees(e.id) {
 		// The other owner is unaware of the conflict, so it cannot yield. After an upgrade, it needs time to listen.
 		return now.Sub(other.upSince) > oneWayTimeout && now.Sub(other.epochSince) > oneWayTimeout
+	}
+	if a.pending() != other.isPending(a.IP) {
+		return a.pending()
 	}
 	if mine, theirs := e.view(now), int(other.View); mine != theirs {
 		return theirs > mine

@@ -51,7 +51,7 @@ func (e *Elector) ineligible(now time.Time) string {
 type comparison struct {
 	better    time.Time // since when the peer can serve more; zero if it cannot
 	connected time.Time // since when the peer reaches a witness and the owner does not; otherwise zero
-	worse     time.Time // when the peer last could serve less
+	worse     time.Time // when the peer last could serve less, or did not meet the conditions
 }
 
 // trueSince returns when a condition became true, given the last result. It is zero while the condition is false.
@@ -82,7 +82,7 @@ func (e *Elector) compareNodes(a *address, now time.Time) {
 		}
 		c.better = trueSince(c.better, diff < 0, now)
 		c.connected = trueSince(c.connected, a.connectivity == CutOff && theirs.Connectivity == Connected, now)
-		if diff > 0 {
+		if diff > 0 || a.Conditions != nil && !p.canTake(a) {
 			c.worse = now
 		}
 		leads[p.name] = c

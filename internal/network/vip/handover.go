@@ -1,6 +1,7 @@
 package vip
 
 import (
+	"cmp"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -27,6 +28,9 @@ func (e *Elector) Move(ip netip.Addr, to string, now time.Time) error {
 	if a == nil {
 		return fmt.Errorf("%s is not among the virtual IPs of this node", ip)
 	}
+	if to == e.self && a.conditions.Failure != "" {
+		return fmt.Errorf("node %s cannot take %s: %s", to, ip, a.conditions.Failure)
+	}
 	if to != e.self {
 		p := e.peers[to]
 		if p == nil || !p.fresh(now) {
@@ -36,6 +40,8 @@ func (e *Elector) Move(ip netip.Addr, to string, now time.Time) error {
 		switch {
 		case !ok:
 			return fmt.Errorf("%s is not in the configuration of node %s", a.IP, to)
+		case c.Role == Unavailable && (a.Driver != nil || a.Conditions != nil):
+			return fmt.Errorf("node %s cannot take %s: a condition, its driver or its interface has failed", to, ip)
 		case c.Role == Unavailable:
 			return fmt.Errorf("node %s has no interface for %s that is up", to, ip)
 		case !p.Ready:
@@ -79,8 +85,11 @@ func (e *Elector) considerHandover(a *address, now time.Time) {
 		}
 		a.role = Owner // the successor has not taken over
 		e.changed = true
+		if a.Driver != nil {
+			e.reacquire(a, now) // the successor's calls may have had an effect
+		}
 	}
-	if reason := e.ineligible(now); reason != "" {
+	if reason := cmp.Or(e.ineligible(now), a.conditions.Failure); reason != "" {
 		if to := e.choose(a, e.loads(now), now, e.self); to != "" && !e.awaitsReplication(a, now) {
 			e.handOver(a, to, reason, now)
 		}

@@ -52,6 +52,8 @@ type Heartbeat struct {
 	Claims []Claim     // one for each configured address
 	Move   MoveRequest // requested by an operator on this node
 	Drains []DrainInfo
+
+	Pending uint32 // a bit for each claim whose driver has not acquired the address yet
 }
 
 // DrainInfo describes a drain. From the previous or leaving owner, it says where to forward packets. From the new
@@ -86,6 +88,12 @@ func (hb *Heartbeat) claim(ip netip.Addr) (Claim, bool) {
 		}
 	}
 	return Claim{}, false
+}
+
+// isPending reports whether the sender has been elected for an address, but has not acquired it yet.
+func (hb *Heartbeat) isPending(ip netip.Addr) bool {
+	i := slices.IndexFunc(hb.Claims, func(c Claim) bool { return c.IP == ip })
+	return i >= 0 && hb.Pending>>i&1 != 0
 }
 
 // sees reports whether the sender receives a node's heartbeats.
@@ -126,7 +134,7 @@ func (hb *Heartbeat) Encode() []byte {
 	if hb.Move.ID != 0 {
 		b = binary.BigEndian.AppendUint32(appendIP(b, hb.Move.IP), uint32(hb.Move.To))
 	}
-	if len(hb.Drains) == 0 {
+	if len(hb.Drains) == 0 && hb.Pending == 0 {
 		return b // the format of releases without drains
 	}
 	b = append(b, byte(len(hb.Drains)))
@@ -134,6 +142,9 @@ func (hb *Heartbeat) Encode() []byte {
 		// The index of the claim is shorter than the address.
 		i := slices.IndexFunc(hb.Claims, func(c Claim) bool { return c.IP == k.IP })
 		b = append(append(b, byte(i)), k.MAC[:]...)
+	}
+	if hb.Pending != 0 {
+		b = binary.AppendUvarint(b, uint64(hb.Pending))
 	}
 	return b
 }
@@ -180,6 +191,9 @@ func DecodeHeartbeat(b []byte) (*Heartbeat, error) {
 			}
 			hb.Drains = append(hb.Drains, DrainInfo{hb.Claims[claim].IP, at})
 		}
+	}
+	if !r.bad && len(r.rest) > 0 {
+		hb.Pending = uint32(r.uvarint(1<<MaxAddresses - 1))
 	}
 	if r.bad {
 		return nil, errHeartbeat

@@ -22,6 +22,7 @@ func largest() *Heartbeat {
 	for _, c := range s.Claims[:maxDrains] {
 		s.Drains = append(s.Drains, DrainInfo{c.IP, macAddr{1, 2, 3, 4, 5, 6}})
 	}
+	s.Pending = 1<<MaxAddresses - 1
 	return s
 }
 
@@ -36,9 +37,11 @@ func TestHeartbeatFitsIntoAPacket(t *testing.T) {
 		t.Errorf("%v: got %+v, want %+v", err, got, s)
 	}
 	without := *s
-	without.Drains = nil // as earlier releases
+	without.Pending = 0 // as earlier releases
+	withDrains := len(without.Encode())
+	without.Drains = nil
 	for n := range b {
-		if _, err := DecodeHeartbeat(b[:n]); (err == nil) != (n == len(without.Encode())) {
+		if _, err := DecodeHeartbeat(b[:n]); (err == nil) != (n == withDrains || n == len(without.Encode())) {
 			t.Errorf("the first %d bytes: %v", n, err)
 		}
 	}

@@ -117,6 +117,9 @@ func (n *interfaces) linkOf(a Address) *link {
 			}
 		}
 	}
+	if a.Driver != nil && a.Interface == "" { // the network routes the address to this host
+		return n.byIndex(loopbackIndex)
+	}
 	return nil
 }
 
@@ -206,7 +209,7 @@ func explainEPERM(err error) error {
 }
 
 func (n *interfaces) prepare(a Address) error {
-	if a.FlowsFailOver || len(a.Secondary) > 0 {
+	if !a.canDrain() {
 		return nil
 	}
 	n.mu.Lock()
@@ -239,7 +242,7 @@ func (n *interfaces) resume(a Address) kernelState {
 	}
 	answers := slices.ContainsFunc(l.addrs, func(b netlink.Addr) bool { return b.IP.Equal(a.IP.AsSlice()) })
 	_, err := hasRecorded(a.IP, macAddr{}) // fails if the address has no table
-	switch canDrain := err == nil && !a.FlowsFailOver && len(a.Secondary) == 0; {
+	switch canDrain := err == nil && a.canDrain(); {
 	case canDrain && answers:
 		n.drains[a.IP] = &drainState{hasRules: true}
 		return stateForwarding
@@ -259,7 +262,7 @@ func (n *interfaces) resume(a Address) kernelState {
 func (n *interfaces) mac(a Address) macAddr {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if l := n.linkOf(a); l != nil && n.drains[a.IP] != nil && !a.FlowsFailOver && len(a.Secondary) == 0 {
+	if l := n.linkOf(a); l != nil && n.drains[a.IP] != nil && a.canDrain() {
 		return macOf(l.HardwareAddr)
 	}
 	return macAddr{}
@@ -415,6 +418,9 @@ func (n *interfaces) announce(a Address) error {
 	if err != nil {
 		return err
 	}
+	if a.Driver != nil && macOf(s.mac) == (macAddr{}) {
+		return nil
+	}
 	return s.announce(a.IP)
 }
 
@@ -483,7 +489,7 @@ func (n *interfaces) network(a Address) (network, bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	l := n.linkOf(a)
-	if l == nil {
+	if l == nil || l.Index == loopbackIndex {
 		return network{}, false
 	}
 	out := network{name: l.Name}

@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/weirlb/weir/internal/panics"
 )
 
 const (
@@ -21,6 +23,9 @@ const (
 	refreshInterval  = 500 * time.Millisecond
 	// maxQueued limits the queues of received messages. Further messages are dropped, as they could be on the network.
 	maxQueued = 256
+
+	// releaseTimeout is how long Close waits for drivers.
+	releaseTimeout = 5 * time.Second
 
 	solicitInterval = 250 * time.Millisecond
 	// neighborInterval is how often the kernel's neighbor table is read for automatic witnesses.
@@ -114,6 +119,8 @@ type Manager struct {
 	detached  bool            // the addresses belong to the next process
 	failing   map[string]bool // operations whose last error has been logged
 
+	aborts map[netip.Addr]context.CancelFunc // of the running calls of drivers
+
 	solicited  time.Time   // when solicitLost last ran
 	soliciting atomic.Bool // solicitLost's goroutine is running
 
@@ -141,6 +148,7 @@ func New(o Options) *Manager {
 		options: o, started: now, calls: make(chan func(time.Time)), inbox: make(chan message, maxQueued), stop: stop,
 		ctx: ctx, elector: NewElector(o.Self, uint64(now.UnixMicro()), now), host: o.host(o.Log),
 		failing: make(map[string]bool), neighbors: make(map[string][]netip.Addr),
+		aborts:    make(map[netip.Addr]context.CancelFunc),
 		witnesses: witnesses{cluster: o.Addr, lastReply: make(map[netip.Addr]time.Time)},
 	}
 	m.elector.SetReplicator(o.Replicate)
@@ -157,7 +165,7 @@ func (m *Manager) Set(all []Address, adopt bool, states []AddressState) {
 		before := m.addrs
 		m.addrs = all
 		m.elector.Set(all, now)
-		m.elector.SetEligibility(m.options.Eligibility()) // before any heartbeat is sent or acted on
+		m.updateEligibility() // before any heartbeat is sent or acted on
 		m.host.refresh(all)
 		for _, a := range all {
 			if slices.ContainsFunc(before, func(b Address) bool { return b.IP == a.IP }) {
@@ -293,8 +301,15 @@ func (m *Manager) Assignments() []Assignment { return *m.assignments.Load() }
 func (m *Manager) Close() {
 	m.call(func(now time.Time) {
 		m.closing = true
+		m.updateEligibility()
 		m.elector.ReleaseAll("this node stops", now)
 	})
+	for deadline := time.Now().Add(releaseTimeout); time.Now().Before(deadline); time.Sleep(tickInterval) {
+		releasing := false
+		if m.call(func(time.Time) { releasing = m.elector.releasing() }); !releasing {
+			break
+		}
+	}
 	m.shutdown()
 }
 
@@ -375,11 +390,24 @@ func (m *Manager) tick(now time.Time) {
 		m.probeWitnesses(now)
 		m.solicitLost(now)
 	}
-	m.elector.SetEligibility(m.options.Eligibility())
+	m.updateEligibility()
 	m.elector.Tick(now)
 	m.apply(now)
 	m.needsHandover.Store(m.elector.NeedsHandover(now))
 	m.requests.Store(m.elector.ProbeRequests(now))
+}
+
+func (m *Manager) updateEligibility() {
+	e := m.options.Eligibility()
+	e.Ready = e.Ready && (!m.closing || m.detached)
+	m.elector.SetEligibility(e)
+	for _, a := range m.addrs {
+		var c Conditions
+		if a.Conditions != nil {
+			c = a.Conditions()
+		}
+		m.elector.SetConditions(a.IP, c)
+	}
 }
 
 func (m *Manager) refresh(now time.Time) {
@@ -497,7 +525,27 @@ func (m *Manager) execute(a Action, decided time.Time) {
 		m.query(a.group(), a.MAC)
 	case Probe:
 		m.logError("probe for", a.Address, m.host.probe(a.Address, a.MAC))
+	case CallAcquire:
+		m.callDriver(a.IP, a.Driver.Acquire)
+	case CallRelease:
+		m.callDriver(a.IP, a.Driver.Release)
+	case AbortDriver:
+		m.aborts[a.IP]()
 	}
+}
+
+// callDriver runs a call in the background, and passes its result to the elector.
+func (m *Manager) callDriver(ip netip.Addr, call func(context.Context) error) {
+	ctx, cancel := context.WithCancel(m.ctx)
+	m.aborts[ip] = cancel
+	m.running.Go(func() {
+		defer cancel()
+		err := panics.Call("virtual IP driver", ip, func() error { return call(ctx) })
+		m.call(func(now time.Time) {
+			delete(m.aborts, ip)
+			m.elector.DriverDone(ip, err, now)
+		})
+	})
 }
 
 // lostRules ends a drain whose rules a firewall reload has deleted, because the host would answer ARP again.

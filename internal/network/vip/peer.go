@@ -39,6 +39,11 @@ func (e *Elector) Receive(from string, hb *Heartbeat, now time.Time) {
 	case hb.Epoch < p.Epoch || hb.Epoch == p.Epoch && hb.Seq <= p.Seq:
 		return // out of order
 	}
+	if !p.fresh(now) { // it may have acquired addresses while it was unreachable
+		for _, c := range e.calls {
+			c.restart(now)
+		}
+	}
 	if p.Heartbeat == nil || p.Epoch != hb.Epoch {
 		p.epochSince = now
 	}

@@ -31,6 +31,7 @@ type sim struct {
 	down       map[string]bool // services whose server has failed
 	check      simCheck
 	events     []Event
+	cloud      simCloud
 }
 
 type simNode struct {
@@ -148,6 +149,7 @@ func (s *sim) tick(n *simNode) {
 			n.QueryDone(a.ip, s.answers(n, a.ip), true, s.now)
 		}
 	}
+	s.finishCalls()
 	n.Tick(s.now)
 	s.apply(n)
 }
@@ -198,6 +200,8 @@ func (s *sim) apply(n *simNode) {
 			s.probe(n, a)
 		case Probe:
 			s.probe(n, a)
+		case CallAcquire, CallRelease, AbortDriver:
+			s.startCall(n, a.Kind)
 		case Announce:
 			n.announced = s.now
 		}

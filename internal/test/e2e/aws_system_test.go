@@ -64,6 +64,7 @@ func TestAWS(t *testing.T) {
 	subnet := m.field(m.ec2("CreateSubnet&CidrBlock=10.1.0.0/16&VpcId="+vpc), "subnetId")
 	t.Run("ECS", func(t *testing.T) { testECS(t, subnet, &denied) })
 	t.Run("EC2", func(t *testing.T) { testEC2(t, subnet, &denied) })
+	t.Run("addresses", func(t *testing.T) { testAWSAddresses(t, vpc, subnet, &denied) })
 	t.Run("Route53", testRoute53)
 }
 

@@ -36,6 +36,7 @@ type Announcer struct {
 func New(loop *control.Loop, t *topology.Topology, n *node.Node, stale func() string,
 	replicate func(time.Time) bool) *Announcer {
 	a := &Announcer{loop: loop, log: loop.Log, topology: t, node: n, stale: stale, replicate: replicate}
+	a.virtual.attachments = attachments{loop: loop, topology: t}
 	n.Subscribe(node.Subscriber{Heartbeat: a.receiveHeartbeat, Closing: a.stopManager})
 	return a
 }

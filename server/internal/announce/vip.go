@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/network/vip"
@@ -18,8 +19,13 @@ import (
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
-// addressMoveLimit is how long a shutdown or a move command waits for another node to take over a virtual IP.
-const addressMoveLimit = 3 * time.Second
+// moveLimit returns how long a shutdown or a move command waits for another node to take over a virtual IP.
+func moveLimit(p *plan.Plan) time.Duration {
+	if slices.ContainsFunc(p.AddressConfigs, func(a config.ClusterAddress) bool { return a.Driver != nil }) {
+		return 20 * time.Second
+	}
+	return 3 * time.Second
+}
 
 // virtualIPs is the state that outlives a vip.Manager. Only the control goroutine uses it, except for taken and
 // eligibility.
@@ -29,6 +35,7 @@ type virtualIPs struct {
 	inherited   addressHandover // the state of that process or manager
 	taken       atomic.Uint64   // how often this node has taken an address
 	eligibility eligibility
+	attachments attachments
 }
 
 // addressHandover is the state of the virtual IPs that a process passes to its successor.
@@ -68,7 +75,7 @@ func (a *Announcer) updateManager() {
 	if m != nil && v.plan != a.topology.Plan() {
 		v.plan = a.topology.Plan()
 		m.SetWitnesses(v.plan.Witnesses)
-		m.Set(v.plan.VirtualIPs, v.left, v.inherited.States)
+		m.Set(v.attachments.attach(v.plan, self.Name), v.left, v.inherited.States)
 	}
 	v.left = false
 }
@@ -114,11 +121,12 @@ func (a *Announcer) stopManager(leave bool) {
 	case m != nil:
 		m.Detach()
 	}
+	a.virtual.attachments.stop()
 }
 
 // AwaitsMove reports whether a shutdown must still wait for another node to take over this node's virtual IPs.
 func (a *Announcer) AwaitsMove(now time.Time) bool {
-	return a.OwnsVirtualIP() && now.Sub(a.loop.Phase().StopAt) < addressMoveLimit
+	return a.OwnsVirtualIP() && now.Sub(a.loop.Phase().StopAt) < moveLimit(a.topology.Plan())
 }
 
 // logEvent writes an event of a virtual IP to the log and to the events.
@@ -150,6 +158,10 @@ func (a *Announcer) logEvent(e vip.Event) {
 	case vip.InUse:
 		log.Warn("virtual IP is not on any node")
 		text += " is not on any node"
+	case vip.DriverFailed:
+		log.Error("the driver of the virtual IP has failed; retrying")
+		a.loop.Events.Warning(admin.Event{Kind: "cluster", Text: text + ": its driver has failed: " + e.Reason})
+		return
 	case vip.Blocked:
 		log.Warn("connections to the virtual IP have ended, because the network drops the packets that its new owner " +
 			"forwards; allow all source addresses on that node's network port")
@@ -200,7 +212,7 @@ func (a *Announcer) MoveVirtualIP(ctx context.Context, o admin.Move) error {
 		return fmt.Errorf("%w: %w", admin.ErrInvalid, err)
 	}
 	a.log.Info("operator command", "what", "move virtual IP "+ip.String()+" to "+o.Node, "by", o.By)
-	ctx, cancel := context.WithTimeout(ctx, addressMoveLimit)
+	ctx, cancel := context.WithTimeout(ctx, moveLimit(a.topology.View().Plan))
 	defer cancel()
 	for !slices.ContainsFunc(m.Assignments(), moved) {
 		if backoff.Sleep(ctx, node.AckPoll) != nil {

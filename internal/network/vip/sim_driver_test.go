@@ -1,0 +1,206 @@
+package vip
+
+import (
+	"errors"
+	"slices"
+	"testing"
+	"time"
+)
+
+// simCloud delivers ip1 to the node whose call has taken effect last. A call takes effect even if its node aborts it.
+type simCloud struct {
+	target   string
+	latency  time.Duration
+	denied   map[string]bool // by node
+	calls    []*simCall
+	released []string
+}
+
+type simCall struct {
+	caller *Elector
+	kind   ActionKind
+	due    time.Time
+}
+
+func newCloudSim(t *testing.T, seed uint64, nodes int) *sim {
+	prefer := []string{"lb-1", "lb-2", "lb-3"}
+	s := newSim(t, 2*seed, nodes, Address{IP: ip1, Prefer: prefer, Driver: &Driver{Interval: time.Hour}})
+	s.cloud = simCloud{latency: 300 * time.Millisecond, denied: make(map[string]bool)}
+	s.run(70*time.Second, nil) // the next repetition is a minute away
+	s.wantServedBy("lb-1")
+	return s
+}
+
+func (s *sim) startCall(n *simNode, kind ActionKind) {
+	running := slices.ContainsFunc(s.cloud.calls, func(c *simCall) bool { return c.caller == n.Elector })
+	if running != (kind == AbortDriver) {
+		s.t.Fatalf("%s: action %d while a call runs: %t", n.name, kind, running)
+	}
+	if !running {
+		s.cloud.calls = append(s.cloud.calls, &simCall{n.Elector, kind, s.now.Add(s.cloud.latency)})
+	}
+}
+
+func (s *sim) finishCalls() {
+	s.cloud.calls = slices.DeleteFunc(s.cloud.calls, func(c *simCall) bool {
+		var err error
+		switch name := c.caller.self; {
+		case c.due.After(s.now):
+			return false
+		case s.cloud.denied[name]:
+			err = errors.New("denied")
+		case c.kind == CallAcquire:
+			s.cloud.target = name
+		default:
+			s.cloud.released = append(s.cloud.released, name)
+		}
+		c.caller.DriverDone(ip1, err, s.now)
+		return true
+	})
+}
+
+// mustServe fails the test unless the cloud delivers to a node that has the address.
+func (s *sim) mustServe() {
+	if !s.node(s.cloud.target).leases[ip1].After(s.now) {
+		s.t.Fatalf("the cloud delivers to %s, but %q have the address", s.cloud.target, s.owners(ip1))
+	}
+}
+
+func (s *sim) wantShown(owner string) {
+	s.t.Helper()
+	for _, n := range s.nodes {
+		if got := n.Assignments(s.now)[0].Node; !n.gone && got != owner {
+			s.t.Fatalf("%s shows the owner %q, want %q", n.name, got, owner)
+		}
+	}
+}
+
+func (s *sim) wantServedBy(owner string) {
+	s.t.Helper()
+	if got := s.settled()[0]; got != owner || s.cloud.target != owner {
+		s.t.Fatalf("%s has the address and the cloud delivers to %q, want %s", got, s.cloud.target, owner)
+	}
+	s.wantShown(owner)
+}
+
+func TestOwnerOnlyAfterTheDriver(t *testing.T) {
+	s := newCloudSim(t, 1, 3)
+	s.node("lb-1").gone, s.cloud.denied["lb-2"] = true, true
+	s.run(4*time.Second, nil)
+	s.wantShown("")
+	clear(s.cloud.denied)
+	s.run(4*time.Second, nil)
+	s.wantServedBy("lb-2")
+	s.cloud.target = "lb-1" // a request of the dead node takes effect
+	s.run(8*time.Second, nil)
+	s.wantServedBy("lb-2")
+}
+
+func TestFailingDriverGivesWay(t *testing.T) {
+	s := newCloudSim(t, 1, 4)
+	s.node("lb-1").gone, s.cloud.denied["lb-2"], s.cloud.denied["lb-3"] = true, true, true
+	s.run(time.Minute, nil)
+	s.wantServedBy("lb-4")
+}
+
+func TestMoveWaitsForTheDriver(t *testing.T) {
+	s := newCloudSim(t, 1, 2)
+	s.cloud.latency = 6 * time.Second
+	if err := s.nodes[0].Move(ip1, "lb-2", s.now); err != nil {
+		t.Fatal(err)
+	}
+	s.run(5*time.Second, s.mustServe)
+	s.wantShown("lb-1")
+	s.run(15*time.Second, s.mustServe)
+	s.wantServedBy("lb-2")
+	if !slices.Equal(s.cloud.released, []string{"lb-1"}) {
+		t.Errorf("released by %v", s.cloud.released)
+	}
+}
+
+func TestMoveDuringAnOutageOfTheAPI(t *testing.T) {
+	s := newCloudSim(t, 1, 3)
+	s.cloud.denied = map[string]bool{"lb-1": true, "lb-2": true, "lb-3": true}
+	if err := s.nodes[0].Move(ip1, "lb-2", s.now); err != nil {
+		t.Fatal(err)
+	}
+	s.run(3*time.Minute, s.mustServe)
+}
+
+func TestDriverRunsAgainAfterAPartition(t *testing.T) {
+	s := newCloudSim(t, 1, 3)
+	s.split("lb-3")
+	s.run(4*time.Second, s.mustServe)
+	if s.cloud.target != "lb-3" {
+		t.Fatalf("the cloud delivers to %s during the partition", s.cloud.target)
+	}
+	clear(s.cut)
+	s.run(4*time.Second, s.mustServe)
+	s.wantServedBy("lb-1")
+}
+
+func TestRemovedAddressIsReleased(t *testing.T) {
+	s := newCloudSim(t, 1, 1)
+	s.cloud.denied["lb-1"] = true
+	s.nodes[0].Set(nil, s.now)
+	s.run(time.Second, nil)
+	clear(s.cloud.denied)
+	if s.run(10*time.Second, nil); len(s.cloud.released) != 1 || len(s.nodes[0].calls) > 0 {
+		t.Errorf("released by %v, remaining calls %v", s.cloud.released, s.nodes[0].calls)
+	}
+}
+
+func TestDriversConverge(t *testing.T) {
+	for seed := range seeds(t, 8) {
+		s := newCloudSim(t, seed, 2+int(seed%3))
+		for range 20 {
+			switch n := s.nodes[s.rng.IntN(len(s.nodes))]; s.rng.IntN(7) {
+			case 0:
+				s.start(n)
+			case 1:
+				s.split(n.name)
+			case 2:
+				clear(s.cut)
+			case 3:
+				s.cloud.denied[n.name] = !s.cloud.denied[n.name]
+			case 4:
+				s.cloud.latency = time.Duration(s.rng.IntN(4000)) * time.Millisecond
+			case 5:
+				_ = n.Move(ip1, n.name, s.now) // a node may always ask for itself
+			case 6:
+				n.paused = !n.paused
+			}
+			s.run(time.Duration(s.rng.IntN(4000))*time.Millisecond, nil)
+		}
+		clear(s.cut)
+		clear(s.cloud.denied)
+		for _, n := range s.nodes {
+			n.paused = false
+		}
+		s.run(30*time.Second, nil)
+		s.wantServedBy(s.cloud.target)
+	}
+}
+
+func TestConditions(t *testing.T) {
+	s := newSim(t, 1, 2, Address{IP: ip1, Prefer: []string{"lb-1"}})
+	met, unknown, failed := Conditions{}, Conditions{Unknown: true}, Conditions{Failure: "no uplink"}
+	for i, step := range []struct {
+		first, second Conditions
+		owner         string
+		seamless      bool
+	}{
+		{met, met, "lb-1", false},
+		{unknown, met, "lb-1", true},
+		{failed, met, "lb-2", true},
+		{failed, failed, "", false},
+		{unknown, failed, "", false},
+		{met, failed, "lb-1", false},
+	} {
+		s.nodes[0].SetConditions(ip1, step.first)
+		s.nodes[1].SetConditions(ip1, step.second)
+		if none, _ := s.outage(ip1, 3*time.Second); s.owners(ip1) != step.owner || step.seamless && none > 0 {
+			t.Errorf("step %d: owner %q after an outage of %v, want %q", i, s.owners(ip1), none, step.owner)
+		}
+	}
+}
