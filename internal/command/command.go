@@ -25,6 +25,10 @@ const (
 // Run runs a program with additional environment variables, and returns an error unless it exits with status 0. When ctx
 // ends, the program's process group is killed. The program is also killed when this process dies.
 func Run(ctx context.Context, args []string, env ...string) error {
+	return await(ctx, args[0], func() error { return runInGroup(ctx, args, env) })
+}
+
+func runInGroup(ctx context.Context, args, env []string) error {
 	runtime.LockOSThread() // the kernel sends Pdeathsig when the starting thread ends
 	defer runtime.UnlockOSThread()
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)

@@ -10,7 +10,10 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 func TestRun(t *testing.T) {
@@ -52,4 +55,23 @@ func TestRunKillsChildren(t *testing.T) {
 	if err := <-result; !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}
+}
+
+func TestStuckProcessesAreBounded(t *testing.T) {
+	weirtest.Bubble(t, func(t *testing.T) {
+		ctx, cancel := context.WithCancel(t.Context())
+		cancel()
+		exit := make(chan error)
+		hang := func() error { return <-exit }
+		for i := range maxStuck + 1 {
+			if err := await(ctx, "hung", hang); errors.Is(err, context.Canceled) != (i < maxStuck) {
+				t.Errorf("run %d: %v", i, err)
+			}
+		}
+		close(exit)
+		synctest.Wait()
+		if err := await(t.Context(), "hung", hang); err != nil {
+			t.Error(err)
+		}
+	})
 }
