@@ -165,7 +165,7 @@ func (e *Elector) adopt(m AddressState, state kernelState, now time.Time) {
 		a.shortfall = m.Shortfall
 	}
 	if a.Driver != nil {
-		e.calls[a.IP] = &driverCalls{unreleased: m.Unreleased || state != stateNone}
+		e.calls[a.IP] = &driverCalls{Address: a.Address, unreleased: m.Unreleased || state != stateNone}
 		a.acquisition.pendingSince = trueSince(time.Time{}, m.Pending || !m.Owner, now)
 	}
 	switch state {
