@@ -146,8 +146,8 @@ func (h *history) excuses(w *window, l loss) bool {
 
 // twoOwners returns a time at which two tenures have overlapped for longer than a handover takes, outside a split.
 func (h *history) twoOwners(a, b *tenure) (time.Time, bool) {
-	for at := a.from.Add(healTime + slack); at.Before(a.to) && at.Before(b.to) && at.Before(time.Now()); at = at.Add(requestInterval) {
-		if at.After(h.began) && !h.within(splitWindow, nil, at, 0) {
+	for at := a.from.Add(healTime + slack + h.linger); at.Before(a.to) && at.Before(b.to) && at.Before(time.Now()); at = at.Add(requestInterval) {
+		if at.After(h.began) && !h.within(splitWindow, nil, at.Add(-h.linger), h.linger) {
 			return at, true
 		}
 	}

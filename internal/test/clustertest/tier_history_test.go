@@ -16,7 +16,8 @@ import (
 // documented time. Outside the windows, the checker accepts no failure at all.
 type history struct {
 	created time.Time
-	stalled atomic.Bool // see watchStalls
+	linger  time.Duration // how much longer than usual two nodes have the address in a handover
+	stalled atomic.Bool   // see watchStalls
 
 	mu         sync.Mutex
 	began      time.Time // when the tier had first settled

@@ -133,6 +133,11 @@ func partition(a *action) {
 	} else if a.handsOn() { // the new owner cannot tell a silent former owner from a dead one
 		a.open(window{kind: lossWindow, onlyMoved: true})
 	}
+	if a.uses(addressDriver) { // without ARP, each side elects an owner
+		a.open(window{kind: splitWindow})
+		a.open(window{kind: moveWindow})
+		a.open(window{kind: lossWindow})
+	}
 	const match = "meta l4proto { tcp, udp } th %s %d"
 	a.site.back.Filter(drop(a.victim.host.Port, fmt.Sprintf(match, "dport", gossipPort)) + drop(a.victim.host.Port, fmt.Sprintf(match, "sport", gossipPort)))
 	time.Sleep(5 * time.Second)

@@ -82,7 +82,7 @@ func (s setup) outlivesNode() bool {
 }
 
 // handsOn reports whether a node keeps serving its connections after a planned move of the address.
-func (s setup) handsOn() bool { return s.relays() && !s.keepClient }
+func (s setup) handsOn() bool { return s.relays() && !s.keepClient && !s.uses(addressDriver) }
 
 // The health checks of all services.
 const (
