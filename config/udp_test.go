@@ -262,7 +262,7 @@ udp:
 			`11:61: udp.services.d.loadBalancer.healthCheck.name: has no effect for type udp (only for type dns)`,
 			`11:76: udp.services.d.loadBalancer.healthCheck.recordType: has no effect for type udp (only for type dns)`,
 			`11:85: udp.services.d.loadBalancer.healthCheck.path: has no effect for type udp (only for type http, patroni, tftp)`,
-			`12:52: udp.services.e.loadBalancer.healthCheck.type: redis does not fit a UDP service (one of udp, dns, tftp, tcp, http)`,
+			`12:52: udp.services.e.loadBalancer.healthCheck.type: redis does not fit a UDP service (one of udp, dns, tftp, tcp, http, command)`,
 			`13:76: udp.services.f.loadBalancer.healthCheck.mode: not supported by weir (write type)`,
 			`13:99: udp.services.f.loadBalancer.healthCheck.followRedirects: not supported by weir (redirects are healthy unless status is set)`,
 			`13:117: udp.services.f.loadBalancer.healthCheck.recordType: has no effect for type http (only for type dns)`,
