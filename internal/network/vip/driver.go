@@ -16,7 +16,7 @@ type Driver struct {
 
 const (
 	// claimDelay is how long an address must seem free before a node takes it, since no ARP query can confirm that. A
-	// node that has never heard a peer waits for firstClaimDelay.
+	// node that has neither heard a peer nor had the address waits for firstClaimDelay.
 	claimDelay      = 300 * time.Millisecond
 	firstClaimDelay = 2 * time.Second
 	// lingerTime is how long the previous owner keeps an address, because a cloud applies a change after confirming it.
@@ -42,7 +42,7 @@ func (a *address) pending() bool {
 // claimWithDriver takes a free address for which this node is the best owner.
 func (e *Elector) claimWithDriver(a *address, now time.Time) {
 	delay := claimDelay
-	if len(e.peers) == 0 {
+	if len(e.peers) == 0 && a.term == 0 {
 		delay = firstClaimDelay
 	}
 	for _, p := range e.peers {
