@@ -20,8 +20,7 @@ and cluster changes.
 With --follow, keep printing new events, also after an upgrade or a restart of weir. With -o json,
 each event is then one line.`,
 		Example: `  weir events
-  weir events --service orders --kind backend-down,ejected
-  weir events --follow --kind cluster -o json`,
+  weir events --service orders --kind backend-down,ejected`,
 	}, func(ctx context.Context, c *admin.Client) ([]admin.Event, error) {
 		events, err := c.Events(ctx, filter)
 		slices.Reverse(events)
