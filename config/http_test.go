@@ -112,7 +112,7 @@ http:
 			`5:52: http.services.b.loadBalancer.healthCheck.mode: unknown value "grcp" (did you mean "grpc"?)`,
 			`6:64: http.services.c.loadBalancer.healthCheck.path: has no effect for type grpc (only for type http, patroni, tftp)`,
 			`6:85: http.services.c.loadBalancer.healthCheck.followRedirects: has no effect for type grpc (only for type http)`,
-			`7:52: http.services.d.loadBalancer.healthCheck.type: redis does not fit a HTTP service (one of http, grpc, tcp, tls)`,
+			`7:52: http.services.d.loadBalancer.healthCheck.type: redis does not fit a HTTP service (one of http, grpc, tcp, tls, command)`,
 			`8:52: http.services.e.loadBalancer.healthCheck.send: has no effect for type http (only for type tcp, tls, udp)`,
 			`8:63: http.services.e.loadBalancer.healthCheck.status: 600 is above the maximum of 599`,
 		}},

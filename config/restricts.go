@@ -33,6 +33,8 @@ func (r *restrictions) router(at string, w *writtenRouter) bool {
 	switch {
 	case w.unknownKey, r.defaultTLS && protocol != "udp", protocol == "http" && w.service == "" && r.namedAsParent[name]:
 		return true
+	case protocol == "tcp" && slices.ContainsFunc(w.rules, postgresMatcher.MatchString):
+		return true // it may keep a user away from the servers of a broader router
 	case w.tls != nil && !onlyKeys(w.tls, "certResolver", "domains", "passthrough"):
 		return true
 	case slices.ContainsFunc(w.parents, func(parent string) bool { return r.asWritten("http.routers", r.parentName(at, parent)) == nil }):

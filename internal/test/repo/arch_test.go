@@ -100,6 +100,8 @@ var mayImport = map[string][]string{
 	"internal/file/symlink":             {},
 	"internal/network/transparent":      {},
 	"internal/network/vip":              {},
+	"internal/network/vip/driver":       {},
+	"internal/network/vip/track":        {"internal/network/vip"},
 	"internal/test/weirtest":            {},
 	"internal/test/clustertest":         {},
 	"internal/test/containertest":       {"internal/test/weirtest"},
@@ -139,7 +141,8 @@ var serverParts = []struct{ name, imports string }{
 		internal/provider/store/zookeeper internal/aws internal/provider/consul/agent internal/provider/ecs`},
 	{"certs", "admin cluster config internal/acme"},
 	{"kernel", "admin config l4 l4/flow upstream internal/network/nat internal/telemetry/accesslog internal/telemetry/connlist"},
-	{"announce", "admin cluster config upstream internal/eventloop internal/network/bgp internal/network/vip"},
+	{"announce", `admin cluster config upstream internal/aws internal/eventloop internal/network/bgp internal/network/vip
+		internal/network/vip/driver internal/network/vip/track`},
 	{"status", "admin config l4 l4/flow l7/exchange upstream internal/rule internal/telemetry/accesslog internal/telemetry/connlist"},
 	{"operator", "admin cluster health upstream"},
 	{"history", "admin cluster config"},
@@ -163,7 +166,7 @@ func init() {
 }
 
 // utilities are packages that import nothing of weir, and that every package may import.
-var utilities = []string{"internal/backoff", "internal/file/statefile", "internal/file/textfile", "internal/httpclient", "internal/memory", "internal/panics"}
+var utilities = []string{"internal/backoff", "internal/command", "internal/file/statefile", "internal/file/textfile", "internal/httpclient", "internal/memory", "internal/panics"}
 
 // testsMayImport lists further packages that tests may import: those of all packages ("*") and of some.
 var testsMayImport = map[string][]string{
@@ -214,6 +217,7 @@ var owners = map[string][]string{
 	"github.com/docker/...":             {"internal/provider/docker"},
 	"github.com/aws/...":                {"internal/aws", "internal/acme/dns", "internal/provider/ecs"},
 	"github.com/hashicorp/consul/...":   {"internal/provider/consul/agent"},
+	"github.com/hetznercloud/...":       {"internal/network/vip/driver"},
 	"go.etcd.io/...":                    {"internal/provider/store/etcd"},
 	"k8s.io/...":                        {"internal/provider/kubernetes"},
 	"github.com/spf13/cobra":            {"cmd/weir"},

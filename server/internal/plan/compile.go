@@ -61,6 +61,7 @@ func Compile(custom *CustomMiddlewares, cfg *config.Config, files Files) (*Plan,
 	if cfg.Cluster != nil {
 		p.Start.Cluster = c.cluster(cfg.Cluster)
 		p.VirtualIPs, p.Witnesses = c.virtualIPs(), parseAddrs(cfg.Cluster.Witness...)
+		p.AddressConfigs = cfg.Cluster.Addresses
 	}
 	p.Tracing = c.tracing()
 	if len(c.problems) > 0 {

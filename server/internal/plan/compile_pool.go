@@ -22,7 +22,7 @@ func (c *compiler) tcpPool(at string, l *config.LoadBalancer) *Pool {
 		ProxyProtocol: proxyVersion(t.ProxyProtocol), KeepPort: l.KeepPort, MySQL: l.SpeaksMySQL(),
 	}}
 	c.fillPool(p, at, l.Servers, l.Discovery, l.HealthCheck)
-	if p.Check.Role() != "" && p.Check.Kind != "patroni" {
+	if p.Check.Role() != "" && p.Check.Kind != "patroni" || p.Check != nil && p.Check.Params.Query.Text != "" {
 		p.Check.tls = p.TLS // the check logs in like a client
 	}
 	return p

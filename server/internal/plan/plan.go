@@ -52,6 +52,8 @@ type Plan struct {
 	Warnings     []string         // valid settings that are probably mistakes
 	Missing      []config.Missing // objects that the files refer to and that no provider has defined yet
 
+	AddressConfigs []config.ClusterAddress // the drivers and conditions of VirtualIPs, in the same order
+
 	origin patchOrigin // zero unless Patch has made the plan
 }
 

@@ -41,6 +41,7 @@ type Pool struct {
 	lastHold *Hold // immutable; &noHold if no command has held the service
 
 	rebalancing rebalancing
+	agents      agents
 
 	inGrace    []*Backend  // backends that are down but keep their sessions; see reviewGrace
 	graceTimer *time.Timer // nil unless reviewGrace is scheduled
@@ -174,6 +175,7 @@ func (t *Topology) fill(p *Pool, want *plan.Pool, endpoints []upstream.Endpoint,
 	renamed := false
 	endpoints = slices.Clone(endpoints)
 	t.overrideWeights(endpoints, func(int) string { return p.live.Service() })
+	p.agents.prepare(want.Check, endpoints)
 	for _, e := range endpoints {
 		b := known[e.Addr]
 		delete(known, e.Addr)
@@ -187,11 +189,13 @@ func (t *Topology) fill(p *Pool, want *plan.Pool, endpoints []upstream.Endpoint,
 				b = t.newBackend(p.service, e, now)
 			}
 		}
+		agent := p.agents.adjust(b, &e)
 		if old := b.live.Endpoint(); old != e {
 			b.live.SetEndpoint(e)
 			renamed = renamed || old.Host != e.Host
 		}
-		if drained := t.overrides.Order(p.live.Service(), e.Addr).Drained; b.live.Draining() != drained {
+		drained := agent.Maintenance || t.overrides.Order(p.live.Service(), e.Addr).Drained
+		if b.live.Draining() != drained {
 			b.live.SetDraining(drained, now)
 		}
 		backends = append(backends, b)
