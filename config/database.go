@@ -80,7 +80,7 @@ func (s *TCPService) checkMySQL(c *checker, at, name string) {
 
 // sticks reports whether a client's address decides which server it gets.
 func (l *LoadBalancer) sticks() bool {
-	return (l.Strategy == "hrw" || l.Strategy == "maglev") && l.HashKey == "sourceIP"
+	return (l.Strategy == "hrw" || l.Strategy == "maglev" || l.StickTable != "") && l.HashKey == "sourceIP"
 }
 
 // spreads reports whether several servers of a load balancer can get connections at
