@@ -1,6 +1,7 @@
 package nat
 
 import (
+	"errors"
 	"net"
 	"net/netip"
 	"slices"
@@ -35,53 +36,67 @@ type dsrDispatch struct {
 
 type rangeDispatch struct {
 	portRange
-	to *expr.Verdict
+	network string
+	to      *expr.Verdict
 }
 
-// addDSRRules implements direct server return. The rules duplicate each datagram to a server and drop the original,
+// addDSRRules implements direct server return. The rules duplicate each packet to a server and drop the original,
 // because dup needs no route for the destination, which is a local address. ICMP errors about replies go to the server
 // that sent the reply. The table must be of the family ip or ip6, because inet does not support dup.
 func (b *batch) addDSRRules(f family, icmp icmpLayout, services []Service) error {
-	var datagrams, icmpErrors dsrDispatch
-	hasTable := false
+	var to dsrDispatches
 	for _, s := range services {
-		targets := f.targets(s.Targets)
-		if !s.Direct || len(targets) == 0 || len(s.Addrs) == 0 {
+		if !s.Direct || len(s.Addrs) == 0 || len(f.targets(s.Targets)) == 0 && !s.hasDSRMaps(f) {
 			continue
 		}
-		if !hasTable {
-			hasTable = true
-			b.conn.AddTable(b.table)
+		b.conn.AddTable(b.table)
+		add := b.addDSRDatagrams
+		if s.Network == "tcp" {
+			add = b.addDSRConnections
 		}
-		slots, n, err := b.dsrSlots(s, f, targets)
-		if err != nil {
+		if err := add(f, icmp, s, &to); err != nil {
 			return err
 		}
-		byClient := loadHashedSlot(s.dsrHash(), f, n, expr.PayloadBaseNetworkHeader, f.source, 0)
-		byQuote := loadHashedSlot(s.dsrHash(), f, n, expr.PayloadBaseTransportHeader, icmp.dest, icmp.port+2)
-		datagrams.add(f, s, b.dupChain("to_"+encode(s.Name), slots, byClient))
-		icmpErrors.add(f, s, b.dupChain("about_"+encode(s.Name), slots, byQuote))
 	}
-	if !hasTable {
-		return nil
-	}
-	hook := b.filterChainAt("arriving", nftables.ChainHookPrerouting, beforeConntrack)
-	load := []expr.Any{f.loadDest()}
-	if err := b.dispatch(hook, load, f.words(), "services", f.addr, datagrams.elements); err != nil {
-		return err
-	}
-	for _, r := range datagrams.ranges {
-		b.dispatchRanges(hook, f.matchDest(r.addr), [][]expr.Any{append(r.match("udp", 2), r.to)})
-	}
-	return b.dispatchICMP(hook, f, icmp, icmpErrors)
+	return errors.Join(b.dispatchDSR("arriving", beforeConntrack, f, to.packets, to.icmpErrors),
+		b.dispatchDSR("tracked", afterConntrack, f, to.strays, to.strayErrors))
 }
 
-// dupChain adds a chain that sends a packet to the server of the slot that load selects, and returns a goto to it.
-func (b *batch) dupChain(name string, slots *nftables.Set, load []expr.Any) *expr.Verdict {
-	chain := b.conn.AddChain(&nftables.Chain{Name: name, Table: b.table})
-	b.rule(chain, []expr.Any{&expr.Counter{}}, load, lookUp(slots), []expr.Any{&expr.Dup{RegAddr: reg0}},
-		verdict(expr.VerdictDrop))
-	return &expr.Verdict{Kind: expr.VerdictGoto, Chain: chain.Name}
+// dsrDispatches has the chains of all services. Strays are TCP packets whose connection is in no map.
+type dsrDispatches struct{ packets, icmpErrors, strays, strayErrors dsrDispatch }
+
+func (b *batch) addDSRDatagrams(f family, icmp icmpLayout, s Service, to *dsrDispatches) error {
+	byClient, byQuote, err := b.dsrSlots(s, f, icmp, f.addr, func(t Target) []byte { return t.Addr.Addr().AsSlice() })
+	count := []expr.Any{&expr.Counter{}}
+	b.rule(b.dsrChain("to_", f, s, &to.packets), count, byClient, sendToServer())
+	b.rule(b.dsrChain("about_", f, s, &to.icmpErrors), count, byQuote, sendToServer())
+	return err
+}
+
+// sendToServer sends a packet to the address in reg0.
+func sendToServer() []expr.Any {
+	return append([]expr.Any{&expr.Dup{RegAddr: reg0}}, verdict(expr.VerdictDrop)...)
+}
+
+// dsrChain adds a chain for a service, and makes d lead to it.
+func (b *batch) dsrChain(prefix string, f family, s Service, d *dsrDispatch) *nftables.Chain {
+	chain := b.conn.AddChain(&nftables.Chain{Name: prefix + encode(s.Name), Table: b.table})
+	d.add(f, s, &expr.Verdict{Kind: expr.VerdictGoto, Chain: chain.Name})
+	return chain
+}
+
+func (b *batch) dispatchDSR(name string, at nftables.ChainPriority, f family, packets, icmpErrors dsrDispatch) error {
+	if len(packets.elements)+len(packets.ranges) == 0 {
+		return nil
+	}
+	hook, load := b.filterChainAt(name, nftables.ChainHookPrerouting, at), []expr.Any{f.loadDest()}
+	if err := b.dispatch(hook, load, f.words(), name+"_services", f.addr, packets.elements); err != nil {
+		return err
+	}
+	for _, r := range packets.ranges {
+		b.dispatchRanges(hook, f.matchDest(r.addr), [][]expr.Any{append(r.match(r.network, 2), r.to)})
+	}
+	return b.dispatchICMP(hook, f, icmpLayouts[f.index()], icmpErrors)
 }
 
 func (d *dsrDispatch) add(f family, s Service, to *expr.Verdict) {
@@ -93,28 +108,34 @@ func (d *dsrDispatch) add(f family, s Service, to *expr.Verdict) {
 	}
 	for _, r := range long {
 		if f.has(r.addr) {
-			d.ranges = append(d.ranges, rangeDispatch{r, to})
+			d.ranges = append(d.ranges, rangeDispatch{r, s.Network, to})
 		}
 	}
 }
 
-func (b *batch) dsrSlots(s Service, f family, targets []Target) (set *nftables.Set, n uint32, err error) {
-	set = &nftables.Set{
+// dsrSlots returns expressions that hash a packet, or the packet in an ICMP error, and load the value of its target.
+func (b *batch) dsrSlots(s Service, f family, icmp icmpLayout, kind nftables.SetDatatype, value func(Target) []byte) (
+	byClient, byQuote []expr.Any, err error) {
+	targets := f.targets(s.Targets)
+	set := &nftables.Set{
 		Table: b.table, Name: "slots_" + encode(s.Name), IsMap: true, KeyType: nftables.TypeInteger,
-		KeyByteOrder: binaryutil.NativeEndian, DataType: f.addr,
+		KeyByteOrder: binaryutil.NativeEndian, DataType: kind,
 	}
 	chosen := slotsOf(targets, s.dsrHash())
 	elements := make([]nftables.SetElement, len(chosen))
 	for slot, i := range chosen {
-		elements[slot] = nftables.SetElement{Key: native32(uint32(slot)), Val: targets[i].Addr.Addr().AsSlice()}
+		elements[slot] = nftables.SetElement{Key: native32(uint32(slot)), Val: value(targets[i])}
 	}
-	return set, uint32(len(chosen)), b.addSet(set, elements)
+	n, err := uint32(len(chosen)), b.addSet(set, elements)
+	byClient = loadHashedSlot(s.dsrHash(), f, n, expr.PayloadBaseNetworkHeader, f.source, 0)
+	byQuote = loadHashedSlot(s.dsrHash(), f, n, expr.PayloadBaseTransportHeader, icmp.dest, icmp.port+2)
+	return append(byClient, lookUp(set)...), append(byQuote, lookUp(set)...), err
 }
 
 // dispatchICMP adds rules that find the service of the datagram that an ICMP error quotes.
 func (b *batch) dispatchICMP(from *nftables.Chain, f family, icmp icmpLayout, d dsrDispatch) error {
 	set := &nftables.Set{
-		Table: b.table, Name: "senders", IsMap: true, Concatenation: true,
+		Table: b.table, Name: from.Name + "_senders", IsMap: true, Concatenation: true,
 		KeyType: concatType(f.addr, protocolType, portType), DataType: nftables.TypeVerdict,
 	}
 	if err := b.addSet(set, d.elements); err != nil {
@@ -129,7 +150,7 @@ func (b *batch) dispatchICMP(from *nftables.Chain, f family, icmp icmpLayout, d 
 		})
 		for _, r := range d.ranges {
 			b.rule(from, quotedSource, []expr.Any{&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: r.addr.AsSlice()}},
-				equals(loadL4(reg0, icmp.protocol, 1), unix.IPPROTO_UDP),
+				equals(loadL4(reg0, icmp.protocol, 1), protocolOf(r.network)),
 				[]expr.Any{loadL4(reg0, icmp.port, 2), r.contains(), r.to})
 		}
 	}

@@ -138,7 +138,7 @@ func (b *batch) addFailoverRanges(postrouting *nftables.Chain, s Service, f fami
 // trackBypassed exempts connections that clients open directly to a server whose replies are routed through this host.
 // Their SYN-ACK distinguishes them from connections that have failed over.
 func (b *batch) trackBypassed(postrouting *nftables.Chain, f family, services []Service) error {
-	floating := func(s Service) bool { return s.Floating && s.KeepClient && s.Network == "tcp" }
+	floating := func(s Service) bool { return s.Floating && s.KeepClient && s.Network == "tcp" && !s.Direct }
 	servers := serverAddrs(f, services, floating)
 	if len(servers) == 0 {
 		return nil

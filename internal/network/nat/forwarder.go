@@ -469,6 +469,7 @@ func (f *Forwarder) endFlows(servers []server) error {
 	}
 	defer conn.Close()
 	errs, numbers := []error{f.queueResets(servers)}, make(map[uint32]bool)
+	errs = append(errs, forgetDSRConnections(f.table, f.loaded, servers, f.marks))
 	defer f.pins.dropServers(numbers)
 	for _, s := range servers {
 		if n, ok := f.marks.numbers[s]; ok {
@@ -517,6 +518,7 @@ func (f *Forwarder) Remove() error {
 		return nil
 	}
 	f.adoptMarks()
+	f.loaded = nil
 	err := errors.Join(removeTable(f.table), f.endFlows(slices.Collect(maps.Keys(f.marks.numbers))))
 	f.sendResets(shutdownResetTime)
 	for end := time.Now().Add(time.Second); f.flows.hasFlows() && time.Now().Before(end); { // wait for final events

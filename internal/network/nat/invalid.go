@@ -13,7 +13,7 @@ import (
 func (b *batch) dropInvalid(services []Service) error {
 	var ports [2][]portRange // source ports of servers, and destination ports of entrypoints
 	for _, s := range services {
-		if s.Network != "tcp" {
+		if s.Network != "tcp" || s.Direct {
 			continue
 		}
 		for _, t := range s.Targets {
@@ -73,7 +73,7 @@ func isInvalidTCP() []expr.Any {
 // dropForwardedInvalid drops invalid packets from servers that see client addresses; no other servers send to clients.
 // It passes a SYN-ACK, which may be the first packet seen of a connection whose client bypassed this host.
 func (b *batch) dropForwardedInvalid(f family, services []Service) error {
-	addrs := serverAddrs(f, services, func(s Service) bool { return s.KeepClient && s.Network == "tcp" })
+	addrs := serverAddrs(f, services, func(s Service) bool { return s.KeepClient && s.Network == "tcp" && !s.Direct })
 	if len(addrs) == 0 {
 		return nil
 	}

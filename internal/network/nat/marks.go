@@ -130,7 +130,7 @@ func (b *batch) saveInactiveMarks(services []Service) error {
 	targets := make(map[server]bool)
 	for _, s := range services {
 		for _, t := range s.Targets {
-			targets[server{encode(s.Name), t.Addr}] = true
+			targets[server{encode(s.Name), t.Addr}] = !s.Direct // this table has no other map with their marks
 		}
 	}
 	for _, f := range families {

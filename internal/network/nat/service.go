@@ -40,8 +40,8 @@ type Service struct {
 
 	blocked [2]bool // by family: the firewall drops new flows, so the process relays them
 
-	// Direct selects direct server return: datagrams are sent unchanged to servers that also have the service's address
-	// and reply directly to clients. The kernel tracks no flows. A Hash of Random means SourcePort.
+	// Direct selects direct server return: packets are sent unchanged to servers that also have the service's address
+	// and reply directly to clients. Conntrack has no flows. A Hash of Random means SourcePort.
 	Direct bool
 }
 

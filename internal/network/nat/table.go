@@ -125,10 +125,9 @@ func replaceTable(name string, services []Service, m *marks, from sources) error
 	}
 	for i, f := range families {
 		single := &batch{conn: conn, table: f.table(name), marks: m}
-		conn.AddTable(single.table)
-		conn.DelTable(single.table)
 		icmp := icmpLayouts[i]
-		err := errors.Join(single.addDSRRules(f, icmp, services), single.countRefusals(f, icmp, services))
+		err := errors.Join(single.clearTable(f, services), single.addDSRRules(f, icmp, services),
+			single.countRefusals(f, icmp, services))
 		if err != nil {
 			return err
 		}

@@ -1,0 +1,213 @@
+package nat
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/google/nftables"
+	"github.com/google/nftables/binaryutil"
+	"github.com/google/nftables/expr"
+	"golang.org/x/sys/unix"
+)
+
+// Conntrack cannot follow a TCP connection whose replies bypass this host. Instead, the rules of direct server return
+// keep each connection's server in one of three maps, by what the client has sent. A connection that is in no map, for
+// example after a failover or if a map is full, gets the server that the hash selects.
+const (
+	dsrOpening = iota // a SYN; a flood fills only this map
+	dsrOpen
+	dsrClosing // a FIN or a reset
+)
+
+// dsrStages has the name and the idle timeout of each map.
+var dsrStages = [...]struct {
+	prefix  string
+	timeout time.Duration
+}{
+	dsrOpening: {"opening_", 30 * time.Second},
+	dsrOpen:    {"open_", 3 * time.Hour}, // TCP keep-alive starts after two hours by default
+	dsrClosing: {"closing_", 2 * time.Minute},
+}
+
+const (
+	maxDSRConnections = 1 << 20 // in each map
+	afterConntrack    = -190    // a hook priority
+	dynsetDelete      = 2       // NFT_DYNSET_OP_DELETE
+)
+
+func (s Service) hasDSRMaps(f family) bool {
+	return s.Direct && s.Network == "tcp" && len(s.Addrs) > 0 && f.has(s.Addrs[0].Addr())
+}
+
+// dsrMaps returns a service's maps from the client's address and both ports to the server's mark.
+func dsrMaps(t *nftables.Table, f family, s Service) (all []*nftables.Set) {
+	for _, stage := range dsrStages {
+		all = append(all, &nftables.Set{
+			Table: t, Name: stage.prefix + encode(s.Name), IsMap: true, Dynamic: true, Size: maxDSRConnections,
+			HasTimeout: true, Timeout: stage.timeout, KeyType: concatType(f.addr, portType, portType),
+			DataType: nftables.TypeMark,
+		})
+	}
+	return all
+}
+
+// clearTable deletes the table of a family, or everything in it except the connections of direct server return.
+func (b *batch) clearTable(f family, services []Service) error {
+	keep := make(map[string]bool)
+	for _, s := range services {
+		if s.hasDSRMaps(f) {
+			for _, m := range dsrMaps(b.table, f, s) {
+				keep[m.Name] = true
+			}
+		}
+	}
+	if b.conn.AddTable(b.table); len(keep) == 0 {
+		b.conn.DelTable(b.table)
+		return nil
+	}
+	chains, err := b.conn.ListChainsOfTableFamily(b.table.Family)
+	chains = slices.DeleteFunc(chains, func(c *nftables.Chain) bool { return c.Table.Name != b.table.Name })
+	if len(chains) == 0 {
+		return err
+	}
+	sets, err := b.conn.GetSets(b.table)
+	b.conn.FlushTable(b.table)
+	for _, set := range sets {
+		if !keep[set.Name] {
+			b.conn.DelSet(set)
+		}
+	}
+	for _, chain := range chains {
+		b.conn.DelChain(chain)
+	}
+	return err
+}
+
+// dsrRules builds the parts of a TCP service's rules. The parts pass the server in the packet mark, because nft(8)
+// cannot list a rule that copies a register from one map to another.
+type dsrRules struct {
+	maps []*nftables.Set
+	key  []expr.Any
+}
+
+func setPacketMark(load ...[]expr.Any) []expr.Any {
+	return append(slices.Concat(load...), &expr.Meta{Key: expr.MetaKeyMARK, Register: reg0, SourceRegister: true})
+}
+
+func clearPacketMark() []expr.Any {
+	return setPacketMark([]expr.Any{&expr.Immediate{Register: reg0, Data: native32(0)}})
+}
+
+func (r dsrRules) in(stage int) []expr.Any { return setPacketMark(r.key, lookUp(r.maps[stage])) }
+func (r dsrRules) store(stage int) []expr.Any {
+	return r.change(unix.NFT_DYNSET_OP_UPDATE, r.maps[stage])
+}
+func (r dsrRules) remove(stage int) []expr.Any { return r.change(dynsetDelete, r.maps[stage]) }
+
+func (r dsrRules) change(operation uint32, m *nftables.Set) []expr.Any {
+	const afterKey = reg0 + 8
+	return append(slices.Clone(r.key), &expr.Meta{Key: expr.MetaKeyMARK, Register: afterKey},
+		&expr.Dynset{Operation: operation, SrcRegKey: reg0, SrcRegData: afterKey, SetName: m.Name, SetID: m.ID})
+}
+
+// dsrServers returns expressions that send a packet to the server in its mark, which may be draining.
+func (b *batch) dsrServers(f family, s Service) ([]expr.Any, error) {
+	var elements []nftables.SetElement
+	for known, n := range b.marks.numbers {
+		if ip := known.addr.Addr(); known.service == encode(s.Name) && f.has(ip) {
+			chain := b.conn.AddChain(&nftables.Chain{Name: fmt.Sprint("server_", n), Table: b.table})
+			b.rule(chain, clearPacketMark(), []expr.Any{&expr.Immediate{Register: reg0, Data: ip.AsSlice()}},
+				sendToServer())
+			to := &expr.Verdict{Kind: expr.VerdictGoto, Chain: chain.Name}
+			elements = append(elements, nftables.SetElement{Key: native32(markOwner | n), VerdictData: to})
+		}
+	}
+	set := &nftables.Set{
+		Table: b.table, Name: "servers_" + encode(s.Name), IsMap: true, KeyType: nftables.TypeMark,
+		KeyByteOrder: binaryutil.NativeEndian, DataType: nftables.TypeVerdict,
+	}
+	err := b.addSet(set, elements)
+	return []expr.Any{
+		&expr.Meta{Key: expr.MetaKeyMARK, Register: reg0},
+		&expr.Lookup{SourceRegister: reg0, IsDestRegSet: true, SetName: set.Name, SetID: set.ID},
+	}, err
+}
+
+// addDSRConnections adds the chains of a TCP service. Without targets, only open connections continue, and new
+// connections reach the relay.
+func (b *batch) addDSRConnections(f family, icmp icmpLayout, s Service, to *dsrDispatches) error {
+	port := reg0 + f.words()
+	r := dsrRules{dsrMaps(b.table, f, s), []expr.Any{f.loadSource(), loadL4(port, 0, 2), loadL4(port+1, 2, 2)}}
+	quoted := dsrRules{r.maps, []expr.Any{
+		loadL4(reg0, icmp.dest, f.addrBytes), loadL4(port, icmp.port+2, 2), loadL4(port+1, icmp.port, 2),
+	}}
+	send, err := b.dsrServers(f, s)
+	opening := b.conn.AddChain(&nftables.Chain{Name: "new_" + encode(s.Name), Table: b.table})
+	known, about := b.dsrChain("to_", f, s, &to.packets), b.dsrChain("about_", f, s, &to.icmpErrors)
+	for stage, m := range r.maps {
+		err = errors.Join(err, b.addSet(m, nil))
+		b.rule(opening, r.in(stage), r.remove(stage), clearPacketMark()) // an earlier connection with the same ports
+		b.rule(about, quoted.in(stage), send)
+	}
+	local := equals(&expr.Meta{Key: expr.MetaKeyIIF, Register: reg0}, native32(loopbackIndex)...)
+	continues, accept := hasFlags(tcpFIN|tcpRST, 0), verdict(expr.VerdictAccept)
+	b.rule(known, local, accept)
+	b.rule(known, isSYN(), goTo(opening))
+	b.rule(known, continues, r.in(dsrOpen), r.store(dsrOpen), send)
+	b.rule(known, r.in(dsrOpen), r.store(dsrClosing), r.remove(dsrOpen), send)
+	b.rule(known, r.in(dsrOpen), r.remove(dsrOpen), send) // the other map is full
+	b.rule(known, r.in(dsrClosing), r.store(dsrClosing), send)
+	b.rule(known, continues, r.in(dsrOpening), r.store(dsrOpen), r.remove(dsrOpening), send)
+	b.rule(known, r.in(dsrOpening), send)
+	if err != nil || len(f.targets(s.Targets)) == 0 {
+		return err
+	}
+	byClient, byQuote, err := b.dsrSlots(s, f, icmp, nftables.TypeMark, func(t Target) []byte {
+		return native32(b.marks.of(server{encode(s.Name), t.Addr}))
+	})
+	b.rule(opening, setPacketMark(byClient), r.store(dsrOpening))
+	b.rule(opening, send)
+
+	const seenReply = 1 << 1 // IPS_SEEN_REPLY; only relayed connections have replies on this host
+	stray, aboutStray := b.dsrChain("stray_", f, s, &to.strays), b.dsrChain("quoted_", f, s, &to.strayErrors)
+	b.rule(stray, local, accept)
+	b.rule(stray, hasStatus(seenReply), accept)
+	b.rule(stray, setPacketMark(byClient), continues, r.store(dsrOpen))
+	b.rule(stray, send)
+	b.rule(aboutStray, hasStatus(seenReply), accept)
+	b.rule(aboutStray, setPacketMark(byQuote), send)
+	return err
+}
+
+// forgetDSRConnections removes the connections of servers from the maps. Their next packets reach another server or
+// this host, which resets them.
+func forgetDSRConnections(table string, services []Service, servers []server, m *marks) error {
+	var errs []error
+	for _, s := range services {
+		for _, gone := range servers {
+			if f := familyOf(gone.addr.Addr()); s.hasDSRMaps(f) && gone.service == encode(s.Name) {
+				for _, set := range dsrMaps(f.table(table), f, s) {
+					errs = append(errs, deleteByValue(set, native32(markOwner|m.numbers[gone])))
+				}
+			}
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func deleteByValue(m *nftables.Set, value []byte) error {
+	conn, err := dialNftables()
+	if err != nil {
+		return err
+	}
+	all, err := conn.GetSetElements(m)
+	all = slices.DeleteFunc(all, func(e nftables.SetElement) bool { return !bytes.Equal(e.Val, value) })
+	for chunk := range slices.Chunk(all, maxElements) {
+		// Adding them first keeps the transaction from failing if a connection has just ended.
+		err = errors.Join(err, conn.SetAddElements(m, chunk), conn.SetDeleteElements(m, chunk), conn.Flush())
+	}
+	return err
+}
