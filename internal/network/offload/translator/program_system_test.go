@@ -1,0 +1,177 @@
+//go:build system
+
+package translator
+
+import (
+	"bytes"
+	"math/rand/v2"
+	"net/netip"
+	"runtime"
+	"testing"
+	"unsafe"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/test/random"
+)
+
+// open loads the program with the fewest capabilities, for which the verifier is strictest. It attaches nothing.
+func open(t *testing.T) *Translator {
+	t.Helper()
+	runtime.LockOSThread() // the thread ends with the test
+	const low, high = 1 << unix.CAP_NET_ADMIN, 1 << (unix.CAP_BPF - 32)
+	sets := [2]unix.CapUserData{{Effective: low, Permitted: low}, {Effective: high, Permitted: high}}
+	if err := unix.Capset(&unix.CapUserHeader{Version: unix.LINUX_CAPABILITY_VERSION_3}, &sets[0]); err != nil {
+		t.Fatal(err)
+	}
+	tr, err := Open("", 4)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(tr.Close)
+	return tr
+}
+
+// run runs the program on an IP packet.
+func run(t *testing.T, tr *Translator, packet []byte) (verdict int32, out []byte) {
+	t.Helper()
+	etherType := map[byte]uint16{4: unix.ETH_P_IP, 6: unix.ETH_P_IPV6}[packet[0]>>4]
+	result, out, err := tr.program.Test(append(be.AppendUint16(make([]byte, 12), etherType), packet...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return int32(result), out[ethernetLen:]
+}
+
+func oneOf[T any](r *rand.Rand, all ...T) T { return all[r.IntN(len(all))] }
+
+func randomBytes(r *rand.Rand, n int) []byte {
+	b := make([]byte, n)
+	for i := range b {
+		b[i] = byte(r.Uint32())
+	}
+	return b
+}
+
+func memoryOf(f *Flow) []byte { return unsafe.Slice((*byte)(unsafe.Pointer(f)), unsafe.Sizeof(*f)) }
+
+const testSlot, testOwner = 3, 77
+
+func randomFlow(r *rand.Rand, tr *Translator, state uint32) *Flow {
+	tr.Unindex(testSlot)
+	f, addrLen := &tr.Flows[testSlot], oneOf(r, 4, 16)
+	addr := func() netip.AddrPort {
+		ip, _ := netip.AddrFromSlice(randomBytes(r, addrLen))
+		return netip.AddrPortFrom(ip, uint16(r.Uint32()))
+	}
+	*f = Flow{}
+	f.State.Store(state)
+	f.Owner.Store(testOwner)
+	for side := range f.Peers {
+		p := &f.Peers[side]
+		p.Key, p.SeqBase, p.AckBase = KeyOf(addr(), addr()), r.Uint32(), r.Uint32()
+		p.ScaleFrom, p.ScaleTo, p.StripECN = uint8(r.IntN(15)), uint8(r.IntN(15)), r.IntN(4) == 0
+		p.StampShift.Store(r.Uint32())
+		p.Sent.Store(oneOf[uint64](r, 0, 0, 1<<31-50, 1<<32-50, 1<<40))
+		f.Peers[1-side].Acked.Store(p.Sent.Load())
+	}
+	tr.Index(testSlot)
+	return f
+}
+
+func randomSegment(r *rand.Rand, from, to *Peer) segment {
+	near := func(n uint64) uint32 {
+		return uint32(n) + oneOf(r, 0, 0, 0, 0, 0, r.Uint32N(5)-2, -r.Uint32N(4*windowSlack), r.Uint32())
+	}
+	s := segment{
+		key: from.Key, ttl: byte(r.Uint32()), ecn: byte(r.IntN(4)), window: uint16(r.Uint32()) >> r.IntN(16),
+		flags: oneOf(r, ACK, ACK, ACK, ACK|PSH, ACK|ECE|CWR, ACK|FIN, ACK|FIN, byte(r.Uint32())),
+		seq:   from.SeqBase + near(from.Sent.Load()), ack: from.AckBase + near(to.Sent.Load()),
+		payload: randomBytes(r, oneOf(r, 0, r.IntN(100))),
+	}
+	sackLen := oneOf(r, 8, 16, 24, 32, r.IntN(33))
+	options := [][]byte{
+		append([]byte{OptionTimestamp, 10}, randomBytes(r, 8)...),
+		append([]byte{OptionSACK, byte(2 + sackLen)}, randomBytes(r, sackLen)...),
+		{OptionNOP}, bytes.Repeat([]byte{OptionNOP}, r.IntN(31)), {99, 3, 0}, {oneOf[byte](r, 0, 5, 8), byte(r.IntN(5))},
+	}
+	for _, i := range r.Perm(len(options))[:r.IntN(len(options))] {
+		s.options = append(s.options, options[i]...)
+	}
+	s.options = append(s.options, 0, 0, 0)
+	s.options = s.options[:min(len(s.options)&^3, 40)]
+	return s
+}
+
+// TestProgramMatchesModel compares verdicts, packets, flows and notifications for random conversations.
+func TestProgramMatchesModel(t *testing.T) {
+	tr, r := open(t), random.New(t)
+	queue, err := tr.NewQueue(testOwner)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer queue.Close()
+	reached := make(map[uint32]int)
+	for range 3000 {
+		f, model := randomFlow(r, tr, oneOf[uint32](r, Pending, Active, Active)), new(Flow)
+		copy(memoryOf(model), memoryOf(f))
+		for range 20 {
+			side := r.Uint32N(2)
+			from, to := &model.Peers[side], &model.Peers[1-side]
+			s := randomSegment(r, from, to)
+			want := s.encode()
+			verdict, got := run(t, tr, want)
+			wantVerdict := step(model, side, s)
+			if wantVerdict == verdictRedirect {
+				want = translate(s, from, to).encode()
+			}
+			if verdict != wantVerdict || !bytes.Equal(got, want) || !bytes.Equal(memoryOf(f), memoryOf(model)) {
+				t.Fatalf("side %d sends %+v\ngot  %d %x\nwant %d %x\ngot  %+v\nwant %+v",
+					side, s, verdict, got, wantVerdict, want, f, model)
+			}
+		}
+		reached[f.State.Load()]++
+		if slot, ok := queue.Next(); ok != (f.State.Load() >= Closed) || ok && slot != testSlot {
+			t.Fatalf("in state %d, the queue returns %d, %t", f.State.Load(), slot, ok)
+		}
+	}
+	if min(reached[Canceled], reached[Active], reached[Closed], reached[Reset]) == 0 {
+		t.Errorf("some states were not reached: %v", reached)
+	}
+}
+
+// TestPacketTooBig checks that an error about a translated segment becomes an error about the original segment.
+func TestPacketTooBig(t *testing.T) {
+	tr, r := open(t), random.New(t)
+	for range 1000 {
+		f, side := randomFlow(r, tr, Active), r.IntN(2)
+		from, to := &f.Peers[side], &f.Peers[1-side]
+		s := randomSegment(r, from, to)
+		s.ttl, s.ecn = hopLimit, 0
+		verdict, got := run(t, tr, translate(s, from, to).tooBig())
+		if want := s.tooBig(); verdict != verdictRedirect || !bytes.Equal(got, want) {
+			t.Fatalf("verdict %d\ngot  %x\nwant %x", verdict, got, want)
+		}
+	}
+}
+
+// TestOtherConnections checks that their packets stay unchanged, even if truncated, and that Handshake follows them.
+func TestOtherConnections(t *testing.T) {
+	tr, r := open(t), random.New(t)
+	for range 1000 {
+		f := randomFlow(r, tr, Active)
+		syn := randomSegment(r, &f.Peers[Client], &f.Peers[Server])
+		syn.key.ports[0]++
+		syn.flags = SYN
+		data := segment{key: syn.key, flags: ACK, seq: syn.seq + 1, payload: make([]byte, 50)}
+		for _, packet := range [][]byte{syn.encode(), data.encode(), data.encode()[:40+r.IntN(30)], data.tooBig()} {
+			if verdict, got := run(t, tr, packet); verdict != verdictPass || !bytes.Equal(got, packet) {
+				t.Fatalf("verdict %d\ngot  %x\nwant %x", verdict, got, packet)
+			}
+		}
+		h, _ := tr.Handshake(&syn.key)
+		if uint32(h.Seen) != syn.seq+51 || !bytes.HasPrefix(h.Header[tcpLen:], syn.options) {
+			t.Fatalf("handshake %+v after %+v", h, syn)
+		}
+	}
+}
