@@ -96,14 +96,7 @@ func step(f *Flow, side uint32, s segment) int32 {
 }
 
 func (s segment) findOptions() (stamps, sack []byte) {
-	for kind, data := range Options(s.options) {
-		if kind == OptionTimestamp && len(data) == 8 {
-			stamps = data
-		} else if kind == OptionSACK {
-			sack = data
-		}
-	}
-	return stamps, sack
+	return FindOption(s.options, OptionTimestamp, 8), FindOption(s.options, OptionSACK, -1)
 }
 
 func progress(f *Flow, side uint32, s segment) {

@@ -50,8 +50,9 @@ func assemble(m *maps) asm.Instructions {
 	a.load(rPacket, r1)
 	a.jumpIf(packetType, asm.JNE, unix.PACKET_HOST, pass)
 	a.jumpIf(packetHasVLAN, asm.JNE, 0, pass) // the program runs again on the VLAN's interface
+	a.load(r0, 0)
 	for i := 0; i < frameSize; i += 8 {
-		a.store(onStack(0).plus(i).native(asm.DWord), 0)
+		a.emit(asm.StoreMem(asm.RFP, onStack(0).plus(i).offset, r0, asm.DWord))
 	}
 	a.emit(asm.HostTo(asm.BE, a.compute(r0, packetProtocol), asm.Half))
 	for _, v := range []ipVersion{ipv4, ipv6} {

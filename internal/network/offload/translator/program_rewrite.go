@@ -49,6 +49,12 @@ func (p program) findOptions(end string) {
 	next, kind := p.newLabel(), option.native(asm.Byte)
 	remaining := func() asm.Register { return p.compute(r1, headerLen, asm.Add, p.l4At, asm.Sub, cursor) }
 	p.store(cursor, p.l4At+tcpLen)
+	const usualStart = OptionNOP<<24 | OptionNOP<<16 | OptionTimestamp<<8 | 10
+	p.unless(oldL4.plus(tcpLen).network(asm.Word), asm.JNE, usualStart, func() { // saves three iterations
+		p.jumpIf(headerLen, asm.JLT, tcpLen+12, end)
+		p.store(stampsAt, p.l4At+tcpLen+2)
+		p.store(optionLen, 12)
+	})
 	p.load(rSpare, 0) // counts the options, which proves to the verifier that the loop ends
 	p.place(next)
 	p.jumpIf(p.compute(rSpare, rSpare, asm.Add, 1), asm.JGT, maxOptionsLen, end)

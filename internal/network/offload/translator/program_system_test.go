@@ -92,6 +92,7 @@ func randomSegment(r *rand.Rand, from, to *Peer) segment {
 	sackLen := oneOf(r, 8, 16, 24, 32, r.IntN(33))
 	options := [][]byte{
 		append([]byte{OptionTimestamp, 10}, randomBytes(r, 8)...),
+		append([]byte{OptionNOP, OptionNOP, OptionTimestamp, 10}, randomBytes(r, oneOf(r, 8, 8, 4))...),
 		append([]byte{OptionSACK, byte(2 + sackLen)}, randomBytes(r, sackLen)...),
 		{OptionNOP}, bytes.Repeat([]byte{OptionNOP}, r.IntN(31)), {99, 3, 0}, {oneOf[byte](r, 0, 5, 8), byte(r.IntN(5))},
 	}

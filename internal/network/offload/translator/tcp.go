@@ -1,20 +1,21 @@
 package translator
 
-import "iter"
-
-// Options yields the kind and the data of TCP options, up to the first malformed one.
-func Options(options []byte) iter.Seq2[byte, []byte] {
-	return func(yield func(byte, []byte) bool) {
-		for b := options; len(b) >= 2 && b[0] != OptionEnd; {
-			size := 1
-			if b[0] != OptionNOP {
-				if size = int(b[1]); size < 2 || size > len(b) || !yield(b[0], b[2:size]) {
-					return
-				}
+// FindOption returns the data of the last TCP option with a kind and a size, or nil. A negative size matches any size.
+// It stops at the first malformed option.
+func FindOption(options []byte, kind byte, size int) (data []byte) {
+	for b := options; len(b) >= 2 && b[0] != OptionEnd; {
+		n := 1
+		if b[0] != OptionNOP {
+			if n = int(b[1]); n < 2 || n > len(b) {
+				break
 			}
-			b = b[size:]
+			if b[0] == kind && (size < 0 || size == n-2) {
+				data = b[2:n]
+			}
 		}
+		b = b[n:]
 	}
+	return data
 }
 
 // Checksum returns the Internet checksum (RFC 1071).

@@ -1,0 +1,170 @@
+package offload
+
+import (
+	"errors"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/eventloop"
+	"github.com/weirlb/weir/internal/eventloop/freelist"
+	"github.com/weirlb/weir/internal/network/offload/translator"
+)
+
+// Handler gets exactly one call for a connection, on its event loop. The Conn must not be used after the call.
+type Handler interface {
+	// Ended is called when both sockets are closed. Moved is final.
+	Ended(eventloop.End)
+	// Released is like Ended, but another process continues the connection.
+	Released()
+	// Canceled returns the sockets for relaying. The server has been sent some of the client's bytes.
+	Canceled(sent int64)
+}
+
+// Conn is an offloaded connection. It takes the place of an eventloop.Relay.
+type Conn struct {
+	worker  *Worker
+	handler Handler
+	flow    *translator.Flow
+	slot    uint32
+	sockets [2]*eventloop.Conn
+	counted bool // in Worker.outcomes
+	parked  bool // the server's socket is open and has nothing to retransmit
+
+	timer         eventloop.Timer
+	idle          time.Duration
+	moved         int64 // at the last check
+	movedAt       time.Time
+	silence       [2]silence
+	routesVersion uint64
+}
+
+var relaySides = [2]eventloop.Side{client: eventloop.SideA, server: eventloop.SideB}
+
+func (w *Worker) newConn(slot uint32, a, b *eventloop.Conn, idle time.Duration, h Handler) *Conn {
+	c, now := freelist.Pop(&w.freeConns), time.Now()
+	*c = Conn{
+		worker: w, handler: h, flow: &w.engine.translator.Flows[slot], slot: slot, sockets: [2]*eventloop.Conn{a, b},
+		idle: idle, movedAt: now, routesVersion: w.engine.links.version.Load(),
+	}
+	c.silence[client].probeAt, c.silence[server].probeAt = now.Add(probeAfter), now.Add(probeAfter)
+	w.conns[slot] = c
+	w.loop.Arm(&c.timer, firstCheck, c)
+	return c
+}
+
+func (c *Conn) recycle() {
+	w := c.worker
+	w.loop.Disarm(&c.timer)
+	delete(w.conns, c.slot)
+	*c = Conn{}
+	freelist.Push(&w.freeConns, c)
+}
+
+func (c *Conn) count() {
+	if !c.counted {
+		c.counted = true
+		c.worker.outcomes[offloaded].Add(1)
+	}
+}
+
+// payload returns how many bytes a peer has sent since the offload, without retransmissions.
+func payload(p *translator.Peer) int64 {
+	if fin := p.Fin.Load(); fin != 0 {
+		return int64(fin - 1)
+	}
+	return int64(p.Sent.Load())
+}
+
+// Moved returns how many bytes went from the client to the server, and back.
+func (c *Conn) Moved() (in, out int64) {
+	return int64(c.flow.Preface) + payload(&c.flow.Peers[client]), payload(&c.flow.Peers[server])
+}
+
+// Settled reports whether no data is in flight.
+func (c *Conn) Settled() bool {
+	a, b := &c.flow.Peers[client], &c.flow.Peers[server]
+	return c.flow.State.Load() >= translator.Active && a.Acked.Load() >= b.Sent.Load() && b.Acked.Load() >= a.Sent.Load()
+}
+
+// Stop ends the connection. Both peers get a reset if reset is set or data is in flight, and otherwise a FIN.
+func (c *Conn) Stop(cause error, reset bool) {
+	if !c.endIfOver() {
+		c.abort(eventloop.End{Err: cause}, reset)
+	}
+}
+
+var errBypassed = errors.New("a packet of the offloaded connection has bypassed the BPF program")
+
+// Ready handles an event of a socket. An idle socket has none, unless it is destroyed, as when its virtual IP moves.
+func (c *Conn) Ready(conn *eventloop.Conn) {
+	s := socket{fd: conn.Descriptor()}
+	switch info := s.info(); {
+	case info.established() && conn.UnreadBytes() == 0, c.endIfOver():
+	case cancel(c.flow):
+		c.returnToRelay(earlyData)
+	case info.established():
+		c.abort(eventloop.End{Err: errBypassed}, true)
+	case conn == c.sockets[client]:
+		c.abort(eventloop.End{By: eventloop.SideA, Err: unix.ECONNABORTED}, true)
+	default:
+		c.abort(eventloop.End{By: eventloop.SideB, Err: unix.ECONNABORTED}, true)
+	}
+}
+
+// endIfOver ends the connection if its peers have closed or reset it, and reports whether they have.
+func (c *Conn) endIfOver() bool {
+	f := c.flow
+	switch state, by := f.State.Load(), f.EndedBy.Load(); state {
+	case translator.Closed:
+		c.closeSockets()
+		c.worker.kernel.untrack(f)
+		c.worker.linger(c.slot)
+		c.count()
+		c.handler.Ended(eventloop.End{By: relaySides[by]})
+		c.recycle()
+	case translator.Reset:
+		end := eventloop.End{By: relaySides[by], Both: f.Peers[1-by].Fin.Load() != 0}
+		if f.Peers[by].Fin.Load() == 0 { // otherwise the peer had closed, and was sent more data
+			end.Err = unix.ECONNRESET
+		}
+		c.abort(end, true) // the receiver may not have accepted the reset
+	default:
+		return false
+	}
+	return true
+}
+
+func (c *Conn) abort(end eventloop.End, reset bool) {
+	w, f := c.worker, c.flow
+	reset = cancel(f) || reset
+	w.engine.translator.Unindex(c.slot)
+	c.closeSockets()
+	if reset = reset || !c.Settled(); !reset {
+		w.kernel.untrack(f)
+		reset = !closeGracefully(f, client) || !closeGracefully(f, server)
+	}
+	if reset {
+		w.kernel.reset(f, client)
+		w.kernel.reset(f, server)
+		w.kernel.untrack(f)
+	}
+	c.count()
+	c.handler.Ended(end)
+	w.free(c.slot)
+	c.recycle()
+}
+
+// closeSockets sends nothing, because the sockets are in repair mode.
+func (c *Conn) closeSockets() {
+	for _, s := range c.sockets {
+		s.Close()
+	}
+}
+
+// watch makes a descriptor from restoreSocket the idle socket of a side.
+func (c *Conn) watch(side, fd int) {
+	if s := c.sockets[side]; fd >= 0 && s.Open(c.worker.loop, fd, c.flow.Peers[side].Key.Remote(), c) == nil {
+		s.Descriptor() // disables prefetching
+	}
+}

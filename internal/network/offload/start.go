@@ -1,0 +1,156 @@
+package offload
+
+import (
+	"cmp"
+	"net/netip"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/eventloop"
+	"github.com/weirlb/weir/internal/network/offload/translator"
+)
+
+// minMSS keeps a client from making weir ask a server for tiny segments.
+const minMSS = 536
+
+// Dial is like b.DialFrom, for the server of the client a. It asks the server for segments that fit the client's
+// connection, and avoids the ports of flows that have no socket because they are moving between processes.
+func (w *Worker) Dial(a, b *eventloop.Conn, from netip.Addr, to netip.AddrPort, h eventloop.DialHandler) error {
+	if !w.engine.usable() || !mayBeRemote(to.Addr()) {
+		return b.DialFrom(w.loop, from, to, h)
+	}
+	s := socket{fd: a.Descriptor()}
+	info := s.info()
+	for range 64 {
+		if err := b.DialWithMSS(w.loop, from, to, max(info.withOptions(info.Snd_mss), minMSS), h); err != nil {
+			return err
+		}
+		key := translator.KeyOf(to, b.Local())
+		if f := w.engine.translator.Find(&key); f == nil || f.State.Load() != translator.Active {
+			return nil
+		}
+		b.Close()
+	}
+	return unix.EADDRNOTAVAIL
+}
+
+// mayBeRemote is false for loopback addresses, and for link-local addresses and Unix sockets, which have a zone.
+func mayBeRemote(a netip.Addr) bool { return !a.IsLoopback() && a.Zone() == "" }
+
+// Request is a routed connection whose server has accepted.
+type Request struct {
+	Client, Server *eventloop.Conn // the bytes that Client has peeked are the preface
+	Peer           netip.AddrPort  // of the client's socket
+	Opaque         bool            // weir need not see or change any more bytes
+	Idle           time.Duration   // 0 = no idle timeout
+	Label          Label
+}
+
+// Start offloads a connection. It does not call the handler. If it returns nil, the caller must relay the connection,
+// and sent bytes of the preface have gone to the server.
+func (w *Worker) Start(r *Request, h Handler) (c *Conn, sent int64) {
+	slot, why := w.admit(r)
+	if why != offloaded {
+		w.outcomes[why].Add(1)
+		return nil, 0
+	}
+	c = w.newConn(slot, r.Client, r.Server, r.Idle, h)
+	if why = c.prepare(r); why == offloaded {
+		sent = int64(c.flow.Preface)
+		if c.sendPreface() || !cancel(c.flow) {
+			return c, sent
+		}
+		why = earlyData
+	}
+	c.undo(why)
+	return nil, sent
+}
+
+func (w *Worker) admit(r *Request) (slot uint32, why reason) {
+	switch from, to := r.Peer.Addr().Unmap(), r.Server.Remote().Addr().Unmap(); {
+	case !w.engine.usable():
+		return 0, w.engine.problems[0].reason
+	case w.engine.suspended.Load():
+		return 0, upgrading
+	case !mayBeRemote(from) || !mayBeRemote(to):
+		return 0, onLoopback
+	case from.Is4() != to.Is4():
+		return 0, mixedFamilies
+	case !r.Opaque || len(r.Client.Peeked()) == 0:
+		return 0, noPreface
+	case len(r.Server.Peeked()) > 0 || r.Client.Buffered() > 0:
+		return 0, earlyData
+	}
+	slot, ok := w.allocate()
+	if !ok {
+		return 0, tableFull
+	}
+	return slot, offloaded
+}
+
+// prepare creates the pending flow.
+func (c *Conn) prepare(r *Request) reason {
+	w, f := c.worker, c.flow
+	unsent := r.Server.Buffered() // a PROXY header
+	var legs [2]leg
+	why := cmp.Or(legs[client].inspect(w, r.Client, r.Peer), legs[server].inspect(w, r.Server, r.Server.Remote()))
+	if why = cmp.Or(why, legs[client].canSendTo(&legs[server]), legs[server].canSendTo(&legs[client])); why != offloaded {
+		return why
+	}
+	f.Preface = uint32(len(r.Client.Peeked()))
+	legs[server].sendNext += uint32(unsent) + f.Preface
+	for side := range legs {
+		legs[side].describe(&f.Peers[side], &legs[1-side])
+	}
+	r.Label.storeIn(f)
+	f.State.Store(translator.Pending)
+	if !w.engine.translator.Index(c.slot) {
+		return failed
+	}
+	// From here on, the program cancels the flow if data arrives. Earlier data may still be on its way to a socket.
+	for side, s := range c.sockets {
+		h, ok := w.engine.translator.Handshake(&legs[side].key)
+		if !ok || uint32(h.Seen) != legs[side].receiveNext || s.UnreadBytes() != len(s.Peeked()) {
+			return earlyData
+		}
+		s.SetHandler(c)
+	}
+	return offloaded
+}
+
+// sendPreface reports whether the server's socket has taken the whole preface. The socket retransmits in repair mode
+// too, but does not accept writes.
+func (c *Conn) sendPreface() bool {
+	a, b := c.sockets[client], c.sockets[server]
+	s := socket{fd: b.Descriptor()}
+	s.set(unix.TCP_REPAIR, unix.TCP_REPAIR_OFF_NO_WP)
+	_ = b.Write(a.Peeked()) // Failed returns the error
+	complete := b.Buffered() == 0 && b.Failed() == nil
+	s.set(unix.TCP_REPAIR, unix.TCP_REPAIR_ON)
+	a.Consume(len(a.Peeked()))
+	return complete
+}
+
+// cancel keeps a flow from becoming active, and reports whether it was early enough.
+func cancel(f *translator.Flow) bool {
+	return f.State.CompareAndSwap(translator.Pending, translator.Canceled) || f.State.Load() == translator.Canceled
+}
+
+// undo makes the sockets of a flow that was never active usable again, and recycles c.
+func (c *Conn) undo(why reason) {
+	for _, conn := range c.sockets {
+		s := socket{fd: conn.Descriptor()}
+		s.leaveRepair(unix.TCP_REPAIR_OFF_NO_WP)
+		conn.SetHandler(nil)
+	}
+	c.worker.outcomes[why].Add(1)
+	c.worker.free(c.slot)
+	c.recycle()
+}
+
+func (c *Conn) returnToRelay(why reason) {
+	h, sent := c.handler, int64(c.flow.Preface)
+	c.undo(why)
+	h.Canceled(sent)
+}

@@ -1,0 +1,85 @@
+package l4
+
+import (
+	"time"
+
+	"github.com/weirlb/weir/internal/network/offload"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/upstream"
+)
+
+// orphanGrace is how long an adopted connection continues if its entrypoint, service or server no longer exists.
+const orphanGrace = 30 * time.Second
+
+// Adopt takes over offloaded connections from a process that was replaced or has died. names has the names of the
+// entrypoints, routers, services and pools. No limit refuses the connections, because no other process can keep them.
+func (r *ConnReceiver) Adopt(orphans []offload.Orphan, names map[offload.Name]string) {
+	s := r.server
+	byLoop := make([][]adoption, len(s.workers))
+	for i := range orphans {
+		o := &orphans[i]
+		t := r.find(&PassedConn{
+			Entrypoint: names[o.Entrypoint], Service: names[o.Service],
+			Backend: upstream.Key{Service: names[o.Pool], Addr: o.Backend},
+		})
+		removed := t.Entrypoint == nil || t.Service == nil || t.Backend == nil
+		if t.Entrypoint == nil {
+			t.Entrypoint = &Entrypoint{server: s, loopCounters: make([]counters, len(s.workers))}
+			t.Entrypoint.Set(EntrypointOptions{}, new(Table))
+		}
+		if t.Service == nil {
+			t.Service = s.NewService("", nil)
+		}
+		byLoop[r.next] = append(byLoop[r.next], adoption{o, t, r.route(names[o.Router], t), removed})
+		r.next = (r.next + 1) % len(byLoop)
+	}
+	s.eachWorker(func(w *worker) {
+		for _, a := range byLoop[w.loop.ID()] {
+			a.resume(w.newConn(), time.Now())
+		}
+	})
+}
+
+type adoption struct {
+	*offload.Orphan
+	target  ConnTarget
+	route   *Route
+	removed bool // a part of the target is no longer configured
+}
+
+func (a adoption) resume(c *downstreamConn, now time.Time) {
+	e := a.target.Entrypoint
+	c.settings, c.route, c.start = e.settings.Load(), a.route, now.Add(a.Start.Sub(now))
+	if a.removed {
+		c.settings = new(*c.settings)
+		c.settings.IdleTimeout, c.settings.MaxAge = 0, now.Sub(c.start)+orphanGrace
+	}
+	if a.TLS {
+		c.tls = accesslog.Passthrough
+	}
+	if a.Postgres {
+		c.route.Service.hasPostgres()
+	}
+	c.upstreamState = c.worker.newUpstream()
+	if b := a.target.Backend; b != nil {
+		c.Pool, c.Backend, c.Tried = a.target.Pool, b, append(c.Tried, b)
+		c.Pool.Occupy(b)
+	}
+	d := c.ownDetails()
+	d.peer, d.destination, d.serverName, d.alpn = a.Peer, a.Destination, a.ServerName, a.ALPN
+	d.offloaded = c.worker.offload.Adopt(a.Orphan, &c.client, &c.server, c.settings.IdleTimeout, offloadHandler{c})
+	c.client.SetRemote(a.Client)
+	c.countedIn, c.countedOut = d.offloaded.Moved()
+
+	e.active.Add(1)
+	e.server.active.Add(1)
+	c.entrypointCounters().adopted.Add(1)
+	c.serviceCounters().adopted.Add(1)
+	countInMiddlewares(c, now)
+	switch c.enterRelaying(); {
+	case a.removed:
+		c.setDeadline(orphanGrace - agePoll)
+	case !a.target.usable() && !c.Backend.Status().Unproven:
+		c.stop(accesslog.BackendDown)
+	}
+}
