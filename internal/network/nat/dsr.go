@@ -121,7 +121,7 @@ func (b *batch) dsrSlots(s Service, f family, icmp icmpLayout, kind nftables.Set
 		Table: b.table, Name: "slots_" + encode(s.Name), IsMap: true, KeyType: nftables.TypeInteger,
 		KeyByteOrder: binaryutil.NativeEndian, DataType: kind,
 	}
-	chosen := slotsOf(targets, s.dsrHash())
+	chosen := slotsOf(aliased(targets, s.HashAddrs), s.dsrHash())
 	elements := make([]nftables.SetElement, len(chosen))
 	for slot, i := range chosen {
 		elements[slot] = nftables.SetElement{Key: native32(uint32(slot)), Val: value(targets[i])}

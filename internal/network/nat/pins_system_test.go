@@ -121,6 +121,7 @@ func TestSlotOf(t *testing.T) {
 			for port := range uint16(200) { // the port at which a flow ends up tells its slot
 				service.Targets = append(service.Targets, Target{netip.AddrPortFrom(a.servers[0].Addr.Addr(), 1000+port), 1})
 			}
+			service.HashAddrs = map[netip.AddrPort]netip.AddrPort{service.Targets[0].Addr: addr("192.0.2.99:0")}
 			service.Network = "udp"
 			s.load(service)
 			conn, err := s.client.Dial(t.Context(), "udp", a.virtual.String())
@@ -128,7 +129,7 @@ func TestSlotOf(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer conn.Close()
-			client, slots := addrOfEnd(conn.LocalAddr()), serversBySlot(sorted(service.Targets), h)
+			client, slots := addrOfEnd(conn.LocalAddr()), serversBySlot(sorted(service.Targets), h, service.HashAddrs)
 			var got netip.AddrPort
 			weirtest.Eventually(t, time.Minute, func() bool {
 				_, _ = conn.Write([]byte("x"))

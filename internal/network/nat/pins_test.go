@@ -86,7 +86,7 @@ func (n *pinNode) flow(number int, to netip.AddrPort) *flow {
 
 // open returns connections whose servers the hash has chosen among some targets.
 func (c *pinCluster) open(n *pinNode, count int, among []Target) (all []*flow) {
-	slots := serversBySlot(among, Source)
+	slots := serversBySlot(among, Source, nil)
 	for i := range count {
 		f := n.flow(i, slots[slotOf(Source, n.flow(i, among[0].Addr).client, len(slots))])
 		n.observe(f, false, c.now)

@@ -17,7 +17,8 @@ type pinService struct {
 	marks   map[netip.AddrPort]uint32 // servers on which flows may continue, by serverKey
 	targets []Target
 	nominal []Target
-	slots   [2][][]netip.AddrPort // the server of each slot, by family, for targets and nominal; empty if random
+	aliases map[netip.AddrPort]netip.AddrPort // Service.HashAddrs
+	slots   [2][][]netip.AddrPort             // the server of each slot, by family, for targets and nominal; empty if random
 }
 
 type pinServer struct {
@@ -43,7 +44,7 @@ func pinServicesOf(all []Service, m *marks,
 		}
 		p := &pinService{
 			name: s.Name, protocol: protocolOf(s.Network), addrs: addrSetOf(s), hash: s.Hash, keepPort: s.KeepPort,
-			marks: make(map[netip.AddrPort]uint32), targets: s.Targets, nominal: s.Nominal,
+			marks: make(map[netip.AddrPort]uint32), targets: s.Targets, nominal: s.Nominal, aliases: s.HashAddrs,
 		}
 		p.fillSlots(before)
 		at := s.Addrs[0]
@@ -80,24 +81,24 @@ func (p *pinService) serverKey(addr netip.AddrPort) netip.AddrPort {
 func (p *pinService) fillSlots(before []*pinService) {
 	for _, b := range before {
 		if b.name == p.name && b.hash == p.hash && slices.Equal(b.targets, p.targets) &&
-			slices.Equal(b.nominal, p.nominal) {
+			slices.Equal(b.nominal, p.nominal) && maps.Equal(b.aliases, p.aliases) {
 			p.slots = b.slots
 			return
 		}
 	}
 	for i, f := range families {
-		p.slots[i] = append(p.slots[i], serversBySlot(f.targets(p.targets), p.hash))
+		p.slots[i] = append(p.slots[i], serversBySlot(f.targets(p.targets), p.hash, p.aliases))
 		if nominal := f.targets(p.nominal); len(nominal) > 0 {
-			p.slots[i] = append(p.slots[i], serversBySlot(nominal, p.hash))
+			p.slots[i] = append(p.slots[i], serversBySlot(nominal, p.hash, p.aliases))
 		}
 	}
 }
 
-func serversBySlot(targets []Target, h Hash) (servers []netip.AddrPort) {
+func serversBySlot(targets []Target, h Hash, aliases map[netip.AddrPort]netip.AddrPort) (servers []netip.AddrPort) {
 	if h == Random && len(targets) > 1 {
 		return nil
 	}
-	for _, i := range slotsOf(targets, h) {
+	for _, i := range slotsOf(aliased(targets, aliases), h) {
 		servers = append(servers, targets[i].Addr)
 	}
 	return servers

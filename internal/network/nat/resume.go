@@ -82,7 +82,7 @@ func (b *batch) resume(chain *nftables.Chain, s Service, f family) error {
 	if len(elements) == 0 {
 		return nil
 	}
-	chosen := slotsOf(nominal, s.Hash)
+	chosen := slotsOf(aliased(nominal, s.HashAddrs), s.Hash)
 	for slot, i := range chosen {
 		if marks[i] != nil {
 			shares = append(shares, nftables.SetElement{Key: native32(uint32(slot)), Val: marks[i]})

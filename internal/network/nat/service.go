@@ -21,6 +21,8 @@ type Service struct {
 	Nominal []Target
 	Grace   time.Duration // how long TCP connections to removed servers may continue; UDP flows end at once
 	Hash    Hash
+	// HashAddrs has the address that hashing uses in place of a server's address. It may be nil.
+	HashAddrs map[netip.AddrPort]netip.AddrPort
 
 	// KeepPort sends flows to the port that the client used, and ignores the server's port.
 	KeepPort bool

@@ -26,6 +26,15 @@ func slotsOf(targets []Target, h Hash) []int {
 	return rendezvousSlots(targets)
 }
 
+// aliased returns the targets with their addresses from Service.HashAddrs, in the same order.
+func aliased(targets []Target, aliases map[netip.AddrPort]netip.AddrPort) []Target {
+	targets = slices.Clone(targets)
+	for i, t := range targets {
+		targets[i].Addr = cmp.Or(aliases[t.Addr], t.Addr)
+	}
+	return targets
+}
+
 // weightedSlots gives each target slots in proportion to its weight, using as few slots as possible.
 func weightedSlots(targets []Target) (slots []int) {
 	divisor, sum := 0, 0

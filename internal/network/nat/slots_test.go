@@ -120,3 +120,20 @@ func TestWarnPortExhaustion(t *testing.T) {
 }
 
 func addr(text string) netip.AddrPort { return netip.MustParseAddrPort(text) }
+
+// TestHashAddrs checks that services with different ports on the same hosts can agree on the host of each slot.
+func TestHashAddrs(t *testing.T) {
+	web, mail, aliases := targets(1, 1, 2), targets(1, 1, 2), make(map[netip.AddrPort]netip.AddrPort)
+	for i := range web {
+		host := netip.AddrPortFrom(web[i].Addr.Addr(), 0)
+		mail[i].Addr = netip.AddrPortFrom(host.Addr(), 25)
+		aliases[web[i].Addr], aliases[mail[i].Addr] = host, host
+	}
+	sameHost := func(a, b netip.AddrPort) bool { return a.Addr() == b.Addr() && a.Port() == 80 && b.Port() == 25 }
+	for _, m := range []map[netip.AddrPort]netip.AddrPort{aliases, nil} {
+		agree := slices.EqualFunc(serversBySlot(web, Source, m), serversBySlot(mail, Source, m), sameHost)
+		if agree != (m != nil) {
+			t.Errorf("with the aliases %v, the services agree: %t", m, agree)
+		}
+	}
+}

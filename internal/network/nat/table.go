@@ -297,7 +297,7 @@ func (b *batch) balance(chain *nftables.Chain, s Service, f family) error {
 		elements[i] = serverElement(marked[i], t.Addr)
 	}
 	slots := b.slotMap("slots_" + f.name + "_" + encode(s.Name))
-	chosen := slotsOf(targets, s.Hash)
+	chosen := slotsOf(aliased(targets, s.HashAddrs), s.Hash)
 	shares := make([]nftables.SetElement, len(chosen))
 	for slot, i := range chosen {
 		shares[slot] = nftables.SetElement{Key: native32(uint32(slot)), Val: marked[i]}
