@@ -112,7 +112,7 @@ func (b *blocking) replace(at string, o omission) {
 			unreadable = !b.blockRule(at, &w, text, strings.HasSuffix(o.Path, ".rule")) || unreadable
 		}
 		inKernel := slices.ContainsFunc(b.declaredEntryPoints(at, &w), func(name string) bool {
-			return b.cfg.EntryPoints[name].ForwardsInKernel() && len(b.working().rules[side{entryPoint: name}]) > 0
+			return b.cfg.UsesNftables(name) && len(b.working().rules[side{entryPoint: name}]) > 0
 		})
 		ruleMissing := len(w.rules) == 0 && w.unknownKey && b.protocol != "udp"
 		if i == 0 && !isProvided(at) && (b.added == before && (unreadable || ruleMissing) || inKernel) {

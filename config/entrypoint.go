@@ -23,10 +23,10 @@ type EntryPoint struct {
 
 	AllowACMEByPass bool `yaml:"allowACMEByPass" provider:"no" doc:"Exempts paths below /.well-known/acme-challenge/ from http.redirections, so that a router can forward them to a server that obtains its own certificates."`
 
-	Forwarding        string `yaml:"forwarding" enum:"relay|kernel|auto" default:"\"relay\"" provider:"no" doc:"How traffic is forwarded. With relay, weir copies the data between client and server. With kernel, the Linux kernel forwards the packets, which uses less CPU time but allows only one TCP or UDP router that does not inspect the traffic. auto uses the kernel if no configured feature needs the relay; weir check prints the choice. HTTP routers without entryPoints do not use a kernel entrypoint."`
+	Forwarding        string `yaml:"forwarding" enum:"relay|kernel|auto" default:"\"relay\"" provider:"no" doc:"How traffic is forwarded. With relay, weir copies the data between client and server. With kernel, the Linux kernel forwards the packets, which uses less CPU time. That allows either TCP routers with TLS passthrough, or one TCP or UDP router that does not inspect the traffic. auto uses the kernel in the second case, if no configured feature needs the relay; weir check prints the choice. HTTP routers without entryPoints do not use a kernel entrypoint."`
 	KeepClientAddress bool   `yaml:"keepClientAddress" provider:"no" doc:"Preserves the client's source address on TCP connections and UDP datagrams to servers (transparent proxying). The servers' responses must be routed through this host. weir installs the local routing rules if it has CAP_NET_ADMIN."`
 
-	DirectServerReturn bool `yaml:"directServerReturn" provider:"no" doc:"Lets servers respond directly to clients, bypassing this host. The servers must also have the entrypoint's IP address. Requires a UDP entrypoint with forwarding: kernel."`
+	DirectServerReturn bool `yaml:"directServerReturn" provider:"no" doc:"Lets servers respond directly to clients, bypassing this host. The servers must also have the entrypoint's IP address. Requires forwarding: kernel."`
 
 	ConntrackEvents *bool `yaml:"conntrackEvents" default:"true" provider:"no" doc:"Makes the kernel report when connections start and end. With false, connections cost no more than plain NAT, but the access log omits them and metrics miss short connections. Applies only with forwarding: kernel."`
 }

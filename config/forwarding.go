@@ -108,6 +108,10 @@ func (c *forwardingCheck) run(e *EntryPoint) {
 		}
 		return
 	}
+	if c.cfg.Offloads(c.entrypoint) {
+		c.checkOffload(e)
+		return
+	}
 	c.checkEntryPoint(e)
 	c.checkCancels(c.warn)
 	c.checkFailover(e)
@@ -145,6 +149,7 @@ func (c *forwardingCheck) checkFailover(e *EntryPoint) {
 		return
 	}
 	switch {
+	case e.DirectServerReturn: // the next node finds the server by the hash
 	case !e.KeepClientAddress && !c.cfg.Written(at+".keepClientAddress"):
 		c.warn(at+".forwarding", "open connections are reset when the virtual IP moves, because the servers see the address of the node",
 			"write keepClientAddress: true and route the servers' responses through a virtual IP, or keepClientAddress: false to accept the resets")
@@ -169,7 +174,7 @@ func (c *forwardingCheck) choosesRandomly() bool {
 
 func (c *forwardingCheck) checkEntryPoint(e *EntryPoint) {
 	at := "entryPoints." + c.entrypoint
-	for _, key := range []string{"proxyProtocol", "maxConnections", "transport.idleTimeout", "transport.maxConnectionAge", "udp", "http3"} {
+	for _, key := range slices.Concat(relayKeys, []string{"udp", "http3"}) {
 		if c.cfg.Written(at + "." + key) {
 			c.relayOnly(at + "." + key)
 		}
@@ -195,7 +200,7 @@ func (c *forwardingCheck) needsRelay(at, what, fix string) {
 		fix+", or write forwarding: relay at the entrypoint")
 }
 
-func (c *forwardingCheck) checkTCP() {
+func (c *forwardingCheck) checkNoHTTP() {
 	for _, name := range sortedKeys(c.cfg.http().Routers) {
 		r, at := c.cfg.http().Routers[name], "http.routers."+name+".entryPoints"
 		if !c.cfg.Written(at) && len(r.EntryPoints) > 1 { // it uses all others
@@ -205,6 +210,10 @@ func (c *forwardingCheck) checkTCP() {
 			c.needsRelay(at, "HTTP", "name other entrypoints")
 		}
 	}
+}
+
+func (c *forwardingCheck) checkTCP() {
+	c.checkNoHTTP()
 	first := ""
 	for _, name := range filesFirst(c.cfg.TCP.Routers) {
 		r, at := c.cfg.TCP.Routers[name], "tcp.routers."+name
@@ -247,7 +256,7 @@ func (c *forwardingCheck) checkTCPService(name, router string) {
 	if l.Rebalance > 0 {
 		c.relayOnly(at + ".loadBalancer.rebalance")
 	}
-	c.checkServers(at+".loadBalancer", l.Servers, l.HashKey)
+	c.checkServers(at+".loadBalancer", l.Servers, l.HashKey, l.StickTable)
 	c.checkCounts(at+".loadBalancer", l.Strategy, l.Servers)
 }
 
@@ -286,7 +295,7 @@ func (c *forwardingCheck) checkUDPService(name, router string) {
 	if c.cfg.UDP.Transport(l).ProxyProtocol != nil {
 		c.relayOnly(at + ".serversTransport")
 	}
-	c.checkServers(at, l.Servers, l.HashKey)
+	c.checkServers(at, l.Servers, l.HashKey, l.StickTable)
 	c.checkCounts(at, l.Strategy, l.Servers)
 }
 
@@ -294,8 +303,11 @@ func (c *forwardingCheck) needsServers(router string) {
 	c.needsRelay(router+".service", "a service without a loadBalancer", "name another service")
 }
 
-func (c *forwardingCheck) checkServers(at string, servers []Server, hashKey string) {
-	if strings.EqualFold(hashKey, "sni") {
+func (c *forwardingCheck) checkServers(at string, servers []Server, hashKey, stickTable string) {
+	if stickTable != "" {
+		c.relayOnly(at + ".stickTable")
+	}
+	if strings.EqualFold(hashKey, "sni") || strings.EqualFold(hashKey, "payload") {
 		c.relayOnly(at + ".hashKey")
 	}
 	for i, s := range servers {
@@ -335,10 +347,6 @@ func (c *forwardingCheck) checkCounts(at, strategy string, servers []Server) {
 // checkDirectReturn reports what cannot be had if servers answer clients themselves: packets reach them unchanged, and this machine sees no answers.
 func (c *forwardingCheck) checkDirectReturn(e *EntryPoint) {
 	at, l := "entryPoints."+c.entrypoint, e.Listen()
-	if l.Network != "udp" {
-		c.fail(at+".directServerReturn", "is for entrypoints of UDP", "remove it")
-		return
-	}
 	if !l.Addr.IsValid() || l.Addr.IsUnspecified() {
 		c.fail(at+".address", "has no IP address, and with directServerReturn the servers need to have the same one", "name an address that is for this purpose")
 	}
@@ -348,15 +356,22 @@ func (c *forwardingCheck) checkDirectReturn(e *EntryPoint) {
 	for _, router := range sortedKeys(c.cfg.udp().Routers) {
 		r := c.cfg.udp().Routers[router]
 		if s := c.cfg.udp().Services[r.Service]; s != nil && s.LoadBalancer != nil && slices.Contains(r.EntryPoints, c.entrypoint) {
-			c.checkDirectService("udp.services."+r.Service+".loadBalancer", s.LoadBalancer, l)
+			c.checkDirectService("udp.services."+r.Service+".loadBalancer", s.LoadBalancer.Servers, s.LoadBalancer.KeepPort, l)
+		}
+	}
+	for name, r := range sorted(c.cfg.TCP.Routers) {
+		s := c.cfg.TCP.Services[r.Service]
+		if s != nil && s.LoadBalancer != nil && slices.Contains(r.EntryPoints, c.entrypoint) {
+			at, b := "tcp.services."+r.Service+".loadBalancer", s.LoadBalancer
+			c.blameRouter("tcp.routers."+name, func() { c.checkDirectService(at, b.Servers, b.KeepPort, l) })
 		}
 	}
 }
 
-func (c *forwardingCheck) checkDirectService(at string, b *UDPLoadBalancer, l Listen) {
-	for i, s := range b.Servers {
+func (c *forwardingCheck) checkDirectService(at string, servers []Server, keepPort bool, l Listen) {
+	for i, s := range servers {
 		addr, err := netip.ParseAddrPort(s.Address)
-		if err == nil && !b.KeepPort && (addr.Port() != l.First || l.First != l.Last) {
+		if err == nil && !keepPort && (addr.Port() != l.First || l.First != l.Last) {
 			c.fail(fmt.Sprintf("%s.servers[%d].address", at, i), fmt.Sprintf("has another port than entryPoints.%s, and directServerReturn cannot change ports", c.entrypoint),
 				"use the same port, or keepPort: true if the port is only for health checks")
 		}

@@ -9,6 +9,7 @@ import (
 // TestKernelForwarding checks that what the kernel cannot do is refused, and says why.
 func TestKernelForwarding(t *testing.T) {
 	const base = `
+stickTables: { clients: {} }
 entryPoints:
   db: { address: ":5432", forwarding: kernel DB }
   dns: { address: ":53/udp", forwarding: kernel DNS }
@@ -35,13 +36,17 @@ http:
 		{"ROUTER", ", tls: {}", "tcp.routers.db.tls"},
 		{"HostSNI(BT*BT)", "ClientIP(BT10.0.0.0/8BT)", "tcp.routers.db.rule: a rule other than HostSNI(`*`) needs the relay"},
 		{"ROUTER", ", middlewares: few", "tcp.routers.db.middlewares"},
-		{"MORE", ", other: { entryPoints: db, rule: \"HostSNI(`a`)\", tls: { passthrough: true }, service: db }", "tcp.routers.other.entryPoints"},
+		{"MORE", ", other: { entryPoints: db, rule: \"HostSNI(`a`)\", tls: { passthrough: true }, service: db }", ""},
+		{"MORE", ", other: { entryPoints: db, rule: \"ClientIP(`10.0.0.1`)\", service: db }", "tcp.routers.other.entryPoints"},
 		{"LB", ", rebalance: 1m", "loadBalancer.rebalance"},
 		{"SERVER", ", maxConnections: 5", ""},
 		{"LB", ", serversTransport: { proxyProtocol: {} }", "loadBalancer.serversTransport"},
 		{"UDPLB", ", affinity: none", "loadBalancer.affinity"},
+		{"LB", ", stickTable: clients", "loadBalancer.stickTable: this setting needs the relay"},
+		{"UDPLB", ", stickTable: clients", "loadBalancer.stickTable: this setting needs the relay"},
+		{"UDPLB", ", strategy: hrw, hashKey: payload, hashPayload: { length: 8 }", "hashKey: this setting needs the relay"},
 		{"HTTP", ", db", "http.routers.web.entryPoints"},
-		{"DB", ", directServerReturn: true", "is for entrypoints of UDP"},
+		{"DB", ", directServerReturn: true", "entryPoints.db.address"},
 		{"DNS", ", directServerReturn: true", "entryPoints.dns.address"},
 		{"entryPoints: [ web HTTP ],", "", ""},
 	} {

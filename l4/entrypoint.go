@@ -26,6 +26,7 @@ type EntrypointOptions struct {
 
 	KeepClientAddress bool // connect to servers from the clients' addresses
 	NoAlerts          bool // TLS clients that get no server see a closed connection, without an alert that says why
+	Offload           bool // leave routed connections to the kernel where possible; see Server.SetOffload
 }
 
 // ProxyOptions say from which peers a PROXY protocol header is accepted.

@@ -21,12 +21,13 @@ type mover interface {
 }
 
 func (c *downstreamConn) mover() mover {
-	if c.details != nil && c.details.offloaded != nil {
+	if isOffloaded(c) {
 		return c.details.offloaded
 	}
 	return &c.relay
 }
 
+func isOffloaded(c *downstreamConn) bool  { return c.details != nil && c.details.offloaded != nil }
 func wantsOffload(c *downstreamConn) bool { return c.settings.Offload && c.worker.offload != nil }
 
 func dialServer(c *downstreamConn, from netip.Addr, to netip.AddrPort) error {

@@ -1,6 +1,7 @@
 package l4
 
 import (
+	"slices"
 	"time"
 
 	"github.com/weirlb/weir/internal/network/offload"
@@ -69,6 +70,7 @@ func (a adoption) resume(c *downstreamConn, now time.Time) {
 	d.peer, d.destination, d.serverName, d.alpn = a.Peer, a.Destination, a.ServerName, a.ALPN
 	d.offloaded = c.worker.offload.Adopt(a.Orphan, &c.client, &c.server, c.settings.IdleTimeout, offloadHandler{c})
 	c.client.SetRemote(a.Client)
+	c.client.SetCloseHandler(c)
 	c.countedIn, c.countedOut = d.offloaded.Moved()
 
 	e.active.Add(1)
@@ -77,9 +79,19 @@ func (a adoption) resume(c *downstreamConn, now time.Time) {
 	c.serviceCounters().adopted.Add(1)
 	countInMiddlewares(c, now)
 	switch c.enterRelaying(); {
+	case a.mustClose():
+		c.stop(accesslog.BackendDown)
 	case a.removed:
 		c.setDeadline(orphanGrace - agePoll)
-	case !a.target.usable() && !c.Backend.Status().Unproven:
-		c.stop(accesslog.BackendDown)
 	}
+}
+
+// mustClose applies CloseOnDown. A server that is no longer listed has no health check, and may be a former primary.
+func (a adoption) mustClose() bool {
+	closes := func(p *upstream.Pool) bool { return p.Options().CloseOnDown }
+	if b := a.target.Backend; b != nil {
+		return b.Health() == upstream.Down && closes(a.target.Pool)
+	}
+	chooser := *a.target.Service.chooser.Load()
+	return chooser != nil && slices.ContainsFunc(upstream.Pools(chooser), closes)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/limit"
+	"github.com/weirlb/weir/internal/network/offload"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/sni"
 )
@@ -37,6 +38,7 @@ type worker struct {
 	busiest     *limit.Busiest // clients
 	openCancels int            // PostgreSQL CancelRequests in progress
 	mysqlLogins map[*downstreamConn]*mysqlLogin
+	offload     *offload.Worker // nil until SetOffload
 
 	batcher      *eventloop.Batcher // for all UDP sockets; nil until there is one
 	udpListeners []*udpListener     // including those that are closing

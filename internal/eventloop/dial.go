@@ -30,10 +30,18 @@ func (s *Conn) Dial(l *Loop, addr netip.AddrPort, d DialHandler) error {
 // DialFrom is Dial from the address of a client, so that the server sees that; invalid = an own one. Responses come back only if this machine
 // is on their way and delivers them. If the address cannot be used, the error is ErrForeign.
 func (s *Conn) DialFrom(l *Loop, client netip.Addr, addr netip.AddrPort, d DialHandler) error {
+	return s.DialWithMSS(l, client, addr, 0, d)
+}
+
+// DialWithMSS is DialFrom with a limit on the maximum segment size; 0 = none.
+func (s *Conn) DialWithMSS(l *Loop, client netip.Addr, addr netip.AddrPort, mss uint32, d DialHandler) error {
 	family := familyOf(addr)
 	fd, err := l.socket(family)
 	if err != nil {
 		return fmt.Errorf("dial %s: socket: %w", addr, err)
+	}
+	if mss > 0 {
+		_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_MAXSEG, int(mss)) // the kernel refuses more than 32767
 	}
 	if client.IsValid() {
 		if err := l.addr.bindForeign(fd, netip.AddrPortFrom(client, 0), addr); err != nil {

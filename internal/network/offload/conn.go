@@ -158,6 +158,7 @@ func (c *Conn) abort(end eventloop.End, reset bool) {
 // closeSockets sends nothing, because the sockets are in repair mode.
 func (c *Conn) closeSockets() {
 	for _, s := range c.sockets {
+		s.SetCloseHandler(nil)
 		s.Close()
 	}
 }

@@ -1,4 +1,4 @@
-// Package kernel keeps the nftables rules of kernel forwarding equal to the pools.
+// Package kernel keeps the nftables rules of kernel forwarding equal to the pools, and runs the offload engine.
 package kernel
 
 import (
@@ -43,6 +43,7 @@ type Forwarder struct {
 	records  *accesslog.Buffer // shared by all counters
 	shares   shares
 	routing  clientRouting
+	offload  offloader
 	changed  atomic.Bool // the servers' shares may need to change
 	adjust   *time.Timer // sets changed; nil until it is needed
 }
@@ -74,6 +75,7 @@ func TableName(paths []string, cfg *config.Config) string {
 // New returns a forwarder that creates its nftables table only when an entrypoint needs it.
 func New(loop *control.Loop, t *topology.Topology, n *node.Node, table string) *Forwarder {
 	k := &Forwarder{loop: loop, log: loop.Log, topology: t, node: n, table: table}
+	k.offload = offloader{loop: loop, topology: t, name: table}
 	k.shares = shares{full: make(map[*upstream.Backend]bool), pools: make(map[*topology.Pool]*poolShares)}
 	n.Subscribe(node.Subscriber{Datagram: k.receivePins})
 	return k
@@ -81,6 +83,7 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, table string) *
 
 // Report implements status.Reporter.
 func (k *Forwarder) Report(out *admin.State, v *topology.View, _ admin.Part) {
+	k.offload.report(out)
 	if f := k.nat.Load(); f != nil {
 		for _, name := range control.SortedKeys(v.Entrypoints) {
 			if problem := f.FirewallProblem(name); problem != "" {
@@ -99,7 +102,7 @@ func (k *Forwarder) poolOf(entrypoint string) *topology.Pool {
 }
 
 // Reconcile implements control.Reconciler. It updates the kernel's rules if something has changed.
-func (k *Forwarder) Reconcile(time.Time) (next time.Time) {
+func (k *Forwarder) Reconcile(now time.Time) (next time.Time) {
 	k.updateRouting()
 	inputs := ruleInputs{plan: k.topology.Plan(), replaced: k.loop.Phase().Replaced()}
 	for name := range inputs.plan.Entrypoints {
@@ -118,7 +121,7 @@ func (k *Forwarder) Reconcile(time.Time) (next time.Time) {
 		end()
 	}
 	k.ending = nil
-	return next
+	return k.offload.reconcile(now)
 }
 
 func (k *Forwarder) updateRules(inputs ruleInputs) {
@@ -175,6 +178,7 @@ func (k *Forwarder) services(now time.Time) (all []nat.Service) {
 			Name: name, Network: p.Network(), Grace: p.Grace, Hash: hashOf(pool.Options()),
 			KeepClient: p.Kernel.KeepClient, KeepPort: pool.Options().KeepPort, Direct: p.Kernel.DSR,
 			NoEvents: p.Kernel.NoEvents, Floating: k.topology.Plan().SharesAddress(p),
+			HashAddrs: pool.Live().HashAddrs(),
 		}
 		if !p.Kernel.Draining {
 			service.Targets = k.shares.targets(pool, now)
@@ -305,6 +309,7 @@ func (k *Forwarder) AllConnections() int64 {
 
 // Close removes the rules, unless another process serves the clients.
 func (k *Forwarder) Close() {
+	k.offload.close()
 	k.routing.close(k.log)
 	if f := k.nat.Load(); f != nil && k.loop.Phase().Serving() {
 		if err := f.Remove(); err != nil {

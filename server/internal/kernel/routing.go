@@ -44,8 +44,9 @@ func routingNeedOf(p *plan.Plan) (n routingNeed) {
 	return n
 }
 
-// Prepare implements topology.Offload. It installs the routing before an entrypoint begins to use it.
+// Prepare implements topology.Offload. It sets up offloading and routing before an entrypoint begins to use them.
 func (k *Forwarder) Prepare(p *plan.Plan, entrypoint string) {
+	k.offload.prepare(p.Entrypoints[entrypoint].Options.Offload)
 	if p.Entrypoints[entrypoint].Options.KeepClientAddress && !k.routing.need.wanted {
 		k.routing.set(routingNeedOf(p))
 	}

@@ -23,6 +23,7 @@ func (c *compiler) entrypoint(name string, e *config.EntryPoint) Entrypoint {
 			MaxAge:            time.Duration(e.Transport.MaxConnectionAge),
 			StartTLS:          peek.StartTLSNames[e.Protocol],
 			KeepClientAddress: e.KeepClientAddress,
+			Offload:           c.cfg.Offloads(name),
 			NoAlerts:          !c.cfg.AlertsTLSClients(),
 		},
 		AcceptGrace: time.Duration(e.Transport.LifeCycle.RequestAcceptGraceTimeout),
@@ -45,7 +46,7 @@ func (c *compiler) entrypoint(name string, e *config.EntryPoint) Entrypoint {
 			p.Routers = append(p.Routers, router)
 		}
 	}
-	if e.ForwardsInKernel() {
+	if c.cfg.UsesNftables(name) {
 		p.Kernel = c.kernel(p, e)
 	}
 	return p

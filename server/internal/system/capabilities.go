@@ -24,18 +24,23 @@ const (
 // checkCapabilities reports the capabilities that are missing for virtual IPs, or, if vips is false, for kernel
 // forwarding. It checks weir's systemd service if there is one, and otherwise this process.
 func checkCapabilities(vips bool) []HostFinding {
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-	defer cancel()
-	unit, err := exec.CommandContext(ctx, "systemctl", "show", "weir.service",
-		"--property=LoadState,User,AmbientCapabilities,CapabilityBoundingSet,RestrictAddressFamilies").Output()
-	if err == nil && strings.Contains(string(unit), "LoadState=loaded") {
-		return missingInUnit(string(unit), vips)
+	if unit, ok := unitProperties(); ok {
+		return missingInUnit(unit, vips)
 	}
 	status, err := os.ReadFile("/proc/self/status")
 	if err != nil {
 		return nil
 	}
 	return missingInProcess(string(status), vips)
+}
+
+// unitProperties returns the permissions of weir's systemd service, if there is one.
+func unitProperties() (properties string, ok bool) {
+	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+	defer cancel()
+	unit, err := exec.CommandContext(ctx, "systemctl", "show", "weir.service",
+		"--property=LoadState,User,AmbientCapabilities,CapabilityBoundingSet,RestrictAddressFamilies").Output()
+	return string(unit), err == nil && strings.Contains(string(unit), "LoadState=loaded")
 }
 
 // missingInUnit is checkCapabilities for the properties of a systemd unit.

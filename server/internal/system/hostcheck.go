@@ -47,14 +47,14 @@ type hostNeeds struct {
 // CheckHost returns the problems of this machine for a valid configuration. It makes no permanent changes.
 func CheckHost(cfg *config.Config) []HostFinding {
 	needs, keepsClient := hostNeeds{connections: cfg.Engine.MaxConnections}, false
-	for _, e := range cfg.EntryPoints {
+	for name, e := range cfg.EntryPoints {
 		l := e.Listen()
 		needs.listeners += (int(l.Last-l.First) + 1) * cmp.Or(cfg.Engine.Loops, runtime.GOMAXPROCS(0))
 		needs.tcp, needs.udp = needs.tcp || l.Network == "tcp", needs.udp || l.Network == "udp"
-		needs.kernel = needs.kernel || e.ForwardsInKernel()
+		needs.kernel = needs.kernel || cfg.UsesNftables(name)
 		keepsClient = keepsClient || e.KeepClientAddress && !e.DirectServerReturn
 	}
-	all := readHostLimits().check(needs)
+	all := append(readHostLimits().check(needs), checkOffload(cfg)...)
 	if needs.kernel {
 		all = append(all, checkKernelForwarding(cfg)...)
 	}
@@ -78,7 +78,7 @@ func checkKernelForwarding(cfg *config.Config) (all []HostFinding) {
 	shared := &plan.Plan{VirtualIPs: plan.VirtualIPs(cfg.Cluster), BGP: cfg.BGP}
 	for _, name := range control.SortedKeys(cfg.EntryPoints) {
 		e := cfg.EntryPoints[name]
-		if !e.ForwardsInKernel() {
+		if !cfg.UsesNftables(name) {
 			continue
 		}
 		servers, addrs := serversBehind(cfg, name), plan.ListenAddrs(e.Listen())

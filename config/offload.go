@@ -1,0 +1,49 @@
+package config
+
+import "slices"
+
+// relayKeys are the keys of a TCP entrypoint that apply only to connections that weir accepts itself.
+var relayKeys = []string{"proxyProtocol", "maxConnections", "transport.idleTimeout", "transport.maxConnectionAge"}
+
+// Offloads reports whether weir routes the connections of an entrypoint with forwarding: kernel itself, and then
+// offloads them to the kernel. It does so if the entrypoint has a router with TLS passthrough. Providers' routers count
+// only if the files give the entrypoint no router, so that they cannot change how the files' routers work.
+func (c *Config) Offloads(entryPoint string) bool {
+	e := c.EntryPoints[entryPoint]
+	if e == nil || !e.ForwardsInKernel() || e.DirectServerReturn || e.Listen().Network != "tcp" {
+		return false
+	}
+	inFiles, provided := false, false
+	for name, r := range c.TCP.Routers {
+		switch passthrough := r.TLS != nil && r.TLS.Passthrough; {
+		case !slices.Contains(r.EntryPoints, entryPoint):
+		case isProvided(name):
+			provided = provided || passthrough
+		case passthrough:
+			return true
+		default:
+			inFiles = true
+		}
+	}
+	written := func(key string) bool { return c.Written("entryPoints." + entryPoint + "." + key) }
+	return !inFiles && (provided || slices.ContainsFunc(relayKeys, written))
+}
+
+// UsesNftables reports whether nftables rules forward an entrypoint's traffic from the first packet.
+func (c *Config) UsesNftables(entryPoint string) bool {
+	e := c.EntryPoints[entryPoint]
+	return e != nil && e.ForwardsInKernel() && !c.Offloads(entryPoint)
+}
+
+// checkOffload reports settings with which weir must see all bytes of a connection.
+func (c *forwardingCheck) checkOffload(e *EntryPoint) {
+	if e.HTTP3 != nil {
+		c.relayOnly("entryPoints." + c.entrypoint + ".http3")
+	}
+	c.checkNoHTTP()
+	for name, r := range sorted(c.cfg.TCP.Routers) {
+		if slices.Contains(r.EntryPoints, c.entrypoint) && r.TLS != nil && !r.TLS.Passthrough {
+			c.needsRelay("tcp.routers."+name+".tls", "TLS termination", "write passthrough: true")
+		}
+	}
+}

@@ -1,0 +1,36 @@
+package config
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestOffloads(t *testing.T) {
+	const base = `
+entryPoints: { db: { address: "192.0.2.1:5432", forwarding: kernel, maxConnections: 9 } }
+tcp:
+  routers:
+    a: { rule: "HostSNI(~a.test~) && ALPN(~h2~)", tls: { passthrough: true }, service: db, middlewares: few }
+    b: { rule: "HostSNI(~*~)", service: db }
+  middlewares: { few: { inFlightConn: { amount: 1 } } }
+  services: { db: { loadBalancer: { servers: [ { address: "10.0.0.1:5433" } ], serversTransport: { proxyProtocol: {} } } } }
+`
+	for _, tt := range []struct{ old, new, want string }{
+		{"", "", "offloads true, nftables false"},
+		{"kernel", "auto", "offloads false, nftables false"},
+		{"kernel", "relay", "offloads false, nftables false"},
+		{"service: db }", "service: db, tls: {} }", "tcp.routers.b.tls: TLS termination needs the relay"},
+		{"maxConnections: 9", "directServerReturn: true", "tcp.routers.a.tls"},
+		{"maxConnections: 9", "directServerReturn: true", "cannot change ports"},
+	} {
+		cfg, err := Parse("weir.yaml", []byte(strings.ReplaceAll(strings.Replace(base, tt.old, tt.new, 1), "~", "`")))
+		got := fmt.Sprint(err)
+		if err == nil {
+			got = fmt.Sprintf("offloads %t, nftables %t", cfg.Offloads("db"), cfg.UsesNftables("db"))
+		}
+		if !strings.Contains(got, tt.want) {
+			t.Errorf("with %q: %s, want %q", tt.new, got, tt.want)
+		}
+	}
+}

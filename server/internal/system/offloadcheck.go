@@ -1,0 +1,30 @@
+package system
+
+import (
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/network/offload"
+	"github.com/weirlb/weir/server/internal/control"
+)
+
+// checkOffload reports why weir would relay connections that the configuration wants offloaded.
+func checkOffload(cfg *config.Config) (all []HostFinding) {
+	if !slices.ContainsFunc(control.SortedKeys(cfg.EntryPoints), cfg.Offloads) {
+		return nil
+	}
+	switch unit, ok := unitProperties(); {
+	case ok && !strings.Contains(unit, "cap_bpf"):
+		return []HostFinding{{"the weir service lacks CAP_BPF, which offloading needs; weir relays instead",
+			"install -D -m 644 -t /etc/systemd/system/weir.service.d /usr/lib/weir/offload.conf" +
+				" && systemctl daemon-reload && systemctl restart weir"}}
+	case ok && os.Geteuid() != 0: // this process has fewer permissions than the service
+		return nil
+	}
+	for _, p := range offload.Check() {
+		all = append(all, HostFinding{p.Text + "; weir relays instead", p.Fix})
+	}
+	return all
+}
