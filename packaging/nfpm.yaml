@@ -21,6 +21,7 @@ contents:
   - { src: prefix/bin/weir, dst: /usr/bin/weir }
   - { src: packaging/upgrade-running, dst: /usr/lib/weir/upgrade-running }
   - { src: packaging/addresses.conf, dst: /usr/lib/weir/addresses.conf }
+  - { src: packaging/offload.conf, dst: /usr/lib/weir/offload.conf }
   - { src: packaging/weir.yaml, dst: /etc/weir/weir.yaml, type: config|noreplace }
   - { src: packaging/logrotate, dst: /etc/logrotate.d/weir, type: config|noreplace }
   - { src: prefix/share/man/man1/weir.1.gz, dst: /usr/share/man/man1/weir.1.gz }

@@ -25,6 +25,9 @@ func (t tree) archive() error {
 	if err := t.copy("packaging/weir.yaml", "prefix/share/doc/weir/weir.yaml"); err != nil {
 		return err
 	}
+	if err := t.copy("packaging/offload.conf", "prefix/lib/weir/offload.conf"); err != nil {
+		return err
+	}
 	if err := t.copy("packaging/addresses.conf", "prefix/lib/weir/addresses.conf"); err != nil {
 		return err
 	}
