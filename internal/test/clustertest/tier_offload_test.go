@@ -1,0 +1,87 @@
+//go:build system && !race
+
+package clustertest
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"io"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
+)
+
+func init() { dimensions["offload"] = drawOffload }
+
+// drawOffload routes the stand-ins' connections by SNI and offloads them. They must keep the relay's guarantees.
+func drawOffload(c *tier, _ *rand.Rand) *feature {
+	if !c.relays() {
+		return nil
+	}
+	var services []*service
+	used := false
+	return &feature{
+		start: func() {
+			weirtest.PrivateBPFFS(c.T)
+			if services = []*service{c.app}; c.database == "standIn" {
+				services = append(services, c.db)
+			}
+			for _, s := range services {
+				s.protocol.login = sendClientHello("tier.test")
+			}
+		},
+		configureNode: func(_ *node, cfg object) {
+			for _, s := range services {
+				section(cfg, "entryPoints", s.name)["forwarding"] = "kernel"
+				router := section(cfg, "tcp", "routers", s.name)
+				router["rule"], router["tls"] = "HostSNI(`tier.test`)", object{"passthrough": true}
+			}
+		},
+		unsettled: func() (guarantee, problem string) {
+			used = used || slices.ContainsFunc(c.nodes, hasOffloaded) // a restart resets the counter
+			return "", ""
+		},
+		check: func() {
+			if !used && !slices.ContainsFunc(c.nodes, hasOffloaded) {
+				c.Error("no node has offloaded a connection")
+			}
+		},
+	}
+}
+
+// sendClientHello returns a login that sends a ClientHello, which a stand-in takes for unknown commands.
+func sendClientHello(name string) func(*session) error {
+	a, b := net.Pipe()
+	defer b.Close()
+	go tls.Client(a, &tls.Config{ServerName: name, CurvePreferences: []tls.CurveID{tls.X25519}}).Handshake()
+	hello := make([]byte, 4096)
+	n, _ := b.Read(hello)
+	hello = append(bytes.ReplaceAll(hello[:n], []byte("\n*"), []byte("\n.")), "\nPING\r\n"...) // * begins an array
+	return func(s *session) error {
+		_, err := s.Write(hello)
+		for line := ""; err == nil && line != "+PONG\r\n"; {
+			line, err = s.r.ReadString('\n')
+		}
+		return err
+	}
+}
+
+var offloadedSome = regexp.MustCompile(`\nweir_offload_connections_total [1-9]`)
+
+func hasOffloaded(n *node) bool {
+	dial := func(context.Context, string, string) (net.Conn, error) { return net.Dial("unix", n.socket()) }
+	client := http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{DisableKeepAlives: true, DialContext: dial}}
+	resp, err := client.Get("http://localhost/metrics")
+	if err != nil {
+		return false
+	}
+	defer resp.Body.Close()
+	text, _ := io.ReadAll(resp.Body)
+	return offloadedSome.Match(text)
+}
