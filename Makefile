@@ -140,7 +140,7 @@ bench: build deps ## compare CPU time, memory and latency with HAProxy, nginx, T
 	./scripts/bench-rivals.sh
 	go run ./bench $(BENCHFLAGS)
 
-bench-forwarding: build deps ## compare kernel forwarding with handwritten rules and with relays; needs root and four minutes
+bench-forwarding: build deps ## compare kernel forwarding with handwritten rules and with relays; needs root and seven minutes
 	go run ./bench forwarding
 
 bench-wan: build deps ## measure throughput over lines with delay and loss; needs root and about five minutes

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/weirlb/weir/bench/load"
 	"github.com/weirlb/weir/bench/proc"
 )
 
@@ -23,6 +24,7 @@ const forwardingCommand = "forwarding"
 type forwardingOptions struct {
 	programs map[string]string // paths by name; empty = not measured
 	duration time.Duration
+	only     string // the name of a forwardTable; empty = all
 }
 
 func parseForwarding(args []string, errOut io.Writer) (o forwardingOptions, err error) {
@@ -33,11 +35,15 @@ func parseForwarding(args []string, errOut io.Writer) (o forwardingOptions, err 
 		paths[name] = flags.String(name, path, "path of "+name+"; empty = do not measure it")
 	}
 	flags.DurationVar(&o.duration, "duration", 5*time.Second, "time that each way gets for each kind of work, in turns of some milliseconds; 25ms to 1m")
+	flags.StringVar(&o.only, "only", "", "measure one table: port or sni")
 	if err := readFlags(flags, args); err != nil {
 		return o, err
 	}
 	if o.duration < 25*time.Millisecond || o.duration > time.Minute {
 		return o, misused(flags, "-duration %v: use 25ms to 1m", o.duration)
+	}
+	if o.only != "" && o.only != byPort.name && o.only != bySNI.name {
+		return o, misused(flags, "-only %s: use port or sni", o.only)
 	}
 	o.programs = make(map[string]string)
 	for name, path := range paths {
@@ -59,16 +65,31 @@ func benchForwarding(ctx context.Context, o forwardingOptions, out, progress io.
 	// The kernel ends programs with the thread that has started them, and those of inNamespace end.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
+	for _, table := range []forwardTable{byPort, bySNI} {
+		if o.only == "" || o.only == table.name {
+			if err := table.measure(ctx, o, out, progress); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func (t forwardTable) measure(ctx context.Context, o forwardingOptions, out, progress io.Writer) error {
+	var hello []byte
 	cpu, err := firstCPU()
+	if err == nil && t.serverName != "" {
+		hello, err = load.Hello(t.serverName)
+	}
 	if err != nil {
 		return err
 	}
 	var scenes []*forwardScene
-	for _, w := range ways {
+	for _, w := range t.ways {
 		if w.program != "" && o.programs[w.program] == "" {
 			continue
 		}
-		s := &forwardScene{way: w, cpu: cpu, load: forwardLoad{direct: w.direct}}
+		s := &forwardScene{way: w, cpu: cpu, load: forwardLoad{direct: w.direct, hello: hello}}
 		defer s.close()
 		if err := s.open(ctx, o.programs[w.program]); err != nil {
 			return fmt.Errorf("%s: %w", w.name, err)
@@ -76,14 +97,19 @@ func benchForwarding(ctx context.Context, o forwardingOptions, out, progress io.
 		scenes = append(scenes, s)
 	}
 	costs := make(forwardCosts)
-	for _, work := range forwardWorks {
+	for _, work := range t.works {
 		rounds := int(o.duration / work.turn)
 		fmt.Fprintf(progress, "%s: %d rounds\n", work.title, rounds)
 		if err := inNamespace(scenes[0].client, func() error { return takeTurns(ctx, scenes, work, rounds, costs) }); err != nil {
 			return fmt.Errorf("%s: %w", work.title, err)
 		}
 	}
-	costs.print(out)
+	costs.print(out, t)
+	for _, s := range scenes {
+		if s.offloads {
+			return inNamespace(s.balancer, func() error { return reportOffloads(out) })
+		}
+	}
 	return nil
 }
 

@@ -10,7 +10,7 @@ func TestForwardingRatio(t *testing.T) {
 		{"other", "work"}: {13, 26, 90},
 	}
 	for way, want := range map[string]string{routed: "10.0", byHand: "+2.0", "other": "+3.0 (1.50)", "missing": "-"} {
-		if got := costs.cell(way, "work"); got != want {
+		if got := costs.cell(way, "work", byHand); got != want {
 			t.Errorf("%s: %q, want %q", way, got, want)
 		}
 	}

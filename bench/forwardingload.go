@@ -39,6 +39,8 @@ type forwardLoad struct {
 	listener socket
 	udp, tcp socketPair // they last
 	message  [64]byte
+	hello    []byte // replaces the first request of a connection; nil = none
+	chunk    [64 << 10]byte
 }
 
 // socketPair has the two ends of a connection or a flow.
@@ -52,13 +54,16 @@ func (l *forwardLoad) listen() (err error) {
 	if l.listener, err = newSocket(unix.SOCK_STREAM); err != nil {
 		return err
 	}
+	if err := unix.SetsockoptInt(int(l.listener), unix.SOL_TCP, unix.TCP_NODELAY, 1); err != nil {
+		return err
+	}
 	at := &unix.SockaddrInet4{Addr: serverIP, Port: serverPort}
 	return errors.Join(unix.Bind(int(l.udp.server), at), unix.Bind(int(l.listener), at), unix.Listen(int(l.listener), 128))
 }
 
 // connect opens the sockets of the client that last.
 func (l *forwardLoad) connect(tcpOnly bool) (err error) {
-	if l.tcp, err = l.firstRequest(); err != nil || tcpOnly {
+	if l.tcp, err = l.firstRequest(); err != nil || tcpOnly || l.hello != nil {
 		return err
 	}
 	if l.udp.client, err = l.dial(unix.SOCK_DGRAM); err != nil {
@@ -104,7 +109,21 @@ func (l *forwardLoad) firstRequest() (p socketPair, err error) {
 	if p.server, err = l.listener.accept(); err != nil {
 		return p, err
 	}
-	return p, l.answer(p)
+	if l.hello == nil {
+		return p, l.answer(p)
+	}
+	if err := p.server.receiveAll(l.chunk[:len(l.hello)]); err != nil {
+		return p, err
+	}
+	return p, errors.Join(p.server.send(l.message[:]), p.client.receive(l.message[:]))
+}
+
+// download moves 1 MiB to the client, in chunks that fit the sockets' buffers.
+func (l *forwardLoad) download() (err error) {
+	for i := 0; i < 1<<20 && err == nil; i += len(l.chunk) {
+		err = errors.Join(l.tcp.server.send(l.chunk[:]), l.tcp.client.receiveAll(l.chunk[:]))
+	}
+	return err
 }
 
 // dial connects and sends a request.
@@ -120,6 +139,9 @@ func (l *forwardLoad) dial(kind int) (socket, error) {
 	}
 	if err != nil {
 		return s, err
+	}
+	if l.hello != nil {
+		return s, s.send(l.hello)
 	}
 	return s, s.send(l.message[:])
 }

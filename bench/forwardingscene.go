@@ -21,6 +21,7 @@ type forwardScene struct {
 	dir     string
 	holders []*tool
 	process *proc.Process // nil = none
+	pins    *os.File      // nil = none
 	load    forwardLoad
 }
 
@@ -92,6 +93,12 @@ func (s *forwardScene) link(ctx context.Context) error {
 // start starts the way's program and waits until it forwards.
 func (s *forwardScene) start(ctx context.Context, path string) (err error) {
 	line := slices.Concat(s.balancer, []string{path}, s.args)
+	if s.offloads {
+		if s.pins, err = privateBPFFS(); err != nil {
+			return fmt.Errorf("create a BPF file system: %w", err)
+		}
+		line = slices.Insert(line, len(s.balancer), "env", "WEIR_BPF_DIR="+s.pins.Name())
+	}
 	if s.config != "" {
 		file := filepath.Join(s.dir, "config.yaml")
 		if err := os.WriteFile(file, []byte(s.config), 0o600); err != nil {
@@ -110,6 +117,9 @@ func (s *forwardScene) start(ctx context.Context, path string) (err error) {
 	ready := "ss -Hltn sport " + strconv.Itoa(forwardingPort) + " | grep -q ."
 	if s.kernel {
 		ready = "test $(nft list ruleset | grep -c numgen) = 2" // for TCP and UDP
+	}
+	if s.offloads {
+		ready = "grep -q msg=serving " + filepath.Join(s.dir, "log") // weir listens before it attaches its program
 	}
 	ctx, cancel := context.WithTimeout(ctx, startLimit)
 	defer cancel()
@@ -144,5 +154,6 @@ func (s *forwardScene) close() {
 	for _, h := range s.holders {
 		h.stop()
 	}
+	_ = s.pins.Close()
 	_ = os.RemoveAll(s.dir)
 }

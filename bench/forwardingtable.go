@@ -20,33 +20,35 @@ func (c forwardCosts) added(way, work string) float64 {
 	return median(shares) * median(base)
 }
 
-func (c forwardCosts) print(out io.Writer) {
-	fmt.Fprint(out, "CPU time of the whole machine in µs: what each way adds to routing, and in brackets the ratio to NAT rules by hand\n\n| |")
-	for _, work := range forwardWorks {
+func (c forwardCosts) print(out io.Writer, t forwardTable) {
+	fmt.Fprintf(out, "By %s. CPU time of the whole machine in µs: what each way adds to routing, "+
+		"and in brackets the ratio to %q\n\n| |", t.name, t.reference)
+	for _, work := range t.works {
 		fmt.Fprintf(out, " %s |", work.title)
 	}
 	fmt.Fprint(out, "\n|---|--:|--:|--:|\n")
-	for _, w := range ways {
-		if c[forwardCell{w.name, forwardWorks[1].title}] == nil {
+	for _, w := range t.ways {
+		if c[forwardCell{w.name, t.works[1].title}] == nil {
 			continue
 		}
 		fmt.Fprintf(out, "| %s |", w.name)
-		for _, work := range forwardWorks {
-			fmt.Fprintf(out, " %s |", c.cell(w.name, work.title))
+		for _, work := range t.works {
+			fmt.Fprintf(out, " %s |", c.cell(w.name, work.title, t.reference))
 		}
 		fmt.Fprintln(out)
 	}
+	fmt.Fprintln(out)
 }
 
-func (c forwardCosts) cell(way, work string) string {
+func (c forwardCosts) cell(way, work, reference string) string {
 	costs := c[forwardCell{way, work}]
 	switch {
 	case costs == nil:
 		return "-"
 	case way == routed:
 		return fmt.Sprintf("%.1f", median(costs))
-	case way == byHand:
+	case way == reference, c[forwardCell{reference, work}] == nil:
 		return fmt.Sprintf("%+.1f", c.added(way, work))
 	}
-	return fmt.Sprintf("%+.1f (%.2f)", c.added(way, work), over(c.added(way, work), c.added(byHand, work)))
+	return fmt.Sprintf("%+.1f (%.2f)", c.added(way, work), over(c.added(way, work), c.added(reference, work)))
 }

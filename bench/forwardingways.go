@@ -10,10 +10,22 @@ type way struct {
 	args    []string // the file of config follows them
 	config  string
 
-	direct  bool // the client uses the server's address
-	tcpOnly bool
-	kernel  bool // the program loads rules
+	direct   bool // the client uses the server's address
+	tcpOnly  bool
+	kernel   bool // the program loads rules
+	offloads bool // the program pins BPF objects
 }
+
+// forwardTable is a comparison of ways.
+type forwardTable struct {
+	name       string
+	reference  string // the way to which ratios refer
+	serverName string // of the ClientHello that begins each connection; empty = none
+	ways       []way
+	works      []forwardWork
+}
+
+var byPort = forwardTable{name: "port", reference: byHand, ways: ways, works: forwardWorks}
 
 // The names of the ways with which others are compared.
 const (

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -74,6 +75,18 @@ func (s socket) receive(b []byte) error {
 		return io.EOF
 	case n != len(b):
 		return fmt.Errorf("got %d of %d bytes", n, len(b))
+	}
+	return nil
+}
+
+// receiveAll fills b.
+func (s socket) receiveAll(b []byte) error {
+	for len(b) > 0 {
+		n, err := s.call(unix.SYS_READ, unsafe.Pointer(&b[0]), uintptr(len(b)), 0)
+		if n == 0 {
+			return cmp.Or(err, io.EOF)
+		}
+		b = b[n:]
 	}
 	return nil
 }
