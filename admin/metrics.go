@@ -113,6 +113,7 @@ func families() []family {
 	all := slices.Concat(
 		processFamilies(),
 		memoryFamilies(),
+		offloadFamilies(),
 		metricsOf(entrypointsOf, nil, entrypointMetrics()),
 		metricsOf(entrypointsOf, func(e *Entrypoint) bool { return e.Protocol != udp }, entrypointConnectionMetrics()),
 		metricsOf(entrypointsOf, func(e *Entrypoint) bool { return e.Protocol == udp }, entrypointFlowMetrics()),

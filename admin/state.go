@@ -57,6 +57,7 @@ type State struct {
 	Connections Connections
 	Flows       Flows
 	Conntrack   Conntrack
+	Offload     Offload
 	Memory      Memory
 	Ended       map[string]uint64 // ended connections, by reason
 	AccessLog   AccessLog

@@ -102,7 +102,7 @@ func (b *blocking) exposed(entryPoints []string, tls bool, e rule.Expr) []string
 func (b *blocking) canBlockOn(entryPoint string, e rule.Expr, tls bool) bool {
 	ep := b.cfg.EntryPoints[entryPoint]
 	switch {
-	case ep.ForwardsInKernel():
+	case ep.ForwardsInKernel() && (b.protocol != "tcp" || b.cfg.UsesNftables(entryPoint)):
 		return false
 	case b.protocol == "tcp":
 		return tls || ep.Protocol == "" && !needsTLS(e)

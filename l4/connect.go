@@ -120,7 +120,7 @@ func (c *downstreamConn) dial(b *upstream.Backend, timeout time.Duration) {
 		c.fail(accesslog.Weir, accesslog.ConnectFailed, attempt.ErrLoop)
 		return
 	}
-	if err := c.server.DialFrom(c.worker.loop, from.Addr(), to, c); err != nil {
+	if err := dialServer(c, from.Addr(), to); err != nil {
 		c.Connected(&c.server, err)
 	} else if own {
 		c.addHop(to)
@@ -283,6 +283,9 @@ func (c *downstreamConn) enterRelaying() {
 // relayAll copies what comes from now on.
 func (c *downstreamConn) relayAll() {
 	c.enterRelaying()
+	if wantsOffload(c) && startOffload(c) {
+		return
+	}
 	if c.firstBytesChecked {
 		c.relay.Start(&c.client, &c.server, c.settings.IdleTimeout, c)
 		return

@@ -3,6 +3,7 @@ package l4
 import (
 	"net/netip"
 
+	"github.com/weirlb/weir/internal/network/offload"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 )
 
@@ -21,6 +22,8 @@ type details struct {
 	unrouted *unroutedTLS // set while weir terminates TLS in order to read PostgreSQL's startup message
 
 	hop hop // the connection to the backend, if that is an entrypoint of this process; otherwise zero
+
+	offloaded *offload.Conn // set while the kernel moves the bytes
 }
 
 // setCause records the error behind a reason. The access log shows it if the connection ends for that reason.

@@ -165,7 +165,7 @@ func (c *downstreamConn) Closed(s *eventloop.Conn) {
 		c.end(accesslog.Weir, accesslog.Done)
 	case c.phase != relaying:
 		c.end(accesslog.Weir, accesslog.Internal)
-	case c.relay.Running():
+	case c.relay.Running(), isOffloaded(c):
 		c.stop(accesslog.Internal)
 	}
 }
@@ -175,7 +175,7 @@ func (c *downstreamConn) stop(reason accesslog.Reason) {
 	switch c.phase {
 	case relaying:
 		c.stopReason = reason
-		c.relay.Stop(eventloop.ErrStopped, true) // Relayed then ends the connection
+		c.mover().Stop(eventloop.ErrStopped, true) // Relayed then ends the connection
 	case moving:
 		c.stopReason = reason // takes effect if the connection stays in this process
 	default:
@@ -333,7 +333,7 @@ func (c *downstreamConn) countBytes() {
 	if c.upstreamState == nil || c.Backend == nil {
 		return
 	}
-	in, out := c.relay.Moved()
+	in, out := c.mover().Moved()
 	dIn, dOut := in-c.countedIn, out-c.countedOut
 	if dIn == 0 && dOut == 0 {
 		return

@@ -86,18 +86,18 @@ const agePoll = time.Second
 // reachAge ends a relayed connection because of its age: while it moves nothing, or at the latest when it reaches the limit.
 func (c *downstreamConn) reachAge() {
 	moved, left := c.moved(), c.settings.MaxAge-time.Since(c.start)
-	quiet := moved == c.watched && c.relay.Settled()
+	quiet := moved == c.watched && c.mover().Settled()
 	if c.watched = moved; !quiet && left > 0 {
 		c.setDeadline(min(agePoll, left))
 		return
 	}
 	c.stopReason = accesslog.Drain
-	c.relay.Stop(eventloop.ErrStopped, !quiet)
+	c.mover().Stop(eventloop.ErrStopped, !quiet)
 }
 
 // moved returns the bytes relayed so far, both ways.
 func (c *downstreamConn) moved() int64 {
-	in, out := c.relay.Moved()
+	in, out := c.mover().Moved()
 	return in + out
 }
 
@@ -125,12 +125,12 @@ func (l *lastingConn) endConn(reason accesslog.Reason, late bool) (done bool) {
 		return false
 	}
 	moved := c.moved()
-	quiet := moved == l.moved && c.relay.Settled()
+	quiet := moved == l.moved && c.mover().Settled()
 	if l.moved = moved; !quiet && !late {
 		return false
 	}
 	c.stopReason = reason
-	c.relay.Stop(eventloop.ErrStopped, !quiet) // a client must not take an incomplete response for a complete one
+	c.mover().Stop(eventloop.ErrStopped, !quiet) // a client must not take an incomplete response for a complete one
 	return true
 }
 

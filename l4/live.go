@@ -29,7 +29,7 @@ func (c *downstreamConn) live() connlist.Conn {
 	}
 	if c.upstreamState != nil && c.Backend != nil {
 		l.Backend = c.Backend.Addr()
-		l.In, l.Out = c.relay.Moved()
+		l.In, l.Out = c.mover().Moved()
 	}
 	return l
 }

@@ -134,9 +134,9 @@ func TestRouteChanges(t *testing.T) {
 // TestStackedInterfaces reaches the client through a bridge, and the server through a macvlan.
 func TestStackedInterfaces(t *testing.T) {
 	inScene(t, 0, func(s *scene) {
-		s.sh(0, `ip addr flush net1; ip link add br up type bridge; ip link set net1 master br; ip addr add 10.0.1.1/24 dev br
+		s.sh(0, `ip addr flush net1; ip link add br0 up type bridge; ip link set net1 master br0; ip addr add 10.0.1.1/24 dev br0
 			ip addr flush net2; ip link add mv link net2 up type macvlan; ip addr add 10.0.2.1/24 dev mv`)
-		s.await("the program is attached", func() bool { return s.engine.Attached("br", "mv") })
+		s.await("the program is attached", func() bool { return s.engine.Attached("br0", "mv") })
 		check(t, s.site(false, back, 0).open(front).finish(1_000_000, 1_000_000))
 		s.awaitOutcomes(map[string]uint64{"offloaded": 1})
 	})

@@ -123,7 +123,10 @@ func recordSenders(ip netip.Addr, at net.Interface) error {
 		}
 		c.AddRule(&nftables.Rule{Table: t, Chain: ingressChain(c, t, at), Exprs: append(headerOf(ip).isTCPTo(ip),
 			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseLLHeader, Offset: 6, Len: 6},
-			&expr.Dynset{SrcRegKey: reg0, SetName: senders.Name, SetID: senders.ID})})
+			&expr.Dynset{SrcRegKey: reg0, SetName: senders.Name, SetID: senders.ID},
+			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2},
+			&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{0, 0}}, // a copy from forwardToPrevious
+			&expr.Verdict{Kind: expr.VerdictDrop})})
 		return nil
 	})
 }
@@ -195,6 +198,10 @@ func forwardToPrevious(ip netip.Addr, at net.Interface, previous macAddr, open [
 		}
 		accept := []expr.Any{&expr.Verdict{Kind: expr.VerdictAccept}}
 		drop := []expr.Any{&expr.Verdict{Kind: expr.VerdictDrop}}
+		send := []expr.Any{
+			&expr.Immediate{Register: reg0, Data: binaryutil.NativeEndian.PutUint32(uint32(at.Index))},
+			&expr.Dup{RegDev: reg0, IsRegDevSet: true},
+		}
 		protocol := &expr.Meta{Key: expr.MetaKeyL4PROTO, Register: reg0}
 		rule(isSYN(), h.loadClient(), []expr.Any{&expr.Dynset{SrcRegKey: reg0, SetName: known.Name, SetID: known.ID}},
 			accept)
@@ -209,9 +216,14 @@ func forwardToPrevious(ip netip.Addr, at net.Interface, previous macAddr, open [
 			write(expr.PayloadBaseLLHeader, 0, slices.Concat(previous[:], at.HardwareAddr)),
 			[]expr.Any{
 				&expr.Dynset{SrcRegKey: reg0, SetName: sent.Name, SetID: sent.ID}, // reg0 still holds previous
-				&expr.Immediate{Register: reg0, Data: binaryutil.NativeEndian.PutUint32(uint32(at.Index))},
-				&expr.Dup{RegDev: reg0, IsRegDevSet: true},
-			}, drop)
+			}, send,
+			// The rule of recordSenders does not see offloaded connections, so it gets a few copies for port 0.
+			[]expr.Any{&expr.Limit{Type: expr.LimitTypePkts, Rate: 10, Unit: expr.LimitTimeSecond}},
+			write(expr.PayloadBaseTransportHeader, 2, []byte{0, 0}), send)
+		rule([]expr.Any{
+			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseLLHeader, Len: 6},
+			&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: previous[:]}, // the packet was forwarded
+		}, drop)
 		return nil
 	})
 }

@@ -33,7 +33,7 @@ var mayImport = map[string][]string{
 	"config/internal/tree":              {},
 	"server":                            {"admin", "config"},
 	"server/internal/parttest":          {"config", "internal/test/weirtest"},
-	"l4":                                {"internal/attempt", "internal/eventloop", "internal/telemetry/accesslog", "internal/telemetry/connlist", "internal/limit", "internal/quic", "internal/rule", "l4/flow", "l4/peek", "upstream", "sni"},
+	"l4":                                {"internal/attempt", "internal/eventloop", "internal/network/offload", "internal/telemetry/accesslog", "internal/telemetry/connlist", "internal/limit", "internal/quic", "internal/rule", "l4/flow", "l4/peek", "upstream", "sni"},
 	"l4/flow":                           {"upstream"},
 	"l4/peek":                           {"sni"},
 	"l7":                                {"internal/telemetry/accesslog", "l7/exchange", "l7/middleware", "l7/route"},
@@ -63,6 +63,7 @@ var mayImport = map[string][]string{
 	"internal/telemetry/otelenv":        {"internal/telemetry/otlp"},
 	"internal/provider/ecs":             {"internal/aws", "internal/provider"},
 	"internal/provider/consul/agent":    {"internal/provider/longpoll"},
+	"internal/network/offload/...":      {"internal/eventloop", "internal/eventloop/freelist"},
 	"internal/network/bgp":              {},
 	"internal/telemetry/connlist":       {},
 	"internal/attempt":                  {"internal/telemetry/accesslog", "internal/eventloop", "upstream"},
@@ -127,7 +128,7 @@ var serverParts = []struct{ name, imports string }{
 		internal/telemetry/accesslog`},
 	{"plan", `admin cluster config discovery health upstream l4 l4/flow l4/peek l7/exchange l7/http1 l7/middleware l7/route
 		internal/acme internal/aws/ec2 internal/telemetry/otelenv internal/limit internal/network/vip internal/rule internal/stick internal/telemetry/accesslog internal/telemetry/otlp`},
-	{"system", "config internal/eventloop internal/network/nat internal/network/transparent internal/network/vip"},
+	{"system", "config internal/eventloop internal/network/nat internal/network/offload internal/network/transparent internal/network/vip"},
 	{"topology", `admin cluster discovery health sni upstream l4 l4/flow l4/peek l7/exchange l7/http1 l7/middleware l7/route
 		internal/acme internal/http3 internal/limit internal/quic internal/rule internal/stick
 		internal/telemetry/accesslog internal/telemetry/otlp internal/telemetry/span`},
@@ -140,7 +141,7 @@ var serverParts = []struct{ name, imports string }{
 		internal/provider/store/document internal/provider/store/etcd internal/provider/store/redis
 		internal/provider/store/zookeeper internal/aws internal/provider/consul/agent internal/provider/ecs`},
 	{"certs", "admin cluster config internal/acme"},
-	{"kernel", "admin config l4 l4/flow upstream internal/network/nat internal/telemetry/accesslog internal/telemetry/connlist"},
+	{"kernel", "admin config l4 l4/flow upstream internal/network/nat internal/network/offload internal/telemetry/accesslog internal/telemetry/connlist"},
 	{"announce", `admin cluster config upstream internal/aws internal/eventloop internal/network/bgp internal/network/vip
 		internal/network/vip/driver internal/network/vip/track`},
 	{"status", "admin config l4 l4/flow l7/exchange upstream internal/rule internal/telemetry/accesslog internal/telemetry/connlist"},
@@ -189,6 +190,8 @@ var testsMayImport = map[string][]string{
 	"config/internal/tree":    {"config"},
 	// Routes are tested with the routing that serves them.
 	"internal/provider/gateway": {"l7/route"},
+	// Offloading is tested with the data plane that uses it.
+	"internal/network/offload": {"l4", "upstream", "internal/rule", "internal/telemetry/accesslog"},
 	// Cluster tests add a member that reports wrong health.
 	"internal/test/clustertest": {"cluster"},
 }
@@ -201,8 +204,9 @@ var owners = map[string][]string{
 	"github.com/Masterminds/sprig/v3":   {"config/internal/tree"},
 	"github.com/panjf2000/gnet/v2/...":  {"internal/eventloop"},
 	"github.com/panjf2000/gnet/v2":      {"internal/eventloop"},
-	"golang.org/x/sys/...":              {"internal/eventloop", "internal/network/nat", "internal/network/transparent", "internal/test/weirtest", "bench/..."},
-	"github.com/vishvananda/netlink":    {"internal/network/nat", "internal/network/transparent", "internal/network/vip"},
+	"golang.org/x/sys/...":              {"internal/eventloop", "internal/network/nat", "internal/network/offload/...", "internal/network/transparent", "internal/test/weirtest", "bench/..."},
+	"github.com/vishvananda/netlink":    {"internal/network/nat", "internal/network/offload", "internal/network/transparent", "internal/network/vip"},
+	"github.com/cilium/ebpf/...":        {"internal/network/offload/translator"},
 	"github.com/mdlayher/...":           {"internal/network/vip"},
 	"github.com/tetratelabs/wazero/...": {"internal/plugin/wasm"},
 	"github.com/oschwald/...":           {"internal/plugin/geoip"},
@@ -427,7 +431,7 @@ func TestForbidden(t *testing.T) {
 		{"gnet outside the engine", listed{ImportPath: module + "/l4", Imports: in("github.com/panjf2000/gnet/v2/pkg/netpoll")},
 			[]string{"l4 imports github.com/panjf2000/gnet/v2/pkg/netpoll, which only these may import: internal/eventloop"}},
 		{"raw sockets outside the engine", listed{ImportPath: module + "/health", TestImports: in("golang.org/x/sys/unix")},
-			[]string{"health (test) imports golang.org/x/sys/unix, which only these may import: internal/eventloop, internal/network/nat, internal/network/transparent, internal/test/weirtest, bench/..."}},
+			[]string{"health (test) imports golang.org/x/sys/unix, which only these may import: internal/eventloop, internal/network/nat, internal/network/offload/..., internal/network/transparent, internal/test/weirtest, bench/..."}},
 		{"dns outside discovery", listed{ImportPath: module + "/health", Imports: in("github.com/miekg/dns")},
 			[]string{"health imports github.com/miekg/dns, which only these may import: discovery, internal/acme/dns"}},
 		{"memberlist outside cluster", listed{ImportPath: module + "/server", Imports: in("github.com/hashicorp/memberlist")},
