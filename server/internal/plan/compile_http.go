@@ -13,6 +13,7 @@ import (
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/http1"
 	"github.com/weirlb/weir/l7/route"
+	"github.com/weirlb/weir/server/internal/middlewares"
 )
 
 // compileHTTP compiles the http section and the HTTP settings of the entrypoints.
@@ -20,7 +21,7 @@ func (c *compiler) compileHTTP() {
 	section := &c.plan.HTTP
 	section.Middlewares = compileEach(c.http.Middlewares, c.httpMiddleware)
 	// Routes list the members of a chain instead of the chain.
-	maps.DeleteFunc(section.Middlewares, func(_ string, m HTTPMiddleware) bool { return m.config.Chain != nil })
+	maps.DeleteFunc(section.Middlewares, func(_ string, m HTTPMiddleware) bool { return m.Config.Chain != nil })
 	section.Services = compileEach(c.http.Services, c.httpService)
 	routers := make(map[string][]string) // sorted, by entrypoint
 	section.Routers = compileEach(c.http.Routers, func(name string, r *config.HTTPRouter) HTTPRouter {
@@ -142,7 +143,7 @@ func httpEntrypointOptions(e *config.EntryPoint) exchange.EntrypointOptions {
 	o := exchange.EntrypointOptions{
 		Limits:            http1.Limits{Line: h.MaxHeaderBytes, Head: h.MaxHeaderBytes, Fields: h.MaxHeaders},
 		Underscores:       cmp.Or(aliases[h.AliasHeaders], underscores[h.UnderscoreHeaders]),
-		Paths:             route.Normalizer{Refuse: refusedCharacters(h.EncodedCharacters)},
+		Paths:             route.Normalizer{Refuse: middlewares.RefusedCharacters(h.EncodedCharacters)},
 		KeepPaths:         !h.SanitizePath,
 		TargetHost:        h.OtherHost == "ignore",
 		MaxBody:           int64(h.MaxRequestBodyBytes),
@@ -185,7 +186,8 @@ func (c *compiler) redirect(entrypoint string, r *config.EntryPointRedirection, 
 	expr, _ := rule.Parse(text) // both rules are valid
 	scheme := &config.RedirectScheme{Scheme: r.Scheme, Port: int(c.cfg.RedirectPort(r)), Permanent: r.Permanent}
 	rank := c.cfg.Providers.Rank(name)
-	c.plan.HTTP.Middlewares[name] = HTTPMiddleware{config: config.HTTPMiddleware{RedirectScheme: scheme}}
+	spec := middlewares.Spec{Config: config.HTTPMiddleware{RedirectScheme: scheme}}
+	c.plan.HTTP.Middlewares[name] = HTTPMiddleware{Spec: spec}
 	c.plan.HTTP.Routers[name] = HTTPRouter{Rule: expr, Text: text, Priority: r.Priority, Rank: rank}
 	return HTTPRoute{Router: name, Middlewares: []string{name}}
 }

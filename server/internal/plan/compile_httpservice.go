@@ -9,6 +9,7 @@ import (
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/l7/exchange"
+	"github.com/weirlb/weir/server/internal/middlewares"
 )
 
 func (c *compiler) httpService(name string, s *config.HTTPService) (p HTTPService) {
@@ -34,7 +35,7 @@ func (c *compiler) httpService(name string, s *config.HTTPService) (p HTTPServic
 		}
 	case s.Admin != nil:
 		p.Admin = &admin.Routed{Serves: s.Admin.Serves, BasePath: s.Admin.BasePath}
-		c.plan.HTTP.Middlewares[adminPagesName(name)] = HTTPMiddleware{admin: p.Admin}
+		c.plan.HTTP.Middlewares[adminPagesName(name)] = HTTPMiddleware{Spec: middlewares.Spec{Admin: p.Admin}}
 	case s.Mirroring != nil:
 		m := s.Mirroring
 		p.Mirroring = &Mirroring{Service: m.Service, Body: m.MirrorBody, MaxBody: int64(m.MaxBodySize)}

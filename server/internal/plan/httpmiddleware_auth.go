@@ -2,15 +2,12 @@ package plan
 
 import (
 	"fmt"
-	"net/url"
-	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/middleware"
+	"github.com/weirlb/weir/server/internal/middlewares"
 )
 
 // readUsers returns the lines of usersFile followed by the listed users. The last line for a user wins.
@@ -52,106 +49,24 @@ func skipInvalidUsers[T any](c *compiler, at string, lines []string, parse func(
 	})
 }
 
-func basicAuth(name string, b *config.BasicAuth, lines []string) (*exchange.Middleware, error) {
-	users, err := middleware.NewBasicUsers(lines)
-	if err != nil {
-		return nil, err
-	}
-	return middleware.BasicAuth(name, middleware.BasicAuthOptions{
-		Users: users, Realm: b.Realm, HeaderField: b.HeaderField, RemoveHeader: b.RemoveHeader,
-	}), nil
-}
-
-func digestAuth(name string, d *config.DigestAuth, lines []string) (*exchange.Middleware, error) {
-	users, err := middleware.NewDigestUsers(lines)
-	if err != nil {
-		return nil, err
-	}
-	return middleware.DigestAuth(name, middleware.DigestAuthOptions{
-		Users: users, Realm: d.Realm, HeaderField: d.HeaderField, RemoveHeader: d.RemoveHeader,
-	}), nil
-}
-
-func forwardAuth(name string, f *config.ForwardAuth, tls *ClientTLS) (m *exchange.Middleware, err error) {
-	o := middleware.ForwardAuthOptions{
-		Timeout:         time.Duration(f.Timeout),
-		MaxBody:         int64(f.MaxResponseBodySize),
-		MaxHeaderBytes:  int64(f.MaxResponseHeaderBytes),
-		TrustForwarded:  f.TrustForwardHeader,
-		RequestHeaders:  f.AuthRequestHeaders,
-		ResponseHeaders: f.AuthResponseHeaders,
-		Cookies:         f.AddAuthCookiesToResponse,
-		UserField:       f.HeaderField,
-		KeepLocation:    f.PreserveLocationHeader,
-		KeepMethod:      f.PreserveRequestMethod,
-		TellBody:        f.ForwardBody,
-		MaxTold:         int64(f.MaxBodySize),
-		Signin:          f.AuthSigninURL,
-		TLS:             NewClientTLS(tls),
-	}
-	if o.Address, err = url.Parse(f.Address); err != nil {
-		return nil, err
-	}
-	if f.AuthResponseHeadersRegex != "" {
-		if o.ResponsePattern, err = regexp.Compile(f.AuthResponseHeadersRegex); err != nil {
-			return nil, err
-		}
-	}
-	return middleware.ForwardAuth(name, o), nil
-}
-
 // minSecret is the minimum length of an HMAC key in bytes (RFC 7518, section 3.2).
 const minSecret = 32
 
-// jwtKey is either a public key in PEM format or a shared secret.
-type jwtKey struct {
-	id          string
-	pem, secret []byte
-}
-
-func (c *compiler) jwtKeys(at string, j *config.JWT) (keys []jwtKey) {
+func (c *compiler) jwtKeys(at string, j *config.JWT) (keys []middlewares.JWTKey) {
 	for i, k := range j.Keys {
-		here, key := fmt.Sprintf("%s.keys[%d]", at, i), jwtKey{id: k.ID}
+		here, key := fmt.Sprintf("%s.keys[%d]", at, i), middlewares.JWTKey{ID: k.ID}
 		switch {
 		case k.File != "":
-			key.pem = c.pem(k.File)
-			if _, err := middleware.ParseJWTKey(key.pem); err != nil {
+			key.PEM = c.pem(k.File)
+			if _, err := middleware.ParseJWTKey(key.PEM); err != nil {
 				c.fail(here+".file", fmt.Sprintf("%s: %v", config.FileName(k.File, "the text"), err), "")
 			}
 		case k.SecretFile != "":
-			key.secret = c.secretFile(here+".secretFile", k.SecretFile, minSecret)
+			key.Secret = c.secretFile(here+".secretFile", k.SecretFile, minSecret)
 		default:
-			key.secret = []byte(k.Secret)
+			key.Secret = []byte(k.Secret)
 		}
 		keys = append(keys, key)
 	}
 	return keys
-}
-
-func jwt(name string, j *config.JWT, keys []jwtKey) (m *exchange.Middleware, err error) {
-	o := middleware.JWTOptions{
-		KeySetURL:     j.JWKSURL,
-		Refresh:       time.Duration(j.JWKSRefresh),
-		Algorithms:    j.Algorithms,
-		Issuer:        j.Issuer,
-		Audience:      j.Audience,
-		Leeway:        time.Duration(j.Leeway),
-		AllowNoExpiry: j.AllowNoExpiry,
-		Required:      editsOf(j.RequiredClaims),
-		Forward:       editsOf(j.ForwardHeaders),
-		Header:        j.Header,
-		Cookie:        j.Cookie,
-		Query:         j.Query,
-		RemoveToken:   j.RemoveToken,
-	}
-	for _, k := range keys {
-		key := middleware.JWTKey{ID: k.id, Secret: k.secret}
-		if k.pem != nil {
-			if key.Public, err = middleware.ParseJWTKey(k.pem); err != nil {
-				return nil, err
-			}
-		}
-		o.Keys = append(o.Keys, key)
-	}
-	return middleware.JWT(name, o), nil
 }

@@ -47,18 +47,6 @@ type HTTPRoute struct {
 	tlsHosts []rule.HostPattern // what the route adds to HTTPEntrypoint.Hosts; nil for plaintext and child routes
 }
 
-// IgnoresPath reports whether the middleware neither rewrites the request's path nor decides by it.
-func (m HTTPMiddleware) IgnoresPath() bool {
-	c := &m.config
-	return c.BasicAuth != nil || c.DigestAuth != nil || c.JWT != nil || c.IPAllowList != nil || c.IPDenyList != nil ||
-		c.RateLimit != nil || c.InFlightReq != nil || c.CircuitBreaker != nil || c.Retry != nil || c.Timeout != nil ||
-		c.Headers != nil || c.RequestID != nil || c.PassTLSClientCert != nil || c.ContentType != nil ||
-		c.Compress != nil || c.Buffering != nil || c.GRPCWeb != nil || c.RedirectScheme != nil ||
-		c.RealIP != nil || c.RewriteHeaders != nil || c.CrowdSec != nil ||
-		c.GeoBlock != nil || // it checks every reading of an excluded path
-		c.Errors != nil && c.Errors.Query != "" // without a query, the path goes to another service
-}
-
 // HostTLS says how to terminate TLS for a server name.
 type HostTLS struct {
 	Host   rule.HostPattern

@@ -8,6 +8,7 @@ import (
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/http1"
 	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/middlewares"
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
@@ -135,7 +136,7 @@ func (a *applier) transport(name string, p plan.Transport) *exchange.Transport {
 
 // makeHTTPMiddleware builds a new or changed middleware. Its counters and limits start from zero.
 func (a *applier) makeHTTPMiddleware(name string) (undo func(), err error) {
-	m, err := a.to.HTTP.Middlewares[name].Build(name, plan.MiddlewareEnv{
+	m, err := a.to.HTTP.Middlewares[name].Build(name, middlewares.Env{
 		Server: a.t.http.server, Encoders: a.t.http.encoders, Services: a.t.http.services, Admin: a.t.http.admin,
 		Limits: a.t.limits, Now: a.now,
 	})

@@ -1,4 +1,4 @@
-package plan
+package middlewares
 
 import (
 	"regexp"
@@ -25,7 +25,7 @@ func bufferingOptions(b *config.Buffering) middleware.BufferingOptions {
 	return o
 }
 
-func circuitBreaker(name string, b *config.CircuitBreaker, perRouter bool, env MiddlewareEnv) (*exchange.Middleware, error) {
+func circuitBreaker(name string, b *config.CircuitBreaker, perRouter bool, env Env) (*exchange.Middleware, error) {
 	return middleware.CircuitBreaker(name, middleware.CircuitBreakerOptions{
 		Expression: b.Expression, CheckPeriod: time.Duration(b.CheckPeriod), ResponseCode: b.ResponseCode,
 		FallbackDuration: time.Duration(b.FallbackDuration), RecoveryDuration: time.Duration(b.RecoveryDuration),
@@ -40,7 +40,7 @@ func compressOptions(c *config.Compress) middleware.CompressOptions {
 	}
 }
 
-func errorPages(name string, e *config.ErrorPages, env MiddlewareEnv) *exchange.Middleware {
+func errorPages(name string, e *config.ErrorPages, env Env) *exchange.Middleware {
 	o := middleware.ErrorPagesOptions{
 		Statuses: statusesOf(e.Status), Service: env.Services[e.Service], Query: e.Query,
 		Headers: e.ErrorRequestHeaders,
@@ -95,7 +95,7 @@ func headers(name string, h *config.Headers, keepWildcard bool) (*exchange.Middl
 	})
 }
 
-func inFlightReq(name string, i *config.InFlightReq, perRouter bool, env MiddlewareEnv) *exchange.Middleware {
+func inFlightReq(name string, i *config.InFlightReq, perRouter bool, env Env) *exchange.Middleware {
 	source := sourceCriterionOf(i.SourceCriterion, middleware.SourceCriterion{Host: true})
 	if i.Scope == config.ScopeCluster {
 		return middleware.ClusterInFlightReq(env.Limits, name, i.Amount, source)
@@ -104,7 +104,7 @@ func inFlightReq(name string, i *config.InFlightReq, perRouter bool, env Middlew
 	return middleware.InFlightReq(name, i.Amount, source)
 }
 
-func rateLimit(name string, r *config.HTTPRateLimit, perRouter bool, env MiddlewareEnv) *exchange.Middleware {
+func rateLimit(name string, r *config.HTTPRateLimit, perRouter bool, env Env) *exchange.Middleware {
 	source, period := sourceCriterionOf(r.SourceCriterion, middleware.SourceCriterion{}), time.Duration(r.Period)
 	if r.Scope == config.ScopeCluster {
 		return middleware.ClusterRateLimit(env.Limits, name, r.Average, r.Burst, period, source, env.Now)
@@ -143,8 +143,8 @@ func retryOptions(r *config.Retry) middleware.RetryOptions {
 	}
 }
 
-// refusedCharacters returns the characters that a path may not contain in percent-encoded form.
-func refusedCharacters(e config.EncodedCharacters) (refused route.Encoded) {
+// RefusedCharacters returns the characters that a path may not contain in percent-encoded form.
+func RefusedCharacters(e config.EncodedCharacters) (refused route.Encoded) {
 	for _, c := range [...]struct {
 		allowed bool
 		char    route.Encoded
