@@ -31,6 +31,8 @@ type HTTPLoadBalancer struct {
 	HoldFor            Duration                `yaml:"holdFor" min:"0s" max:"1h" provider:"no" doc:"How long requests wait in the queue while no server is usable, for example during a restart. 0 means that they fail immediately."`
 	OnDemand           *OnDemand               `yaml:"onDemand" provider:"no" doc:"Starts a stopped server when requests are waiting and no server is usable. Requires holdFor."`
 	ServersTransport   HTTPServersTransportRef `yaml:"serversTransport" provider:"yes" doc:"Settings for connections to the servers: the name of an entry of http.serversTransports, or inline settings."`
+
+	HashBy string `yaml:"hashBy" secret:"no" provider:"yes" doc:"Text with variables to hash for the strategies maglev and hrw, such as {header.X-Tenant}, {cookie.session}, {path} or {query.id}. If the text is empty for a request, hashKey applies."`
 }
 
 func (l *HTTPLoadBalancer) setDefaults() {
@@ -47,6 +49,7 @@ func (l *HTTPLoadBalancer) check(c *checker, at string) {
 	if l.Rebalance > 0 && l.Sticky != nil {
 		c.fail(at+".rebalance", "has no effect with sticky, because clients come back to the same server", "remove one of them")
 	}
+	l.checkHashBy(c, at+".hashBy")
 	l.checkScheme(c, at)
 	l.checkProxyProtocol(c, at)
 	for _, i := range slices.Backward(repeated) {
@@ -60,6 +63,16 @@ func (l *HTTPLoadBalancer) check(c *checker, at string) {
 	checkReference(c, at+".serversTransport", &ref.Name, "http.serversTransports", c.cfg.HTTP.ServersTransports)
 	if dial := c.cfg.HTTP.Transport(l).ForwardingTimeouts.DialTimeout; dial > 0 && !c.cfg.Written(at+".connect.timeout") {
 		l.Connect.Timeout = dial
+	}
+}
+
+func (l *HTTPLoadBalancer) checkHashBy(c *checker, at string) {
+	switch {
+	case l.HashBy == "":
+	case l.Strategy != "maglev" && l.Strategy != "hrw":
+		c.fail(at, "has no effect with the strategy "+l.Strategy, "set strategy to maglev or hrw")
+	case checkTemplate(c, at, l.HashBy) == l.HashBy:
+		c.warn(at, "has no variable, so one server gets all requests", `write it like "{header.X-Tenant}"`)
 	}
 }
 
@@ -164,7 +177,10 @@ func (s *Sticky) check(c *checker, at string) {
 	if strings.ContainsFunc(s.Cookie.Domain, notInCookie) {
 		c.failf(at+".domain", "%q is not a domain", abbreviated(s.Cookie.Domain))
 	}
-	if s.Cookie.SameSite == "none" && !s.Cookie.Secure {
+	if n := len(s.Cookie.Key); n > 0 && n < 16 {
+		c.fail(at+".key", "is shorter than 16 bytes", "create a key with: openssl rand -base64 32")
+	}
+	if s.Cookie.SameSite == "none" && !s.Cookie.Secure && !s.Cookie.SecureOverHTTPS {
 		c.fail(at+".sameSite", "none requires secure: browsers reject the cookie otherwise", "add secure: true, or write lax")
 	}
 }
@@ -177,8 +193,11 @@ type Cookie struct {
 	SameSite string `yaml:"sameSite" enum:"none|lax|strict" provider:"yes" doc:"SameSite attribute of the cookie. Default: the attribute is omitted."`
 	MaxAge   int    `yaml:"maxAge" min:"0" provider:"yes" doc:"Lifetime of the cookie in seconds. 0 means until the browser is closed."`
 	Path     string `yaml:"path" secret:"no" provider:"yes" doc:"Path attribute of the cookie."`
-	KeyFile  string `yaml:"keyFile" secret:"no" provider:"no" doc:"File with the key that signs the cookie, at least 16 bytes long. Use the same key on all nodes, so that a client keeps its server on every node. Without a key file, cookies are valid until weir restarts."`
+	KeyFile  string `yaml:"keyFile" secret:"no" provider:"no" doc:"File with the key that signs the cookie, at least 16 bytes long. Use the same key on all nodes, so that a client keeps its server on every node. Without a key, cookies are valid until weir restarts."`
 	Domain   string `yaml:"domain" secret:"no" provider:"yes" doc:"Domain attribute of the cookie. Default: the host of the request."`
+
+	SecureOverHTTPS bool   `yaml:"secureOverHTTPS" provider:"yes" doc:"Sets the Secure attribute if the client uses HTTPS."`
+	Key             string `yaml:"key" secret:"all" provider:"yes" doc:"Key that signs the cookie, at least 16 bytes long. keyFile takes precedence."`
 }
 
 func (c *Cookie) setDefaults() { c.Path = "/" }

@@ -49,6 +49,9 @@ type HTTPMiddleware struct {
 	RealIP         *RealIP         `yaml:"realIP" provider:"yes" doc:"Sets X-Real-Ip to the address of the client behind a CDN or another proxy."`
 	RewriteBody    *RewriteBody    `yaml:"rewriteBody" provider:"yes" doc:"Replaces the matches of regular expressions in response bodies."`
 	RewriteHeaders *RewriteHeaders `yaml:"rewriteHeaders" provider:"yes" doc:"Replaces the matches of regular expressions in header values."`
+
+	AnyOf *AnyOf `yaml:"anyOf" restricts:"yes" provider:"yes" doc:"Accepts a request if at least one of several middlewares accepts it, such as an allow list or a login."`
+	Rules *Rules `yaml:"rules" provider:"yes" doc:"Sets headers, redirects, rewrites and responds, with variables and conditions. Also rewrites Location and cookies in responses."`
 }
 
 // To add a middleware, add its field above and its type below. The package comment describes the tags. The type may
@@ -78,7 +81,7 @@ func (chain *Chain) references(c *checker, at string, h *HTTP) []checkedRef {
 	return checkReferences(c, "http.middlewares", h.Middlewares, named)
 }
 
-// Unchained returns the names with chains replaced by their middlewares.
+// Unchained returns the names with chains replaced by their middlewares. An anyOf is followed by its members.
 func (h *HTTP) Unchained(names []string) []string {
 	var out []string
 	for _, name := range names {
@@ -87,6 +90,9 @@ func (h *HTTP) Unchained(names []string) []string {
 			continue
 		}
 		out = append(out, name)
+		if m := h.Middlewares[name]; m != nil && m.AnyOf != nil {
+			out = append(out, m.AnyOf.Middlewares...)
+		}
 	}
 	return out
 }
@@ -205,6 +211,9 @@ type ErrorPages struct {
 	Service             string         `yaml:"service" need:"true" secret:"no" provider:"yes" doc:"Name of the HTTP service that serves the error pages."`
 	Query               string         `yaml:"query" secret:"url" provider:"yes" doc:"Path of the error page. {status} is replaced with the status sent to the client, {originalStatus} with the status before statusRewrites, and {url} with the request URL. Default: the request path."`
 	ErrorRequestHeaders []string       `yaml:"errorRequestHeaders" secret:"no" provider:"yes" doc:"Request headers to send to the error page service. With an empty list, weir sends only the headers that identify the client. Default: all headers."`
+
+	SetRequestHeaders map[string]string `yaml:"setRequestHeaders" secret:"all" provider:"yes" doc:"Headers to set in the request for the error page. The values may contain variables, such as {status}."`
+	UsePageStatus     bool              `yaml:"usePageStatus" provider:"yes" doc:"Sends the client the status code with which the error page's server responds."`
 }
 
 func (e *ErrorPages) check(c *checker, at string) {
@@ -227,6 +236,7 @@ func (e *ErrorPages) check(c *checker, at string) {
 	if c.cfg.Written(at+".errorRequestHeaders") && e.ErrorRequestHeaders == nil {
 		e.ErrorRequestHeaders = []string{} // an empty list means no headers, nil means all
 	}
+	checkHeaderTemplates(c, at+".setRequestHeaders", e.SetRequestHeaders)
 	c.tokens(at+".errorRequestHeaders", e.ErrorRequestHeaders, "the name of a header")
 }
 

@@ -3,10 +3,39 @@ package config
 import (
 	"fmt"
 	"net/url"
+	"reflect"
 	"slices"
 	"strings"
 	"time"
 )
+
+// AnyOf accepts a request if one of its middlewares does.
+type AnyOf struct {
+	Middlewares []string `yaml:"middlewares" need:"true" secret:"no" provider:"yes" doc:"Names of the middlewares to try, in order. If all reject the request, the client gets the response of the last one."`
+}
+
+const maxAlternatives = 16
+
+func (a *AnyOf) check(c *checker, at string) {
+	if at += ".middlewares"; len(a.Middlewares) > maxAlternatives {
+		c.failf(at, "has more than %d middlewares", maxAlternatives)
+	}
+	all := c.cfg.HTTP.Middlewares
+	checkNames(c, at, a.Middlewares, "http.middlewares", all)
+	for i, name := range a.Middlewares {
+		if m := all[name]; m != nil && !m.isAlternative() {
+			c.fail(fmt.Sprintf("%s[%d]", at, i), name+" cannot be a member of anyOf", "use basicAuth, digestAuth, "+
+				"forwardAuth, jwt, ipAllowList, ipDenyList, geoBlock, rateLimit, inFlightReq or rules")
+		}
+	}
+}
+
+// isAlternative reports whether anyOf can use the middleware. The placeholder for a missing one rejects all requests.
+func (m *HTTPMiddleware) isAlternative() bool {
+	return m.BasicAuth != nil || m.DigestAuth != nil || m.ForwardAuth != nil || m.JWT != nil || m.IPAllowList != nil ||
+		m.IPDenyList != nil || m.GeoBlock != nil || m.RateLimit != nil || m.InFlightReq != nil ||
+		m.Rules != nil && !m.Rules.ReroutePoint || reflect.ValueOf(*m).IsZero()
+}
 
 // BasicAuth authenticates users by name and password (RFC 7617).
 type BasicAuth struct {
@@ -78,9 +107,9 @@ type ForwardAuth struct {
 	Address                  string          `yaml:"address" need:"true" secret:"url" provider:"yes" doc:"http or https URL of the authorization server. A 2xx response allows the request. Any other response is returned to the client."`
 	TrustForwardHeader       bool            `yaml:"trustForwardHeader" provider:"yes" doc:"Sends the authorization server the X-Forwarded-* headers from trusted proxies, instead of the headers that weir sets."`
 	AuthRequestHeaders       []string        `yaml:"authRequestHeaders" secret:"no" provider:"yes" doc:"Request headers to send to the authorization server. Default: all headers."`
-	AuthResponseHeaders      []string        `yaml:"authResponseHeaders" secret:"no" provider:"yes" doc:"Headers to copy from the authorization response to the request. They replace request headers of the same name."`
+	AuthResponseHeaders      []string        `yaml:"authResponseHeaders" secret:"no" provider:"yes" doc:"Headers to copy from the authorization response to the request. They replace request headers of the same name. * copies all headers except Date and Content-*."`
 	AuthResponseHeadersRegex string          `yaml:"authResponseHeadersRegex" secret:"no" provider:"yes" doc:"Regular expression for the names of more headers to copy from the authorization response. The client's headers with a matching name are removed."`
-	AddAuthCookiesToResponse []string        `yaml:"addAuthCookiesToResponse" secret:"no" provider:"yes" doc:"Cookies to copy from the authorization response to the client's response. They replace the server's cookies of the same name."`
+	AddAuthCookiesToResponse []string        `yaml:"addAuthCookiesToResponse" secret:"no" provider:"yes" doc:"Cookies to copy from the authorization response to the client's response. They replace the server's cookies of the same name. * adds all cookies, also to the redirect to authSigninURL."`
 	ForwardBody              bool            `yaml:"forwardBody" provider:"yes" doc:"Also sends the request body to the authorization server, which requires buffering the body."`
 	MaxBodySize              int             `yaml:"maxBodySize" min:"-1" max:"16777216" provider:"yes" doc:"Maximum size of a request body with forwardBody. Larger requests get 401. -1 means 16 MiB."`
 	HeaderField              string          `yaml:"headerField" secret:"no" provider:"yes" doc:"Header of the authorization response that contains the user name for the access log."`
@@ -91,6 +120,12 @@ type ForwardAuth struct {
 	AuthSigninURL            string          `yaml:"authSigninURL" secret:"url" provider:"yes" doc:"URL to redirect the client to if the authorization server responds with 401."`
 	Timeout                  Duration        `yaml:"timeout" min:"1ms" max:"5m" provider:"yes" doc:"Timeout of the authorization request."`
 	TLS                      *ForwardAuthTLS `yaml:"tls" provider:"yes" doc:"TLS settings for an https address."`
+
+	Variables         bool              `yaml:"variables" provider:"yes" doc:"Expands variables, such as {host}, in address and authSigninURL."`
+	SetRequestHeaders map[string]string `yaml:"setRequestHeaders" secret:"all" provider:"yes" doc:"Headers to set in the authorization request. The values may contain variables. An empty value removes the header."`
+	Method            string            `yaml:"method" secret:"no" provider:"yes" doc:"Method of the authorization request, unless preserveRequestMethod is set. Default: GET."`
+	Protocol          string            `yaml:"protocol" enum:"traefik|nginx|envoy" provider:"yes" doc:"Interpretation of the authorization response. With nginx, the client gets 401, 403 or else 500, without the response's body. With envoy, only 200 allows the request. Default: traefik."`
+	ServerName        string            `yaml:"serverName" secret:"no" provider:"yes" doc:"Server name to send (SNI) and to verify for an https address. Default: the host in address."`
 }
 
 func (f *ForwardAuth) setDefaults() {
@@ -99,7 +134,13 @@ func (f *ForwardAuth) setDefaults() {
 }
 
 func (f *ForwardAuth) check(c *checker, at string) {
-	c.webURL(at+".address", f.Address)
+	address, signin := f.Address, f.AuthSigninURL
+	if f.Variables {
+		address, signin = checkTemplate(c, at+".address", address), checkTemplate(c, at+".authSigninURL", signin)
+	}
+	c.webURL(at+".address", address)
+	checkHeaderTemplates(c, at+".setRequestHeaders", f.SetRequestHeaders)
+	c.token(at+".method", f.Method, "a method")
 	c.tokens(at+".authRequestHeaders", f.AuthRequestHeaders, "a header name")
 	for i, name := range f.AuthResponseHeaders {
 		c.settableHeader(fmt.Sprintf("%s.authResponseHeaders[%d]", at, i), name)
@@ -109,7 +150,7 @@ func (f *ForwardAuth) check(c *checker, at string) {
 		c.regexp(at+".authResponseHeadersRegex", f.AuthResponseHeadersRegex)
 	}
 	c.token(at+".headerField", f.HeaderField, "a header name")
-	if s := f.AuthSigninURL; s != "" {
+	if s := signin; s != "" {
 		if u, err := url.Parse(s); err != nil || strings.ContainsFunc(s, notVisible) || u.Scheme != "" && u.Scheme != "http" && u.Scheme != "https" {
 			c.failf(at+".authSigninURL", "%q is not a URL", abbreviated(s))
 		}

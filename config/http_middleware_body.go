@@ -19,6 +19,7 @@ type Buffering struct {
 	MemResponseBodyBytes int    `yaml:"memResponseBodyBytes" min:"0" max:"16777216" provider:"yes" doc:"Number of bytes of a response body to buffer. Larger bodies are streamed. 0 means the default."`
 	RequestsOnly         bool   `yaml:"requestsOnly" provider:"yes" doc:"Buffers only request bodies, and streams responses."`
 	RetryExpression      string `yaml:"retryExpression" secret:"no" provider:"yes" doc:"Condition for retrying a request. It compares Attempts(), ResponseCode(), IsNetworkError() and RequestMethod() with numbers and strings, and combines them with &&, ||, ! and parentheses."`
+	LimitsOnly           bool   `yaml:"limitsOnly" provider:"yes" doc:"Streams all bodies, and only enforces their maximum sizes."`
 }
 
 const defaultBufferBytes = 1 << 20

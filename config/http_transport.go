@@ -51,6 +51,8 @@ type ForwardingTimeouts struct {
 	IdleConnTimeout       Duration `yaml:"idleConnTimeout" min:"0s" provider:"yes" doc:"Closes an idle server connection after this time. 0 means never."`
 	ReadIdleTimeout       Duration `yaml:"readIdleTimeout" min:"0s" provider:"yes" doc:"Sends an HTTP/2 PING if a server with requests in flight sends nothing for this time. 0 means never. gRPC servers close connections that get more than one PING in five minutes."`
 	PingTimeout           Duration `yaml:"pingTimeout" min:"0s" provider:"yes" doc:"Closes an HTTP/2 connection if the server does not acknowledge a PING within this time. 0 means never."`
+
+	StreamIdleTimeout Duration `yaml:"streamIdleTimeout" min:"0s" provider:"yes" doc:"Ends a response or a WebSocket that moves no bytes for this time. 0 means that the entrypoint's streamIdleTimeout applies."`
 }
 
 func (t *ForwardingTimeouts) setDefaults() {

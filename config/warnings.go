@@ -257,6 +257,8 @@ func warnOfUnusedAccessControl(c *checker) {
 				used[at] = true
 				if m := c.cfg.http().Middlewares[name]; protocol == "http" && m != nil && m.Chain != nil {
 					use(protocol, m.Chain.Middlewares)
+				} else if protocol == "http" && m != nil && m.AnyOf != nil {
+					use(protocol, m.AnyOf.Middlewares)
 				}
 			}
 		}

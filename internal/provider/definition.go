@@ -33,7 +33,10 @@ var labelReferences = map[string][]struct {
 		{"services", []string{"service"}}, {"middlewares", []string{"middlewares"}},
 		{"routers", []string{"parentRefs"}},
 	},
-	"middlewares": {{"middlewares", []string{"chain", "middlewares"}}, {"services", []string{"errors", "service"}}},
+	"middlewares": {
+		{"middlewares", []string{"chain", "middlewares"}}, {"middlewares", []string{"anyOf", "middlewares"}},
+		{"services", []string{"errors", "service"}},
+	},
 }
 
 // mapReferences returns a copy of value in which change has replaced the path of each reference.

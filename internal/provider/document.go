@@ -127,7 +127,7 @@ func nameFault(name string) string {
 // references lists, by kind, the paths of the keys that refer to other objects. The paths omit list indexes.
 var references = map[string][][]string{
 	"routers":     {{"service"}, {"middlewares"}, {"tls", "options"}},
-	"middlewares": {{"chain", "middlewares"}, {"errors", "service"}},
+	"middlewares": {{"chain", "middlewares"}, {"anyOf", "middlewares"}, {"errors", "service"}},
 	"services": {
 		{"loadBalancer", "serversTransport"}, {"failover", "service"}, {"failover", "fallback"},
 		{"weighted", "services", "name"}, {"highestRandomWeight", "services", "name"},

@@ -112,6 +112,14 @@ func (a *attempt) startTimeouts() {
 	}
 }
 
+// idleTimeout returns how long the exchange may move no bytes.
+func (a *attempt) idleTimeout() time.Duration {
+	if a.lb != nil && a.lb.IdleTimeout > 0 {
+		return a.lb.IdleTimeout
+	}
+	return a.x.set.IdleTimeout
+}
+
 func (a *attempt) responseTimedOut() {
 	a.blame()
 	if a.limit > 0 && !time.Now().Before(a.until) {

@@ -6,6 +6,7 @@ import (
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/limit"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/internal/variable"
 )
 
 // chain is the position of an exchange in its router's middlewares, and the state that they keep for it.
@@ -16,11 +17,14 @@ type chain struct {
 	slots     []limitSlot       // released when the exchange ends
 	values    []middlewareValue // stored by SetValue
 	calls     *handlerCall      // the call of the last net/http middleware, or nil; see Wrap
+	anyOf     alternatives
+	reroutes  uint8
+	variables *variable.Scope // nil until a template needs it; reused with the exchange
 }
 
 // onRequest calls the remaining Request hooks and reports whether all of them returned Next.
 func (c *chain) onRequest(x *Exchange) bool {
-	for c.next < len(x.router.Middlewares) {
+	for c.hasNext(x) {
 		m := x.router.Middlewares[c.next]
 		c.next++ // every middleware that was called sees the response
 		c.outcomes = c.next - 1
@@ -34,6 +38,9 @@ func (c *chain) onRequest(x *Exchange) bool {
 		}
 		switch action {
 		case Answered:
+			if c.anyOf.refused {
+				continue
+			}
 			if x.phase == routing {
 				x.log.middleware = m.Name
 				x.log.setCause(accesslog.Internal, errNoResponse)
@@ -75,6 +82,9 @@ func (c *chain) resume(x *Exchange, gen uint32, err error, then func()) {
 		return
 	}
 	if x.worker.guard(then) {
+		if x.gen == gen && c.anyOf.refused {
+			x.Continue()
+		}
 		return
 	}
 	if x.phase != routing {
@@ -185,4 +195,21 @@ func (x *Exchange) Value(m *Middleware) any {
 type middlewareValue struct {
 	by    *Middleware
 	value any
+}
+
+// Variables returns the state of the request's templates. For built-in middlewares.
+func (x *Exchange) Variables() *variable.Scope {
+	if x.chain.variables == nil {
+		x.chain.variables = new(variable.Scope)
+	}
+	return x.chain.variables
+}
+
+// emptied returns a chain for another request that reuses the buffers of c.
+func (c *chain) emptied() chain {
+	clear(c.values)
+	if c.variables != nil && c.variables.Source != nil {
+		c.variables.Reset()
+	}
+	return chain{slots: c.slots[:0], values: c.values[:0], variables: c.variables}
 }

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/cespare/xxhash/v2"
+
 	tries "github.com/weirlb/weir/internal/attempt"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/head"
@@ -22,6 +24,11 @@ func (a *attempt) pickBackend(now time.Time) {
 	a.x.log.phaseBegan = now
 	a.Pool = a.lb.Pool
 	key := a.x.request.hashKey(a.Pool.Options())
+	if a.lb.HashBy != nil {
+		if text := a.lb.HashBy(a.x); len(text) > 0 {
+			key = xxhash.Sum64(text)
+		}
+	}
 	b, err := a.acquire(key, now)
 	switch {
 	case err == nil:

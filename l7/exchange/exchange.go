@@ -78,9 +78,8 @@ func (x *Exchange) recycle() {
 	w.Loop.Memory().Charge(-x.request.charged)
 	x.request.head.Reset()
 	x.response.head.Reset()
-	clear(x.chain.values)
 	*x = Exchange{
-		gen: x.gen + 1, chain: chain{slots: x.chain.slots[:0], values: x.chain.values[:0]}, attempt: attempt{x: x},
+		gen: x.gen + 1, chain: x.chain.emptied(), attempt: attempt{x: x},
 		request: request{head: x.request.head}, response: response{head: x.response.head},
 		log: logEntry{headers: x.log.headers[:0], forwardedFor: x.log.forwardedFor[:0]},
 	}
@@ -261,7 +260,7 @@ func (x *Exchange) tick() {
 	case x.attempt.timer.Armed():
 		return // the attempt's timeout takes precedence
 	}
-	if !c.Overdue(x.set.IdleTimeout) {
+	if !c.Overdue(x.attempt.idleTimeout()) {
 		return
 	}
 	switch {

@@ -2,6 +2,7 @@ package exchange
 
 import (
 	"net/netip"
+	"time"
 
 	"github.com/weirlb/weir/l7/head"
 	"github.com/weirlb/weir/l7/internal/upstreamconn"
@@ -18,6 +19,11 @@ type LoadBalancer struct {
 
 	// BasePaths are the base paths of backends whose Endpoint has none, in its form.
 	BasePaths map[netip.AddrPort]string
+
+	// HashBy returns the text that Maglev and HRW hash. If it is nil or the text is empty, the pool's HashKey applies.
+	HashBy func(*Exchange) []byte
+	// IdleTimeout replaces the entrypoint's IdleTimeout, unless it is zero.
+	IdleTimeout time.Duration
 
 	reply *Reply // set if there is no pool, see NewReply
 }

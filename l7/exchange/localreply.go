@@ -53,7 +53,7 @@ func (x *Exchange) Deny(word string, status int, edit func(*head.Head), body str
 
 // answerFor is Answer with a reason for the access log.
 func (x *Exchange) answerFor(reason accesslog.Reason, status int, edit func(*head.Head), body string) {
-	if x.phase != routing {
+	if x.phase != routing || x.chain.tryAlternative(x) {
 		return
 	}
 	x.log.by, x.log.reason = accesslog.Weir, reason
@@ -67,7 +67,7 @@ func (x *Exchange) Reject(status int, reason accesslog.Reason) { x.RejectWith(st
 
 // RejectWith is Reject with a change of the response's head.
 func (x *Exchange) RejectWith(status int, reason accesslog.Reason, edit func(*head.Head)) {
-	if x.phase != routing {
+	if x.phase != routing || x.chain.tryAlternative(x) {
 		return
 	}
 	x.log.by, x.log.reason = accesslog.Weir, reason

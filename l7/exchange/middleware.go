@@ -38,6 +38,11 @@ type Middleware struct {
 	Outcome func(x *Exchange, status int) bool
 	// Compression has the counters of a compress middleware; nil for others.
 	Compression *Compression
+	// DropIdentity removes the request headers in which the middleware names the user. AnyOf calls it, because the
+	// middleware may be skipped.
+	DropIdentity func(*head.Head)
+	// ReroutePoint marks where a request continues after Reroute.
+	ReroutePoint bool
 }
 
 // Client is the client's address: the peer's, or that of a PROXY header.
@@ -66,6 +71,14 @@ func (x *Exchange) Scheme() string { return x.client.Scheme() }
 
 // TLS is the state of the client's TLS connection; ok is false without TLS.
 func (x *Exchange) TLS() (state tls.ConnectionState, ok bool) { return x.client.TLSState() }
+
+// ServerName is the name that the client sent in the TLS handshake (SNI), or "".
+func (x *Exchange) ServerName() string {
+	if x.client.TLS == nil {
+		return ""
+	}
+	return x.client.TLS.ServerName
+}
 
 // Now is the time at which the current phase began. It costs no system call.
 func (x *Exchange) Now() time.Time { return x.log.phaseBegan }

@@ -32,6 +32,7 @@ var ErrStickyKey = errors.New("key for sticky cookies is shorter than 16 bytes")
 type Sticky struct {
 	name       string
 	attributes string
+	autoSecure bool // add Secure for HTTPS clients
 	encoding   *base64.Encoding
 	signers    []signer // one for each loop
 }
@@ -74,7 +75,7 @@ func (s *Server) NewSticky(service string, key []byte, c Cookie) (*Sticky, error
 	k := own.Sum(nil)
 	t := &Sticky{
 		name: c.Name, attributes: attributes, encoding: base64.RawURLEncoding.Strict(),
-		signers: make([]signer, len(s.workers)),
+		signers: make([]signer, len(s.workers)), autoSecure: c.SecureOverHTTPS && !c.Secure,
 	}
 	for i := range t.signers {
 		t.signers[i].mac = hmac.New(sha256.New, k)
@@ -119,6 +120,9 @@ func (t *Sticky) set(x *Exchange, id uint64) {
 	b = append(b, '=')
 	b = t.encoding.AppendEncode(b, raw)
 	b = append(b, t.attributes...)
+	if t.autoSecure && x.ClientScheme() == "https" {
+		b = append(b, "; Secure"...)
+	}
 	_ = x.response.head.AddBytes("Set-Cookie", b)
 	x.worker.keepScratch(b)
 }
@@ -148,6 +152,8 @@ type Cookie struct {
 	HTTPOnly bool   // hidden from scripts
 	SameSite string // none, lax or strict in any letter case; empty = no attribute
 	MaxAge   int    // seconds; 0 = a session cookie, negative = delete it
+
+	SecureOverHTTPS bool // Secure if the client uses HTTPS
 }
 
 // ErrCookie means that a Cookie is invalid.

@@ -40,6 +40,7 @@ func TestTimeouts(t *testing.T) {
 		serve         func(net.Conn)
 		front         EntrypointOptions
 		transport     upstreamconn.Transport
+		idle          time.Duration // of the service
 		dripping      bool
 		status        int
 		by, reason    string
@@ -64,6 +65,12 @@ func TestTimeouts(t *testing.T) {
 			status: 504, by: "backend", reason: "response-timeout", blamed: true},
 		{name: "half a response", request: get, serve: hold("HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhell"), front: EntrypointOptions{IdleTimeout: Long},
 			status: 200, by: "backend", reason: "idle-timeout", reset: true},
+		{name: "half a response, with the service's timeout", request: get, idle: Long,
+			serve: hold("HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhell"), front: EntrypointOptions{KeepAliveTimeout: Long},
+			status: 200, by: "backend", reason: "idle-timeout", reset: true},
+		{name: "tunnel, with the service's timeout", idle: Long, status: 101, by: "weir", reason: "idle-timeout",
+			request: "GET / HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: x\r\n\r\n",
+			serve:   hold("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: x\r\n\r\n")},
 		{name: "all together", request: get, serve: hold(""), front: EntrypointOptions{WriteTimeout: Short}, status: 504, by: "weir", reason: "response-timeout"},
 		{name: "tunnel", request: "GET / HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: x\r\n\r\n",
 			serve: hold("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: x\r\n\r\n"), front: EntrypointOptions{IdleTimeout: Long},
@@ -75,6 +82,7 @@ func TestTimeouts(t *testing.T) {
 			}
 			o := weirtest.Serve(t, tt.serve)
 			b := NewTestServer(t, Setup{Backends: []netip.AddrPort{o.AddrPort()}, Front: tt.front, Transport: tt.transport, Pool: Passive})
+			b.OnLoop(func() { b.Lb.IdleTimeout = tt.idle })
 			c := b.Dial()
 			began := time.Now()
 			Send(t, c, tt.request)

@@ -68,10 +68,10 @@ func (x *Exchange) startTunnel(rest []byte) {
 		x.worker.Loop.Arm(&x.deadline, max(eventloop.SpreadAge(limit, c.Began)-time.Since(c.Began), 0), x)
 	}
 	if x.tunnel.webSocket {
-		x.tunnel.StartObserved(c.Stream, &l.Stream, x.set.IdleTimeout, x.tunnel)
+		x.tunnel.StartObserved(c.Stream, &l.Stream, x.attempt.idleTimeout(), x.tunnel)
 		return
 	}
-	x.tunnel.Start(c.Stream, &l.Stream, x.set.IdleTimeout, x.tunnel)
+	x.tunnel.Start(c.Stream, &l.Stream, x.attempt.idleTimeout(), x.tunnel)
 }
 
 // sendSwitched sends the 101, or a 200 on HTTP/2. It returns rest, the data after the head, to s for the tunnel.

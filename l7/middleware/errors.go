@@ -3,6 +3,7 @@ package middleware
 import (
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -22,6 +23,10 @@ type ErrorPagesOptions struct {
 	// Headers are the request fields that are sent to Service in addition to Host and those that identify the client;
 	// nil = all.
 	Headers []string
+	// SetHeaders are further fields of the request to Service.
+	SetHeaders []NamedTemplate
+	// PageStatus sends the client the status with which Service responds.
+	PageStatus bool
 }
 
 // StatusRewrite changes statuses from First to Last into To.
@@ -38,6 +43,11 @@ type errorPage struct {
 // original or the rewritten status. If the other service fails too, weir generates a response with that status.
 func ErrorPages(name string, o ErrorPagesOptions) *exchange.Middleware {
 	m := &exchange.Middleware{Name: name}
+	for _, t := range o.SetHeaders {
+		if o.Headers != nil {
+			o.Headers = append(slices.Clip(o.Headers), t.Name)
+		}
+	}
 	m.Outcome = func(x *exchange.Exchange, status int) bool {
 		if status < 200 || status == 204 || status == 304 || !o.Statuses.Has(status) {
 			return false
@@ -45,6 +55,9 @@ func ErrorPages(name string, o ErrorPagesOptions) *exchange.Middleware {
 		to := o.rewrite(status)
 		x.SetValue(m, errorPage{to, statusFields(x.ResponseHead(), to)})
 		target := o.target(to, status, x.RequestedURL, x.Head().Target())
+		if len(o.SetHeaders) > 0 {
+			_ = setHeaders(variables(x), x.Head(), o.SetHeaders) // fields that do not fit are omitted
+		}
 		x.ServePage(status, to, o.Service, func(h *head.Head) error { return makePageRequest(h, target, o.Headers) })
 		return true
 	}
@@ -52,6 +65,9 @@ func ErrorPages(name string, o ErrorPagesOptions) *exchange.Middleware {
 		page, ok := x.Value(m).(errorPage)
 		if !ok {
 			return
+		}
+		if o.PageStatus && x.FromServer() {
+			page.status = x.ResponseHead().Status()
 		}
 		_ = x.ResponseHead().SetStatus(page.status, http.StatusText(page.status)) // cannot fail: both are valid
 		for _, e := range page.kept {

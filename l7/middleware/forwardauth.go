@@ -2,6 +2,7 @@ package middleware
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -16,6 +17,7 @@ import (
 
 	"github.com/weirlb/weir/internal/httpclient"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/internal/variable"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/head"
 )
@@ -43,6 +45,12 @@ type ForwardAuthOptions struct {
 	TellBody        bool           // send the request body to the server; it is buffered until complete
 	MaxTold         int64          // maximum size of that body, in bytes; longer requests are rejected
 	Signin          string         // where clients are redirected when the server answers 401; empty = no redirect
+
+	AddressTemplate variable.Template // replaces Address, unless it is empty
+	SigninTemplate  variable.Template // replaces Signin, unless it is empty
+	SetHeaders      []NamedTemplate   // fields of the request to the server; an empty value removes one
+	Method          string            // replaces GET, unless it is empty
+	Protocol        AuthProtocol
 }
 
 // ForwardAuth returns a middleware that asks an authentication server whether a request may pass. A 2xx response admits
@@ -54,7 +62,7 @@ func ForwardAuth(name string, o ForwardAuthOptions) *exchange.Middleware {
 		TLSClientConfig: o.TLS, DisableCompression: true, MaxIdleConnsPerHost: 32, MaxConnsPerHost: maxAuthRequests,
 		IdleConnTimeout: 30 * time.Second, TLSHandshakeTimeout: o.Timeout, MaxResponseHeaderBytes: o.MaxHeaderBytes,
 	})
-	a.self = &exchange.Middleware{Name: name, Request: a.request}
+	a.self = &exchange.Middleware{Name: name, Request: a.request, DropIdentity: a.dropIdentity}
 	if len(o.Cookies) > 0 {
 		a.self.Response = a.response
 	}
@@ -97,9 +105,13 @@ func (a *forwardAuth) request(x *exchange.Exchange) exchange.Action {
 			return action
 		}
 	}
+	q := a.newRequest(x)
+	if err := a.expand(x, q); err != nil {
+		return rejectValue(x, err)
+	}
 	// The timeout includes the time that the request waits for a free slot in the pool.
 	ctx, cancel := context.WithTimeout(context.Background(), a.Timeout)
-	q := a.newRequest(x).WithContext(ctx)
+	q = q.WithContext(ctx)
 	sub := x.Subrequest(a.self, q)
 	var v authResponse
 	var failed error
@@ -124,7 +136,7 @@ func (a *forwardAuth) request(x *exchange.Exchange) exchange.Action {
 func (a *forwardAuth) newRequest(x *exchange.Exchange) *http.Request {
 	h := x.Head()
 	q := &http.Request{
-		Method: "GET", URL: a.Address, Host: a.Address.Host, Header: make(http.Header),
+		Method: cmp.Or(a.Method, "GET"), URL: a.Address, Host: a.Address.Host, Header: make(http.Header),
 		Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1,
 		Close: exchange.LogsInConnection(h), // the next request on this connection may be for another client
 	}
@@ -213,7 +225,7 @@ func (a *forwardAuth) send(q *http.Request) (v authResponse, err error) {
 		return v, fmt.Errorf("%w: %d", errAuthStatus, v.status)
 	}
 	if location := v.header.Get("Location"); location != "" && !a.KeepLocation {
-		u, err := a.Address.Parse(location)
+		u, err := q.URL.Parse(location)
 		if err != nil {
 			return v, err
 		}
@@ -224,6 +236,7 @@ func (a *forwardAuth) send(q *http.Request) (v authResponse, err error) {
 
 // finish continues or answers the client's request after the authentication server has responded or failed.
 func (a *forwardAuth) finish(x *exchange.Exchange, v authResponse, failed error) {
+	variables(x).Auth = v.header
 	switch {
 	case failed != nil:
 		x.Log().Debug("authentication server failed", "middleware", a.self.Name, "error", failed)
@@ -239,13 +252,16 @@ func (a *forwardAuth) finish(x *exchange.Exchange, v authResponse, failed error)
 		}
 		x.Reject(503, accesslog.Denied)
 		return
-	case v.status < 300:
+	case v.status == 200, v.status < 300 && a.Protocol != AuthEnvoy:
 		if a.admit(x, v) {
 			x.Continue()
 		}
 		return
-	case v.status == 401 && a.Signin != "":
-		v = authResponse{status: 302, header: http.Header{"Location": {a.Signin}}}
+	}
+	v, err := a.refusal(x, v)
+	if err != nil {
+		rejectValue(x, err)
+		return
 	}
 	x.Deny("auth-denied", v.status, func(h *head.Head) {
 		for _, name := range sortedNames(v.header) {
@@ -279,21 +295,15 @@ func (a *forwardAuth) admit(x *exchange.Exchange, v authResponse) bool {
 			err = errors.Join(err, h.Add(name, value))
 		}
 	}
-	for _, name := range a.ResponseHeaders {
+	copied := a.copiedHeaders(v)
+	for _, name := range copied {
 		dropLookalikes(h, name)
 	}
-	for _, name := range a.ResponseHeaders {
+	for _, name := range copied {
 		replace(name, v.header.Values(name))
 	}
 	if p := a.ResponsePattern; p != nil {
-		var sent []string
-		for name := range h.All() {
-			n := http.CanonicalHeaderKey(string(name))
-			if (p.MatchString(n) || p.MatchString(http.CanonicalHeaderKey(foldHeader(n)))) && !hopByHop[n] && n != "Host" {
-				sent = append(sent, n)
-			}
-		}
-		for _, name := range sent {
+		for _, name := range a.matchingHeaders(h) {
 			replace(name, nil)
 		}
 		for _, name := range sortedNames(v.header) {
@@ -310,12 +320,29 @@ func (a *forwardAuth) admit(x *exchange.Exchange, v authResponse) bool {
 	if a.UserField != "" {
 		x.SetUser(v.header.Get(a.UserField))
 	}
-	if len(a.Cookies) > 0 {
+	if a.passesAllCookies() && len(v.header["Set-Cookie"]) > 0 {
+		x.SetValue(a.self, v.header["Set-Cookie"])
+	} else if len(a.Cookies) > 0 {
 		if cookies := slices.DeleteFunc(slices.Clone(v.header["Set-Cookie"]), func(line string) bool { return !a.passesCookie(line) }); len(v.header["Set-Cookie"]) > 0 {
 			x.SetValue(a.self, cookies)
 		}
 	}
 	return true
+}
+
+// matchingHeaders returns the names of the request headers that match ResponsePattern.
+func (a *forwardAuth) matchingHeaders(h *head.Head) (names []string) {
+	p := a.ResponsePattern
+	if p == nil {
+		return nil
+	}
+	for name := range h.All() {
+		n := http.CanonicalHeaderKey(string(name))
+		if (p.MatchString(n) || p.MatchString(http.CanonicalHeaderKey(foldHeader(n)))) && !hopByHop[n] && n != "Host" {
+			names = append(names, n)
+		}
+	}
+	return names
 }
 
 // passesCookie reports whether the cookie of a Set-Cookie line is passed from the authentication server to the client.

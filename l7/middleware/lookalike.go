@@ -43,3 +43,16 @@ func foldHeaderRune(r rune) rune {
 	}
 	return '-'
 }
+
+// DropIdentity returns an [exchange.Middleware.DropIdentity] for some headers. It keeps Authorization and Cookie, which
+// the middlewares have yet to verify.
+func DropIdentity(names ...string) func(*head.Head) {
+	return func(h *head.Head) {
+		for _, name := range names {
+			if k := head.Lookup(name); k != head.Authorization && k != head.Cookie {
+				dropLookalikes(h, name)
+				_ = h.Delete(name) // fails only for framing headers
+			}
+		}
+	}
+}

@@ -20,8 +20,10 @@ func (c *custom) refuse(err error) {
 // middleware resolves the references in a Middleware.
 func (c *custom) middleware(spec dynamic.Tree) (err error) {
 	for key := range spec { // package config ignores case, so the references in "Chain" would go unchecked
-		if key != "chain" && key != "errors" && (strings.EqualFold(key, "chain") || strings.EqualFold(key, "errors")) {
-			return fmt.Errorf("the spec has the unknown field %q: write %s", key, strings.ToLower(key))
+		for _, kind := range []string{"chain", "anyOf", "errors"} {
+			if key != kind && strings.EqualFold(key, kind) {
+				return fmt.Errorf("the spec has the unknown field %q: write %s", key, kind)
+			}
 		}
 	}
 	for _, kind := range []string{"basicAuth", "digestAuth"} {
@@ -31,9 +33,11 @@ func (c *custom) middleware(spec dynamic.Tree) (err error) {
 			}
 		}
 	}
-	if chain := spec.Child("chain"); chain != nil {
-		if chain["middlewares"], err = c.allNamed(chain); err != nil {
-			return err
+	for _, kind := range []string{"chain", "anyOf"} {
+		if chain := spec.Child(kind); chain != nil {
+			if chain["middlewares"], err = c.allNamed(chain); err != nil {
+				return err
+			}
 		}
 	}
 	if page := spec.Child("errors"); page != nil {

@@ -1,6 +1,7 @@
 package middlewares
 
 import (
+	"cmp"
 	"crypto/tls"
 	"net/url"
 	"regexp"
@@ -9,6 +10,7 @@ import (
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/middleware"
+	"github.com/weirlb/weir/server/internal/control"
 )
 
 func basicAuth(name string, b *config.BasicAuth, lines []string) (*exchange.Middleware, error) {
@@ -16,9 +18,9 @@ func basicAuth(name string, b *config.BasicAuth, lines []string) (*exchange.Midd
 	if err != nil {
 		return nil, err
 	}
-	return middleware.BasicAuth(name, middleware.BasicAuthOptions{
+	return identifying(middleware.BasicAuth(name, middleware.BasicAuthOptions{
 		Users: users, Realm: b.Realm, HeaderField: b.HeaderField, RemoveHeader: b.RemoveHeader,
-	}), nil
+	}), b.HeaderField), nil
 }
 
 func digestAuth(name string, d *config.DigestAuth, lines []string) (*exchange.Middleware, error) {
@@ -26,9 +28,9 @@ func digestAuth(name string, d *config.DigestAuth, lines []string) (*exchange.Mi
 	if err != nil {
 		return nil, err
 	}
-	return middleware.DigestAuth(name, middleware.DigestAuthOptions{
+	return identifying(middleware.DigestAuth(name, middleware.DigestAuthOptions{
 		Users: users, Realm: d.Realm, HeaderField: d.HeaderField, RemoveHeader: d.RemoveHeader,
-	}), nil
+	}), d.HeaderField), nil
 }
 
 func forwardAuth(name string, f *config.ForwardAuth, client *tls.Config) (m *exchange.Middleware, err error) {
@@ -48,7 +50,18 @@ func forwardAuth(name string, f *config.ForwardAuth, client *tls.Config) (m *exc
 		Signin:          f.AuthSigninURL,
 		TLS:             client,
 	}
-	if o.Address, err = url.Parse(f.Address); err != nil {
+	if f.ServerName != "" {
+		o.TLS = cmp.Or(client.Clone(), new(tls.Config))
+		o.TLS.ServerName = f.ServerName
+	}
+	var c templates
+	o.SetHeaders, o.Method, o.Protocol = c.named(f.SetRequestHeaders), f.Method, middleware.AuthProtocol(f.Protocol)
+	address := f.Address
+	if f.Variables {
+		o.AddressTemplate, o.SigninTemplate = c.parse(f.Address), c.parse(f.AuthSigninURL)
+		address = o.AddressTemplate.Example()
+	}
+	if o.Address, err = url.Parse(address); err != nil {
 		return nil, err
 	}
 	if f.AuthResponseHeadersRegex != "" {
@@ -56,7 +69,7 @@ func forwardAuth(name string, f *config.ForwardAuth, client *tls.Config) (m *exc
 			return nil, err
 		}
 	}
-	return middleware.ForwardAuth(name, o), nil
+	return middleware.ForwardAuth(name, o), c.err
 }
 
 // JWTKey is either a public key in PEM format or a shared secret.
@@ -90,5 +103,11 @@ func jwt(name string, j *config.JWT, keys []JWTKey) (m *exchange.Middleware, err
 		}
 		o.Keys = append(o.Keys, key)
 	}
-	return middleware.JWT(name, o), nil
+	return identifying(middleware.JWT(name, o), control.SortedKeys(j.ForwardHeaders)...), nil
+}
+
+// identifying declares the request headers in which a middleware names the user.
+func identifying(m *exchange.Middleware, headers ...string) *exchange.Middleware {
+	m.DropIdentity = middleware.DropIdentity(headers...)
+	return m
 }

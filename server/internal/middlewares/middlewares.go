@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"net/http"
 	"regexp"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -41,6 +42,8 @@ func (p Spec) Build(name string, env Env) (*exchange.Middleware, error) {
 	switch c := p.Config; {
 	case c.AddPrefix != nil:
 		return middleware.AddPrefix(name, c.AddPrefix.Prefix), nil
+	case c.AnyOf != nil:
+		return exchange.AnyOf(name, len(c.AnyOf.Middlewares)), nil
 	case c.BasicAuth != nil:
 		return basicAuth(name, c.BasicAuth, p.Users)
 	case c.Buffering != nil:
@@ -57,7 +60,7 @@ func (p Spec) Build(name string, env Env) (*exchange.Middleware, error) {
 		refused := RefusedCharacters(config.EncodedCharacters(*c.EncodedCharacters))
 		return middleware.EncodedCharacters(name, refused), nil
 	case c.Errors != nil:
-		return errorPages(name, c.Errors, env), nil
+		return errorPages(name, c.Errors, env)
 	case c.ForwardAuth != nil:
 		return forwardAuth(name, c.ForwardAuth, env.TLS)
 	case c.GRPCWeb != nil:
@@ -100,6 +103,8 @@ func (p Spec) Build(name string, env Env) (*exchange.Middleware, error) {
 		return middleware.RequestID(name, c.RequestID.HeaderName, c.RequestID.TrustClient), nil
 	case c.Retry != nil:
 		return middleware.Retry(name, retryOptions(c.Retry)), nil
+	case c.Rules != nil:
+		return rules(name, c.Rules)
 	case c.StripPrefix != nil:
 		return middleware.StripPrefix(name, c.StripPrefix.Prefixes), nil
 	case c.StripPrefixRegex != nil:
@@ -147,7 +152,8 @@ func (p Spec) IgnoresPath() bool {
 		c.RateLimit != nil || c.InFlightReq != nil || c.CircuitBreaker != nil || c.Retry != nil || c.Timeout != nil ||
 		c.Headers != nil || c.RequestID != nil || c.PassTLSClientCert != nil || c.ContentType != nil ||
 		c.Compress != nil || c.Buffering != nil || c.GRPCWeb != nil || c.RedirectScheme != nil ||
-		c.RealIP != nil || c.RewriteHeaders != nil || c.CrowdSec != nil ||
+		c.RealIP != nil || c.RewriteHeaders != nil || c.CrowdSec != nil || c.AnyOf != nil ||
+		c.Rules != nil && !slices.ContainsFunc(c.Rules.Request, usesPath) ||
 		c.GeoBlock != nil || // it checks every reading of an excluded path
 		c.Errors != nil && c.Errors.Query != "" // without a query, the path goes to another service
 }

@@ -19,7 +19,10 @@ func bufferingOptions(b *config.Buffering) middleware.BufferingOptions {
 		MaxResponse: int64(b.MaxResponseBodyBytes), MemResponse: int64(b.MemResponseBodyBytes),
 		RetryExpression: b.RetryExpression,
 	}
-	if b.RequestsOnly {
+	if b.LimitsOnly {
+		o.MemRequest = 0
+	}
+	if b.RequestsOnly || b.LimitsOnly {
 		o.MemResponse = 0
 	}
 	return o
@@ -40,15 +43,16 @@ func compressOptions(c *config.Compress) middleware.CompressOptions {
 	}
 }
 
-func errorPages(name string, e *config.ErrorPages, env Env) *exchange.Middleware {
+func errorPages(name string, e *config.ErrorPages, env Env) (*exchange.Middleware, error) {
+	var c templates
 	o := middleware.ErrorPagesOptions{
 		Statuses: statusesOf(e.Status), Service: env.Services[e.Service], Query: e.Query,
-		Headers: e.ErrorRequestHeaders,
+		Headers: e.ErrorRequestHeaders, SetHeaders: c.named(e.SetRequestHeaders), PageStatus: e.UsePageStatus,
 	}
 	for _, r := range e.Rewrites() {
 		o.Rewrites = append(o.Rewrites, middleware.StatusRewrite{First: r.From.First, Last: r.From.Last, To: r.To})
 	}
-	return middleware.ErrorPages(name, o)
+	return middleware.ErrorPages(name, o), c.err
 }
 
 func headers(name string, h *config.Headers, keepWildcard bool) (*exchange.Middleware, error) {

@@ -61,10 +61,12 @@ func (c *compiler) sticky(at string, s *config.Sticky) *Sticky {
 	k := s.Cookie
 	p := &Sticky{Cookie: exchange.Cookie{
 		Name: k.Name, Path: k.Path, Domain: k.Domain, Secure: k.Secure, HTTPOnly: k.HTTPOnly,
-		SameSite: k.SameSite, MaxAge: k.MaxAge,
+		SameSite: k.SameSite, MaxAge: k.MaxAge, SecureOverHTTPS: k.SecureOverHTTPS,
 	}}
 	if k.KeyFile != "" {
 		p.Key = c.secretFile(at+".sticky.cookie.keyFile", k.KeyFile, exchange.MinStickyKey)
+	} else if k.Key != "" {
+		p.Key = []byte(k.Key)
 	}
 	return p
 }

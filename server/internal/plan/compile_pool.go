@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/variable"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/upstream"
 )
@@ -84,6 +85,8 @@ func (c *compiler) httpPool(at string, l *config.HTTPLoadBalancer) (*Pool, *Bala
 	}
 	c.addSources(p, at, l.Discovery, l.Scheme)
 	t := c.cfg.HTTP.Transport(l)
+	b.HashBy, _ = variable.Parse(l.HashBy) // package config has checked it
+	b.IdleTimeout = time.Duration(t.ForwardingTimeouts.StreamIdleTimeout)
 	b.Transport = Transport{
 		MaxIdle:         max(t.MaxIdleConnsPerHost, 0),
 		IdleTimeout:     time.Duration(t.ForwardingTimeouts.IdleConnTimeout),

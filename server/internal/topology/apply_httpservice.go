@@ -7,6 +7,7 @@ import (
 	"github.com/weirlb/weir/l4/peek"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/http1"
+	"github.com/weirlb/weir/l7/middleware"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/middlewares"
 	"github.com/weirlb/weir/server/internal/plan"
@@ -42,6 +43,7 @@ func (a *applier) target(name string, p plan.HTTPService) (exchange.Target, erro
 		return &exchange.LoadBalancer{
 			Pool: a.t.pools[key].live, Transport: a.transport(name, p.Balancer.Transport), Sticky: sticky,
 			RewriteHost: p.Balancer.RewriteHost, CountErrors: p.Balancer.CountErrors,
+			HashBy: middleware.HashBy(p.Balancer.HashBy), IdleTimeout: p.Balancer.IdleTimeout,
 		}, err
 	case p.Weighted != nil:
 		sticky, err := a.sticky(name, p.Weighted.Sticky)

@@ -1,0 +1,189 @@
+package middleware
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/internal/variable"
+	"github.com/weirlb/weir/l7/exchange"
+	"github.com/weirlb/weir/l7/head"
+	"github.com/weirlb/weir/l7/route"
+)
+
+// RulesOptions configure a rules middleware.
+type RulesOptions struct {
+	Request      []RequestRule
+	Response     []ResponseRule
+	ReroutePoint bool // see [exchange.Reroute]
+}
+
+// Condition tests a value. At most one test is set; without a test, the value must not be empty.
+type Condition struct {
+	Value    variable.Template
+	Equals   []variable.Template
+	Prefix   []byte
+	Pattern  *regexp.Regexp
+	Networks []netip.Prefix
+	Not      bool
+}
+
+// RequestRule applies its actions, in the order of the fields, to a request that meets all conditions.
+type RequestRule struct {
+	When    []Condition
+	Set     []NamedTemplate
+	Headers []NamedTemplate
+	Rewrite variable.Template // a path; with a question mark, it also replaces the query
+
+	Status      int // of the response; zero means that the request continues
+	Redirect    variable.Template
+	Body        variable.Template
+	ContentType string
+
+	Reroute bool
+	Last    bool // skip the remaining rules
+}
+
+// statusDrop is nginx's status for closing the connection without a response.
+const statusDrop = 444
+
+// Rules returns a middleware that edits, redirects or responds to requests, and edits responses.
+func Rules(name string, o RulesOptions) *exchange.Middleware {
+	m := &exchange.Middleware{Name: name, ReroutePoint: o.ReroutePoint}
+	m.Request = func(x *exchange.Exchange) exchange.Action {
+		s := variables(x)
+		for i := range o.Request {
+			r := &o.Request[i]
+			if applies := allHold(s, r.When); s.Err != nil {
+				return rejectValue(x, s.Err)
+			} else if !applies {
+				continue
+			}
+			if action := r.apply(x, s); action != exchange.Next || r.Last || r.Reroute {
+				return action
+			}
+		}
+		s.Release()
+		return exchange.Next
+	}
+	if len(o.Response) > 0 {
+		m.Response = func(x *exchange.Exchange) {
+			for i := range o.Response {
+				o.Response[i].apply(variables(x), x.ResponseHead())
+			}
+		}
+	}
+	return m
+}
+
+func allHold(s *variable.Scope, all []Condition) bool {
+	s.Release()
+	for i := range all {
+		if all[i].test(s) == all[i].Not {
+			return false
+		}
+	}
+	return true
+}
+
+var errNotAddress = errors.New("the value for sourceRange is not an IP address")
+
+func (c *Condition) test(s *variable.Scope) bool {
+	if c.Pattern != nil {
+		return s.Match(c.Value, c.Pattern)
+	}
+	value := s.Expand(c.Value, variable.Raw)
+	switch {
+	case len(c.Equals) > 0:
+		return slices.ContainsFunc(c.Equals, func(t variable.Template) bool {
+			return bytes.Equal(value, s.Expand(t, variable.Raw))
+		})
+	case len(c.Networks) > 0:
+		addr := parseForwardedAddr(value)
+		if !addr.IsValid() { // it must not pass a deny list
+			s.Err = errNotAddress
+		}
+		return slices.ContainsFunc(c.Networks, func(p netip.Prefix) bool { return p.Contains(addr) })
+	}
+	return len(value) > 0 && bytes.HasPrefix(value, c.Prefix)
+}
+
+func (r *RequestRule) apply(x *exchange.Exchange, s *variable.Scope) exchange.Action {
+	for _, v := range r.Set {
+		s.Set(v.Name, v.Value)
+	}
+	err := setHeaders(s, x.Head(), r.Headers)
+	if err == nil && !r.Rewrite.IsEmpty() {
+		err = rewriteTarget(s, x.Head(), r.Rewrite)
+	}
+	switch {
+	case err != nil:
+		return rejectValue(x, err)
+	case r.Status == statusDrop:
+		exchange.Drop(x)
+		return exchange.Answered
+	case r.Status != 0:
+		return r.respond(x, s)
+	case r.Reroute:
+		return exchange.Reroute(x)
+	}
+	return exchange.Next
+}
+
+func rewriteTarget(s *variable.Scope, h *head.Head, t variable.Template) error {
+	path, query, replaced := bytes.Cut(s.Expand(t, variable.URL), []byte("?"))
+	if !replaced {
+		query, _ = h.Query()
+	}
+	target := make([]byte, 0, 512)
+	if !bytes.HasPrefix(path, []byte("/")) {
+		path = append([]byte("/"), path...)
+	}
+	path, _, err := route.NormalizePath(path) // later rules and routers expect a normalized path
+	if err = cmp.Or(s.Err, err); err != nil {
+		return err
+	}
+	if target = append(target, path...); len(query) > 0 {
+		target = append(append(target, '?'), query...)
+	}
+	return h.SetTargetBytes(target)
+}
+
+func (r *RequestRule) respond(x *exchange.Exchange, s *variable.Scope) exchange.Action {
+	location, body := s.Expand(r.Redirect, variable.URL), string(s.Expand(r.Body, bodyContext(r.ContentType)))
+	if s.Err != nil {
+		return rejectValue(x, s.Err)
+	}
+	edit := func(h *head.Head) {
+		if len(location) > 0 {
+			_ = h.SetBytes("Location", location) // fails only if the head is full
+		}
+		if body != "" {
+			_ = h.Set("Content-Type", cmp.Or(r.ContentType, "text/plain; charset=utf-8"))
+		}
+	}
+	switch {
+	case r.Status < 400:
+		x.Answer(r.Status, edit, body)
+	case body == "":
+		x.Reject(r.Status, accesslog.Denied)
+	default:
+		x.Deny("", r.Status, edit, body)
+	}
+	return exchange.Answered
+}
+
+func bodyContext(contentType string) variable.Context {
+	switch contentType = strings.ToLower(contentType); {
+	case contentType == "" || strings.HasPrefix(contentType, "text/plain"):
+		return variable.Raw
+	case strings.Contains(contentType, "json"):
+		return variable.JSON
+	}
+	return variable.HTML
+}
