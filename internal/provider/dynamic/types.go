@@ -31,6 +31,7 @@ type Service struct {
 	Weighted     *Weighted     `key:"weighted"`
 	Mirroring    *Mirroring    `key:"mirroring"`
 	Reply        *Reply        `key:"reply"`
+	Failover     *Failover     `key:"failover"`
 }
 
 // LoadBalancer distributes traffic over servers. TransportName takes precedence over Transport.
@@ -44,6 +45,7 @@ type LoadBalancer struct {
 	PassHostHeader *bool      `key:"passHostHeader"`
 	Transport      *Transport `key:"serversTransport"`
 	TransportName  string     `key:"serversTransport"`
+	HashBy         string     `key:"hashBy"`
 }
 
 // Server is a server of a load balancer. It has a URL for HTTP, and an address otherwise.
@@ -62,13 +64,15 @@ type Sticky struct {
 
 // Cookie is the cookie of a sticky session.
 type Cookie struct {
-	Name     string `key:"name"`
-	Path     string `key:"path"`
-	Domain   string `key:"domain"`
-	SameSite string `key:"sameSite"`
-	Secure   string `key:"secure"`
-	HTTPOnly bool   `key:"httpOnly"`
-	MaxAge   string `key:"maxAge"`
+	Name            string `key:"name"`
+	Path            string `key:"path"`
+	Domain          string `key:"domain"`
+	SameSite        string `key:"sameSite"`
+	Secure          string `key:"secure"`
+	HTTPOnly        bool   `key:"httpOnly"`
+	MaxAge          string `key:"maxAge"`
+	SecureOverHTTPS bool   `key:"secureOverHTTPS"`
+	Key             string `key:"key"`
 }
 
 // Transport configures the connections to HTTP servers.
@@ -91,11 +95,14 @@ type SAN struct {
 type Timeouts struct {
 	DialTimeout           string `key:"dialTimeout"`
 	ResponseHeaderTimeout string `key:"responseHeaderTimeout"`
+	StreamIdleTimeout     string `key:"streamIdleTimeout"`
+	IdleConnTimeout       string `key:"idleConnTimeout"`
 }
 
 // Weighted distributes traffic over other services.
 type Weighted struct {
 	Services []WeightedService `key:"services,always"`
+	Sticky   *Sticky           `key:"sticky"`
 }
 
 // WeightedService is a member of a weighted service.
@@ -145,6 +152,7 @@ type TLSOptions struct {
 type ClientAuth struct {
 	CAFiles        []string `key:"caFiles"`
 	ClientAuthType string   `key:"clientAuthType"`
+	CRLFiles       []string `key:"crlFiles"`
 }
 
 // TLSStore holds the default certificate.
@@ -178,6 +186,11 @@ type Middleware struct {
 	ReplacePathRegex *ReplacePathRegex `key:"replacePathRegex"`
 	Retry            *Retry            `key:"retry"`
 	Timeout          *Timeout          `key:"timeout"`
+	AnyOf            *AnyOf            `key:"anyOf"`
+	Compress         *Compress         `key:"compress"`
+	Errors           *Errors           `key:"errors"`
+	RewriteBody      *RewriteBody      `key:"rewriteBody"`
+	Rules            *Rules            `key:"rules"`
 }
 
 // Auth is basic or digest authentication.
@@ -188,9 +201,21 @@ type Auth struct {
 
 // ForwardAuth delegates authentication to a server.
 type ForwardAuth struct {
-	Address             string   `key:"address,always"`
-	AuthResponseHeaders []string `key:"authResponseHeaders"`
-	AuthSigninURL       string   `key:"authSigninURL"`
+	Address             string            `key:"address,always"`
+	AuthResponseHeaders []string          `key:"authResponseHeaders"`
+	AuthSigninURL       string            `key:"authSigninURL"`
+	AuthRequestHeaders  []string          `key:"authRequestHeaders"`
+	Cookies             []string          `key:"addAuthCookiesToResponse"`
+	SetRequestHeaders   map[string]string `key:"setRequestHeaders"`
+	Variables           bool              `key:"variables"`
+	Method              string            `key:"method"`
+	PreserveMethod      bool              `key:"preserveRequestMethod"`
+	PreserveLocation    bool              `key:"preserveLocationHeader"`
+	Protocol            string            `key:"protocol"`
+	ForwardBody         bool              `key:"forwardBody"`
+	MaxBodySize         int               `key:"maxBodySize"`
+	TLS                 *ClientTLS        `key:"tls"`
+	ServerName          string            `key:"serverName"`
 }
 
 // IPList is an allow list or a deny list.
@@ -201,7 +226,10 @@ type IPList struct {
 
 // IPStrategy selects the client address.
 type IPStrategy struct {
-	TrustedProxies bool `key:"trustedProxies"`
+	TrustedProxies bool     `key:"trustedProxies"`
+	Depth          int      `key:"depth"`
+	ExcludedIPs    []string `key:"excludedIPs"`
+	IPv6Subnet     int      `key:"ipv6Subnet"`
 }
 
 // SourceCriterion groups requests for a limit.
@@ -227,6 +255,7 @@ type InFlightReq struct {
 type Buffering struct {
 	MaxRequestBodyBytes int  `key:"maxRequestBodyBytes"`
 	RequestsOnly        bool `key:"requestsOnly"`
+	LimitsOnly          bool `key:"limitsOnly"`
 }
 
 // Headers edits headers and implements CORS.
@@ -276,9 +305,58 @@ type Retry struct {
 	AttemptTimeout  string `key:"attemptTimeout"`
 	InitialInterval string `key:"initialInterval"`
 	Status          []int  `key:"status"`
+	Timeout         string `key:"timeout"`
+	AnyMethod       bool   `key:"retryNonIdempotentMethod"`
 }
 
 // Timeout limits the duration of a request.
 type Timeout struct {
 	Total string `key:"total"`
+}
+
+// Failover uses a fallback while a service has no servers.
+type Failover struct {
+	Service  string `key:"service"`
+	Fallback string `key:"fallback"`
+}
+
+// ClientTLS configures the connections to an authentication server.
+type ClientTLS struct {
+	InsecureSkipVerify bool   `key:"insecureSkipVerify"`
+	CA                 string `key:"ca"`
+	Cert               string `key:"cert"`
+	Key                string `key:"key"`
+}
+
+// AnyOf accepts a request if one of the middlewares does.
+type AnyOf struct {
+	Middlewares []string `key:"middlewares"`
+}
+
+// Compress compresses responses.
+type Compress struct {
+	Encodings []string `key:"encodings"`
+	Types     []string `key:"includedContentTypes"`
+	MinBytes  int      `key:"minResponseBodyBytes"`
+}
+
+// Errors replaces responses with pages from a service.
+type Errors struct {
+	Status            []int             `key:"status"`
+	Service           string            `key:"service"`
+	Query             string            `key:"query"`
+	SetRequestHeaders map[string]string `key:"setRequestHeaders"`
+	UsePageStatus     bool              `key:"usePageStatus"`
+}
+
+// RewriteBody rewrites response bodies.
+type RewriteBody struct {
+	Rewrites     []BodyRewrite `key:"rewrites"`
+	ContentTypes []string      `key:"contentTypes"`
+}
+
+// BodyRewrite replaces the matches of a regular expression.
+type BodyRewrite struct {
+	Regex       string `key:"regex"`
+	Replacement string `key:"replacement"`
 }
