@@ -80,16 +80,20 @@ func (p *KubernetesIngressProvider) check(c *checker, at string) {
 	if p.CrossProviderNamespaces == nil && c.cfg.Written(at+".crossProviderNamespaces") {
 		p.CrossProviderNamespaces = []string{} // an empty list allows no namespace, an absent one all
 	}
-	p.EntryPoints = nil
-	defaults := c.defaultEntryPoints("tcp")
-	for _, name := range sortedKeys(c.cfg.EntryPoints) {
-		if e := c.cfg.EntryPoints[name]; e.Listen().Network == "tcp" && !isProvided(name) {
-			p.EntryPoints = append(p.EntryPoints, IngressEntryPoint{name, e.HTTP.TLS != nil, slices.Contains(defaults, name)})
-		}
-	}
+	p.EntryPoints = ingressEntryPoints(c)
 	if e := p.IngressEndpoint; e != nil && e.PublishedService != "" && strings.Count(e.PublishedService, "/") != 1 {
 		c.fail(at+".ingressEndpoint.publishedService", "not the name of a service", "write it like weir/weir: the namespace, then the name")
 	}
+}
+
+func ingressEntryPoints(c *checker) (all []IngressEntryPoint) {
+	defaults := c.defaultEntryPoints("tcp")
+	for _, name := range sortedKeys(c.cfg.EntryPoints) {
+		if e := c.cfg.EntryPoints[name]; e.Listen().Network == "tcp" && !isProvided(name) {
+			all = append(all, IngressEntryPoint{name, e.HTTP.TLS != nil, slices.Contains(defaults, name)})
+		}
+	}
+	return all
 }
 
 // IngressEntryPoint is an entrypoint that can serve ingresses.

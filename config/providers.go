@@ -35,6 +35,8 @@ type Providers struct {
 
 	SnapshotMaxAge   Duration `yaml:"snapshotMaxAge" min:"0s" doc:"Maximum age of a provider's saved result. After a restart, weir serves the saved result until the provider responds."`
 	ThrottleDuration Duration `yaml:"providersThrottleDuration" doc:"Minimum average time between reloads that providers cause. After a quiet period, four reloads may happen in immediate succession. With 0, changes take effect at once, unless reloads take more than half of the time. Adding or removing servers needs no reload."`
+
+	KubernetesIngressNGINX *KubernetesIngressNGINXProvider `yaml:"kubernetesIngressNGINX" doc:"Serves Kubernetes Ingress objects with the defaults and the ConfigMaps of ingress-nginx."`
 }
 
 func (p *Providers) setDefaults() { p.SnapshotMaxAge = Duration(24 * time.Hour) }

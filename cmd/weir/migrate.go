@@ -9,6 +9,8 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -29,7 +31,8 @@ func newMigrateIngress() *cobra.Command {
 		Short: "Report which Ingress annotations weir supports",
 		Long: `Report how weir handles each annotation of ingress-nginx and Traefik: translated, not needed, not
 supported, or wrong. The command reads manifests from files or from standard input (-). Without
-arguments, it reads the Ingresses of the Kubernetes cluster. It changes nothing.
+arguments, it reads the Ingresses of the Kubernetes cluster. It changes nothing. The report
+assumes providers.kubernetesIngressNGINX with allowSnippetAnnotations.
 
 Exit codes: 0 all annotations work, 1 some do not or the Ingresses cannot be read, 2 usage error.`,
 		Example: `  weir migrate ingress
@@ -39,16 +42,17 @@ Exit codes: 0 all annotations work, 1 some do not or the Ingresses cannot be rea
 	kubeconfig := cmd.Flags().String("kubeconfig", "", "kubeconfig `file` (default: $KUBECONFIG or ~/.kube/config)")
 	namespace := cmd.Flags().StringP("namespace", "n", "", "only the namespace with this `name`")
 	all := cmd.Flags().Bool("all", false, "also list annotations that work")
+	configMap := cmd.Flags().String("configmap", "", "also check the ConfigMap of ingress-nginx with this `namespace/name`")
 	addOutputFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
 		cluster, err := readManifests(cmd, files)
 		if len(files) == 0 {
-			cluster, err = readCluster(cmd.Context(), *kubeconfig, *namespace)
+			cluster, err = readCluster(cmd.Context(), *kubeconfig, *namespace, *configMap)
 		}
 		if err != nil {
 			return err
 		}
-		return reportAnnotations(cmd, cluster, *all)
+		return reportAnnotations(cmd, cluster, *configMap, *all)
 	}
 	return cmd
 }
@@ -76,7 +80,7 @@ func readManifests(cmd *cobra.Command, files []string) (*gateway.Cluster, error)
 	return c, nil
 }
 
-func readCluster(ctx context.Context, file, namespace string) (*gateway.Cluster, error) {
+func readCluster(ctx context.Context, file, namespace, configMap string) (*gateway.Cluster, error) {
 	home, _ := os.UserHomeDir()
 	api, err := kubernetes.FromFile(cmp.Or(file, os.Getenv("KUBECONFIG"), filepath.Join(home, ".kube", "config")))
 	if err != nil {
@@ -92,21 +96,31 @@ func readCluster(ctx context.Context, file, namespace string) (*gateway.Cluster,
 	var namespaces []string
 	if namespace != "" {
 		namespaces = []string{namespace}
+		if other, _, ok := strings.Cut(configMap, "/"); ok && other != namespace {
+			namespaces = append(namespaces, other)
+		}
 	}
-	return gateway.FetchIngresses(within, kubernetes.New(api), namespaces)
+	c, err := gateway.FetchIngresses(within, kubernetes.New(api), namespaces)
+	if err == nil && namespace != "" {
+		c.Ingresses = slices.DeleteFunc(c.Ingresses, func(i *gateway.Ingress) bool { return i.Metadata.Namespace != namespace })
+	}
+	return c, err
 }
 
 // reportAnnotations prints a table and a summary. It returns an error if an annotation does not work.
-func reportAnnotations(cmd *cobra.Command, c *gateway.Cluster, all bool) error {
+func reportAnnotations(cmd *cobra.Command, c *gateway.Cluster, configMap string, all bool) error {
 	if len(c.Ingresses) == 0 {
 		return errors.New("there are no ingresses")
 	}
 	total, items := map[gateway.Effect]int{}, []map[string]string{}
 	t := table{{"INGRESS", "ANNOTATION", "RESULT", "REASON"}}
-	for _, n := range gateway.Notes(c) {
+	for _, n := range gateway.Notes(c, configMap) {
 		total[n.Effect]++
 		if all || n.Effect == gateway.Unsupported || n.Effect == gateway.Invalid {
-			name := cmp.Or(n.Ingress.Metadata.Namespace, "default") + "/" + n.Ingress.Metadata.Name
+			name := "ConfigMap " + configMap
+			if n.Ingress != nil {
+				name = cmp.Or(n.Ingress.Metadata.Namespace, "default") + "/" + n.Ingress.Metadata.Name
+			}
 			result := fmt.Sprint(n.Effect)
 			t = append(t, []string{name, n.Annotation, result, n.Text})
 			items = append(items,

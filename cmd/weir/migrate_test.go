@@ -38,8 +38,13 @@ items:
 	}
 	const service = "- { apiVersion: v1, kind: Service, metadata: { name: web, namespace: shop, annotations: { konghq.com/plugins: key-auth } } }\n"
 	const backend = "  spec: { defaultBackend: { service: { name: web, port: { number: 80 } } } }\n"
-	closed := strings.NewReplacer(`SNIPPET: "x"`, `configuration-snippet: "internal;"`, "- { apiVersion: v1", backend+service+"- { apiVersion: v1").Replace(manifest)
+	closed := strings.NewReplacer(`SNIPPET: "x"`, `configuration-snippet: "include /access;"`, "- { apiVersion: v1", backend+service+"- { apiVersion: v1").Replace(manifest)
 	if code, out = run(closed); code != exitFailure || !strings.Contains(out, "so all requests are refused") || !strings.Contains(out, "konghq.com/plugins of Service web") {
+		t.Errorf("exit code %d:\n%s", code, out)
+	}
+	const settings = "- { kind: ConfigMap, metadata: { name: nginx, namespace: edge }, data: { use-proxy-protocol: 'true' } }\n"
+	code, out = run(strings.Replace(manifest, "SNIPPET", "proxy-buffering", 1)+settings, "--configmap", "edge/nginx")
+	if code != exitFailure || !strings.Contains(out, "proxyProtocol.trustedIPs") {
 		t.Errorf("exit code %d:\n%s", code, out)
 	}
 	if code, out = run("kind: Service"); code != exitFailure || !strings.Contains(out, "no ingresses") {

@@ -197,7 +197,7 @@ func TestProtectedPathDoesNotFallThrough(t *testing.T) {
 		{name: "unknown entrypoint", objects: openSite.ingress("admin", "x.example Prefix /admin b", login+", T/router.entrypoints: unknown"), want: outcomes{"web http://x.example/admin": "404"}},
 		{name: "same path on another entrypoint", objects: noObjects.ingress("all", "- Prefix / c", "T/router.entrypoints: inner").ingress("out", "x.example Prefix / a", login).ingress("in", "x.example Prefix / b", "T/router.entrypoints: inner"),
 			want: outcomes{"web http://x.example/": "a auth@file", "inner http://x.example/": "b"}},
-		{name: "closed host", objects: noObjects.ingress("all", "- Prefix / a", "").ingress("site", "x.example Prefix /a b", "N/server-snippet: 'deny all;'"),
+		{name: "closed host", objects: noObjects.ingress("all", "- Prefix / a", "").ingress("site", "x.example Prefix /a b", "N/server-snippet: 'include /access;'"),
 			want: outcomes{"web http://y.example/": "a", "web http://x.example/a": "b ipAllowList"}},
 		{name: "IngressRoute below Ingress", objects: openSite.ingressRoute("admin", "Host(`x.example`) && PathPrefix(`/admin`)", "middlewares: [ { name: auth@file } ]"),
 			want: outcomes{"web http://x.example/admin": "c auth@file", "web http://x.example/": "a"}},
@@ -336,9 +336,9 @@ func TestIgnoreClasses(t *testing.T) {
 }
 
 func TestNotesNameClosedNeighbours(t *testing.T) {
-	m := openSite.ingress("mtls", "x.example Prefix /a a", "N/auth-tls-secret: shop/ca").ingress("other/new", "x.example Prefix / a", "N/canary: 'true'")
+	m := openSite.ingress("mtls", "x.example Prefix /a a", "N/auth-tls-secret: bank/ca").ingress("other/new", "x.example Prefix / a", "N/canary: 'true'")
 	var got []string
-	for _, n := range Notes(parseKinds(t, m.ingresses, NewIngressKinds("").All())) {
+	for _, n := range Notes(parseKinds(t, m.ingresses, NewIngressKinds("").All()), "") {
 		if n.Effect != Translated {
 			got = append(got, n.Ingress.Metadata.Name+" "+strings.TrimPrefix(n.Annotation, nginx))
 		}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/weirlb/weir/internal/provider/ingressnginx"
 )
 
 // readTraefik applies a Traefik annotation, whose name must be lowercase. lost reports that it may restrict access and
@@ -53,7 +55,8 @@ var traefikAnnotations = map[string]func(s *settings, value string) error{
 	"router.middlewares": func(s *settings, value string) error {
 		names, err := s.annotatedNames(value)
 		for _, name := range names {
-			s.middlewares = append(s.middlewares, middleware{order: orderRedirect, name: name})
+			m := middleware{Order: ingressnginx.OrderRedirect, Name: name, Protects: true}
+			s.Middlewares, s.named = append(s.Middlewares, m), append(s.named, name)
 		}
 		return err
 	},

@@ -5,15 +5,13 @@ import (
 	"slices"
 
 	"github.com/weirlb/weir/internal/provider/dynamic"
+	"github.com/weirlb/weir/internal/provider/ingressnginx"
 	"github.com/weirlb/weir/internal/rule"
 )
 
 // canary is a path of an Ingress that gets a share of the requests for the same path of another Ingress.
 type canary struct {
-	weight, total        int
-	header, value, regex string
-	cookie               string
-
+	*ingressnginx.Canary
 	of      *ingress
 	path    string // host and path, for messages
 	backend ingressBackend
@@ -29,7 +27,7 @@ func (i *ingress) canaryKey(host string, p *IngressPath) string {
 func (i *ingress) addCanary() (added []*canary) {
 	for _, r := range i.Spec.Rules {
 		for n := range r.HTTP.Paths {
-			p, c := &r.HTTP.Paths[n], *i.canary
+			p, c := &r.HTTP.Paths[n], canary{Canary: i.Canary}
 			c.of, c.path, c.backend = i, r.Host+p.Path, i.backend(&p.Backend)
 			key := i.canaryKey(r.Host, p)
 			i.canaries[key], added = append(i.canaries[key], &c), append(added, &c)
@@ -52,7 +50,7 @@ func (c *canary) serviceFor(r *ingressRoute) string {
 	first := !c.used
 	c.used = true
 	if c.of.closed || c.of.protects() && !r.protected ||
-		slices.ContainsFunc(slices.Concat(c.of.named(), c.backend.middlewares), lacks) {
+		slices.ContainsFunc(slices.Concat(c.of.named, c.backend.middlewares), lacks) {
 		if first {
 			c.of.note("canary "+c.path, Invalid,
 				"its requests are refused, because it has restrictions that %s lacks: add them there", r.from)
@@ -75,25 +73,29 @@ func (c *canary) split(r *ingressRoute, name string) {
 		i.routes = append(i.routes, &own)
 	}
 	switch {
-	case c.header != "" && c.regex != "":
-		route("/header", service, matcher("HeaderRegexp", c.header, c.regex))
-	case c.header != "" && c.value != "":
-		route("/header", service, matcher("Header", c.header, c.value))
-	case c.header != "":
-		route("/header", service, matcher("Header", c.header, "always"))
-		route("/never", r.service, matcher("Header", c.header, "never"))
+	case c.Header != "" && c.Regex != "":
+		route("/header", service, matcher("HeaderRegexp", c.Header, c.Regex))
+	case c.Header != "" && c.Value != "":
+		route("/header", service, matcher("Header", c.Header, c.Value))
+	case c.Header != "":
+		route("/header", service, matcher("Header", c.Header, "always"))
+		route("/never", r.service, matcher("Header", c.Header, "never"))
 	}
-	if c.cookie != "" {
-		route("/cookie", service,
-			matcher("HeaderRegexp", "Cookie", "(^|; *)"+regexp.QuoteMeta(c.cookie)+"=always(;|$)"))
+	if c.Cookie != "" {
+		cookie := "(^|; *)" + regexp.QuoteMeta(c.Cookie)
+		route("/cookie", service, matcher("HeaderRegexp", "Cookie", cookie+"=always(;|$)"))
+		route("/cookie-never", r.service, matcher("HeaderRegexp", "Cookie", cookie+"=never(;|$)"))
 	}
 	switch {
-	case c.weight <= 0:
-	case c.weight >= c.total:
+	case c.Weight <= 0:
+	case c.Weight >= c.Total:
 		r.service = service
 	default:
-		main := dynamic.WeightedService{Name: r.service, Weight: c.total - c.weight}
-		both := &dynamic.Weighted{Services: []dynamic.WeightedService{main, {Name: service, Weight: c.weight}}}
+		main := dynamic.WeightedService{Name: r.service, Weight: c.Total - c.Weight}
+		both := &dynamic.Weighted{Services: []dynamic.WeightedService{main, {Name: service, Weight: c.Weight}}}
+		if i.Value("affinity-canary-behavior") != "legacy" && c.of.Value("affinity-canary-behavior") != "legacy" {
+			both.Sticky = serviceCookie(i.Balancer.Sticky)
+		}
 		r.service = i.add("http.services."+name, i.String(), dynamic.Service{Weighted: both})
 	}
 }

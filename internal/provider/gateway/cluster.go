@@ -143,6 +143,7 @@ type Secret struct {
 		Certificate []byte `json:"tls.crt"`
 		Key         []byte `json:"tls.key"`
 		CA          []byte `json:"ca.crt"`
+		CRL         []byte `json:"ca.crl"`
 	} `json:"data"`
 
 	checked bool
@@ -185,6 +186,12 @@ type ConfigMap struct {
 	} `json:"data"`
 }
 
+// DataMap is a ConfigMap with all its data.
+type DataMap struct {
+	kubernetes.Base
+	Data map[string]string `json:"data"`
+}
+
 const (
 	group     = "gateway.networking.k8s.io"
 	tlsSecret = "kubernetes.io/tls"
@@ -194,7 +201,7 @@ const (
 type Kinds struct {
 	classes, gateways, grants, sets, policies         *kubernetes.Kind
 	services, slices, secrets, configMaps, namespaces *kubernetes.Kind
-	ingresses, ingressClasses, passwords              *kubernetes.Kind
+	ingresses, ingressClasses, dataMaps, passwords    *kubernetes.Kind
 	routes, customs                                   []*kubernetes.Kind
 }
 
@@ -226,6 +233,8 @@ func NewIngressKinds(labels string) *Kinds {
 	k.ingresses = kindOf[Ingress]("networking.k8s.io", "ingresses", required, "v1")
 	k.ingressClasses = kindOf[IngressClass]("networking.k8s.io", "ingressclasses", optional, "v1")
 	k.ingresses.Labels, k.ingressClasses.Global, k.configMaps = labels, true, nil
+	k.dataMaps = kindOf[DataMap]("", "configmaps", optional, "v1")
+	k.dataMaps.OnDemand = true
 	return k
 }
 
@@ -269,7 +278,7 @@ func kindOf[T any](group, resource string, optional bool, versions ...string) *k
 func (k *Kinds) All() []*kubernetes.Kind {
 	all := slices.Concat([]*kubernetes.Kind{k.classes, k.gateways}, k.routes, []*kubernetes.Kind{
 		k.grants, k.sets, k.policies, k.services, k.slices, k.secrets, k.configMaps, k.namespaces,
-		k.ingresses, k.ingressClasses, k.passwords,
+		k.ingresses, k.ingressClasses, k.dataMaps, k.passwords,
 	}, k.customs)
 	return slices.DeleteFunc(all, func(k *kubernetes.Kind) bool { return k == nil })
 }
@@ -301,6 +310,7 @@ func (k *Kinds) Cluster(s *kubernetes.Snapshot) *Cluster {
 		Ingresses:      kubernetes.Objects[*Ingress](s, k.ingresses),
 		IngressClasses: kubernetes.Objects[*IngressClass](s, k.ingressClasses),
 		Passwords:      kubernetes.Objects[*OpaqueSecret](s, k.passwords),
+		DataMaps:       kubernetes.Objects[*DataMap](s, k.dataMaps),
 		Customs:        kubernetes.Objects[*Custom](s, k.customs...),
 	}
 }
@@ -322,6 +332,7 @@ type Cluster struct {
 	Ingresses      []*Ingress
 	IngressClasses []*IngressClass
 	Passwords      []*OpaqueSecret
+	DataMaps       []*DataMap
 
 	Customs []*Custom
 }
@@ -354,7 +365,7 @@ func or[T any](p *T, otherwise T) T {
 	return *p
 }
 
-// ReadManifests adds the Ingresses and Services in YAML or JSON documents and kubectl's lists. It ignores other kinds.
+// ReadManifests adds the Ingresses, Services and ConfigMaps in YAML or JSON documents and kubectl's lists.
 func (c *Cluster) ReadManifests(r io.Reader) error {
 	for d := yaml.NewDecoder(r); ; {
 		var document dynamic.Tree
@@ -376,6 +387,9 @@ func (c *Cluster) ReadManifests(r io.Reader) error {
 			case o["kind"] == "Service" && o["apiVersion"] == "v1":
 				s := new(Service)
 				object, c.Services = s, append(c.Services, s)
+			case o["kind"] == "ConfigMap" && hasOnlyText(o.Child("data")):
+				m := new(DataMap)
+				object, c.DataMaps = m, append(c.DataMaps, m)
 			default:
 				continue
 			}
@@ -391,13 +405,22 @@ func (c *Cluster) ReadManifests(r io.Reader) error {
 	}
 }
 
+func hasOnlyText(data dynamic.Tree) bool {
+	for _, value := range data {
+		if _, ok := value.(string); !ok && value != nil {
+			return false
+		}
+	}
+	return true
+}
+
 // FetchIngresses returns all ingresses of a cluster, and the Services and Secrets that they may need.
 func FetchIngresses(ctx context.Context, c *kubernetes.Client, namespaces []string) (cluster *Cluster, err error) {
 	kinds := NewIngressKinds("")
 	kinds.services.Optional = true
 	within, done := context.WithCancel(ctx)
 	defer done()
-	needed := []*kubernetes.Kind{kinds.ingresses, kinds.services, kinds.passwords}
+	needed := []*kubernetes.Kind{kinds.ingresses, kinds.services, kinds.passwords, kinds.secrets, kinds.dataMaps}
 	c.Watch(within, needed, namespaces, func(s *kubernetes.Snapshot) {
 		if s.Complete || s.Err != nil {
 			cluster, err = kinds.Cluster(s), s.Err

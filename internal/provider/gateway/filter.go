@@ -54,12 +54,15 @@ func (f *Filter) unsupported() string {
 		"RequestHeaderModifier": f.RequestHeaderModifier != nil, "RequestRedirect": f.RequestRedirect != nil,
 		"ResponseHeaderModifier": f.ResponseHeaderModifier != nil, "URLRewrite": f.URLRewrite != nil,
 		"RequestMirror": f.RequestMirror != nil, "CORS": f.CORS != nil, "ExtensionRef": f.ExtensionRef != nil,
+		"ExternalAuth": f.ExternalAuth != nil,
 	}[f.Type]
 	switch {
 	case !known:
 		return "weir does not have the filter " + f.Type
 	case !complete:
 		return "the filter " + f.Type + " has no settings"
+	case f.Type == "ExternalAuth" && f.ExternalAuth.Protocol != "HTTP":
+		return "weir has ExternalAuth only with the protocol HTTP"
 	case f.Type == "ExtensionRef" &&
 		(or(f.ExtensionRef.Group, "") != "weir" || or(f.ExtensionRef.Kind, "") != "Middleware"):
 		return "weir has extensions of the group weir and kind Middleware only"
@@ -92,6 +95,8 @@ func (x *httpRule) middlewares(name string, filters []Filter, l *listener) (name
 			if p := f.URLRewrite.Path; p != nil {
 				add(p.rewrite(x.prefix()))
 			}
+		case "ExternalAuth":
+			add(x.externalAuth(f.ExternalAuth, x.parents))
 		case "CORS":
 			add(f.CORS.value())
 		case "ExtensionRef":

@@ -188,7 +188,7 @@ type Rule struct {
 	BackendRefs []BackendReference `json:"backendRefs"`
 	Timeouts    Timeouts           `json:"timeouts"`
 	Retry       *Retry             `json:"retry"`
-	Persistence *struct{}          `json:"sessionPersistence"`
+	Persistence *Persistence       `json:"sessionPersistence"`
 }
 
 // Retry is the retry policy of a rule.
@@ -233,6 +233,7 @@ type Filter struct {
 	URLRewrite             *Rewrite      `json:"urlRewrite"`
 	RequestMirror          *Mirror       `json:"requestMirror"`
 	CORS                   *CORS         `json:"cors"`
+	ExternalAuth           *ExternalAuth `json:"externalAuth"`
 	ExtensionRef           *Reference    `json:"extensionRef"`
 }
 

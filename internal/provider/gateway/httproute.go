@@ -65,9 +65,10 @@ func (t *translator) httpRules(r *Route, name string, parents []*parent) {
 type httpRule struct {
 	*translator
 	*Rule
-	route *Route
-	index int
-	name  string // prefix of the names of its objects
+	route   *Route
+	index   int
+	parents []*parent
+	name    string // prefix of the names of its objects
 
 	service     string   // the service for its requests
 	shares      []share  // replaces service if any backend has its own filters
@@ -77,10 +78,12 @@ type httpRule struct {
 
 func (x *httpRule) build(parents []*parent) {
 	x.unsupported = x.findUnsupported()
-	if x.Persistence != nil {
-		x.refuse(x.route, x.index, "sessionPersistence has no effect yet")
-	}
+	x.parents = parents
 	all, invalid := x.translator.shares(x.route, x.index, parents)
+	cookie := x.sticky()
+	if cookie != nil {
+		x.makeSticky(all, cookie)
+	}
 	if invalid > 0 || len(all) == 0 || x.unsupported != "" {
 		if x.unsupported != "" {
 			all = nil
@@ -88,12 +91,16 @@ func (x *httpRule) build(parents []*parent) {
 		all = append(all, share{name: x.invalidBackend(), weight: max(1, invalid)})
 	}
 	if slices.ContainsFunc(all, func(s share) bool { return len(s.filters) > 0 }) {
-		x.shares = all
+		if x.shares = all; cookie != nil && len(all) > 1 {
+			x.refuse(x.route, x.index, "a session may change its Service, because a backendRef has filters")
+		}
 		return
 	}
 	x.service = all[0].name
 	if len(all) > 1 {
-		x.service = x.add("http.services."+x.name, x.route.String(), weighted(all))
+		service := weighted(all)
+		service.Weighted.Sticky = serviceCookie(cookie)
+		x.service = x.add("http.services."+x.name, x.route.String(), service)
 	}
 	if x.unsupported == "" {
 		x.service = x.mirrored(x.name+"/mirror", x.service, x.Filters, parents)
@@ -121,7 +128,7 @@ func (x *httpRule) routers(l attachment) {
 				continue // the match requires a Host header that contradicts this host
 			}
 			router := l.router(condition.String(), x.service)
-			router.Middlewares = middlewares
+			router.Middlewares = slices.Concat(router.Middlewares, middlewares)
 			path := fmt.Sprintf("http.routers.%s/%d/%s/%s", x.name, i, l.place, cmp.Or(host, "*"))
 			if !x.has(path) {
 				x.routerNames = append(x.routerNames, x.add(path, x.route.String(), router))

@@ -2,8 +2,10 @@ package gateway
 
 import (
 	"fmt"
+	"net/netip"
 	"slices"
 
+	"github.com/weirlb/weir/internal/provider/ingressnginx"
 	"github.com/weirlb/weir/internal/provider/kubernetes"
 )
 
@@ -77,7 +79,7 @@ func (c *IngressClass) Trim() { c.Metadata.Labels = nil }
 const (
 	classAnnotation   = "kubernetes.io/ingress.class"
 	defaultAnnotation = "ingressclass.kubernetes.io/is-default-class"
-	nginx             = "nginx.ingress.kubernetes.io/"
+	nginx             = ingressnginx.Prefix
 	traefik           = "traefik.ingress.kubernetes.io/"
 )
 
@@ -86,6 +88,8 @@ type IngressOptions struct {
 	Entrypoints   []IngressEntrypoint // empty if unknown, in which case all names are accepted
 	StrictPrefix  bool                // Traefik's prefixes match whole path segments
 	IgnoreClasses bool                // only the class annotation selects ingresses
+	MutualTLS     []string            // entrypoints that may require client certificates
+	Guarded       []string            // those, and entrypoints with middlewares
 }
 
 // IngressEntrypoint is an entrypoint that can serve ingresses.
@@ -104,6 +108,10 @@ type ingresses struct {
 	canaries    map[string][]*canary // by canaryKey
 	routes      []*ingressRoute
 	notes       []Note
+	controller  *ingressnginx.Controller
+	flags       NginxOptions
+	aliased     map[string]bool // names that an alias or a redirect serves
+	ruleBytes   map[string]int  // by namespace; see maxRuleBytes
 }
 
 // ingress is an Ingress that weir serves.
@@ -120,12 +128,22 @@ type ingress struct {
 func TranslateIngresses(c *Cluster, class string, o Options) *Result {
 	t := newTranslator(c, o, IngressProvider)
 	x := &ingresses{translator: t, asTraefik: t.replacesTraefik(class)}
-	r := new(Result)
-	served := slices.DeleteFunc(slices.Clone(c.Ingresses), func(i *Ingress) bool { return !t.isServed(i, class) })
+	mode := ingressnginx.AnnotationsOnly
+	if t.hasClass(class, nginxController) {
+		mode = ingressnginx.Additive
+	}
+	x.readController(mode)
+	return x.translate(func(i *Ingress) bool { return t.isServed(i, class) })
+}
+
+func (x *ingresses) translate(isServed func(*Ingress) bool) *Result {
+	t, r := x.translator, new(Result)
+	served := slices.DeleteFunc(slices.Clone(t.Ingresses), func(i *Ingress) bool { return !isServed(i) })
 	for _, i := range x.plan(served) {
 		i.claimHosts()
 		r.Updates = append(r.Updates, i.status()...)
 	}
+	x.addDefaultRoute()
 	x.addRouters()
 	for _, n := range x.notes {
 		if n.Effect == Unsupported || n.Effect == Invalid {
@@ -137,28 +155,32 @@ func TranslateIngresses(c *Cluster, class string, o Options) *Result {
 }
 
 // Notes reports how the annotations and paths of all Ingresses are translated. If c.Passwords is nil, as with
-// manifests, the Secrets that the Ingresses refer to are assumed to exist.
-func Notes(c *Cluster) []Note {
-	x := &ingresses{translator: newTranslator(c, Options{}, IngressProvider)}
-	if c.Passwords == nil {
-		x.secrets.opaques = nil
-	}
+// manifests, the Secrets and ConfigMaps that annotations refer to are assumed to exist.
+// configMap is the ConfigMap of ingress-nginx, or empty.
+func Notes(c *Cluster, configMap string) []Note {
+	t := newTranslator(c, Options{ExternalNames: true}, NginxProvider)
+	x := &ingresses{translator: t, flags: NginxOptions{ConfigMap: configMap}}
+	x.secrets.partial = c.Passwords == nil
+	x.readController(ingressnginx.Full)
 	x.plan(c.Ingresses)
 	return x.notes
 }
 
 // plan sorts Ingresses by age and builds their routes. It returns the Ingresses that are not canaries.
 func (x *ingresses) plan(all []*Ingress) (served []*ingress) {
-	x.canaries = make(map[string][]*canary)
+	x.canaries, x.aliased, x.ruleBytes = make(map[string][]*canary), make(map[string]bool), make(map[string]int)
 	var canaries []*canary
 	for _, spec := range oldestFirst(all) {
-		s, notes := readAnnotations(x.translator, spec)
+		s, notes := x.readAnnotations(spec)
 		x.notes = append(x.notes, notes...)
-		if x.asTraefik && s.value("ssl-redirect") == "" { // in Traefik, entrypoints do the redirects
-			s.redirects = false
+		if x.asTraefik && s.Value("ssl-redirect") == "" { // in Traefik, entrypoints do the redirects
+			s.Redirects = false
+		}
+		if sticky := s.Balancer.Sticky; sticky != nil && x.provider == NginxProvider {
+			sticky.Cookie.Key = cookieKey(&spec.Metadata)
 		}
 		i := &ingress{ingresses: x, Ingress: spec, settings: s, name: spec.Metadata.Key()}
-		if s.canary != nil {
+		if s.Canary != nil {
 			canaries = append(canaries, i.addCanary()...)
 			continue
 		}
@@ -166,8 +188,10 @@ func (x *ingresses) plan(all []*Ingress) (served []*ingress) {
 		served = append(served, i)
 	}
 	x.readHosts(served)
-	for _, i := range served {
-		i.addRoutes()
+	for _, step := range []func(*ingress){(*ingress).checkHostWide, (*ingress).addRoutes, (*ingress).addHostRoutes} {
+		for _, i := range served {
+			step(i)
+		}
 	}
 	for _, c := range canaries {
 		c.reportUnused()
@@ -229,7 +253,14 @@ func (i *ingress) status() []Update {
 			now = append(now, IngressAddress{IP: a.Value})
 		}
 	}
-	if i.Address == (StatusAddress{}) || slices.Equal(now, i.Status.LoadBalancer.Ingress) {
+	for _, address := range i.flags.Addresses {
+		if _, err := netip.ParseAddr(address); err == nil {
+			now = append(now, IngressAddress{IP: address})
+		} else {
+			now = append(now, IngressAddress{Hostname: address})
+		}
+	}
+	if i.Address == (StatusAddress{}) && len(now) == 0 || slices.Equal(now, i.Status.LoadBalancer.Ingress) {
 		return nil
 	}
 	return []Update{{"ingresses", i.Ingress, map[string]any{"loadBalancer": map[string]any{"ingress": now}}}}

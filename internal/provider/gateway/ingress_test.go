@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -49,13 +50,13 @@ func TestIngress(t *testing.T) {
 			"http.routers.shop/i/0/0.middlewares[0]=https\nhttp.middlewares.https.redirectScheme.statusCode=308\nhttp.routers.shop/i/0/0/tls.service=shop/a:80"},
 		{"a new path", ingressManifest("i", nginx+"rewrite-target: /$2", "rules: [ { http: { paths: [ { path: '/app(/|$)(.*)', pathType: ImplementationSpecific, "+to("a")+" } ] } } ]"),
 			map[string]string{"GET http://x/app/b": "a", "GET http://x/APP": "a", "GET http://x/apple": ""},
-			"http.middlewares.shop/i/0.replacePathRegex.regex=(?i)^/app(/|$)(.*).*$\nhttp.middlewares.shop/i/0.replacePathRegex.replacement=/${2}"},
+			"http.middlewares.HASH.replacePathRegex.regex=(?i)^/app(/|$)(.*).*$\nhttp.middlewares.HASH.replacePathRegex.replacement=/${2}"},
 		{"a new path for each of two", ingressManifest("i", nginx+"rewrite-target: /b/$1", "rules: [ { http: { paths: [ { path: '/a/(.*)', pathType: ImplementationSpecific, "+to("a")+" }, { path: '/b/(.*)', pathType: ImplementationSpecific, "+to("b")+" } ] } } ]"),
-			nil, "http.routers.shop/i/0/0.middlewares[0]=shop/i/0\nhttp.routers.shop/i/0/1.middlewares[0]=shop/i/1\nhttp.middlewares.shop/i/1.replacePathRegex.regex=(?i)^/b/(.*).*$"},
-		{"an expression that RE2 lacks", ingressManifest("i", nginx+"use-regex: 'true'", "rules: [ { http: { paths: [ { path: '/admin/(?!login)', pathType: ImplementationSpecific, "+to("a")+" }, { path: /, pathType: Prefix, "+to("b")+" } ] } } ]"),
+			nil, "http.routers.shop/i/0/0.middlewares[0]=HASH\nhttp.middlewares.HASH.replacePathRegex.regex=(?i)^/a/(.*).*$\nhttp.middlewares.HASH.replacePathRegex.regex=(?i)^/b/(.*).*$"},
+		{"an expression that RE2 lacks", ingressManifest("i", nginx+"use-regex: 'true'", "rules: [ { http: { paths: [ { path: '/admin/(?=login)', pathType: ImplementationSpecific, "+to("a")+" }, { path: /, pathType: Prefix, "+to("b")+" } ] } } ]"),
 			map[string]string{"GET http://x/admin/a": "503", "GET http://x/a": "b"}, ""},
 		{"another site, without a path", ingressManifest("i", nginx+"rewrite-target: 'https://new.example/'", "rules: [ { host: x.example } ]"), map[string]string{"GET http://x.example/a": "503"},
-			"http.middlewares.shop/i/0.redirectRegex.replacement=https://new.example/\nhttp.routers.shop/i/0/0.middlewares[0]=shop/i/0"},
+			"http.middlewares.HASH.rules.request[0].redirect=https://new.example/?{query}\nhttp.routers.shop/i/0/0.middlewares[0]=HASH"},
 		{"settings", ingressManifest("i", nginx+"proxy-body-size: 8m, "+nginx+"backend-protocol: HTTPS, "+nginx+"affinity: cookie, "+nginx+"session-cookie-name: c, "+nginx+"proxy-read-timeout: '90', "+
 			nginx+"whitelist-source-range: '10.0.0.0/8, 192.0.2.1', "+nginx+"limit-rps: '7'", one), map[string]string{"GET http://x.example/": "shop/i/shop/a:80"},
 			"http.middlewares.shop/i/0.ipAllowList.sourceRange[1]=192.0.2.1\nhttp.middlewares.shop/i/1.rateLimit.burst=35\nhttp.middlewares.shop/i/2.buffering.maxRequestBodyBytes=8388608\n" +
@@ -68,9 +69,9 @@ func TestIngress(t *testing.T) {
 			map[string]string{"GET http://x.example/": "shop/i/0/0/canary/0", "GET http://x.example/ X-New: always": "b", "GET http://x.example/ X-New: never": "a"},
 			"http.services.shop/i/0/0/canary/0.weighted.services[0].weight=80\nhttp.services.shop/i/0/0/canary/0.weighted.services[1].name=shop/b:80\nhttp.services.shop/i/0/0/canary/0.weighted.services[1].weight=20"},
 		{"scripts of all origins, without cookies", ingressManifest("i", nginx+"enable-cors: 'true'", one), nil,
-			"http.middlewares.shop/i/0.headers.accessControlAllowCredentials=false\nhttp.middlewares.shop/i/0.headers.accessControlAllowOriginList[0]=*"},
+			"http.middlewares.HASH.rules.response[0].headers.Access-Control-Allow-Origin=*"},
 		{"scripts of one origin, with cookies", ingressManifest("i", nginx+"enable-cors: 'true', "+nginx+"cors-allow-origin: 'https://a.example'", one), nil,
-			"http.middlewares.shop/i/0.headers.accessControlAllowCredentials=true"},
+			"http.middlewares.HASH.rules.response[1].headers.Access-Control-Allow-Credentials=true"},
 		{"TLS options", ingressManifest("i", "traefik.ingress.kubernetes.io/router.tls.options: shop-mutual@kubernetescrd, "+nginx+"ssl-redirect: 'false'", one), map[string]string{"GET http://x.example/": ""},
 			"http.routers.shop/i/0/0/tls.tls.options=shop-mutual@kubernetescrd"},
 		{"a middleware of a file", ingressManifest("i", "traefik.ingress.kubernetes.io/router.middlewares: auth@file", one), nil, "http.routers.shop/i/0/0.middlewares[0]=auth@file"},
@@ -92,26 +93,13 @@ func TestIngress(t *testing.T) {
 				}
 			}
 			got := strings.ReplaceAll(flat(r.Items), "@"+IngressProvider, "")
+			got = regexp.MustCompile(`(_passive/)?shop/_[0-9a-f]{32}`).ReplaceAllString(got, "HASH")
 			for line := range strings.Lines(tt.defines) {
 				if !strings.Contains("\n"+got+"\n", "\n"+strings.TrimSpace(line)+"\n") {
 					t.Errorf("no line %s in\n%s", line, got)
 				}
 			}
 		})
-	}
-}
-
-func TestRedirectTo(t *testing.T) {
-	for to, want := range map[string]string{
-		"https://new.example": "https://new.example", "https://new.example$request_uri": "https://new.example/a?b=$c", "$scheme://www.$host$request_uri": "http://www.[::1]/a?b=$c",
-		"https://new.example/$1": "", "https://$server_name/": "",
-	} {
-		s := new(settings)
-		if err := s.redirectTo(to, "301"); (err != nil) != (want == "") {
-			t.Errorf("%s: %v", to, err)
-		} else if want != "" && replaced(t, s.middlewares[0].value, "http://[::1]:80/a?b=$c") != want {
-			t.Errorf("%s leads to %s", to, replaced(t, s.middlewares[0].value, "http://[::1]:80/a?b=$c"))
-		}
 	}
 }
 
@@ -124,17 +112,17 @@ func TestIngressWithoutItsGuard(t *testing.T) {
 		nginx + "auth-type: ldap":                                                             true,
 		nginx + "auth-tls-secret: shop/ca":                                                    true,
 		nginx + "auth-tls-secret: shop/ca, " + nginx + "auth-tls-verify-client: 'off'":        false,
-		nginx + "configuration-snippet: 'if ($http_x = y) { return 403; }'":                   true,
-		nginx + "configuration-snippet: 'if ($cookie_session = \"\") { return 302 /login; }'": true,
+		nginx + "configuration-snippet: 'if ($geoip_city = y) { return 403; }'":               true,
+		nginx + "configuration-snippet: 'if ($session = \"\") { return 302 /login; }'":        true,
 		nginx + "configuration-snippet: 'rewrite_by_lua_block { check() }'":                   true,
 		nginx + "server-snippet: 'if ($host = b) { return 301 https://a$request_uri; }'":      false,
-		nginx + "server-snippet: 'location /admin { deny all; }'":                             true,
+		nginx + "server-snippet: 'location /admin { deny all; '":                              true,
 		nginx + "server-snippet: 'ssl_verify_client on;'":                                     true,
 		nginx + "configuration-snippet: 'access_by_lua_block { check() }'":                    true,
 		nginx + "configuration-snippet: 'more_set_headers \"X-A: b\";'":                       false,
 		nginx + "whitelist-source-range: '10.0.0.0/8, 10.0.0.0/33'":                           true,
 		nginx + "denylist-source-range: office.example":                                       true,
-		nginx + "permanent-redirect: 'https://$server_name/'":                                 true,
+		nginx + "permanent-redirect: 'https://$hostname/'":                                    true,
 		nginx + "mirror-target: x":                                                            false,
 		"traefik.ingress.kubernetes.io/router.middlewares: shop-auth@kubernetescrd":           false,
 		"traefik.ingress.kubernetes.io/router.middlewares: shop-auth@docker":                  true,
@@ -157,7 +145,7 @@ func TestIngressWithoutItsGuard(t *testing.T) {
 		nginx + "auth-method: GET":                                                           false,
 		nginx + "modsecurity-snippet: SecRuleEngine On":                                      true,
 		nginx + "configuration-snipet: 'deny all;'":                                          true,
-		nginx + "configuration-snippet: 'internal;'":                                         true,
+		nginx + "configuration-snippet: 'include /access;'":                                  true,
 		"nginx.ingress.kubernets.io/auth-url: 'https://login.example'":                       true,
 		"whitelist-source-range: 10.0.0.0/8":                                                 true,
 		"example.com/author: ann":                                                            false,
@@ -220,10 +208,10 @@ func TestNotes(t *testing.T) {
 	c := parseKinds(t, ingressManifest("i", "nginx.ingress.kubernetes.io/ssl-redirect: maybe, nginx.ingress.kubernetes.io/proxy-buffering: 'on', nginx.ingress.kubernetes.io/server-snippet: x, "+
 		"nginx.ingress.kubernetes.io/mirror-target: y, nginx.ingress.kubernetes.io/use-regex: 'true', other/x: z, haproxy.org/x: y, nginx.ingress.kubernetes.io/auth-type: basic", ""), NewIngressKinds("").All())
 	var got []string
-	for _, n := range Notes(c) {
+	for _, n := range Notes(c, "") {
 		got = append(got, fmt.Sprint(strings.TrimPrefix(n.Annotation, nginx), " ", n.Effect))
 	}
-	if want := "auth-type translated, mirror-target not supported, proxy-buffering not needed, server-snippet not supported, ssl-redirect wrong, use-regex translated, haproxy.org/x not supported"; strings.Join(got, ", ") != want {
+	if want := "auth-type translated, mirror-target not supported, proxy-buffering not needed, server-snippet not supported, ssl-redirect wrong, use-regex translated, haproxy.org/x not needed"; strings.Join(got, ", ") != want {
 		t.Errorf("got %s", strings.Join(got, ", "))
 	}
 }

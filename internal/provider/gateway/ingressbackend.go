@@ -9,11 +9,15 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
 // ingressBackend is the destination of a path.
 type ingressBackend struct {
 	service     string
+	name, port  string   // as the Ingress names them
+	rewritten   bool     // rewrite-target applies although there is no path
 	middlewares []string // from the annotations of the Service
 	closed      bool     // the Service has a restriction that cannot be translated
 }
@@ -27,11 +31,48 @@ type serviceSettings struct {
 	closed      bool
 }
 
-func (i *ingress) backend(b *IngressBackend) ingressBackend {
-	var s *Service
-	if b.Service != nil {
-		s = i.services[i.Metadata.Namespace+"/"+b.Service.Name]
+// findService returns the Service and the port of a backend. Each is nil if it is missing.
+func (i *ingress) findService(b *IngressBackend) (*Service, *ServicePort) {
+	if b.Service == nil || i.services[i.Metadata.Namespace+"/"+b.Service.Name] == nil {
+		return nil, nil
 	}
+	s, wanted := i.services[i.Metadata.Namespace+"/"+b.Service.Name], b.Service.Port
+	return s, s.port(strconv.Itoa(wanted.Number), false, func(p *ServicePort) bool {
+		return p.Port == wanted.Number || p.Name != "" && p.Name == wanted.Name
+	})
+}
+
+// annotatedBackend returns the service for the annotation default-backend, or "".
+func (i *ingress) annotatedBackend() string {
+	return i.firstPort(i.Metadata.Namespace + "/" + i.Value("default-backend"))
+}
+
+// backend returns the destination of a path, with the fallback and the mirror in the annotations.
+func (i *ingress) backend(b *IngressBackend) ingressBackend {
+	to := i.plainBackend(b)
+	if b.Service == nil || to.closed {
+		return to
+	}
+	to.name, to.port = b.Service.Name, cmp.Or(b.Service.Port.Name, strconv.Itoa(b.Service.Port.Number))
+	at := fmt.Sprintf("http.services.%s/%s:%s/", i.name, to.name, to.port)
+	if fallback := i.annotatedBackend(); fallback != "" && strings.HasPrefix(to.service, "503@") {
+		to.service = fallback
+	} else if fallback != "" {
+		both := &dynamic.Failover{Service: to.service, Fallback: fallback}
+		to.service = i.add(at+"failover", i.String(), dynamic.Service{Failover: both})
+	}
+	if i.Mirror != nil {
+		target := i.add("http.services."+i.name+"/mirror", i.String(), dynamic.Service{LoadBalancer: i.Mirror})
+		to.service = i.add(at+"mirror", i.String(), dynamic.Service{Mirroring: &dynamic.Mirroring{
+			Service: to.service, Mirrors: []dynamic.Mirror{{Name: target, Percent: new(100)}},
+			Extra: dynamic.Tree{"mirrorBody": i.Value("mirror-request-body") != "off"},
+		}})
+	}
+	return to
+}
+
+func (i *ingress) plainBackend(b *IngressBackend) ingressBackend {
+	s, port := i.findService(b)
 	if s == nil {
 		return ingressBackend{service: i.reply("503")}
 	}
@@ -39,18 +80,15 @@ func (i *ingress) backend(b *IngressBackend) ingressBackend {
 	if own.closed {
 		return ingressBackend{service: i.reply("403"), closed: true}
 	}
-	port := s.port(strconv.Itoa(b.Service.Port.Number), false, func(p *ServicePort) bool {
-		return p.Port == b.Service.Port.Number || p.Name != "" && p.Name == b.Service.Port.Name
-	})
 	if port == nil {
 		return ingressBackend{service: i.reply("503"), middlewares: own.middlewares}
 	}
 	name := fmt.Sprintf("%s/%s:%d", s.Metadata.Namespace, s.Metadata.Name, port.Port)
 	scheme, _ := schemeOf(port.AppProtocol)
-	if !reflect.ValueOf(i.balancer).IsZero() {
+	if !reflect.ValueOf(i.Balancer).IsZero() {
 		name = i.name + "/" + name // the settings are specific to this Ingress
 	}
-	settings := i.balancer
+	settings := i.Balancer
 	settings.Scheme = cmp.Or(settings.Scheme, own.scheme, scheme, "http")
 	settings.TransportName, settings.PassHostHeader = own.transport, own.passHost
 	return ingressBackend{service: i.pool("http.services."+name, s, *port, settings), middlewares: own.middlewares}

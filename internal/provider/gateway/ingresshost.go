@@ -3,6 +3,9 @@ package gateway
 import (
 	"slices"
 	"strings"
+
+	"github.com/weirlb/weir/internal/provider/dynamic"
+	"github.com/weirlb/weir/internal/provider/ingressnginx"
 )
 
 // hostSettings are shared by all Ingresses of a host. Rules without a host use the empty host.
@@ -16,6 +19,13 @@ type hostSettings struct {
 	securedBy   map[string]bool // namespaces that configure TLS for the host
 	tlsOptions  string          // the TLS options of the owner's namespace
 	aliases     []string
+
+	snippets      map[string]*ingress // the oldest Ingress with a server snippet, by namespace
+	reroutes      bool                // a snippet may send a request to another path
+	appRoot       []dynamic.RequestRule
+	clientCert    *ingressnginx.ClientCert
+	clientOptions string   // the TLS options for clientCert
+	passedThrough []string // entrypoints that do not terminate TLS
 }
 
 func hostName(host string) string { return strings.ToLower(strings.TrimSuffix(host, ".")) }
@@ -48,11 +58,12 @@ func (x *ingresses) readHosts(all []*ingress) {
 			if h.owner == nil {
 				h.owner = i
 			}
-			if h.closedBy == nil && i.closesHosts {
+			if h.closedBy == nil && i.closesHosts && (i.closesShared || i.owns(h)) {
 				h.closedBy = i
 			}
-			h.regex = h.regex || i.regex
-			h.likeNginx = h.likeNginx || i.protects() && len(i.named()) == 0 && i.tlsOptions == ""
+			i.readHostWide(name, h)
+			h.regex = h.regex || i.Regex
+			h.likeNginx = h.likeNginx || i.protects() && len(i.named) == 0 && i.tlsOptions == ""
 			switch {
 			case i.owns(h):
 				h.prioritized = h.prioritized || i.priority != 0
@@ -106,7 +117,7 @@ func (x *ingresses) readAliases(all []*ingress) {
 	first := make(map[string]*ingress)
 	for _, i := range all {
 		hosts := i.ruleHosts()
-		for _, alias := range i.aliases {
+		for _, alias := range i.Aliases {
 			if first[alias] == nil {
 				first[alias] = i
 			}
@@ -119,6 +130,7 @@ func (x *ingresses) readAliases(all []*ingress) {
 				i.note(nginx+"server-alias", Invalid,
 					"%s is ignored: it is an alias of the older %s", alias, first[alias])
 			default:
+				x.aliased[alias] = true
 				for _, name := range hosts {
 					x.hosts[name].aliases = append(x.hosts[name].aliases, alias)
 				}
@@ -137,23 +149,30 @@ type security struct {
 	redirects  bool   // HTTP requests are redirected to HTTPS
 	options    string // name of the TLS options; empty means the default ones
 	ownOptions bool   // the Ingress names the options, so they override those of the entrypoint
+
+	clientOptions string // replace options, except at entrypoints that require client certificates
 }
 
 // security returns the TLS settings for a host or one of its aliases. A route is also served over TLS if an overlapping
 // route is, which would otherwise get its requests.
 func (i *ingress) security(host, alias string, protected bool) security {
-	s := security{secure: protected && (i.secureBelow[host] || i.secureBelow[alias]), redirects: i.alwaysRedirects}
+	s := security{secure: protected && (i.secureBelow[host] || i.secureBelow[alias]), redirects: i.AlwaysRedirects}
 	for _, name := range slices.Concat([]string{host, alias}, patternsFor(host), patternsFor(alias)) {
 		if h := i.hosts[name]; h != nil && h.securedBy != nil {
 			s.secure, s.options = true, h.tlsOptions
 			break
 		}
 	}
+	shared := i.hosts[host]
+	s.secure = s.secure || i.controller.Mode >= ingressnginx.Additive || shared.clientCert != nil || i.Passthrough
 	if i.tls {
 		s.options, s.ownOptions = i.tlsOptions, i.tlsOptions != ""
 	}
+	if !s.ownOptions && shared.tlsOptions == "" {
+		s.clientOptions = shared.clientOptions
+	}
 	// A newer namespace must not force redirects on a host, and an alias may lack a certificate.
-	if h := i.hosts[alias]; h != nil && i.redirects && !i.closed {
+	if h := i.hosts[alias]; h != nil && i.Redirects && !i.closed {
 		s.redirects = s.redirects || h.securedBy[i.Metadata.Namespace] ||
 			h.owner != nil && h.securedBy[h.owner.Metadata.Namespace]
 	}
@@ -166,7 +185,7 @@ func (i *ingress) claimHosts() {
 		!slices.ContainsFunc(i.entrypoints, func(e IngressEntrypoint) bool { return e.TLS }) {
 		return
 	}
-	c := claim{hosts: slices.Concat(i.ruleHosts(), i.aliases)}
+	c := claim{hosts: slices.Concat(i.ruleHosts(), i.Aliases)}
 	for _, entry := range i.Spec.TLS {
 		for _, name := range entry.Hosts {
 			c.hosts = append(c.hosts, hostName(name))

@@ -7,16 +7,18 @@ import (
 	"regexp"
 	"strings"
 
+	"github.com/weirlb/weir/internal/provider/ingressnginx/snippet"
 	"github.com/weirlb/weir/internal/rule"
 )
 
 // pathRule is the condition for an Ingress path, with the inputs to its precedence.
 type pathRule struct {
-	expr    rule.Expr  // nil matches all paths
-	key     precedence // as in ingress-nginx, without the host
-	regex   string     // set for an ingress-nginx expression; those of equal length are sorted by it
-	traefik string     // Traefik's condition, whose length is Traefik's priority
-	prefix  string     // Traefik's condition if the path were a prefix
+	expr    rule.Expr   // nil matches all paths
+	except  []rule.Expr // the part of expr that stands for negative lookaheads
+	key     precedence  // as in ingress-nginx, without the host
+	regex   string      // set for an ingress-nginx expression; those of equal length are sorted by it
+	traefik string      // Traefik's condition, whose length is Traefik's priority
+	prefix  string      // Traefik's condition if the path were a prefix
 }
 
 // maxPathRule leaves room in a rule for the host and the condition of a canary.
@@ -36,7 +38,7 @@ func (i *ingress) path(h *hostSettings, p *IngressPath, protected, named bool) (
 	r.traefik, r.prefix = i.traefikText(kind, value), i.traefikText("PathPrefix", value)
 	var pattern string // matches the same paths as nginx
 	switch {
-	case h.regex && !own && (protected || i.regex || !i.asTraefik):
+	case h.regex && !own && (protected || i.Regex || !i.asTraefik):
 		pattern = r.nginxRegex(value, exact, protected)
 	case i.asTraefik || named || own:
 		v2 := i.ruleSyntax == "v2" || i.ruleSyntax != "v3" && protected // v2 may have been Traefik's default
@@ -55,6 +57,9 @@ func (i *ingress) path(h *hostSettings, p *IngressPath, protected, named bool) (
 		if wide := (rule.Or{r.expr, matcher("PathRegexp", withEncodings(pattern))}); checkPathRule(wide) == nil {
 			r.expr = wide
 		}
+	}
+	if len(r.except) > 0 {
+		r.expr = append(rule.And{r.expr}, r.except...)
 	}
 	return r, nil
 }
@@ -110,6 +115,14 @@ func (r *pathRule) traefikPattern(kind, value string, v2 bool) error {
 // path as a case-insensitive expression, longest first. An exact path stays exact unless it is protected.
 func (r *pathRule) nginxRegex(value string, exact, protected bool) (pattern string) {
 	pattern = "(?i)^" + value
+	if strings.Contains(value, "(?!") {
+		if p, err := snippet.ParsePattern(pattern); err == nil {
+			pattern = p.Match
+			for _, except := range p.Except {
+				r.except = append(r.except, rule.Not{Operand: matcher("PathRegexp", except)})
+			}
+		}
+	}
 	r.expr, r.regex = matcher("PathRegexp", pattern), value
 	r.key.path = TypedValue{regularExpression, value + "$"}.precedence() // a trailing slash counts toward the length
 	switch {

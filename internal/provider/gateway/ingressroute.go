@@ -22,6 +22,7 @@ type ingressRoute struct {
 	condition   rule.Expr // a canary's condition, or nil
 	fallback    bool      // it gets the requests that no path of its host matches
 	service     string
+	first       []string // middlewares that run before a redirect to HTTPS
 	middlewares []string
 	protected   bool // it may deny requests
 	security
@@ -57,17 +58,17 @@ func (x *ingresses) defaultEntrypoints() []IngressEntrypoint {
 }
 
 func (i *ingress) addRoutes() {
-	middlewares, rewrites := i.define(), i.rewriter()
+	i.define()
 	for n, r := range i.Spec.Rules {
 		host := hostName(r.Host)
 		if len(r.HTTP.Paths) == 0 { // all requests for the host go to the default backend
-			b := or(i.Spec.DefaultBackend, IngressBackend{})
-			i.addPath(fmt.Sprintf("%s/%d/0", i.name, n), host, nil, i.backend(&b), middlewares, rewrites("/"))
+			b := i.backend(cmp.Or(i.Spec.DefaultBackend, new(IngressBackend)))
+			b.rewritten = true
+			i.addPath(fmt.Sprintf("%s/%d/0", i.name, n), host, nil, b)
 		}
 		for m := range r.HTTP.Paths {
 			p := &r.HTTP.Paths[m]
-			i.addPath(fmt.Sprintf("%s/%d/%d", i.name, n, m), host, p, i.backend(&p.Backend), middlewares,
-				rewrites(p.Path))
+			i.addPath(fmt.Sprintf("%s/%d/%d", i.name, n, m), host, p, i.backend(&p.Backend))
 		}
 	}
 	for _, host := range i.ruleHosts() {
@@ -78,34 +79,35 @@ func (i *ingress) addRoutes() {
 		closedBy := i.hosts[host].closedBy
 		switch {
 		case i.Spec.DefaultBackend != nil:
-			i.addPath(name, host, nil, i.backend(i.Spec.DefaultBackend), middlewares, nil)
+			i.addPath(name, host, nil, i.backend(i.Spec.DefaultBackend))
 		case closedBy == i && host != "": // wildcards and rules without a host must not serve the host's other paths
-			i.addPath(name, host, nil, ingressBackend{service: i.reply("403")}, middlewares, nil)
+			i.addPath(name, host, nil, ingressBackend{service: i.reply("403")})
 		}
-		if closedBy != nil && !i.closesHosts {
+		if closedBy != nil && closedBy != i && !i.closesHosts {
 			i.note("host "+host, Unsupported,
 				"all requests are refused: %s has a restriction for the whole host that cannot be translated", closedBy)
 		}
 	}
 }
 
-// addPath adds a path's routes for a host and its aliases. p is nil for a default backend. The Service's middlewares
-// run between before and after.
-func (i *ingress) addPath(name, host string, p *IngressPath, b ingressBackend, before, after []string) {
+// addPath adds a path's routes for a host and its aliases. p is nil for a default backend.
+func (i *ingress) addPath(name, host string, p *IngressPath, b ingressBackend) {
 	h := i.hosts[host]
+	path := i.nginxPath(h, p, b)
 	route := ingressRoute{
 		from: i, shared: h, fallback: p == nil, service: b.service,
-		middlewares: slices.Concat(before, b.middlewares, after),
-		protected:   i.protects() || b.closed || len(b.middlewares) > 0 || h.closedBy != nil,
+		protected: i.protects() || b.closed || len(b.middlewares) > 0 || h.closedBy != nil || path.Host.Protects(),
 	}
 	h.protected = h.protected || route.protected
 	if h.closedBy != nil && !i.closed {
-		route.middlewares = []string{i.add("http.middlewares.nobody", "the provider", denyAll())}
+		route.middlewares = i.nobody()
+	} else {
+		route.setMiddlewares(path, b.middlewares)
 	}
 	var canaries []*canary
 	if p != nil {
 		var err error
-		named := len(i.named())+len(b.middlewares) > 0 || b.closed
+		named := len(i.named)+len(b.middlewares) > 0 || b.closed
 		if route.path, err = i.path(h, p, route.protected, named); err != nil {
 			i.note("path "+p.Path, Invalid, "%v; requests that it may mean get 503", err)
 			route.service = i.reply("503")
@@ -116,6 +118,7 @@ func (i *ingress) addPath(name, host string, p *IngressPath, b ingressBackend, b
 	for n, alias := range append([]string{host}, h.aliases...) {
 		r := route
 		r.name, r.host, r.security = name, alias, i.security(host, alias, r.protected)
+		r.redirects = r.redirects && !i.controller.AllowsHTTP(path.Path)
 		if n > 0 {
 			r.name += "/" + alias
 		}
@@ -192,9 +195,12 @@ func (r *ingressRoute) sides() (all []side) {
 // addRouters defines a route's routers for some sides. On an entrypoint with TLS settings, a router gets its own only
 // if the Ingress names options: they would override the entrypoint's, which may require client certificates.
 func (r *ingressRoute) addRouters(sides []side) {
-	var plain, secure, inherited []IngressEntrypoint
+	var plain, secure, inherited, mutual []IngressEntrypoint
 	for _, s := range sides {
-		switch {
+		switch name := s.entrypoint.Name; {
+		case !r.from.serves(s), s.tls && r.isPassedThrough(name):
+		case s.tls && r.clientOptions != "" && !slices.Contains(r.from.ForIngresses.MutualTLS, name):
+			mutual = append(mutual, s.entrypoint)
 		case !s.tls, s.entrypoint.TLS && !r.ownOptions && !r.redirects:
 			plain = append(plain, s.entrypoint)
 		case s.entrypoint.TLS && !r.ownOptions:
@@ -204,14 +210,21 @@ func (r *ingressRoute) addRouters(sides []side) {
 		}
 	}
 	r.addRouter(r.name+"/tls", secure, r.middlewares, &dynamic.RouterTLS{Options: r.options})
+	r.addRouter(r.name+"/mtls", mutual, r.middlewares, &dynamic.RouterTLS{Options: r.clientOptions})
 	r.addRouter(r.name+"/entrypoint-tls", inherited, r.middlewares, nil)
 	middlewares := r.middlewares
 	// keep the other middlewares: a request that reached a trusted proxy over HTTPS is not redirected
 	if r.redirects && len(plain) > 0 {
-		redirect := dynamic.Middleware{RedirectScheme: &dynamic.RedirectScheme{Scheme: "https", StatusCode: 308}}
+		scheme := &dynamic.RedirectScheme{Scheme: "https", StatusCode: r.from.controller.RedirectStatus()}
+		redirect := dynamic.Middleware{RedirectScheme: scheme}
 		middlewares = append([]string{r.from.add("http.middlewares.https", "the provider", redirect)}, middlewares...)
 	}
 	r.addRouter(r.name, plain, middlewares, nil)
+}
+
+func (r *ingressRoute) isPassedThrough(entrypoint string) bool {
+	h := r.from.hosts[r.host]
+	return h != nil && slices.Contains(h.passedThrough, entrypoint)
 }
 
 // addRouter defines a router, unless it has no entrypoint.
@@ -221,8 +234,12 @@ func (r *ingressRoute) addRouter(name string, entrypoints []IngressEntrypoint, m
 		return
 	}
 	i := r.from
+	middlewares = slices.Concat(r.first, middlewares)
 	router := &dynamic.Router{Rule: r.rule(), Service: r.service, Middlewares: middlewares, TLS: tls}
-	if !slices.Equal(entrypoints, i.defaultEntrypoints()) {
+	if i.NoAccessLog {
+		router.Extra = dynamic.Tree{"observability": dynamic.Tree{"accessLogs": false}}
+	}
+	if !slices.Equal(entrypoints, i.defaultEntrypoints()) || i.provider == NginxProvider {
 		for _, e := range entrypoints {
 			router.EntryPoints = append(router.EntryPoints, e.Name)
 		}
@@ -315,7 +332,7 @@ func (x *ingresses) addBlockers() {
 			continue
 		}
 		b := *r // the tilde sorts after all other names, so a router with the same priority wins
-		b.name, b.service, b.middlewares = "~blocked/"+r.name, x.reply("404"), nil
+		b.name, b.service, b.first, b.middlewares = "~blocked/"+r.name, x.reply("404"), nil, nil
 		b.options, b.ownOptions = r.shared.tlsOptions, false
 		b.redirects = slices.ContainsFunc(own, func(s side) bool { return s.tls })
 		byEntrypoint := func(a, b side) int { return cmp.Compare(a.entrypoint.Name, b.entrypoint.Name) }

@@ -41,6 +41,7 @@ type listener struct {
 	holder      *holder
 	place       string // identifies its port in names; equal across gateways that share addresses
 	entrypoints []string
+	middlewares []string              // for all its routers
 	kinds       []string              // the route kinds that it accepts
 	routes      map[string]*hostIndex // the attached routes, by kind
 	attached    int                   // number of attached routes
@@ -133,6 +134,7 @@ func (t *translator) readGateways() {
 					"port %d is used for %s by gateway %s", l.Port, first.Protocol, first.gateway.Metadata.Key())
 			}
 		}
+		t.detectMisdirected(g)
 		for _, l := range g.listeners {
 			if !l.usable() {
 				continue
@@ -388,7 +390,7 @@ func (t *translator) addCatchAll(l *listener) {
 
 // router returns a router with the entrypoints of the listener, and with its TLS options if it uses HTTPS.
 func (l *listener) router(rule, service string) *dynamic.Router {
-	r := &dynamic.Router{EntryPoints: l.entrypoints, Rule: rule, Service: service}
+	r := &dynamic.Router{EntryPoints: l.entrypoints, Rule: rule, Service: service, Middlewares: l.middlewares}
 	if l.Protocol == "HTTPS" {
 		r.TLS = &dynamic.RouterTLS{Options: l.tlsOptions}
 	}

@@ -17,6 +17,7 @@ type OpaqueData struct {
 	Auth  []byte `json:"auth"`
 	Users []byte `json:"users"`
 	CA    []byte `json:"ca.crt"`
+	CRL   []byte `json:"ca.crl"`
 	TLSCA []byte `json:"tls.ca"`
 
 	Certificate []byte `json:"tls.crt"`
@@ -30,7 +31,7 @@ func (d *OpaqueData) UnmarshalJSON(text []byte) error {
 	var all map[string][]byte
 	err := json.Unmarshal(text, &all)
 	*d = OpaqueData{Auth: all["auth"], Users: all["users"], CA: all["ca.crt"], TLSCA: all["tls.ca"], short: all}
-	d.Certificate, d.Key = all["tls.crt"], all["tls.key"]
+	d.Certificate, d.Key, d.CRL = all["tls.crt"], all["tls.key"], all["ca.crl"]
 	maps.DeleteFunc(all, func(_ string, value []byte) bool { return len(value) > maxPluginSecret })
 	return err
 }

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -22,7 +23,11 @@ func Reconcile(items []provider.Item) {
 
 // NeedsReconcile reports whether Reconcile may change the item with a path.
 func NeedsReconcile(path string) bool {
-	return strings.HasSuffix(path, "@"+IngressProvider) || strings.HasSuffix(path, "@"+CustomProvider)
+	return fromIngress(path) || strings.HasSuffix(path, "@"+CustomProvider)
+}
+
+func fromIngress(path string) bool {
+	return strings.HasSuffix(path, "@"+IngressProvider) || strings.HasSuffix(path, "@"+NginxProvider)
 }
 
 // preferOwnObjects resolves the names in Ingress annotations. An Ingress gets the object in its own namespace, even if
@@ -36,7 +41,7 @@ func preferOwnObjects(items []provider.Item) {
 	}
 	for n, item := range items {
 		value := dynamic.AsTree(item.Value)
-		if len(defined) == 0 || value == nil || !strings.HasSuffix(item.Path, "@"+IngressProvider) {
+		if len(defined) == 0 || value == nil || !fromIngress(item.Path) {
 			continue
 		}
 		namespace, _, _ := strings.Cut(item.Path, "/")
@@ -98,7 +103,7 @@ func liftNarrowRouters(items []provider.Item) {
 		}
 		for _, host := range hostsOf(r.rule) {
 			at := scope{host, strings.TrimRight(prefix, "/")}
-			if top[at] = max(top[at], r.priority); r.value["middlewares"] == nil {
+			if top[at] = max(top[at], r.priority); !r.hasMiddlewares() {
 				topOpen[at] = max(topOpen[at], r.priority)
 			}
 		}
@@ -145,7 +150,7 @@ func scaledRouters(items []provider.Item) (high, low []scaledRouter) {
 		}
 		r := scaledRouter{item: &items[n], value: value}
 		switch _, from, _ := strings.Cut(r.item.Path, "@"); {
-		case from == Provider, from == IngressProvider && value["ruleSyntax"] == nil:
+		case from == Provider, from == NginxProvider, from == IngressProvider && value["ruleSyntax"] == nil:
 			high = append(high, r)
 		case from == CustomProvider, from == IngressProvider:
 			low = append(low, r)
@@ -168,6 +173,12 @@ func parseRouters(all []scaledRouter) (valid []scaledRouter) {
 		}
 	}
 	return valid
+}
+
+// hasMiddlewares reports whether a generated router has middlewares other than passive ones.
+func (r *scaledRouter) hasMiddlewares() bool {
+	names, _ := r.value["middlewares"].([]any)
+	return slices.ContainsFunc(names, func(name any) bool { return !strings.HasPrefix(fmt.Sprint(name), passivePrefix) })
 }
 
 // mayRestrict reports whether a router or one of its children may deny requests.

@@ -8,6 +8,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/weirlb/weir/internal/provider/dynamic"
+	"github.com/weirlb/weir/internal/provider/ingressnginx"
 	"github.com/weirlb/weir/internal/spelling"
 )
 
@@ -75,38 +76,20 @@ var hostWide = regexp.MustCompile(`auth-tls-secret|client-ca|passthrough|server-
 // failClosed closes the Ingress because a restriction cannot be translated, and says so in the note.
 func (s *settings) failClosed(n *Note) {
 	if !s.closed {
-		s.use(orderClosed, denyAll())
+		closing := middleware{Order: ingressnginx.OrderClosed, Value: denyAll(), Protects: true}
+		s.Middlewares = append(s.Middlewares, closing)
 	}
 	s.closed = true
 	requests := "all requests"
 	if _, name := splitAnnotation(n.Annotation); hostWide.MatchString(name) {
 		s.closesHosts, requests = true, "all requests for its hosts"
+		s.closesShared = s.closesShared || n.Annotation != nginx+"server-snippet"
 	}
 	n.Text = strings.TrimPrefix(n.Text+"; it may restrict access, so "+requests+" are refused", "; ")
 }
 
 // protects reports whether the annotations may deny a request.
-func (s *settings) protects() bool {
-	return s.tlsOptions != "" || slices.ContainsFunc(s.middlewares, func(m middleware) bool {
-		v := &m.value
-		return m.name != "" || m.authenticates() || v.IPAllowList != nil || v.IPDenyList != nil ||
-			v.RateLimit != nil || v.InFlightReq != nil || v.RedirectRegex != nil
-	})
-}
-
-func (m middleware) authenticates() bool {
-	return m.value.BasicAuth != nil || m.value.DigestAuth != nil || m.value.ForwardAuth != nil
-}
-
-// named returns the names of the existing middlewares that the annotations refer to.
-func (s *settings) named() (names []string) {
-	for _, m := range s.middlewares {
-		if m.name != "" {
-			names = append(names, m.name)
-		}
-	}
-	return names
-}
+func (s *settings) protects() bool { return s.tlsOptions != "" || s.Protects() }
 
 // denyAll returns a middleware that denies all requests.
 func denyAll() dynamic.Middleware {
@@ -192,8 +175,17 @@ func (s *settings) readForeign(name, value string) Note {
 	if restricts(name, value) && !s.repeats(name, value) {
 		s.failClosed(&note)
 		s.foreignPaths = true
+	} else if s.isForNginx() {
+		note.Effect, note.Text = Unneeded, "ingress-nginx ignores it too"
 	}
 	return note
+}
+
+// isForNginx reports whether the Ingress has an annotation or the class of ingress-nginx.
+func (s *settings) isForNginx() bool {
+	all := s.ingress.Metadata.Annotations
+	return or(s.ingress.Spec.ClassName, all[classAnnotation]) == "nginx" ||
+		slices.ContainsFunc(slices.Collect(maps.Keys(all)), func(name string) bool { return strings.HasPrefix(name, nginx) })
 }
 
 // passwordLogin matches the annotations for basic, digest and forward authentication.
@@ -202,13 +194,13 @@ var passwordLogin = regexp.MustCompile(`^(basic-)?auth-(type|secret|url|signin|r
 // repeats reports whether a translated annotation has the same restriction, as in charts for several controllers.
 func (s *settings) repeats(annotation, value string) bool {
 	_, name := splitAnnotation(annotation)
-	same := func(own string) bool { return s.value(own) != "" && slices.Equal(split(s.value(own)), split(value)) }
+	same := func(own string) bool { return s.Value(own) != "" && slices.Equal(split(s.Value(own)), split(value)) }
 	switch {
 	case passwordLogin.MatchString(name):
-		return slices.ContainsFunc(s.middlewares, middleware.authenticates)
+		return s.HasLogin()
 	case strings.Contains(name, "deny") || strings.Contains(name, "black") || strings.Contains(name, "block"):
 		return same("denylist-source-range")
 	}
 	return same("whitelist-source-range") || same("allowlist-source-range") ||
-		nginxAnnotations[name] != nil && same(name)
+		s.Results[name].Effect != "" && same(name)
 }

@@ -255,6 +255,7 @@ var supportedFeatures = []Feature{
 	{"BackendTLSPolicy"}, {"BackendTLSPolicySANValidation"}, {"GRPCRoute"}, {"GRPCRouteNamedRouteRule"}, {"Gateway"},
 	{"GatewayAddressEmpty"}, {"GatewayBackendClientCertificate"}, {"GatewayFrontendClientCertificateValidation"},
 	{"GatewayFrontendClientCertificateValidationInsecureFallback"}, {"GatewayHTTPListenerIsolation"},
+	{"GatewayHTTPSListenerDetectMisdirectedRequests"},
 	{"GatewayPort8080"}, {"GatewayStaticAddresses"}, {"HTTPRoute"}, {"HTTPRoute303RedirectStatusCode"},
 	{"HTTPRoute307RedirectStatusCode"}, {"HTTPRoute308RedirectStatusCode"}, {"HTTPRouteBackendProtocolH2C"},
 	{"HTTPRouteBackendProtocolWebSocket"}, {"HTTPRouteBackendRequestHeaderModification"}, {"HTTPRouteBackendTimeout"},
@@ -262,6 +263,7 @@ var supportedFeatures = []Feature{
 	{"HTTPRouteNamedRouteRule"}, {"HTTPRouteParentRefPort"}, {"HTTPRoutePathRedirect"}, {"HTTPRoutePathRewrite"},
 	{"HTTPRoutePortRedirect"}, {"HTTPRouteQueryParamMatching"}, {"HTTPRouteRequestMirror"},
 	{"HTTPRouteRequestMultipleMirrors"}, {"HTTPRouteRequestPercentageMirror"}, {"HTTPRouteRequestTimeout"},
-	{"HTTPRouteResponseHeaderModification"}, {"HTTPRouteRetry"}, {"HTTPRouteSchemeRedirect"}, {"ListenerSet"},
+	{"HTTPRouteResponseHeaderModification"}, {"HTTPRouteRetry"}, {"HTTPRouteRetryBackendTimeout"},
+	{"HTTPRouteRetryConnectionError"}, {"HTTPRouteSchemeRedirect"}, {"ListenerSet"},
 	{"ReferenceGrant"}, {"TCPRoute"}, {"TLSRoute"}, {"TLSRouteModeMixed"}, {"TLSRouteModeTerminate"}, {"UDPRoute"},
 }

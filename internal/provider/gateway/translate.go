@@ -93,6 +93,7 @@ type translator struct {
 	items      map[string]provider.Item // by path; the values are types of package dynamic until finish
 	refused    []provider.Refusal
 	pools      []pool
+	pinned     []string // Services whose endpoints are also used outside pools
 	routers    []ranked
 	taken      map[string]bool // connections that a TCP, TLS or UDP route already serves
 }
@@ -208,7 +209,11 @@ func (r *Result) Refresh(c *Cluster) *Result {
 	if changed[r.state.Address.Namespace+"/"+r.state.Address.Service] { // weir's own Service maps ports to entrypoints
 		return nil
 	}
-	t := &translator{Cluster: c, Options: r.state.Options, provider: r.state.provider, pools: r.state.pools}
+	if slices.ContainsFunc(r.state.pinned, func(name string) bool { return changed[name] }) {
+		return nil
+	}
+	t := r.state.refreshState()
+	t.Cluster, t.zone = c, ""
 	if t.readSlices(); t.zone != r.state.zone {
 		return nil
 	}
@@ -225,7 +230,9 @@ func (r *Result) Refresh(c *Cluster) *Result {
 
 // refreshState returns the part of a translator that Refresh needs.
 func (t *translator) refreshState() *translator {
-	return &translator{Cluster: t.Cluster, Options: t.Options, provider: t.provider, zone: t.zone, pools: t.pools}
+	return &translator{
+		Cluster: t.Cluster, Options: t.Options, provider: t.provider, zone: t.zone, pools: t.pools, pinned: t.pinned,
+	}
 }
 
 // sameButEndpoints reports whether only the slices differ. Objects are immutable, so it compares pointers.
@@ -236,7 +243,7 @@ func (c *Cluster) sameButEndpoints(o *Cluster) bool {
 		slices.Equal(c.ConfigMaps, o.ConfigMaps) && slices.Equal(c.Policies, o.Policies) &&
 		slices.Equal(c.Namespaces, o.Namespaces) && slices.Equal(c.Passwords, o.Passwords) &&
 		slices.Equal(c.Ingresses, o.Ingresses) && slices.Equal(c.IngressClasses, o.IngressClasses) &&
-		slices.Equal(c.Customs, o.Customs)
+		slices.Equal(c.Customs, o.Customs) && slices.Equal(c.DataMaps, o.DataMaps)
 }
 
 // changedServices returns the services, by namespace and name, whose slices differ.

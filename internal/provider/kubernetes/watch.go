@@ -210,6 +210,7 @@ type Object interface {
 
 // Metadata is the metadata of an object.
 type Metadata struct {
+	UID               string            `json:"uid"`
 	Name              string            `json:"name"`
 	Namespace         string            `json:"namespace"`
 	Generation        int64             `json:"generation"`

@@ -224,7 +224,8 @@ func (x *certificateClaims) assign() (unserved map[string]bool) {
 func (x *certificateClaims) defaultCertificate(cfg *config.Config) (index int, explicit bool) {
 	own := slices.IndexFunc(x.all, func(c configuredCertificate) bool { return !fromKubernetes(c.at) })
 	store, p := cfg.TLS.Stores["default"], cfg.Providers
-	named := p != nil && p.KubernetesCRD != nil && p.KubernetesCRD.DefaultTLSNamespace != ""
+	named := p != nil && p.KubernetesCRD != nil && p.KubernetesCRD.DefaultTLSNamespace != "" ||
+		strings.Contains(x.all[0].at, "@kubernetesingressnginx.") // only defaultSSLCertificate defines this store
 	if strings.HasPrefix(x.all[0].at, "tls.stores.") && (own < 0 || store != nil && store.SelfSigned || named) {
 		return 0, true
 	}

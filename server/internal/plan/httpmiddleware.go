@@ -28,7 +28,8 @@ type HTTPMiddleware struct {
 // httpMiddleware reads the files of a middleware, and checks what package config cannot check.
 func (c *compiler) httpMiddleware(name string, m *config.HTTPMiddleware) HTTPMiddleware {
 	at, p := "http.middlewares."+name, HTTPMiddleware{Spec: middlewares.Spec{Config: *m}}
-	p.Traefik = c.cfg.HasTraefikDefaults() && ProviderOf(at) != "kubernetesingress" // annotations follow ingress-nginx
+	// Annotations follow ingress-nginx.
+	p.Traefik = c.cfg.HasTraefikDefaults() && !strings.HasPrefix(ProviderOf(at), "kubernetesingress")
 	switch {
 	case m.BasicAuth != nil:
 		p.Users = readUsers(c, at+".basicAuth", m.BasicAuth.Users, m.BasicAuth.UsersFile, middleware.NewBasicUsers)

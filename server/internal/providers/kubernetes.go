@@ -101,9 +101,10 @@ func (k *kubernetesProvider) watch(ctx context.Context, api *kubernetes.Config, 
 	})
 }
 
-func kubernetesIngressPlan(c *config.KubernetesIngressProvider) providerPlan {
+func kubernetesIngressPlan(cfg *config.Config) providerPlan {
+	c := cfg.Providers.KubernetesIngress
 	k := kubernetesProvider{
-		name: gateway.IngressProvider, config: c, api: c.API(), lease: "weir-ingress",
+		name: gateway.IngressProvider, api: c.API(), lease: "weir-ingress",
 		options: gateway.Options{ExternalNames: c.AllowExternalNameServices, CrossProvider: c.CrossProviderNamespaces},
 		kinds:   func() *gateway.Kinds { return gateway.NewIngressKinds(c.LabelSelector) },
 		translate: func(cluster *gateway.Cluster, o gateway.Options) *gateway.Result {
@@ -113,9 +114,10 @@ func kubernetesIngressPlan(c *config.KubernetesIngressProvider) providerPlan {
 	ingress := &k.options.ForIngresses
 	ingress.StrictPrefix = c.StrictPrefixMatching
 	ingress.IgnoreClasses = c.DisableIngressClassLookup || c.DisableClusterScopeResources
-	for _, e := range c.EntryPoints {
-		ingress.Entrypoints = append(ingress.Entrypoints, gateway.IngressEntrypoint(e))
-	}
+	k.config = struct {
+		*config.KubernetesIngressProvider
+		Settings ingressSettings `json:"-"` // saved results of earlier releases stay valid
+	}{c, addIngressOptions(&k.options, cfg, c.EntryPoints)}
 	if e := c.IngressEndpoint; e != nil {
 		k.options.Address = gateway.StatusAddress{IP: e.IP, Hostname: e.Hostname}
 		if namespace, name, ok := strings.Cut(e.PublishedService, "/"); ok {

@@ -50,6 +50,8 @@ func (m *Manager) plans(cfg *config.Config) []providerPlan {
 		return nil
 	}
 	gateway := func(*config.KubernetesGatewayProvider) providerPlan { return gatewayPlan(cfg) }
+	ingress := func(*config.KubernetesIngressProvider) providerPlan { return kubernetesIngressPlan(cfg) }
+	nginx := func(*config.KubernetesIngressNGINXProvider) providerPlan { return ingressNginxPlan(cfg) }
 	return slices.Concat(
 		planIfSet(c.Docker, m.dockerPlan),
 		planIfSet(c.Swarm, swarmPlan),
@@ -62,7 +64,8 @@ func (m *Manager) plans(cfg *config.Config) []providerPlan {
 		nomadPlans(c.Nomad),
 		planIfSet(c.ECS, ecsPlan),
 		planIfSet(c.KubernetesGateway, gateway),
-		planIfSet(c.KubernetesIngress, kubernetesIngressPlan),
+		planIfSet(c.KubernetesIngress, ingress),
+		planIfSet(c.KubernetesIngressNGINX, nginx),
 		planIfSet(c.KubernetesCRD, kubernetesCRDPlan),
 	)
 }

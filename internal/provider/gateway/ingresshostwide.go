@@ -1,0 +1,186 @@
+package gateway
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/weirlb/weir/internal/provider/dynamic"
+	"github.com/weirlb/weir/internal/provider/ingressnginx"
+)
+
+// readHostWide applies the ingress-nginx annotations that concern a whole host. The oldest Ingress wins, and only the
+// host's namespace can change what other namespaces serve.
+func (i *ingress) readHostWide(name string, h *hostSettings) {
+	if i.Server != nil || i.Reroutes() {
+		i.readServerSnippet(name, h)
+	}
+	if !i.owns(h) {
+		return
+	}
+	if h.appRoot == nil {
+		h.appRoot = i.AppRoot
+	}
+	if h.clientCert == nil && i.ClientCert != nil {
+		options := dynamic.TLSOptions{Extra: i.TLS, ClientAuth: i.ClientCert.Auth}
+		id, _ := digest(options)
+		h.clientCert, h.clientOptions = i.ClientCert, i.add("tls.options.clients/"+id, i.String(), options)
+	}
+}
+
+func (i *ingress) readServerSnippet(name string, h *hostSettings) {
+	namespace := i.Metadata.Namespace
+	if h.reroutes = h.reroutes || i.Reroutes(); i.Server == nil {
+		return
+	}
+	if h.snippets == nil {
+		h.snippets = make(map[string]*ingress)
+	}
+	switch first := h.snippetFor(namespace); {
+	case first == nil && i.owns(h):
+		h.snippets[namespace] = i
+	case first == nil:
+		h.snippets[namespace] = i
+		i.note("host "+name, Unsupported, "server-snippet applies only to the paths of its own namespace, because "+
+			"the host belongs to the older %s", h.owner)
+	case first.Value("server-snippet") != i.Value("server-snippet"):
+		i.note("host "+name, Unneeded, "as in ingress-nginx, only the server-snippet of the older %s applies", first)
+	}
+}
+
+// snippetFor returns the Ingress whose server snippet applies to the paths of a namespace, or nil.
+func (h *hostSettings) snippetFor(namespace string) *ingress {
+	return cmp.Or(h.snippets[namespace], h.snippets[h.owner.Metadata.Namespace])
+}
+
+func (h *hostSettings) forNamespace(i *ingress) ingressnginx.Host {
+	host := ingressnginx.Host{ClientCert: h.clientCert, AppRoot: h.appRoot, Reroutes: h.reroutes}
+	if from := h.snippetFor(i.Metadata.Namespace); from != nil {
+		host.Server = from.Server
+	}
+	return host
+}
+
+// checkHostWide closes an Ingress whose TLS annotations cannot apply to one of its hosts.
+func (i *ingress) checkHostWide() {
+	for _, name := range i.ruleHosts() {
+		h, n := i.hosts[name], Note{Ingress: i.Ingress, Annotation: "host " + name, Effect: Unsupported}
+		switch own := i.ClientCert; {
+		case own != nil && h.clientCert == nil:
+			h.closedBy = cmp.Or(h.closedBy, i)
+			n.Text = fmt.Sprintf("auth-tls-secret must be set in the namespace of the older %s", h.owner)
+		case own != nil && own.Required && !reflect.DeepEqual(own.Auth, h.clientCert.Auth):
+			n.Text = "an older Ingress has another CA for client certificates"
+		case i.Passthrough && (name == "" || !i.owns(h)):
+			n.Text = "ssl-passthrough needs a host that no older Ingress in another namespace has"
+		default:
+			continue
+		}
+		i.failClosed(&n)
+		i.notes = append(i.notes, n)
+	}
+}
+
+// withoutAnnotations returns an Ingress like i for routes that only the settings of the host apply to.
+func (i *ingress) withoutAnnotations() *ingress {
+	bare, s := *i, *i.settings
+	s.Settings = i.controller.Read(ingressnginx.Ingress{Namespace: i.Metadata.Namespace, Name: i.Metadata.Name})
+	s.Redirects, s.AlwaysRedirects = i.Redirects, i.AlwaysRedirects
+	bare.settings, bare.name = &s, i.name+"/host"
+	bare.define()
+	return &bare
+}
+
+// addHostRoutes adds what a host needs besides its paths. It runs after all Ingresses have added their routes.
+func (i *ingress) addHostRoutes() {
+	for _, name := range i.ruleHosts() {
+		h := i.hosts[name]
+		if !i.owns(h) || i.closed {
+			continue
+		}
+		hasSnippet := h.snippetFor(i.Metadata.Namespace) == i && name != ""
+		if hasSnippet || i.AppRoot != nil { // they also apply to requests that match no path
+			before := len(i.routes)
+			i.withoutAnnotations().addPath(i.name+"/host/"+name, name, nil, ingressBackend{service: i.defaultBackend()})
+			for _, r := range i.routes[before:] {
+				if !hasSnippet {
+					r.path.expr = matcher("Path", "/")
+				}
+			}
+		}
+		if i.WWWRedirect && name != "" && name[0] != '*' {
+			i.addWWWRedirect(name)
+		}
+		if i.Passthrough && h.passedThrough == nil {
+			i.addPassthrough(name, h)
+		}
+	}
+}
+
+func (i *ingress) addWWWRedirect(host string) {
+	other, hadPrefix := strings.CutPrefix(host, "www.")
+	if !hadPrefix {
+		other = "www." + host
+	}
+	if h := i.host(other); h.owner != nil || i.aliased[other] {
+		return
+	}
+	i.aliased[other] = true
+	redirect := dynamic.RequestRules(dynamic.RequestRule{
+		When:     dynamic.When(dynamic.Condition{Value: "{hostPort}", Regex: `:(\d+)$`}),
+		Redirect: "{scheme}://" + host + ":{1}{originalURI}", Status: i.controller.RedirectStatus(),
+	}, dynamic.RequestRule{Redirect: "{scheme}://" + host + "{originalURI}", Status: i.controller.RedirectStatus()})
+	i.routes = append(i.routes, &ingressRoute{
+		from: i, name: i.name + "/www/" + other, host: other, shared: i.hosts[other], fallback: true,
+		service: i.reply("404"), middlewares: []string{i.share(middleware{Value: redirect})},
+		security: security{secure: i.security(host, other, false).secure},
+	})
+}
+
+// addPassthrough sends a host's TLS connections to the Service of its root path.
+func (i *ingress) addPassthrough(host string, h *hostSettings) {
+	b := i.rootBackend(host)
+	switch {
+	case b == nil:
+		i.note("host "+host, Unneeded, "as in ingress-nginx, ssl-passthrough has no effect without the path /")
+		return
+	case h.protected || i.controller.Protects():
+		i.note("host "+host, Unsupported, "weir terminates TLS, because ssl-passthrough would bypass a restriction")
+		return
+	}
+	router := dynamic.Router{
+		Rule: matcher("HostSNI", host).String(), TLS: &dynamic.RouterTLS{Passthrough: new(true)},
+		Service: i.emptyService("tcp"),
+	}
+	if s, port := i.findService(b); port != nil {
+		at := fmt.Sprintf("tcp.services.%s:%d", s.Metadata.Key(), port.Port)
+		router.Service = i.pool(at, s, *port, dynamic.LoadBalancer{})
+	}
+	for _, e := range i.entrypoints {
+		if slices.Contains(i.ForIngresses.Guarded, e.Name) {
+			i.note("host "+host, Unsupported,
+				"weir terminates TLS at %s, because that entrypoint has middlewares or client certificates", e.Name)
+		} else if i.serves(side{e, true}) {
+			h.passedThrough = append(h.passedThrough, e.Name)
+		}
+	}
+	if len(i.ForIngresses.Entrypoints) > 0 {
+		router.EntryPoints = h.passedThrough
+	}
+	if len(h.passedThrough) > 0 {
+		i.add("tcp.routers."+i.name+"/"+host, i.String(), router)
+	}
+}
+
+func (i *Ingress) rootBackend(host string) *IngressBackend {
+	for _, r := range i.Spec.Rules {
+		for n, p := range r.HTTP.Paths {
+			if hostName(r.Host) == host && cmp.Or(p.Path, "/") == "/" {
+				return &r.HTTP.Paths[n].Backend
+			}
+		}
+	}
+	return i.Spec.DefaultBackend
+}
