@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,6 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/file/textfile"
 	"github.com/weirlb/weir/internal/provider/gateway"
 	"github.com/weirlb/weir/internal/provider/kubernetes"
@@ -107,14 +109,34 @@ func readCluster(ctx context.Context, file, namespace, configMap string) (*gatew
 	return c, err
 }
 
+// validator returns a function that checks a provider's objects, and returns the errors by path.
+func validator(base *config.Config) func(map[string]any) map[string]string {
+	return func(objects map[string]any) map[string]string {
+		var all []config.Provided
+		for _, path := range slices.Sorted(maps.Keys(objects)) {
+			all = append(all, config.Provided{Path: path, Value: objects[path]})
+		}
+		_, problems := base.With(all)
+		messages := make(map[string]string)
+		for _, p := range problems {
+			messages[p.Path] = p.Message
+		}
+		return messages
+	}
+}
+
 // reportAnnotations prints a table and a summary. It returns an error if an annotation does not work.
 func reportAnnotations(cmd *cobra.Command, c *gateway.Cluster, configMap string, all bool) error {
 	if len(c.Ingresses) == 0 {
 		return errors.New("there are no ingresses")
 	}
+	base, err := config.Parse("weir.yaml", []byte("providers: {kubernetesIngressNGINX: {}}"))
+	if err != nil {
+		return err
+	}
 	total, items := map[gateway.Effect]int{}, []map[string]string{}
 	t := table{{"INGRESS", "ANNOTATION", "RESULT", "REASON"}}
-	for _, n := range gateway.Notes(c, configMap) {
+	for _, n := range gateway.Notes(c, configMap, validator(base)) {
 		total[n.Effect]++
 		if all || n.Effect == gateway.Unsupported || n.Effect == gateway.Invalid {
 			name := "ConfigMap " + configMap
@@ -131,7 +153,7 @@ func reportAnnotations(cmd *cobra.Command, c *gateway.Cluster, configMap string,
 	if len(items) > 0 {
 		text, _ = t.format(screenOf(cmd.OutOrStdout()))
 	}
-	err := printResult(cmd, items, "%s%s; annotations: %d translated, %d not needed, %d not supported, %d wrong\n",
+	err = printResult(cmd, items, "%s%s; annotations: %d translated, %d not needed, %d not supported, %d wrong\n",
 		text, count(len(c.Ingresses), "ingress"),
 		total[gateway.Translated], total[gateway.Unneeded], total[gateway.Unsupported], total[gateway.Invalid])
 	if err == nil && total[gateway.Unsupported]+total[gateway.Invalid] > 0 {

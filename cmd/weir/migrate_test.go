@@ -42,6 +42,10 @@ items:
 	if code, out = run(closed); code != exitFailure || !strings.Contains(out, "so all requests are refused") || !strings.Contains(out, "konghq.com/plugins of Service web") {
 		t.Errorf("exit code %d:\n%s", code, out)
 	}
+	rejected := strings.Replace(manifest, `SNIPPET: "x"`, `auth-url: "http://login/#a"`, 1)
+	if code, out = run(rejected); code != exitFailure || !strings.Contains(out, "forwardAuth.address") {
+		t.Errorf("exit code %d:\n%s", code, out)
+	}
 	const settings = "- { kind: ConfigMap, metadata: { name: nginx, namespace: edge }, data: { use-proxy-protocol: 'true' } }\n"
 	code, out = run(strings.Replace(manifest, "SNIPPET", "proxy-buffering", 1)+settings, "--configmap", "edge/nginx")
 	if code != exitFailure || !strings.Contains(out, "proxyProtocol.trustedIPs") {

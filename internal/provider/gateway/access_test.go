@@ -338,7 +338,7 @@ func TestIgnoreClasses(t *testing.T) {
 func TestNotesNameClosedNeighbours(t *testing.T) {
 	m := openSite.ingress("mtls", "x.example Prefix /a a", "N/auth-tls-secret: bank/ca").ingress("other/new", "x.example Prefix / a", "N/canary: 'true'")
 	var got []string
-	for _, n := range Notes(parseKinds(t, m.ingresses, NewIngressKinds("").All()), "") {
+	for _, n := range Notes(parseKinds(t, m.ingresses, NewIngressKinds("").All()), "", nil) {
 		if n.Effect != Translated {
 			got = append(got, n.Ingress.Metadata.Name+" "+strings.TrimPrefix(n.Annotation, nginx))
 		}

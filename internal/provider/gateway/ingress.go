@@ -2,9 +2,12 @@ package gateway
 
 import (
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
+	"strings"
 
+	"github.com/weirlb/weir/internal/provider/dynamic"
 	"github.com/weirlb/weir/internal/provider/ingressnginx"
 	"github.com/weirlb/weir/internal/provider/kubernetes"
 )
@@ -157,13 +160,36 @@ func (x *ingresses) translate(isServed func(*Ingress) bool) *Result {
 // Notes reports how the annotations and paths of all Ingresses are translated. If c.Passwords is nil, as with
 // manifests, the Secrets and ConfigMaps that annotations refer to are assumed to exist.
 // configMap is the ConfigMap of ingress-nginx, or empty.
-func Notes(c *Cluster, configMap string) []Note {
+// validate, which may be nil, returns the errors in generated objects by path.
+func Notes(c *Cluster, configMap string, validate func(objects map[string]any) map[string]string) []Note {
 	t := newTranslator(c, Options{ExternalNames: true}, NginxProvider)
 	x := &ingresses{translator: t, flags: NginxOptions{ConfigMap: configMap}}
 	x.secrets.partial = c.Passwords == nil
 	x.readController(ingressnginx.Full)
 	x.plan(c.Ingresses)
+	if validate != nil {
+		x.noteRejected(validate)
+	}
 	return x.notes
+}
+
+// noteRejected adds a note for each middleware of an Ingress that the configuration does not accept.
+func (x *ingresses) noteRejected(validate func(map[string]any) map[string]string) {
+	objects, ingresses := make(map[string]any), byName(x.Ingresses)
+	for path, item := range x.items {
+		m, ok := item.Value.(dynamic.Middleware)
+		// The others refer to objects that may be unknown.
+		if ok && m.AnyOf == nil && m.Errors == nil && (m.BasicAuth == nil && m.DigestAuth == nil || !x.secrets.partial) {
+			objects[path] = dynamic.Encode(m)
+		}
+	}
+	problems := validate(objects)
+	for _, path := range slices.Sorted(maps.Keys(problems)) {
+		name, key, _ := strings.Cut(path, "@"+x.provider)
+		if i := ingresses[strings.TrimPrefix(x.items[name+"@"+x.provider].From, "Ingress ")]; i != nil {
+			x.notes = append(x.notes, Note{i, "middleware" + key, Invalid, problems[path] + "; requests get 503"})
+		}
+	}
 }
 
 // plan sorts Ingresses by age and builds their routes. It returns the Ingresses that are not canaries.

@@ -208,7 +208,7 @@ func TestNotes(t *testing.T) {
 	c := parseKinds(t, ingressManifest("i", "nginx.ingress.kubernetes.io/ssl-redirect: maybe, nginx.ingress.kubernetes.io/proxy-buffering: 'on', nginx.ingress.kubernetes.io/server-snippet: x, "+
 		"nginx.ingress.kubernetes.io/mirror-target: y, nginx.ingress.kubernetes.io/use-regex: 'true', other/x: z, haproxy.org/x: y, nginx.ingress.kubernetes.io/auth-type: basic", ""), NewIngressKinds("").All())
 	var got []string
-	for _, n := range Notes(c, "") {
+	for _, n := range Notes(c, "", nil) {
 		got = append(got, fmt.Sprint(strings.TrimPrefix(n.Annotation, nginx), " ", n.Effect))
 	}
 	if want := "auth-type translated, mirror-target not supported, proxy-buffering not needed, server-snippet not supported, ssl-redirect wrong, use-regex translated, haproxy.org/x not needed"; strings.Join(got, ", ") != want {
