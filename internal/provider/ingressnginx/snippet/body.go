@@ -61,12 +61,18 @@ func (o *bodyOptions) middlewares() (all []dynamic.Middleware) {
 		return all
 	}
 	body := &dynamic.RewriteBody{ContentTypes: MediaTypes(o.substitutedTypes)}
-	for _, pair := range o.substitutions {
+	var final []dynamic.BodyRewrite
+	for i, pair := range o.substitutions {
 		from, to := regexp.QuoteMeta(pair[0]), strings.ReplaceAll(pair[1], "$", "$$")
+		if i < len(o.substitutions)-1 { // later patterns must not match the replacement, so a placeholder stands for it
+			mark := string([]rune{0xFDD0, 0xF0000 + rune(i)}) // a noncharacter, and one for private use
+			final, to = append(final, dynamic.BodyRewrite{Regex: mark, Replacement: to}), mark
+		}
 		if !o.repeated {
 			from, to = "^(.*?)"+from, "${1}"+to
 		}
 		body.Rewrites = append(body.Rewrites, dynamic.BodyRewrite{Regex: "(?is)" + from, Replacement: to})
 	}
+	body.Rewrites = append(body.Rewrites, final...)
 	return append(all, dynamic.Middleware{RewriteBody: body})
 }

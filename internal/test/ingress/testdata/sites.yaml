@@ -456,12 +456,12 @@ snippet-rewrites:
     / | User-Agent: Bot => 200
     /?more=1 => main /?more=1&b=c
 snippet-bodies:
-  annotations: {configuration-snippet: sub_filter /A /b; gzip on; gzip_types text/css;}
+  annotations: {configuration-snippet: sub_filter /A /b; sub_filter /b /c; gzip on; gzip_types text/css;}
   more:
     - paths: [/x]
       annotations: {configuration-snippet: sub_filter /a /b; sub_filter_once off; sub_filter_types text/css;}
   checks: |
-    /a/a => main /b/a
+    /a/a/b => main /b/a/c
     /a | Send-Content-Type: text/css => main /a
     /x/a/a | Send-Content-Type: text/css => main /x/b/b
     / | Accept-Encoding: gzip => Content-Encoding: gzip
