@@ -32,6 +32,11 @@ ingress:
   isDefaultClass: false
   alsoClass: "" # such as nginx, to take over from ingress-nginx
 
+# Replaces ingress-nginx, with its defaults. Further keys, such as configMap, go to providers.kubernetesIngressNGINX.
+ingressNginx:
+  enabled: false
+  publishStatus: true # writes weir's address to the Ingresses
+
 # IngressRoute and the other kinds of Traefik, whose definitions the cluster needs.
 traefikRoutes:
   enabled: false

@@ -31,6 +31,11 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- if .Values.service.enabled }}{{ $_ := set $ingress "ingressEndpoint" (dict "publishedService" (printf "%s/%s" .Release.Namespace (include "weir.name" .))) }}{{ end }}
 {{- $_ := set $providers "kubernetesIngress" $ingress }}
 {{- end }}
+{{- if .Values.ingressNginx.enabled }}
+{{- $nginx := omit .Values.ingressNginx "enabled" "publishStatus" }}
+{{- if and .Values.service.enabled .Values.ingressNginx.publishStatus }}{{ $_ := set $nginx "publishService" (printf "%s/%s" .Release.Namespace (include "weir.name" .)) }}{{ end }}
+{{- $_ := set $providers "kubernetesIngressNGINX" $nginx }}
+{{- end }}
 {{- if .Values.traefikRoutes.enabled }}
 {{- $_ := set $providers "kubernetesCRD" (dict "ingressClass" .Values.traefikRoutes.ingressClass) }}
 {{- end }}

@@ -17,7 +17,7 @@ rules:
     resources: [gatewayclasses/status, gateways/status, httproutes/status, grpcroutes/status, tlsroutes/status, tcproutes/status, udproutes/status, listenersets/status, backendtlspolicies/status]
     verbs: [patch]
   {{- end }}
-  {{- if .Values.ingress.enabled }}
+  {{- if or .Values.ingress.enabled .Values.ingressNginx.enabled }}
   - { apiGroups: [networking.k8s.io], resources: [ingresses, ingressclasses], verbs: [list, watch] }
   - { apiGroups: [networking.k8s.io], resources: [ingresses/status], verbs: [patch] }
   {{- end }}
@@ -39,7 +39,7 @@ kind: Role
 metadata: { name: {{ $name }} }
 rules:
   - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create] }
-  - { apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [weir-gateway, weir-ingress], verbs: [get, update] }
+  - { apiGroups: [coordination.k8s.io], resources: [leases], resourceNames: [weir-gateway, weir-ingress, weir-ingress-nginx], verbs: [get, update] }
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
