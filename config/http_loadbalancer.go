@@ -13,7 +13,7 @@ import (
 // never empty.
 type HTTPLoadBalancer struct {
 	Strategy           string                  `yaml:"strategy" enum:"wrr|leastconn|p2c|hrw|maglev|leasttime|random" provider:"yes" doc:"Load-balancing algorithm."`
-	HashKey            string                  `yaml:"hashKey" enum:"sourceIP|sourceIPPort" provider:"yes" doc:"Value to hash for the strategies maglev and hrw."`
+	HashKey            string                  `yaml:"hashKey" enum:"sourceIP|sourceIPPort" provider:"yes" doc:"Value that identifies a client for stickTable and for the strategies maglev and hrw."`
 	Servers            []HTTPServer            `yaml:"servers" provider:"yes" doc:"Static list of the service's servers."`
 	Discovery          Discovery               `yaml:"discovery" lone:"true" provider:"no" doc:"Source, or list of sources, that discovers servers at run time. Discovered servers are used in addition to servers."`
 	Scheme             string                  `yaml:"scheme" enum:"http|https|h2c" default:"\"http\"" provider:"yes" doc:"Protocol for discovered servers and Unix sockets. h2c is HTTP/2 without TLS. Default: the scheme of the listed servers, or else http."`
@@ -32,7 +32,8 @@ type HTTPLoadBalancer struct {
 	OnDemand           *OnDemand               `yaml:"onDemand" provider:"no" doc:"Starts a stopped server when requests are waiting and no server is usable. Requires holdFor."`
 	ServersTransport   HTTPServersTransportRef `yaml:"serversTransport" provider:"yes" doc:"Settings for connections to the servers: the name of an entry of http.serversTransports, or inline settings."`
 
-	HashBy string `yaml:"hashBy" secret:"no" provider:"yes" doc:"Text with variables to hash for the strategies maglev and hrw, such as {header.X-Tenant}, {cookie.session}, {path} or {query.id}. If the text is empty for a request, hashKey applies."`
+	StickTable string `yaml:"stickTable" secret:"no" provider:"yes" doc:"Name of an entry of stickTables. A known client returns to its server, and the strategy chooses for new clients."`
+	HashBy     string `yaml:"hashBy" secret:"no" provider:"yes" doc:"Text with variables that identifies a client for stickTable and for the strategies maglev and hrw, such as {header.X-Tenant}, {cookie.session}, {path} or {query.id}. If the text is empty for a request, hashKey applies."`
 }
 
 func (l *HTTPLoadBalancer) setDefaults() {
@@ -49,6 +50,7 @@ func (l *HTTPLoadBalancer) check(c *checker, at string) {
 	if l.Rebalance > 0 && l.Sticky != nil {
 		c.fail(at+".rebalance", "has no effect with sticky, because clients come back to the same server", "remove one of them")
 	}
+	checkStickTable(c, at, &l.StickTable, l.Rebalance)
 	l.checkHashBy(c, at+".hashBy")
 	l.checkScheme(c, at)
 	l.checkProxyProtocol(c, at)
@@ -69,8 +71,8 @@ func (l *HTTPLoadBalancer) check(c *checker, at string) {
 func (l *HTTPLoadBalancer) checkHashBy(c *checker, at string) {
 	switch {
 	case l.HashBy == "":
-	case l.Strategy != "maglev" && l.Strategy != "hrw":
-		c.fail(at, "has no effect with the strategy "+l.Strategy, "set strategy to maglev or hrw")
+	case l.Strategy != "maglev" && l.Strategy != "hrw" && l.StickTable == "":
+		c.fail(at, "has no effect with the strategy "+l.Strategy, "use maglev or hrw, or add a stickTable")
 	case checkTemplate(c, at, l.HashBy) == l.HashBy:
 		c.warn(at, "has no variable, so one server gets all requests", `write it like "{header.X-Tenant}"`)
 	}

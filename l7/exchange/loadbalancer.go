@@ -20,7 +20,7 @@ type LoadBalancer struct {
 	// BasePaths are the base paths of backends whose Endpoint has none, in its form.
 	BasePaths map[netip.AddrPort]string
 
-	// HashBy returns the text that Maglev and HRW hash. If it is nil or the text is empty, the pool's HashKey applies.
+	// HashBy returns the text that identifies a client. If it is nil or the text is empty, the pool's HashKey applies.
 	HashBy func(*Exchange) []byte
 	// IdleTimeout replaces the entrypoint's IdleTimeout, unless it is zero.
 	IdleTimeout time.Duration

@@ -48,7 +48,7 @@ func (m *mirrorCall) start() {
 	m.began = time.Now()
 	o := m.lb.Pool.Options()
 	key := uint64(0)
-	if o.Strategy.Hashes() {
+	if o.UsesKey() {
 		key = upstream.KeyOf(o.HashKey, m.client, m.req.Hostname())
 	}
 	b, err := m.lb.Pool.Acquire(key, nil, m.began)

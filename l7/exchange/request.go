@@ -230,7 +230,7 @@ func (r *request) routeInput() *route.Request {
 
 // hashKey returns the hash key for a pool with these options.
 func (r *request) hashKey(o upstream.Options) uint64 {
-	if !o.Strategy.Hashes() {
+	if !o.UsesKey() {
 		return 0
 	}
 	return upstream.KeyOf(o.HashKey, r.client.Stream.Remote(), r.head.Hostname())

@@ -26,7 +26,7 @@ func TestControllerSettings(t *testing.T) {
 		ingress{Paths: []string{"/open"}, Annotations: map[string]string{"enable-global-auth": "false"}},
 		ingress{Paths: []string{"/snippet"}, Annotations: map[string]string{"configuration-snippet": "expires 1;"}})
 	w.names = append(w.names, "%STREAMS", streams)
-	w.start(`
+	weir := w.start(`
   tcp: {address: "%STREAMS"}
   udp: {address: "%STREAMS/udp"}
 providers:
@@ -34,6 +34,7 @@ providers:
   kubernetesIngressNGINX:
     {endpoint: %API, configMap: edge/nginx, tcpServicesConfigMap: edge/tcp, udpServicesConfigMap: edge/udp,
      defaultSSLCertificate: shop/site, defaultBackendService: shop/other, httpsEntryPoint: websecure}`)
+	defer weir.Kill()                 // a graceful stop waits for the UDP flow
 	w.await("a.test", "/open", "403") // the ConfigMap is missing
 	w.configMap("edge/nginx", object{
 		"global-auth-url": "http://%LOGIN/", "global-auth-response-headers": "Remote-User", "proxy-body-size": "1k",

@@ -1,2 +1,2 @@
-// Package ingress tests the binary as a replacement for ingress-nginx. The system tests send the same requests to nginx.
+// Package ingress tests the binary as a replacement for ingress-nginx. A system test repeats the requests with nginx.
 package ingress

@@ -75,7 +75,7 @@ func (c *compiler) httpPool(at string, l *config.HTTPLoadBalancer) (*Pool, *Bala
 		CloseOnDown: l.OnUnhealthy == "close", HoldFor: time.Duration(l.HoldFor), Rebalance: time.Duration(l.Rebalance),
 	}}
 	b := &Balancer{RewriteHost: !l.PassHostHeader, CountErrors: c.cfg.Written(at + ".passiveHealthCheck")}
-	b.Sticky = c.sticky(at, l.Sticky)
+	b.Sticky, p.StickTable = c.sticky(at, l.Sticky), l.StickTable
 	for _, s := range l.Servers {
 		_, addr := s.AddrPort()
 		name, port := s.HostPort()
