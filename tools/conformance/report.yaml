@@ -1,5 +1,5 @@
 apiVersion: gateway.networking.k8s.io/v1
-date: "2026-12-24T04:54:28Z"
+date: "2026-12-27T08:54:23Z"
 gatewayAPIChannel: experimental
 gatewayAPIVersion: v1.6.3
 implementation:
@@ -22,7 +22,7 @@ profiles:
     result: success
     statistics:
       Failed: 0
-      Passed: 55
+      Passed: 56
       Skipped: 0
     supportedFeatures:
     - BackendTLSPolicy
@@ -32,6 +32,7 @@ profiles:
     - GatewayFrontendClientCertificateValidation
     - GatewayFrontendClientCertificateValidationInsecureFallback
     - GatewayHTTPListenerIsolation
+    - GatewayHTTPSListenerDetectMisdirectedRequests
     - GatewayPort8080
     - GatewayStaticAddresses
     - HTTPRoute303RedirectStatusCode
@@ -57,13 +58,12 @@ profiles:
     - HTTPRouteRequestTimeout
     - HTTPRouteResponseHeaderModification
     - HTTPRouteRetry
+    - HTTPRouteRetryBackendTimeout
+    - HTTPRouteRetryConnectionError
     - HTTPRouteSchemeRedirect
     - ListenerSet
     unsupportedFeatures:
-    - GatewayHTTPSListenerDetectMisdirectedRequests
     - GatewayInfrastructure
-    - HTTPRouteRetryBackendTimeout
-    - HTTPRouteRetryConnectionError
   name: GATEWAY-HTTP
   summary: Core tests succeeded. Extended tests succeeded.
 - core:
@@ -84,11 +84,11 @@ profiles:
     - GatewayFrontendClientCertificateValidation
     - GatewayFrontendClientCertificateValidationInsecureFallback
     - GatewayHTTPListenerIsolation
+    - GatewayHTTPSListenerDetectMisdirectedRequests
     - GatewayPort8080
     - GatewayStaticAddresses
     - ListenerSet
     unsupportedFeatures:
-    - GatewayHTTPSListenerDetectMisdirectedRequests
     - GatewayInfrastructure
   name: GATEWAY-GRPC
   summary: Core tests succeeded. Extended tests succeeded.
@@ -110,12 +110,12 @@ profiles:
     - GatewayFrontendClientCertificateValidation
     - GatewayFrontendClientCertificateValidationInsecureFallback
     - GatewayHTTPListenerIsolation
+    - GatewayHTTPSListenerDetectMisdirectedRequests
     - GatewayPort8080
     - GatewayStaticAddresses
     - ListenerSet
     - TCPRoute
     unsupportedFeatures:
-    - GatewayHTTPSListenerDetectMisdirectedRequests
     - GatewayInfrastructure
   name: GATEWAY-TCP
   summary: Core tests succeeded. Extended tests succeeded.
@@ -137,13 +137,13 @@ profiles:
     - GatewayFrontendClientCertificateValidation
     - GatewayFrontendClientCertificateValidationInsecureFallback
     - GatewayHTTPListenerIsolation
+    - GatewayHTTPSListenerDetectMisdirectedRequests
     - GatewayPort8080
     - GatewayStaticAddresses
     - ListenerSet
     - TLSRouteModeMixed
     - TLSRouteModeTerminate
     unsupportedFeatures:
-    - GatewayHTTPSListenerDetectMisdirectedRequests
     - GatewayInfrastructure
   name: GATEWAY-TLS
   summary: Core tests succeeded. Extended tests succeeded.
@@ -165,12 +165,12 @@ profiles:
     - GatewayFrontendClientCertificateValidation
     - GatewayFrontendClientCertificateValidationInsecureFallback
     - GatewayHTTPListenerIsolation
+    - GatewayHTTPSListenerDetectMisdirectedRequests
     - GatewayPort8080
     - GatewayStaticAddresses
     - ListenerSet
     - UDPRoute
     unsupportedFeatures:
-    - GatewayHTTPSListenerDetectMisdirectedRequests
     - GatewayInfrastructure
   name: GATEWAY-UDP
   summary: Core tests succeeded. Extended tests succeeded.
