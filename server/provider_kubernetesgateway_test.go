@@ -125,7 +125,7 @@ func TestKubernetesIngress(t *testing.T) {
 	api.Apply(podManifest(a.addr) + "{ apiVersion: v1, kind: Service, metadata: { name: web, namespace: shop }, spec: { ports: [ { port: 80 } ] } }\n---\n" + `
 apiVersion: networking.k8s.io/v1
 kind: Ingress
-metadata: { name: site, namespace: shop, annotations: { nginx.ingress.kubernetes.io/rewrite-target: /$1, nginx.ingress.kubernetes.io/server-snippet: "gzip on;" } }
+metadata: { name: site, namespace: shop, annotations: { nginx.ingress.kubernetes.io/rewrite-target: /$1, nginx.ingress.kubernetes.io/server-snippet: "proxy_cache pages;" } }
 spec: { ingressClassName: nginx, rules: [ { http: { paths: [ { path: /a/(.*), pathType: ImplementationSpecific, backend: { service: { name: web, port: { number: 80 } } } } ] } } ] }
 `)
 	r := start(t, fmt.Sprintf("entryPoints: { web: { address: '127.0.0.1:0' } }\nproviders: { kubernetesIngress: { endpoint: %q, ingressClass: nginx, ingressEndpoint: { ip: 192.0.2.1 } } }\n", api.URL))

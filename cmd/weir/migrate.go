@@ -44,7 +44,8 @@ Exit codes: 0 all annotations work, 1 some do not or the Ingresses cannot be rea
 	kubeconfig := cmd.Flags().String("kubeconfig", "", "kubeconfig `file` (default: $KUBECONFIG or ~/.kube/config)")
 	namespace := cmd.Flags().StringP("namespace", "n", "", "only the namespace with this `name`")
 	all := cmd.Flags().Bool("all", false, "also list annotations that work")
-	configMap := cmd.Flags().String("configmap", "", "also check the ConfigMap of ingress-nginx with this `namespace/name`")
+	configMap := cmd.Flags().String("configmap", "",
+		"also check the ConfigMap of ingress-nginx with this `namespace/name`")
 	addOutputFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, files []string) error {
 		cluster, err := readManifests(cmd, files)
@@ -104,7 +105,8 @@ func readCluster(ctx context.Context, file, namespace, configMap string) (*gatew
 	}
 	c, err := gateway.FetchIngresses(within, kubernetes.New(api), namespaces)
 	if err == nil && namespace != "" {
-		c.Ingresses = slices.DeleteFunc(c.Ingresses, func(i *gateway.Ingress) bool { return i.Metadata.Namespace != namespace })
+		c.Ingresses = slices.DeleteFunc(c.Ingresses,
+			func(i *gateway.Ingress) bool { return i.Metadata.Namespace != namespace })
 	}
 	return c, err
 }

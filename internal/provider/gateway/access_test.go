@@ -268,6 +268,14 @@ func TestNamespaceCannotTakeHost(t *testing.T) {
 	})
 }
 
+func TestWildcardPassthroughTakesNoHost(t *testing.T) {
+	m := openSite.ingress("aaa/all", "*.example Prefix / a", "N/ssl-passthrough: 'true'")
+	c := parseKinds(t, ingressClass+m.ingresses, NewIngressKinds("").All())
+	if got := flat(TranslateIngresses(c, "", options()).Items); strings.Contains(got, "tcp.routers.") {
+		t.Errorf("the wildcard gets a TCP router:\n%s", got)
+	}
+}
+
 func TestCrossProviderNamespacesOfIngressesAndRoutes(t *testing.T) {
 	only := func(namespaces ...string) func(*Options, *CustomOptions) {
 		return func(o *Options, _ *CustomOptions) { o.CrossProvider = append([]string{}, namespaces...) }

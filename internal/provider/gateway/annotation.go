@@ -62,7 +62,9 @@ func split(value string) []string { return ingressnginx.Split(value) }
 // readAnnotations applies the annotations of an Ingress and returns a note for each.
 func (x *ingresses) readAnnotations(i *Ingress) (*settings, []Note) {
 	m := &i.Metadata
-	input := ingressnginx.Ingress{Namespace: m.Namespace, Name: m.Name, Annotations: m.Annotations, Hosts: i.ruleHosts()}
+	input := ingressnginx.Ingress{
+		Namespace: m.Namespace, Name: m.Name, Annotations: m.Annotations, Hosts: i.ruleHosts(),
+	}
 	for _, r := range i.Spec.Rules {
 		for _, p := range r.HTTP.Paths {
 			input.Paths = append(input.Paths, p.Path)

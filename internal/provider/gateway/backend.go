@@ -105,7 +105,7 @@ func (t *translator) pool(path string, s *Service, p ServicePort, settings dynam
 		return t.add(path, from, nil)
 	}
 	one := pool{path, s, p, settings}
-	t.pools = append(t.pools, one)
+	t.poolIndex[path], t.pools = len(t.pools), append(t.pools, one)
 	return t.add(path, from, t.loadBalancer(&one))
 }
 

@@ -31,7 +31,7 @@ func (x *httpRule) externalAuth(f *ExternalAuth, parents []*parent) dynamic.Midd
 	if !problem.ok() || !found {
 		return failing
 	}
-	address, t := x.serviceAddress(p), p.settings.Transport
+	address, t := serviceAddress(x.translator, p), p.settings.Transport
 	if address == "" || t != nil && len(t.PeerCertSANs) > 0 {
 		x.refuse(x.route, x.index, "the Service for ExternalAuth has no address, or a BackendTLSPolicy with "+
 			"subjectAltNames; requests get 500")
@@ -58,7 +58,7 @@ func (x *httpRule) externalAuth(f *ExternalAuth, parents []*parent) dynamic.Midd
 }
 
 // serviceAddress returns the cluster IP and port of a Service, or one endpoint of a headless Service, or "".
-func (t *translator) serviceAddress(p pool) string {
+func serviceAddress(t *translator, p pool) string {
 	if ip := p.service.Spec.ClusterIP; ip != "" && ip != "None" {
 		return net.JoinHostPort(ip, strconv.Itoa(p.port.Port))
 	}

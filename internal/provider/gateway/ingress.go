@@ -146,7 +146,7 @@ func (x *ingresses) translate(isServed func(*Ingress) bool) *Result {
 		i.claimHosts()
 		r.Updates = append(r.Updates, i.status()...)
 	}
-	x.addDefaultRoute()
+	addDefaultRoute(x)
 	x.addRouters()
 	for _, n := range x.notes {
 		if n.Effect == Unsupported || n.Effect == Invalid {
@@ -168,18 +168,19 @@ func Notes(c *Cluster, configMap string, validate func(objects map[string]any) m
 	x.readController(ingressnginx.Full)
 	x.plan(c.Ingresses)
 	if validate != nil {
-		x.noteRejected(validate)
+		noteRejected(x, validate)
 	}
 	return x.notes
 }
 
 // noteRejected adds a note for each middleware of an Ingress that the configuration does not accept.
-func (x *ingresses) noteRejected(validate func(map[string]any) map[string]string) {
+func noteRejected(x *ingresses, validate func(map[string]any) map[string]string) {
 	objects, ingresses := make(map[string]any), byName(x.Ingresses)
 	for path, item := range x.items {
 		m, ok := item.Value.(dynamic.Middleware)
 		// The others refer to objects that may be unknown.
-		if ok && m.AnyOf == nil && m.Errors == nil && (m.BasicAuth == nil && m.DigestAuth == nil || !x.secrets.partial) {
+		if ok && m.AnyOf == nil && m.Errors == nil &&
+			(m.BasicAuth == nil && m.DigestAuth == nil || !x.secrets.partial) {
 			objects[path] = dynamic.Encode(m)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 // host's namespace can change what other namespaces serve.
 func (i *ingress) readHostWide(name string, h *hostSettings) {
 	if i.Server != nil || i.Reroutes() {
-		i.readServerSnippet(name, h)
+		readServerSnippet(i, name, h)
 	}
 	if !i.owns(h) {
 		return
@@ -30,7 +30,7 @@ func (i *ingress) readHostWide(name string, h *hostSettings) {
 	}
 }
 
-func (i *ingress) readServerSnippet(name string, h *hostSettings) {
+func readServerSnippet(i *ingress, name string, h *hostSettings) {
 	namespace := i.Metadata.Namespace
 	if h.reroutes = h.reroutes || i.Reroutes(); i.Server == nil {
 		return
@@ -73,8 +73,8 @@ func (i *ingress) checkHostWide() {
 			n.Text = fmt.Sprintf("auth-tls-secret must be set in the namespace of the older %s", h.owner)
 		case own != nil && own.Required && !reflect.DeepEqual(own.Auth, h.clientCert.Auth):
 			n.Text = "an older Ingress has another CA for client certificates"
-		case i.Passthrough && (name == "" || !i.owns(h)):
-			n.Text = "ssl-passthrough needs a host that no older Ingress in another namespace has"
+		case i.Passthrough && (name == "" || name[0] == '*' || !i.owns(h)):
+			n.Text = "ssl-passthrough needs an exact host that no older Ingress in another namespace has"
 		default:
 			continue
 		}
@@ -84,7 +84,7 @@ func (i *ingress) checkHostWide() {
 }
 
 // withoutAnnotations returns an Ingress like i for routes that only the settings of the host apply to.
-func (i *ingress) withoutAnnotations() *ingress {
+func withoutAnnotations(i *ingress) *ingress {
 	bare, s := *i, *i.settings
 	s.Settings = i.controller.Read(ingressnginx.Ingress{Namespace: i.Metadata.Namespace, Name: i.Metadata.Name})
 	s.Redirects, s.AlwaysRedirects = i.Redirects, i.AlwaysRedirects
@@ -103,7 +103,7 @@ func (i *ingress) addHostRoutes() {
 		hasSnippet := h.snippetFor(i.Metadata.Namespace) == i && name != ""
 		if hasSnippet || i.AppRoot != nil { // they also apply to requests that match no path
 			before := len(i.routes)
-			i.withoutAnnotations().addPath(i.name+"/host/"+name, name, nil, ingressBackend{service: i.defaultBackend()})
+			withoutAnnotations(i).addPath(i.name+"/host/"+name, name, nil, ingressBackend{service: i.defaultBackend()})
 			for _, r := range i.routes[before:] {
 				if !hasSnippet {
 					r.path.expr = matcher("Path", "/")
@@ -111,15 +111,15 @@ func (i *ingress) addHostRoutes() {
 			}
 		}
 		if i.WWWRedirect && name != "" && name[0] != '*' {
-			i.addWWWRedirect(name)
+			addWWWRedirect(i, name)
 		}
 		if i.Passthrough && h.passedThrough == nil {
-			i.addPassthrough(name, h)
+			addPassthrough(i, name, h)
 		}
 	}
 }
 
-func (i *ingress) addWWWRedirect(host string) {
+func addWWWRedirect(i *ingress, host string) {
 	other, hadPrefix := strings.CutPrefix(host, "www.")
 	if !hadPrefix {
 		other = "www." + host
@@ -140,7 +140,7 @@ func (i *ingress) addWWWRedirect(host string) {
 }
 
 // addPassthrough sends a host's TLS connections to the Service of its root path.
-func (i *ingress) addPassthrough(host string, h *hostSettings) {
+func addPassthrough(i *ingress, host string, h *hostSettings) {
 	b := i.rootBackend(host)
 	switch {
 	case b == nil:

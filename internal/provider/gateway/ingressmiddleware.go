@@ -103,7 +103,9 @@ func (r *ingressRoute) setMiddlewares(p ingressnginx.Path, named []string) {
 
 // nginxPath describes a path to package ingressnginx. p is nil for a default backend.
 func (i *ingress) nginxPath(h *hostSettings, p *IngressPath, b ingressBackend) ingressnginx.Path {
-	path := ingressnginx.Path{Fallback: p == nil && !b.rewritten, Service: b.name, Port: b.port, Host: h.forNamespace(i)}
+	path := ingressnginx.Path{
+		Fallback: p == nil && !b.rewritten, Service: b.name, Port: b.port, Host: h.forNamespace(i),
+	}
 	if p != nil {
 		path.Path, path.Prefix, path.Exact, path.Regex = p.Path, p.Path, p.PathType == "Exact", h.regex
 		if h.regex {

@@ -134,7 +134,7 @@ func (t *translator) readGateways() {
 					"port %d is used for %s by gateway %s", l.Port, first.Protocol, first.gateway.Metadata.Key())
 			}
 		}
-		t.detectMisdirected(g)
+		detectMisdirected(t, g)
 		for _, l := range g.listeners {
 			if !l.usable() {
 				continue

@@ -11,7 +11,7 @@ const serverName = "{tls.serverName}"
 
 // detectMisdirected gives the HTTPS listeners that share a port a middleware. It responds with 421 if the server name
 // of the connection belongs to another listener, so that the client opens a new connection.
-func (t *translator) detectMisdirected(g *gateway) {
+func detectMisdirected(t *translator, g *gateway) {
 	byPort := make(map[int][]*listener)
 	for _, l := range g.listeners {
 		if l.Protocol == "HTTPS" && l.usable() {

@@ -49,14 +49,14 @@ func NewNginxKinds(namespaces string) *Kinds {
 func TranslateNginx(c *Cluster, n NginxOptions, o Options) *Result {
 	x := &ingresses{translator: newTranslator(c, o, NginxProvider), flags: n}
 	x.readController(ingressnginx.Full)
-	streams := x.addStreams("tcp", n.TCPServices)
-	x.addStreams("udp", n.UDPServices)
+	streams := addStreams(x, "tcp", n.TCPServices)
+	addStreams(x, "udp", n.UDPServices)
 	x.ForIngresses.Entrypoints = slices.Clone(o.ForIngresses.Entrypoints)
 	for at := range x.ForIngresses.Entrypoints {
 		e := &x.ForIngresses.Entrypoints[at]
 		e.Default = e.Name == n.HTTP || e.Name == n.HTTPS || e.Default && !slices.Contains(streams, e.Name)
 	}
-	x.addDefaultCertificate()
+	addDefaultCertificate(x)
 	return x.translate(x.servedAsNginx)
 }
 
@@ -77,7 +77,8 @@ func (x *ingresses) readController(mode ingressnginx.Mode) {
 func (x *ingresses) servedAsNginx(i *Ingress) bool {
 	n, namespace := &x.flags, i.Metadata.Namespace
 	selected := func(own *Namespace) bool { return own.Metadata.Name == namespace }
-	if n.Namespace != "" && n.Namespace != namespace || n.SelectsNamespaces && !slices.ContainsFunc(x.Namespaces, selected) {
+	if n.Namespace != "" && n.Namespace != namespace ||
+		n.SelectsNamespaces && !slices.ContainsFunc(x.Namespaces, selected) {
 		return false
 	}
 	if name := i.Spec.ClassName; name != nil {
@@ -103,7 +104,7 @@ func (x *ingresses) serves(s side) bool {
 	return own+other == "" || name == own || own == "" && name != other
 }
 
-func (x *ingresses) addDefaultCertificate() {
+func addDefaultCertificate(x *ingresses) {
 	name := x.flags.DefaultCertificate
 	if name == "" {
 		return
@@ -142,7 +143,7 @@ func (x *ingresses) firstPort(name string) string {
 }
 
 // addDefaultRoute sends the requests that no Ingress serves to the default backend.
-func (x *ingresses) addDefaultRoute() {
+func addDefaultRoute(x *ingresses) {
 	if x.flags.DefaultBackend == "" {
 		return
 	}
@@ -150,7 +151,9 @@ func (x *ingresses) addDefaultRoute() {
 	spec.Metadata.Namespace, spec.Metadata.Name = "_controller", "default"
 	s, _ := x.readAnnotations(spec)
 	s.Redirects = false
-	i := &ingress{ingresses: x, Ingress: spec, settings: s, name: spec.Metadata.Key(), entrypoints: x.defaultEntrypoints()}
+	i := &ingress{
+		ingresses: x, Ingress: spec, settings: s, name: spec.Metadata.Key(), entrypoints: x.defaultEntrypoints(),
+	}
 	x.hosts[""] = &hostSettings{owner: i} // the annotations of rules without a host do not apply
 	i.define()
 	i.addPath(i.name, "", nil, ingressBackend{service: x.defaultBackend()})
@@ -160,7 +163,7 @@ func (x *ingresses) addDefaultRoute() {
 var streamTarget = regexp.MustCompile(`^([^/:]+/[^/:]+):([^:]+)(?::(PROXY)?(?::(PROXY)?)?)?$`)
 
 // addStreams adds the routers for tcp-services or udp-services, and returns their entrypoints.
-func (x *ingresses) addStreams(section, configMap string) (used []string) {
+func addStreams(x *ingresses, section, configMap string) (used []string) {
 	if configMap == "" {
 		return nil
 	}
@@ -171,7 +174,7 @@ func (x *ingresses) addStreams(section, configMap string) (used []string) {
 	for _, key := range slices.Sorted(maps.Keys(data)) {
 		number, _ := strconv.Atoi(key)
 		entrypoints := x.entrypointsFor(port{section == "udp", number})
-		if err := x.addStream(section, key, strings.TrimSpace(data[key]), entrypoints); err != nil {
+		if err := addStream(x, section, key, strings.TrimSpace(data[key]), entrypoints); err != nil {
 			x.notes = append(x.notes, Note{nil, section + "-services " + key, Invalid, err.Error()})
 		}
 		used = append(used, entrypoints...)
@@ -179,7 +182,7 @@ func (x *ingresses) addStreams(section, configMap string) (used []string) {
 	return used
 }
 
-func (x *ingresses) addStream(section, key, target string, entrypoints []string) error {
+func addStream(x *ingresses, section, key, target string, entrypoints []string) error {
 	m := streamTarget.FindStringSubmatch(target)
 	switch {
 	case m == nil:
@@ -190,7 +193,8 @@ func (x *ingresses) addStream(section, key, target string, entrypoints []string)
 		return fmt.Errorf("there is no Service %s", m[1])
 	}
 	s := x.services[m[1]]
-	p := s.port(m[2], section == "udp", func(p *ServicePort) bool { return p.Name == m[2] || strconv.Itoa(p.Port) == m[2] })
+	p := s.port(m[2], section == "udp",
+		func(p *ServicePort) bool { return p.Name == m[2] || strconv.Itoa(p.Port) == m[2] })
 	if p == nil {
 		return fmt.Errorf("the Service %s has no %s port %s", m[1], strings.ToUpper(section), m[2])
 	}

@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"cmp"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -49,14 +48,16 @@ func (x *httpRule) sticky() *dynamic.Sticky {
 	}
 	id, _ := digest(x.name)
 	c := dynamic.Cookie{
-		Name: cmp.Or(p.SessionName, "_"+id[:8]), HTTPOnly: true, SecureOverHTTPS: true, Key: cookieKey(&x.route.Metadata),
+		Name: cmp.Or(p.SessionName, "_"+id[:8]), HTTPOnly: true, SecureOverHTTPS: true,
+		Key: cookieKey(&x.route.Metadata),
 	}
 	permanent := p.CookieConfig.LifetimeType == "Permanent"
 	if permanent {
 		c.MaxAge = strconv.Itoa(max(1, int(parseTimeout(p.AbsoluteTimeout).Seconds())))
 	}
 	if p.IdleTimeout != "" || p.AbsoluteTimeout != "" && !permanent {
-		x.refuse(x.route, x.index, "the session's timeout has no effect: use absoluteTimeout with lifetimeType Permanent")
+		x.refuse(x.route, x.index,
+			"the session's timeout has no effect: use absoluteTimeout with lifetimeType Permanent")
 	}
 	return &dynamic.Sticky{Cookie: c}
 }
@@ -75,7 +76,7 @@ func (x *httpRule) makeSticky(all []share, cookie *dynamic.Sticky) {
 // httpPool finds the pool of an HTTP service by its full name.
 func (t *translator) httpPool(name string) (pool, bool) {
 	path := "http.services." + strings.TrimSuffix(name, "@"+t.provider)
-	if at := slices.IndexFunc(t.pools, func(p pool) bool { return p.path == path }); at >= 0 {
+	if at, ok := t.poolIndex[path]; ok {
 		return t.pools[at], true
 	}
 	return pool{}, false

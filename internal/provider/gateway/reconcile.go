@@ -178,7 +178,8 @@ func parseRouters(all []scaledRouter) (valid []scaledRouter) {
 // hasMiddlewares reports whether a generated router has middlewares other than passive ones.
 func (r *scaledRouter) hasMiddlewares() bool {
 	names, _ := r.value["middlewares"].([]any)
-	return slices.ContainsFunc(names, func(name any) bool { return !strings.HasPrefix(fmt.Sprint(name), passivePrefix) })
+	return slices.ContainsFunc(names,
+		func(name any) bool { return !strings.HasPrefix(fmt.Sprint(name), passivePrefix) })
 }
 
 // mayRestrict reports whether a router or one of its children may deny requests.

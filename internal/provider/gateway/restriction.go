@@ -185,7 +185,8 @@ func (s *settings) readForeign(name, value string) Note {
 func (s *settings) isForNginx() bool {
 	all := s.ingress.Metadata.Annotations
 	return or(s.ingress.Spec.ClassName, all[classAnnotation]) == "nginx" ||
-		slices.ContainsFunc(slices.Collect(maps.Keys(all)), func(name string) bool { return strings.HasPrefix(name, nginx) })
+		slices.ContainsFunc(slices.Collect(maps.Keys(all)),
+			func(name string) bool { return strings.HasPrefix(name, nginx) })
 }
 
 // passwordLogin matches the annotations for basic, digest and forward authentication.

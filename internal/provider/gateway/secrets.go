@@ -36,7 +36,9 @@ func (x secretIndex) SecretData(key string) map[string][]byte {
 	var data map[string][]byte
 	if s := x.opaque(key); s != nil {
 		d := &s.Data
-		data = map[string][]byte{"auth": d.Auth, "ca.crt": d.CA, "ca.crl": d.CRL, "tls.crt": d.Certificate, "tls.key": d.Key}
+		data = map[string][]byte{
+			"auth": d.Auth, "ca.crt": d.CA, "ca.crl": d.CRL, "tls.crt": d.Certificate, "tls.key": d.Key,
+		}
 		maps.Copy(data, d.short)
 	} else if s := x.tls[key]; s != nil {
 		d := &s.Data

@@ -93,7 +93,8 @@ type translator struct {
 	items      map[string]provider.Item // by path; the values are types of package dynamic until finish
 	refused    []provider.Refusal
 	pools      []pool
-	pinned     []string // Services whose endpoints are also used outside pools
+	poolIndex  map[string]int // by path
+	pinned     []string       // Services whose endpoints are also used outside pools
 	routers    []ranked
 	taken      map[string]bool // connections that a TCP, TLS or UDP route already serves
 }
@@ -135,7 +136,7 @@ func Translate(c *Cluster, o Options) *Result {
 func newTranslator(c *Cluster, o Options, name string) *translator {
 	t := &translator{
 		Cluster: c, Options: o, provider: name, items: make(map[string]provider.Item), taken: make(map[string]bool),
-		services: byName(c.Services), secrets: newSecretIndex(c),
+		services: byName(c.Services), secrets: newSecretIndex(c), poolIndex: make(map[string]int),
 		namespaces: byName(c.Namespaces), configMaps: byName(c.ConfigMaps),
 	}
 	t.readSlices()

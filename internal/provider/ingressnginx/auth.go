@@ -31,9 +31,6 @@ func globalAuth(s *Settings, value string) error {
 	return errors.New("the global login is unknown: set configMap in providers.kubernetesIngressNGINX")
 }
 
-// variableHost matches a template with a variable in the host of its URL.
-var variableHost = regexp.MustCompile(`^[^/]*//[^/?]*\{(host|header|cookie|query\.|var\.)`)
-
 func authURL(s *Settings, value string) error {
 	address, err := s.variables.Template(value)
 	if err != nil {
@@ -41,11 +38,11 @@ func authURL(s *Settings, value string) error {
 	}
 	t, _ := variable.Parse(address) // Template has checked it
 	u, err := url.Parse(t.Example())
-	switch {
-	case err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https":
+	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
 		return errors.New("it is not a URL such as https://login.example.com/verify")
-	case variableHost.MatchString(address) && slices.Contains(s.ingress.Hosts, ""):
-		return errors.New("a client could choose the authentication server: give every rule a host")
+	}
+	if address, err = s.pinAuthHost(address); err != nil {
+		return err
 	}
 	auth := &dynamic.ForwardAuth{
 		Address: address, Variables: true, Method: s.Value("auth-method"), Cookies: []string{"*"},
@@ -63,6 +60,29 @@ func authURL(s *Settings, value string) error {
 	s.protect(OrderAuth, dynamic.Middleware{ForwardAuth: auth})
 	s.Middlewares[len(s.Middlewares)-1].Exempt = s.auth.Exemptions()
 	return err
+}
+
+var (
+	// urlStart matches the template of a URL up to the end of its host, and captures the host.
+	urlStart = regexp.MustCompile(`^[^/]*//(.+?)(?:[/?]|\{originalURI\}|\{decodedPath\}|$)`)
+	// fixedVariables have values that the Ingress determines.
+	fixedVariables = regexp.MustCompile(`\{(host|var\.(namespace|ingress_name|service_name|service_port))\}`)
+)
+
+// pinAuthHost keeps a client from choosing the authentication server. It drops the port of $http_host.
+func (s *Settings) pinAuthHost(address string) (string, error) {
+	m := urlStart.FindStringSubmatchIndex(address)
+	if m == nil {
+		return "", errors.New("it has no host")
+	}
+	host := strings.ReplaceAll(address[m[2]:m[3]], "{hostPort}", "{host}")
+	switch {
+	case strings.Contains(fixedVariables.ReplaceAllString(host, ""), "{"):
+		return "", errors.New("a client could choose the authentication server: use only $host in the URL's host")
+	case strings.Contains(host, "{host}") && slices.Contains(s.ingress.Hosts, ""):
+		return "", errors.New("a client could choose the authentication server: give every rule a host")
+	}
+	return address[:m[2]] + host + address[m[3]:], nil
 }
 
 // signinURL returns the template for the login page, with a parameter for the way back.

@@ -42,7 +42,8 @@ var ConfigMapKeys = []Annotation{
 var (
 	keysByName = index(ConfigMapKeys)
 	// tuningKeys matches the keys for nginx's processes, buffers and connections.
-	tuningKeys = regexp.MustCompile(`worker|buffer|hash-(max|bucket)|keep-?alive|^(gzip|brotli|lua|http2|ssl-session)-|` +
+	tuningKeys = regexp.MustCompile(`worker|buffer|hash-(max|bucket)|keep-?alive|` +
+		`^(gzip|brotli|lua|http2|ssl-session)-|` +
 		`^(server-tokens|use-http2|reuse-port|proxy-send-timeout|compute-full-forwarded-for|global-auth-cache-.*|` +
 		`enable-underscores-in-headers|strict-validate-path-type|annotations-risk-level)$`)
 )

@@ -120,7 +120,8 @@ func (c *Controller) addDefaultHeaders() {
 		value += "; preload"
 	}
 	c.response = append(c.response, dynamic.ResponseRule{
-		When: dynamic.When(dynamic.Is("{scheme}", "https")), Headers: map[string]string{"Strict-Transport-Security": value},
+		When:    dynamic.When(dynamic.Is("{scheme}", "https")),
+		Headers: map[string]string{"Strict-Transport-Security": value},
 	})
 }
 
@@ -129,7 +130,8 @@ func (c *Controller) addCompression() {
 	compress.MinBytes, _ = strconv.Atoi(cmp.Or(c.Keys["gzip-min-length"], "256"))
 	for _, pair := range [][2]string{{"enable-brotli", "br"}, {"use-gzip", "gzip"}} {
 		if isTrue(c.Keys[pair[0]]) {
-			compress.Encodings, c.filters = append(compress.Encodings, pair[1]), []dynamic.Middleware{{Compress: compress}}
+			compress.Encodings = append(compress.Encodings, pair[1])
+			c.filters = []dynamic.Middleware{{Compress: compress}}
 		}
 	}
 }

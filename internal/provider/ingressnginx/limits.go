@@ -101,7 +101,8 @@ func bodySize(s *Settings, value string) error {
 	return nil
 }
 
-var ruleEngine = regexp.MustCompile(`(?im)^\s*SecRuleEngine\s+(\w+)\s*$|ctl:ruleEngine=On|^\s*Include\s.*modsecurity\.conf`)
+var ruleEngine = regexp.MustCompile(`(?im)^\s*SecRuleEngine\s+(\w+)\s*$|ctl:ruleEngine=On|` +
+	`^\s*Include\s.*modsecurity\.conf`)
 
 // modSecurity closes the Ingress unless the annotations show that ModSecurity blocks nothing.
 func modSecurity(s *Settings, value string) error {

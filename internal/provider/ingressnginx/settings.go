@@ -153,7 +153,8 @@ func (s *Settings) Value(name string) string { return s.values[name] }
 
 // Protects reports whether the annotations may refuse or redirect a request.
 func (s *Settings) Protects() bool {
-	return s.location.Restricts || s.ClientCert != nil || s.AppRoot != nil || snippet.IsURL(s.Value("rewrite-target")) ||
+	return s.location.Restricts || s.ClientCert != nil || s.AppRoot != nil ||
+		snippet.IsURL(s.Value("rewrite-target")) ||
 		slices.ContainsFunc(s.Middlewares, func(m Middleware) bool { return m.Protects })
 }
 

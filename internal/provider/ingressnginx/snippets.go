@@ -42,7 +42,8 @@ func snippetResult(compiled *snippet.Snippet) error {
 	if len(compiled.Lost) == 0 {
 		return nil
 	}
-	return Result{Unsupported, strings.Join(compiled.Lost[:min(len(compiled.Lost), maxReported)], "; "), compiled.Closed()}
+	text := strings.Join(compiled.Lost[:min(len(compiled.Lost), maxReported)], "; ")
+	return Result{Unsupported, text, compiled.Closed()}
 }
 
 func (s *Settings) checkSnippet(value string, compiled *snippet.Snippet) error {

@@ -62,7 +62,8 @@ var Annotations = []Annotation{
 	option("custom-http-errors", errorCodes, "Without a default backend, the body is the status text."),
 	option("default-backend", nil, ""),
 
-	guard("auth-url", authURL, "A variable in the URL's host requires a host in every rule."),
+	guard("auth-url", authURL,
+		"In the URL's host, the only request variables are `$host` and `$http_host`, which loses its port."),
 	guard("auth-signin", requires("auth-url"), ""),
 	option("auth-method auth-signin-redirect-param auth-request-redirect auth-response-headers "+
 		"auth-proxy-set-headers", nil, ""),
@@ -73,7 +74,8 @@ var Annotations = []Annotation{
 	option("auth-secret-type auth-realm", nil, ""),
 	guard("auth-tls-secret", clientCert, "An invalid certificate fails the handshake. If a certificate is required, "+
 		"HTTP requests that are not redirected get 400."),
-	guard("auth-tls-verify-client", verifyClient, "With `optional_no_ca`, the pod gets only the certificate, not its names."),
+	guard("auth-tls-verify-client", verifyClient,
+		"With `optional_no_ca`, the pod gets only the certificate, not its names."),
 	option("auth-tls-verify-depth auth-tls-error-page auth-tls-pass-certificate-to-upstream",
 		nil, ""),
 	guard("auth-tls-match-cn", requires("auth-tls-secret"), ""),
@@ -106,7 +108,8 @@ var Annotations = []Annotation{
 	option("canary", flag((*Settings).setCanary), "The main Ingress must be in the same namespace."),
 	option("canary-weight canary-weight-total canary-by-header canary-by-header-value canary-by-header-pattern "+
 		"canary-by-cookie affinity-canary-behavior", nil, ""),
-	option("mirror-target", mirror, "The target must end with `$request_uri`, and ExternalName Services must be allowed."),
+	option("mirror-target", mirror,
+		"The target must end with `$request_uri`, and ExternalName Services must be allowed."),
 	option("mirror-request-body", nil, ""),
 	option("enable-access-log", flag(func(s *Settings, on bool) { s.NoAccessLog = !on }), ""),
 

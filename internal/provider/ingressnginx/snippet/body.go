@@ -32,7 +32,8 @@ func addBodyOption(s *Snippet, b *block, d directive) error {
 	case "sub_filter_types":
 		o.substitutedTypes = d.args
 	case "gzip", "brotli":
-		if name := strings.Replace(d.name, "brotli", "br", 1); d.args[0] == "on" && !slices.Contains(o.encodings, name) {
+		name := strings.Replace(d.name, "brotli", "br", 1)
+		if d.args[0] == "on" && !slices.Contains(o.encodings, name) {
 			o.encodings = append(o.encodings, name)
 		}
 	default:

@@ -153,7 +153,8 @@ func (s *Snippet) report(b *block, name string, err error) {
 func (s *Snippet) translate(b *block, d directive) error {
 	h, known := handlers[d.name]
 	switch {
-	case s.context == Auth && (d.name == "if" || d.name == "set") && slices.ContainsFunc(d.args, ofSubrequest.MatchString):
+	case s.context == Auth && (d.name == "if" || d.name == "set") &&
+		slices.ContainsFunc(d.args, ofSubrequest.MatchString):
 		return errArguments
 	case s.context == Auth && d.name == "proxy_pass_request_body" && slices.Equal(d.args, []string{"off"}):
 		return nil
@@ -232,13 +233,15 @@ var handlers = map[string]handler{
 
 // Directives returns the sorted names of the directives that have a translation.
 func Directives() []string {
-	return slices.Sorted(slices.Values(slices.AppendSeq([]string{"if", "location", "default_type"}, maps.Keys(handlers))))
+	all := slices.AppendSeq([]string{"if", "location", "default_type"}, maps.Keys(handlers))
+	return slices.Sorted(slices.Values(all))
 }
 
 var (
 	// tuning matches the directives for buffers, connections, logs and tracing, which weir configures elsewhere.
-	tuning = regexp.MustCompile(`^(default_type|etag|server_tokens|chunked_transfer_encoding|sendfile\w*|aio|resolver|` +
-		`(gzip|brotli|sub_filter|charset|lingering|http2|open_file)_\w+|(keepalive|opentelemetry|opentracing|otel)\w*|` +
+	tuning = regexp.MustCompile(`^(default_type|etag|server_tokens|chunked_transfer_encoding|sendfile\w*|` +
+		`aio|resolver|(gzip|brotli|sub_filter|charset|lingering|http2|open_file)_\w+|` +
+		`(keepalive|opentelemetry|opentracing|otel)\w*|` +
 		`access_log|error_log|log_(not_found|subrequest)|rewrite_log|tcp_no(delay|push)|\w+_timeout|http2|` +
 		`\w+_buffers?(_size)?|\w+_hash_(max|bucket)_size|underscores_in_headers|ignore_invalid_headers|autoindex|` +
 		`reset_timedout_connection|(absolute|port_in|server_name_in)_redirect|if_modified_since|` +
@@ -252,8 +255,8 @@ var (
 	switches = regexp.MustCompile(`^(proxy_(cache|store|ssl_verify)|modsecurity|ssi|gunzip|mirror)$`)
 
 	// cosmetic matches directives that have no translation, and restrict nothing.
-	cosmetic = regexp.MustCompile(`^(add_trailer|error_page|recursive_error_pages|proxy_cache|limit_rate\w*|mirror\w*|` +
-		`ssl_protocols|merge_slashes|gunzip|ssi|index|types|log_by_lua\w*|add_(before|after)_body)$`)
+	cosmetic = regexp.MustCompile(`^(add_trailer|error_page|recursive_error_pages|proxy_cache|limit_rate\w*|` +
+		`mirror\w*|ssl_protocols|merge_slashes|gunzip|ssi|index|types|log_by_lua\w*|add_(before|after)_body)$`)
 )
 
 // annotation returns the handler for a directive that an annotation can express.

@@ -59,7 +59,8 @@ func (s *Snippet) addIf(parent *block, d directive) error {
 	if !s.isServer(parent) {
 		enter.Set[inBlock], parent.ifs = b.id, append(parent.ifs, b)
 	}
-	parent.rewrites = append(append(parent.rewrites, enter), under(dynamic.When(is(inIf, b.id)), b.rewritePhase()...)...)
+	parent.rewrites = append(append(parent.rewrites, enter),
+		under(dynamic.When(is(inIf, b.id)), b.rewritePhase()...)...)
 	return nil
 }
 
@@ -137,7 +138,8 @@ func operatorPattern(operator, text string) (Pattern, error) {
 
 // IsURL reports whether nginx takes the target of a rewrite for a redirect.
 func IsURL(text string) bool {
-	return strings.HasPrefix(text, "http://") || strings.HasPrefix(text, "https://") || strings.HasPrefix(text, "$scheme")
+	return strings.HasPrefix(text, "http://") || strings.HasPrefix(text, "https://") ||
+		strings.HasPrefix(text, "$scheme")
 }
 
 func addReturn(s *Snippet, b *block, d directive) (err error) {

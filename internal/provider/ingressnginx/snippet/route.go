@@ -9,7 +9,7 @@ import (
 // Route is a path of an Ingress with the snippets that apply to it.
 type Route struct {
 	Server, Location *Snippet
-	Prefix           string                // the literal start of the path; a server location with a shorter prefix loses to it
+	Prefix           string                // the literal start of the path; it overrides shorter server locations
 	Exact            bool                  // only an exact server location overrides the path
 	Rewrite          []dynamic.RequestRule // runs after the snippet's own rewrites
 	HasAllowList     bool                  // an annotation replaces the server's allow and deny directives
