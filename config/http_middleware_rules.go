@@ -17,7 +17,7 @@ type Rules struct {
 
 // RequestRule edits a request, or responds to it. In a loaded Config, Status is set if it responds.
 type RequestRule struct {
-	When        []RuleCondition   `yaml:"when" lone:"true" provider:"yes" doc:"Conditions, all of which must hold. Default: the rule always applies."`
+	When        []RuleCondition   `yaml:"when" provider:"yes" doc:"Conditions, all of which must hold. Default: the rule always applies."`
 	Set         map[string]string `yaml:"set" secret:"all" provider:"yes" doc:"Custom variables to set, in alphabetical order. Later rules and middlewares read them as {var.NAME}."`
 	Headers     map[string]string `yaml:"headers" secret:"all" provider:"yes" doc:"Request headers to set. An empty value removes the header."`
 	Rewrite     string            `yaml:"rewrite" secret:"url" provider:"yes" doc:"New request path. If it contains a question mark, it also replaces the query."`
@@ -31,11 +31,11 @@ type RequestRule struct {
 
 // ResponseRule edits a response.
 type ResponseRule struct {
-	When             []RuleCondition   `yaml:"when" lone:"true" provider:"yes" doc:"Conditions, all of which must hold. Default: the rule always applies."`
-	Location         []Replacement     `yaml:"location" lone:"true" provider:"yes" doc:"Replaces a prefix of the URL in Location and Refresh. The first match applies."`
-	CookieDomain     []Replacement     `yaml:"cookieDomain" lone:"true" provider:"yes" doc:"Replaces the Domain attribute of cookies. The first match applies."`
-	CookiePath       []Replacement     `yaml:"cookiePath" lone:"true" provider:"yes" doc:"Replaces a prefix of the Path attribute of cookies. The first match applies."`
-	CookieAttributes []Replacement     `yaml:"cookieAttributes" lone:"true" provider:"yes" doc:"Appends attributes, such as Secure, to the cookies with a matching name. The first match applies."`
+	When             []RuleCondition   `yaml:"when" provider:"yes" doc:"Conditions, all of which must hold. Default: the rule always applies."`
+	Location         []Replacement     `yaml:"location" provider:"yes" doc:"Replaces a prefix of the URL in Location and Refresh. The first match applies."`
+	CookieDomain     []Replacement     `yaml:"cookieDomain" provider:"yes" doc:"Replaces the Domain attribute of cookies. The first match applies."`
+	CookiePath       []Replacement     `yaml:"cookiePath" provider:"yes" doc:"Replaces a prefix of the Path attribute of cookies. The first match applies."`
+	CookieAttributes []Replacement     `yaml:"cookieAttributes" provider:"yes" doc:"Appends attributes, such as Secure, to the cookies with a matching name. The first match applies."`
 	Headers          map[string]string `yaml:"headers" secret:"all" provider:"yes" doc:"Response headers to set. An empty value removes the header."`
 	AddHeaders       map[string]string `yaml:"addHeaders" secret:"all" provider:"yes" doc:"Response headers to add. Existing headers of the same name are kept."`
 }

@@ -466,6 +466,8 @@ var wrongMiddlewares = map[string][2]string{
 	"retry":             {`{attempts: 1, status: [100]}`, "status[0]"},
 	"stripPrefix":       {`{prefixes: [ "/a?" ]}`, "prefixes[0]"},
 	"stripPrefixRegex":  {`{regex: ["("]}`, "regex[0]"},
+	"anyOf":             {`{middlewares: [nowhere]}`, "middlewares[0]"},
+	"rules":             {`{request: [{when: [{value: "{clientIP}", sourceRange: []}], last: true}]}`, "request[0].when[0].sourceRange"},
 	"timeout":           {`{total: 0s}`, "total"},
 }
 

@@ -86,7 +86,8 @@ func (p *KubernetesIngressNGINXProvider) check(c *checker, at string) {
 		}
 	}
 	for _, e := range [][2]string{{"httpEntryPoint", p.HTTPEntryPoint}, {"httpsEntryPoint", p.HTTPSEntryPoint}} {
-		if e[1] != "" && !slices.ContainsFunc(p.EntryPoints, func(own IngressEntryPoint) bool { return own.Name == e[1] }) {
+		named := func(own IngressEntryPoint) bool { return own.Name == e[1] }
+		if e[1] != "" && !slices.ContainsFunc(p.EntryPoints, named) {
 			c.failf(at+"."+e[0], "entryPoints has no TCP entrypoint %q", abbreviated(e[1]))
 		}
 	}

@@ -165,6 +165,9 @@ func TestEveryMiddlewareIsMade(t *testing.T) {
 		`{ rewriteBody: { rewrites: [ { regex: a } ] } }`:                                           200,
 		`{ rewriteHeaders: { response: [ { header: Location, regex: a } ] } }`:                      200,
 		`{ requestID: {} }`: 200,
+
+		`{ rules: { request: [ { status: 410 } ] } }`:                                                                    410,
+		"{ anyOf: { middlewares: [ a, b ] } }\n    a: { rules: { request: [ { status: 410 } ] } }\n    b: { rules: {} }": 200,
 	} {
 		r.mustReload(withMiddleware(text, a.addr))
 		if follow(r.topology, "http", "middlewares", "m", "Name").String() != "m" {

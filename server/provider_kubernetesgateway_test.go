@@ -155,7 +155,7 @@ spec: { ingressClassName: nginx, rules: [ { http: { paths: [ { path: PATH, pathT
 	api.Apply(gatewayManifests(port, a.addr) + httpRouteManifest("  - { matches: [ { path: { value: /route } } ], backendRefs: [ { name: web, port: 80 } ] }\n"+
 		"  - { matches: [ { path: { value: /route/admin } } ], filters: [ { type: ExtensionRef, extensionRef: { group: weir, kind: Middleware, name: none } } ], backendRefs: [ { name: web, port: 80 } ] }\n") +
 		strings.NewReplacer("NAME", "open", "ANNOTATION", "", "PATH", "/").Replace(ingress) +
-		strings.NewReplacer("NAME", "closed", "ANNOTATION", "nginx.ingress.kubernetes.io/auth-url: no-scheme/verify", "PATH", "/admin").Replace(ingress))
+		strings.NewReplacer("NAME", "closed", "ANNOTATION", "nginx.ingress.kubernetes.io/auth-url: 'http://127.0.0.1/', nginx.ingress.kubernetes.io/auth-method: a b", "PATH", "/admin").Replace(ingress))
 	r := start(t, fmt.Sprintf("entryPoints: { web: { address: %q } }\nproviders: { kubernetesGateway: { endpoint: %q }, kubernetesIngress: { endpoint: %q, ingressClass: nginx } }\n", address, api.URL, api.URL))
 	if got := r.get("/route") + " " + r.get("/route/admin") + " " + r.get("/") + " " + r.get("/admin"); got != "a 503 a 503" {
 		t.Errorf("requests get %q", got)

@@ -42,8 +42,8 @@ items:
 	if code, out = run(closed); code != exitFailure || !strings.Contains(out, "so all requests are refused") || !strings.Contains(out, "konghq.com/plugins of Service web") {
 		t.Errorf("exit code %d:\n%s", code, out)
 	}
-	rejected := strings.Replace(manifest, `SNIPPET: "x"`, `auth-url: "http://login/#a"`, 1)
-	if code, out = run(rejected); code != exitFailure || !strings.Contains(out, "forwardAuth.address") {
+	rejected := strings.Replace(manifest, `SNIPPET: "x"`, `auth-url: "http://login/", nginx.ingress.kubernetes.io/auth-method: a b`, 1)
+	if code, out = run(rejected); code != exitFailure || !strings.Contains(out, "forwardAuth.method") {
 		t.Errorf("exit code %d:\n%s", code, out)
 	}
 	const settings = "- { kind: ConfigMap, metadata: { name: nginx, namespace: edge }, data: { use-proxy-protocol: 'true' } }\n"

@@ -82,7 +82,11 @@ func TestTimeouts(t *testing.T) {
 			}
 			o := weirtest.Serve(t, tt.serve)
 			b := NewTestServer(t, Setup{Backends: []netip.AddrPort{o.AddrPort()}, Front: tt.front, Transport: tt.transport, Pool: Passive})
-			b.OnLoop(func() { b.Lb.IdleTimeout = tt.idle })
+			if tt.idle > 0 {
+				own := *b.Lb
+				own.IdleTimeout = tt.idle
+				b.Svc.Set(&own)
+			}
 			c := b.Dial()
 			began := time.Now()
 			Send(t, c, tt.request)

@@ -36,11 +36,11 @@ http:
     edit:
       rules:
         request:
-          - {when: {value: "{path}", regex: "^/img(.*)"}, rewrite: "/static/{1}"}
-          - {when: {value: "{query.to}"}, redirect: "https://{query.to}.test{path}"}
-          - {when: {value: "{path}", prefix: /sneak}, rewrite: /office, reroute: true}
+          - {when: [{value: "{path}", regex: "^/img(.*)"}], rewrite: "/static/{1}"}
+          - {when: [{value: "{query.to}"}], redirect: "https://{query.to}.test{path}"}
+          - {when: [{value: "{path}", prefix: /sneak}], rewrite: /office, reroute: true}
         response:
-          - {location: {from: "http://inner", to: "{scheme}://{host}"}}
+          - {location: [{from: "http://inner", to: "{scheme}://{host}"}]}
   services:
     main: {loadBalancer: {servers: [{url: "http://%MAIN"}]}}
     hash:

@@ -87,5 +87,6 @@ func usesPath(r config.RequestRule) bool {
 	for _, w := range r.When {
 		texts = append(append(texts, w.Value), w.Equals...)
 	}
-	return r.Rewrite != "" || r.Reroute || slices.ContainsFunc(texts, func(s string) bool { return c.parse(s).UsesPath() })
+	return r.Rewrite != "" || r.Reroute ||
+		slices.ContainsFunc(texts, func(s string) bool { return c.parse(s).UsesPath() })
 }

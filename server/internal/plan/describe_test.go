@@ -142,7 +142,7 @@ func describeHTTP(say func(string, ...any), w HTTPSection) {
 		say("http router %s priority %d: %s to %q", name, r.Priority, r.Text, r.Service)
 	}
 	for _, name := range control.SortedKeys(w.Middlewares) {
-		for field, options := range reflect.ValueOf(w.Middlewares[name].config).Fields() {
+		for field, options := range reflect.ValueOf(w.Middlewares[name].Config).Fields() {
 			if !options.IsNil() {
 				say("http middleware %s %s %+v", name, field.Tag.Get("yaml"), reflect.Indirect(options))
 			}

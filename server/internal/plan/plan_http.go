@@ -2,10 +2,12 @@ package plan
 
 import (
 	"net/netip"
+	"time"
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/rule"
+	"github.com/weirlb/weir/internal/variable"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/upstream"
@@ -70,6 +72,8 @@ type Balancer struct {
 	Transport   Transport
 	RewriteHost bool
 	CountErrors bool
+	HashBy      variable.Template
+	IdleTimeout time.Duration
 	Sticky      *Sticky
 }
 
