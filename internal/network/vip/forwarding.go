@@ -124,7 +124,7 @@ func recordSenders(ip netip.Addr, at net.Interface) error {
 		c.AddRule(&nftables.Rule{Table: t, Chain: ingressChain(c, t, at), Exprs: append(headerOf(ip).isTCPTo(ip),
 			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseLLHeader, Offset: 6, Len: 6},
 			&expr.Dynset{SrcRegKey: reg0, SetName: senders.Name, SetID: senders.ID},
-			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2},
+			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseTransportHeader, Offset: 0, Len: 2},
 			&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{0, 0}}, // a copy from forwardToPrevious
 			&expr.Verdict{Kind: expr.VerdictDrop})})
 		return nil
@@ -217,9 +217,9 @@ func forwardToPrevious(ip netip.Addr, at net.Interface, previous macAddr, open [
 			[]expr.Any{
 				&expr.Dynset{SrcRegKey: reg0, SetName: sent.Name, SetID: sent.ID}, // reg0 still holds previous
 			}, send,
-			// The rule of recordSenders does not see offloaded connections, so it gets a few copies for port 0.
+			// The rule of recordSenders does not see offloaded connections, so it gets a few copies from port 0.
 			[]expr.Any{&expr.Limit{Type: expr.LimitTypePkts, Rate: 10, Unit: expr.LimitTimeSecond}},
-			write(expr.PayloadBaseTransportHeader, 2, []byte{0, 0}), send)
+			write(expr.PayloadBaseTransportHeader, 0, []byte{0, 0}), send)
 		rule([]expr.Any{
 			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseLLHeader, Len: 6},
 			&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: previous[:]}, // the packet was forwarded
