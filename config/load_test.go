@@ -204,7 +204,8 @@ func TestSettingsList(t *testing.T) {
 		"admin.address WEIR_ADMIN_ADDRESS", "admin.login WEIR_ADMIN_LOGIN", "admin.publicProbes WEIR_ADMIN_PUBLICPROBES",
 		"admin.publicMetrics WEIR_ADMIN_PUBLICMETRICS", "admin.auditLog WEIR_ADMIN_AUDITLOG",
 		"engine.loops WEIR_ENGINE_LOOPS", "engine.maxConnections WEIR_ENGINE_MAXCONNECTIONS",
-		"engine.maxMemoryBytes WEIR_ENGINE_MAXMEMORYBYTES", "engine.upgradeDrainTimeout WEIR_ENGINE_UPGRADEDRAINTIMEOUT",
+		"engine.maxMemoryBytes WEIR_ENGINE_MAXMEMORYBYTES", "engine.upgradeConnections WEIR_ENGINE_UPGRADECONNECTIONS",
+		"engine.upgradeDrainTimeout WEIR_ENGINE_UPGRADEDRAINTIMEOUT",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
