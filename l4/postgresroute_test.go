@@ -101,8 +101,8 @@ func TestStartupMessageCannotBeAvoided(t *testing.T) {
 			startupOf("reports", strings.Repeat("x", 9970)), "text",
 		} {
 			conn := s.connect(t, mode)
-			send(t, conn, message)
-			_ = conn.(interface{ CloseWrite() error }).CloseWrite() // weir may have reset the connection
+			_, _ = io.WriteString(conn, message) // weir may reset the connection after the first bytes
+			_ = conn.(interface{ CloseWrite() error }).CloseWrite()
 			expectGone(t, conn)
 			s.reached.want(t)
 		}

@@ -136,6 +136,9 @@ var termination = map[phase]string{
 func TestStoppedInEveryPhase(t *testing.T) {
 	t.Parallel()
 	for p := readingProxy; p <= handedOver; p++ {
+		if p == moving { // it postpones a stop; see TestStoppedWhileMoving
+			continue
+		}
 		t.Run(map[phase]string{
 			readingProxy: "PROXY header", sniffing: "first bytes", handshaking: "TLS handshake", queueing: "queue",
 			connecting: "connecting", awaitingSSLReply: "SSLRequest", relaying: "relay", handedOver: "handler",
@@ -177,6 +180,27 @@ func TestStoppedInEveryPhase(t *testing.T) {
 			}
 		})
 	}
+}
+
+// TestStoppedWhileMoving checks that a stop takes effect once the other process has declined the connection.
+func TestStoppedWhileMoving(t *testing.T) {
+	s := stages[relaying](t)
+	sender := NewConnSender(s.Server)
+	for _, stop := range []bool{false, true} {
+		send(t, s.conn, "ping")
+		expect(t, s.conn, "ping")
+		if !sender.Find(true) {
+			t.Fatal("no connection can move")
+		}
+		for range sender.Batches() {
+			if stop {
+				s.CloseEntrypoint(s.entry, accesslog.Drain)
+			}
+			s.awaitPhase(moving, 1)
+		}
+	}
+	expectGone(t, s.conn)
+	s.wantReason(accesslog.Drain)
 }
 
 // TestBackendClosedWhileConnecting: if the backend is closed while a connection is still connecting, another one is
