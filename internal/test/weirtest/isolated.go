@@ -19,7 +19,11 @@ func Isolated(t *testing.T) bool {
 		return true
 	}
 	t.Parallel()
-	cmd := exec.CommandContext(t.Context(), Tool(t, "unshare"), "--net", os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v", "-test.timeout=10m")
+	timeout := "-test.timeout=10m"
+	if Soak() {
+		timeout = "-test.timeout=1h"
+	}
+	cmd := exec.CommandContext(t.Context(), Tool(t, "unshare"), "--net", os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v", timeout)
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {
 		prefixes := []string{"AWS_", "AZURE_", "GCE_", "GOOGLE_", "HTTP_PROXY=", "HTTPS_PROXY=", "NO_PROXY="}
 		return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(strings.ToUpper(v), prefix) })
