@@ -112,7 +112,7 @@ func (s *settings) nginxResult(name, value string) (effect Effect, text string, 
 	if r, known := s.Results[name]; known {
 		return r.Effect, r.Text, r.Closes
 	}
-	if restricts(nginx+name, value) {
+	if restricts(nginx+name, value) && !inventedNames.MatchString(name) {
 		return Unsupported, "weir does not know this annotation: check its spelling", true
 	}
 	return Unneeded, "ingress-nginx has no such annotation", false

@@ -117,6 +117,8 @@ func TestIngressWithoutItsGuard(t *testing.T) {
 		nginx + "configuration-snippet: 'rewrite_by_lua_block { check() }'":                   true,
 		nginx + "server-snippet: 'if ($host = b) { return 301 https://a$request_uri; }'":      false,
 		nginx + "server-snippet: 'location /admin { deny all; '":                              true,
+		nginx + "rate-limit-status-code: '429'":                                               false,
+		nginx + "proxy-set-headers: shop/headers":                                             false,
 		nginx + "server-snippet: 'ssl_verify_client on;'":                                     true,
 		nginx + "configuration-snippet: 'access_by_lua_block { check() }'":                    true,
 		nginx + "configuration-snippet: 'more_set_headers \"X-A: b\";'":                       false,

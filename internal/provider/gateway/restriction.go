@@ -38,6 +38,9 @@ var harmlessNames = regexp.MustCompile(`^(auth-(method|realm|cache-.*|keepalive.
 	`auth-tls-(error-page|verify-depth|pass-certificate-to-upstream)|` +
 	`limit-(whitelist|allowlist|rate|rate-after)|modsecurity-transaction-id|stream-snippet|path-type)$`)
 
+// inventedNames matches names that are common with the prefix of ingress-nginx, although it has always ignored them.
+var inventedNames = regexp.MustCompile(`^(rate-?limit(-.*)?|proxy-set-headers?)$`)
+
 // looksRestricting reports whether an annotation's name, without its prefix, suggests that it restricts access.
 func looksRestricting(name string) bool {
 	name = strings.ToLower(name)
