@@ -33,6 +33,7 @@ const (
 
 const (
 	replyTimeout    = 2 * time.Second  // bounds the pause of a connection if the active process hangs
+	minTransferRate = 128 << 10        // bytes per second; buffered data extends replyTimeout at this rate
 	roundInterval   = time.Second      // for connections that were still being set up in the previous round
 	declineInterval = 10 * time.Second // until a declined connection is offered again
 )
@@ -82,7 +83,7 @@ func (m connMover) round() error {
 	}
 	defer link.Close()
 	accepting := false
-	if err := awaitReply(link, messageAccepting, &accepting); err != nil {
+	if err := awaitReply(link, messageAccepting, &accepting, replyTimeout); err != nil {
 		return fmt.Errorf("the new process is stopping, hung, or an earlier release: %w", err)
 	}
 	if !accepting {
@@ -93,7 +94,7 @@ func (m connMover) round() error {
 	for b := range m.sender.Batches() {
 		began := time.Now()
 		if err := sendBatch(link, b); err != nil {
-			return err
+			return fmt.Errorf("the new process is stopping, or did not reply in time: %w", err)
 		}
 		longest = max(longest, time.Since(began))
 		for _, taken := range b.Taken {
@@ -125,19 +126,21 @@ func (m connMover) openLink() (*handover.Link, error) {
 
 func sendBatch(link *handover.Link, b *l4.ConnBatch) error {
 	var files []int
+	timeout := replyTimeout
 	for i := range b.Conns {
 		files = append(files, b.Conns[i].Relay.A.FD, b.Conns[i].Relay.B.FD)
+		timeout += time.Duration(b.Conns[i].Relay.Pending()) * time.Second / minTransferRate
 	}
-	defer time.AfterFunc(replyTimeout, link.Shutdown).Stop() // a large batch does not fit the link's buffer
+	defer time.AfterFunc(timeout, link.Shutdown).Stop() // a large batch does not fit the link's buffer
 	if err := link.Send(messageBatch, b.Conns, files...); err != nil {
 		return err
 	}
-	return awaitReply(link, messageTaken, &b.Taken)
+	return awaitReply(link, messageTaken, &b.Taken, timeout)
 }
 
 // awaitReply receives a short message. After a timeout, the other process cannot send the message.
-func awaitReply(link *handover.Link, kind string, into any) error {
-	defer time.AfterFunc(replyTimeout, link.Shutdown).Stop()
+func awaitReply(link *handover.Link, kind string, into any, timeout time.Duration) error {
+	defer time.AfterFunc(timeout, link.Shutdown).Stop()
 	m, err := link.Receive(time.Time{})
 	if err != nil {
 		return err
