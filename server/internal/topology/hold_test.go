@@ -57,7 +57,7 @@ func TestOnDemandCommand(t *testing.T) {
 		t.Errorf("the argument went through a shell: %v", err)
 	}
 	p.Command = []string{"sh", "-c", "echo no $WEIR_SERVICE today >&2; exit 3"}
-	if err := executeStart(t.Context(), p, "shop"); err == nil || !strings.Contains(err.Error(), "exit status 3: no shop today") {
+	if err := executeStart(t.Context(), p, "shop"); err == nil || !strings.Contains(err.Error(), `exit status 3: "no shop today"`) {
 		t.Errorf("error %v", err)
 	}
 	p.Command = []string{"sh", "-c", "sleep 5 &"} // a server that keeps the output open
