@@ -69,8 +69,11 @@ func (s *balancerCluster) chaos(n int, lasts time.Duration) {
 	stop := make(chan struct{})
 	go s.trackReachability(stop)
 	defer close(stop)
-	for end := time.Now().Add(lasts); time.Now().Before(end); {
-		time.Sleep(s.randomDuration(6 * time.Second))
+	// Crashed balancers test nothing, so the faults continue until the balancers have run long enough in total.
+	for end, missing := time.Now().Add(lasts), time.Duration(n)*lasts*8/10; time.Now().Before(end) || missing > 0; {
+		pause := s.randomDuration(6 * time.Second)
+		time.Sleep(pause)
+		missing -= time.Duration(len(s.running())) * pause
 		s.injectFault(n)
 		s.checkFailuresDetected()
 	}
