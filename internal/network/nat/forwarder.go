@@ -72,6 +72,7 @@ type Forwarder struct {
 
 	// Owned by the goroutine of Run.
 	marks          *marks
+	backup         backupTable
 	loaded         []Service            // nil until this process has loaded the table
 	expiring       map[server]time.Time // when the flows to each removed server end
 	drains         map[server]drain
@@ -106,7 +107,7 @@ type Forwarder struct {
 // New returns a Forwarder for the named table.
 func New(table string, log *slog.Logger) *Forwarder {
 	f := &Forwarder{
-		pins: newPins(), pinTable: pinTable{prefix: table + "_flows"},
+		pins: newPins(), pinTable: pinTable{prefix: table + "_flows"}, backup: backupTable{prefix: table + "_backup"},
 		table: table, log: log, wake: make(chan struct{}, 1), removed: make(chan struct{}), done: make(chan struct{}),
 		flows: newFlowTable(), flush: func() {}, stopReader: func() {},
 		newAddrs: make(map[netip.Addr]time.Time), marks: newMarks(table), expiring: make(map[server]time.Time),
@@ -215,6 +216,7 @@ func (f *Forwarder) Run(ctx context.Context) {
 	defer close(f.done)
 	defer f.finishReader()
 	defer f.pinTable.close()
+	defer f.backup.close()
 	f.pins.receive(f.pinTable.inherit(), time.Now())
 	f.firewall.running = true
 	ctx, cancel := context.WithCancel(ctx)
@@ -263,6 +265,7 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 	if suspended {
 		f.flows.handOver()
 		f.runCallbacks()
+		f.backup.close()
 		if f.suspendedAt = cmp.Or(f.suspendedAt, now); now.Sub(f.suspendedAt) >= pinHandoverTime {
 			f.pins.setServices(nil, f.marks, now)
 		}
@@ -316,6 +319,10 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 	f.mu.Lock()
 	f.unpinned = f.changed || f.needsDump
 	f.mu.Unlock()
+	if err := f.backup.load(f.loaded, f.marks); err != nil {
+		f.log.Warn("cannot load the backup nftables rules; weir will relay new connections during a ruleset reload",
+			"error", err)
+	}
 	if counting {
 		wait = min(wait, time.Second)
 		f.connections.Store(int64(countEstablished(f.marks.servers)))

@@ -11,6 +11,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -69,6 +70,7 @@ func (a tierAddrs) service(h Hash) Service {
 func (s *tier) load(services ...Service) *Forwarder {
 	f := New("weir_test", slog.New(slog.NewTextHandler(s.t.Output(), nil)))
 	s.t.Cleanup(f.pinTable.close)
+	s.t.Cleanup(f.backup.close)
 	f.Set(services)
 	s.balancer.Do(func() { f.step(time.Now()) })
 	return f
@@ -249,6 +251,29 @@ func TestFlushRuleset(t *testing.T) {
 	s.sh(s.balancer, "nft flush ruleset")
 	passes(t, ends[0], ends[1])
 	passes(t, ends[1], ends[0])
+}
+
+// No process listens here, so a connection succeeds only if the kernel forwards it.
+func TestNewConnectionsAfterFlushRuleset(t *testing.T) {
+	t.Parallel()
+	s := newTier(t)
+	for _, a := range tierFamilies {
+		service := a.service(SourcePort)
+		s.load(service)
+		s.sh(s.balancer, "nft flush ruleset")
+		ends := s.connections(a, 1)[0]
+		passes(t, ends[1], ends[0])
+
+		// The first forwarder still has its backup table, like a hung process. The main table must take precedence.
+		service.Targets = nil
+		s.load(service)
+		s.sh(s.server, "nft 'table inet t { chain c { type filter hook input priority 0; tcp flags == syn counter; }; }'")
+		_, err := s.client.Dial(t.Context(), "tcp", a.virtual.String())
+		seen := s.sh(s.server, "nft list ruleset; nft flush ruleset")
+		if !errors.Is(err, unix.ECONNREFUSED) || !strings.Contains(seen, "packets 0 ") {
+			t.Errorf("a connection to a service without targets: %v; the server has counted:\n%s", err, seen)
+		}
+	}
 }
 
 // A hold that begins after the owner has died leaves the next node without targets and without pins.

@@ -135,8 +135,22 @@ func replaceTable(name string, services []Service, m *marks, from sources) error
 	return conn.Flush()
 }
 
-// fill adds a chain for each service, and the verdict maps that dispatch to these chains.
+// fill adds the rules of the main table.
 func (b *batch) fill(services []Service) error {
+	if err := b.addServices(services, beforeDNAT); err != nil {
+		return err
+	}
+	b.enableAccounting()
+	postrouting := b.natChain("leaving", nftables.ChainHookPostrouting, beforeSNAT)
+	if err := errors.Join(b.restoreMarks(postrouting, services), b.masquerade(postrouting, services)); err != nil {
+		return err
+	}
+	return errors.Join(b.masqueradeHairpin(postrouting, services),
+		b.addFailoverRules(postrouting, withResumable(services)), b.saveInactiveMarks(services), b.dropInvalid(services))
+}
+
+// addServices adds a chain for each service, and the verdict maps that dispatch to these chains.
+func (b *batch) addServices(services []Service, priority nftables.ChainPriority) error {
 	entries := make(map[string][]nftables.SetElement) // by map name
 	ranges := make(map[string][][]expr.Any)           // rules for long port ranges, by map name
 	for _, s := range services {
@@ -149,7 +163,9 @@ func (b *batch) fill(services []Service) error {
 				return err
 			}
 		}
-		if len(s.Targets) == 0 {
+		if needsBackup(s) {
+			b.overrideBackup(chain)
+		} else if len(s.Targets) == 0 {
 			continue
 		}
 		toChain := &expr.Verdict{Kind: expr.VerdictGoto, Chain: chain.Name}
@@ -168,7 +184,7 @@ func (b *batch) fill(services []Service) error {
 			}
 		}
 	}
-	prerouting := b.natChain("arriving", nftables.ChainHookPrerouting, beforeDNAT)
+	prerouting := b.natChain("arriving", nftables.ChainHookPrerouting, priority)
 	b.skipLinkLocal(prerouting)
 	for _, f := range families {
 		load := append(f.match(), f.loadDest())
@@ -185,13 +201,7 @@ func (b *batch) fill(services []Service) error {
 		}
 		b.dispatchRanges(prerouting, local, ranges[name])
 	}
-	b.enableAccounting()
-	postrouting := b.natChain("leaving", nftables.ChainHookPostrouting, beforeSNAT)
-	if err := errors.Join(b.restoreMarks(postrouting, services), b.masquerade(postrouting, services)); err != nil {
-		return err
-	}
-	return errors.Join(b.masqueradeHairpin(postrouting, services),
-		b.addFailoverRules(postrouting, withResumable(services)), b.saveInactiveMarks(services), b.dropInvalid(services))
+	return nil
 }
 
 // enableAccounting adds an unreachable rule. The kernel tracks flows and counts bytes while any rule refers to them.

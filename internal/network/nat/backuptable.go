@@ -1,0 +1,63 @@
+package nat
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/google/nftables"
+	"github.com/google/nftables/expr"
+)
+
+// backupTable is a process-owned table that forwards new connections while the main table is missing, as after "nft
+// flush ruleset". The process would otherwise relay these connections, and they would end at the next failover.
+type backupTable struct {
+	prefix string
+	table  *processTable // nil if not open
+	loaded []Service
+}
+
+func needsBackup(s Service) bool { return s.canFailOver() && s.Network == "tcp" }
+
+// load replaces the rules if the services have changed. After an error, there is no backup until the next change.
+func (t *backupTable) load(all []Service, m *marks) error {
+	services := slices.DeleteFunc(slices.Clone(all), func(s Service) bool { return !needsBackup(s) })
+	if slices.EqualFunc(services, t.loaded, Service.equal) {
+		return nil
+	}
+	defer t.table.close()
+	if t.table, t.loaded = nil, services; len(services) == 0 {
+		return nil
+	}
+	next, err := openProcessTable(t.prefix, ownerFlag)
+	if err != nil || !next.owned { // a flush also deletes a table without an owner
+		next.close()
+		return err
+	}
+	err = next.change(func(b *batch) error {
+		b.marks = m
+		postrouting := b.natChain("leaving", nftables.ChainHookPostrouting, beforeSNAT+1)
+		return errors.Join(b.addServices(keepFailover(services), beforeDNAT+1),
+			b.restoreMarks(postrouting, services), b.masqueradeHairpin(postrouting, services))
+	})
+	if err != nil {
+		next.close()
+		return err
+	}
+	t.table = next
+	return nil
+}
+
+func (t *backupTable) close() {
+	t.table.close()
+	t.table, t.loaded = nil, nil
+}
+
+// overrideBackup ends a service's chain with a translation that changes nothing. The first translation wins, so an
+// outdated backup table cannot forward a connection that the main table leaves to the process.
+func (b *batch) overrideBackup(chain *nftables.Chain) {
+	for _, f := range families {
+		b.rule(chain, f.match(), []expr.Any{
+			f.loadDest(), &expr.NAT{Type: expr.NATTypeDestNAT, Family: uint32(f.protocol), RegAddrMin: reg0},
+		})
+	}
+}
