@@ -82,11 +82,9 @@ func drawConditions(c *tier, _ *rand.Rand) *feature {
 // failCondition must move the address as a planned move does.
 func failCondition(a *action) {
 	a.note("a condition fails at %s", a.owner.name)
-	a.allowMove()
+	a.allowMoveWithin(checkInterval)
 	file := a.owner.write("fault", nil)
-	time.Sleep(checkInterval)
-	a.allowMove()
-	if a.outlast(healTime + a.linger); slices.Contains(a.owners(), a.owner.name) {
+	if a.outlast(checkInterval + healTime + a.linger); slices.Contains(a.owners(), a.owner.name) {
 		a.violate(oneOwner, "%s keeps the address although its condition has failed", a.owner.name)
 	}
 	a.must(os.Remove(file))

@@ -61,15 +61,18 @@ func reloadFirewalls(a *action) {
 }
 
 // allowMove opens the windows of a planned move. Connections continue if the former owner can hand them on, or if they outlive their node.
-func (a *action) allowMove() {
-	a.allow(window{kind: moveWindow}, healTime)
+func (a *action) allowMove() { a.allowMoveWithin(0) }
+
+// allowMoveWithin is allowMove for a move that begins after a delay of up to d.
+func (a *action) allowMoveWithin(d time.Duration) {
+	a.allow(window{kind: moveWindow}, d+healTime)
 	if a.handsOn() {
-		a.allow(window{kind: lossWindow, onlyMoved: true}, healTime)
+		a.allow(window{kind: lossWindow, onlyMoved: true}, d+healTime)
 		return
 	}
 	a.open(window{kind: lossWindow, onlyRelayed: a.outlivesNode()})
 	if !a.outlivesNode() || a.udp { // a request or a reply may be in flight
-		a.allow(window{kind: outageWindow}, 0)
+		a.allow(window{kind: outageWindow}, d)
 	}
 }
 

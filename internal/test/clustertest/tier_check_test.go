@@ -8,7 +8,8 @@ import (
 	"net"
 	"net/netip"
 	"sync/atomic"
-	"time"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 func init() {
@@ -21,35 +22,42 @@ func init() {
 // drawAgents runs an agent next to each app server.
 func drawAgents(c *tier, _ *rand.Rand) *feature {
 	const port, normal = 9777, "up ready 80%"
-	responses := make(map[*server]*atomic.Value)
+	agents := make(map[*server]*agent)
 	start := func() {
 		c.app.check["agent"] = object{"port": port}
 		for i, s := range c.app.servers {
-			responses[s] = new(atomic.Value)
-			responses[s].Store(normal)
+			agents[s] = new(agent)
+			agents[s].response.Store(normal)
 			ln := c.listenTCP(c.site.machines[i], netip.AddrPortFrom(s.addr.Addr(), port))
 			c.Cleanup(func() { _ = ln.Close() })
-			go serveAgent(ln, responses[s])
+			go agents[s].serve(ln)
 		}
 	}
 	takeOut := func(a *action) {
 		s, word := pick(a, a.app.servers), pick(a, []string{"maint", "down"})
 		a.note("the agent of %s responds with %s", s.name, word)
-		responses[s].Store(word)
+		agents[s].response.Store(word)
 		forbidden := a.forbid(health, s, a.limit(checkInterval))
 		if !a.has(nodeFault) { // otherwise the victim may not reach the agent
 			a.outlast(checkInterval)
 		}
 		a.closeAfter(0, forbidden)
-		time.Sleep(time.Second)
-		responses[s].Store(normal)
+		if !weirtest.Poll(settleTimeout, func() bool { return agents[s].sent.Load() == word }) {
+			a.violate(health, "no node queries the agent of %s", s.name)
+		}
+		agents[s].response.Store(normal)
 	}
 	return &feature{start: start, events: []*event{{"agent takes a server out", serverFault, 12, nil, takeOut}}}
 }
 
-func serveAgent(ln net.Listener, response *atomic.Value) {
+// agent holds its next response, and the last response that it has sent.
+type agent struct{ response, sent atomic.Value }
+
+func (a *agent) serve(ln net.Listener) {
 	for conn, err := ln.Accept(); err == nil; conn, err = ln.Accept() {
-		fmt.Fprintln(conn, response.Load())
+		response := a.response.Load()
+		fmt.Fprintln(conn, response)
+		a.sent.Store(response)
 		_ = conn.Close()
 	}
 }

@@ -5,6 +5,8 @@ package clustertest
 import (
 	"math/rand/v2"
 	"time"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // In all other setups, an upgrade moves the relayed connections.
@@ -26,15 +28,15 @@ func (a *action) awaitOneProcess(nodes ...*node) {
 	}
 	deadline := time.Now().Add(a.limit(oldProcessTime))
 	for _, n := range nodes {
-		for ; ; time.Sleep(requestInterval) {
+		var old []object
+		exited := func() bool {
 			var status struct{ OldProcesses []object }
-			if !a.must(n.call("status", "", &status)) || len(status.OldProcesses) == 0 || a.stalled.Load() {
-				break
-			}
-			if time.Now().After(deadline) {
-				a.violate(invisible, "%s still has the old processes %v", n.name, status.OldProcesses)
-				break
-			}
+			a.must(n.call("status", "", &status))
+			old = status.OldProcesses
+			return len(old) == 0 || a.stalled.Load()
+		}
+		if !weirtest.Poll(time.Until(deadline), exited) {
+			a.violate(invisible, "%s still has the old processes %v", n.name, old)
 		}
 	}
 }

@@ -12,7 +12,7 @@ const pollInterval = 5 * time.Millisecond
 // event to wait for. Within a process, use a channel.
 func Eventually(t testing.TB, d time.Duration, cond func() bool, msg string) {
 	t.Helper()
-	if !poll(d, cond) {
+	if !Poll(d, cond) {
 		t.Fatalf("after %v still not: %s", d, msg)
 	}
 }
@@ -32,8 +32,8 @@ func Await(t testing.TB, d time.Duration, lacks func() string) {
 	}
 }
 
-// poll reports whether cond became true within d. It checks at once and, if needed, at the end.
-func poll(d time.Duration, cond func() bool) bool {
+// Poll reports whether cond became true within d. It checks at once and, if needed, at the end.
+func Poll(d time.Duration, cond func() bool) bool {
 	deadline := time.Now().Add(d)
 	for !cond() {
 		if time.Now().After(deadline) {

@@ -144,7 +144,7 @@ func (p *Process) awaitReady() {
 	ctx, cancel := context.WithTimeout(context.Background(), startTimeout)
 	defer cancel()
 	var last error
-	ready := poll(startTimeout, func() bool {
+	ready := Poll(startTimeout, func() bool {
 		if p.exited() {
 			p.t.Fatalf("%s ended while starting: %v", p.spec.name, p.run.err)
 		}

@@ -62,7 +62,7 @@ func (u *UpgradableWeir) stopAll(t testing.TB) {
 	group := -u.PID()
 	gone := func() bool { return syscall.Kill(group, 0) != nil }
 	_ = syscall.Kill(group, syscall.SIGTERM)
-	for begun := time.Now(); !poll(200*time.Millisecond, gone); {
+	for begun := time.Now(); !Poll(200*time.Millisecond, gone); {
 		if time.Since(begun) > time.Minute {
 			t.Errorf("weir did not stop, killing it")
 			_ = syscall.Kill(group, syscall.SIGKILL)
