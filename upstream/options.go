@@ -16,7 +16,7 @@ type Options struct {
 	// send a key to the same host.
 	IgnorePort bool
 	// Stick, if not nil, remembers the backend of each HashKey. The strategy then chooses only for new clients, and for
-	// clients whose backend is gone, down, ejected or draining. The value must be comparable.
+	// clients whose backend is removed, down, ejected or draining. The value must be comparable.
 	Stick StickTable
 
 	// SlowStart is how long a backend that came back, or was added to a running pool, takes to get from 10 % to its

@@ -57,7 +57,7 @@ func (c *Conn) interval() time.Duration {
 
 // park replaces the server's socket if it would retransmit the preface. The socket misses the acknowledgment if the
 // server sends it together with data. If descriptors are scarce, park closes the client's socket, which only serves to
-// notice sooner than keep-alive that the client or the virtual IP is gone.
+// notice sooner than keep-alive that the client or the virtual IP is unreachable.
 func (c *Conn) park() {
 	if c.parked {
 		return

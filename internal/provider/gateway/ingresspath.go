@@ -16,7 +16,7 @@ type pathRule struct {
 	expr    rule.Expr   // nil matches all paths
 	except  []rule.Expr // the part of expr that stands for negative lookaheads
 	key     precedence  // as in ingress-nginx, without the host
-	regex   string      // set for an ingress-nginx expression; those of equal length are sorted by it
+	regex   string      // an ingress-nginx expression, which breaks ties between paths of equal length
 	traefik string      // Traefik's condition, whose length is Traefik's priority
 	prefix  string      // Traefik's condition if the path were a prefix
 }

@@ -93,7 +93,7 @@ type Peer struct {
 	AckBase    uint32        // the peer's acknowledgment number at offset 0
 	Interface  atomic.Uint32 // leads to the peer
 	StampShift atomic.Uint32 // added to the peer's timestamps
-	Indexed    atomic.Uint32 // 1 while Key is in the index; whoever clears it deletes the key
+	Indexed    atomic.Uint32 // 1 while Key is in the index; the code that clears the flag deletes the key
 	Heard      atomic.Uint32 // set by each acceptable segment
 
 	Sent   atomic.Uint64 // highest offset that the peer has sent
