@@ -156,7 +156,7 @@ func parseVariable(text string) (p part, err error) {
 		}
 	}
 	if p.id == none {
-		return p, fmt.Errorf("{%.64s} is not a variable: write {lbrace} for a literal brace", name)
+		return p, fmt.Errorf("{%.64s} is not a variable: check the name, or write {lbrace} for a literal brace", name)
 	}
 	p.kind = kinds[p.id]
 	return p, nil
