@@ -365,21 +365,10 @@ func TestHTTP3IsCounted(t *testing.T) {
 
 	c, conn := newHTTP3ClientWith(t, addr, &tls.Config{RootCAs: site.ca.Pool()})
 	answerTo(t, c, "GET", "https://a.example/", nil)
-	tcp, err := tls.Dial("tcp", addr, trust)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if third, err := quic.DialAddr(t.Context(), addr, trust, nil); err == nil {
-		t.Errorf("a third connection is let in, to %v", third.RemoteAddr())
-	}
-	tcp.Close()
-	r.eventually(func() bool { return r.entrypoint("web").Active == 1 }, "one connection is left")
+	r.eventually(func() bool { return r.entrypoint("web").Active == 1 }, "one connection is active")
 	e := r.entrypoint("web")
 	if h := e.HTTP3; h.Connections != 1 || h.Active != 1 || h.Streams != 1 || h.BytesIn < 1200 || h.BytesOut < 1200 || h.PacketsSent == 0 {
 		t.Errorf("counted %+v", h)
-	}
-	if e.Rejected["tls-handshake"] != 1 || e.Rejected["limit"] == 0 { // a refused client is counted by its packets
-		t.Errorf("rejected %v", e.Rejected)
 	}
 
 	list, _, err := r.status.Connections(admin.ConnectionFilter{Entrypoint: "web", Kind: "connection"}, false, 10)
@@ -404,4 +393,19 @@ func TestHTTP3IsCounted(t *testing.T) {
 	<-odd.Context().Done()
 	r.eventually(func() bool { return r.entrypoint("web").HTTP3.GoAways["h3-missing-settings"] == 1 }, "the error is counted")
 	r.eventually(func() bool { return r.entrypoint("web").Active == 0 }, "no connection is left")
+
+	// The limit is tested last. If there were room again, a late packet of the refused client would begin a handshake.
+	answerTo(t, newHTTP3Client(t, site.ca, addr), "GET", "https://a.example/", nil)
+	tcp, err := tls.Dial("tcp", addr, trust)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer tcp.Close()
+	if third, err := quic.DialAddr(t.Context(), addr, trust, nil); err == nil {
+		t.Errorf("a third connection is let in, to %v", third.RemoteAddr())
+	}
+	// A refused client is counted by its packets.
+	if e := r.entrypoint("web"); e.Rejected["tls-handshake"] != 1 || e.Rejected["limit"] == 0 || e.HTTP3.Connections != 3 {
+		t.Errorf("rejected %v, counted %+v", e.Rejected, e.HTTP3)
+	}
 }
