@@ -1,0 +1,209 @@
+package providers
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"path"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/dynamic"
+	"github.com/weirlb/weir/server/internal/parttest"
+)
+
+// Templates of objects. # stands for the number of a service, and VERSION for the number of its changes.
+const (
+	eventHost = "h#-vVERSION.example.com"
+	eventRule = "Host(`" + eventHost + "`)"
+	eventMeta = `{"metadata":{"namespace":"shop","name":"s#","resourceVersion":"1VERSION",
+		"labels":{"kubernetes.io/service-name":"s#"}},`
+	eventIngress = eventMeta + `"spec":{"ingressClassName":"nginx","tls":[{"hosts":["*.example.com"]}],
+		"rules":[{"host":"` + eventHost + `","http":{"paths":[{"path":"/","pathType":"Prefix",
+		"backend":{"service":{"name":"s#","port":{"number":80}}}}]}}]}}`
+	eventIngressRoute = eventMeta + `"spec":{"routes":[{"match":"` + eventRule + `",
+		"services":[{"name":"s#","port":80}]}]}}`
+	eventHTTPRoute = eventMeta + `"spec":{"parentRefs":[{"name":"edge"}],"hostnames":["` + eventHost + `"],
+		"rules":[{"backendRefs":[{"name":"s#","port":80}]}]}}` // all statuses stay pending, which is the worst case
+	eventContainer = `{"Id":"c#","Names":["/s#"],"State":"running","Created":1#,"HostConfig":{"NetworkMode":"bridge"},
+		"Labels":{"traefik.http.routers.s#.rule":"` + eventRule + `"},"Ports":[{"PrivatePort":80,"Type":"tcp"}],
+		"NetworkSettings":{"Networks":{"bridge":{"IPAddress":"127.0.0.2"}}}}`
+	eventInstance = `{"ServiceName":"s#","Service":"s#","ID":"s#","Address":"127.0.0.2","Port":80,
+		"Tags":["traefik.http.routers.s#.rule=` + eventRule + `"]}`
+)
+
+// eventAPI is the API of a system with n services. Service 0 changes.
+type eventAPI struct {
+	n       int
+	version atomic.Int64
+	changed chan struct{}
+}
+
+func (a *eventAPI) one(template, number string) string {
+	version := "0"
+	if number == "0" {
+		version = fmt.Sprint(a.version.Load())
+	}
+	return strings.ReplaceAll(strings.ReplaceAll(template, "#", number), "VERSION", version)
+}
+
+func (a *eventAPI) all(template string) string {
+	if !strings.Contains(template, "#") {
+		return template
+	}
+	list := make([]string, a.n)
+	for i := range list {
+		list[i] = a.one(template, strconv.Itoa(i))
+	}
+	return strings.Join(list, ",")
+}
+
+// stream sends an event for each change.
+func (a *eventAPI) stream(w http.ResponseWriter, r *http.Request, event string) {
+	for {
+		w.(http.Flusher).Flush()
+		select {
+		case <-a.changed:
+			fmt.Fprintln(w, a.one(event, "0"))
+		case <-r.Context().Done():
+			return
+		}
+	}
+}
+
+func kubernetesEvents(routes, template string) func(*eventAPI, http.ResponseWriter, *http.Request) {
+	lists := map[string]string{
+		routes:     template,
+		"services": eventMeta + `"spec":{"ports":[{"port":80}]}}`,
+		"endpointslices": eventMeta + `"addressType":"IPv4","ports":[{"port":80}],
+			"endpoints":[{"addresses":["127.0.0.2"]}]}`,
+		"ingressclasses": `{"metadata":{"name":"nginx"},"spec":{"controller":"k8s.io/ingress-nginx"}}`,
+		"gatewayclasses": `{"metadata":{"name":"weir"},"spec":{"controllerName":"github.com/weirlb/weir"}}`,
+		"gateways": `{"metadata":{"namespace":"shop","name":"edge"},
+			"spec":{"gatewayClassName":"weir","listeners":[{"name":"http","port":80,"protocol":"HTTP"}]}}`,
+	}
+	return func(a *eventAPI, w http.ResponseWriter, r *http.Request) {
+		switch resource := path.Base(r.URL.Path); {
+		case strings.Contains(r.URL.Path, "/leases"):
+			io.WriteString(w, `{"metadata":{"resourceVersion":"1"},
+				"spec":{"holderIdentity":"other","leaseDurationSeconds":3600}}`)
+		case !r.URL.Query().Has("watch"):
+			fmt.Fprintf(w, `{"metadata":{"resourceVersion":"1"},"items":[%s]}`, a.all(lists[resource]))
+		case resource == routes:
+			a.stream(w, r, `{"type":"MODIFIED","object":`+template+`}`)
+		default:
+			new(eventAPI).stream(w, r, "")
+		}
+	}
+}
+
+func dockerEvents(a *eventAPI, w http.ResponseWriter, r *http.Request) {
+	switch {
+	case path.Base(r.URL.Path) == "events":
+		a.stream(w, r, `{"Type":"container","Action":"update","Actor":{"ID":"c0"}}`)
+	case r.URL.Query().Has("filters"):
+		fmt.Fprintf(w, "[%s]", a.one(eventContainer, "0"))
+	case path.Base(r.URL.Path) == "json":
+		fmt.Fprintf(w, "[%s]", a.all(eventContainer))
+	}
+}
+
+func nomadEvents(a *eventAPI, w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("X-Nomad-Index", "1")
+	switch name := path.Base(r.URL.Path); name {
+	case "stream":
+		fmt.Fprintln(w, "{}")
+		a.stream(w, r, `{"Index":1VERSION,"Events":[{"Payload":{"Service":{"ServiceName":"s0"}}}]}`)
+	case "services":
+		fmt.Fprintf(w, `[{"Services":[%s]}]`, a.all(eventInstance))
+	default:
+		fmt.Fprintf(w, "[%s]", a.one(eventInstance, name[1:]))
+	}
+}
+
+// BenchmarkEvent measures a provider from the event for one changed route to its result. The changes follow each other
+// at once, so ns/op includes the pause that limits the provider's load. The CPU time includes the simulated API.
+func BenchmarkEvent(b *testing.B) {
+	for _, tt := range []struct {
+		name, settings string
+		serve          func(*eventAPI, http.ResponseWriter, *http.Request)
+	}{
+		{"kubernetesGateway", "endpoint: 'http://%s'", kubernetesEvents("httproutes", eventHTTPRoute)},
+		{"kubernetesIngress", "endpoint: 'http://%s', ingressClass: nginx", kubernetesEvents("ingresses", eventIngress)},
+		{"kubernetesIngressNGINX", "endpoint: 'http://%s'", kubernetesEvents("ingresses", eventIngress)},
+		{"kubernetesCRD", "endpoint: 'http://%s'", kubernetesEvents("ingressroutes", eventIngressRoute)},
+		{"docker", "endpoint: 'tcp://%s'", dockerEvents},
+		{"nomad", "endpoint: { address: 'http://%s' }, watch: true", nomadEvents},
+	} {
+		for _, n := range []int{1000, 50_000} {
+			b.Run(fmt.Sprint(tt.name, "/", n), func(b *testing.B) {
+				b.Setenv("KUBERNETES_SERVICE_HOST", "")
+				api := &eventAPI{n: n, changed: make(chan struct{})}
+				s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+					tt.serve(api, w, r)
+				}))
+				b.Cleanup(s.Close)
+				cfg := parttest.Parse(b, fmt.Sprintf("entryPoints: { web: { address: ':80' } }\n"+
+					"providers: { %s: { "+tt.settings+" } }", tt.name, s.Listener.Addr()))
+				m := &Manager{first: cfg, containers: newSharedContainers()}
+				measureEvents(b, api, m.plans(cfg)[0])
+			})
+		}
+	}
+}
+
+func measureEvents(b *testing.B, api *eventAPI, p providerPlan) {
+	results, ctx := make(chan []provider.Item), b.Context()
+	await := func() {
+		host := api.one(eventHost, "0")
+		hasHost := func(i provider.Item) bool { return strings.Contains(dynamic.AsTree(i.Value).Text("rule"), host) }
+		for found := false; !found; {
+			select {
+			case items := <-results:
+				first, _ := provider.Find(items, "http.routers.")
+				found = slices.ContainsFunc(items[first:], hasHost)
+			case <-time.After(time.Minute):
+				b.Fatalf("no result has the host %s", host)
+			}
+		}
+	}
+	milliseconds := func() float64 {
+		var u syscall.Rusage
+		_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u) // cannot fail with these arguments
+		return float64(u.Utime.Nano()+u.Stime.Nano()) / 1e6
+	}
+	change := func() {
+		api.version.Add(1)
+		api.changed <- struct{}{}
+		await()
+	}
+	began := milliseconds()
+	go p.watch(ctx, func(items []provider.Item, _ []provider.Refusal, _ error) {
+		select {
+		case results <- items:
+		case <-ctx.Done():
+		}
+	})
+	await()
+	start := milliseconds() - began
+	change() // waits for the pause after the first result
+	var memory runtime.MemStats
+	runtime.GC()
+	runtime.ReadMemStats(&memory)
+	b.ReportAllocs()
+	began = milliseconds()
+	for b.Loop() {
+		change()
+	}
+	b.ReportMetric((milliseconds()-began)/float64(b.N), "cpu-ms/op")
+	b.ReportMetric(start, "start-cpu-ms")
+	b.ReportMetric(float64(memory.HeapAlloc)/1e6, "heap-MB")
+}
