@@ -42,6 +42,7 @@ func (w *watcher) list(ctx context.Context, f *follower) error {
 			f.revision = revision
 			w.update(func() {
 				f.served, f.objects, f.dropped, f.missing, f.err = version, objects, make(map[string]bool), false, nil
+				f.sorted = nil
 				w.dropUnwanted(f)
 			})
 			return nil

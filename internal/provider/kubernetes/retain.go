@@ -79,7 +79,7 @@ func (w *watcher) dropUnwanted(f *follower) (found bool) {
 	}
 	for key := range f.objects {
 		if !w.wants(f, key) {
-			delete(f.objects, key)
+			f.set(key, nil)
 			f.dropped[key], found = true, true
 		}
 	}
@@ -90,13 +90,11 @@ func (w *watcher) dropUnwanted(f *follower) (found bool) {
 func (w *watcher) store(f *follower, key string, o Object) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	delete(f.objects, key)
+	f.set(key, nil)
 	delete(f.dropped, key)
 	switch {
 	case w.wants(f, key):
-		if o != nil {
-			f.objects[key] = o
-		}
+		f.set(key, o)
 		signal(w.changed)
 	case o != nil:
 		f.dropped[key] = true
@@ -139,7 +137,7 @@ func (w *watcher) fetch(ctx context.Context, f *follower, keys []string) error {
 	defer w.mu.Unlock()
 	for _, key := range keys {
 		if f.dropped[key] && found[key] != nil { // an event in the meantime takes precedence
-			f.objects[key] = found[key]
+			f.set(key, found[key])
 		}
 		delete(f.dropped, key)
 	}

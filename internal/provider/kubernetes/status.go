@@ -22,15 +22,20 @@ const (
 
 // Status is a pending status update.
 type Status struct {
-	path     string
-	revision string
-	value    any
+	kind    *Kind
+	version string
+	object  Object
+	value   any
+}
+
+func (s *Status) path() string {
+	m := s.object.Meta()
+	return s.kind.path(s.version, m.Namespace) + "/" + m.Name + "/status"
 }
 
 // NewStatus returns an update of an object's status. It has no effect if the object has changed since the snapshot.
 func (s *Snapshot) NewStatus(k *Kind, o Object, value any) Status {
-	m := o.Meta()
-	return Status{k.path(s.served[k], m.Namespace) + "/" + m.Name + "/status", m.ResourceVersion, value}
+	return Status{k, s.served[k], o, value}
 }
 
 // StatusWriter writes statuses while this process holds a lease.
@@ -42,24 +47,25 @@ type StatusWriter struct {
 	mu                 sync.Mutex
 	leads              bool
 	pending            []Status
-	written            map[string]Status // the last status written to each path
+	written            map[Object]any // the last status written to each revision of an object
 	leaseErr, writeErr error
 }
 
 // NewStatusWriter returns a writer that uses the named lease. The caller must call Run.
 func NewStatusWriter(c *Client, lease string) *StatusWriter {
-	return &StatusWriter{client: c, lease: lease, written: make(map[string]Status), changed: make(chan struct{}, 1)}
+	return &StatusWriter{client: c, lease: lease, written: make(map[Object]any), changed: make(chan struct{}, 1)}
 }
 
 // Set replaces the pending updates. Updates that lose a race are dropped: the next snapshot shows what remains.
+// The caller must not use all afterwards.
 func (w *StatusWriter) Set(all []Status) {
 	w.update(func() {
 		// An older API version drops unknown fields, so the object never changes. Do not rewrite it forever.
-		written := make(map[string]Status)
-		w.pending = nil
+		written := make(map[Object]any)
+		w.pending = all[:0]
 		for _, s := range all {
-			if last := w.written[s.path]; last.revision == s.revision && reflect.DeepEqual(last.value, s.value) {
-				written[s.path] = s
+			if last, ok := w.written[s.object]; ok && reflect.DeepEqual(last, s.value) {
+				written[s.object] = s.value
 			} else {
 				w.pending = append(w.pending, s)
 			}
@@ -111,7 +117,7 @@ func (w *StatusWriter) done(s Status) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.writeErr = nil
-	w.written[s.path] = s
+	w.written[s.object] = s.value
 }
 
 // write writes the pending updates one at a time.
@@ -121,8 +127,8 @@ func (w *StatusWriter) write(ctx context.Context) error {
 		if !ok {
 			return nil
 		}
-		err := w.client.Patch(ctx, s.path,
-			map[string]any{"metadata": map[string]any{"resourceVersion": s.revision}, "status": s.value})
+		metadata := map[string]any{"resourceVersion": s.object.Meta().ResourceVersion}
+		err := w.client.Patch(ctx, s.path(), map[string]any{"metadata": metadata, "status": s.value})
 		if code := codeOf(err); code == http.StatusConflict || code == http.StatusNotFound { // a new snapshot follows
 			err = nil
 		}

@@ -67,7 +67,9 @@ func TestEndDuringARequest(t *testing.T) {
 			c := New(new(Config).Override(slow.URL, "", ""))
 			c.releaseTimeout = time.Minute
 			w := NewStatusWriter(c, "weir-gateway")
-			w.Set([]Status{{path: colours + "one/status", value: map[string]any{"shade": "dark"}}})
+			one := new(widget)
+			one.Metadata = Metadata{Namespace: "a", Name: "one"}
+			w.Set([]Status{{widgets(false), "v1", one, map[string]any{"shade": "dark"}}})
 			w.Run(ctx)
 			if err := w.Err(); err != nil {
 				t.Error(err)

@@ -9,11 +9,13 @@ import (
 	"math/rand/v2"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/internal/panics"
+	"github.com/weirlb/weir/internal/provider/sorted"
 )
 
 // These delays limit the load on both weir and the API server.
@@ -21,8 +23,8 @@ const (
 	minBackoff    = 250 * time.Millisecond
 	maxBackoff    = 15 * time.Second      // also the interval of checks for a missing resource
 	watchInterval = time.Second           // minimum time between the starts of two watches
-	settle        = 30 * time.Millisecond // changes within this time are reported together
-	waitFactor    = 4                     // the pause after a report is this many times as long as the report
+	settle        = 10 * time.Millisecond // changes within this time are reported together
+	waitFactor    = 2                     // the pause after a report is this many times as long as the report
 	maxWait       = time.Second / 2       // limits the wait, during which removed endpoints stay in use
 )
 
@@ -40,6 +42,7 @@ type Snapshot struct {
 func Objects[T Object](s *Snapshot, kinds ...*Kind) []T {
 	all := []T{}
 	for _, k := range kinds {
+		all = slices.Grow(all, len(s.objects[k]))
 		for _, o := range s.objects[k] {
 			all = append(all, o.(T))
 		}
@@ -59,6 +62,38 @@ type follower struct {
 	dropped map[string]bool   // the keys of objects that exist, but are not retained
 	missing bool              // the kind is optional, and missing or forbidden
 	err     error             // the error of the last attempt
+
+	// watcher.mu guards these fields too.
+	sorted   []Object          // the objects of the last snapshot; nil if all must be sorted again
+	replaced map[string]Object // by changed key: the object in sorted, or nil
+}
+
+// set stores an object, or deletes it if o is nil. watcher.mu must be held.
+func (f *follower) set(key string, o Object) {
+	if _, known := f.replaced[key]; !known && f.sorted != nil && o != f.objects[key] {
+		f.replaced[key] = f.objects[key]
+	}
+	if f.objects[key] = o; o == nil {
+		delete(f.objects, key)
+	}
+}
+
+// snapshot returns the objects as an immutable sorted list. watcher.mu must be held.
+func (f *follower) snapshot() []Object {
+	if f.sorted == nil {
+		f.sorted, f.replaced = slices.SortedFunc(maps.Values(f.objects), ByName), nil
+	}
+	var removed, added []Object
+	for key, old := range f.replaced {
+		if old != nil {
+			removed = append(removed, old)
+		}
+		if o := f.objects[key]; o != nil {
+			added = append(added, o)
+		}
+	}
+	f.sorted, f.replaced = sorted.Patch(f.sorted, removed, added, ByName), make(map[string]Object)
+	return f.sorted
 }
 
 type watcher struct {
@@ -73,7 +108,7 @@ type watcher struct {
 func (c *Client) Watch(ctx context.Context, kinds []*Kind, namespaces []string, report func(*Snapshot)) {
 	w := &watcher{client: c, changed: make(chan struct{}, 1)}
 	for _, k := range kinds {
-		within := namespaces
+		within := slices.Compact(slices.Sorted(slices.Values(namespaces))) // the order of a snapshot
 		if k.Global || len(within) == 0 {
 			within = []string{""}
 		}
@@ -113,13 +148,11 @@ func (w *watcher) snapshot() *Snapshot {
 			s.Err = cmp.Or(s.Err, f.err)
 		}
 		s.served[f.kind] = cmp.Or(f.served, s.served[f.kind])
-		s.objects[f.kind] = slices.AppendSeq(s.objects[f.kind], maps.Values(f.objects))
-	}
-	for _, objects := range s.objects {
-		slices.SortFunc(objects, func(a, b Object) int {
-			return cmp.Or(cmp.Compare(a.Meta().Namespace, b.Meta().Namespace),
-				cmp.Compare(a.Meta().Name, b.Meta().Name))
-		})
+		if earlier := s.objects[f.kind]; len(earlier) > 0 {
+			s.objects[f.kind] = append(earlier, f.snapshot()...)
+		} else {
+			s.objects[f.kind] = slices.Clip(f.snapshot())
+		}
 	}
 	return s
 }
@@ -206,6 +239,12 @@ type Object interface {
 	Meta() *Metadata
 	// Trim is called once after decoding. It drops unused data to save memory.
 	Trim()
+}
+
+// ByName orders objects by namespace and name.
+func ByName[T Object](a, b T) int {
+	x, y := a.Meta(), b.Meta()
+	return cmp.Or(strings.Compare(x.Namespace, y.Namespace), strings.Compare(x.Name, y.Name))
 }
 
 // Metadata is the metadata of an object.

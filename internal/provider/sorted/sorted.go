@@ -1,0 +1,32 @@
+// Package sorted updates long sorted lists without sorting them again.
+package sorted
+
+import "slices"
+
+// Patch returns a copy of a sorted list, without the elements that compare equal to one in removed, and with the
+// elements of added. It sorts removed and added in place. If both are empty, it returns list itself.
+func Patch[T any](list, removed, added []T, compare func(a, b T) int) []T {
+	if len(removed)+len(added) == 0 {
+		return list
+	}
+	slices.SortFunc(removed, compare)
+	slices.SortFunc(added, compare)
+	next := make([]T, 0, max(0, len(list)-len(removed))+len(added))
+	copyUpTo := func(element T) {
+		i, _ := slices.BinarySearchFunc(list, element, compare)
+		next, list = append(next, list[:i]...), list[i:]
+	}
+	for len(removed)+len(added) > 0 {
+		if len(removed) == 0 || len(added) > 0 && compare(added[0], removed[0]) < 0 {
+			copyUpTo(added[0])
+			next, added = append(next, added[0]), added[1:]
+			continue
+		}
+		copyUpTo(removed[0])
+		for len(list) > 0 && compare(list[0], removed[0]) == 0 {
+			list = list[1:]
+		}
+		removed = removed[1:]
+	}
+	return append(next, list...)
+}
