@@ -37,7 +37,12 @@ func (o *Object) equal(other *Object) bool {
 	return o.Name == other.Name && o.Base == other.Base && o.Ready == other.Ready && o.Waiting == other.Waiting &&
 		o.Remote == other.Remote && o.Self == other.Self && o.Created.Equal(other.Created) && o.Fault == other.Fault &&
 		(sharedLabels || maps.Equal(o.Labels, other.Labels)) &&
-		slices.Equal(o.Networks, other.Networks) && slices.Equal(o.Ports, other.Ports)
+		equalSlices(o.Networks, other.Networks) && equalSlices(o.Ports, other.Ports)
+}
+
+// equalSlices is like slices.Equal, but does not read the elements of identical slices.
+func equalSlices[T comparable](a, b []T) bool {
+	return len(a) == len(b) && (len(a) == 0 || &a[0] == &b[0] || slices.Equal(a, b))
 }
 
 // Network is a network that an object is connected to.
@@ -73,6 +78,9 @@ type Item struct {
 	Value any    `json:"value"`          // a map[string]any, []any or string, with keys in any letter case
 	Else  *Item  `json:"else,omitempty"` // another definition, used if this one is invalid; may be nil
 }
+
+// ByPath orders items by path.
+func ByPath(a, b Item) int { return strings.Compare(a.Path, b.Path) }
 
 // Find returns the index of a path in items, which must be sorted by path.
 func Find(items []Item, path string) (index int, found bool) {

@@ -39,9 +39,13 @@ func (t *translator) attach(r *Route) (parents []*parent) {
 				continue
 			}
 			counted[l.listener] = true
-			l.attached++
+			t.deps.mark(attachedFact.of(l.id))
 			for _, host := range l.hosts {
 				l.routes[r.Kind].add(host, r)
+				t.deps.write(hostFact.of(host, l.id, r.Kind))
+				for _, pattern := range patternsFor(host) {
+					t.deps.write(belowFact.of(pattern, l.id, r.Kind))
+				}
 			}
 		}
 	}
@@ -80,7 +84,7 @@ func (t *translator) choose(r *Route, p *parent, own *holder) {
 		}
 		allowed = true
 		hosts := commonHosts(l.Hostname, r.Spec.Hostnames)
-		if host, other := l.taken(r, hosts); other != nil {
+		if host, other := l.taken(t.deps, r, hosts); other != nil {
 			p.accepted.fail("HostnameConflict", "%s has the host name %q already, and a host has either a GRPCRoute "+
 				"or HTTPRoutes", other, cmp.Or(host, "*"))
 			continue
@@ -104,12 +108,19 @@ func (t *translator) choose(r *Route, p *parent, own *holder) {
 }
 
 // taken returns an older route of the other HTTP kind that shares a host, which the Gateway API forbids.
-func (l *listener) taken(r *Route, hosts []string) (string, *Route) {
-	others := l.routes[map[string]string{"HTTPRoute": "GRPCRoute", "GRPCRoute": "HTTPRoute"}[r.Kind]]
+func (l *listener) taken(d *dependencies, r *Route, hosts []string) (string, *Route) {
+	kind := map[string]string{"HTTPRoute": "GRPCRoute", "GRPCRoute": "HTTPRoute"}[r.Kind]
+	others := l.routes[kind]
 	if others == nil {
 		return "", nil
 	}
 	for _, host := range hosts {
+		for _, name := range append(patternsFor(host), host) {
+			d.read(hostFact.of(name, l.id, kind))
+		}
+		if isPattern(host) {
+			d.read(belowFact.of(host, l.id, kind))
+		}
 		if o := others.find(host); o.route != nil {
 			return o.host, o.route
 		}
@@ -129,7 +140,7 @@ func (t *translator) selects(f NamespaceFilter, otherwise, own, namespace string
 	case "Same":
 		return namespace == own
 	case "Selector":
-		n := t.namespaces["/"+namespace]
+		n := t.namespaces.get("/" + namespace)
 		return n != nil && f.Selector != nil && f.Selector.matches(n.Metadata.Labels)
 	}
 	return false
@@ -158,6 +169,9 @@ func covers(pattern, host string) bool {
 	suffix, wild := strings.CutPrefix(pattern, "*")
 	return pattern == host || wild && strings.HasSuffix(host, suffix) && len(host) > len(suffix)
 }
+
+// isPattern reports whether a host may cover other hosts.
+func isPattern(host string) bool { return host == "" || host[0] == '*' }
 
 // patternsFor returns the patterns that cover a host or pattern, longest first: *.b.example, *.example and "".
 func patternsFor(host string) (all []string) {

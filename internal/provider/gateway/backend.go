@@ -44,7 +44,7 @@ func (t *translator) backend(r *Route, ref *BackendReference, parents []*parent)
 		v.fail("RefNotPermitted", noGrant, r.Kind, r.Metadata.Namespace, "Service", at)
 		return "", v
 	}
-	s := t.services[at]
+	s := t.services.get(at)
 	if s == nil {
 		v.fail("BackendNotFound", "there is no Service %s", at)
 		return "", v
@@ -100,13 +100,15 @@ var sectionOf = map[string]string{
 
 // pool defines a service with the endpoints of a port, and returns its name.
 func (t *translator) pool(path string, s *Service, p ServicePort, settings dynamic.LoadBalancer) string {
-	from := "Service " + s.Metadata.Key()
-	if t.has(path) {
-		return t.add(path, from, nil)
+	var value any
+	if !t.has(path) {
+		t.pools[path] = &pool{path, s, p, settings}
+		value = t.loadBalancer(t.pools[path])
 	}
-	one := pool{path, s, p, settings}
-	t.poolIndex[path], t.pools = len(t.pools), append(t.pools, one)
-	return t.add(path, from, t.loadBalancer(&one))
+	if defined := t.pools[path]; defined != nil {
+		t.deps.current.pools = append(t.deps.current.pools, defined)
+	}
+	return t.add(path, "Service "+s.Metadata.Key(), value)
 }
 
 // loadBalancer returns a pool as a service with its current endpoints.

@@ -93,7 +93,7 @@ func (t *translator) clientCAs(l *listener, v *Validation, kind, from string) (a
 
 // configMapCA returns the CA certificate in a ConfigMap, or "" if there is none.
 func (t *translator) configMapCA(at string) string {
-	m := t.configMaps[at]
+	m := t.configMaps.get(at)
 	if m == nil || !x509.NewCertPool().AppendCertsFromPEM([]byte(m.Data.CA)) {
 		return ""
 	}

@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -109,6 +108,9 @@ func (e *Endpoint) ready() bool { return isTrue(e.Conditions.Ready) }
 func (e *Endpoint) terminating() bool {
 	return e.Conditions.Terminating && isTrue(e.Conditions.Serving)
 }
+
+// serviceKey returns the NAMESPACE/NAME of the slice's Service.
+func (s *EndpointSlice) serviceKey() string { return s.Metadata.Namespace + "/" + s.Service }
 
 // zoneOf returns the zone of a pod, or "" if the pod has none or is not in the slice.
 func (s *EndpointSlice) zoneOf(namespace, pod string) string {
@@ -285,10 +287,10 @@ func (k *Kinds) All() []*kubernetes.Kind {
 
 // Statuses converts the updates that were derived from a snapshot for the status writer.
 func (k *Kinds) Statuses(s *kubernetes.Snapshot, updates []Update) []kubernetes.Status {
-	all := make([]kubernetes.Status, 0, len(updates))
+	all, kinds := make([]kubernetes.Status, 0, len(updates)), k.All()
 	for _, u := range updates {
-		i := slices.IndexFunc(k.All(), func(k *kubernetes.Kind) bool { return k.Resource == u.Resource })
-		all = append(all, s.NewStatus(k.All()[i], u.Object, u.Status))
+		i := slices.IndexFunc(kinds, func(k *kubernetes.Kind) bool { return k.Resource == u.Resource })
+		all = append(all, s.NewStatus(kinds[i], u.Object, u.Status))
 	}
 	return all
 }
@@ -339,9 +341,10 @@ type Cluster struct {
 
 // older orders objects by age and then by name. The first object wins a conflict.
 func older[T kubernetes.Object](a, b T) int {
-	x, y := a.Meta(), b.Meta()
-	return cmp.Or(x.CreationTimestamp.Compare(y.CreationTimestamp), cmp.Compare(x.Namespace, y.Namespace),
-		cmp.Compare(x.Name, y.Name))
+	if order := a.Meta().CreationTimestamp.Compare(b.Meta().CreationTimestamp); order != 0 {
+		return order
+	}
+	return kubernetes.ByName(a, b)
 }
 
 func oldestFirst[T kubernetes.Object](objects []T) []T {

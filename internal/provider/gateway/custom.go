@@ -51,16 +51,18 @@ type CustomOptions struct {
 type customs struct {
 	*translator
 	CustomOptions
-	names   customNames
-	counts  map[string]int  // number of routes in each served IngressRoute, by namespace and name
-	parents map[string]bool // names of the routers that a parentRefs refers to
+	names  customNames
+	counts map[string]int // number of routes in each served IngressRoute, by namespace and name
 }
 
 // TranslateCustoms translates Traefik's custom resources.
 func TranslateCustoms(c *Cluster, own CustomOptions, o Options) *Result {
-	x := &customs{translator: newTranslator(c, o, CustomProvider), CustomOptions: own}
-	x.counts, x.parents = make(map[string]int), make(map[string]bool)
-	all := slices.Clone(c.Customs)
+	return translateAll(c, o, CustomProvider, func(t *translator) { translateCustoms(t, own) })
+}
+
+func translateCustoms(t *translator, own CustomOptions) {
+	x := &customs{translator: t, CustomOptions: own, counts: make(map[string]int)}
+	all := slices.Clone(t.Customs)
 	slices.SortFunc(all, func(a, b *Custom) int { return cmp.Or(cmp.Compare(a.Kind, b.Kind), older(a, b)) })
 	x.names = assignNames(all, own.SafeNaming)
 	for _, o := range all {
@@ -70,20 +72,34 @@ func TranslateCustoms(c *Cluster, own CustomOptions, o Options) *Result {
 	}
 	for _, o := range all {
 		if o.Kind == "IngressRoute" && x.serves(o) {
+			x.deps.enter(o)
 			above, _ := (&custom{x, o}).parentRouters(o.Spec) // errors are reported with the route
 			for _, name := range above {
-				x.parents[name] = true
+				x.deps.mark(parentFact.of(name))
 			}
 		}
 	}
 	for _, o := range all {
+		x.deps.enter(o)
+		o.shareNames(x.deps)
 		if err := x.translate(o); err != nil {
 			(&custom{x, o}).refuse(err)
 		}
 	}
-	r := new(Result)
-	x.finish(r)
-	return r
+}
+
+// shareNames records the names by which other objects may refer to an object or collide with it.
+func (c *Custom) shareNames(d *dependencies) {
+	m := &c.Metadata
+	if c.Kind == "IngressRoute" || c.Kind == "TraefikService" {
+		d.share(objectFact.of(m.Key()))
+	}
+	if sections[c.Kind] != "" {
+		d.share(nameFact.of(c.Kind, joinedName(m.Namespace, m.Name)))
+	}
+	if m.Name == "default" && (c.Kind == "TLSOption" || c.Kind == "TLSStore") {
+		d.share(nameFact.of(c.Kind, m.Name))
+	}
 }
 
 // serves reports whether a route has the selected ingress class.
@@ -229,6 +245,7 @@ func (c *custom) named(kind string, ref dynamic.Tree) (string, error) {
 		return name, c.checkCrossProvider(c.object.Metadata.Namespace, name)
 	}
 	namespace, err := c.namespaceOf(ref)
+	c.deps.read(nameFact.of(kind, joinedName(namespace, name)))
 	return c.names.of(kind, namespace, name) + "@" + CustomProvider, err
 }
 

@@ -14,7 +14,7 @@ import (
 
 // refuse records that a part of the object has no effect.
 func (c *custom) refuse(err error) {
-	c.refused = append(c.refused, provider.Refusal{Path: "spec", From: c.object.String(), Reason: err.Error()})
+	c.deps.refuse(provider.Refusal{Path: "spec", From: c.object.String(), Reason: err.Error()})
 }
 
 // middleware resolves the references in a Middleware.

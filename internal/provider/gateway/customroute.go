@@ -50,7 +50,8 @@ func (c *custom) routes(spec dynamic.Tree) {
 			c.refuse(fmt.Errorf("nobody gets in: %w", err)) // keep the router, or an open one may match
 			service = c.unavailable()
 		}
-		if err != nil || len(refs) > 0 || !c.parents[name+"@"+CustomProvider] { // a parent needs no service
+		// A parent needs no service.
+		if err != nil || len(refs) > 0 || !c.deps.marked(parentFact.of(name+"@"+CustomProvider)) {
 			router.Service = service
 		}
 		c.add(protocol+".routers."+name, c.object.String(), router)
@@ -63,6 +64,7 @@ func (c *custom) parentRouters(spec dynamic.Tree) (names []string, unusable erro
 	for _, ref := range spec.Children("parentRefs") {
 		namespace, err := c.namespaceOf(ref)
 		at := namespace + "/" + ref.Text("name")
+		c.deps.read(objectFact.of(at))
 		if err == nil && c.counts[at] == 0 {
 			err = fmt.Errorf("there is no IngressRoute %s with a route, which parentRefs names", at)
 		}
@@ -182,7 +184,7 @@ func (c *custom) service(name string, ref dynamic.Tree) (string, error) {
 	}
 	protocol := protocols[c.object.Kind]
 	at, wanted := namespace+"/"+ref.Text("name"), ref.Text("port")
-	s := c.translator.services[at]
+	s := c.translator.services.get(at)
 	var port *ServicePort
 	if s != nil {
 		port = s.port(wanted, protocol == "udp", func(p *ServicePort) bool {

@@ -62,7 +62,7 @@ func serviceAddress(t *translator, p pool) string {
 	if ip := p.service.Spec.ClusterIP; ip != "" && ip != "None" {
 		return net.JoinHostPort(ip, strconv.Itoa(p.port.Port))
 	}
-	t.pinned = append(t.pinned, p.service.Metadata.Key())
+	t.deps.read(endpointsFact.of(p.service.Metadata.Key()))
 	for _, e := range t.endpoints(p.service, p.port) {
 		if !e.terminating {
 			return e.address

@@ -132,8 +132,7 @@ func (x *httpRule) routers(l attachment) {
 			path := fmt.Sprintf("http.routers.%s/%d/%s/%s", x.name, i, l.place, cmp.Or(host, "*"))
 			if !x.has(path) {
 				x.routerNames = append(x.routerNames, x.add(path, x.route.String(), router))
-				x.translator.routers = append(x.translator.routers,
-					ranked{router, key, fmt.Sprintf("http %s %s", l.place, host)})
+				x.deps.share(x.rank(router, key, fmt.Sprintf("http %s %s", l.place, host)))
 			}
 		}
 	}
@@ -295,27 +294,15 @@ func (k precedence) number() int {
 	return n<<5 + min(k.parameters, 31) + k.priority
 }
 
-// ranked is a router whose priority rank has yet to set.
-type ranked struct {
-	router *dynamic.Router
-	key    precedence
-	group  string // routers with equal group and key compete, and need distinct priorities
-}
-
-// rank sets the priorities of all routers. Ties go to the router that was added first: by the route's age, name and
-// rule. Priorities have 49 bits, so that programs that read them as float64 display them exactly.
-func (t *translator) rank() {
+// rank sets the priority of a router. Routers with equal group and key compete, and need distinct priorities. The first
+// one wins: by the route's age, name and rule. So their routes must share a fact, such as the returned one. Priorities
+// have 49 bits, so that programs that read them as float64 display them exactly.
+func (t *translator) rank(router *dynamic.Router, key precedence, group string) fact {
 	const ties = 16
-	type equal struct {
-		key   int
-		among string
-	}
-	before := make(map[equal]int)
-	for _, r := range t.routers {
-		e := equal{r.key.number(), r.group}
-		r.router.Priority = (e.key+1)<<ties - 1 - min(before[e], 1<<ties-1)
-		before[e]++
-	}
+	tie := tieFact.of(group, strconv.Itoa(key.number()))
+	router.Priority = (key.number()+1)<<ties - 1 - min(t.deps.marks[tie], 1<<ties-1)
+	t.deps.mark(tie)
+	return tie
 }
 
 // findUnsupported returns why a rule cannot be served, or "".

@@ -1,7 +1,9 @@
 package gateway
 
 import (
+	"cmp"
 	"fmt"
+	"iter"
 	"maps"
 	"net/netip"
 	"slices"
@@ -105,16 +107,14 @@ type IngressEntrypoint struct {
 // ingresses holds the state of a translation of ingresses.
 type ingresses struct {
 	*translator
-	asTraefik   bool // weir emulates Traefik instead of ingress-nginx
-	hosts       map[string]*hostSettings
-	secureBelow map[string]bool      // wildcards, and the empty host, that cover a host with TLS
-	canaries    map[string][]*canary // by canaryKey
-	routes      []*ingressRoute
-	notes       []Note
-	controller  *ingressnginx.Controller
-	flags       NginxOptions
-	aliased     map[string]bool // names that an alias or a redirect serves
-	ruleBytes   map[string]int  // by namespace; see maxRuleBytes
+	asTraefik  bool // weir emulates Traefik instead of ingress-nginx
+	hosts      map[string]*hostSettings
+	canaries   map[string][]*canary // by canaryKey
+	routes     []*ingressRoute
+	notes      []Note
+	controller *ingressnginx.Controller
+	flags      NginxOptions
+	aliased    map[string]bool // names that an alias or a redirect serves
 }
 
 // ingress is an Ingress that weir serves.
@@ -122,6 +122,7 @@ type ingress struct {
 	*ingresses
 	*Ingress
 	*settings
+	unit        *unit
 	name        string
 	entrypoints []IngressEntrypoint
 	annotated   map[*Service]*serviceSettings
@@ -129,32 +130,45 @@ type ingress struct {
 
 // TranslateIngresses translates Ingresses. It serves the given class, and every class whose controller is weir.
 func TranslateIngresses(c *Cluster, class string, o Options) *Result {
-	t := newTranslator(c, o, IngressProvider)
-	x := &ingresses{translator: t, asTraefik: t.replacesTraefik(class)}
-	mode := ingressnginx.AnnotationsOnly
-	if t.hasClass(class, nginxController) {
-		mode = ingressnginx.Additive
-	}
-	x.readController(mode)
-	return x.translate(func(i *Ingress) bool { return t.isServed(i, class) })
+	return translateAll(c, o, IngressProvider, func(t *translator) {
+		x := &ingresses{translator: t, asTraefik: t.replacesTraefik(class)}
+		mode := ingressnginx.AnnotationsOnly
+		if t.hasClass(class, nginxController) {
+			mode = ingressnginx.Additive
+		}
+		x.readController(mode)
+		x.translate(func(i *Ingress) bool { return t.isServed(i, class) })
+	})
 }
 
-func (x *ingresses) translate(isServed func(*Ingress) bool) *Result {
-	t, r := x.translator, new(Result)
-	served := slices.DeleteFunc(slices.Clone(t.Ingresses), func(i *Ingress) bool { return !isServed(i) })
-	for _, i := range x.plan(served) {
+func (x *ingresses) translate(isServed func(*Ingress) bool) {
+	served := slices.DeleteFunc(slices.Clone(x.Ingresses), func(i *Ingress) bool {
+		x.deps.enter(i)
+		return !isServed(i)
+	})
+	for i := range entering(x.plan(served)) {
 		i.claimHosts()
-		r.Updates = append(r.Updates, i.status()...)
+		x.deps.update(i.status())
 	}
 	addDefaultRoute(x)
 	x.addRouters()
 	for _, n := range x.notes {
 		if n.Effect == Unsupported || n.Effect == Invalid {
-			t.refused = append(t.refused, refusal(n))
+			x.deps.current = cmp.Or(x.deps.units[n.Ingress], x.deps.unit(nil))
+			x.deps.refuse(refusal(n))
 		}
 	}
-	t.finish(r)
-	return r
+}
+
+// entering yields each Ingress while its unit is the current one.
+func entering(all []*ingress) iter.Seq[*ingress] {
+	return func(yield func(*ingress) bool) {
+		for _, i := range all {
+			if i.deps.current = i.unit; !yield(i) {
+				return
+			}
+		}
+	}
 }
 
 // Notes reports how the annotations and paths of all Ingresses are translated. If c.Passwords is nil, as with
@@ -162,7 +176,7 @@ func (x *ingresses) translate(isServed func(*Ingress) bool) *Result {
 // configMap is the ConfigMap of ingress-nginx, or empty.
 // validate, which may be nil, returns the errors in generated objects by path.
 func Notes(c *Cluster, configMap string, validate func(objects map[string]any) map[string]string) []Note {
-	t := newTranslator(c, Options{ExternalNames: true}, NginxProvider)
+	t := newState(c, Options{ExternalNames: true}, NginxProvider).translator(c)
 	x := &ingresses{translator: t, flags: NginxOptions{ConfigMap: configMap}}
 	x.secrets.partial = c.Passwords == nil
 	x.readController(ingressnginx.Full)
@@ -195,9 +209,10 @@ func noteRejected(x *ingresses, validate func(map[string]any) map[string]string)
 
 // plan sorts Ingresses by age and builds their routes. It returns the Ingresses that are not canaries.
 func (x *ingresses) plan(all []*Ingress) (served []*ingress) {
-	x.canaries, x.aliased, x.ruleBytes = make(map[string][]*canary), make(map[string]bool), make(map[string]int)
+	x.canaries, x.aliased = make(map[string][]*canary), make(map[string]bool)
 	var canaries []*canary
 	for _, spec := range oldestFirst(all) {
+		x.deps.enter(spec)
 		s, notes := x.readAnnotations(spec)
 		x.notes = append(x.notes, notes...)
 		if x.asTraefik && s.Value("ssl-redirect") == "" { // in Traefik, entrypoints do the redirects
@@ -206,7 +221,8 @@ func (x *ingresses) plan(all []*Ingress) (served []*ingress) {
 		if sticky := s.Balancer.Sticky; sticky != nil && x.provider == NginxProvider {
 			sticky.Cookie.Key = cookieKey(&spec.Metadata)
 		}
-		i := &ingress{ingresses: x, Ingress: spec, settings: s, name: spec.Metadata.Key()}
+		i := &ingress{ingresses: x, Ingress: spec, settings: s, name: spec.Metadata.Key(), unit: x.deps.current}
+		shareHosts(x.deps, slices.Concat(i.ruleHosts(), i.Aliases)...)
 		if s.Canary != nil {
 			canaries = append(canaries, i.addCanary()...)
 			continue
@@ -216,7 +232,7 @@ func (x *ingresses) plan(all []*Ingress) (served []*ingress) {
 	}
 	x.readHosts(served)
 	for _, step := range []func(*ingress){(*ingress).checkHostWide, (*ingress).addRoutes, (*ingress).addHostRoutes} {
-		for _, i := range served {
+		for i := range entering(served) {
 			step(i)
 		}
 	}

@@ -33,10 +33,10 @@ type serviceSettings struct {
 
 // findService returns the Service and the port of a backend. Each is nil if it is missing.
 func (i *ingress) findService(b *IngressBackend) (*Service, *ServicePort) {
-	if b.Service == nil || i.services[i.Metadata.Namespace+"/"+b.Service.Name] == nil {
+	if b.Service == nil || i.services.get(i.Metadata.Namespace+"/"+b.Service.Name) == nil {
 		return nil, nil
 	}
-	s, wanted := i.services[i.Metadata.Namespace+"/"+b.Service.Name], b.Service.Port
+	s, wanted := i.services.get(i.Metadata.Namespace+"/"+b.Service.Name), b.Service.Port
 	return s, s.port(strconv.Itoa(wanted.Number), false, func(p *ServicePort) bool {
 		return p.Port == wanted.Number || p.Name != "" && p.Name == wanted.Name
 	})
@@ -44,6 +44,9 @@ func (i *ingress) findService(b *IngressBackend) (*Service, *ServicePort) {
 
 // annotatedBackend returns the service for the annotation default-backend, or "".
 func (i *ingress) annotatedBackend() string {
+	if i.Value("default-backend") == "" {
+		return ""
+	}
 	return i.firstPort(i.Metadata.Namespace + "/" + i.Value("default-backend"))
 }
 

@@ -10,14 +10,13 @@ import (
 
 // hostSettings are shared by all Ingresses of a host. Rules without a host use the empty host.
 type hostSettings struct {
-	owner       *ingress        // the oldest Ingress with a rule for the host; nil if only spec.tls names it
-	closedBy    *ingress        // an Ingress with a host-wide restriction that cannot be translated, or nil
-	regex       bool            // paths are regular expressions
-	prioritized bool            // the owner's namespace uses router.priority
-	protected   bool            // some path may deny requests
-	likeNginx   bool            // an ingress-nginx annotation protects some path
-	securedBy   map[string]bool // namespaces that configure TLS for the host
-	tlsOptions  string          // the TLS options of the owner's namespace
+	owner       *ingress // the oldest Ingress with a rule for the host; nil if only a redirect serves it
+	closedBy    *ingress // an Ingress with a host-wide restriction that cannot be translated, or nil
+	regex       bool     // paths are regular expressions
+	prioritized bool     // the owner's namespace uses router.priority
+	protected   bool     // some path may deny requests
+	likeNginx   bool     // an ingress-nginx annotation protects some path
+	tlsOptions  string   // the TLS options of the owner's namespace
 	aliases     []string
 
 	snippets      map[string]*ingress // the oldest Ingress with a server snippet, by namespace
@@ -49,10 +48,20 @@ func (i *Ingress) ruleHosts() (all []string) {
 	return slices.Compact(all)
 }
 
+// shareHosts records that an Ingress uses the settings and routes of some hosts, and of the wildcards that cover them.
+func shareHosts(d *dependencies, hosts ...string) {
+	for _, host := range hosts {
+		d.share(hostFact.of(host))
+		for _, pattern := range patternsFor(host) {
+			d.read(hostFact.of(pattern))
+		}
+	}
+}
+
 // readHosts computes the settings of all hosts. The Ingresses must be sorted by age.
 func (x *ingresses) readHosts(all []*ingress) {
-	x.hosts, x.secureBelow = make(map[string]*hostSettings), make(map[string]bool)
-	for _, i := range all {
+	x.hosts = make(map[string]*hostSettings)
+	for i := range entering(all) {
 		for _, name := range i.ruleHosts() {
 			h := x.host(name)
 			if h.owner == nil {
@@ -87,13 +96,10 @@ func (i *ingress) owns(h *hostSettings) bool {
 
 func (i *ingress) secureHosts() {
 	secure := func(name string) {
-		h := i.host(name)
-		if h.securedBy == nil {
-			h.securedBy = make(map[string]bool)
-		}
-		h.securedBy[i.Metadata.Namespace] = true
+		i.deps.mark(secureFact.of(name))
+		i.deps.mark(securedByFact.of(name, i.Metadata.Namespace))
 		for _, pattern := range patternsFor(name) {
-			i.secureBelow[pattern] = true
+			i.deps.mark(secureBelowFact.of(pattern))
 		}
 	}
 	listed, all := make(map[string]bool), i.tls || len(i.Spec.Rules) == 0 && len(i.Spec.TLS) > 0
@@ -156,10 +162,13 @@ type security struct {
 // security returns the TLS settings for a host or one of its aliases. A route is also served over TLS if an overlapping
 // route is, which would otherwise get its requests.
 func (i *ingress) security(host, alias string, protected bool) security {
-	s := security{secure: protected && (i.secureBelow[host] || i.secureBelow[alias]), redirects: i.AlwaysRedirects}
+	secureBelow := func(name string) bool { return isPattern(name) && i.deps.marked(secureBelowFact.of(name)) }
+	s := security{secure: protected && (secureBelow(host) || secureBelow(alias)), redirects: i.AlwaysRedirects}
 	for _, name := range slices.Concat([]string{host, alias}, patternsFor(host), patternsFor(alias)) {
-		if h := i.hosts[name]; h != nil && h.securedBy != nil {
-			s.secure, s.options = true, h.tlsOptions
+		if i.deps.marked(secureFact.of(name)) {
+			if s.secure = true; i.hosts[name] != nil {
+				s.options = i.hosts[name].tlsOptions
+			}
 			break
 		}
 	}
@@ -172,9 +181,9 @@ func (i *ingress) security(host, alias string, protected bool) security {
 		s.clientOptions = shared.clientOptions
 	}
 	// A newer namespace must not force redirects on a host, and an alias may lack a certificate.
-	if h := i.hosts[alias]; h != nil && i.Redirects && !i.closed {
-		s.redirects = s.redirects || h.securedBy[i.Metadata.Namespace] ||
-			h.owner != nil && h.securedBy[h.owner.Metadata.Namespace]
+	if h := i.hosts[alias]; i.Redirects && !i.closed {
+		securedBy := func(o *ingress) bool { return i.deps.marked(securedByFact.of(alias, o.Metadata.Namespace)) }
+		s.redirects = s.redirects || securedBy(i) || h != nil && h.owner != nil && securedBy(h.owner)
 	}
 	return s
 }

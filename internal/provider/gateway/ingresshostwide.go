@@ -26,7 +26,7 @@ func (i *ingress) readHostWide(name string, h *hostSettings) {
 	if h.clientCert == nil && i.ClientCert != nil {
 		options := dynamic.TLSOptions{Extra: i.TLS, ClientAuth: i.ClientCert.Auth}
 		id, _ := digest(options)
-		h.clientCert, h.clientOptions = i.ClientCert, i.add("tls.options.clients/"+id, i.String(), options)
+		h.clientCert, h.clientOptions = i.ClientCert, addShared(i, "tls.options.clients/"+id, options)
 	}
 }
 
@@ -124,6 +124,7 @@ func addWWWRedirect(i *ingress, host string) {
 	if !hadPrefix {
 		other = "www." + host
 	}
+	shareHosts(i.deps, other)
 	if h := i.host(other); h.owner != nil || i.aliased[other] {
 		return
 	}

@@ -55,7 +55,13 @@ func (i *ingress) share(m middleware) string {
 	if !i.has("http.middlewares." + name) {
 		i.ruleBytes[i.Metadata.Namespace] += size
 	}
-	return i.add("http.middlewares."+name, i.String(), m.Value)
+	return addShared(i, "http.middlewares."+name, m.Value)
+}
+
+// addShared defines an object that is named after its value, so that other Ingresses may define it too.
+func addShared(i *ingress, path string, value any) string {
+	i.deps.addOrigin(path + "@" + i.provider)
+	return i.add(path, i.String(), value)
 }
 
 func (x *ingresses) nobody() []string {

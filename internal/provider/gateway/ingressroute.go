@@ -159,6 +159,7 @@ func (x *ingresses) addRouters() {
 	}
 	taken := make(map[duplicate]bool)
 	for _, r := range x.routes {
+		x.deps.current = r.from.unit
 		sides := r.sides()
 		if x.asTraefik { // Traefik's priorities have no room to prefer the older route
 			same := fmt.Sprint(r.host, " ", r.path.traefik, " ", r.condition, " ", r.traefikPriority())
@@ -170,7 +171,6 @@ func (x *ingresses) addRouters() {
 		r.addRouters(sides)
 	}
 	x.addBlockers()
-	x.rank()
 }
 
 func bit(b bool) int {
@@ -247,7 +247,7 @@ func (r *ingressRoute) addRouter(name string, entrypoints []IngressEntrypoint, m
 	if i.asTraefik { // Reconcile recognizes Traefik's priorities by ruleSyntax
 		router.Priority, router.RuleSyntax = r.traefikPriority(), "v3"
 	} else {
-		i.routers = append(i.routers, ranked{router, r.precedence(), r.host})
+		i.rank(router, r.precedence(), r.host)
 	}
 	i.add("http.routers."+name, i.String(), router)
 }
@@ -305,6 +305,12 @@ func (x *ingresses) addBlockers() {
 	}
 	for _, r := range x.routes {
 		level, patterns := r.level(), patternsFor(r.host)
+		x.deps.current = r.from.unit
+		for _, pattern := range patterns {
+			if x.asTraefik || hostPrecedence(r.host) <= hostPrecedence(pattern) { // or else its level is higher
+				x.deps.write(belowFact.of(pattern))
+			}
+		}
 		for _, s := range r.sides() {
 			lower(lowest, r.host, s, level)
 			for _, pattern := range patterns {
@@ -315,6 +321,9 @@ func (x *ingresses) addBlockers() {
 	for _, r := range x.routes {
 		if !r.protected && !r.from.tls || r.condition != nil {
 			continue
+		}
+		if x.deps.current = r.from.unit; isPattern(r.host) {
+			x.deps.read(belowFact.of(r.host))
 		}
 		overlapping := []map[side]int{lowest[r.host], below[r.host]}
 		for _, pattern := range patternsFor(r.host) {

@@ -39,12 +39,12 @@ type listener struct {
 	*Listener
 	gateway     *gateway
 	holder      *holder
+	id          string // identifies it in facts
 	place       string // identifies its port in names; equal across gateways that share addresses
 	entrypoints []string
 	middlewares []string              // for all its routers
 	kinds       []string              // the route kinds that it accepts
 	routes      map[string]*hostIndex // the attached routes, by kind
-	attached    int                   // number of attached routes
 
 	accepted   verdict
 	resolved   verdict // its references
@@ -222,6 +222,7 @@ func (l *listener) compare(other *listener) {
 // listener validates a listener on its own.
 func (t *translator) listener(g *gateway, h *holder, spec *Listener) *listener {
 	l := &listener{Listener: spec, gateway: g, holder: h, routes: make(map[string]*hostIndex)}
+	l.id = fmt.Sprint(h.kind, " ", h.Metadata.Key(), " ", len(h.listeners))
 	kinds, known := kindsOf[spec.Protocol]
 	switch {
 	case !known:
@@ -279,11 +280,12 @@ func (l *listener) allowedKinds(kinds []string) []string {
 // entrypointsFor returns the entrypoints behind a port: via weir's Service if it has the port, or else directly.
 func (t *translator) entrypointsFor(p port) []string {
 	at := t.Address.Namespace + "/" + t.Address.Service
-	if s := t.services[at]; s != nil {
+	if s := t.services.get(at); s != nil {
 		for _, own := range s.Spec.Ports {
 			if own.Port != p.number || own.udp() != p.udp {
 				continue
 			}
+			t.deps.read(endpointsFact.of(at))
 			for _, slice := range t.slices[at] {
 				if number := slice.number(own); number > 0 {
 					return t.entrypoints(port{p.udp, number})
@@ -334,7 +336,11 @@ func (t *translator) certificates(l *listener) {
 
 // permits reports whether an object of fromKind may refer to a core object. Across namespaces, it needs a grant.
 func (t *translator) permits(fromKind, from, toKind, to, name string) bool {
-	return from == to || slices.ContainsFunc(t.Grants, func(g *ReferenceGrant) bool {
+	if from == to {
+		return true
+	}
+	t.deps.read(grantsFact.of(to))
+	return slices.ContainsFunc(t.Grants, func(g *ReferenceGrant) bool {
 		return g.Metadata.Namespace == to && slices.Contains(g.Spec.From, GrantSource{group, fromKind, from}) &&
 			(slices.Contains(g.Spec.To, GrantTarget{"", toKind, ""}) ||
 				slices.Contains(g.Spec.To, GrantTarget{"", toKind, name}))
@@ -384,7 +390,7 @@ func (t *translator) addCatchAll(l *listener) {
 	if path := section + ".routers." + name; !t.has(path) { // gateways that share addresses may have the same listener
 		t.add(path, l.gateway.String(), router)
 		competitors := fmt.Sprintf("%s %s %s", section, l.place, host)
-		t.routers = append(t.routers, ranked{router, precedence{host: hostPrecedence(host)}, competitors})
+		t.rank(router, precedence{host: hostPrecedence(host)}, competitors)
 	}
 }
 

@@ -47,17 +47,21 @@ func NewNginxKinds(namespaces string) *Kinds {
 
 // TranslateNginx translates Ingresses and ConfigMaps as ingress-nginx does.
 func TranslateNginx(c *Cluster, n NginxOptions, o Options) *Result {
-	x := &ingresses{translator: newTranslator(c, o, NginxProvider), flags: n}
+	return translateAll(c, o, NginxProvider, func(t *translator) { translateNginx(t, n) })
+}
+
+func translateNginx(t *translator, n NginxOptions) {
+	x := &ingresses{translator: t, flags: n}
 	x.readController(ingressnginx.Full)
 	streams := addStreams(x, "tcp", n.TCPServices)
 	addStreams(x, "udp", n.UDPServices)
-	x.ForIngresses.Entrypoints = slices.Clone(o.ForIngresses.Entrypoints)
+	x.ForIngresses.Entrypoints = slices.Clone(x.ForIngresses.Entrypoints)
 	for at := range x.ForIngresses.Entrypoints {
 		e := &x.ForIngresses.Entrypoints[at]
 		e.Default = e.Name == n.HTTP || e.Name == n.HTTPS || e.Default && !slices.Contains(streams, e.Name)
 	}
 	addDefaultCertificate(x)
-	return x.translate(x.servedAsNginx)
+	x.translate(x.servedAsNginx)
 }
 
 func (x *ingresses) readController(mode ingressnginx.Mode) {
@@ -76,9 +80,7 @@ func (x *ingresses) readController(mode ingressnginx.Mode) {
 
 func (x *ingresses) servedAsNginx(i *Ingress) bool {
 	n, namespace := &x.flags, i.Metadata.Namespace
-	selected := func(own *Namespace) bool { return own.Metadata.Name == namespace }
-	if n.Namespace != "" && n.Namespace != namespace ||
-		n.SelectsNamespaces && !slices.ContainsFunc(x.Namespaces, selected) {
+	if n.Namespace != "" && n.Namespace != namespace || n.SelectsNamespaces && x.namespaces.get("/"+namespace) == nil {
 		return false
 	}
 	if name := i.Spec.ClassName; name != nil {
@@ -130,7 +132,7 @@ func (x *ingresses) defaultBackend() string {
 
 // firstPort returns the service for the first port of a Service, or "". A Service with a restriction is not used.
 func (x *ingresses) firstPort(name string) string {
-	s := x.services[name]
+	s := x.services.get(name)
 	if s == nil || len(s.Spec.Ports) == 0 {
 		return ""
 	}
@@ -147,12 +149,15 @@ func addDefaultRoute(x *ingresses) {
 	if x.flags.DefaultBackend == "" {
 		return
 	}
+	x.deps.enter(nil)
+	shareHosts(x.deps, "")
 	spec := new(Ingress)
 	spec.Metadata.Namespace, spec.Metadata.Name = "_controller", "default"
 	s, _ := x.readAnnotations(spec)
 	s.Redirects = false
 	i := &ingress{
 		ingresses: x, Ingress: spec, settings: s, name: spec.Metadata.Key(), entrypoints: x.defaultEntrypoints(),
+		unit: x.deps.current,
 	}
 	x.hosts[""] = &hostSettings{owner: i} // the annotations of rules without a host do not apply
 	i.define()
@@ -189,10 +194,10 @@ func addStream(x *ingresses, section, key, target string, entrypoints []string) 
 		return errors.New("it is not NAMESPACE/SERVICE:PORT")
 	case len(entrypoints) == 0:
 		return errors.New("no entrypoint has this port: add one to entryPoints")
-	case x.services[m[1]] == nil:
+	case x.services.get(m[1]) == nil:
 		return fmt.Errorf("there is no Service %s", m[1])
 	}
-	s := x.services[m[1]]
+	s := x.services.get(m[1])
 	p := s.port(m[2], section == "udp",
 		func(p *ServicePort) bool { return p.Name == m[2] || strconv.Itoa(p.Port) == m[2] })
 	if p == nil {

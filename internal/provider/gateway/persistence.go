@@ -76,8 +76,8 @@ func (x *httpRule) makeSticky(all []share, cookie *dynamic.Sticky) {
 // httpPool finds the pool of an HTTP service by its full name.
 func (t *translator) httpPool(name string) (pool, bool) {
 	path := "http.services." + strings.TrimSuffix(name, "@"+t.provider)
-	if at, ok := t.poolIndex[path]; ok {
-		return t.pools[at], true
+	if p := t.pools[path]; p != nil {
+		return *p, true
 	}
 	return pool{}, false
 }

@@ -1,7 +1,7 @@
 package gateway
 
 import (
-	"cmp"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -45,9 +45,8 @@ type AncestorStatus struct {
 type policy struct {
 	*BackendTLSPolicy
 	accepted, resolved verdict
-	authorities        []string   // PEM certificates; empty means the system's CAs
-	gateways           []*gateway // gateways whose routes use the policy
-	others             []*policy  // newer policies that conflict with this one
+	authorities        []string  // PEM certificates; empty means the system's CAs
+	others             []*policy // newer policies that conflict with this one
 }
 
 // target identifies the target of a policy: a port of a Service, or all its ports if port is empty.
@@ -107,14 +106,14 @@ func (t *translator) policyFor(s *Service, port ServicePort, parents []*parent) 
 	for _, at := range parents {
 		for _, l := range at.listeners {
 			for _, one := range append(p.others, p) {
-				if !slices.Contains(one.gateways, l.gateway) {
-					one.gateways = append(one.gateways, l.gateway)
-				}
+				t.deps.mark(one.usedBy(l.gateway))
 			}
 		}
 	}
 	return p
 }
+
+func (p *policy) usedBy(g *gateway) fact { return policyFact.of(p.Metadata.Key(), g.Metadata.Key()) }
 
 // transport returns the policy as a transport. Certificates must match a subjectAltName, if any, or else the hostname.
 func (p *policy) transport() *dynamic.Transport {
@@ -132,11 +131,15 @@ func (p *policy) transport() *dynamic.Transport {
 
 // policyStatuses returns the changed statuses. Each has one entry per gateway that uses the policy.
 func (t *translator) policyStatuses() (updates []Update) {
+	gateways := slices.Sorted(maps.Keys(t.gateways))
 	for _, p := range t.ordered {
 		ours := func(a AncestorStatus) bool { return a.ControllerName == Controller }
 		now := slices.DeleteFunc(append([]AncestorStatus{}, p.Status.Ancestors...), ours)
-		slices.SortFunc(p.gateways, func(a, b *gateway) int { return cmp.Compare(a.String(), b.String()) })
-		for _, g := range p.gateways {
+		for _, key := range gateways {
+			g := t.gateways[key]
+			if t.deps.marks[p.usedBy(g)] == 0 {
+				continue
+			}
 			var ref ParentReference
 			ref.Reference = Reference{new(group), new("Gateway"), &g.Metadata.Namespace, g.Metadata.Name}
 			var before []Condition

@@ -4,31 +4,37 @@ import "maps"
 
 // secretIndex finds Secrets and ConfigMaps by NAMESPACE/NAME, and records which ones a translation uses.
 type secretIndex struct {
-	tls     map[string]*Secret
-	opaques map[string]*OpaqueSecret
-	data    map[string]*DataMap
-	partial bool            // the objects are unknown
-	used    map[string]bool // includes Secrets that were not found
+	tls     index[*Secret]
+	opaques index[*OpaqueSecret]
+	data    index[*DataMap]
+	partial bool // the objects are unknown
 }
 
-func newSecretIndex(c *Cluster) secretIndex {
+func newSecretIndex(d *dependencies) secretIndex {
 	return secretIndex{
-		tls: byName(c.Secrets), opaques: byName(c.Passwords), data: byName(c.DataMaps), used: make(map[string]bool),
+		tls: newIndex[*Secret](d, secretFact), opaques: newIndex[*OpaqueSecret](d, secretFact),
+		data: newIndex[*DataMap](d, secretFact),
 	}
+}
+
+// use adds a name to [Result.Secrets], even if there is no such object.
+func (x secretIndex) use(key string) {
+	u := x.tls.deps.current
+	u.secrets = append(u.secrets, key)
 }
 
 // certificate returns a TLS Secret, or the certificate in an Opaque Secret, or nil.
 func (x secretIndex) certificate(key string) *Secret {
-	if o := x.opaque(key); o != nil && x.tls[key] == nil {
+	if o := x.opaque(key); o != nil && x.tls.get(key) == nil {
 		return o.certificate
 	}
-	return x.tls[key]
+	return x.tls.get(key)
 }
 
 // opaque returns an Opaque Secret, or nil.
 func (x secretIndex) opaque(key string) *OpaqueSecret {
-	x.used[key] = true
-	return x.opaques[key]
+	x.use(key)
+	return x.opaques.get(key)
 }
 
 // SecretData implements ingressnginx.Objects.
@@ -40,7 +46,7 @@ func (x secretIndex) SecretData(key string) map[string][]byte {
 			"auth": d.Auth, "ca.crt": d.CA, "ca.crl": d.CRL, "tls.crt": d.Certificate, "tls.key": d.Key,
 		}
 		maps.Copy(data, d.short)
-	} else if s := x.tls[key]; s != nil {
+	} else if s := x.tls.get(key); s != nil {
 		d := &s.Data
 		data = map[string][]byte{"ca.crt": d.CA, "ca.crl": d.CRL, "tls.crt": d.Certificate, "tls.key": d.Key}
 	}
@@ -50,8 +56,8 @@ func (x secretIndex) SecretData(key string) map[string][]byte {
 
 // ConfigMapData implements ingressnginx.Objects.
 func (x secretIndex) ConfigMapData(key string) map[string]string {
-	x.used[key] = true
-	switch m := x.data[key]; {
+	x.use(key)
+	switch m := x.data.get(key); {
 	case m == nil:
 		return nil
 	case m.Data == nil:

@@ -169,7 +169,10 @@ func (t *translator) addresses() []Address {
 	}
 	add("IPAddress", a.IP)
 	add("Hostname", a.Hostname)
-	s := t.services[a.Namespace+"/"+a.Service]
+	if a.Service == "" {
+		return all
+	}
+	s := t.services.get(a.Namespace + "/" + a.Service)
 	if s == nil {
 		return all
 	}
@@ -184,7 +187,7 @@ func (t *translator) addresses() []Address {
 }
 
 func (t *translator) listenerStatus(l *listener) ListenerStatus {
-	s := ListenerStatus{Name: l.Name, SupportedKinds: []RouteKind{}, AttachedRoutes: l.attached}
+	s := ListenerStatus{Name: l.Name, SupportedKinds: []RouteKind{}, AttachedRoutes: t.deps.marks[attachedFact.of(l.id)]}
 	for _, kind := range l.kinds {
 		s.SupportedKinds = append(s.SupportedKinds, RouteKind{group, kind})
 	}

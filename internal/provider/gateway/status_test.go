@@ -134,8 +134,8 @@ func TestStatuses(t *testing.T) {
 		{"a listener set that the gateway does not want", base + moreListeners, "gatewayclasses weir: Accepted\nlistenersets more: Accepted=False/NotAllowed Programmed=False/NotAllowed\n" +
 			"gateways edge: Accepted Programmed\n  http 0: Accepted Programmed ResolvedRefs"},
 		{"TLS to pods without a CA", base + backendTLS + to("HTTPRoute", "rules: [ { backendRefs: [ { name: web, port: 443 } ] } ]"),
-			fine + good + "httproutes r: at edge: Accepted ResolvedRefs\nbackendtlspolicies first: at edge: Accepted=False/NoValidCACertificate ResolvedRefs=False/InvalidCACertificateRef\n" +
-				"backendtlspolicies second: at edge: Accepted=False/Conflicted ResolvedRefs"},
+			fine + good + "backendtlspolicies first: at edge: Accepted=False/NoValidCACertificate ResolvedRefs=False/InvalidCACertificateRef\n" +
+				"backendtlspolicies second: at edge: Accepted=False/Conflicted ResolvedRefs\nhttproutes r: at edge: Accepted ResolvedRefs"},
 		{"another class", strings.Replace(base, "github.com/weirlb/weir", "example.com/other", 1) + to("HTTPRoute", "rules: [ ]"), ""},
 		{"listeners", strings.Replace(base, "kind: Gateway\n", "kind: Gateway\nold: 1\n", 1) + listener +
 			"  - { name: a, port: 80, protocol: HTTP, hostname: x.example }\n  - { name: b, port: 80, protocol: HTTP, hostname: x.example }\n  - { name: c, port: 80, protocol: HTTP, hostname: y.example }\n" +

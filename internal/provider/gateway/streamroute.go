@@ -13,6 +13,7 @@ func (t *translator) streamRoute(r *Route, parents []*parent) {
 		return
 	}
 	section, name := sectionOf[r.Kind], r.Metadata.Key()
+	t.deps.share(objectFact.of(name))
 	service := t.streamService(section, name, r, parents)
 	if service == "" {
 		return // datagrams are dropped
@@ -57,6 +58,7 @@ func (t *translator) streamRouter(section, name string, r *Route, service string
 	if r.Kind == "TLSRoute" {
 		path += "/" + cmp.Or(host, "*")
 	}
+	t.deps.share(hostFact.of(taken))
 	if t.has(path) || t.taken[taken] {
 		return
 	}
@@ -67,7 +69,7 @@ func (t *translator) streamRouter(section, name string, r *Route, service string
 	}
 	if r.Kind == "TLSRoute" {
 		router.TLS = &dynamic.RouterTLS{Options: l.tlsOptions, Passthrough: new(l.passthrough())}
-		t.routers = append(t.routers, ranked{router, precedence{host: hostPrecedence(host)}, taken})
+		t.rank(router, precedence{host: hostPrecedence(host)}, taken)
 	}
 	t.add(path, r.String(), router)
 }

@@ -73,7 +73,7 @@ func TestEndpoints(t *testing.T) {
 			slice := "kind: EndpointSlice\nmetadata: { name: NAME, namespace: shop, labels: { kubernetes.io/service-name: api } }\naddressType: FAMILY\nports: [ { port: 80 } ]\nendpoints: " + tt.endpoints + "\n---\n"
 			c := parse(t, base+strings.NewReplacer("NAME", "a", "FAMILY", "IPv4").Replace(slice)+strings.NewReplacer("NAME", "b", "FAMILY", "IPv4").Replace(slice)+
 				strings.NewReplacer("NAME", "c", "FAMILY", "IPv6", "10.0.0.", "fd00::").Replace(slice))
-			tr := &translator{Cluster: c, zone: "here", slices: map[string][]*EndpointSlice{"shop/api": c.Slices}}
+			tr := &translator{Cluster: c, zone: "here", objects: objects{slices: map[string][]*EndpointSlice{"shop/api": c.Slices}}}
 			for _, s := range c.Services {
 				if s.Metadata.Name == "api" {
 					var words []string

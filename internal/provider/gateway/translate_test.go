@@ -84,6 +84,8 @@ func (c *Cluster) put(o kubernetes.Object) {
 		c.Passwords = slices.Insert(c.Passwords, 0, o)
 	case *ConfigMap:
 		c.ConfigMaps = slices.Insert(c.ConfigMaps, 0, o)
+	case *DataMap:
+		c.DataMaps = slices.Insert(c.DataMaps, 0, o)
 	case *ListenerSet:
 		c.Sets = slices.Insert(c.Sets, 0, o)
 	case *BackendTLSPolicy:

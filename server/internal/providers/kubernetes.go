@@ -82,11 +82,11 @@ func (k *kubernetesProvider) watch(ctx context.Context, api *kubernetes.Config, 
 		// Only a translation shows which Secrets are used. It is repeated if some of them had to be fetched.
 		for again := true; again; again = s.Retain(ctx, r.Secrets) {
 			cluster := kinds.Cluster(s)
-			if r = r.Refresh(cluster); r == nil {
-				options.Now = time.Now()
+			options.Now = time.Now()
+			if r = r.Refresh(cluster, options.Now); r == nil {
 				r = k.translate(cluster, options)
-				options.Previous = r.Addresses
 			}
+			options.Previous = r.Addresses
 		}
 		const from = "the API server"
 		refused := slices.Clone(r.Refused)
