@@ -3,40 +3,37 @@ package provider
 import (
 	"cmp"
 	"slices"
+
+	"github.com/weirlb/weir/internal/provider/sorted"
 )
 
 // Joiner is a [Join] that converts only the objects that have changed since its last call. Results share their items,
 // so callers must not modify them.
 type Joiner struct {
 	Options
-	calls     uint64
-	objects   map[objectKey]*joinedObject
+	objects   []*joinedObject // in the order of the last call
+	changed   []*Object       // see Changed
 	paths     map[string]*joinedPath
-	irregular map[string]*joinedPath // the paths with several definitions or with a refusal
+	irregular map[string]*joinedPath // the paths with a refusal, or with definitions from several Compose projects
 	variants  []*variant             // of all paths, sorted by path
+	items     []Item                 // the item of each variant; immutable
 	claims    claimIndex
 }
 
-// objectKey identifies an object, even if its name is not unique.
-type objectKey struct {
-	name  string
-	index int // among the objects with this name
-}
-
 type joinedObject struct {
-	lastCall uint64 // the last call of Join that had the object
-	object   Object
-	defined  []*definition
-	refused  []Refusal
+	object  Object
+	defined []*definition
+	refused []Refusal
 }
 
-// Join is like the function [Join]. If objects is nil, which means unknown, the results are nil too.
+// Join is like the function [Join]. If objects is nil, which means unknown, the results are nil too. Join is fastest
+// if the objects are sorted by name.
 func (j *Joiner) Join(objects []Object) ([]Item, []Refusal) {
 	if objects == nil {
 		return nil, nil
 	}
-	if j.calls++; j.calls == 1 {
-		j.objects = make(map[objectKey]*joinedObject, len(objects))
+	if j.paths == nil {
+		j.items = []Item{}
 		j.paths, j.irregular = make(map[string]*joinedPath), make(map[string]*joinedPath)
 		j.claims = claimIndex{make(map[claimKey][]*variant), make(map[claimKey]bool)}
 	}
@@ -49,9 +46,14 @@ func (j *Joiner) Join(objects []Object) ([]Item, []Refusal) {
 			conflicts[path] = p
 		}
 	}
-	items := make([]Item, len(j.variants))
-	for i, v := range j.variants {
-		items[i] = conflicts.resolve(v.item, v.sources)
+	items := j.items
+	if len(conflicts)+len(j.claims.contested) > 0 {
+		items = slices.Clone(items)
+	}
+	if len(conflicts) > 0 {
+		for i, v := range j.variants {
+			items[i] = conflicts.resolve(v.item, v.sources)
+		}
 	}
 	refused = append(refused, j.claims.demoteDuplicates(items)...)
 	slices.SortFunc(refused, func(a, b Refusal) int {
@@ -60,38 +62,58 @@ func (j *Joiner) Join(objects []Object) ([]Item, []Refusal) {
 	return items, refused
 }
 
+// Changed returns the objects that were new or had changed in the last Join.
+func (j *Joiner) Changed() []*Object { return j.changed }
+
 // updateObjects converts the new and the changed objects. It returns the definitions that are gone and those that are
 // new, and the refusals of all objects.
 func (j *Joiner) updateObjects(objects []Object) (removed, added []*definition, refused []Refusal) {
-	repeated := make(map[string]int)
-	for i := range objects {
-		key := objectKey{name: objects[i].Name}
-		o := j.objects[key]
-		if o != nil && o.lastCall == j.calls {
-			repeated[key.name]++
-			key.index = repeated[key.name]
-			o = j.objects[key]
-		}
-		if o == nil || !o.object.equal(&objects[i]) {
-			if o != nil {
-				removed = append(removed, o.defined...)
-			}
+	var gone []*joinedObject
+	j.objects, gone = matchObjects(j.objects, objects)
+	for _, o := range gone {
+		removed = append(removed, o.defined...)
+	}
+	j.changed = nil
+	for i, o := range j.objects {
+		if o == nil {
 			o = &joinedObject{object: objects[i]}
 			o.defined, o.refused = define(&o.object, j.Options)
 			link(o.defined)
-			j.objects[key], added = o, append(added, o.defined...)
+			j.objects[i], j.changed, added = o, append(j.changed, &o.object), append(added, o.defined...)
 		}
-		o.lastCall, refused = j.calls, append(refused, o.refused...)
-	}
-	if len(j.objects) > len(objects) {
-		for key, o := range j.objects {
-			if o.lastCall != j.calls {
-				removed = append(removed, o.defined...)
-				delete(j.objects, key)
-			}
-		}
+		refused = append(refused, o.refused...)
 	}
 	return removed, added, refused
+}
+
+// matchObjects returns an equal element of old, or nil, for each object. It also returns the rest of old.
+func matchObjects(old []*joinedObject, objects []Object) (matched, gone []*joinedObject) {
+	matched = make([]*joinedObject, len(objects))
+	skipped := make(map[string][]*joinedObject) // by name, which need not be unique
+	for i := 0; len(old) > 0; {
+		switch o := &old[0].object; {
+		case i < len(objects) && o.equal(&objects[i]):
+			matched[i], old, i = old[0], old[1:], i+1
+		case i < len(objects) && objects[i].Name < o.Name:
+			i++
+		default:
+			skipped[o.Name], old = append(skipped[o.Name], old[0]), old[1:]
+		}
+	}
+	for i := range objects {
+		if matched[i] != nil {
+			continue
+		}
+		named := skipped[objects[i].Name]
+		if n := slices.IndexFunc(named, func(o *joinedObject) bool { return o.object.equal(&objects[i]) }); n >= 0 {
+			matched[i] = named[n]
+			skipped[objects[i].Name] = slices.Delete(named, n, n+1)
+		}
+	}
+	for _, named := range skipped {
+		gone = append(gone, named...)
+	}
+	return matched, gone
 }
 
 // updatePaths joins the paths of some definitions again, and returns their previous and their new variants.
@@ -114,7 +136,9 @@ func (j *Joiner) updatePaths(removed, added []*definition) (stale, fresh []*vari
 			continue
 		}
 		p := joinPath(path, defined)
-		if j.paths[path] = p; len(defined) > 1 || len(p.refused) > 0 {
+		project := defined[0].object.Labels[ComposeProject]
+		otherProject := func(d *definition) bool { return d.object.Labels[ComposeProject] != project }
+		if j.paths[path] = p; len(p.refused) > 0 || slices.ContainsFunc(defined, otherProject) {
 			j.irregular[path] = p
 		}
 		fresh = append(fresh, p.variants...)
@@ -128,12 +152,14 @@ func (j *Joiner) updateVariants(stale, fresh []*variant) {
 		v.stale = true
 	}
 	j.claims.update(stale, fresh)
-	slices.SortFunc(fresh, byPath)
-	kept := slices.DeleteFunc(j.variants, (*variant).isStale)
-	j.variants = make([]*variant, 0, len(kept)+len(fresh))
-	for _, v := range fresh {
-		i, _ := slices.BinarySearchFunc(kept, v, byPath)
-		j.variants, kept = append(append(j.variants, kept[:i]...), v), kept[i:]
+	j.variants = sorted.Patch(j.variants, stale, fresh, byPath)
+	j.items = sorted.Patch(j.items, itemsOf(stale), itemsOf(fresh), ByPath)
+}
+
+func itemsOf(variants []*variant) []Item {
+	items := make([]Item, len(variants))
+	for i, v := range variants {
+		items[i] = v.item
 	}
-	j.variants = append(j.variants, kept...)
+	return items
 }

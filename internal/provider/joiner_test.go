@@ -29,7 +29,13 @@ func TestJoinerMatchesJoin(t *testing.T) {
 				delete(running, n)
 			}
 			objects := slices.Collect(maps.Values(running))
+			if step%4 > 0 {
+				slices.SortFunc(objects, ByName)
+			}
 			items, refused := j.Join(objects)
+			if n := len(j.Changed()); step > 0 && n > 1 {
+				t.Fatalf("seed %d, step %d: %d objects were converted", seed, step, n)
+			}
 			wantItems, wantRefused := Join(objects, options())
 			if diff := cmp.Diff(wantItems, items) + cmp.Diff(wantRefused, refused); diff != "" {
 				t.Fatalf("seed %d, step %d (-want +got):\n%s", seed, step, diff)

@@ -131,7 +131,8 @@ func locationOf(self *container, machine netip.Addr) location {
 	return p
 }
 
-func objects(list []container, id *identity) []provider.Object {
+// objects converts containers. It also returns the location of this process, on which all objects depend.
+func objects(list []container, id *identity) ([]provider.Object, location) {
 	byID := indexByID(list)
 	self := id.find(list)
 	here := locationOf(self.networkSource(byID), id.machine)
@@ -142,7 +143,7 @@ func objects(list []container, id *identity) []provider.Object {
 		all = append(all, o)
 	}
 	slices.SortStableFunc(all, provider.ByName)
-	return all
+	return all, here
 }
 
 func indexByID(list []container) map[string]*container {

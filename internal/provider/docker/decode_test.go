@@ -58,7 +58,7 @@ func FuzzDecodeList(f *testing.F) {
 	f.Fuzz(func(t *testing.T, body string) {
 		var c cluster
 		c.containers, _ = decodeList[container](strings.NewReader(body))
-		if got := objects(c.containers, new(identity)); len(got) != len(c.containers) {
+		if got, _ := objects(c.containers, new(identity)); len(got) != len(c.containers) {
 			t.Errorf("%d containers became %d objects", len(c.containers), len(got))
 		}
 		c.services, _ = decodeList[service](strings.NewReader(body))

@@ -82,42 +82,30 @@ const maxChanged = 32
 // changed is the set of containers that events have named. The zero value is ready to use.
 type changed struct {
 	mu  sync.Mutex
-	ids map[string]bool
+	ids map[string]time.Time // of the last event
 }
 
 // add adds a container. An empty ID means that any container may have changed.
-func (c *changed) add(id string) {
+func (c *changed) add(id string, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.ids == nil {
-		c.ids = make(map[string]bool)
+		c.ids = make(map[string]time.Time)
 	}
-	c.ids[id] = true
+	c.ids[id] = now
 }
 
-// recent returns the changed containers, or nil if a full list is needed. If settled is true, it also clears the set.
-func (c *changed) recent(settled bool) []string {
+// recent returns the changed containers, or nil if a full list is needed. It returns a container for the last time
+// when its last event is settleTime old.
+func (c *changed) recent(now time.Time) []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	ids := slices.Sorted(maps.Keys(c.ids))
-	if settled {
-		c.ids = nil
-	}
+	maps.DeleteFunc(c.ids, func(_ string, at time.Time) bool { return now.Sub(at) >= settleTime })
 	if slices.Contains(ids, "") || len(ids) > maxChanged {
 		return nil
 	}
 	return ids
-}
-
-// replace merges a fresh list of the given IDs into all, and drops those that it lacks. Nil ids means a full list.
-func replace(all []container, ids []string, fresh []container) []container {
-	if ids == nil {
-		return fresh
-	}
-	all = slices.DeleteFunc(slices.Clone(all), func(c container) bool {
-		return slices.Contains(ids, c.ID) || slices.ContainsFunc(fresh, func(f container) bool { return f.ID == c.ID })
-	})
-	return append(all, fresh...)
 }
 
 // stopped is the set of containers that have just stopped. They must get no more requests, but the daemon sends the
@@ -144,15 +132,14 @@ func (s *stopped) record(id, action string) {
 	}
 }
 
-// without removes the stopped containers from a list, except those that keep their routers.
-func (s *stopped) without(list []container) []container {
+// current returns the IDs of the stopped containers.
+func (s *stopped) current() map[string]bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	maps.DeleteFunc(s.since, func(_ string, at time.Time) bool { return time.Since(at) > stoppedFor })
-	for i := range list {
-		if _, gone := s.since[list[i].ID]; gone {
-			list[i].State = "exited"
-		}
+	ids := make(map[string]bool)
+	for id := range s.since {
+		ids[id] = true
 	}
-	return slices.DeleteFunc(list, func(c container) bool { return !c.routable() })
+	return ids
 }

@@ -3,9 +3,8 @@ package docker
 
 import (
 	"context"
+	"maps"
 	"net"
-	"reflect"
-	"slices"
 	"strings"
 	"time"
 
@@ -76,15 +75,21 @@ func follow(ctx context.Context, o Options, emit func([]provider.Object), slow f
 	if !o.Once {
 		if stream, err = c.subscribe(ctx, containerEvents, func(event events.Message) {
 			stopped.record(containerOf(event), string(event.Action))
-			changed.add(containerOf(event))
+			changed.add(containerOf(event), time.Now())
 		}); err != nil {
 			return err
 		}
 	}
-	var all []container
+	known := view{identity: c.identity}
 	var ids []string // the containers to list; nil means all
-	var last []provider.Object
 	var created creationTimes
+	refine := func(list []container) {
+		if times := created.refine(ctx, c, list); ids == nil {
+			created = times
+		} else {
+			maps.Copy(created, times)
+		}
+	}
 	compare := time.NewTicker(resyncInterval)
 	defer compare.Stop()
 	var settled <-chan time.Time
@@ -96,11 +101,8 @@ func follow(ctx context.Context, o Options, emit func([]provider.Object), slow f
 		if err != nil {
 			return err
 		}
-		all = replace(all, ids, list)
-		created = created.refine(ctx, c, all)
-		if now := objects(stopped.without(slices.Clone(all)), c.identity); due || !reflect.DeepEqual(now, last) {
-			last = now
-			emit(now)
+		if known.update(ids, list, stopped.current(), refine) || due {
+			emit(known.objects)
 		}
 		if o.Once {
 			return nil
@@ -113,10 +115,10 @@ func follow(ctx context.Context, o Options, emit func([]provider.Object), slow f
 			if !more {
 				return stream.err
 			}
-			ids = changed.recent(false)
+			ids = changed.recent(time.Now())
 			settled = time.After(settleTime)
 		case <-settled:
-			ids = changed.recent(true)
+			ids = changed.recent(time.Now())
 		case <-compare.C:
 			ids, due = nil, true
 		case <-ctx.Done():

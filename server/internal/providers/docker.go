@@ -23,10 +23,13 @@ func (m *Manager) dockerPlan(c *config.DockerProvider) providerPlan {
 				emit(nil, nil, err)
 				return
 			}
-			m.warnMissingNetworks(objects, &joiner.Options)
+			if objects == nil {
+				objects = []provider.Object{} // nil would mean unknown
+			}
 			items, refused := joiner.Join(objects)
+			m.warnMissingNetworks(joiner.Changed(), &joiner.Options)
 			m.warnJoinedProjects(joiner.JoinedProjects())
-			emit(append([]provider.Item{}, items...), refused, err) // nil items would keep the previous result
+			emit(items, refused, err)
 		}
 		if reach, ok := m.containerReach(c); ok {
 			m.containers.watch(ctx, m, reach, c, convert)
@@ -100,9 +103,8 @@ func (m *Manager) warnJoinedProjects(joined map[string][]string) {
 
 // warnMissingNetworks logs once which containers are not on the network that their labels name. It runs on the
 // provider's goroutine.
-func (m *Manager) warnMissingNetworks(objects []provider.Object, options *provider.Options) {
-	for i := range objects {
-		o := &objects[i]
+func (m *Manager) warnMissingNetworks(objects []*provider.Object, options *provider.Options) {
+	for _, o := range objects {
 		network, key := o.MissingNetwork(), "network of "+o.Base
 		if network != "" && m.containers.warned[key] != network && options.Uses(o) {
 			m.containers.warned[key] = network
