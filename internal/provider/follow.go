@@ -118,9 +118,12 @@ func (f *follower) follow(ctx context.Context, connect func() (System, error)) e
 
 // keepLost adds the objects that the system seems to have lost. If there are any, it also returns an error.
 func (f *follower) keepLost(list []Object) ([]Object, error) {
-	missing := f.missing(list)
 	few := 2*len(list) < len(f.known) && (f.reconnected || len(list) == 0 && len(f.known) >= minLost)
-	if f.Forgetful && len(missing) > 0 && (few || !f.lostSince.IsZero()) {
+	var missing []Object
+	if f.Forgetful && (few || !f.lostSince.IsZero()) {
+		missing = f.missing(list)
+	}
+	if len(missing) > 0 {
 		if f.lostSince.IsZero() {
 			f.lostSince = time.Now()
 		}

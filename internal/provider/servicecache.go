@@ -2,10 +2,12 @@ package provider
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 
 	"github.com/weirlb/weir/internal/panics"
+	"github.com/weirlb/weir/internal/provider/sorted"
 )
 
 const (
@@ -17,6 +19,7 @@ const (
 // value is ready to use. It is not safe for concurrent use.
 type ServiceCache struct {
 	known   map[string][]Object
+	all     []Object // the last result, sorted by name
 	emptied []string // see Emptied
 }
 
@@ -39,12 +42,31 @@ func (p *ServiceCache) Read(ctx context.Context, services []string,
 		known[name] = parts[i].value
 		if err := parts[i].err; err != nil {
 			known[name] = p.known[name]
-			all = append(all, Object{Name: "service " + name, Base: Normalized(name), Fault: err.Error()})
+			all = append(all, Object{Name: faultName(name), Base: Normalized(name), Fault: err.Error()})
 		}
 		all = append(all, known[name]...)
 	}
-	p.replace(known)
+	p.replace(known, all)
 	return all, nil
+}
+
+func faultName(service string) string { return "service " + service }
+
+// Update reads only some services, and returns the objects of all. Objects of different services must have different
+// names. If a service cannot be read or has no objects, Update changes nothing, and the caller must use Read.
+func (p *ServiceCache) Update(ctx context.Context, services []string,
+	read func(ctx context.Context, service string) ([]Object, error)) (all []Object, ok bool) {
+	parts, err := ReadAll(ctx, services, read)
+	if err != nil || p.known == nil || slices.ContainsFunc(parts, func(part []Object) bool { return len(part) == 0 }) {
+		return nil, false
+	}
+	var removed []Object
+	for i, name := range services {
+		removed = append(append(removed, p.known[name]...), Object{Name: faultName(name)})
+		p.known[name] = parts[i]
+	}
+	p.all, p.emptied = sorted.Patch(p.all, removed, slices.Concat(parts...), ByName), nil
+	return p.all, true
 }
 
 // Set replaces the cached objects, which are keyed by service, and returns all of them.
@@ -52,12 +74,13 @@ func (p *ServiceCache) Set(known map[string][]Object) (all []Object) {
 	for _, objects := range known {
 		all = append(all, objects...)
 	}
-	p.replace(known)
+	p.replace(known, all)
 	return all
 }
 
-func (p *ServiceCache) replace(known map[string][]Object) {
-	p.emptied = nil
+func (p *ServiceCache) replace(known map[string][]Object, all []Object) {
+	slices.SortFunc(all, ByName)
+	p.all, p.emptied = all, nil
 	for service, objects := range known {
 		if before, listed := p.known[service]; len(objects) == 0 && p.known != nil && (!listed || len(before) > 0) {
 			p.emptied = append(p.emptied, service)

@@ -6,8 +6,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"time"
 
 	"github.com/weirlb/weir/internal/provider"
@@ -83,15 +85,21 @@ func (s *services) List(ctx context.Context) ([]provider.Object, error) {
 				s.changed.add(service) // without a named service, all would be read again
 			}
 		}
+		all, err := s.list(ctx, again)
 		again = true
-		return s.list(ctx)
+		return all, err
 	})
 }
 
-func (s *services) list(ctx context.Context) ([]provider.Object, error) {
+// list requests the names of all services only if that is necessary, or if withNames is set.
+func (s *services) list(ctx context.Context, withNames bool) ([]provider.Object, error) {
 	changed, began := s.changed.take(), time.Now()
 	if len(changed) == 0 || began.Sub(s.read) >= s.Every {
 		changed, s.read = nil, began
+	} else if !withNames {
+		if all, ok := s.parts.Update(ctx, slices.Collect(maps.Keys(changed)), s.instances); ok {
+			return all, nil
+		}
 	}
 	var namespaces []struct {
 		Services []struct {
@@ -136,7 +144,9 @@ func (s *services) instances(ctx context.Context, service string) (all []provide
 	if err != nil && !errors.Is(err, longpoll.ErrNotFound) {
 		return nil, err
 	}
+	selected := false
 	for _, i := range list {
+		selected = selected || s.Tags.MayUse(i.Tags)
 		o, ok := s.Tags.Object(service, i.Tags)
 		if !ok {
 			continue
@@ -146,6 +156,9 @@ func (s *services) instances(ctx context.Context, service string) (all []provide
 		o.Created = time.Unix(int64(i.CreateIndex), 0) // only the order matters
 		o.SetAddress(i.Address, i.Port)
 		all = append(all, o)
+	}
+	if !selected {
+		return nil, nil
 	}
 	return all, nil
 }

@@ -140,7 +140,7 @@ func TestUnknownIsNotEmpty(t *testing.T) {
 	}
 }
 
-// TestOnlyChangedServicesAreRead checks that a change of one service among many costs one request more than the list of names.
+// TestOnlyChangedServicesAreRead checks that a change of one service among many costs one request.
 func TestOnlyChangedServicesAreRead(t *testing.T) {
 	t.Parallel()
 	n := weirtest.StartNomad(t)
@@ -151,11 +151,11 @@ func TestOnlyChangedServicesAreRead(t *testing.T) {
 	n.Set(many...)
 	answers := follow(t, n, nil)
 	next(t, answers, "s7 10.0.0.1")
-	before := len(n.Requests("/v1/service/"))
+	before := len(n.Requests("/v1/service"))
 	many[7].Address = "10.0.0.2"
 	n.Set(many...)
 	next(t, answers, "s7 10.0.0.2")
-	if read := n.Requests("/v1/service/")[before:]; len(read) != 1 {
+	if read := n.Requests("/v1/service")[before:]; len(read) != 1 {
 		t.Errorf("read: %q", read)
 	}
 
