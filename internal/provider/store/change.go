@@ -1,6 +1,7 @@
 package store
 
 import (
+	"reflect"
 	"strings"
 
 	"github.com/weirlb/weir/internal/provider"
@@ -21,52 +22,61 @@ type change struct {
 
 // objectOf returns the beginning of a key that identifies its object, such as http/routers/shop.
 func objectOf(key string) string {
-	end := 0
-	for range 3 {
-		i := strings.IndexByte(key[end:], '/')
-		if i < 0 {
-			return strings.ToLower(key)
+	parts := strings.FieldsFunc(key, func(r rune) bool { return r == '/' })
+	return strings.ToLower(strings.Join(parts[:min(len(parts), 3)], "/"))
+}
+
+// changedItems returns the items that are new or were converted again, and whether any item was removed.
+func changedItems(old, now []provider.Item) (changed []provider.Item, removed bool) {
+	address := func(i provider.Item) uintptr { return reflect.ValueOf(dynamic.AsTree(i.Value)).Pointer() }
+	for _, item := range now {
+		for len(old) > 0 && old[0].Path != item.Path && old[0].Path < item.Path { // != is faster for identical strings
+			old, removed = old[1:], true
 		}
-		end += i + 1
+		existed := len(old) > 0 && old[0].Path == item.Path
+		if !existed || address(item) == 0 || address(item) != address(old[0]) {
+			changed = append(changed, item)
+		}
+		if existed {
+			old = old[1:]
+		}
 	}
-	return strings.ToLower(key[:end-1])
+	return changed, removed || len(old) > 0
 }
 
 // completeChange compares the content of a store with the active content. It returns nil if a writer may be in the
 // middle of a change: an object other than a service has lost some of its keys, a new router lacks its rule or service,
-// or a router's service or middleware has not been written yet or was removed first.
+// or a router's service or middleware has not been written yet or was removed first. now must be the content that
+// define has converted last.
 func (w *watcher) completeChange(now *Content, items []provider.Item, refused []provider.Refusal) *change {
 	if w.content == nil || w.halfWritten(items) {
 		return nil
 	}
-	c, shrunk := &change{now, items, refused, make(map[string]bool)}, make(map[string]bool)
-	for key := range w.content.Keys {
-		if _, stays := now.Keys[key]; !stays {
-			object := objectOf(key)
-			c.objects[object], shrunk[object] = true, !strings.Contains(object, "/services/")
-		}
-	}
-	for key, value := range now.Keys {
-		if old, was := w.content.Keys[key]; !was || old != value {
-			c.objects[objectOf(key)] = true
-		}
-		if len(shrunk) > 0 && shrunk[objectOf(key)] {
+	c := &change{now, items, refused, make(map[string]bool)}
+	for key := range now.changedKeys(w.content) {
+		object := objectOf(key)
+		if !now.has(key) && !strings.Contains(object, "/services/") && len(w.decoder.keys[object]) > 0 {
 			return nil
 		}
+		c.objects[object] = true
 	}
-	known := w.dangling(w.items)
-	for reference := range w.dangling(items) {
-		if !known[reference] {
+	suspects, removed := changedItems(w.items, items)
+	if removed {
+		suspects = items
+	}
+	for reference := range w.dangling(suspects, items) {
+		i, existed := provider.Find(w.items, reference[0])
+		if !existed || !w.dangling(w.items[i:i+1], w.items)[reference] {
 			return nil
 		}
 	}
 	return c
 }
 
-// dangling returns the references of routers to services and middlewares that the store should have but does not.
-func (w *watcher) dangling(items []provider.Item) map[[2]string]bool {
+// dangling returns the references of some routers to services and middlewares that items should have but does not.
+func (w *watcher) dangling(routers, items []provider.Item) map[[2]string]bool {
 	found := make(map[[2]string]bool)
-	for _, i := range items {
+	for _, i := range routers {
 		protocol, rest, _ := strings.Cut(i.Path, ".")
 		if !strings.HasPrefix(rest, "routers.") {
 			continue
@@ -93,13 +103,10 @@ func (w *watcher) dangling(items []provider.Item) map[[2]string]bool {
 
 // keepsKeys reports whether the changed objects have neither gained nor lost a key in later content.
 func (c *change) keepsKeys(later *Content) bool {
-	within := func(a, b map[string]string) bool {
-		for key := range a {
-			if _, ok := b[key]; !ok && c.objects[objectOf(key)] {
-				return false
-			}
+	for key := range later.changedKeys(c.content) {
+		if later.has(key) != c.content.has(key) && c.objects[objectOf(key)] {
+			return false
 		}
-		return true
 	}
-	return within(c.content.Keys, later.Keys) && within(later.Keys, c.content.Keys)
+	return true
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"os"
 	"strings"
 	"time"
@@ -32,33 +31,6 @@ const (
 	minBackoff  = 500 * time.Millisecond
 	maxBackoff  = 15 * time.Second
 )
-
-// Content is the data of a system: either keys or a document.
-type Content struct {
-	Keys     map[string]string // relative to the root key, such as http/routers/shop/rule
-	Document dynamic.Tree      // while the document is unchanged, Read must return the same *Content
-
-	size int // bytes of keys and values
-}
-
-// maxSize bounds the keys and values of a system in bytes. 5,000 services have about 3 MB.
-const maxSize = 64 << 20
-
-// Put adds a key. It returns an error if the content exceeds the size limit.
-func (c *Content) Put(key, value string) error {
-	if c.Keys == nil {
-		c.Keys = make(map[string]string)
-	}
-	c.Keys[key] = value
-	if c.size += len(key) + len(value); c.size > maxSize {
-		return fmt.Errorf("its keys and values have more than %d MiB", maxSize>>20)
-	}
-	return nil
-}
-
-func (c *Content) equal(other *Content) bool {
-	return c == other || other != nil && c.Document == nil && other.Document == nil && maps.Equal(c.Keys, other.Keys)
-}
 
 // System is a connection to a store.
 type System interface {
@@ -95,7 +67,7 @@ type Options struct {
 // Watch calls emit with all items of a store, at once and after each read, until ctx ends. While no endpoint responds,
 // it calls emit with each error and retries.
 func Watch(ctx context.Context, o Options, emit func([]provider.Item, []provider.Refusal, error)) {
-	w := watcher{Options: o, emit: emit}
+	w := watcher{Options: o, emit: emit, decoder: decoder{provider: o.Provider, root: o.Root}}
 	for i := 0; ctx.Err() == nil; i++ {
 		if err := w.follow(ctx, o.Endpoints[i%len(o.Endpoints)]); err != nil && ctx.Err() == nil {
 			if w.failed++; w.failed >= len(o.Endpoints) {
@@ -115,6 +87,7 @@ type watcher struct {
 	emit    func([]provider.Item, []provider.Refusal, error)
 	retries int // delays since the last successful wait
 	failed  int // failed endpoints since the last successful read
+	decoder decoder
 
 	content *Content // the active content; nil before the first read
 	items   []provider.Item
@@ -220,7 +193,8 @@ func (w *watcher) accept(content *Content, items []provider.Item, refused []prov
 
 // halfWritten reports whether a new router still lacks its service or rule.
 func (w *watcher) halfWritten(items []provider.Item) bool {
-	for _, i := range items {
+	changed, _ := changedItems(w.items, items)
+	for _, i := range changed {
 		protocol, rest, _ := strings.Cut(i.Path, ".")
 		has := func(key string) bool { return dynamic.AsTree(i.Value).GetFold(key) != nil }
 		if !strings.HasPrefix(rest, "routers.") || has("service") && (protocol == "udp" || has("rule")) {
@@ -249,5 +223,5 @@ func (w *watcher) define(c *Content) ([]provider.Item, []provider.Refusal) {
 	case c.Document != nil:
 		return provider.Document(w.Provider, c.Document, w.From)
 	}
-	return provider.Keys(w.Provider, w.Root, c.Keys)
+	return w.decoder.decode(c)
 }

@@ -40,7 +40,9 @@ type client struct {
 	etcd     *etcd.Client
 	endpoint string
 	prefix   string
-	revision int64 // of the last Read
+	revision int64          // of the last Read
+	content  *store.Content // of the last Read; nil if that has failed
+	pending  pending
 
 	changed chan int64 // holds the revision of the latest change; nil while no watch runs
 	ended   chan error // receives the result of the watch
@@ -86,7 +88,19 @@ func (c *client) describe(err error) error {
 
 func (c *client) Close() { _ = c.etcd.Close() }
 
-func (c *client) Read(ctx context.Context) (*store.Content, error) {
+func (c *client) Read(ctx context.Context) (_ *store.Content, err error) {
+	if c.content != nil {
+		if c.content, err = c.readEvents(ctx); err != nil {
+			return nil, c.describe(err)
+		}
+	}
+	if c.content == nil {
+		c.content, err = c.readAll(ctx)
+	}
+	return c.content, err
+}
+
+func (c *client) readAll(ctx context.Context) (*store.Content, error) {
 	response, err := c.etcd.Get(ctx, c.prefix, etcd.WithPrefix())
 	if err != nil {
 		return nil, c.describe(err)
@@ -149,6 +163,7 @@ func (c *client) watch(from int64, changed chan int64) error {
 		case response.Canceled:
 			return errors.New(response.CancelReason)
 		case len(response.Events) > 0:
+			c.pending.add(response)
 			select {
 			case <-changed:
 			default:
