@@ -11,7 +11,7 @@ func Patch[T any](list, removed, added []T, compare func(a, b T) int) []T {
 	}
 	slices.SortFunc(removed, compare)
 	slices.SortFunc(added, compare)
-	next := make([]T, 0, max(0, len(list)-len(removed))+len(added))
+	next := make([]T, 0, len(list)+len(added))
 	copyUpTo := func(element T) {
 		i, _ := slices.BinarySearchFunc(list, element, compare)
 		next, list = append(next, list[:i]...), list[i:]
