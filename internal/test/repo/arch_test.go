@@ -85,6 +85,7 @@ var mayImport = map[string][]string{
 	"internal/rule/expression":           {},
 	"internal/provider":                  {"internal/provider/dynamic", "internal/spelling"},
 	"internal/provider/dynamic":          {},
+	"internal/provider/sorted":           {},
 	"internal/spelling":                  {},
 	"internal/quic":                      {"sni"},
 	"internal/reference":                 {},
@@ -170,7 +171,7 @@ func init() {
 }
 
 // utilities are packages that import nothing of weir, and that every package may import.
-var utilities = []string{"internal/backoff", "internal/command", "internal/file/statefile", "internal/file/textfile", "internal/httpclient", "internal/memory", "internal/panics", "internal/variable"}
+var utilities = []string{"internal/backoff", "internal/command", "internal/file/statefile", "internal/file/textfile", "internal/httpclient", "internal/memory", "internal/panics", "internal/provider/sorted", "internal/variable"}
 
 // testsMayImport lists further packages that tests may import: those of all packages ("*") and of some.
 var testsMayImport = map[string][]string{
