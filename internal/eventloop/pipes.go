@@ -41,7 +41,7 @@ func (p *pipePool) get() *pipe {
 	if err := unix.Pipe2(fds[:], unix.O_NONBLOCK|unix.O_CLOEXEC); err != nil {
 		return nil
 	}
-	if isReserved(max(fds[0], fds[1])) {
+	if IsReserved(max(fds[0], fds[1])) {
 		(&pipe{r: fds[0], w: fds[1]}).close()
 		return nil
 	}

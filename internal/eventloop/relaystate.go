@@ -38,7 +38,7 @@ func (s *RelayState) Pending() int {
 }
 
 // UsesReserve reports whether a descriptor is reserved; see ReserveDescriptors.
-func (s *RelayState) UsesReserve() bool { return isReserved(max(s.A.FD, s.B.FD)) }
+func (s *RelayState) UsesReserve() bool { return IsReserved(max(s.A.FD, s.B.FD)) }
 
 // Portable reports whether another process could continue the relay: both connections are plain sockets, and neither
 // has failed.

@@ -14,7 +14,8 @@ var firstReserved atomic.Int64
 // rest of the process, whatever the mix of traffic. Zero reserves nothing.
 func ReserveDescriptors(first int) { firstReserved.Store(int64(first)) }
 
-func isReserved(fd int) bool {
+// IsReserved reports whether traffic must not keep a descriptor.
+func IsReserved(fd int) bool {
 	first := firstReserved.Load()
 	return first > 0 && int64(fd) >= first
 }
@@ -22,7 +23,7 @@ func isReserved(fd int) bool {
 // leaveReserve returns fd unless it is reserved. It otherwise closes fd, and returns a duplicate that the reclaimer has
 // made room for, or EMFILE.
 func (l *Loop) leaveReserve(fd int) (int, error) {
-	for isReserved(fd) {
+	for IsReserved(fd) {
 		duplicate, err := -1, error(unix.EMFILE)
 		if l.freedFD(err) {
 			duplicate, err = unix.FcntlInt(uintptr(fd), unix.F_DUPFD_CLOEXEC, 0)

@@ -85,13 +85,17 @@ func TestSpill(t *testing.T) {
 	dir := t.TempDir()
 	files.SetDir(dir)
 	var s, other Spill
-	if !s.Open(&files, maxSpilled) || !s.Append([]byte("one ")) || !s.Append([]byte("two ")) || s.Len() != 8 {
+	if s.Open(&files, 1, func(int) bool { return true }) {
+		t.Error("a file keeps a reserved descriptor")
+	}
+	none := func(int) bool { return false }
+	if !s.Open(&files, maxSpilled, none) || !s.Append([]byte("one ")) || !s.Append([]byte("two ")) || s.Len() != 8 {
 		t.Fatalf("%d bytes are on disk", s.Len())
 	}
 	if names, _ := os.ReadDir(dir); len(names) > 0 {
 		t.Errorf("others can open %v", names)
 	}
-	if other.Open(&files, 1) {
+	if other.Open(&files, 1, none) {
 		t.Error("the limit of all files was exceeded")
 	}
 	if all, err := s.ReadAll([]byte("three")); err != nil || string(all) != "one two three" {
@@ -101,7 +105,7 @@ func TestSpill(t *testing.T) {
 
 	var nowhere Spills
 	nowhere.SetDir(dir + "/missing")
-	if s.Open(&nowhere, 1) || nowhere.bytes.Load() != 0 {
+	if s.Open(&nowhere, 1, none) || nowhere.bytes.Load() != 0 {
 		t.Error("a file was opened in a missing directory")
 	}
 }

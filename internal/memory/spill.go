@@ -59,15 +59,19 @@ type Spill struct {
 // IsOpen reports whether Open has succeeded.
 func (p *Spill) IsOpen() bool { return p.file != nil }
 
-// Open creates the file for a body of at most the given size, and reports whether there is room for it.
-func (p *Spill) Open(in *Spills, size int64) bool {
+// Open creates the file for a body of at most the given size, and reports whether there is room for it. It keeps no
+// descriptor for which reserved returns true.
+func (p *Spill) Open(in *Spills, size int64, reserved func(fd int) bool) bool {
 	if size > maxSpilled {
 		return false
 	}
 	if in.bytes.Add(size) <= maxSpilled {
 		if f, err := in.create(); err == nil {
-			*p = Spill{spills: in, file: f, reserved: size}
-			return true
+			if !reserved(int(f.Fd())) {
+				*p = Spill{spills: in, file: f, reserved: size}
+				return true
+			}
+			_ = f.Close() // it is empty
 		}
 	}
 	in.bytes.Add(-size)

@@ -149,7 +149,7 @@ func (r *request) spill(next []byte) bool {
 			size = min(size, f.Length)
 		}
 		budget := r.worker.Loop.Memory()
-		if !disk.Open(&budget.Spills, size) {
+		if !disk.Open(&budget.Spills, size, eventloop.IsReserved) {
 			return false
 		}
 		budget.Count(memory.Spilled)
