@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/limit"
+	"github.com/weirlb/weir/internal/memory"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4/flow"
 	"github.com/weirlb/weir/upstream"
@@ -30,8 +31,24 @@ func newFlowForwarder(d *udpListener, set *udpSettings) *flowForwarder {
 
 func (f *flowForwarder) options(set *udpSettings) flow.Options {
 	o := f.listener.flowOptions(set)
-	o.Routes = &f.routes
+	o.Routes, o.Overloaded = &f.routes, f.overloaded
 	return o
+}
+
+// flowMemory is the estimate for a flow with its socket.
+const flowMemory = 1 << 10
+
+// overloaded reports whether memory is too short for a new flow, and counts the refusal. Flows cannot be shed, so they
+// are not charged. They reduce the room instead, and stop where they take as much as they leave to other traffic.
+func (f *flowForwarder) overloaded() bool {
+	w := f.listener.worker
+	budget := w.loop.Memory()
+	_, room := budget.Usage()
+	refused := budget.Level() == memory.Refuse || room > 0 && w.server.flows.Used()*flowMemory >= room
+	if refused {
+		budget.Count(memory.Refused)
+	}
+	return refused
 }
 
 // udpRouteOf returns the route of a flow.

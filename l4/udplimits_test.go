@@ -76,6 +76,20 @@ func TestUDPMaxFlows(t *testing.T) {
 	awaitDrops(t, b.entry, flow.FlowLimit, more+1)
 }
 
+func TestUDPOverloadRefusesOnlyNewFlows(t *testing.T) {
+	b := newEchoEntrypoint(t, Options{}, UDPOptions{})
+	conns, budget := dialMany(t, b.bound, 2), b.EventLoops()[0].Memory().Budget
+	expectEcho(t, conns[0])
+	for i, short := range []struct{ room, used int64 }{{1 << 30, 1 << 30}, {flowMemory, 0}} {
+		budget.Adjust(short.room, short.used)
+		sendUDP(t, conns[1], "refused")
+		awaitDrops(t, b.entry, flow.FlowLimit, uint64(i+1))
+		expectEcho(t, conns[0])
+	}
+	budget.Adjust(1<<30, 0)
+	expectEcho(t, conns...)
+}
+
 // TestUDPFlowsOfTheServer: the limit of the server applies to the flows of all entrypoints together; shared sockets do
 // not count.
 func TestUDPFlowsOfTheServer(t *testing.T) {

@@ -17,6 +17,8 @@ func (t *Table) open(key Key, h uint64, now time.Time) (*Flow, DropReason) {
 		return nil, Unanswerable
 	case o.Own != nil && o.Own(key.Client):
 		return nil, Looped
+	case o.Overloaded != nil && o.Overloaded():
+		return nil, FlowLimit
 	}
 	route := t.routeOf(key)
 	if route == nil {

@@ -37,6 +37,9 @@ type Options struct {
 	// servers.
 	Amplification int
 
+	// Overloaded reports whether new flows must be refused, with FlowLimit. It may be nil. Only Table uses it.
+	Overloaded func() bool
+
 	Counters *Counters // of the entrypoint on this loop; nil = private ones
 }
 

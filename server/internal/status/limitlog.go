@@ -61,9 +61,9 @@ func (r *Reader) LimitLogger() func(now time.Time) {
 // remedies say how to raise each limit, by its reason in the metrics and the access log.
 var remedies = map[string]string{
 	"limit": "raise maxConnections of the entrypoint, engine.maxConnections, the limit of open files, " +
-		"or that of a middleware",
+		"the memory limit, or a middleware's limit",
 	"rate-limited":          "raise average and burst of the rateLimit",
-	flow.FlowLimit.String(): "raise udp.maxSessions of the entrypoint, or the limit of open files",
+	flow.FlowLimit.String(): "raise udp.maxSessions of the entrypoint, the limit of open files, or the memory limit",
 	flow.TooManySource.String(): "raise udp.maxSessionsPerSource of the entrypoint, " +
 		"or amount of maxSessionsPerSource; for DNS, set responses: 1 or affinity: none",
 	flow.QueryLimit.String():    "the servers respond too slowly: add servers",
