@@ -14,6 +14,7 @@ import (
 	"github.com/go-jose/go-jose/v4"
 	"github.com/go-jose/go-jose/v4/jwt"
 
+	"github.com/weirlb/weir/internal/panics"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/head"
@@ -142,7 +143,7 @@ func (j *jwtAuth) request(x *exchange.Exchange) exchange.Action {
 
 // logFetch calls fetch and logs its error.
 func (j *jwtAuth) logFetch(log *slog.Logger, fetch func() error) {
-	if err := fetch(); err != nil {
+	if err := panics.Call("JWT key set fetch", j.name, fetch); err != nil {
 		log.Warn("cannot fetch JWT key set", "middleware", j.name, "error", err)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/gaissmai/bart"
 
 	"github.com/weirlb/weir/internal/backoff"
+	"github.com/weirlb/weir/internal/panics"
 )
 
 const (
@@ -89,7 +90,7 @@ func (s *Stream) Run(ctx context.Context, when Schedule, log *slog.Logger, polle
 		if full && n > 0 { // large block lists are slow, but the first poll delays readiness
 			timeout = max(timeout, time.Minute)
 		}
-		err := s.poll(ctx, timeout, bans, full)
+		err := panics.Call("CrowdSec poll", n, func() error { return s.poll(ctx, timeout, bans, full) })
 		switch {
 		case ctx.Err() != nil:
 			return

@@ -61,11 +61,15 @@ func TestPolling(t *testing.T) {
 		{sample, false, true, false},
 		{"broken", false, true, false},
 		{"broken", true, false, true},
+		{"panic", true, false, true},
 		{"{}", true, false, false},
 	}
 	s := fakeAPI(func(query string) string {
 		if (query == "startup=true") != steps[0].full {
 			t.Errorf("%d steps before the end: query %s", len(steps), query)
+		}
+		if steps[0].response == "panic" {
+			panic("a bug")
 		}
 		return steps[0].response
 	}).stream()

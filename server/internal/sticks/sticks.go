@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/internal/panics"
 	"github.com/weirlb/weir/internal/stick"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/server/internal/control"
@@ -51,13 +52,14 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node) *Keeper {
 
 func (k *Keeper) handleDatagram(b []byte) bool {
 	if stick.IsMessage(b) {
-		k.logInvalid(k.tables.Import(b))
+		k.merge("datagram", func() error { return k.tables.Import(b) })
 	}
 	return stick.IsMessage(b)
 }
 
-func (k *Keeper) logInvalid(err error) {
-	if err != nil {
+// merge calls read for a message from another process. A panic would otherwise end every node that gets the message.
+func (k *Keeper) merge(from string, read func() error) {
+	if err := panics.Call("stick table update", from, read); err != nil {
 		k.loop.Log.Debug("stick table entries ignored", "error", err)
 	}
 }
@@ -97,7 +99,7 @@ func (k *Keeper) Import(p *control.Parcel) {
 // Start implements control.Starter. It merges the predecessor's entries.
 func (k *Keeper) Start() {
 	for _, b := range k.inherited {
-		k.logInvalid(k.tables.Import(b))
+		k.merge("previous process", func() error { return k.tables.Import(b) })
 		k.copied.Store(true)
 	}
 	k.inherited = nil
@@ -144,7 +146,7 @@ func (k *Keeper) replicate() {
 		case <-k.loop.Context().Done():
 			return
 		case d := <-k.received:
-			k.logInvalid(r.Receive(d.From, d.Bytes, time.Now()))
+			k.merge(d.From, func() error { return r.Receive(d.From, d.Bytes, time.Now()) })
 		case <-tick.C:
 		}
 		now, m := time.Now(), k.node.Current()
