@@ -14,6 +14,7 @@ import (
 	"github.com/quic-go/quic-go"
 	"github.com/quic-go/quic-go/http3"
 
+	"github.com/weirlb/weir/internal/memory"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
@@ -101,5 +102,39 @@ func TestHTTP3LogsLargeFieldSections(t *testing.T) {
 			text, _ := os.ReadFile(site.log)
 			return strings.Contains(string(text), want)
 		}, "a record with "+want)
+	}
+}
+
+// A stalled stream is charged to the budget, and is dropped without its connection.
+func TestHTTP3DropsStalledStreams(t *testing.T) {
+	t.Parallel()
+	const large = "\x80\x01\x00\x00" // a frame length of 64 KiB
+	for name, data := range map[string]string{
+		"headers":  "\x01" + large + strings.Repeat("x", 60_000),
+		"response": "\x01\x11\x00\x00\xd1\xd7\xc1\x50\x09a.example\xc4", // GET with Content-Length: 0
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			backend := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				for err := error(nil); err == nil && r.URL.Path == "/"; {
+					_, err = w.Write(make([]byte, 64<<10))
+				}
+			}))
+			t.Cleanup(backend.Close)
+			ca := weirtest.CA(t)
+			r := start(t, http3Config(t, backend.URL, ca.Server("a.example"), ""))
+			c, conn := newHTTP3ClientWith(t, r.addr("web"), &tls.Config{RootCAs: ca.Pool()})
+			answerTo(t, c, "GET", "https://a.example/small", nil)
+			budget := r.topology.Engine().EventLoops()[0].Memory().Budget
+			s := openRawStream(t, conn(), data)
+			r.eventually(func() bool {
+				used, room := budget.Usage() // the measurements keep correcting this charge
+				budget.Charge(int(room*3/4 - used))
+				return budget.Counted(memory.DroppedStalled) > 0
+			}, "the stream is dropped")
+			if _, err := io.Copy(io.Discard, s); !errors.As(err, new(*quic.StreamError)) {
+				t.Errorf("the stream ends with %v", err)
+			}
+		})
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/quic-go/quic-go/http3"
 	"github.com/quic-go/quic-go/quicvarint"
 
+	"github.com/weirlb/weir/internal/memory"
 	"github.com/weirlb/weir/internal/panics"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/exchange"
@@ -28,7 +29,8 @@ type conn struct {
 	client   *exchange.HTTP3Conn
 	requests requestSet
 	retired  atomic.Bool
-	activity activity
+	budget   *memory.Budget
+	memory   *account
 
 	headerBytes int         // as announced in the settings
 	prioritizes atomic.Bool // the client has sent a priority
@@ -50,6 +52,7 @@ func (l *Listener) serve(qc *quic.Conn) {
 	h, state := handshakeOf(qc.Context()), qc.ConnectionState().TLS
 	h.over.Store(true)
 	c := &conn{listener: l, quic: qc, serverName: state.ServerName, headerBytes: maxHeaderBytes(set.Limits.Head)}
+	c.budget, c.memory = l.options.Entrypoint.MemoryBudget(), &h.memory
 	c.requests.open, c.requests.idleSince = make(map[quic.StreamID]*request), time.Now()
 	if err := c.openControl(); err != nil {
 		c.fail(connError(http3.ErrCodeGeneralProtocolError)) // the client must permit this stream
@@ -104,7 +107,6 @@ func (c *conn) acceptFor(d time.Duration) bool {
 			q.reset(http3.ErrCodeRequestRejected) // the client may repeat it on another connection
 			continue
 		}
-		c.activity.steps.Add(1)
 		most := c.listener.options.Entrypoint.Settings().KeepAliveRequests
 		if most > 0 && int64(s.StreamID()/streamIDStep)+1 >= int64(most) {
 			c.retire(goAwayAge)
@@ -113,8 +115,9 @@ func (c *conn) acceptFor(d time.Duration) bool {
 	}
 }
 
-// forget is called once at the end of each admitted request.
+// forget is called once at the end of each admitted request, with its mutex held.
 func (c *conn) forget(q *request) {
+	q.refund()
 	if c.requests.remove(q) {
 		c.closeWhenIdle()
 	}

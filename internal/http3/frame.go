@@ -57,6 +57,8 @@ type frameReader struct {
 	ended    bool   // source has returned io.EOF
 	kind     uint64 // of the current frame
 	left     uint64 // bytes of its payload
+
+	onFill func(size int) // gets the size of the buffer before each read into it; may be nil
 }
 
 // fill appends to buffered. The buffer grows with what arrives, not with what a frame announces.
@@ -65,6 +67,9 @@ func (r *frameReader) fill() error {
 	b := r.buffered
 	if !r.ended {
 		b = slices.Grow(b, least)
+	}
+	if r.onFill != nil {
+		r.onFill(cap(b))
 	}
 	n, err := r.readSource(b[len(b):cap(b)])
 	r.buffered = b[:len(b)+n]

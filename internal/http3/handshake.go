@@ -43,7 +43,7 @@ var (
 // begin is called for the first packet of a connection.
 func (l *Listener) begin(ctx context.Context, client *quic.ClientInfo) (context.Context, error) {
 	h := &handshake{began: time.Now(), client: addrPort(client.RemoteAddr), hasToken: client.AddrVerified}
-	if !h.memory.open(l.options.Entrypoint.MemoryBudget()) {
+	if !h.memory.open(l.options.Entrypoint.MemoryBudget(), l.open.Load()) {
 		return nil, errNoMemory
 	}
 	if !l.options.Limit.Admit(defaultMaxConns) {

@@ -2,29 +2,25 @@ package http3
 
 import (
 	"cmp"
-	"context"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/quic-go/quic-go"
 
-	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/internal/memory"
-	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/http2"
 )
 
 const (
 	// connMemory is the estimate for a connection, or for its handshake, which is charged from the first packet on.
 	connMemory = 80 << 10
+	// goroutineMemory is the estimate for a request's goroutine, with the state of its stream.
+	goroutineMemory = 10 << 10
 
 	// Initial receive windows. The library enlarges them by the bandwidth-delay product, and never shrinks them.
 	streamWindow = 256 << 10
 	connWindow   = 1 << 20
 	scarceFactor = 4 // the initial windows are smaller by this factor while memory is scarce
-
-	sweepInterval = time.Second
 )
 
 // setWindows sets the receive windows of a new connection. The connection's window limits the memory of all its
@@ -47,11 +43,15 @@ type account struct {
 	mutex    sync.Mutex
 	budget   *memory.Budget // nil after close
 	reserved int
+	blocked  int // uploads that wait for their servers
+	unread   int // bytes charged for those uploads
 }
 
-// open charges a new connection. It returns false if the budget refuses new work.
-func (a *account) open(b *memory.Budget) bool {
-	if b.Level() >= memory.Refuse {
+// open charges a new connection. It returns false if the budget refuses new work. New connections cannot wait in a
+// queue as with TCP, so they are refused earlier if the listener's other connections take much of the room.
+func (a *account) open(b *memory.Budget, others int64) bool {
+	_, room := b.Usage()
+	if level := b.Level(); level >= memory.Refuse || level >= memory.DropStalled && others*connMemory > room/16 {
 		b.Count(memory.Refused)
 		return false
 	}
@@ -70,57 +70,102 @@ func (a *account) reserve(n int) bool {
 	return true
 }
 
+func (a *account) hasGrown() bool {
+	a.mutex.Lock()
+	defer a.mutex.Unlock()
+	return a.reserved > 0
+}
+
+// addBlocked changes the number of blocked uploads. The library does not report how much it buffers for them, so their
+// windows are charged in full.
+func (a *account) addBlocked(n int) {
+	a.mutex.Lock()
+	defer a.mutex.Unlock()
+	if a.blocked += n; a.budget != nil {
+		unread := min(a.blocked*(streamWindow+a.reserved), connWindow+a.reserved)
+		a.budget.Charge(unread - a.unread)
+		a.unread = unread
+	}
+}
+
+// unreadShare returns the charge for each blocked upload.
+func (a *account) unreadShare() int {
+	a.mutex.Lock()
+	defer a.mutex.Unlock()
+	return a.unread / max(a.blocked, 1)
+}
+
 func (a *account) close() {
 	a.mutex.Lock()
 	defer a.mutex.Unlock()
 	a.budget.Unreserve(a.reserved)
-	a.budget.Charge(-connMemory)
+	a.budget.Charge(-connMemory - a.unread)
 	a.budget = nil
 }
 
-// activity tells whether a connection is idle or stalled.
-type activity struct {
-	steps   atomic.Uint64 // requests that have begun, and waits that have ended
-	waiting atomic.Int64  // requests that wait for their headers, or hold body bytes and wait for their receiver
-
-	// Only the sweep uses these.
-	sweptSteps uint64
-	wasQuiet   bool // the connection was idle or waiting at the last sweep
+// charges are a request's share of the memory budget. A request that needs no goroutine has none. The request's mutex
+// guards them.
+type charges struct {
+	reading, writing int // the most that each direction has occupied
+	closed           bool
 }
 
-func (a *activity) beginWait() { a.waiting.Add(1) }
+func (c *charges) total() int { return c.reading + c.writing }
 
-func (a *activity) endWait() {
-	a.waiting.Add(-1)
-	a.steps.Add(1)
-}
-
-// sweep reports whether the connection has been idle, or stalled, since the last call. active is the number of its
-// requests.
-func (a *activity) sweep(active int64) (idle, stalled bool) {
-	steps, quiet := a.steps.Load(), active == 0 || a.waiting.Load() > 0
-	unchanged := quiet && a.wasQuiet && steps == a.sweptSteps
-	a.sweptSteps, a.wasQuiet = steps, quiet
-	return unchanged && active == 0, unchanged && active > 0
-}
-
-// shed closes idle and stalled connections while the level of the memory budget asks for that.
-func (l *Listener) shed(ctx context.Context) {
-	budget := l.options.Entrypoint.MemoryBudget()
-	for backoff.Sleep(ctx, sweepInterval) == nil {
-		level := budget.Level()
-		if level < memory.CloseIdle {
-			continue
-		}
-		l.each(func(c *conn) {
-			switch idle, stalled := c.activity.sweep(c.requests.count()); {
-			case idle && !c.retired.Load():
-				budget.Count(memory.ClosedIdle)
-				c.retire(goAwayMemory)
-			case stalled && level >= memory.DropStalled:
-				budget.Count(memory.DroppedStalled)
-				go c.end(accesslog.Limit)
-			}
-		})
+// charge records progress in one direction, whose goroutine has buffers of the given size. The mutex is held.
+func (q *request) charge(direction *int, buffers int) {
+	q.moved = time.Now()
+	if more := goroutineMemory + buffers - *direction; more > 0 && !q.charges.closed {
+		*direction += more
+		q.conn.budget.Charge(more)
 	}
+}
+
+func (q *request) chargeReading(buffers int) {
+	q.mutex.Lock()
+	defer q.mutex.Unlock()
+	q.charge(&q.charges.reading, buffers)
+}
+
+// setBlocked must be called with the mutex held.
+func (q *request) setBlocked(blocked bool) {
+	switch {
+	case blocked == q.blocked || q.charges.closed:
+		return
+	case blocked:
+		q.conn.memory.addBlocked(1)
+	default:
+		q.conn.memory.addBlocked(-1)
+	}
+	q.blocked = blocked
+}
+
+// refund ends the charges of a request. The mutex is held.
+func (q *request) refund() {
+	if n := q.charges.total(); n > 0 {
+		q.conn.budget.Charge(-n)
+	}
+	q.setBlocked(false)
+	q.charges = charges{closed: true}
+}
+
+// Backlog returns the memory that the event loop would free by dropping the request, or zero if no data is waiting.
+func (q *request) Backlog() int {
+	q.mutex.Lock()
+	defer q.mutex.Unlock()
+	switch {
+	case q.blocked:
+		return q.charges.total() + q.conn.memory.unreadShare()
+	case q.unsent.Load() > 0:
+		return q.charges.total()
+	}
+	return 0
+}
+
+// bufferLimit returns how many bytes of a body may wait in one direction of a request.
+func (c *conn) bufferLimit(usual int) int {
+	if c.budget.Level() >= memory.DropStalled {
+		return len(buffer{})
+	}
+	return usual
 }

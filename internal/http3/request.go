@@ -38,6 +38,9 @@ type request struct {
 	stream  exchange.HTTP3Stream
 	unwatch func() bool // stops waiting for the client to cancel the response
 	unread  int         // bytes of the request's body that the loop has and the server has not taken
+	blocked bool        // the client uploads faster than the server reads
+	moved   time.Time   // the last progress of a request with charges
+	charges charges
 	response
 }
 
@@ -63,6 +66,7 @@ func (q *request) receive() {
 	if frames.ended && !q.conn.isEarly() {
 		q.start()
 	} else {
+		frames.onFill = q.chargeReading
 		go q.conn.guard(q.start)
 	}
 }
@@ -78,6 +82,8 @@ func (q *request) start() {
 	switch {
 	case err != nil:
 		q.abort(err)
+		q.mutex.Lock()
+		defer q.mutex.Unlock()
 		q.conn.forget(q)
 	case hasBody:
 		go q.conn.guard(q.upload)
@@ -86,8 +92,6 @@ func (q *request) start() {
 
 func (q *request) readHead(h *requestHead) (hasBody bool, err error) {
 	if c := q.conn; !q.body.frames.ended {
-		c.activity.beginWait()
-		defer c.activity.endWait()
 		_ = q.quic.SetReadDeadline(deadline(c.listener.options.Entrypoint.Settings().ReadTimeout))
 	}
 	if err := h.read(&q.body.frames, q.conn.headerBytes); err != nil {
@@ -161,6 +165,7 @@ func (q *request) upload() {
 	if q.body.left > 0 {
 		size = min(size, q.body.left)
 	}
+	q.chargeReading(int(size))
 	for piece := make([]byte, size); ; {
 		n, err := q.body.Read(piece)
 		switch {
@@ -184,11 +189,11 @@ func (q *request) upload() {
 
 // awaitRoom waits until the loop may get n more bytes. It returns false if it wants none.
 func (q *request) awaitRoom(n int) bool {
-	q.conn.activity.beginWait()
-	defer q.conn.activity.endWait()
 	q.mutex.Lock()
 	defer q.mutex.Unlock()
-	for q.unread > 0 && q.unread+n > maxUnread && !q.over {
+	q.setBlocked(n == pieceOfBody) // the library probably has more
+	for q.unread > 0 && q.unread+n > q.conn.bufferLimit(maxUnread) && !q.over {
+		q.setBlocked(true)
 		q.changed.Wait()
 	}
 	q.unread += n
@@ -199,5 +204,7 @@ func (q *request) awaitRoom(n int) bool {
 func (q *request) Consumed(n int) {
 	q.mutex.Lock()
 	defer q.mutex.Unlock()
-	q.unread -= n
+	if q.unread -= n; q.unread == 0 {
+		q.setBlocked(false)
+	}
 }

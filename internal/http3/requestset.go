@@ -1,6 +1,8 @@
 package http3
 
 import (
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -52,6 +54,12 @@ func (s *requestSet) find(id quic.StreamID) *request {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
 	return s.open[id]
+}
+
+func (s *requestSet) list() []*request {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	return slices.Collect(maps.Values(s.open))
 }
 
 func (s *requestSet) count() int64 {

@@ -70,7 +70,7 @@ func (q *request) Write(p []byte) int {
 	if q.bodiless {
 		return len(p)
 	}
-	n := min(max(maxUnsent-len(q.out), 0), len(p))
+	n := min(max(q.conn.bufferLimit(maxUnsent)-len(q.out), 0), len(p))
 	if n >= pieceOfBody && cap(q.out) < maxUnsent {
 		q.out = append(largeBuffers.Get().(*largeBuffer)[:0], q.out...)
 	}
@@ -116,6 +116,9 @@ func (q *request) Flush() {
 			go q.conn.guard(q.writeRest)
 		}
 	}
+	if q.writing {
+		q.charge(&q.charges.writing, 2*cap(q.out)) // the goroutine has a second buffer
+	}
 	q.settle()
 	q.changed.Broadcast()
 }
@@ -157,9 +160,7 @@ func (q *request) writeRest() {
 	patience := q.conn.listener.options.Entrypoint.Settings().ReaderTimeout()
 	complete, frames := true, q.take(nil)
 	for ; len(frames) > 0; frames = q.take(frames) {
-		q.conn.activity.beginWait()
-		complete = writePatiently(q.quic, frames, patience, &q.unsent)
-		if q.conn.activity.endWait(); !complete {
+		if complete = writePatiently(q.quic, frames, patience, &q.unsent); !complete {
 			break
 		}
 	}
@@ -180,7 +181,7 @@ func (q *request) take(spare []byte) (frames []byte) {
 	if q.broken {
 		return nil
 	}
-	frames, q.out = q.out, spare[:0]
+	frames, q.out, q.moved = q.out, spare[:0], time.Now()
 	q.unsent.Store(int64(len(frames)))
 	if q.starved {
 		q.starved = false

@@ -4,7 +4,10 @@
 // charges are estimates. Measurements of the process correct them, and determine how much room traffic has.
 package memory
 
-import "sync/atomic"
+import (
+	"cmp"
+	"sync/atomic"
+)
 
 // Level is how far the budget has filled. Each level includes the measures of the levels below it.
 type Level int32
@@ -67,18 +70,21 @@ func (b *Budget) Charged() int64 { return b.charged.Load() }
 // Reserve asks for permission to promise a peer n more bytes, such as a larger flow-control window. Reservations are
 // granted only at the level Normal, and up to a quarter of the room. The bytes are charged only when they arrive.
 func (b *Budget) Reserve(n int) bool {
-	limit := b.room.Load() / 4
-	if limit == 0 {
-		limit = defaultReservable
-	}
 	if b.Level() != Normal {
 		return false
 	}
-	if b.reserved.Add(int64(n)) > limit {
+	if b.reserved.Add(int64(n)) > b.reservable() {
 		b.reserved.Add(-int64(n))
 		return false
 	}
 	return true
+}
+
+func (b *Budget) reservable() int64 { return cmp.Or(b.room.Load()/4, defaultReservable) }
+
+// ReservationsScarce reports whether unused reservations should be returned: half are taken, or memory is short.
+func (b *Budget) ReservationsScarce() bool {
+	return b.Level() != Normal || b.Reserved() > b.reservable()/2
 }
 
 // Unreserve returns bytes that Reserve has granted.

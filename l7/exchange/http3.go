@@ -86,6 +86,11 @@ func (f *Entrypoint) FailedHTTP3Handshake(client, called netip.AddrPort, began t
 	f.logRefusedHTTP3(client, called, began, accesslog.TLSHandshake, err)
 }
 
+// DroppedHTTP3 logs a stalled stream that was reset to free memory. It may be called from any goroutine.
+func (f *Entrypoint) DroppedHTTP3(client, called netip.AddrPort, began time.Time) {
+	f.logRefusedHTTP3(client, called, began, accesslog.Limit, errStalled)
+}
+
 func (f *Entrypoint) logRefusedHTTP3(client, called netip.AddrPort, began time.Time, reason accesslog.Reason,
 	err error) {
 	w := f.server.workers[int(f.http3.next.Load())%len(f.server.workers)]

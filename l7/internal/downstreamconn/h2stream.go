@@ -90,10 +90,15 @@ func (l *H2Stream) unsent() int {
 	return n
 }
 
-// Backlog returns the memory of the request body that waits outside of Stream, in bytes.
+// Backlog returns the memory of the bodies that wait outside of Stream, in bytes.
 func (c *Conn) Backlog() int {
-	if l, ok := c.virtual.(*H2Stream); ok {
+	switch l := c.virtual.(type) {
+	case *H2Stream:
 		return l.inlet.Backlog()
+	case *H3Stream:
+		if peer, ok := l.peer.(interface{ Backlog() int }); ok { // H3Peer is released and cannot grow
+			return l.inlet.Backlog() + peer.Backlog()
+		}
 	}
 	return 0
 }

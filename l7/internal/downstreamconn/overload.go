@@ -50,7 +50,7 @@ func (c *Conn) Stall(cause error) (stall eventloop.Stall) {
 	if c.Stream == nil {
 		return stall
 	}
-	bytes := c.Stream.Backlog()
+	bytes := c.Stream.Backlog() + c.Backlog()
 	if bytes < eventloop.MinStalled {
 		return stall
 	}
