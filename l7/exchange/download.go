@@ -112,6 +112,7 @@ func (x *Exchange) sendResponse(rest []byte) {
 	}
 	x.client.Progress()
 	x.response.upstreamStatus = x.response.head.Status()
+	ChargeExchange(x, x.response.head.Size())
 	x.log.headers = x.log.headers[:0] // drop the headers of an earlier attempt
 	x.log.addHeaders(x.worker.log, accesslog.OriginHeader, &x.response.head)
 	x.attempt.Backend.AddFirstByte(x.response.headAt.Sub(x.attempt.sentAt))

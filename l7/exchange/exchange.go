@@ -75,7 +75,7 @@ func (x *Exchange) loadSettings() {
 func (x *Exchange) recycle() {
 	w := x.worker
 	x.request.dropReplay()
-	w.Loop.Memory().Charge(-x.request.charged)
+	w.Loop.Memory().Charge(-x.request.charged - x.request.extra)
 	x.request.head.Reset()
 	x.response.head.Reset()
 	*x = Exchange{

@@ -26,6 +26,15 @@ func (r *request) charge() {
 	r.worker.Loop.Memory().Charge(r.charged)
 }
 
+// MemoryBudget returns the budget of the exchange's event loop, for weir's own middlewares.
+func MemoryBudget(x *Exchange) *memory.Budget { return x.worker.Loop.Memory().Budget }
+
+// ChargeExchange counts n bytes against weir's memory limit until the exchange ends. Call it on the event loop.
+func ChargeExchange(x *Exchange, n int) {
+	x.request.extra += n
+	x.worker.Loop.Memory().Charge(n)
+}
+
 // refusedForOverload responds with 503 if the memory budget admits no new work, and reports whether it has.
 func refusedForOverload(x *Exchange) bool {
 	budget := x.worker.Loop.Memory()
@@ -117,6 +126,11 @@ func stallOf(x *Exchange, now time.Time) (stall eventloop.Stall) {
 	}
 	bytes := c.Stream.Backlog() + c.Backlog() + x.request.charged
 	bytes += len(x.request.replay.sent) + len(x.response.buffered.bytes)
+	for call := x.chain.calls; call != nil; call = call.outer {
+		if call.state < callFinished && x.phase != switched {
+			bytes += int(call.charged.Load())
+		}
+	}
 	var server *eventloop.Conn
 	if x.attempt.conn != nil {
 		server = &x.attempt.conn.Stream
@@ -129,6 +143,7 @@ func stallOf(x *Exchange, now time.Time) (stall eventloop.Stall) {
 	if bytes < least {
 		return stall
 	}
+	bytes += x.request.extra // not before, because an idle event stream also has an encoder
 	quiet := c.Stream.Quiet()
 	if c.HTTP2() {
 		quiet = x.worker.streams.quiet(x, now) - 2*c.RoundTrip()

@@ -98,6 +98,9 @@ func TestOverloadRefusesOnlyNewRequestsToServers(t *testing.T) {
 	if status, _ := b.Get("/ping"); status != 200 {
 		t.Errorf("a probe got %d", status)
 	}
+	if n := b.Svc.Stats().Requests[5]; n != 0 {
+		t.Errorf("%d refused requests count as errors of the service", n)
+	}
 	fill(b, memory.DropStalled)
 	if status, _ := b.Get("/"); status != 200 {
 		t.Errorf("a request after the overload got %d", status)
@@ -150,6 +153,9 @@ func TestStalledClientsAreDropped(t *testing.T) {
 			}, "the stalled client is dropped")
 			if n := b.RequestsWaiting(); n != 0 {
 				t.Errorf("%d requests are still in progress", n)
+			}
+			if n := b.Svc.Stats().Requests[5]; n != 0 {
+				t.Errorf("%d dropped requests count as errors of the service", n)
 			}
 			Send(t, idle, "GET / HTTP/1.1\r\nHost: a\r\n\r\n")
 			Has(t, ReadUntil(t, idle, "\r\n"), "200 OK")

@@ -38,6 +38,7 @@ type request struct {
 	keepBytes      int64 // body bytes that middlewares want kept for a retry
 	replay         replay
 	charged        int // bytes charged to the memory budget, without the body
+	extra          int // see ChargeExchange
 }
 
 // canResend reports whether the request can be resent even if a server has processed it: the method is idempotent and

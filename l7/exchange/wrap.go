@@ -17,8 +17,9 @@ import (
 // and wrap_writer.go the way from the handler to the client.
 
 const (
-	maxHandlerCalls = 16384    // concurrent requests in one handler
-	handlerOverhead = 32 << 10 // bytes charged for the goroutine and the copies of the headers
+	maxHandlerCalls = 16384     // concurrent requests in one handler
+	handlerOverhead = 32 << 10  // bytes charged for the goroutine and the copies of the headers
+	largeCall       = 128 << 10 // a call that occupies more is refused memory before others are
 )
 
 // Wrap returns a middleware that runs a net/http middleware, which must have been created with NextHandler:
@@ -30,7 +31,10 @@ const (
 func Wrap(name string, h http.Handler) *Middleware {
 	var active atomic.Int64
 	return &Middleware{Name: name, Request: func(x *Exchange) Action {
-		if active.Load() >= maxHandlerCalls || x.worker.Loop.Memory().Level() == memory.Refuse {
+		if refusedForOverload(x) {
+			return Answered
+		}
+		if active.Load() >= maxHandlerCalls {
 			x.SetCause(ErrBusy)
 			x.Reject(503, accesslog.Limit)
 			return Answered
@@ -42,6 +46,7 @@ func Wrap(name string, h http.Handler) *Middleware {
 			x.Reject(400, accesslog.BadRequest)
 			return Answered
 		}
+		ChargeExchange(x, x.request.head.Size()) // for the copy in r
 		active.Add(1)
 		go func() {
 			defer active.Add(-1)
@@ -62,9 +67,17 @@ func ChargeMemory(r *http.Request, n int) bool {
 	if !ok {
 		return true
 	}
-	c.charged += n
-	c.loop.Memory().Budget.Charge(n)
-	return c.loop.Memory().Level() != memory.Refuse
+	budget := c.loop.Memory().Budget
+	budget.Charge(n)
+	large := c.charged.Add(int64(n)) > largeCall
+	starved := budget.Level() == memory.Refuse || large && budget.Percent() >= memory.CongestedPercent
+	c.starved.Store(starved)
+	return !starved
+}
+
+// HandlerBudget is MemoryBudget for a request that must be from Wrap.
+func HandlerBudget(r *http.Request) *memory.Budget {
+	return r.Context().Value(callKey{}).(*handlerCall).loop.Memory().Budget
 }
 
 // Fail ends a request from Wrap with a status, or aborts it if its response has begun. The logs show the cause.
@@ -97,7 +110,8 @@ type handlerCall struct {
 	stop      context.CancelFunc
 	original  originalRequest
 	responded atomic.Bool // the next handler has received a response
-	charged   int         // belongs to the handler's goroutine
+	charged   atomic.Int64
+	starved   atomic.Bool // the last ChargeMemory has failed
 
 	// The remaining fields belong to the loop.
 	x        *Exchange
@@ -106,6 +120,7 @@ type handlerCall struct {
 	parked   []*loopTask
 	incoming *incomingResponse
 	filters  inlineList[Filter] // apply to the body of incoming
+	piece    int                // bytes charged for the largest piece of that body
 }
 
 func newHandlerCall(x *Exchange, name string) *handlerCall {
@@ -120,7 +135,7 @@ func (c *handlerCall) serve(h http.Handler, r *http.Request) {
 	ChargeMemory(r, handlerOverhead)
 	defer func() {
 		c.stop()
-		c.loop.Memory().Budget.Charge(-c.charged)
+		c.loop.Memory().Budget.Charge(-int(c.charged.Load()))
 	}()
 	w := &handlerWriter{call: c, header: make(http.Header)}
 	err := panics.Call("middleware", c.name, func() (err error) {
@@ -145,6 +160,10 @@ func (c *handlerCall) fail(status int, reason accesslog.Reason, err error) {
 		x.chain.calls.cancelFrom(c.index)
 		x.chain.outcomes = min(x.chain.outcomes, c.index)
 		x.log.middleware = c.name
+		if c.starved.Load() {
+			c.loop.Memory().Count(memory.Refused)
+			status, reason, err = 503, accesslog.Limit, errOverloaded
+		}
 		x.log.setCause(reason, err)
 		x.fail(status, accesslog.Weir, reason)
 		return true

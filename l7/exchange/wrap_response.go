@@ -55,7 +55,9 @@ func callOf(w http.ResponseWriter, r *http.Request) *handlerCall {
 }
 
 func (in *incomingResponse) copyBody(w http.ResponseWriter) (err error) {
-	for p := in.first; err == nil; p, err = in.more() {
+	p := in.first
+	in.first = bodyPiece{} // frees it after the write
+	for ; err == nil; p, err = in.more() {
 		if len(p.content) > 0 {
 			_, err = w.Write(p.content)
 		}
@@ -149,8 +151,12 @@ func (r *response) parsePiece(b []byte) (p bodyPiece, n int, err error) {
 	return p, n, err
 }
 
-// filtered returns a piece as the later middlewares' filters have changed it.
+// filtered returns a piece as the later middlewares' filters have changed it, and charges for it.
 func (c *handlerCall) filtered(p bodyPiece) bodyPiece {
+	if more := cap(p.content) - c.piece; more > 0 {
+		c.piece += more
+		ChargeExchange(c.x, more)
+	}
 	if c.filters.n == 0 {
 		return p
 	}

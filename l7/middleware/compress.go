@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/weirlb/weir/internal/memory"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/head"
 )
@@ -88,9 +89,12 @@ func (o *CompressOptions) editNotModified(x *exchange.Exchange) {
 	}
 }
 
-// compress compresses the response body. It returns false and changes nothing if no encoder is free or the head is
-// full.
+// compress compresses the response body. It returns false and changes nothing if no encoder is free, memory is
+// short, or the head is full.
 func (e *encoders) compress(x *exchange.Exchange, coding string, share *exchange.CompressionShare) bool {
+	if exchange.MemoryBudget(x).Level() >= memory.Shrink {
+		return false
+	}
 	c := e.get(coding)
 	if c == nil {
 		return false
@@ -104,6 +108,7 @@ func (e *encoders) compress(x *exchange.Exchange, coding string, share *exchange
 		_ = x.ResponseHead().Delete("Content-Encoding") // cannot fail: the field is not protected
 		return false
 	}
+	exchange.ChargeExchange(x, encoderMemory[coding])
 	adjustEncodedHead(x.ResponseHead())
 	share.Compressed(coding)
 	return true

@@ -11,9 +11,12 @@ import (
 )
 
 const (
-	maxEncoding     = 64 // concurrent compressed responses per loop; each takes about a megabyte
+	maxEncoding     = 64 // concurrent compressed responses per loop
 	maxIdleEncoders = 8  // idle encoders of each coding kept per loop
 )
+
+// encoderMemory estimates the bytes that an encoder of each coding occupies.
+var encoderMemory = map[string]int{"gzip": 1 << 20, "br": 3 << 19, "zstd": 2 << 20}
 
 // encoder is the common interface of the compression libraries.
 type encoder interface {

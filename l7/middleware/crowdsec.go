@@ -147,7 +147,11 @@ func (b *bouncer) inspected(x *exchange.Exchange, client netip.Addr) (*crowdsec.
 	} else if action != exchange.Next {
 		return nil, action
 	}
-	body := x.Body()
+	body, copied := x.Body(), h.Size()
+	if h.Framing().Kind == head.Chunked {
+		copied += len(body)
+	}
+	exchange.ChargeExchange(x, copied)
 	r := &crowdsec.Request{
 		Client: client, Method: string(h.Method()), Host: string(h.Host()), Target: string(h.Target()),
 		Header: make(http.Header), Body: body[:min(int64(len(body)), limit)],

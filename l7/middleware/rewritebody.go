@@ -43,6 +43,7 @@ type bodyRewriter struct {
 	options *RewriteBodyOptions
 	request *http.Request
 	status  int // of the buffered response; zero if the response passes unchanged
+	length  int // Content-Length, or zero
 	body    []byte
 }
 
@@ -56,7 +57,7 @@ func (b *bodyRewriter) WriteHeader(status int) {
 		exchange.IsStreamType(media), strings.EqualFold(h.Get("X-Accel-Buffering"), "no"):
 		b.ResponseWriter.WriteHeader(status)
 	default:
-		b.status = status
+		b.status, b.length = status, length
 	}
 }
 
@@ -64,8 +65,12 @@ func (b *bodyRewriter) Write(p []byte) (int, error) {
 	if b.status == 0 {
 		return b.ResponseWriter.Write(p)
 	}
-	if !exchange.ChargeMemory(b.request, 2*len(p)) { // for the original and the result
-		return 0, exchange.ErrBusy
+	if len(p) > cap(b.body)-len(b.body) { // append grows in small steps, which leaves much garbage
+		size := max(b.length, min(2*len(b.body), b.options.MaxBody)+len(p))
+		if !exchange.ChargeMemory(b.request, 2*(size-cap(b.body))) { // for the original and the result
+			return 0, exchange.ErrBusy
+		}
+		b.body = append(make([]byte, 0, size), b.body...)
 	}
 	if b.body = append(b.body, p...); len(b.body) > b.options.MaxBody {
 		return len(p), b.release()
