@@ -20,6 +20,8 @@ import (
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
 	"github.com/tetratelabs/wazero/imports/wasi_snapshot_preview1"
+
+	"github.com/weirlb/weir/internal/memory"
 )
 
 const pageSize = 64 << 10
@@ -77,6 +79,8 @@ type Plugin struct {
 	log     atomic.Pointer[slog.Logger]
 	busy    chan struct{} // has an element for each instance in use
 	idle    chan *instance
+	hasBase atomic.Bool  // see admit
+	size    atomic.Int64 // bytes of the instance that was last used
 }
 
 // instance is a running guest.
@@ -84,6 +88,7 @@ type instance struct {
 	module                api.Module
 	onRequest, onResponse api.Function
 	features              uint32 // enabled while the guest started
+	charge                charge
 }
 
 // New starts the first instance, so that the guest can reject its configuration.
@@ -106,6 +111,8 @@ func New(m *Module, o Options) (*Plugin, error) {
 	if err != nil {
 		return nil, err
 	}
+	p.hasBase.Store(true)
+	p.size.Store(int64(first.module.Memory().Size()))
 	p.idle <- first
 	runtime.AddCleanup(p, func(idle chan *instance) { // the module, which may live on, refers to its instances
 		for len(idle) > 0 {
@@ -118,7 +125,10 @@ func New(m *Module, o Options) (*Plugin, error) {
 // SetLog sets the logger for the guest's messages.
 func (p *Plugin) SetLog(log *slog.Logger) { p.log.Store(log.With("middleware", p.options.Name)) }
 
-func (i *instance) close() { _ = i.module.Close(context.Background()) }
+func (i *instance) close() {
+	_ = i.module.Close(context.Background())
+	i.charge.set(0)
+}
 
 // startupFactor is how much longer than a call the start of an instance may take.
 const startupFactor = 10
@@ -135,15 +145,19 @@ func (p *Plugin) instantiate() (*instance, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot start the WebAssembly plugin: %w", err)
 	}
-	return &instance{m, m.ExportedFunction("handle_request"), m.ExportedFunction("handle_response"), s.features}, nil
+	return &instance{
+		module: m, features: s.features,
+		onRequest: m.ExportedFunction("handle_request"), onResponse: m.ExportedFunction("handle_response"),
+	}, nil
 }
 
-var errBusy = errors.New("all instances of the WebAssembly plugin are busy; raise its maxInstances")
+var errBusy = errors.New("all instances of the WebAssembly plugin are busy; raise its maxInstances or weir's memory limit")
 
-func (p *Plugin) acquire(ctx context.Context) (*instance, error) {
+func (p *Plugin) acquire(ctx context.Context, budget *memory.Budget) (i *instance, err error) {
+	timeout := time.After(p.options.Timeout)
 	select {
 	case p.busy <- struct{}{}:
-	case <-time.After(p.options.Timeout):
+	case <-timeout:
 		return nil, errBusy
 	case <-ctx.Done():
 		return nil, ctx.Err()
@@ -153,17 +167,34 @@ func (p *Plugin) acquire(ctx context.Context) (*instance, error) {
 		return i, nil
 	default:
 	}
-	i, err := p.instantiate()
-	if err != nil {
-		<-p.busy
+	if c, ok := p.admit(budget); ok {
+		if i, err = p.instantiate(); err == nil {
+			i.charge = c
+			return i, nil
+		}
+		p.dismiss(&c)
+	} else {
+		select {
+		case i := <-p.idle:
+			return i, nil
+		case <-timeout:
+			err = errBusy
+		}
 	}
-	return i, err
+	<-p.busy
+	return nil, err
 }
 
 // release returns an instance. One that has failed is in an unknown state, and is not used again.
 func (p *Plugin) release(i *instance, failed bool) {
-	if failed {
+	if !failed {
+		size := i.module.Memory().Size()
+		p.size.Store(int64(size))
+		i.charge.set(int(size))
+	}
+	if failed || i.charge.tooCostly() {
 		i.close()
+		p.dismiss(&i.charge)
 	} else {
 		p.idle <- i
 	}

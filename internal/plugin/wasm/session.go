@@ -47,7 +47,7 @@ type session struct {
 func (p *Plugin) Middleware() *exchange.Middleware {
 	return exchange.Wrap(p.options.Name, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		s := &session{plugin: p, w: w, r: r, status: http.StatusOK}
-		if s.guest, s.err = p.acquire(r.Context()); s.err != nil {
+		if s.guest, s.err = p.acquire(r.Context(), exchange.HandlerBudget(r)); s.err != nil {
 			exchange.Fail(r, http.StatusServiceUnavailable, s.err)
 			return
 		}
