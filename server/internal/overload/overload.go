@@ -54,6 +54,8 @@ type Manager struct {
 	congestedSince time.Time // zero unless the room is filled to memory.CongestedPercent
 	nextRelief     time.Time // when bodies may be spilled and idle connections closed again
 	nextDrop       time.Time
+	nextTCP        time.Time
+	tcpWarned      time.Time
 }
 
 // New returns a manager without a limit.
@@ -114,6 +116,7 @@ func (m *Manager) run(budget *memory.Budget) {
 		m.setRuntimeLimit(m.meter.rest)
 		m.reporter.update(budget, m.limit, time.Now())
 		m.shed(budget)
+		m.relieveTCP(budget, time.Now())
 		used, room := budget.Usage()
 		untilShed := room*int64(memory.DropStalled.Threshold())/100 - used
 		timer.Reset(min(max(time.Duration(float64(untilShed)/fillRate*float64(time.Second)), minInterval), maxInterval))
@@ -147,14 +150,19 @@ func (m *Manager) shed(budget *memory.Budget) {
 
 // dropStalled drops stalled connections until the usage is where the level CloseIdle begins.
 func (m *Manager) dropStalled(budget *memory.Budget) {
-	engine, least := m.topology.Engine(), leastStall(budget.Percent())
-	stalls := engine.Stalled(least)
-	for loop, more := range m.topology.HTTPServer().Stalled(least) {
-		stalls[loop] = append(stalls[loop], more...)
-	}
+	engine, stalls := m.topology.Engine(), m.stalled(leastStall(budget.Percent()))
 	used, room := budget.Usage()
 	eventloop.DropStalled(engine.EventLoops(), stalls, used-room*int64(memory.CloseIdle.Threshold())/100)
 	m.meter.measure(budget)
+}
+
+// stalled returns, by loop, the connections and streams that have been stalled for at least d.
+func (m *Manager) stalled(d time.Duration) [][]eventloop.Stall {
+	stalls := m.topology.Engine().Stalled(d)
+	for loop, more := range m.topology.HTTPServer().Stalled(d) {
+		stalls[loop] = append(stalls[loop], more...)
+	}
+	return stalls
 }
 
 // leastStall returns how long a connection must have been stalled to be dropped when the room is filled to percent.

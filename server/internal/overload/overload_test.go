@@ -3,6 +3,7 @@ package overload
 import (
 	"log/slog"
 	"math"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -153,5 +154,16 @@ func TestEachLevelIsLoggedOncePerOverload(t *testing.T) {
 	got := regexp.MustCompile(`step=\S+|no longer short`).FindAllString(log.String(), -1)
 	if want := []string{"step=shrink", "step=drop-stalled", "no longer short", "step=shrink"}; !slices.Equal(got, want) {
 		t.Errorf("logged %q, want %q", got, want)
+	}
+}
+
+func TestTCPExcess(t *testing.T) {
+	root := t.TempDir()
+	parttest.Write(t, root+"/proc/net/sockstat", "sockets: used 9\nTCP: inuse 2 alloc 2 mem 300\nUDP: inuse 0 mem 7\n")
+	for limits, pages := range map[string]int{"": 0, "100\t200\t400\n": 200, "200\t300\t400\n": 0} {
+		parttest.Write(t, root+"/proc/sys/net/ipv4/tcp_mem", limits)
+		if got := tcpExcess(root); got != int64(pages*os.Getpagesize()) {
+			t.Errorf("limits %q: got %d bytes, want %d pages", limits, got, pages)
+		}
 	}
 }
