@@ -4,6 +4,8 @@ package e2e_test
 
 import (
 	"bufio"
+	"context"
+	"crypto/rand"
 	"crypto/tls"
 	"fmt"
 	"io"
@@ -27,6 +29,7 @@ import (
 const (
 	overloadLimit   = 256 << 20
 	overloadClients = 5000
+	overloadStreams = 4 // of each HTTP/3 client
 )
 
 // A stall is a client that makes weir hold memory. It ignores errors, because weir is expected to reset it.
@@ -35,7 +38,10 @@ type stall struct {
 	begin            func(net.Conn)
 }
 
-func sends(text string) func(net.Conn) { return func(c net.Conn) { _, _ = io.WriteString(c, text) } }
+func sends(text string) func(net.Conn) {
+	b := []byte(text)
+	return func(c net.Conn) { _, _ = c.Write(b) }
+}
 
 func sendsFrames(write func(*http2.Framer)) func(net.Conn) {
 	return func(c net.Conn) {
@@ -55,6 +61,8 @@ func stalls() []stall {
 		{"buffered uploads", "web", sends("POST /buffered HTTP/1.1\r\nHost: a\r\nContent-Length: 500000\r\n\r\n" + strings.Repeat("x", 400_000))},
 		{"unfinished headers", "web", sends("GET / HTTP/1.1\r\nHost: a\r\n" + strings.Repeat("X: "+strings.Repeat("x", 7000)+"\r\n", 4))},
 		{"slow readers", "web", sends(download)},
+		{"compressed responses", "web", sends("GET /endless HTTP/1.1\r\nHost: zip\r\nAccept-Encoding: zstd\r\n\r\n")},
+		{"rewritten responses", "web", sends("GET /unfinished HTTP/1.1\r\nHost: rewrite\r\n\r\n")},
 		{"slow TLS readers", "secure", overTLS(sends(download))},
 		{"slow TCP readers", "tcp", overTLS(sends(download))},
 		{"unfinished handshakes", "secure", func(c net.Conn) { overTLS(sends("x"))(writeOnly{c}) }},
@@ -79,7 +87,7 @@ func (writeOnly) Read([]byte) (int, error) { return 0, io.ErrNoProgress }
 // TestOverloadAtScale measures how weir gets through 5,000 stalled clients with a limit of 256 MiB. It needs 20,000 file
 // descriptors and a machine that does nothing else.
 func TestOverloadAtScale(t *testing.T) {
-	all := stalls()
+	all := append(stalls(), http3Stalls()...)
 	for _, s := range all {
 		t.Run(s.name, func(t *testing.T) { overload(t, []stall{s}) })
 	}
@@ -87,7 +95,7 @@ func TestOverloadAtScale(t *testing.T) {
 }
 
 func overload(t *testing.T, kinds []stall) {
-	server := weirtest.Serve(t, serveSmallOrEndless)
+	server := weirtest.Serve(t, func(c net.Conn) { serveSmallOrEndless(t.Context(), c) })
 	certificate := weirtest.CA(t).Server("a")
 	t.Setenv("GOMEMLIMIT", strconv.Itoa(overloadLimit))
 	w := weirtest.Weir(t, fmt.Sprintf(`
@@ -95,12 +103,18 @@ entryPoints:
   web: { address: "127.0.0.1:0" }
   secure: { address: "127.0.0.1:0" }
   tcp: { address: "127.0.0.1:0" }
+  quic: { address: "127.0.0.1:0", http3: {} }
 http:
   routers:
     plain: { entryPoints: [web], rule: "PathPrefix(%[1]s/%[1]s)", service: app }
     buffered: { entryPoints: [web], rule: "Path(%[1]s/buffered%[1]s)", service: app, middlewares: [buffer] }
-    secure: { entryPoints: [secure], rule: "PathPrefix(%[1]s/%[1]s)", service: app, tls: {} }
-  middlewares: { buffer: { buffering: {} } }
+    secure: { entryPoints: [secure, quic], rule: "PathPrefix(%[1]s/%[1]s)", service: app, tls: {} }
+    zip: { entryPoints: [web], rule: "Host(%[1]szip%[1]s)", priority: 99, service: app, middlewares: [zip] }
+    rewrite: { entryPoints: [web], rule: "Host(%[1]srewrite%[1]s)", priority: 99, service: app, middlewares: [rewrite] }
+  middlewares:
+    buffer: { buffering: {} }
+    zip: { compress: {} }
+    rewrite: { rewriteBody: { rewrites: [ { regex: a, replacement: b } ] } }
   services: { app: { loadBalancer: { servers: [ { url: "http://%[2]s" } ] } } }
 tcp:
   routers: { tcp: { entryPoints: [tcp], rule: "HostSNI(%[1]s*%[1]s)", service: app, tls: {} } }
@@ -127,16 +141,19 @@ tls: { stores: { default: { defaultCertificate: { certFile: %[3]q, keyFile: %[4]
 	dialer := net.Dialer{Timeout: soon, Control: func(_, _ string, c syscall.RawConn) error {
 		return c.Control(func(fd uintptr) { _ = syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_RCVBUF, 4096) })
 	}}
-	conns := make([]net.Conn, overloadClients)
+	ends, quicAddr := make([]func(), overloadClients), addressOf(t, w, "quic")
 	began := time.Now()
-	var next atomic.Int64
+	var next, overQUIC atomic.Int64
 	var dialers sync.WaitGroup
 	for range 16 {
 		dialers.Go(func() {
-			for i := int(next.Add(1)) - 1; i < len(conns); i = int(next.Add(1)) - 1 {
+			for i := int(next.Add(1)) - 1; i < len(ends); i = int(next.Add(1)) - 1 {
 				kind := kinds[i%len(kinds)]
-				if c, err := dialer.Dial("tcp", addrs[kind.entrypoint]); err == nil {
-					conns[i] = c
+				if kind.entrypoint == "quic" {
+					overQUIC.Add(1)
+					ends[i] = stallHTTP3(t, quicAddr, kind, overloadStreams)
+				} else if c, err := dialer.Dial("tcp", addrs[kind.entrypoint]); err == nil {
+					ends[i] = func() { weirtest.Reset(c) }
 					_ = c.SetDeadline(time.Now().Add(10 * time.Second))
 					kind.begin(c)
 				}
@@ -145,7 +162,7 @@ tls: { stores: { default: { defaultCertificate: { certFile: %[3]q, keyFile: %[4]
 	}
 	dialers.Wait()
 	weirtest.Eventually(t, soon, func() bool {
-		m, accepted := metrics(t, w), -float64(requests.Load())
+		m, accepted := metrics(t, w), float64(overQUIC.Load()-requests.Load())
 		for name := range addrs {
 			accepted += m[`weir_entrypoint_connections_total{entrypoint="`+name+`"}`]
 		}
@@ -157,9 +174,9 @@ tls: { stores: { default: { defaultCertificate: { certFile: %[3]q, keyFile: %[4]
 	bystander.Wait()
 
 	m, peak := metrics(t, w), peakMemory(t, w.PID())
-	for _, c := range conns {
-		if c != nil {
-			weirtest.Reset(c)
+	for _, end := range ends {
+		if end != nil {
+			end()
 		}
 	}
 	ended := time.Now()
@@ -175,14 +192,26 @@ tls: { stores: { default: { defaultCertificate: { certFile: %[3]q, keyFile: %[4]
 }
 
 // serveSmallOrEndless is an HTTP server whose sockets take little of the kernel's memory.
-func serveSmallOrEndless(c net.Conn) {
+func serveSmallOrEndless(ctx context.Context, c net.Conn) {
 	_ = c.(*net.TCPConn).SetWriteBuffer(32 << 10)
 	for r := bufio.NewReader(c); ; {
 		req, err := http.ReadRequest(r)
 		if err != nil {
 			return
 		}
-		if req.URL.Path == "/endless" {
+		switch req.URL.Path {
+		case "/ignored":
+			_ = c.(*net.TCPConn).SetReadBuffer(32 << 10)
+			for err == nil && ctx.Err() == nil { // until weir resets the connection
+				time.Sleep(time.Second)
+				_, err = c.Write(nil)
+			}
+			return
+		case "/unfinished":
+			_, _ = io.WriteString(c, "HTTP/1.1 200 OK\r\nContent-Type: text/html\r\nContent-Length: 500000\r\n\r\n")
+			_, _ = c.Write(endlessPiece[:200_000])
+			continue
+		case "/endless":
 			_, err = io.WriteString(c, "HTTP/1.1 200 OK\r\nContent-Length: 1000000000000\r\n\r\n")
 			for err == nil {
 				_, err = c.Write(endlessPiece)
@@ -194,7 +223,8 @@ func serveSmallOrEndless(c net.Conn) {
 	}
 }
 
-var endlessPiece = make([]byte, 64<<10)
+// endlessPiece cannot be compressed.
+var endlessPiece, _ = io.ReadAll(io.LimitReader(rand.Reader, 1<<20))
 
 // peakMemory returns the largest resident size that a process has had.
 func peakMemory(t *testing.T, pid int) int {
