@@ -151,7 +151,7 @@ func (p *Plugin) instantiate() (*instance, error) {
 	}, nil
 }
 
-var errBusy = errors.New("all instances of the WebAssembly plugin are busy; raise its maxInstances or weir's memory limit")
+var errBusy = errors.New("all instances of the WebAssembly plugin are busy; raise its maxInstances or the memory limit")
 
 func (p *Plugin) acquire(ctx context.Context, budget *memory.Budget) (i *instance, err error) {
 	timeout := time.After(p.options.Timeout)
