@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/weirlb/weir/internal/memory"
 )
 
 var (
@@ -107,7 +105,7 @@ func (s *Conn) begin(l *Loop, fd int, remote netip.AddrPort, h Handler) {
 	l.Disarm(&s.Timer)
 	*s = Conn{loop: l, handler: h, remoteIP: remote.Addr(), remotePort: remote.Port(), fd: int32(fd), gen: s.gen + 1, flags: flags{open: true}}
 	l.Memory().Charge(connCost)
-	if fd >= 0 && l.Memory().Level() >= memory.Shrink {
+	if fd >= 0 && l.Memory().ShrinksSockets() {
 		shrinkSocket(fd)
 	}
 }

@@ -51,6 +51,8 @@ type Budget struct {
 	level     atomic.Int32
 	mayRefuse atomic.Bool
 	sockets   atomic.Bool
+	tcpScarce atomic.Bool
+	congested atomic.Bool
 	onRise    atomic.Pointer[func()]
 	actions   [numActions]atomic.Uint64
 }
@@ -126,8 +128,11 @@ func (b *Budget) AllowRefusing(allowed bool) {
 
 // Congested reports whether new connections should wait in the kernel's queue until stalled ones have been dropped.
 func (b *Budget) Congested() bool {
-	return b.Level() >= DropStalled && !b.mayRefuse.Load() && b.Percent() >= CongestedPercent
+	return b.congested.Load() || b.Level() >= DropStalled && !b.mayRefuse.Load() && b.Percent() >= CongestedPercent
 }
+
+// SetCongested sets whether Congested reports true at any level.
+func (b *Budget) SetCongested(congested bool) { b.congested.Store(congested) }
 
 // Exhausted reports whether there is no room even to refuse a client politely.
 func (b *Budget) Exhausted() bool {
@@ -139,6 +144,12 @@ func (b *Budget) SetCountsSockets(counts bool) { b.sockets.Store(counts) }
 
 // CountsSockets returns what SetCountsSockets has set.
 func (b *Budget) CountsSockets() bool { return b.sockets.Load() }
+
+// SetTCPScarce sets whether the host is running out of memory for TCP buffers.
+func (b *Budget) SetTCPScarce(scarce bool) { b.tcpScarce.Store(scarce) }
+
+// ShrinksSockets reports whether new sockets should get small kernel buffers.
+func (b *Budget) ShrinksSockets() bool { return b.Level() >= Shrink || b.tcpScarce.Load() }
 
 // Action is a measure against overload.
 type Action int

@@ -43,8 +43,13 @@ type limit struct {
 	bytes       int64 // the lowest of all sources; zero if none is known
 	source      string
 	environment int64 // GOMEMLIMIT; zero if it is not set
+	code        int64 // resident bytes of the executable at the start
 	group       cgroup
 }
+
+// usable returns the part of the limit that the percentages apply to. They leave a tenth for the code. Larger code gets
+// at most another tenth, because the kernel can evict it.
+func (l limit) usable() int64 { return l.bytes - min(max(l.code-l.bytes/10, 0), l.bytes/10) }
 
 // environmentLimit returns GOMEMLIMIT as the runtime has parsed it: zero if it is not set, and math.MaxInt64 for "off".
 var environmentLimit = sync.OnceValue(func() int64 {
@@ -57,6 +62,7 @@ var environmentLimit = sync.OnceValue(func() int64 {
 // findLimit returns the lowest limit. root is where /proc and /sys are.
 func findLimit(root string, configured, fromEnvironment int64) limit {
 	l := limit{environment: fromEnvironment, group: findCgroup(root)}
+	l.code = readFields(filepath.Join(root, "proc/self/status"))["RssFile:"] << 10
 	host := readFields(filepath.Join(root, "proc/meminfo"))["MemTotal:"] << 10
 	if host > 0 && l.group.limit >= host {
 		l.group = cgroup{}
@@ -81,7 +87,7 @@ func (l limit) runtimeLimit(traffic, rest, sockets, processes int64) int64 {
 	if l.environment == math.MaxInt64 || l.source == hostMemory || l.bytes == 0 {
 		return 0
 	}
-	percent := l.bytes / 100
+	percent := l.usable() / 100
 	most := runtimePercent * percent
 	if l.source == environment {
 		most = l.bytes

@@ -56,7 +56,7 @@ func (m *meter) update(s sample, charged int64, level memory.Level) (room, uncha
 	m.charged, m.sockets = charged, s.sockets
 	sockets := m.limit.beyondSlack(s.sockets)
 	neighbors := m.limit.beyondSlack(s.sockets+s.neighbors) - sockets
-	room = max(m.limit.bytes/100*livePercent-m.rest-neighbors, m.limit.bytes/100*minRoomPercent)
+	room = max(m.limit.usable()/100*livePercent-m.rest-neighbors, m.limit.bytes/100*minRoomPercent)
 	return room, sockets - m.overcharged
 }
 

@@ -173,7 +173,7 @@ func leastStall(percent int) time.Duration {
 
 // setRuntimeLimit tells the garbage collector how much memory it may use. rest is the live memory without traffic.
 func (m *Manager) setRuntimeLimit(rest int64) {
-	n := m.limit.runtimeLimit(m.meter.charged, rest, m.meter.sockets, m.processes.Load())
+	n := m.limit.runtimeLimit(max(m.meter.charged-m.meter.overcharged, 0), rest, m.meter.sockets, m.processes.Load())
 	if n > 0 && n != m.runtimeLimit {
 		m.runtimeLimit = n
 		debug.SetMemoryLimit(n)

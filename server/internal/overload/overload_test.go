@@ -160,10 +160,18 @@ func TestEachLevelIsLoggedOncePerOverload(t *testing.T) {
 func TestTCPExcess(t *testing.T) {
 	root := t.TempDir()
 	parttest.Write(t, root+"/proc/net/sockstat", "sockets: used 9\nTCP: inuse 2 alloc 2 mem 300\nUDP: inuse 0 mem 7\n")
-	for limits, pages := range map[string]int{"": 0, "100\t200\t400\n": 200, "200\t300\t400\n": 0} {
+	for limits, pages := range map[string]int{"": 0, "100\t200\t400\n": 200, "200\t300\t400\n": 100} {
 		parttest.Write(t, root+"/proc/sys/net/ipv4/tcp_mem", limits)
-		if got := tcpExcess(root); got != int64(pages*os.Getpagesize()) {
-			t.Errorf("limits %q: got %d bytes, want %d pages", limits, got, pages)
+		if got, pressed := tcpExcess(root); got != int64(pages*os.Getpagesize()) || pressed != (pages == 200) {
+			t.Errorf("limits %q: got %d bytes and %t, want %d pages", limits, got, pressed, pages)
+		}
+	}
+}
+
+func TestLargeCodeReducesTheLimit(t *testing.T) {
+	for code, want := range map[int64]int64{50: 1000, 150: 950, 2000: 900} {
+		if got := (limit{bytes: 1000, code: code}).usable(); got != want {
+			t.Errorf("with %d bytes of code, %d are usable, want %d", code, got, want)
 		}
 	}
 }

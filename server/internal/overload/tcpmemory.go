@@ -13,41 +13,44 @@ import (
 	"github.com/weirlb/weir/internal/memory"
 )
 
-// The kernel has its own limit for the TCP buffers of the whole host. A few hundred slow readers can reach it while weir
-// uses little memory. The kernel then drops the packets of all connections, including probes and health checks.
+// The kernel has its own limit for the TCP buffers of the whole host. A few hundred slow readers can reach it while
+// weir uses little memory. The kernel then drops the packets of all connections, including health checks.
 const (
 	tcpInterval = 100 * time.Millisecond // between measurements
 	tcpStall    = 500 * time.Millisecond
 	tcpBacklog  = 512 << 10 // smaller connections stay open, because another process may be the cause
 )
 
-// tcpExcess returns how many bytes must be freed to end the kernel's TCP memory pressure. It returns zero below the
-// pressure threshold, and in a network namespace that hides the thresholds. root is where /proc is.
-func tcpExcess(root string) int64 {
+// tcpExcess returns the bytes of TCP memory above the kernel's lowest threshold, and whether its pressure threshold is
+// exceeded. It returns zero in a network namespace that hides the thresholds. root is where /proc is.
+func tcpExcess(root string) (bytes int64, pressed bool) {
 	var low, pressure, used int64 // pages
 	limits, _ := textfile.Read(filepath.Join(root, "proc/sys/net/ipv4/tcp_mem"), 4096)
 	if _, err := fmt.Sscan(string(limits), &low, &pressure); err != nil {
-		return 0
+		return 0, false
 	}
 	stat, _ := textfile.Read(filepath.Join(root, "proc/net/sockstat"), 4096)
 	_, number, _ := strings.Cut(string(stat), " mem ") // TCP is the first protocol
-	if _, err := fmt.Sscan(number, &used); err != nil || used <= pressure {
-		return 0
+	if _, err := fmt.Sscan(number, &used); err != nil {
+		return 0, false
 	}
-	return (used - low) * int64(os.Getpagesize())
+	return max(used-low, 0) * int64(os.Getpagesize()), used > pressure
 }
 
-// relieveTCP drops the largest stalled connections while the host is short of TCP memory.
+// relieveTCP shrinks new sockets and drops the largest stalled connections while the host is short of TCP memory.
 func (m *Manager) relieveTCP(budget *memory.Budget, now time.Time) {
 	if now.Before(m.nextTCP) {
 		return
 	}
-	if excess := tcpExcess("/"); excess > 0 {
+	excess, pressed := tcpExcess("/")
+	if budget.SetTCPScarce(excess > 0); pressed {
 		if now.Sub(m.tcpWarned) >= time.Minute {
 			m.tcpWarned = now
 			m.loop.Log.Warn("the host is short of TCP memory; "+measures[memory.DropStalled],
 				"hint", "raise the sysctl net.ipv4.tcp_mem")
 		}
+		budget.SetCongested(true) // the search takes seconds while the loops fill new sockets
+		defer budget.SetCongested(false)
 		budget.SetCountsSockets(true)
 		stalls := m.stalled(tcpStall)
 		budget.SetCountsSockets(m.limit.countsSockets())
