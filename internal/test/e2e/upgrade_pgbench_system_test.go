@@ -24,7 +24,7 @@ func TestPgbenchOutlivesUpgrades(t *testing.T) {
 	db := weirtest.Postgres(t, weirtest.PostgresOptions{Settings: map[string]string{"max_connections": "1100"}})
 	weirtest.Run(t, "pgbench", "-i", "-q", db.DSN(db.Addr, ""))
 	w := weirtest.WeirToUpgrade(t, fmt.Sprintf(relay, "", "", db.Addr))
-	dsn := db.DSN(addressOf(t, w.WeirProcess, "in"), "sslmode=disable application_name=pooled")
+	dsn := db.DSN(addressOf(t, w.WeirProcess, "in"), "sslmode=disable application_name=lasting")
 	var output bytes.Buffer
 	pgbench := exec.Command(weirtest.Tool(t, "pgbench"),
 		"-S", "-n", "-T", "3600", "-c", strconv.Itoa(clients), "-R", strconv.Itoa(3*clients), dsn)
@@ -39,7 +39,7 @@ func TestPgbenchOutlivesUpgrades(t *testing.T) {
 		}
 	}()
 	weirtest.Eventually(t, soon, func() bool { return lastingSessions(db) == clients }, "all clients are connected")
-	const sessions = "SELECT count(*), sum(pid) FROM pg_stat_activity WHERE application_name = 'pooled'"
+	const sessions = "SELECT count(*), sum(pid) FROM pg_stat_activity WHERE application_name = 'lasting'"
 	before := db.Query(sessions)
 	for range upgrades {
 		upgradeCompletely(t, w)
