@@ -9,8 +9,10 @@ const spareThreshold = 40
 // admit reports whether another instance may start. The base instance always may, and counts as configuration. A spare
 // instance is charged to the budget.
 func (p *Plugin) admit(b *memory.Budget) (c charge, ok bool) {
-	if !p.hasBase.Swap(true) {
+	select {
+	case <-p.noBase:
 		return c, true
+	default:
 	}
 	size := p.size.Load()
 	if used, room := b.Usage(); room > 0 && used+size > room/100*spareThreshold {
@@ -24,7 +26,7 @@ func (p *Plugin) admit(b *memory.Budget) (c charge, ok bool) {
 // dismiss undoes admit.
 func (p *Plugin) dismiss(c *charge) {
 	if c.set(0); c.budget == nil {
-		p.hasBase.Store(false)
+		p.noBase <- struct{}{}
 	}
 }
 

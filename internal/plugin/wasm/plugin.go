@@ -79,8 +79,8 @@ type Plugin struct {
 	log     atomic.Pointer[slog.Logger]
 	busy    chan struct{} // has an element for each instance in use
 	idle    chan *instance
-	hasBase atomic.Bool  // see admit
-	size    atomic.Int64 // bytes of the instance that was last used
+	noBase  chan struct{} // has an element while the base instance is missing; see admit
+	size    atomic.Int64  // bytes of the instance that was last used
 }
 
 // instance is a running guest.
@@ -99,6 +99,7 @@ func New(m *Module, o Options) (*Plugin, error) {
 	}
 	p := &Plugin{
 		module: m, options: o, busy: make(chan struct{}, o.MaxInstances), idle: make(chan *instance, o.MaxInstances),
+		noBase: make(chan struct{}, 1),
 	}
 	p.SetLog(slog.New(slog.DiscardHandler))
 	p.config = wazero.NewModuleConfig().WithName("").WithStartFunctions("_start", "_initialize").WithFSConfig(mounts).
@@ -111,7 +112,6 @@ func New(m *Module, o Options) (*Plugin, error) {
 	if err != nil {
 		return nil, err
 	}
-	p.hasBase.Store(true)
 	p.size.Store(int64(first.module.Memory().Size()))
 	p.idle <- first
 	runtime.AddCleanup(p, func(idle chan *instance) { // the module, which may live on, refers to its instances
@@ -167,19 +167,24 @@ func (p *Plugin) acquire(ctx context.Context, budget *memory.Budget) (i *instanc
 		return i, nil
 	default:
 	}
-	if c, ok := p.admit(budget); ok {
+	c, ok := p.admit(budget)
+	if !ok {
+		select {
+		case i := <-p.idle:
+			return i, nil
+		case <-p.noBase: // this request starts the replacement
+		case <-timeout:
+			err = errBusy
+		case <-ctx.Done():
+			err = ctx.Err()
+		}
+	}
+	if err == nil {
 		if i, err = p.instantiate(); err == nil {
 			i.charge = c
 			return i, nil
 		}
 		p.dismiss(&c)
-	} else {
-		select {
-		case i := <-p.idle:
-			return i, nil
-		case <-timeout:
-			err = errBusy
-		}
 	}
 	<-p.busy
 	return nil, err
