@@ -402,7 +402,7 @@ func TestHTTP3IsCounted(t *testing.T) {
 	}
 	defer tcp.Close()
 	if third, err := quic.DialAddr(t.Context(), addr, trust, nil); err == nil {
-		t.Errorf("a third connection is let in, to %v", third.RemoteAddr())
+		t.Errorf("a third connection was accepted by %v", third.RemoteAddr())
 	}
 	// A refused client is counted by its packets.
 	if e := r.entrypoint("web"); e.Rejected["tls-handshake"] != 1 || e.Rejected["limit"] == 0 || e.HTTP3.Connections != 3 {

@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"regexp"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -24,7 +25,7 @@ func TestPgbenchOutlivesUpgrades(t *testing.T) {
 	db := weirtest.Postgres(t, weirtest.PostgresOptions{Settings: map[string]string{"max_connections": "1100"}})
 	weirtest.Run(t, "pgbench", "-i", "-q", db.DSN(db.Addr, ""))
 	w := weirtest.WeirToUpgrade(t, fmt.Sprintf(relay, "", "", db.Addr))
-	dsn := db.DSN(addressOf(t, w.WeirProcess, "in"), "sslmode=disable application_name=lasting")
+	dsn := db.DSN(addressOf(t, w.WeirProcess, "in"), "sslmode=disable application_name=pooled")
 	var output bytes.Buffer
 	pgbench := exec.Command(weirtest.Tool(t, "pgbench"),
 		"-S", "-n", "-T", "3600", "-c", strconv.Itoa(clients), "-R", strconv.Itoa(3*clients), dsn)
@@ -38,8 +39,11 @@ func TestPgbenchOutlivesUpgrades(t *testing.T) {
 			t.Errorf("pgbench reports: %s", &output)
 		}
 	}()
-	weirtest.Eventually(t, soon, func() bool { return lastingSessions(db) == clients }, "all clients are connected")
-	const sessions = "SELECT count(*), sum(pid) FROM pg_stat_activity WHERE application_name = 'lasting'"
+	const pooled = " FROM pg_stat_activity WHERE application_name = 'pooled'"
+	weirtest.Eventually(t, soon, func() bool {
+		return strings.TrimSpace(db.Query("SELECT count(*)"+pooled)) == strconv.Itoa(clients)
+	}, "all clients are connected")
+	const sessions = "SELECT count(*), sum(pid)" + pooled
 	before := db.Query(sessions)
 	for range upgrades {
 		upgradeCompletely(t, w)
