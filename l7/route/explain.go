@@ -65,7 +65,8 @@ func (t *Table[T]) Explain(req *Request) Explanation[T] {
 	x := Explanation[T]{Host: string(req.host), Path: string(req.Path)}
 	c := newCompiler()
 	var next *Route[T]
-	for _, r := range t.routes {
+	for _, rank := range t.order {
+		r := t.routes[rank.slot()]
 		v := RouteResult[T]{Route: r, OtherTLS: r.TLS != req.TLS}
 		if !v.OtherTLS {
 			v.Matched, v.Findings = c.explain(r.Rule, req)

@@ -2,7 +2,9 @@ package route
 
 import (
 	"bytes"
+	"maps"
 	"regexp"
+	"slices"
 
 	"github.com/weirlb/weir/internal/rule"
 )
@@ -15,7 +17,7 @@ type hosts struct {
 	regexps    []hostRegexp      // in order of their lowest rank
 	byRegexp   map[string]*paths // the same indexes as in regexps, by expression
 	any        *paths
-	addresses  bool // exact contains an IP address
+	addresses  int // the number of IP addresses in exact
 }
 
 type hostRegexp struct {
@@ -24,7 +26,7 @@ type hostRegexp struct {
 }
 
 // find returns the lowest rank of the matching routes, none if there is none.
-func (h *hosts) find(r *Request) int {
+func (h *hosts) find(r *Request) rank {
 	best := h.exact[string(r.host)].find(r, none)
 	if len(h.wildcards) > 0 {
 		if dot := bytes.IndexByte(r.host, '.'); dot > 0 {
@@ -51,7 +53,7 @@ func (h *hosts) find(r *Request) int {
 
 // has reports whether there is a route for the host, which must be in canonical form.
 func (h *hosts) has(host []byte) bool {
-	if h.any != nil || h.exact[string(host)] != nil || len(host) == 0 && h.addresses {
+	if h.any != nil || h.exact[string(host)] != nil || len(host) == 0 && h.addresses > 0 {
 		return true
 	}
 	if dot := bytes.IndexByte(host, '.'); dot > 0 && h.wildcards[string(host[dot+1:])] != nil {
@@ -76,7 +78,9 @@ func (h *hosts) has(host []byte) bool {
 func (h *hosts) at(p *place) *paths {
 	switch name := p.host.Name; p.host.Kind {
 	case rule.Exact:
-		h.addresses = h.addresses || p.address
+		if p.address && h.exact[name] == nil {
+			h.addresses++
+		}
 		return pathsFor(&h.exact, name)
 	case rule.Wildcard:
 		return pathsFor(&h.wildcards, name[len("*."):])
@@ -92,6 +96,37 @@ func (h *hosts) at(p *place) *paths {
 		h.any = newPaths()
 	}
 	return h.any
+}
+
+// clone returns a copy that shares the indexes of the host patterns with h.
+func (h hosts) clone() hosts {
+	h.exact, h.wildcards, h.subdomains = maps.Clone(h.exact), maps.Clone(h.wildcards), maps.Clone(h.subdomains)
+	h.regexps, h.byRegexp = slices.Clone(h.regexps), maps.Clone(h.byRegexp)
+	return h
+}
+
+// remove removes the index of a host pattern and returns it, or returns nil if there is none.
+func (h *hosts) remove(host rule.HostPattern) (old *paths) {
+	take := func(m map[string]*paths, key string) {
+		old = m[key]
+		delete(m, key)
+	}
+	switch host.Kind {
+	case rule.Exact:
+		if take(h.exact, host.Name); old != nil && isAddress(host.Name) {
+			h.addresses--
+		}
+	case rule.Wildcard:
+		take(h.wildcards, host.Name[len("*."):])
+	case rule.Subdomains:
+		take(h.subdomains, host.Name[len("**."):])
+	case rule.Regexp:
+		take(h.byRegexp, host.Name)
+		h.regexps = slices.DeleteFunc(h.regexps, func(re hostRegexp) bool { return re.paths == old })
+	default:
+		old, h.any = h.any, nil
+	}
+	return old
 }
 
 // pathsFor returns the index stored under key, and creates it if needed.

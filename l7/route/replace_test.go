@@ -13,10 +13,13 @@ import (
 // TestReplace checks that a table that Replace has changed many times routes like a new one.
 func TestReplace(t *testing.T) {
 	rng, routes := random.New(t), make(map[string]*Route[int])
-	hosts := []string{"Host(`a.test`)", "Host(`b.test`)", "Host(`*.test`)", "HostRegexp(`^a`)", "Host(`10.0.0.1`)", "Method(`GET`)"}
+	hosts := []string{"Host(`a.test`)", "Host(`b.test`)", "Host(`*.test`)", "HostRegexp(`^a`)", "Host(`10.0.0.1`)", "Method(`GET`)",
+		"HostRegexp(`t$`)", "Host(`**.test`)", "(Host(`a.test`) || Host(`b.test`))"}
 	paths := []string{"PathPrefix(`/`)", "PathPrefix(`/a`)", "Path(`/a`)", "!Path(`/ab`)"}
 	table, _ := NewTable[int](nil)
-	for step := range 300 {
+	want := table
+	for step := range 3000 {
+		old, oldWant := table, want
 		names := slices.Compact([]string{fmt.Sprint(rng.IntN(12)), fmt.Sprint(rng.IntN(12))})
 		var added []*Route[int]
 		for _, name := range names {
@@ -26,7 +29,8 @@ func TestReplace(t *testing.T) {
 				added = append(added, routes[name])
 			}
 		}
-		want, err := NewTable(slices.Collect(maps.Values(routes)))
+		var err error
+		want, err = NewTable(slices.Collect(maps.Values(routes)))
 		if err == nil {
 			table, err = table.Replace(names, added)
 		}
@@ -40,10 +44,26 @@ func TestReplace(t *testing.T) {
 				if b, _ := table.Match(&req); a != b || want.HasTLSHost(req.Host) != table.HasTLSHost(req.Host) {
 					t.Fatalf("step %d: %s%s gets %v, want %v", step, host, req.Path, b, a)
 				}
+				a, _ = oldWant.Match(&req)
+				if b, _ := old.Match(&req); a != b {
+					t.Fatalf("step %d has changed the previous table: %s%s gets %v, want %v", step, host, req.Path, b, a)
+				}
 			}
 		}
 	}
 	if _, err := table.Replace(nil, []*Route[int]{{Name: "unlisted"}}); err == nil {
 		t.Error("a route whose name is not replaced is accepted")
+	}
+}
+
+// Routes that are always added at the same place use up the gap between two ranks.
+func TestReplaceAtOnePlace(t *testing.T) {
+	table, _ := NewTable[int](nil)
+	for priority := range 200 {
+		r := &Route[int]{Name: fmt.Sprint(priority), Priority: priority}
+		table, _ = table.Replace([]string{r.Name}, []*Route[int]{r})
+		if got, _ := table.Match(&Request{Path: []byte("/")}); got != r {
+			t.Fatalf("got %v, want %v", got, r)
+		}
 	}
 }

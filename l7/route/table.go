@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -26,8 +25,9 @@ type Route[T any] struct {
 
 // Table routes the requests of one entrypoint. It is immutable and safe for concurrent use.
 type Table[T any] struct {
-	routes []*Route[T] // in the order of compareRoutes
-	places [][]place   // where each route is indexed
+	routes []*Route[T] // by slot; nil in a free slot
+	places [][]place   // where the route in each slot is indexed
+	order  []rank      // of all routes, sorted
 	plain  hosts
 	tls    hosts
 }
@@ -48,76 +48,19 @@ func NewTable[T any](routes []*Route[T]) (*Table[T], error) {
 	return t, nil
 }
 
-// Replace returns a table without the routes that have one of the names, and with further routes. These must each have
-// one of the names. Replace is much faster than NewTable, because it compiles only the new routes.
-func (t *Table[T]) Replace(names []string, routes []*Route[T]) (*Table[T], error) {
-	replaced := make(map[string]bool, len(names))
-	for _, name := range names {
-		replaced[name] = true
-	}
-	if i := slices.IndexFunc(routes, func(r *Route[T]) bool { return !replaced[r.Name] }); i >= 0 {
-		return nil, fmt.Errorf("router %s: its name is not among those to replace", routes[i].Name)
-	}
-	if next := t.withValues(replaced, routes); next != nil {
-		return next, nil
-	}
-	added, err := compileRoutes(routes)
-	if err != nil {
-		return nil, err
-	}
-	size := len(t.routes) + len(routes)
-	next := &Table[T]{routes: make([]*Route[T], 0, size), places: make([][]place, 0, size)}
-	kept := 0
-	keep := func(end int) {
-		for ; kept < end; kept++ {
-			if r := t.routes[kept]; !replaced[r.Name] {
-				next.routes, next.places = append(next.routes, r), append(next.places, t.places[kept])
-			}
-		}
-	}
-	for i, r := range added.routes {
-		at, _ := slices.BinarySearchFunc(t.routes, r, compareRoutes)
-		keep(at)
-		next.routes, next.places = append(next.routes, r), append(next.places, added.places[i])
-	}
-	keep(len(t.routes))
-	next.plain.exact, next.tls.exact = make(map[string]*paths, len(t.plain.exact)), make(map[string]*paths, len(t.tls.exact))
-	next.index()
-	return next, nil
-}
-
-// withValues is Replace for routes that differ from their predecessors only in their values, so that both tables can
-// share the index. It returns nil for any other change.
-func (t *Table[T]) withValues(replaced map[string]bool, routes []*Route[T]) *Table[T] {
-	next, seen := *t, make(map[string]bool, len(routes))
-	next.routes = slices.Clone(t.routes)
-	for _, r := range routes {
-		at, found := slices.BinarySearchFunc(t.routes, r, compareRoutes)
-		if !found || seen[r.Name] || t.routes[at].TLS != r.TLS || !reflect.DeepEqual(t.routes[at].Rule, r.Rule) {
-			return nil
-		}
-		next.routes[at], seen[r.Name] = r, true
-	}
-	removes := func(r *Route[T]) bool { return replaced[r.Name] && !seen[r.Name] }
-	if len(routes) < len(replaced) && slices.ContainsFunc(next.routes, removes) {
-		return nil
-	}
-	return &next
-}
-
 // compileRoutes returns a table that has no index yet.
 func compileRoutes[T any](routes []*Route[T]) (*Table[T], error) {
 	t := &Table[T]{routes: slices.Clone(routes), places: make([][]place, len(routes))}
 	slices.SortFunc(t.routes, compareRoutes)
 	c := newCompiler()
 	names := make(map[string]bool, len(routes))
-	for rank, r := range t.routes {
+	for slot, r := range t.routes {
 		err := error(nil)
 		if errs := rule.Check(r.Rule, rule.HTTP); errs != nil {
 			err = errs[0]
 		} else if names[r.Name] {
 			err = errSameName
-		} else if t.places[rank] = c.places(r.Rule); t.places[rank] == nil {
+		} else if t.places[slot] = c.places(r.Rule); t.places[slot] == nil {
 			err = fmt.Errorf("%w: %s", ErrNeverMatches, r.Rule)
 		}
 		if err != nil {
@@ -128,13 +71,16 @@ func compileRoutes[T any](routes []*Route[T]) (*Table[T], error) {
 	return t, nil
 }
 
-// index adds all routes to the index.
+// index ranks the routes, which must be sorted, and adds them to the index.
 func (t *Table[T]) index() {
-	for rank, places := range t.places {
-		side := t.side(t.routes[rank].TLS)
+	t.order = make([]rank, len(t.routes))
+	gap := none.position() / int64(len(t.routes)+1)
+	for slot, places := range t.places {
+		t.order[slot] = newRank(gap*int64(slot+1), slot)
+		side := t.side(t.routes[slot].TLS)
 		for i := range places {
 			p := &places[i]
-			side.at(p).add(p.path, entry{rank, p.left})
+			side.at(p).add(p.path, entry{t.order[slot], p.left})
 		}
 	}
 }
@@ -203,7 +149,7 @@ func (t *Table[T]) Match(req *Request) (r *Route[T], ok bool) {
 	if rank == none {
 		return nil, false
 	}
-	return t.routes[rank], true
+	return t.routes[rank.slot()], true
 }
 
 // Hostname returns the host of a request after Match, in the form that rules use: lower case, without port and trailing

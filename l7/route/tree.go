@@ -5,17 +5,30 @@ import (
 	"math"
 )
 
-// none is the rank if no route matches. It is higher than all others.
-const none = math.MaxInt
+// rank identifies a route in a table, and sorts like compareRoutes. Its high bits are a position, with gaps for routes
+// that are added later. Its low bits are the route's slot in the table.
+type rank int64
+
+const (
+	slotBits = 27
+	// none is the rank if no route matches. It is higher than all others.
+	none rank = math.MaxInt64
+)
+
+func newRank(position int64, slot int) rank { return rank(position<<slotBits | int64(slot)) }
+
+func (r rank) position() int64 { return int64(r >> slotBits) }
+
+func (r rank) slot() int { return int(r & (1<<slotBits - 1)) }
 
 // entry is a route in the index.
 type entry struct {
-	rank int       // position in the order of priority; the lowest matching rank wins
+	rank rank      // the lowest matching rank wins
 	left predicate // part of the rule that the index does not decide; nil = none, the route matches
 }
 
 // first returns the rank of the first matching entry if it is below best, otherwise best. Entries are ordered by rank.
-func first(entries []entry, r *Request, best int) int {
+func first(entries []entry, r *Request, best rank) rank {
 	for _, e := range entries {
 		if e.rank >= best {
 			break
@@ -29,7 +42,7 @@ func first(entries []entry, r *Request, best int) int {
 
 // paths is the index of one host pattern.
 type paths struct {
-	best  int // lowest rank of all entries
+	best  rank // lowest rank of all entries
 	exact map[string][]entry
 	tree  node // by prefix; the root has the empty one
 }
@@ -48,7 +61,7 @@ func (p *paths) add(pattern pathPattern, e entry) {
 }
 
 // find returns the lowest rank of the matching entries, or best if that is lower.
-func (p *paths) find(r *Request, best int) int {
+func (p *paths) find(r *Request, best rank) rank {
 	if p == nil || p.best >= best {
 		return best
 	}
@@ -58,10 +71,29 @@ func (p *paths) find(r *Request, best int) int {
 	return p.tree.find(r, best)
 }
 
+// ranks returns the ranks of all entries, in any order. p may be nil.
+func (p *paths) ranks() (all []rank) {
+	if p == nil {
+		return nil
+	}
+	add := func(entries []entry) {
+		for _, e := range entries {
+			all = append(all, e.rank)
+		}
+	}
+	for _, entries := range p.exact {
+		add(entries)
+	}
+	for queue := []*node{&p.tree}; len(queue) > 0; queue = append(queue[1:], queue[0].children...) {
+		add(queue[0].entries)
+	}
+	return all
+}
+
 // node is a node of a radix tree of prefixes.
 type node struct {
 	label    string // its prefix without that of its parent
-	best     int    // lowest rank in this subtree; not set for the root
+	best     rank   // lowest rank in this subtree; not set for the root
 	entries  []entry
 	firsts   []byte // the first byte of each child's label
 	children []*node
@@ -97,7 +129,7 @@ func (n *node) split(at int) *node {
 }
 
 // find returns the lowest rank of the matching entries under all prefixes of the path, or best if that is lower.
-func (n *node) find(r *Request, best int) int {
+func (n *node) find(r *Request, best rank) rank {
 	rest := r.Path
 	for {
 		best = first(n.entries, r, best)
