@@ -4,13 +4,14 @@ package sorted
 import "slices"
 
 // Patch returns a copy of a sorted list, without the elements that compare equal to one in removed, and with the
-// elements of added. It sorts removed and added in place. If both are empty, it returns list itself.
+// elements of added. It sorts removed and added in place, and keeps the order of equal elements in added. If both are
+// empty, it returns list itself.
 func Patch[T any](list, removed, added []T, compare func(a, b T) int) []T {
 	if len(removed)+len(added) == 0 {
 		return list
 	}
 	slices.SortFunc(removed, compare)
-	slices.SortFunc(added, compare)
+	slices.SortStableFunc(added, compare)
 	next := make([]T, 0, len(list)+len(added))
 	copyUpTo := func(element T) {
 		i, _ := slices.BinarySearchFunc(list, element, compare)

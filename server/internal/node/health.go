@@ -33,55 +33,57 @@ const (
 type evaluatedBackend struct {
 	pool    *topology.Pool
 	backend *topology.Backend
+	local   bool // only this node can reach the backend
 }
 
-// evaluatedPool is the state of a pool when the evaluator last got its backends.
-type evaluatedPool struct {
-	pool     *topology.Pool
-	revision uint64
-	keys     []cluster.Key // its keys in session.backends
-}
-
-// Reevaluate evaluates the backends of all pools now. Each evaluation detects changed pools, so call it only if
-// something else has changed, such as which containers other nodes can reach.
+// Reevaluate evaluates the changed pools now, and the pools for which it has changed which backends other nodes can
+// reach.
 func (n *Node) Reevaluate() {
-	if n.session != nil {
-		n.session.stale = true
-		n.evaluateHealth(nil)
+	if n.session == nil {
+		return
+	}
+	changed := make(map[plan.ServiceKey]bool)
+	for _, e := range n.session.backends {
+		if service := e.pool.Service(); e.local != n.localOnly(service, e.backend.Live().Addr()) {
+			changed[service] = true
+		}
+	}
+	for service := range changed {
+		n.syncPool(service)
+	}
+	n.evaluateHealth(nil)
+}
+
+// syncEvaluator gives the evaluator the probed backends of the pools that have changed, or at first of all pools.
+func (n *Node) syncEvaluator() {
+	for service := range n.topology.TakeChangedPools() {
+		n.syncPool(service)
+	}
+	if !n.session.synced {
+		for service := range n.topology.Pools() {
+			n.syncPool(service)
+		}
+		n.session.synced = true
 	}
 }
 
-// syncEvaluator gives the evaluator the probed backends of the pools that have changed.
-func (n *Node) syncEvaluator() {
+// syncPool gives the evaluator the probed backends of a service, which may have been removed.
+func (n *Node) syncPool(service plan.ServiceKey) {
 	s := n.session
-	for service, known := range s.pools {
-		p := n.topology.Pool(service)
-		if p == known.pool && p.Revision() == known.revision && (!s.stale || len(known.keys) == 0) {
-			continue
-		}
-		for _, key := range known.keys {
-			delete(s.backends, key)
-		}
-		if delete(s.pools, service); p == nil {
-			s.evaluator.SetPool(service.String(), cluster.Options{}, nil)
-		}
+	for _, key := range s.pools[service] {
+		delete(s.backends, key)
 	}
-	s.stale = false
-	for service, p := range n.topology.Pools() {
-		if _, ok := s.pools[service]; ok {
-			continue
-		}
-		known := evaluatedPool{pool: p, revision: p.Revision()}
-		var probed []cluster.ProbedBackend
-		if want := n.topology.Plan().Pool(service); want != nil && want.Check != nil {
-			probed = n.probedBackends(p, want.Check)
-		}
-		for _, b := range probed {
-			known.keys = append(known.keys, cluster.HealthKey(b.ID, b.Spec))
-		}
-		s.evaluator.SetPool(service.String(), evaluatorOptions(p), probed)
-		s.pools[service] = known
+	delete(s.pools, service)
+	p, want := n.topology.Pool(service), n.topology.Plan().Pool(service)
+	if p == nil || want == nil || want.Check == nil {
+		s.evaluator.SetPool(service.String(), cluster.Options{}, nil)
+		return
 	}
+	probed := n.probedBackends(p, want.Check)
+	for _, b := range probed {
+		s.pools[service] = append(s.pools[service], cluster.HealthKey(b.ID, b.Spec))
+	}
+	s.evaluator.SetPool(service.String(), evaluatorOptions(p), probed)
 }
 
 // probedBackends registers and returns the backends of a pool that have a checker.
@@ -95,12 +97,13 @@ func (n *Node) probedBackends(p *topology.Pool, check *plan.HealthCheck) (probed
 		}
 		live := b.Live()
 		id, spec := cluster.IDOf(p.Live().Service(), live.Addr()), check.SpecFor(live.Endpoint())
-		n.session.backends[cluster.HealthKey(id, spec)] = evaluatedBackend{p, b}
+		local := n.localOnly(p.Service(), live.Addr())
+		n.session.backends[cluster.HealthKey(id, spec)] = evaluatedBackend{p, b, local}
 		probed = append(probed, cluster.ProbedBackend{
 			ID: id, Spec: spec, State: clusterHealth[live.Health()], Last: b.Decision(), Reset: live.Status().Unproven,
 			Look: func() cluster.LocalView { return localView(p, b, connectOnly && live.Endpoint().CheckPort == 0) },
 			// Roles and agents need no votes, because each node asks the server itself.
-			Alone: n.localOnly(p.Service(), live.Addr()) || check.Params.Role.Want != "" || check.HasAgent(),
+			Alone: local || check.Params.Role.Want != "" || check.HasAgent(),
 		})
 	}
 	return probed
@@ -184,7 +187,7 @@ func (s *session) dampedBy(changes []topology.HealthChange) (keys []cluster.Key)
 			continue
 		}
 		seen[c.Pool] = true
-		for _, key := range s.pools[c.Pool.Service()].keys {
+		for _, key := range s.pools[c.Pool.Service()] {
 			if s.backends[key].backend.Decision().Cause == cluster.FlapDamped {
 				keys = append(keys, key)
 			}

@@ -118,10 +118,10 @@ type session struct {
 	stop      context.CancelFunc // ends the delivery of updates
 	evaluator *cluster.HealthEvaluator
 	backends  map[cluster.Key]evaluatedBackend  // the backends that the evaluator judges
-	pools     map[plan.ServiceKey]evaluatedPool // the pools that the evaluator knows
+	pools     map[plan.ServiceKey][]cluster.Key // the keys in backends, by service
 	primaries map[plan.ServiceKey][]byte        // as last published, by pool
 
-	stale               bool // something outside the pools has changed since the last evaluation
+	synced              bool // the evaluator has got all pools once
 	evaluatedAt         time.Time
 	failuresEvaluatedAt time.Time                          // when ConnectsFailed last evaluated
 	failuresPending     bool                               // ConnectsFailed must run again
@@ -143,7 +143,7 @@ func (n *Node) Join(p *plan.Cluster) error {
 	ctx, stop := context.WithCancel(n.loop.Context())
 	s := &session{
 		plan: p, stop: stop, evaluator: cluster.NewHealthEvaluator(p.Node),
-		backends: make(map[cluster.Key]evaluatedBackend), pools: make(map[plan.ServiceKey]evaluatedPool),
+		backends: make(map[cluster.Key]evaluatedBackend), pools: make(map[plan.ServiceKey][]cluster.Key),
 		primaries: make(map[plan.ServiceKey][]byte), tables: make(map[plan.ServiceKey]publishedTable),
 		members: make(map[string]cluster.MemberState),
 	}

@@ -82,7 +82,6 @@ func (a *applier) drainPool(key plan.ServiceKey) {
 		a.t.primaries.signal()
 	}
 	delete(a.t.pools, key)
-	p.removed, p.view = true, nil
 	a.t.drains.add(&draining{pool: p}, a.t.plan.Grace(), a.now)
 }
 

@@ -40,6 +40,7 @@ func (t *Topology) checkHolds(now time.Time) {
 			continue
 		}
 		p.checkHold(now)
+		p.schedule()
 		waiting := !h.due.IsZero() && !p.live.HasUsable() && p.live.Stats().Waiting > 0
 		if want := t.plan.Pool(key); waiting && want != nil {
 			h.starter.start(want.OnDemand, key.Name, t.log, now)

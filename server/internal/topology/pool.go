@@ -26,14 +26,12 @@ type Pool struct {
 	next        time.Time   // when update is due although nothing has changed; zero means never
 	ejectionDue atomic.Bool // a backend has failed often enough to be ejected
 
-	removed bool      // the pool is draining, or was drained
-	view    *PoolView // as last published; nil if it has to be added to the next view
+	work *poolWork // shared by all pools
 
 	wake          func()
 	inPanic       bool        // panic mode has been logged
 	panicEnded    bool        // panic mode has ended; connections to backends that are down may remain from it
 	updates       uint64      // number of calls of update
-	revision      uint64      // changes with the options, the backends and their checkers
 	connectFailed atomic.Bool // a connection failed to a backend that worked before
 
 	peers    *health.Peers // shared by the pool's role checks; nil until the pool has a health check
@@ -76,7 +74,7 @@ type Backend struct {
 
 // newPool returns a pool without backends. Event loops run its callbacks, so they must not block.
 func (t *Topology) newPool(service plan.ServiceKey) *Pool {
-	p := &Pool{service: service, wake: t.wake, lastHold: t.inheritedHold(service)}
+	p := &Pool{service: service, work: t.work, wake: t.wake, lastHold: t.inheritedHold(service)}
 	p.live = upstream.NewPool(service.String(), func(*upstream.Backend) {
 		p.ejectionDue.Store(true)
 		p.wake()
@@ -128,7 +126,7 @@ func waitsForFirstCheck(service plan.ServiceKey, c *plan.HealthCheck) bool {
 
 func (p *Pool) set(o upstream.Options, backends []*Backend, now time.Time) {
 	p.backends = backends
-	p.revision++
+	p.revise()
 	p.setOptions(o, now)
 }
 
@@ -149,6 +147,7 @@ func (p *Pool) setOptions(o upstream.Options, now time.Time) {
 	if o.Rebalance > 0 || p.rebalancing.moves != nil {
 		p.rebalancing.due = now
 	}
+	p.schedule()
 	if p.live.Stats().Panic != p.inPanic {
 		p.wake() // to log it
 	}
@@ -235,9 +234,6 @@ func (p *Pool) Options() upstream.Options { return p.live.Options() }
 
 // Backends returns the backends. The caller must not modify the slice.
 func (p *Pool) Backends() []*Backend { return p.backends }
-
-// Revision returns a number that changes with the options, the backends and their checkers.
-func (p *Pool) Revision() uint64 { return p.revision }
 
 // Updates returns a number that changes whenever the live pool is updated, for example with a backend's health.
 func (p *Pool) Updates() uint64 { return p.updates }

@@ -32,7 +32,7 @@ func (s *source) awaitsFirstLookup() bool {
 }
 
 // startSource starts a source, whose results are applied on the control goroutine.
-func (t *Topology) startSource(s *source) error {
+func (t *Topology) startSource(p *Pool, s *source) error {
 	provider, err := s.plan.NewProvider(s.resolver, t.files)
 	if err != nil {
 		return err
@@ -46,9 +46,8 @@ func (t *Topology) startSource(s *source) error {
 		defer close(s.done)
 		provider.Run(ctx, func(u discovery.Update) {
 			t.loop.Send(ctx, func() {
-				if change, ok := t.applySourceUpdate(s, u, time.Now()); ok {
+				if change, ok := t.applySourceUpdate(p, s, u, time.Now()); ok {
 					t.finishSourceChange(change)
-					t.scheduleReview()
 				}
 			})
 		})
@@ -113,7 +112,6 @@ func (t *Topology) UpdateProvidedServers(services []plan.ServiceKey,
 	}
 	beforePublish()
 	t.Publish()
-	t.scheduleReview()
 }
 
 // finishSourceChange logs and publishes the effect of a source's result.
@@ -141,17 +139,16 @@ func (c sourceChange) isVisible() bool {
 }
 
 // applySourceUpdate applies a source's result to its pool. It returns false if the source has been removed.
-func (t *Topology) applySourceUpdate(s *source, u discovery.Update, now time.Time) (c sourceChange, ok bool) {
-	for _, p := range t.pools {
-		if slices.Contains(p.sources, s) {
-			return t.updateSource(p, s, u, now), true
-		}
+func (t *Topology) applySourceUpdate(p *Pool, s *source, u discovery.Update, now time.Time) (c sourceChange, ok bool) {
+	if t.pools[p.service] != p || !slices.Contains(p.sources, s) {
+		return c, false
 	}
-	return c, false
+	return t.updateSource(p, s, u, now), true
 }
 
 // updateSource applies the result of one of a pool's sources.
 func (t *Topology) updateSource(p *Pool, s *source, u discovery.Update, now time.Time) (c sourceChange) {
+	p.outdateView()
 	p.refreshed = false
 	p.outdated.Store(false)
 	if s.awaitsFirstLookup() { // elections wait for the first lookup, even if it changes nothing
@@ -176,7 +173,9 @@ func (t *Topology) updateSource(p *Pool, s *source, u discovery.Update, now time
 		s.previous = s.result
 	}
 	s.result = set
-	s.updateKept(p, now)
+	if s.updateKept(p, now); len(s.previous) > 0 {
+		t.scheduleReview()
+	}
 	c = t.refill(p, s, now)
 	c.before, c.kept = before, first && len(s.kept) > 0
 	return c
@@ -259,6 +258,7 @@ func (t *Topology) logSourceChange(c sourceChange) {
 // inherits the backends of the removed sources until it has a result, so that the pool is not empty in the meantime. If
 // there are no such backends, it inherits listed, the static servers of the previous plan.
 func (t *Topology) updateSources(p *Pool, want *plan.Pool, listed []upstream.Endpoint) {
+	p.outdateView()
 	before := p.sources
 	p.sources = nil
 	var fresh []*source
@@ -286,7 +286,7 @@ func (t *Topology) updateSources(p *Pool, want *plan.Pool, listed []upstream.End
 			s.result, left = discovery.Union(left...), nil
 			s.inherited = len(s.result) > 0
 		}
-		if err := t.startSource(s); err != nil { // unreachable: Compile has created a source from the same values
+		if err := t.startSource(p, s); err != nil { // unreachable: Compile has created a source from the same values
 			t.log.Error("cannot start discovery source", "service", p.service.Name, "error", err)
 		}
 	}

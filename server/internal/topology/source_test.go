@@ -50,13 +50,13 @@ func TestFirstEmptyAnswerOfNewSource(t *testing.T) {
 		u := discovery.Update{Status: s.status}
 		u.Status.Outcome, u.Status.Answered = o, time.Now()
 		u.Status.Counters.Count(o)
-		if _, ok := topo.applySourceUpdate(s, u, time.Now()); !ok || len(p.backends) != want {
+		if _, ok := topo.applySourceUpdate(p, s, u, time.Now()); !ok || len(p.backends) != want {
 			t.Errorf("after %v: %v, %d backends, want %d", o, ok, len(p.backends), want)
 		}
 	}
 	update(discovery.Empty, 1)
 	update(discovery.Empty, 0)
-	if _, ok := topo.applySourceUpdate(&source{}, discovery.Update{}, time.Now()); ok {
+	if _, ok := topo.applySourceUpdate(p, &source{}, discovery.Update{}, time.Now()); ok {
 		t.Error("a source that nobody asks is listened to")
 	}
 }
@@ -73,7 +73,7 @@ func TestUnchangedAnswerChangesNothing(t *testing.T) {
 		t.Helper()
 		u := discovery.Update{Endpoints: []upstream.Endpoint{{Addr: netip.MustParseAddrPort("10.0.0.1:1"), Weight: weight}}}
 		u.Status.Outcome, u.Status.Answered = discovery.OK, time.Now()
-		c, ok := topo.applySourceUpdate(s, u, time.Now())
+		c, ok := topo.applySourceUpdate(p, s, u, time.Now())
 		if !ok {
 			t.Fatal("it is not listened to")
 		}

@@ -26,6 +26,7 @@ import (
 	"github.com/weirlb/weir/internal/acme"
 	"github.com/weirlb/weir/internal/http3"
 	"github.com/weirlb/weir/internal/limit"
+	"github.com/weirlb/weir/internal/provider/sorted"
 	"github.com/weirlb/weir/internal/stick"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/internal/telemetry/span"
@@ -60,7 +61,8 @@ type Topology struct {
 	sticks      *stick.Tables
 	pools       map[plan.ServiceKey]*Pool
 	sorted      []*Pool // the values of pools in the order of their keys; updated at the end of Apply
-	discovers   bool    // a pool has a source other than a provider
+	work        *poolWork
+	discovers   bool // a pool has a source other than a provider
 	services    map[plan.ServiceKey]*l4.Service
 	udpServices map[plan.ServiceKey]*l4.UDPService
 	choosers    map[plan.ServiceKey]upstream.Chooser // how each service selects a backend
@@ -126,6 +128,7 @@ func New(loop *control.Loop) *Topology {
 		plan:        &plan.Plan{},
 		middlewares: make(map[plan.MiddlewareKey]l4.Middleware),
 		limits:      limit.NewCluster(cluster.MaxDatagram),
+		work:        newPoolWork(),
 		pools:       make(map[plan.ServiceKey]*Pool),
 		services:    make(map[plan.ServiceKey]*l4.Service),
 		udpServices: make(map[plan.ServiceKey]*l4.UDPService),
@@ -171,7 +174,7 @@ func (t *Topology) Open(o Options) (err error) {
 		MaxLinks: o.Limits.UpstreamConns, Others: t.engine.Relayed, Log: t.log, Challenge: o.ACME.HTTPChallengeResponse,
 		IsEntrypoint: t.engine.IsEntrypoint,
 	}), o.Admin)
-	t.views.http = t.http.view()
+	t.views.http.Server = t.http.server
 	t.primaries.file = primariesFile{o.PrimariesFile, t.log}
 	t.primaries.restore(t.primaries.file.read())
 	return nil
@@ -198,7 +201,7 @@ func (t *Topology) Apply(to *plan.Plan, now time.Time) ([]plan.Step, error) {
 	to.KeepKernelFlows(t.plan)
 	t.plan = to
 	t.sortPools(steps)
-	t.views.http = t.http.view()
+	t.copyForViews(steps)
 	t.http3.update()
 	t.updateQUICServers()
 	for _, text := range to.Warnings {
@@ -216,7 +219,7 @@ func (t *Topology) Apply(to *plan.Plan, now time.Time) ([]plan.Step, error) {
 
 // sortPools updates what is derived from the pools after some steps have run.
 func (t *Topology) sortPools(steps []plan.Step) {
-	var added []*Pool
+	var removed, added []*Pool
 	recheck := false // whether discovers may have changed
 	for _, s := range steps {
 		switch s.Kind {
@@ -225,18 +228,10 @@ func (t *Topology) sortPools(steps []plan.Step) {
 		case plan.MakePool:
 			added = append(added, t.pools[s.Key])
 		case plan.DrainPool:
-			t.views.removed, recheck = append(t.views.removed, s.Key), recheck || t.discovers
+			removed, recheck = append(removed, &Pool{service: s.Key}), recheck || t.discovers
 		}
 	}
-	compare := func(a, b *Pool) int { return a.service.Compare(b.service) }
-	slices.SortFunc(added, compare)
-	kept := slices.DeleteFunc(t.sorted, func(p *Pool) bool { return p.removed })
-	t.sorted = make([]*Pool, 0, len(t.pools))
-	for _, p := range added {
-		i, _ := slices.BinarySearchFunc(kept, p, compare)
-		t.sorted, kept, p.removed = append(append(t.sorted, kept[:i]...), p), kept[i:], false
-	}
-	t.sorted = append(t.sorted, kept...)
+	t.sorted = sorted.Patch(t.sorted, removed, added, func(a, b *Pool) int { return a.service.Compare(b.service) })
 	if recheck {
 		t.discovers = slices.ContainsFunc(t.sorted, (*Pool).discovers)
 	}
@@ -360,13 +355,13 @@ const viewInterval = time.Second
 // Tick implements control.Ticker. It updates the pools that are due and releases drained objects.
 func (t *Topology) Tick(now time.Time) {
 	before := len(t.drains.draining)
-	for _, p := range t.sorted {
+	for p := range t.timedPools {
 		if !p.next.IsZero() && !now.Before(p.next) {
 			p.update(now)
 		}
 	}
 	t.checkHolds(now)
-	for _, p := range t.sorted {
+	for p := range t.timedPools {
 		if due := p.rebalancing.due; !due.IsZero() && !now.Before(due) {
 			t.rebalance(p, now)
 		}
@@ -381,10 +376,8 @@ func (t *Topology) Tick(now time.Time) {
 
 // Reconcile implements control.Reconciler. It only computes when Tick is due.
 func (t *Topology) Reconcile(now time.Time) (next time.Time) {
-	for _, p := range t.sorted {
-		if !p.next.IsZero() || !p.holding.due.IsZero() || !p.rebalancing.due.IsZero() {
-			next = control.Earlier(control.Earlier(control.Earlier(next, p.next), p.holding.due), p.rebalancing.due)
-		}
+	for p := range t.timedPools {
+		next = control.Earlier(next, p.deadline())
 	}
 	if t.discovers {
 		next = control.Earlier(next, t.views.publishedAt.Add(viewInterval))

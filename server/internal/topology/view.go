@@ -11,6 +11,7 @@ import (
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/discovery"
 	"github.com/weirlb/weir/health"
+	"github.com/weirlb/weir/internal/provider/sorted"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/internal/telemetry/span"
 	"github.com/weirlb/weir/l4"
@@ -85,8 +86,11 @@ type viewPublisher struct {
 	current     atomic.Pointer[View]
 	config      ConfigState
 	publishedAt time.Time
-	http        HTTPView          // changes only when a plan is applied
-	removed     []plan.ServiceKey // the pools that were removed since the last view
+
+	// These change only when a plan is applied.
+	http        HTTPView
+	services    map[plan.ServiceKey]*l4.Service
+	udpServices map[plan.ServiceKey]*l4.UDPService
 }
 
 // View returns the current view. Its Engine is nil until the first configuration is active. It is safe on any
@@ -102,9 +106,8 @@ func (t *Topology) Publish() {
 		Plan: t.plan, Config: t.views.config, Limits: t.options.Limits,
 		Engine: t.engine, AccessLog: t.accessLog, Spans: t.tracer.queue,
 		Entrypoints: make(map[string]*Entrypoint),
-		Services:    maps.Clone(t.services),
-		UDPServices: maps.Clone(t.udpServices),
-		Pools:       t.poolViews(),
+		Services:    t.views.services,
+		UDPServices: t.views.udpServices,
 		HTTP:        t.views.http,
 		HTTP3:       t.http3.view(),
 
@@ -122,47 +125,81 @@ func (t *Topology) Publish() {
 	for name, e := range t.entrypoints {
 		v.Entrypoints[name] = new(*e)
 	}
-	const room = 16 // for what is new
-	v.Backends = make([]BackendView, 0, max(len(last.Backends), len(t.sorted))+room)
-	v.Sources = make([]*SourceView, 0, len(last.Sources)+room)
-	for _, p := range t.sorted {
-		for _, b := range p.backends {
-			v.Backends = append(v.Backends, BackendView{p.service, b.live, b.checker, false})
-		}
-		for _, s := range p.sources {
-			v.Sources = append(v.Sources, s.view(p.service))
-		}
-	}
-	for _, item := range t.drains.draining {
-		if b := item.backend; b != nil {
-			v.Backends = append(v.Backends, BackendView{b.service, b.live, nil, true})
-		}
-	}
+	changed := t.work.takeUnpublished()
+	v.Pools, v.Sources = t.poolViews(last.Pools, changed), t.sourceViews(last.Sources, changed)
+	v.Backends = t.backendViews(last.Backends, changed)
 	t.views.current.Store(v)
 	t.views.publishedAt = time.Now()
 }
 
-// poolViews returns the pools for the next view. It shares the map with the last view unless it has changed.
-func (t *Topology) poolViews() map[plan.ServiceKey]*PoolView {
-	all := t.View().Pools
+// poolViews updates the pools of the last view. It copies the map only if the map changes.
+func (t *Topology) poolViews(all map[plan.ServiceKey]*PoolView, changed []plan.ServiceKey) map[plan.ServiceKey]*PoolView {
 	own := sync.OnceFunc(func() {
 		if all = maps.Clone(all); all == nil {
-			all = make(map[plan.ServiceKey]*PoolView, len(t.sorted))
+			all = make(map[plan.ServiceKey]*PoolView, len(changed))
 		}
 	})
-	for _, key := range t.views.removed {
-		own()
-		delete(all, key)
-	}
-	t.views.removed = nil
-	for _, p := range t.sorted {
-		if p.view == nil || p.view.hold != p.lastHold {
+	for _, key := range changed {
+		switch p, last := t.pools[key], all[key]; {
+		case p == nil && last != nil:
 			own()
-			p.view = &PoolView{p.live, p.lastHold}
-			all[p.service] = p.view
+			delete(all, key)
+		case p != nil && (last == nil || *last != PoolView{p.live, p.lastHold}):
+			own()
+			all[key] = &PoolView{p.live, p.lastHold}
 		}
 	}
 	return all
+}
+
+// backendViews updates the backends of the last view. They are sorted by service, and the removed backends come last.
+func (t *Topology) backendViews(last []BackendView, changed []plan.ServiceKey) []BackendView {
+	var removed, added []BackendView
+	for _, key := range changed {
+		if len(last) > 0 {
+			removed = append(removed, BackendView{Service: key})
+		}
+		if p := t.pools[key]; p != nil {
+			for _, b := range p.backends {
+				added = append(added, BackendView{key, b.live, b.checker, false})
+			}
+		}
+	}
+	if n := len(last); n > 0 && last[n-1].Removed {
+		removed = append(removed, last[n-1])
+	}
+	for _, item := range t.drains.draining {
+		if b := item.backend; b != nil {
+			added = append(added, BackendView{b.service, b.live, nil, true})
+		}
+	}
+	return sorted.Patch(last, removed, added, func(a, b BackendView) int {
+		switch {
+		case a.Removed && b.Removed:
+			return 0
+		case a.Removed:
+			return 1
+		case b.Removed:
+			return -1
+		}
+		return a.Service.Compare(b.Service)
+	})
+}
+
+// sourceViews updates the sources of the last view, which are sorted by service.
+func (t *Topology) sourceViews(last []*SourceView, changed []plan.ServiceKey) []*SourceView {
+	var removed, added []*SourceView
+	for _, key := range changed {
+		if len(last) > 0 {
+			removed = append(removed, &SourceView{Key: key})
+		}
+		if p := t.pools[key]; p != nil {
+			for _, s := range p.sources {
+				added = append(added, s.view(key))
+			}
+		}
+	}
+	return sorted.Patch(last, removed, added, func(a, b *SourceView) int { return a.Key.Compare(b.Key) })
 }
 
 // view returns the source for the next view. An unchanged source keeps its SourceView.
@@ -229,15 +266,28 @@ type HTTPView struct {
 	Compressions map[string]*exchange.Compression // by middleware
 }
 
-func (h *httpTopology) view() HTTPView {
-	v := HTTPView{
-		Server: h.server, Entrypoints: maps.Clone(h.entrypoints), Routers: maps.Clone(h.routers),
-		Services: maps.Clone(h.services), Compressions: make(map[string]*exchange.Compression),
+// copyForViews copies the maps that some steps have changed, so that views can share them until the next change.
+func (t *Topology) copyForViews(steps []plan.Step) {
+	ran := func(kinds ...plan.StepKind) bool {
+		return slices.ContainsFunc(steps, func(s plan.Step) bool { return slices.Contains(kinds, s.Kind) })
 	}
-	for name, m := range h.middlewares {
-		if m.Compression != nil {
-			v.Compressions[name] = m.Compression
+	v := &t.views
+	v.http.Entrypoints = maps.Clone(t.http.entrypoints)
+	if ran(plan.MakeService, plan.DropService) {
+		v.services, v.udpServices = maps.Clone(t.services), maps.Clone(t.udpServices)
+	}
+	if ran(plan.MakeHTTPRouter, plan.DropHTTPRouter) {
+		v.http.Routers = maps.Clone(t.http.routers)
+	}
+	if ran(plan.MakeHTTPService, plan.DropHTTPService) {
+		v.http.Services = maps.Clone(t.http.services)
+	}
+	if ran(plan.MakeHTTPMiddleware, plan.DropHTTPMiddleware) {
+		v.http.Compressions = make(map[string]*exchange.Compression)
+		for name, m := range t.http.middlewares {
+			if m.Compression != nil {
+				v.http.Compressions[name] = m.Compression
+			}
 		}
 	}
-	return v
 }

@@ -1,0 +1,75 @@
+package topology
+
+import (
+	"iter"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/plan"
+)
+
+// poolWork records which pools need attention, so that an event does not have to look at all pools.
+type poolWork struct {
+	unpublished map[*Pool]bool           // changed since the last view
+	unevaluated map[plan.ServiceKey]bool // changed since TakeChangedPools; nil before its first call
+	timed       map[*Pool]bool           // may have a deadline
+}
+
+func newPoolWork() *poolWork {
+	return &poolWork{unpublished: make(map[*Pool]bool), timed: make(map[*Pool]bool)}
+}
+
+// outdateView must be called when a pool's sources or its hold change.
+func (p *Pool) outdateView() { p.work.unpublished[p] = true }
+
+// revise must be called when a pool's options, backends or checkers change, and when the pool is removed.
+func (p *Pool) revise() {
+	p.outdateView()
+	if p.work.unevaluated != nil {
+		p.work.unevaluated[p.service] = true
+	}
+}
+
+// takeUnpublished returns the sorted services whose pools were added, changed or removed since the last call.
+func (w *poolWork) takeUnpublished() []plan.ServiceKey {
+	keys := make([]plan.ServiceKey, 0, len(w.unpublished))
+	for p := range w.unpublished {
+		keys = append(keys, p.service)
+	}
+	w.unpublished = make(map[*Pool]bool)
+	slices.SortFunc(keys, plan.ServiceKey.Compare)
+	return slices.Compact(keys)
+}
+
+// TakeChangedPools returns the services whose pools were added or removed, or got other options, backends or checkers,
+// since the last call. The first call returns none.
+func (t *Topology) TakeChangedPools() iter.Seq[plan.ServiceKey] {
+	changed := t.work.unevaluated
+	t.work.unevaluated = make(map[plan.ServiceKey]bool)
+	return maps.Keys(changed)
+}
+
+// deadline returns when Tick has to look at the pool, or zero.
+func (p *Pool) deadline() time.Time {
+	return control.Earlier(p.next, control.Earlier(p.holding.due, p.rebalancing.due))
+}
+
+// schedule must be called when a pool may have got a deadline.
+func (p *Pool) schedule() {
+	if !p.deadline().IsZero() {
+		p.work.timed[p] = true
+	}
+}
+
+// timedPools yields the active pools that have a deadline.
+func (t *Topology) timedPools(yield func(*Pool) bool) {
+	for p := range t.work.timed {
+		if p.deadline().IsZero() || t.pools[p.service] != p {
+			delete(t.work.timed, p)
+		} else if !yield(p) {
+			return
+		}
+	}
+}
