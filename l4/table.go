@@ -59,10 +59,7 @@ type match struct {
 // connections to its server names, after TCP routes with a server name and before catch-all routes. Both may be nil. If
 // https is an UnnamedHandler, it gets the TLS connections that match no route.
 func NewTable(routes []*Route, http Handler, https HostHandler) (*Table, error) {
-	t := &Table{routes: routes, http: http, https: https, sniffs: http != nil || https != nil, acceptsTLS: https != nil}
-	if p, ok := https.(PreferredHandler); ok {
-		t.prefers = p.Prefers
-	}
+	t := &Table{routes: routes}
 	b := sni.NewBuilder[[]*match]()
 	for _, r := range slices.SortedFunc(slices.Values(routes), compareRoutes) {
 		if err := t.add(b, r); err != nil {
@@ -70,8 +67,18 @@ func NewTable(routes []*Route, http Handler, https HostHandler) (*Table, error) 
 		}
 	}
 	t.named, t.postgres = b.Build(), findPostgresRoutes(routes)
-	t.sniffs = t.sniffs || len(t.postgres) > 0
+	t.setHandlers(http, https)
 	return t, nil
+}
+
+// setHandlers completes a table that has its routes.
+func (t *Table) setHandlers(http Handler, https HostHandler) {
+	t.http, t.https, t.prefers = http, https, nil
+	if p, ok := https.(PreferredHandler); ok {
+		t.prefers = p.Prefers
+	}
+	t.acceptsTLS = https != nil || len(t.routes) > len(t.plain)
+	t.sniffs = t.acceptsTLS || http != nil || len(t.postgres) > 0
 }
 
 // compareRoutes sorts by priority, highest first, then by rank and name, so that the order is deterministic.
@@ -92,7 +99,6 @@ func (t *Table) add(b *sni.Builder[[]*match], r *Route) error {
 	if !any && len(names) == 0 {
 		return impossible(r)
 	}
-	t.sniffs, t.acceptsTLS = true, true
 	if any {
 		left, _ := rule.Residual(r.Rule, rule.HostPattern{Kind: rule.Any, Name: "*"})
 		m := &match{Route: r, residual: compile(left)}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"maps"
 	"net/netip"
 	"regexp"
 	"strings"
@@ -109,6 +110,30 @@ func (t *Table[T]) eachNamed(name []byte, yield func(T) bool) bool {
 	return true
 }
 
+// Update returns a table with other values for some Exact patterns, which is much faster than building a large table
+// again. update receives each name with its value, or with the zero value. It returns false to remove the pattern.
+func (t *Table[T]) Update(names []string, update func(name string, old T) (T, bool)) (*Table[T], error) {
+	if len(names) == 0 {
+		return t, nil
+	}
+	next := *t
+	if next.exact = maps.Clone(t.exact); next.exact == nil {
+		next.exact = make(map[string]T)
+	}
+	for _, name := range names {
+		key, err := exactKey(name)
+		if err != nil {
+			return nil, err
+		}
+		if value, keep := update(name, next.exact[key]); keep {
+			next.exact[key] = value
+		} else {
+			delete(next.exact, key)
+		}
+	}
+	return &next, nil
+}
+
 // lower appends s to dst in lower case.
 func lower(dst, s []byte) []byte {
 	for _, c := range s {
@@ -160,11 +185,9 @@ func (b *Builder[T]) Slot(kind Kind, name string) (*T, error) {
 func (b *Builder[T]) slot(kind Kind, name string) (slot *T, fresh bool, err error) {
 	switch kind {
 	case Exact:
-		host := strings.ToLower(strings.TrimSuffix(name, "."))
-		if addr, err := netip.ParseAddr(name); err == nil && addr.Zone() == "" {
-			host = addr.String()
-		} else if !isHostName(host) {
-			return nil, false, fmt.Errorf("sni: %q is not a host name", name)
+		host, err := exactKey(name)
+		if err != nil {
+			return nil, false, err
 		}
 		slot, fresh = at(&b.exact, host)
 	case Wildcard, Subdomains:
@@ -189,6 +212,18 @@ func (b *Builder[T]) slot(kind Kind, name string) (slot *T, fresh bool, err erro
 		return nil, false, fmt.Errorf("sni: unknown kind of pattern %d", kind)
 	}
 	return slot, fresh, nil
+}
+
+// exactKey returns the canonical form of a host name or an IP address.
+func exactKey(name string) (string, error) {
+	if addr, err := netip.ParseAddr(name); err == nil && addr.Zone() == "" {
+		return addr.String(), nil
+	}
+	host := strings.ToLower(strings.TrimSuffix(name, "."))
+	if !isHostName(host) {
+		return "", fmt.Errorf("sni: %q is not a host name", name)
+	}
+	return host, nil
 }
 
 func (b *Builder[T]) regexpSlot(text string) (slot *T, fresh bool, err error) {

@@ -31,3 +31,18 @@ func Patch[T any](list, removed, added []T, compare func(a, b T) int) []T {
 	}
 	return append(next, list...)
 }
+
+// Diff returns the elements that are only in the first and only in the second of two sorted lists.
+func Diff[T comparable](old, now []T, compare func(a, b T) int) (removed, added []T) {
+	for len(old) > 0 && len(now) > 0 {
+		switch {
+		case old[0] == now[0]:
+			old, now = old[1:], now[1:]
+		case compare(old[0], now[0]) <= 0:
+			removed, old = append(removed, old[0]), old[1:]
+		default:
+			added, now = append(added, now[0]), now[1:]
+		}
+	}
+	return append(removed, old...), append(added, now...)
+}
