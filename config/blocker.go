@@ -44,7 +44,9 @@ func (c *checker) blockers() {
 				b.coverMisspelledEntryPoints(at)
 			}
 		}
-		c.cfg.routersInteract = c.cfg.routersInteract || protocol == "http" && b.index != nil
+		if b.index != nil && protocol != "udp" { // an excerpt has all UDP routers or none
+			c.cfg.interacting = append(c.cfg.interacting, protocol)
+		}
 		if b.added > 0 {
 			c.internalObject(unavailable, protocol+".services")
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"iter"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/weirlb/weir/config/internal/tree"
@@ -45,7 +46,11 @@ func validate(cfg *Config, d *decoder) {
 	checkCopiedTransports(c)
 	c.blockers()
 	checkForwarding(c)
-	cfg.routersInteract = cfg.routersInteract || len(c.namedAsParent) > 0 || len(cfg.forwardingChoices) > 0
+	if len(cfg.forwardingChoices) > 0 {
+		cfg.interacting = slices.Clone(protocols)
+	} else if len(c.hasLeftOutChild) > 0 || c.partial && len(c.namedAsParent) > 0 {
+		cfg.interacting = append(cfg.interacting, "http")
+	}
 	checkCertificatesResolvers(c)
 	cfg.TLS.check(c)
 	checkResolvers(c)

@@ -40,7 +40,7 @@ type Config struct {
 
 	forwardingChoices []ForwardingChoice
 	missing           []Missing
-	routersInteract   bool // see RoutersInteract
+	interacting       []string // see RoutersInteract
 
 	certificates []string  // paths of the last of tls.certificates, which are from providers
 	roots        []string  // files and directories passed to the loader

@@ -2,13 +2,14 @@ package config
 
 import (
 	"iter"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/weirlb/weir/config/internal/tree"
 )
 
-// This file lets a change to a few HTTP objects be checked and compiled without the rest of a large configuration. It
+// This file lets a change to a few objects be checked and compiled without the rest of a large configuration. It
 // finds references without knowing their keys: any value that equals the name of an object may refer to that object.
 
 // Names yields every value in the object and in its alternatives that could be the name of another object.
@@ -78,16 +79,21 @@ func providedNames(roots ...*tree.Node) map[string]bool {
 // MayReferTo reports whether the files may refer to the object of a provider with a name such as shop@docker.
 func (c *Config) MayReferTo(name string) bool { return c.base != nil && c.base.providedNames()[name] }
 
-// RoutersInteract reports whether the effect of an HTTP router may depend on other routers, apart from their order.
-// That is so with parentRefs, with forwarding: auto, and if a broken router has to be blocked by guesswork.
-func (c *Config) RoutersInteract() bool { return c.routersInteract }
+// RoutersInteract reports whether the effect of any router of a protocol may depend on other routers, apart from their
+// order. That is so with forwarding: auto, and if a broken router has parents or has to be blocked by guesswork. For an
+// excerpt, it is also so if any router has parents.
+func (c *Config) RoutersInteract(protocol string) bool {
+	return slices.Contains(c.interacting, protocol)
+}
 
-// Excerpt is like With, but its result has only the given objects and the HTTP objects that they need, or that the
-// entrypoints and the further names may refer to. It has no other routers, and no tls.certificates. find returns the
-// object of a provider with a path, or nil. Excerpt returns nil if any of these objects has a problem.
-func (c *Config) Excerpt(objects []*Provided, names []string, find func(path string) *Provided) *Config {
+// Excerpt is like WithChecked, but its result has only the given objects and the objects that they need, or that the
+// entrypoints and the further names may refer to. It has no other routers or certificates, except for the files' UDP
+// routers if udp is set. find returns the object of a provider with a path, or nil. The result is nil if the problems
+// are not limited to objects of providers.
+func (c *Config) Excerpt(objects []*Provided, names []string, udp bool, find func(path string) *Provided,
+	check func(*Config) error) (*Config, Problems) {
 	if c.base == nil {
-		return nil
+		return nil, nil
 	}
 	x := &excerpt{files: c.base.root, find: find, provided: make(map[string]Provided), seen: make(map[string]bool)}
 	for _, o := range objects {
@@ -97,10 +103,14 @@ func (c *Config) Excerpt(objects []*Provided, names []string, find func(path str
 		x.addName(name)
 	}
 	namesInTree(x.files.Get(entryPoints), x.addName)
+	if udp {
+		namesInTree(x.files.Get("udp"), x.addName)
+	}
 	part, b := *c, *c.base
-	part.base, b.root, b.partial = &b, x.root(), true
-	merged, _ := part.merge(x.provided, nil)
-	return merged
+	part.base, b.root, b.partial = &b, x.root(udp), true
+	s := newSelection(slices.Collect(maps.Values(x.provided)))
+	merged, _ := s.settle(&part, check)
+	return merged, s.refused
 }
 
 // excerpt collects the objects for Excerpt.
@@ -112,8 +122,16 @@ type excerpt struct {
 	seen     map[string]bool         // the arguments of addName
 }
 
-// referable lists the sections whose objects HTTP objects and entrypoints can refer to.
-var referable = []string{"http.services", "http.middlewares", "http.serversTransports", "tls.options"}
+// referable lists the sections whose objects other objects can refer to.
+var referable = []string{
+	"http.services", "http.middlewares", "http.serversTransports", "tls.options",
+	"tcp.services", "tcp.middlewares", "tcp.serversTransports", "udp.services", "udp.middlewares", "udp.serversTransports",
+}
+
+// knowsAll reports whether the configuration has all objects of a section, so that a hint can list or suggest them.
+func (c *checker) knowsAll(section string) bool {
+	return !c.partial || !slices.Contains(referable, section)
+}
 
 func (x *excerpt) addProvided(o *Provided) {
 	x.provided[o.Path] = *o
@@ -142,10 +160,10 @@ func (x *excerpt) addName(name string) {
 }
 
 // root returns the tree of the files without the routers, services, middlewares and certificates that are not needed.
-func (x *excerpt) root() *tree.Node {
+func (x *excerpt) root(udp bool) *tree.Node {
 	root := x.files.ShallowClone()
 	reduce := func(protocol, kind string, to tree.Kind) {
-		if root.Get(protocol) == nil || root.Get(protocol).Get(kind) == nil {
+		if root.Get(protocol) == nil || root.Get(protocol).Get(kind) == nil || udp && protocol == "udp" {
 			return
 		}
 		section := root.Get(protocol).ShallowClone()

@@ -81,7 +81,7 @@ func (c *Config) Without(err error) (without *Config, ok bool) {
 	whole.TCP, whole.UDP, whole.HTTP, whole.TLS, whole.certificates = without.TCP, without.UDP, without.HTTP, without.TLS, without.certificates
 	whole.CertificatesResolvers, whole.Tracing = without.CertificatesResolvers, without.Tracing
 	whole.origin, whole.warnings, whole.missing = without.origin, without.warnings, without.missing
-	whole.base, whole.assembly, whole.routersInteract = without.base, without.assembly, without.routersInteract
+	whole.base, whole.assembly, whole.interacting = without.base, without.assembly, without.interacting
 	return &whole, true
 }
 

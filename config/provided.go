@@ -84,7 +84,7 @@ func (c *Config) merge(objects map[string]Provided, leftOut map[string]omission)
 		}
 	}
 	whole.origin, whole.warnings, whole.missing = merged.origin, merged.warnings, merged.missing
-	whole.routersInteract = merged.routersInteract
+	whole.interacting = merged.interacting
 	return &whole, nil
 }
 

@@ -23,6 +23,9 @@ func checkReference[V any](c *checker, at string, name *string, section string, 
 	}
 	if qualified && provider != "file" {
 		c.referenceToProvider(at, *name, section, func() string {
+			if !c.knowsAll(section) {
+				return ""
+			}
 			return cachedHint(&c.hints, section, *name, known, func(all []string) string { return similar(plain, provider, all) })
 		})
 		return
@@ -32,6 +35,9 @@ func checkReference[V any](c *checker, at string, name *string, section string, 
 
 // hintForMissing returns the hint for a name that a section of the files does not have.
 func hintForMissing[V any](c *checker, name, section string, known map[string]V) string {
+	if !c.knowsAll(section) {
+		return ""
+	}
 	return cachedHint(&c.hints, section, name, known, func(all []string) string { return missingHint(name, section, all) })
 }
 

@@ -21,11 +21,6 @@ func Reconcile(items []provider.Item) {
 	liftNarrowRouters(items)
 }
 
-// NeedsReconcile reports whether Reconcile may change the item with a path.
-func NeedsReconcile(path string) bool {
-	return fromIngress(path) || strings.HasSuffix(path, "@"+CustomProvider)
-}
-
 func fromIngress(path string) bool {
 	return strings.HasSuffix(path, "@"+IngressProvider) || strings.HasSuffix(path, "@"+NginxProvider)
 }
@@ -40,45 +35,96 @@ func preferOwnObjects(items []provider.Item) {
 		}
 	}
 	for n, item := range items {
-		value := dynamic.AsTree(item.Value)
-		if len(defined) == 0 || value == nil || !fromIngress(item.Path) {
-			continue
-		}
-		namespace, _, _ := strings.Cut(item.Path, "/")
-		namespace = namespace[strings.LastIndexByte(namespace, '.')+1:]
-		changed := false
-		resolve := func(kind string, reference any) any {
-			name, _ := reference.(string)
-			rest, own := strings.CutPrefix(name, joinedName(namespace, ""))
-			if own && defined[sections[kind]+name] && defined[sections[kind]+safeName(namespace, rest)] {
-				changed = true
-				return safeName(namespace, rest)
-			}
-			return reference
-		}
-		value = maps.Clone(value)
-		if names, ok := value["middlewares"].([]any); ok {
-			resolved := make([]any, len(names))
-			for i, name := range names {
-				resolved[i] = resolve("Middleware", name)
-			}
-			value["middlewares"] = resolved
-		}
-		nested := [][3]string{{"tls", "options", "TLSOption"}, {"loadBalancer", "serversTransport", "ServersTransport"}}
-		for _, at := range nested {
-			if inner := maps.Clone(value.Child(at[0])); inner[at[1]] != nil {
-				inner[at[1]] = resolve(at[2], inner[at[1]])
-				value[at[0]] = inner.Plain()
-			}
-		}
-		if changed {
-			items[n].Value = value.Plain()
+		if len(defined) > 0 {
+			items[n].Value = withOwnObjects(item, func(shared, own string) bool { return defined[shared] && defined[own] })
 		}
 	}
 }
 
-// Routers have priorities on two scales. The Gateway API uses high numbers that encode a precedence, and so do
-// Ingresses unless weir emulates Traefik. IngressRoutes and Traefik's Ingresses use low numbers: the rules' lengths.
+// withOwnObjects returns the value of an item with resolved names. bothExist receives the paths of the two objects that
+// a name may mean.
+func withOwnObjects(item provider.Item, bothExist func(shared, own string) bool) any {
+	value := dynamic.AsTree(item.Value)
+	if value == nil || !fromIngress(item.Path) {
+		return item.Value
+	}
+	namespace, _, _ := strings.Cut(item.Path, "/")
+	namespace = namespace[strings.LastIndexByte(namespace, '.')+1:]
+	resolve := func(kind string, reference any) (string, bool) {
+		name, _ := reference.(string)
+		if !strings.HasSuffix(name, "@"+CustomProvider) {
+			return "", false
+		}
+		rest, own := strings.CutPrefix(name, joinedName(namespace, ""))
+		return safeName(namespace, rest), own && bothExist(sections[kind]+name, sections[kind]+safeName(namespace, rest))
+	}
+	with := func(t dynamic.Tree, key string, v any) dynamic.Tree {
+		t = maps.Clone(t)
+		t[key] = v
+		return t
+	}
+	names, _ := value["middlewares"].([]any)
+	names = slices.Clone(names)
+	for i, name := range names {
+		if own, ok := resolve("Middleware", name); ok {
+			names[i], value = own, with(value, "middlewares", names)
+		}
+	}
+	for _, at := range [][3]string{{"tls", "options", "TLSOption"}, {"loadBalancer", "serversTransport", "ServersTransport"}} {
+		if own, ok := resolve(at[2], value.Child(at[0])[at[1]]); ok {
+			value = with(value, at[0], with(value.Child(at[0]), at[1], own).Plain())
+		}
+	}
+	return value.Plain()
+}
+
+// Needs returns the paths of the objects whose existence decides how Reconcile resolves the names in an item.
+func Needs(item provider.Item) (paths []string) {
+	withOwnObjects(item, func(shared, own string) bool {
+		paths = append(paths, shared, own)
+		return false
+	})
+	return paths
+}
+
+// Scale is one of the two scales of routers' priorities. The Gateway API uses high numbers that encode a precedence, and
+// so do Ingresses unless weir emulates Traefik. IngressRoutes and Traefik's Ingresses use low numbers: the rules' lengths.
+//
+// Reconcile changes only routers on the low scale. Such a router depends on the routers that share one of its Hosts, and
+// on the routers on the high scale that have one of the BroaderHosts.
+type Scale int
+
+// The scales.
+const (
+	NoScale Scale = iota
+	LowScale
+	HighScale
+)
+
+// ScaleOf returns NoScale unless the item is an HTTP router from Kubernetes without parents.
+func ScaleOf(item provider.Item) Scale {
+	_, from, _ := strings.Cut(item.Path, "@")
+	switch value := dynamic.AsTree(item.Value); {
+	case !strings.HasPrefix(item.Path, "http.routers.") || value == nil || value["parentRefs"] != nil:
+	case from == Provider, from == NginxProvider, from == IngressProvider && value["ruleSyntax"] == nil:
+		return HighScale
+	case from == CustomProvider, from == IngressProvider:
+		return LowScale
+	}
+	return NoScale
+}
+
+// Hosts returns the hosts and wildcards of a router. The empty host stands for expressions, and for all hosts.
+func Hosts(router provider.Item) []string {
+	value := dynamic.AsTree(router.Value)
+	if e, ok := parseRule(value.Text("rule"), value.Text("ruleSyntax")); ok {
+		return hostsOf(e)
+	}
+	return nil
+}
+
+// BroaderHosts returns the wildcards that cover a host, and the empty host.
+func BroaderHosts(host string) []string { return patternsFor(host) }
 
 type scaledRouter struct {
 	item     *provider.Item
@@ -144,15 +190,10 @@ func liftNarrowRouters(items []provider.Item) {
 // scaledRouters returns the routers on each scale, or none if one scale is unused.
 func scaledRouters(items []provider.Item) (high, low []scaledRouter) {
 	for n := range items {
-		value := dynamic.AsTree(items[n].Value)
-		if !strings.HasPrefix(items[n].Path, "http.routers.") || value == nil || value["parentRefs"] != nil {
-			continue
-		}
-		r := scaledRouter{item: &items[n], value: value}
-		switch _, from, _ := strings.Cut(r.item.Path, "@"); {
-		case from == Provider, from == NginxProvider, from == IngressProvider && value["ruleSyntax"] == nil:
+		switch r := (scaledRouter{item: &items[n], value: dynamic.AsTree(items[n].Value)}); ScaleOf(items[n]) {
+		case HighScale:
 			high = append(high, r)
-		case from == CustomProvider, from == IngressProvider:
+		case LowScale:
 			low = append(low, r)
 		}
 	}

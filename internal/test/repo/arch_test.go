@@ -130,6 +130,7 @@ var serverParts = []struct{ name, imports string }{
 	{"plugins", `config l4 l7/exchange l7/middleware internal/plugin/crowdsec internal/plugin/geoip internal/plugin/wasm
 		internal/telemetry/accesslog`},
 	{"middlewares", "admin config internal/limit l7/exchange l7/middleware l7/route"},
+	{"claims", "config"},
 	{"plan", `admin cluster config discovery health upstream l4 l4/flow l4/peek l7/exchange l7/http1 l7/middleware l7/route
 		internal/acme internal/aws/ec2 internal/telemetry/otelenv internal/limit internal/network/vip internal/rule internal/stick internal/telemetry/accesslog internal/telemetry/otlp`},
 	{"system", "config internal/eventloop internal/network/nat internal/network/offload internal/network/transparent internal/network/vip"},

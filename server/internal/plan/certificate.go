@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"slices"
 
 	"github.com/weirlb/weir/config"
 )
@@ -14,7 +15,7 @@ type Certificate struct {
 	CertFile, keyFile string // for messages; for inline PEM, the path in the configuration
 	Chain, key        []byte // PEM
 
-	limited bool     // serve the certificate only for names; see limitCertificates
+	limited bool     // serve the certificate only for names; see package claims
 	names   []string // sorted
 	except  []string // sorted; names that the wildcards in names do not cover
 }
@@ -26,13 +27,21 @@ func (p Certificate) Load() (*tls.Certificate, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s and %s are not a certificate and its key: %w", p.CertFile, p.keyFile, err)
 	}
-	leaf := *cert.Leaf
+	return p.limit(cert), nil
+}
+
+// limit returns a parsed certificate with the Leaf that Load describes.
+func (p Certificate) limit(parsed *tls.Certificate) *tls.Certificate {
+	if !p.limited && slices.Equal(p.except, parsed.Leaf.ExcludedDNSDomains) {
+		return parsed
+	}
+	cert, leaf := *parsed, *parsed.Leaf
 	leaf.ExcludedDNSDomains = p.except
 	if p.limited {
 		leaf.DNSNames, leaf.IPAddresses, leaf.Subject.CommonName = p.names, nil, ""
 	}
 	cert.Leaf = &leaf
-	return cert, nil
+	return &cert
 }
 
 // loadAll parses certificates, and skips the invalid ones, which Compile reports.
@@ -70,30 +79,6 @@ func (c *compiler) keyPair(at, cert, key string) (Certificate, *tls.Certificate)
 	loaded, err := p.Load()
 	c.ok(at, err)
 	return p, loaded
-}
-
-// compileCertificates compiles the configured certificates, with the default certificate first.
-func (c *compiler) compileCertificates() {
-	var all []configuredCertificate
-	add := func(at, cert, key string) {
-		if p, loaded := c.keyPair(at, cert, key); loaded != nil {
-			all = append(all, configuredCertificate{p, at, CertificateNames(loaded.Leaf)})
-		}
-	}
-	if store, d := c.cfg.TLS.DefaultStore(); d != nil {
-		add("tls.stores."+store+".defaultCertificate", d.CertFile, d.KeyFile)
-	}
-	for i, cert := range c.cfg.TLS.Certificates {
-		add(c.cfg.CertificatePath(i), cert.CertFile, cert.KeyFile)
-	}
-	limited, selfSigned, warning := limitCertificates(c.cfg, all)
-	c.plan.SelfSigned = c.cfg.TLS.SelfSigned() || selfSigned
-	for _, cert := range limited {
-		c.plan.Certificates = append(c.plan.Certificates, cert.plan)
-	}
-	if warning != "" {
-		c.warn(warning, "files and the oldest claim on a host take precedence; tls.claims assigns hosts to namespaces")
-	}
 }
 
 // caFiles returns the certificates of several CA files as one PEM text.

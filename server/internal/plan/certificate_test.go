@@ -148,12 +148,15 @@ func TestClaimWithoutCertificate(t *testing.T) {
 		"shop": {Namespace: "shop", Created: 1, Hosts: []string{"shop.test"}},
 		"aaa":  {Namespace: "aaa", Created: 2, Hosts: []string{"aaa.test", "files.test", "shop.test"}, Certificates: []string{at}},
 	}
-	limited, selfSigned, warning := limitCertificates(cfg, []configuredCertificate{{at: at, names: []string{"aaa.test", "files.test", "shop.test"}}})
-	if len(limited) != 1 || !slices.Equal(limited[0].plan.names, []string{"aaa.test"}) || !selfSigned {
-		t.Errorf("certificates %+v, self-signed default: %t", limited, selfSigned)
+	p, names := new(Plan), []string{"aaa.test", "files.test", "shop.test"}
+	p.sources.configured = []*configuredCertificate{{at: at, names: names, parsed: selfSignedCert(t, false, names...)}}
+	(&compiler{cfg: cfg, plan: p}).compileCertificates()
+	if len(p.Certificates) != 1 || !slices.Equal(p.Certificates[0].names, []string{"aaa.test"}) || !p.SelfSigned {
+		t.Errorf("certificates %+v, self-signed default: %t", p.Certificates, p.SelfSigned)
 	}
-	if want := "certificates from Kubernetes are not used for files.test (namespace aaa), shop.test (namespace aaa)"; warning != want {
-		t.Errorf("warning %q, want %q", warning, want)
+	const want = "certificates from Kubernetes are not used for files.test (namespace aaa), shop.test (namespace aaa) ("
+	if len(p.Warnings) != 1 || !strings.HasPrefix(p.Warnings[0], want) {
+		t.Errorf("warnings %q, want %q", p.Warnings, want)
 	}
 }
 

@@ -30,6 +30,10 @@ type CertificateIndex struct {
 // all others with the same names, which may have other key types.
 func NewCertificateIndex(certs []*tls.Certificate) *CertificateIndex {
 	s := &CertificateIndex{exact: map[string][]*tls.Certificate{}, wildcards: map[string][]*tls.Certificate{}}
+	if len(certs) == 0 {
+		return s
+	}
+	fallback := CertificateNames(certs[0].Leaf)
 	// Elliptic-curve keys come first, because their handshakes take a fraction of the CPU time of RSA.
 	byPreference := func(a, b *tls.Certificate) int { return keyRank(a) - keyRank(b) }
 	for _, cert := range slices.SortedStableFunc(slices.Values(certs), byPreference) {
@@ -41,7 +45,7 @@ func NewCertificateIndex(certs []*tls.Certificate) *CertificateIndex {
 				s.exact[name] = append(s.exact[name], cert)
 			}
 		}
-		if slices.Equal(CertificateNames(certs[0].Leaf), names) {
+		if slices.Equal(fallback, names) {
 			s.Fallback = append(s.Fallback, cert)
 		}
 	}
@@ -220,16 +224,16 @@ func (p *Plan) CertificateUses(
 
 // CertificateExpiries returns the expiry times of a plan's certificates, including the admin endpoint's certificate.
 func CertificateExpiries(p *Plan) (all []admin.CertificateExpiry) {
-	certs := p.Certificates
+	certs, loaded := p.Certificates, p.LoadedCertificates()
 	if own := p.Access.certificate; own != nil {
-		certs = append(slices.Clip(certs), *own)
+		certs, loaded = append(slices.Clip(certs), *own), append(loaded, loadAll([]Certificate{*own})...)
 	}
 	seen := make(map[string]bool) // a file may be listed twice
-	for _, c := range certs {
-		if cert, err := c.Load(); err == nil && !seen[c.CertFile] {
-			seen[c.CertFile] = true
+	for i, cert := range loaded {
+		if file := certs[i].CertFile; !seen[file] {
+			seen[file] = true
 			names := strings.Join(CertificateNames(cert.Leaf), " ")
-			all = append(all, admin.CertificateExpiry{File: c.CertFile, Name: names, At: cert.Leaf.NotAfter})
+			all = append(all, admin.CertificateExpiry{File: file, Name: names, At: cert.Leaf.NotAfter})
 		}
 	}
 	return all

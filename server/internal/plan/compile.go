@@ -56,7 +56,6 @@ func Compile(custom *CustomMiddlewares, cfg *config.Config, files Files) (*Plan,
 	p.Entrypoints = compileEach(cfg.EntryPoints, c.entrypoint)
 	c.compileHTTP()
 	c.compileCertificates()
-	p.ACME = c.acme()
 	p.Access = c.adminAccess()
 	if cfg.Cluster != nil {
 		p.Start.Cluster = c.cluster(cfg.Cluster)

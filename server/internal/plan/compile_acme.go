@@ -14,34 +14,45 @@ import (
 	"github.com/weirlb/weir/internal/acme"
 	"github.com/weirlb/weir/internal/file/textfile"
 	"github.com/weirlb/weir/internal/rule"
+	"github.com/weirlb/weir/server/internal/claims"
 	"github.com/weirlb/weir/server/internal/control"
 )
 
-// acme compiles the certificate resolvers, and decides which certificates weir must obtain.
-func (c *compiler) acme() (p acme.Plan) {
+// compileACME compiles the certificate resolvers, and the requests for certificates.
+func (c *compiler) compileACME() {
+	p, s := &c.plan.ACME, &c.plan.sources
 	for _, name := range control.SortedKeys(c.cfg.CertificatesResolvers) {
 		a := c.cfg.CertificatesResolvers[name].ACME
 		if a != nil && (a.HTTPChallenge != nil || a.TLSChallenge != nil || a.DNSChallenge != nil) {
 			p.Resolvers = append(p.Resolvers, c.certificatesResolver(name, a))
 		}
 	}
-	if len(p.Resolvers) == 0 {
-		return p
-	}
-	var specs []acme.Spec
-	if at, g := c.cfg.TLS.DefaultGenerated(); g != nil {
+	if at, g := c.cfg.TLS.DefaultGenerated(); g != nil && len(p.Resolvers) > 0 {
 		p.DefaultName = strings.ToLower(g.Domain.Names()[0])
-		request := certificateRequest{at: at, resolver: g.Resolver, domains: []config.TLSDomain{g.Domain}}
-		specs = c.specs(p.Resolvers, request)
+		s.generated = c.specs(p.Resolvers, resolverUse{at: at, resolver: g.Resolver, domains: []config.TLSDomain{g.Domain}})
 	}
-	for _, r := range certificateRequests(c.cfg) {
-		if !r.passthrough {
-			specs = append(specs, c.specs(p.Resolvers, r)...)
+	for _, use := range resolverUses(c.cfg) {
+		r := &certificateRequest{at: use.at}
+		if !use.passthrough {
+			r.specs = c.specs(p.Resolvers, use)
 		}
+		if !claims.FromKubernetes(use.at) {
+			r.reserved = slices.Concat(use.names(1)...)
+		}
+		s.requests = append(s.requests, r)
 	}
-	index := NewCertificateIndex(loadAll(c.plan.Certificates))
-	p.Specs = acme.Consolidate(specs, func(name string) bool { return len(index.ForName(name, true)) > 0 })
-	return p
+}
+
+// certificateRequest is a compiled resolverUse.
+type certificateRequest struct {
+	at       string // the path of the router
+	specs    []acme.Spec
+	reserved []string // the names that no certificate from Kubernetes may serve
+}
+
+// compareRequests sorts TCP routers before HTTP routers, and then by name.
+func compareRequests(a, b *certificateRequest) int {
+	return cmp.Or(cmp.Compare(b.at[0], a.at[0]), cmp.Compare(a.at, b.at))
 }
 
 func (c *compiler) certificatesResolver(name string, a *config.ACME) acme.Resolver {
@@ -121,36 +132,37 @@ func (c *compiler) environmentPEM(at, variable, file string) string {
 	return string(text)
 }
 
-// certificateRequest is the use of a certificate resolver by a router, or for the default certificate.
-type certificateRequest struct {
+// resolverUse is the use of a certificate resolver by a router, or for the default certificate.
+type resolverUse struct {
 	at, resolver, rule string
 	domains            []config.TLSDomain // if empty, the rule's hosts are used
 	passthrough        bool
 }
 
-// certificateRequests returns the requests of all routers that name a certificate resolver.
-func certificateRequests(cfg *config.Config) (all []certificateRequest) {
+// resolverUses returns the uses by all routers, in the order of compareRequests.
+func resolverUses(cfg *config.Config) (all []resolverUse) {
 	for _, name := range control.SortedKeys(cfg.TCP.Routers) {
 		r := cfg.TCP.Routers[name]
 		if t := r.TLS; t != nil && t.CertResolver != "" {
-			all = append(all, certificateRequest{
+			all = append(all, resolverUse{
 				"tcp.routers." + name, t.CertResolver, r.Rule, t.Domains, t.Passthrough,
 			})
 		}
 	}
-	for _, name := range control.SortedKeys(cmp.Or(cfg.HTTP, &config.HTTP{}).Routers) {
-		r := cfg.HTTP.Routers[name]
+	tcp := len(all)
+	for name, r := range cmp.Or(cfg.HTTP, &config.HTTP{}).Routers {
 		for _, entrypoint := range r.EntryPoints {
 			if t := cfg.RouterTLS(r, entrypoint); t != nil && t.CertResolver != "" {
-				all = append(all, certificateRequest{"http.routers." + name, t.CertResolver, r.Rule, t.Domains, false})
+				all = append(all, resolverUse{"http.routers." + name, t.CertResolver, r.Rule, t.Domains, false})
 			}
 		}
 	}
+	slices.SortStableFunc(all[tcp:], func(a, b resolverUse) int { return cmp.Compare(a.at, b.at) })
 	return all
 }
 
 // names returns the names of each requested certificate. The hosts of a rule are split into groups of at most limit.
-func (r certificateRequest) names(limit int) (sets [][]string) {
+func (r resolverUse) names(limit int) (sets [][]string) {
 	for _, d := range r.domains {
 		sets = append(sets, d.Names())
 	}
@@ -169,7 +181,7 @@ func (r certificateRequest) names(limit int) (sets [][]string) {
 }
 
 // specs returns the certificates to order for a request, and warns about those that cannot be ordered.
-func (c *compiler) specs(resolvers []acme.Resolver, r certificateRequest) (all []acme.Spec) {
+func (c *compiler) specs(resolvers []acme.Resolver, r resolverUse) (all []acme.Spec) {
 	i := slices.IndexFunc(resolvers, func(known acme.Resolver) bool { return known.Name == r.resolver })
 	if i < 0 {
 		return nil

@@ -38,7 +38,7 @@ func (c *compiler) compileHTTP() {
 
 func (c *compiler) httpRouter(name string, r *config.HTTPRouter) HTTPRouter {
 	at := "http.routers." + name
-	p := HTTPRouter{Text: r.Rule, Rank: c.cfg.Providers.Rank(name), Service: r.Service}
+	p := HTTPRouter{Text: r.Rule, Rank: c.cfg.Providers.Rank(name), Service: r.Service, ruleHash: hashRule(r.Rule)}
 	p.Observability = observabilityOf(r.Observability)
 	p.Rule, p.Priority = c.rule(at, r.Rule, r.Priority)
 	if _, single := p.Rule.(rule.Match); p.Rule != nil && !single { // only several matchers can contradict each other
@@ -66,10 +66,10 @@ func (c *compiler) httpEntrypoint(name string, p *Entrypoint, routers []string) 
 		}
 		next := c.httpRoute(router, key, c.http.Unchained(c.cfg.RouterMiddlewares(r, name)))
 		if tls != nil {
-			next.tlsHosts = c.hostsOf(router)
+			next.tlsHosts, next.blocks = c.hostsOf(router), r.Blocks()
 		}
 		f.Routes = append(f.Routes, next)
-		if tls != nil && r.Blocks() {
+		if next.blocks {
 			blockers = append(blockers, next)
 		} else if tls != nil {
 			c.addHostTLS(hosts, name, next)
@@ -93,11 +93,12 @@ func (c *compiler) httpEntrypoint(name string, p *Entrypoint, routers []string) 
 	for host, key := range hosts {
 		f.Hosts = append(f.Hosts, HostTLS{host, key})
 	}
-	slices.SortFunc(f.Hosts, compareHosts)
+	slices.SortFunc(f.Hosts, CompareHosts)
 	return f
 }
 
-func compareHosts(a, b HostTLS) int {
+// CompareHosts is the order of HTTPEntrypoint.Hosts.
+func CompareHosts(a, b HostTLS) int {
 	return cmp.Or(cmp.Compare(a.Host.Kind, b.Host.Kind), cmp.Compare(a.Host.Name, b.Host.Name))
 }
 

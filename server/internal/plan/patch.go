@@ -1,289 +1,155 @@
 package plan
 
 import (
-	"cmp"
 	"maps"
 	"slices"
-	"sort"
 	"strings"
 	"weak"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/rule"
+	"github.com/weirlb/weir/internal/provider/sorted"
+	"github.com/weirlb/weir/server/internal/claims"
 	"github.com/weirlb/weir/server/internal/control"
 )
 
-// Scope names some HTTP objects. Its lists are sorted.
-type Scope struct{ Routers, Services, Middlewares []string }
-
-// Excerpt is a part of a configuration, as config.Config.Excerpt returns it, and its plan.
-type Excerpt struct {
-	Config *config.Config
-	Plan   *Plan
+// patcher derives a plan from another. Its methods each patch a part, and report false if they cannot.
+type patcher struct {
+	base, next *Plan
+	old, now   *Plan          // of the excerpts
+	cfg        *config.Config // the new excerpt
+	paths      []string
+	scope      Scope
+	replaced   []string // the entrypoints that were taken from the new excerpt as a whole
 }
 
-// patchOrigin says how a plan differs from the plan that Patch has derived it from.
-type patchOrigin struct {
-	base  weak.Pointer[Plan] // weak, so that a plan does not keep all its predecessors in memory
-	scope Scope
-}
-
-// PatchScope returns the only objects that differ between two plans. ok is false unless Patch has derived p from base.
-func (p *Plan) PatchScope(base *Plan) (scope Scope, ok bool) {
-	return p.origin.scope, base != nil && p.origin.base.Value() == base
-}
-
-// Patch returns a copy of the plan in which the objects in scope are replaced by their versions in after. before must
-// match the plan for these objects, and scope must include every object that depends on them. Patch returns nil if the
-// change has effects beyond these objects, their routes and their hosts.
-func (p *Plan) Patch(scope Scope, before, after Excerpt) *Plan {
-	old, now := before.Plan, after.Plan
-	if !slices.Equal(old.Warnings, now.Warnings) || !slices.Equal(old.Missing, now.Missing) ||
-		!control.Equal(certificateRequests(before.Config), certificateRequests(after.Config)) ||
-		!sameContext(p.Resolvers, old.Resolvers, now.Resolvers, nil) ||
-		!sameContext(p.HTTP.Services, old.HTTP.Services, now.HTTP.Services, scope.Services) ||
-		!sameContext(p.HTTP.Middlewares, old.HTTP.Middlewares, now.HTTP.Middlewares, scope.Middlewares) {
-		return nil
-	}
+// Patch returns a copy of the plan in which the objects with some sorted paths are replaced. old and now are the plans
+// of two excerpts (see config.Config.Excerpt) with the previous and the new versions of these objects, and cfg is the
+// second excerpt. The paths must include every object that depends on one of the objects. Patch returns nil if the
+// change has effects that the excerpts do not show.
+func (p *Plan) Patch(paths []string, old, now *Plan, cfg *config.Config) *Plan {
 	next := *p
-	next.origin, next.Entrypoints = patchOrigin{weak.Make(p), scope}, maps.Clone(p.Entrypoints)
-	if !patchMap(&next.HTTP.Routers, old.HTTP.Routers, now.HTTP.Routers, scope.Routers) ||
-		!patchMap(&next.HTTP.Services, old.HTTP.Services, now.HTTP.Services, scope.Services) ||
-		!patchMap(&next.HTTP.Middlewares, old.HTTP.Middlewares, now.HTTP.Middlewares, scope.Middlewares) {
-		return nil
-	}
-	for name, e := range next.Entrypoints {
-		removed, added := old.RoutesOf(name, scope.Routers), now.RoutesOf(name, scope.Routers)
-		if !control.Equal(p.RoutesOf(name, scope.Routers), removed) {
-			return nil
-		}
-		if !control.Equal(removed, added) {
-			if e.HTTP = e.HTTP.patch(name, removed, added); e.HTTP == nil {
-				return nil
-			}
-			next.Entrypoints[name] = e
-		}
-	}
-	if !next.keepsTLS(old, now) || p.repeatsRule(scope.Routers, old, now) {
-		return nil
-	}
-	return &next
-}
-
-// sameEntry reports whether two maps have the same value for a key, or both have none.
-func sameEntry[V any](a, b map[string]V, key string) bool {
-	_, inA := a[key]
-	_, inB := b[key]
-	return inA == inB && !differs(a, b, key)
-}
-
-// sameContext reports whether the entries outside scope need no change: whole has all that the new excerpt has, and the
-// new excerpt has all that the old one has. Built-in objects, for example, exist only while something uses them.
-func sameContext[V any](whole, old, now map[string]V, scope []string) bool {
-	for _, key := range union(old, now) {
-		_, needed := now[key]
-		if _, inScope := slices.BinarySearch(scope, key); !inScope && (!needed || !sameEntry(whole, now, key)) {
-			return false
-		}
-	}
-	return true
-}
-
-// patchMap replaces a map by a copy with the entries in scope from now. It reports false if old does not match the map.
-func patchMap[V any](whole *map[string]V, old, now map[string]V, scope []string) bool {
-	if slices.ContainsFunc(scope, func(key string) bool { return !sameEntry(*whole, old, key) }) {
-		return false
-	}
-	if !slices.ContainsFunc(scope, func(key string) bool { return !sameEntry(old, now, key) }) {
-		return true
-	}
-	*whole = maps.Clone(*whole)
-	for _, key := range scope {
-		if v, ok := now[key]; ok {
-			(*whole)[key] = v
-		} else {
-			delete(*whole, key)
-		}
-	}
-	return true
-}
-
-// RoutesOf returns the routes that some HTTP routers without parents have at an entrypoint.
-func (p *Plan) RoutesOf(entrypoint string, routers []string) (routes []HTTPRoute) {
-	e := p.Entrypoints[entrypoint]
-	sorted := sortedRoutes(entrypoint, e.httpRoutes())
-	for _, name := range routers {
-		if i, ok := searchRoutes(sorted, name); ok {
-			routes = append(routes, sorted[i])
-		}
-	}
-	return routes
-}
-
-// sortedRoutes returns the routes of an entrypoint without that of its redirection, which comes last.
-func sortedRoutes(entrypoint string, routes []HTTPRoute) []HTTPRoute {
-	if n := len(routes); n > 0 && routes[n-1].Router == redirectName(entrypoint) {
-		return routes[:n-1]
-	}
-	return routes
-}
-
-func searchRoutes(sorted []HTTPRoute, router string) (int, bool) {
-	return sort.Find(len(sorted), func(i int) int { return strings.Compare(router, sorted[i].Router) })
-}
-
-// patch returns a copy of e with some routes replaced. Both lists are sorted. It returns nil if the entrypoint gets its
-// first route or loses its last one, or if patchHosts fails. e may be nil.
-func (e *HTTPEntrypoint) patch(name string, removed, added []HTTPRoute) *HTTPEntrypoint {
-	if e == nil || len(e.Routes) == 0 || len(e.Routes)+len(added) == len(removed) {
-		return nil
-	}
-	next := *e
-	next.Routes = append(make([]HTTPRoute, 0, len(e.Routes)+len(added)), e.Routes...)
-	for _, r := range removed {
-		if _, replaced := searchRoutes(added, r.Router); !replaced {
-			i, _ := searchRoutes(sortedRoutes(name, next.Routes), r.Router)
-			next.Routes = slices.Delete(next.Routes, i, i+1)
-		}
-	}
-	for _, r := range added {
-		if i, found := searchRoutes(sortedRoutes(name, next.Routes), r.Router); found {
-			next.Routes[i] = r
-		} else {
-			next.Routes = slices.Insert(next.Routes, i, r)
-		}
-	}
-	if !next.patchHosts(removed, added) {
-		return nil
-	}
-	return &next
-}
-
-// patchHosts updates Hosts after routes were replaced. It reports false if routers disagree about the TLS options of
-// one of their hosts, or if the entry for all other hosts may change.
-func (e *HTTPEntrypoint) patchHosts(removed, added []HTTPRoute) bool {
-	if slices.EqualFunc(removed, added, func(a, b HTTPRoute) bool {
-		return a.Router == b.Router && a.TLSKey == b.TLSKey && slices.Equal(a.tlsHosts, b.tlsHosts)
-	}) {
-		return true
-	}
-	keys := make(map[rule.HostPattern]string) // the TLS keys of the hosts concerned
-	for _, r := range slices.Concat(removed, added) {
-		for _, host := range r.tlsHosts {
-			if host == anyHost || cmp.Or(keys[host], r.TLSKey) != r.TLSKey {
-				return false
-			}
-			keys[host] = r.TLSKey
-		}
-	}
-	if len(keys) == 0 {
-		return true
-	}
-	used := make(map[rule.HostPattern]bool)
-	for i := range e.Routes {
-		for _, host := range e.Routes[i].tlsHosts {
-			if key, concerned := keys[host]; concerned && key != e.Routes[i].TLSKey {
-				return false
-			} else if concerned {
-				used[host] = true
-			}
-		}
-	}
-	hosts := slices.Clone(e.Hosts)
-	for host, key := range keys {
-		switch i, found := slices.BinarySearchFunc(hosts, HostTLS{Host: host}, compareHosts); {
-		case used[host] && !found:
-			hosts = slices.Insert(hosts, i, HostTLS{host, key})
-		case found && !used[host]:
-			hosts = slices.Delete(hosts, i, i+1)
-		}
-	}
-	// The entry for all other hosts comes and goes with the first and the last named host.
-	ok := len(e.Hosts) > 1 && len(hosts) > 1
-	if !slices.Equal(e.Hosts, hosts) {
-		e.Hosts = hosts
-	}
-	return ok
-}
-
-// keepsTLS reports whether the patched plan needs the same TLS settings as before.
-func (p *Plan) keepsTLS(old, now *Plan) bool {
-	for _, key := range union(old.TLS, now.TLS) {
-		if _, needed := now.TLS[key]; needed && !sameEntry(p.TLS, now.TLS, key) || !needed && !p.usesHTTPTLS(key) {
-			return false
-		}
-	}
-	return true
-}
-
-func (p *Plan) usesHTTPTLS(key string) bool {
-	for _, e := range p.Entrypoints {
-		if e.HTTP != nil && (slices.ContainsFunc(e.HTTP.Hosts, func(h HostTLS) bool { return h.TLSKey == key }) ||
-			slices.ContainsFunc(e.HTTP.Routes, func(r HTTPRoute) bool { return r.TLSKey == key })) {
-			return true
-		}
-	}
-	return false
-}
-
-// repeatsRule reports whether one of the routers in the excerpts has the rule of another router of the plan, at the
-// same entrypoint. Package config warns about that only if it sees both routers.
-func (p *Plan) repeatsRule(routers []string, excerpts ...*Plan) bool {
-	type use struct {
-		text, entrypoint string
-		tls              bool
-	}
-	texts, uses := make(map[string]bool), make(map[use]bool)
-	for _, x := range excerpts {
-		for name := range x.Entrypoints {
-			for _, r := range x.RoutesOf(name, routers) {
-				text := strings.TrimSpace(x.HTTP.Routers[r.Router].Text)
-				texts[text], uses[use{text, name, r.TLSKey != ""}] = true, true
-			}
-		}
-	}
-	for router, r := range p.HTTP.Routers {
-		text := strings.TrimSpace(r.Text)
-		if !texts[text] || slices.Contains(routers, router) {
-			continue
-		}
-		for name := range p.Entrypoints {
-			if routes := p.RoutesOf(name, []string{router}); routes != nil &&
-				uses[use{text, name, routes[0].TLSKey != ""}] {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// narrow reduces two plans to the objects that may differ, if Patch has derived one from the other.
-func narrow(from, to *Plan) (_, _ *Plan) {
-	scope, ok := to.PatchScope(from)
-	if !ok {
-		return from, to
-	}
-	return from.only(scope), to.only(scope)
-}
-
-// only returns a plan that has only the objects in scope, and their routes.
-func (p *Plan) only(scope Scope) *Plan {
-	part := &Plan{Entrypoints: make(map[string]Entrypoint, len(p.Entrypoints)), HTTP: HTTPSection{
-		Routers: pick(p.HTTP.Routers, scope.Routers), Services: pick(p.HTTP.Services, scope.Services),
-		Middlewares: pick(p.HTTP.Middlewares, scope.Middlewares),
-	}}
+	next.Entrypoints = maps.Clone(p.Entrypoints)
+	x := &patcher{base: p, next: &next, old: old, now: now, cfg: cfg, paths: paths, scope: scopeOf(paths, old, now)}
+	ok := slices.Equal(old.Missing, now.Missing) && x.warnings() && x.http() &&
+		x.streams(TCP, &x.scope.TCP) && x.streams(UDP, &x.scope.UDP)
 	for name := range p.Entrypoints {
-		part.Entrypoints[name] = Entrypoint{HTTP: &HTTPEntrypoint{Routes: p.RoutesOf(name, scope.Routers)}}
+		ok = ok && x.entrypoint(name)
 	}
-	return part
+	if !ok || !x.tls() || !x.certificates() ||
+		!patchShared(&next.Resolvers, old.Resolvers, now.Resolvers, next.usesResolver) {
+		return nil
+	}
+	next.origin = patchOrigin{weak.Make(p), x.scope}
+	return &next
 }
 
-func pick[V any](m map[string]V, keys []string) map[string]V {
-	picked := make(map[string]V, len(keys))
-	for _, key := range keys {
-		if v, ok := m[key]; ok {
-			picked[key] = v
+// warnings replaces the warnings about the patched objects.
+func (x *patcher) warnings() bool {
+	old, now := x.old.objectWarnings(), x.now.objectWarnings()
+	without := func(all, some []string) []string {
+		slices.Sort(some)
+		return slices.DeleteFunc(slices.Clone(all), func(text string) bool { return contains(some, text) })
+	}
+	removed, added := without(old, now), without(now, old)
+	for _, text := range slices.Concat(removed, added) {
+		if !slices.ContainsFunc(strings.Split(text, ": "), func(part string) bool { return Within(x.paths, part) }) {
+			return false
 		}
 	}
-	return picked
+	kept := without(x.base.Warnings, removed)
+	x.next.Warnings = append(kept, added...)
+	return len(kept)+len(removed) == len(x.base.Warnings)
+}
+
+func (x *patcher) http() bool {
+	s, next, old, now := &x.scope.HTTP, &x.next.HTTP, x.old.HTTP, x.now.HTTP
+	if s.empty() {
+		return true
+	}
+	return patchMap(&next.Routers, old.Routers, now.Routers, s.Routers) &&
+		patchMap(&next.Middlewares, old.Middlewares, now.Middlewares, s.Middlewares) &&
+		patchMap(&next.Services, old.Services, now.Services, s.Services) &&
+		sameContext(next.Middlewares, old.Middlewares, now.Middlewares, s.Middlewares) &&
+		patchShared(&next.Services, omit(old.Services, s.Services), omit(now.Services, s.Services),
+			func(name string) bool { return x.next.needsService(HTTP.Key(name)) })
+}
+
+// streams patches the TCP or the UDP objects.
+func (x *patcher) streams(protocol Protocol, s *Objects) bool {
+	if s.empty() {
+		return true
+	}
+	next, old, now := x.next, x.old, x.now
+	services, middlewares := protocol.keys(s.Services), protocol.keys(s.Middlewares)
+	listsServers := func(s Service) bool { return s.Pool != nil && len(s.Pool.Endpoints) > 0 }
+	if anyValue(pick(old.Services, services), listsServers) || anyValue(pick(now.Services, services), listsServers) {
+		return false // see ignorePortsOfRelated
+	}
+	context := func(p *Plan) map[ServiceKey]Service {
+		others := omit(p.Services, services)
+		maps.DeleteFunc(others, func(key ServiceKey, _ Service) bool { return key.Protocol != protocol })
+		return others
+	}
+	return (protocol != TCP || patchMap(&next.Routers, old.Routers, now.Routers, s.Routers)) &&
+		(protocol != UDP || patchMap(&next.UDPRouters, old.UDPRouters, now.UDPRouters, s.Routers) &&
+			control.Equal(next.UDPRouters, now.UDPRouters)) &&
+		patchMap(&next.Middlewares, old.Middlewares, now.Middlewares, middlewares) &&
+		sameContext(next.Middlewares, old.Middlewares, now.Middlewares, middlewares) &&
+		patchMap(&next.Services, old.Services, now.Services, services) &&
+		patchShared(&next.Services, context(old), context(now), next.needsService)
+}
+
+// certificates patches the certificates, the claims and the routers' requests for certificates.
+func (x *patcher) certificates() bool {
+	s, old, now := &x.next.sources, x.inScope(x.old.sources), x.inScope(x.now.sources)
+	sameCertificate := func(a, b *configuredCertificate) bool { return a.at == b.at && control.Equal(a.plan, b.plan) }
+	if !slices.EqualFunc(old.configured, now.configured, sameCertificate) || !control.Equal(old.claims, now.claims) ||
+		!control.Equal(old.requests, now.requests) {
+		s.configured = sorted.Patch(s.configured, old.configured, now.configured, compareCertificates)
+		s.claims = sorted.Patch(s.claims, old.claims, now.claims, claims.Compare)
+		s.requests = sorted.Patch(s.requests, old.requests, now.requests, compareRequests)
+		x.next.chooseCertificates(x.cfg)
+	}
+	// Package config warns about TLS without any certificate only if it sees the whole configuration.
+	terminates := func(key string) bool { return key != "" }
+	return len(s.configured) > 0 ||
+		len(old.configured) == 0 && (!x.now.hasTLSRouter(terminates) || x.base.hasTLSRouter(terminates))
+}
+
+// inScope returns the sources that belong to the patched objects.
+func (x *patcher) inScope(s certificateSources) certificateSources {
+	return certificateSources{
+		configured: withPaths(s.configured, x.paths, func(c *configuredCertificate) string { return c.at }),
+		claims:     withPaths(s.claims, x.paths, func(c claims.Claim) string { return "tls.claims." + c.Name }),
+		requests:   withPaths(s.requests, x.paths, func(r *certificateRequest) string { return blocked(r.at) }),
+	}
+}
+
+func withPaths[T any](list []T, paths []string, pathOf func(T) string) []T {
+	return slices.DeleteFunc(slices.Clone(list), func(e T) bool { return !contains(paths, pathOf(e)) })
+}
+
+// needsService reports whether a service has to stay. A built-in service exists only while something refers to it.
+func (p *Plan) needsService(key ServiceKey) bool {
+	switch {
+	case !strings.HasSuffix(key.Name, "@internal"),
+		anyValue(p.Routers, func(r Router) bool { return r.Service == key }),
+		anyValue(p.UDPRouters, func(r UDPRouter) bool { return r.Service == key }):
+		return true
+	case key.Protocol != HTTP:
+		return anyValue(p.Services, func(s Service) bool { return slices.Contains(s.Children(), key.Name) })
+	}
+	return anyValue(p.HTTP.Routers, func(r HTTPRouter) bool { return r.Service == key.Name }) ||
+		anyValue(p.HTTP.Services, func(s HTTPService) bool { return slices.Contains(s.Children(), key.Name) }) ||
+		anyValue(p.HTTP.Middlewares, func(m HTTPMiddleware) bool {
+			return m.Config.Errors != nil && m.Config.Errors.Service == key.Name
+		})
+}
+
+func (p *Plan) usesResolver(name string) bool {
+	uses := func(pool *Pool) bool {
+		return pool != nil && slices.ContainsFunc(pool.Sources, func(s Source) bool { return s.Resolver == name })
+	}
+	return anyValue(p.Services, func(s Service) bool { return uses(s.Pool) }) ||
+		anyValue(p.HTTP.Services, func(s HTTPService) bool { return uses(s.Pool) })
 }

@@ -54,7 +54,8 @@ type Plan struct {
 
 	AddressConfigs []config.ClusterAddress // the drivers and conditions of VirtualIPs, in the same order
 
-	origin patchOrigin // zero unless Patch has made the plan
+	sources certificateSources
+	origin  patchOrigin // zero unless Patch has made the plan
 }
 
 // Log configures the program's log.
@@ -100,6 +101,7 @@ type Router struct {
 	Middlewares []string
 	Service     ServiceKey
 	Postgres    bool // the service has PostgreSQL servers
+	ruleHash    uint64
 }
 
 // Service is a TCP or UDP service. Exactly one field is set.

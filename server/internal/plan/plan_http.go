@@ -29,6 +29,7 @@ type HTTPRouter struct {
 	Service  string // empty if a middleware responds to all requests, or if child routers choose the service
 
 	Observability exchange.Observability
+	ruleHash      uint64
 }
 
 // HTTPEntrypoint holds the HTTP settings of an entrypoint.
@@ -47,6 +48,7 @@ type HTTPRoute struct {
 	Children    []HTTPRoute // child routers, sorted by name; their middlewares include this route's
 
 	tlsHosts []rule.HostPattern // what the route adds to HTTPEntrypoint.Hosts; nil for plaintext and child routes
+	blocks   bool               // the router only refuses the requests of a broken router; false for plaintext
 }
 
 // HostTLS says how to terminate TLS for a server name.

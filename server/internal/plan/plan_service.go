@@ -167,16 +167,12 @@ func NewRouterEntrypoints(p *Plan) *RouterEntrypoints {
 	return out
 }
 
-// Replace returns the index for a plan in which only some HTTP routers without parents have changed.
-func (p *RouterEntrypoints) Replace(to *Plan, routers []string) *RouterEntrypoints {
-	out := &RouterEntrypoints{TCP: p.TCP, HTTP: maps.Clone(p.HTTP)}
-	for _, name := range routers {
-		delete(out.HTTP, name)
-	}
-	for _, name := range control.SortedKeys(to.Entrypoints) {
-		out.addHTTPEntrypoint(name, to.RoutesOf(name, routers))
-	}
-	return out
+// Replace returns the index for a plan that Patch has derived from the plan of p.
+func (p *RouterEntrypoints) Replace(to *Plan, scope Scope) *RouterEntrypoints {
+	out, part := *p, NewRouterEntrypoints(to.only(scope))
+	patchMap(&out.TCP, p.TCP, part.TCP, scope.TCP.Routers)
+	patchMap(&out.HTTP, p.HTTP, part.HTTP, scope.HTTP.Routers)
+	return &out
 }
 
 // addHTTPEntrypoint adds an entrypoint to its HTTP routers. If a router has several routes there, only the first

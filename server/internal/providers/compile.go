@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/provider"
-	"github.com/weirlb/weir/internal/provider/gateway"
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
@@ -23,10 +21,10 @@ type Compilation struct {
 	Rejected []Rejection // the objects that Plan omits
 
 	// The remaining fields are for Update.
-	updatable  bool
-	cfg        *config.Config     // without the objects
-	objects    []*config.Provided // after reconcile
-	references []reference        // of all objects
+	*reconciled
+	cfg        *config.Config  // without the objects
+	updatable  map[string]bool // by the first key of a path
+	references index           // see referencesOf
 }
 
 // CompileFunc compiles a configuration into a plan.
@@ -35,42 +33,30 @@ type CompileFunc = func(*config.Config) (*plan.Plan, error)
 // Compile compiles a configuration together with the objects of providers, which are sorted by path. It omits the
 // invalid objects.
 func Compile(cfg *config.Config, objects []*config.Provided, compile CompileFunc) (_ *Compilation, err error) {
-	c := &Compilation{cfg: cfg, objects: reconcile(objects)}
+	c := &Compilation{cfg: cfg, reconciled: newReconciled(objects), updatable: make(map[string]bool)}
+	c.references = newIndex(c.objects, referencesOf)
 	all := make([]config.Provided, len(objects))
 	for i, o := range c.objects {
-		all[i], c.references = *o, appendReferences(c.references, o)
+		all[i] = *o
 	}
 	merged, problems := cfg.WithChecked(all, func(merged *config.Config) (err error) {
 		c.Plan, err = compile(merged)
 		return err
 	})
-	for _, problem := range problems {
-		c.Rejected = append(c.Rejected, Rejection{plan.ProviderOf(problem.Path), problem})
-	}
+	c.reject(problems)
 	if merged == cfg {
 		c.Plan, err = compile(cfg)
 	}
-	c.updatable = (merged != cfg || len(objects) == 0) && !merged.RoutersInteract()
+	for _, section := range []string{"http", "tcp", "udp", "tls"} {
+		c.updatable[section] = (merged != cfg || len(objects) == 0) && !merged.RoutersInteract(section)
+	}
 	return c, err
 }
 
-// reconcile resolves the dependencies between the Kubernetes providers. Unchanged objects keep their identity.
-func reconcile(objects []*config.Provided) []*config.Provided {
-	if !slices.ContainsFunc(objects, func(o *config.Provided) bool { return gateway.NeedsReconcile(o.Path) }) {
-		return objects
+func (c *Compilation) reject(problems config.Problems) {
+	for _, problem := range problems {
+		c.Rejected = append(c.Rejected, Rejection{plan.ProviderOf(problem.Path), problem})
 	}
-	items := make([]provider.Item, len(objects))
-	for i, o := range objects {
-		items[i] = provider.Item{Path: o.Path, Value: o.Value}
-	}
-	gateway.Reconcile(items)
-	objects = slices.Clone(objects)
-	for i, o := range objects {
-		if !sameValue(o.Value, items[i].Value) {
-			objects[i] = &config.Provided{Path: o.Path, From: o.From, Value: items[i].Value, Else: o.Else}
-		}
-	}
-	return objects
 }
 
 // rejections returns the objects of a result that the provider itself or Compile has rejected.

@@ -1,7 +1,6 @@
 package providers
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -10,129 +9,200 @@ import (
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
-// maxUpdated limits the objects that Update compiles. It compiles them twice, so Compile is faster for large changes.
-const maxUpdated = 1000
+const (
+	// maxUpdated limits the objects that Update compiles. It compiles them twice, so Compile is faster for large changes.
+	maxUpdated = 1000
+	// maxHinted is the number of routers and services up to which Update leaves invalid objects to Compile. Only Compile
+	// sees all names, and can suggest one in place of a misspelled name.
+	maxHinted = 1000
+)
 
-// reference says that an HTTP object or an entrypoint of a provider may refer to the object with a name.
-type reference struct{ path, name string }
-
-// appendReferences appends the possible references of an object to objects of providers.
-func appendReferences(all []reference, o *config.Provided) []reference {
-	if protocol, _, _ := splitPath(o.Path); protocol != "http" && protocol != "entryPoints" {
-		return all
+// referencesOf returns the names of the providers' objects that an object may refer to, and parentKey for its parents.
+func referencesOf(o *config.Provided) (keys []string) {
+	if strings.HasPrefix(o.Path, "tls.") {
+		return nil
 	}
+	child := hasParents(o)
 	for name := range o.Names() {
 		if strings.Contains(name, "@") {
-			all = append(all, reference{o.Path, name})
+			keys = append(keys, name)
+		}
+		if child {
+			keys = append(keys, parentKey(name))
 		}
 	}
-	return all
+	return keys
+}
+
+// parentKey ignores the provider of a router's name, which parentRefs may omit.
+func parentKey(router string) string {
+	plain, _, _ := strings.Cut(router, "@")
+	return "parent " + plain
+}
+
+// hasParents reports whether a router or one of its alternatives has parentRefs. o may be nil.
+func hasParents(o *config.Provided) bool {
+	if o == nil || !strings.HasPrefix(o.Path, "http.routers.") {
+		return false
+	}
+	fields, _ := o.Value.(map[string]any)
+	return fields[foldKey(fields, "parentRefs")] != nil || hasParents(o.Else)
 }
 
 // Update returns what Compile would return for other objects, at a cost that depends on the change. It compiles only
-// the changed HTTP routers, services and middlewares and those that depend on them, both as they were and as they are
-// now, and applies the difference to the plan. It returns nil if that is not certain to give the same plan, such as for
-// any change that involves an invalid object.
+// the changed objects and those that depend on them, both as they were and as they are now, and applies the difference
+// to the plan. It returns nil if that is not certain to give the same plan.
 func (c *Compilation) Update(objects []*config.Provided, compile CompileFunc) *Compilation {
-	if !c.updatable {
+	p := c.Plan
+	small := len(p.HTTP.Routers)+len(p.HTTP.Services)+len(p.Routers)+len(p.Services) <= maxHinted
+	return c.update(objects, compile, !small)
+}
+
+func (c *Compilation) update(objects []*config.Provided, compile CompileFunc, mayReject bool) *Compilation {
+	u := &updater{old: c, now: new(*c), compile: compile}
+	var changes []change
+	u.now.reconciled, changes = c.reconciled.update(objects)
+	u.paths = u.dependents(changes)
+	if !u.compileExcerpts() {
 		return nil
 	}
-	next := *c
-	next.objects = reconcile(objects)
-	changed := make(map[string]bool)
-	var added []reference
-	for old, now := range differing(c.objects, next.objects) {
-		if sameObject(old, now) {
-			continue
-		}
-		if changed[cmp.Or(now, old).Path] = true; now != nil {
-			added = appendReferences(added, now)
-		}
-	}
-	paths := c.dependents(changed)
-	scope, ok := c.scopeOf(paths)
-	if !ok {
-		return nil
-	}
-	var names []string // both excerpts get the same context
-	for _, o := range slices.Concat(findObjects(c.objects, paths), findObjects(next.objects, paths)) {
-		names = slices.AppendSeq(names, o.Names())
-	}
-	before, ok := c.excerpt(paths, names, compile)
-	if !ok {
-		return nil
-	}
-	after, ok := next.excerpt(paths, names, compile)
-	if !ok {
-		return nil
-	}
-	if next.Plan = c.Plan.Patch(scope, before, after); next.Plan == nil {
-		return nil
-	}
-	next.references = make([]reference, 0, len(c.references)+len(added))
-	for _, r := range c.references {
-		if !changed[r.path] {
-			next.references = append(next.references, r)
+	if others := c.Plan.SameRules(u.paths, u.before.plan, u.after.plan); len(others) > 0 {
+		u.paths = slices.Compact(slices.Sorted(slices.Values(append(others, u.paths...))))
+		if !u.compileExcerpts() || len(c.Plan.SameRules(u.paths, u.before.plan, u.after.plan)) > 0 {
+			return nil
 		}
 	}
-	next.references = append(next.references, added...)
-	return &next
+	if len(u.after.problems) > 0 && !mayReject || !u.replaceRejections() {
+		return nil
+	}
+	if u.now.Plan = c.Plan.Patch(u.paths, u.before.plan, u.after.plan, u.after.cfg); u.now.Plan == nil {
+		return nil
+	}
+	u.now.references = c.references.update(changes, referencesOf)
+	return u.now
+}
+
+// updater holds the state of one Update.
+type updater struct {
+	old, now      *Compilation
+	compile       CompileFunc
+	paths         []string // sorted; the objects to replace
+	before, after excerpt
+}
+
+// excerpt is a compiled part of a configuration.
+type excerpt struct {
+	cfg      *config.Config
+	plan     *plan.Plan
+	problems config.Problems // of the objects to replace
 }
 
 // dependents returns the sorted paths of the changed objects and of those that may refer to them, even indirectly. It
 // stops at more than maxUpdated paths.
-func (c *Compilation) dependents(changed map[string]bool) []string {
-	all := maps.Clone(changed)
-	for found := slices.Collect(maps.Keys(changed)); len(found) > 0 && len(all) <= maxUpdated; {
-		names := make(map[string]bool)
-		for _, path := range found {
-			if _, kind, name := splitPath(path); kind != "routers" { // RoutersInteract covers references to routers
-				names[name] = true
+func (u *updater) dependents(changes []change) []string {
+	all := make(map[string]bool)
+	var add func(path string)
+	add = func(path string) {
+		if all[path] || len(all) > maxUpdated {
+			return
+		}
+		all[path] = true
+		protocol, kind, name := splitPath(path)
+		if kind == "routers" || kind == "certificates" || kind == "claims" { // canReplace rules out parents
+			return
+		}
+		for user := range u.old.references.find(name) {
+			if section, _, _ := splitPath(user); section == protocol || section == "entryPoints" || protocol == "tls" {
+				add(user)
 			}
 		}
-		if found = nil; len(names) == 0 {
-			break
-		}
-		for _, r := range c.references {
-			if names[r.name] && !all[r.path] {
-				all[r.path], found = true, append(found, r.path)
-			}
+	}
+	for _, c := range changes {
+		add(c.path())
+	}
+	if paths := slices.Collect(maps.Keys(all)); inSection(paths, "udp") { // UDP routers and services affect each other
+		for _, o := range objectsBelow(u.now.objects, "udp.") {
+			add(o.Path)
 		}
 	}
 	return slices.Sorted(maps.Keys(all))
 }
 
-// scopeOf divides sorted paths by their kind. ok is false if Update cannot handle one of the objects.
-func (c *Compilation) scopeOf(paths []string) (scope plan.Scope, ok bool) {
-	for _, path := range paths {
-		switch protocol, kind, name := splitPath(path); {
-		case protocol != "http", kind != "routers" && c.cfg.MayReferTo(name):
-			return scope, false
-		case kind == "routers" && !strings.Contains(name, "#"): // the routers that block for a broken router have a #
-			scope.Routers = append(scope.Routers, name)
-		case kind == "services":
-			scope.Services = append(scope.Services, name)
-		case kind == "middlewares":
-			scope.Middlewares = append(scope.Middlewares, name)
-		default:
-			return scope, false
-		}
-	}
-	return scope, len(paths) <= maxUpdated
+func inSection(paths []string, section string) bool {
+	return slices.ContainsFunc(paths, func(path string) bool { return strings.HasPrefix(path, section+".") })
 }
 
-// excerpt compiles the objects with some paths, and the objects with some names. ok is false if one has a problem.
-func (c *Compilation) excerpt(paths, names []string, compile CompileFunc) (x plan.Excerpt, ok bool) {
+// canReplace reports whether an excerpt can show all effects of an object.
+func (u *updater) canReplace(path string) bool {
+	switch protocol, kind, name := splitPath(path); {
+	case !u.old.updatable[protocol], !strings.Contains(name, "@"), u.old.cfg.MayReferTo(name):
+		return false
+	case protocol == "tls":
+		return kind == "certificates" || kind == "claims" || kind == "options" && !strings.HasPrefix(name, "default@")
+	case kind == "routers": // the routers that block for a broken router have a #
+		return !strings.Contains(name, "#") && len(slices.Collect(u.old.references.find(parentKey(name)))) == 0 &&
+			!hasParents(findObject(u.old.objects, path)) && !hasParents(findObject(u.now.objects, path))
+	default:
+		return kind == "services" || kind == "middlewares" || kind == "serversTransports"
+	}
+}
+
+// compileExcerpts compiles the objects to replace as they were and as they are. It reports whether that was possible.
+func (u *updater) compileExcerpts() (ok bool) {
+	if len(u.paths) > maxUpdated || slices.ContainsFunc(u.paths, func(path string) bool { return !u.canReplace(path) }) {
+		return false
+	}
+	var names []string // both excerpts get the same context
+	for _, o := range slices.Concat(findObjects(u.old.objects, u.paths), findObjects(u.now.objects, u.paths)) {
+		names = slices.AppendSeq(names, o.Names())
+	}
+	if u.before, ok = u.excerpt(u.old.objects, names); ok {
+		u.after, ok = u.excerpt(u.now.objects, names)
+	}
+	return ok
+}
+
+// excerpt compiles the objects to replace, and the objects with some names.
+func (u *updater) excerpt(all []*config.Provided, names []string) (x excerpt, ok bool) {
 	// Routers use entrypoints and default TLS options without naming them.
-	objects := slices.Concat(findObjects(c.objects, paths),
-		objectsBelow(c.objects, "entryPoints."), objectsBelow(c.objects, "tls.options.default@"))
-	x.Config = c.cfg.Excerpt(objects, names, func(path string) *config.Provided { return findObject(c.objects, path) })
-	if x.Config == nil || x.Config.RoutersInteract() {
+	objects := slices.Concat(findObjects(all, u.paths),
+		objectsBelow(all, "entryPoints."), objectsBelow(all, "tls.options.default@"))
+	x.cfg, x.problems = u.old.cfg.Excerpt(objects, names, inSection(u.paths, "udp"),
+		func(path string) *config.Provided { return findObject(all, path) },
+		func(cfg *config.Config) (err error) {
+			x.plan, err = u.compile(cfg)
+			return err
+		})
+	if x.cfg == nil {
 		return x, false
 	}
-	var err error
-	x.Plan, err = compile(x.Config)
-	return x, err == nil
+	x.problems = slices.DeleteFunc(x.problems, func(p config.Problem) bool { return !plan.Within(u.paths, p.Path) })
+	for _, e := range x.cfg.EntryPoints { // what the kernel can forward depends on an entrypoint's other routers
+		if e.ForwardsInKernel() && len(x.problems) > 0 && inSection(u.paths, "tcp") {
+			return x, false
+		}
+	}
+	interact := func(protocol string) bool { return inSection(u.paths, protocol) && x.cfg.RoutersInteract(protocol) }
+	return x, !interact("http") && !interact("tcp")
+}
+
+// replaceRejections reports false if the old excerpt has other problems than the whole configuration had.
+func (u *updater) replaceRejections() bool {
+	expected := make(map[[2]string]bool)
+	for _, p := range u.before.problems {
+		expected[[2]string{p.Path, p.Message}] = true
+	}
+	u.now.Rejected = nil
+	for _, r := range u.old.Rejected {
+		if !plan.Within(u.paths, r.Path) {
+			u.now.Rejected = append(u.now.Rejected, r)
+		} else if !expected[[2]string{r.Path, r.Message}] {
+			return false
+		}
+	}
+	same := len(u.now.Rejected)+len(u.before.problems) == len(u.old.Rejected)
+	u.now.reject(u.after.problems)
+	return same
 }
 
 // findObjects returns the objects at the given paths, and skips paths without an object.

@@ -1,6 +1,7 @@
 package providers
 
 import (
+	"crypto/rsa"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -18,121 +19,19 @@ import (
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
-// updateFiles are the files under which TestUpdateEqualsCompile changes objects.
-var updateFiles = []string{`
-entryPoints: { web: { address: ":80" }, secure: { address: ":443", http: { tls: {} } } }
-providers: { docker: {}, http: { endpoint: "http://127.0.0.1:1" } }
-http:
-  middlewares: { login: { ipAllowList: { sourceRange: 10.0.0.1 } } }
-  services: { own: { reply: { status: 200 } } }
-`, `
-defaults: weir
-onError: skip
-entryPoints:
-  web: { address: ":80", http: { redirections: { entryPoint: { to: secure } } } }
-  secure: { address: ":443", http: { middlewares: [ login ] } }
-providers:
-  docker: {}
-  http: { endpoint: "http://127.0.0.1:1" }
-  confinement: { http: { hosts: [ h0.test, h1.test, h2.test, h3.test, h4.test, h5.test ], references: [ login@file ] } }
-certificatesResolvers: { ca: { acme: { storage: /nonexistent, tlsChallenge: {} } } }
-tls: { options: { strict: { minVersion: VersionTLS13 } } }
-http:
-  routers:
-    site: { rule: "Host(` + "`h1.test`" + `)", service: s0@docker, tls: {} }
-    broken: { rule: "Host(` + "`h2.test`" + `)", service: nowhere, middlewares: [ login ] }
-  middlewares: { login: { ipAllowList: { sourceRange: 10.0.0.1 } }, both: { chain: { middlewares: [ login, m0@docker ] } } }
-  services: { own: { reply: { status: 200 } } }
-`}
-
-type fields = map[string]any
-
-// objectMaker makes random objects. One in oddity has a mistake or an unusual feature.
-type objectMaker struct {
-	*rand.Rand
-	oddity int
-}
-
-func (m objectMaker) pick(values ...any) any { return values[m.IntN(len(values))] }
-
-func (m objectMaker) name(prefix string, count int, provider string) string {
-	return fmt.Sprintf("%s%d@%s", prefix, m.IntN(count), provider)
-}
-
-func (m objectMaker) object() *config.Provided {
-	provider := m.pick("docker", "docker", "http").(string)
-	switch kind := m.IntN(20); {
-	case kind < 12:
-		return &config.Provided{Path: "http.routers." + m.name("r", 8, provider), Value: m.router(provider)}
-	case kind < 16:
-		return &config.Provided{Path: "http.services." + m.name("s", 4, provider), Value: m.service(provider)}
-	case kind < 19 || m.IntN(m.oddity) > 0:
-		return &config.Provided{Path: "http.middlewares." + m.name("m", 3, provider), Value: m.middleware(provider)}
-	}
-	return m.pick(
-		&config.Provided{Path: "tls.options.default@" + provider, Value: fields{"clientAuth": fields{"clientAuthType": "RequireAnyClientCert"}}},
-		&config.Provided{Path: "tls.options.default@" + provider, Value: fields{"minVersion": "VersionTLS13"}},
-		&config.Provided{Path: "tcp.routers.t@" + provider, Value: fields{"rule": "HostSNI(`*`)", "service": "unavailable@internal"}},
-	).(*config.Provided)
-}
-
-func (m objectMaker) router(provider string) fields {
-	r := fields{"rule": fmt.Sprintf("Host(`h%d.test`) && PathPrefix(`/%d`)", m.IntN(6), m.IntN(9)), "service": m.name("s", 4, provider)}
-	for range m.IntN(3) {
-		maps.Copy(r, m.pick(
-			fields{"tls": "true"}, fields{"entryPoints": "web"}, fields{"entryPoints": []any{"secure"}}, fields{"priority": "7"},
-			fields{"middlewares": m.name("m", 3, provider)}, fields{"middlewares": "login@file, " + m.name("m", 3, provider)},
-		).(fields))
-	}
-	if m.IntN(m.oddity) == 0 {
-		maps.Copy(r, m.pick(
-			fields{"rule": "Host(`h1.test`)"}, fields{"rule": "Host(`else.test`)"}, fields{"rule": "PathPrefix(`/`)"}, fields{"rule": "Hots(`h1.test`)"},
-			fields{"rule": "Host(`h1.test`) && Host(`h2.test`)"}, fields{"rule": "Host(`h3.test`,`h4.test`)", "ruleSyntax": "v2"},
-			fields{"service": "own@file"}, fields{"service": "noop@internal"}, fields{"service": "s1@docker"}, fields{"service": ""},
-			fields{"middlewares": "missing@docker"}, fields{"middlewares": "both@file"}, fields{"midlewares": "login@file"},
-			fields{"priority": "high", "middlewares": "login@file"}, fields{"entryPoints": "web,secur"}, fields{"entryPoints": "web,other"},
-			fields{"tls": fields{"options": "strict@file"}}, fields{"tls": fields{"certResolver": "ca"}},
-			fields{"parentRefs": m.name("r", 8, provider)}, fields{"respondingTimeouts": fields{"roundTrip": "3s"}},
-		).(fields))
-	}
-	return r
-}
-
-func (m objectMaker) service(provider string) any {
-	if m.IntN(m.oddity) > 0 {
-		return fields{"loadBalancer": fields{"servers": []any{}, "strategy": m.pick("wrr", "p2c", "random")}}
-	}
-	return m.pick(
-		fields{"weighted": fields{"services": []any{fields{"name": m.name("s", 4, provider)}}}},
-		fields{"failover": fields{"service": m.name("s", 4, provider), "fallback": "noop@internal"}},
-		fields{"loadBalancer": fields{"servers": []any{fields{"url": "http://app.test"}}}},
-		fields{"loadBalancer": fields{"strategy": "best"}},
-	)
-}
-
-func (m objectMaker) middleware(provider string) any {
-	if m.IntN(m.oddity) > 0 {
-		return m.pick(fields{"addPrefix": fields{"prefix": fmt.Sprint("/", m.IntN(3))}}, fields{"ipAllowList": fields{"sourceRange": "10.0.0.2"}})
-	}
-	return m.pick(
-		fields{"chain": fields{"middlewares": []any{m.name("m", 3, provider)}}},
-		fields{"errors": fields{"status": "500", "service": m.name("s", 4, provider), "query": "/"}},
-		fields{"basicAuth": fields{"usersFile": "/etc/users"}},
-	)
-}
-
 func sortedObjects(objects map[string]*config.Provided) []*config.Provided {
 	return slices.SortedFunc(maps.Values(objects), func(a, b *config.Provided) int { return strings.Compare(a.Path, b.Path) })
 }
 
 // TestUpdateEqualsCompile makes random changes, and checks that Update either declines or gives what Compile gives.
 func TestUpdateEqualsCompile(t *testing.T) {
-	updates, declined := 0, 0
-	for seed := range random.Seeds(t, 10) {
-		m := objectMaker{rand.New(rand.NewPCG(seed, 0)), 1}
-		cfg, objects := parttest.Parse(t, updateFiles[m.IntN(len(updateFiles))]), make(map[string]*config.Provided)
-		m.oddity = 1 << 30
-		for range 100 {
+	updates, declined, certificates := 0, 0, append(certificateTexts(t, "h1.test", "h2.test", "*.test"), "invalid")
+	for seed := range random.Seeds(t, 20) {
+		m := objectMaker{Rand: rand.New(rand.NewPCG(seed, 0)), oddity: 1 << 30, certificates: certificates}
+		m.providers = m.pick([]any{"docker", "docker", "http"}, []any{"kubernetescrd", "kubernetesingress"}).([]any)
+		cfg := parttest.Parse(t, fmt.Sprint("defaults: ", m.pick("weir", "traefik"), updateFiles[m.IntN(len(updateFiles))]))
+		objects := make(map[string]*config.Provided)
+		for range m.pick(15, 200, 200).(int) {
 			o := m.object()
 			objects[o.Path] = o
 		}
@@ -150,7 +49,7 @@ func TestUpdateEqualsCompile(t *testing.T) {
 			if full, err = Compile(cfg, sortedObjects(objects), compilePlan); err != nil {
 				break
 			}
-			updated := current.Update(sortedObjects(objects), compilePlan)
+			updated := current.update(sortedObjects(objects), compilePlan, true)
 			if updated == nil {
 				current, declined = full, declined+1
 				continue
@@ -169,8 +68,8 @@ func TestUpdateEqualsCompile(t *testing.T) {
 	}
 }
 
-// compareCompilations returns how two successors of a compilation differ. Only the texts of hints may differ, and which
-// router the warning about a self-signed certificate names.
+// compareCompilations returns how two successors of a compilation differ. Only hints may differ, the order of messages,
+// and which router the warning about a self-signed certificate names.
 func compareCompilations(from, full, updated *Compilation) string {
 	type outcome struct {
 		Plan     plan.Plan
@@ -180,7 +79,7 @@ func compareCompilations(from, full, updated *Compilation) string {
 	}
 	outcomeOf := func(c *Compilation) outcome {
 		o := outcome{Plan: *c.Plan, Steps: plan.Diff(from.Plan, c.Plan), Changes: plan.ChangesOf(from.Plan, c.Plan)}
-		o.Plan.Warnings = nil
+		o.Plan.Warnings, o.Plan.Missing = nil, append([]config.Missing{}, c.Plan.Missing...)
 		for _, text := range c.Plan.Warnings {
 			if text, _, _ = strings.Cut(text, " ("); !strings.Contains(text, "self-signed") {
 				o.Plan.Warnings = append(o.Plan.Warnings, text)
@@ -189,6 +88,8 @@ func compareCompilations(from, full, updated *Compilation) string {
 		for _, r := range c.Rejected {
 			o.Rejected = append(o.Rejected, r.Path+": "+r.Message)
 		}
+		slices.Sort(o.Rejected)
+		slices.Sort(o.Plan.Warnings)
 		return o
 	}
 	want, got := outcomeOf(full), outcomeOf(updated)
@@ -196,7 +97,8 @@ func compareCompilations(from, full, updated *Compilation) string {
 		want.Plan, got.Plan = plan.Plan{}, plan.Plan{} // cmp is slow
 	}
 	all := cmp.Exporter(func(reflect.Type) bool { return true })
-	return cmp.Diff(want, got, all, cmpopts.IgnoreUnexported(plan.Plan{}), cmpopts.IgnoreFields(config.Problem{}, "Hint"))
+	return cmp.Diff(want, got, all, cmpopts.IgnoreUnexported(plan.Plan{}), cmpopts.IgnoreTypes((*rsa.PrivateKey)(nil)),
+		cmpopts.IgnoreFields(config.Problem{}, "Hint"))
 }
 
 // exported returns the exported fields of a plan.
@@ -209,7 +111,7 @@ func exported(p plan.Plan) (all []any) {
 	return all
 }
 
-// manyObjects returns n routers with a service each, and a router that is blocked.
+// manyObjects returns n routers with a service each, a router that is blocked, and a router with a child.
 func manyObjects(n int) map[string]*config.Provided {
 	objects := make(map[string]*config.Provided)
 	add := func(path string, value fields) { objects[path] = &config.Provided{Path: path, Value: value} }
@@ -218,6 +120,8 @@ func manyObjects(n int) map[string]*config.Provided {
 		add(fmt.Sprintf("http.services.s%d@docker", i), fields{"loadBalancer": fields{"servers": []any{}}})
 	}
 	add("http.routers.broken@docker", fields{"rule": "Host(`broken.test`)", "service": "own@file", "middlewares": "missing@docker"})
+	add("http.routers.parent@docker", fields{"rule": "Host(`parent.test`)"})
+	add("http.routers.child@docker", fields{"rule": "Path(`/`)", "service": "own@file", "parentRefs": "parent"})
 	return objects
 }
 
@@ -228,25 +132,42 @@ func TestUpdateCompilesOnlyTheChange(t *testing.T) {
 	if err != nil || len(c.Rejected) != 1 {
 		t.Fatalf("error %v, rejected %v", err, c.Rejected)
 	}
+	pool, pem := fields{"loadBalancer": fields{"servers": []any{}}}, certificateTexts(t, "c.test")[0]
+	router := func(host, key string, value any) fields {
+		return fields{"rule": "Host(`" + host + ".test`)", "entryPoints": "secure", "service": "s5@docker", key: value}
+	}
 	for _, change := range []map[string]fields{
-		{"routers.r1": {"rule": "Host(`moved.test`)", "service": "s1@docker"}},
-		{"routers.r2": {"rule": "Host(`h2.test`)", "service": "green@docker"}, "services.s2": nil, "services.green": {"loadBalancer": fields{"servers": []any{}}}},
-		{"routers.new": {"rule": "Host(`new.test`)", "service": "s3@docker", "entryPoints": "secure", "middlewares": "m@docker"}, "middlewares.m": {"compress": "true"}},
-		{"middlewares.m": {"addPrefix": fields{"prefix": "/x"}}},
-		{"routers.r4": nil, "services.s4": nil},
+		{"http.routers.r1": router("moved", "service", "s1@docker")},
+		{"http.routers.r2": router("h2", "service", "green@docker"), "http.services.s2": nil, "http.services.green": pool},
+		{"http.routers.new": router("new", "middlewares", "m@docker"), "http.middlewares.m": {"compress": "true"}},
+		{"http.middlewares.m": {"addPrefix": fields{"prefix": "/x"}}},
+		{"http.routers.r4": nil, "http.services.s4": nil},
+		{"http.routers.plain": router("plain", "entryPoints", "web")},
+		{"http.routers.twin": router("h5", "service", "s5@docker")},
+		{"http.routers.twin": nil},
+		{"http.routers.acme": router("acme", "tls", fields{"certResolver": "ca"})},
+		{"http.routers.c": router("c", "tls", "true"), "tls.certificates.c": {"certFile": pem, "keyFile": pem}},
+		{"http.routers.o": router("o", "tls", fields{"options": "o@docker"}), "tls.options.o": {"minVersion": "VersionTLS13"}},
+		{"http.services.s6": {"loadBalancer": fields{"servers": []any{fields{"url": "http://app.test"}}}}},
+		{"http.services.s6": pool},
+		{"http.middlewares.missing": {"compress": "true"}},
+		{"http.middlewares.m": nil},
+		{"tcp.routers.db": {"rule": "HostSNI(`*`)", "entryPoints": "db", "service": "db@docker"}, "tcp.services.db": pool},
+		{"tcp.routers.sni": {"rule": "HostSNI(`db.test`)", "tls": "true", "service": "db@docker"}},
+		{"udp.routers.dns": {"entryPoints": "dns", "service": "dns@docker"}, "udp.services.dns": pool},
 	} {
 		for name, value := range change {
-			path := "http." + name + "@docker"
+			path := name + "@docker"
 			if objects[path] = (&config.Provided{Path: path, Value: value}); value == nil {
 				delete(objects, path)
 			}
 		}
-		c = c.Update(sortedObjects(objects), func(cfg *config.Config) (*plan.Plan, error) {
+		c = c.update(sortedObjects(objects), func(cfg *config.Config) (*plan.Plan, error) {
 			if h := cfg.HTTP; len(h.Routers)+len(h.Services) > 3 {
 				t.Errorf("%v: %d routers and %d services are compiled", change, len(h.Routers), len(h.Services))
 			}
 			return compilePlan(cfg)
-		})
+		}, true)
 		if c == nil {
 			t.Fatalf("%v is declined", change)
 		}

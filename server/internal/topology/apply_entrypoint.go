@@ -1,8 +1,10 @@
 package topology
 
 import (
+	"cmp"
 	"slices"
 
+	"github.com/weirlb/weir/internal/provider/sorted"
 	"github.com/weirlb/weir/internal/quic"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4"
@@ -28,26 +30,48 @@ func (a *applier) makeTable(name string) (err error) {
 		t.udp, err = a.udpEntrypointRoute(p.Routers)
 		return err
 	}
-	for _, router := range a.to.Entrypoints[name].Routers {
-		p := a.to.Routers[router]
-		r := &l4.Route{
-			Name: router, Rule: p.Rule, Priority: p.Priority, Rank: p.Rank, TLS: p.TLS,
-			Config: a.t.tls.tlsConfigs[p.TLSKey], Service: a.t.services[p.Service], Postgres: p.Postgres,
+	build, routers := l4.NewTable, a.to.Entrypoints[name].Routers
+	if scope, patched := a.to.PatchScope(a.t.plan); patched {
+		active := a.t.entrypoints[name]
+		build, t.routes = active.table.Update, a.replaceRoutes(active.routes, routers, scope.TCP.Routers)
+	} else {
+		for _, router := range routers {
+			t.routes = append(t.routes, a.tcpRoute(router))
 		}
-		for _, m := range p.Middlewares {
-			r.Middlewares = append(r.Middlewares, a.t.middlewares[plan.TCP.Key(m)])
-		}
-		t.routes = append(t.routes, r)
 	}
 	http, https, err := a.makeHTTPEntrypoint(name, t)
 	if err != nil {
 		return err
 	}
 	t.https = https
-	if t.live, err = l4.NewTable(t.routes, http, https); err == nil {
+	if t.live, err = build(t.routes, http, https); err == nil {
 		t.httpSettings.Elsewhere = t.live.Claims()
 	}
 	return err
+}
+
+// replaceRoutes returns the routes of some sorted TCP routers. It reuses the active routes of the unchanged routers.
+func (a *applier) replaceRoutes(active []*l4.Route, routers, changed []string) []*l4.Route {
+	var removed, added []*l4.Route
+	for _, name := range changed {
+		removed = append(removed, &l4.Route{Name: name})
+		if _, found := slices.BinarySearch(routers, name); found {
+			added = append(added, a.tcpRoute(name))
+		}
+	}
+	return sorted.Patch(active, removed, added, func(a, b *l4.Route) int { return cmp.Compare(a.Name, b.Name) })
+}
+
+func (a *applier) tcpRoute(router string) *l4.Route {
+	p := a.to.Routers[router]
+	r := &l4.Route{
+		Name: router, Rule: p.Rule, Priority: p.Priority, Rank: p.Rank, TLS: p.TLS,
+		Config: a.t.tls.tlsConfigs[p.TLSKey], Service: a.t.services[p.Service], Postgres: p.Postgres,
+	}
+	for _, m := range p.Middlewares {
+		r.Middlewares = append(r.Middlewares, a.t.middlewares[plan.TCP.Key(m)])
+	}
+	return r
 }
 
 func (a *applier) bind(name string) (undo func(), err error) {
@@ -92,7 +116,8 @@ func (a *applier) open(name string) (undo func(), err error) {
 		undoHTTP()
 		return nil, err
 	}
-	undoOpen := replace(a.t.entrypoints, name, &Entrypoint{live: live, addrs: bound, routes: t.routes, https: t.https})
+	undoOpen := replace(a.t.entrypoints, name,
+		&Entrypoint{live: live, addrs: bound, table: t.live, routes: t.routes, https: t.https})
 	return func() {
 		undoOpen()
 		live.Close()
@@ -112,7 +137,7 @@ func (a *applier) setEntrypoint(name string) {
 	}
 	a.setHTTPEntrypoint(name, t)
 	e.live.Set(p.Options, t.live)
-	e.routes, e.https = t.routes, t.https
+	e.table, e.routes, e.https = t.live, t.routes, t.https
 }
 
 func (a *applier) closeEntrypoint(name string) {

@@ -2,8 +2,10 @@ package topology
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
+	"github.com/weirlb/weir/internal/provider/sorted"
 	"github.com/weirlb/weir/internal/rule"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/l7/exchange"
@@ -22,11 +24,12 @@ func (a *applier) makeHTTPEntrypoint(name string, t *table) (http l4.Handler, ht
 	t.httpSettings = exchange.EntrypointSettings{FrontOptions: p.Options}
 	t.httpEntrypoint = a.t.http.entrypoints[name]
 	scope, patched := a.to.PatchScope(a.t.plan)
+	old := a.t.plan.Entrypoints[name].HTTP
 	var routes []*route.Route[*exchange.Router]
-	if !patched {
+	if patched = patched && old != nil; !patched {
 		t.httpSettings.Table, err = a.httpTable(p.Routes)
-	} else if routes, err = a.httpRoutes(a.to.RoutesOf(name, scope.Routers)); err == nil {
-		t.httpSettings.Table, err = t.httpEntrypoint.Settings().Table.Replace(scope.Routers, routes)
+	} else if routes, err = a.httpRoutes(a.to.RoutesOf(name, scope.HTTP.Routers)); err == nil {
+		t.httpSettings.Table, err = t.httpEntrypoint.Settings().Table.Replace(scope.HTTP.Routers, routes)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -37,9 +40,11 @@ func (a *applier) makeHTTPEntrypoint(name string, t *table) (http l4.Handler, ht
 	if len(p.Hosts) == 0 {
 		return t.httpEntrypoint, nil, nil
 	}
-	if patched && slices.Equal(p.Hosts, a.t.plan.Entrypoints[name].HTTP.Hosts) {
-		t.httpSettings.Security = t.httpEntrypoint.Settings().Security
-		return t.httpEntrypoint, a.t.entrypoints[name].https, nil
+	if patched && len(old.Hosts) > 0 {
+		if changed, ok := changedNames(old.Hosts, p.Hosts); ok {
+			https, err = a.replaceNames(t, a.t.entrypoints[name].https, changed)
+			return t.httpEntrypoint, https, err
+		}
 	}
 	a.hostsChanged = true
 	if t.httpSettings.Security, err = a.hostTLS(p.Hosts); err != nil {
@@ -50,6 +55,37 @@ func (a *applier) makeHTTPEntrypoint(name string, t *table) (http l4.Handler, ht
 		https, err = preferNames(tlsHostHandler{t.httpEntrypoint}, p.Hosts)
 	}
 	return t.httpEntrypoint, https, err
+}
+
+// changedNames returns the new TLS key of each host name that differs between two lists, or "" for a removed name. ok
+// is false if a wildcard or another pattern differs.
+func changedNames(old, now []plan.HostTLS) (keys map[string]string, ok bool) {
+	removed, added := sorted.Diff(old, now, plan.CompareHosts)
+	keys = make(map[string]string)
+	for i, h := range slices.Concat(removed, added) {
+		if h.Host.Kind != rule.Exact {
+			return nil, false
+		}
+		if keys[h.Host.Name] = ""; i >= len(removed) {
+			keys[h.Host.Name] = h.TLSKey
+		}
+	}
+	return keys, true
+}
+
+// replaceNames derives the TLS settings by server name and the TLS handler of an entrypoint from the active ones.
+func (a *applier) replaceNames(t *table, active l4.HostHandler, keys map[string]string) (_ l4.HostHandler, err error) {
+	names := slices.Collect(maps.Keys(keys))
+	a.hostsChanged = a.hostsChanged || len(names) > 0
+	t.httpSettings.Security, err = t.httpEntrypoint.Settings().Security.Update(names,
+		func(name string, _ *exchange.HostTLS) (*exchange.HostTLS, bool) {
+			return &exchange.HostTLS{Name: keys[name], Config: a.t.tls.tlsConfigs[keys[name]]}, keys[name] != ""
+		})
+	if h, ok := active.(preferredHostHandler); ok && err == nil {
+		h.names, err = h.names.Update(names, func(name string, v struct{}) (struct{}, bool) { return v, keys[name] != "" })
+		return h, err
+	}
+	return active, err
 }
 
 // hostTLS builds the table of TLS settings by server name.

@@ -33,14 +33,7 @@ type TLS struct {
 // storeCertificates replaces all certificates. A self-signed certificate comes first if it is the configured default,
 // or if a router terminates TLS and no certificate is configured.
 func (a *applier) storeCertificates() (undo func(), err error) {
-	var certs []*tls.Certificate
-	for _, p := range a.to.Certificates {
-		cert, err := p.Load()
-		if err != nil {
-			return nil, err
-		}
-		certs = append(certs, cert)
-	}
+	certs := a.to.LoadedCertificates()
 	if (len(certs) == 0 || a.to.SelfSigned) && a.to.TerminatesTLS() {
 		if a.t.tls.selfSigned == nil {
 			if a.t.tls.selfSigned, err = newSelfSigned(a.now); err != nil {

@@ -13,9 +13,10 @@ type Entrypoint struct {
 	live   *l4.Entrypoint
 	udp    *l4.UDPEntrypoint
 	addrs  []netip.AddrPort // bound addresses
-	routes []*l4.Route      // TCP routes of the active routing table
-	https  l4.HostHandler   // the TLS side of HTTP in the active routing table; may be nil
-	route  *l4.UDPRoute     // UDP route; nil if there is no router
+	table  *l4.Table
+	routes []*l4.Route    // TCP routes of the active routing table
+	https  l4.HostHandler // the TLS side of HTTP in the active routing table; may be nil
+	route  *l4.UDPRoute   // UDP route; nil if there is no router
 	closed bool
 }
 

@@ -91,6 +91,7 @@ type viewPublisher struct {
 	http        HTTPView
 	services    map[plan.ServiceKey]*l4.Service
 	udpServices map[plan.ServiceKey]*l4.UDPService
+	expiries    []admin.CertificateExpiry
 }
 
 // View returns the current view. Its Engine is nil until the first configuration is active. It is safe on any
@@ -111,16 +112,16 @@ func (t *Topology) Publish() {
 		HTTP:        t.views.http,
 		HTTP3:       t.http3.view(),
 
-		ACMEExpiries: t.tls.acmeExpiries,
+		Expiries: t.views.expiries, ACMEExpiries: t.tls.acmeExpiries,
 	}
 	last := t.View()
 	switch scope, patched := t.plan.PatchScope(last.Plan); {
 	case last.Plan == t.plan:
-		v.RouterEntrypoints, v.Expiries = last.RouterEntrypoints, last.Expiries
+		v.RouterEntrypoints = last.RouterEntrypoints
 	case patched:
-		v.RouterEntrypoints, v.Expiries = last.RouterEntrypoints.Replace(t.plan, scope.Routers), last.Expiries
+		v.RouterEntrypoints = last.RouterEntrypoints.Replace(t.plan, scope)
 	default:
-		v.RouterEntrypoints, v.Expiries = plan.NewRouterEntrypoints(t.plan), plan.CertificateExpiries(t.plan)
+		v.RouterEntrypoints = plan.NewRouterEntrypoints(t.plan)
 	}
 	for name, e := range t.entrypoints {
 		v.Entrypoints[name] = new(*e)
@@ -266,13 +267,16 @@ type HTTPView struct {
 	Compressions map[string]*exchange.Compression // by middleware
 }
 
-// copyForViews copies the maps that some steps have changed, so that views can share them until the next change.
+// copyForViews copies what some steps have changed, so that views can share it until the next change.
 func (t *Topology) copyForViews(steps []plan.Step) {
 	ran := func(kinds ...plan.StepKind) bool {
 		return slices.ContainsFunc(steps, func(s plan.Step) bool { return slices.Contains(kinds, s.Kind) })
 	}
 	v := &t.views
 	v.http.Entrypoints = maps.Clone(t.http.entrypoints)
+	if ran(plan.StoreCertificates, plan.SetAdminAccess) {
+		v.expiries = plan.CertificateExpiries(t.plan)
+	}
 	if ran(plan.MakeService, plan.DropService) {
 		v.services, v.udpServices = maps.Clone(t.services), maps.Clone(t.udpServices)
 	}

@@ -1,0 +1,163 @@
+package server
+
+import (
+	"crypto/tls"
+	"encoding/base64"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
+)
+
+// Templates of Kubernetes objects. # stands for the number of a service, and VERSION for the number of its changes.
+const (
+	routeHost = "h#-vVERSION.example.com"
+	routeMeta = `{"metadata":{"namespace":"shop","name":"s#","resourceVersion":"1VERSION",
+		"labels":{"kubernetes.io/service-name":"s#"}},`
+	ingressRules = `"rules":[{"host":"` + routeHost + `","http":{"paths":[{"path":"/","pathType":"Prefix",
+		"backend":{"service":{"name":"s#","port":{"number":80}}}}]}}]}}`
+	plainIngress  = routeMeta + `"spec":{"ingressClassName":"weir",` + ingressRules
+	secureIngress = routeMeta + `"spec":{"ingressClassName":"weir",
+		"tls":[{"hosts":["` + routeHost + `"],"secretName":"all"}],` + ingressRules
+)
+
+func ingressRoute(matcher, settings string) string {
+	return routeMeta + `"spec":{` + settings + `"routes":[{"match":"` + matcher + "(`" + routeHost + "`)" + `",
+		"services":[{"name":"s#","port":80}]}]}}`
+}
+
+func fillTemplate(template string, service, version int) string {
+	return strings.ReplaceAll(strings.ReplaceAll(template, "#", strconv.Itoa(service)), "VERSION", strconv.Itoa(version))
+}
+
+// serveRoutes simulates a Kubernetes API with n objects for each template that has a #. The watch of one resource gets
+// the objects from changes.
+func serveRoutes(b *testing.B, n int, templates map[string]string, watched string, changes chan string) (url string) {
+	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		resource := path.Base(r.URL.Path)
+		switch template := templates[resource]; {
+		case strings.Contains(r.URL.Path, "/leases"):
+			io.WriteString(w, `{"metadata":{"resourceVersion":"1"},
+				"spec":{"holderIdentity":"other","leaseDurationSeconds":3600}}`)
+			return
+		case !r.URL.Query().Has("watch"):
+			io.WriteString(w, `{"metadata":{"resourceVersion":"1"},"items":[`+fillTemplate(template, 0, 0))
+			for i := 1; i < n && strings.Contains(template, "#"); i++ {
+				io.WriteString(w, ","+fillTemplate(template, i, 0))
+			}
+			io.WriteString(w, "]}")
+			return
+		}
+		for events := map[string]chan string{watched: changes}[resource]; ; {
+			w.(http.Flusher).Flush()
+			select {
+			case object := <-events:
+				fmt.Fprintf(w, `{"type":"MODIFIED","object":%s}`+"\n", object)
+			case <-r.Context().Done():
+				return
+			}
+		}
+	}))
+	b.Cleanup(s.Close)
+	return s.URL
+}
+
+// routeTargets returns the templates of the objects that routes refer to.
+func routeTargets(b *testing.B) map[string]string {
+	app := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	b.Cleanup(app.Close)
+	pem, err := os.ReadFile(weirtest.CA(b).Server("*.example.com").BothFile)
+	if err != nil {
+		b.Fatal(err)
+	}
+	return map[string]string{
+		"ingressclasses": `{"metadata":{"name":"weir"},"spec":{"controller":"github.com/weirlb/weir"}}`,
+		"services":       routeMeta + `"spec":{"ports":[{"port":80}]}}`,
+		"endpointslices": routeMeta + fmt.Sprintf(`"addressType":"IPv4","ports":[{"port":%d}],
+			"endpoints":[{"addresses":["127.0.0.1"]}]}`, app.Listener.Addr().(*net.TCPAddr).Port),
+		"secrets": fmt.Sprintf(`{"metadata":{"namespace":"shop","name":"all"},"type":"kubernetes.io/tls",
+			"data":{"tls.crt":%[1]q,"tls.key":%[1]q}}`, base64.StdEncoding.EncodeToString(pem)),
+	}
+}
+
+// BenchmarkRouteEvent measures the time from the event for a route with a changed host until a client has a response
+// from that host. The cluster always has an Ingress and an IngressRoute, whose priorities weir has to reconcile.
+func BenchmarkRouteEvent(b *testing.B) {
+	const wildcard = `"tls":{"certResolver":"ca","domains":[{"main":"*.example.com"}]},`
+	for _, tt := range []struct{ name, resource, template, scheme, settings string }{
+		{"Ingress", "ingresses", plainIngress, "http", ""},
+		{"cluster", "ingresses", plainIngress, "http", "cluster: { name: test, node: a, bind: 'BIND', stateFile: DIR/state }"},
+		{"Secret", "ingresses", secureIngress, "https", ""},
+		{"IngressRoute", "ingressroutes", ingressRoute("Host", ""), "http", ""},
+		{"certResolver", "ingressroutes", ingressRoute("Host", wildcard), "https", `certificatesResolvers: { ca: { acme: {
+  caServer: "https://127.0.0.1:1", storage: DIR, dnsChallenge: { provider: rfc2136, resolvers: ["127.0.0.1:1"] } } } }`},
+		{"TCP", "ingressroutetcps", ingressRoute("HostSNI", `"tls":{},`), "https", ""},
+	} {
+		for _, n := range []int{1000, 50_000} {
+			b.Run(fmt.Sprint(n, "/", tt.name), func(b *testing.B) {
+				b.Setenv("KUBERNETES_SERVICE_HOST", "")
+				templates, changes, addr := routeTargets(b), make(chan string), weirtest.FreeAddr(b)
+				templates["ingresses"] = fillTemplate(plainIngress, 1, 1)
+				templates["ingressroutes"] = fillTemplate(ingressRoute("Host", ""), 2, 1)
+				templates[tt.resource] = tt.template
+				r := start(b, fmt.Sprintf("entryPoints: { web: { address: %q } }\nproviders:\n"+
+					"  kubernetesIngress: { endpoint: %[2]q, ingressClass: weir }\n  kubernetesCRD: { endpoint: %[2]q }\n",
+					addr, serveRoutes(b, n, templates, tt.resource, changes))+
+					strings.NewReplacer("BIND", weirtest.FreeAddr(b), "DIR", b.TempDir()).Replace(tt.settings))
+				weirtest.Eventually(b, 5*time.Minute, func() bool { return len(r.topology.View().Pools) >= n }, "all routes exist")
+				measureChanges(b, func(version int) {
+					before := r.topology.View().Config.Generation
+					changes <- fillTemplate(tt.template, 0, version)
+					for r.topology.View().Config.Generation == before {
+						time.Sleep(time.Millisecond)
+					}
+					mustServe(b, tt.scheme+"://"+addr, fillTemplate(routeHost, 0, version))
+				})
+			})
+		}
+	}
+}
+
+// measureChanges reports the duration and the CPU time of changes that follow each other after a short pause.
+func measureChanges(b *testing.B, change func(version int)) {
+	time.Sleep(5 * time.Second) // for the garbage collection after the start
+	change(1)
+	var times []float64
+	began := cpuTime()
+	b.ReportAllocs()
+	for b.Loop() {
+		time.Sleep(250 * time.Millisecond)
+		at := time.Now()
+		change(len(times) + 2)
+		times = append(times, time.Since(at).Seconds()*1000)
+	}
+	slices.Sort(times)
+	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(times[len(times)/2], "median-ms")
+	b.ReportMetric(times[len(times)*9/10], "p90-ms")
+	b.ReportMetric(times[len(times)-1], "max-ms")
+	b.ReportMetric((cpuTime()-began)*1000/float64(len(times)), "cpu-ms/op")
+}
+
+func mustServe(b *testing.B, url, host string) {
+	req := httptest.NewRequest(http.MethodGet, url, nil)
+	req.Host = host
+	client := &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{ServerName: host, InsecureSkipVerify: true}}
+	resp, err := client.RoundTrip(req)
+	if err != nil {
+		b.Fatal(err)
+	}
+	if resp.Body.Close(); resp.StatusCode != http.StatusOK {
+		b.Fatalf("%s responds with %s", host, resp.Status)
+	}
+}
