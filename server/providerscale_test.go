@@ -1,14 +1,17 @@
 package server
 
 import (
+	"crypto/ed25519"
+	"crypto/rand"
 	"crypto/tls"
+	"crypto/x509"
 	"encoding/base64"
+	"encoding/pem"
 	"fmt"
 	"io"
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path"
 	"slices"
 	"strconv"
@@ -76,40 +79,65 @@ func serveRoutes(b *testing.B, n int, templates map[string]string, watched strin
 func routeTargets(b *testing.B) map[string]string {
 	app := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	b.Cleanup(app.Close)
-	pem, err := os.ReadFile(weirtest.CA(b).Server("*.example.com").BothFile)
-	if err != nil {
-		b.Fatal(err)
-	}
 	return map[string]string{
 		"ingressclasses": `{"metadata":{"name":"weir"},"spec":{"controller":"github.com/weirlb/weir"}}`,
 		"services":       routeMeta + `"spec":{"ports":[{"port":80}]}}`,
 		"endpointslices": routeMeta + fmt.Sprintf(`"addressType":"IPv4","ports":[{"port":%d}],
 			"endpoints":[{"addresses":["127.0.0.1"]}]}`, app.Listener.Addr().(*net.TCPAddr).Port),
-		"secrets": fmt.Sprintf(`{"metadata":{"namespace":"shop","name":"all"},"type":"kubernetes.io/tls",
-			"data":{"tls.crt":%[1]q,"tls.key":%[1]q}}`, base64.StdEncoding.EncodeToString(pem)),
+		"secrets": secretFor(b, "all", "*.example.com"),
 	}
+}
+
+// secretFor returns a Secret with a self-signed certificate.
+func secretFor(b *testing.B, name, host string) string {
+	public, key, _ := ed25519.GenerateKey(nil)
+	template := &x509.Certificate{DNSNames: []string{host}, NotAfter: time.Now().AddDate(1, 0, 0)}
+	cert, err := x509.CreateCertificate(rand.Reader, template, template, public, key)
+	if err != nil {
+		b.Fatal(err)
+	}
+	private, _ := x509.MarshalPKCS8PrivateKey(key)
+	encode := func(kind string, der []byte) string {
+		return base64.StdEncoding.EncodeToString(pem.EncodeToMemory(&pem.Block{Type: kind, Bytes: der}))
+	}
+	return fmt.Sprintf(`{"metadata":{"namespace":"shop","name":%q},"type":"kubernetes.io/tls",
+		"data":{"tls.crt":%q,"tls.key":%q}}`, name, encode("CERTIFICATE", cert), encode("PRIVATE KEY", private))
+}
+
+// secretsForAll returns a Secret for each of n services. Only the first service changes its host.
+func secretsForAll(b *testing.B, n int) string {
+	all := []string{secretFor(b, "s0", "*.example.com")}
+	for i := 1; i < n; i++ {
+		all = append(all, secretFor(b, fmt.Sprint("s", i), fillTemplate(routeHost, i, 0)))
+	}
+	return strings.Join(all, ",")
 }
 
 // BenchmarkRouteEvent measures the time from the event for a route with a changed host until a client has a response
 // from that host. The cluster always has an Ingress and an IngressRoute, whose priorities weir has to reconcile.
 func BenchmarkRouteEvent(b *testing.B) {
 	const wildcard = `"tls":{"certResolver":"ca","domains":[{"main":"*.example.com"}]},`
+	const resolver = `certificatesResolvers: { ca: { acme: { caServer: "https://127.0.0.1:1", storage: DIR,
+  dnsChallenge: { provider: rfc2136, resolvers: ["127.0.0.1:1"] } } } }`
 	for _, tt := range []struct{ name, resource, template, scheme, settings string }{
 		{"Ingress", "ingresses", plainIngress, "http", ""},
 		{"cluster", "ingresses", plainIngress, "http", "cluster: { name: test, node: a, bind: 'BIND', stateFile: DIR/state }"},
 		{"Secret", "ingresses", secureIngress, "https", ""},
 		{"IngressRoute", "ingressroutes", ingressRoute("Host", ""), "http", ""},
-		{"certResolver", "ingressroutes", ingressRoute("Host", wildcard), "https", `certificatesResolvers: { ca: { acme: {
-  caServer: "https://127.0.0.1:1", storage: DIR, dnsChallenge: { provider: rfc2136, resolvers: ["127.0.0.1:1"] } } } }`},
+		{"certResolver", "ingressroutes", ingressRoute("Host", wildcard), "https", resolver},
+		{"orderEach", "ingressroutes", ingressRoute("Host", `"tls":{"certResolver":"ca"},`), "https", resolver},
+		{"SecretEach", "ingresses", strings.Replace(secureIngress, `"all"`, `"s#"`, 1), "https", ""},
 		{"TCP", "ingressroutetcps", ingressRoute("HostSNI", `"tls":{},`), "https", ""},
 	} {
-		for _, n := range []int{1000, 50_000} {
+		for _, n := range []int{5000, 50_000} {
 			b.Run(fmt.Sprint(n, "/", tt.name), func(b *testing.B) {
 				b.Setenv("KUBERNETES_SERVICE_HOST", "")
 				templates, changes, addr := routeTargets(b), make(chan string), weirtest.FreeAddr(b)
 				templates["ingresses"] = fillTemplate(plainIngress, 1, 1)
 				templates["ingressroutes"] = fillTemplate(ingressRoute("Host", ""), 2, 1)
-				templates[tt.resource] = tt.template
+				if templates[tt.resource] = tt.template; tt.name == "SecretEach" {
+					templates["secrets"] = secretsForAll(b, n)
+				}
 				r := start(b, fmt.Sprintf("entryPoints: { web: { address: %q } }\nproviders:\n"+
 					"  kubernetesIngress: { endpoint: %[2]q, ingressClass: weir }\n  kubernetesCRD: { endpoint: %[2]q }\n",
 					addr, serveRoutes(b, n, templates, tt.resource, changes))+

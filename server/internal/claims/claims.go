@@ -75,7 +75,8 @@ const noClaim = ^rank(0)
 type name struct {
 	text     string
 	wildcard *name            // covers the name in a certificate; for a wildcard, the name itself
-	offers   map[string][]int // the certificates for the name, by namespace
+	offers   []int            // the certificates for the name in the namespace of offered
+	others   map[string][]int // the certificates for the name in the other namespaces
 	owner    rank             // the oldest claim on the name
 	offered  rank             // the oldest claim with a certificate for the name
 	shared   rank             // the oldest shared claim with a certificate for the name
@@ -100,11 +101,12 @@ type assigner struct {
 
 func newAssigner(certificates []Certificate, claims []Claim) *assigner {
 	x := &assigner{
-		certificates: certificates, byPath: make(map[string]int), listed: make([][]*name, len(certificates)),
+		certificates: certificates, byPath: make(map[string]int, len(certificates)),
+		listed:  make([][]*name, len(certificates)),
 		claimed: make([]*name, 0, len(claims)), names: make([]*name, 0, len(claims)+len(certificates)),
 		hosts: make(map[string]*name, len(claims)), wildcards: make(map[string]*name),
 	}
-	claimed := make(map[string]bool)
+	claimed := make(map[string]bool, len(certificates))
 	for _, c := range claims {
 		for _, path := range c.Certificates {
 			claimed[path] = true
@@ -155,7 +157,7 @@ func (x *assigner) name(text string) *name {
 	return n
 }
 
-// add records a claim.
+// add records a claim, after all older claims.
 func (x *assigner) add(r rank) {
 	c, patterns := x.claims[r], make(map[string]bool)
 	for _, host := range c.Hosts {
@@ -179,25 +181,36 @@ func (x *assigner) add(r rank) {
 			if n.offered = min(n.offered, r); c.Shared {
 				n.shared = min(n.shared, r)
 			}
-			if n.offers == nil {
-				n.offers = make(map[string][]int)
-			}
-			if own := n.offers[c.Namespace]; !slices.Contains(own, i) {
-				n.offers[c.Namespace] = append(own, i)
+			switch own := x.exactOffers(r, n); {
+			case slices.Contains(own, i):
+			case x.claims[n.offered].Namespace == c.Namespace:
+				n.offers = append(own, i)
+			case n.others == nil:
+				n.others = map[string][]int{c.Namespace: {i}}
+			default:
+				n.others[c.Namespace] = append(own, i)
 			}
 		}
 	}
 }
 
+// exactOffers returns the certificates in the namespace of a claim that list a name.
+func (x *assigner) exactOffers(r rank, n *name) []int {
+	switch {
+	case r == noClaim || n.offered == noClaim:
+		return nil
+	case r == n.offered || x.claims[r].Namespace == x.claims[n.offered].Namespace:
+		return n.offers
+	}
+	return n.others[x.claims[r].Namespace]
+}
+
 // offersOf returns the certificates that the namespace of a claim has for a name.
 func (x *assigner) offersOf(r rank, n *name) []int {
-	if r == noClaim {
-		return nil
-	}
-	if exact := n.offers[x.claims[r].Namespace]; len(exact) > 0 {
+	if exact := x.exactOffers(r, n); len(exact) > 0 {
 		return exact
 	}
-	return n.wildcard.offers[x.claims[r].Namespace]
+	return x.exactOffers(r, n.wildcard)
 }
 
 // choose returns the certificates from Kubernetes that serve a name: the certificates of the name's owner. If the owner

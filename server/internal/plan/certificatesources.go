@@ -123,6 +123,7 @@ func (p *Plan) serveClaimed(cfg *config.Config) {
 			p.serve(limited, c.parsed)
 		}
 	}
+	p.Certificates = slices.Grow(p.Certificates, len(s.configured))
 	serve(first)
 	for i := range s.configured {
 		if i != first {

@@ -3,6 +3,7 @@ package topology
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"slices"
 	"strings"
@@ -173,6 +174,10 @@ func drawUDP(pick func(string, ...string) string, some func(string) bool) string
 
 // visible describes a topology as its clients see it, and checks that its parts refer to each other.
 func visible(t *rapid.T, topo *Topology) string {
+	topo.Publish()
+	if stale := staleParts(topo); stale != nil {
+		t.Fatalf("the view has stale %v", stale)
+	}
 	var b strings.Builder
 	for _, name := range control.SortedKeys(topo.entrypoints) {
 		e := topo.entrypoints[name]
@@ -410,3 +415,23 @@ func mustApply(t *rapid.T, topo *Topology, p *plan.Plan, now time.Time) {
 type noHeaders struct{}
 
 func (noHeaders) Any(string, func([]byte) bool) bool { return false }
+
+// staleParts returns the parts of the current view that differ from a view that is built from all pools.
+func staleParts(topo *Topology) (stale []string) {
+	v, all := topo.View(), plan.SortedKeys(topo.pools)
+	samePool := func(a, b *PoolView) bool { return *a == *b }
+	for part, same := range map[string]bool{
+		"backends":      slices.Equal(v.Backends, topo.backendViews(nil, all)),
+		"sources":       slices.Equal(v.Sources, topo.sourceViews(nil, all)),
+		"pools":         maps.EqualFunc(v.Pools, topo.poolViews(nil, all), samePool),
+		"services":      maps.Equal(v.Services, topo.services) && maps.Equal(v.UDPServices, topo.udpServices),
+		"HTTP services": maps.Equal(v.HTTP.Services, topo.http.services),
+		"HTTP routers":  maps.Equal(v.HTTP.Routers, topo.http.routers),
+		"expiries":      slices.Equal(v.Expiries, plan.CertificateExpiries(topo.plan)),
+	} {
+		if !same {
+			stale = append(stale, part)
+		}
+	}
+	return stale
+}
