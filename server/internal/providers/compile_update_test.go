@@ -173,3 +173,31 @@ func TestUpdateCompilesOnlyTheChange(t *testing.T) {
 		}
 	}
 }
+
+// TestUpdateOfInteractingRouters has changes to router a that affect router b, which random objects rarely produce.
+func TestUpdateOfInteractingRouters(t *testing.T) {
+	router := func(name string, settings fields) *config.Provided {
+		value := fields{"rule": "Host(`a.test`) && PathPrefix(`/" + name + "`)", "service": "own@file"}
+		maps.Copy(value, settings)
+		return &config.Provided{Path: "http.routers." + name + "@docker", Value: value}
+	}
+	child := router("b", fields{"parentRefs": "a"})
+	child.Else = router("b", nil)
+	strict := router("b", fields{"entryPoints": "secure", "tls": fields{"options": "strict@file"}})
+	cfg := parttest.Parse(t, updateFiles[0]+"tls: { options: { strict: { minVersion: VersionTLS13 } } }")
+	for name, after := range map[string][]*config.Provided{
+		"a becomes a parent":                {router("a", fields{"service": ""}), child},
+		"a stops competing for TLS options": {router("a", fields{"middlewares": "missing@docker"}), strict},
+	} {
+		before, err := Compile(cfg, []*config.Provided{router("a", nil), after[1]}, compilePlan)
+		full, fullErr := Compile(cfg, after, compilePlan)
+		if err != nil || fullErr != nil {
+			t.Fatal(err, fullErr)
+		}
+		if updated := before.update(after, compilePlan, true); updated != nil {
+			if diff := compareCompilations(before, full, updated); diff != "" {
+				t.Errorf("%s: (-Compile +Update):\n%s", name, diff)
+			}
+		}
+	}
+}
