@@ -115,6 +115,7 @@ func secretsForAll(b *testing.B, n int) string {
 
 // BenchmarkRouteEvent measures the time from the event for a route with a changed host until a client has a response
 // from that host. The cluster always has an Ingress and an IngressRoute, whose priorities weir has to reconcile.
+// The memory is of the whole process, so run one case at a time.
 func BenchmarkRouteEvent(b *testing.B) {
 	const wildcard = `"tls":{"certResolver":"ca","domains":[{"main":"*.example.com"}]},`
 	const resolver = `certificatesResolvers: { ca: { acme: { caServer: "https://127.0.0.1:1", storage: DIR,
@@ -159,6 +160,7 @@ func BenchmarkRouteEvent(b *testing.B) {
 // measureChanges reports the duration and the CPU time of changes that follow each other after a short pause.
 func measureChanges(b *testing.B, change func(version int)) {
 	time.Sleep(5 * time.Second) // for the garbage collection after the start
+	rest := residentMB(b, "VmRSS")
 	change(1)
 	var times []float64
 	began := cpuTime()
@@ -171,6 +173,7 @@ func measureChanges(b *testing.B, change func(version int)) {
 	}
 	slices.Sort(times)
 	b.ReportMetric(0, "ns/op")
+	b.ReportMetric(rest, "rest-MB")
 	b.ReportMetric(times[len(times)/2], "median-ms")
 	b.ReportMetric(times[len(times)*9/10], "p90-ms")
 	b.ReportMetric(times[len(times)-1], "max-ms")

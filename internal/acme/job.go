@@ -36,13 +36,17 @@ func (s *scheduler) jobs(now time.Time) (all []job) {
 	renewals := maps.Clone(s.renewals)
 	s.mu.Unlock()
 	records := s.all()
-	covered := make(map[string]coverage) // by CA
-	settings := make(map[string]string)
+	covered := make(map[string]coverage)                                          // by CA
+	settings, accountRetry := make(map[string]string), make(map[string]time.Time) // by resolver
 	for name, r := range resolvers {
 		settings[name] = r.settingsHash()
+		if a := s.account(accountID(r)); a != nil {
+			accountRetry[name] = a.RetryAt
+		}
 	}
 	specs = slices.Concat(specs, fallbackSpecs(resolvers, specs, records, now))
-	configured := make(map[string]bool) // by record ID
+	all = slices.Grow(all, len(specs))
+	configured := make(map[string]bool, len(specs)) // by record ID
 	for i, spec := range slices.Concat(specs, onDemandSpecs(resolvers, records)) {
 		r := resolvers[spec.Resolver]
 		j := job{Spec: spec, id: recordID(r.CA, spec.Names), resolver: r, onDemand: i >= len(specs)}
@@ -72,9 +76,7 @@ func (s *scheduler) jobs(now time.Time) (all []job) {
 		} else if record != nil {
 			j.orderAt = latest(j.orderAt, record.retryAt(settings[spec.Resolver]))
 		}
-		if a := s.account(accountID(r)); a != nil {
-			j.orderAt = latest(j.orderAt, a.RetryAt)
-		}
+		j.orderAt = latest(j.orderAt, accountRetry[spec.Resolver])
 		if at := postponed[j.id]; at.After(now) {
 			j.orderAt = latest(j.orderAt, at)
 			if !j.checkAt.IsZero() {
@@ -107,6 +109,9 @@ const fallbackAfterFailures = 3
 // fallbackSpecs returns a spec with the remaining names for each spec that keeps failing because of some of its names.
 // A spec that has a certificate needs no fallback until the certificate is about to expire.
 func fallbackSpecs(resolvers map[string]*Resolver, specs []Spec, records map[string]*Record, now time.Time) []Spec {
+	if !slices.ContainsFunc(slices.Collect(maps.Values(records)), func(r *Record) bool { return len(r.FailedNames) > 0 }) {
+		return nil // without a hash for each of thousands of specs
+	}
 	var fallbacks []Spec
 	for _, spec := range specs {
 		r := records[recordID(resolvers[spec.Resolver].CA, spec.Names)]

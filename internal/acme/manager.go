@@ -218,7 +218,9 @@ type State struct {
 // States returns the state of every managed certificate, sorted by the time of its next order.
 func (m *Manager) States() (all []State) {
 	for _, s := range m.allSchedulers() {
-		for _, j := range s.jobs(time.Now()) {
+		jobs := s.jobs(time.Now())
+		all = slices.Grow(all, len(jobs))
+		for _, j := range jobs {
 			state := State{Spec: j.Spec, File: filepath.Join(s.dir, j.id+recordSuffix), NextOrder: j.orderAt}
 			if r := s.record(j.id); r != nil {
 				state.Leaf, state.Error, state.FailedAt = r.leaf(), r.Error, r.FailedAt

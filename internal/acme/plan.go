@@ -101,11 +101,13 @@ func Consolidate(specs []Spec, isConfigured func(name string) bool) (result []Sp
 	wildcards := make(map[string]bool)
 	for _, w := range specs {
 		for _, name := range w.Names {
-			wildcards[name] = wildcards[name] || strings.HasPrefix(name, "*.")
+			if strings.HasPrefix(name, "*.") {
+				wildcards[name] = true
+			}
 		}
 	}
-	covered := func(name string) bool { return wildcards[wildcardOf(name)] || isConfigured(name) }
-	var uncovered []Spec
+	covered := func(name string) bool { return len(wildcards) > 0 && wildcards[wildcardOf(name)] || isConfigured(name) }
+	uncovered := make([]Spec, 0, len(specs))
 	for _, w := range specs {
 		if w.Names = slices.DeleteFunc(slices.Clone(w.Names), covered); len(w.Names) > 0 {
 			uncovered = append(uncovered, w)
@@ -115,7 +117,7 @@ func Consolidate(specs []Spec, isConfigured func(name string) bool) (result []Sp
 		return cmp.Or(cmp.Compare(len(b.Names), len(a.Names)), cmp.Compare(a.Resolver, b.Resolver),
 			slices.Compare(a.Names, b.Names))
 	})
-	indexes := make(map[string][]int) // positions in result, by resolver and name
+	indexes := make(map[string][]int, len(uncovered)) // positions in result, by resolver and name
 	for _, w := range uncovered {
 		key := w.Resolver + " " + w.Names[0]
 		if slices.ContainsFunc(indexes[key], func(i int) bool { return isSuperset(result[i].Names, w.Names) }) {
