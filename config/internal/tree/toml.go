@@ -16,6 +16,7 @@ type tomlReader struct {
 	syntax   unstable.Parser
 	tables   map[*Node]tableKind // how each table was created; inline tables and other values have no entry
 	doubtful bool                // the document may break a rule that the syntax parser does not check
+	valid    int                 // number of expressions before the first doubt or problem
 }
 
 // tableKind decides how a table may be extended.
@@ -48,11 +49,13 @@ func (p *parser) toml() *Node {
 	}
 	// The syntax parser accepts tables that are defined twice, and invalid numbers. Unmarshal finds and describes these
 	// errors, but it has no limit on depth, and takes quadratic time for a table with many keys.
-	var whole map[string]any
-	if err := toml.Unmarshal(p.data, &whole); err != nil {
-		p.problems = nil
-		p.tomlError(err)
-		return nil
+	// So it first gets only the part that probably has the error.
+	for _, data := range [][]byte{tomlExcerpt(p.data, r.valid), p.data} {
+		if err := toml.Unmarshal(data, new(map[string]any)); err != nil {
+			p.problems = nil
+			p.tomlError(err)
+			return nil
+		}
 	}
 	return root
 }
@@ -70,6 +73,9 @@ func (r *tomlReader) document() *Node {
 			}
 		case unstable.KeyValue:
 			r.keyValue(table, expr, 0)
+		}
+		if !r.doubtful && len(r.problems) == 0 {
+			r.valid++
 		}
 	}
 	if err := r.syntax.Error(); err != nil {

@@ -1,6 +1,7 @@
 package tree
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -15,7 +16,7 @@ func TestTOMLAgreesWithLibrary(t *testing.T) {
 	values := []string{
 		"1", "0", "true", `"x"`, "[]", "[1]", "{}", "{a = 1}", "[{a = 1}]", "{a.a = 1, a.b = 2}", "1.5", "1_000", "0x1f",
 		"2026-01-02", "2026-01-02 03:04:05", "{a = 1, a = 2}", "{a = {}, a.b = 1}", "[{a = 1, a = 2}]", "01", "1__0", "1.",
-		"9999999999999999999", "2026-13-02",
+		"9999999999999999999", "2026-13-02", "=", "[\n1,\n]",
 	}
 	rng := random.New(t)
 	for range 20_000 {
@@ -28,9 +29,12 @@ func TestTOMLAgreesWithLibrary(t *testing.T) {
 		document := []byte(strings.Join(lines, "\n"))
 		p := newParser("x.toml", document, keepKeys)
 		p.toml()
-		var whole map[string]any
-		if err := toml.Unmarshal(document, &whole); (err == nil) != (len(p.problems) == 0) {
-			t.Fatalf("the library reports %v and the reader %v for:\n%s", err, p.problems, document)
+		want := newParser("x.toml", document, keepKeys)
+		if err := toml.Unmarshal(document, new(map[string]any)); err != nil {
+			want.tomlError(err)
+		}
+		if !slices.Equal(p.problems, want.problems) {
+			t.Fatalf("the library reports %v and the reader %v for:\n%s", want.problems, p.problems, document)
 		}
 	}
 }
@@ -41,5 +45,17 @@ func TestTOMLNeedsNoSecondPass(t *testing.T) {
 	r := &tomlReader{parser: newParser("x.toml", document, keepKeys), tables: make(map[*Node]tableKind)}
 	if r.document(); r.doubtful || len(r.problems) > 0 {
 		t.Errorf("doubtful is %t, and the problems are %v", r.doubtful, r.problems)
+	}
+}
+
+func TestTOMLErrorIsInSmallExcerpt(t *testing.T) {
+	for _, wrong := range []string{"a = = 1", "a = 01", "a = 1\na = 2", "[http]\n[http]", "[[http.services]]"} {
+		document := append(manyServices("x.toml", 500), wrong+"\n[last]\n"...)
+		r := &tomlReader{parser: newParser("x.toml", document, keepKeys), tables: make(map[*Node]tableKind)}
+		r.document()
+		excerpt := tomlExcerpt(document, r.valid)
+		if err := toml.Unmarshal(excerpt, new(map[string]any)); err == nil || len(excerpt) > len(document)/4 {
+			t.Errorf("%q: %d of %d bytes have the error %v", wrong, len(excerpt), len(document), err)
+		}
 	}
 }
