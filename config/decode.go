@@ -24,11 +24,13 @@ type decoder struct {
 	warnings   Problems
 	suspicions map[string]Problem // by path, see reportSuspicions
 	copies     []checkedRef       // references that the loader has replaced by a copy of the object
+	nested     []checkedRef       // references of providers' objects to other objects of the same section
 	provided   bool               // the current value is from a provider, see admit
 
 	// What the checker needs to know of the loader's work.
 	root              *tree.Node          // the decoded tree
-	files             *tree.Node          // the tree of the files before anything was left out
+	files             func() *tree.Node   // returns the tree of the files before anything was left out
+	packed            *tree.Packed        // the same tree; nil if nothing can be left out
 	leftOut           map[string]omission // by path, such as http.routers.shop
 	skips             bool                // objects of the files with a problem are left out
 	partial           bool                // the tree is that of an Excerpt
@@ -48,6 +50,7 @@ func newDecoder(path string, n *tree.Node) *decoder {
 func decodeRoot(root *tree.Node) (*Config, *decoder) {
 	d := newDecoder("", root)
 	d.root, d.leftOut = root, make(map[string]omission)
+	d.files = func() *tree.Node { return root }
 	cfg := new(Config)
 	v := reflect.ValueOf(cfg).Elem()
 	setDefaults(v)

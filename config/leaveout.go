@@ -15,10 +15,11 @@ import (
 
 // assembly is what a Config is made of: the merged tree of all files, and what belongs to it.
 type assembly struct {
-	root     *tree.Node
-	installs bool // it names providers, so that it is what Traefik starts with
-	strict   bool // see Loader.Strict
-	starts   bool // see Loader.Starts
+	root     *tree.Node   // nil in a finished Config
+	packed   *tree.Packed // root, for further attempts; nil if there can be none
+	installs bool         // it names providers, so that it is what Traefik starts with
+	strict   bool         // see Loader.Strict
+	starts   bool         // see Loader.Starts
 	warnings Problems
 	override func(*Config, *decoder)
 	leftOut  map[string]omission // by the path of the object, such as http.routers.shop
@@ -41,7 +42,7 @@ func (a *assembly) skips() bool {
 }
 
 // assemble converts the tree of all files to a Config. With onError: skip, objects with a problem are left out. With
-// Traefik's defaults, optional features with a problem are disabled.
+// Traefik's defaults, optional features with a problem are disabled. It consumes the tree.
 func (a assembly) assemble() (*Config, error) {
 	if a.installs {
 		a.warnings = slices.Concat(a.warnings, traefik.ChooseDefaults(a.root))
@@ -51,11 +52,16 @@ func (a assembly) assemble() (*Config, error) {
 		return cfg, asError(problems)
 	}
 	for {
-		cfg, problems := a.once(a.root.Clone(), a.skips())
+		skips := a.skips()
+		a.packed = a.root.Pack()
+		*a.root = tree.Node{} // frees the nodes, although the loader still refers to the root
+		a.root = nil
+		cfg, problems := a.once(a.packed.Unpack(), skips)
 		if len(problems) == 0 {
 			cfg.assembly = &a
 			return cfg, nil
 		}
+		a.root = a.packed.Unpack()
 		all := byPosition(problems) // not limited to maxProblems, because each round decodes the whole tree
 		if hideValues(all); !a.disable(all) && !a.leaveOut(all) {
 			return nil, asError(problems)
@@ -70,6 +76,7 @@ func (c *Config) Without(err error) (without *Config, ok bool) {
 		return nil, false
 	}
 	a := *c.assembly
+	a.root = a.packed.Unpack()
 	if !a.disable(err) && !a.leaveOut(err) {
 		return nil, false
 	}
@@ -207,10 +214,14 @@ func (a *assembly) once(root *tree.Node, skips bool) (*Config, Problems) {
 	}
 	warnings := slices.Concat(a.warnings, traefik.Convert(root, a.installs))
 	traefik.ApplyDefaults(root)
+	files := func() *tree.Node { return root }
+	if a.packed != nil {
+		files = sync.OnceValue(a.packed.Unpack)
+	}
 	return constructWith(root, warnings, func(cfg *Config, d *decoder) {
 		a.override(cfg, d)
 		cfg.missing, cfg.texts = append(cfg.missing, missing...), slices.Clip(a.files.commandLine)
-		d.files, d.skips, d.internals, d.defaultRuleSyntax = a.root, skips, internals, syntax
+		d.files, d.packed, d.skips, d.internals, d.defaultRuleSyntax = files, a.packed, skips, internals, syntax
 		maps.Copy(d.leftOut, leftOut)
 	})
 }
@@ -251,8 +262,10 @@ func constructWith(root *tree.Node, warnings Problems, override func(*Config, *d
 	override(cfg, d)
 	if cfg.Providers != nil {
 		cfg.base = &base{root: root, warnings: warnings, override: override, transport: transport}
-		files := d.files
-		cfg.base.providedNames = sync.OnceValue(func() map[string]bool { return providedNames(root, files) })
+		files := d.packed
+		cfg.base.providedNames = sync.OnceValue(func() map[string]bool {
+			return providedNames(root, files.Unpack())
+		})
 	}
 	if validate(cfg, d); len(d.problems) > 0 {
 		return nil, d.problems

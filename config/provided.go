@@ -64,7 +64,9 @@ func (c *Config) merge(objects map[string]Provided, leftOut map[string]omission)
 	}
 	warnings := slices.Concat(c.base.warnings, traefik.Convert(root, false))
 	traefik.ApplyDefaults(root)
+	var decoded *decoder
 	merged, problems := constructWith(root, warnings, func(cfg *Config, d *decoder) {
+		decoded = d
 		c.base.override(cfg, d)
 		d.defaultTransport, d.partial = c.base.transport, c.base.partial
 		maps.Copy(d.leftOut, leftOut)
@@ -73,7 +75,7 @@ func (c *Config) merge(objects map[string]Provided, leftOut map[string]omission)
 		}
 	})
 	if problems = append(problems, keys.problems...); len(problems) > 0 {
-		return nil, problems
+		return nil, withDependents(problems, objects, decoded.nested)
 	}
 	whole := *c // its other sections may be those of this node, and not of the files
 	whole.TCP, whole.UDP, whole.HTTP, whole.TLS, whole.certificates = merged.TCP, merged.UDP, merged.HTTP, merged.TLS, merged.certificates

@@ -81,6 +81,9 @@ func checkReferences[V any](c *checker, section string, known map[string]V, name
 		checkReference(c, m.at, m.name, section, known)
 		if _, ok := known[*m.name]; ok {
 			out = append(out, checkedRef{m.at, *m.name})
+			if isProvided(m.at) && strings.HasPrefix(m.at, section) {
+				c.nested = append(c.nested, checkedRef{m.at, *m.name})
+			}
 		}
 	}
 	return out

@@ -111,7 +111,7 @@ func (c *checker) asWritten(section, name string) *tree.Node {
 		return o.written
 	}
 	protocol, kind, _ := strings.Cut(section, ".")
-	for _, root := range []*tree.Node{c.files, c.root} {
+	for _, root := range []*tree.Node{c.files(), c.root} {
 		if root == nil || root.Get(protocol) == nil || root.Get(protocol).Get(kind) == nil {
 			continue
 		}

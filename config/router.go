@@ -297,7 +297,7 @@ func (c *checker) sameRules(protocol string) {
 		}
 		slices.SortStableFunc(routers, func(a, b routerView) int { return ranks[providerOf(a.name)] - ranks[providerOf(b.name)] })
 	}
-	taken := make(map[routeKey]string) // name of the first router
+	taken := make(map[routeKey]string, len(routers)) // name of the first router
 	for _, r := range routers {
 		for _, e := range r.entryPoints {
 			key := routeKey{e, strings.TrimSpace(r.rule), r.tls, r.priority}

@@ -108,7 +108,7 @@ func (a *assembly) disable(err error) (progress bool) {
 	if len(problems) == 0 {
 		return false
 	}
-	a.root, a.leftOut = a.root.Clone(), maps.Clone(a.leftOut) // the active configuration may share them
+	a.leftOut = maps.Clone(a.leftOut) // the active configuration may share it
 	for _, p := range problems {
 		progress = a.disablePart(p) || a.closeEntryPoint(p) || progress
 	}

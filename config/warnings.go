@@ -209,6 +209,17 @@ func warnOfLoop(c *checker, at, network string, server location) {
 
 // warnOfPlaintextHTTPS warns about HTTP routers without TLS on entrypoints that are evidently meant for HTTPS.
 func warnOfPlaintextHTTPS(c *checker) {
+	https := make(map[string]bool)
+	for name, e := range c.cfg.EntryPoints {
+		named := strings.EqualFold(name, "websecure") || strings.EqualFold(name, "https")
+		behindProxy := e.ForwardedHeaders.Insecure || len(e.ForwardedHeaders.TrustedIPs) > 0 // which may terminate TLS
+		if l := e.Listen(); l.First == 443 && l.Last == 443 || named && !behindProxy {
+			https[name] = true
+		}
+	}
+	if len(https) == 0 {
+		return
+	}
 	plaintext := make(map[string][]string) // routers of the files, by entrypoint
 	hasTLS := make(map[string]bool)        // by entrypoint
 	for _, r := range slices.Concat(c.routersOf("http"), c.routersOf("tcp")) {
@@ -216,25 +227,20 @@ func warnOfPlaintextHTTPS(c *checker) {
 			hasTLS[name] = hasTLS[name] || r.tls
 		}
 	}
-	for router, r := range sorted(c.cfg.http().Routers) {
+	for router, r := range c.cfg.http().Routers {
 		for _, name := range r.EntryPoints {
-			if c.cfg.RouterTLS(r, name) == nil && !isProvided(router) && !r.Blocks() {
+			if https[name] && c.cfg.RouterTLS(r, name) == nil && !isProvided(router) && !r.Blocks() {
 				plaintext[name] = append(plaintext[name], router)
 			}
 		}
 	}
 	for name, routers := range sorted(plaintext) {
-		e := c.cfg.EntryPoints[name]
-		named := strings.EqualFold(name, "websecure") || strings.EqualFold(name, "https")
-		behindProxy := e.ForwardedHeaders.Insecure || len(e.ForwardedHeaders.TrustedIPs) > 0 // which may terminate TLS
-		if l := e.Listen(); (l.First != 443 || l.Last != 443) && (!named || behindProxy) {
-			continue
-		}
 		if !hasTLS[name] && c.cfg.Providers == nil { // a provider may add routers with TLS
 			c.warn("entryPoints."+name, "no router on this entrypoint has tls, so every HTTPS handshake fails",
 				"add tls: {} to the routers, or http: { tls: {} } to the entrypoint")
 			continue
 		}
+		slices.Sort(routers)
 		for _, router := range routers {
 			if at := "http.routers." + router + ".entryPoints"; c.cfg.Written(at) {
 				c.warnf(at, "add tls: {} to the router, or http: { tls: {} } to the entrypoint",
@@ -247,6 +253,9 @@ func warnOfPlaintextHTTPS(c *checker) {
 // warnOfUnusedAccessControl warns about middlewares that restrict access but that no router or entrypoint uses.
 func warnOfUnusedAccessControl(c *checker) {
 	if c.cfg.Providers != nil || len(c.leftOut) > 0 { // a provider's router or a broken router may use them
+		return
+	}
+	if len(c.cfg.http().Middlewares)+len(c.cfg.TCP.Middlewares)+len(c.cfg.udp().Middlewares) == 0 {
 		return
 	}
 	used := make(map[string]bool) // by path

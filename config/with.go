@@ -149,3 +149,27 @@ func isRouter(at string) bool {
 	_, kind, _ := splitObject(at)
 	return kind == "routers"
 }
+
+// withDependents adds a problem for each reference that breaks when the objects with problems are left out. Otherwise,
+// each link of a chain of services would take another pass over the whole configuration.
+func withDependents(problems Problems, objects map[string]Provided, references []checkedRef) Problems {
+	users := make(map[string][]string) // paths of the references, by the path of their target
+	for _, r := range references {
+		protocol, kind, _ := splitObject(r.at)
+		target := protocol + "." + kind + "." + r.name
+		users[target] = append(users[target], r.at)
+	}
+	for i := 0; i < len(problems); i++ {
+		broken, ok := ownerIn(objects, problems[i].Path)
+		if !ok || objects[broken].Else != nil {
+			continue
+		}
+		protocol, kind, name := splitObject(broken)
+		for _, at := range users[broken] {
+			message := fmt.Sprintf("no %q in %s.%s", abbreviated(name), protocol, kind)
+			problems = append(problems, Problem{Path: at, Message: message})
+		}
+		delete(users, broken)
+	}
+	return problems
+}
