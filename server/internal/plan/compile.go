@@ -15,6 +15,7 @@ import (
 	"github.com/weirlb/weir/internal/file/textfile"
 	"github.com/weirlb/weir/internal/rule"
 	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/upstream"
 )
 
 // compiler turns one configuration into a plan, and collects the problems that it finds.
@@ -27,6 +28,9 @@ type compiler struct {
 	plan     *Plan
 	problems config.Problems
 	warned   map[string]bool // the warnings that warn has added
+
+	lastOptions  *upstream.Options // see shareOptions
+	lastBalancer *Balancer
 }
 
 // Compile compiles a loaded configuration with the contents of its files. It finds problems that package config

@@ -10,12 +10,13 @@ import (
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/variable"
 	"github.com/weirlb/weir/l7/exchange"
+	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/upstream"
 )
 
 func (c *compiler) tcpPool(at string, l *config.LoadBalancer) *Pool {
 	t := c.cfg.TCP.Transport(l)
-	p := &Pool{TLS: c.tcpTLS(at, t.TLS), OnDemand: onDemandOf(l.OnDemand), Options: upstream.Options{
+	p := &Pool{TLS: c.tcpTLS(at, t.TLS), OnDemand: onDemandOf(l.OnDemand), Options: &upstream.Options{
 		Strategy: upstream.Strategy(l.Strategy), HashKey: upstream.HashKey(l.HashKey),
 		SlowStart: time.Duration(l.SlowStart), PanicThreshold: l.PanicThreshold,
 		Passive: passiveOf(l.PassiveHealthCheck), Connect: connectOf(l.Connect), Queue: queueOf(l.Queue),
@@ -30,7 +31,7 @@ func (c *compiler) tcpPool(at string, l *config.LoadBalancer) *Pool {
 }
 
 func (c *compiler) udpPool(at string, l *config.UDPLoadBalancer) *Pool {
-	p := &Pool{Options: upstream.Options{
+	p := &Pool{Options: &upstream.Options{
 		Strategy: upstream.Strategy(l.Strategy), HashKey: upstream.HashKey(l.HashKey),
 		SlowStart: time.Duration(l.SlowStart), PanicThreshold: l.PanicThreshold,
 		Passive: passiveOf(l.PassiveHealthCheck), Connect: upstream.ConnectOptions{Retries: l.Retries},
@@ -68,13 +69,13 @@ func (c *compiler) addServer(p *Pool, e upstream.Endpoint, socket, name string, 
 }
 
 func (c *compiler) httpPool(at string, l *config.HTTPLoadBalancer) (*Pool, *Balancer) {
-	p := &Pool{OnDemand: onDemandOf(l.OnDemand), Options: upstream.Options{
+	p := &Pool{OnDemand: onDemandOf(l.OnDemand), Options: c.shareOptions(upstream.Options{
 		Strategy: upstream.Strategy(l.Strategy), HashKey: upstream.HashKey(l.HashKey),
 		SlowStart: time.Duration(l.SlowStart), PanicThreshold: l.PanicThreshold,
 		Passive: passiveOf(l.PassiveHealthCheck), Connect: connectOf(l.Connect), Queue: queueOf(l.Queue),
 		CloseOnDown: l.OnUnhealthy == "close", HoldFor: time.Duration(l.HoldFor), Rebalance: time.Duration(l.Rebalance),
-	}}
-	b := &Balancer{RewriteHost: !l.PassHostHeader, CountErrors: c.cfg.Written(at + ".passiveHealthCheck")}
+	})}
+	b := Balancer{RewriteHost: !l.PassHostHeader, CountErrors: c.cfg.Written(at + ".passiveHealthCheck")}
 	b.Sticky, p.StickTable = c.sticky(at, l.Sticky), l.StickTable
 	for _, s := range l.Servers {
 		_, addr := s.AddrPort()
@@ -113,7 +114,24 @@ func (c *compiler) httpPool(at string, l *config.HTTPLoadBalancer) (*Pool, *Bala
 	if l.HealthCheck != nil {
 		p.Check = c.httpCheck(at+".healthCheck", l.HealthCheck, b.Transport)
 	}
-	return p, b
+	return p, c.shareBalancer(b)
+}
+
+// shareOptions returns a read-only copy of o. Most services of a large configuration have equal settings, so it reuses
+// the previous copy if it can.
+func (c *compiler) shareOptions(o upstream.Options) *upstream.Options {
+	if c.lastOptions == nil || *c.lastOptions != o {
+		c.lastOptions = new(o)
+	}
+	return c.lastOptions
+}
+
+// shareBalancer is like shareOptions.
+func (c *compiler) shareBalancer(b Balancer) *Balancer {
+	if c.lastBalancer == nil || !control.Equal(*c.lastBalancer, b) {
+		c.lastBalancer = new(b)
+	}
+	return c.lastBalancer
 }
 
 func proxyVersion(p *config.SendProxyProtocol) int {

@@ -122,7 +122,7 @@ type Failover struct{ Service, Fallback string }
 
 // Pool is a load balancer's pool of backends.
 type Pool struct {
-	Options   upstream.Options
+	Options   *upstream.Options   // not nil; HTTP services may share it
 	Endpoints []upstream.Endpoint // servers that are listed by address
 	Sources   []Source            // discovery of further servers
 	Check     *HealthCheck        // nil if there is no active health check

@@ -97,7 +97,7 @@ func (t *Topology) newPool(service plan.ServiceKey) *Pool {
 
 // upstreamOptions returns the options of the live pool.
 func upstreamOptions(p *plan.Pool, service plan.ServiceKey) upstream.Options {
-	o := p.Options
+	o := *p.Options
 	o.Probed = waitsForFirstCheck(service, p.Check)
 	if p.TLS != nil {
 		o.TLS = plan.NewClientTLS(p.TLS)
