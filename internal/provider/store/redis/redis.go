@@ -34,7 +34,12 @@ type client struct {
 	addr     string // the server's address
 	commands *conn
 	events   *conn         // receives keyspace notifications
-	every    time.Duration // maximum time between two reads
+	every    time.Duration // maximum time between two scans
+
+	subscribed bool
+	content    *store.Content  // of the last read; nil if the next read must scan
+	changed    map[string]bool // keys with a notification since the last read
+	scanAt     time.Time       // when the next scan is due, because SWAPDB and others send no notifications
 }
 
 // Open connects to HOST:PORT. The connection is closed when ctx ends.
@@ -82,7 +87,8 @@ func (c *client) subscribe(ctx context.Context) (err error) {
 		c.every = pollEvery
 		return nil
 	}
-	_, err = c.events.do(within, "PSUBSCRIBE", fmt.Sprintf("__keyspace@%d__:%s", c.options.DB, c.pattern()))
+	_, err = c.events.do(within, "PSUBSCRIBE", c.channel(c.pattern()))
+	c.subscribed, c.changed = err == nil, make(map[string]bool)
 	if _, refused := errors.AsType[serverError](err); refused {
 		c.every, err = pollEvery, nil
 	}
@@ -113,9 +119,25 @@ func (c *client) Read(ctx context.Context) (*store.Content, error) {
 	if err := c.checkMaster(ctx); err != nil {
 		return nil, err
 	}
-	if err := c.drainEvents(); err != nil {
-		return nil, err
+	if !c.subscribed {
+		return c.scan(ctx)
 	}
+	if !time.Now().Before(c.scanAt) {
+		c.content = nil
+	}
+	var err error
+	if c.content, err = c.readChanged(ctx); err != nil {
+		return nil, fmt.Errorf("%s: %w", c.addr, err)
+	}
+	if clear(c.changed); c.content == nil {
+		c.content, err = c.scan(ctx)
+		c.scanAt = time.Now().Add(c.every)
+	}
+	return c.content, err
+}
+
+// scan reads all keys.
+func (c *client) scan(ctx context.Context) (*store.Content, error) {
 	content := new(store.Content)
 	for cursor := "0"; ; {
 		reply, err := c.commands.do(ctx, "SCAN", cursor, "MATCH", c.pattern(), "COUNT", "1000")
@@ -126,7 +148,7 @@ func (c *client) Read(ctx context.Context) (*store.Content, error) {
 		if len(page) != 2 {
 			return nil, fmt.Errorf("%s: the answer is not that of Redis", c.addr)
 		}
-		if err := c.values(ctx, content, page[1]); err != nil {
+		if err := c.values(ctx, content, fields(page[1])); err != nil {
 			return nil, fmt.Errorf("%s: %w", c.addr, err)
 		}
 		if cursor, _ = page[0].(string); cursor == "0" || cursor == "" {
@@ -136,8 +158,8 @@ func (c *client) Read(ctx context.Context) (*store.Content, error) {
 }
 
 // values adds the values of keys to content. It skips keys that have been deleted or do not hold a string.
-func (c *client) values(ctx context.Context, content *store.Content, keys any) error {
-	command := append([]string{"MGET"}, fields(keys)...)
+func (c *client) values(ctx context.Context, content *store.Content, keys []string) error {
+	command := append([]string{"MGET"}, keys...)
 	if len(command) == 1 {
 		return nil
 	}
@@ -169,39 +191,34 @@ func (c *client) checkMaster(ctx context.Context) error {
 	return nil // the server may still work while Sentinel is unreachable
 }
 
-// drainEvents discards pending events, which the next read covers. Any that remain only cause another read.
-func (c *client) drainEvents() error {
-	for range 10_000 {
-		if happened, err := c.event(time.Millisecond); !happened || err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 func (c *client) Wait(ctx context.Context) error {
-	_, err := c.event(c.every)
+	within := c.every
+	if !c.scanAt.IsZero() {
+		within = time.Until(c.scanAt)
+	}
+	err := c.event(within)
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
 	return err
 }
 
-// event waits for an event and discards it.
-func (c *client) event(within time.Duration) (bool, error) {
+// event waits for an event and records it.
+func (c *client) event(within time.Duration) error {
 	if err := c.events.SetDeadline(time.Now().Add(within)); err != nil {
-		return false, err
+		return err
 	}
 	if _, err := c.events.in.Peek(1); errors.Is(err, os.ErrDeadlineExceeded) {
-		return false, nil
+		return nil
 	} else if err != nil {
-		return false, err
+		return err
 	}
 	if err := c.events.SetDeadline(time.Now().Add(dialTimeout)); err != nil {
-		return false, err
+		return err
 	}
-	_, err := c.events.receive()
-	return true, err
+	reply, err := c.events.receive()
+	c.note(fields(reply))
+	return err
 }
 
 // Sentinel configures the discovery of the server through Redis Sentinel.
