@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"reflect"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -150,4 +151,21 @@ func tagsOf(t reflect.Type) []tag {
 	}
 	tagCache.Store(t, tags)
 	return tags
+}
+
+// Equal is like reflect.DeepEqual, but much faster for the values of items.
+func Equal(a, b any) bool {
+	switch a := a.(type) {
+	case string:
+		b, ok := b.(string)
+		return ok && a == b
+	case []any:
+		b, ok := b.([]any)
+		return ok && slices.EqualFunc(a, b, Equal)
+	case map[string]any:
+		b, ok := b.(map[string]any)
+		return ok && (reflect.ValueOf(a).UnsafePointer() == reflect.ValueOf(b).UnsafePointer() ||
+			maps.EqualFunc(a, b, Equal))
+	}
+	return reflect.DeepEqual(a, b)
 }

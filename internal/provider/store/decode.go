@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/dynamic"
 	"github.com/weirlb/weir/internal/provider/sorted"
 )
 
@@ -68,4 +69,60 @@ func (d *decoder) convert(c *Content, objects map[string]bool) ([]provider.Item,
 		}
 	}
 	return provider.Keys(d.provider, d.root, pairs)
+}
+
+// documentDecoder is a [provider.Document] that converts only the objects that have changed since its last call.
+type documentDecoder struct {
+	provider string
+	from     func(path ...string) string
+
+	document dynamic.Tree // of the last call
+	items    []provider.Item
+	refused  []provider.Refusal
+}
+
+func (d *documentDecoder) decode(document dynamic.Tree) ([]provider.Item, []provider.Refusal) {
+	if d.document == nil || len(d.refused) > 0 || !d.update(document) {
+		d.items, d.refused = provider.Document(d.provider, document, d.from)
+	}
+	d.document = document
+	return d.items, d.refused
+}
+
+// update is like decoder.update.
+func (d *documentDecoder) update(document dynamic.Tree) bool {
+	const levels = 3 // section, kind and name
+	before, after := difference(d.document, document, levels)
+	removed, _ := provider.Document(d.provider, before, d.from)
+	added, refused := provider.Document(d.provider, after, d.from)
+	expected := len(d.items) - len(removed) + len(added)
+	d.items = sorted.Patch(d.items, removed, added, provider.ByPath)
+	for _, item := range added {
+		if i, _ := provider.Find(d.items, item.Path); i+1 < len(d.items) && d.items[i+1].Path == item.Path {
+			return false // the order of two spellings decides
+		}
+	}
+	return len(refused) == 0 && len(d.items) == expected
+}
+
+// difference returns two trees without the values that are equal in both. It does not divide the values at the last of
+// the given levels.
+func difference(a, b dynamic.Tree, levels int) (onlyA, onlyB map[string]any) {
+	onlyA, onlyB = make(map[string]any), make(map[string]any)
+	for key, value := range a {
+		switch other, ok := b[key]; {
+		case !ok:
+			onlyA[key] = value
+		case levels > 1 && a.Child(key) != nil && b.Child(key) != nil:
+			onlyA[key], onlyB[key] = difference(a.Child(key), b.Child(key), levels-1)
+		case !dynamic.Equal(value, other):
+			onlyA[key], onlyB[key] = value, other
+		}
+	}
+	for key, value := range b {
+		if _, ok := a[key]; !ok {
+			onlyB[key] = value
+		}
+	}
+	return onlyA, onlyB
 }

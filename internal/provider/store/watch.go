@@ -68,6 +68,7 @@ type Options struct {
 // it calls emit with each error and retries.
 func Watch(ctx context.Context, o Options, emit func([]provider.Item, []provider.Refusal, error)) {
 	w := watcher{Options: o, emit: emit, decoder: decoder{provider: o.Provider, root: o.Root}}
+	w.documents = documentDecoder{provider: o.Provider, from: o.From}
 	for i := 0; ctx.Err() == nil; i++ {
 		if err := w.follow(ctx, o.Endpoints[i%len(o.Endpoints)]); err != nil && ctx.Err() == nil {
 			if w.failed++; w.failed >= len(o.Endpoints) {
@@ -88,6 +89,8 @@ type watcher struct {
 	retries int // delays since the last successful wait
 	failed  int // failed endpoints since the last successful read
 	decoder decoder
+
+	documents documentDecoder
 
 	content *Content // the active content; nil before the first read
 	items   []provider.Item
@@ -174,7 +177,9 @@ func (w *watcher) read(ctx context.Context, s System, succeeded bool) (took time
 			return took, nil
 		case prompt:
 			if complete = w.completeChange(now, items, refused); complete != nil {
-				pause = max(shortQuiet, 4*took)
+				if pause = shortQuiet; now.log == nil { // the next read gets all keys again
+					pause = max(pause, 4*took)
+				}
 			}
 			prompt = complete != nil
 		}
@@ -221,7 +226,7 @@ func (w *watcher) define(c *Content) ([]provider.Item, []provider.Refusal) {
 	case c.equal(w.content):
 		return w.items, w.refused
 	case c.Document != nil:
-		return provider.Document(w.Provider, c.Document, w.From)
+		return w.documents.decode(c.Document)
 	}
 	return w.decoder.decode(c)
 }

@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/discovery"
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/dynamic"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/upstream"
 )
@@ -112,29 +112,12 @@ func sameObjects(a, b []*config.Provided) bool { return slices.EqualFunc(a, b, s
 
 func sameObject(a, b *config.Provided) bool {
 	return a == b ||
-		a != nil && b != nil && a.Path == b.Path && sameValue(a.Value, b.Value) && sameObject(a.Else, b.Else)
+		a != nil && b != nil && a.Path == b.Path && dynamic.Equal(a.Value, b.Value) && sameObject(a.Else, b.Else)
 }
 
 func sameItem(a, b *provider.Item) bool {
-	return a == b || a != nil && b != nil && a.Path == b.Path && a.From == b.From && sameValue(a.Value, b.Value) &&
+	return a == b || a != nil && b != nil && a.Path == b.Path && a.From == b.From && dynamic.Equal(a.Value, b.Value) &&
 		sameItem(a.Else, b.Else)
-}
-
-// sameValue is like reflect.DeepEqual, but much faster for the values of items.
-func sameValue(a, b any) bool {
-	switch a := a.(type) {
-	case string:
-		b, ok := b.(string)
-		return ok && a == b
-	case []any:
-		b, ok := b.([]any)
-		return ok && slices.EqualFunc(a, b, sameValue)
-	case map[string]any:
-		b, ok := b.(map[string]any)
-		return ok && (reflect.ValueOf(a).UnsafePointer() == reflect.ValueOf(b).UnsafePointer() ||
-			maps.EqualFunc(a, b, sameValue))
-	}
-	return reflect.DeepEqual(a, b)
 }
 
 // serverExtractor removes the servers that have IP addresses from services. Other servers, such as those with host

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/dynamic"
 	"github.com/weirlb/weir/internal/provider/gateway"
 	"github.com/weirlb/weir/internal/provider/sorted"
 )
@@ -48,7 +49,7 @@ func reconcile(objects []*config.Provided) []*config.Provided {
 	gateway.Reconcile(items)
 	objects = slices.Clone(objects)
 	for i, o := range objects {
-		if !sameValue(o.Value, items[i].Value) {
+		if !dynamic.Equal(o.Value, items[i].Value) {
 			objects[i] = &config.Provided{Path: o.Path, From: o.From, Value: items[i].Value, Else: o.Else}
 		}
 	}
