@@ -16,6 +16,7 @@ type routerIndex struct {
 	byHost    map[string][]*indexedRouter // routers whose hosts are all exact names
 	wildcards []*indexedRouter            // the other routers with a rule
 	rules     map[side]map[string]bool    // in canonical form
+	above     map[string]int              // results of priorityAbove, by rule
 }
 
 // indexedRouter has its effective priority.
@@ -90,6 +91,10 @@ func exactHosts(e rule.Expr) (names []string) {
 
 // priorityAbove returns the lowest priority with which the rule e precedes all routers that could get its requests, except narrower ones.
 func (x *routerIndex) priorityAbove(e rule.Expr) int {
+	text := e.String()
+	if priority, known := x.above[text]; known {
+		return priority
+	}
 	rivals := [][]*indexedRouter{x.all}
 	if names := exactHosts(e); names != nil {
 		rivals = [][]*indexedRouter{x.wildcards}
@@ -108,6 +113,7 @@ func (x *routerIndex) priorityAbove(e rule.Expr) int {
 			}
 		}
 	}
+	addTo(&x.above, text, priority)
 	return priority
 }
 

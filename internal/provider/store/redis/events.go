@@ -85,7 +85,7 @@ func (c *client) readChanged(ctx context.Context) (*store.Content, error) {
 	return c.content.With(changes)
 }
 
-// witness returns one key without a notification, if there is any. FLUSHDB sends no notifications, but removes that key.
+// witness returns at most one key without a notification. FLUSHDB sends no notifications, but removes that key.
 func (c *client) witness() []string {
 	for key := range c.content.Keys {
 		if !c.changed[key] {
