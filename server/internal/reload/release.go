@@ -15,7 +15,7 @@ import (
 const (
 	largePlan        = 10_000 // routers and services, which take about 25 MB
 	defaultGCPercent = 100
-	loadGCPercent    = 40
+	loadGCPercent    = 30
 	startGCPercent   = 300         // most of what the first plan allocates stays live, and the release collects the rest
 	releaseDelay     = time.Second // loads that follow each other more closely share one release
 )
