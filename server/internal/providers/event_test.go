@@ -44,6 +44,7 @@ const (
 type eventAPI struct {
 	n       int
 	version atomic.Int64
+	polled  atomic.Bool
 	changed chan struct{}
 }
 
@@ -129,8 +130,49 @@ func nomadEvents(a *eventAPI, w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// block implements Consul's blocking queries.
+func (a *eventAPI) block(w http.ResponseWriter, r *http.Request) {
+	if wait, err := time.ParseDuration(r.URL.Query().Get("wait")); err == nil {
+		select {
+		case <-time.After(wait):
+		case <-a.changed:
+		case <-r.Context().Done():
+		}
+	}
+	w.Header().Set("X-Consul-Index", fmt.Sprint(1+a.version.Load()))
+}
+
+func consulEvents(a *eventAPI, w http.ResponseWriter, r *http.Request) {
+	switch path.Base(r.URL.Path) {
+	case "services":
+		a.block(w, r)
+		fmt.Fprintf(w, "{%s}", a.all(`"s#":["traefik.http.routers.s#.rule=`+eventRule+`"]`))
+	case "nodes":
+		io.WriteString(w, `[{"Node":"n"}]`)
+	case "n":
+		fmt.Fprintf(w, `{"Node":{"Node":"n"},"Services":{%s}}`, a.all(`"s#":`+eventInstance))
+	default:
+		new(eventAPI).block(w, r)
+		io.WriteString(w, "[]")
+	}
+}
+
+// documentEvents delays each poll after the first until there is a change.
+func documentEvents(a *eventAPI, w http.ResponseWriter, r *http.Request) {
+	if a.polled.Swap(true) {
+		select {
+		case <-a.changed:
+		case <-r.Context().Done():
+			return
+		}
+	}
+	fmt.Fprintf(w, `{"http":{"routers":{%s},"services":{%s}}}`, a.all(`"s#":{"service":"s#","rule":"`+eventRule+`"}`),
+		a.all(`"s#":{"loadBalancer":{"servers":[{"url":"http://127.0.0.2"}]}}`))
+}
+
 // BenchmarkEvent measures a provider from the event for one changed route to its result. The changes follow each other
 // at once, so ns/op includes the pause that limits the provider's load. The CPU time includes the simulated API.
+// quiet-ms is the median time for a change that arrives after that pause.
 func BenchmarkEvent(b *testing.B) {
 	for _, tt := range []struct {
 		name, settings string
@@ -142,6 +184,8 @@ func BenchmarkEvent(b *testing.B) {
 		{"kubernetesCRD", "endpoint: 'http://%s'", kubernetesEvents("ingressroutes", eventIngressRoute)},
 		{"docker", "endpoint: 'tcp://%s'", dockerEvents},
 		{"nomad", "endpoint: { address: 'http://%s' }, watch: true", nomadEvents},
+		{"consulCatalog", "endpoint: { address: 'http://%s' }, watch: true", consulEvents},
+		{"http", "endpoint: 'http://%s', pollInterval: 1s, pollTimeout: 1m", documentEvents},
 	} {
 		for _, n := range []int{1000, 50_000} {
 			b.Run(fmt.Sprint(tt.name, "/", n), func(b *testing.B) {
@@ -206,4 +250,13 @@ func measureEvents(b *testing.B, api *eventAPI, p providerPlan) {
 	b.ReportMetric((milliseconds()-began)/float64(b.N), "cpu-ms/op")
 	b.ReportMetric(start, "start-cpu-ms")
 	b.ReportMetric(float64(memory.HeapAlloc)/1e6, "heap-MB")
+	quiet := make([]float64, 5)
+	for i := range quiet {
+		time.Sleep(min(4*b.Elapsed()/time.Duration(b.N), 2500*time.Millisecond))
+		sent := time.Now()
+		change()
+		quiet[i] = time.Since(sent).Seconds() * 1000
+	}
+	slices.Sort(quiet)
+	b.ReportMetric(quiet[len(quiet)/2], "quiet-ms")
 }
