@@ -42,9 +42,9 @@ func TestFirstEmptyAnswerOfNewSource(t *testing.T) {
 	topo := newTopology()
 	p := topo.newPool(plan.TCP.Key("app"))
 	p.sources = []*source{s}
-	topo.plan = &plan.Plan{Services: map[plan.ServiceKey]plan.Service{p.service: {Pool: &plan.Pool{Options: new(upstream.Options)}}}}
+	topo.plan = &plan.Plan{Services: map[plan.ServiceKey]plan.Service{p.service: {Pool: emptyPool()}}}
 	topo.pools[p.service] = p
-	topo.fill(p, &plan.Pool{Options: new(upstream.Options)}, p.endpoints(nil), time.Now())
+	topo.fill(p, emptyPool(), p.endpoints(nil), time.Now())
 	update := func(o discovery.Outcome, want int) {
 		t.Helper()
 		u := discovery.Update{Status: s.status}
@@ -67,7 +67,7 @@ func TestUnchangedAnswerChangesNothing(t *testing.T) {
 	topo := newTopology()
 	p := topo.newPool(plan.TCP.Key("app"))
 	p.sources = []*source{s}
-	topo.plan = &plan.Plan{Services: map[plan.ServiceKey]plan.Service{p.service: {Pool: &plan.Pool{Options: new(upstream.Options)}}}}
+	topo.plan = &plan.Plan{Services: map[plan.ServiceKey]plan.Service{p.service: {Pool: emptyPool()}}}
 	topo.pools[p.service] = p
 	update := func(weight int) sourceChange {
 		t.Helper()
@@ -121,3 +121,5 @@ func TestSourceFailuresAreLogged(t *testing.T) {
 		}
 	}
 }
+
+func emptyPool() *plan.Pool { return &plan.Pool{Options: new(upstream.Options)} }
