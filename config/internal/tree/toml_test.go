@@ -29,12 +29,9 @@ func TestTOMLAgreesWithLibrary(t *testing.T) {
 		document := []byte(strings.Join(lines, "\n"))
 		p := newParser("x.toml", document, keepKeys)
 		p.toml()
-		want := newParser("x.toml", document, keepKeys)
-		if err := toml.Unmarshal(document, new(map[string]any)); err != nil {
-			want.tomlError(err)
-		}
-		if !slices.Equal(p.problems, want.problems) {
-			t.Fatalf("the library reports %v and the reader %v for:\n%s", want.problems, p.problems, document)
+		var whole map[string]any
+		if err := toml.Unmarshal(document, &whole); (err == nil) != (len(p.problems) == 0) {
+			t.Fatalf("the library reports %v and the reader %v for:\n%s", err, p.problems, document)
 		}
 	}
 }
@@ -56,6 +53,11 @@ func TestTOMLErrorIsInSmallExcerpt(t *testing.T) {
 		excerpt := tomlExcerpt(document, r.valid)
 		if err := toml.Unmarshal(excerpt, new(map[string]any)); err == nil || len(excerpt) > len(document)/4 {
 			t.Errorf("%q: %d of %d bytes have the error %v", wrong, len(excerpt), len(document), err)
+		}
+		got, want := newParser("x.toml", document, keepKeys), newParser("x.toml", document, keepKeys)
+		want.tomlError(toml.Unmarshal(document, new(map[string]any)))
+		if got.toml(); !slices.Equal(got.problems, want.problems) {
+			t.Errorf("%q: got %v, want %v", wrong, got.problems, want.problems)
 		}
 	}
 }
