@@ -59,6 +59,7 @@ type Listener struct {
 	done    chan struct{}
 	grace   time.Duration // set before stop, as is why
 	why     GoAway
+	blocked blockedUploads
 
 	mutex sync.Mutex
 	conns map[*conn]struct{}

@@ -77,15 +77,17 @@ func (a *account) hasGrown() bool {
 }
 
 // addBlocked changes the number of blocked uploads. The library does not report how much it buffers for them, so their
-// windows are charged in full.
-func (a *account) addBlocked(n int) {
+// windows are charged in full. It returns by how much the sum of their initial windows has changed.
+func (a *account) addBlocked(n int) (change int64) {
 	a.mutex.Lock()
 	defer a.mutex.Unlock()
+	change = int64(min((a.blocked+n)*streamWindow, connWindow) - min(a.blocked*streamWindow, connWindow))
 	if a.blocked += n; a.budget != nil {
 		unread := min(a.blocked*(streamWindow+a.reserved), connWindow+a.reserved)
 		a.budget.Charge(unread - a.unread)
 		a.unread = unread
 	}
+	return change
 }
 
 // unreadShare returns the charge for each blocked upload.
@@ -133,9 +135,9 @@ func (q *request) setBlocked(blocked bool) {
 	case blocked == q.blocked || q.charges.closed:
 		return
 	case blocked:
-		q.conn.memory.addBlocked(1)
+		q.conn.listener.blocked.windows.Add(q.conn.memory.addBlocked(1))
 	default:
-		q.conn.memory.addBlocked(-1)
+		q.conn.listener.blocked.windows.Add(q.conn.memory.addBlocked(-1))
 	}
 	q.blocked = blocked
 }

@@ -168,6 +168,7 @@ func (q *request) upload() {
 	q.chargeReading(int(size))
 	for piece := make([]byte, size); ; {
 		n, err := q.body.Read(piece)
+		q.conn.listener.blocked.limit(q.conn.listener, q.conn.budget)
 		switch {
 		case !q.awaitRoom(n):
 		case err == nil:
@@ -191,6 +192,7 @@ func (q *request) upload() {
 func (q *request) awaitRoom(n int) bool {
 	q.mutex.Lock()
 	defer q.mutex.Unlock()
+	q.moved = time.Now()
 	q.setBlocked(n == pieceOfBody) // the library probably has more
 	for q.unread > 0 && q.unread+n > q.conn.bufferLimit(maxUnread) && !q.over {
 		q.setBlocked(true)

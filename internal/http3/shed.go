@@ -28,6 +28,7 @@ func (l *Listener) shed(ctx context.Context) {
 		}
 		if budget.Level() >= memory.DropStalled {
 			l.dropStalled(budget)
+			l.blocked.limit(l, budget)
 		}
 	}
 }

@@ -135,3 +135,8 @@ func (s HTTP3Stream) Resume() { _ = s.worker.Loop.Post(s.stream.Resume) } // fai
 
 // Lost ends the request because the client is gone.
 func (s HTTP3Stream) Lost() { _ = s.worker.Loop.Post(s.stream.Lost) } // fails only when the loop has ended
+
+// Drop ends an upload that waits for its server, because memory is short.
+func (s HTTP3Stream) Drop() {
+	_ = s.worker.Loop.Post(func() { s.stream.Drop(errStalled) }) // fails only when the loop has ended
+}

@@ -155,6 +155,13 @@ func (l *H3Stream) Lost() {
 	}
 }
 
+// Drop ends the request because it exceeds a limit.
+func (l *H3Stream) Drop(why error) {
+	if l.conn != nil {
+		l.conn.lost(accesslog.Weir, accesslog.Limit, why)
+	}
+}
+
 func (l *H3Stream) respond(h *head.Head, bodiless bool) {
 	l.say().Respond(h, bodiless || h.Framing().Kind == head.None)
 }
