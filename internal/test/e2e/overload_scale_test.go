@@ -169,7 +169,8 @@ tls: { stores: { default: { defaultCertificate: { certFile: %[3]q, keyFile: %[4]
 		return accepted >= overloadClients
 	}, "weir has accepted all stalled clients")
 	took := time.Since(began)
-	time.Sleep(2 * time.Second)
+	enough := requests.Load() + 400
+	weirtest.Eventually(t, soon, func() bool { return requests.Load() >= enough }, "the well-behaved client continues")
 	stop.Store(true)
 	bystander.Wait()
 
@@ -202,10 +203,7 @@ func serveSmallOrEndless(ctx context.Context, c net.Conn) {
 		switch req.URL.Path {
 		case "/ignored":
 			_ = c.(*net.TCPConn).SetReadBuffer(32 << 10)
-			for err == nil && ctx.Err() == nil { // until weir resets the connection
-				time.Sleep(time.Second)
-				_, err = c.Write(nil)
-			}
+			awaitReset(ctx, c.(*net.TCPConn))
 			return
 		case "/unfinished":
 			_, _ = io.WriteString(c, "HTTP/1.1 200 OK\r\nContent-Type: text/html\r\nContent-Length: 500000\r\n\r\n")
@@ -220,6 +218,17 @@ func serveSmallOrEndless(ctx context.Context, c net.Conn) {
 		}
 		_, _ = io.Copy(io.Discard, req.Body)
 		_, _ = io.WriteString(c, "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")
+	}
+}
+
+// awaitReset waits without reading until the peer resets the connection, or ctx ends.
+func awaitReset(ctx context.Context, c *net.TCPConn) {
+	defer context.AfterFunc(ctx, func() { _ = c.Close() })()
+	if raw, err := c.SyscallConn(); err == nil {
+		_ = raw.Read(func(fd uintptr) bool {
+			code, err := syscall.GetsockoptInt(int(fd), syscall.SOL_SOCKET, syscall.SO_ERROR)
+			return code != 0 || err != nil
+		})
 	}
 }
 
