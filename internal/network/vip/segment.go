@@ -15,6 +15,8 @@ import (
 	"github.com/mdlayher/ethernet"
 	"github.com/mdlayher/ndp"
 	"github.com/mdlayher/packet"
+
+	"github.com/weirlb/weir/internal/panics"
 )
 
 const (
@@ -190,7 +192,10 @@ func (s *segment) readARP(conn net.PacketConn) {
 			s.drop(func() { s.arp = nil }, conn.Close)
 			return
 		}
-		if obs, ok := parseARP(buf[:n]); ok {
+		var obs Observation
+		var ok bool
+		s.guard(func() { obs, ok = parseARP(buf[:n]) })
+		if ok {
 			s.handle(obs)
 		}
 	}
@@ -239,15 +244,28 @@ func parseNDP(m ndp.Message) (s Observation, ok bool) {
 // readNDP reads until the socket is closed.
 func (s *segment) readNDP(conn *ndp.Conn) {
 	for {
-		m, _, _, err := conn.ReadFrom()
+		var obs Observation
+		var ok bool
+		var err error
+		s.guard(func() {
+			var m ndp.Message
+			m, _, _, err = conn.ReadFrom() // also parses
+			obs, ok = parseNDP(m)
+		})
 		if err != nil {
 			s.drop(func() { s.ndp = nil }, conn.Close)
 			return
 		}
-		if obs, ok := parseNDP(m); ok {
+		if ok {
 			s.handle(obs)
 		}
 	}
+}
+
+// guard calls parse, and logs a panic in it. Any host on the link can send a packet to all nodes at once, and parsing
+// changes no state, so the reader continues with the next packet.
+func (s *segment) guard(parse func()) {
+	_ = panics.Call("parser for ARP or NDP", s.Name, func() error { parse(); return nil })
 }
 
 // drop closes a socket that has failed, for example because its interface was down. The next use reopens it.
