@@ -180,6 +180,7 @@ var testsMayImport = map[string][]string{
 	"internal/test/repo":       {"config", "internal/provider/dynamic", "internal/provider/ingressnginx", "internal/provider/ingressnginx/snippet", "internal/reference"},
 	"server":                   {"server/internal/parttest", "cluster", "l7/exchange", "upstream", "internal/acme", "internal/limit", "internal/network/nat", "internal/network/vip", "internal/provider/inventory", "internal/quic"},
 	"internal/test/e2e":        {"admin", "config"},
+	"internal/http3":           {"internal/eventloop", "internal/rule", "l7/route", "sni"},
 	"internal/test/packaging":  {"internal/test/containertest"},
 	"internal/provider/docker": {"internal/test/containertest"},
 	"internal/telemetry/otlp":  {"internal/telemetry/trace"},
