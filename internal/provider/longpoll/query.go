@@ -98,6 +98,14 @@ func (q *Query) delay(ctx context.Context) error {
 	return backoff.Sleep(ctx, q.nextAllowed.Sub(now))
 }
 
+// Refund exempts the last request from the rate limit if it advanced the index beyond previous. It is for callers that
+// pace real changes themselves. The lowest indexes do not count, because they may come from a faulty server.
+func (q *Query) Refund(previous uint64) {
+	if q.index > previous && previous > 1 {
+		q.nextAllowed = q.nextAllowed.Add(-q.client.options.Pace)
+	}
+}
+
 // Watch reports all changes after its return. The channel receives nil after each change, and finally an error.
 func Watch(ctx context.Context, queries ...*Query) (<-chan error, error) {
 	for _, q := range queries {
@@ -138,8 +146,8 @@ func (q *Query) changed(ctx context.Context) (changed bool, err error) {
 		err = q.Next(ctx, nil)
 		changed = q.index != last || last <= 1 // the lowest indexes may come from a faulty server
 	}
-	if changed && q.index > last && last > 1 { // the reader of Watch paces real changes, so they cost no token
-		q.nextAllowed = q.nextAllowed.Add(-q.client.options.Pace)
+	if changed { // the reader of Watch paces real changes
+		q.Refund(last)
 	}
 	if errors.Is(err, ErrFiltered) {
 		err = nil // the readable results can still change

@@ -63,7 +63,11 @@ func (c *client) Read(ctx context.Context) (*store.Content, error) {
 // Wait keeps the response for the next Read.
 func (c *client) Wait(ctx context.Context) error {
 	var pairs agent.Pairs
+	previous := c.changes.Index()
 	err := c.changes.Next(ctx, &pairs)
+	if len(pairs) > 0 { // store.Watch paces changes; without keys, the index also follows writes outside the root
+		c.changes.Refund(previous)
+	}
 	c.waited, err = c.content(pairs, c.changes.Index(), err)
 	return err
 }
