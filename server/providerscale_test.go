@@ -13,6 +13,8 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"path"
+	"runtime"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -115,7 +117,7 @@ func secretsForAll(b *testing.B, n int) string {
 
 // BenchmarkRouteEvent measures the time from the event for a route with a changed host until a client has a response
 // from that host. The cluster always has an Ingress and an IngressRoute, whose priorities weir has to reconcile.
-// The memory is of the whole process, so run one case at a time.
+// Memory is measured for the whole process, so run one case at a time.
 func BenchmarkRouteEvent(b *testing.B) {
 	const wildcard = `"tls":{"certResolver":"ca","domains":[{"main":"*.example.com"}]},`
 	const resolver = `certificatesResolvers: { ca: { acme: { caServer: "https://127.0.0.1:1", storage: DIR,
@@ -139,17 +141,19 @@ func BenchmarkRouteEvent(b *testing.B) {
 				if templates[tt.resource] = tt.template; tt.name == "SecretEach" {
 					templates["secrets"] = secretsForAll(b, n)
 				}
+				collections := forcedCollections()
 				r := start(b, fmt.Sprintf("entryPoints: { web: { address: %q } }\nproviders:\n"+
 					"  kubernetesIngress: { endpoint: %[2]q, ingressClass: weir }\n  kubernetesCRD: { endpoint: %[2]q }\n",
 					addr, serveRoutes(b, n, templates, tt.resource, changes))+
 					strings.NewReplacer("BIND", weirtest.FreeAddr(b), "DIR", b.TempDir()).Replace(tt.settings))
 				weirtest.Eventually(b, 5*time.Minute, func() bool { return len(r.topology.View().Pools) >= n }, "all routes exist")
+				weirtest.Eventually(b, time.Minute, func() bool { return forcedCollections() > collections },
+					"weir has collected the garbage of its start")
 				measureChanges(b, func(version int) {
 					before := r.topology.View().Config.Generation
 					changes <- fillTemplate(tt.template, 0, version)
-					for r.topology.View().Config.Generation == before {
-						time.Sleep(time.Millisecond)
-					}
+					weirtest.Eventually(b, time.Minute, func() bool { return r.topology.View().Config.Generation > before },
+						"the change is active")
 					mustServe(b, tt.scheme+"://"+addr, fillTemplate(routeHost, 0, version))
 				})
 			})
@@ -157,16 +161,22 @@ func BenchmarkRouteEvent(b *testing.B) {
 	}
 }
 
+func forcedCollections() uint32 {
+	var m runtime.MemStats
+	runtime.ReadMemStats(&m)
+	return m.NumForcedGC
+}
+
 // measureChanges reports the duration and the CPU time of changes that follow each other after a short pause.
 func measureChanges(b *testing.B, change func(version int)) {
-	time.Sleep(5 * time.Second) // for the garbage collection after the start
+	debug.FreeOSMemory()
 	rest := residentMB(b, "VmRSS")
 	change(1)
 	var times []float64
 	began := cpuTime()
 	b.ReportAllocs()
 	for b.Loop() {
-		time.Sleep(250 * time.Millisecond)
+		time.Sleep(250 * time.Millisecond) // sets the rate of changes
 		at := time.Now()
 		change(len(times) + 2)
 		times = append(times, time.Since(at).Seconds()*1000)

@@ -98,7 +98,7 @@ var mayImport = map[string][]string{
 	"internal/provider/store/redis":      {"internal/provider/store"},
 	"internal/provider/store/zookeeper":  {"internal/provider/store"},
 	"internal/provider/store/document":   {"internal/httpclient/fetch", "internal/provider", "internal/provider/store"},
-	"internal/provider/store/storetest":  {"internal/provider/store"},
+	"internal/provider/store/storetest":  {"internal/provider", "internal/provider/store"},
 	"internal/telemetry/trace":           {},
 	"internal/file/symlink":              {},
 	"internal/network/transparent":       {},
@@ -189,7 +189,7 @@ var testsMayImport = map[string][]string{
 	"l7/middleware":                     {"internal/eventloop", "internal/rule", "internal/telemetry/span", "l7/http1", "l7/internal/l7test", "sni", "upstream"},
 	"internal/provider/store/consul":    {"internal/provider/store/storetest"},
 	"internal/provider/store/etcd":      {"internal/provider/store/storetest"},
-	"internal/provider/store/redis":     {"internal/provider", "internal/provider/store/storetest"},
+	"internal/provider/store/redis":     {"internal/provider/store/storetest"},
 	"internal/provider/store/zookeeper": {"internal/provider/store/storetest"},
 	// Parsers and conversions are tested with the loader that uses them.
 	"config/internal/traefik": {"config"},

@@ -103,6 +103,7 @@ func (m objectMaker) object() *config.Provided {
 	case kind < 35 || !m.odd():
 		return m.pick(
 			object("tls.options", "o@"+provider, fields{"minVersion": m.pick("VersionTLS12", "VersionTLS13", "?")}),
+			object("entryPoints", "e@"+provider, fields{"address": m.pick(":8080", ":8081", ":80")}),
 			object("http.serversTransports", "t@"+provider, fields{"serverName": m.pick("a.test", "b.test")}),
 			object("http.middlewares", m.pick("a-m", "a_m").(string)+"@kubernetescrd", m.middleware(provider)),
 		).(*config.Provided)
@@ -114,7 +115,7 @@ func (m objectMaker) object() *config.Provided {
 func (m objectMaker) streamRouter(protocol, provider string) fields {
 	r := fields{"rule": fmt.Sprintf("HostSNI(`h%d.test`)", m.IntN(9)), "service": m.name("s", 2, provider)}
 	if r["entryPoints"] = m.pick("quic", "dns"); protocol == "tcp" {
-		r["entryPoints"] = m.pick("secure", "secure", "db", "web,secure")
+		r["entryPoints"] = m.pick("secure", "secure", "db", "web,secure", "e@"+provider)
 		r["tls"] = m.pick("true", fields{"passthrough": "true"}, fields{"certResolver": "ca"})
 	}
 	if m.odd() {
@@ -158,6 +159,7 @@ func (m objectMaker) router(provider string) fields {
 		maps.Copy(r, m.pick(
 			fields{"rule": "Host(`*.test`)"}, fields{"tls": fields{"options": "o@" + provider}},
 			fields{"parentRefs": "a/r0", "entryPoints": []any{}}, fields{"service": "ping@internal"},
+			fields{"entryPoints": "e@" + provider},
 			fields{"rule": "Host(`h1.test`)"}, fields{"rule": "Host(`else.test`)"}, fields{"rule": "PathPrefix(`/`)"}, fields{"rule": "Hots(`h1.test`)"},
 			fields{"rule": "Host(`h1.test`) && Host(`h2.test`)"}, fields{"rule": "Host(`h3.test`,`h4.test`)", "ruleSyntax": "v2"},
 			fields{"service": "own@file"}, fields{"service": "noop@internal"}, fields{"service": "s1@docker"}, fields{"service": ""},

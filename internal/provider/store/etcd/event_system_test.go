@@ -11,7 +11,6 @@ import (
 
 	etcd "go.etcd.io/etcd/client/v3"
 
-	"github.com/weirlb/weir/internal/provider"
 	"github.com/weirlb/weir/internal/provider/store"
 	"github.com/weirlb/weir/internal/provider/store/storetest"
 	"github.com/weirlb/weir/internal/test/random"
@@ -61,7 +60,7 @@ func TestReadAfterEvents(t *testing.T) {
 func BenchmarkEvent(b *testing.B) {
 	for _, n := range []int{1000, 50_000} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
-			endpoint, ctx := weirtest.Etcd(b, weirtest.EtcdOptions{}).Addr, b.Context()
+			endpoint := weirtest.Etcd(b, weirtest.EtcdOptions{}).Addr
 			var all []etcd.Op
 			for i := range n {
 				name := fmt.Sprint("s", i)
@@ -69,7 +68,7 @@ func BenchmarkEvent(b *testing.B) {
 					etcd.OpPut("traefik/http/routers/"+name+"/service", name),
 					etcd.OpPut("traefik/http/services/"+name+"/loadBalancer/servers/0/url", "http://127.0.0.2"))
 			}
-			write, rules := writer(b, endpoint), make(chan any)
+			write := writer(b, endpoint)
 			for part := range slices.Chunk(all, 128) {
 				write(part...)
 			}
@@ -77,23 +76,7 @@ func BenchmarkEvent(b *testing.B) {
 				return Open(ctx, at, Options{Root: "traefik"})
 			}
 			o := store.Options{Provider: "etcd", Root: "traefik", Endpoints: []string{endpoint}, Open: connect}
-			go store.Watch(ctx, o, func(items []provider.Item, _ []provider.Refusal, _ error) {
-				if i, ok := provider.Find(items, "http.routers.s0@etcd"); ok {
-					select {
-					case rules <- items[i].Value.(map[string]any)["rule"]:
-					case <-ctx.Done():
-					}
-				}
-			})
-			change := func(rule string) {
-				for write(etcd.OpPut("traefik/http/routers/s0/rule", rule)); <-rules != rule; {
-				}
-			}
-			<-rules
-			change("Host(`first`)") // waits for the pause after the first read
-			for i := 0; b.Loop(); i++ {
-				change(fmt.Sprintf("Host(`v%d`)", i))
-			}
+			storetest.MeasureChanges(b, o, func(key, value string) { write(etcd.OpPut(key, value)) })
 		})
 	}
 }

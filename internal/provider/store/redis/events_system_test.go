@@ -8,7 +8,6 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/weirlb/weir/internal/provider"
 	"github.com/weirlb/weir/internal/provider/store"
 	"github.com/weirlb/weir/internal/provider/store/storetest"
 	"github.com/weirlb/weir/internal/test/random"
@@ -87,22 +86,5 @@ func BenchmarkEvent(b *testing.B) {
 		return Open(ctx, at, Options{Root: "traefik"})
 	}
 	o := store.Options{Provider: "redis", Root: "traefik", Endpoints: []string{addr}, Open: connect}
-	ctx, rules := b.Context(), make(chan any)
-	go store.Watch(ctx, o, func(items []provider.Item, _ []provider.Refusal, _ error) {
-		if i, ok := provider.Find(items, "http.routers.s0@redis"); ok {
-			select {
-			case rules <- items[i].Value.(map[string]any)["rule"]:
-			case <-ctx.Done():
-			}
-		}
-	})
-	change := func(rule string) {
-		for do("SET", "traefik/http/routers/s0/rule", rule); <-rules != rule; {
-		}
-	}
-	<-rules
-	change("Host(`first`)") // waits for the pause after the first read
-	for i := 0; b.Loop(); i++ {
-		change(fmt.Sprintf("Host(`v%d`)", i))
-	}
+	storetest.MeasureChanges(b, o, func(key, value string) { do("SET", key, value) })
 }
