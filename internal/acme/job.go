@@ -110,7 +110,7 @@ const fallbackAfterFailures = 3
 // A spec that has a certificate needs no fallback until the certificate is about to expire.
 func fallbackSpecs(resolvers map[string]*Resolver, specs []Spec, records map[string]*Record, now time.Time) []Spec {
 	if !slices.ContainsFunc(slices.Collect(maps.Values(records)), func(r *Record) bool { return len(r.FailedNames) > 0 }) {
-		return nil // without a hash for each of thousands of specs
+		return nil // avoids hashing every spec
 	}
 	var fallbacks []Spec
 	for _, spec := range specs {

@@ -70,7 +70,8 @@ func withOwnObjects(item provider.Item, bothExist func(shared, own string) bool)
 			names[i], value = own, with(value, "middlewares", names)
 		}
 	}
-	for _, at := range [][3]string{{"tls", "options", "TLSOption"}, {"loadBalancer", "serversTransport", "ServersTransport"}} {
+	nested := [][3]string{{"tls", "options", "TLSOption"}, {"loadBalancer", "serversTransport", "ServersTransport"}}
+	for _, at := range nested {
 		if own, ok := resolve(at[2], value.Child(at[0])[at[1]]); ok {
 			value = with(value, at[0], with(value.Child(at[0]), at[1], own).Plain())
 		}
@@ -87,11 +88,11 @@ func Needs(item provider.Item) (paths []string) {
 	return paths
 }
 
-// Scale is one of the two scales of routers' priorities. The Gateway API uses high numbers that encode a precedence, and
-// so do Ingresses unless weir emulates Traefik. IngressRoutes and Traefik's Ingresses use low numbers: the rules' lengths.
+// Scale is a range of router priorities. The Gateway API uses high numbers that encode a precedence, and so do
+// Ingresses unless weir emulates Traefik. IngressRoutes and Traefik's Ingresses use low numbers: the rules' lengths.
 //
-// Reconcile changes only routers on the low scale. Such a router depends on the routers that share one of its Hosts, and
-// on the routers on the high scale that have one of the BroaderHosts.
+// Reconcile changes priorities only on the low scale. Such a router depends on the routers that share one of its Hosts,
+// and on the routers on the high scale that have one of the BroaderHosts.
 type Scale int
 
 // The scales.

@@ -36,8 +36,8 @@ type evaluatedBackend struct {
 	local   bool // only this node can reach the backend
 }
 
-// Reevaluate evaluates the changed pools now, and the pools for which it has changed which backends other nodes can
-// reach.
+// Reevaluate evaluates the changed pools now, including pools with a backend that has become reachable or unreachable
+// for other nodes.
 func (n *Node) Reevaluate() {
 	if n.session == nil {
 		return

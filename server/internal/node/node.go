@@ -121,7 +121,7 @@ type session struct {
 	pools     map[plan.ServiceKey][]cluster.Key // the keys in backends, by service
 	primaries map[plan.ServiceKey][]byte        // as last published, by pool
 
-	synced              bool // the evaluator has got all pools once
+	synced              bool // the evaluator has received all pools once
 	evaluatedAt         time.Time
 	failuresEvaluatedAt time.Time                          // when ConnectsFailed last evaluated
 	failuresPending     bool                               // ConnectsFailed must run again

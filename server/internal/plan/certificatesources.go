@@ -11,8 +11,8 @@ import (
 	"github.com/weirlb/weir/server/internal/claims"
 )
 
-// certificateSources holds what decides which certificates weir serves and orders. A plan keeps it, so that Patch can
-// decide again without parsing any key or rule.
+// certificateSources holds the inputs of chooseCertificates. A plan keeps them, so that Patch can repeat the
+// choice without parsing any key or rule.
 type certificateSources struct {
 	configured []*configuredCertificate // the default certificate, then the files' certificates, then the providers'
 	claims     []claims.Claim           // sorted

@@ -22,7 +22,7 @@ type patcher struct {
 	replaced   []string // the entrypoints that were taken from the new excerpt as a whole
 }
 
-// Patch returns a copy of the plan in which the objects with some sorted paths are replaced. old and now are the plans
+// Patch returns a copy of the plan in which the objects at the sorted paths are replaced. old and now are the plans
 // of two excerpts (see config.Config.Excerpt) with the previous and the new versions of these objects, and cfg is the
 // second excerpt. The paths must include every object that depends on one of the objects. Patch returns nil if the
 // change has effects that the excerpts do not show.

@@ -44,7 +44,7 @@ func (x *patcher) entrypoint(name string) bool {
 	return !changedTCP || x.keepsNotFound(name)
 }
 
-// keepsNotFound reports whether the TCP routers in scope leave unchanged which clients of an entrypoint get a 404.
+// keepsNotFound reports whether an entrypoint responds with 404 to the same kinds of clients as before.
 func (x *patcher) keepsNotFound(name string) bool {
 	hasPlaintext := func(p *Plan) bool {
 		return slices.ContainsFunc(p.Entrypoints[name].Routers, func(r string) bool { return p.Routers[r].TLS == l4.NoTLS })

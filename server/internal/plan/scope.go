@@ -63,7 +63,7 @@ var blockerNumber = regexp.MustCompile(`#\d+@`)
 // other names unchanged.
 func blocked(router string) string { return blockerNumber.ReplaceAllString(router, "@") }
 
-// Within reports whether a path leads to one of the objects with some sorted paths, or to a value in one.
+// Within reports whether a path leads to one of the objects at the given sorted paths, or to a value in one.
 func Within(objects []string, path string) bool {
 	for ; path != ""; path = path[:max(strings.LastIndexAny(path, ".["), 0)] {
 		if contains(objects, path) || strings.Contains(path, "#") && contains(objects, blocked(path)) {

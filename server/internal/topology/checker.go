@@ -24,7 +24,7 @@ type probeState struct {
 func (t *Topology) updateChecks(p *Pool, want *plan.Pool, now time.Time) {
 	t.primaries.updateRoles(p, want)
 	c := want.Check
-	p.revise()
+	p.markChanged()
 	if o, probed := p.Options(), waitsForFirstCheck(p.service, c); o.Probed != probed {
 		o.Probed = probed
 		p.setOptions(o, now)
@@ -94,7 +94,7 @@ func (p *Pool) awaitRoles(c *plan.HealthCheck, now time.Time) {
 func (b *Backend) checkedRole() string { return cmp.Or(b.check.Role(), b.inheritedRole) }
 
 func (p *Pool) stopChecks() {
-	p.revise()
+	p.markChanged()
 	for _, b := range p.backends {
 		b.stopCheck()
 	}

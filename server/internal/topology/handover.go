@@ -226,7 +226,7 @@ func (t *Topology) inheritCommands(overrides []cluster.OperatorOrder, holds []ho
 		if h := t.inheritedHold(key); h.Hold != p.lastHold.Hold {
 			o := p.Options()
 			p.lastHold, o.HeldUntil = h, h.Until
-			p.outdateView()
+			p.invalidateView()
 			p.setOptions(o, time.Now())
 		}
 	}

@@ -124,7 +124,7 @@ func (p *Pool) Hold() Hold { return *p.lastHold }
 // SetHold records a hold or release, and applies it if its end has changed.
 func (p *Pool) SetHold(h Hold, now time.Time) {
 	p.lastHold = &h
-	p.outdateView()
+	p.invalidateView()
 	if o := p.Options(); !h.Until.IsZero() && !h.Until.Equal(o.HeldUntil) {
 		o.HeldUntil = h.Until
 		p.setOptions(o, now)

@@ -126,7 +126,7 @@ func waitsForFirstCheck(service plan.ServiceKey, c *plan.HealthCheck) bool {
 
 func (p *Pool) set(o upstream.Options, backends []*Backend, now time.Time) {
 	p.backends = backends
-	p.revise()
+	p.markChanged()
 	p.setOptions(o, now)
 }
 

@@ -21,12 +21,12 @@ func newPoolWork() *poolWork {
 	return &poolWork{unpublished: make(map[*Pool]bool), timed: make(map[*Pool]bool)}
 }
 
-// outdateView must be called when a pool's sources or its hold change.
-func (p *Pool) outdateView() { p.work.unpublished[p] = true }
+// invalidateView must be called when a pool's sources or its hold change.
+func (p *Pool) invalidateView() { p.work.unpublished[p] = true }
 
-// revise must be called when a pool's options, backends or checkers change, and when the pool is removed.
-func (p *Pool) revise() {
-	p.outdateView()
+// markChanged must be called when a pool's options, backends or checkers change, and when the pool is removed.
+func (p *Pool) markChanged() {
+	p.invalidateView()
 	if p.work.unevaluated != nil {
 		p.work.unevaluated[p.service] = true
 	}
@@ -43,8 +43,8 @@ func (w *poolWork) takeUnpublished() []plan.ServiceKey {
 	return slices.Compact(keys)
 }
 
-// TakeChangedPools returns the services whose pools were added or removed, or got other options, backends or checkers,
-// since the last call. The first call returns none.
+// TakeChangedPools returns the services whose pools were added or removed, or whose options, backends or checkers
+// changed, since the last call. The first call returns none.
 func (t *Topology) TakeChangedPools() iter.Seq[plan.ServiceKey] {
 	changed := t.work.unevaluated
 	t.work.unevaluated = make(map[plan.ServiceKey]bool)
@@ -56,7 +56,7 @@ func (p *Pool) deadline() time.Time {
 	return control.Earlier(p.next, control.Earlier(p.holding.due, p.rebalancing.due))
 }
 
-// schedule must be called when a pool may have got a deadline.
+// schedule must be called when a pool may have a new deadline.
 func (p *Pool) schedule() {
 	if !p.deadline().IsZero() {
 		p.work.timed[p] = true

@@ -148,7 +148,7 @@ func (t *Topology) applySourceUpdate(p *Pool, s *source, u discovery.Update, now
 
 // updateSource applies the result of one of a pool's sources.
 func (t *Topology) updateSource(p *Pool, s *source, u discovery.Update, now time.Time) (c sourceChange) {
-	p.outdateView()
+	p.invalidateView()
 	p.refreshed = false
 	p.outdated.Store(false)
 	if s.awaitsFirstLookup() { // elections wait for the first lookup, even if it changes nothing
@@ -258,7 +258,7 @@ func (t *Topology) logSourceChange(c sourceChange) {
 // inherits the backends of the removed sources until it has a result, so that the pool is not empty in the meantime. If
 // there are no such backends, it inherits listed, the static servers of the previous plan.
 func (t *Topology) updateSources(p *Pool, want *plan.Pool, listed []upstream.Endpoint) {
-	p.outdateView()
+	p.invalidateView()
 	before := p.sources
 	p.sources = nil
 	var fresh []*source

@@ -134,7 +134,8 @@ func (t *Topology) Publish() {
 }
 
 // poolViews updates the pools of the last view. It copies the map only if the map changes.
-func (t *Topology) poolViews(all map[plan.ServiceKey]*PoolView, changed []plan.ServiceKey) map[plan.ServiceKey]*PoolView {
+func (t *Topology) poolViews(all map[plan.ServiceKey]*PoolView,
+	changed []plan.ServiceKey) map[plan.ServiceKey]*PoolView {
 	own := sync.OnceFunc(func() {
 		if all = maps.Clone(all); all == nil {
 			all = make(map[plan.ServiceKey]*PoolView, len(changed))
