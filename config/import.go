@@ -10,6 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/weirlb/weir/config/internal/filesearch"
 	"github.com/weirlb/weir/config/internal/traefik"
 	"github.com/weirlb/weir/config/internal/tree"
 )
@@ -82,7 +83,7 @@ func (s *TraefikStart) tree() (*tree.Node, Problems) {
 	}
 	data, err := readBounded(s.File)
 	if err != nil {
-		return nil, Problems{{File: s.File, Message: "cannot be read: " + reason(err)}}
+		return nil, Problems{{File: s.File, Message: "cannot be read: " + filesearch.Reason(err)}}
 	}
 	return tree.Parse(s.File, data, normalizeSpellings)
 }
@@ -174,7 +175,7 @@ func importTree(root *tree.Node) ([]byte, error) {
 // namesItself reports whether providers.file names the file that it is in. What that defines is in the output already.
 func namesItself(n *tree.Node) bool {
 	name := n.Get("filename")
-	return name != nil && realPath(name.Value) == realPath(n.Pos.File)
+	return name != nil && filesearch.RealPath(name.Value) == filesearch.RealPath(n.Pos.File)
 }
 
 // yamlOfTree returns the tree as YAML.

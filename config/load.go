@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/spf13/viper"
 
+	"github.com/weirlb/weir/config/internal/filesearch"
 	"github.com/weirlb/weir/config/internal/tree"
 	"github.com/weirlb/weir/internal/file/textfile"
 )
@@ -237,18 +238,18 @@ type sources struct {
 
 // readSources reads all files at the given paths.
 func readSources(paths []string) (*sources, Problems) {
-	all, _, problems := find(paths).read(nil)
+	all, _, problems := readFound(filesearch.Find(paths), nil)
 	return &sources{roots: paths, followed: all, all: all}, problems
 }
 
 // extend adds the files that the configuration itself names.
 func (s *sources) extend(named *providedPath) Problems {
 	roots := append(slices.Clip(s.roots), named.path)
-	if _, known := find(s.roots).known[realPath(named.path)]; known {
+	if filesearch.Find(s.roots).Has(named.path) {
 		return nil
 	}
 	var problems Problems
-	s.all, s.fresh, problems = findBeside(roots, named.path).read(s.all)
+	s.all, s.fresh, problems = readFound(filesearch.FindBeside(roots, named.path), s.all)
 	if named.watched {
 		s.roots, s.followed = roots, s.all
 	}
@@ -271,21 +272,21 @@ func (s *sources) keepEmptied(previous func(file string) []byte) (warnings Probl
 	return warnings
 }
 
-// read returns the content of all files found, and separately of those not in known.
-func (s *search) read(known []source) (all, fresh []source, problems Problems) {
+// readFound returns the content of all files found, and separately of those not in known.
+func readFound(s *filesearch.Result, known []source) (all, fresh []source, problems Problems) {
 	before := make(map[string]source, len(known))
 	for _, k := range known {
 		before[k.file] = k
 	}
-	problems = s.problems
-	for _, file := range s.files {
+	problems = s.Problems
+	for _, file := range s.Files {
 		if k, ok := before[file]; ok {
 			all = append(all, k)
 			continue
 		}
 		data, err := readBounded(file)
 		if err != nil {
-			problems = append(problems, Problem{File: file, Message: "cannot be read: " + reason(err)})
+			problems = append(problems, Problem{File: file, Message: "cannot be read: " + filesearch.Reason(err)})
 			continue
 		}
 		all, fresh = append(all, source{file, data}), append(fresh, source{file, data})
@@ -301,15 +302,6 @@ func readBounded(file string) ([]byte, error) {
 	}
 	defer f.Close()
 	return io.ReadAll(io.LimitReader(f, tree.MaxSize+1))
-}
-
-// reason returns the message of a system error without the file name.
-func reason(err error) string {
-	var path *fs.PathError
-	if errors.As(err, &path) {
-		return path.Err.Error()
-	}
-	return err.Error()
 }
 
 // relativeNote returns a remark for the error message of a file that does not exist, if its path is relative.

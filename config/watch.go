@@ -11,6 +11,7 @@ import (
 
 	"github.com/fsnotify/fsnotify"
 
+	"github.com/weirlb/weir/config/internal/filesearch"
 	"github.com/weirlb/weir/internal/file/symlink"
 )
 
@@ -132,7 +133,7 @@ func (w *watcher) concerns(name string) bool {
 	}
 	_, ok := w.dirs[filepath.Dir(name)]
 	base := filepath.Base(name)
-	return ok && (isConfigName(base) || strings.HasPrefix(base, "..") || !isHidden(base) && isDir(name))
+	return ok && (filesearch.IsConfigName(base) || strings.HasPrefix(base, "..") || !filesearch.IsHidden(base) && filesearch.IsDir(name))
 }
 
 // restartDelay restarts the delay, but not forever: a file that is written continuously must not hide a
@@ -219,7 +220,7 @@ func (w *watcher) invalid(err error) (again bool) {
 // currentDigest returns the digest of the current content of the files. cfg determines the files.
 func (w *watcher) currentDigest(cfg *Config) digest {
 	var d digester
-	d.files(find(cfg.roots).files) // a missing file is not in the digest
+	d.files(filesearch.Find(cfg.roots).Files) // a missing file is not in the digest
 	d.files(cfg.secrets())
 	return d.sum()
 }
@@ -228,10 +229,10 @@ func (w *watcher) currentDigest(cfg *Config) digest {
 // a file that is a mount point, or has another hard link, are not visible in a directory. It returns
 // true if it added a watch.
 func (w *watcher) follow() (more bool) {
-	found := find(w.last.roots)
+	found := filesearch.Find(w.last.roots)
 	w.names, w.dirs = make(map[string]struct{}), make(map[string]struct{})
 	dirs, files := make(map[string]struct{}), make(map[string]struct{})
-	for _, path := range slices.Concat(w.last.roots, found.dirs, found.files, w.last.secrets()) {
+	for _, path := range slices.Concat(w.last.roots, found.Dirs, found.Files, w.last.secrets()) {
 		names := symlink.Paths(path)
 		for _, name := range names {
 			w.names[name], dirs[filepath.Dir(name)] = struct{}{}, struct{}{}
@@ -240,8 +241,8 @@ func (w *watcher) follow() (more bool) {
 			files[names[len(names)-1]] = struct{}{}
 		}
 	}
-	for _, dir := range found.dirs {
-		real := realPath(dir)
+	for _, dir := range found.Dirs {
+		real := filesearch.RealPath(dir)
 		dirs[real], w.dirs[real] = struct{}{}, struct{}{}
 	}
 	for dir := range dirs {

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/fsnotify/fsnotify"
+
+	"github.com/weirlb/weir/config/internal/filesearch"
 )
 
 // documentWithLimit is a valid configuration; n identifies the version.
@@ -350,7 +352,7 @@ func TestWatchNotices(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if isDir(live) {
+			if filesearch.IsDir(live) {
 				live = entryOf(t, live)
 			}
 			if live, err = filepath.EvalSymlinks(live); err != nil {
@@ -365,11 +367,11 @@ func TestWatchNotices(t *testing.T) {
 // entryOf returns the only configuration file in a directory.
 func entryOf(t *testing.T, dir string) string {
 	t.Helper()
-	found := find([]string{dir})
-	if len(found.problems) > 0 || len(found.files) != 1 {
-		t.Fatalf("files in %s: %v, %v", dir, found.files, found.problems)
+	found := filesearch.Find([]string{dir})
+	if len(found.Problems) > 0 || len(found.Files) != 1 {
+		t.Fatalf("files in %s: %v, %v", dir, found.Files, found.Problems)
 	}
-	return found.files[0]
+	return found.Files[0]
 }
 
 func TestWatchSeesWhatChangedBeforeItStarted(t *testing.T) {
