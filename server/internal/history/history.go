@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirlb/weir/admin"
@@ -33,8 +34,11 @@ const (
 type History struct {
 	file    string // empty if the history is kept only in memory
 	log     *slog.Logger
-	readErr error      // why the file could not be read at the start
-	writing sync.Mutex // held while the file is written
+	readErr error         // why the file could not be read at the start
+	writing sync.Mutex    // held while the file is written
+	saving  sync.Mutex    // held during Save
+	saves   atomic.Uint64 // counts the calls of Save
+	saved   uint64        // how many of these calls the file covers; guarded by saving
 
 	mu    sync.Mutex
 	state historyState
@@ -289,11 +293,15 @@ func (h *History) Find(number int) (Record, error) {
 	return Record{}, fmt.Errorf("%w: the history has no configuration %d", admin.ErrNoSuch, number)
 }
 
-// Save writes the file, and logs a failure.
+// Save writes the file, and logs a failure. Calls that wait for a slow write share the next write.
 func (h *History) Save() {
-	if h.file == "" {
+	call := h.saves.Add(1)
+	h.saving.Lock()
+	defer h.saving.Unlock()
+	if h.file == "" || call <= h.saved {
 		return
 	}
+	h.saved = h.saves.Load()
 	if err := h.write(); err != nil {
 		h.log.Error("cannot save the history of configurations; a restart would lose it", "file", h.file, "error", err)
 	}
