@@ -61,14 +61,13 @@ func validate(cfg *Config, d *decoder) {
 	if cfg.ConflictTLSOptions() != "" {
 		c.internalObject(unavailable, "tls.options")
 	}
-	if len(c.problems) == 0 {
-		warnOfPlaintextHTTPS(c)
-		warnOfUnusedAccessControl(c)
-	}
 	c.reportSuspicions()
 	addStandIns(c)
 	c.applyDefaultTLS()
 	cfg.warnings = append(cfg.warnings, d.warnings...)
+	if len(c.problems) == 0 && !c.partial {
+		cfg.overallWarnings = overallWarnings(cfg)
+	}
 }
 
 // fail reports a problem with the value at a path, unless that value was

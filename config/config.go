@@ -35,8 +35,9 @@ type Config struct {
 	CertificatesResolvers map[string]*CertificatesResolver `yaml:"certificatesResolvers" doc:"Certificate resolvers, which obtain certificates automatically, by name."`
 	Experimental          *Experimental                    `yaml:"experimental" toggle:"null" doc:"Declares plugins, as in Traefik."`
 
-	origin   *origin
-	warnings Problems // see Warnings
+	origin          *origin
+	warnings        Problems // see Warnings
+	overallWarnings Problems
 
 	forwardingChoices []ForwardingChoice
 	missing           []Missing
@@ -47,6 +48,8 @@ type Config struct {
 	sources      []string  // files in the order in which they were read
 	digest       digest    // of the contents of Files at load time
 	texts        []Text    // see Texts
+	files        *sources  // nil unless a Loader has read them
+	edit         *Edit     // nil unless LoadChanges has made the Config
 	base         *base     // see With; nil without providers
 	assembly     *assembly // see Without; nil if onError is not skip
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirlb/weir/config/internal/filegraph"
 	"github.com/weirlb/weir/config/internal/traefik"
 	"github.com/weirlb/weir/config/internal/tree"
 )
@@ -113,6 +114,14 @@ type traefikFiles struct {
 	unrelated  map[string]bool // JSON files below dynamic that have no configuration, such as acme.json
 	duplicates []traefik.Duplicate
 	warnings   Problems
+	graph      filegraph.Graph
+}
+
+// summarize adds a parsed file to the graph. A template can change even if its text does not.
+func (t *traefikFiles) summarize(file string, data []byte, root *tree.Node) {
+	if len(data) <= maxEdited {
+		addTo(&t.graph, file, filegraph.Summarize(root, !t.literal[file]))
+	}
 }
 
 // isDynamic reports whether a file belongs to providers.file.
@@ -142,10 +151,13 @@ func (d *documents) parse(file string, data []byte) (root *tree.Node, problems P
 	default:
 		root, problems = tree.Parse(file, data, normalizeKeys)
 	}
-	if len(problems) == 0 && (d.root == nil || traefik.WouldSelect(d.root)) {
+	if len(problems) > 0 {
+		return root, problems
+	}
+	if t.summarize(file, data, root); d.root == nil || traefik.WouldSelect(d.root) {
 		t.readStatic(root, file)
 	}
-	return root, problems
+	return root, nil
 }
 
 func (t *traefikFiles) parseCommandLine(data []byte) (*tree.Node, Problems) {
@@ -204,6 +216,7 @@ func (t *traefikFiles) parseDynamic(file string, data []byte, merged *tree.Node)
 	if len(problems) > 0 {
 		return root, problems
 	}
+	t.summarize(file, data, root)
 	t.warnings = append(t.warnings, traefik.DropStatic(root, merged, t.commandLine != nil)...)
 	if mode := merged.Get("onError"); mode == nil || !strings.EqualFold(mode.Value, "refuse") {
 		t.duplicates = append(t.duplicates, traefik.TakeDuplicates(root, merged, t.static)...)

@@ -1,9 +1,12 @@
 package config
 
 import (
+	"bytes"
 	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"slices"
 
 	"github.com/weirlb/weir/config/internal/tree"
@@ -41,6 +44,9 @@ func (c *Config) Files() []string {
 
 // secrets returns the files that the configuration names: certificates, keys, CAs, users and secrets.
 func (c *Config) secrets() (files []string) {
+	if c.edit != nil { // an edit names no other files
+		return c.files.secrets
+	}
 	for _, named := range c.NamedFiles() {
 		files = append(files, named.File)
 	}
@@ -149,7 +155,7 @@ func appendFiles(all []NamedFile, at string, files []string) []NamedFile {
 
 // setOrigin records the files from which the configuration was loaded.
 func (c *Config) setOrigin(files *sources) {
-	c.roots = slices.Clone(files.roots)
+	c.files, c.roots = files, slices.Clone(files.roots)
 	for _, s := range files.all {
 		c.sources = append(c.sources, s.file)
 		if kept, ok := files.kept[s.file]; ok {
@@ -160,27 +166,32 @@ func (c *Config) setOrigin(files *sources) {
 		}
 	}
 	var d digester
-	for _, s := range files.followed {
-		d.add(s.file, s.data)
+	for _, s := range files.all {
+		if !files.fresh[s.file] || files.named.watched {
+			d.add(s.file, s.data)
+		}
 	}
-	d.files(c.secrets())
-	c.digest = d.sum()
+	start := len(d.all)
+	d.files(files.secrets)
+	c.digest, files.secretsDigest = d.sum(), sha256.Sum256(d.all[start:])
 }
 
-// digest is a hash over the contents of a set of files.
+// digest is a hash over the contents of a set of files. It is valid only in this process.
 type digest [sha256.Size]byte
+
+var digestSeed = maphash.MakeSeed()
 
 // digester computes a digest. An unreadable file is part of it, as unreadable.
 type digester struct{ all []byte }
 
 func (d *digester) add(file string, data []byte) {
-	sum := sha256.Sum256(data)
-	d.all = fmt.Appendf(d.all, "%q %x\n", file, sum)
+	d.all = binary.LittleEndian.AppendUint64(append(append(d.all, file...), 0), maphash.Bytes(digestSeed, data))
 }
 
 func (d *digester) files(files []string) {
+	var buf bytes.Buffer
 	for _, file := range files {
-		data, err := readBounded(file)
+		data, err := readInto(&buf, file)
 		if err != nil {
 			d.all = fmt.Appendf(d.all, "%q unreadable\n", file)
 			continue

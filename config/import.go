@@ -95,17 +95,25 @@ type commandLine struct {
 	Settings []traefik.Setting `json:"settings,omitempty"`
 }
 
-// sources reads the files to start with. It also adds Traefik's flags or variables to docs.
-func (l Loader) sources(docs *documents) (*sources, Problems) {
+// addCommandLine adds Traefik's command line to the documents, if the loader has one.
+func (l Loader) addCommandLine(docs *documents) Problems {
 	if l.Traefik == nil {
-		return readSources(l.Paths)
+		return nil
 	}
 	data, _ := json.Marshal(commandLine{l.Traefik.File, l.Traefik.settings}) // strings always encode
 	root, problems := docs.parse(traefik.CommandLine, data)
-	if len(problems) > 0 {
-		return nil, problems
+	if len(problems) == 0 {
+		docs.add(root)
 	}
-	if docs.add(root); l.Traefik.File == "" {
+	return problems
+}
+
+// sources reads the files that the loader names.
+func (l Loader) sources() (*sources, Problems) {
+	switch {
+	case l.Traefik == nil:
+		return readSources(l.Paths)
+	case l.Traefik.File == "":
 		return new(sources), nil
 	}
 	return readSources([]string{l.Traefik.File})

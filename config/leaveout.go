@@ -76,6 +76,13 @@ func (c *Config) Without(err error) (without *Config, ok bool) {
 		return nil, false
 	}
 	a := *c.assembly
+	if c.edit != nil { // a has only an excerpt
+		whole, err := c.edit.loadAll()
+		if err != nil {
+			return nil, false
+		}
+		a = *whole.assembly
+	}
 	a.root = a.packed.Unpack()
 	if !a.disable(err) && !a.leaveOut(err) {
 		return nil, false
@@ -89,6 +96,7 @@ func (c *Config) Without(err error) (without *Config, ok bool) {
 	whole.CertificatesResolvers, whole.Tracing = without.CertificatesResolvers, without.Tracing
 	whole.origin, whole.warnings, whole.missing = without.origin, without.warnings, without.missing
 	whole.base, whole.assembly, whole.interacting = without.base, without.assembly, without.interacting
+	whole.overallWarnings, whole.files, whole.edit = without.overallWarnings, nil, nil
 	return &whole, true
 }
 

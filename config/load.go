@@ -10,11 +10,13 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"unicode/utf8"
 
 	"github.com/spf13/pflag"
 	"github.com/spf13/viper"
 
+	"github.com/weirlb/weir/config/internal/filegraph"
 	"github.com/weirlb/weir/config/internal/filesearch"
 	"github.com/weirlb/weir/config/internal/tree"
 	"github.com/weirlb/weir/internal/file/textfile"
@@ -53,7 +55,10 @@ func (l Loader) StartsInPart() bool {
 }
 
 // Load reads the configuration. See the function [Load].
-func (l Loader) Load() (*Config, error) {
+func (l Loader) Load() (*Config, error) { return l.load(nil) }
+
+// load loads files that have been read already, or reads them if files is nil.
+func (l Loader) load(files *sources) (*Config, error) {
 	docs := &documents{skips: l.Starts && !l.Strict && !l.skips}
 	if l.skips {
 		docs.root = tree.FromValue(map[string]any{"onError": "skip"}, tree.Position{})
@@ -62,9 +67,12 @@ func (l Loader) Load() (*Config, error) {
 	if err := bindSettings(v, l.Flags); err != nil {
 		return nil, Problems{{File: "flags", Message: err.Error()}}
 	}
-	files, problems := l.sources(docs)
+	problems := l.addCommandLine(docs)
+	if files == nil && len(problems) == 0 {
+		files, problems = l.sources()
+	}
 	if len(problems) == 0 {
-		problems = docs.merge(v, files.all)
+		problems = docs.merge(v, files.contents(false))
 	}
 	if len(problems) > 0 {
 		return nil, asError(problems)
@@ -74,13 +82,13 @@ func (l Loader) Load() (*Config, error) {
 	}
 	installs := docs.root.Get("providers") != nil
 	named, warnings, problems := takeProviders(docs.root)
-	if named != nil && len(problems) == 0 {
+	if named != nil && files.named == nil && len(problems) == 0 {
 		problems = docs.skipPath(named, files.extend(named))
 	}
 	if len(problems) == 0 {
 		docs.provided = true
 		warnings = append(warnings, files.keepEmptied(l.Previous)...)
-		problems = docs.merge(v, files.fresh)
+		problems = docs.merge(v, files.contents(true))
 	}
 	if len(problems) > 0 {
 		return nil, asError(problems)
@@ -91,6 +99,9 @@ func (l Loader) Load() (*Config, error) {
 	}.assemble()
 	if err != nil {
 		return nil, err
+	}
+	if files.secrets = cfg.secrets(); files.size() >= minEditable && len(files.kept)+len(docs.missing) == 0 {
+		files.graph = docs.traefik.graph
 	}
 	cfg.setOrigin(files)
 	return cfg, nil
@@ -229,42 +240,65 @@ type source struct {
 
 // sources are the files of a configuration.
 type sources struct {
-	roots    []string // files and directories to watch
-	followed []source // the files found there
-	all      []source
-	fresh    []source          // files added by providers.file
-	kept     map[string][]byte // the previous content of those that have become empty
+	roots []string // files and directories to watch
+	all   []source
+	named *providedPath     // nil without providers.file
+	fresh map[string]bool   // files added by providers.file
+	kept  map[string][]byte // the previous content of those that have become empty
+
+	graph         filegraph.Graph // nil if LoadChanges cannot use the files
+	secrets       []string        // see Config.secrets
+	secretsDigest digest
 }
 
 // readSources reads all files at the given paths.
 func readSources(paths []string) (*sources, Problems) {
 	all, _, problems := readFound(filesearch.Find(paths), nil)
-	return &sources{roots: paths, followed: all, all: all}, problems
+	return &sources{roots: paths, all: all}, problems
 }
 
 // extend adds the files that the configuration itself names.
 func (s *sources) extend(named *providedPath) Problems {
 	roots := append(slices.Clip(s.roots), named.path)
-	if filesearch.Find(s.roots).Has(named.path) {
+	if s.named = named; filesearch.Find(s.roots).Has(named.path) {
 		return nil
 	}
 	var problems Problems
 	s.all, s.fresh, problems = readFound(filesearch.FindBeside(roots, named.path), s.all)
 	if named.watched {
-		s.roots, s.followed = roots, s.all
+		s.roots = roots
 	}
 	return named.explain(problems)
+}
+
+// contents returns either the files that providers.file has added, or the other files.
+func (s *sources) contents(fresh bool) (some []source) {
+	for _, f := range s.all {
+		if kept, ok := s.kept[f.file]; ok {
+			f.data = kept
+		}
+		if s.fresh[f.file] == fresh {
+			some = append(some, f)
+		}
+	}
+	return some
+}
+
+func (s *sources) size() (total int) {
+	for _, f := range s.all {
+		total += len(f.data)
+	}
+	return total
 }
 
 // keepEmptied replaces the content of the files of providers.file that have become empty by their previous content, and returns a warning for each.
 func (s *sources) keepEmptied(previous func(file string) []byte) (warnings Problems) {
 	isEmpty := func(data []byte) bool { return len(bytes.TrimSpace(textfile.Decode(data))) == 0 }
-	for i, now := range s.fresh {
+	for _, now := range s.contents(true) {
 		if previous == nil || !isEmpty(now.data) || isEmpty(previous(now.file)) {
 			continue
 		}
-		s.fresh[i].data = previous(now.file)
-		addTo(&s.kept, now.file, s.fresh[i].data)
+		addTo(&s.kept, now.file, previous(now.file))
 		warnings = append(warnings, Problem{
 			File: now.file, Message: "the file has become empty, so its previous content stays active", Hint: "to remove that content, delete the file or write a comment into it",
 		})
@@ -272,36 +306,52 @@ func (s *sources) keepEmptied(previous func(file string) []byte) (warnings Probl
 	return warnings
 }
 
-// readFound returns the content of all files found, and separately of those not in known.
-func readFound(s *filesearch.Result, known []source) (all, fresh []source, problems Problems) {
+// readFound returns the content of all files found, and the names that are not in known.
+func readFound(s *filesearch.Result, known []source) (all []source, fresh map[string]bool, problems Problems) {
 	before := make(map[string]source, len(known))
 	for _, k := range known {
 		before[k.file] = k
 	}
 	problems = s.Problems
+	var buf bytes.Buffer
 	for _, file := range s.Files {
 		if k, ok := before[file]; ok {
 			all = append(all, k)
 			continue
 		}
-		data, err := readBounded(file)
+		data, err := readInto(&buf, file)
 		if err != nil {
 			problems = append(problems, Problem{File: file, Message: "cannot be read: " + filesearch.Reason(err)})
 			continue
 		}
-		all, fresh = append(all, source{file, data}), append(fresh, source{file, data})
+		all = append(all, source{file, bytes.Clone(data)})
+		addTo(&fresh, file, true)
 	}
 	return all, fresh, problems
 }
 
 // readBounded reads a file up to just beyond the size limit.
-func readBounded(file string) ([]byte, error) {
-	f, err := os.Open(file)
+func readBounded(file string) ([]byte, error) { return readInto(new(bytes.Buffer), file) }
+
+// readInto is like readBounded, but its result is valid only until the next use of the buffer.
+func readInto(buf *bytes.Buffer, file string) ([]byte, error) {
+	f, err := openBlocking(file)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	return io.ReadAll(io.LimitReader(f, tree.MaxSize+1))
+	buf.Reset()
+	_, err = buf.ReadFrom(io.LimitReader(f, tree.MaxSize+1))
+	return buf.Bytes(), err
+}
+
+// openBlocking is like os.Open, but does not offer the file to the network poller. That attempt takes a quarter of the
+// time for reading a small file, and a reload may read thousands.
+func openBlocking(file string) (*os.File, error) {
+	if fd, err := syscall.Open(file, syscall.O_RDONLY|syscall.O_CLOEXEC, 0); err == nil {
+		return os.NewFile(uintptr(fd), file), nil
+	}
+	return os.Open(file) // handles interruptions, and describes errors
 }
 
 // relativeNote returns a remark for the error message of a file that does not exist, if its path is relative.

@@ -63,7 +63,8 @@ func byPosition(ps Problems) Problems {
 // 64-bit hashes, with a random seed. The chance that any two of a million paths collide is below 1 in 30 million.
 type origin struct {
 	positions map[uint64]packedPosition
-	files     []string // may repeat a name
+	files     []string
+	numbers   map[string]int32 // indexes in files
 }
 
 // packedPosition is a position whose file is an index in origin.files.
@@ -71,16 +72,24 @@ type packedPosition struct{ file, line, col int32 }
 
 var originSeed = maphash.MakeSeed()
 
-func (o *origin) set(path string, pos tree.Position) {
-	if n := len(o.files); n == 0 || o.files[n-1] != pos.File {
-		o.files = append(o.files, pos.File)
+func (o *origin) set(path string, pos tree.Position) { o.put(maphash.String(originSeed, path), pos) }
+
+func (o *origin) put(hash uint64, pos tree.Position) {
+	file, known := o.numbers[pos.File]
+	if !known {
+		file, o.files = int32(len(o.files)), append(o.files, pos.File)
+		addTo(&o.numbers, pos.File, file)
 	}
-	o.positions[maphash.String(originSeed, path)] = packedPosition{int32(len(o.files) - 1), int32(pos.Line), int32(pos.Col)}
+	o.positions[hash] = packedPosition{file, int32(pos.Line), int32(pos.Col)}
 }
 
 func (o *origin) lookup(path string) (tree.Position, bool) {
+	return o.at(maphash.String(originSeed, path))
+}
+
+func (o *origin) at(hash uint64) (tree.Position, bool) {
 	if o != nil {
-		if p, ok := o.positions[maphash.String(originSeed, path)]; ok {
+		if p, ok := o.positions[hash]; ok {
 			return tree.Position{File: o.files[p.file], Line: int(p.line), Col: int(p.col)}, true
 		}
 	}

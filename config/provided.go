@@ -86,7 +86,7 @@ func (c *Config) merge(objects map[string]Provided, leftOut map[string]omission)
 		}
 	}
 	whole.origin, whole.warnings, whole.missing = merged.origin, merged.warnings, merged.missing
-	whole.interacting = merged.interacting
+	whole.interacting, whole.overallWarnings = merged.interacting, merged.overallWarnings
 	return &whole, nil
 }
 

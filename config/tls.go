@@ -34,9 +34,6 @@ func (t *TLS) check(c *checker) {
 		c.fileOrPEM(ca.At, ca.File)
 		checkInlineAuthority(c, ca.At, ca.File)
 	}
-	if len(t.Certificates) == 0 && t.DefaultCertificate() == nil && !c.partial {
-		t.warnIfSelfSigned(c)
-	}
 	suites := cipherSuites()
 	for _, name := range sortedKeys(t.Options) {
 		t.Options[name].check(c, "tls.options."+name, suites)
@@ -167,15 +164,22 @@ func (c *checker) resolves(name string) bool { return c.cfg.CertificatesResolver
 
 // terminatesTLS returns the path of the first setting that terminates TLS without a resolver of certificates, "" if there is none.
 func terminatesTLS(c *checker) string {
-	for _, name := range sortedKeys(c.cfg.TCP.Routers) {
-		if t := c.cfg.TCP.Routers[name].TLS; t != nil && !t.Passthrough && !c.resolves(t.CertResolver) {
-			return "tcp.routers." + name + ".tls"
+	first := ""
+	for name, r := range c.cfg.TCP.Routers {
+		if t := r.TLS; t != nil && !t.Passthrough && !c.resolves(t.CertResolver) {
+			first = min(cmp.Or(first, name), name)
 		}
 	}
-	for _, name := range sortedKeysIf(c.cfg.http().Routers, (*HTTPRouter).hasTLS) {
-		if t := c.cfg.http().Routers[name].TLS; t != nil && !c.resolves(t.CertResolver) {
-			return "http.routers." + name + ".tls"
+	if first != "" {
+		return "tcp.routers." + first + ".tls"
+	}
+	for name, r := range c.cfg.http().Routers {
+		if r.TLS != nil && !r.Blocks() && !c.resolves(r.TLS.CertResolver) {
+			first = min(cmp.Or(first, name), name)
 		}
+	}
+	if first != "" {
+		return "http.routers." + first + ".tls"
 	}
 	for _, name := range sortedKeys(c.cfg.EntryPoints) {
 		if t := c.cfg.EntryPoints[name].HTTP.TLS; t != nil && !c.resolves(t.CertResolver) && len(c.cfg.http().Routers) > 0 {

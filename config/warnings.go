@@ -18,7 +18,22 @@ import (
 // This file has the warnings about valid configurations that are probably not what the user meant.
 
 // Warnings returns problems that do not prevent the configuration from taking effect, sorted by position.
-func (c *Config) Warnings() Problems { return sortedProblems(c.warnings) }
+func (c *Config) Warnings() Problems {
+	return sortedProblems(slices.Concat(c.warnings, c.overallWarnings))
+}
+
+// overallWarnings returns the warnings that depend on all routers, so that an excerpt cannot show them.
+func overallWarnings(cfg *Config) Problems {
+	c := &checker{decoder: new(decoder), cfg: new(*cfg)}
+	c.cfg.warnings = nil
+	if t := &cfg.TLS; len(t.Certificates) == 0 && t.DefaultCertificate() == nil {
+		t.warnIfSelfSigned(c)
+	}
+	warnOfPlaintextHTTPS(c)
+	warnOfUnusedAccessControl(c)
+	slices.SortStableFunc(c.cfg.warnings, func(a, b Problem) int { return strings.Compare(a.Path, b.Path) })
+	return c.cfg.warnings
+}
 
 // suspect records a doubt about the value at a path, for reportSuspicions.
 func (d *decoder) suspect(p tree.Path, n *tree.Node, message, hint string) {
@@ -222,13 +237,14 @@ func warnOfPlaintextHTTPS(c *checker) {
 	}
 	plaintext := make(map[string][]string) // routers of the files, by entrypoint
 	hasTLS := make(map[string]bool)        // by entrypoint
-	for _, r := range slices.Concat(c.routersOf("http"), c.routersOf("tcp")) {
-		for _, name := range r.entryPoints {
-			hasTLS[name] = hasTLS[name] || r.tls
+	for _, r := range c.cfg.TCP.Routers {
+		for _, name := range r.EntryPoints {
+			hasTLS[name] = hasTLS[name] || r.TLS != nil
 		}
 	}
 	for router, r := range c.cfg.http().Routers {
 		for _, name := range r.EntryPoints {
+			hasTLS[name] = hasTLS[name] || r.TLS != nil
 			if https[name] && c.cfg.RouterTLS(r, name) == nil && !isProvided(router) && !r.Blocks() {
 				plaintext[name] = append(plaintext[name], router)
 			}
@@ -252,7 +268,8 @@ func warnOfPlaintextHTTPS(c *checker) {
 
 // warnOfUnusedAccessControl warns about middlewares that restrict access but that no router or entrypoint uses.
 func warnOfUnusedAccessControl(c *checker) {
-	if c.cfg.Providers != nil || len(c.leftOut) > 0 { // a provider's router or a broken router may use them
+	leftOut := slices.ContainsFunc(c.cfg.Missing(), func(m Missing) bool { return m.Object() != "" })
+	if c.cfg.Providers != nil || leftOut { // a provider's router or a broken router may use them
 		return
 	}
 	if len(c.cfg.http().Middlewares)+len(c.cfg.TCP.Middlewares)+len(c.cfg.udp().Middlewares) == 0 {
@@ -272,10 +289,14 @@ func warnOfUnusedAccessControl(c *checker) {
 			}
 		}
 	}
-	for _, protocol := range protocols {
-		for _, r := range c.routersOf(protocol) {
-			use(protocol, r.middlewares)
-		}
+	for _, r := range c.cfg.http().Routers {
+		use("http", r.Middlewares)
+	}
+	for _, r := range c.cfg.TCP.Routers {
+		use("tcp", r.Middlewares)
+	}
+	for _, r := range c.cfg.udp().Routers {
+		use("udp", r.Middlewares)
 	}
 	for _, e := range c.cfg.EntryPoints {
 		use("http", e.HTTP.Middlewares)
@@ -286,13 +307,13 @@ func warnOfUnusedAccessControl(c *checker) {
 				"add it to the middlewares of a router, or remove it")
 		}
 	}
-	for name, m := range sorted(c.cfg.http().Middlewares) {
+	for name, m := range c.cfg.http().Middlewares {
 		warn("http.middlewares."+name, isAccessControl(m) || m.Headers != nil && len(m.Headers.AllowedHosts) > 0)
 	}
-	for name, m := range sorted(c.cfg.TCP.Middlewares) {
+	for name, m := range c.cfg.TCP.Middlewares {
 		warn("tcp.middlewares."+name, isAccessControl(m))
 	}
-	for name, m := range sorted(c.cfg.udp().Middlewares) {
+	for name, m := range c.cfg.udp().Middlewares {
 		warn("udp.middlewares."+name, isAccessControl(m))
 	}
 }

@@ -187,7 +187,7 @@ func (w *watcher) check() (again bool) {
 		return false
 	}
 	cfg, err := w.load()
-	if err == nil {
+	if err == nil && cfg.edit == nil { // an edit changes none of these files
 		err = cfg.CheckFiles()
 	}
 	if err != nil {

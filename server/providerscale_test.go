@@ -149,12 +149,13 @@ func BenchmarkRouteEvent(b *testing.B) {
 				weirtest.Eventually(b, 5*time.Minute, func() bool { return len(r.topology.View().Pools) >= n }, "all routes exist")
 				weirtest.Eventually(b, time.Minute, func() bool { return forcedCollections() > collections },
 					"weir has collected the garbage of its start")
-				measureChanges(b, func(version int) {
-					before := r.topology.View().Config.Generation
+				measureChanges(b, func(version int) time.Duration {
+					began, before := time.Now(), r.topology.View().Config.Generation
 					changes <- fillTemplate(tt.template, 0, version)
 					weirtest.Eventually(b, time.Minute, func() bool { return r.topology.View().Config.Generation > before },
 						"the change is active")
 					mustServe(b, tt.scheme+"://"+addr, fillTemplate(routeHost, 0, version))
+					return time.Since(began)
 				})
 			})
 		}
@@ -168,7 +169,7 @@ func forcedCollections() uint32 {
 }
 
 // measureChanges reports the duration and the CPU time of changes that follow each other after a short pause.
-func measureChanges(b *testing.B, change func(version int)) {
+func measureChanges(b *testing.B, change func(version int) time.Duration) {
 	debug.FreeOSMemory()
 	rest := residentMB(b, "VmRSS")
 	change(1)
@@ -177,9 +178,7 @@ func measureChanges(b *testing.B, change func(version int)) {
 	b.ReportAllocs()
 	for b.Loop() {
 		time.Sleep(250 * time.Millisecond) // sets the rate of changes
-		at := time.Now()
-		change(len(times) + 2)
-		times = append(times, time.Since(at).Seconds()*1000)
+		times = append(times, change(len(times)+2).Seconds()*1000)
 	}
 	slices.Sort(times)
 	b.ReportMetric(0, "ns/op")

@@ -81,8 +81,10 @@ func (x *patcher) streams(protocol Protocol, s *Objects) bool {
 	}
 	next, old, now := x.next, x.old, x.now
 	services, middlewares := protocol.keys(s.Services), protocol.keys(s.Middlewares)
-	listsServers := func(s Service) bool { return s.Pool != nil && len(s.Pool.Endpoints) > 0 }
-	if anyValue(pick(old.Services, services), listsServers) || anyValue(pick(now.Services, services), listsServers) {
+	hashesPorts := func(s Service) bool {
+		return s.Pool != nil && len(s.Pool.Endpoints) > 0 && s.Pool.Options.Strategy.Hashes()
+	}
+	if anyValue(pick(old.Services, services), hashesPorts) || anyValue(pick(now.Services, services), hashesPorts) {
 		return false // see ignorePortsOfRelated
 	}
 	context := func(p *Plan) map[ServiceKey]Service {

@@ -82,6 +82,32 @@ func (c *Compilation) update(objects []*config.Provided, compile CompileFunc, ma
 	return u.now
 }
 
+// Edit is like Update for a configuration that config.Loader.LoadChanges has derived from the compiled configuration.
+func (c *Compilation) Edit(cfg *config.Config, compile CompileFunc) *Compilation {
+	edit := cfg.EditOf(c.cfg)
+	if edit == nil {
+		return nil
+	}
+	before, errBefore := compile(edit.Before)
+	after, errAfter := compile(edit.After)
+	if errBefore != nil || errAfter != nil {
+		return nil
+	}
+	next := *c
+	if next.cfg, next.Plan = cfg, c.Plan.Patch(edit.Paths, before, after, edit.After); next.Plan == nil {
+		return nil
+	}
+	outdated := make(map[string]bool)
+	for _, w := range c.cfg.Warnings() {
+		outdated[w.Error()] = true
+	}
+	next.Plan.Warnings = slices.DeleteFunc(next.Plan.Warnings, func(text string) bool { return outdated[text] })
+	for _, w := range cfg.Warnings() {
+		next.Plan.Warnings = append(next.Plan.Warnings, w.Error())
+	}
+	return &next
+}
+
 // updater holds the state of one Update.
 type updater struct {
 	old, now      *Compilation

@@ -1,16 +1,13 @@
 package reload
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"time"
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/internal/panics"
-	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/history"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/providers"
@@ -19,8 +16,8 @@ import (
 // Candidate is a configuration that was loaded and compiled, but is not active yet.
 type Candidate struct {
 	Config    *config.Config
-	Plan      *plan.Plan // compiled from Config and the results of the providers
-	Hash      string
+	Plan      *plan.Plan        // compiled from Config and the results of the providers
+	Hash      string            // empty until ensureHash, if only changed files were loaded
 	Addresses map[string]string // see history.Snapshot
 	Revision  *history.Revision // set by a rollout; nil if the change concerns only this node
 
@@ -38,6 +35,14 @@ type Candidate struct {
 	compiled *providers.Compilation // of Config and results; it has Plan
 	files    *config.Config         // as loaded from this node's files; nil if Config comes from elsewhere
 	ignored  *history.IgnoredFiles  // set if Config overrides the files
+}
+
+// ensureHash sets Hash and returns it. Hashing reads the whole configuration, so a small change is activated before that.
+func (c *Candidate) ensureHash() string {
+	if c.Hash == "" {
+		c.Hash = history.Hash(c.Config)
+	}
+	return c.Hash
 }
 
 // load loads and compiles this node's files. It is safe on any goroutine.
@@ -95,9 +100,7 @@ func (r *Reloader) compileFiles(c *Candidate) (err error) {
 // where possible. It retries without the invalid parts if the configuration allows that. A panic becomes an error.
 func (r *Reloader) compile(c *Candidate) error {
 	return panics.Catch(func() (err error) {
-		if c.Hash == "" {
-			c.Hash = history.Hash(c.Config)
-		}
+		c.ensureHash()
 		if c.Config.Providers == nil {
 			c.results = nil
 		}
@@ -237,34 +240,4 @@ func (r *Reloader) CheckNextStart() error {
 		return nil
 	}
 	return r.CheckRemovalFrom(r.topology.View().Plan, next)
-}
-
-// watch reloads the configuration when its files change, until ctx ends.
-func (r *Reloader) watch(ctx context.Context, files *config.Config) {
-	var number uint64 // of the last load; WatchOrPoll calls load and report on one goroutine
-	load := func() (*config.Config, error) {
-		defer r.lockIfLarge()()
-		number = r.loadCount.Add(1)
-		return r.loadFiles()
-	}
-	report := func(cfg *config.Config, err error) {
-		defer r.lockIfLarge()()
-		c := &Candidate{number: number, Origin: "file change", watched: true, files: cfg, err: err}
-		if err == nil {
-			c.err = r.compileFiles(c)
-		}
-		r.loop.Do(ctx, func() { r.handleLoad(c) })
-	}
-	warn := control.WarnPolling(r.log, "configuration files")
-	for failures := 1; ; failures++ {
-		err := panics.Catch(func() error { return config.WatchOrPoll(ctx, files, load, report, warn) })
-		if err == nil {
-			return
-		}
-		r.log.Error("cannot watch configuration files", "error", err, panics.Stack(err))
-		_, crashed := errors.AsType[*panics.Error](err)
-		if !crashed || backoff.Sleep(ctx, backoff.Delay(failures, time.Second, time.Minute)) != nil {
-			return
-		}
-	}
 }

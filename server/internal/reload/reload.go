@@ -43,6 +43,8 @@ type Options struct {
 	Watch       bool                           // reload when the files change
 	Middlewares map[string]plan.MiddlewareFactory
 	Baseline    time.Duration // how long outcomes are counted before a trial; zero means the default
+
+	LoadChanges func(base *config.Config) *config.Config // see config.Loader.LoadChanges; may be nil
 }
 
 // Reloader loads, tries, activates and records configurations. Only the control goroutine may call its methods, unless
@@ -128,9 +130,14 @@ func (r *Reloader) setActive(c *Candidate, changes plan.Changes) {
 	r.reloads.Last = admin.LastReload{At: time.Now(), OK: true}
 	r.generation++
 	if cfg := c.Config; cfg != r.active {
-		r.clusterSum = sync.OnceValue(func() uint64 { return history.ClusterSum(cfg) })
+		r.clusterSum = sync.OnceValue(func() uint64 {
+			if h := r.options.History; cfg == h.LocalFiles() && cfg.Cluster != nil {
+				return h.Revision().Files
+			}
+			return history.ClusterSum(cfg)
+		})
 	}
-	r.active, r.hash, r.compiled = c.Config, c.Hash, c.compiled
+	r.active, r.hash, r.compiled = c.Config, c.ensureHash(), c.compiled
 	r.addToHistory(c, changes)
 	r.topology.SetConfigState(r.state()) // the next two calls may publish a view
 	r.options.Providers.SetActive(c.Config, c.results, c.compiled.Rejected)
@@ -304,7 +311,8 @@ func (r *Reloader) finishLoad(c *Candidate, err error) {
 
 // isActive reports whether activating a candidate would change nothing.
 func (r *Reloader) isActive(c *Candidate) bool {
-	return c.err == nil && c.Hash == r.hash && len(plan.Diff(r.topology.Plan(), c.Plan)) == 0
+	return c.err == nil && (c.Hash == "" || c.Hash == r.hash) && len(plan.Diff(r.topology.Plan(), c.Plan)) == 0 &&
+		c.ensureHash() == r.hash
 }
 
 // apply activates a candidate. If that fails, the previous configuration stays active.

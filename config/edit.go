@@ -1,0 +1,268 @@
+package config
+
+import (
+	"bytes"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"weak"
+
+	"github.com/weirlb/weir/config/internal/filegraph"
+	"github.com/weirlb/weir/config/internal/tree"
+)
+
+// This file loads a change to a few files of a large configuration. The ordinary loader loads the related files twice,
+// as they were and as they are, and the difference is applied to a copy of the whole configuration. Whatever is invalid
+// or in doubt is left to a full load.
+
+const (
+	minEditable = 128 << 10 // bytes of all files; a smaller configuration loads quickly as a whole
+	maxEdited   = 1 << 20   // bytes of the related files
+)
+
+// Edit describes how a result of [Loader.LoadChanges] differs from its base.
+type Edit struct {
+	Paths []string // of the changed objects and the objects that depend on them, sorted
+
+	// Before and After are excerpts with these objects and all that they need, without certificates and warnings.
+	Before, After *Config
+
+	base    weak.Pointer[Config] // weak, so that a configuration does not keep its predecessors in memory
+	loadAll func() (*Config, error)
+}
+
+// EditOf returns the difference from base, or nil unless [Loader.LoadChanges] has derived c from base.
+func (c *Config) EditOf(base *Config) *Edit {
+	if c.edit == nil || base == nil || c.edit.base.Value() != base {
+		return nil
+	}
+	return c.edit
+}
+
+// LoadChanges is like Load, but parses and checks only the files that differ from base, and the files related to them.
+// base must come from a loader with the same paths and flags. The result is nil if the caller has to call Load, which
+// is always so for a small configuration, a configuration with other providers than files, and an invalid change.
+func (l Loader) LoadChanges(base *Config) *Config {
+	if !base.isEditable() {
+		return nil
+	}
+	old := base.files
+	now, problems := l.sources()
+	if len(problems) > 0 || old.named != nil && len(now.extend(old.named)) > 0 || !now.updateGraph(old) {
+		return nil
+	}
+	var used []string
+	for _, e := range base.EntryPoints {
+		used = append(used, e.HTTP.Middlewares...)
+	}
+	x := &editor{next: new(*base), selected: filegraph.Select(old.graph, now.graph, used)}
+	if x.selected == nil {
+		return nil
+	}
+	x.Before, x.After = l.loadSelected(old, x.selected), l.loadSelected(now, x.selected)
+	if x.Before == nil || x.After == nil || !x.sameSettings() || !x.replaceObjects() || !x.replaceWarnings() {
+		return nil
+	}
+	next := x.next
+	next.origin = base.origin.patched(x.Before.origin, x.After.origin)
+	next.overallWarnings = overallWarnings(next)
+	next.sources, next.texts, now.secrets = nil, nil, old.secrets
+	if next.assembly = x.After.assembly; next.assembly != nil {
+		next.texts = slices.Clip(next.assembly.files.commandLine)
+	}
+	if next.setOrigin(now); now.secretsDigest != old.secretsDigest {
+		return nil
+	}
+	for _, part := range []*Config{x.Before, x.After} {
+		part.TLS.Certificates, part.warnings, part.overallWarnings = nil, nil, nil
+	}
+	x.base, x.loadAll = weak.Make(base), func() (*Config, error) { return l.load(now.only(nil)) }
+	next.edit = new(x.Edit)
+	return next
+}
+
+// isEditable reports whether the objects of c affect each other only through references. c may be nil.
+func (c *Config) isEditable() bool {
+	if c == nil || c.files == nil || c.files.graph == nil || c.Providers != nil || len(c.interacting) > 0 {
+		return false
+	}
+	for _, e := range c.EntryPoints {
+		if e.ForwardsInKernel() {
+			return false
+		}
+	}
+	return true
+}
+
+// updateGraph parses the files that differ from old. It reports false if one is invalid, or if they are too large.
+func (s *sources) updateGraph(old *sources) bool {
+	previous, parsed := make(map[string][]byte, len(old.all)), 0
+	for _, f := range old.all {
+		previous[f.file] = f.data
+	}
+	s.graph = make(filegraph.Graph, len(s.all))
+	for i, f := range s.all {
+		data, known := previous[f.file]
+		if known && bytes.Equal(data, f.data) {
+			if s.all[i].data = data; old.graph[f.file] != nil { // the history shares unchanged contents
+				s.graph[f.file] = old.graph[f.file]
+			}
+			continue
+		}
+		if parsed += len(f.data); parsed > maxEdited || known && old.graph[f.file] == nil {
+			return false
+		}
+		root, problems := tree.Parse(f.file, f.data, normalizeKeys)
+		if len(problems) > 0 {
+			return false
+		}
+		s.graph[f.file] = filegraph.Summarize(root, tree.IsTemplate(f.data))
+	}
+	return true
+}
+
+// only returns a copy with the selected files and the files without a summary, or with all files if selected is nil.
+func (s *sources) only(selected *filegraph.Selection) *sources {
+	part := &sources{roots: s.roots, fresh: s.fresh, named: s.named}
+	for _, f := range s.all {
+		if selected == nil || selected.Files[f.file] || s.graph[f.file] == nil {
+			part.all = append(part.all, f)
+		}
+	}
+	return part
+}
+
+// loadSelected loads some of the files. It returns nil if they are too large, or if any object in them is broken.
+func (l Loader) loadSelected(files *sources, selected *filegraph.Selection) *Config {
+	part := files.only(selected)
+	if part.size() > min(maxEdited, files.size()/4) {
+		return nil
+	}
+	cfg, err := l.load(part)
+	if err != nil || len(cfg.Missing())+len(cfg.interacting) > 0 ||
+		cfg.assembly != nil && len(cfg.assembly.files.duplicates) > 0 {
+		return nil
+	}
+	return cfg
+}
+
+// editor applies the difference between two excerpts to next. Its methods report false if that is not possible.
+type editor struct {
+	Edit
+	next     *Config
+	selected *filegraph.Selection
+}
+
+// sameSettings checks that only routers, services and middlewares differ, and that they name the same files.
+func (x *editor) sameSettings() bool {
+	settings := func(c Config) (all []any) {
+		c.HTTP = &HTTP{ServersTransports: c.http().ServersTransports}
+		c.TCP.Routers, c.TCP.Services, c.TCP.Middlewares = nil, nil, nil
+		for field, value := range reflect.ValueOf(c).Fields() {
+			if field.IsExported() {
+				all = append(all, value.Interface())
+			}
+		}
+		return all
+	}
+	whole := settings(*x.next)
+	return reflect.DeepEqual(whole, settings(*x.Before)) && reflect.DeepEqual(whole, settings(*x.After)) &&
+		slices.Equal(x.Before.missing, x.After.missing) && slices.Equal(x.Before.NamedFiles(), x.After.NamedFiles())
+}
+
+func (x *editor) replaceObjects() bool {
+	http, tcp, before, after := new(*x.next.http()), &x.next.TCP, x.Before.http(), x.After.http()
+	if x.next.HTTP != nil {
+		x.next.HTTP = http
+	} else if x.After.HTTP != nil {
+		return false
+	}
+	for _, part := range []*HTTP{before, after} {
+		for name, r := range part.Routers {
+			if len(r.ParentRefs)+len(r.Below) > 0 && x.selected.Affects("routers", name) {
+				return false
+			}
+		}
+	}
+	defer func() { slices.Sort(x.Paths) }()
+	return replaceIn(x, "http", "routers", &http.Routers, before.Routers, after.Routers) &&
+		replaceIn(x, "http", "services", &http.Services, before.Services, after.Services) &&
+		replaceIn(x, "http", "middlewares", &http.Middlewares, before.Middlewares, after.Middlewares) &&
+		replaceIn(x, "tcp", "routers", &tcp.Routers, x.Before.TCP.Routers, x.After.TCP.Routers) &&
+		replaceIn(x, "tcp", "services", &tcp.Services, x.Before.TCP.Services, x.After.TCP.Services) &&
+		replaceIn(x, "tcp", "middlewares", &tcp.Middlewares, x.Before.TCP.Middlewares, x.After.TCP.Middlewares)
+}
+
+// replaceIn replaces whole by a copy with the changed objects of a section. It reports false if the old excerpt does
+// not match whole, if an object changes unexpectedly, or if the section becomes empty.
+func replaceIn[V any](x *editor, protocol, kind string, whole *map[string]*V, before, after map[string]*V) bool {
+	var changed []string
+	names := append(sortedKeys(before), sortedKeys(after)...)
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		affected, same := x.selected.Affects(kind, name), reflect.DeepEqual(before[name], after[name])
+		generated := kind == "routers" && strings.Contains(name, "#")
+		if generated || !affected && !same || !reflect.DeepEqual((*whole)[name], before[name]) {
+			return false
+		}
+		if affected {
+			x.Paths = append(x.Paths, protocol+"."+kind+"."+name)
+		}
+		if !same {
+			changed = append(changed, name)
+		}
+	}
+	if len(changed) == 0 {
+		return true
+	}
+	*whole = maps.Clone(*whole)
+	for _, name := range changed {
+		if addTo(whole, name, after[name]); after[name] == nil {
+			delete(*whole, name)
+		}
+	}
+	return len(*whole) > 0
+}
+
+// replaceWarnings replaces the warnings that differ between the excerpts, which must be about single objects.
+func (x *editor) replaceWarnings() bool {
+	without := func(all, some Problems) Problems {
+		unwanted := make(map[Problem]bool)
+		for _, p := range some {
+			unwanted[p] = true
+		}
+		return slices.DeleteFunc(slices.Clone(all), func(p Problem) bool { return unwanted[p] })
+	}
+	removed, added := without(x.Before.warnings, x.After.warnings), without(x.After.warnings, x.Before.warnings)
+	for _, p := range slices.Concat(removed, added) {
+		if _, kind, name := splitObject(p.Path); name == "" || kind != "routers" && kind != "services" && kind != "middlewares" {
+			return false
+		}
+	}
+	kept := without(x.next.warnings, removed)
+	complete := len(kept)+len(removed) == len(x.next.warnings)
+	x.next.warnings = append(kept, added...)
+	return complete
+}
+
+// patched returns the positions of o, with the differences between two excerpts applied.
+func (o *origin) patched(before, after *origin) *origin {
+	next := o
+	for _, part := range []*origin{before, after} {
+		for path := range part.positions {
+			was, _ := before.at(path)
+			now, written := after.at(path)
+			if current, _ := next.at(path); was == now || current != was { // an earlier file has the same section
+				continue
+			}
+			if next == o {
+				next = &origin{maps.Clone(o.positions), slices.Clip(o.files), maps.Clone(o.numbers)}
+			}
+			if delete(next.positions, path); written {
+				next.put(path, now)
+			}
+		}
+	}
+	return next
+}

@@ -1,0 +1,142 @@
+package server
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/test/weirtest"
+	"github.com/weirlb/weir/server/internal/history"
+	"github.com/weirlb/weir/server/internal/parttest"
+)
+
+// siteFiles is a server that watches a directory. Each file has the same number of routers, each with its own service.
+type siteFiles struct {
+	*Server
+	t              testing.TB
+	dir, addr, app string
+	perFile        int
+}
+
+func startSiteFiles(t testing.TB, files, perFile int) *siteFiles {
+	s := &siteFiles{t: t, dir: t.TempDir(), addr: weirtest.FreeAddr(t), perFile: perFile}
+	s.app = s.newApp(http.StatusOK)
+	s.write(".static", fmt.Sprintf("%sentryPoints: { web: { address: %q } }\nproviders: { file: { directory: %q } }\n",
+		configHead, s.addr, s.dir))
+	for i := range files {
+		s.write(fmt.Sprint(i), s.text(i, 0))
+	}
+	loader := config.Loader{Paths: []string{filepath.Join(s.dir, ".static.yaml")}}
+	cfg, err := loader.Load()
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Server = New(Options{
+		Config: cfg, Load: loader.Load, loadChanges: loader.LoadChanges, Watch: true, Log: NewLog(new(parttest.Log)),
+	})
+	done := make(chan error, 1)
+	go func() { done <- s.Run(t.Context()) }()
+	select {
+	case <-s.Ready():
+		t.Cleanup(func() { <-done })
+	case err := <-done:
+		t.Fatal(err)
+	}
+	return s
+}
+
+func (s *siteFiles) newApp(status int) (url string) {
+	app := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }))
+	s.t.Cleanup(app.Close)
+	return app.URL
+}
+
+// text returns the content of a file. The version is a part of its first host.
+func (s *siteFiles) text(file, version int) string {
+	var routers, services strings.Builder
+	for i := file * s.perFile; i < (file+1)*s.perFile; i, version = i+1, 0 {
+		routers.WriteString(fillTemplate("    r#: { rule: \"Host(`"+routeHost+"`)\", service: s# }\n", i, version))
+		fmt.Fprintf(&services, "    s%d: { loadBalancer: { servers: [ { url: %q } ] } }\n", i, s.app)
+	}
+	return "http:\n  routers:\n" + routers.String() + "  services:\n" + services.String()
+}
+
+// write renames a file into place.
+func (s *siteFiles) write(name, text string) {
+	draft := filepath.Join(s.dir, ".draft")
+	err := os.WriteFile(draft, []byte(text), 0o600)
+	if err == nil {
+		err = os.Rename(draft, filepath.Join(s.dir, name+".yaml"))
+	}
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// status returns the status of a request for a version of the first host.
+func (s *siteFiles) status(version int) int {
+	req := httptest.NewRequest(http.MethodGet, "http://"+s.addr, nil)
+	req.Host = fillTemplate(routeHost, 0, version)
+	resp, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(req)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	return resp.StatusCode
+}
+
+func (s *siteFiles) awaitGeneration(n int) {
+	weirtest.Eventually(s.t, time.Minute, func() bool { return s.topology.View().Config.Generation >= uint64(n) },
+		"the change is recorded")
+}
+
+func TestChangedFileIsReloadedAlone(t *testing.T) {
+	s := startSiteFiles(t, 20, 55)
+	const closed = "  middlewares: { closed: { ipAllowList: { sourceRange: 10.0.0.1 } } }\n"
+	for i, tt := range []struct {
+		name, text string
+		status     int
+	}{
+		{"host", s.text(0, 1), http.StatusOK},
+		{"server", strings.Replace(s.text(0, 1), s.app, s.newApp(http.StatusTeapot), 1), http.StatusTeapot},
+		{"middleware", strings.Replace(s.text(0, 1), "s0 }", "s0, middlewares: closed }", 1) + closed, http.StatusForbidden},
+		{"removal", "http:\n" + closed, http.StatusNotFound},
+	} {
+		before := s.topology.View().Plan
+		s.write("0", tt.text)
+		s.awaitGeneration(i + 2)
+		view := s.topology.View()
+		if _, patched := view.Plan.PatchScope(before); !patched || s.status(1) != tt.status {
+			t.Errorf("%s: patched: %v, status %d, want %d", tt.name, patched, s.status(1), tt.status)
+		}
+		stored, err := config.LoadTexts(s.reload.Active().Texts())
+		if err != nil || history.Hash(stored) != view.Config.Hash {
+			t.Errorf("%s: the files in the history give another configuration: %v", tt.name, err)
+		}
+	}
+}
+
+// BenchmarkFileEvent is like BenchmarkRouteEvent for 50,000 services in some number of files.
+func BenchmarkFileEvent(b *testing.B) {
+	for _, files := range []int{100, 1000, 5000} {
+		b.Run(fmt.Sprint(files), func(b *testing.B) {
+			collections := forcedCollections()
+			s := startSiteFiles(b, files, 50_000/files)
+			weirtest.Eventually(b, time.Minute, func() bool { return forcedCollections() > collections },
+				"weir has collected the garbage of its start")
+			measureChanges(b, func(version int) time.Duration {
+				s.write("0", s.text(0, version))
+				began := time.Now()
+				weirtest.Eventually(b, time.Minute, func() bool { return s.status(version) == http.StatusOK }, "the host is served")
+				defer s.awaitGeneration(version + 1)
+				return time.Since(began)
+			})
+		})
+	}
+}

@@ -1,0 +1,287 @@
+package providers
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+	"go.yaml.in/yaml/v3"
+
+	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/test/random"
+)
+
+const siteCount = 12
+
+// editedStatic has the static configurations under which TestEditEqualsLoad changes files.
+var editedStatic = []string{`
+entryPoints: { web: { address: ":80" }, secure: { address: ":443" } }
+`, `
+defaults: weir
+onError: refuse
+entryPoints: { web: { address: ":80" }, secure: { address: ":443", http: { tls: {} } } }
+`, `
+api: { insecure: true }
+serversTransport: { insecureSkipVerify: true }
+entryPoints:
+  web: { address: ":80", http: { redirections: { entryPoint: { to: secure } } } }
+  secure: { address: ":443", http: { middlewares: [ m0@file ] } }
+`}
+
+// siteDirectory is a configuration with a file for each site.
+type siteDirectory struct {
+	t    *testing.T
+	path string
+	config.Loader
+}
+
+func newSiteDirectory(t *testing.T, static string) *siteDirectory {
+	d := &siteDirectory{t: t, path: t.TempDir()}
+	d.Paths = []string{filepath.Join(d.path, ".static.yaml")}
+	d.write(".static", static+"certificatesResolvers: { ca: { acme: { storage: /nonexistent, tlsChallenge: {} } } }\n"+
+		"providers: { file: { directory: '"+d.path+"' } }\n")
+	d.write("large", "http: { services: { large: { reply: { status: 200 } } } }\n#"+strings.Repeat("-", 128<<10))
+	d.write("shared", "http: { middlewares: { login: { ipAllowList: { sourceRange: 10.0.0.1 } } } }")
+	d.write("tls", "tls: { options: { strict: { minVersion: VersionTLS13 } } }")
+	return d
+}
+
+// write replaces a file, or removes it if the text is empty. It returns the previous text.
+func (d *siteDirectory) write(name, text string) (previous string) {
+	file := filepath.Join(d.path, name+".yaml")
+	old, _ := os.ReadFile(file)
+	err := os.RemoveAll(file)
+	if err == nil && text != "" {
+		err = os.WriteFile(file, []byte(text), 0o600)
+	}
+	if err != nil {
+		d.t.Fatal(err)
+	}
+	return string(old)
+}
+
+func (d *siteDirectory) compile() (*Compilation, error) {
+	cfg, err := d.Load()
+	if err != nil {
+		return nil, err
+	}
+	return Compile(cfg, nil, compilePlan)
+}
+
+// site returns the text of a file. Odd objects refer to other files, or repeat their names or rules.
+func (m objectMaker) site(n int) string {
+	name := func(prefix string) string {
+		if m.odd() && m.odd() {
+			return fmt.Sprint(prefix, m.IntN(siteCount))
+		}
+		return fmt.Sprint(prefix, n)
+	}
+	other := func(prefix string) string { return fmt.Sprint(prefix, m.IntN(siteCount), m.pick("", "@file")) }
+	pool := func(key, scheme string) fields {
+		server := fields{key: fmt.Sprint(scheme, "127.0.0.1:", m.pick(1, 2, 3, 80))}
+		return fields{"loadBalancer": fields{"servers": []any{server}, "strategy": m.pick("wrr", "wrr", "hrw")}}
+	}
+	either := func(usual any, odd ...any) any {
+		if m.odd() {
+			return m.pick(odd...)
+		}
+		return usual
+	}
+	router := fields{"rule": "Host(`" + name("h") + ".test`)", "service": name("s")}
+	for range m.IntN(4) {
+		maps.Copy(router, either(
+			m.pick(fields{"tls": fields{}}, fields{"entryPoints": m.pick("web", "secure")}, fields{"priority": 7},
+				fields{"middlewares": name("m") + ", login"}, fields{"tls": fields{"certResolver": "ca"}}),
+			fields{"service": other("s")}, fields{"middlewares": []any{other("m")}}, fields{"rule": "Host(`h1.test`)"},
+			fields{"service": m.pick("noop@internal", "api@internal", "ping@internal", "s@docker", "")},
+			fields{"tls": fields{"options": "strict"}}, fields{"entryPoints": "web,secur"}, fields{"rule": "PathPrefix(`/`)"},
+			fields{"parentRefs": other("r")}, fields{"respondingTimeouts": fields{"roundTrip": "3s"}},
+			fields{"midlewares": "login"}, fields{"rule": "Hots(`h1.test`)"},
+		).(fields))
+	}
+	file := fields{"http": fields{
+		"routers": either(fields{name("r"): router}, fields{}, fields{
+			name("r"): fields{"rule": router["rule"]},
+			name("c"): fields{"rule": "Path(`/`)", "parentRefs": name("r"), "service": other("s")},
+		}),
+		"services": fields{name("s"): either(pool("url", "http://"),
+			fields{"weighted": fields{"services": []any{fields{"name": other("s")}}}},
+			fields{"reply": fields{"status": 200}, "middlewares": []any{other("m")}}, fields{"admin": fields{}},
+			fields{"loadBalancer": fields{"servers": []any{fields{"url": "http://app.test"}}, "passiveHealthCheck": fields{}}},
+		)},
+		"middlewares": fields{name("m"): either(
+			m.pick(fields{"addPrefix": fields{"prefix": m.pick("/a", "/b")}}, fields{"ipAllowList": fields{"sourceRange": "::1"}}),
+			fields{"chain": fields{"middlewares": []any{other("m")}}}, fields{"ipAllowList": fields{"sourceRange": "?"}},
+			fields{"errors": fields{"status": "500", "service": other("s"), "query": "/"}},
+		)},
+	}}
+	if m.IntN(3) == 0 {
+		file["tcp"] = fields{
+			"routers": fields{name("r"): fields{
+				"rule": "HostSNI(`" + name("t") + ".test`)", "service": either(name("t"), other("t")),
+				"tls": fields{"passthrough": m.pick(true, false)},
+			}},
+			"services": fields{name("t"): pool("address", "")},
+		}
+	}
+	if m.odd() && m.odd() {
+		file["tls"] = fields{"options": fields{name("o"): fields{}}}
+	}
+	text, _ := yaml.Marshal(file) // plain values always encode
+	return strings.Repeat("\n", m.IntN(2)) + string(text)
+}
+
+// compareConfigs returns how two configurations differ, apart from hints.
+func compareConfigs(full, edited *config.Config) string {
+	describe := func(c *config.Config) fields {
+		all := fields{"warnings": c.Warnings(), "missing": c.Missing(), "texts": c.Texts(), "files": c.Files()}
+		for field, value := range reflect.ValueOf(*c).Fields() {
+			if field.IsExported() {
+				all[field.Name] = value.Interface()
+			}
+		}
+		for n := range siteCount {
+			for _, path := range []string{"http.routers.r%d.tls", "http.services.s%d.loadBalancer.passiveHealthCheck"} {
+				if path = fmt.Sprintf(path, n); c.Written(path) {
+					all[path] = fmt.Sprint(c.Position(path))
+				}
+			}
+		}
+		return all
+	}
+	want, got := describe(full), describe(edited)
+	for key := range want {
+		if reflect.DeepEqual(want[key], got[key]) { // cmp is slow
+			want[key], got[key] = nil, nil
+		}
+	}
+	return cmp.Diff(want, got, cmp.Exporter(func(reflect.Type) bool { return true }), cmpopts.EquateEmpty(),
+		cmpopts.IgnoreFields(config.Problem{}, "Hint"))
+}
+
+// TestEditEqualsLoad changes random files, and checks that LoadChanges and Edit either decline or give what Load and
+// Compile give.
+func TestEditEqualsLoad(t *testing.T) {
+	loaded, compiled := 0, 0
+	for seed := range random.Seeds(t, 10) {
+		m := objectMaker{Rand: rand.New(rand.NewPCG(seed, 0)), oddity: 1 << 30}
+		d := newSiteDirectory(t, editedStatic[m.IntN(len(editedStatic))])
+		for n := range siteCount {
+			d.write(fmt.Sprint(n), m.site(n))
+		}
+		current, err := d.compile()
+		if err != nil {
+			t.Fatalf("seed %d: %v", seed, err)
+		}
+		m.oddity = m.pick(3, 5, 10).(int)
+		for step := range 30 {
+			previous := make(map[string]string)
+			for _, n := range m.Perm(siteCount)[:m.pick(1, 1, 2).(int)] {
+				text := m.site(n)
+				previous[fmt.Sprint(n)] = d.write(fmt.Sprint(n), m.pick(text, text, text, text, text, text, "").(string))
+			}
+			edited := d.LoadChanges(current.cfg)
+			full, err := d.compile()
+			if err != nil && edited != nil {
+				t.Fatalf("seed %d, step %d: LoadChanges accepts: %v", seed, step, err)
+			}
+			if edited == nil && (err != nil || len(full.cfg.Missing()) > 1) {
+				for name, text := range previous {
+					d.write(name, text)
+				}
+				continue
+			}
+			if edited != nil {
+				diff := compareConfigs(full.cfg, edited)
+				if loaded++; diff != "" {
+					t.Fatalf("seed %d, step %d: (-Load +LoadChanges):\n%s", seed, step, diff)
+				}
+				if patched := current.Edit(edited, compilePlan); patched != nil {
+					if diff := compareCompilations(current, full, patched); diff != "" {
+						t.Fatalf("seed %d, step %d: (-Compile +Edit):\n%s", seed, step, diff)
+					}
+					full, compiled = patched, compiled+1
+				}
+			}
+			current = full
+		}
+	}
+	if t.Logf("%d changes loaded, %d compiled", loaded, compiled); compiled == 0 {
+		t.Error("all changes were declined")
+	}
+}
+
+// TestEditCompilesOnlyTheChange checks that the usual changes are not declined, even next to a broken router.
+func TestEditCompilesOnlyTheChange(t *testing.T) {
+	site := func(name, settings, port string) string {
+		return strings.ReplaceAll("http:\n  routers: { N: { rule: Host(`N.test`), service: N, tls: {}, "+settings+" } }\n"+
+			"  services: { N: { loadBalancer: { servers: [ { url: 'http://127.0.0.1:"+port+"' } ] } } }\n", "N", name)
+	}
+	d := newSiteDirectory(t, editedStatic[0])
+	for _, name := range []string{"a", "b", "c", "d"} {
+		d.write(name, site(name, "entryPoints: [ web, secure ]", "1"))
+	}
+	d.write("broken", site("broken", "middlewares: missing", "1"))
+	c, err := d.compile()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, tt := range []struct{ file, text, paths string }{
+		{"a", site("a", "middlewares: login", "1"), "http.routers.a"},
+		{"a", "# A comment.\n" + site("a", "middlewares: login", "1"), ""},
+		{"web", site("web", "priority: 1", "1"), "http.routers.web http.services.web"},
+		{"web", site("web", "priority: 1", "2"), "http.routers.web http.services.web"},
+		{"shared", "http: { middlewares: { login: { ipAllowList: { sourceRange: '::1' } } } }", "http.middlewares.login http.routers.a"},
+		{"a", "", "http.routers.a http.services.a"},
+		{"db", "tcp: { services: { db: { loadBalancer: { servers: [ { address: '127.0.0.1:1' } ] } } } }", "tcp.services.db"},
+	} {
+		d.write(tt.file, tt.text)
+		cfg := d.LoadChanges(c.cfg)
+		if cfg == nil {
+			t.Fatalf("LoadChanges declines %v", tt)
+		}
+		if edit := cfg.EditOf(c.cfg); strings.Join(edit.Paths, " ") != tt.paths || len(edit.After.Texts()) > 4 {
+			t.Errorf("%v: %v are replaced, and %v are loaded", tt, edit.Paths, edit.After.Files())
+		}
+		if c = c.Edit(cfg, compilePlan); c == nil {
+			t.Fatalf("Edit declines %v", tt)
+		}
+	}
+	without, ok := c.cfg.Without(config.Problems{{Path: "http.routers.b", Message: "invalid"}})
+	if !ok || without.HTTP.Routers["c"] == nil || without.HTTP.Routers["a"] != nil || without.HTTP.Routers["b"] != nil {
+		t.Error("Without does not start from the whole edited configuration")
+	}
+}
+
+// TestEditNoticesOtherChanges has changes that need a full load, although no router, service or middleware differs.
+func TestEditNoticesOtherChanges(t *testing.T) {
+	for name, change := range map[string]func(*siteDirectory){
+		"a named file":    func(d *siteDirectory) { d.write(".users", "# Still nobody.") },
+		"a template":      func(d *siteDirectory) { d.t.Setenv("REALM", "new") },
+		"TLS options":     func(d *siteDirectory) { d.write("tls", "tls: { options: { strict: {} } }") },
+		"an emptied file": func(d *siteDirectory) { d.write("shared", "\n") },
+		"a syntax error":  func(d *siteDirectory) { d.write("new", "{") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Setenv("REALM", "old")
+			d := newSiteDirectory(t, editedStatic[0])
+			d.write(".users", "# Nobody.")
+			d.write("auth", "http: { middlewares: { auth: { basicAuth: { usersFile: '"+d.path+"/.users.yaml' } } } }")
+			d.write("template", `http: { services: { realm: { reply: { status: 200, body: '{{ env "REALM" }}' } } } }`)
+			base, err := d.Load()
+			if err != nil || d.LoadChanges(base) == nil {
+				t.Fatalf("unchanged files need a full load: %v", err)
+			}
+			if change(d); d.LoadChanges(base) != nil {
+				t.Error("LoadChanges does not decline")
+			}
+		})
+	}
+}

@@ -1,0 +1,76 @@
+package reload
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/backoff"
+	"github.com/weirlb/weir/internal/panics"
+	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/providers"
+)
+
+// watch reloads the configuration when its files change, until ctx ends.
+func (r *Reloader) watch(ctx context.Context, files *config.Config) {
+	var number uint64 // of the last load; WatchOrPoll calls load and report on one goroutine
+	load := func() (*config.Config, error) {
+		defer r.lockIfLarge()()
+		number = r.loadCount.Add(1)
+		if cfg := r.loadChanges(); cfg != nil {
+			return cfg, nil
+		}
+		return r.loadFiles()
+	}
+	report := func(cfg *config.Config, err error) {
+		defer r.lockIfLarge()()
+		c := &Candidate{number: number, Origin: "file change", watched: true, files: cfg, err: err}
+		if err == nil && !r.compileChanges(c) {
+			c.err = r.compileFiles(c)
+		}
+		r.loop.Do(ctx, func() { r.handleLoad(c) })
+	}
+	warn := control.WarnPolling(r.log, "configuration files")
+	for failures := 1; ; failures++ {
+		err := panics.Catch(func() error { return config.WatchOrPoll(ctx, files, load, report, warn) })
+		if err == nil {
+			return
+		}
+		r.log.Error("cannot watch configuration files", "error", err, panics.Stack(err))
+		_, crashed := errors.AsType[*panics.Error](err)
+		if !crashed || backoff.Sleep(ctx, backoff.Delay(failures, time.Second, time.Minute)) != nil {
+			return
+		}
+	}
+}
+
+// loadChanges loads only the files that have changed. It returns nil if all files have to be loaded.
+func (r *Reloader) loadChanges() (cfg *config.Config) {
+	if r.options.LoadChanges != nil {
+		r.tryIncrementally(func() { cfg = r.options.LoadChanges(r.options.History.LocalFiles()) })
+	}
+	return cfg
+}
+
+// compileChanges compiles only the objects that have changed in c.files. It reports whether that was possible.
+func (r *Reloader) compileChanges(c *Candidate) bool {
+	var active *providers.Compilation
+	if c.files.EditOf(r.options.History.LocalFiles()) == nil || !r.loop.Call(func() { active = r.compiled }) {
+		return false
+	}
+	if r.tryIncrementally(func() { c.compiled = active.Edit(c.files, r.compilePlan) }); c.compiled == nil {
+		return false
+	}
+	if c.Config, c.Plan = c.files, c.compiled.Plan; c.Config.Rollout.Trial > 0 {
+		c.ensureHash()
+	}
+	return true
+}
+
+// tryIncrementally logs a panic of step, after which a full reload may still succeed.
+func (r *Reloader) tryIncrementally(step func()) {
+	if err := panics.Catch(func() error { step(); return nil }); err != nil {
+		r.log.Error("cannot reload only the changed files; reloading all files", "error", err, panics.Stack(err))
+	}
+}
