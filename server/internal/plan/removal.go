@@ -97,7 +97,7 @@ func Summarize(names []string) string {
 func routersOf(p *Plan, limit int) map[string]string {
 	used := make(map[string]string)
 	add := func(key ServiceKey) {
-		if len(used) < limit {
+		if len(used) < limit && !p.isFurtherBlocker(key) {
 			used[key.String()] = key.Name
 		}
 	}
@@ -113,6 +113,14 @@ func routersOf(p *Plan, limit int) map[string]string {
 		}
 	}
 	return used
+}
+
+// isFurtherBlocker reports whether a router is one of the numbered routers that block for a broken router. Repairing
+// that router removes them.
+func (p *Plan) isFurtherBlocker(router ServiceKey) bool {
+	return strings.Contains(router.Name, "#") &&
+		(router.Protocol == HTTP && p.HTTP.Routers[router.Name].Service == unavailable ||
+			router.Protocol == TCP && p.Routers[router.Name].Service.Name == unavailable)
 }
 
 // hasServers reports whether a plan has a service, and at least n servers.

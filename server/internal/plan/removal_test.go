@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -27,6 +28,12 @@ func site(routers, serversEach int) string {
 
 func TestCheckRemoval(t *testing.T) {
 	onlyUDP := "entryPoints: { dns: { address: \"127.0.0.1:0/udp\" } }\nudp:\n  routers: { dns: { service: dns } }\n  services: { dns: { loadBalancer: { servers: [ { address: \"127.0.0.1:53\" } ] } } }\n"
+	withRouters := func(base, routers string) string {
+		return "onError: skip\n" + strings.Replace(base, "  routers:\n", "  routers:\n"+routers, 1)
+	}
+	replies := site(0, 0) + "http:\n  routers:\n    a: { rule: Path(`/`), service: s }\n  services: { s: { reply: { status: 200 } } }"
+	shared := regexp.MustCompile(`service: s\d`).ReplaceAllString(site(9, 1), "service: s0")
+	const unreadable = "{ rule: '?', service: s0, middlewares: login }\n"
 	for _, test := range []struct {
 		name     string
 		from, to string
@@ -43,6 +50,8 @@ func TestCheckRemoval(t *testing.T) {
 		{"most servers", site(2, 10), site(2, 4), "12 of 20 servers"},
 		{"only udp", onlyUDP, site(0, 0), "1 of 1 router (dns)"},
 		{"no servers in one service", site(3, 1), strings.Replace(site(3, 1), `{ url: "http://127.0.0.1:1001" },`, "", 1), "all servers of s1;"},
+		{"a repair without servers", withRouters(replies, "    b: { rule: Path(`/b`), service: s, middlewares: login }\n"), replies, ""},
+		{"a repair of many blockers", withRouters(shared, "    b: "+unreadable+"    c: "+unreadable), shared, ""},
 		{"other names, as many", site(9, 1), strings.ReplaceAll(site(9, 1), "    r", "    other"), ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
