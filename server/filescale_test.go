@@ -22,10 +22,11 @@ type siteFiles struct {
 	t              testing.TB
 	dir, addr, app string
 	perFile        int
+	log            *parttest.Log
 }
 
 func startSiteFiles(t testing.TB, files, perFile int) *siteFiles {
-	s := &siteFiles{t: t, dir: t.TempDir(), addr: weirtest.FreeAddr(t), perFile: perFile}
+	s := &siteFiles{t: t, dir: t.TempDir(), addr: weirtest.FreeAddr(t), perFile: perFile, log: new(parttest.Log)}
 	s.app = s.newApp(http.StatusOK)
 	s.write(".static", fmt.Sprintf("%sentryPoints: { web: { address: %q } }\nproviders: { file: { directory: %q } }\n",
 		configHead, s.addr, s.dir))
@@ -33,12 +34,14 @@ func startSiteFiles(t testing.TB, files, perFile int) *siteFiles {
 		s.write(fmt.Sprint(i), s.text(i, 0))
 	}
 	loader := config.Loader{Paths: []string{filepath.Join(s.dir, ".static.yaml")}}
+	h := history.Open("", NewLog(s.log).Logger)
+	loader.Previous = h.PreviousContent
 	cfg, err := loader.Load()
 	if err != nil {
 		t.Fatal(err)
 	}
 	s.Server = New(Options{
-		Config: cfg, Load: loader.Load, loadChanges: loader.LoadChanges, Watch: true, Log: NewLog(new(parttest.Log)),
+		Config: cfg, Load: loader.Load, loadChanges: loader.LoadChanges, Watch: true, Log: NewLog(s.log), history: h,
 	})
 	done := make(chan error, 1)
 	go func() { done <- s.Run(t.Context()) }()
@@ -119,6 +122,23 @@ func TestChangedFileIsReloadedAlone(t *testing.T) {
 		if err != nil || history.Hash(stored) != view.Config.Hash {
 			t.Errorf("%s: the files in the history give another configuration: %v", tt.name, err)
 		}
+	}
+}
+
+// These changes leave the effective configuration as it is.
+func TestProblemsOfChangedFilesAreReported(t *testing.T) {
+	s := startSiteFiles(t, 1, 1)
+	for _, tt := range []struct{ want, text string }{
+		{"left out", "http: { routers: { new: { rule: Path(`/`), service: nowhere } } }"},
+		{"has become empty", "\n"},
+	} {
+		s.write("new", tt.text)
+		weirtest.Eventually(t, time.Minute, func() bool { return strings.Contains(s.log.String(), tt.want) }, tt.want)
+	}
+	s.write("new", "# Nothing.")
+	s.awaitGeneration(4)
+	if p := s.topology.View().Plan; len(p.Missing)+len(p.Warnings) > 0 {
+		t.Errorf("problems remain: %v, %v", p.Missing, p.Warnings)
 	}
 }
 

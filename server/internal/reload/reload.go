@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -309,10 +310,15 @@ func (r *Reloader) finishLoad(c *Candidate, err error) {
 	}
 }
 
-// isActive reports whether activating a candidate would change nothing.
+// isActive reports whether activating a candidate would change nothing, not even the reported problems.
 func (r *Reloader) isActive(c *Candidate) bool {
-	return c.err == nil && (c.Hash == "" || c.Hash == r.hash) && len(plan.Diff(r.topology.Plan(), c.Plan)) == 0 &&
-		c.ensureHash() == r.hash
+	if c.err != nil || c.Hash != "" && c.Hash != r.hash {
+		return false
+	}
+	active := r.topology.Plan()
+	warnings := func(p *plan.Plan) []string { return slices.Sorted(slices.Values(p.Warnings)) }
+	return slices.Equal(active.Missing, c.Plan.Missing) && slices.Equal(warnings(active), warnings(c.Plan)) &&
+		len(plan.Diff(active, c.Plan)) == 0 && c.ensureHash() == r.hash
 }
 
 // apply activates a candidate. If that fails, the previous configuration stays active.

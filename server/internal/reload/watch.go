@@ -48,7 +48,7 @@ func (r *Reloader) watch(ctx context.Context, files *config.Config) {
 // loadChanges loads only the files that have changed. It returns nil if all files have to be loaded.
 func (r *Reloader) loadChanges() (cfg *config.Config) {
 	if r.options.LoadChanges != nil {
-		r.tryIncrementally(func() { cfg = r.options.LoadChanges(r.options.History.LocalFiles()) })
+		r.tryIncrementally(func() { cfg = r.options.LoadChanges(r.Active()) })
 	}
 	return cfg
 }
@@ -56,7 +56,7 @@ func (r *Reloader) loadChanges() (cfg *config.Config) {
 // compileChanges compiles only the objects that have changed in c.files. It reports whether that was possible.
 func (r *Reloader) compileChanges(c *Candidate) bool {
 	var active *providers.Compilation
-	if c.files.EditOf(r.options.History.LocalFiles()) == nil || !r.loop.Call(func() { active = r.compiled }) {
+	if ignored, _ := r.options.History.OverrideOf(c.files); ignored != nil || !r.loop.Call(func() { active = r.compiled }) {
 		return false
 	}
 	if r.tryIncrementally(func() { c.compiled = active.Edit(c.files, r.compilePlan) }); c.compiled == nil {
