@@ -260,7 +260,7 @@ func TestEditCompilesOnlyTheChange(t *testing.T) {
 	}
 }
 
-// TestEditNoticesOtherChanges has changes that need a full load, although no router, service or middleware differs.
+// TestEditNoticesOtherChanges has changes that need a full load.
 func TestEditNoticesOtherChanges(t *testing.T) {
 	for name, change := range map[string]func(*siteDirectory){
 		"a named file":    func(d *siteDirectory) { d.write(".users", "# Still nobody.") },
@@ -268,10 +268,14 @@ func TestEditNoticesOtherChanges(t *testing.T) {
 		"TLS options":     func(d *siteDirectory) { d.write("tls", "tls: { options: { strict: {} } }") },
 		"an emptied file": func(d *siteDirectory) { d.write("shared", "\n") },
 		"a syntax error":  func(d *siteDirectory) { d.write("new", "{") },
+		"an entrypoint's middleware": func(d *siteDirectory) {
+			d.write("m0", "http: { middlewares: { m0: { ipAllowList: { sourceRange: '::1' } } } }")
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv("REALM", "old")
-			d := newSiteDirectory(t, editedStatic[0])
+			d := newSiteDirectory(t, editedStatic[2])
+			d.write("m0", "http: { middlewares: { m0: { compress: {} } } }")
 			d.write(".users", "# Nobody.")
 			d.write("auth", "http: { middlewares: { auth: { basicAuth: { usersFile: '"+d.path+"/.users.yaml' } } } }")
 			d.write("template", `http: { services: { realm: { reply: { status: 200, body: '{{ env "REALM" }}' } } } }`)
