@@ -126,3 +126,28 @@ func senderOf(t *testing.T, conn net.PacketConn, port uint16, flags byte) netip.
 		}
 	}
 }
+
+// TestPortIsFreeAfterReset reuses the client port of a connection that has failed over with the server sending first.
+func TestPortIsFreeAfterReset(t *testing.T) {
+	t.Parallel()
+	s, a := newTier(t), tierFamilies[0]
+	s.sh(s.balancer, "sysctl -qw net.netfilter.nf_conntrack_tcp_timeout_close=3600")
+	f := s.load(a.service(Source))
+	s.balancer.Do(f.startReader)
+	defer f.stopReader()
+	s.sh(s.client, "sysctl -qw net.ipv4.ip_local_port_range='40000 40000' net.ipv4.tcp_syn_retries=4")
+	ends := s.connections(a, 1)[0]
+	for closer := range ends {
+		s.sh(s.balancer, "conntrack -F")
+		passes(t, ends[1], ends[0])
+		passes(t, ends[0], ends[1])
+		_ = ends[closer].(*net.TCPConn).SetLinger(0)
+		ends[closer].Close()
+		if _, err := ends[1-closer].Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
+			t.Fatalf("no reset: %v", err)
+		}
+		ends[1-closer].Close()
+		ends = s.connections(a, 1)[0]
+	}
+	passes(t, ends[0], ends[1])
+}

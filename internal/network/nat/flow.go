@@ -22,6 +22,7 @@ type flow struct {
 	source                netip.AddrPort // the client as the server sees it
 	in, out               Traffic        // including IP and transport headers
 	start, at             int64          // flow start and event time in Unix nanoseconds; zero if unknown
+	reversed              bool           // see reverse
 }
 
 // Conntrack status bits, from linux/netfilter/nf_conntrack_common.h.
@@ -108,11 +109,15 @@ func (f *flow) parse(b []byte) {
 // reverse swaps the directions of a flow that has failed over and in which the server sent first.
 func (f *flow) reverse() {
 	f.client, f.local, f.server, f.source = f.server, f.source, f.client, f.local
-	f.in, f.out = f.out, f.in
+	f.in, f.out, f.reversed = f.out, f.in, true
 	if f.protocol == unix.IPPROTO_TCP {
 		f.status |= statusSeenReply | statusAssured // so that a reset does not count as a refused connection
 	}
 }
+
+// blocksPort reports whether the entry keeps the client from using its port again. After a reset, conntrack accepts a
+// SYN only from the originator, until the entry expires.
+func (f *flow) blocksPort() bool { return f.reversed && f.state == closed }
 
 func parseTuple(b []byte) (from, to netip.AddrPort, protocol byte) {
 	var addrs [2]netip.Addr

@@ -20,14 +20,25 @@ func (f *Forwarder) startReader() {
 	if err != nil {
 		return
 	}
+	requests, err := openNetfilter() // a socket gets no events for its own requests
+	if err != nil {
+		socket.free()
+		return
+	}
+	observe := func(fl *flow, gone bool, now time.Time) {
+		if f.pins.observe(fl, gone, now); !gone && fl.blocksPort() {
+			_, _ = requests.Write(fl.tuple().appendDelete(nil)) // otherwise the entry expires
+		}
+	}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		defer socket.free()
+		defer requests.Close()
 		f.flows.consume(socket, func() {
 			f.eventsLost.Store(true)
 			f.signal()
-		}, f.flush, f.pins.observe)
+		}, f.flush, observe)
 	}()
 	f.stopReader = func() {
 		socket.Close()
