@@ -471,7 +471,7 @@ func TestManyCertificatesGoInBatches(t *testing.T) {
 			for i := range count {
 				r := model.with(func(r *Record) { r.Names = []string{fmt.Sprintf("n%d.example", i)}; r.Changed = time.Now() })
 				s.store.mu.Lock()
-				s.records[r.id()] = r
+				s.setRecord(r.id(), r)
 				s.store.mu.Unlock()
 			}
 		}

@@ -3,7 +3,6 @@ package acme
 import (
 	"context"
 	"errors"
-	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -16,8 +15,11 @@ import (
 type job struct {
 	Spec
 	id       string
+	position int // among the specs; orders jobs that are due at the same time
 	resolver *Resolver
-	onDemand bool // requested only by clients, not by a router
+	settings string // the resolver's settingsHash
+	account  string // the resolver's accountID
+	onDemand bool   // requested only by clients, not by a router
 	orderAt  time.Time
 	checkAt  time.Time // when to check the renewal information; zero if there is no certificate
 }
@@ -31,62 +33,66 @@ func (j *job) dueAt() time.Time {
 
 // jobs returns a job for each managed certificate, the most urgent first.
 func (s *scheduler) jobs(now time.Time) (all []job) {
-	s.mu.Lock()
-	resolvers, specs, postponed, resetAt := s.resolvers, s.specs, maps.Clone(s.postponed), s.backoffResetAt
-	renewals := maps.Clone(s.renewals)
-	s.mu.Unlock()
-	records := s.all()
-	covered := make(map[string]coverage)                                          // by CA
-	settings, accountRetry := make(map[string]string), make(map[string]time.Time) // by resolver
+	resolvers, specs := s.config()
+	templates := make(map[string]job) // by resolver
 	for name, r := range resolvers {
-		settings[name] = r.settingsHash()
-		if a := s.account(accountID(r)); a != nil {
-			accountRetry[name] = a.RetryAt
-		}
+		templates[name] = job{resolver: r, settings: r.settingsHash(), account: accountID(r)}
 	}
+	records := s.index()
 	specs = slices.Concat(specs, fallbackSpecs(resolvers, specs, records, now))
 	all = slices.Grow(all, len(specs))
 	configured := make(map[string]bool, len(specs)) // by record ID
 	for i, spec := range slices.Concat(specs, onDemandSpecs(resolvers, records)) {
-		r := resolvers[spec.Resolver]
-		j := job{Spec: spec, id: recordID(r.CA, spec.Names), resolver: r, onDemand: i >= len(specs)}
+		j := templates[spec.Resolver]
+		j.Spec, j.id, j.position, j.onDemand = spec, recordID(j.resolver.CA, spec.Names), i, i >= len(specs)
 		if j.onDemand && configured[j.id] {
 			continue
 		}
 		configured[j.id] = true
-		record := records[j.id]
-		if record != nil && record.leaf() != nil {
-			j.orderAt, j.checkAt = record.renewAt(), now
-			if record.Renewal != nil {
-				j.checkAt = record.Renewal.NextCheck
-			}
-		} else {
-			if covered[r.CA] == nil {
-				covered[r.CA] = newCoverage(records, r.CA, now)
-			}
-			// No order is needed while other certificates cover the names and are not due for renewal.
-			j.orderAt = covered[r.CA].renewAt(spec.Names)
-		}
-		requested := renewals[j.id].isOpen(record)
-		if requested || record != nil && record.leaf() != nil && (record.Order != nil || record.Failures > 0) {
-			j.orderAt = earliest(j.orderAt, now) // a renewal that was requested or has begun continues until it succeeds
-		}
-		if record != nil && (requested || record.FailedAt.Before(resetAt)) {
-			j.orderAt = latest(j.orderAt, record.retryAtAfterReload())
-		} else if record != nil {
-			j.orderAt = latest(j.orderAt, record.retryAt(settings[spec.Resolver]))
-		}
-		j.orderAt = latest(j.orderAt, accountRetry[spec.Resolver])
-		if at := postponed[j.id]; at.After(now) {
-			j.orderAt = latest(j.orderAt, at)
-			if !j.checkAt.IsZero() {
-				j.checkAt = latest(j.checkAt, at)
-			}
-		}
+		s.schedule(&j, records, now)
 		all = append(all, j)
 	}
-	slices.SortStableFunc(all, func(a, b job) int { return a.dueAt().Compare(b.dueAt()) })
+	slices.SortFunc(all, func(a, b job) int {
+		if order := a.dueAt().Compare(b.dueAt()); order != 0 {
+			return order
+		}
+		return a.position - b.position
+	})
 	return all
+}
+
+// schedule sets the times of a job.
+func (s *scheduler) schedule(j *job, records recordIndex, now time.Time) {
+	record := records.find(j.resolver.CA, j.Names)
+	s.mu.Lock()
+	requested, postponed, resetAt := s.renewals[j.id].isOpen(record), s.postponed[j.id], s.backoffResetAt
+	s.mu.Unlock()
+	issued := record != nil && record.leaf() != nil
+	switch {
+	case !issued: // no order is needed while other certificates cover the names and are not due for renewal
+		j.orderAt, j.checkAt = records.coveredUntil(j.resolver.CA, j.Names, now), time.Time{}
+	case record.Renewal == nil:
+		j.orderAt, j.checkAt = record.renewAt(), now
+	default:
+		j.orderAt, j.checkAt = record.renewAt(), record.Renewal.NextCheck
+	}
+	if requested || issued && (record.Order != nil || record.Failures > 0) {
+		j.orderAt = earliest(j.orderAt, now) // a renewal that was requested or has begun continues until it succeeds
+	}
+	if record != nil && (requested || record.FailedAt.Before(resetAt)) {
+		j.orderAt = latest(j.orderAt, record.retryAtAfterReload())
+	} else if record != nil {
+		j.orderAt = latest(j.orderAt, record.retryAt(j.settings))
+	}
+	if a := s.account(j.account); a != nil {
+		j.orderAt = latest(j.orderAt, a.RetryAt)
+	}
+	if postponed.After(now) {
+		j.orderAt = latest(j.orderAt, postponed)
+		if !j.checkAt.IsZero() {
+			j.checkAt = latest(j.checkAt, postponed)
+		}
+	}
 }
 
 func latest(a, b time.Time) time.Time {
@@ -108,23 +114,22 @@ const fallbackAfterFailures = 3
 
 // fallbackSpecs returns a spec with the remaining names for each spec that keeps failing because of some of its names.
 // A spec that has a certificate needs no fallback until the certificate is about to expire.
-func fallbackSpecs(resolvers map[string]*Resolver, specs []Spec, records map[string]*Record, now time.Time) []Spec {
-	if !slices.ContainsFunc(slices.Collect(maps.Values(records)), func(r *Record) bool { return len(r.FailedNames) > 0 }) {
-		return nil // avoids hashing every spec
-	}
-	var fallbacks []Spec
+func fallbackSpecs(resolvers map[string]*Resolver, specs []Spec, records recordIndex, now time.Time) (all []Spec) {
 	for _, spec := range specs {
-		r := records[recordID(resolvers[spec.Resolver].CA, spec.Names)]
+		if len(spec.Names) == 1 {
+			continue // no name would remain
+		}
+		r := records.find(resolvers[spec.Resolver].CA, spec.Names)
 		if r == nil || r.Failures < fallbackAfterFailures || len(r.FailedNames) == 0 ||
 			r.leaf() != nil && !expiresSoon(r.leaf(), now) {
 			continue
 		}
 		failed := func(name string) bool { return slices.Contains(r.FailedNames, name) }
 		if rest := slices.DeleteFunc(slices.Clone(spec.Names), failed); len(rest) > 0 {
-			fallbacks = append(fallbacks, Spec{spec.Resolver, rest, spec.Main})
+			all = append(all, Spec{spec.Resolver, rest, spec.Main})
 		}
 	}
-	return fallbacks
+	return all
 }
 
 var errTimeout = errors.New("the CA has not finished in time; the next attempt resumes the order")
@@ -231,7 +236,7 @@ func (s *scheduler) prepare(ctx context.Context, a *attempt) (err error) {
 // order that replaces a certificate is exempt from the CA's rate limits.
 func (s *scheduler) replacedCertID(r *Record) string {
 	if r.leaf() == nil {
-		if r = newCoverage(s.all(), r.CA, time.Now()).find(r.Names[0]); r == nil {
+		if r = s.index().covering(r.CA, r.Names[0], time.Now()); r == nil {
 			return ""
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -41,6 +42,9 @@ type Manager struct {
 
 	requested   chan string // server names for which clients need an on-demand certificate
 	hasOnDemand atomic.Bool // whether any resolver obtains certificates on demand
+
+	accountsMu sync.Mutex
+	accounts   map[string]string // the responder's thumbprints, by resolver; nil if the responder is outdated
 
 	runMu      sync.Mutex // held by Run
 	mu         sync.Mutex
@@ -127,21 +131,24 @@ func (m *Manager) Load(p Plan) {
 // Apply activates a plan.
 func (m *Manager) Apply(p Plan) {
 	m.Load(p)
-	resolvers, specs := make(map[string]map[string]*Resolver), make(map[string][]Spec)
-	directory := make(map[string]string)
+	resolvers := make(map[string]map[string]*Resolver) // by directory and name
 	for _, r := range p.Resolvers {
 		if resolvers[r.Storage] == nil {
 			resolvers[r.Storage] = make(map[string]*Resolver)
 		}
-		resolvers[r.Storage][r.Name], directory[r.Name] = &r, r.Storage
-	}
-	for _, spec := range p.Specs {
-		specs[directory[spec.Resolver]] = append(specs[directory[spec.Resolver]], spec)
+		resolvers[r.Storage][r.Name] = &r
 	}
 	for dir, s := range m.allSchedulers() {
-		s.configure(resolvers[dir], specs[dir])
+		own, specs := resolvers[dir], p.Specs
+		if len(own) < len(p.Resolvers) {
+			specs = slices.DeleteFunc(slices.Clone(specs), func(spec Spec) bool { return own[spec.Resolver] == nil })
+		}
+		s.configure(own, specs)
 	}
 	m.hasOnDemand.Store(slices.ContainsFunc(p.Resolvers, func(r Resolver) bool { return r.OnDemand != nil }))
+	m.accountsMu.Lock()
+	m.accounts = nil // the names may have changed
+	m.accountsMu.Unlock()
 	m.updateThumbprints()
 }
 
@@ -163,43 +170,61 @@ func (m *Manager) allSchedulers() map[string]*scheduler {
 
 // updateThumbprints updates the names for which this node responds to HTTP-01 challenges.
 func (m *Manager) updateThumbprints() {
-	names := make(map[string]string)
-	for _, s := range m.allSchedulers() {
-		s.addThumbprints(names)
+	m.accountsMu.Lock()
+	defer m.accountsMu.Unlock()
+	schedulers, accounts := m.allSchedulers(), make(map[string]string)
+	for _, s := range schedulers {
+		s.addThumbprints(accounts)
 	}
+	if m.accounts != nil && maps.Equal(m.accounts, accounts) {
+		return
+	}
+	var names map[string]string
+	for _, s := range schedulers {
+		_, specs := s.config()
+		if names == nil && len(accounts) > 0 {
+			names = make(map[string]string, len(specs))
+		}
+		for _, spec := range specs {
+			for _, name := range spec.Names {
+				if t := accounts[spec.Resolver]; t != "" && !strings.HasPrefix(name, "*.") {
+					names[name] = t
+				}
+			}
+		}
+	}
+	m.accounts = accounts
 	m.setThumbprints(names)
 }
 
 // Certificates returns the certificates to serve for a plan. Until a certificate is issued, other certificates that
 // cover its names are used instead, from any CA.
 func (m *Manager) Certificates(p Plan) (all []*tls.Certificate) {
-	records, resolvers := make(map[string]*Record), make(map[string]*Resolver)
+	var records recordIndex
 	for _, s := range m.allSchedulers() {
-		for id, r := range s.store.all() {
-			if other := records[id]; other == nil || r.version() > other.version() {
-				records[id] = r
-			}
-		}
+		records = append(records, s.index()...)
 	}
+	resolvers, now := make(map[string]*Resolver), time.Now()
 	for _, r := range p.Resolvers {
 		resolvers[r.Name] = &r
 	}
-	covered := newCoverage(records, "", time.Now())
-	seen := make(map[*Record]bool)
+	seen := make(map[*Record]bool, len(p.Specs))
 	add := func(r *Record) {
 		if r != nil && r.pair != nil && !seen[r] {
 			seen[r] = true
 			all = append(all, r.pair)
 		}
 	}
-	fallbacks := fallbackSpecs(resolvers, p.Specs, records, time.Now())
-	for _, spec := range slices.Concat(fallbacks, p.Specs, onDemandSpecs(resolvers, records)) {
-		if r := records[recordID(resolvers[spec.Resolver].CA, spec.Names)]; r != nil && r.pair != nil {
-			add(r)
-			continue
-		}
-		for _, name := range spec.Names {
-			add(covered.find(name))
+	fallbacks := fallbackSpecs(resolvers, p.Specs, records, now)
+	for _, specs := range [][]Spec{fallbacks, p.Specs, onDemandSpecs(resolvers, records)} {
+		for _, spec := range specs {
+			if r := records.find(resolvers[spec.Resolver].CA, spec.Names); r != nil && r.pair != nil {
+				add(r)
+				continue
+			}
+			for _, name := range spec.Names {
+				add(records.covering("", name, now))
+			}
 		}
 	}
 	return all

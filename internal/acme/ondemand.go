@@ -198,24 +198,22 @@ func filterOnDemand(resolvers map[string]*Resolver) (enabled []*Resolver) {
 
 // onDemandSpecs returns the certificates that clients have requested. A certificate whose CA is no longer configured
 // moves to another CA. Abandoned and obsolete records are omitted until a client requests the name again.
-func onDemandSpecs(resolvers map[string]*Resolver, records map[string]*Record) (all []Spec) {
+func onDemandSpecs(resolvers map[string]*Resolver, records recordIndex) (all []Spec) {
 	enabled := filterOnDemand(resolvers)
 	if len(enabled) == 0 {
 		return nil
 	}
-	specs := make(map[string]Spec) // by name
-	for _, id := range slices.Sorted(maps.Keys(records)) {
-		r := records[id]
-		if !r.OnDemand || r.abandoned() || r.obsolete(time.Now()) {
+	for _, r := range records.onDemand() {
+		if r.abandoned() || r.obsolete(time.Now()) {
 			continue
 		}
 		i := slices.IndexFunc(enabled, func(other *Resolver) bool { return other.CA == r.CA })
-		if _, known := specs[r.Names[0]]; i >= 0 || !known {
-			specs[r.Names[0]] = Spec{Resolver: enabled[max(i, 0)].Name, Names: r.Names}
+		spec := Spec{Resolver: enabled[max(i, 0)].Name, Names: r.Names}
+		if last := len(all) - 1; last < 0 || all[last].Names[0] != r.Names[0] {
+			all = append(all, spec)
+		} else if i >= 0 {
+			all[last] = spec
 		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(specs)) {
-		all = append(all, specs[name])
 	}
 	return all
 }

@@ -1,12 +1,11 @@
 package acme
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"reflect"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/weirlb/weir/internal/acme/dns"
@@ -17,6 +16,12 @@ type Plan struct {
 	Resolvers   []Resolver
 	Specs       []Spec // each must refer to one of Resolvers
 	DefaultName string // a name of the default certificate; empty if ACME does not provide that certificate
+}
+
+// Equal reports whether two plans are the same.
+func (p Plan) Equal(other Plan) bool {
+	return p.DefaultName == other.DefaultName && reflect.DeepEqual(p.Resolvers, other.Resolvers) &&
+		slices.EqualFunc(p.Specs, other.Specs, Spec.Equal)
 }
 
 // Resolver configures how certificates are obtained from one CA. It is plain data. Its JSON encoding must not change,
@@ -94,47 +99,7 @@ func NewSpec(resolver string, names []string) Spec {
 	return s
 }
 
-// Consolidate reduces the certificates that routers need to those worth ordering. It drops names that are covered by a
-// configured certificate or by a wildcard in specs, and then each spec that is a subset of another with the same
-// resolver.
-func Consolidate(specs []Spec, isConfigured func(name string) bool) (result []Spec) {
-	wildcards := make(map[string]bool)
-	for _, w := range specs {
-		for _, name := range w.Names {
-			if strings.HasPrefix(name, "*.") {
-				wildcards[name] = true
-			}
-		}
-	}
-	covered := func(name string) bool { return len(wildcards) > 0 && wildcards[wildcardOf(name)] || isConfigured(name) }
-	uncovered := make([]Spec, 0, len(specs))
-	for _, w := range specs {
-		if w.Names = slices.DeleteFunc(slices.Clone(w.Names), covered); len(w.Names) > 0 {
-			uncovered = append(uncovered, w)
-		}
-	}
-	slices.SortStableFunc(uncovered, func(a, b Spec) int {
-		return cmp.Or(cmp.Compare(len(b.Names), len(a.Names)), cmp.Compare(a.Resolver, b.Resolver),
-			slices.Compare(a.Names, b.Names))
-	})
-	indexes := make(map[string][]int, len(uncovered)) // positions in result, by resolver and name
-	for _, w := range uncovered {
-		key := w.Resolver + " " + w.Names[0]
-		if slices.ContainsFunc(indexes[key], func(i int) bool { return isSuperset(result[i].Names, w.Names) }) {
-			continue
-		}
-		for _, name := range w.Names {
-			indexes[w.Resolver+" "+name] = append(indexes[w.Resolver+" "+name], len(result))
-		}
-		result = append(result, w)
-	}
-	return result
-}
-
-// isSuperset reports whether set, which must be sorted, contains all names in other.
-func isSuperset(set, other []string) bool {
-	return !slices.ContainsFunc(other, func(name string) bool {
-		_, found := slices.BinarySearch(set, name)
-		return !found
-	})
+// Equal reports whether two specs are the same.
+func (s Spec) Equal(other Spec) bool {
+	return s.Resolver == other.Resolver && s.Main == other.Main && slices.Equal(s.Names, other.Names)
 }

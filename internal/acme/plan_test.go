@@ -28,12 +28,12 @@ func TestConsolidate(t *testing.T) {
 		{"an address", "le: 192.0.2.1; dns: *.0.2.1", "dns: *.0.2.1; le: 192.0.2.1"},
 	}
 	for _, tt := range tests {
-		var wanted []Spec
+		var wanted []*Spec
 		for part := range strings.SplitSeq(tt.wanted, "; ") {
-			wanted = append(wanted, spec(part))
+			wanted = append(wanted, new(spec(part)))
 		}
 		var got []string
-		for _, w := range Consolidate(wanted, func(name string) bool { return name == "file.example" }) {
+		for _, w := range new(Consolidation).Update(wanted, func(name string) bool { return name == "file.example" }, true).Specs {
 			got = append(got, w.Resolver+": "+strings.Join(w.Names, " "))
 		}
 		if diff := cmp.Diff(tt.want, strings.Join(got, "; ")); diff != "" {
@@ -67,7 +67,7 @@ func TestCoverage(t *testing.T) {
 		{"", "b.test c.test", 50 * oneDay},
 	}
 	for _, tt := range tests {
-		at := newCoverage(records, tt.ca, now).renewAt(strings.Fields(tt.names))
+		at := recordIndex{indexByName(records)}.coveredUntil(tt.ca, strings.Fields(tt.names), now)
 		if tt.want == 0 && !at.IsZero() || tt.want > 0 && at.Sub(now).Round(time.Minute) != tt.want {
 			t.Errorf("%s of %q: %s", tt.names, tt.ca, at.Sub(now))
 		}

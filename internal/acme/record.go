@@ -140,8 +140,17 @@ func normalizeNames(names []string) []string {
 // wildcardOf returns the wildcard name that covers a name, or "" if no wildcard can.
 func wildcardOf(name string) string {
 	_, parent, ok := strings.Cut(name, ".")
-	if _, err := netip.ParseAddr(name); !ok || err == nil || strings.HasPrefix(name, "*.") {
+	if !ok || strings.HasPrefix(name, "*.") || isAddress(name) {
 		return ""
 	}
 	return "*." + parent
+}
+
+// isAddress reports whether a name, which must not be empty, is an IP address.
+func isAddress(name string) bool {
+	if name[len(name)-1] > '9' && !strings.Contains(name, ":") {
+		return false // the error of ParseAddr would allocate
+	}
+	_, err := netip.ParseAddr(name)
+	return err == nil
 }

@@ -3,9 +3,7 @@ package acme
 import (
 	"cmp"
 	"crypto/x509"
-	"maps"
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	lego "github.com/go-acme/lego/v5/acme"
@@ -94,49 +92,4 @@ func newRenewal(id string, old *Renewal, info *lego.RenewalInfo, retryAfter time
 	}
 	n.At = n.Start.Add(rand.N(n.End.Sub(n.Start)))
 	return n
-}
-
-// coverage indexes certificates by each name that they cover.
-type coverage map[string]*Record
-
-// newCoverage indexes the unexpired certificates of a CA, or of all CAs if ca is empty. If several certificates cover a
-// name, the one that is renewed last wins.
-func newCoverage(records map[string]*Record, ca string, now time.Time) coverage {
-	c := make(coverage)
-	for _, id := range slices.Sorted(maps.Keys(records)) {
-		r := records[id]
-		leaf := r.leaf()
-		if leaf == nil || ca != "" && r.CA != ca || !now.Before(leaf.NotAfter) {
-			continue
-		}
-		for _, name := range r.Names {
-			if other := c[name]; other == nil || r.renewAt().After(other.renewAt()) {
-				c[name] = r
-			}
-		}
-	}
-	return c
-}
-
-// find returns the certificate for a name, or nil if there is none.
-func (c coverage) find(name string) *Record {
-	exact, wild := c[name], c[wildcardOf(name)]
-	if exact == nil || wild != nil && wild.renewAt().After(exact.renewAt()) {
-		return wild
-	}
-	return exact
-}
-
-// renewAt returns the earliest renewal of the certificates that cover names, or zero if a name is not covered.
-func (c coverage) renewAt(names []string) (first time.Time) {
-	for _, name := range names {
-		r := c.find(name)
-		if r == nil {
-			return time.Time{}
-		}
-		if at := r.renewAt(); first.IsZero() || at.Before(first) {
-			first = at
-		}
-	}
-	return first
 }

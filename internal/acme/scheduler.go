@@ -3,7 +3,6 @@ package acme
 import (
 	"context"
 	"maps"
-	"strings"
 	"sync"
 	"time"
 
@@ -182,22 +181,9 @@ func (s *scheduler) work(ctx context.Context) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	slots := make(chan struct{}, maxJobs)
-	var prunedAt, exportAt time.Time
+	q := &queue{scheduler: s}
 	for ctx.Err() == nil {
-		if time.Since(prunedAt) >= oneDay {
-			prunedAt = time.Now()
-			s.prune()
-		}
-		s.saveImports()
-		if !time.Now().Before(exportAt) {
-			if exportAt = (time.Time{}); !s.exportTraefik() {
-				exportAt = time.Now().Add(exportRetryInterval)
-			}
-		}
-		j, timeout := s.next(time.Now())
-		if !exportAt.IsZero() {
-			timeout = min(timeout, time.Until(exportAt))
-		}
+		j, timeout := q.next()
 		if j == nil {
 			s.wake.wait(ctx, timeout)
 			continue
@@ -214,29 +200,13 @@ func (s *scheduler) work(ctx context.Context) {
 	}
 }
 
-// next returns the most urgent job that is due and marks it busy. If no job is due, it returns how long to wait.
-func (s *scheduler) next(now time.Time) (*job, time.Duration) {
-	timeout := time.Hour // limits the delay that a clock jump can cause
-	if _, ok := s.cluster.leadership(); !ok {
-		return nil, syncInterval
-	}
-	for _, j := range s.jobs(now) {
-		if j.dueAt().After(now) {
-			return nil, min(timeout, j.dueAt().Sub(now))
-		}
-		if !s.cluster.mayOrder(s.record(j.id), now) {
-			timeout = time.Minute
-			continue
-		}
-		s.mu.Lock()
-		busy := s.busy[j.id]
-		s.busy[j.id] = true
-		s.mu.Unlock()
-		if !busy {
-			return &j, 0
-		}
-	}
-	return nil, timeout
+// acquire marks a job busy. It reports false if the job is running already.
+func (s *scheduler) acquire(id string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	busy := s.busy[id]
+	s.busy[id] = true
+	return !busy
 }
 
 func (s *scheduler) release(id string) {
@@ -267,21 +237,13 @@ func (s *scheduler) client(r *Resolver) issuer {
 	return s.clients[settings]
 }
 
-// addThumbprints maps each name that uses HTTP-01 to the thumbprint of its account key.
-func (s *scheduler) addThumbprints(names map[string]string) {
-	resolvers, specs := s.config()
-	thumbprints := make(map[string]string)
+// addThumbprints maps each resolver that uses HTTP-01 to the thumbprint of its account key.
+func (s *scheduler) addThumbprints(thumbprints map[string]string) {
+	resolvers, _ := s.config()
 	for name, r := range resolvers {
 		if a := s.account(accountID(r)); a != nil && r.HTTP != nil {
 			if t, err := thumbprintOf(a); err == nil {
 				thumbprints[name] = t
-			}
-		}
-	}
-	for _, spec := range specs {
-		for _, name := range spec.Names {
-			if t := thumbprints[spec.Resolver]; t != "" && !strings.HasPrefix(name, "*.") {
-				names[name] = t
 			}
 		}
 	}

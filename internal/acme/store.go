@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/file/statefile"
+	"github.com/weirlb/weir/internal/multimap"
 )
 
 const (
@@ -37,6 +38,7 @@ type store struct {
 	writeMu   sync.Mutex // held while a file and its copy in memory change
 	mu        sync.Mutex
 	records   map[string]*Record
+	byName    *multimap.Map[*Record] // the same records; replaced on each change
 	accounts  map[string]*account
 	unusable  map[string]string // errors of files that could not be loaded, by file name
 	stale     map[string]bool   // files that are not encrypted with the current key
@@ -98,7 +100,7 @@ func (s *store) load() {
 			accounts[id] = a
 		}
 	}
-	s.records, s.accounts, s.unusable = records, accounts, unusable
+	s.records, s.byName, s.accounts, s.unusable = records, indexByName(records), accounts, unusable
 }
 
 func (s *store) read(name string, v checker) (unknownFields, error) {
@@ -170,7 +172,7 @@ func (s *store) putLocked(r *Record) error {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.records[r.id()] = r
+	s.setRecord(r.id(), r)
 	return nil
 }
 
@@ -283,7 +285,7 @@ func (s *store) lock() (unlock func(), ok bool, err error) {
 func (s *store) remove(id string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if delete(s.records, id); s.fileOnly.Load() {
+	if s.setRecord(id, nil); s.fileOnly.Load() {
 		return nil
 	}
 	return os.Remove(filepath.Join(s.dir, id+recordSuffix))

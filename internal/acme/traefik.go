@@ -222,7 +222,7 @@ func (s *store) importRecord(r *Record) bool {
 	if old != nil {
 		r.Issued = old.Issued + 1 // otherwise the other nodes would consider their older certificate the newer one
 	}
-	s.records[r.id()] = r
+	s.setRecord(r.id(), r)
 	return true
 }
 

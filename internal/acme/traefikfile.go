@@ -75,8 +75,8 @@ func (s *scheduler) exportTraefik() bool {
 // traefikExports returns what each resolver with an acme.json contributes to it.
 func (s *scheduler) traefikExports(now time.Time) (all []resolverExport) {
 	resolvers, specs := s.config()
-	records := s.all()
-	specs = slices.Concat(specs, fallbackSpecs(resolvers, specs, records, now), onDemandSpecs(resolvers, records))
+	records, index := s.all(), s.index()
+	specs = slices.Concat(specs, fallbackSpecs(resolvers, specs, index, now), onDemandSpecs(resolvers, index))
 	for _, name := range slices.Sorted(maps.Keys(resolvers)) {
 		r := resolvers[name]
 		if r.TraefikFile == "" {

@@ -9,7 +9,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/hex"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"net"
@@ -103,10 +102,8 @@ func (m *Manager) States() []admin.Certificate {
 	certs := index.All()
 	uses := active.CertificateUses(index, certs)
 	files := make(map[string]string, len(active.Certificates)) // by the DER of the leaf
-	for _, p := range active.Certificates {
-		if block, _ := pem.Decode(p.Chain); block != nil {
-			files[string(block.Bytes)] = p.CertFile
-		}
+	for i, cert := range active.LoadedCertificates() {
+		files[string(cert.Leaf.Raw)] = active.Certificates[i].CertFile
 	}
 	out := make([]admin.Certificate, 0, len(certs))
 	for _, cert := range certs {

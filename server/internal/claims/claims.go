@@ -3,13 +3,13 @@
 package claims
 
 import (
-	"bytes"
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/multimap"
+	"github.com/weirlb/weir/internal/provider/sorted"
 )
 
 // FromKubernetes reports whether the object at a path comes from a Kubernetes namespace.
@@ -19,7 +19,7 @@ func FromKubernetes(path string) bool { return strings.Contains(path, "@kubernet
 type Certificate struct {
 	Path  string
 	Names []string // lower case and sorted
-	Chain []byte
+	Chain [][]byte // DER
 }
 
 // Claim is an entry of tls.claims.
@@ -33,255 +33,125 @@ func Compare(a, b Claim) int {
 	return cmp.Or(cmp.Compare(a.Created, b.Created), cmp.Compare(a.Name, b.Name))
 }
 
-// Grant says which names a certificate from Kubernetes serves. The lists are sorted.
-type Grant struct {
-	Names  []string
-	Except []string // names that the wildcards in Names do not cover
-	// Refused is true if the certificate covers a name that no certificate may serve. As the default certificate, it
-	// would be served for that name nevertheless.
-	Refused bool
-}
-
-// Assignment is the result of Assign.
-type Assignment struct {
-	Grants []Grant  // for each certificate
-	Oldest int      // the index of the first certificate of the oldest claim, or 0
-	Denied []string // sorted; the hosts that do not get their namespace's certificate, with that namespace
-}
-
-// Assign gives each name to the certificates of the oldest claim on it. The claims must be sorted by Compare. No
-// namespace may serve the reserved names, or the names in certificates from outside Kubernetes.
-func Assign(certificates []Certificate, claims []Claim, reserved []string) Assignment {
-	x := newAssigner(certificates, claims)
-	for _, text := range reserved {
-		x.name(text).reserved = true
-	}
-	for r := range x.claims {
-		x.add(rank(r))
-	}
-	a := Assignment{Grants: x.grants(), Denied: x.denied()}
-	if i := slices.IndexFunc(x.claims, func(c Claim) bool { return len(c.Certificates) > 0 }); i >= 0 {
-		a.Oldest = x.byPath[x.claims[i].Certificates[0]]
-	}
-	return a
-}
-
-// rank is the index of a claim. Older claims have lower ranks.
-type rank uint32
-
-const noClaim = ^rank(0)
-
-// name holds the claims on a name.
-type name struct {
-	text     string
-	wildcard *name            // covers the name in a certificate; for a wildcard, the name itself
-	offers   []int            // the certificates for the name in the namespace of offered
-	others   map[string][]int // the certificates for the name in the other namespaces
-	owner    rank             // the oldest claim on the name
-	offered  rank             // the oldest claim with a certificate for the name
-	shared   rank             // the oldest shared claim with a certificate for the name
-	reserved bool
-	unserved bool // no certificate may serve this name, or a name that it covers
-}
-
-// isReserved reports whether no namespace may serve the name.
-func (n *name) isReserved() bool { return n.reserved || n.wildcard.reserved }
-
-type assigner struct {
-	certificates []Certificate
-	byPath       map[string]int // the certificates from Kubernetes
-	listed       [][]*name      // the names in each certificate
-	claims       []Claim
-	claimed      []*name // the hosts of all claims, in order
-
-	names     []*name
-	hosts     map[string]*name
-	wildcards map[string]*name // by the name after the first label
-}
-
-func newAssigner(certificates []Certificate, claims []Claim) *assigner {
-	x := &assigner{
-		certificates: certificates, byPath: make(map[string]int, len(certificates)),
-		listed:  make([][]*name, len(certificates)),
-		claimed: make([]*name, 0, len(claims)), names: make([]*name, 0, len(claims)+len(certificates)),
-		hosts: make(map[string]*name, len(claims)), wildcards: make(map[string]*name),
-	}
-	claimed := make(map[string]bool, len(certificates))
+// OldestCertificate returns the path of the first certificate in sorted claims, or "" if they have none.
+func OldestCertificate(claims []Claim) string {
 	for _, c := range claims {
-		for _, path := range c.Certificates {
-			claimed[path] = true
+		if len(c.Certificates) > 0 {
+			return c.Certificates[0]
 		}
 	}
-	unclaimed := &config.TLSClaim{Shared: true} // a saved snapshot may have no claims
-	for i, c := range certificates {
-		own := !FromKubernetes(c.Path)
-		for _, text := range c.Names {
-			n := x.name(text)
-			x.listed[i], n.reserved = append(x.listed[i], n), n.reserved || own
-		}
-		if own {
-			continue
-		}
-		if x.byPath[c.Path] = i; !claimed[c.Path] {
-			unclaimed.Certificates = append(unclaimed.Certificates, c.Path)
-		}
-	}
-	if x.claims = claims; len(unclaimed.Certificates) > 0 {
-		x.claims = append(slices.Clip(claims), Claim{TLSClaim: unclaimed})
-	}
-	return x
+	return ""
 }
 
-// name returns the record of a name, and creates it if needed.
-func (x *assigner) name(text string) *name {
-	create := func(text string, wildcard *name) *name {
-		n := &name{text: text, owner: noClaim, offered: noClaim, shared: noClaim}
-		n.wildcard, x.names = cmp.Or(wildcard, n), append(x.names, n)
-		return n
-	}
-	text = strings.ToLower(text)
-	_, parent, _ := strings.Cut(text, ".")
-	wildcard := x.wildcards[parent]
-	if wildcard == nil {
-		wildcard = create("*."+parent, nil)
-		x.wildcards[parent] = wildcard
-	}
-	if text == wildcard.text {
-		return wildcard
-	}
-	n := x.hosts[text]
-	if n == nil {
-		n = create(text, wildcard)
-		x.hosts[text] = n
-	}
-	return n
+// Reservation lists names that no namespace may serve.
+type Reservation struct{ Names []string }
+
+// Assignment gives each name to the certificates of the oldest claim on it. No namespace may serve a reserved name, or
+// a name in a certificate from outside Kubernetes. An Assignment is immutable. The zero Assignment is empty.
+type Assignment struct {
+	byPath   multimap.Index[*Certificate]
+	listing  multimap.Index[*Certificate] // by name
+	claiming multimap.Index[Claim]        // by host
+	using    multimap.Index[Claim]        // by the path of a certificate
+	reserved multimap.Index[*Reservation] // by name
+
+	results [resultKinds]*multimap.Map[string] // sorted lists
 }
 
-// add records a claim, after all older claims.
-func (x *assigner) add(r rank) {
-	c, patterns := x.claims[r], make(map[string]bool)
-	for _, host := range c.Hosts {
-		n := x.name(host)
-		// A wildcard without a certificate must not deny its hosts their own.
-		if x.claimed = append(x.claimed, n); strings.HasPrefix(host, "*") {
-			patterns[n.text] = true
-		} else {
-			n.owner = min(n.owner, r)
-		}
-	}
-	for _, path := range c.Certificates {
-		i, valid := x.byPath[path]
-		if !valid {
-			continue
-		}
-		for _, n := range x.listed[i] {
-			if patterns["*"] || patterns[n.wildcard.text] {
-				n.owner = min(n.owner, r)
-			}
-			if n.offered = min(n.offered, r); c.Shared {
-				n.shared = min(n.shared, r)
-			}
-			switch own := x.exactOffers(r, n); {
-			case slices.Contains(own, i):
-			case x.claims[n.offered].Namespace == c.Namespace:
-				n.offers = append(own, i)
-			case n.others == nil:
-				n.others = map[string][]int{c.Namespace: {i}}
-			default:
-				n.others[c.Namespace] = append(own, i)
-			}
-		}
-	}
+// resultList identifies a list in Assignment.results.
+type resultList struct {
+	kind int
+	key  string
 }
 
-// exactOffers returns the certificates in the namespace of a claim that list a name.
-func (x *assigner) exactOffers(r rank, n *name) []int {
-	switch {
-	case r == noClaim || n.offered == noClaim:
-		return nil
-	case r == n.offered || x.claims[r].Namespace == x.claims[n.offered].Namespace:
-		return n.offers
-	}
-	return n.others[x.claims[r].Namespace]
+// The kinds of result lists.
+const (
+	granted  = iota // by path: the names that the certificate serves
+	excepted        // by path: the names that the certificate's wildcards do not cover
+	unserved        // by wildcard: the matching names that no certificate may serve
+	denied          // without a key: see Assignment.Denied
+	resultKinds
+)
+
+// result is an entry of a result list. Each entry follows from the decision about one name.
+type result struct {
+	list resultList
+	text string
 }
 
-// offersOf returns the certificates that the namespace of a claim has for a name.
-func (x *assigner) offersOf(r rank, n *name) []int {
-	if exact := x.exactOffers(r, n); len(exact) > 0 {
-		return exact
+// Update returns the assignment for other inputs, and the certificates that are new or whose Grant may have changed.
+// The claims must be sorted by Compare. Update recognizes unchanged inputs by their pointers, and decides only about
+// the names that the other inputs affect.
+func (a Assignment) Update(
+	certificates []*Certificate, claims []Claim, reserved []*Reservation,
+) (Assignment, map[*Certificate]bool) {
+	var next Assignment
+	var paths, used, listed, hosts, others []string
+	next.byPath, paths = a.byPath.Update(certificates, func(c *Certificate) []string { return []string{c.Path} })
+	next.listing, listed = a.listing.Update(certificates, func(c *Certificate) []string { return c.Names })
+	next.claiming, hosts = a.claiming.Update(claims, func(c Claim) []string { return lower(c.Hosts) })
+	next.using, used = a.using.Update(claims, func(c Claim) []string { return c.Certificates })
+	next.reserved, others = a.reserved.Update(reserved, func(r *Reservation) []string { return lower(r.Names) })
+	names := slices.Concat(listed, hosts, others)
+	for c := range next.certificatesAt(used) {
+		names = append(names, c.Names...)
 	}
-	return x.exactOffers(r, n.wildcard)
-}
-
-// choose returns the certificates from Kubernetes that serve a name: the certificates of the name's owner. If the owner
-// has none, it falls back to a shared certificate, or to a wildcard whose claim is older than the owner's.
-func (x *assigner) choose(n *name) []int {
-	owner := min(n.owner, n.wildcard.owner)
-	switch {
-	case n.isReserved():
-		return nil
-	case owner == noClaim:
-		return x.offersOf(min(n.offered, n.wildcard.offered), n)
+	for kind, lists := range a.results {
+		next.results[kind] = lists.Fork()
 	}
-	if own := x.offersOf(owner, n); len(own) > 0 {
-		return own
-	}
-	lender := min(n.shared, n.wildcard.shared)
-	if older := n.wildcard.offered; older <= owner && older <= lender {
-		return x.offersOf(older, n.wildcard)
-	}
-	return x.offersOf(lender, n)
-}
-
-func (x *assigner) grants() []Grant {
-	grants := make([]Grant, len(x.certificates))
-	for _, n := range x.names {
-		if n.owner != noClaim || n.offered != noClaim || n.reserved {
-			x.grant(n, grants)
+	for list, e := range editsFor(names, newJudge(&a), newJudge(&next)) {
+		lists := next.results[list.kind]
+		lists.Set(list.key, sorted.Patch(lists.Get(list.key), e.removed, e.added, strings.Compare))
+		if list.kind == granted || list.kind == excepted {
+			paths = append(paths, list.key)
 		}
 	}
-	for i := range grants {
-		slices.Sort(grants[i].Names)
-		slices.Sort(grants[i].Except)
-		grants[i].Refused = slices.ContainsFunc(x.listed[i], func(n *name) bool { return n.unserved })
-	}
-	return grants
+	return next, next.certificatesAt(paths)
 }
 
-// grant adds a name to the certificates that serve it, and excludes it from the other wildcard certificates.
-func (x *assigner) grant(n *name, grants []Grant) {
-	chosen := x.choose(n)
-	if len(chosen) == 0 && !n.isReserved() {
-		n.unserved, n.wildcard.unserved = true, true
-	}
-	var covering []int // certificates that serve the name through a wildcard
-	if n != n.wildcard {
-		covering = x.choose(n.wildcard)
-	}
-	for _, i := range chosen {
-		if _, listed := slices.BinarySearch(x.certificates[i].Names, n.text); listed || !slices.Contains(covering, i) {
-			grants[i].Names = append(grants[i].Names, n.text)
+func (a *Assignment) certificatesAt(paths []string) map[*Certificate]bool {
+	set := make(map[*Certificate]bool)
+	for _, path := range paths {
+		for _, c := range a.byPath.Get(path) {
+			set[c] = true
 		}
 	}
-	for _, i := range covering {
-		if !slices.Contains(chosen, i) {
-			grants[i].Except = append(grants[i].Except, n.text)
-		}
-	}
+	return set
 }
 
-func (x *assigner) denied() (all []string) {
-	names := x.claimed
-	for r, c := range x.claims {
-		for j, host := range c.Hosts {
-			own := x.offersOf(rank(r), names[j])
-			isOwn := func(i int) bool { return bytes.Equal(x.certificates[i].Chain, x.certificates[own[0]].Chain) }
-			if len(own) > 0 && !slices.ContainsFunc(x.choose(names[j]), isOwn) {
-				all = append(all, fmt.Sprintf("%s (namespace %s)", host, c.Namespace))
-			}
-		}
-		names = names[len(c.Hosts):]
-	}
-	slices.Sort(all)
-	return slices.Compact(all)
+// Grant returns the names that a certificate from Kubernetes serves, and the names that its wildcards do not cover.
+// The lists are sorted.
+func (a Assignment) Grant(c *Certificate) (names, except []string) {
+	return a.results[granted].Get(c.Path), a.results[excepted].Get(c.Path)
 }
+
+// Refused reports whether a certificate covers a name that no certificate may serve. As the default certificate, it
+// would be served for that name nevertheless.
+func (a Assignment) Refused(c *Certificate) bool {
+	return slices.ContainsFunc(c.Names, func(name string) bool {
+		names := a.results[unserved].Get(wildcardOf(name))
+		_, found := slices.BinarySearch(names, name)
+		return found || isWildcard(name) && len(names) > 0
+	})
+}
+
+// Denied returns the hosts that do not get their namespace's certificate, each with that namespace, sorted.
+func (a Assignment) Denied() []string { return a.results[denied].Get("") }
+
+func lower(names []string) []string {
+	all := make([]string, len(names))
+	for i, name := range names {
+		all[i] = strings.ToLower(name)
+	}
+	return all
+}
+
+// parentOf returns a name without its first label.
+func parentOf(name string) string {
+	_, parent, _ := strings.Cut(name, ".")
+	return parent
+}
+
+func wildcardOf(name string) string { return "*." + parentOf(name) }
+
+func isWildcard(name string) bool { return strings.HasPrefix(name, "*.") }

@@ -8,12 +8,13 @@ import (
 	"slices"
 
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/server/internal/control"
 )
 
 // Certificate is a certificate chain and its key.
 type Certificate struct {
 	CertFile, keyFile string // for messages; for inline PEM, the path in the configuration
-	Chain, key        []byte // PEM
+	chain, key        string // PEM
 
 	limited bool     // serve the certificate only for names; see package claims
 	names   []string // sorted
@@ -23,7 +24,7 @@ type Certificate struct {
 // Load parses the certificate, including its Leaf. For a limited certificate, the Leaf lists only the names that it
 // serves, with the exceptions in ExcludedDNSDomains. Clients still receive the unchanged chain.
 func (p Certificate) Load() (*tls.Certificate, error) {
-	cert, err := config.ParseKeyPair(p.Chain, p.key)
+	cert, err := config.ParseKeyPair([]byte(p.chain), []byte(p.key))
 	if err != nil {
 		return nil, fmt.Errorf("%s and %s are not a certificate and its key: %w", p.CertFile, p.keyFile, err)
 	}
@@ -42,6 +43,12 @@ func (p Certificate) limit(parsed *tls.Certificate) *tls.Certificate {
 	}
 	cert.Leaf = &leaf
 	return &cert
+}
+
+// sameConfigured reports whether two plans serve the same configured certificates.
+func sameConfigured(from, to *Plan) bool {
+	same := func(a, b *Certificate) bool { return a == b || control.Equal(a, b) }
+	return slices.EqualFunc(from.Certificates, to.Certificates, same)
 }
 
 // loadAll parses certificates, and skips the invalid ones, which Compile reports.
@@ -66,6 +73,14 @@ func (c *compiler) pem(value string) []byte {
 	return content
 }
 
+// pemText is like pem, but does not copy inline PEM.
+func (c *compiler) pemText(value string) string {
+	if config.FileName(value, "") == "" {
+		return value
+	}
+	return string(c.pem(value))
+}
+
 // certificate is like keyPair, for callers that do not need the parsed certificate.
 func (c *compiler) certificate(at, cert, key string) Certificate {
 	p, _ := c.keyPair(at, cert, key)
@@ -75,7 +90,7 @@ func (c *compiler) certificate(at, cert, key string) Certificate {
 // keyPair compiles a certificate and its key, each a file name or inline PEM. The parsed result is nil after a problem.
 func (c *compiler) keyPair(at, cert, key string) (Certificate, *tls.Certificate) {
 	p := Certificate{CertFile: config.FileName(cert, at), keyFile: config.FileName(key, at)}
-	p.Chain, p.key = c.pem(cert), c.pem(key)
+	p.chain, p.key = c.pemText(cert), c.pemText(key)
 	loaded, err := p.Load()
 	c.ok(at, err)
 	return p, loaded

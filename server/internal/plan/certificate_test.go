@@ -149,7 +149,7 @@ func TestClaimWithoutCertificate(t *testing.T) {
 		"aaa":  {Namespace: "aaa", Created: 2, Hosts: []string{"aaa.test", "files.test", "shop.test"}, Certificates: []string{at}},
 	}
 	p, names := new(Plan), []string{"aaa.test", "files.test", "shop.test"}
-	p.sources.configured = []*configuredCertificate{{at: at, names: names, parsed: selfSignedCert(t, false, names...)}}
+	p.sources.configured = []*configuredCertificate{newConfiguredCertificate(at, Certificate{}, selfSignedCert(t, false, names...))}
 	(&compiler{cfg: cfg, plan: p}).compileCertificates()
 	if len(p.Certificates) != 1 || !slices.Equal(p.Certificates[0].names, []string{"aaa.test"}) || !p.SelfSigned {
 		t.Errorf("certificates %+v, self-signed default: %t", p.Certificates, p.SelfSigned)

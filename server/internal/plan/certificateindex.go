@@ -2,9 +2,6 @@ package plan
 
 import (
 	"bytes"
-	"cmp"
-	"crypto/ecdsa"
-	"crypto/ed25519"
 	"crypto/tls"
 	"crypto/x509"
 	"net/netip"
@@ -14,70 +11,24 @@ import (
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/internal/rule"
 	"github.com/weirlb/weir/l4"
+	"github.com/weirlb/weir/server/internal/certindex"
 	"github.com/weirlb/weir/server/internal/control"
 )
 
 // CertificateIndex finds a certificate by server name, or by destination address for a client without SNI. It must not
 // change once it is in use.
 type CertificateIndex struct {
-	exact         map[string][]*tls.Certificate // by lower-case name or address, in order of preference
-	wildcards     map[string][]*tls.Certificate // by the name without its first label
-	Fallback      []*tls.Certificate            // for unknown names and clients without SNI
-	OnUnknownName func(name string)             // called on event loops with unknown names; may be nil
+	certindex.Index
+	OnUnknownName func(name string) // called on event loops with unknown names; may be nil
 }
 
-// NewCertificateIndex indexes certificates, whose Leaf must be set. The fallback consists of the first certificate and
-// all others with the same names, which may have other key types.
+// NewCertificateIndex indexes certificates, whose Leaf must be set.
 func NewCertificateIndex(certs []*tls.Certificate) *CertificateIndex {
-	s := &CertificateIndex{exact: map[string][]*tls.Certificate{}, wildcards: map[string][]*tls.Certificate{}}
-	if len(certs) == 0 {
-		return s
-	}
-	fallback := CertificateNames(certs[0].Leaf)
-	// Elliptic-curve keys come first, because their handshakes take a fraction of the CPU time of RSA.
-	byPreference := func(a, b *tls.Certificate) int { return keyRank(a) - keyRank(b) }
-	for _, cert := range slices.SortedStableFunc(slices.Values(certs), byPreference) {
-		names := CertificateNames(cert.Leaf)
-		for _, name := range names {
-			if parent, ok := strings.CutPrefix(name, "*."); ok {
-				s.wildcards[parent] = append(s.wildcards[parent], cert)
-			} else {
-				s.exact[name] = append(s.exact[name], cert)
-			}
-		}
-		if slices.Equal(fallback, names) {
-			s.Fallback = append(s.Fallback, cert)
-		}
-	}
-	return s
+	return &CertificateIndex{Index: new(certindex.Index).Update(certs)}
 }
 
-// CertificateNames returns the lower-case DNS names and the IP addresses of a certificate, sorted. The common name is
-// included only if there are no DNS names.
-func CertificateNames(leaf *x509.Certificate) []string {
-	names := slices.Clone(leaf.DNSNames)
-	if len(names) == 0 && leaf.Subject.CommonName != "" {
-		names = append(names, leaf.Subject.CommonName)
-	}
-	for i := range names {
-		names[i] = strings.ToLower(names[i])
-	}
-	for _, ip := range leaf.IPAddresses {
-		if addr, ok := netip.AddrFromSlice(ip); ok {
-			names = append(names, addr.Unmap().String())
-		}
-	}
-	slices.Sort(names)
-	return slices.Compact(names)
-}
-
-func keyRank(cert *tls.Certificate) int {
-	switch cert.Leaf.PublicKey.(type) {
-	case *ecdsa.PublicKey, ed25519.PublicKey:
-		return 0
-	}
-	return 1
-}
+// CertificateNames is certindex.Names.
+func CertificateNames(leaf *x509.Certificate) []string { return certindex.Names(leaf) }
 
 // find returns the first certificate for the requested name that the client supports, or else the first certificate for
 // that name. It returns nil if there is none.
@@ -97,27 +48,6 @@ func (s *CertificateIndex) find(hello *tls.ClientHelloInfo, strict bool) *tls.Ce
 	return nil
 }
 
-// ForName returns the certificates for a name or an address: exact matches first, then wildcards. Without a match, it
-// returns the fallback, or nothing if strict is set.
-func (s *CertificateIndex) ForName(name string, strict bool) []*tls.Certificate {
-	name = strings.ToLower(strings.TrimSuffix(strings.TrimRight(name, " "), "."))
-	if strings.Contains(name, ":") {
-		if addr, err := netip.ParseAddr(name); err == nil {
-			name = addr.Unmap().WithZone("").String()
-		}
-	}
-	_, parent, _ := strings.Cut(name, ".")
-	candidates := slices.Concat(s.exact[name], s.wildcards[parent])
-	candidates = slices.DeleteFunc(candidates, func(cert *tls.Certificate) bool {
-		_, excluded := slices.BinarySearch(cert.Leaf.ExcludedDNSDomains, name) // see Certificate.Load
-		return excluded
-	})
-	if len(candidates) == 0 && !strict {
-		return s.Fallback
-	}
-	return candidates
-}
-
 // requestedName returns the server name in a ClientHello, or else the destination address, because SNI cannot carry
 // addresses (RFC 6066, section 3).
 func requestedName(hello *tls.ClientHelloInfo) string {
@@ -135,21 +65,6 @@ func SameCertificates(a, b *CertificateIndex, name string) bool {
 	return slices.EqualFunc(a.ForName(name, false), b.ForName(name, false), func(x, y *tls.Certificate) bool {
 		return slices.EqualFunc(x.Certificate, y.Certificate, bytes.Equal)
 	})
-}
-
-// All returns each certificate once, ordered by expiry.
-func (s *CertificateIndex) All() []*tls.Certificate {
-	all := slices.Clone(s.Fallback)
-	for _, index := range []map[string][]*tls.Certificate{s.exact, s.wildcards} {
-		for _, certs := range index {
-			all = append(all, certs...)
-		}
-	}
-	all = distinct(all)
-	slices.SortFunc(all, func(a, b *tls.Certificate) int {
-		return cmp.Or(a.Leaf.NotAfter.Compare(b.Leaf.NotAfter), bytes.Compare(a.Leaf.Raw, b.Leaf.Raw))
-	})
-	return all
 }
 
 // distinct removes repeated elements from a list, in place.
@@ -222,12 +137,17 @@ func (p *Plan) CertificateUses(
 	return uses
 }
 
-// CertificateExpiries returns the expiry times of a plan's certificates, including the admin endpoint's certificate.
-func CertificateExpiries(p *Plan) (all []admin.CertificateExpiry) {
+// CertificateExpiries returns a function that lists the expiry times of a plan's certificates, including the admin
+// endpoint's certificate. The function does not keep the rest of the plan in memory.
+func CertificateExpiries(p *Plan) func() []admin.CertificateExpiry {
 	certs, loaded := p.Certificates, p.LoadedCertificates()
 	if own := p.Access.certificate; own != nil {
-		certs, loaded = append(slices.Clip(certs), *own), append(loaded, loadAll([]Certificate{*own})...)
+		certs, loaded = append(slices.Clip(certs), own), append(loaded, loadAll([]Certificate{*own})...)
 	}
+	return func() []admin.CertificateExpiry { return expiriesOf(certs, loaded) }
+}
+
+func expiriesOf(certs []*Certificate, loaded []*tls.Certificate) (all []admin.CertificateExpiry) {
 	seen := make(map[string]bool) // a file may be listed twice
 	for i, cert := range loaded {
 		if file := certs[i].CertFile; !seen[file] {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/acme"
+	"github.com/weirlb/weir/server/internal/certindex"
 	"github.com/weirlb/weir/server/internal/claims"
 )
 
@@ -20,20 +21,34 @@ type certificateSources struct {
 	generated  []acme.Spec              // for the default certificate
 	selfSigned bool                     // tls.stores asks for a self-signed default certificate
 
-	// The results of chooseCertificates.
-	loaded  []*tls.Certificate // Plan.Certificates after Load
-	warning string             // about the claims; may be empty
+	// The results of chooseCertificates, which its next call updates.
+	assignment claims.Assignment                             // empty without certificates from Kubernetes
+	limited    map[*configuredCertificate]limitedCertificate // the certificates that do not serve exactly their names
+	loaded     []*tls.Certificate                            // Plan.Certificates after Load
+	warning    string                                        // about the claims; may be empty
+	index      certindex.Index                               // of loaded; empty if there is nothing to order
+	orders     acme.Consolidation
 }
 
 // configuredCertificate is a valid certificate of the configuration.
 type configuredCertificate struct {
-	plan   Certificate
-	parsed *tls.Certificate
-	at     string   // path in the configuration
-	names  []string // from CertificateNames
+	plan       Certificate
+	parsed     *tls.Certificate
+	at         string // path in the configuration
+	claimed    claims.Certificate
+	kubernetes bool
 }
 
-func (c *configuredCertificate) fromKubernetes() bool { return claims.FromKubernetes(c.at) }
+func newConfiguredCertificate(at string, p Certificate, parsed *tls.Certificate) *configuredCertificate {
+	claimed := claims.Certificate{Path: at, Names: certindex.Names(parsed.Leaf), Chain: parsed.Certificate}
+	return &configuredCertificate{p, parsed, at, claimed, claims.FromKubernetes(at)}
+}
+
+// limitedCertificate is a configured certificate with the limits that the claims set.
+type limitedCertificate struct {
+	plan   *Certificate
+	loaded *tls.Certificate
+}
 
 // compareCertificates sorts the providers' entries of tls.certificates by path, after all other certificates.
 func compareCertificates(a, b *configuredCertificate) int {
@@ -51,7 +66,7 @@ func (c *compiler) compileCertificates() {
 	s := &c.plan.sources
 	add := func(at, cert, key string) {
 		if p, parsed := c.keyPair(at, cert, key); parsed != nil {
-			s.configured = append(s.configured, &configuredCertificate{p, parsed, at, CertificateNames(parsed.Leaf)})
+			s.configured = append(s.configured, newConfiguredCertificate(at, p, parsed))
 		}
 	}
 	if store, d := c.cfg.TLS.DefaultStore(); d != nil {
@@ -71,89 +86,125 @@ func (c *compiler) compileCertificates() {
 
 // chooseCertificates derives from the sources which certificates weir serves, and which it orders.
 func (p *Plan) chooseCertificates(cfg *config.Config) {
-	s := &p.sources
+	s, before, first := &p.sources, p.sources.loaded, 0
 	p.Warnings = p.objectWarnings()
-	p.Certificates, p.SelfSigned, s.loaded, s.warning = nil, s.selfSigned, nil, ""
-	if slices.ContainsFunc(s.configured, (*configuredCertificate).fromKubernetes) {
-		p.serveClaimed(cfg)
+	p.SelfSigned, s.warning = s.selfSigned, ""
+	if slices.ContainsFunc(s.configured, func(c *configuredCertificate) bool { return c.kubernetes }) {
+		first = p.applyClaims(cfg)
 	} else {
-		for _, c := range s.configured {
-			p.serve(c.plan, c.parsed)
-		}
+		s.assignment, s.limited = claims.Assignment{}, nil
 	}
-	specs := slices.Clone(s.generated)
-	var last []acme.Spec // thousands of routers may ask for the same wildcard
-	for _, r := range s.requests {
-		if !slices.EqualFunc(r.specs, last, sameSpec) {
-			specs, last = append(specs, r.specs...), r.specs
-		}
-	}
-	if p.ACME.Specs = nil; len(specs) > 0 {
-		index := NewCertificateIndex(s.loaded)
-		p.ACME.Specs = acme.Consolidate(specs, func(name string) bool { return len(index.ForName(name, true)) > 0 })
-	}
+	p.serve(first)
+	p.ACME.Specs = s.consolidate(!slices.Equal(before, s.loaded))
 }
 
-func sameSpec(a, b acme.Spec) bool { return a.Resolver == b.Resolver && slices.Equal(a.Names, b.Names) }
+// consolidate returns the certificates to order. reloaded says whether loaded has changed.
+func (s *certificateSources) consolidate(reloaded bool) []acme.Spec {
+	var all []*acme.Spec
+	var last []acme.Spec // thousands of routers may ask for the same wildcard
+	add := func(specs []acme.Spec) {
+		if !slices.EqualFunc(specs, last, acme.Spec.Equal) {
+			for i := range specs {
+				all = append(all, &specs[i])
+			}
+			last = specs
+		}
+	}
+	add(s.generated)
+	for _, r := range s.requests {
+		add(r.specs)
+	}
+	var index certindex.Index
+	if len(all) > 0 {
+		index = s.index.Update(s.loaded)
+	}
+	isConfigured := func(name string) bool { return len(index.ForName(name, true)) > 0 }
+	s.index, s.orders = index, s.orders.Update(all, isConfigured, reloaded)
+	return s.orders.Specs
+}
 
 // objectWarnings returns a copy of the warnings without the one about all claims together.
 func (p *Plan) objectWarnings() []string {
 	return slices.DeleteFunc(slices.Clone(p.Warnings), func(text string) bool { return text == p.sources.warning })
 }
 
-func (p *Plan) serve(c Certificate, parsed *tls.Certificate) {
-	p.Certificates, p.sources.loaded = append(p.Certificates, c), append(p.sources.loaded, c.limit(parsed))
+// serve lists the certificates, beginning with the default. It omits the others that may serve no name.
+func (p *Plan) serve(first int) {
+	s, n := &p.sources, len(p.sources.configured)
+	if p.Certificates, s.loaded = nil, nil; n == 0 {
+		return
+	}
+	p.Certificates, s.loaded = make([]*Certificate, 1, n), make([]*tls.Certificate, 1, n)
+	for i, c := range s.configured {
+		served := cmp.Or(s.limited[c], limitedCertificate{&c.plan, c.parsed})
+		if i == first {
+			p.Certificates[0], s.loaded[0] = served.plan, served.loaded
+		} else if !served.plan.limited || len(served.plan.names) > 0 {
+			p.Certificates, s.loaded = append(p.Certificates, served.plan), append(s.loaded, served.loaded)
+		}
+	}
 }
 
-// serveClaimed limits the certificates from Kubernetes to the names that they may serve, and omits those that may serve
-// none.
-func (p *Plan) serveClaimed(cfg *config.Config) {
+// applyClaims limits the certificates from Kubernetes, and returns the index of the default certificate.
+func (p *Plan) applyClaims(cfg *config.Config) int {
 	s := &p.sources
-	a := s.assign()
-	first, explicit := s.explicitDefault(cfg)
-	if !explicit {
-		first, p.SelfSigned = a.Oldest, p.SelfSigned || a.Grants[a.Oldest].Refused
-	}
-	serve := func(i int) {
-		c, grant, limited := s.configured[i], a.Grants[i], s.configured[i].plan
-		if limited.except = grant.Except; c.fromKubernetes() && !slices.Equal(grant.Names, c.names) {
-			limited.limited, limited.names = true, grant.Names
-		}
-		if i == first || !limited.limited || len(limited.names) > 0 {
-			p.serve(limited, c.parsed)
-		}
-	}
-	p.Certificates = slices.Grow(p.Certificates, len(s.configured))
-	serve(first)
-	for i := range s.configured {
-		if i != first {
-			serve(i)
-		}
-	}
-	if len(a.Denied) > 0 {
-		s.warning = "certificates from Kubernetes are not used for " + Summarize(a.Denied) +
+	s.assign()
+	if denied := s.assignment.Denied(); len(denied) > 0 {
+		s.warning = "certificates from Kubernetes are not used for " + Summarize(denied) +
 			" (files and the oldest claim on a host take precedence; tls.claims assigns hosts to namespaces)"
 		p.Warnings = append(p.Warnings, s.warning)
 	}
+	first, explicit := s.explicitDefault(cfg)
+	if !explicit {
+		oldest := claims.OldestCertificate(s.claims)
+		first = max(0, slices.IndexFunc(s.configured, func(c *configuredCertificate) bool { return c.at == oldest }))
+		p.SelfSigned = p.SelfSigned || s.assignment.Refused(&s.configured[first].claimed)
+	}
+	return first
 }
 
-func (s *certificateSources) assign() claims.Assignment {
-	all := make([]claims.Certificate, len(s.configured))
+// assign updates assignment and limited.
+func (s *certificateSources) assign() {
+	all := make([]*claims.Certificate, len(s.configured))
 	for i, c := range s.configured {
-		all[i] = claims.Certificate{Path: c.at, Names: c.names, Chain: c.plan.Chain}
+		all[i] = &c.claimed
 	}
-	var reserved []string
+	var reserved []*claims.Reservation
 	for _, r := range s.requests {
-		reserved = append(reserved, r.reserved...)
+		if len(r.reserved.Names) > 0 {
+			reserved = append(reserved, &r.reserved)
+		}
 	}
-	return claims.Assign(all, s.claims, reserved)
+	assignment, changed := s.assignment.Update(all, s.claims, reserved)
+	limited := make(map[*configuredCertificate]limitedCertificate, len(s.limited))
+	for _, c := range s.configured {
+		l := s.limited[c]
+		if changed[&c.claimed] && c.kubernetes {
+			l = c.limitTo(assignment.Grant(&c.claimed))
+		}
+		if l.plan != nil {
+			limited[c] = l
+		}
+	}
+	s.assignment, s.limited = assignment, limited
+}
+
+// limitTo applies a grant. The result is zero if the certificate needs no limits.
+func (c *configuredCertificate) limitTo(names, except []string) limitedCertificate {
+	p := c.plan
+	if p.except = except; !slices.Equal(names, c.claimed.Names) {
+		p.limited, p.names = true, names
+	} else if len(except) == 0 {
+		return limitedCertificate{}
+	}
+	return limitedCertificate{new(p), p.limit(c.parsed)}
 }
 
 // explicitDefault returns the index of the certificate for unknown names. ok is false if the claims decide. A
 // TLSStore's certificate takes precedence over certificates from outside Kubernetes only if those are not the default,
 // or if the files name the store's namespace.
 func (s *certificateSources) explicitDefault(cfg *config.Config) (index int, ok bool) {
-	own := slices.IndexFunc(s.configured, func(c *configuredCertificate) bool { return !c.fromKubernetes() })
+	own := slices.IndexFunc(s.configured, func(c *configuredCertificate) bool { return !c.kubernetes })
 	first, store, p := s.configured[0].at, cfg.TLS.Stores["default"], cfg.Providers
 	named := p != nil && p.KubernetesCRD != nil && p.KubernetesCRD.DefaultTLSNamespace != "" ||
 		strings.Contains(first, "@kubernetesingressnginx.") // only defaultSSLCertificate defines this store

@@ -43,7 +43,9 @@ func ChangesOf(from, to *Plan) Changes {
 		c.compareBackends(from, to, HTTP.Key(name))
 	}
 	compare(&c, "resolver", from.Resolvers, to.Resolvers)
-	c.addIfChanged("certificates", from.Certificates, to.Certificates)
+	if !sameConfigured(from, to) {
+		c.Changed = append(c.Changed, "certificates")
+	}
 	c.addIfChanged("tls options", from.TLS, to.TLS)
 	c.addIfChanged("access log", from.AccessLog, to.AccessLog)
 	c.addIfChanged("access to the admin endpoint", from.Access, to.Access)

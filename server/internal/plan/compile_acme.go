@@ -37,7 +37,7 @@ func (c *compiler) compileACME() {
 			r.specs = c.specs(p.Resolvers, use)
 		}
 		if !claims.FromKubernetes(use.at) {
-			r.reserved = slices.Concat(use.names(1)...)
+			r.reserved.Names = slices.Concat(use.names(1)...)
 		}
 		s.requests = append(s.requests, r)
 	}
@@ -47,7 +47,7 @@ func (c *compiler) compileACME() {
 type certificateRequest struct {
 	at       string // the path of the router
 	specs    []acme.Spec
-	reserved []string // the names that no certificate from Kubernetes may serve
+	reserved claims.Reservation // the names that no certificate from Kubernetes may serve
 }
 
 // compareRequests sorts TCP routers before HTTP routers, and then by name.

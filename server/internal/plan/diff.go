@@ -128,9 +128,9 @@ func Diff(from, to *Plan) []Step {
 	d.services()
 	d.http()
 	d.entrypoints()
-	acme := !control.Equal(from.ACME, to.ACME)
+	acme := !from.ACME.Equal(to.ACME)
 	for do, needed := range map[StepKind]bool{
-		StoreCertificates: acme || !control.Equal(from.Certificates, to.Certificates) ||
+		StoreCertificates: acme || !sameConfigured(from, to) ||
 			from.SelfSigned != to.SelfSigned || from.TerminatesTLS() != to.TerminatesTLS(),
 		SetACME:        acme,
 		SetAccessLog:   !control.Equal(from.AccessLog, to.AccessLog),

@@ -43,7 +43,7 @@ type Plan struct {
 	HTTP         HTTPSection
 	TLS          map[string]TLS // by the TLSKey of routers and hosts
 	Resolvers    map[string]discovery.ResolverOptions
-	Certificates []Certificate    // the first is the default, unless SelfSigned is set
+	Certificates []*Certificate   // the first is the default, unless SelfSigned is set
 	SelfSigned   bool             // the default certificate is self-signed
 	ACME         acme.Plan        // certificates that weir obtains itself
 	VirtualIPs   []vip.Address    // virtual IPs

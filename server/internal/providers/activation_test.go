@@ -62,7 +62,7 @@ func TestPatchedTopology(t *testing.T) {
 				r.record(providerPlan{name: "docker", exact: true}, slices.Collect(maps.Values(items)), nil, nil)
 				r.loop.Call(func() { r.activate(r.active, r.Latest()) })
 				v := r.topology.View()
-				seen[i] = []any{v.RouterEntrypoints, v.Expiries, slices.Sorted(maps.Keys(v.HTTP.Routers))}
+				seen[i] = []any{v.RouterEntrypoints, v.Expiries(), slices.Sorted(maps.Keys(v.HTTP.Routers))}
 				for host := range 5 {
 					seen[i] = append(seen[i], r.visit(fmt.Sprintf("h%d.test", host)))
 				}

@@ -89,7 +89,7 @@ func (r *Reader) Fill(out *admin.State, parts admin.Part, f admin.Filter) {
 		out.Services = append(out.Services, httpServiceStates(v)...)
 	}
 	if !isFiltered(f) {
-		out.Expiries = slices.Concat(v.Expiries, v.ACMEExpiries)
+		out.Expiries = slices.Clone(v.Expiries())
 		out.Compressions = appendStates(nil, v, control.SortedKeys(v.HTTP.Compressions), compressionState)
 	}
 	if parts&admin.Sources != 0 {

@@ -150,7 +150,6 @@ func (a *applier) commit(s plan.Step) {
 		a.setTracing()
 	case plan.SetACME:
 		a.t.options.ACME.Apply(a.to.ACME)
-		a.t.tls.updateExpiries()
 	case plan.CloseEntrypoint:
 		a.closeEntrypoint(s.Name)
 	case plan.DrainBackend:

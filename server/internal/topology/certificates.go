@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -24,7 +25,7 @@ type TLS struct {
 	certificates   atomic.Pointer[plan.CertificateIndex] // read by event loops
 	configured     []*tls.Certificate                    // from files; the first is the default
 	selfSigned     *tls.Certificate                      // created when first needed
-	acmeExpiries   []admin.CertificateExpiry             // expiry dates of the ACME certificates
+	expiries       func() []admin.CertificateExpiry      // of the configured and the ACME certificates
 	tlsConfigs     map[string]*tls.Config
 	ticketKeys     []TicketKey // this node's keys, newest first; never empty
 	peerTicketKeys []TicketKey // the other nodes' keys, newest first
@@ -91,7 +92,8 @@ func (c *TLS) Refresh() {
 // buildIndex indexes the configured certificates and the ACME certificates. An ACME certificate is the default only if
 // the configuration says so, because a client that sends no server name must not learn one.
 func (c *TLS) buildIndex(p *plan.Plan) *plan.CertificateIndex {
-	all := plan.NewCertificateIndex(slices.Concat(c.configured, c.topology.options.ACME.Certificates(p.ACME)))
+	certs := slices.Concat(c.configured, c.topology.options.ACME.Certificates(p.ACME))
+	all := &plan.CertificateIndex{Index: c.certificates.Load().Update(certs)}
 	if own := all.ForName(p.ACME.DefaultName, true); p.ACME.DefaultName != "" && len(own) > 0 {
 		all.Fallback = own
 	}
@@ -114,16 +116,19 @@ func (c *TLS) renewClients(was *plan.CertificateIndex) {
 	}
 }
 
-// updateExpiries records when the ACME certificates expire.
+// updateExpiries discards the expiry dates. The next reader collects them, because that visits every certificate.
 func (c *TLS) updateExpiries() {
-	c.acmeExpiries = nil // views share the old slice
-	for _, s := range c.topology.options.ACME.States() {
-		if s.Leaf != nil {
-			c.acmeExpiries = append(c.acmeExpiries, admin.CertificateExpiry{
-				File: s.File, Name: strings.Join(plan.CertificateNames(s.Leaf), " "), At: s.Leaf.NotAfter,
-			})
+	configured, manager := plan.CertificateExpiries(c.topology.plan), c.topology.options.ACME
+	c.expiries = sync.OnceValue(func() []admin.CertificateExpiry {
+		all := configured()
+		for _, s := range manager.States() {
+			if s.Leaf != nil {
+				names := strings.Join(plan.CertificateNames(s.Leaf), " ")
+				all = append(all, admin.CertificateExpiry{File: s.File, Name: names, At: s.Leaf.NotAfter})
+			}
 		}
-	}
+		return all
+	})
 }
 
 // Certificates returns the certificates that are being served. It is safe on any goroutine.

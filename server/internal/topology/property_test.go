@@ -427,7 +427,7 @@ func staleParts(topo *Topology) (stale []string) {
 		"services":      maps.Equal(v.Services, topo.services) && maps.Equal(v.UDPServices, topo.udpServices),
 		"HTTP services": maps.Equal(v.HTTP.Services, topo.http.services),
 		"HTTP routers":  maps.Equal(v.HTTP.Routers, topo.http.routers),
-		"expiries":      slices.Equal(v.Expiries, plan.CertificateExpiries(topo.plan)),
+		"expiries":      slices.Equal(v.Expiries(), plan.CertificateExpiries(topo.plan)()),
 	} {
 		if !same {
 			stale = append(stale, part)

@@ -149,6 +149,7 @@ func New(loop *control.Loop) *Topology {
 	_, _ = rand.Read(t.http3.resetKey[:]) // never fails
 	t.tls = TLS{topology: t, tlsConfigs: make(map[string]*tls.Config)}
 	t.tls.certificates.Store(plan.NewCertificateIndex(nil))
+	t.tls.expiries = plan.CertificateExpiries(t.plan)
 	t.tls.rotateTicketKeys(time.Now())
 	return t
 }

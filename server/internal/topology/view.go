@@ -25,9 +25,8 @@ import (
 // counters of its objects keep counting.
 type View struct {
 	Plan              *plan.Plan
-	RouterEntrypoints *plan.RouterEntrypoints // derived from Plan
-	Expiries          []admin.CertificateExpiry
-	ACMEExpiries      []admin.CertificateExpiry // of the ACME certificates
+	RouterEntrypoints *plan.RouterEntrypoints          // derived from Plan
+	Expiries          func() []admin.CertificateExpiry // of all certificates; do not modify the result
 	Config            ConfigState
 	Limits            system.Limits
 	Engine            *l4.Server
@@ -91,7 +90,6 @@ type viewPublisher struct {
 	http        HTTPView
 	services    map[plan.ServiceKey]*l4.Service
 	udpServices map[plan.ServiceKey]*l4.UDPService
-	expiries    []admin.CertificateExpiry
 }
 
 // View returns the current view. Its Engine is nil until the first configuration is active. It is safe on any
@@ -111,8 +109,7 @@ func (t *Topology) Publish() {
 		UDPServices: t.views.udpServices,
 		HTTP:        t.views.http,
 		HTTP3:       t.http3.view(),
-
-		Expiries: t.views.expiries, ACMEExpiries: t.tls.acmeExpiries,
+		Expiries:    t.tls.expiries,
 	}
 	last := t.View()
 	switch scope, patched := t.plan.PatchScope(last.Plan); {
@@ -276,7 +273,7 @@ func (t *Topology) copyForViews(steps []plan.Step) {
 	v := &t.views
 	v.http.Entrypoints = maps.Clone(t.http.entrypoints)
 	if ran(plan.StoreCertificates, plan.SetAdminAccess) {
-		v.expiries = plan.CertificateExpiries(t.plan)
+		t.tls.updateExpiries()
 	}
 	if ran(plan.MakeService, plan.DropService) {
 		v.services, v.udpServices = maps.Clone(t.services), maps.Clone(t.udpServices)
