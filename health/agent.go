@@ -138,14 +138,18 @@ func newAgentPoller(c *Checker) *agentPoller {
 func (p *agentPoller) start(ctx context.Context) (wait func()) {
 	o, polled := p.checker.options, make(chan struct{})
 	var running sync.WaitGroup
-	running.Go(func() {
-		p.poll(ctx)
-		p.onChange() // the previous checker may have stopped before it reported its last change
-		close(polled)
-		for backoff.Sleep(ctx, jitter(positive(o.Agent.Interval, o.Interval), o.Jitter, rand.Float64())) == nil {
-			if p.poll(ctx) {
+	round := func(force bool) {
+		contain(p.checker.backend.Addr(), func() {
+			if p.poll(ctx) || force {
 				p.onChange()
 			}
+		})
+	}
+	running.Go(func() {
+		round(true) // the previous checker may have stopped before it reported its last change
+		close(polled)
+		for backoff.Sleep(ctx, jitter(positive(o.Agent.Interval, o.Interval), o.Jitter, rand.Float64())) == nil {
+			round(false)
 		}
 	})
 	if p.checker.Status().At.IsZero() {

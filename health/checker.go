@@ -224,19 +224,13 @@ func (c *Checker) Status() Status {
 // ctx interrupts is ignored. Call Run only once.
 func (c *Checker) Run(ctx context.Context) {
 	var extra time.Time // time of a probe requested by ProbeSoon; zero = none
-	if c.status.Load().At.IsZero() {
-		c.first = c.options.Pace.firstProbe(time.Now())
-	}
-	if p, ok := c.options.Prober.(statefulProber); ok {
-		defer p.follow(c.backend.Addr(), func() { c.ProbeSoon(0) })()
-	}
-	if _, ok := c.options.Prober.(roleProber); ok && c.first.IsZero() {
-		c.ProbeSoon(0) // the other servers cannot be judged without this one, whatever the resumed status says
-	}
+	stop := func() {}
+	contain(c.backend.Addr(), func() { stop = c.begin() })
+	defer contain(c.backend.Addr(), stop)
 	if c.agent != nil {
 		defer c.agent.start(ctx)()
 	}
-	due := c.due(time.Now())
+	due := c.nextProbe()
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
@@ -248,7 +242,7 @@ func (c *Checker) Run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		case <-c.rescheduled:
-			due = c.due(time.Now())
+			due = c.nextProbe()
 		case within := <-c.requests:
 			extra = time.Now().Add(within)
 		case <-timer.C:
@@ -256,20 +250,32 @@ func (c *Checker) Run(ctx context.Context) {
 			if ctx.Err() != nil {
 				return
 			}
-			counted := false
-			_ = containProbe(c.backend.Addr(), func() error { // a probe that panics is not counted
-				counted = c.probe(ctx, max(0, time.Since(next)))
-				return nil
-			})
+			counted := false // a probe that panics is not counted
+			contain(c.backend.Addr(), func() { counted = c.probe(ctx, max(0, time.Since(next))) })
 			if ctx.Err() != nil {
 				return
 			}
-			extra, due = time.Time{}, c.due(time.Now())
+			extra, due = time.Time{}, c.nextProbe()
 			if !counted {
 				due = time.Now().Add(min(c.options.FastInterval, c.options.Interval))
 			}
 		}
 	}
+}
+
+// begin prepares the first probe. stop releases the state of the prober.
+func (c *Checker) begin() (stop func()) {
+	stop = func() {}
+	if c.status.Load().At.IsZero() {
+		c.first = c.options.Pace.firstProbe(time.Now())
+	}
+	if p, ok := c.options.Prober.(statefulProber); ok {
+		stop = p.follow(c.backend.Addr(), func() { c.ProbeSoon(0) })
+	}
+	if _, ok := c.options.Prober.(roleProber); ok && c.first.IsZero() {
+		c.ProbeSoon(0) // the other servers cannot be judged without this one, whatever the resumed status says
+	}
+	return stop
 }
 
 // earlier returns the earlier of two times. Zero means none.
@@ -278,6 +284,14 @@ func earlier(a, b time.Time) time.Time {
 		return b
 	}
 	return a
+}
+
+// nextProbe is due for the current time. If the schedule panics, probes continue at the normal interval.
+func (c *Checker) nextProbe() time.Time {
+	now := time.Now()
+	at := now.Add(c.options.Interval)
+	contain(c.backend.Addr(), func() { at = c.due(now) })
+	return at
 }
 
 // due returns the time of the next scheduled probe, now if it is overdue, or zero if other nodes probe.
@@ -420,6 +434,11 @@ func (c *Checker) noteShortage(err error) {
 // containProbe calls f, which is a part of a health check. It logs a panic and returns it as an inconclusive error.
 func containProbe[T any](server T, f func() error) error {
 	return panics.Call("health check", server, f)
+}
+
+// contain is containProbe for work that has no result.
+func contain[T any](server T, f func()) {
+	_ = containProbe(server, func() error { f(); return nil })
 }
 
 // isTimeout reports whether err is a timeout.

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"net/netip"
 	"os"
 	"strings"
 	"syscall"
@@ -101,5 +102,53 @@ func TestSessionReaderThatPanicsEndsTheSession(t *testing.T) {
 	<-ended
 	if c.close(); !errors.Is(c.err, panics.Err) {
 		t.Error(c.err)
+	}
+}
+
+// brokenState is a stateful prober that panics when its checker starts or stops.
+type brokenState struct {
+	Prober
+	atStart bool
+}
+
+func (p brokenState) follow(netip.AddrPort, func()) func() {
+	if p.atStart {
+		panic("a bug")
+	}
+	return func() { panic("a bug") }
+}
+
+func (brokenState) details(netip.AddrPort) details { return details{} }
+
+func TestChecksContinueAfterPanicsOutsideProbes(t *testing.T) {
+	for name, damage := range map[string]func(*Checker){
+		"start": func(c *Checker) { c.options.Prober = brokenState{c.options.Prober, true} },
+		"stop":  func(c *Checker) { c.options.Prober = brokenState{c.options.Prober, false} },
+		"schedule": func(c *Checker) {
+			c.SetSchedule(ProbeSchedule{Next: func(time.Time, time.Duration) time.Time { panic("a bug") }})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			log := capturePanics(t)
+			weirtest.Bubble(t, func(t *testing.T) {
+				prober := &scripted{probe: func(_ context.Context, n int) error {
+					if n < 5 {
+						return nil
+					}
+					return errSick
+				}}
+				_, got := watch(t, time.Minute, func(emit func(Transition)) *Checker {
+					c := NewChecker(backend(), Options{Prober: prober}, emit)
+					damage(c)
+					return c
+				})
+				if len(got) != 2 || !got[0].Up || got[1].Cause != errSick {
+					t.Errorf("transitions %+v", got)
+				}
+			})
+			if !strings.Contains(log.String(), `panic="a bug"`) {
+				t.Errorf("the log lacks the panic: %s", log)
+			}
+		})
 	}
 }

@@ -103,7 +103,15 @@ func (p *Peers) Keep(addr netip.AddrPort) {
 
 // leave forgets a server, unless another follower has taken over or will do so.
 func (p *Peers) leave(addr netip.AddrPort, f *follower) {
+	if unwatch := p.removeFollower(addr, f); unwatch != nil {
+		unwatch() // waits for goroutines that may need the lock
+	}
+}
+
+// removeFollower returns the function that stops watching the Sentinels if no follower remains, or else nil.
+func (p *Peers) removeFollower(addr netip.AddrPort, f *follower) func() {
 	p.mu.Lock()
+	defer p.mu.Unlock()
 	if s := p.servers[addr]; s != nil && s.follower == f {
 		if s.follower = nil; !s.kept {
 			delete(p.servers, addr)
@@ -122,10 +130,7 @@ func (p *Peers) leave(addr netip.AddrPort, f *follower) {
 	if unwatch != nil {
 		p.sentinel, p.unwatch, p.named, p.first = Sentinel{}, nil, nil, nil
 	}
-	p.mu.Unlock()
-	if unwatch != nil {
-		unwatch() // waits for those who may wait for the lock
-	}
+	return unwatch
 }
 
 func (p *Peers) peer(addr netip.AddrPort) *peer {

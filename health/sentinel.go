@@ -86,8 +86,8 @@ func (s Sentinel) watch(heard func(sentinel string, a appointment, err error)) (
 				err := containProbe(addr, func() error {
 					return s.listen(ctx, addr, func(a appointment) { heard(addr, a, nil) })
 				})
-				if ctx.Err() == nil {
-					heard(addr, appointment{}, reason(err)) // the others go on, and the last answer still counts
+				if ctx.Err() == nil { // the others continue, and the last response still counts
+					contain(addr, func() { heard(addr, appointment{}, reason(err)) })
 				}
 				_ = backoff.Sleep(ctx, sentinelRetry) // the loop checks ctx
 			}

@@ -11,20 +11,24 @@ import (
 
 // watch follows the Sentinels, instead of those of an earlier check, until all servers have left.
 func (p *Peers) watch(s Sentinel) {
+	if unwatch := p.replaceSentinels(s); unwatch != nil {
+		unwatch() // waits for goroutines that may need the lock
+	}
+}
+
+// replaceSentinels returns the function that stops the previous watch, or nil.
+func (p *Peers) replaceSentinels(s Sentinel) func() {
 	p.mu.Lock()
+	defer p.mu.Unlock()
 	if p.sentinel.same(s) {
-		p.mu.Unlock()
-		return
+		return nil
 	}
 	before := p.unwatch
 	p.sentinel, p.unwatch, p.named, p.first, p.trouble = s, nil, nil, nil, ""
 	if len(s.Servers) > 0 {
 		p.watchSentinels(s)
 	}
-	p.mu.Unlock()
-	if before != nil {
-		before() // waits for those who may wait for the lock
-	}
+	return before
 }
 
 // watchSentinels begins to watch. The lock is held.
@@ -57,7 +61,7 @@ func (p *Peers) watchSentinels(s Sentinel) {
 
 // awaitPromotion has the servers asked again and again, until the one that is about to be promoted says that it is the master. The lock is held.
 func (p *Peers) awaitPromotion(next appointment, steps int) {
-	time.AfterFunc(promotionStep, func() {
+	step := func() {
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		for _, addr := range next.addrs {
@@ -70,7 +74,8 @@ func (p *Peers) awaitPromotion(next appointment, steps int) {
 		}
 		p.probeOthers(netip.AddrPort{}, time.Now())
 		p.awaitPromotion(next, steps-1)
-	})
+	}
+	time.AfterFunc(promotionStep, func() { contain(next.addrs, step) })
 }
 
 // awaitMaster waits until most Sentinels, or all that are reachable, have named a master, or until ctx ends. If some are silent, only the

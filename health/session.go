@@ -275,7 +275,7 @@ func (c *conversation) start(ended func()) {
 		select {
 		case <-c.closed:
 		default:
-			ended()
+			contain(c.conn.RemoteAddr(), ended)
 		}
 	}()
 }
