@@ -8,6 +8,8 @@ import (
 	"net/netip"
 	"sync"
 	"time"
+
+	"github.com/weirlb/weir/internal/panics"
 )
 
 // bfdWarnAfter is how long a BFD session may take to come up before a warning is logged.
@@ -120,31 +122,53 @@ func (b *bfdPeer) run() {
 	check := time.NewTicker(min(max(s.settings.Interval/4, time.Millisecond), slowInterval))
 	defer check.Stop()
 	for {
-		before, wait := s.state, s.txInterval()
-		var failure error
 		select {
 		case r := <-b.packets:
-			failure = b.receive(r, time.Now())
+			b.handle(send, func() error { return b.receive(r, time.Now()) })
 		case <-send.C:
-			b.openSockets()
-			b.send(false)
-			send.Reset(s.jitteredInterval())
+			b.handle(send, func() error {
+				defer func() { send.Reset(s.jitteredInterval()) }() // also after a panic
+				b.openSockets()
+				b.send(false)
+				return nil
+			})
 		case <-check.C:
-			if failure = s.expire(time.Now()); s.remoteID == 0 {
-				b.hops = s.settings.Hops
-			}
+			b.handle(send, b.expire)
 		case handover := <-b.stop:
 			if !handover {
 				s.state = stateAdminDown
-				b.send(false)
+				containBFD(b.peer.Addr, func() { b.send(false) })
 			}
 			return
 		}
+	}
+}
+
+// handle runs an event, which returns an error if the session has failed, and publishes the new state.
+func (b *bfdPeer) handle(send *time.Timer, event func() error) {
+	containBFD(b.peer.Addr, func() {
+		s := b.session
+		before, wait := s.state, s.txInterval()
+		failure := event()
 		if s.state != before || s.txInterval() < wait {
 			send.Reset(0)
 		}
 		b.update(failure, time.Now())
+	})
+}
+
+// containBFD logs a panic of f. The effect is like the loss of a packet: the session fails only if it repeats.
+func containBFD(peer netip.AddrPort, f func()) {
+	_ = panics.Call("BFD session", peer.Addr(), func() error { f(); return nil })
+}
+
+// expire returns an error if the session has timed out.
+func (b *bfdPeer) expire() error {
+	failure := b.session.expire(time.Now())
+	if b.session.remoteID == 0 {
+		b.hops = b.session.settings.Hops
 	}
+	return failure
 }
 
 // receive handles a packet. It returns an error if the session has failed.

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/backoff"
+	"github.com/weirlb/weir/internal/panics"
 )
 
 const (
@@ -46,13 +47,13 @@ func (s *session) run(ctx context.Context, c *connection) {
 	defer s.bfd.end(false)
 	for failures := 1; ctx.Err() == nil; failures++ {
 		start := time.Now()
-		var err error
-		if c != nil {
-			err = c.serve(ctx)
-			c = nil
-		} else {
-			err = s.connect(ctx)
-		}
+		err := s.contain(func() error {
+			if c != nil {
+				return c.serve(ctx)
+			}
+			return s.connect(ctx)
+		})
+		c = nil
 		if ctx.Err() != nil || errors.Is(err, errHandedOver) {
 			return
 		}
@@ -75,6 +76,9 @@ func (s *session) run(ctx context.Context, c *connection) {
 		}
 	}
 }
+
+// contain turns a panic into an error, so that only the connection ends.
+func (s *session) contain(f func() error) error { return panics.Call("BGP session", s.peer.Addr, f) }
 
 // ended records and logs why the session is down.
 func (s *session) ended(err error) {
@@ -119,7 +123,7 @@ func (s *session) connect(ctx context.Context) error {
 	}
 	c := s.newConnection(conn)
 	stopAbort := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
-	err = c.handshake()
+	err = s.contain(c.handshake)
 	if !stopAbort() || err != nil {
 		_ = conn.Close()
 		return cmp.Or(err, ctx.Err())
@@ -213,7 +217,10 @@ func (c *connection) send(kind byte, body []byte) error {
 func (c *connection) serve(ctx context.Context) error {
 	received := make(chan error, 1)
 	refresh := make(chan struct{}, 1)
-	go func() { received <- c.receive(refresh) }()
+	go func() {
+		defer close(received)
+		received <- c.contain(func() error { return c.receive(refresh) })
+	}()
 	defer func() {
 		_ = c.Close()
 		<-received
@@ -239,7 +246,6 @@ func (c *connection) serve(ctx context.Context) error {
 				return err
 			}
 		case err := <-received:
-			received <- nil
 			return err
 		case f := <-c.bfd.failed:
 			// Routers drop BFD together with BGP, so this failure belongs to the previous connection.
@@ -249,9 +255,7 @@ func (c *connection) serve(ctx context.Context) error {
 			_ = c.send(typeNotification, []byte{ceaseCode, bfdSubcode})
 			return fmt.Errorf("BFD: %w", f.err)
 		case <-c.speaker.handover:
-			err := c.handOver(received)
-			received <- nil
-			return err
+			return c.handOver(received)
 		case <-ctx.Done():
 			c.bfd.end(false) // first, or the router would see a failure
 			// No NOTIFICATION: routers withdraw the routes anyway, and BIRD would refuse the next session for a minute.

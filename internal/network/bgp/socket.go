@@ -153,7 +153,7 @@ func listenBFD(local netip.AddrPort) (*net.UDPConn, error) {
 	return conn, nil
 }
 
-// receive delivers packets until the socket is closed. Single-hop packets must have a TTL of 255 (RFC 5881 section 5).
+// receive delivers packets until the socket is closed.
 func (s *bfdSockets) receive(socket *bfdSocket) {
 	b, oob := make([]byte, 128), make([]byte, 128)
 	for {
@@ -161,16 +161,21 @@ func (s *bfdSockets) receive(socket *bfdSocket) {
 		if err != nil {
 			return
 		}
-		if socket.hops == SingleHop && ttl(oob[:m]) != maxTTL {
-			continue
-		}
-		s.mu.Lock()
-		packets := socket.peers[from.Addr().Unmap().WithZone("")]
-		s.mu.Unlock()
-		select {
-		case packets <- receivedBFD{bytes.Clone(b[:n]), socket.hops}:
-		default: // no session, or its queue is full
-		}
+		containBFD(from, func() { s.deliver(socket, from, b[:n], oob[:m]) })
+	}
+}
+
+// deliver passes a packet to its session. Single-hop packets must have a TTL of 255 (RFC 5881 section 5).
+func (s *bfdSockets) deliver(socket *bfdSocket, from netip.AddrPort, packet, oob []byte) {
+	if socket.hops == SingleHop && ttl(oob) != maxTTL {
+		return
+	}
+	s.mu.Lock()
+	packets := socket.peers[from.Addr().Unmap().WithZone("")]
+	s.mu.Unlock()
+	select {
+	case packets <- receivedBFD{bytes.Clone(packet), socket.hops}:
+	default: // no session, or its queue is full
 	}
 }
 
