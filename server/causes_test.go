@@ -188,3 +188,35 @@ func TestFailedHealthCheckOfSelfSignedServerHasAHint(t *testing.T) {
 		t.Errorf("the reason is %q", reason)
 	}
 }
+
+// A router that refuses clients because of a configuration error must not blame the servers.
+func TestCausesOfConfigurationErrors(t *testing.T) {
+	provider := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "{}") }))
+	t.Cleanup(provider.Close)
+	const blocked, invalid = "the router is blocked", "the service is invalid or undefined"
+	for _, tt := range []struct{ name, protocol, rule, router, cause string }{
+		{"HTTP router", "http", "PathPrefix(`/`)", "service: app@http, middlewares: [missing]", blocked},
+		{"TCP router", "tcp", "HostSNI(`*`)", "service: app@http, middlewares: [missing]", blocked},
+		{"HTTP service", "http", "PathPrefix(`/`)", "service: app@http", invalid},
+		{"TCP service", "tcp", "HostSNI(`*`)", "service: app@http", invalid},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			t.Parallel()
+			addr := weirtest.FreeAddr(t)
+			r := launch(t, fmt.Sprintf(`
+onError: skip
+entryPoints: { web: { address: %q } }
+%s:
+  routers: { app: { rule: %q, %s } }
+providers: { http: { endpoint: %q } }
+`, addr, tt.protocol, tt.rule, tt.router, provider.URL))
+			r.eventually(func() bool { return r.topology.View().Engine != nil }, "weir listens")
+			if tt.protocol == "http" {
+				fetchText(t, "http://"+addr)
+			} else {
+				readToEnd(addr)
+			}
+			checkCause(t, r.failure("no-backend"), tt.cause, "weir check")
+		})
+	}
+}

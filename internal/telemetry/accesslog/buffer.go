@@ -72,7 +72,7 @@ func (b *Buffer) Append(r *Record) {
 		b.current.lines = b.w.spare()
 	}
 	if r.failed() && r.Cause == "" {
-		r.explain()
+		b.w.explain(r)
 	}
 	if set.fields.dropQuery {
 		r.Target, _, _ = strings.Cut(r.Target, "?")

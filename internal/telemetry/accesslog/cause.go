@@ -350,7 +350,7 @@ var detailCauses = map[detailKey]Cause{
 	{Denied, "no-credentials"}:  {"the request has no credentials", ""},
 	{Denied, "bad-credentials"}: {"the user name or the password is wrong", ""},
 	{Denied, "bad-host"}:        {"the host is not allowed", "check allowedHosts in the headers middleware"},
-	{Denied, "no-middleware"}:   {"the middleware is invalid or undefined", `see "weir check" and "weir discovery"`},
+	{Denied, "no-middleware"}:   {"the middleware is invalid or undefined", seeProblems},
 	{Denied, "no-keys"}:         {"the JWT key set could not be fetched", "weir's log has the error"},
 	{Denied, "no-token"}:        {"the request has no token", ""},
 	{Denied, "bad-token"}:       {"the token is malformed", ""},

@@ -72,7 +72,7 @@ func (b *Buffer) KeepFailure(r *Record) {
 		limit.skipped++
 		return
 	}
-	r.explain()
+	b.w.explain(r)
 	b.w.failures.add(Failure{
 		Time: now, Protocol: r.Protocol, Reason: r.Reason, By: r.By, Client: r.Client, Backend: r.Backend,
 		Entrypoint: r.Entrypoint, Service: r.Service, Status: r.Status, Line: AppendJSON(nil, r),

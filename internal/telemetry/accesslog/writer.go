@@ -75,6 +75,8 @@ type Writer struct {
 	openPath func(string) (io.WriteCloser, error) // opens a path
 	current  Options                              // used by the caller of Configure only
 	closed   bool                                 // used by the caller of Close only
+
+	placeholders atomic.Pointer[map[serviceID]bool] // see SetMissing
 }
 
 // New returns a running Writer whose format is Off until Configure is called. onError, which may be nil, is called once

@@ -9,6 +9,7 @@
 package topology
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/tls"
@@ -203,6 +204,7 @@ func (t *Topology) Apply(to *plan.Plan, now time.Time) ([]plan.Step, error) {
 	t.plan = to
 	t.sortPools(steps)
 	t.copyForViews(steps)
+	t.accessLog.SetMissing(missingPaths(to))
 	t.http3.update()
 	t.updateQUICServers()
 	for _, text := range to.Warnings {
@@ -384,4 +386,12 @@ func (t *Topology) Reconcile(now time.Time) (next time.Time) {
 		next = control.Earlier(next, t.views.publishedAt.Add(viewInterval))
 	}
 	return control.Earlier(next, t.drains.nextRelease(now))
+}
+
+// missingPaths returns the paths of the objects that are invalid or undefined.
+func missingPaths(p *plan.Plan) (paths []string) {
+	for _, m := range p.Missing {
+		paths = append(paths, cmp.Or(m.Awaited(), m.Object()))
+	}
+	return paths
 }
