@@ -72,7 +72,8 @@ func (x recordIndex) covering(ca, name string, now time.Time) *Record {
 func (x recordIndex) listing(ca, name string, now time.Time) (best *Record) {
 	for _, byName := range x {
 		for _, r := range byName.Get(name) {
-			if r.leaf() == nil || ca != "" && r.CA != ca || !now.Before(r.leaf().NotAfter) || x.find(r.CA, r.Names) != r {
+			if r.leaf() == nil || ca != "" && r.CA != ca || !now.Before(r.leaf().NotAfter) ||
+				x.find(r.CA, r.Names) != r {
 				continue
 			}
 			if best == nil || cmp.Or(r.renewAt().Compare(best.renewAt()), cmp.Compare(best.id(), r.id())) > 0 {
