@@ -191,7 +191,9 @@ func TestFailedHealthCheckOfSelfSignedServerHasAHint(t *testing.T) {
 
 // A router that refuses clients because of a configuration error must not blame the servers.
 func TestCausesOfConfigurationErrors(t *testing.T) {
-	provider := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "{}") }))
+	provider := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		io.WriteString(w, `{"http": {"routers": {}}}`)
+	}))
 	t.Cleanup(provider.Close)
 	const blocked, invalid = "the router is blocked", "the service is invalid or undefined"
 	for _, tt := range []struct{ name, protocol, rule, router, cause string }{
@@ -203,14 +205,13 @@ func TestCausesOfConfigurationErrors(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			addr := weirtest.FreeAddr(t)
-			r := launch(t, fmt.Sprintf(`
+			r := start(t, fmt.Sprintf(`
 onError: skip
 entryPoints: { web: { address: %q } }
 %s:
   routers: { app: { rule: %q, %s } }
 providers: { http: { endpoint: %q } }
 `, addr, tt.protocol, tt.rule, tt.router, provider.URL))
-			r.eventually(func() bool { return r.topology.View().Engine != nil }, "weir listens")
 			if tt.protocol == "http" {
 				fetchText(t, "http://"+addr)
 			} else {
