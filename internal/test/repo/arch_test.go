@@ -87,6 +87,7 @@ var mayImport = map[string][]string{
 	"internal/rule/expression":           {},
 	"internal/provider":                  {"internal/provider/dynamic", "internal/spelling"},
 	"internal/provider/dynamic":          {},
+	"internal/multimap":                  {},
 	"internal/provider/sorted":           {},
 	"internal/spelling":                  {},
 	"internal/quic":                      {"sni"},
@@ -133,6 +134,7 @@ var serverParts = []struct{ name, imports string }{
 		internal/telemetry/accesslog`},
 	{"middlewares", "admin config internal/limit l7/exchange l7/middleware l7/route"},
 	{"claims", "config"},
+	{"certindex", ""},
 	{"plan", `admin cluster config discovery health upstream l4 l4/flow l4/peek l7/exchange l7/http1 l7/middleware l7/route
 		internal/acme internal/aws/ec2 internal/telemetry/otelenv internal/limit internal/network/vip internal/rule internal/stick internal/telemetry/accesslog internal/telemetry/otlp`},
 	{"system", "config internal/eventloop internal/network/nat internal/network/offload internal/network/transparent internal/network/vip"},
@@ -174,7 +176,7 @@ func init() {
 }
 
 // utilities are packages that import nothing of weir, and that every package may import.
-var utilities = []string{"internal/backoff", "internal/command", "internal/file/statefile", "internal/file/textfile", "internal/httpclient", "internal/memory", "internal/panics", "internal/provider/sorted", "internal/variable"}
+var utilities = []string{"internal/backoff", "internal/command", "internal/file/statefile", "internal/file/textfile", "internal/httpclient", "internal/memory", "internal/multimap", "internal/panics", "internal/provider/sorted", "internal/variable"}
 
 // testsMayImport lists further packages that tests may import: those of all packages ("*") and of some.
 var testsMayImport = map[string][]string{
