@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"reflect"
 	"strings"
 	"time"
 )
@@ -52,10 +53,11 @@ func (s *Snapshot) Retain(ctx context.Context, keys map[string]bool) (updated bo
 func (w *watcher) want(keys map[string]bool) map[*follower][]string {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	same := reflect.ValueOf(keys).Pointer() == reflect.ValueOf(w.retention.wanted).Pointer() // keys never changes
 	w.retention.wanted = keys
 	missing := make(map[*follower][]string)
 	for _, f := range w.followers {
-		if w.dropUnwanted(f) {
+		if !same && w.dropUnwanted(f) {
 			signal(w.changed) // the receiver still refers to the objects through its last snapshot
 		}
 		for key := range f.dropped {

@@ -35,9 +35,6 @@ type serverList struct {
 // among thousands costs little, and returns old itself if nothing has changed. old may be nil.
 func newObjectSet(name string, items []provider.Item, refused []provider.Refusal, old *objectSet) *objectSet {
 	byPath := func(a, b provider.Item) int { return cmp.Compare(a.Path, b.Path) }
-	if !slices.IsSortedFunc(items, byPath) {
-		items = slices.SortedStableFunc(slices.Values(items), byPath)
-	}
 	n := len(items)
 	s := &objectSet{items: items, objects: make([]*config.Provided, n), extracted: make([][]serverList, n)}
 	for _, r := range refused {
@@ -57,11 +54,17 @@ func newObjectSet(name string, items []provider.Item, refused []provider.Refusal
 	}
 	j := 0 // the first item in previous whose path is not before the current one
 	for i := range items {
-		for j < len(previous) && previous[j].Path < items[i].Path {
-			j++
+		if j == len(previous) || previous[j].Path != items[i].Path { // otherwise the order is known to be right
+			if i > 0 && items[i].Path < items[i-1].Path {
+				return newObjectSet(name, slices.SortedStableFunc(slices.Values(items), byPath), refused, old)
+			}
+			for j < len(previous) && previous[j].Path < items[i].Path {
+				j++
+			}
 		}
 		if j < len(previous) && sameItem(&previous[j], &items[i]) {
 			s.objects[i], s.extracted[i] = old.objects[j], old.extracted[j]
+			j++
 			continue
 		}
 		same = false
