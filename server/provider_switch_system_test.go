@@ -3,8 +3,13 @@
 package server
 
 import (
+	"encoding/json"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
@@ -26,8 +31,47 @@ func keyByKey(pods map[string]string, set func(key, value string), remove func(k
 	}
 }
 
-// These switchers extend BenchmarkRouteSwitch. Most of them need real servers.
+// ecsSwitcher simulates a cluster with one task. The task and its definition have the name of the service.
+func ecsSwitcher(t testing.TB, pods map[string]string) (string, func(string)) {
+	var running atomic.Value
+	api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		var in struct {
+			Tasks          [1]string
+			TaskDefinition string
+		}
+		_ = json.NewDecoder(r.Body).Decode(&in)
+		switch _, action, _ := strings.Cut(r.Header.Get("X-Amz-Target"), "."); action {
+		case "ListTasks":
+			fmt.Fprintf(w, `{"taskArns":[%q]}`, running.Load())
+		case "DescribeTasks":
+			fmt.Fprintf(w, `{"tasks":[{"taskArn":%q,"taskDefinitionArn":%[1]q,"group":%[1]q,"lastStatus":"RUNNING",
+				"containers":[{"name":"web","networkInterfaces":[{"privateIpv4Address":"127.0.0.1"}]}]}]}`, in.Tasks[0])
+		case "DescribeTaskDefinition":
+			fmt.Fprintf(w, `{"taskDefinition":{"networkMode":"awsvpc","containerDefinitions":[{"name":"web",
+				"dockerLabels":{"traefik.http.routers.site.rule":%q},"portMappings":[{"containerPort":%d}]}]}}`,
+				"PathPrefix(`/`)", portOf(pods[in.TaskDefinition]))
+		}
+	}))
+	t.Cleanup(api.Close)
+	os.Setenv("AWS_ENDPOINT_URL_ECS", api.URL) // a parallel test cannot call t.Setenv
+	t.Cleanup(func() { os.Unsetenv("AWS_ENDPOINT_URL_ECS") })
+	const text = "providers: { ecs: { region: eu-west-1, accessKeyID: a, secretAccessKey: b, refreshSeconds: 1 } }\n"
+	return text + webOnly, func(service string) { running.Store(service) }
+}
+
+func TestRouteSwitchOnECS(t *testing.T) {
+	if weirtest.Isolated(t) {
+		left := 2
+		switchUnderLoad(t, ecsSwitcher, func() bool { left--; return left >= 0 })
+	}
+}
+
+// These switchers extend BenchmarkRouteSwitch. Most of them need real servers. The one for ECS exists only in an empty
+// network namespace, where the SDK cannot reach AWS.
 func init() {
+	if weirtest.OnlyLoopback() {
+		switchers["ecs"] = ecsSwitcher
+	}
 	switchers["etcd"] = func(t testing.TB, pods map[string]string) (string, func(string)) {
 		s := weirtest.Etcd(t, weirtest.EtcdOptions{})
 		return fmt.Sprintf("providers: { etcd: { endpoints: [ %q ] } }\n", s.Addr) + webOnly,

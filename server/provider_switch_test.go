@@ -7,6 +7,8 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
@@ -40,7 +42,28 @@ func kubernetesSwitcher(section string, manifest func(service string, port int) 
 	}
 }
 
+// fileSwitcher returns the switcher for a watched directory. It writes a file with the given name, and renames it to
+// site.yaml.
+func fileSwitcher(name string) switcher {
+	return func(t testing.TB, pods map[string]string) (string, func(string)) {
+		dir := t.TempDir()
+		return fmt.Sprintf("providers: { file: { directory: %q } }\n", dir) + webOnly, func(service string) {
+			file := filepath.Join(dir, name)
+			err := os.WriteFile(file, []byte(siteOf(service, "http://"+pods[service])), 0o600)
+			if err = errors.Join(err, os.Rename(file, filepath.Join(dir, "site.yaml"))); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+}
+
 var switchers = map[string]switcher{
+	"file":        fileSwitcher("site.tmp"),
+	"fileInPlace": fileSwitcher("site.yaml"),
+	"nginx": kubernetesSwitcher("kubernetesIngressNGINX", func(service string, _ int) string {
+		ingress := ingressManifest("site", "kubernetes.io/ingress.class: nginx", "", "/", "")
+		return strings.Replace(ingress, "name: web", "name: "+service, 1)
+	}),
 	"ingress": kubernetesSwitcher("kubernetesIngress", func(service string, _ int) string {
 		return strings.Replace(ingressManifest("site", "", "", "/", ""), "name: web", "name: "+service, 1)
 	}),
@@ -109,7 +132,11 @@ func switchUnderLoad(t testing.TB, s switcher, more func() bool) {
 	}
 	text, route := s(t, pods)
 	route("blue")
-	r := start(t, text)
+	file := filepath.Join(t.TempDir(), "weir.yaml")
+	if err := os.WriteFile(file, []byte(configHead+text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	r := watched(t, file)
 	var last atomic.Value
 	var done atomic.Bool
 	var load sync.WaitGroup

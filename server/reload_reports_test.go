@@ -19,13 +19,13 @@ import (
 // The tests here repeat what users of other load balancers and of template tools have reported about reloads.
 
 // watched runs a server that watches files.
-func watched(t *testing.T, path string) *running {
+func watched(t testing.TB, path string) *running {
 	t.Helper()
 	return watchedBy(t, config.Loader{Paths: []string{path}}.Load)
 }
 
 // watchedBy is watched with a function that loads the files.
-func watchedBy(t *testing.T, load func() (*config.Config, error)) *running {
+func watchedBy(t testing.TB, load func() (*config.Config, error)) *running {
 	t.Helper()
 	cfg, err := load()
 	if err != nil {

@@ -1,6 +1,7 @@
 package weirtest
 
 import (
+	"net"
 	"os"
 	"os/exec"
 	"slices"
@@ -33,4 +34,12 @@ func Isolated(t *testing.T) bool {
 		t.Errorf("in the network namespace: %v\n%s", err, out)
 	}
 	return false
+}
+
+// OnlyLoopback reports whether the host has only loopback addresses. Benchmarks that use a cloud SDK require that:
+//
+//	unshare --net sh -c 'ip link set lo up && go test -bench ...'
+func OnlyLoopback() bool {
+	all, err := net.InterfaceAddrs()
+	return err == nil && !slices.ContainsFunc(all, func(a net.Addr) bool { return !a.(*net.IPNet).IP.IsLoopback() })
 }
