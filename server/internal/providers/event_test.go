@@ -1,6 +1,8 @@
 package providers
 
 import (
+	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -10,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -17,6 +20,7 @@ import (
 
 	"github.com/weirlb/weir/internal/provider"
 	"github.com/weirlb/weir/internal/provider/dynamic"
+	"github.com/weirlb/weir/internal/test/weirtest"
 	"github.com/weirlb/weir/server/internal/parttest"
 )
 
@@ -38,6 +42,14 @@ const (
 		"NetworkSettings":{"Networks":{"bridge":{"IPAddress":"127.0.0.2"}}}}`
 	eventInstance = `{"ServiceName":"s#","Service":"s#","ID":"s#","Address":"127.0.0.2","Port":80,
 		"Tags":["traefik.http.routers.s#.rule=` + eventRule + `"]}`
+	eventService = `{"ID":"s#","Spec":{"Name":"s#","Labels":{"traefik.http.routers.s#.rule":"` + eventRule + `",
+		"traefik.http.services.s#.loadbalancer.server.port":"80"}}}`
+	eventTask = `{"ID":"t#","ServiceID":"s#","DesiredState":"running","Status":{"State":"running"},
+		"NetworksAttachments":[{"Network":{"Spec":{"Name":"proxy"}},"Addresses":["127.0.0.2/8"]}]}`
+	eventECSTask = `{"taskArn":"#","taskDefinitionArn":"#:VERSION","group":"s#","lastStatus":"RUNNING","cpu":"256",
+		"containers":[{"name":"web","networkInterfaces":[{"privateIpv4Address":"127.0.0.2"}]}]}`
+	eventDefinition = `{"taskDefinition":{"networkMode":"awsvpc","containerDefinitions":[{"name":"web","cpu":0,
+		"dockerLabels":{"traefik.http.routers.s#.rule":"` + eventRule + `"},"portMappings":[{"containerPort":80}]}]}}`
 )
 
 // eventAPI is the API of a system with n services. Service 0 changes.
@@ -46,6 +58,7 @@ type eventAPI struct {
 	version atomic.Int64
 	polled  atomic.Bool
 	changed chan struct{}
+	rest    sync.Map // by template, the text of all services but the first
 }
 
 func (a *eventAPI) one(template, number string) string {
@@ -56,15 +69,19 @@ func (a *eventAPI) one(template, number string) string {
 	return strings.ReplaceAll(strings.ReplaceAll(template, "#", number), "VERSION", version)
 }
 
-func (a *eventAPI) all(template string) string {
-	if !strings.Contains(template, "#") {
-		return template
+// list writes the objects of all services between a prefix and a suffix.
+func (a *eventAPI) list(w io.Writer, prefix, template, suffix string) {
+	rest, ok := a.rest.Load(template)
+	if !ok {
+		var text []byte
+		for i := 1; i < a.n && strings.Contains(template, "#"); i++ {
+			text = append(text, ","+a.one(template, strconv.Itoa(i))...)
+		}
+		rest, _ = a.rest.LoadOrStore(template, text)
 	}
-	list := make([]string, a.n)
-	for i := range list {
-		list[i] = a.one(template, strconv.Itoa(i))
-	}
-	return strings.Join(list, ",")
+	io.WriteString(w, prefix+a.one(template, "0"))
+	w.Write(rest.([]byte))
+	io.WriteString(w, suffix)
 }
 
 // stream sends an event for each change.
@@ -97,7 +114,7 @@ func kubernetesEvents(routes, template string) func(*eventAPI, http.ResponseWrit
 			io.WriteString(w, `{"metadata":{"resourceVersion":"1"},
 				"spec":{"holderIdentity":"other","leaseDurationSeconds":3600}}`)
 		case !r.URL.Query().Has("watch"):
-			fmt.Fprintf(w, `{"metadata":{"resourceVersion":"1"},"items":[%s]}`, a.all(lists[resource]))
+			a.list(w, `{"metadata":{"resourceVersion":"1"},"items":[`, lists[resource], `]}`)
 		case resource == routes:
 			a.stream(w, r, `{"type":"MODIFIED","object":`+template+`}`)
 		default:
@@ -113,7 +130,7 @@ func dockerEvents(a *eventAPI, w http.ResponseWriter, r *http.Request) {
 	case r.URL.Query().Has("filters"):
 		fmt.Fprintf(w, "[%s]", a.one(eventContainer, "0"))
 	case path.Base(r.URL.Path) == "json":
-		fmt.Fprintf(w, "[%s]", a.all(eventContainer))
+		a.list(w, "[", eventContainer, "]")
 	}
 }
 
@@ -124,7 +141,7 @@ func nomadEvents(a *eventAPI, w http.ResponseWriter, r *http.Request) {
 		fmt.Fprintln(w, "{}")
 		a.stream(w, r, `{"Index":1VERSION,"Events":[{"Payload":{"Service":{"ServiceName":"s0"}}}]}`)
 	case "services":
-		fmt.Fprintf(w, `[{"Services":[%s]}]`, a.all(eventInstance))
+		a.list(w, `[{"Services":[`, eventInstance, `]}]`)
 	default:
 		fmt.Fprintf(w, "[%s]", a.one(eventInstance, name[1:]))
 	}
@@ -139,40 +156,98 @@ func (a *eventAPI) block(w http.ResponseWriter, r *http.Request) {
 		case <-r.Context().Done():
 		}
 	}
-	w.Header().Set("X-Consul-Index", fmt.Sprint(1+a.version.Load()))
+	w.Header().Set("X-Consul-Index", fmt.Sprint(10+a.version.Load()))
 }
 
 func consulEvents(a *eventAPI, w http.ResponseWriter, r *http.Request) {
 	switch path.Base(r.URL.Path) {
 	case "services":
 		a.block(w, r)
-		fmt.Fprintf(w, "{%s}", a.all(`"s#":["traefik.http.routers.s#.rule=`+eventRule+`"]`))
+		a.list(w, "{", `"s#":["traefik.http.routers.s#.rule=`+eventRule+`"]`, "}")
 	case "nodes":
 		io.WriteString(w, `[{"Node":"n"}]`)
 	case "n":
-		fmt.Fprintf(w, `{"Node":{"Node":"n"},"Services":{%s}}`, a.all(`"s#":`+eventInstance))
+		a.list(w, `{"Node":{"Node":"n"},"Services":{`, `"s#":`+eventInstance, `}}`)
+	case "s0":
+		fmt.Fprintf(w, `[{"Node":{"Node":"n"},"Service":%s}]`, a.one(eventInstance, "0"))
 	default:
 		new(eventAPI).block(w, r)
 		io.WriteString(w, "[]")
 	}
 }
 
-// documentEvents delays each poll after the first until there is a change.
-func documentEvents(a *eventAPI, w http.ResponseWriter, r *http.Request) {
+func consulKeyEvents(a *eventAPI, w http.ResponseWriter, r *http.Request) {
+	pair := func(key, value string) string {
+		return fmt.Sprintf(`{"LockIndex":0,"Key":"traefik/http/%s","Flags":0,"Value":%q,"CreateIndex":1,"ModifyIndex":1}`,
+			key, base64.StdEncoding.EncodeToString([]byte(value)))
+	}
+	a.block(w, r)
+	io.WriteString(w, "["+pair("routers/a/rule", a.one(eventRule, "0"))+","+pair("routers/a/service", "s0"))
+	a.list(w, ",", pair("routers/s#/rule", "Host(`example.com`)")+","+pair("routers/s#/service", "s0"), "")
+	a.list(w, ",", pair("services/s#/loadBalancer/servers/0/url", "http://127.0.0.2"), "]")
+}
+
+func swarmEvents(a *eventAPI, w http.ResponseWriter, r *http.Request) {
+	template := map[string]string{"services": eventService, "tasks": eventTask}[path.Base(r.URL.Path)]
+	switch {
+	case path.Base(r.URL.Path) == "events":
+		a.stream(w, r, `{"Type":"service","Action":"update","Actor":{"ID":"s0"}}`)
+	case strings.Contains(r.FormValue("filters"), `"s0"`):
+		fmt.Fprintf(w, "[%s]", a.one(template, "0"))
+	default:
+		a.list(w, "[", template, "]")
+	}
+}
+
+// delayPoll delays each poll after the first until there is a change.
+func (a *eventAPI) delayPoll(r *http.Request) {
 	if a.polled.Swap(true) {
 		select {
 		case <-a.changed:
 		case <-r.Context().Done():
-			return
 		}
 	}
-	fmt.Fprintf(w, `{"http":{"routers":{%s},"services":{%s}}}`, a.all(`"s#":{"service":"s#","rule":"`+eventRule+`"}`),
-		a.all(`"s#":{"loadBalancer":{"servers":[{"url":"http://127.0.0.2"}]}}`))
+}
+
+func documentEvents(a *eventAPI, w http.ResponseWriter, r *http.Request) {
+	a.delayPoll(r)
+	a.list(w, `{"http":{"routers":{`, `"s#":{"service":"s#","rule":"`+eventRule+`"}`, "},")
+	a.list(w, `"services":{`, `"s#":{"loadBalancer":{"servers":[{"url":"http://127.0.0.2"}]}}`, "}}}")
+}
+
+func ecsEvents(a *eventAPI, w http.ResponseWriter, r *http.Request) {
+	var in struct {
+		NextToken      int `json:",string"`
+		Tasks          []string
+		TaskDefinition string
+	}
+	_ = json.NewDecoder(r.Body).Decode(&in)
+	var list []string
+	switch path.Ext(r.Header.Get("X-Amz-Target")) {
+	case ".ListTasks":
+		if in.NextToken == 0 {
+			a.delayPoll(r)
+		}
+		for i := range 100 {
+			list = append(list, fmt.Sprintf(`"%d"`, in.NextToken+i))
+		}
+		next := map[bool]string{true: fmt.Sprint(in.NextToken + 100)}[in.NextToken+100 < a.n]
+		fmt.Fprintf(w, `{"taskArns":[%s],"nextToken":%q}`, strings.Join(list, ","), next)
+	case ".DescribeTasks":
+		for _, number := range in.Tasks {
+			list = append(list, a.one(eventECSTask, number))
+		}
+		fmt.Fprintf(w, `{"tasks":[%s]}`, strings.Join(list, ","))
+	default:
+		number, _, _ := strings.Cut(in.TaskDefinition, ":")
+		io.WriteString(w, a.one(eventDefinition, number))
+	}
 }
 
 // BenchmarkEvent measures a provider from the event for one changed route to its result. The changes follow each other
 // at once, so ns/op includes the pause that limits the provider's load. The CPU time includes the simulated API.
-// quiet-ms is the median time for a change that arrives after that pause.
+// quiet-ms is the median time for a change that arrives after that pause. ECS is measured only in an empty network
+// namespace.
 func BenchmarkEvent(b *testing.B) {
 	for _, tt := range []struct {
 		name, settings string
@@ -186,7 +261,13 @@ func BenchmarkEvent(b *testing.B) {
 		{"nomad", "endpoint: { address: 'http://%s' }, watch: true", nomadEvents},
 		{"consulCatalog", "endpoint: { address: 'http://%s' }, watch: true", consulEvents},
 		{"http", "endpoint: 'http://%s', pollInterval: 1s, pollTimeout: 1m", documentEvents},
+		{"consul", "endpoints: [ 'http://%s' ]", consulKeyEvents},
+		{"swarm", "endpoint: 'tcp://%s'", swarmEvents},
+		{"ecs", "region: eu-west-1, accessKeyID: a, secretAccessKey: '%s', refreshSeconds: 1", ecsEvents},
 	} {
+		if tt.name == "ecs" && !weirtest.OnlyLoopback() {
+			continue
+		}
 		for _, n := range []int{1000, 50_000} {
 			b.Run(fmt.Sprint(tt.name, "/", n), func(b *testing.B) {
 				b.Setenv("KUBERNETES_SERVICE_HOST", "")
@@ -195,6 +276,7 @@ func BenchmarkEvent(b *testing.B) {
 					tt.serve(api, w, r)
 				}))
 				b.Cleanup(s.Close)
+				b.Setenv("AWS_ENDPOINT_URL_ECS", s.URL)
 				cfg := parttest.Parse(b, fmt.Sprintf("entryPoints: { web: { address: ':80' } }\n"+
 					"providers: { %s: { "+tt.settings+" } }", tt.name, s.Listener.Addr()))
 				m := &Manager{first: cfg, containers: newSharedContainers()}
@@ -205,7 +287,7 @@ func BenchmarkEvent(b *testing.B) {
 }
 
 func measureEvents(b *testing.B, api *eventAPI, p providerPlan) {
-	results, ctx := make(chan []provider.Item), b.Context()
+	results, ctx := make(chan []provider.Item, 1), b.Context()
 	await := func() {
 		host := api.one(eventHost, "0")
 		hasHost := func(i provider.Item) bool { return strings.Contains(dynamic.AsTree(i.Value).Text("rule"), host) }
@@ -232,9 +314,10 @@ func measureEvents(b *testing.B, api *eventAPI, p providerPlan) {
 	began := milliseconds()
 	go p.watch(ctx, func(items []provider.Item, _ []provider.Refusal, _ error) {
 		select {
-		case results <- items:
-		case <-ctx.Done():
+		case <-results: // only the latest result counts, and the provider must not wait
+		default:
 		}
+		results <- items
 	})
 	await()
 	start := milliseconds() - began
@@ -252,7 +335,7 @@ func measureEvents(b *testing.B, api *eventAPI, p providerPlan) {
 	b.ReportMetric(float64(memory.HeapAlloc)/1e6, "heap-MB")
 	quiet := make([]float64, 5)
 	for i := range quiet {
-		time.Sleep(min(4*b.Elapsed()/time.Duration(b.N), 2500*time.Millisecond))
+		time.Sleep(min(4*b.Elapsed()/time.Duration(b.N), 4*time.Second))
 		sent := time.Now()
 		change()
 		quiet[i] = time.Since(sent).Seconds() * 1000
