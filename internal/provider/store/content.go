@@ -2,6 +2,7 @@ package store
 
 import (
 	"fmt"
+	"iter"
 	"maps"
 
 	"github.com/weirlb/weir/internal/provider/dynamic"
@@ -62,6 +63,18 @@ func (c *Content) With(changes map[string]*string) (*Content, error) {
 		}
 	}
 	return next, nil
+}
+
+// Replace is like With. It deletes some keys, and then sets the keys of added.
+func (c *Content) Replace(deleted iter.Seq[string], added *Content) (*Content, error) {
+	changes := make(map[string]*string)
+	for key := range deleted {
+		changes[key] = nil
+	}
+	for key, value := range added.Keys {
+		changes[key] = &value
+	}
+	return c.With(changes)
 }
 
 func (c *Content) has(key string) bool {

@@ -57,10 +57,12 @@ func (e errorCode) Error() string {
 
 // session implements the ZooKeeper protocol. It is not safe for concurrent use.
 type session struct {
-	conn    net.Conn
-	in      *bufio.Reader
-	sent    int32 // xid of the last request
-	changed bool  // a watch event has arrived
+	conn net.Conn
+	in   *bufio.Reader
+	sent int32 // xid of the last request
+
+	watched map[string]bool // the paths whose events are recorded
+	changed map[string]bool // the watched paths with an event
 }
 
 // connect starts a session. The connection is closed when ctx ends.
@@ -143,7 +145,10 @@ func (s *session) response(number int32) (*reader, error) {
 		case r.bad:
 			return nil, errors.New("the answer is not that of ZooKeeper")
 		case of == eventPacket:
-			s.changed = true
+			r.readInt64() // the type of the event, and the state of the session
+			if path := r.readText(); s.watched[path] {
+				s.changed[path] = true
+			}
 		case of == number && code != 0:
 			return nil, errorCode(code)
 		case of == number:
@@ -185,7 +190,7 @@ func (s *session) pipeline(requests []request, use func(asked request, r *reader
 
 // wait returns after a watch event or after d, and sends pings to keep the session alive.
 func (s *session) wait(d time.Duration) error {
-	for end := time.Now().Add(d); !s.changed && time.Now().Before(end); {
+	for end := time.Now().Add(d); len(s.changed) == 0 && time.Now().Before(end); {
 		if err := s.conn.SetDeadline(time.Now().Add(min(time.Until(end), sessionTimeout/6))); err != nil {
 			return err
 		}
@@ -195,14 +200,20 @@ func (s *session) wait(d time.Duration) error {
 		if err := s.conn.SetDeadline(time.Now().Add(dialTimeout)); err != nil {
 			return err
 		}
-		if err := s.write(packet{}.int32(pingPacket).int32(opPing)); err != nil {
-			return err
-		}
-		if _, err := s.response(pingPacket); err != nil { // events precede the response
+		if err := s.ping(); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// ping receives the events for all writes that the server has applied, because they precede the response.
+func (s *session) ping() error {
+	if err := s.write(packet{}.int32(pingPacket).int32(opPing)); err != nil {
+		return err
+	}
+	_, err := s.response(pingPacket)
+	return err
 }
 
 // packet is a request, or a part of one. Its methods append a value.

@@ -8,6 +8,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,14 +23,17 @@ type Options struct {
 }
 
 const (
-	maxDepth = 32      // levels below the root
-	maxLevel = 1 << 20 // nodes per level
+	maxDepth  = 32      // levels below the root
+	maxLevel  = 1 << 20 // nodes per level
+	maxRounds = 10      // of reading the nodes that have changed during a Read
 )
 
 type client struct {
 	*session
 	endpoint string
 	root     string // path of the root node
+
+	content *store.Content // of the last Read; nil if all nodes must be read
 }
 
 // Open connects to HOST:PORT. The connection is closed when ctx ends.
@@ -37,7 +42,7 @@ func Open(ctx context.Context, endpoint string, o Options) (store.System, error)
 	if err != nil {
 		return nil, err
 	}
-	return &client{s, endpoint, "/" + strings.Trim(o.Root, "/")}, nil
+	return &client{session: s, endpoint: endpoint, root: "/" + strings.Trim(o.Root, "/")}, nil
 }
 
 func (c *client) Close() { c.conn.Close() }
@@ -46,6 +51,9 @@ func (c *client) Wait(ctx context.Context) error {
 	err := c.wait(store.ResyncInterval)
 	if ctx.Err() != nil {
 		return ctx.Err()
+	}
+	if len(c.changed) == 0 {
+		c.content = nil // a change of permissions has no event
 	}
 	return err
 }
@@ -58,41 +66,75 @@ func (c *client) Read(ctx context.Context) (*store.Content, error) {
 	if err := c.conn.SetDeadline(deadline); err != nil {
 		return nil, err
 	}
-	c.changed = false
-	content := new(store.Content)
-	for level, depth := []string{c.root}, 0; len(level) > 0; depth++ {
-		var err error
-		if level, err = c.level(level, content); err == nil && (depth > maxDepth || len(level) > maxLevel) {
-			err = fmt.Errorf("%s has more than %d levels, or one with more than %d nodes", c.root, maxDepth, maxLevel)
-		}
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", c.endpoint, err)
-		}
+	if err := c.update(); err != nil {
+		c.content = nil
+		return nil, fmt.Errorf("%s: %w", c.endpoint, err)
 	}
-	if len(content.Keys) == 0 {
-		if err := c.awaitRoot(); err != nil {
-			return nil, fmt.Errorf("%s: %w", c.endpoint, err)
-		}
-	}
-	return content, nil
+	return c.content, nil
 }
 
-// level reads nodes into content and returns the paths of their children.
+// update reads the changed nodes. It repeats that while events arrive, because it may have read half a transaction.
+func (c *client) update() error {
+	if c.content == nil {
+		c.watched, c.changed = map[string]bool{c.root: true}, map[string]bool{c.root: true}
+	}
+	err := c.ping()
+	for round := 0; err == nil && len(c.changed) > 0 && round < maxRounds; round++ {
+		err = c.readChanged()
+	}
+	return err
+}
+
+// readChanged applies the changed nodes and their new descendants to the content. A deleted descendant has its own
+// event.
+func (c *client) readChanged() (err error) {
+	paths, found := slices.Collect(maps.Keys(c.changed)), new(store.Content)
+	if clear(c.changed); slices.Contains(paths, c.root) {
+		if err := c.awaitRoot(); err != nil {
+			return err
+		}
+	}
+	tooDeep := func(path string) bool { return strings.Count(path[len(c.root):], "/") > maxDepth }
+	for level := paths; len(level) > 0; {
+		if level, err = c.level(level, found); err != nil {
+			return err
+		}
+		if len(level) > maxLevel || slices.ContainsFunc(level, tooDeep) {
+			return fmt.Errorf("%s has more than %d levels, or one with more than %d nodes", c.root, maxDepth, maxLevel)
+		}
+	}
+	if c.content == nil {
+		c.content = found
+		return nil
+	}
+	for i := range paths {
+		paths[i] = strings.TrimPrefix(paths[i], c.root+"/")
+	}
+	c.content, err = c.content.Replace(slices.Values(paths), found)
+	return err
+}
+
+// level reads nodes into content and returns the paths of their new children.
 func (c *client) level(paths []string, content *store.Content) (below []string, err error) {
 	requests := make([]request, 0, 2*len(paths))
 	for _, path := range paths {
 		requests = append(requests, request{opGetData, path}, request{opGetChildren, path})
 	}
 	var value string
+	var exists bool
 	err = c.pipeline(requests, func(asked request, r *reader, err error) error {
 		switch {
 		case errors.Is(err, noNode): // the node has just been deleted, or the root does not exist yet
-			value = ""
+			if exists = false; asked.path != c.root {
+				delete(c.watched, asked.path)
+			}
 			return nil
 		case err != nil:
 			return fmt.Errorf("%s: %w", asked.path, err)
 		case asked.kind == opGetData:
-			value = r.readText()
+			value, exists, c.watched[asked.path] = r.readText(), true, true
+			return nil
+		case !exists: // the node was created between the two requests, and an event follows
 			return nil
 		}
 		n := r.readInt32()
@@ -103,7 +145,9 @@ func (c *client) level(paths []string, content *store.Content) (below []string, 
 			}
 		}
 		for ; n > 0 && !r.bad; n-- {
-			below = append(below, asked.path+"/"+r.readText())
+			if child := asked.path + "/" + r.readText(); !c.watched[child] {
+				below = append(below, child)
+			}
 		}
 		if r.bad {
 			return errors.New("the answer is not that of ZooKeeper")

@@ -6,7 +6,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"path"
+	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -14,6 +18,7 @@ import (
 
 	"github.com/weirlb/weir/internal/provider/store"
 	"github.com/weirlb/weir/internal/provider/store/storetest"
+	"github.com/weirlb/weir/internal/test/random"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
@@ -51,7 +56,12 @@ func TestRead(t *testing.T) {
 			t.Fatalf("%s is %q", key, c.Keys[key])
 		}
 	}
+	sent := s.(*client).sent
 	storetest.Notices(t, s, "a node is deleted", func() { w.Delete("/traefik/http/a") })
+	if n := s.(*client).sent - sent; n != 4 {
+		t.Errorf("the deletion took %d requests, want two each for the node and its parent", n)
+	}
+	checkRandomChanges(t, server.Addr, w)
 
 	w.Protect("/traefik/n7")
 	if c := storetest.Read(t, open(t, server.Addr, Options{Root: "traefik", Username: "writer", Password: "word"})); c.Keys["n7"] != "7" {
@@ -72,5 +82,83 @@ func TestRead(t *testing.T) {
 	server.Start()
 	if c := storetest.Read(t, open(t, server.Addr, Options{Root: "/traefik/", Username: "writer", Password: "word"})); c.Keys["n7"] != "7" {
 		t.Errorf("after a restart: %d keys", len(c.Keys))
+	}
+}
+
+// BenchmarkEvent measures the time from writing the rule of one router until the provider's result has it.
+func BenchmarkEvent(b *testing.B) {
+	for _, n := range []int{1000, 50_000} {
+		b.Run(fmt.Sprint(n), func(b *testing.B) {
+			server := weirtest.ZooKeeper(b)
+			createServices(b, server.Addr, n)
+			connect := func(ctx context.Context, at string) (store.System, error) {
+				return Open(ctx, at, Options{Root: "traefik"})
+			}
+			o := store.Options{Provider: "zookeeper", Root: "traefik", Endpoints: []string{server.Addr}, Open: connect}
+			w := sync.OnceValue(func() *weirtest.ZooKeeperClient { return server.Client("writer:word") })
+			storetest.MeasureChanges(b, o, func(key, value string) { w().Set("/"+key, value) })
+		})
+	}
+}
+
+// createServices creates n routers with their services. It pipelines the requests, which saves minutes.
+func createServices(b *testing.B, endpoint string, n int) {
+	s, err := connect(b.Context(), endpoint, "", "")
+	if err != nil {
+		b.Fatal(err)
+	}
+	var all []packet
+	create := func(parent, path, value string) {
+		const opCreate, allPermissions = 1, 31
+		for name := range strings.SplitSeq(path, "/") {
+			parent += "/" + name
+			all = append(all, packet{}.int32(int32(len(all)+1)).int32(opCreate).text(parent).text(value).
+				int32(1).int32(allPermissions).text("world").text("anyone").int32(0))
+		}
+	}
+	create("", "traefik/http/routers", "")
+	create("/traefik/http", "services", "")
+	for i := range n {
+		name := fmt.Sprint("s", i)
+		create("/traefik/http/routers", name+"/rule", "Host(`"+name+"`)")
+		create("/traefik/http/routers/"+name, "service", name)
+		create("/traefik/http/services", name+"/loadBalancer/servers/0/url", "http://127.0.0.2")
+	}
+	for part := range slices.Chunk(all, 500) {
+		s.sent += int32(len(part))
+		sendErr := errors.Join(s.conn.SetDeadline(time.Now().Add(time.Minute)), s.write(part...))
+		if _, err := s.response(s.sent); err != nil || sendErr != nil {
+			b.Fatal(sendErr, err)
+		}
+	}
+}
+
+// checkRandomChanges compares a client that follows the events with one that reads all nodes.
+func checkRandomChanges(t *testing.T, endpoint string, w *weirtest.ZooKeeperClient) {
+	r, nodes := random.New(t), make(map[string]bool)
+	s, full := open(t, endpoint, Options{Root: "random"}), open(t, endpoint, Options{Root: "random"})
+	for step := range 100 {
+		for range 1 + r.IntN(3) {
+			node := "/random"
+			for range r.IntN(4) {
+				node += fmt.Sprint("/", r.IntN(2))
+			}
+			if r.IntN(3) > 0 {
+				for w.Set(node, []string{"false", fmt.Sprint(step)}[r.IntN(2)]); node != "/"; node = path.Dir(node) {
+					nodes[node] = true
+				}
+				continue
+			}
+			for _, below := range slices.Backward(slices.Sorted(maps.Keys(nodes))) {
+				if strings.HasPrefix(below, node) {
+					w.Delete(below)
+					delete(nodes, below)
+				}
+			}
+		}
+		full.(*client).content = nil
+		if got, want := storetest.Read(t, s).Keys, storetest.Read(t, full).Keys; !maps.Equal(got, want) {
+			t.Fatalf("step %d: got %v, want %v", step, got, want)
+		}
 	}
 }
