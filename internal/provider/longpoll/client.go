@@ -132,24 +132,26 @@ func (c *Client) Get(ctx context.Context, path string, query url.Values, into an
 
 // Do is like Get for a request that another library sends. The path is used in errors.
 func (c *Client) Do(ctx context.Context, path string, send Request, into any) error {
-	_, err := c.run(ctx, path, timeout, func(ctx context.Context) error { return send(ctx, 0, 0, into) })
+	_, err := c.run(ctx, path, timeout, into, func(ctx context.Context) error { return send(ctx, 0, 0, into) })
 	return err
 }
 
 // run calls send with a time limit, checks the response, and returns its index header, if there is one.
-func (c *Client) run(ctx context.Context, path string, limit time.Duration,
+func (c *Client) run(ctx context.Context, path string, limit time.Duration, into any,
 	send func(context.Context) error) (index string, err error) {
 	r := &response{path: path, allowNoLeader: c.options.AllowNoLeader}
+	r.text, _ = into.(*Text)
 	within, cancel := context.WithTimeout(context.WithValue(ctx, responseKey{}, r), limit)
 	defer cancel()
-	if err = send(within); r.body != nil {
+	err = send(within)
+	if wrapped := new(url.Error); errors.As(err, &wrapped) {
+		err = wrapped.Err // without the URL
+	}
+	if r.body != nil {
 		err = r.checkBody(err)
 	}
 	if err != nil && within.Err() != nil && ctx.Err() == nil {
 		return "", fmt.Errorf("no complete answer to %s within %s", path, limit)
-	}
-	if wrapped := new(url.Error); errors.As(err, &wrapped) {
-		err = wrapped.Err // without the URL
 	}
 	return r.index, err
 }

@@ -1,9 +1,7 @@
 package longpoll
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/url"
@@ -26,7 +24,8 @@ const recheck = 2 * time.Second
 
 // Query waits for changes at one path. It is not safe for concurrent use.
 type Query struct {
-	Compare bool // Watch ignores a response that equals the previous one
+	Compare bool                  // Watch ignores a response that equals the previous one
+	Observe func(response string) // if not nil, Watch calls it before it reports a change
 
 	client      *Client
 	path        string
@@ -34,7 +33,7 @@ type Query struct {
 	index       uint64    // of the last response; if zero, the next request does not block
 	advanced    bool      // the last response changed the index
 	nextAllowed time.Time // when the rate limit would allow the next request without a burst
-	last        []byte    // the last response, if Compare is set
+	last        Text      // the last response, if Compare is set
 }
 
 // Query returns a query for an escaped path.
@@ -64,7 +63,7 @@ func (q *Query) Next(ctx context.Context, into any) error {
 		limit = wait + wait/16 + waitGrace // the server adds up to a sixteenth as jitter
 	}
 	send := func(ctx context.Context) error { return q.send(ctx, q.index, wait, into) }
-	text, err := q.client.run(ctx, q.path, limit, send)
+	text, err := q.client.run(ctx, q.path, limit, into, send)
 	if err != nil && !errors.Is(err, ErrNotFound) && !errors.Is(err, ErrFiltered) {
 		q.index = 0
 		return err
@@ -137,14 +136,19 @@ func Watch(ctx context.Context, queries ...*Query) (<-chan error, error) {
 
 // changed waits for the next response and reports whether it shows a change.
 func (q *Query) changed(ctx context.Context) (changed bool, err error) {
-	last, response := q.index, json.RawMessage(nil)
-	if q.Compare {
-		err = q.Next(ctx, &response)
-		changed = !bytes.Equal(response, q.last)
-		q.last = response
+	var response Text
+	var into any
+	if q.Compare || q.Observe != nil {
+		into = &response
+	}
+	last := q.index
+	if err = q.Next(ctx, into); q.Compare {
+		changed, q.last = response != q.last, response
 	} else {
-		err = q.Next(ctx, nil)
 		changed = q.index != last || last <= 1 // the lowest indexes may come from a faulty server
+	}
+	if changed && q.Observe != nil {
+		q.Observe(string(response))
 	}
 	if changed { // the reader of Watch paces real changes
 		q.Refund(last)

@@ -166,7 +166,7 @@ func TestSilentServer(t *testing.T) {
 	// If the request arrives before its timeout, the cleanup waits until it is cancelled.
 	c := client(t, func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
 	send := func(ctx context.Context) error { return c.plainRequest("/v1/x", nil)(ctx, 0, 0, nil) }
-	if _, err := c.run(t.Context(), "/v1/x", 20*time.Millisecond, send); err == nil || !strings.Contains(err.Error(), "no complete answer to /v1/x within 20ms") {
+	if _, err := c.run(t.Context(), "/v1/x", 20*time.Millisecond, nil, send); err == nil || !strings.Contains(err.Error(), "no complete answer to /v1/x within 20ms") {
 		t.Errorf("got %v", err)
 	}
 }

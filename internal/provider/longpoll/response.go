@@ -14,11 +14,15 @@ import (
 type response struct {
 	path          string
 	allowNoLeader bool
+	text          *Text // receives the body, unless it is nil
 
 	index    string
 	filtered bool              // ACLs have removed some results
 	body     *io.LimitedReader // nil unless the status and the headers were accepted
 }
+
+// Text is a target for decoding that receives the body of a response as it is, without any check of its syntax.
+type Text string
 
 type responseKey struct{}
 
@@ -36,6 +40,15 @@ func (t checkingTransport) RoundTrip(req *http.Request) (*http.Response, error) 
 		return nil, err
 	}
 	r.body = &io.LimitedReader{R: resp.Body, N: maxResponse}
+	if r.text != nil {
+		defer resp.Body.Close()
+		body, err := io.ReadAll(r.body)
+		if err != nil {
+			return nil, err
+		}
+		*r.text, resp.Body = Text(body), io.NopCloser(strings.NewReader("null")) // decoding null changes nothing
+		return resp, nil
+	}
 	resp.Body = struct {
 		io.Reader
 		io.Closer

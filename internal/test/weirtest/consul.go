@@ -78,7 +78,7 @@ func (a *ConsulAgent) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	a.block(r)
 	prefix, known := strings.CutPrefix(r.URL.Path, "/v1/kv/")
 	switch {
-	case !known || !r.Form.Has("recurse"):
+	case !known || !r.Form.Has("recurse") && !r.Form.Has("keys"):
 		http.Error(w, "", http.StatusBadRequest)
 	case r.Header.Get("X-Consul-Token") != a.token:
 		http.Error(w, "Permission denied: token with AccessorID '1' lacks permission 'key:read' on \"traefik/\"", http.StatusForbidden)
@@ -94,6 +94,9 @@ func (a *ConsulAgent) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 			w.Header().Set("X-Consul-Results-Filtered-By-ACLs", "true")
 		}
 		w.WriteHeader(http.StatusNotFound)
+	case r.Form.Has("keys") && len(a.keys) > 0: // weir uses only the index
+		w.Header().Set("X-Consul-Index", strconv.FormatUint(a.index, 10))
+		writeJSON(w, []string{prefix})
 	default:
 		a.answer(w, prefix)
 	}
@@ -127,7 +130,7 @@ func (a *ConsulAgent) answer(w http.ResponseWriter, prefix string) {
 	var all []map[string]any
 	for key, value := range a.keys {
 		if strings.HasPrefix(key, prefix) {
-			pair := map[string]any{"Key": key, "Value": []byte(value), "Flags": 0, "LockIndex": 0, "CreateIndex": 1, "ModifyIndex": a.index}
+			pair := map[string]any{"Key": key, "Value": []byte(value), "Flags": 0, "LockIndex": 0, "CreateIndex": 1}
 			if strings.HasSuffix(key, "/") {
 				pair["Value"] = nil
 			}

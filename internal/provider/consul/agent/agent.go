@@ -88,16 +88,23 @@ func (c *Client) Query(path, filter string) *longpoll.Query {
 	return c.limits.QueryWith(path, c.request(path, filter))
 }
 
-// Pairs are keys with their values.
-type Pairs = api.KVPairs
-
-// Keys returns a blocking query for the keys with a prefix. Its method Next takes a *Pairs.
+// Keys returns a blocking query for the keys with a prefix, and their values. Its method Next takes a *longpoll.Text.
 func (c *Client) Keys(prefix string) *longpoll.Query {
-	list := func(ctx context.Context, index uint64, wait time.Duration, into any) (err error) {
-		*into.(*Pairs), _, err = c.consul.KV().List(prefix, c.options(ctx, index, wait))
+	list := func(ctx context.Context, index uint64, wait time.Duration, _ any) error {
+		_, _, err := c.consul.KV().List(prefix, c.options(ctx, index, wait))
 		return err
 	}
 	return c.limits.QueryWith("/v1/kv/"+prefix, list)
+}
+
+// KeysIndex returns the index that a response to Keys would have. It transfers only the names on the first level.
+func (c *Client) KeysIndex(ctx context.Context, prefix string) (uint64, error) {
+	q := c.limits.QueryWith("/v1/kv/"+prefix, func(ctx context.Context, _ uint64, _ time.Duration, _ any) error {
+		_, _, err := c.consul.KV().Keys(prefix, "/", c.options(ctx, 0, 0))
+		return err
+	})
+	err := q.Next(ctx, nil)
+	return q.Index(), err
 }
 
 func (c *Client) request(path, filter string) longpoll.Request {

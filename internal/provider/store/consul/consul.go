@@ -4,11 +4,15 @@ package consul
 import (
 	"context"
 	"crypto/tls"
+	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"strings"
+	"time"
 
 	"github.com/weirlb/weir/internal/provider/consul/agent"
+	"github.com/weirlb/weir/internal/provider/jsondiff"
 	"github.com/weirlb/weir/internal/provider/longpoll"
 	"github.com/weirlb/weir/internal/provider/store"
 )
@@ -19,6 +23,8 @@ type Options struct {
 	Token     string
 	Namespace string                      // for Consul Enterprise; empty means the token's namespace
 	TLS       func() (*tls.Config, error) // nil means that the endpoint and the environment decide
+
+	pace time.Duration // see longpoll.Options; set by tests
 }
 
 type client struct {
@@ -27,12 +33,15 @@ type client struct {
 	changes *longpoll.Query
 	waited  *store.Content // the content that Wait has received; nil once Read has returned it
 	index   uint64         // index of the last response with keys; any change has a higher one
+
+	last  *store.Content     // of the last response; nil if that had no keys
+	split *jsondiff.Document // its text; may be nil
 }
 
 // Open returns a client for HOST:PORT or the URL of an agent. It does not connect yet.
 func Open(endpoint string, o Options) (store.System, error) {
 	a, err := agent.New(agent.Options{
-		API:   longpoll.Options{Address: endpoint, TLS: o.TLS, Wait: store.ResyncInterval},
+		API:   longpoll.Options{Address: endpoint, TLS: o.TLS, Wait: store.ResyncInterval, Pace: o.pace},
 		Token: o.Token, Namespace: o.Namespace,
 	})
 	if err != nil {
@@ -54,35 +63,71 @@ func (c *client) Read(ctx context.Context) (*store.Content, error) {
 		c.waited = nil
 		return content, nil
 	}
-	var pairs agent.Pairs
-	now := c.agent.Keys(c.root)
-	err := now.Next(ctx, &pairs)
-	return c.content(pairs, now.Index(), err)
+	if c.last != nil && c.index > 1 { // the lowest index may come from a faulty server
+		if index, err := c.agent.KeysIndex(ctx, c.root); err == nil && index == c.index {
+			return c.last, nil
+		}
+	}
+	return c.next(ctx, c.agent.Keys(c.root))
 }
 
 // Wait keeps the response for the next Read.
-func (c *client) Wait(ctx context.Context) error {
-	var pairs agent.Pairs
+func (c *client) Wait(ctx context.Context) (err error) {
 	previous := c.changes.Index()
-	err := c.changes.Next(ctx, &pairs)
-	if len(pairs) > 0 { // store.Watch paces changes; without keys, the index also follows writes outside the root
+	c.waited, err = c.next(ctx, c.changes)
+	if c.last != nil { // store.Watch paces changes; without keys, the index also follows writes outside the root
 		c.changes.Refund(previous)
 	}
-	c.waited, err = c.content(pairs, c.changes.Index(), err)
 	return err
 }
 
-// content converts a response. A missing root key means empty content.
-func (c *client) content(pairs agent.Pairs, index uint64, err error) (*store.Content, error) {
-	if err != nil && !errors.Is(err, longpoll.ErrNotFound) {
-		return nil, c.withHint(err)
+// next returns the next response to a query. A missing root key means empty content.
+func (c *client) next(ctx context.Context, q *longpoll.Query) (*store.Content, error) {
+	var text longpoll.Text
+	content, err := new(store.Content), q.Next(ctx, &text)
+	split := jsondiff.Split(string(text), "[")
+	if err == nil {
+		if content = c.update(split); content == nil {
+			content, err = c.decode([]byte(text))
+		}
 	}
-	// Before Consul 1.11, this is the only sign that a token has lost its permissions.
-	if len(pairs) == 0 && index > 0 && index <= c.index {
+	switch c.last, c.split = nil, nil; {
+	case err != nil && !errors.Is(err, longpoll.ErrNotFound):
+		return nil, c.withHint(err)
+	case len(content.Keys) > 0:
+		c.last, c.split, c.index = content, split, q.Index()
+	case q.Index() > 0 && q.Index() <= c.index:
+		// Before Consul 1.11, this is the only sign that a token has lost its permissions.
 		return nil, c.withHint(longpoll.ErrFiltered)
 	}
-	if len(pairs) > 0 {
-		c.index = index
+	return content, nil
+}
+
+// update decodes only the keys that differ from the last response. It returns nil if all keys must be decoded.
+func (c *client) update(split *jsondiff.Document) *store.Content {
+	before, after, ok := jsondiff.Diff(c.split, split)
+	if !ok {
+		return nil
+	}
+	removed, beforeErr := c.decode(before)
+	added, afterErr := c.decode(after)
+	if beforeErr != nil || afterErr != nil {
+		return nil
+	}
+	content, err := c.last.Replace(maps.Keys(removed.Keys), added)
+	if err != nil || len(content.Keys) != split.Len() { // a key is repeated
+		return nil
+	}
+	return content
+}
+
+func (c *client) decode(text []byte) (*store.Content, error) {
+	var pairs []*struct {
+		Key   string
+		Value []byte
+	}
+	if err := json.Unmarshal(text, &pairs); err != nil {
+		return nil, fmt.Errorf("the list of keys is not valid: %w", err)
 	}
 	content := new(store.Content)
 	for _, p := range pairs {

@@ -1,13 +1,17 @@
 package consul
 
 import (
+	"fmt"
+	"maps"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/weirlb/weir/internal/provider/store"
 	"github.com/weirlb/weir/internal/provider/store/storetest"
+	"github.com/weirlb/weir/internal/test/random"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
@@ -65,6 +69,39 @@ func TestFailures(t *testing.T) {
 		agent.Fail("")
 		if c := storetest.Read(t, open(t, agent.URL, "secret")); c.Keys["a"] != "x" {
 			t.Errorf("after %s: %+v", fault, c)
+		}
+	}
+}
+
+// The limit allows a few requests and then one per hour, so the waits end only if changes are exempt.
+func TestChangesAreNotRateLimited(t *testing.T) {
+	agent := weirtest.Consul(t, "")
+	s, err := Open(agent.URL, Options{Root: "traefik", pace: time.Hour})
+	storetest.Read(t, storetest.Opened(t, s, err))
+	for i := range 10 {
+		value := fmt.Sprint(i)
+		if c := storetest.Notices(t, s, "change "+value, func() { agent.Set("traefik/a", value) }); c.Keys["a"] != value {
+			t.Fatalf("after change %d: %v", i, c.Keys)
+		}
+	}
+}
+
+// Read returns every completed write, although it decodes only the changed keys.
+func TestReadAfterChanges(t *testing.T) {
+	agent, r, want := weirtest.Consul(t, ""), random.New(t), make(map[string]string)
+	s := open(t, agent.URL, "")
+	for step := range 200 {
+		for range r.IntN(3) {
+			if key := fmt.Sprint(`",`, r.IntN(12)); r.IntN(3) == 0 {
+				agent.Delete("traefik/" + key)
+				delete(want, key)
+			} else {
+				want[key] = fmt.Sprint(r.IntN(3))
+				agent.Set("traefik/"+key, want[key])
+			}
+		}
+		if got := storetest.Read(t, s).Keys; !maps.Equal(got, want) {
+			t.Fatalf("step %d: got %v, want %v", step, got, want)
 		}
 	}
 }
