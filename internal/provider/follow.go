@@ -19,6 +19,12 @@ type System interface {
 	Close()
 }
 
+// Previewer is a System that can find some changes much faster than List.
+type Previewer interface {
+	// Preview is called before each List. It returns the last list with these changes, or false if there are none.
+	Preview(ctx context.Context) ([]Object, bool)
+}
+
 // Schedule controls how often a system is listed.
 type Schedule struct {
 	Every time.Duration // polling interval; zero means that Follow returns after the first list
@@ -87,8 +93,13 @@ func (f *follower) follow(ctx context.Context, connect func() (System, error)) e
 	if err != nil {
 		return err
 	}
-	for {
+	for idle := time.Duration(0); ; {
 		began := time.Now()
+		if p, ok := system.(Previewer); ok {
+			if objects, ok := p.Preview(ctx); ok {
+				f.emit(f.keepLost(objects))
+			}
+		}
 		stop := ReportSlow(ctx, slowList, func(err error) { f.emit(nil, err) })
 		objects, err := system.List(ctx)
 		stop()
@@ -103,7 +114,8 @@ func (f *follower) follow(ctx context.Context, connect func() (System, error)) e
 			return nil
 		}
 		// Spend at most a fifth of the time on listing, unless a list takes very long.
-		_ = backoff.Sleep(ctx, max(f.Gap, min(4*time.Since(began), maxGap), minGap))
+		_ = backoff.Sleep(ctx, max(f.Gap, min(4*time.Since(began), maxGap)-idle, minGap))
+		began = time.Now()
 		select {
 		case err := <-changed:
 			if err != nil {
@@ -113,6 +125,7 @@ func (f *follower) follow(ctx context.Context, connect func() (System, error)) e
 		case <-ctx.Done():
 			return ctx.Err()
 		}
+		idle = time.Since(began)
 	}
 }
 

@@ -37,7 +37,7 @@ func (p *ServiceCache) Read(ctx context.Context, services []string,
 		return nil, err
 	}
 	known := make(map[string][]Object, len(services))
-	var all []Object
+	all := slices.Grow([]Object(nil), len(p.all))
 	for i, name := range services {
 		known[name] = parts[i].value
 		if err := parts[i].err; err != nil {
@@ -71,6 +71,7 @@ func (p *ServiceCache) Update(ctx context.Context, services []string,
 
 // Set replaces the cached objects, which are keyed by service, and returns all of them.
 func (p *ServiceCache) Set(known map[string][]Object) (all []Object) {
+	all = slices.Grow(all, len(p.all))
 	for _, objects := range known {
 		all = append(all, objects...)
 	}

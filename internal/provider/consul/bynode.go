@@ -2,10 +2,13 @@ package consul
 
 import (
 	"context"
+	"crypto/sha256"
+	"encoding/json"
 	"errors"
 	"slices"
 
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/longpoll"
 )
 
 // fewServices is the number of services up to which they are always read one by one.
@@ -55,8 +58,10 @@ func (c *catalog) byNode(ctx context.Context, services []string) (map[string][]i
 		found[service] = nil
 	}
 	var suspect []string
-	for _, list := range registered {
-		for _, i := range list {
+	c.nodes = make(map[string]nodeInstances, len(names))
+	for n, on := range registered {
+		c.nodes[names[n]] = on
+		for _, i := range on.instances {
 			service := i.Service.Service
 			if _, wanted := found[service]; !wanted {
 				continue
@@ -86,18 +91,28 @@ func (c *catalog) byNode(ctx context.Context, services []string) (map[string][]i
 	return found, nil
 }
 
-// onNode returns the instances on a node, without their checks.
-func (c *catalog) onNode(ctx context.Context, name string) (all []instance, err error) {
-	var response *struct {
+// nodeInstances are the instances on a node, without their checks.
+type nodeInstances struct {
+	sum       [sha256.Size]byte // of the response
+	instances []instance
+}
+
+// onNode reads a node, and decodes the response if it has changed.
+func (c *catalog) onNode(ctx context.Context, name string) (on nodeInstances, err error) {
+	var text longpoll.Text
+	if err := c.client.Get(ctx, "/v1/catalog/node/"+name, &text); err != nil {
+		return on, err
+	}
+	if on.sum = sha256.Sum256([]byte(text)); on.sum == c.nodes[name].sum {
+		return c.nodes[name], nil
+	}
+	var response struct { // null means that the node has just left
 		Node     node
 		Services map[string]registration
 	}
-	err = c.client.Get(ctx, "/v1/catalog/node/"+name, &response)
-	if err != nil || response == nil { // null means that the node has just left
-		return nil, err
-	}
+	err = json.Unmarshal([]byte(text), &response)
 	for _, r := range response.Services {
-		all = append(all, instance{Node: response.Node, Service: r})
+		on.instances = append(on.instances, instance{Node: response.Node, Service: r})
 	}
-	return all, nil
+	return on, err
 }

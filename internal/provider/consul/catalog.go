@@ -48,8 +48,12 @@ type catalog struct {
 	Options
 	client *agent.Client
 	parts  *provider.ServiceCache
-	seen   atomic.Int64           // instances in the last list, including unselected ones
-	checks map[registrationID]int // number of checks per instance in the last result of byNode
+	seen   atomic.Int64             // instances in the last list, including unselected ones
+	checks map[registrationID]int   // number of checks per instance in the last result of byNode
+	nodes  map[string]nodeInstances // by name, from the last call of byNode
+
+	services int // number of services in the last list that may be selected
+	changes  tagChanges
 }
 
 func (o Options) connect(parts *provider.ServiceCache) (provider.System, error) {
@@ -73,6 +77,7 @@ func (c *catalog) Watch(ctx context.Context) (<-chan error, error) {
 	services := c.client.Query("/v1/catalog/services", "")
 	checks := c.client.Query("/v1/health/state/any", `Status != "passing"`)
 	checks.Compare = true // the index also grows when only the output of a check changes
+	services.Observe, checks.Observe = c.changes.observe, func(string) { c.changes.add(nil) }
 	return longpoll.Watch(ctx, services, checks)
 }
 
@@ -82,7 +87,7 @@ func (c *catalog) List(ctx context.Context) ([]provider.Object, error) {
 }
 
 func (c *catalog) list(ctx context.Context) ([]provider.Object, error) {
-	var tags map[string][]string // by service
+	var tags serviceTags
 	if err := c.client.Get(ctx, "/v1/catalog/services", &tags); err != nil {
 		return nil, err
 	}
@@ -96,6 +101,7 @@ func (c *catalog) list(ctx context.Context) ([]provider.Object, error) {
 			services = append(services, name)
 		}
 	}
+	c.services = len(services)
 	c.seen.Store(0)
 	objects, err := c.read(ctx, services)
 	if err == nil && len(services) > 0 && c.seen.Load() == 0 {

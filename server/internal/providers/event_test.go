@@ -159,20 +159,26 @@ func (a *eventAPI) block(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("X-Consul-Index", fmt.Sprint(10+a.version.Load()))
 }
 
+// consulEvents has 100 services on each node.
 func consulEvents(a *eventAPI, w http.ResponseWriter, r *http.Request) {
-	switch path.Base(r.URL.Path) {
+	switch name := path.Base(r.URL.Path); name {
 	case "services":
 		a.block(w, r)
 		a.list(w, "{", `"s#":["traefik.http.routers.s#.rule=`+eventRule+`"]`, "}")
 	case "nodes":
-		io.WriteString(w, `[{"Node":"n"}]`)
-	case "n":
-		a.list(w, `{"Node":{"Node":"n"},"Services":{`, `"s#":`+eventInstance, `}}`)
-	case "s0":
-		fmt.Fprintf(w, `[{"Node":{"Node":"n"},"Service":%s}]`, a.one(eventInstance, "0"))
-	default:
+		(&eventAPI{n: a.n / 100}).list(w, "[", `{"Node":"#"}`, "]")
+	case "any":
 		new(eventAPI).block(w, r)
 		io.WriteString(w, "[]")
+	case "s0":
+		fmt.Fprintf(w, `[{"Node":{"Node":"0"},"Service":%s}]`, a.one(eventInstance, "0"))
+	default:
+		node, _ := strconv.Atoi(name)
+		list := make([]string, 100)
+		for i := range list {
+			list[i] = a.one(`"s#":`+eventInstance, strconv.Itoa(100*node+i))
+		}
+		fmt.Fprintf(w, `{"Node":{"Node":%q},"Services":{%s}}`, name, strings.Join(list, ","))
 	}
 }
 
@@ -181,7 +187,10 @@ func consulKeyEvents(a *eventAPI, w http.ResponseWriter, r *http.Request) {
 		return fmt.Sprintf(`{"LockIndex":0,"Key":"traefik/http/%s","Flags":0,"Value":%q,"CreateIndex":1,"ModifyIndex":1}`,
 			key, base64.StdEncoding.EncodeToString([]byte(value)))
 	}
-	a.block(w, r)
+	if a.block(w, r); r.URL.Query().Has("keys") {
+		io.WriteString(w, `["traefik/http/"]`)
+		return
+	}
 	io.WriteString(w, "["+pair("routers/a/rule", a.one(eventRule, "0"))+","+pair("routers/a/service", "s0"))
 	a.list(w, ",", pair("routers/s#/rule", "Host(`example.com`)")+","+pair("routers/s#/service", "s0"), "")
 	a.list(w, ",", pair("services/s#/loadBalancer/servers/0/url", "http://127.0.0.2"), "]")
