@@ -107,16 +107,21 @@ func (w *watcher) follow(ctx context.Context, endpoint string) error {
 		return err
 	}
 	defer s.Close()
+	idle := maxGap // how long the last wait took; the first read needs no pause
 	for succeeded := false; ; succeeded = true {
 		took, err := w.read(ctx, s, succeeded)
 		if err != nil && !succeeded {
 			return err
 		}
 		// Spend at most a fifth of the time on reading.
-		if err != nil || backoff.Sleep(ctx, min(4*took, maxGap)) != nil || w.wait(ctx, s) != nil {
+		if err != nil || backoff.Sleep(ctx, min(4*took, maxGap)-idle) != nil {
 			return nil
 		}
-		if w.retries = 0; !w.Polled {
+		began := time.Now()
+		if w.wait(ctx, s) != nil {
+			return nil
+		}
+		if idle, w.retries = time.Since(began), 0; !w.Polled {
 			_ = backoff.Sleep(ctx, firstDelay)
 		}
 	}
