@@ -99,17 +99,27 @@ func init() {
 		for name := range pods {
 			d.AddSwarmService(name, "127.0.0.1", nil)
 		}
-		return fmt.Sprintf("providers: { swarm: { endpoint: %q, exposedByDefault: false } }\n", d.Endpoint) + webOnly, func(service string) {
+		enable := func(service string, on bool) {
 			d.Update(func(s *weirtest.DockerState) {
 				for i := range s.Services {
-					s.Services[i].Spec.Labels = map[string]string{
-						"traefik.enable":                 fmt.Sprint(s.Services[i].ID == service),
-						"traefik.http.routers.site.rule": "PathPrefix(`/`)",
-						"traefik.http.services." + service + ".loadbalancer.server.port": fmt.Sprint(portOf(pods[service])),
+					if s.Services[i].ID == service {
+						s.Services[i].Spec.Labels = map[string]string{
+							"traefik.enable":                 fmt.Sprint(on),
+							"traefik.http.routers.site.rule": "PathPrefix(`/`)",
+							"traefik.http.services." + service + ".loadbalancer.server.port": fmt.Sprint(portOf(pods[service])),
+						}
 					}
 				}
 			})
-			d.SendServiceUpdate()
+			d.SendServiceUpdate(service)
+		}
+		return fmt.Sprintf("providers: { swarm: { endpoint: %q, exposedByDefault: false } }\n", d.Endpoint) + webOnly, func(service string) {
+			enable(service, true)
+			for name := range pods {
+				if name != service {
+					enable(name, false)
+				}
+			}
 		}
 	}
 }

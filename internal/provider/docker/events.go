@@ -76,16 +76,16 @@ func streamError(path string, err error) error {
 	return errEnded
 }
 
-// maxChanged limits the containers that are listed by ID. Beyond it, a full list is cheaper.
+// maxChanged limits the containers or services that are listed by ID. Beyond it, a full list is cheaper.
 const maxChanged = 32
 
-// changed is the set of containers that events have named. The zero value is ready to use.
+// changed is the set of containers or services that events have named. The zero value is ready to use.
 type changed struct {
 	mu  sync.Mutex
 	ids map[string]time.Time // of the last event
 }
 
-// add adds a container. An empty ID means that any container may have changed.
+// add adds an ID. An empty ID means that anything may have changed.
 func (c *changed) add(id string, now time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -95,13 +95,31 @@ func (c *changed) add(id string, now time.Time) {
 	c.ids[id] = now
 }
 
-// recent returns the changed containers, or nil if a full list is needed. It returns a container for the last time
-// when its last event is settleTime old.
-func (c *changed) recent(now time.Time) []string {
+func (c *changed) remove(id string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	delete(c.ids, id)
+}
+
+// within reports whether the set has only the given IDs.
+func (c *changed) within(ids []string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for id := range c.ids {
+		if !slices.Contains(ids, id) {
+			return false
+		}
+	}
+	return true
+}
+
+// recent returns the IDs, or nil if a full list is needed. It returns an ID for the last time when its last event is
+// maxAge old.
+func (c *changed) recent(now time.Time, maxAge time.Duration) []string {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	ids := slices.Sorted(maps.Keys(c.ids))
-	maps.DeleteFunc(c.ids, func(_ string, at time.Time) bool { return now.Sub(at) >= settleTime })
+	maps.DeleteFunc(c.ids, func(_ string, at time.Time) bool { return now.Sub(at) >= maxAge })
 	if slices.Contains(ids, "") || len(ids) > maxChanged {
 		return nil
 	}

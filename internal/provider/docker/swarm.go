@@ -36,7 +36,7 @@ func FollowSwarm(ctx context.Context, o Options, every time.Duration, emit func(
 		if err != nil {
 			return nil, err
 		}
-		return &swarm{client: c}, nil
+		return &swarm{client: c, every: every}, nil
 	}, func(all []provider.Object, err error) {
 		// Socket proxies close idle streams. That is a failure only if reconnecting fails too.
 		if err != errEnded || !healthy {
@@ -48,7 +48,14 @@ func FollowSwarm(ctx context.Context, o Options, every time.Duration, emit func(
 
 type swarm struct {
 	*client
-	converging atomic.Bool // a service is being updated, or a task is about to run
+	every    time.Duration // interval of full lists
+	changed  changed       // services
+	pollFast atomic.Bool   // even without recent events
+
+	listed     time.Time             // when the last full list began; zero if it had faults
+	own        map[string]bool       // see cluster.own; from the last full list
+	converging []string              // see cluster.converging
+	objects    provider.ServiceCache // by service ID
 }
 
 func (s *swarm) Close() { s.close() }
@@ -62,7 +69,7 @@ func (s *swarm) Watch(ctx context.Context) (<-chan error, error) {
 	if s.options.Once {
 		return nil, nil
 	}
-	stream, err := s.subscribe(ctx, swarmEvents, func(events.Message) {})
+	stream, err := s.subscribe(ctx, swarmEvents, func(e events.Message) { s.changed.add(serviceOf(e), time.Now()) })
 	if err != nil {
 		return nil, err
 	}
@@ -87,7 +94,7 @@ func (s *swarm) notify(ctx context.Context, stream *subscription, changed chan<-
 			}
 			last = time.Now()
 		case <-often.C:
-			if time.Since(last) > fastPollPeriod && !s.converging.Load() {
+			if time.Since(last) > fastPollPeriod && !s.pollFast.Load() {
 				continue
 			}
 		case <-ctx.Done():
@@ -100,21 +107,16 @@ func (s *swarm) notify(ctx context.Context, stream *subscription, changed chan<-
 	}
 }
 
+// List reads only the services with recent events, if that is possible.
 func (s *swarm) List(ctx context.Context) ([]provider.Object, error) {
-	var c cluster
-	var err error
-	// Tasks come first. Otherwise a service that is removed between the two lists would keep its routes without servers.
-	running := moby.TaskListOptions{Filters: moby.Filters{}.Add("desired-state", "running")}
-	if c.tasks, err = readList[task](ctx, s.client, &s.api.TaskList, running); err != nil {
-		return nil, err
+	began := time.Now()
+	ids := s.changed.recent(began, fastPollPeriod)
+	if all, ok := s.listChanged(ctx, ids); ok {
+		s.pollFast.Store(true) // until a full list, from which the polling interval must count
+		return all, nil
 	}
-	if c.services, err = readList[service](ctx, s.client, &s.api.ServiceList, moby.ServiceListOptions{}); err != nil {
-		return nil, err
-	}
-	if c.nodes, err = readList[node](ctx, s.client, &s.api.NodeList, moby.NodeListOptions{}); err != nil {
-		return nil, err
-	}
-	if c.networks, err = readList[network](ctx, s.client, &s.api.NetworkList, moby.NetworkListOptions{}); err != nil {
+	c, err := s.readCluster(ctx)
+	if err != nil {
 		return nil, err
 	}
 	// Containers only show which networks weir is in, so a socket proxy need not allow the list.
@@ -122,8 +124,39 @@ func (s *swarm) List(ctx context.Context) ([]provider.Object, error) {
 		return nil, err
 	}
 	c.own = c.networksOf(s.identity)
-	s.converging.Store(slices.ContainsFunc(c.services, service.updating) || slices.ContainsFunc(c.tasks, task.starting))
-	return append(c.objects(), c.faults()...), nil
+	found, faults := c.objects(), c.faults()
+	if s.listed, s.own, s.converging = began, c.own, c.converging(); len(faults) > 0 {
+		s.listed = time.Time{}
+	}
+	s.pollFast.Store(len(s.converging) > 0)
+	for _, id := range ids {
+		if found[id] == nil {
+			s.changed.remove(id) // the daemon rejects a filter with a removed service
+		}
+	}
+	return append(slices.Clip(s.objects.Set(found)), faults...), nil
+}
+
+// readCluster reads everything but the containers. If ids is not empty, it reads only these services and their tasks.
+func (s *swarm) readCluster(ctx context.Context, ids ...string) (c cluster, err error) {
+	c.own = s.own
+	var services moby.ServiceListOptions
+	running := moby.TaskListOptions{Filters: moby.Filters{}.Add("desired-state", "running")}
+	if len(ids) > 0 {
+		services.Filters, running.Filters = moby.Filters{}.Add("id", ids...), running.Filters.Add("service", ids...)
+	}
+	// Tasks come first. Otherwise a service that is removed between the two lists would keep its routes without servers.
+	if c.tasks, err = readList[task](ctx, s.client, &s.api.TaskList, running); err != nil {
+		return c, err
+	}
+	if c.services, err = readList[service](ctx, s.client, &s.api.ServiceList, services); err != nil {
+		return c, err
+	}
+	if c.nodes, err = readList[node](ctx, s.client, &s.api.NodeList, moby.NodeListOptions{}); err != nil {
+		return c, err
+	}
+	c.networks, err = readList[network](ctx, s.client, &s.api.NetworkList, moby.NetworkListOptions{})
+	return c, err
 }
 
 // cluster is the state of a Swarm, as a manager reports it.
@@ -226,8 +259,9 @@ func (c cluster) faults() (all []provider.Object) {
 	return all
 }
 
-// objects converts the running tasks. A service without any becomes an object that is not ready.
-func (c cluster) objects() (all []provider.Object) {
+// objects converts the running tasks, by service ID. A service without any becomes an object that is not ready.
+func (c cluster) objects() map[string][]provider.Object {
+	all := make(map[string][]provider.Object, len(c.services))
 	running := make(map[string][]*task) // by service
 	for i := range c.tasks {
 		if t := &c.tasks[i]; t.fault == "" && t.DesiredState == "running" && t.Status.State == "running" {
@@ -243,14 +277,14 @@ func (c cluster) objects() (all []provider.Object) {
 		if virtual := c.virtual(s); len(virtual) > 0 {
 			o := s.object()
 			o.Ready, o.Waiting, o.Networks = len(tasks) > 0, "no task runs", virtual
-			all = append(all, o)
+			all[s.ID] = append(all[s.ID], o)
 			continue
 		}
 		for _, t := range tasks {
-			all = append(all, c.object(s, t))
+			all[s.ID] = append(all[s.ID], c.object(s, t))
 		}
 		if len(tasks) == 0 {
-			all = append(all, s.object())
+			all[s.ID] = append(all[s.ID], s.object())
 		}
 	}
 	return all

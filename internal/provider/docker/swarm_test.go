@@ -3,7 +3,9 @@ package docker
 import (
 	"net/http"
 	"net/netip"
+	"strings"
 	"testing"
+	"time"
 
 	"github.com/moby/moby/api/types/events"
 	mobynetwork "github.com/moby/moby/api/types/network"
@@ -109,4 +111,40 @@ func TestSwarmDecoding(t *testing.T) {
 		override(d, tt.path, respond(http.StatusOK, tt.body))
 		followSwarm(t, Options{Endpoint: d.Endpoint}).expect(t, tt.want)
 	}
+}
+
+func TestSwarmListsChangedServices(t *testing.T) {
+	t.Parallel()
+	d := startManager(t, mobyswarm.TaskStatePending)
+	d.AddSwarmService("db", "10.0.0.3", nil)
+	c, err := connect(t.Context(), Options{Endpoint: d.Endpoint, identity: new(identity)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &swarm{client: c, every: time.Hour}
+	defer s.Close()
+	expect := func(event, want string, wantFull bool) {
+		t.Helper()
+		s.changed.add(event, time.Now())
+		before := len(d.Requests())
+		all, err := s.List(t.Context())
+		var got []string
+		for _, o := range all {
+			got = append(got, strings.TrimPrefix(o.Name, "service "))
+		}
+		requests := strings.Join(d.Requests()[before:], "\n")
+		if err != nil || strings.Join(got, ", ") != want || strings.Contains(requests, "/containers") != wantFull {
+			t.Fatalf("got %q, %v; want %s. Requests:\n%s", got, err, want, requests)
+		}
+	}
+	expect("web", "db (task db-1), web", true)
+	d.Update(func(s *state) { s.Tasks[0].Status.State, s.Tasks[1].ID = mobyswarm.TaskStateRunning, "db-2" })
+	expect("web", "db (task db-1), web (task t1)", false)
+	s.listed = s.listed.Add(-s.every)
+	expect("web", "db (task db-2), web (task t1)", true)
+	d.Update(func(s *state) { s.Services = s.Services[1:] })
+	expect("web", "db (task db-2)", true)
+	d.AddSwarmService("new", "10.0.0.4", nil)
+	expect("new", "db (task db-2), new (task new-1)", false)
+	expect("", "db (task db-2), new (task new-1)", true)
 }

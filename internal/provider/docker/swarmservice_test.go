@@ -59,7 +59,7 @@ func TestSwarmObjects(t *testing.T) {
 				}
 			}
 			var got []string
-			for _, o := range c.objects() {
+			for _, o := range c.objects()["web"] {
 				if !strings.HasPrefix(o.Name, "service stack_web") || o.Base != "stack-web" || o.Created.IsZero() {
 					t.Errorf("%+v", o)
 				}
@@ -85,7 +85,7 @@ func TestSwarmLabelsAndPorts(t *testing.T) {
 		}
 	}
 	for published, want := range map[bool]string{false: "http://10.0.1.1:80", true: "http://192.0.2.1:8080"} {
-		items, refused := provider.Join(c.objects(), provider.Options{
+		items, refused := provider.Join(c.objects()["web"], provider.Options{
 			Provider: "swarm", HostPorts: published, Network: "proxy", DefaultRule: func(provider.Object) (string, error) { return "Host(`a`)", nil },
 		})
 		if text := fmt.Sprint(items); len(refused) > 0 || !strings.Contains(text, want) {

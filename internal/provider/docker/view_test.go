@@ -52,7 +52,7 @@ func TestChangedContainersExpire(t *testing.T) {
 	for i := range 2 * maxChanged {
 		now = now.Add(settleTime)
 		c.add(fmt.Sprint(i), now)
-		if ids := c.recent(now); len(ids) != min(i+1, 2) {
+		if ids := c.recent(now, settleTime); len(ids) != min(i+1, 2) {
 			t.Fatalf("after event %d, the containers to list are %q", i, ids)
 		}
 	}

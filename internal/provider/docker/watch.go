@@ -115,10 +115,10 @@ func follow(ctx context.Context, o Options, emit func([]provider.Object), slow f
 			if !more {
 				return stream.err
 			}
-			ids = changed.recent(time.Now())
+			ids = changed.recent(time.Now(), settleTime)
 			settled = time.After(settleTime)
 		case <-settled:
-			ids = changed.recent(time.Now())
+			ids = changed.recent(time.Now(), settleTime)
 		case <-compare.C:
 			ids, due = nil, true
 		case <-ctx.Done():

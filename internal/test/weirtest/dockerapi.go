@@ -150,8 +150,8 @@ func (d *DockerAPI) AddSwarmService(name, ip string, labels map[string]string) {
 }
 
 // SendServiceUpdate sends the event for a changed Swarm service.
-func (d *DockerAPI) SendServiceUpdate() {
-	d.Send(events.Message{Type: events.ServiceEventType, Action: events.ActionUpdate})
+func (d *DockerAPI) SendServiceUpdate(id string) {
+	d.Send(events.Message{Type: events.ServiceEventType, Action: events.ActionUpdate, Actor: events.Actor{ID: id}})
 }
 
 // Send sends an event to the subscriptions whose filters match it.
