@@ -11,11 +11,11 @@ import (
 
 const maxResponse = 64 << 20 // bytes
 
-// numericSize matches fields that weir does not use. Emulators such as moto send a container's sizes as numbers, where
-// ECS sends strings, and the SDK would reject the whole response.
-var numericSize = regexp.MustCompile(`([{,]\s*"(?:cpu|memory)":\s*)\d+`)
+// numericSizes match fields that weir does not use. Emulators such as moto send a container's sizes as numbers, where
+// ECS sends strings, and the SDK would reject the whole response. A literal prefix makes each search fast.
+var numericSizes = []*regexp.Regexp{regexp.MustCompile(`("cpu":)\s*\d+`), regexp.MustCompile(`("memory":)\s*\d+`)}
 
-// responseFilter limits the size of responses, and clears the fields that numericSize matches.
+// responseFilter limits the size of responses, and clears the fields that numericSizes match.
 type responseFilter struct{ next sdk.HTTPClient }
 
 func (f responseFilter) Do(req *http.Request) (*http.Response, error) {
@@ -28,7 +28,9 @@ func (f responseFilter) Do(req *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	body = numericSize.ReplaceAll(body, []byte("${1}null"))
+	for _, size := range numericSizes {
+		body = size.ReplaceAll(body, []byte("${1}null"))
+	}
 	resp.Body, resp.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
 	return resp, nil
 }
