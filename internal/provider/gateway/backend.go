@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -102,7 +103,10 @@ var sectionOf = map[string]string{
 func (t *translator) pool(path string, s *Service, p ServicePort, settings dynamic.LoadBalancer) string {
 	var value any
 	if !t.has(path) {
-		t.pools[path] = &pool{path, s, p, settings}
+		if !reflect.DeepEqual(t.poolSettings, &settings) {
+			t.poolSettings = &settings
+		}
+		t.pools[path] = &pool{path, s, p, t.poolSettings}
 		value = t.loadBalancer(t.pools[path])
 	}
 	if defined := t.pools[path]; defined != nil {
@@ -113,7 +117,7 @@ func (t *translator) pool(path string, s *Service, p ServicePort, settings dynam
 
 // loadBalancer returns a pool as a service with its current endpoints.
 func (t *translator) loadBalancer(p *pool) dynamic.Service {
-	b := p.settings
+	b := *p.settings
 	b.Extra = maps.Clone(b.Extra)
 	perServer := b.Extra.Pick("tls") // an IngressRouteTCP sets it for the service
 	dynamic.Take[string](b.Extra, "tls")

@@ -66,9 +66,10 @@ func (x *httpRule) sticky() *dynamic.Sticky {
 func (x *httpRule) makeSticky(all []share, cookie *dynamic.Sticky) {
 	for i := range all {
 		if p, ok := x.httpPool(all[i].name); ok {
-			p.settings.Sticky = cookie
+			settings := *p.settings
+			settings.Sticky = cookie
 			at := "http.services." + x.name + "/" + strings.TrimPrefix(p.path, "http.services.")
-			all[i].name = x.pool(at, p.service, p.port, p.settings)
+			all[i].name = x.pool(at, p.service, p.port, settings)
 		}
 	}
 }

@@ -67,18 +67,19 @@ type translator struct {
 	*Cluster
 	Options
 	objects
-	deps      *dependencies
-	provider  string              // the suffix of all names
-	gateways  map[string]*gateway // the gateways that weir serves
-	sets      map[string]*listenerSet
-	zone      string             // the zone of this process; empty if unknown
-	policies  map[string]*policy // by target
-	ordered   []*policy
-	listeners []*listener              // usable listeners, and closed ones that block their hosts
-	items     map[string]provider.Item // by path; the values are types of package dynamic
-	pools     map[string]*pool         // by path
-	ruleBytes map[string]int           // by namespace; see maxRuleBytes
-	taken     map[string]bool          // connections that a TCP, TLS or UDP route already serves
+	deps         *dependencies
+	provider     string              // the suffix of all names
+	gateways     map[string]*gateway // the gateways that weir serves
+	sets         map[string]*listenerSet
+	zone         string             // the zone of this process; empty if unknown
+	policies     map[string]*policy // by target
+	ordered      []*policy
+	listeners    []*listener              // usable listeners, and closed ones that block their hosts
+	items        map[string]provider.Item // by path; the values are types of package dynamic
+	pools        map[string]*pool         // by path
+	poolSettings *dynamic.LoadBalancer    // of the last pool; the next one usually shares them
+	ruleBytes    map[string]int           // by namespace; see maxRuleBytes
+	taken        map[string]bool          // connections that a TCP, TLS or UDP route already serves
 }
 
 // Translate translates the Gateway API. The result depends only on its arguments, and not on the order of the objects.
@@ -155,5 +156,5 @@ type pool struct {
 	path     string
 	service  *Service
 	port     ServicePort
-	settings dynamic.LoadBalancer // without servers; Scheme is empty for TCP and UDP
+	settings *dynamic.LoadBalancer // shared and immutable, without servers; Scheme is empty for TCP and UDP
 }

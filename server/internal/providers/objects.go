@@ -20,7 +20,7 @@ import (
 type objectSet struct {
 	items     []provider.Item    // as the provider emitted them, sorted by path
 	objects   []*config.Provided // each item without its servers
-	extracted [][]serverList     // the servers of each item and of its alternatives
+	extracted []*serverList      // the servers of each item; nil unless it is a service
 	rejected  []Rejection        // the objects that the provider itself has rejected
 	idle      []Rejection        // services without a server
 }
@@ -29,6 +29,7 @@ type objectSet struct {
 type serverList struct {
 	scheme    string // http, https or h2c; empty for TCP and UDP
 	endpoints []upstream.Endpoint
+	next      *serverList // for the service's alternative definition; may be nil
 }
 
 // newObjectSet converts a provider's items. It reuses the unchanged items of old, so that a change to one container
@@ -36,7 +37,7 @@ type serverList struct {
 func newObjectSet(name string, items []provider.Item, refused []provider.Refusal, old *objectSet) *objectSet {
 	byPath := func(a, b provider.Item) int { return cmp.Compare(a.Path, b.Path) }
 	n := len(items)
-	s := &objectSet{items: items, objects: make([]*config.Provided, n), extracted: make([][]serverList, n)}
+	s := &objectSet{items: items, objects: make([]*config.Provided, n), extracted: make([]*serverList, n)}
 	for _, r := range refused {
 		rejection := Rejection{name, config.Problem{File: r.From, Path: r.Path, Message: r.Reason}}
 		if r.Idle {
@@ -91,7 +92,7 @@ func (s *objectSet) servers(service plan.ProvidedService) (endpoints []upstream.
 	if !ok {
 		return nil, true
 	}
-	for _, list := range s.extracted[i] {
+	for list := s.extracted[i]; list != nil; list = list.next {
 		if list.scheme == service.Scheme {
 			return list.endpoints, true
 		}
@@ -125,21 +126,36 @@ func sameItem(a, b *provider.Item) bool {
 
 // serverExtractor removes the servers that have IP addresses from services. Other servers, such as those with host
 // names, stay in the configuration.
-type serverExtractor struct{ reader config.ServerReader }
+type serverExtractor struct {
+	reader config.ServerReader
+	recent [8]any // see shared
+}
 
 // fromItem converts an item and its alternatives.
-func (x *serverExtractor) fromItem(item *provider.Item) (*config.Provided, []serverList) {
+func (x *serverExtractor) fromItem(item *provider.Item) (*config.Provided, *serverList) {
 	if item == nil {
 		return nil, nil
 	}
 	alternative, lists := x.fromItem(item.Else)
 	o := &config.Provided{Path: item.Path, From: item.From, Value: item.Value, Else: alternative}
 	if protocol, rest, _ := strings.Cut(item.Path, "."); strings.HasPrefix(rest, "services.") {
-		var list serverList
-		o.Value, list = x.fromService(protocol, item.Value)
-		lists = slices.Insert(lists, 0, list)
+		value, list := x.fromService(protocol, item.Value)
+		list.next = lists
+		o.Value, lists = x.shared(value), &list
 	}
 	return o, lists
+}
+
+// shared returns an equal recent value, or else value itself. Without their servers, most services are equal.
+func (x *serverExtractor) shared(value any) any {
+	for _, other := range x.recent {
+		if dynamic.Equal(value, other) {
+			return other
+		}
+	}
+	copy(x.recent[1:], x.recent[:])
+	x.recent[0] = value
+	return value
 }
 
 // fromService returns a copy of a service without the extracted servers, and these servers.
