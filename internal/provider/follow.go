@@ -1,6 +1,7 @@
 package provider
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -21,7 +22,7 @@ type System interface {
 
 // Previewer is a System that can find some changes much faster than List.
 type Previewer interface {
-	// Preview is called before each List. It returns the last list with these changes, or false if there are none.
+	// Preview returns the last list with these changes, or false if there are none. A call of List follows.
 	Preview(ctx context.Context) ([]Object, bool)
 }
 
@@ -95,11 +96,6 @@ func (f *follower) follow(ctx context.Context, connect func() (System, error)) e
 	}
 	for idle := time.Duration(0); ; {
 		began := time.Now()
-		if p, ok := system.(Previewer); ok {
-			if objects, ok := p.Preview(ctx); ok {
-				f.emit(f.keepLost(objects))
-			}
-		}
 		stop := ReportSlow(ctx, slowList, func(err error) { f.emit(nil, err) })
 		objects, err := system.List(ctx)
 		stop()
@@ -114,19 +110,46 @@ func (f *follower) follow(ctx context.Context, connect func() (System, error)) e
 			return nil
 		}
 		// Spend at most a fifth of the time on listing, unless a list takes very long.
-		_ = backoff.Sleep(ctx, max(f.Gap, min(4*time.Since(began), maxGap)-idle, minGap))
-		began = time.Now()
+		earliest := time.Now().Add(max(f.Gap, min(4*time.Since(began), maxGap)-idle, minGap))
+		err = f.awaitChange(ctx, system, changed, earliest)
+		if err = cmp.Or(backoff.Sleep(ctx, time.Until(earliest)), err); err != nil {
+			return err
+		}
+		idle = time.Since(earliest)
+	}
+}
+
+// awaitChange returns when a list is needed. It emits previews until the earliest time for that list.
+func (f *follower) awaitChange(ctx context.Context, system System, changed <-chan error, earliest time.Time) error {
+	p, previews := system.(Previewer)
+	if !previews {
+		_ = backoff.Sleep(ctx, time.Until(earliest)) // changes during the pause count as one
+	}
+	for due := earliest.Add(f.Every); time.Now().Before(due); due = earliest {
 		select {
 		case err := <-changed:
-			if err != nil {
+			if err != nil || !previews || !f.preview(ctx, p) {
 				return err
 			}
-		case <-time.After(f.Every):
+		case <-time.After(time.Until(due)):
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		idle = time.Since(began)
 	}
+	return nil
+}
+
+// preview emits a preview and pauses, or returns false if there is none.
+func (f *follower) preview(ctx context.Context, p Previewer) bool {
+	began := time.Now()
+	within, cancel := context.WithTimeout(ctx, maxGap) // List reports a slow system
+	defer cancel()
+	objects, ok := p.Preview(within)
+	if ok {
+		f.emit(f.keepLost(objects))
+		_ = backoff.Sleep(within, max(4*time.Since(began), minGap))
+	}
+	return ok
 }
 
 // keepLost adds the objects that the system seems to have lost. If there are any, it also returns an error.

@@ -72,7 +72,11 @@ func (p *ServiceCache) Update(ctx context.Context, services []string,
 // Set replaces the cached objects, which are keyed by service, and returns all of them.
 func (p *ServiceCache) Set(known map[string][]Object) (all []Object) {
 	all = slices.Grow(all, len(p.all))
-	for _, objects := range known {
+	for service, objects := range known {
+		// Unchanged objects keep their labels, which Joiner shares and compares by address.
+		if old := p.known[service]; slices.EqualFunc(old, objects, func(a, b Object) bool { return a.equal(&b) }) {
+			known[service], objects = old, old
+		}
 		all = append(all, objects...)
 	}
 	p.replace(known, all)

@@ -83,6 +83,7 @@ func (c *catalog) Watch(ctx context.Context) (<-chan error, error) {
 
 // List reads the instances of all services that may be selected.
 func (c *catalog) List(ctx context.Context) ([]provider.Object, error) {
+	c.changes.take() // this list includes them
 	return c.parts.Consistent(func() ([]provider.Object, error) { return c.list(ctx) })
 }
 
