@@ -167,6 +167,9 @@ type request struct {
 func (s *session) pipeline(requests []request, use func(asked request, r *reader, err error) error) error {
 	const together = 200 // requests in flight
 	for now := range slices.Chunk(requests, together) {
+		if err := s.conn.SetDeadline(time.Now().Add(sessionTimeout)); err != nil {
+			return err
+		}
 		var packets []packet
 		for i, r := range now {
 			packets = append(packets, packet{}.int32(s.sent+int32(i)+1).int32(r.kind).text(r.path).bool(true))
@@ -197,10 +200,7 @@ func (s *session) wait(d time.Duration) error {
 		if _, err := s.in.Peek(1); err != nil && !errors.Is(err, os.ErrDeadlineExceeded) {
 			return err
 		}
-		if err := s.conn.SetDeadline(time.Now().Add(dialTimeout)); err != nil {
-			return err
-		}
-		if err := s.ping(); err != nil {
+		if err := s.ping(dialTimeout); err != nil {
 			return err
 		}
 	}
@@ -208,7 +208,10 @@ func (s *session) wait(d time.Duration) error {
 }
 
 // ping receives the events for all writes that the server has applied, because they precede the response.
-func (s *session) ping() error {
+func (s *session) ping(timeout time.Duration) error {
+	if err := s.conn.SetDeadline(time.Now().Add(timeout)); err != nil {
+		return err
+	}
 	if err := s.write(packet{}.int32(pingPacket).int32(opPing)); err != nil {
 		return err
 	}

@@ -26,6 +26,9 @@ const (
 	maxDepth  = 32      // levels below the root
 	maxLevel  = 1 << 20 // nodes per level
 	maxRounds = 10      // of reading the nodes that have changed during a Read
+
+	maxRead      = 10 * time.Minute
+	resyncFactor = 100 // changes wait while all nodes are read, so that may take only a hundredth of the time
 )
 
 type client struct {
@@ -34,6 +37,7 @@ type client struct {
 	root     string // path of the root node
 
 	content *store.Content // of the last Read; nil if all nodes must be read
+	resync  time.Time      // the earliest time for reading all nodes again
 }
 
 // Open connects to HOST:PORT. The connection is closed when ctx ends.
@@ -52,23 +56,23 @@ func (c *client) Wait(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	if len(c.changed) == 0 {
+	if len(c.changed) == 0 && time.Now().After(c.resync) {
 		c.content = nil // a change of permissions has no event
 	}
 	return err
 }
 
-func (c *client) Read(ctx context.Context) (*store.Content, error) {
-	deadline, _ := ctx.Deadline()
-	if deadline.IsZero() {
-		deadline = time.Now().Add(dialTimeout)
-	}
-	if err := c.conn.SetDeadline(deadline); err != nil {
-		return nil, err
-	}
+// Read ignores the deadline of its context, because the 400,000 nodes of 50,000 services can take a minute. Instead,
+// each batch of requests has a timeout.
+func (c *client) Read(context.Context) (*store.Content, error) {
+	began, all := time.Now(), c.content == nil
+	defer time.AfterFunc(maxRead, c.Close).Stop()
 	if err := c.update(); err != nil {
 		c.content = nil
 		return nil, fmt.Errorf("%s: %w", c.endpoint, err)
+	}
+	if all {
+		c.resync = time.Now().Add(resyncFactor * time.Since(began))
 	}
 	return c.content, nil
 }
@@ -78,7 +82,7 @@ func (c *client) update() error {
 	if c.content == nil {
 		c.watched, c.changed = map[string]bool{c.root: true}, map[string]bool{c.root: true}
 	}
-	err := c.ping()
+	err := c.ping(sessionTimeout)
 	for round := 0; err == nil && len(c.changed) > 0 && round < maxRounds; round++ {
 		err = c.readChanged()
 	}

@@ -67,10 +67,8 @@ func TestRead(t *testing.T) {
 	if c := storetest.Read(t, open(t, server.Addr, Options{Root: "traefik", Username: "writer", Password: "word"})); c.Keys["n7"] != "7" {
 		t.Errorf("with the password: %+v", c)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute) // without a deadline, Read allows only five seconds
-	defer cancel()
 	for _, o := range []Options{{Root: "traefik"}, {Root: "traefik", Username: "writer", Password: "wrong"}} {
-		if c, err := open(t, server.Addr, o).Read(ctx); !errors.Is(err, noAuth) || !strings.Contains(err.Error(), "/traefik/n7") {
+		if c, err := open(t, server.Addr, o).Read(t.Context()); !errors.Is(err, noAuth) || !strings.Contains(err.Error(), "/traefik/n7") {
 			t.Errorf("%+v gives %+v, %v", o, c, err)
 		}
 	}
