@@ -97,6 +97,22 @@ var switchers = map[string]switcher{
 			})
 		}
 	},
+	// In a larger catalog, weir reads the services with new tags first.
+	"consulTags": func(t testing.TB, pods map[string]string) (string, func(string)) {
+		consul := weirtest.StartConsul(t)
+		text := fmt.Sprintf("providers: { consulCatalog: { watch: true, endpoint: { address: %q } } }\n", consul.Address)
+		return text + webOnly, func(service string) {
+			tags := map[string][]string{service: {"traefik.http.routers.site.rule=PathPrefix(`/`)"}}
+			var all []weirtest.ConsulInstance
+			for name := range strings.FieldsSeq("blue green a b c d e f g h i j k l m n o p") {
+				all = append(all, weirtest.ConsulInstance{
+					Node: "n", NodeAddress: "127.0.0.1", ID: name, Service: name, Port: max(portOf(pods[name]), 1),
+					Tags: tags[name],
+				})
+			}
+			consul.Set(all...)
+		}
+	},
 	"nomad": func(t testing.TB, pods map[string]string) (string, func(string)) {
 		nomad := weirtest.StartNomad(t)
 		return fmt.Sprintf("providers: { nomad: { watch: true, endpoint: { address: %q } } }\n", nomad.Address) + webOnly, func(service string) {

@@ -184,7 +184,8 @@ func consulEvents(a *eventAPI, w http.ResponseWriter, r *http.Request) {
 
 func consulKeyEvents(a *eventAPI, w http.ResponseWriter, r *http.Request) {
 	pair := func(key, value string) string {
-		return fmt.Sprintf(`{"LockIndex":0,"Key":"traefik/http/%s","Flags":0,"Value":%q,"CreateIndex":1,"ModifyIndex":1}`,
+		return fmt.Sprintf(
+			`{"LockIndex":0,"Key":"traefik/http/%s","Flags":0,"Value":%q,"CreateIndex":1,"ModifyIndex":1}`,
 			key, base64.StdEncoding.EncodeToString([]byte(value)))
 	}
 	if a.block(w, r); r.URL.Query().Has("keys") {

@@ -80,7 +80,8 @@ func TestChangesAreNotRateLimited(t *testing.T) {
 	storetest.Read(t, storetest.Opened(t, s, err))
 	for i := range 10 {
 		value := fmt.Sprint(i)
-		if c := storetest.Notices(t, s, "change "+value, func() { agent.Set("traefik/a", value) }); c.Keys["a"] != value {
+		c := storetest.Notices(t, s, "change "+value, func() { agent.Set("traefik/a", value) })
+		if c.Keys["a"] != value {
 			t.Fatalf("after change %d: %v", i, c.Keys)
 		}
 	}
