@@ -22,7 +22,7 @@ type System interface {
 
 // Previewer is a System that can find some changes much faster than List.
 type Previewer interface {
-	// Preview returns the last list with these changes, or false if there are none. A call of List follows.
+	// Preview returns the last list with these changes, or false if only List can find them. A call of List follows.
 	Preview(ctx context.Context) ([]Object, bool)
 }
 

@@ -86,8 +86,8 @@ var errNoPreview = errors.New("the whole catalog must be read")
 // Preview reads only the services with new tags. It cannot replace List, because the same response may stand for other
 // changes too, such as another instance with the same tags.
 func (c *catalog) Preview(ctx context.Context) ([]provider.Object, bool) {
-	changed := c.changes.take()
-	if len(changed) == 0 || c.services <= fewServices {
+	changed := c.changes.take() // empty if the last list already has the change, which must not end the previews
+	if changed == nil || c.services <= fewServices {
 		return nil, false
 	}
 	read := func(ctx context.Context, service string) ([]provider.Object, error) {
