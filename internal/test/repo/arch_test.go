@@ -88,6 +88,7 @@ var mayImport = map[string][]string{
 	"internal/provider":                  {"internal/provider/dynamic", "internal/spelling"},
 	"internal/provider/dynamic":          {},
 	"internal/multimap":                  {},
+	"internal/provider/jsondiff":         {},
 	"internal/provider/sorted":           {},
 	"internal/spelling":                  {},
 	"internal/quic":                      {"sni"},
@@ -100,7 +101,7 @@ var mayImport = map[string][]string{
 	"internal/provider/store/etcd":       {"internal/provider", "internal/provider/store"},
 	"internal/provider/store/redis":      {"internal/provider/store"},
 	"internal/provider/store/zookeeper":  {"internal/provider/store"},
-	"internal/provider/store/document":   {"internal/httpclient/fetch", "internal/provider", "internal/provider/store"},
+	"internal/provider/store/document":   {"internal/httpclient/fetch", "internal/provider", "internal/provider/dynamic", "internal/provider/store"},
 	"internal/provider/store/storetest":  {"internal/provider", "internal/provider/store"},
 	"internal/telemetry/trace":           {},
 	"internal/file/symlink":              {},
@@ -176,7 +177,7 @@ func init() {
 }
 
 // utilities are packages that import nothing of weir, and that every package may import.
-var utilities = []string{"internal/backoff", "internal/command", "internal/file/statefile", "internal/file/textfile", "internal/httpclient", "internal/memory", "internal/multimap", "internal/panics", "internal/provider/sorted", "internal/variable"}
+var utilities = []string{"internal/backoff", "internal/command", "internal/file/statefile", "internal/file/textfile", "internal/httpclient", "internal/memory", "internal/multimap", "internal/panics", "internal/provider/jsondiff", "internal/provider/sorted", "internal/variable"}
 
 // testsMayImport lists further packages that tests may import: those of all packages ("*") and of some.
 var testsMayImport = map[string][]string{
@@ -196,8 +197,9 @@ var testsMayImport = map[string][]string{
 	"internal/provider/store/redis":     {"internal/provider/store/storetest"},
 	"internal/provider/store/zookeeper": {"internal/provider/store/storetest"},
 	// Parsers and conversions are tested with the loader that uses them.
-	"config/internal/traefik": {"config"},
-	"config/internal/tree":    {"config"},
+	"config/internal/traefik":          {"config"},
+	"config/internal/tree":             {"config"},
+	"internal/provider/store/document": {"config"},
 	// Routes are tested with the routing that serves them.
 	"internal/provider/gateway": {"l7/route"},
 	// Offloading is tested with the data plane that uses it.
