@@ -236,7 +236,8 @@ func (x *editor) replaceWarnings() bool {
 	}
 	removed, added := without(x.Before.warnings, x.After.warnings), without(x.After.warnings, x.Before.warnings)
 	for _, p := range slices.Concat(removed, added) {
-		if _, kind, name := splitObject(p.Path); name == "" || kind != "routers" && kind != "services" && kind != "middlewares" {
+		_, kind, name := splitObject(p.Path)
+		if name == "" || kind != "routers" && kind != "services" && kind != "middlewares" {
 			return false
 		}
 	}
