@@ -78,7 +78,7 @@ func (d *siteDirectory) compile() (*Compilation, error) {
 // site returns the text of a file. Odd objects refer to other files, or repeat their names or rules.
 func (m objectMaker) site(n int) string {
 	name := func(prefix string) string {
-		if m.odd() && m.odd() {
+		if m.odd() && m.IntN(m.oddity) == 0 {
 			return fmt.Sprint(prefix, m.IntN(siteCount))
 		}
 		return fmt.Sprint(prefix, n)
@@ -131,7 +131,7 @@ func (m objectMaker) site(n int) string {
 			"services": fields{name("t"): pool("address", "")},
 		}
 	}
-	if m.odd() && m.odd() {
+	if m.odd() && m.IntN(m.oddity) == 0 {
 		file["tls"] = fields{"options": fields{name("o"): fields{}}}
 	}
 	text, _ := yaml.Marshal(file) // plain values always encode
