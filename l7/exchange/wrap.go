@@ -61,18 +61,28 @@ func Wrap(name string, h http.Handler) *Middleware {
 func NextHandler() http.Handler { return http.HandlerFunc(serveNext) }
 
 // ChargeMemory counts n bytes against weir's memory limit until the handler of a request from Wrap returns. It returns
-// false if memory is exhausted. Call it from the handler's goroutine.
+// false, and counts nothing, if there is no room for them. Call it from the handler's goroutine.
 func ChargeMemory(r *http.Request, n int) bool {
 	c, ok := r.Context().Value(callKey{}).(*handlerCall)
 	if !ok {
 		return true
 	}
 	budget := c.loop.Memory().Budget
-	budget.Charge(n)
-	large := c.charged.Add(int64(n)) > largeCall
-	starved := budget.Level() == memory.Refuse || large && budget.Percent() >= memory.CongestedPercent
-	c.starved.Store(starved)
+	limit := int64(100) // percent of the room
+	if c.charged.Load()+int64(n) > largeCall {
+		limit = memory.CongestedPercent
+	}
+	used, room := budget.Usage()
+	starved := budget.Level() == memory.Refuse || room > 0 && (used+int64(n))*100/room >= limit
+	if c.starved.Store(starved); !starved {
+		c.charge(n)
+	}
 	return !starved
+}
+
+func (c *handlerCall) charge(n int) {
+	c.charged.Add(int64(n))
+	c.loop.Memory().Budget.Charge(n)
 }
 
 // HandlerBudget is MemoryBudget for a request that must be from Wrap.
@@ -132,7 +142,7 @@ func newHandlerCall(x *Exchange, name string) *handlerCall {
 
 // serve runs the handler and completes its response.
 func (c *handlerCall) serve(h http.Handler, r *http.Request) {
-	ChargeMemory(r, handlerOverhead)
+	c.charge(handlerOverhead)
 	defer func() {
 		c.stop()
 		c.loop.Memory().Budget.Charge(-int(c.charged.Load()))

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -51,4 +52,16 @@ func TestHandlerBuffersAreShed(t *testing.T) {
 		t.Errorf("a large response got %d", status)
 	}
 	Has(t, strings.Join(b.Records(2), ""), "weir is short of memory")
+}
+
+// A refused buffer is never allocated, so it must not cause weir to refuse other clients.
+func TestRefusedBufferIsNotCharged(t *testing.T) {
+	b := serverWith(t, stallingBackend(t), middleware.RewriteBody("r", middleware.RewriteBodyOptions{MaxBody: 1 << 20}))
+	budget := b.Loops[0].Memory().Budget
+	budget.Adjust(1<<20, 0)
+	var raised atomic.Bool
+	budget.OnRise(func() { raised.Store(true) })
+	if status, _ := b.Get("/"); status != 503 || raised.Load() {
+		t.Errorf("status %d, overload level raised: %t", status, raised.Load())
+	}
 }
