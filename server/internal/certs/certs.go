@@ -20,9 +20,9 @@ import (
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/acme"
+	"github.com/weirlb/weir/server/internal/certindex"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/node"
-	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
@@ -117,7 +117,7 @@ func (m *Manager) States() []admin.Certificate {
 func describe(leaf *x509.Certificate) admin.Certificate {
 	sum := sha256.Sum256(leaf.Raw)
 	return admin.Certificate{
-		Names: plan.CertificateNames(leaf), Issuer: leaf.Issuer.String(), Key: keyName(leaf),
+		Names: certindex.Names(leaf), Issuer: leaf.Issuer.String(), Key: keyName(leaf),
 		NotBefore: leaf.NotBefore, NotAfter: leaf.NotAfter, Fingerprint: hex.EncodeToString(sum[:]),
 	}
 }

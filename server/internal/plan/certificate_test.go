@@ -19,6 +19,7 @@ import (
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/rule"
 	"github.com/weirlb/weir/internal/test/weirtest"
+	"github.com/weirlb/weir/server/internal/certindex"
 	"github.com/weirlb/weir/server/internal/parttest"
 )
 
@@ -185,7 +186,7 @@ func TestCertificatesForRule(t *testing.T) {
 		got := map[string]bool{}
 		found := store.forRule(e, all)
 		for _, cert := range found {
-			got[strings.Join(CertificateNames(cert.Leaf), " ")] = true
+			got[strings.Join(certindex.Names(cert.Leaf), " ")] = true
 		}
 		names := strings.Fields(want)
 		if len(found) != len(names) {

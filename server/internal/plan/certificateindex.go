@@ -3,7 +3,6 @@ package plan
 import (
 	"bytes"
 	"crypto/tls"
-	"crypto/x509"
 	"net/netip"
 	"slices"
 	"strings"
@@ -26,9 +25,6 @@ type CertificateIndex struct {
 func NewCertificateIndex(certs []*tls.Certificate) *CertificateIndex {
 	return &CertificateIndex{Index: new(certindex.Index).Update(certs)}
 }
-
-// CertificateNames is certindex.Names.
-func CertificateNames(leaf *x509.Certificate) []string { return certindex.Names(leaf) }
 
 // find returns the first certificate for the requested name that the client supports, or else the first certificate for
 // that name. It returns nil if there is none.
@@ -91,7 +87,7 @@ func (s *CertificateIndex) forRule(e rule.Expr, all []*tls.Certificate) (found [
 			covered := func(name string) bool { return name == host.Name || host.Matches(name) }
 			before := len(found)
 			for _, cert := range all {
-				if slices.ContainsFunc(CertificateNames(cert.Leaf), covered) {
+				if slices.ContainsFunc(certindex.Names(cert.Leaf), covered) {
 					found = append(found, cert)
 				}
 			}
@@ -152,7 +148,7 @@ func expiriesOf(certs []*Certificate, loaded []*tls.Certificate) (all []admin.Ce
 	for i, cert := range loaded {
 		if file := certs[i].CertFile; !seen[file] {
 			seen[file] = true
-			names := strings.Join(CertificateNames(cert.Leaf), " ")
+			names := strings.Join(certindex.Names(cert.Leaf), " ")
 			all = append(all, admin.CertificateExpiry{File: file, Name: names, At: cert.Leaf.NotAfter})
 		}
 	}

@@ -16,6 +16,7 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/internal/acme"
+	"github.com/weirlb/weir/server/internal/certindex"
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
@@ -123,7 +124,7 @@ func (c *TLS) updateExpiries() {
 		all := configured()
 		for _, s := range manager.States() {
 			if s.Leaf != nil {
-				names := strings.Join(plan.CertificateNames(s.Leaf), " ")
+				names := strings.Join(certindex.Names(s.Leaf), " ")
 				all = append(all, admin.CertificateExpiry{File: s.File, Name: names, At: s.Leaf.NotAfter})
 			}
 		}
