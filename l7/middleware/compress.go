@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"slices"
 
-	"github.com/weirlb/weir/internal/memory"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/head"
 )
@@ -92,7 +91,7 @@ func (o *CompressOptions) editNotModified(x *exchange.Exchange) {
 // compress compresses the response body. It returns false and changes nothing if no encoder is free, memory is
 // short, or the head is full.
 func (e *encoders) compress(x *exchange.Exchange, coding string, share *exchange.CompressionShare) bool {
-	if exchange.MemoryBudget(x).Level() >= memory.Shrink {
+	if e.budget = exchange.MemoryBudget(x); e.freeIfShort() {
 		return false
 	}
 	c := e.get(coding)

@@ -7,6 +7,7 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/weirlb/weir/internal/memory"
 	"github.com/weirlb/weir/l7/exchange"
 )
 
@@ -16,7 +17,7 @@ const (
 )
 
 // encoderMemory estimates the bytes that an encoder of each coding occupies.
-var encoderMemory = map[string]int{"gzip": 1 << 20, "br": 3 << 19, "zstd": 2 << 20}
+var encoderMemory = map[string]int{"gzip": 1 << 20, "br": 2 << 20, "zstd": 9 << 18}
 
 // encoder is the common interface of the compression libraries.
 type encoder interface {
@@ -54,8 +55,9 @@ func NewEncoders(loops int) Encoders { return make(Encoders, loops) }
 
 // encoders are the compressors of one loop. Only that loop uses them.
 type encoders struct {
-	busy int
-	idle map[string][]*coder
+	budget *memory.Budget // set before the first call of get
+	busy   int
+	idle   map[string][]*coder
 }
 
 // coder compresses one body at a time and is reused. The library writes its output to dst through Write.
@@ -92,12 +94,25 @@ func (e *encoders) get(coding string) *coder {
 func (e *encoders) put(c *coder) {
 	e.busy--
 	c.dst = nil
+	if e.freeIfShort() {
+		return
+	}
 	if e.idle == nil {
 		e.idle = make(map[string][]*coder)
 	}
 	if idle := e.idle[c.coding]; len(idle) < maxIdleEncoders {
 		e.idle[c.coding] = append(idle, c)
 	}
+}
+
+// freeIfShort frees the idle coders if memory is short, and reports whether it is. Idle coders are not charged, so
+// keeping the coder of a dropped response would only appear to free its memory.
+func (e *encoders) freeIfShort() bool {
+	short := e.budget.Level() >= memory.Shrink
+	if short {
+		clear(e.idle)
+	}
+	return short
 }
 
 // filter returns a Filter that compresses a response body with c and returns c to the idle list at its end. Errors of
