@@ -6,11 +6,11 @@ import (
 	"log/slog"
 	"os"
 	"runtime/debug"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/weirlb/weir/admin"
-	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/memory"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/topology"
@@ -21,19 +21,6 @@ const (
 	fillRate    = 2 << 30
 	minInterval = 10 * time.Millisecond
 	maxInterval = time.Second
-
-	// idleAfter is how long a connection must have had no request to be closed. A client that is about to send its next
-	// request would otherwise see an error.
-	idleAfter = 2 * time.Second
-	// A connection counts as stalled after longStall when the level DropStalled begins, and after shortStall when the
-	// budget is congested.
-	longStall  = time.Second
-	shortStall = 20 * time.Millisecond
-	// refusalDelay is how long new connections may wait for stalled ones to be dropped. After that they are accepted
-	// again, and refused at the level Refuse.
-	refusalDelay = time.Second
-	// pauseFactor limits the time spent on searching connections to a fifth, unless the budget is congested.
-	pauseFactor = 4
 )
 
 // Manager sheds load when memory is short. Its methods are safe on any goroutine once Open has returned.
@@ -46,16 +33,12 @@ type Manager struct {
 	processes         atomic.Int64                  // see ShareMemory
 	wake              chan struct{}                 // capacity 1
 
-	// Owned by the goroutine of run.
-	meter          meter
-	floor          heapFloor
-	reporter       reporter
-	runtimeLimit   int64     // as last set
-	congestedSince time.Time // zero unless the room is filled to memory.CongestedPercent
-	nextRelief     time.Time // when bodies may be spilled and idle connections closed again
-	nextDrop       time.Time
-	nextTCP        time.Time
-	tcpWarned      time.Time
+	measuring    sync.Mutex // guards the fields below
+	meter        meter
+	floor        heapFloor
+	reporter     reporter
+	runtimeLimit int64 // as last set
+	nextTCP      time.Time
 }
 
 // New returns a manager without a limit.
@@ -99,10 +82,23 @@ func (m *Manager) Start() {
 	budget.OnRise(m.signal)
 	m.meter.measure(budget)
 	m.budget.Store(budget)
-	m.loop.Go(func() { m.run(budget) })
+	s := &shedder{
+		topology: m.topology, log: m.loop.Log, budget: budget, countsSockets: m.limit.countsSockets(),
+		measure: func() { m.measure(budget) },
+	}
+	measured := make(chan struct{}, 1)
+	m.loop.Go(func() { m.run(budget, measured) })
+	m.loop.Go(func() {
+		for range measured {
+			s.shed()
+			s.relieveTCP()
+		}
+	})
 }
 
-func (m *Manager) run(budget *memory.Budget) {
+// run measures the process periodically, and signals each measurement.
+func (m *Manager) run(budget *memory.Budget, measured chan<- struct{}) {
+	defer close(measured)
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {
@@ -112,63 +108,30 @@ func (m *Manager) run(budget *memory.Budget) {
 		case <-m.wake:
 		case <-timer.C:
 		}
-		m.floor.update(m.meter.measure(budget), budget, time.Now())
-		m.setRuntimeLimit(m.meter.rest)
-		m.reporter.update(budget, m.limit, time.Now())
-		m.shed(budget)
-		m.relieveTCP(budget, time.Now())
+		m.measure(budget)
+		select {
+		case measured <- struct{}{}:
+		default:
+		}
 		used, room := budget.Usage()
 		untilShed := room*int64(memory.DropStalled.Threshold())/100 - used
 		timer.Reset(min(max(time.Duration(float64(untilShed)/fillRate*float64(time.Second)), minInterval), maxInterval))
 	}
 }
 
-// shed takes the measures of the current level that do not apply themselves.
-func (m *Manager) shed(budget *memory.Budget) {
+// measure adjusts the budget and the garbage collector to the current state of the process and the host.
+func (m *Manager) measure(budget *memory.Budget) {
+	m.measuring.Lock()
+	defer m.measuring.Unlock()
 	now := time.Now()
-	if budget.Percent() < memory.CongestedPercent {
-		m.congestedSince = time.Time{}
-	} else if m.congestedSince.IsZero() {
-		m.congestedSince = now
+	m.floor.update(m.meter.measure(budget), budget, now)
+	m.setRuntimeLimit(m.meter.rest)
+	m.reporter.update(budget, m.limit, now)
+	if !now.Before(m.nextTCP) {
+		excess, _ := tcpExcess("/")
+		budget.SetTCPScarce(excess > 0)
+		m.nextTCP = now.Add(tcpInterval)
 	}
-	budget.AllowRefusing(!m.congestedSince.IsZero() && now.Sub(m.congestedSince) >= refusalDelay)
-
-	http := m.topology.HTTPServer()
-	if level := budget.Level(); level >= memory.Shrink && !now.Before(m.nextRelief) {
-		http.SpillBodies()
-		if level >= memory.CloseIdle {
-			http.CloseIdleFor(idleAfter)
-		}
-		m.nextRelief = now.Add(max(time.Second, (1+pauseFactor)*time.Since(now)))
-	}
-	if budget.Level() >= memory.DropStalled && (budget.Congested() || !now.Before(m.nextDrop)) {
-		began := time.Now()
-		m.dropStalled(budget)
-		m.nextDrop = time.Now().Add(pauseFactor * time.Since(began))
-	}
-}
-
-// dropStalled drops stalled connections until the usage is where the level CloseIdle begins.
-func (m *Manager) dropStalled(budget *memory.Budget) {
-	engine, stalls := m.topology.Engine(), m.stalled(leastStall(budget.Percent()))
-	used, room := budget.Usage()
-	eventloop.DropStalled(engine.EventLoops(), stalls, used-room*int64(memory.CloseIdle.Threshold())/100)
-	m.meter.measure(budget)
-}
-
-// stalled returns, by loop, the connections and streams that have been stalled for at least d.
-func (m *Manager) stalled(d time.Duration) [][]eventloop.Stall {
-	stalls := m.topology.Engine().Stalled(d)
-	for loop, more := range m.topology.HTTPServer().Stalled(d) {
-		stalls[loop] = append(stalls[loop], more...)
-	}
-	return stalls
-}
-
-// leastStall returns how long a connection must have been stalled to be dropped when the room is filled to percent.
-func leastStall(percent int) time.Duration {
-	from, to := memory.DropStalled.Threshold(), memory.CongestedPercent
-	return max(longStall*time.Duration(to-max(percent, from))/time.Duration(to-from), shortStall)
 }
 
 // setRuntimeLimit tells the garbage collector how much memory it may use. rest is the live memory without traffic.

@@ -37,27 +37,27 @@ func tcpExcess(root string) (bytes int64, pressed bool) {
 	return max(used-low, 0) * int64(os.Getpagesize()), used > pressure
 }
 
-// relieveTCP shrinks new sockets and drops the largest stalled connections while the host is short of TCP memory.
-func (m *Manager) relieveTCP(budget *memory.Budget, now time.Time) {
-	if now.Before(m.nextTCP) {
+// relieveTCP drops the largest stalled connections while the host is short of TCP memory.
+func (s *shedder) relieveTCP() {
+	now := time.Now()
+	if now.Before(s.nextTCP) || !s.budget.ShrinksSockets() {
 		return
 	}
-	excess, pressed := tcpExcess("/")
-	if budget.SetTCPScarce(excess > 0); pressed {
-		if now.Sub(m.tcpWarned) >= time.Minute {
-			m.tcpWarned = now
-			m.loop.Log.Warn("the host is short of TCP memory; "+measures[memory.DropStalled],
+	if excess, pressed := tcpExcess("/"); pressed {
+		if now.Sub(s.tcpWarned) >= time.Minute {
+			s.tcpWarned = now
+			s.log.Warn("the host is short of TCP memory; "+measures[memory.DropStalled],
 				"hint", "raise the sysctl net.ipv4.tcp_mem")
 		}
-		budget.SetCongested(true) // the search takes seconds while the loops fill new sockets
-		defer budget.SetCongested(false)
-		budget.SetCountsSockets(true)
-		stalls := m.stalled(tcpStall)
-		budget.SetCountsSockets(m.limit.countsSockets())
+		s.budget.SetCongested(true) // the search takes seconds while the loops fill new sockets
+		defer s.budget.SetCongested(false)
+		s.budget.SetCountsSockets(true)
+		stalls := s.stalled(tcpStall)
+		s.budget.SetCountsSockets(s.countsSockets)
 		for i := range stalls {
 			stalls[i] = slices.DeleteFunc(stalls[i], func(s eventloop.Stall) bool { return s.Bytes < tcpBacklog })
 		}
-		eventloop.DropStalled(m.topology.Engine().EventLoops(), stalls, excess)
+		eventloop.DropStalled(s.topology.Engine().EventLoops(), stalls, excess)
 	}
-	m.nextTCP = time.Now().Add(tcpInterval)
+	s.nextTCP = time.Now().Add(tcpInterval)
 }
