@@ -133,10 +133,19 @@ func (c *downstreamConn) Ready(s *eventloop.Conn) {
 	}
 }
 
+// BuffersInput implements eventloop.BufferingHandler.
+func (c *downstreamConn) BuffersInput() bool {
+	return c.phase == readingProxy || c.phase == sniffing
+}
+
 // Expired handles the deadline of the current phase.
-func (c *downstreamConn) Expired(*eventloop.Timer) {
+func (c *downstreamConn) Expired(t *eventloop.Timer) {
 	switch c.phase {
 	case readingProxy, sniffing:
+		if c.client.Postponed() { // the bytes have arrived in time
+			c.client.Loop().Arm(t, postponedRecheck, c)
+			return
+		}
 		c.sniffTimedOut()
 	case handshaking:
 		c.fail(accesslog.Weir, accesslog.TLSHandshake, accesslog.ErrHandshakeTimeout)

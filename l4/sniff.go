@@ -19,6 +19,9 @@ import (
 // peekLimit is the maximum number of bytes buffered from a client before it is routed.
 const peekLimit = sni.MaxStream
 
+// postponedRecheck extends the deadline of a client whose bytes weir does not read because memory is short.
+const postponedRecheck = 10 * time.Millisecond
+
 // postgresYes and postgresNo are the answers to PostgreSQL's requests for encryption (PostgreSQL documentation, "SSL
 // Session Encryption" and "GSSAPI Session Encryption" in the message flow).
 const (

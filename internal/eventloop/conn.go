@@ -67,6 +67,7 @@ type Conn struct {
 	outDone      int32  // bytes of out that were written
 	remotePort   uint16
 	slot         uint8 // in the loop's prefetcher
+	writes       uint8 // counted up to noDelayWrite
 	flags
 }
 
@@ -81,8 +82,7 @@ type flags struct {
 	eof           bool // EOF was read
 	writeClosed   bool // CloseWrite was called
 	endSent       bool // the FIN or close_notify after CloseWrite was sent
-	wrote         bool // a first write was made
-	noDelay       bool // TCP_NODELAY is set
+	limitsUnsent  bool // see limitUnsent
 	reset         bool // Reset was called
 	corked        bool // out waits for the next write, see Cork
 	watchesWrites bool // the descriptor is registered for writing too
@@ -93,7 +93,7 @@ type flags struct {
 // Open starts a connection on an accepted, non-blocking descriptor, which the connection owns from now on.
 func (s *Conn) Open(l *Loop, fd int, remote netip.AddrPort, h Handler) error {
 	s.begin(l, fd, remote, h)
-	s.writable, s.noDelay = true, true // TCP_NODELAY is inherited from the listening socket
+	s.writable, s.writes = true, noDelayWrite // TCP_NODELAY is inherited from the listening socket
 	if err := l.watchReads(fd, s); err != nil {
 		s.Close()
 		return err
@@ -196,6 +196,10 @@ func (s *Conn) event(events uint32) {
 		s.connectEvent(events)
 		return
 	}
+	if s.loop.Memory().PostponesInput() && s.loop.postponed.hold(s, events) {
+		return
+	}
+	events |= s.loop.postponed.take(s.fd)
 	if s.markReadable(events) && s.tls != nil {
 		s.tls.onReadable()
 	}
@@ -266,6 +270,7 @@ func (s *Conn) Close() {
 	s.open = false
 	s.gen++
 	s.loop.Disarm(&s.Timer)
+	s.loop.postponed.take(s.fd)
 	s.releaseSlot()
 	s.releaseIn()
 	s.releaseOut()

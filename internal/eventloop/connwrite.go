@@ -117,17 +117,20 @@ func (s *Conn) markFull() {
 	}
 }
 
-// beforeWrite sets TCP_NODELAY before the second write to a dialled connection. Nagle's algorithm never delays the first
-// write, so a connection that writes once saves the system call.
+// noDelayWrite is the write to a dialled connection before which TCP_NODELAY is set. Nagle's algorithm never delays the
+// first write, so a connection that writes once saves the system call.
+const noDelayWrite = 2
+
+// beforeWrite sets the socket options that the next write needs.
 func (s *Conn) beforeWrite() {
-	if s.noDelay {
-		return
+	if s.writes < noDelayWrite {
+		if s.writes++; s.writes == noDelayWrite {
+			setNoDelay(int(s.fd))
+		}
 	}
-	if s.wrote {
-		s.noDelay = true
-		setNoDelay(int(s.fd))
+	if short := s.loop.Memory().ShrinksSockets(); short != s.limitsUnsent {
+		s.limitUnsent(short)
 	}
-	s.wrote = true
 }
 
 // flush writes the buffered bytes, then the FIN if CloseWrite was called.

@@ -56,6 +56,7 @@ type Loop struct {
 	eventCount  int         // events in this iteration
 	batcher     *Batcher    // sends queued datagrams after each iteration; nil when the loop has no UDP sockets
 	handshakes  handshakeQueue
+	postponed   postponedEvents
 	pollHooks   []PollHook
 	spareHooks  []PollHook    // memory for the next pollHooks
 	peerTimeout time.Duration // peerTimeout, shorter in tests

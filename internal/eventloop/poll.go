@@ -9,6 +9,8 @@ import (
 
 	"github.com/panjf2000/gnet/v2/pkg/netpoll"
 	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/memory"
 )
 
 const pollEvents = 256 // events returned by one epoll_wait
@@ -64,6 +66,9 @@ func (l *Loop) poll() error {
 			l.prefetch(group)
 			for _, e := range group {
 				l.dispatch(int(e.Fd), e.Events)
+			}
+			if l.Memory().Level() >= memory.DropStalled { // shedding must not wait behind the flood's events
+				l.tasks.event(0)
 			}
 		}
 		if due > 0 {

@@ -134,7 +134,8 @@ func restoreHalf(src, dst *Conn, side Side, s *SocketState) half {
 
 func (s *Conn) restore(l *Loop, state *SocketState, h Handler) {
 	s.begin(l, state.FD, state.Remote, h)
-	s.eof, s.endSent, s.wrote = state.EOF, state.FINSent, true
+	s.eof, s.endSent, s.writes = state.EOF, state.FINSent, noDelayWrite-1
+	s.limitsUnsent = true // the previous process may have set the limit
 	s.Unread(state.Unread)
 	if len(state.Unsent) > 0 {
 		s.buffer(state.Unsent)

@@ -25,13 +25,16 @@ const shrunkSocketBuffer = 64 << 10
 // of it fits into a small buffer, even as a TLS record.
 const shrunkRead = smallBuffer - 256
 
-// readBuffer returns the loop's shared buffer, or a part of it if memory is short.
-func (l *Loop) readBuffer() []byte {
+// ChunkSize returns how many bytes should be read or collected for one write. It is small if memory is short.
+func (l *Loop) ChunkSize() int {
 	if l.Memory().Level() >= memory.DropStalled {
-		return l.buf[:shrunkRead]
+		return shrunkRead
 	}
-	return l.buf
+	return readBufferSize
 }
+
+// readBuffer returns the loop's shared buffer, or a part of it if memory is short.
+func (l *Loop) readBuffer() []byte { return l.buf[:l.ChunkSize()] }
 
 func (t *tlsState) cost() int {
 	if t.handshaking {
@@ -43,6 +46,18 @@ func (t *tlsState) cost() int {
 func shrinkSocket(fd int) {
 	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUF, shrunkSocketBuffer) // best effort
 	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, shrunkSocketBuffer)
+}
+
+// limitUnsent sets whether the kernel queues only a little data beyond what is in flight. Otherwise, a socket that was
+// opened before memory became short accepts megabytes for a peer that does not read, and does not count as stalled
+// until then. Unlike a buffer size, this limit can be removed again.
+func (s *Conn) limitUnsent(limited bool) {
+	bytes := 0 // the host's default
+	if limited {
+		bytes = shrunkSocketBuffer
+	}
+	s.limitsUnsent = limited
+	_ = unix.SetsockoptInt(int(s.fd), unix.IPPROTO_TCP, unix.TCP_NOTSENT_LOWAT, bytes) // fails for a Unix socket
 }
 
 // Backlog returns the memory that the connection occupies for unfinished work: its buffers, a handshake, and the
@@ -64,7 +79,7 @@ func (s *Conn) Backlog() int {
 }
 
 // Quiet returns how long no data has moved in either direction, beyond the two round trips that flow control may take.
-// It makes a system call, and returns zero unless the connection uses TCP.
+// It makes system calls, and returns zero unless the connection uses TCP.
 func (s *Conn) Quiet() time.Duration {
 	if !s.open || s.transport != nil {
 		return 0
@@ -72,7 +87,41 @@ func (s *Conn) Quiet() time.Duration {
 	s.sendQueued()
 	info, _ := tcpInfo(int(s.fd)) // zero after an error
 	quiet := time.Duration(min(info.Last_data_recv, info.Last_data_sent)) * time.Millisecond
-	return max(quiet-2*time.Duration(info.Rtt)*time.Microsecond, 0)
+	if s.Postponed() { // a peer must not keep its memory by sending bytes that are not read
+		quiet = max(quiet, time.Since(s.loop.postponed.events[s.fd].since))
+	}
+	return max(quiet-2*time.Duration(info.Rtt)*time.Microsecond-s.StallGrace(), 0)
+}
+
+// A connection that waits for weir counts as stalled so much later than one that waits for its peer.
+const (
+	postponedGrace = 250 * time.Millisecond // its input is postponed until other connections have been dropped
+	pendingGrace   = time.Second            // the loop has not reached its event
+)
+
+// StallGrace returns the time to subtract from a stall of the socket, or of a stream that it carries. It can make a
+// system call.
+func (s *Conn) StallGrace() time.Duration {
+	switch {
+	case s.Postponed():
+		return postponedGrace
+	case s.open && s.eventPending():
+		return pendingGrace
+	}
+	return 0
+}
+
+// eventPending reports whether the socket has become readable or writable without the handler having been told.
+func (s *Conn) eventPending() bool {
+	fds := [1]unix.PollFd{{Fd: s.fd}}
+	if !s.readable {
+		fds[0].Events |= unix.POLLIN
+	}
+	if !s.writable {
+		fds[0].Events |= unix.POLLOUT
+	}
+	_, err := unix.Poll(fds[:], 0)
+	return err == nil && fds[0].Revents&fds[0].Events != 0
 }
 
 // RoundTrip returns the kernel's estimate of the round-trip time, or zero unless the connection uses TCP.

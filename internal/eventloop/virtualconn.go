@@ -24,7 +24,7 @@ type VirtualTransport interface {
 // everything works as with a socket.
 func (s *Conn) OpenVirtual(l *Loop, remote netip.AddrPort, p VirtualTransport, h Handler) {
 	s.begin(l, -1, remote, h)
-	s.transport, s.writable, s.noDelay = p, true, true
+	s.transport, s.writable, s.writes = p, true, noDelayWrite
 }
 
 // The methods below are called by the VirtualTransport. Only Notify calls the connection's Handler.

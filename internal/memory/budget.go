@@ -34,6 +34,9 @@ func (l Level) Threshold() int { return thresholds[l] }
 // CongestedPercent is the percentage of the room at which Congested begins.
 const CongestedPercent = 80
 
+// postponePercent is the percentage of the room at which PostponesInput begins.
+const postponePercent = 85
+
 // hysteresis is how many percentage points below its threshold a level ends.
 const hysteresis = 5
 
@@ -128,8 +131,13 @@ func (b *Budget) AllowRefusing(allowed bool) {
 
 // Congested reports whether new connections should wait in the kernel's queue until stalled ones have been dropped.
 func (b *Budget) Congested() bool {
-	return b.congested.Load() || b.Level() >= DropStalled && !b.mayRefuse.Load() && b.Percent() >= CongestedPercent
+	return b.congested.Load() || b.Level() >= DropStalled && b.waitsAt(CongestedPercent)
 }
+
+// PostponesInput reports whether input of open connections should wait too, if it would be buffered.
+func (b *Budget) PostponesInput() bool { return b.Level() >= DropStalled && b.waitsAt(postponePercent) }
+
+func (b *Budget) waitsAt(percent int) bool { return !b.mayRefuse.Load() && b.Percent() >= percent }
 
 // SetCongested sets whether Congested reports true at any level.
 func (b *Budget) SetCongested(congested bool) { b.congested.Store(congested) }
@@ -148,7 +156,7 @@ func (b *Budget) CountsSockets() bool { return b.sockets.Load() }
 // SetTCPScarce sets whether the host is running out of memory for TCP buffers.
 func (b *Budget) SetTCPScarce(scarce bool) { b.tcpScarce.Store(scarce) }
 
-// ShrinksSockets reports whether new sockets should get small kernel buffers.
+// ShrinksSockets reports whether sockets should get small kernel buffers.
 func (b *Budget) ShrinksSockets() bool { return b.Level() >= Shrink || b.tcpScarce.Load() }
 
 // Action is a measure against overload.

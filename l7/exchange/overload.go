@@ -47,6 +47,9 @@ func refusedForOverload(x *Exchange) bool {
 	return true
 }
 
+// BuffersBody implements downstreamconn.Request.
+func (c *clientSide) BuffersBody() bool { return c.request.buffering }
+
 // SpillBodies moves incomplete buffered request bodies to disk if memory is short. It must not be called on a loop.
 func (s *Server) SpillBodies() {
 	buffered := false
@@ -146,7 +149,7 @@ func stallOf(x *Exchange, now time.Time) (stall eventloop.Stall) {
 	bytes += x.request.extra // not before, because an idle event stream also has an encoder
 	quiet := c.Stream.Quiet()
 	if c.HTTP2() {
-		quiet = x.worker.streams.quiet(x, now) - 2*c.RoundTrip()
+		quiet = x.worker.streams.quiet(x, now) - c.FlowControlDelay()
 	}
 	if server != nil && server.RoundTrip() > 0 {
 		quiet = min(quiet, server.Quiet()) // the server may still be reading what the client sent earlier

@@ -193,3 +193,61 @@ func TestIdleConnectionsAreClosed(t *testing.T) {
 	Send(t, busy, "Host: a\r\n\r\n")
 	Has(t, ReadUntil(t, busy, "\r\n"), "200 OK")
 }
+
+// Input that would be buffered waits while the budget is nearly full. Neither closing idle connections nor a drain
+// loses it.
+func TestInputIsPostponed(t *testing.T) {
+	b := NewTestServer(t, Setup{
+		Backends:    []netip.AddrPort{Backend(t, func(http.ResponseWriter, *http.Request) {})},
+		Middlewares: []*Middleware{buffering(t, middleware.BufferingOptions{MemRequest: 1 << 20})},
+	})
+	const get = "GET / HTTP/1.1\r\nHost: a\r\n\r\n"
+	idle, upload, h2 := b.Dial(), b.Dial(), b.DialH2C()
+	Send(t, idle, get)
+	ReadUntil(t, idle, "\r\n\r\n")
+	_ = h2.SendGet(1, "/")
+	h2.WantResponse(1, "200", "")
+	Send(t, upload, "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\nx")
+	weirtest.Eventually(t, Patience, func() bool { return b.KeptBytes() == 1 }, "the upload has begun")
+
+	budget := b.Loops[0].Memory().Budget
+	b.OnLoops(func(int) { budget.Adjust(100<<30, 89<<30) })
+	Send(t, idle, get)
+	Send(t, upload, "x")
+	_ = h2.SendGet(3, "/")
+	weirtest.Eventually(t, Patience, func() bool { return PostponedConns(b.Server) == 3 }, "all input is postponed")
+	b.Server.CloseIdleFor(0)
+	budget.Adjust(0, 0)
+	h2.WantResponse(3, "200", "")
+	Has(t, ReadUntil(t, upload, "\r\n\r\n"), "200 OK")
+	Has(t, ReadUntil(t, idle, "\r\n\r\n"), "200 OK")
+
+	h2.Conn.Close()
+	b.OnLoops(func(int) { budget.Adjust(100<<30, 89<<30) })
+	Send(t, idle, get)
+	weirtest.Eventually(t, Patience, func() bool { return PostponedConns(b.Server) == 1 }, "the request is postponed")
+	b.Server.Drain()
+	budget.Adjust(0, 0)
+	Has(t, Rest(t, idle, false), "200 OK", "Connection: close")
+}
+
+func TestSentBodyIsNotKeptWhenMemoryIsShort(t *testing.T) {
+	body := strings.Repeat("0123456789", 3000)
+	for level, want := range map[memory.Level]int{memory.Shrink: len(body), memory.DropStalled: 0} {
+		received := make(chan []byte)
+		b := NewTestServer(t, Setup{
+			Middlewares: []*Middleware{buffering(t, middleware.BufferingOptions{MemRequest: 1 << 20})},
+			Backends: []netip.AddrPort{Backend(t, func(_ http.ResponseWriter, r *http.Request) {
+				all, _ := io.ReadAll(r.Body)
+				received <- all
+				<-received
+			})},
+		})
+		fill(b, level).Spills.SetDir(t.TempDir())
+		Send(t, b.Dial(), "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 30000\r\n\r\n"+body)
+		if got := <-received; string(got) != body || b.KeptBytes() != want {
+			t.Errorf("at the level %s, %d bytes were sent and %d are kept", level, len(got), b.KeptBytes())
+		}
+		close(received)
+	}
+}

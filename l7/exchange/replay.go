@@ -28,12 +28,24 @@ func (r *request) keepSent(b []byte) {
 	switch {
 	case !r.replay.on():
 	case int64(len(r.replay.sent)+len(b)) > r.replay.limit, r.worker.bufferedBytes+len(b) > maxKept,
-		len(r.replay.sent)+len(b) > unprocessedKept && r.worker.shortOfMemory():
+		!r.affordsReplay(len(b)):
 		r.dropReplay()
 	default:
 		r.replay.sent = append(r.replay.sent, b...)
 		r.worker.buffer(len(b))
 	}
+}
+
+// affordsReplay reports whether the memory budget lets the copy grow by n bytes, and by the rest of a known length.
+func (r *request) affordsReplay(n int) bool {
+	size := max(int64(len(r.replay.sent)+n), r.head.Framing().Length)
+	switch level := r.worker.Loop.Memory().Level(); {
+	case level >= memory.DropStalled:
+		return size <= eventloop.MinStalled
+	case level >= memory.Shrink:
+		return size <= unprocessedKept
+	}
+	return true
 }
 
 func (r *request) dropReplay() {

@@ -6,6 +6,7 @@ import (
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/head"
+	"github.com/weirlb/weir/l7/internal/upstreamconn"
 )
 
 var errServerHeadLimit error = head.NewError(431, "server-head-limit", "SETTINGS_MAX_HEADER_LIST_SIZE is exceeded")
@@ -34,22 +35,45 @@ func (x *Exchange) send() {
 		x.refuse(errServerHeadLimit)
 		return
 	}
-	out := a.conn.AppendRequest(x.worker.scratch(), &x.request.head)
-	out, err := x.request.appendBody(append(out, x.request.replay.sent...))
-	if err != nil {
+	if err := x.request.writeStart(a.conn); err != nil {
 		x.refuse(err)
 		return
 	}
-	if len(out) > 0 {
-		_ = a.conn.Stream.Write(out) // the error is reported by upload and readResponseHead
-	}
-	x.worker.keepScratch(out)
 	x.request.copier.Open(x.client.Stream, &a.conn.Stream)
 	x.attempt.startTimeouts()
 	x.upload()
 	if x.phase == waiting {
 		x.readResponseHead() // no event follows for a response that arrived during the dial
 	}
+}
+
+// maxCopiedBody is the size up to which a buffered body is copied behind the head to save a write.
+const maxCopiedBody = 16 << 10
+
+// writeStart writes the head and the part of the body that has arrived. It returns an error if that part is invalid.
+// Write errors are reported by upload and readResponseHead.
+func (r *request) writeStart(to *upstreamconn.Conn) error {
+	out, kept := to.AppendRequest(r.worker.scratch(), &r.head), r.replay.sent
+	headSize := len(out)
+	if len(kept) <= maxCopiedBody {
+		out, kept, headSize = append(out, kept...), nil, 0
+	}
+	out, err := r.appendBody(out)
+	if err != nil {
+		return err
+	}
+	for _, part := range [...][]byte{out[:headSize], kept, out[headSize:]} {
+		if len(part) > 0 {
+			_ = to.Stream.Write(part)
+		}
+	}
+	r.worker.keepScratch(out)
+	// The connection has copied what the server has not accepted. A body that did not come from the client stays,
+	// because Replayable relies on it.
+	if kept != nil && r.bytes > 0 && !r.affordsReplay(0) {
+		r.dropReplay()
+	}
+	return nil
 }
 
 // upload forwards as much of the request body as possible.

@@ -293,6 +293,7 @@ func (c *Conn) Expired(*eventloop.Timer) {
 			if c.stuck() {
 				c.Close()
 			}
+		case c.Stream.Postponed():
 		case c.Overdue(set.KeepAliveTimeout), c.idleTicks > 1 && set.MaxAge > 0 && c.isOlder(set.MaxAge, time.Now()):
 			c.finish(false) // a client in use is told with its next response, or a close could meet a request on its way
 		}
@@ -378,7 +379,7 @@ func (c *Conn) drop() {
 // closeAfterRequest closes the connection after the current request, or at once if there is none.
 func (c *Conn) closeAfterRequest() {
 	c.CloseAfter = true
-	if c.state == Idle {
+	if c.state == Idle && !c.Stream.Postponed() {
 		c.finish(false)
 	}
 }

@@ -35,6 +35,8 @@ type Request interface {
 	HeadTimedOut()
 	// ClientReady is called when the client has sent something, or can take something.
 	ClientReady()
+	// BuffersBody reports whether the request body is being read into memory.
+	BuffersBody() bool
 	// Tick checks the timeouts.
 	Tick()
 	// Abort ends the request together with its connection.

@@ -10,12 +10,12 @@ import (
 // unknownRoundTrip is assumed for HTTP/3, whose connections the event loop does not own.
 const unknownRoundTrip = 150 * time.Millisecond
 
-// RoundTrip returns the round-trip time of the connection that carries an HTTP/2 or HTTP/3 stream.
-func (c *Conn) RoundTrip() time.Duration {
+// FlowControlDelay returns how long an HTTP/2 or HTTP/3 stream may make no progress although its client is reading.
+func (c *Conn) FlowControlDelay() time.Duration {
 	if s, ok := c.virtual.(*H2Stream); ok && s.h2conn.Stream != nil {
-		return s.h2conn.Stream.RoundTrip()
+		return 2*s.h2conn.Stream.RoundTrip() + s.h2conn.Stream.StallGrace()
 	}
-	return unknownRoundTrip
+	return 2 * unknownRoundTrip
 }
 
 // KeepIncompleteHead must be called before a request is aborted from outside, so that its head can still be logged.
@@ -25,9 +25,17 @@ func (c *Conn) KeepIncompleteHead() {
 	}
 }
 
+// BuffersInput implements eventloop.BufferingHandler.
+func (c *Conn) BuffersInput() bool {
+	return c.state == Idle || c.state == Reading || c.state == Busy && c.request.BuffersBody()
+}
+
+// BuffersInput implements eventloop.BufferingHandler.
+func (s *H2Conn) BuffersInput() bool { return s.state == Reading }
+
 // CloseIfIdle closes an HTTP/1.1 connection that has had no request for at least d, and reports whether it has.
 func (c *Conn) CloseIfIdle(d time.Duration) bool {
-	if c.state != Idle || c.Stream.Buffered() > 0 || c.Stream.Quiet() < d {
+	if c.state != Idle || c.Stream.Buffered() > 0 || c.Stream.Postponed() || c.Stream.Quiet() < d {
 		return false
 	}
 	c.finish(false)
@@ -36,7 +44,7 @@ func (c *Conn) CloseIfIdle(d time.Duration) bool {
 
 // CloseIfIdle sends GOAWAY on a connection that has had no request for at least d, and reports whether it has.
 func (s *H2Conn) CloseIfIdle(d time.Duration) bool {
-	if s.state != Reading || s.goAway != goAwayNone || s.Core.Open() > 0 || s.Stream.Quiet() < d {
+	if s.state != Reading || s.goAway != goAwayNone || s.Core.Open() > 0 || s.Stream.Postponed() || s.Stream.Quiet() < d {
 		return false
 	}
 	defer s.Recover()

@@ -2,6 +2,7 @@ package h2io
 
 import (
 	"github.com/weirlb/weir/internal/eventloop"
+	"github.com/weirlb/weir/internal/memory"
 	"github.com/weirlb/weir/l7/http2"
 )
 
@@ -52,7 +53,7 @@ func (o *FrameWriter) room() int {
 	if !o.Started || o.Stream.Buffered() > 0 {
 		return 0
 	}
-	return max(OutMark-len(o.Core.Out), 0)
+	return max(min(OutMark, o.Buffers.Loop.ChunkSize())-len(o.Core.Out), 0)
 }
 
 // RoomFor is how many bytes w may write now; while others wait, its fair share.
@@ -140,7 +141,10 @@ type FrameBuffers struct {
 	free [][]byte
 }
 
-const buffersKept = 16
+const (
+	buffersKept  = 16
+	shrunkBuffer = 4 << 10 // initial capacity while memory is short
+)
 
 func (f *FrameBuffers) get() []byte {
 	if n := len(f.free); n > 0 {
@@ -148,11 +152,14 @@ func (f *FrameBuffers) get() []byte {
 		f.free = f.free[:n-1]
 		return b
 	}
+	if f.Loop.Memory().Level() >= memory.Shrink { // each connection with an event needs one, often for a few bytes
+		return make([]byte, 0, shrunkBuffer)
+	}
 	return make([]byte, 0, OutMark+http2.MaxFrame)
 }
 
 func (f *FrameBuffers) put(b []byte) {
-	if b != nil && cap(b) <= 2*OutMark && len(f.free) < buffersKept {
+	if cap(b) >= OutMark && cap(b) <= 2*OutMark && len(f.free) < buffersKept {
 		f.free = append(f.free, b[:0])
 	}
 }

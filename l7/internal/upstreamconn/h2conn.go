@@ -392,3 +392,9 @@ var (
 	_ eventloop.PollHook = (*h2Conn)(nil)
 	_ Handler            = (*h2Conn)(nil)
 )
+
+// BuffersInput implements eventloop.BufferingHandler. An HTTP/2 server can fill the windows of all its streams.
+func (l *Conn) BuffersInput() bool {
+	_, multiplexed := l.handler.(*h2Conn)
+	return multiplexed
+}
