@@ -1,6 +1,7 @@
 package overload
 
 import (
+	"fmt"
 	"log/slog"
 	"math"
 	"os"
@@ -164,6 +165,29 @@ func TestTCPExcess(t *testing.T) {
 		parttest.Write(t, root+"/proc/sys/net/ipv4/tcp_mem", limits)
 		if got, pressed := tcpExcess(root); got != int64(pages*os.Getpagesize()) || pressed != (pages == 200) {
 			t.Errorf("limits %q: got %d bytes and %t, want %d pages", limits, got, pressed, pages)
+		}
+	}
+}
+
+func TestTCPExcessInAContainer(t *testing.T) {
+	root, unit := t.TempDir(), hostPages()/128 // the default thresholds are 6 and 8 units
+	for name, c := range map[string]struct {
+		units           int64
+		kernel          string
+		scarce, pressed bool
+	}{
+		"little in use":      {5, "no", false, false},
+		"first threshold":    {7, "no", true, false},
+		"second threshold":   {9, "yes", true, true},
+		"recovering":         {7, "yes", true, false},
+		"raised thresholds":  {9, "no", false, false},
+		"lowered thresholds": {1, "yes", true, true},
+	} {
+		parttest.Write(t, root+"/proc/net/sockstat", fmt.Sprintf("TCP: inuse 2 mem %d\n", c.units*unit))
+		parttest.Write(t, root+"/proc/net/protocols",
+			"protocol size sockets memory press maxhdr\nMPTCP 2000 0 1 NI 0\nTCP   2496 2 1 "+c.kernel+" 192\n")
+		if excess, pressed := tcpExcess(root); (excess > 0) != c.scarce || pressed != c.pressed {
+			t.Errorf("%s: got %d bytes and %t", name, excess, pressed)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/weirlb/weir/internal/eventloop"
@@ -22,19 +23,50 @@ const (
 )
 
 // tcpExcess returns the bytes of TCP memory above the kernel's lowest threshold, and whether its pressure threshold is
-// exceeded. It returns zero in a network namespace that hides the thresholds. root is where /proc is.
+// exceeded. root is where /proc is.
 func tcpExcess(root string) (bytes int64, pressed bool) {
 	var low, pressure, used int64 // pages
-	limits, _ := textfile.Read(filepath.Join(root, "proc/sys/net/ipv4/tcp_mem"), 4096)
-	if _, err := fmt.Sscan(string(limits), &low, &pressure); err != nil {
-		return 0, false
-	}
 	stat, _ := textfile.Read(filepath.Join(root, "proc/net/sockstat"), 4096)
 	_, number, _ := strings.Cut(string(stat), " mem ") // TCP is the first protocol
 	if _, err := fmt.Sscan(number, &used); err != nil {
 		return 0, false
 	}
+	limits, _ := textfile.Read(filepath.Join(root, "proc/sys/net/ipv4/tcp_mem"), 4096)
+	if _, err := fmt.Sscan(string(limits), &low, &pressure); err != nil {
+		low, pressure = hiddenThresholds(root, used, hostPages())
+	}
 	return max(used-low, 0) * int64(os.Getpagesize()), used > pressure
+}
+
+// hiddenThresholds estimates the first two values of tcp_mem, which only the host's network namespace can read. It
+// assumes the kernel's defaults unless the kernel's state contradicts them. All sizes are in pages.
+func hiddenThresholds(root string, used, host int64) (low, pressure int64) {
+	pressure = host / 16
+	low = pressure / 4 * 3
+	switch pressed := reportsTCPPressure(root); {
+	case pressed && used < low/10*9: // they were lowered
+		return used / 4 * 3, 0
+	case !pressed && used > pressure: // they were raised
+		return used, used
+	}
+	return low, pressure
+}
+
+// reportsTCPPressure reports whether TCP memory has exceeded the pressure threshold, and not fallen to the lowest
+// threshold since.
+func reportsTCPPressure(root string) bool {
+	table, _ := textfile.Read(filepath.Join(root, "proc/net/protocols"), 64<<10)
+	_, row, _ := strings.Cut(string(table), "\nTCP ")
+	var size, sockets, pages, pressed string
+	_, _ = fmt.Sscan(row, &size, &sockets, &pages, &pressed) // pressed is empty after an error
+	return pressed == "yes"
+}
+
+// hostPages returns the memory of the host. In a container, /proc/meminfo may show the container's limit instead.
+func hostPages() int64 {
+	var info syscall.Sysinfo_t
+	_ = syscall.Sysinfo(&info) // zero after an error
+	return int64(info.Totalram) * int64(info.Unit) / int64(os.Getpagesize())
 }
 
 // relieveTCP drops the largest stalled connections while the host is short of TCP memory.
