@@ -106,9 +106,12 @@ func (f *Copier) fillPipe(limit int64) (int, error) {
 	if !f.src.readable {
 		return 0, f.src.noData()
 	}
-	p := f.src.loop.pipes.get()
+	var p *pipe
+	if l := f.src.loop; len(l.pipes.idle) > 0 || !l.Memory().ShrinksSockets() { // the budget does not see a pipe's memory
+		p = l.pipes.get()
+	}
 	if p == nil {
-		f.largeReads = 0 // no descriptors left: continue copying
+		f.largeReads = 0 // no descriptors or memory left: continue copying
 		return 0, nil
 	}
 	n, err := p.fill(int(f.src.fd), int(min(spliceChunk, limit)))

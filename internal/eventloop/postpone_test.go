@@ -80,3 +80,24 @@ func TestWaitingForTheLoopIsNoStall(t *testing.T) {
 		t.Errorf("the grace after the event is %s", got)
 	}
 }
+
+func TestSlowReaderTakesOneSmallBuffer(t *testing.T) {
+	eachRingMode(t, func(t *testing.T, l *Loop) {
+		src, feeder := accepted(t, l, nil)
+		dst, _ := accepted(t, l, nil)
+		fillBudget(l, memory.DropStalled.Threshold()+1)
+		go func() { _, _ = feeder.Write(make([]byte, 16<<20)) }() // ends when the test closes the connection
+		on(t, l, func() {
+			var c Copier
+			defer c.Close()
+			for c.Open(src, dst); dst.HasRoom(); {
+				awaitSocket(src, unix.POLLIN)
+				src.readable = true
+				_, _ = c.Move(spliceChunk)
+			}
+			if c.Held() || dst.Backlog() > smallBuffer {
+				t.Errorf("the reader occupies %d bytes, and a pipe: %t", dst.Backlog(), c.Held())
+			}
+		})
+	})
+}

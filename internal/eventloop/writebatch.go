@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/memory"
 )
 
 // minBatch is the least number of transfers for which the ring is cheaper than plain system calls.
@@ -24,6 +26,9 @@ func (s *Conn) queueWrite(p []byte) bool {
 	ending := !s.open || s.hangup || s.more() != 0 // the caller is about to need the result
 	if l.ring == nil || s.transport != nil || ending || len(p) == 0 || len(p) > smallBuffer {
 		return false
+	}
+	if l.Memory().Level() >= memory.DropStalled {
+		return false // the caller would write again before it knows that the socket is full, which takes a large buffer
 	}
 	if len(b.queue) == ringEntries || len(b.space)+len(p) > cap(b.space) {
 		l.flushWrites()

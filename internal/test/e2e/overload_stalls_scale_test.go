@@ -38,6 +38,8 @@ func sendsFrames(write func(*http2.Framer)) func(net.Conn) {
 	}
 }
 
+const upgradeFields = "Connection: Upgrade\r\nUpgrade: websocket\r\n"
+
 func stalls() []stall {
 	const download = "GET /endless HTTP/1.1\r\nHost: a\r\n\r\n"
 	overTLS := func(begin func(net.Conn)) func(net.Conn) {
@@ -55,6 +57,7 @@ func stalls() []stall {
 		{"trickled headers", "web", func(c net.Conn) { unfinishedHead(c); go trickle(c) }},
 		{"slow readers", "web", sends(download)},
 		{"slow readers of an h2c server", "web", sends("GET /endless HTTP/1.1\r\nHost: h2c\r\n\r\n")},
+		{"slow WebSocket readers", "web", sends("GET /endless HTTP/1.1\r\nHost: a\r\n" + upgradeFields + "\r\n")},
 		{"compressed responses", "web", sends("GET /endless HTTP/1.1\r\nHost: zip\r\nAccept-Encoding: zstd\r\n\r\n")},
 		{"rewritten responses", "web", sends("GET /unfinished HTTP/1.1\r\nHost: rewrite\r\n\r\n")},
 		{"slow TLS readers", "secure", overTLS(sends(download))},
@@ -140,7 +143,11 @@ func serveSmallOrEndless(ctx context.Context, c net.Conn) {
 			_, _ = c.Write(endlessPiece[:200_000])
 			continue
 		case "/endless":
-			_, err = io.WriteString(c, "HTTP/1.1 200 OK\r\nContent-Length: 1000000000000\r\n\r\n")
+			head := "HTTP/1.1 200 OK\r\nContent-Length: 1000000000000\r\n"
+			if req.Header.Get("Upgrade") != "" {
+				head = "HTTP/1.1 101 Switching Protocols\r\n" + upgradeFields
+			}
+			_, err = io.WriteString(c, head+"\r\n")
 			for err == nil {
 				_, err = c.Write(endlessPiece)
 			}
