@@ -70,7 +70,7 @@ tcp:
   routers: { tcp: { entryPoints: [tcp], rule: "HostSNI(%[1]s*%[1]s)", service: app, tls: {} } }
   services: { app: { loadBalancer: { servers: [ { address: %[2]q } ] } } }
 tls: { stores: { default: { defaultCertificate: { certFile: %[3]q, keyFile: %[4]q } } } }
-`, "`", server.Addr, certificate.CertFile, certificate.KeyFile, weirtest.Serve(t, serveEndlessH2C).Addr))
+`, "`", server.Addr, certificate.CertFile, certificate.KeyFile, serveEndlessH2C(t)))
 	addrs := map[string]string{"web": addressOf(t, w, "web"), "secure": addressOf(t, w, "secure"), "tcp": addressOf(t, w, "tcp")}
 
 	bystanders := startBystanders(t, addrs["web"])

@@ -11,8 +11,10 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"syscall"
+	"testing"
 	"time"
 
 	"golang.org/x/net/http2"
@@ -158,13 +160,18 @@ func serveSmallOrEndless(ctx context.Context, c net.Conn) {
 	}
 }
 
-func serveEndlessH2C(c net.Conn) {
-	endless := func(w http.ResponseWriter, _ *http.Request) {
+// serveEndlessH2C starts an HTTP/2 server whose responses never end, and returns its address.
+func serveEndlessH2C(t *testing.T) net.Addr {
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		for err := error(nil); err == nil; {
 			_, err = w.Write(endlessPiece)
 		}
-	}
-	new(http2.Server).ServeConn(c, &http2.ServeConnOpts{Handler: http.HandlerFunc(endless)})
+	}))
+	server.Config.Protocols = new(http.Protocols)
+	server.Config.Protocols.SetUnencryptedHTTP2(true)
+	server.Start()
+	t.Cleanup(server.Close)
+	return server.Listener.Addr()
 }
 
 // awaitReset waits without reading until the peer resets the connection, or ctx ends.
