@@ -143,10 +143,12 @@ func stallOf(x *Exchange, now time.Time) (stall eventloop.Stall) {
 	if c.State() == downstreamconn.Reading || !c.Stream.HasRoom() || x.waitsForClient() {
 		least = eventloop.MinStalled
 	}
-	if bytes < least {
+	// An encoder counts only if the client does not read, because an idle event stream also has one. All of its output
+	// may be in the kernel: a response that has yielded does not continue until the socket has plenty of room.
+	if bytes < least && (x.request.extra < least || c.Stream.Unsent() < eventloop.MinStalled) {
 		return stall
 	}
-	bytes += x.request.extra // not before, because an idle event stream also has an encoder
+	bytes += x.request.extra
 	quiet := c.Stream.Quiet()
 	if c.HTTP2() {
 		quiet = x.worker.streams.quiet(x, now) - c.FlowControlDelay()

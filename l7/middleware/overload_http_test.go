@@ -2,6 +2,8 @@ package middleware_test
 
 import (
 	"io"
+	"math/rand/v2"
+	"net"
 	"net/http"
 	"net/netip"
 	"strings"
@@ -35,6 +37,32 @@ func TestCompressFollowsTheBudget(t *testing.T) {
 		if got := ReadUntil(t, c, "\r\n\r\n"); strings.Contains(got, "gzip") != want {
 			t.Errorf("want compression: %t, got %.200q", want, got)
 		}
+	}
+}
+
+// The encoder is what makes an unread response large, even if the kernel has accepted all of its output.
+func TestUnreadCompressedResponseIsStalled(t *testing.T) {
+	b := serverWith(t, Backend(t, func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "text/plain")
+		size := map[string]int64{"/idle": 2000, "/unread": 500_000}[r.URL.Path]
+		_, _ = io.CopyN(w, rand.NewChaCha8([32]byte{}), size)
+		_ = http.NewResponseController(w).Flush()
+		<-r.Context().Done()
+	}), middleware.NewEncoders(1).Compress("zip", compressDefaults))
+	for _, path := range []string{"/idle", "/unread"} {
+		c := b.Dial()
+		defer c.Close()
+		_ = c.(*net.TCPConn).SetReadBuffer(64 << 10)
+		Send(t, c, "GET "+path+" HTTP/1.1\r\nHost: a\r\nAccept-Encoding: gzip\r\n\r\n")
+		Has(t, ReadUntil(t, c, "\r\n\r\n"), "gzip")
+	}
+	weirtest.Eventually(t, Patience, func() bool {
+		eventloop.DropStalled(b.Loops, b.Server.Stalled(100*time.Millisecond), 1<<30)
+		return b.Loops[0].Memory().Counted(memory.DroppedStalled) > 0
+	}, "a response is dropped")
+	Has(t, strings.Join(b.Records(1), ""), "/unread")
+	if n := b.Loops[0].Memory().Counted(memory.DroppedStalled); n != 1 {
+		t.Errorf("%d responses were dropped, want only the unread one", n)
 	}
 }
 
