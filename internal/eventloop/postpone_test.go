@@ -71,13 +71,13 @@ func TestWaitingForTheLoopIsNoStall(t *testing.T) {
 		for deadline := time.Now().Add(testTimeout); s.UnreadBytes() == 0 && time.Now().Before(deadline); {
 			runtime.Gosched()
 		}
-		if got := s.StallGrace(); got != pendingGrace {
-			t.Errorf("the grace before the event is %s", got)
+		if got := s.StallGrace(); got != pendingGrace || !s.InputPending() {
+			t.Errorf("before the event, the grace is %s, and input is pending: %t", got, s.InputPending())
 		}
 	})
 	_ = await(t, r.done, "the input")
-	if got := ask(t, l, s.StallGrace); got != 0 {
-		t.Errorf("the grace after the event is %s", got)
+	if got := ask(t, l, s.StallGrace); got != 0 || ask(t, l, s.InputPending) {
+		t.Errorf("after the event, the connection still waits for the loop, with a grace of %s", got)
 	}
 }
 

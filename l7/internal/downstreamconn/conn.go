@@ -379,7 +379,7 @@ func (c *Conn) drop() {
 // closeAfterRequest closes the connection after the current request, or at once if there is none.
 func (c *Conn) closeAfterRequest() {
 	c.CloseAfter = true
-	if c.state == Idle && !c.Stream.Postponed() {
+	if c.state == Idle && !c.Stream.InputPending() {
 		c.finish(false)
 	}
 }
