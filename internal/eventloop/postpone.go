@@ -10,7 +10,7 @@ import (
 // memory budget postpones input, it stays in the kernel. Otherwise, peers that are already connected could fill the
 // memory faster than stalled connections are dropped.
 type BufferingHandler interface {
-	// BuffersInput reports whether that applies to the next input.
+	// BuffersInput reports whether the handler would buffer the next input.
 	BuffersInput() bool
 }
 
@@ -18,7 +18,7 @@ type BufferingHandler interface {
 type postponedEvents struct {
 	loop   *Loop
 	events map[int32]postponedEvent // by descriptor
-	order  []int32                  // descriptors, the oldest first; some may have left events
+	order  []int32                  // descriptors, oldest first; may include some that take has removed
 	resume Timer                    // armed while order is not empty
 }
 

@@ -48,9 +48,9 @@ func shrinkSocket(fd int) {
 	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_RCVBUF, shrunkSocketBuffer)
 }
 
-// limitUnsent sets whether the kernel queues only a little data beyond what is in flight. Otherwise, a socket that was
-// opened before memory became short accepts megabytes for a peer that does not read, and does not count as stalled
-// until then. Unlike a buffer size, this limit can be removed again.
+// limitUnsent sets or clears TCP_NOTSENT_LOWAT. Without it, a socket that was opened before memory became short accepts
+// megabytes for a peer that does not read, and counts as stalled only when it is full. Unlike SO_SNDBUF, the option can
+// be cleared again.
 func (s *Conn) limitUnsent(limited bool) {
 	bytes := 0 // the host's default
 	if limited {
@@ -93,7 +93,7 @@ func (s *Conn) Quiet() time.Duration {
 	return max(quiet-2*time.Duration(info.Rtt)*time.Microsecond-s.StallGrace(), 0)
 }
 
-// A connection that waits for weir counts as stalled so much later than one that waits for its peer.
+// Grace periods before a connection that is waiting for weir, not for its peer, counts as stalled.
 const (
 	postponedGrace = 250 * time.Millisecond // its input is postponed until other connections have been dropped
 	pendingGrace   = time.Second            // the loop has not reached its event

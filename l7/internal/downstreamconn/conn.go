@@ -293,7 +293,7 @@ func (c *Conn) Expired(*eventloop.Timer) {
 			if c.stuck() {
 				c.Close()
 			}
-		case c.Stream.Postponed():
+		case c.Stream.Postponed(): // a request is waiting to be read
 		case c.Overdue(set.KeepAliveTimeout), c.idleTicks > 1 && set.MaxAge > 0 && c.isOlder(set.MaxAge, time.Now()):
 			c.finish(false) // a client in use is told with its next response, or a close could meet a request on its way
 		}
