@@ -19,11 +19,13 @@ import (
 const (
 	minEditable = 128 << 10 // bytes of all files; a smaller configuration loads quickly as a whole
 	maxEdited   = 1 << 20   // bytes of the related files
+	maxRewrites = 10_000    // entries of base.rewritten; a full load starts again with none
 )
 
 // Edit describes how a result of [Loader.LoadChanges] differs from its base.
 type Edit struct {
 	Paths []string // of the changed objects and the objects that depend on them, sorted
+	Names []string // that these objects have or may refer to, before or after the change; nil without providers
 
 	// Before and After are excerpts with these objects and all that they need, without certificates and warnings.
 	Before, After *Config
@@ -42,7 +44,7 @@ func (c *Config) EditOf(base *Config) *Edit {
 
 // LoadChanges is like Load, but parses and checks only the files that differ from base, and the files related to them.
 // base must come from a loader with the same paths and flags. The result is nil if the caller has to call Load, which
-// is always so for a small configuration, a configuration with other providers than files, and an invalid change.
+// is always so for an invalid change, and for a small configuration that has no other provider than files.
 func (l Loader) LoadChanges(base *Config) *Config {
 	if !base.isEditable() {
 		return nil
@@ -61,7 +63,8 @@ func (l Loader) LoadChanges(base *Config) *Config {
 		return nil
 	}
 	x.Before, x.After = l.loadSelected(old, x.selected), l.loadSelected(now, x.selected)
-	if x.Before == nil || x.After == nil || !x.sameSettings() || !x.replaceObjects() || !x.replaceWarnings() {
+	if x.Before == nil || x.After == nil || !x.sameSettings() || !x.replaceObjects() || !x.replaceBase() ||
+		!replaceWarnings(&x.next.warnings, x.Before.warnings, x.After.warnings) {
 		return nil
 	}
 	next := x.next
@@ -84,7 +87,7 @@ func (l Loader) LoadChanges(base *Config) *Config {
 
 // isEditable reports whether the objects of c affect each other only through references. c may be nil.
 func (c *Config) isEditable() bool {
-	if c == nil || c.files == nil || c.files.graph == nil || c.Providers != nil || len(c.interacting) > 0 {
+	if c == nil || c.files == nil || c.files.graph == nil || len(c.interacting) > 0 {
 		return false
 	}
 	for _, e := range c.EntryPoints {
@@ -136,7 +139,7 @@ func (s *sources) only(selected *filegraph.Selection) *sources {
 // loadSelected loads some of the files. It returns nil if they are too large, or if any object in them is broken.
 func (l Loader) loadSelected(files *sources, selected *filegraph.Selection) *Config {
 	part := files.only(selected)
-	if part.size() > min(maxEdited, files.size()/4) {
+	if files.size() >= minEditable && part.size() > min(maxEdited, files.size()/4) {
 		return nil
 	}
 	cfg, err := l.load(part)
@@ -225,8 +228,42 @@ func replaceIn[V any](x *editor, protocol, kind string, whole *map[string]*V, be
 	return len(*whole) > 0
 }
 
+// replaceBase updates the trees into which the objects of providers are merged.
+func (x *editor) replaceBase() bool {
+	whole, before, after := x.next.base, x.Before.base, x.After.base
+	if whole == nil {
+		return true
+	}
+	next := *whole
+	next.root, next.rewritten = after.root.ShallowClone(), maps.Clone(whole.rewritten)
+	for _, protocol := range []string{"http", "tcp"} {
+		if whole.root.At(protocol) == nil {
+			continue
+		}
+		section := tree.Patch(whole.root.At(protocol), nil, after.root.At(protocol))
+		for _, kind := range []string{"routers", "services", "middlewares"} {
+			section.Set(kind,
+				tree.Patch(whole.root.At(protocol, kind), before.root.At(protocol, kind), after.root.At(protocol, kind)))
+		}
+		next.root.Drop(protocol)
+		next.root.Put(tree.Entry{Key: protocol, Pos: section.Pos, Value: section})
+	}
+	for _, path := range x.Paths {
+		protocol, kind, name := splitObject(path)
+		addTo(&next.rewritten, path, after.files().At(protocol, kind, name))
+		x.Names = append(x.Names, name)
+		for _, b := range []*base{before, after} {
+			namesInTree(b.root.At(protocol, kind, name), func(name string) { x.Names = append(x.Names, name) })
+		}
+	}
+	names := maps.Clone(whole.providedNames())
+	maps.Copy(names, after.providedNames())
+	next.providedNames, x.next.base = func() map[string]bool { return names }, &next
+	return len(next.rewritten) <= maxRewrites && replaceWarnings(&next.warnings, before.warnings, after.warnings)
+}
+
 // replaceWarnings replaces the warnings that differ between the excerpts, which must be about single objects.
-func (x *editor) replaceWarnings() bool {
+func replaceWarnings(whole *Problems, before, after Problems) bool {
 	without := func(all, some Problems) Problems {
 		unwanted := make(map[Problem]bool)
 		for _, p := range some {
@@ -234,16 +271,16 @@ func (x *editor) replaceWarnings() bool {
 		}
 		return slices.DeleteFunc(slices.Clone(all), func(p Problem) bool { return unwanted[p] })
 	}
-	removed, added := without(x.Before.warnings, x.After.warnings), without(x.After.warnings, x.Before.warnings)
+	removed, added := without(before, after), without(after, before)
 	for _, p := range slices.Concat(removed, added) {
 		_, kind, name := splitObject(p.Path)
 		if name == "" || kind != "routers" && kind != "services" && kind != "middlewares" {
 			return false
 		}
 	}
-	kept := without(x.next.warnings, removed)
-	complete := len(kept)+len(removed) == len(x.next.warnings)
-	x.next.warnings = append(kept, added...)
+	kept := without(*whole, removed)
+	complete := len(kept)+len(removed) == len(*whole)
+	*whole = append(kept, added...)
 	return complete
 }
 

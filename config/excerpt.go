@@ -68,7 +68,7 @@ func providedNames(roots ...*tree.Node) map[string]bool {
 	names := make(map[string]bool)
 	for _, root := range slices.Compact(roots) {
 		namesInTree(root, func(name string) {
-			if isProvided(name) {
+			if isProvided(name) && !strings.HasSuffix(name, "@file") {
 				names[name] = true
 			}
 		})
@@ -86,18 +86,20 @@ func (c *Config) RoutersInteract(protocol string) bool {
 	return slices.Contains(c.interacting, protocol)
 }
 
-// Excerpt is like WithChecked, but its result has only the given objects and the objects that they need, or that the
-// entrypoints and the further names may refer to. It has no other routers or certificates, except for the files' UDP
-// routers if udp is set. find returns the object of a provider with a path, or nil. The result is nil if the problems
-// are not limited to objects of providers.
-func (c *Config) Excerpt(objects []*Provided, names []string, udp bool, find func(path string) *Provided,
+// Excerpt is like WithChecked, but its result has only the providers' objects and the files' routers at some distinct
+// paths, and the objects that these, the entrypoints and the further names may refer to. It has no other routers or
+// certificates, except for the files' UDP routers if udp is set. find returns the object of a provider with a path, or
+// nil. The result is nil if the problems are not limited to objects of providers.
+func (c *Config) Excerpt(paths, names []string, udp bool, find func(path string) *Provided,
 	check func(*Config) error) (*Config, Problems) {
 	if c.base == nil {
 		return nil, nil
 	}
 	x := &excerpt{files: c.base.root, find: find, provided: make(map[string]Provided), seen: make(map[string]bool)}
-	for _, o := range objects {
-		x.addProvided(o)
+	for _, path := range paths {
+		if isProvided(path) || isRouter(path) {
+			x.add(path)
+		}
 	}
 	for _, name := range names {
 		x.addName(name)
@@ -133,10 +135,18 @@ func (c *checker) knowsAll(section string) bool {
 	return !c.partial || !slices.Contains(referable, section)
 }
 
-func (x *excerpt) addProvided(o *Provided) {
-	x.provided[o.Path] = *o
-	for name := range o.Names() {
-		x.addName(name)
+// add adds the object at a path, if there is one, and the objects that it refers to.
+func (x *excerpt) add(path string) {
+	protocol, kind, name := splitObject(path)
+	if o := x.find(path); o != nil {
+		x.provided[path] = *o
+		for name := range o.Names() {
+			x.addName(name)
+		}
+	} else if objects := x.files.At(protocol, kind); objects.At(name) != nil {
+		e, _ := objects.Lookup(name)
+		addTo(&x.own, protocol+"."+kind, append(x.own[protocol+"."+kind], e))
+		namesInTree(e.Value, x.addName)
 	}
 }
 
@@ -147,15 +157,7 @@ func (x *excerpt) addName(name string) {
 	}
 	x.seen[name] = true
 	for _, section := range referable {
-		protocol, kind, _ := splitObject(section)
-		if o := x.find(section + "." + name); o != nil {
-			x.addProvided(o)
-		} else if n := x.files.Get(protocol); n != nil && n.Get(kind) != nil {
-			if e, ok := n.Get(kind).Lookup(name); ok {
-				addTo(&x.own, section, append(x.own[section], e))
-				namesInTree(e.Value, x.addName)
-			}
-		}
+		x.add(section + "." + name)
 	}
 }
 

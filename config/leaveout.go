@@ -269,7 +269,7 @@ func constructWith(root *tree.Node, warnings Problems, override func(*Config, *d
 	cfg.warnings = warnings
 	override(cfg, d)
 	if cfg.Providers != nil {
-		cfg.base = &base{root: root, warnings: warnings, override: override, transport: transport}
+		cfg.base = &base{root: root, warnings: warnings, override: override, transport: transport, files: d.files}
 		files := d.packed
 		cfg.base.providedNames = sync.OnceValue(func() map[string]bool {
 			return providedNames(root, files.Unpack())

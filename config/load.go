@@ -100,7 +100,8 @@ func (l Loader) load(files *sources) (*Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	if files.secrets = cfg.secrets(); files.size() >= minEditable && len(files.kept)+len(docs.missing) == 0 {
+	mayBeLarge := files.size() >= minEditable || cfg.Providers != nil
+	if files.secrets = cfg.secrets(); mayBeLarge && len(files.kept)+len(docs.missing) == 0 {
 		files.graph = docs.traefik.graph
 	}
 	cfg.setOrigin(files)

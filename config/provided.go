@@ -26,6 +26,8 @@ type base struct {
 	transport string // of HTTP services that name none; empty = that with the defaults
 	partial   bool   // root is that of an Excerpt
 
+	files         func() *tree.Node      // see decoder.files; it lacks the changes in rewritten
+	rewritten     map[string]*tree.Node  // see decoder.rewritten
 	providedNames func() map[string]bool // see MayReferTo
 }
 
@@ -68,7 +70,7 @@ func (c *Config) merge(objects map[string]Provided, leftOut map[string]omission)
 	merged, problems := constructWith(root, warnings, func(cfg *Config, d *decoder) {
 		decoded = d
 		c.base.override(cfg, d)
-		d.defaultTransport, d.partial = c.base.transport, c.base.partial
+		d.defaultTransport, d.partial, d.rewritten = c.base.transport, c.base.partial, c.base.rewritten
 		maps.Copy(d.leftOut, leftOut)
 		for _, o := range certificates {
 			d.addCertificate(cfg, &keys, o)

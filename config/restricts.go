@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
 	"strings"
@@ -111,15 +112,11 @@ func (c *checker) asWritten(section, name string) *tree.Node {
 		return o.written
 	}
 	protocol, kind, _ := strings.Cut(section, ".")
-	for _, root := range []*tree.Node{c.files(), c.root} {
-		if root == nil || root.Get(protocol) == nil || root.Get(protocol).Get(kind) == nil {
-			continue
-		}
-		if n := root.Get(protocol).Get(kind).Get(name); n != nil {
-			return n
-		}
+	n, changed := c.rewritten[section+"."+name]
+	if !changed {
+		n = c.files().At(protocol, kind, name)
 	}
-	return nil
+	return cmp.Or(n, c.root.At(protocol, kind, name))
 }
 
 // writtenRouter is what can be read of a router that may have any mistake, including misspelled keys.

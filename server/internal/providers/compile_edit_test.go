@@ -37,16 +37,17 @@ entryPoints:
 
 // siteDirectory is a configuration with a file for each site.
 type siteDirectory struct {
-	t    *testing.T
-	path string
+	t        *testing.T
+	path     string
+	provided map[string]*config.Provided
 	config.Loader
 }
 
-func newSiteDirectory(t *testing.T, static string) *siteDirectory {
-	d := &siteDirectory{t: t, path: t.TempDir()}
+func newSiteDirectory(t *testing.T, static, providers string) *siteDirectory {
+	d := &siteDirectory{t: t, path: t.TempDir(), provided: make(map[string]*config.Provided)}
 	d.Paths = []string{filepath.Join(d.path, ".static.yaml")}
 	d.write(".static", static+"certificatesResolvers: { ca: { acme: { storage: /nonexistent, tlsChallenge: {} } } }\n"+
-		"providers: { file: { directory: '"+d.path+"' } }\n")
+		"providers: { file: { directory: '"+d.path+"' }, "+providers+" }\n")
 	d.write("large", "http: { services: { large: { reply: { status: 200 } } } }\n#"+strings.Repeat("-", 128<<10))
 	d.write("shared", "http: { middlewares: { login: { ipAllowList: { sourceRange: 10.0.0.1 } } } }")
 	d.write("tls", "tls: { options: { strict: { minVersion: VersionTLS13 } } }")
@@ -72,7 +73,7 @@ func (d *siteDirectory) compile() (*Compilation, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Compile(cfg, nil, compilePlan)
+	return Compile(cfg, sortedObjects(d.provided), compilePlan)
 }
 
 // site returns the text of a file. Odd objects refer to other files, or repeat their names or rules.
@@ -100,7 +101,7 @@ func (m objectMaker) site(n int) string {
 			m.pick(fields{"tls": fields{}}, fields{"entryPoints": m.pick("web", "secure")}, fields{"priority": 7},
 				fields{"middlewares": name("m") + ", login"}, fields{"tls": fields{"certResolver": "ca"}}),
 			fields{"service": other("s")}, fields{"middlewares": []any{other("m")}}, fields{"rule": "Host(`h1.test`)"},
-			fields{"service": m.pick("noop@internal", "api@internal", "ping@internal", "s@docker", "")},
+			fields{"service": m.pick("noop@internal", "api@internal", "ping@internal", "p0@docker", "")},
 			fields{"tls": fields{"options": "strict"}}, fields{"entryPoints": "web,secur"}, fields{"rule": "PathPrefix(`/`)"},
 			fields{"parentRefs": other("r")}, fields{"respondingTimeouts": fields{"roundTrip": "3s"}},
 			fields{"midlewares": "login"}, fields{"rule": "Hots(`h1.test`)"},
@@ -138,6 +139,33 @@ func (m objectMaker) site(n int) string {
 	return strings.Repeat("\n", m.IntN(2)) + string(text)
 }
 
+// siteUser returns an object of a provider that may refer to the objects of a site, or compete with its routers.
+func (m objectMaker) siteUser() *config.Provided {
+	file := func(prefix string) string { return m.name(prefix, siteCount, "file") }
+	object := func(section string, value fields) *config.Provided {
+		return &config.Provided{Path: section + m.name(".p", 4, "docker"), Value: value}
+	}
+	host := fmt.Sprint(m.pick("p", "p", "h", "t"), m.IntN(siteCount), ".test")
+	router := fields{"rule": "Host(`" + host + "`)", "service": m.pick(file("s"), "large@file", m.name("p", 4, "docker"))}
+	for range m.IntN(3) {
+		maps.Copy(router, m.pick(fields{"middlewares": file("m")}, fields{"middlewares": m.name("p", 4, "docker")},
+			fields{"tls": "true"}, fields{"entryPoints": "web"}, fields{"service": "no@docker", "middlewares": file("m")},
+		).(fields))
+	}
+	if m.odd() {
+		maps.Copy(router, m.pick(fields{"parentRefs": file("r")}, fields{"tls": fields{"options": "strict@file"}},
+			fields{"priority": "high"}, fields{"respondingTimeouts": fields{"roundTrip": "3s"}}).(fields))
+	}
+	pem := m.pick(m.certificates...)
+	return m.pick(
+		object("http.routers", router), object("http.routers", router), object("http.routers", router),
+		object("http.services", fields{"weighted": fields{"services": []any{fields{"name": file("s")}}}}),
+		object("http.middlewares", fields{"chain": fields{"middlewares": file("m")}}),
+		object("tcp.routers", fields{"rule": "HostSNI(`" + host + "`)", "service": file("t"), "tls": "true"}),
+		object("tls.certificates", fields{"certFile": pem, "keyFile": pem}),
+	).(*config.Provided)
+}
+
 // compareConfigs returns how two configurations differ, apart from hints.
 func compareConfigs(full, edited *config.Config) string {
 	describe := func(c *config.Config) fields {
@@ -169,11 +197,22 @@ func compareConfigs(full, edited *config.Config) string {
 // TestEditEqualsLoad changes random files, and checks that LoadChanges and Edit either decline or give what Load and
 // Compile give.
 func TestEditEqualsLoad(t *testing.T) {
-	loaded, compiled := 0, 0
+	t.Run("files", func(t *testing.T) { testEditEqualsLoad(t, "") })
+	t.Run("provider", func(t *testing.T) { testEditEqualsLoad(t, "docker: {}") })
+}
+
+func testEditEqualsLoad(t *testing.T, providers string) {
+	loaded, compiled, certificates := 0, 0, certificateTexts(t, "h1.test")
 	for seed := range random.Seeds(t, 10) {
-		m := objectMaker{Rand: rand.New(rand.NewPCG(seed, 0)), oddity: 1 << 30}
-		d := newSiteDirectory(t, editedStatic[m.IntN(len(editedStatic))])
+		m := objectMaker{Rand: rand.New(rand.NewPCG(seed, 0)), oddity: 1 << 30, certificates: certificates}
+		d := newSiteDirectory(t, editedStatic[m.IntN(len(editedStatic))], providers)
+		provide := func() {
+			if o := m.siteUser(); providers != "" && m.IntN(3) > 0 {
+				d.provided[o.Path] = o
+			}
+		}
 		for n := range siteCount {
+			provide()
 			d.write(fmt.Sprint(n), m.site(n))
 		}
 		current, err := d.compile()
@@ -182,6 +221,7 @@ func TestEditEqualsLoad(t *testing.T) {
 		}
 		m.oddity = m.pick(3, 5, 10).(int)
 		for step := range 30 {
+			provide()
 			previous := make(map[string]string)
 			for _, n := range m.Perm(siteCount)[:m.pick(1, 1, 2).(int)] {
 				text := m.site(n)
@@ -203,12 +243,16 @@ func TestEditEqualsLoad(t *testing.T) {
 				if loaded++; diff != "" {
 					t.Fatalf("seed %d, step %d: (-Load +LoadChanges):\n%s", seed, step, diff)
 				}
-				if patched := current.Edit(edited, compilePlan); patched != nil {
-					if diff := compareCompilations(current, full, patched); diff != "" {
-						t.Fatalf("seed %d, step %d: (-Compile +Edit):\n%s", seed, step, diff)
-					}
-					full, compiled = patched, compiled+1
+				next := current.edit(edited, sortedObjects(d.provided), compilePlan, true)
+				if next != nil {
+					compiled++
+				} else if next, err = Compile(edited, sortedObjects(d.provided), compilePlan); err != nil {
+					t.Fatalf("seed %d, step %d: %v", seed, step, err)
 				}
+				if diff := compareCompilations(current, full, next); diff != "" {
+					t.Fatalf("seed %d, step %d: (-Compile +Edit):\n%s", seed, step, diff)
+				}
+				full = next
 			}
 			current = full
 		}
@@ -220,11 +264,25 @@ func TestEditEqualsLoad(t *testing.T) {
 
 // TestEditCompilesOnlyTheChange checks that the usual changes are not declined, even next to a broken router.
 func TestEditCompilesOnlyTheChange(t *testing.T) {
+	t.Run("files", func(t *testing.T) { testUsualEdits(t, newSiteDirectory(t, editedStatic[0], "")) })
+	t.Run("provider", func(t *testing.T) {
+		d := newSiteDirectory(t, editedStatic[0], "docker: {}")
+		d.provided["p"] = &config.Provided{
+			Path:  "http.routers.p@docker",
+			Value: fields{"rule": "Host(`p.test`)", "service": "b@file", "middlewares": "login@file"},
+		}
+		pem := certificateTexts(t, "*.test")[0]
+		d.write("large", "")
+		d.write("tls", fmt.Sprintf("tls: { certificates: [ { certFile: %q, keyFile: %[1]q } ] }", pem))
+		testUsualEdits(t, d)
+	})
+}
+
+func testUsualEdits(t *testing.T, d *siteDirectory) {
 	site := func(name, settings, port string) string {
 		return strings.ReplaceAll("http:\n  routers: { N: { rule: Host(`N.test`), service: N, tls: {}, "+settings+" } }\n"+
 			"  services: { N: { loadBalancer: { servers: [ { url: 'http://127.0.0.1:"+port+"' } ] } } }\n", "N", name)
 	}
-	d := newSiteDirectory(t, editedStatic[0])
 	for _, name := range []string{"a", "b", "c", "d"} {
 		d.write(name, site(name, "entryPoints: [ web, secure ]", "1"))
 	}
@@ -250,7 +308,7 @@ func TestEditCompilesOnlyTheChange(t *testing.T) {
 		if edit := cfg.EditOf(c.cfg); strings.Join(edit.Paths, " ") != tt.paths || len(edit.After.Texts()) > 4 {
 			t.Errorf("%v: %v are replaced, and %v are loaded", tt, edit.Paths, edit.After.Files())
 		}
-		if c = c.Edit(cfg, compilePlan); c == nil {
+		if c = c.Edit(cfg, sortedObjects(d.provided), compilePlan); c == nil {
 			t.Fatalf("Edit declines %v", tt)
 		}
 	}
@@ -274,7 +332,7 @@ func TestEditNoticesOtherChanges(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv("REALM", "old")
-			d := newSiteDirectory(t, editedStatic[2])
+			d := newSiteDirectory(t, editedStatic[2], "")
 			d.write("m0", "http: { middlewares: { m0: { compress: {} } } }")
 			d.write(".users", "# Nobody.")
 			d.write("auth", "http: { middlewares: { auth: { basicAuth: { usersFile: '"+d.path+"/.users.yaml' } } } }")

@@ -53,13 +53,20 @@ func hasParents(o *config.Provided) bool {
 // the changed objects and those that depend on them, both as they were and as they are now, and applies the difference
 // to the plan. It returns nil if that is not certain to give the same plan.
 func (c *Compilation) Update(objects []*config.Provided, compile CompileFunc) *Compilation {
-	p := c.Plan
-	small := len(p.HTTP.Routers)+len(p.HTTP.Services)+len(p.Routers)+len(p.Services) <= maxHinted
-	return c.update(objects, compile, !small)
+	return c.update(c.cfg, new(config.Edit), objects, compile, !c.IsSmall())
 }
 
-func (c *Compilation) update(objects []*config.Provided, compile CompileFunc, mayReject bool) *Compilation {
-	u := &updater{old: c, now: new(*c), compile: compile}
+// IsSmall reports whether compiling the whole configuration takes little time.
+func (c *Compilation) IsSmall() bool {
+	p := c.Plan
+	return len(p.HTTP.Routers)+len(p.HTTP.Services)+len(p.Routers)+len(p.Services) <= maxHinted
+}
+
+// update also applies the edit that has turned the files into cfg.
+func (c *Compilation) update(cfg *config.Config, edit *config.Edit, objects []*config.Provided, compile CompileFunc,
+	mayReject bool) *Compilation {
+	u := &updater{old: c, now: new(*c), edit: edit, compile: compile}
+	u.now.cfg = cfg
 	var changes []change
 	u.now.reconciled, changes = c.reconciled.update(objects)
 	u.paths = u.dependents(changes)
@@ -82,35 +89,10 @@ func (c *Compilation) update(objects []*config.Provided, compile CompileFunc, ma
 	return u.now
 }
 
-// Edit is like Update for a configuration that config.Loader.LoadChanges has derived from the compiled configuration.
-func (c *Compilation) Edit(cfg *config.Config, compile CompileFunc) *Compilation {
-	edit := cfg.EditOf(c.cfg)
-	if edit == nil {
-		return nil
-	}
-	before, errBefore := compile(edit.Before)
-	after, errAfter := compile(edit.After)
-	if errBefore != nil || errAfter != nil {
-		return nil
-	}
-	next := *c
-	if next.cfg, next.Plan = cfg, c.Plan.Patch(edit.Paths, before, after, edit.After); next.Plan == nil {
-		return nil
-	}
-	outdated := make(map[string]bool)
-	for _, w := range c.cfg.Warnings() {
-		outdated[w.Error()] = true
-	}
-	next.Plan.Warnings = slices.DeleteFunc(next.Plan.Warnings, func(text string) bool { return outdated[text] })
-	for _, w := range cfg.Warnings() {
-		next.Plan.Warnings = append(next.Plan.Warnings, w.Error())
-	}
-	return &next
-}
-
 // updater holds the state of one Update.
 type updater struct {
 	old, now      *Compilation
+	edit          *config.Edit // of the files; may be empty
 	compile       CompileFunc
 	paths         []string // sorted; the objects to replace
 	before, after excerpt
@@ -137,6 +119,9 @@ func (u *updater) dependents(changes []change) []string {
 		if kind == "routers" || kind == "certificates" || kind == "claims" { // canReplace rules out parents
 			return
 		}
+		if !strings.Contains(name, "@") { // providers qualify all references
+			name += "@file"
+		}
 		for user := range u.old.references.find(name) {
 			if section, _, _ := splitPath(user); section == protocol || section == "entryPoints" || protocol == "tls" {
 				add(user)
@@ -145,6 +130,9 @@ func (u *updater) dependents(changes []change) []string {
 	}
 	for _, c := range changes {
 		add(c.path())
+	}
+	for _, path := range u.edit.Paths {
+		add(path)
 	}
 	if paths := slices.Collect(maps.Keys(all)); inSection(paths, "udp") { // UDP routers and services affect each other
 		for _, o := range objectsBelow(u.now.objects, "udp.") {
@@ -160,8 +148,9 @@ func inSection(paths []string, section string) bool {
 
 // canReplace reports whether an excerpt can show all effects of an object.
 func (u *updater) canReplace(path string) bool {
+	_, edited := slices.BinarySearch(u.edit.Paths, path)
 	switch protocol, kind, name := splitPath(path); {
-	case !u.old.updatable[protocol], !strings.Contains(name, "@"), u.old.cfg.MayReferTo(name):
+	case !u.old.updatable[protocol], !edited && !strings.Contains(name, "@"), u.now.cfg.MayReferTo(name):
 		return false
 	case protocol == "tls":
 		return kind == "certificates" || kind == "claims" || kind == "options" && !strings.HasPrefix(name, "default@")
@@ -178,23 +167,25 @@ func (u *updater) compileExcerpts() (ok bool) {
 	if len(u.paths) > maxUpdated || slices.ContainsFunc(u.paths, func(path string) bool { return !u.canReplace(path) }) {
 		return false
 	}
-	var names []string // both excerpts get the same context
+	names := slices.Clone(u.edit.Names) // both excerpts get the same context
 	for _, o := range slices.Concat(findObjects(u.old.objects, u.paths), findObjects(u.now.objects, u.paths)) {
 		names = slices.AppendSeq(names, o.Names())
 	}
-	if u.before, ok = u.excerpt(u.old.objects, names); ok {
-		u.after, ok = u.excerpt(u.now.objects, names)
+	if u.before, ok = u.excerpt(u.old, names); ok {
+		u.after, ok = u.excerpt(u.now, names)
 	}
 	return ok
 }
 
 // excerpt compiles the objects to replace, and the objects with some names.
-func (u *updater) excerpt(all []*config.Provided, names []string) (x excerpt, ok bool) {
+func (u *updater) excerpt(c *Compilation, names []string) (x excerpt, ok bool) {
 	// Routers use entrypoints and default TLS options without naming them.
-	objects := slices.Concat(findObjects(all, u.paths),
-		objectsBelow(all, "entryPoints."), objectsBelow(all, "tls.options.default@"))
-	x.cfg, x.problems = u.old.cfg.Excerpt(objects, names, inSection(u.paths, "udp"),
-		func(path string) *config.Provided { return findObject(all, path) },
+	paths := slices.Clone(u.paths)
+	for _, o := range slices.Concat(objectsBelow(c.objects, "entryPoints."), objectsBelow(c.objects, "tls.options.default@")) {
+		paths = append(paths, o.Path)
+	}
+	x.cfg, x.problems = c.cfg.Excerpt(paths, names, inSection(u.paths, "udp"),
+		func(path string) *config.Provided { return findObject(c.objects, path) },
 		func(cfg *config.Config) (err error) {
 			x.plan, err = u.compile(cfg)
 			return err

@@ -125,7 +125,7 @@ func (r *Reloader) compile(c *Candidate) error {
 func (r *Reloader) catchUp(c *Candidate) {
 	if active := r.options.Providers.ActiveResults(); c.results.Precedes(active) {
 		current := *c
-		if current.results = active; r.compile(&current) == nil {
+		if current.results = active; r.compileEdit(&current, r.compiled) || r.compile(&current) == nil {
 			*c = current
 		}
 	}

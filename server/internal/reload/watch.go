@@ -47,25 +47,44 @@ func (r *Reloader) watch(ctx context.Context, files *config.Config) {
 
 // loadChanges loads only the files that have changed. It returns nil if all files have to be loaded.
 func (r *Reloader) loadChanges() (cfg *config.Config) {
-	if r.options.LoadChanges != nil {
+	if active := r.activeCompilation(); r.options.LoadChanges != nil && active != nil && !active.IsSmall() {
 		r.tryIncrementally(func() { cfg = r.options.LoadChanges(r.Active()) })
 	}
 	return cfg
 }
 
+// activeCompilation returns nil if weir is stopping. The control goroutine must not call it.
+func (r *Reloader) activeCompilation() (active *providers.Compilation) {
+	r.loop.Call(func() { active = r.compiled })
+	return active
+}
+
 // compileChanges compiles only the objects that have changed in c.files. It reports whether that was possible.
 func (r *Reloader) compileChanges(c *Candidate) bool {
-	var active *providers.Compilation
-	if ignored, _ := r.options.History.OverrideOf(c.files); ignored != nil || !r.loop.Call(func() { active = r.compiled }) {
+	active := r.activeCompilation()
+	if ignored, _ := r.options.History.OverrideOf(c.files); ignored != nil || active == nil {
 		return false
 	}
-	if r.tryIncrementally(func() { c.compiled = active.Edit(c.files, r.compilePlan) }); c.compiled == nil {
+	if c.files.Providers != nil {
+		c.results = r.options.Providers.Latest()
+	}
+	if c.Config = c.files; !r.compileEdit(c, active) {
 		return false
 	}
-	if c.Config, c.Plan = c.files, c.compiled.Plan; c.Config.Rollout.Trial > 0 {
+	if c.Config.Rollout.Trial > 0 {
 		c.ensureHash()
 	}
 	return true
+}
+
+// compileEdit compiles a candidate as a change to the files of base. It reports whether that was possible.
+func (r *Reloader) compileEdit(c *Candidate, base *providers.Compilation) (ok bool) {
+	r.tryIncrementally(func() {
+		if edited := base.Edit(c.Config, c.results.Objects(), r.compilePlan); edited != nil {
+			c.compiled, c.Plan, ok = edited, edited.Plan, true
+		}
+	})
+	return ok
 }
 
 // tryIncrementally logs a panic of step, after which a full reload may still succeed.
