@@ -26,11 +26,13 @@ func gatewayPlan(cfg *config.Config) providerPlan {
 		c.CrossProviderNamespaces = []string{} // an empty list allows no namespace, but an absent list allows all
 	}
 	entrypoints, tls := gatewayEntrypoints(cfg), gatewayTLS(cfg.TLS.Options["default"])
+	ports := new(portChecker)
 	k := kubernetesProvider{
 		name: gateway.Provider, config: gatewaySettings{&c, entrypoints, tls}, api: c.API(), lease: "weir-gateway",
 		kinds: func() *gateway.Kinds { return gateway.NewKinds(c.LabelSelector) }, translate: gateway.Translate,
+		beforeSnapshot: ports.forgetUnused,
 		options: gateway.Options{
-			Entrypoints: entrypoints, TLS: tls, Pool: c.Addresses, Usable: new(portChecker).check,
+			Entrypoints: entrypoints, TLS: tls, Pool: c.Addresses, Usable: ports.check,
 			CrossProvider: c.CrossProviderNamespaces,
 		},
 	}
@@ -76,14 +78,18 @@ func gatewayTLS(o *config.TLSOptions) map[string]any {
 }
 
 // portChecker tests whether weir can listen on the ports that Gateways request, before such a port makes a reload fail.
-type portChecker struct{ usable map[string]bool }
+type portChecker struct{ usable, previous map[string]bool }
 
-// check returns why weir cannot listen on an address, in which port 0 means any port. An address that was usable once
-// is not tested again, because weir has opened it since.
+// forgetUnused forgets the addresses that were not checked since the last call. weir closes them, so another program
+// may take them.
+func (c *portChecker) forgetUnused() { c.usable, c.previous = make(map[string]bool), c.usable }
+
+// check returns why weir cannot listen on an address, in which port 0 means any port. An address that weir has opened
+// is not tested again.
 func (c *portChecker) check(a netip.AddrPort, udp bool) error {
-	const maxRemembered = 10000
 	key := fmt.Sprint(a, udp)
-	if c.usable[key] {
+	if c.usable[key] || c.previous[key] {
+		c.usable[key] = true
 		return nil
 	}
 	switch err := tryBind(a, udp); {
@@ -96,7 +102,7 @@ func (c *portChecker) check(a netip.AddrPort, udp bool) error {
 	case err != nil:
 		return fmt.Errorf("listen on %s: %w", a, err)
 	}
-	if c.usable == nil || len(c.usable) >= maxRemembered {
+	if c.usable == nil {
 		c.usable = make(map[string]bool)
 	}
 	c.usable[key] = true

@@ -27,6 +27,8 @@ type kubernetesProvider struct {
 	options   gateway.Options
 	service   *config.KubernetesService // the Service in front of weir; nil if unknown
 	translate func(*gateway.Cluster, gateway.Options) *gateway.Result
+
+	beforeSnapshot func() // called before a snapshot is translated; may be nil
 }
 
 func (k *kubernetesProvider) plan() providerPlan {
@@ -78,6 +80,9 @@ func (k *kubernetesProvider) watch(ctx context.Context, api *kubernetes.Config, 
 				emit(nil, nil, s.Err)
 			}
 			return
+		}
+		if k.beforeSnapshot != nil {
+			k.beforeSnapshot()
 		}
 		// Only a translation shows which Secrets are used. It is repeated if some of them had to be fetched.
 		for again := true; again; again = s.Retain(ctx, r.Secrets) {

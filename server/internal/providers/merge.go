@@ -1,9 +1,12 @@
 package providers
 
 import (
+	"errors"
+	"syscall"
 	"time"
 
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/server/internal/control"
 )
 
@@ -55,8 +58,14 @@ func (m *Manager) mergeAt(at time.Time) {
 // reloadDue reports whether the objects have changed and a reload may begin. If the reload has to wait, it is
 // scheduled.
 func (m *Manager) reloadDue(now time.Time) bool {
-	switch {
-	case m.compiling != nil || sameObjects(m.Latest().Objects(), m.attempted.Objects()):
+	if m.compiling != nil {
+		return false
+	}
+	switch same := sameObjects(m.Latest().Objects(), m.attempted.Objects()); {
+	case same && m.retry.failures == 0:
+		return false
+	case same && now.Before(m.retry.at):
+		m.mergeAt(m.retry.at)
 		return false
 	case m.loop.Phase().HandingOver():
 		m.host.ReloadAfterUpgrade()
@@ -88,15 +97,31 @@ func (m *Manager) throttle() time.Duration {
 func (m *Manager) reload(results *Results, now time.Time) {
 	m.reloads.begin(now, m.throttle())
 	m.compiling = results
-	m.host.ReloadProvided(results, func(apply func()) {
+	m.host.ReloadProvided(results, func(apply func() error) {
 		if apply != nil {
-			apply()
-			m.attempted = results // even if apply has failed, because the same results would fail again
+			m.retry.record(apply(), time.Now())
+			m.attempted = results
 		}
 		m.compiling = nil
 		m.reloads.end(time.Now())
 		m.merge()
 	})
+}
+
+// reloadRetry schedules another reload after an error from the operating system, such as a port that is in use. After
+// any other error, the same results would fail again.
+type reloadRetry struct {
+	failures int // consecutive; zero if no retry is scheduled
+	at       time.Time
+}
+
+func (r *reloadRetry) record(err error, now time.Time) {
+	if _, fromSystem := errors.AsType[syscall.Errno](err); !fromSystem {
+		*r = reloadRetry{}
+		return
+	}
+	r.failures++
+	r.at = now.Add(backoff.Delay(r.failures, time.Second, 30*time.Second))
 }
 
 // reloadBudget limits the rate of reloads with two token buckets. One allows a reload per providersThrottleDuration,
@@ -133,7 +158,7 @@ func (b *reloadBudget) end(now time.Time) {
 // providers to match the configuration.
 func (m *Manager) SetActive(cfg *config.Config, results *Results, rejected []Rejection) {
 	changed := cfg != m.active
-	m.active, m.applied, m.attempted = cfg, results, results
+	m.active, m.applied, m.attempted, m.retry = cfg, results, results, reloadRetry{}
 	if changed {
 		m.updateWatchers(m.plans(cfg))
 		m.retractContainers()

@@ -109,6 +109,7 @@ type Manager struct {
 	attempted *Results // the results that the last reload used; they differ from applied if it has failed
 	compiling *Results // the results that the host is compiling; nil if there are none
 	reloads   reloadBudget
+	retry     reloadRetry
 	timer     *time.Timer // calls merge; nil if no call is scheduled
 	timerDue  time.Time
 }
@@ -117,7 +118,7 @@ type Manager struct {
 type Host interface {
 	// ReloadProvided compiles the active configuration with new results in the background. It then calls done on the
 	// control goroutine with a function that activates them, or with nil if another configuration has become active.
-	ReloadProvided(results *Results, done func(apply func()))
+	ReloadProvided(results *Results, done func(apply func() error))
 	// ReloadAfterUpgrade requests a reload in case the upgrade in progress fails.
 	ReloadAfterUpgrade()
 }

@@ -96,10 +96,10 @@ func (r *rig) activate(cfg *config.Config, results *Results) {
 	r.topology.Publish()
 }
 
-func (r *rig) ReloadProvided(results *Results, done func(func())) {
+func (r *rig) ReloadProvided(results *Results, done func(func() error)) {
 	r.finish = func() {
 		r.finish = nil
-		done(func() { r.activate(r.active, results) })
+		done(func() error { r.activate(r.active, results); return nil })
 	}
 }
 

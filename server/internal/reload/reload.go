@@ -199,7 +199,7 @@ func (r *Reloader) activeCandidate(origin string) *Candidate {
 }
 
 // ReloadProvided implements providers.Host.
-func (r *Reloader) ReloadProvided(results *providers.Results, done func(apply func())) {
+func (r *Reloader) ReloadProvided(results *providers.Results, done func(apply func() error)) {
 	c := r.activeCandidate(originProvider)
 	c.results = results
 	r.loop.Go(func() {
@@ -210,7 +210,7 @@ func (r *Reloader) ReloadProvided(results *providers.Results, done func(apply fu
 				return
 			}
 			c.number = r.newest
-			done(func() { _ = r.apply(c) }) // apply logs the error
+			done(func() error { return r.apply(c) }) // apply logs the error
 		})
 	})
 }

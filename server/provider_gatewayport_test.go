@@ -1,0 +1,67 @@
+package server
+
+import (
+	"fmt"
+	"net"
+	"net/netip"
+	"strings"
+	"testing"
+
+	"github.com/weirlb/weir/internal/eventloop"
+	"github.com/weirlb/weir/internal/test/weirtest"
+)
+
+// gatewayPort is a server that opens the ports of Gateways itself, and one such port.
+type gatewayPort struct {
+	*running
+	api                *weirtest.Kubernetes
+	address, manifests string
+}
+
+func startGatewayPort(t *testing.T) *gatewayPort {
+	_, port, _ := net.SplitHostPort(weirtest.FreeAddr(t))
+	g := &gatewayPort{
+		api: weirtest.StartKubernetes(t), address: "127.77.1.1:" + port, manifests: gatewayManifests(port, "127.0.0.1:1"),
+	}
+	g.running = start(t, "entryPoints: { own: { address: '127.0.0.1:0' } }\n"+
+		fmt.Sprintf("providers: { kubernetesGateway: { endpoint: %q, addresses: [ 127.77.1.1/32 ] } }\n", g.api.URL))
+	return g
+}
+
+func (g *gatewayPort) isOpen() bool { return len(g.topology.View().Plan.Entrypoints) > 1 }
+
+func (g *gatewayPort) reloadFailed() bool { return g.topology.View().Config.Reloads.Failed > 0 }
+
+func TestGatewayPortIsCheckedAgain(t *testing.T) {
+	const gateway = "/apis/gateway.networking.k8s.io/v1/namespaces/shop/gateways/edge"
+	g := startGatewayPort(t)
+	g.api.Apply(g.manifests)
+	g.eventually(g.isOpen, "the port is open")
+	g.api.Delete(gateway)
+	g.eventually(func() bool { return !g.isOpen() }, "the port is closed")
+	other, err := net.Listen("tcp", g.address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer other.Close()
+	g.api.Apply(g.manifests)
+	g.eventually(func() bool {
+		return g.reloadFailed() || strings.Contains(fmt.Sprint(g.api.Object(gateway)["status"]), "PortUnavailable")
+	}, "the conflict is noticed")
+	if g.reloadFailed() {
+		t.Error("one unavailable port blocks the changes of all providers")
+	}
+}
+
+func TestReloadIsRetriedUntilPortIsFree(t *testing.T) {
+	g := startGatewayPort(t)
+	// The provider cannot tell a socket with SO_REUSEPORT from weir's own sockets.
+	other, err := eventloop.OpenListenSocket(netip.MustParseAddrPort(g.address), false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	g.api.Apply(g.manifests)
+	g.eventually(g.reloadFailed, "the reload fails")
+	other.Close()
+	g.eventually(g.isOpen, "the port is opened without another change")
+}
