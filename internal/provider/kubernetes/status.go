@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"reflect"
+	"slices"
 	"sync"
 	"time"
 
@@ -48,7 +49,15 @@ type StatusWriter struct {
 	leads              bool
 	pending            []Status
 	written            map[Object]any // the last status written to each revision of an object
+	rejected           []rejection    // oldest first; they are not in pending
+	retryAt            time.Time      // of the first rejected update
 	leaseErr, writeErr error
+}
+
+// rejection is an update that the API server refuses, for example because of a webhook or the roles in one namespace.
+type rejection struct {
+	Status
+	err error
 }
 
 // NewStatusWriter returns a writer that uses the named lease. The caller must call Run.
@@ -71,13 +80,35 @@ func (w *StatusWriter) Set(all []Status) {
 			}
 		}
 		w.written = written
+		w.withholdRejected()
 	})
+}
+
+// withholdRejected takes the rejected objects out of the pending updates, and forgets the rejections of other objects.
+func (w *StatusWriter) withholdRejected() {
+	current := make(map[Object]*Status)
+	for _, r := range w.rejected {
+		current[r.object] = nil
+	}
+	w.pending = slices.DeleteFunc(w.pending, func(s Status) (rejected bool) {
+		if _, rejected = current[s.object]; rejected {
+			current[s.object] = new(s)
+		}
+		return rejected
+	})
+	w.rejected = slices.DeleteFunc(w.rejected, func(r rejection) bool { return current[r.object] == nil })
+	for i, r := range w.rejected {
+		w.rejected[i].Status = *current[r.object]
+	}
 }
 
 // Err returns why statuses cannot be written.
 func (w *StatusWriter) Err() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if len(w.rejected) > 0 {
+		return cmp.Or(w.leaseErr, w.writeErr, w.rejected[0].err)
+	}
 	return cmp.Or(w.leaseErr, w.writeErr)
 }
 
@@ -95,17 +126,20 @@ func (w *StatusWriter) Run(ctx context.Context) {
 			w.update(func() { w.leads, w.leaseErr = leads, err })
 		})
 	}))
-	for awaitSignal(ctx, w.changed, writeSettle) {
-		if err := w.write(ctx); err != nil && backoff.Sleep(ctx, writeRetry) != nil {
+	for awaitSignal(ctx, w.changed, writeSettle) { // each renewal of the lease also signals
+		if err := w.write(ctx, time.Now()); err != nil && backoff.Sleep(ctx, writeRetry) != nil {
 			return
 		}
 	}
 }
 
 // next returns the next pending update if this process is the leader.
-func (w *StatusWriter) next() (s Status, ok bool) {
+func (w *StatusWriter) next(now time.Time) (s Status, ok bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if len(w.pending) == 0 && len(w.rejected) > 0 && !now.Before(w.retryAt) {
+		w.pending, w.rejected = append(w.pending, w.rejected[0].Status), w.rejected[1:]
+	}
 	if !w.leads || len(w.pending) == 0 {
 		return s, false
 	}
@@ -120,135 +154,28 @@ func (w *StatusWriter) done(s Status) {
 	w.written[s.object] = s.value
 }
 
-// write writes the pending updates one at a time.
-func (w *StatusWriter) write(ctx context.Context) error {
+// write writes the pending updates one at a time, and then retries rejected updates until one fails again.
+func (w *StatusWriter) write(ctx context.Context, now time.Time) error {
 	for {
-		s, ok := w.next()
+		s, ok := w.next(now)
 		if !ok {
 			return nil
 		}
 		metadata := map[string]any{"resourceVersion": s.object.Meta().ResourceVersion}
 		err := w.client.Patch(ctx, s.path(), map[string]any{"metadata": metadata, "status": s.value})
-		if code := codeOf(err); code == http.StatusConflict || code == http.StatusNotFound { // a new snapshot follows
-			err = nil
-		}
-		if err != nil && ctx.Err() != nil { // the writer is stopping
+		switch code := codeOf(err); {
+		case err == nil, code == http.StatusConflict, code == http.StatusNotFound: // a new snapshot follows
+			w.done(s)
+		case ctx.Err() != nil: // the writer is stopping
 			return nil
-		}
-		if err != nil {
+		case code == http.StatusBadRequest, code == http.StatusForbidden, code == http.StatusUnprocessableEntity:
+			w.update(func() { w.rejected, w.retryAt = append(w.rejected, rejection{s, err}), now.Add(writeRetry) })
+		default:
 			w.update(func() { w.writeErr, w.pending = err, append(w.pending, s) })
 			return err
 		}
-		w.done(s)
 		if backoff.Sleep(ctx, writePause) != nil {
 			return nil
 		}
-	}
-}
-
-// A lease expires if it is not renewed for leaseTime.
-const (
-	leaseTime  = 30 * time.Second
-	leaseRenew = 10 * time.Second
-
-	releaseTimeout = time.Second // stopping a provider, as in a reload, may take this long
-)
-
-// lease is the object with which processes elect a leader.
-type lease struct {
-	APIVersion string        `json:"apiVersion"`
-	Kind       string        `json:"kind"`
-	Metadata   leaseMetadata `json:"metadata"`
-	Spec       leaseSpec     `json:"spec"`
-}
-
-type leaseMetadata struct {
-	Name            string `json:"name"`
-	ResourceVersion string `json:"resourceVersion,omitempty"`
-}
-
-type leaseSpec struct {
-	Holder  string `json:"holderIdentity"`
-	Seconds int    `json:"leaseDurationSeconds"`
-	Renewed string `json:"renewTime"`
-}
-
-// candidate is a process that takes part in the election.
-type candidate struct {
-	client *Client
-	path   string // path of the namespace's leases
-	name   string
-	holder string
-
-	seen   string // the last revision seen while another process held the lease
-	seenAt time.Time
-}
-
-// Lead periodically reports whether this process holds the lease, until ctx ends. holder must be unique.
-func (c *Client) Lead(ctx context.Context, name, holder string, report func(leads bool, err error)) {
-	path := "/apis/coordination.k8s.io/v1/namespaces/" + c.config.Namespace + "/leases"
-	l := &candidate{client: c, path: path, name: name, holder: holder}
-	for {
-		leads, err := l.renew(ctx, time.Now())
-		if ctx.Err() == nil {
-			report(leads, err)
-		}
-		if backoff.Sleep(ctx, leaseRenew) != nil {
-			if leads || err != nil { // a renewal that got no response may have succeeded
-				l.release()
-			}
-			return
-		}
-	}
-}
-
-// renew acquires the lease if it is free, or renews it if this process holds it.
-func (l *candidate) renew(ctx context.Context, now time.Time) (leads bool, err error) {
-	var have lease
-	err = l.client.call(ctx, http.MethodGet, l.path+"/"+l.name, "", nil, &have)
-	switch code := codeOf(err); {
-	case code == http.StatusNotFound:
-		err = l.client.call(ctx, http.MethodPost, l.path, "application/json", l.next("", now), nil)
-	case err != nil:
-		return false, err
-	case have.Spec.Holder == l.holder || have.Spec.Holder == "" || l.expired(&have, now):
-		next := l.next(have.Metadata.ResourceVersion, now)
-		err = l.client.call(ctx, http.MethodPut, l.path+"/"+l.name, "application/json", next, nil)
-	default:
-		return false, nil
-	}
-	if codeOf(err) == http.StatusConflict { // another process was faster
-		return false, nil
-	}
-	return err == nil, err
-}
-
-// expired reports whether another holder has not renewed the lease in time. It uses only the local clock.
-func (l *candidate) expired(have *lease, now time.Time) bool {
-	if have.Metadata.ResourceVersion != l.seen {
-		l.seen, l.seenAt = have.Metadata.ResourceVersion, now
-		return false
-	}
-	return now.Sub(l.seenAt) > max(leaseTime, time.Duration(have.Spec.Seconds)*time.Second)
-}
-
-// next returns the lease with this process as its holder.
-func (l *candidate) next(revision string, now time.Time) *lease {
-	const micro = "2006-01-02T15:04:05.000000Z07:00"
-	return &lease{
-		"coordination.k8s.io/v1", "Lease", leaseMetadata{l.name, revision},
-		leaseSpec{l.holder, int(leaseTime.Seconds()), now.UTC().Format(micro)},
-	}
-}
-
-// release lets another process acquire the lease at once.
-func (l *candidate) release() {
-	ctx, cancel := context.WithTimeout(context.Background(), l.client.releaseTimeout)
-	defer cancel()
-	var have lease
-	if l.client.call(ctx, http.MethodGet, l.path+"/"+l.name, "", nil, &have) == nil && have.Spec.Holder == l.holder {
-		free := l.next(have.Metadata.ResourceVersion, time.Now())
-		free.Spec.Holder = ""
-		_ = l.client.call(ctx, http.MethodPut, l.path+"/"+l.name, "application/json", free, nil) // or it expires
 	}
 }

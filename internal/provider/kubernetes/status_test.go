@@ -108,3 +108,37 @@ func TestLease(t *testing.T) {
 		t.Errorf("without the right to read leases: %v, %v", leads, err)
 	}
 }
+
+func TestRejectedStatusDelaysNoOther(t *testing.T) {
+	k, c := server(t)
+	kind := widgets(false)
+	k.Apply(manifest("one", "red"))
+	k.Apply(manifest("two", "red"))
+	var s *Snapshot
+	follow(t, c, kind)("the list", func(next *Snapshot) bool { s = next; return len(Objects[*widget](s, kind)) == 2 })
+	w := NewStatusWriter(c, "weir-gateway")
+	w.leads = true
+	write := func(now time.Time) {
+		t.Helper()
+		var all []Status
+		for _, o := range Objects[*widget](s, kind) {
+			all = append(all, s.NewStatus(kind, o, map[string]any{"shade": "dark"}))
+		}
+		w.Set(all)
+		if err := w.write(t.Context(), now); err != nil {
+			t.Fatal(err)
+		}
+	}
+	k.Refuse("/one/status", http.StatusUnprocessableEntity)
+	began := time.Now()
+	write(began)
+	write(began)
+	if k.Object(colours + "two")["status"] == nil || k.Asked("PATCH") != 2 || w.Err() == nil {
+		t.Errorf("after %d requests, the error is %v, and the other object is %v", k.Asked("PATCH"), w.Err(),
+			k.Object(colours+"two"))
+	}
+	k.Refuse("/one/status", 0)
+	if write(began.Add(writeRetry)); k.Object(colours + "one")["status"] == nil || w.Err() != nil {
+		t.Errorf("the rejected status is not retried: %v", w.Err())
+	}
+}
