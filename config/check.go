@@ -45,6 +45,9 @@ func validate(cfg *Config, d *decoder) {
 	checkConfinedHosts(c)
 	checkCopiedTransports(c)
 	c.blockers()
+	for _, protocol := range protocols { // without the routers that blockers has omitted
+		c.sameRules(protocol)
+	}
 	checkForwarding(c)
 	if len(cfg.forwardingChoices) > 0 {
 		cfg.interacting = slices.Clone(protocols)

@@ -22,7 +22,6 @@ func (h *HTTP) check(c *checker) {
 	for _, name := range sortedKeys(h.Routers) {
 		h.Routers[name].check(c, "http.routers."+name)
 	}
-	c.sameRules("http")
 	for _, name := range sortedKeys(h.Middlewares) {
 		h.Middlewares[name].check(c, "http.middlewares."+name)
 	}

@@ -287,7 +287,8 @@ func (c *checker) sameRules(protocol string) {
 		tls              bool
 		priority         int
 	}
-	routers := slices.DeleteFunc(c.routersOf(protocol), func(r routerView) bool { return r.rule == "" })
+	routers := slices.DeleteFunc(c.routersOf(protocol),
+		func(r routerView) bool { return r.rule == "" || r.service == unavailable })
 	if protocol != "udp" {
 		ranks := make(map[string]int) // by provider
 		for _, r := range routers {

@@ -20,7 +20,6 @@ func (t *TCP) check(c *checker) {
 	for _, name := range sortedKeys(t.Routers) {
 		t.Routers[name].check(c, "tcp.routers."+name)
 	}
-	c.sameRules("tcp")
 	for _, s := range c.cfg.serverTLS() {
 		c.serverName(s.at+".serverName", s.value.ServerName)
 	}

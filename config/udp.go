@@ -21,7 +21,6 @@ func (u *UDP) check(c *checker) {
 	for _, name := range sortedKeys(u.Routers) {
 		u.Routers[name].check(c, "udp.routers."+name)
 	}
-	c.sameRules("udp")
 	for _, name := range sortedKeys(u.Middlewares) {
 		c.one("udp.middlewares."+name, u.Middlewares[name])
 		c.checkMembers("udp.middlewares."+name, u.Middlewares[name])

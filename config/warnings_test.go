@@ -200,3 +200,16 @@ http: { routers: { r: { rule: 'PathPrefix("/")', service: noop@internal, tls: {}
 	wantWarning(t, fmt.Sprintf(document, "onDemand: { names: ['*.example.com'] }"), "")
 	wantWarning(t, fmt.Sprintf(document, ""), "tls.certificates is empty")
 }
+
+func TestOmittedRouterHidesNoRouter(t *testing.T) {
+	cfg := mustParse(t, "weir.yaml", `
+onError: skip
+entryPoints: { web: { address: ":80" } }
+http:
+  routers: { a: { rule: 'Path("/")', service: broken }, b: { rule: 'Path("/")', service: noop@internal } }
+  services: { broken: { loadBalancer: { strategy: best } } }
+`)
+	if len(cfg.HTTP.Routers) != 1 || len(cfg.Warnings()) > 0 {
+		t.Errorf("routers: %v, warnings: %v", cfg.HTTP.Routers, cfg.Warnings())
+	}
+}
