@@ -18,8 +18,8 @@ const (
 	// where scripts/container-deps.sh installs programs
 	programs         = "/opt/weir-test-deps/bin"
 	registryPrograms = "/opt/weir-test-deps-registries/bin"
-	// soon is long because the machine may be busy.
-	soon = time.Minute
+	// commandTimeout exceeds the 5 minutes that tests give kubectl and Helm, so that these report what they waited for.
+	commandTimeout = 6 * time.Minute
 )
 
 // Host is a machine in namespaces of its own on which containers run.
@@ -88,7 +88,7 @@ func (h *Host) Run(program string, args ...string) string {
 
 // TryRun is Run for programs that may fail.
 func (h *Host) TryRun(program string, args ...string) (string, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), 2*soon)
+	ctx, cancel := context.WithTimeout(context.Background(), commandTimeout)
 	defer cancel()
 	args = append(append([]string{"--target", h.init, "--net", "--mount", "--pid", "env"}, h.env...), append([]string{program}, args...)...)
 	out, err := exec.CommandContext(ctx, "nsenter", args...).CombinedOutput()

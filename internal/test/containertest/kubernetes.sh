@@ -93,6 +93,8 @@ enforceNodeAllocatable: []
 authentication: { anonymous: { enabled: true }, webhook: { enabled: false } }
 authorization: { mode: AlwaysAllow }
 containerRuntimeEndpoint: unix:///run/containerd/containerd.sock
-evictionHard: { imagefs.available: "1%", nodefs.available: "1%" }
+# The disk is shared with the host and may be almost full. There is no registry from which to pull a deleted image again.
+evictionHard: { imagefs.available: "0%", nodefs.available: "0%" }
+imageGCHighThresholdPercent: 100
 C
 exec kubelet --config=kubelet.yaml --kubeconfig=kubeconfig --hostname-override=node --node-ip=$node --root-dir="$1/kubelet" >logs/kubelet 2>&1
