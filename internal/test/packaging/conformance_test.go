@@ -99,7 +99,7 @@ func TestConformance(t *testing.T) {
 	result, _ := os.ReadFile(file("result"))
 	report, err := os.ReadFile(file("report.yaml"))
 	if status != "0" || err != nil {
-		t.Errorf("the suite fails: %s, %v\n%s", status, err, strings.Join(regexp.MustCompile(`(?m)^ *--- FAIL.*$`).FindAllString(string(result), -1), "\n"))
+		t.Errorf("the suite fails: %s, %v\n%s", status, err, suiteFailures(string(result)))
 		pods, _ := h.TryRun("kubectl", "get", "pods", "--all-namespaces")
 		events, _ := h.TryRun("kubectl", "get", "events", "--all-namespaces", "--field-selector", "type=Warning")
 		t.Logf("%s\n%s\n%s", result[max(0, len(result)-5000):], pods, events)
@@ -111,4 +111,28 @@ func TestConformance(t *testing.T) {
 			t.Error(err)
 		}
 	}
+}
+
+// suiteFailures returns the last log lines of the first failed test, followed by the names of all failed tests. The
+// output of parallel tests is interleaved, so the end of the output rarely shows the cause.
+func suiteFailures(output string) string {
+	var failed, lines []string
+	first, current, cleaningUp := "", "", false
+	for _, m := range regexp.MustCompile(`--- FAIL: (\S+).*`).FindAllStringSubmatch(output, -1) {
+		if failed = append(failed, m[0]); first == "" || strings.HasPrefix(m[1], first+"/") {
+			first = m[1]
+		}
+	}
+	for line := range strings.Lines(output) {
+		switch fields := strings.Fields(line); {
+		case len(fields) == 3 && fields[0] == "===":
+			current = fields[2]
+		case current != first, cleaningUp:
+		case strings.Contains(line, ": Deleting "), strings.Contains(line, "--- FAIL"):
+			cleaningUp = true
+		default:
+			lines = append(lines, line)
+		}
+	}
+	return strings.Join(lines[max(0, len(lines)-12):], "") + strings.Join(failed, "\n")
 }
