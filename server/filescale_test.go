@@ -22,14 +22,24 @@ type siteFiles struct {
 	t              testing.TB
 	dir, addr, app string
 	perFile        int
+	first          uint64 // the generation before any change
 	log            *parttest.Log
 }
 
-func startSiteFiles(t testing.TB, files, perFile int) *siteFiles {
+// startSiteFiles also defines a number of Ingresses, unless that is zero.
+func startSiteFiles(t testing.TB, files, perFile, ingresses int) *siteFiles {
 	s := &siteFiles{t: t, dir: t.TempDir(), addr: weirtest.FreeAddr(t), perFile: perFile, log: new(parttest.Log)}
 	s.app = s.newApp(http.StatusOK)
-	s.write(".static", fmt.Sprintf("%sentryPoints: { web: { address: %q } }\nproviders: { file: { directory: %q } }\n",
-		configHead, s.addr, s.dir))
+	kubernetes := ""
+	if ingresses > 0 {
+		t.Setenv("KUBERNETES_SERVICE_HOST", "")
+		templates := routeTargets(t)
+		templates["ingresses"] = strings.Replace(plainIngress, ".example.com", ".example.org", 1)
+		kubernetes = fmt.Sprintf("kubernetesIngress: { endpoint: %q, ingressClass: weir }",
+			serveRoutes(t, ingresses, templates, "", nil))
+	}
+	s.write(".static", fmt.Sprintf("%sentryPoints: { web: { address: %q } }\nproviders: { file: { directory: %q }, %s }\n",
+		configHead, s.addr, s.dir, kubernetes))
 	for i := range files {
 		s.write(fmt.Sprint(i), s.text(i, 0))
 	}
@@ -51,6 +61,10 @@ func startSiteFiles(t testing.TB, files, perFile int) *siteFiles {
 	case err := <-done:
 		t.Fatal(err)
 	}
+	weirtest.Eventually(t, 5*time.Minute, func() bool { return len(s.topology.View().Pools) >= files*perFile+ingresses },
+		"all routes exist")
+	s.reload.Active() // waits until the control goroutine has recorded them
+	s.first = s.topology.View().Config.Generation
 	return s
 }
 
@@ -94,13 +108,18 @@ func (s *siteFiles) status(version int) int {
 	return resp.StatusCode
 }
 
-func (s *siteFiles) awaitGeneration(n int) {
-	weirtest.Eventually(s.t, time.Minute, func() bool { return s.topology.View().Config.Generation >= uint64(n) },
+func (s *siteFiles) awaitChanges(n int) {
+	weirtest.Eventually(s.t, time.Minute, func() bool { return s.topology.View().Config.Generation >= s.first+uint64(n) },
 		"the change is recorded")
 }
 
 func TestChangedFileIsReloadedAlone(t *testing.T) {
-	s := startSiteFiles(t, 20, 55)
+	t.Run("many files", func(t *testing.T) { testFileChanges(t, startSiteFiles(t, 20, 55, 0)) })
+	t.Run("many files and a provider", func(t *testing.T) { testFileChanges(t, startSiteFiles(t, 20, 55, 1)) })
+	t.Run("large provider", func(t *testing.T) { testFileChanges(t, startSiteFiles(t, 5, 1, 600)) })
+}
+
+func testFileChanges(t *testing.T, s *siteFiles) {
 	const closed = "  middlewares: { closed: { ipAllowList: { sourceRange: 10.0.0.1 } } }\n"
 	for i, tt := range []struct {
 		name, text string
@@ -113,7 +132,7 @@ func TestChangedFileIsReloadedAlone(t *testing.T) {
 	} {
 		before := s.topology.View().Plan
 		s.write("0", tt.text)
-		s.awaitGeneration(i + 2)
+		s.awaitChanges(i + 1)
 		view := s.topology.View()
 		if _, patched := view.Plan.PatchScope(before); !patched || s.status(1) != tt.status {
 			t.Errorf("%s: patched: %v, status %d, want %d", tt.name, patched, s.status(1), tt.status)
@@ -127,7 +146,7 @@ func TestChangedFileIsReloadedAlone(t *testing.T) {
 
 // These changes leave the effective configuration as it is.
 func TestProblemsOfChangedFilesAreReported(t *testing.T) {
-	s := startSiteFiles(t, 1, 1)
+	s := startSiteFiles(t, 1, 1, 0)
 	for _, tt := range []struct{ want, text string }{
 		{"left out", "http: { routers: { new: { rule: Path(`/`), service: nowhere } } }"},
 		{"has become empty", "\n"},
@@ -136,25 +155,31 @@ func TestProblemsOfChangedFilesAreReported(t *testing.T) {
 		weirtest.Eventually(t, time.Minute, func() bool { return strings.Contains(s.log.String(), tt.want) }, tt.want)
 	}
 	s.write("new", "# Nothing.")
-	s.awaitGeneration(4)
+	s.awaitChanges(3)
 	if p := s.topology.View().Plan; len(p.Missing)+len(p.Warnings) > 0 {
 		t.Errorf("problems remain: %v, %v", p.Missing, p.Warnings)
 	}
 }
 
-// BenchmarkFileEvent is like BenchmarkRouteEvent for 50,000 services in some number of files.
+// BenchmarkFileEvent is like BenchmarkRouteEvent for 50,000 services in some number of files, or in Kubernetes.
 func BenchmarkFileEvent(b *testing.B) {
-	for _, files := range []int{100, 1000, 5000} {
-		b.Run(fmt.Sprint(files), func(b *testing.B) {
+	for _, tt := range []struct {
+		name                      string
+		files, perFile, ingresses int
+	}{
+		{"100", 100, 500, 0}, {"1000", 1000, 50, 0}, {"5000", 5000, 10, 0},
+		{"1000Ingress", 1000, 50, 1}, {"1Ingresses", 1, 50, 50_000},
+	} {
+		b.Run(tt.name, func(b *testing.B) {
 			collections := forcedCollections()
-			s := startSiteFiles(b, files, 50_000/files)
+			s := startSiteFiles(b, tt.files, tt.perFile, tt.ingresses)
 			weirtest.Eventually(b, time.Minute, func() bool { return forcedCollections() > collections },
 				"weir has collected the garbage of its start")
 			measureChanges(b, func(version int) time.Duration {
 				s.write("0", s.text(0, version))
 				began := time.Now()
 				weirtest.Eventually(b, time.Minute, func() bool { return s.status(version) == http.StatusOK }, "the host is served")
-				defer s.awaitGeneration(version + 1)
+				defer s.awaitChanges(version)
 				return time.Since(began)
 			})
 		})

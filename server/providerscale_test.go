@@ -47,7 +47,7 @@ func fillTemplate(template string, service, version int) string {
 
 // serveRoutes simulates a Kubernetes API with n objects for each template that has a #. The watch of one resource gets
 // the objects from changes.
-func serveRoutes(b *testing.B, n int, templates map[string]string, watched string, changes chan string) (url string) {
+func serveRoutes(b testing.TB, n int, templates map[string]string, watched string, changes chan string) (url string) {
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		resource := path.Base(r.URL.Path)
 		switch template := templates[resource]; {
@@ -78,7 +78,7 @@ func serveRoutes(b *testing.B, n int, templates map[string]string, watched strin
 }
 
 // routeTargets returns the templates of the objects that routes refer to.
-func routeTargets(b *testing.B) map[string]string {
+func routeTargets(b testing.TB) map[string]string {
 	app := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	b.Cleanup(app.Close)
 	return map[string]string{
@@ -91,7 +91,7 @@ func routeTargets(b *testing.B) map[string]string {
 }
 
 // secretFor returns a Secret with a self-signed certificate.
-func secretFor(b *testing.B, name, host string) string {
+func secretFor(b testing.TB, name, host string) string {
 	public, key, _ := ed25519.GenerateKey(nil)
 	template := &x509.Certificate{DNSNames: []string{host}, NotAfter: time.Now().AddDate(1, 0, 0)}
 	cert, err := x509.CreateCertificate(rand.Reader, template, template, public, key)

@@ -347,3 +347,29 @@ func TestEditNoticesOtherChanges(t *testing.T) {
 		})
 	}
 }
+
+// A provider's broken router blocks its requests only while the middleware in the file restricts access.
+func TestEditBlocksBrokenRouterOfProvider(t *testing.T) {
+	d := newSiteDirectory(t, editedStatic[0], "docker: {}")
+	for name, service := range map[string]string{"broken": "missing@docker", "working": "large@file"} {
+		d.provided[name] = &config.Provided{
+			Path:  "http.routers." + name + "@docker",
+			Value: fields{"rule": "Path(`/" + name + "`)", "service": service, "middlewares": "login@file"},
+		}
+	}
+	open := "http: { middlewares: { login: { compress: {} } } }"
+	restricted := d.write("shared", open)
+	c, err := d.compile()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, text := range []string{restricted, open} {
+		d.write("shared", text)
+		if c = c.edit(d.LoadChanges(c.cfg), sortedObjects(d.provided), compilePlan, true); c == nil {
+			t.Fatalf("Edit declines %s", text)
+		}
+		if _, blocks := c.Plan.HTTP.Routers["broken@docker"]; blocks != (text == restricted) {
+			t.Errorf("%s: the router blocks: %t", text, blocks)
+		}
+	}
+}
