@@ -18,6 +18,8 @@ import (
 // Convert rewrites Traefik's forms in the merged tree of all files, and removes the keys that weir ignores. It returns
 // warnings about settings that behave differently in weir. static is true if the tree has the section providers, as
 // Traefik's static configuration does. Convert may run again after objects were added to the tree.
+//
+// Convert must not write to nodes that it has converted before, because concurrent compilations share them.
 func Convert(root *tree.Node, static bool) tree.Problems {
 	c := &converter{root: root, static: static}
 	if static {

@@ -13,7 +13,7 @@ import (
 func (c *converter) repeatedServers() {
 	merge := func(_ *tree.Node, _ tree.Path, e tree.Entry) {
 		first, counts := make(map[string]*tree.Node), make(map[*tree.Node]int)
-		e.Value.Items = slices.DeleteFunc(slices.Clone(e.Value.Items), func(server *tree.Node) bool {
+		distinct := slices.DeleteFunc(slices.Clone(e.Value.Items), func(server *tree.Node) bool {
 			address := server.Get("address")
 			if address == nil || len(server.Entries()) > 1 {
 				return false
@@ -26,6 +26,9 @@ func (c *converter) repeatedServers() {
 			counts[same] = max(counts[same], 1) + 1
 			return true
 		})
+		if len(counts) > 0 {
+			e.Value.Items = distinct
+		}
 		for server, n := range counts {
 			server.PutInteger("weight", n, server.Pos)
 		}

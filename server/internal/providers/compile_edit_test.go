@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -243,8 +244,12 @@ func testEditEqualsLoad(t *testing.T, providers string) {
 				if loaded++; diff != "" {
 					t.Fatalf("seed %d, step %d: (-Load +LoadChanges):\n%s", seed, step, diff)
 				}
+				var other sync.WaitGroup // for the race detector: a provider's reload shares the unchanged trees
+				for _, cfg := range []*config.Config{current.cfg, edited} {
+					other.Go(func() { cfg.With([]config.Provided{{Path: "tls.options.o@docker", Value: fields{}}}) })
+				}
 				next := current.edit(edited, sortedObjects(d.provided), compilePlan, true)
-				if next != nil {
+				if other.Wait(); next != nil {
 					compiled++
 				} else if next, err = Compile(edited, sortedObjects(d.provided), compilePlan); err != nil {
 					t.Fatalf("seed %d, step %d: %v", seed, step, err)
