@@ -193,7 +193,8 @@ func (w *watcher) check() (again bool) {
 	if err != nil {
 		return w.invalid(err)
 	}
-	if w.currentDigest(cfg) != cfg.digest {
+	// An edit loads so quickly that a third reading of thousands of files would delay it noticeably.
+	if readTwice := cfg.edit != nil && cfg.digest == before; !readTwice && w.currentDigest(cfg) != cfg.digest {
 		return true // changed during the load
 	}
 	w.invalidOnce = nil
