@@ -3,11 +3,10 @@ package server
 import (
 	"fmt"
 	"net"
-	"net/netip"
 	"strings"
+	"syscall"
 	"testing"
 
-	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
@@ -56,7 +55,15 @@ func TestGatewayPortIsCheckedAgain(t *testing.T) {
 func TestReloadIsRetriedUntilPortIsFree(t *testing.T) {
 	g := startGatewayPort(t)
 	// The provider cannot tell a socket with SO_REUSEPORT from weir's own sockets.
-	other, err := eventloop.OpenListenSocket(netip.MustParseAddrPort(g.address), false)
+	const soReusePort = 15
+	shared := net.ListenConfig{Control: func(_, _ string, c syscall.RawConn) error {
+		return c.Control(func(fd uintptr) {
+			if err := syscall.SetsockoptInt(int(fd), syscall.SOL_SOCKET, soReusePort, 1); err != nil {
+				t.Error(err)
+			}
+		})
+	}}
+	other, err := shared.Listen(t.Context(), "tcp", g.address)
 	if err != nil {
 		t.Fatal(err)
 	}

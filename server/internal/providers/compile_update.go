@@ -181,8 +181,10 @@ func (u *updater) compileExcerpts() (ok bool) {
 func (u *updater) excerpt(c *Compilation, names []string) (x excerpt, ok bool) {
 	// Routers use entrypoints and default TLS options without naming them.
 	paths := slices.Clone(u.paths)
-	for _, o := range slices.Concat(objectsBelow(c.objects, "entryPoints."), objectsBelow(c.objects, "tls.options.default@")) {
-		paths = append(paths, o.Path)
+	for _, prefix := range []string{"entryPoints.", "tls.options.default@"} {
+		for _, o := range objectsBelow(c.objects, prefix) {
+			paths = append(paths, o.Path)
+		}
 	}
 	x.cfg, x.problems = c.cfg.Excerpt(paths, names, inSection(u.paths, "udp"),
 		func(path string) *config.Provided { return findObject(c.objects, path) },
