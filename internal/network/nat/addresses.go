@@ -99,16 +99,29 @@ func (f *Forwarder) purgeMovedFlows(removed bool, added map[netip.Addr]time.Time
 		return err
 	}
 	f.adoptMarks()
-	var moved []tuple
-	err = eachFlow(func(fl *flow) {
+	isStale := func(fl *flow) bool {
 		at, readded := added[fl.local.Addr()]
-		if fl.mark&keepClientFlag != 0 && f.marks.has(fl.mark) &&
-			(readded && !f.flows.startedAfter(fl, at) || removed && !local[fl.local.Addr()]) {
-			moved = append(moved, fl.tuple())
+		return readded && !f.flows.startedAfter(fl, at) || removed && !local[fl.local.Addr()]
+	}
+	var candidates []flow
+	now := time.Now()
+	err = eachFlow(func(fl *flow) {
+		if fl.mark&keepClientFlag != 0 && f.marks.has(fl.mark) && isStale(fl) {
+			f.pins.observe(fl, false, now) // a flow without events may not have its pin yet
+			candidates = append(candidates, *fl)
 		}
 	})
 	if err != nil {
 		return err
+	}
+	// A flow whose creation event is unread looks stale. If that event were read after the purge, it would also make the
+	// pin local again, and the deletion event would then end the pin on all nodes.
+	f.reader.catchUp()
+	var moved []tuple
+	for i := range candidates {
+		if fl := &candidates[i]; isStale(fl) {
+			moved = append(moved, fl.tuple())
+		}
 	}
 	if len(moved) > 0 {
 		f.pins.moved(moved, time.Now())

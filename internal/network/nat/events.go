@@ -11,8 +11,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// eventSocket receives conntrack events for this package's flows: creation, TCP close and destruction. One goroutine
-// reads it. It is not registered with the runtime's poller, which would wake the process for every event.
+// eventSocket receives conntrack events for this package's flows: creation, TCP close and destruction. It is not
+// registered with the runtime's poller, which would wake the process for every event.
 type eventSocket struct {
 	fd     int
 	stop   int // eventfd, readable after Close
@@ -23,6 +23,9 @@ type eventSocket struct {
 
 // eventBufferSize holds events while weir is busy, at 100,000 connections a minute. Reconciliation repairs an overflow.
 const eventBufferSize = 8 << 20
+
+// maxEventsPerRead ends a read while events keep arriving. It is more than the socket's buffer holds.
+const maxEventsPerRead = eventBufferSize / 128
 
 // EventDelay is how long events accumulate before they are read. A wakeup costs as much as dozens of events.
 const EventDelay = 20 * time.Millisecond
@@ -77,7 +80,7 @@ func (e *eventSocket) read(fn func(kind, flags uint16, f *flow) bool) (n int, er
 		for i := range count {
 			_, _ = eachMessage(e.batch.event(i), &e.flow, fn) // events carry no errors
 		}
-		if n += count; count < eventBatchSize {
+		if n += count; count < eventBatchSize || n >= maxEventsPerRead {
 			return n, nil
 		}
 	}
@@ -148,69 +151,6 @@ func eventFilter() []unix.SockFilter {
 		{Code: unix.BPF_RET | unix.BPF_K, K: 0},
 	}
 }
-
-// consume applies events until the socket is closed. It calls lost after an overflow, and flush soon after events.
-func (t *flowTable) consume(e *eventSocket, lost, flush func(), observe func(f *flow, gone bool, now time.Time)) {
-	var now, flushAt time.Time // flushAt is zero if there is nothing to flush
-	handle := func(kind, flags uint16, f *flow) bool {
-		event := eventUpdate
-		switch {
-		case kind == flowDelete:
-			event = eventDestroy
-		case flags&(unix.NLM_F_CREATE|unix.NLM_F_EXCL) != 0:
-			event = eventNew
-		}
-		at := now
-		if f.at != 0 {
-			at = time.Unix(0, f.at)
-		}
-		t.handle(event, f, at)
-		observe(f, event == eventDestroy, now)
-		return true
-	}
-	for !e.closed.Load() {
-		now = time.Now()
-		n, err := e.read(handle)
-		if err != nil {
-			lost()
-		}
-		switch {
-		case !flushAt.IsZero() && !now.Before(flushAt):
-			flushAt = time.Time{}
-			t.mu.Lock()
-			flush()
-			t.mu.Unlock()
-		case n > 0 && flushAt.IsZero():
-			flushAt = now.Add(flushDelay)
-		}
-		switch {
-		case err != nil && err != unix.ENOBUFS:
-			time.Sleep(flushDelay)
-		case n > 0:
-			time.Sleep(t.eventDelay())
-		default:
-			e.wait(flushAt)
-		}
-	}
-	now = time.Now()
-	_, _ = e.read(handle) // events of the flows that Remove has just deleted
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	flush()
-}
-
-func (t *flowTable) eventDelay() time.Duration {
-	t.mu.Lock()
-	urgent := t.urgent
-	t.mu.Unlock()
-	if urgent() {
-		return urgentEventDelay
-	}
-	return EventDelay
-}
-
-// flushDelay is how long records may stay buffered.
-const flushDelay = 200 * time.Millisecond
 
 const (
 	eventBatchSize = 64

@@ -94,6 +94,7 @@ type Forwarder struct {
 	refusals       refusals
 	resets         []reset          // waiting to be sent
 	sent           []sentResets     // conntrack entries of sent resets, waiting to be deleted
+	reader         *eventReader     // nil unless it is running
 	stopReader     func()           // stops the event reader
 	portsWarned    map[portKey]bool // servers that warnPortExhaustion has logged
 	needsDump      bool             // open flows may need pins

@@ -30,20 +30,21 @@ func (f *Forwarder) startReader() {
 			_, _ = requests.Write(fl.tuple().appendDelete(nil)) // otherwise the entry expires
 		}
 	}
+	f.reader = &eventReader{socket: socket, flows: f.flows, observe: observe, flush: f.flushRecords, lost: func() {
+		f.eventsLost.Store(true)
+		f.signal()
+	}}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		defer socket.free()
 		defer requests.Close()
-		f.flows.consume(socket, func() {
-			f.eventsLost.Store(true)
-			f.signal()
-		}, f.flush, observe)
+		f.reader.run()
 	}()
 	f.stopReader = func() {
 		socket.Close()
 		<-done
-		f.stopReader = func() {}
+		f.reader, f.stopReader = nil, func() {}
 	}
 }
 
@@ -128,7 +129,7 @@ func (f *Forwarder) reconcile(now time.Time) (wait time.Duration) {
 	return wait
 }
 
-// flushRecords flushes the records produced by a dump or by Remove. The event reader flushes its own.
+// flushRecords flushes the records of flows that have ended.
 func (f *Forwarder) flushRecords() {
 	f.flows.mu.Lock()
 	defer f.flows.mu.Unlock()

@@ -1,0 +1,96 @@
+//go:build system
+
+package nat
+
+import (
+	"net/netip"
+	"sync"
+	"testing"
+	"time"
+)
+
+// pauseEvents starts the event reader and blocks it between two reads. The returned function lets it finish.
+func (s *tier) pauseEvents(f *Forwarder, a tierAddrs) (finish func()) {
+	paused, resume := make(chan struct{}), make(chan struct{})
+	servers := make(map[Server]Counters)
+	for _, t := range a.servers {
+		servers[Server{a.service(Random).Name, t.Addr}] = new(recordingCounters)
+	}
+	f.SetCounters(servers, sync.OnceValue(func() bool {
+		close(paused)
+		<-resume
+		return false
+	}))
+	s.balancer.Do(f.startReader)
+	s.connections(a, 1)
+	<-paused
+	finish = sync.OnceFunc(func() {
+		close(resume)
+		f.stopReader()
+	})
+	s.t.Cleanup(finish)
+	return finish
+}
+
+// Traffic arrives as soon as an address is added, so the purge of stale flows also finds flows with unread events.
+func TestPurgeWithUnreadEvents(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		name      string
+		inherited bool // the connections come from another node
+		lateAddr  bool // the notification about the address arrives after the traffic
+		noEvents  bool
+	}{
+		{name: "new connections"},
+		{name: "new connections without events", noEvents: true},
+		{name: "new connections before the notification", lateAddr: true},
+		{name: "inherited connections", inherited: true},
+		{name: "inherited connections before the notification", inherited: true, lateAddr: true},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			t.Parallel()
+			s, a := newTier(t), tierFamilies[0]
+			service := a.service(Random)
+			// With a wildcard, only a pin can translate a server's first packet.
+			service.Addrs = []netip.AddrPort{netip.AddrPortFrom(netip.Addr{}, a.virtual.Port())}
+			f := s.load(service)
+			step := func() {
+				s.balancer.Do(func() {
+					f.nextReconcile = time.Now().Add(time.Hour)
+					f.step(time.Now())
+					if err := f.pinTable.load(f.pins); err != nil {
+						t.Error(err)
+					}
+				})
+			}
+			ends := s.connections(a, 4)
+			s.sh(s.balancer, "conntrack -F")
+			finish := s.pauseEvents(f, a)
+			for _, pair := range ends {
+				flow := tuple{protocolOf("tcp"), addrOfEnd(pair[0].LocalAddr()), a.virtual}
+				f.pins.receive([]pinRecord{{flow, addrOfEnd(pair[1].LocalAddr()), time.Hour, true}}, time.Now())
+			}
+			service.NoEvents = tt.noEvents
+			f.Set([]Service{service})
+			step()
+
+			f.onAddressAdded(a.virtual.Addr())
+			if !tt.inherited {
+				ends = s.connections(a, 4)
+			}
+			for i, pair := range ends {
+				passes(t, pair[i%2], pair[1-i%2])
+			}
+			if tt.lateAddr {
+				f.onAddressAdded(a.virtual.Addr())
+			}
+			step()
+			finish()
+			step()
+			for _, pair := range ends {
+				passes(t, pair[1], pair[0])
+				passes(t, pair[0], pair[1])
+			}
+		})
+	}
+}
