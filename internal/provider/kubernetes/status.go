@@ -60,6 +60,12 @@ type rejection struct {
 	err error
 }
 
+// rejectionCodes are the statuses that may concern only one object. An unreachable admission webhook causes a 500.
+var rejectionCodes = []int{
+	http.StatusBadRequest, http.StatusForbidden, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity,
+	http.StatusInternalServerError,
+}
+
 // NewStatusWriter returns a writer that uses the named lease. The caller must call Run.
 func NewStatusWriter(c *Client, lease string) *StatusWriter {
 	return &StatusWriter{client: c, lease: lease, written: make(map[Object]any), changed: make(chan struct{}, 1)}
@@ -168,7 +174,7 @@ func (w *StatusWriter) write(ctx context.Context, now time.Time) error {
 			w.done(s)
 		case ctx.Err() != nil: // the writer is stopping
 			return nil
-		case code == http.StatusBadRequest, code == http.StatusForbidden, code == http.StatusUnprocessableEntity:
+		case slices.Contains(rejectionCodes, code):
 			w.update(func() { w.rejected, w.retryAt = append(w.rejected, rejection{s, err}), now.Add(writeRetry) })
 		default:
 			w.update(func() { w.writeErr, w.pending = err, append(w.pending, s) })

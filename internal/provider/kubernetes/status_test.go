@@ -110,6 +110,12 @@ func TestLease(t *testing.T) {
 }
 
 func TestRejectedStatusDelaysNoOther(t *testing.T) {
+	for _, code := range []int{400, 403, 413, 422, 500} {
+		t.Run(http.StatusText(code), func(t *testing.T) { testRejectedStatus(t, code) })
+	}
+}
+
+func testRejectedStatus(t *testing.T, code int) {
 	k, c := server(t)
 	kind := widgets(false)
 	k.Apply(manifest("one", "red"))
@@ -129,7 +135,7 @@ func TestRejectedStatusDelaysNoOther(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	k.Refuse("/one/status", http.StatusUnprocessableEntity)
+	k.Refuse("/one/status", code)
 	began := time.Now()
 	write(began)
 	write(began)
