@@ -95,7 +95,7 @@ func (f *Forwarder) dumpDraining(now time.Time) error {
 			due[n] = append(open, *fl)
 		}
 	})
-	f.nextDrainDump = now.Add(dumpPauseFactor * time.Since(began))
+	f.nextDrainDump = now.Add(dumpPauseFactor * f.dumpCost.Observe(time.Since(began)))
 	if err != nil {
 		return err
 	}

@@ -14,6 +14,8 @@ import (
 	"time"
 
 	"github.com/ti-mo/conntrack"
+
+	"github.com/weirlb/weir/internal/backoff"
 )
 
 // checkInterval is how often the forwarder checks that its table exists, in case it missed a notification.
@@ -88,6 +90,7 @@ type Forwarder struct {
 	addrAdded      map[netip.Addr]time.Time // when each address was last added to this host
 	purgeAt        time.Time                // when to purge flows to removed addresses; zero if none
 	nextReconcile  time.Time
+	dumpCost       backoff.Cost
 	lossWarned     time.Time // when lost events were last logged
 	callbacks      []func()  // waiting for the next reconciliation
 	nextEarlyDump  time.Time // earliest time to reconcile for callbacks or needsDump

@@ -115,7 +115,7 @@ func (f *Forwarder) reconcile(now time.Time) (wait time.Duration) {
 		f.flushRecords()
 		f.warnPortExhaustion(ports)
 	}
-	took := time.Since(start)
+	took := f.dumpCost.Observe(time.Since(start))
 	if len(f.callbacks) > 0 || f.needsDump {
 		f.runCallbacks()
 		if f.needsDump {

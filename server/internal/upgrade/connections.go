@@ -52,8 +52,9 @@ func moveConnections(loop *control.Loop, engine *l4.Server, s *successor) {
 	loop.Go(func() { m.run(loop.Context()) })
 }
 
-// run spends at most 1% of the time on looking for connections.
+// run spends at most about 1% of the time on looking for connections.
 func (m connMover) run(ctx context.Context) {
+	var cost backoff.Cost
 	for offeredAll, warned := time.Now(), false; ; {
 		began := time.Now()
 		all := began.Sub(offeredAll) > declineInterval
@@ -61,7 +62,7 @@ func (m connMover) run(ctx context.Context) {
 			offeredAll = began
 		}
 		found := m.sender.Find(all)
-		wait := max(roundInterval, 100*time.Since(began))
+		wait := max(roundInterval, 100*cost.Observe(time.Since(began)))
 		if found {
 			err := m.round()
 			if m.sender.Protect(err == nil); err != nil && !warned {

@@ -136,7 +136,7 @@ func (u *Upgrader) firstReport(links *control.Parcel) report {
 	return first
 }
 
-// reportTo sends reports to the successor until this process exits. It spends at most 1% of the time on them.
+// reportTo sends reports to the successor until this process exits. It spends at most about 1% of the time on them.
 func (u *Upgrader) reportTo(s *successor) {
 	var first report
 	var links control.Parcel
@@ -145,10 +145,11 @@ func (u *Upgrader) reportTo(s *successor) {
 	}
 	err := s.link.Send(messageReport, first, links.Files...)
 	links.Close()
+	var cost backoff.Cost
 	for err == nil {
 		began := time.Now()
 		err = s.link.Send(messageReport, u.ownReport())
-		if backoff.Sleep(u.loop.Context(), max(time.Second, 100*time.Since(began))) != nil {
+		if backoff.Sleep(u.loop.Context(), max(time.Second, 100*cost.Observe(time.Since(began)))) != nil {
 			_ = s.link.Send(messageReport, u.ownReport()) // the final counters, because everything else has stopped
 			return
 		}
