@@ -1,11 +1,11 @@
 package config
 
 import (
-	"bufio"
 	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
 	"fmt"
+	"io"
 	"iter"
 	"net/netip"
 	"reflect"
@@ -83,12 +83,12 @@ func (d *dumper) isDeferred(n *yaml.Node) bool {
 	return n.Kind == yaml.MappingNode && len(n.Content) == 0 && d.deferred[n].IsValid()
 }
 
-// objects returns the number of objects that outline has left out of a node, and the objects in the order of their
-// names. Each object is valid only until the next one.
-func (d *dumper) objects(n *yaml.Node) (int, iter.Seq2[string, *yaml.Node]) {
+// objects returns the objects that outline has left out of a node, in the order of their names. Each object is valid
+// only until the next one.
+func (d *dumper) objects(n *yaml.Node) iter.Seq2[string, *yaml.Node] {
 	objects := d.deferred[n]
 	names := dumpedNames(objects)
-	return len(names), func(yield func(string, *yaml.Node) bool) {
+	return func(yield func(string, *yaml.Node) bool) {
 		before := d.used
 		for _, name := range names {
 			if d.used = before; !yield(name, d.member(objects, name)) {
@@ -317,33 +317,53 @@ func isEmpty(v reflect.Value) bool {
 // writing the text for ten thousand services takes seconds and a gigabyte.
 func (c *Config) Sum() (sum [sha256.Size]byte) {
 	h, d := sha256.New(), newDumper(c)
-	w := bufio.NewWriter(h)
-	d.hashNode(w, d.outline())
-	_ = w.Flush() // a hash never fails
+	d.hashNode(h, d.outline())
 	h.Sum(sum[:0])
 	return sum
 }
 
-// hashNode writes a node to a hash. The lengths make the encoding unambiguous.
-func (d *dumper) hashNode(w *bufio.Writer, n *yaml.Node) {
-	write := func(children int) {
-		b := append(w.AvailableBuffer(), byte(n.Kind))
-		b = binary.AppendUvarint(b, uint64(len(n.Tag)))
-		b = binary.AppendUvarint(b, uint64(len(n.Value)))
-		b = binary.AppendUvarint(b, uint64(children))
-		_, _ = w.Write(append(append(b, n.Tag...), n.Value...))
-	}
+// hashNode writes a node of the outline to a hash.
+func (d *dumper) hashNode(h io.Writer, n *yaml.Node) {
 	if !d.isDeferred(n) {
-		write(len(n.Content))
+		_, _ = h.Write(appendNodeHeader(nil, n, len(n.Content))) // a hash never fails
 		for _, inner := range n.Content {
-			d.hashNode(w, inner)
+			d.hashNode(h, inner)
 		}
 		return
 	}
-	count, objects := d.objects(n)
-	write(2 * count)
-	for name, object := range objects {
-		d.hashNode(w, d.text(name))
-		d.hashNode(w, object)
+	objects, used := d.deferred[n], d.used
+	appendObject := func(b []byte, name string) []byte {
+		d.used = used
+		return appendNode(appendNode(b, d.text(name)), d.member(objects, name))
 	}
+	if edit := d.config.edit; edit != nil {
+		list := edit.encodingsOf(objects)
+		_, _ = h.Write(appendNodeHeader(nil, n, 2*list.Len()))
+		_ = list.Encode(h, appendObject)
+		return
+	}
+	names := dumpedNames(objects)
+	b := appendNodeHeader(nil, n, 2*len(names))
+	_, _ = h.Write(b)
+	for _, name := range names {
+		b = appendObject(b[:0], name)
+		_, _ = h.Write(b)
+	}
+}
+
+func appendNode(b []byte, n *yaml.Node) []byte {
+	b = appendNodeHeader(b, n, len(n.Content))
+	for _, inner := range n.Content {
+		b = appendNode(b, inner)
+	}
+	return b
+}
+
+// appendNodeHeader encodes a node without its children. The lengths make the encoding unambiguous.
+func appendNodeHeader(b []byte, n *yaml.Node, children int) []byte {
+	b = append(b, byte(n.Kind))
+	b = binary.AppendUvarint(b, uint64(len(n.Tag)))
+	b = binary.AppendUvarint(b, uint64(len(n.Value)))
+	b = binary.AppendUvarint(b, uint64(children))
+	return append(append(b, n.Tag...), n.Value...)
 }

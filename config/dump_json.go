@@ -151,8 +151,7 @@ func (w *jsonWriter) value(n *yaml.Node, depth int) {
 		}
 	case w.dumper.isDeferred(n):
 		w.write("{")
-		_, objects := w.dumper.objects(n)
-		for name, object := range objects {
+		for name, object := range w.dumper.objects(n) {
 			if member(name, object); w.failed {
 				break
 			}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"weak"
 
+	"github.com/weirlb/weir/config/internal/encoded"
 	"github.com/weirlb/weir/config/internal/filegraph"
 	"github.com/weirlb/weir/config/internal/tree"
 )
@@ -32,6 +33,18 @@ type Edit struct {
 
 	base    weak.Pointer[Config] // weak, so that a configuration does not keep its predecessors in memory
 	loadAll func() (*Config, error)
+
+	encodings *encoded.Cache // filled by Sum, and passed from one edit to the next
+}
+
+// encodingsOf returns the cached encodings of a map of routing objects.
+func (e *Edit) encodingsOf(objects reflect.Value) *encoded.List {
+	list := e.encodings.Get(objects)
+	if list == nil {
+		list = encoded.NewList(dumpedNames(objects))
+		e.encodings.Put(objects, list)
+	}
+	return list
 }
 
 // EditOf returns the difference from base, or nil unless [Loader.LoadChanges] has derived c from base.
@@ -45,6 +58,7 @@ func (c *Config) EditOf(base *Config) *Edit {
 // LoadChanges is like Load, but parses and checks only the files that differ from base, and the files related to them.
 // base must come from a loader with the same paths and flags. The result is nil if the caller has to call Load, which
 // is always so for an invalid change, and for a small configuration that has no other provider than files.
+// The result shares objects with base, so neither may be modified.
 func (l Loader) LoadChanges(base *Config) *Config {
 	if !base.isEditable() {
 		return nil
@@ -61,6 +75,9 @@ func (l Loader) LoadChanges(base *Config) *Config {
 	x := &editor{next: new(*base), selected: filegraph.Select(old.graph, now.graph, used)}
 	if x.selected == nil {
 		return nil
+	}
+	if x.encodings = new(encoded.Cache); base.edit != nil {
+		x.encodings = base.edit.encodings.Clone()
 	}
 	x.Before, x.After = l.loadSelected(old, x.selected), l.loadSelected(now, x.selected)
 	if x.Before == nil || x.After == nil || !x.sameSettings() || !x.replaceObjects() || !x.replaceBase() ||
@@ -219,11 +236,16 @@ func replaceIn[V any](x *editor, protocol, kind string, whole *map[string]*V, be
 	if len(changed) == 0 {
 		return true
 	}
+	list := x.encodings.Get(reflect.ValueOf(*whole))
 	*whole = maps.Clone(*whole)
 	for _, name := range changed {
 		if addTo(whole, name, after[name]); after[name] == nil {
 			delete(*whole, name)
 		}
+	}
+	if list != nil {
+		isDumped := func(name string) bool { return after[name] != nil && !isProvided(name) }
+		x.encodings.Put(reflect.ValueOf(*whole), list.Update(changed, isDumped))
 	}
 	return len(*whole) > 0
 }

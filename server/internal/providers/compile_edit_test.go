@@ -171,6 +171,7 @@ func (m objectMaker) siteUser() *config.Provided {
 func compareConfigs(full, edited *config.Config) string {
 	describe := func(c *config.Config) fields {
 		all := fields{"warnings": c.Warnings(), "missing": c.Missing(), "texts": c.Texts(), "files": c.Files()}
+		all["sum"] = c.Sum()
 		for field, value := range reflect.ValueOf(*c).Fields() {
 			if field.IsExported() {
 				all[field.Name] = value.Interface()
