@@ -42,6 +42,8 @@ type segment struct {
 	closed  bool
 	waiting map[netip.Addr]chan struct{}
 	readers sync.WaitGroup
+
+	arpReader, ndpReader readerSync
 }
 
 func newSegment(i net.Interface, observe func(Observation)) *segment {
@@ -62,6 +64,7 @@ func (s *segment) openARP() (net.PacketConn, error) {
 		return nil, fmt.Errorf("open a raw socket: %w", explainEPERM(err))
 	}
 	s.arp = conn
+	s.arpReader.start(conn)
 	s.readers.Go(func() { s.readARP(conn) })
 	return conn, nil
 }
@@ -82,6 +85,7 @@ func (s *segment) openNDP() (*ndp.Conn, error) {
 		return nil, fmt.Errorf("open a socket for neighbour discovery: %w", explainEPERM(err))
 	}
 	s.ndp = conn
+	s.ndpReader.start(conn)
 	s.readers.Go(func() { s.readNDP(conn) })
 	return conn, nil
 }
@@ -97,8 +101,10 @@ func (s *segment) query(ip netip.Addr, mark macAddr) (bool, error) {
 		defer s.mu.Unlock()
 		delete(s.waiting, ip)
 	}()
-	retry := time.NewTicker(queryRetry)
-	defer retry.Stop()
+	reader := &s.arpReader
+	if ip.Is6() {
+		reader = &s.ndpReader
+	}
 	for unanswered := 0; unanswered < queryAttempts; {
 		if err := s.sendQuery(ip, mark); err != nil {
 			return false, err
@@ -107,7 +113,10 @@ func (s *segment) query(ip netip.Addr, mark macAddr) (bool, error) {
 		select {
 		case <-answer:
 			return true, nil
-		case <-retry.C:
+		case <-time.After(queryRetry):
+		}
+		if reader.wait(); len(answer) > 0 {
+			return true, nil
 		}
 		if time.Since(sent) < 2*queryRetry { // otherwise the process was busy and may have missed the reply
 			unanswered++
@@ -189,6 +198,9 @@ func (s *segment) readARP(conn net.PacketConn) {
 	for {
 		n, _, err := conn.ReadFrom(buf)
 		if err != nil {
+			if s.arpReader.resume(err) {
+				continue
+			}
 			s.drop(func() { s.arp = nil }, conn.Close)
 			return
 		}
@@ -253,6 +265,9 @@ func (s *segment) readNDP(conn *ndp.Conn) {
 			obs, ok = parseNDP(m)
 		})
 		if err != nil {
+			if s.ndpReader.resume(err) {
+				continue
+			}
 			s.drop(func() { s.ndp = nil }, conn.Close)
 			return
 		}
