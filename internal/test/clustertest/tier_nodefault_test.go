@@ -26,7 +26,7 @@ var nodeFaults = []*event{
 	{"restart without discovery", nodeFault, 2, func(c *tier) bool { return c.size > 1 && c.source != "static" }, restartWithoutDiscovery},
 	{"power failure", nodeFault, 3, nil, func(a *action) {
 		a.failNode("loses power", deadHostTime, a.outlivesNode(),
-			func() { a.setPorts(false); a.victim.end(syscall.SIGKILL) }, func() { a.setPorts(true); a.victim.process.Start() })
+			func() { a.setPorts(false); a.victim.end(syscall.SIGKILL) }, a.powerOn)
 	}},
 	{"link down", nodeFault, 2, nil, func(a *action) {
 		port := a.victim.frontPort
@@ -59,6 +59,16 @@ func dropBetween(one *weirtest.Host, others ...*weirtest.Host) string {
 func (a *action) setPorts(up bool) {
 	a.site.front.SetPort(a.victim.frontPort, up)
 	a.site.back.SetPort(a.victim.host.Port, up)
+}
+
+// powerOn starts the victim with an empty neighbor table, as after a boot. A resolution that began while its ports were
+// down could otherwise fail after the start, and discard the first packets.
+func (a *action) powerOn() {
+	a.setPorts(true)
+	if out, err := a.victim.host.Command("ip", "neighbor", "flush", "all").CombinedOutput(); err != nil {
+		a.Errorf("flush the neighbors of %s: %v: %s", a.victim.name, err, out)
+	}
+	a.victim.process.Start()
 }
 
 // victimServes reports whether clients may be using the victim.
