@@ -3,6 +3,7 @@ package eventloop
 import (
 	"fmt"
 	"net/netip"
+	"syscall"
 
 	"golang.org/x/sys/unix"
 )
@@ -62,6 +63,9 @@ func CheckAbsentUDPFree(addr netip.AddrPort, v6only bool) error {
 }
 
 func checkUDPFree(addr netip.AddrPort, v6only, absent bool) error {
+	// A child process forked now would keep the port bound until exec, and the caller's own bind would fail.
+	syscall.ForkLock.RLock()
+	defer syscall.ForkLock.RUnlock()
 	fd, err := datagramSocket(addr.Addr())
 	if err != nil {
 		return fmt.Errorf("listen on %s/udp: %w", addr, err)
