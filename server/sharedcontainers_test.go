@@ -46,7 +46,7 @@ func (c *dockerCluster) text(i int) string {
 // page serves a text, as a container does whose port 80 is published.
 func page(t *testing.T, text string) *httpPage {
 	t.Helper()
-	ln, err := net.Listen("tcp", "127.0.0.1:0")
+	ln, err := net.Listen("tcp", weirtest.FreeAddr(t))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 var facility = Facility("local0")
@@ -85,8 +87,8 @@ func serveSyslog(t *testing.T, address string) *syslogServer {
 // A restart of the server loses nothing, not even the first message after it.
 func TestSyslogServerRestarts(t *testing.T) {
 	t.Parallel()
-	server := serveSyslog(t, "127.0.0.1:0")
-	address := server.ln.Addr().String()
+	address := weirtest.FreeAddr(t)
+	server := serveSyslog(t, address)
 	failed := make(chan error, 10)
 	w := New(func(err error) { failed <- err })
 	configure(t, w, Options{Format: JSON, Syslog: Syslog{"tcp", address, facility, "weir"}})

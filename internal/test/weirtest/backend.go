@@ -40,7 +40,7 @@ type Backend struct {
 // Serve starts a backend that handles every connection with b.
 func Serve(t testing.TB, b Behaviour) *Backend {
 	t.Helper()
-	return ServeAt(t, ownIP(t)+":0", b)
+	return ServeAt(t, FreeAddr(t), b) // the port stays reserved after Refuse
 }
 
 // ServeAt is Serve on the given address, such as one from FreeAddr or [::1]:0.
@@ -70,8 +70,6 @@ func ServeTLS(t testing.TB, c *Certificate, b Behaviour, next ...string) *Backen
 	t.Helper()
 	return serve(t, listen, "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{c.TLS}, NextProtos: next}, b)
 }
-
-func listen(addr string) (net.Listener, error) { return net.Listen("tcp", addr) }
 
 func serve(t testing.TB, listen func(string) (net.Listener, error), addr string, encrypt *tls.Config, b Behaviour) *Backend {
 	t.Helper()

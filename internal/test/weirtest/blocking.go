@@ -23,6 +23,7 @@ type blockingAPI struct {
 	header string // beginning of the names of headers, such as X-Consul-
 	handle http.HandlerFunc
 	server *http.Server
+	ln     net.Listener
 
 	mu       sync.Mutex
 	indexes  map[string]uint64           // by table
@@ -48,12 +49,13 @@ func (b *blockingAPI) Start() {
 	if b.Address == "" {
 		b.Address = FreeAddr(b.t)
 	}
-	ln, err := net.Listen("tcp", b.Address)
+	ln, err := listen(b.Address)
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	b.server = &http.Server{Handler: b, ConnState: b.count}
-	go func() { _ = b.server.Serve(ln) }()
+	server := &http.Server{Handler: b, ConnState: b.count}
+	go func() { _ = server.Serve(ln) }()
+	b.server, b.ln = server, ln
 }
 
 func (b *blockingAPI) count(_ net.Conn, state http.ConnState) {
@@ -76,7 +78,10 @@ func (b *blockingAPI) Connections() int {
 }
 
 // Stop closes all connections.
-func (b *blockingAPI) Stop() { _ = b.server.Close() }
+func (b *blockingAPI) Stop() {
+	_ = b.server.Close()
+	_ = b.ln.Close() // Serve may not have started yet
+}
 
 // Instead answers requests for a path in the place of the server, until it is called with nil. Without a path, it answers all. Those that wait are
 // answered, too.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net"
+	"os"
 	"strconv"
 	"syscall"
 	"testing"
@@ -67,6 +68,14 @@ func reserve(t testing.TB, first, n int) bool {
 func closeAll(all []net.Listener) {
 	for _, l := range all {
 		_ = l.Close()
+	}
+}
+
+// On first use, package os tests for pidfd support by forking without syscall.ForkLock. That child would inherit
+// the sockets of a concurrent isFree and keep the port bound, so the first use happens before any test runs.
+func init() {
+	if self, err := os.FindProcess(os.Getpid()); err == nil {
+		_ = self.Release()
 	}
 }
 

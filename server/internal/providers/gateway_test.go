@@ -5,10 +5,12 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 func TestPortChecker(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := net.Listen("tcp", weirtest.FreeAddr(t))
 	if err != nil {
 		t.Fatal(err)
 	}
