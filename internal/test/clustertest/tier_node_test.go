@@ -210,6 +210,7 @@ func (c *tier) unsettled() (guarantee, problem string) {
 	if c.bgp && c.paths() != c.size {
 		return liveness, fmt.Sprintf("the router has %d paths", c.paths())
 	}
+	c.site.drainMessages()
 	if owners := c.owners(); !c.bgp && len(owners) != 1 {
 		return oneOwner, fmt.Sprintf("the owners are %v", owners)
 	}

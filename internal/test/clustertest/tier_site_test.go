@@ -33,6 +33,8 @@ type site struct {
 	gateway netip.Addr   // of the servers, with keepClientAddress
 	router  netip.Addr   // in the front network
 	sources []netip.Addr // of the clients
+
+	subscriptions []func() // each handles the queued messages of a netlink socket
 }
 
 // frontPrefix and backPrefix return an address of a network in the setup's IP version.
@@ -164,9 +166,16 @@ func (c *tier) subscribe(h *weirtest.Host, groups uint32, attribute uint16, hand
 	socket := os.NewFile(uintptr(fd), "netlink")
 	var reading sync.WaitGroup
 	c.Cleanup(func() { _ = socket.Close(); reading.Wait() })
-	reading.Go(func() {
-		buf := make([]byte, 1<<16)
-		for n, err := socket.Read(buf); err == nil; n, err = socket.Read(buf) {
+	raw, err := socket.SyscallConn()
+	if err != nil {
+		c.Fatal(err)
+	}
+	var mu sync.Mutex
+	buf := make([]byte, 1<<16)
+	drain := func() {
+		mu.Lock()
+		defer mu.Unlock()
+		for n, err := syscall.Read(fd, buf); err == nil; n, err = syscall.Read(fd, buf) {
 			messages, _ := syscall.ParseNetlinkMessage(buf[:n])
 			for _, m := range messages {
 				attributes, _ := syscall.ParseNetlinkRouteAttr(&m)
@@ -177,7 +186,17 @@ func (c *tier) subscribe(h *weirtest.Host, groups uint32, attribute uint16, hand
 				}
 			}
 		}
-	})
+	}
+	c.site.subscriptions = append(c.site.subscriptions, drain)
+	reading.Go(func() { _ = raw.Read(func(uintptr) bool { drain(); return false }) })
+}
+
+// drainMessages handles all queued routing messages. The history dates a change by the time at which its message is
+// handled, so a change from before the tier settled could otherwise be dated after that.
+func (s *site) drainMessages() {
+	for _, drain := range s.subscriptions {
+		drain()
+	}
 }
 
 // startRouter runs BIRD on the clients' host, configured as in the manual.
