@@ -21,6 +21,8 @@ const (
 	minEditable = 128 << 10 // bytes of all files; a smaller configuration loads quickly as a whole
 	maxEdited   = 1 << 20   // bytes of the related files
 	maxRewrites = 10_000    // entries of base.rewritten; a full load starts again with none
+
+	minSnapshotFiles = 16 // fewer files are read quickly as a whole
 )
 
 // Edit describes how a result of [Loader.LoadChanges] differs from its base.
@@ -55,17 +57,66 @@ func (c *Config) EditOf(base *Config) *Edit {
 	return c.edit
 }
 
+// Snapshot holds the contents of all files of a configuration after some of the files have been replaced.
+type Snapshot struct {
+	files            *sources
+	previous, digest digest
+}
+
+// allowsSnapshots reports whether c has many files, all of which are watched.
+func (c *Config) allowsSnapshots() bool {
+	return c.isEditable() && len(c.files.all) >= minSnapshotFiles && (c.files.named == nil || c.files.named.watched)
+}
+
+// snapshotWith returns the files of c with some other contents. It returns nil if c lacks one of these files. It also
+// returns nil if no content differs, so that touching a file reveals changes for which the file system has no events.
+func (c *Config) snapshotWith(contents map[string][]byte) *Snapshot {
+	s := &Snapshot{files: c.files.only(nil), previous: c.digest}
+	found, differs := 0, false
+	for i, f := range s.files.all {
+		if data, ok := contents[f.file]; ok {
+			found++
+			differs = differs || !bytes.Equal(data, f.data)
+			s.files.all[i].data = bytes.Clone(data)
+		}
+	}
+	if !differs || found != len(contents) {
+		return nil
+	}
+	s.files.secrets = c.files.secrets
+	s.digest, _ = s.files.digests()
+	return s
+}
+
+// matches reports whether c has the same files and directories as s, with the same contents. s may be nil.
+func (s *Snapshot) matches(c *Config) bool {
+	return s != nil && s.digest == c.digest && slices.Equal(s.files.roots, c.roots)
+}
+
+// currentFiles returns the files in the snapshot if that derives from base, and otherwise reads all files. It returns
+// nil if a file cannot be read.
+func (l Loader) currentFiles(base *Config, snapshot *Snapshot) *sources {
+	if snapshot != nil && snapshot.previous == base.digest {
+		return snapshot.files.only(nil)
+	}
+	now, problems := l.sources()
+	if len(problems) > 0 || base.files.named != nil && len(now.extend(base.files.named)) > 0 {
+		return nil
+	}
+	return now
+}
+
 // LoadChanges is like Load, but parses and checks only the files that differ from base, and the files related to them.
 // base must come from a loader with the same paths and flags. The result is nil if the caller has to call Load, which
 // is always so for an invalid change, and for a small configuration that has no other provider than files.
-// The result shares objects with base, so neither may be modified.
-func (l Loader) LoadChanges(base *Config) *Config {
+// The result shares objects with base, so neither may be modified. A snapshot from [WatchChanges] avoids reading the
+// files; it may be nil.
+func (l Loader) LoadChanges(base *Config, snapshot *Snapshot) *Config {
 	if !base.isEditable() {
 		return nil
 	}
-	old := base.files
-	now, problems := l.sources()
-	if len(problems) > 0 || old.named != nil && len(now.extend(old.named)) > 0 || !now.updateGraph(old) {
+	old, now := base.files, l.currentFiles(base, snapshot)
+	if now == nil || !now.updateGraph(old) {
 		return nil
 	}
 	var used []string

@@ -165,15 +165,20 @@ func (c *Config) setOrigin(files *sources) {
 			c.texts = append(c.texts, Text{s.file, s.data})
 		}
 	}
+	c.digest, files.secretsDigest = files.digests()
+}
+
+// digests reads the secrets. It returns the digest of the watched files and the secrets, and that of the secrets alone.
+func (s *sources) digests() (all, secrets digest) {
 	var d digester
-	for _, s := range files.all {
-		if !files.fresh[s.file] || files.named.watched {
-			d.add(s.file, s.data)
+	for _, f := range s.all {
+		if !s.fresh[f.file] || s.named.watched {
+			d.add(f.file, f.data)
 		}
 	}
 	start := len(d.all)
-	d.files(files.secrets)
-	c.digest, files.secretsDigest = d.sum(), sha256.Sum256(d.all[start:])
+	d.files(s.secrets)
+	return d.sum(), sha256.Sum256(d.all[start:])
 }
 
 // digest is a hash over the contents of a set of files. It is valid only in this process.

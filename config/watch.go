@@ -12,6 +12,7 @@ import (
 	"github.com/fsnotify/fsnotify"
 
 	"github.com/weirlb/weir/config/internal/filesearch"
+	"github.com/weirlb/weir/config/internal/replaced"
 	"github.com/weirlb/weir/internal/file/symlink"
 )
 
@@ -41,6 +42,12 @@ func Watch(ctx context.Context, current *Config, load func() (*Config, error), o
 // WatchOrPoll is like Watch. It also calls polled, at most once, if the kernel provides no change
 // events, with the reason. Changes are then detected by polling every 30 seconds.
 func WatchOrPoll(ctx context.Context, current *Config, load func() (*Config, error), out func(*Config, error), polled func(error)) error {
+	return WatchChanges(ctx, current, func(*Snapshot) (*Config, error) { return load() }, out, polled)
+}
+
+// WatchChanges is like WatchOrPoll, but gives load an argument for [Loader.LoadChanges], which may be nil.
+func WatchChanges(ctx context.Context, current *Config, load func(*Snapshot) (*Config, error), out func(*Config, error),
+	polled func(error)) error {
 	if len(current.roots) == 0 && (current.assembly == nil || current.assembly.files.commandLine == nil) {
 		return errors.New("watch: the configuration was not loaded from files")
 	}
@@ -55,7 +62,7 @@ func WatchOrPoll(ctx context.Context, current *Config, load func() (*Config, err
 
 // watcher is the state of one Watch. Only its goroutine uses it.
 type watcher struct {
-	load func() (*Config, error)
+	load func(*Snapshot) (*Config, error)
 	out  func(*Config, error)
 
 	debounce, maxDelay, poll time.Duration
@@ -74,6 +81,9 @@ type watcher struct {
 	since   time.Time           // time of the first unprocessed event
 	inPlace bool                // an unprocessed event may belong to a write or a removal that is still in progress
 	quiet   *time.Timer
+
+	replaced  replaced.Tracker
+	unwatched bool // the kernel has refused a watch
 }
 
 func (w *watcher) run(ctx context.Context) {
@@ -98,6 +108,7 @@ func (w *watcher) run(ctx context.Context) {
 		case e := <-happened:
 			w.event(e)
 		case <-trouble: // most likely, events were lost
+			w.replaced.Invalidate()
 			w.restartDelay(time.Now())
 		case <-poll.C:
 			w.polled()
@@ -112,6 +123,7 @@ func (w *watcher) event(e fsnotify.Event) {
 	if !w.concerns(e.Name) {
 		return
 	}
+	w.replaced.Add(e.Name)
 	first := w.since.IsZero()
 	w.restartDelay(time.Now())
 	// A file that is renamed into place is complete. Replacing a file also reports the removal of the previous one.
@@ -165,18 +177,39 @@ func (w *watcher) polled() {
 // afterDelay checks the files after the delay, and schedules another check if necessary.
 func (w *watcher) afterDelay() {
 	w.since = time.Time{}
-	again := w.check()
-	if w.follow() {
+	snapshot := w.readReplaced()
+	again := w.check(snapshot)
+	if !snapshot.matches(w.last) && w.follow() {
 		again = true // it may have changed before it was watched
 	}
 	if again {
 		w.quiet.Reset(w.debounce)
 	}
+	w.replaced.Reset(!again && w.seen == w.last.digest)
+}
+
+// readReplaced watches and reads the files that were renamed into place. It returns nil if all files have to be read.
+func (w *watcher) readReplaced() *Snapshot {
+	for path := range w.replaced.Paths() {
+		if w.events.Add(path) != nil {
+			return nil
+		}
+	}
+	if w.inPlace || w.unstable != nil || w.unwatched || !w.last.allowsSnapshots() {
+		return nil
+	}
+	return w.last.snapshotWith(w.replaced.Read(readBounded))
 }
 
 // check reports the content if it is new and stable. It returns true if another check is necessary.
-func (w *watcher) check() (again bool) {
-	before := w.currentDigest(w.last)
+// snapshot may be nil.
+func (w *watcher) check(snapshot *Snapshot) (again bool) {
+	var before digest
+	if snapshot != nil {
+		before = snapshot.digest
+	} else {
+		before = w.currentDigest(w.last)
+	}
 	if w.unstable != nil && *w.unstable != before {
 		w.unstable = &before
 		return true
@@ -186,15 +219,15 @@ func (w *watcher) check() (again bool) {
 		w.invalidOnce = nil
 		return false
 	}
-	cfg, err := w.load()
+	cfg, err := w.load(snapshot)
 	if err == nil && cfg.edit == nil { // an edit changes none of these files
 		err = cfg.CheckFiles()
 	}
 	if err != nil {
 		return w.invalid(err)
 	}
-	// An edit loads so quickly that a third reading of thousands of files would delay it noticeably.
-	if readTwice := cfg.edit != nil && cfg.digest == before; !readTwice && w.currentDigest(cfg) != cfg.digest {
+	// An edit loads so quickly that another reading of thousands of files would delay it noticeably.
+	if stable := cfg.edit != nil && cfg.digest == before; !stable && w.currentDigest(cfg) != cfg.digest {
 		return true // changed during the load
 	}
 	w.invalidOnce = nil
@@ -233,13 +266,17 @@ func (w *watcher) follow() (more bool) {
 	found := filesearch.Find(w.last.roots)
 	w.names, w.dirs = make(map[string]struct{}), make(map[string]struct{})
 	dirs, files := make(map[string]struct{}), make(map[string]struct{})
-	for _, path := range slices.Concat(w.last.roots, found.Dirs, found.Files, w.last.secrets()) {
+	w.replaced.Files, w.unwatched = make(map[string][]string), false
+	for i, path := range slices.Concat(found.Files, w.last.roots, found.Dirs, w.last.secrets()) {
 		names := symlink.Paths(path)
 		for _, name := range names {
 			w.names[name], dirs[filepath.Dir(name)] = struct{}{}, struct{}{}
 		}
 		if len(names) > 0 {
-			files[names[len(names)-1]] = struct{}{}
+			real := names[len(names)-1]
+			if files[real] = struct{}{}; i < len(found.Files) {
+				w.replaced.Files[real] = append(w.replaced.Files[real], path)
+			}
 		}
 	}
 	for _, dir := range found.Dirs {
@@ -264,9 +301,11 @@ func (w *watcher) follow() (more bool) {
 		for name := range wanted {
 			// Add again even if watched: the name may refer to another file by now. Files
 			// that cannot be watched are covered by polling.
-			if _, known := followed[name]; w.events.Add(name) == nil && !known {
+			err := w.events.Add(name)
+			if _, known := followed[name]; err == nil && !known {
 				more = true
 			}
+			w.unwatched = w.unwatched || err != nil
 		}
 	}
 	return more

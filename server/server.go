@@ -45,7 +45,7 @@ type Options struct {
 
 	// dialCA, if set, connects to ACME CAs and DNS servers instead of the system's dialer and proxy.
 	dialCA      func(ctx context.Context, network, address string) (net.Conn, error)
-	loadChanges func(base *config.Config) *config.Config // tried before Load when files change; may be nil
+	loadChanges func(*config.Config, *config.Snapshot) *config.Config // tried before Load when files change; may be nil
 
 	restartable bool                 // the command line starts another server like this one
 	predecessor *upgrade.Predecessor // nil unless an upgrade started this process

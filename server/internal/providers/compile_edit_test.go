@@ -229,7 +229,7 @@ func testEditEqualsLoad(t *testing.T, providers string) {
 				text := m.site(n)
 				previous[fmt.Sprint(n)] = d.write(fmt.Sprint(n), m.pick(text, text, text, text, text, text, "").(string))
 			}
-			edited := d.LoadChanges(current.cfg)
+			edited := d.LoadChanges(current.cfg, nil)
 			full, err := d.compile()
 			if err != nil && edited != nil {
 				t.Fatalf("seed %d, step %d: LoadChanges accepts: %v", seed, step, err)
@@ -307,7 +307,7 @@ func testUsualEdits(t *testing.T, d *siteDirectory) {
 		{"db", "tcp: { services: { db: { loadBalancer: { servers: [ { address: '127.0.0.1:1' } ] } } } }", "tcp.services.db"},
 	} {
 		d.write(tt.file, tt.text)
-		cfg := d.LoadChanges(c.cfg)
+		cfg := d.LoadChanges(c.cfg, nil)
 		if cfg == nil {
 			t.Fatalf("LoadChanges declines %v", tt)
 		}
@@ -344,10 +344,10 @@ func TestEditNoticesOtherChanges(t *testing.T) {
 			d.write("auth", "http: { middlewares: { auth: { basicAuth: { usersFile: '"+d.path+"/.users.yaml' } } } }")
 			d.write("template", `http: { services: { realm: { reply: { status: 200, body: '{{ env "REALM" }}' } } } }`)
 			base, err := d.Load()
-			if err != nil || d.LoadChanges(base) == nil {
+			if err != nil || d.LoadChanges(base, nil) == nil {
 				t.Fatalf("unchanged files need a full load: %v", err)
 			}
-			if change(d); d.LoadChanges(base) != nil {
+			if change(d); d.LoadChanges(base, nil) != nil {
 				t.Error("LoadChanges does not decline")
 			}
 		})
@@ -371,7 +371,7 @@ func TestEditBlocksBrokenRouterOfProvider(t *testing.T) {
 	}
 	for _, text := range []string{restricted, open} {
 		d.write("shared", text)
-		if c = c.edit(d.LoadChanges(c.cfg), sortedObjects(d.provided), compilePlan, true); c == nil {
+		if c = c.edit(d.LoadChanges(c.cfg, nil), sortedObjects(d.provided), compilePlan, true); c == nil {
 			t.Fatalf("Edit declines %s", text)
 		}
 		if _, blocks := c.Plan.HTTP.Routers["broken@docker"]; blocks != (text == restricted) {

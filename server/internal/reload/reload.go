@@ -45,7 +45,7 @@ type Options struct {
 	Middlewares map[string]plan.MiddlewareFactory
 	Baseline    time.Duration // how long outcomes are counted before a trial; zero means the default
 
-	LoadChanges func(base *config.Config) *config.Config // see config.Loader.LoadChanges; may be nil
+	LoadChanges func(*config.Config, *config.Snapshot) *config.Config // see config.Loader.LoadChanges; may be nil
 }
 
 // Reloader loads, tries, activates and records configurations. Only the control goroutine may call its methods, unless

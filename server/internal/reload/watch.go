@@ -14,11 +14,11 @@ import (
 
 // watch reloads the configuration when its files change, until ctx ends.
 func (r *Reloader) watch(ctx context.Context, files *config.Config) {
-	var number uint64 // of the last load; WatchOrPoll calls load and report on one goroutine
-	load := func() (*config.Config, error) {
+	var number uint64 // of the last load; WatchChanges calls load and report on one goroutine
+	load := func(snapshot *config.Snapshot) (*config.Config, error) {
 		defer r.lockIfLarge()()
 		number = r.loadCount.Add(1)
-		if cfg := r.loadChanges(); cfg != nil {
+		if cfg := r.loadChanges(snapshot); cfg != nil {
 			return cfg, nil
 		}
 		return r.loadFiles()
@@ -33,7 +33,7 @@ func (r *Reloader) watch(ctx context.Context, files *config.Config) {
 	}
 	warn := control.WarnPolling(r.log, "configuration files")
 	for failures := 1; ; failures++ {
-		err := panics.Catch(func() error { return config.WatchOrPoll(ctx, files, load, report, warn) })
+		err := panics.Catch(func() error { return config.WatchChanges(ctx, files, load, report, warn) })
 		if err == nil {
 			return
 		}
@@ -46,9 +46,9 @@ func (r *Reloader) watch(ctx context.Context, files *config.Config) {
 }
 
 // loadChanges loads only the files that have changed. It returns nil if all files have to be loaded.
-func (r *Reloader) loadChanges() (cfg *config.Config) {
+func (r *Reloader) loadChanges(snapshot *config.Snapshot) (cfg *config.Config) {
 	if active := r.activeCompilation(); r.options.LoadChanges != nil && active != nil && !active.IsSmall() {
-		r.tryIncrementally(func() { cfg = r.options.LoadChanges(r.Active()) })
+		r.tryIncrementally(func() { cfg = r.options.LoadChanges(r.Active(), snapshot) })
 	}
 	return cfg
 }
