@@ -26,7 +26,7 @@ type Options struct {
 	Headers  http.Header   // sent only to the host of URL; Host overrides the Host header
 	TLS      *tls.Config   // for https; nil means the system's CAs
 	MaxBytes int64         // a longer document is truncated to MaxBytes+1, so that the caller can detect it
-	Idle     time.Duration // how long an idle connection stays open
+	Idle     time.Duration // how long an idle connection stays open; at least a minute
 }
 
 // Fetcher fetches one document. It is not safe for concurrent use.
@@ -47,8 +47,11 @@ type validators struct {
 
 // New returns a Fetcher. It does not connect yet.
 func New(o Options) *Fetcher {
+	// net/http starts the idle timer before it delivers a response without a body, such as 304. If the timer expires
+	// first, the request fails.
+	idle := max(o.Idle, time.Minute)
 	transport := &http.Transport{
-		TLSClientConfig: o.TLS.Clone(), MaxIdleConns: 1 + maxRedirects, IdleConnTimeout: o.Idle,
+		TLSClientConfig: o.TLS.Clone(), MaxIdleConns: 1 + maxRedirects, IdleConnTimeout: idle,
 		Protocols: new(http.Protocols),
 	}
 	transport.Protocols.SetHTTP1(true)
