@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/weirlb/weir/config/internal/position"
 	"github.com/weirlb/weir/config/internal/traefik"
 )
 
@@ -35,7 +36,7 @@ type Config struct {
 	CertificatesResolvers map[string]*CertificatesResolver `yaml:"certificatesResolvers" doc:"Certificate resolvers, which obtain certificates automatically, by name."`
 	Experimental          *Experimental                    `yaml:"experimental" toggle:"null" doc:"Declares plugins, as in Traefik."`
 
-	origin          *origin
+	origin          *position.Index
 	warnings        Problems // see Warnings
 	overallWarnings Problems
 
@@ -65,7 +66,7 @@ func (c *Config) likeTraefik() bool { return c.Defaults == traefik.Defaults }
 
 // TakenForTraefiks reports whether the files do not say whose defaults hold, and get Traefik's.
 func (c *Config) TakenForTraefiks() bool {
-	return c.likeTraefik() && c.origin.of("defaults").Line == 0
+	return c.likeTraefik() && c.origin.Of("defaults").Line == 0
 }
 
 // Log configures the log of the process.

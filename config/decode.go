@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirlb/weir/config/internal/position"
 	"github.com/weirlb/weir/config/internal/traefik"
 	"github.com/weirlb/weir/config/internal/tree"
 	"github.com/weirlb/weir/internal/provider"
@@ -18,7 +19,7 @@ import (
 // so that one run reports all of them.
 type decoder struct {
 	problems   Problems
-	origin     *origin
+	origin     *position.Index
 	broken     map[string]bool // paths whose value was rejected, or is deliberately empty: further checks skip them
 	hasBroken  map[string]bool // paths that contain a broken path; see brokenWithin
 	warnings   Problems
@@ -42,8 +43,8 @@ type decoder struct {
 
 // newDecoder returns a decoder for the value at a path.
 func newDecoder(path string, n *tree.Node) *decoder {
-	d := &decoder{origin: &origin{positions: make(map[uint64]packedPosition, n.Count())}, broken: make(map[string]bool)}
-	d.origin.set(path, n.Pos)
+	d := &decoder{origin: position.New(n.Count()), broken: make(map[string]bool)}
+	d.origin.Set(path, n.Pos)
 	return d
 }
 
@@ -187,7 +188,7 @@ func (d *decoder) object(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 			continue
 		}
 		here := p.Key(e.Key)
-		d.origin.set(here.Text, e.ProblemPos())
+		d.origin.Set(here.Text, e.ProblemPos())
 		if d.provided && !d.admit(here, fields[at], e) {
 			continue
 		}
@@ -199,7 +200,7 @@ func (d *decoder) object(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 	}
 	for i := range fields {
 		if f := &fields[i]; f.need && n.Get(f.key) == nil && v.Field(f.index).IsZero() {
-			d.report(p.Key(f.key), d.origin.of(p.Text), "missing", requiredHint(p.Key(f.key), *f))
+			d.report(p.Key(f.key), d.origin.Of(p.Text), "missing", requiredHint(p.Key(f.key), *f))
 		}
 	}
 }
@@ -285,7 +286,7 @@ func (d *decoder) named(p tree.Path, n *tree.Node, v reflect.Value) {
 			continue
 		}
 		here := p.Name(e.Key)
-		d.origin.set(here.Text, e.ProblemPos())
+		d.origin.Set(here.Text, e.ProblemPos())
 		item := defaulted(v.Type().Elem())
 		value := e.Value
 		if item.Kind() == reflect.String && item.Type() != rawType {
@@ -355,7 +356,7 @@ func (d *decoder) items(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 	out := reflect.MakeSlice(v.Type(), len(n.Items), len(n.Items))
 	for i, item := range n.Items {
 		here := p.Item(i)
-		d.origin.set(here.Text, item.Pos)
+		d.origin.Set(here.Text, item.Pos)
 		setDefaults(out.Index(i))
 		d.value(here, field{need: true, also: f.also}, item, out.Index(i))
 	}

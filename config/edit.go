@@ -22,7 +22,7 @@ const (
 	maxEdited   = 1 << 20   // bytes of the related files
 	maxRewrites = 10_000    // entries of base.rewritten; a full load starts again with none
 
-	minSnapshotFiles = 16 // fewer files are read quickly as a whole
+	minSnapshotFiles = 16 // fewer small files are read quickly as a whole
 )
 
 // Edit describes how a result of [Loader.LoadChanges] differs from its base.
@@ -63,21 +63,25 @@ type Snapshot struct {
 	previous, digest digest
 }
 
-// allowsSnapshots reports whether c has many files, all of which are watched.
+// allowsSnapshots reports whether c has many files or large files, all of which are watched.
 func (c *Config) allowsSnapshots() bool {
-	return c.isEditable() && len(c.files.all) >= minSnapshotFiles && (c.files.named == nil || c.files.named.watched)
+	return c.isEditable() && (len(c.files.all) >= minSnapshotFiles || c.files.size() > maxEdited) &&
+		(c.files.named == nil || c.files.named.watched)
 }
 
 // snapshotWith returns the files of c with some other contents. It returns nil if c lacks one of these files. It also
 // returns nil if no content differs, so that touching a file reveals changes for which the file system has no events.
 func (c *Config) snapshotWith(contents map[string][]byte) *Snapshot {
-	s := &Snapshot{files: c.files.only(nil), previous: c.digest}
+	s := &Snapshot{files: c.files.clone(), previous: c.digest}
 	found, differs := 0, false
 	for i, f := range s.files.all {
 		if data, ok := contents[f.file]; ok {
 			found++
 			differs = differs || !bytes.Equal(data, f.data)
-			s.files.all[i].data = bytes.Clone(data)
+			if len(data) < largeFile { // its buffer may be half empty
+				data = bytes.Clone(data)
+			}
+			s.files.all[i].data = data
 		}
 	}
 	if !differs || found != len(contents) {
@@ -97,7 +101,7 @@ func (s *Snapshot) matches(c *Config) bool {
 // nil if a file cannot be read.
 func (l Loader) currentFiles(base *Config, snapshot *Snapshot) *sources {
 	if snapshot != nil && snapshot.previous == base.digest {
-		return snapshot.files.only(nil)
+		return snapshot.files.clone()
 	}
 	now, problems := l.sources()
 	if len(problems) > 0 || base.files.named != nil && len(now.extend(base.files.named)) > 0 {
@@ -127,16 +131,20 @@ func (l Loader) LoadChanges(base *Config, snapshot *Snapshot) *Config {
 	if x.selected == nil {
 		return nil
 	}
+	x.moves = filegraph.FindMoves(old.graph, now.graph)
 	if x.encodings = new(encoded.Cache); base.edit != nil {
 		x.encodings = base.edit.encodings.Clone()
 	}
 	x.Before, x.After = l.loadSelected(old, x.selected), l.loadSelected(now, x.selected)
-	if x.Before == nil || x.After == nil || !x.sameSettings() || !x.replaceObjects() || !x.replaceBase() ||
-		!replaceWarnings(&x.next.warnings, x.Before.warnings, x.After.warnings) {
+	if x.Before == nil || x.After == nil || !x.sameSettings() || !x.replaceObjects() ||
+		!x.replaceWarnings(&x.next.warnings, x.Before.warnings, x.After.warnings) {
 		return nil
 	}
 	next := x.next
-	next.origin = base.origin.patched(x.Before.origin, x.After.origin)
+	next.origin = base.origin.Patched(x.Before.origin, x.After.origin, x.moves)
+	if !x.moveProblems() || !x.replaceBase() {
+		return nil
+	}
 	next.overallWarnings = overallWarnings(next)
 	next.sources, next.texts, now.secrets = nil, nil, old.secrets
 	if next.assembly = x.After.assembly; next.assembly != nil {
@@ -148,7 +156,7 @@ func (l Loader) LoadChanges(base *Config, snapshot *Snapshot) *Config {
 	for _, part := range []*Config{x.Before, x.After} {
 		part.TLS.Certificates, part.warnings, part.overallWarnings = nil, nil, nil
 	}
-	x.base, x.loadAll = weak.Make(base), func() (*Config, error) { return l.load(now.only(nil)) }
+	x.base, x.loadAll = weak.Make(base), func() (*Config, error) { return l.load(now.clone()) }
 	next.edit = new(x.Edit)
 	return next
 }
@@ -181,6 +189,10 @@ func (s *sources) updateGraph(old *sources) bool {
 			}
 			continue
 		}
+		if updated := old.graph[f.file].Update(data, f.data, normalizeKeys); updated != nil {
+			s.graph[f.file] = updated
+			continue
+		}
 		if parsed += len(f.data); parsed > maxEdited || known && old.graph[f.file] == nil {
 			return false
 		}
@@ -188,30 +200,38 @@ func (s *sources) updateGraph(old *sources) bool {
 		if len(problems) > 0 {
 			return false
 		}
-		s.graph[f.file] = filegraph.Summarize(root, tree.IsTemplate(f.data))
+		s.graph[f.file] = filegraph.Summarize(f.data, root, tree.IsTemplate(f.data))
 	}
 	return true
 }
 
-// only returns a copy with the selected files and the files without a summary, or with all files if selected is nil.
-func (s *sources) only(selected *filegraph.Selection) *sources {
-	part := &sources{roots: s.roots, fresh: s.fresh, named: s.named}
+// clone returns the files without the results of loading them.
+func (s *sources) clone() *sources {
+	return &sources{roots: s.roots, all: slices.Clone(s.all), fresh: s.fresh, named: s.named}
+}
+
+// only returns the selected files and objects, and the files without a summary. size excludes line breaks.
+func (s *sources) only(selected *filegraph.Selection) (part *sources, size int) {
+	part = &sources{roots: s.roots, fresh: s.fresh, named: s.named}
 	for _, f := range s.all {
-		if selected == nil || selected.Files[f.file] || s.graph[f.file] == nil {
+		if selected.Files[f.file] || s.graph[f.file] == nil {
+			f.data = selected.Excerpt(s.graph[f.file], f.data)
 			part.all = append(part.all, f)
+			size += len(f.data) - bytes.Count(f.data, []byte("\n"))
 		}
 	}
-	return part
+	return part, size
 }
 
 // loadSelected loads some of the files. It returns nil if they are too large, or if any object in them is broken.
 func (l Loader) loadSelected(files *sources, selected *filegraph.Selection) *Config {
-	part := files.only(selected)
-	if files.size() >= minEditable && part.size() > min(maxEdited, files.size()/4) {
+	part, size := files.only(selected)
+	if files.size() >= minEditable && size > min(maxEdited, files.size()/4) {
 		return nil
 	}
 	cfg, err := l.load(part)
-	if err != nil || len(cfg.Missing())+len(cfg.interacting) > 0 ||
+	isBroken := func(m Missing) bool { return m.Provider == "" }
+	if err != nil || slices.ContainsFunc(cfg.Missing(), isBroken) || len(cfg.interacting) > 0 ||
 		cfg.assembly != nil && len(cfg.assembly.files.duplicates) > 0 {
 		return nil
 	}
@@ -223,9 +243,28 @@ type editor struct {
 	Edit
 	next     *Config
 	selected *filegraph.Selection
+	moves    filegraph.Moves
 }
 
-// sameSettings checks that only routers, services and middlewares differ, and that they name the same files.
+// moveProblems updates the positions of what is missing. It reports false if any message cites a line that has moved.
+func (x *editor) moveProblems() bool {
+	next := x.next
+	next.missing = slices.Clone(next.missing)
+	for i := range next.missing {
+		switch m := &next.missing[i]; {
+		case x.moves.CitedBy(m.Problem):
+			return false
+		case m.Provider != "":
+			m.File, m.Line, m.Col = next.Position(m.Path)
+		default:
+			m.Line = x.moves[m.File].Line(m.Line)
+		}
+	}
+	return !slices.ContainsFunc(next.warnings, x.moves.CitedBy)
+}
+
+// sameSettings checks that only routers, services and middlewares differ, and that they name the same files and the
+// same objects of providers.
 func (x *editor) sameSettings() bool {
 	settings := func(c Config) (all []any) {
 		c.HTTP = &HTTP{ServersTransports: c.http().ServersTransports}
@@ -238,8 +277,10 @@ func (x *editor) sameSettings() bool {
 		return all
 	}
 	whole := settings(*x.next)
+	isSame := func(a, b Missing) bool { return a.Path == b.Path && a.object == b.object }
 	return reflect.DeepEqual(whole, settings(*x.Before)) && reflect.DeepEqual(whole, settings(*x.After)) &&
-		slices.Equal(x.Before.missing, x.After.missing) && slices.Equal(x.Before.NamedFiles(), x.After.NamedFiles())
+		slices.EqualFunc(x.Before.missing, x.After.missing, isSame) &&
+		slices.Equal(x.Before.NamedFiles(), x.After.NamedFiles())
 }
 
 func (x *editor) replaceObjects() bool {
@@ -309,6 +350,7 @@ func (x *editor) replaceBase() bool {
 	}
 	next := *whole
 	next.root, next.rewritten = after.root.ShallowClone(), maps.Clone(whole.rewritten)
+	next.origin, next.missing = x.next.origin, x.next.missing
 	for _, protocol := range []string{"http", "tcp"} {
 		if whole.root.At(protocol) == nil {
 			continue
@@ -332,11 +374,12 @@ func (x *editor) replaceBase() bool {
 	names := maps.Clone(whole.providedNames())
 	maps.Copy(names, after.providedNames())
 	next.providedNames, x.next.base = func() map[string]bool { return names }, &next
-	return len(next.rewritten) <= maxRewrites && replaceWarnings(&next.warnings, before.warnings, after.warnings)
+	return len(next.rewritten) <= maxRewrites && x.replaceWarnings(&next.warnings, before.warnings, after.warnings)
 }
 
 // replaceWarnings replaces the warnings that differ between the excerpts, which must be about single objects.
-func replaceWarnings(whole *Problems, before, after Problems) bool {
+func (x *editor) replaceWarnings(whole *Problems, before, after Problems) bool {
+	*whole, before = x.moves.Apply(*whole), x.moves.Apply(before)
 	without := func(all, some Problems) Problems {
 		unwanted := make(map[Problem]bool)
 		for _, p := range some {
@@ -357,23 +400,25 @@ func replaceWarnings(whole *Problems, before, after Problems) bool {
 	return complete
 }
 
-// patched returns the positions of o, with the differences between two excerpts applied.
-func (o *origin) patched(before, after *origin) *origin {
-	next := o
-	for _, part := range []*origin{before, after} {
-		for path := range part.positions {
-			was, _ := before.at(path)
-			now, written := after.at(path)
-			if current, _ := next.at(path); was == now || current != was { // an earlier file has the same section
-				continue
-			}
-			if next == o {
-				next = &origin{maps.Clone(o.positions), slices.Clip(o.files), maps.Clone(o.numbers)}
-			}
-			if delete(next.positions, path); written {
-				next.put(path, now)
-			}
-		}
+// updatePositions corrects the positions that a decoder has taken from b.root, whose nodes keep their old lines when an
+// edit moves them.
+func (b *base) updatePositions(decoded *Config, d *decoder) {
+	if b.origin == nil {
+		return
 	}
-	return next
+	copy(decoded.missing, b.missing) // both start with the objects that are left out
+	edited := &Config{origin: b.origin}
+	moved := func(p Problem) Problem {
+		if p.Line > 0 {
+			p.Line += edited.positionOf(p.Path).Line - decoded.positionOf(p.Path).Line
+		}
+		return p
+	}
+	for i, p := range d.warnings {
+		d.warnings[i] = moved(p)
+	}
+	for path, p := range d.suspicions {
+		d.suspicions[path] = moved(p)
+	}
+	d.origin.Refresh(b.origin)
 }

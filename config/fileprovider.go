@@ -82,14 +82,14 @@ func takeProviders(root *tree.Node) (named *providedPath, warnings, problems Pro
 	s := &providedPath{path: p.File.Directory, at: at.Key("directory").Text, watched: p.File.Watch}
 	switch {
 	case p.File.Directory == "" && p.File.Filename == "":
-		d.report(at, d.origin.of(at.Text), "names no file", "write filename or directory")
+		d.report(at, d.origin.Of(at.Text), "names no file", "write filename or directory")
 	case p.File.Directory != "" && p.File.Filename != "":
-		pos := d.origin.of(at.Text)
+		pos := d.origin.Of(at.Text)
 		warnings = append(warnings, pos.Problem(at.Text, "has both filename and directory: only the directory is read, as in Traefik", "remove one of them"))
 	case p.File.Directory == "":
 		s.path, s.at = p.File.Filename, at.Key("filename").Text
 	}
-	s.pos = d.origin.of(s.at)
+	s.pos = d.origin.Of(s.at)
 	return s, warnings, d.problems
 }
 
@@ -114,13 +114,13 @@ type traefikFiles struct {
 	unrelated  map[string]bool // JSON files below dynamic that have no configuration, such as acme.json
 	duplicates []traefik.Duplicate
 	warnings   Problems
-	graph      filegraph.Graph
+	graph      filegraph.Graph // nil if no summaries are needed
 }
 
 // summarize adds a parsed file to the graph. A template can change even if its text does not.
 func (t *traefikFiles) summarize(file string, data []byte, root *tree.Node) {
-	if len(data) <= maxEdited {
-		addTo(&t.graph, file, filegraph.Summarize(root, !t.literal[file]))
+	if t.graph != nil {
+		t.graph[file] = filegraph.Summarize(data, root, !t.literal[file])
 	}
 }
 

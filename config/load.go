@@ -60,6 +60,9 @@ func (l Loader) Load() (*Config, error) { return l.load(nil) }
 // load loads files that have been read already, or reads them if files is nil.
 func (l Loader) load(files *sources) (*Config, error) {
 	docs := &documents{skips: l.Starts && !l.Strict && !l.skips}
+	if files == nil {
+		docs.traefik.graph = make(filegraph.Graph)
+	}
 	if l.skips {
 		docs.root = tree.FromValue(map[string]any{"onError": "skip"}, tree.Position{})
 	}
@@ -334,6 +337,9 @@ func readFound(s *filesearch.Result, known []source) (all []source, fresh map[st
 // readBounded reads a file up to just beyond the size limit.
 func readBounded(file string) ([]byte, error) { return readInto(new(bytes.Buffer), file) }
 
+// largeFile is the size in bytes from which asking for a file's size is cheaper than growing a buffer step by step.
+const largeFile = 256 << 10
+
 // readInto is like readBounded, but its result is valid only until the next use of the buffer.
 func readInto(buf *bytes.Buffer, file string) ([]byte, error) {
 	f, err := openBlocking(file)
@@ -342,7 +348,13 @@ func readInto(buf *bytes.Buffer, file string) ([]byte, error) {
 	}
 	defer f.Close()
 	buf.Reset()
-	_, err = buf.ReadFrom(io.LimitReader(f, tree.MaxSize+1))
+	n, err := buf.ReadFrom(io.LimitReader(f, largeFile))
+	if err == nil && n == largeFile {
+		if info, err := f.Stat(); err == nil {
+			buf.Grow(int(max(min(info.Size(), tree.MaxSize)-n, 0)) + bytes.MinRead)
+		}
+		_, err = buf.ReadFrom(io.LimitReader(f, tree.MaxSize+1-n))
+	}
 	return buf.Bytes(), err
 }
 

@@ -3,7 +3,6 @@ package config
 import (
 	"cmp"
 	"fmt"
-	"hash/maphash"
 	"reflect"
 	"slices"
 	"strings"
@@ -57,51 +56,6 @@ func byPosition(ps Problems) Problems {
 	return slices.Compact(sorted)
 }
 
-// origin maps the paths of the values of a Config to their positions in files. A nil origin has no paths.
-//
-// A large configuration has a million paths, which would take more memory than its values. So origin keeps only their
-// 64-bit hashes, with a random seed. The chance that any two of a million paths collide is below 1 in 30 million.
-type origin struct {
-	positions map[uint64]packedPosition
-	files     []string
-	numbers   map[string]int32 // indexes in files
-}
-
-// packedPosition is a position whose file is an index in origin.files.
-type packedPosition struct{ file, line, col int32 }
-
-var originSeed = maphash.MakeSeed()
-
-func (o *origin) set(path string, pos tree.Position) { o.put(maphash.String(originSeed, path), pos) }
-
-func (o *origin) put(hash uint64, pos tree.Position) {
-	file, known := o.numbers[pos.File]
-	if !known {
-		file, o.files = int32(len(o.files)), append(o.files, pos.File)
-		addTo(&o.numbers, pos.File, file)
-	}
-	o.positions[hash] = packedPosition{file, int32(pos.Line), int32(pos.Col)}
-}
-
-func (o *origin) lookup(path string) (tree.Position, bool) {
-	return o.at(maphash.String(originSeed, path))
-}
-
-func (o *origin) at(hash uint64) (tree.Position, bool) {
-	if o != nil {
-		if p, ok := o.positions[hash]; ok {
-			return tree.Position{File: o.files[p.file], Line: int(p.line), Col: int(p.col)}, true
-		}
-	}
-	return tree.Position{}, false
-}
-
-// of returns the position of a path, which is zero if the path is not written.
-func (o *origin) of(path string) tree.Position {
-	pos, _ := o.lookup(path)
-	return pos
-}
-
 // Position returns where the value at path is written, such as
 // "tcp.routers.orders.rule" or "tcp.services.orders.loadBalancer.servers[0]". For a
 // default value it returns the position of the nearest object around it that is
@@ -115,7 +69,7 @@ func (c *Config) positionOf(path string) tree.Position {
 	for path != "" && !c.Written(path) {
 		path = parentPath(path)
 	}
-	return c.origin.of(path)
+	return c.origin.Of(path)
 }
 
 // item returns the path of element i of a list, or that of the list itself if it was
@@ -130,7 +84,7 @@ func (c *Config) item(list string, i int) string {
 // Written reports whether the value at path, or a part of it, comes from a file and
 // not from a default.
 func (c *Config) Written(path string) bool {
-	_, ok := c.origin.lookup(path)
+	_, ok := c.origin.Lookup(path)
 	return ok
 }
 

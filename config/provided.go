@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirlb/weir/config/internal/position"
 	"github.com/weirlb/weir/config/internal/traefik"
 	"github.com/weirlb/weir/config/internal/tree"
 )
@@ -28,6 +29,8 @@ type base struct {
 
 	files         func() *tree.Node      // see decoder.files; it lacks the changes in rewritten
 	rewritten     map[string]*tree.Node  // see decoder.rewritten
+	origin        *position.Index        // current positions of the values in root; nil before the first edit
+	missing       []Missing              // with current positions; nil before the first edit
 	providedNames func() map[string]bool // see MayReferTo
 }
 
@@ -70,6 +73,7 @@ func (c *Config) merge(objects map[string]Provided, leftOut map[string]omission)
 	merged, problems := constructWith(root, warnings, func(cfg *Config, d *decoder) {
 		decoded = d
 		c.base.override(cfg, d)
+		c.base.updatePositions(cfg, d)
 		d.defaultTransport, d.partial, d.rewritten = c.base.transport, c.base.partial, c.base.rewritten
 		maps.Copy(d.leftOut, leftOut)
 		for _, o := range certificates {
@@ -100,7 +104,7 @@ func (d *decoder) addCertificate(cfg *Config, keys *keyReader, o Provided) {
 	value := tree.FromValue(o.Value, pos)
 	keys.value(keyPath(o.Path), value, reflect.TypeFor[Certificate]())
 	var certificate Certificate
-	d.origin.set(o.Path, pos)
+	d.origin.Set(o.Path, pos)
 	d.untrusted(tree.Path{Text: o.Path, Shape: "tls.certificates[]"}, value, reflect.ValueOf(&certificate).Elem())
 	cfg.TLS.Certificates = append(cfg.TLS.Certificates, certificate)
 	cfg.certificates = append(cfg.certificates, o.Path)

@@ -110,7 +110,7 @@ func (d *decoder) override(cfg *Config, v *viper.Viper, flags *pflag.FlagSet) {
 			}
 			target = target.Elem()
 		}
-		d.origin.set(p.Text, from)
+		d.origin.Set(p.Text, from)
 		d.value(p, f, scalarNode(f.typ, written, from), target.Field(f.index))
 	})
 }

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -85,13 +86,13 @@ func (s *siteFiles) text(file, version int) string {
 }
 
 // write renames a file into place.
-func (s *siteFiles) write(name, text string) {
+func (s *siteFiles) write(name string, text ...string) {
 	draft := filepath.Join(s.dir, ".draft")
-	err := os.WriteFile(draft, []byte(text), 0o600)
-	if err == nil {
-		err = os.Rename(draft, filepath.Join(s.dir, name+".yaml"))
+	f, err := os.Create(draft)
+	for i := 0; err == nil && i < len(text); i++ { // joining the parts would add garbage to the measured process
+		_, err = f.WriteString(text[i])
 	}
-	if err != nil {
+	if err = errors.Join(err, f.Close(), os.Rename(draft, filepath.Join(s.dir, name+".yaml"))); err != nil {
 		s.t.Fatal(err)
 	}
 }
@@ -161,22 +162,24 @@ func TestProblemsOfChangedFilesAreReported(t *testing.T) {
 	}
 }
 
-// BenchmarkFileEvent is like BenchmarkRouteEvent for 50,000 services in some number of files, or in Kubernetes.
+// BenchmarkFileEvent is like BenchmarkRouteEvent for 50,000 services in some number of files, or in Kubernetes. Each
+// change also moves all lines of its file.
 func BenchmarkFileEvent(b *testing.B) {
 	for _, tt := range []struct {
 		name                      string
 		files, perFile, ingresses int
 	}{
-		{"100", 100, 500, 0}, {"1000", 1000, 50, 0}, {"5000", 5000, 10, 0},
-		{"1000Ingress", 1000, 50, 1}, {"1Ingresses", 1, 50, 50_000},
+		{"1", 1, 50_000, 0}, {"100", 100, 500, 0}, {"1000", 1000, 50, 0}, {"5000", 5000, 10, 0},
+		{"1Ingress", 1, 50_000, 1}, {"1000Ingress", 1000, 50, 1}, {"1Ingresses", 1, 50, 50_000},
 	} {
 		b.Run(tt.name, func(b *testing.B) {
 			collections := forcedCollections()
 			s := startSiteFiles(b, tt.files, tt.perFile, tt.ingresses)
 			weirtest.Eventually(b, time.Minute, func() bool { return forcedCollections() > collections },
 				"weir has collected the garbage of its start")
+			head, tail, _ := strings.Cut(s.text(0, 0), fillTemplate(routeHost, 0, 0))
 			measureChanges(b, func(version int) time.Duration {
-				s.write("0", s.text(0, version))
+				s.write("0", strings.Repeat("\n", version), head, fillTemplate(routeHost, 0, version), tail)
 				began := time.Now()
 				weirtest.Eventually(b, time.Minute, func() bool { return s.status(version) == http.StatusOK }, "the host is served")
 				defer s.awaitChanges(version)

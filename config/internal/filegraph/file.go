@@ -1,4 +1,5 @@
-// Package filegraph finds the configuration files that a change to other files can affect.
+// Package filegraph finds the configuration files that a change to other files can affect. In a large YAML file, it
+// finds the single objects.
 //
 // It finds references without knowing their keys: any value that equals the name of a service or middleware may refer
 // to that object. It keeps only hashes of names, so a collision selects more files than necessary.
@@ -29,9 +30,15 @@ func keyOf(kind, name string) key {
 
 // File summarizes a parsed file. It is immutable.
 type File struct {
+	summary         // of everything that is not in objects
+	objects objects // empty unless single objects of the file can be selected
+	always  bool    // every selection has the file
+	change  *change // nil unless Update has made the File
+}
+
+type summary struct {
 	definitions []definition
 	references  []reference
-	always      bool // every selection has the file
 }
 
 type definition struct {
@@ -41,61 +48,81 @@ type definition struct {
 
 type reference struct{ from, to key }
 
-// Summarize summarizes the tree of a file. If always is set, or the file has settings, every selection has the file.
-func Summarize(root *tree.Node, always bool) *File {
-	f := &File{always: always}
+// Summarize summarizes a file and its tree. If always is set, or the file has settings, every selection has the file.
+func Summarize(text []byte, root *tree.Node, always bool) *File {
+	if len(text) < minSplit || tree.Format(root.Pos.File) != "yaml" {
+		return summarize(objects{}, root, always)
+	}
+	return summarize(findObjects(text, root), root, always)
+}
+
+func summarize(found objects, root *tree.Node, always bool) *File {
+	f := &File{objects: found}
 	if !hasEntries(root) {
 		f.define(settings, "", root)
 	}
 	for _, protocol := range root.Entries() {
-		if protocol.Key != "http" && protocol.Key != "tcp" || !hasEntries(protocol.Value) {
+		if !isProtocol(protocol.Key) || !hasEntries(protocol.Value) {
 			f.define(settings, protocol.Key, protocol.Value)
 			continue
 		}
 		for _, section := range protocol.Value.Entries() {
-			f.addSection(protocol.Key+"."+section.Key, section.Key, section.Value)
+			if !f.objects.hasSection(protocol.Key, section.Key) {
+				f.addSection(protocol.Key+"."+section.Key, section.Key, section.Value)
+			}
 		}
 	}
-	f.definitions, f.references = slices.Clone(f.definitions), slices.Clone(f.references)
+	f.always = always || slices.ContainsFunc(f.definitions, func(d definition) bool { return d.key == settings })
+	f.shrink()
 	return f
 }
 
+func (s *summary) shrink() {
+	s.definitions, s.references = slices.Clone(s.definitions), slices.Clone(s.references)
+}
+
+func isProtocol(key string) bool { return key == "http" || key == "tcp" }
+
+func isKind(key string) bool { return key == "routers" || key == "services" || key == "middlewares" }
+
 func hasEntries(n *tree.Node) bool { return len(n.Entries()) > 0 && len(n.Duplicates()) == 0 }
 
-func (f *File) addSection(path, kind string, objects *tree.Node) {
-	if kind != "routers" && kind != "services" && kind != "middlewares" || len(objects.Duplicates()) > 0 ||
-		objects.Kind != tree.Mapping {
-		f.define(settings, path, objects)
+func (s *summary) addSection(path, kind string, objects *tree.Node) {
+	if !isKind(kind) || len(objects.Duplicates()) > 0 || objects.Kind != tree.Mapping {
+		s.define(settings, path, objects)
 		return
 	}
 	for _, e := range objects.Entries() {
-		f.define(keyOf(kind, e.Key), path+"."+e.Key, e.Value)
-		if rule := e.Value.Get("rule"); rule != nil { // routers with equal rules cause a warning
-			f.definitions = append(f.definitions, definition{key: keyOf("rule", rule.Value)})
-		}
+		s.addObject(path, kind, e)
 	}
 }
 
-func (f *File) define(k key, path string, n *tree.Node) {
-	f.always = f.always || k == settings
-	f.definitions = append(f.definitions, definition{k, f.walk(k, path, n, true)})
+func (s *summary) addObject(section, kind string, e tree.Entry) {
+	s.define(keyOf(kind, e.Key), section+"."+e.Key, e.Value)
+	if rule := e.Value.Get("rule"); rule != nil { // routers with equal rules cause a warning
+		s.definitions = append(s.definitions, definition{key: keyOf("rule", rule.Value)})
+	}
+}
+
+func (s *summary) define(k key, path string, n *tree.Node) {
+	s.definitions = append(s.definitions, definition{k, s.walk(k, path, n, true)})
 }
 
 // walk returns the checksum of a value and its key. If refers is set, it also records the references in the value.
-func (f *File) walk(from key, name string, n *tree.Node, refers bool) uint64 {
+func (s *summary) walk(from key, name string, n *tree.Node, refers bool) uint64 {
 	// The entrypoints of routers often have the name of a service, such as web.
 	refers = refers && (from == settings || name != "entryPoints")
 	if refers && n.Value != "" {
-		f.references = append(f.references, reference{from, keyOf("", n.Value)})
+		s.references = append(s.references, reference{from, keyOf("", n.Value)})
 		for part := range strings.SplitSeq(n.Value, ",") {
 			if part != n.Value {
-				f.references = append(f.references, reference{from, keyOf("", part)})
+				s.references = append(s.references, reference{from, keyOf("", part)})
 			}
 		}
 	}
 	sum := maphash.Comparable(seed, [2]string{name, n.Value}) + uint64(n.Kind)
 	add := func(name string, inner *tree.Node) {
-		sum = maphash.Comparable(seed, [2]uint64{sum, f.walk(from, name, inner, refers)})
+		sum = maphash.Comparable(seed, [2]uint64{sum, s.walk(from, name, inner, refers)})
 	}
 	for _, item := range n.Items {
 		add("", item)

@@ -1,5 +1,7 @@
 package filegraph
 
+import "slices"
+
 // maxRounds limits how many levels of references Select follows, because each level visits all files.
 const maxRounds = 16
 
@@ -7,10 +9,12 @@ const maxRounds = 16
 type Graph = map[string]*File
 
 // Selection is a set of files that shows all effects of a change. It has the changed files, the files with affected
-// objects, and all files that define a name or rule that occurs in a selected file.
+// objects, and all files that define a name or rule that occurs in a selected file. In a large YAML file, the same
+// applies to each object; see Excerpt.
 type Selection struct {
 	Files    map[string]bool
 	affected keySet
+	needed   keySet // all that the selected files and objects define or may refer to
 }
 
 // Affects reports whether an object has changed, or may refer to a changed object, even indirectly. kind is routers,
@@ -33,7 +37,9 @@ func Select(before, after Graph, used []string) *Selection {
 	for name, f := range after {
 		if before[name] != f {
 			all = append(all, version{name, f})
-			s.addChanged(name, f, before[name])
+			if before[name] == nil {
+				s.addChanged(name, nil, f)
+			}
 		}
 	}
 	if !s.addDependents(all) || s.affected.has(settings) || !s.addContext(all) {
@@ -48,17 +54,34 @@ type version struct {
 	*File
 }
 
-// addChanged adds a file, and the objects that its other version lacks or defines differently. other may be nil.
-func (s *Selection) addChanged(name string, f, other *File) {
+// addChanged adds a file, and the objects whose text may differ between its versions. One version may be nil.
+func (s *Selection) addChanged(name string, before, after *File) {
 	s.Files[name] = true
-	same := make(map[definition]bool)
-	if other != nil {
-		for _, d := range other.definitions {
-			same[d] = true
-		}
+	var removed, added []definition
+	if after != nil && after.change != nil {
+		removed, added = after.change.removed, after.change.added
+	} else {
+		removed, added = before.allDefinitions(), after.allDefinitions()
 	}
-	for _, d := range f.definitions {
-		if !same[d] {
+	s.addDifferent(removed, added)
+	s.addDifferent(added, removed)
+}
+
+func (f *File) allDefinitions() []definition {
+	if f == nil {
+		return nil
+	}
+	return slices.Concat(f.definitions, f.objects.definitions)
+}
+
+// addDifferent adds some definitions. They count as affected unless others has the same definition.
+func (s *Selection) addDifferent(some, others []definition) {
+	same := make(map[definition]bool)
+	for _, d := range others {
+		same[d] = true
+	}
+	for _, d := range some {
+		if s.needed.add(d.key); !same[d] {
 			s.affected.add(d.key)
 		}
 	}
@@ -69,12 +92,8 @@ func (s *Selection) addDependents(all []version) bool {
 	for range maxRounds {
 		known := len(s.affected.keys)
 		for _, f := range all {
-			for _, r := range f.references {
-				if s.affected.has(r.to) {
-					s.affected.add(r.from)
-					s.Files[f.name] = true
-				}
-			}
+			s.addUsers(f.references)
+			s.addUsers(f.objects.references)
 		}
 		if len(s.affected.keys) == known {
 			return true
@@ -83,34 +102,46 @@ func (s *Selection) addDependents(all []version) bool {
 	return false
 }
 
-// addContext adds the files that the selected files need. It reports false if they are nested too deeply.
+func (s *Selection) addUsers(references []reference) {
+	for _, r := range references {
+		if s.affected.has(r.to) {
+			s.affected.add(r.from)
+			s.needed.add(r.from)
+		}
+	}
+}
+
+// addContext adds what the selected files and objects need. It reports false if that is nested too deeply.
 func (s *Selection) addContext(all []version) bool {
-	var needed keySet
 	for range maxRounds {
-		var rest []version
+		known := len(s.needed.keys) + len(s.Files)
 		for _, f := range all {
-			if !f.always && !s.Files[f.name] && !f.definesAny(&needed) {
-				rest = append(rest, f)
-				continue
+			for i := range f.objects.defining(&s.needed) {
+				s.add(f.name, f.objects.summaryOf(i))
 			}
-			s.Files[f.name] = true
-			for _, d := range f.definitions {
-				needed.add(d.key)
-			}
-			for _, r := range f.references {
-				needed.add(r.to)
+			if f.always || s.Files[f.name] || f.definesAny(&s.needed) {
+				s.add(f.name, f.summary)
 			}
 		}
-		if len(rest) == len(all) {
+		if len(s.needed.keys)+len(s.Files) == known {
 			return true
 		}
-		all = rest
 	}
 	return false
 }
 
-func (f *File) definesAny(keys *keySet) bool {
-	for _, d := range f.definitions {
+func (s *Selection) add(file string, content summary) {
+	s.Files[file] = true
+	for _, d := range content.definitions {
+		s.needed.add(d.key)
+	}
+	for _, r := range content.references {
+		s.needed.add(r.to)
+	}
+}
+
+func (s *summary) definesAny(keys *keySet) bool {
+	for _, d := range s.definitions {
 		if keys.has(d.key) {
 			return true
 		}

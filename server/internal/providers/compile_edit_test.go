@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -41,6 +42,7 @@ type siteDirectory struct {
 	t        *testing.T
 	path     string
 	provided map[string]*config.Provided
+	joined   map[string]string // by name: texts that are merged into one large file
 	config.Loader
 }
 
@@ -57,6 +59,11 @@ func newSiteDirectory(t *testing.T, static, providers string) *siteDirectory {
 
 // write replaces a file, or removes it if the text is empty. It returns the previous text.
 func (d *siteDirectory) write(name, text string) (previous string) {
+	if previous, ok := d.joined[name]; ok {
+		d.joined[name] = text
+		d.writeJoined()
+		return previous
+	}
 	file := filepath.Join(d.path, name+".yaml")
 	old, _ := os.ReadFile(file)
 	err := os.RemoveAll(file)
@@ -69,6 +76,42 @@ func (d *siteDirectory) write(name, text string) (previous string) {
 	return string(old)
 }
 
+// join makes write merge the texts with some names into a file whose objects can be loaded singly.
+func (d *siteDirectory) join(names ...string) {
+	d.joined = map[string]string{"": `
+http:
+  routers: { z: { rule: 'Host("z.test")', service: z } }
+  services: { z: { reply: { status: 200, body: ` + strings.Repeat("z", 16<<10) + ` } } }
+  middlewares: { z: { compress: {} } }
+tcp:
+  routers: { z: { rule: 'HostSNI("z.tcp.test")', service: z, tls: { passthrough: true } } }
+  services: { z: { loadBalancer: { servers: [ { address: "127.0.0.1:1" } ] } } }
+`}
+	for _, name := range names {
+		d.joined[name] = d.write(name, "")
+	}
+}
+
+func (d *siteDirectory) writeJoined() {
+	all := map[string]map[string]fields{
+		"http": {"routers": {}, "services": {}, "middlewares": {}}, "tcp": {"routers": {}, "services": {}},
+		"tls": {"options": {}},
+	}
+	for _, name := range slices.Sorted(maps.Keys(d.joined)) {
+		var site map[string]map[string]fields
+		if err := yaml.Unmarshal([]byte(d.joined[name]), &site); err != nil {
+			d.t.Fatal(err)
+		}
+		for protocol := range site {
+			for kind, objects := range site[protocol] {
+				maps.Copy(all[protocol][kind], objects)
+			}
+		}
+	}
+	text, _ := yaml.Marshal(all) // plain values always encode
+	d.write("joined", string(text))
+}
+
 func (d *siteDirectory) compile() (*Compilation, error) {
 	cfg, err := d.Load()
 	if err != nil {
@@ -78,7 +121,7 @@ func (d *siteDirectory) compile() (*Compilation, error) {
 }
 
 // site returns the text of a file. Odd objects refer to other files, or repeat their names or rules.
-func (m objectMaker) site(n int) string {
+func (m objectMaker) site(n int, hasProvider bool) string {
 	name := func(prefix string) string {
 		if m.odd() && m.IntN(m.oddity) == 0 {
 			return fmt.Sprint(prefix, m.IntN(siteCount))
@@ -100,13 +143,17 @@ func (m objectMaker) site(n int) string {
 	for range m.IntN(4) {
 		maps.Copy(router, either(
 			m.pick(fields{"tls": fields{}}, fields{"entryPoints": m.pick("web", "secure")}, fields{"priority": 7},
-				fields{"middlewares": name("m") + ", login"}, fields{"tls": fields{"certResolver": "ca"}}),
+				fields{"middlewares": name("m") + ", login"}, fields{"tls": fields{"certResolver": "ca"}},
+				fields{"middlewares": []any{}}),
 			fields{"service": other("s")}, fields{"middlewares": []any{other("m")}}, fields{"rule": "Host(`h1.test`)"},
 			fields{"service": m.pick("noop@internal", "api@internal", "ping@internal", "p0@docker", "")},
 			fields{"tls": fields{"options": "strict"}}, fields{"entryPoints": "web,secur"}, fields{"rule": "PathPrefix(`/`)"},
 			fields{"parentRefs": other("r")}, fields{"respondingTimeouts": fields{"roundTrip": "3s"}},
 			fields{"midlewares": "login"}, fields{"rule": "Hots(`h1.test`)"},
 		).(fields))
+	}
+	if hasProvider && n%6 == 3 {
+		router["middlewares"] = m.pick("p0@docker", "p0@docker", "p0@docker", "login")
 	}
 	file := fields{"http": fields{
 		"routers": either(fields{name("r"): router}, fields{}, fields{
@@ -119,7 +166,8 @@ func (m objectMaker) site(n int) string {
 			fields{"loadBalancer": fields{"servers": []any{fields{"url": "http://app.test"}}, "passiveHealthCheck": fields{}}},
 		)},
 		"middlewares": fields{name("m"): either(
-			m.pick(fields{"addPrefix": fields{"prefix": m.pick("/a", "/b")}}, fields{"ipAllowList": fields{"sourceRange": "::1"}}),
+			m.pick(fields{"addPrefix": fields{"prefix": m.pick("/a", "/b")}}, fields{"ipAllowList": fields{"sourceRange": "::1"}},
+				fields{"headers": fields{"customRequestHeaders": fields{"X-Doubtful": "${NAME}"}}}),
 			fields{"chain": fields{"middlewares": []any{other("m")}}}, fields{"ipAllowList": fields{"sourceRange": "?"}},
 			fields{"errors": fields{"status": "500", "service": other("s"), "query": "/"}},
 		)},
@@ -167,6 +215,20 @@ func (m objectMaker) siteUser() *config.Provided {
 	).(*config.Provided)
 }
 
+func positionsIn(c *config.Config) map[string]string {
+	all := make(map[string]string)
+	for n := range siteCount {
+		for _, path := range []string{
+			"http.routers.r%d.tls", "http.services.s%d.loadBalancer.passiveHealthCheck", "tcp.services.t%d", "tls.options.o%d",
+		} {
+			if path = fmt.Sprintf(path, n); c.Written(path) {
+				all[path] = fmt.Sprint(c.Position(path))
+			}
+		}
+	}
+	return all
+}
+
 // compareConfigs returns how two configurations differ, apart from hints.
 func compareConfigs(full, edited *config.Config) string {
 	describe := func(c *config.Config) fields {
@@ -177,13 +239,7 @@ func compareConfigs(full, edited *config.Config) string {
 				all[field.Name] = value.Interface()
 			}
 		}
-		for n := range siteCount {
-			for _, path := range []string{"http.routers.r%d.tls", "http.services.s%d.loadBalancer.passiveHealthCheck"} {
-				if path = fmt.Sprintf(path, n); c.Written(path) {
-					all[path] = fmt.Sprint(c.Position(path))
-				}
-			}
-		}
+		all["positions"] = positionsIn(c)
 		return all
 	}
 	want, got := describe(full), describe(edited)
@@ -201,13 +257,17 @@ func compareConfigs(full, edited *config.Config) string {
 func TestEditEqualsLoad(t *testing.T) {
 	t.Run("files", func(t *testing.T) { testEditEqualsLoad(t, "") })
 	t.Run("provider", func(t *testing.T) { testEditEqualsLoad(t, "docker: {}") })
+	joined := strings.Fields("0 1 2 3 4 5 6 7 8")
+	t.Run("large file", func(t *testing.T) { testEditEqualsLoad(t, "", joined...) })
+	t.Run("large file and provider", func(t *testing.T) { testEditEqualsLoad(t, "docker: {}", joined...) })
 }
 
-func testEditEqualsLoad(t *testing.T, providers string) {
+func testEditEqualsLoad(t *testing.T, providers string, joined ...string) {
 	loaded, compiled, certificates := 0, 0, certificateTexts(t, "h1.test")
 	for seed := range random.Seeds(t, 10) {
 		m := objectMaker{Rand: rand.New(rand.NewPCG(seed, 0)), oddity: 1 << 30, certificates: certificates}
 		d := newSiteDirectory(t, editedStatic[m.IntN(len(editedStatic))], providers)
+		d.join(joined...)
 		provide := func() {
 			if o := m.siteUser(); providers != "" && m.IntN(3) > 0 {
 				d.provided[o.Path] = o
@@ -215,7 +275,7 @@ func testEditEqualsLoad(t *testing.T, providers string) {
 		}
 		for n := range siteCount {
 			provide()
-			d.write(fmt.Sprint(n), m.site(n))
+			d.write(fmt.Sprint(n), m.site(n, providers != ""))
 		}
 		current, err := d.compile()
 		if err != nil {
@@ -226,15 +286,19 @@ func testEditEqualsLoad(t *testing.T, providers string) {
 			provide()
 			previous := make(map[string]string)
 			for _, n := range m.Perm(siteCount)[:m.pick(1, 1, 2).(int)] {
-				text := m.site(n)
+				text := m.site(n, providers != "")
 				previous[fmt.Sprint(n)] = d.write(fmt.Sprint(n), m.pick(text, text, text, text, text, text, "").(string))
 			}
+			positions := positionsIn(current.cfg)
 			edited := d.LoadChanges(current.cfg, nil)
+			if !maps.Equal(positions, positionsIn(current.cfg)) {
+				t.Fatalf("seed %d, step %d: LoadChanges modifies its base", seed, step)
+			}
 			full, err := d.compile()
 			if err != nil && edited != nil {
 				t.Fatalf("seed %d, step %d: LoadChanges accepts: %v", seed, step, err)
 			}
-			if edited == nil && (err != nil || len(full.cfg.Missing()) > 1) {
+			if edited == nil && (err != nil || len(full.cfg.Missing()) > max(1, len(current.cfg.Missing()))) {
 				for name, text := range previous {
 					d.write(name, text)
 				}
@@ -271,6 +335,12 @@ func testEditEqualsLoad(t *testing.T, providers string) {
 // TestEditCompilesOnlyTheChange checks that the usual changes are not declined, even next to a broken router.
 func TestEditCompilesOnlyTheChange(t *testing.T) {
 	t.Run("files", func(t *testing.T) { testUsualEdits(t, newSiteDirectory(t, editedStatic[0], "")) })
+	t.Run("large file", func(t *testing.T) {
+		d := newSiteDirectory(t, editedStatic[0], "")
+		d.join("large", "shared", "a", "b", "c", "d", "web", "db")
+		d.write("large", "http: { middlewares: { large: { addPrefix: { prefix: /"+strings.Repeat("x", 128<<10)+" } } } }")
+		testUsualEdits(t, d)
+	})
 	t.Run("provider", func(t *testing.T) {
 		d := newSiteDirectory(t, editedStatic[0], "docker: {}")
 		d.provided["p"] = &config.Provided{
@@ -349,6 +419,50 @@ func TestEditNoticesOtherChanges(t *testing.T) {
 			}
 			if change(d); d.LoadChanges(base, nil) != nil {
 				t.Error("LoadChanges does not decline")
+			}
+		})
+	}
+}
+
+func TestEditMovesProblems(t *testing.T) {
+	const waiting = "http: { routers: { r: { rule: Host(`r.test`), service: z, middlewares: [ p@docker ] } } }"
+	for _, tt := range []struct {
+		name, file, text string
+		declined         bool
+	}{
+		{"broken router", "site", "http: { routers: { r: { rule: Host(`r.test`), service: no, middlewares: login } } }", false},
+		{"broken service", "site", "http: { services: { s: { weighted: { services: [ { name: missing } ] } } } }", false},
+		{"ignored key", "site", "http: { routers: { r: { rule: Host(`r.test`), service: z, middlewares: null } } }", false},
+		{"missing object of a provider", "site", waiting, false},
+		{"changed router that waits", "changed", waiting, false},
+		{"changed router with an object of a provider", "changed", strings.Replace(waiting, "p@", "known@", 1), false},
+		{"message with a line number", "other", "http: { services: { z: { reply: { status: 204 } } } }", true},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			d := newSiteDirectory(t, editedStatic[0], "docker: {}")
+			d.provided["p"] = &config.Provided{Path: "http.middlewares.known@docker", Value: fields{"compress": fields{}}}
+			d.join("site", "changed", "new")
+			d.write("new", "")
+			d.write(tt.file, tt.text)
+			base, err := d.compile()
+			if err != nil {
+				t.Fatal(err)
+			}
+			d.write("new", "http: { middlewares: { new: { compress: {} } } }")
+			d.write("changed", strings.Replace(d.joined["changed"], "r.test`)", "new.test`), entryPoints: web", 1))
+			cfg := d.LoadChanges(base.cfg, nil)
+			if (cfg == nil) != tt.declined {
+				t.Fatalf("LoadChanges declines: %t", cfg == nil)
+			} else if cfg == nil {
+				return
+			}
+			edited := base.edit(cfg, sortedObjects(d.provided), compilePlan, true)
+			full, err := d.compile()
+			if edited == nil || err != nil {
+				t.Fatalf("Edit declines, or %v", err)
+			}
+			if diff := compareConfigs(full.cfg, cfg) + compareCompilations(base, full, edited); diff != "" {
+				t.Error(diff)
 			}
 		})
 	}

@@ -82,7 +82,7 @@ func (c *Compilation) update(cfg *config.Config, edit *config.Edit, objects []*c
 	if len(u.after.problems) > 0 && !mayReject || !u.replaceRejections() {
 		return nil
 	}
-	if u.now.Plan = c.Plan.Patch(u.paths, u.before.plan, u.after.plan, u.after.cfg); u.now.Plan == nil {
+	if !u.patch() {
 		return nil
 	}
 	u.now.references = c.references.update(changes, referencesOf)
@@ -203,6 +203,17 @@ func (u *updater) excerpt(c *Compilation, names []string) (x excerpt, ok bool) {
 	}
 	interact := func(protocol string) bool { return inSection(u.paths, protocol) && x.cfg.RoutersInteract(protocol) }
 	return x, !interact("http") && !interact("tcp")
+}
+
+// patch applies the difference between the excerpts to the plan. It reports whether that was possible.
+func (u *updater) patch() bool {
+	var moved *relocation
+	if u.now.cfg != u.old.cfg {
+		moved = newRelocation(u.old.cfg, u.now.cfg)
+		moved.hide(u.before.plan, u.after.plan)
+	}
+	u.now.Plan = u.old.Plan.Patch(u.paths, u.before.plan, u.after.plan, u.after.cfg)
+	return u.now.Plan != nil && (moved == nil || moved.apply(u.now.Plan))
 }
 
 // replaceRejections reports false if the old excerpt has other problems than the whole configuration had.
