@@ -445,3 +445,14 @@ func Document(name string, data []byte) (map[string]any, error) {
 	document, problems := tree.ParsePlain(name, data, normalizeKeys)
 	return document, asError(problems)
 }
+
+// NewDocumentParser returns a function like [Document] for successive versions of one document. In YAML in block style,
+// that function parses only the changed objects, so the caller must modify neither such a text nor its result. The
+// function is not safe for concurrent use.
+func NewDocumentParser() func(name string, data []byte) (map[string]any, error) {
+	p := filegraph.DocumentParser{Normalize: normalizeKeys}
+	return func(name string, data []byte) (map[string]any, error) {
+		document, problems := p.Parse(name, data)
+		return document, asError(problems)
+	}
+}

@@ -21,11 +21,9 @@ type objects struct {
 
 // findObjects returns the zero value unless a file has an outline that matches its tree.
 func findObjects(text []byte, root *tree.Node) objects {
-	if !hasPlainLines(text) {
-		return objects{}
-	}
-	o := objects{outline: split(text, 0), values: tree.EstimateValues(trimBOM(text))}
-	if len(o.sections) == 0 || slices.ContainsFunc(o.sections, func(s section) bool { return !o.matches(s, root) }) {
+	o := objects{outline: split(text, 0)}
+	if len(o.sections) == 0 || !hasPlainLines(text) ||
+		slices.ContainsFunc(o.sections, func(s section) bool { return !o.matches(s, root) }) {
 		return objects{}
 	}
 	for _, s := range o.sections {
@@ -36,6 +34,7 @@ func findObjects(text []byte, root *tree.Node) objects {
 		o.endPart(s.end)
 	}
 	o.shrink()
+	o.values = tree.EstimateValues(trimBOM(text))
 	return o
 }
 
@@ -67,6 +66,13 @@ func (o *objects) summaryOf(i int) summary {
 	return summary{o.definitions[from.definition:to.definition], o.references[from.reference:to.reference]}
 }
 
+func (o *objects) definitionsOf(parts []int) (all []definition) {
+	for _, i := range parts {
+		all = append(all, o.summaryOf(i).definitions...)
+	}
+	return all
+}
+
 // defining yields the index of a part for each of the keys that the part defines.
 func (o *objects) defining(keys *keySet) iter.Seq[int] {
 	return func(yield func(int) bool) {
@@ -85,8 +91,12 @@ func (s *Selection) Excerpt(f *File, text []byte) []byte {
 	if f == nil || len(f.objects.sections) == 0 {
 		return text
 	}
-	o := &f.objects
-	kept := slices.AppendSeq([]int{0, 1}, o.defining(&s.needed))
+	return f.objects.only(text, slices.Collect(f.objects.defining(&s.needed)))
+}
+
+// only returns the leading comments, the frame and some more parts of a text, each on its original lines.
+func (o *outline) only(text []byte, parts []int) []byte {
+	kept := append([]int{0, 1}, parts...)
 	for _, section := range o.sections {
 		kept = append(kept, section.end)
 	}

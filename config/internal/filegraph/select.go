@@ -59,7 +59,7 @@ func (s *Selection) addChanged(name string, before, after *File) {
 	s.Files[name] = true
 	var removed, added []definition
 	if after != nil && after.change != nil {
-		removed, added = after.change.removed, after.change.added
+		removed, added = before.objects.definitionsOf(after.change.removed), after.objects.definitionsOf(after.change.added)
 	} else {
 		removed, added = before.allDefinitions(), after.allDefinitions()
 	}

@@ -14,7 +14,7 @@ const maxParsed = 1 << 20
 
 // change is the difference between a File and the File from which Update has derived it.
 type change struct {
-	removed, added []definition // of the objects whose text differs
+	removed, added []int // the old and the new parts with objects whose text differs
 	shifts         Shifts
 }
 
@@ -118,7 +118,7 @@ func (u *updater) remove(first, end int) bool {
 		if u.parsed += len(text); u.parsed > maxParsed || anchor.Match(text) {
 			return false
 		}
-		u.removed = append(u.removed, u.old.summaryOf(i).definitions...)
+		u.removed = append(u.removed, i)
 		u.values -= tree.EstimateValues(text)
 	}
 	return true
@@ -133,7 +133,7 @@ func (u *updater) add(h heading, i int) bool {
 	}
 	u.addObject(h.protocol+"."+h.kind, h.kind, root.At(h.protocol, h.kind).Entries()[0])
 	u.endPart(i)
-	u.added = append(u.added, u.summaryOf(i).definitions...)
+	u.added = append(u.added, i)
 	u.values += tree.EstimateValues(text)
 	return true
 }

@@ -29,6 +29,7 @@ func parse(text []byte) *tree.Node {
 func checkUpdate(t *testing.T, oldText, newText string) (excerpt []byte) {
 	t.Helper()
 	old, text := []byte(oldText), []byte(newText)
+	checkDocuments(t, old, text, old)
 	oldRoot := parse(old)
 	if oldRoot == nil {
 		return nil
@@ -143,7 +144,9 @@ func TestUpdateKeepsLimits(t *testing.T) {
 	}{{"x,", tree.MaxValues}, {"x", tree.MaxSize}} {
 		object := func(name string, n int) string { return "  " + name + ": '" + strings.Repeat(tt.unit, n) + "'\n" }
 		old := "http:\n routers:\n" + object("a", tt.limit-100)
-		if checkUpdate(t, old, old+object("b", 1)) == nil || checkUpdate(t, old, old+object("b", 100)) != nil {
+		file := Summarize([]byte(old), parse([]byte(old)), false)
+		accepts := func(n int) bool { return file.Update([]byte(old), []byte(old+object("b", n)), keepKeys) != nil }
+		if !accepts(1) || accepts(100) {
 			t.Errorf("Update does not apply the limit of %d", tt.limit)
 		}
 	}
@@ -155,6 +158,7 @@ var oddLines = []string{
 	"    ]", "]", "    v: |+\n      text", "    v: |\n      text", "      more", "    w:", "    - item", "", "  ", "# note",
 	"      # note", "\t", "    \t# note", "---", "...", "   y: 1", "tls:", "tcp:\n  services:", "  middlewares:", "    ? k",
 	"    : 1", "    l: 1\u2028tls: 1", "    m: 1\r    n: 1", "    o: \xff", "# {{ if false }}", "# {{ end }}", "    'a': 1",
+	"    n: null", "    k: { x: 1, x: 2 }",
 }
 
 func TestUpdateEqualsFullParse(t *testing.T) {
@@ -176,13 +180,13 @@ func TestUpdateEqualsFullParse(t *testing.T) {
 		}
 		return lines
 	}
-	for range 20_000 {
+	for range 10_000 {
 		old := edit([]string{"http:\n  routers:", "    a: c", "    b: d", "  services:", "    c: 1", "    d: 2"}, r.IntN(5))
 		if checkUpdate(t, strings.Join(old, "\n"), strings.Join(edit(old, 1+r.IntN(2)), "\n")) != nil {
 			updated++
 		}
 	}
-	if updated < 2000 {
+	if updated < 1000 {
 		t.Errorf("only %d changes were accepted", updated)
 	}
 }

@@ -75,7 +75,10 @@ func (a *eventAPI) list(w io.Writer, prefix, template, suffix string) {
 	if !ok {
 		var text []byte
 		for i := 1; i < a.n && strings.Contains(template, "#"); i++ {
-			text = append(text, ","+a.one(template, strconv.Itoa(i))...)
+			if !strings.HasSuffix(template, "\n") { // lines of YAML need no separator
+				text = append(text, ',')
+			}
+			text = append(text, a.one(template, strconv.Itoa(i))...)
 		}
 		rest, _ = a.rest.LoadOrStore(template, text)
 	}
@@ -225,6 +228,12 @@ func documentEvents(a *eventAPI, w http.ResponseWriter, r *http.Request) {
 	a.list(w, `"services":{`, `"s#":{"loadBalancer":{"servers":[{"url":"http://127.0.0.2"}]}}`, "}}}")
 }
 
+func yamlEvents(a *eventAPI, w http.ResponseWriter, r *http.Request) {
+	a.delayPoll(r)
+	a.list(w, "http:\n  routers:\n", "    s#:\n      service: s#\n      rule: "+eventRule+"\n", "")
+	a.list(w, "  services:\n", "    s#:\n      loadBalancer:\n        servers:\n        - url: http://127.0.0.2\n", "")
+}
+
 func ecsEvents(a *eventAPI, w http.ResponseWriter, r *http.Request) {
 	var in struct {
 		NextToken      int `json:",string"`
@@ -271,6 +280,7 @@ func BenchmarkEvent(b *testing.B) {
 		{"nomad", "endpoint: { address: 'http://%s' }, watch: true", nomadEvents},
 		{"consulCatalog", "endpoint: { address: 'http://%s' }, watch: true", consulEvents},
 		{"http", "endpoint: 'http://%s', pollInterval: 1s, pollTimeout: 1m", documentEvents},
+		{"http-yaml", "endpoint: 'http://%s', pollInterval: 1s, pollTimeout: 1m", yamlEvents},
 		{"consul", "endpoints: [ 'http://%s' ]", consulKeyEvents},
 		{"swarm", "endpoint: 'tcp://%s'", swarmEvents},
 		{"ecs", "region: eu-west-1, accessKeyID: a, secretAccessKey: '%s', refreshSeconds: 1", ecsEvents},
@@ -288,7 +298,7 @@ func BenchmarkEvent(b *testing.B) {
 				b.Cleanup(s.Close)
 				b.Setenv("AWS_ENDPOINT_URL_ECS", s.URL)
 				cfg := parttest.Parse(b, fmt.Sprintf("entryPoints: { web: { address: ':80' } }\n"+
-					"providers: { %s: { "+tt.settings+" } }", tt.name, s.Listener.Addr()))
+					"providers: { %s: { "+tt.settings+" } }", strings.TrimSuffix(tt.name, "-yaml"), s.Listener.Addr()))
 				m := &Manager{first: cfg, containers: newSharedContainers()}
 				measureEvents(b, api, m.plans(cfg)[0])
 			})

@@ -19,6 +19,10 @@ type parser struct {
 
 // next returns the same as parse. Errors always come from the whole text, so that they have the right positions.
 func (p *parser) next(text []byte) (map[string]any, error) {
+	if !bytes.HasPrefix(bytes.TrimSpace(text), []byte("{")) {
+		p.tree, p.split = nil, nil
+		return p.parse(text)
+	}
 	split := jsondiff.Split(string(text), "{{{") // the document, a section, and the objects of one kind
 	if tree := p.update(split); tree != nil && withinLimit(text) {
 		p.tree, p.split = tree, split
