@@ -187,6 +187,9 @@ type parser struct {
 	problems  Problems
 	merged    int // keys that YAML merge keys have copied
 	normalize Normalizer
+
+	// simpleReader sets these if it gives up at a line that is indented further than the first key of its map.
+	misaligned, aligned Position
 }
 
 // sharedKeys holds the first keys of a document, so that the many equal ones share their memory.

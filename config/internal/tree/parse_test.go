@@ -264,7 +264,11 @@ func TestYAMLErrors(t *testing.T) {
 		{"two colons", "http:\n  routers:\n    shop: rule: x\n",
 			"x.yaml:3:5: not YAML: a second colon on the line, or the line is indented further than the one above: put the value in quotes, or align the keys"},
 		{"a line too far right", "log:\n  level: info\n format: text\n",
-			"x.yaml:3:2: not YAML: inconsistent indentation: the keys of a map must start in the same column, here column 2"},
+			"x.yaml:3:2: not YAML: inconsistent indentation: the keys of a map must start in the same column, " +
+				"but the enclosing map starts in column 1"},
+		{"a name too far right", "http:\n  routers:\n    a: {}\n    b:\n      rule: x\n     c: {}\n",
+			"x.yaml:6:6: not YAML: inconsistent indentation: the keys of a map must start in the same column, " +
+				"but the enclosing map starts in column 5"},
 		{"a list that never ends", "log:\n  level: [a\n  format: b\n", "x.yaml:2:1: not YAML: did not find expected ',' or ']'"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -130,6 +130,9 @@ func (r *simpleReader) blockMap(depth int) *Node {
 			e.Value = &Node{Kind: Null, Pos: afterColon}
 		}
 		n.add(e)
+		if r.first && r.column() > indent && (e.Value.Kind == Mapping || e.Value.Kind == List) { // a scalar may continue
+			r.misaligned, r.aligned = r.pos(), n.Pos
+		}
 	}
 	return n
 }

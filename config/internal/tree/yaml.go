@@ -56,6 +56,11 @@ func (p *parser) yamlError(err error) {
 		message = m[2]
 		line, _ = strconv.Atoi(m[1]) // 0 if there is none
 	}
+	if message == "did not find expected key" && p.misaligned.Line > 0 { // the library may report the start of the map
+		p.report(p.misaligned, "not YAML: inconsistent indentation: the keys of a map must start in the same column, "+
+			"but the enclosing map starts in column %d", p.aligned.Col)
+		return
+	}
 	line, col, text := explainYAML(p.data, line, message)
 	p.report(Position{p.file, line, col}, "%s", text)
 }
