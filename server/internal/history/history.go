@@ -313,7 +313,11 @@ func (h *History) write() error {
 	defer h.writing.Unlock()
 	s, _ := h.read()
 	s.Format = historyFormat
-	if err := packed.WriteFile(h.file, s); err != nil {
+	data, err := packed.Compress(s.encode)
+	if err != nil {
+		return err
+	}
+	if err := statefile.Write(h.file, data); err != nil {
 		return err
 	}
 	if s.Ignored != nil {

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"encoding/json"
 	"log/slog"
 	"strings"
 	"testing"
@@ -23,5 +24,23 @@ func TestHistoryIsBounded(t *testing.T) {
 	}
 	if list := h.List(); len(list) != 1 || list[0].Hash != "two" {
 		t.Errorf("%d big records", len(list))
+	}
+}
+
+func TestEncodeEqualsMarshal(t *testing.T) {
+	const odd = `"data":null`
+	s := &historyState{Format: historyFormat, Ignored: &IgnoredFiles{Sum: odd}}
+	for _, size := range []int{0, 1, 10_000} {
+		s.Records = append(s.Records, Record{admin.ConfigRecord{By: odd}, Snapshot{
+			Texts:     []config.Text{{File: odd, Data: []byte(strings.Repeat("\xff", size))}, {File: "b", Data: []byte(odd)}},
+			Addresses: map[string]string{"data": odd},
+		}})
+	}
+	var got strings.Builder
+	if err := s.encode(&got); err != nil {
+		t.Fatal(err)
+	}
+	if want, err := json.Marshal(s); err != nil || got.String() != string(want) {
+		t.Errorf("got  %.900s\nwant %.900s, %v", &got, want, err)
 	}
 }

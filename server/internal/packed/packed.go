@@ -14,9 +14,14 @@ import (
 
 // Marshal encodes a value as compressed JSON.
 func Marshal(v any) ([]byte, error) {
+	return Compress(func(w io.Writer) error { return json.NewEncoder(w).Encode(v) })
+}
+
+// Compress is like Marshal for the JSON that encode writes.
+func Compress(encode func(io.Writer) error) ([]byte, error) {
 	var out bytes.Buffer
 	zip, _ := gzip.NewWriterLevel(&out, gzip.BestSpeed) // fails only for an invalid level
-	if err := errors.Join(json.NewEncoder(zip).Encode(v), zip.Close()); err != nil {
+	if err := errors.Join(encode(zip), zip.Close()); err != nil {
 		return nil, err
 	}
 	return out.Bytes(), nil
