@@ -145,6 +145,21 @@ func testFileChanges(t *testing.T, s *siteFiles) {
 	}
 }
 
+func TestChangedObjectOfLargeFileIsReloadedAlone(t *testing.T) {
+	for ingresses := range 2 {
+		t.Run(fmt.Sprint(ingresses, " Ingresses"), func(t *testing.T) {
+			s := startSiteFiles(t, 1, 1100, ingresses)
+			before := s.topology.View().Plan
+			s.write("0", "# This line moves all others.\n", s.text(0, 1))
+			s.awaitChanges(1)
+			_, patched := s.topology.View().Plan.PatchScope(before)
+			if old, now := s.status(0), s.status(1); !patched || old != http.StatusNotFound || now != http.StatusOK {
+				t.Errorf("patched: %v, status of the old host: %d, of the new host: %d", patched, old, now)
+			}
+		})
+	}
+}
+
 // These changes leave the effective configuration as it is.
 func TestProblemsOfChangedFilesAreReported(t *testing.T) {
 	s := startSiteFiles(t, 1, 1, 0)

@@ -172,6 +172,7 @@ func forcedCollections() uint32 {
 func measureChanges(b *testing.B, change func(version int) time.Duration) {
 	debug.FreeOSMemory()
 	rest := residentMB(b, "VmRSS")
+	resetPeakMemory(b)
 	change(1)
 	var times []float64
 	began := cpuTime()
@@ -183,6 +184,7 @@ func measureChanges(b *testing.B, change func(version int) time.Duration) {
 	slices.Sort(times)
 	b.ReportMetric(0, "ns/op")
 	b.ReportMetric(rest, "rest-MB")
+	b.ReportMetric(residentMB(b, "VmHWM"), "peak-MB")
 	b.ReportMetric(times[len(times)/2], "median-ms")
 	b.ReportMetric(times[len(times)*9/10], "p90-ms")
 	b.ReportMetric(times[len(times)-1], "max-ms")

@@ -88,6 +88,13 @@ func cpuTime() float64 {
 	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano()).Seconds()
 }
 
+// resetPeakMemory resets VmHWM.
+func resetPeakMemory(b *testing.B) {
+	if err := os.WriteFile("/proc/self/clear_refs", []byte("5"), 0); err != nil {
+		b.Fatal(err)
+	}
+}
+
 // residentMB returns VmRSS or VmHWM of the process.
 func residentMB(b *testing.B, field string) (size float64) {
 	status, err := os.ReadFile("/proc/self/status")
@@ -115,9 +122,7 @@ func BenchmarkLargeFile(b *testing.B) {
 			started := cpuTime()
 			time.Sleep(6 * time.Second) // includes a sample of the traffic
 			rest, rested := residentMB(b, "VmRSS"), cpuTime()
-			if err := os.WriteFile("/proc/self/clear_refs", []byte("5"), 0); err != nil { // resets VmHWM
-				b.Fatal(err)
-			}
+			resetPeakMemory(b)
 			for i := 1; b.Loop(); i++ {
 				r.mustReload(texts[i%2])
 			}

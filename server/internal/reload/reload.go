@@ -68,6 +68,7 @@ type Reloader struct {
 	clusterSum func() uint64          // returns the history.ClusterSum of the active configuration
 	unreported unreported
 	gc         gcPacer
+	patches    patchPacer
 	generation uint64
 	reloads    admin.Reloads
 
@@ -365,8 +366,8 @@ func (r *Reloader) apply(c *Candidate) error {
 		return err
 	}
 	r.reloads.Succeeded++
-	if _, patched := c.Plan.PatchScope(before); !patched && isLarge(c.Plan) {
-		defer func() { r.gc.schedule(time.Now()) }()
+	if _, patched := c.Plan.PatchScope(before); isLarge(c.Plan) {
+		defer r.paceActivation(patched)
 	}
 	changes := plan.ChangesOf(before, c.Plan)
 	if c.Origin != originProvider {
