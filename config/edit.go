@@ -15,7 +15,7 @@ import (
 
 // This file loads a change to a few files of a large configuration. The ordinary loader loads the related files twice,
 // as they were and as they are, and the difference is applied to a copy of the whole configuration. Whatever is invalid
-// or in doubt is left to a full load.
+// or in doubt is left to a full load. From a large YAML file, the loader gets only the related objects.
 
 const (
 	minEditable = 128 << 10 // bytes of all files; a smaller configuration loads quickly as a whole

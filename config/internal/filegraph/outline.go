@@ -44,6 +44,7 @@ type splitter struct {
 	here       part
 	current    heading // indent is 0 outside a section
 	kindIndent int     // of the keys directly below the protocol
+	ambiguous  bool    // a protocol or kind has capital letters, so the loader may merge its objects into others
 }
 
 // split returns the outline of a text. expected estimates the number of parts.
@@ -64,7 +65,9 @@ func split(text []byte, expected int) outline {
 		s.here.line++
 	}
 	s.addLine(0, nil)
-	s.parts = append(s.parts, s.here)
+	if s.parts = append(s.parts, s.here); s.ambiguous {
+		s.sections = nil
+	}
 	return s.outline
 }
 
@@ -81,9 +84,9 @@ func (s *splitter) addLine(indent int, content []byte) {
 		s.parts = append(s.parts, s.here)
 		s.addLine(indent, content)
 	case indent == 0:
-		*h, s.kindIndent = heading{protocol: bareKey(content)}, 0
+		*h, s.kindIndent = heading{protocol: s.bareKey(content)}, 0
 	case s.kindIndent == 0 || indent <= s.kindIndent:
-		h.kind, s.kindIndent = bareKey(content), indent
+		h.kind, s.kindIndent = s.bareKey(content), indent
 	case isProtocol(h.protocol) && isKind(h.kind):
 		h.indent = indent
 		s.sections = append(s.sections, section{heading: *h, first: len(s.parts)})
@@ -94,12 +97,17 @@ func (s *splitter) addLine(indent int, content []byte) {
 func trimBOM(text []byte) []byte { return bytes.TrimPrefix(text, []byte("\ufeff")) }
 
 // bareKey returns the key of a line that has no value, or "".
-func bareKey(line []byte) string {
+func (s *splitter) bareKey(line []byte) string {
 	line, _, _ = bytes.Cut(line, []byte(" #"))
-	if key, ok := bytes.CutSuffix(bytes.TrimSpace(line), []byte(":")); ok {
-		return strings.Trim(string(key), `"'`)
+	written, value, found := bytes.Cut(line, []byte(":"))
+	key := string(bytes.Trim(written, `"' `))
+	if lower := strings.ToLower(key); lower != key && (isProtocol(lower) || isKind(lower)) {
+		s.ambiguous = true
 	}
-	return ""
+	if !found || len(bytes.TrimSpace(value)) > 0 {
+		return ""
+	}
+	return key
 }
 
 // hasPlainLines reports whether a text has no template actions, and only line breaks that split recognizes.

@@ -137,6 +137,16 @@ func TestUpdateSelectsRelatedObjects(t *testing.T) {
 	}
 }
 
+// With Traefik's defaults, these keys add a middleware to router a.
+func TestUpdateDeclinesOtherSpellings(t *testing.T) {
+	for _, more := range []string{"  Routers: { a: { middlewares: m } }", "HTTP: { routers: { a: { middlewares: m } } }"} {
+		old := strings.Replace(sites, "tls: {}", more, 1)
+		if checkUpdate(t, old, strings.Replace(old, `Path("/")`, `Path("/new")`, 1)) != nil {
+			t.Errorf("Update accepts a text with %q", more)
+		}
+	}
+}
+
 func TestUpdateKeepsLimits(t *testing.T) {
 	for _, tt := range []struct {
 		unit  string
