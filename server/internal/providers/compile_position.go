@@ -12,7 +12,7 @@ import (
 // relocation updates the positions in the problems of a plan after an edit has moved lines in the files.
 type relocation struct {
 	before, after *config.Config
-	warnings      map[string]string            // new texts of the files' warnings by their old or new texts; empty if removed
+	warnings      map[string]string            // of the files: the new text by the old or new text; empty if removed
 	added         []string                     // warnings that only the new files have
 	missing       map[[2]string]config.Problem // of the new files, by path and message
 }
