@@ -173,10 +173,12 @@ func ParseAdminToken(content []byte) (string, error) {
 // Metrics selects the metrics of the admin endpoint.
 type Metrics struct {
 	Prometheus *PrometheusMetrics `yaml:"prometheus" toggle:"null" doc:"Selects the metrics that /metrics exports, and adds metrics with Traefik's names."`
-	IdleSeries bool               `yaml:"idleSeries" doc:"Also exports series with the value zero for routers, services, servers and outcomes that have had no traffic."`
+	IdleSeries bool               `yaml:"idleSeries" doc:"Exports series with the value zero for routers, services, servers and outcomes that have had no traffic. Set it to false to make the scrapes of a large configuration smaller."`
 
 	AddInternals bool `yaml:"addInternals" doc:"Also counts requests to built-in services, such as ping@internal, in the metrics with Traefik's names."`
 }
+
+func (m *Metrics) setDefaults() { m.IdleSeries = true }
 
 // PrometheusMetrics selects metrics. The keys are Traefik's, except AddServersLabels and TraefikNames.
 type PrometheusMetrics struct {

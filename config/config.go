@@ -16,7 +16,7 @@ type Config struct {
 	AccessLog   *AccessLog             `yaml:"accessLog" toggle:"bool" doc:"Logs one record for each connection, flow or request. Disabled by default. Failures also appear in weir's own log, see log.failures."`
 	Tracing     *Tracing               `yaml:"tracing" doc:"Sends spans of HTTP requests to an OpenTelemetry collector. Disabled by default."`
 	Admin       Admin                  `yaml:"admin" doc:"The admin endpoint, which serves the API, the dashboard, metrics and weir's own health probes."`
-	Metrics     *Metrics               `yaml:"metrics" doc:"Selects the metrics that the admin endpoint exports. Default: all metrics, except the series of objects without traffic."`
+	Metrics     *Metrics               `yaml:"metrics" doc:"Selects the metrics that the admin endpoint exports. Default: all metrics."`
 	Engine      Engine                 `yaml:"engine" doc:"Settings of the event loops and of the process."`
 	EntryPoints map[string]*EntryPoint `yaml:"entryPoints" doc:"Addresses that weir listens on, by name."`
 	TCP         TCP                    `yaml:"tcp" doc:"Routing of TCP connections."`

@@ -71,7 +71,8 @@ groups:
           description: "All servers are at their maxConnections. Add servers or raise the limit."
 
       - alert: WeirQueueOverflow
-        # The counter appears with the service's first traffic, and increase() misses the value that it starts with.
+        # With metrics.idleSeries: false, the counter appears with the service's first traffic, and increase() misses
+        # the value that it starts with.
         expr: |
           increase(weir_service_queue_overflows_total[5m]) > 0
           or (weir_service_queue_overflows_total > 0 unless weir_service_queue_overflows_total offset 5m)

@@ -163,11 +163,11 @@ func readRequests(t *testing.T, path string) []requestRecord {
 func answered(t *testing.T, w *weirtest.WeirProcess, service, class string) float64 {
 	t.Helper()
 	series := fmt.Sprintf(`weir_service_http_requests_total{code=%q,protocol="http",service=%q}`, class, service)
-	all := metrics(t, w)
-	if _, there := all[fmt.Sprintf(`weir_service_backends{protocol="http",service=%q}`, service)]; !there {
-		t.Fatalf("no metrics of the service %s", service)
+	n, there := metrics(t, w)[series]
+	if !there {
+		t.Fatalf("no series %s", series)
 	}
-	return all[series] // a class has no series until it occurs
+	return n
 }
 
 // resetByClose closes a connection so that the other side gets a reset.

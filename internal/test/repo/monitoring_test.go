@@ -140,7 +140,6 @@ func TestMonitoringUsesExistingMetrics(t *testing.T) {
 	cert := ca.Server("shop.example.com")
 	db := weirtest.FreeAddr(t)
 	w := weirtest.Weir(t, fmt.Sprintf(`
-metrics: { idleSeries: true }
 entryPoints:
   db:  { address: %q }
   web: { address: "127.0.0.1:%d" }

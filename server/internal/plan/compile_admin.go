@@ -10,7 +10,7 @@ func metricsOf(m *config.Metrics) admin.MetricsSelection {
 	s := m.Selected()
 	return admin.MetricsSelection{
 		NoEntrypoints: !s.AddEntryPointsLabels, NoRouters: !s.AddRoutersLabels,
-		NoServices: !s.AddServicesLabels, NoBackends: !s.AddServersLabels, NoIdle: m == nil || !m.IdleSeries,
+		NoServices: !s.AddServicesLabels, NoBackends: !s.AddServersLabels, NoIdle: m != nil && !m.IdleSeries,
 		Traefik: m.HasTraefikNames(),
 	}
 }
