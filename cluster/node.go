@@ -27,6 +27,16 @@ var (
 	ErrPlain = errors.New("the cluster is not encrypted")
 )
 
+// gossiper hides memberlist.Memberlist, so that importers do not compile its generic types again.
+type gossiper interface {
+	Join(addrs []string) (int, error)
+	Leave(timeout time.Duration) error
+	Shutdown() error
+	GetHealthScore() int
+	SendBestEffort(to *memberlist.Node, message []byte) error
+	SendReliable(to *memberlist.Node, message []byte) error
+}
+
 // Node is one node of a cluster. It connects a Replica with the other nodes and with the clock. Its methods are safe
 // for concurrent use. They wait for the node's loop, which takes up to some milliseconds.
 type Node struct {
@@ -36,7 +46,7 @@ type Node struct {
 	room    int            // bytes for one message in a packet
 	signals atomic.Uint32  // sent so far
 
-	list      *memberlist.Memberlist
+	list      gossiper
 	transport *meteredTransport
 	listLog   *memberlistLog
 	members   *memberList

@@ -6,10 +6,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/gaissmai/bart"
-
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/memory"
+	"github.com/weirlb/weir/internal/network/ipset"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4/peek"
 	"github.com/weirlb/weir/upstream"
@@ -39,7 +38,7 @@ type ProxyOptions struct {
 type settings struct {
 	EntrypointOptions
 	entrypoint *Entrypoint
-	trusted    *bart.Lite // nil = no trusted peers
+	trusted    ipset.Set // nil = no trusted peers
 	table      *Table
 }
 
@@ -98,10 +97,7 @@ func (e *Entrypoint) Name() string { return e.name }
 func (e *Entrypoint) Set(o EntrypointOptions, t *Table) {
 	set := &settings{EntrypointOptions: o, entrypoint: e, table: t}
 	if len(o.Proxy.Trusted) > 0 {
-		set.trusted = new(bart.Lite)
-		for _, p := range o.Proxy.Trusted {
-			set.trusted.Insert(p)
-		}
+		set.trusted = ipset.New(o.Proxy.Trusted)
 	}
 	e.settings.Store(set)
 }

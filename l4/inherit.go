@@ -75,9 +75,9 @@ func (l inheritedSockets[S]) onPort(port uint16) bool {
 	return slices.ContainsFunc(l, func(i inheritedSocket[S]) bool { return i.socket.Addr().Port() == port })
 }
 
-// take removes and returns the sockets of a configured address, in the order of their former loops.
-func (l *inheritedSockets[S]) take(addr netip.AddrPort) (taken []inheritedSocket[S]) {
-	*l = slices.DeleteFunc(*l, func(i inheritedSocket[S]) bool {
+// takeInherited removes and returns the sockets of a configured address, in the order of their former loops.
+func (n network[S]) takeInherited(addr netip.AddrPort) (taken []inheritedSocket[S]) {
+	*n.inherited = slices.DeleteFunc(*n.inherited, func(i inheritedSocket[S]) bool {
 		if !isBoundTo(i.socket, addr) {
 			return false
 		}
@@ -98,7 +98,7 @@ func isBoundTo[S socket](s S, addr netip.AddrPort) bool {
 
 // adopt adds the inherited sockets of one address. The other process may have had more loops, or fewer: a loop may get several
 // sockets, so that none is without a reader, and one without a socket gets a copy.
-func (b *BoundSockets[S]) adopt(n network[S], sockets []inheritedSocket[S]) error {
+func (n network[S]) adopt(b *BoundSockets[S], sockets []inheritedSocket[S]) error {
 	byLoop := make([][]S, len(b.perLoop))
 	for i, s := range sockets {
 		if n.keepLoops {

@@ -4,21 +4,16 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/gaissmai/bart"
-
+	"github.com/weirlb/weir/internal/network/ipset"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 )
 
 // IPAllowList admits only clients from the given networks.
-type IPAllowList struct{ ranges *bart.Lite }
+type IPAllowList struct{ ranges ipset.Set }
 
 // NewIPAllowList returns an allow list. A single address is a prefix of full length.
 func NewIPAllowList(ranges []netip.Prefix) *IPAllowList {
-	l := &IPAllowList{ranges: new(bart.Lite)}
-	for _, p := range ranges {
-		l.ranges.Insert(p)
-	}
-	return l
+	return &IPAllowList{ranges: ipset.New(ranges)}
 }
 
 // Admit implements Middleware.

@@ -80,7 +80,7 @@ type network[S socket] struct {
 func bind[S socket](n network[S], inUse map[uint16]int, loops int, addrs []netip.AddrPort) (*BoundSockets[S], error) {
 	b := &BoundSockets[S]{inUse: inUse, perLoop: make([][]S, loops)}
 	for _, addr := range addrs {
-		if err := b.add(n, addr); err != nil {
+		if err := n.add(b, addr); err != nil {
 			b.Close()
 			return nil, err
 		}
@@ -93,9 +93,9 @@ func bind[S socket](n network[S], inUse map[uint16]int, loops int, addrs []netip
 }
 
 // add opens the sockets of one address.
-func (b *BoundSockets[S]) add(n network[S], addr netip.AddrPort) error {
-	if sockets := n.inherited.take(addr); len(sockets) > 0 {
-		return b.adopt(n, sockets)
+func (n network[S]) add(b *BoundSockets[S], addr netip.AddrPort) error {
+	if sockets := n.takeInherited(addr); len(sockets) > 0 {
+		return n.adopt(b, sockets)
 	}
 	if addr.Port() != 0 && b.inUse[addr.Port()] == 0 && !n.inherited.onPort(addr.Port()) {
 		// Ports of this server are not checked: an entrypoint that changes its address is opened before the old one is

@@ -35,7 +35,7 @@ type Table[T any] struct {
 }
 
 type expression[T any] struct {
-	*regexp.Regexp
+	re    *regexp.Regexp // not embedded: every instantiation would get a copy of its methods
 	value T
 }
 
@@ -103,7 +103,7 @@ func (t *Table[T]) eachNamed(name []byte, yield func(T) bool) bool {
 		name = lower(make([]byte, 0, len(name)), name)
 	}
 	for _, e := range t.regexps {
-		if e.Match(name) && !yield(e.value) {
+		if e.re.Match(name) && !yield(e.value) {
 			return false
 		}
 	}
@@ -256,7 +256,7 @@ func at[T any](m *map[string]*T, key string) (slot *T, fresh bool) {
 func (b *Builder[T]) Build() *Table[T] {
 	t := &Table[T]{exact: values(b.exact), wildcards: values(b.wildcards), subdomains: values(b.subdomains)}
 	for _, e := range b.regexps {
-		t.regexps = append(t.regexps, expression[T]{e.Regexp, *e.value})
+		t.regexps = append(t.regexps, expression[T]{e.re, *e.value})
 	}
 	if b.fallback != nil {
 		t.fallback, t.hasFallback = *b.fallback, true

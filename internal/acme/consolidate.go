@@ -22,7 +22,7 @@ type Consolidation struct {
 // Update returns the consolidation of other requests. It recognizes unchanged requests by their pointers. reconfigured
 // says whether isConfigured may have other results than the function of the previous call.
 func (c Consolidation) Update(requests []*Spec, isConfigured func(name string) bool, reconfigured bool) Consolidation {
-	index, names := c.requests.Update(requests, func(s *Spec) []string { return s.Names })
+	index, names := multimap.Update(c.requests, requests, func(s *Spec) []string { return s.Names })
 	next := Consolidation{requests: index, isConfigured: isConfigured}
 	if reconfigured || slices.ContainsFunc(names, func(name string) bool {
 		return strings.HasPrefix(name, "*.") && c.isRequested(name) != next.isRequested(name)

@@ -23,7 +23,7 @@ import (
 
 // conn is a client's connection.
 type conn struct {
-	listener *Listener
+	listener *listener
 	quic     *quic.Conn
 	control  *quic.SendStream
 	client   *exchange.HTTP3Conn
@@ -40,7 +40,7 @@ type conn struct {
 }
 
 // serve serves a connection until its end.
-func (l *Listener) serve(qc *quic.Conn) {
+func (l *listener) serve(qc *quic.Conn) {
 	if !qc.ConnectionState().Used0RTT {
 		select {
 		case <-qc.HandshakeComplete():

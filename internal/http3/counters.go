@@ -78,7 +78,7 @@ func (n *Counters) goAway(why GoAway) {
 }
 
 // Sync counts the traffic of open connections since the last call. Each end does so, too.
-func (l *Listener) Sync() { l.each((*conn).countTraffic) }
+func (l *listener) Sync() { l.each((*conn).countTraffic) }
 
 // countTraffic is called with the listener's mutex.
 func (c *conn) countTraffic() {

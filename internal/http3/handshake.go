@@ -41,7 +41,7 @@ var (
 )
 
 // begin is called for the first packet of a connection.
-func (l *Listener) begin(ctx context.Context, client *quic.ClientInfo) (context.Context, error) {
+func (l *listener) begin(ctx context.Context, client *quic.ClientInfo) (context.Context, error) {
 	h := &handshake{began: time.Now(), client: addrPort(client.RemoteAddr), hasToken: client.AddrVerified}
 	if !h.memory.open(l.options.Entrypoint.MemoryBudget(), l.open.Load()) {
 		return nil, errNoMemory
@@ -60,7 +60,7 @@ func (l *Listener) begin(ctx context.Context, client *quic.ClientInfo) (context.
 }
 
 // tlsFor returns the TLS settings of a connection: those that an HTTPS one has.
-func (l *Listener) tlsFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+func (l *listener) tlsFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 	h := handshakeOf(hello.Context())
 	h.called = addrPort(hello.Conn.LocalAddr())
 	security, ok := l.options.Entrypoint.HostTLS(hello.ServerName, h.called.Addr())
@@ -76,7 +76,7 @@ func (l *Listener) tlsFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 }
 
 // configFor returns the limits of a connection.
-func (l *Listener) configFor(*quic.ClientInfo) (*quic.Config, error) {
+func (l *listener) configFor(*quic.ClientInfo) (*quic.Config, error) {
 	set := l.options.Entrypoint.Settings()
 	c := &quic.Config{
 		HandshakeIdleTimeout: set.HandshakeTimeout, MaxIdleTimeout: set.KeepAliveTimeout,
@@ -106,7 +106,7 @@ func limitEarlyData(c *tls.Config, hasToken bool, headerBytes int) {
 }
 
 // ended counts the end of a connection, and logs it if its handshake has failed.
-func (l *Listener) ended(h *handshake, cause error) {
+func (l *listener) ended(h *handshake, cause error) {
 	reason, n := h.reason(cause), l.options.Counters
 	switch reason {
 	case accesslog.TLSHandshake:

@@ -17,6 +17,7 @@ import (
 	"github.com/quic-go/quic-go"
 
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/internal/telemetry/connlist"
 	"github.com/weirlb/weir/l7/exchange"
 )
 
@@ -49,8 +50,18 @@ type Limit interface {
 	Leave(client netip.Addr, why accesslog.Reason)
 }
 
-// Listener serves HTTP/3 at a port.
-type Listener struct {
+// Listener serves HTTP/3 at a port. It is an interface so that importers do not compile quic-go's generic types again.
+type Listener interface {
+	Stop(why GoAway, grace time.Duration)
+	End()
+	Done() <-chan struct{}
+	Renew(changed func(serverName string) bool)
+	Sync()
+	List(to *connlist.First, loop int)
+	Close(want *connlist.Filter, loop int) (closed int)
+}
+
+type listener struct {
 	options Options
 	open    atomic.Int64 // connections, those in their handshake included
 	served  atomic.Int64 // connections after it
@@ -67,28 +78,30 @@ type Listener struct {
 
 // Listen serves HTTP/3 from the moment on when the port is free: a process that this one replaces may still have it. Until then, and after
 // Stop, clients are not told of HTTP/3.
-func Listen(o Options) *Listener {
+//
+//go:noinline
+func Listen(o Options) Listener {
 	ctx, cancel := context.WithCancel(context.Background())
-	l := &Listener{options: o, stop: cancel, done: make(chan struct{}), conns: make(map[*conn]struct{})}
+	l := &listener{options: o, stop: cancel, done: make(chan struct{}), conns: make(map[*conn]struct{})}
 	go l.run(ctx)
 	return l
 }
 
 // Stop tells the clients to connect elsewhere, lets their requests end for up to grace, and frees the port. It does not wait for that; Done
 // does. It must be called once.
-func (l *Listener) Stop(why GoAway, grace time.Duration) {
+func (l *listener) Stop(why GoAway, grace time.Duration) {
 	l.why, l.grace = why, grace
 	l.options.Entrypoint.AnnounceHTTP3("")
 	l.stop()
 }
 
 // End ends the requests that go on after Stop.
-func (l *Listener) End() { l.hurried.Store(true) }
+func (l *listener) End() { l.hurried.Store(true) }
 
 // Done is closed when the port is free.
-func (l *Listener) Done() <-chan struct{} { return l.done }
+func (l *listener) Done() <-chan struct{} { return l.done }
 
-func (l *Listener) run(ctx context.Context) {
+func (l *listener) run(ctx context.Context) {
 	defer close(l.done)
 	socket := l.bind(ctx)
 	if socket == nil {
@@ -125,7 +138,7 @@ func (l *Listener) run(ctx context.Context) {
 }
 
 // bind waits for the port. It returns nil after Stop.
-func (l *Listener) bind(ctx context.Context) *net.UDPConn {
+func (l *listener) bind(ctx context.Context) *net.UDPConn {
 	// Otherwise the library prints a line if the kernel's buffers are small, which weir has checked itself.
 	_ = os.Setenv("QUIC_GO_DISABLE_RECEIVE_BUFFER_WARNING", "true")
 	addr := net.UDPAddr{Port: int(l.options.Addr.Port())}
@@ -148,7 +161,7 @@ func (l *Listener) bind(ctx context.Context) *net.UDPConn {
 	}
 }
 
-func (l *Listener) add(c *conn) {
+func (l *listener) add(c *conn) {
 	l.served.Add(1)
 	l.options.Counters.opened.Add(1)
 	l.mutex.Lock()
@@ -156,7 +169,7 @@ func (l *Listener) add(c *conn) {
 	l.mutex.Unlock()
 }
 
-func (l *Listener) remove(c *conn) {
+func (l *listener) remove(c *conn) {
 	l.mutex.Lock()
 	c.countTraffic()
 	delete(l.conns, c)
@@ -166,7 +179,7 @@ func (l *Listener) remove(c *conn) {
 }
 
 // each calls do for every connection.
-func (l *Listener) each(do func(*conn)) {
+func (l *listener) each(do func(*conn)) {
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	for c := range l.conns {
@@ -175,7 +188,7 @@ func (l *Listener) each(do func(*conn)) {
 }
 
 // drain ends the connections after their requests, or after the grace period.
-func (l *Listener) drain() {
+func (l *listener) drain() {
 	const poll = 20 * time.Millisecond
 	l.each(func(c *conn) { c.retire(l.why) })
 	for began := time.Now(); l.served.Load() > 0; time.Sleep(poll) {
@@ -187,7 +200,7 @@ func (l *Listener) drain() {
 
 // Renew ends connections whose clients would get other TLS settings or another certificate now, as changed says for a server name, after their
 // requests. They end one after the other, so that not all clients come back at once.
-func (l *Listener) Renew(changed func(serverName string) bool) {
+func (l *listener) Renew(changed func(serverName string) bool) {
 	var outdated []*conn
 	l.each(func(c *conn) {
 		name, was := strings.ToLower(c.quic.ConnectionState().TLS.ServerName), handshakeOf(c.quic.Context())

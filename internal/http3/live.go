@@ -16,12 +16,12 @@ func (c *conn) live(loop int) connlist.Conn {
 }
 
 // List adds the open connections to a list.
-func (l *Listener) List(to *connlist.First, loop int) {
+func (l *listener) List(to *connlist.First, loop int) {
 	l.each(func(c *conn) { to.Add(c.live(loop)) })
 }
 
 // Close ends the open connections that match and returns their number.
-func (l *Listener) Close(want *connlist.Filter, loop int) (closed int) {
+func (l *listener) Close(want *connlist.Filter, loop int) (closed int) {
 	l.each(func(c *conn) {
 		if live := c.live(loop); want.Matches(&live) {
 			closed++

@@ -20,7 +20,7 @@ const (
 )
 
 // shed frees the memory that the event loops cannot see, while the budget asks for that.
-func (l *Listener) shed(ctx context.Context) {
+func (l *listener) shed(ctx context.Context) {
 	budget := l.options.Entrypoint.MemoryBudget()
 	for backoff.Sleep(ctx, sweepInterval) == nil {
 		if budget.ReservationsScarce() {
@@ -34,7 +34,7 @@ func (l *Listener) shed(ctx context.Context) {
 }
 
 // closeIdle begins with the connections whose windows have grown, because only closing returns their reservations.
-func (l *Listener) closeIdle(budget *memory.Budget) {
+func (l *listener) closeIdle(budget *memory.Budget) {
 	all := budget.Level() >= memory.CloseIdle
 	l.each(func(c *conn) {
 		if (all || c.memory.hasGrown()) && !c.retired.Load() && c.requests.idle() >= idleAfter {
@@ -45,7 +45,7 @@ func (l *Listener) closeIdle(budget *memory.Budget) {
 }
 
 // dropStalled resets the largest stalled requests that have not reached an event loop, or have left it.
-func (l *Listener) dropStalled(budget *memory.Budget) {
+func (l *listener) dropStalled(budget *memory.Budget) {
 	least := longStall
 	if budget.Percent() >= memory.CongestedPercent {
 		least = shortStall

@@ -31,7 +31,7 @@ func (b *blockedUploads) exceed(budget *memory.Budget, percent int, share int64)
 
 // limit resets the uploads that have waited longest, if there are too many. Each upload calls it before it may block,
 // because hundreds can block between two sweeps. No request's mutex may be held.
-func (b *blockedUploads) limit(l *Listener, budget *memory.Budget) {
+func (b *blockedUploads) limit(l *listener, budget *memory.Budget) {
 	if !b.exceed(budget, memory.CongestedPercent, blockedShare) {
 		return
 	}
@@ -54,7 +54,7 @@ type blockedUpload struct {
 }
 
 // listBlocked returns the blocked uploads, beginning with the one that has waited longest.
-func listBlocked(l *Listener) (uploads []blockedUpload) {
+func listBlocked(l *listener) (uploads []blockedUpload) {
 	l.each(func(c *conn) {
 		for _, q := range c.requests.list() {
 			q.mutex.Lock()

@@ -34,7 +34,7 @@ func check(t *testing.T, err error) {
 }
 
 // listenWithoutReading returns a listener whose requests wait forever, and its event loop.
-func listenWithoutReading(t *testing.T) (*Listener, *eventloop.Loop) {
+func listenWithoutReading(t *testing.T) (*listener, *eventloop.Loop) {
 	log := slog.New(slog.DiscardHandler)
 	loop, err := eventloop.New(0, eventloop.NewHandshakeLimiter(1), log)
 	check(t, err)
@@ -55,7 +55,7 @@ func listenWithoutReading(t *testing.T) (*Listener, *eventloop.Loop) {
 	l := Listen(Options{
 		Addr: netip.MustParseAddrPort(weirtest.FreeAddr(t)), Entrypoint: server.NewEntrypoint("web", set),
 		Limit: noLimit{}, Counters: new(Counters), Log: log,
-	})
+	}).(*listener)
 	t.Cleanup(func() {
 		l.Stop(Shutdown, 0)
 		<-l.Done()
@@ -65,7 +65,7 @@ func listenWithoutReading(t *testing.T) (*Listener, *eventloop.Loop) {
 }
 
 // blockUpload starts an upload on a new connection, and returns when the listener has stopped reading it.
-func blockUpload(t *testing.T, l *Listener) *quic.Stream {
+func blockUpload(t *testing.T, l *listener) *quic.Stream {
 	secure := &tls.Config{ServerName: "a", InsecureSkipVerify: true, NextProtos: []string{"h3"}}
 	client, err := quic.DialAddr(t.Context(), l.options.Addr.String(), secure,
 		&quic.Config{HandshakeIdleTimeout: time.Minute, MaxIdleTimeout: time.Hour})

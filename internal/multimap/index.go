@@ -20,10 +20,12 @@ func (x Index[V]) All(yield func(key string, values []V) bool) { x.byKey.All(yie
 // Update returns the index of another list, and the keys whose elements may have changed. The list must have no
 // duplicates, and neither the list nor the keys of an element may change. An element that both lists have in the same
 // order usually costs one comparison.
-func (x Index[V]) Update(list []V, keysOf func(V) []string) (next Index[V], changed []string) {
-	removed, added := x.compare(list, keysOf)
+//
+// Update is not a method, because methods are compiled again in every package that can reach an Index.
+func Update[V comparable](x Index[V], list []V, keysOf func(V) []string) (next Index[V], changed []string) {
+	removed, added := compare(x, list, keysOf)
 	if len(added) > maxEdits {
-		return x.rebuild(list, keysOf)
+		return rebuild(x, list, keysOf)
 	}
 	next = Index[V]{list, x.byKey.Fork()}
 	for key, values := range added {
@@ -36,7 +38,7 @@ func (x Index[V]) Update(list []V, keysOf func(V) []string) (next Index[V], chan
 
 // compare returns the removed elements, and the added elements by key. added also has the keys of the removed elements.
 // An element that has moved is both removed and added. compare stops early if added exceeds maxEdits.
-func (x Index[V]) compare(list []V, keysOf func(V) []string) (removed map[V]bool, added map[string][]V) {
+func compare[V comparable](x Index[V], list []V, keysOf func(V) []string) (removed map[V]bool, added map[string][]V) {
 	removed, added = make(map[V]bool), make(map[string][]V)
 	isNew := func(v V) bool {
 		keys := keysOf(v)
@@ -78,7 +80,7 @@ func merge[V comparable](a, b, list []V) []V {
 }
 
 // rebuild is Update for many changes.
-func (x Index[V]) rebuild(list []V, keysOf func(V) []string) (next Index[V], changed []string) {
+func rebuild[V comparable](x Index[V], list []V, keysOf func(V) []string) (next Index[V], changed []string) {
 	next = Index[V]{list, new(Map[V])}
 	for _, v := range list {
 		for _, key := range keysOf(v) {

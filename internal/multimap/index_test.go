@@ -39,7 +39,7 @@ func TestIndexFollowsRandomChanges(t *testing.T) {
 				}
 				list = slices.Insert(list, r.IntN(len(list)+1), e)
 			}
-			next, changed := x.Update(list, func(e *element) []string { return e.keys })
+			next, changed := Update(x, list, func(e *element) []string { return e.keys })
 			before, after := group(x.list), group(list)
 			if !maps.EqualFunc(maps.Collect(next.All), after, slices.Equal) {
 				t.Fatal("the new index does not match its list")
@@ -61,9 +61,9 @@ func TestIndexFollowsRandomChanges(t *testing.T) {
 func TestIndexReadsOnlyChangedElements(t *testing.T) {
 	calls, list := 0, random.New(t).Perm(1000)
 	keysOf := func(i int) []string { calls++; return []string{strconv.Itoa(i)} }
-	x, _ := Index[int]{}.Update(list, keysOf)
+	x, _ := Update(Index[int]{}, list, keysOf)
 	calls = 0
-	if _, changed := x.Update(slices.Concat(list[1:900], []int{-1}, list[900:]), keysOf); len(changed) != 2 || calls > 4 {
+	if _, changed := Update(x, slices.Concat(list[1:900], []int{-1}, list[900:]), keysOf); len(changed) != 2 || calls > 4 {
 		t.Errorf("%d changed keys after reading %d elements", len(changed), calls)
 	}
 }

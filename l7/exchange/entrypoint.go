@@ -7,9 +7,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/gaissmai/bart"
-
 	"github.com/weirlb/weir/internal/eventloop"
+	"github.com/weirlb/weir/internal/network/ipset"
 	"github.com/weirlb/weir/l7/http1"
 	"github.com/weirlb/weir/l7/internal/downstreamconn"
 	"github.com/weirlb/weir/l7/route"
@@ -74,7 +73,7 @@ type EntrypointSettings struct {
 // settings is EntrypointSettings prepared, swapped as one value.
 type settings struct {
 	EntrypointSettings
-	trusted *bart.Lite              // nil = no peer
+	trusted ipset.Set               // nil = no peer
 	conns   downstreamconn.Settings // those that concern connections
 }
 
@@ -103,10 +102,7 @@ func (s *Server) NewEntrypoint(name string, set EntrypointSettings) *Entrypoint 
 func (f *Entrypoint) Set(set EntrypointSettings) {
 	v := &settings{EntrypointSettings: set, conns: connSettings(&set.FrontOptions)}
 	if len(set.Trusted) > 0 {
-		v.trusted = new(bart.Lite)
-		for _, p := range set.Trusted {
-			v.trusted.Insert(p)
-		}
+		v.trusted = ipset.New(set.Trusted)
 	}
 	f.settings.Store(v)
 }

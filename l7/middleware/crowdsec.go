@@ -9,8 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gaissmai/bart"
-
+	"github.com/weirlb/weir/internal/network/ipset"
 	"github.com/weirlb/weir/internal/plugin/crowdsec"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/exchange"
@@ -42,13 +41,13 @@ type CrowdSecOptions struct {
 // CrowdSec returns a middleware that rejects the clients that CrowdSec has banned, and the requests that its AppSec
 // component blocks.
 func CrowdSec(name string, o CrowdSecOptions) *exchange.Middleware {
-	b := &bouncer{o, networkSet(o.Allowed), networkSet(o.Proxies), newLookups[bool](o.Timeout)}
+	b := &bouncer{o, ipset.New(o.Allowed), ipset.New(o.Proxies), newLookups[bool](o.Timeout)}
 	return &exchange.Middleware{Name: name, Request: b.request}
 }
 
 type bouncer struct {
 	CrowdSecOptions
-	allowed, proxies *bart.Lite
+	allowed, proxies ipset.Set
 	bans             *lookups[bool]
 }
 

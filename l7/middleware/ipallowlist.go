@@ -3,6 +3,7 @@ package middleware
 import (
 	"net/netip"
 
+	"github.com/weirlb/weir/internal/network/ipset"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/exchange"
 )
@@ -21,7 +22,7 @@ func IPAllowListBy(name string, ranges []netip.Prefix, rejectStatus int, by IPSt
 
 // ipList returns a middleware that admits only listed clients if allow is true, else only clients that are not listed.
 func ipList(name string, ranges []netip.Prefix, rejectStatus int, by IPStrategy, allow bool) *exchange.Middleware {
-	listed := networkSet(ranges)
+	listed := ipset.New(ranges)
 	if rejectStatus == 0 {
 		rejectStatus = 403
 	}

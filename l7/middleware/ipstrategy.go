@@ -5,8 +5,7 @@ import (
 	"net/netip"
 	"unsafe"
 
-	"github.com/gaissmai/bart"
-
+	"github.com/weirlb/weir/internal/network/ipset"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/head"
 )
@@ -26,7 +25,7 @@ type IPStrategy struct {
 // addressFinder is an IPStrategy prepared for use.
 type addressFinder struct {
 	depth    int
-	excluded *bart.Lite // nil = none
+	excluded ipset.Set // nil = none
 	bits     int
 	proxies  bool // see IPStrategy.TrustedProxies
 }
@@ -34,10 +33,7 @@ type addressFinder struct {
 func newAddressFinder(s IPStrategy) addressFinder {
 	a := addressFinder{depth: s.Depth, bits: s.IPv6Subnet, proxies: s.TrustedProxies}
 	if len(s.Excluded) > 0 && s.Depth == 0 {
-		a.excluded = new(bart.Lite)
-		for _, p := range s.Excluded {
-			a.excluded.Insert(p)
-		}
+		a.excluded = ipset.New(s.Excluded)
 	}
 	return a
 }

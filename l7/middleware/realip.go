@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"errors"
 	"net/netip"
+	"slices"
 	"strings"
 
-	"github.com/gaissmai/bart"
-
+	"github.com/weirlb/weir/internal/network/ipset"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/head"
@@ -29,12 +29,13 @@ type RealIPOptions struct {
 
 // RealIP returns a middleware that sets X-Real-Ip to the address of the client behind trusted proxies.
 func RealIP(name string, o RealIPOptions) *exchange.Middleware {
-	trusted := networkSet(o.Trusted)
+	networks := slices.Clone(o.Trusted)
 	if o.TrustCloudflare {
 		for network := range strings.FieldsSeq(cloudflareNetworks) {
-			trusted.Insert(netip.MustParsePrefix(network))
+			networks = append(networks, netip.MustParsePrefix(network))
 		}
 	}
+	trusted := ipset.New(networks)
 	return &exchange.Middleware{Name: name, Request: func(x *exchange.Exchange) exchange.Action {
 		var err error
 		h, peer := x.Head(), peerOf(x)
@@ -73,14 +74,6 @@ func nextUnlessFull(x *exchange.Exchange, err error) exchange.Action {
 	x.SetCause(err)
 	x.Reject(431, accesslog.BadRequest)
 	return exchange.Answered
-}
-
-func networkSet(networks []netip.Prefix) *bart.Lite {
-	set := new(bart.Lite)
-	for _, p := range networks {
-		set.Insert(p)
-	}
-	return set
 }
 
 func peerOf(x *exchange.Exchange) netip.Addr { return x.Client().Addr().Unmap().WithZone("") }

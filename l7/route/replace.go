@@ -155,20 +155,32 @@ func (e *tableEditor[T]) reindex(tls bool) {
 		return
 	}
 	*side = side.clone()
-	var ranks []rank
-	for host := range marked {
-		ranks = append(ranks, side.remove(host).ranks()...)
-	}
-	ranks = append(slices.DeleteFunc(ranks, func(r rank) bool { return e.removed[r] }), e.added...)
-	slices.Sort(ranks)
-	for _, r := range slices.Compact(ranks) {
+	for _, r := range side.removeAll(marked, e.removed, e.added) {
 		for _, p := range t.places[r.slot()] {
 			if marked[p.host] && t.routes[r.slot()].TLS == tls {
 				side.at(&p).add(p.path, entry{r, p.left})
 			}
 		}
 	}
-	slices.SortFunc(side.regexps, func(a, b hostRegexp) int { return cmp.Compare(a.best, b.best) })
+	side.sortRegexps()
+}
+
+// removeAll removes the marked hosts, and returns the sorted ranks of the routes that must be indexed again.
+func (h *hosts) removeAll(marked map[rule.HostPattern]bool, removed map[rank]bool, added []rank) []rank {
+	var ranks []rank
+	for host := range marked {
+		ranks = append(ranks, h.remove(host).ranks()...)
+	}
+	ranks = append(slices.DeleteFunc(ranks, func(r rank) bool { return removed[r] }), added...)
+	slices.Sort(ranks)
+	return slices.Compact(ranks)
+}
+
+// sortRegexps is not inlined, so that importers of Table do not compile the sort again.
+//
+//go:noinline
+func (h *hosts) sortRegexps() {
+	slices.SortFunc(h.regexps, func(a, b hostRegexp) int { return cmp.Compare(a.best, b.best) })
 }
 
 // reranked returns a table with the same routes, evenly spaced ranks and a new index.

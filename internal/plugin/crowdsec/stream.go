@@ -10,9 +10,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/gaissmai/bart"
-
 	"github.com/weirlb/weir/internal/backoff"
+	"github.com/weirlb/weir/internal/network/ipset"
 	"github.com/weirlb/weir/internal/panics"
 )
 
@@ -33,8 +32,8 @@ type Stream struct {
 
 // streamState is immutable.
 type streamState struct {
-	bans     *bart.Table[time.Time] // when each ban ends; nil before the first successful poll
-	failures int                    // consecutive failed polls
+	bans     ipset.Expiring // nil before the first successful poll
+	failures int            // consecutive failed polls
 	err      error
 }
 
@@ -67,14 +66,7 @@ func (s *Stream) Banned(addr netip.Addr, now time.Time, maxFailures int) (bool, 
 	if maxFailures >= 0 && (state.failures > maxFailures || state.bans == nil && state.failures == 0) {
 		return false, state.err
 	}
-	for p := netip.PrefixFrom(addr, addr.BitLen()); state.bans != nil && p.IsValid(); {
-		match, until, ok := state.bans.LookupPrefixLPM(p)
-		if !ok || now.Before(until) {
-			return ok, nil
-		}
-		p = netip.PrefixFrom(addr, match.Bits()-1) // a larger network may still be banned
-	}
-	return false, nil
+	return state.bans != nil && state.bans.Contains(addr, now), nil
 }
 
 // Schedule is how a stream is polled.
@@ -138,12 +130,13 @@ func (s *Stream) poll(ctx context.Context, timeout time.Duration, bans map[banKe
 			bans[key] = until
 		}
 	}
-	table := new(bart.Table[time.Time])
-	for key, until := range bans {
-		if other, _ := table.Get(key.network); until.After(other) {
-			table.Insert(key.network, until)
+	set := ipset.NewExpiring(func(yield func(netip.Prefix, time.Time) bool) {
+		for key, until := range bans {
+			if !yield(key.network, until) {
+				return
+			}
 		}
-	}
-	s.state.Store(&streamState{bans: table})
+	})
+	s.state.Store(&streamState{bans: set})
 	return nil
 }

@@ -11,10 +11,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/gaissmai/bart"
 	"github.com/oschwald/maxminddb-golang/v2"
 
 	"github.com/weirlb/weir/internal/httpclient"
+	"github.com/weirlb/weir/internal/network/ipset"
 )
 
 // Country is an ISO 3166-1 alpha-2 code in upper case. The zero value is an unknown country.
@@ -42,7 +42,7 @@ type Rules struct {
 	Deny         bool // Countries are denied instead of allowed
 	AllowUnknown bool
 	AllowPrivate bool
-	Allowed      *bart.Lite // addresses that are always allowed
+	Allowed      ipset.Set // addresses that are always allowed
 }
 
 // ByAddress decides without a country if that is possible.
@@ -68,8 +68,7 @@ func (r *Rules) Allows(c Country) bool {
 
 // Database is a database in the MaxMind DB format. Lookups neither lock nor allocate.
 type Database struct {
-	reader    *maxminddb.Reader
-	countries map[uintptr]Country // by the offset of the record
+	lookup func(netip.Addr) Country // hides the reader, so that importers do not compile its generic types again
 }
 
 // countryPaths are where the common databases keep the code.
@@ -81,20 +80,27 @@ func Parse(content []byte) (*Database, error) {
 	if err != nil {
 		return nil, err
 	}
-	d, known := &Database{reader, make(map[uintptr]Country)}, false
+	countries := make(map[uintptr]Country) // by the offset of the record
+	known := false
 	for record := range reader.Networks() {
 		if err := record.Err(); err != nil {
 			return nil, err
 		}
-		if _, done := d.countries[record.Offset()]; !done {
+		if _, done := countries[record.Offset()]; !done {
 			c := countryOf(record)
-			d.countries[record.Offset()], known = c, known || c != Country{}
+			countries[record.Offset()], known = c, known || c != Country{}
 		}
 	}
 	if !known {
 		return nil, errors.New("the database has no countries")
 	}
-	return d, nil
+	lookup := func(a netip.Addr) Country {
+		if record := reader.Lookup(a); record.Found() {
+			return countries[record.Offset()]
+		}
+		return Country{}
+	}
+	return &Database{lookup}, nil
 }
 
 func countryOf(record maxminddb.Result) Country {
@@ -107,12 +113,7 @@ func countryOf(record maxminddb.Result) Country {
 }
 
 // Country returns the country of an address.
-func (d *Database) Country(a netip.Addr) Country {
-	if record := d.reader.Lookup(a); record.Found() {
-		return d.countries[record.Offset()]
-	}
-	return Country{}
-}
+func (d *Database) Country(a netip.Addr) Country { return d.lookup(a) }
 
 // Service is a web service that responds with a country code.
 type Service struct {

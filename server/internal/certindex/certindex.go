@@ -32,7 +32,7 @@ func (x *Index) Update(certs []*tls.Certificate) (next Index) {
 	if len(certs) == 0 {
 		return next
 	}
-	next.byName, _ = x.byName.Update(certs, keysOf)
+	next.byName, _ = multimap.Update(x.byName, certs, keysOf)
 	keys := keysOf(certs[0])
 	differs := func(cert *tls.Certificate) bool { return !slices.Equal(keysOf(cert), keys) }
 	next.Fallback = slices.DeleteFunc(next.appendListing(nil, keys[0]), differs)

@@ -87,11 +87,11 @@ func (a Assignment) Update(
 ) (Assignment, map[*Certificate]bool) {
 	var next Assignment
 	var paths, used, listed, hosts, others []string
-	next.byPath, paths = a.byPath.Update(certificates, func(c *Certificate) []string { return []string{c.Path} })
-	next.listing, listed = a.listing.Update(certificates, func(c *Certificate) []string { return c.Names })
-	next.claiming, hosts = a.claiming.Update(claims, func(c Claim) []string { return lower(c.Hosts) })
-	next.using, used = a.using.Update(claims, func(c Claim) []string { return c.Certificates })
-	next.reserved, others = a.reserved.Update(reserved, func(r *Reservation) []string { return lower(r.Names) })
+	next.byPath, paths = multimap.Update(a.byPath, certificates, func(c *Certificate) []string { return []string{c.Path} })
+	next.listing, listed = multimap.Update(a.listing, certificates, func(c *Certificate) []string { return c.Names })
+	next.claiming, hosts = multimap.Update(a.claiming, claims, func(c Claim) []string { return lower(c.Hosts) })
+	next.using, used = multimap.Update(a.using, claims, func(c Claim) []string { return c.Certificates })
+	next.reserved, others = multimap.Update(a.reserved, reserved, func(r *Reservation) []string { return lower(r.Names) })
 	names := slices.Concat(listed, hosts, others)
 	for c := range next.certificatesAt(used) {
 		names = append(names, c.Names...)

@@ -83,7 +83,7 @@ func (p *Plan) explain(entrypoint string, e *HTTPEntrypoint, q Question, redact 
 	if err != nil {
 		return Route{}, fmt.Errorf("entrypoint %s responds with 400: %w", entrypoint, err)
 	}
-	table, err := p.httpTable(e.Routes)
+	table, err := httpTable(p, e.Routes)
 	if err != nil {
 		return Route{}, err
 	}
@@ -111,7 +111,7 @@ func (p *Plan) explain(entrypoint string, e *HTTPEntrypoint, q Question, redact 
 }
 
 // httpTable returns a routing table that can match requests, but not serve them.
-func (p *Plan) httpTable(routes []HTTPRoute) (*route.Table[HTTPRoute], error) {
+func httpTable(p *Plan, routes []HTTPRoute) (*route.Table[HTTPRoute], error) {
 	var entries []*route.Route[HTTPRoute]
 	for _, at := range routes {
 		r := p.HTTP.Routers[at.Router]

@@ -24,7 +24,7 @@ func Rerouted(from, to *Plan, recent []exchange.RecentRequest) (list []string) {
 	})
 	before, after := make(tableCache), make(tableCache)
 	for _, r := range recent {
-		if old, now := from.destination(r, before), to.destination(r, after); old != now {
+		if old, now := destination(from, r, before), destination(to, r, after); old != now {
 			const format = "%s %s%s (%s): %s instead of %s"
 			list = append(list, fmt.Sprintf(format, r.Method, r.Host, r.Target, r.Entrypoint, now, old))
 		}
@@ -43,14 +43,14 @@ func Rerouted(from, to *Plan, recent []exchange.RecentRequest) (list []string) {
 type tableCache map[string]*route.Table[HTTPRoute]
 
 // destination describes where the plan routes a request.
-func (p *Plan) destination(r exchange.RecentRequest, tables tableCache) string {
+func destination(p *Plan, r exchange.RecentRequest, tables tableCache) string {
 	e := p.Entrypoints[r.Entrypoint].HTTP
 	if e == nil {
 		return "nowhere"
 	}
 	table, cached := tables[r.Entrypoint]
 	if !cached {
-		table, _ = p.httpTable(e.Routes) // Compile has validated the rules
+		table, _ = httpTable(p, e.Routes) // Compile has validated the rules
 		tables[r.Entrypoint] = table
 	}
 	target, query, _ := strings.Cut(r.Target, "?")

@@ -11,9 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gaissmai/bart"
-
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/network/ipset"
 	"github.com/weirlb/weir/internal/plugin/crowdsec"
 	"github.com/weirlb/weir/internal/plugin/geoip"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
@@ -65,14 +64,6 @@ func convert[A, B any](list []A, f func(A) B) (out []B) {
 		out = append(out, f(a))
 	}
 	return out
-}
-
-func networkSet(networks []netip.Prefix) *bart.Lite {
-	set := new(bart.Lite)
-	for _, p := range networks {
-		set.Insert(p)
-	}
-	return set
 }
 
 // admission is a TCP or UDP middleware. It is not a function type, because l4 compares middlewares.
@@ -153,7 +144,7 @@ func (c Compiler) crowdSec(b *config.CrowdSec) (m *Middleware, err error) {
 
 func (c Compiler) connCrowdSec(b *config.CrowdSec) (*Middleware, error) {
 	m, err := c.streaming(b)
-	allowed := networkSet(b.AllowedIPs)
+	allowed := ipset.New(b.AllowedIPs)
 	m.Conn = &admission{func(client netip.Addr, now time.Time) bool {
 		banned, err := m.stream.Banned(client, now, b.MaxFailures)
 		return !banned && err == nil || allowed.Contains(client)
@@ -182,7 +173,7 @@ func countryRules(g *config.GeoBlock) geoip.Rules {
 	}
 	return geoip.Rules{
 		Countries: convert(list, geoip.ParseCountry), Deny: deny, AllowUnknown: g.AllowUnknown,
-		AllowPrivate: g.AllowPrivate, Allowed: networkSet(g.AllowedIPs),
+		AllowPrivate: g.AllowPrivate, Allowed: ipset.New(g.AllowedIPs),
 	}
 }
 

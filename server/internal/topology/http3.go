@@ -15,13 +15,13 @@ import (
 type http3State struct {
 	topology  *Topology
 	listeners map[string]http3Listener // by entrypoint
-	stopped   []*http3.Listener        // may still be serving their last requests
+	stopped   []http3.Listener         // may still be serving their last requests
 	resetKey  [32]byte                 // for stateless resets
 }
 
 // http3Listener is a listener with the settings that it was opened with.
 type http3Listener struct {
-	*http3.Listener
+	http3.Listener
 	plan       plan.HTTP3
 	addr       netip.AddrPort
 	entrypoint *exchange.Entrypoint
@@ -71,7 +71,7 @@ func (h *http3State) stop(name string, why http3.GoAway, grace time.Duration) {
 	if l, ok := h.listeners[name]; ok {
 		delete(h.listeners, name)
 		l.Stop(why, grace)
-		h.stopped = slices.DeleteFunc(h.stopped, func(l *http3.Listener) bool {
+		h.stopped = slices.DeleteFunc(h.stopped, func(l http3.Listener) bool {
 			select {
 			case <-l.Done():
 				return true
@@ -99,7 +99,7 @@ func (h *http3State) close() {
 
 // HTTP3View is the HTTP/3 part of a view.
 type HTTP3View struct {
-	Listeners []*http3.Listener          // includes stopped listeners with requests in flight
+	Listeners []http3.Listener           // includes stopped listeners with requests in flight
 	Counters  map[string]*http3.Counters // by entrypoint
 }
 
