@@ -1654,11 +1654,12 @@ components:
     Version:
       description: "Response of /version and output of `weir version --json`."
       type: object
-      required: [version, commit, goVersion]
+      required: [version, commit, goVersion, flavor]
       properties:
         version: {type: string}
         commit: {type: string}
         goVersion: {type: string}
+        flavor: {type: string, description: "The build: slim, default or full."}
     WhoAmI:
       description: "Who is logged in."
       type: object

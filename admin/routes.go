@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/weirlb/weir/internal/flavor"
 )
 
 // route is a served path. A test compares the routes with openapi.yaml.
@@ -188,11 +190,12 @@ type Version struct {
 	Version   string `json:"version"`
 	Commit    string `json:"commit"`
 	GoVersion string `json:"goVersion"`
+	Flavor    string `json:"flavor"` // slim, default or full
 }
 
 func (s *Server) version(w http.ResponseWriter, _ *http.Request) {
 	state := s.state(0)
-	replyJSON(w, http.StatusOK, Version{state.Version, state.Commit, state.GoVersion})
+	replyJSON(w, http.StatusOK, Version{state.Version, state.Commit, state.GoVersion, flavor.Name})
 }
 
 func (s *Server) status(w http.ResponseWriter, _ *http.Request) {

@@ -100,7 +100,7 @@ func TestViews(t *testing.T) {
 		name, path string
 		want       any
 	}{
-		{"version", "/version", Version{"1.2.3", "abc", "go1.26.9"}},
+		{"version", "/version", Version{"1.2.3", "abc", "go1.26.9", "default"}},
 		{"status", "/api/v1/status", state.status()},
 		{"entrypoints", "/api/v1/entrypoints", state.Entrypoints},
 		{"routers", "/api/v1/routers", state.Routers},

@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/internal/flavor"
 	"github.com/weirlb/weir/server"
 )
 
@@ -50,8 +51,8 @@ func revision(settings []debug.BuildSetting) string {
 // versionLine is what `weir version` and `weir --version` print.
 func versionLine() string {
 	b := build()
-	return fmt.Sprintf("weir %s, commit %s, %s %s/%s\n",
-		b.Version, b.Commit, runtime.Version(), runtime.GOOS, runtime.GOARCH)
+	return fmt.Sprintf("weir %s, commit %s, %s %s/%s, %s build\n",
+		b.Version, b.Commit, runtime.Version(), runtime.GOOS, runtime.GOARCH, flavor.Name)
 }
 
 func newVersion() *cobra.Command {
@@ -59,7 +60,7 @@ func newVersion() *cobra.Command {
 	addOutputFlag(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		b := build()
-		v := admin.Version{Version: b.Version, Commit: b.Commit, GoVersion: runtime.Version()}
+		v := admin.Version{Version: b.Version, Commit: b.Commit, GoVersion: runtime.Version(), Flavor: flavor.Name}
 		return printResult(cmd, v, "%s", versionLine())
 	}
 	return cmd

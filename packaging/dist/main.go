@@ -27,8 +27,10 @@ type release struct {
 	name    string // of the archive and the SBOM
 }
 
-// allFormats includes "full", an archive whose binary has the large DNS providers too.
-var allFormats = []string{"tar", "deb", "rpm", "image", "full"}
+// flavors are build tags. Each is also a format: an archive whose binary is built with that tag.
+var flavors = []string{"full", "slim"}
+
+var allFormats = append([]string{"tar", "deb", "rpm", "image"}, flavors...)
 
 func main() {
 	if err := run(); err != nil {
@@ -68,12 +70,20 @@ func run() error {
 
 // variants returns a release for each binary that the formats need.
 func (r release) variants() (all []release) {
-	if slices.Contains(r.formats, "full") {
-		full := r
-		full.name, full.tags, full.formats = "weir-full", "full", []string{"tar"}
-		all = append(all, full)
+	var formats []string // of the default build
+	for _, format := range r.formats {
+		if !slices.Contains(flavors, format) {
+			formats = append(formats, format)
+			continue
+		}
+		variant := r
+		variant.name = "weir-" + format
+		variant.tags = format
+		variant.formats = []string{"tar"}
+		all = append(all, variant)
 	}
-	if r.formats = slices.DeleteFunc(slices.Clone(r.formats), func(f string) bool { return f == "full" }); len(r.formats) > 0 {
+	if len(formats) > 0 {
+		r.formats = formats
 		all = append(all, r)
 	}
 	return all

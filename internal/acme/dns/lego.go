@@ -1,3 +1,5 @@
+//go:build !slim
+
 package dns
 
 import (
@@ -203,6 +205,12 @@ import (
 	"github.com/go-acme/lego/v5/providers/dns/zoneee"
 	"github.com/go-acme/lego/v5/providers/dns/zonomi"
 )
+
+// adaptedProviders accept settings that lego alone would ignore or reject, such as files with a byte order mark.
+var adaptedProviders = map[string]factory{
+	"acmedns": openACMEDNS, "azuredns": openAzure, "dnsupdate": openDNSUpdate, "exec": openExec, "gcloud": openGoogle,
+	"httpreq": openHTTPReq, "ovh": openOVH, "route53": openRoute53,
+}
 
 // smallProviders are the lego providers that each add less than an estimated 300 kB to the binary.
 var smallProviders = map[string]factory{

@@ -1,4 +1,4 @@
-//go:build !full && !alldns
+//go:build slim || (!full && !alldns)
 
 package dns
 

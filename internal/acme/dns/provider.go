@@ -3,6 +3,7 @@ package dns
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -12,6 +13,7 @@ import (
 	"github.com/go-acme/lego/v5/challenge"
 
 	"github.com/weirlb/weir/internal/file/textfile"
+	"github.com/weirlb/weir/internal/flavor"
 	"github.com/weirlb/weir/internal/spelling"
 )
 
@@ -20,12 +22,6 @@ type factory func(context.Context) (challenge.Provider, error)
 
 func fromLego[P challenge.Provider](open func() (P, error)) factory {
 	return func(context.Context) (challenge.Provider, error) { return open() }
-}
-
-// adaptedProviders accept settings that lego alone would ignore or reject, such as files with a byte order mark.
-var adaptedProviders = map[string]factory{
-	"acmedns": openACMEDNS, "azuredns": openAzure, "dnsupdate": openDNSUpdate, "exec": openExec, "gcloud": openGoogle,
-	"httpreq": openHTTPReq, "ovh": openOVH, "route53": openRoute53,
 }
 
 // aliases maps the former names of providers to their current names.
@@ -48,6 +44,8 @@ func factories() map[string]factory {
 func CheckProvider(name string) (hint string, err error) {
 	all := factories()
 	switch open, known := all[currentName(name)]; {
+	case !known && flavor.Slim:
+		return flavor.Hint, errors.New(flavor.Omits(fmt.Sprintf("the DNS provider %q", name)))
 	case !known:
 		hint = "the manual lists the providers of the default and the full build; exec runs your own program"
 		for _, other := range slices.Sorted(maps.Keys(all)) {

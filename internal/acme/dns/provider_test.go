@@ -268,7 +268,7 @@ func TestProviderLists(t *testing.T) {
 		}
 		return slices.Sorted(slices.Values(all))
 	}
-	_, manual, _ := strings.Cut(readFile(t, "../../../docs/reference/dns-providers.md"), "## Providers in every build")
+	_, manual, _ := strings.Cut(readFile(t, "../../../docs/reference/dns-providers.md"), "## Providers in the default build")
 	_, fullOnly, _ := strings.Cut(manual, "## Providers in the full build")
 	all, large := slices.Sorted(maps.Keys(factories())), slices.Sorted(maps.Keys(largeProviders))
 	got := [][]string{names("`(\\w+)`", manual), names("`(\\w+)`", fullOnly), names(`"(\w+)":`, readFile(t, "lego_full.go"))}

@@ -2,21 +2,12 @@
 package ec2
 
 import (
-	"context"
 	"fmt"
 	"maps"
-	"net/netip"
 	"slices"
 	"strings"
 	"time"
-
-	"github.com/weirlb/weir/discovery"
-	"github.com/weirlb/weir/internal/aws"
-	"github.com/weirlb/weir/upstream"
 )
-
-// pollTimeout limits one poll, including its retries.
-const pollTimeout = 25 * time.Second
 
 // Source selects the instances that are the servers of a service.
 type Source struct {
@@ -28,8 +19,8 @@ type Source struct {
 	Interval time.Duration
 }
 
-func (s *Source) filters() aws.Filters {
-	all := make(aws.Filters)
+func (s *Source) filters() map[string][]string {
+	all := make(map[string][]string)
 	for name, value := range s.Tags {
 		all["tag:"+name] = []string{value}
 	}
@@ -46,21 +37,4 @@ func (s *Source) Name() string {
 		text += " " + strings.TrimPrefix(name, "tag:") + "=" + filters[name][0]
 	}
 	return fmt.Sprintf("%s %s:%d", text, s.Address, s.Port)
-}
-
-// NewProvider returns a provider that polls EC2. It looks for credentials only when it runs.
-func (s *Source) NewProvider() discovery.Provider {
-	list := aws.InstanceLister(aws.Options{Region: s.Region}, s.filters())
-	return discovery.NewPoller(s.Name(), s.Interval, func(ctx context.Context) (all []upstream.Endpoint, err error) {
-		ctx, cancel := context.WithTimeout(ctx, pollTimeout)
-		defer cancel()
-		instances, err := list(ctx)
-		for _, i := range instances {
-			ip := map[string]netip.Addr{"private": i.Private, "public": i.Public, "ipv6": i.IPv6}[s.Address]
-			if ip.IsValid() {
-				all = append(all, upstream.Endpoint{Addr: netip.AddrPortFrom(ip, s.Port), Weight: 1})
-			}
-		}
-		return all, err
-	})
 }

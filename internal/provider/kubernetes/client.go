@@ -77,10 +77,8 @@ func (c *Client) connect() (*connection, error) {
 	if c.conn != nil {
 		return c.conn, nil
 	}
-	settings, err := c.config.load()
-	if err == nil {
-		c.conn, err = newConnection(settings, c.pingInterval)
-	}
+	var err error
+	c.conn, err = newConnection(c.config, c.pingInterval)
 	return c.conn, err
 }
 

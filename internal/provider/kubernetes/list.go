@@ -11,8 +11,6 @@ import (
 	"net/url"
 	"strconv"
 	"time"
-
-	utilnet "k8s.io/apimachinery/pkg/util/net"
 )
 
 const (
@@ -205,7 +203,7 @@ func (w *watcher) watch(ctx context.Context, f *follower) error {
 		case body.left <= 0, errors.As(err, new(*json.SyntaxError)):
 			f.revision = ""
 			return fmt.Errorf("%s: the watch has sent an event that is too long or not valid", path)
-		case err != nil && (within.Err() != nil || utilnet.IsHTTP2ConnectionLost(err)):
+		case err != nil && (within.Err() != nil || isConnectionLost(err)):
 			return fmt.Errorf("%s: the connection to the API server has stalled: %w", path, err)
 		case err != nil:
 			return errEnded

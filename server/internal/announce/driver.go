@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/aws"
 	"github.com/weirlb/weir/internal/network/vip"
 	"github.com/weirlb/weir/internal/network/vip/driver"
 )
@@ -43,19 +42,6 @@ func driverFunc(c *config.AddressDriver) driver.Func {
 		return awsDriver(c.AWS)
 	}
 	return driver.Command(c.Command)
-}
-
-func awsDriver(c *config.AWSDriver) driver.Func {
-	m := &aws.AddressMover{
-		Region: c.Region, Interface: c.NetworkInterface, PrivateAddress: c.PrivateAddress, RouteTables: c.RouteTables,
-	}
-	switch c.Type {
-	case "elasticIP":
-		return driver.Cloud(m.ElasticIP)
-	case "secondaryIP":
-		return driver.Cloud(m.SecondaryIP)
-	}
-	return driver.Cloud(m.Route)
 }
 
 func withTimeout(limit config.Duration, f func(context.Context) error) func(context.Context) error {

@@ -54,6 +54,7 @@ func Compile(custom *CustomMiddlewares, cfg *config.Config, files Files) (*Plan,
 	}
 	c := &compiler{cfg: cfg, files: files, custom: custom, plan: p, warned: make(map[string]bool)}
 	c.udp, c.http = cmp.Or(cfg.UDP, &config.UDP{}), cmp.Or(cfg.HTTP, &config.HTTP{})
+	c.checkFlavor()
 	c.compileTCP()
 	c.compileUDP()
 	c.compileAffinity()

@@ -13,6 +13,7 @@ import (
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/acme"
 	"github.com/weirlb/weir/internal/file/textfile"
+	"github.com/weirlb/weir/internal/flavor"
 	"github.com/weirlb/weir/internal/rule"
 	"github.com/weirlb/weir/server/internal/claims"
 	"github.com/weirlb/weir/server/internal/control"
@@ -93,7 +94,7 @@ func (c *compiler) certificatesResolver(name string, a *config.ACME) acme.Resolv
 			SkipChecks: d.Propagation.DisableChecks || d.DisablePropagationCheck,
 		}
 		if hint, err := acme.CheckDNSProvider(d.Provider); err != nil {
-			if message := err.Error(); c.cfg.Defaults == "traefik" {
+			if message := err.Error(); c.cfg.Defaults == "traefik" && !flavor.Slim {
 				c.warn(at+": "+message+": stored certificates are served, but none is ordered or renewed", hint)
 			} else {
 				c.fail(at+".dnsChallenge.provider", message, hint)

@@ -54,6 +54,7 @@ func (c *compiler) source(at string, s *config.Source) Source {
 		}
 		return Source{http: p}
 	case s.EC2 != nil:
+		c.refuseInSlim(at+".ec2", "the AWS SDK")
 		return Source{ec2: &ec2.Source{
 			Region: s.EC2.Region, Tags: maps.Clone(s.EC2.Tags), Group: s.EC2.AutoScalingGroup,
 			Address: s.EC2.Address, Port: uint16(s.EC2.Port), Interval: time.Duration(s.EC2.Interval),

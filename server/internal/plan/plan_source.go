@@ -99,7 +99,7 @@ func (p Source) NewProvider(r *discovery.Resolver, files *discovery.Watcher) (di
 			URL: h.url, Interval: h.interval, Timeout: h.timeout, Headers: h.headers, TLS: NewClientTLS(h.tls),
 		}), nil
 	case p.ec2 != nil:
-		return p.ec2.NewProvider(), nil
+		return p.ec2.NewProvider()
 	}
 	return discovery.NewFile(discovery.FileOptions{Path: p.File, Watcher: files}), nil
 }

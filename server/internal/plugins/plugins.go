@@ -9,6 +9,7 @@ import (
 	"crypto/tls"
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"maps"
 	"os"
 	"sync"
@@ -18,7 +19,6 @@ import (
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/plugin/crowdsec"
 	"github.com/weirlb/weir/internal/plugin/geoip"
-	"github.com/weirlb/weir/internal/plugin/wasm"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/l7/exchange"
 )
@@ -31,7 +31,7 @@ type Middleware struct {
 	Warning  string
 	stream   *crowdsec.Stream
 	schedule crowdsec.Schedule
-	wasm     *wasm.Plugin
+	wasm     interface{ SetLog(*slog.Logger) } // nil unless this is a WebAssembly plugin
 }
 
 // Cache has the objects that plans still refer to. The zero value is ready for concurrent use.
@@ -40,7 +40,7 @@ type Cache struct {
 	middlewares weakMap[Middleware]
 	streams     weakMap[crowdsec.Stream]
 	databases   weakMap[geoip.Database]
-	modules     weakMap[wasm.Module]
+	modules     weakMap[wasmModule]
 }
 
 // key is a hash of everything that an object is made from.

@@ -14,7 +14,6 @@ import (
 	"github.com/weirlb/weir/internal/provider/store"
 	"github.com/weirlb/weir/internal/provider/store/consul"
 	"github.com/weirlb/weir/internal/provider/store/document"
-	"github.com/weirlb/weir/internal/provider/store/etcd"
 	"github.com/weirlb/weir/internal/provider/store/redis"
 	"github.com/weirlb/weir/internal/provider/store/zookeeper"
 )
@@ -61,12 +60,6 @@ func (m *Manager) consulPlans(cfg *config.Config) []providerPlan {
 		open := func(_ context.Context, endpoint string) (store.System, error) { return consul.Open(endpoint, o) }
 		return m.keyValuePlan(name, c, c.RootKey, c.Endpoints, open)
 	})
-}
-
-func (m *Manager) etcdPlan(c *config.EtcdProvider) providerPlan {
-	o := etcd.Options{Root: c.RootKey, Username: c.Username, Password: c.Password, TLS: providerTLS(c.TLS)}
-	open := func(ctx context.Context, endpoint string) (store.System, error) { return etcd.Open(ctx, endpoint, o) }
-	return m.keyValuePlan("etcd", c, c.RootKey, c.Endpoints, open)
 }
 
 func (m *Manager) redisPlan(c *config.RedisProvider) providerPlan {
