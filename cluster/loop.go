@@ -192,7 +192,11 @@ func (l *loop) absorbOrders(records []Record, now time.Time) []OperatorOrder {
 	orders, err := l.orders.Absorb(records, now)
 	l.logRefused(err, now)
 	for _, c := range orders {
-		l.saver.publishWhenSaved(c.Record())
+		if l.options.ManualAcks {
+			l.saver.dirty = true
+		} else {
+			l.saver.publishWhenSaved(c.Record())
+		}
 		if c.Stamp.ahead(now) && now.Sub(l.clockLogged) >= sweepInterval {
 			l.clockLogged = now
 			l.options.Log.Warn("cluster: operator order has a timestamp in the future; it is in force, but check the clocks of the nodes",

@@ -295,6 +295,18 @@ func (n *Node) Issue(c OperatorOrder) (OperatorOrder, error) {
 	return c, nil
 }
 
+// Acknowledge tells the other nodes that this node has applied some orders; see NodeOptions.ManualAcks. It ignores
+// orders that have been superseded.
+func (n *Node) Acknowledge(orders []OperatorOrder) error {
+	return n.do(func(l *loop, _ time.Time) {
+		for _, c := range orders {
+			if l.orders.latest[c.key()] == c {
+				l.saver.publishWhenSaved(c.Record())
+			}
+		}
+	})
+}
+
 // Acks returns which members have an order on disk. Callers repeat it until none is missing.
 func (n *Node) Acks(c OperatorOrder) (Acks, error) {
 	var acks Acks

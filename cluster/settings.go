@@ -56,6 +56,9 @@ type NodeOptions struct {
 	// Update.Missed. It may call the node's methods, but Leave and Close wait for it.
 	Watch func(Update)
 
+	// ManualAcks delays the acknowledgement of another node's order until it is passed to Node.Acknowledge.
+	ManualAcks bool
+
 	// Receive is called with each signal of another node, see Node.Signal. It must not block or call the node.
 	Receive func(from string, signal []byte)
 

@@ -30,30 +30,47 @@ func (s *Server) adminOptions(access admin.Access) admin.Options {
 			return s.upgrade.Upgrade(ctx, "admin", timeout, probation)
 		},
 		Commands: admin.Commands{
-			Order: s.operator.Override, Orders: s.operator.Overrides, Keys: s.node.Keys, ChangeKeys: s.node.ChangeKeys,
+			Order: s.operator.Override, Orders: query(s, s.operator.Overrides),
+			Keys: s.node.Keys, ChangeKeys: s.node.ChangeKeys,
 		},
-		Holds:          admin.Holds{Hold: s.operator.Hold, Held: s.operator.HeldServices},
+		Holds:          admin.Holds{Hold: s.operator.Hold, Held: query(s, s.operator.HeldServices)},
 		Addresses:      admin.Addresses{MoveAddress: s.announce.MoveVirtualIP},
 		ConfirmSources: s.topology.ConfirmSources,
 
 		Configurations: admin.Configurations{
-			Records: s.options.history.List, Rollback: s.rollout.Rollback, Apply: s.rollout.Apply,
+			Records: query(s, s.options.history.List), Rollback: s.rollout.Rollback, Apply: s.rollout.Apply,
 		},
 
-		Explain:           s.status.Explain,
-		Certificates:      s.certs.States,
+		Explain: func(q admin.Question) ([]admin.Explanation, error) {
+			defer s.loop.BeginQuery()()
+			return s.status.Explain(q)
+		},
+		Certificates:      query(s, s.certs.States),
 		RenewCertificates: s.certs.Renew,
 		Live: admin.Live{
-			Traffic: s.status.Traffic, Clients: s.status.Clients, Events: s.loop.Events.List,
+			Traffic: query(s, s.status.Traffic), Clients: s.status.Clients, Events: query(s, s.loop.Events.List),
 			Failures:    s.status.Failures,
 			Connections: s.status.Connections, CloseConnections: s.status.CloseConnections,
-			TrafficHistory: s.status.History, ServiceTraffic: s.status.ServiceTraffic,
+			TrafficHistory: s.status.History,
+			ServiceTraffic: func(service string) *admin.TrafficReport {
+				defer s.loop.BeginQuery()()
+				return s.status.ServiceTraffic(service)
+			},
 		},
+	}
+}
+
+// query returns a function like read, whose result is in effect when it returns.
+func query[T any](s *Server, read func() T) func() T {
+	return func() T {
+		defer s.loop.BeginQuery()()
+		return read()
 	}
 }
 
 // configView returns the active configuration without secrets.
 func (s *Server) configView() (admin.ConfigView, error) {
+	defer s.loop.BeginQuery()()
 	if view := s.topology.View().Config.Hidden; view != nil {
 		return view, nil
 	}
@@ -71,7 +88,7 @@ func (s *Server) setLogLevel(level string) error {
 	return nil
 }
 
-// State implements admin.Weir.
+// State implements admin.Weir. It waits briefly until the changes that it shows are in effect.
 func (s *Server) State() *admin.State { return s.StateOf(admin.AllParts) }
 
 // StateOf implements admin.Partial.
@@ -81,6 +98,12 @@ func (s *Server) StateOf(parts admin.Part) *admin.State {
 
 // FilteredState implements admin.Filterable.
 func (s *Server) FilteredState(parts admin.Part, f admin.Filter) *admin.State {
+	defer s.loop.BeginQuery()()
+	return s.readState(parts, f)
+}
+
+// readState is like FilteredState, but may show a change that is still in progress.
+func (s *Server) readState(parts admin.Part, f admin.Filter) *admin.State {
 	out := &admin.State{
 		Now: time.Now(), Version: s.options.Build.Version, Commit: s.options.Build.Commit, GoVersion: runtime.Version(),
 		PID: os.Getpid(), Started: s.readiness.started, NotReady: s.NotReady(),

@@ -113,7 +113,8 @@ func New(o Options) *Server {
 	s.upgrade = upgrade.New(upgrade.Options{
 		Loop: loop, Topology: s.topology, Node: s.node, Endpoint: s.endpoint, Shutdown: s.stop, Systemd: s.systemd,
 		Predecessor: o.predecessor, Restartable: o.restartable, Version: o.Build.Version,
-		Providers: s.providers, Reload: s.reload, Rollout: s.rollout, Overload: s.overload, State: s.State,
+		Providers: s.providers, Reload: s.reload, Rollout: s.rollout, Overload: s.overload,
+		State: func() *admin.State { return s.readState(admin.AllParts, admin.Filter{}) },
 	})
 	s.parts = []control.Part{
 		s.readiness, s.topology, s.overload, s.node, s.providers, s.certs, s.operator, s.announce, s.kernel, s.status,

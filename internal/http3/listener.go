@@ -77,13 +77,15 @@ type listener struct {
 }
 
 // Listen serves HTTP/3 from the moment on when the port is free: a process that this one replaces may still have it. Until then, and after
-// Stop, clients are not told of HTTP/3.
+// Stop, clients are not told of HTTP/3. If the port is free now, the listener serves when Listen returns.
 //
 //go:noinline
 func Listen(o Options) Listener {
 	ctx, cancel := context.WithCancel(context.Background())
 	l := &listener{options: o, stop: cancel, done: make(chan struct{}), conns: make(map[*conn]struct{})}
-	go l.run(ctx)
+	tried := make(chan struct{})
+	go l.run(ctx, sync.OnceFunc(func() { close(tried) }))
+	<-tried
 	return l
 }
 
@@ -101,9 +103,11 @@ func (l *listener) End() { l.hurried.Store(true) }
 // Done is closed when the port is free.
 func (l *listener) Done() <-chan struct{} { return l.done }
 
-func (l *listener) run(ctx context.Context) {
+// run calls tried once it serves, or has to wait for the port.
+func (l *listener) run(ctx context.Context, tried func()) {
+	defer tried()
 	defer close(l.done)
-	socket := l.bind(ctx)
+	socket := l.bind(ctx, tried)
 	if socket == nil {
 		return
 	}
@@ -124,6 +128,7 @@ func (l *listener) run(ctx context.Context) {
 		port = int(addrPort(socket.LocalAddr()).Port())
 	}
 	l.options.Entrypoint.AnnounceHTTP3(fmt.Sprintf(`h3=":%d"; ma=%d`, port, announcedSeconds))
+	tried()
 	go l.shed(ctx)
 	for {
 		conn, err := ln.Accept(ctx)
@@ -137,8 +142,8 @@ func (l *listener) run(ctx context.Context) {
 	l.drain()
 }
 
-// bind waits for the port. It returns nil after Stop.
-func (l *listener) bind(ctx context.Context) *net.UDPConn {
+// bind waits for the port, and calls failed after each failed attempt. It returns nil after Stop.
+func (l *listener) bind(ctx context.Context, failed func()) *net.UDPConn {
 	// Otherwise the library prints a line if the kernel's buffers are small, which weir has checked itself.
 	_ = os.Setenv("QUIC_GO_DISABLE_RECEIVE_BUFFER_WARNING", "true")
 	addr := net.UDPAddr{Port: int(l.options.Addr.Port())}
@@ -153,6 +158,7 @@ func (l *listener) bind(ctx context.Context) *net.UDPConn {
 		if !told {
 			l.options.Log.Info("HTTP/3 waits for its port; clients use HTTP/2 until then", "entrypoint", l.options.Entrypoint.Name(), "error", err)
 		}
+		failed()
 		select {
 		case <-ctx.Done():
 			return nil

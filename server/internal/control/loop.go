@@ -22,6 +22,7 @@ type Loop struct {
 	Inherited bool // an upgrade started this process
 
 	current    atomic.Pointer[Phase]
+	round      atomic.Pointer[round] // the latest; nil unless Run is running
 	tasks      chan func()
 	wake       chan struct{} // holds one pending wake-up
 	signals    []*loopSignal
@@ -52,29 +53,39 @@ func (l *Loop) Run(parts []Part) {
 	reconcilers, tickers := Select[Reconciler](parts), Select[Ticker](parts)
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
+	defer l.round.Store(nil)
+	tick := func() {
+		now := time.Now()
+		for _, t := range tickers {
+			t.Tick(now)
+		}
+	}
+	settlers := Select[Settler](parts)
+	event := func() {}
 	for {
+		current := &round{done: make(chan struct{}), settlers: settlers}
+		l.round.Store(current)
+		event()
+		for _, s := range l.signals { // after every event, so that a round includes the signals that it has raised
+			if s.pending.Swap(false) {
+				s.handle()
+			}
+		}
 		next := time.Now().Add(time.Hour)
 		for _, r := range reconcilers {
 			next = Earlier(next, r.Reconcile(time.Now()))
 		}
+		close(current.done)
 		if l.exit {
 			return
 		}
 		timer.Reset(time.Until(next))
 		select {
-		case task := <-l.tasks:
-			task()
+		case event = <-l.tasks:
 		case <-l.wake:
-			for _, s := range l.signals {
-				if s.pending.Swap(false) {
-					s.handle()
-				}
-			}
+			event = func() {}
 		case <-timer.C:
-			now := time.Now()
-			for _, t := range tickers {
-				t.Tick(now)
-			}
+			event = tick
 		}
 	}
 }

@@ -1,10 +1,13 @@
 package control
 
-import "time"
+import (
+	"context"
+	"time"
+)
 
 // Part is a component of the server. Every part must declare what it hands over in an upgrade; a part without such
-// state embeds Stateless. A part may also implement Starter, Reconciler, Ticker and Waiter. All methods are called on
-// the control goroutine and must not block.
+// state embeds Stateless. A part may also implement Starter, Reconciler, Ticker, Waiter and Settler. All methods except
+// Settle are called on the control goroutine and must not block.
 type Part interface {
 	// Export adds the part's state to a parcel for the successor.
 	Export(*Parcel)
@@ -34,6 +37,13 @@ type Ticker interface {
 type Waiter interface {
 	// Pending describes what the part is still waiting for.
 	Pending() []string
+}
+
+// Settler is a part whose changes take effect on other goroutines.
+type Settler interface {
+	// Settle waits until the changes up to the last Reconcile are in effect, or until ctx ends. It is called on any
+	// goroutine except the control goroutine.
+	Settle(ctx context.Context)
 }
 
 // Select returns the parts that implement T, in order.

@@ -37,15 +37,16 @@ type Forwarder struct {
 	table             string                        // name of the nftables table
 	nat               atomic.Pointer[nat.Forwarder] // nil until it is needed
 
-	applied  ruleInputs
-	ending   []func() // end flows in the next Reconcile, once new clients get other servers
-	counters map[route]*counters
-	records  *accesslog.Buffer // shared by all counters
-	shares   shares
-	routing  clientRouting
-	offload  offloader
-	changed  atomic.Bool // the servers' shares may need to change
-	adjust   *time.Timer // sets changed; nil until it is needed
+	applied    ruleInputs
+	lastChange atomic.Pointer[change] // nil before the first change
+	ending     []func()               // end flows in the next Reconcile, once new clients get other servers
+	counters   map[route]*counters
+	records    *accesslog.Buffer // shared by all counters
+	shares     shares
+	routing    clientRouting
+	offload    offloader
+	changed    atomic.Bool // the servers' shares may need to change
+	adjust     *time.Timer // sets changed; nil until it is needed
 }
 
 // ruleInputs changes whenever the rules may have to change.
@@ -114,11 +115,15 @@ func (k *Forwarder) Reconcile(now time.Time) (next time.Time) {
 			inputs.updates += pool.Updates()
 		}
 	}
+	before := k.applied
 	if k.changed.Swap(false) || inputs != k.applied {
 		k.updateRules(inputs)
 	}
 	for _, end := range k.ending {
 		end()
+	}
+	if f := k.nat.Load(); f != nil && (k.applied != before || len(k.ending) > 0) {
+		k.lastChange.Store(&change{confirm: f.AfterReconcile})
 	}
 	k.ending = nil
 	return k.offload.reconcile(now)

@@ -150,7 +150,7 @@ func (n *Node) Join(p *plan.Cluster) error {
 	s.node, err = cluster.New(cluster.NodeOptions{
 		Name: p.Name, Node: p.Node, Bind: p.Bind, Advertise: p.Advertise, Version: n.version, Keys: p.Keys,
 		Join: p.Join, Resolve: peers{resolver}.resolve, Profile: p.Profile, StateFile: p.StateFile,
-		Receive: n.receiveHeartbeat, Log: n.log,
+		Receive: n.receiveHeartbeat, Log: n.log, ManualAcks: true, // see package operator
 		Watch: func(u cluster.Update) {
 			n.loop.Send(ctx, func() {
 				if n.session == s {

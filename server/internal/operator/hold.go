@@ -35,6 +35,7 @@ func (op *Operator) Hold(ctx context.Context, req admin.Hold) (held admin.Held, 
 	if err != nil {
 		return held, err
 	}
+	op.loop.Settle(ctx)
 	poll(ctx, func() bool {
 		op.loop.Call(func() { held = op.holdState(t.key) })
 		return len(held.Missing) == 0
@@ -54,9 +55,9 @@ func (op *Operator) applyHold(h cluster.Hold, now time.Time) {
 	if h.For > 0 {
 		e.Text = fmt.Sprintf("hold service %s for %v", key.Name, h.For)
 	}
-	op.logCommand(e, "node", h.Stamp.Node)
 	pool.SetHold(topology.Hold{Hold: h, Until: now.Add(h.For)}, now)
 	op.topology.Publish()
+	op.logCommand(e, "node", h.Stamp.Node)
 	op.kernel.Reconcile(now) // first, so that the count allows for connections that the kernel has not reported yet
 	op.countOpen(pool, now)
 	op.loop.Relay.Send(messageHold, h) // clients may be waiting in a replaced process

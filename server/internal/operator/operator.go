@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/weirlb/weir/admin"
@@ -60,13 +62,26 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, k *kernel.Forwa
 }
 
 func (op *Operator) handleUpdate(u cluster.Update) {
+	if len(u.Commands) > 0 || u.Missed {
+		op.syncOverrides(u)
+		op.acknowledge(u)
+	}
 	for _, c := range u.Commands {
 		op.logCommand(overrideEvent(c), "node", c.Stamp.Node)
 	}
-	if len(u.Commands) > 0 || u.Missed {
-		op.syncOverrides(u)
-	}
 	op.syncHolds(u)
+}
+
+// acknowledge acknowledges the overrides of an update to the other nodes, once they are in effect.
+func (op *Operator) acknowledge(u cluster.Update) {
+	self, applied := op.node.Current(), u.Commands
+	if u.Missed {
+		applied = op.topology.Overrides().All()
+	}
+	op.loop.Go(func() {
+		op.loop.Settle(op.loop.Context())
+		_ = self.Acknowledge(applied) // fails only if the node has stopped
+	})
 }
 
 // logCommand adds an operator's command to the events and to the log.
@@ -135,6 +150,8 @@ func (op *Operator) SetPrimary(ctx context.Context, req admin.SetPrimary) (admin
 	if err != nil {
 		return admin.Ordered{}, err
 	}
+	poll(ctx, func() bool { return op.usesOnly(service, appointed.Addr) }) // the health checks carry out the choice
+	op.loop.Settle(ctx)
 	// A node has acknowledged the command when its published record is at least as recent.
 	return awaitAcks(ctx, self, 1, func() (acks cluster.Acks, err error) {
 		err = self.Read(func(store *cluster.Store, members cluster.Members, _ *cluster.OperatorOrders) {
@@ -148,6 +165,14 @@ func (op *Operator) SetPrimary(ctx context.Context, req admin.SetPrimary) (admin
 			}
 		})
 		return acks, err
+	})
+}
+
+// usesOnly reports whether a server is the only one of its service that is up.
+func (op *Operator) usesOnly(service plan.ServiceKey, addr netip.AddrPort) bool {
+	pool := op.topology.View().Pools[service]
+	return pool != nil && !slices.ContainsFunc(pool.Backends(), func(b *upstream.Backend) bool {
+		return (b.Health() == upstream.Up) != (b.Addr() == addr)
 	})
 }
 

@@ -59,6 +59,7 @@ func (op *Operator) Override(ctx context.Context, req admin.Order) (admin.Ordere
 			}
 		})
 	}
+	op.loop.Settle(ctx)
 	return awaitAcks(ctx, self, t.backends, func() (cluster.Acks, error) { return self.Acks(o) })
 }
 
@@ -169,8 +170,8 @@ func (op *Operator) issueLocally(o cluster.OperatorOrder) error {
 	if err != nil {
 		return node.CommandError(err)
 	}
-	op.logCommand(overrideEvent(o))
 	op.topology.ApplyOverrides(o.Service)
+	op.logCommand(overrideEvent(o))
 	op.relayOverrides()
 	return nil
 }

@@ -35,6 +35,9 @@ func (m *Manager) merge() {
 		m.mergeAt(m.servers.next)
 	default:
 		m.updateServers(now)
+		if sameObjects(m.servers.served.Objects(), m.attempted.Objects()) {
+			m.shown.Store(m.servers.served)
+		}
 	}
 }
 
@@ -164,6 +167,7 @@ func (m *Manager) SetActive(cfg *config.Config, results *Results, rejected []Rej
 		m.retractContainers()
 	}
 	m.rejected.Store(&rejected)
+	m.shown.Store(results)
 	m.logRejections(time.Now())
 	m.switchServers(results)
 	m.merge()

@@ -101,6 +101,7 @@ type Manager struct {
 
 	mu       sync.Mutex                  // serializes the writers of latest
 	latest   atomic.Pointer[Results]     // nil until a provider has a result or an error
+	shown    atomic.Pointer[Results]     // the latest results that need no further reload
 	rejected atomic.Pointer[[]Rejection] // the objects that the active plan omits
 	loggedAt map[string]time.Time        // when each logged rejection was last seen
 

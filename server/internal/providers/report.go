@@ -18,11 +18,12 @@ func (m *Manager) Report(out *admin.State, _ *topology.View, parts admin.Part) {
 	}
 	var all []admin.Source
 	for _, r := range m.Latest().all() {
-		source, rejected := r.source(), m.rejections(r)
-		var idle []Rejection
-		if r.content != nil {
-			usable := len(r.content.items) + len(r.content.rejected) - len(rejected)
-			source.Endpoints, source.Objects, idle = usable, usable, r.content.idle
+		source := r.source()
+		var rejected, idle []Rejection
+		if shown := m.shown.Load().of(r.provider); shown != nil && shown.content != nil {
+			rejected, idle = m.rejections(shown), shown.content.idle
+			usable := len(shown.content.items) + len(shown.content.rejected) - len(rejected)
+			source.Endpoints, source.Objects = usable, usable
 		}
 		all = append(all, source)
 		all = append(all, r.rejectedSources("failed", rejected)...)

@@ -2,6 +2,7 @@
 package reload
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -236,7 +237,8 @@ func (r *Reloader) Reload(ctx context.Context, o admin.ReloadOptions) error {
 	}
 	select {
 	case err := <-reply:
-		return err
+		r.loop.Settle(ctx)
+		return cmp.Or(err, ctx.Err())
 	case <-r.loop.Context().Done():
 		return control.ErrStopping
 	case <-ctx.Done():

@@ -61,6 +61,7 @@ func (r *Reloader) Try(ctx context.Context, c *Candidate, trial time.Duration, d
 	if !r.loop.Call(finish) {
 		return control.ErrStopping
 	}
+	r.loop.Settle(r.loop.Context()) // ctx has ended if the trial has failed
 	return err
 }
 
@@ -111,6 +112,7 @@ func (r *Reloader) Activate(ctx context.Context, c *Candidate, trial time.Durati
 		}
 		err = r.apply(c)
 	})
+	r.loop.Settle(ctx)
 	return previous, err
 }
 

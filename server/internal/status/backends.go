@@ -112,7 +112,7 @@ func backendCondition(b topology.BackendView, status *upstream.Status, minute *T
 		return "ejected", "gets no new connections until " + until + " UTC, because connections failed"
 	case b.Removed:
 		return "draining", "gets no new connections, because it was removed from the service"
-	case b.Checker != nil && (b.Checker.Status().Agent.Drain || b.Checker.Status().Agent.Maintenance):
+	case b.Checker != nil && drainedByAgent(b, status):
 		return "draining", "gets no new clients, because its agent has drained it"
 	case status.Draining:
 		return "draining", "gets no new connections, because an operator has drained it"
@@ -124,6 +124,12 @@ func backendCondition(b topology.BackendView, status *upstream.Status, minute *T
 		return "unknown", "not checked yet"
 	}
 	return "up", ""
+}
+
+// drainedByAgent reports whether a backend's agent asks for a drain, and the drain has been applied.
+func drainedByAgent(b topology.BackendView, status *upstream.Status) bool {
+	agent := b.Checker.Status().Agent
+	return (agent.Drain && status.Weight == 0) || (agent.Maintenance && status.Draining)
 }
 
 // poolCondition returns the most important state of a service, and the reason for it.

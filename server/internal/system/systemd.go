@@ -122,7 +122,7 @@ func (s *Systemd) StartWatchdog(loops []*eventloop.Loop) {
 	}
 	feed := func(time.Time) {
 		// A replaced process leaves the watchdog to its successor.
-		if s.loop.Call(func() {}) && !s.loop.Phase().Replaced() && loopsRespond(s.loop.Context(), loops) {
+		if s.loop.Call(func() {}) && !s.loop.Phase().Replaced() && LoopsRespond(s.loop.Context(), loops) {
 			s.notify(daemon.SdNotifyWatchdog)
 		}
 	}
@@ -130,8 +130,8 @@ func (s *Systemd) StartWatchdog(loops []*eventloop.Loop) {
 	s.loop.Every(interval/2, feed)
 }
 
-// loopsRespond reports whether every event loop runs a task before ctx ends.
-func loopsRespond(ctx context.Context, loops []*eventloop.Loop) bool {
+// LoopsRespond reports whether every event loop runs a task before ctx ends.
+func LoopsRespond(ctx context.Context, loops []*eventloop.Loop) bool {
 	for _, l := range loops {
 		done := make(chan struct{})
 		if l.Post(func() { close(done) }) != nil {

@@ -29,9 +29,6 @@ func (t *Topology) updateChecks(p *Pool, want *plan.Pool, now time.Time) {
 		o.Probed = probed
 		p.setOptions(o, now)
 	}
-	if p.agents.scale != 0 && !c.HasAgent() { // restore the weights once the new plan is active
-		t.loop.Go(func() { t.applyAgents(t.loop.Context(), p) })
-	}
 	if c == nil {
 		for _, b := range p.backends {
 			b.stopCheck()

@@ -43,15 +43,17 @@ func (t *Topology) handleTransition(b *Backend, transition health.Transition) {
 // so that retries cannot reach these backends again.
 func (t *Topology) ApplyHealth(changes []HealthChange, now time.Time) {
 	pools := make(map[*Pool]bool)
-	for _, c := range changes {
-		t.logHealth(c)
+	before := make([]upstream.Health, len(changes))
+	for i, c := range changes {
+		before[i] = c.Backend.live.Health()
 		c.Backend.live.SetHealth(c.Health, now)
 		pools[c.Pool] = true
 	}
 	for p := range pools {
 		p.update(now)
 	}
-	for _, c := range changes {
+	for i, c := range changes {
+		t.logHealth(c, before[i])
 		if c.Health == upstream.Down {
 			t.closeDown(c.Pool, c.Backend, now)
 			c.Pool.RefreshSources()
@@ -72,8 +74,8 @@ func (t *Topology) logCheckWarning(b *Backend, status health.Status) {
 	t.loop.Events.Warning(backendEvent("role-conflict", b, status.Warning))
 }
 
-// logHealth writes a change to the log and to the events. Call it before the change is applied.
-func (t *Topology) logHealth(c HealthChange) {
+// logHealth writes a change to the log and to the events.
+func (t *Topology) logHealth(c HealthChange, before upstream.Health) {
 	log, cause := t.backendLog(c.Backend), ""
 	if c.Cause != "" {
 		log, cause = log.With("cause", c.Cause), ": "+c.Cause
@@ -82,7 +84,7 @@ func (t *Topology) logHealth(c HealthChange) {
 	case c.Health == upstream.Down:
 		log.Warn("backend is down")
 		t.loop.Events.Warning(backendEvent("backend-down", c.Backend, "server is down"+cause))
-	case c.Health == upstream.Up || c.Backend.live.Health() == upstream.Down:
+	case c.Health == upstream.Up || before == upstream.Down:
 		log.Info("backend is up")
 		t.loop.Events.Info(backendEvent("backend-up", c.Backend, "server is up"+cause))
 	}

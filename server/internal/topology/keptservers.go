@@ -117,6 +117,7 @@ func (t *Topology) ConfirmSources(want admin.ConfirmSources) (removed int, err e
 		return 0, control.ErrStopping
 	}
 	if err == nil {
+		t.loop.Settle(t.loop.Context())
 		t.log.Info("discovery results confirmed", "service", want.Service, "removed", removed, "by", want.By)
 		text := fmt.Sprintf("discovery results confirmed; %d servers removed", removed)
 		t.loop.Events.Info(admin.Event{Kind: "order", Service: want.Service, Text: text, By: want.By})

@@ -203,6 +203,7 @@ func (t *Topology) Apply(to *plan.Plan, now time.Time) ([]plan.Step, error) {
 	to.KeepKernelFlows(t.plan)
 	t.plan = to
 	t.sortPools(steps)
+	t.dropAgents(steps, now)
 	t.copyForViews(steps)
 	t.accessLog.SetMissing(missingPaths(to))
 	t.http3.update()
@@ -387,6 +388,10 @@ func (t *Topology) Reconcile(now time.Time) (next time.Time) {
 	}
 	return control.Earlier(next, t.drains.nextRelease(now))
 }
+
+// Settle implements control.Settler. Once an event loop has run a task, it has also run the earlier tasks, and has
+// finished every choice of a backend that began with an older state of the pool.
+func (t *Topology) Settle(ctx context.Context) { system.LoopsRespond(ctx, t.engine.EventLoops()) }
 
 // missingPaths returns the paths of the objects that are invalid or undefined.
 func missingPaths(p *plan.Plan) (paths []string) {
