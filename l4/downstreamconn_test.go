@@ -218,10 +218,16 @@ func (b *testServer) service(o upstream.Options, endpoints ...upstream.Endpoint)
 // open starts an entrypoint on a free port and returns its address.
 func (b *testServer) open(o EntrypointOptions, t *Table) (*Entrypoint, string) {
 	b.t.Helper()
+	return b.openAt("127.0.0.1:0", o, t)
+}
+
+// openAt is like open, at a given address.
+func (b *testServer) openAt(at string, o EntrypointOptions, t *Table) (*Entrypoint, string) {
+	b.t.Helper()
 	if o.SniffTimeout == 0 {
 		o.SniffTimeout = patience
 	}
-	sockets, err := b.Bind([]netip.AddrPort{netip.MustParseAddrPort("127.0.0.1:0")})
+	sockets, err := b.Bind([]netip.AddrPort{netip.MustParseAddrPort(at)})
 	if err != nil {
 		b.t.Fatal(err)
 	}
@@ -775,7 +781,7 @@ func TestQueueUnderPressureLosesNoSlot(t *testing.T) {
 func TestStoppingConnections(t *testing.T) {
 	b := newTestServer(t, 0)
 	v, pool := b.pool(upstream.Options{}, weirtest.Serve(t, weirtest.Echo).Addr)
-	e, addr := b.open(EntrypointOptions{}, mustTable(t, b.catchAll(v)))
+	e, addr := b.openAt(weirtest.FreeAddr(t), EntrypointOptions{}, mustTable(t, b.catchAll(v)))
 	use := func() net.Conn {
 		conn := dial(t, addr)
 		send(t, conn, "ping")

@@ -92,7 +92,9 @@ func TestDestinationOfAServedConnection(t *testing.T) {
 func TestOpenThatFailsLeavesNothing(t *testing.T) {
 	b := newTestServer(t, 0)
 	v, _ := b.pool(upstream.Options{}, weirtest.Refused(t))
-	sockets, err := b.Bind([]netip.AddrPort{netip.MustParseAddrPort("127.0.0.1:0"), netip.MustParseAddrPort("127.0.0.1:0")})
+	sockets, err := b.Bind([]netip.AddrPort{
+		netip.MustParseAddrPort(weirtest.FreeAddr(t)), netip.MustParseAddrPort(weirtest.FreeAddr(t)),
+	})
 	if err != nil {
 		t.Fatal(err)
 	}

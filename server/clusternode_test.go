@@ -76,7 +76,7 @@ func (c *testCluster) eventually(what string, cond func(*running) bool) {
 	}
 }
 
-// acknowledged waits until all nodes but those named have the orders of a node on disk. When the order returns, some may be missing: a node that
+// acknowledged waits until all nodes but those named have applied and saved the orders of a node. When the order returns, some may be missing: a node that
 // stood still for a while counts as failed.
 func (c *testCluster) acknowledged(r *running, but ...string) {
 	c.t.Helper()
@@ -110,7 +110,7 @@ func clusterConfig(keys string, servers ...string) string {
 // A backend that fails is down on every node, and up on every node when it is back.
 func TestClusterSharesHealth(t *testing.T) {
 	t.Parallel()
-	a, b := weirtest.Serve(t, weirtest.WhoWhenAsked("a")), serveReserved(t, weirtest.WhoWhenAsked("b"))
+	a, b := weirtest.Serve(t, weirtest.WhoWhenAsked("a")), weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
 	c := startCluster(t, 3, clusterConfig("", a.Addr, b.Addr))
 	health := func(addr, want string) func(*running) bool {
 		return func(r *running) bool { return r.backend(addr).Health == want }
@@ -120,7 +120,6 @@ func TestClusterSharesHealth(t *testing.T) {
 	b.Refuse()
 	c.eventually("b is down", health(b.Addr, "down"))
 	for _, r := range c.nodes {
-		r.waitForRun()
 		for range 4 {
 			if got := dial(t, r.addr("web")).say("x"); got != "a" {
 				t.Errorf("answer %q while b is down", got)
@@ -134,7 +133,6 @@ func TestClusterSharesHealth(t *testing.T) {
 	b.Accept()
 	c.eventually("b is up again", health(b.Addr, "up"))
 	for _, r := range c.nodes {
-		r.waitForRun()
 		if n := strings.Count(r.log.String(), `msg="backend is down"`); n != 1 {
 			t.Errorf("%d lines say that a backend is down", n)
 		}

@@ -229,7 +229,6 @@ resolvers: { default: { nameservers: [ %q ], minTTL: 100ms } }
 	// Both names have one address, but the certificate is not valid for this one.
 	r.mustReload(text("other.weir.test", ""))
 	r.eventually(func() bool { return r.backend("127.0.0.1:"+port).Name == "other.weir.test" }, "the other name is known")
-	r.waitForRun() // the name is there before its connections are replaced
 	if got := get(); got == http.StatusOK {
 		t.Error("a server with another's certificate is believed")
 	}

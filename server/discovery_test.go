@@ -60,7 +60,6 @@ func (r *running) waitForBackends(addrs ...string) {
 		}
 		return n == len(addrs)
 	}, fmt.Sprintf("the backends are %v", addrs))
-	r.waitForRun()
 }
 
 func TestServersComeAndGo(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 
 // What happens to a running server appears in its events, the oldest first in this test.
 func TestEventsOfAServer(t *testing.T) {
-	a, b := serveReserved(t, weirtest.Echo), weirtest.Serve(t, weirtest.Echo)
+	a, b := weirtest.Serve(t, weirtest.Echo), weirtest.Serve(t, weirtest.Echo)
 	checked := func(interval string) string {
 		return strings.Replace(tcpConfig("127.0.0.1:0", a.Addr, b.Addr), "slowStart: 0s",
 			"slowStart: 0s, healthCheck: { interval: "+interval+", timeout: 1m, fall: 1, rise: 1 }", 1)
@@ -33,7 +33,6 @@ func TestEventsOfAServer(t *testing.T) {
 		t.Fatal("a bad configuration is accepted")
 	}
 	r.mustReload(checked("30ms"))
-	r.waitForRun()
 
 	var got []string
 	for _, e := range r.loop.Events.List() {

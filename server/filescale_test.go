@@ -29,7 +29,7 @@ type siteFiles struct {
 
 // startSiteFiles also defines a number of Ingresses, unless that is zero.
 func startSiteFiles(t testing.TB, files, perFile, ingresses int) *siteFiles {
-	s := &siteFiles{t: t, dir: t.TempDir(), addr: weirtest.FreeAddr(t), perFile: perFile, log: new(parttest.Log)}
+	s := &siteFiles{t: t, dir: t.TempDir(), addr: weirtest.FreeAddr(t), perFile: perFile, log: parttest.NewLog(t)}
 	s.app = s.newApp(http.StatusOK)
 	kubernetes := ""
 	if ingresses > 0 {

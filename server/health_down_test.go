@@ -103,7 +103,6 @@ func TestRequestsOfServersThatGoDown(t *testing.T) {
 			}
 			tt.fall(a)
 			r.eventually(func() bool { return r.backend(a.Addr).Health == "down" }, "a is down")
-			r.waitForRun()
 			if tt.get == "200 b" {
 				<-b.asked
 				b.answer <- struct{}{}

@@ -16,13 +16,13 @@ import (
 
 // checkedConfig is tcpConfig with frequent health checks. keys go to the load balancer.
 func checkedConfig(keys string, servers ...string) string {
-	return strings.Replace(tcpConfig("127.0.0.1:0", servers...), "slowStart: 0s",
-		"slowStart: 0s, "+keys+"healthCheck: { interval: 20ms, fastInterval: 10ms, timeout: 1m, fall: 2, rise: 2 }", 1)
+	return withBalancer(tcpConfig("127.0.0.1:0", servers...),
+		keys+"healthCheck: { interval: 20ms, fastInterval: 10ms, timeout: 1m, fall: 2, rise: 2 }")
 }
 
 func TestChecksTakeBackendsDownAndUp(t *testing.T) {
 	a := weirtest.Serve(t, weirtest.WhoWhenAsked("a"))
-	b := serveReserved(t, weirtest.WhoWhenAsked("b"))
+	b := weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
 	r := start(t, checkedConfig("", a.Addr, b.Addr))
 	health := func(want string) func() bool {
 		return func() bool { return r.backend(b.Addr).Health == want }
@@ -35,7 +35,6 @@ func TestChecksTakeBackendsDownAndUp(t *testing.T) {
 	}
 	b.Refuse()
 	r.eventually(health("down"), "b is down")
-	r.waitForRun()
 	for range 4 {
 		if got := dial(t, r.addr("web")).say("x"); got != "a" {
 			t.Errorf("answer %q while b is down", got)
@@ -46,7 +45,6 @@ func TestChecksTakeBackendsDownAndUp(t *testing.T) {
 	}
 	b.Accept()
 	r.eventually(health("up"), "b is up again")
-	r.waitForRun()
 	seen := map[string]bool{}
 	for range 4 {
 		seen[dial(t, r.addr("web")).say("x")] = true
@@ -75,7 +73,6 @@ func TestOnlyHealthyServersGetConnections(t *testing.T) {
 		r.eventually(func() bool {
 			return r.backend(primary.Addr).Health == health && r.backend(b.Addr).Health == "down" && r.backend(c.Addr).Health == "down"
 		}, "the primary is "+health+" and the others are down")
-		r.waitForRun()
 	}
 	settled("up")
 	for range 9 {
@@ -143,7 +140,7 @@ func TestNewServersWaitForFirstCheck(t *testing.T) {
 				weirtest.Answer(name + "\n")(conn)
 			}).Addr)
 		}
-		return primaryConfig("queue: { timeout: 1m }, ", addrs...)
+		return primaryConfig("", addrs...)
 	}
 	r := start(t, servers())
 	for i := range 3 {
@@ -182,7 +179,6 @@ func TestOnUnhealthyCloseAfterPanic(t *testing.T) {
 	b := weirtest.Serve(t, weirtest.Answer("replica\n"))
 	r := start(t, primaryConfig("onUnhealthy: close, panicThreshold: 50, ", a.Addr, b.Addr))
 	r.eventually(func() bool { return r.backend(a.Addr).Health == "down" && r.backend(b.Addr).Health == "down" }, "nobody is primary")
-	r.waitForRun()
 	c := dial(t, r.addr("web"))
 	for r.backend(a.Addr).Active == 0 {
 		c = dial(t, r.addr("web"))
@@ -197,7 +193,7 @@ func TestOnUnhealthyCloseAfterPanic(t *testing.T) {
 
 func TestHealthSurvivesReload(t *testing.T) {
 	a := weirtest.Serve(t, weirtest.WhoWhenAsked("a"))
-	b := serveReserved(t, weirtest.WhoWhenAsked("b"))
+	b := weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
 	b.Refuse()
 	slow := func(text string) string { return strings.Replace(text, "interval: 20ms", "interval: 1h", 1) }
 	r := start(t, slow(checkedConfig("", a.Addr, b.Addr)))
@@ -226,7 +222,6 @@ func TestHealthSurvivesReload(t *testing.T) {
 // meantime.
 func notUsedWhileEjected(t *testing.T, r *running, addr string) bool {
 	t.Helper()
-	r.waitForRun()
 	before := r.backend(addr)
 	for range 4 {
 		dial(t, r.addr("web")).say("x")

@@ -28,7 +28,7 @@ entryPoints:
   media: { address: "127.0.0.1:%[1]d-%[2]d/udp" }
 tcp:
   routers:  { calls: { rule: "HostSNI(`+"`*`"+`)", service: calls } }
-  services: { calls: { loadBalancer: { keepPort: true, servers: [ { address: %[3]q } ], healthCheck: { type: tcp, expect: well } } } }
+  services: { calls: { loadBalancer: { keepPort: true, servers: [ { address: %[3]q } ], healthCheck: { type: tcp, expect: well, timeout: 1m } } } }
 udp:
   routers:  { media: { service: media } }
   services: { media: { loadBalancer: { keepPort: true, servers: [ { address: %[3]q } ] } } }

@@ -24,7 +24,6 @@ func TestHealthyServersOutliveTheirSource(t *testing.T) {
 	kept := func(n int) {
 		t.Helper()
 		r.eventually(func() bool { return r.State().Sources[0].Unconfirmed == n }, fmt.Sprintf("%d servers are kept", n))
-		r.waitForRun()
 	}
 	up(a.Addr)
 

@@ -33,8 +33,8 @@ tcp:
     ended: { entryPoints: [ended], rule: "HostSNI(`+"`*`"+`)", service: db, tls: {} }
     outer: { entryPoints: [outer], rule: "HostSNI(`+"`*`"+`)", service: secure }
   services:
-    secure: { loadBalancer: { servers: [ { address: %[3]q } ], healthCheck: { type: mysql }, serversTransport: { tls: { insecureSkipVerify: true } } } }
-    db: { loadBalancer: { servers: [ { address: %[3]q } ], healthCheck: { type: mysql, role: primary, passwordFile: %[4]s } } }
+    secure: { loadBalancer: { servers: [ { address: %[3]q } ], healthCheck: { type: mysql, timeout: 1m }, serversTransport: { tls: { insecureSkipVerify: true } } } }
+    db: { loadBalancer: { servers: [ { address: %[3]q } ], healthCheck: { type: mysql, timeout: 1m, role: primary, passwordFile: %[4]s } } }
 `, cert.CertFile, cert.KeyFile, addr, file))
 	r.eventually(func() bool { return r.backend(addr).Health == "up" }, "weir has logged in")
 	// The server has neither password in its cache, and wants it encrypted: by TLS, or by a key.

@@ -274,7 +274,7 @@ func TestOrdersThatFail(t *testing.T) {
 	r.cancel()
 	<-r.done
 	r = start(t, s.config())
-	r.waitForRun()
+	r.settle()
 	if !failed() || orders.Load() != before {
 		t.Errorf("a restart orders again: %d orders, then %d", before, orders.Load())
 	}

@@ -41,7 +41,7 @@ func TestClusterKnowsThePrimary(t *testing.T) {
 		r := start(t, c.text(1, text))
 		c.nodes[1] = r
 		r.eventually(func() bool { return r.hasConflict(a.addr) }, "a is known as replaced")
-		if r.waitForRun(); strings.Contains(r.log.String(), `msg="backend is up"`) {
+		if strings.Contains(r.log.String(), `msg="backend is up"`) {
 			t.Error("the replaced master was up")
 		}
 		return r
@@ -65,6 +65,9 @@ func TestClusterKnowsThePrimary(t *testing.T) {
 	}
 	if _, err := r.SetPrimary(t.Context(), admin.SetPrimary{Service: "app", Backend: a.addr}); err != nil {
 		t.Fatal(err)
+	}
+	if got := r.backend(a.addr).Health; got != "up" {
+		t.Errorf("health after the command = %s, want up", got)
 	}
 	c.eventually("the operator's choice is up", func(r *running) bool { return r.backend(a.addr).Health == "up" })
 }
@@ -101,7 +104,6 @@ func TestSessionsStayWithoutAnotherPrimary(t *testing.T) {
 	client.say("who")
 	a.role.Store("?\r\n")
 	r.eventually(func() bool { return r.backend(a.addr).Health == "down" }, "the master is down")
-	r.waitForRun()
 	client.staysOpen(2 * topology.GraceInterval)
 	b.role.Store(redisMaster)
 	client.waitClosed()

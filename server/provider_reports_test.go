@@ -79,7 +79,6 @@ func TestContainerMadeAnew(t *testing.T) {
 	docker.set(b.addr + " rule=PathPrefix(`/a`)")
 	docker.change(func() { docker.containers[0]["Id"] = "other" })
 	r.eventually(func() bool { return r.get("/a") == "b" }, "the new container is served")
-	r.waitForRun() // the old server is marked as draining after the pool has changed
 	for _, s := range r.State().Backends {
 		if s.Address != b.addr && !s.Draining {
 			t.Errorf("%s stays in use", s.Address)

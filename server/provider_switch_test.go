@@ -218,6 +218,7 @@ func TestPanicInReload(t *testing.T) {
 	t.Parallel()
 	text := httpConfig("", "", serveHTTP(t, "a").addr)
 	r := start(t, text)
+	r.log.Panics.Expect()
 	for name, load := range map[string]func() (*config.Config, error){
 		"load": func() (*config.Config, error) { panic(errors.New("in the loader")) },
 		"compilation": func() (*config.Config, error) {

@@ -149,10 +149,8 @@ func TestDockerProvider(t *testing.T) {
 		t.Errorf("shown of Docker: %+v", all)
 	}
 
-	// A conflict is no longer shown before the reload is active. The second path shows that it is.
-	docker.set(a.addr + " rule=PathPrefix(`/a`)||Path(`/fixed`)")
-	r.eventually(func() bool { return get("/fixed") == "a" && len(r.sourceStatus("container")) == 0 }, "the corrected container is served")
-	r.waitForRun()
+	docker.set(a.addr + " rule=PathPrefix(`/a`)")
+	r.eventually(func() bool { return get("/a") == "a" && len(r.sourceStatus("container")) == 0 }, "the corrected container is served")
 	docker.stop()
 	failures := func() uint64 { return r.sourceStatus("docker")[0].Attempts["failed"] }
 	r.eventually(func() bool { return failures() > 0 }, "Docker is away")

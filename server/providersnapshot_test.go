@@ -26,7 +26,7 @@ func startWithState(t *testing.T, text, dir string) (r *running, stop func()) {
 // launchWithState is startWithState without waiting for readiness.
 func launchWithState(t *testing.T, text, dir string) (r *running, stop func()) {
 	t.Helper()
-	r = &running{t: t, text: text, log: new(parttest.Log), done: make(chan struct{}), signals: make(chan os.Signal, 2)}
+	r = &running{t: t, text: text, log: parttest.NewLog(t), done: make(chan struct{}), signals: make(chan os.Signal, 2)}
 	r.Server = New(Options{
 		Config: parttest.Parse(t, configHead+text), Load: r.load, Signals: r.signals, Log: NewLog(r.log), historyFile: filepath.Join(dir, "config-history.json.gz"),
 	})

@@ -93,7 +93,8 @@ http:
   routers:
     all: { rule: "PathPrefix(` + "`/`" + `)", service: app }
   services:
-    app: { loadBalancer: { servers: [ ` + strings.Join(list, ", ") + ` ], slowStart: 0s ` + balancer + ` } }
+    app: { loadBalancer: { servers: [ ` + strings.Join(list, ", ") + ` ], slowStart: 0s ` + balancer +
+		weirtest.LongTimeouts(balancer) + ` } }
 `
 }
 
@@ -354,7 +355,10 @@ func TestRemovedBackendIsForgotten(t *testing.T) {
 	r.loop.Do(t.Context(), func() { gone = r.topology.Pool(plan.HTTP.Key("app")).Backends()[0].Live() })
 	r.eventually(func() bool { return r.topology.HTTPServer().BackendStats(gone).Requests[2] == 1 }, "the request is counted")
 	r.mustReload(site(two.addr))
-	r.eventually(func() bool { return r.topology.HTTPServer().BackendStats(gone).Requests[2] == 0 }, "nothing is kept of the backend that has left")
+	r.tick(0)
+	if got := r.topology.HTTPServer().BackendStats(gone).Requests[2]; got != 0 {
+		t.Errorf("the removed backend still has %d requests in its counters, want 0", got)
+	}
 }
 
 // Response heads may be larger than request heads, up to a limit.

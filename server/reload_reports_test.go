@@ -31,7 +31,7 @@ func watchedBy(t testing.TB, load func() (*config.Config, error)) *running {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &running{t: t, log: new(parttest.Log)}
+	r := &running{t: t, log: parttest.NewLog(t)}
 	r.Server = New(Options{Config: cfg, Load: load, Watch: true, Log: NewLog(r.log)})
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
@@ -138,7 +138,8 @@ func TestChangedOptionsKeepDiscoveredServers(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "servers.json")
 	parttest.Write(t, file, `[{"targets": ["`+a.Addr+`"]}]`)
 	text := func(option string) string {
-		return strings.Replace(tcpConfig("127.0.0.1:0"), "servers: [  ]", "discovery: [ { file: { path: "+file+" } } ], "+option, 1)
+		return strings.Replace(withBalancer(tcpConfig("127.0.0.1:0"), option),
+			"servers: [  ]", "discovery: [ { file: { path: "+file+" } } ]", 1)
 	}
 	r := start(t, text("strategy: wrr"))
 	web := r.addr("web")

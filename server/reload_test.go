@@ -246,7 +246,6 @@ func TestRestartKeysAreNamedAndTheRestApplies(t *testing.T) {
 	r := watched(t, file)
 	parttest.Write(t, file, "admin: { address: '127.0.0.1:7' }\nengine: { loops: 5, maxConnections: 80 }\n"+tcpConfig("127.0.0.1:0", b.Addr))
 	r.eventually(func() bool { return r.State().Generation == 2 }, "the configuration is active")
-	r.waitForRun()
 	if got := dial(t, r.addr("web")).say("x"); got != "b" {
 		t.Errorf("answer %q", got)
 	}

@@ -154,7 +154,6 @@ func TestStopWaitsForFlows(t *testing.T) {
 	old.ask()
 	r.signals <- syscall.SIGTERM
 	r.eventually(func() bool { return len(r.State().NotReady) > 0 }, "readiness goes red")
-	r.waitForRun() // the listeners close after that
 	if _, err := late.Write([]byte("x")); err != nil {
 		t.Fatal(err)
 	}
@@ -210,7 +209,6 @@ func TestBackendDownMovesFlows(t *testing.T) {
 	c.ask()
 	well.Kill()
 	r.eventually(func() bool { return r.backend(a).Health == "down" && r.backend(b).Health == "down" }, "both are down")
-	r.waitForRun() // a server is shown as down before its pool has changed
 	if _, err := c.Write([]byte("x")); err != nil {
 		t.Fatal(err)
 	}

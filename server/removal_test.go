@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/weirlb/weir/admin"
-	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/test/weirtest"
 	"github.com/weirlb/weir/server/internal/parttest"
 )
@@ -47,10 +46,8 @@ func TestRemovalLikeTraefik(t *testing.T) {
 	a := weirtest.Serve(t, weirtest.WhoWhenAsked("a"))
 	const empty = configHead + "defaults: traefik\n"
 	file := filepath.Join(t.TempDir(), "traefik.yaml")
-	r := start(t, "defaults: traefik\n"+tcpConfig("127.0.0.1:0", a.Addr))
-	r.mu.Lock()
-	r.loader = config.Loader{Paths: []string{file}}.Load // not watched: Reload returns nil if the watch overtakes it
-	r.mu.Unlock()
+	parttest.Write(t, file, empty+tcpConfig("127.0.0.1:0", a.Addr))
+	r := watched(t, file)
 	parttest.Write(t, file, empty+"rollout: { allowRemoval: false }\n")
 	if err := r.Server.Reload(t.Context()); err == nil || !strings.Contains(err.Error(), "1 of 1 router (") {
 		t.Errorf("a configuration that forbids it: %v", err)

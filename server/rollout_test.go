@@ -87,7 +87,7 @@ func TestRollbackSurvivesARestart(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := &running{t: t, log: new(parttest.Log)}
+		r := &running{t: t, log: parttest.NewLog(t)}
 		r.Server = New(Options{Config: cfg, Load: load, Log: NewLog(r.log), historyFile: history})
 		signals := make(chan os.Signal, 2)
 		r.options.Signals = signals
@@ -126,7 +126,7 @@ func TestRollbackSurvivesARestart(t *testing.T) {
 		t.Fatal(err)
 	}
 	marker := filepath.Join(dir, "config-override")
-	if err := New(Options{Config: cfg, Log: NewLog(new(parttest.Log)), historyFile: history}).Run(t.Context()); err == nil || !strings.Contains(err.Error(), marker) {
+	if err := New(Options{Config: cfg, Log: NewLog(parttest.NewLog(t)), historyFile: history}).Run(t.Context()); err == nil || !strings.Contains(err.Error(), marker) {
 		t.Fatalf("start without the history: %v, want an error that names the marker", err)
 	}
 	if err := os.Remove(marker); err != nil {
@@ -150,7 +150,7 @@ func TestHistoryFormats(t *testing.T) {
 		if err := os.WriteFile(file, one, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		h = history.Open(file, NewLog(new(parttest.Log)).Logger)
+		h = history.Open(file, NewLog(parttest.NewLog(t)).Logger)
 		files, _ = filepath.Glob(file + "*")
 		return h, files
 	}

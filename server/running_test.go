@@ -68,10 +68,10 @@ func launchWith(t testing.TB, text string, own map[string]MiddlewareFactory) *ru
 	return launchAs(t, configHead+text, own)
 }
 
-// launchAs is launchWith without adding configHead. Reloads add it.
-func launchAs(t testing.TB, text string, own map[string]MiddlewareFactory) *running {
+// launchAs is launchWith without adding configHead. Reloads add it. prepare may change the server before it runs.
+func launchAs(t testing.TB, text string, own map[string]MiddlewareFactory, prepare ...func(*running)) *running {
 	t.Helper()
-	r := &running{t: t, text: strings.TrimPrefix(text, configHead), log: new(parttest.Log), done: make(chan struct{}), signals: make(chan os.Signal, 4)}
+	r := &running{t: t, text: strings.TrimPrefix(text, configHead), log: parttest.NewLog(t), done: make(chan struct{}), signals: make(chan os.Signal, 4)}
 	cfg, ctx := parttest.Parse(t, text), t.Context()
 	if cfg.Cluster != nil {
 		ctx = context.WithoutCancel(ctx) // the cleanup closes the node first
@@ -82,6 +82,9 @@ func launchAs(t testing.TB, text string, own map[string]MiddlewareFactory) *runn
 		Config: cfg, Load: r.load, Signals: r.signals, Log: NewLog(r.log), Build: Build{"test", "none"}, Middlewares: own,
 		dialCA: weirtest.DialLocalCA, baseline: 200 * time.Millisecond,
 	})
+	for _, f := range prepare {
+		f(r)
+	}
 	go func() {
 		defer close(r.done)
 		r.err = r.Run(ctx)
@@ -173,29 +176,32 @@ func (r *running) lookup(addr string) (admin.Backend, bool) {
 	return admin.Backend{}, false
 }
 
-// waitForRun waits until Run has finished its current work: State may show a change before it is complete and logged.
-func (r *running) waitForRun() {
+// settle waits until the control goroutine and all event loops have finished the work that they have been given. State
+// and commands wait by themselves; a test needs settle before it reads the log or the internals of a part.
+func (r *running) settle() {
 	r.t.Helper()
 	if !r.loop.Do(r.t.Context(), func() {}) {
 		r.t.Fatal("Run has returned")
 	}
+	r.loop.Settle(r.t.Context())
 }
 
 // endDraining ends the grace time of what was removed.
 func (r *running) endDraining() {
 	r.t.Helper()
-	r.loop.Do(r.t.Context(), func() { r.topology.Tick(time.Now().Add(12 * time.Hour)) })
+	r.tick(12 * time.Hour)
+}
+
+// tick does the work that the topology has scheduled for the given time from now, without waiting for its timer.
+func (r *running) tick(ahead time.Duration) {
+	r.t.Helper()
+	r.loop.Do(r.t.Context(), func() { r.topology.Tick(time.Now().Add(ahead)) })
+	r.settle()
 }
 
 func (r *running) eventually(cond func() bool, msg string) {
 	r.t.Helper()
 	weirtest.Eventually(r.t, time.Minute, cond, msg)
-}
-
-// serveReserved starts a backend whose port no other test can take while the backend refuses connections.
-func serveReserved(t testing.TB, b weirtest.Behaviour) *weirtest.Backend {
-	t.Helper()
-	return weirtest.ServeAt(t, weirtest.FreeAddr(t), b)
 }
 
 // lineClient is a TCP client that sends and receives lines.
@@ -270,8 +276,14 @@ func tcpConfig(listen string, servers ...string) string {
 	return `entryPoints: { web: { address: "` + listen + `" } }
 tcp:
   routers: { all: { rule: "HostSNI(` + "`*`" + `)", service: app } }
-  services: { app: { loadBalancer: { servers: [ ` + strings.Join(list, ", ") + ` ], slowStart: 0s } } }
+  services: { app: { loadBalancer: { servers: [ ` + strings.Join(list, ", ") + ` ], slowStart: 0s` +
+		weirtest.LongTimeouts("") + ` } } }
 `
+}
+
+// withBalancer adds settings to the load balancer of a tcpConfig. They may replace its long timeouts.
+func withBalancer(text, settings string) string {
+	return strings.Replace(text, weirtest.LongTimeouts(""), ", "+settings+weirtest.LongTimeouts(settings), 1)
 }
 
 // object returns the address that a path of unexported fields, map keys and slice indexes leads to, or nil. Tests compare

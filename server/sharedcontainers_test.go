@@ -163,9 +163,10 @@ func TestOneServiceOnTwoNodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.acknowledged(c.nodes[1])
-	c.eventually("one is drained", func(r *running) bool { return r.backend(a.addr).Draining && !r.backend(b.addr).Draining })
 	for i, r := range c.nodes {
-		r.waitForRun() // a server is shown as draining before its pool has changed
+		if first, second := r.backend(a.addr).Draining, r.backend(b.addr).Draining; !first || second {
+			t.Errorf("node %d: draining = %t, %t; want true, false", i, first, second)
+		}
 		for range 4 {
 			if got := r.get("/"); got != "b" {
 				t.Errorf("node %d answers %q", i, got)

@@ -19,7 +19,7 @@ func withLifeCycle(text, keys string) string {
 
 func TestGracefulStopWaitsForConnections(t *testing.T) {
 	a := weirtest.Serve(t, weirtest.WhoWhenAsked("a"))
-	r := start(t, tcpConfig("127.0.0.1:0", a.Addr))
+	r := start(t, tcpConfig(weirtest.FreeAddr(t), a.Addr))
 	web := r.addr("web")
 	c := dial(t, web)
 	c.say("x")
@@ -164,7 +164,7 @@ func TestReadyzFollowsReadiness(t *testing.T) {
 	a := weirtest.Serve(t, weirtest.WhoWhenAsked("a"))
 	adminAddr := weirtest.FreeAddr(t)
 	text := withLifeCycle(tcpConfig("127.0.0.1:0", a.Addr), "requestAcceptGraceTimeout: 1m")
-	r := &running{t: t, log: new(parttest.Log)}
+	r := &running{t: t, log: parttest.NewLog(t)}
 	r.Server = New(Options{
 		Config: parttest.Parse(t, `admin: { address: "`+adminAddr+`" }`+"\n"+text), Log: NewLog(r.log), Build: Build{"test", "none"},
 	})

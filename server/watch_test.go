@@ -22,7 +22,7 @@ func TestWatchedFilesReload(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := &running{t: t, log: new(parttest.Log)}
+	r := &running{t: t, log: parttest.NewLog(t)}
 	r.Server = New(Options{Config: cfg, Load: load, Watch: true, Log: NewLog(r.log), Build: Build{"test", "none"}})
 	done := make(chan error, 1)
 	go func() { done <- r.Run(t.Context()) }()

@@ -42,6 +42,7 @@ func (i *installation) weir(args ...string) (output string, err error) {
 	cmd := exec.CommandContext(i.t.Context(), weirtest.Binary(i.t), args...)
 	cmd.Env = append(os.Environ(), "STATE_DIRECTORY="+i.path("state"))
 	out, err := cmd.CombinedOutput()
+	weirtest.CheckPanics(i.t, string(out))
 	return string(out), err
 }
 

@@ -44,7 +44,8 @@ func start(t testing.TB, script string, env func(dir string) []string, ready fun
 	if err != nil {
 		t.Fatal(err)
 	}
-	h := &Host{t: t, dir: dir, group: filepath.Base(dir), env: env(dir)}
+	h := &Host{t: t, dir: dir, group: filepath.Base(dir)}
+	h.env = append([]string{"STATE_DIRECTORY=" + dir, "KUBECACHEDIR=" + filepath.Join(dir, "cache")}, env(dir)...)
 	t.Cleanup(h.remove)
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -59,6 +60,9 @@ func start(t testing.TB, script string, env func(dir string) []string, ready fun
 		return h.find() && ready(h) == nil
 	})
 	t.Cleanup(func() {
+		// The logs of the containers and pods that still exist. grep fails if it finds nothing.
+		stacks, _ := h.TryRun("sh", "-c", `grep -hs stack "$0"/data/containers/*/*.log /var/log/pods/*/*/*.log`, dir)
+		weirtest.CheckPanics(t, stacks)
 		// It ends all others of its PID namespace.
 		_ = exec.Command("kill", "-KILL", h.init).Run()
 		p.Kill()

@@ -72,7 +72,8 @@ func startActivated(t *testing.T, dir, names string, sockets ...interface{ File(
 	t.Helper()
 	cmd := exec.Command("sh", "-c", `LISTEN_PID=$$ exec "$0" run -c weir.yaml`, weirtest.Binary(t))
 	cmd.Env = append(os.Environ(), fmt.Sprint("LISTEN_FDS=", len(sockets)), "LISTEN_FDNAMES="+names, "STATE_DIRECTORY="+dir)
-	cmd.Dir, cmd.Stderr, cmd.SysProcAttr = dir, t.Output(), &syscall.SysProcAttr{Setpgid: true}
+	cmd.Stderr = io.MultiWriter(t.Output(), weirtest.WatchPanics(t))
+	cmd.Dir, cmd.SysProcAttr = dir, &syscall.SysProcAttr{Setpgid: true}
 	for _, s := range sockets {
 		f, err := s.File()
 		if err != nil {

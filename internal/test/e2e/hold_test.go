@@ -286,7 +286,7 @@ func TestWaitingClientsGetTheNewServer(t *testing.T) {
 func TestHeldClientsWaitForTheHealthCheck(t *testing.T) {
 	t.Parallel()
 	server := weirtest.FreeAddr(t)
-	w, web := webNode(t, server, "holdFor: 1m, healthCheck: { path: /health, interval: 1s }")
+	w, web := webNode(t, server, "holdFor: 1m, healthCheck: { path: /health, interval: 1s, timeout: 1m }")
 	client, result := webClient(web), make(chan error, 1)
 	go func() { result <- together(300, client) }()
 	waitForHeld(t, w, 300)

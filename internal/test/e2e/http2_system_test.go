@@ -87,9 +87,6 @@ func TestHTTP2WithPriorKnowledge(t *testing.T) {
 	if !regexp.MustCompile(`3000 done, 3000 succeeded, 0 failed, 0 errored, 0 timeout`).MatchString(out) {
 		t.Errorf("h2load:\n%s", out)
 	}
-	if strings.Contains(w.Log(), "panicked") {
-		t.Errorf("weir panicked:\n%s", w.Log())
-	}
 }
 
 // TestHTTP2OfTheManual tests the first configuration in docs/how-to/traffic/http.md with other HTTP/2 clients. Only

@@ -29,7 +29,7 @@ entryPoints: { web: { address: "127.0.0.1:0" %s } }
 http:
   routers:  { all: { rule: "PathPrefix(%s/%[2]s)", service: app } }
   services: { app: { loadBalancer: { servers: [ %s ] %s } } }
-`, front, "`", urls(servers...), balancer)
+`, front, "`", urls(servers...), weirtest.LongTimeouts(balancer)+balancer)
 }
 
 // urls returns the servers in the syntax of a load balancer.

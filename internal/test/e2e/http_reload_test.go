@@ -46,8 +46,8 @@ func TestStopUnderLoad(t *testing.T) {
 		}
 		_, _ = io.WriteString(w, "served")
 	})
-	w := weirtest.Weir(t, site("", "", app))
-	addr := addressOf(t, w, "web")
+	addr := weirtest.FreeAddr(t) // stays reserved while it must refuse connections
+	w := weirtest.Weir(t, strings.Replace(site("", "", app), "127.0.0.1:0", addr, 1))
 
 	var load sync.WaitGroup
 	var served atomic.Int64

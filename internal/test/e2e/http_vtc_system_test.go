@@ -29,9 +29,6 @@ func TestVarnishtest(t *testing.T) {
 			if err != nil {
 				t.Errorf("%v\n%s", err, out)
 			}
-			if strings.Contains(w.Log(), "panicked") {
-				t.Errorf("weir panicked:\n%s", w.Log())
-			}
 		})
 	}
 }

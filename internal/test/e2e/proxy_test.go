@@ -22,7 +22,8 @@ import (
 func startReady(t *testing.T, env []string, args ...string) (admin string) {
 	t.Helper()
 	admin = weirtest.FreeAddr(t)
-	args = slices.Concat([]string{"-c", `exec env "$@"`, "sh"}, env, []string{weirtest.Binary(t)}, args, []string{"--admin.address", admin})
+	args = slices.Concat([]string{"-c", `exec env "$@"`, "sh", "TMPDIR=" + t.TempDir()}, env,
+		[]string{weirtest.Binary(t)}, args, []string{"--admin.address", admin})
 	p := weirtest.Start(t, "sh", args, func() bool { return weir(t, "health", "--admin", admin).code == 0 })
 	t.Cleanup(p.Kill) // a graceful stop would wait for UDP flows
 	return admin

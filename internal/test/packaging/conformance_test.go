@@ -76,7 +76,7 @@ func TestConformance(t *testing.T) {
 	h.Run("kubectl", "apply", "--server-side", "-k", gatewayAPI(t, "experimental"))
 	h.Run("kubectl", "wait", "--for=condition=Established", "--timeout=5m", "crd", "--all")
 	h.Run("kubectl", "apply", "-f", file("class.json"))
-	h.Run("sh", "-c", `"$0" run -c "$1" >"$2" 2>&1 &`, weir, file("weir.yaml"), file("log"))
+	h.Run("sh", "-c", `"$0" run -c "$1" >"$2" 2>&1 &`, weir, file("weir.yaml"), weirtest.WatchLogFile(t, file("log")))
 	t.Cleanup(func() {
 		if text, _ := os.ReadFile(file("log")); t.Failed() {
 			t.Logf("log of weir:\n%s", text[max(0, len(text)-20000):])

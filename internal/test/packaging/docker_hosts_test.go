@@ -36,7 +36,8 @@ cluster: { name: test, node: lb-%d, bind: "10.99.0.%d:7946", join: ["10.99.0.1",
 		if err := os.WriteFile(conf, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		hosts[i].Run("sh", "-c", `"$0" run -c "$1" >>"$2" 2>&1 & echo $! >"$3"`, weir, conf, log, filepath.Join(dir, fmt.Sprint(i, ".pid")))
+		hosts[i].Run("sh", "-c", `"$0" run -c "$1" >>"$2" 2>&1 & echo $! >"$3"`, weir, conf, weirtest.WatchLogFile(t, log),
+			filepath.Join(dir, fmt.Sprint(i, ".pid")))
 		t.Cleanup(func() {
 			if out, err := os.ReadFile(log); err == nil && t.Failed() {
 				t.Logf("log of node %d:\n%s", i, out)

@@ -33,7 +33,7 @@ providers: { docker: { endpoint: "` + socketOf(h) + `" } }
 			t.Logf("log of weir:\n%s", out)
 		}
 	})
-	h.Run("sh", "-c", `"$0" run -c "$1" >"$2" 2>&1 &`, weir, conf, log)
+	h.Run("sh", "-c", `"$0" run -c "$1" >"$2" 2>&1 &`, weir, conf, weirtest.WatchLogFile(t, log))
 	status := func(host string) string {
 		out, _ := h.TryRun("curl", "-s", "-o", "/dev/null", "-w", "%{http_code}", "--max-time", "30", "-H", "Host: "+host, "http://127.0.0.1:8080/")
 		return out

@@ -30,6 +30,7 @@ func TestKubernetesScale(t *testing.T) {
 	h.Run("kubectl", "wait", "--for=condition=Established", "--timeout=5m", "crd", "--all")
 	h.Run("sh", "-c", `(env "$1" "$2" "$3" "$4" >"$0" 2>&1; echo "ended: $?" >>"$0") &`,
 		out, loadVariable+"=cluster", os.Args[0], weir, config)
+	weirtest.WatchLogFile(t, config+".log")
 	var text string
 	weirtest.Eventually(t, 40*time.Minute, func() bool {
 		all, _ := os.ReadFile(out)

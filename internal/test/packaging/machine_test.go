@@ -44,6 +44,9 @@ func newMachine(t *testing.T, root string) *machine {
 		return m.find(group) && exec.Command("nsenter", m.command("systemctl", "is-active", "sysinit.target")...).Run() == nil
 	})
 	t.Cleanup(p.Kill) // systemd would take its time
+	t.Cleanup(func() {
+		_, _ = m.try("journalctl", "--no-pager", "--all", "-u", "weir") // TryRun looks for panics in the output
+	})
 	return m
 }
 

@@ -31,7 +31,7 @@ providers: { docker: { endpoint: "` + h.Run("printenv", "DOCKER_HOST") + `" } }
 	if err := os.WriteFile(conf, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	h.Run("sh", "-c", `"$0" run -c "$1" >"$2" 2>&1 &`, weir, conf, filepath.Join(dir, "log"))
+	h.Run("sh", "-c", `"$0" run -c "$1" >"$2" 2>&1 &`, weir, conf, weirtest.WatchLogFile(t, filepath.Join(dir, "log")))
 	status := func(host string) string {
 		out, _ := h.TryRun("curl", "-s", "-o", "/dev/null", "-w", "%{http_code}", "--max-time", "30", "-H", "Host: "+host, "http://127.0.0.1:8080/")
 		return out

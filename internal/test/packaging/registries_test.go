@@ -92,6 +92,7 @@ func TestExampleConsulAndNomad(t *testing.T) {
 	})
 	h.Run("sh", "-c", `"$0" httpd -p 127.0.0.1:8001 -h "$3/one"; "$0" httpd -p 127.0.0.1:8002 -h "$3/two"; "$1" run -c "$2" >"$3/log" 2>&1 &`,
 		busybox, weir, write("weir.yaml", registriesConfig), dir)
+	weirtest.WatchLogFile(t, filepath.Join(dir, "log"))
 	get := func(path string) string {
 		out, _ := h.TryRun("curl", "-s", "--max-time", "30", "-w", " %{http_code}", "http://127.0.0.1:8080"+path+"/")
 		return out

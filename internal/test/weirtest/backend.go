@@ -10,6 +10,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -43,9 +44,12 @@ func Serve(t testing.TB, b Behaviour) *Backend {
 	return ServeAt(t, FreeAddr(t), b) // the port stays reserved after Refuse
 }
 
-// ServeAt is Serve on the given address, such as one from FreeAddr or [::1]:0.
+// ServeAt is Serve on the given address, such as one from FreeAddr or [::1]:0. Port 0 selects a FreePort.
 func ServeAt(t testing.TB, addr string, b Behaviour) *Backend {
 	t.Helper()
+	if host, ok := strings.CutSuffix(addr, ":0"); ok {
+		addr = fmt.Sprint(host, ":", FreePort(t))
+	}
 	on := func(addr string) (l net.Listener, err error) {
 		here(t, func() { l, err = listen(addr) })
 		return l, err
@@ -68,7 +72,7 @@ func (h *Host) Serve(port int, b Behaviour) *Backend {
 // ServeTLS is Serve with TLS: b gets a *tls.Conn after its handshake. next are the ALPN protocols to offer.
 func ServeTLS(t testing.TB, c *Certificate, b Behaviour, next ...string) *Backend {
 	t.Helper()
-	return serve(t, listen, "127.0.0.1:0", &tls.Config{Certificates: []tls.Certificate{c.TLS}, NextProtos: next}, b)
+	return serve(t, listen, loopback(FreePort(t)), &tls.Config{Certificates: []tls.Certificate{c.TLS}, NextProtos: next}, b)
 }
 
 func serve(t testing.TB, listen func(string) (net.Listener, error), addr string, encrypt *tls.Config, b Behaviour) *Backend {

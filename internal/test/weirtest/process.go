@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"os/user"
@@ -25,11 +26,14 @@ const (
 
 // Process is a program started for a test, with its children. It ends with the test, or when the test binary dies. Only one
 // goroutine may use its methods at a time, except Log and Done.
+//
+// The program has temporary home and state directories. The test fails if the output shows a recovered panic of weir.
 type Process struct {
-	t    testing.TB
-	spec spec
-	log  logTail
-	run  *running // the last start of the program
+	t      testing.TB
+	spec   spec
+	log    logTail
+	panics PanicWatch
+	run    *running // the last start of the program
 }
 
 // spec says how a program is started and stopped, and when it is ready.
@@ -65,8 +69,10 @@ func startProcess(t testing.TB, s spec) *Process {
 func (p *Process) prepare(s spec) {
 	p.spec = s
 	p.spec.host = hostOf(p.t)
+	p.spec.env = append(homeEnv(p.t), s.env...)
 	p.t.Cleanup(func() {
 		p.Stop()
+		p.panics.check(p.t, 0)
 		if p.t.Failed() {
 			p.t.Logf("--- log of %s:\n%s--- end of log of %s", p.spec.name, p.Log(), p.spec.name)
 		}
@@ -93,7 +99,7 @@ func StartAll(processes ...*Process) {
 
 func (p *Process) launch() {
 	p.t.Helper()
-	run, err := launch(p.spec, &p.log)
+	run, err := launch(p.spec, io.MultiWriter(&p.log, &p.panics))
 	if err != nil {
 		p.t.Fatalf("start %s: %v", p.spec.name, err)
 	}
@@ -102,7 +108,7 @@ func (p *Process) launch() {
 
 // launch starts the program on a thread that exists as long as the program. The kernel sends the parent-death signal when
 // the thread ends that has started it, and the Go runtime ends threads at any time.
-func launch(s spec, log *logTail) (*running, error) {
+func launch(s spec, log io.Writer) (*running, error) {
 	cmd := exec.Command(s.path, s.args...)
 	cmd.Dir = s.dir
 	cmd.Env = append(os.Environ(), s.env...)

@@ -75,7 +75,7 @@ func Run(t testing.TB, program string, args ...string) string {
 	return out
 }
 
-// TryRun is Run for programs that may fail.
+// TryRun is Run for programs that may fail. A recovered panic of weir in the output still fails the test.
 func TryRun(t testing.TB, program string, args ...string) (string, error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), runTimeout)
@@ -84,5 +84,6 @@ func TryRun(t testing.TB, program string, args ...string) (string, error) {
 	var out []byte
 	var err error
 	here(t, func() { out, err = cmd.CombinedOutput() })
+	CheckPanics(t, string(out))
 	return string(out), err
 }

@@ -71,6 +71,7 @@ func (u *UpgradableWeir) stopAll(t testing.TB) {
 		// The second signal ends the wait for connections. A process that has had no time since the first one sees both as one.
 		_ = syscall.Kill(group, syscall.SIGTERM)
 	}
+	CheckPanics(t, u.Log())
 	if t.Failed() {
 		t.Logf("--- log of weir:\n%s--- end of log of weir", u.Log())
 	}

@@ -50,17 +50,23 @@ func Write(t *testing.T, file, text string) {
 	must(t, os.Rename(file+".next", file))
 }
 
-// Log is a log buffer that is safe for concurrent use.
+// Log is a log buffer that is safe for concurrent use. Create it with NewLog.
 type Log struct {
+	Panics *weirtest.PanicWatch
+
 	mu sync.Mutex
 	b  strings.Builder
 }
+
+// NewLog returns a log that fails the test if it receives a recovered panic.
+func NewLog(t testing.TB) *Log { return &Log{Panics: weirtest.WatchPanics(t)} }
 
 // Write implements io.Writer.
 func (s *Log) Write(p []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.b.Write(p)
+	s.b.Write(p)
+	return s.Panics.Write(p)
 }
 
 // String returns everything that has been written.

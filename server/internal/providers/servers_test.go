@@ -46,7 +46,7 @@ func newRig(t testing.TB, items []provider.Item, sections ...string) *rig {
 entryPoints: { http: { address: "127.0.0.1:0" }, tcp: { address: "127.0.0.2:0" }, udp: { address: "127.0.0.1:0/udp" } }
 providers: { docker: {} }
 `+strings.Join(sections, "\n"))
-	r := &rig{t: t, output: new(parttest.Log), addrs: make(map[string]string)}
+	r := &rig{t: t, output: parttest.NewLog(t), addrs: make(map[string]string)}
 	loop := control.NewLoop(slog.New(slog.NewTextHandler(r.output, nil)), false)
 	topo := topology.New(loop)
 	member := node.New(loop, topo, "test")
@@ -304,6 +304,7 @@ func TestProviderPanics(t *testing.T) {
 	blue := startServers(t, "blue")
 	items := slices.Concat(routerItem("http", "a"), serviceItem("http", "a", blue["http"]))
 	r, runs, resume := newRig(t, items), 0, make(chan struct{})
+	r.output.Panics.Expect()
 	w := r.startWatcher(providerPlan{name: "docker", watch: func(ctx context.Context, emit emitFunc) {
 		switch runs++; runs {
 		case 1:

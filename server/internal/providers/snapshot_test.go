@@ -69,7 +69,7 @@ func TestProvidersFormats(t *testing.T) {
 func TestProvidersFileIsBounded(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	log := new(parttest.Log)
+	log := parttest.NewLog(t)
 	m := newManager(nil, dir, log)
 	answer := func(size int) {
 		item := provider.Item{Path: "http.middlewares.m@docker", Value: strings.Repeat("x", size)}

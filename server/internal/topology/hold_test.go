@@ -29,8 +29,8 @@ func TestOnDemandRunsOnce(t *testing.T) {
 		w.WriteHeader(http.StatusTeapot)
 	}))
 	defer hook.Close()
-	var out parttest.Log
-	log, now := slog.New(slog.NewTextHandler(&out, nil)), time.Now()
+	out := parttest.NewLog(t)
+	log, now := slog.New(slog.NewTextHandler(out, nil)), time.Now()
 	p, s := plan.OnDemand{URL: hook.URL, Timeout: time.Minute, Interval: 10 * time.Second}, new(starter)
 	for range 100 {
 		s.start(p, "shop", log, now)

@@ -92,7 +92,7 @@ func TestUnchangedAnswerChangesNothing(t *testing.T) {
 
 // The start and the end of a failure are each logged once.
 func TestSourceFailuresAreLogged(t *testing.T) {
-	log := new(parttest.Log)
+	log := parttest.NewLog(t)
 	topo := New(control.NewLoop(slog.New(slog.NewTextHandler(log, nil)), false))
 	from := &source{plan: plan.Source{File: "/f"}}
 	update := func(o discovery.Outcome, wrong string) string {

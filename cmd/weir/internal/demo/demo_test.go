@@ -50,6 +50,7 @@ func startDemo(t *testing.T, nodes int) (text string, stop func() error) {
 		if err := stop(); t.Failed() {
 			t.Logf("the demo ended with %v, and logged:\n%s", err, &log)
 		}
+		weirtest.CheckPanics(t, log.String())
 	})
 	weirtest.Eventually(t, time.Minute, func() bool {
 		b, err := os.ReadFile(out)

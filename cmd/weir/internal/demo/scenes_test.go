@@ -14,7 +14,7 @@ import (
 func TestSceneSpread(t *testing.T) {
 	t.Parallel()
 	var out strings.Builder
-	s := &spreadScene{Options: Options{Out: &out, Log: io.Discard}, clients: 400, over: 2500 * time.Millisecond, interval: 250 * time.Millisecond}
+	s := &spreadScene{Options: Options{Out: &out, Log: weirtest.WatchPanics(t)}, clients: 400, over: 2500 * time.Millisecond, interval: 250 * time.Millisecond}
 	if weirtest.Soak() {
 		s.clients, s.over, s.interval = 4000, time.Minute, 6*time.Second
 	}
@@ -42,7 +42,8 @@ func TestSceneSpread(t *testing.T) {
 // TestSceneApply runs the scene and checks that only the clients of the first node get errors, and that answers follow the errors.
 func TestSceneApply(t *testing.T) {
 	t.Parallel()
-	s := &applyScene{Options: Options{Out: t.Output(), Log: t.Output()}, before: 100 * time.Millisecond, after: time.Second}
+	s := &applyScene{Options: Options{Out: t.Output(), Log: io.MultiWriter(t.Output(), weirtest.WatchPanics(t))},
+		before: 100 * time.Millisecond, after: time.Second}
 	got, refused, err := s.run(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -60,7 +61,8 @@ func TestSceneApply(t *testing.T) {
 // TestSceneHold runs the scene and checks that no client gets an error, and that answers resume after the restart.
 func TestSceneHold(t *testing.T) {
 	t.Parallel()
-	s := &holdScene{Options: Options{Out: t.Output(), Log: t.Output()}, before: 200 * time.Millisecond, down: time.Second, after: 200 * time.Millisecond}
+	s := &holdScene{Options: Options{Out: t.Output(), Log: io.MultiWriter(t.Output(), weirtest.WatchPanics(t))},
+		before: 200 * time.Millisecond, down: time.Second, after: 200 * time.Millisecond}
 	web, db, err := s.run(t.Context())
 	if err != nil {
 		t.Fatal(err)
