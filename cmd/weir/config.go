@@ -69,7 +69,7 @@ func check(cmd *cobra.Command, l config.Loader, host bool) error {
 		r.Warnings, r.Forwarding = append(r.Warnings, cfg.Warnings()...), cfg.ForwardingChoices()
 	}
 	if r.OK {
-		r.Hints = keyHints(cfg)
+		r.Hints = append(keyHints(cfg), metricsHints(cfg)...)
 	}
 	if host && r.OK {
 		r.Host = server.CheckHost(cfg)
@@ -109,15 +109,21 @@ func printCheck(cmd *cobra.Command, r checkResult, cfg *config.Config) {
 	if !r.OK {
 		return
 	}
-	routers, services := len(cfg.TCP.Routers), len(cfg.TCP.Services)
+	routers, services := countObjects(cfg)
+	fmt.Fprintf(out, "ok: %s, %s, %s\n",
+		count(len(cfg.EntryPoints), "entrypoint"), count(routers, "router"), count(services, "service"))
+}
+
+// countObjects returns the numbers of routers and services of all protocols.
+func countObjects(cfg *config.Config) (routers, services int) {
+	routers, services = len(cfg.TCP.Routers), len(cfg.TCP.Services)
 	if cfg.UDP != nil {
 		routers, services = routers+len(cfg.UDP.Routers), services+len(cfg.UDP.Services)
 	}
 	if cfg.HTTP != nil {
 		routers, services = routers+len(cfg.HTTP.Routers), services+len(cfg.HTTP.Services)
 	}
-	fmt.Fprintf(out, "ok: %s, %s, %s\n",
-		count(len(cfg.EntryPoints), "entrypoint"), count(routers, "router"), count(services, "service"))
+	return routers, services
 }
 
 func newConfig() *cobra.Command {
