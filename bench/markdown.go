@@ -21,7 +21,7 @@ func markdownPage(r *results) string {
 		wrap("", "The table shows the CPU time for one unit of work, or the memory for an idle connection. *Ratio* is "+
 			"weir's cost divided by the cheapest rival's cost: the median of the rounds, with the quartiles in "+
 			"parentheses. *Target* is the ratio that weir aims for. A dash means that the balancer does not support the "+
-			"work, and *overloaded* that it did not sustain the rate."),
+			"work, and *overloaded* that it did not sustain the rate. The rivals are general proxies, also for DNS."),
 		markdownTable(costTable(r.Scenarios, r.Entrants)),
 		problems(r.Scenarios),
 		"## Latency",
@@ -67,12 +67,21 @@ func conclusions(r *results) string {
 	list("Less memory", smaller)
 	list("Similar memory", same)
 	list("More memory", larger)
+	if slices.ContainsFunc(r.Scenarios, isDNS) {
+		text += "\n" + wrap("", "DNS-specific balancers, such as dnsdist, were not compared, so this summary and the "+
+			"chart omit the DNS workload.")
+	}
 	return text
 }
 
-// ranked returns the comparisons of memory or of CPU time, the best for weir first.
+// isDNS reports whether o is the DNS workload. Its ratio overstates weir's lead, as all rivals are general proxies.
+func isDNS(o *outcome) bool { return o.Name == "udp-dns" }
+
+// ranked returns the comparisons of memory or of CPU time, the best for weir first. It omits the DNS workload.
 func ranked(all []*outcome, ofMemory bool) []*outcome {
-	all = slices.DeleteFunc(slices.Clone(all), func(o *outcome) bool { return o.score() == 0 || (o.Unit == perIdle) != ofMemory })
+	all = slices.DeleteFunc(slices.Clone(all), func(o *outcome) bool {
+		return o.score() == 0 || isDNS(o) || (o.Unit == perIdle) != ofMemory
+	})
 	slices.SortStableFunc(all, func(a, b *outcome) int { return cmp.Compare(a.score(), b.score()) })
 	return all
 }

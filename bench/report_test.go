@@ -27,6 +27,9 @@ func TestReport(t *testing.T) {
 				rowOf(weirName, sample{Cost: 30, Rate: 100, P99: 70}), rowOf(directName, sample{Rate: 100, P99: 20}),
 				rowOf("haproxy", sample{Cost: 1, Rate: 50}), rowOf("nginx", sample{Cost: 20, Rate: 100, P99: 90}),
 			}},
+			{Name: "udp-dns", Title: "DNS", Unit: perExchange, Rows: []*row{
+				rowOf(weirName, sample{Cost: 1}), rowOf("nginx", sample{Cost: 4}),
+			}},
 			{Title: "Idle", Unit: perIdle, Rows: []*row{
 				rowOf(weirName, sample{Cost: 2}), rowOf("haproxy", sample{Cost: 1}), {Balancer: "nginx", Failed: "crash"},
 			}},
@@ -42,12 +45,15 @@ func TestReport(t *testing.T) {
 	}
 	files["terminal"] = summaryText(r)
 	for name, wanted := range map[string][]string{
-		readmePath: {"in 1 of 2 workloads", "**More CPU time:** Loss (1.50)", "**More memory:** Idle (2.00)"},
+		readmePath: {
+			"in 1 of 2 workloads", "**Largest leads:** Win (0.80).", "**More CPU time:** Loss (1.50)",
+			"**More memory:** Idle (2.00)", "dnsdist, were not compared",
+		},
 		chartPath:  {"0.80 of HAProxy", "1.50 of nginx"},
 		"terminal": {"2.00  worse"},
 		pagePath: {
 			"| Win | µs | 8.00 | 10.0 | 20.0 | 0.80 | 0.75, missed |", "| Loss | p99 | 20 | +50 | overloaded | +70 |",
-			"nginx had 3 failed exchanges", "nginx failed: crash",
+			"nginx had 3 failed exchanges", "nginx failed: crash", "| DNS | µs | 1.00 | - | 4.00 | 0.25 |",
 		},
 	} {
 		for _, want := range wanted {
