@@ -124,7 +124,7 @@ var mayImport = map[string][]string{
 	"internal/test/random":               {},
 	"internal/test/repo":                 {},
 	// Uses everything that other programs may import.
-	"internal/released":          {"admin", "bench/load", "bench/proc", "cluster", "config", "discovery", "health", "l4", "l4/flow", "l4/peek", "l7", "l7/exchange", "l7/grpcweb", "l7/head", "l7/http1", "l7/http2", "l7/middleware", "l7/route", "server", "sni", "upstream"},
+	"internal/released":          {},
 	"internal/released/generate": {},
 }
 
@@ -232,7 +232,7 @@ var owners = map[string][]string{
 	"github.com/ti-mo/conntrack":        {"internal/network/nat"},
 	"github.com/mdlayher/netlink":       {"internal/network/nat", "internal/network/transparent"},
 	"github.com/go-acme/lego/v5/...":    {"internal/acme", "internal/acme/dns"},
-	"github.com/hashicorp/memberlist":   {"cluster", "internal/released"},
+	"github.com/hashicorp/memberlist":   {"cluster"},
 	"github.com/moby/moby/...":          {"internal/provider/docker", "internal/test/weirtest"},
 	"github.com/docker/...":             {"internal/provider/docker"},
 	"github.com/aws/...":                {"internal/aws", "internal/acme/dns", "internal/provider/ecs"},
@@ -451,7 +451,7 @@ func TestForbidden(t *testing.T) {
 		{"dns outside discovery", listed{ImportPath: module + "/health", Imports: in("github.com/miekg/dns")},
 			[]string{"health imports github.com/miekg/dns, which only these may import: discovery, internal/acme/dns"}},
 		{"memberlist outside cluster", listed{ImportPath: module + "/server", Imports: in("github.com/hashicorp/memberlist")},
-			[]string{"server imports github.com/hashicorp/memberlist, which only these may import: cluster, internal/released"}},
+			[]string{"server imports github.com/hashicorp/memberlist, which only these may import: cluster"}},
 		{"memberlist in cluster", listed{ImportPath: module + "/cluster", Imports: in("github.com/hashicorp/memberlist", "net/http.x")}, nil},
 		{"within bench", listed{ImportPath: module + "/bench", Imports: in("bench/proc", "golang.org/x/sys/unix")}, nil},
 		{"bench imports nothing of weir", listed{ImportPath: module + "/bench/proc", Imports: in("config")}, []string{"bench/proc imports config"}},

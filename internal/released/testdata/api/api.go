@@ -1,8 +1,6 @@
-// Code generated from the exported API of v0_2cc9f569. DO NOT EDIT.
+// Code generated from the exported API of 50af88c4. DO NOT EDIT.
 
-//lint:file-ignore SA1019 deprecated names are used to see that they are there
-
-package released
+package api
 
 import (
 	context "context"
@@ -16,6 +14,7 @@ import (
 	github_com_weirlb_weir_admin "github.com/weirlb/weir/admin"
 	github_com_weirlb_weir_bench_load "github.com/weirlb/weir/bench/load"
 	github_com_weirlb_weir_bench_proc "github.com/weirlb/weir/bench/proc"
+	github_com_weirlb_weir_bench_wan "github.com/weirlb/weir/bench/wan"
 	github_com_weirlb_weir_cluster "github.com/weirlb/weir/cluster"
 	github_com_weirlb_weir_config "github.com/weirlb/weir/config"
 	github_com_weirlb_weir_discovery "github.com/weirlb/weir/discovery"
@@ -34,6 +33,7 @@ import (
 	github_com_weirlb_weir_server "github.com/weirlb/weir/server"
 	github_com_weirlb_weir_sni "github.com/weirlb/weir/sni"
 	github_com_weirlb_weir_upstream "github.com/weirlb/weir/upstream"
+	html_template "html/template"
 	io "io"
 	iter "iter"
 	log_slog "log/slog"
@@ -72,8 +72,7 @@ type _ = github_com_weirlb_weir_admin.AccessLog
 func _(x *github_com_weirlb_weir_admin.AccessLog) { var _ uint64 = x.Written }
 func _(x *github_com_weirlb_weir_admin.AccessLog) { var _ uint64 = x.Dropped }
 func _(x *github_com_weirlb_weir_admin.AccessLog) { var _ uint64 = x.Errors }
-
-var _ func(acked []string, missing []string) string = github_com_weirlb_weir_admin.Acks
+func _()                                          { var _ func(acked []string, missing []string) string = github_com_weirlb_weir_admin.Acks }
 
 type _ = github_com_weirlb_weir_admin.Addresses
 
@@ -93,6 +92,7 @@ func _(x *github_com_weirlb_weir_admin.Applied) {
 func _(x *github_com_weirlb_weir_admin.Applied) {
 	var _ github_com_weirlb_weir_admin.ConfigChanges = x.Changes
 }
+func _(x *github_com_weirlb_weir_admin.Applied) { var _ string = x.Warning }
 
 type _ = github_com_weirlb_weir_admin.Apply
 
@@ -105,6 +105,14 @@ func _(x *github_com_weirlb_weir_admin.Apply) { var _ *float64 = x.TrialSeconds 
 func _(x *github_com_weirlb_weir_admin.Apply) { var _ string = x.By }
 func _(x *github_com_weirlb_weir_admin.Apply) { var _ func() time.Duration = x.Trial }
 
+type _ = github_com_weirlb_weir_admin.BFDSession
+
+func _(x *github_com_weirlb_weir_admin.BFDSession) { var _ bool = x.Up }
+func _(x *github_com_weirlb_weir_admin.BFDSession) { var _ bool = x.Multihop }
+func _(x *github_com_weirlb_weir_admin.BFDSession) { var _ time.Time = x.Since }
+func _(x *github_com_weirlb_weir_admin.BFDSession) { var _ uint64 = x.Failures }
+func _(x *github_com_weirlb_weir_admin.BFDSession) { var _ string = x.Error }
+
 type _ = github_com_weirlb_weir_admin.BGPSession
 
 func _(x *github_com_weirlb_weir_admin.BGPSession) { var _ string = x.Peer }
@@ -113,6 +121,9 @@ func _(x *github_com_weirlb_weir_admin.BGPSession) { var _ bool = x.Up }
 func _(x *github_com_weirlb_weir_admin.BGPSession) { var _ time.Time = x.Since }
 func _(x *github_com_weirlb_weir_admin.BGPSession) { var _ int = x.Addresses }
 func _(x *github_com_weirlb_weir_admin.BGPSession) { var _ string = x.Error }
+func _(x *github_com_weirlb_weir_admin.BGPSession) {
+	var _ *github_com_weirlb_weir_admin.BFDSession = x.BFD
+}
 
 type _ = github_com_weirlb_weir_admin.Backend
 
@@ -125,6 +136,9 @@ func _(x *github_com_weirlb_weir_admin.Backend) { var _ string = x.Health }
 func _(x *github_com_weirlb_weir_admin.Backend) { var _ time.Time = x.Since }
 func _(x *github_com_weirlb_weir_admin.Backend) { var _ time.Time = x.LastCheck }
 func _(x *github_com_weirlb_weir_admin.Backend) { var _ string = x.LastCheckError }
+func _(x *github_com_weirlb_weir_admin.Backend) { var _ string = x.Role }
+func _(x *github_com_weirlb_weir_admin.Backend) { var _ float64 = x.LagSeconds }
+func _(x *github_com_weirlb_weir_admin.Backend) { var _ bool = x.RoleConflict }
 func _(x *github_com_weirlb_weir_admin.Backend) { var _ uint64 = x.Checks }
 func _(x *github_com_weirlb_weir_admin.Backend) { var _ uint64 = x.CheckFailures }
 func _(x *github_com_weirlb_weir_admin.Backend) { var _ int = x.Weight }
@@ -195,6 +209,7 @@ func _(x *github_com_weirlb_weir_admin.Certificate) {
 func _(x *github_com_weirlb_weir_admin.Certificate) { var _ string = x.Resolver }
 func _(x *github_com_weirlb_weir_admin.Certificate) { var _ *time.Time = x.NextOrder }
 func _(x *github_com_weirlb_weir_admin.Certificate) { var _ string = x.Error }
+func _(x *github_com_weirlb_weir_admin.Certificate) { var _ time.Time = x.FailedAt }
 
 type _ = github_com_weirlb_weir_admin.CertificateExpiry
 
@@ -243,6 +258,9 @@ func _(x *github_com_weirlb_weir_admin.Client) {
 	var _ func(ctx context.Context, f github_com_weirlb_weir_admin.HistoryFilter) ([]github_com_weirlb_weir_admin.Event, error) = x.Events
 }
 func _(x *github_com_weirlb_weir_admin.Client) {
+	var _ func(ctx context.Context, q github_com_weirlb_weir_admin.Question) ([]github_com_weirlb_weir_admin.Explanation, error) = x.Explain
+}
+func _(x *github_com_weirlb_weir_admin.Client) {
 	var _ func(ctx context.Context, f github_com_weirlb_weir_admin.HistoryFilter) ([]github_com_weirlb_weir_admin.Failure, error) = x.Failures
 }
 func _(x *github_com_weirlb_weir_admin.Client) {
@@ -279,6 +297,9 @@ func _(x *github_com_weirlb_weir_admin.Client) {
 	var _ func(ctx context.Context, o github_com_weirlb_weir_admin.ReloadOptions) (uint64, error) = x.ReloadBy
 }
 func _(x *github_com_weirlb_weir_admin.Client) {
+	var _ func(ctx context.Context, want github_com_weirlb_weir_admin.RenewCertificates) (list []github_com_weirlb_weir_admin.Certificate, err error) = x.RenewCertificates
+}
+func _(x *github_com_weirlb_weir_admin.Client) {
 	var _ func(ctx context.Context, r github_com_weirlb_weir_admin.Rollback) (*github_com_weirlb_weir_admin.Applied, error) = x.Rollback
 }
 func _(x *github_com_weirlb_weir_admin.Client) {
@@ -289,6 +310,9 @@ func _(x *github_com_weirlb_weir_admin.Client) {
 }
 func _(x *github_com_weirlb_weir_admin.Client) {
 	var _ func(ctx context.Context, level string) error = x.SetLogLevel
+}
+func _(x *github_com_weirlb_weir_admin.Client) {
+	var _ func(ctx context.Context, want github_com_weirlb_weir_admin.SetPrimary) (*github_com_weirlb_weir_admin.Ordered, error) = x.SetPrimary
 }
 func _(x *github_com_weirlb_weir_admin.Client) {
 	var _ func(ctx context.Context, service string, protocol string) ([]github_com_weirlb_weir_admin.Source, error) = x.Sources
@@ -454,6 +478,29 @@ type _ = github_com_weirlb_weir_admin.ConfigText
 func _(x *github_com_weirlb_weir_admin.ConfigText) { var _ string = x.File }
 func _(x *github_com_weirlb_weir_admin.ConfigText) { var _ []byte = x.Data }
 
+type _ = github_com_weirlb_weir_admin.ConfigView
+
+func _(x github_com_weirlb_weir_admin.ConfigView) {
+	var _ func(protocol string, do func(name string, middlewares []string)) = x.EachRouter
+}
+func _(x github_com_weirlb_weir_admin.ConfigView) {
+	var _ func(protocol string, kind string) []string = x.Names
+}
+func _(x github_com_weirlb_weir_admin.ConfigView) {
+	var _ func(protocol string, kind string, name string) []byte = x.Object
+}
+func _(x github_com_weirlb_weir_admin.ConfigView) { var _ func() []byte = x.Settings }
+func _(x github_com_weirlb_weir_admin.ConfigView) { var _ func(io.Writer) error = x.WriteJSON }
+func _(x interface {
+	EachRouter(protocol string, do func(name string, middlewares []string))
+	Names(protocol string, kind string) []string
+	Object(protocol string, kind string, name string) []byte
+	Settings() []byte
+	WriteJSON(io.Writer) error
+}) {
+	var _ github_com_weirlb_weir_admin.ConfigView = x
+}
+
 type _ = github_com_weirlb_weir_admin.Configurations
 
 func _(x *github_com_weirlb_weir_admin.Configurations) {
@@ -522,8 +569,8 @@ type _ = github_com_weirlb_weir_admin.Conntrack
 
 func _(x *github_com_weirlb_weir_admin.Conntrack) { var _ int64 = x.Active }
 func _(x *github_com_weirlb_weir_admin.Conntrack) { var _ int64 = x.Max }
+func _()                                          { var _ func(ln net.Listener) (*os.File, error) = github_com_weirlb_weir_admin.CopyListener }
 
-var _ func(ln net.Listener) (*os.File, error) = github_com_weirlb_weir_admin.CopyListener
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_admin.DefaultProbation)-(10000000000)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_admin.DefaultTrial)-(10000000000)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_admin.DefaultUpgradeTimeout)-(60000000000)]
@@ -590,6 +637,44 @@ func _(x *github_com_weirlb_weir_admin.Event) { var _ string = x.Protocol }
 func _(x *github_com_weirlb_weir_admin.Event) { var _ string = x.Backend }
 func _(x *github_com_weirlb_weir_admin.Event) { var _ string = x.Text }
 func _(x *github_com_weirlb_weir_admin.Event) { var _ string = x.By }
+func _(x *github_com_weirlb_weir_admin.Event) { var _ func() string = x.Description }
+
+type _ = github_com_weirlb_weir_admin.ExplainedServer
+
+func _(x *github_com_weirlb_weir_admin.ExplainedServer) { var _ string = x.Address }
+func _(x *github_com_weirlb_weir_admin.ExplainedServer) { var _ string = x.Name }
+func _(x *github_com_weirlb_weir_admin.ExplainedServer) { var _ string = x.State }
+func _(x *github_com_weirlb_weir_admin.ExplainedServer) { var _ string = x.Reason }
+func _(x *github_com_weirlb_weir_admin.ExplainedServer) { var _ string = x.Health }
+func _(x *github_com_weirlb_weir_admin.ExplainedServer) { var _ int = x.Weight }
+
+type _ = github_com_weirlb_weir_admin.ExplainedService
+
+func _(x *github_com_weirlb_weir_admin.ExplainedService) { var _ string = x.Name }
+func _(x *github_com_weirlb_weir_admin.ExplainedService) { var _ string = x.Kind }
+func _(x *github_com_weirlb_weir_admin.ExplainedService) { var _ string = x.State }
+func _(x *github_com_weirlb_weir_admin.ExplainedService) { var _ string = x.Reason }
+func _(x *github_com_weirlb_weir_admin.ExplainedService) { var _ []string = x.Services }
+func _(x *github_com_weirlb_weir_admin.ExplainedService) {
+	var _ []github_com_weirlb_weir_admin.ExplainedServer = x.Servers
+}
+
+type _ = github_com_weirlb_weir_admin.Explanation
+
+func _(x *github_com_weirlb_weir_admin.Explanation) { var _ string = x.Entrypoint }
+func _(x *github_com_weirlb_weir_admin.Explanation) { var _ string = x.Host }
+func _(x *github_com_weirlb_weir_admin.Explanation) { var _ string = x.Path }
+func _(x *github_com_weirlb_weir_admin.Explanation) { var _ string = x.Router }
+func _(x *github_com_weirlb_weir_admin.Explanation) { var _ string = x.Service }
+func _(x *github_com_weirlb_weir_admin.Explanation) { var _ []string = x.Middlewares }
+func _(x *github_com_weirlb_weir_admin.Explanation) { var _ []string = x.Below }
+func _(x *github_com_weirlb_weir_admin.Explanation) { var _ string = x.Why }
+func _(x *github_com_weirlb_weir_admin.Explanation) {
+	var _ []github_com_weirlb_weir_admin.Verdict = x.Verdicts
+}
+func _(x *github_com_weirlb_weir_admin.Explanation) {
+	var _ []github_com_weirlb_weir_admin.ExplainedService = x.Services
+}
 
 type _ = github_com_weirlb_weir_admin.Failure
 
@@ -603,8 +688,35 @@ func _(x *github_com_weirlb_weir_admin.Failure) { var _ string = x.Entrypoint }
 func _(x *github_com_weirlb_weir_admin.Failure) { var _ string = x.Service }
 func _(x *github_com_weirlb_weir_admin.Failure) { var _ string = x.Backend }
 func _(x *github_com_weirlb_weir_admin.Failure) { var _ int = x.Status }
+func _(x *github_com_weirlb_weir_admin.Failure) { var _ string = x.Method }
+func _(x *github_com_weirlb_weir_admin.Failure) { var _ string = x.Host }
+func _(x *github_com_weirlb_weir_admin.Failure) { var _ string = x.Path }
+func _(x *github_com_weirlb_weir_admin.Failure) { var _ string = x.Cause }
+func _(x *github_com_weirlb_weir_admin.Failure) { var _ string = x.Hint }
 func _(x *github_com_weirlb_weir_admin.Failure) { var _ uint64 = x.Skipped }
 func _(x *github_com_weirlb_weir_admin.Failure) { var _ encoding_json.RawMessage = x.Record }
+
+type _ = github_com_weirlb_weir_admin.Filter
+
+func _(x *github_com_weirlb_weir_admin.Filter) { var _ string = x.Protocol }
+func _(x *github_com_weirlb_weir_admin.Filter) { var _ string = x.Router }
+func _(x *github_com_weirlb_weir_admin.Filter) { var _ string = x.Service }
+func _(x *github_com_weirlb_weir_admin.Filter) { var _ string = x.Middleware }
+func _(x *github_com_weirlb_weir_admin.Filter) { var _ []string = x.Backends }
+func _(x *github_com_weirlb_weir_admin.Filter) { var _ bool = x.ProvidedRouters }
+func _(x *github_com_weirlb_weir_admin.Filter) { var _ bool = x.ProvidedServices }
+func _(x *github_com_weirlb_weir_admin.Filter) { var _ bool = x.NoCounters }
+
+type _ = github_com_weirlb_weir_admin.Filterable
+
+func _(x github_com_weirlb_weir_admin.Filterable) {
+	var _ func(github_com_weirlb_weir_admin.Part, github_com_weirlb_weir_admin.Filter) *github_com_weirlb_weir_admin.State = x.FilteredState
+}
+func _(x interface {
+	FilteredState(github_com_weirlb_weir_admin.Part, github_com_weirlb_weir_admin.Filter) *github_com_weirlb_weir_admin.State
+}) {
+	var _ github_com_weirlb_weir_admin.Filterable = x
+}
 
 type _ = github_com_weirlb_weir_admin.Flows
 
@@ -670,6 +782,7 @@ func _(x *github_com_weirlb_weir_admin.HistoryFilter) { var _ string = x.Kind }
 func _(x *github_com_weirlb_weir_admin.HistoryFilter) { var _ string = x.Service }
 func _(x *github_com_weirlb_weir_admin.HistoryFilter) { var _ string = x.Protocol }
 func _(x *github_com_weirlb_weir_admin.HistoryFilter) { var _ string = x.Backend }
+func _(x *github_com_weirlb_weir_admin.HistoryFilter) { var _ uint64 = x.After }
 
 type _ = github_com_weirlb_weir_admin.Hold
 
@@ -695,7 +808,10 @@ func _(x *github_com_weirlb_weir_admin.Holds) {
 }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_admin.InCluster)-(16)]
-var _ func(file *os.File) (net.Listener, error) = github_com_weirlb_weir_admin.InheritListener
+
+func _() {
+	var _ func(file *os.File) (net.Listener, error) = github_com_weirlb_weir_admin.InheritListener
+}
 
 type _ = github_com_weirlb_weir_admin.KeyChange
 
@@ -719,13 +835,18 @@ type _ = github_com_weirlb_weir_admin.LastReload
 func _(x *github_com_weirlb_weir_admin.LastReload) { var _ time.Time = x.At }
 func _(x *github_com_weirlb_weir_admin.LastReload) { var _ bool = x.OK }
 func _(x *github_com_weirlb_weir_admin.LastReload) { var _ string = x.Error }
-
-var _ func(address string) (net.Listener, error) = github_com_weirlb_weir_admin.Listen
+func _()                                           { var _ func(address string) (net.Listener, error) = github_com_weirlb_weir_admin.Listen }
 
 type _ = github_com_weirlb_weir_admin.Live
 
 func _(x *github_com_weirlb_weir_admin.Live) {
 	var _ func() *github_com_weirlb_weir_admin.TrafficReport = x.Traffic
+}
+func _(x *github_com_weirlb_weir_admin.Live) {
+	var _ func(service string) *github_com_weirlb_weir_admin.TrafficReport = x.ServiceTraffic
+}
+func _(x *github_com_weirlb_weir_admin.Live) {
+	var _ func(service string, protocol string, backend string) []github_com_weirlb_weir_admin.TrafficPoint = x.TrafficHistory
 }
 func _(x *github_com_weirlb_weir_admin.Live) {
 	var _ func() []github_com_weirlb_weir_admin.ClientTraffic = x.Clients
@@ -750,6 +871,7 @@ func _(x *github_com_weirlb_weir_admin.LogLevel) { var _ string = x.Level }
 type _ = github_com_weirlb_weir_admin.Loop
 
 func _(x *github_com_weirlb_weir_admin.Loop) { var _ int64 = x.Active }
+func _()                                     { var _ func(log *log_slog.Logger) (unmark func()) = github_com_weirlb_weir_admin.MarkProcess }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_admin.MaxBy)-(64)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_admin.MaxRoutedBody)-(4096)]
@@ -774,8 +896,23 @@ func _(x *github_com_weirlb_weir_admin.Member) { var _ bool = x.SameConfig }
 func _(x *github_com_weirlb_weir_admin.Member) {
 	var _ []github_com_weirlb_weir_admin.VirtualAddress = x.Addresses
 }
+func _(x *github_com_weirlb_weir_admin.Member) { var _ *github_com_weirlb_weir_admin.Rates = x.Traffic }
 func _(x *github_com_weirlb_weir_admin.Member) { var _ bool = x.StateUnwritable }
 func _(x *github_com_weirlb_weir_admin.Member) { var _ bool = x.StateUnusable }
+
+type _ = github_com_weirlb_weir_admin.Memory
+
+func _(x *github_com_weirlb_weir_admin.Memory) { var _ int64 = x.Limit }
+func _(x *github_com_weirlb_weir_admin.Memory) { var _ string = x.Source }
+func _(x *github_com_weirlb_weir_admin.Memory) { var _ int64 = x.Used }
+func _(x *github_com_weirlb_weir_admin.Memory) { var _ int64 = x.Room }
+func _(x *github_com_weirlb_weir_admin.Memory) { var _ string = x.Level }
+func _(x *github_com_weirlb_weir_admin.Memory) { var _ int = x.Step }
+func _(x *github_com_weirlb_weir_admin.Memory) { var _ uint64 = x.Spilled }
+func _(x *github_com_weirlb_weir_admin.Memory) { var _ uint64 = x.ClosedIdle }
+func _(x *github_com_weirlb_weir_admin.Memory) { var _ uint64 = x.DroppedStalled }
+func _(x *github_com_weirlb_weir_admin.Memory) { var _ uint64 = x.Refused }
+func _(x *github_com_weirlb_weir_admin.Memory) { var _ func() string = x.Usage }
 
 type _ = github_com_weirlb_weir_admin.MetricsSelection
 
@@ -783,6 +920,8 @@ func _(x *github_com_weirlb_weir_admin.MetricsSelection) { var _ bool = x.NoEntr
 func _(x *github_com_weirlb_weir_admin.MetricsSelection) { var _ bool = x.NoRouters }
 func _(x *github_com_weirlb_weir_admin.MetricsSelection) { var _ bool = x.NoServices }
 func _(x *github_com_weirlb_weir_admin.MetricsSelection) { var _ bool = x.NoBackends }
+func _(x *github_com_weirlb_weir_admin.MetricsSelection) { var _ bool = x.NoIdle }
+func _(x *github_com_weirlb_weir_admin.MetricsSelection) { var _ bool = x.Traefik }
 
 type _ = github_com_weirlb_weir_admin.Move
 
@@ -799,15 +938,26 @@ func _(x *github_com_weirlb_weir_admin.NameConflict) { var _ time.Time = x.First
 func _(x *github_com_weirlb_weir_admin.NameConflict) { var _ time.Time = x.Last }
 func _(x *github_com_weirlb_weir_admin.NameConflict) { var _ int = x.Count }
 func _(x *github_com_weirlb_weir_admin.NameConflict) { var _ bool = x.Alarm }
-
-var _ func(o github_com_weirlb_weir_admin.Options) *github_com_weirlb_weir_admin.Server = github_com_weirlb_weir_admin.New
-var _ func(address string) (*github_com_weirlb_weir_admin.Client, error) = github_com_weirlb_weir_admin.NewClient
-var _ func(address string, o github_com_weirlb_weir_admin.ClientOptions) (*github_com_weirlb_weir_admin.Client, error) = github_com_weirlb_weir_admin.NewClientWith
+func _() {
+	var _ func(o github_com_weirlb_weir_admin.Options) *github_com_weirlb_weir_admin.Server = github_com_weirlb_weir_admin.New
+}
+func _() {
+	var _ func(address string) (*github_com_weirlb_weir_admin.Client, error) = github_com_weirlb_weir_admin.NewClient
+}
+func _() {
+	var _ func(address string, o github_com_weirlb_weir_admin.ClientOptions) (*github_com_weirlb_weir_admin.Client, error) = github_com_weirlb_weir_admin.NewClientWith
+}
 
 type _ = github_com_weirlb_weir_admin.NodeResult
 
 func _(x *github_com_weirlb_weir_admin.NodeResult) { var _ string = x.Node }
 func _(x *github_com_weirlb_weir_admin.NodeResult) { var _ string = x.Error }
+
+type _ = github_com_weirlb_weir_admin.Offload
+
+func _(x *github_com_weirlb_weir_admin.Offload) { var _ uint64 = x.Offloaded }
+func _(x *github_com_weirlb_weir_admin.Offload) { var _ map[string]uint64 = x.Relayed }
+func _(x *github_com_weirlb_weir_admin.Offload) { var _ int64 = x.Entries }
 
 type _ = github_com_weirlb_weir_admin.OldProcess
 
@@ -827,7 +977,16 @@ func _(x *github_com_weirlb_weir_admin.Options) {
 	var _ func(context.Context) ([]byte, error) = x.Config
 }
 func _(x *github_com_weirlb_weir_admin.Options) {
+	var _ func() (github_com_weirlb_weir_admin.ConfigView, error) = x.ConfigView
+}
+func _(x *github_com_weirlb_weir_admin.Options) {
 	var _ func() []github_com_weirlb_weir_admin.Certificate = x.Certificates
+}
+func _(x *github_com_weirlb_weir_admin.Options) {
+	var _ func(context.Context, github_com_weirlb_weir_admin.RenewCertificates) ([]github_com_weirlb_weir_admin.Certificate, error) = x.RenewCertificates
+}
+func _(x *github_com_weirlb_weir_admin.Options) {
+	var _ func(github_com_weirlb_weir_admin.Question) ([]github_com_weirlb_weir_admin.Explanation, error) = x.Explain
 }
 func _(x *github_com_weirlb_weir_admin.Options) { var _ func(context.Context) error = x.Reload }
 func _(x *github_com_weirlb_weir_admin.Options) {
@@ -875,8 +1034,10 @@ func _(x *github_com_weirlb_weir_admin.Ordered) { var _ []string = x.Acked }
 func _(x *github_com_weirlb_weir_admin.Ordered) { var _ []string = x.Missing }
 func _(x *github_com_weirlb_weir_admin.Ordered) { var _ []string = x.Failed }
 func _(x *github_com_weirlb_weir_admin.Ordered) { var _ int = x.Backends }
-
-var _ func(ln net.Listener, owns bool) = github_com_weirlb_weir_admin.OwnPath
+func _()                                        { var _ func(ln net.Listener, owns bool) = github_com_weirlb_weir_admin.OwnPath }
+func _() {
+	var _ func(rawURL string, method string, headers []string, client string, entrypoint string) (github_com_weirlb_weir_admin.Question, error) = github_com_weirlb_weir_admin.ParseQuestion
+}
 
 type _ = github_com_weirlb_weir_admin.Part
 type _ = github_com_weirlb_weir_admin.Partial
@@ -889,6 +1050,25 @@ func _(x interface {
 }) {
 	var _ github_com_weirlb_weir_admin.Partial = x
 }
+
+type _ = github_com_weirlb_weir_admin.PrimarySetter
+
+func _(x github_com_weirlb_weir_admin.PrimarySetter) {
+	var _ func(context.Context, github_com_weirlb_weir_admin.SetPrimary) (github_com_weirlb_weir_admin.Ordered, error) = x.SetPrimary
+}
+func _(x interface {
+	SetPrimary(context.Context, github_com_weirlb_weir_admin.SetPrimary) (github_com_weirlb_weir_admin.Ordered, error)
+}) {
+	var _ github_com_weirlb_weir_admin.PrimarySetter = x
+}
+
+type _ = github_com_weirlb_weir_admin.Question
+
+func _(x *github_com_weirlb_weir_admin.Question) { var _ *net_url.URL = x.URL }
+func _(x *github_com_weirlb_weir_admin.Question) { var _ string = x.Method }
+func _(x *github_com_weirlb_weir_admin.Question) { var _ net_http.Header = x.Header }
+func _(x *github_com_weirlb_weir_admin.Question) { var _ net_netip.Addr = x.Client }
+func _(x *github_com_weirlb_weir_admin.Question) { var _ string = x.Entrypoint }
 
 type _ = github_com_weirlb_weir_admin.Rates
 
@@ -939,8 +1119,14 @@ func _(x *github_com_weirlb_weir_admin.Reloads) {
 	var _ github_com_weirlb_weir_admin.LastReload = x.Last
 }
 func _(x *github_com_weirlb_weir_admin.Reloads) { var _ string = x.IgnoredFiles }
+func _() {
+	var _ func(w io.Writer, format string, v any, now time.Time) error = github_com_weirlb_weir_admin.Render
+}
 
-var _ func(w io.Writer, format string, v any, now time.Time) error = github_com_weirlb_weir_admin.Render
+type _ = github_com_weirlb_weir_admin.RenewCertificates
+
+func _(x *github_com_weirlb_weir_admin.RenewCertificates) { var _ []string = x.Names }
+func _(x *github_com_weirlb_weir_admin.RenewCertificates) { var _ bool = x.All }
 
 type _ = github_com_weirlb_weir_admin.Role
 
@@ -1020,6 +1206,7 @@ func _(x *github_com_weirlb_weir_admin.Service) { var _ int = x.InUse }
 func _(x *github_com_weirlb_weir_admin.Service) { var _ int = x.Tier }
 func _(x *github_com_weirlb_weir_admin.Service) { var _ bool = x.Panic }
 func _(x *github_com_weirlb_weir_admin.Service) { var _ map[string]uint64 = x.Ended }
+func _(x *github_com_weirlb_weir_admin.Service) { var _ bool = x.Held }
 func _(x *github_com_weirlb_weir_admin.Service) {
 	var _ *github_com_weirlb_weir_admin.HTTPStats = x.HTTP
 }
@@ -1041,6 +1228,12 @@ func _(x *github_com_weirlb_weir_admin.ServiceTraffic) {
 }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_admin.Services)-(2)]
+
+type _ = github_com_weirlb_weir_admin.SetPrimary
+
+func _(x *github_com_weirlb_weir_admin.SetPrimary) { var _ string = x.Service }
+func _(x *github_com_weirlb_weir_admin.SetPrimary) { var _ string = x.Backend }
+func _(x *github_com_weirlb_weir_admin.SetPrimary) { var _ string = x.By }
 
 type _ = github_com_weirlb_weir_admin.Source
 
@@ -1097,6 +1290,7 @@ func _(x *github_com_weirlb_weir_admin.State) { var _ string = x.GoVersion }
 func _(x *github_com_weirlb_weir_admin.State) { var _ int = x.PID }
 func _(x *github_com_weirlb_weir_admin.State) { var _ time.Time = x.Started }
 func _(x *github_com_weirlb_weir_admin.State) { var _ []string = x.NotReady }
+func _(x *github_com_weirlb_weir_admin.State) { var _ []string = x.Forwarding }
 func _(x *github_com_weirlb_weir_admin.State) { var _ uint64 = x.Generation }
 func _(x *github_com_weirlb_weir_admin.State) { var _ string = x.ConfigHash }
 func _(x *github_com_weirlb_weir_admin.State) { var _ github_com_weirlb_weir_admin.Reloads = x.Reloads }
@@ -1109,6 +1303,8 @@ func _(x *github_com_weirlb_weir_admin.State) { var _ github_com_weirlb_weir_adm
 func _(x *github_com_weirlb_weir_admin.State) {
 	var _ github_com_weirlb_weir_admin.Conntrack = x.Conntrack
 }
+func _(x *github_com_weirlb_weir_admin.State) { var _ github_com_weirlb_weir_admin.Offload = x.Offload }
+func _(x *github_com_weirlb_weir_admin.State) { var _ github_com_weirlb_weir_admin.Memory = x.Memory }
 func _(x *github_com_weirlb_weir_admin.State) { var _ map[string]uint64 = x.Ended }
 func _(x *github_com_weirlb_weir_admin.State) {
 	var _ github_com_weirlb_weir_admin.AccessLog = x.AccessLog
@@ -1141,7 +1337,13 @@ func _(x *github_com_weirlb_weir_admin.State) {
 	var _ []github_com_weirlb_weir_admin.Compression = x.Compressions
 }
 func _(x *github_com_weirlb_weir_admin.State) {
+	var _ []github_com_weirlb_weir_admin.StickTable = x.StickTables
+}
+func _(x *github_com_weirlb_weir_admin.State) {
 	var _ []github_com_weirlb_weir_admin.CertificateExpiry = x.Expiries
+}
+func _(x *github_com_weirlb_weir_admin.State) {
+	var _ *github_com_weirlb_weir_admin.TraefikMetrics = x.Traefik
 }
 func _(x *github_com_weirlb_weir_admin.State) {
 	var _ []github_com_weirlb_weir_admin.OldProcess = x.OldProcesses
@@ -1171,6 +1373,7 @@ func _(x *github_com_weirlb_weir_admin.Status) { var _ time.Time = x.Started }
 func _(x *github_com_weirlb_weir_admin.Status) { var _ float64 = x.UptimeSeconds }
 func _(x *github_com_weirlb_weir_admin.Status) { var _ bool = x.Ready }
 func _(x *github_com_weirlb_weir_admin.Status) { var _ []string = x.NotReady }
+func _(x *github_com_weirlb_weir_admin.Status) { var _ []string = x.Forwarding }
 func _(x *github_com_weirlb_weir_admin.Status) { var _ uint64 = x.Generation }
 func _(x *github_com_weirlb_weir_admin.Status) { var _ string = x.ConfigHash }
 func _(x *github_com_weirlb_weir_admin.Status) {
@@ -1182,6 +1385,7 @@ func _(x *github_com_weirlb_weir_admin.Status) {
 	var _ github_com_weirlb_weir_admin.Connections = x.Connections
 }
 func _(x *github_com_weirlb_weir_admin.Status) { var _ github_com_weirlb_weir_admin.Flows = x.Flows }
+func _(x *github_com_weirlb_weir_admin.Status) { var _ github_com_weirlb_weir_admin.Memory = x.Memory }
 func _(x *github_com_weirlb_weir_admin.Status) { var _ map[string]uint64 = x.Ended }
 func _(x *github_com_weirlb_weir_admin.Status) { var _ map[string]uint64 = x.Requests }
 func _(x *github_com_weirlb_weir_admin.Status) {
@@ -1201,6 +1405,7 @@ func _(x *github_com_weirlb_weir_admin.Status) { var _ int = x.Services }
 func _(x *github_com_weirlb_weir_admin.Status) {
 	var _ github_com_weirlb_weir_admin.BackendCount = x.Backends
 }
+func _(x *github_com_weirlb_weir_admin.Status) { var _ []string = x.RoleConflicts }
 func _(x *github_com_weirlb_weir_admin.Status) {
 	var _ *github_com_weirlb_weir_admin.SourceCount = x.Sources
 }
@@ -1222,6 +1427,12 @@ func _(x *github_com_weirlb_weir_admin.Steps) { var _ string = x.While }
 
 const _ = github_com_weirlb_weir_admin.StepsDone
 const _ = github_com_weirlb_weir_admin.StepsFailed
+
+type _ = github_com_weirlb_weir_admin.StickTable
+
+func _(x *github_com_weirlb_weir_admin.StickTable) { var _ string = x.Name }
+func _(x *github_com_weirlb_weir_admin.StickTable) { var _ int = x.Entries }
+func _(x *github_com_weirlb_weir_admin.StickTable) { var _ uint64 = x.Evictions }
 
 type _ = github_com_weirlb_weir_admin.Table
 
@@ -1252,6 +1463,69 @@ func _(x *github_com_weirlb_weir_admin.TotalTraffic) {
 func _(x *github_com_weirlb_weir_admin.TotalTraffic) {
 	var _ []github_com_weirlb_weir_admin.TrafficPoint = x.History
 }
+
+type _ = github_com_weirlb_weir_admin.TraefikCertificate
+
+func _(x *github_com_weirlb_weir_admin.TraefikCertificate) { var _ string = x.CommonName }
+func _(x *github_com_weirlb_weir_admin.TraefikCertificate) { var _ string = x.Serial }
+func _(x *github_com_weirlb_weir_admin.TraefikCertificate) { var _ []string = x.Names }
+func _(x *github_com_weirlb_weir_admin.TraefikCertificate) { var _ time.Time = x.NotAfter }
+
+type _ = github_com_weirlb_weir_admin.TraefikMetrics
+
+func _(x *github_com_weirlb_weir_admin.TraefikMetrics) {
+	var _ []github_com_weirlb_weir_admin.TraefikSeries = x.Entrypoints
+}
+func _(x *github_com_weirlb_weir_admin.TraefikMetrics) {
+	var _ []github_com_weirlb_weir_admin.TraefikSeries = x.Routers
+}
+func _(x *github_com_weirlb_weir_admin.TraefikMetrics) {
+	var _ []github_com_weirlb_weir_admin.TraefikSeries = x.Services
+}
+func _(x *github_com_weirlb_weir_admin.TraefikMetrics) {
+	var _ []github_com_weirlb_weir_admin.TraefikServer = x.Servers
+}
+func _(x *github_com_weirlb_weir_admin.TraefikMetrics) {
+	var _ []github_com_weirlb_weir_admin.TraefikCertificate = x.Certificates
+}
+func _(x *github_com_weirlb_weir_admin.TraefikMetrics) { var _ time.Time = x.ReloadedAt }
+
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_admin.TraefikPart)-(32)]
+
+type _ = github_com_weirlb_weir_admin.TraefikRequests
+
+func _(x *github_com_weirlb_weir_admin.TraefikRequests) { var _ int = x.Code }
+func _(x *github_com_weirlb_weir_admin.TraefikRequests) { var _ string = x.Method }
+func _(x *github_com_weirlb_weir_admin.TraefikRequests) { var _ string = x.Protocol }
+func _(x *github_com_weirlb_weir_admin.TraefikRequests) {
+	var _ github_com_weirlb_weir_admin.Histogram = x.Duration
+}
+func _(x *github_com_weirlb_weir_admin.TraefikRequests) { var _ uint64 = x.BytesIn }
+func _(x *github_com_weirlb_weir_admin.TraefikRequests) { var _ uint64 = x.BytesOut }
+
+type _ = github_com_weirlb_weir_admin.TraefikSeries
+
+func _(x *github_com_weirlb_weir_admin.TraefikSeries) { var _ string = x.Name }
+func _(x *github_com_weirlb_weir_admin.TraefikSeries) { var _ string = x.Service }
+func _(x *github_com_weirlb_weir_admin.TraefikSeries) {
+	var _ []github_com_weirlb_weir_admin.TraefikRequests = x.Requests
+}
+func _(x *github_com_weirlb_weir_admin.TraefikSeries) {
+	var _ []github_com_weirlb_weir_admin.TraefikTLSRequests = x.TLS
+}
+func _(x *github_com_weirlb_weir_admin.TraefikSeries) { var _ uint64 = x.Retries }
+
+type _ = github_com_weirlb_weir_admin.TraefikServer
+
+func _(x *github_com_weirlb_weir_admin.TraefikServer) { var _ string = x.Service }
+func _(x *github_com_weirlb_weir_admin.TraefikServer) { var _ string = x.URL }
+func _(x *github_com_weirlb_weir_admin.TraefikServer) { var _ bool = x.Up }
+
+type _ = github_com_weirlb_weir_admin.TraefikTLSRequests
+
+func _(x *github_com_weirlb_weir_admin.TraefikTLSRequests) { var _ string = x.Version }
+func _(x *github_com_weirlb_weir_admin.TraefikTLSRequests) { var _ string = x.Cipher }
+func _(x *github_com_weirlb_weir_admin.TraefikTLSRequests) { var _ uint64 = x.Requests }
 
 type _ = github_com_weirlb_weir_admin.Traffic
 
@@ -1307,6 +1581,14 @@ type _ = github_com_weirlb_weir_admin.Upgraded
 func _(x *github_com_weirlb_weir_admin.Upgraded) { var _ int = x.PID }
 func _(x *github_com_weirlb_weir_admin.Upgraded) { var _ string = x.Version }
 
+type _ = github_com_weirlb_weir_admin.Verdict
+
+func _(x *github_com_weirlb_weir_admin.Verdict) { var _ string = x.Router }
+func _(x *github_com_weirlb_weir_admin.Verdict) { var _ string = x.Rule }
+func _(x *github_com_weirlb_weir_admin.Verdict) { var _ int = x.Priority }
+func _(x *github_com_weirlb_weir_admin.Verdict) { var _ bool = x.Matched }
+func _(x *github_com_weirlb_weir_admin.Verdict) { var _ string = x.Finding }
+
 type _ = github_com_weirlb_weir_admin.Version
 
 func _(x *github_com_weirlb_weir_admin.Version) { var _ string = x.Version }
@@ -1339,6 +1621,7 @@ func _(x interface {
 }) {
 	var _ github_com_weirlb_weir_admin.Weir = x
 }
+func _(x *github_com_weirlb_weir_admin.Weir) *github_com_weirlb_weir_admin.StateSource { return x }
 
 type _ = github_com_weirlb_weir_admin.WhoAmI
 
@@ -1375,8 +1658,9 @@ func _(x *github_com_weirlb_weir_bench_load.ClientSpec) { var _ time.Duration = 
 func _(x *github_com_weirlb_weir_bench_load.ClientSpec) { var _ float64 = x.Rate }
 func _(x *github_com_weirlb_weir_bench_load.ClientSpec) { var _ bool = x.Lenient }
 func _(x *github_com_weirlb_weir_bench_load.ClientSpec) { var _ bool = x.Hold }
-
-var _ func(text string, in io.Reader, out io.Writer) error = github_com_weirlb_weir_bench_load.ClientTool
+func _() {
+	var _ func(text string, in io.Reader, out io.Writer) error = github_com_weirlb_weir_bench_load.ClientTool
+}
 
 type _ = github_com_weirlb_weir_bench_load.Datagrams
 
@@ -1399,8 +1683,10 @@ func _(x *github_com_weirlb_weir_bench_load.EchoSpec) {
 	var _ github_com_weirlb_weir_bench_load.Datagrams = x.Datagrams
 }
 func _(x *github_com_weirlb_weir_bench_load.EchoSpec) { var _ net_netip.Addr = x.Addr }
+func _() {
+	var _ func(text string, in io.Reader, out io.Writer) error = github_com_weirlb_weir_bench_load.EchoTool
+}
 
-var _ func(text string, in io.Reader, out io.Writer) error = github_com_weirlb_weir_bench_load.EchoTool
 var _ = &github_com_weirlb_weir_bench_load.ErrTooManyErrors
 
 type _ = github_com_weirlb_weir_bench_load.Event
@@ -1411,6 +1697,7 @@ func _(x *github_com_weirlb_weir_bench_load.Event) {
 	var _ *github_com_weirlb_weir_bench_load.Result = x.Result
 }
 func _(x *github_com_weirlb_weir_bench_load.Event) { var _ string = x.Error }
+func _(x *github_com_weirlb_weir_bench_load.Event) { var _ time.Duration = x.CPU }
 
 type _ = github_com_weirlb_weir_bench_load.Exchange
 
@@ -1436,8 +1723,9 @@ func _(x *github_com_weirlb_weir_bench_load.ExternalSpec) { var _ int = x.Connec
 func _(x *github_com_weirlb_weir_bench_load.ExternalSpec) { var _ time.Duration = x.Warm }
 func _(x *github_com_weirlb_weir_bench_load.ExternalSpec) { var _ time.Duration = x.Duration }
 func _(x *github_com_weirlb_weir_bench_load.ExternalSpec) { var _ string = x.Dir }
-
-var _ func(text string, in io.Reader, out io.Writer) error = github_com_weirlb_weir_bench_load.ExternalTool
+func _() {
+	var _ func(text string, in io.Reader, out io.Writer) error = github_com_weirlb_weir_bench_load.ExternalTool
+}
 
 const _ = github_com_weirlb_weir_bench_load.Failed
 const _ = github_com_weirlb_weir_bench_load.Finished
@@ -1470,9 +1758,10 @@ func _(x *github_com_weirlb_weir_bench_load.Flows) {
 func _(x *github_com_weirlb_weir_bench_load.Flows) {
 	var _ func(stop *sync_atomic.Bool, measuring func()) (github_com_weirlb_weir_bench_load.Result, error) = x.Run
 }
-
-var _ func(text string, in io.Reader, out io.Writer) error = github_com_weirlb_weir_bench_load.FlowsTool
-var _ func(name string) ([]byte, error) = github_com_weirlb_weir_bench_load.Hello
+func _() {
+	var _ func(text string, in io.Reader, out io.Writer) error = github_com_weirlb_weir_bench_load.FlowsTool
+}
+func _() { var _ func(name string) ([]byte, error) = github_com_weirlb_weir_bench_load.Hello }
 
 type _ = github_com_weirlb_weir_bench_load.Histogram
 
@@ -1495,7 +1784,9 @@ func _(x *github_com_weirlb_weir_bench_load.Histogram) {
 
 const _ = github_com_weirlb_weir_bench_load.Holding
 
-var _ func(rate float64, patience time.Duration, flows int) int = github_com_weirlb_weir_bench_load.InFlightAt
+func _() {
+	var _ func(rate float64, patience time.Duration, flows int) int = github_com_weirlb_weir_bench_load.InFlightAt
+}
 
 const _ = github_com_weirlb_weir_bench_load.Iperf3
 
@@ -1510,8 +1801,9 @@ func _(x *github_com_weirlb_weir_bench_load.Iperf3Server) {
 type _ = github_com_weirlb_weir_bench_load.Iperf3ServerSpec
 
 func _(x *github_com_weirlb_weir_bench_load.Iperf3ServerSpec) { var _ string = x.Program }
-
-var _ func(text string, in io.Reader, out io.Writer) error = github_com_weirlb_weir_bench_load.Iperf3ServerTool
+func _() {
+	var _ func(text string, in io.Reader, out io.Writer) error = github_com_weirlb_weir_bench_load.Iperf3ServerTool
+}
 
 const _ = github_com_weirlb_weir_bench_load.Listening
 
@@ -1520,24 +1812,51 @@ var _ = [1]struct{}{}[int64(github_com_weirlb_weir_bench_load.MaxInFlight)-(6553
 
 const _ = github_com_weirlb_weir_bench_load.Measuring
 
-var _ func(all []github_com_weirlb_weir_bench_load.Result) github_com_weirlb_weir_bench_load.Result = github_com_weirlb_weir_bench_load.Merged
-var _ func(spec github_com_weirlb_weir_bench_load.ClientSpec) (*github_com_weirlb_weir_bench_load.Client, error) = github_com_weirlb_weir_bench_load.NewClient
-var _ func(kind github_com_weirlb_weir_bench_load.Datagrams, at net_netip.Addr) (*github_com_weirlb_weir_bench_load.Echo, error) = github_com_weirlb_weir_bench_load.NewEcho
-var _ func(spec github_com_weirlb_weir_bench_load.ExternalSpec) (*github_com_weirlb_weir_bench_load.External, error) = github_com_weirlb_weir_bench_load.NewExternal
-var _ func(spec github_com_weirlb_weir_bench_load.FlowSpec) (*github_com_weirlb_weir_bench_load.Flows, error) = github_com_weirlb_weir_bench_load.NewFlows
-var _ func(spec github_com_weirlb_weir_bench_load.Iperf3ServerSpec) (*github_com_weirlb_weir_bench_load.Iperf3Server, error) = github_com_weirlb_weir_bench_load.NewIperf3Server
-var _ func(spec github_com_weirlb_weir_bench_load.ExternalSpec) (*github_com_weirlb_weir_bench_load.External, error) = github_com_weirlb_weir_bench_load.NewOutside
-var _ func(spec github_com_weirlb_weir_bench_load.RequestsSpec) (*github_com_weirlb_weir_bench_load.Requests, error) = github_com_weirlb_weir_bench_load.NewRequests
-var _ func(spec github_com_weirlb_weir_bench_load.ClientSpec) (*github_com_weirlb_weir_bench_load.TLSClient, error) = github_com_weirlb_weir_bench_load.NewSecure
-var _ func(spec github_com_weirlb_weir_bench_load.ServerSpec) (*github_com_weirlb_weir_bench_load.Server, error) = github_com_weirlb_weir_bench_load.NewServer
-var _ func(spec github_com_weirlb_weir_bench_load.StreamSpec) (*github_com_weirlb_weir_bench_load.Streams, error) = github_com_weirlb_weir_bench_load.NewStreams
-var _ func(spec github_com_weirlb_weir_bench_load.ClientSpec) (*github_com_weirlb_weir_bench_load.TLSClient, error) = github_com_weirlb_weir_bench_load.NewTLSClient
+func _() {
+	var _ func(all []github_com_weirlb_weir_bench_load.Result) github_com_weirlb_weir_bench_load.Result = github_com_weirlb_weir_bench_load.Merged
+}
+func _() {
+	var _ func(spec github_com_weirlb_weir_bench_load.ClientSpec) (*github_com_weirlb_weir_bench_load.Client, error) = github_com_weirlb_weir_bench_load.NewClient
+}
+func _() {
+	var _ func(kind github_com_weirlb_weir_bench_load.Datagrams, at net_netip.Addr) (*github_com_weirlb_weir_bench_load.Echo, error) = github_com_weirlb_weir_bench_load.NewEcho
+}
+func _() {
+	var _ func(spec github_com_weirlb_weir_bench_load.ExternalSpec) (*github_com_weirlb_weir_bench_load.External, error) = github_com_weirlb_weir_bench_load.NewExternal
+}
+func _() {
+	var _ func(spec github_com_weirlb_weir_bench_load.FlowSpec) (*github_com_weirlb_weir_bench_load.Flows, error) = github_com_weirlb_weir_bench_load.NewFlows
+}
+func _() {
+	var _ func(spec github_com_weirlb_weir_bench_load.Iperf3ServerSpec) (*github_com_weirlb_weir_bench_load.Iperf3Server, error) = github_com_weirlb_weir_bench_load.NewIperf3Server
+}
+func _() {
+	var _ func(spec github_com_weirlb_weir_bench_load.ExternalSpec) (*github_com_weirlb_weir_bench_load.External, error) = github_com_weirlb_weir_bench_load.NewOutside
+}
+func _() {
+	var _ func(spec github_com_weirlb_weir_bench_load.RequestsSpec) (*github_com_weirlb_weir_bench_load.Requests, error) = github_com_weirlb_weir_bench_load.NewRequests
+}
+func _() {
+	var _ func(spec github_com_weirlb_weir_bench_load.ClientSpec) (*github_com_weirlb_weir_bench_load.TLSClient, error) = github_com_weirlb_weir_bench_load.NewSecure
+}
+func _() {
+	var _ func(spec github_com_weirlb_weir_bench_load.ServerSpec) (*github_com_weirlb_weir_bench_load.Server, error) = github_com_weirlb_weir_bench_load.NewServer
+}
+func _() {
+	var _ func(spec github_com_weirlb_weir_bench_load.StreamSpec) (*github_com_weirlb_weir_bench_load.Streams, error) = github_com_weirlb_weir_bench_load.NewStreams
+}
+func _() {
+	var _ func(spec github_com_weirlb_weir_bench_load.ClientSpec) (*github_com_weirlb_weir_bench_load.TLSClient, error) = github_com_weirlb_weir_bench_load.NewTLSClient
+}
 
 type _ = github_com_weirlb_weir_bench_load.Outside
 
 func _(x *github_com_weirlb_weir_bench_load.Outside) { var _ func() = x.Close }
 func _(x *github_com_weirlb_weir_bench_load.Outside) {
 	var _ func(stop *sync_atomic.Bool, measuring func()) (github_com_weirlb_weir_bench_load.Result, error) = x.Run
+}
+func _(x *github_com_weirlb_weir_bench_load.Outside) *github_com_weirlb_weir_bench_load.External {
+	return x
 }
 
 type _ = github_com_weirlb_weir_bench_load.OutsideSpec
@@ -1549,15 +1868,20 @@ func _(x *github_com_weirlb_weir_bench_load.OutsideSpec) { var _ int = x.Connect
 func _(x *github_com_weirlb_weir_bench_load.OutsideSpec) { var _ time.Duration = x.Warm }
 func _(x *github_com_weirlb_weir_bench_load.OutsideSpec) { var _ time.Duration = x.Duration }
 func _(x *github_com_weirlb_weir_bench_load.OutsideSpec) { var _ string = x.Dir }
-
-var _ func(text string, in io.Reader, out io.Writer) error = github_com_weirlb_weir_bench_load.OutsideTool
+func _(x *github_com_weirlb_weir_bench_load.OutsideSpec) *github_com_weirlb_weir_bench_load.ExternalSpec {
+	return x
+}
+func _() {
+	var _ func(text string, in io.Reader, out io.Writer) error = github_com_weirlb_weir_bench_load.OutsideTool
+}
 
 type _ = github_com_weirlb_weir_bench_load.Point
 
 func _(x *github_com_weirlb_weir_bench_load.Point) { var _ float64 = x.Quantile }
 func _(x *github_com_weirlb_weir_bench_load.Point) { var _ float64 = x.MS }
-
-var _ func(listen string, origin string, certFile string, keyFile string) error = github_com_weirlb_weir_bench_load.Proxy
+func _() {
+	var _ func(listen string, origin string, certFile string, keyFile string) error = github_com_weirlb_weir_bench_load.Proxy
+}
 
 type _ = github_com_weirlb_weir_bench_load.Requests
 
@@ -1583,8 +1907,9 @@ func _(x *github_com_weirlb_weir_bench_load.RequestsSpec) { var _ bool = x.Close
 func _(x *github_com_weirlb_weir_bench_load.RequestsSpec) { var _ time.Duration = x.Warm }
 func _(x *github_com_weirlb_weir_bench_load.RequestsSpec) { var _ time.Duration = x.Duration }
 func _(x *github_com_weirlb_weir_bench_load.RequestsSpec) { var _ bool = x.Hold }
-
-var _ func(text string, in io.Reader, out io.Writer) error = github_com_weirlb_weir_bench_load.RequestsTool
+func _() {
+	var _ func(text string, in io.Reader, out io.Writer) error = github_com_weirlb_weir_bench_load.RequestsTool
+}
 
 type _ = github_com_weirlb_weir_bench_load.Result
 
@@ -1617,6 +1942,9 @@ func _(x *github_com_weirlb_weir_bench_load.Secure) { var _ func() = x.Close }
 func _(x *github_com_weirlb_weir_bench_load.Secure) {
 	var _ func(stop *sync_atomic.Bool, measuring func()) (github_com_weirlb_weir_bench_load.Result, error) = x.Run
 }
+func _(x *github_com_weirlb_weir_bench_load.Secure) *github_com_weirlb_weir_bench_load.TLSClient {
+	return x
+}
 
 type _ = github_com_weirlb_weir_bench_load.Server
 
@@ -1633,8 +1961,9 @@ func _(x *github_com_weirlb_weir_bench_load.ServerSpec) {
 }
 func _(x *github_com_weirlb_weir_bench_load.ServerSpec) { var _ bool = x.Everywhere }
 func _(x *github_com_weirlb_weir_bench_load.ServerSpec) { var _ time.Duration = x.Flap }
-
-var _ func(text string, in io.Reader, out io.Writer) error = github_com_weirlb_weir_bench_load.ServerTool
+func _() {
+	var _ func(text string, in io.Reader, out io.Writer) error = github_com_weirlb_weir_bench_load.ServerTool
+}
 
 type _ = github_com_weirlb_weir_bench_load.StreamSpec
 
@@ -1654,14 +1983,16 @@ func _(x *github_com_weirlb_weir_bench_load.Streams) { var _ func() = x.Close }
 func _(x *github_com_weirlb_weir_bench_load.Streams) {
 	var _ func(stop *sync_atomic.Bool, measuring func()) (github_com_weirlb_weir_bench_load.Result, error) = x.Run
 }
-
-var _ func(text string, in io.Reader, out io.Writer) error = github_com_weirlb_weir_bench_load.StreamsTool
+func _() {
+	var _ func(text string, in io.Reader, out io.Writer) error = github_com_weirlb_weir_bench_load.StreamsTool
+}
 
 type _ = github_com_weirlb_weir_bench_load.TLS
 
 func _(x *github_com_weirlb_weir_bench_load.TLS) { var _ string = x.Name }
 func _(x *github_com_weirlb_weir_bench_load.TLS) { var _ []byte = x.Certificate }
 func _(x *github_com_weirlb_weir_bench_load.TLS) { var _ bool = x.Resume }
+func _(x *github_com_weirlb_weir_bench_load.TLS) { var _ bool = x.PostQuantum }
 
 type _ = github_com_weirlb_weir_bench_load.TLSClient
 
@@ -1680,11 +2011,15 @@ func _(x *github_com_weirlb_weir_bench_load.Targets) { var _ func() []string = x
 const _ = github_com_weirlb_weir_bench_load.Wrk
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_bench_proc.Anywhere)-(-1)]
-var _ func() (time.Duration, error) = github_com_weirlb_weir_bench_proc.Busy
+
+func _() { var _ func() (time.Duration, error) = github_com_weirlb_weir_bench_proc.Busy }
 
 type _ = github_com_weirlb_weir_bench_proc.Clock
 
 func _(x *github_com_weirlb_weir_bench_proc.Clock) { var _ func() (used time.Duration) = x.Lap }
+func _() {
+	var _ func(pids []int) *github_com_weirlb_weir_bench_proc.Clock = github_com_weirlb_weir_bench_proc.ClockOf
+}
 
 type _ = github_com_weirlb_weir_bench_proc.Command
 
@@ -1699,9 +2034,14 @@ func _(x *github_com_weirlb_weir_bench_proc.Command) { var _ *os.File = x.Errors
 func _(x *github_com_weirlb_weir_bench_proc.Command) { var _ bool = x.OwnNetwork }
 
 var _ = &github_com_weirlb_weir_bench_proc.ErrGone
-var _ func(root int) (github_com_weirlb_weir_bench_proc.Usage, error) = github_com_weirlb_weir_bench_proc.Measure
-var _ func(root int) ([]int, error) = github_com_weirlb_weir_bench_proc.Members
-var _ func() (*github_com_weirlb_weir_bench_proc.Clock, error) = github_com_weirlb_weir_bench_proc.NewClock
+
+func _() {
+	var _ func(root int) (github_com_weirlb_weir_bench_proc.Usage, error) = github_com_weirlb_weir_bench_proc.Measure
+}
+func _() { var _ func(root int) ([]int, error) = github_com_weirlb_weir_bench_proc.Members }
+func _() {
+	var _ func() (*github_com_weirlb_weir_bench_proc.Clock, error) = github_com_weirlb_weir_bench_proc.NewClock
+}
 
 type _ = github_com_weirlb_weir_bench_proc.Process
 
@@ -1710,9 +2050,10 @@ func _(x *github_com_weirlb_weir_bench_proc.Process) { var _ func() <-chan struc
 func _(x *github_com_weirlb_weir_bench_proc.Process) { var _ func() error = x.Err }
 func _(x *github_com_weirlb_weir_bench_proc.Process) { var _ func() = x.Kill }
 func _(x *github_com_weirlb_weir_bench_proc.Process) { var _ func(grace time.Duration) error = x.Stop }
-
-var _ func(c github_com_weirlb_weir_bench_proc.Command) (*github_com_weirlb_weir_bench_proc.Process, error) = github_com_weirlb_weir_bench_proc.Start
-var _ func(path string, limit int64) string = github_com_weirlb_weir_bench_proc.Tail
+func _() {
+	var _ func(c github_com_weirlb_weir_bench_proc.Command) (*github_com_weirlb_weir_bench_proc.Process, error) = github_com_weirlb_weir_bench_proc.Start
+}
+func _() { var _ func(path string, limit int64) string = github_com_weirlb_weir_bench_proc.Tail }
 
 type _ = github_com_weirlb_weir_bench_proc.Usage
 
@@ -1720,17 +2061,71 @@ func _(x *github_com_weirlb_weir_bench_proc.Usage) { var _ time.Duration = x.CPU
 func _(x *github_com_weirlb_weir_bench_proc.Usage) { var _ int64 = x.RSS }
 func _(x *github_com_weirlb_weir_bench_proc.Usage) { var _ int = x.Processes }
 
+type _ = github_com_weirlb_weir_bench_wan.Client
+
+func _(x *github_com_weirlb_weir_bench_wan.Client) {
+	var _ github_com_weirlb_weir_bench_wan.Protocol = x.Protocol
+}
+func _(x *github_com_weirlb_weir_bench_wan.Client) { var _ string = x.Addr }
+func _(x *github_com_weirlb_weir_bench_wan.Client) { var _ *crypto_tls.Config = x.TLS }
+func _(x *github_com_weirlb_weir_bench_wan.Client) {
+	var _ *github_com_weirlb_weir_bench_wan.Origin = x.Origin
+}
+func _(x *github_com_weirlb_weir_bench_wan.Client) { var _ func(open func() error) error = x.Enter }
+func _(x *github_com_weirlb_weir_bench_wan.Client) {
+	var _ func(ctx context.Context, w github_com_weirlb_weir_bench_wan.Work, limit time.Duration) (float64, error) = x.Run
+}
+
+type _ = github_com_weirlb_weir_bench_wan.Conditions
+
+func _(x *github_com_weirlb_weir_bench_wan.Conditions) { var _ time.Duration = x.RTT }
+func _(x *github_com_weirlb_weir_bench_wan.Conditions) { var _ float64 = x.Loss }
+func _(x *github_com_weirlb_weir_bench_wan.Conditions) { var _ float64 = x.Rate }
+
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_bench_wan.GRPC)-(3)]
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_bench_wan.HTTP1)-(1)]
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_bench_wan.HTTP2)-(2)]
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_bench_wan.HTTP3)-(4)]
+
+type _ = github_com_weirlb_weir_bench_wan.Line
+
+func _(x *github_com_weirlb_weir_bench_wan.Line) { var _ func() = x.Close }
+func _(x *github_com_weirlb_weir_bench_wan.Line) { var _ func(seed uint64) = x.Seed }
+func _() {
+	var _ func(a *os.File, b *os.File, c github_com_weirlb_weir_bench_wan.Conditions) *github_com_weirlb_weir_bench_wan.Line = github_com_weirlb_weir_bench_wan.NewLine
+}
+func _() {
+	var _ func(listeners ...net.Listener) *github_com_weirlb_weir_bench_wan.Origin = github_com_weirlb_weir_bench_wan.NewOrigin
+}
+func _() { var _ func(name string) (*os.File, error) = github_com_weirlb_weir_bench_wan.OpenTUN }
+
+type _ = github_com_weirlb_weir_bench_wan.Origin
+
+func _(x *github_com_weirlb_weir_bench_wan.Origin) { var _ func() = x.Close }
+func _(x *github_com_weirlb_weir_bench_wan.Origin) {
+	var _ func(w net_http.ResponseWriter, r *net_http.Request) = x.ServeHTTP
+}
+
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_bench_wan.Plain)-(0)]
+
+type _ = github_com_weirlb_weir_bench_wan.Protocol
+type _ = github_com_weirlb_weir_bench_wan.Work
+
+func _(x *github_com_weirlb_weir_bench_wan.Work) { var _ int = x.Requests }
+func _(x *github_com_weirlb_weir_bench_wan.Work) { var _ int64 = x.Up }
+func _(x *github_com_weirlb_weir_bench_wan.Work) { var _ int64 = x.Down }
+
 type _ = github_com_weirlb_weir_cluster.Acks
 
 func _(x *github_com_weirlb_weir_cluster.Acks) { var _ []string = x.Holders }
 func _(x *github_com_weirlb_weir_cluster.Acks) { var _ []string = x.Missing }
 func _(x *github_com_weirlb_weir_cluster.Acks) { var _ func() string = x.String }
-
-var _ func(b []byte, sum uint64) []byte = github_com_weirlb_weir_cluster.AppendSum
+func _()                                       { var _ func(b []byte, sum uint64) []byte = github_com_weirlb_weir_cluster.AppendSum }
 
 type _ = github_com_weirlb_weir_cluster.Aspect
 
-func _(x *github_com_weirlb_weir_cluster.Aspect) { var _ func() string = x.String }
+func _(x *github_com_weirlb_weir_cluster.Aspect)                                           { var _ func() string = x.String }
+func _(x *github_com_weirlb_weir_cluster.Aspect) *github_com_weirlb_weir_cluster.OrderKind { return x }
 
 type _ = github_com_weirlb_weir_cluster.BackendID
 type _ = github_com_weirlb_weir_cluster.BackendOverride
@@ -1752,6 +2147,7 @@ func _(x *github_com_weirlb_weir_cluster.Beacon) { var _ uint64 = x.Beat }
 func _(x *github_com_weirlb_weir_cluster.Beacon) {
 	var _ github_com_weirlb_weir_cluster.SelfDoubt = x.Doubt
 }
+func _(x *github_com_weirlb_weir_cluster.Beacon) *github_com_weirlb_weir_cluster.Heartbeat { return x }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.BeaconInterval)-(1000000000)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.CancelledOrderRetention)-(2592000000000000)]
@@ -1776,6 +2172,9 @@ func _(x *github_com_weirlb_weir_cluster.Case) { var _ bool = x.Drained }
 func _(x *github_com_weirlb_weir_cluster.Case) {
 	var _ func(o github_com_weirlb_weir_cluster.Options, now time.Time) []string = x.Explain
 }
+func _(x *github_com_weirlb_weir_cluster.Case) *github_com_weirlb_weir_cluster.DecisionInput {
+	return x
+}
 
 type _ = github_com_weirlb_weir_cluster.Cause
 type _ = github_com_weirlb_weir_cluster.Cell
@@ -1790,6 +2189,7 @@ func _(x *github_com_weirlb_weir_cluster.Cell) { var _ bool = x.Gone }
 func _(x *github_com_weirlb_weir_cluster.Cell) {
 	var _ func(w github_com_weirlb_weir_cluster.Version) int = x.Compare
 }
+func _(x *github_com_weirlb_weir_cluster.Cell) *github_com_weirlb_weir_cluster.Record { return x }
 
 type _ = github_com_weirlb_weir_cluster.Clock
 
@@ -1824,6 +2224,9 @@ func _(x *github_com_weirlb_weir_cluster.Command) { var _ func(now time.Time) ti
 func _(x *github_com_weirlb_weir_cluster.Command) {
 	var _ func() (github_com_weirlb_weir_cluster.Key, []byte) = x.Record
 }
+func _(x *github_com_weirlb_weir_cluster.Command) *github_com_weirlb_weir_cluster.OperatorOrder {
+	return x
+}
 
 type _ = github_com_weirlb_weir_cluster.Commands
 
@@ -1842,6 +2245,9 @@ func _(x *github_com_weirlb_weir_cluster.Commands) {
 func _(x *github_com_weirlb_weir_cluster.Commands) {
 	var _ func(now time.Time) []github_com_weirlb_weir_cluster.Key = x.Sweep
 }
+func _(x *github_com_weirlb_weir_cluster.Commands) *github_com_weirlb_weir_cluster.OperatorOrders {
+	return x
+}
 
 type _ = github_com_weirlb_weir_cluster.Condition
 
@@ -1851,14 +2257,19 @@ func _(x *github_com_weirlb_weir_cluster.Condition) { var _ int = x.Failing }
 func _(x *github_com_weirlb_weir_cluster.Condition) { var _ int = x.Fallen }
 func _(x *github_com_weirlb_weir_cluster.Condition) { var _ int = x.Score }
 func _(x *github_com_weirlb_weir_cluster.Condition) { var _ bool = x.Settling }
+func _(x *github_com_weirlb_weir_cluster.Condition) *github_com_weirlb_weir_cluster.SelfCheckInput {
+	return x
+}
 
 type _ = github_com_weirlb_weir_cluster.Confidence
 
 func _(x *github_com_weirlb_weir_cluster.Confidence) {
 	var _ func(in github_com_weirlb_weir_cluster.SelfCheckInput, interval time.Duration, now time.Time) github_com_weirlb_weir_cluster.SelfDoubt = x.Assess
 }
-
-var _ func() github_com_weirlb_weir_cluster.Key = github_com_weirlb_weir_cluster.ConfigKey
+func _(x *github_com_weirlb_weir_cluster.Confidence) *github_com_weirlb_weir_cluster.SelfCheck {
+	return x
+}
+func _() { var _ func() github_com_weirlb_weir_cluster.Key = github_com_weirlb_weir_cluster.ConfigKey }
 
 type _ = github_com_weirlb_weir_cluster.Conflict
 
@@ -1871,14 +2282,18 @@ func _(x *github_com_weirlb_weir_cluster.Conflict) { var _ int = x.Count }
 func _(x *github_com_weirlb_weir_cluster.Conflict) { var _ bool = x.Alarm }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.Corroborated)-(2)]
-var _ func(service string) (weighted string, part string, ok bool) = github_com_weirlb_weir_cluster.CutPart
+
+func _() {
+	var _ func(service string) (weighted string, part string, ok bool) = github_com_weirlb_weir_cluster.CutPart
+}
 
 type _ = github_com_weirlb_weir_cluster.Data
 
 func _(x *github_com_weirlb_weir_cluster.Data) { var _ string = x.From }
 func _(x *github_com_weirlb_weir_cluster.Data) { var _ []byte = x.Bytes }
-
-var _ func(c github_com_weirlb_weir_cluster.DecisionInput, o github_com_weirlb_weir_cluster.Options, now time.Time) github_com_weirlb_weir_cluster.Decision = github_com_weirlb_weir_cluster.Decide
+func _() {
+	var _ func(c github_com_weirlb_weir_cluster.DecisionInput, o github_com_weirlb_weir_cluster.Options, now time.Time) github_com_weirlb_weir_cluster.Decision = github_com_weirlb_weir_cluster.Decide
+}
 
 type _ = github_com_weirlb_weir_cluster.Decision
 
@@ -1941,9 +2356,13 @@ func _(x *github_com_weirlb_weir_cluster.DecisionInput) { var _ bool = x.Drained
 func _(x *github_com_weirlb_weir_cluster.DecisionInput) {
 	var _ func(o github_com_weirlb_weir_cluster.Options, now time.Time) []string = x.Explain
 }
+func _() {
+	var _ func(b []byte) (github_com_weirlb_weir_cluster.Message, error) = github_com_weirlb_weir_cluster.Decode
+}
+func _() {
+	var _ func(b []byte) (github_com_weirlb_weir_cluster.Saved, error) = github_com_weirlb_weir_cluster.DecodeSaved
+}
 
-var _ func(b []byte) (github_com_weirlb_weir_cluster.Message, error) = github_com_weirlb_weir_cluster.Decode
-var _ func(b []byte) (github_com_weirlb_weir_cluster.Saved, error) = github_com_weirlb_weir_cluster.DecodeSaved
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.DefaultCalm)-(300000000000)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.DefaultFailures)-(3)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.DefaultHold)-(2000000000)]
@@ -1961,7 +2380,8 @@ var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.Direct)-(1)]
 
 type _ = github_com_weirlb_weir_cluster.Doubt
 
-func _(x *github_com_weirlb_weir_cluster.Doubt) { var _ func() string = x.String }
+func _(x *github_com_weirlb_weir_cluster.Doubt)                                           { var _ func() string = x.String }
+func _(x *github_com_weirlb_weir_cluster.Doubt) *github_com_weirlb_weir_cluster.SelfDoubt { return x }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.Down)-(2)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.Drain)-(100)]
@@ -1981,8 +2401,12 @@ type _ = github_com_weirlb_weir_cluster.Duty
 func _(x *github_com_weirlb_weir_cluster.Duty) { var _ bool = x.On }
 func _(x *github_com_weirlb_weir_cluster.Duty) { var _ int = x.Rank }
 func _(x *github_com_weirlb_weir_cluster.Duty) { var _ int = x.Of }
-
-var _ func(m github_com_weirlb_weir_cluster.Message) []byte = github_com_weirlb_weir_cluster.Encode
+func _(x *github_com_weirlb_weir_cluster.Duty) *github_com_weirlb_weir_cluster.ProbeAssignment {
+	return x
+}
+func _() {
+	var _ func(m github_com_weirlb_weir_cluster.Message) []byte = github_com_weirlb_weir_cluster.Encode
+}
 
 type _ = github_com_weirlb_weir_cluster.EncryptionKey
 
@@ -2030,6 +2454,9 @@ func _(x *github_com_weirlb_weir_cluster.Evidence) { var _ time.Time = x.Served 
 func _(x *github_com_weirlb_weir_cluster.Evidence) {
 	var _ func(d github_com_weirlb_weir_cluster.SelfDoubt, o github_com_weirlb_weir_cluster.Options, now time.Time) github_com_weirlb_weir_cluster.Report = x.Report
 }
+func _(x *github_com_weirlb_weir_cluster.Evidence) *github_com_weirlb_weir_cluster.Observations {
+	return x
+}
 
 type _ = github_com_weirlb_weir_cluster.Explanation
 
@@ -2055,8 +2482,13 @@ func _(x *github_com_weirlb_weir_cluster.Findings) {
 	var _ github_com_weirlb_weir_cluster.SelfDoubt = x.Doubt
 }
 func _(x *github_com_weirlb_weir_cluster.Findings) { var _ map[string]bool = x.Distrust }
+func _(x *github_com_weirlb_weir_cluster.Findings) *github_com_weirlb_weir_cluster.EvaluationResult {
+	return x
+}
+func _() {
+	var _ func(now time.Time, saved uint64, random uint16) uint64 = github_com_weirlb_weir_cluster.FirstBoot
+}
 
-var _ func(now time.Time, saved uint64, random uint16) uint64 = github_com_weirlb_weir_cluster.FirstBoot
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.FlapDamped)-(7)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.Gossip)-(0)]
 
@@ -2084,8 +2516,9 @@ func _(x *github_com_weirlb_weir_cluster.HealthEvaluator) {
 func _(x *github_com_weirlb_weir_cluster.HealthEvaluator) {
 	var _ func(pool string, o github_com_weirlb_weir_cluster.Options, backends []github_com_weirlb_weir_cluster.ProbedBackend) = x.SetPool
 }
-
-var _ func(id github_com_weirlb_weir_cluster.BackendID, spec uint64) github_com_weirlb_weir_cluster.Key = github_com_weirlb_weir_cluster.HealthKey
+func _() {
+	var _ func(id github_com_weirlb_weir_cluster.BackendID, spec uint64) github_com_weirlb_weir_cluster.Key = github_com_weirlb_weir_cluster.HealthKey
+}
 
 type _ = github_com_weirlb_weir_cluster.Heartbeat
 
@@ -2119,9 +2552,12 @@ func _(x *github_com_weirlb_weir_cluster.Hold) {
 func _(x *github_com_weirlb_weir_cluster.Hold) {
 	var _ func(old github_com_weirlb_weir_cluster.Hold) bool = x.Supersedes
 }
-
-var _ func(service string) github_com_weirlb_weir_cluster.Key = github_com_weirlb_weir_cluster.HoldKey
-var _ func(service string, addr net_netip.AddrPort) github_com_weirlb_weir_cluster.BackendID = github_com_weirlb_weir_cluster.IDOf
+func _() {
+	var _ func(service string) github_com_weirlb_weir_cluster.Key = github_com_weirlb_weir_cluster.HoldKey
+}
+func _() {
+	var _ func(service string, addr net_netip.AddrPort) github_com_weirlb_weir_cluster.BackendID = github_com_weirlb_weir_cluster.IDOf
+}
 
 type _ = github_com_weirlb_weir_cluster.Jury
 
@@ -2141,11 +2577,17 @@ func _(x *github_com_weirlb_weir_cluster.Jury) {
 func _(x *github_com_weirlb_weir_cluster.Jury) {
 	var _ func(pool string, o github_com_weirlb_weir_cluster.Options, backends []github_com_weirlb_weir_cluster.ProbedBackend) = x.SetPool
 }
+func _(x *github_com_weirlb_weir_cluster.Jury) *github_com_weirlb_weir_cluster.HealthEvaluator {
+	return x
+}
 
 type _ = github_com_weirlb_weir_cluster.Key
 
 func _(x *github_com_weirlb_weir_cluster.Key) {
 	var _ func() github_com_weirlb_weir_cluster.Kind = x.Kind
+}
+func _(x *github_com_weirlb_weir_cluster.Key) {
+	var _ func() (service string, ok bool) = x.PrimaryService
 }
 
 type _ = github_com_weirlb_weir_cluster.KeyRing
@@ -2178,9 +2620,11 @@ var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.KindInventory)-(105)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.KindKeyRing)-(107)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.KindLeave)-(108)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.KindOrder)-(111)]
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.KindPrimary)-(112)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.KindRing)-(107)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.KindTable)-(116)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.KindTickets)-(115)]
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.KindTraffic)-(114)]
 
 const _ = github_com_weirlb_weir_cluster.LAN
 
@@ -2298,14 +2742,31 @@ func _(x *github_com_weirlb_weir_cluster.Message) { var _ func() bool = x.Empty 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.MinPacket)-(558)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.MinSecret)-(16)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.MostFailed)-(2)]
-var _ func(options github_com_weirlb_weir_cluster.NodeOptions) (*github_com_weirlb_weir_cluster.Node, error) = github_com_weirlb_weir_cluster.New
-var _ func(self string, saved []github_com_weirlb_weir_cluster.OperatorOrder) *github_com_weirlb_weir_cluster.OperatorOrders = github_com_weirlb_weir_cluster.NewCommands
-var _ func(self string) *github_com_weirlb_weir_cluster.HealthEvaluator = github_com_weirlb_weir_cluster.NewHealthEvaluator
-var _ func(self string) *github_com_weirlb_weir_cluster.HealthEvaluator = github_com_weirlb_weir_cluster.NewJury
-var _ func(self string, saved []github_com_weirlb_weir_cluster.OperatorOrder) *github_com_weirlb_weir_cluster.OperatorOrders = github_com_weirlb_weir_cluster.NewOperatorOrders
-var _ func(self string, boot uint64) *github_com_weirlb_weir_cluster.Replica = github_com_weirlb_weir_cluster.NewReplica
-var _ func(self string, boot uint64) *github_com_weirlb_weir_cluster.Store = github_com_weirlb_weir_cluster.NewStore
-var _ func(self string, boot uint64) *github_com_weirlb_weir_cluster.Store = github_com_weirlb_weir_cluster.NewTable
+
+func _() {
+	var _ func(options github_com_weirlb_weir_cluster.NodeOptions) (*github_com_weirlb_weir_cluster.Node, error) = github_com_weirlb_weir_cluster.New
+}
+func _() {
+	var _ func(self string, saved []github_com_weirlb_weir_cluster.OperatorOrder) *github_com_weirlb_weir_cluster.OperatorOrders = github_com_weirlb_weir_cluster.NewCommands
+}
+func _() {
+	var _ func(self string) *github_com_weirlb_weir_cluster.HealthEvaluator = github_com_weirlb_weir_cluster.NewHealthEvaluator
+}
+func _() {
+	var _ func(self string) *github_com_weirlb_weir_cluster.HealthEvaluator = github_com_weirlb_weir_cluster.NewJury
+}
+func _() {
+	var _ func(self string, saved []github_com_weirlb_weir_cluster.OperatorOrder) *github_com_weirlb_weir_cluster.OperatorOrders = github_com_weirlb_weir_cluster.NewOperatorOrders
+}
+func _() {
+	var _ func(self string, boot uint64) *github_com_weirlb_weir_cluster.Replica = github_com_weirlb_weir_cluster.NewReplica
+}
+func _() {
+	var _ func(self string, boot uint64) *github_com_weirlb_weir_cluster.Store = github_com_weirlb_weir_cluster.NewStore
+}
+func _() {
+	var _ func(self string, boot uint64) *github_com_weirlb_weir_cluster.Store = github_com_weirlb_weir_cluster.NewTable
+}
 
 type _ = github_com_weirlb_weir_cluster.News
 
@@ -2318,12 +2779,15 @@ func _(x *github_com_weirlb_weir_cluster.News) {
 func _(x *github_com_weirlb_weir_cluster.News) {
 	var _ []github_com_weirlb_weir_cluster.Conflict = x.Conflicts
 }
-func _(x *github_com_weirlb_weir_cluster.News) { var _ bool = x.Members }
-func _(x *github_com_weirlb_weir_cluster.News) { var _ bool = x.Settled }
-func _(x *github_com_weirlb_weir_cluster.News) { var _ bool = x.Missed }
-func _(x *github_com_weirlb_weir_cluster.News) { var _ []github_com_weirlb_weir_cluster.Data = x.Data }
+func _(x *github_com_weirlb_weir_cluster.News)                                        { var _ bool = x.Members }
+func _(x *github_com_weirlb_weir_cluster.News)                                        { var _ bool = x.Settled }
+func _(x *github_com_weirlb_weir_cluster.News)                                        { var _ bool = x.Missed }
+func _(x *github_com_weirlb_weir_cluster.News)                                        { var _ []github_com_weirlb_weir_cluster.Data = x.Data }
+func _(x *github_com_weirlb_weir_cluster.News) *github_com_weirlb_weir_cluster.Update { return x }
+func _() {
+	var _ func(now time.Time, phase time.Duration, interval time.Duration) time.Time = github_com_weirlb_weir_cluster.NextProbe
+}
 
-var _ func(now time.Time, phase time.Duration, interval time.Duration) time.Time = github_com_weirlb_weir_cluster.NextProbe
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.NoMajority)-(0)]
 
 type _ = github_com_weirlb_weir_cluster.Node
@@ -2487,6 +2951,9 @@ func _(x *github_com_weirlb_weir_cluster.Opinion) {
 	var _ github_com_weirlb_weir_cluster.ProbeAssignment = x.Duty
 }
 func _(x *github_com_weirlb_weir_cluster.Opinion) { var _ []string = x.Probers }
+func _(x *github_com_weirlb_weir_cluster.Opinion) *github_com_weirlb_weir_cluster.Explanation {
+	return x
+}
 
 type _ = github_com_weirlb_weir_cluster.Options
 
@@ -2508,6 +2975,9 @@ func _(x *github_com_weirlb_weir_cluster.Order) { var _ bool = x.Weighed }
 func _(x *github_com_weirlb_weir_cluster.Order) {
 	var _ []github_com_weirlb_weir_cluster.OperatorOrder = x.By
 }
+func _(x *github_com_weirlb_weir_cluster.Order) *github_com_weirlb_weir_cluster.BackendOverride {
+	return x
+}
 
 type _ = github_com_weirlb_weir_cluster.OrderKind
 
@@ -2527,13 +2997,26 @@ func _(x *github_com_weirlb_weir_cluster.Outgoing) { var _ func() bool = x.Empty
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.Overruled)-(6)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.OwnFailure)-(1)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.OwnSuccess)-(3)]
-var _ func(m github_com_weirlb_weir_cluster.Message, limit int) (packets [][]byte, large []github_com_weirlb_weir_cluster.Record) = github_com_weirlb_weir_cluster.Pack
+
+func _() {
+	var _ func(m github_com_weirlb_weir_cluster.Message, limit int) (packets [][]byte, large []github_com_weirlb_weir_cluster.Record) = github_com_weirlb_weir_cluster.Pack
+}
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.PanicSpared)-(5)]
-var _ func(key github_com_weirlb_weir_cluster.Key, value []byte) (github_com_weirlb_weir_cluster.OperatorOrder, error) = github_com_weirlb_weir_cluster.ParseCommand
-var _ func(key github_com_weirlb_weir_cluster.Key, value []byte) (github_com_weirlb_weir_cluster.Hold, error) = github_com_weirlb_weir_cluster.ParseHold
-var _ func(key github_com_weirlb_weir_cluster.Key, value []byte) (github_com_weirlb_weir_cluster.OperatorOrder, error) = github_com_weirlb_weir_cluster.ParseOperatorOrder
-var _ func(b []byte) (github_com_weirlb_weir_cluster.Report, error) = github_com_weirlb_weir_cluster.ParseReport
-var _ func(weighted string, service string) string = github_com_weirlb_weir_cluster.PartOf
+
+func _() {
+	var _ func(key github_com_weirlb_weir_cluster.Key, value []byte) (github_com_weirlb_weir_cluster.OperatorOrder, error) = github_com_weirlb_weir_cluster.ParseCommand
+}
+func _() {
+	var _ func(key github_com_weirlb_weir_cluster.Key, value []byte) (github_com_weirlb_weir_cluster.Hold, error) = github_com_weirlb_weir_cluster.ParseHold
+}
+func _() {
+	var _ func(key github_com_weirlb_weir_cluster.Key, value []byte) (github_com_weirlb_weir_cluster.OperatorOrder, error) = github_com_weirlb_weir_cluster.ParseOperatorOrder
+}
+func _() {
+	var _ func(b []byte) (github_com_weirlb_weir_cluster.Report, error) = github_com_weirlb_weir_cluster.ParseReport
+}
+func _() { var _ func(weighted string, service string) string = github_com_weirlb_weir_cluster.PartOf }
 
 type _ = github_com_weirlb_weir_cluster.Path
 type _ = github_com_weirlb_weir_cluster.Peer
@@ -2541,13 +3024,17 @@ type _ = github_com_weirlb_weir_cluster.Peer
 func _(x *github_com_weirlb_weir_cluster.Peer) { var _ string = x.Name }
 func _(x *github_com_weirlb_weir_cluster.Peer) { var _ net_netip.AddrPort = x.Addr }
 func _(x *github_com_weirlb_weir_cluster.Peer) { var _ int64 = x.Seen }
-
-var _ func(id github_com_weirlb_weir_cluster.BackendID, rank int, k int, interval time.Duration) time.Duration = github_com_weirlb_weir_cluster.Phase
+func _() {
+	var _ func(id github_com_weirlb_weir_cluster.BackendID, rank int, k int, interval time.Duration) time.Duration = github_com_weirlb_weir_cluster.Phase
+}
 
 type _ = github_com_weirlb_weir_cluster.Pool
 
 func _(x *github_com_weirlb_weir_cluster.Pool) { var _ int = x.Usable }
 func _(x *github_com_weirlb_weir_cluster.Pool) { var _ int = x.Total }
+func _() {
+	var _ func(service string) github_com_weirlb_weir_cluster.Key = github_com_weirlb_weir_cluster.PrimaryKey
+}
 
 type _ = github_com_weirlb_weir_cluster.ProbeAssignment
 
@@ -2568,8 +3055,13 @@ func _(x *github_com_weirlb_weir_cluster.ProbedBackend) {
 	var _ func() github_com_weirlb_weir_cluster.LocalView = x.Look
 }
 func _(x *github_com_weirlb_weir_cluster.ProbedBackend) { var _ bool = x.Alone }
-
-var _ func(id github_com_weirlb_weir_cluster.BackendID, members []string, k int) []string = github_com_weirlb_weir_cluster.Probers
+func _(x *github_com_weirlb_weir_cluster.ProbedBackend) {
+	var _ github_com_weirlb_weir_cluster.Decision = x.Last
+}
+func _(x *github_com_weirlb_weir_cluster.ProbedBackend) { var _ bool = x.Reset }
+func _() {
+	var _ func(id github_com_weirlb_weir_cluster.BackendID, members []string, k int) []string = github_com_weirlb_weir_cluster.Probers
+}
 
 type _ = github_com_weirlb_weir_cluster.Profile
 type _ = github_com_weirlb_weir_cluster.Received
@@ -2679,10 +3171,14 @@ func _(x *github_com_weirlb_weir_cluster.Ring) {
 func _(x *github_com_weirlb_weir_cluster.Ring) {
 	var _ github_com_weirlb_weir_cluster.Timestamp = x.Stamp
 }
+func _(x *github_com_weirlb_weir_cluster.Ring) *github_com_weirlb_weir_cluster.KeyRing { return x }
 
 type _ = github_com_weirlb_weir_cluster.RingKey
 
 func _(x *github_com_weirlb_weir_cluster.RingKey) { var _ func() string = x.Fingerprint }
+func _(x *github_com_weirlb_weir_cluster.RingKey) *github_com_weirlb_weir_cluster.EncryptionKey {
+	return x
+}
 
 type _ = github_com_weirlb_weir_cluster.Ruling
 
@@ -2695,6 +3191,9 @@ func _(x *github_com_weirlb_weir_cluster.Ruling) {
 	var _ github_com_weirlb_weir_cluster.ProbeAssignment = x.Duty
 }
 func _(x *github_com_weirlb_weir_cluster.Ruling) { var _ bool = x.Look }
+func _(x *github_com_weirlb_weir_cluster.Ruling) *github_com_weirlb_weir_cluster.DecisionChange {
+	return x
+}
 
 type _ = github_com_weirlb_weir_cluster.Saved
 
@@ -2751,8 +3250,8 @@ func _(x *github_com_weirlb_weir_cluster.Sight) { var _ bool = x.Out }
 func _(x *github_com_weirlb_weir_cluster.Sight) {
 	var _ func(d github_com_weirlb_weir_cluster.SelfDoubt, o github_com_weirlb_weir_cluster.Options, now time.Time) github_com_weirlb_weir_cluster.Report = x.Report
 }
-
-var _ func(definition string) uint64 = github_com_weirlb_weir_cluster.SpecOf
+func _(x *github_com_weirlb_weir_cluster.Sight) *github_com_weirlb_weir_cluster.LocalView { return x }
+func _()                                                                                  { var _ func(definition string) uint64 = github_com_weirlb_weir_cluster.SpecOf }
 
 type _ = github_com_weirlb_weir_cluster.Stamp
 
@@ -2762,7 +3261,8 @@ func _(x *github_com_weirlb_weir_cluster.Stamp) { var _ string = x.Node }
 func _(x *github_com_weirlb_weir_cluster.Stamp) {
 	var _ func(t github_com_weirlb_weir_cluster.Timestamp) int = x.Compare
 }
-func _(x *github_com_weirlb_weir_cluster.Stamp) { var _ func() time.Time = x.Time }
+func _(x *github_com_weirlb_weir_cluster.Stamp)                                           { var _ func() time.Time = x.Time }
+func _(x *github_com_weirlb_weir_cluster.Stamp) *github_com_weirlb_weir_cluster.Timestamp { return x }
 
 type _ = github_com_weirlb_weir_cluster.State
 
@@ -2778,6 +3278,9 @@ func _(x *github_com_weirlb_weir_cluster.Statement) {
 func _(x *github_com_weirlb_weir_cluster.Statement) { var _ func(b []byte) []byte = x.Append }
 func _(x *github_com_weirlb_weir_cluster.Statement) {
 	var _ func(old github_com_weirlb_weir_cluster.Report) bool = x.Differs
+}
+func _(x *github_com_weirlb_weir_cluster.Statement) *github_com_weirlb_weir_cluster.ReportChange {
+	return x
 }
 
 type _ = github_com_weirlb_weir_cluster.Stats
@@ -2883,6 +3386,13 @@ func _(x *github_com_weirlb_weir_cluster.Subject) {
 	var _ func() github_com_weirlb_weir_cluster.LocalView = x.Look
 }
 func _(x *github_com_weirlb_weir_cluster.Subject) { var _ bool = x.Alone }
+func _(x *github_com_weirlb_weir_cluster.Subject) {
+	var _ github_com_weirlb_weir_cluster.Decision = x.Last
+}
+func _(x *github_com_weirlb_weir_cluster.Subject) { var _ bool = x.Reset }
+func _(x *github_com_weirlb_weir_cluster.Subject) *github_com_weirlb_weir_cluster.ProbedBackend {
+	return x
+}
 
 type _ = github_com_weirlb_weir_cluster.Summary
 
@@ -2943,8 +3453,10 @@ func _(x *github_com_weirlb_weir_cluster.Table) {
 func _(x *github_com_weirlb_weir_cluster.Table) {
 	var _ func(key github_com_weirlb_weir_cluster.Key) []github_com_weirlb_weir_cluster.Vote = x.Votes
 }
-
-var _ func(service string) github_com_weirlb_weir_cluster.Key = github_com_weirlb_weir_cluster.TableKey
+func _(x *github_com_weirlb_weir_cluster.Table) *github_com_weirlb_weir_cluster.Store { return x }
+func _() {
+	var _ func(service string) github_com_weirlb_weir_cluster.Key = github_com_weirlb_weir_cluster.TableKey
+}
 
 type _ = github_com_weirlb_weir_cluster.Target
 
@@ -3005,18 +3517,19 @@ func _(x *github_com_weirlb_weir_cluster.Verdict) {
 func _(x *github_com_weirlb_weir_cluster.Verdict) {
 	var _ github_com_weirlb_weir_cluster.Cause = x.Cause
 }
-func _(x *github_com_weirlb_weir_cluster.Verdict) { var _ time.Time = x.Since }
-func _(x *github_com_weirlb_weir_cluster.Verdict) { var _ bool = x.Drained }
-func _(x *github_com_weirlb_weir_cluster.Verdict) { var _ bool = x.Verify }
-func _(x *github_com_weirlb_weir_cluster.Verdict) { var _ time.Time = x.Looked }
-func _(x *github_com_weirlb_weir_cluster.Verdict) { var _ int = x.Up }
-func _(x *github_com_weirlb_weir_cluster.Verdict) { var _ int = x.Down }
-func _(x *github_com_weirlb_weir_cluster.Verdict) { var _ int = x.Falls }
-func _(x *github_com_weirlb_weir_cluster.Verdict) { var _ time.Time = x.Until }
-func _(x *github_com_weirlb_weir_cluster.Verdict) { var _ bool = x.Remote }
-func _(x *github_com_weirlb_weir_cluster.Verdict) { var _ int = x.Quorum }
-func _(x *github_com_weirlb_weir_cluster.Verdict) { var _ func(now time.Time) string = x.Reason }
-func _(x *github_com_weirlb_weir_cluster.Verdict) { var _ func() bool = x.Serves }
+func _(x *github_com_weirlb_weir_cluster.Verdict)                                          { var _ time.Time = x.Since }
+func _(x *github_com_weirlb_weir_cluster.Verdict)                                          { var _ bool = x.Drained }
+func _(x *github_com_weirlb_weir_cluster.Verdict)                                          { var _ bool = x.Verify }
+func _(x *github_com_weirlb_weir_cluster.Verdict)                                          { var _ time.Time = x.Looked }
+func _(x *github_com_weirlb_weir_cluster.Verdict)                                          { var _ int = x.Up }
+func _(x *github_com_weirlb_weir_cluster.Verdict)                                          { var _ int = x.Down }
+func _(x *github_com_weirlb_weir_cluster.Verdict)                                          { var _ int = x.Falls }
+func _(x *github_com_weirlb_weir_cluster.Verdict)                                          { var _ time.Time = x.Until }
+func _(x *github_com_weirlb_weir_cluster.Verdict)                                          { var _ bool = x.Remote }
+func _(x *github_com_weirlb_weir_cluster.Verdict)                                          { var _ int = x.Quorum }
+func _(x *github_com_weirlb_weir_cluster.Verdict)                                          { var _ func(now time.Time) string = x.Reason }
+func _(x *github_com_weirlb_weir_cluster.Verdict)                                          { var _ func() bool = x.Serves }
+func _(x *github_com_weirlb_weir_cluster.Verdict) *github_com_weirlb_weir_cluster.Decision { return x }
 
 type _ = github_com_weirlb_weir_cluster.Version
 
@@ -3086,10 +3599,19 @@ type _ = github_com_weirlb_weir_config.ACMEOnDemand
 func _(x *github_com_weirlb_weir_config.ACMEOnDemand) { var _ []string = x.Names }
 func _(x *github_com_weirlb_weir_config.ACMEOnDemand) { var _ string = x.URL }
 
+type _ = github_com_weirlb_weir_config.AWSDriver
+
+func _(x *github_com_weirlb_weir_config.AWSDriver) { var _ string = x.Type }
+func _(x *github_com_weirlb_weir_config.AWSDriver) { var _ []string = x.RouteTables }
+func _(x *github_com_weirlb_weir_config.AWSDriver) { var _ string = x.NetworkInterface }
+func _(x *github_com_weirlb_weir_config.AWSDriver) { var _ string = x.PrivateAddress }
+func _(x *github_com_weirlb_weir_config.AWSDriver) { var _ string = x.Region }
+
 type _ = github_com_weirlb_weir_config.AccessLog
 
 func _(x *github_com_weirlb_weir_config.AccessLog) { var _ string = x.Path }
 func _(x *github_com_weirlb_weir_config.AccessLog) { var _ string = x.Format }
+func _(x *github_com_weirlb_weir_config.AccessLog) { var _ string = x.Dialect }
 func _(x *github_com_weirlb_weir_config.AccessLog) {
 	var _ *github_com_weirlb_weir_config.Syslog = x.Syslog
 }
@@ -3105,6 +3627,11 @@ type _ = github_com_weirlb_weir_config.AccessLogFields
 
 func _(x *github_com_weirlb_weir_config.AccessLogFields) {
 	var _ *github_com_weirlb_weir_config.AccessLogHeaders = x.Headers
+}
+func _(x *github_com_weirlb_weir_config.AccessLogFields) { var _ string = x.DefaultMode }
+func _(x *github_com_weirlb_weir_config.AccessLogFields) { var _ map[string]string = x.Names }
+func _(x *github_com_weirlb_weir_config.AccessLogFields) {
+	var _ *github_com_weirlb_weir_config.AccessLogQuery = x.QueryParameters
 }
 
 type _ = github_com_weirlb_weir_config.AccessLogFilters
@@ -3122,11 +3649,48 @@ type _ = github_com_weirlb_weir_config.AccessLogHeaders
 func _(x *github_com_weirlb_weir_config.AccessLogHeaders) { var _ string = x.DefaultMode }
 func _(x *github_com_weirlb_weir_config.AccessLogHeaders) { var _ map[string]string = x.Names }
 
-var _ func(fs *github_com_spf13_pflag.FlagSet) = github_com_weirlb_weir_config.AddFlags
+type _ = github_com_weirlb_weir_config.AccessLogQuery
+
+func _(x *github_com_weirlb_weir_config.AccessLogQuery) { var _ string = x.DefaultMode }
+func _()                                                { var _ func(fs *github_com_spf13_pflag.FlagSet) = github_com_weirlb_weir_config.AddFlags }
 
 type _ = github_com_weirlb_weir_config.AddPrefix
 
 func _(x *github_com_weirlb_weir_config.AddPrefix) { var _ string = x.Prefix }
+
+type _ = github_com_weirlb_weir_config.AddressCondition
+
+func _(x *github_com_weirlb_weir_config.AddressCondition) { var _ string = x.Interface }
+func _(x *github_com_weirlb_weir_config.AddressCondition) { var _ string = x.Host }
+func _(x *github_com_weirlb_weir_config.AddressCondition) { var _ string = x.Service }
+func _(x *github_com_weirlb_weir_config.AddressCondition) { var _ []string = x.Command }
+func _(x *github_com_weirlb_weir_config.AddressCondition) {
+	var _ github_com_weirlb_weir_config.Duration = x.Interval
+}
+func _(x *github_com_weirlb_weir_config.AddressCondition) {
+	var _ github_com_weirlb_weir_config.Duration = x.Timeout
+}
+func _(x *github_com_weirlb_weir_config.AddressCondition) { var _ int = x.Fall }
+func _(x *github_com_weirlb_weir_config.AddressCondition) { var _ int = x.Rise }
+
+type _ = github_com_weirlb_weir_config.AddressDriver
+
+func _(x *github_com_weirlb_weir_config.AddressDriver) { var _ []string = x.Command }
+func _(x *github_com_weirlb_weir_config.AddressDriver) {
+	var _ *github_com_weirlb_weir_config.WebhookDriver = x.Webhook
+}
+func _(x *github_com_weirlb_weir_config.AddressDriver) {
+	var _ *github_com_weirlb_weir_config.AWSDriver = x.AWS
+}
+func _(x *github_com_weirlb_weir_config.AddressDriver) {
+	var _ *github_com_weirlb_weir_config.HetznerDriver = x.Hetzner
+}
+func _(x *github_com_weirlb_weir_config.AddressDriver) {
+	var _ github_com_weirlb_weir_config.Duration = x.Timeout
+}
+func _(x *github_com_weirlb_weir_config.AddressDriver) {
+	var _ github_com_weirlb_weir_config.Duration = x.Interval
+}
 
 type _ = github_com_weirlb_weir_config.Admin
 
@@ -3159,12 +3723,37 @@ type _ = github_com_weirlb_weir_config.AdminToken
 func _(x *github_com_weirlb_weir_config.AdminToken) { var _ string = x.File }
 func _(x *github_com_weirlb_weir_config.AdminToken) { var _ string = x.Role }
 
+type _ = github_com_weirlb_weir_config.AgentCheck
+
+func _(x *github_com_weirlb_weir_config.AgentCheck) { var _ int = x.Port }
+func _(x *github_com_weirlb_weir_config.AgentCheck) { var _ string = x.Send }
+func _(x *github_com_weirlb_weir_config.AgentCheck) {
+	var _ github_com_weirlb_weir_config.Duration = x.Interval
+}
+
+type _ = github_com_weirlb_weir_config.AnyOf
+
+func _(x *github_com_weirlb_weir_config.AnyOf) { var _ []string = x.Middlewares }
+
+type _ = github_com_weirlb_weir_config.AppSec
+
+func _(x *github_com_weirlb_weir_config.AppSec) { var _ string = x.URL }
+func _(x *github_com_weirlb_weir_config.AppSec) { var _ string = x.Key }
+func _(x *github_com_weirlb_weir_config.AppSec) { var _ string = x.KeyFile }
+func _(x *github_com_weirlb_weir_config.AppSec) {
+	var _ *github_com_weirlb_weir_config.ForwardAuthTLS = x.TLS
+}
+func _(x *github_com_weirlb_weir_config.AppSec) { var _ int = x.MaxBodyBytes }
+func _(x *github_com_weirlb_weir_config.AppSec) { var _ bool = x.BlockOnFailure }
+func _(x *github_com_weirlb_weir_config.AppSec) { var _ bool = x.BlockUnreachable }
+
 type _ = github_com_weirlb_weir_config.BFD
 
 func _(x *github_com_weirlb_weir_config.BFD) {
 	var _ github_com_weirlb_weir_config.Duration = x.Interval
 }
 func _(x *github_com_weirlb_weir_config.BFD) { var _ int = x.Multiplier }
+func _(x *github_com_weirlb_weir_config.BFD) { var _ string = x.Hops }
 
 type _ = github_com_weirlb_weir_config.BGP
 
@@ -3195,6 +3784,16 @@ func _(x *github_com_weirlb_weir_config.BasicAuth) { var _ string = x.Realm }
 func _(x *github_com_weirlb_weir_config.BasicAuth) { var _ string = x.HeaderField }
 func _(x *github_com_weirlb_weir_config.BasicAuth) { var _ bool = x.RemoveHeader }
 
+type _ = github_com_weirlb_weir_config.BlockPath
+
+func _(x *github_com_weirlb_weir_config.BlockPath) { var _ []string = x.Regex }
+func _(x *github_com_weirlb_weir_config.BlockPath) { var _ int = x.RejectStatusCode }
+
+type _ = github_com_weirlb_weir_config.BodyRewrite
+
+func _(x *github_com_weirlb_weir_config.BodyRewrite) { var _ string = x.Regex }
+func _(x *github_com_weirlb_weir_config.BodyRewrite) { var _ string = x.Replacement }
+
 type _ = github_com_weirlb_weir_config.Buffering
 
 func _(x *github_com_weirlb_weir_config.Buffering) { var _ int = x.MaxRequestBodyBytes }
@@ -3203,6 +3802,7 @@ func _(x *github_com_weirlb_weir_config.Buffering) { var _ int = x.MaxResponseBo
 func _(x *github_com_weirlb_weir_config.Buffering) { var _ int = x.MemResponseBodyBytes }
 func _(x *github_com_weirlb_weir_config.Buffering) { var _ bool = x.RequestsOnly }
 func _(x *github_com_weirlb_weir_config.Buffering) { var _ string = x.RetryExpression }
+func _(x *github_com_weirlb_weir_config.Buffering) { var _ bool = x.LimitsOnly }
 
 type _ = github_com_weirlb_weir_config.Certificate
 
@@ -3267,6 +3867,12 @@ func _(x *github_com_weirlb_weir_config.ClusterAddress) { var _ []string = x.Wit
 func _(x *github_com_weirlb_weir_config.ClusterAddress) { var _ string = x.Interface }
 func _(x *github_com_weirlb_weir_config.ClusterAddress) { var _ []string = x.Prefer }
 func _(x *github_com_weirlb_weir_config.ClusterAddress) { var _ bool = x.Preempt }
+func _(x *github_com_weirlb_weir_config.ClusterAddress) {
+	var _ *github_com_weirlb_weir_config.AddressDriver = x.Driver
+}
+func _(x *github_com_weirlb_weir_config.ClusterAddress) {
+	var _ []github_com_weirlb_weir_config.AddressCondition = x.Track
+}
 
 type _ = github_com_weirlb_weir_config.Compress
 
@@ -3303,6 +3909,9 @@ func _(x *github_com_weirlb_weir_config.Config) {
 	var _ map[string]*github_com_weirlb_weir_config.Resolver = x.Resolvers
 }
 func _(x *github_com_weirlb_weir_config.Config) {
+	var _ map[string]*github_com_weirlb_weir_config.StickTable = x.StickTables
+}
+func _(x *github_com_weirlb_weir_config.Config) {
 	var _ *github_com_weirlb_weir_config.Providers = x.Providers
 }
 func _(x *github_com_weirlb_weir_config.Config) {
@@ -3312,27 +3921,48 @@ func _(x *github_com_weirlb_weir_config.Config) { var _ *github_com_weirlb_weir_
 func _(x *github_com_weirlb_weir_config.Config) {
 	var _ github_com_weirlb_weir_config.Rollout = x.Rollout
 }
+func _(x *github_com_weirlb_weir_config.Config) { var _ *github_com_weirlb_weir_config.Core = x.Core }
 func _(x *github_com_weirlb_weir_config.Config) { var _ string = x.Defaults }
 func _(x *github_com_weirlb_weir_config.Config) { var _ string = x.OnError }
 func _(x *github_com_weirlb_weir_config.Config) {
 	var _ map[string]*github_com_weirlb_weir_config.CertificatesResolver = x.CertificatesResolvers
 }
+func _(x *github_com_weirlb_weir_config.Config) {
+	var _ *github_com_weirlb_weir_config.Experimental = x.Experimental
+}
 func _(x *github_com_weirlb_weir_config.Config) { var _ func() bool = x.AlertsTLSClients }
 func _(x *github_com_weirlb_weir_config.Config) { var _ func() bool = x.AllowsRemoval }
 func _(x *github_com_weirlb_weir_config.Config) { var _ func(i int) string = x.CertificatePath }
+func _(x *github_com_weirlb_weir_config.Config) {
+	var _ func(files *github_com_weirlb_weir_config.Config) error = x.CheckCommands
+}
 func _(x *github_com_weirlb_weir_config.Config) { var _ func() error = x.CheckFiles }
+func _(x *github_com_weirlb_weir_config.Config) { var _ func() string = x.ConflictTLSOptions }
 func _(x *github_com_weirlb_weir_config.Config) { var _ func() ([]byte, error) = x.Dump }
 func _(x *github_com_weirlb_weir_config.Config) { var _ func() ([]byte, error) = x.DumpHidden }
+func _(x *github_com_weirlb_weir_config.Config) {
+	var _ func(base *github_com_weirlb_weir_config.Config) *github_com_weirlb_weir_config.Edit = x.EditOf
+}
+func _(x *github_com_weirlb_weir_config.Config) {
+	var _ func(paths []string, names []string, udp bool, find func(path string) *github_com_weirlb_weir_config.Provided, check func(*github_com_weirlb_weir_config.Config) error) (*github_com_weirlb_weir_config.Config, github_com_weirlb_weir_config.Problems) = x.Excerpt
+}
 func _(x *github_com_weirlb_weir_config.Config) { var _ func() []string = x.Files }
 func _(x *github_com_weirlb_weir_config.Config) {
 	var _ func() []github_com_weirlb_weir_config.ForwardingChoice = x.ForwardingChoices
 }
+func _(x *github_com_weirlb_weir_config.Config) { var _ func() bool = x.HasTraefikDefaults }
+func _(x *github_com_weirlb_weir_config.Config) {
+	var _ func() github_com_weirlb_weir_config.Hidden = x.Hidden
+}
+func _(x *github_com_weirlb_weir_config.Config) { var _ func() bool = x.LogsLikeTraefik }
+func _(x *github_com_weirlb_weir_config.Config) { var _ func(name string) bool = x.MayReferTo }
 func _(x *github_com_weirlb_weir_config.Config) {
 	var _ func() []github_com_weirlb_weir_config.Missing = x.Missing
 }
 func _(x *github_com_weirlb_weir_config.Config) {
 	var _ func() []github_com_weirlb_weir_config.NamedFile = x.NamedFiles
 }
+func _(x *github_com_weirlb_weir_config.Config) { var _ func(entryPoint string) bool = x.Offloads }
 func _(x *github_com_weirlb_weir_config.Config) {
 	var _ func(path string) (file string, line int, col int) = x.Position
 }
@@ -3349,11 +3979,13 @@ func _(x *github_com_weirlb_weir_config.Config) {
 func _(x *github_com_weirlb_weir_config.Config) {
 	var _ func(r *github_com_weirlb_weir_config.HTTPRouter, entryPoint string) *github_com_weirlb_weir_config.HTTPRouterTLS = x.RouterTLS
 }
+func _(x *github_com_weirlb_weir_config.Config) { var _ func(protocol string) bool = x.RoutersInteract }
 func _(x *github_com_weirlb_weir_config.Config) { var _ func() (sum [32]byte) = x.Sum }
 func _(x *github_com_weirlb_weir_config.Config) { var _ func() bool = x.TakenForTraefiks }
 func _(x *github_com_weirlb_weir_config.Config) {
 	var _ func() []github_com_weirlb_weir_config.Text = x.Texts
 }
+func _(x *github_com_weirlb_weir_config.Config) { var _ func(entryPoint string) bool = x.UsesNftables }
 func _(x *github_com_weirlb_weir_config.Config) {
 	var _ func() github_com_weirlb_weir_config.Problems = x.Warnings
 }
@@ -3361,9 +3993,50 @@ func _(x *github_com_weirlb_weir_config.Config) {
 	var _ func(objects []github_com_weirlb_weir_config.Provided, known ...github_com_weirlb_weir_config.Problems) (*github_com_weirlb_weir_config.Config, github_com_weirlb_weir_config.Problems) = x.With
 }
 func _(x *github_com_weirlb_weir_config.Config) {
+	var _ func(objects []github_com_weirlb_weir_config.Provided, check func(*github_com_weirlb_weir_config.Config) error) (*github_com_weirlb_weir_config.Config, github_com_weirlb_weir_config.Problems) = x.WithChecked
+}
+func _(x *github_com_weirlb_weir_config.Config) {
 	var _ func(err error) (without *github_com_weirlb_weir_config.Config, ok bool) = x.Without
 }
 func _(x *github_com_weirlb_weir_config.Config) { var _ func(path string) bool = x.Written }
+
+type _ = github_com_weirlb_weir_config.Confinement
+
+func _(x *github_com_weirlb_weir_config.Confinement) { var _ []string = x.Hosts }
+func _(x *github_com_weirlb_weir_config.Confinement) { var _ []string = x.EntryPoints }
+func _(x *github_com_weirlb_weir_config.Confinement) { var _ []string = x.References }
+
+type _ = github_com_weirlb_weir_config.ConnCrowdSec
+
+func _(x *github_com_weirlb_weir_config.ConnCrowdSec) { var _ string = x.URL }
+func _(x *github_com_weirlb_weir_config.ConnCrowdSec) { var _ string = x.Key }
+func _(x *github_com_weirlb_weir_config.ConnCrowdSec) { var _ string = x.KeyFile }
+func _(x *github_com_weirlb_weir_config.ConnCrowdSec) {
+	var _ *github_com_weirlb_weir_config.ForwardAuthTLS = x.TLS
+}
+func _(x *github_com_weirlb_weir_config.ConnCrowdSec) {
+	var _ github_com_weirlb_weir_config.Duration = x.UpdateInterval
+}
+func _(x *github_com_weirlb_weir_config.ConnCrowdSec) {
+	var _ github_com_weirlb_weir_config.Duration = x.Timeout
+}
+func _(x *github_com_weirlb_weir_config.ConnCrowdSec) { var _ int = x.MaxFailures }
+func _(x *github_com_weirlb_weir_config.ConnCrowdSec) { var _ []net_netip.Prefix = x.AllowedIPs }
+func _(x *github_com_weirlb_weir_config.ConnCrowdSec) {
+	var _ func() *github_com_weirlb_weir_config.CrowdSec = x.HTTP
+}
+
+type _ = github_com_weirlb_weir_config.ConnGeoBlock
+
+func _(x *github_com_weirlb_weir_config.ConnGeoBlock) { var _ string = x.DatabaseFile }
+func _(x *github_com_weirlb_weir_config.ConnGeoBlock) { var _ []string = x.AllowedCountries }
+func _(x *github_com_weirlb_weir_config.ConnGeoBlock) { var _ []string = x.DeniedCountries }
+func _(x *github_com_weirlb_weir_config.ConnGeoBlock) { var _ bool = x.AllowPrivate }
+func _(x *github_com_weirlb_weir_config.ConnGeoBlock) { var _ bool = x.AllowUnknown }
+func _(x *github_com_weirlb_weir_config.ConnGeoBlock) { var _ []net_netip.Prefix = x.AllowedIPs }
+func _(x *github_com_weirlb_weir_config.ConnGeoBlock) {
+	var _ func() *github_com_weirlb_weir_config.GeoBlock = x.HTTP
+}
 
 type _ = github_com_weirlb_weir_config.Connect
 
@@ -3438,6 +4111,52 @@ func _(x *github_com_weirlb_weir_config.Cookie) { var _ int = x.MaxAge }
 func _(x *github_com_weirlb_weir_config.Cookie) { var _ string = x.Path }
 func _(x *github_com_weirlb_weir_config.Cookie) { var _ string = x.KeyFile }
 func _(x *github_com_weirlb_weir_config.Cookie) { var _ string = x.Domain }
+func _(x *github_com_weirlb_weir_config.Cookie) { var _ bool = x.SecureOverHTTPS }
+func _(x *github_com_weirlb_weir_config.Cookie) { var _ string = x.Key }
+
+type _ = github_com_weirlb_weir_config.Core
+
+func _(x *github_com_weirlb_weir_config.Core) { var _ bool = x.StrictTLSOptions }
+
+type _ = github_com_weirlb_weir_config.CountryLookup
+
+func _(x *github_com_weirlb_weir_config.CountryLookup) { var _ string = x.URL }
+func _(x *github_com_weirlb_weir_config.CountryLookup) {
+	var _ github_com_weirlb_weir_config.Duration = x.Timeout
+}
+func _(x *github_com_weirlb_weir_config.CountryLookup) { var _ string = x.UnknownResponse }
+func _(x *github_com_weirlb_weir_config.CountryLookup) { var _ bool = x.AllowOnTimeout }
+func _(x *github_com_weirlb_weir_config.CountryLookup) { var _ bool = x.AllowOnFailure }
+
+type _ = github_com_weirlb_weir_config.CrowdSec
+
+func _(x *github_com_weirlb_weir_config.CrowdSec) { var _ string = x.Mode }
+func _(x *github_com_weirlb_weir_config.CrowdSec) { var _ string = x.URL }
+func _(x *github_com_weirlb_weir_config.CrowdSec) { var _ string = x.Key }
+func _(x *github_com_weirlb_weir_config.CrowdSec) { var _ string = x.KeyFile }
+func _(x *github_com_weirlb_weir_config.CrowdSec) {
+	var _ *github_com_weirlb_weir_config.ForwardAuthTLS = x.TLS
+}
+func _(x *github_com_weirlb_weir_config.CrowdSec) {
+	var _ github_com_weirlb_weir_config.Duration = x.UpdateInterval
+}
+func _(x *github_com_weirlb_weir_config.CrowdSec) {
+	var _ github_com_weirlb_weir_config.Duration = x.Timeout
+}
+func _(x *github_com_weirlb_weir_config.CrowdSec) { var _ int = x.MaxFailures }
+func _(x *github_com_weirlb_weir_config.CrowdSec) { var _ []net_netip.Prefix = x.AllowedIPs }
+func _(x *github_com_weirlb_weir_config.CrowdSec) {
+	var _ github_com_weirlb_weir_config.Duration = x.CacheDuration
+}
+func _(x *github_com_weirlb_weir_config.CrowdSec) { var _ []net_netip.Prefix = x.TrustedIPs }
+func _(x *github_com_weirlb_weir_config.CrowdSec) { var _ string = x.ClientIPHeader }
+func _(x *github_com_weirlb_weir_config.CrowdSec) { var _ int = x.RejectStatusCode }
+func _(x *github_com_weirlb_weir_config.CrowdSec) { var _ string = x.BanPageFile }
+func _(x *github_com_weirlb_weir_config.CrowdSec) { var _ string = x.TraceHeader }
+func _(x *github_com_weirlb_weir_config.CrowdSec) { var _ string = x.RemediationHeader }
+func _(x *github_com_weirlb_weir_config.CrowdSec) {
+	var _ *github_com_weirlb_weir_config.AppSec = x.AppSec
+}
 
 type _ = github_com_weirlb_weir_config.DNSChallenge
 
@@ -3510,8 +4229,9 @@ func _(x *github_com_weirlb_weir_config.DockerProvider) { var _ []string = x.Sha
 func _(x *github_com_weirlb_weir_config.DockerProvider) {
 	var _ func(name string, container string, labels map[string]string) (string, error) = x.RuleOf
 }
-
-var _ func(name string, data []byte) (map[string]any, error) = github_com_weirlb_weir_config.Document
+func _() {
+	var _ func(name string, data []byte) (map[string]any, error) = github_com_weirlb_weir_config.Document
+}
 
 type _ = github_com_weirlb_weir_config.Duration
 
@@ -3521,6 +4241,41 @@ type _ = github_com_weirlb_weir_config.EAB
 
 func _(x *github_com_weirlb_weir_config.EAB) { var _ string = x.KID }
 func _(x *github_com_weirlb_weir_config.EAB) { var _ string = x.HMACEncoded }
+
+type _ = github_com_weirlb_weir_config.EC2Source
+
+func _(x *github_com_weirlb_weir_config.EC2Source) { var _ map[string]string = x.Tags }
+func _(x *github_com_weirlb_weir_config.EC2Source) { var _ string = x.AutoScalingGroup }
+func _(x *github_com_weirlb_weir_config.EC2Source) { var _ int = x.Port }
+func _(x *github_com_weirlb_weir_config.EC2Source) { var _ string = x.Address }
+func _(x *github_com_weirlb_weir_config.EC2Source) { var _ string = x.Region }
+func _(x *github_com_weirlb_weir_config.EC2Source) {
+	var _ github_com_weirlb_weir_config.Duration = x.Interval
+}
+
+type _ = github_com_weirlb_weir_config.ECSProvider
+
+func _(x *github_com_weirlb_weir_config.ECSProvider) { var _ []string = x.Clusters }
+func _(x *github_com_weirlb_weir_config.ECSProvider) { var _ bool = x.AutoDiscoverClusters }
+func _(x *github_com_weirlb_weir_config.ECSProvider) { var _ bool = x.ExposedByDefault }
+func _(x *github_com_weirlb_weir_config.ECSProvider) { var _ string = x.Constraints }
+func _(x *github_com_weirlb_weir_config.ECSProvider) { var _ string = x.DefaultRule }
+func _(x *github_com_weirlb_weir_config.ECSProvider) { var _ bool = x.HealthyTasksOnly }
+func _(x *github_com_weirlb_weir_config.ECSProvider) { var _ bool = x.ECSAnywhere }
+func _(x *github_com_weirlb_weir_config.ECSProvider) { var _ int = x.RefreshSeconds }
+func _(x *github_com_weirlb_weir_config.ECSProvider) { var _ string = x.Region }
+func _(x *github_com_weirlb_weir_config.ECSProvider) { var _ string = x.AccessKeyID }
+func _(x *github_com_weirlb_weir_config.ECSProvider) { var _ string = x.SecretAccessKey }
+func _(x *github_com_weirlb_weir_config.ECSProvider) {
+	var _ func(name string, labels map[string]string) (string, error) = x.RuleOf
+}
+
+type _ = github_com_weirlb_weir_config.Edit
+
+func _(x *github_com_weirlb_weir_config.Edit) { var _ []string = x.Paths }
+func _(x *github_com_weirlb_weir_config.Edit) { var _ []string = x.Names }
+func _(x *github_com_weirlb_weir_config.Edit) { var _ *github_com_weirlb_weir_config.Config = x.Before }
+func _(x *github_com_weirlb_weir_config.Edit) { var _ *github_com_weirlb_weir_config.Config = x.After }
 
 type _ = github_com_weirlb_weir_config.EmptyObject
 type _ = github_com_weirlb_weir_config.EncodedCharacters
@@ -3537,6 +4292,8 @@ type _ = github_com_weirlb_weir_config.Engine
 
 func _(x *github_com_weirlb_weir_config.Engine) { var _ int = x.Loops }
 func _(x *github_com_weirlb_weir_config.Engine) { var _ int = x.MaxConnections }
+func _(x *github_com_weirlb_weir_config.Engine) { var _ int = x.MaxMemoryBytes }
+func _(x *github_com_weirlb_weir_config.Engine) { var _ string = x.UpgradeConnections }
 func _(x *github_com_weirlb_weir_config.Engine) {
 	var _ github_com_weirlb_weir_config.Duration = x.UpgradeDrainTimeout
 }
@@ -3568,6 +4325,9 @@ func _(x *github_com_weirlb_weir_config.EntryPoint) {
 func _(x *github_com_weirlb_weir_config.EntryPoint) {
 	var _ *github_com_weirlb_weir_config.UDPSessions = x.UDP
 }
+func _(x *github_com_weirlb_weir_config.EntryPoint) {
+	var _ *github_com_weirlb_weir_config.Observability = x.Observability
+}
 func _(x *github_com_weirlb_weir_config.EntryPoint) { var _ bool = x.AllowACMEByPass }
 func _(x *github_com_weirlb_weir_config.EntryPoint) { var _ string = x.Forwarding }
 func _(x *github_com_weirlb_weir_config.EntryPoint) { var _ bool = x.KeepClientAddress }
@@ -3589,8 +4349,10 @@ func _(x *github_com_weirlb_weir_config.EntryPointHTTP) {
 	var _ *github_com_weirlb_weir_config.HTTPRouterTLS = x.TLS
 }
 func _(x *github_com_weirlb_weir_config.EntryPointHTTP) { var _ int = x.MaxHeaderBytes }
+func _(x *github_com_weirlb_weir_config.EntryPointHTTP) { var _ int = x.MaxHeaders }
 func _(x *github_com_weirlb_weir_config.EntryPointHTTP) { var _ int = x.MaxRequestBodyBytes }
 func _(x *github_com_weirlb_weir_config.EntryPointHTTP) { var _ string = x.UnderscoreHeaders }
+func _(x *github_com_weirlb_weir_config.EntryPointHTTP) { var _ string = x.AliasHeaders }
 func _(x *github_com_weirlb_weir_config.EntryPointHTTP) { var _ string = x.QuerySemicolons }
 func _(x *github_com_weirlb_weir_config.EntryPointHTTP) { var _ string = x.OtherHost }
 func _(x *github_com_weirlb_weir_config.EntryPointHTTP) { var _ bool = x.SanitizePath }
@@ -3601,6 +4363,9 @@ func _(x *github_com_weirlb_weir_config.EntryPointHTTP) {
 type _ = github_com_weirlb_weir_config.EntryPointHTTP2
 
 func _(x *github_com_weirlb_weir_config.EntryPointHTTP2) { var _ int = x.MaxConcurrentStreams }
+func _(x *github_com_weirlb_weir_config.EntryPointHTTP2) { var _ int = x.MaxResetsPerSecond }
+func _(x *github_com_weirlb_weir_config.EntryPointHTTP2) { var _ int = x.MaxControlFramesPerSecond }
+func _(x *github_com_weirlb_weir_config.EntryPointHTTP2) { var _ int = x.MaxStreamWindow }
 
 type _ = github_com_weirlb_weir_config.EntryPointHTTP3
 
@@ -3623,6 +4388,8 @@ func _(x *github_com_weirlb_weir_config.ErrorPages) { var _ map[string]int = x.S
 func _(x *github_com_weirlb_weir_config.ErrorPages) { var _ string = x.Service }
 func _(x *github_com_weirlb_weir_config.ErrorPages) { var _ string = x.Query }
 func _(x *github_com_weirlb_weir_config.ErrorPages) { var _ []string = x.ErrorRequestHeaders }
+func _(x *github_com_weirlb_weir_config.ErrorPages) { var _ map[string]string = x.SetRequestHeaders }
+func _(x *github_com_weirlb_weir_config.ErrorPages) { var _ bool = x.UsePageStatus }
 func _(x *github_com_weirlb_weir_config.ErrorPages) {
 	var _ func() []github_com_weirlb_weir_config.StatusRewrite = x.Rewrites
 }
@@ -3635,6 +4402,18 @@ func _(x *github_com_weirlb_weir_config.EtcdProvider) { var _ string = x.Usernam
 func _(x *github_com_weirlb_weir_config.EtcdProvider) { var _ string = x.Password }
 func _(x *github_com_weirlb_weir_config.EtcdProvider) {
 	var _ *github_com_weirlb_weir_config.ProviderTLS = x.TLS
+}
+
+type _ = github_com_weirlb_weir_config.Experimental
+
+func _(x *github_com_weirlb_weir_config.Experimental) {
+	var _ map[string]*github_com_weirlb_weir_config.Plugin = x.Plugins
+}
+func _(x *github_com_weirlb_weir_config.Experimental) {
+	var _ map[string]*github_com_weirlb_weir_config.Plugin = x.LocalPlugins
+}
+func _(x *github_com_weirlb_weir_config.Experimental) {
+	var _ func(name string) (found *github_com_weirlb_weir_config.Plugin) = x.Plugin
 }
 
 type _ = github_com_weirlb_weir_config.Failover
@@ -3651,12 +4430,14 @@ func _(x *github_com_weirlb_weir_config.FailoverErrors) {
 	var _ []github_com_weirlb_weir_config.StatusRange = x.Status
 }
 func _(x *github_com_weirlb_weir_config.FailoverErrors) { var _ int = x.MaxRequestBodyBytes }
-
-var _ func(value string, instead string) string = github_com_weirlb_weir_config.FileName
+func _()                                                { var _ func(value string, instead string) string = github_com_weirlb_weir_config.FileName }
 
 type _ = github_com_weirlb_weir_config.FileSource
 
 func _(x *github_com_weirlb_weir_config.FileSource) { var _ string = x.Path }
+func _() {
+	var _ func(args []string, environ []string) *github_com_weirlb_weir_config.TraefikStart = github_com_weirlb_weir_config.FindTraefik
+}
 
 type _ = github_com_weirlb_weir_config.ForwardAuth
 
@@ -3670,6 +4451,7 @@ func _(x *github_com_weirlb_weir_config.ForwardAuth) { var _ bool = x.ForwardBod
 func _(x *github_com_weirlb_weir_config.ForwardAuth) { var _ int = x.MaxBodySize }
 func _(x *github_com_weirlb_weir_config.ForwardAuth) { var _ string = x.HeaderField }
 func _(x *github_com_weirlb_weir_config.ForwardAuth) { var _ int = x.MaxResponseBodySize }
+func _(x *github_com_weirlb_weir_config.ForwardAuth) { var _ int = x.MaxResponseHeaderBytes }
 func _(x *github_com_weirlb_weir_config.ForwardAuth) { var _ bool = x.PreserveLocationHeader }
 func _(x *github_com_weirlb_weir_config.ForwardAuth) { var _ bool = x.PreserveRequestMethod }
 func _(x *github_com_weirlb_weir_config.ForwardAuth) { var _ string = x.AuthSigninURL }
@@ -3679,6 +4461,11 @@ func _(x *github_com_weirlb_weir_config.ForwardAuth) {
 func _(x *github_com_weirlb_weir_config.ForwardAuth) {
 	var _ *github_com_weirlb_weir_config.ForwardAuthTLS = x.TLS
 }
+func _(x *github_com_weirlb_weir_config.ForwardAuth) { var _ bool = x.Variables }
+func _(x *github_com_weirlb_weir_config.ForwardAuth) { var _ map[string]string = x.SetRequestHeaders }
+func _(x *github_com_weirlb_weir_config.ForwardAuth) { var _ string = x.Method }
+func _(x *github_com_weirlb_weir_config.ForwardAuth) { var _ string = x.Protocol }
+func _(x *github_com_weirlb_weir_config.ForwardAuth) { var _ string = x.ServerName }
 
 type _ = github_com_weirlb_weir_config.ForwardAuthTLS
 
@@ -3716,8 +4503,14 @@ func _(x *github_com_weirlb_weir_config.ForwardingTimeouts) {
 func _(x *github_com_weirlb_weir_config.ForwardingTimeouts) {
 	var _ github_com_weirlb_weir_config.Duration = x.PingTimeout
 }
+func _(x *github_com_weirlb_weir_config.ForwardingTimeouts) {
+	var _ github_com_weirlb_weir_config.Duration = x.StreamIdleTimeout
+}
 
 type _ = github_com_weirlb_weir_config.Free
+
+func _(x *github_com_weirlb_weir_config.Free) *github_com_weirlb_weir_config.RawOptions { return x }
+
 type _ = github_com_weirlb_weir_config.GRPCWeb
 
 func _(x *github_com_weirlb_weir_config.GRPCWeb) { var _ []string = x.AllowOrigins }
@@ -3728,6 +4521,23 @@ func _(x *github_com_weirlb_weir_config.GeneratedCert) { var _ string = x.Resolv
 func _(x *github_com_weirlb_weir_config.GeneratedCert) {
 	var _ github_com_weirlb_weir_config.TLSDomain = x.Domain
 }
+
+type _ = github_com_weirlb_weir_config.GeoBlock
+
+func _(x *github_com_weirlb_weir_config.GeoBlock) { var _ string = x.DatabaseFile }
+func _(x *github_com_weirlb_weir_config.GeoBlock) { var _ []string = x.AllowedCountries }
+func _(x *github_com_weirlb_weir_config.GeoBlock) { var _ []string = x.DeniedCountries }
+func _(x *github_com_weirlb_weir_config.GeoBlock) { var _ bool = x.AllowPrivate }
+func _(x *github_com_weirlb_weir_config.GeoBlock) { var _ bool = x.AllowUnknown }
+func _(x *github_com_weirlb_weir_config.GeoBlock) { var _ []net_netip.Prefix = x.AllowedIPs }
+func _(x *github_com_weirlb_weir_config.GeoBlock) {
+	var _ *github_com_weirlb_weir_config.CountryLookup = x.Lookup
+}
+func _(x *github_com_weirlb_weir_config.GeoBlock) { var _ string = x.SourceHeader }
+func _(x *github_com_weirlb_weir_config.GeoBlock) { var _ string = x.CountryHeader }
+func _(x *github_com_weirlb_weir_config.GeoBlock) { var _ []string = x.ExcludedPaths }
+func _(x *github_com_weirlb_weir_config.GeoBlock) { var _ int = x.RejectStatusCode }
+func _(x *github_com_weirlb_weir_config.GeoBlock) { var _ string = x.RedirectURL }
 
 type _ = github_com_weirlb_weir_config.HTTP
 
@@ -3829,6 +4639,8 @@ func _(x *github_com_weirlb_weir_config.HTTPLoadBalancer) {
 func _(x *github_com_weirlb_weir_config.HTTPLoadBalancer) {
 	var _ github_com_weirlb_weir_config.HTTPServersTransportRef = x.ServersTransport
 }
+func _(x *github_com_weirlb_weir_config.HTTPLoadBalancer) { var _ string = x.StickTable }
+func _(x *github_com_weirlb_weir_config.HTTPLoadBalancer) { var _ string = x.HashBy }
 
 type _ = github_com_weirlb_weir_config.HTTPMiddleware
 
@@ -3919,6 +4731,30 @@ func _(x *github_com_weirlb_weir_config.HTTPMiddleware) {
 func _(x *github_com_weirlb_weir_config.HTTPMiddleware) {
 	var _ *github_com_weirlb_weir_config.StripPrefixRegex = x.StripPrefixRegex
 }
+func _(x *github_com_weirlb_weir_config.HTTPMiddleware) {
+	var _ *github_com_weirlb_weir_config.BlockPath = x.BlockPath
+}
+func _(x *github_com_weirlb_weir_config.HTTPMiddleware) {
+	var _ *github_com_weirlb_weir_config.CrowdSec = x.CrowdSec
+}
+func _(x *github_com_weirlb_weir_config.HTTPMiddleware) {
+	var _ *github_com_weirlb_weir_config.GeoBlock = x.GeoBlock
+}
+func _(x *github_com_weirlb_weir_config.HTTPMiddleware) {
+	var _ *github_com_weirlb_weir_config.RealIP = x.RealIP
+}
+func _(x *github_com_weirlb_weir_config.HTTPMiddleware) {
+	var _ *github_com_weirlb_weir_config.RewriteBody = x.RewriteBody
+}
+func _(x *github_com_weirlb_weir_config.HTTPMiddleware) {
+	var _ *github_com_weirlb_weir_config.RewriteHeaders = x.RewriteHeaders
+}
+func _(x *github_com_weirlb_weir_config.HTTPMiddleware) {
+	var _ *github_com_weirlb_weir_config.AnyOf = x.AnyOf
+}
+func _(x *github_com_weirlb_weir_config.HTTPMiddleware) {
+	var _ *github_com_weirlb_weir_config.Rules = x.Rules
+}
 
 type _ = github_com_weirlb_weir_config.HTTPProvider
 
@@ -3960,8 +4796,12 @@ func _(x *github_com_weirlb_weir_config.HTTPRouter) { var _ []string = x.ParentR
 func _(x *github_com_weirlb_weir_config.HTTPRouter) {
 	var _ *github_com_weirlb_weir_config.HTTPRouterTLS = x.TLS
 }
+func _(x *github_com_weirlb_weir_config.HTTPRouter) {
+	var _ *github_com_weirlb_weir_config.Observability = x.Observability
+}
 func _(x *github_com_weirlb_weir_config.HTTPRouter) { var _ []string = x.Below }
 func _(x *github_com_weirlb_weir_config.HTTPRouter) { var _ string = x.DefaultOptions }
+func _(x *github_com_weirlb_weir_config.HTTPRouter) { var _ func() bool = x.Blocks }
 
 type _ = github_com_weirlb_weir_config.HTTPRouterTLS
 
@@ -4005,6 +4845,11 @@ func _(x *github_com_weirlb_weir_config.HTTPServersTransport) { var _ string = x
 func _(x *github_com_weirlb_weir_config.HTTPServersTransport) { var _ string = x.MaxVersion }
 func _(x *github_com_weirlb_weir_config.HTTPServersTransport) { var _ int = x.MaxIdleConnsPerHost }
 func _(x *github_com_weirlb_weir_config.HTTPServersTransport) { var _ int = x.MaxRequestsPerConn }
+func _(x *github_com_weirlb_weir_config.HTTPServersTransport) { var _ int = x.MaxResponseHeaderBytes }
+func _(x *github_com_weirlb_weir_config.HTTPServersTransport) { var _ int = x.MaxResponseHeaders }
+func _(x *github_com_weirlb_weir_config.HTTPServersTransport) { var _ int = x.MaxInterimResponses }
+func _(x *github_com_weirlb_weir_config.HTTPServersTransport) { var _ int = x.MaxStreamWindow }
+func _(x *github_com_weirlb_weir_config.HTTPServersTransport) { var _ int = x.MaxControlFrames }
 func _(x *github_com_weirlb_weir_config.HTTPServersTransport) { var _ bool = x.DisableHTTP2 }
 func _(x *github_com_weirlb_weir_config.HTTPServersTransport) {
 	var _ github_com_weirlb_weir_config.ForwardingTimeouts = x.ForwardingTimeouts
@@ -4070,6 +4915,12 @@ func _(x *github_com_weirlb_weir_config.HTTPWeighted) { var _ bool = x.KeepShare
 func _(x *github_com_weirlb_weir_config.HTTPWeighted) {
 	var _ *github_com_weirlb_weir_config.EmptyObject = x.HealthCheck
 }
+
+type _ = github_com_weirlb_weir_config.HeaderRewrite
+
+func _(x *github_com_weirlb_weir_config.HeaderRewrite) { var _ string = x.Header }
+func _(x *github_com_weirlb_weir_config.HeaderRewrite) { var _ string = x.Regex }
+func _(x *github_com_weirlb_weir_config.HeaderRewrite) { var _ string = x.Replacement }
 
 type _ = github_com_weirlb_weir_config.Headers
 
@@ -4148,6 +4999,31 @@ func _(x *github_com_weirlb_weir_config.HealthCheck) { var _ string = x.Password
 func _(x *github_com_weirlb_weir_config.HealthCheck) { var _ string = x.Database }
 func _(x *github_com_weirlb_weir_config.HealthCheck) { var _ string = x.Name }
 func _(x *github_com_weirlb_weir_config.HealthCheck) { var _ string = x.RecordType }
+func _(x *github_com_weirlb_weir_config.HealthCheck) { var _ []string = x.Command }
+func _(x *github_com_weirlb_weir_config.HealthCheck) { var _ string = x.Query }
+func _(x *github_com_weirlb_weir_config.HealthCheck) {
+	var _ *github_com_weirlb_weir_config.AgentCheck = x.Agent
+}
+
+type _ = github_com_weirlb_weir_config.HetznerDriver
+
+func _(x *github_com_weirlb_weir_config.HetznerDriver) { var _ string = x.TokenFile }
+func _(x *github_com_weirlb_weir_config.HetznerDriver) { var _ int = x.Server }
+
+type _ = github_com_weirlb_weir_config.Hidden
+
+func _(x *github_com_weirlb_weir_config.Hidden) {
+	var _ func(protocol string, do func(name string, middlewares []string)) = x.EachRouter
+}
+func _(x *github_com_weirlb_weir_config.Hidden) {
+	var _ func(protocol string, kind string) []string = x.Names
+}
+func _(x *github_com_weirlb_weir_config.Hidden) {
+	var _ func(protocol string, kind string, name string) []byte = x.Object
+}
+func _(x *github_com_weirlb_weir_config.Hidden) { var _ func() []byte = x.Settings }
+func _(x *github_com_weirlb_weir_config.Hidden) { var _ func(w io.Writer) error = x.WriteJSON }
+func _()                                        { var _ func(message string) string = github_com_weirlb_weir_config.HideURLs }
 
 type _ = github_com_weirlb_weir_config.HighestRandomWeight
 
@@ -4167,8 +5043,10 @@ type _ = github_com_weirlb_weir_config.IPStrategy
 func _(x *github_com_weirlb_weir_config.IPStrategy) { var _ int = x.Depth }
 func _(x *github_com_weirlb_weir_config.IPStrategy) { var _ []net_netip.Prefix = x.ExcludedIPs }
 func _(x *github_com_weirlb_weir_config.IPStrategy) { var _ int = x.IPv6Subnet }
-
-var _ func(file string, flags []string, environ []string) (text []byte, err error) = github_com_weirlb_weir_config.Import
+func _(x *github_com_weirlb_weir_config.IPStrategy) { var _ bool = x.TrustedProxies }
+func _() {
+	var _ func(file string, flags []string, environ []string) (text []byte, err error) = github_com_weirlb_weir_config.Import
+}
 
 type _ = github_com_weirlb_weir_config.InFlightConn
 
@@ -4188,6 +5066,13 @@ type _ = github_com_weirlb_weir_config.IngressEndpoint
 func _(x *github_com_weirlb_weir_config.IngressEndpoint) { var _ string = x.IP }
 func _(x *github_com_weirlb_weir_config.IngressEndpoint) { var _ string = x.Hostname }
 func _(x *github_com_weirlb_weir_config.IngressEndpoint) { var _ string = x.PublishedService }
+
+type _ = github_com_weirlb_weir_config.IngressEntryPoint
+
+func _(x *github_com_weirlb_weir_config.IngressEntryPoint) { var _ string = x.Name }
+func _(x *github_com_weirlb_weir_config.IngressEntryPoint) { var _ bool = x.TLS }
+func _(x *github_com_weirlb_weir_config.IngressEntryPoint) { var _ bool = x.Default }
+func _()                                                   { var _ func(arg string) bool = github_com_weirlb_weir_config.IsTraefikFlag }
 
 type _ = github_com_weirlb_weir_config.JWT
 
@@ -4283,6 +5168,130 @@ func _(x *github_com_weirlb_weir_config.KubernetesGatewayProvider) {
 	var _ func() github_com_weirlb_weir_config.KubernetesAPI = x.API
 }
 
+type _ = github_com_weirlb_weir_config.KubernetesIngressNGINXProvider
+
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) { var _ string = x.Endpoint }
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) { var _ string = x.Token }
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ string = x.CertAuthFilePath
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ string = x.WatchNamespace
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ string = x.WatchNamespaceSelector
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ string = x.IngressClass
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ string = x.ControllerClass
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ bool = x.IngressClassByName
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ bool = x.WatchIngressWithoutClass
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ string = x.PublishService
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ []string = x.PublishStatusAddress
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ string = x.HTTPEntryPoint
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ string = x.HTTPSEntryPoint
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) { var _ string = x.ConfigMap }
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ string = x.TCPServicesConfigMap
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ string = x.UDPServicesConfigMap
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ string = x.DefaultSSLCertificate
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ string = x.DefaultBackendService
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ bool = x.AllowSnippetAnnotations
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ bool = x.AllowCrossNamespaceResources
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ []string = x.CrossProviderNamespaces
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ bool = x.DisableSvcExternalName
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ []string = x.GlobalAllowedResponseHeaders
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ string = x.GlobalAuthURL
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ *github_com_weirlb_weir_config.IPStrategy = x.IPAllowListStrategy
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ []string = x.CustomHTTPErrors
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) { var _ int = x.ProxyBodySize }
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ int = x.ProxyConnectTimeout
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ int = x.ProxyReadTimeout
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ string = x.ProxyNextUpstream
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ int = x.ProxyNextUpstreamTries
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ int = x.ProxyNextUpstreamTimeout
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ int = x.UpstreamKeepaliveTimeout
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ github_com_weirlb_weir_config.Duration = x.ThrottleDuration
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ int = x.ClientBodyBufferSize
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ bool = x.ProxyBuffering
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ int = x.ProxyBufferSize
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ int = x.ProxyBuffersNumber
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ bool = x.ProxyRequestBuffering
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ int = x.ProxySendTimeout
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ bool = x.StrictValidatePathType
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ []github_com_weirlb_weir_config.IngressEntryPoint = x.EntryPoints
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider) {
+	var _ func() github_com_weirlb_weir_config.KubernetesAPI = x.API
+}
+
 type _ = github_com_weirlb_weir_config.KubernetesIngressProvider
 
 func _(x *github_com_weirlb_weir_config.KubernetesIngressProvider) { var _ string = x.Endpoint }
@@ -4313,6 +5322,9 @@ func _(x *github_com_weirlb_weir_config.KubernetesIngressProvider) {
 }
 func _(x *github_com_weirlb_weir_config.KubernetesIngressProvider) {
 	var _ bool = x.StrictPrefixMatching
+}
+func _(x *github_com_weirlb_weir_config.KubernetesIngressProvider) {
+	var _ []github_com_weirlb_weir_config.IngressEntryPoint = x.EntryPoints
 }
 func _(x *github_com_weirlb_weir_config.KubernetesIngressProvider) {
 	var _ func() github_com_weirlb_weir_config.KubernetesAPI = x.API
@@ -4346,13 +5358,16 @@ func _(x *github_com_weirlb_weir_config.Listen) { var _ string = x.Network }
 func _(x *github_com_weirlb_weir_config.Listen) { var _ net_netip.Addr = x.Addr }
 func _(x *github_com_weirlb_weir_config.Listen) { var _ uint16 = x.First }
 func _(x *github_com_weirlb_weir_config.Listen) { var _ uint16 = x.Last }
-
-var _ func(paths ...string) (*github_com_weirlb_weir_config.Config, error) = github_com_weirlb_weir_config.Load
+func _() {
+	var _ func(paths ...string) (*github_com_weirlb_weir_config.Config, error) = github_com_weirlb_weir_config.Load
+}
 
 type _ = github_com_weirlb_weir_config.LoadBalancer
 
 func _(x *github_com_weirlb_weir_config.LoadBalancer) { var _ string = x.Strategy }
 func _(x *github_com_weirlb_weir_config.LoadBalancer) { var _ string = x.HashKey }
+func _(x *github_com_weirlb_weir_config.LoadBalancer) { var _ *bool = x.HashServerPort }
+func _(x *github_com_weirlb_weir_config.LoadBalancer) { var _ string = x.StickTable }
 func _(x *github_com_weirlb_weir_config.LoadBalancer) {
 	var _ []github_com_weirlb_weir_config.Server = x.Servers
 }
@@ -4390,8 +5405,9 @@ func _(x *github_com_weirlb_weir_config.LoadBalancer) {
 	var _ github_com_weirlb_weir_config.ServersTransportRef = x.ServersTransport
 }
 func _(x *github_com_weirlb_weir_config.LoadBalancer) { var _ func() bool = x.SpeaksMySQL }
-
-var _ func(texts []github_com_weirlb_weir_config.Text) (*github_com_weirlb_weir_config.Config, error) = github_com_weirlb_weir_config.LoadTexts
+func _() {
+	var _ func(texts []github_com_weirlb_weir_config.Text) (*github_com_weirlb_weir_config.Config, error) = github_com_weirlb_weir_config.LoadTexts
+}
 
 type _ = github_com_weirlb_weir_config.Loader
 
@@ -4399,8 +5415,15 @@ func _(x *github_com_weirlb_weir_config.Loader) { var _ []string = x.Paths }
 func _(x *github_com_weirlb_weir_config.Loader) { var _ *github_com_spf13_pflag.FlagSet = x.Flags }
 func _(x *github_com_weirlb_weir_config.Loader) { var _ bool = x.Strict }
 func _(x *github_com_weirlb_weir_config.Loader) { var _ bool = x.Starts }
+func _(x *github_com_weirlb_weir_config.Loader) { var _ func(file string) []byte = x.Previous }
+func _(x *github_com_weirlb_weir_config.Loader) {
+	var _ *github_com_weirlb_weir_config.TraefikStart = x.Traefik
+}
 func _(x *github_com_weirlb_weir_config.Loader) {
 	var _ func() (*github_com_weirlb_weir_config.Config, error) = x.Load
+}
+func _(x *github_com_weirlb_weir_config.Loader) {
+	var _ func(base *github_com_weirlb_weir_config.Config, snapshot *github_com_weirlb_weir_config.Snapshot) *github_com_weirlb_weir_config.Config = x.LoadChanges
 }
 func _(x *github_com_weirlb_weir_config.Loader) { var _ func() bool = x.StartsInPart }
 
@@ -4425,6 +5448,9 @@ type _ = github_com_weirlb_weir_config.Metrics
 func _(x *github_com_weirlb_weir_config.Metrics) {
 	var _ *github_com_weirlb_weir_config.PrometheusMetrics = x.Prometheus
 }
+func _(x *github_com_weirlb_weir_config.Metrics) { var _ bool = x.IdleSeries }
+func _(x *github_com_weirlb_weir_config.Metrics) { var _ bool = x.AddInternals }
+func _(x *github_com_weirlb_weir_config.Metrics) { var _ func() bool = x.HasTraefikNames }
 func _(x *github_com_weirlb_weir_config.Metrics) {
 	var _ func() github_com_weirlb_weir_config.PrometheusMetrics = x.Selected
 }
@@ -4454,6 +5480,7 @@ func _(x *github_com_weirlb_weir_config.Missing) { var _ string = x.Provider }
 func _(x *github_com_weirlb_weir_config.Missing) {
 	var _ github_com_weirlb_weir_config.Problem = x.Problem
 }
+func _(x *github_com_weirlb_weir_config.Missing) { var _ func() string = x.Awaited }
 func _(x *github_com_weirlb_weir_config.Missing) { var _ func() string = x.Error }
 func _(x *github_com_weirlb_weir_config.Missing) { var _ func() string = x.Object }
 
@@ -4461,6 +5488,9 @@ type _ = github_com_weirlb_weir_config.NamedFile
 
 func _(x *github_com_weirlb_weir_config.NamedFile) { var _ string = x.At }
 func _(x *github_com_weirlb_weir_config.NamedFile) { var _ string = x.File }
+func _() {
+	var _ func() func(name string, data []byte) (map[string]any, error) = github_com_weirlb_weir_config.NewDocumentParser
+}
 
 type _ = github_com_weirlb_weir_config.NomadEndpoint
 
@@ -4530,6 +5560,13 @@ func _(x *github_com_weirlb_weir_config.OTLPTLS) { var _ string = x.Cert }
 func _(x *github_com_weirlb_weir_config.OTLPTLS) { var _ string = x.Key }
 func _(x *github_com_weirlb_weir_config.OTLPTLS) { var _ bool = x.InsecureSkipVerify }
 
+type _ = github_com_weirlb_weir_config.Observability
+
+func _(x *github_com_weirlb_weir_config.Observability) { var _ *bool = x.AccessLogs }
+func _(x *github_com_weirlb_weir_config.Observability) { var _ *bool = x.Metrics }
+func _(x *github_com_weirlb_weir_config.Observability) { var _ *bool = x.Tracing }
+func _(x *github_com_weirlb_weir_config.Observability) { var _ string = x.TraceVerbosity }
+
 type _ = github_com_weirlb_weir_config.OnDemand
 
 func _(x *github_com_weirlb_weir_config.OnDemand) { var _ string = x.URL }
@@ -4540,16 +5577,27 @@ func _(x *github_com_weirlb_weir_config.OnDemand) {
 func _(x *github_com_weirlb_weir_config.OnDemand) {
 	var _ github_com_weirlb_weir_config.Duration = x.Interval
 }
-
-var _ func(text string) (blocks []byte, ok bool) = github_com_weirlb_weir_config.PEM
-var _ func(name string, data []byte) (*github_com_weirlb_weir_config.Config, error) = github_com_weirlb_weir_config.Parse
-var _ func(content []byte) (string, error) = github_com_weirlb_weir_config.ParseAdminToken
-var _ func(file string, text []byte) ([][]byte, error) = github_com_weirlb_weir_config.ParseClusterKeys
-var _ func(s string) (uint32, bool) = github_com_weirlb_weir_config.ParseCommunity
-var _ func(chain []byte, key []byte) (*crypto_tls.Certificate, error) = github_com_weirlb_weir_config.ParseKeyPair
-var _ func(address string) (github_com_weirlb_weir_config.Listen, error) = github_com_weirlb_weir_config.ParseListen
-var _ func(s string) (github_com_weirlb_weir_config.Peer, error) = github_com_weirlb_weir_config.ParsePeer
-var _ func(written string) (github_com_weirlb_weir_config.StatusRange, error) = github_com_weirlb_weir_config.ParseStatusRange
+func _() { var _ func(text string) (blocks []byte, ok bool) = github_com_weirlb_weir_config.PEM }
+func _() {
+	var _ func(name string, data []byte) (*github_com_weirlb_weir_config.Config, error) = github_com_weirlb_weir_config.Parse
+}
+func _() { var _ func(content []byte) (string, error) = github_com_weirlb_weir_config.ParseAdminToken }
+func _() {
+	var _ func(file string, text []byte) ([][]byte, error) = github_com_weirlb_weir_config.ParseClusterKeys
+}
+func _() { var _ func(s string) (uint32, bool) = github_com_weirlb_weir_config.ParseCommunity }
+func _() {
+	var _ func(chain []byte, key []byte) (*crypto_tls.Certificate, error) = github_com_weirlb_weir_config.ParseKeyPair
+}
+func _() {
+	var _ func(address string) (github_com_weirlb_weir_config.Listen, error) = github_com_weirlb_weir_config.ParseListen
+}
+func _() {
+	var _ func(s string) (github_com_weirlb_weir_config.Peer, error) = github_com_weirlb_weir_config.ParsePeer
+}
+func _() {
+	var _ func(written string) (github_com_weirlb_weir_config.StatusRange, error) = github_com_weirlb_weir_config.ParseStatusRange
+}
 
 type _ = github_com_weirlb_weir_config.PassTLSClientCert
 
@@ -4580,25 +5628,52 @@ func _(x *github_com_weirlb_weir_config.PathCharacters) { var _ bool = x.AllowEn
 func _(x *github_com_weirlb_weir_config.PathCharacters) { var _ bool = x.AllowEncodedQuestionMark }
 func _(x *github_com_weirlb_weir_config.PathCharacters) { var _ bool = x.AllowEncodedHash }
 
+type _ = github_com_weirlb_weir_config.PayloadRange
+
+func _(x *github_com_weirlb_weir_config.PayloadRange) { var _ int = x.Offset }
+func _(x *github_com_weirlb_weir_config.PayloadRange) { var _ int = x.Length }
+
 type _ = github_com_weirlb_weir_config.Peer
 
 func _(x *github_com_weirlb_weir_config.Peer) { var _ string = x.Host }
 func _(x *github_com_weirlb_weir_config.Peer) { var _ uint16 = x.Port }
 func _(x *github_com_weirlb_weir_config.Peer) { var _ bool = x.SRV }
 
+type _ = github_com_weirlb_weir_config.Plugin
+
+func _(x *github_com_weirlb_weir_config.Plugin) { var _ string = x.ModuleName }
+func _(x *github_com_weirlb_weir_config.Plugin) { var _ string = x.Version }
+func _(x *github_com_weirlb_weir_config.Plugin) { var _ bool = x.BuiltIn }
+func _(x *github_com_weirlb_weir_config.Plugin) { var _ string = x.WasmFile }
+func _(x *github_com_weirlb_weir_config.Plugin) {
+	var _ github_com_weirlb_weir_config.PluginSettings = x.Settings
+}
+
+type _ = github_com_weirlb_weir_config.PluginSettings
+
+func _(x *github_com_weirlb_weir_config.PluginSettings) { var _ []string = x.Envs }
+func _(x *github_com_weirlb_weir_config.PluginSettings) { var _ []string = x.Mounts }
+func _(x *github_com_weirlb_weir_config.PluginSettings) { var _ int = x.MaxMemoryBytes }
+func _(x *github_com_weirlb_weir_config.PluginSettings) { var _ int = x.MaxInstances }
+func _(x *github_com_weirlb_weir_config.PluginSettings) {
+	var _ github_com_weirlb_weir_config.Duration = x.Timeout
+}
+
 type _ = github_com_weirlb_weir_config.Problem
 
-func _(x *github_com_weirlb_weir_config.Problem) { var _ string = x.File }
-func _(x *github_com_weirlb_weir_config.Problem) { var _ int = x.Line }
-func _(x *github_com_weirlb_weir_config.Problem) { var _ int = x.Col }
-func _(x *github_com_weirlb_weir_config.Problem) { var _ string = x.Path }
-func _(x *github_com_weirlb_weir_config.Problem) { var _ string = x.Message }
-func _(x *github_com_weirlb_weir_config.Problem) { var _ string = x.Hint }
-func _(x *github_com_weirlb_weir_config.Problem) { var _ func() string = x.Error }
+func _(x *github_com_weirlb_weir_config.Problem)                                        { var _ string = x.File }
+func _(x *github_com_weirlb_weir_config.Problem)                                        { var _ int = x.Line }
+func _(x *github_com_weirlb_weir_config.Problem)                                        { var _ int = x.Col }
+func _(x *github_com_weirlb_weir_config.Problem)                                        { var _ string = x.Path }
+func _(x *github_com_weirlb_weir_config.Problem)                                        { var _ string = x.Message }
+func _(x *github_com_weirlb_weir_config.Problem)                                        { var _ string = x.Hint }
+func _(x *github_com_weirlb_weir_config.Problem)                                        { var _ func() string = x.Error }
+func _(x *github_com_weirlb_weir_config.Problem) *github_com_weirlb_weir_config.Problem { return x }
 
 type _ = github_com_weirlb_weir_config.Problems
 
-func _(x *github_com_weirlb_weir_config.Problems) { var _ func() string = x.Error }
+func _(x *github_com_weirlb_weir_config.Problems)                                         { var _ func() string = x.Error }
+func _(x *github_com_weirlb_weir_config.Problems) *github_com_weirlb_weir_config.Problems { return x }
 
 type _ = github_com_weirlb_weir_config.PrometheusMetrics
 
@@ -4606,8 +5681,17 @@ func _(x *github_com_weirlb_weir_config.PrometheusMetrics) { var _ bool = x.AddE
 func _(x *github_com_weirlb_weir_config.PrometheusMetrics) { var _ bool = x.AddRoutersLabels }
 func _(x *github_com_weirlb_weir_config.PrometheusMetrics) { var _ bool = x.AddServicesLabels }
 func _(x *github_com_weirlb_weir_config.PrometheusMetrics) { var _ bool = x.AddServersLabels }
+func _(x *github_com_weirlb_weir_config.PrometheusMetrics) { var _ *bool = x.TraefikNames }
+func _(x *github_com_weirlb_weir_config.PrometheusMetrics) {
+	var _ *[]github_com_weirlb_weir_config.Duration = x.Buckets
+}
 
 type _ = github_com_weirlb_weir_config.Propagation
+
+func _(x *github_com_weirlb_weir_config.Propagation) *github_com_weirlb_weir_config.EmptyObject {
+	return x
+}
+
 type _ = github_com_weirlb_weir_config.Provided
 
 func _(x *github_com_weirlb_weir_config.Provided) { var _ string = x.Path }
@@ -4616,6 +5700,7 @@ func _(x *github_com_weirlb_weir_config.Provided) { var _ any = x.Value }
 func _(x *github_com_weirlb_weir_config.Provided) {
 	var _ *github_com_weirlb_weir_config.Provided = x.Else
 }
+func _(x *github_com_weirlb_weir_config.Provided) { var _ func() iter.Seq[string] = x.Names }
 
 type _ = github_com_weirlb_weir_config.ProviderAuth
 
@@ -4662,6 +5747,9 @@ func _(x *github_com_weirlb_weir_config.Providers) {
 	var _ *github_com_weirlb_weir_config.NomadProvider = x.Nomad
 }
 func _(x *github_com_weirlb_weir_config.Providers) {
+	var _ *github_com_weirlb_weir_config.ECSProvider = x.ECS
+}
+func _(x *github_com_weirlb_weir_config.Providers) {
 	var _ *github_com_weirlb_weir_config.KubernetesGatewayProvider = x.KubernetesGateway
 }
 func _(x *github_com_weirlb_weir_config.Providers) {
@@ -4672,7 +5760,16 @@ func _(x *github_com_weirlb_weir_config.Providers) {
 }
 func _(x *github_com_weirlb_weir_config.Providers) { var _ []string = x.Precedence }
 func _(x *github_com_weirlb_weir_config.Providers) {
+	var _ map[string]*github_com_weirlb_weir_config.Confinement = x.Confinement
+}
+func _(x *github_com_weirlb_weir_config.Providers) {
+	var _ github_com_weirlb_weir_config.Duration = x.SnapshotMaxAge
+}
+func _(x *github_com_weirlb_weir_config.Providers) {
 	var _ github_com_weirlb_weir_config.Duration = x.ThrottleDuration
+}
+func _(x *github_com_weirlb_weir_config.Providers) {
+	var _ *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider = x.KubernetesIngressNGINX
 }
 func _(x *github_com_weirlb_weir_config.Providers) { var _ func(router string) int = x.Rank }
 
@@ -4707,6 +5804,13 @@ func _(x *github_com_weirlb_weir_config.RateLimit) {
 func _(x *github_com_weirlb_weir_config.RateLimit) { var _ string = x.Scope }
 
 type _ = github_com_weirlb_weir_config.RawOptions
+type _ = github_com_weirlb_weir_config.RealIP
+
+func _(x *github_com_weirlb_weir_config.RealIP) { var _ string = x.Header }
+func _(x *github_com_weirlb_weir_config.RealIP) { var _ []net_netip.Prefix = x.TrustedIPs }
+func _(x *github_com_weirlb_weir_config.RealIP) { var _ bool = x.TrustCloudflare }
+func _(x *github_com_weirlb_weir_config.RealIP) { var _ bool = x.CloudflareScheme }
+
 type _ = github_com_weirlb_weir_config.RedirectRegex
 
 func _(x *github_com_weirlb_weir_config.RedirectRegex) { var _ string = x.Regex }
@@ -4761,6 +5865,12 @@ type _ = github_com_weirlb_weir_config.ReplacePathRegex
 func _(x *github_com_weirlb_weir_config.ReplacePathRegex) { var _ string = x.Regex }
 func _(x *github_com_weirlb_weir_config.ReplacePathRegex) { var _ string = x.Replacement }
 
+type _ = github_com_weirlb_weir_config.Replacement
+
+func _(x *github_com_weirlb_weir_config.Replacement) { var _ string = x.From }
+func _(x *github_com_weirlb_weir_config.Replacement) { var _ string = x.Regex }
+func _(x *github_com_weirlb_weir_config.Replacement) { var _ string = x.To }
+
 type _ = github_com_weirlb_weir_config.Reply
 
 func _(x *github_com_weirlb_weir_config.Reply) { var _ int = x.Status }
@@ -4772,6 +5882,21 @@ type _ = github_com_weirlb_weir_config.RequestID
 
 func _(x *github_com_weirlb_weir_config.RequestID) { var _ string = x.HeaderName }
 func _(x *github_com_weirlb_weir_config.RequestID) { var _ bool = x.TrustClient }
+
+type _ = github_com_weirlb_weir_config.RequestRule
+
+func _(x *github_com_weirlb_weir_config.RequestRule) {
+	var _ []github_com_weirlb_weir_config.RuleCondition = x.When
+}
+func _(x *github_com_weirlb_weir_config.RequestRule) { var _ map[string]string = x.Set }
+func _(x *github_com_weirlb_weir_config.RequestRule) { var _ map[string]string = x.Headers }
+func _(x *github_com_weirlb_weir_config.RequestRule) { var _ string = x.Rewrite }
+func _(x *github_com_weirlb_weir_config.RequestRule) { var _ string = x.Redirect }
+func _(x *github_com_weirlb_weir_config.RequestRule) { var _ int = x.Status }
+func _(x *github_com_weirlb_weir_config.RequestRule) { var _ string = x.Body }
+func _(x *github_com_weirlb_weir_config.RequestRule) { var _ string = x.ContentType }
+func _(x *github_com_weirlb_weir_config.RequestRule) { var _ bool = x.Reroute }
+func _(x *github_com_weirlb_weir_config.RequestRule) { var _ bool = x.Last }
 
 type _ = github_com_weirlb_weir_config.RequestTimeout
 
@@ -4808,6 +5933,9 @@ func _(x *github_com_weirlb_weir_config.RespondingTimeouts) {
 	var _ github_com_weirlb_weir_config.Duration = x.ReadTimeout
 }
 func _(x *github_com_weirlb_weir_config.RespondingTimeouts) {
+	var _ github_com_weirlb_weir_config.Duration = x.SendTimeout
+}
+func _(x *github_com_weirlb_weir_config.RespondingTimeouts) {
 	var _ github_com_weirlb_weir_config.Duration = x.WriteTimeout
 }
 func _(x *github_com_weirlb_weir_config.RespondingTimeouts) {
@@ -4822,6 +5950,26 @@ type _ = github_com_weirlb_weir_config.ResponseForwarding
 func _(x *github_com_weirlb_weir_config.ResponseForwarding) {
 	var _ github_com_weirlb_weir_config.Duration = x.FlushInterval
 }
+
+type _ = github_com_weirlb_weir_config.ResponseRule
+
+func _(x *github_com_weirlb_weir_config.ResponseRule) {
+	var _ []github_com_weirlb_weir_config.RuleCondition = x.When
+}
+func _(x *github_com_weirlb_weir_config.ResponseRule) {
+	var _ []github_com_weirlb_weir_config.Replacement = x.Location
+}
+func _(x *github_com_weirlb_weir_config.ResponseRule) {
+	var _ []github_com_weirlb_weir_config.Replacement = x.CookieDomain
+}
+func _(x *github_com_weirlb_weir_config.ResponseRule) {
+	var _ []github_com_weirlb_weir_config.Replacement = x.CookiePath
+}
+func _(x *github_com_weirlb_weir_config.ResponseRule) {
+	var _ []github_com_weirlb_weir_config.Replacement = x.CookieAttributes
+}
+func _(x *github_com_weirlb_weir_config.ResponseRule) { var _ map[string]string = x.Headers }
+func _(x *github_com_weirlb_weir_config.ResponseRule) { var _ map[string]string = x.AddHeaders }
 
 type _ = github_com_weirlb_weir_config.Retry
 
@@ -4842,6 +5990,25 @@ func _(x *github_com_weirlb_weir_config.Retry) {
 func _(x *github_com_weirlb_weir_config.Retry) { var _ bool = x.DisableRetryOnNetworkError }
 func _(x *github_com_weirlb_weir_config.Retry) { var _ bool = x.RetryNonIdempotentMethod }
 
+type _ = github_com_weirlb_weir_config.RewriteBody
+
+func _(x *github_com_weirlb_weir_config.RewriteBody) {
+	var _ []github_com_weirlb_weir_config.BodyRewrite = x.Rewrites
+}
+func _(x *github_com_weirlb_weir_config.RewriteBody) { var _ []string = x.ContentTypes }
+func _(x *github_com_weirlb_weir_config.RewriteBody) { var _ []string = x.Methods }
+func _(x *github_com_weirlb_weir_config.RewriteBody) { var _ int = x.MaxBodyBytes }
+func _(x *github_com_weirlb_weir_config.RewriteBody) { var _ bool = x.KeepLastModified }
+
+type _ = github_com_weirlb_weir_config.RewriteHeaders
+
+func _(x *github_com_weirlb_weir_config.RewriteHeaders) {
+	var _ []github_com_weirlb_weir_config.HeaderRewrite = x.Request
+}
+func _(x *github_com_weirlb_weir_config.RewriteHeaders) {
+	var _ []github_com_weirlb_weir_config.HeaderRewrite = x.Response
+}
+
 type _ = github_com_weirlb_weir_config.Rollout
 
 func _(x *github_com_weirlb_weir_config.Rollout) {
@@ -4858,7 +6025,25 @@ func _(x *github_com_weirlb_weir_config.RouterTLS) {
 	var _ []github_com_weirlb_weir_config.TLSDomain = x.Domains
 }
 
-var _ func() ([]byte, error) = github_com_weirlb_weir_config.Schema
+type _ = github_com_weirlb_weir_config.RuleCondition
+
+func _(x *github_com_weirlb_weir_config.RuleCondition) { var _ string = x.Value }
+func _(x *github_com_weirlb_weir_config.RuleCondition) { var _ []string = x.Equals }
+func _(x *github_com_weirlb_weir_config.RuleCondition) { var _ string = x.Prefix }
+func _(x *github_com_weirlb_weir_config.RuleCondition) { var _ string = x.Regex }
+func _(x *github_com_weirlb_weir_config.RuleCondition) { var _ []net_netip.Prefix = x.SourceRange }
+func _(x *github_com_weirlb_weir_config.RuleCondition) { var _ bool = x.Not }
+
+type _ = github_com_weirlb_weir_config.Rules
+
+func _(x *github_com_weirlb_weir_config.Rules) {
+	var _ []github_com_weirlb_weir_config.RequestRule = x.Request
+}
+func _(x *github_com_weirlb_weir_config.Rules) {
+	var _ []github_com_weirlb_weir_config.ResponseRule = x.Response
+}
+func _(x *github_com_weirlb_weir_config.Rules) { var _ bool = x.ReroutePoint }
+func _()                                       { var _ func() ([]byte, error) = github_com_weirlb_weir_config.Schema }
 
 const _ = github_com_weirlb_weir_config.ScopeCluster
 const _ = github_com_weirlb_weir_config.ScopeNode
@@ -4873,6 +6058,7 @@ func _(x *github_com_weirlb_weir_config.Sentinel) { var _ string = x.Master }
 func _(x *github_com_weirlb_weir_config.Sentinel) { var _ []string = x.Servers }
 func _(x *github_com_weirlb_weir_config.Sentinel) { var _ string = x.User }
 func _(x *github_com_weirlb_weir_config.Sentinel) { var _ string = x.PasswordFile }
+func _(x *github_com_weirlb_weir_config.Sentinel) { var _ *bool = x.TLS }
 
 type _ = github_com_weirlb_weir_config.Server
 
@@ -4919,13 +6105,15 @@ type _ = github_com_weirlb_weir_config.Setting
 func _(x *github_com_weirlb_weir_config.Setting) { var _ string = x.Path }
 func _(x *github_com_weirlb_weir_config.Setting) { var _ string = x.Env }
 func _(x *github_com_weirlb_weir_config.Setting) { var _ string = x.Doc }
-
-var _ func() []github_com_weirlb_weir_config.Setting = github_com_weirlb_weir_config.Settings
+func _() {
+	var _ func() []github_com_weirlb_weir_config.Setting = github_com_weirlb_weir_config.Settings
+}
 
 type _ = github_com_weirlb_weir_config.Share
 
 func _(x *github_com_weirlb_weir_config.Share) { var _ func() string = x.String }
 
+type _ = github_com_weirlb_weir_config.Snapshot
 type _ = github_com_weirlb_weir_config.Source
 
 func _(x *github_com_weirlb_weir_config.Source) {
@@ -4937,6 +6125,9 @@ func _(x *github_com_weirlb_weir_config.Source) {
 }
 func _(x *github_com_weirlb_weir_config.Source) {
 	var _ *github_com_weirlb_weir_config.HTTPSource = x.HTTP
+}
+func _(x *github_com_weirlb_weir_config.Source) {
+	var _ *github_com_weirlb_weir_config.EC2Source = x.EC2
 }
 
 type _ = github_com_weirlb_weir_config.SourceCriterion
@@ -4966,6 +6157,13 @@ func _(x *github_com_weirlb_weir_config.StatusRewrite) {
 	var _ github_com_weirlb_weir_config.StatusRange = x.From
 }
 func _(x *github_com_weirlb_weir_config.StatusRewrite) { var _ int = x.To }
+
+type _ = github_com_weirlb_weir_config.StickTable
+
+func _(x *github_com_weirlb_weir_config.StickTable) { var _ int = x.Size }
+func _(x *github_com_weirlb_weir_config.StickTable) {
+	var _ github_com_weirlb_weir_config.Duration = x.Expire
+}
 
 type _ = github_com_weirlb_weir_config.Sticky
 
@@ -5044,6 +6242,12 @@ func _(x *github_com_weirlb_weir_config.TCPMiddleware) {
 func _(x *github_com_weirlb_weir_config.TCPMiddleware) {
 	var _ *github_com_weirlb_weir_config.RateLimit = x.RateLimit
 }
+func _(x *github_com_weirlb_weir_config.TCPMiddleware) {
+	var _ *github_com_weirlb_weir_config.ConnCrowdSec = x.CrowdSec
+}
+func _(x *github_com_weirlb_weir_config.TCPMiddleware) {
+	var _ *github_com_weirlb_weir_config.ConnGeoBlock = x.GeoBlock
+}
 
 type _ = github_com_weirlb_weir_config.TCPRouter
 
@@ -5090,6 +6294,9 @@ func _(x *github_com_weirlb_weir_config.TLS) {
 	var _ map[string]*github_com_weirlb_weir_config.TLSOptions = x.Options
 }
 func _(x *github_com_weirlb_weir_config.TLS) {
+	var _ map[string]*github_com_weirlb_weir_config.TLSClaim = x.Claims
+}
+func _(x *github_com_weirlb_weir_config.TLS) {
 	var _ func() *github_com_weirlb_weir_config.KeyPair = x.DefaultCertificate
 }
 func _(x *github_com_weirlb_weir_config.TLS) {
@@ -5105,6 +6312,14 @@ type _ = github_com_weirlb_weir_config.TLSChallenge
 func _(x *github_com_weirlb_weir_config.TLSChallenge) {
 	var _ github_com_weirlb_weir_config.Duration = x.Delay
 }
+
+type _ = github_com_weirlb_weir_config.TLSClaim
+
+func _(x *github_com_weirlb_weir_config.TLSClaim) { var _ string = x.Namespace }
+func _(x *github_com_weirlb_weir_config.TLSClaim) { var _ []string = x.Hosts }
+func _(x *github_com_weirlb_weir_config.TLSClaim) { var _ int = x.Created }
+func _(x *github_com_weirlb_weir_config.TLSClaim) { var _ []string = x.Certificates }
+func _(x *github_com_weirlb_weir_config.TLSClaim) { var _ bool = x.Shared }
 
 type _ = github_com_weirlb_weir_config.TLSClientCertInfo
 
@@ -5187,6 +6402,13 @@ func _(x *github_com_weirlb_weir_config.Tracing) { var _ []string = x.CapturedRe
 func _(x *github_com_weirlb_weir_config.Tracing) { var _ []string = x.SafeQueryParams }
 func _(x *github_com_weirlb_weir_config.Tracing) { var _ *github_com_weirlb_weir_config.OTLP = x.OTLP }
 
+type _ = github_com_weirlb_weir_config.TraefikStart
+
+func _(x *github_com_weirlb_weir_config.TraefikStart) { var _ string = x.File }
+func _(x *github_com_weirlb_weir_config.TraefikStart) { var _ []string = x.Warnings }
+func _(x *github_com_weirlb_weir_config.TraefikStart) { var _ func() bool = x.IsEmpty }
+func _(x *github_com_weirlb_weir_config.TraefikStart) { var _ func() (string, error) = x.PingURL }
+
 type _ = github_com_weirlb_weir_config.Transport
 
 func _(x *github_com_weirlb_weir_config.Transport) {
@@ -5231,6 +6453,11 @@ type _ = github_com_weirlb_weir_config.UDPLoadBalancer
 
 func _(x *github_com_weirlb_weir_config.UDPLoadBalancer) { var _ string = x.Strategy }
 func _(x *github_com_weirlb_weir_config.UDPLoadBalancer) { var _ string = x.HashKey }
+func _(x *github_com_weirlb_weir_config.UDPLoadBalancer) {
+	var _ *github_com_weirlb_weir_config.PayloadRange = x.HashPayload
+}
+func _(x *github_com_weirlb_weir_config.UDPLoadBalancer) { var _ *bool = x.HashServerPort }
+func _(x *github_com_weirlb_weir_config.UDPLoadBalancer) { var _ string = x.StickTable }
 func _(x *github_com_weirlb_weir_config.UDPLoadBalancer) { var _ string = x.Affinity }
 func _(x *github_com_weirlb_weir_config.UDPLoadBalancer) { var _ string = x.Protocol }
 func _(x *github_com_weirlb_weir_config.UDPLoadBalancer) {
@@ -5272,6 +6499,12 @@ func _(x *github_com_weirlb_weir_config.UDPMiddleware) {
 }
 func _(x *github_com_weirlb_weir_config.UDPMiddleware) {
 	var _ *github_com_weirlb_weir_config.MaxSessionsPerSource = x.MaxSessionsPerSource
+}
+func _(x *github_com_weirlb_weir_config.UDPMiddleware) {
+	var _ *github_com_weirlb_weir_config.ConnCrowdSec = x.CrowdSec
+}
+func _(x *github_com_weirlb_weir_config.UDPMiddleware) {
+	var _ *github_com_weirlb_weir_config.ConnGeoBlock = x.GeoBlock
 }
 
 type _ = github_com_weirlb_weir_config.UDPRouter
@@ -5315,9 +6548,20 @@ func _(x *github_com_weirlb_weir_config.UDPSessions) {
 func _(x *github_com_weirlb_weir_config.UDPSessions) { var _ int = x.MaxSessions }
 func _(x *github_com_weirlb_weir_config.UDPSessions) { var _ int = x.MaxSessionsPerSource }
 func _(x *github_com_weirlb_weir_config.UDPSessions) { var _ int = x.MaxAmplification }
+func _() {
+	var _ func(ctx context.Context, current *github_com_weirlb_weir_config.Config, load func() (*github_com_weirlb_weir_config.Config, error), out func(*github_com_weirlb_weir_config.Config, error)) error = github_com_weirlb_weir_config.Watch
+}
+func _() {
+	var _ func(ctx context.Context, current *github_com_weirlb_weir_config.Config, load func(*github_com_weirlb_weir_config.Snapshot) (*github_com_weirlb_weir_config.Config, error), out func(*github_com_weirlb_weir_config.Config, error), polled func(error)) error = github_com_weirlb_weir_config.WatchChanges
+}
+func _() {
+	var _ func(ctx context.Context, current *github_com_weirlb_weir_config.Config, load func() (*github_com_weirlb_weir_config.Config, error), out func(*github_com_weirlb_weir_config.Config, error), polled func(error)) error = github_com_weirlb_weir_config.WatchOrPoll
+}
 
-var _ func(ctx context.Context, current *github_com_weirlb_weir_config.Config, load func() (*github_com_weirlb_weir_config.Config, error), out func(*github_com_weirlb_weir_config.Config, error)) error = github_com_weirlb_weir_config.Watch
-var _ func(ctx context.Context, current *github_com_weirlb_weir_config.Config, load func() (*github_com_weirlb_weir_config.Config, error), out func(*github_com_weirlb_weir_config.Config, error), polled func(error)) error = github_com_weirlb_weir_config.WatchOrPoll
+type _ = github_com_weirlb_weir_config.WebhookDriver
+
+func _(x *github_com_weirlb_weir_config.WebhookDriver) { var _ string = x.URL }
+func _(x *github_com_weirlb_weir_config.WebhookDriver) { var _ map[string]string = x.Headers }
 
 type _ = github_com_weirlb_weir_config.Weighted
 
@@ -5341,7 +6585,10 @@ func _(x *github_com_weirlb_weir_config.ZooKeeperProvider) { var _ string = x.Us
 func _(x *github_com_weirlb_weir_config.ZooKeeperProvider) { var _ string = x.Password }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_discovery.Both)-(0)]
-var _ func(a github_com_weirlb_weir_upstream.Endpoint, b github_com_weirlb_weir_upstream.Endpoint) int = github_com_weirlb_weir_discovery.Compare
+
+func _() {
+	var _ func(a github_com_weirlb_weir_upstream.Endpoint, b github_com_weirlb_weir_upstream.Endpoint) int = github_com_weirlb_weir_discovery.Compare
+}
 
 type _ = github_com_weirlb_weir_discovery.Counters
 
@@ -5401,19 +6648,36 @@ func _(x *github_com_weirlb_weir_discovery.HostOptions) { var _ bool = x.AllowLo
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_discovery.IPv4Only)-(1)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_discovery.IPv6Only)-(2)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_discovery.MaxEndpoints)-(4096)]
-var _ func(o github_com_weirlb_weir_discovery.FileOptions) github_com_weirlb_weir_discovery.Provider = github_com_weirlb_weir_discovery.NewFile
-var _ func(o github_com_weirlb_weir_discovery.HTTPOptions) github_com_weirlb_weir_discovery.Provider = github_com_weirlb_weir_discovery.NewHTTP
-var _ func(r *github_com_weirlb_weir_discovery.Resolver, o github_com_weirlb_weir_discovery.HostOptions) (github_com_weirlb_weir_discovery.Provider, error) = github_com_weirlb_weir_discovery.NewHost
-var _ func(o github_com_weirlb_weir_discovery.ResolverOptions) (*github_com_weirlb_weir_discovery.Resolver, error) = github_com_weirlb_weir_discovery.NewResolver
-var _ func(r *github_com_weirlb_weir_discovery.Resolver, o github_com_weirlb_weir_discovery.SRVOptions) (github_com_weirlb_weir_discovery.Provider, error) = github_com_weirlb_weir_discovery.NewSRV
+
+func _() {
+	var _ func(o github_com_weirlb_weir_discovery.FileOptions) github_com_weirlb_weir_discovery.Provider = github_com_weirlb_weir_discovery.NewFile
+}
+func _() {
+	var _ func(o github_com_weirlb_weir_discovery.HTTPOptions) github_com_weirlb_weir_discovery.Provider = github_com_weirlb_weir_discovery.NewHTTP
+}
+func _() {
+	var _ func(r *github_com_weirlb_weir_discovery.Resolver, o github_com_weirlb_weir_discovery.HostOptions) (github_com_weirlb_weir_discovery.Provider, error) = github_com_weirlb_weir_discovery.NewHost
+}
+func _() {
+	var _ func(source string, interval time.Duration, list func(context.Context) ([]github_com_weirlb_weir_upstream.Endpoint, error)) github_com_weirlb_weir_discovery.Provider = github_com_weirlb_weir_discovery.NewPoller
+}
+func _() {
+	var _ func(o github_com_weirlb_weir_discovery.ResolverOptions) (*github_com_weirlb_weir_discovery.Resolver, error) = github_com_weirlb_weir_discovery.NewResolver
+}
+func _() {
+	var _ func(r *github_com_weirlb_weir_discovery.Resolver, o github_com_weirlb_weir_discovery.SRVOptions) (github_com_weirlb_weir_discovery.Provider, error) = github_com_weirlb_weir_discovery.NewSRV
+}
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_discovery.NotAttempted)-(0)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_discovery.OK)-(1)]
 
 type _ = github_com_weirlb_weir_discovery.Outcome
 
 func _(x *github_com_weirlb_weir_discovery.Outcome) { var _ func() string = x.String }
+func _() {
+	var _ func(name string, data []byte) ([]github_com_weirlb_weir_upstream.Endpoint, error) = github_com_weirlb_weir_discovery.ParseEndpoints
+}
 
-var _ func(name string, data []byte) ([]github_com_weirlb_weir_upstream.Endpoint, error) = github_com_weirlb_weir_discovery.ParseEndpoints
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_discovery.PreferIPv4)-(3)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_discovery.PreferIPv6)-(4)]
 
@@ -5511,8 +6775,12 @@ func _(x *github_com_weirlb_weir_discovery.Service) { var _ uint16 = x.Port }
 func _(x *github_com_weirlb_weir_discovery.Service) { var _ uint16 = x.Priority }
 func _(x *github_com_weirlb_weir_discovery.Service) { var _ uint16 = x.Weight }
 func _(x *github_com_weirlb_weir_discovery.Service) { var _ []net_netip.Addr = x.Addrs }
-
-var _ func(set []github_com_weirlb_weir_upstream.Endpoint) = github_com_weirlb_weir_discovery.Sort
+func _(x *github_com_weirlb_weir_discovery.Service) *github_com_weirlb_weir_discovery.SRVRecord {
+	return x
+}
+func _() {
+	var _ func(set []github_com_weirlb_weir_upstream.Endpoint) = github_com_weirlb_weir_discovery.Sort
+}
 
 type _ = github_com_weirlb_weir_discovery.Status
 
@@ -5538,7 +6806,10 @@ type _ = github_com_weirlb_weir_discovery.Transport
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_discovery.UDP)-(0)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_discovery.Unasked)-(0)]
-var _ func(sources ...[]github_com_weirlb_weir_upstream.Endpoint) []github_com_weirlb_weir_upstream.Endpoint = github_com_weirlb_weir_discovery.Union
+
+func _() {
+	var _ func(sources ...[]github_com_weirlb_weir_upstream.Endpoint) []github_com_weirlb_weir_upstream.Endpoint = github_com_weirlb_weir_discovery.Union
+}
 
 type _ = github_com_weirlb_weir_discovery.Update
 
@@ -5553,13 +6824,33 @@ type _ = github_com_weirlb_weir_discovery.Watcher
 
 func _(x *github_com_weirlb_weir_discovery.Watcher) { var _ func(error) = x.Failed }
 
+type _ = github_com_weirlb_weir_health.Agent
+
+func _(x *github_com_weirlb_weir_health.Agent) { var _ uint16 = x.Port }
+func _(x *github_com_weirlb_weir_health.Agent) { var _ []byte = x.Send }
+func _(x *github_com_weirlb_weir_health.Agent) { var _ time.Duration = x.Interval }
+
+type _ = github_com_weirlb_weir_health.AgentState
+
+func _(x *github_com_weirlb_weir_health.AgentState) { var _ string = x.Down }
+func _(x *github_com_weirlb_weir_health.AgentState) { var _ bool = x.Drain }
+func _(x *github_com_weirlb_weir_health.AgentState) { var _ bool = x.Maintenance }
+func _(x *github_com_weirlb_weir_health.AgentState) { var _ bool = x.HasPercent }
+func _(x *github_com_weirlb_weir_health.AgentState) { var _ int = x.Percent }
+func _(x *github_com_weirlb_weir_health.AgentState) { var _ bool = x.HasLimit }
+func _(x *github_com_weirlb_weir_health.AgentState) { var _ int = x.MaxConnections }
+
 type _ = github_com_weirlb_weir_health.Checker
 
 func _(x *github_com_weirlb_weir_health.Checker) {
 	var _ func() *github_com_weirlb_weir_upstream.Backend = x.Backend
 }
 func _(x *github_com_weirlb_weir_health.Checker) { var _ func(within time.Duration) = x.Look }
+func _(x *github_com_weirlb_weir_health.Checker) { var _ func(f func()) = x.OnAgent }
 func _(x *github_com_weirlb_weir_health.Checker) { var _ func(f func()) = x.OnChange }
+func _(x *github_com_weirlb_weir_health.Checker) {
+	var _ func(f func(github_com_weirlb_weir_health.Status)) = x.OnWarning
+}
 func _(x *github_com_weirlb_weir_health.Checker) { var _ func(within time.Duration) = x.ProbeSoon }
 func _(x *github_com_weirlb_weir_health.Checker) {
 	var _ func(s github_com_weirlb_weir_health.Status) = x.Resume
@@ -5580,6 +6871,9 @@ type _ = github_com_weirlb_weir_health.DNS
 
 func _(x *github_com_weirlb_weir_health.DNS) { var _ string = x.Name }
 func _(x *github_com_weirlb_weir_health.DNS) { var _ string = x.RecordType }
+func _() {
+	var _ func(b []byte) (github_com_weirlb_weir_health.PrimaryRecord, error) = github_com_weirlb_weir_health.DecodePrimaryRecord
+}
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_health.DefaultFall)-(3)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_health.DefaultFastInterval)-(500000000)]
@@ -5590,9 +6884,20 @@ var _ = [1]struct{}{}[int64(github_com_weirlb_weir_health.DefaultTimeout)-(10000
 
 type _ = github_com_weirlb_weir_health.Exchange
 
-func _(x *github_com_weirlb_weir_health.Exchange) { var _ []byte = x.Send }
-func _(x *github_com_weirlb_weir_health.Exchange) { var _ []byte = x.Expect }
+func _(x *github_com_weirlb_weir_health.Exchange)                                           { var _ []byte = x.Send }
+func _(x *github_com_weirlb_weir_health.Exchange)                                           { var _ []byte = x.Expect }
+func _(x *github_com_weirlb_weir_health.Exchange) *github_com_weirlb_weir_health.SendExpect { return x }
 
+type _ = github_com_weirlb_weir_health.Fence
+
+func _(x *github_com_weirlb_weir_health.Fence) { var _ net_netip.AddrPort = x.Addr }
+func _(x *github_com_weirlb_weir_health.Fence) {
+	var _ github_com_weirlb_weir_health.FenceKind = x.Kind
+}
+func _(x *github_com_weirlb_weir_health.Fence) { var _ uint32 = x.Claim }
+func _(x *github_com_weirlb_weir_health.Fence) { var _ int64 = x.Version }
+
+type _ = github_com_weirlb_weir_health.FenceKind
 type _ = github_com_weirlb_weir_health.GRPC
 
 func _(x *github_com_weirlb_weir_health.GRPC) { var _ string = x.Service }
@@ -5608,8 +6913,15 @@ func _(x *github_com_weirlb_weir_health.HTTP) { var _ int = x.Status }
 func _(x *github_com_weirlb_weir_health.HTTP) { var _ bool = x.FollowRedirects }
 func _(x *github_com_weirlb_weir_health.HTTP) { var _ bool = x.HTTP2 }
 func _(x *github_com_weirlb_weir_health.HTTP) { var _ bool = x.HTTP1 }
+func _()                                      { var _ func() []string = github_com_weirlb_weir_health.Kinds }
 
-var _ func() []string = github_com_weirlb_weir_health.Kinds
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_health.Lifted)-(0)]
+
+type _ = github_com_weirlb_weir_health.Lineage
+
+func _(x *github_com_weirlb_weir_health.Lineage) { var _ uint64 = x.System }
+func _(x *github_com_weirlb_weir_health.Lineage) { var _ uint32 = x.Timeline }
+func _(x *github_com_weirlb_weir_health.Lineage) { var _ uint64 = x.History }
 
 type _ = github_com_weirlb_weir_health.Login
 
@@ -5617,8 +6929,17 @@ func _(x *github_com_weirlb_weir_health.Login) { var _ string = x.User }
 func _(x *github_com_weirlb_weir_health.Login) { var _ string = x.Password }
 func _(x *github_com_weirlb_weir_health.Login) { var _ string = x.Database }
 
-var _ func(kind string, p github_com_weirlb_weir_health.Params) (github_com_weirlb_weir_health.Prober, error) = github_com_weirlb_weir_health.New
-var _ func(b *github_com_weirlb_weir_upstream.Backend, o github_com_weirlb_weir_health.Options, emit func(github_com_weirlb_weir_health.Transition)) *github_com_weirlb_weir_health.Checker = github_com_weirlb_weir_health.NewChecker
+type _ = github_com_weirlb_weir_health.Members
+
+func _(x *github_com_weirlb_weir_health.Members) { var _ []net_netip.AddrPort = x.Listed }
+func _(x *github_com_weirlb_weir_health.Members) { var _ net_netip.AddrPort = x.Removed }
+func _(x *github_com_weirlb_weir_health.Members) { var _ bool = x.Incomplete }
+func _() {
+	var _ func(kind string, p github_com_weirlb_weir_health.Params) (github_com_weirlb_weir_health.Prober, error) = github_com_weirlb_weir_health.New
+}
+func _() {
+	var _ func(b *github_com_weirlb_weir_upstream.Backend, o github_com_weirlb_weir_health.Options, emit func(github_com_weirlb_weir_health.Transition)) *github_com_weirlb_weir_health.Checker = github_com_weirlb_weir_health.NewChecker
+}
 
 type _ = github_com_weirlb_weir_health.Options
 
@@ -5633,6 +6954,9 @@ func _(x *github_com_weirlb_weir_health.Options) { var _ int = x.Rise }
 func _(x *github_com_weirlb_weir_health.Options) { var _ int = x.Fall }
 func _(x *github_com_weirlb_weir_health.Options) { var _ int = x.Jitter }
 func _(x *github_com_weirlb_weir_health.Options) { var _ *github_com_weirlb_weir_health.Pace = x.Pace }
+func _(x *github_com_weirlb_weir_health.Options) {
+	var _ *github_com_weirlb_weir_health.Agent = x.Agent
+}
 
 type _ = github_com_weirlb_weir_health.Pace
 type _ = github_com_weirlb_weir_health.Params
@@ -5650,14 +6974,47 @@ func _(x *github_com_weirlb_weir_health.Params) { var _ github_com_weirlb_weir_h
 func _(x *github_com_weirlb_weir_health.Params) {
 	var _ github_com_weirlb_weir_health.RoleCheck = x.Role
 }
-
-var _ func(s string) ([]byte, error) = github_com_weirlb_weir_health.ParsePayload
+func _(x *github_com_weirlb_weir_health.Params) { var _ github_com_weirlb_weir_health.Query = x.Query }
+func _(x *github_com_weirlb_weir_health.Params) { var _ []string = x.Command }
+func _()                                        { var _ func(s string) ([]byte, error) = github_com_weirlb_weir_health.ParsePayload }
 
 type _ = github_com_weirlb_weir_health.Peers
 
+func _(x *github_com_weirlb_weir_health.Peers) {
+	var _ func(r github_com_weirlb_weir_health.PrimaryRecord) = x.Adopt
+}
+func _(x *github_com_weirlb_weir_health.Peers) { var _ func(addr net_netip.AddrPort) error = x.Appoint }
 func _(x *github_com_weirlb_weir_health.Peers) { var _ func(addr net_netip.AddrPort) = x.Keep }
+func _(x *github_com_weirlb_weir_health.Peers) { var _ func(f func()) = x.OnChange }
+func _(x *github_com_weirlb_weir_health.Peers) {
+	var _ func() github_com_weirlb_weir_health.PrimaryRecord = x.Primary
+}
+func _(x *github_com_weirlb_weir_health.Peers) {
+	var _ func(m github_com_weirlb_weir_health.Members) = x.SetMembers
+}
 
 const _ = github_com_weirlb_weir_health.Primary
+
+type _ = github_com_weirlb_weir_health.PrimaryRecord
+
+func _(x *github_com_weirlb_weir_health.PrimaryRecord) { var _ net_netip.AddrPort = x.Addr }
+func _(x *github_com_weirlb_weir_health.PrimaryRecord) { var _ int64 = x.Term }
+func _(x *github_com_weirlb_weir_health.PrimaryRecord) { var _ int64 = x.Since }
+func _(x *github_com_weirlb_weir_health.PrimaryRecord) { var _ int64 = x.Revision }
+func _(x *github_com_weirlb_weir_health.PrimaryRecord) {
+	var _ github_com_weirlb_weir_health.Lineage = x.Lineage
+}
+func _(x *github_com_weirlb_weir_health.PrimaryRecord) { var _ bool = x.Replicates }
+func _(x *github_com_weirlb_weir_health.PrimaryRecord) {
+	var _ []github_com_weirlb_weir_health.Fence = x.Fences
+}
+func _(x *github_com_weirlb_weir_health.PrimaryRecord) { var _ func() []byte = x.Encode }
+func _(x *github_com_weirlb_weir_health.PrimaryRecord) {
+	var _ func(o github_com_weirlb_weir_health.PrimaryRecord) bool = x.Equal
+}
+func _(x *github_com_weirlb_weir_health.PrimaryRecord) {
+	var _ func(o github_com_weirlb_weir_health.PrimaryRecord) github_com_weirlb_weir_health.PrimaryRecord = x.Merge
+}
 
 type _ = github_com_weirlb_weir_health.ProbeSchedule
 
@@ -5677,7 +7034,17 @@ func _(x interface {
 	var _ github_com_weirlb_weir_health.Prober = x
 }
 
+type _ = github_com_weirlb_weir_health.Query
+
+func _(x *github_com_weirlb_weir_health.Query) { var _ string = x.Text }
+func _(x *github_com_weirlb_weir_health.Query) { var _ string = x.Expect }
+func _(x *github_com_weirlb_weir_health.Query) { var _ time.Duration = x.Timeout }
+
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_health.Replaced)-(2)]
+
 const _ = github_com_weirlb_weir_health.Replica
+
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_health.Rival)-(1)]
 
 type _ = github_com_weirlb_weir_health.Role
 type _ = github_com_weirlb_weir_health.RoleCheck
@@ -5711,6 +7078,8 @@ func _(x *github_com_weirlb_weir_health.Sentinel) { var _ string = x.Master }
 func _(x *github_com_weirlb_weir_health.Sentinel) { var _ []string = x.Servers }
 func _(x *github_com_weirlb_weir_health.Sentinel) { var _ string = x.User }
 func _(x *github_com_weirlb_weir_health.Sentinel) { var _ string = x.Password }
+func _(x *github_com_weirlb_weir_health.Sentinel) { var _ *github_com_weirlb_weir_health.TLS = x.TLS }
+func _(x *github_com_weirlb_weir_health.Sentinel) { var _ bool = x.DetectTLS }
 
 type _ = github_com_weirlb_weir_health.Sessions
 type _ = github_com_weirlb_weir_health.Status
@@ -5726,6 +7095,13 @@ func _(x *github_com_weirlb_weir_health.Status) { var _ int = x.Streak }
 func _(x *github_com_weirlb_weir_health.Status) { var _ time.Duration = x.Late }
 func _(x *github_com_weirlb_weir_health.Status) { var _ uint64 = x.Probes }
 func _(x *github_com_weirlb_weir_health.Status) { var _ uint64 = x.Failures }
+func _(x *github_com_weirlb_weir_health.Status) { var _ github_com_weirlb_weir_health.Role = x.Role }
+func _(x *github_com_weirlb_weir_health.Status) { var _ time.Duration = x.Lag }
+func _(x *github_com_weirlb_weir_health.Status) { var _ bool = x.Conflict }
+func _(x *github_com_weirlb_weir_health.Status) { var _ string = x.Warning }
+func _(x *github_com_weirlb_weir_health.Status) {
+	var _ github_com_weirlb_weir_health.AgentState = x.Agent
+}
 func _(x *github_com_weirlb_weir_health.Status) { var _ func() time.Time = x.Ended }
 
 type _ = github_com_weirlb_weir_health.TLS
@@ -5752,12 +7128,46 @@ func _(x *github_com_weirlb_weir_health.Turn) { var _ bool = x.Off }
 func _(x *github_com_weirlb_weir_health.Turn) {
 	var _ func(now time.Time, interval time.Duration) time.Time = x.Next
 }
+func _(x *github_com_weirlb_weir_health.Turn) *github_com_weirlb_weir_health.ProbeSchedule { return x }
 
 type _ = github_com_weirlb_weir_l4.CloseObserver
 
 func _(x github_com_weirlb_weir_l4.CloseObserver) { var _ func(client net_netip.Addr) = x.Leave }
 func _(x interface{ Leave(client net_netip.Addr) }) {
 	var _ github_com_weirlb_weir_l4.CloseObserver = x
+}
+
+type _ = github_com_weirlb_weir_l4.ConnBatch
+
+func _(x *github_com_weirlb_weir_l4.ConnBatch) {
+	var _ []github_com_weirlb_weir_l4.PassedConn = x.Conns
+}
+func _(x *github_com_weirlb_weir_l4.ConnBatch) { var _ []bool = x.Taken }
+
+type _ = github_com_weirlb_weir_l4.ConnReceiver
+
+func _(x *github_com_weirlb_weir_l4.ConnReceiver) { var _ = x.Adopt }
+func _(x *github_com_weirlb_weir_l4.ConnReceiver) {
+	var _ func(conns []github_com_weirlb_weir_l4.PassedConn, confirm func(taken []bool) error) error = x.Receive
+}
+
+type _ = github_com_weirlb_weir_l4.ConnSender
+
+func _(x *github_com_weirlb_weir_l4.ConnSender) {
+	var _ func() iter.Seq[*github_com_weirlb_weir_l4.ConnBatch] = x.Batches
+}
+func _(x *github_com_weirlb_weir_l4.ConnSender) { var _ func(all bool) bool = x.Find }
+func _(x *github_com_weirlb_weir_l4.ConnSender) { var _ func(on bool) = x.Protect }
+
+type _ = github_com_weirlb_weir_l4.ConnTarget
+
+func _(x *github_com_weirlb_weir_l4.ConnTarget) {
+	var _ *github_com_weirlb_weir_l4.Entrypoint = x.Entrypoint
+}
+func _(x *github_com_weirlb_weir_l4.ConnTarget) { var _ *github_com_weirlb_weir_l4.Service = x.Service }
+func _(x *github_com_weirlb_weir_l4.ConnTarget) { var _ *github_com_weirlb_weir_upstream.Pool = x.Pool }
+func _(x *github_com_weirlb_weir_l4.ConnTarget) {
+	var _ *github_com_weirlb_weir_upstream.Backend = x.Backend
 }
 
 type _ = github_com_weirlb_weir_l4.Entrypoint
@@ -5800,6 +7210,7 @@ func _(x *github_com_weirlb_weir_l4.EntrypointOptions) {
 }
 func _(x *github_com_weirlb_weir_l4.EntrypointOptions) { var _ bool = x.KeepClientAddress }
 func _(x *github_com_weirlb_weir_l4.EntrypointOptions) { var _ bool = x.NoAlerts }
+func _(x *github_com_weirlb_weir_l4.EntrypointOptions) { var _ bool = x.Offload }
 
 type _ = github_com_weirlb_weir_l4.Handler
 
@@ -5849,19 +7260,38 @@ func _(x github_com_weirlb_weir_l4.Leaver) { var _ func(client net_netip.Addr) =
 func _(x interface{ Leave(client net_netip.Addr) }) {
 	var _ github_com_weirlb_weir_l4.Leaver = x
 }
+func _(x *github_com_weirlb_weir_l4.Leaver) *github_com_weirlb_weir_l4.CloseObserver { return x }
 
 type _ = github_com_weirlb_weir_l4.Middleware
 
 func _(x github_com_weirlb_weir_l4.Middleware) { var _ = x.Admit }
+func _()                                       { var _ = github_com_weirlb_weir_l4.NewClusterInFlightConn }
+func _()                                       { var _ = github_com_weirlb_weir_l4.NewClusterRateLimit }
+func _() {
+	var _ func(s *github_com_weirlb_weir_l4.Server, find func(*github_com_weirlb_weir_l4.PassedConn) github_com_weirlb_weir_l4.ConnTarget) *github_com_weirlb_weir_l4.ConnReceiver = github_com_weirlb_weir_l4.NewConnReceiver
+}
+func _() {
+	var _ func(s *github_com_weirlb_weir_l4.Server) *github_com_weirlb_weir_l4.ConnSender = github_com_weirlb_weir_l4.NewConnSender
+}
+func _() {
+	var _ func(ranges []net_netip.Prefix) *github_com_weirlb_weir_l4.IPAllowList = github_com_weirlb_weir_l4.NewIPAllowList
+}
+func _() {
+	var _ func(amount int) *github_com_weirlb_weir_l4.InFlightConn = github_com_weirlb_weir_l4.NewInFlightConn
+}
+func _() {
+	var _ func(average int, burst int, period time.Duration, now time.Time) *github_com_weirlb_weir_l4.RateLimit = github_com_weirlb_weir_l4.NewRateLimit
+}
+func _() {
+	var _ func(o github_com_weirlb_weir_l4.Options) (*github_com_weirlb_weir_l4.Server, error) = github_com_weirlb_weir_l4.NewServer
+}
+func _() {
+	var _ func(routes []*github_com_weirlb_weir_l4.Route, http github_com_weirlb_weir_l4.Handler, https github_com_weirlb_weir_l4.HostHandler) (*github_com_weirlb_weir_l4.Table, error) = github_com_weirlb_weir_l4.NewTable
+}
+func _() {
+	var _ func(rules []github_com_weirlb_weir_l4.UDPRule) (*github_com_weirlb_weir_l4.UDPRoute, error) = github_com_weirlb_weir_l4.NewUDPRouteByRule
+}
 
-var _ = github_com_weirlb_weir_l4.NewClusterInFlightConn
-var _ = github_com_weirlb_weir_l4.NewClusterRateLimit
-var _ func(ranges []net_netip.Prefix) *github_com_weirlb_weir_l4.IPAllowList = github_com_weirlb_weir_l4.NewIPAllowList
-var _ func(amount int) *github_com_weirlb_weir_l4.InFlightConn = github_com_weirlb_weir_l4.NewInFlightConn
-var _ func(average int, burst int, period time.Duration, now time.Time) *github_com_weirlb_weir_l4.RateLimit = github_com_weirlb_weir_l4.NewRateLimit
-var _ func(o github_com_weirlb_weir_l4.Options) (*github_com_weirlb_weir_l4.Server, error) = github_com_weirlb_weir_l4.NewServer
-var _ func(routes []*github_com_weirlb_weir_l4.Route, http github_com_weirlb_weir_l4.Handler, https github_com_weirlb_weir_l4.HostHandler) (*github_com_weirlb_weir_l4.Table, error) = github_com_weirlb_weir_l4.NewTable
-var _ func(rules []github_com_weirlb_weir_l4.UDPRule) (*github_com_weirlb_weir_l4.UDPRoute, error) = github_com_weirlb_weir_l4.NewUDPRouteByRule
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4.NoTLS)-(0)]
 
 type _ = github_com_weirlb_weir_l4.Options
@@ -5874,6 +7304,29 @@ func _(x *github_com_weirlb_weir_l4.Options) { var _ *log_slog.Logger = x.Log }
 func _(x *github_com_weirlb_weir_l4.Options) {
 	var _ func(serverName []byte) *crypto_tls.Config = x.Validation
 }
+func _(x *github_com_weirlb_weir_l4.Options) { var _ bool = x.InlineHandshakes }
+
+type _ = github_com_weirlb_weir_l4.PassedConn
+
+func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ = x.Relay }
+func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ string = x.Entrypoint }
+func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ string = x.Router }
+func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ string = x.Service }
+func _(x *github_com_weirlb_weir_l4.PassedConn) {
+	var _ github_com_weirlb_weir_upstream.Key = x.Backend
+}
+func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ net_netip.AddrPort = x.Peer }
+func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ net_netip.AddrPort = x.Destination }
+func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ []byte = x.ServerName }
+func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ []byte = x.ALPN }
+func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ bool = x.Passthrough }
+func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ bool = x.Postgres }
+func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ bool = x.ProxyChecked }
+func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ time.Time = x.Start }
+func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ time.Duration = x.RouteTime }
+func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ time.Duration = x.QueueTime }
+func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ time.Duration = x.ConnectTime }
+func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ uint8 = x.Retries }
 
 type _ = github_com_weirlb_weir_l4.PassedFlow
 
@@ -5922,13 +7375,16 @@ func _(x *github_com_weirlb_weir_l4.QUICServers) { var _ map[string]net_netip.Ad
 type _ = github_com_weirlb_weir_l4.RateLimit
 
 func _(x *github_com_weirlb_weir_l4.RateLimit) { var _ = x.Admit }
-
-var _ = github_com_weirlb_weir_l4.ReasonOf
+func _()                                       { var _ = github_com_weirlb_weir_l4.ReasonOf }
 
 type _ = github_com_weirlb_weir_l4.Recorder
 
-func _(x github_com_weirlb_weir_l4.Recorder) { var _ func() = x.Records }
-func _(x github_com_weirlb_weir_l4.Recorder) { var _ = x.Serve }
+func _(x github_com_weirlb_weir_l4.Recorder)                                         { var _ func() = x.Records }
+func _(x github_com_weirlb_weir_l4.Recorder)                                         { var _ = x.Serve }
+func _(x *github_com_weirlb_weir_l4.Recorder) *github_com_weirlb_weir_l4.SelfLogging { return x }
+func _() {
+	var _ func(s *github_com_weirlb_weir_l4.Server) = github_com_weirlb_weir_l4.RefreshStickTables
+}
 
 type _ = github_com_weirlb_weir_l4.Route
 
@@ -5952,10 +7408,18 @@ func _(x github_com_weirlb_weir_l4.SelfLogging) { var _ = x.Serve }
 type _ = github_com_weirlb_weir_l4.Server
 
 func _(x *github_com_weirlb_weir_l4.Server) { var _ func() int64 = x.Active }
-func _(x *github_com_weirlb_weir_l4.Server) { var _ = x.Bind }
-func _(x *github_com_weirlb_weir_l4.Server) { var _ = x.BindAbsent }
-func _(x *github_com_weirlb_weir_l4.Server) { var _ = x.BindAbsentUDP }
-func _(x *github_com_weirlb_weir_l4.Server) { var _ = x.BindUDP }
+func _(x *github_com_weirlb_weir_l4.Server) {
+	var _ func(addrs []net_netip.AddrPort) (*github_com_weirlb_weir_l4.Sockets, error) = x.Bind
+}
+func _(x *github_com_weirlb_weir_l4.Server) {
+	var _ func(addrs []net_netip.AddrPort) (*github_com_weirlb_weir_l4.Sockets, error) = x.BindAbsent
+}
+func _(x *github_com_weirlb_weir_l4.Server) {
+	var _ func(addrs []net_netip.AddrPort) (*github_com_weirlb_weir_l4.UDPSockets, error) = x.BindAbsentUDP
+}
+func _(x *github_com_weirlb_weir_l4.Server) {
+	var _ func(addrs []net_netip.AddrPort) (*github_com_weirlb_weir_l4.UDPSockets, error) = x.BindUDP
+}
 func _(x *github_com_weirlb_weir_l4.Server) { var _ = x.BusyClients }
 func _(x *github_com_weirlb_weir_l4.Server) { var _ func() = x.Close }
 func _(x *github_com_weirlb_weir_l4.Server) { var _ = x.CloseAll }
@@ -5970,6 +7434,9 @@ func _(x *github_com_weirlb_weir_l4.Server) {
 	var _ func(b *github_com_weirlb_weir_upstream.Backend) = x.CutBackend
 }
 func _(x *github_com_weirlb_weir_l4.Server) { var _ func() []int = x.DropInherited }
+func _(x *github_com_weirlb_weir_l4.Server) {
+	var _ func(keys map[github_com_weirlb_weir_l4_flow.Key]bool) = x.EndFlows
+}
 func _(x *github_com_weirlb_weir_l4.Server) { var _ func() = x.EndHold }
 func _(x *github_com_weirlb_weir_l4.Server) {
 	var _ func(which github_com_weirlb_weir_l4.Lasting) (stop func()) = x.EndLasting
@@ -5980,6 +7447,9 @@ func _(x *github_com_weirlb_weir_l4.Server) { var _ func() = x.Hold }
 func _(x *github_com_weirlb_weir_l4.Server) {
 	var _ func(sockets []github_com_weirlb_weir_l4.PassedSocket) ([]net_netip.AddrPort, error) = x.Inherit
 }
+func _(x *github_com_weirlb_weir_l4.Server) {
+	var _ func(addr net_netip.AddrPort) bool = x.IsEntrypoint
+}
 func _(x *github_com_weirlb_weir_l4.Server) { var _ func() int = x.Loops }
 func _(x *github_com_weirlb_weir_l4.Server) {
 	var _ func(name string, c github_com_weirlb_weir_upstream.Chooser) *github_com_weirlb_weir_l4.Service = x.NewService
@@ -5987,12 +7457,19 @@ func _(x *github_com_weirlb_weir_l4.Server) {
 func _(x *github_com_weirlb_weir_l4.Server) {
 	var _ func(name string, c github_com_weirlb_weir_upstream.Chooser) *github_com_weirlb_weir_l4.UDPService = x.NewUDPService
 }
-func _(x *github_com_weirlb_weir_l4.Server) { var _ = x.Open }
+func _(x *github_com_weirlb_weir_l4.Server) {
+	var _ func(name string, sockets *github_com_weirlb_weir_l4.Sockets, o github_com_weirlb_weir_l4.EntrypointOptions, t *github_com_weirlb_weir_l4.Table) (*github_com_weirlb_weir_l4.Entrypoint, error) = x.Open
+}
 func _(x *github_com_weirlb_weir_l4.Server) { var _ func() map[net_netip.Addr]int = x.OpenByClient }
-func _(x *github_com_weirlb_weir_l4.Server) { var _ = x.OpenUDP }
+func _(x *github_com_weirlb_weir_l4.Server) {
+	var _ func(name string, sockets *github_com_weirlb_weir_l4.UDPSockets, o github_com_weirlb_weir_l4.UDPOptions, r *github_com_weirlb_weir_l4.UDPRoute) (*github_com_weirlb_weir_l4.UDPEntrypoint, error) = x.OpenUDP
+}
 func _(x *github_com_weirlb_weir_l4.Server) { var _ func() int64 = x.Panics }
 func _(x *github_com_weirlb_weir_l4.Server) { var _ func() int64 = x.Relayed }
+func _(x *github_com_weirlb_weir_l4.Server) { var _ = x.SetOffload }
+func _(x *github_com_weirlb_weir_l4.Server) { var _ = x.Stalled }
 func _(x *github_com_weirlb_weir_l4.Server) { var _ func() = x.Sync }
+func _(x *github_com_weirlb_weir_l4.Server) { var _ func() bool = x.UsesClientAddresses }
 
 type _ = github_com_weirlb_weir_l4.Service
 
@@ -6010,6 +7487,11 @@ func _(x *github_com_weirlb_weir_l4.SharedSockets) {
 }
 func _(x *github_com_weirlb_weir_l4.SharedSockets) { var _ time.Duration = x.QueryTimeout }
 
+type _ = github_com_weirlb_weir_l4.Sockets
+
+func _(x *github_com_weirlb_weir_l4.Sockets) { var _ func() []net_netip.AddrPort = x.Addrs }
+func _(x *github_com_weirlb_weir_l4.Sockets) { var _ func() = x.Close }
+
 type _ = github_com_weirlb_weir_l4.Stats
 
 func _(x *github_com_weirlb_weir_l4.Stats) { var _ int64 = x.Opened }
@@ -6023,6 +7505,9 @@ type _ = github_com_weirlb_weir_l4.TLSMode
 type _ = github_com_weirlb_weir_l4.Table
 
 func _(x *github_com_weirlb_weir_l4.Table) { var _ func() func(serverName []byte) bool = x.Claims }
+func _(x *github_com_weirlb_weir_l4.Table) {
+	var _ func(routes []*github_com_weirlb_weir_l4.Route, http github_com_weirlb_weir_l4.Handler, https github_com_weirlb_weir_l4.HostHandler) (*github_com_weirlb_weir_l4.Table, error) = x.Update
+}
 
 type _ = github_com_weirlb_weir_l4.Tally
 
@@ -6090,6 +7575,9 @@ func _(x *github_com_weirlb_weir_l4.UDPRoute) {
 func _(x *github_com_weirlb_weir_l4.UDPRoute) {
 	var _ *github_com_weirlb_weir_l4.SharedSockets = x.Shared
 }
+func _(x *github_com_weirlb_weir_l4.UDPRoute) {
+	var _ github_com_weirlb_weir_upstream.PayloadRange = x.Payload
+}
 
 type _ = github_com_weirlb_weir_l4.UDPRule
 
@@ -6109,6 +7597,11 @@ func _(x *github_com_weirlb_weir_l4.UDPService) {
 func _(x *github_com_weirlb_weir_l4.UDPService) {
 	var _ func() github_com_weirlb_weir_l4.Tally = x.Tally
 }
+
+type _ = github_com_weirlb_weir_l4.UDPSockets
+
+func _(x *github_com_weirlb_weir_l4.UDPSockets) { var _ func() []net_netip.AddrPort = x.Addrs }
+func _(x *github_com_weirlb_weir_l4.UDPSockets) { var _ func() = x.Close }
 
 type _ = github_com_weirlb_weir_l4.UnnamedHandler
 
@@ -6174,21 +7667,27 @@ func _(x *github_com_weirlb_weir_l4_flow.BackendSocket) {
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.BackendsFull)-(12)]
 
+func _() {
+	var _ func(kind github_com_weirlb_weir_upstream.HashKey, client net_netip.AddrPort, payloadKey uint64) uint64 = github_com_weirlb_weir_l4_flow.BalancingKey
+}
+
 type _ = github_com_weirlb_weir_l4_flow.Budget
 
-func _(x *github_com_weirlb_weir_l4_flow.Budget) { var _ func() bool = x.Acquire }
-func _(x *github_com_weirlb_weir_l4_flow.Budget) { var _ func() = x.Give }
-func _(x *github_com_weirlb_weir_l4_flow.Budget) { var _ func() int64 = x.Max }
-func _(x *github_com_weirlb_weir_l4_flow.Budget) { var _ func() int64 = x.Most }
-func _(x *github_com_weirlb_weir_l4_flow.Budget) { var _ func() = x.Release }
-func _(x *github_com_weirlb_weir_l4_flow.Budget) { var _ func(most int) = x.SetMax }
-func _(x *github_com_weirlb_weir_l4_flow.Budget) { var _ func(most int) = x.SetMost }
-func _(x *github_com_weirlb_weir_l4_flow.Budget) { var _ func() bool = x.Take }
-func _(x *github_com_weirlb_weir_l4_flow.Budget) { var _ func() int64 = x.Used }
+func _(x *github_com_weirlb_weir_l4_flow.Budget)                                       { var _ func() bool = x.Acquire }
+func _(x *github_com_weirlb_weir_l4_flow.Budget)                                       { var _ func() = x.Give }
+func _(x *github_com_weirlb_weir_l4_flow.Budget)                                       { var _ func() int64 = x.Max }
+func _(x *github_com_weirlb_weir_l4_flow.Budget)                                       { var _ func() int64 = x.Most }
+func _(x *github_com_weirlb_weir_l4_flow.Budget)                                       { var _ func() = x.Release }
+func _(x *github_com_weirlb_weir_l4_flow.Budget)                                       { var _ func(most int) = x.SetMax }
+func _(x *github_com_weirlb_weir_l4_flow.Budget)                                       { var _ func(most int) = x.SetMost }
+func _(x *github_com_weirlb_weir_l4_flow.Budget)                                       { var _ func() bool = x.Take }
+func _(x *github_com_weirlb_weir_l4_flow.Budget)                                       { var _ func() int64 = x.Used }
+func _(x *github_com_weirlb_weir_l4_flow.Budget) *github_com_weirlb_weir_l4_flow.Limit { return x }
 
 type _ = github_com_weirlb_weir_l4_flow.Cause
 
-func _(x *github_com_weirlb_weir_l4_flow.Cause) { var _ func() string = x.String }
+func _(x *github_com_weirlb_weir_l4_flow.Cause)                                            { var _ func() string = x.String }
+func _(x *github_com_weirlb_weir_l4_flow.Cause) *github_com_weirlb_weir_l4_flow.DropReason { return x }
 
 type _ = github_com_weirlb_weir_l4_flow.Choice
 
@@ -6202,8 +7701,14 @@ func _(x *github_com_weirlb_weir_l4_flow.Choice) { var _ int = x.Responses }
 func _(x *github_com_weirlb_weir_l4_flow.Choice) {
 	var _ *github_com_weirlb_weir_l4_flow.Counters = x.Counters
 }
+func _(x *github_com_weirlb_weir_l4_flow.Choice) *github_com_weirlb_weir_l4_flow.Assignment { return x }
+func _() {
+	var _ func(c github_com_weirlb_weir_upstream.Chooser, client net_netip.AddrPort, tried []*github_com_weirlb_weir_upstream.Backend, now time.Time) (*github_com_weirlb_weir_upstream.Pool, *github_com_weirlb_weir_upstream.Backend, error) = github_com_weirlb_weir_l4_flow.Choose
+}
+func _() {
+	var _ func(c github_com_weirlb_weir_upstream.Chooser, client net_netip.AddrPort, payloadKey uint64, tried []*github_com_weirlb_weir_upstream.Backend, now time.Time) (*github_com_weirlb_weir_upstream.Pool, *github_com_weirlb_weir_upstream.Backend, error) = github_com_weirlb_weir_l4_flow.ChooseFor
+}
 
-var _ func(c github_com_weirlb_weir_upstream.Chooser, client net_netip.AddrPort, tried []*github_com_weirlb_weir_upstream.Backend, now time.Time) (*github_com_weirlb_weir_upstream.Pool, *github_com_weirlb_weir_upstream.Backend, error) = github_com_weirlb_weir_l4_flow.Choose
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.Close)-(2)]
 
 type _ = github_com_weirlb_weir_l4_flow.Counters
@@ -6242,6 +7747,7 @@ var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.Excluded)-(9)]
 type _ = github_com_weirlb_weir_l4_flow.Flow
 
 func _(x *github_com_weirlb_weir_l4_flow.Flow) { var _ github_com_weirlb_weir_l4_flow.Key = x.Key }
+func _(x *github_com_weirlb_weir_l4_flow.Flow) { var _ uint64 = x.PayloadKey }
 func _(x *github_com_weirlb_weir_l4_flow.Flow) { var _ any = x.Socket }
 func _(x *github_com_weirlb_weir_l4_flow.Flow) {
 	var _ func() *github_com_weirlb_weir_upstream.Backend = x.Backend
@@ -6272,6 +7778,7 @@ func _(x interface {
 }) {
 	var _ github_com_weirlb_weir_l4_flow.Gate = x
 }
+func _(x *github_com_weirlb_weir_l4_flow.Gate) *github_com_weirlb_weir_l4_flow.Admission { return x }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.Idle)-(2)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.Kept)-(0)]
@@ -6301,11 +7808,23 @@ var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.Live)-(0)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.Looped)-(1)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.Lost)-(10)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.Malformed)-(3)]
-var _ func(most int) *github_com_weirlb_weir_l4_flow.Limit = github_com_weirlb_weir_l4_flow.NewBudget
-var _ func(most int) *github_com_weirlb_weir_l4_flow.Limit = github_com_weirlb_weir_l4_flow.NewLimit
-var _ func(o github_com_weirlb_weir_l4_flow.SharedOptions, now time.Time) *github_com_weirlb_weir_l4_flow.SharedForwarder = github_com_weirlb_weir_l4_flow.NewShared
-var _ func(o github_com_weirlb_weir_l4_flow.SharedOptions, now time.Time) *github_com_weirlb_weir_l4_flow.SharedForwarder = github_com_weirlb_weir_l4_flow.NewSharedForwarder
-var _ func(o github_com_weirlb_weir_l4_flow.Options, now time.Time) *github_com_weirlb_weir_l4_flow.Table = github_com_weirlb_weir_l4_flow.NewTable
+
+func _() {
+	var _ func(most int) *github_com_weirlb_weir_l4_flow.Limit = github_com_weirlb_weir_l4_flow.NewBudget
+}
+func _() {
+	var _ func(most int) *github_com_weirlb_weir_l4_flow.Limit = github_com_weirlb_weir_l4_flow.NewLimit
+}
+func _() {
+	var _ func(o github_com_weirlb_weir_l4_flow.SharedOptions, now time.Time) *github_com_weirlb_weir_l4_flow.SharedForwarder = github_com_weirlb_weir_l4_flow.NewShared
+}
+func _() {
+	var _ func(o github_com_weirlb_weir_l4_flow.SharedOptions, now time.Time) *github_com_weirlb_weir_l4_flow.SharedForwarder = github_com_weirlb_weir_l4_flow.NewSharedForwarder
+}
+func _() {
+	var _ func(o github_com_weirlb_weir_l4_flow.Options, now time.Time) *github_com_weirlb_weir_l4_flow.Table = github_com_weirlb_weir_l4_flow.NewTable
+}
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.NoBackend)-(4)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.NoRoom)-(5)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.NoSocket)-(8)]
@@ -6337,6 +7856,7 @@ func _(x *github_com_weirlb_weir_l4_flow.Options) {
 }
 func _(x *github_com_weirlb_weir_l4_flow.Options) { var _ func(source net_netip.AddrPort) bool = x.Own }
 func _(x *github_com_weirlb_weir_l4_flow.Options) { var _ int = x.Amplification }
+func _(x *github_com_weirlb_weir_l4_flow.Options) { var _ func() bool = x.Overloaded }
 func _(x *github_com_weirlb_weir_l4_flow.Options) {
 	var _ *github_com_weirlb_weir_l4_flow.Counters = x.Counters
 }
@@ -6352,6 +7872,9 @@ func _(x *github_com_weirlb_weir_l4_flow.Peer) { var _ any = x.Socket }
 func _(x *github_com_weirlb_weir_l4_flow.Peer) {
 	var _ func() *github_com_weirlb_weir_upstream.Pool = x.Pool
 }
+func _(x *github_com_weirlb_weir_l4_flow.Peer) *github_com_weirlb_weir_l4_flow.BackendSocket {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l4_flow.Protocol
 
@@ -6360,7 +7883,8 @@ var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.RateLimited)-(7)]
 
 type _ = github_com_weirlb_weir_l4_flow.Reason
 
-func _(x *github_com_weirlb_weir_l4_flow.Reason) { var _ func() string = x.String }
+func _(x *github_com_weirlb_weir_l4_flow.Reason)                                           { var _ func() string = x.String }
+func _(x *github_com_weirlb_weir_l4_flow.Reason) *github_com_weirlb_weir_l4_flow.EndReason { return x }
 
 type _ = github_com_weirlb_weir_l4_flow.Record
 
@@ -6449,6 +7973,9 @@ func _(x *github_com_weirlb_weir_l4_flow.Shared) { var _ func() = x.Sync }
 func _(x *github_com_weirlb_weir_l4_flow.Shared) {
 	var _ func(p *github_com_weirlb_weir_l4_flow.BackendSocket, now time.Time) = x.Unreachable
 }
+func _(x *github_com_weirlb_weir_l4_flow.Shared) *github_com_weirlb_weir_l4_flow.SharedForwarder {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l4_flow.SharedForwarder
 
@@ -6521,6 +8048,7 @@ func _(x *github_com_weirlb_weir_l4_flow.Snapshot) { var _ uint32 = x.Moves }
 func _(x *github_com_weirlb_weir_l4_flow.Snapshot) { var _ bool = x.BackendReplied }
 func _(x *github_com_weirlb_weir_l4_flow.Snapshot) { var _ bool = x.ClientSentTo }
 func _(x *github_com_weirlb_weir_l4_flow.Snapshot) { var _ bool = x.Validated }
+func _(x *github_com_weirlb_weir_l4_flow.Snapshot) { var _ uint64 = x.PayloadKey }
 
 type _ = github_com_weirlb_weir_l4_flow.Stats
 
@@ -6534,7 +8062,10 @@ func _(x *github_com_weirlb_weir_l4_flow.Stats) { var _ [20]uint64 = x.Dropped }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.Stopped)-(7)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.Stopping)-(4)]
-var _ func(shares ...*github_com_weirlb_weir_l4_flow.Counters) github_com_weirlb_weir_l4_flow.Stats = github_com_weirlb_weir_l4_flow.Sum
+
+func _() {
+	var _ func(shares ...*github_com_weirlb_weir_l4_flow.Counters) github_com_weirlb_weir_l4_flow.Stats = github_com_weirlb_weir_l4_flow.Sum
+}
 
 type _ = github_com_weirlb_weir_l4_flow.Table
 
@@ -6573,6 +8104,9 @@ func _(x *github_com_weirlb_weir_l4_flow.Table) {
 }
 func _(x *github_com_weirlb_weir_l4_flow.Table) {
 	var _ func(key github_com_weirlb_weir_l4_flow.Key, n int, now time.Time, dst []github_com_weirlb_weir_l4_flow.Action) []github_com_weirlb_weir_l4_flow.Action = x.FromClient
+}
+func _(x *github_com_weirlb_weir_l4_flow.Table) {
+	var _ func(key github_com_weirlb_weir_l4_flow.Key, payloadKey uint64, n int, now time.Time, dst []github_com_weirlb_weir_l4_flow.Action) []github_com_weirlb_weir_l4_flow.Action = x.FromClientWithPayloadKey
 }
 func _(x *github_com_weirlb_weir_l4_flow.Table) { var _ func() int = x.Len }
 func _(x *github_com_weirlb_weir_l4_flow.Table) { var _ func(on bool) = x.Lend }
@@ -6634,10 +8168,20 @@ func _(x *github_com_weirlb_weir_l4_flow.Walk) {
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.WithoutBackend)-(11)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.WithoutRoom)-(12)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.WithoutSocket)-(13)]
-var _ func(dst []byte, source net_netip.AddrPort, destination net_netip.AddrPort) []byte = github_com_weirlb_weir_l4_peek.AppendProxyV1
-var _ func(dst []byte, source net_netip.AddrPort, destination net_netip.AddrPort, local bool) []byte = github_com_weirlb_weir_l4_peek.AppendProxyV2
-var _ func(dst []byte, source net_netip.AddrPort, destination net_netip.AddrPort) []byte = github_com_weirlb_weir_l4_peek.AppendProxyV2Datagram
-var _ func(b []byte) (github_com_weirlb_weir_l4_peek.Kind, error) = github_com_weirlb_weir_l4_peek.Classify
+
+func _() {
+	var _ func(dst []byte, source net_netip.AddrPort, destination net_netip.AddrPort) []byte = github_com_weirlb_weir_l4_peek.AppendProxyV1
+}
+func _() {
+	var _ func(dst []byte, source net_netip.AddrPort, destination net_netip.AddrPort, local bool) []byte = github_com_weirlb_weir_l4_peek.AppendProxyV2
+}
+func _() {
+	var _ func(dst []byte, source net_netip.AddrPort, destination net_netip.AddrPort) []byte = github_com_weirlb_weir_l4_peek.AppendProxyV2Datagram
+}
+func _() {
+	var _ func(b []byte) (github_com_weirlb_weir_l4_peek.Kind, error) = github_com_weirlb_weir_l4_peek.Classify
+}
+
 var _ = &github_com_weirlb_weir_l4_peek.ErrNotPostgres
 var _ = &github_com_weirlb_weir_l4_peek.ErrNotProxy
 var _ = &github_com_weirlb_weir_l4_peek.ErrNotStartTLS
@@ -6654,10 +8198,13 @@ type _ = github_com_weirlb_weir_l4_peek.Kind
 func _(x *github_com_weirlb_weir_l4_peek.Kind) { var _ func() string = x.String }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_peek.LDAP)-(4)]
-var _ func(b []byte) (yes bool, err error) = github_com_weirlb_weir_l4_peek.LooksHTTP
+
+func _() { var _ func(b []byte) (yes bool, err error) = github_com_weirlb_weir_l4_peek.LooksHTTP }
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_peek.MaxProxyHeader)-(107)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_peek.MySQL)-(5)]
-var _ func(p []byte) bool = github_com_weirlb_weir_l4_peek.MySQLAsksTLS
+
+func _() { var _ func(p []byte) bool = github_com_weirlb_weir_l4_peek.MySQLAsksTLS }
 
 type _ = github_com_weirlb_weir_l4_peek.MySQLLogin
 
@@ -6677,23 +8224,40 @@ func _(x *github_com_weirlb_weir_l4_peek.MySQLLogin) {
 func _(x *github_com_weirlb_weir_l4_peek.MySQLLogin) {
 	var _ func(login []byte) ([]byte, error) = x.Request
 }
+func _() {
+	var _ func(b []byte) (payload []byte, number byte, n int, err error) = github_com_weirlb_weir_l4_peek.MySQLPacket
+}
+func _() { var _ func(number byte, text string) []byte = github_com_weirlb_weir_l4_peek.MySQLRefusal }
+func _() { var _ func(p []byte) bool = github_com_weirlb_weir_l4_peek.MySQLUnavailable }
 
-var _ func(b []byte) (payload []byte, number byte, n int, err error) = github_com_weirlb_weir_l4_peek.MySQLPacket
-var _ func(number byte, text string) []byte = github_com_weirlb_weir_l4_peek.MySQLRefusal
-var _ func(p []byte) bool = github_com_weirlb_weir_l4_peek.MySQLUnavailable
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_peek.POP3)-(3)]
-var _ func(b []byte) (h github_com_weirlb_weir_l4_peek.ProxyHeader, n int, err error) = github_com_weirlb_weir_l4_peek.ParseProxy
-var _ func(b []byte) (github_com_weirlb_weir_l4_peek.RDPChoice, error) = github_com_weirlb_weir_l4_peek.ParseRDPChoice
-var _ func(b []byte) (r github_com_weirlb_weir_l4_peek.RDPRequest, n int, err error) = github_com_weirlb_weir_l4_peek.ParseRDPRequest
-var _ func(b []byte) (kind github_com_weirlb_weir_l4_peek.Kind, n int, err error) = github_com_weirlb_weir_l4_peek.Postgres
+
+func _() {
+	var _ func(b []byte) (h github_com_weirlb_weir_l4_peek.ProxyHeader, n int, err error) = github_com_weirlb_weir_l4_peek.ParseProxy
+}
+func _() {
+	var _ func(b []byte) (github_com_weirlb_weir_l4_peek.RDPChoice, error) = github_com_weirlb_weir_l4_peek.ParseRDPChoice
+}
+func _() {
+	var _ func(b []byte) (r github_com_weirlb_weir_l4_peek.RDPRequest, n int, err error) = github_com_weirlb_weir_l4_peek.ParseRDPRequest
+}
+func _() {
+	var _ func(b []byte) (kind github_com_weirlb_weir_l4_peek.Kind, n int, err error) = github_com_weirlb_weir_l4_peek.Postgres
+}
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_peek.PostgresCancel)-(4)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_peek.PostgresGSS)-(3)]
+var _ = &github_com_weirlb_weir_l4_peek.PostgresNoRoute
 var _ = &github_com_weirlb_weir_l4_peek.PostgresNotNow
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_peek.PostgresRequestSize)-(8)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_peek.PostgresSSL)-(2)]
 var _ = &github_com_weirlb_weir_l4_peek.PostgresSSLRequest
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_peek.PostgresStart)-(5)]
-var _ func(b []byte) (bool, error) = github_com_weirlb_weir_l4_peek.PostgresUnavailable
+
+func _() {
+	var _ func(b []byte) (user []byte, database []byte, err error) = github_com_weirlb_weir_l4_peek.PostgresStartup
+}
+func _() { var _ func(b []byte) (bool, error) = github_com_weirlb_weir_l4_peek.PostgresUnavailable }
 
 type _ = github_com_weirlb_weir_l4_peek.ProxyHeader
 
@@ -6743,17 +8307,24 @@ type _ = github_com_weirlb_weir_l4_peek.Step
 
 func _(x *github_com_weirlb_weir_l4_peek.Step) { var _ string = x.Send }
 func _(x *github_com_weirlb_weir_l4_peek.Step) { var _ func(b []byte) error = x.Reply }
+func _()                                       { var _ func(b []byte) []byte = github_com_weirlb_weir_l4_peek.StreamDomain }
 
-var _ func(b []byte) []byte = github_com_weirlb_weir_l4_peek.StreamDomain
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_peek.TLS)-(1)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_peek.Unknown)-(0)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_peek.XMPP)-(7)]
 
 type _ = github_com_weirlb_weir_l7.Action
 
-var _ func(name string, prefix string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.AddPrefix
+func _(x *github_com_weirlb_weir_l7.Action) *github_com_weirlb_weir_l7_exchange.Action { return x }
+func _() {
+	var _ func(name string, prefix string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.AddPrefix
+}
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7.Answered)-(1)]
-var _ func(name string, o github_com_weirlb_weir_l7_middleware.BasicAuthOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.BasicAuth
+
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.BasicAuthOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.BasicAuth
+}
 
 type _ = github_com_weirlb_weir_l7.BasicAuthOptions
 
@@ -6763,10 +8334,18 @@ func _(x *github_com_weirlb_weir_l7.BasicAuthOptions) {
 func _(x *github_com_weirlb_weir_l7.BasicAuthOptions) { var _ string = x.Realm }
 func _(x *github_com_weirlb_weir_l7.BasicAuthOptions) { var _ string = x.HeaderField }
 func _(x *github_com_weirlb_weir_l7.BasicAuthOptions) { var _ bool = x.RemoveHeader }
+func _(x *github_com_weirlb_weir_l7.BasicAuthOptions) *github_com_weirlb_weir_l7_middleware.BasicAuthOptions {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7.BasicUsers
 
-var _ func(name string, o github_com_weirlb_weir_l7_middleware.BufferingOptions) (*github_com_weirlb_weir_l7_exchange.Middleware, error) = github_com_weirlb_weir_l7.Buffering
+func _(x *github_com_weirlb_weir_l7.BasicUsers) *github_com_weirlb_weir_l7_middleware.BasicUsers {
+	return x
+}
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.BufferingOptions) (*github_com_weirlb_weir_l7_exchange.Middleware, error) = github_com_weirlb_weir_l7.Buffering
+}
 
 type _ = github_com_weirlb_weir_l7.BufferingOptions
 
@@ -6775,6 +8354,9 @@ func _(x *github_com_weirlb_weir_l7.BufferingOptions) { var _ int64 = x.MemReque
 func _(x *github_com_weirlb_weir_l7.BufferingOptions) { var _ int64 = x.MaxResponse }
 func _(x *github_com_weirlb_weir_l7.BufferingOptions) { var _ int64 = x.MemResponse }
 func _(x *github_com_weirlb_weir_l7.BufferingOptions) { var _ string = x.RetryExpression }
+func _(x *github_com_weirlb_weir_l7.BufferingOptions) *github_com_weirlb_weir_l7_middleware.BufferingOptions {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7.CORSOptions
 
@@ -6786,13 +8368,18 @@ func _(x *github_com_weirlb_weir_l7.CORSOptions) { var _ []*regexp.Regexp = x.Or
 func _(x *github_com_weirlb_weir_l7.CORSOptions) { var _ []string = x.Expose }
 func _(x *github_com_weirlb_weir_l7.CORSOptions) { var _ int = x.MaxAge }
 func _(x *github_com_weirlb_weir_l7.CORSOptions) { var _ bool = x.Vary }
+func _(x *github_com_weirlb_weir_l7.CORSOptions) { var _ bool = x.KeepWildcard }
+func _(x *github_com_weirlb_weir_l7.CORSOptions) *github_com_weirlb_weir_l7_middleware.CORSOptions {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7.Child
 
 func _(x *github_com_weirlb_weir_l7.Child) {
 	var _ *github_com_weirlb_weir_l7_exchange.Service = x.Service
 }
-func _(x *github_com_weirlb_weir_l7.Child) { var _ int = x.Weight }
+func _(x *github_com_weirlb_weir_l7.Child)                                           { var _ int = x.Weight }
+func _(x *github_com_weirlb_weir_l7.Child) *github_com_weirlb_weir_l7_exchange.Child { return x }
 
 type _ = github_com_weirlb_weir_l7.CircuitBreakerOptions
 
@@ -6801,6 +8388,10 @@ func _(x *github_com_weirlb_weir_l7.CircuitBreakerOptions) { var _ time.Duration
 func _(x *github_com_weirlb_weir_l7.CircuitBreakerOptions) { var _ time.Duration = x.FallbackDuration }
 func _(x *github_com_weirlb_weir_l7.CircuitBreakerOptions) { var _ time.Duration = x.RecoveryDuration }
 func _(x *github_com_weirlb_weir_l7.CircuitBreakerOptions) { var _ int = x.ResponseCode }
+func _(x *github_com_weirlb_weir_l7.CircuitBreakerOptions) { var _ bool = x.PerRouter }
+func _(x *github_com_weirlb_weir_l7.CircuitBreakerOptions) *github_com_weirlb_weir_l7_middleware.CircuitBreakerOptions {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7.ClientCertOptions
 
@@ -6816,6 +8407,9 @@ func _(x *github_com_weirlb_weir_l7.ClientCertOptions) {
 func _(x *github_com_weirlb_weir_l7.ClientCertOptions) {
 	var _ github_com_weirlb_weir_l7_middleware.NameParts = x.Issuer
 }
+func _(x *github_com_weirlb_weir_l7.ClientCertOptions) *github_com_weirlb_weir_l7_middleware.ClientCertOptions {
+	return x
+}
 
 var _ = &github_com_weirlb_weir_l7.Codings
 
@@ -6826,6 +8420,9 @@ func _(x *github_com_weirlb_weir_l7.CompressOptions) { var _ []string = x.Includ
 func _(x *github_com_weirlb_weir_l7.CompressOptions) { var _ int64 = x.MinBytes }
 func _(x *github_com_weirlb_weir_l7.CompressOptions) { var _ []string = x.Encodings }
 func _(x *github_com_weirlb_weir_l7.CompressOptions) { var _ string = x.Default }
+func _(x *github_com_weirlb_weir_l7.CompressOptions) *github_com_weirlb_weir_l7_middleware.CompressOptions {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7.Compression
 
@@ -6835,6 +8432,9 @@ func _(x *github_com_weirlb_weir_l7.Compression) {
 func _(x *github_com_weirlb_weir_l7.Compression) {
 	var _ func() github_com_weirlb_weir_l7_exchange.CompressionStats = x.Stats
 }
+func _(x *github_com_weirlb_weir_l7.Compression) *github_com_weirlb_weir_l7_exchange.Compression {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7.CompressionStats
 
@@ -6842,27 +8442,40 @@ func _(x *github_com_weirlb_weir_l7.CompressionStats) { var _ map[string]int64 =
 func _(x *github_com_weirlb_weir_l7.CompressionStats) { var _ map[string]int64 = x.Skipped }
 func _(x *github_com_weirlb_weir_l7.CompressionStats) { var _ int64 = x.In }
 func _(x *github_com_weirlb_weir_l7.CompressionStats) { var _ int64 = x.Out }
-
-var _ func(name string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.ContentType
+func _(x *github_com_weirlb_weir_l7.CompressionStats) *github_com_weirlb_weir_l7_exchange.CompressionStats {
+	return x
+}
+func _() {
+	var _ func(name string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.ContentType
+}
 
 type _ = github_com_weirlb_weir_l7.Cookie
 
-func _(x *github_com_weirlb_weir_l7.Cookie) { var _ string = x.Name }
-func _(x *github_com_weirlb_weir_l7.Cookie) { var _ string = x.Path }
-func _(x *github_com_weirlb_weir_l7.Cookie) { var _ string = x.Domain }
-func _(x *github_com_weirlb_weir_l7.Cookie) { var _ bool = x.Secure }
-func _(x *github_com_weirlb_weir_l7.Cookie) { var _ bool = x.HTTPOnly }
-func _(x *github_com_weirlb_weir_l7.Cookie) { var _ string = x.SameSite }
-func _(x *github_com_weirlb_weir_l7.Cookie) { var _ int = x.MaxAge }
+func _(x *github_com_weirlb_weir_l7.Cookie)                                            { var _ string = x.Name }
+func _(x *github_com_weirlb_weir_l7.Cookie)                                            { var _ string = x.Path }
+func _(x *github_com_weirlb_weir_l7.Cookie)                                            { var _ string = x.Domain }
+func _(x *github_com_weirlb_weir_l7.Cookie)                                            { var _ bool = x.Secure }
+func _(x *github_com_weirlb_weir_l7.Cookie)                                            { var _ bool = x.HTTPOnly }
+func _(x *github_com_weirlb_weir_l7.Cookie)                                            { var _ string = x.SameSite }
+func _(x *github_com_weirlb_weir_l7.Cookie)                                            { var _ int = x.MaxAge }
+func _(x *github_com_weirlb_weir_l7.Cookie)                                            { var _ bool = x.SecureOverHTTPS }
+func _(x *github_com_weirlb_weir_l7.Cookie) *github_com_weirlb_weir_l7_exchange.Cookie { return x }
 
 type _ = github_com_weirlb_weir_l7.Counters
 
 func _(x *github_com_weirlb_weir_l7.Counters) {
+	var _ func(bounds []float64) (all github_com_weirlb_weir_l7_exchange.Series) = x.Series
+}
+func _(x *github_com_weirlb_weir_l7.Counters) {
 	var _ func() (t github_com_weirlb_weir_l7_exchange.Stats) = x.Stats
 }
+func _(x *github_com_weirlb_weir_l7.Counters) *github_com_weirlb_weir_l7_exchange.Counters { return x }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7.DefaultMaxReplay)-(1048576)]
-var _ func(name string, o github_com_weirlb_weir_l7_middleware.DigestAuthOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.DigestAuth
+
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.DigestAuthOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.DigestAuth
+}
 
 type _ = github_com_weirlb_weir_l7.DigestAuthOptions
 
@@ -6872,19 +8485,33 @@ func _(x *github_com_weirlb_weir_l7.DigestAuthOptions) {
 func _(x *github_com_weirlb_weir_l7.DigestAuthOptions) { var _ string = x.Realm }
 func _(x *github_com_weirlb_weir_l7.DigestAuthOptions) { var _ string = x.HeaderField }
 func _(x *github_com_weirlb_weir_l7.DigestAuthOptions) { var _ bool = x.RemoveHeader }
+func _(x *github_com_weirlb_weir_l7.DigestAuthOptions) *github_com_weirlb_weir_l7_middleware.DigestAuthOptions {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7.DigestUsers
 
+func _(x *github_com_weirlb_weir_l7.DigestUsers) *github_com_weirlb_weir_l7_middleware.DigestUsers {
+	return x
+}
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7.Dropped)-(3)]
 var _ = &github_com_weirlb_weir_l7.DurationBounds
-var _ func(name string, refused github_com_weirlb_weir_l7_route.Encoded) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.EncodedCharacters
+
+func _() {
+	var _ func(name string, refused github_com_weirlb_weir_l7_route.Encoded) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.EncodedCharacters
+}
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7.End)-(2)]
 var _ = &github_com_weirlb_weir_l7.ErrBusy
 var _ = &github_com_weirlb_weir_l7.ErrCookie
 var _ = &github_com_weirlb_weir_l7.ErrKey
 var _ = &github_com_weirlb_weir_l7.ErrStickyKey
 var _ = &github_com_weirlb_weir_l7.ErrUser
-var _ func(name string, o github_com_weirlb_weir_l7_middleware.ErrorPagesOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.ErrorPages
+
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.ErrorPagesOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.ErrorPages
+}
 
 type _ = github_com_weirlb_weir_l7.ErrorPagesOptions
 
@@ -6899,13 +8526,21 @@ func _(x *github_com_weirlb_weir_l7.ErrorPagesOptions) {
 }
 func _(x *github_com_weirlb_weir_l7.ErrorPagesOptions) { var _ string = x.Query }
 func _(x *github_com_weirlb_weir_l7.ErrorPagesOptions) { var _ []string = x.Headers }
+func _(x *github_com_weirlb_weir_l7.ErrorPagesOptions) {
+	var _ []github_com_weirlb_weir_l7_middleware.NamedTemplate = x.SetHeaders
+}
+func _(x *github_com_weirlb_weir_l7.ErrorPagesOptions) { var _ bool = x.PageStatus }
+func _(x *github_com_weirlb_weir_l7.ErrorPagesOptions) *github_com_weirlb_weir_l7_middleware.ErrorPagesOptions {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7.Errors
 
 func _(x *github_com_weirlb_weir_l7.Errors) {
 	var _ github_com_weirlb_weir_l7_exchange.Statuses = x.Statuses
 }
-func _(x *github_com_weirlb_weir_l7.Errors) { var _ int64 = x.MaxBody }
+func _(x *github_com_weirlb_weir_l7.Errors)                                            { var _ int64 = x.MaxBody }
+func _(x *github_com_weirlb_weir_l7.Errors) *github_com_weirlb_weir_l7_exchange.Errors { return x }
 
 type _ = github_com_weirlb_weir_l7.Exchange
 
@@ -6961,6 +8596,9 @@ func _(x *github_com_weirlb_weir_l7.Exchange) { var _ func() []byte = x.Preview 
 func _(x *github_com_weirlb_weir_l7.Exchange) {
 	var _ func(limit int64) (github_com_weirlb_weir_l7_exchange.Action, error) = x.ReadBody
 }
+func _(x *github_com_weirlb_weir_l7.Exchange) {
+	var _ func(n int64) (github_com_weirlb_weir_l7_exchange.Action, error) = x.ReadBodyPrefix
+}
 func _(x *github_com_weirlb_weir_l7.Exchange) { var _ = x.Reject }
 func _(x *github_com_weirlb_weir_l7.Exchange) { var _ = x.RejectWith }
 func _(x *github_com_weirlb_weir_l7.Exchange) { var _ func(content []byte) = x.ReplaceBody }
@@ -6980,6 +8618,8 @@ func _(x *github_com_weirlb_weir_l7.Exchange) { var _ func() bool = x.Secure }
 func _(x *github_com_weirlb_weir_l7.Exchange) {
 	var _ func(status int, shown int, v *github_com_weirlb_weir_l7_exchange.Service, edit func(*github_com_weirlb_weir_l7_head.Head) error) = x.ServePage
 }
+func _(x *github_com_weirlb_weir_l7.Exchange) { var _ func() string = x.ServerName }
+func _(x *github_com_weirlb_weir_l7.Exchange) { var _ func(err error) = x.SetCause }
 func _(x *github_com_weirlb_weir_l7.Exchange) { var _ func(word string) = x.SetDetail }
 func _(x *github_com_weirlb_weir_l7.Exchange) {
 	var _ func(before string, path []byte) github_com_weirlb_weir_l7_exchange.Action = x.SetPath
@@ -6998,11 +8638,14 @@ func _(x *github_com_weirlb_weir_l7.Exchange) {
 	var _ func() (state crypto_tls.ConnectionState, ok bool) = x.TLS
 }
 func _(x *github_com_weirlb_weir_l7.Exchange) { var _ func() []byte = x.TakeTrailers }
+func _(x *github_com_weirlb_weir_l7.Exchange) { var _ func(proxy net_netip.Addr) bool = x.Trusts }
 func _(x *github_com_weirlb_weir_l7.Exchange) { var _ func(status int) bool = x.Unserved }
 func _(x *github_com_weirlb_weir_l7.Exchange) { var _ func() string = x.User }
 func _(x *github_com_weirlb_weir_l7.Exchange) {
 	var _ func(m *github_com_weirlb_weir_l7_exchange.Middleware) any = x.Value
 }
+func _(x *github_com_weirlb_weir_l7.Exchange)                                              { var _ = x.Variables }
+func _(x *github_com_weirlb_weir_l7.Exchange) *github_com_weirlb_weir_l7_exchange.Exchange { return x }
 
 type _ = github_com_weirlb_weir_l7.Failover
 
@@ -7015,15 +8658,22 @@ func _(x *github_com_weirlb_weir_l7.Failover) {
 func _(x *github_com_weirlb_weir_l7.Failover) {
 	var _ *github_com_weirlb_weir_l7_exchange.Errors = x.Errors
 }
+func _(x *github_com_weirlb_weir_l7.Failover) *github_com_weirlb_weir_l7_exchange.Failover { return x }
 
 type _ = github_com_weirlb_weir_l7.FieldEdit
 
 func _(x *github_com_weirlb_weir_l7.FieldEdit) { var _ string = x.Name }
 func _(x *github_com_weirlb_weir_l7.FieldEdit) { var _ string = x.Value }
+func _(x *github_com_weirlb_weir_l7.FieldEdit) *github_com_weirlb_weir_l7_middleware.FieldEdit {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7.Filter
 
-var _ func(name string, o github_com_weirlb_weir_l7_middleware.ForwardAuthOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.ForwardAuth
+func _(x *github_com_weirlb_weir_l7.Filter) *github_com_weirlb_weir_l7_exchange.Filter { return x }
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.ForwardAuthOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.ForwardAuth
+}
 
 type _ = github_com_weirlb_weir_l7.ForwardAuthOptions
 
@@ -7031,6 +8681,7 @@ func _(x *github_com_weirlb_weir_l7.ForwardAuthOptions) { var _ *net_url.URL = x
 func _(x *github_com_weirlb_weir_l7.ForwardAuthOptions) { var _ *crypto_tls.Config = x.TLS }
 func _(x *github_com_weirlb_weir_l7.ForwardAuthOptions) { var _ time.Duration = x.Timeout }
 func _(x *github_com_weirlb_weir_l7.ForwardAuthOptions) { var _ int64 = x.MaxBody }
+func _(x *github_com_weirlb_weir_l7.ForwardAuthOptions) { var _ int64 = x.MaxHeaderBytes }
 func _(x *github_com_weirlb_weir_l7.ForwardAuthOptions) { var _ bool = x.TrustForwarded }
 func _(x *github_com_weirlb_weir_l7.ForwardAuthOptions) { var _ []string = x.RequestHeaders }
 func _(x *github_com_weirlb_weir_l7.ForwardAuthOptions) { var _ []string = x.ResponseHeaders }
@@ -7042,10 +8693,28 @@ func _(x *github_com_weirlb_weir_l7.ForwardAuthOptions) { var _ bool = x.KeepMet
 func _(x *github_com_weirlb_weir_l7.ForwardAuthOptions) { var _ bool = x.TellBody }
 func _(x *github_com_weirlb_weir_l7.ForwardAuthOptions) { var _ int64 = x.MaxTold }
 func _(x *github_com_weirlb_weir_l7.ForwardAuthOptions) { var _ string = x.Signin }
+func _(x *github_com_weirlb_weir_l7.ForwardAuthOptions) { var _ = x.AddressTemplate }
+func _(x *github_com_weirlb_weir_l7.ForwardAuthOptions) { var _ = x.SigninTemplate }
+func _(x *github_com_weirlb_weir_l7.ForwardAuthOptions) {
+	var _ []github_com_weirlb_weir_l7_middleware.NamedTemplate = x.SetHeaders
+}
+func _(x *github_com_weirlb_weir_l7.ForwardAuthOptions) { var _ string = x.Method }
+func _(x *github_com_weirlb_weir_l7.ForwardAuthOptions) {
+	var _ github_com_weirlb_weir_l7_middleware.AuthProtocol = x.Protocol
+}
+func _(x *github_com_weirlb_weir_l7.ForwardAuthOptions) *github_com_weirlb_weir_l7_middleware.ForwardAuthOptions {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7.Front
 
 func _(x *github_com_weirlb_weir_l7.Front) { var _ func(altSvc string) = x.AnnounceHTTP3 }
+func _(x *github_com_weirlb_weir_l7.Front) {
+	var _ func(client net_netip.AddrPort, called net_netip.AddrPort, began time.Time) = x.DroppedHTTP3
+}
+func _(x *github_com_weirlb_weir_l7.Front) {
+	var _ func(client net_netip.AddrPort, called net_netip.AddrPort, began time.Time, err error) = x.FailedHTTP3Handshake
+}
 func _(x *github_com_weirlb_weir_l7.Front) {
 	var _ func(serverName []byte) (h github_com_weirlb_weir_l7_exchange.TLSEntrypoint, ok bool) = x.HandlerFor
 }
@@ -7055,6 +8724,7 @@ func _(x *github_com_weirlb_weir_l7.Front) {
 func _(x *github_com_weirlb_weir_l7.Front) {
 	var _ func() (sum github_com_weirlb_weir_upstream.Latencies) = x.Latencies
 }
+func _(x *github_com_weirlb_weir_l7.Front) { var _ = x.MemoryBudget }
 func _(x *github_com_weirlb_weir_l7.Front) { var _ func() string = x.Name }
 func _(x *github_com_weirlb_weir_l7.Front) {
 	var _ func(local net_netip.AddrPort, security *github_com_weirlb_weir_l7_exchange.HostTLS, state crypto_tls.ConnectionState) *github_com_weirlb_weir_l7_exchange.HTTP3Conn = x.OpenHTTP3
@@ -7067,6 +8737,9 @@ func _(x *github_com_weirlb_weir_l7.Front) {
 func _(x *github_com_weirlb_weir_l7.Front) { var _ func() = x.Retire }
 func _(x *github_com_weirlb_weir_l7.Front) {
 	var _ func(limit time.Duration, closeIdle bool) (took time.Duration) = x.RetireOver
+}
+func _(x *github_com_weirlb_weir_l7.Front) {
+	var _ func(bounds []float64) github_com_weirlb_weir_l7_exchange.Series = x.Series
 }
 func _(x *github_com_weirlb_weir_l7.Front) { var _ = x.Serve }
 func _(x *github_com_weirlb_weir_l7.Front) {
@@ -7084,6 +8757,7 @@ func _(x *github_com_weirlb_weir_l7.Front) {
 func _(x *github_com_weirlb_weir_l7.Front) {
 	var _ func() (h github_com_weirlb_weir_l7_exchange.TLSEntrypoint, ok bool) = x.Unnamed
 }
+func _(x *github_com_weirlb_weir_l7.Front) *github_com_weirlb_weir_l7_exchange.Entrypoint { return x }
 
 type _ = github_com_weirlb_weir_l7.FrontOptions
 
@@ -7100,8 +8774,12 @@ func _(x *github_com_weirlb_weir_l7.FrontOptions) {
 func _(x *github_com_weirlb_weir_l7.FrontOptions) { var _ bool = x.KeepPaths }
 func _(x *github_com_weirlb_weir_l7.FrontOptions) { var _ int64 = x.MaxBody }
 func _(x *github_com_weirlb_weir_l7.FrontOptions) { var _ int = x.MaxStreams }
+func _(x *github_com_weirlb_weir_l7.FrontOptions) { var _ int = x.ResetRate }
+func _(x *github_com_weirlb_weir_l7.FrontOptions) { var _ int = x.FrameRate }
+func _(x *github_com_weirlb_weir_l7.FrontOptions) { var _ int = x.MaxWindow }
 func _(x *github_com_weirlb_weir_l7.FrontOptions) { var _ time.Duration = x.HandshakeTimeout }
 func _(x *github_com_weirlb_weir_l7.FrontOptions) { var _ time.Duration = x.ReadTimeout }
+func _(x *github_com_weirlb_weir_l7.FrontOptions) { var _ time.Duration = x.SendTimeout }
 func _(x *github_com_weirlb_weir_l7.FrontOptions) { var _ time.Duration = x.WriteTimeout }
 func _(x *github_com_weirlb_weir_l7.FrontOptions) { var _ time.Duration = x.KeepAliveTimeout }
 func _(x *github_com_weirlb_weir_l7.FrontOptions) { var _ time.Duration = x.IdleTimeout }
@@ -7111,6 +8789,16 @@ func _(x *github_com_weirlb_weir_l7.FrontOptions) { var _ time.Duration = x.Keep
 func _(x *github_com_weirlb_weir_l7.FrontOptions) { var _ time.Duration = x.MaxAge }
 func _(x *github_com_weirlb_weir_l7.FrontOptions) { var _ []net_netip.Prefix = x.Trusted }
 func _(x *github_com_weirlb_weir_l7.FrontOptions) { var _ bool = x.KeepForwardedFor }
+func _(x *github_com_weirlb_weir_l7.FrontOptions) {
+	var _ github_com_weirlb_weir_l7_exchange.Observability = x.Observability
+}
+func _(x *github_com_weirlb_weir_l7.FrontOptions) {
+	var _ *github_com_weirlb_weir_l7_exchange.SeriesOptions = x.Series
+}
+func _(x *github_com_weirlb_weir_l7.FrontOptions) { var _ func() time.Duration = x.ReaderTimeout }
+func _(x *github_com_weirlb_weir_l7.FrontOptions) *github_com_weirlb_weir_l7_exchange.EntrypointOptions {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7.FrontSettings
 
@@ -7124,12 +8812,20 @@ func _(x *github_com_weirlb_weir_l7.FrontSettings) {
 	var _ *github_com_weirlb_weir_sni.Table[*github_com_weirlb_weir_l7_exchange.HostTLS] = x.Security
 }
 func _(x *github_com_weirlb_weir_l7.FrontSettings) { var _ func(host []byte) bool = x.Elsewhere }
-
-var _ func(name string, origins []string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.GRPCWeb
+func _(x *github_com_weirlb_weir_l7.FrontSettings) { var _ func() time.Duration = x.ReaderTimeout }
+func _(x *github_com_weirlb_weir_l7.FrontSettings) *github_com_weirlb_weir_l7_exchange.EntrypointSettings {
+	return x
+}
+func _() {
+	var _ func(name string, origins []string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.GRPCWeb
+}
 
 type _ = github_com_weirlb_weir_l7.HTTP2
 
-var _ func(name string, o github_com_weirlb_weir_l7_middleware.HeadersOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.Headers
+func _(x *github_com_weirlb_weir_l7.HTTP2) *github_com_weirlb_weir_l7_exchange.HTTP2 { return x }
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.HeadersOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.Headers
+}
 
 type _ = github_com_weirlb_weir_l7.HeadersOptions
 
@@ -7151,28 +8847,48 @@ func _(x *github_com_weirlb_weir_l7.HeadersOptions) {
 func _(x *github_com_weirlb_weir_l7.HeadersOptions) {
 	var _ github_com_weirlb_weir_l7_middleware.SecurityHeaderOptions = x.Security
 }
+func _(x *github_com_weirlb_weir_l7.HeadersOptions) *github_com_weirlb_weir_l7_middleware.HeadersOptions {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7.HighestRandomWeight
 
-var _ func(name string, ranges []net_netip.Prefix, rejectStatus int) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.IPAllowList
-var _ func(name string, ranges []net_netip.Prefix, rejectStatus int, by github_com_weirlb_weir_l7_middleware.IPStrategy) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.IPAllowListBy
-var _ func(name string, ranges []net_netip.Prefix, rejectStatus int, by github_com_weirlb_weir_l7_middleware.IPStrategy) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.IPDenyList
+func _(x *github_com_weirlb_weir_l7.HighestRandomWeight) *github_com_weirlb_weir_l7_exchange.HighestRandomWeight {
+	return x
+}
+func _() {
+	var _ func(name string, ranges []net_netip.Prefix, rejectStatus int) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.IPAllowList
+}
+func _() {
+	var _ func(name string, ranges []net_netip.Prefix, rejectStatus int, by github_com_weirlb_weir_l7_middleware.IPStrategy) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.IPAllowListBy
+}
+func _() {
+	var _ func(name string, ranges []net_netip.Prefix, rejectStatus int, by github_com_weirlb_weir_l7_middleware.IPStrategy) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.IPDenyList
+}
 
 type _ = github_com_weirlb_weir_l7.IPStrategy
 
 func _(x *github_com_weirlb_weir_l7.IPStrategy) { var _ int = x.Depth }
 func _(x *github_com_weirlb_weir_l7.IPStrategy) { var _ []net_netip.Prefix = x.Excluded }
 func _(x *github_com_weirlb_weir_l7.IPStrategy) { var _ int = x.IPv6Subnet }
-
-var _ func(name string, amount int, by github_com_weirlb_weir_l7_middleware.SourceCriterion) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.InFlightReq
-var _ func(name string, o github_com_weirlb_weir_l7_middleware.JWTOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.JWT
+func _(x *github_com_weirlb_weir_l7.IPStrategy) { var _ bool = x.TrustedProxies }
+func _(x *github_com_weirlb_weir_l7.IPStrategy) *github_com_weirlb_weir_l7_middleware.IPStrategy {
+	return x
+}
+func _() {
+	var _ func(name string, amount int, by github_com_weirlb_weir_l7_middleware.SourceCriterion) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.InFlightReq
+}
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.JWTOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.JWT
+}
 
 type _ = github_com_weirlb_weir_l7.JWTKey
 
-func _(x *github_com_weirlb_weir_l7.JWTKey) { var _ string = x.ID }
-func _(x *github_com_weirlb_weir_l7.JWTKey) { var _ string = x.Algorithm }
-func _(x *github_com_weirlb_weir_l7.JWTKey) { var _ []byte = x.Secret }
-func _(x *github_com_weirlb_weir_l7.JWTKey) { var _ crypto.PublicKey = x.Public }
+func _(x *github_com_weirlb_weir_l7.JWTKey)                                              { var _ string = x.ID }
+func _(x *github_com_weirlb_weir_l7.JWTKey)                                              { var _ string = x.Algorithm }
+func _(x *github_com_weirlb_weir_l7.JWTKey)                                              { var _ []byte = x.Secret }
+func _(x *github_com_weirlb_weir_l7.JWTKey)                                              { var _ crypto.PublicKey = x.Public }
+func _(x *github_com_weirlb_weir_l7.JWTKey) *github_com_weirlb_weir_l7_middleware.JWTKey { return x }
 
 type _ = github_com_weirlb_weir_l7.JWTOptions
 
@@ -7196,23 +8912,38 @@ func _(x *github_com_weirlb_weir_l7.JWTOptions) { var _ string = x.Header }
 func _(x *github_com_weirlb_weir_l7.JWTOptions) { var _ string = x.Cookie }
 func _(x *github_com_weirlb_weir_l7.JWTOptions) { var _ string = x.Query }
 func _(x *github_com_weirlb_weir_l7.JWTOptions) { var _ bool = x.RemoveToken }
+func _(x *github_com_weirlb_weir_l7.JWTOptions) *github_com_weirlb_weir_l7_middleware.JWTOptions {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7.LoadBalancer
 
 func _(x *github_com_weirlb_weir_l7.LoadBalancer) {
 	var _ *github_com_weirlb_weir_upstream.Pool = x.Pool
 }
-func _(x *github_com_weirlb_weir_l7.LoadBalancer) { var _ = x.Transport }
+func _(x *github_com_weirlb_weir_l7.LoadBalancer) {
+	var _ *github_com_weirlb_weir_l7_exchange.Transport = x.Transport
+}
 func _(x *github_com_weirlb_weir_l7.LoadBalancer) {
 	var _ *github_com_weirlb_weir_l7_exchange.Sticky = x.Sticky
 }
 func _(x *github_com_weirlb_weir_l7.LoadBalancer) { var _ bool = x.RewriteHost }
 func _(x *github_com_weirlb_weir_l7.LoadBalancer) { var _ bool = x.CountErrors }
 func _(x *github_com_weirlb_weir_l7.LoadBalancer) { var _ map[net_netip.AddrPort]string = x.BasePaths }
+func _(x *github_com_weirlb_weir_l7.LoadBalancer) {
+	var _ func(*github_com_weirlb_weir_l7_exchange.Exchange) []byte = x.HashBy
+}
+func _(x *github_com_weirlb_weir_l7.LoadBalancer) { var _ time.Duration = x.IdleTimeout }
+func _(x *github_com_weirlb_weir_l7.LoadBalancer) *github_com_weirlb_weir_l7_exchange.LoadBalancer {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7.Middleware
 
 func _(x *github_com_weirlb_weir_l7.Middleware) { var _ string = x.Name }
+func _(x *github_com_weirlb_weir_l7.Middleware) {
+	var _ func(router string) *github_com_weirlb_weir_l7_exchange.Middleware = x.ForRouter
+}
 func _(x *github_com_weirlb_weir_l7.Middleware) {
 	var _ func(*github_com_weirlb_weir_l7_exchange.Exchange) github_com_weirlb_weir_l7_exchange.Action = x.Request
 }
@@ -7225,6 +8956,13 @@ func _(x *github_com_weirlb_weir_l7.Middleware) {
 func _(x *github_com_weirlb_weir_l7.Middleware) {
 	var _ *github_com_weirlb_weir_l7_exchange.Compression = x.Compression
 }
+func _(x *github_com_weirlb_weir_l7.Middleware) {
+	var _ func(*github_com_weirlb_weir_l7_head.Head) = x.DropIdentity
+}
+func _(x *github_com_weirlb_weir_l7.Middleware) { var _ bool = x.ReroutePoint }
+func _(x *github_com_weirlb_weir_l7.Middleware) *github_com_weirlb_weir_l7_exchange.Middleware {
+	return x
+}
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7.MinStickyKey)-(16)]
 
@@ -7236,8 +8974,9 @@ func _(x *github_com_weirlb_weir_l7.Mirror) {
 func _(x *github_com_weirlb_weir_l7.Mirror) {
 	var _ []github_com_weirlb_weir_l7_exchange.MirrorTarget = x.Mirrors
 }
-func _(x *github_com_weirlb_weir_l7.Mirror) { var _ bool = x.Body }
-func _(x *github_com_weirlb_weir_l7.Mirror) { var _ int64 = x.MaxBody }
+func _(x *github_com_weirlb_weir_l7.Mirror)                                            { var _ bool = x.Body }
+func _(x *github_com_weirlb_weir_l7.Mirror)                                            { var _ int64 = x.MaxBody }
+func _(x *github_com_weirlb_weir_l7.Mirror) *github_com_weirlb_weir_l7_exchange.Mirror { return x }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7.More)-(0)]
 
@@ -7251,12 +8990,25 @@ func _(x *github_com_weirlb_weir_l7.NameParts) { var _ bool = x.Organization }
 func _(x *github_com_weirlb_weir_l7.NameParts) { var _ bool = x.OrganizationalUnit }
 func _(x *github_com_weirlb_weir_l7.NameParts) { var _ bool = x.Province }
 func _(x *github_com_weirlb_weir_l7.NameParts) { var _ bool = x.SerialNumber }
+func _(x *github_com_weirlb_weir_l7.NameParts) *github_com_weirlb_weir_l7_middleware.NameParts {
+	return x
+}
+func _() {
+	var _ func(lines []string) (*github_com_weirlb_weir_l7_middleware.BasicUsers, error) = github_com_weirlb_weir_l7.NewBasicUsers
+}
+func _() {
+	var _ func(lines []string) (*github_com_weirlb_weir_l7_middleware.DigestUsers, error) = github_com_weirlb_weir_l7.NewDigestUsers
+}
+func _() {
+	var _ func(children []github_com_weirlb_weir_l7_exchange.Child) *github_com_weirlb_weir_l7_exchange.HighestRandomWeight = github_com_weirlb_weir_l7.NewHighestRandomWeight
+}
+func _() {
+	var _ func(o github_com_weirlb_weir_l7.Options) *github_com_weirlb_weir_l7.Server = github_com_weirlb_weir_l7.NewServer
+}
+func _() {
+	var _ func(o github_com_weirlb_weir_l7_exchange.TracingOptions) *github_com_weirlb_weir_l7_exchange.Tracing = github_com_weirlb_weir_l7.NewTracing
+}
 
-var _ func(lines []string) (*github_com_weirlb_weir_l7_middleware.BasicUsers, error) = github_com_weirlb_weir_l7.NewBasicUsers
-var _ func(lines []string) (*github_com_weirlb_weir_l7_middleware.DigestUsers, error) = github_com_weirlb_weir_l7.NewDigestUsers
-var _ func(children []github_com_weirlb_weir_l7_exchange.Child) *github_com_weirlb_weir_l7_exchange.HighestRandomWeight = github_com_weirlb_weir_l7.NewHighestRandomWeight
-var _ func(o github_com_weirlb_weir_l7.Options) *github_com_weirlb_weir_l7.Server = github_com_weirlb_weir_l7.NewServer
-var _ func(o github_com_weirlb_weir_l7_exchange.TracingOptions) *github_com_weirlb_weir_l7_exchange.Tracing = github_com_weirlb_weir_l7.NewTracing
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7.Next)-(0)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7.NoHTTP2)-(0)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7.OfferHTTP2)-(1)]
@@ -7274,14 +9026,27 @@ func _(x *github_com_weirlb_weir_l7.Options) { var _ *log_slog.Logger = x.Log }
 func _(x *github_com_weirlb_weir_l7.Options) {
 	var _ func(host []byte, path []byte) (answer string, ok bool) = x.Challenge
 }
+func _(x *github_com_weirlb_weir_l7.Options)                                             { var _ func(net_netip.AddrPort) bool = x.IsEntrypoint }
+func _(x *github_com_weirlb_weir_l7.Options) *github_com_weirlb_weir_l7_exchange.Options { return x }
+func _()                                                                                 { var _ func(text []byte) (crypto.PublicKey, error) = github_com_weirlb_weir_l7.ParseJWTKey }
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.ClientCertOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.PassTLSClientCert
+}
 
-var _ func(text []byte) (crypto.PublicKey, error) = github_com_weirlb_weir_l7.ParseJWTKey
-var _ func(name string, o github_com_weirlb_weir_l7_middleware.ClientCertOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.PassTLSClientCert
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7.Pause)-(1)]
-var _ func(name string, average int, burst int, period time.Duration, now time.Time) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.RateLimit
-var _ func(name string, average int, burst int, period time.Duration, by github_com_weirlb_weir_l7_middleware.SourceCriterion, now time.Time) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.RateLimitBy
-var _ func(name string, expression *regexp.Regexp, replacement string, permanent bool) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.RedirectRegex
-var _ func(name string, o github_com_weirlb_weir_l7_middleware.RedirectSchemeOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.RedirectScheme
+
+func _() {
+	var _ func(name string, average int, burst int, period time.Duration, now time.Time) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.RateLimit
+}
+func _() {
+	var _ func(name string, average int, burst int, period time.Duration, by github_com_weirlb_weir_l7_middleware.SourceCriterion, now time.Time) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.RateLimitBy
+}
+func _() {
+	var _ func(name string, expression *regexp.Regexp, replacement string, permanent bool) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.RedirectRegex
+}
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.RedirectSchemeOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.RedirectScheme
+}
 
 type _ = github_com_weirlb_weir_l7.RedirectSchemeOptions
 
@@ -7290,6 +9055,9 @@ func _(x *github_com_weirlb_weir_l7.RedirectSchemeOptions) { var _ int = x.Port 
 func _(x *github_com_weirlb_weir_l7.RedirectSchemeOptions) { var _ bool = x.Permanent }
 func _(x *github_com_weirlb_weir_l7.RedirectSchemeOptions) { var _ int = x.Status }
 func _(x *github_com_weirlb_weir_l7.RedirectSchemeOptions) { var _ bool = x.SameURL }
+func _(x *github_com_weirlb_weir_l7.RedirectSchemeOptions) *github_com_weirlb_weir_l7_middleware.RedirectSchemeOptions {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7.Reflection
 
@@ -7297,11 +9065,21 @@ func _(x *github_com_weirlb_weir_l7.Reflection) {
 	var _ *github_com_weirlb_weir_l7_exchange.Service = x.Service
 }
 func _(x *github_com_weirlb_weir_l7.Reflection) { var _ int = x.Percent }
-
-var _ func(name string, path string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.ReplacePath
-var _ func(name string, expression *regexp.Regexp, replacement string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.ReplacePathRegex
-var _ func(name string, header string, trust bool) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.RequestID
-var _ func(name string, o github_com_weirlb_weir_l7_middleware.RetryOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.Retry
+func _(x *github_com_weirlb_weir_l7.Reflection) *github_com_weirlb_weir_l7_exchange.MirrorTarget {
+	return x
+}
+func _() {
+	var _ func(name string, path string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.ReplacePath
+}
+func _() {
+	var _ func(name string, expression *regexp.Regexp, replacement string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.ReplacePathRegex
+}
+func _() {
+	var _ func(name string, header string, trust bool) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.RequestID
+}
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.RetryOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.Retry
+}
 
 type _ = github_com_weirlb_weir_l7.RetryOptions
 
@@ -7315,6 +9093,9 @@ func _(x *github_com_weirlb_weir_l7.RetryOptions) {
 func _(x *github_com_weirlb_weir_l7.RetryOptions) { var _ int64 = x.MaxBody }
 func _(x *github_com_weirlb_weir_l7.RetryOptions) { var _ bool = x.IgnoreNetworkErrors }
 func _(x *github_com_weirlb_weir_l7.RetryOptions) { var _ bool = x.AnyMethod }
+func _(x *github_com_weirlb_weir_l7.RetryOptions) *github_com_weirlb_weir_l7_middleware.RetryOptions {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7.Router
 
@@ -7333,16 +9114,25 @@ func _(x *github_com_weirlb_weir_l7.Router) { var _ *crypto_tls.Config = x.Deman
 func _(x *github_com_weirlb_weir_l7.Router) {
 	var _ *github_com_weirlb_weir_l7_exchange.Counters = x.Counters
 }
+func _(x *github_com_weirlb_weir_l7.Router) { var _ bool = x.IgnoresPath }
+func _(x *github_com_weirlb_weir_l7.Router) {
+	var _ github_com_weirlb_weir_l7_exchange.Observability = x.Observability
+}
+func _(x *github_com_weirlb_weir_l7.Router) *github_com_weirlb_weir_l7_exchange.Router { return x }
 
 type _ = github_com_weirlb_weir_l7.SecureFront
 
 func _(x *github_com_weirlb_weir_l7.SecureFront) { var _ func() = x.Records }
 func _(x *github_com_weirlb_weir_l7.SecureFront) { var _ = x.Serve }
+func _(x *github_com_weirlb_weir_l7.SecureFront) *github_com_weirlb_weir_l7_exchange.TLSEntrypoint {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7.Security
 
-func _(x *github_com_weirlb_weir_l7.Security) { var _ string = x.Name }
-func _(x *github_com_weirlb_weir_l7.Security) { var _ *crypto_tls.Config = x.Config }
+func _(x *github_com_weirlb_weir_l7.Security)                                             { var _ string = x.Name }
+func _(x *github_com_weirlb_weir_l7.Security)                                             { var _ *crypto_tls.Config = x.Config }
+func _(x *github_com_weirlb_weir_l7.Security) *github_com_weirlb_weir_l7_exchange.HostTLS { return x }
 
 type _ = github_com_weirlb_weir_l7.SecurityOptions
 
@@ -7366,6 +9156,9 @@ func _(x *github_com_weirlb_weir_l7.SecurityOptions) { var _ string = x.PublicKe
 func _(x *github_com_weirlb_weir_l7.SecurityOptions) { var _ string = x.Referrer }
 func _(x *github_com_weirlb_weir_l7.SecurityOptions) { var _ string = x.Permissions }
 func _(x *github_com_weirlb_weir_l7.SecurityOptions) { var _ bool = x.Development }
+func _(x *github_com_weirlb_weir_l7.SecurityOptions) *github_com_weirlb_weir_l7_middleware.SecurityHeaderOptions {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7.Server
 
@@ -7383,6 +9176,7 @@ func _(x *github_com_weirlb_weir_l7.Server) { var _ = x.CloseBackend }
 func _(x *github_com_weirlb_weir_l7.Server) {
 	var _ func(backends map[*github_com_weirlb_weir_upstream.Backend]bool) = x.CloseIdle
 }
+func _(x *github_com_weirlb_weir_l7.Server) { var _ func(d time.Duration) = x.CloseIdleFor }
 func _(x *github_com_weirlb_weir_l7.Server) { var _ = x.CloseRequests }
 func _(x *github_com_weirlb_weir_l7.Server) {
 	var _ func(name string, o github_com_weirlb_weir_l7.CompressOptions) *github_com_weirlb_weir_l7.Middleware = x.Compress
@@ -7428,6 +9222,8 @@ func _(x *github_com_weirlb_weir_l7.Server) { var _ = x.Requests }
 func _(x *github_com_weirlb_weir_l7.Server) {
 	var _ func(t *github_com_weirlb_weir_l7_exchange.Tracing) = x.SetTracing
 }
+func _(x *github_com_weirlb_weir_l7.Server) { var _ func() = x.SpillBodies }
+func _(x *github_com_weirlb_weir_l7.Server) { var _ = x.Stalled }
 func _(x *github_com_weirlb_weir_l7.Server) { var _ func() = x.Terminate }
 func _(x *github_com_weirlb_weir_l7.Server) { var _ func() int64 = x.UpstreamConns }
 
@@ -7435,11 +9231,15 @@ type _ = github_com_weirlb_weir_l7.Service
 
 func _(x *github_com_weirlb_weir_l7.Service) { var _ func() string = x.Name }
 func _(x *github_com_weirlb_weir_l7.Service) {
+	var _ func(bounds []float64) github_com_weirlb_weir_l7_exchange.Series = x.Series
+}
+func _(x *github_com_weirlb_weir_l7.Service) {
 	var _ func(t github_com_weirlb_weir_l7_exchange.Target) = x.Set
 }
 func _(x *github_com_weirlb_weir_l7.Service) {
 	var _ func() github_com_weirlb_weir_l7_exchange.Stats = x.Stats
 }
+func _(x *github_com_weirlb_weir_l7.Service) *github_com_weirlb_weir_l7_exchange.Service { return x }
 
 type _ = github_com_weirlb_weir_l7.SessionStats
 
@@ -7449,10 +9249,16 @@ func _(x *github_com_weirlb_weir_l7.SessionStats) { var _ int64 = x.Streams }
 func _(x *github_com_weirlb_weir_l7.SessionStats) { var _ int64 = x.ActiveStreams }
 func _(x *github_com_weirlb_weir_l7.SessionStats) { var _ map[string]int64 = x.Endings }
 func _(x *github_com_weirlb_weir_l7.SessionStats) { var _ map[string]int64 = x.GoAways }
+func _(x *github_com_weirlb_weir_l7.SessionStats) *github_com_weirlb_weir_l7_exchange.SessionStats {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7.Skip
 
 func _(x *github_com_weirlb_weir_l7.Skip) { var _ func() string = x.String }
+func _(x *github_com_weirlb_weir_l7.Skip) *github_com_weirlb_weir_l7_exchange.CompressSkipReason {
+	return x
+}
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7.SkipBusy)-(6)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7.SkipClient)-(5)]
@@ -7469,44 +9275,86 @@ func _(x *github_com_weirlb_weir_l7.SourceCriterion) { var _ string = x.Header }
 func _(x *github_com_weirlb_weir_l7.SourceCriterion) {
 	var _ github_com_weirlb_weir_l7_middleware.IPStrategy = x.IP
 }
+func _(x *github_com_weirlb_weir_l7.SourceCriterion) { var _ bool = x.PerRouter }
+func _(x *github_com_weirlb_weir_l7.SourceCriterion) *github_com_weirlb_weir_l7_middleware.SourceCriterion {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7.Stats
 
-func _(x *github_com_weirlb_weir_l7.Stats) { var _ [6]int64 = x.Requests }
-func _(x *github_com_weirlb_weir_l7.Stats) { var _ [16]int64 = x.Buckets }
-func _(x *github_com_weirlb_weir_l7.Stats) { var _ time.Duration = x.Duration }
-func _(x *github_com_weirlb_weir_l7.Stats) { var _ int64 = x.In }
-func _(x *github_com_weirlb_weir_l7.Stats) { var _ int64 = x.Out }
-func _(x *github_com_weirlb_weir_l7.Stats) { var _ int64 = x.Retries }
-func _(x *github_com_weirlb_weir_l7.Stats) { var _ int64 = x.Idle }
-func _(x *github_com_weirlb_weir_l7.Stats) { var _ int64 = x.Dropped }
-func _(x *github_com_weirlb_weir_l7.Stats) { var _ map[string]int64 = x.Calls }
+func _(x *github_com_weirlb_weir_l7.Stats)                                           { var _ [6]int64 = x.Requests }
+func _(x *github_com_weirlb_weir_l7.Stats)                                           { var _ [16]int64 = x.Buckets }
+func _(x *github_com_weirlb_weir_l7.Stats)                                           { var _ time.Duration = x.Duration }
+func _(x *github_com_weirlb_weir_l7.Stats)                                           { var _ int64 = x.In }
+func _(x *github_com_weirlb_weir_l7.Stats)                                           { var _ int64 = x.Out }
+func _(x *github_com_weirlb_weir_l7.Stats)                                           { var _ int64 = x.Retries }
+func _(x *github_com_weirlb_weir_l7.Stats)                                           { var _ int64 = x.Idle }
+func _(x *github_com_weirlb_weir_l7.Stats)                                           { var _ int64 = x.Dropped }
+func _(x *github_com_weirlb_weir_l7.Stats)                                           { var _ map[string]int64 = x.Calls }
+func _(x *github_com_weirlb_weir_l7.Stats) *github_com_weirlb_weir_l7_exchange.Stats { return x }
 
 type _ = github_com_weirlb_weir_l7.StatusRewrite
 
 func _(x *github_com_weirlb_weir_l7.StatusRewrite) { var _ int = x.First }
 func _(x *github_com_weirlb_weir_l7.StatusRewrite) { var _ int = x.Last }
 func _(x *github_com_weirlb_weir_l7.StatusRewrite) { var _ int = x.To }
+func _(x *github_com_weirlb_weir_l7.StatusRewrite) *github_com_weirlb_weir_l7_middleware.StatusRewrite {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7.Statuses
 
-func _(x *github_com_weirlb_weir_l7.Statuses) { var _ func(first int, last int) = x.Add }
-func _(x *github_com_weirlb_weir_l7.Statuses) { var _ func(code int) bool = x.Has }
+func _(x *github_com_weirlb_weir_l7.Statuses)                                              { var _ func(first int, last int) = x.Add }
+func _(x *github_com_weirlb_weir_l7.Statuses)                                              { var _ func(code int) bool = x.Has }
+func _(x *github_com_weirlb_weir_l7.Statuses) *github_com_weirlb_weir_l7_exchange.Statuses { return x }
 
 type _ = github_com_weirlb_weir_l7.Step
+
+func _(x *github_com_weirlb_weir_l7.Step) *github_com_weirlb_weir_l7_exchange.Step { return x }
+
 type _ = github_com_weirlb_weir_l7.Sticky
 
-var _ func(name string, prefixes []string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.StripPrefix
-var _ func(name string, expressions []*regexp.Regexp) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.StripPrefixRegex
+func _(x *github_com_weirlb_weir_l7.Sticky) *github_com_weirlb_weir_l7_exchange.Sticky { return x }
+func _() {
+	var _ func(name string, prefixes []string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.StripPrefix
+}
+func _() {
+	var _ func(name string, expressions []*regexp.Regexp) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7.StripPrefixRegex
+}
+
+type _ = github_com_weirlb_weir_l7.Table
+
+func _(x *github_com_weirlb_weir_l7.Table) {
+	var _ func(req *github_com_weirlb_weir_l7_route.Request) github_com_weirlb_weir_l7_route.Explanation[*github_com_weirlb_weir_l7_exchange.Router] = x.Explain
+}
+func _(x *github_com_weirlb_weir_l7.Table) { var _ func(name []byte) bool = x.HasTLSHost }
+func _(x *github_com_weirlb_weir_l7.Table) {
+	var _ func(req *github_com_weirlb_weir_l7_route.Request) (r *github_com_weirlb_weir_l7_route.Route[*github_com_weirlb_weir_l7_exchange.Router], ok bool) = x.Match
+}
+func _(x *github_com_weirlb_weir_l7.Table) {
+	var _ func(names []string, routes []*github_com_weirlb_weir_l7_route.Route[*github_com_weirlb_weir_l7_exchange.Router]) (*github_com_weirlb_weir_l7_route.Table[*github_com_weirlb_weir_l7_exchange.Router], error) = x.Replace
+}
+func _(x *github_com_weirlb_weir_l7.Table) *github_com_weirlb_weir_l7_route.Table[*github_com_weirlb_weir_l7_exchange.Router] {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7.Target
+
+func _(x *github_com_weirlb_weir_l7.Target) *github_com_weirlb_weir_l7_exchange.Target { return x }
+
 type _ = github_com_weirlb_weir_l7.Tracing
+
+func _(x *github_com_weirlb_weir_l7.Tracing) *github_com_weirlb_weir_l7_exchange.Tracing { return x }
+
 type _ = github_com_weirlb_weir_l7.TracingOptions
 
 func _(x *github_com_weirlb_weir_l7.TracingOptions) { var _ float64 = x.Rate }
 func _(x *github_com_weirlb_weir_l7.TracingOptions) { var _ []string = x.SafeQuery }
 func _(x *github_com_weirlb_weir_l7.TracingOptions) { var _ []string = x.RequestHeaders }
 func _(x *github_com_weirlb_weir_l7.TracingOptions) { var _ []string = x.ResponseHeaders }
+func _(x *github_com_weirlb_weir_l7.TracingOptions) *github_com_weirlb_weir_l7_exchange.TracingOptions {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7.Transport
 
@@ -7518,25 +9366,46 @@ func _(x *github_com_weirlb_weir_l7.Transport) { var _ time.Duration = x.Respons
 func _(x *github_com_weirlb_weir_l7.Transport) {
 	var _ github_com_weirlb_weir_l7_http1.Limits = x.ResponseLimits
 }
-func _(x *github_com_weirlb_weir_l7.Transport) { var _ = x.HTTP2 }
+func _(x *github_com_weirlb_weir_l7.Transport) { var _ int = x.MaxInterim }
+func _(x *github_com_weirlb_weir_l7.Transport) {
+	var _ github_com_weirlb_weir_l7_exchange.HTTP2 = x.HTTP2
+}
 func _(x *github_com_weirlb_weir_l7.Transport) { var _ time.Duration = x.PingAfter }
 func _(x *github_com_weirlb_weir_l7.Transport) { var _ time.Duration = x.PingTimeout }
+func _(x *github_com_weirlb_weir_l7.Transport) { var _ int = x.MaxWindow }
+func _(x *github_com_weirlb_weir_l7.Transport) { var _ int = x.FrameRate }
 func _(x *github_com_weirlb_weir_l7.Transport) {
 	var _ func(dst []byte, source net_netip.AddrPort, destination net_netip.AddrPort) []byte = x.Greeting
 }
 func _(x *github_com_weirlb_weir_l7.Transport) { var _ func() string = x.Scheme }
+func _(x *github_com_weirlb_weir_l7.Transport) *github_com_weirlb_weir_l7_exchange.Transport {
+	return x
+}
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7.Wait)-(2)]
 
 type _ = github_com_weirlb_weir_l7.Weighted
 
-func _(x *github_com_weirlb_weir_l7.Weighted) { var _ bool = x.KeepShares }
+func _(x *github_com_weirlb_weir_l7.Weighted)                                              { var _ bool = x.KeepShares }
+func _(x *github_com_weirlb_weir_l7.Weighted) *github_com_weirlb_weir_l7_exchange.Weighted { return x }
 
 type _ = github_com_weirlb_weir_l7_exchange.Action
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_exchange.Answered)-(1)]
 
+func _() {
+	var _ func(name string, n int) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_exchange.AnyOf
+}
+
 type _ = github_com_weirlb_weir_l7_exchange.BlockingPool
+
+func _() {
+	var _ func(x *github_com_weirlb_weir_l7_exchange.Exchange, n int) = github_com_weirlb_weir_l7_exchange.ChargeExchange
+}
+func _() {
+	var _ func(r *net_http.Request, n int) bool = github_com_weirlb_weir_l7_exchange.ChargeMemory
+}
+
 type _ = github_com_weirlb_weir_l7_exchange.Child
 
 func _(x *github_com_weirlb_weir_l7_exchange.Child) {
@@ -7587,16 +9456,25 @@ func _(x *github_com_weirlb_weir_l7_exchange.Cookie) { var _ bool = x.Secure }
 func _(x *github_com_weirlb_weir_l7_exchange.Cookie) { var _ bool = x.HTTPOnly }
 func _(x *github_com_weirlb_weir_l7_exchange.Cookie) { var _ string = x.SameSite }
 func _(x *github_com_weirlb_weir_l7_exchange.Cookie) { var _ int = x.MaxAge }
+func _(x *github_com_weirlb_weir_l7_exchange.Cookie) { var _ bool = x.SecureOverHTTPS }
 
 type _ = github_com_weirlb_weir_l7_exchange.Counters
 
+func _(x *github_com_weirlb_weir_l7_exchange.Counters) {
+	var _ func(bounds []float64) (all github_com_weirlb_weir_l7_exchange.Series) = x.Series
+}
 func _(x *github_com_weirlb_weir_l7_exchange.Counters) {
 	var _ func() (t github_com_weirlb_weir_l7_exchange.Stats) = x.Stats
 }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_exchange.DefaultAnswerTimeout)-(120000000000)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_exchange.DefaultMaxReplay)-(1048576)]
-var _ func(scheme string) int = github_com_weirlb_weir_l7_exchange.DefaultPort
+
+func _() { var _ func(scheme string) int = github_com_weirlb_weir_l7_exchange.DefaultPort }
+func _() {
+	var _ func(x *github_com_weirlb_weir_l7_exchange.Exchange) = github_com_weirlb_weir_l7_exchange.Drop
+}
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_exchange.Dropped)-(3)]
 var _ = &github_com_weirlb_weir_l7_exchange.DurationBounds
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_exchange.End)-(2)]
@@ -7604,6 +9482,12 @@ var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_exchange.End)-(2)]
 type _ = github_com_weirlb_weir_l7_exchange.Entrypoint
 
 func _(x *github_com_weirlb_weir_l7_exchange.Entrypoint) { var _ func(altSvc string) = x.AnnounceHTTP3 }
+func _(x *github_com_weirlb_weir_l7_exchange.Entrypoint) {
+	var _ func(client net_netip.AddrPort, called net_netip.AddrPort, began time.Time) = x.DroppedHTTP3
+}
+func _(x *github_com_weirlb_weir_l7_exchange.Entrypoint) {
+	var _ func(client net_netip.AddrPort, called net_netip.AddrPort, began time.Time, err error) = x.FailedHTTP3Handshake
+}
 func _(x *github_com_weirlb_weir_l7_exchange.Entrypoint) {
 	var _ func(serverName []byte) (h github_com_weirlb_weir_l7_exchange.TLSEntrypoint, ok bool) = x.HandlerFor
 }
@@ -7613,6 +9497,7 @@ func _(x *github_com_weirlb_weir_l7_exchange.Entrypoint) {
 func _(x *github_com_weirlb_weir_l7_exchange.Entrypoint) {
 	var _ func() (sum github_com_weirlb_weir_upstream.Latencies) = x.Latencies
 }
+func _(x *github_com_weirlb_weir_l7_exchange.Entrypoint) { var _ = x.MemoryBudget }
 func _(x *github_com_weirlb_weir_l7_exchange.Entrypoint) { var _ func() string = x.Name }
 func _(x *github_com_weirlb_weir_l7_exchange.Entrypoint) {
 	var _ func(local net_netip.AddrPort, security *github_com_weirlb_weir_l7_exchange.HostTLS, state crypto_tls.ConnectionState) *github_com_weirlb_weir_l7_exchange.HTTP3Conn = x.OpenHTTP3
@@ -7625,6 +9510,9 @@ func _(x *github_com_weirlb_weir_l7_exchange.Entrypoint) {
 func _(x *github_com_weirlb_weir_l7_exchange.Entrypoint) { var _ func() = x.Retire }
 func _(x *github_com_weirlb_weir_l7_exchange.Entrypoint) {
 	var _ func(limit time.Duration, closeIdle bool) (took time.Duration) = x.RetireOver
+}
+func _(x *github_com_weirlb_weir_l7_exchange.Entrypoint) {
+	var _ func(bounds []float64) github_com_weirlb_weir_l7_exchange.Series = x.Series
 }
 func _(x *github_com_weirlb_weir_l7_exchange.Entrypoint) { var _ = x.Serve }
 func _(x *github_com_weirlb_weir_l7_exchange.Entrypoint) {
@@ -7658,10 +9546,14 @@ func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) {
 func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) { var _ bool = x.KeepPaths }
 func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) { var _ int64 = x.MaxBody }
 func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) { var _ int = x.MaxStreams }
+func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) { var _ int = x.ResetRate }
+func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) { var _ int = x.FrameRate }
+func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) { var _ int = x.MaxWindow }
 func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) {
 	var _ time.Duration = x.HandshakeTimeout
 }
 func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) { var _ time.Duration = x.ReadTimeout }
+func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) { var _ time.Duration = x.SendTimeout }
 func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) { var _ time.Duration = x.WriteTimeout }
 func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) {
 	var _ time.Duration = x.KeepAliveTimeout
@@ -7677,6 +9569,15 @@ func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) {
 func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) { var _ time.Duration = x.MaxAge }
 func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) { var _ []net_netip.Prefix = x.Trusted }
 func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) { var _ bool = x.KeepForwardedFor }
+func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) {
+	var _ github_com_weirlb_weir_l7_exchange.Observability = x.Observability
+}
+func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) {
+	var _ *github_com_weirlb_weir_l7_exchange.SeriesOptions = x.Series
+}
+func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) {
+	var _ func() time.Duration = x.ReaderTimeout
+}
 
 type _ = github_com_weirlb_weir_l7_exchange.EntrypointSettings
 
@@ -7691,6 +9592,9 @@ func _(x *github_com_weirlb_weir_l7_exchange.EntrypointSettings) {
 }
 func _(x *github_com_weirlb_weir_l7_exchange.EntrypointSettings) {
 	var _ func(host []byte) bool = x.Elsewhere
+}
+func _(x *github_com_weirlb_weir_l7_exchange.EntrypointSettings) {
+	var _ func() time.Duration = x.ReaderTimeout
 }
 
 var _ = &github_com_weirlb_weir_l7_exchange.ErrBusy
@@ -7767,6 +9671,9 @@ func _(x *github_com_weirlb_weir_l7_exchange.Exchange) { var _ func() []byte = x
 func _(x *github_com_weirlb_weir_l7_exchange.Exchange) {
 	var _ func(limit int64) (github_com_weirlb_weir_l7_exchange.Action, error) = x.ReadBody
 }
+func _(x *github_com_weirlb_weir_l7_exchange.Exchange) {
+	var _ func(n int64) (github_com_weirlb_weir_l7_exchange.Action, error) = x.ReadBodyPrefix
+}
 func _(x *github_com_weirlb_weir_l7_exchange.Exchange) { var _ = x.Reject }
 func _(x *github_com_weirlb_weir_l7_exchange.Exchange) { var _ = x.RejectWith }
 func _(x *github_com_weirlb_weir_l7_exchange.Exchange) { var _ func(content []byte) = x.ReplaceBody }
@@ -7786,6 +9693,8 @@ func _(x *github_com_weirlb_weir_l7_exchange.Exchange) { var _ func() bool = x.S
 func _(x *github_com_weirlb_weir_l7_exchange.Exchange) {
 	var _ func(status int, shown int, v *github_com_weirlb_weir_l7_exchange.Service, edit func(*github_com_weirlb_weir_l7_head.Head) error) = x.ServePage
 }
+func _(x *github_com_weirlb_weir_l7_exchange.Exchange) { var _ func() string = x.ServerName }
+func _(x *github_com_weirlb_weir_l7_exchange.Exchange) { var _ func(err error) = x.SetCause }
 func _(x *github_com_weirlb_weir_l7_exchange.Exchange) { var _ func(word string) = x.SetDetail }
 func _(x *github_com_weirlb_weir_l7_exchange.Exchange) {
 	var _ func(before string, path []byte) github_com_weirlb_weir_l7_exchange.Action = x.SetPath
@@ -7804,10 +9713,17 @@ func _(x *github_com_weirlb_weir_l7_exchange.Exchange) {
 	var _ func() (state crypto_tls.ConnectionState, ok bool) = x.TLS
 }
 func _(x *github_com_weirlb_weir_l7_exchange.Exchange) { var _ func() []byte = x.TakeTrailers }
+func _(x *github_com_weirlb_weir_l7_exchange.Exchange) {
+	var _ func(proxy net_netip.Addr) bool = x.Trusts
+}
 func _(x *github_com_weirlb_weir_l7_exchange.Exchange) { var _ func(status int) bool = x.Unserved }
 func _(x *github_com_weirlb_weir_l7_exchange.Exchange) { var _ func() string = x.User }
 func _(x *github_com_weirlb_weir_l7_exchange.Exchange) {
 	var _ func(m *github_com_weirlb_weir_l7_exchange.Middleware) any = x.Value
+}
+func _(x *github_com_weirlb_weir_l7_exchange.Exchange) { var _ = x.Variables }
+func _() {
+	var _ func(r *net_http.Request, status int, cause error) = github_com_weirlb_weir_l7_exchange.Fail
 }
 
 type _ = github_com_weirlb_weir_l7_exchange.Failover
@@ -7838,8 +9754,12 @@ func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) {
 func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) { var _ bool = x.KeepPaths }
 func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) { var _ int64 = x.MaxBody }
 func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) { var _ int = x.MaxStreams }
+func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) { var _ int = x.ResetRate }
+func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) { var _ int = x.FrameRate }
+func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) { var _ int = x.MaxWindow }
 func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) { var _ time.Duration = x.HandshakeTimeout }
 func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) { var _ time.Duration = x.ReadTimeout }
+func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) { var _ time.Duration = x.SendTimeout }
 func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) { var _ time.Duration = x.WriteTimeout }
 func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) { var _ time.Duration = x.KeepAliveTimeout }
 func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) { var _ time.Duration = x.IdleTimeout }
@@ -7849,6 +9769,18 @@ func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) { var _ time.Duration
 func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) { var _ time.Duration = x.MaxAge }
 func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) { var _ []net_netip.Prefix = x.Trusted }
 func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) { var _ bool = x.KeepForwardedFor }
+func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) {
+	var _ github_com_weirlb_weir_l7_exchange.Observability = x.Observability
+}
+func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) {
+	var _ *github_com_weirlb_weir_l7_exchange.SeriesOptions = x.Series
+}
+func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) {
+	var _ func() time.Duration = x.ReaderTimeout
+}
+func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) *github_com_weirlb_weir_l7_exchange.EntrypointOptions {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7_exchange.FrontSettings
 
@@ -7864,12 +9796,28 @@ func _(x *github_com_weirlb_weir_l7_exchange.FrontSettings) {
 func _(x *github_com_weirlb_weir_l7_exchange.FrontSettings) {
 	var _ func(host []byte) bool = x.Elsewhere
 }
+func _(x *github_com_weirlb_weir_l7_exchange.FrontSettings) {
+	var _ func() time.Duration = x.ReaderTimeout
+}
+func _(x *github_com_weirlb_weir_l7_exchange.FrontSettings) *github_com_weirlb_weir_l7_exchange.EntrypointSettings {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7_exchange.HTTP2
+
+func _(x *github_com_weirlb_weir_l7_exchange.HTTP2) *github_com_weirlb_weir_l7_exchange.HTTP2 {
+	return x
+}
+
 type _ = github_com_weirlb_weir_l7_exchange.HTTP3Conn
 
 func _(x *github_com_weirlb_weir_l7_exchange.HTTP3Conn) { var _ func() = x.Close }
-func _(x *github_com_weirlb_weir_l7_exchange.HTTP3Conn) { var _ = x.Serve }
+func _(x *github_com_weirlb_weir_l7_exchange.HTTP3Conn) {
+	var _ func(remote net_netip.AddrPort, why error, peer github_com_weirlb_weir_l7_exchange.HTTP3Peer) (github_com_weirlb_weir_l7_exchange.HTTP3Stream, error) = x.Refuse
+}
+func _(x *github_com_weirlb_weir_l7_exchange.HTTP3Conn) {
+	var _ func(remote net_netip.AddrPort, head []byte, connects bool, early bool, peer github_com_weirlb_weir_l7_exchange.HTTP3Peer) (s github_com_weirlb_weir_l7_exchange.HTTP3Stream, err error) = x.Serve
+}
 
 type _ = github_com_weirlb_weir_l7_exchange.HTTP3Peer
 
@@ -7893,21 +9841,26 @@ func _(x interface {
 }) {
 	var _ github_com_weirlb_weir_l7_exchange.HTTP3Peer = x
 }
+func _(x *github_com_weirlb_weir_l7_exchange.HTTP3Peer) *github_com_weirlb_weir_l7_exchange.HTTP3Peer {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7_exchange.HTTP3Stream
 
 func _(x *github_com_weirlb_weir_l7_exchange.HTTP3Stream) { var _ func(p []byte, end bool) = x.Content }
+func _(x *github_com_weirlb_weir_l7_exchange.HTTP3Stream) { var _ func() = x.Drop }
 func _(x *github_com_weirlb_weir_l7_exchange.HTTP3Stream) { var _ func() = x.Lost }
 func _(x *github_com_weirlb_weir_l7_exchange.HTTP3Stream) { var _ func() = x.Resume }
 func _(x *github_com_weirlb_weir_l7_exchange.HTTP3Stream) { var _ func(lines []byte) = x.Trailers }
+func _()                                                  { var _ = github_com_weirlb_weir_l7_exchange.HandlerBudget }
 
 type _ = github_com_weirlb_weir_l7_exchange.HighestRandomWeight
 type _ = github_com_weirlb_weir_l7_exchange.HostTLS
 
 func _(x *github_com_weirlb_weir_l7_exchange.HostTLS) { var _ string = x.Name }
 func _(x *github_com_weirlb_weir_l7_exchange.HostTLS) { var _ *crypto_tls.Config = x.Config }
-
-var _ func(method []byte) bool = github_com_weirlb_weir_l7_exchange.Idempotent
+func _()                                              { var _ func(method []byte) bool = github_com_weirlb_weir_l7_exchange.Idempotent }
+func _()                                              { var _ func(media []byte) bool = github_com_weirlb_weir_l7_exchange.IsStreamType }
 
 type _ = github_com_weirlb_weir_l7_exchange.Lasting
 
@@ -7932,7 +9885,9 @@ type _ = github_com_weirlb_weir_l7_exchange.LoadBalancer
 func _(x *github_com_weirlb_weir_l7_exchange.LoadBalancer) {
 	var _ *github_com_weirlb_weir_upstream.Pool = x.Pool
 }
-func _(x *github_com_weirlb_weir_l7_exchange.LoadBalancer) { var _ = x.Transport }
+func _(x *github_com_weirlb_weir_l7_exchange.LoadBalancer) {
+	var _ *github_com_weirlb_weir_l7_exchange.Transport = x.Transport
+}
 func _(x *github_com_weirlb_weir_l7_exchange.LoadBalancer) {
 	var _ *github_com_weirlb_weir_l7_exchange.Sticky = x.Sticky
 }
@@ -7941,12 +9896,21 @@ func _(x *github_com_weirlb_weir_l7_exchange.LoadBalancer) { var _ bool = x.Coun
 func _(x *github_com_weirlb_weir_l7_exchange.LoadBalancer) {
 	var _ map[net_netip.AddrPort]string = x.BasePaths
 }
-
-var _ func(h *github_com_weirlb_weir_l7_head.Head) bool = github_com_weirlb_weir_l7_exchange.LogsInConnection
+func _(x *github_com_weirlb_weir_l7_exchange.LoadBalancer) {
+	var _ func(*github_com_weirlb_weir_l7_exchange.Exchange) []byte = x.HashBy
+}
+func _(x *github_com_weirlb_weir_l7_exchange.LoadBalancer) { var _ time.Duration = x.IdleTimeout }
+func _() {
+	var _ func(h *github_com_weirlb_weir_l7_head.Head) bool = github_com_weirlb_weir_l7_exchange.LogsInConnection
+}
+func _() { var _ = github_com_weirlb_weir_l7_exchange.MemoryBudget }
 
 type _ = github_com_weirlb_weir_l7_exchange.Middleware
 
 func _(x *github_com_weirlb_weir_l7_exchange.Middleware) { var _ string = x.Name }
+func _(x *github_com_weirlb_weir_l7_exchange.Middleware) {
+	var _ func(router string) *github_com_weirlb_weir_l7_exchange.Middleware = x.ForRouter
+}
 func _(x *github_com_weirlb_weir_l7_exchange.Middleware) {
 	var _ func(*github_com_weirlb_weir_l7_exchange.Exchange) github_com_weirlb_weir_l7_exchange.Action = x.Request
 }
@@ -7959,6 +9923,10 @@ func _(x *github_com_weirlb_weir_l7_exchange.Middleware) {
 func _(x *github_com_weirlb_weir_l7_exchange.Middleware) {
 	var _ *github_com_weirlb_weir_l7_exchange.Compression = x.Compression
 }
+func _(x *github_com_weirlb_weir_l7_exchange.Middleware) {
+	var _ func(*github_com_weirlb_weir_l7_head.Head) = x.DropIdentity
+}
+func _(x *github_com_weirlb_weir_l7_exchange.Middleware) { var _ bool = x.ReroutePoint }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_exchange.MinStickyKey)-(16)]
 
@@ -7981,15 +9949,44 @@ func _(x *github_com_weirlb_weir_l7_exchange.MirrorTarget) {
 func _(x *github_com_weirlb_weir_l7_exchange.MirrorTarget) { var _ int = x.Percent }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_exchange.More)-(0)]
-var _ func(n int, most int) *github_com_weirlb_weir_l7_exchange.BlockingPool = github_com_weirlb_weir_l7_exchange.NewBlockingPool
-var _ func(loops int) *github_com_weirlb_weir_l7_exchange.Compression = github_com_weirlb_weir_l7_exchange.NewCompression
-var _ func(children []github_com_weirlb_weir_l7_exchange.Child) *github_com_weirlb_weir_l7_exchange.HighestRandomWeight = github_com_weirlb_weir_l7_exchange.NewHighestRandomWeight
-var _ func(r github_com_weirlb_weir_l7_exchange.Reply) *github_com_weirlb_weir_l7_exchange.LoadBalancer = github_com_weirlb_weir_l7_exchange.NewReply
-var _ func(o github_com_weirlb_weir_l7_exchange.Options) *github_com_weirlb_weir_l7_exchange.Server = github_com_weirlb_weir_l7_exchange.NewServer
-var _ func(o github_com_weirlb_weir_l7_exchange.TracingOptions) *github_com_weirlb_weir_l7_exchange.Tracing = github_com_weirlb_weir_l7_exchange.NewTracing
+
+func _() {
+	var _ func(n int, most int) *github_com_weirlb_weir_l7_exchange.BlockingPool = github_com_weirlb_weir_l7_exchange.NewBlockingPool
+}
+func _() {
+	var _ func(loops int) *github_com_weirlb_weir_l7_exchange.Compression = github_com_weirlb_weir_l7_exchange.NewCompression
+}
+func _() {
+	var _ func(children []github_com_weirlb_weir_l7_exchange.Child) *github_com_weirlb_weir_l7_exchange.HighestRandomWeight = github_com_weirlb_weir_l7_exchange.NewHighestRandomWeight
+}
+func _() {
+	var _ func(r github_com_weirlb_weir_l7_exchange.Reply) *github_com_weirlb_weir_l7_exchange.LoadBalancer = github_com_weirlb_weir_l7_exchange.NewReply
+}
+func _() {
+	var _ func(o github_com_weirlb_weir_l7_exchange.Options) *github_com_weirlb_weir_l7_exchange.Server = github_com_weirlb_weir_l7_exchange.NewServer
+}
+func _() {
+	var _ func(o github_com_weirlb_weir_l7_exchange.TracingOptions) *github_com_weirlb_weir_l7_exchange.Tracing = github_com_weirlb_weir_l7_exchange.NewTracing
+}
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_exchange.Next)-(0)]
+
+func _() { var _ func() net_http.Handler = github_com_weirlb_weir_l7_exchange.NextHandler }
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_exchange.NoHTTP2)-(0)]
+
+type _ = github_com_weirlb_weir_l7_exchange.Observability
+
+func _(x *github_com_weirlb_weir_l7_exchange.Observability) {
+	var _ github_com_weirlb_weir_l7_exchange.Switch = x.AccessLog
+}
+func _(x *github_com_weirlb_weir_l7_exchange.Observability) {
+	var _ github_com_weirlb_weir_l7_exchange.Switch = x.Series
+}
+
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_exchange.Off)-(-1)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_exchange.OfferHTTP2)-(1)]
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_exchange.On)-(1)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_exchange.OnlyHTTP2)-(2)]
 
 type _ = github_com_weirlb_weir_l7_exchange.Options
@@ -8004,6 +10001,9 @@ func _(x *github_com_weirlb_weir_l7_exchange.Options) { var _ *log_slog.Logger =
 func _(x *github_com_weirlb_weir_l7_exchange.Options) {
 	var _ func(host []byte, path []byte) (answer string, ok bool) = x.Challenge
 }
+func _(x *github_com_weirlb_weir_l7_exchange.Options) {
+	var _ func(net_netip.AddrPort) bool = x.IsEntrypoint
+}
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_exchange.Pause)-(1)]
 
@@ -8017,8 +10017,7 @@ func _(x *github_com_weirlb_weir_l7_exchange.RecentRequest) { var _ bool = x.TLS
 func _(x *github_com_weirlb_weir_l7_exchange.RecentRequest) { var _ net_netip.Addr = x.Client }
 func _(x *github_com_weirlb_weir_l7_exchange.RecentRequest) { var _ time.Time = x.At }
 func _(x *github_com_weirlb_weir_l7_exchange.RecentRequest) { var _ int = x.Count }
-
-var _ func(n int) time.Duration = github_com_weirlb_weir_l7_exchange.RenewalPace
+func _()                                                    { var _ func(n int) time.Duration = github_com_weirlb_weir_l7_exchange.RenewalPace }
 
 type _ = github_com_weirlb_weir_l7_exchange.Reply
 
@@ -8026,6 +10025,19 @@ func _(x *github_com_weirlb_weir_l7_exchange.Reply) { var _ int = x.Status }
 func _(x *github_com_weirlb_weir_l7_exchange.Reply) { var _ string = x.ContentType }
 func _(x *github_com_weirlb_weir_l7_exchange.Reply) { var _ string = x.Body }
 func _(x *github_com_weirlb_weir_l7_exchange.Reply) { var _ int = x.TerminatingStatus }
+
+type _ = github_com_weirlb_weir_l7_exchange.RequestSeries
+
+func _(x *github_com_weirlb_weir_l7_exchange.RequestSeries) { var _ int = x.Code }
+func _(x *github_com_weirlb_weir_l7_exchange.RequestSeries) { var _ string = x.Method }
+func _(x *github_com_weirlb_weir_l7_exchange.RequestSeries) { var _ string = x.Protocol }
+func _(x *github_com_weirlb_weir_l7_exchange.RequestSeries) { var _ []uint64 = x.Buckets }
+func _(x *github_com_weirlb_weir_l7_exchange.RequestSeries) { var _ time.Duration = x.Duration }
+func _(x *github_com_weirlb_weir_l7_exchange.RequestSeries) { var _ int64 = x.In }
+func _(x *github_com_weirlb_weir_l7_exchange.RequestSeries) { var _ int64 = x.Out }
+func _() {
+	var _ func(x *github_com_weirlb_weir_l7_exchange.Exchange) github_com_weirlb_weir_l7_exchange.Action = github_com_weirlb_weir_l7_exchange.Reroute
+}
 
 type _ = github_com_weirlb_weir_l7_exchange.Router
 
@@ -8044,6 +10056,28 @@ func _(x *github_com_weirlb_weir_l7_exchange.Router) { var _ *crypto_tls.Config 
 func _(x *github_com_weirlb_weir_l7_exchange.Router) {
 	var _ *github_com_weirlb_weir_l7_exchange.Counters = x.Counters
 }
+func _(x *github_com_weirlb_weir_l7_exchange.Router) { var _ bool = x.IgnoresPath }
+func _(x *github_com_weirlb_weir_l7_exchange.Router) {
+	var _ github_com_weirlb_weir_l7_exchange.Observability = x.Observability
+}
+
+type _ = github_com_weirlb_weir_l7_exchange.Series
+
+func _(x *github_com_weirlb_weir_l7_exchange.Series) {
+	var _ []github_com_weirlb_weir_l7_exchange.RequestSeries = x.Requests
+}
+func _(x *github_com_weirlb_weir_l7_exchange.Series) {
+	var _ []github_com_weirlb_weir_l7_exchange.TLSSeries = x.TLS
+}
+func _(x *github_com_weirlb_weir_l7_exchange.Series) { var _ int64 = x.Retries }
+
+type _ = github_com_weirlb_weir_l7_exchange.SeriesOptions
+
+func _(x *github_com_weirlb_weir_l7_exchange.SeriesOptions) { var _ bool = x.Entrypoints }
+func _(x *github_com_weirlb_weir_l7_exchange.SeriesOptions) { var _ bool = x.Routers }
+func _(x *github_com_weirlb_weir_l7_exchange.SeriesOptions) { var _ bool = x.Services }
+func _(x *github_com_weirlb_weir_l7_exchange.SeriesOptions) { var _ bool = x.Internals }
+func _(x *github_com_weirlb_weir_l7_exchange.SeriesOptions) { var _ []float64 = x.Bounds }
 
 type _ = github_com_weirlb_weir_l7_exchange.Server
 
@@ -8055,6 +10089,7 @@ func _(x *github_com_weirlb_weir_l7_exchange.Server) { var _ = x.CloseBackend }
 func _(x *github_com_weirlb_weir_l7_exchange.Server) {
 	var _ func(backends map[*github_com_weirlb_weir_upstream.Backend]bool) = x.CloseIdle
 }
+func _(x *github_com_weirlb_weir_l7_exchange.Server) { var _ func(d time.Duration) = x.CloseIdleFor }
 func _(x *github_com_weirlb_weir_l7_exchange.Server) { var _ = x.CloseRequests }
 func _(x *github_com_weirlb_weir_l7_exchange.Server) { var _ func() = x.Drain }
 func _(x *github_com_weirlb_weir_l7_exchange.Server) {
@@ -8097,12 +10132,17 @@ func _(x *github_com_weirlb_weir_l7_exchange.Server) { var _ = x.Requests }
 func _(x *github_com_weirlb_weir_l7_exchange.Server) {
 	var _ func(t *github_com_weirlb_weir_l7_exchange.Tracing) = x.SetTracing
 }
+func _(x *github_com_weirlb_weir_l7_exchange.Server) { var _ func() = x.SpillBodies }
+func _(x *github_com_weirlb_weir_l7_exchange.Server) { var _ = x.Stalled }
 func _(x *github_com_weirlb_weir_l7_exchange.Server) { var _ func() = x.Terminate }
 func _(x *github_com_weirlb_weir_l7_exchange.Server) { var _ func() int64 = x.UpstreamConns }
 
 type _ = github_com_weirlb_weir_l7_exchange.Service
 
 func _(x *github_com_weirlb_weir_l7_exchange.Service) { var _ func() string = x.Name }
+func _(x *github_com_weirlb_weir_l7_exchange.Service) {
+	var _ func(bounds []float64) github_com_weirlb_weir_l7_exchange.Series = x.Series
+}
 func _(x *github_com_weirlb_weir_l7_exchange.Service) {
 	var _ func(t github_com_weirlb_weir_l7_exchange.Target) = x.Set
 }
@@ -8147,10 +10187,33 @@ func _(x *github_com_weirlb_weir_l7_exchange.Statuses) { var _ func(code int) bo
 type _ = github_com_weirlb_weir_l7_exchange.Step
 type _ = github_com_weirlb_weir_l7_exchange.Sticky
 type _ = github_com_weirlb_weir_l7_exchange.Subrequest
+type _ = github_com_weirlb_weir_l7_exchange.Switch
 type _ = github_com_weirlb_weir_l7_exchange.TLSEntrypoint
 
 func _(x *github_com_weirlb_weir_l7_exchange.TLSEntrypoint) { var _ func() = x.Records }
 func _(x *github_com_weirlb_weir_l7_exchange.TLSEntrypoint) { var _ = x.Serve }
+
+type _ = github_com_weirlb_weir_l7_exchange.TLSSeries
+
+func _(x *github_com_weirlb_weir_l7_exchange.TLSSeries) { var _ uint16 = x.Version }
+func _(x *github_com_weirlb_weir_l7_exchange.TLSSeries) { var _ uint16 = x.Cipher }
+func _(x *github_com_weirlb_weir_l7_exchange.TLSSeries) { var _ uint64 = x.Requests }
+
+type _ = github_com_weirlb_weir_l7_exchange.Table
+
+func _(x *github_com_weirlb_weir_l7_exchange.Table) {
+	var _ func(req *github_com_weirlb_weir_l7_route.Request) github_com_weirlb_weir_l7_route.Explanation[*github_com_weirlb_weir_l7_exchange.Router] = x.Explain
+}
+func _(x *github_com_weirlb_weir_l7_exchange.Table) { var _ func(name []byte) bool = x.HasTLSHost }
+func _(x *github_com_weirlb_weir_l7_exchange.Table) {
+	var _ func(req *github_com_weirlb_weir_l7_route.Request) (r *github_com_weirlb_weir_l7_route.Route[*github_com_weirlb_weir_l7_exchange.Router], ok bool) = x.Match
+}
+func _(x *github_com_weirlb_weir_l7_exchange.Table) {
+	var _ func(names []string, routes []*github_com_weirlb_weir_l7_route.Route[*github_com_weirlb_weir_l7_exchange.Router]) (*github_com_weirlb_weir_l7_route.Table[*github_com_weirlb_weir_l7_exchange.Router], error) = x.Replace
+}
+func _(x *github_com_weirlb_weir_l7_exchange.Table) *github_com_weirlb_weir_l7_route.Table[*github_com_weirlb_weir_l7_exchange.Router] {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7_exchange.Target
 type _ = github_com_weirlb_weir_l7_exchange.Tracing
@@ -8171,23 +10234,37 @@ func _(x *github_com_weirlb_weir_l7_exchange.Transport) { var _ time.Duration = 
 func _(x *github_com_weirlb_weir_l7_exchange.Transport) {
 	var _ github_com_weirlb_weir_l7_http1.Limits = x.ResponseLimits
 }
-func _(x *github_com_weirlb_weir_l7_exchange.Transport) { var _ = x.HTTP2 }
+func _(x *github_com_weirlb_weir_l7_exchange.Transport) { var _ int = x.MaxInterim }
+func _(x *github_com_weirlb_weir_l7_exchange.Transport) {
+	var _ github_com_weirlb_weir_l7_exchange.HTTP2 = x.HTTP2
+}
 func _(x *github_com_weirlb_weir_l7_exchange.Transport) { var _ time.Duration = x.PingAfter }
 func _(x *github_com_weirlb_weir_l7_exchange.Transport) { var _ time.Duration = x.PingTimeout }
+func _(x *github_com_weirlb_weir_l7_exchange.Transport) { var _ int = x.MaxWindow }
+func _(x *github_com_weirlb_weir_l7_exchange.Transport) { var _ int = x.FrameRate }
 func _(x *github_com_weirlb_weir_l7_exchange.Transport) {
 	var _ func(dst []byte, source net_netip.AddrPort, destination net_netip.AddrPort) []byte = x.Greeting
 }
 func _(x *github_com_weirlb_weir_l7_exchange.Transport) { var _ func() string = x.Scheme }
+func _(x *github_com_weirlb_weir_l7_exchange.Transport) *github_com_weirlb_weir_l7_exchange.Transport {
+	return x
+}
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_exchange.Wait)-(2)]
 
 type _ = github_com_weirlb_weir_l7_exchange.Weighted
 
 func _(x *github_com_weirlb_weir_l7_exchange.Weighted) { var _ bool = x.KeepShares }
+func _() {
+	var _ func(name string, h net_http.Handler) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_exchange.Wrap
+}
+func _() {
+	var _ func(dst []byte, section []byte) []byte = github_com_weirlb_weir_l7_grpcweb.AppendTrailers
+}
 
-var _ func(dst []byte, section []byte) []byte = github_com_weirlb_weir_l7_grpcweb.AppendTrailers
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_grpcweb.Binary)-(1)]
-var _ func(src []byte) ([]byte, error) = github_com_weirlb_weir_l7_grpcweb.Decode
+
+func _() { var _ func(src []byte) ([]byte, error) = github_com_weirlb_weir_l7_grpcweb.Decode }
 
 type _ = github_com_weirlb_weir_l7_grpcweb.Encoder
 
@@ -8203,22 +10280,37 @@ type _ = github_com_weirlb_weir_l7_grpcweb.Kind
 func _(x *github_com_weirlb_weir_l7_grpcweb.Kind) {
 	var _ func(contentType []byte) (media []byte, ok bool) = x.Response
 }
+func _() {
+	var _ func(contentType []byte) github_com_weirlb_weir_l7_grpcweb.Kind = github_com_weirlb_weir_l7_grpcweb.KindOf
+}
 
-var _ func(contentType []byte) github_com_weirlb_weir_l7_grpcweb.Kind = github_com_weirlb_weir_l7_grpcweb.KindOf
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_grpcweb.None)-(0)]
-var _ func(contentType []byte) []byte = github_com_weirlb_weir_l7_grpcweb.Request
+
+func _() { var _ func(contentType []byte) []byte = github_com_weirlb_weir_l7_grpcweb.Request }
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_grpcweb.Text)-(2)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.Authorization)-(28)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.CacheControl)-(33)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.Chunked)-(2)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.Connection)-(4)]
-var _ func(list []string, name []byte) bool = github_com_weirlb_weir_l7_head.ContainsFold
+
+func _() { var _ func(list []string, name []byte) bool = github_com_weirlb_weir_l7_head.ContainsFold }
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.ContentEncoding)-(32)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.ContentLength)-(2)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.ContentType)-(31)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.Cookie)-(29)]
-var _ func(h *github_com_weirlb_weir_l7_head.Head, name string, do func(value []byte) bool) = github_com_weirlb_weir_l7_head.Cookies
+
+func _() {
+	var _ func(h *github_com_weirlb_weir_l7_head.Head, name string, do func(value []byte) bool) = github_com_weirlb_weir_l7_head.Cookies
+}
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.Date)-(34)]
+
+func _() {
+	var _ func(a string, b string) bool = github_com_weirlb_weir_l7_head.EqualFold[string, string]
+}
+
 var _ = &github_com_weirlb_weir_l7_head.ErrConnect
 var _ = &github_com_weirlb_weir_l7_head.ErrFull
 var _ = &github_com_weirlb_weir_l7_head.ErrHost
@@ -8259,12 +10351,14 @@ var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.HTTP11)-(2)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.HTTP2)-(3)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.HTTP2Settings)-(14)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.HTTP3)-(4)]
-var _ func(b []byte, prefix string) bool = github_com_weirlb_weir_l7_head.HasPrefixFold
+
+func _() { var _ func(b []byte, prefix string) bool = github_com_weirlb_weir_l7_head.HasPrefixFold }
 
 type _ = github_com_weirlb_weir_l7_head.Head
 
 func _(x *github_com_weirlb_weir_l7_head.Head) { var _ bool = x.KeepAlive }
 func _(x *github_com_weirlb_weir_l7_head.Head) { var _ bool = x.ExpectContinue }
+func _(x *github_com_weirlb_weir_l7_head.Head) { var _ bool = x.Backslashes }
 func _(x *github_com_weirlb_weir_l7_head.Head) { var _ func(name string, value string) error = x.Add }
 func _(x *github_com_weirlb_weir_l7_head.Head) {
 	var _ func(name string, value []byte) error = x.AddBytes
@@ -8291,6 +10385,7 @@ func _(x *github_com_weirlb_weir_l7_head.Head) {
 	var _ func(k github_com_weirlb_weir_l7_head.Known) = x.Discard
 }
 func _(x *github_com_weirlb_weir_l7_head.Head) { var _ func() = x.DiscardClaims }
+func _(x *github_com_weirlb_weir_l7_head.Head) { var _ func() = x.DropNominated }
 func _(x *github_com_weirlb_weir_l7_head.Head) {
 	var _ func(f github_com_weirlb_weir_l7_head.Framing) = x.Framed
 }
@@ -8376,11 +10471,15 @@ var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.HopDefault)-(0)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.HopKeepAlive)-(2)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.HopUpgrade)-(3)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.Host)-(1)]
-var _ func(name []byte) bool = github_com_weirlb_weir_l7_head.IsClaim
-var _ func(contentType []byte) bool = github_com_weirlb_weir_l7_head.IsGRPC
-var _ func(value []byte) bool = github_com_weirlb_weir_l7_head.IsPlainOption
-var _ func(c byte) bool = github_com_weirlb_weir_l7_head.IsTokenByte
-var _ func(b []byte) bool = github_com_weirlb_weir_l7_head.IsValue
+
+func _() { var _ func(name []byte) bool = github_com_weirlb_weir_l7_head.IsClaim }
+func _() { var _ func(contentType []byte) bool = github_com_weirlb_weir_l7_head.IsGRPC }
+func _() { var _ func(value []byte) bool = github_com_weirlb_weir_l7_head.IsPlainOption }
+func _() { var _ func(c byte) bool = github_com_weirlb_weir_l7_head.IsSymbol }
+func _() { var _ func(s string) bool = github_com_weirlb_weir_l7_head.IsToken[string] }
+func _() { var _ func(c byte) bool = github_com_weirlb_weir_l7_head.IsTokenByte }
+func _() { var _ func(b []byte) bool = github_com_weirlb_weir_l7_head.IsValue }
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.KeepAlive)-(7)]
 
 type _ = github_com_weirlb_weir_l7_head.Known
@@ -8388,20 +10487,34 @@ type _ = github_com_weirlb_weir_l7_head.Known
 func _(x *github_com_weirlb_weir_l7_head.Known) { var _ func() string = x.String }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.Length)-(1)]
-var _ func(value []byte) iter.Seq[[]byte] = github_com_weirlb_weir_l7_head.List
+
+func _() { var _ func(value []byte) iter.Seq[[]byte] = github_com_weirlb_weir_l7_head.List }
+func _() {
+	var _ func(name string) github_com_weirlb_weir_l7_head.Known = github_com_weirlb_weir_l7_head.Lookup[string]
+}
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.MaxMethod)-(32)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.MaxNominated)-(32)]
-var _ func(contentType []byte) []byte = github_com_weirlb_weir_l7_head.MediaType
-var _ func(status int, reason string, text string) *github_com_weirlb_weir_l7_head.Error = github_com_weirlb_weir_l7_head.NewError
+
+func _() { var _ func(contentType []byte) []byte = github_com_weirlb_weir_l7_head.MediaType }
+func _() { var _ func(b []byte) (n int, symbol bool) = github_com_weirlb_weir_l7_head.NameLen }
+func _() {
+	var _ func(status int, reason string, text string) *github_com_weirlb_weir_l7_head.Error = github_com_weirlb_weir_l7_head.NewError
+}
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.None)-(0)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.Origin)-(35)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.Other)-(0)]
-var _ func(b []byte) (n int64, ok bool) = github_com_weirlb_weir_l7_head.ParseLength
+
+func _() { var _ func(b []byte) (n int64, ok bool) = github_com_weirlb_weir_l7_head.ParseLength }
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.ProxyAuthenticate)-(11)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.ProxyAuthenticationInfo)-(13)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.ProxyAuthorization)-(12)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.ProxyConnection)-(10)]
-var _ func(err error) (status int, reason string) = github_com_weirlb_weir_l7_head.Refusal
+
+func _() { var _ func(err error) (status int, reason string) = github_com_weirlb_weir_l7_head.Refusal }
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.SetCookie)-(30)]
 
 type _ = github_com_weirlb_weir_l7_head.Span
@@ -8411,12 +10524,16 @@ func _(x *github_com_weirlb_weir_l7_head.Span) { var _ uint32 = x.End }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.Stream)-(4)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.TE)-(8)]
-var _ func(b []byte) (n int, underscore bool) = github_com_weirlb_weir_l7_head.TokenLen
+
+func _() { var _ func(b []byte) (n int, underscore bool) = github_com_weirlb_weir_l7_head.TokenLen }
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.TraceParent)-(36)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.TraceState)-(37)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.Trailer)-(9)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.TransferEncoding)-(3)]
-var _ func(b []byte) []byte = github_com_weirlb_weir_l7_head.Trim
+
+func _() { var _ func(b []byte) []byte = github_com_weirlb_weir_l7_head.Trim }
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.UntilClose)-(3)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.Upgrade)-(5)]
 
@@ -8436,16 +10553,21 @@ var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.XForwardedTLSClientCe
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.XForwardedTLSClientCertInfo)-(25)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.XForwardedURI)-(22)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_head.XRealIP)-(26)]
-var _ func(dst []byte, data []byte) []byte = github_com_weirlb_weir_l7_http1.AppendChunk
-var _ func(dst []byte) []byte = github_com_weirlb_weir_l7_http1.AppendChunkEnd
-var _ func(dst []byte, n int64) []byte = github_com_weirlb_weir_l7_http1.AppendChunkSize
-var _ func(dst []byte) []byte = github_com_weirlb_weir_l7_http1.AppendLastChunk
+
+func _() { var _ func(dst []byte, data []byte) []byte = github_com_weirlb_weir_l7_http1.AppendChunk }
+func _() { var _ func(dst []byte) []byte = github_com_weirlb_weir_l7_http1.AppendChunkEnd }
+func _() { var _ func(dst []byte, n int64) []byte = github_com_weirlb_weir_l7_http1.AppendChunkSize }
+func _() { var _ func(dst []byte) []byte = github_com_weirlb_weir_l7_http1.AppendLastChunk }
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http1.Blank)-(3)]
 
 type _ = github_com_weirlb_weir_l7_http1.Body
 
 func _(x *github_com_weirlb_weir_l7_http1.Body) {
 	var _ func(f github_com_weirlb_weir_l7_head.Framing) = x.Begin
+}
+func _(x *github_com_weirlb_weir_l7_http1.Body) {
+	var _ func(f github_com_weirlb_weir_l7_head.Framing) = x.BeginChecked
 }
 func _(x *github_com_weirlb_weir_l7_http1.Body) {
 	var _ func(f github_com_weirlb_weir_l7_head.Framing) = x.BeginResponse
@@ -8455,6 +10577,9 @@ func _(x *github_com_weirlb_weir_l7_http1.Body) { var _ func() bool = x.Done }
 func _(x *github_com_weirlb_weir_l7_http1.Body) { var _ func() error = x.End }
 func _(x *github_com_weirlb_weir_l7_http1.Body) { var _ func() int64 = x.Left }
 func _(x *github_com_weirlb_weir_l7_http1.Body) {
+	var _ func(head github_com_weirlb_weir_l7_http1.Limits) = x.LimitTrailers
+}
+func _(x *github_com_weirlb_weir_l7_http1.Body) {
 	var _ func(b []byte) (n int, piece github_com_weirlb_weir_l7_http1.Piece, err error) = x.Next
 }
 func _(x *github_com_weirlb_weir_l7_http1.Body) {
@@ -8462,9 +10587,10 @@ func _(x *github_com_weirlb_weir_l7_http1.Body) {
 }
 func _(x *github_com_weirlb_weir_l7_http1.Body) { var _ func(b []byte) (n int, err error) = x.Scan }
 func _(x *github_com_weirlb_weir_l7_http1.Body) { var _ func(n int64) = x.Skip }
-
-var _ func(h *github_com_weirlb_weir_l7_head.Head) error = github_com_weirlb_weir_l7_http1.CheckAnnounced
-var _ func(name []byte) error = github_com_weirlb_weir_l7_http1.CheckTrailerName
+func _() {
+	var _ func(h *github_com_weirlb_weir_l7_head.Head) error = github_com_weirlb_weir_l7_http1.CheckAnnounced
+}
+func _() { var _ func(name []byte) error = github_com_weirlb_weir_l7_http1.CheckTrailerName }
 
 type _ = github_com_weirlb_weir_l7_http1.Chunked
 
@@ -8473,12 +10599,15 @@ func _(x *github_com_weirlb_weir_l7_http1.Chunked) {
 	var _ func(b []byte) (n int, piece github_com_weirlb_weir_l7_http1.Piece, err error) = x.Next
 }
 func _(x *github_com_weirlb_weir_l7_http1.Chunked) { var _ func() = x.Reset }
+func _()                                           { var _ func(b []byte) []byte = github_com_weirlb_weir_l7_http1.CleanTrailer }
 
-var _ func(b []byte) []byte = github_com_weirlb_weir_l7_http1.CleanTrailer
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http1.Data)-(0)]
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http1.DropAliases)-(4)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http1.DropLookalikes)-(0)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http1.DropUnderscores)-(2)]
-var _ func(name []byte) bool = github_com_weirlb_weir_l7_http1.DropsTrailer
+
+func _() { var _ func(name []byte) bool = github_com_weirlb_weir_l7_http1.DropsTrailer }
+
 var _ = &github_com_weirlb_weir_l7_http1.ErrBareLF
 var _ = &github_com_weirlb_weir_l7_http1.ErrChunkEnd
 var _ = &github_com_weirlb_weir_l7_http1.ErrChunkExcess
@@ -8518,11 +10647,16 @@ func _(x *github_com_weirlb_weir_l7_http1.Limits) { var _ int = x.Line }
 func _(x *github_com_weirlb_weir_l7_http1.Limits) { var _ int = x.Head }
 func _(x *github_com_weirlb_weir_l7_http1.Limits) { var _ int = x.Fields }
 func _(x *github_com_weirlb_weir_l7_http1.Limits) {
+	var _ func(response bool) (bytes int, fields int) = x.Trailers
+}
+func _(x *github_com_weirlb_weir_l7_http1.Limits) {
 	var _ func() github_com_weirlb_weir_l7_http1.Limits = x.WithDefaults
 }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http1.MaxChunkExcess)-(8192)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http1.MaxChunkLine)-(256)]
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http1.MaxResponseTrailer)-(61440)]
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http1.MaxResponseTrailerFields)-(1000)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http1.MaxTrailer)-(8192)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http1.MaxTrailerFields)-(64)]
 
@@ -8535,6 +10669,7 @@ func _(x *github_com_weirlb_weir_l7_http1.Parser) {
 	var _ github_com_weirlb_weir_l7_http1.Underscores = x.Underscores
 }
 func _(x *github_com_weirlb_weir_l7_http1.Parser) { var _ bool = x.TargetHost }
+func _(x *github_com_weirlb_weir_l7_http1.Parser) { var _ bool = x.Backslashes }
 func _(x *github_com_weirlb_weir_l7_http1.Parser) {
 	var _ func(b []byte, h *github_com_weirlb_weir_l7_head.Head) (n int, err error) = x.Request
 }
@@ -8545,7 +10680,11 @@ func _(x *github_com_weirlb_weir_l7_http1.Parser) {
 
 type _ = github_com_weirlb_weir_l7_http1.Piece
 
-var _ func(h *github_com_weirlb_weir_l7_head.Head, f github_com_weirlb_weir_l7_head.Framing) error = github_com_weirlb_weir_l7_http1.ReadExpect
+func _() {
+	var _ func(h *github_com_weirlb_weir_l7_head.Head, f github_com_weirlb_weir_l7_head.Framing) error = github_com_weirlb_weir_l7_http1.ReadExpect
+}
+
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http1.RejectAliases)-(5)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http1.RejectUnderscores)-(3)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http1.Trailer)-(2)]
 
@@ -8572,6 +10711,9 @@ type _ = github_com_weirlb_weir_l7_http2.Conn
 func _(x *github_com_weirlb_weir_l7_http2.Conn) { var _ []byte = x.Out }
 func _(x *github_com_weirlb_weir_l7_http2.Conn) {
 	var _ func(s *github_com_weirlb_weir_l7_http2.Stream, h *github_com_weirlb_weir_l7_head.Head) error = x.Accept
+}
+func _(x *github_com_weirlb_weir_l7_http2.Conn) {
+	var _ func(h *github_com_weirlb_weir_l7_head.Head) bool = x.AcceptsHead
 }
 func _(x *github_com_weirlb_weir_l7_http2.Conn) { var _ func() bool = x.AcceptsStreams }
 func _(x *github_com_weirlb_weir_l7_http2.Conn) {
@@ -8618,11 +10760,14 @@ func _(x *github_com_weirlb_weir_l7_http2.Conn) {
 	var _ func(b []byte) (n int, e github_com_weirlb_weir_l7_http2.Event, err error) = x.Next
 }
 func _(x *github_com_weirlb_weir_l7_http2.Conn) { var _ func() int = x.Open }
+func _(x *github_com_weirlb_weir_l7_http2.Conn) { var _ func() int = x.PartialHeadBytes }
 func _(x *github_com_weirlb_weir_l7_http2.Conn) { var _ func() = x.Ping }
 func _(x *github_com_weirlb_weir_l7_http2.Conn) { var _ func() = x.Probe }
 func _(x *github_com_weirlb_weir_l7_http2.Conn) {
 	var _ func(s *github_com_weirlb_weir_l7_http2.Stream, h *github_com_weirlb_weir_l7_head.Head) = x.ReadResponse
 }
+func _(x *github_com_weirlb_weir_l7_http2.Conn) { var _ func() = x.Release }
+func _(x *github_com_weirlb_weir_l7_http2.Conn) { var _ func() time.Duration = x.RequestDelay }
 func _(x *github_com_weirlb_weir_l7_http2.Conn) {
 	var _ func(s *github_com_weirlb_weir_l7_http2.Stream, code github_com_weirlb_weir_l7_http2.Code) = x.Reset
 }
@@ -8663,6 +10808,9 @@ func _(x *github_com_weirlb_weir_l7_http2.Conn) {
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http2.ConnWindow)-(1048576)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http2.ConnectError)-(10)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http2.Content)-(2)]
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http2.DefaultFrameRate)-(100)]
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http2.DefaultMaxWindow)-(16777216)]
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http2.DefaultResetRate)-(250)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http2.DefaultStreams)-(250)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http2.EnhanceYourCalm)-(11)]
 var _ = &github_com_weirlb_weir_l7_http2.ErrConnectionField
@@ -8705,6 +10853,22 @@ var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http2.InternalError)-(2)]
 type _ = github_com_weirlb_weir_l7_http2.Kind
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http2.MaxFrame)-(16384)]
+
+type _ = github_com_weirlb_weir_l7_http2.Memory
+
+func _(x github_com_weirlb_weir_l7_http2.Memory) { var _ func(n int) = x.Charge }
+func _(x github_com_weirlb_weir_l7_http2.Memory) { var _ func(n int) bool = x.Reserve }
+func _(x github_com_weirlb_weir_l7_http2.Memory) { var _ func() bool = x.Scarce }
+func _(x github_com_weirlb_weir_l7_http2.Memory) { var _ func(n int) = x.Unreserve }
+func _(x interface {
+	Charge(n int)
+	Reserve(n int) bool
+	Scarce() bool
+	Unreserve(n int)
+}) {
+	var _ github_com_weirlb_weir_l7_http2.Memory = x
+}
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http2.NoError)-(0)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http2.Nothing)-(0)]
 
@@ -8719,6 +10883,13 @@ func _(x *github_com_weirlb_weir_l7_http2.Options) {
 func _(x *github_com_weirlb_weir_l7_http2.Options) { var _ int = x.MaxStreams }
 func _(x *github_com_weirlb_weir_l7_http2.Options) {
 	var _ *github_com_weirlb_weir_l7_http2.StringCache = x.Texts
+}
+func _(x *github_com_weirlb_weir_l7_http2.Options) { var _ bool = x.Backslashes }
+func _(x *github_com_weirlb_weir_l7_http2.Options) { var _ int = x.ResetRate }
+func _(x *github_com_weirlb_weir_l7_http2.Options) { var _ int = x.FrameRate }
+func _(x *github_com_weirlb_weir_l7_http2.Options) { var _ int = x.MaxWindow }
+func _(x *github_com_weirlb_weir_l7_http2.Options) {
+	var _ github_com_weirlb_weir_l7_http2.Memory = x.Memory
 }
 
 const _ = github_com_weirlb_weir_l7_http2.Preface
@@ -8737,9 +10908,11 @@ type _ = github_com_weirlb_weir_l7_http2.Stream
 
 func _(x *github_com_weirlb_weir_l7_http2.Stream) { var _ uint32 = x.ID }
 func _(x *github_com_weirlb_weir_l7_http2.Stream) { var _ any = x.Owner }
+func _(x *github_com_weirlb_weir_l7_http2.Stream) { var _ bool = x.Postponed }
 func _(x *github_com_weirlb_weir_l7_http2.Stream) { var _ func() bool = x.Blocked }
 func _(x *github_com_weirlb_weir_l7_http2.Stream) { var _ func() bool = x.Connects }
 func _(x *github_com_weirlb_weir_l7_http2.Stream) { var _ func() bool = x.Ended }
+func _(x *github_com_weirlb_weir_l7_http2.Stream) { var _ func() int = x.ExtraWindow }
 func _(x *github_com_weirlb_weir_l7_http2.Stream) { var _ func() bool = x.FullyClosed }
 func _(x *github_com_weirlb_weir_l7_http2.Stream) { var _ func() bool = x.Gone }
 func _(x *github_com_weirlb_weir_l7_http2.Stream) { var _ func() bool = x.LocalClosed }
@@ -8754,10 +10927,25 @@ var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http2.StreamWindow)-(65535
 type _ = github_com_weirlb_weir_l7_http2.StringCache
 type _ = github_com_weirlb_weir_l7_http2.Texts
 
+func _(x *github_com_weirlb_weir_l7_http2.Texts) *github_com_weirlb_weir_l7_http2.StringCache {
+	return x
+}
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http2.Trailers)-(3)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_http2.WindowUpdated)-(7)]
-var _ func(name string, prefix string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.AddPrefix
-var _ func(name string, o github_com_weirlb_weir_l7_middleware.BasicAuthOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.BasicAuth
+
+func _() {
+	var _ func(name string, prefix string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.AddPrefix
+}
+
+const _ = github_com_weirlb_weir_l7_middleware.AuthEnvoy
+const _ = github_com_weirlb_weir_l7_middleware.AuthNginx
+
+type _ = github_com_weirlb_weir_l7_middleware.AuthProtocol
+
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.BasicAuthOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.BasicAuth
+}
 
 type _ = github_com_weirlb_weir_l7_middleware.BasicAuthOptions
 
@@ -8770,7 +10958,12 @@ func _(x *github_com_weirlb_weir_l7_middleware.BasicAuthOptions) { var _ bool = 
 
 type _ = github_com_weirlb_weir_l7_middleware.BasicUsers
 
-var _ func(name string, o github_com_weirlb_weir_l7_middleware.BufferingOptions) (*github_com_weirlb_weir_l7_exchange.Middleware, error) = github_com_weirlb_weir_l7_middleware.Buffering
+func _() {
+	var _ func(name string, patterns []*regexp.Regexp, status int) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.BlockPath
+}
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.BufferingOptions) (*github_com_weirlb_weir_l7_exchange.Middleware, error) = github_com_weirlb_weir_l7_middleware.Buffering
+}
 
 type _ = github_com_weirlb_weir_l7_middleware.BufferingOptions
 
@@ -8790,8 +10983,10 @@ func _(x *github_com_weirlb_weir_l7_middleware.CORSOptions) { var _ []*regexp.Re
 func _(x *github_com_weirlb_weir_l7_middleware.CORSOptions) { var _ []string = x.Expose }
 func _(x *github_com_weirlb_weir_l7_middleware.CORSOptions) { var _ int = x.MaxAge }
 func _(x *github_com_weirlb_weir_l7_middleware.CORSOptions) { var _ bool = x.Vary }
-
-var _ func(name string, o github_com_weirlb_weir_l7_middleware.CircuitBreakerOptions, loops int, log *log_slog.Logger, now time.Time) (*github_com_weirlb_weir_l7_exchange.Middleware, error) = github_com_weirlb_weir_l7_middleware.CircuitBreaker
+func _(x *github_com_weirlb_weir_l7_middleware.CORSOptions) { var _ bool = x.KeepWildcard }
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.CircuitBreakerOptions, loops int, log *log_slog.Logger, now time.Time) (*github_com_weirlb_weir_l7_exchange.Middleware, error) = github_com_weirlb_weir_l7_middleware.CircuitBreaker
+}
 
 type _ = github_com_weirlb_weir_l7_middleware.CircuitBreakerOptions
 
@@ -8806,6 +11001,7 @@ func _(x *github_com_weirlb_weir_l7_middleware.CircuitBreakerOptions) {
 	var _ time.Duration = x.RecoveryDuration
 }
 func _(x *github_com_weirlb_weir_l7_middleware.CircuitBreakerOptions) { var _ int = x.ResponseCode }
+func _(x *github_com_weirlb_weir_l7_middleware.CircuitBreakerOptions) { var _ bool = x.PerRouter }
 
 type _ = github_com_weirlb_weir_l7_middleware.ClientCertOptions
 
@@ -8821,9 +11017,8 @@ func _(x *github_com_weirlb_weir_l7_middleware.ClientCertOptions) {
 func _(x *github_com_weirlb_weir_l7_middleware.ClientCertOptions) {
 	var _ github_com_weirlb_weir_l7_middleware.NameParts = x.Issuer
 }
-
-var _ = github_com_weirlb_weir_l7_middleware.ClusterInFlightReq
-var _ = github_com_weirlb_weir_l7_middleware.ClusterRateLimit
+func _() { var _ = github_com_weirlb_weir_l7_middleware.ClusterInFlightReq }
+func _() { var _ = github_com_weirlb_weir_l7_middleware.ClusterRateLimit }
 
 type _ = github_com_weirlb_weir_l7_middleware.CompressOptions
 
@@ -8833,8 +11028,44 @@ func _(x *github_com_weirlb_weir_l7_middleware.CompressOptions) { var _ int64 = 
 func _(x *github_com_weirlb_weir_l7_middleware.CompressOptions) { var _ []string = x.Encodings }
 func _(x *github_com_weirlb_weir_l7_middleware.CompressOptions) { var _ string = x.Default }
 
-var _ func(name string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.ContentType
-var _ func(name string, o github_com_weirlb_weir_l7_middleware.DigestAuthOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.DigestAuth
+type _ = github_com_weirlb_weir_l7_middleware.Condition
+
+func _(x *github_com_weirlb_weir_l7_middleware.Condition) { var _ = x.Value }
+func _(x *github_com_weirlb_weir_l7_middleware.Condition) { var _ = x.Equals }
+func _(x *github_com_weirlb_weir_l7_middleware.Condition) { var _ []byte = x.Prefix }
+func _(x *github_com_weirlb_weir_l7_middleware.Condition) { var _ *regexp.Regexp = x.Pattern }
+func _(x *github_com_weirlb_weir_l7_middleware.Condition) { var _ []net_netip.Prefix = x.Networks }
+func _(x *github_com_weirlb_weir_l7_middleware.Condition) { var _ bool = x.Not }
+func _() {
+	var _ func(name string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.ContentType
+}
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.CrowdSecOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.CrowdSec
+}
+
+type _ = github_com_weirlb_weir_l7_middleware.CrowdSecOptions
+
+func _(x *github_com_weirlb_weir_l7_middleware.CrowdSecOptions) { var _ = x.Stream }
+func _(x *github_com_weirlb_weir_l7_middleware.CrowdSecOptions) { var _ = x.Live }
+func _(x *github_com_weirlb_weir_l7_middleware.CrowdSecOptions) { var _ time.Duration = x.CacheTime }
+func _(x *github_com_weirlb_weir_l7_middleware.CrowdSecOptions) { var _ time.Duration = x.Timeout }
+func _(x *github_com_weirlb_weir_l7_middleware.CrowdSecOptions) { var _ int = x.MaxFailures }
+func _(x *github_com_weirlb_weir_l7_middleware.CrowdSecOptions) { var _ = x.AppSec }
+func _(x *github_com_weirlb_weir_l7_middleware.CrowdSecOptions) { var _ int64 = x.MaxBody }
+func _(x *github_com_weirlb_weir_l7_middleware.CrowdSecOptions) { var _ bool = x.AllowUnreachable }
+func _(x *github_com_weirlb_weir_l7_middleware.CrowdSecOptions) { var _ bool = x.AllowFailure }
+func _(x *github_com_weirlb_weir_l7_middleware.CrowdSecOptions) { var _ []net_netip.Prefix = x.Allowed }
+func _(x *github_com_weirlb_weir_l7_middleware.CrowdSecOptions) { var _ []net_netip.Prefix = x.Proxies }
+func _(x *github_com_weirlb_weir_l7_middleware.CrowdSecOptions) { var _ string = x.ClientHeader }
+func _(x *github_com_weirlb_weir_l7_middleware.CrowdSecOptions) { var _ int = x.Status }
+func _(x *github_com_weirlb_weir_l7_middleware.CrowdSecOptions) {
+	var _ *html_template.Template = x.Page
+}
+func _(x *github_com_weirlb_weir_l7_middleware.CrowdSecOptions) { var _ string = x.TraceHeader }
+func _(x *github_com_weirlb_weir_l7_middleware.CrowdSecOptions) { var _ string = x.RemediationHeader }
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.DigestAuthOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.DigestAuth
+}
 
 type _ = github_com_weirlb_weir_l7_middleware.DigestAuthOptions
 
@@ -8847,7 +11078,12 @@ func _(x *github_com_weirlb_weir_l7_middleware.DigestAuthOptions) { var _ bool =
 
 type _ = github_com_weirlb_weir_l7_middleware.DigestUsers
 
-var _ func(name string, refused github_com_weirlb_weir_l7_route.Encoded) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.EncodedCharacters
+func _() {
+	var _ func(names ...string) func(*github_com_weirlb_weir_l7_head.Head) = github_com_weirlb_weir_l7_middleware.DropIdentity
+}
+func _() {
+	var _ func(name string, refused github_com_weirlb_weir_l7_route.Encoded) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.EncodedCharacters
+}
 
 type _ = github_com_weirlb_weir_l7_middleware.Encoders
 
@@ -8858,7 +11094,10 @@ func _(x *github_com_weirlb_weir_l7_middleware.Encoders) { var _ func(loop int) 
 
 var _ = &github_com_weirlb_weir_l7_middleware.ErrKey
 var _ = &github_com_weirlb_weir_l7_middleware.ErrUser
-var _ func(name string, o github_com_weirlb_weir_l7_middleware.ErrorPagesOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.ErrorPages
+
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.ErrorPagesOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.ErrorPages
+}
 
 type _ = github_com_weirlb_weir_l7_middleware.ErrorPagesOptions
 
@@ -8873,13 +11112,18 @@ func _(x *github_com_weirlb_weir_l7_middleware.ErrorPagesOptions) {
 }
 func _(x *github_com_weirlb_weir_l7_middleware.ErrorPagesOptions) { var _ string = x.Query }
 func _(x *github_com_weirlb_weir_l7_middleware.ErrorPagesOptions) { var _ []string = x.Headers }
+func _(x *github_com_weirlb_weir_l7_middleware.ErrorPagesOptions) {
+	var _ []github_com_weirlb_weir_l7_middleware.NamedTemplate = x.SetHeaders
+}
+func _(x *github_com_weirlb_weir_l7_middleware.ErrorPagesOptions) { var _ bool = x.PageStatus }
 
 type _ = github_com_weirlb_weir_l7_middleware.FieldEdit
 
 func _(x *github_com_weirlb_weir_l7_middleware.FieldEdit) { var _ string = x.Name }
 func _(x *github_com_weirlb_weir_l7_middleware.FieldEdit) { var _ string = x.Value }
-
-var _ func(name string, o github_com_weirlb_weir_l7_middleware.ForwardAuthOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.ForwardAuth
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.ForwardAuthOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.ForwardAuth
+}
 
 type _ = github_com_weirlb_weir_l7_middleware.ForwardAuthOptions
 
@@ -8887,6 +11131,7 @@ func _(x *github_com_weirlb_weir_l7_middleware.ForwardAuthOptions) { var _ *net_
 func _(x *github_com_weirlb_weir_l7_middleware.ForwardAuthOptions) { var _ *crypto_tls.Config = x.TLS }
 func _(x *github_com_weirlb_weir_l7_middleware.ForwardAuthOptions) { var _ time.Duration = x.Timeout }
 func _(x *github_com_weirlb_weir_l7_middleware.ForwardAuthOptions) { var _ int64 = x.MaxBody }
+func _(x *github_com_weirlb_weir_l7_middleware.ForwardAuthOptions) { var _ int64 = x.MaxHeaderBytes }
 func _(x *github_com_weirlb_weir_l7_middleware.ForwardAuthOptions) { var _ bool = x.TrustForwarded }
 func _(x *github_com_weirlb_weir_l7_middleware.ForwardAuthOptions) { var _ []string = x.RequestHeaders }
 func _(x *github_com_weirlb_weir_l7_middleware.ForwardAuthOptions) {
@@ -8902,9 +11147,38 @@ func _(x *github_com_weirlb_weir_l7_middleware.ForwardAuthOptions) { var _ bool 
 func _(x *github_com_weirlb_weir_l7_middleware.ForwardAuthOptions) { var _ bool = x.TellBody }
 func _(x *github_com_weirlb_weir_l7_middleware.ForwardAuthOptions) { var _ int64 = x.MaxTold }
 func _(x *github_com_weirlb_weir_l7_middleware.ForwardAuthOptions) { var _ string = x.Signin }
+func _(x *github_com_weirlb_weir_l7_middleware.ForwardAuthOptions) { var _ = x.AddressTemplate }
+func _(x *github_com_weirlb_weir_l7_middleware.ForwardAuthOptions) { var _ = x.SigninTemplate }
+func _(x *github_com_weirlb_weir_l7_middleware.ForwardAuthOptions) {
+	var _ []github_com_weirlb_weir_l7_middleware.NamedTemplate = x.SetHeaders
+}
+func _(x *github_com_weirlb_weir_l7_middleware.ForwardAuthOptions) { var _ string = x.Method }
+func _(x *github_com_weirlb_weir_l7_middleware.ForwardAuthOptions) {
+	var _ github_com_weirlb_weir_l7_middleware.AuthProtocol = x.Protocol
+}
+func _() {
+	var _ func(name string, origins []string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.GRPCWeb
+}
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.GeoBlockOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.GeoBlock
+}
 
-var _ func(name string, origins []string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.GRPCWeb
-var _ func(name string, o github_com_weirlb_weir_l7_middleware.HandlerOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.Handler
+type _ = github_com_weirlb_weir_l7_middleware.GeoBlockOptions
+
+func _(x *github_com_weirlb_weir_l7_middleware.GeoBlockOptions) { var _ = x.Rules }
+func _(x *github_com_weirlb_weir_l7_middleware.GeoBlockOptions) { var _ string = x.SourceHeader }
+func _(x *github_com_weirlb_weir_l7_middleware.GeoBlockOptions) { var _ = x.Database }
+func _(x *github_com_weirlb_weir_l7_middleware.GeoBlockOptions) { var _ = x.Service }
+func _(x *github_com_weirlb_weir_l7_middleware.GeoBlockOptions) { var _ time.Duration = x.Timeout }
+func _(x *github_com_weirlb_weir_l7_middleware.GeoBlockOptions) { var _ bool = x.AllowTimeout }
+func _(x *github_com_weirlb_weir_l7_middleware.GeoBlockOptions) { var _ bool = x.AllowFailure }
+func _(x *github_com_weirlb_weir_l7_middleware.GeoBlockOptions) { var _ []*regexp.Regexp = x.Excluded }
+func _(x *github_com_weirlb_weir_l7_middleware.GeoBlockOptions) { var _ string = x.CountryHeader }
+func _(x *github_com_weirlb_weir_l7_middleware.GeoBlockOptions) { var _ int = x.Status }
+func _(x *github_com_weirlb_weir_l7_middleware.GeoBlockOptions) { var _ string = x.Redirect }
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.HandlerOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.Handler
+}
 
 type _ = github_com_weirlb_weir_l7_middleware.HandlerOptions
 
@@ -8913,8 +11187,17 @@ func _(x *github_com_weirlb_weir_l7_middleware.HandlerOptions) {
 }
 func _(x *github_com_weirlb_weir_l7_middleware.HandlerOptions) { var _ int64 = x.MaxBody }
 func _(x *github_com_weirlb_weir_l7_middleware.HandlerOptions) { var _ time.Duration = x.Timeout }
+func _()                                                       { var _ = github_com_weirlb_weir_l7_middleware.HashBy }
 
-var _ func(name string, o github_com_weirlb_weir_l7_middleware.HeadersOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.Headers
+type _ = github_com_weirlb_weir_l7_middleware.HeaderRewrite
+
+func _(x *github_com_weirlb_weir_l7_middleware.HeaderRewrite) { var _ string = x.Header }
+func _(x *github_com_weirlb_weir_l7_middleware.HeaderRewrite) {
+	var _ github_com_weirlb_weir_l7_middleware.Rewrite = x.Rewrite
+}
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.HeadersOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.Headers
+}
 
 type _ = github_com_weirlb_weir_l7_middleware.HeadersOptions
 
@@ -8936,19 +11219,28 @@ func _(x *github_com_weirlb_weir_l7_middleware.HeadersOptions) {
 func _(x *github_com_weirlb_weir_l7_middleware.HeadersOptions) {
 	var _ github_com_weirlb_weir_l7_middleware.SecurityHeaderOptions = x.Security
 }
-
-var _ func(name string, ranges []net_netip.Prefix, rejectStatus int) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.IPAllowList
-var _ func(name string, ranges []net_netip.Prefix, rejectStatus int, by github_com_weirlb_weir_l7_middleware.IPStrategy) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.IPAllowListBy
-var _ func(name string, ranges []net_netip.Prefix, rejectStatus int, by github_com_weirlb_weir_l7_middleware.IPStrategy) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.IPDenyList
+func _() {
+	var _ func(name string, ranges []net_netip.Prefix, rejectStatus int) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.IPAllowList
+}
+func _() {
+	var _ func(name string, ranges []net_netip.Prefix, rejectStatus int, by github_com_weirlb_weir_l7_middleware.IPStrategy) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.IPAllowListBy
+}
+func _() {
+	var _ func(name string, ranges []net_netip.Prefix, rejectStatus int, by github_com_weirlb_weir_l7_middleware.IPStrategy) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.IPDenyList
+}
 
 type _ = github_com_weirlb_weir_l7_middleware.IPStrategy
 
 func _(x *github_com_weirlb_weir_l7_middleware.IPStrategy) { var _ int = x.Depth }
 func _(x *github_com_weirlb_weir_l7_middleware.IPStrategy) { var _ []net_netip.Prefix = x.Excluded }
 func _(x *github_com_weirlb_weir_l7_middleware.IPStrategy) { var _ int = x.IPv6Subnet }
-
-var _ func(name string, amount int, by github_com_weirlb_weir_l7_middleware.SourceCriterion) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.InFlightReq
-var _ func(name string, o github_com_weirlb_weir_l7_middleware.JWTOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.JWT
+func _(x *github_com_weirlb_weir_l7_middleware.IPStrategy) { var _ bool = x.TrustedProxies }
+func _() {
+	var _ func(name string, amount int, by github_com_weirlb_weir_l7_middleware.SourceCriterion) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.InFlightReq
+}
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.JWTOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.JWT
+}
 
 type _ = github_com_weirlb_weir_l7_middleware.JWTKey
 
@@ -8979,8 +11271,9 @@ func _(x *github_com_weirlb_weir_l7_middleware.JWTOptions) { var _ string = x.He
 func _(x *github_com_weirlb_weir_l7_middleware.JWTOptions) { var _ string = x.Cookie }
 func _(x *github_com_weirlb_weir_l7_middleware.JWTOptions) { var _ string = x.Query }
 func _(x *github_com_weirlb_weir_l7_middleware.JWTOptions) { var _ bool = x.RemoveToken }
-
-var _ func(name string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.Missing
+func _() {
+	var _ func(name string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.Missing
+}
 
 type _ = github_com_weirlb_weir_l7_middleware.NameParts
 
@@ -8993,16 +11286,50 @@ func _(x *github_com_weirlb_weir_l7_middleware.NameParts) { var _ bool = x.Organ
 func _(x *github_com_weirlb_weir_l7_middleware.NameParts) { var _ bool = x.Province }
 func _(x *github_com_weirlb_weir_l7_middleware.NameParts) { var _ bool = x.SerialNumber }
 
-var _ func(lines []string) (*github_com_weirlb_weir_l7_middleware.BasicUsers, error) = github_com_weirlb_weir_l7_middleware.NewBasicUsers
-var _ func(lines []string) (*github_com_weirlb_weir_l7_middleware.DigestUsers, error) = github_com_weirlb_weir_l7_middleware.NewDigestUsers
-var _ func(loops int) github_com_weirlb_weir_l7_middleware.Encoders = github_com_weirlb_weir_l7_middleware.NewEncoders
-var _ func(text []byte) (crypto.PublicKey, error) = github_com_weirlb_weir_l7_middleware.ParseJWTKey
-var _ func(name string, o github_com_weirlb_weir_l7_middleware.ClientCertOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.PassTLSClientCert
-var _ func(name string, average int, burst int, period time.Duration, now time.Time) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.RateLimit
-var _ func(name string, average int, burst int, period time.Duration, by github_com_weirlb_weir_l7_middleware.SourceCriterion, now time.Time) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.RateLimitBy
-var _ func(name string, expression *regexp.Regexp, replacement string, permanent bool) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.RedirectRegex
-var _ func(name string, expression *regexp.Regexp, replacement string, by github_com_weirlb_weir_l7_middleware.RedirectSchemeOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.RedirectRegexBy
-var _ func(name string, o github_com_weirlb_weir_l7_middleware.RedirectSchemeOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.RedirectScheme
+type _ = github_com_weirlb_weir_l7_middleware.NamedTemplate
+
+func _(x *github_com_weirlb_weir_l7_middleware.NamedTemplate) { var _ string = x.Name }
+func _(x *github_com_weirlb_weir_l7_middleware.NamedTemplate) { var _ = x.Value }
+func _() {
+	var _ func(lines []string) (*github_com_weirlb_weir_l7_middleware.BasicUsers, error) = github_com_weirlb_weir_l7_middleware.NewBasicUsers
+}
+func _() {
+	var _ func(lines []string) (*github_com_weirlb_weir_l7_middleware.DigestUsers, error) = github_com_weirlb_weir_l7_middleware.NewDigestUsers
+}
+func _() {
+	var _ func(loops int) github_com_weirlb_weir_l7_middleware.Encoders = github_com_weirlb_weir_l7_middleware.NewEncoders
+}
+func _() {
+	var _ func(text []byte) (crypto.PublicKey, error) = github_com_weirlb_weir_l7_middleware.ParseJWTKey
+}
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.ClientCertOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.PassTLSClientCert
+}
+func _() {
+	var _ func(name string, average int, burst int, period time.Duration, now time.Time) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.RateLimit
+}
+func _() {
+	var _ func(name string, average int, burst int, period time.Duration, by github_com_weirlb_weir_l7_middleware.SourceCriterion, now time.Time) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.RateLimitBy
+}
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.RealIPOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.RealIP
+}
+
+type _ = github_com_weirlb_weir_l7_middleware.RealIPOptions
+
+func _(x *github_com_weirlb_weir_l7_middleware.RealIPOptions) { var _ string = x.Header }
+func _(x *github_com_weirlb_weir_l7_middleware.RealIPOptions) { var _ []net_netip.Prefix = x.Trusted }
+func _(x *github_com_weirlb_weir_l7_middleware.RealIPOptions) { var _ bool = x.TrustCloudflare }
+func _(x *github_com_weirlb_weir_l7_middleware.RealIPOptions) { var _ bool = x.CloudflareScheme }
+func _() {
+	var _ func(name string, expression *regexp.Regexp, replacement string, permanent bool) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.RedirectRegex
+}
+func _() {
+	var _ func(name string, expression *regexp.Regexp, replacement string, by github_com_weirlb_weir_l7_middleware.RedirectSchemeOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.RedirectRegexBy
+}
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.RedirectSchemeOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.RedirectScheme
+}
 
 type _ = github_com_weirlb_weir_l7_middleware.RedirectSchemeOptions
 
@@ -9011,11 +11338,67 @@ func _(x *github_com_weirlb_weir_l7_middleware.RedirectSchemeOptions) { var _ in
 func _(x *github_com_weirlb_weir_l7_middleware.RedirectSchemeOptions) { var _ bool = x.Permanent }
 func _(x *github_com_weirlb_weir_l7_middleware.RedirectSchemeOptions) { var _ int = x.Status }
 func _(x *github_com_weirlb_weir_l7_middleware.RedirectSchemeOptions) { var _ bool = x.SameURL }
+func _() {
+	var _ func(name string, path string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.ReplacePath
+}
+func _() {
+	var _ func(name string, expression *regexp.Regexp, replacement string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.ReplacePathRegex
+}
 
-var _ func(name string, path string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.ReplacePath
-var _ func(name string, expression *regexp.Regexp, replacement string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.ReplacePathRegex
-var _ func(name string, header string, trust bool) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.RequestID
-var _ func(name string, o github_com_weirlb_weir_l7_middleware.RetryOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.Retry
+type _ = github_com_weirlb_weir_l7_middleware.Replacement
+
+func _(x *github_com_weirlb_weir_l7_middleware.Replacement) { var _ = x.From }
+func _(x *github_com_weirlb_weir_l7_middleware.Replacement) { var _ *regexp.Regexp = x.Pattern }
+func _(x *github_com_weirlb_weir_l7_middleware.Replacement) { var _ = x.To }
+func _() {
+	var _ func(name string, header string, trust bool) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.RequestID
+}
+
+type _ = github_com_weirlb_weir_l7_middleware.RequestRule
+
+func _(x *github_com_weirlb_weir_l7_middleware.RequestRule) {
+	var _ []github_com_weirlb_weir_l7_middleware.Condition = x.When
+}
+func _(x *github_com_weirlb_weir_l7_middleware.RequestRule) {
+	var _ []github_com_weirlb_weir_l7_middleware.NamedTemplate = x.Set
+}
+func _(x *github_com_weirlb_weir_l7_middleware.RequestRule) {
+	var _ []github_com_weirlb_weir_l7_middleware.NamedTemplate = x.Headers
+}
+func _(x *github_com_weirlb_weir_l7_middleware.RequestRule) { var _ = x.Rewrite }
+func _(x *github_com_weirlb_weir_l7_middleware.RequestRule) { var _ int = x.Status }
+func _(x *github_com_weirlb_weir_l7_middleware.RequestRule) { var _ = x.Redirect }
+func _(x *github_com_weirlb_weir_l7_middleware.RequestRule) { var _ = x.Body }
+func _(x *github_com_weirlb_weir_l7_middleware.RequestRule) { var _ string = x.ContentType }
+func _(x *github_com_weirlb_weir_l7_middleware.RequestRule) { var _ bool = x.Reroute }
+func _(x *github_com_weirlb_weir_l7_middleware.RequestRule) { var _ bool = x.Last }
+
+type _ = github_com_weirlb_weir_l7_middleware.ResponseRule
+
+func _(x *github_com_weirlb_weir_l7_middleware.ResponseRule) {
+	var _ []github_com_weirlb_weir_l7_middleware.Condition = x.When
+}
+func _(x *github_com_weirlb_weir_l7_middleware.ResponseRule) {
+	var _ []github_com_weirlb_weir_l7_middleware.Replacement = x.Location
+}
+func _(x *github_com_weirlb_weir_l7_middleware.ResponseRule) {
+	var _ []github_com_weirlb_weir_l7_middleware.Replacement = x.CookieDomain
+}
+func _(x *github_com_weirlb_weir_l7_middleware.ResponseRule) {
+	var _ []github_com_weirlb_weir_l7_middleware.Replacement = x.CookiePath
+}
+func _(x *github_com_weirlb_weir_l7_middleware.ResponseRule) {
+	var _ []github_com_weirlb_weir_l7_middleware.Replacement = x.CookieAttributes
+}
+func _(x *github_com_weirlb_weir_l7_middleware.ResponseRule) {
+	var _ []github_com_weirlb_weir_l7_middleware.NamedTemplate = x.Headers
+}
+func _(x *github_com_weirlb_weir_l7_middleware.ResponseRule) {
+	var _ []github_com_weirlb_weir_l7_middleware.NamedTemplate = x.AddHeaders
+}
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.RetryOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.Retry
+}
 
 type _ = github_com_weirlb_weir_l7_middleware.RetryOptions
 
@@ -9029,6 +11412,40 @@ func _(x *github_com_weirlb_weir_l7_middleware.RetryOptions) {
 func _(x *github_com_weirlb_weir_l7_middleware.RetryOptions) { var _ int64 = x.MaxBody }
 func _(x *github_com_weirlb_weir_l7_middleware.RetryOptions) { var _ bool = x.IgnoreNetworkErrors }
 func _(x *github_com_weirlb_weir_l7_middleware.RetryOptions) { var _ bool = x.AnyMethod }
+
+type _ = github_com_weirlb_weir_l7_middleware.Rewrite
+
+func _(x *github_com_weirlb_weir_l7_middleware.Rewrite) { var _ *regexp.Regexp = x.Pattern }
+func _(x *github_com_weirlb_weir_l7_middleware.Rewrite) { var _ []byte = x.Replacement }
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.RewriteBodyOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.RewriteBody
+}
+
+type _ = github_com_weirlb_weir_l7_middleware.RewriteBodyOptions
+
+func _(x *github_com_weirlb_weir_l7_middleware.RewriteBodyOptions) {
+	var _ []github_com_weirlb_weir_l7_middleware.Rewrite = x.Rewrites
+}
+func _(x *github_com_weirlb_weir_l7_middleware.RewriteBodyOptions) { var _ []string = x.Methods }
+func _(x *github_com_weirlb_weir_l7_middleware.RewriteBodyOptions) { var _ []string = x.ContentTypes }
+func _(x *github_com_weirlb_weir_l7_middleware.RewriteBodyOptions) { var _ int = x.MaxBody }
+func _(x *github_com_weirlb_weir_l7_middleware.RewriteBodyOptions) { var _ bool = x.KeepLastModified }
+func _() {
+	var _ func(name string, request []github_com_weirlb_weir_l7_middleware.HeaderRewrite, response []github_com_weirlb_weir_l7_middleware.HeaderRewrite) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.RewriteHeaders
+}
+func _() {
+	var _ func(name string, o github_com_weirlb_weir_l7_middleware.RulesOptions) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.Rules
+}
+
+type _ = github_com_weirlb_weir_l7_middleware.RulesOptions
+
+func _(x *github_com_weirlb_weir_l7_middleware.RulesOptions) {
+	var _ []github_com_weirlb_weir_l7_middleware.RequestRule = x.Request
+}
+func _(x *github_com_weirlb_weir_l7_middleware.RulesOptions) {
+	var _ []github_com_weirlb_weir_l7_middleware.ResponseRule = x.Response
+}
+func _(x *github_com_weirlb_weir_l7_middleware.RulesOptions) { var _ bool = x.ReroutePoint }
 
 type _ = github_com_weirlb_weir_l7_middleware.SecurityHeaderOptions
 
@@ -9064,17 +11481,23 @@ func _(x *github_com_weirlb_weir_l7_middleware.SourceCriterion) { var _ string =
 func _(x *github_com_weirlb_weir_l7_middleware.SourceCriterion) {
 	var _ github_com_weirlb_weir_l7_middleware.IPStrategy = x.IP
 }
+func _(x *github_com_weirlb_weir_l7_middleware.SourceCriterion) { var _ bool = x.PerRouter }
 
 type _ = github_com_weirlb_weir_l7_middleware.StatusRewrite
 
 func _(x *github_com_weirlb_weir_l7_middleware.StatusRewrite) { var _ int = x.First }
 func _(x *github_com_weirlb_weir_l7_middleware.StatusRewrite) { var _ int = x.Last }
 func _(x *github_com_weirlb_weir_l7_middleware.StatusRewrite) { var _ int = x.To }
-
-var _ func(name string, prefixes []string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.StripPrefix
-var _ func(name string, expressions []*regexp.Regexp) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.StripPrefixRegex
-var _ func(name string, total time.Duration) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.Timeout
-var _ func(path string) string = github_com_weirlb_weir_l7_route.Argument
+func _() {
+	var _ func(name string, prefixes []string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.StripPrefix
+}
+func _() {
+	var _ func(name string, expressions []*regexp.Regexp) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.StripPrefixRegex
+}
+func _() {
+	var _ func(name string, total time.Duration) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.Timeout
+}
+func _() { var _ func(path string) string = github_com_weirlb_weir_l7_route.Argument }
 
 type _ = github_com_weirlb_weir_l7_route.Encoded
 
@@ -9093,12 +11516,31 @@ var _ = &github_com_weirlb_weir_l7_route.ErrPathByte
 var _ = &github_com_weirlb_weir_l7_route.ErrPathStart
 var _ = &github_com_weirlb_weir_l7_route.ErrTraversal
 
+func _() {
+	var _ func(raw []byte, accept func(path []byte) bool) bool = github_com_weirlb_weir_l7_route.EveryReading
+}
+
+type _ = github_com_weirlb_weir_l7_route.Explanation[string]
+
+func _(x *github_com_weirlb_weir_l7_route.Explanation[string]) { var _ string = x.Host }
+func _(x *github_com_weirlb_weir_l7_route.Explanation[string]) { var _ string = x.Path }
+func _(x *github_com_weirlb_weir_l7_route.Explanation[string]) {
+	var _ *github_com_weirlb_weir_l7_route.Route[string] = x.Winner
+}
+func _(x *github_com_weirlb_weir_l7_route.Explanation[string]) { var _ string = x.Why }
+func _(x *github_com_weirlb_weir_l7_route.Explanation[string]) {
+	var _ []github_com_weirlb_weir_l7_route.RouteResult[string] = x.Verdicts
+}
+
 type _ = github_com_weirlb_weir_l7_route.Finding
 
 func _(x *github_com_weirlb_weir_l7_route.Finding) { var _ = x.Matcher }
 func _(x *github_com_weirlb_weir_l7_route.Finding) { var _ bool = x.Held }
 func _(x *github_com_weirlb_weir_l7_route.Finding) { var _ string = x.Saw }
 func _(x *github_com_weirlb_weir_l7_route.Finding) { var _ func() string = x.String }
+func _(x *github_com_weirlb_weir_l7_route.Finding) *github_com_weirlb_weir_l7_route.MatcherResult {
+	return x
+}
 
 type _ = github_com_weirlb_weir_l7_route.Headers
 
@@ -9110,6 +11552,7 @@ func _(x interface {
 }) {
 	var _ github_com_weirlb_weir_l7_route.Headers = x
 }
+func _() { var _ func(path []byte) bool = github_com_weirlb_weir_l7_route.LeavesRoot }
 
 type _ = github_com_weirlb_weir_l7_route.MatcherResult
 
@@ -9117,8 +11560,12 @@ func _(x *github_com_weirlb_weir_l7_route.MatcherResult) { var _ = x.Matcher }
 func _(x *github_com_weirlb_weir_l7_route.MatcherResult) { var _ bool = x.Held }
 func _(x *github_com_weirlb_weir_l7_route.MatcherResult) { var _ string = x.Saw }
 func _(x *github_com_weirlb_weir_l7_route.MatcherResult) { var _ func() string = x.String }
-
-var _ func(raw []byte) (path []byte, changed bool, err error) = github_com_weirlb_weir_l7_route.NormalizePath
+func _() {
+	var _ func(routes []*github_com_weirlb_weir_l7_route.Route[string]) (*github_com_weirlb_weir_l7_route.Table[string], error) = github_com_weirlb_weir_l7_route.NewTable[string]
+}
+func _() {
+	var _ func(raw []byte) (path []byte, changed bool, err error) = github_com_weirlb_weir_l7_route.NormalizePath
+}
 
 type _ = github_com_weirlb_weir_l7_route.Normalizer
 
@@ -9129,6 +11576,9 @@ func _(x *github_com_weirlb_weir_l7_route.Normalizer) {
 func _(x *github_com_weirlb_weir_l7_route.Normalizer) { var _ string = x.Semicolon }
 func _(x *github_com_weirlb_weir_l7_route.Normalizer) {
 	var _ func(raw []byte) (path []byte, ok bool) = x.AsSent
+}
+func _(x *github_com_weirlb_weir_l7_route.Normalizer) {
+	var _ func(raw []byte) (path []byte, hiddenDots bool, err error) = x.Lenient
 }
 func _(x *github_com_weirlb_weir_l7_route.Normalizer) {
 	var _ func(raw []byte) (path []byte, changed bool, err error) = x.Path
@@ -9150,20 +11600,79 @@ func _(x *github_com_weirlb_weir_l7_route.Request) { var _ net_netip.Addr = x.Cl
 func _(x *github_com_weirlb_weir_l7_route.Request) { var _ bool = x.TLS }
 func _(x *github_com_weirlb_weir_l7_route.Request) { var _ func() []byte = x.Hostname }
 
+type _ = github_com_weirlb_weir_l7_route.Route[string]
+
+func _(x *github_com_weirlb_weir_l7_route.Route[string]) { var _ string = x.Name }
+func _(x *github_com_weirlb_weir_l7_route.Route[string]) { var _ = x.Rule }
+func _(x *github_com_weirlb_weir_l7_route.Route[string]) { var _ int = x.Priority }
+func _(x *github_com_weirlb_weir_l7_route.Route[string]) { var _ int = x.Rank }
+func _(x *github_com_weirlb_weir_l7_route.Route[string]) { var _ bool = x.TLS }
+func _(x *github_com_weirlb_weir_l7_route.Route[string]) { var _ string = x.Value }
+
+type _ = github_com_weirlb_weir_l7_route.RouteResult[string]
+
+func _(x *github_com_weirlb_weir_l7_route.RouteResult[string]) {
+	var _ *github_com_weirlb_weir_l7_route.Route[string] = x.Route
+}
+func _(x *github_com_weirlb_weir_l7_route.RouteResult[string]) { var _ bool = x.Matched }
+func _(x *github_com_weirlb_weir_l7_route.RouteResult[string]) { var _ bool = x.OtherTLS }
+func _(x *github_com_weirlb_weir_l7_route.RouteResult[string]) {
+	var _ []github_com_weirlb_weir_l7_route.MatcherResult = x.Findings
+}
+func _(x *github_com_weirlb_weir_l7_route.RouteResult[string]) { var _ func() string = x.String }
+
+type _ = github_com_weirlb_weir_l7_route.Table[string]
+
+func _(x *github_com_weirlb_weir_l7_route.Table[string]) {
+	var _ func(req *github_com_weirlb_weir_l7_route.Request) github_com_weirlb_weir_l7_route.Explanation[string] = x.Explain
+}
+func _(x *github_com_weirlb_weir_l7_route.Table[string]) { var _ func(name []byte) bool = x.HasTLSHost }
+func _(x *github_com_weirlb_weir_l7_route.Table[string]) {
+	var _ func(req *github_com_weirlb_weir_l7_route.Request) (r *github_com_weirlb_weir_l7_route.Route[string], ok bool) = x.Match
+}
+func _(x *github_com_weirlb_weir_l7_route.Table[string]) {
+	var _ func(names []string, routes []*github_com_weirlb_weir_l7_route.Route[string]) (*github_com_weirlb_weir_l7_route.Table[string], error) = x.Replace
+}
+
+type _ = github_com_weirlb_weir_l7_route.Verdict[string]
+
+func _(x *github_com_weirlb_weir_l7_route.Verdict[string]) {
+	var _ *github_com_weirlb_weir_l7_route.Route[string] = x.Route
+}
+func _(x *github_com_weirlb_weir_l7_route.Verdict[string]) { var _ bool = x.Matched }
+func _(x *github_com_weirlb_weir_l7_route.Verdict[string]) { var _ bool = x.OtherTLS }
+func _(x *github_com_weirlb_weir_l7_route.Verdict[string]) {
+	var _ []github_com_weirlb_weir_l7_route.MatcherResult = x.Findings
+}
+func _(x *github_com_weirlb_weir_l7_route.Verdict[string]) { var _ func() string = x.String }
+func _(x *github_com_weirlb_weir_l7_route.Verdict[string]) *github_com_weirlb_weir_l7_route.RouteResult[string] {
+	return x
+}
+
 type _ = github_com_weirlb_weir_server.Build
 
 func _(x *github_com_weirlb_weir_server.Build) { var _ string = x.Version }
 func _(x *github_com_weirlb_weir_server.Build) { var _ string = x.Commit }
-
-var _ func(cfg *github_com_weirlb_weir_config.Config) error = github_com_weirlb_weir_server.Check
-var _ func(cfg *github_com_weirlb_weir_config.Config) (all []github_com_weirlb_weir_server.HostFinding) = github_com_weirlb_weir_server.CheckHost
-var _ func(middlewares map[string]github_com_weirlb_weir_server.MiddlewareFactory, cfg *github_com_weirlb_weir_config.Config) error = github_com_weirlb_weir_server.CheckWith
-var _ func(cfg *github_com_weirlb_weir_config.Config, q github_com_weirlb_weir_server.Question) ([]github_com_weirlb_weir_server.Route, error) = github_com_weirlb_weir_server.Explain
+func _() {
+	var _ func(cfg *github_com_weirlb_weir_config.Config) error = github_com_weirlb_weir_server.Check
+}
+func _() {
+	var _ func(cfg *github_com_weirlb_weir_config.Config) []github_com_weirlb_weir_server.HostFinding = github_com_weirlb_weir_server.CheckHost
+}
+func _() {
+	var _ func(middlewares map[string]github_com_weirlb_weir_server.MiddlewareFactory, cfg *github_com_weirlb_weir_config.Config) error = github_com_weirlb_weir_server.CheckWith
+}
+func _() {
+	var _ func(cfg *github_com_weirlb_weir_config.Config, q github_com_weirlb_weir_server.Question) ([]github_com_weirlb_weir_server.Route, error) = github_com_weirlb_weir_server.Explain
+}
 
 type _ = github_com_weirlb_weir_server.HostFinding
 
 func _(x *github_com_weirlb_weir_server.HostFinding) { var _ string = x.Text }
 func _(x *github_com_weirlb_weir_server.HostFinding) { var _ string = x.Mend }
+func _(x *github_com_weirlb_weir_server.HostFinding) *github_com_weirlb_weir_server.HostFinding {
+	return x
+}
 
 type _ = github_com_weirlb_weir_server.Log
 
@@ -9198,10 +11707,22 @@ func _(x *github_com_weirlb_weir_server.Log) { var _ func(args ...any) *log_slog
 func _(x *github_com_weirlb_weir_server.Log) { var _ func(name string) *log_slog.Logger = x.WithGroup }
 
 type _ = github_com_weirlb_weir_server.Maker
+
+func _(x *github_com_weirlb_weir_server.Maker) *github_com_weirlb_weir_server.MiddlewareFactory {
+	return x
+}
+
 type _ = github_com_weirlb_weir_server.MiddlewareFactory
 
-var _ func(o github_com_weirlb_weir_server.Options) *github_com_weirlb_weir_server.Server = github_com_weirlb_weir_server.New
-var _ func(w io.Writer) *github_com_weirlb_weir_server.Log = github_com_weirlb_weir_server.NewLog
+func _(x *github_com_weirlb_weir_server.MiddlewareFactory) *github_com_weirlb_weir_server.MiddlewareFactory {
+	return x
+}
+func _() {
+	var _ func(o github_com_weirlb_weir_server.Options) *github_com_weirlb_weir_server.Server = github_com_weirlb_weir_server.New
+}
+func _() {
+	var _ func(w io.Writer) *github_com_weirlb_weir_server.Log = github_com_weirlb_weir_server.NewLog
+}
 
 type _ = github_com_weirlb_weir_server.Options
 
@@ -9221,11 +11742,15 @@ func _(x *github_com_weirlb_weir_server.Options) {
 
 type _ = github_com_weirlb_weir_server.Question
 
-func _(x *github_com_weirlb_weir_server.Question) { var _ *net_url.URL = x.URL }
-func _(x *github_com_weirlb_weir_server.Question) { var _ string = x.Method }
-func _(x *github_com_weirlb_weir_server.Question) { var _ net_http.Header = x.Header }
-func _(x *github_com_weirlb_weir_server.Question) { var _ net_netip.Addr = x.Client }
-func _(x *github_com_weirlb_weir_server.Question) { var _ string = x.Entrypoint }
+func _(x *github_com_weirlb_weir_server.Question)                                         { var _ *net_url.URL = x.URL }
+func _(x *github_com_weirlb_weir_server.Question)                                         { var _ string = x.Method }
+func _(x *github_com_weirlb_weir_server.Question)                                         { var _ net_http.Header = x.Header }
+func _(x *github_com_weirlb_weir_server.Question)                                         { var _ net_netip.Addr = x.Client }
+func _(x *github_com_weirlb_weir_server.Question)                                         { var _ string = x.Entrypoint }
+func _(x *github_com_weirlb_weir_server.Question) *github_com_weirlb_weir_server.Question { return x }
+func _() {
+	var _ func(module string, createConfig func() *string, newHandler func(ctx context.Context, next net_http.Handler, config *string, name string) (net_http.Handler, error)) = github_com_weirlb_weir_server.RegisterPlugin[string, net_http.Handler]
+}
 
 type _ = github_com_weirlb_weir_server.Route
 
@@ -9240,6 +11765,7 @@ func _(x *github_com_weirlb_weir_server.Route) { var _ string = x.Why }
 func _(x *github_com_weirlb_weir_server.Route) {
 	var _ []github_com_weirlb_weir_server.RouteVerdict = x.Verdicts
 }
+func _(x *github_com_weirlb_weir_server.Route) *github_com_weirlb_weir_server.Route { return x }
 
 type _ = github_com_weirlb_weir_server.RouteVerdict
 
@@ -9248,15 +11774,25 @@ func _(x *github_com_weirlb_weir_server.RouteVerdict) { var _ string = x.Rule }
 func _(x *github_com_weirlb_weir_server.RouteVerdict) { var _ int = x.Priority }
 func _(x *github_com_weirlb_weir_server.RouteVerdict) { var _ bool = x.Matched }
 func _(x *github_com_weirlb_weir_server.RouteVerdict) { var _ string = x.Finding }
-
-var _ func(from github_com_weirlb_weir_config.Loader, o github_com_weirlb_weir_server.Options) error = github_com_weirlb_weir_server.Serve
+func _(x *github_com_weirlb_weir_server.RouteVerdict) *github_com_weirlb_weir_server.RouteVerdict {
+	return x
+}
+func _() {
+	var _ func(from github_com_weirlb_weir_config.Loader, o github_com_weirlb_weir_server.Options) (err error) = github_com_weirlb_weir_server.Serve
+}
 
 type _ = github_com_weirlb_weir_server.Server
 
+func _(x *github_com_weirlb_weir_server.Server) {
+	var _ func(parts github_com_weirlb_weir_admin.Part, f github_com_weirlb_weir_admin.Filter) *github_com_weirlb_weir_admin.State = x.FilteredState
+}
 func _(x *github_com_weirlb_weir_server.Server) { var _ func() []string = x.NotReady }
 func _(x *github_com_weirlb_weir_server.Server) { var _ func() <-chan struct{} = x.Ready }
 func _(x *github_com_weirlb_weir_server.Server) { var _ func(ctx context.Context) error = x.Reload }
 func _(x *github_com_weirlb_weir_server.Server) { var _ func(ctx context.Context) error = x.Run }
+func _(x *github_com_weirlb_weir_server.Server) {
+	var _ func(ctx context.Context, want github_com_weirlb_weir_admin.SetPrimary) (github_com_weirlb_weir_admin.Ordered, error) = x.SetPrimary
+}
 func _(x *github_com_weirlb_weir_server.Server) {
 	var _ func() *github_com_weirlb_weir_admin.State = x.State
 }
@@ -9271,7 +11807,11 @@ func _(x *github_com_weirlb_weir_sni.Alert) { var _ func() string = x.String }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_sni.AlertAccessDenied)-(49)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_sni.AlertDecodeError)-(50)]
-var _ func(err error) github_com_weirlb_weir_sni.Alert = github_com_weirlb_weir_sni.AlertFor
+
+func _() {
+	var _ func(err error) github_com_weirlb_weir_sni.Alert = github_com_weirlb_weir_sni.AlertFor
+}
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_sni.AlertHandshakeFailure)-(40)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_sni.AlertIllegalParameter)-(47)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_sni.AlertInternalError)-(80)]
@@ -9280,6 +11820,19 @@ var _ = [1]struct{}{}[int64(github_com_weirlb_weir_sni.AlertProtocolVersion)-(70
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_sni.AlertRecordOverflow)-(22)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_sni.AlertUnexpectedMessage)-(10)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_sni.AlertUnrecognizedName)-(112)]
+
+type _ = github_com_weirlb_weir_sni.Builder[string]
+
+func _(x *github_com_weirlb_weir_sni.Builder[string]) {
+	var _ func(kind github_com_weirlb_weir_sni.Kind, name string, value string) error = x.Add
+}
+func _(x *github_com_weirlb_weir_sni.Builder[string]) {
+	var _ func() *github_com_weirlb_weir_sni.Table[string] = x.Build
+}
+func _(x *github_com_weirlb_weir_sni.Builder[string]) {
+	var _ func(kind github_com_weirlb_weir_sni.Kind, name string) (*string, error) = x.Slot
+}
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_sni.Default)-(4)]
 var _ = &github_com_weirlb_weir_sni.ErrMalformed
 var _ = &github_com_weirlb_weir_sni.ErrNotTLS
@@ -9302,9 +11855,29 @@ type _ = github_com_weirlb_weir_sni.Kind
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_sni.MaxHello)-(32768)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_sni.MaxRecords)-(256)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_sni.MaxStream)-(34048)]
-var _ func(b []byte) (github_com_weirlb_weir_sni.Hello, error) = github_com_weirlb_weir_sni.Parse
+
+func _() {
+	var _ func() *github_com_weirlb_weir_sni.Builder[string] = github_com_weirlb_weir_sni.NewBuilder[string]
+}
+func _() {
+	var _ func(b []byte) (github_com_weirlb_weir_sni.Hello, error) = github_com_weirlb_weir_sni.Parse
+}
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_sni.Regexp)-(3)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_sni.Subdomains)-(5)]
+
+type _ = github_com_weirlb_weir_sni.Table[string]
+
+func _(x *github_com_weirlb_weir_sni.Table[string]) {
+	var _ func(name []byte) (value string, ok bool) = x.First
+}
+func _(x *github_com_weirlb_weir_sni.Table[string]) {
+	var _ func(name []byte) iter.Seq[string] = x.Lookup
+}
+func _(x *github_com_weirlb_weir_sni.Table[string]) {
+	var _ func(names []string, update func(name string, old string) (string, bool)) (*github_com_weirlb_weir_sni.Table[string], error) = x.Update
+}
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_sni.Wildcard)-(2)]
 
 type _ = github_com_weirlb_weir_upstream.Backend
@@ -9342,6 +11915,7 @@ func _(x *github_com_weirlb_weir_upstream.Backend) {
 func _(x *github_com_weirlb_weir_upstream.Backend) {
 	var _ func(h github_com_weirlb_weir_upstream.Health, now time.Time) = x.SetHealth
 }
+func _(x *github_com_weirlb_weir_upstream.Backend) { var _ func(since time.Time) = x.SetInService }
 func _(x *github_com_weirlb_weir_upstream.Backend) { var _ func() = x.SetSilent }
 func _(x *github_com_weirlb_weir_upstream.Backend) { var _ func() = x.SetUnproven }
 func _(x *github_com_weirlb_weir_upstream.Backend) { var _ func() bool = x.Silent }
@@ -9467,6 +12041,9 @@ type _ = github_com_weirlb_weir_upstream.Key
 func _(x *github_com_weirlb_weir_upstream.Key) { var _ string = x.Service }
 func _(x *github_com_weirlb_weir_upstream.Key) { var _ net_netip.AddrPort = x.Addr }
 func _(x *github_com_weirlb_weir_upstream.Key) { var _ func() string = x.String }
+func _() {
+	var _ func(k github_com_weirlb_weir_upstream.HashKey, client net_netip.AddrPort, sni string) uint64 = github_com_weirlb_weir_upstream.KeyOf[string]
+}
 
 type _ = github_com_weirlb_weir_upstream.Latencies
 
@@ -9496,12 +12073,24 @@ const _ = github_com_weirlb_weir_upstream.Maglev
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_upstream.MaxEjectionTime)-(300000000000)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_upstream.MaxWeight)-(65535)]
-var _ func(service string) uint64 = github_com_weirlb_weir_upstream.NameID
-var _ func(service string, e github_com_weirlb_weir_upstream.Endpoint) *github_com_weirlb_weir_upstream.Backend = github_com_weirlb_weir_upstream.NewBackend
-var _ func(s github_com_weirlb_weir_upstream.Strategy, set []github_com_weirlb_weir_upstream.WeightedBackend, cursor *sync_atomic.Uint64) github_com_weirlb_weir_upstream.Balancer = github_com_weirlb_weir_upstream.NewBalancer
-var _ func(children []github_com_weirlb_weir_upstream.Child) github_com_weirlb_weir_upstream.Chooser = github_com_weirlb_weir_upstream.NewHighestRandomWeight
-var _ func(service string, notify func(*github_com_weirlb_weir_upstream.Backend)) *github_com_weirlb_weir_upstream.Pool = github_com_weirlb_weir_upstream.NewPool
-var _ func(children []github_com_weirlb_weir_upstream.Child) *github_com_weirlb_weir_upstream.Weighted = github_com_weirlb_weir_upstream.NewWeighted
+
+func _() { var _ func(service string) uint64 = github_com_weirlb_weir_upstream.NameID }
+func _() {
+	var _ func(service string, e github_com_weirlb_weir_upstream.Endpoint) *github_com_weirlb_weir_upstream.Backend = github_com_weirlb_weir_upstream.NewBackend
+}
+func _() {
+	var _ func(s github_com_weirlb_weir_upstream.Strategy, set []github_com_weirlb_weir_upstream.WeightedBackend, cursor *sync_atomic.Uint64) github_com_weirlb_weir_upstream.Balancer = github_com_weirlb_weir_upstream.NewBalancer
+}
+func _() {
+	var _ func(children []github_com_weirlb_weir_upstream.Child) github_com_weirlb_weir_upstream.Chooser = github_com_weirlb_weir_upstream.NewHighestRandomWeight
+}
+func _() {
+	var _ func(service string, notify func(*github_com_weirlb_weir_upstream.Backend)) *github_com_weirlb_weir_upstream.Pool = github_com_weirlb_weir_upstream.NewPool
+}
+func _() {
+	var _ func(children []github_com_weirlb_weir_upstream.Child) *github_com_weirlb_weir_upstream.Weighted = github_com_weirlb_weir_upstream.NewWeighted
+}
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_upstream.NumLatencyBuckets)-(82)]
 
 type _ = github_com_weirlb_weir_upstream.Options
@@ -9515,11 +12104,16 @@ func _(x *github_com_weirlb_weir_upstream.Options) {
 func _(x *github_com_weirlb_weir_upstream.Options) {
 	var _ github_com_weirlb_weir_upstream.PassiveOptions = x.Passive
 }
+func _(x *github_com_weirlb_weir_upstream.Options) { var _ bool = x.IgnorePort }
+func _(x *github_com_weirlb_weir_upstream.Options) {
+	var _ github_com_weirlb_weir_upstream.StickTable = x.Stick
+}
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ time.Duration = x.SlowStart }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ int = x.PanicThreshold }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ bool = x.Probed }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ time.Duration = x.HoldFor }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ time.Time = x.HeldUntil }
+func _(x *github_com_weirlb_weir_upstream.Options) { var _ bool = x.Discovering }
 func _(x *github_com_weirlb_weir_upstream.Options) {
 	var _ github_com_weirlb_weir_upstream.ConnectOptions = x.Connect
 }
@@ -9535,6 +12129,7 @@ func _(x *github_com_weirlb_weir_upstream.Options) { var _ bool = x.CloseOnDown 
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ bool = x.KeepPort }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ time.Duration = x.Rebalance }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ bool = x.TFTP }
+func _(x *github_com_weirlb_weir_upstream.Options) { var _ func() bool = x.UsesKey }
 
 const _ = github_com_weirlb_weir_upstream.P2C
 
@@ -9545,6 +12140,14 @@ func _(x *github_com_weirlb_weir_upstream.PassiveOptions) { var _ time.Duration 
 func _(x *github_com_weirlb_weir_upstream.PassiveOptions) { var _ time.Duration = x.EjectionTime }
 func _(x *github_com_weirlb_weir_upstream.PassiveOptions) { var _ int = x.MaxEjectionPercent }
 func _(x *github_com_weirlb_weir_upstream.PassiveOptions) { var _ bool = x.EjectLast }
+
+const _ = github_com_weirlb_weir_upstream.Payload
+
+type _ = github_com_weirlb_weir_upstream.PayloadRange
+
+func _(x *github_com_weirlb_weir_upstream.PayloadRange) { var _ int = x.Offset }
+func _(x *github_com_weirlb_weir_upstream.PayloadRange) { var _ int = x.Length }
+func _(x *github_com_weirlb_weir_upstream.PayloadRange) { var _ func(datagram []byte) uint64 = x.KeyOf }
 
 type _ = github_com_weirlb_weir_upstream.Placed
 
@@ -9596,6 +12199,9 @@ func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func() []*github_com_weirlb_weir_upstream.Backend = x.Former
 }
 func _(x *github_com_weirlb_weir_upstream.Pool) { var _ func() bool = x.HasUsable }
+func _(x *github_com_weirlb_weir_upstream.Pool) {
+	var _ func() map[net_netip.AddrPort]net_netip.AddrPort = x.HashAddrs
+}
 func _(x *github_com_weirlb_weir_upstream.Pool) { var _ func() bool = x.Held }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func() []github_com_weirlb_weir_upstream.WeightedBackend = x.InUse
@@ -9662,8 +12268,9 @@ func _(x *github_com_weirlb_weir_upstream.PoolStats) { var _ int64 = x.Waiting }
 func _(x *github_com_weirlb_weir_upstream.PoolStats) { var _ uint64 = x.QueueOverflows }
 func _(x *github_com_weirlb_weir_upstream.PoolStats) { var _ uint64 = x.Retries }
 func _(x *github_com_weirlb_weir_upstream.PoolStats) { var _ uint64 = x.RetriesRefused }
-
-var _ func(c github_com_weirlb_weir_upstream.Chooser) []*github_com_weirlb_weir_upstream.Pool = github_com_weirlb_weir_upstream.Pools
+func _() {
+	var _ func(c github_com_weirlb_weir_upstream.Chooser) []*github_com_weirlb_weir_upstream.Pool = github_com_weirlb_weir_upstream.Pools
+}
 
 type _ = github_com_weirlb_weir_upstream.QueueOptions
 
@@ -9692,7 +12299,9 @@ func _(x *github_com_weirlb_weir_upstream.Rebalance) { var _ func() = x.Undo }
 
 const _ = github_com_weirlb_weir_upstream.SNI
 
-var _ func(key uint64, service uint64, weight int) float64 = github_com_weirlb_weir_upstream.Score
+func _() {
+	var _ func(key uint64, service uint64, weight int) float64 = github_com_weirlb_weir_upstream.Score
+}
 
 type _ = github_com_weirlb_weir_upstream.Share
 
@@ -9700,14 +12309,19 @@ func _(x *github_com_weirlb_weir_upstream.Share) {
 	var _ *github_com_weirlb_weir_upstream.Backend = x.Backend
 }
 func _(x *github_com_weirlb_weir_upstream.Share) { var _ int = x.Weight }
-
-var _ func(addr net_netip.AddrPort) string = github_com_weirlb_weir_upstream.Show
+func _(x *github_com_weirlb_weir_upstream.Share) *github_com_weirlb_weir_upstream.WeightedBackend {
+	return x
+}
+func _() { var _ func(addr net_netip.AddrPort) string = github_com_weirlb_weir_upstream.Show }
 
 type _ = github_com_weirlb_weir_upstream.Sight
 
 func _(x *github_com_weirlb_weir_upstream.Sight) { var _ int = x.Failures }
 func _(x *github_com_weirlb_weir_upstream.Sight) { var _ time.Time = x.Failed }
 func _(x *github_com_weirlb_weir_upstream.Sight) { var _ time.Time = x.Served }
+func _(x *github_com_weirlb_weir_upstream.Sight) *github_com_weirlb_weir_upstream.ConnResults {
+	return x
+}
 
 type _ = github_com_weirlb_weir_upstream.Skip
 
@@ -9716,6 +12330,9 @@ func _(x *github_com_weirlb_weir_upstream.Skip) {
 }
 func _(x *github_com_weirlb_weir_upstream.Skip) {
 	var _ func(b *github_com_weirlb_weir_upstream.Backend) bool = x.Has
+}
+func _(x *github_com_weirlb_weir_upstream.Skip) *github_com_weirlb_weir_upstream.ExcludedBackends {
+	return x
 }
 
 const _ = github_com_weirlb_weir_upstream.SourceIP
@@ -9738,17 +12355,37 @@ func _(x *github_com_weirlb_weir_upstream.Status) { var _ int64 = x.Ejections }
 func _(x *github_com_weirlb_weir_upstream.Status) { var _ func() bool = x.Ejected }
 func _(x *github_com_weirlb_weir_upstream.Status) { var _ func() string = x.ServerName }
 
+type _ = github_com_weirlb_weir_upstream.StickTable
+
+func _(x github_com_weirlb_weir_upstream.StickTable) {
+	var _ func(key uint64) (server uint64) = x.Lookup
+}
+func _(x github_com_weirlb_weir_upstream.StickTable) {
+	var _ func(key uint64, old uint64, server uint64) bool = x.Swap
+}
+func _(x interface {
+	Lookup(key uint64) (server uint64)
+	Swap(key uint64, old uint64, server uint64) bool
+}) {
+	var _ github_com_weirlb_weir_upstream.StickTable = x
+}
+
 type _ = github_com_weirlb_weir_upstream.Strategy
 
 func _(x *github_com_weirlb_weir_upstream.Strategy) { var _ func() bool = x.Hashes }
 func _(x *github_com_weirlb_weir_upstream.Strategy) { var _ func() bool = x.Valid }
+func _()                                            { var _ func(weights []int) []int32 = github_com_weirlb_weir_upstream.Turns }
+func _()                                            { var _ func(path string) net_netip.AddrPort = github_com_weirlb_weir_upstream.UnixAddr }
+func _() {
+	var _ func(addr net_netip.AddrPort) (path string, ok bool) = github_com_weirlb_weir_upstream.UnixPath
+}
 
-var _ func(weights []int) []int32 = github_com_weirlb_weir_upstream.Turns
-var _ func(path string) net_netip.AddrPort = github_com_weirlb_weir_upstream.UnixAddr
-var _ func(addr net_netip.AddrPort) (path string, ok bool) = github_com_weirlb_weir_upstream.UnixPath
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_upstream.Unknown)-(0)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_upstream.Up)-(1)]
-var _ func(c github_com_weirlb_weir_upstream.Chooser) bool = github_com_weirlb_weir_upstream.Usable
+
+func _() {
+	var _ func(c github_com_weirlb_weir_upstream.Chooser) bool = github_com_weirlb_weir_upstream.Usable
+}
 
 const _ = github_com_weirlb_weir_upstream.WRR
 
