@@ -12,8 +12,10 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 )
 
-// releasedState holds files as release 2cc9f569 wrote them.
-const releasedState = "../internal/released/testdata/2cc9f569"
+// releasedState has a directory for each release, with the files that the release wrote.
+const releasedState = "../internal/released/testdata"
+
+var releases = []string{"2cc9f569", "50af88c4"}
 
 // The secrets of the cluster that wrote them: the one in its key file, and the one that replaced it by weir keys use.
 const (
@@ -21,9 +23,9 @@ const (
 	releasedSecondSecret = "the second key of the sample 002"
 )
 
-func readReleasedState(t *testing.T) Saved {
+func readReleasedState(t *testing.T, release string) Saved {
 	t.Helper()
-	saved, err := readState(filepath.Join(releasedState, "cluster-prod-lb-1.json"))
+	saved, err := readState(filepath.Join(releasedState, release, "cluster-prod-lb-1.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -31,6 +33,12 @@ func readReleasedState(t *testing.T) Saved {
 }
 
 func TestReleasedStateFile(t *testing.T) {
+	for _, release := range releases {
+		t.Run(release, func(t *testing.T) { testReleasedStateFile(t, release) })
+	}
+}
+
+func testReleasedStateFile(t *testing.T, release string) {
 	key := func(secret string) EncryptionKey {
 		k, err := deriveKey([]byte(secret), "prod")
 		if err != nil {
@@ -40,28 +48,48 @@ func TestReleasedStateFile(t *testing.T) {
 	}
 	stamp := func(wall int64) Timestamp { return Timestamp{Wall: wall, Node: "lb-1"} }
 	addr := netip.MustParseAddrPort
+	times := map[string]struct {
+		boot uint64
+
+		drain, weight, share, beforeUndrain, undrain, keys, seen int64
+	}{
+		"2cc9f569": {
+			boot: 117851527194604140, drain: 1798271604512, weight: 1798271604574, share: 1798271604650,
+			beforeUndrain: 1798271604705, undrain: 1798271604788, keys: 1798271605994, seen: 1798271609,
+		},
+		"50af88c4": {
+			boot: 117867952008952942, drain: 1798522238658, weight: 1798522239028, share: 1798522239378,
+			beforeUndrain: 1798522239378, undrain: 1798522240100, keys: 1798522240847, seen: 1798522245,
+		},
+	}[release]
 	want := Saved{
-		Boot: 117851527194604140,
+		Boot: times.boot,
 		Commands: []OperatorOrder{
-			{Target: Target{Service: "files@http"}, Aspect: Drain, By: "alice", Stamp: stamp(1798271604788), Over: 1798271604705},
+			{
+				Target: Target{Service: "files@http"},
+				Aspect: Drain, By: "alice", Stamp: stamp(times.undrain), Over: times.beforeUndrain,
+			},
 			{
 				Target: Target{Service: "shop@http", Backend: addr("10.0.1.1:8080")},
-				Aspect: Drain, On: true, Within: 300, By: "alice", Stamp: stamp(1798271604512),
+				Aspect: Drain, On: true, Within: 300, By: "alice", Stamp: stamp(times.drain),
 			},
 			{
 				Target: Target{Service: "files@http", Backend: addr("10.0.0.12:32770")},
-				Aspect: Weight, On: true, Share: 2500, By: "alice", Stamp: stamp(1798271604650), Over: 1798271604574,
+				Aspect: Weight, On: true, Share: 2500, By: "alice", Stamp: stamp(times.share), Over: times.weight,
 			},
 			{
 				Target: Target{Service: "shop@http", Backend: addr("10.0.1.2:8080")},
-				Aspect: Weight, On: true, Value: 3, By: "alice", Stamp: stamp(1798271604574), Over: 1798271604512,
+				Aspect: Weight, On: true, Value: 3, By: "alice", Stamp: stamp(times.weight), Over: times.drain,
 			},
 		},
-		Peers:    []Peer{{Name: "lb-2", Addr: addr("10.0.0.12:7946"), Seen: 1798271609}},
-		Ring:     KeyRing{Keys: []EncryptionKey{key(releasedSecondSecret), key(releasedFirstSecret)}, Stamp: stamp(1798271605994)},
+		Peers: []Peer{{Name: "lb-2", Addr: addr("10.0.0.12:7946"), Seen: times.seen}},
+		Ring: KeyRing{
+			Keys: []EncryptionKey{key(releasedSecondSecret), key(releasedFirstSecret)}, Stamp: stamp(times.keys),
+		},
 		RingFrom: "9ae51121b7c4083dd9c8c05f8d88e846db5c73fd398a3f3497a12b33dc39d5ad",
 	}
-	if diff := cmp.Diff(want, readReleasedState(t), cmpopts.EquateComparable(netip.AddrPort{})); diff != "" {
+	got := readReleasedState(t, release)
+	if diff := cmp.Diff(want, got, cmpopts.EquateComparable(netip.AddrPort{})); diff != "" {
 		t.Errorf("state (-want +got):\n%s", diff)
 	}
 }
@@ -69,17 +97,24 @@ func TestReleasedStateFile(t *testing.T) {
 // A node whose key file still has the first secret must take the changed keys from the state file, and decrypt its
 // certificates with them.
 func TestReleasedEncryptedFiles(t *testing.T) {
-	keys, err := newKeyState(NodeOptions{Name: "prod", Keys: [][]byte{[]byte(releasedFirstSecret)}}, readReleasedState(t))
+	for _, release := range releases {
+		t.Run(release, func(t *testing.T) { testReleasedEncryptedFiles(t, release) })
+	}
+}
+
+func testReleasedEncryptedFiles(t *testing.T, release string) {
+	saved := readReleasedState(t, release)
+	keys, err := newKeyState(NodeOptions{Name: "prod", Keys: [][]byte{[]byte(releasedFirstSecret)}}, saved)
 	if err != nil {
 		t.Fatal(err)
 	}
-	files, err := filepath.Glob(filepath.Join(releasedState, "certificates-encrypted", "*.json"))
+	files, err := filepath.Glob(filepath.Join(releasedState, release, "certificates-encrypted", "*.json"))
 	if err != nil || len(files) != 3 {
 		t.Fatalf("got files %v and error %v, want 3 files", files, err)
 	}
 	for _, file := range files {
 		name := filepath.Base(file)
-		want, err := os.ReadFile(filepath.Join(releasedState, "certificates", name))
+		want, err := os.ReadFile(filepath.Join(releasedState, release, "certificates", name))
 		if err != nil {
 			t.Fatal(err)
 		}

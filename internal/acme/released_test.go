@@ -1,6 +1,7 @@
 package acme
 
 import (
+	"bytes"
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/hkdf"
@@ -18,8 +19,8 @@ import (
 	"github.com/google/go-cmp/cmp/cmpopts"
 )
 
-// releasedState holds files as release 2cc9f569 wrote them.
-const releasedState = "../released/testdata/2cc9f569"
+// releasedState has a directory for each release, with the files that the release wrote.
+const releasedState = "../released/testdata"
 
 // releasedKeys decrypts the files in certificates-encrypted. The tests of package cluster check that a node does so, too.
 type releasedKeys struct{}
@@ -49,7 +50,51 @@ func (releasedKeys) Open(sealed []byte) (text []byte, current bool, err error) {
 	return text, true, err
 }
 
+// releasedOrders has the values in which the samples differ. The CA of 50af88c4 suggested no renewal window.
+var releasedOrders = map[string]struct {
+	issued, expires                                      string
+	renewalID, nextCheck, renewAt, renewFrom, renewUntil string
+	orderURL, settings, failed, failureSaved, failure    string
+	accountURL, registered                               string
+}{
+	"2cc9f569": {
+		issued:       "2026-12-26T07:53:11.834137409Z",
+		expires:      "2027-03-26T07:53:09Z",
+		renewalID:    "vFcdU6fms3ojHoaH3o2HwfWol-Y.EbDFnu5RlOU",
+		nextCheck:    "2026-12-26T13:53:11.834127039Z",
+		renewAt:      "2027-02-24T14:46:15.226003375Z",
+		renewFrom:    "2027-02-23T07:53:09Z",
+		renewUntil:   "2027-02-25T07:53:09Z",
+		orderURL:     "https://127.0.0.1:14000/my-order/qqpDjUC6nqhXXMRLG8f_KivtByf1ROmVp9dWg39F_O4",
+		settings:     "6ffcca60d840c65e",
+		failed:       "2026-12-26T07:53:10.317880721Z",
+		failureSaved: "2026-12-26T07:53:10.31800836Z",
+		failure:      "answer the challenge",
+		accountURL:   "https://127.0.0.1:14000/my-account/501edecd94eb6764",
+		registered:   "2026-12-26T07:53:10.261870522Z",
+	},
+	"50af88c4": {
+		issued:       "2026-12-29T05:30:12.460035676Z",
+		expires:      "2031-12-29T05:30:10Z",
+		renewalID:    "9bAdw5wWkKFjfJn1DOFadhGoLEc.CyS5jly2-Ik",
+		nextCheck:    "2026-12-29T17:30:12.459982486Z",
+		orderURL:     "https://127.0.0.1:14000/my-order/3L-NaQYCbkAUDXKvIwObInpsIayCpP1qPjRejiXJlqU",
+		settings:     "1711b64b14bffe36",
+		failed:       "2026-12-29T05:30:11.440797169Z",
+		failureSaved: "2026-12-29T05:30:11.440879623Z",
+		failure:      "respond to the challenge",
+		accountURL:   "https://127.0.0.1:14000/my-account/2ad82169e64d0b9a",
+		registered:   "2026-12-29T05:30:11.41769557Z",
+	},
+}
+
 func TestReleasedCertificates(t *testing.T) {
+	for release := range releasedOrders {
+		t.Run(release, func(t *testing.T) { testReleasedCertificates(t, release) })
+	}
+}
+
+func testReleasedCertificates(t *testing.T, release string) {
 	const (
 		ca        = "https://127.0.0.1:14000/dir"
 		issuedID  = "ff0811218aa6c9057afb70eb87e3a7c5"
@@ -61,7 +106,7 @@ func TestReleasedCertificates(t *testing.T) {
 		Key, Chain string
 		Order      struct{ Key string }
 	}) {
-		data, err := os.ReadFile(filepath.Join(releasedState, "certificates", name+".json"))
+		data, err := os.ReadFile(filepath.Join(releasedState, release, "certificates", name+".json"))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -71,39 +116,43 @@ func TestReleasedCertificates(t *testing.T) {
 		return texts
 	}
 	at := func(text string) time.Time {
+		if text == "" {
+			return time.Time{}
+		}
 		parsed, err := time.Parse(time.RFC3339, text)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return parsed
 	}
+	sample := releasedOrders[release]
 	wantRecords := map[string]*Record{
 		issuedID: {
 			Format: 1, CA: ca, Names: []string{"shop.example.com", "www.example.com"}, Key: pem(issuedID).Key, Chain: pem(issuedID).Chain,
 			Renewal: &Renewal{
-				ID: "vFcdU6fms3ojHoaH3o2HwfWol-Y.EbDFnu5RlOU", At: at("2027-02-24T14:46:15.226003375Z"),
-				Start: at("2027-02-23T07:53:09Z"), End: at("2027-02-25T07:53:09Z"), NextCheck: at("2026-12-26T13:53:11.834127039Z"),
+				ID: sample.renewalID, At: at(sample.renewAt),
+				Start: at(sample.renewFrom), End: at(sample.renewUntil), NextCheck: at(sample.nextCheck),
 			},
-			Issued: 1, Changed: at("2026-12-26T07:53:11.834137409Z"),
+			Issued: 1, Changed: at(sample.issued),
 		},
 		failedID: {
 			Format: 1, CA: ca, Names: []string{"example.org"},
 			Order: &Order{
-				Key: pem(failedID).Order.Key, KeyType: "EC256", URL: "https://127.0.0.1:14000/my-order/qqpDjUC6nqhXXMRLG8f_KivtByf1ROmVp9dWg39F_O4",
+				Key: pem(failedID).Order.Key, KeyType: "EC256", URL: sample.orderURL,
 			},
-			Error: "answer the challenge for example.org: a new account was made; " +
+			Error: sample.failure + " for example.org: a new account was made; " +
 				"now set this record: _acme-challenge.example.org. CNAME d4f1.auth.example.org.",
-			Failures: 1, FailedAt: at("2026-12-26T07:53:10.317880721Z"), SettingsHash: "6ffcca60d840c65e", Changed: at("2026-12-26T07:53:10.31800836Z"),
+			Failures: 1, FailedAt: at(sample.failed), SettingsHash: sample.settings, Changed: at(sample.failureSaved),
 		},
 	}
 	wantAccounts := map[string]*account{accountID: {
 		Format: 1, CA: ca, Email: "admin@example.com", Key: pem("account-" + accountID).Key,
-		URL: "https://127.0.0.1:14000/my-account/501edecd94eb6764", Changed: at("2026-12-26T07:53:10.261870522Z"),
+		URL: sample.accountURL, Changed: at(sample.registered),
 	}}
 
 	for dir, keys := range map[string]Keys{"certificates": nil, "certificates-encrypted": releasedKeys{}} {
 		t.Run(dir, func(t *testing.T) {
-			s := newStore(filepath.Join(releasedState, dir), slog.New(slog.NewTextHandler(t.Output(), nil)))
+			s := newStore(filepath.Join(releasedState, release, dir), slog.New(slog.NewTextHandler(t.Output(), nil)))
 			s.keys = func() Keys { return keys }
 			s.load()
 			if diff := cmp.Diff(wantAccounts, s.accounts, cmpopts.IgnoreUnexported(account{})); diff != "" {
@@ -112,9 +161,61 @@ func TestReleasedCertificates(t *testing.T) {
 			if diff := cmp.Diff(wantRecords, s.records, cmpopts.IgnoreUnexported(Record{})); diff != "" {
 				t.Fatalf("records (-want +got):\n%s", diff)
 			}
-			if leaf, want := s.records[issuedID].leaf(), at("2027-03-26T07:53:09Z"); leaf == nil || !leaf.NotAfter.Equal(want) {
+			if leaf, want := s.records[issuedID].leaf(), at(sample.expires); leaf == nil || !leaf.NotAfter.Equal(want) {
 				t.Errorf("the certificate was not parsed, or does not expire at %s", want)
 			}
 		})
+	}
+}
+
+// The resolver of this acme.json has changed its CA, so the file has all members that weir adds to Traefik's format.
+func TestReleasedTraefikFile(t *testing.T) {
+	dir := filepath.Join(releasedState, "50af88c4")
+	data := []byte(readFile(t, filepath.Join(dir, "acme.json")))
+	s := newStore(filepath.Join(dir, "acme"), slog.New(slog.NewTextHandler(t.Output(), nil)))
+	s.keys = func() Keys { return nil }
+	if got, _ := s.recoveryCopy(); !bytes.Equal(bytes.TrimSpace(got), data) {
+		t.Errorf("got the recovery copy %q, want the content of acme.json", got)
+	}
+	sections, err := parseTraefik(data)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	type certificate struct {
+		Names    []string
+		OnDemand bool
+	}
+	type content struct {
+		Account      string
+		Certificates []certificate
+	}
+	shop := certificate{Names: []string{"shop.example.com", "www.example.com"}}
+	blog := certificate{Names: []string{"blog.example.com"}, OnDemand: true}
+	for ca, want := range map[string]content{
+		"https://127.0.0.1:14000/dir": {"", []certificate{shop, blog}},
+		"https://127.0.0.1:14001/dir": {"https://127.0.0.1:14001/my-account/33ace5b5044706fb", []certificate{shop}},
+	} {
+		var got content
+		r := &Resolver{Name: "le", CA: ca}
+		for _, section := range selectTraefikResolvers(sections, r) {
+			a, err := section.Account.account(r)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if a != nil {
+				got.Account = a.URL
+			}
+			for _, text := range section.Certificates {
+				record, err := parseTraefikCertificate(text, ca) // also checks the private key
+				if err != nil {
+					t.Fatal(err)
+				}
+				got.Certificates = append(got.Certificates, certificate{record.Names, record.OnDemand})
+			}
+		}
+		if diff := cmp.Diff(want, got); diff != "" {
+			t.Errorf("content for %s (-want +got):\n%s", ca, diff)
+		}
 	}
 }

@@ -4,14 +4,48 @@ import (
 	"log/slog"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/server/internal/parttest"
 )
 
-func TestReleasedHistory(t *testing.T) {
-	parttest.EnterReleasedState(t)
+func TestReleasedHistory(t *testing.T) { parttest.EachRelease(t, testReleasedHistory) }
+
+func testReleasedHistory(t *testing.T, r parttest.Release) {
+	want := map[string]struct {
+		times    [4]time.Time
+		hashes   [3]string
+		files    string
+		revision Revision
+		marker   bool // the release writes config-override
+	}{
+		"2cc9f569": {
+			times: [4]time.Time{
+				r.Time(14, 167473264), r.Time(20, 348379719), r.Time(22, 322975370), r.Time(23, 445910925),
+			},
+			hashes: [3]string{
+				"026fa8b6bd584d55cf8939fb64f94b270ec18f9920c82401a78b919ca81919ec",
+				"84250644c87e00f6cdb2bfac777899e171f6b836e35494a46025a3a807058e4b",
+				"804d1fe7644648b785d0b83255cc747edba486d82cd86de8353a0f585731cc55",
+			},
+			files: "11b21a8fea1ad9455057d484f992b1d88a324fb8b830f821550a482642933d4f",
+		},
+		"50af88c4": {
+			times: [4]time.Time{
+				r.Time(16, 956812226), r.Time(21, 279070562), r.Time(37, 834152680), r.Time(38, 255867832),
+			},
+			hashes: [3]string{
+				"6bf1a4d60799d9a75c741a46f34b9579a32da7880cca01692517a39e2a703380",
+				"06b5aebd9a4bc05a6b86aa9ff97def3edd8676145849a1df8928ae62ebd9a42a",
+				"bb6b97052ae0622c931b4a01bf5af2c40392a08b27cc64645d45d34b416f58af",
+			},
+			files:    "4c9d9537571f5a048014c3a360693d5840a81052b9fcd66af8405ebdcc35f5ab",
+			revision: Revision{Time: 1798522238253, RolledOut: true},
+			marker:   true,
+		},
+	}[r.Name]
 	files := parttest.ReleasedConfig(t)
 	h := Open("config-history.json.gz", slog.New(slog.NewTextHandler(t.Output(), nil)))
 
@@ -21,34 +55,34 @@ func TestReleasedHistory(t *testing.T) {
 		text := strings.Replace(string(files.Texts()[0].Data), third, servers, 1)
 		return Snapshot{Texts: []config.Text{{File: file, Data: []byte(text)}}}
 	}
-	const firstHash = "026fa8b6bd584d55cf8939fb64f94b270ec18f9920c82401a78b919ca81919ec"
 	rollback := admin.ConfigRecord{
-		Number: 4, At: parttest.ReleasedTime(23, 445910925), Hash: firstHash, Origin: "rollback to 1", By: "alice", Changed: 1, Removed: 2,
+		Number: 4, At: want.times[3], Hash: want.hashes[0], Origin: "rollback to 1", By: "alice", Changed: 1, Removed: 2,
 	}
 	parttest.CheckReleased(t, "history", historyState{
 		Format: 1,
 		Records: []Record{
 			{
-				ConfigRecord: admin.ConfigRecord{Number: 1, At: parttest.ReleasedTime(14, 167473264), Hash: firstHash, Origin: "start"},
+				ConfigRecord: admin.ConfigRecord{Number: 1, At: want.times[0], Hash: want.hashes[0], Origin: "start"},
 				Snapshot:     withServers("weir.yaml", ""),
 			},
 			{
 				ConfigRecord: admin.ConfigRecord{
-					Number: 2, At: parttest.ReleasedTime(20, 348379719), Hash: "84250644c87e00f6cdb2bfac777899e171f6b836e35494a46025a3a807058e4b",
+					Number: 2, At: want.times[1], Hash: want.hashes[1],
 					Origin: "file change", Added: 1, Changed: 1,
 				},
 				Snapshot: withServers("weir.yaml", third),
 			},
 			{
 				ConfigRecord: admin.ConfigRecord{
-					Number: 3, At: parttest.ReleasedTime(22, 322975370), Hash: "804d1fe7644648b785d0b83255cc747edba486d82cd86de8353a0f585731cc55",
+					Number: 3, At: want.times[2], Hash: want.hashes[2],
 					Origin: "apply", By: "alice", Added: 1, Changed: 1, TakenBack: true,
 				},
 				Snapshot: withServers("next.yaml", third+`, { url: "http://10.0.1.4:8080" }`),
 			},
 			{ConfigRecord: rollback, Snapshot: withServers("weir.yaml", "")},
 		},
-		Ignored: &IgnoredFiles{Sum: "11b21a8fea1ad9455057d484f992b1d88a324fb8b830f821550a482642933d4f", Since: rollback},
+		Ignored:  &IgnoredFiles{Sum: want.files, Since: rollback},
+		Revision: want.revision,
 	}, h.state)
 
 	// The rollback must survive the upgrade: weir.yaml has three servers, the active configuration two.
@@ -62,5 +96,10 @@ func TestReleasedHistory(t *testing.T) {
 	}
 	if got := len(cfg.HTTP.Services["shop"].LoadBalancer.Servers); got != 2 {
 		t.Errorf("the active configuration has %d servers, want 2", got)
+	}
+
+	err = Open("lost.json.gz", h.log).CheckLostOverride(files)
+	if detected := err != nil; detected != want.marker {
+		t.Errorf("without the history: got error %v, want an error = %t", err, want.marker)
 	}
 }

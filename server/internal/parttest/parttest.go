@@ -76,15 +76,33 @@ func (s *Log) String() string {
 	return s.b.String()
 }
 
-// EnterReleasedState changes the working directory to a copy of the files that release 2cc9f569 wrote. A copy is needed
+// Release is a released version with samples of its stored files.
+type Release struct {
+	Name    string
+	written time.Time // the minute in which the samples were written
+}
+
+// Time returns a time relative to the minute in which the samples were written.
+func (r Release) Time(second, nanosecond int) time.Time {
+	return r.written.Add(time.Duration(second)*time.Second + time.Duration(nanosecond))
+}
+
+// EachRelease runs a subtest for each release, with a copy of its samples as the working directory. A copy is needed
 // because weir renames unreadable files, and the history refers to weir.yaml by a relative path.
-func EnterReleasedState(t *testing.T) {
-	t.Helper()
+func EachRelease(t *testing.T, test func(*testing.T, Release)) {
 	root, err := weirtest.ModuleRoot()
 	must(t, err)
-	dir := t.TempDir()
-	must(t, os.CopyFS(dir, os.DirFS(filepath.Join(root, "internal/released/testdata/2cc9f569"))))
-	t.Chdir(dir)
+	for _, r := range []Release{
+		{"2cc9f569", time.Date(2026, 12, 26, 7, 53, 0, 0, time.UTC)},
+		{"50af88c4", time.Date(2026, 12, 29, 5, 30, 0, 0, time.UTC)},
+	} {
+		t.Run(r.Name, func(t *testing.T) {
+			dir := t.TempDir()
+			must(t, os.CopyFS(dir, os.DirFS(filepath.Join(root, "internal/released/testdata", r.Name))))
+			t.Chdir(dir)
+			test(t, r)
+		})
+	}
 }
 
 // ReleasedConfig loads the configuration of the released state.
@@ -95,15 +113,11 @@ func ReleasedConfig(t *testing.T) *config.Config {
 	return cfg
 }
 
-// ReleasedTime returns a time in the minute in which the files were written.
-func ReleasedTime(second, nanosecond int) time.Time {
-	return time.Date(2026, 12, 26, 7, 53, second, nanosecond, time.UTC)
-}
-
 // CheckReleased reports how a restored value differs from the expected one.
-func CheckReleased[T any](t *testing.T, what string, want, got T) {
+func CheckReleased[T any](t *testing.T, what string, want, got T, options ...cmp.Option) {
 	t.Helper()
-	if diff := cmp.Diff(want, got, cmpopts.EquateComparable(netip.Addr{}, netip.AddrPort{})); diff != "" {
+	options = append(options, cmpopts.EquateComparable(netip.Addr{}, netip.AddrPort{}))
+	if diff := cmp.Diff(want, got, options...); diff != "" {
 		t.Errorf("%s (-want +got):\n%s", what, diff)
 	}
 }

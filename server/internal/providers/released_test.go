@@ -11,14 +11,15 @@ import (
 	"github.com/weirlb/weir/server/internal/parttest"
 )
 
-func TestReleasedContainers(t *testing.T) {
-	parttest.EnterReleasedState(t)
+func TestReleasedContainers(t *testing.T) { parttest.EachRelease(t, testReleasedContainers) }
+
+func testReleasedContainers(t *testing.T, r parttest.Release) {
 	c := newSharedContainers()
 	c.log = slog.New(slog.NewTextHandler(t.Output(), nil))
 	c.docker = parttest.ReleasedConfig(t).Providers.Docker
 	c.reach = inventory.Reach{Addr: netip.MustParseAddr("10.0.0.11")}
 	c.nodes = inventory.NewNodes(c.reach.Addr)
-	c.restore("containers.json.gz", parttest.ReleasedTime(30, 0), true)
+	c.restore("containers.json.gz", r.Time(50, 0), true)
 
 	labels := map[string]string{
 		"traefik.http.routers.blog.rule":                      "Host(`blog.example.com`)",
@@ -49,8 +50,9 @@ func TestReleasedContainers(t *testing.T) {
 
 // A snapshot is used only if the checksum of its provider's settings is unchanged. A new field in the settings changes the
 // checksum, unless the field has the tag `json:",omitzero"`.
-func TestReleasedProviders(t *testing.T) {
-	parttest.EnterReleasedState(t)
+func TestReleasedProviders(t *testing.T) { parttest.EachRelease(t, testReleasedProviders) }
+
+func testReleasedProviders(t *testing.T, r parttest.Release) {
 	m := newManager(nil, ".", t.Output())
 	m.restore(m.plans(parttest.ReleasedConfig(t)))
 
@@ -58,19 +60,23 @@ func TestReleasedProviders(t *testing.T) {
 		url        = "http://127.0.0.1:9000/weir.json"
 		containers = "container blog-1 at lb-1, container blog-1 at lb-2, container blog-2 at lb-1, 1 more"
 	)
+	answered := map[string]struct{ http, docker time.Time }{
+		"2cc9f569": {r.Time(29, 859885162), r.Time(29, 859889060)},
+		"50af88c4": {r.Time(45, 641789251), r.Time(45, 641790684)},
+	}[r.Name]
 	type object = map[string]any
 	for _, tt := range []struct {
 		provider string
 		answered time.Time
 		items    []provider.Item
 	}{
-		{"http", parttest.ReleasedTime(29, 859885162), []provider.Item{
+		{"http", answered.http, []provider.Item{
 			{Path: "http.routers.api@http", From: url, Value: object{"priority": "7", "rule": "Host(`api.example.com`)", "service": "api@http"}},
 			{Path: "http.services.api@http", From: url, Value: object{"loadBalancer": object{
 				"servers": []any{object{"url": "http://10.0.1.1:8080", "weight": "2"}},
 			}}},
 		}},
-		{"docker", parttest.ReleasedTime(29, 859889060), []provider.Item{
+		{"docker", answered.docker, []provider.Item{
 			{Path: "http.routers.blog@docker", From: containers, Value: object{"rule": "Host(`blog.example.com`)", "service": "blog@docker"}},
 			{Path: "http.services.blog@docker", From: containers, Value: object{"loadBalancer": object{
 				"scheme": "http", "servers": []any{object{"url": "http://10.0.0.11:32768"}, object{"url": "http://10.0.0.12:32768"}},

@@ -4,11 +4,16 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
+	"log/slog"
 	"net/netip"
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+
 	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/health"
+	"github.com/weirlb/weir/internal/stick"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/handover"
 	"github.com/weirlb/weir/server/internal/parttest"
@@ -16,8 +21,124 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-func TestReleasedUpgradeOffer(t *testing.T) {
-	parttest.EnterReleasedState(t)
+// releasedPrimaries returns the record of a Redis service whose replica was promoted at a time in Unix milliseconds.
+func releasedPrimaries(promoted int64) primaryEntries {
+	addr := netip.MustParseAddrPort
+	return primaryEntries{plan.TCP.Key("db"): {Listed: "10.0.1.2:6379", Record: health.PrimaryRecord{
+		Addr: addr("10.0.1.2:6379"), Term: promoted, Since: promoted,
+		Lineage: health.Lineage{History: 11840841288898380801},
+		Fences: []health.Fence{
+			{Addr: addr("10.0.1.1:6379"), Kind: health.Replaced, Claim: 3901051893, Version: promoted},
+		},
+	}}}
+}
+
+func TestReleasedPrimaries(t *testing.T) {
+	parttest.EachRelease(t, func(t *testing.T, r parttest.Release) {
+		want := map[string]struct{ alone, clustered primaryEntries }{
+			"2cc9f569": {}, // stored no primaries
+			"50af88c4": {releasedPrimaries(1798522222252), releasedPrimaries(1798522222284)},
+		}[r.Name]
+		check := func(path string, want primaryEntries) {
+			f := primariesFile{path: path, log: slog.New(slog.NewTextHandler(t.Output(), nil))}
+			parttest.CheckReleased(t, path, want, f.read(), cmp.AllowUnexported(PrimaryEntry{}))
+		}
+		check(PrimariesPath(nil, "."), want.alone)
+		check(PrimariesPath(&plan.Cluster{StateFile: "cluster-prod-lb-1.json"}, "."), want.clustered)
+	})
+}
+
+// releasedOffer has the values in which the samples of upgrade-offer.json differ.
+type releasedOffer struct {
+	backends  []backendState
+	primaries primaryEntries
+	stickID   uint64 // the server of the only client in the stick table
+
+	drain, weight, share, beforeUndrain, undrain, hold int64 // times of commands
+
+	heldUntil, ticketCreated       time.Time
+	cookieKey, ticketKey, resetKey string
+}
+
+func releasedOfferOf(r parttest.Release) releasedOffer {
+	addr := netip.MustParseAddrPort
+	return map[string]releasedOffer{
+		"2cc9f569": {
+			backends: []backendState{
+				{
+					Key: upstream.Key{Service: "files@http", Addr: addr("10.0.0.12:81")}, Health: upstream.Down,
+					Since: r.Time(14, 195894062), At: r.Time(28, 525222249), Duration: 393447, Streak: 8,
+					Error: "connect: connection refused",
+				},
+				{
+					Key: upstream.Key{Service: "files@http", Addr: addr("10.0.0.12:32770")}, Health: upstream.Up,
+					Since: r.Time(14, 200913026), At: r.Time(27, 350857710), Duration: 3480665, Streak: 8,
+				},
+			},
+
+			drain: 1798271604512, weight: 1798271604574, share: 1798271604650,
+			beforeUndrain: 1798271604705, undrain: 1798271604788, hold: 1798271609039,
+			heldUntil: r.Time(59, 39007074), ticketCreated: r.Time(14, 157911256),
+
+			cookieKey: "uddhLQpJWNEK8IUZGDif16huin/SoK2sLwZ5UPOm54s=",
+			ticketKey: "I6HZ8G/oWzgzengZm13tqBwQhOfL6dD0CIk8Lad8QxE=",
+			resetKey:  "rnZrRUNMKVZOYUdAyXX5O8pgt8lkG99vBnR/z+eQXWk=",
+		},
+		"50af88c4": {
+			backends: []backendState{
+				{
+					Key: upstream.Key{Service: "db", Addr: addr("10.0.1.1:6379")}, Health: upstream.Down,
+					Since: r.Time(22, 282718905), At: r.Time(43, 850598972), Duration: 789331, Streak: 17,
+					Error: "connect: connection refused", CheckedRole: "redis primary",
+					Decision: cluster.Decision{
+						State: cluster.Down, Cause: cluster.OwnFailure, Falls: 1,
+						Since: r.Time(22, 284083213), Until: r.Time(24, 284083213),
+					},
+				},
+				{
+					Key: upstream.Key{Service: "db", Addr: addr("10.0.1.2:6379")}, Health: upstream.Up,
+					Since: r.Time(22, 284725077), At: r.Time(44, 352651908), Duration: 1176967, Streak: 13,
+					CheckedRole: "redis primary", Role: "primary", InService: r.Time(22, 285039026),
+					Decision: cluster.Decision{
+						State: cluster.Up, Cause: cluster.OwnSuccess, Falls: 1,
+						Since: r.Time(22, 286413864), Until: r.Time(18, 973558978),
+					},
+				},
+				{
+					Key: upstream.Key{Service: "files@http", Addr: addr("10.0.0.12:81")}, Health: upstream.Down,
+					Since: r.Time(16, 977663335), At: r.Time(44, 525660883), Duration: 388088, Streak: 16,
+					Error: "connect: connection refused",
+					Decision: cluster.Decision{
+						State: cluster.Down, Cause: cluster.OwnFailure, Down: 1, Falls: 1,
+						Since: r.Time(16, 977683031), Looked: r.Time(16, 973558978), Until: r.Time(18, 977683031),
+					},
+				},
+				{
+					Key: upstream.Key{Service: "files@http", Addr: addr("10.0.0.12:32770")}, Health: upstream.Up,
+					Since: r.Time(16, 976962471), At: r.Time(43, 350139575), Duration: 2791815, Streak: 15,
+					Decision: cluster.Decision{
+						State: cluster.Up, Cause: cluster.OwnSuccess, Up: 1,
+						Since: r.Time(16, 976979693), Looked: r.Time(16, 973558978),
+					},
+				},
+			},
+			primaries: releasedPrimaries(1798522222284),
+			stickID:   0x50964c8002,
+
+			drain: 1798522238658, weight: 1798522239028, share: 1798522239378,
+			beforeUndrain: 1798522239378, undrain: 1798522240100, hold: 1798522244283,
+			heldUntil: r.Time(74, 283331102), ticketCreated: r.Time(16, 878266192),
+
+			cookieKey: "AFL0P/LZ+96N51Vn7CpwP4ENTmtf/C0HK91OzJQemhw=",
+			ticketKey: "6oRdbDInpZHCm1zrn/+f6MFfo5xWLZfmWV7onS/kgac=",
+			resetKey:  "u2UXtfBEiuXXODOAd53AK5DCJlZKiZ9ykWimq5dSYZk=",
+		},
+	}[r.Name]
+}
+
+func TestReleasedUpgradeOffer(t *testing.T) { parttest.EachRelease(t, testReleasedUpgradeOffer) }
+
+func testReleasedUpgradeOffer(t *testing.T, r parttest.Release) {
 	var m handover.Message
 	var offer control.Parcel
 	if err := errors.Join(json.Unmarshal(parttest.Read(t, "upgrade-offer.json"), &m), m.Decode(&offer.Values)); err != nil {
@@ -25,7 +146,8 @@ func TestReleasedUpgradeOffer(t *testing.T) {
 	}
 	topo, closeAll := openTopology(t)
 	defer closeAll()
-	if topo.Import(&offer); offer.Err() != nil {
+	topo.Import(&offer)
+	if offer.Err() != nil {
 		t.Fatal(offer.Err())
 	}
 
@@ -39,41 +161,49 @@ func TestReleasedUpgradeOffer(t *testing.T) {
 	stamp := func(wall int64) cluster.Timestamp { return cluster.Timestamp{Wall: wall, Node: "lb-1"} }
 	addr := netip.MustParseAddrPort
 	down, up := addr("10.0.0.12:81"), addr("10.0.0.12:32770")
+	want := releasedOfferOf(r)
 	parttest.CheckReleased(t, "state", inheritedState{
-		Backends: []backendState{
-			{
-				Key: upstream.Key{Service: "files@http", Addr: down}, Health: upstream.Down, Since: parttest.ReleasedTime(14, 195894062),
-				At: parttest.ReleasedTime(28, 525222249), Duration: 393447, Error: "connect: connection refused", Streak: 8,
-			},
-			{
-				Key: upstream.Key{Service: "files@http", Addr: up}, Health: upstream.Up, Since: parttest.ReleasedTime(14, 200913026),
-				At: parttest.ReleasedTime(27, 350857710), Duration: 3480665, Streak: 8,
-			},
-		},
+		Backends:  want.backends,
+		Primaries: want.primaries,
 		Sources: []sourceState{
 			{Pool: plan.HTTP.Key("files"), Source: "file servers.json", Endpoints: []upstream.Endpoint{{Addr: down, Weight: 1}, {Addr: up, Weight: 1}}},
 		},
 		Overrides: []cluster.OperatorOrder{
-			{Target: cluster.Target{Service: "files@http"}, Aspect: cluster.Drain, By: "alice", Stamp: stamp(1798271604788), Over: 1798271604705},
+			{
+				Target: cluster.Target{Service: "files@http"},
+				Aspect: cluster.Drain, By: "alice", Stamp: stamp(want.undrain), Over: want.beforeUndrain,
+			},
 			{
 				Target: cluster.Target{Service: "shop@http", Backend: addr("10.0.1.1:8080")},
-				Aspect: cluster.Drain, On: true, Within: 300, By: "alice", Stamp: stamp(1798271604512),
+				Aspect: cluster.Drain, On: true, Within: 300, By: "alice", Stamp: stamp(want.drain),
 			},
 			{
 				Target: cluster.Target{Service: "files@http", Backend: up},
-				Aspect: cluster.Weight, On: true, Share: 2500, By: "alice", Stamp: stamp(1798271604650), Over: 1798271604574,
+				Aspect: cluster.Weight, On: true, Share: 2500, By: "alice", Stamp: stamp(want.share), Over: want.weight,
 			},
 			{
 				Target: cluster.Target{Service: "shop@http", Backend: addr("10.0.1.2:8080")},
-				Aspect: cluster.Weight, On: true, Value: 3, By: "alice", Stamp: stamp(1798271604574), Over: 1798271604512,
+				Aspect: cluster.Weight, On: true, Value: 3, By: "alice", Stamp: stamp(want.weight), Over: want.drain,
 			},
 		},
 		Holds: []holdState{{
-			Hold:  cluster.Hold{Service: "shop@http", For: 30 * time.Second, By: "alice", Stamp: stamp(1798271609039)},
-			Until: parttest.ReleasedTime(59, 39007074),
+			Hold:  cluster.Hold{Service: "shop@http", For: 30 * time.Second, By: "alice", Stamp: stamp(want.hold)},
+			Until: want.heldUntil,
 		}},
-		CookieKey: key("uddhLQpJWNEK8IUZGDif16huin/SoK2sLwZ5UPOm54s="),
-		Tickets:   []TicketKey{{Secret: key("I6HZ8G/oWzgzengZm13tqBwQhOfL6dD0CIk8Lad8QxE="), Created: parttest.ReleasedTime(14, 157911256)}},
-		ResetKey:  key("rnZrRUNMKVZOYUdAyXX5O8pgt8lkG99vBnR/z+eQXWk="),
-	}, topo.inherited.state)
+		CookieKey: key(want.cookieKey),
+		Tickets:   []TicketKey{{Secret: key(want.ticketKey), Created: want.ticketCreated}},
+		ResetKey:  key(want.resetKey),
+	}, topo.inherited.state, cmp.AllowUnexported(PrimaryEntry{}))
+
+	tables := stick.NewTables(r.Time(50, 0))
+	tables.Add(map[string]stick.Options{"clients": {Size: 100, Expire: time.Hour}}, r.Time(50, 0))
+	var messages [][]byte
+	offer.Get("stickTables", &messages)
+	for _, message := range messages {
+		if err := tables.Import(message); err != nil {
+			t.Fatal(err)
+		}
+	}
+	client := upstream.KeyOf(upstream.SourceIP, addr("10.0.0.11:0"), "")
+	parttest.CheckReleased(t, "stick table entry", want.stickID, tables.Get("clients").Lookup(client))
 }

@@ -9,8 +9,9 @@ import (
 	"github.com/weirlb/weir/server/internal/parttest"
 )
 
-func TestReleasedUpgradeOffer(t *testing.T) {
-	parttest.EnterReleasedState(t)
+func TestReleasedUpgradeOffer(t *testing.T) { parttest.EachRelease(t, testReleasedUpgradeOffer) }
+
+func testReleasedUpgradeOffer(t *testing.T, r parttest.Release) {
 	text, err := os.ReadFile("upgrade-offer.json")
 	if err != nil {
 		t.Fatal(err)
@@ -26,7 +27,8 @@ func TestReleasedUpgradeOffer(t *testing.T) {
 	parttest.CheckReleased(t, "sockets", []offeredSocket{
 		{Kind: "tcp", Entrypoint: "web"}, {Kind: "tcp", Entrypoint: "web", Loop: 1}, {Kind: "admin", Address: "10.0.0.11:9901"},
 	}, got.sockets)
-	if !got.clustered || got.pid != 29033 {
-		t.Errorf("clustered %t, pid %d", got.clustered, got.pid)
+	pid := map[string]int{"2cc9f569": 29033, "50af88c4": 24286}[r.Name]
+	if !got.clustered || got.pid != pid {
+		t.Errorf("got clustered = %t and pid %d, want true and %d", got.clustered, got.pid, pid)
 	}
 }

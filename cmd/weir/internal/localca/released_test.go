@@ -1,0 +1,37 @@
+package localca
+
+import (
+	"bytes"
+	"crypto/tls"
+	"crypto/x509"
+	"os"
+	"testing"
+	"time"
+)
+
+// Clients trust the root that a release has created, so weir must keep it and renew certificates with it.
+func TestReleasedCA(t *testing.T) {
+	const sample = "../../../../internal/released/testdata/50af88c4/local-ca"
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS(sample)); err != nil {
+		t.Fatal(err)
+	}
+	now := time.Date(2026, 12, 30, 0, 0, 0, 0, time.UTC)
+	ca := must(Open(dir, now))
+	file := must(ca.Certificate("app.localhost", now))
+	for name, path := range map[string]string{"/root.crt": ca.RootFile(), "/certificates/app.localhost.pem": file} {
+		got, want := must(os.ReadFile(path)), must(os.ReadFile(sample+name))
+		if !bytes.Equal(got, want) {
+			t.Errorf("%s was replaced: got\n%s\nwant\n%s", name, got, want)
+		}
+	}
+
+	later := x509.VerifyOptions{DNSName: "app.localhost", Roots: x509.NewCertPool(), CurrentTime: now.AddDate(1, 0, 0)}
+	later.Roots.AppendCertsFromPEM(must(os.ReadFile(sample + "/root.crt")))
+	if err := Renew(dir, later.CurrentTime); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := must(tls.LoadX509KeyPair(file, file)).Leaf.Verify(later); err != nil {
+		t.Errorf("verify the renewed certificate with the released root: %v", err)
+	}
+}
