@@ -94,7 +94,7 @@ func (f *Forwarder) purgeIfDue(now time.Time, added map[netip.Addr]time.Time) (w
 // purgeMovedFlows deletes flows to addresses that have moved to another host, where the flows can continue, or have
 // just moved back. Conntrack has missed the packets in between, so it would consider further ones invalid.
 func (f *Forwarder) purgeMovedFlows(removed bool, added map[netip.Addr]time.Time) error {
-	local, err := localAddrs()
+	local, err := f.kernel.localAddrs()
 	if err != nil {
 		return err
 	}
@@ -105,7 +105,7 @@ func (f *Forwarder) purgeMovedFlows(removed bool, added map[netip.Addr]time.Time
 	}
 	var candidates []flow
 	now := time.Now()
-	err = eachFlow(func(fl *flow) {
+	err = f.kernel.eachFlow(func(fl *flow) {
 		if fl.mark&keepClientFlag != 0 && f.marks.has(fl.mark) && isStale(fl) {
 			f.pins.observe(fl, false, now) // a flow without events may not have its pin yet
 			candidates = append(candidates, *fl)
@@ -125,9 +125,9 @@ func (f *Forwarder) purgeMovedFlows(removed bool, added map[netip.Addr]time.Time
 	}
 	if len(moved) > 0 {
 		f.pins.moved(moved, time.Now())
-		_ = f.pinTable.load(f.pins) // first, because the address may be back; runPins logs errors
+		_ = f.kernel.loadPins(f.pins) // first, because the address may be back; runPins logs errors
 	}
-	return deleteFlows(moved)
+	return f.kernel.deleteFlows(moved)
 }
 
 func localAddrs() (map[netip.Addr]bool, error) {
@@ -179,7 +179,7 @@ func (f *Forwarder) endFlowsToOldAddrs(services []Service) error {
 		return nil
 	}
 	var stale []tuple
-	err := eachFlow(func(fl *flow) {
+	err := f.kernel.eachFlow(func(fl *flow) {
 		addrs, ok := changed[f.marks.servers[fl.mark&numberMask].service]
 		if ok && fl.protocol == unix.IPPROTO_UDP && !addrs.has(fl.local) {
 			f.flows.expectDeletion(fl.mark&numberMask, time.Now())
@@ -189,5 +189,5 @@ func (f *Forwarder) endFlowsToOldAddrs(services []Service) error {
 	if err != nil {
 		return err
 	}
-	return deleteFlows(stale)
+	return f.kernel.deleteFlows(stale)
 }

@@ -2,6 +2,7 @@ package nat
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"net/netip"
@@ -9,6 +10,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/ti-mo/conntrack"
 	"golang.org/x/sys/unix"
 )
 
@@ -158,6 +160,21 @@ func deleteFlows(all []tuple) error {
 		messages = messages[:0]
 	}
 	return nil
+}
+
+// deleteServerFlows deletes the conntrack entries of the servers with the given numbers.
+func deleteServerFlows(numbers map[uint32]bool) error {
+	conn, err := conntrack.Dial(nil)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	var errs []error
+	for n := range numbers {
+		filter := conntrack.NewFilter().Mark(markOwner | n).MarkMask(ownerMask | numberMask)
+		errs = append(errs, conn.FlushFilter(filter))
+	}
+	return errors.Join(errs...)
 }
 
 func (e tuple) appendDelete(b []byte) []byte {

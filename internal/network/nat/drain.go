@@ -71,7 +71,7 @@ func (f *Forwarder) drainStep(now time.Time) (wait time.Duration) {
 		}
 		wait = min(wait, max(d.last.Sub(now), min(time.Second, d.until.Sub(now)/8), minDrainInterval))
 	}
-	if err := deleteFlows(ended); err != nil {
+	if err := f.kernel.deleteFlows(ended); err != nil {
 		f.logError(err)
 	}
 	return wait
@@ -89,7 +89,7 @@ func (f *Forwarder) dumpDraining(now time.Time) error {
 		return nil
 	}
 	began := time.Now()
-	err := eachFlow(func(fl *flow) {
+	err := f.kernel.eachFlow(func(fl *flow) {
 		n := fl.mark & numberMask
 		if open, ok := due[n]; ok && fl.protocol == unix.IPPROTO_TCP && fl.state == established {
 			due[n] = append(open, *fl)
@@ -137,13 +137,13 @@ func (f *Forwarder) endHalfOpen(now time.Time) (wait time.Duration) {
 		return wait
 	}
 	var unanswered []tuple
-	err := eachFlow(func(fl *flow) {
+	err := f.kernel.eachFlow(func(fl *flow) {
 		if fl.protocol == unix.IPPROTO_TCP && fl.state == synSent && due[fl.mark&numberMask] {
 			unanswered = append(unanswered, fl.tuple())
 		}
 	})
 	if err == nil {
-		err = deleteFlows(unanswered)
+		err = f.kernel.deleteFlows(unanswered)
 	}
 	if err != nil {
 		f.logError(fmt.Errorf("cannot move clients away from unresponsive servers: %w", err))

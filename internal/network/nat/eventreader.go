@@ -12,7 +12,8 @@ const flushDelay = 200 * time.Millisecond
 
 // eventReader applies conntrack events to the flow table, in order.
 type eventReader struct {
-	socket  *eventSocket
+	receive func(each func(kind, flags uint16, f *flow) bool) (int, error) // see eventSocket.read
+
 	flows   *flowTable
 	observe func(f *flow, destroyed bool, now time.Time) // called for each event
 	lost    func()                                       // called after an overflow
@@ -22,9 +23,9 @@ type eventReader struct {
 }
 
 // run applies events until the socket is closed.
-func (r *eventReader) run() {
+func (r *eventReader) run(socket *eventSocket) {
 	var flushAt time.Time // zero if there is nothing to flush
-	for !r.socket.closed.Load() {
+	for !socket.closed.Load() {
 		n, err := r.read()
 		switch now := time.Now(); {
 		case !flushAt.IsZero() && !now.Before(flushAt):
@@ -40,7 +41,7 @@ func (r *eventReader) run() {
 		case n > 0:
 			time.Sleep(r.flows.eventDelay())
 		default:
-			r.socket.wait(flushAt)
+			socket.wait(flushAt)
 		}
 	}
 	r.catchUp() // events of the flows that Remove has just deleted
@@ -62,7 +63,7 @@ func (r *eventReader) read() (n int, err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	now := time.Now()
-	n, err = r.socket.read(func(kind, flags uint16, f *flow) bool {
+	n, err = r.receive(func(kind, flags uint16, f *flow) bool {
 		event := eventUpdate
 		switch {
 		case kind == flowDelete:

@@ -13,8 +13,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/ti-mo/conntrack"
-
 	"github.com/weirlb/weir/internal/backoff"
 )
 
@@ -45,6 +43,7 @@ type Forwarder struct {
 	wake        chan struct{} // capacity 1
 	connections atomic.Int64  // see Connections
 
+	kernel   kernel
 	hooks    Hooks
 	pins     *pins
 	pinTable pinTable
@@ -118,6 +117,7 @@ func New(table string, log *slog.Logger) *Forwarder {
 		portsWarned: make(map[portKey]bool), drains: make(map[server]drain), unresponsive: make(map[server]time.Time),
 		addrAdded: make(map[netip.Addr]time.Time), addrRemoved: make(chan struct{}, 1), closing: make(closingServers),
 	}
+	f.kernel = hostKernel(&f.pinTable, &f.backup)
 	f.firewall = firewallMonitor{
 		table: table, log: log, wake: make(chan struct{}, 1), changed: f.signal,
 		blocked: make(map[probedPath]blockage), clients: make(map[probedPath]netip.Addr),
@@ -170,7 +170,7 @@ func (f *Forwarder) SetFlush(fn func()) { f.flush = fn }
 
 // EachFlow calls fn for each open flow.
 func (f *Forwarder) EachFlow(fn func(Flow)) error {
-	return eachFlow(func(fl *flow) {
+	return f.kernel.eachFlow(func(fl *flow) {
 		if known, ok := f.flows.describe(fl); ok {
 			fn(known)
 		}
@@ -277,11 +277,11 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 	}
 	f.suspendedAt = time.Time{}
 	wait = min(wait, f.purgeIfDue(now, added)) // first, because clients are waiting
-	if exists, err := tableExists(f.table); err == nil && !exists && f.loaded != nil {
+	if exists, err := f.kernel.tableExists(f.table); err == nil && !exists && f.loaded != nil {
 		f.log.Warn("somebody has removed the rules of nftables; loading them again", "table", f.table)
 		f.loaded = nil
 	}
-	want, problems := forwardable(want)
+	want, problems := f.kernel.forwardable(want)
 	maps.Copy(f.addrAdded, added)
 	for i, s := range want {
 		if s.Floating && s.Network == "udp" && len(s.Addrs) > 0 {
@@ -323,23 +323,23 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 	f.mu.Lock()
 	f.unpinned = f.changed || f.needsDump
 	f.mu.Unlock()
-	if err := f.backup.load(f.loaded, f.marks); err != nil {
+	if err := f.kernel.loadBackup(f.loaded, f.marks); err != nil {
 		f.log.Warn("cannot load the backup nftables rules; weir will relay new connections during a ruleset reload",
 			"error", err)
 	}
 	if counting {
 		wait = min(wait, time.Second)
-		f.connections.Store(int64(countEstablished(f.marks.servers)))
+		f.connections.Store(int64(f.countEstablished(f.marks.servers)))
 	}
 	return wait
 }
 
 // adoptMarks reads the marks from a table that another process has left.
 func (f *Forwarder) adoptMarks() {
-	if f.loaded != nil || !TableExists(f.table) {
+	if f.loaded != nil || !f.kernel.hasTable(f.table) {
 		return
 	}
-	if err := readMarks(f.table, f.marks); err != nil {
+	if err := f.kernel.readMarks(f.table, f.marks); err != nil {
 		f.logError(fmt.Errorf("cannot read the present rules: %w", err))
 	}
 }
@@ -358,7 +358,7 @@ func (f *Forwarder) checkRoutes(all []Service, now time.Time) {
 		return
 	}
 	f.routesChecked = now
-	if problems := CheckSourceRouting(entrypoints); !slices.Equal(problems, f.routeProblems) {
+	if problems := f.kernel.checkSourceRouting(entrypoints); !slices.Equal(problems, f.routeProblems) {
 		f.routeProblems = problems
 		for _, r := range problems {
 			f.log.Warn(r.Text+"; they may be lost", "mend", r.Fix)
@@ -383,7 +383,7 @@ func (f *Forwarder) newlyBlocked(want []Service) (all []server) {
 
 // loadRules replaces the table, and schedules the end of flows to removed servers.
 func (f *Forwarder) loadRules(want []Service, now, rollbackUntil time.Time) {
-	if f.loaded == nil && !TableExists(f.table) {
+	if f.loaded == nil && !f.kernel.hasTable(f.table) {
 		f.flows.startCounting()
 	}
 	f.adoptMarks()
@@ -399,10 +399,10 @@ func (f *Forwarder) loadRules(want []Service, now, rollbackUntil time.Time) {
 		f.needsDump = true
 	}
 	if f.loaded == nil { // later loads do not wait for the pins
-		_ = f.pinTable.load(f.pins) // runPins logs errors
+		_ = f.kernel.loadPins(f.pins) // runPins logs errors
 	}
 	f.flows.setServers(maps.Clone(f.marks.servers)) // before the first event
-	if err := replaceTable(f.table, want, f.marks, f.sources); err != nil {
+	if err := f.kernel.replaceTable(f.table, want, f.marks, f.sources); err != nil {
 		f.logError(fmt.Errorf("%w%s", err, errorHint(err)))
 		return
 	}
@@ -474,21 +474,17 @@ func (f *Forwarder) endFlows(servers []server) error {
 	if len(servers) == 0 {
 		return nil
 	}
-	conn, err := conntrack.Dial(nil)
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
 	errs, numbers := []error{f.queueResets(servers)}, make(map[uint32]bool)
-	errs = append(errs, forgetDSRConnections(f.table, f.loaded, servers, f.marks))
+	errs = append(errs, f.kernel.forgetDSR(f.table, f.loaded, servers, f.marks))
 	defer f.pins.dropServers(numbers)
 	for _, s := range servers {
 		if n, ok := f.marks.numbers[s]; ok {
 			numbers[n] = true
 			f.flows.expectDeletion(n, time.Now())
-			filter := conntrack.NewFilter().Mark(markOwner | n).MarkMask(ownerMask | numberMask)
-			errs = append(errs, conn.FlushFilter(filter))
 		}
+	}
+	errs = append(errs, f.kernel.deleteServerFlows(numbers))
+	for _, s := range servers {
 		if at, expiring := f.expiring[s]; expiring && !time.Now().Before(at) {
 			delete(f.expiring, s)
 			delete(f.unresponsive, s)
@@ -503,14 +499,14 @@ func (f *Forwarder) CountConnections() int {
 	f.flows.mu.Lock()
 	known := f.flows.servers // replaced, never changed
 	f.flows.mu.Unlock()
-	return countEstablished(known)
+	return f.countEstablished(known)
 }
 
 // countEstablished counts the established TCP connections to known servers. It skips connections whose address has
 // moved to another host, because this host no longer receives their clients' packets.
-func countEstablished(known map[uint32]server) (n int) {
-	local, failed := localAddrs()
-	_ = eachFlow(func(fl *flow) { // a process that may not dump flows has none
+func (f *Forwarder) countEstablished(known map[uint32]server) (n int) {
+	local, failed := f.kernel.localAddrs()
+	_ = f.kernel.eachFlow(func(fl *flow) { // a process that may not dump flows has none
 		_, ours := known[fl.mark&numberMask]
 		if ours && fl.state == established && (failed != nil || local[fl.local.Addr()]) {
 			n++
@@ -525,12 +521,12 @@ func (f *Forwarder) Remove() error {
 	close(f.removed)
 	<-f.done
 	f.pinTable.close()
-	if !TableExists(f.table) {
+	if !f.kernel.hasTable(f.table) {
 		return nil
 	}
 	f.adoptMarks()
 	f.loaded = nil
-	err := errors.Join(removeTable(f.table), f.endFlows(slices.Collect(maps.Keys(f.marks.numbers))))
+	err := errors.Join(f.kernel.removeTable(f.table), f.endFlows(slices.Collect(maps.Keys(f.marks.numbers))))
 	f.sendResets(shutdownResetTime)
 	for end := time.Now().Add(time.Second); f.flows.hasFlows() && time.Now().Before(end); { // wait for final events
 		time.Sleep(10 * time.Millisecond)

@@ -250,7 +250,7 @@ func (f *Forwarder) runPins(ctx context.Context) {
 			f.hooks.Broadcast(b)
 		}
 		if !now.Before(retry) {
-			if err := f.pinTable.load(f.pins); err != nil {
+			if err := f.kernel.loadPins(f.pins); err != nil {
 				if err.Error() != failure && !errors.Is(err, unix.EPERM) { // EPERM is logged for the main table
 					f.log.Error("cannot load nftables rules; connections may be reset by a failover or by a reload "+
 						"of the ruleset", "error", err)

@@ -30,22 +30,26 @@ func (f *Forwarder) startReader() {
 			_, _ = requests.Write(fl.tuple().appendDelete(nil)) // otherwise the entry expires
 		}
 	}
-	f.reader = &eventReader{socket: socket, flows: f.flows, observe: observe, flush: f.flushRecords, lost: func() {
-		f.eventsLost.Store(true)
-		f.signal()
-	}}
+	f.reader = &eventReader{
+		receive: socket.read, flows: f.flows, observe: observe, flush: f.flushRecords, lost: f.onEventsLost,
+	}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		defer socket.free()
 		defer requests.Close()
-		f.reader.run()
+		f.reader.run(socket)
 	}()
 	f.stopReader = func() {
 		socket.Close()
 		<-done
 		f.reader, f.stopReader = nil, func() {}
 	}
+}
+
+func (f *Forwarder) onEventsLost() {
+	f.eventsLost.Store(true)
+	f.signal()
 }
 
 // finishReader stops the event reader when Run returns, unless Remove still needs the last events.
@@ -104,7 +108,7 @@ func (f *Forwarder) reconcile(now time.Time) (wait time.Duration) {
 	}
 	f.flows.beginDump()
 	start, ports := time.Now(), make(portCount)
-	err := eachFlow(func(fl *flow) {
+	err := f.kernel.eachFlow(func(fl *flow) {
 		f.flows.dumped(fl, now)
 		f.pins.observe(fl, false, start)
 		ports.add(fl)

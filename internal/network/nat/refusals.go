@@ -77,7 +77,7 @@ func (f *Forwarder) readRefusals(now time.Time) (wait time.Duration) {
 	f.refusals.next = now.Add(refusalInterval)
 	seen := make(map[uint32]uint64)
 	for _, fam := range counted {
-		if readCounters(fam.table(f.table), seen) != nil { // the table has been deleted
+		if f.kernel.readCounters(fam.table(f.table), seen) != nil { // the table has been deleted
 			return refusalInterval
 		}
 	}

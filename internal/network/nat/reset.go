@@ -49,7 +49,7 @@ func (f *Forwarder) queueResets(servers []server) error {
 	if len(ending) == 0 {
 		return nil
 	}
-	return eachFlow(func(fl *flow) {
+	return f.kernel.eachFlow(func(fl *flow) {
 		if ending[fl.mark&numberMask] {
 			f.resets = fl.resets(f.resets)
 		}
@@ -101,7 +101,8 @@ func (f *Forwarder) sendResets(limit time.Duration) (wait time.Duration) {
 	var sent []tuple
 	for end := time.Now().Add(limit); len(f.resets) > 0 && time.Now().Before(end); f.resets = f.resets[1:] {
 		r := f.resets[0]
-		if r.send(); r.deleteEntry {
+		f.kernel.sendReset(r)
+		if r.deleteEntry {
 			sent = append(sent, tuple{unix.IPPROTO_TCP, r.local, r.peer})
 		}
 	}
@@ -109,7 +110,7 @@ func (f *Forwarder) sendResets(limit time.Duration) (wait time.Duration) {
 		f.sent = append(f.sent, sentResets{sent, time.Now().Add(resetEntryLifetime)})
 	}
 	for ; len(f.sent) > 0 && time.Now().After(f.sent[0].at); f.sent = f.sent[1:] {
-		_ = deleteFlows(f.sent[0].entries) // otherwise they expire
+		_ = f.kernel.deleteFlows(f.sent[0].entries) // otherwise they expire
 	}
 	switch {
 	case len(f.resets) > 0:

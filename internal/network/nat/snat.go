@@ -31,7 +31,7 @@ func (f *Forwarder) updateSources(all []Service, now time.Time) (changed bool) {
 	if len(unknown) == 0 {
 		return false
 	}
-	for addr, source := range routedSources(unknown) {
+	for addr, source := range f.kernel.routedSources(unknown) {
 		f.sources[addr] = source
 		if was, known := before[addr]; known && was != source {
 			changed = true

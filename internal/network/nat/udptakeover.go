@@ -36,7 +36,7 @@ func (f *Forwarder) takeOverUnreplied(all []Service, now time.Time) error {
 	var released []RelayedFlow
 	services := make(map[netip.AddrPort]int) // index in taken, by released client
 	keepClient := slices.ContainsFunc(taken, func(s Service) bool { return s.KeepClient })
-	err := eachMarked(0, func(fl *flow) {
+	err := f.kernel.eachMarked(0, func(fl *flow) {
 		if fl.protocol != unix.IPPROTO_UDP || fl.server != fl.local {
 			return
 		}
@@ -63,7 +63,7 @@ func (f *Forwarder) takeOverUnreplied(all []Service, now time.Time) error {
 		f.hooks.Release(released)
 		f.released, f.releaseAt = append(f.released, released...), now.Add(secondReleaseDelay)
 	}
-	return deleteFlows(append(others, flows...))
+	return f.kernel.deleteFlows(append(others, flows...))
 }
 
 // repeatRelease releases flows a second time when that is due, and returns the time until the next call.

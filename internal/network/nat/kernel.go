@@ -1,0 +1,51 @@
+package nat
+
+import (
+	"net/netip"
+
+	"github.com/google/nftables"
+)
+
+// kernel holds the calls by which Forwarder.step and Forwarder.Remove read and change the host. They do no other I/O, so
+// a test can replace these calls and run them in virtual time.
+type kernel struct {
+	// nftables
+	tableExists  func(table string) (bool, error)
+	replaceTable func(table string, all []Service, m *marks, from sources) error
+	removeTable  func(table string) error
+	readMarks    func(table string, to *marks) error
+	readCounters func(table *nftables.Table, to map[uint32]uint64) error
+	forgetDSR    func(table string, all []Service, servers []server, m *marks) error
+	loadPins     func(*pins) error
+	loadBackup   func([]Service, *marks) error
+
+	// conntrack
+	eachMarked        func(owner uint32, fn func(*flow)) error
+	deleteFlows       func([]tuple) error
+	deleteServerFlows func(numbers map[uint32]bool) error
+
+	// addresses, routes and sockets
+	localAddrs         func() (map[netip.Addr]bool, error)
+	forwardable        func([]Service) ([]Service, []Problem)
+	routedSources      func(servers []netip.Addr) sources
+	checkSourceRouting func(entrypoints []netip.Addr) []Problem
+	sendReset          func(reset)
+}
+
+func hostKernel(pins *pinTable, backup *backupTable) kernel {
+	return kernel{
+		tableExists: tableExists, replaceTable: replaceTable, removeTable: removeTable, readMarks: readMarks,
+		readCounters: readCounters, forgetDSR: forgetDSRConnections, loadPins: pins.load, loadBackup: backup.load,
+		eachMarked: eachMarked, deleteFlows: deleteFlows, deleteServerFlows: deleteServerFlows,
+		localAddrs: localAddrs, forwardable: forwardable, routedSources: routedSources,
+		checkSourceRouting: CheckSourceRouting, sendReset: reset.send,
+	}
+}
+
+func (k *kernel) eachFlow(fn func(*flow)) error { return k.eachMarked(markOwner, fn) }
+
+// hasTable reports whether a table exists. It returns false if this process may not check.
+func (k *kernel) hasTable(table string) bool {
+	exists, err := k.tableExists(table)
+	return err == nil && exists
+}
