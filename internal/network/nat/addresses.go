@@ -3,6 +3,7 @@ package nat
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/netip"
 	"slices"
@@ -83,11 +84,18 @@ func (f *Forwarder) purgeIfDue(now time.Time, added map[netip.Addr]time.Time) (w
 	} else if !f.purgeAt.IsZero() {
 		wait = f.purgeAt.Sub(now)
 	}
-	if removed || len(added) > 0 {
-		if err := f.purgeMovedFlows(removed, added); err != nil {
-			f.logError(fmt.Errorf("cannot forget flows to addresses of other machines: %w", err))
-		}
+	if !removed && len(added) == 0 {
+		return wait
 	}
+	maps.Copy(f.unpurged, added)
+	if err := f.purgeMovedFlows(removed, f.unpurged); err != nil {
+		f.logError(fmt.Errorf("cannot forget flows to addresses of other machines: %w", err))
+		if f.purgeAt.IsZero() {
+			f.purgeAt = now.Add(retryDelay)
+		}
+		return f.purgeAt.Sub(now)
+	}
+	clear(f.unpurged)
 	return wait
 }
 

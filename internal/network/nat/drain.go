@@ -147,6 +147,12 @@ func (f *Forwarder) endHalfOpen(now time.Time) (wait time.Duration) {
 	}
 	if err != nil {
 		f.logError(fmt.Errorf("cannot move clients away from unresponsive servers: %w", err))
+		for n := range due {
+			if s, known := f.marks.servers[n]; known {
+				f.unresponsive[s] = now.Add(retryDelay)
+			}
+		}
+		return min(wait, retryDelay)
 	}
 	return wait
 }

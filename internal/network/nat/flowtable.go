@@ -66,6 +66,7 @@ type flowTable struct {
 	deleted    map[uint32]time.Time // when flows to each server were last deleted
 	paused     bool                 // another process counts the flows
 	adopting   bool                 // the current dump is the first after a pause
+	destroyed  map[flowKey]bool     // since the current dump began, which may still list them; nil between dumps
 	free       []*flowEntry         // for reuse
 	generation int                  // number of the last dump
 	urgent     func() bool          // see Forwarder.SetCounters
@@ -151,6 +152,9 @@ func (t *flowTable) handle(kind eventKind, f *flow, now time.Time) {
 	if kind == eventDestroy {
 		e.addTraffic(f)
 		t.remove(key, e)
+		if t.destroyed != nil {
+			t.destroyed[key] = true
+		}
 	}
 }
 
@@ -252,6 +256,7 @@ func (t *flowTable) beginDump() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.generation++
+	t.destroyed = make(map[flowKey]bool)
 	t.adopting, t.paused = t.paused, false
 }
 
@@ -259,6 +264,9 @@ func (t *flowTable) dumped(f *flow, now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	key := flowKey{f.id, f.client.Port()}
+	if t.destroyed[key] {
+		return
+	}
 	e, ended := t.entries[key], f.protocol == unix.IPPROTO_TCP && f.state >= timeWait
 	if e == nil || !ended && e.end != 0 && e.end < now.UnixNano() {
 		if ended && !t.adopting {
@@ -278,11 +286,19 @@ func (t *flowTable) dumped(f *flow, now time.Time) {
 	}
 }
 
+// abortDump replaces endDump after a failure.
+func (t *flowTable) abortDump() {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.destroyed = nil
+}
+
 // endDump ends the flows that vanished without an event, with their last known traffic. Either the event was lost, or
 // the flow had no events because no process on the host was listening when it started.
 func (t *flowTable) endDump(now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.destroyed = nil
 	for key, e := range t.entries {
 		if e.generation < t.generation-1 { // missing from two dumps, because its event may be in flight
 			t.end(e, &flow{protocol: unix.IPPROTO_TCP, state: timeWait}, now)

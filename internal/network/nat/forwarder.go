@@ -19,6 +19,9 @@ import (
 // checkInterval is how often the forwarder checks that its table exists, in case it missed a notification.
 const checkInterval = 5 * time.Second
 
+// retryDelay is how long the forwarder waits before it repeats a failed conntrack request.
+const retryDelay = time.Second
+
 // pinHandoverTime is how long a replaced process keeps its pins loaded, so that its successor can load them.
 const pinHandoverTime = 10 * time.Second
 
@@ -75,7 +78,9 @@ type Forwarder struct {
 	marks          *marks
 	backup         backupTable
 	loaded         []Service            // nil until this process has loaded the table
+	loadFailed     bool                 // the table may be older than the marks and pins
 	expiring       map[server]time.Time // when the flows to each removed server end
+	unended        map[server]time.Time // when to repeat endFlows for each server
 	drains         map[server]drain
 	closing        closingServers
 	unresponsive   map[server]time.Time // when half-open connections are deleted; zero once done
@@ -87,6 +92,7 @@ type Forwarder struct {
 	sourcesChecked time.Time                // when all sources were last looked up
 	routesChecked  time.Time                // when the routing rules were last read
 	addrAdded      map[netip.Addr]time.Time // when each address was last added to this host
+	unpurged       map[netip.Addr]time.Time // the added addresses that may still have stale flows
 	purgeAt        time.Time                // when to purge flows to removed addresses; zero if none
 	nextReconcile  time.Time
 	dumpCost       backoff.Cost
@@ -116,6 +122,7 @@ func New(table string, log *slog.Logger) *Forwarder {
 		newAddrs: make(map[netip.Addr]time.Time), marks: newMarks(table), expiring: make(map[server]time.Time),
 		portsWarned: make(map[portKey]bool), drains: make(map[server]drain), unresponsive: make(map[server]time.Time),
 		addrAdded: make(map[netip.Addr]time.Time), addrRemoved: make(chan struct{}, 1), closing: make(closingServers),
+		unended: make(map[server]time.Time), unpurged: make(map[netip.Addr]time.Time),
 	}
 	f.kernel = hostKernel(&f.pinTable, &f.backup)
 	f.firewall = firewallMonitor{
@@ -300,7 +307,7 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 	f.firewall.apply(want, f.loaded)
 	if probing {
 		wait = min(wait, firstProbeTimeout)
-	} else if f.updateSources(want, now) || !equalServices(want, f.loaded) {
+	} else if f.updateSources(want, now) || f.loadFailed || !equalServices(want, f.loaded) {
 		toEnd = append(toEnd, f.newlyBlocked(want)...)
 		f.loadRules(want, now, rollbackUntil)
 	}
@@ -308,16 +315,7 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 		f.scheduleDrain(s.server, now, s.until)
 	}
 	f.checkRoutes(want, now)
-	for s, at := range f.expiring {
-		if now.Before(at) {
-			wait = min(wait, at.Sub(now))
-			continue
-		}
-		toEnd = append(toEnd, s)
-	}
-	if err := f.endFlows(toEnd); err != nil {
-		f.logError(fmt.Errorf("cannot end flows to servers that are down or removed: %w", err))
-	}
+	wait = min(wait, f.endDueFlows(toEnd, now))
 	wait = min(wait, f.drainStep(now), f.reconcile(now), f.endHalfOpen(now), f.readRefusals(now),
 		f.sendResets(resetTimeSlice), f.repeatRelease(now))
 	f.mu.Lock()
@@ -402,7 +400,9 @@ func (f *Forwarder) loadRules(want []Service, now, rollbackUntil time.Time) {
 		_ = f.kernel.loadPins(f.pins) // runPins logs errors
 	}
 	f.flows.setServers(maps.Clone(f.marks.servers)) // before the first event
-	if err := f.kernel.replaceTable(f.table, want, f.marks, f.sources); err != nil {
+	err := f.kernel.replaceTable(f.table, want, f.marks, f.sources)
+	f.loadFailed = err != nil
+	if err != nil {
 		f.logError(fmt.Errorf("%w%s", err, errorHint(err)))
 		return
 	}
@@ -429,6 +429,7 @@ func (f *Forwarder) loadRules(want []Service, now, rollbackUntil time.Time) {
 			delete(f.unresponsive, server{name, t.Addr})
 			if len(s.Addrs) > 0 {
 				delete(f.drains, server{name, t.Addr})
+				delete(f.unended, server{name, t.Addr})
 			}
 		}
 		for _, addr := range s.Inactive {
@@ -469,6 +470,30 @@ func (f *Forwarder) logError(err error) {
 	}
 }
 
+// endDueFlows ends the flows of the given servers, of removed servers after their grace period, and of servers for
+// which an earlier attempt has failed. It returns the time until the next call.
+func (f *Forwarder) endDueFlows(servers []server, now time.Time) (wait time.Duration) {
+	wait = checkInterval
+	collect := func(schedule map[server]time.Time) {
+		for s, at := range schedule {
+			if now.Before(at) {
+				wait = min(wait, at.Sub(now))
+			} else {
+				servers = append(servers, s)
+			}
+		}
+	}
+	collect(f.expiring)
+	if !f.loadFailed {
+		collect(f.unended)
+	}
+	if err := f.endFlows(servers); err != nil {
+		f.logError(fmt.Errorf("cannot end flows to servers that are down or removed: %w", err))
+		return min(wait, retryDelay)
+	}
+	return wait
+}
+
 // endFlows deletes the conntrack entries of servers. TCP connections are reset, and UDP clients get another server.
 func (f *Forwarder) endFlows(servers []server) error {
 	if len(servers) == 0 {
@@ -483,15 +508,28 @@ func (f *Forwarder) endFlows(servers []server) error {
 			f.flows.expectDeletion(n, time.Now())
 		}
 	}
-	errs = append(errs, f.kernel.deleteServerFlows(numbers))
+	err := f.kernel.deleteServerFlows(numbers)
+	expired := false
 	for _, s := range servers {
-		if at, expiring := f.expiring[s]; expiring && !time.Now().Before(at) {
+		delete(f.unended, s)
+		at, expiring := f.expiring[s]
+		due := expiring && !time.Now().Before(at)
+		switch {
+		case due && err != nil:
+			f.expiring[s] = time.Now().Add(retryDelay)
+		case due:
+			expired = true
 			delete(f.expiring, s)
 			delete(f.unresponsive, s)
 			f.marks.remove(s)
+		case err != nil || f.loadFailed: // outdated rules may send the server new flows
+			f.unended[s] = time.Now().Add(retryDelay)
 		}
 	}
-	return errors.Join(errs...)
+	if expired {
+		f.reader.catchUp() // while the flow table still knows the removed marks
+	}
+	return errors.Join(append(errs, err)...)
 }
 
 // CountConnections is like Connections, but counts them now.

@@ -114,14 +114,23 @@ func (f *Forwarder) reconcile(now time.Time) (wait time.Duration) {
 		ports.add(fl)
 	})
 	if err == nil {
+		f.reader.catchUp() // otherwise a late event would count a flow again that endDump has ended
 		f.pins.endUnseen(start)
 		f.flows.endDump(now)
 		f.flushRecords()
 		f.warnPortExhaustion(ports)
+	} else {
+		f.flows.abortDump()
 	}
 	took := f.dumpCost.Observe(time.Since(start))
 	if len(f.callbacks) > 0 || f.needsDump {
 		f.runCallbacks()
+		if f.needsDump && err != nil {
+			wait = max(retryDelay, dumpPauseFactor*took)
+			f.nextEarlyDump = now.Add(wait)
+			f.nextReconcile = f.nextEarlyDump
+			return wait
+		}
 		if f.needsDump {
 			f.pins.beginBacklog()
 		}
