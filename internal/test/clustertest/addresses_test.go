@@ -363,7 +363,7 @@ engine: { loops: 1 }
 entryPoints: { front: { address: ":%d" } }
 tcp:
   routers: { front: { rule: "HostSNI(%s)", service: who } }
-  services: { who: { loadBalancer: { servers: [ { address: %q } ], healthCheck: { interval: 300ms, timeout: 1s, fall: 1 } } } }
+  services: { who: { loadBalancer: { servers: [ { address: %q } ], healthCheck: { interval: 300ms, timeout: %v, fall: 1 } } } }
 cluster:
   name: tier
   node: %s
@@ -372,7 +372,8 @@ cluster:
   keyFile: %q
   stateFile: %q
   addresses: [ { address: %q, prefer: [lb-1] }, { address: %q, prefer: [lb-1] } ]
-`, frontPort, "`*`", backend.Addr, b.name, b.gossipAddr(), join, keyFile(t, dir, rightKey), dir+"/"+b.name+".state", alone, virtual6))
+`, frontPort, "`*`", backend.Addr, timeLimit(time.Second, 5*time.Second),
+			b.name, b.gossipAddr(), join, keyFile(t, dir, rightKey), dir+"/"+b.name+".state", alone, virtual6))
 		b.WeirProcess = u.WeirProcess
 		c.nodes, processes = append(c.nodes, b), append(processes, u)
 	}

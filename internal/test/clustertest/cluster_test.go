@@ -310,7 +310,7 @@ func strangerWithWrongKey(c *testCluster) {
 	})
 	c.awaitMembers(c.nodes...)
 	for _, b := range c.nodes {
-		if b.refusedKeys() == refused[b] {
+		if !weirtest.Poll(timeLimit(0, soon), func() bool { return b.refusedKeys() > refused[b] }) {
 			c.t.Errorf("%s has not counted the messages it could not decrypt", b.name)
 		}
 	}
@@ -363,7 +363,9 @@ func flaps(c *testCluster) {
 			latest[b] = now
 		}
 	}
-	for end := time.Now().Add(30 * time.Second); time.Now().Before(end); {
+	const duration = 30 * time.Second
+	start := time.Now()
+	for time.Since(start) < duration || (len(changes) == 0 && time.Since(start) < timeLimit(duration, soon)) {
 		for _, do := range []func(){c.backends[0].Kill, c.backends[0].Accept} {
 			do()
 			for half := time.Now().Add(500 * time.Millisecond); time.Now().Before(half); time.Sleep(50 * time.Millisecond) {

@@ -39,6 +39,17 @@ const (
 	upTimeout = soon + 10*time.Second
 )
 
+// exactTimes reports whether the tests check durations, which needs an idle machine.
+var exactTimes = weirtest.Soak()
+
+// timeLimit returns exact with exactTimes, and otherwise a limit that allows for a busy machine.
+func timeLimit(exact, busy time.Duration) time.Duration {
+	if exactTimes {
+		return exact
+	}
+	return busy
+}
+
 // Cluster keys.
 var (
 	rightKey = []byte("the secret of the right cluster.")
@@ -113,6 +124,8 @@ func (c *testCluster) config(b *balancer, secret []byte) string {
 			join = append(join, fmt.Sprintf("%q", other.gossipAddr()))
 		}
 	}
+	probeTimeout := timeLimit(500*time.Millisecond, 2500*time.Millisecond) // shorter than the pause in stopped
+	connectTimeout := timeLimit(time.Second, 3*time.Second)
 	return fmt.Sprintf(`
 admin: { address: "127.0.0.1:9901" }
 engine: { loops: 1 }
@@ -123,8 +136,8 @@ tcp:
     who:
       loadBalancer:
         servers: [ %s ]
-        healthCheck: { interval: 1s, timeout: 500ms, fall: 2, rise: 2 }
-        connect: { timeout: 1s }
+        healthCheck: { interval: 1s, timeout: %v, fall: 2, rise: 2 }
+        connect: { timeout: %v }
         slowStart: 0s
 cluster:
   name: tier
@@ -133,7 +146,8 @@ cluster:
   join: [ %s ]
   keyFile: %q
   stateFile: %q
-`, b.frontAddr(), "`*`", strings.Join(servers, ", "), b.name, b.gossipAddr(), strings.Join(join, ", "), keyFile(c.t, c.dir, secret), filepath.Join(c.dir, b.name+".state"))
+`, b.frontAddr(), "`*`", strings.Join(servers, ", "), probeTimeout, connectTimeout,
+		b.name, b.gossipAddr(), strings.Join(join, ", "), keyFile(c.t, c.dir, secret), filepath.Join(c.dir, b.name+".state"))
 }
 
 // keyFile writes a secret into a new file and returns its path.

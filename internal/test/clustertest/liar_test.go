@@ -40,7 +40,7 @@ func TestMain(m *testing.M) {
 		}
 		return
 	}
-	weirtest.RaisePriority() // nodes probe backends with a timeout of 500 ms
+	weirtest.RaisePriority() // nodes probe backends with short timeouts
 	os.Exit(m.Run())
 }
 

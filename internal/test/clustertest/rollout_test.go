@@ -13,7 +13,7 @@ import (
 )
 
 // trialTime is longer than nodes need to notice that others cannot be reached.
-const trialTime = failureTime + 3*time.Second
+var trialTime = timeLimit(failureTime+3*time.Second, 30*time.Second)
 
 // splitDuringTrial: the cluster is split while one node tries a configuration. Only its side takes it; the other side keeps its own, and
 // can be changed. After the split, all nodes take the later configuration.

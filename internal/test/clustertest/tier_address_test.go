@@ -84,8 +84,15 @@ func failCondition(a *action) {
 	a.note("a condition fails at %s", a.owner.name)
 	a.allowMoveWithin(checkInterval)
 	file := a.owner.write("fault", nil)
-	if a.outlast(checkInterval + healTime + a.linger); slices.Contains(a.owners(), a.owner.name) {
-		a.violate(oneOwner, "%s keeps the address although its condition has failed", a.owner.name)
-	}
+	a.victim = a.owner
+	end := time.Now().Add(a.limit(checkInterval+healTime+a.linger) + observationTime)
+	a.await(a.replacesVictim, a.serves(a.app))
+	time.Sleep(time.Until(end))
+	a.expect(timeLimit(0, reactionTimeout), func() (guarantee, problem string) {
+		if slices.Contains(a.owners(), a.owner.name) {
+			return oneOwner, a.owner.name + " keeps the address although its condition has failed"
+		}
+		return "", ""
+	})
 	a.must(os.Remove(file))
 }

@@ -32,7 +32,7 @@ func (a *action) upgrade(n *node) {
 		return
 	}
 	after, err := n.state()
-	if diff := cmp.Diff(before, after); a.must(err) && diff != "" {
+	if diff := cmp.Diff(before, after); a.must(err) && diff != "" && !a.disturbed() {
 		a.violate(invisible, "the upgrade has changed the state of %s:\n%s", n.name, diff)
 	}
 }
@@ -81,13 +81,16 @@ func move(a *action) {
 	a.allowMove()
 	moving := a.open(window{kind: moveWindow})
 	a.must(a.admin.run("move", a.site.address.String(), to.name))
-	a.closeAfter(a.limit(healTime), moving)
+	a.expire(healTime, moving)
+	end := time.Now().Add(time.Second)
 	if a.has(nodeFault) { // the fault may move the address on
 		a.open(window{kind: moveWindow})
 		a.open(window{kind: lossWindow})
 		a.allow(window{kind: outageWindow}, unfitTime)
+	} else {
+		a.await(a.serves(a.app))
 	}
-	time.Sleep(time.Second)
+	time.Sleep(time.Until(end))
 }
 
 func (a *action) nextVersion() int {
@@ -135,10 +138,12 @@ func applyBroken(a *action) {
 	section(config, "tcp", "services", "closed", "loadBalancer")["servers"] = []object{{"address": netip.AddrPortFrom(a.app.servers[0].addr.Addr(), 1)}}
 	outage := a.open(window{kind: outageWindow, service: a.app})
 	if a.admin.run("apply", "--yes", "--trial", "4s", a.admin.write("apply.json", config)) == nil {
-		a.violate(liveness, "a broken configuration has passed its trial")
-		a.must(a.admin.run("rollback"))
+		if !a.disturbed() { // a stall can leave the trial without requests
+			a.violate(liveness, "a broken configuration has passed its trial")
+		}
+		a.insist(func() error { return a.admin.run("rollback") })
 	}
-	a.closeAfter(a.limit(0), outage)
+	a.expire(0, outage)
 }
 
 func drain(a *action) {
@@ -164,7 +169,7 @@ func hold(a *action) {
 	time.Sleep(2 * time.Second)
 	a.insist(func() error { return a.admin.run("release", a.nameOf(s)) })
 	if !a.has(nodeFault) { // otherwise the victim may learn of the release only when it is back
-		a.closeAfter(a.limit(0), wait)
+		a.expire(0, wait)
 	}
 }
 

@@ -37,12 +37,13 @@ func drawAgents(c *tier, _ *rand.Rand) *feature {
 		s, word := pick(a, a.app.servers), pick(a, []string{"maint", "down"})
 		a.note("the agent of %s responds with %s", s.name, word)
 		agents[s].response.Store(word)
-		forbidden := a.forbid(health, s, a.limit(checkInterval))
+		forbidden := a.forbidAfter(checkInterval, health, s)
 		if !a.has(nodeFault) { // otherwise the victim may not reach the agent
-			a.outlast(checkInterval)
+			isOut := func(b serverState) bool { return b.Draining || b.Health == "down" }
+			a.outlast(checkInterval, a.reports(a.app, s, word, isOut))
 		}
 		a.closeAfter(0, forbidden)
-		if !weirtest.Poll(settleTimeout, func() bool { return agents[s].sent.Load() == word }) {
+		if !weirtest.Poll(reactionTimeout, func() bool { return agents[s].sent.Load() == word }) {
 			a.violate(health, "no node queries the agent of %s", s.name)
 		}
 		agents[s].response.Store(normal)

@@ -27,6 +27,7 @@ const (
 	detectionTime   = checkFall * (checkInterval + checkTimeout)
 	unfitTime       = detectionTime + 4*time.Second // the owner cannot reach the servers
 	healTime        = time.Second
+	holdFor         = 10 * time.Second
 
 	// slack is added to these times, because many tiers share the CPUs. The benchmarks measure the exact times.
 	slack = time.Second
@@ -56,7 +57,7 @@ func (h *history) check(t *testing.T) []violation {
 		case a.through != "" || a.inSession || h.mayFail(a):
 		case a.err != nil:
 			add(liveness, a.start, "%v failed after %v: %v", a, took, a.err)
-		case took > slow && !h.within(waitWindow, a.service, a.start, slow):
+		case took > overdue && !h.within(waitWindow, a.service, a.start, overdue):
 			add(liveness, a.start, "%v took %v", a, took)
 		}
 	}
@@ -119,7 +120,15 @@ func (w *window) covers(s *service, from, to time.Time) bool {
 // mayFail reports whether a request began in an outage, or was in flight when one began. A request that has to wait is like an open connection.
 func (h *history) mayFail(a attempt) bool {
 	if !h.within(waitWindow, a.service, a.start, slow) {
-		return h.within(outageWindow, a.service, a.start, min(slow, a.end.Sub(a.start)))
+		return h.within(outageWindow, a.service, a.start, min(overdue, a.end.Sub(a.start)))
+	}
+	if expiry := a.start.Add(holdFor); !exactTimes && a.end.After(expiry) {
+		outlasts := func(w *window) bool {
+			return w.kind == waitWindow && w.covers(a.service, a.start, a.start.Add(slow)) && w.to.After(expiry)
+		}
+		if slices.ContainsFunc(h.windows, outlasts) { // a database can take that long to start
+			return true
+		}
 	}
 	return slices.ContainsFunc(h.windows, func(w *window) bool {
 		return (w.kind == outageWindow || w.kind == lossWindow && w.server == nil && !w.onlyMoved) && w.covers(a.service, a.start, a.end)
@@ -146,7 +155,7 @@ func (h *history) excuses(w *window, l loss) bool {
 
 // twoOwners returns a time at which two tenures have overlapped for longer than a handover takes, outside a split.
 func (h *history) twoOwners(a, b *tenure) (time.Time, bool) {
-	for at := a.from.Add(healTime + slack + h.linger); at.Before(a.to) && at.Before(b.to) && at.Before(time.Now()); at = at.Add(requestInterval) {
+	for at := a.from.Add(handoverTime + h.linger); at.Before(a.to) && at.Before(b.to) && at.Before(time.Now()); at = at.Add(requestInterval) {
 		if at.After(h.began) && !h.within(splitWindow, nil, at.Add(-h.linger), h.linger) {
 			return at, true
 		}

@@ -107,7 +107,7 @@ func (c *clients) finish(a attempt, address string, err error) attempt {
 	} else if err == nil {
 		a.err = fmt.Errorf("unknown server %q", address)
 	}
-	if c.ctx.Err() == nil || a.end.Sub(a.start) > slow && !a.inSession {
+	if c.ctx.Err() == nil || (a.end.Sub(a.start) > overdue && !a.inSession) {
 		c.attempted(a)
 	}
 	return a
@@ -136,7 +136,7 @@ func (c *clients) stayConnected(s *service, slot int) {
 			_, _ = io.WriteString(open, "SUBSCRIBE\r\n")
 			next, pause = readRedisAddress, 0
 		}
-		for time.Since(first.end) < keep && c.pause(pause) {
+		for (time.Since(first.end) < keep || c.keepConnections.Load()) && c.pause(pause) {
 			a := attempt{service: s, client: first.client, inSession: true, start: time.Now()}
 			_ = open.SetDeadline(a.start.Add(patience))
 			address, err := next(open)

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 )
 
@@ -17,7 +16,6 @@ import (
 type history struct {
 	created time.Time
 	linger  time.Duration // how much longer than usual two nodes have the address in a handover
-	stalled atomic.Bool   // see watchStalls
 
 	mu         sync.Mutex
 	began      time.Time // when the tier had first settled
@@ -28,6 +26,9 @@ type history struct {
 	tenures    []*tenure
 	reroutes   []time.Time // when the router's paths have changed
 	violations []violation
+
+	lastStall   time.Time    // see watchStalls
+	provisional []*time.Time // limits to postpone until the tier has settled
 }
 
 type entry struct {
@@ -111,10 +112,13 @@ func (h *history) open(w window) *window {
 	return &w
 }
 
-func (h *history) relax(from, to time.Time, kinds ...windowKind) {
+func (h *history) relax(from, to time.Time, kinds ...windowKind) (limits []*time.Time) {
 	for _, kind := range kinds {
-		h.record(func() { h.windows = append(h.windows, &window{kind: kind, from: from, to: to}) })
+		w := &window{kind: kind, from: from, to: to}
+		h.record(func() { h.windows = append(h.windows, w) })
+		limits = append(limits, &w.to)
 	}
+	return limits
 }
 
 // closeAfter closes windows after a time.
@@ -136,6 +140,8 @@ func (h *history) forbid(guarantee string, s *server, after time.Duration) *wind
 func (h *history) settled() {
 	h.note("settled")
 	h.record(func() {
+		postpone(h.provisional)
+		h.provisional = nil
 		for _, w := range h.windows {
 			if w.kind != forbiddenWindow && w.to.Equal(forever) {
 				w.to = time.Now().Add(slack)
@@ -178,7 +184,7 @@ func (h *history) routeChanged() {
 
 // watchStalls relaxes the guarantees when the machine has not run this process for so long that nodes take each other for dead.
 func (h *history) watchStalls() (stop func()) {
-	const tick, limit = 50 * time.Millisecond, 400 * time.Millisecond
+	const tick = 50 * time.Millisecond
 	done := make(chan struct{})
 	var running sync.WaitGroup
 	running.Go(func() {
@@ -188,14 +194,23 @@ func (h *history) watchStalls() (stop func()) {
 				return
 			case <-time.After(tick):
 			}
-			if late := time.Since(last) - tick; late > limit {
+			if late := time.Since(last) - tick; late > stallTime {
 				h.note("the machine has stalled for %v", late.Round(time.Millisecond))
-				h.stalled.Store(true)
-				h.relax(last, time.Now().Add(deadProcessTime+slack), outageWindow, lossWindow, moveWindow, splitWindow)
+				end := time.Now().Add(deadProcessTime + slack)
+				limits := h.relax(last, end, outageWindow, lossWindow, moveWindow, splitWindow)
+				h.record(func() {
+					h.lastStall = time.Now()
+					h.provisional = append(h.provisional, limits...)
+				})
 			}
 		}
 	})
 	return func() { close(done); running.Wait() }
+}
+
+func (h *history) stalledSince(t time.Time) (stalled bool) {
+	h.record(func() { stalled = h.lastStall.After(t) })
+	return stalled
 }
 
 // summary describes a run that has passed.

@@ -87,7 +87,7 @@ func (n *node) run(args ...string) error {
 
 // call sends a request to the admin API: a POST if there is a body. It decodes the response into result, unless that is nil.
 func (n *node) call(path, body string, result any) error {
-	client := http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+	client := http.Client{Timeout: timeLimit(10*time.Second, soon), Transport: &http.Transport{DisableKeepAlives: true, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, "unix", n.socket())
 	}}}
 	method := http.MethodGet
@@ -152,13 +152,13 @@ func (n *node) state() (s nodeState, err error) {
 	return s, err
 }
 
-// health returns the node's opinion of a server.
-func (s *nodeState) health(service string, server *server) string {
+// server returns the node's opinion of a server.
+func (s *nodeState) server(service string, server *server) serverState {
 	i := slices.IndexFunc(s.Servers, func(b serverState) bool { return b.Service == service && b.Address == server.addr.String() })
 	if i < 0 {
-		return "missing"
+		return serverState{Health: "missing"}
 	}
-	return s.Servers[i].Health
+	return s.Servers[i]
 }
 
 // settleTimeout is generous, because a server that fails repeatedly stays out twice as long each time.
@@ -166,15 +166,15 @@ const settleTimeout = 45 * time.Second
 
 // settle waits until all nodes are ready, agree with each other, and know the true health of all servers. That ends all open windows.
 func (c *tier) settle() bool {
-	for deadline := time.Now().Add(settleTimeout); ; time.Sleep(250 * time.Millisecond) {
+	for start := time.Now(); ; time.Sleep(250 * time.Millisecond) {
 		guarantee, problem := c.unsettled()
 		if problem == "" {
 			c.settled()
 			return true
 		}
 		// Each stall is a failure of all servers.
-		if late := time.Since(deadline); late > 0 && !c.stalled.Load() || late > 3*settleTimeout {
-			c.violate(guarantee, "not settled after %v: %s", settleTimeout, problem)
+		if took := time.Since(start); (took > reactionTimeout && !c.stalledSince(c.created)) || took > 4*settleTimeout {
+			c.violate(guarantee, "not settled after %v: %s", took.Round(time.Second), problem)
 			return false
 		}
 	}
@@ -201,7 +201,7 @@ func (c *tier) unsettled() (guarantee, problem string) {
 		}
 		for _, service := range c.services() {
 			for _, server := range service.servers {
-				if got := s.health(c.nameOf(service), server); got != service.trueHealth(server) {
+				if got := s.server(c.nameOf(service), server).Health; got != service.trueHealth(server) {
 					return health, fmt.Sprintf("%s says that %s is %s", n.name, server.name, got)
 				}
 			}
@@ -238,6 +238,7 @@ func (c *tier) logs() (lines []entry) {
 func (c *tier) checkPanics() {
 	for _, n := range c.nodes {
 		text, _ := os.ReadFile(n.path("log"))
+		weirtest.CheckPanics(c.T, string(text))
 		for _, sign := range []string{"\npanic: ", "\nfatal error: "} {
 			if _, trace, found := strings.Cut(string(text), sign); found {
 				c.violate(agreement, "%s panicked: %.1500s", n.name, trace)

@@ -97,13 +97,13 @@ func (a *action) failNode(what string, failover time.Duration, connectionsSurviv
 	}
 	fail()
 	if a.victimServes() && a.size > 1 {
-		a.outlast(failover)
+		a.outlast(failover, a.replacesVictim, a.serves(a.app))
 	} else {
 		time.Sleep(3 * time.Second)
 	}
 	a.note("%s is back", a.victim.name)
 	heal()
-	a.closeAfter(a.limit(healTime), untilHealed...)
+	a.expire(healTime, untilHealed...)
 }
 
 // restartWithoutDiscovery starts a node that finds no servers. It must not take the address.
@@ -130,7 +130,7 @@ func isolate(a *action) {
 		a.site.back.Filter("")
 		a.site.front.Filter("")
 	})
-	a.closeAfter(a.limit(healTime), split, move)
+	a.expire(healTime, split, move)
 }
 
 // partition blocks only the cluster's own traffic. The address must stay, and clients must notice nothing.
@@ -165,6 +165,7 @@ func restart(a *action) {
 		a.allowMove()
 	}
 	a.victim.end(syscall.SIGTERM)
+	a.await(a.serves(a.app))
 	a.note("%s starts", a.victim.name)
 	a.victim.process.Start()
 }

@@ -12,7 +12,6 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
-	"time"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
@@ -76,7 +75,7 @@ var offloadedSome = regexp.MustCompile(`\nweir_offload_connections_total [1-9]`)
 
 func hasOffloaded(n *node) bool {
 	dial := func(context.Context, string, string) (net.Conn, error) { return net.Dial("unix", n.socket()) }
-	client := http.Client{Timeout: 10 * time.Second, Transport: &http.Transport{DisableKeepAlives: true, DialContext: dial}}
+	client := http.Client{Timeout: soon, Transport: &http.Transport{DisableKeepAlives: true, DialContext: dial}}
 	resp, err := client.Get("http://localhost/metrics")
 	if err != nil {
 		return false

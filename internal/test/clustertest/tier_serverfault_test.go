@@ -54,15 +54,8 @@ func (a *action) failServer(hang bool) {
 	s := pick(a, slices.DeleteFunc(a.services(), func(s *service) bool { return s == a.db }))
 	one := pick(a, s.servers)
 	a.stopServer(s, one, hang)
-	a.outlast(detectionTime)
-	for _, n := range a.nodes {
-		if n == a.victim && a.has(nodeFault) {
-			continue
-		}
-		if state, err := n.state(); err == nil && state.health(a.nameOf(s), one) != "down" {
-			a.violate(health, "%s says that %s is %s", n.name, one.name, state.health(a.nameOf(s), one))
-		}
-	}
+	a.outlast(detectionTime, a.reportsDown(s, one))
+	a.expect(0, a.reportsDown(s, one))
 	a.restoreServer(one)
 }
 
@@ -77,9 +70,10 @@ func hangReplica(a *action) {
 func (a *action) withoutPrimary(hang bool, f func()) {
 	wait := a.open(window{kind: waitWindow, service: a.db})
 	a.stopServer(a.db, a.db.primary, hang)
-	time.Sleep(detectionTime + slack + 500*time.Millisecond)
+	a.waitOut(detectionTime+slack, a.reportsDown(a.db, a.db.primary))
+	time.Sleep(500 * time.Millisecond)
 	f()
-	a.closeAfter(a.limit(detectionTime), wait)
+	a.expire(detectionTime, wait)
 }
 
 func restartPrimary(a *action) {
@@ -126,9 +120,9 @@ func switchOver(a *action) {
 	a.note("%s is demoted", old.name)
 	old.follow(next)
 	a.promote(next)
-	old.forbidden = a.forbid(singleWriter, old, a.limit(checkInterval))
-	a.closeAfter(a.limit(detectionTime), windows...)
-	a.outlast(detectionTime)
+	old.forbidden = a.forbidAfter(checkInterval, singleWriter, old)
+	a.expire(detectionTime, windows...)
+	a.outlast(detectionTime, a.reportsDown(a.db, old), a.serves(a.db))
 }
 
 // pauseAPI makes Patroni unresponsive. Open sessions must continue; new ones may wait.
@@ -136,5 +130,5 @@ func pauseAPI(a *action) {
 	a.note("Patroni's API at %s is unavailable", a.db.primary.name)
 	wait := a.open(window{kind: waitWindow, service: a.db})
 	a.db.primary.pauseAPI(4 * time.Second)
-	a.closeAfter(a.limit(detectionTime), wait)
+	a.expire(detectionTime, wait)
 }

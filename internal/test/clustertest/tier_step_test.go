@@ -46,7 +46,9 @@ type step struct {
 type action struct {
 	*tier
 	*step
-	rand *rand.Rand
+	rand    *rand.Rand
+	started time.Time
+	limits  []*time.Time // provisional; see await
 }
 
 func (c *tier) drawStep(r *rand.Rand) *step {
@@ -94,33 +96,22 @@ func (c *tier) runStep(s *step) {
 	for i, e := range s.events {
 		all.Go(func() {
 			time.Sleep(time.Duration(i) * s.delay)
-			e.run(&action{c, s, rand.New(rand.NewPCG(s.seeds[i], 0))})
+			a := &action{tier: c, step: s, rand: rand.New(rand.NewPCG(s.seeds[i], 0)), started: time.Now()}
+			e.run(a)
+			c.record(func() { c.provisional = append(c.provisional, a.limits...) })
 		})
 	}
 	all.Wait()
 }
 
-// limit returns the time that the checker allows for a documented time. If events overlap, the other one can delay the recovery once.
-func (a *action) limit(documented time.Duration) time.Duration {
-	if a.overlaps() {
-		documented += deadProcessTime
-	}
-	return documented + slack
+// disturbed reports whether another event or a stall of the machine may have interfered with this event.
+func (a *action) disturbed() bool {
+	return a.overlaps() || (!exactTimes && a.stalledSince(a.started.Add(-deadProcessTime)))
 }
 
-// allow opens a window for a documented time.
-func (a *action) allow(w window, documented time.Duration) {
-	a.closeAfter(a.limit(documented), a.open(w))
-}
-
-// outlast waits long enough to see whether the tier recovers within a documented time.
-func (a *action) outlast(documented time.Duration) {
-	time.Sleep(a.limit(documented) + 700*time.Millisecond)
-}
-
-// must reports the error of a command, unless another event may have caused it. It returns whether the command has succeeded.
+// must reports the error of a command, unless the event was disturbed. It returns whether the command has succeeded.
 func (a *action) must(err error) bool {
-	if err != nil && !a.overlaps() {
+	if err != nil && !a.disturbed() {
 		a.violate(agreement, "%v", err)
 	}
 	return err == nil
@@ -128,8 +119,8 @@ func (a *action) must(err error) bool {
 
 // insist repeats a command until it succeeds, as an operator would.
 func (a *action) insist(command func() error) {
-	deadline := time.Now().Add(settleTimeout)
-	for err := command(); !a.must(err) && a.overlaps(); err = command() {
+	deadline := time.Now().Add(reactionTimeout)
+	for err := command(); !a.must(err) && a.disturbed(); err = command() {
 		if time.Now().After(deadline) {
 			a.violate(agreement, "%v", err)
 			return

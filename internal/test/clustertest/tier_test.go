@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -18,22 +19,30 @@ import (
 )
 
 const (
-	seedsInCI   = 32
 	seedsInSoak = 300
-	tiersAtOnce = 3 // more large clusters can saturate two cores, and then their health checks time out
+	tiersInSoak = 3 // at once; more large clusters can saturate two cores, and then their health checks time out
 	stepsOfSeed = 4
 )
+
+// seedsInCI together draw every option, feature and event that the seeds 0 to 31 draw. If you add one, check in the output
+// of -v that a seed has it. They run one at a time, because several tiers can starve each other on a slow machine.
+var seedsInCI = []uint64{1, 3, 7, 8, 11, 14, 16, 17, 24, 26, 27}
 
 // TestTier checks the guarantees of a highly available tier while features and events are combined. Each seed draws a setup and a
 // sequence of events. Clients run throughout, and the checker reads their history.
 //
 // Environment variables help to investigate: WEIR_TIER_SEEDS and WEIR_TIER_PARALLEL set how many seeds run in total and
-// at once, WEIR_TIER_BINARY names another build of weir, and WEIR_TIER_FEATURES lists the optional features to use. The
-// test checks times, so `make test-tier` runs it alone.
+// at once, WEIR_TIER_BINARY names another build of weir, and WEIR_TIER_FEATURES lists the optional features to use.
+//
+// Only `make soak` checks the documented times; see tier_timing_test.go.
 func TestTier(t *testing.T) {
-	seeds := seedsInCI
+	count, tiersAtOnce := len(seedsInCI), 1
 	if weirtest.Soak() {
-		seeds = seedsInSoak
+		count, tiersAtOnce = seedsInSoak, tiersInSoak
+	}
+	seeds := seedsInCI
+	if weirtest.Soak() || os.Getenv("WEIR_SEED") != "" || os.Getenv("WEIR_TIER_SEEDS") != "" {
+		seeds = slices.Collect(random.Seeds(t, numberIn(t, "WEIR_TIER_SEEDS", count)))
 	}
 	binary := os.Getenv("WEIR_TIER_BINARY")
 	if binary == "" {
@@ -41,7 +50,7 @@ func TestTier(t *testing.T) {
 	}
 	slots := make(chan struct{}, numberIn(t, "WEIR_TIER_PARALLEL", tiersAtOnce))
 	var all sync.WaitGroup
-	for seed := range random.Seeds(t, numberIn(t, "WEIR_TIER_SEEDS", seeds)) {
+	for _, seed := range seeds {
 		slots <- struct{}{}
 		all.Go(func() {
 			defer func() { <-slots }()
@@ -72,6 +81,8 @@ type tier struct {
 	nodes    []*node
 	app      *service
 	db, echo *service // nil = not in this setup
+
+	keepConnections atomic.Bool // clients do not replace their long-lived connections
 
 	// Events of one class write these fields, and such events do not overlap.
 	lastVersion int   // of the configuration
@@ -109,7 +120,11 @@ func runTier(t *testing.T, binary string, seed uint64) {
 		if !c.settle() {
 			return
 		}
-		time.Sleep(slack + time.Second) // requests after the last window show that the tier has recovered
+		end := time.Now().Add(slack + time.Second) // requests after the last window show that the tier has recovered
+		for _, s := range c.services() {
+			c.expect(reactionTimeout, c.serves(s))
+		}
+		time.Sleep(time.Until(end))
 	}
 }
 

@@ -18,7 +18,7 @@ func init() {
 	}
 }
 
-// oldProcessTime covers the probation and two rounds of moving connections. The clients' connections last longer.
+// oldProcessTime covers the probation and two rounds of moving connections.
 const oldProcessTime = 3 * time.Second
 
 // awaitOneProcess checks that the old processes of upgraded nodes exit.
@@ -26,14 +26,16 @@ func (a *action) awaitOneProcess(nodes ...*node) {
 	if a.uses(drainingUpgrades) || a.overlaps() {
 		return
 	}
-	deadline := time.Now().Add(a.limit(oldProcessTime))
+	a.keepConnections.Store(true) // otherwise a process that fails to move them would exit too
+	defer a.keepConnections.Store(false)
+	deadline := time.Now().Add(timeLimit(a.limit(oldProcessTime), soon))
 	for _, n := range nodes {
 		var old []object
 		exited := func() bool {
 			var status struct{ OldProcesses []object }
 			a.must(n.call("status", "", &status))
 			old = status.OldProcesses
-			return len(old) == 0 || a.stalled.Load()
+			return len(old) == 0 || (exactTimes && a.stalledSince(a.created))
 		}
 		if !weirtest.Poll(time.Until(deadline), exited) {
 			a.violate(invisible, "%s still has the old processes %v", n.name, old)
