@@ -5,25 +5,30 @@ export GOTOOLCHAIN := auto
 # Releases are static and name no directory of this machine. All targets compile with the same settings, so that they share the result.
 # Only the race detector needs cgo; what its tests build has it off again.
 export CGO_ENABLED := 0
-export GOFLAGS := $(strip $(filter-out -trimpath,$(shell go env GOFLAGS 2>/dev/null)) -trimpath)
+# No target links debug information, so the compiler need not write it. The compiler and the linker are also faster if
+# they collect garbage seldom; the soft limit keeps that from exhausting a small machine.
+BUILDFLAGS := -trimpath -gcflags=all=-dwarf=false '-toolexec=env GOGC=400 GOMEMLIMIT=1200MiB'
+export GOFLAGS := $(BUILDFLAGS) $(shell GOTOOLCHAIN=local go env GOFLAGS 2>/dev/null)
 
 VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
 COMMIT  ?= $(shell git rev-parse HEAD 2>/dev/null || echo unknown)
 # SOURCE_DATE_EPOCH is the time of all files that `make dist` writes: by default that of the commit.
 SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct 2>/dev/null)
-LDFLAGS := -X main.version=$(VERSION) -X main.commit=$(COMMIT)
+LDFLAGS := -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 
 DOCKER ?= docker
 
 # TEST_TIMEOUT bounds each package's tests. TESTFLAGS go to go test as they are, such as TESTFLAGS='-run TestReload'.
 TEST_TIMEOUT ?= 30m
 TESTFLAGS    ?=
-# PACKAGES limits test, race and test-system to some packages, such as PACKAGES='./l4 ./server'.
+# PACKAGES limits test, test-long, race and test-system to some packages, such as PACKAGES='./l4 ./server'.
 # By default the slowest packages start first, so that none of them runs alone at the end.
-ALL_PACKAGES := ./internal/test/e2e ./cluster ./server ./l7/exchange ./...
+ALL_PACKAGES := ./internal/test/e2e ./server ./cmd/weir/internal/demo ./l7/exchange ./l4 ./cluster ./...
 PACKAGES     ?= $(ALL_PACKAGES)
-# go test runs as many packages at once as there are cores. `make lint` runs go vet.
+# `make lint` runs go vet.
 GOTEST := go test -vet=off -count=1 -timeout $(TEST_TIMEOUT) -ldflags=-w
+# By default, go test runs one package per core, and in it one test per core. Many tests mostly wait, so run at least four.
+OVERLAP := $(if $(filter 1 2 3,$(shell nproc)),-p 4 -parallel 4)
 # RACETEST is GOTEST with the race detector, which by default makes every process wait for a second when it exits.
 RACETEST := CGO_ENABLED=1 $(GOTEST) -race -exec 'env CGO_ENABLED=0 GORACE=atexit_sleep_ms=0'
 # RACED_SYSTEM_TESTS reach concurrent code that no other test reaches, so they run a second time with the race detector.
@@ -49,11 +54,14 @@ TEST_TAGS   := system,dist,scale,mysql,switchover
 STATICCHECK := go tool -modfile=tools/go.mod staticcheck
 
 .DEFAULT_GOAL := build
-.PHONY: build dist image demo dashboard deps test race test-system test-tier soak dist-test mysql-test conformance lint fuzz clean help
+.PHONY: build slim dist image demo dashboard deps test test-long race test-system test-tier soak dist-test mysql-test conformance lint fuzz clean help
 .PHONY: bench bench-forwarding bench-wan bench-quick docs-performance bench-cluster bench-switchover microbench bench-compare
 
 build: ## write bin/weir
-	go build -ldflags '$(LDFLAGS)' -o bin/weir ./cmd/weir
+	@./scripts/build.sh bin/weir -ldflags '$(LDFLAGS)'
+
+slim: ## write bin/slim/weir, without DNS providers, cloud SDKs, Kubernetes, etcd and WebAssembly
+	@./scripts/build.sh bin/slim/weir -tags slim -ldflags '$(LDFLAGS)'
 
 dist: ## write packages, archives, images and checksums to dist/, for amd64 and arm64
 	rm -rf dist
@@ -65,8 +73,8 @@ image: ## build the container images for this machine, and load them as weir and
 		-formats image -arch "$$(go env GOHOSTARCH)" -out bin/image
 	set -e; for image in bin/image/weir-*.tar; do $(DOCKER) load --input "$$image"; done
 
-demo: build ## run weir with sample servers, traffic and a failure; needs nothing installed
-	bin/weir demo
+demo: slim ## run weir with sample servers, traffic and a failure; needs nothing installed
+	bin/slim/weir demo
 
 # Node.js 20.19 or later and npm build the dashboard. Nothing else needs them: what they write is committed.
 dashboard: admin/dashboard/node_modules ## build the admin endpoint's web page, after a change of its sources
@@ -80,10 +88,16 @@ deps: ## install Debian's servers and clients for system tests and benchmarks; w
 	./scripts/test-deps.sh
 
 test: ## run the unit, property, in-process and loopback tests; needs only Go
-	$(GOTEST) $(TESTFLAGS) $(PACKAGES)
+	@./scripts/build.sh bin/test/weir -ldflags=-w
+	WEIRTEST_BUILT=test $(GOTEST) -short $(OVERLAP) $(TESTFLAGS) $(PACKAGES)
 
-race: ## run the same tests, and the weir processes that they start, under the race detector; needs a C compiler
-	$(RACETEST) $(TESTFLAGS) $(PACKAGES)
+test-long: ## run the same tests with more seeds and larger sizes
+	@./scripts/build.sh bin/test/weir -ldflags=-w
+	WEIRTEST_BUILT=test $(GOTEST) $(OVERLAP) $(TESTFLAGS) $(PACKAGES)
+
+race: ## run the tests of make test, and the weir processes that they start, under the race detector; needs a C compiler
+	@CGO_ENABLED=1 ./scripts/build.sh bin/race/weir -race -ldflags=-w
+	WEIRTEST_BUILT=race $(RACETEST) -short $(TESTFLAGS) $(PACKAGES)
 
 test-system: deps ## test with real databases, proxies, namespaces, containers and a browser; needs root, installs them
 	./scripts/container-deps.sh
@@ -92,12 +106,12 @@ ifeq ($(PACKAGES),$(ALL_PACKAGES))
 	$(RACETEST) -tags system $$(./scripts/system-tests.sh $(RACED_SYSTEM_TESTS)) $(TESTFLAGS)
 endif
 
-test-tier: deps ## check the guarantees of a highly available tier under random faults; needs root and an idle machine
+test-tier: deps ## check the guarantees of a highly available tier under random faults; needs root
 	$(GOTEST) -tags system -run '^TestTier$$' $(TESTFLAGS) ./internal/test/clustertest
 
-soak: deps ## run test, test-system and test-tier in their long form, with a new seed or with WEIR_SEED
+soak: deps ## run test-long, test-system and test-tier with a new seed or WEIR_SEED, all sizes and exact durations
 	seed=$${WEIR_SEED:-$$(od -An -N4 -tu4 /dev/urandom | tr -d ' ')} && echo "WEIR_SEED=$$seed" && \
-	WEIR_SEED=$$seed WEIR_SOAK=1 $(MAKE) --keep-going test test-system test-tier TEST_TIMEOUT=3h
+	WEIR_SEED=$$seed WEIR_SOAK=1 $(MAKE) --keep-going test-long test-system test-tier TEST_TIMEOUT=3h
 
 dist-test: deps ## test the release further: rpm, many containers, a minimal Debian, reproducible builds
 	./scripts/container-deps.sh
@@ -118,6 +132,7 @@ lint: dashboard ## gofmt, go vet, staticcheck, module checks, and the types, lin
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')) || exit 1; \
 	if [ -n "$$unformatted" ]; then echo "gofmt: run gofmt -w on:"; echo "$$unformatted"; exit 1; fi
 	go vet -tags $(TEST_TAGS) ./...
+	go vet -tags slim $$(git grep -l '^//go:build slim' | sed 's|^|./|; s|/[^/]*$$||' | sort -u)
 	$(STATICCHECK) -tags $(TEST_TAGS) ./...
 	go mod tidy -diff
 	go -C tools mod tidy -diff

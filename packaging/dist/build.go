@@ -48,7 +48,8 @@ func (b *builder) close() error { return os.RemoveAll(filepath.Dir(b.host)) }
 // build compiles weir. Version control is not asked: it says other things in a clone, a worktree and an archive of the source.
 func (b *builder) build(arch, path string) error {
 	flags := fmt.Sprintf("-s -w -X main.version=%s -X main.commit=%s", b.version, b.commit)
-	cmd := exec.Command("go", "build", "-trimpath", "-buildvcs=false", "-tags", b.tags, "-ldflags", flags, "-o", path, "./cmd/weir")
+	cmd := exec.Command("go", "build", "-trimpath", "-gcflags=all=-dwarf=false", "-buildvcs=false",
+		"-tags", b.tags, "-ldflags", flags, "-o", path, "./cmd/weir")
 	cmd.Dir, cmd.Env = b.source, append(b.env, "GOARCH="+arch)
 	cmd.Stderr = os.Stderr
 	if err := cmd.Run(); err != nil {

@@ -44,6 +44,10 @@ func build(place string, o buildOptions) (string, error) {
 		return "", err
 	}
 	dir := filepath.Join(root, "bin", place)
+	path := filepath.Join(dir, "weir")
+	if os.Getenv("WEIRTEST_BUILT") == place { // by the Makefile, so that not every package checks it again
+		return path, nil
+	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return "", err
 	}
@@ -56,7 +60,6 @@ func build(place string, o buildOptions) (string, error) {
 	if err := unix.Flock(int(lock.Fd()), unix.LOCK_EX); err != nil {
 		return "", err
 	}
-	path := filepath.Join(dir, "weir")
 	cmd := exec.Command("go", slices.Concat([]string{"build", "-ldflags=-w"}, o.flags, []string{"-o", path, "./cmd/weir"})...)
 	cmd.Dir = root
 	cmd.Env = append(os.Environ(), o.env...)
