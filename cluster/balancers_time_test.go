@@ -19,8 +19,11 @@ func quantiles(d []time.Duration) (p50, p99 time.Duration) {
 // directly, take long. Under the race detector five do, and show the same races as three. The long form has all.
 func clusterSizes(all ...int) []int {
 	most := 20
-	if raced {
+	switch {
+	case raced:
 		most = 3
+	case testing.Short():
+		most = 5
 	}
 	return slices.DeleteFunc(all, func(n int) bool { return n > most && !weirtest.Soak() })
 }

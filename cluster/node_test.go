@@ -15,6 +15,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/weirlb/weir/internal/test/random"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
@@ -548,7 +549,7 @@ func TestMassRestart(t *testing.T) {
 
 // Nodes join, leave and crash a thousand times, and the memory and goroutines of the others do not grow.
 func TestChurn(t *testing.T) {
-	warm, cycles := 100, 1000
+	warm, cycles := random.Scaled(100), random.Scaled(1000)
 	if raced {
 		warm, cycles = 20, 20 // the memory of more is measured without the race detector
 	}

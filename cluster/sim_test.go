@@ -327,6 +327,9 @@ func TestConvergence(t *testing.T) {
 		if raced { // a simulation has one goroutine, so one shows all
 			tt.seeds = min(1, 3/tt.nodes)
 		}
+		if testing.Short() && tt.nodes > 17 {
+			continue
+		}
 		for seed := range random.Seeds(t, tt.seeds) {
 			t.Run(fmt.Sprintf("%d nodes, seed %d", tt.nodes, seed), func(t *testing.T) {
 				s := newSim(t, tt.nodes, seed)

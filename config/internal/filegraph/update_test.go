@@ -190,13 +190,13 @@ func TestUpdateEqualsFullParse(t *testing.T) {
 		}
 		return lines
 	}
-	for range 10_000 {
+	for range random.Scaled(10_000) {
 		old := edit([]string{"http:\n  routers:", "    a: c", "    b: d", "  services:", "    c: 1", "    d: 2"}, r.IntN(5))
 		if checkUpdate(t, strings.Join(old, "\n"), strings.Join(edit(old, 1+r.IntN(2)), "\n")) != nil {
 			updated++
 		}
 	}
-	if updated < 1000 {
+	if updated < random.Scaled(1000) {
 		t.Errorf("only %d changes were accepted", updated)
 	}
 }

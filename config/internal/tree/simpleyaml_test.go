@@ -78,7 +78,7 @@ func TestSimpleYAMLAgreesWithLibrary(t *testing.T) {
 	pieces := append(strings.Split("-?:,[]{}#&*!|>%@`'\"\\.~<a1é\t\r", ""), "", " ", " ", "  ", "\n", "\n", "\n ", "\n  ",
 		": ", "- ", " #", ", ", "\n- ", "a: ", "---", "...", "\n# a\n")
 	rng, accepted := random.New(t), 0
-	const rounds = 20_000
+	rounds := random.Scaled(20_000)
 	for range rounds {
 		document := simpleDocuments[rng.IntN(len(simpleDocuments))]
 		for range 1 + rng.IntN(3) {

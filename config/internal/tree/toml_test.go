@@ -19,7 +19,7 @@ func TestTOMLAgreesWithLibrary(t *testing.T) {
 		"9999999999999999999", "2026-13-02", "=", "[\n1,\n]",
 	}
 	rng := random.New(t)
-	for range 20_000 {
+	for range random.Scaled(20_000) {
 		var lines []string
 		for range 1 + rng.IntN(5) {
 			key := keys[rng.IntN(len(keys))]

@@ -28,7 +28,9 @@ func startTwoPortHosts(t *testing.T) (h twoPortHosts) {
 // config returns a configuration with the first n hosts, and further keys for the two load balancers.
 func (h twoPortHosts) config(n int, tcpKeys, udpKeys string) string {
 	return fmt.Sprintf(`
-entryPoints: { tcp: { address: "127.0.0.1:0" }, udp: { address: "127.0.0.1:0/udp" } }
+entryPoints:
+  tcp: { address: "127.0.0.1:0" }
+  udp: { address: "127.0.0.1:0/udp", transport: { lifeCycle: { graceTimeOut: 1ms } } }
 tcp:
   routers: { tcp: { rule: "HostSNI(%s)", service: tcp } }
   services: { tcp: { loadBalancer: { servers: [%s], slowStart: 0s, %s } } }

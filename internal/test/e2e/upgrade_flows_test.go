@@ -13,6 +13,7 @@ import (
 	"time"
 	"unsafe"
 
+	"github.com/weirlb/weir/internal/test/random"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
@@ -115,7 +116,7 @@ func (m *manyFlows) receive(t *testing.T) (i int, text string) {
 // has sent, so each flow must have kept both its backend and its socket.
 func TestUpgradeKeepsManyFlows(t *testing.T) {
 	t.Parallel()
-	flows := 10000
+	flows := random.Scaled(10000)
 	if weirtest.Raced() { // clients wait for the hand-over, so it has a time limit, and takes ten times as long
 		flows = 2000
 	}

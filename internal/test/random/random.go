@@ -41,11 +41,20 @@ func Seed(t testing.TB) uint64 {
 	return seed
 }
 
-// Seeds returns n consecutive seeds, starting with Seed.
+// Scaled returns the number of rounds or objects for a test: n, or a fifth of n with -short, as in `make test`.
+// pgregory.net/rapid scales its checks in the same way.
+func Scaled(n int) int {
+	if testing.Short() {
+		return (n + 4) / 5
+	}
+	return n
+}
+
+// Seeds returns Scaled(n) consecutive seeds, starting with Seed.
 func Seeds(t testing.TB, n int) iter.Seq[uint64] {
 	first := Seed(t)
 	return func(yield func(uint64) bool) {
-		for i := range uint64(n) {
+		for i := range uint64(Scaled(n)) {
 			if !yield(first + i) {
 				return
 			}

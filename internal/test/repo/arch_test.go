@@ -8,6 +8,7 @@ import (
 	"os/exec"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -363,12 +364,16 @@ func undocumented(pkgs []listed) []string {
 	return found
 }
 
+var listPackages = sync.OnceValues(func() ([]byte, error) {
+	// -e: a package that does not compile fails elsewhere; its imports are checked anyway.
+	cmd := exec.Command("go", "list", "-e", "-tags=system", "-json=ImportPath,Name,Doc,Imports,TestImports,XTestImports", "./...")
+	return cmd.Output()
+})
+
 // packages returns all packages of the module from go list.
 func packages(t *testing.T) []listed {
 	t.Helper()
-	// -e: a package that does not compile fails elsewhere; its imports are checked anyway.
-	cmd := exec.Command("go", "list", "-e", "-tags=system", "-json=ImportPath,Name,Doc,Imports,TestImports,XTestImports", "./...")
-	out, err := cmd.Output()
+	out, err := listPackages()
 	if err != nil {
 		var exit *exec.ExitError
 		if errors.As(err, &exit) {

@@ -49,7 +49,7 @@ func TestPatchedTopology(t *testing.T) {
 		}
 		const options = "tls: { options: { old: { maxVersion: VersionTLS12 } } }"
 		patched, full := newRig(t, nil, defaults, options), newRig(t, nil, defaults, options)
-		for step := range 60 {
+		for step := range random.Scaled(60) {
 			if item := m.tlsItem(); m.IntN(4) == 0 {
 				delete(items, item.Path)
 			} else {
@@ -74,7 +74,7 @@ func TestPatchedTopology(t *testing.T) {
 				patches++
 			}
 		}
-		if patches < 10 {
+		if patches < random.Scaled(10) {
 			t.Errorf("%s: only %d changes were patches", defaults, patches)
 		}
 	}

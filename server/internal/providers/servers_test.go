@@ -21,6 +21,7 @@ import (
 	"github.com/weirlb/weir/internal/acme"
 	"github.com/weirlb/weir/internal/panics"
 	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/test/random"
 	"github.com/weirlb/weir/internal/test/weirtest"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/kernel"
@@ -240,7 +241,7 @@ func TestRouteChangesUnderLoad(t *testing.T) {
 			}
 		}
 	})
-	for i := 1; i <= 1000 && !t.Failed(); i += 2 {
+	for i := 1; i <= random.Scaled(1000) && !t.Failed(); i += 2 {
 		r.emit(state(i))
 		r.emit(state(i + 1))
 		for active := i - 1; active <= i; active++ {
