@@ -29,6 +29,8 @@ PACKAGES     ?= $(ALL_PACKAGES)
 GOTEST := go test -vet=off -count=1 -timeout $(TEST_TIMEOUT) -ldflags=-w
 # By default, go test runs one package per core, and in it one test per core. Many tests mostly wait, so run at least four.
 OVERLAP := $(if $(filter 1 2 3,$(shell nproc)),-p 4 -parallel 4)
+# KEPT selects the packages with tests, and keeps their test binaries so that only changed ones are linked again.
+KEPT = -o bin/test/packages/ $$(go list -e -find -f '{{if or .TestGoFiles .XTestGoFiles .Error}}{{.ImportPath}}{{end}}' $(PACKAGES))
 # RACETEST is GOTEST with the race detector, which by default makes every process wait for a second when it exits.
 RACETEST := CGO_ENABLED=1 $(GOTEST) -race -exec 'env CGO_ENABLED=0 GORACE=atexit_sleep_ms=0'
 # RACED_SYSTEM_TESTS reach concurrent code that no other test reaches, so they run a second time with the race detector.
@@ -89,11 +91,11 @@ deps: ## install Debian's servers and clients for system tests and benchmarks; w
 
 test: ## run the unit, property, in-process and loopback tests; needs only Go
 	@./scripts/build.sh bin/test/weir -ldflags=-w
-	WEIRTEST_BUILT=test $(GOTEST) -short $(OVERLAP) $(TESTFLAGS) $(PACKAGES)
+	WEIRTEST_BUILT=test $(GOTEST) -short $(OVERLAP) $(KEPT) $(TESTFLAGS)
 
 test-long: ## run the same tests with more seeds and larger sizes
 	@./scripts/build.sh bin/test/weir -ldflags=-w
-	WEIRTEST_BUILT=test $(GOTEST) $(OVERLAP) $(TESTFLAGS) $(PACKAGES)
+	WEIRTEST_BUILT=test $(GOTEST) $(OVERLAP) $(KEPT) $(TESTFLAGS)
 
 race: ## run the tests of make test, and the weir processes that they start, under the race detector; needs a C compiler
 	@CGO_ENABLED=1 ./scripts/build.sh bin/race/weir -race -ldflags=-w

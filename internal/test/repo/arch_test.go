@@ -101,7 +101,7 @@ var mayImport = map[string][]string{
 	"internal/telemetry/otlp":            {"internal/telemetry/span"},
 	"internal/telemetry/span":            {"internal/telemetry/trace"},
 	"internal/provider/store":            {"internal/provider", "internal/provider/dynamic"},
-	"internal/provider/store/consul":     {"internal/provider/consul/agent", "internal/provider/longpoll", "internal/provider/store"},
+	"internal/provider/store/consulkv":   {"internal/provider/consul/agent", "internal/provider/longpoll", "internal/provider/store"},
 	"internal/provider/store/etcd":       {"internal/provider", "internal/provider/store"},
 	"internal/provider/store/redis":      {"internal/provider/store"},
 	"internal/provider/store/zookeeper":  {"internal/provider/store"},
@@ -151,7 +151,7 @@ var serverParts = []struct{ name, imports string }{
 	{"sticks", "admin cluster l4 internal/stick"},
 	{"providers", `admin cluster config discovery upstream internal/httpclient/fetch internal/provider internal/provider/consul
 		internal/provider/docker internal/provider/dynamic internal/provider/gateway internal/provider/inventory internal/provider/kubernetes
-		internal/provider/longpoll internal/provider/nomad internal/provider/store internal/provider/store/consul
+		internal/provider/longpoll internal/provider/nomad internal/provider/store internal/provider/store/consulkv
 		internal/provider/store/document internal/provider/store/etcd internal/provider/store/redis
 		internal/provider/store/zookeeper internal/aws internal/provider/consul/agent internal/provider/ecs`},
 	{"certs", "admin cluster config internal/acme"},
@@ -196,7 +196,7 @@ var testsMayImport = map[string][]string{
 	// Tests of requests use real connections.
 	"l7/exchange":                       {"internal/rule", "l7/internal/l7test", "l7/middleware"},
 	"l7/middleware":                     {"internal/eventloop", "internal/rule", "internal/telemetry/span", "l7/http1", "l7/internal/l7test", "sni", "upstream"},
-	"internal/provider/store/consul":    {"internal/provider/store/storetest"},
+	"internal/provider/store/consulkv":  {"internal/provider/store/storetest"},
 	"internal/provider/store/etcd":      {"internal/provider/store/storetest"},
 	"internal/provider/store/redis":     {"internal/provider/store/storetest"},
 	"internal/provider/store/zookeeper": {"internal/provider/store/storetest"},

@@ -12,7 +12,7 @@ import (
 	"github.com/weirlb/weir/internal/httpclient/fetch"
 	"github.com/weirlb/weir/internal/provider/consul/agent"
 	"github.com/weirlb/weir/internal/provider/store"
-	"github.com/weirlb/weir/internal/provider/store/consul"
+	"github.com/weirlb/weir/internal/provider/store/consulkv"
 	"github.com/weirlb/weir/internal/provider/store/document"
 	"github.com/weirlb/weir/internal/provider/store/redis"
 	"github.com/weirlb/weir/internal/provider/store/zookeeper"
@@ -56,8 +56,8 @@ func (m *Manager) consulPlans(cfg *config.Config) []providerPlan {
 		c.Endpoints = []string{address}
 	}
 	return byNamespace("consul", c.Namespaces, func(name, namespace string) providerPlan {
-		o := consul.Options{Root: c.RootKey, Token: c.Token, Namespace: namespace, TLS: providerTLS(c.TLS)}
-		open := func(_ context.Context, endpoint string) (store.System, error) { return consul.Open(endpoint, o) }
+		o := consulkv.Options{Root: c.RootKey, Token: c.Token, Namespace: namespace, TLS: providerTLS(c.TLS)}
+		open := func(_ context.Context, endpoint string) (store.System, error) { return consulkv.Open(endpoint, o) }
 		return m.keyValuePlan(name, c, c.RootKey, c.Endpoints, open)
 	})
 }

@@ -1,5 +1,5 @@
-// Package consul reads Consul's key-value store.
-package consul
+// Package consulkv reads Consul's key-value store.
+package consulkv
 
 import (
 	"context"
