@@ -16,14 +16,11 @@ func quantiles(d []time.Duration) (p50, p99 time.Duration) {
 }
 
 // clusterSizes returns those of the numbers of balancers to test. More than 20, which are already too many to send every message
-// directly, take long. Under the race detector five do, and show the same races as three. The long form has all.
+// directly, take long. Under the race detector five do, and show the same races as three. `make soak` has all.
 func clusterSizes(all ...int) []int {
 	most := 20
-	switch {
-	case raced:
+	if raced || testing.Short() {
 		most = 3
-	case testing.Short():
-		most = 5
 	}
 	return slices.DeleteFunc(all, func(n int) bool { return n > most && !weirtest.Soak() })
 }

@@ -9,6 +9,7 @@ import (
 
 	xhttp2 "golang.org/x/net/http2"
 
+	"github.com/weirlb/weir/internal/test/random"
 	"github.com/weirlb/weir/l7/head"
 	"github.com/weirlb/weir/l7/http1"
 )
@@ -378,7 +379,7 @@ func TestEverySplitOfReplies(t *testing.T) {
 			t.Fatalf("in pieces of %d:\n%s\nwant\n%s", size, got, want)
 		}
 	}
-	for cut := 1; cut < len(all); cut += 1 + cut/300 {
+	for cut := 1; cut < len(all); cut += 1 + cut/random.Scaled(300) {
 		first := cut
 		if got := playReply(t, all, func(left int) int { n := first; first = left; return n }); got != want {
 			t.Fatalf("cut at %d:\n%s\nwant\n%s", cut, got, want)

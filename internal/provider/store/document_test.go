@@ -35,7 +35,7 @@ func TestDocumentDecoderEqualsFullConversion(t *testing.T) {
 		words := strings.Fields(usual)
 		return words[r.IntN(len(words))]
 	}
-	for range 500 {
+	for range random.Scaled(500) {
 		d, document := documentDecoder{provider: "http", from: dotted}, dynamic.Tree{}
 		for range 20 {
 			path := []string{

@@ -19,7 +19,11 @@ func TestPropertyTestsRepeatTheirInputs(t *testing.T) {
 
 func TestSeeds(t *testing.T) {
 	first := Seed(t)
-	if got, want := slices.Collect(Seeds(t, 3)), []uint64{first, first + 1, first + 2}; !slices.Equal(got, want) {
+	want := []uint64{first, first + 1, first + 2}
+	if testing.Short() {
+		want = want[:1]
+	}
+	if got := slices.Collect(Seeds(t, 3)); !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }

@@ -24,7 +24,7 @@ func TestRepeatedChoiceEqualsFirstChoice(t *testing.T) {
 	pick := func(words string) string { all := strings.Fields(words); return all[r.IntN(len(all))] }
 	var p Plan
 	var index certindex.Index
-	for step := range 3000 {
+	for step := range random.Scaled(3000) {
 		at := "tls.certificates." + pick("1@kubernetes 2@kubernetes 3@kubernetes 4@docker")
 		s, names, keep := &p.sources, []string{pick(hosts), pick(hosts)}, r.IntN(2)
 		switch r.IntN(3) {

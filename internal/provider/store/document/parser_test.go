@@ -51,7 +51,7 @@ func TestParserEqualsFullParse(t *testing.T) {
 			"\"d\":\"\xff\"", `"e":[}`, `"address":1`, `"Address":2`, "\r\n\"f\":\r[]", `"g":{}} #`, `'h,i': 1`,
 			`"j":`+strings.Repeat("[", depth)+strings.Repeat("]", depth))
 	}
-	for range 300 {
+	for range random.Scaled(300) {
 		frame := pick(`{"http":{"routers":{%s},"services":{%s}}}`, `{"entryPoints":{"web":{%s}},"x":{"y":{%s}}}`,
 			`{"HTTP":{"Routers":{%s},"services":null},"tls":{"certificates":[{%s}]}}`)
 		var lists [2][]string
@@ -65,7 +65,7 @@ func TestParserEqualsFullParse(t *testing.T) {
 		}
 		partial += checkVersions(t, versions...)
 	}
-	if partial < 1000 {
+	if partial < random.Scaled(1000) {
 		t.Errorf("only %d versions were parsed in part", partial)
 	}
 }
