@@ -65,6 +65,7 @@ type Forwarder struct {
 	drainRequests []drainRequest
 	newResets     []reset                  // queued by CloseFlows
 	newCallbacks  []func()                 // queued by AfterReconcile
+	change        *Change                  // for the next step; nil unless Change has been called
 	rollbackUntil time.Time                // see SetRollbackDeadline
 	newAddrs      map[netip.Addr]time.Time // when each address was added to this host
 	suspended     bool
@@ -266,6 +267,8 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 		f.nextEarlyDump = now
 	}
 	f.toEnd, f.drainRequests, f.newCallbacks, f.foreign, f.changed, f.moving = nil, nil, nil, false, false, false
+	change := f.change
+	f.change = nil
 	added := f.newAddrs
 	f.newAddrs = make(map[netip.Addr]time.Time)
 	f.mu.Unlock()
@@ -274,6 +277,7 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 		f.loaded = nil
 	}
 	if suspended {
+		change.finish()
 		f.flows.handOver()
 		f.runCallbacks()
 		f.backup.close()
@@ -316,6 +320,7 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 	}
 	f.checkRoutes(want, now)
 	wait = min(wait, f.endDueFlows(toEnd, now))
+	change.finish()
 	wait = min(wait, f.drainStep(now), f.reconcile(now), f.endHalfOpen(now), f.readRefusals(now),
 		f.sendResets(resetTimeSlice), f.repeatRelease(now))
 	f.mu.Lock()

@@ -2,6 +2,7 @@
 package kernel
 
 import (
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
@@ -38,8 +39,8 @@ type Forwarder struct {
 	nat               atomic.Pointer[nat.Forwarder] // nil until it is needed
 
 	applied    ruleInputs
-	lastChange atomic.Pointer[change] // nil before the first change
-	ending     []func()               // end flows in the next Reconcile, once new clients get other servers
+	lastChange atomic.Pointer[nat.Change] // nil before the first change
+	ending     []func()                   // end flows in the next Reconcile, once new clients get other servers
 	counters   map[route]*counters
 	records    *accesslog.Buffer // shared by all counters
 	shares     shares
@@ -123,10 +124,17 @@ func (k *Forwarder) Reconcile(now time.Time) (next time.Time) {
 		end()
 	}
 	if f := k.nat.Load(); f != nil && (k.applied != before || len(k.ending) > 0) {
-		k.lastChange.Store(&change{confirm: f.AfterReconcile})
+		k.lastChange.Store(f.Change())
 	}
 	k.ending = nil
 	return k.offload.reconcile(now)
+}
+
+// Settle implements control.Settler. It does not wait for the continuous adjustment of shares.
+func (k *Forwarder) Settle(ctx context.Context) {
+	if c := k.lastChange.Load(); c != nil {
+		c.Wait(ctx)
+	}
 }
 
 func (k *Forwarder) updateRules(inputs ruleInputs) {
