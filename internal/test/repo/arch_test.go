@@ -124,9 +124,8 @@ var mayImport = map[string][]string{
 	"internal/test/packaging":            {},
 	"internal/test/random":               {},
 	"internal/test/repo":                 {},
-	// Uses everything that other programs may import.
-	"internal/released":          {},
-	"internal/released/generate": {},
+	"internal/released":                  {},
+	"internal/released/generate":         {},
 }
 
 // serverParts lists the packages in server/internal, each with what it may import from outside server. A part may also
