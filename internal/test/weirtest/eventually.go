@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// pollInterval is the time between two checks of a condition.
+// pollInterval is the shortest time between two checks of a condition.
 const pollInterval = 5 * time.Millisecond
 
 // Eventually fails the test unless cond becomes true within d. Use it for other processes and the kernel, where there is no
@@ -32,14 +32,16 @@ func Await(t testing.TB, d time.Duration, lacks func() string) {
 	}
 }
 
-// Poll reports whether cond became true within d. It checks at once and, if needed, at the end.
+// Poll reports whether cond became true within d. It checks at once and, if needed, at the end. The checks
+// become less frequent during a long wait, so that they do not take CPU time from the work that the test waits for.
 func Poll(d time.Duration, cond func() bool) bool {
-	deadline := time.Now().Add(d)
+	began := time.Now()
 	for !cond() {
-		if time.Now().After(deadline) {
+		waited := time.Since(began)
+		if waited > d {
 			return cond()
 		}
-		time.Sleep(pollInterval)
+		time.Sleep(min(pollInterval+waited/10, 10*pollInterval))
 	}
 	return true
 }
