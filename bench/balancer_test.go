@@ -23,13 +23,14 @@ func example(t *testing.T, sh shape) site {
 			network = sc.network()
 		}
 	}
-	listen, err := freeAddr(network, "127.0.0.1")
+	const admin, first, second = "127.0.0.1:20002", "127.0.0.1:20003", "127.0.0.1:20004"
+	listen, err := freeAddr(network, "127.0.0.1", admin, first, second)
 	if err != nil {
 		t.Fatal(err)
 	}
 	at := site{
-		Network: network, Listen: listen, Admin: "127.0.0.1:20002", Names: sniNames,
-		Origins: [2]string{"127.0.0.1:20003", "127.0.0.1:20004"},
+		Network: network, Listen: listen, Admin: admin, Names: sniNames,
+		Origins: [2]string{first, second},
 		Dir:     t.TempDir(), MaxConn: maxConn(4000), NoFile: 4000,
 	}
 	for _, sc := range scenarios() {
