@@ -15,7 +15,7 @@ import (
 // seedsVariable is the environment variable that multiplies the number of seeds.
 const seedsVariable = "WEIR_CLUSTER_SEEDS"
 
-// seeds returns the number of seeds to try: by default all n in the long form of the tests, and the first of them otherwise. The race
+// seeds returns the number of seeds to try: by default all n in `make soak`, and the first of them otherwise. The race
 // detector finds in one what it finds in more.
 func seeds(t *testing.T, n int) int {
 	t.Helper()

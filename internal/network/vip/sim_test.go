@@ -279,7 +279,7 @@ func (s *sim) split(left ...string) {
 	}
 }
 
-// seeds returns the seeds of n random runs, and of more in the long form.
+// seeds returns the seeds of n random runs, and of more in `make soak`.
 func seeds(t *testing.T, n int) iter.Seq[uint64] {
 	if weirtest.Soak() {
 		n *= 50

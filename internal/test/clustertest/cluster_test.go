@@ -54,7 +54,7 @@ func clusterScenarios() []clusterScenario {
 	return all
 }
 
-// clusterSizes returns the numbers of nodes for scenario i: two or five; in the long form also three. The race detector, which makes them
+// clusterSizes returns the numbers of nodes for scenario i: two or five; in `make soak` also three. The race detector, which makes them
 // cost several times as much, gets every other scenario, with three nodes.
 func clusterSizes(i int) []int {
 	switch {

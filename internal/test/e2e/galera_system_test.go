@@ -29,7 +29,7 @@ func galeraNode(t testing.TB, host, members string) (node *weirtest.MariaDBServe
 }
 
 // TestExampleGalera writes through weir to a cluster that loses one node after the other. What is left after a crash is no cluster, until it
-// is told that it is. The long form has a third node.
+// is told that it is. `make soak` has a third node.
 func TestExampleGalera(t *testing.T) {
 	t.Parallel()
 	s := newLAN(t, 3)
