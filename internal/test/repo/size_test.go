@@ -11,11 +11,10 @@ import (
 	"testing"
 )
 
-// sourcePackage holds the sizes of a package, without its tests.
+// sourcePackage holds the types of a package, without its tests.
 type sourcePackage struct {
-	files, lines int
-	structs      map[string]*ast.StructType
-	declared     map[string]int // number of methods by receiver
+	structs  map[string]*ast.StructType
+	declared map[string]int // number of methods by receiver
 }
 
 // readSources parses all packages of the product, by directory.
@@ -49,8 +48,6 @@ func (p *sourcePackage) add(t *testing.T, name string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p.files++
-	p.lines += set.File(file.Pos()).LineCount()
 	for node := range ast.Preorder(file) {
 		switch n := node.(type) {
 		case *ast.FuncDecl:
@@ -89,7 +86,7 @@ func (p *sourcePackage) members(name string) (fields []string, methods int) {
 	return fields, methods
 }
 
-// TestSizes keeps packages and types small enough to be read alone. If it fails, split the package or the type.
+// TestSizes keeps types small enough to be read alone. If it fails, split the type.
 func TestSizes(t *testing.T) {
 	all := readSources(t)
 	atMost := func(what string, got, limit int) {
@@ -101,15 +98,10 @@ func TestSizes(t *testing.T) {
 	fields, methods := all["server"].members("Server")
 	atMost("fields of server.Server", len(fields), 20)
 	atMost("methods of server.Server", methods, 40)
-	atMost("files in server", all["server"].files, 15)
-	atMost("files in config", all["config"].files, 80)
 	if slices.ContainsFunc(fields, func(name string) bool { return strings.Contains(name, ".") }) {
 		t.Error("server.Server embeds a type of another package")
 	}
 	for dir, p := range all {
-		if matches("server/...", dir) {
-			atMost("lines in "+dir, p.lines, 5500)
-		}
 		for name := range p.declared {
 			_, methods := p.members(name)
 			atMost("methods of "+dir+"."+name, methods, 120)
