@@ -20,7 +20,7 @@ func (c *downstreamConn) pick(now time.Time) {
 	if c.upstreamState == nil {
 		c.upstreamState = c.worker.newUpstream()
 	}
-	pool, _ := (*c.route.Service.chooser.Load()).Choose(0)
+	pool := upstream.ChooseUntried(*c.route.Service.chooser.Load(), 0, c.Tried)
 	if pool == nil {
 		c.giveUp(accesslog.NoBackend)
 		return

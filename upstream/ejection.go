@@ -1,6 +1,9 @@
 package upstream
 
-import "time"
+import (
+	"math"
+	"time"
+)
 
 // MaxEjectionTime is the maximum length of an ejection.
 const MaxEjectionTime = 300 * time.Second
@@ -17,56 +20,133 @@ func ejectionLimit(n, percent int) int {
 // updateEjections ends ejections whose time is over, and ejects backends with too many failures, within the limits. It
 // returns when the next ejection ends; zero = none. If the limits prevent an ejection, it is not postponed: the backend
 // must fail as often again.
-func updateEjections(o PassiveOptions, backends []*Backend, now time.Time) time.Time {
-	serving, usable, ejected := 0, 0, 0
+func updateEjections(o *Options, backends []*Backend, now time.Time) (next time.Time) {
+	e := ejector{options: o, backends: backends, now: now}
 	for _, b := range backends {
-		if s := b.status.Load(); s.Ejected() && (o.MaxFailedAttempts <= 0 || !now.Before(s.EjectedUntil)) {
+		if s := b.status.Load(); s.Ejected() && (o.Passive.MaxFailedAttempts <= 0 || !now.Before(s.EjectedUntil)) {
 			b.readmit(now)
 		}
-		s := b.status.Load()
-		if s.inRotation() {
-			serving++
-		}
-		if s.usable() {
-			usable++
-		}
-		if s.Ejected() {
-			ejected++ // also if draining, because it may come back before the ejection ends
-		}
 	}
-
-	limit, fewest := ejectionLimit(serving, o.MaxEjectionPercent), 2
-	if o.EjectLast {
-		limit, fewest = len(backends), 1
+	e.count()
+	for _, b := range backends {
+		if b.ejectionDue.Load() {
+			e.consider(b)
+			b.ejectionDue.Store(false) // last, so that failures before the ejection are not counted again
+		}
 	}
 	for _, b := range backends {
-		if !b.ejectionDue.Load() {
-			continue
-		}
-		if o.MaxFailedAttempts > 0 && b.status.Load().usable() && ejected < limit && usable >= fewest {
-			b.eject(o.EjectionTime, now)
-			ejected++
-			usable--
-		}
-		// Last, so that failures before the ejection are not counted again.
-		b.ejectionDue.Store(false)
-	}
-
-	var next time.Time
-	for _, b := range backends {
-		s := b.status.Load()
-		if !s.Ejected() {
-			continue
-		}
-		if usable == 0 && s.Health != Down && !o.EjectLast {
-			// The other backends have become unusable. Failed connections alone must never make the whole pool
-			// unusable.
+		switch s := b.status.Load(); {
+		case !s.Ejected():
+		case e.needs(b):
 			b.readmit(now)
-			continue
+		default:
+			next = earlier(next, s.EjectedUntil)
 		}
-		next = earlier(next, s.EjectedUntil)
 	}
 	return next
+}
+
+// ejector decides on the ejections of one Update.
+type ejector struct {
+	options  *Options
+	backends []*Backend
+	now      time.Time
+
+	serving int // backends in rotation
+	usable  int
+	ejected int // includes draining backends, which may come back before the ejection ends
+
+	preferred       int  // the best rank of a backend that passes its health check
+	usablePreferred int  // usable backends with that rank
+	working         int  // the best rank of a usable backend whose last connection has not failed
+	stuck           bool // a backend cannot be ejected, although all usable backends fail
+}
+
+// rank returns the priority of a backend. With ActiveStandby, all other backends are backups of the active one.
+func (e *ejector) rank(b *Backend) int {
+	switch {
+	case !e.options.ActiveStandby:
+		return b.status.Load().Priority
+	case b == e.options.Active:
+		return 0
+	}
+	return 1
+}
+
+// noRank is worse than any rank.
+const noRank = math.MaxInt
+
+func (e *ejector) count() {
+	e.preferred = noRank
+	e.working = noRank
+	for _, b := range e.backends {
+		s := b.status.Load()
+		if s.Ejected() {
+			e.ejected++
+		}
+		if !s.inRotation() {
+			continue
+		}
+		e.serving++
+		if s.Health == Up {
+			e.preferred = min(e.preferred, e.rank(b))
+		}
+		if s.usable() && b.failures.Load() == 0 {
+			e.working = min(e.working, e.rank(b))
+		}
+	}
+	for _, b := range e.backends {
+		if s := b.status.Load(); s.usable() && !s.Unproven {
+			e.addUsable(b, 1)
+		}
+	}
+}
+
+func (e *ejector) addUsable(b *Backend, n int) {
+	e.usable += n
+	if e.rank(b) == e.preferred {
+		e.usablePreferred += n
+	}
+}
+
+// consider ejects a backend that has failed too often, if the limits allow it.
+func (e *ejector) consider(b *Backend) {
+	switch {
+	case e.options.Passive.MaxFailedAttempts <= 0 || !b.status.Load().usable():
+	case e.mayEject(b):
+		b.eject(e.options.Passive.EjectionTime, e.now)
+		e.ejected++
+		e.addUsable(b, -1)
+	case e.working == noRank:
+		e.stuck = true
+	}
+}
+
+func (e *ejector) mayEject(b *Backend) bool {
+	switch o := e.options.Passive; {
+	case e.usable <= 1:
+		return o.EjectLast
+	case e.rank(b) == e.preferred && e.usablePreferred == 1:
+		return false // only the health check may move connections to a backup
+	case b.Health() == Unknown && e.rank(b) < e.working && e.working != noRank:
+		return true // the limit must not keep connections away from a working backup
+	default:
+		return o.EjectLast || e.ejected < ejectionLimit(e.serving, o.MaxEjectionPercent)
+	}
+}
+
+// needs reports whether an ejected backend must return early, because the other backends have become unusable.
+func (e *ejector) needs(b *Backend) bool {
+	switch s := b.status.Load(); {
+	case s.Health == Down:
+		return false
+	case e.usable == 0:
+		return !e.options.Passive.EjectLast
+	case e.rank(b) == e.preferred && e.usablePreferred == 0:
+		return true
+	default: // a repeated ejection is shortened to the length of a first one
+		return e.stuck && s.ejectionTime-s.EjectedUntil.Sub(e.now) >= e.options.Passive.EjectionTime
+	}
 }
 
 // eject ejects the backend. An ejection counts as consecutive if it starts within the length of the previous one after

@@ -11,14 +11,17 @@ func (p *Pool) OnHold(f func()) { p.onHold = f }
 
 // Suspend makes connections wait for backends that have just refused some, until Resume, a health check that says Up, or an
 // Update without HoldFor. To those who connect, a suspended backend looks full. It returns false, and does nothing, if the pool
-// does not hold connections. Lock-free.
+// does not hold connections.
 func (p *Pool) Suspend(refused []*Backend, now time.Time) bool {
-	if p.snapshot.Load().options.HoldFor <= 0 {
+	s := p.snapshot.Load()
+	if s.options.HoldFor <= 0 {
 		return false
 	}
 	for _, b := range refused {
-		if b.suspendedAt.CompareAndSwap(0, max(now.UnixNano(), 1)) {
+		// Nothing would resume the backends of other pools.
+		if s.find(b.hash) == b && b.suspendedAt.CompareAndSwap(0, max(now.UnixNano(), 1)) {
 			b.limit.Store(fullForNow)
+			p.serveQueue() // the waiting connections may now use a fallback
 		}
 	}
 	p.held()
@@ -82,16 +85,6 @@ func (p *Pool) Patience(began, queued, now time.Time) time.Duration {
 		return max(forSlot, o.HoldFor-now.Sub(began))
 	}
 	return forSlot
-}
-
-// allSuspended reports whether no backend in use takes connections because all are suspended.
-func (s *snapshot) allSuspended() bool {
-	for _, w := range s.weighted {
-		if w.Backend.limit.Load() != fullForNow {
-			return false
-		}
-	}
-	return true
 }
 
 // suspended reports whether a backend in use is suspended.

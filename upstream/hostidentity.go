@@ -26,21 +26,21 @@ func withoutPorts(backends []*Backend) map[netip.AddrPort]netip.AddrPort {
 	return replaced
 }
 
-// newBalancer returns the balancer for the backends in use.
-func (s *snapshot) newBalancer(cursor *atomic.Uint64) Balancer {
-	if s.hashAddrs == nil || len(s.weighted) == 0 {
-		return NewBalancer(s.options.Strategy, s.weighted, cursor)
+// newBalancer returns the balancer for some of the backends.
+func (s *snapshot) newBalancer(weighted []WeightedBackend, cursor *atomic.Uint64) Balancer {
+	if s.hashAddrs == nil || len(weighted) == 0 {
+		return NewBalancer(s.options.Strategy, weighted, cursor)
 	}
-	aliases := slices.Clone(s.weighted)
+	aliases := slices.Clone(weighted)
 	for i, w := range aliases {
 		aliases[i].Backend = NewBackend("", Endpoint{Addr: s.hashAddrs[w.Backend.Addr()]})
 	}
 	b := NewBalancer(s.options.Strategy, aliases, cursor)
 	switch b := b.(type) { // both sets have the same order
 	case *maglev:
-		b.set = s.weighted
+		b.set = weighted
 	case *hrw:
-		b.set = s.weighted
+		b.set = weighted
 	}
 	return b
 }

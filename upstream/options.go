@@ -41,6 +41,12 @@ type Options struct {
 	// Discovering means that the first backends are still being looked up. Connections wait in the queue meanwhile.
 	Discovering bool
 
+	// ActiveStandby makes the pool use only the backend Active, which may be nil. It takes precedence over priorities,
+	// sticky sessions and panic mode. While Switching is set, connections wait in the queue.
+	ActiveStandby bool
+	Switching     bool
+	Active        *Backend
+
 	Connect ConnectOptions
 	Queue   QueueOptions
 

@@ -2,7 +2,6 @@ package upstream
 
 import (
 	"errors"
-	"slices"
 	"sync/atomic"
 	"time"
 )
@@ -25,7 +24,8 @@ var (
 // other tier has a usable backend, the pool is in panic mode: it ignores health and uses the whole tier. If no backend
 // of any tier is usable, it uses the whole first tier, or returns ErrNoBackend if the threshold is 0. Backends that are
 // draining or have weight 0 get no new connections in panic mode either, because an operator decided that. A new
-// backend with health checks gets none before the first one (Options.Probed).
+// backend with health checks gets none before the first one (Options.Probed). Without health checks, a connection that
+// the whole tier has refused continues with the next tier.
 //
 // Only the owner of the topology may call Update. Everything else may be called from any goroutine.
 type Pool struct {
@@ -90,7 +90,7 @@ func (p *Pool) Update(o Options, backends []*Backend, now time.Time) (next time.
 			b.resume()
 		}
 	}
-	next = updateEjections(o.Passive, backends, now)
+	next = updateEjections(&o, backends, now)
 	s, step := buildSnapshot(old, o, backends, now, &p.cursor)
 	p.snapshot.Store(s)
 	p.serveQueue()
@@ -109,23 +109,13 @@ func (p *Pool) Acquire(key uint64, tried []*Backend, now time.Time) (*Backend, e
 	}
 	if len(tried) == 0 {
 		p.budget.connection(s.sinceEpoch(now))
+	} else if s.exhausted(tried) {
+		return nil, ErrNoBackend
 	}
 	if p.queue.length.Load() > 0 && s.options.Queue.Limit > 0 {
-		// A free slot belongs to the first connection in the queue.
-		if s.exhausted(tried) {
-			return nil, ErrNoBackend
-		}
-		return nil, ErrFull
+		return nil, ErrFull // a free slot belongs to the first connection in the queue
 	}
 	return s.acquire(key, tried)
-}
-
-// exhausted reports whether all backends in use were tried.
-func (s *snapshot) exhausted(tried []*Backend) bool {
-	if len(tried) < len(s.weighted) {
-		return false
-	}
-	return !slices.ContainsFunc(s.weighted, func(h WeightedBackend) bool { return !slices.Contains(tried, h.Backend) })
 }
 
 // Release ends a connection that Acquire or Grant has counted, and grants its slot to the connection that has waited
@@ -221,9 +211,21 @@ func (p *Pool) AllowRetry(now time.Time) bool {
 }
 
 // AllowRetryAfterRefusal is AllowRetry after a backend has refused the connection: there may be one retry for each first attempt. Many backends may
-// refuse at once during a rolling update.
+// refuse at once during a rolling update. There is no limit while the pool has backups.
 func (p *Pool) AllowRetryAfterRefusal(now time.Time) bool {
-	return p.budget.retry(&p.budget.free, p.snapshot.Load().sinceEpoch(now), refusedDivisor)
+	return p.retryOnBackup() || p.budget.retry(&p.budget.free, p.snapshot.Load().sinceEpoch(now), refusedDivisor)
+}
+
+// AllowReconnect is AllowRetry after a backend could not be reached. There is no limit while the pool has backups.
+func (p *Pool) AllowReconnect(now time.Time) bool { return p.retryOnBackup() || p.AllowRetry(now) }
+
+// retryOnBackup counts a retry if the pool has backups for it. They exist to take all connections, so no budget applies.
+func (p *Pool) retryOnBackup() bool {
+	if !p.snapshot.Load().hasBackups {
+		return false
+	}
+	p.budget.granted.Add(1)
+	return true
 }
 
 // PoolStats are the state and the counters of a pool.
@@ -237,6 +239,7 @@ type PoolStats struct {
 	QueueOverflows uint64 // total number of connections refused because the queue was full
 	Retries        uint64 // total number of retries allowed by the retry budget
 	RetriesRefused uint64 // total number of retries refused by the retry budget
+	Switching      bool   // connections wait for an active backend; see Options.ActiveStandby
 }
 
 // Stats returns the pool's state and counters.
@@ -252,5 +255,6 @@ func (p *Pool) Stats() PoolStats {
 		QueueOverflows: p.queue.overflows.Load(),
 		Retries:        p.budget.granted.Load(),
 		RetriesRefused: p.budget.refused.Load(),
+		Switching:      s.options.ActiveStandby && !s.awaitingSince.IsZero(),
 	}
 }

@@ -9,7 +9,7 @@ import (
 // Waiter is a connection that waits for a slot. It may be reused after it was granted or cancelled.
 type Waiter struct {
 	Key   uint64     // as for Acquire
-	Tried []*Backend // as for Acquire; must not change while waiting
+	Tried []*Backend // as for Acquire; the pool may clear it, and the caller must not change it while waiting
 	Bytes int        // memory that the connection keeps while it waits
 
 	// Grant receives a backend on which one connection was counted. It is called at most once for each Wait, from any
@@ -77,11 +77,11 @@ func (q *queue) assign(w *Waiter, b *Backend) {
 // assignFreed assigns the slot that became free on b to the first waiter that may use it. It returns that waiter or
 // nil. The mutex must be held.
 func (q *queue) assignFreed(s *snapshot, b *Backend) *Waiter {
-	if !s.uses(b) {
+	if !s.uses(b) && !slices.ContainsFunc(s.fallbacks, func(g group) bool { return g.uses(b) }) {
 		return nil
 	}
 	for w := q.head; w != nil; w = w.next {
-		if slices.Contains(w.Tried, b) {
+		if slices.Contains(w.Tried, b) || !s.groupFor(w.Tried).uses(b) {
 			continue
 		}
 		if !b.acquire() {
@@ -105,15 +105,18 @@ func (q *queue) assignFree(s *snapshot, newcomer *Waiter) *Waiter {
 	last := &granted
 	for w := q.head; w != nil; {
 		next := w.next
+		if len(w.Tried) > 0 && s.exhausted(w.Tried) {
+			w.Tried = nil // only a backend that recovers can end this wait
+		}
 		b, err := s.acquire(w.Key, w.Tried)
 		switch {
 		case err == nil:
 			q.assign(w, b)
 			*last, last = w, &w.next
-		case len(w.Tried) == 0:
+		case len(w.Tried) == 0 && len(s.fallbacks) == 0 && s.stickIndex == nil:
 			return granted // no slot is free
 		case newcomer != nil && w != newcomer:
-			// This waiter has tried all backends that are free; it must not block the others.
+			// The newcomer may use a backend that this waiter may not.
 			next = newcomer
 		}
 		w = next

@@ -21,15 +21,22 @@ type snapshot struct {
 	stickIndex stickIndex                        // nil without Options.Stick
 
 	selection
-	weighted []WeightedBackend // backends in use with their effective weights
-	balancer Balancer
+	group             // the backends in use
+	fallbacks []group // for connections that the backends in use have refused, in order of preference
 
-	awaitingSince time.Time // since when connections wait for the first health checks; zero = they do not
+	awaitingSince time.Time // since when connections wait for first health checks or a switchover; zero = they do not
 	held          bool      // all new connections wait, by Options.HeldUntil
+	hasBackups    bool      // fallbacks has usable backends of a later priority
+}
+
+// group is a set of backends among which the strategy chooses.
+type group struct {
+	weighted []WeightedBackend // with their effective weights
+	balancer Balancer
 }
 
 // emptySnapshot is the snapshot of all pools before their first Update.
-var emptySnapshot = &snapshot{options: new(Options), balancer: emptyBalancer{}}
+var emptySnapshot = &snapshot{options: new(Options), group: group{balancer: emptyBalancer{}}}
 
 // lastOptions holds the options that were last given to any pool.
 var lastOptions atomic.Pointer[Options]
@@ -67,11 +74,17 @@ func buildSnapshot(old *snapshot, o Options, backends []*Backend, now time.Time,
 		s.stickIndex = newStickIndex(s.all)
 	}
 	s.former = formerOf(old, s.all)
-	next := s.awaitFirstChecks(old.awaitingSince, now)
+	var next time.Time
+	if o.ActiveStandby {
+		s.chooseActive(now)
+	} else {
+		next = s.awaitFirstChecks(old.awaitingSince, now)
+	}
 	if s.held = now.Before(o.HeldUntil); s.held {
 		s.chosen, s.panicked = nil, false
 		next = earlier(next, o.HeldUntil)
 	}
+	var weighted []WeightedBackend
 	for _, b := range s.chosen {
 		status := b.status.Load()
 		percent := fullPercent
@@ -80,18 +93,23 @@ func buildSnapshot(old *snapshot, o Options, backends []*Backend, now time.Time,
 			percent, step = ramp(status.Since, now, o.SlowStart)
 			next = earlier(next, step)
 		}
-		s.weighted = append(s.weighted, WeightedBackend{Backend: b, Weight: status.Weight * percent})
+		weighted = append(weighted, WeightedBackend{Backend: b, Weight: status.Weight * percent})
 	}
-	if o.Strategy.Hashes() {
-		sortByAddr(s.weighted) // the order matters for the fallback among full backends, which must be equal on all nodes
-	}
-	if old.balancer != nil && old.options.Strategy == o.Strategy && slices.Equal(old.weighted, s.weighted) &&
-		maps.Equal(old.hashAddrs, s.hashAddrs) {
-		s.balancer = old.balancer
-	} else {
-		s.balancer = s.newBalancer(cursor)
-	}
+	s.group = s.newGroup(weighted, old, &old.group, cursor)
+	s.addFallbacks(old)
 	return s, next
+}
+
+// newGroup returns a group of backends. It reuses previous, which is a group of old, if nothing has changed.
+func (s *snapshot) newGroup(weighted []WeightedBackend, old *snapshot, previous *group, cursor *atomic.Uint64) group {
+	if s.options.Strategy.Hashes() {
+		sortByAddr(weighted) // the order matters for the choice among full backends, which must be equal on all nodes
+	}
+	if previous.balancer != nil && old.options.Strategy == s.options.Strategy &&
+		slices.Equal(previous.weighted, weighted) && maps.Equal(old.hashAddrs, s.hashAddrs) {
+		return *previous
+	}
+	return group{weighted, s.newBalancer(weighted, cursor)}
 }
 
 // firstCheckDelay is how long connections still wait for the first health checks of other backends after the first one
@@ -103,11 +121,7 @@ const firstCheckDelay = 250 * time.Millisecond
 // for firstCheckDelay after the first backend is up. since is when the wait began according to the previous snapshot.
 // It returns when the delay ends; zero = no update needed.
 func (s *snapshot) awaitFirstChecks(since, now time.Time) (next time.Time) {
-	unproven := s.options.Discovering && len(s.all) == 0 || slices.ContainsFunc(s.all, func(b *Backend) bool {
-		status := b.status.Load()
-		return status.Unproven && status.inRotation()
-	})
-	if !unproven || s.usable > 0 && since.IsZero() {
+	if !s.expectsBackends() || (s.usable > 0 && since.IsZero()) {
 		return time.Time{}
 	}
 	if since.IsZero() {
@@ -120,6 +134,14 @@ func (s *snapshot) awaitFirstChecks(since, now time.Time) (next time.Time) {
 	}
 	s.awaitingSince, s.chosen, s.panicked = since, nil, false
 	return next
+}
+
+// expectsBackends reports whether the first discovery, or the first health check of a backend, is pending.
+func (s *snapshot) expectsBackends() bool {
+	return (s.options.Discovering && len(s.all) == 0) || slices.ContainsFunc(s.all, func(b *Backend) bool {
+		status := b.status.Load()
+		return status.Unproven && status.inRotation()
+	})
 }
 
 // selection are the backends that get new connections, and the reason.
@@ -174,9 +196,9 @@ func choose(backends []*Backend, threshold int) selection {
 	return selection{chosen: t.usable, tier: first, usable: usable}
 }
 
-// uses reports whether the backend gets new connections.
-func (s *snapshot) uses(b *Backend) bool {
-	return slices.ContainsFunc(s.weighted, func(h WeightedBackend) bool { return h.Backend == b })
+// uses reports whether the group has the backend.
+func (g *group) uses(b *Backend) bool {
+	return slices.ContainsFunc(g.weighted, func(h WeightedBackend) bool { return h.Backend == b })
 }
 
 // acquire picks a backend that was not tried and counts a connection on it.
@@ -189,13 +211,14 @@ func (s *snapshot) acquire(key uint64, tried []*Backend) (*Backend, error) {
 
 // balance is acquire by the strategy alone.
 func (s *snapshot) balance(key uint64, tried []*Backend) (*Backend, error) {
+	g := s.groupFor(tried)
 	var skip ExcludedBackends
 	room := true
 	for _, b := range tried {
 		room = room && skip.Add(b)
 	}
 	for room {
-		b := s.balancer.Pick(key, skip)
+		b := g.balancer.Pick(key, skip)
 		if b == nil {
 			break
 		}
@@ -204,13 +227,13 @@ func (s *snapshot) balance(key uint64, tried []*Backend) (*Backend, error) {
 		}
 		room = skip.Add(b)
 	}
-	return s.sweep(key, tried)
+	return s.sweep(g, key, tried)
 }
 
 // sweep looks at every backend once. It is used if the backends that the strategy picked are full or were tried. The
 // key decides where it starts if the strategy hashes, else chance.
-func (s *snapshot) sweep(key uint64, tried []*Backend) (*Backend, error) {
-	n := uint64(len(s.weighted))
+func (s *snapshot) sweep(g *group, key uint64, tried []*Backend) (*Backend, error) {
+	n := uint64(len(g.weighted))
 	if n == 0 {
 		return nil, ErrNoBackend
 	}
@@ -221,7 +244,7 @@ func (s *snapshot) sweep(key uint64, tried []*Backend) (*Backend, error) {
 	err := ErrNoBackend
 	at := from % n
 	for range n {
-		if b := s.weighted[at].Backend; !slices.Contains(tried, b) {
+		if b := g.weighted[at].Backend; !slices.Contains(tried, b) {
 			if b.acquire() {
 				return b, nil
 			}

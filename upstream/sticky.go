@@ -23,7 +23,7 @@ func (p *Pool) Find(id uint64) *Backend { return p.snapshot.Load().find(id) }
 // ErrFull; Acquire may then find another backend. It takes no lock and allocates nothing.
 func (p *Pool) AcquireBackend(b *Backend, now time.Time) error {
 	s := p.snapshot.Load()
-	if b == nil || s.find(b.hash) != b || !b.status.Load().keepsSticky() {
+	if b == nil || s.find(b.hash) != b || !s.keepsSticky(b) {
 		return ErrNoBackend
 	}
 	if s.held {
@@ -40,7 +40,13 @@ func (p *Pool) AcquireBackend(b *Backend, now time.Time) error {
 }
 
 // keepsSticky reports whether clients with a sticky session may stay.
-func (s *Status) keepsSticky() bool { return !s.Draining && s.Health != Down && !s.Ejected() }
+func (s *snapshot) keepsSticky(b *Backend) bool {
+	if s.options.ActiveStandby {
+		return s.uses(b)
+	}
+	status := b.status.Load()
+	return !status.Draining && status.Health != Down && !status.Ejected()
+}
 
 // find returns the backend with the given hash, or nil.
 func (s *snapshot) find(hash uint64) *Backend {

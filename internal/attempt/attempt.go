@@ -14,13 +14,14 @@ import (
 
 // Attempt is the way to a backend, with the backends tried before. Only one loop uses it. Reset comes first.
 type Attempt struct {
-	Pool     *upstream.Pool
-	Backend  *upstream.Backend    // whose slot is held; nil = none
-	Tried    []*upstream.Backend  // in order
-	room     [1]*upstream.Backend // for Tried; further ones are allocated, since they are rare
-	waiter   *waiter              // of the last time in the queue; nil = none
-	refused  bool                 // the backend has refused the connection
-	refusals uint8                // how many of Tried have done so
+	Pool      *upstream.Pool
+	Backend   *upstream.Backend    // whose slot is held; nil = none
+	Tried     []*upstream.Backend  // in order
+	room      [1]*upstream.Backend // for Tried; further ones are allocated, since they are rare
+	waiter    *waiter              // of the last time in the queue; nil = none
+	refused   bool                 // the backend has refused the connection
+	unreached bool                 // the last connection to a backend could not be established
+	refusals  uint8                // how many of Tried have done so
 }
 
 // maxRefusals is how many backends may refuse a connection before it has failed.
@@ -37,7 +38,11 @@ var ErrLoop error = &accesslog.Cause{
 }
 
 // Reset forgets the backends that were tried.
-func (a *Attempt) Reset() { a.Tried, a.refused, a.refusals = a.room[:0], false, 0 }
+func (a *Attempt) Reset() {
+	a.Tried = a.room[:0]
+	a.refused, a.unreached = false, false
+	a.refusals = 0
+}
 
 // Grantee gets the slot that it was queued for.
 type Grantee interface {
@@ -103,17 +108,26 @@ func (a *Attempt) Failed(reason accesslog.Reason, now time.Time) {
 	a.Backend.AddConnectFailure(reason == accesslog.ConnectTimeout)
 	a.Pool.Failed(a.Backend, now)
 	a.refused = reason == accesslog.Refused
+	a.unreached = true
 }
 
 // MayRetry reports whether another backend may be tried, and takes that from the retry budget. Backends that have refused the connection do not count
 // as retries: in a rolling update, a quarter of them may do so before anybody knows that they end.
 func (a *Attempt) MayRetry(now time.Time) bool {
 	retries := a.Pool.Options().Connect.Retries
+	unreached := a.unreached
+	a.unreached = false
 	if a.refused && retries > 0 {
 		a.refused, a.refusals = false, a.refusals+1
 		return a.refusals < maxRefusals && a.Pool.AllowRetryAfterRefusal(now)
 	}
-	return len(a.Tried)-int(a.refusals) <= retries && a.Pool.AllowRetry(now)
+	switch {
+	case len(a.Tried)-int(a.refusals) > retries:
+		return false
+	case unreached:
+		return a.Pool.AllowReconnect(now)
+	}
+	return a.Pool.AllowRetry(now)
 }
 
 // ReasonOf is why a connection could not be made.

@@ -31,7 +31,7 @@ func Choose(c upstream.Chooser, client netip.AddrPort, tried []*upstream.Backend
 // ChooseFor is like Choose, but also supports keys from the payload.
 func ChooseFor(c upstream.Chooser, client netip.AddrPort, payloadKey uint64, tried []*upstream.Backend,
 	now time.Time) (*upstream.Pool, *upstream.Backend, error) {
-	pool, _ := c.Choose(upstream.KeyOf(upstream.SourceIP, client, ""))
+	pool := upstream.ChooseUntried(c, upstream.KeyOf(upstream.SourceIP, client, ""), tried)
 	if pool == nil {
 		return nil, nil, upstream.ErrNoBackend
 	}

@@ -170,7 +170,7 @@ func (t *Table) Unreachable(f *Flow, now time.Time, dst []Action) []Action {
 	}
 	b.AddConnectFailure(false)
 	pool.Failed(b, now)
-	if !f.addFailed(b, pool.Options().Connect.Retries) || !pool.AllowRetry(now) {
+	if !f.addFailed(b, pool.Options().Connect.Retries) || !pool.AllowReconnect(now) {
 		return t.end(f, Unreachable, dst)
 	}
 	f.leaveBackend()
