@@ -1015,6 +1015,7 @@ components:
         role: {type: string, description: "primary or replica, as the server has reported to a postgres, mysql or redis check with a role; missing = unknown"}
         lagSeconds: {type: number, description: "of a replica in a check for replicas; missing = 0 or unknown"}
         roleConflict: {type: boolean, description: "it claims to be the primary and is not accepted; lastCheckError says why"}
+        standby: {type: boolean, description: "the service uses one server at a time, and that is another server"}
         checks: {type: integer, format: int64, minimum: 0}
         checkFailures: {type: integer, format: int64, minimum: 0}
         weight: {type: integer}
@@ -1304,6 +1305,7 @@ components:
       properties:
         service: {type: string}
         backend: {type: string, description: "address of a server that accepts writes"}
+        protocol: {type: string, description: "tcp, udp or http; default: tcp if there is such a service"}
         by: {type: string, description: "name to record, up to 64 bytes"}
     ConfirmSources:
       type: object

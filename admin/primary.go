@@ -13,11 +13,13 @@ type PrimarySetter interface {
 	SetPrimary(context.Context, SetPrimary) (Ordered, error)
 }
 
-// SetPrimary is the request body to choose the primary of a TCP service.
+// SetPrimary is the request body to choose the primary or the active server of a service.
 type SetPrimary struct {
 	Service string `json:"service"`
 	Backend string `json:"backend"`      // address
 	By      string `json:"by,omitempty"` // name of the operator, up to 64 bytes
+
+	Protocol string `json:"protocol,omitempty"` // default: tcp if there is such a service
 }
 
 func (s *Server) setPrimary(w http.ResponseWriter, r *http.Request) {

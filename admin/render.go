@@ -308,6 +308,9 @@ func backendState(b *Backend) string {
 	if b.Draining {
 		words = append(words, "draining")
 	}
+	if b.Standby {
+		words = append(words, "standby")
+	}
 	if !b.SlowStartUntil.IsZero() {
 		words = append(words, "slow-start")
 	}

@@ -209,6 +209,7 @@ type Backend struct {
 	Role            string    `json:"role,omitempty"`           // primary or replica, as the server has reported to a role check
 	LagSeconds      float64   `json:"lagSeconds,omitempty"`     // of a replica in a check for replicas
 	RoleConflict    bool      `json:"roleConflict,omitempty"`   // it claims to be the primary and is not accepted; LastCheckError says why
+	Standby         bool      `json:"standby,omitempty"`        // the service uses one server at a time, and that is another server
 	Checks          uint64    `json:"checks"`
 	CheckFailures   uint64    `json:"checkFailures"`
 	Weight          int       `json:"weight"`

@@ -86,6 +86,9 @@ func (l *LoadBalancer) sticks() bool {
 // spreads reports whether several servers of a load balancer can get connections at
 // the same time, discovered ones included.
 func (l *LoadBalancer) spreads() bool {
+	if l.usesOneServer() {
+		return false
+	}
 	tiers := map[int]int{}
 	for _, s := range l.Servers {
 		if s.Weight > 0 {
@@ -162,7 +165,5 @@ func (l *LoadBalancer) checkRole(c *checker, at string) {
 	if !c.cfg.Written(at + ".onUnhealthy") {
 		l.OnUnhealthy = "close"
 	}
-	if !c.cfg.Written(at+".holdFor") && l.Queue.Limit > 0 {
-		l.HoldFor = roleHold
-	}
+	holdDuringFailover(c, at, &l.HoldFor, l.Queue)
 }

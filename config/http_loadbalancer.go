@@ -34,6 +34,9 @@ type HTTPLoadBalancer struct {
 
 	StickTable string `yaml:"stickTable" secret:"no" provider:"yes" doc:"Name of an entry of stickTables. A known client returns to its server, and the strategy chooses for new clients."`
 	HashBy     string `yaml:"hashBy" secret:"no" provider:"yes" doc:"Text with variables that identifies a client for stickTable and for the strategies maglev and hrw, such as {header.X-Tenant}, {cookie.session}, {path} or {query.id}. If the text is empty for a request, hashKey applies."`
+
+	ActiveStandby bool     `yaml:"activeStandby" json:",omitzero" provider:"yes" doc:"Uses only one server at a time, the same on all nodes, and closes its connections before another server takes over. Implies a health check that connects, and holdFor: 10s."`
+	FailbackAfter Duration `yaml:"failbackAfter" json:",omitzero" min:"0s" max:"24h" provider:"yes" doc:"With activeStandby, returns to a server with a lower priority number once that server has been up for this time. 0 means never."`
 }
 
 func (l *HTTPLoadBalancer) setDefaults() {
@@ -44,6 +47,7 @@ func (l *HTTPLoadBalancer) setDefaults() {
 }
 
 func (l *HTTPLoadBalancer) check(c *checker, at string) {
+	l.checkActiveStandby(c, at)
 	l.Discovery.check(c, at+".discovery")
 	repeated := l.checkServers(c, at)
 	l.OnDemand.check(c, at, l.HoldFor, l.Queue)

@@ -25,6 +25,9 @@ type LoadBalancer struct {
 	HoldFor            Duration            `yaml:"holdFor" min:"0s" max:"1h" provider:"no" doc:"How long new connections wait in the queue while no server is usable, for example during a restart. 0 means that they fail immediately. If the health check has a role, the default is 10s."`
 	OnDemand           *OnDemand           `yaml:"onDemand" provider:"no" doc:"Starts a stopped server when connections are waiting and no server is usable. Requires holdFor."`
 	ServersTransport   ServersTransportRef `yaml:"serversTransport" provider:"yes" doc:"Settings for connections to the servers: the name of an entry of tcp.serversTransports, or inline settings."`
+
+	ActiveStandby *bool    `yaml:"activeStandby" json:",omitzero" provider:"yes" doc:"Uses only one server at a time, the same on all nodes, and closes its connections before another server takes over. Implies a health check that connects, and holdFor: 10s. Default: true for Galera with role: primary, otherwise false."`
+	FailbackAfter Duration `yaml:"failbackAfter" json:",omitzero" min:"0s" max:"24h" provider:"yes" doc:"With activeStandby, returns to a server with a lower priority number once that server has been up for this time. 0 means never."`
 }
 
 func (l *LoadBalancer) setDefaults() {
@@ -35,6 +38,7 @@ func (l *LoadBalancer) setDefaults() {
 }
 
 func (l *LoadBalancer) check(c *checker, at string) {
+	l.checkActiveStandby(c, at)
 	checkServers(c, at, "tcp", l.Servers, l.Discovery, l.HealthCheck != nil)
 	if l.HealthCheck != nil {
 		l.HealthCheck.check(c, at+".healthCheck", "TCP")

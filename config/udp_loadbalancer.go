@@ -32,6 +32,9 @@ type UDPLoadBalancer struct {
 	Responses          int                    `yaml:"responses" min:"0" provider:"no" doc:"Number of responses per client datagram after which a flow ends. 0 means that only the idle timeout ends a flow. Cannot be used with affinity none. Default: 1 for DNS, otherwise 0."`
 	Retries            int                    `yaml:"retries" min:"0" max:"3" provider:"yes" doc:"Number of other servers to try for a flow after a server refuses its datagrams."`
 	ServersTransport   UDPServersTransportRef `yaml:"serversTransport" provider:"yes" doc:"Settings for datagrams to the servers: the name of an entry of udp.serversTransports, or inline settings."`
+
+	ActiveStandby bool     `yaml:"activeStandby" json:",omitzero" provider:"yes" doc:"Uses only one server at a time, the same on all nodes, and closes its flows before another server takes over. Without healthCheck, the server changes when it is ejected."`
+	FailbackAfter Duration `yaml:"failbackAfter" json:",omitzero" min:"0s" max:"24h" provider:"yes" doc:"With activeStandby, returns to a server with a lower priority number once that server has been up for this time. 0 means never."`
 }
 
 func (l *UDPLoadBalancer) setDefaults() {
@@ -42,6 +45,7 @@ func (l *UDPLoadBalancer) setDefaults() {
 }
 
 func (l *UDPLoadBalancer) check(c *checker, at string) {
+	l.checkActiveStandby(c, at)
 	checkServers(c, at, "udp", l.Servers, l.Discovery, l.HealthCheck != nil)
 	for i := range l.Servers {
 		if l.Servers[i].Socket() != "" {

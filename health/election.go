@@ -41,6 +41,7 @@ func (p *Peers) resolve(now time.Time) {
 // update applies the rules.
 func (p *Peers) update(now time.Time) {
 	p.updateClaims(now)
+	p.updateMultiWriter()
 	if p.members.Incomplete || len(p.sentinel.Servers) > 0 {
 		return
 	}
@@ -51,7 +52,7 @@ func (p *Peers) update(now time.Time) {
 	}
 	if current := p.servers[p.record.primary()]; current != nil && current.claims {
 		p.defend(current, claimants, now)
-	} else {
+	} else if !p.multiWriter { // a server outside of a working Galera cluster must not take over
 		p.fillVacancy(claimants, now)
 	}
 }
@@ -236,7 +237,7 @@ func (p *Peers) appoint(addr netip.AddrPort, now time.Time) error {
 	case s == nil || !s.responds():
 		return errors.New("its last health check did not return its role")
 	case s.everywhere:
-		return errors.New("all Galera nodes accept writes: set priority to prefer one")
+		return errors.New("the service writes to all Galera servers: remove activeStandby: false")
 	case s.role != Primary || p.hasWritableSource(s):
 		return errors.New("it is a replica: promote it in the database first")
 	}

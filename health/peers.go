@@ -27,6 +27,8 @@ type Peers struct {
 	confirmed     bool             // all other servers have been probed since the primary came back
 	contested     []netip.AddrPort // servers that claim the role while nothing decides between them
 
+	multiWriter bool // see MultiWriter
+
 	written []progress // of the primary, in order of time and position
 	asked   time.Time  // when the primary last responded
 
@@ -146,7 +148,7 @@ func (p *Peers) peer(addr netip.AddrPort) *peer {
 	return p.servers[addr]
 }
 
-// OnChange sets a function that is called whenever the result of Primary changes. It must not block or call methods of p.
+// OnChange sets a function that is called whenever the result of Primary or MultiWriter changes. It must not block or call methods of p.
 func (p *Peers) OnChange(f func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

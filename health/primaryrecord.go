@@ -79,6 +79,15 @@ func (l Lineage) follows(old Lineage) bool {
 // nextVersion returns the current time in milliseconds, or a higher number than last if the clock is behind.
 func nextVersion(last int64, now time.Time) int64 { return max(last+1, now.UnixMilli()) }
 
+// Choose returns the record after a choice that does not depend on the roles of the servers.
+func (r PrimaryRecord) Choose(addr netip.AddrPort, now time.Time) PrimaryRecord {
+	next := PrimaryRecord{Addr: addr, Since: now.UnixMilli(), Fences: r.Fences}
+	if r.Addr.IsValid() {
+		next.Term = nextVersion(r.Term, now)
+	}
+	return next.withFence(addr, Lifted, 0, now)
+}
+
 // Equal reports whether two records are the same.
 func (r PrimaryRecord) Equal(o PrimaryRecord) bool {
 	return r.compare(o) == 0 && slices.Equal(r.Fences, o.Fences)

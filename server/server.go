@@ -24,6 +24,7 @@ import (
 	"github.com/weirlb/weir/server/internal/reload"
 	"github.com/weirlb/weir/server/internal/rollout"
 	"github.com/weirlb/weir/server/internal/shutdown"
+	"github.com/weirlb/weir/server/internal/standby"
 	"github.com/weirlb/weir/server/internal/status"
 	"github.com/weirlb/weir/server/internal/sticks"
 	"github.com/weirlb/weir/server/internal/system"
@@ -101,7 +102,8 @@ func New(o Options) *Server {
 	s.announce = announce.New(loop, s.topology, s.node, func() string { return s.rollout.StaleConfiguration() },
 		s.kernel.Replicate)
 	s.status = status.New(loop, s.topology, s.kernel)
-	s.operator = operator.New(loop, s.topology, s.node, s.kernel)
+	standbys := standby.New(loop, s.topology, s.node)
+	s.operator = operator.New(loop, s.topology, s.node, s.kernel, standbys)
 	s.reload = reload.New(reload.Options{
 		Loop: loop, Topology: s.topology, Node: s.node, Providers: s.providers, Status: s.status, Systemd: s.systemd,
 		History: o.history, Load: o.Load, Watch: o.Watch, Middlewares: o.Middlewares, Baseline: o.baseline,
@@ -117,8 +119,8 @@ func New(o Options) *Server {
 		State: func() *admin.State { return s.readState(admin.AllParts, admin.Filter{}) },
 	})
 	s.parts = []control.Part{
-		s.readiness, s.topology, s.overload, s.node, s.providers, s.certs, s.operator, s.announce, s.kernel, s.status,
-		sticks.New(loop, s.topology, s.node), s.reload, s.rollout, s.stop, s.upgrade,
+		s.readiness, s.topology, s.overload, s.node, s.providers, s.certs, s.operator, standbys, s.announce, s.kernel,
+		s.status, sticks.New(loop, s.topology, s.node), s.reload, s.rollout, s.stop, s.upgrade,
 	}
 	s.status.SetReporters(control.Select[status.Reporter](s.parts))
 	s.upgrade.SetParts(s.parts)

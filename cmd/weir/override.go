@@ -157,22 +157,26 @@ func newOverrides() *cobra.Command {
 func newPrimary() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "primary SERVICE SERVER",
-		Short: "Choose the primary of a database service",
+		Short: "Choose the primary or the active server of a service",
 		Long: `Choose the primary of a service whose health check has role: primary, on all nodes. Use it if
 several servers claim the role, or if the last primary is lost and you accept an earlier one.
 "weir status" shows such conflicts.
 
 The server must already accept writes: weir does not promote it. Other servers that claim the role
 lose their sessions, and receive no connections until weir has seen them as replicas. Later
-failovers proceed as usual.`,
-		Example:           `  weir primary orders 10.0.0.1:5432`,
-		Args:              argCount(2, 2),
-		ValidArgsFunction: completeTarget,
+failovers proceed as usual.
+
+With activeStandby, and with Galera, it chooses the active server. weir closes the sessions of the
+previous server first.`,
+		Example: `  weir primary orders 10.0.0.1:5432`,
+		Args:    argCount(2, 2),
 	}
-	addAdminFlags(cmd)
+	addTargetFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return call(cmd, func(ctx context.Context, c *admin.Client) error {
-			result, err := c.SetPrimary(ctx, admin.SetPrimary{Service: args[0], Backend: args[1], By: operator()})
+			result, err := c.SetPrimary(ctx, admin.SetPrimary{
+				Service: args[0], Protocol: flagValue(cmd, "protocol"), Backend: args[1], By: operator(),
+			})
 			if err != nil {
 				return err
 			}

@@ -1,5 +1,6 @@
-# MariaDB Galera Cluster. Every node takes writes, but transactions that touch the same rows on several nodes fail. So all clients use
-# one node, and the others take over in the order of their priority. Once, on any node: CREATE USER weir@'10.0.0.%' IDENTIFIED BY '...';
+# MariaDB Galera Cluster. Transactions that change the same row on two servers fail, so with role: primary all clients
+# use one server. If that server fails, weir closes its sessions, and the next by priority takes over and stays active.
+# Run once, on any server: CREATE USER weir@'10.0.0.%' IDENTIFIED BY '...';
 entryPoints:
   mysql: { address: ":3306" }
 

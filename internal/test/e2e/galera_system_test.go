@@ -16,7 +16,12 @@ import (
 // has none. It returns its own.
 func galeraNode(t testing.TB, host, members string) (node *weirtest.MariaDBServer, member string) {
 	t.Helper()
-	ports := weirtest.FreePorts(t, 3)
+	return galeraNodeAt(t, host, weirtest.FreePorts(t, 3), members)
+}
+
+// galeraNodeAt is galeraNode with the first of the three ports that the node uses for replication.
+func galeraNodeAt(t testing.TB, host string, ports int, members string) (node *weirtest.MariaDBServer, member string) {
+	t.Helper()
 	member = fmt.Sprintf("%s:%d", host, ports)
 	return weirtest.MariaDB(t, weirtest.MariaDBOptions{Bind: host, Joins: members != "", Settings: map[string]string{
 		"wsrep-on": "ON", "wsrep-provider": "/usr/lib/galera/libgalera_smm.so", "wsrep-cluster-name": "weir",
@@ -73,6 +78,10 @@ func TestExampleGalera(t *testing.T) {
 	write(second)
 	first.Query("SET GLOBAL wsrep_reject_queries = NONE")
 	awaitHealth(t, w, first.Addr, "up")
+	write(second)
+	if status, body := w.Post("/api/v1/primary", fmt.Sprintf(`{"service": "galera", "backend": %q}`, first.Addr)); status != 200 {
+		t.Fatalf("primary: got %d %s, want 200", status, body)
+	}
 	write(first)
 	if last == second {
 		first.Kill()

@@ -54,12 +54,21 @@ func (s *service) servers() iter.Seq2[*topology.Pool, *topology.Backend] {
 	return func(yield func(*topology.Pool, *topology.Backend) bool) {
 		for _, p := range s.pools {
 			for _, b := range p.Backends() {
-				if status := b.Live().Status(); status.Weight > 0 && !status.Draining && !yield(p, b) {
+				if p.Live().IsStandby(b.Live()) && p.Options().Active != nil && !leaving(p.Options().Active) {
+					continue
+				}
+				if !leaving(b.Live()) && !yield(p, b) {
 					return
 				}
 			}
 		}
 	}
+}
+
+// leaving reports whether a server gets no new clients, whatever its health is.
+func leaving(b *upstream.Backend) bool {
+	status := b.Status()
+	return status.Weight == 0 || status.Draining
 }
 
 // connectable reports whether a TCP connect can probe the servers of a pool that has no health check.

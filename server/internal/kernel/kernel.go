@@ -229,7 +229,7 @@ func nominalTargets(p *topology.Pool) (all []nat.Target) {
 	for _, b := range p.Backends() {
 		e := b.Live().Endpoint()
 		switch {
-		case b.Check() != nil && b.Check().Params.Role.Want != "":
+		case p.Options().ActiveStandby, b.Check() != nil && b.Check().Params.Role.Want != "":
 			return nil
 		case e.Weight == 0 || e.Priority > best:
 			continue

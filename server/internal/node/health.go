@@ -34,6 +34,7 @@ type evaluatedBackend struct {
 	pool    *topology.Pool
 	backend *topology.Backend
 	local   bool // only this node can reach the backend
+	backups bool // see hasBackups
 }
 
 // Reevaluate evaluates the changed pools now, including pools with a backend that has become reachable or unreachable
@@ -91,6 +92,7 @@ func (n *Node) probedBackends(p *topology.Pool, check *plan.HealthCheck) (probed
 	// If a check only connects, an accepted client connection proves as much as a probe.
 	connectOnly := check.Kind == "tcp" && len(check.Params.Exchange.Expect) == 0 && check.Params.Port == 0 &&
 		!check.HasAgent()
+	backups := n.hasBackups(p)
 	for _, b := range p.Backends() {
 		if b.Checker() == nil {
 			continue
@@ -98,15 +100,29 @@ func (n *Node) probedBackends(p *topology.Pool, check *plan.HealthCheck) (probed
 		live := b.Live()
 		id, spec := cluster.IDOf(p.Live().Service(), live.Addr()), check.SpecFor(live.Endpoint())
 		local := n.localOnly(p.Service(), live.Addr())
-		n.session.backends[cluster.HealthKey(id, spec)] = evaluatedBackend{p, b, local}
+		n.session.backends[cluster.HealthKey(id, spec)] = evaluatedBackend{p, b, local, backups}
 		probed = append(probed, cluster.ProbedBackend{
 			ID: id, Spec: spec, State: clusterHealth[live.Health()], Last: b.Decision(), Reset: live.Status().Unproven,
-			Look: func() cluster.LocalView { return localView(p, b, connectOnly && live.Endpoint().CheckPort == 0) },
+			Look: func() cluster.LocalView {
+				v := localView(p, b, connectOnly && live.Endpoint().CheckPort == 0)
+				if backups && !v.Evidence.ProbeFailed { // only a failed check may move clients to a backup
+					v.Evidence.Failures, v.Evidence.Failed = 0, time.Time{}
+				}
+				return v
+			},
 			// Roles and agents need no votes, because each node asks the server itself.
 			Alone: local || check.Params.Role.Want != "" || check.HasAgent(),
 		})
 	}
 	return probed
+}
+
+// hasBackups reports whether a pool has servers that get clients only when others are down.
+func (n *Node) hasBackups(p *topology.Pool) bool {
+	all := p.Live().Backends()
+	return n.topology.Plan().Pool(p.Service()).Standby != nil || slices.ContainsFunc(all, func(b *upstream.Backend) bool {
+		return b.Endpoint().Priority != all[0].Endpoint().Priority
+	})
 }
 
 var (
@@ -142,7 +158,7 @@ func localView(p *topology.Pool, b *topology.Backend, connectOnly bool) cluster.
 	if connectOnly {
 		o.Served = conns.Served
 	}
-	out := status.Ejected() || status.Weight == 0
+	out := status.Ejected() || status.Weight == 0 || p.Live().IsStandby(b.Live())
 	return cluster.LocalView{Evidence: o, Late: probes.Late, Drained: status.Draining, Out: out}
 }
 
@@ -217,6 +233,9 @@ func (n *Node) ConnectsFailed(now time.Time) {
 	for key, e := range s.backends {
 		if pools[e.pool] && e.pool.Live().ConnResults(e.backend.Live()).Failures > 0 {
 			named = append(named, key)
+			if c := e.backend.Checker(); e.backups && c != nil {
+				c.ProbeSoon(minProbeInterval) // the failures count only if a probe fails too
+			}
 		}
 	}
 	n.evaluateHealth(named)

@@ -17,6 +17,7 @@ import (
 	"github.com/weirlb/weir/server/internal/kernel"
 	"github.com/weirlb/weir/server/internal/node"
 	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/standby"
 	"github.com/weirlb/weir/server/internal/topology"
 	"github.com/weirlb/weir/upstream"
 )
@@ -36,11 +37,12 @@ type Operator struct {
 	topology          *topology.Topology
 	node              *node.Node
 	kernel            *kernel.Forwarder
+	standby           *standby.Manager
 }
 
 // New returns an operator that also applies the commands of other nodes and of a successor.
-func New(loop *control.Loop, t *topology.Topology, n *node.Node, k *kernel.Forwarder) *Operator {
-	op := &Operator{loop: loop, log: loop.Log, topology: t, node: n, kernel: k}
+func New(loop *control.Loop, t *topology.Topology, n *node.Node, k *kernel.Forwarder, s *standby.Manager) *Operator {
+	op := &Operator{loop: loop, log: loop.Log, topology: t, node: n, kernel: k, standby: s}
 	n.Subscribe(node.Subscriber{
 		Joined: func() { op.syncOverrides(cluster.Update{Missed: true}) },
 		Update: op.handleUpdate,
@@ -150,7 +152,7 @@ func (op *Operator) SetPrimary(ctx context.Context, req admin.SetPrimary) (admin
 	if err != nil {
 		return admin.Ordered{}, err
 	}
-	poll(ctx, func() bool { return op.usesOnly(service, appointed.Addr) }) // the health checks carry out the choice
+	poll(ctx, func() bool { return op.usesOnly(service, appointed.Addr) })
 	op.loop.Settle(ctx)
 	// A node has acknowledged the command when its published record is at least as recent.
 	return awaitAcks(ctx, self, 1, func() (acks cluster.Acks, err error) {
@@ -168,9 +170,13 @@ func (op *Operator) SetPrimary(ctx context.Context, req admin.SetPrimary) (admin
 	})
 }
 
-// usesOnly reports whether a server is the only one of its service that is up.
+// usesOnly reports whether a server is the only one of its service that can get connections.
 func (op *Operator) usesOnly(service plan.ServiceKey, addr netip.AddrPort) bool {
 	pool := op.topology.View().Pools[service]
+	if pool != nil && pool.Options().ActiveStandby {
+		o := pool.Options()
+		return !o.Switching && o.Active != nil && o.Active.Addr() == addr
+	}
 	return pool != nil && !slices.ContainsFunc(pool.Backends(), func(b *upstream.Backend) bool {
 		return (b.Health() == upstream.Up) != (b.Addr() == addr)
 	})
@@ -181,19 +187,30 @@ func (op *Operator) appointPrimary(req admin.SetPrimary) (service plan.ServiceKe
 	if op.loop.Phase().HandingOver() {
 		return service, r, control.ErrSuspended
 	}
-	t, err := op.resolve(admin.Order{Service: req.Service, Protocol: "tcp", Backend: req.Backend})
+	if req.Protocol == "" && op.topology.Pool(plan.TCP.Key(req.Service)) != nil {
+		req.Protocol = "tcp"
+	}
+	t, err := op.resolve(admin.Order{Service: req.Service, Protocol: req.Protocol, Backend: req.Backend})
 	if err != nil {
 		return service, r, err
 	}
-	if !op.topology.Plan().Pool(t.key).ElectsPrimary() {
-		return service, r, fmt.Errorf("%w: weir does not elect the primary of service %s: that requires a postgres, "+
-			"mysql or redis check with role: primary and without sentinel", admin.ErrInvalid, req.Service)
+	switch {
+	case op.standby.Manages(t.key):
+		err = op.standby.Appoint(t.key, t.Backend)
+		r = op.topology.Primaries().Record(t.key)
+	case op.topology.Plan().Pool(t.key).ElectsPrimary():
+		r, err = op.topology.Primaries().Appoint(t.key, t.Backend)
+	default:
+		return service, r, fmt.Errorf("%w: weir does not elect the primary of service %s: that requires activeStandby, "+
+			"or a database check with role: primary and without Patroni or Sentinel", admin.ErrInvalid, req.Service)
 	}
-	if r, err = op.topology.Primaries().Appoint(t.key, t.Backend); err != nil {
+	if err != nil {
 		return service, r, fmt.Errorf("%w: cannot make %s the primary: %w", admin.ErrInvalid, req.Backend, err)
 	}
 	backend := upstream.Show(t.Backend)
 	text := fmt.Sprintf("%s is the primary of service %s", backend, req.Service)
-	op.logCommand(admin.Event{Service: req.Service, Protocol: "tcp", Backend: backend, Text: text, By: req.By})
+	op.logCommand(admin.Event{
+		Service: req.Service, Protocol: string(t.key.Protocol), Backend: backend, Text: text, By: req.By,
+	})
 	return t.key, r, nil
 }

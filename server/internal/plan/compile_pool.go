@@ -27,7 +27,19 @@ func (c *compiler) tcpPool(at string, l *config.LoadBalancer) *Pool {
 	if p.Check.Role() != "" && p.Check.Kind != "patroni" || p.Check != nil && p.Check.Params.Query.Text != "" {
 		p.Check.tls = p.TLS // the check logs in like a client
 	}
+	standby := p.ElectsPrimary() && p.Check.Kind == "mysql"
+	if l.ActiveStandby != nil {
+		standby = *l.ActiveStandby
+	}
+	p.setStandby(standby, l.FailbackAfter)
 	return p
+}
+
+// setStandby sets Standby. Call it when the pool has its health check.
+func (p *Pool) setStandby(on bool, failbackAfter config.Duration) {
+	if on {
+		p.Standby = &Standby{IfMultiWriter: p.ElectsPrimary(), FailbackAfter: time.Duration(failbackAfter)}
+	}
 }
 
 func (c *compiler) udpPool(at string, l *config.UDPLoadBalancer) *Pool {
@@ -39,6 +51,7 @@ func (c *compiler) udpPool(at string, l *config.UDPLoadBalancer) *Pool {
 		Responses: l.Responses, TFTP: l.Protocol == "tftp",
 	}}
 	c.fillPool(p, at, l.Servers, l.Discovery, l.HealthCheck)
+	p.setStandby(l.ActiveStandby, l.FailbackAfter)
 	return p
 }
 
@@ -114,6 +127,7 @@ func (c *compiler) httpPool(at string, l *config.HTTPLoadBalancer) (*Pool, *Bala
 	if l.HealthCheck != nil {
 		p.Check = c.httpCheck(at+".healthCheck", l.HealthCheck, b.Transport)
 	}
+	p.setStandby(l.ActiveStandby, l.FailbackAfter)
 	return p, c.shareBalancer(b)
 }
 

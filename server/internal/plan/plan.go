@@ -129,7 +129,14 @@ type Pool struct {
 	OnDemand  OnDemand            // zero if servers are not started on demand
 	TLS       *ClientTLS          // TLS to the servers of a TCP service; nil means plaintext
 
-	StickTable string // a key of Plan.StickTables, or empty
+	StickTable string   // a key of Plan.StickTables, or empty
+	Standby    *Standby // nil if the service may use several servers at a time
+}
+
+// Standby makes a service use one server at a time.
+type Standby struct {
+	IfMultiWriter bool          // it applies only if the role check accepts several servers, as with Galera
+	FailbackAfter time.Duration // zero means never
 }
 
 // HealthCheck is an active health check.

@@ -24,6 +24,7 @@ func backendState(v *topology.View, b topology.BackendView, now time.Time) admin
 		Connections: stats.Connections, ConnectFailures: stats.ConnectFailures, ConnectTimeouts: stats.ConnectTimeouts,
 		ConnectSeconds: stats.LastConnect.Seconds(), BytesIn: stats.BytesIn, BytesOut: stats.BytesOut,
 		Ejections: uint64(stats.Ejections), EjectedUntil: status.EjectedUntil, Draining: status.Draining,
+		Standby: b.IsStandby(),
 	}
 	if b.Checker != nil {
 		check := b.Checker.Status()
@@ -122,6 +123,8 @@ func backendCondition(b topology.BackendView, status *upstream.Status, minute *T
 		return "unused", "weight 0"
 	case status.Health == upstream.Unknown && b.Checker != nil:
 		return "unknown", "not checked yet"
+	case b.IsStandby():
+		return "unused", "standby"
 	}
 	return "up", ""
 }
@@ -141,6 +144,8 @@ func poolCondition(s *topology.PoolStats, minute *Totals) (state, reason string)
 			cmp.Or(s.Hold.By, "an operator"), until, s.Waiting)
 	case s.Backends == 0:
 		return "down", "it has no servers"
+	case s.Switching:
+		return "queueing", fmt.Sprintf("%d waiting, because this node has no active server", s.Waiting)
 	case s.InUse == 0 && s.Backends == 1:
 		return "down", "its only server is not usable"
 	case s.InUse == 0:

@@ -103,7 +103,7 @@ func UsableServices(v *topology.View) map[plan.ServiceKey]bool {
 // NewlyUnusable returns the names of the services that had a usable server before, and have none now.
 func NewlyUnusable(v *topology.View, before map[plan.ServiceKey]bool) (names []string) {
 	for _, key := range plan.SortedKeys(before) {
-		if pool := v.Pools[key]; pool != nil && pool.Stats().InUse == 0 {
+		if pool := v.Pools[key]; pool != nil && pool.Stats().InUse == 0 && !pool.Stats().Switching {
 			names = append(names, key.Name)
 		}
 	}

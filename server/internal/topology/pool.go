@@ -35,6 +35,7 @@ type Pool struct {
 	connectFailed atomic.Bool // a connection failed to a backend that worked before
 
 	peers    *health.Peers // shared by the pool's role checks; nil until the pool has a health check
+	standby  *StandbyPool  // nil if the pool may use several servers at a time
 	holding  holding
 	lastHold *Hold // immutable; &noHold if no command has held the service
 
@@ -140,6 +141,7 @@ func (p *Pool) setOptions(o upstream.Options, now time.Time) {
 	for i, b := range p.backends {
 		backends[i] = b.live
 	}
+	p.standby.restrict(&o)
 	wasPanic := p.live.Stats().Panic
 	p.next = p.live.Update(o, backends, now)
 	p.panicEnded = p.panicEnded || wasPanic && !p.live.Stats().Panic
@@ -209,6 +211,7 @@ func (t *Topology) fill(p *Pool, want *plan.Pool, endpoints []upstream.Endpoint,
 		o.Stick = table
 	}
 	o.HeldUntil, o.Discovering = p.lastHold.Until, len(backends) == 0 && p.awaitsDiscovery(want)
+	setStandby(t, p, want.Standby)
 	p.set(o, backends, now)
 	if renamed {
 		t.reconnectRenamed(p.service, now)

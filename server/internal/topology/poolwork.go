@@ -15,10 +15,11 @@ type poolWork struct {
 	unpublished map[*Pool]bool           // changed since the last view
 	unevaluated map[plan.ServiceKey]bool // changed since TakeChangedPools; nil before its first call
 	timed       map[*Pool]bool           // may have a deadline
+	standby     map[*Pool]bool           // may have a StandbyPool
 }
 
 func newPoolWork() *poolWork {
-	return &poolWork{unpublished: make(map[*Pool]bool), timed: make(map[*Pool]bool)}
+	return &poolWork{unpublished: make(map[*Pool]bool), timed: make(map[*Pool]bool), standby: make(map[*Pool]bool)}
 }
 
 // invalidateView must be called when a pool's sources or its hold change.

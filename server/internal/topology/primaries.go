@@ -75,6 +75,11 @@ func (r *Primaries) Appoint(service plan.ServiceKey, server netip.AddrPort) (hea
 	return peers.Primary(), nil
 }
 
+// Record returns the record of a service.
+func (r *Primaries) Record(service plan.ServiceKey) health.PrimaryRecord {
+	return r.entries[service].Record
+}
+
 func (e PrimaryEntry) merge(record health.PrimaryRecord) PrimaryEntry {
 	if record = e.Record.Merge(record); record.Addr != e.Record.Addr {
 		e.Listed = ""
@@ -140,14 +145,18 @@ func (p *Pool) listedAs(addr netip.AddrPort, want *plan.Pool) string {
 	return ""
 }
 
-// Adopt applies a record from another node or process.
+// Adopt applies a record from another node or process, or the choice of an active server.
 func (r *Primaries) Adopt(service plan.ServiceKey, record health.PrimaryRecord) {
-	if e, known := r.entries[service]; known || len(r.entries) < maxPrimaries {
+	p := r.topology.pools[service]
+	if e, known := r.entries[service]; known || p != nil || len(r.entries) < maxPrimaries {
 		e.foreign = e.foreign || !known
 		r.entries[service] = e.merge(record)
 	}
-	if p := r.topology.pools[service]; p != nil && r.topology.plan.Pool(service).ElectsPrimary() {
+	if p != nil && r.topology.plan.Pool(service).ElectsPrimary() {
 		p.peers.Adopt(record)
+	}
+	if p != nil && p.standby != nil {
+		r.signal()
 	}
 }
 
@@ -210,6 +219,8 @@ func (r *Primaries) collect(now time.Time) primaryEntries {
 			e := r.entries[service].merge(p.peers.Primary())
 			e.Listed, e.Unused, e.foreign = cmp.Or(p.listedAs(e.Record.Addr, want), e.Listed), time.Time{}, false
 			r.entries[service] = e
+		} else if p.standby != nil {
+			r.entries[service] = PrimaryEntry{Record: r.Record(service)}
 		}
 	}
 	own := maps.Clone(r.entries)

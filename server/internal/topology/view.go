@@ -69,7 +69,12 @@ type BackendView struct {
 	Backend *upstream.Backend
 	Checker *health.Checker // nil without a health check
 	Removed bool            // it is no longer in its pool, but still has connections
+
+	pool *upstream.Pool // nil if Removed
 }
+
+// IsStandby reports whether the backend's service uses one server at a time, and that is another server.
+func (b BackendView) IsStandby() bool { return b.pool != nil && b.pool.IsStandby(b.Backend) }
 
 // ConfigState describes the active configuration. It is part of the view so that readers see it together with the
 // objects that were built from it.
@@ -160,7 +165,7 @@ func (t *Topology) backendViews(last []BackendView, changed []plan.ServiceKey) [
 		}
 		if p := t.pools[key]; p != nil {
 			for _, b := range p.backends {
-				added = append(added, BackendView{key, b.live, b.checker, false})
+				added = append(added, BackendView{key, b.live, b.checker, false, p.live})
 			}
 		}
 	}
@@ -169,7 +174,7 @@ func (t *Topology) backendViews(last []BackendView, changed []plan.ServiceKey) [
 	}
 	for _, item := range t.drains.draining {
 		if b := item.backend; b != nil {
-			added = append(added, BackendView{b.service, b.live, nil, true})
+			added = append(added, BackendView{b.service, b.live, nil, true, nil})
 		}
 	}
 	return sorted.Patch(last, removed, added, func(a, b BackendView) int {

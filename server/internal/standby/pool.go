@@ -1,0 +1,132 @@
+package standby
+
+import (
+	"bytes"
+	"net/netip"
+	"time"
+
+	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/topology"
+	"github.com/weirlb/weir/upstream"
+)
+
+// pool connects a service to the topology and the cluster. It implements environment.
+type pool struct {
+	*topology.StandbyPool
+	manager *Manager
+	service *service
+
+	due       time.Time // when the next step is due although nothing has changed
+	updates   uint64    // Pool.Updates after the last step
+	round     uint64    // the last Reconcile that has found the pool
+	published []byte    // the last report
+	relayed   progress  // as last sent to the replaced processes
+}
+
+func reportKey(service plan.ServiceKey) cluster.Key {
+	return cluster.Key(cluster.KindStandby) + cluster.Key(service.String())
+}
+
+// Complete also waits for the providers if the active server is missing, because one of them may still list it.
+func (p *pool) Complete() bool {
+	if active := p.recorded().Addr; p.manager.loop.Phase().Startup == control.Waiting && active.IsValid() {
+		return p.StandbyPool.Complete() && find(p.servers(), active).state != removed
+	}
+	return p.StandbyPool.Complete()
+}
+
+func (p *pool) servers() []server {
+	all := make([]server, len(p.Backends()))
+	for i, b := range p.Backends() {
+		status := b.Live().Status()
+		s := server{addr: status.Addr, state: stateOf(&status, b.Checker() != nil), priority: status.Priority}
+		if b.Checker() == nil {
+			s.failures = status.Ejections
+		} else {
+			check := b.Checker().Status()
+			s.probed, s.since = check.At, control.Later(check.Since, status.Since)
+			if check.Err != nil {
+				s.failures = 1
+			}
+		}
+		all[i] = s
+	}
+	return all
+}
+
+func stateOf(s *upstream.Status, checked bool) state {
+	switch {
+	case s.Draining || s.Weight == 0:
+		return drained
+	case s.Health == upstream.Down:
+		return down
+	case checked && s.Health == upstream.Unknown:
+		return pending
+	case !checked && s.Ejected():
+		return ejected
+	}
+	return up
+}
+
+func (p *pool) probe(addr netip.AddrPort) {
+	if b := p.FindByName(upstream.Show(addr)); b != nil && b.Checker() != nil {
+		b.ProbeNow()
+	}
+}
+
+func (p *pool) recorded() choice {
+	r := p.manager.topology.Primaries().Record(p.Service())
+	return choice{r.Addr, r.Term}
+}
+
+func (p *pool) record(next netip.AddrPort, cause string) {
+	primaries := p.manager.topology.Primaries()
+	primaries.Adopt(p.Service(), primaries.Record(p.Service()).Choose(next, time.Now()))
+	p.manager.loop.Log.Info("active server chosen", "service", p.Service().Name, "backend", upstream.Show(next),
+		"cause", cause)
+}
+
+// peers ignores nodes without a report: they lack the service, are starting, or run an earlier release.
+func (p *pool) peers() (all []report) {
+	self := p.manager.node.Current()
+	if self == nil {
+		return nil
+	}
+	// Read fails only if the node has stopped.
+	_ = self.Read(func(store *cluster.Store, members cluster.Members, _ *cluster.OperatorOrders) {
+		for name, m := range members {
+			silent := !m.Heard.IsZero() && time.Since(m.Heard) > cluster.MaxSilence
+			stored, _ := store.Get(name, reportKey(p.Service()))
+			if r, ok := decodeReport(stored.Value); ok && name != self.Name && !silent {
+				all = append(all, r)
+			}
+		}
+	})
+	return all
+}
+
+func (p *pool) publish(r report) {
+	self, value := p.manager.node.Current(), r.encode()
+	if self == nil || bytes.Equal(value, p.published) {
+		return
+	}
+	p.published = value
+	if err := self.Set(reportKey(p.Service()), value); err != nil {
+		p.warn("cannot report the active server to the other nodes: " + err.Error())
+	}
+}
+
+func (p *pool) warn(text string) {
+	p.manager.loop.Log.Warn("active server needs attention", "service", p.Service().Name, "cause", text)
+	p.manager.loop.Events.Warning(p.event("role-conflict", text))
+}
+
+func (p *pool) event(kind, text string) admin.Event {
+	return admin.Event{
+		Kind: kind, Service: p.Service().Name, Protocol: string(p.Service().Protocol),
+		Backend: upstream.Show(p.service.Chosen.Addr), Text: text,
+	}
+}
