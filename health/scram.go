@@ -27,8 +27,7 @@ const (
 	scramBound = "SCRAM-SHA-256-PLUS"
 )
 
-// scram is the client side of a login with SCRAM-SHA-256 (RFC 5802, RFC 7677). The password is used as it is: SASLprep
-// changes only some of those that are not ASCII.
+// scram is the client side of a login with SCRAM-SHA-256 (RFC 5802, RFC 7677).
 type scram struct {
 	password  string
 	mechanism string
@@ -42,7 +41,7 @@ type scram struct {
 // newSCRAM chooses one of the mechanisms that the server offers. state is that of the TLS connection; nil = none. With
 // TLS the login is bound to the server's certificate, so that nobody between can use it, whoever has issued the certificate.
 func newSCRAM(password string, offered []string, state *tls.ConnectionState) (*scram, error) {
-	s := &scram{password: password, mechanism: scramPlain, header: "n,,"}
+	s := &scram{password: saslprep(password), mechanism: scramPlain, header: "n,,"}
 	if state != nil && len(state.PeerCertificates) > 0 {
 		if hash := endPointHash(state.PeerCertificates[0]); hash != nil {
 			s.header = "y,,"

@@ -229,6 +229,7 @@ var owners = map[string][]string{
 	"github.com/mdlayher/...":           {"internal/network/vip"},
 	"github.com/tetratelabs/wazero/...": {"internal/plugin/wasm"},
 	"github.com/gaissmai/bart":          {"internal/network/ipset"},
+	"github.com/xdg-go/stringprep":      {"health"},
 	"github.com/oschwald/...":           {"internal/plugin/geoip"},
 	"github.com/miekg/dns":              {"discovery", "internal/acme/dns"},
 	"github.com/google/nftables/...":    {"internal/network/nat", "internal/network/vip"},
