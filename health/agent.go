@@ -34,6 +34,8 @@ type AgentState struct {
 	Maintenance    bool   `json:"maintenance,omitempty"`
 	HasPercent     bool   `json:"hasPercent,omitempty"`
 	Percent        int    `json:"percent,omitempty"` // of the configured weight
+	HasWeight      bool   `json:"hasWeight,omitempty"`
+	Weight         int    `json:"weight,omitempty"` // replaces the configured weight
 	HasLimit       bool   `json:"hasLimit,omitempty"`
 	MaxConnections int    `json:"maxConnections,omitempty"` // 0 means no limit
 }
@@ -70,7 +72,7 @@ func (s AgentState) apply(response string) (AgentState, error) {
 	return s, nil
 }
 
-// applyNumber applies a word such as 75% or maxconn:30, and reports whether it is valid.
+// applyNumber applies a word such as 75%, weight:75%, weight:3 or maxconn:30, and reports whether it is valid.
 func (s *AgentState) applyNumber(word string) bool {
 	if text, ok := strings.CutPrefix(word, "maxconn:"); ok {
 		n, err := strconv.ParseUint(text, 10, 31)
@@ -79,12 +81,20 @@ func (s *AgentState) applyNumber(word string) bool {
 		}
 		return err == nil
 	}
-	text, ok := strings.CutSuffix(word, "%")
-	percent, err := strconv.ParseFloat(text, 64)
-	if ok = ok && err == nil && percent >= 0; ok {
-		s.HasPercent, s.Percent = true, int(math.Ceil(min(percent, maxAgentPercent)))
+	text, named := strings.CutPrefix(word, "weight:")
+	text, relative := strings.CutSuffix(text, "%")
+	n, err := strconv.ParseFloat(text, 64)
+	switch {
+	case err != nil || n < 0 || math.IsNaN(n):
+		return false
+	case relative:
+		s.HasPercent, s.Percent = true, int(math.Ceil(min(n, maxAgentPercent)))
+		s.HasWeight, s.Weight = false, 0
+	case named:
+		s.HasWeight, s.Weight = true, int(math.Ceil(min(n, upstream.MaxWeight)))
+		s.HasPercent, s.Percent = false, 0
 	}
-	return ok
+	return relative || named
 }
 
 // ask returns the first line of the agent's response.

@@ -11,6 +11,9 @@ func TestAgentResponses(t *testing.T) {
 		"0.2%\r\ndown":                 {HasPercent: true, Percent: 1},
 		"DRAIN,\tmaxconn:30 other":     {Drain: true, HasLimit: true, MaxConnections: 30},
 		"drain|maint|up":               {Maintenance: true},
+		"50%|up weight:0":              {HasWeight: true},
+		"Weight:7|weight:-1 weight:":   {HasWeight: true, Weight: 7},
+		"weight:7|weight:50%":          {HasPercent: true, Percent: 50},
 		"maint|ready":                  {},
 		"stopped#up soon|ready||0%":    {Down: "stopped#up soon", HasPercent: true},
 		"fail|up # was down":           {},
@@ -29,7 +32,7 @@ func TestAgentResponses(t *testing.T) {
 }
 
 func FuzzAgentResponse(f *testing.F) {
-	f.Add("up ready inf% maxconn:7 # text")
+	f.Add("up ready inf% maxconn:7 weight:3 # text")
 	f.Fuzz(func(t *testing.T, response string) {
 		s, err := AgentState{}.apply(response)
 		again, _ := s.apply(response)

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/health"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/upstream"
@@ -28,7 +29,7 @@ func (a *agents) prepare(check *plan.HealthCheck, endpoints []upstream.Endpoint)
 }
 
 // adjust applies the settings of a backend's agent to its endpoint, and returns them.
-func (a *agents) adjust(b *Backend, e *upstream.Endpoint) (s health.AgentState) {
+func (a *agents) adjust(b *Backend, e *upstream.Endpoint, overrides *cluster.OperatorOrders) (s health.AgentState) {
 	if a.scale == 0 {
 		return s
 	}
@@ -36,6 +37,8 @@ func (a *agents) adjust(b *Backend, e *upstream.Endpoint) (s health.AgentState) 
 	switch e.Weight *= a.scale; {
 	case s.Drain:
 		e.Weight = 0 // sticky clients stay
+	case s.HasWeight && !overrides.Order(b.live.Key().Service, e.Addr).Weighed:
+		e.Weight = min(s.Weight*a.scale, upstream.MaxWeight)
 	case s.HasPercent:
 		e.Weight = min((e.Weight*s.Percent+99)/100, upstream.MaxWeight)
 	}

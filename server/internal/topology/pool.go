@@ -190,7 +190,7 @@ func (t *Topology) fill(p *Pool, want *plan.Pool, endpoints []upstream.Endpoint,
 				b = t.newBackend(p.service, e, now)
 			}
 		}
-		agent := p.agents.adjust(b, &e)
+		agent := p.agents.adjust(b, &e, t.overrides)
 		if old := b.live.Endpoint(); old != e {
 			b.live.SetEndpoint(e)
 			renamed = renamed || old.Host != e.Host
