@@ -182,13 +182,13 @@ tcp:
 		{"health checks", `
 tcp:
   services:
-    a: {loadBalancer: &l {servers: [{address: "10.0.0.1:1"}], healthCheck: {type: dns, name: a}}}
+    a: {loadBalancer: &l {servers: [{address: "10.0.0.1:1"}], healthCheck: {type: udp, send: a}}}
     b: {loadBalancer: {<<: *l, healthCheck: {type: redis, path: /x, send: PING}}}
     c: {loadBalancer: {<<: *l, healthCheck: {type: http, path: x, method: "G T", hostname: "a b", headers: {"a b": c, d: "e\nf"}, status: 99}}}
     d: {loadBalancer: {<<: *l, healthCheck: {user: weir, jitter: 101, fall: 0, mode: http, followRedirects: true}}}
     e: {loadBalancer: {<<: *l, healthCheck: {type: grpc}}}
 `, []string{
-			`4:83: tcp.services.a.loadBalancer.healthCheck.type: dns does not fit a TCP service (one of tcp, tls, http, postgres, mysql, redis, patroni, grpc, command)`,
+			`4:83: tcp.services.a.loadBalancer.healthCheck.type: udp does not fit a TCP service (one of tcp, tls, http, postgres, mysql, redis, mongodb, patroni, grpc, dns, command)`,
 			`5:65: tcp.services.b.loadBalancer.healthCheck.path: has no effect for type redis (only for type http, patroni, tftp)`,
 			`5:75: tcp.services.b.loadBalancer.healthCheck.send: has no effect for type redis (only for type tcp, tls, udp)`,
 			`6:64: tcp.services.c.loadBalancer.healthCheck.path: "x" is not the path of a request: it must start with / and have no spaces`,
@@ -202,7 +202,6 @@ tcp:
 			`7:77: tcp.services.d.loadBalancer.healthCheck.fall: 0 is below the minimum of 1`,
 			`7:86: tcp.services.d.loadBalancer.healthCheck.mode: not supported by weir (write type)`,
 			`7:109: tcp.services.d.loadBalancer.healthCheck.followRedirects: not supported by weir (redirects are healthy unless status is set)`,
-			`8:52: tcp.services.e.loadBalancer.healthCheck.type: grpc is not implemented in this version of weir`,
 		}},
 		{"Traefik's keys", sound + `
   routers:

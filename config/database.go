@@ -42,7 +42,7 @@ func (l *LoadBalancer) runs(name string, d database) bool {
 	case h == nil:
 	case h.Type == "patroni":
 		return d.check == postgres.check
-	case slices.Contains([]string{postgres.check, mysql.check, "redis"}, h.Type):
+	case slices.Contains([]string{postgres.check, mysql.check, "redis", "mongodb"}, h.Type):
 		return h.Type == d.check
 	}
 	port := fmt.Sprint(":", d.port)
@@ -132,7 +132,7 @@ func (h *HealthCheck) warnIfDatabase(c *checker, at string) {
 		return
 	}
 	for _, d := range databases {
-		if !d.always && h.Send != "" {
+		if !d.always && (h.Send != "" || len(h.Steps) > 0) {
 			continue
 		}
 		is := containsAny(name, d.names)

@@ -105,6 +105,12 @@ func TestRoleDefaults(t *testing.T) {
 
 func TestRoleProblems(t *testing.T) {
 	for keys, want := range map[string]string{
+		"healthCheck: { type: mongodb, role: primary, passwordFile: /a }":                      "without a login",
+		"healthCheck: { type: patroni, scheme: http, tls: {} }":                                "contradicts scheme",
+		"healthCheck: { type: redis, tls: { serverName: 'a b' } }":                             "is not a host name",
+		"healthCheck: { type: http, method: HEAD, expect: ok }":                                "has no body",
+		"healthCheck: { send: a, steps: [ { expect: b } ] }":                                   "cannot be combined",
+		"healthCheck: { steps: [ { expect: b }, {} ] }":                                        "steps[1]: is empty",
 		"healthCheck: { type: tcp, role: primary }":                                            "only for type postgres, mysql, redis",
 		"healthCheck: { type: postgres, role: leader }":                                        "primary, replica",
 		"healthCheck: { type: postgres, role: primary, maxLag: 1s }":                           "without role: replica",

@@ -194,9 +194,6 @@ func (d *decoder) object(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 		}
 		d.value(here, fields[at], e.Value, v.Field(fields[at].index))
 		d.emptyRestriction(here, e, v.Field(fields[at].index))
-		if what, ok := notImplemented[here.Shape]; ok {
-			d.note(here, e.Pos, notImplementedMessage, what)
-		}
 	}
 	for i := range fields {
 		if f := &fields[i]; f.need && n.Get(f.key) == nil && v.Field(f.index).IsZero() {
@@ -231,10 +228,6 @@ func (d *decoder) unknown(p tree.Path, n *tree.Node, e tree.Entry, fields []fiel
 	}
 	if len(d.problems) > 10_000 { // a YAML alias can repeat unknown keys a million times, and hints are slow
 		d.report(tree.Path{Text: tree.JoinPath(p.Text, abbreviated(e.Key))}, e.Pos, "unknown key", "")
-		return
-	}
-	if key, what, ok := listedKey(notImplemented, p, e.Key); ok {
-		d.report(p.Key(key), e.Pos, notImplementedMessage, what)
 		return
 	}
 	if key, what, ok := listedKey(traefik.Unsupported, p, e.Key); ok {
@@ -431,13 +424,4 @@ func isProcessSetting(p tree.Path) bool {
 	return slices.Contains(processSections, section)
 }
 
-const (
-	notImplementedMessage = "not implemented in this version of weir"
-	unsupportedMessage    = "not supported by weir"
-)
-
-// notImplemented lists keys that weir does not implement yet, by shape of path, each with a hint that
-// may be empty. "=value" at the end means one value of a key. Delete the line of what you implement.
-var notImplemented = map[string]string{
-	"tcp.services.*.loadBalancer.healthCheck.type=grpc": "",
-}
+const unsupportedMessage = "not supported by weir"

@@ -42,9 +42,6 @@ func (d *decoder) word(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 
 // single reports a value that is not supported, of a key that is.
 func (d *decoder) single(p tree.Path, n *tree.Node, value string) {
-	if what, ok := notImplemented[p.Shape+"="+value]; ok {
-		d.note(p, n.Pos, fmt.Sprintf("%s is %s", value, notImplementedMessage), what)
-	}
 	if what, ok := traefik.Unsupported[p.Shape+"="+value]; ok {
 		d.note(p, n.Pos, fmt.Sprintf("%s is %s", value, unsupportedMessage), what)
 	}

@@ -12,7 +12,7 @@ import (
 // HealthCheck is an active health check. Which keys are allowed, apart from those
 // for timing, depends on Type.
 type HealthCheck struct {
-	Type            string            `yaml:"type" enum:"tcp|tls|http|grpc|postgres|mysql|redis|patroni|dns|udp|tftp|command" provider:"yes" doc:"Protocol of the health check. Default: tcp for a TCP service, udp for a UDP service, and http for an HTTP service."`
+	Type            string            `yaml:"type" enum:"tcp|tls|http|grpc|postgres|mysql|redis|mongodb|patroni|dns|udp|tftp|command" provider:"yes" doc:"Protocol of the health check. Default: tcp for a TCP service, udp for a UDP service, and http for an HTTP service."`
 	Mode            string            `yaml:"mode" enum:"http|grpc" provider:"yes" doc:"Traefik's name for type, only for HTTP services. Cannot be combined with type."`
 	Interval        Duration          `yaml:"interval" min:"1ms" provider:"yes" doc:"Time between checks of one server."`
 	Timeout         Duration          `yaml:"timeout" min:"1ms" provider:"yes" doc:"Timeout of one check."`
@@ -23,8 +23,8 @@ type HealthCheck struct {
 	Unhealthy       Duration          `yaml:"unhealthyInterval" min:"1ms" provider:"yes" doc:"Time between checks while a server is down. Default: interval."`
 	Port            int               `yaml:"port" min:"1" max:"65535" provider:"yes" doc:"Port to check instead of the server's own port. For the type patroni, the default is 8008."`
 	Send            string            `yaml:"send" secret:"all" provider:"yes" doc:"Data to send, for the types tcp, tls and udp. Required for udp."`
-	Expect          string            `yaml:"expect" secret:"all" provider:"yes" doc:"Data that the response must contain, in the same notation as send, for the types tcp, tls and udp. Without it, any response passes a udp check. With query, it is the exact text of the first column of the first row."`
-	Scheme          string            `yaml:"scheme" enum:"http|https" provider:"yes" doc:"Scheme of the check, for the types http, grpc and patroni. Default: the servers' scheme, or else http."`
+	Expect          string            `yaml:"expect" secret:"all" provider:"yes" doc:"Data that the response must contain, in the same notation as send, for the types tcp, tls and udp. For http, the body must contain it. Without it, any response passes a udp check. With query, it is the exact text of the first column of the first row."`
+	Scheme          string            `yaml:"scheme" enum:"http|https" provider:"yes" doc:"Scheme of the check, for the types http, grpc and patroni. Default: https if tls is set, otherwise the servers' scheme, or else http."`
 	Service         string            `yaml:"service" secret:"no" provider:"yes" doc:"Service name to check, for the type grpc. Default: the server as a whole."`
 	Path            string            `yaml:"path" secret:"url" provider:"yes" doc:"Request path, for the types http and patroni. The default is / for http, and /primary or /replica for patroni, depending on role. For tftp, it names a file that the server must have."`
 	Method          string            `yaml:"method" secret:"no" provider:"yes" doc:"Request method, for the type http. Default: GET."`
@@ -32,7 +32,7 @@ type HealthCheck struct {
 	Hostname        string            `yaml:"hostname" secret:"no" provider:"yes" doc:"Host header of an HTTP check, and server name (SNI) of a check over TLS."`
 	Headers         map[string]string `yaml:"headers" secret:"all" provider:"yes" doc:"Additional request headers, for the type http."`
 	FollowRedirects *bool             `yaml:"followRedirects" default:"true" provider:"yes" doc:"Follows redirects and checks the final response. Applies only to the type http in HTTP services."`
-	Role            string            `yaml:"role" enum:"primary|replica" provider:"yes" doc:"Replication role that a server must have, for the types postgres, mysql, redis and patroni. Except for patroni, the check needs a user that can log in. For patroni, the default is primary."`
+	Role            string            `yaml:"role" enum:"primary|replica" provider:"yes" doc:"Replication role that a server must have, for the types postgres, mysql, redis, mongodb and patroni. Except for mongodb and patroni, the check needs a user that can log in. For patroni, the default is primary."`
 	MaxLag          Duration          `yaml:"maxLag" min:"1ms" provider:"yes" doc:"Maximum replication lag of a server. Requires role: replica, and does not apply to patroni. Default: no limit."`
 	Sentinel        *Sentinel         `yaml:"sentinel" provider:"yes" doc:"Redis Sentinels that determine which server is the master. Requires the type redis and a role."`
 	User            string            `yaml:"user" secret:"no" provider:"yes" doc:"User name for the types postgres and mysql, where the default is weir and no password is sent unless role or query is set. For redis it requires role, and the default is Redis's default user."`
@@ -46,6 +46,49 @@ type HealthCheck struct {
 	Command []string    `yaml:"command" json:",omitempty" secret:"all" provider:"no" doc:"Program and arguments, for the type command, which this key implies. Exit status 0 passes the check. The program runs without a shell, and finds the server in WEIR_SERVER_ADDRESS and WEIR_SERVER_PORT."`
 	Query   string      `yaml:"query" json:",omitempty" secret:"all" provider:"no" doc:"SQL query, for the types postgres and mysql. It must return a row that begins with expect, or any row if expect is not set. The check needs a user that can log in."`
 	Agent   *AgentCheck `yaml:"agent" json:",omitempty" provider:"yes" doc:"Also polls an agent on each server, which sets the server's weight and state with HAProxy's agent protocol."`
+	Steps   []CheckStep `yaml:"steps" json:",omitempty" provider:"yes" doc:"Up to 32 exchanges on one connection, instead of send and expect, for the types tcp, tls and udp."`
+	TLS     *CheckTLS   `yaml:"tls" json:",omitzero" provider:"yes" doc:"Runs the check over TLS and verifies the server's certificate. These settings replace the TLS settings of serversTransport for the check, and do not apply to traffic."`
+}
+
+// CheckStep is one exchange of a health check.
+type CheckStep struct {
+	Send   string `yaml:"send" secret:"all" provider:"yes" doc:"Data to send, in the same notation as the health check's send. Required for udp."`
+	Expect string `yaml:"expect" secret:"all" provider:"yes" doc:"Data that the response to the latest send must contain."`
+}
+
+// CheckTLS has the TLS settings of a health check.
+type CheckTLS struct {
+	ServerName         string    `yaml:"serverName" secret:"no" provider:"yes" doc:"Server name to send (SNI) and to verify in the certificate. Default: the check's hostname, or else the server's host name or address."`
+	InsecureSkipVerify bool      `yaml:"insecureSkipVerify" provider:"yes" doc:"Disables verification of the server's certificate."`
+	RootCAs            []string  `yaml:"rootCAs" secret:"no" provider:"pem" doc:"CA certificates that verify the server's certificate, as PEM files or PEM text. Default: the system's CA certificates."`
+	Certificates       []KeyPair `yaml:"certificates" provider:"yes" doc:"Client certificates for servers that require mTLS."`
+}
+
+// healthCheckTLS returns the names and files in the TLS settings of all health checks, sorted by path.
+func (c *Config) healthCheckTLS() (all []placed[ServerTLS]) {
+	add := func(protocol, name string, h *HealthCheck) {
+		if h != nil && h.TLS != nil {
+			t := &ServerTLS{ServerName: h.TLS.ServerName, RootCAs: h.TLS.RootCAs, Certificates: h.TLS.Certificates}
+			all = append(all, placed[ServerTLS]{protocol + ".services." + name + ".loadBalancer.healthCheck.tls", t})
+		}
+	}
+	for name, s := range c.http().Services {
+		if s.LoadBalancer != nil {
+			add("http", name, s.LoadBalancer.HealthCheck)
+		}
+	}
+	for name, s := range c.TCP.Services {
+		if s.LoadBalancer != nil {
+			add("tcp", name, s.LoadBalancer.HealthCheck)
+		}
+	}
+	for name, s := range c.udp().Services {
+		if s.LoadBalancer != nil {
+			add("udp", name, s.LoadBalancer.HealthCheck)
+		}
+	}
+	slices.SortFunc(all, func(a, b placed[ServerTLS]) int { return strings.Compare(a.at, b.at) })
+	return all
 }
 
 // AgentCheck polls an agent that speaks HAProxy's agent protocol.
@@ -61,7 +104,7 @@ type Sentinel struct {
 	Servers      []string `yaml:"servers" need:"true" secret:"url" provider:"yes" doc:"Addresses of the Sentinels, as host:port."`
 	User         string   `yaml:"user" secret:"no" provider:"yes" doc:"User name for the Sentinels. Default: their default user."`
 	PasswordFile string   `yaml:"passwordFile" secret:"no" provider:"no" doc:"File that contains the Sentinels' password, if they require one. weir reads the file again when it changes."`
-	TLS          *bool    `yaml:"tls" provider:"yes" doc:"Connects to the Sentinels over TLS, with the settings of serversTransport.tls. Default: if the service has these settings, weir uses TLS for each Sentinel that does not respond in plaintext."`
+	TLS          *bool    `yaml:"tls" provider:"yes" doc:"Connects to the Sentinels over TLS, with the settings of healthCheck.tls or serversTransport.tls. Default: if the service has these settings, weir uses TLS for each Sentinel that does not respond in plaintext."`
 }
 
 func (h *HealthCheck) setDefaults() {
@@ -97,6 +140,8 @@ func (h *HealthCheck) check(c *checker, at, family string) {
 		}
 	}
 	h.checkValues(c, at)
+	h.checkSteps(c, at)
+	h.checkTLS(c, at, family)
 	h.normalize(family)
 	if family == "TCP" {
 		h.warnIfDatabase(c, at)
@@ -122,9 +167,42 @@ func (h *HealthCheck) checkMode(c *checker, at, family string) {
 	}
 }
 
+// maxPayload limits the data that a check sends or expects, in bytes.
+const maxPayload = 4096
+
+func (h *HealthCheck) checkSteps(c *checker, at string) {
+	const maxSteps = 32
+	switch {
+	case len(h.Steps) > maxSteps:
+		c.failf(at+".steps", "has more than %d steps", maxSteps)
+	case len(h.Steps) > 0 && (h.Send != "" || h.Expect != ""):
+		c.fail(at+".steps", "cannot be combined with send and expect", "move them into a step")
+	}
+	for i, step := range h.Steps {
+		switch here := fmt.Sprintf("%s.steps[%d]", at, i); {
+		case len(step.Send) > maxPayload || len(step.Expect) > maxPayload:
+			c.failf(here, "send or expect is longer than %d bytes", maxPayload)
+		case step == CheckStep{}:
+			c.fail(here, "is empty", "set send, expect or both")
+		case h.Type == "udp" && step.Send == "":
+			c.fail(here, "has no send", "each step of a udp check sends a datagram and waits for the response")
+		}
+	}
+}
+
+func (h *HealthCheck) checkTLS(c *checker, at, family string) {
+	switch {
+	case h.TLS == nil:
+	case h.Scheme == "http":
+		c.fail(at+".tls", "contradicts scheme: http", "remove one of them")
+	case h.Type == "dns" && family == "UDP":
+		c.fail(at+".tls", "has no effect for DNS over UDP", "remove it")
+	}
+}
+
 // checkValues checks the values of keys of one check type.
 func (h *HealthCheck) checkValues(c *checker, at string) {
-	const maxPayload, maxService = 4096, 1024
+	const maxService = 1024
 	switch {
 	case len(h.Send) > maxPayload:
 		c.failf(at+".send", "longer than %d bytes", maxPayload)
@@ -146,13 +224,17 @@ func (h *HealthCheck) checkValues(c *checker, at string) {
 		c.fail(at+".maxLag", "has no effect for type patroni", "Patroni measures lag in bytes: write path: /replica?lag=16MB")
 	case h.PasswordFile != "" && h.Type == "patroni":
 		c.fail(at+".passwordFile", "has no effect for type patroni", "remove it: Patroni needs no password for health checks")
+	case h.PasswordFile != "" && h.Type == "mongodb":
+		c.fail(at+".passwordFile", "has no effect for type mongodb", "remove it: MongoDB reports its role without a login")
+	case h.Expect != "" && h.Method == "HEAD":
+		c.fail(at+".expect", "never matches, because the response to HEAD has no body", "use method: GET")
 	case h.MaxLag != 0 && h.Role != "replica":
 		c.fail(at+".maxLag", "has no effect without role: replica", "")
 	case h.Sentinel != nil && h.Role == "":
 		c.fail(at+".sentinel", "has no effect without role", "add role: primary")
 	case h.PasswordFile != "" && h.Role == "" && h.Query == "":
 		c.fail(at+".passwordFile", "has no effect without role", "remove it: a server that refuses a login without a password is working")
-	case h.Type == "udp" && h.Send == "":
+	case h.Type == "udp" && h.Send == "" && len(h.Steps) == 0:
 		c.fail(at+".send", "missing", "set the data to send: UDP has no connection to check")
 	}
 	if h.Type == "tftp" && len(h.Path) > 255 {
@@ -182,6 +264,9 @@ func (h *HealthCheck) checkValues(c *checker, at string) {
 func (h *HealthCheck) normalize(family string) {
 	h.FastInterval = cmp.Or(h.FastInterval, min(h.Interval, Duration(500*time.Millisecond)))
 	h.Unhealthy = cmp.Or(h.Unhealthy, h.Interval)
+	if h.TLS != nil && slices.Contains(healthKeys["scheme"], h.Type) {
+		h.Scheme = "https"
+	}
 	if h.Type == "dns" {
 		h.RecordType = cmp.Or(h.RecordType, "A")
 	}
@@ -208,7 +293,7 @@ func (h *HealthCheck) normalize(family string) {
 // healthTypes lists the check types for each kind of service. The first is the
 // default.
 var healthTypes = map[string][]string{
-	"TCP":  {"tcp", "tls", "http", "postgres", "mysql", "redis", "patroni", "grpc", "command"},
+	"TCP":  {"tcp", "tls", "http", "postgres", "mysql", "redis", "mongodb", "patroni", "grpc", "dns", "command"},
 	"UDP":  {"udp", "dns", "tftp", "tcp", "http", "command"},
 	"HTTP": {"http", "grpc", "tcp", "tls", "command"},
 }
@@ -216,7 +301,9 @@ var healthTypes = map[string][]string{
 // healthKeys lists the keys that apply to some check types only, with those types.
 var healthKeys = map[string][]string{
 	"send":            {"tcp", "tls", "udp"},
-	"expect":          {"tcp", "tls", "udp"},
+	"expect":          {"tcp", "tls", "udp", "http"},
+	"steps":           {"tcp", "tls", "udp"},
+	"tls":             {"tcp", "tls", "http", "grpc", "postgres", "mysql", "redis", "mongodb", "patroni", "dns"},
 	"scheme":          {"http", "grpc", "patroni"},
 	"service":         {"grpc"},
 	"path":            {"http", "patroni", "tftp"},
@@ -225,7 +312,7 @@ var healthKeys = map[string][]string{
 	"headers":         {"http"},
 	"followRedirects": {"http"},
 	"hostname":        {"http", "tls", "grpc"},
-	"role":            {"postgres", "mysql", "redis", "patroni"},
+	"role":            {"postgres", "mysql", "redis", "mongodb", "patroni"},
 	"sentinel":        {"redis"},
 	"user":            {"postgres", "mysql"}, // and redis, with role
 	"database":        {"postgres"},

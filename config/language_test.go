@@ -223,14 +223,6 @@ func TestTablesNameRealPlaces(t *testing.T) {
 			t.Errorf("traefikOnly[%q]: no object at %q, or the key is known after all, or its value is refused and it is not", shape, object)
 		}
 	}
-	for shape := range notImplemented {
-		bare, _, valued := strings.Cut(shape, "=")
-		object, key := parent(bare)
-		keys, ok := objects[object]
-		if !ok || valued && !slices.Contains(keys, key) {
-			t.Errorf("notImplemented[%q]: no such place", shape)
-		}
-	}
 }
 
 func TestUnsupportedKeysAreNamed(t *testing.T) {
@@ -246,29 +238,6 @@ func TestUnsupportedKeysAreNamed(t *testing.T) {
 			_, err := Parse("x.json", document)
 			if want := at + ": " + message; err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s\ngives\n%v\nwant a line with %q", document, err, want)
-			}
-		})
-	}
-}
-
-func TestNotImplementedKeysAreReported(t *testing.T) {
-	for shape := range notImplemented {
-		t.Run(shape, func(t *testing.T) {
-			bare, value, valued := strings.Cut(shape, "=")
-			var written any = map[string]any{}
-			if valued {
-				written = value
-			}
-			document, at := documentWith(t, bare, written)
-			_, err := Parse("x.json", document)
-			if err == nil {
-				t.Fatalf("%s is accepted", document)
-			}
-			found := slices.ContainsFunc(problemsOf(t, err), func(p Problem) bool {
-				return p.Path == at && strings.Contains(p.Message, notImplementedMessage) && p.Line == 1 && p.Col > 1
-			})
-			if !found {
-				t.Errorf("%s\ngives\n%v\nwant a line for %s that says it is not implemented", document, err, at)
 			}
 		})
 	}

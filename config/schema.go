@@ -12,12 +12,6 @@ import (
 func Schema() ([]byte, error) {
 	s := &schemas{defs: map[string]any{}}
 	root := s.object(reflect.TypeFor[Config]())
-	for key, property := range root["properties"].(map[string]any) {
-		if _, ok := notImplemented[key]; ok {
-			property := property.(map[string]any)
-			property["description"] = fmt.Sprint(property["description"], " (", notImplementedMessage, ")")
-		}
-	}
 	root["$schema"] = "https://json-schema.org/draft/2020-12/schema"
 	root["title"] = "weir configuration"
 	root["minProperties"] = 1

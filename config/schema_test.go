@@ -202,12 +202,6 @@ func TestSchemaDescribesKeys(t *testing.T) {
 	if level["default"] != "info" || level["description"] == "" {
 		t.Errorf("log.level: %v, want a default and a description", level)
 	}
-	for section, property := range schema["properties"].(map[string]any) {
-		description := property.(map[string]any)["description"].(string)
-		if _, later := notImplemented[section]; later != strings.Contains(description, notImplementedMessage) {
-			t.Errorf("%s is described as %q", section, description)
-		}
-	}
 	for name, def := range schema["$defs"].(map[string]any) {
 		if def == nil {
 			t.Errorf("%s is referred to and not defined", name)

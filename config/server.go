@@ -174,7 +174,7 @@ type CertificateName struct {
 	Value string `yaml:"value" need:"true" secret:"no" provider:"yes" doc:"Value of the subject alternative name."`
 }
 
-// serverTLS returns the TLS settings for TCP servers: those of named transports, then those inside services.
+// serverTLS returns the TLS settings of named TCP transports, of TCP services, and of all health checks.
 func (c *Config) serverTLS() (all []placed[ServerTLS]) {
 	for _, name := range sortedKeys(c.TCP.ServersTransports) {
 		if t := c.TCP.ServersTransports[name].TLS; t != nil {
@@ -186,5 +186,5 @@ func (c *Config) serverTLS() (all []placed[ServerTLS]) {
 			all = append(all, placed[ServerTLS]{fmt.Sprintf("tcp.services.%s.loadBalancer.serversTransport.tls", name), l.ServersTransport.Inline.TLS})
 		}
 	}
-	return all
+	return append(all, c.healthCheckTLS()...)
 }

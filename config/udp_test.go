@@ -267,7 +267,7 @@ udp:
 			`13:99: udp.services.f.loadBalancer.healthCheck.followRedirects: not supported by weir (redirects are healthy unless status is set)`,
 			`13:117: udp.services.f.loadBalancer.healthCheck.recordType: has no effect for type http (only for type dns)`,
 			`14:63: udp.services.g.loadBalancer.healthCheck.name: "a..b" is not a domain name`,
-			`14:77: udp.services.g.loadBalancer.healthCheck.expect: has no effect for type dns (only for type tcp, tls, udp)`,
+			`14:77: udp.services.g.loadBalancer.healthCheck.expect: has no effect for type dns (only for type tcp, tls, udp, http)`,
 		}},
 	}
 	for _, tt := range tests {

@@ -351,6 +351,10 @@ func (c *Checker) probe(ctx context.Context, late time.Duration) bool {
 		return false
 	}
 	old := c.status.Load()
+	excused := errors.Is(err, errQueryNotRun) && old.Health != upstream.Down
+	if excused {
+		err = nil
+	}
 	next, changed := c.observe(old.streak(), err)
 	s := &Status{
 		Health: next.health, Since: old.Since, At: start, Duration: end.Sub(start), Err: err, Streak: next.run,
@@ -363,6 +367,9 @@ func (c *Checker) probe(ctx context.Context, late time.Duration) bool {
 		s.Since = end
 	}
 	c.addDetails(s)
+	if excused {
+		s.Warning = errQueryNotRun.Error()
+	}
 	c.status.Store(s) // before the callbacks, which may read it
 	if c.onWarn != nil && s.Warning != "" && s.Warning != old.Warning {
 		c.onWarn(*s)

@@ -220,6 +220,6 @@ func TestUDPNamesWhatCame(t *testing.T) {
 		_, _ = server.Write([]byte("-ERR loading"))
 		_ = client.SetDeadline(time.Now())
 	}()
-	err := udpProber{exchange: needle.Exchange}.probeConn(client)
+	err := udpProber{steps: stepsOf(needle)}.probeConn(client)
 	check(t, err, `wait for the response: i/o timeout; last unexpected datagram: no expected response in "-ERR loading"`)
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/netip"
 	"strings"
@@ -17,11 +18,11 @@ const (
 	// dnsPayload is the maximum response size in queries (EDNS0, RFC 6891), small enough to avoid fragmentation.
 	dnsPayload = 1232
 
-	// dnsReadLimit is the size of the read buffer. Longer responses are truncated and therefore invalid.
+	// dnsReadLimit is the size of the read buffer for UDP. Longer responses are truncated and therefore invalid.
 	dnsReadLimit = 4096
 )
 
-// dnsProber sends a query over UDP. NOERROR and NXDOMAIN are successes, as is a truncated response (TC).
+// dnsProber sends a query over UDP or TCP. NOERROR and NXDOMAIN are successes, as is a truncated response (TC).
 //
 // A response is accepted if it comes from the address of the server and has the ID and question of the query. Letter
 // case is ignored: queries use random case, but some servers do not preserve it. Other datagrams may be forged, late or
@@ -30,13 +31,10 @@ type dnsProber struct {
 	target target
 	name   dnsmessage.Name
 	kind   dnsmessage.Type
+	tcp    bool
 }
 
 func newDNS(t target, p Params) (Prober, error) {
-	t, err := newDatagramTarget(t, p.ProxyProtocol)
-	if err != nil {
-		return nil, err
-	}
 	name, err := dnsName(p.DNS.Name)
 	if err != nil {
 		return nil, err
@@ -45,11 +43,35 @@ func newDNS(t target, p Params) (Prober, error) {
 	if err != nil {
 		return nil, err
 	}
-	return dnsProber{target: t, name: name, kind: kind}, nil
+	if !p.DNS.TCP {
+		t, err = newDatagramTarget(t, p.ProxyProtocol)
+	}
+	return dnsProber{target: t, name: name, kind: kind, tcp: p.DNS.TCP}, err
 }
 
 func (p dnsProber) Probe(ctx context.Context, addr netip.AddrPort) error {
+	if p.tcp {
+		return p.target.runTCP(ctx, addr, func(conn net.Conn) error { return p.probeConn(dnsStream{conn}) })
+	}
 	return p.target.runUDP(ctx, addr, p.probeConn)
+}
+
+// dnsStream reads and writes whole DNS messages, each preceded by its length (RFC 1035, section 4.2.2).
+type dnsStream struct{ net.Conn }
+
+func (s dnsStream) Write(message []byte) (int, error) {
+	return prefixedConn{s.Conn, binary.BigEndian.AppendUint16(nil, uint16(len(message)))}.Write(message)
+}
+
+func (s dnsStream) Read(buf []byte) (int, error) {
+	var size uint16
+	if err := binary.Read(s.Conn, binary.BigEndian, &size); err != nil {
+		return 0, err
+	}
+	if int(size) > len(buf) {
+		return 0, io.ErrShortBuffer
+	}
+	return io.ReadFull(s.Conn, buf[:size])
 }
 
 // probeConn queries with EDNS0, and again without it if the server does not support it (RFC 6891, section 7).
@@ -84,8 +106,12 @@ func (p dnsProber) ask(conn net.Conn, edns bool) (dnsmessage.RCode, error) {
 	if err := write(conn, "the query", packed); err != nil {
 		return 0, err
 	}
+	limit := dnsReadLimit
+	if p.tcp {
+		limit = readLimit
+	}
 	var code dnsmessage.RCode
-	err = awaitDatagram(conn, dnsReadLimit, func(datagram []byte) (err error) {
+	err = awaitDatagram(conn, limit, func(datagram []byte) (err error) {
 		code, err = q.read(datagram)
 		return err
 	})

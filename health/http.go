@@ -3,6 +3,7 @@ package health
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,6 +32,7 @@ type httpProber struct {
 	fields2 http.Header // headers for HTTP/2
 	prior   bool        // HTTP/2 with prior knowledge
 	status  int         // 0 = any from 200 to 399
+	expect  []byte
 	follow  bool
 	readers *sync.Pool // of *bufio.Reader: reusing the buffers avoids most garbage
 }
@@ -72,7 +74,8 @@ func newHTTP(t target, params Params) (Prober, error) {
 	}
 	p := httpProber{
 		target: t, scheme: scheme, host: o.Host, first: httpRequest{method: o.Method, path: o.Path}, fields: text.Bytes(),
-		status: o.Status, follow: o.FollowRedirects, readers: &sync.Pool{New: func() any { return bufio.NewReader(nil) }},
+		status: o.Status, expect: o.Expect, follow: o.FollowRedirects,
+		readers: &sync.Pool{New: func() any { return bufio.NewReader(nil) }},
 	}
 	fields.Del("Connection")
 	p.fields2 = fields
@@ -158,14 +161,14 @@ func (p httpProber) Probe(ctx context.Context, addr netip.AddrPort) error {
 			return err
 		}
 		if !p.follow || answer.status == p.status {
-			return p.check(answer.status)
+			return cmp.Or(p.check(answer.status), answer.mismatch)
 		}
 		next, ok, err := at.next(r, answer)
 		if err != nil {
 			return err
 		}
 		if !ok {
-			return p.check(answer.status)
+			return cmp.Or(p.check(answer.status), answer.mismatch)
 		}
 		r = next
 	}
@@ -195,7 +198,8 @@ func (p httpProber) ask(ctx context.Context, addr netip.AddrPort, r httpRequest,
 			_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, readLimit))
 			return err
 		}
-		// The status is enough. Read a short body anyway, so that the server does not log an aborted response.
+		a.mismatch = p.checkBody(resp.Body)
+		// Read the rest of a short body, so that the server does not log an aborted response.
 		_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, readLimit))
 		abort(conn)
 		return nil
@@ -256,6 +260,18 @@ func (p httpProber) check(status int) error {
 		return nil
 	}
 	return statusError(status)
+}
+
+// checkBody returns nil if a body contains the expected data. Errors omit the body, which may repeat secret headers.
+func (p httpProber) checkBody(body io.Reader) error {
+	response := responseReader{r: body}
+	switch err := response.expect(p.expect); {
+	case err == nil:
+		return nil
+	case isTimeout(err):
+		return fmt.Errorf("wait for the expected body: %w", context.DeadlineExceeded)
+	}
+	return fmt.Errorf("the body does not contain expect (%d bytes read)", len(response.received))
 }
 
 // statusError is the status of a response that is no success.

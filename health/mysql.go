@@ -68,7 +68,9 @@ func newMySQL(t target, p Params) (Prober, error) {
 	if strings.ContainsRune(user, 0) || len(user) > 128 {
 		return nil, errors.New("user is longer than 128 bytes or contains a zero byte")
 	}
-	t.tls = nil
+	if !p.StartTLS {
+		t.tls = nil
+	}
 	return mysqlProber{target: t, user: user, logins: new(mysqlLogins)}, nil
 }
 
@@ -76,11 +78,15 @@ func (p mysqlProber) Probe(ctx context.Context, addr netip.AddrPort) error {
 	if h := p.logins.of(addr); h != nil {
 		return h.probe(ctx, func() *mysqlAttempt { return p.startLogin(addr) })
 	}
-	return p.target.runTCP(ctx, addr, func(conn net.Conn) error { return p.probeConn(conn, new(mysqlAttempt)) })
+	return p.logIn(ctx, addr, new(mysqlAttempt))
 }
 
-// probeConn logs in, and notes in a how far it gets.
-func (p mysqlProber) probeConn(conn net.Conn, a *mysqlAttempt) error {
+// logIn connects and logs in, and notes in a how far it gets.
+func (p mysqlProber) logIn(ctx context.Context, addr netip.AddrPort, a *mysqlAttempt) error {
+	return p.target.plaintext().runTCP(ctx, addr, func(conn net.Conn) error { return p.probeConn(conn, addr, a) })
+}
+
+func (p mysqlProber) probeConn(conn net.Conn, addr netip.AddrPort, a *mysqlAttempt) error {
 	r := bufio.NewReader(conn)
 	sequence, payload, err := readMySQLPacket(r)
 	if err != nil {
@@ -98,10 +104,20 @@ func (p mysqlProber) probeConn(conn net.Conn, a *mysqlAttempt) error {
 	if greeting.capabilities&mysqlProtocol41 == 0 {
 		return fmt.Errorf("server %s does not speak the protocol of MySQL 4.1", quoted(greeting.version))
 	}
-	if err := write(conn, "the login", mysqlPacket(sequence+1, mysqlLogin(p.user, greeting))); err != nil {
+	raw := conn
+	login := mysqlLogin(p.user, greeting)
+	if p.target.tls != nil {
+		sequence++
+		if conn, err = startMySQLTLS(conn, p.target, addr, greeting, sequence); err != nil {
+			return err
+		}
+		r = bufio.NewReader(conn)
+		binary.LittleEndian.PutUint32(login, binary.LittleEndian.Uint32(login)|mysqlTLS)
+	}
+	if err := write(conn, "the login", mysqlPacket(sequence+1, login)); err != nil {
 		return err
 	}
-	a.greeted.Store(&conn)
+	a.greeted.Store(&raw)
 	for range mysqlRoundLimit {
 		sequence, payload, err := readMySQLPacket(r)
 		if err != nil {

@@ -74,9 +74,7 @@ func (p mysqlProber) startLogin(addr netip.AddrPort) *mysqlAttempt {
 	go func() {
 		defer close(a.done)
 		defer cancel()
-		a.err = containProbe(addr, func() error {
-			return p.target.runTCP(ctx, addr, func(conn net.Conn) error { return p.probeConn(conn, a) })
-		})
+		a.err = containProbe(addr, func() error { return p.logIn(ctx, addr, a) })
 		a.took = time.Since(a.start)
 	}()
 	return a

@@ -65,20 +65,12 @@ func (p mysqlAccount) connect(ctx context.Context, addr netip.AddrPort) (*conver
 		if greeting.capabilities&mysqlPluginAuth == 0 || len(greeting.nonce) != mysqlNonce {
 			return nil, fmt.Errorf("%w: server %s is older than MySQL 5.5", errRoleUnknown, quoted(greeting.version))
 		}
-		if greeting.capabilities&mysqlTLS != 0 {
-			if err := write(conn, "the request for TLS", mysqlPacket(sequence+1, mysqlHead(mysqlTLS))); err != nil {
+		if greeting.capabilities&mysqlTLS != 0 || p.target.tls != nil {
+			sequence++
+			if conn, err = startMySQLTLS(conn, p.target, addr, greeting, sequence); err != nil {
 				return nil, err
 			}
-			config := &tls.Config{InsecureSkipVerify: true}
-			if p.target.tls != nil {
-				config = p.target.tls
-			}
-			if conn, err = encrypt(conn, config, p.target.probeAddr(addr)); err != nil {
-				return nil, err
-			}
-			r, sequence = bufio.NewReader(conn), sequence+1
-		} else if p.target.tls != nil {
-			return nil, errors.New("the server has no TLS")
+			r = bufio.NewReader(conn)
 		}
 		greeted = true
 		if err := p.logIn(conn, r, sequence, greeting); err != nil {
@@ -90,6 +82,17 @@ func (p mysqlAccount) connect(ctx context.Context, addr netip.AddrPort) (*conver
 		return nil, fmt.Errorf("%w: %w", errLoginUnanswered, err)
 	}
 	return c, err
+}
+
+// startMySQLTLS begins TLS after the greeting. If the target has no TLS settings, the certificate is not verified.
+func startMySQLTLS(conn net.Conn, t target, addr netip.AddrPort, g mysqlGreeting, sequence byte) (net.Conn, error) {
+	if g.capabilities&mysqlTLS == 0 {
+		return nil, errors.New("the server has no TLS")
+	}
+	if err := write(conn, "the request for TLS", mysqlPacket(sequence, mysqlHead(mysqlTLS))); err != nil {
+		return nil, err
+	}
+	return encrypt(conn, cmp.Or(t.tls, &tls.Config{InsecureSkipVerify: true}), t.probeAddr(addr))
 }
 
 const (
@@ -194,6 +197,9 @@ func (p mysqlAccount) proof(method string, nonce []byte) []byte {
 func (e *mysqlServerError) meaning() error {
 	if slices.Contains([]uint16{1053, 1077, 1079, 1927}, e.code) { // shutdown, or connection killed
 		return &RoleError{reason: e.Error()}
+	}
+	if slices.Contains([]uint16{1040, 1203, 1226}, e.code) { // limits of the server or of the account
+		return fmt.Errorf("%w: %w: %w", errRoleUnknown, errFull, e)
 	}
 	if e.healthy() || e.code == 1227 {
 		return fmt.Errorf("%w: %w", errRoleUnknown, e)

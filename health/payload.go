@@ -71,11 +71,13 @@ func unescape(s string) (b byte, n int) {
 
 // quoteResponse quotes a response for an error message. The payloads of a check can be secret and servers repeat what they do not
 // understand, so the quote ends where the response first repeats a part of a payload.
-func quoteResponse(response []byte, x SendExpect) string {
+func quoteResponse(response []byte, payloads steps) string {
 	const part, searched = 4, 256 // bytes; quoted shows fewer than searched
 	for i := 0; i+part <= len(response) && i < searched; i++ {
-		if next := response[i : i+part]; bytes.Contains(x.Send, next) || bytes.Contains(x.Expect, next) {
-			return quoted(response[:i]) + " (the rest is hidden)"
+		for _, x := range payloads {
+			if next := response[i : i+part]; bytes.Contains(x.Send, next) || bytes.Contains(x.Expect, next) {
+				return quoted(response[:i]) + " (the rest is hidden)"
+			}
 		}
 	}
 	return quoted(response)

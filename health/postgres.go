@@ -18,7 +18,7 @@ import (
 // postgresProber sends a startup message. A password request, a session and a rejection of the user all show that the
 // server is working. Errors that the server is starting up, shutting down or in recovery are failures.
 //
-// It does not request encryption: a server that requires it responds with an error, which is a success too.
+// Without TLS settings, a server that requires encryption responds with an error, which is a success too.
 //
 // A server that requests a password logs nothing, whether or not the user exists. Otherwise it logs an error, unless
 // user and database exist and pg_hba.conf allows them.
@@ -60,7 +60,9 @@ func newPostgres(t target, p Params) (Prober, error) {
 	if strings.ContainsRune(user+database, 0) {
 		return nil, errors.New("user and database cannot contain a zero byte")
 	}
-	t.tls = nil
+	if !p.StartTLS {
+		t.tls = nil
+	}
 	return postgresProber{target: t, startup: postgresStartup(user, database)}, nil
 }
 
@@ -78,7 +80,17 @@ func postgresStartup(user, database string) []byte {
 }
 
 func (p postgresProber) Probe(ctx context.Context, addr netip.AddrPort) error {
-	return p.target.runTCP(ctx, addr, p.probeConn)
+	return p.target.plaintext().runTCP(ctx, addr, func(conn net.Conn) error {
+		if p.target.tls == nil {
+			return p.probeConn(conn)
+		}
+		conn, err := startPostgresTLS(conn, p.target.tls, p.target.probeAddr(addr))
+		if err != nil {
+			return err
+		}
+		defer conn.Close() // sends close_notify
+		return p.probeConn(conn)
+	})
 }
 
 func (p postgresProber) probeConn(conn net.Conn) error {
@@ -178,6 +190,12 @@ func (e postgresServerError) failure() error {
 		return fmt.Errorf("PostgreSQL error without a code: %s", quoted(e.message))
 	}
 	return nil
+}
+
+// full reports whether the server or PgBouncer has reached a connection limit.
+func (e postgresServerError) full() bool {
+	const tooManyConnections = "53300"
+	return e.code == tooManyConnections || strings.HasPrefix(e.message, "no more connections allowed")
 }
 
 // outage returns an error if a connection pooler reports that it cannot reach its database. PgBouncer uses 08P01 for all its errors,

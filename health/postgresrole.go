@@ -54,7 +54,7 @@ func (p postgresLogin) same(other login) bool {
 
 func (p postgresLogin) connect(ctx context.Context, addr netip.AddrPort) (*conversation, error) {
 	return p.target.converse(ctx, addr, func(conn net.Conn) (*conversation, error) {
-		conn, err := p.encrypt(conn, p.target.probeAddr(addr))
+		conn, err := startPostgresTLS(conn, p.target.tls, p.target.probeAddr(addr))
 		if err != nil {
 			return nil, err
 		}
@@ -69,9 +69,9 @@ func (p postgresLogin) connect(ctx context.Context, addr netip.AddrPort) (*conve
 	})
 }
 
-// encrypt begins TLS if the server has it. Without settings for TLS, the certificate is not verified, and a server
+// startPostgresTLS begins TLS if the server has it. If config is nil, the certificate is not verified, and a server
 // without encryption will do.
-func (p postgresLogin) encrypt(conn net.Conn, addr netip.AddrPort) (net.Conn, error) {
+func startPostgresTLS(conn net.Conn, config *tls.Config, addr netip.AddrPort) (net.Conn, error) {
 	if err := write(conn, "the request for TLS", []byte{0, 0, 0, 8, 4, 210, 22, 47}); err != nil {
 		return nil, err
 	}
@@ -81,18 +81,14 @@ func (p postgresLogin) encrypt(conn net.Conn, addr netip.AddrPort) (net.Conn, er
 	}
 	switch {
 	case reply[0] == 'S':
-	case reply[0] == 'N' && p.target.tls == nil:
+	case reply[0] == 'N' && config == nil:
 		return conn, nil
 	case reply[0] == 'N':
 		return nil, errors.New("the server has no TLS")
 	default:
 		return nil, fmt.Errorf("not PostgreSQL: response to the request for TLS begins with %s", quoted(reply[:]))
 	}
-	config := &tls.Config{InsecureSkipVerify: true}
-	if p.target.tls != nil {
-		config = p.target.tls
-	}
-	return encrypt(conn, config, addr)
+	return encrypt(conn, cmp.Or(config, &tls.Config{InsecureSkipVerify: true}), addr)
 }
 
 // Kinds of authentication messages.
@@ -144,6 +140,9 @@ func (p postgresLogin) refused(e postgresServerError) error {
 	if err := e.failure(); err != nil {
 		return &RoleError{reason: err.Error()}
 	}
+	if e.full() {
+		return fmt.Errorf("%w: %w: %s", errRoleUnknown, errFull, quoted(e.message))
+	}
 	return cmp.Or(e.outage(false), fmt.Errorf("%w: log in as %s: %s", errRoleUnknown, p.user, quoted(e.message)))
 }
 
@@ -169,7 +168,7 @@ func (p postgresLogin) authenticate(conn net.Conn, s **scram, body []byte) ([]by
 		return []byte("md5" + md5Hex(md5Hex(p.password+p.user)+string(data)) + "\x00"), nil
 	case postgresClearText:
 		if _, encrypted := conn.(*tls.Conn); !encrypted || p.target.tls == nil || p.target.tls.InsecureSkipVerify {
-			return nil, errors.New("the server asks for the password itself, which weir tells only over TLS with a verified certificate (serversTransport.tls)")
+			return nil, errors.New("the server asks for the password itself, which weir tells only over TLS with a verified certificate (healthCheck.tls or serversTransport.tls)")
 		}
 		return []byte(p.password + "\x00"), nil
 	case postgresSASL:

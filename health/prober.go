@@ -31,19 +31,23 @@ type Params struct {
 	// and support only version 2.
 	ProxyProtocol int
 
-	// TLS enables TLS for tcp, http, grpc and redis; nil = plaintext. tls always uses it. postgres and mysql do not: the
-	// server shows that it is working before encryption is negotiated. With Role.Want, they require it if it is set;
-	// otherwise they use TLS if the server has it, without verifying the certificate.
+	// TLS enables TLS for tcp, http, patroni, grpc, redis, mongodb, and dns over TCP; nil = plaintext. tls always uses it.
+	// With Role.Want or a Query, postgres and mysql require TLS if this field is set; otherwise they use TLS if the
+	// server has it, without verifying the certificate.
 	TLS *TLS
 
-	Exchange SendExpect // tcp, tls, udp
-	DNS      DNS        // dns
-	HTTP     HTTP       // http, patroni; tftp: only Path
-	GRPC     GRPC       // grpc
-	Login    Login      // postgres, mysql
-	Role     RoleCheck  // postgres, mysql, redis; patroni: only Want
-	Query    Query      // postgres, mysql
-	Command  []string   // command: the program and its arguments
+	// StartTLS applies TLS also to postgres and mysql probes that have neither Role.Want nor a Query.
+	StartTLS bool
+
+	Exchange SendExpect   // tcp, tls, udp
+	Steps    []SendExpect // tcp, tls, udp: several exchanges on one connection, instead of Exchange
+	DNS      DNS          // dns
+	HTTP     HTTP         // http, patroni; tftp: only Path
+	GRPC     GRPC         // grpc
+	Login    Login        // postgres, mysql
+	Role     RoleCheck    // postgres, mysql, redis, mongodb; patroni: only Want
+	Query    Query        // postgres, mysql
+	Command  []string     // command: the program and its arguments
 }
 
 // TLS configures TLS for probes. By default certificates are not verified: the probe checks whether the server is working.
@@ -79,6 +83,7 @@ type DNS struct {
 	Name string
 
 	RecordType string // A, AAAA, SRV, SOA and so on; empty = A
+	TCP        bool   // query over TCP instead of UDP
 }
 
 // HTTP is the request of an http probe.
@@ -88,6 +93,7 @@ type HTTP struct {
 	Host    string      // default: the address of the server
 	Headers http.Header // additional headers
 	Status  int         // expected status; 0 = any from 200 to 399
+	Expect  []byte      // must occur in the body, within the first 64 KiB of the response
 
 	// FollowRedirects follows redirects (301, 302, 303, 307, 308), at most 5, each on a new connection. Only redirects
 	// to the same scheme, host and port are followed, because other servers say nothing about this one. Other
@@ -123,6 +129,7 @@ var kinds = map[string]func(target, Params) (Prober, error){
 	"postgres": newPostgres,
 	"mysql":    newMySQL,
 	"redis":    newRedis,
+	"mongodb":  newMongoDB,
 	"patroni":  newPatroni,
 	"tftp":     newTFTP,
 	"command":  newCommand,

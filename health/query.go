@@ -19,6 +19,13 @@ type Query struct {
 	Timeout time.Duration
 }
 
+var (
+	// errFull marks a login that was refused because of a connection limit.
+	errFull = errors.New("the server has reached a connection limit")
+	// errQueryNotRun is the result of a probe at such a server. A Checker counts it as a success unless the server is down.
+	errQueryNotRun = fmt.Errorf("the query was not run: %w", errFull)
+)
+
 // newSQLProber returns a prober that logs in, and checks the role, the query, or both.
 func newSQLProber(p Params, l login) (Prober, error) {
 	if p.Query.Text == "" {
@@ -36,7 +43,7 @@ func newSQLProber(p Params, l login) (Prober, error) {
 
 // queryProber runs a query in its own session, so that a slow query does not hide the server's role.
 type queryProber struct {
-	login    queryLogin
+	login    login
 	sessions *Sessions
 }
 
@@ -44,6 +51,9 @@ func (p *queryProber) Probe(ctx context.Context, addr netip.AddrPort) error {
 	s := p.sessions.use(addr, p.login, nil)
 	defer p.sessions.leave(s, nil)
 	st, err := s.standing(ctx, time.Now())
+	if errors.Is(err, errFull) {
+		return errQueryNotRun
+	}
 	if errors.Is(err, errRoleUnknown) { // unlike a role check, this check fails if the login or the query is refused
 		return errors.New(strings.TrimPrefix(err.Error(), errRoleUnknown.Error()+": "))
 	}

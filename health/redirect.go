@@ -23,6 +23,7 @@ type httpRequest struct {
 type httpResponse struct {
 	status   int
 	location string // Location header
+	mismatch error  // why the body fails the check
 }
 
 // redirects reports whether a status is a redirect to one location (RFC 9110, section 15.4).

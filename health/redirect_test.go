@@ -156,7 +156,7 @@ func TestRedirectOrigin(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			next, ok, err := tt.o.next(httpRequest{"GET", "/"}, httpResponse{http.StatusFound, tt.location})
+			next, ok, err := tt.o.next(httpRequest{"GET", "/"}, httpResponse{status: http.StatusFound, location: tt.location})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -174,7 +174,7 @@ func FuzzRedirect(f *testing.F) {
 	}
 	o := origin{"http", "shop.test", netip.MustParseAddrPort("192.0.2.1:8080")}
 	f.Fuzz(func(t *testing.T, location string) {
-		next, ok, err := o.next(httpRequest{"GET", "/a/b?c"}, httpResponse{http.StatusFound, location})
+		next, ok, err := o.next(httpRequest{"GET", "/a/b?c"}, httpResponse{status: http.StatusFound, location: location})
 		if err == nil && ok && (!strings.HasPrefix(next.path, "/") || strings.ContainsAny(next.path, " \r\n\x00")) {
 			t.Fatalf("%q leads to %q", location, next.path)
 		}

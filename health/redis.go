@@ -67,7 +67,7 @@ func readRedisLine(r io.Reader) (string, error) {
 
 // checkPong returns nil if the response to PING is that of a healthy server.
 func checkPong(line string) error {
-	if line == "+PONG" || line == "-ERR max number of clients reached" { // the latter is load, not an outage
+	if line == "+PONG" || strings.HasPrefix(line, "-ERR max number of clients") { // the latter is load, not an outage
 		return nil
 	}
 	code, _, _ := strings.Cut(line, " ")

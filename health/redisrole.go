@@ -63,17 +63,19 @@ func (p redisLogin) connect(ctx context.Context, addr netip.AddrPort) (*conversa
 			conn = encrypted
 		}
 		r := bufio.NewReader(conn)
-		if len(p.auth) > 0 {
-			if err := write(conn, "the password", p.auth); err != nil {
-				return nil, err
-			}
-			a, err := readRedisAnswer(r)
-			if err != nil {
-				return nil, fmt.Errorf("log in: %w", reason(err))
-			}
-			if a.refusal != nil {
-				return nil, a.refusal
-			}
+		first := p.auth
+		if len(first) == 0 {
+			first = redisCommand("ROLE") // only a response shows whether the server has reached maxclients
+		}
+		if err := write(conn, "the login", first); err != nil {
+			return nil, err
+		}
+		a, err := readRedisAnswer(r)
+		if err != nil {
+			return nil, fmt.Errorf("log in: %w", reason(err))
+		}
+		if a.refusal != nil {
+			return nil, a.refusal
 		}
 		return &conversation{conn: conn, r: r, read: readRedisAnswer}, nil
 	})

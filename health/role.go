@@ -17,7 +17,7 @@ const (
 	Replica Role = "replica" // follows a primary
 )
 
-// RoleCheck makes a postgres, mysql or redis probe log in and check the role of the server. The zero value checks no role.
+// RoleCheck makes a postgres, mysql, redis or mongodb probe check the role of the server. The zero value checks no role.
 type RoleCheck struct {
 	Want     Role
 	MaxLag   time.Duration // of a replica; 0 = any
@@ -141,7 +141,12 @@ func (p roleProber) follow(addr netip.AddrPort, changed func()) (stop func()) {
 	if p.query != nil {
 		stopQuery = p.query.follow(addr, changed)
 	}
+	stopWatch := func() {}
+	if l, ok := p.login.(mongoLogin); ok {
+		stopWatch = l.watch(addr, changed)
+	}
 	return func() {
+		stopWatch()
 		stopQuery()
 		p.peers.leave(addr, f)
 		p.sessions.leave(s, f)

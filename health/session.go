@@ -38,9 +38,10 @@ type dialog struct {
 
 // answer is a result of a question. NULL is empty.
 type answer struct {
-	columns []string // names; mysql
-	rows    [][]string
-	refusal error // the server's, after which the session goes on
+	columns  []string // names; mysql
+	rows     [][]string
+	document bsonDocument // mongodb
+	refusal  error        // the server's, after which the session goes on
 }
 
 // session is a session with one server for all who ask there.
@@ -82,6 +83,10 @@ var errRoleChanged = fmt.Errorf("%w: it changed during the check", errRoleUnknow
 
 // errLoginUnanswered marks a timeout after the server has greeted, which may be the deliberate delay of a rejection.
 var errLoginUnanswered = errors.New("no response to the login")
+
+// errDropped marks a new connection that the server has closed without a response, as MongoDB does at its connection
+// limit. Only a session that still works can tell that from a failure.
+var errDropped = errors.New("the server closed the connection; check its TLS settings and its connection limit")
 
 // sharedFor is how long an answer also counts for others who ask.
 const sharedFor = 20 * time.Millisecond
@@ -216,7 +221,7 @@ func (s *session) renew(ctx context.Context) error {
 		}
 		s.conv.close()
 		s.start(conv)
-	case errors.Is(err, errRoleUnknown):
+	case errors.Is(err, errRoleUnknown), errors.Is(err, errDropped):
 		s.renewAt, s.denied = time.Now().Add(refusalPause), true
 		return nil
 	case s.denied && errors.Is(err, errLoginUnanswered):

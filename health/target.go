@@ -103,6 +103,12 @@ func (t target) runTCP(ctx context.Context, addr netip.AddrPort, probe func(conn
 	return nil
 }
 
+// plaintext returns the target without TLS, for protocols that negotiate TLS themselves.
+func (t target) plaintext() target {
+	t.tls = nil
+	return t
+}
+
 func (t target) dial(ctx context.Context, addr netip.AddrPort) (net.Conn, error) {
 	dialer := net.Dialer{KeepAlive: -1} // not needed for short connections; saves system calls
 	if path, ok := upstream.UnixPath(addr); ok {

@@ -15,15 +15,17 @@ import (
 // Without data it resets the connection immediately. MySQL and MariaDB count that as an error and block the client
 // after max_connect_errors; use the mysql prober for them.
 type tcpProber struct {
-	target   target
-	exchange SendExpect
+	target target
+	steps  steps
 }
 
 func newTCP(t target, p Params) (Prober, error) {
-	if len(p.Exchange.Expect) > readLimit {
-		return nil, fmt.Errorf("expect is longer than the %d bytes that are read", readLimit)
+	for _, step := range stepsOf(p) {
+		if len(step.Expect) > readLimit {
+			return nil, fmt.Errorf("expect is longer than the %d bytes that are read", readLimit)
+		}
 	}
-	return tcpProber{target: t, exchange: p.Exchange}, nil
+	return tcpProber{target: t, steps: stepsOf(p)}, nil
 }
 
 // newTLS returns a tcp prober with TLS: a failed handshake is a failure.
@@ -39,49 +41,61 @@ func (p tcpProber) Probe(ctx context.Context, addr netip.AddrPort) error {
 }
 
 func (p tcpProber) probeConn(conn net.Conn) error {
-	if len(p.exchange.Send) > 0 {
-		if err := write(conn, "the request", p.exchange.Send); err != nil {
-			return err
+	response := responseReader{r: conn, hidden: p.steps}
+	err := p.steps.run(func(step SendExpect) error {
+		if len(step.Send) > 0 {
+			response.received = nil // an earlier response must not satisfy this step
+			if err := write(conn, "the request", step.Send); err != nil {
+				return err
+			}
 		}
+		return response.expect(step.Expect)
+	})
+	if err != nil {
+		return err
 	}
-	if len(p.exchange.Expect) > 0 {
-		if err := expect(conn, p.exchange); err != nil {
-			return err
-		}
-		abort(conn)
-		return nil
-	}
-	if len(p.exchange.Send) == 0 && p.target.proxy == 0 {
+	// A reset could discard data to which the server has not responded.
+	if last := p.steps[len(p.steps)-1]; len(last.Expect) > 0 || (len(last.Send) == 0 && p.target.proxy == 0) {
 		abort(conn)
 	}
-	return nil // a reset could discard sent data
+	return nil
 }
 
 // errRedisAuth is returned if a Redis server requires a password, because the expected response will then never arrive.
 var errRedisAuth = errors.New("the server requires a password (NOAUTH): send AUTH before the command")
 
-// expect reads at most 64 KiB until the expected response occurs.
-func expect(r io.Reader, x SendExpect) error {
-	want := x.Expect
-	var got []byte
+// responseReader searches a response while it arrives.
+type responseReader struct {
+	r        io.Reader
+	hidden   steps // errors must not repeat their payloads
+	received []byte
+}
+
+// expect reads until the response contains want, or has 64 KiB.
+func (r *responseReader) expect(want []byte) error {
+	if bytes.Contains(r.received, want) {
+		return nil
+	}
 	chunk := make([]byte, 4096)
-	for len(got) < readLimit {
-		n, err := r.Read(chunk)
+	for len(r.received) < readLimit {
+		n, err := r.r.Read(chunk)
 		// A match can start at most len(want)-1 bytes before the new data.
-		from := max(0, len(got)-len(want)+1)
-		got = append(got, chunk[:n]...)
-		if bytes.Contains(got[from:], want) {
+		from := max(0, len(r.received)-len(want)+1)
+		r.received = append(r.received, chunk[:n]...)
+		if bytes.Contains(r.received[from:], want) {
 			return nil
 		}
-		if bytes.HasPrefix(got, []byte(redisNoAuth)) && bytes.HasSuffix(got, []byte("\r\n")) {
+		if bytes.HasPrefix(r.received, []byte(redisNoAuth)) && bytes.HasSuffix(r.received, []byte("\r\n")) {
 			return errRedisAuth
 		}
 		if errors.Is(err, io.EOF) {
-			return fmt.Errorf("closed without the expected response after sending %s", quoteResponse(got, x))
+			return fmt.Errorf("closed without the expected response after sending %s", r.quote())
 		}
 		if err != nil {
-			return fmt.Errorf("wait for the expected response after %s: %w", quoteResponse(got, x), reason(err))
+			return fmt.Errorf("wait for the expected response after %s: %w", r.quote(), reason(err))
 		}
 	}
-	return fmt.Errorf("no expected response in the first %d bytes, which begin with %s", len(got), quoteResponse(got, x))
+	return fmt.Errorf("no expected response in the first %d bytes, which begin with %s", len(r.received), r.quote())
 }
+
+func (r *responseReader) quote() string { return quoteResponse(r.received, r.hidden) }

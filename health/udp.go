@@ -13,8 +13,8 @@ import (
 // No response is a failure: a dead server, a broken network and a server without anything to say cannot be
 // distinguished. If the port is closed, an ICMP error makes the probe fail immediately.
 type udpProber struct {
-	target   target
-	exchange SendExpect
+	target target
+	steps  steps
 }
 
 func newUDP(t target, p Params) (Prober, error) {
@@ -22,12 +22,14 @@ func newUDP(t target, p Params) (Prober, error) {
 	if err != nil {
 		return nil, err
 	}
-	for what, payload := range map[string][]byte{"send": p.Exchange.Send, "expect": p.Exchange.Expect} {
-		if len(payload) > datagramLimit {
-			return nil, fmt.Errorf("%s is longer than a datagram, %d bytes", what, datagramLimit)
+	for _, step := range stepsOf(p) {
+		for what, payload := range map[string][]byte{"send": step.Send, "expect": step.Expect} {
+			if len(payload) > datagramLimit {
+				return nil, fmt.Errorf("%s is longer than a datagram, %d bytes", what, datagramLimit)
+			}
 		}
 	}
-	return udpProber{target: t, exchange: p.Exchange}, nil
+	return udpProber{target: t, steps: stepsOf(p)}, nil
 }
 
 func (p udpProber) Probe(ctx context.Context, addr netip.AddrPort) error {
@@ -35,15 +37,15 @@ func (p udpProber) Probe(ctx context.Context, addr netip.AddrPort) error {
 }
 
 func (p udpProber) probeConn(conn net.Conn) error {
-	if err := write(conn, "the request", p.exchange.Send); err != nil {
-		return err
-	}
-	return awaitDatagram(conn, datagramLimit, p.accept)
-}
-
-func (p udpProber) accept(datagram []byte) error {
-	if !bytes.Contains(datagram, p.exchange.Expect) {
-		return fmt.Errorf("no expected response in %s", quoteResponse(datagram, p.exchange))
-	}
-	return nil
+	return p.steps.run(func(step SendExpect) error {
+		if err := write(conn, "the request", step.Send); err != nil {
+			return err
+		}
+		return awaitDatagram(conn, datagramLimit, func(datagram []byte) error {
+			if !bytes.Contains(datagram, step.Expect) {
+				return fmt.Errorf("no expected response in %s", quoteResponse(datagram, p.steps))
+			}
+			return nil
+		})
+	})
 }

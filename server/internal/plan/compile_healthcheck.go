@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -20,7 +21,7 @@ import (
 
 // check compiles the health check of a TCP or UDP service.
 func (c *compiler) check(at string, h *config.HealthCheck, proxyVersion int) *HealthCheck {
-	p := baseCheck(h, proxyVersion)
+	p := c.baseCheck(at, h, proxyVersion)
 	p.Params.Login = health.Login{User: h.User, Password: c.password(h.PasswordFile), Database: h.Database}
 	p.Params.Role = health.RoleCheck{Want: health.Role(h.Role), MaxLag: time.Duration(h.MaxLag), Fall: h.Fall}
 	if s := h.Sentinel; s != nil {
@@ -32,24 +33,22 @@ func (c *compiler) check(at string, h *config.HealthCheck, proxyVersion int) *He
 			p.Params.Role.Sentinel.TLS = &health.TLS{Verify: true} // NewProber prefers the service's TLS settings
 		}
 	}
-	switch h.Type {
-	case "postgres", "mysql":
-		p.Params.Query = health.Query{Text: h.Query, Expect: h.Expect, Timeout: time.Duration(h.Timeout)}
-	case "dns":
-		p.Params.DNS = health.DNS{Name: h.Name, RecordType: h.RecordType}
-	case "tcp", "tls", "udp":
-		p.Params.Exchange.Send = c.payload(at+".send", h.Send)
-		p.Params.Exchange.Expect = c.payload(at+".expect", h.Expect)
-	case "http", "patroni", "tftp":
-		p.Params.HTTP = checkRequest(h)
-	}
-	switch {
-	case h.Type == "tls":
-		p.Params.TLS = &health.TLS{ServerName: h.Hostname}
-	case (h.Type == "http" || h.Type == "patroni") && h.Scheme == "https":
-		p.Params.TLS = &health.TLS{} // the prober takes the server name from Host
-	}
 	return c.finishCheck(at, h, p)
+}
+
+// inheritTLS gives the check of a TCP service the TLS settings of its traffic, unless the check has its own settings.
+// c and h are nil if the service has no check.
+func (c *HealthCheck) inheritTLS(h *config.HealthCheck, traffic *ClientTLS) {
+	switch {
+	case h == nil || h.TLS != nil:
+	case (h.Role != "" && h.Type != "patroni") || h.Query != "":
+		c.tls = traffic // the check logs in like a client
+	case c.Params.TLS != nil, h.Scheme == "" && slices.Contains([]string{"redis", "mongodb", "dns", "grpc"}, h.Type):
+		c.trafficTLS = traffic
+		if traffic != nil && h.Hostname != "" { // another name may have another certificate
+			c.trafficTLS = &ClientTLS{serverName: h.Hostname, insecure: true, certificates: traffic.certificates}
+		}
+	}
 }
 
 // password returns the content of a file without trailing line breaks.
@@ -57,15 +56,9 @@ func (c *compiler) password(file string) string {
 	return strings.TrimRight(string(c.files[file]), "\r\n")
 }
 
-func checkRequest(h *config.HealthCheck) health.HTTP {
-	return health.HTTP{
-		Method: h.Method, Path: h.Path, Host: h.Hostname, Headers: headersOf(h.Headers), Status: h.Status,
-	}
-}
-
-// baseCheck returns the settings that all health checks have. proxyVersion is the version of the PROXY header that the
+// baseCheck compiles what is equal for all kinds of services. proxyVersion is the version of the PROXY header that the
 // service sends, or zero. A check sends the header only if it uses the service's port.
-func baseCheck(h *config.HealthCheck, proxyVersion int) *HealthCheck {
+func (c *compiler) baseCheck(at string, h *config.HealthCheck, proxyVersion int) *HealthCheck {
 	p := &HealthCheck{
 		Kind:   h.Type,
 		Params: health.Params{Port: uint16(h.Port), Command: h.Command},
@@ -81,6 +74,50 @@ func baseCheck(h *config.HealthCheck, proxyVersion int) *HealthCheck {
 	}
 	if h.Port == 0 {
 		p.Params.ProxyProtocol = proxyVersion
+	}
+	switch h.Type {
+	case "postgres", "mysql":
+		p.Params.Query = health.Query{Text: h.Query, Expect: h.Expect, Timeout: time.Duration(h.Timeout)}
+		p.Params.StartTLS = h.TLS != nil
+	case "dns":
+		p.Params.DNS = health.DNS{Name: h.Name, RecordType: h.RecordType, TCP: strings.HasPrefix(at, "tcp.")}
+	case "tcp", "tls", "udp":
+		p.Params.Exchange = c.checkStep(at, config.CheckStep{Send: h.Send, Expect: h.Expect})
+		for i, step := range h.Steps {
+			p.Params.Steps = append(p.Params.Steps, c.checkStep(fmt.Sprintf("%s.steps[%d]", at, i), step))
+		}
+	case "http", "patroni", "tftp":
+		p.Params.HTTP = health.HTTP{
+			Method: h.Method, Path: h.Path, Host: h.Hostname, Headers: headersOf(h.Headers), Status: h.Status,
+			Expect: c.payload(at+".expect", h.Expect),
+		}
+	case "grpc":
+		p.Params.GRPC = health.GRPC{Host: h.Hostname, Service: h.Service}
+	}
+	switch {
+	case h.TLS != nil:
+		p.tls = c.checkTLS(at+".tls", h)
+	case h.Type == "tls":
+		p.Params.TLS = &health.TLS{ServerName: h.Hostname}
+	case h.Scheme == "https":
+		p.Params.TLS = &health.TLS{} // the prober takes the server name from Host
+	}
+	return p
+}
+
+func (c *compiler) checkStep(at string, s config.CheckStep) health.SendExpect {
+	return health.SendExpect{Send: c.payload(at+".send", s.Send), Expect: c.payload(at+".expect", s.Expect)}
+}
+
+// checkTLS compiles a check's own TLS settings.
+func (c *compiler) checkTLS(at string, h *config.HealthCheck) *ClientTLS {
+	p := &ClientTLS{
+		serverName: cmp.Or(h.TLS.ServerName, h.Hostname), insecure: h.TLS.InsecureSkipVerify,
+		rootCAs: c.caFiles(at+".rootCAs", h.TLS.RootCAs),
+	}
+	for i, own := range h.TLS.Certificates {
+		here := fmt.Sprintf("%s.certificates[%d]", at, i)
+		p.certificates = append(p.certificates, c.certificate(here, own.CertFile, own.KeyFile))
 	}
 	return p
 }
@@ -105,18 +142,14 @@ func (c *compiler) finishCheck(at string, h *config.HealthCheck, p *HealthCheck)
 
 // httpCheck compiles the health check of an HTTP service. By default, the check connects in the same way as requests.
 func (c *compiler) httpCheck(at string, h *config.HealthCheck, t Transport) *HealthCheck {
-	p := baseCheck(h, t.ProxyProtocol)
-	switch h.Type {
-	case "http":
-		p.Params.HTTP = checkRequest(h)
+	p := c.baseCheck(at, h, t.ProxyProtocol)
+	if h.Type == "http" {
 		p.Params.HTTP.FollowRedirects = h.FollowRedirects == nil || *h.FollowRedirects
 		p.Params.HTTP.HTTP2 = t.HTTP2 == exchange.OnlyHTTP2 && h.Scheme == "" && h.Port == 0
 		p.Params.HTTP.HTTP1 = t.TLS != nil && t.HTTP2 == exchange.NoHTTP2
-	case "grpc":
-		p.Params.GRPC = health.GRPC{Host: h.Hostname, Service: h.Service}
 	}
 	if h.Scheme == "https" || h.Scheme == "" && t.TLS != nil {
-		p.tls = cmp.Or(t.TLS, &ClientTLS{insecure: true})
+		p.tls = cmp.Or(p.tls, t.TLS, &ClientTLS{insecure: true})
 		p.Params.TLS = &health.TLS{}
 	}
 	return c.finishCheck(at, h, p)
@@ -188,8 +221,16 @@ func (c *HealthCheck) NewProber(e upstream.Endpoint, shared health.RoleCheck) (h
 			params.TLS = &t
 		}
 	}
-	if c.tls != nil {
-		t := NewClientTLS(c.tls)
+	settings := c.tls
+	switch {
+	case c.trafficTLS == nil:
+	case params.Port == 0:
+		settings = c.trafficTLS
+	case params.TLS != nil: // another port may have another certificate, or no TLS
+		params.TLS = &health.TLS{ServerName: params.TLS.ServerName, Certificates: NewClientTLS(c.trafficTLS).Certificates}
+	}
+	if settings != nil {
+		t := NewClientTLS(settings)
 		transport := health.TLS{
 			ServerName: t.ServerName, InsecureSkipVerify: t.InsecureSkipVerify, Verify: true,
 			RootCAs: t.RootCAs, Certificates: t.Certificates,

@@ -24,9 +24,7 @@ func (c *compiler) tcpPool(at string, l *config.LoadBalancer) *Pool {
 		ProxyProtocol: proxyVersion(t.ProxyProtocol), KeepPort: l.KeepPort, MySQL: l.SpeaksMySQL(),
 	}}
 	c.fillPool(p, at, l.Servers, l.Discovery, l.HealthCheck)
-	if p.Check.Role() != "" && p.Check.Kind != "patroni" || p.Check != nil && p.Check.Params.Query.Text != "" {
-		p.Check.tls = p.TLS // the check logs in like a client
-	}
+	p.Check.inheritTLS(l.HealthCheck, p.TLS)
 	standby := p.ElectsPrimary() && p.Check.Kind == "mysql"
 	if l.ActiveStandby != nil {
 		standby = *l.ActiveStandby

@@ -146,6 +146,8 @@ type HealthCheck struct {
 	Options health.Options // without the prober
 	spec    string         // all settings that affect a probe's result; nodes of a cluster compare it
 	tls     *ClientTLS     // TLS settings that Params.TLS cannot express; may be nil
+
+	trafficTLS *ClientTLS // like tls on the service's port; on other ports, only its client certificates apply
 }
 
 // Pool returns the pool of a service, or nil if the service has none.

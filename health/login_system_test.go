@@ -1,0 +1,101 @@
+//go:build system
+
+package health
+
+import (
+	"crypto/tls"
+	"fmt"
+	"net/netip"
+	"testing"
+	"time"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
+	"github.com/weirlb/weir/upstream"
+)
+
+// fill opens sessions until the server refuses one, and returns that error.
+func fill(t *testing.T, l login, addr netip.AddrPort) error {
+	for range 30 {
+		c, err := l.connect(t.Context(), addr)
+		if err != nil {
+			return err
+		}
+		t.Cleanup(func() { c.conn.Close() })
+	}
+	return nil
+}
+
+func TestSQLServersWithTLSAndConnectionLimit(t *testing.T) {
+	t.Parallel()
+	ca := weirtest.CA(t)
+	cert, limit := ca.Server("db.test"), map[string]string{"max_connections": "10"}
+	postgres := weirtest.Postgres(t, weirtest.PostgresOptions{TLS: cert, Settings: limit})
+	postgres.Query("CREATE ROLE weir LOGIN")
+	mariadb := weirtest.MariaDB(t, weirtest.MariaDBOptions{TLS: cert, ClientCA: ca.File, Settings: limit})
+	mariadb.Query("ALTER USER weir REQUIRE X509")
+	client := &TLS{ServerName: "db.test", RootCAs: ca.Pool(), Certificates: []tls.Certificate{ca.Client("weir").TLS}}
+	for kind, addr := range map[string]string{"postgres": postgres.Addr, "mysql": mariadb.Addr} {
+		misnamed := Params{TLS: &TLS{ServerName: "other.test", RootCAs: ca.Pool()}, StartTLS: true}
+		check(t, probe(t, newProber(t, kind, misnamed), addr), "not other.test")
+		plain := newProber(t, kind, Params{TLS: client, StartTLS: true})
+		check(t, probe(t, plain, addr), "")
+		p := newProber(t, kind, Params{TLS: client, Query: Query{Text: "SELECT 1", Expect: "2", Timeout: time.Minute}})
+		check(t, probe(t, p, addr), "differs from expect")
+
+		b := upstream.NewBackend("db", upstream.Endpoint{Addr: netip.MustParseAddrPort(addr)})
+		check(t, fill(t, p.(*queryProber).login, b.Addr()), "connection limit")
+		check(t, probe(t, plain, addr), "")
+		for before, want := range map[upstream.Health]upstream.Health{
+			upstream.Unknown: upstream.Up, upstream.Up: upstream.Up, upstream.Down: upstream.Down,
+		} {
+			c := NewChecker(b, Options{Prober: p, Timeout: time.Minute, Rise: 1, Fall: 1}, func(Transition) {})
+			c.Resume(Status{Health: before})
+			c.probe(t.Context(), 0)
+			if s := c.Status(); s.Health != want {
+				t.Errorf("a full %s server that was %v: got %v (%v), want %v", kind, before, s.Health, s.Err, want)
+			}
+		}
+	}
+}
+
+// Redis accepts a connection before it refuses the client. That connection must not replace the working session.
+func TestFullRedisKeepsItsRole(t *testing.T) {
+	t.Parallel()
+	server := weirtest.Redis(t, weirtest.RedisOptions{Args: []string{"--maxclients", "4"}})
+	addr, l := netip.MustParseAddrPort(server.Addr), newRedisLogin(target{}, Login{})
+	var sessions Sessions
+	s := sessions.use(addr, l, nil)
+	defer sessions.leave(s, nil)
+	_, err := s.ask(t.Context())
+	check(t, err, "")
+	check(t, fill(t, l, addr), "max number of clients")
+	s.renewAt = time.Time{}
+	_, err = s.ask(t.Context())
+	check(t, err, "")
+}
+
+func TestPostgresNormalizesPasswords(t *testing.T) {
+	t.Parallel()
+	server := weirtest.Postgres(t, weirtest.PostgresOptions{Auth: "scram-sha-256"})
+	server.Query("CREATE ROLE weir LOGIN")
+	for name, password := range map[string]string{
+		"decomposed letter and no-break space": "pa\u0308ss\u00a0word",
+		"compatibility characters":             "\u2168\ufb01",
+		"ignored characters":                   "a\u00adb\u1806c",
+		"only ignored characters":              "\u00ad",
+		"zero-width space":                     "a\u200bb",
+		"control character":                    "\u2168\a",
+		"emoji":                                "\u2168\U0001f511",
+		"prohibited only before normalization": "a\u0340",
+		"unassigned only before normalization": "\u1d2c",
+		"right to left":                        "\u05d0\u00a0\u05d1",
+		"mixed directions":                     "\u05d0\u00a0a\u05d1",
+		"right to left with a final digit":     "\u05d0\u00a01",
+	} {
+		t.Run(name, func(t *testing.T) {
+			server.Query(fmt.Sprintf("ALTER ROLE weir PASSWORD '%s'", password))
+			p := newProber(t, "postgres", Params{Login: Login{Password: password}, Role: RoleCheck{Want: Primary}})
+			check(t, probe(t, p, server.Addr), "")
+		})
+	}
+}

@@ -1,0 +1,27 @@
+package health
+
+import "fmt"
+
+// steps are the exchanges of a tcp, tls or udp probe. There is at least one.
+type steps []SendExpect
+
+func stepsOf(p Params) steps {
+	if len(p.Steps) > 0 {
+		return p.Steps
+	}
+	return steps{p.Exchange}
+}
+
+// run calls exchange for each step until one fails.
+func (s steps) run(exchange func(SendExpect) error) error {
+	for i, step := range s {
+		err := exchange(step)
+		if err != nil && len(s) > 1 {
+			return fmt.Errorf("step %d of %d: %w", i+1, len(s), err)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
