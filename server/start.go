@@ -58,6 +58,7 @@ func (s *Server) open(p *plan.Plan, limits system.Limits) error {
 		Limits: limits, Version: s.options.Build.Version, ACME: s.certs.ACME(), Admin: &s.endpoint.Routed,
 		Offload: s.kernel, Provided: s.providers.Servers, SetLog: s.options.Log.set,
 		SetAdminAccess: s.endpoint.Configure,
+		StateDir:       s.options.stateDir(),
 		PrimariesFile:  topology.PrimariesPath(p.Start.Cluster, s.options.stateDir()),
 	})
 	if err != nil {

@@ -65,6 +65,7 @@ func (c *compiler) fillPool(p *Pool, at string, servers []config.Server, d confi
 	if h != nil {
 		p.Check = c.check(at+".healthCheck", h, p.Options.ProxyProtocol)
 	}
+	p.nameDiscovered("tcp", p.TLS, h)
 }
 
 // addServer adds a listed server to a pool: an address or Unix socket as an endpoint, and a host name as a source.
@@ -125,6 +126,7 @@ func (c *compiler) httpPool(at string, l *config.HTTPLoadBalancer) (*Pool, *Bala
 	if l.HealthCheck != nil {
 		p.Check = c.httpCheck(at+".healthCheck", l.HealthCheck, b.Transport)
 	}
+	p.nameDiscovered(l.Scheme, b.Transport.TLS, l.HealthCheck)
 	p.setStandby(l.ActiveStandby, l.FailbackAfter)
 	return p, c.shareBalancer(b)
 }

@@ -28,6 +28,21 @@ func (c *compiler) addSources(pool *Pool, at string, d config.Discovery, scheme 
 	}
 }
 
+// nameDiscovered gives the servers from DNS discovery their host names, if the TLS settings of the traffic or of the
+// check have no server name. scheme is that of an HTTP service, or else tcp.
+func (p *Pool) nameDiscovered(scheme string, traffic *ClientTLS, h *config.HealthCheck) {
+	forTraffic := traffic != nil && traffic.serverName == ""
+	forCheck := h != nil && h.TLS != nil && p.Check.tls.serverName == ""
+	if !forTraffic && !forCheck {
+		return
+	}
+	for i, s := range p.Sources {
+		if s.srv != nil || (s.Host != nil && !s.Host.Listed) {
+			p.Sources[i].hostScheme = scheme
+		}
+	}
+}
+
 func (c *compiler) source(at string, s *config.Source) Source {
 	switch {
 	case s.DNSSRV != nil:

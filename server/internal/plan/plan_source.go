@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -25,6 +26,8 @@ type Source struct {
 	Provided *ProvidedService
 
 	Resolver string // key in Plan.Resolvers; only for srv and Host
+
+	hostScheme string // if set, the names from DNS become Endpoint.Host; see Pool.nameDiscovered
 }
 
 // HostSource is a host name whose addresses are backends.
@@ -70,21 +73,56 @@ func (p Source) SameQuery(other Source) bool {
 	if p.Host != nil && other.Host != nil {
 		p.Host = &HostSource{p.Host.Options, other.Host.template, p.Host.Listed}
 	}
+	p.hostScheme = other.hostScheme
 	return control.Equal(p, other)
+}
+
+// DNSQuery describes the settings that determine the result of a DNS source, apart from its name servers. It returns
+// "" for other sources. The text is stored, so its format must not change.
+func (p Source) DNSQuery() string {
+	const format = "%s resolver=%s family=%d loopback=%t"
+	switch {
+	case p.srv != nil:
+		return fmt.Sprintf(format, p.Name(), p.Resolver, p.srv.Family, p.srv.AllowLoopback)
+	case p.Host != nil:
+		return fmt.Sprintf(format, p.Name(), p.Resolver, p.Host.Options.Family, p.Host.Options.AllowLoopback)
+	}
+	return ""
+}
+
+// MaxStale returns how long a DNS source may use a result while its lookups fail. Zero means no limit.
+func (p Source) MaxStale() time.Duration {
+	if p.srv != nil {
+		return p.srv.MaxStale
+	}
+	return p.Host.Options.MaxStale
 }
 
 // WithOptions returns discovered endpoints with the configured options that the lookup does not supply.
 func (p Source) WithOptions(endpoints []upstream.Endpoint) []upstream.Endpoint {
-	if p.Host == nil {
+	if p.Host == nil && p.srv == nil {
 		return endpoints
 	}
 	out := make([]upstream.Endpoint, len(endpoints))
 	for i, e := range endpoints {
-		out[i] = p.Host.template
+		out[i] = upstream.Endpoint{Weight: e.Weight, Priority: e.Priority}
+		if p.Host != nil {
+			out[i] = p.Host.template
+		}
 		out[i].Addr, out[i].Name = e.Addr, e.Name
+		switch {
+		case p.hostScheme == "" || !plainHostName.MatchString(e.Name):
+		case p.hostScheme == "tcp":
+			out[i].Host = e.Name
+		default:
+			out[i].Host = hostHeader(p.hostScheme, e.Name, e.Addr.Port())
+		}
 	}
 	return out
 }
+
+// plainHostName matches the names that are safe in a Host header. The target of an SRV record can contain any byte.
+var plainHostName = regexp.MustCompile(`^[\w.-]+$`)
 
 // NewProvider creates the discovery provider. Provided must be nil. If files is nil, a file source has its own watcher.
 func (p Source) NewProvider(r *discovery.Resolver, files *discovery.Watcher) (discovery.Provider, error) {

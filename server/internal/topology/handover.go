@@ -150,7 +150,7 @@ func (t *Topology) inheritServers(state inheritedState) {
 	for _, saved := range state.Sources {
 		for _, s := range t.sourcesLike(saved) {
 			if len(s.result) == 0 && s.plan.Resolver == saved.Resolver {
-				s.result, s.inherited = saved.Endpoints, true
+				s.result, s.inherited = s.plan.WithOptions(saved.Endpoints), true
 				t.refill(t.pools[saved.Pool], s, time.Now())
 			}
 		}

@@ -17,7 +17,8 @@ type source struct {
 	result    []upstream.Endpoint // backends in the last result
 	previous  []upstream.Endpoint // backends before the results without a healthy server; otherwise empty
 	kept      []upstream.Endpoint // the previous backends that stay in use
-	inherited bool                // result comes from a replaced source or from the predecessor
+	inherited bool                // result comes from a replaced source, the predecessor or dnsResults
+	restored  bool                // an inherited result comes from dnsResults
 	exact     bool                // servers that a result omits have stopped, so none is kept
 	status    discovery.Status    // from the last update
 	refresh   func()              // starts a lookup at once; nil if not supported
@@ -48,6 +49,7 @@ func (t *Topology) startSource(p *Pool, s *source) error {
 			t.loop.Send(ctx, func() {
 				if change, ok := t.applySourceUpdate(p, s, u, time.Now()); ok {
 					t.finishSourceChange(change)
+					t.dnsResults.noteLookup(s)
 				}
 			})
 		})
@@ -160,6 +162,10 @@ func (t *Topology) updateSource(p *Pool, s *source, u discovery.Update, now time
 	// A single empty result may be an error, so inherited backends survive it. A file yields only one result.
 	firstEmpty := s.plan.File == "" && u.Status.Outcome == discovery.Empty && u.Status.Counters.Empty < 2
 	defer p.endDiscovery(now)
+	if u.Status.Answered.IsZero() && s.resolver != nil && t.dnsResults.restore(p, s, now) {
+		c = t.refill(p, s, now)
+		c.before = before
+	}
 	if u.Status.Answered.IsZero() || s.inherited && firstEmpty {
 		return c
 	}
@@ -296,7 +302,8 @@ func (t *Topology) updateSources(p *Pool, want *plan.Pool, listed []upstream.End
 func takeSource(sources *[]*source, p plan.Source, r *discovery.Resolver) *source {
 	for i, s := range *sources {
 		if (s.cancel != nil || s.plan.Provided != nil) && s.resolver == r && s.plan.SameQuery(p) {
-			if s.plan, s.shown = p, nil; !s.inherited {
+			s.plan, s.shown = p, nil
+			if !s.inherited || s.restored {
 				s.result, s.previous, s.kept = p.WithOptions(s.result), p.WithOptions(s.previous), p.WithOptions(s.kept)
 			}
 			*sources = append((*sources)[:i:i], (*sources)[i+1:]...)

@@ -80,12 +80,15 @@ type Topology struct {
 
 	resolvers map[string]*discovery.Resolver
 	keptTimer *time.Timer // nil unless a review of kept servers is scheduled
+
+	dnsResults *dnsResults
 }
 
 // Options connect a topology to the rest of the server.
 type Options struct {
 	Limits        system.Limits
 	Version       string
+	StateDir      string                        // where DNS results are stored; empty disables that
 	PrimariesFile string                        // where elected primaries are stored; empty disables that
 	ACME          *acme.Manager                 // source of automatic certificates
 	Admin         *atomic.Pointer[admin.Server] // for routers that expose the admin API
@@ -143,6 +146,7 @@ func New(loop *control.Loop) *Topology {
 	t.primaries.signal = loop.NewSignal(t.primaries.Sync)
 	loop.Relay.Handle(messagePrimaries, t.primaries.receive)
 	t.views.current.Store(new(View))
+	t.dnsResults = newDNSResults(t)
 	t.drains = Drainer{
 		topology: t, services: make(map[plan.ServiceKey]bool), timedDrains: make(map[plan.ServiceKey]*timedDrain),
 	}
@@ -184,6 +188,7 @@ func (t *Topology) Open(o Options) (err error) {
 
 // Start implements control.Starter.
 func (t *Topology) Start() {
+	t.dnsResults.start(t.options.StateDir)
 	t.inheritServers(t.inherited.state)
 	t.inherited.state = inheritedState{}
 	t.primaries.Sync()

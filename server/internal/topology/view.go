@@ -215,7 +215,7 @@ func (s *source) view(pool plan.ServiceKey) *SourceView {
 	}
 	s.shown = &SourceView{
 		Key: pool, Name: s.plan.Name(), Resolver: s.plan.Resolver, Status: s.status, Endpoints: found,
-		Kept: len(s.kept), Provided: s.plan.Provided != nil,
+		Kept: len(s.kept), Provided: s.plan.Provided != nil, dnsQuery: s.plan.DNSQuery(),
 	}
 	if same {
 		s.shown.Addrs = last.Addrs
@@ -235,6 +235,7 @@ type SourceView struct {
 	Kept      int                            // how many of Found the last result omits
 	Provided  bool                           // the source is a provider
 	Addrs     func() map[netip.AddrPort]bool // returns the addresses in Found
+	dnsQuery  string                         // empty unless the source uses DNS
 }
 
 // ChildBackends returns the backends below a child of a service, or nil if the service no longer has that child.

@@ -1,0 +1,246 @@
+package topology
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirlb/weir/discovery"
+	"github.com/weirlb/weir/internal/backoff"
+	"github.com/weirlb/weir/internal/file/statefile"
+	"github.com/weirlb/weir/server/internal/packed"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/upstream"
+)
+
+const (
+	dnsResultsFile    = "discovery.json.gz"
+	dnsResultsFormat  = 1
+	maxDNSResultsJSON = 64 << 20 // bytes before compression
+
+	minDNSSaveInterval = time.Second
+	maxDNSSaveInterval = time.Minute // keeps the times in the file meaningful after a crash
+
+	// dnsPatience is how long after startup a source with a saved result waits for DNS. If the name servers are silent,
+	// the lookups of many sources take much longer to fail.
+	dnsPatience = 3 * time.Second
+	// dnsRetention is how long a result is kept while no running source has its query.
+	dnsRetention = 24 * time.Hour
+)
+
+// dnsResults stores the results of DNS sources, so that weir keeps its servers if it restarts during a DNS outage.
+type dnsResults struct {
+	topology *Topology
+	path     string                   // empty without a state directory
+	latest   atomic.Pointer[savedDNS] // immutable
+	lookedUp chan struct{}            // capacity 1: the view may have new results
+}
+
+// savedDNS is the content of the file.
+type savedDNS struct {
+	Format  int                  `json:"format"`
+	Results map[string]dnsResult `json:"results"` // by dnsKey
+}
+
+type dnsResult struct {
+	Answered time.Time   `json:"answered"`
+	Used     time.Time   `json:"used"` // when a source last had the query
+	Servers  []dnsServer `json:"servers"`
+}
+
+type dnsServer struct {
+	Address  netip.AddrPort `json:"address"`
+	Name     string         `json:"name"`
+	Weight   int            `json:"weight"`
+	Priority int            `json:"priority"`
+}
+
+// dnsKey identifies a result. Other name servers may have another zone with the same name.
+func dnsKey(p *plan.Plan, query, resolver string) string {
+	return query + " nameservers=" + strings.Join(p.Resolvers[resolver].Nameservers, ",")
+}
+
+func newDNSResults(t *Topology) *dnsResults {
+	r := &dnsResults{topology: t, lookedUp: make(chan struct{}, 1)}
+	r.latest.Store(new(savedDNS))
+	return r
+}
+
+// start reads the file and keeps it current. It renames an unusable file.
+func (r *dnsResults) start(stateDir string) {
+	if stateDir == "" {
+		return
+	}
+	r.path = filepath.Join(stateDir, dnsResultsFile)
+	switch saved, err := readDNSResults(r.path); {
+	case err == nil:
+		r.latest.Store(saved)
+		time.AfterFunc(dnsPatience, func() { r.topology.loop.Call(r.stopWaiting) })
+	case !errors.Is(err, fs.ErrNotExist):
+		aside, renameErr := statefile.SetAside(r.path, time.Now())
+		r.topology.log.Error("cannot read saved DNS results; waiting for DNS",
+			"file", r.path, "renamed", aside, "error", errors.Join(err, renameErr))
+	}
+	r.topology.loop.Go(r.saveLoop)
+}
+
+func readDNSResults(path string) (*savedDNS, error) {
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	saved := new(savedDNS)
+	if err := packed.Unmarshal(data, maxDNSResultsJSON, saved); err != nil {
+		return nil, err
+	}
+	if saved.Format != dnsResultsFormat {
+		return nil, fmt.Errorf("its format is %d, not %d", saved.Format, dnsResultsFormat)
+	}
+	for key, result := range saved.Results {
+		if slices.ContainsFunc(result.Servers, func(s dnsServer) bool { return !s.Address.IsValid() }) {
+			return nil, fmt.Errorf("a server of %q has no address", key)
+		}
+	}
+	return saved, nil
+}
+
+// noteLookup schedules saving after a source's result has been published.
+func (r *dnsResults) noteLookup(s *source) {
+	if s.resolver == nil {
+		return
+	}
+	select {
+	case r.lookedUp <- struct{}{}:
+	default:
+	}
+}
+
+// saveLoop writes the file after lookups, and when the loop is closed. In an upgrade, only the serving process writes.
+func (r *dnsResults) saveLoop() {
+	loop := r.topology.loop
+	ctx := loop.Context()
+	sameServers := func(a, b dnsResult) bool { return slices.Equal(a.Servers, b.Servers) }
+	written := r.latest.Load()
+	var writtenAt time.Time
+	var unsaved, failing bool
+	for stopping := false; !stopping; {
+		if !unsaved {
+			select {
+			case <-r.lookedUp:
+			case <-ctx.Done():
+			}
+		}
+		stopping = backoff.Sleep(ctx, minDNSSaveInterval) != nil
+		current := r.latest.Load().updated(r.topology.View(), time.Now())
+		r.latest.Store(current)
+		unsaved = !maps.EqualFunc(current.Results, written.Results, sameServers)
+		aged := len(current.Results) > 0 && (stopping || time.Since(writtenAt) >= maxDNSSaveInterval)
+		if (!unsaved && !aged) || !loop.Phase().Serving() {
+			continue
+		}
+		err := packed.WriteFile(r.path, current)
+		if err == nil {
+			written, writtenAt = current, time.Now()
+			unsaved = false
+		} else if !failing {
+			loop.Log.Error("cannot save DNS results, so a restart during a DNS outage would lose servers; "+
+				"free disk space or make the directory writable", "file", r.path, "error", err)
+		}
+		failing = err != nil
+	}
+}
+
+// updated returns a copy with the results in a view. A source that has had no response keeps its saved result.
+func (saved *savedDNS) updated(v *View, now time.Time) *savedDNS {
+	results := make(map[string]dnsResult, len(saved.Results))
+	for key, result := range saved.Results {
+		if now.Sub(result.Used) <= dnsRetention {
+			results[key] = result
+		}
+	}
+	for _, s := range v.Sources {
+		if s.dnsQuery == "" {
+			continue
+		}
+		key := dnsKey(v.Plan, s.dnsQuery, s.Resolver)
+		result := results[key]
+		if !s.Status.Answered.IsZero() {
+			result = dnsResult{Answered: s.Status.Answered}
+		}
+		if s.Status.Counters.OK > 0 { // until then, the endpoints may be inherited from another source
+			for _, e := range s.Endpoints {
+				result.Servers = append(result.Servers, dnsServer{e.Addr, e.Name, e.Weight, e.Priority})
+			}
+		}
+		result.Used = now
+		results[key] = result
+	}
+	maps.DeleteFunc(results, func(_ string, result dnsResult) bool { return len(result.Servers) == 0 })
+	return &savedDNS{dnsResultsFormat, results}
+}
+
+// find returns the saved result of a source.
+func (r *dnsResults) find(s *source, now time.Time) (dnsResult, bool) {
+	saved, ok := r.latest.Load().Results[dnsKey(r.topology.plan, s.plan.DNSQuery(), s.plan.Resolver)]
+	return saved, ok && now.Sub(saved.Used) <= dnsRetention
+}
+
+// stopWaiting treats the unfinished first lookups of the sources with a saved result as failed. The lookups continue.
+func (r *dnsResults) stopWaiting() {
+	t, now := r.topology, time.Now()
+	silent := discovery.Status{Outcome: discovery.Failed, Asked: now, Error: "no response within " + dnsPatience.String()}
+	for p, s := range t.sources {
+		if _, ok := r.find(s, now); ok && s.awaitsFirstLookup() {
+			t.logSourceChange(t.updateSource(p, s, discovery.Update{Status: silent}, now))
+		}
+	}
+	t.Publish()
+}
+
+// restore gives a source whose lookups have all failed its saved result, and removes that result after maxStale. It
+// reports whether the source's result has changed.
+func (r *dnsResults) restore(p *Pool, s *source, now time.Time) (changed bool) {
+	saved, ok := r.find(s, now)
+	if !ok {
+		return false
+	}
+	var set []upstream.Endpoint
+	for _, e := range saved.Servers {
+		set = append(set, upstream.Endpoint{Addr: e.Address, Name: e.Name, Weight: e.Weight, Priority: e.Priority})
+	}
+	set = s.plan.WithOptions(set)
+	if !s.restored && len(s.result) > 0 && !slices.Equal(set, s.result) {
+		return false // the servers from an upgrade or a reload are more recent
+	}
+	if limit := s.plan.MaxStale(); limit > 0 {
+		left := limit - now.Sub(saved.Answered).Abs()
+		if left <= 0 {
+			set = nil
+		} else if now.Add(left).Before(s.status.Next) {
+			time.AfterFunc(left, func() { r.topology.loop.Call(func() { r.expire(p, s) }) })
+		}
+	}
+	changed = !slices.Equal(set, s.result)
+	s.result = set
+	s.restored, s.inherited = true, len(set) > 0
+	s.status.Stale, s.status.Held = s.inherited, s.inherited
+	return changed
+}
+
+// expire applies maxStale between two lookups.
+func (r *dnsResults) expire(p *Pool, s *source) {
+	if !s.status.Answered.IsZero() {
+		return
+	}
+	if change, ok := r.topology.applySourceUpdate(p, s, discovery.Update{Status: s.status}, time.Now()); ok {
+		r.topology.finishSourceChange(change)
+	}
+}
