@@ -147,7 +147,7 @@ var serverParts = []struct{ name, imports string }{
 		internal/telemetry/accesslog internal/telemetry/otlp internal/telemetry/span`},
 	{"overload", "admin internal/eventloop"},
 	{"node", "admin cluster discovery health upstream internal/limit"},
-	{"standby", "admin cluster upstream"},
+	{"standby", "admin cluster health upstream"},
 	{"sticks", "admin cluster l4 internal/stick"},
 	{"providers", `admin cluster config discovery upstream internal/httpclient/fetch internal/provider internal/provider/consul
 		internal/provider/docker internal/provider/dynamic internal/provider/gateway internal/provider/inventory internal/provider/kubernetes
@@ -193,7 +193,6 @@ var testsMayImport = map[string][]string{
 	"internal/test/packaging":  {"internal/test/containertest"},
 	"internal/provider/docker": {"internal/test/containertest"},
 	"internal/telemetry/otlp":  {"internal/telemetry/trace"},
-	"server/internal/standby":  {"health"},
 	// The model test includes the code that retries.
 	"upstream": {"internal/attempt", "internal/telemetry/accesslog", "l4/flow"},
 	// Tests of requests use real connections.
