@@ -28,10 +28,10 @@ func (c *compiler) addSources(pool *Pool, at string, d config.Discovery, scheme 
 	}
 }
 
-// nameDiscovered gives the servers from DNS discovery their host names, if the TLS settings of the traffic or of the
-// check have no server name. scheme is that of an HTTP service, or else tcp.
+// nameDiscovered gives the servers from DNS discovery their host names, if the traffic verifies certificates or the check
+// has TLS settings, and no server name is set. scheme is that of an HTTP service, or else tcp.
 func (p *Pool) nameDiscovered(scheme string, traffic *ClientTLS, h *config.HealthCheck) {
-	forTraffic := traffic != nil && traffic.serverName == ""
+	forTraffic := traffic != nil && traffic.serverName == "" && !traffic.insecure
 	forCheck := h != nil && h.TLS != nil && p.Check.tls.serverName == ""
 	if !forTraffic && !forCheck {
 		return
