@@ -192,10 +192,19 @@ type loopTask struct {
 // the call is canceled, or had finished before.
 func (c *handlerCall) await(try func(*Exchange) (done bool)) error {
 	t := &loopTask{try, make(chan error, 1)}
-	if err := c.loop.Post(func() { c.run(t) }); err != nil {
+	if err := c.loop.Post(func() { c.runPosted(t) }); err != nil {
 		return err
 	}
 	return <-t.result
+}
+
+// runPosted is run as an event handler of its own. Only the outermost handler may call Recover, which recycles an
+// exchange that has ended.
+func (c *handlerCall) runPosted(t *loopTask) {
+	if c.state < callFinished {
+		defer c.x.client.Recover()
+	}
+	c.run(t)
 }
 
 func (c *handlerCall) run(t *loopTask) {
@@ -208,7 +217,6 @@ func (c *handlerCall) run(t *loopTask) {
 	if c.state >= callFinished { // the exchange may have been reused
 		return
 	}
-	defer c.x.client.Recover()
 	switch done := t.try(c.x); {
 	case c.state == callCanceled:
 	case done:
@@ -219,9 +227,10 @@ func (c *handlerCall) run(t *loopTask) {
 }
 
 func (c *handlerCall) runParked() {
-	tasks := c.parked
-	c.parked = nil
-	for _, t := range tasks {
+	// The other tasks stay in the list, so that cancel finds them after a panic.
+	for n := len(c.parked); n > 0 && len(c.parked) > 0; n-- {
+		t := c.parked[0]
+		c.parked = c.parked[1:]
 		c.run(t)
 	}
 }
