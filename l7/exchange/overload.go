@@ -127,6 +127,9 @@ func stallOf(x *Exchange, now time.Time) (stall eventloop.Stall) {
 	if c.Stream == nil || x.phase == over {
 		return stall
 	}
+	if x.phase == wrapped && x.response.status == 0 && x.response.body.Done() && !x.waitsForClient() {
+		return stall // a handler is working on the whole response, and waits for no peer
+	}
 	bytes := c.Stream.Backlog() + c.Backlog() + x.request.charged
 	bytes += len(x.request.replay.sent) + len(x.response.buffered.bytes)
 	for call := x.chain.calls; call != nil; call = call.outer {

@@ -1,6 +1,7 @@
 package middleware
 
 import (
+	"bytes"
 	"errors"
 	"net/http"
 	"slices"
@@ -45,6 +46,7 @@ type bodyRewriter struct {
 	status  int // of the buffered response; zero if the response passes unchanged
 	length  int // Content-Length, or zero
 	body    []byte
+	charged int
 }
 
 func (b *bodyRewriter) WriteHeader(status int) {
@@ -67,7 +69,7 @@ func (b *bodyRewriter) Write(p []byte) (int, error) {
 	}
 	if len(p) > cap(b.body)-len(b.body) { // append grows in small steps, which leaves much garbage
 		size := max(b.length, min(2*len(b.body), b.options.MaxBody)+len(p))
-		if !exchange.ChargeMemory(b.request, 2*(size-cap(b.body))) { // for the original and the result
+		if !b.reserve(2 * size) { // for the original and the result
 			return 0, exchange.ErrBusy
 		}
 		b.body = append(make([]byte, 0, size), b.body...)
@@ -98,8 +100,8 @@ func (b *bodyRewriter) finish() {
 		return
 	}
 	for _, r := range b.options.Rewrites {
-		if b.body = r.replaceWithin(b.body, 2*b.options.MaxBody); b.body == nil {
-			exchange.Fail(b.request, 500, errors.New("the rewritten body is too large; raise maxBodyBytes"))
+		if err := b.replace(r); err != nil {
+			exchange.Fail(b.request, 500, err)
 			return
 		}
 	}
@@ -116,20 +118,47 @@ func (b *bodyRewriter) finish() {
 	_ = b.release() // the client has left
 }
 
-// replaceWithin is like ReplaceAll, but returns nil if the result or the list of matches would exceed limit bytes.
-func (r Rewrite) replaceWithin(text []byte, limit int) []byte {
-	maxMatches := max(limit/(16*r.Pattern.NumSubexp()+40), 1024)
-	matches := r.Pattern.FindAllSubmatchIndex(text, maxMatches+1)
-	out, done, groups := make([]byte, 0, len(text)), 0, strings.Count(string(r.Replacement), "$")
-	for _, m := range matches {
-		// A group is at most as long as the match. Usual replacements have a few groups that do not overlap.
-		if len(matches) > maxMatches || len(out) > limit || groups*(m[1]-m[0]) > 4*limit {
-			return nil
+// reserve raises the bytes that are charged for the response to at least total, and reports whether there was room.
+func (b *bodyRewriter) reserve(total int) bool {
+	if total <= b.charged {
+		return true
+	}
+	more := max(total-b.charged, b.charged/8)
+	if !exchange.ChargeMemory(b.request, more) {
+		return false
+	}
+	b.charged += more
+	return true
+}
+
+var errRewriteTooLarge = errors.New("the rewritten body is too large; raise maxBodyBytes")
+
+// replace is like ReplaceAll, but charges for the result before it exists, and limits its size.
+func (b *bodyRewriter) replace(r Rewrite) (err error) {
+	limit, groups := 2*b.options.MaxBody, bytes.Count(r.Replacement, []byte("$"))
+	size := len(b.body) // an upper bound, because a group is at most as long as its match
+	result := r.Pattern.ReplaceAllFunc(b.body, func(match []byte) []byte {
+		size += len(r.Replacement) + (groups-1)*len(match)
+		switch {
+		case err != nil:
+		case size > 4*limit: // usual replacements have a few groups that do not overlap
+			err = errRewriteTooLarge
+		case !b.reserve(len(b.body) + size):
+			err = exchange.ErrBusy
+		case groups == 0:
+			return r.Replacement
 		}
-		out, done = r.Pattern.Expand(append(out, text[done:m[0]]...), r.Replacement, text, m), m[1]
-	}
-	if len(out)+len(text)-done > limit {
 		return nil
+	})
+	if err != nil {
+		return err
 	}
-	return append(out, text[done:]...)
+	if groups > 0 { // ReplaceAllFunc does not know the groups
+		result = r.Pattern.ReplaceAll(b.body, r.Replacement)
+	}
+	if len(result) > limit {
+		return errRewriteTooLarge
+	}
+	b.body = result
+	return nil
 }
