@@ -138,3 +138,23 @@ func TestHTTP3DropsStalledStreams(t *testing.T) {
 		})
 	}
 }
+
+// A client discards what it has not read when the connection is closed.
+func TestHTTP3GoAwayWaitsForSlowReaders(t *testing.T) {
+	t.Parallel()
+	c, conn, awaitIdle := startHTTP3Echo(t, "{ keepAliveMaxRequests: 2 }")
+	const size = 400_000 // fits into the client's window
+	res, err := c.Post("https://a.example/", "text/plain", strings.NewReader(strings.Repeat("x", size)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer res.Body.Close()
+	awaitIdle()
+	select {
+	case <-conn().Context().Done():
+	case <-time.After(300 * time.Millisecond): // the reader is slow
+	}
+	if n, err := io.Copy(io.Discard, res.Body); n != size || err != nil {
+		t.Errorf("got %d bytes, %v; want %d", n, err, size)
+	}
+}

@@ -88,7 +88,7 @@ func (c *conn) openControl() (err error) {
 func (c *conn) acceptRequests(keepAlive time.Duration) {
 	keepAlive = cmp.Or(keepAlive, math.MaxInt64)
 	for left := keepAlive; left > 0 && c.acceptFor(left); {
-		left = keepAlive - c.requests.idle()
+		left = max(keepAlive-c.requests.idle(), c.requests.readingTime())
 	}
 	c.close()
 }
@@ -158,15 +158,16 @@ func (c *conn) retire(why GoAway) {
 	}
 }
 
-// closeWhenIdle closes a retired connection if it has no requests. Before that, the client has the time to close it itself, and to ask
-// again for what was lost of the last response.
+// closeWhenIdle closes a retired connection if it has no requests. Before that, the client has time to read its
+// responses, to receive lost packets again, and to close the connection itself.
 func (c *conn) closeWhenIdle() {
 	const least, most = 100 * time.Millisecond, 2 * time.Second
-	time.AfterFunc(min(max(4*c.quic.ConnectionStats().SmoothedRTT, least), most), func() {
-		if c.requests.count() == 0 {
+	wait := c.requests.readingTime() + min(max(4*c.quic.ConnectionStats().SmoothedRTT, least), most)
+	go func() {
+		if !endsWithin(c.quic.Context().Done(), wait) && c.requests.count() == 0 && c.requests.readingTime() == 0 {
 			c.close()
 		}
-	})
+	}()
 }
 
 // end closes the connection for a reason outside of it, with its requests.

@@ -1,6 +1,7 @@
 package http3
 
 import (
+	"bufio"
 	"cmp"
 	"context"
 	"sync/atomic"
@@ -41,24 +42,34 @@ func (c *conn) acceptUniStreams() {
 			return
 		}
 		go c.guard(func() {
-			// The QPACK streams stay open and unread. They carry nothing that matters without a dynamic table.
 			switch kind, err := quicvarint.Read(quicvarint.NewReader(s)); {
 			case err != nil || kind > streamDecoder:
 				s.CancelRead(quic.StreamErrorCode(http3.ErrCodeStreamCreationError))
 			case kind == streamPush || opened[kind].Swap(true):
 				c.fail(connError(http3.ErrCodeStreamCreationError))
 			case kind == streamControl:
-				err := readControl(&frameReader{source: s}, c.reprioritize)
-				code, _ := err.(connError)
-				c.fail(cmp.Or(code, connError(http3.ErrCodeClosedCriticalStream)))
+				c.fail(criticalError(readControl(&frameReader{source: s}, c.reprioritize)))
+			default:
+				c.fail(criticalError(readInstructions(bufio.NewReaderSize(s, 64), kind)))
 			}
 		})
 	}
 }
 
+// criticalError returns the connection error for the end of a stream that must stay open.
+func criticalError(err error) connError {
+	code, _ := err.(connError)
+	return cmp.Or(code, connError(http3.ErrCodeClosedCriticalStream))
+}
+
+// pushLimits are the last IDs in the client's MAX_PUSH_ID and GOAWAY frames. weir sends no pushes.
+type pushLimits struct{ maxID, goAway uint64 }
+
 // readControl reads the client's control stream until it ends or breaks the protocol.
 func readControl(r *frameReader, reprioritize func(quic.StreamID, string)) error {
+	pushes := pushLimits{goAway: quicvarint.Max}
 	for first := true; ; first = false {
+		r.keepUnknown = first
 		if err := r.next(); err != nil {
 			return err
 		}
@@ -73,7 +84,7 @@ func readControl(r *frameReader, reprioritize func(quic.StreamID, string)) error
 		case first:
 			err = checkSettings(payload)
 		default:
-			err = handleControlFrame(r.kind, payload, reprioritize)
+			err = handleControlFrame(r.kind, payload, &pushes, reprioritize)
 		}
 		if err != nil {
 			return err
@@ -97,12 +108,20 @@ func checkSettings(payload []byte) error {
 	return nil
 }
 
-func handleControlFrame(kind uint64, payload []byte, reprioritize func(quic.StreamID, string)) error {
+func handleControlFrame(kind uint64, payload []byte, pushes *pushLimits,
+	reprioritize func(quic.StreamID, string)) error {
 	id, n, err := quicvarint.Parse(payload)
 	switch kind {
-	case frameGoAway, frameMaxPushID: // both limit pushes, which weir does not send
-		if err != nil || n < len(payload) {
+	case frameGoAway, frameMaxPushID:
+		switch {
+		case err != nil || n < len(payload):
 			return errBadFrame
+		case kind == frameGoAway && id <= pushes.goAway:
+			pushes.goAway = id
+		case kind == frameMaxPushID && id >= pushes.maxID:
+			pushes.maxID = id
+		default:
+			return connError(http3.ErrCodeIDError)
 		}
 	case frameRequestPriority, framePushPriority, frameCancelPush:
 		if err != nil {

@@ -58,7 +58,8 @@ type frameReader struct {
 	kind     uint64 // of the current frame
 	left     uint64 // bytes of its payload
 
-	onFill func(size int) // gets the size of the buffer before each read into it; may be nil
+	keepUnknown bool           // next also stops at frames of unknown types
+	onFill      func(size int) // gets the size of the buffer before each read into it; may be nil
 }
 
 // fill appends to buffered. The buffer grows with what arrives, not with what a frame announces.
@@ -93,7 +94,7 @@ func (r *frameReader) next() error {
 	for {
 		r.consume(min(r.left, uint64(len(r.buffered))))
 		if r.left == 0 && r.parseHeader() {
-			if isKnownFrame(r.kind) {
+			if isKnownFrame(r.kind) || r.keepUnknown {
 				return nil
 			}
 		} else if err := r.fill(); err != nil {

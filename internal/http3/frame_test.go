@@ -157,6 +157,9 @@ func FuzzRequestStream(f *testing.F) {
 var settings = frame(frameSettings, "\x06\x10\x21\x00")
 
 var controlStreamErrors = map[string]error{
+	grease + settings: connError(http3.ErrCodeMissingSettings),
+	settings + frame(frameMaxPushID, "\x08") + frame(frameMaxPushID, "\x07"):       connError(http3.ErrCodeIDError),
+	settings + frame(frameGoAway, "\x00") + frame(frameGoAway, "\x01"):             connError(http3.ErrCodeIDError),
 	settings + grease + frame(frameMaxPushID, "\x08") + frame(frameGoAway, "\x00"): io.EOF,
 
 	frame(frameGoAway, "\x00"):                     connError(http3.ErrCodeMissingSettings),

@@ -22,7 +22,7 @@ func readFields(r *frameReader, limit int, add func(name, value string) (ok bool
 	if err != nil {
 		return err
 	}
-	next := qpack.NewDecoder().Decode(block)
+	next := qpack.NewDecoder().Decode(withoutBase(block))
 	for {
 		f, err := next()
 		switch limit -= len(f.Name) + len(f.Value) + fieldOverhead; {
@@ -121,7 +121,7 @@ func (h *requestHead) add(name, value string) bool {
 		h.expects = true
 	}
 	h.lines = appendLine(h.lines, name, value)
-	return isFieldName(name) && (name != "te" || value == "trailers")
+	return isFieldName(name) && (name != "te" || strings.EqualFold(value, "trailers"))
 }
 
 func (h *requestHead) addPseudo(name, value string) bool {

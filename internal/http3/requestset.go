@@ -12,6 +12,13 @@ import (
 // streamIDStep is the difference between the stream IDs of successive requests.
 const streamIDStep = 4
 
+// Clients discard the data that they have received but not read when a connection is closed, and QUIC does not report
+// what they have read. So weir estimates how long they need.
+const (
+	slowReadRate   = 16 // bytes per millisecond
+	maxReadingTime = 2 * time.Minute
+)
+
 // requestSet has the requests of a connection that are in flight. It is safe for concurrent use.
 type requestSet struct {
 	mutex     sync.Mutex
@@ -19,6 +26,7 @@ type requestSet struct {
 	next      quic.StreamID // after the last admitted request
 	sealed    bool
 	idleSince time.Time
+	readBy    time.Time // when a slow client has read the responses that have ended
 }
 
 // add admits a request unless the set is sealed.
@@ -35,6 +43,10 @@ func (s *requestSet) add(q *request) bool {
 func (s *requestSet) remove(q *request) (drained bool) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
+	if q.written > 0 {
+		reading := time.Duration(q.written/slowReadRate) * time.Millisecond
+		s.readBy = time.Now().Add(min(max(time.Until(s.readBy), 0)+reading, maxReadingTime))
+	}
 	if delete(s.open, q.quic.StreamID()); len(s.open) > 0 {
 		return false
 	}
@@ -76,4 +88,11 @@ func (s *requestSet) idle() time.Duration {
 		return 0
 	}
 	return time.Since(s.idleSince)
+}
+
+// readingTime returns how much longer a slow client may need for the responses that have ended.
+func (s *requestSet) readingTime() time.Duration {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	return max(time.Until(s.readBy), 0)
 }

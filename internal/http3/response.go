@@ -37,10 +37,11 @@ func recycleLarge(b []byte) {
 
 // response is the direction from the event loop to the client. The request's mutex guards it, except for unsent.
 type response struct {
-	unsent atomic.Int64 // bytes that the goroutine is writing
-	out    []byte       // frames that are not yet in the stream
-	space  *buffer      // from the pool; the first memory of out
-	direct int          // bytes that the loop has written
+	unsent  atomic.Int64 // bytes that the goroutine is writing
+	out     []byte       // frames that are not yet in the stream
+	space   *buffer      // from the pool; the first memory of out
+	direct  int          // bytes that the loop has written
+	written int64        // bytes that the goroutine has taken; zero if the response is broken
 
 	bodiless bool
 	finished bool // the response is complete
@@ -129,7 +130,7 @@ func (q *request) settle() {
 	switch {
 	case q.ended:
 	case q.broken:
-		q.ended = true
+		q.ended, q.written = true, 0
 		q.reset(http3.ErrCodeInternalError) // also ends a blocked write, and tells the loop through the stream's context
 	case q.finished && !q.writing:
 		q.ended = true
@@ -183,6 +184,7 @@ func (q *request) take(spare []byte) (frames []byte) {
 	}
 	frames, q.out, q.moved = q.out, spare[:0], time.Now()
 	q.unsent.Store(int64(len(frames)))
+	q.written += int64(len(frames))
 	if q.starved {
 		q.starved = false
 		q.stream.Resume()

@@ -2,6 +2,7 @@ package http2
 
 import (
 	"golang.org/x/net/http2/hpack"
+	"strings"
 
 	"github.com/weirlb/weir/l7/head"
 	"github.com/weirlb/weir/l7/http1"
@@ -179,7 +180,7 @@ func (b *block) special(known head.Known, name, value string) (drop bool, err er
 	case head.Connection, head.ProxyConnection, head.KeepAlive, head.TransferEncoding, head.Upgrade:
 		return true, ErrConnectionField // RFC 9113 section 8.2.2
 	case head.TE:
-		if value != "trailers" && !b.response {
+		if !strings.EqualFold(value, "trailers") && !b.response {
 			return true, ErrTE
 		}
 	case head.ContentLength:
