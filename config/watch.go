@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -34,7 +35,7 @@ const (
 // Invalid content is read again after a short delay before it is reported, because it may be partly
 // written. Changes that leave the content equal are not reported. load is usually [Loader.Load] with
 // the paths from which current was loaded. out should return soon: changes are detected only
-// afterwards, though none is lost.
+// afterwards, though none is lost. Files that never stop changing are reported every few seconds.
 func Watch(ctx context.Context, current *Config, load func() (*Config, error), out func(*Config, error)) error {
 	return WatchOrPoll(ctx, current, load, out, func(error) {})
 }
@@ -72,8 +73,9 @@ type watcher struct {
 	last *Config // last valid configuration; determines the files to watch
 	seen digest  // of the last reported content
 
-	invalidOnce *digest // of content that was invalid once
-	unstable    *digest // of content that may still be changing
+	invalidOnce *digest   // of content that was invalid once
+	unstable    *digest   // of content that may still be changing
+	deferred    time.Time // of the first change that a check has put off; zero if there is none
 
 	events  *fsnotify.Watcher   // nil if not available: changes are then detected by polling
 	names   map[string]struct{} // files, symbolic links and directories whose events are relevant
@@ -150,7 +152,7 @@ func (w *watcher) concerns(name string) bool {
 
 // restartDelay restarts the delay, but not forever: a file that is written continuously must not hide a
 // change. After w.maxDelay it keeps the timer and records the current content; the check that follows
-// continues only if the content is still the same.
+// continues only if the content is still the same, or is overdue.
 func (w *watcher) restartDelay(now time.Time) {
 	if w.since.IsZero() {
 		w.since = now
@@ -169,16 +171,20 @@ func (w *watcher) restartDelay(now time.Time) {
 func (w *watcher) polled() {
 	w.follow()
 	if seen := w.currentDigest(w.last); seen != w.seen {
-		w.unstable = &seen
+		w.unstable, w.inPlace = &seen, true
 		w.restartDelay(time.Now())
 	}
 }
 
 // afterDelay checks the files after the delay, and schedules another check if necessary.
 func (w *watcher) afterDelay() {
+	w.deferred = cmp.Or(w.deferred, w.since, time.Now())
 	w.since = time.Time{}
 	snapshot := w.readReplaced()
 	again := w.check(snapshot)
+	if !again {
+		w.deferred = time.Time{}
+	}
 	if !snapshot.matches(w.last) && w.follow() {
 		again = true // it may have changed before it was watched
 	}
@@ -201,7 +207,17 @@ func (w *watcher) readReplaced() *Snapshot {
 	return w.last.snapshotWith(w.replaced.Read(readBounded))
 }
 
-// check reports the content if it is new and stable. It returns true if another check is necessary.
+// overdue reports whether the files have kept changing for so long that a check must not wait for stable content. That
+// takes longer for files that are written in place, because their content may be incomplete.
+func (w *watcher) overdue() bool {
+	patience := w.maxDelay / 2
+	if w.inPlace {
+		patience = 3 * w.maxDelay
+	}
+	return !w.deferred.IsZero() && time.Since(w.deferred) >= patience
+}
+
+// check reports new content if it is stable or overdue. It returns true if another check is necessary.
 // snapshot may be nil.
 func (w *watcher) check(snapshot *Snapshot) (again bool) {
 	var before digest
@@ -210,7 +226,8 @@ func (w *watcher) check(snapshot *Snapshot) (again bool) {
 	} else {
 		before = w.currentDigest(w.last)
 	}
-	if w.unstable != nil && *w.unstable != before {
+	overdue := w.overdue()
+	if w.unstable != nil && *w.unstable != before && !overdue {
 		w.unstable = &before
 		return true
 	}
@@ -224,25 +241,29 @@ func (w *watcher) check(snapshot *Snapshot) (again bool) {
 		err = cfg.CheckFiles()
 	}
 	if err != nil {
-		return w.invalid(err)
+		return w.invalid(err, overdue)
 	}
 	// An edit loads so quickly that another reading of thousands of files would delay it noticeably.
-	if stable := cfg.edit != nil && cfg.digest == before; !stable && w.currentDigest(cfg) != cfg.digest {
-		return true // changed during the load
+	stable := (cfg.edit != nil && cfg.digest == before) || w.currentDigest(cfg) == cfg.digest
+	if !stable && !overdue {
+		return true
 	}
-	w.invalidOnce = nil
-	if cfg.digest == w.seen {
-		return false
+	w.invalidOnce, w.deferred = nil, time.Time{}
+	if cfg.digest != w.seen {
+		w.last, w.seen = cfg, cfg.digest
+		w.out(cfg, nil)
 	}
-	w.last, w.seen = cfg, cfg.digest
-	w.out(cfg, nil)
-	return false
+	return !stable
 }
 
-// invalid reports invalid content when it is seen for the second time.
-func (w *watcher) invalid(err error) (again bool) {
+// invalid reports invalid content when it is seen for the second time, or when changing content stays invalid.
+func (w *watcher) invalid(err error, overdue bool) (again bool) {
 	now := w.currentDigest(w.last)
 	if w.invalidOnce == nil || *w.invalidOnce != now {
+		if overdue && w.invalidOnce != nil {
+			w.seen = digest{} // whatever comes next is reported
+			w.out(nil, err)
+		}
 		w.invalidOnce = &now
 		return true
 	}

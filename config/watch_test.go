@@ -438,3 +438,35 @@ func TestWatchEnds(t *testing.T) {
 		t.Error("a configuration that came from no file is watched")
 	}
 }
+
+func TestWatchProgressesUnderConstantChanges(t *testing.T) {
+	inPlace := func(t *testing.T, dir, name, content string) { write(t, dir, name, content) }
+	for name, change := range map[string]func(*testing.T, string, string, string){"renamed": replace, "written": inPlace} {
+		for _, tail := range []string{"", "["} {
+			t.Run(name+tail, func(t *testing.T) {
+				t.Parallel()
+				dir := t.TempDir()
+				w, _ := newWatcher(t, plainFile(t, dir))
+				w.debounce, w.maxDelay = time.Millisecond, 10*time.Millisecond
+				load, version := w.load, 2
+				w.load = func(*Snapshot) (*Config, error) {
+					version++
+					defer change(t, dir, "weir.yaml", documentWithLimit(version)+tail)
+					return load(nil)
+				}
+				change(t, dir, "weir.yaml", documentWithLimit(2)+tail)
+				ctx, stop := context.WithTimeout(t.Context(), time.Minute)
+				defer stop()
+				got := ""
+				w.out = func(cfg *Config, err error) {
+					got = delivery(cfg, err)
+					stop()
+				}
+				w.run(ctx)
+				if got == "" || (got == "invalid") != (tail != "") {
+					t.Errorf("got %q, want a version of a valid file or the error of an invalid one", got)
+				}
+			})
+		}
+	}
+}
