@@ -1,11 +1,13 @@
 package middleware
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"html/template"
 	"net/http"
 	"net/netip"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -153,7 +155,7 @@ func (b *bouncer) inspected(x *exchange.Exchange, client netip.Addr) (*crowdsec.
 	exchange.ChargeExchange(x, copied)
 	r := &crowdsec.Request{
 		Client: client, Method: string(h.Method()), Host: string(h.Host()), Target: string(h.Target()),
-		Header: make(http.Header), Body: body[:min(int64(len(body)), limit)],
+		Protocol: h.Version().String(), Header: make(http.Header), Body: body[:min(int64(len(body)), limit)],
 	}
 	for name, value := range h.All() {
 		if n := http.CanonicalHeaderKey(string(name)); n != "Host" && !hopByHop[n] {
@@ -188,7 +190,7 @@ func (b *bouncer) decide(x *exchange.Exchange, client netip.Addr, banned bool, e
 	}
 	x.Deny(detail, b.Status, func(h *head.Head) { // a new head has room for both
 		if b.Page != nil {
-			_ = h.Set("Content-Type", "text/html; charset=utf-8")
+			_ = h.Set("Content-Type", cmp.Or(pageTypes[filepath.Ext(b.Page.Name())], "text/html; charset=utf-8"))
 		}
 		if b.RemediationHeader != "" {
 			_ = h.Set(b.RemediationHeader, "ban")
@@ -196,6 +198,9 @@ func (b *bouncer) decide(x *exchange.Exchange, client netip.Addr, banned bool, e
 	}, b.page(x, client, reason))
 	return exchange.Answered
 }
+
+// pageTypes has the media types of ban pages other than HTML, by the extension of their file.
+var pageTypes = map[string]string{".json": "application/json", ".txt": "text/plain; charset=utf-8"}
 
 func (b *bouncer) page(x *exchange.Exchange, client netip.Addr, reason string) string {
 	if b.Page == nil {

@@ -60,7 +60,8 @@ func (d *decision) remaining() time.Duration {
 // Banned returns how long an address is still banned, or zero.
 func (c *Client) Banned(ctx context.Context, addr netip.Addr) (left time.Duration, err error) {
 	var all []decision
-	err = c.get(ctx, "/v1/decisions?ip="+url.QueryEscape(addr.String()), 1<<20, &all)
+	err = c.get(ctx, "/v1/decisions?ip="+url.QueryEscape(addr.String()), 1<<20,
+		func(d *json.Decoder) error { return d.Decode(&all) })
 	for _, d := range all {
 		if !d.Simulated {
 			left = max(left, d.remaining())
@@ -69,7 +70,7 @@ func (c *Client) Banned(ctx context.Context, addr netip.Addr) (left time.Duratio
 	return left, err
 }
 
-func (c *Client) get(ctx context.Context, path string, maxBytes int64, result any) error {
+func (c *Client) get(ctx context.Context, path string, maxBytes int64, decode func(*json.Decoder) error) error {
 	req, err := http.NewRequestWithContext(ctx, "GET", strings.TrimSuffix(c.url, "/")+path, nil)
 	if err != nil {
 		return err
@@ -84,7 +85,7 @@ func (c *Client) get(ctx context.Context, path string, maxBytes int64, result an
 	defer resp.Body.Close()
 	switch resp.StatusCode {
 	case http.StatusOK:
-		return json.NewDecoder(io.LimitReader(resp.Body, maxBytes)).Decode(result)
+		return decode(json.NewDecoder(io.LimitReader(resp.Body, maxBytes)))
 	case http.StatusUnauthorized, http.StatusForbidden:
 		return errKey
 	}
@@ -112,6 +113,7 @@ var errKey = errors.New("CrowdSec rejected the key; create one with: cscli bounc
 type Request struct {
 	Client               netip.Addr
 	Method, Host, Target string
+	Protocol             string      // such as HTTP/1.1
 	Header               http.Header // Inspect modifies it
 	Body                 []byte
 }
@@ -135,7 +137,8 @@ func (c *Client) Inspect(ctx context.Context, r *Request) (blocked bool, err err
 	}
 	for name, value := range map[string]string{
 		"Ip": r.Client.String(), "Verb": r.Method, "Host": r.Host, "Uri": r.Target, "Api-Key": c.key,
-		"User-Agent": r.Header.Get("User-Agent"),
+		"User-Agent":   r.Header.Get("User-Agent"),
+		"Http-Version": strings.ReplaceAll(strings.TrimPrefix(r.Protocol, "HTTP/"), ".", ""),
 	} {
 		req.Header.Set(prefix+name, value)
 	}
@@ -148,6 +151,8 @@ func (c *Client) Inspect(ctx context.Context, r *Request) (blocked bool, err err
 	switch {
 	case resp.StatusCode == http.StatusUnauthorized:
 		return false, errKey
+	case resp.StatusCode >= 502 && resp.StatusCode <= 504: // from a proxy in front of the component
+		return false, fmt.Errorf("%w: %w with status %d", ErrUnreachable, ErrAppSec, resp.StatusCode)
 	case resp.StatusCode >= 500:
 		return false, fmt.Errorf("%w with status %d", ErrAppSec, resp.StatusCode)
 	}

@@ -1,17 +1,19 @@
 package crowdsec
 
 import (
+	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/weirlb/weir/internal/backoff"
-	"github.com/weirlb/weir/internal/network/ipset"
 	"github.com/weirlb/weir/internal/panics"
 )
 
@@ -32,15 +34,10 @@ type Stream struct {
 
 // streamState is immutable.
 type streamState struct {
-	bans     ipset.Expiring // nil before the first successful poll
-	failures int            // consecutive failed polls
+	bans     *banList // nil before the first successful poll
+	failures int      // consecutive failed polls
 	err      error
-}
-
-// banKey identifies a decision. CrowdSec reports only the longest of the decisions with the same key.
-type banKey struct {
-	network netip.Prefix
-	kind    string
+	doubtful bool // the last complete list was empty or lacked active bans, so the next poll fetches it again
 }
 
 // NewStream returns a stream without decisions.
@@ -66,7 +63,7 @@ func (s *Stream) Banned(addr netip.Addr, now time.Time, maxFailures int) (bool, 
 	if maxFailures >= 0 && (state.failures > maxFailures || state.bans == nil && state.failures == 0) {
 		return false, state.err
 	}
-	return state.bans != nil && state.bans.Contains(addr, now), nil
+	return state.bans != nil && state.bans.contains(addr, now), nil
 }
 
 // Schedule is how a stream is polled.
@@ -75,19 +72,18 @@ type Schedule struct{ Interval, Timeout time.Duration }
 // Run polls until ctx ends, and calls polled after each poll.
 func (s *Stream) Run(ctx context.Context, when Schedule, log *slog.Logger, polled func()) {
 	defer s.client.http.CloseIdleConnections()
-	bans := make(map[banKey]time.Time)
 	for n := 0; ; n++ {
 		before, wait := s.state.Load(), when.Interval
-		full, timeout := n%fullEvery == 0 || before.failures > 0, when.Timeout
+		full, timeout := n%fullEvery == 0 || before.failures > 0 || before.doubtful, when.Timeout
 		if full && n > 0 { // large block lists are slow, but the first poll delays readiness
 			timeout = max(timeout, time.Minute)
 		}
-		err := panics.Call("CrowdSec poll", n, func() error { return s.poll(ctx, timeout, bans, full) })
+		err := panics.Call("CrowdSec poll", n, func() error { return s.poll(ctx, timeout, full) })
 		switch {
 		case ctx.Err() != nil:
 			return
 		case err != nil:
-			s.state.Store(&streamState{before.bans, before.failures + 1, err})
+			s.state.Store(&streamState{bans: before.bans, failures: before.failures + 1, err: err})
 			if before.failures == 0 {
 				log.Warn("cannot fetch CrowdSec decisions", "error", err)
 			}
@@ -95,7 +91,7 @@ func (s *Stream) Run(ctx context.Context, when Schedule, log *slog.Logger, polle
 				wait = min(wait, backoff.Delay(n+1, time.Second, time.Minute))
 			}
 		case before.err != nil:
-			log.Info("fetched CrowdSec decisions", "decisions", len(bans))
+			log.Info("fetched CrowdSec decisions", "decisions", len(s.state.Load().bans.all))
 		}
 		s.once.Do(func() { close(s.polled) })
 		if polled(); backoff.Sleep(ctx, wait) != nil {
@@ -104,39 +100,79 @@ func (s *Stream) Run(ctx context.Context, when Schedule, log *slog.Logger, polle
 	}
 }
 
-// poll updates bans and publishes them.
-func (s *Stream) poll(ctx context.Context, timeout time.Duration, bans map[banKey]time.Time, full bool) error {
+// poll fetches all decisions or their changes, and publishes the result.
+func (s *Stream) poll(ctx context.Context, timeout time.Duration, full bool) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	var changes struct{ New, Deleted []decision }
+	bans, now := cmp.Or(s.state.Load().bans, new(banList)), time.Now()
+	var added []ban
+	if full {
+		added = make([]ban, 0, len(bans.all))
+	}
+	deleted := make(map[int]bool)
+	collect := func(d *decision, isNew bool) {
+		p, ok := d.network()
+		if !ok {
+			return
+		}
+		b := newBan(p, d.Type, now.Add(d.remaining()))
+		if isNew {
+			added = append(added, b)
+		} else if i, found := slices.BinarySearchFunc(bans.all, b, byKey); found && !full {
+			deleted[i] = true // a complete list also names the earlier, expired decisions of a banned client
+		}
+	}
 	path := fmt.Sprintf("/v1/decisions/stream?startup=%t", full)
-	if err := s.client.get(ctx, path, maxStreamBytes, &changes); err != nil {
+	err := s.client.get(ctx, path, maxStreamBytes, func(d *json.Decoder) error { return readChanges(d, collect) })
+	if err != nil || (!full && len(added)+len(deleted) == 0) {
 		return err
 	}
-	if full {
-		clear(bans)
-	} else if len(changes.New)+len(changes.Deleted) == 0 {
-		return nil
-	}
-	for _, d := range changes.Deleted {
-		if p, ok := d.network(); ok {
-			delete(bans, banKey{p, d.Type})
-		}
-	}
-	now := time.Now()
-	for _, d := range changes.New {
-		p, ok := d.network()
-		if key, until := (banKey{p, d.Type}), now.Add(d.remaining()); ok && until.After(bans[key]) {
-			bans[key] = until
-		}
-	}
-	set := ipset.NewExpiring(func(yield func(netip.Prefix, time.Time) bool) {
-		for key, until := range bans {
-			if !yield(key.network, until) {
-				return
-			}
-		}
-	})
-	s.state.Store(&streamState{bans: set})
+	bans, missed := bans.updated(added, deleted, full, now)
+	s.state.Store(&streamState{bans: bans, doubtful: missed > 0 || (full && len(added) == 0)})
 	return nil
+}
+
+var errNoDecisions = errors.New("the response is not a list of decisions; check the URL of CrowdSec's Local API")
+
+// readChanges decodes the lists new and deleted, one decision at a time.
+func readChanges(d *json.Decoder, collect func(d *decision, isNew bool)) error {
+	if start, err := d.Token(); start != json.Delim('{') {
+		return cmp.Or(err, errNoDecisions)
+	}
+	result := errNoDecisions
+	for {
+		key, err := d.Token()
+		switch {
+		case err != nil:
+		case key == json.Delim('}'):
+			return result
+		case key == "new" || key == "deleted":
+			result = nil
+			err = readDecisions(d, func(one *decision) { collect(one, key == "new") })
+		default:
+			err = d.Decode(new(json.RawMessage))
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// readDecisions decodes a list, which may be null.
+func readDecisions(d *json.Decoder, collect func(*decision)) error {
+	switch start, err := d.Token(); {
+	case start == nil:
+		return err
+	case start != json.Delim('['):
+		return errNoDecisions
+	}
+	for d.More() {
+		var one decision
+		if err := d.Decode(&one); err != nil {
+			return err
+		}
+		collect(&one)
+	}
+	_, err := d.Token()
+	return err
 }

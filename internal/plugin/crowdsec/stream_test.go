@@ -36,7 +36,7 @@ func TestDecisions(t *testing.T) {
 	if _, err := s.Banned(client, time.Now(), 5); err == nil {
 		t.Error("a client is allowed before the first poll")
 	}
-	if err := s.poll(t.Context(), time.Minute, map[banKey]time.Time{}, true); err != nil {
+	if err := s.poll(t.Context(), time.Minute, true); err != nil {
 		t.Fatal(err)
 	}
 	for addr, hours := range map[string]time.Duration{"192.0.2.1": 3, "192.0.2.3": 3, "192.0.2.9": 0, "2001:db8::1": 1} {
@@ -52,6 +52,7 @@ func TestDecisions(t *testing.T) {
 }
 
 func TestPolling(t *testing.T) {
+	const empty = `{"new": null, "deleted": []}`
 	steps := []struct {
 		response             string
 		full, banned, failed bool
@@ -62,7 +63,15 @@ func TestPolling(t *testing.T) {
 		{"broken", false, true, false},
 		{"broken", true, false, true},
 		{"panic", true, false, true},
-		{"{}", true, false, false},
+		{"{}", true, false, true},
+		{`{"new": [`, true, false, true},
+		{empty, true, true, false}, // as after a failed database query
+		{sample, true, true, false},
+		{sample, true, true, false}, // the tenth poll
+		{"broken", false, true, false},
+		{empty, true, true, false},
+		{empty, true, false, false},
+		{sample, true, true, false},
 	}
 	s := fakeAPI(func(query string) string {
 		if (query == "startup=true") != steps[0].full {
@@ -91,7 +100,7 @@ func FuzzPoll(f *testing.F) {
 	f.Add(sample)
 	f.Fuzz(func(t *testing.T, response string) {
 		s := fakeAPI(func(string) string { return response }).stream()
-		failed := s.poll(t.Context(), time.Minute, map[banKey]time.Time{}, true)
+		failed := s.poll(t.Context(), time.Minute, true)
 		if _, err := s.Banned(client, time.Now(), 0); (err == nil) != (failed == nil) {
 			t.Errorf("the poll returned %v, the lookup %v", failed, err)
 		}
