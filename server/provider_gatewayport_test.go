@@ -32,11 +32,10 @@ func (g *gatewayPort) isOpen() bool { return len(g.topology.View().Plan.Entrypoi
 func (g *gatewayPort) reloadFailed() bool { return g.topology.View().Config.Reloads.Failed > 0 }
 
 func TestGatewayPortIsCheckedAgain(t *testing.T) {
-	const gateway = "/apis/gateway.networking.k8s.io/v1/namespaces/shop/gateways/edge"
 	g := startGatewayPort(t)
 	g.api.Apply(g.manifests)
 	g.eventually(g.isOpen, "the port is open")
-	g.api.Delete(gateway)
+	g.api.Delete(edgeGateway)
 	g.eventually(func() bool { return !g.isOpen() }, "the port is closed")
 	other, err := net.Listen("tcp", g.address)
 	if err != nil {
@@ -44,17 +43,25 @@ func TestGatewayPortIsCheckedAgain(t *testing.T) {
 	}
 	defer other.Close()
 	g.api.Apply(g.manifests)
+	g.expectConflict(t)
+}
+
+const edgeGateway = "/apis/gateway.networking.k8s.io/v1/namespaces/shop/gateways/edge"
+
+func (g *gatewayPort) expectConflict(t *testing.T) {
+	t.Helper()
 	g.eventually(func() bool {
-		return g.reloadFailed() || strings.Contains(fmt.Sprint(g.api.Object(gateway)["status"]), "PortUnavailable")
+		return g.reloadFailed() || strings.Contains(fmt.Sprint(g.api.Object(edgeGateway)["status"]), "PortUnavailable")
 	}, "the conflict is noticed")
 	if g.reloadFailed() {
 		t.Error("one unavailable port blocks the changes of all providers")
 	}
 }
 
-func TestReloadIsRetriedUntilPortIsFree(t *testing.T) {
+func TestGatewayWaitsForItsPort(t *testing.T) {
+	t.Parallel()
 	g := startGatewayPort(t)
-	// The provider cannot tell a socket with SO_REUSEPORT from weir's own sockets.
+	// A socket with SO_REUSEPORT looks like one of weir's own.
 	const soReusePort = 15
 	shared := net.ListenConfig{Control: func(_, _ string, c syscall.RawConn) error {
 		return c.Control(func(fd uintptr) {
@@ -68,7 +75,7 @@ func TestReloadIsRetriedUntilPortIsFree(t *testing.T) {
 		t.Fatal(err)
 	}
 	g.api.Apply(g.manifests)
-	g.eventually(g.reloadFailed, "the reload fails")
+	g.expectConflict(t)
 	other.Close()
 	g.eventually(g.isOpen, "the port is opened without another change")
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
-// assignAddresses gives each gateway an address from the pool: the requested one, or else its previous one, or else the
+// assignAddresses gives each gateway an address from the pool: its previous one, or else the requested one, or else the
 // first free one. The previous address comes from the status, or from the last result if the status lags behind.
 func (t *translator) assignAddresses(all []*gateway) {
 	taken := make(map[netip.Addr]bool)
@@ -22,26 +22,27 @@ func (t *translator) assignAddresses(all []*gateway) {
 		return true
 	}
 	for _, g := range all {
-		for _, wanted := range g.Spec.Addresses {
-			if or(wanted.Type, "IPAddress") != "IPAddress" {
-				g.refused.fail("UnsupportedAddress", "weir has no addresses of the type %s", *wanted.Type)
-				continue
-			}
-			if a, err := netip.ParseAddr(wanted.Value); wanted.Value != "" && (err != nil || !take(g, a)) {
-				g.programmed.fail("AddressNotUsable", "%s is not a free address of weir", wanted.Value)
-			}
-		}
-	}
-	for _, g := range all {
 		for _, had := range g.Status.Addresses {
-			if a, err := netip.ParseAddr(had.Value); err == nil && g.programmed.ok() {
+			if a, err := netip.ParseAddr(had.Value); err == nil && g.mayKeep(a) {
 				take(g, a)
 			}
 		}
 	}
 	for _, g := range all {
-		if a, had := t.Previous[g.String()]; had && g.programmed.ok() {
+		if a, had := t.Previous[g.String()]; had && g.mayKeep(a) {
 			take(g, a)
+		}
+	}
+	for _, g := range all {
+		for _, wanted := range g.Spec.Addresses {
+			if or(wanted.Type, "IPAddress") != "IPAddress" {
+				g.refused.fail("UnsupportedAddress", "weir has no addresses of the type %s", *wanted.Type)
+				continue
+			}
+			a, err := netip.ParseAddr(wanted.Value)
+			if wanted.Value != "" && (err != nil || (a != g.address && !take(g, a))) {
+				g.programmed.fail("AddressNotUsable", "%s is not a free address of weir", wanted.Value)
+			}
 		}
 	}
 	next := t.free()
@@ -61,6 +62,18 @@ func (t *translator) assignAddresses(all []*gateway) {
 			}
 		}
 	}
+}
+
+// mayKeep reports whether a gateway requests the address that it has, or no particular address.
+func (g *gateway) mayKeep(had netip.Addr) bool {
+	indifferent := true
+	for _, wanted := range g.Spec.Addresses {
+		if a, err := netip.ParseAddr(wanted.Value); err == nil && a == had {
+			return true
+		}
+		indifferent = indifferent && wanted.Value == ""
+	}
+	return indifferent && g.programmed.ok()
 }
 
 // free returns a function that iterates over the addresses of the pool.

@@ -70,3 +70,25 @@ func TestAddressesThatCannotBeUsed(t *testing.T) {
 		})
 	}
 }
+
+func TestHolderKeepsItsAddress(t *testing.T) {
+	const rival = `
+kind: Gateway
+metadata: { name: a, namespace: bank }
+spec: { gatewayClassName: weir, addresses: [ { value: 192.0.2.0 } ], listeners: [ { name: a, port: 80, protocol: HTTP } ] }
+`
+	for _, inStatus := range []bool{false, true} {
+		c, o := parse(t, base), options()
+		o.Pool = []netip.Prefix{netip.MustParsePrefix("192.0.2.0/30")}
+		if r := Translate(c, o); inStatus {
+			apply(c, r.Updates)
+		} else {
+			o.Previous = r.Addresses
+		}
+		c.Gateways = append(parse(t, rival).Gateways, c.Gateways...)
+		got, want := flat(Translate(c, o).Items), "entryPoints.shop/edge:80.address=192.0.2.0:80"
+		if !strings.Contains(got, want) || strings.Contains(got, "bank/") {
+			t.Errorf("got\n%s\nwant only %s", got, want)
+		}
+	}
+}

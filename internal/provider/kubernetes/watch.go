@@ -38,6 +38,9 @@ type Snapshot struct {
 	watcher  *watcher
 }
 
+// Repeat requests another snapshot, even if nothing changes. It is safe on any goroutine.
+func (s *Snapshot) Repeat() { signal(s.watcher.changed) }
+
 // Objects returns the objects of some kinds, each kind sorted by namespace and name. T is the type that New returns.
 func Objects[T Object](s *Snapshot, kinds ...*Kind) []T {
 	all := []T{}

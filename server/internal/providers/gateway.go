@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strconv"
 	"syscall"
+	"time"
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/provider/gateway"
@@ -20,17 +22,17 @@ type gatewaySettings struct {
 	TLS         map[string]any
 }
 
-func gatewayPlan(cfg *config.Config) providerPlan {
+func gatewayPlan(cfg *config.Config, isOwn func(netip.AddrPort) bool) providerPlan {
 	c := *cfg.Providers.KubernetesGateway
 	if c.CrossProviderNamespaces == nil && cfg.Written("providers.kubernetesGateway.crossProviderNamespaces") {
 		c.CrossProviderNamespaces = []string{} // an empty list allows no namespace, but an absent list allows all
 	}
 	entrypoints, tls := gatewayEntrypoints(cfg), gatewayTLS(cfg.TLS.Options["default"])
-	ports := new(portChecker)
+	ports := &portChecker{isOwn: isOwn}
 	k := kubernetesProvider{
 		name: gateway.Provider, config: gatewaySettings{&c, entrypoints, tls}, api: c.API(), lease: "weir-gateway",
 		kinds: func() *gateway.Kinds { return gateway.NewKinds(c.LabelSelector) }, translate: gateway.Translate,
-		beforeSnapshot: ports.forgetUnused,
+		afterSnapshot: ports.endRound,
 		options: gateway.Options{
 			Entrypoints: entrypoints, TLS: tls, Pool: c.Addresses, Usable: ports.check,
 			CrossProvider: c.CrossProviderNamespaces,
@@ -78,11 +80,42 @@ func gatewayTLS(o *config.TLSOptions) map[string]any {
 }
 
 // portChecker tests whether weir can listen on the ports that Gateways request, before such a port makes a reload fail.
-type portChecker struct{ usable, previous map[string]bool }
+type portChecker struct {
+	isOwn            func(netip.AddrPort) bool
+	usable, previous map[string]bool
+	taken            bool // another program has one of the ports
+	retry            *time.Timer
+}
 
-// forgetUnused forgets the addresses that were not checked since the last call. weir closes them, so another program
-// may take them.
-func (c *portChecker) forgetUnused() { c.usable, c.previous = make(map[string]bool), c.usable }
+const portRetryInterval = 2 * time.Second
+
+// endRound forgets the addresses that were not checked since the last call. weir closes them, so another program may
+// take them. While a port is taken, it schedules a call of repeat.
+func (c *portChecker) endRound(repeat func()) {
+	c.usable, c.previous = make(map[string]bool), c.usable
+	if c.retry != nil {
+		c.retry.Stop()
+	}
+	if c.taken {
+		c.retry = time.AfterFunc(portRetryInterval, repeat)
+	}
+	c.taken = false
+}
+
+// mayListenOn reports whether this process, or the one that it replaces, may listen on an address. It is safe on any
+// goroutine.
+func (m *Manager) mayListenOn(a netip.AddrPort) bool {
+	v := m.topology.View()
+	if v.Engine == nil {
+		return m.loop.Inherited
+	}
+	for _, e := range v.Plan.Entrypoints {
+		if slices.Contains(e.Addrs, a) {
+			return true
+		}
+	}
+	return false
+}
 
 // check returns why weir cannot listen on an address, in which port 0 means any port. An address that weir has opened
 // is not tested again.
@@ -92,10 +125,11 @@ func (c *portChecker) check(a netip.AddrPort, udp bool) error {
 		c.usable[key] = true
 		return nil
 	}
-	switch err := tryBind(a, udp); {
+	switch err := tryBind(a, udp, c.isOwn(a)); {
 	case errors.Is(err, syscall.EADDRNOTAVAIL):
 		return fmt.Errorf("this machine does not have the address %s", a.Addr())
 	case errors.Is(err, syscall.EADDRINUSE):
+		c.taken = true
 		return fmt.Errorf("another program uses port %d", a.Port())
 	case errors.Is(err, syscall.EACCES):
 		return fmt.Errorf("weir may not listen on port %d: it needs the capability NET_BIND_SERVICE", a.Port())
@@ -110,7 +144,8 @@ func (c *portChecker) check(a netip.AddrPort, udp bool) error {
 }
 
 // tryBind binds a socket and closes it. It does not listen, so it takes no connection from a running weir process.
-func tryBind(a netip.AddrPort, udp bool) error {
+// With shared, it succeeds next to sockets that have SO_REUSEPORT, as weir's have.
+func tryBind(a netip.AddrPort, udp, shared bool) error {
 	const soReusePort = 15
 	family, kind := syscall.AF_INET6, syscall.SOCK_STREAM
 	var address syscall.Sockaddr = &syscall.SockaddrInet6{Port: int(a.Port()), Addr: a.Addr().As16()}
@@ -126,5 +161,11 @@ func tryBind(a netip.AddrPort, udp bool) error {
 	}
 	defer syscall.Close(fd)
 	enable := func(option int) error { return syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, option, 1) }
-	return cmp.Or(enable(syscall.SO_REUSEADDR), enable(soReusePort), syscall.Bind(fd, address))
+	if shared {
+		err = enable(soReusePort)
+	}
+	if shared || !udp {
+		err = cmp.Or(err, enable(syscall.SO_REUSEADDR))
+	}
+	return cmp.Or(err, syscall.Bind(fd, address))
 }

@@ -28,7 +28,7 @@ type kubernetesProvider struct {
 	service   *config.KubernetesService // the Service in front of weir; nil if unknown
 	translate func(*gateway.Cluster, gateway.Options) *gateway.Result
 
-	beforeSnapshot func() // called before a snapshot is translated; may be nil
+	afterSnapshot func(repeat func()) // called after a snapshot is translated; may be nil
 }
 
 func (k *kubernetesProvider) plan() providerPlan {
@@ -81,8 +81,8 @@ func (k *kubernetesProvider) watch(ctx context.Context, api *kubernetes.Config, 
 			}
 			return
 		}
-		if k.beforeSnapshot != nil {
-			k.beforeSnapshot()
+		if k.afterSnapshot != nil {
+			defer k.afterSnapshot(s.Repeat)
 		}
 		// Only a translation shows which Secrets are used. It is repeated if some of them had to be fetched.
 		for again := true; again; again = s.Retain(ctx, r.Secrets) {

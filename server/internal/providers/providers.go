@@ -49,7 +49,7 @@ func (m *Manager) plans(cfg *config.Config) []providerPlan {
 	if c == nil {
 		return nil
 	}
-	gateway := func(*config.KubernetesGatewayProvider) providerPlan { return gatewayPlan(cfg) }
+	gateway := func(*config.KubernetesGatewayProvider) providerPlan { return gatewayPlan(cfg, m.mayListenOn) }
 	ingress := func(*config.KubernetesIngressProvider) providerPlan { return kubernetesIngressPlan(cfg) }
 	nginx := func(*config.KubernetesIngressNGINXProvider) providerPlan { return ingressNginxPlan(cfg) }
 	return slices.Concat(
