@@ -144,7 +144,6 @@ func TestTimeout(t *testing.T) {
 		handler http.HandlerFunc
 	}{
 		{"/_ping", stall},
-		{"/events", stall},
 		{"/containers/json", stall},
 		{"/containers/json", func(w http.ResponseWriter, r *http.Request) {
 			_, _ = io.WriteString(w, "[")
@@ -171,4 +170,15 @@ func TestLimitedBody(t *testing.T) {
 	if got, err := io.ReadAll(body); string(got) != "efg" || err != nil {
 		t.Errorf("after reset: got %q, %v; want efg", got, err)
 	}
+}
+
+// A buffering proxy sends the headers of the event stream only together with events.
+func TestHeldBackEvents(t *testing.T) {
+	t.Parallel()
+	d := startDaemon(t)
+	d.Run(weirtest.DockerContainer("a", "127.0.0.1", nil))
+	override(d, "/events", func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() })
+	watch(t, Options{Endpoint: d.Endpoint, Timeout: 100 * time.Millisecond}).until(t, func(r result) bool {
+		return strings.Contains(r.String(), "container a")
+	})
 }

@@ -18,20 +18,50 @@ import (
 
 type subscription struct {
 	signal chan struct{} // receives a value after each burst of events, and is closed when the stream ends
-	err    error         // why the stream has ended; valid once happened is closed
+	err    error         // why the stream has ended; valid once signal is closed
+	note   func(events.Message)
 }
 
-// subscribe returns once the daemon has accepted a subscription to the events that match filters. It lasts until ctx
-// ends. note is called from another goroutine for each event, before the subscription signals the event.
+// A buffering proxy holds back the response to a subscription until it has events. weir waits for maxSubscribeWait,
+// and then polls until the response arrives.
+const (
+	maxSubscribeWait = 5 * time.Second
+	heldBackPoll     = 2 * time.Second
+)
+
+// eventStream is the response to a subscription.
+type eventStream struct {
+	moby.EventsResult
+	exchange *exchange
+	failure  error
+}
+
+// subscribe returns once the daemon has accepted a subscription to the events that match filters, or has not responded
+// in time. The subscription lasts until ctx ends. note is called from another goroutine for each event, before the
+// subscription signals the event.
 func (c *client) subscribe(ctx context.Context, filters moby.Filters,
 	note func(events.Message)) (*subscription, error) {
-	// The timeout applies to the response headers only: a stream may be idle for any time.
-	ctx, cancel := context.WithCancelCause(ctx)
-	late := time.AfterFunc(c.options.timeout(), func() { cancel(context.DeadlineExceeded) })
-	defer late.Stop()
-	var stream moby.EventsResult
-	x, err := c.send(ctx, func(ctx context.Context, x *exchange) error {
-		stream = c.api.Events(ctx, moby.EventsListOptions{Filters: filters})
+	own := *c // the request may outlast this call
+	own.settings = slices.Clone(c.settings)
+	response := make(chan eventStream, 1)
+	go panics.Guard(ctx, func() { response <- own.requestEvents(ctx, filters) })()
+	s := &subscription{signal: make(chan struct{}, 1), err: errEnded, note: note}
+	select {
+	case stream := <-response:
+		if stream.failure != nil {
+			return nil, stream.failure
+		}
+		*c = own
+		go panics.Guard(ctx, func() { s.forward(stream) })()
+	case <-time.After(min(c.options.timeout(), maxSubscribeWait)):
+		go panics.Guard(ctx, func() { s.forward(s.pollUntil(ctx, response)) })()
+	}
+	return s, nil
+}
+
+func (c *client) requestEvents(ctx context.Context, filters moby.Filters) (stream eventStream) {
+	stream.exchange, stream.failure = c.send(ctx, func(ctx context.Context, x *exchange) error {
+		stream.EventsResult = c.api.Events(ctx, moby.EventsListOptions{Filters: filters})
 		switch {
 		case x.status != 0 && x.status < http.StatusBadRequest:
 			return nil
@@ -40,30 +70,48 @@ func (c *client) subscribe(ctx context.Context, filters moby.Filters,
 		}
 		return <-stream.Err
 	})
-	if err != nil {
-		cancel(nil)
-		return nil, err
-	}
-	s := &subscription{signal: make(chan struct{}, 1), err: errEnded}
-	go panics.Guard(ctx, func() {
-		defer cancel(nil)
-		defer close(s.signal)
-		for {
-			select {
-			case event := <-stream.Messages:
-				x.body.reset()
-				note(event)
-				select {
-				case s.signal <- struct{}{}:
-				default: // the pending signal covers this event too
-				}
-			case err := <-stream.Err:
-				s.err = streamError(x.path, err)
-				return
-			}
+	return stream
+}
+
+// pollUntil requests full lists, by events that name nothing, until the response arrives.
+func (s *subscription) pollUntil(ctx context.Context, response <-chan eventStream) eventStream {
+	for {
+		select {
+		case stream := <-response:
+			s.notify(events.Message{})
+			return stream
+		case <-time.After(heldBackPoll):
+			s.notify(events.Message{})
+		case <-ctx.Done():
+			return eventStream{failure: ctx.Err()}
 		}
-	})()
-	return s, nil
+	}
+}
+
+// forward signals the events of a stream, and then its end.
+func (s *subscription) forward(stream eventStream) {
+	defer close(s.signal)
+	if stream.failure != nil {
+		return
+	}
+	for {
+		select {
+		case event := <-stream.Messages:
+			stream.exchange.body.reset()
+			s.notify(event)
+		case err := <-stream.Err:
+			s.err = streamError(stream.exchange.path, err)
+			return
+		}
+	}
+}
+
+func (s *subscription) notify(event events.Message) {
+	s.note(event)
+	select {
+	case s.signal <- struct{}{}:
+	default: // the pending signal covers this event too
+	}
 }
 
 // streamError distinguishes an event that cannot be decoded from the end of the connection.

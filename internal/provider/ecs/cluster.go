@@ -3,6 +3,7 @@ package ecs
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -35,9 +36,10 @@ func (c *cluster) containers(ctx context.Context) (all []provider.Object, err er
 	if err != nil {
 		return nil, err
 	}
-	if err := c.updateDefinitions(ctx, tasks); err != nil {
+	if all, err = c.updateDefinitions(ctx, tasks); err != nil {
 		return nil, err
 	}
+	tasks = slices.DeleteFunc(tasks, func(t *task) bool { return t.definition == nil })
 	var instances []string
 	for _, t := range tasks {
 		if t.ContainerInstanceArn != nil && t.definition.NetworkMode != types.NetworkModeAwsvpc {
@@ -99,24 +101,40 @@ func firstFailure(failures []types.Failure) error {
 	return nil
 }
 
-// updateDefinitions sets the definition of each task, and removes unused definitions from the cache.
-func (c *cluster) updateDefinitions(ctx context.Context, tasks []*task) error {
+// updateDefinitions sets the definition of each task, and removes unused definitions from the cache. It returns a fault
+// for each definition that ECS refuses to describe, or an error if ECS describes none.
+func (c *cluster) updateDefinitions(ctx context.Context, tasks []*task) (faults []provider.Object, err error) {
 	used := make(map[string]*types.TaskDefinition)
 	for _, t := range tasks {
 		arn := sdk.ToString(t.TaskDefinitionArn)
-		if c.definitions[arn] == nil {
+		if _, tried := used[arn]; !tried && c.definitions[arn] == nil {
 			described, err := c.ecs.describeDefinition(ctx, &api.DescribeTaskDefinitionInput{TaskDefinition: &arn})
-			if err != nil {
-				return err
-			}
-			if c.definitions[arn] = described.TaskDefinition; described.TaskDefinition == nil {
-				return fmt.Errorf("describe %s: the response is empty", arn)
+			switch {
+			case err == nil && described.TaskDefinition != nil:
+				c.definitions[arn] = described.TaskDefinition
+			case err == nil || isRefusal(err):
+				faults = append(faults, provider.Object{
+					Name:  fmt.Sprintf("task definition %s in %s", resourceID(arn), resourceID(c.name)),
+					Base:  provider.Normalized(resourceID(arn)),
+					Fault: cmp.Or(err, errors.New("the response is empty")).Error(),
+				})
+			default:
+				return nil, err
 			}
 		}
 		t.definition, used[arn] = c.definitions[arn], c.definitions[arn]
 	}
+	if len(faults) > 0 && len(faults) == len(used) {
+		return nil, fmt.Errorf("%s: %s", faults[0].Name, faults[0].Fault)
+	}
 	c.definitions = used
-	return nil
+	return faults, nil
+}
+
+// isRefusal reports whether an error concerns a single request, unlike throttling or a network failure.
+func isRefusal(err error) bool {
+	var refusal interface{ ErrorCode() string }
+	return errors.As(err, &refusal) && !strings.Contains(refusal.ErrorCode(), "Throttl")
 }
 
 // findHosts adds the addresses of running container instances to hosts, by ARN.

@@ -1,6 +1,7 @@
 package ecs
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,6 +16,8 @@ import (
 
 	sdk "github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
+	api "github.com/aws/aws-sdk-go-v2/service/ecs"
+	"github.com/aws/aws-sdk-go-v2/service/ecs/types"
 
 	"github.com/weirlb/weir/internal/provider"
 )
@@ -137,6 +140,26 @@ func TestReadiness(t *testing.T) {
 		}
 		if got := task.objects(netip.Addr{}, tt.healthyOnly); len(got) != 1 || got[0].Ready != tt.want || got[0].Base != "service-shop-web" {
 			t.Errorf("%+v: got %+v", tt, got)
+		}
+	}
+}
+
+func TestUnreadableDefinition(t *testing.T) {
+	c := newCluster(new(region), "shop")
+	c.ecs.describeDefinition = func(_ context.Context, in *api.DescribeTaskDefinitionInput,
+		_ ...func(*api.Options)) (*api.DescribeTaskDefinitionOutput, error) {
+		if code := in.TaskDefinition; *code != "good" {
+			return nil, &types.ClientException{ErrorCodeOverride: code}
+		}
+		return &api.DescribeTaskDefinitionOutput{TaskDefinition: new(types.TaskDefinition)}, nil
+	}
+	for names, want := range map[string]int{"Denied Denied good": 1, "Denied": 0, "good ThrottlingException": 0} {
+		var all []*task
+		for name := range strings.FieldsSeq(names) {
+			all = append(all, &task{Task: types.Task{TaskDefinitionArn: &name}})
+		}
+		if faults, err := c.updateDefinitions(t.Context(), all); len(faults) != want || (err == nil) != (want > 0) {
+			t.Errorf("%s: got %v, %v; want %d faults, or else an error", names, faults, err, want)
 		}
 	}
 }
