@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -48,6 +49,9 @@ func newStateSaver(path string) stateSaver {
 
 // read returns the content of the state file. An unusable file is renamed, and does not keep the node from starting.
 func (k *stateSaver) read(log *slog.Logger, now time.Time) Saved {
+	if k.path != "" {
+		statefile.RemoveLeftovers(filepath.Dir(k.path))
+	}
 	saved, err := readState(k.path)
 	if err == nil {
 		return saved

@@ -8,6 +8,7 @@ import (
 	"syscall"
 
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/file/statefile"
 	"github.com/weirlb/weir/internal/panics"
 	"github.com/weirlb/weir/server/internal/history"
 	"github.com/weirlb/weir/server/internal/system"
@@ -51,6 +52,7 @@ func serve(from config.Loader, o Options) error {
 	defer signal.Stop(signals)
 	panics.SetLog(o.Log.Logger)
 	o.historyFile = history.Path(os.Getenv)
+	statefile.RemoveLeftovers(o.stateDir())
 	o.history = history.Open(o.historyFile, o.Log.Logger)
 	from.Previous = o.history.PreviousContent
 	first := from

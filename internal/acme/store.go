@@ -45,6 +45,7 @@ type store struct {
 }
 
 func newStore(dir string, log *slog.Logger) *store {
+	statefile.RemoveLeftovers(dir)
 	return &store{
 		dir: dir, log: log, keys: func() Keys { return nil }, replicate: func(sharedFile) {},
 		records: make(map[string]*Record), accounts: make(map[string]*account),

@@ -1,6 +1,7 @@
 package statefile
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -48,5 +49,28 @@ func TestSetAside(t *testing.T) {
 	}
 	if got, err := os.ReadFile(renamed); err != nil || string(got) != "broken" {
 		t.Errorf("read %q, %v", got, err)
+	}
+}
+
+func TestRemoveLeftovers(t *testing.T) {
+	for _, tt := range []struct {
+		name, content string
+		age           time.Duration
+		stays         bool
+	}{
+		{".new-1", "{}", time.Hour, false},
+		{".new-1", "{", 0, true},
+		{"cluster-a-b.json.1", "{", time.Hour, false},
+		{"cluster-a-b.json.1", "{}", time.Hour, true},
+		{"cluster-a-b.json", "{", time.Hour, true},
+	} {
+		path, written := filepath.Join(t.TempDir(), tt.name), time.Now().Add(-tt.age)
+		if err := errors.Join(os.WriteFile(path, []byte(tt.content), 0o600), os.Chtimes(path, written, written)); err != nil {
+			t.Fatal(err)
+		}
+		RemoveLeftovers(filepath.Dir(path))
+		if _, err := os.Stat(path); (err == nil) != tt.stays {
+			t.Errorf("got %v, want %+v", err, tt)
+		}
 	}
 }

@@ -245,15 +245,26 @@ func (c *sharedContainers) restoreRecent(m *Manager, file string, now time.Time)
 		c.restore(file, now, true)
 	case isWithin(info.ModTime(), now, time.Duration(p.SnapshotMaxAge)):
 		c.restore(file, now, addressesStillValid(info.ModTime(), now))
+	default:
+		c.readSaved(file, now) // a later release's file must not be overwritten, whatever its age
 	}
+}
+
+// readSaved reads the saved containers. It renames an unusable file.
+func (c *sharedContainers) readSaved(file string, now time.Time) (saved savedContainers, ok bool) {
+	err := readSnapshot(file, &saved, &saved.Format, containersFormat)
+	if err != nil {
+		aside, renameErr := statefile.SetAside(file, now)
+		c.log.Warn("cannot read the cluster's saved containers; waiting for Docker and the other nodes",
+			"file", file, "renamed", aside, "error", errors.Join(err, renameErr))
+	}
+	return saved, err == nil
 }
 
 // restore loads the saved containers. They get no requests unless trustAddresses is set.
 func (c *sharedContainers) restore(file string, now time.Time, trustAddresses bool) {
-	var saved savedContainers
-	if err := readSnapshot(file, &saved, &saved.Format, containersFormat); err != nil {
-		c.log.Warn("cannot read the cluster's saved containers; waiting for Docker and the other nodes",
-			"file", file, "error", err)
+	saved, ok := c.readSaved(file, now)
+	if !ok {
 		return
 	}
 	if !trustAddresses {

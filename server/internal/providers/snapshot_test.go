@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -181,5 +182,17 @@ func TestAgeOfSavedContainers(t *testing.T) {
 		if !slices.Equal(ready, want) {
 			t.Errorf("after %s, the containers are ready: %v, want %v", age, ready, want)
 		}
+	}
+}
+
+func TestContainersOfLaterFormatAreSetAside(t *testing.T) {
+	file := filepath.Join(t.TempDir(), containersFile)
+	if err := writeSnapshot(file, savedContainers{Format: containersFormat + 1}); err != nil {
+		t.Fatal(err)
+	}
+	c := &sharedContainers{log: slog.New(slog.DiscardHandler)}
+	c.restore(file, time.Now(), true)
+	if got, _ := filepath.Glob(file + ".unusable-*"); len(got) != 1 {
+		t.Errorf("got %v, want one renamed file", got)
 	}
 }

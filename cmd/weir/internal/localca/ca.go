@@ -78,6 +78,7 @@ func Open(dir string, now time.Time) (*CA, error) {
 	if err != nil {
 		return nil, err
 	}
+	statefile.RemoveLeftovers(filepath.Dir(ca.RootFile()))
 	if text, _ := os.ReadFile(ca.RootFile()); string(text) == string(ca.RootPEM()) {
 		return ca, nil
 	}
