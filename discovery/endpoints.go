@@ -82,13 +82,13 @@ func parseDocument(name string, data []byte) (*yaml.Node, error) {
 		return nil, fmt.Errorf("%s: empty: write [] if there are no endpoints", name)
 	}
 	if err != nil {
-		return nil, syntaxError(name, err)
+		return nil, syntaxError(name, data, err)
 	}
 	switch err := dec.Decode(&second); {
 	case err == nil:
 		return nil, fmt.Errorf("%s:%d: second document: put all endpoints into one", name, max(second.Line, 1))
 	case !errors.Is(err, io.EOF):
-		return nil, syntaxError(name, err)
+		return nil, syntaxError(name, data, err)
 	}
 	return first.Content[0], nil
 }
@@ -108,7 +108,10 @@ func marks(data []byte) int {
 var syntaxErrorLine = regexp.MustCompile(`^(?:yaml: )?(?:line (\d+): )?((?s).*)$`)
 
 // syntaxError returns a parser's error in the format of the other errors.
-func syntaxError(name string, err error) error {
+func syntaxError(name string, data []byte, err error) error {
+	if at := textfile.FindNoBreakSpace(data); at >= 0 {
+		return fmt.Errorf("%s:%d: %s", name, 1+bytes.Count(data[:at], []byte("\n")), textfile.NoBreakSpace)
+	}
 	line, message := "1", err.Error()
 	if m := syntaxErrorLine.FindStringSubmatch(message); m != nil {
 		line, message = cmp.Or(m[1], line), m[2]
@@ -160,7 +163,23 @@ func (l *listing) list(n *yaml.Node) error {
 	return nil
 }
 
+// checkSpaces rejects a no-break space in a map's keys, or in text in place of a map. It would hide a key.
+func (l *listing) checkSpaces(n *yaml.Node) error {
+	if strings.Contains(n.Value, "\u00a0") {
+		return l.fault(n, "%s", textfile.NoBreakSpace)
+	}
+	for key := range pairs(n) {
+		if err := l.checkSpaces(key); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func (l *listing) item(n *yaml.Node) error {
+	if err := l.checkSpaces(n); err != nil {
+		return err
+	}
 	switch {
 	case n.Kind == yaml.ScalarNode:
 		return l.add(n, upstream.Endpoint{Weight: 1})
@@ -182,6 +201,9 @@ func (l *listing) entry(n *yaml.Node) error {
 			return l.fault(key, "the key %s is repeated: remove one", quote(key.Value))
 		}
 		seen[key.Value] = true
+		if value.ShortTag() == "!!null" && value.Value == "null" { // as programs write a missing value
+			continue
+		}
 		var err error
 		switch key.Value {
 		case "address":
@@ -234,6 +256,9 @@ func (l *listing) group(n *yaml.Node) error {
 }
 
 func (l *listing) labels(n *yaml.Node, e *upstream.Endpoint) error {
+	if err := l.checkSpaces(n); err != nil {
+		return err
+	}
 	for key, value := range pairs(n) {
 		var err error
 		switch key.Value {
@@ -296,8 +321,9 @@ func (l *listing) address(n *yaml.Node) (netip.AddrPort, error) {
 
 // number reads an integer from 0 to limit. It may be in quotes, because the values of labels are strings.
 func (l *listing) number(key, n *yaml.Node, limit int) (int, error) {
-	v, err := strconv.Atoi(n.Value)
-	if n.Kind != yaml.ScalarNode || err != nil || v < 0 || v > limit {
+	whole, fraction, _ := strings.Cut(n.Value, ".")
+	v, err := strconv.Atoi(whole)
+	if n.Kind != yaml.ScalarNode || err != nil || strings.Trim(fraction, "0") != "" || v < 0 || v > limit {
 		return 0, l.fault(n, "%s is %s: write a whole number from 0 to %d", key.Value, kind(n), limit)
 	}
 	return v, nil

@@ -247,3 +247,16 @@ func FuzzParseEndpoints(f *testing.F) {
 		}
 	})
 }
+
+func TestEndpointsAsPeopleSaveThem(t *testing.T) {
+	got, err := ParseEndpoints("a", []byte(`[{"address": "10.0.0.1:80", "name": null, "weight": 2.0}]`))
+	if err != nil || got[0].Weight != 2 || got[0].Name != "" {
+		t.Errorf("got %v, %v; want weight 2 and no name", got, err)
+	}
+	for _, labels := range []string{"\n    weir_weight:~2", "\n    a: b\n    weir_weight:~2", " {weir_weight:~2}", "~{weir_weight: 2}"} {
+		text := "- targets: [10.0.0.1:80]\n  labels:" + strings.ReplaceAll(labels, "~", "\u00a0")
+		if _, err := ParseEndpoints("a", []byte(text)); err == nil || !strings.Contains(err.Error(), "no-break space") {
+			t.Errorf("%q: got %v, want an error about a no-break space", text, err)
+		}
+	}
+}

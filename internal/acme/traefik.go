@@ -11,6 +11,8 @@ import (
 	"os"
 	"slices"
 	"time"
+
+	"github.com/weirlb/weir/internal/file/textfile"
 )
 
 // traefikResolver is one resolver's section in Traefik's acme.json.
@@ -47,6 +49,7 @@ type traefik15 struct {
 
 // parseTraefik parses the acme.json of any Traefik version. The file may be empty.
 func parseTraefik(data []byte) ([]traefikResolver, error) {
+	data = textfile.Decode(data)
 	if len(bytes.TrimSpace(data)) == 0 {
 		return nil, nil
 	}

@@ -101,3 +101,12 @@ func TestUnusableTraefikFiles(t *testing.T) {
 		}
 	}
 }
+
+func TestTraefikFileWithByteOrderMark(t *testing.T) {
+	if got, err := parseTraefik([]byte("\ufeff" + `{"a": {}}`)); err != nil || len(got) != 1 {
+		t.Errorf("got %v, %v; want one resolver", got, err)
+	}
+	if _, err := mergeTraefik([]byte("\ufeff"+`{"Certificates": []}`), nil); err != errTraefik1 {
+		t.Errorf("got %v, want %v", err, errTraefik1)
+	}
+}

@@ -9,6 +9,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/weirlb/weir/internal/file/textfile"
 )
 
 // Members that only weir writes to acme.json. Traefik and certificate dumpers ignore them.
@@ -65,7 +67,7 @@ var errTraefik1 = errors.New("it has the format of Traefik 1, which weir only re
 // mergeTraefik returns the content of acme.json with the accounts and certificates of the resolvers. It removes no
 // certificate and replaces none by an older one. If nothing changes, it returns data, which must be valid.
 func mergeTraefik(data []byte, exports []resolverExport) ([]byte, error) {
-	top := decodeObject(data)
+	top := decodeObject(textfile.Decode(data))
 	if isTraefik1(top) {
 		return nil, errTraefik1
 	}

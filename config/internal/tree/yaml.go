@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/weirlb/weir/internal/file/textfile"
 )
 
 // fullYAML parses any YAML document into a tree. Aliases, merge keys and duplicate keys are handled here, where
@@ -51,6 +53,10 @@ func (p *parser) yamlPos(y *yaml.Node) Position {
 var yamlErrorLine = regexp.MustCompile(`^(?:yaml: )?(?:line (\d+): )?(?s:(.*))$`)
 
 func (p *parser) yamlError(err error) {
+	if at := textfile.FindNoBreakSpace(p.data); at >= 0 {
+		p.report(p.locate(at), "not YAML: %s", textfile.NoBreakSpace)
+		return
+	}
 	line, message := 0, err.Error()
 	if m := yamlErrorLine.FindStringSubmatch(message); m != nil {
 		message = m[2]

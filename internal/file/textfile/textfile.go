@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"regexp"
 	"unicode/utf16"
 )
 
@@ -70,4 +71,27 @@ func ReadTextOrDER(path string, limit int64) ([]byte, error) {
 		return data, err
 	}
 	return Decode(data), err
+}
+
+// Password returns the password in a file's content: without the blank lines after it, but with its own spaces.
+func Password(content []byte) string {
+	end := len(bytes.TrimRight(content, " \t\r\n"))
+	if i := bytes.IndexAny(content[end:], "\r\n"); i >= 0 {
+		content = content[:end+i]
+	}
+	return string(content)
+}
+
+// NoBreakSpace explains a result of FindNoBreakSpace.
+const NoBreakSpace = "a no-break space (U+00A0): replace it with an ordinary space"
+
+var noBreakSpace = regexp.MustCompile(`(?m)(?:^|[{,])[ -]*(?:["']?[\w.@/-]+["']?:?)?\x{a0}`)
+
+// FindNoBreakSpace returns the offset of the first no-break space that seems to be in YAML's indentation or after a
+// key, or -1. Text from web pages has such spaces, which YAML takes for letters.
+func FindNoBreakSpace(data []byte) int {
+	if m := noBreakSpace.FindIndex(data); m != nil {
+		return m[1] - len("\u00a0")
+	}
+	return -1
 }

@@ -61,3 +61,11 @@ func TestReadTextOrDER(t *testing.T) {
 		}
 	}
 }
+
+func TestPassword(t *testing.T) {
+	for content, want := range map[string]string{"a": "a", "a\n  \n": "a", " a \n\t": " a ", "a\nb\n": "a\nb", "\n": ""} {
+		if got := Password([]byte(content)); got != want {
+			t.Errorf("%q: got %q, want %q", content, got, want)
+		}
+	}
+}

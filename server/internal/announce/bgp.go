@@ -1,7 +1,6 @@
 package announce
 
 import (
-	"bytes"
 	"fmt"
 	"net/netip"
 	"os"
@@ -196,8 +195,8 @@ func speakerOptions(c *config.BGP) (bgp.Options, error) {
 			peer.BFD.Hops = map[string]bgp.Hops{"single": bgp.SingleHop, "multi": bgp.Multihop}[p.BFD.Hops]
 		}
 		if p.PasswordFile != "" {
-			password, err := textfile.Read(p.PasswordFile, textfile.MaxSize)
-			password = bytes.TrimRight(password, "\r\n")
+			content, err := textfile.Read(p.PasswordFile, textfile.MaxSize)
+			password := textfile.Password(content)
 			if err != nil {
 				return o, err
 			}
@@ -205,7 +204,7 @@ func speakerOptions(c *config.BGP) (bgp.Options, error) {
 				return o, fmt.Errorf("%s has %d bytes, but a password must have 1 to %d",
 					p.PasswordFile, len(password), bgp.MaxPassword)
 			}
-			peer.Password = string(password)
+			peer.Password = password
 		}
 		o.Peers = append(o.Peers, peer)
 	}

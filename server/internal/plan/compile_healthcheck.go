@@ -15,6 +15,7 @@ import (
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/health"
+	"github.com/weirlb/weir/internal/file/textfile"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/upstream"
 )
@@ -53,7 +54,7 @@ func (c *HealthCheck) inheritTLS(h *config.HealthCheck, traffic *ClientTLS) {
 
 // password returns the content of a file without trailing line breaks.
 func (c *compiler) password(file string) string {
-	return strings.TrimRight(string(c.files[file]), "\r\n")
+	return textfile.Password(c.files[file])
 }
 
 // baseCheck compiles what is equal for all kinds of services. proxyVersion is the version of the PROXY header that the
