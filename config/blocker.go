@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -166,8 +167,20 @@ func (b *blocking) readRule(w *writtenRouter, text string, rejected bool) rule.R
 	if e, err := rule.Parse(text); err == nil && !rejected && rule.Check(e, b.family) == nil {
 		return rule.Recognized{Certain: e, Possible: e}
 	}
+	if v2Matcher.MatchString(text) && !ambiguousMatcher.MatchString(text) {
+		converted, _ := rule.FromV2(text) // after an error, it is empty and so invalid
+		if e, err := rule.Parse(converted); err == nil && rule.Check(e, b.family) == nil {
+			return rule.Recognized{Certain: e, Possible: e}
+		}
+	}
 	return rule.Recognize(text, b.family)
 }
+
+// The meaning of a rule is clear if it has a matcher that only Traefik v2 has, and none that v3 reads differently.
+var (
+	v2Matcher        = regexp.MustCompile(`\b(Headers|HeadersRegexp|HostHeader)\(`)
+	ambiguousMatcher = regexp.MustCompile(`(?i)(Host|Path)Regexp|Query`)
+)
 
 // blockBelowParents blocks the requests that a router would get from its parents. e is nil for all of them. It returns false if a parent is unknown.
 func (b *blocking) blockBelowParents(at string, w *writtenRouter, e rule.Expr, text string) (known bool) {

@@ -25,6 +25,7 @@ type checker struct {
 	waysLeft           int
 	flowless           map[string]bool // UDP entrypoints with a service that has no flows
 	listeners          *listeners      // nil until a server is checked
+	variables          customVariables
 	hints              hintCache
 	defaultsByNetwork  map[string][]string // results of defaultEntryPoints
 }
@@ -42,6 +43,7 @@ func validate(cfg *Config, d *decoder) {
 	cfg.TCP.check(c)
 	cfg.UDP.check(c)
 	cfg.HTTP.check(c)
+	c.variables.check(c)
 	checkConfinedHosts(c)
 	checkCopiedTransports(c)
 	c.blockers()
@@ -84,6 +86,13 @@ func (c *checker) fail(at, message, hint string) {
 
 func (c *checker) failf(at, format string, args ...any) {
 	c.fail(at, fmt.Sprintf(format, args...), "")
+}
+
+// notEmpty rejects an optional key that is written with an empty value, for keys that then restrict nothing.
+func (c *checker) notEmpty(at string, length int) {
+	if length == 0 && c.cfg.Written(at) {
+		c.fail(at, "must not be empty", "check for an unset variable, or remove the key")
+	}
 }
 
 // one checks that exactly one member of an object with a name is set.

@@ -12,6 +12,7 @@ import (
 	"github.com/weirlb/weir/config/internal/position"
 	"github.com/weirlb/weir/config/internal/traefik"
 	"github.com/weirlb/weir/config/internal/tree"
+	"github.com/weirlb/weir/internal/file/textfile"
 	"github.com/weirlb/weir/internal/provider"
 )
 
@@ -89,6 +90,8 @@ func (d *decoder) wrongType(p tree.Path, n *tree.Node, expected string) {
 		if expected == "a map" {
 			hint = "remove the key, or write {} for the defaults"
 		}
+	case textfile.FindNoBreakSpace([]byte(n.Value)) >= 0:
+		hint = "it has " + textfile.NoBreakSpace
 	case n.Kind == tree.Integer && p.Shape == "entryPoints.*.address":
 		hint = fmt.Sprintf(`write ":%s" to listen on that port`, abbreviated(n.Value))
 	case exampleValues[p.Shape] != "":
@@ -242,6 +245,9 @@ func (d *decoder) unknown(p tree.Path, n *tree.Node, e tree.Entry, fields []fiel
 	if p.Text == "" && slices.Contains([]string{"routers", "services", "middlewares"}, strings.ToLower(e.Key)) {
 		hint = "it belongs to http, tcp or udp: indent it, and write that above it"
 	}
+	if textfile.FindNoBreakSpace([]byte(e.Key)) >= 0 {
+		hint = "it has " + textfile.NoBreakSpace
+	}
 	if hint == "" && len(keys) > 0 {
 		hint = "known here: " + strings.Join(keys, ", ")
 	}
@@ -341,7 +347,7 @@ func (d *decoder) items(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 		case v.Type() == reflect.TypeFor[[]HTTPServer](): // explicitly empty: every request gets 503
 			v.Set(reflect.MakeSlice(v.Type(), 0, 0))
 			d.markBroken(p.Text)
-		case n.Provided: // the service has no server at present
+		case n.Provided && !strings.Contains(p.Shape, ".middlewares.*."): // the service has no server at present
 			d.markBroken(p.Text)
 		}
 		return

@@ -146,7 +146,8 @@ func (l Loader) LoadChanges(base *Config, snapshot *Snapshot) *Config {
 		return nil
 	}
 	next.overallWarnings = overallWarnings(next)
-	next.sources, next.texts, now.secrets = nil, nil, old.secrets
+	next.sources, next.texts = nil, nil
+	now.secrets = base.secrets()
 	if next.assembly = x.After.assembly; next.assembly != nil {
 		next.texts = slices.Clip(next.assembly.files.commandLine)
 	}

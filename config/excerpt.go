@@ -81,7 +81,7 @@ func (c *Config) MayReferTo(name string) bool { return c.base != nil && c.base.p
 
 // RoutersInteract reports whether the effect of any router of a protocol may depend on other routers, apart from their
 // order. That is so with forwarding: auto, and if a broken router has parents or has to be blocked by guesswork. For an
-// excerpt, it is also so if any router has parents.
+// excerpt, it is also so if any router has parents. Middlewares that share custom variables count as well.
 func (c *Config) RoutersInteract(protocol string) bool {
 	return slices.Contains(c.interacting, protocol)
 }

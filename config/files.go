@@ -44,7 +44,8 @@ func (c *Config) Files() []string {
 
 // secrets returns the files that the configuration names: certificates, keys, CAs, users and secrets.
 func (c *Config) secrets() (files []string) {
-	if c.edit != nil { // an edit names no other files
+	files = c.Providers.usersFiles()
+	if c.edit != nil && len(files) == 0 { // an edit names no other files
 		return c.files.secrets
 	}
 	for _, named := range c.NamedFiles() {

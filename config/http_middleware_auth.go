@@ -40,7 +40,7 @@ func (m *HTTPMiddleware) isAlternative() bool {
 // BasicAuth authenticates users by name and password (RFC 7617).
 type BasicAuth struct {
 	Users        []string `yaml:"users" secret:"hash" provider:"yes" doc:"Users in htpasswd format, name:hash. The hash is bcrypt, apr1 MD5 or {SHA}. Create an entry with htpasswd -nB NAME."`
-	UsersFile    string   `yaml:"usersFile" secret:"no" provider:"no" doc:"File with users in htpasswd format. weir reads the file again when it changes. If a user is also in users, that entry takes precedence."`
+	UsersFile    string   `yaml:"usersFile" secret:"no" provider:"users" doc:"File with users in htpasswd format. weir reads the file again when it changes. If a user is also in users, that entry takes precedence."`
 	Realm        string   `yaml:"realm" secret:"no" provider:"yes" doc:"Realm that browsers show to the user."`
 	HeaderField  string   `yaml:"headerField" secret:"no" provider:"yes" doc:"Request header in which weir passes the user name to the server."`
 	RemoveHeader bool     `yaml:"removeHeader" provider:"yes" doc:"Removes the Authorization header before the request is forwarded."`
@@ -62,7 +62,7 @@ func (b *BasicAuth) files(at string) []NamedFile {
 // sent (RFC 7616, with MD5 and qop auth).
 type DigestAuth struct {
 	Users        []string `yaml:"users" secret:"hash" provider:"yes" doc:"Users in htdigest format, name:realm:hash."`
-	UsersFile    string   `yaml:"usersFile" secret:"no" provider:"no" doc:"File with users in htdigest format. weir reads the file again when it changes. If a user is also in users, that entry takes precedence."`
+	UsersFile    string   `yaml:"usersFile" secret:"no" provider:"users" doc:"File with users in htdigest format. weir reads the file again when it changes. If a user is also in users, that entry takes precedence."`
 	Realm        string   `yaml:"realm" secret:"no" provider:"yes" doc:"Realm that browsers show to the user. Only users of this realm are accepted."`
 	HeaderField  string   `yaml:"headerField" secret:"no" provider:"yes" doc:"Request header in which weir passes the user name to the server."`
 	RemoveHeader bool     `yaml:"removeHeader" provider:"yes" doc:"Removes the Authorization header before the request is forwarded."`
@@ -210,6 +210,10 @@ func (j *JWT) check(c *checker, at string) {
 		c.fail(at, "has no keys", "write keys or jwksUrl")
 	}
 	c.webURL(at+".jwksUrl", j.JWKSURL)
+	c.notEmpty(at+".issuer", len(j.Issuer))
+	c.notEmpty(at+".audience", len(j.Audience))
+	c.notEmpty(at+".algorithms", len(j.Algorithms))
+	c.notEmpty(at+".requiredClaims", len(j.RequiredClaims))
 	secrets := false
 	for i := range j.Keys {
 		k, here := &j.Keys[i], fmt.Sprintf("%s.keys[%d]", at, i)

@@ -19,7 +19,7 @@ func (p *AddPrefix) check(c *checker, at string) { checkAbsolutePath(c, at+".pre
 // StripPrefix removes the first matching prefix from the path.
 type StripPrefix struct {
 	Prefixes   []string `yaml:"prefixes" need:"true" secret:"no" provider:"yes" doc:"Prefixes to remove. weir removes the first prefix that matches, and sends it to the server in X-Forwarded-Prefix."`
-	ForceSlash bool     `yaml:"forceSlash" provider:"yes" doc:"Accepted for compatibility with Traefik, and has no effect. The remaining path always starts with /."`
+	ForceSlash bool     `yaml:"forceSlash" provider:"yes" doc:"Accepted for compatibility with Traefik, and has no effect."`
 }
 
 func (s *StripPrefix) setDefaults() { s.ForceSlash = true }

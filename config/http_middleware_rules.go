@@ -64,6 +64,10 @@ func (r *Rules) check(c *checker, at string) {
 		c.failf(at, "has more than %d rules", maxRules)
 		return
 	}
+	c.notEmpty(at+".request", len(r.Request))
+	if len(r.Request)+len(r.Response) == 0 && !r.ReroutePoint && !c.brokenWithin(at) {
+		c.fail(at, "has no rules", "add request or response")
+	}
 	for i := range r.Request {
 		r.Request[i].check(c, fmt.Sprintf("%s.request[%d]", at, i))
 	}
@@ -76,6 +80,15 @@ func (r *RequestRule) check(c *checker, at string) {
 	checkRuleConditions(c, at, r.When)
 	for _, name := range sortedKeys(r.Set) {
 		checkTemplate(c, at+".set."+name, r.Set[name])
+		if r.Set[name] != "" {
+			c.variables.define(at, "var."+name)
+		}
+	}
+	c.notEmpty(at+".headers", len(r.Headers))
+	c.notEmpty(at+".rewrite", len(r.Rewrite))
+	c.notEmpty(at+".redirect", len(r.Redirect))
+	if r.Status == 0 {
+		c.notEmpty(at+".body", len(r.Body))
 	}
 	checkHeaderTemplates(c, at+".headers", r.Headers)
 	checkTemplate(c, at+".rewrite", r.Rewrite)
@@ -106,6 +119,7 @@ func (r *ResponseRule) check(c *checker, at string) {
 }
 
 func checkRuleConditions(c *checker, at string, all []RuleCondition) {
+	c.notEmpty(at+".when", len(all))
 	for i, w := range all {
 		here := fmt.Sprintf("%s.when[%d]", at, i)
 		if checkTemplate(c, here+".value", w.Value) == w.Value && w.Value != "" {
@@ -115,14 +129,14 @@ func checkRuleConditions(c *checker, at string, all []RuleCondition) {
 			checkTemplate(c, fmt.Sprintf("%s.equals[%d]", here, n), text)
 		}
 		c.regexp(here+".regex", w.Regex)
+		c.variables.defineGroups(here, w.Regex)
+		w.checkCanMatch(c, here)
 		tests := min(len(w.Equals), 1) + min(len(w.Prefix), 1) + min(len(w.Regex), 1) + min(len(w.SourceRange), 1)
 		if tests > 1 {
 			c.fail(here, "has more than one of equals, prefix, regex and sourceRange", "write a condition for each")
 		}
 		for _, key := range []string{".equals", ".prefix", ".regex", ".sourceRange"} {
-			if tests == 0 && c.cfg.Written(here+key) { // every value would pass
-				c.fail(here+key, "must not be empty", "")
-			}
+			c.notEmpty(here+key, tests)
 		}
 	}
 }
@@ -135,6 +149,7 @@ func checkReplacements(c *checker, at string, all []Replacement) {
 		}
 		checkTemplate(c, here+".from", r.From)
 		c.regexp(here+".regex", r.Regex)
+		c.variables.defineGroups(here, r.Regex)
 		checkHeaderValue(c, here+".to", checkTemplate(c, here+".to", r.To))
 	}
 }
@@ -145,6 +160,7 @@ func checkTemplate(c *checker, at, text string) (example string) {
 	if err != nil {
 		c.fail(at, err.Error(), "")
 	}
+	c.variables.use(at, t)
 	return t.Example()
 }
 

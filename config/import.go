@@ -47,6 +47,9 @@ func FindTraefik(args, environ []string) *TraefikStart {
 		warn("the last %s of the command line are ignored, as in Traefik, because the first of them is not a flag; "+
 			"write values as --flag=value", plural(len(rest), "argument"))
 	}
+	for _, p := range proxyWarnings(environ) {
+		warn("%s %s", p.Path, p.Message)
+	}
 	ignored, reason := variables, "there are flags"
 	switch {
 	case s.File != "":
@@ -60,6 +63,18 @@ func FindTraefik(args, environ []string) *TraefikStart {
 		warn("the %s is ignored, as in Traefik, because %s", setting.Source, reason)
 	}
 	return s
+}
+
+// proxyWarnings returns a warning if Traefik would reach its servers through a proxy.
+func proxyWarnings(environ []string) (warnings Problems) {
+	for _, v := range environ {
+		name, value, _ := strings.Cut(strings.ToUpper(v), "=")
+		if (name == "HTTP_PROXY" || name == "HTTPS_PROXY") && value != "" {
+			const message = "does not apply to servers: unlike Traefik, weir connects to them directly"
+			warnings = append(warnings, Problem{File: "environment", Path: name, Message: message})
+		}
+	}
+	return warnings
 }
 
 // IsEmpty reports whether there is neither a file nor a flag nor a variable.
@@ -145,10 +160,10 @@ func Import(file string, flags, environ []string) (text []byte, err error) {
 	if len(problems) > 0 {
 		return nil, asError(problems)
 	}
-	return importTree(root)
+	return importTree(root, environ)
 }
 
-func importTree(root *tree.Node) ([]byte, error) {
+func importTree(root *tree.Node, environ []string) ([]byte, error) {
 	relaxed := traefik.Relax(root, traefikSchema(), map[string]bool{root.Pos.File: true})
 	var files *tree.Node
 	if providers := root.Get("providers"); providers != nil {
@@ -156,7 +171,7 @@ func importTree(root *tree.Node) ([]byte, error) {
 	}
 	pages := traefik.SavePages(root)
 	_, warnings, problems := takeProviders(root)
-	warnings = slices.Concat(relaxed, warnings, traefik.Convert(root, true))
+	warnings = slices.Concat(relaxed, warnings, traefik.Convert(root, true), proxyWarnings(environ))
 	traefik.ConvertLog(root)
 	traefik.ConvertAccessLog(root)
 	complete := root.Clone()

@@ -135,6 +135,7 @@ const (
 	allowedKey   = "yes"
 	pemKey       = "pem"     // allowed with PEM text, but not with a file name
 	addressKey   = "address" // allowed with a network address, but not with a Unix socket
+	usersKey     = "users"   // allowed with a file in providers.usersFileDirectories
 	forbiddenKey = "no"
 )
 
@@ -156,6 +157,13 @@ func (d *decoder) admit(p tree.Path, f field, e tree.Entry) bool {
 			return true
 		}
 		d.report(p, e.Pos, "a provider cannot name sockets of this machine", instead)
+	case usersKey:
+		hasFile := func(dir *tree.Node) bool { return isUsersFile(dir.Value, e.Value.Value) }
+		if slices.ContainsFunc(d.root.At("providers", "usersFileDirectories").Elements(), hasFile) {
+			return true
+		}
+		d.report(p, e.Pos, "a provider cannot set this key, except to a file in providers.usersFileDirectories",
+			"check that the file exists and list its directory there, or "+instead)
 	default:
 		d.report(p, e.Pos, "a provider cannot set this key", instead)
 	}

@@ -235,7 +235,7 @@ func TestProviderKeysAreClassified(t *testing.T) {
 			switch f.provider {
 			default:
 				t.Errorf("the key %s of %s has no valid provider tag", f.key, typ)
-			case pemKey, addressKey, forbiddenKey:
+			case pemKey, addressKey, usersKey, forbiddenKey:
 			case allowedKey:
 				if name := strings.ToLower(f.key); strings.HasSuffix(name, "file") || strings.HasSuffix(name, "files") || name == "command" {
 					t.Errorf("providers may set the key %s of %s, which names a file or a program", f.key, typ)

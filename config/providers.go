@@ -33,6 +33,8 @@ type Providers struct {
 	Precedence  []string                `yaml:"precedence" secret:"no" doc:"Order of providers for routers with equal priority: routers of an earlier provider are tried first. file means the configuration files. Default: Traefik's order, with kubernetesGateway, kubernetesCRD, kubernetes, swarm and docker before file, and all other providers after file."`
 	Confinement map[string]*Confinement `yaml:"confinement" doc:"Restricts what a provider's objects may use, by provider name, such as docker, kubernetesCRD or nomad-prod. Default: no restrictions."`
 
+	UsersFileDirectories []string `yaml:"usersFileDirectories" json:",omitzero" secret:"no" doc:"Directories whose files providers may name as the usersFile of basicAuth or digestAuth. Subdirectories are not included. Default: none."`
+
 	SnapshotMaxAge   Duration `yaml:"snapshotMaxAge" min:"0s" doc:"Maximum age of a provider's saved result. After a restart, weir serves the saved result until the provider responds."`
 	ThrottleDuration Duration `yaml:"providersThrottleDuration" doc:"Minimum average time between reloads that providers cause. After a quiet period, four reloads may happen in immediate succession. With 0, changes take effect at once, unless reloads take more than half of the time. Adding or removing servers needs no reload."`
 

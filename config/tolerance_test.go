@@ -257,3 +257,35 @@ func TestChallengeResolversByName(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestProxyVariablesAreReported(t *testing.T) {
+	flags, environ := []string{"--ping"}, []string{"http_proxy=http://ann:word@proxy.test"}
+	imported, _ := Import("", flags, environ)
+	for _, text := range []string{strings.Join(FindTraefik(flags, environ).Warnings, ""), string(imported)} {
+		if !strings.Contains(text, "HTTP_PROXY") || strings.Contains(text, "ann:word") {
+			t.Errorf("got %q, want the variable's name without its value", text)
+		}
+	}
+}
+
+func TestV2MatcherBlocksOnlyItsRequests(t *testing.T) {
+	cfg, _ := mustParse(t, "x.yaml", "providers: { docker: {} }\n").With([]Provided{{
+		Path:  "http.routers.r@docker",
+		Value: map[string]any{"rule": "Host(`a.test`) && Headers(`A`, `b`)", "service": "noop@internal"},
+	}})
+	if got, want := cfg.HTTP.Routers["r@docker"], "Header(`A`, `b`)"; got == nil || !strings.Contains(got.Rule, want) {
+		t.Errorf("got %+v, want a blocker with %s", got, want)
+	}
+}
+
+func TestNoBreakSpaceIsNamed(t *testing.T) {
+	for _, text := range []string{
+		"log:\n  level:_info\n  format: json\n", "log:\n  level:_info\n", "log:\n__level: info\n",
+		"\nlog:_\n  level: info\n", "\nlog: { level:_info }",
+	} {
+		_, err := Parse("x.yaml", []byte(strings.ReplaceAll(text, "_", "\u00a0")))
+		if err == nil || !strings.Contains(err.Error(), "x.yaml:2:") || !strings.Contains(err.Error(), "no-break space") {
+			t.Errorf("%q: got %v, want a no-break space in line 2", text, err)
+		}
+	}
+}

@@ -166,8 +166,8 @@ func TestEveryMiddlewareIsMade(t *testing.T) {
 		`{ rewriteHeaders: { response: [ { header: Location, regex: a } ] } }`:                      200,
 		`{ requestID: {} }`: 200,
 
-		`{ rules: { request: [ { status: 410 } ] } }`:                                                                    410,
-		"{ anyOf: { middlewares: [ a, b ] } }\n    a: { rules: { request: [ { status: 410 } ] } }\n    b: { rules: {} }": 200,
+		`{ rules: { request: [ { status: 410 } ] } }`: 410,
+		"{ anyOf: { middlewares: [ a, b ] } }\n    a: { rules: { request: [ { status: 410 } ] } }\n    b: { rules: { request: [ { last: true } ] } }": 200,
 	} {
 		r.mustReload(withMiddleware(text, a.addr))
 		if follow(r.topology, "http", "middlewares", "m", "Name").String() != "m" {

@@ -19,7 +19,7 @@ const FaultKey = "!fault"
 
 // MayRestrict reports whether the name of a label or key suggests that it restricts access, even if it is misspelled.
 func MayRestrict(name string) bool {
-	name = strings.ToLower(name)
+	name = strings.ReplaceAll(strings.ToLower(name), "frameoptions", "") // a response header, unlike TLS options
 	parts := []string{"middl", "dleware", "auth", "allowlist", "whitelist", "denylist", "option", "parentref"}
 	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(name, part) })
 }

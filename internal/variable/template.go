@@ -32,6 +32,10 @@ const (
 	Parameter
 	Header
 	Cookie
+	RawCookie
+	ProxyForwardedFor
+	ProxyRealIP
+	UnverifiedUser
 	ClientIP
 	PeerIP
 	PeerPort
@@ -69,6 +73,8 @@ var ids = map[string]ID{
 	"cert.commonName": CertCommonName, "cert.issuer": CertIssuer, "cert.serial": CertSerial,
 	"cert.fingerprint": CertFingerprint, "cert.notBefore": CertNotBefore, "cert.notAfter": CertNotAfter,
 	"cert.pem": CertPEM, "cert.caFingerprint": CertCA, "cert.intermediates": CertIntermediates,
+	"rawCookie.": RawCookie, "proxy.forwardedFor": ProxyForwardedFor, "proxy.realIP": ProxyRealIP,
+	"unverifiedUser": UnverifiedUser,
 }
 
 // kind says which delimiters and escapes of a value are meaningful.
@@ -169,6 +175,19 @@ func Quote(text string) string {
 
 // IsEmpty reports whether the template is the empty text.
 func (t Template) IsEmpty() bool { return len(t.parts) == 0 }
+
+// Custom returns the names of the template's custom variables and groups, such as var.user and 1.
+func (t Template) Custom() (names []string) {
+	for _, p := range t.parts {
+		switch p.id {
+		case custom:
+			names = append(names, "var."+p.name)
+		case group:
+			names = append(names, p.name)
+		}
+	}
+	return names
+}
 
 // UsesPath reports whether the template has a variable that contains the request path.
 func (t Template) UsesPath() bool {

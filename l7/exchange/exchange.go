@@ -80,8 +80,9 @@ func (x *Exchange) recycle() {
 	x.response.head.Reset()
 	*x = Exchange{
 		gen: x.gen + 1, chain: x.chain.emptied(), attempt: attempt{x: x},
-		request: request{head: x.request.head}, response: response{head: x.response.head},
-		log: logEntry{headers: x.log.headers[:0], forwardedFor: x.log.forwardedFor[:0]},
+		request:  request{head: x.request.head, claims: x.request.claims.emptied()},
+		response: response{head: x.response.head},
+		log:      logEntry{headers: x.log.headers[:0], forwardedFor: x.log.forwardedFor[:0]},
 	}
 	freelist.Push(&w.freeExchanges, x)
 }

@@ -14,7 +14,9 @@ import (
 func (r *request) setForwardedHeaders(set *settings) {
 	c, h, w := r.client, &r.head, r.worker
 	peer := c.Stream.Remote().Addr().Unmap().WithZone("")
-	if !set.trusts(peer) {
+	if set.trusts(peer) {
+		r.claims.read(h)
+	} else {
 		h.DiscardClaims()
 	}
 	w.short = peer.AppendTo(w.short[:0])
@@ -31,6 +33,48 @@ func (r *request) setForwardedHeaders(set *settings) {
 	}
 	w.short = append(w.short[:0], w.server.options.Hostname...)
 	r.setForwarded(head.XForwardedServer, w.short)
+}
+
+// proxyClaims holds the forwarded headers of a trusted proxy as they were received.
+type proxyClaims struct {
+	text               []byte // X-Forwarded-Port, X-Real-Ip and X-Forwarded-For; reused with the exchange
+	portEnd, realIPEnd int
+}
+
+func (c *proxyClaims) read(h *head.Head) {
+	c.text = append(c.text[:0], firstElement(h.Value(head.XForwardedPort))...)
+	c.portEnd = len(c.text)
+	c.text = append(c.text, h.Value(head.XRealIP)...)
+	c.realIPEnd = len(c.text)
+	for via := range h.Values("X-Forwarded-For") {
+		if len(c.text) > c.realIPEnd {
+			c.text = append(c.text, ", "...)
+		}
+		c.text = append(c.text, via...)
+	}
+}
+
+// emptied returns claims for another request, which reuse a small buffer.
+func (c *proxyClaims) emptied() proxyClaims {
+	if cap(c.text) > 1<<10 {
+		return proxyClaims{}
+	}
+	return proxyClaims{text: c.text[:0]}
+}
+
+// ProxyClaims returns X-Forwarded-For and X-Real-Ip as a trusted proxy has sent them. For built-in middlewares.
+func ProxyClaims(x *Exchange) (forwardedFor, realIP []byte) {
+	c := &x.request.claims
+	return c.text[c.realIPEnd:], c.text[c.portEnd:c.realIPEnd]
+}
+
+// AppendConnectedPort appends the port that the client has connected to, at weir or at a trusted proxy that reports it.
+// Unlike X-Forwarded-Port, it does not depend on the Host header. For built-in middlewares.
+func AppendConnectedPort(dst []byte, x *Exchange) []byte {
+	if c := &x.request.claims; c.portEnd > 0 {
+		return append(dst, c.text[:c.portEnd]...)
+	}
+	return strconv.AppendUint(dst, uint64(x.client.LocalAddr().Port()), 10)
 }
 
 // Trusts reports whether the entrypoint accepts forwarded headers from the address.

@@ -25,6 +25,8 @@ type request struct {
 	copier eventloop.Copier
 	bytes  int64 // body bytes received, framing included
 
+	claims proxyClaims
+
 	originalHost string // the client's Host, if it was rewritten and may be needed again
 	noHost       bool   // the client sent no Host
 	basePathLen  int    // length of the server's base path at the start of the path

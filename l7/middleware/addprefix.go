@@ -15,6 +15,10 @@ func AddPrefix(name, prefix string) *exchange.Middleware {
 	}
 	return &exchange.Middleware{Name: name, Request: func(x *exchange.Exchange) exchange.Action {
 		if path := x.Head().Path(); len(path) > 0 && path[0] == '/' { // OPTIONS * has no path
+			emptied, _ := x.Value(pathEmptied).(bool)
+			if emptied && len(path) == 1 && before != "" && !strings.HasSuffix(prefix, "/") {
+				path = nil
+			}
 			return x.SetPath(before, path)
 		}
 		return exchange.Next

@@ -59,7 +59,7 @@ func Rules(name string, o RulesOptions) *exchange.Middleware {
 		s := variables(x)
 		for i := range o.Request {
 			r := &o.Request[i]
-			if applies := allHold(s, r.When); s.Err != nil {
+			if applies := allHold(x, s, r.When); s.Err != nil {
 				return rejectValue(x, s.Err)
 			} else if !applies {
 				continue
@@ -72,17 +72,15 @@ func Rules(name string, o RulesOptions) *exchange.Middleware {
 		return exchange.Next
 	}
 	if len(o.Response) > 0 {
-		m.Response = func(x *exchange.Exchange) {
-			for i := range o.Response {
-				o.Response[i].apply(variables(x), x.ResponseHead())
-			}
-		}
+		m.Response = responseHook(o.Response)
 	}
 	return m
 }
 
-func allHold(s *variable.Scope, all []Condition) bool {
+func allHold(x *exchange.Exchange, s *variable.Scope, all []Condition) bool {
 	s.Release()
+	s.Source = testedValues{x}
+	defer func() { s.Source = requestValues{x} }()
 	for i := range all {
 		if all[i].test(s) == all[i].Not {
 			return false
@@ -114,9 +112,11 @@ func (c *Condition) test(s *variable.Scope) bool {
 }
 
 func (r *RequestRule) apply(x *exchange.Exchange, s *variable.Scope) exchange.Action {
+	s.Source = testedValues{x}
 	for _, v := range r.Set {
 		s.Set(v.Name, v.Value)
 	}
+	s.Source = requestValues{x}
 	err := setHeaders(s, x.Head(), r.Headers)
 	if err == nil && !r.Rewrite.IsEmpty() {
 		err = rewriteTarget(s, x.Head(), r.Rewrite)

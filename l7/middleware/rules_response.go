@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"regexp"
 	"slices"
+	"sync/atomic"
 
 	"github.com/weirlb/weir/internal/variable"
+	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/head"
 )
 
@@ -27,9 +29,30 @@ type Replacement struct {
 	To      variable.Template
 }
 
+// responseHook returns a hook that applies rules. It warns once if they remove X-Accel-Redirect, as the rules for
+// ingress-nginx do, because the client then gets an empty response instead of a file.
+func responseHook(rules []ResponseRule) func(*exchange.Exchange) {
+	var warned atomic.Bool
+	redirects := func(x *exchange.Exchange) bool {
+		_, ok := x.ResponseHead().Get("X-Accel-Redirect")
+		return ok
+	}
+	return func(x *exchange.Exchange) {
+		redirected := redirects(x)
+		for i := range rules {
+			rules[i].apply(x)
+		}
+		if redirected && !redirects(x) && !warned.Swap(true) {
+			x.Log().Warn("weir does not follow X-Accel-Redirect; the client gets the server's response without it",
+				"host", string(clientHost(x)), "remedy", "let the application send the file itself")
+		}
+	}
+}
+
 // apply edits a response. It omits headers that do not fit.
-func (r *ResponseRule) apply(s *variable.Scope, h *head.Head) {
-	if !allHold(s, r.When) || s.Err != nil {
+func (r *ResponseRule) apply(x *exchange.Exchange) {
+	s, h := variables(x), x.ResponseHead()
+	if !allHold(x, s, r.When) || s.Err != nil {
 		return
 	}
 	if len(r.Location) > 0 {

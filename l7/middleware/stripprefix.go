@@ -30,11 +30,17 @@ func StripPrefix(name string, prefixes []string) *exchange.Middleware {
 			}
 			// This fails only if the head is full; the backend can do without the field.
 			_ = x.Head().Add("X-Forwarded-Prefix", p.value)
-			// The rest must begin with a single slash: //host would be another host.
-			return x.SetPath("/", trimSlashes(path[len(p.path):]))
+			return setStrippedPath(x, path[len(p.path):])
 		}
 		return exchange.Next
 	}}
 }
 
-func trimSlashes(path []byte) []byte { return bytes.TrimLeft(path, "/") }
+// pathEmptied is the key of an exchange's value that is true if the path / stands for an empty path.
+var pathEmptied = new(exchange.Middleware)
+
+// setStrippedPath sets the path to what remains after a prefix.
+func setStrippedPath(x *exchange.Exchange, rest []byte) exchange.Action {
+	x.SetValue(pathEmptied, len(rest) == 0)
+	return x.SetPath("/", bytes.TrimLeft(rest, "/")) // with two slashes, it would name another host
+}

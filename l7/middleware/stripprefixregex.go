@@ -21,7 +21,7 @@ func StripPrefixRegex(name string, expressions []*regexp.Regexp) *exchange.Middl
 		if n > 0 {
 			// This fails only if the head is full; the backend can do without the field.
 			_ = x.Head().AddBytes("X-Forwarded-Prefix", path[:n])
-			return x.SetPath("/", trimSlashes(path[n:]))
+			return setStrippedPath(x, path[n:])
 		}
 		return exchange.Next
 	}}

@@ -3,6 +3,7 @@ package middleware
 import (
 	"bytes"
 	"cmp"
+	"encoding/base64"
 	"encoding/hex"
 	"net/http"
 	"strconv"
@@ -91,6 +92,16 @@ func (v requestValues) Append(dst []byte, id variable.ID, name string) []byte {
 	case variable.Cookie:
 		head.Cookies(h, name, func(value []byte) bool { dst = append(dst, value...); return true })
 		return dst
+	case variable.RawCookie:
+		return append(dst, rawCookie(h, name)...)
+	case variable.ProxyForwardedFor:
+		forwardedFor, _ := exchange.ProxyClaims(x)
+		return append(dst, forwardedFor...)
+	case variable.ProxyRealIP:
+		_, realIP := exchange.ProxyClaims(x)
+		return append(dst, realIP...)
+	case variable.UnverifiedUser:
+		return appendBasicUser(dst, h)
 	case variable.ClientIP:
 		return behindProxies(h, peerOf(x), x.Trusts).AppendTo(dst)
 	case variable.PeerIP:
@@ -116,6 +127,41 @@ func (v requestValues) Append(dst []byte, id variable.ID, name string) []byte {
 		return appendTLSValue(dst, x, id)
 	}
 	return appendTargetValue(dst, h, id, name)
+}
+
+// testedValues is the variable.Source for conditions, and for the custom variables that they may test.
+type testedValues requestValues
+
+func (v testedValues) Append(dst []byte, id variable.ID, name string) []byte {
+	if id == variable.Port {
+		return exchange.AppendConnectedPort(dst, v.x)
+	}
+	return requestValues(v).Append(dst, id, name)
+}
+
+// rawCookie returns the first cookie with a name in any letter case, even if the cookie is malformed.
+func rawCookie(h *head.Head, name string) []byte {
+	for line := range h.Values("Cookie") {
+		for pair := range bytes.SplitSeq(line, []byte(";")) {
+			if key, value, ok := bytes.Cut(pair, []byte("=")); ok && head.EqualFold(head.Trim(key), name) {
+				return head.Trim(value)
+			}
+		}
+	}
+	return nil
+}
+
+// appendBasicUser appends the user name in the header for basic authentication.
+func appendBasicUser(dst []byte, h *head.Head) []byte {
+	value, _ := h.Get("Authorization")
+	scheme, encoded, _ := bytes.Cut(value, []byte(" "))
+	encoded, _, _ = bytes.Cut(head.Trim(encoded), []byte("="))
+	decoded, err := base64.RawStdEncoding.AppendDecode(dst, encoded)
+	colon := bytes.IndexByte(decoded[len(dst):], ':')
+	if err != nil || colon < 0 || !head.EqualFold(scheme, "Basic") {
+		return dst
+	}
+	return decoded[:len(dst)+colon]
 }
 
 func appendTargetValue(dst []byte, h *head.Head, id variable.ID, name string) []byte {

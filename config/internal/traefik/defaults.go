@@ -38,13 +38,36 @@ func WouldSelect(root *tree.Node) bool {
 // Selected reports whether the key defaults selects Traefik's defaults.
 func Selected(root *tree.Node) bool { return strings.EqualFold(textOf(root, "defaults"), Defaults) }
 
-// ApplyDefaults writes Traefik's defaults into the tree if the key defaults selects them.
+// ApplyDefaults writes Traefik's defaults into the tree if the key defaults selects them. The defaults for
+// ingress-nginx take precedence.
 func ApplyDefaults(root *tree.Node) {
+	nginxDefaults(root)
 	if Selected(root) {
 		clientDefaults(root)
 		accessLogDefaults(root)
 		passiveCheckDefaults(root)
 	}
+}
+
+// nginxDefaults makes the entrypoints of the provider for ingress-nginx forward URLs unchanged, as nginx does. It does
+// nothing if Traefik's defaults were requested, and not merely selected by ChooseDefaults.
+func nginxDefaults(root *tree.Node) {
+	provider := root.At("providers", "kubernetesIngressNGINX")
+	if provider == nil || (Selected(root) && root.Get("defaults").Pos.File != "") {
+		return
+	}
+	named := []string{textOf(provider, "httpEntryPoint"), textOf(provider, "httpsEntryPoint")}
+	root.Each("entryPoints.*", func(_ *tree.Node, _ tree.Path, e tree.Entry) {
+		served := slices.Contains(named, "") || slices.Contains(named, e.Key)
+		address := strings.ToLower(textOf(e.Value, "address"))
+		if !served || e.Provided || address == "" || strings.HasSuffix(address, "/udp") {
+			return
+		}
+		if http := e.Value.Section("http", e.Pos); http != nil {
+			setDefault(http, "sanitizePath", "false")
+			setDefault(http, "querySemicolons", "keep")
+		}
+	})
 }
 
 // passiveCheckDefaults adds Traefik's defaults to passive health checks: a single failure ejects any server for the

@@ -35,6 +35,7 @@ func init() { // the rules refer to objectRules indirectly
 		"IPStrategy":            (*relaxer).ipStrategy,
 		"Log":                   (*relaxer).log,
 		"ReplacePathRegex":      (*relaxer).replacePathRegex,
+		"StripPrefix":           (*relaxer).stripPrefix,
 		"TCPRouter":             (*relaxer).router,
 		"TLSOptions":            (*relaxer).cipherSuites,
 	}
@@ -178,6 +179,12 @@ func (r *relaxer) middleware(n *tree.Node) {
 		return
 	}
 	n.Section("headers", e.Pos)
+}
+
+func (r *relaxer) stripPrefix(n *tree.Node) {
+	if textOf(n, "forceSlash") == "true" {
+		r.drop(n, "forceSlash", "has no effect: if no path remains, a later addPrefix adds no trailing slash")
+	}
 }
 
 func (r *relaxer) basicAuth(n *tree.Node) {

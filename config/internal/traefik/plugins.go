@@ -97,6 +97,7 @@ func (c *converter) replacementFor(name string) *replacement {
 // pluginOptions is the translation of one plugin's options.
 type pluginOptions struct {
 	in          map[string]tree.Entry // the options that are left, by their path in lower case
+	empty       []string              // the paths of the options without a value
 	out         *tree.Node
 	unsupported []string
 	warnings    []string
@@ -135,6 +136,8 @@ func (o *pluginOptions) read(prefix string, n *tree.Node) {
 			o.read(e.Key+".", e.Value)
 		case e.Value.Kind != tree.Null && (e.Value.Value != "" || len(e.Value.Items) > 0):
 			o.in[strings.ToLower(e.Key)] = e
+		default:
+			o.empty = append(o.empty, e.Key)
 		}
 	}
 }
@@ -160,6 +163,9 @@ func (o *pluginOptions) text(key, otherwise string) string {
 func (o *pluginOptions) flag(key string) bool {
 	n := o.take(key)
 	if n == nil {
+		if containsFold(o.empty, key) { // an unset variable must not disable a protection
+			o.unsupported = append(o.unsupported, "an empty "+key)
+		}
 		return false
 	}
 	yes, ok := n.Bool()

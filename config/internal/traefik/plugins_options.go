@@ -22,13 +22,13 @@ var replacements = map[string]*replacement{
 	"geoblock": {
 		kind: "geoBlock", convert: geoBlockOptions,
 		ignored: "silentStartUp logLocalRequests logAllowedRequests logApiRequests logFilePath cacheSize " +
-			"forceMonthlyUpdate ipDatabaseCachePath",
+			"cacheTtlSeconds forceMonthlyUpdate ipDatabaseCachePath",
 		renamed: map[string]string{
 			"allowLocalRequests": "allowPrivate", "allowUnknownCountries": "allowUnknown",
 			"allowedIPAddresses": "allowedIPs", "api": "lookup.url", "unknownCountryApiResponse": "lookup.unknownResponse",
 			"ignoreAPITimeout": "lookup.allowOnTimeout", "ignoreAPIFailures": "lookup.allowOnFailure",
-			"ipGeolocationHttpHeaderField": "sourceHeader", "httpStatusCodeDeniedRequest": "rejectStatusCode",
-			"redirectUrlIfDenied": "redirectURL", "excludedPathPatterns": "excludedPaths",
+			"ipGeolocationHttpHeaderField": "sourceHeader",
+			"redirectUrlIfDenied":          "redirectURL", "excludedPathPatterns": "excludedPaths",
 		},
 	},
 	"traefik-real-ip": {
@@ -96,8 +96,15 @@ func crowdSecOptions(o *pluginOptions) {
 	if o.take("captchaProvider") != nil {
 		o.warnings = append(o.warnings, "weir shows no captcha, and treats a captcha decision as a ban")
 	}
-	if page := o.take("banHTMLFilePath"); page != nil && page.Provided {
-		o.warnings = append(o.warnings, "banHTMLFilePath has no effect, because a provider cannot name files")
+	if strings.EqualFold(o.text("streamStartupBlock", ""), "false") && mode == "stream" {
+		o.warnings = append(o.warnings, "streamStartupBlock has no effect: requests always wait for the first poll")
+	}
+	if o.flag("crowdsecAppsecUnreadableBodyBlock") && o.out.Get("appSec") != nil {
+		o.warnings = append(o.warnings, "crowdsecAppsecUnreadableBodyBlock has no effect: weir inspects bodies of "+
+			"unknown length, and only the headers of gRPC streams")
+	}
+	if page := cmp.Or(o.take("banFilePath"), o.take("banHTMLFilePath")); page != nil && page.Provided {
+		o.warnings = append(o.warnings, "the ban page has no effect, because a provider cannot name files")
 	} else {
 		o.put("banPageFile", page)
 	}
@@ -121,11 +128,15 @@ func crowdSecEndpoint(o *pluginOptions, from, to, scheme, host string) string {
 func geoBlockOptions(o *pluginOptions) {
 	if o.flag("blackListMode") {
 		o.put("deniedCountries", o.take("countries"))
+		o.putText("allowUnknown", "true")
 	} else {
 		o.put("allowedCountries", o.take("countries"))
 	}
 	if ms := o.text("apiTimeoutMs", "0"); ms != "0" {
 		o.putText("lookup.timeout", ms+"ms")
+	}
+	if status := o.text("httpStatusCodeDeniedRequest", "0"); status != "0" {
+		o.putText("rejectStatusCode", status)
 	}
 	if o.flag("addCountryHeader") {
 		o.putText("countryHeader", "X-IPCountry")

@@ -61,10 +61,10 @@ func (s *Schema) key(name string) *Schema {
 // AddConvertedKeys adds the keys that only Traefik has, and that Convert reads, to the schema of a whole configuration.
 func (s *Schema) AddConvertedKeys() {
 	text, flag := &Schema{Kind: Text, Required: true}, &Schema{Kind: Bool}
-	s.Keys["api"] = &Schema{Kind: Object, Optional: true, Keys: map[string]*Schema{
+	s.Keys["api"] = &Schema{Kind: Object, Type: "api", Optional: true, Keys: map[string]*Schema{
 		"insecure": flag, "dashboard": flag, "debug": flag, "disableDashboardAd": flag, "basePath": text,
 	}}
-	s.Keys["ping"] = &Schema{Kind: Object, Optional: true, Keys: map[string]*Schema{
+	s.Keys["ping"] = &Schema{Kind: Object, Type: "ping", Optional: true, Keys: map[string]*Schema{
 		"entryPoint": text, "manualRouting": flag,
 	}}
 	s.Keys["log"].Optional, s.Keys["providers"].Keys["file"].Optional = true, false // as in Traefik's flags
@@ -102,9 +102,9 @@ func RelaxProvided(root *tree.Node, s *Schema) tree.Problems {
 				continue
 			}
 			for _, e := range kind.Value.Entries() {
-				if e.Provided && e.Value.Kind == tree.Mapping {
+				if e.Provided {
 					r.path = append(r.path[:0], protocol.Key, kind.Key, e.Key)
-					r.object(e.Value, objects.Elem)
+					r.element(e.Value, objects.Elem)
 				}
 			}
 		}
@@ -138,13 +138,38 @@ var restrictingKeys = []string{
 	"middlewares", "parentRefs", "entryPoints", "priority", "tls", "options", "clientAuth", "sniStrict", "allowedHosts",
 	"ipStrategy", "depth", "excludedIPs", "users", "authResponseHeaders", "authResponseHeadersRegex", "rootCAs",
 	"peerCertURI", "exposedByDefault", "constraints", "namespaces", "labelSelector", "ingressClass",
-	"crossProviderNamespaces",
+	"crossProviderNamespaces", "trustedProxies", "setRequestHeaders",
 }
 
-// strictTypes are the objects that only weir has, and those in which every key controls access.
-var strictTypes = []string{
-	"Admin", "BGP", "ClientAuth", "Cluster", "Confinement", "Engine", "HTTPIPDenyList", "JWT", "Resolver", "Rollout",
-}
+// toleratedTypes are the objects that Traefik also has. Every other object is strict: Relax leaves it to the decoder.
+// ClientAuth is not listed, because all of its keys control access.
+var toleratedTypes = strings.Fields(`
+	HTTPRouter HTTPRouterTLS HTTPService HTTPLoadBalancer HTTPServer HTTPMiddleware HTTP Observability HealthCheck
+	PassiveHealthCheck ResponseForwarding Sticky Cookie HTTPServersTransport ForwardingTimeouts HTTPWeighted
+	HighestRandomWeight HTTPFailover FailoverErrors Mirroring Mirror
+
+	AddPrefix BasicAuth Buffering Chain CircuitBreaker Compress ContentType DigestAuth ErrorPages ForwardAuth
+	ForwardAuthTLS GRPCWeb Headers HTTPIPAllowList HTTPRateLimit InFlightReq IPStrategy PassTLSClientCert PathCharacters
+	RedirectRegex RedirectScheme ReplacePath ReplacePathRegex Retry SourceCriterion StripPrefix StripPrefixRegex
+	TLSClientCertInfo TLSClientCertIssuer TLSClientCertSubject
+
+	TCP TCPRouter RouterTLS TCPMiddleware IPAllowList InFlightConn TCPService LoadBalancer Server ServerTLS Weighted
+	WeightedService EmptyObject TCPServersTransport SendProxyProtocol UDP UDPRouter UDPService UDPLoadBalancer
+
+	TLS Certificate KeyPair TLSStore GeneratedCert TLSOptions TLSDomain CertificatesResolver ACME EAB HTTPChallenge
+	TLSChallenge DNSChallenge DNSPropagation
+
+	Config Core Log AccessLog AccessLogFilters AccessLogFields AccessLogQuery AccessLogHeaders Metrics PrometheusMetrics
+	Tracing OTLP OTLPHTTP OTLPGRPC OTLPTLS Experimental Plugin PluginSettings api ping
+
+	EntryPoint EntryPointHTTP EntryPointHTTP2 EntryPointHTTP3 ProxyProtocol ForwardedHeaders Transport
+	RespondingTimeouts LifeCycle UDPSessions Redirections EntryPointRedirection EncodedCharacters
+
+	Providers ProviderTLS ProviderAuth fileProvider DockerProvider SwarmProvider ECSProvider HTTPProvider EtcdProvider
+	RedisProvider RedisSentinel ZooKeeperProvider ConsulProvider ConsulCatalogProvider ConsulEndpoint NomadProvider
+	NomadEndpoint KubernetesCRDProvider KubernetesGatewayProvider KubernetesIngressProvider
+	KubernetesIngressNGINXProvider KubernetesService KubernetesStatusAddress IngressEndpoint
+`)
 
 func (r *relaxer) object(n *tree.Node, s *Schema) {
 	if rule := objectRules[s.Type]; rule != nil {
@@ -171,7 +196,13 @@ func (r *relaxer) entries(n *tree.Node, s *Schema) {
 	}
 }
 
-func isStrict(s *Schema) bool { return s.Kind == Object && slices.Contains(strictTypes, s.Type) }
+// isStrict reports whether a value is a strict object, or a collection of them.
+func isStrict(s *Schema) bool {
+	if s.Elem != nil {
+		return isStrict(s.Elem)
+	}
+	return s.Kind == Object && !slices.Contains(toleratedTypes, s.Type)
+}
 
 // element relaxes an element of a Map or a List.
 func (r *relaxer) element(n *tree.Node, s *Schema) {
@@ -227,6 +258,7 @@ func (r *relaxer) toggle(key string, n *tree.Node, s *Schema) (keep bool) {
 	switch on, isBool := n.Bool(); {
 	case n.Kind == tree.Mapping || n.Kind == tree.List:
 	case n.Value == "" && n.Provided && slices.Contains(restrictingKeys, key): // may be a key without a value
+	case n.Value == "" && key == "ipStrategy": // an empty strategy would test the address of the proxy
 	case on || n.Value == "":
 		*n = tree.Node{Kind: tree.Mapping, Pos: n.Pos}
 	case isBool:
@@ -372,7 +404,7 @@ func (r *relaxer) status(n *tree.Node) {
 
 func (r *relaxer) list(key string, n *tree.Node, elem *Schema) {
 	switch {
-	case elem.Kind == Object && n.Kind == tree.Mapping && len(n.Entries()) > 0 && !isStrict(elem):
+	case elem.Kind == Object && n.Kind == tree.Mapping && len(n.Entries()) > 0:
 		only := *n
 		*n = tree.Node{Kind: tree.List, Pos: n.Pos, Items: []*tree.Node{&only}}
 	case elem.Kind == Object || elem.Kind == Opaque:

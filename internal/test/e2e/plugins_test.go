@@ -108,13 +108,18 @@ func TestBuiltInPlugins(t *testing.T) {
 		"request":  `plugin: { headers: { rewrites: { request: [ { header: X-A, regex: 1, replacement: 2 } ] } } }`,
 		"body":     `plugin: { body: { rewrites: [ { regex: foo, replacement: barbar } ] } }`,
 		"html":     `plugin: { html: { rewrites: [ { regex: foo, replacement: barbar } ] } }`,
-		"disabled": `plugin: { bouncer: { crowdsecMode: stream } }`,
+		"disabled": `plugin: { bouncer: { crowdsecMode: stream, streamStartupBlock: true, banFilePath: /a, crowdsecAppsecUnreadableBodyBlock: false } }`,
+		"strip":    `stripPrefix: { prefixes: [ /shop ] }`,
+		"add":      `addPrefix: { prefix: /v2 }`,
+		"moved":    `chain: { middlewares: [ strip, add ] }`,
+		"proxied":  `rules: { request: [ { set: { port: "{port}" }, body: "<{proxy.forwardedFor};{proxy.realIP};{var.port}>" } ] }`,
 		"option":   `plugin: { block: { regex: [ ^/a ], methods: [ GET ] } }`,
 		"unsure":   `plugin: { bouncer: { enabled: maybe } }`,
 		"missing":  `plugin: { stamp: {} }`,
 	}))
 	const cloudflare = "CF-Connecting-IP: 192.0.2.1\r\nCF-Visitor: {\"scheme\":\"https\"}"
 	checkPluginCases(t, addressOf(t, w, "web"), []pluginCase{
+		{"proxied", viaProxy + "192.0.2.1\r\nX-Real-Ip: 192.0.2.2\r\nX-Forwarded-Port: 1", "", "<192.0.2.1;192.0.2.2;1>"},
 		{"real", viaProxy + "192.0.2.9, 192.0.2.1, 198.51.100.7", "", "X-Real-Ip: 192.0.2.1\r"},
 	})
 	checkPluginCases(t, addressOf(t, w, "direct"), []pluginCase{
@@ -125,6 +130,8 @@ func TestBuiltInPlugins(t *testing.T) {
 		{"block/admin%2Fx", "", "", "! 200 "}, {"block/%C3%A9", "", "", " 403 "},
 		{"headers", "", "", "Location: https://internal/"}, {"request", "X-A: 1\r\nX-A: 11", "", "X-A: 2\r\nX-A: 22"},
 		{"body", "", "a foo.", "a barbar."}, {"body", "Accept-Encoding: gzip", "", "!gzip"}, {"html", "", "a foo.", "a foo."},
+		{"moved/shop", "", "", "GET /v2 "}, {"moved/shop/", "", "", "GET /v2/ "},
+		{"proxied", viaProxy + "192.0.2.1", "", "<;;"}, {"proxied:1", "X-Forwarded-Port: 1", "", "!;1>"},
 		{"disabled", "", "", " 200 "}, {"option", "", "", " 503 "}, {"unsure", "", "", " 503 "}, {"missing", "", "", " 503 "},
 	})
 	awaitLogged(t, w.Log, "weir build --with example.com/stamp@v1.2.3", "does not support methods", "enabled is not true")
@@ -141,7 +148,7 @@ func TestGeoBlock(t *testing.T) {
 	database := pluginFile(t, t.TempDir()+"/countries.mmdb", weirtest.CountryDatabase(map[string]string{"192.0.2.1/32": "NO"}))
 	config := pluginConfig(t, knownPlugins, map[string]string{
 		"allow": `plugin: { geo: { ` + api + `, addCountryHeader: true, allowedIPAddresses: [ 192.0.2.9 ], excludedPathPatterns: [ "^[^/]+/health$" ] } }`,
-		"deny":  `plugin: { geo: { ` + api + `, blackListMode: true, allowLocalRequests: true, ignoreAPIFailures: true } }`,
+		"deny":  `plugin: { geo: { ` + api + `, blackListMode: true, cacheTtlSeconds: 5, allowLocalRequests: true, ignoreAPIFailures: true } }`,
 		"file":  `geoBlock: { databaseFile: ` + database + `, allowedCountries: [ "no" ], sourceHeader: X-Country }`,
 	})
 	w := weirtest.Weir(t, config)
@@ -152,11 +159,12 @@ func TestGeoBlock(t *testing.T) {
 		{"allow", "", "", " 403 "}, {"allow/health", "", "", " 200 "}, {"allow/health", "X-IPCountry: forged", "", "!forged"},
 		{"deny", viaProxy + "192.0.2.1", "", " 403 "}, {"deny", viaProxy + "192.0.2.2", "", " 200 "},
 		{"deny", viaProxy + "192.0.2.4", "", " 200 "}, {"deny", "", "", " 200 "}, {"deny", viaProxy + "nonsense", "", " 403 "},
+		{"deny", viaProxy + "192.0.2.3", "", " 200 "},
 		{"file", viaProxy + "192.0.2.1", "", " 200 "}, {"file", viaProxy + "192.0.2.2", "", " 403 "},
 		{"file", viaProxy + "192.0.2.2\r\nX-Country: NO", "", " 200 "},
 	})
-	if n := lookups.Load(); n != 7 {
-		t.Errorf("%d lookups, want 7", n)
+	if n := lookups.Load(); n != 8 {
+		t.Errorf("%d lookups, want 8", n)
 	}
 	pluginFile(t, database, weirtest.CountryDatabase(map[string]string{"192.0.2.0/24": "NO"}))
 	if status, text := w.Post("/api/v1/reload", ""); status != 200 {
@@ -172,7 +180,7 @@ func TestCrowdSecAppSec(t *testing.T) {
 	appSec := serveHTTP(t, func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body)
 		switch get := func(name string) string { return r.Header.Get("X-Crowdsec-Appsec-" + name) }; {
-		case get("Api-Key") != "secret" || get("Ip") != "127.0.0.1" || get("Verb") != "GET":
+		case get("Api-Key") != "secret" || get("Ip") != "127.0.0.1" || get("Verb") != "GET" || len(get("Http-Version")) != 2:
 			w.WriteHeader(401)
 		case get("Uri") == "/crash":
 			w.WriteHeader(500)

@@ -43,6 +43,9 @@ func (c Compiler) declared(p *config.Plugin, options config.RawOptions) (*Middle
 	}
 	dir := filepath.Join("plugins-local", "src", p.ModuleName)
 	if file := cmp.Or(p.WasmFile, localWasmFile(dir)); file != "" {
+		if c.Config.HasTraefikDefaults() {
+			options = withTextValues(options)
+		}
 		return c.cached(func() (*Middleware, error) { return c.wasm(p, file, options) }, p, options, stamp(file))
 	}
 	source := p.ModuleName
@@ -53,6 +56,33 @@ func (c Compiler) declared(p *config.Plugin, options config.RawOptions) (*Middle
 	}
 	return nil, fmt.Errorf("this binary does not have the plugin; add it with: weir build --with %s "+
 		"(for a WebAssembly plugin, set wasmFile next to its moduleName)", source)
+}
+
+// withTextValues converts the numbers and booleans in maps to text, which is how Traefik passes them to WebAssembly.
+func withTextValues(options config.RawOptions) config.RawOptions {
+	var values any
+	d := json.NewDecoder(strings.NewReader(string(options)))
+	d.UseNumber()
+	_ = d.Decode(&values) // package config has encoded them
+	convertToText(values)
+	text, _ := json.Marshal(values)
+	return config.RawOptions(text)
+}
+
+func convertToText(value any) {
+	list, _ := value.([]any)
+	for _, element := range list {
+		convertToText(element)
+	}
+	entries, _ := value.(map[string]any)
+	for key, inner := range entries {
+		switch inner.(type) {
+		case bool, json.Number:
+			entries[key] = fmt.Sprint(inner)
+		default:
+			convertToText(inner)
+		}
+	}
 }
 
 // startTimeout limits the function New of a plugin, which delays every change of the configuration.
