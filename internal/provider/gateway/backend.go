@@ -140,6 +140,20 @@ type endpoint struct {
 	remote      bool // it is hinted for other zones, and is used only as a fallback
 }
 
+// family returns the first of a Service's IP families that has endpoints, so that a dual-stack pod counts only once.
+func (s *Service) family(own []*EndpointSlice) string {
+	families := s.Spec.IPFamilies
+	if len(families) == 0 {
+		families = []string{"IPv4", "IPv6"}
+	}
+	for _, f := range families {
+		if slices.ContainsFunc(own, func(e *EndpointSlice) bool { return e.AddressType == f && len(e.Endpoints) > 0 }) {
+			return f
+		}
+	}
+	return families[0]
+}
+
 // endpoints returns the ready and the terminating endpoints. If none is ready, the terminating ones count as ready.
 func (t *translator) endpoints(s *Service, p ServicePort) (all []endpoint) {
 	if s.Spec.Type == externalName {
@@ -150,12 +164,7 @@ func (t *translator) endpoints(s *Service, p ServicePort) (all []endpoint) {
 		return []endpoint{{address: net.JoinHostPort(name, strconv.Itoa(p.Port))}}
 	}
 	own := t.slices[s.Metadata.Key()]
-	family := "IPv6" // a dual-stack pod counts as one server
-	if len(s.Spec.IPFamilies) > 0 {
-		family = s.Spec.IPFamilies[0]
-	} else if slices.ContainsFunc(own, func(e *EndpointSlice) bool { return e.AddressType == "IPv4" }) {
-		family = "IPv4"
-	}
+	family := s.family(own)
 	ready, near, hinted := 0, 0, true
 	for _, slice := range own {
 		number := slice.number(p)

@@ -28,7 +28,8 @@ func (i *ingress) addCanary() (added []*canary) {
 	for _, r := range i.Spec.Rules {
 		for n := range r.HTTP.Paths {
 			p, c := &r.HTTP.Paths[n], canary{Canary: i.Canary}
-			c.of, c.path, c.backend = i, r.Host+p.Path, i.backend(&p.Backend)
+			c.of, c.path = i, r.Host+p.Path
+			c.backend = i.backend(&p.Backend, i.cookiePath(p, r.HTTP.Paths))
 			key := i.canaryKey(r.Host, p)
 			i.canaries[key], added = append(i.canaries[key], &c), append(added, &c)
 		}
@@ -94,7 +95,7 @@ func (c *canary) split(r *ingressRoute, name string) {
 		main := dynamic.WeightedService{Name: r.service, Weight: c.Total - c.Weight}
 		both := &dynamic.Weighted{Services: []dynamic.WeightedService{main, {Name: service, Weight: c.Weight}}}
 		if i.Value("affinity-canary-behavior") != "legacy" && c.of.Value("affinity-canary-behavior") != "legacy" {
-			both.Sticky = serviceCookie(i.Balancer.Sticky)
+			both.Sticky = serviceCookie(r.sticky)
 		}
 		r.service = i.add("http.services."+name, i.String(), dynamic.Service{Weighted: both})
 	}

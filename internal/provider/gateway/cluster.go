@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -65,10 +66,20 @@ const externalName = "ExternalName"
 
 // ServicePort is a port of a service.
 type ServicePort struct {
-	Name        string `json:"name"`
-	Port        int    `json:"port"`
-	Protocol    string `json:"protocol"`
-	AppProtocol string `json:"appProtocol"`
+	Name        string     `json:"name"`
+	Port        int        `json:"port"`
+	Protocol    string     `json:"protocol"`
+	AppProtocol string     `json:"appProtocol"`
+	TargetPort  targetPort `json:"targetPort"`
+}
+
+// targetPort is the number or the name of a pod's port.
+type targetPort string
+
+// UnmarshalJSON implements json.Unmarshaler.
+func (p *targetPort) UnmarshalJSON(text []byte) error {
+	*p = targetPort(bytes.Trim(text, `"`))
+	return nil
 }
 
 // EndpointSlice holds some of the endpoints of a Service.

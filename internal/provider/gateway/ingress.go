@@ -115,6 +115,9 @@ type ingresses struct {
 	controller *ingressnginx.Controller
 	flags      NginxOptions
 	aliased    map[string]bool // names that an alias or a redirect serves
+
+	slashRedirects  []*ingressRoute // added after all other routes, so that they lose ties
+	servicesUnknown bool            // a missing Service may exist
 }
 
 // ingress is an Ingress that weir serves.
@@ -179,6 +182,7 @@ func Notes(c *Cluster, configMap string, validate func(objects map[string]any) m
 	t := newState(c, Options{ExternalNames: true}, NginxProvider).translator(c)
 	x := &ingresses{translator: t, flags: NginxOptions{ConfigMap: configMap}}
 	x.secrets.partial = c.Passwords == nil
+	x.servicesUnknown = x.secrets.partial || len(c.Services) == 0
 	x.readController(ingressnginx.Full)
 	x.plan(c.Ingresses)
 	if validate != nil {
@@ -236,6 +240,7 @@ func (x *ingresses) plan(all []*Ingress) (served []*ingress) {
 			step(i)
 		}
 	}
+	x.routes = append(x.routes, x.slashRedirects...)
 	for _, c := range canaries {
 		c.reportUnused()
 	}

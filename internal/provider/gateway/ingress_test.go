@@ -288,3 +288,27 @@ func TestExternalNames(t *testing.T) {
 		}
 	}
 }
+
+func TestIngressBackendsAsInNginx(t *testing.T) {
+	const service = `
+kind: Service
+metadata: { name: a, namespace: shop }
+spec: { ipFamilies: [ IPv4, IPv6 ], ports: [ { port: 81, targetPort: 80, appProtocol: kubernetes.io/h2c } ] }
+---
+kind: EndpointSlice
+metadata: { name: a, namespace: shop, labels: { kubernetes.io/service-name: a } }
+addressType: IPv6
+ports: [ { port: 80 } ]
+endpoints: [ { addresses: [ "::1" ] } ]
+---
+`
+	paths := "rules: [ { http: { paths: [ { path: /a, " + to("a") + " }, { path: /b, " + to("b") + " } ] } } ]"
+	c := parseKinds(t, service+ingressManifest("i", "", paths), NewIngressKinds("").All())
+	r := TranslateNginx(c, NginxOptions{WithoutClass: true}, options())
+	if got, want := flat(r.Items), "url=http://[::1]:80"; !strings.Contains(got, want) {
+		t.Errorf("got\n%s\nwant %s", got, want)
+	}
+	if len(r.Refused) != 1 || r.Refused[0].Path != "backend b" {
+		t.Errorf("got %v, want a report of the missing Service b", r.Refused)
+	}
+}

@@ -11,11 +11,13 @@ import (
 	"strings"
 
 	"github.com/weirlb/weir/internal/provider/dynamic"
+	"github.com/weirlb/weir/internal/provider/ingressnginx"
 )
 
 // ingressBackend is the destination of a path.
 type ingressBackend struct {
 	service     string
+	sticky      *dynamic.Sticky
 	name, port  string   // as the Ingress names them
 	rewritten   bool     // rewrite-target applies although there is no path
 	middlewares []string // from the annotations of the Service
@@ -31,15 +33,24 @@ type serviceSettings struct {
 	closed      bool
 }
 
+// port returns the name or the number of the port. The backend must be a Service.
+func (b *IngressBackend) port() string {
+	return cmp.Or(b.Service.Port.Name, strconv.Itoa(b.Service.Port.Number))
+}
+
 // findService returns the Service and the port of a backend. Each is nil if it is missing.
 func (i *ingress) findService(b *IngressBackend) (*Service, *ServicePort) {
 	if b.Service == nil || i.services.get(i.Metadata.Namespace+"/"+b.Service.Name) == nil {
 		return nil, nil
 	}
 	s, wanted := i.services.get(i.Metadata.Namespace+"/"+b.Service.Name), b.Service.Port
-	return s, s.port(strconv.Itoa(wanted.Number), false, func(p *ServicePort) bool {
+	port := s.port(strconv.Itoa(wanted.Number), false, func(p *ServicePort) bool {
 		return p.Port == wanted.Number || p.Name != "" && p.Name == wanted.Name
 	})
+	if port == nil && i.controller.Mode >= ingressnginx.Additive {
+		port = s.port("", false, func(p *ServicePort) bool { return string(p.TargetPort) == b.port() })
+	}
+	return s, port
 }
 
 // annotatedBackend returns the service for the annotation default-backend, or "".
@@ -51,13 +62,13 @@ func (i *ingress) annotatedBackend() string {
 }
 
 // backend returns the destination of a path, with the fallback and the mirror in the annotations.
-func (i *ingress) backend(b *IngressBackend) ingressBackend {
-	to := i.plainBackend(b)
+func (i *ingress) backend(b *IngressBackend, cookiePath string) ingressBackend {
+	to := i.plainBackend(b, cookiePath)
 	if b.Service == nil || to.closed {
 		return to
 	}
-	to.name, to.port = b.Service.Name, cmp.Or(b.Service.Port.Name, strconv.Itoa(b.Service.Port.Number))
-	at := fmt.Sprintf("http.services.%s/%s:%s/", i.name, to.name, to.port)
+	to.name, to.port = b.Service.Name, b.port()
+	at := fmt.Sprintf("http.services.%s/%s:%s%s/", i.name, to.name, to.port, cookieSuffix(cookiePath))
 	if fallback := i.annotatedBackend(); fallback != "" && strings.HasPrefix(to.service, "503@") {
 		to.service = fallback
 	} else if fallback != "" {
@@ -74,9 +85,12 @@ func (i *ingress) backend(b *IngressBackend) ingressBackend {
 	return to
 }
 
-func (i *ingress) plainBackend(b *IngressBackend) ingressBackend {
+func (i *ingress) plainBackend(b *IngressBackend, cookiePath string) ingressBackend {
 	s, port := i.findService(b)
 	if s == nil {
+		if b.Service != nil && !i.servicesUnknown {
+			i.note("backend "+b.Service.Name, Invalid, "there is no such Service in the namespace")
+		}
 		return ingressBackend{service: i.reply("503")}
 	}
 	own := i.readService(s)
@@ -84,17 +98,51 @@ func (i *ingress) plainBackend(b *IngressBackend) ingressBackend {
 		return ingressBackend{service: i.reply("403"), closed: true}
 	}
 	if port == nil {
+		i.note("backend "+b.Service.Name, Invalid, "the Service has no TCP port %s", b.port())
 		return ingressBackend{service: i.reply("503"), middlewares: own.middlewares}
 	}
 	name := fmt.Sprintf("%s/%s:%d", s.Metadata.Namespace, s.Metadata.Name, port.Port)
 	scheme, _ := schemeOf(port.AppProtocol)
+	if i.controller.Mode == ingressnginx.Full { // only backend-protocol counts
+		scheme = ""
+	}
 	if !reflect.ValueOf(i.Balancer).IsZero() {
 		name = i.name + "/" + name // the settings are specific to this Ingress
 	}
 	settings := i.Balancer
+	if cookiePath != "" {
+		settings.Sticky = new(*settings.Sticky)
+		settings.Sticky.Cookie.Path = cookiePath
+	}
 	settings.Scheme = cmp.Or(settings.Scheme, own.scheme, scheme, "http")
 	settings.TransportName, settings.PassHostHeader = own.transport, own.passHost
-	return ingressBackend{service: i.pool("http.services."+name, s, *port, settings), middlewares: own.middlewares}
+	service := i.pool("http.services."+name+cookieSuffix(cookiePath), s, *port, settings)
+	return ingressBackend{service: service, sticky: settings.Sticky, middlewares: own.middlewares}
+}
+
+// cookiePath returns the path for the affinity cookie of one of a rule's paths, so that the Services of a host do not
+// overwrite each other's cookies. It is empty if the Ingress's own setting applies.
+func (i *ingress) cookiePath(p *IngressPath, all []IngressPath) string {
+	if i.Balancer.Sticky == nil || i.Balancer.Sticky.Cookie.Path != "" {
+		return ""
+	}
+	path := ingressnginx.CookiePath(p.Path)
+	for _, other := range all { // a session continues in the Service's longer paths
+		outer := ingressnginx.CookiePath(other.Path)
+		if strings.HasPrefix(path, outer+"/") && reflect.DeepEqual(other.Backend, p.Backend) {
+			path = outer
+		}
+	}
+	return path
+}
+
+// cookieSuffix distinguishes the names of services that differ only in their cookie's path.
+func cookieSuffix(path string) string {
+	if path == "" {
+		return ""
+	}
+	id, _ := digest(path)
+	return "/" + id[:8]
 }
 
 // readService applies the annotations of a Service. It adds their notes once per Ingress.

@@ -14,6 +14,7 @@ type hostSettings struct {
 	closedBy    *ingress // an Ingress with a host-wide restriction that cannot be translated, or nil
 	regex       bool     // paths are regular expressions
 	prioritized bool     // the owner's namespace uses router.priority
+	hasRoot     bool     // some route matches all paths
 	protected   bool     // some path may deny requests
 	likeNginx   bool     // an ingress-nginx annotation protects some path
 	tlsOptions  string   // the TLS options of the owner's namespace

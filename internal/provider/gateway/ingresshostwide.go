@@ -97,15 +97,19 @@ func withoutAnnotations(i *ingress) *ingress {
 func (i *ingress) addHostRoutes() {
 	for _, name := range i.ruleHosts() {
 		h := i.hosts[name]
+		isolates := h.owner == i && i.needsFallback(name)
+		if isolates && i.closed {
+			i.addPath(i.name+"/host/"+name, name, nil, ingressBackend{service: i.reply("404")})
+		}
 		if !i.owns(h) || i.closed {
 			continue
 		}
-		hasSnippet := h.snippetFor(i.Metadata.Namespace) == i && name != ""
-		if hasSnippet || i.AppRoot != nil { // they also apply to requests that match no path
+		allPaths := isolates || (h.snippetFor(i.Metadata.Namespace) == i && name != "")
+		if allPaths || i.AppRoot != nil { // snippets and app-root also apply to requests that match no path
 			before := len(i.routes)
 			withoutAnnotations(i).addPath(i.name+"/host/"+name, name, nil, ingressBackend{service: i.defaultBackend()})
 			for _, r := range i.routes[before:] {
-				if !hasSnippet {
+				if !allPaths {
 					r.path.expr = matcher("Path", "/")
 				}
 			}
@@ -117,6 +121,14 @@ func (i *ingress) addHostRoutes() {
 			addPassthrough(i, name, h)
 		}
 	}
+}
+
+// needsFallback reports whether a host's unmatched paths would reach a wildcard, or a rule without a host. In
+// ingress-nginx, they go to the default backend.
+func (x *ingresses) needsFallback(host string) bool {
+	served := func(pattern string) bool { return x.hosts[pattern] != nil }
+	return x.controller.Mode == ingressnginx.Full && !x.hosts[host].hasRoot &&
+		slices.ContainsFunc(patternsFor(host), served)
 }
 
 func addWWWRedirect(i *ingress, host string) {

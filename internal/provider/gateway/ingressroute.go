@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/weirlb/weir/internal/provider/dynamic"
+	"github.com/weirlb/weir/internal/provider/ingressnginx"
 	"github.com/weirlb/weir/internal/rule"
 )
 
@@ -22,6 +24,7 @@ type ingressRoute struct {
 	condition   rule.Expr // a canary's condition, or nil
 	fallback    bool      // it gets the requests that no path of its host matches
 	service     string
+	sticky      *dynamic.Sticky
 	first       []string // middlewares that run before a redirect to HTTPS
 	middlewares []string
 	protected   bool // it may deny requests
@@ -62,13 +65,14 @@ func (i *ingress) addRoutes() {
 	for n, r := range i.Spec.Rules {
 		host := hostName(r.Host)
 		if len(r.HTTP.Paths) == 0 { // all requests for the host go to the default backend
-			b := i.backend(cmp.Or(i.Spec.DefaultBackend, new(IngressBackend)))
+			b := i.backend(cmp.Or(i.Spec.DefaultBackend, new(IngressBackend)), "")
 			b.rewritten = true
 			i.addPath(fmt.Sprintf("%s/%d/0", i.name, n), host, nil, b)
 		}
 		for m := range r.HTTP.Paths {
 			p := &r.HTTP.Paths[m]
-			i.addPath(fmt.Sprintf("%s/%d/%d", i.name, n, m), host, p, i.backend(&p.Backend))
+			b := i.backend(&p.Backend, i.cookiePath(p, r.HTTP.Paths))
+			i.addPath(fmt.Sprintf("%s/%d/%d", i.name, n, m), host, p, b)
 		}
 	}
 	for _, host := range i.ruleHosts() {
@@ -79,7 +83,7 @@ func (i *ingress) addRoutes() {
 		closedBy := i.hosts[host].closedBy
 		switch {
 		case i.Spec.DefaultBackend != nil:
-			i.addPath(name, host, nil, i.backend(i.Spec.DefaultBackend))
+			i.addPath(name, host, nil, i.backend(i.Spec.DefaultBackend, ""))
 		case closedBy == i && host != "": // wildcards and rules without a host must not serve the host's other paths
 			i.addPath(name, host, nil, ingressBackend{service: i.reply("403")})
 		}
@@ -95,7 +99,7 @@ func (i *ingress) addPath(name, host string, p *IngressPath, b ingressBackend) {
 	h := i.hosts[host]
 	path := i.nginxPath(h, p, b)
 	route := ingressRoute{
-		from: i, shared: h, fallback: p == nil, service: b.service,
+		from: i, shared: h, fallback: p == nil, service: b.service, sticky: b.sticky,
 		protected: i.protects() || b.closed || len(b.middlewares) > 0 || h.closedBy != nil || path.Host.Protects(),
 	}
 	h.protected = h.protected || route.protected
@@ -115,6 +119,8 @@ func (i *ingress) addPath(name, host string, p *IngressPath, b ingressBackend) {
 			canaries = i.canaries[i.canaryKey(host, p)]
 		}
 	}
+	h.hasRoot = h.hasRoot || (p != nil && route.path.expr == nil)
+	redirects := p != nil && route.needsSlashRedirect(p, path.Host)
 	for n, alias := range append([]string{host}, h.aliases...) {
 		r := route
 		r.name, r.host, r.security = name, alias, i.security(host, alias, r.protected)
@@ -126,7 +132,42 @@ func (i *ingress) addPath(name, host string, p *IngressPath, b ingressBackend) {
 			c.split(&r, fmt.Sprintf("%s/canary/%d", r.name, j))
 		}
 		i.routes = append(i.routes, &r)
+		if redirects {
+			i.slashRedirects = append(i.slashRedirects, r.slashRedirect(p.Path))
+		}
 	}
+}
+
+// needsSlashRedirect reports whether a request that lacks the trailing slash of a path is redirected, as in nginx. Many
+// applications treat /admin like /admin/, so a broader route would bypass the path's restrictions.
+func (r *ingressRoute) needsSlashRedirect(p *IngressPath, host ingressnginx.Host) bool {
+	i := r.from
+	bare, hasSlash := strings.CutSuffix(p.Path, "/")
+	switch {
+	case !hasSlash || bare == "" || host.Server.HasLocation(bare) || checkPathRule(matcher("Path", bare)) != nil:
+		return false
+	case r.path.regex != "": // nginx does not redirect these
+		return i.HasLogin() && regexp.QuoteMeta(bare) == bare
+	case p.PathType == "Prefix" || i.pathMatcher != "" || (i.asTraefik && len(i.named) > 0):
+		return false
+	}
+	return i.protects() || i.controller.Mode == ingressnginx.Full
+}
+
+// slashRedirect returns the route that redirects to a path. It ranks just below the paths that lack the slash.
+func (r ingressRoute) slashRedirect(path string) *ingressRoute {
+	i, bare := r.from, strings.TrimSuffix(path, "/")
+	r.path, _ = i.path(r.shared, &IngressPath{Path: bare}, false, false) // only its rank is used
+	r.path.expr = matcher("Path", bare)
+	wide := matcher("PathRegexp", withEncodings("^"+quotePath(bare)+"$"))
+	if r.protected && checkPathRule(wide) == nil {
+		r.path.expr = rule.Or{r.path.expr, wide}
+	}
+	redirect := dynamic.RequestRules(dynamic.RequestRule{Redirect: "{scheme}://{hostPort}{path}/?{query}", Status: 301})
+	r.name += "/slash"
+	r.service = i.reply("404")
+	r.middlewares = []string{i.share(middleware{Value: redirect})}
+	return &r
 }
 
 func (r *ingressRoute) rule() string {

@@ -138,8 +138,18 @@ func authType(s *Settings, value string) error {
 		s.proxyHeaders["Authorization"] = ""
 	}
 	s.protect(OrderAuth, m)
+	if value == "digest" {
+		return nil
+	}
+	auth.Realm = cmp.Or(auth.Realm, "Authentication Required")
+	if slices.ContainsFunc(auth.Users, otherHash.MatchString) {
+		return unsupported("users whose hash is not bcrypt, MD5 or SHA-1 cannot log in: use htpasswd -B")
+	}
 	return nil
 }
+
+// otherHash matches the users whose kind of password hash nginx has, and weir does not.
+var otherHash = regexp.MustCompile(`^[^:]*:(\$[567y]\$|\{(PLAIN|SSHA)\}|[\w./]{13}(:|$))`)
 
 func usersIn(data map[string][]byte, format string) (users []string) {
 	if format == "auth-map" {

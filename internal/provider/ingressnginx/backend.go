@@ -24,8 +24,11 @@ func (s *Settings) transport() *dynamic.Transport {
 
 func backendProtocol(s *Settings, value string) error {
 	switch strings.ToUpper(value) {
-	case "HTTP", "AUTO_HTTP":
+	case "HTTP":
 		s.Balancer.Scheme = "http"
+	case "AUTO_HTTP":
+		s.Balancer.Scheme = "http"
+		return unsupported("weir uses HTTP, also for HTTPS requests: write HTTP or HTTPS")
 	case "GRPC":
 		s.Balancer.Scheme = "h2c"
 	case "HTTPS", "GRPCS":
@@ -37,6 +40,14 @@ func backendProtocol(s *Settings, value string) error {
 		return unsupported("weir does not have the protocol " + value)
 	default:
 		return ignored("ingress-nginx also uses HTTP for an unknown protocol")
+	}
+	return nil
+}
+
+func proxyVerify(s *Settings, value string) error {
+	if value == "on" && s.Balancer.Scheme == "https" && s.Value("proxy-ssl-secret") == "" {
+		return unsupported("ingress-nginx ignores it without proxy-ssl-secret, but weir verifies the pod's " +
+			"certificate with the system's CAs: add the Secret, or remove this annotation")
 	}
 	return nil
 }
@@ -89,17 +100,12 @@ func connectTimeout(s *Settings, _ string) error {
 	return err
 }
 
-// entrypointIdleSeconds is the default of an entrypoint's streamIdleTimeout.
-const entrypointIdleSeconds = 600
-
 func readTimeout(s *Settings, _ string) error {
 	n, err := s.seconds("proxy-read-timeout")
 	if n > 0 {
 		t := &s.transport().ForwardingTimeouts
 		t.ResponseHeaderTimeout = fmt.Sprintf("%ds", n)
-		if n > entrypointIdleSeconds || s.controller.Mode == Full {
-			t.StreamIdleTimeout = t.ResponseHeaderTimeout
-		}
+		t.StreamIdleTimeout = t.ResponseHeaderTimeout
 	}
 	return err
 }
@@ -147,6 +153,18 @@ func affinity(s *Settings, value string) error {
 	}
 	s.Balancer.Sticky = &dynamic.Sticky{Cookie: c}
 	return nil
+}
+
+var plainPath = regexp.MustCompile(`^/[\w/~-]*(\.[\w/~-]+)*`)
+
+// CookiePath returns the default path of the affinity cookie: the literal segments at the start of an Ingress's path.
+// It is empty for the root.
+func CookiePath(path string) string {
+	literal := plainPath.FindString(path)
+	if rest := path[len(literal):]; rest != "" && !strings.HasPrefix(rest, "(/") {
+		literal = literal[:strings.LastIndexByte(literal, '/')+1]
+	}
+	return strings.TrimRight(literal, "/")
 }
 
 func loadBalance(s *Settings, value string) error {

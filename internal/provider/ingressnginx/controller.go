@@ -99,11 +99,15 @@ func (c *Controller) addDefaultHeaders() {
 	if c.Mode >= Additive && !isFalse(c.Keys["generate-request-id"]) {
 		c.entryHeaders["X-Request-Id"] = "{requestID}"
 	}
+	if c.Mode >= Additive { // nginx follows it, so clients never see the internal path
+		c.response = append(c.response, dynamic.ResponseRule{Headers: map[string]string{"X-Accel-Redirect": ""}})
+	}
 	if c.Mode != Full {
 		return
 	}
 	maps.Copy(c.entryHeaders, map[string]string{
 		"X-Real-Ip": "{clientIP}", "X-Scheme": "{scheme}", "X-Forwarded-Scheme": "{scheme}", "Proxy": "",
+		"X-Original-Forwarded-For": "{proxy.forwardedFor}",
 	})
 	if isFalse(c.Keys["hsts"]) {
 		return

@@ -90,10 +90,10 @@ var Annotations = []Annotation{
 
 	guard("ssl-passthrough", flag(func(s *Settings, on bool) { s.Passthrough = on }),
 		"If the host has a login, source range, limit or redirect, weir terminates TLS to enforce it."),
-	option("backend-protocol", backendProtocol, "All protocols except `FCGI` and `AJP`."),
+	option("backend-protocol", backendProtocol, "All protocols except `AUTO_HTTP`, `FCGI` and `AJP`."),
 	option("proxy-ssl-secret", proxySecret, ""),
 	option("proxy-ssl-name", proxyName, ""),
-	option("proxy-ssl-verify", nil, ""),
+	option("proxy-ssl-verify", proxyVerify, "Without `proxy-ssl-secret`, weir verifies with the system's CAs."),
 	option("proxy-connect-timeout", connectTimeout, ""),
 	option("proxy-read-timeout", readTimeout, ""),
 	option("proxy-next-upstream", nextUpstream, "A read timeout is retried only if the list has a status."),
@@ -103,7 +103,8 @@ var Annotations = []Annotation{
 	option("upstream-hash-by", hashBy, "A key may select another pod than in nginx."),
 	option("affinity", affinity, "Cookies from ingress-nginx are replaced."),
 	option("session-cookie-name session-cookie-path session-cookie-domain session-cookie-samesite "+
-		"session-cookie-secure session-cookie-max-age", nil, "The default path is `/`."),
+		"session-cookie-secure session-cookie-max-age", nil,
+		"The default path is the literal start of the Ingress's path."),
 	option("session-cookie-expires", nil, "It sets `Max-Age`."),
 	option("canary", flag((*Settings).setCanary), "The main Ingress must be in the same namespace."),
 	option("canary-weight canary-weight-total canary-by-header canary-by-header-value canary-by-header-pattern "+
@@ -134,6 +135,14 @@ var Annotations = []Annotation{
 	unneeded("secure-backends secure-verify-ca-secret grpc-backend add-base-url base-url-scheme session-cookie-hash "+
 		"rate-limit rate-limit-window rate-limit-connections", notInIngressNginx+"."),
 
+	unneeded("lua-resty-waf lua-resty-waf-debug lua-resty-waf-ignore-rulesets lua-resty-waf-extra-rules "+
+		"lua-resty-waf-allow-unknown-content-types lua-resty-waf-score-threshold lua-resty-waf-process-multipart-body "+
+		"enable-influxdb influxdb-measurement influxdb-port influxdb-host influxdb-server-name upstream-max-fails "+
+		"upstream-fail-timeout mirror-uri", "ingress-nginx has removed it."),
+
+	missing("global-rate-limit global-rate-limit-window global-rate-limit-key global-rate-limit-ignored-cidrs", nil,
+		"ingress-nginx 1.12 has removed it. Use `limit-rps`."),
+	missing("relative-redirects", nil, "Redirects have absolute URLs."),
 	missing("enable-modsecurity enable-owasp-core-rules modsecurity-snippet", modSecurity,
 		"The Ingress responds with 403, unless ModSecurity is off or in the mode `DetectionOnly`."),
 	missing("limit-rate limit-rate-after", nil, "weir does not limit bandwidth."),

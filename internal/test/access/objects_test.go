@@ -167,6 +167,10 @@ var ingressFaults = []fault{
 	otherAnnotations("unknown middleware", traefikIngress+"router.middlewares: nowhere@file"),
 	otherAnnotations("snippet of another controller", "nginx.org/location-snippets: 'deny all;'"),
 	otherAnnotations("internal location", nginxIO+"configuration-snippet: 'internal;'"),
+	otherAnnotations("no semicolon before deny", nginxIO+"configuration-snippet: 'proxy_buffering off deny all;'"),
+	otherAnnotations("no semicolon after a list", nginxIO+"configuration-snippet: 'gzip_types text/css return 403;'"),
+	otherAnnotations("no semicolon before a block", nginxIO+"server-snippet: 'etag off location /admin { deny all; }'"),
+	wrongText("path with a trailing slash", "/admin, pathType: Prefix", "/admin/, pathType: ImplementationSpecific"),
 	{name: "canary of the site's host", neighbour: true, objects: func(s *site, o *objects) {
 		o.neighbour = serviceManifests("next-to-"+s.name, o.neighbourPort) +
 			ingress("next-to-"+s.name, "canary", nginxIO+"canary: 'true', "+nginxIO+"canary-weight: '100'", "", s.host(), "/")

@@ -46,6 +46,7 @@ type block struct {
 	match  locationMatch
 
 	closed      bool // it has a directive that may restrict access and has no translation
+	internal    bool // only rewritten requests may enter it
 	proxied     bool // a location forwards its requests
 	contentType string
 
@@ -76,7 +77,7 @@ func Compile(context Context, v Variables, texts ...string) *Snippet {
 	s := &Snippet{context: context, variables: v, Annotations: make(map[string]string)}
 	s.root = s.newBlock(nil, "")
 	for _, text := range texts {
-		all, err := parse(text)
+		all, err := parseValid(text, context)
 		s.report(s.root, "syntax", err)
 		s.fill(s.root, all)
 	}
@@ -158,21 +159,17 @@ func (s *Snippet) translate(b *block, d directive) error {
 		return errArguments
 	case s.context == Auth && d.name == "proxy_pass_request_body" && slices.Equal(d.args, []string{"off"}):
 		return nil
-	case d.name == "if" && d.isBlock:
+	case d.name == "if":
 		return s.addIf(b, d)
-	case d.name == "location" && d.isBlock:
+	case d.name == "location":
 		return s.addLocation(b, d)
-	case known && (len(d.args) < h.min || len(d.args) > h.max || d.isBlock != (d.name == "limit_except")):
-		return errArguments
 	case known && s.context == Auth && (!h.inAuth || b != s.root && d.name != "set" && d.name != "return"):
 		return errPlace
 	case known:
 		return h.translate(s, b, d)
-	case tuning.MatchString(d.name) && !strings.HasPrefix(d.name, "auth_"):
+	case formsByName()[d.name].treatment == tuning, atDefault.MatchString(d.name + " " + d.words()):
 		return nil
-	case switches.MatchString(d.name) && slices.Equal(d.args, []string{"off"}):
-		return nil
-	case cosmetic.MatchString(d.name), strings.HasPrefix(d.name, "auth_") && slices.Equal(d.args, []string{"off"}):
+	case formsByName()[d.name].treatment == cosmetic, strings.HasPrefix(d.name, "auth_") && d.words() == "off":
 		return harmless{errUnknown}
 	}
 	return errUnknown
@@ -236,28 +233,6 @@ func Directives() []string {
 	all := slices.AppendSeq([]string{"if", "location", "default_type"}, maps.Keys(handlers))
 	return slices.Sorted(slices.Values(all))
 }
-
-var (
-	// tuning matches the directives for buffers, connections, logs and tracing, which weir configures elsewhere.
-	tuning = regexp.MustCompile(`^(default_type|etag|server_tokens|chunked_transfer_encoding|sendfile\w*|` +
-		`aio|resolver|(gzip|brotli|sub_filter|charset|lingering|http2|open_file)_\w+|` +
-		`(keepalive|opentelemetry|opentracing|otel)\w*|` +
-		`access_log|error_log|log_(not_found|subrequest)|rewrite_log|tcp_no(delay|push)|\w+_timeout|http2|` +
-		`\w+_buffers?(_size)?|\w+_hash_(max|bucket)_size|underscores_in_headers|ignore_invalid_headers|autoindex|` +
-		`reset_timedout_connection|(absolute|port_in|server_name_in)_redirect|if_modified_since|` +
-		`uninitialized_variable_warn|limit_(req|conn)_(status|log_level)|fastcgi_(hide_header|\w*buffering)|` +
-		`ssl_(ciphers|prefer_server_ciphers|session_\w+|stapling\w*|ecdh_curve|early_data)|` +
-		`(proxy|grpc)_(pass_header|(request_)?buffering|max_temp_file_size|temp_file_write_size|http_version|` +
-		`cache_\w+|no_cache|ignore_(headers|client_abort)|next_upstream\w*|ssl_(server_name|session_reuse|protocols)|` +
-		`socket_keepalive|intercept_errors|force_ranges))$`)
-
-	// switches matches the directives that need no translation with the value off.
-	switches = regexp.MustCompile(`^(proxy_(cache|store|ssl_verify)|modsecurity|ssi|gunzip|mirror)$`)
-
-	// cosmetic matches directives that have no translation, and restrict nothing.
-	cosmetic = regexp.MustCompile(`^(add_trailer|error_page|recursive_error_pages|proxy_cache|limit_rate\w*|` +
-		`mirror\w*|ssl_protocols|merge_slashes|gunzip|ssi|index|types|log_by_lua\w*|add_(before|after)_body)$`)
-)
 
 // annotation returns the handler for a directive that an annotation can express.
 func annotation(name string) func(*Snippet, *block, directive) error {

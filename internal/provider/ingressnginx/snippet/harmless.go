@@ -22,7 +22,7 @@ var (
 
 // Ignorable reports whether a snippet that is not translated can be ignored without lifting a restriction.
 func Ignorable(text string) bool {
-	all, err := parse(text)
+	all, err := parseValid(text, "")
 	return err == nil && allIgnorable(all, "")
 }
 
@@ -46,6 +46,7 @@ func (d directive) ignorable(condition string) bool {
 		}
 		return (first == "200" || first == "204") && condition == "($request_method=OPTIONS)" // a CORS preflight
 	}
-	return slices.Contains(responseDirectives, d.name) || passive.MatchString(d.name) || cosmetic.MatchString(d.name) ||
-		tuning.MatchString(d.name) && !strings.HasPrefix(d.name, "auth_")
+	return slices.Contains(responseDirectives, d.name) || passive.MatchString(d.name) ||
+		formsByName()[d.name].treatment != handled || (strings.HasSuffix(d.name, "_timeout") && len(d.args) == 1) ||
+		atDefault.MatchString(d.name+" "+d.words())
 }

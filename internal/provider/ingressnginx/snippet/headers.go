@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -13,9 +14,6 @@ import (
 )
 
 func addProxyHeader(s *Snippet, b *block, d directive) error {
-	if b.isIf {
-		return errPlace
-	}
 	if s.isServer(b) && d.args[1] != "" { // every location has its own list, which replaces the server's
 		return nil
 	}
@@ -23,9 +21,6 @@ func addProxyHeader(s *Snippet, b *block, d directive) error {
 }
 
 func addInputHeaders(s *Snippet, b *block, d directive) (lost error) {
-	if b.isIf && s.isServer(b) {
-		return errPlace
-	}
 	for _, field := range d.args {
 		if strings.HasPrefix(field, "-") {
 			return errArguments
@@ -39,11 +34,11 @@ func addInputHeaders(s *Snippet, b *block, d directive) (lost error) {
 	return lost
 }
 
-// setField adds an argument of the headers-more module, such as "Name: value", to a map of templates.
+// setField adds an argument of the headers-more module, "Name: value" or "Name value", to a map of templates.
 func (s *Snippet) setField(headers map[string]string, d directive, field string) error {
-	name, value, hasColon := strings.Cut(field, ":")
-	if name = strings.TrimSpace(name); !hasColon && strings.Contains(name, " ") {
-		return nil // it removes a header that cannot exist
+	name, value := strings.TrimSpace(field), ""
+	if end := strings.IndexAny(name, ": \t\r\n"); end >= 0 {
+		name, value = name[:end], strings.TrimPrefix(strings.TrimSpace(name[end:]), ":")
 	}
 	if strings.HasPrefix(d.name, "more_clear_") {
 		value = ""
@@ -112,12 +107,21 @@ func addMoreHeaders(s *Snippet, b *block, d directive) (err error) {
 			types := strings.Join(strings.Fields(regexp.QuoteMeta(d.args[i])), "|")
 			r.When = append(r.When, dynamic.Condition{Value: contentType, Regex: "^(?:" + types + ")(?:;|$)"})
 		case strings.HasPrefix(option, "-"):
-			err = errArguments
+			return harmless{errArguments}
 		default:
-			err = cmp.Or(err, s.setField(r.Headers, d, option))
+			field := make(map[string]string)
+			lost := s.setField(field, d, option)
+			if lost == nil {
+				maps.Copy(r.Headers, field)
+			}
+			err = cmp.Or(err, lost)
 		}
 	}
-	return b.addResponse(moreHeaders, r, err)
+	b.response[moreHeaders] = append(b.response[moreHeaders], r) // one lost header does not affect the others
+	if err != nil {
+		return harmless{err}
+	}
+	return nil
 }
 
 const contentType = "{responseHeader.Content-Type}"

@@ -29,7 +29,7 @@ func (s *Snippet) addLocation(parent *block, d directive) error {
 	switch {
 	case parent != s.root || s.context == Auth:
 		return errPlace
-	case head == nil || len(d.args) > 2 || len(d.args) == 2 && head[1] != d.args[0]:
+	case head == nil:
 		return errArguments
 	case head[0][0] == '@': // only directives without a translation lead there
 		return nil
@@ -55,6 +55,11 @@ func (s *Snippet) addLocation(parent *block, d directive) error {
 	s.fill(b, d.children)
 	parent.locations, s.Restricts = append(parent.locations, b), true
 	return nil
+}
+
+// HasLocation reports whether the snippet has a location with exactly this path. s may be nil.
+func (s *Snippet) HasLocation(path string) bool {
+	return s != nil && slices.ContainsFunc(s.root.locations, func(b *block) bool { return b.match.path == path })
 }
 
 var literalBeforeGroup = regexp.MustCompile(`^(\^?(?:[\w/-]|\\[./]){2,200})[(\[.]`)
@@ -106,8 +111,7 @@ func addProxyPass(s *Snippet, b *block, d directive) error {
 }
 
 func addInternal(s *Snippet, b *block, _ directive) error {
-	external := dynamic.RequestRule{When: dynamic.When(is(rewritten, "")), Status: 404}
-	b.rewrites, s.Restricts = slices.Insert(b.rewrites, 0, external), true
+	b.internal, s.Restricts = true, true
 	return nil
 }
 
@@ -119,9 +123,6 @@ type accessEntry struct {
 
 func addAccess(s *Snippet, b *block, d directive) error {
 	e := accessEntry{allow: d.name == "allow"}
-	if b.isIf {
-		return errPlace
-	}
 	if d.args[0] != "all" {
 		network, err := rule.ParsePrefix(d.args[0])
 		if err != nil {
@@ -159,7 +160,7 @@ func denials(entries []accessEntry) (rules []dynamic.RequestRule) {
 func addLimitExcept(s *Snippet, b *block, d directive) error {
 	var inner block
 	for _, child := range d.children {
-		if b.isIf || child.name != "allow" && child.name != "deny" || len(child.args) != 1 {
+		if child.name != "allow" && child.name != "deny" {
 			return errPlace
 		}
 		if err := addAccess(s, &inner, child); err != nil {

@@ -57,6 +57,9 @@ func (p *parser) block(depth int) (all []directive, err error) {
 			}
 			all, words = append(all, d), nil
 		case t[0] == '"' || t[0] == '\'':
+			if p.text != "" && !strings.Contains(" \t\r\n;{)", p.text[:1]) {
+				return nil, errors.New("a space or a semicolon is missing after a quotation mark")
+			}
 			words = append(words, unescaper.Replace(t[1:len(t)-1]))
 		case t[0] != '#' && strings.TrimSpace(t) != "":
 			words = append(words, unescaper.Replace(t))

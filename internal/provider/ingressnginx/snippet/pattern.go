@@ -33,7 +33,7 @@ func ParsePattern(text string) (p Pattern, err error) {
 	}
 	re, err := regexp.Compile(text)
 	if n := strings.Count(text, "(?!"); err != nil && n > 0 && n <= maxLookaheads && !strings.Contains(text, marker) {
-		if p, err = splitLookaheads(text); err != nil {
+		if p, err = splitLookaheads(hoistLookahead(text)); err != nil {
 			return expandFinalLookahead(text)
 		}
 		text = p.Match
@@ -44,6 +44,21 @@ func ParsePattern(text string) (p Pattern, err error) {
 	}
 	p.Match, p.Groups = text, re.NumSubexp()
 	return p, nil
+}
+
+var repeatedLookahead = regexp.MustCompile(`^(.*?)\((\?:)?\(\?!(.+)\)\.\)([*+]\)*\$)$`)
+
+// hoistLookahead turns A((?!B).)*$, which matches if B occurs nowhere after A, into A(?!.*B)(.)*$.
+func hoistLookahead(text string) string {
+	m := repeatedLookahead.FindStringSubmatch(text)
+	if m == nil {
+		return text
+	}
+	body, err := regexp.Compile(m[3])
+	if err != nil || body.MatchString("") {
+		return text
+	}
+	return m[1] + "(?!.*(?:" + m[3] + "))(" + m[2] + ".)" + m[4]
 }
 
 // splitLookaheads turns ^A(?!B)C into ^AC except ^AB. That is equivalent if A can match in only one way.

@@ -38,13 +38,13 @@ func (b *block) rewritePhase() []dynamic.RequestRule {
 	if b.closed {
 		return []dynamic.RequestRule{{Status: 403}}
 	}
+	if b.internal || (b.parent != nil && b.parent.internal && !b.isIf) {
+		return append([]dynamic.RequestRule{{When: dynamic.When(is(rewritten, "")), Status: 404}}, b.rewrites...)
+	}
 	return b.rewrites
 }
 
 func (s *Snippet) addIf(parent *block, d directive) error {
-	if parent.isIf {
-		return errPlace
-	}
 	b := s.newBlock(parent, "if "+strings.Join(d.args, " "))
 	b.isIf = true
 	s.fill(b, d.children)
@@ -98,11 +98,20 @@ func withoutParentheses(args []string) []string {
 	return args
 }
 
+// earlyTemplate converts text for the rewrite phase, which precedes the login. nginx has $remote_user there too.
+func (s *Snippet) earlyTemplate(text string) (string, error) {
+	t, err := s.variables.Template(text)
+	return strings.ReplaceAll(t, "{user}", "{unverifiedUser}"), err
+}
+
+// controllerPorts has the schemes of ingress-nginx's ports. weir's pods usually listen on other ports.
+var controllerPorts = map[string]string{"80": "http", "443": "https"}
+
 func (s *Snippet) condition(args []string) ([]dynamic.Condition, error) {
 	if args = withoutParentheses(args); len(args) != 1 && len(args) != 3 {
 		return nil, errArguments
 	}
-	value, err := s.variables.Template(args[0])
+	value, err := s.earlyTemplate(args[0])
 	if err != nil || !strings.HasPrefix(value, "{") {
 		return nil, cmp.Or(err, errArguments)
 	}
@@ -114,7 +123,10 @@ func (s *Snippet) condition(args []string) ([]dynamic.Condition, error) {
 	switch operator {
 	case "=":
 		var other string
-		other, err = s.variables.Template(args[2])
+		other, err = s.earlyTemplate(args[2])
+		if scheme := controllerPorts[other]; value == "{port}" && scheme != "" {
+			value, other = "{scheme}", scheme
+		}
 		when = dynamic.When(dynamic.Is(value, other))
 	case "~", "~*":
 		var p Pattern
@@ -248,7 +260,7 @@ var forwarded = map[string][]string{
 }
 
 func addSet(s *Snippet, b *block, d directive) error {
-	value, err := s.variables.Template(d.args[1])
+	value, err := s.earlyTemplate(d.args[1])
 	if headers := forwarded[d.args[0]]; headers != nil && s.context == Location && !b.isIf {
 		for _, name := range headers {
 			err = s.variables.SetHeader(b.proxyHeaders, name, d.args[1])

@@ -42,21 +42,29 @@ func TestLosses(t *testing.T) {
 	for text, want := range map[string]string{
 		"if ( $a = '' ) { return 403; } set $a 1; proxy_cache off;": whole,
 		`if ($http_a !~* "b)|(c") { return 403; }`:                  closed,
-		"proxy_cache zone;":                                   partial,
-		"proxy_set_header A $unknown;":                        partial,
-		"set $a $unknown; add_header A $a;":                   partial,
-		"set $a $unknown; if ($a) { return 403; }":            closed,
-		"if ($unknown) { set $a 1; } if ($a) { return 403; }": closed,
-		"if ($unknown) { add_header A b; }":                   partial,
-		"if ($unknown) { more_clear_input_headers A; }":       closed,
-		"if ($uri ~ a) { unknown; }":                          partial,
-		"location /a { root /etc; }":                          partial,
-		"location ~ ^/a/(?=b)|/c { deny all; }":               closed,
-		"more_clear_input_headers X-*;":                       closed,
-		"allow office; deny all;":                             closed,
-		"log_by_lua_block { -- }\n} include a;":               closed,
-		"} location /a {":                                     closed,
-		strings.Repeat("gzip on;", maxDirectives+1):           closed,
+		"proxy_pass_request_headers on;":                            whole,
+		"proxy_buffering off\ndeny all;":                            closed,
+		"gzip_types text/css\ndeny all;":                            closed,
+		"etag off\nlocation /a { deny all; }":                       closed,
+		"proxy_raed_timeout 5;":                                     closed,
+		"set $a;":                                                   closed,
+		"etag on; etag off;":                                        closed,
+		"if ($uri) { etag on; }":                                    closed,
+		"proxy_cache zone;":                                         partial,
+		"proxy_set_header A $unknown;":                              partial,
+		"set $a $unknown; add_header A $a;":                         partial,
+		"set $a $unknown; if ($a) { return 403; }":                  closed,
+		"if ($unknown) { set $a 1; } if ($a) { return 403; }":       closed,
+		"if ($unknown) { add_header A b; }":                         partial,
+		"if ($unknown) { more_clear_input_headers A; }":             closed,
+		"if ($uri ~ a) { unknown; }":                                partial,
+		"location /a { root /etc; }":                                partial,
+		"location ~ ^/a/(?=b)|/c { deny all; }":                     closed,
+		"more_clear_input_headers X-*;":                             closed,
+		"allow office; deny all;":                                   closed,
+		"log_by_lua_block { -- }\n} include a;":                     closed,
+		"} location /a {":                                           closed,
+		strings.Repeat("gzip on;", maxDirectives+1):                 closed,
 	} {
 		v := Variables{}
 		v.Declare(text)
@@ -81,7 +89,7 @@ func TestAuthSnippetOnlyExempts(t *testing.T) {
 }
 
 func TestAmbiguousLookaheadsAreRejected(t *testing.T) {
-	for _, text := range []string{"^/.*(?!a|b)c", "^/((?!a).)*$", "/(?!a|b)c", "^/a|^/(?!b|c)", "^/(?!a"} {
+	for _, text := range []string{"^/.*(?!a|b)c", "^/((?!a).)*b", "/(?!a|b)c", "^/a|^/(?!b|c)", "^/(?!a"} {
 		if p, err := ParsePattern(text); err == nil {
 			t.Errorf("%s becomes %v", text, p)
 		}

@@ -20,6 +20,7 @@ var builtIn = map[string]string{
 	"remote_addr": "{clientIP}", "binary_remote_addr": "{clientIP}", "the_real_ip": "{clientIP}",
 	"realip_remote_addr": "{peerIP}", "proxy_protocol_addr": "{peerIP}", "remote_port": "{peerPort}",
 	"proxy_add_x_forwarded_for": "{header.X-Forwarded-For}", "full_x_forwarded_for": "{header.X-Forwarded-For}",
+	"http_x_forwarded_for": "{proxy.forwardedFor}", "http_x_real_ip": "{proxy.realIP}",
 	"content_type": "{header.Content-Type}", "content_length": "{header.Content-Length}",
 	"remote_user": "{user}", "req_id": "{requestID}", "request_id": "{requestID}",
 	"msec": "{unixTime}", "time_iso8601": "{time}", "status": "{status}", "upstream_status": "{status}",
@@ -35,8 +36,8 @@ const decodedPath = "{decodedPath}"
 
 // families maps the prefixes of variables with a name to weir's prefixes.
 var families = map[string]string{
-	"http_": "header.", "sent_http_": "responseHeader.", "upstream_http_": "responseHeader.", "cookie_": "cookie.",
-	"arg_": "query.",
+	"http_": "header.", "sent_http_": "responseHeader.", "upstream_http_": "responseHeader.",
+	"cookie_": "rawCookie.", "arg_": "query.",
 }
 
 // Variables are the names of the custom variables that are defined, in lowercase.

@@ -19,6 +19,37 @@ full-defaults:
     https://HOST/ | Proxy: a => Strict-Transport-Security: max-age=31536000; includeSubDomains | !>Proxy: *
     POST / | Size: 1048577 => 413
     / | X-Request-Id: abc => >X-Request-Id: abc
+    / | Send-X-Accel-Redirect: /a => !X-Accel-Redirect: *
+targets:
+  full: true
+  paths: [/, /app/ other, /both/ other, /both]
+  checks: |
+    /list?ids=1;2 => main /list?ids=1;2
+    /resize/https://a.test//b => main /resize/https://a.test//b
+    /app?a => 301 | Location: http://HOST/app/?a
+    /apple => main *
+    /both => main *
+slash:
+  paths: [/, /adm]
+  more:
+    - annotations: {auth-type: basic, auth-secret: users}
+      paths: [/admin/, /a/b/]
+      location: auth_basic a; auth_basic_user_file %USERS;
+  checks: |
+    /admin => 301 | Location: http://HOST/admin/
+    //admin => 301
+    /a%2Fb => 301
+    /admin/ => 401
+    //admin/ => 401
+    /a//b/ => 401
+"*.wild":
+  checks: http://a.wild.shop.test/ => main /
+api.wild:
+  full: true
+  paths: [/v1 other]
+  checks: |
+    /v1 => other /v1
+    /v2 => 404
 https:
   weirOnly: ingress-nginx uses Lua
   tls: true
@@ -325,9 +356,20 @@ affinity:
          session-cookie-secure: "true", session-cookie-max-age: "5"}
       paths: [/b]
   checks: |
-    /a => Set-Cookie: INGRESSCOOKIE=*; Path=/; Max-Age=60; HttpOnly
+    /a => Set-Cookie: INGRESSCOOKIE=*; Path=/a; Max-Age=60; HttpOnly
     https://HOST/a => Set-Cookie: INGRESSCOOKIE=*; Secure
     /b => Set-Cookie: INGRESSCOOKIE=*; Path=/b; Domain=shop.test; Max-Age=5; HttpOnly; Secure; SameSite=None
+affinity-paths:
+  weirOnly: ingress-nginx uses Lua
+  annotations: {affinity: cookie, rewrite-target: /a}
+  paths: ["/(de|fr)(.*)$ other", "/shop(/|$)(.*)", /shop/cart/of/the/day, /chat/v.* both]
+  more: [{paths: [/plain]}]
+  checks: |
+    /de => Set-Cookie: INGRESSCOOKIE=*; Path=/; HttpOnly
+    /shop => Set-Cookie: INGRESSCOOKIE=*; Path=/shop; HttpOnly
+    /shop/cart/of/the/day => Set-Cookie: INGRESSCOOKIE=*; Path=/shop; HttpOnly
+    /chat/v1 => Set-Cookie: INGRESSCOOKIE=*; Path=/chat; HttpOnly
+    /plain => 200 | !Set-Cookie: *
 canary:
   weirOnly: ingress-nginx uses Lua
   paths: [/, /value, /pattern]
@@ -373,8 +415,8 @@ snippet-modules:
   annotations:
     server-snippet: 'more_set_headers "A: outer" "B: outer";'
     configuration-snippet: |
-      more_set_headers "A: inner"; more_set_headers -s 404 -t text/html "Missing: $uri"; more_clear_headers Secret;
-      more_set_input_headers "C: $remote_addr"; more_clear_input_headers D; grpc_set_header E e;
+      more_set_headers "A inner"; more_set_headers -s 404 -t text/html "Missing: $uri"; more_clear_headers Secret;
+      more_set_input_headers "C $remote_addr"; more_clear_input_headers D; grpc_set_header E e;
       brotli on; brotli_types text/css;
   checks: |
     / | Send-A: pod | Send-Secret: a | D: d => A: inner | !A: pod | B: outer | !Secret: * | !Missing: *
@@ -455,6 +497,25 @@ snippet-rewrites:
     DELETE / | User-Agent: Bot | Skip: 1 => 200
     / | User-Agent: Bot => 200
     /?more=1 => main /?more=1&b=c
+snippet-variables:
+  annotations:
+    configuration-snippet: |
+      proxy_pass_request_headers on;
+      if ($remote_user = ann) { return 403; }
+      if ($cookie_role ~ guest) { return 403; }
+      if ($http_x_forwarded_for) { return 403; }
+      rewrite ^((?!\.(js|css)).)*$ /index.html break;
+  more:
+    - paths: [/inner]
+      annotations: {configuration-snippet: "internal; location /inner/a { proxy_pass http://upstream_balancer; }"}
+    - {paths: [/port], annotations: {configuration-snippet: "if ($server_port != 1) { return 403; }"}}
+  checks: |
+    /a/b => main /index.html
+    /a.js => main /a.js
+    / | %PASSWORD => 403
+    / | Cookie: ROLE=a guest => 403
+    /inner/a => 404
+    http://HOST:1/port => 403
 snippet-bodies:
   annotations: {configuration-snippet: sub_filter /A /b; sub_filter /b /c; gzip on; gzip_types text/css;}
   more:
