@@ -9,6 +9,7 @@ import (
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/limit"
 	"github.com/weirlb/weir/internal/network/offload"
+	"github.com/weirlb/weir/internal/network/sweep"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/sni"
 )
@@ -39,6 +40,7 @@ type worker struct {
 	openCancels int            // PostgreSQL CancelRequests in progress
 	mysqlLogins map[*downstreamConn]*mysqlLogin
 	offload     *offload.Worker // nil until SetOffload
+	sweeper     *sweep.Sweeper  // nil until SetSweeper
 
 	batcher      *eventloop.Batcher // for all UDP sockets; nil until there is one
 	udpListeners []*udpListener     // including those that are closing

@@ -100,7 +100,7 @@ func New(o Options) *Server {
 	s.certs = certs.New(loop, s.topology, s.node, o.dialCA)
 	s.kernel = kernel.New(loop, s.topology, s.node, kernel.TableName(o.paths, o.Config))
 	s.announce = announce.New(loop, s.topology, s.node, func() string { return s.rollout.StaleConfiguration() },
-		s.kernel.Replicate)
+		s.kernel.Replicate, s.kernel.Sweeper())
 	s.status = status.New(loop, s.topology, s.kernel)
 	standbys := standby.New(loop, s.topology, s.node)
 	s.operator = operator.New(loop, s.topology, s.node, s.kernel, standbys)

@@ -70,6 +70,7 @@ func (s *Server) open(p *plan.Plan, limits system.Limits) error {
 		err = s.node.Join(p.Start.Cluster)
 	}
 	if err == nil {
+		s.announce.RemoveStale(p)
 		_, err = s.topology.Apply(p, time.Now())
 	}
 	if err != nil {

@@ -45,6 +45,11 @@ type RelayHandler interface {
 	Relayed(r *Relay, end End)
 }
 
+// ResetObserver is a RelayHandler that is called before the relay resets both connections.
+type ResetObserver interface {
+	Resetting(end End)
+}
+
 // Screener is a RelayHandler that inspects the first bytes from the client before the backend gets them.
 type Screener interface {
 	RelayHandler
@@ -389,6 +394,9 @@ func (r *Relay) finish(end End, reset bool) {
 		h.Close()
 	}
 	if reset {
+		if o, ok := r.handler.(ResetObserver); ok {
+			o.Resetting(end)
+		}
 		r.a.Reset()
 		r.b.Reset()
 	} else {

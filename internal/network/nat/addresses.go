@@ -129,6 +129,7 @@ func (f *Forwarder) purgeMovedFlows(removed bool, added map[netip.Addr]time.Time
 	for i := range candidates {
 		if fl := &candidates[i]; isStale(fl) {
 			moved = append(moved, fl.tuple())
+			f.reportMoved(fl)
 		}
 	}
 	if len(moved) > 0 {

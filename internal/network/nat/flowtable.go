@@ -83,12 +83,14 @@ type flowKey struct {
 type flowEntry struct {
 	counters      Counters
 	client, local netip.AddrPort
-	start         int64 // Unix nanoseconds
-	end           int64 // Unix nanoseconds; zero while the flow is open
+	server        netip.AddrPort // only if it sees the client's address
+	start         int64          // Unix nanoseconds
+	end           int64          // Unix nanoseconds; zero while the flow is open
 	in, out       Traffic
 	reason        EndReason
 	generation    int  // the last dump that included the flow
 	timedOut      bool // Unanswered has been called
+	tcp           bool
 }
 
 func newFlowTable() *flowTable {
@@ -177,6 +179,10 @@ func (t *flowTable) add(key flowKey, f *flow, now time.Time, adopted bool) *flow
 	}
 	e := freelist.Pop(&t.free)
 	*e = flowEntry{counters: a, client: f.client, local: f.local, start: f.start, generation: t.generation}
+	e.tcp = f.protocol == unix.IPPROTO_TCP
+	if !f.masqueraded() {
+		e.server = f.server
+	}
 	if e.start == 0 {
 		e.start = now.UnixNano()
 	}

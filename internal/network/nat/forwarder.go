@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/backoff"
+	"github.com/weirlb/weir/internal/network/sweep"
 )
 
 // checkInterval is how often the forwarder checks that its table exists, in case it missed a notification.
@@ -36,6 +37,7 @@ type Hooks struct {
 	Broadcast func([]byte)                    // sends a message to ReceivePins on the other nodes
 	Release   func([]RelayedFlow)             // ends relayed flows and waits until their sockets are closed
 	Notify    func(problem bool, text string) // reports that a firewall problem has begun or ended
+	Lost      func(sweep.End)                 // reports an end of a deleted connection, which may miss its reset
 }
 
 // Forwarder keeps an nftables table in sync with the services passed to Set. Run does the work, so that most other
@@ -51,6 +53,7 @@ type Forwarder struct {
 	pins     *pins
 	pinTable pinTable
 	firewall firewallMonitor
+	failures failures
 
 	flows      *flowTable
 	flush      func()      // see SetFlush
@@ -131,7 +134,10 @@ func New(table string, log *slog.Logger) *Forwarder {
 		blocked: make(map[probedPath]blockage), clients: make(map[probedPath]netip.Addr),
 		probed: make(map[probedPath]bool),
 	}
-	f.SetHooks(Hooks{Broadcast: func([]byte) {}, Release: func([]RelayedFlow) {}, Notify: func(bool, string) {}})
+	f.SetHooks(Hooks{
+		Broadcast: func([]byte) {}, Release: func([]RelayedFlow) {}, Notify: func(bool, string) {},
+		Lost: func(sweep.End) {},
+	})
 	return f
 }
 
@@ -146,6 +152,7 @@ func (f *Forwarder) FirewallProblem(service string) string { return f.firewall.p
 
 // Set replaces the services that the kernel forwards.
 func (f *Forwarder) Set(all []Service) {
+	f.failures.update(all, time.Now())
 	f.mu.Lock()
 	f.want, f.suspended = append([]Service{}, all...), false // non-nil, so that a previous process's rules are removed
 	f.changed, f.unpinned = true, true

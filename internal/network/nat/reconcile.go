@@ -29,6 +29,9 @@ func (f *Forwarder) startReader() {
 		if f.pins.observe(fl, gone, now); !gone && fl.blocksPort() {
 			_, _ = requests.Write(fl.tuple().appendDelete(nil)) // otherwise the entry expires
 		}
+		if gone {
+			f.reportDestroyed(fl)
+		}
 	}
 	f.reader = &eventReader{
 		receive: socket.read, flows: f.flows, observe: observe, flush: f.flushRecords, lost: f.onEventsLost,

@@ -8,6 +8,8 @@ import (
 
 	"github.com/ti-mo/conntrack"
 	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/network/sweep"
 )
 
 // Neither client nor server notices that a conntrack entry was deleted. A peer that is waiting for the other would hang
@@ -19,21 +21,17 @@ import (
 
 // reset is one side of a deleted connection.
 type reset struct {
-	local, peer netip.AddrPort
+	sweep.End
 	deleteEntry bool // the SYN's conntrack entry would keep a client from reusing its port
 }
 
-// resets appends the sides of a flow that may be waiting. It skips a server that sees the client's address, because
-// that server would not send its ACK to this host.
+// resets appends the sides of a flow that may be waiting.
 func (f *flow) resets(to []reset) []reset {
-	if f.protocol != unix.IPPROTO_TCP || f.state < established || f.state >= timeWait {
+	if !f.connected() {
 		return to
 	}
-	to = append(to, reset{f.local, f.client, true})
-	if f.source != f.client {
-		to = append(to, reset{f.source, f.server, false})
-	}
-	return to
+	client, server := f.ends()
+	return append(to, reset{client, true}, reset{server, false})
 }
 
 // queueResets queues resets for the connections to servers. Call it before the connections are deleted.
@@ -60,7 +58,7 @@ func (f *Forwarder) queueResets(servers []server) error {
 // failure, the peer gets a reset in reply to its next packet.
 func (r reset) send() {
 	domain := unix.AF_INET
-	if r.local.Addr().Is6() {
+	if r.Local.Addr().Is6() {
 		domain = unix.AF_INET6
 	}
 	fd, err := unix.Socket(domain, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
@@ -69,8 +67,8 @@ func (r reset) send() {
 	}
 	defer unix.Close(fd)
 	_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEPORT, 1) // the entrypoint listens on this port
-	if unix.Bind(fd, sockaddrOf(r.local)) == nil {
-		_ = unix.Connect(fd, sockaddrOf(r.peer))
+	if unix.Bind(fd, sockaddrOf(r.Local)) == nil {
+		_ = unix.Connect(fd, sockaddrOf(r.Peer))
 	}
 }
 
@@ -101,9 +99,12 @@ func (f *Forwarder) sendResets(limit time.Duration) (wait time.Duration) {
 	var sent []tuple
 	for end := time.Now().Add(limit); len(f.resets) > 0 && time.Now().Before(end); f.resets = f.resets[1:] {
 		r := f.resets[0]
-		f.kernel.sendReset(r)
+		f.hooks.Lost(r.End)
+		if !r.Server || !r.Via.IsValid() { // only the sweeper can send from the client's address
+			f.kernel.sendReset(r)
+		}
 		if r.deleteEntry {
-			sent = append(sent, tuple{unix.IPPROTO_TCP, r.local, r.peer})
+			sent = append(sent, tuple{unix.IPPROTO_TCP, r.Local, r.Peer})
 		}
 	}
 	if len(sent) > 0 {

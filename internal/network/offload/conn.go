@@ -2,6 +2,7 @@ package offload
 
 import (
 	"errors"
+	"net/netip"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -11,8 +12,11 @@ import (
 	"github.com/weirlb/weir/internal/network/offload/translator"
 )
 
-// Handler gets exactly one call for a connection, on its event loop. The Conn must not be used after the call.
+// Handler gets one call of Ended, Released or Canceled for a connection, on its event loop. The Conn must not be used
+// after that call.
 type Handler interface {
+	// Reset precedes Ended if the peers were sent a reset. The server's connection was from source.
+	Reset(end eventloop.End, entrypoint netip.Addr, source, server netip.AddrPort)
 	// Ended is called when both sockets are closed. Moved is final.
 	Ended(eventloop.End)
 	// Released is like Ended, but another process continues the connection.
@@ -148,6 +152,8 @@ func (c *Conn) abort(end eventloop.End, reset bool) {
 		w.kernel.reset(f, client)
 		w.kernel.reset(f, server)
 		w.kernel.untrack(f)
+		key := &f.Peers[server].Key
+		c.handler.Reset(end, f.Peers[client].Key.Local().Addr(), key.Local(), key.Remote())
 	}
 	c.count()
 	c.handler.Ended(end)

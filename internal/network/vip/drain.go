@@ -24,7 +24,7 @@ func (e *Elector) maintainDrain(a *address, now time.Time) {
 	// A silent successor may be upgrading. If it has failed, another node takes the address.
 	switch {
 	case owner != nil && owner.name != a.successor || !a.usable || now.Sub(a.drainStart) > drainTimeout ||
-		now.Sub(a.renewed) > lateRenewal:
+		now.Sub(a.renewed) > lateRenewal || e.forwardingEnded(a, now):
 		e.endDrain(a)
 		return
 	case now.Sub(a.renewed) >= renewInterval:
@@ -41,6 +41,19 @@ func (e *Elector) maintainDrain(a *address, now time.Time) {
 	} else if now.Sub(a.forwardChecked) >= forwardCheckInterval {
 		e.actions = append(e.actions, Action{CheckForwarding, a.Address, from})
 	}
+}
+
+// forwardingEnded reports whether the successor has stopped forwarding packets, as it does when it loses this node's
+// heartbeats. It then resets the clients, and their servers must not wait for the end of the drain.
+func (e *Elector) forwardingEnded(a *address, now time.Time) bool {
+	p := e.peers[a.successor]
+	if p == nil {
+		return false
+	}
+	if r := e.reports[p.name]; r.received.Sub(a.drainStart) > staleNeighborTime && r.isExclusive(a.IP) {
+		return true
+	}
+	return now.Sub(p.lastSeen) > silentSuccessorTime && !e.upgrading(p, now)
 }
 
 // drains reports whether this node serves the open connections of an address that another node owns.

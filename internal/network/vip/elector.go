@@ -30,6 +30,8 @@ const (
 	overlap = 100 * time.Millisecond
 	// drainTimeout is how long the previous owner then drains its connections, if it can.
 	drainTimeout = time.Minute
+	// silentSuccessorTime ends a drain. It leaves time to take the address back from a successor that has died.
+	silentSuccessorTime = 5 * time.Second
 	// staleNeighborTime is how long neighbors may still send new connections to the previous owner.
 	staleNeighborTime = 3 * overlap
 	// forwardCheckInterval is how often the new owner checks whether it has forwarded packets. The previous owner
@@ -287,8 +289,8 @@ func (e *Elector) Heartbeat(now time.Time) *Heartbeat {
 		}
 		hb.Claims = append(hb.Claims, c)
 		if (a.role == Leaving || !a.drainStart.IsZero() || a.previous != "" && a.forwarded) &&
-			a.drainMAC() != (macAddr{}) && len(hb.Drains) < maxDrains {
-			hb.Drains = append(hb.Drains, DrainInfo{a.IP, a.mac})
+			a.drainMAC() != (macAddr{}) {
+			hb.addDrain(len(hb.Claims)-1, a.mac)
 		}
 	}
 	if now.Before(e.moveUntil) {
@@ -321,6 +323,18 @@ func (e *Elector) Renewed(ip netip.Addr, now time.Time) {
 	if a := e.find(ip); a != nil {
 		a.renewed = now
 	}
+}
+
+// prepared records that a delayed Take can complete, and reports whether it still should. The announcements restart.
+func (e *Elector) prepared(ip netip.Addr, now time.Time) bool {
+	a := e.find(ip)
+	if a == nil || a.role == Standby || now.Sub(a.renewed) > lateRenewal {
+		return false
+	}
+	a.announcements, a.nextAnnounce = 0, now
+	a.forwardChecked = now
+	e.changed = true
+	return true
 }
 
 // NeedsHandover reports whether this node owns an address that a peer could take, or that neighbors still send here.

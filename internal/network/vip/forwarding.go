@@ -8,12 +8,15 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
 	"github.com/google/nftables"
 	"github.com/google/nftables/binaryutil"
 	"github.com/google/nftables/expr"
+
+	"github.com/weirlb/weir/internal/network/sweep"
 )
 
 // After a planned move, the previous owner drains its open connections. Their packets reach the new owner, which
@@ -46,33 +49,84 @@ func tableOf(ip netip.Addr) string {
 	return "weir_address_" + strings.ReplaceAll(ip.String(), ":", "-")
 }
 
-// replaceTable deletes the table of an address, and creates a new one unless fill is nil.
-func replaceTable(family nftables.TableFamily, ip netip.Addr, fill func(*nftables.Conn, *nftables.Table) error) error {
-	c, err := nftables.New()
-	if err != nil {
-		return err
-	}
-	t := &nftables.Table{Name: tableOf(ip), Family: family}
-	c.AddTable(t) // so that the delete cannot fail
-	c.DelTable(t)
-	if fill != nil {
-		c.AddTable(t)
-		if err := fill(c, t); err != nil {
+// ruleset changes the tables through one netlink socket, because closing a socket after a transaction takes tens of
+// milliseconds. It is safe for concurrent use.
+type ruleset struct {
+	mu   sync.Mutex
+	conn *nftables.Conn // nil if not open
+}
+
+// use calls f with the socket. After an error, it discards the socket, which may have unread responses.
+func (r *ruleset) use(f func(*nftables.Conn) error) (err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.conn == nil {
+		if r.conn, err = nftables.New(nftables.AsLasting()); err != nil {
 			return err
 		}
 	}
-	return c.Flush()
+	if err = f(r.conn); err != nil {
+		_ = r.conn.CloseLasting()
+		r.conn = nil
+	}
+	return err
 }
 
-func unmuteARP(ip netip.Addr) error { return replaceTable(nftables.TableFamilyARP, ip, nil) }
+func (r *ruleset) close() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.conn != nil {
+		_ = r.conn.CloseLasting()
+		r.conn = nil
+	}
+}
+
+// replace deletes the table of an address, and creates a new one unless fill is nil.
+func (r *ruleset) replace(family nftables.TableFamily, ip netip.Addr,
+	fill func(*nftables.Conn, *nftables.Table) error) error {
+	return r.use(func(c *nftables.Conn) error {
+		t := &nftables.Table{Name: tableOf(ip), Family: family}
+		c.AddTable(t) // so that the delete cannot fail
+		c.DelTable(t)
+		if fill != nil {
+			c.AddTable(t)
+			if err := fill(c, t); err != nil {
+				return err
+			}
+		}
+		return c.Flush()
+	})
+}
+
+// forwards reports whether an address has the table of forwardToPrevious or recordSenders.
+func (r *ruleset) forwards(ip netip.Addr) (found bool) {
+	_ = r.use(func(c *nftables.Conn) error { // a process that may not list tables has none
+		all, err := c.ListTablesOfFamily(nftables.TableFamilyNetdev)
+		found = slices.ContainsFunc(all, func(t *nftables.Table) bool { return t.Name == tableOf(ip) })
+		return err
+	})
+	return found
+}
+
+func (r *ruleset) unmuteARP(ip netip.Addr) error {
+	if ip.Is6() {
+		return nil
+	}
+	return r.replace(nftables.TableFamilyARP, ip, nil)
+}
 
 // removeForwarding undoes forwardToPrevious and recordSenders.
-func removeForwarding(ip netip.Addr) error { return replaceTable(nftables.TableFamilyNetdev, ip, nil) }
+func (r *ruleset) removeForwarding(ip netip.Addr) error {
+	return r.replace(nftables.TableFamilyNetdev, ip, nil)
+}
 
 // muteARP stops this host from answering ARP requests for an address, and from using it as the sender of its own. IPv6
 // needs no rules; see interfaces.drain.
-func muteARP(ip netip.Addr) error {
-	return replaceTable(nftables.TableFamilyARP, ip, func(c *nftables.Conn, t *nftables.Table) error {
+func (r *ruleset) muteARP(ip netip.Addr) error {
+	if ip.Is6() {
+		return nil
+	}
+	return r.replace(nftables.TableFamilyARP, ip, func(c *nftables.Conn, t *nftables.Table) error {
 		silent := &nftables.Set{
 			Table: t, ID: 1, Name: "silent", KeyType: nftables.TypeIPAddr, HasTimeout: true, Timeout: muteTimeout,
 		}
@@ -105,18 +159,29 @@ func macSet(t *nftables.Table) *nftables.Set {
 	}
 }
 
-func hasRecorded(ip netip.Addr, h macAddr) (bool, error) {
-	c, err := nftables.New()
-	if err != nil {
-		return false, err
-	}
-	all, err := c.GetSetElements(macSet(&nftables.Table{Name: tableOf(ip), Family: nftables.TableFamilyNetdev}))
-	return slices.ContainsFunc(all, func(e nftables.SetElement) bool { return bytes.HasPrefix(e.Key, h[:]) }), err
+func macSetOf(ip netip.Addr) *nftables.Set {
+	return macSet(&nftables.Table{Name: tableOf(ip), Family: nftables.TableFamilyNetdev})
+}
+
+func (r *ruleset) hasRecorded(ip netip.Addr, h macAddr) (found bool, err error) {
+	err = r.use(func(c *nftables.Conn) error {
+		all, err := c.GetSetElements(macSetOf(ip))
+		found = slices.ContainsFunc(all, func(e nftables.SetElement) bool { return bytes.HasPrefix(e.Key, h[:]) })
+		return err
+	})
+	return found, err
+}
+
+func (r *ruleset) clearRecorded(ip netip.Addr) error {
+	return r.use(func(c *nftables.Conn) error {
+		c.FlushSet(macSetOf(ip))
+		return c.Flush()
+	})
 }
 
 // recordSenders makes the previous owner record the source MAC addresses of packets for an address.
-func recordSenders(ip netip.Addr, at net.Interface) error {
-	return replaceTable(nftables.TableFamilyNetdev, ip, func(c *nftables.Conn, t *nftables.Table) error {
+func (r *ruleset) recordSenders(ip netip.Addr, at net.Interface) error {
+	return r.replace(nftables.TableFamilyNetdev, ip, func(c *nftables.Conn, t *nftables.Table) error {
 		senders := macSet(t)
 		if err := c.AddSet(senders, nil); err != nil {
 			return err
@@ -148,12 +213,6 @@ func write(base expr.PayloadBase, offset uint32, data []byte) []expr.Any {
 	}
 }
 
-// client is the remote end of a connection.
-type client struct {
-	netip.AddrPort
-	port uint16 // the local port
-}
-
 // header holds the EtherType and header layout of an IP version.
 type header struct {
 	protocol              uint16
@@ -169,8 +228,8 @@ func headerOf(ip netip.Addr) header {
 }
 
 // forwardToPrevious forwards TCP packets for an address to its previous owner, unless their connection started here.
-func forwardToPrevious(ip netip.Addr, at net.Interface, previous macAddr, open []client) error {
-	return replaceTable(nftables.TableFamilyNetdev, ip, func(c *nftables.Conn, t *nftables.Table) error {
+func (r *ruleset) forwardToPrevious(ip netip.Addr, at net.Interface, previous macAddr, open []sweep.Socket) error {
+	return r.replace(nftables.TableFamilyNetdev, ip, func(c *nftables.Conn, t *nftables.Table) error {
 		h := headerOf(ip)
 		known := &nftables.Set{
 			Table: t, ID: 1, Name: "begun_here", Dynamic: true, Size: maxNewConns,
@@ -184,8 +243,8 @@ func forwardToPrevious(ip netip.Addr, at net.Interface, previous macAddr, open [
 		for chunk := range slices.Chunk(open, 256) { // as many as fit into one message
 			elements := make([]nftables.SetElement, len(chunk))
 			for i, b := range chunk {
-				elements[i].Key = binary.BigEndian.AppendUint16(b.Addr().AsSlice(), b.Port())
-				elements[i].Key = binary.BigEndian.AppendUint16(append(elements[i].Key, 0, 0), b.port)
+				elements[i].Key = binary.BigEndian.AppendUint16(b.Peer.Addr().AsSlice(), b.Peer.Port())
+				elements[i].Key = binary.BigEndian.AppendUint16(append(elements[i].Key, 0, 0), b.Local.Port())
 				elements[i].Key = append(elements[i].Key, 0, 0)
 			}
 			if err := c.SetAddElements(known, elements); err != nil {

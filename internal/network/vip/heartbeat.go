@@ -13,7 +13,7 @@ const (
 	// MaxAddresses limits the virtual IPs of a cluster, so that a Heartbeat fits into one packet.
 	MaxAddresses = 24
 	maxPeers     = 24
-	maxDrains    = 12
+	maxDrains    = 12 // in Heartbeat.Drains; earlier releases accept no more
 
 	heartbeatFormat = 1
 )
@@ -54,6 +54,26 @@ type Heartbeat struct {
 	Drains []DrainInfo
 
 	Pending uint32 // a bit for each claim whose driver has not acquired the address yet
+	// MoreDrains has a bit for each claim whose drain does not fit into Drains. Report.MACs has its MAC address.
+	MoreDrains uint32
+}
+
+// addDrain adds the drain of the claim with an index.
+func (hb *Heartbeat) addDrain(claim int, mac macAddr) {
+	if len(hb.Drains) < maxDrains {
+		hb.Drains = append(hb.Drains, DrainInfo{hb.Claims[claim].IP, mac})
+	} else {
+		hb.MoreDrains |= 1 << claim
+	}
+}
+
+// resolveDrains adds the drains of MoreDrains to Drains. r is the sender's last report, and may be nil.
+func (hb *Heartbeat) resolveDrains(r *Report) {
+	for i, c := range hb.Claims {
+		if r != nil && hb.MoreDrains>>i&1 != 0 {
+			hb.Drains = append(hb.Drains, DrainInfo{c.IP, r.macOf(c.IP)})
+		}
+	}
 }
 
 // DrainInfo describes a drain. From the previous or leaving owner, it says where to forward packets. From the new
@@ -134,7 +154,7 @@ func (hb *Heartbeat) Encode() []byte {
 	if hb.Move.ID != 0 {
 		b = binary.BigEndian.AppendUint32(appendIP(b, hb.Move.IP), uint32(hb.Move.To))
 	}
-	if len(hb.Drains) == 0 && hb.Pending == 0 {
+	if len(hb.Drains) == 0 && hb.Pending == 0 && hb.MoreDrains == 0 {
 		return b // the format of releases without drains
 	}
 	b = append(b, byte(len(hb.Drains)))
@@ -143,8 +163,11 @@ func (hb *Heartbeat) Encode() []byte {
 		i := slices.IndexFunc(hb.Claims, func(c Claim) bool { return c.IP == k.IP })
 		b = append(append(b, byte(i)), k.MAC[:]...)
 	}
-	if hb.Pending != 0 {
+	if hb.Pending != 0 || hb.MoreDrains != 0 {
 		b = binary.AppendUvarint(b, uint64(hb.Pending))
+	}
+	if hb.MoreDrains != 0 {
+		b = binary.AppendUvarint(b, uint64(hb.MoreDrains))
 	}
 	return b
 }
@@ -194,6 +217,9 @@ func DecodeHeartbeat(b []byte) (*Heartbeat, error) {
 	}
 	if !r.bad && len(r.rest) > 0 {
 		hb.Pending = uint32(r.uvarint(1<<MaxAddresses - 1))
+	}
+	if !r.bad && len(r.rest) > 0 {
+		hb.MoreDrains = uint32(r.uvarint(1<<MaxAddresses - 1))
 	}
 	if r.bad {
 		return nil, errHeartbeat

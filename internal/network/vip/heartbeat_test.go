@@ -23,6 +23,7 @@ func largest() *Heartbeat {
 		s.Drains = append(s.Drains, DrainInfo{c.IP, macAddr{1, 2, 3, 4, 5, 6}})
 	}
 	s.Pending = 1<<MaxAddresses - 1
+	s.MoreDrains = 1<<MaxAddresses - 1<<maxDrains
 	return s
 }
 
@@ -37,11 +38,13 @@ func TestHeartbeatFitsIntoAPacket(t *testing.T) {
 		t.Errorf("%v: got %+v, want %+v", err, got, s)
 	}
 	without := *s
-	without.Pending = 0 // as earlier releases
+	without.MoreDrains = 0 // as earlier releases
+	withPending := len(without.Encode())
+	without.Pending = 0
 	withDrains := len(without.Encode())
 	without.Drains = nil
 	for n := range b {
-		if _, err := DecodeHeartbeat(b[:n]); (err == nil) != (n == withDrains || n == len(without.Encode())) {
+		if _, err := DecodeHeartbeat(b[:n]); (err == nil) != (n == withPending || n == withDrains || n == len(without.Encode())) {
 			t.Errorf("the first %d bytes: %v", n, err)
 		}
 	}

@@ -29,16 +29,15 @@ type interfaces struct {
 	watched  atomic.Pointer[map[netip.Addr]bool] // the virtual IPs
 	observed chan Observation                    // packets about virtual IPs; dropped when full
 
-	mu       sync.Mutex
-	links    []link
-	segments map[int]*segment           // by interface index; opened on first use; nil after close
-	drains   map[netip.Addr]*drainState // addresses that support draining
-}
+	rules  ruleset
+	tested map[int]bool // the address lengths for which prepare's dry run has succeeded
 
-// drainState is this host's part in draining the connections that predate the last move of an address.
-type drainState struct {
-	draining bool // this host serves the connections, and another host answers for the address
-	hasRules bool // the address has a forwarding table
+	assigning sync.Mutex // keeps a renewal from adding an address to an interface that drain has just left
+
+	mu       sync.Mutex // never held during a slow call
+	links    []link
+	segments map[int]*segment          // by interface index; opened on first use; nil after close
+	drains   map[netip.Addr]drainState // addresses that support draining
 }
 
 type link struct {
@@ -49,7 +48,7 @@ type link struct {
 func newInterfaces(log *slog.Logger) host {
 	n := &interfaces{
 		log: log, observed: make(chan Observation, maxQueued), segments: make(map[int]*segment),
-		drains: make(map[netip.Addr]*drainState),
+		drains: make(map[netip.Addr]drainState), tested: make(map[int]bool),
 	}
 	n.watched.Store(new(map[netip.Addr]bool))
 	return n
@@ -82,13 +81,17 @@ func (n *interfaces) refresh(vips []Address) {
 		links = append(links, l)
 	}
 	n.mu.Lock()
-	defer n.mu.Unlock()
 	n.links = links
+	var replaced []*segment
 	for index, s := range n.segments {
 		if l := n.byIndex(index); l == nil || l.HardwareAddr.String() != s.mac.String() {
-			s.close() // the interface has been replaced
+			replaced = append(replaced, s)
 			delete(n.segments, index)
 		}
+	}
+	n.mu.Unlock()
+	for _, s := range replaced {
+		s.close()
 	}
 }
 
@@ -164,7 +167,8 @@ func isLeased(a netlink.Addr) bool {
 }
 
 // RemoveStale removes a dead weir process's addresses, so that other nodes need not wait for the leases to expire.
-func RemoveStale() error {
+// If addresses are given, it removes only those.
+func RemoveStale(only ...Address) error {
 	all, err := netlink.AddrList(nil, netlink.FAMILY_ALL)
 	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
 		return err
@@ -172,6 +176,10 @@ func RemoveStale() error {
 	var failed error
 	for _, a := range all {
 		if ones, bits := a.Mask.Size(); ones < bits || !isLeased(a) || a.Flags&noPrefixRoute == 0 {
+			continue
+		}
+		ip, _ := netip.AddrFromSlice(a.IP)
+		if len(only) > 0 && !slices.ContainsFunc(only, func(b Address) bool { return b.Has(ip.Unmap()) }) {
 			continue
 		}
 		err := netlink.AddrDel(nil, &netlink.Addr{IPNet: a.IPNet, LinkIndex: a.LinkIndex})
@@ -192,6 +200,8 @@ func netlinkAddr(ip netip.Addr, lease time.Duration) *netlink.Addr {
 }
 
 func (n *interfaces) assign(a Address, lease time.Duration) error {
+	n.assigning.Lock()
+	defer n.assigning.Unlock()
 	index, err := n.index(a)
 	if err != nil {
 		return err
@@ -206,153 +216,6 @@ func explainEPERM(err error) error {
 		return fmt.Errorf("%w: weir needs CAP_NET_ADMIN and CAP_NET_RAW, see weir check --host", err)
 	}
 	return err
-}
-
-func (n *interfaces) prepare(a Address) error {
-	if !a.canDrain() {
-		return nil
-	}
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	// A dry run shows whether the kernel has all required features.
-	loopback, err := net.InterfaceByName("lo")
-	if err != nil {
-		return err
-	}
-	at := *loopback
-	at.HardwareAddr = make(net.HardwareAddr, len(macAddr{}))
-	err = errors.Join(forwardToPrevious(a.IP, at, macAddr{}, nil), removeForwarding(a.IP))
-	if a.IP.Is4() {
-		err = errors.Join(err, muteARP(a.IP), unmuteARP(a.IP))
-	}
-	if err != nil {
-		return explainEPERM(err)
-	}
-	n.drains[a.IP] = new(drainState)
-	return nil
-}
-
-func (n *interfaces) resume(a Address) kernelState {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	present, leased := n.find(a.IP)
-	l := n.linkOf(a)
-	if !present || !leased || l == nil {
-		return stateNone
-	}
-	answers := slices.ContainsFunc(l.addrs, func(b netlink.Addr) bool { return b.IP.Equal(a.IP.AsSlice()) })
-	_, err := hasRecorded(a.IP, macAddr{}) // fails if the address has no table
-	switch canDrain := err == nil && a.canDrain(); {
-	case canDrain && answers:
-		n.drains[a.IP] = &drainState{hasRules: true}
-		return stateForwarding
-	case canDrain:
-		n.drains[a.IP] = &drainState{draining: true, hasRules: true}
-		return stateDraining
-	case err == nil:
-		// the new configuration does not need the rules
-		_ = errors.Join(removeForwarding(a.IP), (&drainState{draining: true}).endDrain(a.IP))
-	}
-	if answers {
-		return stateOwned
-	}
-	return stateNone
-}
-
-func (n *interfaces) mac(a Address) macAddr {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if l := n.linkOf(a); l != nil && n.drains[a.IP] != nil && a.canDrain() {
-		return macOf(l.HardwareAddr)
-	}
-	return macAddr{}
-}
-
-func (n *interfaces) take(a Address, previous macAddr) error {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	m, l := n.drains[a.IP], n.linkOf(a)
-	if m == nil || l == nil {
-		return nil
-	}
-	var failed error
-	if previous != (macAddr{}) {
-		var open []client
-		if m.draining {
-			all, err := connectionsTo(a.IP)
-			for _, c := range all {
-				open = append(open, c.client())
-			}
-			failed = err
-		}
-		failed = errors.Join(failed, forwardToPrevious(a.IP, l.Interface, previous, open))
-		m.hasRules = true
-	} else if m.hasRules {
-		m.hasRules = false
-		failed = removeForwarding(a.IP)
-	}
-	return errors.Join(failed, m.endDrain(a.IP))
-}
-
-func (n *interfaces) stopForwarding(a Address) error {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	m := n.drains[a.IP]
-	if m == nil || !m.hasRules {
-		return nil
-	}
-	m.hasRules = false
-	return removeForwarding(a.IP)
-}
-
-// drain moves the address to the loopback interface. That stops NDP replies for it, but not ARP replies.
-func (n *interfaces) drain(a Address) error {
-	if err := n.beginDrain(a); err != nil {
-		return err
-	}
-	if err := n.assign(a, Lease); err != nil {
-		return err
-	}
-	return n.remove(a, func(index int) bool { return index != loopbackIndex })
-}
-
-func (n *interfaces) beginDrain(a Address) error {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	m, l := n.drains[a.IP], n.linkOf(a)
-	if m == nil || l == nil {
-		return errNoInterface
-	}
-	m.draining, m.hasRules = true, true
-	err := recordSenders(a.IP, l.Interface)
-	if a.IP.Is4() {
-		err = errors.Join(err, muteARP(a.IP))
-	}
-	return err
-}
-
-func (n *interfaces) sawForwarded(a Address, other macAddr) (bool, error) {
-	return hasRecorded(a.IP, other)
-}
-
-func (n *interfaces) release(a Address) error {
-	err := errors.Join(n.remove(a, func(int) bool { return true }), n.stopForwarding(a))
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if m := n.drains[a.IP]; m != nil {
-		err = errors.Join(err, m.endDrain(a.IP))
-	}
-	return err
-}
-
-// endDrain undoes beginDrain's muting of ARP.
-func (m *drainState) endDrain(ip netip.Addr) error {
-	was := m.draining
-	m.draining = false
-	if !was || ip.Is6() {
-		return nil
-	}
-	return unmuteARP(ip)
 }
 
 // loopbackIndex is the same in every network namespace.
@@ -376,15 +239,13 @@ func (n *interfaces) remove(a Address, from func(index int) bool) error {
 	return nil
 }
 
-func (n *interfaces) disconnect(a Address, limit time.Duration) error { return disconnect(a.IP, limit) }
-
 var errNoInterface = errors.New("no interface of this host has a network with this address: set " +
 	"cluster.addresses.interface")
 
 func (n *interfaces) index(a Address) (int, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if m := n.drains[a.IP]; m != nil && m.draining {
+	if n.drains[a.IP].draining {
 		return loopbackIndex, nil
 	}
 	l := n.linkOf(a)
@@ -467,7 +328,7 @@ func (n *interfaces) probe(a Address, mark macAddr) error {
 	return s.sendQuery(a.IP, mark)
 }
 
-// observe queues a packet about a virtual IP. It must not take n.mu, which refresh holds while it waits for readers.
+// observe queues a packet about a virtual IP. It must not take n.mu, which close holds while it waits for readers.
 func (n *interfaces) observe(s Observation) {
 	if (*n.watched.Load())[s.IP] {
 		select {
@@ -523,6 +384,7 @@ func (n *interfaces) neighbors(of network) (found []netip.Addr) {
 }
 
 func (n *interfaces) close() {
+	n.rules.close()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, s := range n.segments {

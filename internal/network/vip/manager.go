@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/weirlb/weir/internal/network/sweep"
 	"github.com/weirlb/weir/internal/panics"
 )
 
@@ -24,7 +25,7 @@ const (
 	// maxQueued limits the queues of received messages. Further messages are dropped, as they could be on the network.
 	maxQueued = 256
 
-	// releaseTimeout is how long Close waits for drivers.
+	// releaseTimeout is how long Close waits for drivers and jobs.
 	releaseTimeout = 5 * time.Second
 
 	solicitInterval = 250 * time.Millisecond
@@ -41,12 +42,14 @@ type Options struct {
 	Replicate   func(time.Time) bool    // see Elector.SetReplicator; must not block
 	Event       func(Event)             // must not block
 	LostNodes   func() []netip.Addr     // addresses of nodes that have failed or are partitioned
+	Sweeper     *sweep.Sweeper          // closes the connections of lost addresses
 	Log         *slog.Logger            // for errors
 	Inherited   []Assignment            // from the previous process; shown until heartbeats arrive
 	host        func(*slog.Logger) host // for tests; nil means this host's interfaces
 }
 
-// host configures addresses on the local machine. Only query blocks for long.
+// host configures addresses on the local machine. It is safe for concurrent use. The Manager's goroutine must not call
+// the methods that wait for the network, use nftables or list kernel objects; see jobs.go.
 type host interface {
 	// refresh rereads the interfaces.
 	refresh(all []Address)
@@ -65,14 +68,14 @@ type host interface {
 	// take makes this host answer for an address that it is about to assign. Packets of older connections are forwarded
 	// to previous, unless that is zero.
 	take(a Address, previous macAddr) error
+	// hasRules reports whether take has rules to remove.
+	hasRules(a Address) bool
 	stopForwarding(a Address) error
 	// drain stops answering for an address, but keeps serving its open connections while the lease lasts.
 	drain(a Address) error
 	// sawForwarded reports whether a packet was forwarded to the previous owner, or received from the new owner.
 	sawForwarded(a Address, other macAddr) (bool, error)
 	release(a Address) error
-	// disconnect resets as many connections to an address as it can within the limit.
-	disconnect(a Address, limit time.Duration) error
 	announce(a Address) error
 	// solicit sends an ARP or NDP request, so that a node and this host resolve each other immediately.
 	solicit(node netip.Addr) error
@@ -109,15 +112,21 @@ type Manager struct {
 	running       sync.WaitGroup
 
 	// Owned by the goroutine of run.
-	ctx       context.Context
-	elector   *Elector
-	host      host
-	addrs     []Address
-	sent      time.Time
-	refreshed time.Time
-	closing   bool
-	detached  bool            // the addresses belong to the next process
-	failing   map[string]bool // operations whose last error has been logged
+	ctx        context.Context
+	elector    *Elector
+	host       host
+	addrs      []Address
+	sent       time.Time
+	refreshed  time.Time
+	refreshing bool
+	stopping   bool // Close or Detach waits for the jobs
+	closing    bool
+	detached   bool            // the addresses belong to the next process
+	failing    map[string]bool // operations whose last error has been logged
+
+	jobs          map[netip.Addr][]job // the first job of each address is running
+	lastHeartbeat Heartbeat
+	presence      map[netip.Addr]sweep.Presence // replaced, never changed
 
 	aborts map[netip.Addr]context.CancelFunc // of the running calls of drivers
 
@@ -149,6 +158,7 @@ func New(o Options) *Manager {
 		ctx: ctx, elector: NewElector(o.Self, uint64(now.UnixMicro()), now), host: o.host(o.Log),
 		failing: make(map[string]bool), neighbors: make(map[string][]netip.Addr),
 		aborts:    make(map[netip.Addr]context.CancelFunc),
+		jobs:      make(map[netip.Addr][]job),
 		witnesses: witnesses{cluster: o.Addr, lastReply: make(map[netip.Addr]time.Time)},
 	}
 	m.elector.SetReplicator(o.Replicate)
@@ -160,42 +170,53 @@ func New(o Options) *Manager {
 
 // Set replaces the addresses. If adopt is set, addresses that are already on an interface are taken over from the
 // previous process, along with their exported state. Otherwise they are removed, because another node may own them.
+// Calls of Set must not overlap.
 func (m *Manager) Set(all []Address, adopt bool, states []AddressState) {
+	var before []Address
+	m.call(func(time.Time) { before = m.addrs })
+	m.host.refresh(all)
+	added := make(map[netip.Addr]kernelState)
+	for _, a := range all {
+		if !slices.ContainsFunc(before, func(b Address) bool { return b.IP == a.IP }) {
+			added[a.IP] = m.prepare(a, adopt)
+		}
+	}
 	m.call(func(now time.Time) {
-		before := m.addrs
 		m.addrs = all
 		m.elector.Set(all, now)
 		m.updateEligibility() // before any heartbeat is sent or acted on
-		m.host.refresh(all)
 		for _, a := range all {
-			if slices.ContainsFunc(before, func(b Address) bool { return b.IP == a.IP }) {
-				continue
-			}
-			state := stateNone
-			if adopt {
-				state = m.host.resume(a)
+			if state, isNew := added[a.IP]; isNew && adopt {
 				saved := AddressState{IP: a.IP}
 				if i := slices.IndexFunc(states, func(m AddressState) bool { return m.IP == a.IP }); i >= 0 {
 					saved = states[i]
 				}
 				m.elector.adopt(saved, state, now)
 			}
-			if state == stateForwarding || state == stateDraining {
-				continue
-			}
-			if err := m.host.prepare(a); err != nil {
-				m.options.Log.Warn("open connections through a virtual IP will end when it moves: this host cannot "+
-					"pass them on by nftables", "address", a.IP.String(), "error", err)
-			}
 		}
-		m.refresh(now)
+		m.updateUsable()
 		for _, a := range flatten(all) {
 			known := slices.ContainsFunc(before, func(b Address) bool { return b.Has(a.IP) })
 			if present, leased := m.host.has(a.IP); present && leased && !known && !m.elector.Has(a.IP) {
-				m.logError("release", a, m.host.release(a))
+				m.release(a, yieldTimeout)
 			}
 		}
 	})
+}
+
+// prepare sets up a new address on the caller's goroutine, and returns what there is to adopt.
+func (m *Manager) prepare(a Address, adopt bool) (state kernelState) {
+	if adopt {
+		state = m.host.resume(a)
+	}
+	if state == stateForwarding || state == stateDraining {
+		return state
+	}
+	if err := m.host.prepare(a); err != nil {
+		m.options.Log.Warn("open connections through a virtual IP will end when it moves: this host cannot "+
+			"pass them on by nftables", "address", a.IP.String(), "error", err)
+	}
+	return state
 }
 
 // SetWitnesses replaces the configured witnesses: hosts that reply regardless of the state of the nodes.
@@ -224,10 +245,7 @@ func (m *Manager) probeWitnesses(now time.Time) {
 	}
 	for i, n := range networks {
 		if reread && m.witnesses.automatic(n) {
-			// Keep the old list: a cut-off host soon loses its neighbor entries, just when they are needed.
-			if found := m.host.neighbors(n); len(found) > 0 {
-				m.neighbors[n.name] = found
-			}
+			m.readNeighbors(n)
 		}
 		networks[i].neighbors = m.neighbors[n.name]
 	}
@@ -300,16 +318,11 @@ func (m *Manager) Assignments() []Assignment { return *m.assignments.Load() }
 // Close stops the Manager and removes the addresses from this host.
 func (m *Manager) Close() {
 	m.call(func(now time.Time) {
-		m.closing = true
+		m.closing, m.stopping = true, true
 		m.updateEligibility()
 		m.elector.ReleaseAll("this node stops", now)
 	})
-	for deadline := time.Now().Add(releaseTimeout); time.Now().Before(deadline); time.Sleep(tickInterval) {
-		releasing := false
-		if m.call(func(time.Time) { releasing = m.elector.releasing() }); !releasing {
-			break
-		}
-	}
+	m.whenIdle(func() bool { return !m.elector.releasing() }, m.publishPresence)
 	m.shutdown()
 }
 
@@ -324,7 +337,8 @@ func (m *Manager) ExportState() (all []AddressState) {
 
 // Detach stops the Manager, but leaves the addresses and nftables rules in the kernel for the next process.
 func (m *Manager) Detach() {
-	m.call(func(now time.Time) {
+	m.call(func(time.Time) { m.stopping = true })
+	m.whenIdle(func() bool { return true }, func(now time.Time) {
 		m.closing, m.detached = true, true
 		for _, a := range m.addrs {
 			if m.elector.Has(a.IP) {
@@ -342,6 +356,7 @@ func (m *Manager) Detach() {
 func (m *Manager) shutdown() {
 	m.stop()
 	m.running.Wait()
+	m.host.close()
 }
 
 // call runs f on the Manager's goroutine, and then applies the resulting actions.
@@ -355,7 +370,6 @@ func (m *Manager) call(f func(now time.Time)) {
 }
 
 func (m *Manager) run() {
-	defer m.host.close()
 	tick := time.NewTicker(tickInterval)
 	defer tick.Stop()
 	for {
@@ -384,9 +398,7 @@ func (m *Manager) run() {
 
 func (m *Manager) tick(now time.Time) {
 	if len(m.addrs) > 0 {
-		if now.Sub(m.refreshed) >= refreshInterval {
-			m.refresh(now)
-		}
+		m.refresh(now)
 		m.probeWitnesses(now)
 		m.solicitLost(now)
 	}
@@ -410,9 +422,7 @@ func (m *Manager) updateEligibility() {
 	}
 }
 
-func (m *Manager) refresh(now time.Time) {
-	m.refreshed = now
-	m.host.refresh(m.addrs)
+func (m *Manager) updateUsable() {
 	for _, a := range m.addrs {
 		m.elector.SetMAC(a.IP, m.host.mac(a))
 		usable := true
@@ -448,8 +458,12 @@ func (m *Manager) apply(now time.Time) {
 		m.send(now)
 	}
 	if changed || now.Sub(m.sent) == 0 {
+		m.publishPresence(now)
 		assignments := m.elector.Assignments(now)
 		for i, p := range assignments {
+			if m.taking(p.IP) {
+				assignments[i] = Assignment{IP: p.IP}
+			}
 			j := slices.IndexFunc(m.options.Inherited, func(k Assignment) bool { return k.IP == p.IP })
 			if j >= 0 && p.Node == "" && now.Sub(m.started) < peerTimeout {
 				assignments[i] = m.options.Inherited[j]
@@ -465,50 +479,30 @@ func (m *Manager) send(now time.Time) {
 	if s := m.elector.status.Services; len(m.addrs) > 0 || s != nil && s.Announces {
 		r := m.elector.Report()
 		r.Upgrading, r.Hosts = m.detached, m.witnesses.proposals(now)
+		r.trim()
 		m.options.Send(r.Encode())
 	}
 	if len(m.addrs) > 0 {
-		m.options.Send(m.elector.Heartbeat(now).Encode())
+		m.options.Send(m.heartbeat(now).Encode())
 	}
 }
 
 // execute carries out an action that was decided at the given time.
 func (m *Manager) execute(a Action, decided time.Time) {
 	switch a.Kind {
-	case Take, Renew:
-		began := time.Now() // the lease starts after this
-		if began.Sub(decided) > decisionTimeout {
-			return // the process was paused, so the elector must decide again
-		}
-		if a.Kind == Renew && m.elector.drains(a.IP) && m.lostRules(a.Address) {
-			return
-		}
-		failed := false
-		for _, b := range a.group() {
-			if a.Kind == Take {
-				m.logError("prepare", b, m.host.take(b, a.MAC))
-			}
-			err := m.host.assign(b, Lease)
-			m.logError("hold", b, err)
-			failed = failed || err != nil
-		}
-		switch {
-		case !failed:
-			m.elector.Renewed(a.IP, began)
-		case a.Kind == Take:
-			m.elector.Failed(a.IP, began)
+	case Take:
+		m.take(a, decided)
+	case Renew:
+		m.assign(a, decided)
+		if m.elector.drains(a.IP) {
+			m.checkRules(a.Address, macAddr{})
 		}
 	case Drain:
-		if err := m.host.drain(a.Address); err != nil {
-			m.logError("leave", a.Address, err)
-			m.elector.EndDrains()
-		}
+		m.drain(a.Address)
 	case CheckForwarding:
-		seen, err := m.host.sawForwarded(a.Address, a.MAC)
-		m.logError("look for packets of connections through", a.Address, err)
-		m.elector.ForwardingChecked(a.IP, seen || err != nil, decided)
+		m.checkRules(a.Address, a.MAC)
 	case StopForwarding:
-		m.logError("settle", a.Address, m.host.stopForwarding(a.Address))
+		m.stopForwarding(a.Address)
 	case Release, Yield:
 		limit := disconnectTimeout
 		if a.Kind == Yield {
@@ -518,6 +512,9 @@ func (m *Manager) execute(a Action, decided time.Time) {
 			m.release(b, limit)
 		}
 	case Announce:
+		if m.taking(a.IP) {
+			return
+		}
 		for _, b := range a.group() {
 			m.logError("announce", b, m.host.announce(b))
 		}
@@ -534,6 +531,29 @@ func (m *Manager) execute(a Action, decided time.Time) {
 	}
 }
 
+// assign adds an address, or renews its lease.
+func (m *Manager) assign(a Action, decided time.Time) {
+	began := time.Now() // the lease starts after this
+	if began.Sub(decided) > decisionTimeout {
+		return // the process was paused, so the elector must decide again
+	}
+	if m.taking(a.IP) {
+		return
+	}
+	failed := false
+	for _, b := range a.group() {
+		err := m.host.assign(b, Lease)
+		m.logError("hold", b, err)
+		failed = failed || err != nil
+	}
+	switch {
+	case !failed:
+		m.elector.Renewed(a.IP, began)
+	case a.Kind == Take:
+		m.elector.Failed(a.IP, began)
+	}
+}
+
 // callDriver runs a call in the background, and passes its result to the elector.
 func (m *Manager) callDriver(ip netip.Addr, call func(context.Context) error) {
 	ctx, cancel := context.WithCancel(m.ctx)
@@ -546,16 +566,6 @@ func (m *Manager) callDriver(ip netip.Addr, call func(context.Context) error) {
 			m.elector.DriverDone(ip, err, now)
 		})
 	})
-}
-
-// lostRules ends a drain whose rules a firewall reload has deleted, because the host would answer ARP again.
-func (m *Manager) lostRules(a Address) bool {
-	_, err := m.host.sawForwarded(a, macAddr{})
-	if err != nil {
-		m.logError("keep serving connections through", a, err)
-		m.elector.EndDrains()
-	}
-	return err != nil
 }
 
 // query checks a group of addresses in parallel. A reply for any of them counts as a reply for the first.
@@ -582,24 +592,6 @@ func (m *Manager) query(group []Address, mark macAddr) {
 				answered, known = answered || r.answered, known && r.err == nil
 			}
 			m.elector.QueryDone(group[0].IP, answered, known, now)
-		})
-	})
-}
-
-// release removes an address from this host. If that fails, the lease expires soon.
-func (m *Manager) release(a Address, limit time.Duration) {
-	if m.closing {
-		m.logError("end connections through", a, m.host.disconnect(a, limit))
-		m.logError("release", a, m.host.release(a))
-		return
-	}
-	m.running.Go(func() {
-		err := m.host.disconnect(a, limit)
-		m.call(func(time.Time) {
-			m.logError("end connections through", a, err)
-			if !m.elector.Has(a.IP) {
-				m.logError("release", a, m.host.release(a))
-			}
 		})
 	})
 }

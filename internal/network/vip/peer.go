@@ -47,6 +47,7 @@ func (e *Elector) Receive(from string, hb *Heartbeat, now time.Time) {
 	if p.Heartbeat == nil || p.Epoch != hb.Epoch {
 		p.epochSince = now
 	}
+	hb.resolveDrains(e.reports[from].Report)
 	p.Heartbeat, p.lastSeen = hb, now
 	e.liveCacheAt = time.Time{}
 	switch {

@@ -16,6 +16,7 @@ const (
 	maxRequested = 48
 	maxReached   = 64
 	maxHosts     = 12
+	maxReport    = 914 // bytes, with the longest names in a cluster
 
 	// servesNothing is the shortfall of a node that can serve no service behind an address.
 	servesNothing = 1<<16 - 1
@@ -29,6 +30,26 @@ type Report struct {
 	Requested  []ServiceID  // services that the node cannot serve and wants its peers to probe
 	Reached    []ServiceID  // requested services that have passed a probe since the request
 	Hosts      []netip.Addr // automatic witnesses; see witnesses
+	MACs       []macAddr    // for Heartbeat.MoreDrains: one for each of Addresses, or none
+	Exclusive  uint32       // a bit for each of Addresses that the node owns without forwarding packets; needs MACs
+}
+
+// isExclusive reports whether the sender owns an address, and forwards nothing to the previous owner.
+func (r *Report) isExclusive(ip netip.Addr) bool {
+	id := addressID(ip)
+	i := slices.IndexFunc(r.Addresses, func(a AddressReport) bool { return a.ID == id })
+	return i >= 0 && r.Exclusive>>i&1 != 0
+}
+
+// macOf returns the MAC address at which the sender can drain an address, or zero.
+func (r *Report) macOf(ip netip.Addr) macAddr {
+	id := addressID(ip)
+	for i, mac := range r.MACs {
+		if r.Addresses[i].ID == id {
+			return mac
+		}
+	}
+	return macAddr{}
 }
 
 // AddressReport says how well a node could serve the clients of one address.
@@ -109,13 +130,24 @@ func (e *Elector) proposals(now time.Time) (all [][]netip.Addr) {
 func (e *Elector) Report() *Report {
 	e.seq++
 	r := &Report{Epoch: e.epoch, Seq: e.seq, Requested: e.requested}
-	for _, a := range e.addrs {
+	for i, a := range e.addrs {
+		if a.role == Owner && a.previous == "" {
+			r.Exclusive |= 1 << i
+		}
 		r.Addresses = append(r.Addresses, a.report())
+		r.MACs = append(r.MACs, a.mac)
 	}
 	if s := e.status.Services; s != nil {
 		r.Reached = s.Reached[:min(len(s.Reached), maxReached)]
 	}
 	return r
+}
+
+// trim removes the hosts that do not fit into the packet, if all other lists are nearly full.
+func (r *Report) trim() {
+	for len(r.Hosts) > 0 && len(r.Encode()) > maxReport {
+		r.Hosts = r.Hosts[:len(r.Hosts)-1]
+	}
 }
 
 // Encode returns the wire format of the report. A later release may append bytes.
@@ -139,6 +171,12 @@ func (r *Report) Encode() []byte {
 	b = append(b, byte(len(r.Hosts)))
 	for _, ip := range r.Hosts {
 		b = appendIP(b, ip)
+	}
+	for _, mac := range r.MACs {
+		b = append(b, mac[:]...)
+	}
+	if len(r.MACs) > 0 {
+		b = binary.AppendUvarint(b, uint64(r.Exclusive))
 	}
 	return b
 }
@@ -164,6 +202,12 @@ func DecodeReport(b []byte) (*Report, error) {
 	}
 	for range in.count(maxHosts) {
 		r.Hosts = append(r.Hosts, in.ip())
+	}
+	if len(in.rest) > 0 && len(r.Addresses) > 0 {
+		for range r.Addresses {
+			r.MACs = append(r.MACs, macAddr(in.take(len(macAddr{}))))
+		}
+		r.Exclusive = uint32(in.uvarint(1<<MaxAddresses - 1))
 	}
 	if in.bad {
 		return nil, errReport

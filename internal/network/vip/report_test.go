@@ -14,12 +14,14 @@ func largestReport() *Report {
 	return &Report{
 		Epoch: 1 << 61, Seq: 1 << 61, Upgrading: true, Addresses: slices.Repeat([]AddressReport{{addressID(ip1), servesNothing, CutOff}}, MaxAddresses),
 		Requested: make([]ServiceID, maxRequested), Reached: make([]ServiceID, maxReached), Hosts: slices.Repeat([]netip.Addr{ip6}, maxHosts),
+		MACs: slices.Repeat([]macAddr{{1, 2, 3, 4, 5, 6}}, MaxAddresses), Exclusive: 1<<MaxAddresses - 1,
 	}
 }
 
 func TestReportFitsIntoAPacket(t *testing.T) {
 	const room = 914 // of package cluster, with the longest names
 	r := largestReport()
+	r.trim()
 	b := r.Encode()
 	if got, err := DecodeReport(b); len(b) > room || err != nil || !reflect.DeepEqual(got, r) {
 		t.Errorf("%d bytes, %v: got %+v, want %+v", len(b), err, got, r)
@@ -27,9 +29,10 @@ func TestReportFitsIntoAPacket(t *testing.T) {
 	if _, err := DecodeHeartbeat(b); err == nil {
 		t.Error("earlier releases would take a report for a standing")
 	}
+	r.MACs = nil // as earlier releases
 	for n := range b {
-		if _, err := DecodeReport(b[:n]); err == nil {
-			t.Errorf("the first %d bytes are accepted", n)
+		if _, err := DecodeReport(b[:n]); (err == nil) != (n == len(r.Encode())) {
+			t.Errorf("the first %d bytes: %v", n, err)
 		}
 	}
 }

@@ -406,6 +406,22 @@ func TestPlannedMoveWaitsForReplication(t *testing.T) {
 	}
 }
 
+func TestStopDrainsAllAddresses(t *testing.T) {
+	var addrs []Address
+	for ip := ip6; len(addrs) < MaxAddresses; ip = ip.Next() {
+		addrs = append(addrs, Address{IP: ip, Prefer: []string{"lb-1"}})
+	}
+	s := newSim(t, 1, 2, addrs...)
+	s.run(3*time.Second, nil)
+	s.node("lb-1").fit = Eligibility{Reason: "stopping"}
+	s.run(3*time.Second, nil)
+	for _, a := range addrs {
+		if to, drains := s.node("lb-2").find(a.IP).previous, s.node("lb-1").drains(a.IP); to != "lb-1" || !drains {
+			t.Errorf("%v: forwarded to %q, drained %t; want lb-1, true", a.IP, to, drains)
+		}
+	}
+}
+
 // TestConnectionsOutlastMove follows how long the former node serves the connections that it has.
 func TestConnectionsOutlastMove(t *testing.T) {
 	for _, tt := range []struct {
@@ -416,6 +432,8 @@ func TestConnectionsOutlastMove(t *testing.T) {
 		{"all is well", func(*sim, *simNode, *simNode) {}, drainTimeout, drainTimeout + time.Second},
 		{"the network drops packets", func(s *sim, _, _ *simNode) { s.blocked = true }, 0, 3 * time.Second},
 		{"the next node is off", func(_ *sim, _, next *simNode) { next.gone = true }, 0, 2 * time.Second},
+		{"the next node does not hear it", func(s *sim, former, next *simNode) { s.cut[[2]string{former.name, next.name}] = true }, 0, 2 * time.Second},
+		{"cluster traffic is blocked", func(s *sim, _, _ *simNode) { s.firewalled = true }, Lease, silentSuccessorTime + time.Second},
 		{"it stops", func(s *sim, former, _ *simNode) { former.ReleaseAll("stop", s.now); s.apply(former) }, 0, time.Second},
 	} {
 		s := newSim(t, 1, 3, Address{IP: ip1})

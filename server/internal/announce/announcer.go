@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/internal/network/bgp"
+	"github.com/weirlb/weir/internal/network/sweep"
 	"github.com/weirlb/weir/internal/network/vip"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/node"
@@ -23,6 +24,7 @@ type Announcer struct {
 	node      *node.Node
 	stale     func() string
 	replicate func(time.Time) bool
+	sweeper   *sweep.Sweeper
 
 	virtual  virtualIPs
 	manager  atomic.Pointer[vip.Manager] // nil unless the node is running and has virtual IPs or BGP routes
@@ -34,8 +36,10 @@ type Announcer struct {
 // New returns an announcer. stale returns why this node's configuration is too old to attract clients, or "". replicate
 // reports whether the other nodes know the flows that they would take over, and must be safe on any goroutine.
 func New(loop *control.Loop, t *topology.Topology, n *node.Node, stale func() string,
-	replicate func(time.Time) bool) *Announcer {
-	a := &Announcer{loop: loop, log: loop.Log, topology: t, node: n, stale: stale, replicate: replicate}
+	replicate func(time.Time) bool, sweeper *sweep.Sweeper) *Announcer {
+	a := &Announcer{
+		loop: loop, log: loop.Log, topology: t, node: n, stale: stale, replicate: replicate, sweeper: sweeper,
+	}
 	a.virtual.attachments = attachments{loop: loop, topology: t}
 	n.Subscribe(node.Subscriber{Heartbeat: a.receiveHeartbeat, Closing: a.stopManager})
 	return a

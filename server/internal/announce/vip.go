@@ -60,6 +60,17 @@ func (v *virtualIPs) inherit(h addressHandover) {
 	v.taken.Store(h.Taken)
 }
 
+// RemoveStale removes the virtual IPs that a crashed process has left. Call it before the entrypoints listen, so that
+// they accept no client on an address that is about to move.
+func (a *Announcer) RemoveStale(p *plan.Plan) {
+	if a.virtual.left || len(p.VirtualIPs) == 0 {
+		return
+	}
+	if err := vip.RemoveStale(p.VirtualIPs...); err != nil {
+		a.log.Warn("cannot remove the virtual IPs of the previous process; they expire soon", "error", err)
+	}
+}
+
 // updateManager gives the manager the virtual IPs of the active plan. With BGP alone, the manager has no addresses and
 // only compares the services with the other nodes.
 func (a *Announcer) updateManager() {
@@ -84,7 +95,7 @@ func (a *Announcer) newManager(self *node.Member) *vip.Manager {
 	a.virtual.eligibility.watchLoops(a.loop, a.topology.Engine().EventLoops())
 	return vip.New(vip.Options{
 		Self: self.Name, Addr: self.Addr().Addr(), Eligibility: a.virtual.eligibility.load, Event: a.logEvent,
-		Log: a.log, Inherited: a.virtual.inherited.Assignments, Replicate: a.replicate,
+		Log: a.log, Inherited: a.virtual.inherited.Assignments, Replicate: a.replicate, Sweeper: a.sweeper,
 		LostNodes: func() (all []netip.Addr) {
 			members, _ := self.Members()
 			for _, m := range members {
@@ -118,8 +129,10 @@ func (a *Announcer) stopManager(leave bool) {
 	switch m := a.manager.Swap(nil); {
 	case m != nil && leave:
 		m.Close()
+		a.sweeper.Flush()
 	case m != nil:
 		m.Detach()
+		a.sweeper.SetAddresses(nil)
 	}
 	a.virtual.attachments.stop()
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/network/nat"
+	"github.com/weirlb/weir/internal/network/sweep"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4/flow"
 	"github.com/weirlb/weir/server/internal/control"
@@ -30,13 +31,13 @@ import (
 // the kernel does not take, because no backend is usable or the rules cannot be loaded. Only the control goroutine may
 // call its methods, unless a method says otherwise.
 type Forwarder struct {
-	control.Stateless // the rules and the connections stay in the kernel
-	loop              *control.Loop
-	log               *slog.Logger
-	topology          *topology.Topology
-	node              *node.Node
-	table             string                        // name of the nftables table
-	nat               atomic.Pointer[nat.Forwarder] // nil until it is needed
+	loop     *control.Loop
+	log      *slog.Logger
+	topology *topology.Topology
+	node     *node.Node
+	table    string                        // name of the nftables table
+	nat      atomic.Pointer[nat.Forwarder] // nil until it is needed
+	sweeper  *sweep.Sweeper
 
 	applied    ruleInputs
 	lastChange atomic.Pointer[nat.Change] // nil before the first change
@@ -80,6 +81,8 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, table string) *
 	k.offload = offloader{loop: loop, topology: t, name: table}
 	k.shares = shares{full: make(map[*upstream.Backend]bool), pools: make(map[*topology.Pool]*poolShares)}
 	n.Subscribe(node.Subscriber{Datagram: k.receivePins})
+	k.sweeper = newSweeper(k)
+	n.Subscribe(node.Subscriber{Datagram: k.sweeper.Receive})
 	return k
 }
 
@@ -335,11 +338,8 @@ func (k *Forwarder) Close() {
 func (k *Forwarder) hooks() nat.Hooks {
 	engine := k.topology.Engine()
 	return nat.Hooks{
-		Broadcast: func(b []byte) {
-			if node := k.node.Current(); node != nil {
-				_ = node.Broadcast(b) // the forwarder respects the size limit
-			}
-		},
+		Broadcast: k.broadcast,
+		Lost:      k.flowLost,
 		Release: func(flows []nat.RelayedFlow) {
 			keys := make(map[flow.Key]bool, len(flows))
 			for _, f := range flows {
@@ -354,6 +354,13 @@ func (k *Forwarder) hooks() nat.Hooks {
 				k.loop.Events.Info(e)
 			}
 		},
+	}
+}
+
+// broadcast is safe on any goroutine.
+func (k *Forwarder) broadcast(b []byte) {
+	if node := k.node.Current(); node != nil {
+		_ = node.Broadcast(b) // the callers respect the size limit
 	}
 }
 

@@ -148,9 +148,17 @@ func (s *Shutdown) Tick(now time.Time) {
 		}
 	}
 	// Connections of removed entrypoints have their own deadlines.
-	if s.topology.OpenConnections()+s.kernel.Flows() == 0 || forced && !s.topology.Drains().InProgress() {
+	idle := s.topology.OpenConnections()+s.kernel.Flows() == 0 && !s.owesResets(now)
+	if idle || (forced && !s.topology.Drains().InProgress()) {
 		s.loop.Exit()
 	}
+}
+
+// owesResets reports whether a replaced process has lost connections in the last minute whose servers it has not
+// reached since. Its successor does not know these connections.
+func (s *Shutdown) owesResets(now time.Time) bool {
+	p := s.loop.Phase()
+	return p.Replaced() && !s.expedited && s.kernel.Sweeper().Pending(control.Later(p.StopAt, now.Add(-time.Minute)))
 }
 
 // retire gradually asks the HTTP clients of an entrypoint to reconnect elsewhere. A replaced process leaves idle

@@ -1,0 +1,145 @@
+package nat
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/network/sweep"
+)
+
+// connected reports whether a flow is a TCP connection on which a peer may be waiting.
+func (f *flow) connected() bool {
+	return f.protocol == unix.IPPROTO_TCP && f.state >= established && f.state < timeWait
+}
+
+// masqueraded reports whether the server sees an address of this host, so that the flow cannot continue on another.
+func (f *flow) masqueraded() bool { return f.source.Addr() != f.client.Addr() }
+
+// ends returns the client's and the server's end of a TCP flow.
+func (f *flow) ends() (client, server sweep.End) {
+	server = sweep.End{Local: f.source, Peer: f.server, Server: true}
+	if !f.masqueraded() {
+		server.Via = f.local.Addr()
+	}
+	return sweep.ClientEnd(f.local, f.client), server
+}
+
+func movableEnd(client, local, server netip.AddrPort) sweep.End {
+	return sweep.End{Local: client, Peer: server, Server: true, Via: local.Addr(), Movable: true}
+}
+
+// Ends returns the clients and movable servers of the open TCP connections to some addresses.
+func (f *Forwarder) Ends(to func(netip.Addr) bool) (ends []sweep.End) {
+	f.flows.mu.Lock()
+	defer f.flows.mu.Unlock()
+	for _, e := range f.flows.entries {
+		if !e.tcp || e.end != 0 || !to(e.local.Addr()) {
+			continue
+		}
+		ends = append(ends, sweep.ClientEnd(e.local, e.client))
+		if e.server.IsValid() {
+			ends = append(ends, movableEnd(e.client, e.local, e.server))
+		}
+	}
+	return ends
+}
+
+// Abandon returns the ends of the TCP connections to addresses that this host has lost. It deletes the masqueraded
+// connections; purgeMovedFlows deletes the others.
+func (f *Forwarder) Abandon(to func(netip.Addr) bool) (ends []sweep.End, err error) {
+	var stranded []tuple
+	err = f.kernel.eachFlow(func(fl *flow) {
+		if (!fl.connected() && fl.state != synReceived) || !to(fl.local.Addr()) {
+			return
+		}
+		client, server := fl.ends()
+		server.Movable = !fl.masqueraded()
+		ends = append(ends, client, server)
+		if fl.masqueraded() {
+			f.flows.expectDeletion(fl.mark&numberMask, time.Now())
+			stranded = append(stranded, fl.tuple())
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	return ends, f.kernel.deleteFlows(stranded)
+}
+
+// Masqueraded returns the servers of the masqueraded TCP connections to some addresses.
+func (f *Forwarder) Masqueraded(to func(netip.Addr) bool) (ends []sweep.End, err error) {
+	err = f.kernel.eachFlow(func(fl *flow) {
+		if fl.connected() && fl.masqueraded() && to(fl.local.Addr()) {
+			_, server := fl.ends()
+			ends = append(ends, server)
+		}
+	})
+	return ends, err
+}
+
+// reportDestroyed handles the end of a conntrack entry. The kernel silently deletes masqueraded connections when their
+// interface is disabled, or when they expire.
+func (f *Forwarder) reportDestroyed(fl *flow) {
+	if fl.mark&ownerMask == markOwner && fl.connected() && fl.masqueraded() {
+		client, server := fl.ends()
+		f.hooks.Lost(client)
+		f.hooks.Lost(server)
+	}
+}
+
+// reportMoved handles a flow that is deleted here because its address has moved.
+func (f *Forwarder) reportMoved(fl *flow) {
+	if fl.connected() && !fl.masqueraded() {
+		f.hooks.Lost(sweep.ClientEnd(fl.local, fl.client))
+		f.hooks.Lost(movableEnd(fl.client, fl.local, fl.server))
+	}
+}
+
+// failureMemory is how long a server that is up again still counts as failed.
+const failureMemory = 30 * time.Second
+
+// failures remembers the servers that no service could use. A connection that moves here from another node meanwhile
+// is sent to another server, which resets only the client. It is safe for concurrent use.
+type failures struct {
+	mu        sync.Mutex
+	down      map[netip.AddrPort]bool
+	recovered map[netip.AddrPort]time.Time
+}
+
+func (s *failures) update(all []Service, now time.Time) {
+	down, usable := make(map[netip.AddrPort]bool), make(map[netip.AddrPort]bool)
+	for _, service := range all {
+		if !service.canFailOver() {
+			continue
+		}
+		for _, addr := range service.Inactive {
+			usable[addr] = usable[addr] || !slices.Contains(service.Down, addr)
+			down[addr] = !usable[addr]
+		}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.recovered == nil {
+		s.recovered = make(map[netip.AddrPort]time.Time)
+	}
+	maps.DeleteFunc(s.recovered, func(_ netip.AddrPort, at time.Time) bool { return now.Sub(at) > failureMemory })
+	for addr, was := range s.down {
+		if was && !down[addr] {
+			s.recovered[addr] = now
+		}
+	}
+	s.down = down
+}
+
+// Failed reports whether connections that have recently moved here may have been kept from a server.
+func (f *Forwarder) Failed(server netip.AddrPort) bool {
+	s := &f.failures
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.down[server] || time.Since(s.recovered[server]) <= failureMemory
+}

@@ -1,0 +1,78 @@
+package sweep
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"net/netip"
+	"time"
+
+	"github.com/vishvananda/netlink/nl"
+	"golang.org/x/sys/unix"
+)
+
+// Sets of TCP states for Sockets.
+const (
+	// Connected is all states with a peer.
+	Connected uint32 = 0xfff &^ (1<<unix.BPF_TCP_LISTEN | 1<<unix.BPF_TCP_CLOSE)
+	// Unfinished omits TIME_WAIT.
+	Unfinished = Connected &^ (1 << unix.BPF_TCP_TIME_WAIT)
+)
+
+// Socket is a TCP socket of any process on this host.
+type Socket struct {
+	End
+	family byte
+	id     [48]byte // struct inet_diag_sockid
+}
+
+// Sockets lists the sockets in some states whose local address matches.
+func Sockets(states uint32, match func(local netip.Addr) bool) (found []Socket, err error) {
+	for _, family := range []byte{unix.AF_INET, unix.AF_INET6} {
+		r := nl.NewNetlinkRequest(nl.SOCK_DIAG_BY_FAMILY, unix.NLM_F_DUMP)
+		r.AddRawData(Socket{family: family}.request(states))
+		err := r.ExecuteIter(unix.NETLINK_INET_DIAG, nl.SOCK_DIAG_BY_FAMILY, func(message []byte) bool {
+			s := Socket{family: family}
+			copy(s.id[:], message[4:])
+			s.End = ClientEnd(s.addr(4, 0), s.addr(20, 2))
+			if match(s.Via) {
+				found = append(found, s)
+			}
+			return true
+		})
+		if err != nil && !errors.Is(err, nl.ErrDumpInterrupted) {
+			return nil, fmt.Errorf("list connections: %w", err)
+		}
+	}
+	return found, nil
+}
+
+// addr returns the IP address and the port at two offsets of the ID.
+func (s Socket) addr(ipAt, portAt int) netip.AddrPort {
+	ip := netip.AddrFrom16([16]byte(s.id[ipAt:])).Unmap()
+	if s.family == unix.AF_INET {
+		ip = netip.AddrFrom4([4]byte(s.id[ipAt:]))
+	}
+	return netip.AddrPortFrom(ip, binary.BigEndian.Uint16(s.id[portAt:]))
+}
+
+// request returns a struct inet_diag_req_v2.
+func (s Socket) request(states uint32) []byte {
+	return append(binary.NativeEndian.AppendUint32([]byte{s.family, unix.IPPROTO_TCP, 0, 0}, states), s.id[:]...)
+}
+
+// destroy resets sockets until a deadline. It does nothing if the kernel lacks INET_DIAG_DESTROY.
+func destroy(all []Socket, deadline time.Time) error {
+	for _, s := range all {
+		r := nl.NewNetlinkRequest(nl.SOCK_DESTROY, unix.NLM_F_ACK)
+		r.AddRawData(s.request(Connected))
+		_, err := r.Execute(unix.NETLINK_INET_DIAG, 0)
+		switch {
+		case errors.Is(err, unix.EOPNOTSUPP) || time.Now().After(deadline):
+			return nil
+		case err != nil && !errors.Is(err, unix.ENOENT) && !errors.Is(err, unix.ESTALE):
+			return fmt.Errorf("reset a connection: %w", err)
+		}
+	}
+	return nil
+}

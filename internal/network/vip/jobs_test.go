@@ -1,0 +1,110 @@
+package vip
+
+import (
+	"log/slog"
+	"net/netip"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/weirlb/weir/internal/network/sweep"
+)
+
+// slowHost is a host on which nftables and listings take longer than peerTimeout.
+type slowHost struct {
+	host
+	loaded   atomic.Bool // take has returned
+	assigned atomic.Bool
+	flushed  atomic.Bool // a firewall reload has deleted the rules
+}
+
+func (*slowHost) wait() error {
+	time.Sleep(time.Second)
+	return nil
+}
+
+func (h *slowHost) refresh([]Address)            { _ = h.wait() }
+func (h *slowHost) prepare(Address) error        { return h.wait() }
+func (h *slowHost) stopForwarding(Address) error { return h.wait() }
+func (h *slowHost) drain(Address) error          { return h.wait() }
+func (h *slowHost) release(Address) error        { return h.wait() }
+func (*slowHost) usable(Address) error           { return nil }
+func (*slowHost) has(netip.Addr) (_, _ bool)     { return false, false }
+func (*slowHost) mac(Address) macAddr            { return macAddr{1} }
+func (*slowHost) announce(Address) error         { return nil }
+func (*slowHost) probe(Address, macAddr) error   { return nil }
+func (*slowHost) close()                         {}
+
+func (*slowHost) observations() <-chan Observation { return nil }
+func (*slowHost) network(Address) (network, bool)  { return network{}, false }
+
+func (h *slowHost) take(Address, macAddr) error {
+	defer h.loaded.Store(true)
+	return h.wait()
+}
+
+func (h *slowHost) assign(Address, time.Duration) error {
+	h.assigned.Store(true)
+	return nil
+}
+
+func (h *slowHost) sawForwarded(Address, macAddr) (bool, error) {
+	if h.flushed.Load() {
+		return false, syscall.ENOENT
+	}
+	return true, h.wait()
+}
+
+// The address moves here and back, and then a firewall reload ends the drain.
+func TestElectionDoesNotWaitForTheHost(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h, log := new(slowHost), slog.New(slog.DiscardHandler)
+		var last atomic.Pointer[Heartbeat]
+		var sent time.Time
+		send := func(b []byte) {
+			hb, err := DecodeHeartbeat(b)
+			if err != nil {
+				return // a report
+			}
+			if gap := time.Since(sent); last.Swap(hb) != nil && gap > HeartbeatInterval+tickInterval {
+				t.Errorf("no heartbeat for %v, want one every %v", gap, HeartbeatInterval)
+			}
+			sent = time.Now()
+			if !h.loaded.Load() && (hb.Claims[0].Role >= Owner || h.assigned.Load()) {
+				t.Error("the node has taken the address before its rules were loaded")
+			}
+		}
+		sweeper := sweep.New(sweep.Options{Log: log})
+		m := New(Options{
+			Self: "lb-1", Send: send, Log: log, Sweeper: sweeper, Event: func(Event) {},
+			Eligibility: func() Eligibility { return Eligibility{Ready: true} },
+			LostNodes:   func() []netip.Addr { return nil }, host: func(*slog.Logger) host { return h },
+		})
+		defer m.Close()
+		m.Set([]Address{{IP: ip1}}, false, nil)
+		peer := Heartbeat{Epoch: 1, Ready: true, Peers: []nodeID{idOf("lb-1")}, Drains: []DrainInfo{{ip1, macAddr{2}}}}
+		expect := func(peerRole, role Role, presence sweep.Presence) {
+			t.Helper()
+			peer.Claims = []Claim{{IP: ip1, Role: peerRole, Node: idOf("lb-1")}}
+			for range 20 {
+				peer.Seq++
+				m.Receive("lb-2", peer.Encode())
+				time.Sleep(HeartbeatInterval)
+			}
+			if got := last.Load().Claims[0].Role; got != role || sweeper.Presence(ip1) != presence {
+				t.Fatalf("role %d, presence %d; want %d, %d", got, sweeper.Presence(ip1), role, presence)
+			}
+		}
+		expect(Leaving, Owner, sweep.Shared)
+		peer.Drains = nil
+		expect(Standby, Owner, sweep.Owned)
+		if err := m.Move(ip1, "lb-2"); err != nil {
+			t.Fatal(err)
+		}
+		expect(Owner, Standby, sweep.Shared)
+		h.flushed.Store(true)
+		expect(Owner, Standby, sweep.Elsewhere)
+	})
+}

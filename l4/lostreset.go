@@ -1,0 +1,48 @@
+package l4
+
+import (
+	"errors"
+	"net/netip"
+	"syscall"
+
+	"github.com/weirlb/weir/internal/eventloop"
+	"github.com/weirlb/weir/internal/network/sweep"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/upstream"
+)
+
+// SetSweeper sets the sweeper that repeats resets which a server may have missed.
+func (s *Server) SetSweeper(sweeper *sweep.Sweeper) {
+	s.eachWorker(func(w *worker) { w.sweeper = sweeper })
+}
+
+// Resetting implements eventloop.ResetObserver.
+func (c *downstreamConn) Resetting(end eventloop.End) {
+	if mayMissReset(c, end) {
+		reportServer(c, c.client.Local().Addr(), c.server.Local(), c.server.Remote())
+	}
+}
+
+func (h offloadHandler) Reset(end eventloop.End, entrypoint netip.Addr, source, server netip.AddrPort) {
+	if mayMissReset(h.conn, end) {
+		reportServer(h.conn, entrypoint, source, server)
+	}
+}
+
+// mayMissReset reports whether a connection ends because of a fault that may also have made its server unreachable.
+// ECONNABORTED means that this host has lost the virtual IP.
+func mayMissReset(c *downstreamConn, end eventloop.End) bool {
+	return errors.Is(end.Err, syscall.ECONNABORTED) || errors.Is(end.Err, syscall.ETIMEDOUT) ||
+		c.stopReason == accesslog.BackendDown || (c.Backend != nil && c.Backend.Health() == upstream.Down)
+}
+
+func reportServer(c *downstreamConn, entrypoint netip.Addr, source, server netip.AddrPort) {
+	if c.worker.sweeper == nil {
+		return
+	}
+	e := sweep.End{Local: source, Peer: server, Server: true}
+	if c.settings.KeepClientAddress && source.Addr() == c.source().Addr().Unmap() {
+		e.Via = entrypoint.Unmap()
+	}
+	c.worker.sweeper.Lost(e)
+}

@@ -1,0 +1,54 @@
+package kernel
+
+import (
+	"github.com/weirlb/weir/internal/network/sweep"
+	"github.com/weirlb/weir/server/internal/control"
+)
+
+func newSweeper(k *Forwarder) *sweep.Sweeper {
+	flows := func() sweep.Flows {
+		if f := k.nat.Load(); f != nil {
+			return f
+		}
+		return nil
+	}
+	return sweep.New(sweep.Options{Log: k.log, Broadcast: k.broadcast, Flows: flows})
+}
+
+// Sweeper returns the sweeper that closes what lost connections leave behind. It is safe on any goroutine.
+func (k *Forwarder) Sweeper() *sweep.Sweeper { return k.sweeper }
+
+// Start implements control.Starter.
+func (k *Forwarder) Start() {
+	k.topology.Engine().SetSweeper(k.sweeper)
+	k.loop.Go(func() { k.sweeper.Run(k.loop.Context()) })
+}
+
+// Export implements control.Part. The rules and the connections stay in the kernel.
+func (k *Forwarder) Export(p *control.Parcel) {
+	if p.Stage == control.Transfer {
+		p.Put("sweep", k.sweeper.Export())
+	}
+}
+
+// Import implements control.Part.
+func (k *Forwarder) Import(p *control.Parcel) {
+	if p.Stage == control.Transfer {
+		var state sweep.State
+		p.Get("sweep", &state)
+		k.sweeper.Import(state)
+	}
+}
+
+// flowLost passes an end of a deleted flow to the sweeper. It is safe on any goroutine.
+func (k *Forwarder) flowLost(e sweep.End) {
+	switch presence := k.sweeper.Presence(e.Via); {
+	case k.loop.Phase().Replaced(): // the successor gets the same events
+	case !e.Server && presence == 0: // without a virtual IP, the forwarder's own reset suffices
+	case e.Server && presence != 0 && presence != sweep.Owned: // the connection may continue on the owner
+		e.Movable = true
+		k.sweeper.Lost(e)
+	default:
+		k.sweeper.Lost(e)
+	}
+}
