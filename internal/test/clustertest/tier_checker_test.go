@@ -16,6 +16,7 @@ const (
 	health       = "health"
 	oneOwner     = "one owner"
 	invisible    = "planned changes are invisible"
+	nothingLeft  = "nothing is left behind"
 	agreement    = "agreement"
 )
 
@@ -27,6 +28,8 @@ const (
 	detectionTime   = checkFall * (checkInterval + checkTimeout)
 	unfitTime       = detectionTime + 4*time.Second // the owner cannot reach the servers
 	healTime        = time.Second
+	closeTime       = 15 * time.Second // of both ends of a lost connection
+	listingTime     = 3 * time.Second  // until the other nodes know a client
 	holdFor         = 10 * time.Second
 
 	// slack is added to these times, because many tiers share the CPUs. The benchmarks measure the exact times.

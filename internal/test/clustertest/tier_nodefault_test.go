@@ -17,6 +17,8 @@ var nodeFaults = []*event{
 	{"kill", nodeFault, 3, nil, func(a *action) {
 		a.failNode("is killed", deadProcessTime, a.outlivesNode(), func() { a.victim.end(syscall.SIGKILL) }, a.victim.process.Start)
 	}},
+	{"crash with a quick restart", nodeFault, 4, nil, crashAndRestart},
+	{"link flap", nodeFault, 4, nil, flapLinks},
 	{"freeze", nodeFault, 2, nil, func(a *action) {
 		a.failNode("freezes", deadProcessTime, a.outlivesNode(), func() { a.victim.signal(syscall.SIGSTOP) }, func() { a.victim.signal(syscall.SIGCONT) })
 	}},
@@ -25,6 +27,7 @@ var nodeFaults = []*event{
 	}},
 	{"restart without discovery", nodeFault, 2, func(c *tier) bool { return c.size > 1 && c.source != "static" }, restartWithoutDiscovery},
 	{"power failure", nodeFault, 3, nil, func(a *action) {
+		a.waiters.hostDies(a.size > 1)
 		a.failNode("loses power", deadHostTime, a.outlivesNode(),
 			func() { a.setPorts(false); a.victim.end(syscall.SIGKILL) }, a.powerOn)
 	}},
@@ -104,6 +107,42 @@ func (a *action) failNode(what string, failover time.Duration, connectionsSurviv
 	a.note("%s is back", a.victim.name)
 	heal()
 	a.expire(healTime, untilHealed...)
+}
+
+// crashAndRestart starts the next process while the addresses are still on the interface.
+func crashAndRestart(a *action) {
+	a.note("%s crashes and restarts", a.victim.name)
+	if a.victimServes() {
+		a.allow(window{kind: outageWindow}, deadProcessTime)
+		a.open(window{kind: moveWindow})
+		a.open(window{kind: lossWindow, onlyRelayed: a.outlivesNode(), doomed: !a.outlivesNode()})
+	} else {
+		a.open(window{kind: lossWindow, node: a.victim.name, onlyRelayed: a.outlivesNode()})
+	}
+	if a.size == 1 {
+		a.open(window{kind: outageWindow})
+	}
+	a.victim.end(syscall.SIGKILL)
+	time.Sleep(100 * time.Millisecond) // systemd's RestartSec
+	a.victim.process.Start()
+}
+
+// flapLinks takes all links of a node down, so that the resets of its connections are lost.
+func flapLinks(a *action) {
+	down := time.Duration(300+a.rand.IntN(3700)) * time.Millisecond
+	a.note("%s loses its links for %v", a.victim.name, down)
+	if a.victimServes() || a.uses(addressDriver) {
+		for _, kind := range []windowKind{outageWindow, moveWindow, splitWindow} {
+			a.open(window{kind: kind})
+		}
+		a.open(window{kind: lossWindow, doomed: true})
+	} else {
+		a.open(window{kind: lossWindow, node: a.victim.name})
+	}
+	a.setPorts(false)
+	time.Sleep(down)
+	a.setPorts(true)
+	time.Sleep(healTime) // checks and heartbeats can still time out
 }
 
 // restartWithoutDiscovery starts a node that finds no servers. It must not take the address.

@@ -206,6 +206,11 @@ func (s *standIn) serve(conn net.Conn) {
 	defer s.locked(func() { delete(s.sockets, conn) })
 	for r := bufio.NewReader(conn); !crashed; {
 		command, err := readCommand(r)
+		if w := s.tier.waiters.named(command); w != nil {
+			_ = conn.(*net.TCPConn).SetKeepAlive(false)
+			w.serverOpen.Store(true)
+			defer w.serverOpen.Store(false)
+		}
 		for err == nil {
 			s.awaitThaw()
 			if _, err = io.WriteString(conn, s.reply(command)); command != "SUBSCRIBE" {

@@ -77,7 +77,7 @@ func reasonsToMove(c *tier, entries []entry) (reasons []*window) {
 		}
 	}
 	if c.size == 1 {
-		causes = append(causes, "kill", "power failure", "freeze")
+		causes = append(causes, "kill", "quick restart", "power failure", "freeze")
 	}
 	if c.bgp { // a new client can reach two nodes at once
 		reasons = append(reasons, &window{from: c.began, to: c.began.Add(time.Second + slack)})

@@ -4,6 +4,7 @@ package clustertest
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -32,7 +33,8 @@ var seedsInCI = []uint64{1, 3, 7, 8, 11, 14, 16, 17, 24, 26, 27}
 // sequence of events. Clients run throughout, and the checker reads their history.
 //
 // Environment variables help to investigate: WEIR_TIER_SEEDS and WEIR_TIER_PARALLEL set how many seeds run in total and
-// at once, WEIR_TIER_BINARY names another build of weir, and WEIR_TIER_FEATURES lists the optional features to use.
+// at once, WEIR_TIER_LIST names the seeds, as in 3,17, WEIR_TIER_BINARY names another build of weir, and
+// WEIR_TIER_FEATURES lists the optional features to use.
 //
 // Only `make soak` checks the documented times; see tier_timing_test.go.
 func TestTier(t *testing.T) {
@@ -43,6 +45,12 @@ func TestTier(t *testing.T) {
 	seeds := seedsInCI
 	if weirtest.Soak() || os.Getenv("WEIR_SEED") != "" || os.Getenv("WEIR_TIER_SEEDS") != "" {
 		seeds = slices.Collect(random.Seeds(t, numberIn(t, "WEIR_TIER_SEEDS", count)))
+	}
+	if list := os.Getenv("WEIR_TIER_LIST"); list != "" {
+		seeds = nil
+		if err := json.Unmarshal([]byte("["+list+"]"), &seeds); err != nil {
+			t.Fatalf("WEIR_TIER_LIST must be numbers separated by commas: %v", err)
+		}
 	}
 	binary := os.Getenv("WEIR_TIER_BINARY")
 	if binary == "" {
@@ -82,6 +90,7 @@ type tier struct {
 	app      *service
 	db, echo *service // nil = not in this setup
 
+	waiters         waiters
 	keepConnections atomic.Bool // clients do not replace their long-lived connections
 
 	// Events of one class write these fields, and such events do not overlap.
@@ -114,9 +123,12 @@ func runTier(t *testing.T, binary string, seed uint64) {
 	}
 	c.begin()
 	defer c.startClients()()
+	defer c.waiters.close()
+	c.openWaiters()
 	time.Sleep(time.Second)
 	for range stepsOfSeed {
-		c.runStep(c.drawStep(r))
+		s := c.drawStep(r)
+		c.withWaiters(s, func() { c.runStep(s) })
 		if !c.settle() {
 			return
 		}
@@ -125,6 +137,9 @@ func runTier(t *testing.T, binary string, seed uint64) {
 			c.expect(reactionTimeout, c.serves(s))
 		}
 		time.Sleep(time.Until(end))
+		if !c.checkWaiters() {
+			return
+		}
 	}
 }
 
@@ -142,5 +157,5 @@ func (c *tier) report(seed uint64) {
 		c.Logf("%v: %s", c.setup, c.summary())
 		return
 	}
-	c.Errorf("%v\nrepeat with WEIR_SEED=%d WEIR_TIER_SEEDS=1\n%s", c.setup, seed, c.timeline(violations, c.logs()))
+	c.Errorf("%v\nrepeat with WEIR_TIER_LIST=%d\n%s", c.setup, seed, c.timeline(violations, c.logs()))
 }
