@@ -74,7 +74,7 @@ func treeOf(pairs map[string]string) *tree {
 
 // markLists recursively marks children as list entries if all their names are numbers.
 func (t *tree) markLists() {
-	lists := len(t.children) > 0 && !hasNumbers(t.name)
+	lists := len(t.children) > 0 && known(mapsWithNumbers, t.name) == ""
 	for _, c := range t.children {
 		c.markLists()
 		lists = lists && strings.Trim(c.name, "0123456789") == ""
@@ -86,8 +86,6 @@ func (t *tree) markLists() {
 	}
 }
 
-// hasNumbers reports whether the map with this name may have numeric keys, such as the status 404.
-func hasNumbers(name string) bool {
-	name = strings.ToLower(name)
-	return name == "statusrewrites" || strings.HasSuffix(name, "headers")
-}
+// mapsWithNumbers are the names of the maps that may have numeric keys, such as the status 404.
+var mapsWithNumbers = strings.Fields(`statusRewrites headers addHeaders addRequestHeaders addResponseHeaders
+	customRequestHeaders customResponseHeaders forwardHeaders setRequestHeaders sslProxyHeaders`)
