@@ -205,12 +205,17 @@ func (d *decoder) object(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 	}
 }
 
-// emptyRestriction warns of a key that restricts access and is empty. That is the result of an unset variable.
+// emptyRestriction reports a key that restricts access and is empty. That is the result of an unset variable.
 func (d *decoder) emptyRestriction(p tree.Path, e tree.Entry, v reflect.Value) {
+	const hint = "check for an unset variable, or remove the key"
+	if (e.Key == "allowedHosts" || e.Key == "authResponseHeaders") && e.Value.Kind == tree.Text && v.Len() == 0 {
+		d.report(p, e.ProblemPos(), "must not be empty", hint)
+	}
 	restricts := e.Key == "middlewares" && v.Kind() == reflect.Slice || e.Key == "options" && v.Kind() == reflect.String ||
+		e.Key == "authResponseHeadersRegex" ||
 		e.Key == entryPoints && strings.HasSuffix(p.Shape, ".routers.*.entryPoints") && e.Value.Kind == tree.Text
 	if at := e.ProblemPos(); restricts && v.Len() == 0 {
-		d.warnings = append(d.warnings, at.Problem(p.Text, "is empty, so it restricts nothing", "check for an unset variable, or remove the key"))
+		d.warnings = append(d.warnings, at.Problem(p.Text, "is empty, so it restricts nothing", hint))
 	}
 }
 

@@ -442,7 +442,7 @@ func Parse(name string, data []byte) (*Config, error) {
 // Document reads a YAML or JSON text that comes from elsewhere, and returns it as maps, lists and texts for [Provided]. It is not rendered as
 // a template, because that could show the environment and files of this machine. name is for messages.
 func Document(name string, data []byte) (map[string]any, error) {
-	document, problems := tree.ParsePlain(name, data, normalizeKeys)
+	document, problems := tree.ParsePlain(name, data, normalizeDocument)
 	return document, asError(problems)
 }
 
@@ -450,7 +450,7 @@ func Document(name string, data []byte) (map[string]any, error) {
 // that function parses only the changed objects, so the caller must modify neither such a text nor its result. The
 // function is not safe for concurrent use.
 func NewDocumentParser() func(name string, data []byte) (map[string]any, error) {
-	p := filegraph.DocumentParser{Normalize: normalizeKeys}
+	p := filegraph.DocumentParser{Normalize: normalizeDocument}
 	return func(name string, data []byte) (map[string]any, error) {
 		document, problems := p.Parse(name, data)
 		return document, asError(problems)

@@ -187,6 +187,7 @@ func (r *relaxer) entries(n *tree.Node, s *Schema) {
 			if !r.member(e, inner) {
 				n.Drop(e.Key)
 			}
+		case e.Value.Kind == tree.Null && slices.Contains(r.path, "setRequestHeaders"): // or the client could set it
 		case e.Value.Kind == tree.Null && inner.Kind != Opaque && !isStrict(inner): // references to it then fail
 			n.Drop(e.Key)
 		default:

@@ -57,6 +57,9 @@ func (r *jsonReader) value(depth int) *Node {
 	}
 	switch word := string(r.data[start:r.at]); {
 	case word == "null":
+		if r.spellsNull {
+			n.Value = word
+		}
 	case word == "true", word == "false":
 		n.Kind, n.Value = Boolean, word
 	case strings.ContainsAny(word, ".eE"):

@@ -100,11 +100,11 @@ func ParsePlain(name string, data []byte, normalize Normalizer) (map[string]any,
 		return nil, Problems{{File: name, Message: problem}}
 	}
 	p := newParser(name, data, normalize)
+	p.spellsNull = true
 	var root *Node
-	isJSON := json.Valid(data)
 	if at := invalidUTF8(data); at >= 0 {
 		p.report(p.locate(at), "not UTF-8 text")
-	} else if isJSON {
+	} else if json.Valid(data) {
 		root = p.parseAs("json")
 	} else {
 		root = p.parseAs("yaml")
@@ -115,7 +115,7 @@ func ParsePlain(name string, data []byte, normalize Normalizer) (map[string]any,
 	if root == nil || len(p.problems) > 0 {
 		return nil, p.problems
 	}
-	document, _ := p.plain(root, isJSON).(map[string]any)
+	document, _ := p.plain(root).(map[string]any)
 	if len(p.problems) > 0 {
 		return nil, p.problems
 	}
@@ -124,8 +124,8 @@ func ParsePlain(name string, data []byte, normalize Normalizer) (map[string]any,
 
 // plain converts a node to maps, lists and strings. It omits null values. In YAML, a key without any value becomes an
 // empty string instead, because it is more likely an error than a deliberate null.
-func (p *parser) plain(n *Node, isJSON bool) any {
-	absent := func(n *Node) bool { return n.Kind == Null && (isJSON || n.Value != "") }
+func (p *parser) plain(n *Node) any {
+	absent := func(n *Node) bool { return n.Kind == Null && n.Value != "" }
 	switch n.Kind {
 	case Mapping:
 		for _, e := range n.Duplicates() {
@@ -134,7 +134,7 @@ func (p *parser) plain(n *Node, isJSON bool) any {
 		m := make(map[string]any, len(n.entries))
 		for _, e := range n.entries {
 			if !absent(e.Value) {
-				m[e.Key] = p.plain(e.Value, isJSON)
+				m[e.Key] = p.plain(e.Value)
 			}
 		}
 		return m
@@ -142,7 +142,7 @@ func (p *parser) plain(n *Node, isJSON bool) any {
 		all := make([]any, 0, len(n.Items))
 		for _, item := range n.Items {
 			if !absent(item) {
-				all = append(all, p.plain(item, isJSON))
+				all = append(all, p.plain(item))
 			}
 		}
 		return all
@@ -187,6 +187,8 @@ type parser struct {
 	problems  Problems
 	merged    int // keys that YAML merge keys have copied
 	normalize Normalizer
+
+	spellsNull bool // a JSON null gets the Value "null" as in YAML, which tells it from a key without any value
 
 	// simpleReader sets these if it gives up at a line that is indented further than the first key of its map.
 	misaligned, aligned Position

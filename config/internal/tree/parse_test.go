@@ -287,9 +287,11 @@ func TestDocument(t *testing.T) {
 		wrong      string // in the error
 	}{
 		{"YAML", "http:\n  routers:\n    A: { priority: 010, rule: 2026-01-01, tls: , service: null, middlewares: [a, ~, yes] }\n",
-			map[string]any{"http": map[string]any{"routers": map[string]any{"A": map[string]any{"priority": "010", "rule": "2026-01-01", "tls": "", "middlewares": []any{"a", "yes"}}}}}, ""},
+			map[string]any{"http": map[string]any{"routers": map[string]any{"A": map[string]any{"priority": "010", "rule": "2026-01-01", "tls": "", "middlewares": []any{"a", "", "yes"}}}}}, ""},
 		{"JSON", "{\n\t\"HTTP\": {\"routers\": {\"a\": {\"tls\": null, \"priority\": 1e3, \"rule\": \"\\u0041\"}}}}",
 			map[string]any{"http": map[string]any{"routers": map[string]any{"a": map[string]any{"priority": "1000", "rule": "A"}}}}, ""},
+		{"commented-out list", "http:\n  routers:\n    a:\n      middlewares:\n      # - login\n",
+			map[string]any{"http": map[string]any{"routers": map[string]any{"a": map[string]any{"middlewares": []any{""}}}}}, ""},
 		{"a template is no template", `http: { routers: { a: { rule: '{{ env "HOME" }}' } } }`,
 			map[string]any{"http": map[string]any{"routers": map[string]any{"a": map[string]any{"rule": `{{ env "HOME" }}`}}}}, ""},
 		{"nothing", "", nil, "the document is empty"},

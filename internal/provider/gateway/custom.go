@@ -2,12 +2,14 @@ package gateway
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/weirlb/weir/internal/provider"
 	"github.com/weirlb/weir/internal/provider/dynamic"
 	"github.com/weirlb/weir/internal/provider/kubernetes"
 )
@@ -25,6 +27,17 @@ type Custom struct {
 	kubernetes.Base
 	Kind string       `json:"-"`
 	Spec dynamic.Tree `json:"spec"`
+}
+
+// UnmarshalJSON turns a spec that is not an object into an invalid one, so that the other resources can be listed.
+func (c *Custom) UnmarshalJSON(data []byte) error {
+	type fields Custom
+	err := json.Unmarshal(data, (*fields)(c))
+	if wrong, ok := errors.AsType[*json.UnmarshalTypeError](err); ok && wrong.Field == "spec" {
+		c.Spec = invalid(errors.New("the spec is not an object"))
+		return nil
+	}
+	return err
 }
 
 // Trim keeps the ingress class.
@@ -117,7 +130,7 @@ var sections = map[string]string{
 
 // translate adds an object's definitions. After an error, references to the object are invalid.
 func (x *customs) translate(o *Custom) error {
-	spec := dynamic.AsTree(dynamic.Encode(o.Spec)) // a copy, which the translation modifies
+	spec := dynamic.AsTree(dynamic.Encode(keepNulls(o.Kind, o.Spec.Plain(), nil))) // a copy, which the translation modifies
 	c := &custom{customs: x, object: o}
 	var err error
 	switch o.Kind {
@@ -154,6 +167,31 @@ func (x *customs) translate(o *Custom) error {
 		x.add(sections[o.Kind]+name, o.String(), invalid(err))
 	}
 	return err
+}
+
+// keepNulls returns a copy of the value at a path in a spec, with empty text for each null whose omission could lift a
+// restriction. In a manifest, a null is usually a key without a value.
+func keepNulls(kind string, value any, path []string) any {
+	switch v := value.(type) {
+	case nil:
+		if provider.IsOptionalRestriction(path[len(path)-1]) ||
+			(strings.HasPrefix(kind, "Middleware") && provider.NullIsEmpty(path)) {
+			return ""
+		}
+	case []any:
+		v = slices.Clone(v)
+		for i := range v {
+			v[i] = keepNulls(kind, v[i], path)
+		}
+		return v
+	case map[string]any:
+		v = maps.Clone(v)
+		for key := range v {
+			v[key] = keepNulls(kind, v[key], append(path, key))
+		}
+		return v
+	}
+	return value
 }
 
 // custom is the resource that is being translated.

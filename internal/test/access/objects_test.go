@@ -99,6 +99,8 @@ var customFaults = []fault{
 	wrongText("unknown service", "name: web", "name: nowhere"),
 	wrongText("unknown middleware", "[ { name: my-auth } ]", "[ { name: nowhere } ]", byMiddleware...),
 	wrongText("middleware in another namespace", "[ { name: my-auth } ]", "[ { name: my-auth, namespace: other } ]", byMiddleware...),
+	wrongText("null for the middlewares", "[ { name: my-auth } ]", "null", byMiddleware...),
+	wrongText("null for the TLS options", "options: { name: mutual }", "options: null", certificate),
 	wrongText("unknown secret of users", "secret: users", "secret: nowhere", login),
 	wrongText("invalid source range", allowedClient, "localhost", allowList),
 	wrongText("unknown TLS options", "options: { name: mutual }", "options: { name: nowhere }", certificate),

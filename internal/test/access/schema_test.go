@@ -8,7 +8,6 @@ import (
 	"net/http/httptest"
 	"os/exec"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -20,10 +19,19 @@ const tokenSecret = "0123456789abcdef0123456789abcdef"
 
 // refusingMiddlewares each refuse a stranger's request for /admin. The stranger is at 192.0.2.1 in France, behind a
 // trusted proxy, and has a token from another issuer. SERVER refuses everything, and ALLOWING knows no bans.
+// The stranger claims a role in a header, which TRUSTING and the application accept.
 var refusingMiddlewares = []string{
 	`{"basicAuth": {"users": ["` + userLine("alice") + `"]}}`,
 	`{"digestAuth": {"users": ["alice:traefik:` + tokenSecret + `"]}}`,
 	`{"forwardAuth": {"address": "SERVER"}}`,
+	`{"forwardAuth": {"address": "SERVER", "trustForwardHeader": true, "forwardBody": true, "maxBodySize": 9,
+		"authRequestHeaders": ["A"], "addAuthCookiesToResponse": ["a"], "headerField": "A", "maxResponseBodySize": 9,
+		"maxResponseHeaderBytes": 2048, "authSigninURL": "/login", "timeout": "1m", "preserveLocationHeader": true,
+		"preserveRequestMethod": true, "variables": true, "method": "GET", "protocol": "nginx", "serverName": "a"}}`,
+	`{"forwardAuth": {"address": "TRUSTING", "setRequestHeaders": {"Role": "guest"}}}`,
+	`{"forwardAuth": {"address": "ALLOWING", "authResponseHeaders": ["Role"]}}`,
+	`{"forwardAuth": {"address": "ALLOWING", "authResponseHeadersRegex": "^Role"}}`,
+	`{"headers": {"allowedHosts": ["a.test"]}}`,
 	`{"ipAllowList": {"sourceRange": ["127.0.0.1"], "ipStrategy": {"depth": 1}}}`,
 	`{"ipAllowList": {"sourceRange": ["127.0.0.1"], "ipStrategy": {"trustedProxies": true}}}`,
 	`{"ipDenyList": {"sourceRange": ["10.0.0.1", "192.0.2.1"], "ipStrategy": {"depth": 1}}}`,
@@ -52,17 +60,22 @@ var refusingMiddlewares = []string{
 
 // untestedKeys classifies the middlewares and keys that are not in refusingMiddlewares, by their parent.
 var untestedKeys = map[string]string{
-	// These do not decide who has access. As in Traefik, headers.allowedHosts may be empty.
-	"": `addPrefix buffering circuitBreaker compress contentType encodedCharacters errors grpcWeb headers inFlightReq
+	// These do not decide who has access.
+	"": `addPrefix buffering circuitBreaker compress contentType encodedCharacters errors grpcWeb inFlightReq
 		passTLSClientCert rateLimit realIP redirectRegex redirectScheme replacePath replacePathRegex requestID retry
 		rewriteBody rewriteHeaders stripPrefix stripPrefixRegex timeout`,
 
 	// These admit more clients, name another source of the same data, or shape requests and responses.
-	"basicAuth":  "usersFile realm headerField removeHeader",
-	"digestAuth": "usersFile realm headerField removeHeader",
-	"forwardAuth": `trustForwardHeader authRequestHeaders authResponseHeaders authResponseHeadersRegex forwardBody
-		addAuthCookiesToResponse maxBodySize headerField maxResponseBodySize maxResponseHeaderBytes authSigninURL timeout
-		preserveLocationHeader preserveRequestMethod tls variables setRequestHeaders method protocol serverName`,
+	"basicAuth":   "usersFile realm headerField removeHeader",
+	"digestAuth":  "usersFile realm headerField removeHeader",
+	"forwardAuth": "tls",
+	"headers": `customRequestHeaders customResponseHeaders addRequestHeaders addResponseHeaders
+		accessControlAllowCredentials accessControlAllowHeaders accessControlAllowMethods
+		accessControlAllowOriginList accessControlAllowOriginListRegex accessControlExposeHeaders
+		accessControlMaxAge addVaryHeader hostsProxyHeaders sslProxyHeaders stsSeconds stsIncludeSubdomains
+		stsPreload forceSTSHeader frameDeny customFrameOptionsValue contentTypeNosniff browserXssFilter
+		customBrowserXSSValue contentSecurityPolicy contentSecurityPolicyReportOnly publicKey referrerPolicy
+		permissionsPolicy isDevelopment`,
 	"ipAllowList":            "rejectStatusCode",
 	"ipAllowList/ipStrategy": "excludedIPs ipv6Subnet",
 	"ipDenyList":             "rejectStatusCode",
@@ -94,7 +107,7 @@ func mistakesIn(value any, at string) (all []mistake) {
 	if strings.HasSuffix(at, "Host") { // the default is a host that the test does not own
 		return nil
 	}
-	all = []mistake{{at, noValue}, {at, ""}, {at, []any{}}}
+	all = []mistake{{at, nil}, {at, noValue}, {at, ""}, {at, []any{}}}
 	switch v := value.(type) {
 	case string:
 		if strings.Contains(v, "{var.") {
@@ -111,7 +124,9 @@ func mistakesIn(value any, at string) (all []mistake) {
 			misspelled := maps.Clone(v)
 			delete(misspelled, key)
 			misspelled[key+"x"] = v[key]
-			all = append(all, mistake{path.Join(at, key), misspelled})
+			if key != "Role" { // any header name is valid
+				all = append(all, mistake{path.Join(at, key), misspelled})
+			}
 			for _, m := range mistakesIn(v[key], path.Join(at, key)) {
 				changed := maps.Clone(v)
 				changed[key] = m.value
@@ -169,42 +184,37 @@ func TestEveryMiddlewareKeyIsClassified(t *testing.T) {
 
 // TestMistakesInMiddlewaresOpenNothing gives each mistake a host, whose requests an open router would also take.
 func TestMistakesInMiddlewaresOpenNothing(t *testing.T) {
-	serve := func(status int, body string) string {
-		s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			w.WriteHeader(status)
-			fmt.Fprint(w, body)
-		}))
-		t.Cleanup(s.Close)
-		return s.URL
-	}
-	refusing := serve(403, "")
-	expand := strings.NewReplacer("SERVER", refusing, "ADDRESS", strings.TrimPrefix(refusing, "http://"),
-		"ALLOWING", serve(200, "null"), `:"`+noValue+`"`, ": ", `"`+noValue+`"`, `""`)
-	var all []any
-	for _, text := range refusingMiddlewares {
-		all = append(all, decodeJSON[any](t, text))
-	}
-	for _, correct := range all {
-		for _, m := range mistakesIn(correct, "") {
-			all = append(all, m.value)
+	trusting := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Header.Get("Role") != "admin" {
+			w.WriteHeader(http.StatusForbidden)
 		}
-	}
-	routers, middlewares := "", ""
-	for i, m := range all {
-		text, _ := json.Marshal(m)
-		routers += fmt.Sprintf("    r%d: { rule: Host(`site%[1]d.test`), middlewares: [ m%[1]d ], service: app@file }\n", i)
-		middlewares += fmt.Sprintf("    m%d: %s\n", i, expand.Replace(string(text)))
-	}
-	document := "http:\n  routers:\n" + routers + "  middlewares:\n" + middlewares
-	file := filepath.Join(t.TempDir(), "sites.yaml")
-	writeFile(t, file, "# {{ `a template, in which a variable may be unset` }}\n"+document)
-	for name, options := range map[string]string{"file": "filename: " + file, "http": "endpoint: " + serve(200, document)} {
+	}))
+	t.Cleanup(trusting.Close)
+	refusing := serveText(t, 403, "")
+	expand := strings.NewReplacer("SERVER", refusing, "ADDRESS", strings.TrimPrefix(refusing, "http://"),
+		"ALLOWING", serveText(t, 200, "null"), "TRUSTING", trusting.URL)
+	for name, source := range middlewareSources {
+		var correct, wrong []any
+		for _, text := range refusingMiddlewares {
+			m := decodeJSON[any](t, expand.Replace(text))
+			if !containsAny(text, source.lacks) {
+				correct = append(correct, m)
+			}
+		}
+		for _, m := range correct {
+			for _, mistake := range mistakesIn(m, "") {
+				if !containsAny(toJSON(mistake.value), slices.Concat(deliberatelyEmpty, source.absent)) {
+					wrong = append(wrong, mistake.value)
+				}
+			}
+		}
+		all := slices.Concat([]any{decodeJSON[any](t, source.admitting)}, correct, wrong)
 		for _, defaults := range []string{"weir", "traefik"} {
 			t.Run(name+"/"+defaults, func(t *testing.T) {
 				t.Parallel()
 				address := weirtest.FreeAddr(t)
-				weirtest.Weir(t, fmt.Sprintf(mistakesConfig, defaults, address, name, options))
-				checkRefusals(t, address, all)
+				weirtest.Weir(t, fmt.Sprintf(mistakesConfig, defaults, address, source.publish(t, all)))
+				checkRefusals(t, address, all, len(correct))
 			})
 		}
 	}
@@ -214,7 +224,7 @@ const mistakesConfig = `
 defaults: %s
 onError: skip
 entryPoints: { web: { address: %q, forwardedHeaders: { trustedIPs: [ 127.0.0.1 ] } } }
-providers: { %s: { %s } }
+providers: { %s }
 experimental:
   plugins:
     block: { moduleName: github.com/traefik/plugin-blockpath }
@@ -224,12 +234,14 @@ http:
   routers: { open: { rule: PathPrefix("/"), priority: 1, service: app } }
   services: { app: { reply: { status: 200 } } }
   middlewares:
+    app: { rules: { request: [ { when: [ { value: "{header.Role}", not: true } ], status: 403 } ] } }
     passive: { requestID: {} }
     nobody: { ipAllowList: { sourceRange: [ 10.0.0.1 ] } }
 `
 
-// checkRefusals sends the stranger's request through each middleware. The correct ones come first.
-func checkRefusals(t *testing.T, address string, middlewares []any) {
+// checkRefusals sends the stranger's request through each middleware. The first must admit it, and the
+// given number of correct ones follow.
+func checkRefusals(t *testing.T, address string, middlewares []any, correct int) {
 	transport := new(http.Transport)
 	defer transport.CloseIdleConnections()
 	token := weirtest.Token(t, "HS256", []byte(tokenSecret), "", weirtest.Claims(nil))
@@ -237,13 +249,17 @@ func checkRefusals(t *testing.T, address string, middlewares []any) {
 		req, _ := http.NewRequestWithContext(t.Context(), "HEAD", "http://"+address+"/admin", nil)
 		req.Host = fmt.Sprintf("site%d.test", i)
 		req.Header = http.Header{"X-Forwarded-For": {"192.0.2.1"}, "Country": {"FR"}, "Authorization": {"Bearer " + token}}
+		req.Header.Set("Role", "admin")
 		res, err := transport.RoundTrip(req)
 		if err != nil {
 			t.Fatal(err)
 		}
 		res.Body.Close()
-		if got := res.StatusCode; got < 300 || (i < len(refusingMiddlewares) && got > 403) {
-			t.Errorf("%v: got %d, want a refusal", m, got)
+		switch got := res.StatusCode; {
+		case i == 0 && got != 200:
+			t.Errorf("%s: got %d, want 200", toJSON(m), got)
+		case i > 0 && (got < 300 || (i <= correct && got > 403)):
+			t.Errorf("%s: got %d, want a refusal", toJSON(m), got)
 		}
 	}
 }
