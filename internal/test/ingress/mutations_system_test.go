@@ -27,6 +27,7 @@ func restrictingSnippets() (all []string) {
 		"proxy_cookie_flags ~ secure;", `add_header A "b c";`, `proxy_set_header A '${host}a';`, `set $a "b";`,
 		"rewrite ^/a$ /b;", "allow 192.0.2.1;", "types { a/b c; }", "sub_filter 'a' 'b';",
 		"location /a { etag off;\nreturn 204; }", "if ($arg_a) { set $a 1;\nset $b 2; }",
+		`if ($args ~* "\${jndi:") { return 403; }`,
 	} {
 		all = append(all, before+"\n"+restrictions[0], before+"\n"+restrictions[1+i%(len(restrictions)-1)])
 	}

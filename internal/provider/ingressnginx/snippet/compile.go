@@ -182,7 +182,7 @@ type handler struct {
 	inAuth    bool // it is allowed in the context Auth
 }
 
-const many = 64
+const many = 256
 
 var handlers = map[string]handler{
 	"return":       {1, 2, addReturn, true},
@@ -242,6 +242,7 @@ func annotation(name string) func(*Snippet, *block, directive) error {
 			value = strconv.Itoa(n)
 		}
 		switch {
+		case b != s.root && s.context == Server && strings.HasSuffix(name, "-timeout"): // it forwards no request
 		case b != s.root:
 			return harmless{errPlace}
 		case s.context == Location, d.name == "grpc_read_timeout", d.name == "proxy_ssl_name", d.name == "satisfy":

@@ -115,3 +115,25 @@ func FuzzCompile(f *testing.F) {
 		}
 	})
 }
+
+// nginx 1.22 with headers-more loads each of these snippets.
+func TestUnusualSyntaxIsValid(t *testing.T) {
+	for _, text := range []string{
+		`if ($request_uri ~* "\${jndi:") { return 403; }`, `location ~ "\${.*}" { deny all; }`,
+		"more_set_headers X-Frame-Options deny always;", "more_set_headers X-Zone: internal;",
+		"more_clear_headers server auth_token x;", "access_log a combined;", "ssl_session_cache shared:S:1m builtin;",
+		"proxy_cookie_flags ~ secure partitioned;", `location "/a b" {} location /a_b {}`,
+		"location @a {} location @a {}", "http2_max_field_size 16kb; http2_max_field_size 8k;",
+		"gzip_types" + strings.Repeat(" a/b", 70) + ";",
+	} {
+		if _, err := parseValid(text, Server); err != nil {
+			t.Errorf("%s: got %v, want no error", text, err)
+		}
+	}
+}
+
+func TestUnusedTimeoutIsNoLoss(t *testing.T) {
+	if got := Compile(Server, Variables{}, "location /a { proxy_read_timeout 7d; }").Lost; len(got) != 0 {
+		t.Errorf("got %q, want no loss", got)
+	}
+}

@@ -25,7 +25,7 @@ const (
 const (
 	flagArg    = `(on|off)`
 	sizeArg    = `\d+[kmg]?`
-	timeArg    = `(\d+(ms|[smhdwy])?_?)+`
+	timeArg    = `(\d+(ms|[smhdwy])?_*)+`
 	buffersArg = `\d+ ` + sizeArg
 	oneArg     = `\S+`
 	anyArgs    = `.+`
@@ -51,11 +51,11 @@ var forms = []form{
 	{handled, `(modified )?\S+`, `expires`},
 	{handled, `\S+ \S+( always)?`, `add_header`},
 	{handled, `\S+ \S+( (last|break|redirect|permanent))?`, `rewrite`},
-	{handled, `\d{1,3}( \S+)?|(https?://|\$scheme)\S*`, `return`},
+	{handled, `0*\d{1,3}( \S+)?|(https?://|\$scheme)\S*`, `return`},
 	{handled, `\$\S+ \S+`, `set auth_request_set`},
 	{handled, `all|unix:|[\da-f:./]+`, `allow deny`},
 	{handled, `off|default|\S+ \S+`, `proxy_redirect proxy_cookie_domain proxy_cookie_path`},
-	{handled, `off|\S+( ((no)?(secure|httponly|samesite)\S*|\S*\$\S+))+`, `proxy_cookie_flags`},
+	{handled, `off|\S+( ((no)?(secure|httponly|samesite|partitioned)\S*|\S*\$\S+))+`, `proxy_cookie_flags`},
 	{handled, anyArgs, `gzip_types brotli_types sub_filter_types more_set_headers more_clear_headers
 		more_set_input_headers more_clear_input_headers`},
 	{handled, `\( ?(\$\S+( (!?=|!?~\*?) \S+)?|!?-[fdex] \S+) ?\) \{`, `if`},
@@ -76,8 +76,7 @@ var forms = []form{
 	{tuning, sizeArg, `brotli_comp_level brotli_min_length brotli_window client_body_buffer_size
 		client_header_buffer_size connection_pool_size directio_alignment gzip_comp_level gzip_min_length
 		http2_body_preread_size http2_chunk_size http2_max_concurrent_pushes http2_max_concurrent_streams
-		http2_max_field_size http2_max_header_size http2_max_requests http2_recv_buffer_size
-		http3_max_concurrent_streams
+		http2_recv_buffer_size http3_max_concurrent_streams
 		http3_stream_buffer_size keepalive_requests limit_conn_status limit_req_status lua_socket_buffer_size
 		map_hash_bucket_size map_hash_max_size max_ranges open_file_cache_min_uses postpone_output
 		proxy_headers_hash_bucket_size proxy_headers_hash_max_size read_ahead request_pool_size send_lowat
@@ -87,7 +86,7 @@ var forms = []form{
 		postpone_gzipping referer_hash_bucket_size referer_hash_max_size ssi_min_file_chunk ssi_value_length
 		variables_hash_max_size *_buffer_size *_busy_buffers_size *_cache_max_range_offset *_cache_min_uses
 		*_max_temp_file_size *_next_upstream_tries *_send_lowat *_ssl_verify_depth *_temp_file_write_size`},
-	{tuning, timeArg, `client_body_timeout client_header_timeout http2_idle_timeout http2_recv_timeout
+	{tuning, timeArg, `client_body_timeout client_header_timeout
 		keepalive_min_timeout keepalive_time lingering_time lingering_timeout lua_socket_connect_timeout
 		lua_socket_keepalive_timeout lua_socket_read_timeout lua_socket_send_timeout open_file_cache_valid
 		resolver_timeout send_timeout ssl_session_timeout *_cache_lock_age *_cache_lock_timeout *_connect_timeout
@@ -99,17 +98,18 @@ var forms = []form{
 		limit_req_log_level lingering_close opentelemetry_capture_headers opentelemetry_config
 		opentelemetry_ignore_paths opentelemetry_operation_name opentracing_location_operation_name
 		opentracing_operation_name otel_service_name otel_span_name otel_trace otel_trace_context proxy_http_version
+		http2_idle_timeout http2_max_field_size http2_max_header_size http2_max_requests http2_recv_timeout
 		server_tokens ssl_ciphers ssl_dhparam ssl_ecdh_curve ssl_session_ticket_key ssl_stapling_file
 		ssl_stapling_responder *_cache_key *_pass_header *_ssl_ciphers`},
 	{tuning, `\S+ \S+`, `opentelemetry_attribute opentracing_load_tracer opentracing_tag otel_span_attr`},
 	{tuning, `|b3|w3c`, `opentelemetry_propagate opentracing_propagate_context opentracing_grpc_propagate_context`},
 	{tuning, timeArg + `( ` + timeArg + `)?`, `keepalive_timeout`},
 	{tuning, `\S+( \d){0,3}`, `client_body_temp_path *_temp_path`},
-	{tuning, `\S+( \w+[=:]\S+)*`, `open_file_cache open_log_file_cache ssl_session_cache *_cache_path`},
-	{tuning, `\S+|\S*[/:.$]\S* \S+( gzip| \w+=\S+)*`, `access_log`},
+	{tuning, `\S+( \w+[=:]\S+| builtin| off)*`, `open_file_cache open_log_file_cache ssl_session_cache *_cache_path`},
+	{tuning, `\S+|\S+ \S+( gzip| \w+=\S+)*`, `access_log`},
 	{tuning, `\S+( (debug\w*|info|notice|warn|error|crit|alert|emerg))*`, `error_log`},
 	{tuning, `((\d+|any) )*` + timeArg, `*_cache_valid`},
-	{tuning, listOf(`off|error|timeout|invalid_header|non_idempotent|updating|http_\d+`),
+	{tuning, listOf(`off|error|timeout|invalid_\w+|not_found|non_idempotent|updating|http_\d+`),
 		`*_next_upstream *_cache_use_stale`},
 	{tuning, listOf(`off|expired|no[-_]\w+|private|auth|any`), `gzip_proxied`},
 	{tuning, listOf(`x-accel-\S+|expires|cache-control|set-cookie|vary`), `*_ignore_headers`},
@@ -159,7 +159,8 @@ var (
 		`(proxy_pass_request_(headers|body)|merge_slashes) on)$`)
 
 	// swallowed matches a list of any words that has taken in a restriction. nginx loads it, but its author has erred.
-	swallowed = regexp.MustCompile(` ((deny|return|rewrite|auth_\w+) |internal$)`)
+	swallowed = regexp.MustCompile(` (deny (all$|\S*[.:])|return (\d|http|\$)|rewrite \S+ |` +
+		`auth_(basic|digest|request)\w* )|[^:] internal$`)
 
 	unclosedVariable = regexp.MustCompile(`\$\{\w*([^\w}]|$)`)
 	blank            = regexp.MustCompile(`\s|^$`)
@@ -242,8 +243,8 @@ func checkBlock(all []directive, at place) error {
 // uniqueKey identifies a directive that a block may have only once. It is empty for other directives.
 func (d directive) uniqueKey() string {
 	switch {
-	case d.name == "location" && !strings.HasPrefix(d.words(), "~"):
-		return strings.TrimPrefix(d.words(), "^~ ")
+	case d.name == "location" && strings.IndexAny(d.words(), "~@") != 0:
+		return "location " + strings.TrimPrefix(strings.Join(d.args, " "), "^~ ")
 	case slices.Contains([]string{flagArg, sizeArg, timeArg, buffersArg}, formsByName()[d.name].arguments):
 		return d.name
 	}
@@ -260,10 +261,22 @@ func (d directive) check(at place) error {
 		hasHandler && (len(d.args) < h.min || len(d.args) > h.max),
 		f.pattern != nil && !f.pattern.MatchString(words),
 		(f.arguments == anyArgs || d.name == "access_log") && swallowed.MatchString(words),
-		unclosedVariable.MatchString(words):
+		d.hasUnclosedVariable():
 		return errors.New("has invalid arguments: look for a missing semicolon, brace or quotation mark")
 	case !at.allows(d.name):
 		return errors.New("is in a block where nginx does not allow it")
 	}
 	return nil
+}
+
+// hasUnclosedVariable reports whether an argument has ${ without }. Regular expressions have no variables.
+func (d directive) hasUnclosedVariable() bool {
+	isPattern := d.name == "rewrite"
+	for _, arg := range d.args {
+		if !isPattern && !strings.HasPrefix(arg, "~") && unclosedVariable.MatchString(arg) {
+			return true
+		}
+		isPattern = strings.Trim(arg, "!*") == "~"
+	}
+	return false
 }
