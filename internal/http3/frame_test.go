@@ -69,6 +69,7 @@ var (
 )
 
 var validRequests = map[string]converted{
+	requestFor("GET", "/", "te=Trailers"): {head: "GET / HTTP/1.1\r\nHost: a\r\nTe: Trailers\r\n\r\n"},
 	grease + requestFor("GET", "/x", "cookie=a", "x-a-b=c", "host=a", "cookie=b") + grease: {
 		head: "GET /x HTTP/1.1\r\nHost: a\r\nX-A-B: c\r\nCookie: a; b\r\n\r\n",
 	},

@@ -146,6 +146,7 @@ func TestStrayLabels(t *testing.T) {
 		labels, foreign string
 		blocked         bool
 	}{
+		{labels: site + "frontend.headers.customFrameOptionsValue=SAMEORIGIN"},
 		{labels: site + "frontend.rule=Host:x; port=80; backend=a"},
 		{labels: "http.routers.a.rule=x; htp.routers.a.priority=2"},
 		{labels: site, foreign: "xtraefik.http.routers.a.middlewares"},

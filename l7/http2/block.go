@@ -1,8 +1,9 @@
 package http2
 
 import (
-	"golang.org/x/net/http2/hpack"
 	"strings"
+
+	"golang.org/x/net/http2/hpack"
 
 	"github.com/weirlb/weir/l7/head"
 	"github.com/weirlb/weir/l7/http1"

@@ -96,6 +96,7 @@ func TestHeads(t *testing.T) {
 		{"transfer-encoding", false, with(post, "transfer-encoding", "chunked"), "", ErrConnectionField},
 		{"upgrade", true, with(get, "upgrade", "websocket"), "", ErrConnectionField},
 		{"te", true, with(get, "te", "trailers"), "GET / HTTP/1.1\r\nHost: a\r\nte: trailers\r\n", nil},
+		{"te in capitals", true, with(get, "te", "Trailers"), "GET / HTTP/1.1\r\nHost: a\r\nte: Trailers\r\n", nil},
 		{"te of more", true, with(get, "te", "gzip"), "", ErrTE},
 		{"two lengths", false, with(post, "content-length", "1", "content-length", "1"), "", http1.ErrLengthRepeated},
 		{"length with a sign", false, with(post, "content-length", "+1"), "", http1.ErrLength},

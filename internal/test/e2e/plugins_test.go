@@ -182,6 +182,8 @@ func TestCrowdSecAppSec(t *testing.T) {
 		switch get := func(name string) string { return r.Header.Get("X-Crowdsec-Appsec-" + name) }; {
 		case get("Api-Key") != "secret" || get("Ip") != "127.0.0.1" || get("Verb") != "GET" || len(get("Http-Version")) != 2:
 			w.WriteHeader(401)
+		case strings.HasPrefix(get("Uri"), "/50"):
+			w.WriteHeader(500 + int(get("Uri")[3]-'0'))
 		case get("Uri") == "/crash":
 			w.WriteHeader(500)
 		case strings.Contains(get("Uri")+get("User-Agent")+string(body), "evil"):
@@ -195,6 +197,9 @@ func TestCrowdSecAppSec(t *testing.T) {
 	const lenient = "crowdsecAppsecFailureBlock: false, crowdsecAppsecUnreachableBlock: false"
 	w := weirtest.Weir(t, pluginConfig(t, knownPlugins, map[string]string{
 		"waf":     bouncer(appSec, "crowdsecAppsecBodyLimit: 100000, traceHeadersCustomName: X-Id, banHTMLFilePath: "+page),
+		"proxied": bouncer(appSec, "crowdsecAppsecUnreachableBlock: false"),
+		"json":    bouncer(appSec, "banFilePath: "+pluginFile(t, t.TempDir()+"/ban.json", []byte("{}"))),
+		"text":    bouncer(appSec, "banFilePath: "+pluginFile(t, t.TempDir()+"/ban.txt", []byte("no"))),
 		"lenient": bouncer(appSec, lenient), "key": bouncer(appSec, lenient+", crowdsecAppsecKey: wrong"),
 		"down": bouncer(weirtest.Refused(t), "remediationStatusCode: 429, forwardedHeadersTrustedIPs: 0.0.0.0/0, clientTrustedIPs: 10.0.0.1/8"), "open": bouncer(weirtest.Refused(t), lenient),
 	}))
@@ -206,6 +211,9 @@ func TestCrowdSecAppSec(t *testing.T) {
 		{"waf", "X-Crowdsec-Appsec-Ip: 192.0.2.1", "fine", "\r\n\r\nfine"}, {"waf/?evil", "X-Id: <b>", "", "APPSEC &lt;b&gt;"},
 		{"waf", "User-Agent: evil", "", " 403 "}, {"waf", "", long[len(long)-100_000:], " 403 "}, {"waf", "", long, "aevil"},
 		{"waf/crash", "", "", " 403 "}, {"lenient/crash", "", "", " 200 "}, {"lenient/evil", "", "", " 403 "},
+		{"proxied/501", "", "", " 403 "}, {"proxied/502", "", "", " 200 "}, {"proxied/503", "", "", " 200 "},
+		{"proxied/504", "", "", " 200 "}, {"proxied/505", "", "", " 403 "}, {"waf/503", "", "", " 403 "},
+		{"waf/evil", "", "", "text/html"}, {"json/evil", "", "", "application/json"}, {"text/evil", "", "", "text/plain"},
 		{"key", "", "", " 403 "}, {"down", "", "", " 429 "}, {"open", "", "", " 200 "},
 	})
 }
