@@ -155,7 +155,8 @@ func reportAnnotations(cmd *cobra.Command, c *gateway.Cluster, configMap string,
 	if len(items) > 0 {
 		text, _ = t.format(screenOf(cmd.OutOrStdout()))
 	}
-	err = printResult(cmd, items, "%s%s; annotations: %d translated, %d not needed, %d not supported, %d wrong\n",
+	const note = "Note: weir does not follow X-Accel-Redirect. Check whether your applications send this header.\n"
+	err = printResult(cmd, items, "%s%s; annotations: %d translated, %d not needed, %d not supported, %d wrong\n"+note,
 		text, count(len(c.Ingresses), "ingress"),
 		total[gateway.Translated], total[gateway.Unneeded], total[gateway.Unsupported], total[gateway.Invalid])
 	if err == nil && total[gateway.Unsupported]+total[gateway.Invalid] > 0 {

@@ -36,6 +36,9 @@ items:
 	if code, out = run(strings.Replace(manifest, "SNIPPET", "proxy-buffering", 1), "--all"); code != exitOK || !strings.Contains(out, "rewrite-target") {
 		t.Errorf("exit code %d:\n%s", code, out)
 	}
+	if got := strings.Count(out, "X-Accel-Redirect"); got != 1 {
+		t.Errorf("got %d notes on X-Accel-Redirect, want 1:\n%s", got, out)
+	}
 	const service = "- { apiVersion: v1, kind: Service, metadata: { name: web, namespace: shop, annotations: { konghq.com/plugins: key-auth } } }\n"
 	const backend = "  spec: { defaultBackend: { service: { name: web, port: { number: 80 } } } }\n"
 	closed := strings.NewReplacer(`SNIPPET: "x"`, `configuration-snippet: "include /access;"`, "- { apiVersion: v1", backend+service+"- { apiVersion: v1").Replace(manifest)

@@ -41,6 +41,7 @@ const (
 	secureFact                      // mark: a host has TLS
 	securedByFact                   // mark: a namespace configures TLS for a host
 	secureBelowFact                 // mark: a wildcard covers a host with TLS
+	rivalFact                       // mark: an Ingress of the other provider has a host and path
 	parentFact                      // mark: a router has a child
 	attachedFact                    // mark: a listener has a route
 	policyFact                      // mark: a gateway uses a policy

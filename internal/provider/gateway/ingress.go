@@ -185,6 +185,8 @@ func Notes(c *Cluster, configMap string, validate func(objects map[string]any) m
 	x.servicesUnknown = x.secrets.partial || len(c.Services) == 0
 	x.readController(ingressnginx.Full)
 	x.plan(c.Ingresses)
+	forTraefik := func(i *Ingress) bool { return i.className() != "" && t.isTraefikClass(i.className()) }
+	noteRivals(x, func(i *Ingress) bool { return !forTraefik(i) }, forTraefik)
 	if validate != nil {
 		noteRejected(x, validate)
 	}
@@ -263,7 +265,7 @@ func (t *translator) isServed(i *Ingress, class string) bool {
 	if t.ForIngresses.IgnoreClasses && i.Spec.ClassName != nil {
 		return false
 	}
-	name := or(i.Spec.ClassName, i.Metadata.Annotations[classAnnotation])
+	name := i.className()
 	if name != "" && name == class {
 		return true
 	}

@@ -1,11 +1,13 @@
 package gateway
 
 import (
+	"encoding/base64"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 const ingressClass = `
@@ -63,7 +65,8 @@ func TestIngress(t *testing.T) {
 				"http.services.shop/i/shop/a:80.loadBalancer.scheme=https\nhttp.services.shop/i/shop/a:80.loadBalancer.serversTransport.forwardingTimeouts.responseHeaderTimeout=90s\n" +
 				"http.services.shop/i/shop/a:80.loadBalancer.serversTransport.insecureSkipVerify=true\nhttp.services.shop/i/shop/a:80.loadBalancer.sticky.cookie.name=c"},
 		{"a password", "kind: Secret\nmetadata: { name: users, namespace: shop }\ntype: Opaque\ndata: { auth: YTpiCmM6ZAo= }\n---\n" + ingressManifest("i", nginx+"auth-type: basic, "+nginx+"auth-secret: users", one), nil,
-			"http.middlewares.shop/i/0.basicAuth.users[0]=a:b\nhttp.middlewares.shop/i/0.basicAuth.users[1]=c:d"},
+			"http.middlewares.shop/i/0.basicAuth.users[0]=a:b\nhttp.middlewares.shop/i/0.basicAuth.users[1]=c:d\n" +
+				"http.middlewares.shop/i/0.basicAuth.realm=Authentication Required"},
 		{"a password that is not there", ingressManifest("i", nginx+"auth-type: basic, "+nginx+"auth-secret: users", one), nil, "http.middlewares.shop/i/0.ipAllowList.sourceRange[0]=0.0.0.0/32"},
 		{"a canary", ingressManifest("i", "", one) + ingressManifest("c", nginx+"canary: 'true', "+nginx+"canary-weight: '20', "+nginx+"canary-by-header: X-New", strings.Replace(one, "name: a,", "name: b,", 1)),
 			map[string]string{"GET http://x.example/": "shop/i/0/0/canary/0", "GET http://x.example/ X-New: always": "b", "GET http://x.example/ X-New: never": "a"},
@@ -310,5 +313,43 @@ endpoints: [ { addresses: [ "::1" ] } ]
 	}
 	if len(r.Refused) != 1 || r.Refused[0].Path != "backend b" {
 		t.Errorf("got %v, want a report of the missing Service b", r.Refused)
+	}
+}
+
+func TestUnsupportedHashesAreReported(t *testing.T) {
+	for hash, want := range map[string]Effect{"$6$salt$a": Unsupported, "{PLAIN}a": Unsupported, "$apr1$s$a": Translated} {
+		secret := fmt.Sprintf("kind: Secret\nmetadata: { name: users, namespace: shop }\ntype: Opaque\n"+
+			"data: { auth: %s }\n---\n", base64.StdEncoding.EncodeToString([]byte("ann:"+hash)))
+		login := ingressManifest("i", nginx+"auth-type: basic, "+nginx+"auth-secret: users", "")
+		kinds := NewIngressKinds("")
+		got := Notes(parseKinds(t, secret+login, slices.Insert(kinds.All(), 0, kinds.passwords)), "", nil)
+		if !slices.ContainsFunc(got, func(n Note) bool { return n.Annotation == nginx+"auth-type" && n.Effect == want }) {
+			t.Errorf("%s: got %v, want auth-type %s", hash, got, want)
+		}
+	}
+}
+
+func TestRivalClassesAreReported(t *testing.T) {
+	site := func(name, class, path string) string {
+		return ingressManifest(name, classAnnotation+": "+class,
+			"rules: [ { host: a.test, http: { paths: [ { path: "+path+", "+to("a")+" } ] } } ]")
+	}
+	const want = "path a.test/a"
+	text := ingressServices("a") + site("a", "nginx", "/a") + site("b", "nginx", "/b") + site("c", "traefik", "/a/")
+	both := parseKinds(t, text, NewIngressKinds("").All())
+	if got := Notes(both, "", nil); len(got) != 1 || got[0].Annotation != want {
+		t.Errorf("got the notes %v, want one for %s", got, want)
+	}
+	if got := TranslateNginx(both, NginxOptions{Class: "nginx"}, options()).Refused; len(got) != 0 {
+		t.Errorf("without the other provider: got %v, want no report", got)
+	}
+	alone := *both
+	alone.Ingresses = both.Ingresses[:2]
+	r := TranslateNginx(&alone, NginxOptions{Class: "nginx", OtherClass: new("")}, options()).Refresh(both, time.Time{})
+	if len(r.Refused) != 1 || r.Refused[0].Path != want {
+		t.Errorf("with a new rival: got %v, want a report for %s", r.Refused, want)
+	}
+	if got := r.Refresh(&alone, time.Time{}).Refused; len(got) != 0 {
+		t.Errorf("after its removal: got %v, want no report", got)
 	}
 }

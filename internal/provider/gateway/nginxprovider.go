@@ -27,6 +27,7 @@ type NginxOptions struct {
 	SelectsNamespaces         bool     // only the namespaces in the Cluster are served
 	HTTP, HTTPS               string   // entrypoints; empty means the default ones
 	Addresses                 []string // for the status
+	OtherClass                *string  // the class for TranslateIngresses; nil if that provider is disabled
 
 	ConfigMap, TCPServices, UDPServices string
 	DefaultCertificate, DefaultBackend  string
@@ -61,6 +62,9 @@ func translateNginx(t *translator, n NginxOptions) {
 		e.Default = e.Name == n.HTTP || e.Name == n.HTTPS || e.Default && !slices.Contains(streams, e.Name)
 	}
 	addDefaultCertificate(x)
+	if n.OtherClass != nil {
+		noteRivals(x, x.servedAsNginx, func(i *Ingress) bool { return t.isServed(i, *n.OtherClass) })
+	}
 	x.translate(x.servedAsNginx)
 }
 

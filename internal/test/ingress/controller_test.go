@@ -82,3 +82,34 @@ func TestAnnotationsKeepOperatorsTLS(t *testing.T) {
 	w.await("", "https://a.test/ | Cert: ann", "200")
 	w.check(t, "", "https://a.test/ => closed\nhttps://b.test/ => closed")
 }
+
+func TestOriginalForwardedFor(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.publish("a.test", ingress{})
+	trusting := weirtest.FreeAddr(t)
+	w.start("  trusting: {address: '" + trusting + "', forwardedHeaders: {trustedIPs: [127.0.0.1]}}\n" +
+		"providers: {kubernetesIngressNGINX: {endpoint: %API}}")
+	w.await("a.test", "/", "200")
+	const request = "/ | X-Forwarded-For: 192.0.2.1 | X-Original-Forwarded-For: 192.0.2.2"
+	w.check(t, "a.test", request+" => 200 | !>X-Original-Forwarded-For: *")
+	w.plain = trusting
+	w.check(t, "a.test", request+" => >X-Original-Forwarded-For: 192.0.2.1")
+}
+
+func TestRivalClassIsLogged(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.publish("a.test", ingress{})
+	w.api.Apply(`{apiVersion: networking.k8s.io/v1, kind: Ingress, metadata: {namespace: shop, name: rival},
+  spec: {ingressClassName: traefik, rules: [{host: a.test, http: {paths: [
+    {path: /, pathType: Prefix, backend: {service: {name: other, port: {number: 80}}}}]}}]}}`)
+	weir := w.start(`providers:
+  kubernetesIngressNGINX: {endpoint: %API}
+  kubernetesIngress: {endpoint: %API, ingressClass: traefik}`)
+	w.await("a.test", "/", "200")
+	weir.Stop()
+	if got, want := weir.Log(), "has the same host and path"; !strings.Contains(got, want) {
+		t.Errorf("got the log\n%s\nwant %q", got, want)
+	}
+}

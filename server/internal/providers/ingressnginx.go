@@ -14,6 +14,7 @@ import (
 type ingressSettings struct {
 	TLS                map[string]any
 	MutualTLS, Guarded []string
+	OtherClass         *string `json:"-"` // it affects only warnings, so saved results stay valid
 }
 
 // addIngressOptions describes the entrypoints to an Ingress provider.
@@ -37,12 +38,15 @@ func addIngressOptions(o *gateway.Options, cfg *config.Config, all []config.Ingr
 		}
 	}
 	o.TLS = gatewayTLS(cfg.TLS.Options["default"])
-	return ingressSettings{o.TLS, own.MutualTLS, own.Guarded}
+	return ingressSettings{TLS: o.TLS, MutualTLS: own.MutualTLS, Guarded: own.Guarded}
 }
 
 func ingressNginxPlan(cfg *config.Config) providerPlan {
 	c := cfg.Providers.KubernetesIngressNGINX
 	flags := nginxOptions(c)
+	if other := cfg.Providers.KubernetesIngress; other != nil {
+		flags.OtherClass = new(other.IngressClass)
+	}
 	k := kubernetesProvider{
 		name: gateway.NginxProvider, api: c.API(), lease: "weir-ingress-nginx",
 		options: gateway.Options{
@@ -54,7 +58,9 @@ func ingressNginxPlan(cfg *config.Config) providerPlan {
 			return gateway.TranslateNginx(cluster, flags, o)
 		},
 	}
-	k.config = []any{c, k.options.Entrypoints, addIngressOptions(&k.options, cfg, c.EntryPoints)}
+	settings := addIngressOptions(&k.options, cfg, c.EntryPoints)
+	settings.OtherClass = flags.OtherClass
+	k.config = []any{c, k.options.Entrypoints, settings}
 	if namespace, name, ok := strings.Cut(c.PublishService, "/"); ok {
 		k.service = &config.KubernetesService{Name: name, Namespace: namespace}
 	}
