@@ -1,12 +1,14 @@
 package nat
 
 import (
+	"errors"
 	"maps"
 	"net/netip"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/ti-mo/conntrack"
 	"golang.org/x/sys/unix"
 
 	"github.com/weirlb/weir/internal/network/sweep"
@@ -26,11 +28,9 @@ func (f *flow) ends() (client, server sweep.End) {
 	if !f.masqueraded() {
 		server.Via = f.local.Addr()
 	}
-	return sweep.ClientEnd(f.local, f.client), server
-}
-
-func movableEnd(client, local, server netip.AddrPort) sweep.End {
-	return sweep.End{Local: client, Peer: server, Server: true, Via: local.Addr(), Movable: true}
+	client = sweep.ClientEnd(f.local, f.client)
+	client.Movable = !f.masqueraded()
+	return client, server
 }
 
 // Ends returns the clients and movable servers of the open TCP connections to some addresses.
@@ -41,9 +41,11 @@ func (f *Forwarder) Ends(to func(netip.Addr) bool) (ends []sweep.End) {
 		if !e.tcp || e.end != 0 || !to(e.local.Addr()) {
 			continue
 		}
-		ends = append(ends, sweep.ClientEnd(e.local, e.client))
-		if e.server.IsValid() {
-			ends = append(ends, movableEnd(e.client, e.local, e.server))
+		client := sweep.ClientEnd(e.local, e.client)
+		client.Movable = e.server.IsValid()
+		ends = append(ends, client)
+		if client.Movable {
+			ends = append(ends, sweep.End{Local: e.client, Peer: e.server, Server: true, Via: client.Via, Movable: true})
 		}
 	}
 	return ends
@@ -82,6 +84,35 @@ func (f *Forwarder) Masqueraded(to func(netip.Addr) bool) (ends []sweep.End, err
 	return ends, err
 }
 
+// interceptTimeout is how long a client may take to respond to a probe.
+const interceptTimeout = 2 * time.Second
+
+// Intercept makes this host receive the next packets of clients that another node has relayed. The rules for KeepClient
+// would send them to a server, which cannot reset the clients if the firewall blocks forwarding.
+func (f *Forwarder) Intercept(clients []sweep.End) error {
+	f.mu.Lock()
+	services := f.want
+	f.mu.Unlock()
+	if !slices.ContainsFunc(services, func(s Service) bool { return s.KeepClient && f.FirewallProblem(s.Name) != "" }) {
+		return nil
+	}
+	conn, err := conntrack.Dial(nil)
+	if err != nil {
+		return err
+	}
+	defer conn.Close()
+	for _, e := range clients {
+		if e.Movable || !e.Via.IsValid() {
+			continue
+		}
+		err := conn.Create(localFlow(e.Peer, e.Local, interceptTimeout))
+		if err != nil && !errors.Is(err, unix.EEXIST) {
+			return err
+		}
+	}
+	return nil
+}
+
 // reportDestroyed handles the end of a conntrack entry. The kernel silently deletes masqueraded connections when their
 // interface is disabled, or when they expire.
 func (f *Forwarder) reportDestroyed(fl *flow) {
@@ -95,8 +126,10 @@ func (f *Forwarder) reportDestroyed(fl *flow) {
 // reportMoved handles a flow that is deleted here because its address has moved.
 func (f *Forwarder) reportMoved(fl *flow) {
 	if fl.connected() && !fl.masqueraded() {
-		f.hooks.Lost(sweep.ClientEnd(fl.local, fl.client))
-		f.hooks.Lost(movableEnd(fl.client, fl.local, fl.server))
+		client, server := fl.ends()
+		server.Movable = true
+		f.hooks.Lost(client)
+		f.hooks.Lost(server)
 	}
 }
 

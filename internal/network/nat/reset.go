@@ -166,9 +166,7 @@ const rejectTimeout = time.Hour
 // reject makes this host receive the client's next segment of a deleted connection, and so reply with a reset.
 // Otherwise the rules for KeepClient, which pick up connections midstream, would send the client to the same server.
 func reject(conn *conntrack.Conn, client, local netip.AddrPort) (err error) {
-	f := conntrackFlow(unix.IPPROTO_TCP, client, local)
-	f.Status, f.Timeout = conntrack.StatusConfirmed|conntrack.StatusAssured, uint32(rejectTimeout/time.Second)
-	f.ProtoInfo.TCP = &conntrack.ProtoInfoTCP{State: established}
+	f := localFlow(client, local, rejectTimeout)
 	for range 10 {
 		if err = conn.Create(f); !errors.Is(err, unix.EEXIST) {
 			return err
@@ -178,6 +176,14 @@ func reject(conn *conntrack.Conn, client, local netip.AddrPort) (err error) {
 		}
 	}
 	return err
+}
+
+// localFlow returns an entry for an open TCP connection without translation.
+func localFlow(client, local netip.AddrPort, timeout time.Duration) conntrack.Flow {
+	f := conntrackFlow(unix.IPPROTO_TCP, client, local)
+	f.Status, f.Timeout = conntrack.StatusConfirmed|conntrack.StatusAssured, uint32(timeout/time.Second)
+	f.ProtoInfo.TCP = &conntrack.ProtoInfoTCP{State: established}
+	return f
 }
 
 func conntrackFlow(protocol byte, from, to netip.AddrPort) conntrack.Flow {

@@ -28,7 +28,7 @@ type End struct {
 	Server bool           `json:"server,omitempty"` // the peer has accepted the connection
 	// Via is the entrypoint's address, if the peer's packets go to the host that has it.
 	Via netip.Addr `json:"via,omitzero"`
-	// Movable marks a server whose connection continues on the next owner of Via, unless the server fails.
+	// Movable marks a connection that continues on the next owner of Via, unless its server fails.
 	Movable bool `json:"movable,omitempty"`
 }
 
@@ -188,10 +188,10 @@ func (l *ledger) plan(addrs map[netip.Addr]Presence, now time.Time) work {
 				w.records = append(w.records, record{e, stateLost})
 				state.due = early.Add(reportInterval)
 			}
-		case e.Movable && state.probes == 0:
+		case e.Server && e.Movable && state.probes == 0:
 			state.probes++
 			state.due = early.Add(movableDelay)
-		case e.Movable && state.probes == 1 && !l.failed(e.Peer):
+		case e.Server && e.Movable && state.probes == 1 && !l.failed(e.Peer):
 			l.finish(e)
 		case e.Server:
 			state.probes++

@@ -97,12 +97,12 @@ func decode(b []byte) (records []record, err error) {
 			b = b[size+2:]
 		}
 		r := record{ClientEnd(addrs[0], addrs[1]), flags & stateMask}
+		r.Movable = flags&flagMovable != 0
 		if flags&flagServer != 0 {
 			if len(b) < 16 {
 				return nil, errMessage
 			}
 			r.Server, r.Via = true, netip.AddrFrom16([16]byte(b)).Unmap()
-			r.Movable = flags&flagMovable != 0
 			b = b[16:]
 		}
 		records = append(records, r)

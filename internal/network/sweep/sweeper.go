@@ -41,6 +41,8 @@ type Flows interface {
 	Masqueraded(to func(netip.Addr) bool) ([]End, error)
 	// Abandon stops forwarding, and returns the ends that may be waiting.
 	Abandon(to func(netip.Addr) bool) ([]End, error)
+	// Intercept makes this host receive the next packets of those clients that are not movable.
+	Intercept(clients []End) error
 	// Failed reports whether a server has recently been unusable for connections from other nodes.
 	Failed(server netip.AddrPort) bool
 }
@@ -179,6 +181,9 @@ func (s *Sweeper) round(ctx context.Context, running *sync.WaitGroup) {
 				s.resetAll(ctx, ends)
 			})
 		}
+	}
+	if flows := s.options.Flows(); flows != nil && len(w.clients) > 0 {
+		err = errors.Join(err, flows.Intercept(w.clients))
 	}
 	err = errors.Join(err, probeClients(w.clients))
 	for _, message := range encode(append(w.records, s.census.next()...)) {

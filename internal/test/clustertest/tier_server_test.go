@@ -208,8 +208,7 @@ func (s *standIn) serve(conn net.Conn) {
 		command, err := readCommand(r)
 		if w := s.tier.waiters.named(command); w != nil {
 			_ = conn.(*net.TCPConn).SetKeepAlive(false)
-			w.serverOpen.Store(true)
-			defer w.serverOpen.Store(false)
+			w.server.Store(conn.(*net.TCPConn))
 		}
 		for err == nil {
 			s.awaitThaw()

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
@@ -24,8 +25,9 @@ type waiter struct {
 	opened  time.Time
 	replies chan struct{} // closed with the client's end
 
-	greeted, clientOpen, serverOpen atomic.Bool
-	clientExcused, serverExcused    atomic.Bool // no node can close that end
+	server                       atomic.Pointer[net.TCPConn]
+	greeted, clientOpen          atomic.Bool
+	clientExcused, serverExcused atomic.Bool // no node can close that end
 }
 
 // target is where waiters connect.
@@ -55,7 +57,7 @@ func (all *waiters) named(name string) *waiter {
 func (all *waiters) list() []*waiter {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	all.open = slices.DeleteFunc(all.open, func(w *waiter) bool { return !w.clientOpen.Load() && !w.serverOpen.Load() })
+	all.open = slices.DeleteFunc(all.open, func(w *waiter) bool { return !w.clientOpen.Load() && !w.serverOpen() })
 	return slices.Clone(all.open)
 }
 
@@ -126,6 +128,21 @@ func (w *waiter) read(login func(*session) error) {
 			w.replies <- struct{}{}
 		}
 	}
+}
+
+// serverOpen asks the kernel, because a stand-in that hangs does not read.
+func (w *waiter) serverOpen() (open bool) {
+	conn := w.server.Load()
+	if conn == nil {
+		return false
+	}
+	raw, _ := conn.SyscallConn()       // fails only for nil
+	_ = raw.Control(func(fd uintptr) { // fails after Close
+		const established = 1
+		info, _ := syscall.GetsockoptInet4Addr(int(fd), syscall.IPPROTO_TCP, syscall.TCP_INFO) // the first four bytes
+		open = info[0] == established
+	})
+	return open
 }
 
 // works sends a request. That also closes the client's end of a lost connection.
@@ -228,7 +245,7 @@ func (c *tier) checkWaiters() bool {
 	waits := func(w *waiter) bool { return w.clientOpen.Load() && !w.clientExcused.Load() }
 	// Only a request shows whether a connection works. After one has failed, the other clients get the full time.
 	for i, w := range all {
-		weirtest.Poll(time.Until(deadline), func() bool { return !waits(w) || (w.greeted.Load() && w.serverOpen.Load()) })
+		weirtest.Poll(time.Until(deadline), func() bool { return !waits(w) || (w.greeted.Load() && w.serverOpen()) })
 		late := !time.Now().Before(deadline)
 		switch {
 		case !waits(w) || w.works():
@@ -248,7 +265,7 @@ func (c *tier) checkWaiters() bool {
 		} else if w.clientOpen.Load() {
 			continue
 		}
-		closed := func() bool { return !w.serverOpen.Load() || w.serverExcused.Load() }
+		closed := func() bool { return !w.serverOpen() || w.serverExcused.Load() }
 		if !weirtest.Poll(time.Until(deadline), closed) {
 			c.violate(nothingLeft, "%v is closed, but its server still waits", w)
 			return false
