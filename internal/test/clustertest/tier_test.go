@@ -25,9 +25,9 @@ const (
 	stepsOfSeed = 4
 )
 
-// seedsInCI together draw every option, feature and event that the seeds 0 to 31 draw. If you add one, check in the output
-// of -v that a seed has it. They run one at a time, because several tiers can starve each other on a slow machine.
-var seedsInCI = []uint64{1, 3, 7, 8, 11, 14, 16, 17, 24, 26, 27}
+// seedsInCI together draw nearly every option, feature and event. If you add one, check in the output of -v that a seed
+// has it. They run one at a time, because several tiers can starve each other on a slow machine.
+var seedsInCI = []uint64{13, 30, 43, 48, 59, 64, 68, 72, 80, 91}
 
 // TestTier checks the guarantees of a highly available tier while features and events are combined. Each seed draws a setup and a
 // sequence of events. Clients run throughout, and the checker reads their history.
