@@ -159,7 +159,7 @@ func (a *auditedResponse) problem() string {
 
 // record writes an entry to the log, whatever its level is, and to the file.
 func (s *Server) record(e auditEntry) {
-	r := slog.NewRecord(e.Time, slog.LevelInfo, "admin order", 0)
+	r := slog.NewRecord(e.Time, slog.LevelInfo, "admin command", 0)
 	r.Add("order", e.Order)
 	if details, err := json.Marshal(e.Details); err == nil && len(e.Details) > 0 {
 		r.Add("details", string(details))

@@ -87,7 +87,7 @@ func TestAudit(t *testing.T) {
 	if diff := cmp.Diff(want, readAudit(t, path), cmpopts.IgnoreFields(auditEntry{}, "Time"), cmpopts.EquateEmpty()); diff != "" {
 		t.Errorf("file (-want +got):\n%s", diff)
 	}
-	if n := strings.Count(log.String(), `msg="admin order"`); n != len(want) {
+	if n := strings.Count(log.String(), `msg="admin command"`); n != len(want) {
 		t.Errorf("%d orders in the log, want %d whatever its level is:\n%s", n, len(want), &log)
 	}
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm()&0o007 != 0 {
@@ -128,7 +128,7 @@ func TestAuditFileIsRotated(t *testing.T) {
 	if got := strings.Count(log.String(), "cannot write audit log"); got != 2 {
 		t.Errorf("%d errors, want one at once and one for the order:\n%s", got, &log)
 	}
-	if got := strings.Count(log.String(), `msg="admin order"`); got != 3 {
+	if got := strings.Count(log.String(), `msg="admin command"`); got != 3 {
 		t.Errorf("%d orders in the log, want 3:\n%s", got, &log)
 	}
 }

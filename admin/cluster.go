@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -143,6 +144,8 @@ type ClusterStatus struct {
 	ConfigDrift []string       `json:"configDrift,omitempty"` // live members whose configuration differs from that of this node
 	TableDrift  []string       `json:"tableDrift,omitempty"`  // services whose tables differ, such as "orders (tcp)"
 	Contested   []string       `json:"contested,omitempty"`   // names claimed by two nodes
+
+	VirtualAddresses []VirtualAddress `json:"virtualAddresses,omitempty"`
 }
 
 // differs reports whether the member is alive and its configuration differs from that of this node.
@@ -159,13 +162,13 @@ func (t *Table) differs() bool {
 	return known > 1
 }
 
-// status returns the summary of c, nil if c is nil.
-func (c *Cluster) status() *ClusterStatus {
+// Status returns the summary of c, nil if c is nil.
+func (c *Cluster) Status() *ClusterStatus {
 	if c == nil {
 		return nil
 	}
 	out := &ClusterStatus{
-		Name: c.Name, Node: c.Node, Settled: c.Settled, Encrypted: c.Encrypted,
+		Name: c.Name, Node: c.Node, Settled: c.Settled, Encrypted: c.Encrypted, VirtualAddresses: c.VirtualAddresses,
 		Members: map[string]int{memberAlive: 0, memberFailed: 0, memberLeft: 0},
 	}
 	for i := range c.Members {
@@ -204,6 +207,9 @@ func clusterStatusRows(c *ClusterStatus) [][]string {
 		text += ", not settled yet"
 	}
 	rows := [][]string{{"cluster", text}}
+	for _, a := range c.VirtualAddresses {
+		rows = append(rows, []string{"virtual IP", a.Address + " on " + cmp.Or(a.Node, "no node")})
+	}
 	for _, warning := range []struct {
 		title string
 		names []string

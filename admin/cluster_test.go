@@ -46,11 +46,12 @@ func TestClusterStatus(t *testing.T) {
 	want := &ClusterStatus{
 		Name: "prod", Node: "lb-1", Settled: true, Encrypted: true, Members: map[string]int{"alive": 4, "failed": 1, "left": 1},
 		ConfigDrift: []string{"lb-3"}, TableDrift: []string{"orders (tcp)"}, Contested: []string{"lb-3"},
+		VirtualAddresses: state.Cluster.VirtualAddresses,
 	}
 	if diff := cmp.Diff(want, state.status().Cluster); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)
 	}
-	if got := (*Cluster)(nil).status(); got != nil {
+	if got := (*Cluster)(nil).Status(); got != nil {
 		t.Errorf("of none: %+v", got)
 	}
 }

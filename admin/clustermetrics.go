@@ -28,7 +28,7 @@ func clusterFamilies() []family {
 	}
 	return append(metricsOf(clusters, nil, clusterMetrics()),
 		one("members", "Current and former members, including this node, by state.", gauge, func(w *metricWriter, c *Cluster) {
-			states := c.status().Members
+			states := c.Status().Members
 			for _, state := range memberStates {
 				w.sampleWith(nil, "state", state, float64(states[state]))
 			}
@@ -76,8 +76,8 @@ func clusterMetrics() []metricInfo[Cluster] {
 		{"weir_cluster_state_unwritable_members", "Live members that cannot write their state file, so that overrides and keys are lost in a restart.", gauge, members(func(m *Member) bool { return m.State == memberAlive && m.StateUnwritable })},
 		{"weir_cluster_state_unusable_members", "Live members whose state file was unusable at their start; it is kept for inspection.", gauge, members(func(m *Member) bool { return m.State == memberAlive && m.StateUnusable })},
 		{"weir_cluster_config_drift", "Live members whose configuration differs from that of this node.", gauge, members((*Member).differs)},
-		{"weir_cluster_table_drift", "Services for which members have different hash tables.", gauge, func(c *Cluster) float64 { return float64(len(c.status().TableDrift)) }},
-		{"weir_cluster_contested_names", "Names claimed by two nodes.", gauge, func(c *Cluster) float64 { return float64(len(c.status().Contested)) }},
+		{"weir_cluster_table_drift", "Services for which members have different hash tables.", gauge, func(c *Cluster) float64 { return float64(len(c.Status().TableDrift)) }},
+		{"weir_cluster_contested_names", "Names claimed by two nodes.", gauge, func(c *Cluster) float64 { return float64(len(c.Status().Contested)) }},
 		{"weir_cluster_verdict_disagreements_total", "Deprecated: always 0.", counter, func(c *Cluster) float64 { return float64(c.Disagreements) }},
 		{"weir_cluster_virtual_addresses_taken_total", "How often this node has taken a virtual IP.", counter, func(c *Cluster) float64 { return float64(c.VirtualAddressesTaken) }},
 		{"weir_cluster_cells", "Replicated records of all members, including tombstones.", gauge, func(c *Cluster) float64 { return float64(c.Cells) }},

@@ -29,6 +29,7 @@ type Event struct {
 var eventKinds = []string{
 	"start", "stop", "backend-up", "backend-down", "role-conflict", "ejected", "panic-mode", "reload", "reload-failed",
 	"upgrade", "upgrade-failed", "order", "cluster", "certificate", "certificate-failed", "forwarding", "overload",
+	"standby", "primary-changed",
 }
 
 // Failure is a connection, flow or request that failed.

@@ -7,12 +7,13 @@ import (
 	"net/http"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strings"
 )
 
-// Question describes an HTTP request whose route is to be explained.
+// Question describes a request, connection or UDP flow whose route is to be explained.
 type Question struct {
-	URL        *url.URL // absolute, http or https
+	URL        *url.URL // absolute; http, https, tcp, tls, postgres or udp
 	Method     string
 	Header     http.Header
 	Client     netip.Addr
@@ -26,8 +27,12 @@ func ParseQuestion(rawURL, method string, headers []string, client, entrypoint s
 		Method: strings.ToUpper(cmp.Or(method, http.MethodGet)), Header: http.Header{}, Entrypoint: entrypoint,
 	}
 	u, err := url.Parse(rawURL)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
-		return q, fmt.Errorf("%q is not an http or https URL", rawURL)
+	schemes := []string{"http", "https", "tcp", "tls", "postgres", "postgresql", "udp"}
+	if err != nil || !slices.Contains(schemes, u.Scheme) || u.Host == "" {
+		return q, fmt.Errorf("%q is not an http, https, tcp, tls, postgres or udp URL", rawURL)
+	}
+	if u.User != nil {
+		u.User = url.User(u.User.Username()) // a password must not be sent
 	}
 	u.Path, q.URL = cmp.Or(u.Path, "/"), u
 	for _, f := range headers {
@@ -48,6 +53,7 @@ func ParseQuestion(rawURL, method string, headers []string, client, entrypoint s
 
 // Explanation is the route that a request would take from one entrypoint.
 type Explanation struct {
+	Protocol    string   `json:"protocol,omitempty"` // tcp or udp, and then Host is the server name; empty for HTTP
 	Entrypoint  string   `json:"entrypoint"`
 	Host        string   `json:"host"`                  // as rules see it
 	Path        string   `json:"path"`                  // as rules see it

@@ -20,9 +20,9 @@ type Memory struct {
 	Refused        uint64 `json:"refused"`        // connections and requests refused for lack of memory
 }
 
-// Usage describes how much memory traffic occupies, as in "12.0 MiB of 128 MiB for traffic".
+// Usage describes how much memory traffic occupies, as in "traffic uses 12.0 MiB of 128 MiB".
 func (m Memory) Usage() string {
-	return fmt.Sprintf("%s of %s for traffic", size(uint64(max(m.Used, 0))), size(uint64(max(m.Room, 0))))
+	return fmt.Sprintf("traffic uses %s of %s", size(uint64(max(m.Used, 0))), size(uint64(max(m.Room, 0))))
 }
 
 // memoryFamilies returns the metrics of the memory budget.

@@ -41,7 +41,7 @@ func TestMemoryBudget(t *testing.T) {
 			t.Errorf("%s is %v, want %v", name, got[name], want)
 		}
 	}
-	if !strings.Contains(table, " 100 MiB of 128 MiB for traffic, limit 256 MiB (cgroup), level close-idle\n") {
+	if !strings.Contains(table, " traffic uses 100 MiB of 128 MiB, limit 256 MiB (cgroup), level close-idle\n") {
 		t.Errorf("the table:\n%s", table)
 	}
 	if !strings.Contains(api, `"level": "close-idle"`) {

@@ -32,6 +32,7 @@ type snapshot struct {
 	services    []labelled[Service]
 	backends    []labelled[Backend]
 	sources     []labelled[Source]
+	problems    []Finding
 }
 
 // labelled is an object and its labels as they are written.
@@ -114,6 +115,11 @@ func families() []family {
 		processFamilies(),
 		memoryFamilies(),
 		offloadFamilies(),
+		roleFamilies(),
+		metricsOf(servicesOf, func(v *Service) bool { return v.Protocol == "tcp" }, []metricInfo[Service]{
+			{"weir_service_queue_seconds_total", "Time that TCP connections waited until they got a server.", counter,
+				func(s *Service) float64 { return s.QueueSeconds }},
+		}),
 		metricsOf(entrypointsOf, nil, entrypointMetrics()),
 		metricsOf(entrypointsOf, func(e *Entrypoint) bool { return e.Protocol != udp }, entrypointConnectionMetrics()),
 		metricsOf(entrypointsOf, func(e *Entrypoint) bool { return e.Protocol == udp }, entrypointFlowMetrics()),
@@ -124,6 +130,7 @@ func families() []family {
 		metricsOf(backendsOf, func(b *Backend) bool { return b.Protocol != udp }, backendConnectionMetrics()),
 		metricsOf(backendsOf, func(b *Backend) bool { return b.Protocol == udp }, backendFlowMetrics()),
 		[]family{
+			problemFamily(),
 			reasonsOf("weir_entrypoint_rejected_total", "Rejected connections and requests, by reason.", entrypointsOf, func(e *Entrypoint) map[string]uint64 { return e.Rejected }),
 			reasonsOf("weir_service_connections_ended_total", "Ended connections of the service, by reason.", servicesOf, func(v *Service) map[string]uint64 { return v.Ended }),
 			{"weir_backend_info", "Always 1; the labels have the names of backends with a name.", gauge, func(w *metricWriter, s *snapshot) {

@@ -34,6 +34,7 @@ func (s *Server) snapshot() *snapshot {
 		parts |= TraefikPart
 	}
 	v := newSnapshot(s.state(parts))
+	v.problems = s.findings().Problems
 	if m.NoEntrypoints {
 		v.entrypoints = nil
 	}

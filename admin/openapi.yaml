@@ -169,7 +169,7 @@ paths:
       summary: Rates, errors and latencies of backends, with the reason for their state.
       parameters:
         - {name: sort, in: query, required: false, schema: {type: string, enum: [worst, errors, latency, rate, bytes, active, name], default: worst}, description: "What comes first. worst: by state, then by errors and latency."}
-        - {name: state, in: query, required: false, schema: {type: string}, description: "Only these states, separated by commas: down, ejected, failing, draining, unused, unknown, up."}
+        - {name: state, in: query, required: false, schema: {type: string}, description: "Only these states, separated by commas: down, ejected, failing, draining, unused, unknown, up, standby."}
         - {name: q, in: query, required: false, schema: {type: string}, description: "Only those with this text in a name or address."}
         - {name: service, in: query, required: false, schema: {type: array, items: {type: string}}, description: Only these services.}
         - {name: backend, in: query, required: false, schema: {type: string}, description: "Only this backend, by address."}
@@ -238,7 +238,7 @@ paths:
       summary: The last 1,000 events, the newest first.
       parameters:
         - {name: after, in: query, required: false, schema: {type: integer, minimum: 0}, description: "Only those with a greater id."}
-        - {name: kind, in: query, required: false, schema: {type: string}, description: "Only these kinds, separated by commas: start, stop, backend-up, backend-down, role-conflict, ejected, panic-mode, reload, reload-failed, upgrade, upgrade-failed, order, cluster, certificate, certificate-failed, forwarding, overload."}
+        - {name: kind, in: query, required: false, schema: {type: string}, description: "Only these kinds, separated by commas: start, stop, backend-up, backend-down, standby, primary-changed, role-conflict, ejected, panic-mode, reload, reload-failed, upgrade, upgrade-failed, order, cluster, certificate, certificate-failed, forwarding, overload."}
         - {name: service, in: query, required: false, schema: {type: string}, description: Only those of this service.}
         - {name: protocol, in: query, required: false, schema: {type: string, enum: [tcp, udp, http]}, description: Only those of services of this protocol.}
         - {name: backend, in: query, required: false, schema: {type: string}, description: "Only those of this backend, by address."}
@@ -727,7 +727,7 @@ components:
     Status:
       description: "Summary for `weir status`."
       type: object
-      required: [version, commit, goVersion, pid, started, uptimeSeconds, ready, generation, configHash, reloads, logLevel, loops, connections, flows, ended, accessLog, spans, entrypoints, routers, services, backends]
+      required: [problems, notices, version, commit, goVersion, pid, started, uptimeSeconds, ready, generation, configHash, reloads, logLevel, loops, connections, flows, ended, accessLog, spans, entrypoints, routers, services, backends]
       properties:
         version: {type: string}
         commit: {type: string}
@@ -762,6 +762,42 @@ components:
         cluster: {$ref: "#/components/schemas/ClusterStatus", description: "missing = not in a cluster"}
         bgp: {type: array, items: {$ref: "#/components/schemas/BGPSession"}, description: "missing = no addresses are announced"}
         oldProcesses: {type: array, items: {$ref: "#/components/schemas/OldProcess"}, description: "missing = none"}
+        problems: {type: array, items: {$ref: "#/components/schemas/Finding"}, description: "worst first; at most 1000"}
+        notices: {type: array, items: {$ref: "#/components/schemas/Finding"}}
+        omittedProblems: {type: integer}
+        primaries: {type: array, items: {$ref: "#/components/schemas/Primary"}}
+    Finding:
+      description: "A problem, or a notice that needs no action."
+      type: object
+      required: [code, severity, state, object, subject, since]
+      properties:
+        code: {type: string, description: "stable; listed in Troubleshooting"}
+        severity: {type: string, description: "critical, warning or notice"}
+        state: {type: string, description: "one word, such as down"}
+        object: {type: string, description: "unique for each code"}
+        subject: {type: string, description: "object for display, with the affected services"}
+        services: {type: array, items: {$ref: "#/components/schemas/AffectedService"}}
+        since: {type: string, format: date-time}
+        reason: {type: string}
+        hint: {type: string, description: "the next step"}
+    AffectedService:
+      description: "A service that a finding affects."
+      type: object
+      required: [service, protocol]
+      properties:
+        service: {type: string}
+        protocol: {type: string}
+    Primary:
+      description: "A service that sends all clients to its primary or active server."
+      type: object
+      required: [service, protocol, standbys]
+      properties:
+        service: {type: string}
+        protocol: {type: string}
+        address: {type: string, description: "missing if there is no such server now"}
+        name: {type: string}
+        standbys: {type: integer, description: "healthy servers that could take over"}
+        lagSeconds: {type: number, description: "of the standby that is furthest behind"}
     BGPSession:
       description: "A BGP session with a router."
       type: object
@@ -938,6 +974,7 @@ components:
         unknown: {type: integer}
         ejected: {type: integer}
         draining: {type: integer}
+        otherRole: {type: integer, description: "healthy servers that down includes; see Backend"}
     Entrypoint:
       description: "An entrypoint."
       type: object
@@ -998,6 +1035,7 @@ components:
         ended: {type: object, additionalProperties: {type: integer, format: int64, minimum: 0}, description: "ended connections, by reason; empty for UDP, see udp"}
         http: {$ref: "#/components/schemas/HTTPStats", description: "missing = no HTTP"}
         udp: {$ref: "#/components/schemas/UDPStats", description: "missing = no UDP"}
+        queueSeconds: {type: number, description: "total wait of the TCP connections that got a server"}
     Backend:
       description: "A server of a service."
       type: object
@@ -1013,7 +1051,7 @@ components:
         lastCheck: {type: string, format: date-time, description: "zero = never checked"}
         lastCheckError: {type: string, description: "empty = success"}
         role: {type: string, description: "primary or replica, as the server has reported to a postgres, mysql or redis check with a role; missing = unknown"}
-        lagSeconds: {type: number, description: "of a replica in a check for replicas; missing = 0 or unknown"}
+        lagSeconds: {type: number, description: "of a replica; missing = 0 or unknown"}
         roleConflict: {type: boolean, description: "it claims to be the primary and is not accepted; lastCheckError says why"}
         standby: {type: boolean, description: "the service uses one server at a time, and that is another server"}
         checks: {type: integer, format: int64, minimum: 0}
@@ -1037,6 +1075,9 @@ components:
         duty: {type: boolean, description: "this node probes it for the cluster"}
         probers: {type: array, items: {type: string}, description: "nodes that probe it"}
         http: {$ref: "#/components/schemas/HTTPStats", description: "missing = no HTTP"}
+        otherRole: {type: boolean, description: "it is healthy, and health is down only because it lacks wantedRole"}
+        wantedRole: {type: string, description: "primary or replica with a role check; active with activeStandby"}
+        host: {type: string, description: "the configured host name"}
     Traffic:
       description: "The rates and latencies of the last minutes, for everything and for each entrypoint."
       type: object
@@ -1087,6 +1128,9 @@ components:
         p50: {type: number, description: "seconds; missing if there is no latency"}
         p90: {type: number, description: "likewise"}
         p99: {type: number, description: "likewise"}
+        datagrams: {type: number, description: "forwarded from UDP clients; not counted for backends"}
+        open: {type: integer, description: "connections and flows at the end of the window"}
+        queueSeconds: {type: number, description: "average wait of a TCP service's new connections"}
     Rates:
       description: "What was counted in a time window, per second, and its latencies."
       type: object
@@ -1103,6 +1147,9 @@ components:
         p50: {type: number, description: "seconds; missing if there is no latency"}
         p90: {type: number, description: "likewise"}
         p99: {type: number, description: "likewise"}
+        datagrams: {type: number, description: "forwarded from UDP clients; not counted for backends"}
+        open: {type: integer, description: "connections and flows at the end of the window"}
+        queueSeconds: {type: number, description: "average wait of a TCP service's new connections"}
     ServiceTraffic:
       description: "The traffic of a service."
       type: object
@@ -1141,6 +1188,8 @@ components:
         last10s: {$ref: "#/components/schemas/Rates"}
         last1m: {$ref: "#/components/schemas/Rates"}
         last5m: {$ref: "#/components/schemas/Rates"}
+        role: {type: string, description: "as in Backend"}
+        lagSeconds: {type: number, description: "as in Backend"}
     ClientTraffic:
       description: "What a client has open and did in the last minute. Rates are per second."
       type: object
@@ -1244,6 +1293,7 @@ components:
         why: {type: string, description: "why the router takes precedence over other matches"}
         verdicts: {type: array, items: {$ref: "#/components/schemas/Verdict"}, description: "all routers of the entrypoint, in evaluation order"}
         services: {type: array, items: {$ref: "#/components/schemas/ExplainedService"}, description: "the service, followed by the services nested in it"}
+        protocol: {type: string, description: "tcp or udp, and then host is the server name; missing for HTTP"}
     Verdict:
       description: "Whether a router matches a request, and why. The values in header and query matchers are hidden."
       type: object
@@ -1492,6 +1542,7 @@ components:
         configDrift: {type: array, items: {type: string}, description: "live members whose configuration differs from that of this node"}
         tableDrift: {type: array, items: {type: string}, description: "services whose tables differ, such as 'orders (tcp)'"}
         contested: {type: array, items: {type: string}, description: "names claimed by two nodes"}
+        virtualAddresses: {type: array, items: {$ref: "#/components/schemas/VirtualAddress"}}
     Drain:
       description: "Request body for drain and undrain."
       type: object
@@ -1646,13 +1697,14 @@ components:
     UDPStats:
       description: "Counts datagrams and flows. The number of flows and their bytes are in the fields for connections."
       type: object
-      required: [datagramsIn, datagramsOut, dropped, moved, ended]
+      required: [datagramsIn, datagramsOut, dropped, failed, moved, ended]
       properties:
         datagramsIn: {type: integer, format: int64, minimum: 0, description: "from clients, forwarded to backends"}
         datagramsOut: {type: integer, format: int64, minimum: 0, description: "from backends, forwarded to clients"}
         dropped: {type: object, additionalProperties: {type: integer, format: int64, minimum: 0}, description: "dropped datagrams, both directions, by reason; for a service: those with a known service"}
         moved: {type: integer, format: int64, minimum: 0, description: "number of times that a flow moved to another backend"}
         ended: {type: object, additionalProperties: {type: integer, format: int64, minimum: 0}, description: "ended flows, by reason as in the access log"}
+        failed: {type: integer, description: "datagrams that found no server, were refused, or got no expected response"}
     Version:
       description: "Response of /version and output of `weir version --json`."
       type: object

@@ -59,6 +59,7 @@ func table(v any, now time.Time) ([][]string, error) {
 	case []Backend:
 		rows := rowsOf("SERVICE\tPROTOCOL\tBACKEND\tSTATE\tWEIGHT\tACTIVE\tCONNECTIONS\tFAILURES\tIN\tOUT\tLAST CHECK", v, backendRow)
 		insertColumns(rows, "IN", httpHeading, v, func(b *Backend) []string { return httpRow(b.HTTP) })
+		insertColumns(rows, "WEIGHT", "ROLE\tLAG", v, func(b *Backend) []string { return roleCells(b.Role, b.LagSeconds) })
 		insertColumns(rows, "LAST CHECK", "SOURCES", v, backendSources)
 		insertColumns(rows, "LAST CHECK", "REASON", v, backendReason)
 		return rows, nil
@@ -159,6 +160,7 @@ func statusRows(s *Status) [][]string {
 		{"services", strconv.Itoa(s.Services)},
 		{"backends", backendCounts(s.Backends)},
 	}...)
+	rows = append(rows, primaryRows(s.Primaries)...)
 	rows = append(rows, memoryStatusRows(s.Memory)...)
 	for _, problem := range s.Forwarding {
 		rows = append(rows, []string{"forwarding", problem})
@@ -182,7 +184,7 @@ func statusRows(s *Status) [][]string {
 	if p := s.Spans; p != (Spans{}) {
 		rows = append(rows, []string{"spans", fmt.Sprintf("%d exported, %d failed, %d dropped", p.Exported, p.Failed, p.Dropped)})
 	}
-	rows = append(rows, reasonRows("ended: ", s.Ended)...)
+	rows = append(rows, reasonRows("connections ended: ", s.Ended)...)
 	return append(rows, udpStatusRows(s)...)
 }
 
@@ -220,7 +222,10 @@ func backendCounts(c BackendCount) string {
 	for _, p := range []struct {
 		n    int
 		what string
-	}{{c.Down, "down"}, {c.Unknown, "not checked"}, {c.Ejected, "ejected"}, {c.Draining, "draining"}} {
+	}{
+		{c.OtherRole, "standby"}, {c.Down - c.OtherRole, "down"}, {c.Unknown, "not checked"}, {c.Ejected, "ejected"},
+		{c.Draining, "draining"},
+	} {
 		if p.n > 0 {
 			parts = append(parts, fmt.Sprintf("%d %s", p.n, p.what))
 		}
@@ -293,7 +298,7 @@ func backendSources(b *Backend) []string {
 
 // backendReason returns the cell with the reason for the health state, or nil if there is no cluster.
 func backendReason(b *Backend) []string {
-	if b.Reason == "" {
+	if b.Reason == "" || b.OtherRole {
 		return nil
 	}
 	return []string{b.Reason}
@@ -308,8 +313,8 @@ func backendState(b *Backend) string {
 	if b.Draining {
 		words = append(words, "draining")
 	}
-	if b.Standby {
-		words = append(words, "standby")
+	if b.onStandby() {
+		words[0] = "standby"
 	}
 	if !b.SlowStartUntil.IsZero() {
 		words = append(words, "slow-start")

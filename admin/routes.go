@@ -199,7 +199,9 @@ func (s *Server) version(w http.ResponseWriter, _ *http.Request) {
 }
 
 func (s *Server) status(w http.ResponseWriter, _ *http.Request) {
-	replyJSON(w, http.StatusOK, s.state(Backends|Sources|InCluster).status())
+	status := s.state(Backends | Sources | InCluster).status()
+	status.Findings = s.findings()
+	replyJSON(w, http.StatusOK, status)
 }
 
 func (s *Server) entrypoints(w http.ResponseWriter, r *http.Request) {

@@ -183,6 +183,7 @@ type Service struct {
 	Waiting        int64             `json:"waiting"`        // queued connections and requests
 	Idle           int64             `json:"idle"`           // idle HTTP connections to backends
 	QueueOverflows uint64            `json:"queueOverflows"`
+	QueueSeconds   float64           `json:"queueSeconds,omitempty"` // total wait of the TCP connections that got a server
 	Backends       int               `json:"backends"`
 	InUse          int               `json:"inUse"` // backends that get new connections
 	Tier           int               `json:"tier"`  // priority of these backends
@@ -207,9 +208,12 @@ type Backend struct {
 	LastCheck       time.Time `json:"lastCheck,omitzero"`       // zero = never checked
 	LastCheckError  string    `json:"lastCheckError,omitempty"` // empty = success
 	Role            string    `json:"role,omitempty"`           // primary or replica, as the server has reported to a role check
-	LagSeconds      float64   `json:"lagSeconds,omitempty"`     // of a replica in a check for replicas
+	LagSeconds      float64   `json:"lagSeconds,omitempty"`     // of a replica
 	RoleConflict    bool      `json:"roleConflict,omitempty"`   // it claims to be the primary and is not accepted; LastCheckError says why
 	Standby         bool      `json:"standby,omitempty"`        // the service uses one server at a time, and that is another server
+	OtherRole       bool      `json:"otherRole,omitempty"`      // it is healthy, and Health is down only because it lacks WantedRole
+	WantedRole      string    `json:"wantedRole,omitempty"`     // primary or replica with a role check; active with activeStandby
+	Host            string    `json:"host,omitempty"`           // the configured host name
 	Checks          uint64    `json:"checks"`
 	CheckFailures   uint64    `json:"checkFailures"`
 	Weight          int       `json:"weight"`
@@ -236,6 +240,9 @@ type Backend struct {
 
 // Status is the summary for `weir status`.
 type Status struct {
+	Findings
+	Primaries []Primary `json:"primaries,omitempty"`
+
 	Version       string            `json:"version"`
 	Commit        string            `json:"commit"`
 	GoVersion     string            `json:"goVersion"`
@@ -279,6 +286,8 @@ type BackendCount struct {
 	Unknown  int `json:"unknown"`
 	Ejected  int `json:"ejected"`
 	Draining int `json:"draining"`
+
+	OtherRole int `json:"otherRole,omitempty"` // healthy servers in Down; see Backend.OtherRole
 }
 
 // status returns the summary of s.
@@ -304,9 +313,11 @@ func (s *State) status() *Status {
 	for i := range s.Backends {
 		out.Backends.add(&s.Backends[i])
 	}
+	out.Findings = Findings{Problems: []Finding{}, Notices: []Finding{}}
+	out.Primaries = primaries(s.Backends)
 	out.RoleConflicts = roleConflicts(s.Backends)
 	out.Sources = countSources(s.Sources)
-	out.Cluster = s.Cluster.status()
+	out.Cluster = s.Cluster.Status()
 	return out
 }
 
@@ -317,6 +328,9 @@ func (c *BackendCount) add(b *Backend) {
 		c.Up++
 	case "down":
 		c.Down++
+		if b.OtherRole {
+			c.OtherRole++
+		}
 	default:
 		c.Unknown++
 	}

@@ -15,6 +15,8 @@ import (
 // Live has the functions for what happens now and happened of late. They must be safe for concurrent use. If one is nil,
 // the response has status 501.
 type Live struct {
+	// Findings returns the current problems and notices. If it is nil, there are none.
+	Findings func() Findings
 	// Traffic returns rates and latencies. It may be called often: it returns the same value for a second. Nobody may
 	// modify it.
 	Traffic func() *TrafficReport
@@ -62,6 +64,10 @@ type Rates struct {
 	ErrorShare  float64 `json:"errorShare"`  // errors among requests, or among connections if there were no requests: 0 to 1
 	BytesIn     float64 `json:"bytesIn"`     // from clients
 	BytesOut    float64 `json:"bytesOut"`    // to clients
+
+	Datagrams    float64 `json:"datagrams,omitempty"`    // forwarded from UDP clients; not counted for backends
+	Open         int64   `json:"open,omitempty"`         // connections and flows at the end of the window
+	QueueSeconds float64 `json:"queueSeconds,omitempty"` // average wait of a TCP service's new connections
 
 	// Quantiles of the latency, at most 12.5 % off. For HTTP, latency is the time from the request to the backend's
 	// response; for TCP, that of connecting to the backend; for UDP, that until the first response to a flow.
@@ -120,26 +126,28 @@ type ServiceTraffic struct {
 
 // BackendTraffic is the traffic of a backend.
 type BackendTraffic struct {
-	Service  string    `json:"service"`
-	Protocol string    `json:"protocol"`
-	Address  string    `json:"address"`
-	Name     string    `json:"name,omitempty"`
-	State    string    `json:"state"` // one of backendStates
-	Reason   string    `json:"reason,omitempty"`
-	Since    time.Time `json:"since,omitzero"` // time of the last change of State; zero if it is up
-	Health   string    `json:"health"`         // up, down or unknown
-	Ejected  bool      `json:"ejected"`
-	Draining bool      `json:"draining"`
-	Weight   int       `json:"weight"`
-	Active   int64     `json:"active"`
-	Max      int64     `json:"max"` // 0 = no limit
+	Service    string    `json:"service"`
+	Protocol   string    `json:"protocol"`
+	Address    string    `json:"address"`
+	Name       string    `json:"name,omitempty"`
+	State      string    `json:"state"` // one of backendStates
+	Reason     string    `json:"reason,omitempty"`
+	Since      time.Time `json:"since,omitzero"`       // time of the last change of State; zero if it is up
+	Health     string    `json:"health"`               // up, down or unknown
+	Role       string    `json:"role,omitempty"`       // as in Backend
+	LagSeconds float64   `json:"lagSeconds,omitempty"` // as in Backend
+	Ejected    bool      `json:"ejected"`
+	Draining   bool      `json:"draining"`
+	Weight     int       `json:"weight"`
+	Active     int64     `json:"active"`
+	Max        int64     `json:"max"` // 0 = no limit
 	Recent
 }
 
 // The states, the worst first.
 var (
 	serviceStates = []string{"down", "panic", "queueing", "held", "failing", "degraded", "ok"}
-	backendStates = []string{"down", "ejected", "failing", "draining", "unused", "unknown", "up"}
+	backendStates = []string{"down", "ejected", "failing", "draining", "unused", "unknown", "up", "standby"}
 )
 
 // traffic responds with the total and the entrypoints.
@@ -240,8 +248,8 @@ var rankings = map[string]func(*ranked) float64{
 	"active":  func(v *ranked) float64 { return float64(v.active) },
 }
 
-// rate returns requests if there are any, else connections.
-func (r *Rates) rate() float64 { return cmp.Or(r.Requests, r.Connections) }
+// rate returns requests or datagrams if there are any, else connections.
+func (r *Rates) rate() float64 { return cmp.Or(r.Requests, r.Datagrams, r.Connections) }
 
 // replyRanked responds with a list, filtered by ?service=, ?protocol=, ?backend=, ?state= and ?q=, and sorted by ?sort=.
 // ?history=true is limited to one item, because each history is computed on request.

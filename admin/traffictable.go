@@ -90,7 +90,7 @@ func writeTraffic(w io.Writer, t *TrafficReport) error {
 }
 
 func backendTrafficRows(title string, list []BackendTraffic, now time.Time) [][]string {
-	return rowsOf(title+"\tSERVICE\tSTATE\tACTIVE\t"+trafficHeading+"\tREASON", list, func(b *BackendTraffic) []string {
+	rows := rowsOf(title+"\tSERVICE\tSTATE\tACTIVE\t"+trafficHeading+"\tREASON", list, func(b *BackendTraffic) []string {
 		address := b.Address
 		if b.Name != "" {
 			address += " (" + b.Name + ")"
@@ -98,6 +98,9 @@ func backendTrafficRows(title string, list []BackendTraffic, now time.Time) [][]
 		cells := []string{address, b.Service, b.State, ofMax(b.Active, b.Max)}
 		return append(append(cells, trafficCells(&b.Recent)...), reasonSince(b.Reason, b.Since, now))
 	})
+	role := func(b *BackendTraffic) []string { return roleCells(b.Role, b.LagSeconds) }
+	insertColumns(rows, "REASON", "ROLE\tLAG", list, role)
+	return rows
 }
 
 // reasonSince formats a reason and for how long it has been so.

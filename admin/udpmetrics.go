@@ -21,6 +21,8 @@ func udpMetricsOf[T any](kind string, list func(*snapshot) []labelled[T], stats 
 	return append(metricsOf(list, served, []metricInfo[T]{
 		{prefix + "datagrams_received_total", "Datagrams received from clients and forwarded.", counter, func(v *T) float64 { return float64(stats(v).DatagramsIn) }},
 		{prefix + "datagrams_sent_total", "Datagrams sent to clients.", counter, func(v *T) float64 { return float64(stats(v).DatagramsOut) }},
+		{prefix + "datagrams_failed_total", "Datagrams without a server, refused, or without the expected response.", counter,
+			func(v *T) float64 { return float64(stats(v).Failed) }},
 		{prefix + "flows_moved_total", "Number of times that a flow moved to another backend.", counter, func(v *T) float64 { return float64(stats(v).Moved) }},
 	}),
 		reasonsOf(prefix+"datagrams_dropped_total", "Dropped datagrams, both directions, by reason.", list, reasons(func(u *UDPStats) map[string]uint64 { return u.Dropped })),

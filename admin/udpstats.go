@@ -14,6 +14,7 @@ type UDPStats struct {
 	DatagramsIn  uint64            `json:"datagramsIn"`  // from clients, forwarded to backends
 	DatagramsOut uint64            `json:"datagramsOut"` // from backends, forwarded to clients
 	Dropped      map[string]uint64 `json:"dropped"`      // dropped datagrams, both directions, by reason
+	Failed       uint64            `json:"failed"`       // datagrams that found no server, were refused, or got no expected response
 	Moved        uint64            `json:"moved"`        // number of times that a flow moved to another backend
 	Ended        map[string]uint64 `json:"ended"`        // ended flows, by reason as in the access log
 }
@@ -28,6 +29,7 @@ func addUDP(sum, u *UDPStats) *UDPStats {
 	}
 	sum.DatagramsIn += u.DatagramsIn
 	sum.DatagramsOut += u.DatagramsOut
+	sum.Failed += u.Failed
 	sum.Moved += u.Moved
 	for cause, n := range u.Dropped {
 		sum.Dropped[cause] += n

@@ -5,6 +5,7 @@ import (
 	"context"
 	"log"
 	"log/slog"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -64,35 +65,26 @@ func (j *memberlistLog) run(ctx context.Context) {
 // logger returns the logger for memberlist.
 func (j *memberlistLog) logger() *log.Logger { return log.New(j, "", 0) }
 
-// Write takes one line, such as "[WARN] memberlist: text".
+// Write takes one line, such as "[WARN] memberlist: text", and logs it at the debug level.
 func (j *memberlistLog) Write(line []byte) (int, error) {
-	j.count(line)
-	level, text := slog.LevelInfo, bytes.TrimSpace(line)
-	if word, rest, ok := bytes.Cut(text, []byte("] ")); ok {
-		switch string(word) {
-		case "[DEBUG":
-			level, text = slog.LevelDebug, rest
-		case "[INFO":
-			text = rest
-		case "[WARN", "[ERR", "[ERROR":
-			level, text = slog.LevelWarn, rest
+	level, text := slog.LevelDebug, string(bytes.TrimSpace(line))
+	if warning := j.count(line); warning != "" {
+		if _, sender, ok := strings.Cut(text, " from="); ok {
+			warning += "; the sender is " + sender
 		}
-	}
-	text = bytes.TrimPrefix(text, []byte("memberlist: "))
-	if bytes.HasPrefix(text, []byte("Refuting an alive message")) { // normal after every restart and upgrade; the rest is raw metadata
-		level, text = slog.LevelDebug, []byte("replacing the entry of an earlier process of this node")
+		level, text = slog.LevelWarn, warning
 	}
 	if suppressed, ok := j.admit(level, time.Now()); ok {
 		select {
-		case j.queue <- logLine{level, string(text), suppressed}:
+		case j.queue <- logLine{level, text, suppressed}:
 		default:
 		}
 	}
 	return len(line), nil
 }
 
-// count counts refused messages by the text of the line.
-func (j *memberlistLog) count(line []byte) {
+// count counts refused messages by the text of the line. It returns a warning if an operator should know.
+func (j *memberlistLog) count(line []byte) (warning string) {
 	has := func(words string) bool { return bytes.Contains(line, []byte(words)) }
 	switch {
 	case has("unacceptable label"):
@@ -100,9 +92,11 @@ func (j *memberlistLog) count(line []byte) {
 	case has("no installed keys could decrypt"), has("Decrypt packet failed"), has("remote state is not encrypted"),
 		has("encryption is not configured"):
 		j.wrongKey.Add(1)
+		return "cannot decrypt a message: use the same cluster.keyFile on all nodes"
 	case has("handler queue full"):
 		j.overflow.Add(1)
 	}
+	return ""
 }
 
 // admit reports whether a line may be logged, and how many were dropped before it.

@@ -55,6 +55,7 @@ type Node struct {
 	streams   *streamSender
 	watcher   *watcher
 	delegate  *delegate
+	rejoiner  *rejoiner
 
 	ops     chan func(*loop, time.Time)
 	settled chan struct{} // closed by the loop
@@ -192,7 +193,7 @@ func newLoop(n *Node, saved Saved, r keyState, k stateSaver) *loop {
 
 // start starts the goroutines of the node.
 func (n *Node) start(l *loop, known []Peer) {
-	s := &rejoiner{
+	n.rejoiner = &rejoiner{
 		self: n.addr, members: n.members, seeds: n.options.Join, resolve: n.options.Resolve, savedPeers: addresses(known),
 		found:  map[string][]netip.AddrPort{},
 		report: func(err error) { n.options.Log.Warn("cluster: cannot resolve peer", slog.Any("error", err)) },
@@ -206,7 +207,7 @@ func (n *Node) start(l *loop, known []Peer) {
 	n.running.Go(l.saver.run)
 	n.running.Go(l.run)
 	n.running.Go(func() {
-		s.run(n.ctx, n.timing.rejoin, func() {
+		n.rejoiner.run(n.ctx, n.timing.rejoin, func() {
 			_ = n.do(func(l *loop, now time.Time) {
 				l.receive(now)
 				l.joined = now

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -34,6 +35,8 @@ type rejoiner struct {
 
 	mu    sync.Mutex
 	found map[string][]netip.AddrPort // the last result for each name, used when a resolution fails
+
+	unjoined map[string]string // why the last round could not join a seed, by address or name; replaced, never changed
 }
 
 // run tries to reach missing nodes about once per interval, until ctx ends. It calls first after the first round. When all nodes start at the same
@@ -77,24 +80,68 @@ func (s *rejoiner) round(ctx context.Context, wanted func(netip.AddrPort) bool) 
 	}
 	slots := make(chan struct{}, maxJoins)
 	var all sync.WaitGroup
+	failures := make(map[string]string)
+	var seeds []string
 	try := func(addrs func() []netip.AddrPort) {
 		slots <- struct{}{}
 		all.Go(func() {
 			defer func() { <-slots }()
 			for _, addr := range addrs() {
-				if ctx.Err() == nil && first(addr) {
-					_ = s.join(addr) // memberlist has logged the error, and the next round tries again
+				if ctx.Err() != nil || !first(addr) {
+					continue
+				}
+				if err := s.join(addr); err != nil {
+					mu.Lock()
+					failures[addr.String()] = joinFailure(err)
+					mu.Unlock()
 				}
 			}
 		})
 	}
 	for _, seed := range s.seeds {
-		try(func() []netip.AddrPort { return s.lookup(ctx, seed) })
+		try(func() []netip.AddrPort {
+			addrs := s.lookup(ctx, seed)
+			mu.Lock()
+			defer mu.Unlock()
+			if len(addrs) == 0 {
+				seeds = append(seeds, seed)
+				failures[seed] = "the name does not resolve"
+			}
+			for _, addr := range addrs {
+				seeds = append(seeds, addr.String())
+			}
+			return addrs
+		})
 	}
 	for _, addr := range s.remembered() {
 		try(func() []netip.AddrPort { return []netip.AddrPort{addr} })
 	}
 	all.Wait()
+	maps.DeleteFunc(failures, func(node, _ string) bool { return !slices.Contains(seeds, node) })
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.unjoined = failures
+}
+
+// joinFailure returns the innermost cause in an error of memberlist, which wraps errors as text.
+func joinFailure(err error) string {
+	parts := strings.Split(strings.TrimSpace(err.Error()), ": ")
+	cause := parts[len(parts)-1]
+	if cause == "EOF" || strings.Contains(cause, "reset") || strings.Contains(cause, "crypt") {
+		return "it rejects this node, probably because the cluster's name or key differs"
+	}
+	return cause
+}
+
+// Unjoined returns the nodes in NodeOptions.Join that are neither current nor former members, each with the reason.
+func (n *Node) Unjoined() map[string]string {
+	n.rejoiner.mu.Lock()
+	all := maps.Clone(n.rejoiner.unjoined)
+	n.rejoiner.mu.Unlock()
+	for _, p := range n.members.snapshot() {
+		delete(all, addrOf(&p.node).String())
+	}
+	return all
 }
 
 // remembered returns the addresses of nodes that have not left.

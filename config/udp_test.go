@@ -155,7 +155,7 @@ entryPoints: {a: {address: ":53"}, b: {address: ":50-60/udp"}, c: {address: "10.
     e: {loadBalancer: {servers: [{address: "10.0.0.1:1"}], discovery: {dnsSRV: {name: x, resolver: y}}}}
 `, []string{
 			`8:44: udp.services.a.loadBalancer.servers[0].address: "x" is not ip:port or name:port (write ip:port or name:port, such as "10.0.0.1:5432" or "db.internal:5432")`,
-			`8:47: udp.services.a.loadBalancer.servers[0].tls: unknown key (known here: address, weight, priority, maxConnections, checkPort)`,
+			`8:47: udp.services.a.loadBalancer.servers[0].tls: unknown key (known here: address, weight, priority, maxConnections, checkPort, name)`,
 			`8:69: udp.services.a.loadBalancer.hashKey: unknown value "sni" (one of sourceIP, sourceIPPort, payload)`,
 			`8:74: udp.services.a.loadBalancer.onUnhealthy: unknown key (known here: strategy, hashKey, hashPayload, hashServerPort, stickTable, affinity, protocol, queryTimeout, servers, keepPort, discovery, quicLB, healthCheck, passiveHealthCheck, slowStart, panicThreshold, responses, retries, serversTransport, activeStandby, failbackAfter)`,
 			`8:103: udp.services.a.loadBalancer.retries: 4 is above the maximum of 3`,

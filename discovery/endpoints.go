@@ -376,7 +376,7 @@ func kind(n *yaml.Node) string {
 		return "an alias, which is not followed"
 	}
 	if n.ShortTag() == "!!null" {
-		return "no value"
+		return "null"
 	}
 	return quote(n.Value)
 }

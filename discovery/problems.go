@@ -1,6 +1,9 @@
 package discovery
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // problems is a list of errors that is printed on one line, for tables and logs.
 type problems []error
@@ -23,9 +26,11 @@ func joinErrors(errs ...error) error {
 }
 
 func (p problems) Error() string {
-	texts := make([]string, len(p))
-	for i, err := range p {
-		texts[i] = err.Error()
+	var texts []string
+	for _, err := range p {
+		if text := err.Error(); !slices.Contains(texts, text) { // attempts often fail alike
+			texts = append(texts, text)
+		}
 	}
 	return strings.Join(texts, "; ")
 }

@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"net/netip"
 	"os"
+	"regexp"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -88,9 +89,11 @@ type Status struct {
 	Failures uint64        // total
 
 	Role     Role          // that the server has reported to a role check; empty = unknown
-	Lag      time.Duration // of a replica in a check for replicas
+	Lag      time.Duration // of a replica
 	Conflict bool          // the server claims to be the primary, but is not accepted as such; Err says why
 	Warning  string        // a problem that an operator should fix; empty = none
+	Standby  bool          // the server is healthy, and fails the check only because it has the other role
+	Rejected bool          // the server has rejected the last login; Warning says why
 
 	Agent AgentState // as of the last poll, which is independent of the probes
 }
@@ -116,9 +119,10 @@ type statefulProber interface {
 
 // details are the fields of Status that a statefulProber provides.
 type details struct {
-	role    Role
-	lag     time.Duration
-	warning string
+	role      Role
+	lag       time.Duration
+	warning   string
+	rejection string // of the last login
 }
 
 // A Checker probes one backend periodically and reports changes of its health state.
@@ -126,10 +130,11 @@ type Checker struct {
 	backend  *upstream.Backend
 	options  Options
 	emit     func(Transition)
-	onChange func()                 // may be nil; see OnChange
-	onWarn   func(Status)           // may be nil; see OnWarning
-	status   atomic.Pointer[Status] // written by Run, and by Resume before it
-	agent    *agentPoller           // nil without Options.Agent
+	onChange func()                     // may be nil; see OnChange
+	onWarn   func(Status)               // may be nil; see OnWarning
+	onCause  func(before, after Status) // may be nil; see OnCause
+	status   atomic.Pointer[Status]     // written by Run, and by Resume before it
+	agent    *agentPoller               // nil without Options.Agent
 
 	schedule    atomic.Pointer[ProbeSchedule] // written by SetSchedule
 	rescheduled chan struct{}                 // capacity 1: the schedule has changed
@@ -139,6 +144,8 @@ type Checker struct {
 	// Only Run uses these fields.
 	first   time.Time // earliest start of the first probe
 	starved bool      // the last probe lacked a descriptor or memory
+	cause   string    // as last reported, without digits
+	causeAt time.Time // when onCause was last called
 }
 
 // ProbeSchedule lets checkers on several nodes share the probes of one backend. The zero value is for a checker that
@@ -175,6 +182,10 @@ func (c *Checker) OnChange(f func()) { c.onChange = f }
 
 // OnWarning sets a function that Run calls when a probe finds a new Status.Warning. It must not block. Call OnWarning before Run.
 func (c *Checker) OnWarning(f func(Status)) { c.onWarn = f }
+
+// OnCause sets a function that Run calls when a backend stays down, but for another cause. It must not block. Call
+// OnCause before Run.
+func (c *Checker) OnCause(f func(before, after Status)) { c.onCause = f }
 
 // SetSchedule sets the schedule. It is safe for concurrent use.
 func (c *Checker) SetSchedule(t ProbeSchedule) {
@@ -366,7 +377,7 @@ func (c *Checker) probe(ctx context.Context, late time.Duration) bool {
 	if changed {
 		s.Since = end
 	}
-	c.addDetails(s)
+	c.addDetails(s, old)
 	if excused {
 		s.Warning = errQueryNotRun.Error()
 	}
@@ -374,6 +385,7 @@ func (c *Checker) probe(ctx context.Context, late time.Duration) bool {
 	if c.onWarn != nil && s.Warning != "" && s.Warning != old.Warning {
 		c.onWarn(*s)
 	}
+	c.noteCause(s, old)
 	if c.onChange != nil && (err != nil || next.run == 1) {
 		c.onChange()
 	}
@@ -384,14 +396,43 @@ func (c *Checker) probe(ctx context.Context, late time.Duration) bool {
 }
 
 // addDetails completes the status after a probe.
-func (c *Checker) addDetails(s *Status) {
-	if p, ok := c.options.Prober.(statefulProber); ok {
+func (c *Checker) addDetails(s, old *Status) {
+	switch p := c.options.Prober.(type) {
+	case statefulProber:
 		d := p.details(c.backend.Addr())
 		s.Role, s.Lag, s.Warning = d.role, d.lag, d.warning
+		if d.rejection != "" {
+			s.Rejected, s.Warning = true, "the server rejects the login of the health check: "+d.rejection
+		}
+	case patroniProber:
+		if s.Err == nil {
+			s.Role = p.want
+		}
 	}
-	var role *RoleError
-	if errors.As(s.Err, &role) && role.conflict {
+	switch role, ok := errors.AsType[*RoleError](s.Err); {
+	case !ok: // a standby keeps its role until it has missed Fall probes
+		s.Standby = old.Standby && s.Err != nil && s.Role == old.Role
+	case role.conflict:
 		s.Conflict, s.Warning = true, role.reason
+	case role.standby != "":
+		s.Standby, s.Role = true, role.standby
+	}
+}
+
+// numbers matches the parts of an error that vary between probes, such as ports and durations.
+var numbers = regexp.MustCompile(`[0-9.]+`)
+
+// noteCause reports at once that a standby has failed or recovered, and other changes at most once a minute.
+func (c *Checker) noteCause(s, old *Status) {
+	if c.onCause == nil || s.Health != upstream.Down || s.Err == nil {
+		return
+	}
+	switch cause := numbers.ReplaceAllString(s.Err.Error(), ""); {
+	case old.Health != upstream.Down, c.cause == "" && !old.Standby:
+		c.cause = cause
+	case s.Standby != old.Standby, !s.Standby && cause != c.cause && s.At.Sub(c.causeAt) >= time.Minute:
+		c.cause, c.causeAt = cause, s.At
+		c.onCause(*old, *s)
 	}
 }
 

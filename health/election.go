@@ -277,7 +277,8 @@ func (p *Peers) verdict(addr netip.AddrPort, now time.Time) error {
 	current := p.servers[primary]
 	switch {
 	case current != nil && current.claims && s.circular:
-		return &RoleError{reason: "accepts writes, but replicates from the primary " + upstream.Show(primary)}
+		reason := "accepts writes, but replicates from the primary " + upstream.Show(primary)
+		return &RoleError{reason: reason, standby: Replica}
 	case now.Sub(s.since) < confirmTimeout || !p.probedSince(time.Time{}, nil):
 		return errUndecided
 	case current != nil && current.missed > 0:

@@ -35,6 +35,8 @@ type httpProber struct {
 	expect  []byte
 	follow  bool
 	readers *sync.Pool // of *bufio.Reader: reusing the buffers avoids most garbage
+
+	explain func(status int, body io.Reader) error // replaces the error for a wrong status; may be nil
 }
 
 func newHTTP(t target, params Params) (Prober, error) {
@@ -178,6 +180,9 @@ func (p httpProber) Probe(ctx context.Context, addr netip.AddrPort) error {
 // errorBodyTimeout limits the wait for the body of a response that fails the check.
 const errorBodyTimeout = 50 * time.Millisecond
 
+// explanationTimeout replaces errorBodyTimeout if the body is needed.
+const explanationTimeout = 250 * time.Millisecond
+
 // ask sends one request on a new connection.
 func (p httpProber) ask(ctx context.Context, addr netip.AddrPort, r httpRequest, host string) (a httpResponse, err error) {
 	in := p.readers.Get().(*bufio.Reader)
@@ -194,6 +199,10 @@ func (p httpProber) ask(ctx context.Context, addr netip.AddrPort, r httpRequest,
 		a = httpResponse{status: resp.StatusCode, location: resp.Header.Get("Location")}
 		if err := p.check(a.status); err != nil && !redirects(a.status) {
 			// A replica of Patroni fails every check, and logs a stack trace for each aborted response. Do not wait for a slow body.
+			if p.explain != nil {
+				_ = conn.SetReadDeadline(time.Now().Add(explanationTimeout))
+				err = p.explain(a.status, io.LimitReader(resp.Body, readLimit))
+			}
 			_ = conn.SetReadDeadline(time.Now().Add(errorBodyTimeout))
 			_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, readLimit))
 			return err

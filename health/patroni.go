@@ -1,11 +1,11 @@
 package health
 
 import (
-	"context"
-	"errors"
+	"cmp"
+	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
-	"net/netip"
 )
 
 // patroniProber asks Patroni for the role of its PostgreSQL. Unlike the database, it knows who holds the leader lock.
@@ -26,15 +26,24 @@ func newPatroni(t target, p Params) (Prober, error) {
 	if err != nil {
 		return nil, err
 	}
-	return patroniProber{prober.(httpProber), p.Role.Want}, nil
+	patroni := patroniProber{prober.(httpProber), p.Role.Want}
+	patroni.explain = patroni.refusal
+	return patroni, nil
 }
 
-// Probe returns a *RoleError if Patroni says that the server has another role, or is not running.
-func (p patroniProber) Probe(ctx context.Context, addr netip.AddrPort) error {
-	err := p.httpProber.Probe(ctx, addr)
-	var status statusError
-	if errors.As(err, &status) && status == http.StatusServiceUnavailable {
-		return &RoleError{reason: fmt.Sprintf("Patroni answers %s with %v", p.first.path, err), Serves: p.want == Replica}
+var patroniRoles = map[string]Role{"primary": Primary, "master": Primary, "replica": Replica, "standby_leader": Replica}
+
+// refusal returns a *RoleError if Patroni says that the server has another role, or is not running.
+func (p patroniProber) refusal(status int, body io.Reader) error {
+	if status != http.StatusServiceUnavailable {
+		return statusError(status)
+	}
+	reason := fmt.Sprintf("Patroni answers %s with status %d", p.first.path, status)
+	err := &RoleError{reason: reason, Serves: p.want == Replica}
+	var member struct{ State, Role string }
+	_ = json.NewDecoder(body).Decode(&member) // without a valid body, the server counts as down
+	if role := patroniRoles[member.Role]; member.State == "running" && role != cmp.Or(p.want, Primary) {
+		err.standby = role
 	}
 	return err
 }

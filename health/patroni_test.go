@@ -46,3 +46,17 @@ func TestPatroni(t *testing.T) {
 		}
 	}
 }
+
+func TestPatroniStandby(t *testing.T) {
+	for body, want := range map[string]Role{
+		`{"state": "running", "role": "replica"}`: Replica,
+		`{"state": "stopped", "role": "replica"}`: "",
+		`{"state": "running", "role": "primary"}`: "", // it has lost the leader lock
+		`<html>`: "",
+	} {
+		err := patroniProber{want: Primary}.refusal(http.StatusServiceUnavailable, strings.NewReader(body))
+		if got := err.(*RoleError).standby; got != want {
+			t.Errorf("%s: got the standby role %q, want %q", body, got, want)
+		}
+	}
+}

@@ -352,10 +352,13 @@ func (p *Peers) judge(addr netip.AddrPort, c RoleCheck, now time.Time) error {
 		return p.judgeClaim(addr, c, now)
 	case c.Want == Primary && s.role == Primary && !p.probedSince(time.Time{}, nil):
 		return errUndecided // the others may show that replication is circular
-	case c.Want == Primary && s.role == Primary:
-		return &RoleError{reason: "is a replica, not the primary: it replicates from another server, although read_only is off"}
 	case c.Want == Primary:
-		return &RoleError{reason: "is a replica, not the primary"}
+		_ = p.judgeLag(s, 0, now) // without a limit, it only measures
+		reason := "is a replica, not the primary"
+		if s.role == Primary {
+			reason += ": it replicates from another server, although read_only is off"
+		}
+		return &RoleError{reason: reason, standby: Replica}
 	}
 	return p.judgeLag(s, c.MaxLag, now)
 }
@@ -369,7 +372,8 @@ func (p *Peers) judgeClaim(addr netip.AddrPort, c RoleCheck, now time.Time) erro
 	if c.Want == Primary {
 		return err
 	}
-	return &RoleError{reason: "is the primary, not a replica", Serves: p.record.fence(addr).Kind != Replaced}
+	serves := p.record.fence(addr).Kind != Replaced
+	return &RoleError{reason: "is the primary, not a replica", Serves: serves, standby: Primary}
 }
 
 // sentinelVerdict returns nil if the Sentinels have named a server as the master.

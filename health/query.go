@@ -65,7 +65,9 @@ func (p *queryProber) follow(addr netip.AddrPort, _ func()) (stop func()) {
 	return func() { p.sessions.leave(s, nil) }
 }
 
-func (*queryProber) details(netip.AddrPort) details { return details{} }
+func (p *queryProber) details(addr netip.AddrPort) details {
+	return details{rejection: p.sessions.rejection(addr, p.login)}
+}
 
 // queryLogin is a login that sends a Query instead of asking for the role.
 type queryLogin struct {

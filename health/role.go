@@ -37,6 +37,7 @@ type RoleError struct {
 	Serves bool
 
 	conflict bool // the server claims to be the primary, and an operator has to correct that
+	standby  Role // the role of a healthy server that only lacks the wanted role
 }
 
 func (e *RoleError) Error() string { return e.reason }
@@ -128,7 +129,11 @@ func (p roleProber) probeRole(ctx context.Context, addr netip.AddrPort) error {
 	return p.peers.observe(addr, o, p.check)
 }
 
-func (p roleProber) details(addr netip.AddrPort) details { return p.peers.details(addr) }
+func (p roleProber) details(addr netip.AddrPort) details {
+	d := p.peers.details(addr)
+	d.rejection = p.sessions.rejection(addr, p.login)
+	return d
+}
 
 // follow keeps a session with a server until stop is called. changed is called when the session has ended, or when an
 // answer to somebody else suggests to ask again. It must not block.

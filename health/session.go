@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 )
@@ -51,6 +52,7 @@ type session struct {
 	all       *Sessions
 	users     int         // guarded by all.mu
 	followers []*follower // guarded by all.mu
+	rejection string      // why the server has rejected the last login, if it has; guarded by all.mu
 
 	turn chan struct{} // capacity 1: held by the one who asks, and guards the rest
 	conv *conversation // nil = none
@@ -213,7 +215,7 @@ func (s *session) renew(ctx context.Context) error {
 	if time.Now().Before(s.renewAt) {
 		return nil
 	}
-	conv, err := s.login.connect(ctx, s.addr)
+	conv, err := s.connect(ctx)
 	switch {
 	case err == nil:
 		if s.conv.ended() {
@@ -232,6 +234,28 @@ func (s *session) renew(ctx context.Context) error {
 	return err
 }
 
+// connect logs in, and records whether the server rejects the account.
+func (s *session) connect(ctx context.Context) (*conversation, error) {
+	conv, err := s.login.connect(ctx, s.addr)
+	s.all.mu.Lock()
+	defer s.all.mu.Unlock()
+	if errors.Is(err, errRoleUnknown) && !errors.Is(err, errFull) {
+		s.rejection = strings.TrimPrefix(err.Error(), errRoleUnknown.Error()+": ")
+	} else if !errors.Is(err, errLoginUnanswered) {
+		s.rejection = ""
+	}
+	return conv, err
+}
+
+// rejection returns why a server has rejected the last login, or "".
+func (a *Sessions) rejection(addr netip.AddrPort, l login) string {
+	s := a.use(addr, l, nil)
+	defer a.leave(s, nil)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return s.rejection
+}
+
 // start makes a conversation the current one.
 func (s *session) start(conv *conversation) {
 	s.conv, s.renewAt, s.denied = conv, time.Now().Add(sessionLifetime), false
@@ -244,7 +268,7 @@ func (s *session) begin(ctx context.Context) error {
 		s.conv.close()
 		s.bye, s.conv = s.conv.err, nil
 	}
-	conv, err := s.login.connect(ctx, s.addr)
+	conv, err := s.connect(ctx)
 	if err == nil {
 		s.lost++
 		s.start(conv)

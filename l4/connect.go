@@ -26,6 +26,7 @@ func (c *downstreamConn) pick(now time.Time) {
 		return
 	}
 	c.Pool = pool
+	enterNested(c)
 	o := pool.Options()
 	key := c.key(o)
 	b, err := c.acquire(key, now)
@@ -97,7 +98,9 @@ func (c *downstreamConn) queueExpired() {
 func (c *downstreamConn) Granted(b *upstream.Backend) {
 	c.worker.loop.Disarm(&c.client.Timer)
 	now := time.Now()
-	c.queueTime += c.phaseTime(now)
+	waited := c.phaseTime(now)
+	c.queueTime += waited
+	countInServices(c, func(s *counters) { s.queued.Add(int64(waited)) })
 	c.phaseStart = now.Sub(c.start)
 	c.dial(b, c.Pool.Options().Connect.Timeout)
 }
@@ -106,7 +109,7 @@ func (c *downstreamConn) Granted(b *upstream.Backend) {
 func (c *downstreamConn) dial(b *upstream.Backend, timeout time.Duration) {
 	c.phase, c.Backend = connecting, b
 	if c.Tried = append(c.Tried, b); len(c.Tried) > 1 {
-		c.serviceCounters().retries.Add(1)
+		countInServices(c, func(s *counters) { s.retries.Add(1) })
 		c.entrypointCounters().retries.Add(1)
 	}
 	c.setDeadline(timeout)

@@ -126,7 +126,7 @@ func (a arrival) resume(c *downstreamConn, now time.Time) {
 
 	e.active.Add(1)
 	c.entrypointCounters().adopted.Add(1)
-	c.serviceCounters().adopted.Add(1)
+	adoptInServices(c)
 	c.Pool.Occupy(c.Backend)
 	countInMiddlewares(c, now)
 	c.enterRelaying()

@@ -138,7 +138,7 @@ func (b *ConnBatch) finish() {
 	for i, c := range b.paused {
 		if i < len(b.Taken) && b.Taken[i] {
 			c.entrypointCounters().adopted.Add(-1)
-			c.serviceCounters().adopted.Add(-1)
+			countInServices(c, func(s *counters) { s.adopted.Add(-1) })
 			c.removeHop()
 			c.relay.Detach()
 			c.release()

@@ -2,6 +2,7 @@ package l4
 
 import (
 	"sync/atomic"
+	"time"
 
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 )
@@ -13,6 +14,7 @@ type counters struct {
 	adopted atomic.Int64 // open connections from other processes, minus the connections passed on
 	in, out atomic.Int64
 	retries atomic.Int64
+	queued  atomic.Int64 // nanoseconds
 	ended   [accesslog.NumReasons]atomic.Int64
 	_       [64]byte
 }
@@ -20,11 +22,12 @@ type counters struct {
 // Stats are the counters of an entrypoint or a service since it was created. They are read one by one while connections
 // continue, so they may be slightly inconsistent.
 type Stats struct {
-	Opened   int64 // connections accepted, or routed to the service
-	Active   int64 // connections still open
-	BytesIn  int64 // from clients to backends
-	BytesOut int64 // from backends to clients
-	Retries  int64 // connection attempts after the first
+	Opened   int64         // connections accepted, or routed to the service
+	Active   int64         // connections still open
+	BytesIn  int64         // from clients to backends
+	BytesOut int64         // from backends to clients
+	Retries  int64         // connection attempts after the first
+	Queued   time.Duration // total wait of the connections that got a backend; only for a service
 	Ended    [accesslog.NumReasons]int64
 }
 
@@ -43,6 +46,7 @@ func sum(shares []counters) Stats {
 		s.Active += n + c.adopted.Load()
 		s.BytesIn += c.in.Load()
 		s.BytesOut += c.out.Load()
+		s.Queued += time.Duration(c.queued.Load())
 		s.Retries += c.retries.Load()
 	}
 	return s

@@ -24,6 +24,8 @@ type details struct {
 	hop hop // the connection to the backend, if that is an entrypoint of this process; otherwise zero
 
 	offloaded *offload.Conn // set while the kernel moves the bytes
+
+	nested []*Service // see nestedServices
 }
 
 // setCause records the error behind a reason. The access log shows it if the connection ends for that reason.

@@ -236,7 +236,7 @@ func (c *downstreamConn) end(by accesslog.Side, reason accesslog.Reason) {
 	// Counted first: who sees the end of the connection, or its record, finds it in the metrics.
 	c.entrypointCounters().ended[reason].Add(1)
 	if c.route != nil {
-		c.serviceCounters().ended[reason].Add(1)
+		countInServices(c, func(s *counters) { s.ended[reason].Add(1) })
 	}
 	if c.worker.log.Needs(reason, 0) && !c.handlerLogs {
 		c.record(by, reason, last)
@@ -350,10 +350,12 @@ func (c *downstreamConn) countBytes() {
 	c.countedIn, c.countedOut = in, out
 	c.worker.busiest.Add(limit.Client{Addr: c.source().Addr(), In: uint64(dIn), Out: uint64(dOut)})
 	c.Backend.AddBytes(dIn, dOut)
-	for _, share := range [...]*counters{c.entrypointCounters(), c.serviceCounters()} {
+	add := func(share *counters) {
 		share.in.Add(dIn)
 		share.out.Add(dOut)
 	}
+	add(c.entrypointCounters())
+	countInServices(c, add)
 }
 
 func (c *downstreamConn) serviceCounters() *counters {

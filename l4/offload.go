@@ -73,6 +73,6 @@ func (h offloadHandler) Released() {
 	c.worker.loop.Disarm(&c.client.Timer)
 	c.countBytes()
 	c.entrypointCounters().adopted.Add(-1)
-	c.serviceCounters().adopted.Add(-1)
+	countInServices(c, func(s *counters) { s.adopted.Add(-1) })
 	c.release()
 }

@@ -76,7 +76,7 @@ func (a adoption) resume(c *downstreamConn, now time.Time) {
 	e.active.Add(1)
 	e.server.active.Add(1)
 	c.entrypointCounters().adopted.Add(1)
-	c.serviceCounters().adopted.Add(1)
+	adoptInServices(c)
 	countInMiddlewares(c, now)
 	switch c.enterRelaying(); {
 	case a.mustClose():

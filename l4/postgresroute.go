@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/weirlb/weir/internal/rule"
@@ -98,6 +99,10 @@ func (c *downstreamConn) readStartup(held []byte) (done bool) {
 	}
 	route, err := c.startupRoute(clientInfo{c.source().Addr(), view(user), view(database)})
 	if route == nil {
+		if err == nil {
+			err = cause(fmt.Sprintf("no router matches user %.63q and database %.63q", user, database),
+				`run "weir explain postgres://USER@HOST:PORT/DATABASE"`)
+		}
 		_ = c.client.Write(peek.PostgresNoRoute) // best effort
 		c.fail(accesslog.Weir, accesslog.NoRoute, err)
 		return true
@@ -116,8 +121,13 @@ func (c *downstreamConn) startupRoute(client clientInfo) (*Route, error) {
 	handshake := c.details.unrouted
 	c.details.unrouted = nil
 	route, _ := c.settings.table.tlsRouteFor(&handshake.hello, client)
-	if route != nil && (route.TLS != Terminate || route.Config != handshake.config) {
+	if route != nil && !route.continuesTLS(handshake.config) {
 		return nil, errOtherTLS // the route may require a client certificate
 	}
 	return route, nil
+}
+
+// continuesTLS reports whether r may take a connection whose handshake has used these settings.
+func (r *Route) continuesTLS(handshake *tls.Config) bool {
+	return r.TLS == Terminate && r.Config == handshake
 }

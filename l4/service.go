@@ -11,6 +11,7 @@ type Service struct {
 	name         string
 	chooser      atomic.Pointer[upstream.Chooser] // writer: the owner of the topology
 	loopCounters []counters                       // by loop, and then those of the kernel
+	nested       byPool[[]*Service]
 
 	postgres atomic.Bool // a client has started a PostgreSQL session
 }

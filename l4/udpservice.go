@@ -13,6 +13,8 @@ type UDPService struct {
 	name         string
 	chooser      atomic.Pointer[upstream.Chooser] // writer: the owner of the topology
 	loopCounters []*flow.Counters                 // by loop, and then those of the kernel
+
+	nested byPool[[]*flow.Counters] // by loop; they add to this service and to the nested ones
 }
 
 // NewUDPService returns a service for the server's loops.
@@ -43,6 +45,9 @@ func (v *UDPService) Stats() flow.Stats { return flow.Sum(v.loopCounters...) }
 func (v *UDPService) pick(d *udpListener, key flow.Key, tried []*upstream.Backend, now time.Time) (flow.Assignment, error) {
 	pool, b, err := flow.ChooseFor(*v.chooser.Load(), key.Client, d.payloadKey, tried, now)
 	if err != nil {
+		if len(tried) == 0 { // otherwise the flow ends as unreachable
+			d.failPick(v, key, err, now)
+		}
 		return flow.Assignment{}, err
 	}
 	return v.assignment(d.worker.loop.ID(), pool, b), nil
@@ -50,5 +55,9 @@ func (v *UDPService) pick(d *udpListener, key flow.Key, tried []*upstream.Backen
 
 // assignment returns the assignment to a backend on which the caller has taken a slot.
 func (v *UDPService) assignment(loop int, pool *upstream.Pool, b *upstream.Backend) flow.Assignment {
-	return flow.Assignment{Backend: b, Pool: pool, Responses: pool.Options().Responses, Counters: v.loopCounters[loop]}
+	counters := v.nested.get(pool)
+	if counters == nil {
+		counters = v.loopCounters
+	}
+	return flow.Assignment{Backend: b, Pool: pool, Responses: pool.Options().Responses, Counters: counters[loop]}
 }

@@ -3,6 +3,14 @@
 groups:
   - name: weir
     rules:
+      - alert: WeirProblem
+        # Everything that weir status lists. The series has the label severity: critical or warning.
+        expr: weir_problem == 1
+        for: 2m
+        annotations:
+          summary: "{{ $labels.code }} on {{ $labels.instance }}: {{ $labels.object }}"
+          description: "`weir status` shows the cause and the next step."
+
       - alert: WeirServiceWithoutBackend
         # Weighted and failover services have no backends of their own. A held service uses none on purpose.
         expr: weir_service_backends_in_use == 0 and weir_service_backends > 0 unless weir_service_held == 1
@@ -28,7 +36,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of the connections that it may have"
+          summary: "{{ $labels.instance }} has {{ $value | humanizePercentage }} of its connection limit in use"
           description: "At the limit, clients are refused. Raise the limit of open files, or engine.maxConnections."
 
       - alert: WeirOverloaded
@@ -44,7 +52,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "The kernel of {{ $labels.instance }} tracks {{ $value | humanizePercentage }} of the connections that it may"
+          summary: "The kernel of {{ $labels.instance }} has filled {{ $value | humanizePercentage }} of its conntrack table"
           description: "When the table is full, new connections are lost. Raise net.netfilter.nf_conntrack_max."
 
       - alert: WeirEntrypointNearConnectionLimit
@@ -52,7 +60,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The entrypoint {{ $labels.entrypoint }} of {{ $labels.instance }} has {{ $value | humanizePercentage }} of the connections that it may have"
+          summary: "The entrypoint {{ $labels.entrypoint }} of {{ $labels.instance }} has {{ $value | humanizePercentage }} of its connection limit in use"
           description: "At the limit, clients are refused. Raise maxConnections of the entrypoint."
 
       - alert: WeirAcceptErrors

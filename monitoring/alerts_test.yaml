@@ -8,6 +8,17 @@
 rule_files: [alerts.yaml]
 evaluation_interval: 1m
 tests:
+  - interval: 1m # WeirProblem
+    input_series:
+      - { series: 'weir_problem{instance="above", code="vip-no-owner", severity="critical"}', values: '_x3 1x5' }
+      - { series: 'weir_problem{instance="below", code="vip-no-owner", severity="critical"}', values: '_x4 1x5' }
+      - { series: 'weir_problem{instance="reset", code="vip-no-owner", severity="critical"}', values: '1x3 stale 1x4' }
+      - { series: 'weir_problem{instance="gone", code="vip-no-owner", severity="critical"}', values: '1x3 stale' }
+    promql_expr_test:
+      - expr: count by (instance, severity) (ALERTS{alertname="WeirProblem", alertstate="firing"})
+        eval_time: 5m
+        exp_samples: [ { labels: '{instance="above", severity="critical"}', value: 1 } ]
+
   - interval: 1m # WeirServiceWithoutBackend
     input_series:
       - { series: 'weir_service_backends_in_use{instance="above", protocol="http", service="shop"}', values: '0x10' }

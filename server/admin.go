@@ -51,6 +51,7 @@ func (s *Server) adminOptions(access admin.Access) admin.Options {
 			Traffic: query(s, s.status.Traffic), Clients: s.status.Clients, Events: query(s, s.loop.Events.List),
 			Failures:    s.status.Failures,
 			Connections: s.status.Connections, CloseConnections: s.status.CloseConnections,
+			Findings:       s.status.Findings,
 			TrafficHistory: s.status.History,
 			ServiceTraffic: func(service string) *admin.TrafficReport {
 				defer s.loop.BeginQuery()()

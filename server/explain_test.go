@@ -48,6 +48,9 @@ http:
 	if want := "shop[zip] both blue=" + up + ",up green=" + down + ",down"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
+	if got := r.status.ServiceTraffic("both").Services[0]; got.Reason != "no usable server in green" {
+		t.Errorf("the weighted service is %s (%s), want degraded by green", got.State, got.Reason)
+	}
 	if v := e.Verdicts[0]; v.Matched || !strings.Contains(v.Finding, "no header X-Key") || strings.Contains(fmt.Sprint(e), "secret") {
 		t.Errorf("the verdict must name the header and hide its value: %+v", v)
 	}
@@ -71,5 +74,40 @@ func TestExplainShowsFailingService(t *testing.T) {
 	routes, err := r.status.Explain(admin.Question{URL: target, Method: "GET"})
 	if err != nil || len(routes) != 1 || routes[0].Services[0].State != "failing" {
 		t.Errorf("%+v, %v", routes, err)
+	}
+}
+
+func TestExplainConnections(t *testing.T) {
+	t.Parallel()
+	r := start(t, withRules(`
+entryPoints: { web: { address: "127.0.0.1:0" }, dns: { address: "127.0.0.1:0/udp" } }
+http:
+  routers: { site: { rule: "PathPrefix('/')", service: site, tls: {} } }
+  services: { site: { reply: { status: 200 } } }
+tcp:
+  routers:
+    vault: { rule: "HostSNI('vault.test')", service: app, tls: { passthrough: true } }
+    mqtt: { rule: "HostSNI('vault.test') && ALPN('mqtt')", service: app, tls: { passthrough: true } }
+    orders: { rule: "PostgresDatabase('orders')", service: app }
+    reports: { rule: "HostSNI('db.test') && PostgresUser('reports')", service: app, tls: {} }
+  services: { app: { loadBalancer: { servers: [ { address: %q } ] } } }
+udp:
+  routers: { dns: { service: app } }
+  services: { app: { loadBalancer: { servers: [ { address: %[1]q } ] } } }
+`, weirtest.Refused(t)))
+	for target, want := range map[string]string{
+		"https://vault.test": "vault", "https://other.test": "site", "tls://VAULT.test": "vault",
+		"tls://vault.test?alpn=mqtt": "mqtt", "tcp://vault.test": "", "udp://" + r.addr("dns"): "dns",
+		"postgres://db.test/orders?sslmode=disable": "orders", "postgres://reports@db.test": "reports",
+		"postgres://other@db.test": "",
+	} {
+		q, err := admin.ParseQuestion(target, "", nil, "", "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		got, err := r.status.Explain(q)
+		if err != nil || len(got) != 1 || got[0].Router != want || (len(got[0].Services) == 0) != (want == "") {
+			t.Errorf("%s: got %+v, %v; want the router %q", target, got, err, want)
+		}
 	}
 }

@@ -1,10 +1,12 @@
 package server
 
 import (
+	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/problem"
 	"github.com/weirlb/weir/server/internal/providers"
 )
 
@@ -74,4 +76,11 @@ func (s *Server) NotReady() []string {
 		return nil
 	}
 	return *s.readiness.waiting.Load()
+}
+
+// Diagnose implements problem.Source.
+func (r *readinessCheck) Diagnose(l *problem.List) {
+	if reasons := r.server.NotReady(); len(reasons) > 0 {
+		l.Add(problem.NotReady, "readiness", strings.Join(reasons, "; "))
+	}
 }

@@ -122,7 +122,7 @@ func New(o Options) *Server {
 		s.readiness, s.topology, s.overload, s.node, s.providers, s.certs, s.operator, standbys, s.announce, s.kernel,
 		s.status, sticks.New(loop, s.topology, s.node), s.reload, s.rollout, s.stop, s.upgrade,
 	}
-	s.status.SetReporters(control.Select[status.Reporter](s.parts))
+	s.status.SetParts(s.parts)
 	s.upgrade.SetParts(s.parts)
 	loop.Relay.Handle(messageReopen, func(func(any) error) { s.reopenLogs() })
 	return s

@@ -57,6 +57,17 @@ func (h Hello) ALPN() iter.Seq[[]byte] {
 	}
 }
 
+// WithALPN returns a copy of h that offers these protocols. It omits names that are too long for TLS.
+func (h Hello) WithALPN(protocols ...string) Hello {
+	h.protocols = nil
+	for _, p := range protocols {
+		if len(p) <= 255 {
+			h.protocols = append(append(h.protocols, byte(len(p))), p...)
+		}
+	}
+	return h
+}
+
 // HasALPN reports whether the client offers the protocol.
 func (h Hello) HasALPN(protocol string) bool {
 	for p := range h.ALPN() {

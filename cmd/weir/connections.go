@@ -98,7 +98,7 @@ func findConnections(cmd *cobra.Command, ids []string, sort string,
 	}
 	err = call(cmd, func(ctx context.Context, c *admin.Client) error {
 		list, total, err = c.Connections(ctx, connectionFilter(cmd, ids), sort, limit)
-		if err == nil && total == 0 && !isAlias(cmd) {
+		if err == nil && total == 0 {
 			return checkNames(ctx, c, cmd)
 		}
 		return err

@@ -18,7 +18,7 @@ func newDrain() *cobra.Command {
 		Use:   "drain SERVICE [SERVER]",
 		Short: "Stop sending new traffic to a server or service",
 		Long: `Stop sending new connections, requests and UDP flows to a server or service. Open connections
-continue. A server's address alone drains it in all services.
+continue. SERVER alone drains it in all services.
 
 With --over, weir closes open connections gradually over that time, so that their clients do not all
 reconnect at once. Requests in flight may finish. With --wait, the command returns when no
@@ -69,7 +69,7 @@ func newUndrain() *cobra.Command {
 		Use:   "undrain SERVICE [SERVER]",
 		Short: "Resume sending traffic to a server or service",
 		Long: `End the drain of a server or service. The two are independent: a server stays drained while either
-drain is active. A server's address alone ends its drain in all services.
+drain is active. SERVER alone ends its drain in all services.
 
 ` + overrideHelp,
 		Example: `  weir undrain orders 10.0.0.1:5432
@@ -110,9 +110,6 @@ const (
 func waitUntilDrained(cmd *cobra.Command, targets []target, drain admin.Order) error {
 	end := time.Now().Add(drain.Over + drainSkew)
 	alone, err := isOnlyProcess(cmd)
-	if err == nil { // only a single target can have a name instead of an address
-		err = call(cmd, targets[0].resolve)
-	}
 	if err != nil {
 		return err
 	}

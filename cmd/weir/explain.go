@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -22,9 +23,13 @@ func newExplain() *cobra.Command {
 why the other routers would not get it. The routers of providers are included. The command sends no
 request to the URL and runs no middleware.
 
+For TCP and UDP routers, use tcp://, tls://, postgres:// or udp://. The port selects the entrypoint.
+
 Exit codes: 0 a router matches, 1 none does, 2 usage error, 3 the admin endpoint is unreachable.`,
 		Example: `  weir explain https://shop.example.com/api/items
-  weir explain --method POST --header "X-Tenant: a" http://shop.example.com/`,
+  weir explain --method POST --header "X-Tenant: a" http://shop.example.com/
+  weir explain tls://vault.example.com:443
+  weir explain postgres://reports@db.example.com:5432/orders`,
 		Args: argCount(1, 1),
 	}
 	question := addRequestFlags(cmd)
@@ -59,11 +64,17 @@ func formatExplanation(e *admin.Explanation) string {
 		fmt.Fprintf(&b, "%-13s%s\n", label, printable(fmt.Sprintf(format, args...)))
 	}
 	line("entrypoint", "%s", e.Entrypoint)
-	line("request", "host %q, path %q", e.Host, e.Path)
+	if e.Protocol == "" {
+		line("request", "host %q, path %q", e.Host, e.Path)
+	} else {
+		line("server name", "%s", cmp.Or(e.Host, "none"))
+	}
 	others := slices.Clone(e.Verdicts)
 	if i := slices.IndexFunc(others, func(v admin.Verdict) bool { return v.Router == e.Router }); i >= 0 {
 		line("router", "%s: %s (%s)", e.Router, others[i].Rule, e.Why)
 		others = slices.Delete(others, i, i+1)
+	} else if e.Protocol != "" {
+		line("router", "%s", e.Why)
 	} else {
 		line("router", "none matches, so the response is 404")
 	}

@@ -42,7 +42,7 @@ other router api (priority 0) POSTmap[A:[b]] 192.0.2.1
 	if code, out, _ := run("http://other.test/ -o json"); code != exitFailure || !strings.Contains(out, `"host": "other.test"`) {
 		t.Errorf("no router: exit code %d\n%s", code, out)
 	}
-	if code, _, stderr := run("shop.test"); code != exitUsage || !strings.Contains(stderr, "not an http or https URL") {
+	if code, _, stderr := run("shop.test"); code != exitUsage || !strings.Contains(stderr, "not an http, https, tcp") {
 		t.Errorf("no URL: exit code %d, %s", code, stderr)
 	}
 }

@@ -24,8 +24,7 @@ func newView[T any](cmd *cobra.Command, get func(context.Context, *admin.Client)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return call(cmd, func(ctx context.Context, c *admin.Client) error {
 			v, err := get(ctx, c)
-			if list := reflect.ValueOf(v); err == nil && list.Kind() == reflect.Slice && list.Len() == 0 &&
-				!isAlias(cmd) {
+			if list := reflect.ValueOf(v); err == nil && list.Kind() == reflect.Slice && list.Len() == 0 {
 				err = checkNames(ctx, c, cmd)
 			}
 			if err != nil {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net"
 	"net/netip"
 	"slices"
 	"strings"
@@ -63,6 +64,20 @@ func isAddress(text string) bool {
 	return err == nil
 }
 
+// isCalled reports whether text is the name, the host name or the IP address of a server, with or without its port.
+func isCalled(s *admin.Backend, text string) bool {
+	if text == s.Name || sameAddress(text, s.Address) {
+		return text != ""
+	}
+	ip, port, _ := net.SplitHostPort(s.Address) // both are empty for a Unix socket
+	if host, p, err := net.SplitHostPort(text); err == nil && p == port {
+		text = host
+	}
+	return slices.ContainsFunc([]string{s.Name, s.Host, ip}, func(name string) bool {
+		return name != "" && strings.EqualFold(strings.TrimSuffix(name, "."), strings.Trim(text, "[]."))
+	})
+}
+
 // resolve replaces the name of a server by its address, which is what the lists of the admin API contain. It leaves an
 // unknown name unchanged.
 func (t *target) resolve(ctx context.Context, c *admin.Client) error {
@@ -72,7 +87,7 @@ func (t *target) resolve(ctx context.Context, c *admin.Client) error {
 	servers, err := c.Backends(ctx, t.service, t.protocol)
 	var addresses []string
 	for _, s := range servers {
-		if s.Name == t.server && !slices.Contains(addresses, s.Address) {
+		if isCalled(&s, t.server) && !slices.Contains(addresses, s.Address) {
 			addresses = append(addresses, s.Address)
 		}
 	}
@@ -100,10 +115,16 @@ func checkNames(ctx context.Context, c *admin.Client, cmd *cobra.Command) error 
 	if filter.protocol != "" && !slices.Contains(protocols, filter.protocol) {
 		return &unknownNameError{"protocol", filter.protocol, "use tcp, udp or http"}
 	}
-	servers := func(ctx context.Context) ([]admin.Backend, error) { return c.Backends(ctx, "", "") }
+	servers := func(ctx context.Context) (names []string, err error) {
+		all, err := c.Backends(ctx, "", "")
+		for _, s := range all {
+			names = append(names, s.Address, cmp.Or(s.Name, s.Address), cmp.Or(s.Host, s.Address))
+		}
+		return names, err
+	}
 	return cmp.Or(
 		checkName(ctx, "service", filter.service, c.Services, func(s admin.Service) string { return s.Name }),
-		checkName(ctx, "server", filter.server, servers, func(s admin.Backend) string { return s.Address }),
+		checkName(ctx, "server", filter.server, servers, func(name string) string { return name }),
 		checkName(ctx, "entrypoint", flagValue(cmd, "entrypoint"), c.Entrypoints,
 			func(e admin.Entrypoint) string { return e.Name }))
 }

@@ -17,9 +17,10 @@ import (
 )
 
 // overrideHelp ends the help of the commands for drains and weights.
-const overrideHelp = `SERVER is an address from "weir servers". Without it, the command applies to all current and
-future servers of the service. In a cluster, drains and weights apply to all nodes and survive restarts.
-Without a cluster, they are lost when weir stops.`
+const overrideHelp = `SERVER is a server's name, host name or IP address, with or without its port. It stands for the
+addresses that it has now. Without SERVER, the command applies to all current and future servers of
+the service. In a cluster, drains and weights apply to all nodes and survive restarts. Without a
+cluster, they are lost when weir stops.`
 
 // addTargetFlags adds the flags and the completion of a command whose first argument is SERVICE.
 func addTargetFlags(cmd *cobra.Command) {
@@ -29,33 +30,44 @@ func addTargetFlags(cmd *cobra.Command) {
 	cmd.ValidArgsFunction = completeTarget
 }
 
-// findTargets returns what the arguments SERVICE [SERVER] name. An address alone names that server in every service
-// that has the server or an override for it.
+// findTargets returns what the arguments SERVICE [SERVER] name. A single argument that is no service names a server in
+// every service that has the server or an override for it.
 func findTargets(cmd *cobra.Command, args []string) (targets []target, err error) {
-	protocol := flagValue(cmd, "protocol")
-	if len(args) > 1 || !isAddress(args[0]) {
-		return []target{{args[0], protocol, strings.Join(args[1:], "")}}, nil
+	literal := target{args[0], flagValue(cmd, "protocol"), strings.Join(args[1:], "")}
+	if isAddress(literal.server) {
+		return []target{literal}, nil
 	}
-	add := func(t target) {
-		if (target{"", protocol, args[0]}).matches(t.service, t.protocol, t.server) && !slices.Contains(targets, t) {
-			targets = append(targets, t)
-		}
+	scope, name := target{protocol: literal.protocol}, args[len(args)-1]
+	if len(args) > 1 {
+		scope.service = args[0]
 	}
 	err = call(cmd, func(ctx context.Context, c *admin.Client) error {
-		servers, err := c.Backends(ctx, "", protocol)
-		for _, s := range servers {
-			add(target{s.Service, s.Protocol, s.Address})
+		if len(args) == 1 {
+			services, err := c.Services(ctx)
+			if err != nil || slices.ContainsFunc(services, func(s admin.Service) bool { return s.Name == name }) {
+				return err
+			}
 		}
+		servers, err := c.Backends(ctx, scope.service, scope.protocol)
 		overrides, overridesErr := c.Orders(ctx)
 		for _, o := range overrides {
-			add(target{o.Service, o.Protocol, o.Backend})
+			servers = append(servers, admin.Backend{Service: o.Service, Protocol: o.Protocol, Address: o.Backend})
+		}
+		for _, s := range servers {
+			t := target{s.Service, s.Protocol, s.Address}
+			if scope.matches(s.Service, s.Protocol, "") && isCalled(&s, name) && !slices.Contains(targets, t) {
+				targets = append(targets, t)
+			}
 		}
 		return cmp.Or(err, optional(overridesErr))
 	})
-	if err == nil && len(targets) == 0 {
-		err = fmt.Errorf("no service has a server %s (see weir servers)", args[0])
+	switch {
+	case err != nil || len(targets) > 0:
+		return targets, err
+	case isAddress(name):
+		return nil, fmt.Errorf("no service has a server %s (see weir servers)", name)
 	}
-	return targets, err
+	return []target{literal}, nil // weir reports an unknown name
 }
 
 // sendOverride applies an override to a target.
@@ -174,8 +186,12 @@ previous server first.`,
 	addTargetFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return call(cmd, func(ctx context.Context, c *admin.Client) error {
+			t := target{args[0], flagValue(cmd, "protocol"), args[1]}
+			if err := t.resolve(ctx, c); err != nil {
+				return err
+			}
 			result, err := c.SetPrimary(ctx, admin.SetPrimary{
-				Service: args[0], Protocol: flagValue(cmd, "protocol"), Backend: args[1], By: operator(),
+				Service: t.service, Protocol: t.protocol, Backend: t.server, By: operator(),
 			})
 			if err != nil {
 				return err

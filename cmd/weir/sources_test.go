@@ -79,7 +79,6 @@ func TestSources(t *testing.T) {
 		{"all", nil, []string{"dnsSRV _postgres._tcp.orders.internal", "file /etc/weir/shop.json", "dns resolvers.internal"}},
 		{"of a service", []string{"--service", "shop"}, []string{"file /etc/weir/shop.json", "dns resolvers.internal"}},
 		{"of a service and protocol", []string{"--service", "shop", "--protocol", "udp"}, []string{"dns resolvers.internal"}},
-		{"of an unknown service", []string{"--service", "none"}, nil},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -13,24 +12,8 @@ import (
 	"github.com/weirlb/weir/admin"
 )
 
-// finding is a problem, or a notice about an unusual state that needs no action.
-type finding struct {
-	State   string `json:"state"`
-	Subject string `json:"subject"`
-	Reason  string `json:"reason,omitempty"`
-}
-
-// statusReport is the output of "weir status".
-type statusReport struct {
-	Problems []finding `json:"problems"`
-	Notices  []finding `json:"notices"`
-	*admin.Status
-}
-
-const (
-	maxFetched = 200 // services and servers that weir status examines, worst first
-	maxShown   = 20  // problems or notices that it prints as text
-)
+// maxShown is how many problems or notices weir status prints as text.
+const maxShown = 20
 
 func newStatus() *cobra.Command {
 	cmd := &cobra.Command{
@@ -42,111 +25,18 @@ are listed as notices. Problems do not change the exit code; use "weir health" i
 	}
 	addAdminFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		r, err := fetch(cmd, fetchStatus)
+		r, err := fetch(cmd, (*admin.Client).Status)
 		if err != nil {
 			return err
 		}
-		return printResult(cmd, r, "%s", r.format(screenOf(cmd.OutOrStdout())))
+		return printResult(cmd, r, "%s", formatStatus(r, screenOf(cmd.OutOrStdout())))
 	}
 	return cmd
 }
 
-func fetchStatus(c *admin.Client, ctx context.Context) (*statusReport, error) {
-	status, err := c.Status(ctx)
-	if err != nil {
-		return nil, err
-	}
-	r := &statusReport{Problems: []finding{}, Notices: []finding{}, Status: status}
-	r.examineStatus()
-	traffic, trafficErr := c.Top(ctx, maxFetched)
-	certificates, err := c.Certificates(ctx)
-	r.examineCertificates(certificates, time.Now())
-	if traffic != nil {
-		r.examineTraffic(traffic)
-	}
-	return r, errors.Join(optional(trafficErr), optional(err))
-}
-
-func (r *statusReport) add(state, subject, reason string) {
-	list := &r.Problems
-	if state == "held" || state == "draining" || state == "pending" {
-		list = &r.Notices
-	}
-	*list = append(*list, finding{state, subject, reason})
-}
-
-func (r *statusReport) examineStatus() {
-	for _, reason := range r.NotReady {
-		r.add("down", "readiness", reason)
-	}
-	if last := r.Reloads.Last; !last.OK && !last.At.IsZero() {
-		r.add("failed", "reload", "the previous configuration stays active: "+last.Error)
-	}
-	if m := r.Memory; m.Limit > 0 && m.Step > 0 {
-		r.add("warning", "memory", fmt.Sprintf("overload level %s: %s", m.Level, m.Usage()))
-	}
-	nearLimit := func(subject string, n, limit int64) {
-		if limit > 0 && n*5 >= limit*4 {
-			r.add("warning", subject, fmt.Sprintf("%d of at most %d are in use", n, limit))
-		}
-	}
-	nearLimit("client connections", r.Connections.Active, r.Connections.Max)
-	nearLimit("connections to HTTP servers", r.Connections.HTTPBackend, r.Connections.MaxHTTPBackend)
-	nearLimit("UDP flows", r.Flows.Active, r.Flows.Max)
-	warn := func(subject, intro string, items []string) {
-		if len(items) > 0 {
-			r.add("warning", subject, intro+strings.Join(items, ", "))
-		}
-	}
-	warn("kernel forwarding", "", r.Forwarding)
-	warn("database roles", "", r.RoleConflicts)
-	if r.Sources != nil && r.Sources.Outcomes["failed"] > 0 {
-		r.add("failed", "discovery", count(r.Sources.Outcomes["failed"], "source")+"; see weir discovery")
-	}
-	if c := r.Cluster; c != nil {
-		if c.Members["failed"] > 0 {
-			r.add("failed", "cluster", count(c.Members["failed"], "node")+"; see weir cluster nodes")
-		}
-		warn("cluster", "the configuration differs on ", c.ConfigDrift)
-		warn("cluster", "the hash tables differ for ", c.TableDrift)
-		warn("cluster", "several nodes are named ", c.Contested)
-	}
-}
-
-// examineTraffic reports every state that is not known to be harmless, including states that later versions add.
-func (r *statusReport) examineTraffic(t *admin.TrafficReport) {
-	for _, s := range t.Services {
-		if s.State != "ok" && s.State != "degraded" { // the servers of a degraded service are listed instead
-			r.add(s.State, fmt.Sprintf("service %s (%s)", s.Service, s.Protocol), s.Reason)
-		}
-	}
-	for _, s := range t.Backends {
-		if !slices.Contains([]string{"up", "unknown", "unused"}, s.State) {
-			r.add(s.State, fmt.Sprintf("server %s of %s", s.Address, s.Service), s.Reason)
-		}
-	}
-}
-
-func (r *statusReport) examineCertificates(list []admin.Certificate, now time.Time) {
-	for _, c := range list {
-		subject, left := "certificate "+strings.Join(c.Names, " "), c.NotAfter.Sub(now)
-		expiry := "valid until " + c.NotAfter.UTC().Format(time.RFC3339)
-		switch {
-		case c.Error != "":
-			r.add("failed", subject, c.Error)
-		case c.NotAfter.IsZero():
-			r.add("pending", subject, "not issued yet")
-		case left <= 0:
-			r.add("expired", subject, expiry)
-		case left < min(c.NotAfter.Sub(c.NotBefore)/4, 30*24*time.Hour): // automatic renewal begins earlier
-			r.add("expiring", subject, expiry)
-		}
-	}
-}
-
-func (r *statusReport) format(s screen) string {
+func formatStatus(r *admin.Status, s screen) string {
 	var b strings.Builder
-	list := func(title string, findings []finding) {
+	list := func(title string, findings []admin.Finding) {
 		if len(findings) == 0 {
 			return
 		}
@@ -154,18 +44,25 @@ func (r *statusReport) format(s screen) string {
 		for _, f := range findings[:min(len(findings), maxShown)] {
 			state := s.paint(stateColor(f.State), fmt.Sprintf("%-8s", printable(f.State)))
 			fmt.Fprintf(&b, "  %s  %s\n", state, printable(strings.TrimSuffix(f.Subject+": "+f.Reason, ": ")))
+			if f.Hint != "" {
+				age := max(time.Since(f.Since), 0).Truncate(time.Second)
+				next := fmt.Sprintf("%s, for %v: %s [%s]", f.Severity, age, f.Hint, f.Code)
+				fmt.Fprintf(&b, "%12s%s\n", "", s.paint(faint, printable(next)))
+			}
 		}
 		if len(findings) > maxShown {
 			fmt.Fprintln(&b, "  ... and more; see weir status -o json")
 		}
 	}
-	if len(r.Problems) == 0 {
+	if r.Problems == nil {
+		fmt.Fprintln(&b, `The running weir is too old to list its problems; see "weir top".`)
+	} else if len(r.Problems) == 0 {
 		fmt.Fprintln(&b, s.paint(green, "No problems."))
 	}
 	list("Problems:", r.Problems)
 	list("Notices:", r.Notices)
 	b.WriteString("\n")
-	_ = admin.Render(&b, "table", r.Status, time.Now()) // supports this type, and a strings.Builder never fails
+	_ = admin.Render(&b, "table", r, time.Now()) // supports this type, and a strings.Builder never fails
 	if s.width == 0 {
 		return b.String()
 	}

@@ -13,56 +13,29 @@ import (
 )
 
 func TestStatusBeginsWithProblems(t *testing.T) {
-	now := time.Now()
-	days := func(n int) time.Time { return now.AddDate(0, 0, n) }
-	traffic := &admin.TrafficReport{
-		Services: []admin.ServiceTraffic{
-			{Service: "search", Protocol: "http", State: "held", Reason: "by ada until 14:00"},
-			{Service: "new", Protocol: "tcp", State: "unheard-of", Reason: "line\nbreak\x1b"},
-			{Service: "shop", Protocol: "http", State: "down", Reason: "no server is usable"},
-			{Service: "blog", State: "degraded"}, {Service: "fine", State: "ok"},
-		},
-		Backends: []admin.BackendTraffic{
-			{Service: "shop", Address: "10.0.0.1:80", State: "down", Reason: "refused"},
-			{Service: "blog", Address: "10.0.0.2:80", State: "draining"}, {Service: "fine", State: "unknown"},
-		},
-	}
-	address := serveOptions(t, admin.Options{
-		Weir: fixedState{admin.State{
-			Reloads: admin.Reloads{Last: admin.LastReload{At: now, Error: "typo"}}, Connections: admin.Connections{Active: 8, Max: 10},
-			Memory: admin.Memory{Limit: 256 << 20, Used: 120 << 20, Room: 128 << 20, Level: "drop-stalled", Step: 3},
+	found := admin.Findings{
+		Problems: []admin.Finding{{
+			Code: "server-down", Severity: "warning", State: "down", Subject: "server 10.0.0.1:80 of shop",
+			Reason: "line\nbreak\x1b", Hint: "check it", Since: time.Now().Add(time.Hour), // the clocks differ
 		}},
-		Live: admin.Live{Traffic: func() *admin.TrafficReport { return traffic }, Clients: func() []admin.ClientTraffic { return nil }},
-		Certificates: func() []admin.Certificate {
-			return []admin.Certificate{
-				{Names: []string{"a.test"}, Error: "not a directory"}, {Names: []string{"b.test"}},
-				{Names: []string{"c.test"}, NotBefore: days(-87), NotAfter: days(3)},
-				{Names: []string{"short-lived.test"}, NotBefore: days(-3), NotAfter: days(3)},
-			}
-		},
-	})
+		Notices: []admin.Finding{{State: "draining", Subject: "server 10.0.0.2:80 of blog"}},
+	}
+	live := admin.Live{Findings: func() admin.Findings { return found }}
+	address := serveOptions(t, admin.Options{Weir: fixedState{}, Live: live})
 	code, stdout, stderr := weir("status", "--admin", address)
 	want := `Problems:
-  failed    reload: the previous configuration stays active: typo
-  warning   memory: overload level drop-stalled: 120 MiB of 128 MiB for traffic
-  warning   client connections: 8 of at most 10 are in use
-  failed    certificate a.test: not a directory
-  expiring  certificate c.test: valid until ` + days(3).UTC().Format(time.RFC3339) + `
-  unheard-of  service new (tcp): line; break�
-  down      service shop (http): no server is usable
-  down      server 10.0.0.1:80 of shop: refused
+  down      server 10.0.0.1:80 of shop: line; break�
+            warning, for 0s: check it [server-down]
 Notices:
-  pending   certificate b.test: not issued yet
-  held      service search (http): by ada until 14:00
   draining  server 10.0.0.2:80 of blog`
 	got, summary, _ := strings.Cut(stdout, "\n\n")
 	if diff := cmp.Diff(want, got); diff != "" || code != exitOK || !strings.HasPrefix(summary, "version") {
 		t.Errorf("exit code %d, %s-want +got:\n%s", code, stderr, diff)
 	}
-	var report statusReport
+	var report admin.Status
 	_, stdout, _ = weir("status", "--admin", address, "--json")
-	if err := json.Unmarshal([]byte(stdout), &report); err != nil || len(report.Problems) != 8 || len(report.Notices) != 3 || !report.Ready {
-		t.Errorf("%v: %s", err, stdout)
+	if err := json.Unmarshal([]byte(stdout), &report); err != nil || !cmp.Equal(report.Findings, found) {
+		t.Errorf("got %s (%v), want %+v", stdout, err, found)
 	}
 	normal := admin.State{Memory: admin.Memory{Limit: 256 << 20, Level: "normal"}}
 	if _, stdout, _ := weir("status", "--admin", serveAdmin(t, normal)); !strings.HasPrefix(stdout, "No problems.\n\nversion") {
@@ -80,7 +53,7 @@ http:
     blog: { rule: "Path(`+"`/b`"+`)", service: blog }
   middlewares: { both: { chain: { middlewares: [ gzip ] } }, gzip: { compress: {} }, spare: { compress: {} } }
   services:
-    shop: { loadBalancer: { servers: [ { url: "http://127.0.0.1:1" }, { url: "http://127.0.0.1:2" } ] } }
+    shop: { loadBalancer: { servers: [ { url: "http://127.0.0.1:1" }, { url: "http://127.0.0.1:2", name: green } ] } }
     blog: { loadBalancer: { servers: [ { url: "http://127.0.0.1:1" } ] } }
 `)
 	for _, tt := range []struct {
@@ -109,12 +82,17 @@ http:
 		{"errors --service cart", exitFailure, `unknown service "cart" (see weir services)`, ""},
 		{"connections --service blgo", exitFailure, `did you mean "blog"?`, ""},
 		{"routers --entrypoint wbe", exitFailure, `did you mean "web"?`, ""},
-		{"overrides --server 127.0.0.1", exitFailure, `did you mean "127.0.0.1:1"?`, ""},
+		{"overrides --server 127.0.0.1", exitFailure, "use one of 127.0.0.1:1, 127.0.0.1:2", ""},
+		{"servers --server grene", exitFailure, `did you mean "green"?`, ""},
+		{"drain green", exitOK, "drained 127.0.0.1:2 of shop", "127.0.0.1:1"},
+		{"weight shop green:2 5", exitOK, "weight of 127.0.0.1:2 of shop is 5", ""},
+		{"undrain 127.0.0.1", exitOK, "1:1 of shop (acked 1/1) undrained 127.0.0.1:2 of shop", ""},
 		{"services --protocol quic", exitFailure, `unknown protocol "quic"`, ""},
 		{"drain shpo", exitFailure, `did you mean "shop"?`, ""},
 		{"hold blgo", exitFailure, `did you mean "blog"?`, ""},
-		{"backends --service shpo", exitOK, "BACKEND", ""},
-		{"conns --service shpo", exitOK, "BACKEND", ""},
+		{"backends --service shpo", exitFailure, `did you mean "shop"?`, ""},
+		{"sources --service shpo", exitFailure, `did you mean "shop"?`, ""},
+		{"conns --service shpo", exitFailure, `did you mean "shop"?`, ""},
 	} {
 		code, stdout, stderr := weir(append(strings.Fields(tt.line), "--admin", w.Admin)...)
 		words := strings.Join(strings.Fields(stdout+stderr), " ")

@@ -59,7 +59,7 @@ func stateColor(state string) string {
 	color := ""
 	for _, word := range strings.FieldsFunc(state, func(r rune) bool { return r == ',' || r == ' ' }) {
 		switch word {
-		case "down", "failing", "failed", "ejected", "panic", "expired":
+		case "down", "failing", "failed", "ejected", "panic", "expired", "conflict":
 			return red
 		case "degraded", "queueing", "empty", "expiring", "warning":
 			color = yellow

@@ -48,21 +48,28 @@ if the weight is rolled back. If you interrupt the command, the steps continue. 
 	flags.String("while", "", "comma-separated `conditions` that each step must meet, such as errors<1%")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		last := len(args) - 1
+		if _, _, err := parseWeight(cmd, target{server: args[last-1]}, args[last]); err != nil {
+			return usage(cmd, err) // before weir is contacted
+		}
 		targets, err := findTargets(cmd, args[:last])
 		if err != nil {
 			return err
 		}
-		if len(targets) > 1 {
-			return usage(cmd, fmt.Errorf("several services have the server %s: name one", args[0]))
+		for _, t := range targets {
+			o, done, err := parseWeight(cmd, t, args[last])
+			switch {
+			case err != nil:
+				return usage(cmd, err)
+			case o.Share > 0 && len(targets) > 1:
+				return usage(cmd, errors.New("a percentage applies to one server: name its service and address"))
+			case o.Steps != nil:
+				return runCanary(cmd, t, o, done)
+			}
+			if err := applyOverride(cmd, t, o, done); err != nil {
+				return err
+			}
 		}
-		o, done, err := parseWeight(cmd, targets[0], args[last])
-		switch {
-		case err != nil:
-			return usage(cmd, err)
-		case o.Steps != nil:
-			return runCanary(cmd, targets[0], o, done)
-		}
-		return applyOverride(cmd, targets[0], o, done)
+		return nil
 	}
 	return cmd
 }

@@ -5,9 +5,9 @@ entryPoints:
 
 udp:
   routers:
-    dns: { service: resolvers, middlewares: [calm] }
+    dns: { service: resolvers, middlewares: [rate-limit] }
   middlewares:
-    calm: { rateLimit: { average: 1000, burst: 2000 } } # new queries a second of one client
+    rate-limit: { rateLimit: { average: 1000, burst: 2000 } } # queries per second for each client
   services:
     resolvers:
       loadBalancer:

@@ -1,4 +1,4 @@
-# A gateway, and a route to a service of yours, here "site".
+# A gateway, and a route to your service, here "site".
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
 metadata: { name: edge }

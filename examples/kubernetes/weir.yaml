@@ -1,6 +1,6 @@
 # kubectl apply -f weir.yaml. The image is that of `make image`, in a registry that the cluster can reach.
 #
-# weir uses the pods behind a headless service of yours, here "site": the name resolves to the addresses of all ready pods. It notices
+# weir uses the pods behind your headless service, here "site": the name resolves to the addresses of all ready pods. It notices
 # changes of the ConfigMap some time after they are applied, when the kubelet has written them.
 apiVersion: v1
 kind: ConfigMap

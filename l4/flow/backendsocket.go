@@ -15,6 +15,8 @@ type BackendSocket struct {
 	used    time.Duration  // time of the last datagram in either direction
 	queries queries        // pending DNS queries
 	pending pendingBytes
+	service *Counters // of the last datagram
+	refused bool      // the backend has refused a datagram since its last response
 }
 
 // Pool returns the pool that picked the backend last.

@@ -1,6 +1,9 @@
 package flow
 
-import "sync/atomic"
+import (
+	"slices"
+	"sync/atomic"
+)
 
 // Counters count the flows and datagrams of an entrypoint or a service on one loop. Only that loop writes; any
 // goroutine may read. The padding keeps two loops off one cache line.
@@ -10,7 +13,50 @@ type Counters struct {
 	outCount, outBytes atomic.Uint64
 	ended              [NumEndReasons]atomic.Uint64
 	dropped            [NumDropReasons]atomic.Uint64
+	failed             atomic.Uint64
+	joined             []*Counters // see Join
 	_                  [64]byte
+}
+
+// Join returns Counters that only add to others, such as those of nested services.
+func Join(all ...*Counters) *Counters { return &Counters{joined: all} }
+
+// each yields the Counters that c adds to. c may be nil.
+func (c *Counters) each(yield func(*Counters) bool) {
+	for i := 0; c != nil && i < max(len(c.joined), 1); i++ {
+		target := c
+		if c.joined != nil {
+			target = c.joined[i]
+		}
+		if !yield(target) {
+			return
+		}
+	}
+}
+
+func (c *Counters) includes(other *Counters) bool {
+	return c == other || (c != nil && slices.Contains(c.joined, other))
+}
+
+// transfer moves an open flow to other Counters. It continues in those that both add to.
+func (c *Counters) transfer(to *Counters) {
+	for old := range c.each {
+		if !to.includes(old) {
+			old.end(Removed)
+		}
+	}
+	for next := range to.each {
+		if !c.includes(next) {
+			next.open()
+		}
+	}
+}
+
+// Fail counts a datagram for Stats.Failed.
+func (c *Counters) Fail() {
+	for c := range c.each {
+		c.failed.Add(1)
+	}
 }
 
 // Dropped counts a dropped datagram. The owner of the sockets calls it for datagrams it could not receive or send. On
@@ -19,7 +65,7 @@ func (c *Counters) Dropped(why DropReason) { c.DroppedMany(why, 1) }
 
 // DroppedMany counts n dropped datagrams.
 func (c *Counters) DroppedMany(why DropReason, n uint64) {
-	if c != nil {
+	for c := range c.each {
 		c.dropped[why].Add(n)
 	}
 }
@@ -39,33 +85,33 @@ func (c *Counters) Pass(in, out Traffic) {
 func (c *Counters) End(why EndReason) { c.end(why) }
 
 func (c *Counters) in(n int) {
-	if c != nil {
+	for c := range c.each {
 		c.inCount.Add(1)
 		c.inBytes.Add(uint64(n))
 	}
 }
 
 func (c *Counters) out(n int) {
-	if c != nil {
+	for c := range c.each {
 		c.outCount.Add(1)
 		c.outBytes.Add(uint64(n))
 	}
 }
 
 func (c *Counters) open() {
-	if c != nil {
+	for c := range c.each {
 		c.opened.Add(1)
 	}
 }
 
 func (c *Counters) move() {
-	if c != nil {
+	for c := range c.each {
 		c.moved.Add(1)
 	}
 }
 
 func (c *Counters) end(why EndReason) {
-	if c != nil {
+	for c := range c.each {
 		c.ended[why].Add(1)
 	}
 }
@@ -90,6 +136,10 @@ type Stats struct {
 	Out     Traffic // from backends to clients
 	Ended   [NumEndReasons]uint64
 	Dropped [NumDropReasons]uint64 // datagrams in both directions
+
+	// Failed counts datagrams that found no backend, were refused, or got no expected response. It excludes the flows
+	// that ended as Unreachable.
+	Failed uint64
 }
 
 // Sum adds up the counters of several loops.
@@ -106,6 +156,7 @@ func Sum(shares ...*Counters) Stats {
 			s.Dropped[i] += c.dropped[i].Load()
 		}
 		s.Opened += c.opened.Load() // after ended: Active is never negative
+		s.Failed += c.failed.Load()
 		s.Moved += c.moved.Load()
 		s.In.Datagrams += c.inCount.Load()
 		s.In.Bytes += c.inBytes.Load()

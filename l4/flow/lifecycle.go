@@ -100,10 +100,7 @@ func (t *Table) move(f *Flow, now time.Time, dst []Action) []Action {
 		}
 		return t.end(f, why, t.drop(dropReasonOf(err), old.Counters, dst))
 	}
-	if c.Counters != old.Counters {
-		old.Counters.end(Removed)
-		c.Counters.open()
-	}
+	old.Counters.transfer(c.Counters)
 	if placed && c.Backend == old.Backend {
 		f.assignment, f.hasSlot = c, true
 		f.setRoute(t.generation)

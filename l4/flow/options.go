@@ -41,6 +41,8 @@ type Options struct {
 	Overloaded func() bool
 
 	Counters *Counters // of the entrypoint on this loop; nil = private ones
+
+	OnFailure func(Failure, time.Time) // may be nil; must not call the table or forwarder
 }
 
 // Admission decides whether a source may open another flow, and counts its flows. Equal values (==) are treated as the

@@ -198,6 +198,7 @@ func (s *SharedForwarder) socketFor(c Assignment, dst []Action) (*BackendSocket,
 		dst = append(dst, Action{Kind: Open, Peer: p})
 	}
 	p.pool, p.used = c.Pool, s.latest
+	p.service = c.Counters
 	return p, dst
 }
 
@@ -210,7 +211,7 @@ func (s *SharedForwarder) FromBackend(p *BackendSocket, msg []byte, now time.Tim
 		s.options.Counters.Dropped(Unsolicited)
 		return Key{}, Unsolicited
 	}
-	p.used = at
+	p.used, p.refused = at, false
 	p.pending.add(p.Backend, 0, len(msg))
 	binary.BigEndian.PutUint16(msg, e.original)
 	s.options.Counters.out(len(msg))
@@ -253,6 +254,10 @@ func (s *SharedForwarder) Unreachable(p *BackendSocket, now time.Time) {
 	s.tick(now)
 	p.Backend.AddConnectFailure(false)
 	p.pool.Failed(p.Backend, now)
+	p.refused = true
+	if p.queries.oldest() == nil { // queries fail when they expire
+		s.options.fail(Failure{Backend: p.Backend, Refused: true}, p.service, now)
+	}
 }
 
 // NoSocket reports that this host could not open the socket. Its queries end; the next datagram tries to open it again.
@@ -293,6 +298,7 @@ func (s *SharedForwarder) Expire(now time.Time, dst []Action) []Action {
 		p := s.order[i]
 		e := p.queries.oldest()
 		for ; e != nil && at-e.sent >= s.options.QueryTimeout && budget > 0; budget-- {
+			s.options.fail(Failure{Key: e.key, Backend: p.Backend, Refused: p.refused}, e.counters, now)
 			s.end(p, e, Idle)
 			e = p.queries.oldest()
 		}

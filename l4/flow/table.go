@@ -173,6 +173,7 @@ func (t *Table) Unreachable(f *Flow, now time.Time, dst []Action) []Action {
 	if !f.addFailed(b, pool.Options().Connect.Retries) || !pool.AllowReconnect(now) {
 		return t.end(f, Unreachable, dst)
 	}
+	t.options.fail(Failure{f.Key, f.route, b, true}, f.assignment.Counters, now)
 	f.leaveBackend()
 	f.socketOpen = false
 	return append(dst, Action{Kind: Close, Flow: f})
@@ -206,6 +207,9 @@ func (t *Table) Expire(now time.Time, dst []Action) []Action {
 		f := t.order.head
 		if f == nil || at-f.lastActive < t.options.IdleTimeout+t.activityStep() {
 			break
+		}
+		if a := &f.assignment; a.Responses > 0 && f.hasSlot && f.unanswered {
+			t.options.fail(Failure{f.Key, f.route, a.Backend, false}, a.Counters, now)
 		}
 		dst = t.end(f, Idle, dst)
 	}

@@ -92,22 +92,39 @@ export interface Person {
   login: string;
 }
 
+export interface Finding {
+  code: string;
+  severity: string;
+  state: string;
+  object: string;
+  subject: string;
+  services?: { service: string; protocol: string }[];
+  since: string;
+  reason?: string;
+  hint?: string;
+}
+
 export interface Status {
+  problems: Finding[];
+  notices: Finding[];
+  omittedProblems?: number;
+  primaries?: { service: string; protocol: string; address?: string; name?: string; standbys: number; lagSeconds?: number }[];
+  /** Missing if no entrypoint serves HTTP. */
+  requests?: object;
+  /** Missing if no entrypoint serves UDP. */
+  udp?: object;
   version: string;
   started: string;
   uptimeSeconds: number;
   ready: boolean;
-  notReady?: string[];
   generation: number;
   configHash: string;
   reloads: { succeeded: number; failed: number; last: { at?: string; ok: boolean; error?: string } };
-  connections: { active: number; max: number; httpBackend: number; maxHTTPBackend: number };
-  flows: { active: number; max: number };
   accessLog: { dropped: number; errors: number };
   entrypoints: number;
   routers: number;
   services: number;
-  backends: { total: number; up: number; down: number; unknown: number; ejected: number; draining: number };
+  backends: { total: number; up: number; down: number; unknown: number; ejected: number; draining: number; otherRole?: number };
   sources?: { total: number; outcomes: Record<string, number>; held: Record<string, number> };
   /** Processes that an upgrade has replaced, and that still have connections. */
   oldProcesses?: { pid: number; version: string; connections: number }[];
@@ -116,9 +133,7 @@ export interface Status {
     node: string;
     settled: boolean;
     members: Record<string, number>;
-    configDrift?: string[];
-    tableDrift?: string[];
-    contested?: string[];
+    virtualAddresses?: Cluster['virtualAddresses'];
   };
 }
 
@@ -127,6 +142,9 @@ export interface Traffic {
   seconds: number;
   connections?: number;
   requests?: number;
+  datagrams?: number;
+  open?: number;
+  queueSeconds?: number;
   errors?: number;
   errorShare?: number;
   bytesIn?: number;
@@ -179,6 +197,8 @@ export interface BackendTraffic extends Windows {
   state: string;
   reason?: string;
   since?: string;
+  role?: string;
+  lagSeconds?: number;
   draining: boolean;
   weight: number;
   active: number;

@@ -2,7 +2,7 @@
 
 import type { Point } from './api';
 import { h, type Child, type Item } from './dom';
-import { bytesPerSecond, latency, perSecond } from './format';
+import { bytesPerSecond, digits, latency, perSecond } from './format';
 import { redraw } from './shell';
 
 /** Seconds that a chart covers at most. */
@@ -21,16 +21,22 @@ const startOf = (p: Point) => endOf(p) - p.seconds;
 const timeOfDay = (seconds: number) => new Date(seconds * 1000).toISOString().slice(11, 19);
 
 /** The charts of a service or server with this protocol, or of the whole node if the protocol is empty. */
-export function trafficCharts(history: Point[], protocol = ''): Child {
+export function trafficCharts(history: Point[], protocol = '', http = protocol === 'http'): Child {
   if (history.length === 0) return h('p', { class: 'card nothing', key: 'no charts' }, 'The charts appear after the first five seconds.');
   const requests = { name: 'requests', of: (p: Point) => p.requests };
   const connections = { name: protocol === 'udp' ? 'new flows' : 'new connections', of: (p: Point) => p.connections };
+  const datagrams = history.some((p) => p.datagrams) && { name: 'datagrams', of: (p: Point) => p.datagrams ?? 0 };
+  const rates = http ? (protocol ? [requests] : [requests, connections]) : [connections];
+  const oneWay = datagrams && !history.some((p) => p.connections || p.requests);
   return h(
     'div',
     { class: 'charts', key: 'charts' },
-    chart('Rate', history, protocol === 'http' ? [requests] : protocol ? [connections] : [requests, connections], perSecond),
+    !oneWay && chart('Rate', history, rates, perSecond),
+    datagrams && chart('Datagrams', history, [datagrams], perSecond),
+    !http && !oneWay && chart('Open', history, [{ name: protocol === 'udp' ? 'flows' : 'connections', of: (p) => p.open ?? 0 }], (n) => digits(n ?? 0)),
     chart('Errors', history, [{ name: 'errors', of: (p) => p.errors }], perSecond),
-    chart('Latency', history, [{ name: 'p99', of: (p) => p.p99 }, { name: 'p50', of: (p) => p.p50 }], latency),
+    history.some((p) => p.queueSeconds) && chart('Queue time', history, [{ name: 'average', of: (p) => p.queueSeconds ?? 0 }], latency),
+    (http || history.some((p) => p.p99)) && chart(protocol === 'tcp' ? 'Connect time' : 'Latency', history, [{ name: 'p99', of: (p) => p.p99 }, { name: 'p50', of: (p) => p.p50 }], latency),
     chart('Bandwidth', history, [{ name: 'to clients', of: (p) => p.bytesOut }, { name: 'from clients', of: (p) => p.bytesIn }], bytesPerSecond),
   );
 }

@@ -25,6 +25,8 @@ export interface GraphEdge {
   from: GraphNode;
   to: GraphNode;
   load: number;
+  /** It leads to a fallback that is not needed. */
+  spare?: boolean;
 }
 
 export interface Graph {
@@ -116,7 +118,7 @@ export async function fetchGraph(selection: Selection, place: Place): Promise<()
   const routers = routes.flatMap((r) => r.router ?? []);
   const reached = [...new Set(routes.flatMap((r) => r.services))];
   const services = reached.slice(0, maxServices);
-  const [entrypoints, traffic, shares] = await Promise.all([get<AllTraffic>('traffic'), fetchServiceTraffic(t, services), fetchRouterShares(t, routers)]);
+  const [entrypoints, traffic, shares] = await Promise.all([get<AllTraffic>('traffic'), fetchServiceTraffic(services), fetchRouterShares(t, routers)]);
 
   const pools = services.filter((s) => traffic.get(keyOf(s))?.backends);
   const limit = pools.length === 1 ? maxServers : serversPerService;
@@ -151,7 +153,7 @@ export async function fetchGraph(selection: Selection, place: Place): Promise<()
 
 function loadOf(of: Windows): number {
   const t = inWindow(of);
-  return t.requests || t.connections || 0;
+  return t.requests || t.datagrams || t.connections || 0;
 }
 
 class Builder {
@@ -202,9 +204,13 @@ class Builder {
 
   linkChildren(s: Service): void {
     const from = this.nodes.get(`service ${keyOf(s)}`)!;
+    let main: GraphNode | undefined; // of a failover service, whose fallback gets only the rest
     for (const child of childrenOf(this.topology, s)) {
       const to = this.nodes.get(`service ${keyOf(child)}`);
-      if (to) this.edges.push({ from, to, load: Math.min(from.load, to.load) });
+      if (!to) continue;
+      const rest = main?.state === 'down' ? from.load : Math.max(0, from.load - (main?.load ?? 0));
+      this.edges.push({ from, to, load: Math.min(rest, to.load), spare: main && main.state !== 'down' });
+      if (s.kind === 'failover') main = to;
     }
   }
 
@@ -213,7 +219,7 @@ class Builder {
     const from = this.nodes.get(`service ${serviceKey(service)}`)!;
     const addServer = (node: Omit<GraphNode, 'kind' | 'column'>) => this.edges.push({ from, to: this.add({ ...node, kind: 'server', column: this.serverColumn }), load: node.load });
     for (const s of listed.toSorted((a, b) => a.address.localeCompare(b.address, 'en', { numeric: true }))) {
-      const details = [s.state !== 'up' ? s.state : s.name, rate(s.protocol, inWindow(s))].filter(Boolean).join(' · ');
+      const details = [s.state !== 'up' ? s.state : (s.name ?? s.role), rate(s.protocol, inWindow(s))].filter(Boolean).join(' · ');
       addServer({ id: `server ${serverKey(s)}`, name: s.address, details, state: s.state, reason: s.reason, href: link(['server', s.protocol, s.service, s.address]), load: loadOf(s), busy: s.active > 0 });
     }
     const rest = service.backends - listed.length;

@@ -11,7 +11,7 @@ import { events } from './views/events';
 import { map } from './views/map';
 import { middleware, middlewares } from './views/middlewares';
 import { overrides } from './views/overrides';
-import { overview } from './views/overview';
+import { overview, serversDown } from './views/overview';
 import { router, routers } from './views/routers';
 import { server } from './views/server';
 import { servers } from './views/servers';
@@ -19,7 +19,7 @@ import { service } from './views/service';
 import { services } from './views/services';
 
 start({
-  '': { title: 'Overview', view: overview },
+  '': { title: 'Overview', view: overview, alarm: (s) => s.problems.length > 0 && count(s.problems.length) },
   map: { title: 'Map', view: map },
   routers: { title: 'Routers', view: routers, group: 'Routing' },
   router: { title: 'Router', view: router, below: 'routers' },
@@ -27,7 +27,7 @@ start({
   middleware: { title: 'Middleware', view: middleware, below: 'middlewares' },
   services: { title: 'Services', view: services },
   service: { title: 'Service', view: service, below: 'services' },
-  servers: { title: 'Servers', view: servers, alarm: (s) => s.backends.down > 0 && `${count(s.backends.down)} down` },
+  servers: { title: 'Servers', view: servers, alarm: (s) => serversDown(s) > 0 && `${count(serversDown(s))} down` },
   server: { title: 'Server', view: server, below: 'servers' },
   connections: { title: 'Connections', view: connections, group: 'Activity' },
   errors: { title: 'Errors', view: errors },

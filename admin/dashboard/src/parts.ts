@@ -24,9 +24,11 @@ const levels: Record<string, Level> = {
   held: 'notice',
   draining: 'notice',
   unused: 'idle',
+  standby: 'idle',
   unknown: 'idle',
   // sources, nodes, certificates
   failed: 'bad',
+  critical: 'bad',
   expired: 'bad',
   empty: 'warning',
   expires: 'warning',
@@ -173,9 +175,10 @@ export function windowChoice(redraw: () => void): Item {
   );
 }
 
-/** Requests of HTTP, otherwise connections or flows. */
+/** Requests of HTTP, otherwise datagrams, connections or flows. */
 export function rate(protocol: string, t: Traffic): string {
   if (protocol === 'http') return t.requests === undefined ? none : `${digits(t.requests)} req/s`;
+  if (t.datagrams) return `${digits(t.datagrams)} datagrams/s`;
   return t.connections === undefined ? none : `${digits(t.connections)} ${protocol === 'udp' ? 'flows' : 'conn'}/s`;
 }
 
@@ -219,6 +222,10 @@ export function serverLink(b: { service?: string; protocol?: string; address?: s
   return b.name ? [it, ' ', h('small', null, text(b.name, 40))] : it;
 }
 
+export function roleAndLag(b: { role?: string; lagSeconds?: number }): Child {
+  return b.role && [b.role, !!b.lagSeconds && `, ${latency(b.lagSeconds)} behind`];
+}
+
 export function serverKey(b: { service: string; protocol: string; address: string }): string {
   return `${b.protocol} ${b.service} ${b.address}`;
 }
@@ -241,10 +248,11 @@ export function figures(list: Figure[]): Item {
 
 /** The headline figures that the node, services and servers have in common. */
 export function trafficFigures(protocol: string, t: Traffic): Figure[] {
+  const opened: Figure = [protocol === 'udp' ? 'New flows' : 'New connections', `${digits(t.connections ?? 0)}/s`, !!t.datagrams && `${digits(t.datagrams)} datagrams/s`];
   return [
-    protocol === 'http' ? ['Requests', `${digits(t.requests ?? 0)}/s`] : [protocol === 'udp' ? 'New flows' : 'New connections', `${digits(t.connections ?? 0)}/s`],
+    protocol === 'http' ? ['Requests', `${digits(t.requests ?? 0)}/s`] : t.datagrams && !t.connections ? ['Datagrams', `${digits(t.datagrams)}/s`] : opened,
     ['Error rate', share(t.errorShare), `${digits(t.errors ?? 0)} errors/s`],
-    ['Latency, p99', latency(t.p99), t.p50 !== undefined && `p50 ${latency(t.p50)}`],
+    [protocol === 'tcp' ? 'Connect time, p99' : 'Latency, p99', latency(t.p99), t.p50 !== undefined && `p50 ${latency(t.p50)}`],
     ['Sent to clients', bytesPerSecond(t.bytesOut), `${bytesPerSecond(t.bytesIn)} received`],
   ];
 }

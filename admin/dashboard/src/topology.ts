@@ -68,19 +68,9 @@ export async function fetchFor<T>(path: string, services: Service[], query: Reco
   return (await Promise.all(requests)).flatMap((response) => response.data);
 }
 
-/** The traffic of these services by key. A service that consists of other services gets its state from them. */
-export async function fetchServiceTraffic(t: Topology, services: Service[]): Promise<Map<string, ServiceTraffic>> {
-  const traffic = new Map((await fetchFor<ServiceTraffic>('traffic/services', services)).map((s) => [serviceKey(s), s]));
-  for (const s of services) {
-    const own = traffic.get(keyOf(s));
-    if (own?.state !== 'ok' || !s.services) continue;
-    const pools = [...servicesBelow(t, keyOf(s))].flatMap((below) => (below.services ? [] : (traffic.get(keyOf(below)) ?? [])));
-    const troubled = pools.filter((p) => p.state !== 'ok' && p.state !== 'held');
-    if (troubled.length === 0) continue;
-    own.state = pools.every((p) => p.state === 'down') ? 'down' : 'degraded';
-    own.reason = troubled.map((p) => `${p.service} is ${p.state}`).join(', ');
-  }
-  return traffic;
+/** The traffic of these services by key. */
+export async function fetchServiceTraffic(services: Service[]): Promise<Map<string, ServiceTraffic>> {
+  return new Map((await fetchFor<ServiceTraffic>('traffic/services', services)).map((s) => [serviceKey(s), s]));
 }
 
 /** A router with its services, or a service that nothing refers to with the services below it. */

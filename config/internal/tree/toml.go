@@ -114,7 +114,7 @@ func (p *parser) tomlError(err error) {
 	case bytes.HasPrefix(rest, []byte("```")):
 		p.report(at, "a Markdown code fence: remove this line and the one at the end")
 	case bytes.HasPrefix(rest, []byte("\u00a0")):
-		p.report(at, "a no-break space, which looks like a space but is none: replace it by one")
+		p.report(at, "a no-break space (U+00A0): replace it with a normal space")
 	default:
 		p.report(at, "not TOML: %s", strings.TrimPrefix(err.Error(), "toml: "))
 	}

@@ -87,9 +87,11 @@ type Forwarder struct {
 	unended        map[server]time.Time // when to repeat endFlows for each server
 	drains         map[server]drain
 	closing        closingServers
-	unresponsive   map[server]time.Time // when half-open connections are deleted; zero once done
-	nextDrainDump  time.Time            // earliest time of the next dump for drains
-	loggedErrors   []string             // since the rules were last loaded
+	unresponsive   map[server]time.Time     // when half-open connections are deleted; zero once done
+	nextDrainDump  time.Time                // earliest time of the next dump for drains
+	loggedErrors   []string                 // since the rules were last loaded
+	loadError      string                   // of the last attempt to load the rules
+	fallbacks      atomic.Pointer[[]string] // for other goroutines
 	hostProblems   []Problem
 	routeProblems  []Problem
 	sources        sources
@@ -296,7 +298,7 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 	f.suspendedAt = time.Time{}
 	wait = min(wait, f.purgeIfDue(now, added)) // first, because clients are waiting
 	if exists, err := f.kernel.tableExists(f.table); err == nil && !exists && f.loaded != nil {
-		f.log.Warn("somebody has removed the rules of nftables; loading them again", "table", f.table)
+		f.log.Warn("another program has removed the nftables rules; loading them again", "table", f.table)
 		f.loaded = nil
 	}
 	want, problems := f.kernel.forwardable(want)
@@ -310,6 +312,7 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 	f.closing.setResumable(want)
 	if !slices.Equal(problems, f.hostProblems) {
 		f.hostProblems = problems
+		f.publishFallbacks()
 		for _, m := range problems {
 			f.log.Error(m.Text+"; weir relays new connections itself", "mend", m.Fix)
 		}
@@ -415,9 +418,13 @@ func (f *Forwarder) loadRules(want []Service, now, rollbackUntil time.Time) {
 	err := f.kernel.replaceTable(f.table, want, f.marks, f.sources)
 	f.loadFailed = err != nil
 	if err != nil {
-		f.logError(fmt.Errorf("%w%s", err, errorHint(err)))
+		f.loadError = firstLine(err) + errorHint(err)
+		f.logError(errors.New(f.loadError))
+		f.publishFallbacks()
 		return
 	}
+	f.loadError = ""
+	f.publishFallbacks()
 	if len(f.loggedErrors) > 0 {
 		f.log.Info("the kernel forwards connections again")
 	}

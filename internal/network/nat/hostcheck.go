@@ -32,8 +32,8 @@ type Problem struct {
 }
 
 var (
-	noIPv4Forwarding = Problem{"the kernel forwards no packets of IPv4", "sysctl -w net.ipv4.ip_forward=1"}
-	noIPv6Forwarding = Problem{"the kernel forwards no packets of IPv6", "sysctl -w net.ipv6.conf.all.forwarding=1"}
+	noIPv4Forwarding = Problem{"IPv4 forwarding is disabled", "sysctl -w net.ipv4.ip_forward=1"}
+	noIPv6Forwarding = Problem{"IPv6 forwarding is disabled", "sysctl -w net.ipv6.conf.all.forwarding=1"}
 	dsrPortMismatch  = Problem{"the kernel cannot send to another port than that of the client with direct server " +
 		"return", "use the same port, or keepPort"}
 	dsrOffLink = Problem{"a server with direct server return is in no network of this machine",

@@ -125,14 +125,14 @@ func (e *Elector) detectConflict(a *address, now time.Time) string {
 	case c.lastReply.IsZero():
 	case marked && !wins:
 		a.term = max(a.term, uint64(binary.BigEndian.Uint16(c.mark[4:]))) // as if from a heartbeat
-		return "another node, at " + c.from.String() + ", has it too, and is not heard at the cluster's port"
+		return "another node, at " + c.from.String() + ", also owns it, and its heartbeats do not arrive"
 	case !marked && unheard && c.lastReply.Sub(c.first) >= delay:
-		return "another host, at " + c.from.String() + ", answers for it too"
+		return "another host, at " + c.from.String() + ", also uses it"
 	case !c.reported && c.lastReply.Sub(c.first) >= duplicateAfter:
 		c.reported = true
 		a.announcements, a.nextAnnounce = 0, now
 		e.events = append(e.events,
-			Event{a.IP, Duplicate, "", "another host, at " + c.from.String() + ", answers for it too"})
+			Event{a.IP, Duplicate, "", "another host, at " + c.from.String() + ", also uses it"})
 	}
 	return ""
 }

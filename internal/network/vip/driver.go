@@ -71,7 +71,7 @@ func (e *Elector) resolveWithDriver(a *address, now time.Time) (kept bool) {
 	case a.role == Leaving:
 		return e.awaitSuccessor(a, other, now)
 	case other != nil && e.shouldYield(a, other, claim, now):
-		e.handOver(a, other.name, "it has the address, too", now) // the network may still deliver to this node
+		e.handOver(a, other.name, "another node also owns it", now) // the network may still deliver to this node
 		return true
 	}
 	succeeds := slices.ContainsFunc(e.live(now), func(p *peer) bool {

@@ -172,7 +172,7 @@ func (e *Elector) QueryDone(ip netip.Addr, answered, known bool, now time.Time) 
 		a.nextQuery = now.Add(slowQueryInterval)
 		if answered && !a.inUse {
 			a.inUse = true
-			e.events = append(e.events, Event{a.IP, InUse, "", "another host answers for it"})
+			e.events = append(e.events, Event{a.IP, InUse, "", "another host uses it"})
 		}
 	}
 	// Without a result, wait until the previous owner's lease has expired.
@@ -185,7 +185,7 @@ func (e *Elector) QueryDone(ip netip.Addr, answered, known bool, now time.Time) 
 }
 
 func (e *Elector) takeOver(a *address, now time.Time) {
-	reason, from := "nobody has it", ""
+	reason, from := "it had no owner", ""
 	if p, c := e.owner(a, now); p != nil && c.Role == Leaving {
 		reason, from = "", p.name
 	}
@@ -223,6 +223,6 @@ func (e *Elector) Failed(ip netip.Addr, now time.Time) {
 	}
 	a.failedAt, a.wantedSince, a.querying = now, time.Time{}, false
 	if a.role != Standby {
-		e.release(a, "", "the interface does not take it", now)
+		e.release(a, "", "it cannot be added to the interface", now)
 	}
 }

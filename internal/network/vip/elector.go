@@ -193,7 +193,7 @@ func (e *Elector) SetWitnessReachable(answers bool) { e.noWitness = !answers }
 // isolated reports whether this node reaches neither a peer nor a witness.
 func (e *Elector) isolated(now time.Time) bool { return e.noWitness && len(e.live(now)) == 0 }
 
-const isolatedReason = "this node hears neither another node nor a witness"
+const isolatedReason = "this node can reach neither another node nor a witness"
 
 // SetConnectivity sets whether a witness replies on the network of an address.
 func (e *Elector) SetConnectivity(ip netip.Addr, c Connectivity) {
@@ -420,7 +420,7 @@ func (e *Elector) resolveByARP(a *address, now time.Time) (kept bool) {
 			return false
 		}
 	case other != nil && e.shouldYield(a, other, claim, now):
-		e.release(a, other.name, "it has the address, too", now)
+		e.release(a, other.name, "another node also owns it", now)
 		e.actions[len(e.actions)-1].Kind = Yield
 		return false
 	case e.hasOtherOwner(a, now):
@@ -434,7 +434,7 @@ func (e *Elector) resolveByARP(a *address, now time.Time) (kept bool) {
 		return false
 	}
 	if e.outbid(a, now) {
-		e.yieldToUnknown(a, "this node has no usable server behind it, and a node that does not hear this one has", now)
+		e.yieldToUnknown(a, "only a node that cannot reach this node has a usable server for it", now)
 		a.failedAt = now // gives the other node time to take the address
 		return false
 	}

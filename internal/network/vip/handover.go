@@ -72,7 +72,7 @@ func (e *Elector) applyMove(w MoveRequest, now time.Time) {
 // moveIfRequested starts the move that an operator has requested, unless it has to wait.
 func (e *Elector) moveIfRequested(a *address, now time.Time) {
 	if a.requested != "" && !e.awaitsReplication(a, now) {
-		e.handOver(a, a.requested, "an operator moves it", now)
+		e.handOver(a, a.requested, "an operator requested the move", now)
 	}
 }
 
@@ -105,7 +105,7 @@ func (e *Elector) considerHandover(a *address, now time.Time) {
 	case to != "" && !e.awaitsReplication(a, now):
 		expired := func(t time.Time) bool { return now.Sub(t) > preemptWindow }
 		a.preemptions = append(slices.DeleteFunc(a.preemptions, expired), now)
-		e.handOver(a, to, "it prefers that node", now)
+		e.handOver(a, to, "that node is its preferred owner", now)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -213,6 +214,9 @@ func (n *interfaces) assign(a Address, lease time.Duration) error {
 
 func explainEPERM(err error) error {
 	if errors.Is(err, syscall.EPERM) {
+		if strings.Contains(err.Error(), "\n") { // netlink repeats the error for each message
+			err = syscall.EPERM
+		}
 		return fmt.Errorf("%w: weir needs CAP_NET_ADMIN and CAP_NET_RAW, see weir check --host", err)
 	}
 	return err

@@ -102,7 +102,7 @@ func (m *Manager) heartbeat(now time.Time) *Heartbeat {
 
 func (m *Manager) drain(a Address) {
 	m.enqueue(a.IP, job{work: func() error { return m.host.drain(a) }, finish: func(err error, _ time.Time) {
-		m.logError("leave", a, err)
+		m.logError("drain", a, err)
 		if err != nil {
 			m.elector.EndDrains()
 		}
@@ -112,7 +112,7 @@ func (m *Manager) drain(a Address) {
 func (m *Manager) stopForwarding(a Address) {
 	m.enqueue(a.IP, job{
 		work:   func() error { return m.host.stopForwarding(a) },
-		finish: func(err error, _ time.Time) { m.logError("settle", a, err) },
+		finish: func(err error, _ time.Time) { m.logError("finish the move of", a, err) },
 	})
 }
 

@@ -255,7 +255,7 @@ func (m *Manager) probeWitnesses(now time.Time) {
 			m.call(func(now time.Time) {
 				configured := slices.Contains(m.witnesses.configured, ip)
 				if configured {
-					m.logError("ask for", Address{IP: ip}, err)
+					m.logError("send an ARP or NDP query for", Address{IP: ip}, err)
 				}
 				if answered || configured && err != nil { // a failure to query does not mean that the node is cut off
 					m.witnesses.recordReply(ip, now)
@@ -320,7 +320,7 @@ func (m *Manager) Close() {
 	m.call(func(now time.Time) {
 		m.closing, m.stopping = true, true
 		m.updateEligibility()
-		m.elector.ReleaseAll("this node stops", now)
+		m.elector.ReleaseAll("this node is stopping", now)
 	})
 	m.whenIdle(func() bool { return !m.elector.releasing() }, m.publishPresence)
 	m.shutdown()
@@ -343,7 +343,7 @@ func (m *Manager) Detach() {
 		for _, a := range m.addrs {
 			if m.elector.Has(a.IP) {
 				for _, b := range a.group() {
-					m.logError("hold", b, m.host.assign(b, replacementLease))
+					m.logError("assign", b, m.host.assign(b, replacementLease))
 				}
 			}
 		}
@@ -428,7 +428,7 @@ func (m *Manager) updateUsable() {
 		usable := true
 		for _, b := range a.group() {
 			err := m.host.usable(b)
-			m.logError("have", b, err)
+			m.logError("use", b, err)
 			usable = usable && err == nil
 		}
 		m.elector.SetUsable(a.IP, usable)
@@ -543,7 +543,7 @@ func (m *Manager) assign(a Action, decided time.Time) {
 	failed := false
 	for _, b := range a.group() {
 		err := m.host.assign(b, Lease)
-		m.logError("hold", b, err)
+		m.logError("assign", b, err)
 		failed = failed || err != nil
 	}
 	switch {
@@ -584,7 +584,7 @@ func (m *Manager) query(group []Address, mark macAddr) {
 		m.call(func(now time.Time) {
 			answered, known := false, true
 			for i, r := range results {
-				m.logError("ask for", group[i], r.err)
+				m.logError("send an ARP or NDP query for", group[i], r.err)
 				if errors.Is(r.err, syscall.EPERM) { // announcing would fail too
 					m.elector.Failed(group[0].IP, now)
 					return

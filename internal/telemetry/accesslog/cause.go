@@ -82,8 +82,13 @@ func (r *Record) generalCause(reason Reason, detail string) Cause {
 		return Cause{"the server responded with status " + strconv.Itoa(r.Status), "read the server's log"}
 	case reason == NoRoute && r.Protocol == HTTP:
 		return Cause{"no router matches the request", `run "weir explain URL"`}
+	case reason == NoRoute && r.TLS != NoTLS && r.ServerName == "":
+		return Cause{"the client sent no server name (SNI), and no router matches", "connect by host name"}
 	case reason == NoRoute && r.TLS != NoTLS:
-		return Cause{"no router with tls matches the server name", "add tls to the router, or correct its rule"}
+		return Cause{
+			"no router with tls matches the server name " + strconv.Quote(r.ServerName),
+			"add tls to the router, or correct its rule",
+		}
 	case reason == BackendAbort && r.OriginScheme == "http" && r.OriginStatus == 0:
 		return Cause{
 			"the server closed the connection without a response",
@@ -189,7 +194,7 @@ func mentions(err error, phrases ...string) bool {
 
 const (
 	seeServers    = `see "weir servers"`
-	raiseCapacity = "add servers, or raise their maxConnections or "
+	raiseCapacity = `see "weir status"; if the servers are healthy, ` + "add servers, or raise their maxConnections or "
 )
 
 // reasonCauses has the general cause for each reason except Done.
@@ -210,7 +215,10 @@ var reasonCauses = [NumReasons]Cause{
 		"the TLS connection is not valid for the requested host",
 		"use the same host name in TLS and HTTP, and the same TLS options in all routers of the host",
 	},
-	NoRoute:        {"no router matches the connection", `see "weir routers"`},
+	NoRoute: {
+		"no router matches the connection, which has no TLS and so no server name",
+		`enable TLS in the client, or run "weir explain tcp://HOST:PORT"`,
+	},
 	Denied:         {"the client is not allowed", ""},
 	RateLimited:    {"the client exceeded a rate limit", "raise average or burst in the rateLimit middleware"},
 	CircuitOpen:    {"the circuit breaker is open", "fix the errors or the latency that tripped it"},
@@ -241,9 +249,10 @@ var reasonCauses = [NumReasons]Cause{
 
 // flowCauses replaces general causes for UDP.
 var flowCauses = map[Reason]Cause{
-	Refused:   {"the server is unreachable (ICMP)", reasonCauses[Refused].Hint},
-	QueueFull: {"all other servers are at their limit", "add servers, or raise their maxConnections"},
-	Internal:  {"cannot open a socket to the server", `see "weir check --host"`},
+	ResponseTimeout: {"the server did not respond to the datagram", "check the server and firewalls"},
+	Refused:         {"the server is unreachable (ICMP)", reasonCauses[Refused].Hint},
+	QueueFull:       {"all usable servers are at their limit", "add servers, or raise their maxConnections"},
+	Internal:        {"cannot open a socket to the server", `see "weir check --host"`},
 }
 
 type detailKey struct {

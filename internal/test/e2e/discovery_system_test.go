@@ -162,7 +162,7 @@ resolvers: { default: { nameservers: [ %[2]q ], holdObsolete: 0s, minTTL: 100ms 
 	if out := site.interrupt(); strings.Contains(out, "Non-2xx") || strings.Contains(out, "Socket errors") || !strings.Contains(out, "Requests/sec") {
 		t.Errorf("wrk:\n%s", out)
 	}
-	if changes := strings.Count(w.Log(), "backends found"); changes < 10 {
+	if changes := strings.Count(w.Log(), "discovered servers changed"); changes < 10 {
 		t.Errorf("only %d changes were noticed", changes)
 	} else {
 		t.Logf("%d changes were noticed", changes)

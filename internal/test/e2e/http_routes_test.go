@@ -45,7 +45,7 @@ func TestRoutesTest(t *testing.T) {
 		{"entrypoint", []string{"http://shop.test/", "--entrypoint", "web"}, 0, "shop", ""},
 		{"unknown entrypoint", []string{"http://shop.test/", "--entrypoint", "nope"}, 1, "", "nope"},
 		{"forbidden path", []string{"http://shop.test/a%00"}, 1, "", "400"},
-		{"no URL", []string{"shop.test"}, 2, "", "not an http or https URL"},
+		{"no URL", []string{"shop.test"}, 2, "", "not an http, https"},
 		{"no header", []string{"http://shop.test/", "--header", "nothing"}, 2, "", "Name: value"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

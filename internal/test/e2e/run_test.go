@@ -22,7 +22,7 @@ func TestCommandsWithARunningWeir(t *testing.T) {
 	prints("generation 1", "status")
 	prints(`"ready": true`, "status", "-o", "json")
 	prints("127.0.0.1:1", "backends")
-	prints("SERVICE", "backends", "--service", "other")
+	prints("SERVICE", "backends", "--protocol", "udp")
 	prints(addressOf(t, w, "in"), "entrypoints")
 	prints("HostSNI", "routers")
 	prints("echo", "services")

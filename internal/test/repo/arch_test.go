@@ -133,6 +133,7 @@ var mayImport = map[string][]string{
 // import the parts before it, and server may import all of them.
 var serverParts = []struct{ name, imports string }{
 	{"control", "admin config"},
+	{"problem", "admin config"},
 	{"packed", ""},
 	{"handover", ""},
 	{"plugins", `config l4 l7/exchange l7/middleware internal/plugin/crowdsec internal/plugin/geoip internal/plugin/wasm
@@ -159,7 +160,8 @@ var serverParts = []struct{ name, imports string }{
 	{"kernel", "admin config l4 l4/flow upstream internal/network/nat internal/network/offload internal/network/sweep internal/telemetry/accesslog internal/telemetry/connlist"},
 	{"announce", `admin cluster config upstream internal/aws internal/eventloop internal/network/bgp internal/network/vip
 		internal/network/vip/driver internal/network/vip/track internal/network/sweep`},
-	{"status", "admin config l4 l4/flow l7/exchange upstream internal/rule internal/telemetry/accesslog internal/telemetry/connlist"},
+	{"status", `admin config discovery health l4 l4/flow l7/exchange upstream internal/rule internal/telemetry/accesslog
+		internal/telemetry/connlist`},
 	{"operator", "admin cluster health upstream"},
 	{"history", "admin cluster config"},
 	{"reload", "admin config l7/exchange"},
@@ -187,7 +189,7 @@ var utilities = []string{"internal/backoff", "internal/command", "internal/file/
 // testsMayImport lists further packages that tests may import: those of all packages ("*") and of some.
 var testsMayImport = map[string][]string{
 	"*":                        {"internal/test/random", "internal/test/weirtest"},
-	"internal/test/repo":       {"config", "internal/provider/dynamic", "internal/provider/ingressnginx", "internal/provider/ingressnginx/snippet", "internal/reference"},
+	"internal/test/repo":       {"admin", "config", "internal/provider/dynamic", "internal/provider/ingressnginx", "internal/provider/ingressnginx/snippet", "internal/reference"},
 	"server":                   {"server/internal/parttest", "cluster", "l7/exchange", "upstream", "internal/acme", "internal/limit", "internal/network/nat", "internal/network/vip", "internal/provider/inventory", "internal/quic"},
 	"internal/test/e2e":        {"admin", "config"},
 	"internal/http3":           {"internal/eventloop", "internal/rule", "l7/route", "sni"},

@@ -4,8 +4,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"net"
+	"net/http/httptest"
 	"os"
 	"regexp"
 	"slices"
@@ -16,6 +18,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
@@ -169,6 +172,17 @@ cluster: { name: test, node: one, bind: "127.0.0.1:%[9]d", stateFile: %[10]q }
 		series = scrapedLabels(text)
 		return series["weir_entrypoint_rejected_total"] != nil
 	}, "the rejected connection is counted")
+	// These series need a fault, a database or a virtual IP.
+	problems := func() admin.Findings { return admin.Findings{Problems: []admin.Finding{{Code: "a", Object: "b"}}} }
+	endpoint := httptest.NewServer(admin.New(admin.Options{Weir: tierState{}, Live: admin.Live{Findings: problems}}).Handler())
+	defer endpoint.Close()
+	resp, err := endpoint.Client().Get(endpoint.URL + "/metrics")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer resp.Body.Close()
+	text, _ := io.ReadAll(resp.Body) // missing series fail the test below
+	maps.Copy(series, scrapedLabels(string(text)))
 	rules, queries := alertRules(t), dashboardQueries(t)
 	if len(rules) < 10 || len(queries) < 20 {
 		t.Errorf("only %d alerts and %d queries found", len(rules), len(queries))
@@ -178,6 +192,33 @@ cluster: { name: test, node: one, bind: "127.0.0.1:%[9]d", stateFile: %[10]q }
 		if wrong := wrongNames(queries[at], series); len(wrong) > 0 {
 			t.Errorf("%s: %s\n\t%s", at, strings.Join(wrong, ", "), queries[at])
 		}
+	}
+}
+
+type tierState struct{}
+
+func (tierState) State() *admin.State {
+	return &admin.State{
+		Backends: []admin.Backend{{Service: "db", Protocol: "tcp", Address: "a", Role: "primary", WantedRole: "primary"}},
+		Cluster:  &admin.Cluster{VirtualAddresses: []admin.VirtualAddress{{Address: "192.0.2.1"}}},
+	}
+}
+
+func TestManualListsProblemCodes(t *testing.T) {
+	find := func(file, pattern string) (codes []string) {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, m := range regexp.MustCompile(pattern).FindAllStringSubmatch(string(text), -1) {
+			codes = append(codes, m[1]+" "+strings.ToLower(m[2]))
+		}
+		return codes
+	}
+	got := find("docs/how-to/troubleshooting.md", "`([a-z-]+)` . (critical|warning|notice) ")
+	want := find("server/internal/problem/kinds.go", `Kind\{\s*"([a-z-]+)", (\w+)`)
+	if len(want) == 0 || !slices.Equal(got, want) {
+		t.Errorf("the manual has the codes\n%q, want\n%q", got, want)
 	}
 }
 

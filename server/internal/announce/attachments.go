@@ -120,6 +120,6 @@ func (s *attachments) logChange(ip netip.Addr, condition, failure string) {
 		s.loop.Events.Info(admin.Event{Kind: "cluster", Text: prefix + "the condition on " + condition + " is met"})
 		return
 	}
-	log.Warn("this node may not have the virtual IP", "reason", failure)
+	log.Warn("this node is not eligible for the virtual IP", "reason", failure)
 	s.loop.Events.Warning(admin.Event{Kind: "cluster", Text: prefix + failure})
 }

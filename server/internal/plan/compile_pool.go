@@ -57,6 +57,7 @@ func (c *compiler) udpPool(at string, l *config.UDPLoadBalancer) *Pool {
 func (c *compiler) fillPool(p *Pool, at string, servers []config.Server, d config.Discovery, h *config.HealthCheck) {
 	for _, s := range servers {
 		e := NewEndpoint(s.AddrPort(), s.Weight, s.Priority, s.MaxConnections, s.CheckPort)
+		e.Name = s.Name
 		name, port := s.HostPort()
 		e.Host = strings.TrimSuffix(name, ".")
 		c.addServer(p, e, s.Socket(), name, port)
@@ -93,6 +94,7 @@ func (c *compiler) httpPool(at string, l *config.HTTPLoadBalancer) (*Pool, *Bala
 		_, addr := s.AddrPort()
 		name, port := s.HostPort()
 		e := NewEndpoint(addr, s.Weight, s.Priority, s.MaxConnections, s.CheckPort)
+		e.Name = s.Name
 		e.Path, e.Host = s.BasePath(), hostHeader(l.Scheme, name, port)
 		c.addServer(p, e, s.Socket(), name, port)
 	}

@@ -57,6 +57,9 @@ func Explain(cfg *config.Config, q Question) ([]Route, error) {
 // Explain returns which routers match a request, and why. Every rule and matcher in the result has passed through
 // redact. It is safe on any goroutine.
 func (p *Plan) Explain(q Question, redact func(rule string) string) (routes []Route, err error) {
+	if q.URL.Scheme != "http" && q.URL.Scheme != "https" {
+		return nil, fmt.Errorf(`%s:// needs the routing tables of a running weir: use "weir explain"`, q.URL.Scheme)
+	}
 	if q.Entrypoint != "" && p.Entrypoints[q.Entrypoint].HTTP == nil {
 		return nil, fmt.Errorf("no entrypoint %q with HTTP routers", q.Entrypoint)
 	}

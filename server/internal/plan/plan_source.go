@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -109,7 +110,7 @@ func (p Source) WithOptions(endpoints []upstream.Endpoint) []upstream.Endpoint {
 		if p.Host != nil {
 			out[i] = p.Host.template
 		}
-		out[i].Addr, out[i].Name = e.Addr, e.Name
+		out[i].Addr, out[i].Name = e.Addr, cmp.Or(out[i].Name, e.Name)
 		switch {
 		case p.hostScheme == "" || !plainHostName.MatchString(e.Name):
 		case p.hostScheme == "tcp":

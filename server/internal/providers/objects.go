@@ -201,12 +201,14 @@ func cloneBalancer(value any) (service, balancer map[string]any) {
 func (x *serverExtractor) endpoint(protocol string, server any) (e upstream.Endpoint, scheme string, ok bool) {
 	if protocol != "http" {
 		s, ok := x.reader.Stream(server)
-		return plan.NewEndpoint(s.AddrPort(), s.Weight, s.Priority, s.MaxConnections, s.CheckPort), "", ok
+		e = plan.NewEndpoint(s.AddrPort(), s.Weight, s.Priority, s.MaxConnections, s.CheckPort)
+		e.Name = s.Name
+		return e, "", ok
 	}
 	s, ok := x.reader.HTTP(server)
 	scheme, addr := s.AddrPort()
 	e = plan.NewEndpoint(addr, s.Weight, s.Priority, s.MaxConnections, s.CheckPort)
-	e.Path = s.BasePath()
+	e.Name, e.Path = s.Name, s.BasePath()
 	return e, scheme, ok
 }
 

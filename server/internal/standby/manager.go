@@ -72,15 +72,12 @@ func (m *Manager) Reconcile(now time.Time) (next time.Time) {
 
 // step runs a service. During an upgrade, neither process changes the active server until the new process serves.
 func (m *Manager) step(p *pool, now time.Time) {
-	interval, wasOpen := idleInterval, p.service.Open
+	interval := idleInterval
 	if m.loop.Phase().Role != control.Active {
 		p.service.closeStrays(now)
 		p.service.publish()
 	} else if p.service.step(now) {
 		interval = busyInterval
-	}
-	if p.service.Open && !wasOpen {
-		m.loop.Events.Info(p.event("backend-up", "server is active"))
 	}
 	p.due = now.Add(interval - now.Sub(m.started)%interval) // aligned, so that all services share one wake-up
 	p.updates = p.Updates()

@@ -24,12 +24,16 @@ func backendState(v *topology.View, b topology.BackendView, now time.Time) admin
 		Connections: stats.Connections, ConnectFailures: stats.ConnectFailures, ConnectTimeouts: stats.ConnectTimeouts,
 		ConnectSeconds: stats.LastConnect.Seconds(), BytesIn: stats.BytesIn, BytesOut: stats.BytesOut,
 		Ejections: uint64(stats.Ejections), EjectedUntil: status.EjectedUntil, Draining: status.Draining,
-		Standby: b.IsStandby(),
+		Standby: b.IsStandby(), Host: status.ServerName(),
+	}
+	if !b.Removed {
+		out.WantedRole = wantedRole(v, b.Service)
 	}
 	if b.Checker != nil {
 		check := b.Checker.Status()
 		out.Since, out.LastCheck, out.Checks, out.CheckFailures = check.Since, check.At, check.Probes, check.Failures
 		out.Role, out.LagSeconds, out.RoleConflict = string(check.Role), check.Lag.Seconds(), check.Conflict
+		out.OtherRole = check.Standby && status.Health == upstream.Down
 		if check.Err != nil {
 			out.LastCheckError = check.Err.Error()
 		}
@@ -38,6 +42,18 @@ func backendState(v *topology.View, b topology.BackendView, now time.Time) admin
 		out.SlowStartUntil = status.Since.Add(pool.Options.SlowStart)
 	}
 	return out
+}
+
+// wantedRole returns the value of admin.Backend.WantedRole for the servers of a service.
+func wantedRole(v *topology.View, key plan.ServiceKey) string {
+	switch p := v.Plan.Pool(key); {
+	case p == nil:
+	case p.Standby != nil && v.Pools[key].Options().ActiveStandby:
+		return "active"
+	case p.Check != nil:
+		return string(p.Check.Params.Role.Want)
+	}
+	return ""
 }
 
 // backendSources returns where a backend comes from: the configuration, discovery sources, or both. It returns nil if
@@ -85,9 +101,14 @@ func sourceStates(v *topology.View) (all []admin.Source) {
 	return all
 }
 
+// An object is failing from this number and share of errors in a minute.
+const minErrors, minShare = 5, 0.05
+
 // failing describes the errors of the last minute. It returns "" unless they reach both a count and a share.
 func failing(minute *Totals) string {
-	const minErrors, minShare = 5, 0.05
+	if minute.Errors >= minErrors && minute.oneWay > 0 { // the share says little: hosts send about one ICMP error a second
+		return fmt.Sprintf("at least %d datagrams were lost in the last minute", minute.Errors)
+	}
 	if minute.Errors < minErrors || minute.ErrorShare() < minShare {
 		return ""
 	}
@@ -96,8 +117,11 @@ func failing(minute *Totals) string {
 
 // backendCondition returns the most important state of a backend, and the reason for it. Package admin sorts by state.
 func backendCondition(b topology.BackendView, status *upstream.Status, minute *Totals) (state, reason string) {
+	otherRole := status.Health == upstream.Down && b.Check().Standby
 	switch failures := failing(minute); {
-	case status.Health == upstream.Down:
+	case otherRole && !status.Draining:
+		return "standby", "healthy; its role is " + string(b.Check().Role)
+	case status.Health == upstream.Down && !otherRole:
 		if b.Checker != nil {
 			if err := b.Checker.Status().Err; err != nil {
 				reason = "health check: " + err.Error()
@@ -107,9 +131,12 @@ func backendCondition(b topology.BackendView, status *upstream.Status, minute *T
 				return "down", reason
 			}
 		}
-		return "down", "other nodes cannot reach it; see weir servers"
+		return "down", "it has failed recently, or other nodes cannot reach it; see weir servers"
 	case status.Ejected():
 		until := status.EjectedUntil.UTC().Format(time.TimeOnly)
+		if b.Service.Protocol == plan.UDP {
+			return "ejected", "gets no datagrams until " + until + " UTC, because it refused earlier ones"
+		}
 		return "ejected", "gets no new connections until " + until + " UTC, because connections failed"
 	case b.Removed:
 		return "draining", "gets no new connections, because it was removed from the service"
@@ -124,7 +151,7 @@ func backendCondition(b topology.BackendView, status *upstream.Status, minute *T
 	case status.Health == upstream.Unknown && b.Checker != nil:
 		return "unknown", "not checked yet"
 	case b.IsStandby():
-		return "unused", "standby"
+		return "standby", "another server is active"
 	}
 	return "up", ""
 }
@@ -160,4 +187,22 @@ func poolCondition(s *topology.PoolStats, minute *Totals) (state, reason string)
 		return "degraded", fmt.Sprintf("only %d of %d servers are usable", s.Usable, s.Backends)
 	}
 	return "ok", ""
+}
+
+// parentCondition returns the state of a service that distributes to other services, and the reason for it.
+func parentCondition(v *topology.View, key plan.ServiceKey) (state, reason string) {
+	var down []string
+	state = "down"
+	for below := range v.Plan.Reachable(key) {
+		if pool := v.Pools[below]; pool != nil && pool.Stats().InUse == 0 && !pool.Held() {
+			down = append(down, below.Name)
+		} else if len(v.Plan.ChildKeys(below)) == 0 {
+			state = "degraded"
+		}
+	}
+	if len(down) == 0 {
+		return "ok", ""
+	}
+	slices.Sort(down)
+	return state, "no usable server in " + strings.Join(down, ", ")
 }

@@ -19,6 +19,7 @@ func TestPoolCondition(t *testing.T) {
 		{"degraded", upstream.PoolStats{Backends: 3, Usable: 2, InUse: 2}, few},
 		{"ok", upstream.PoolStats{Backends: 3, Usable: 3, InUse: 1, Tier: 1}, few}, // the others are a reserve
 		{"failing", upstream.PoolStats{Backends: 3, Usable: 2, InUse: 2}, many},
+		{"failing", upstream.PoolStats{Backends: 1, Usable: 1, InUse: 1}, &Totals{oneWay: 1e6, Errors: 5}},
 		{"queueing", upstream.PoolStats{Backends: 3, Usable: 3, InUse: 3, Waiting: 1}, many},
 		{"panic", upstream.PoolStats{Backends: 3, Usable: 1, InUse: 3, Panic: true, Waiting: 1}, many},
 		{"down", upstream.PoolStats{Backends: 3}, few},

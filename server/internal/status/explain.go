@@ -1,14 +1,15 @@
 package status
 
 import (
+	"cmp"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/internal/rule"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/topology"
-	"github.com/weirlb/weir/upstream"
 )
 
 // Explain returns the routes that a request would take under the active configuration.
@@ -17,12 +18,37 @@ func (r *Reader) Explain(q admin.Question) ([]admin.Explanation, error) {
 	if v.Engine == nil {
 		return nil, errors.New("weir is still starting")
 	}
+	explain := explainConnection
+	if strings.HasPrefix(q.URL.Scheme, "http") {
+		explain = explainRequest
+	}
+	all, err := explain(v, q)
+	for i, e := range all {
+		if e.Service != "" {
+			all[i].Services = r.appendService(nil, v, cmp.Or(plan.Protocol(e.Protocol), plan.HTTP).Key(e.Service))
+		}
+	}
+	return all, err
+}
+
+// explainRequest routes an HTTP request, unless a TCP router takes its connection.
+func explainRequest(v *topology.View, q admin.Question) ([]admin.Explanation, error) {
+	taken, _ := explainConnection(v, q) // the URL's port need not be an entrypoint's
+	taken = slices.DeleteFunc(taken, func(e admin.Explanation) bool { return e.Router == "" })
 	routes, err := v.Plan.Explain(plan.Question(q), rule.Hide)
+	if err != nil && len(taken) > 0 {
+		return taken, nil
+	}
 	if err != nil {
 		return nil, err
 	}
 	all := make([]admin.Explanation, len(routes))
 	for i, route := range routes {
+		taken = slices.DeleteFunc(taken, func(e admin.Explanation) bool { return e.Entrypoint == route.Entrypoint })
+		all[i] = explainAt(v, route.Entrypoint, clientOf(q))
+		if all[i].Router != "" {
+			continue
+		}
 		e := admin.Explanation{
 			Entrypoint: route.Entrypoint, Host: route.Host, Path: route.Path, Router: route.Router,
 			Service: route.Service, Middlewares: route.Middlewares, Below: route.Below, Why: route.Why,
@@ -31,56 +57,44 @@ func (r *Reader) Explain(q admin.Question) ([]admin.Explanation, error) {
 		for j, verdict := range route.Verdicts {
 			e.Verdicts[j] = admin.Verdict(verdict)
 		}
-		if route.Service != "" {
-			e.Services = appendService(nil, v, route.Service)
-			for _, s := range e.Services {
-				markFailing(e.Services, r.ServiceTraffic(s.Name))
-			}
-		}
 		all[i] = e
 	}
-	return all, nil
+	return append(taken, all...), nil
 }
 
-// appendService appends an HTTP service and the services nested in it, each once.
-func appendService(all []admin.ExplainedService, v *topology.View, name string) []admin.ExplainedService {
-	if slices.ContainsFunc(all, func(s admin.ExplainedService) bool { return s.Name == name }) {
+// appendService appends a service and the services nested in it, each once.
+func (r *Reader) appendService(all []admin.ExplainedService, v *topology.View,
+	key plan.ServiceKey) []admin.ExplainedService {
+	if slices.ContainsFunc(all, func(s admin.ExplainedService) bool { return s.Name == key.Name }) {
 		return all
 	}
-	service, key := v.Plan.HTTP.Services[name], plan.HTTP.Key(name)
-	out := admin.ExplainedService{Name: name, Kind: service.Kind(), Services: service.Children()}
-	if pool := v.Pools[key]; pool != nil {
-		out.State, out.Reason = poolCondition(new(pool.Stats()), new(Totals))
+	out := admin.ExplainedService{Name: key.Name}
+	if key.Protocol == plan.HTTP {
+		service := v.Plan.HTTP.Services[key.Name]
+		out.Kind, out.Services = service.Kind(), service.Children()
+	} else {
+		service := l4ServiceState(v, key, Totals{}, 0)
+		out.Kind, out.Services = service.Kind, service.Services
 	}
-	for _, b := range v.Backends {
-		if b.Service != key {
-			continue
+	traffic := r.ServiceTraffic(key.Name)
+	for _, s := range traffic.Services {
+		if s.Protocol == string(key.Protocol) && v.Pools[key] != nil {
+			out.State, out.Reason = s.State, s.Reason
 		}
-		status := b.Backend.Status()
-		server := admin.ExplainedServer{
-			Address: upstream.Show(b.Backend.Addr()), Name: status.Name, Health: status.Health.String(),
-			Weight: status.Weight,
+	}
+	if out.State == "failing" {
+		out.Reason += `; see "weir errors"`
+	}
+	for _, b := range traffic.Backends {
+		if b.Protocol == string(key.Protocol) {
+			out.Servers = append(out.Servers, admin.ExplainedServer{
+				Address: b.Address, Name: b.Name, State: b.State, Reason: b.Reason, Health: b.Health, Weight: b.Weight,
+			})
 		}
-		server.State, server.Reason = backendCondition(b, &status, new(Totals))
-		out.Servers = append(out.Servers, server)
 	}
 	all = append(all, out)
 	for _, child := range out.Services {
-		all = appendService(all, v, child)
+		all = r.appendService(all, v, key.Protocol.Key(child))
 	}
 	return all
-}
-
-// markFailing marks the services that have usable servers, but whose recent requests have failed.
-func markFailing(services []admin.ExplainedService, traffic *admin.TrafficReport) {
-	for _, t := range traffic.Services {
-		if t.State != "failing" || t.Protocol != string(plan.HTTP) {
-			continue
-		}
-		for i, s := range services {
-			if s.Name == t.Service && (s.State == "ok" || s.State == "degraded") {
-				services[i].State, services[i].Reason = t.State, t.Reason+`; see "weir errors"`
-			}
-		}
-	}
 }

@@ -113,7 +113,7 @@ func l4ServiceState(v *topology.View, key plan.ServiceKey, t Totals, active int6
 func tcpServiceState(v *topology.View, key plan.ServiceKey) admin.Service {
 	stats := v.Services[key].Stats()
 	out := l4ServiceState(v, key, tcpTotals(stats), stats.Active)
-	out.Retries = uint64(stats.Retries)
+	out.Retries, out.QueueSeconds = uint64(stats.Retries), stats.Queued.Seconds()
 	for i, n := range stats.Ended {
 		if n > 0 {
 			out.Ended[accesslog.Reason(i).String()] = uint64(n)
@@ -140,7 +140,7 @@ func addPool(out *admin.Service, v *topology.View, key plan.ServiceKey) {
 
 func udpStats(s flow.Stats) *admin.UDPStats {
 	out := &admin.UDPStats{
-		DatagramsIn: s.In.Datagrams, DatagramsOut: s.Out.Datagrams, Moved: s.Moved,
+		DatagramsIn: s.In.Datagrams, DatagramsOut: s.Out.Datagrams, Moved: s.Moved, Failed: udpTotals(s).Errors,
 		Dropped: map[string]uint64{}, Ended: map[string]uint64{},
 	}
 	for i, n := range s.Dropped {

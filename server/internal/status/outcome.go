@@ -5,6 +5,7 @@ import (
 	"maps"
 
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/l4/flow"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
@@ -78,8 +79,10 @@ func (r *Reader) CountOutcomes(v *topology.View, previous map[string]*exchange.C
 		o["connections to service "+key.Name+" failed"] = outcome{t.Errors, t.Connections}
 	}
 	for key, s := range v.UDPServices {
-		t := udpTotals(s.Stats())
-		o["flows to service "+key.Name+" failed"] = outcome{t.Errors, t.Connections}
+		stats := s.Stats()
+		ended := &stats.Ended // single datagrams get lost under any configuration
+		failed := ended[flow.Unreachable] + ended[flow.NoBackend] + ended[flow.NoRoom] + ended[flow.NoSocket]
+		o["flows to service "+key.Name+" failed"] = outcome{failed, stats.Opened}
 	}
 	for _, b := range v.Backends {
 		stats := b.Backend.Stats()

@@ -26,6 +26,7 @@ type series struct {
 	seen   int // the number of the last report that included the object
 
 	charted bool // the series keeps points; true for entrypoints
+	inTotal bool // its latencies count for the total; true for backends if no entrypoint serves HTTP
 	points  points
 
 	state string // as last reported
@@ -106,7 +107,7 @@ func (s *series) setState(state, normal string, now time.Time) (since time.Time)
 // window returns what was counted since a sample.
 func (s *series) window(sample int) Totals {
 	if s.latest == s.past[sample] {
-		return Totals{} // most objects of a large configuration are idle
+		return Totals{open: s.latest.open} // most objects of a large configuration are idle
 	}
 	return s.latest.Since(s.past[sample])
 }

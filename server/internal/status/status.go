@@ -16,6 +16,7 @@ import (
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/kernel"
 	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/problem"
 	"github.com/weirlb/weir/server/internal/system"
 	"github.com/weirlb/weir/server/internal/topology"
 )
@@ -37,6 +38,7 @@ type Reader struct {
 	counters          counterSyncer
 	traffic           traffic
 	clients           clients
+	problems          problems
 	connections       connectionCache
 	reloadedAt        atomic.Pointer[time.Time] // the last successful load that a scrape has seen
 }
@@ -46,13 +48,19 @@ func New(loop *control.Loop, t *topology.Topology, k *kernel.Forwarder) *Reader 
 	return &Reader{loop: loop, log: loop.Log, topology: t, kernel: k, traffic: traffic{series: make(map[any]*series)}}
 }
 
-// SetReporters sets the parts that add to the state, in order. Call it before Fill.
-func (r *Reader) SetReporters(all []Reporter) { r.reporters = all }
+// SetParts sets the parts that add to the state and to the problems, in order. Call it before Start and Fill.
+func (r *Reader) SetParts(all []control.Part) {
+	r.reporters = control.Select[Reporter](all)
+	r.problems.sources = control.Select[problem.Source](all)
+}
 
 // Start implements control.Starter.
 func (r *Reader) Start() {
 	r.loop.Go(func() { r.sample(false) })
-	r.loop.Every(sampleInterval, func(time.Time) { r.sample(false) })
+	r.loop.Every(sampleInterval, func(time.Time) {
+		r.sample(false)
+		r.findings(false) // records when problems begin
+	})
 	r.loop.Every(limitCheckInterval, r.LimitLogger())
 	r.loop.Go(r.watchFailures)
 }

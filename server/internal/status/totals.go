@@ -22,6 +22,11 @@ type Totals struct {
 	Latency     upstream.Latencies
 	aborted     uint64 // requests without a complete response
 	in, out     uint64 // bytes
+	datagrams   uint64 // from clients
+	oneWay      uint64 // datagrams of an object that has no flows
+	dropped     uint64 // datagrams that weir had no capacity for
+	queued      uint64 // nanoseconds
+	open        int64  // connections and flows at the later time
 }
 
 // Since returns what was counted after earlier.
@@ -30,6 +35,8 @@ func (t *Totals) Since(earlier *Totals) Totals {
 		Connections: Increase(t.Connections, earlier.Connections), Requests: Increase(t.Requests, earlier.Requests),
 		aborted: Increase(t.aborted, earlier.aborted), Errors: Increase(t.Errors, earlier.Errors),
 		in: Increase(t.in, earlier.in), out: Increase(t.out, earlier.out), Latency: t.Latency.Since(&earlier.Latency),
+		datagrams: Increase(t.datagrams, earlier.datagrams), oneWay: Increase(t.oneWay, earlier.oneWay),
+		dropped: Increase(t.dropped, earlier.dropped), queued: Increase(t.queued, earlier.queued), open: t.open,
 	}
 }
 
@@ -45,13 +52,20 @@ func (t *Totals) Add(other *Totals) {
 	t.Errors += other.Errors
 	t.in += other.in
 	t.out += other.out
+	t.datagrams += other.datagrams
+	t.oneWay += other.oneWay
+	t.dropped += other.dropped
+	t.queued += other.queued
+	t.open += other.open
 	t.Latency.Add(&other.Latency)
 }
 
 // ErrorShare returns the share of errors among the requests, or among the connections if there were no requests.
 func (t *Totals) ErrorShare() float64 {
-	return outcome{t.Errors, cmp.Or(t.Requests, t.Connections)}.share()
+	return outcome{t.Errors, t.attempts()}.share()
 }
+
+func (t *Totals) attempts() uint64 { return cmp.Or(t.Requests, t.Connections) + t.oneWay }
 
 // rates converts what was counted during a period to rates per second.
 func (t *Totals) rates(period time.Duration) admin.Rates {
@@ -65,6 +79,8 @@ func (t *Totals) rates(period time.Duration) admin.Rates {
 		Seconds: seconds, Connections: rate(t.Connections), Requests: rate(t.Requests), Aborted: rate(t.aborted),
 		Errors: rate(t.Errors), ErrorShare: t.ErrorShare(), BytesIn: rate(t.in), BytesOut: rate(t.out),
 		P50: latency[0].Seconds(), P90: latency[1].Seconds(), P99: latency[2].Seconds(),
+		Datagrams: rate(t.datagrams), Open: t.open,
+		QueueSeconds: time.Duration(t.queued / max(t.Connections, 1)).Seconds(),
 	}
 }
 
@@ -77,6 +93,7 @@ var tcpFailures = []accesslog.Reason{
 
 func tcpTotals(s l4.Stats) Totals {
 	t := Totals{Connections: uint64(s.Opened), in: uint64(s.BytesIn), out: uint64(s.BytesOut)}
+	t.queued, t.open = uint64(s.Queued), s.Active
 	for _, reason := range tcpFailures {
 		t.Errors += uint64(s.Ended[reason])
 	}
@@ -84,8 +101,15 @@ func tcpTotals(s l4.Stats) Totals {
 }
 
 func udpTotals(s flow.Stats) Totals {
-	failed := s.Ended[flow.Unreachable] + s.Ended[flow.NoBackend] + s.Ended[flow.NoRoom] + s.Ended[flow.NoSocket]
-	return Totals{Connections: s.Opened, Errors: failed, in: s.In.Bytes, out: s.Out.Bytes}
+	t := Totals{
+		Connections: s.Opened, Errors: s.Failed + s.Ended[flow.Unreachable] + s.Ended[flow.NoSocket],
+		in: s.In.Bytes, out: s.Out.Bytes, datagrams: s.In.Datagrams, open: int64(s.Active),
+		dropped: s.Dropped[flow.Overflow] + s.Dropped[flow.FlowLimit] + s.Dropped[flow.QueryLimit],
+	}
+	if s.Opened == 0 {
+		t.oneWay = t.datagrams
+	}
+	return t
 }
 
 func httpTotals(s exchange.Stats) Totals {
@@ -117,6 +141,7 @@ func entrypointTotals(v *topology.View, name string) (t Totals, active int64) {
 func BackendTotals(b topology.BackendView, v *topology.View) Totals {
 	stats := b.Backend.Stats()
 	t := Totals{Connections: stats.Connections, Errors: stats.ConnectFailures, in: stats.BytesIn, out: stats.BytesOut}
+	t.open = stats.Active
 	if b.Service.Protocol == plan.TCP {
 		t.Latency = b.Backend.ConnectLatencies()
 	} else {

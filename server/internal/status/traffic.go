@@ -24,6 +24,7 @@ type traffic struct {
 	series  map[any]*series // by the object that has the counters
 	total   points          // of all entrypoints
 	latest  *admin.TrafficReport
+	sampled *symptoms // of the last sample, until they are diagnosed
 }
 
 // Traffic returns the rates and latencies of the last minutes. The report may be a second old, and is read-only.
@@ -36,10 +37,14 @@ func (r *Reader) ServiceTraffic(service string) *admin.TrafficReport {
 		return r.Traffic()
 	}
 	r.counters.sync(v)
+	pools := v.Pools
 	v = narrow(v, admin.Filter{Service: service})
+	if service != "" { // otherwise v is not a copy
+		v.Pools = pools // a service gets its state from those below it
+	}
 	r.traffic.mu.Lock()
 	defer r.traffic.mu.Unlock()
-	return r.traffic.report(v, time.Now(), true)
+	return &r.traffic.build(v, time.Now(), true).TrafficReport
 }
 
 // Sample reads the counters now, stores them as the next sample, and returns the report.
@@ -132,11 +137,13 @@ func (r *Reader) readTraffic(sample, details bool) *admin.TrafficReport {
 	}
 	r.counters.sync(v)
 	now := time.Now()
-	report := t.report(v, now, details)
+	built := t.build(v, now, details)
+	report := new(built.TrafficReport)
 	if t.latest = nil; details {
 		t.latest = report
 	}
 	if sample {
+		t.sampled = built.symptoms
 		t.sample(now)
 		r.clients.sample(v, time.Now())
 	}
@@ -157,6 +164,10 @@ func (t *traffic) sample(now time.Time) {
 			p := point{now, total.took, s.window(previous)}
 			total.delta.Add(&p.delta)
 			s.points.add(p)
+		}
+		if s.inTotal && s.latest != s.past[previous] {
+			counted := s.window(previous)
+			total.delta.Latency.Add(&counted.Latency)
 		}
 		for _, i := range indexes {
 			s.store(i)
@@ -181,18 +192,21 @@ type windowTotals [numWindows]Totals
 // reportBuilder builds one traffic report.
 type reportBuilder struct {
 	admin.TrafficReport
-	traffic *traffic
-	view    *topology.View
-	details bool            // the report lists services and backends
-	from    [numWindows]int // the sample at which each window begins
+	traffic  *traffic
+	view     *topology.View
+	details  bool            // the report lists services and backends
+	from     [numWindows]int // the sample at which each window begins
+	total    windowTotals
+	symptoms *symptoms
 
 	// The sums over the backends of each service.
+	otherRole map[plan.ServiceKey]int // healthy backends that lack the wanted role
 	active    map[plan.ServiceKey]int64
 	latencies map[plan.ServiceKey]*[numWindows]upstream.Latencies // no entry if all backends were idle
 }
 
-// report reads the counters of all objects in v, and compares them with the samples.
-func (t *traffic) report(v *topology.View, now time.Time, details bool) *admin.TrafficReport {
+// build reads the counters of all objects in v, and compares them with the samples.
+func (t *traffic) build(v *topology.View, now time.Time, details bool) *reportBuilder {
 	t.reports++
 	if t.times.taken == 0 {
 		t.times.take(now) // all series begin now
@@ -202,10 +216,12 @@ func (t *traffic) report(v *topology.View, now time.Time, details bool) *admin.T
 	for w, length := range [numWindows]time.Duration{10 * time.Second, time.Minute, 5 * time.Minute} {
 		b.from[w] = t.times.atLeastAgo(now, length)
 	}
-	b.addEntrypoints()
+	b.otherRole = make(map[plan.ServiceKey]int)
+	b.symptoms = &symptoms{view: v, dropping: make(map[string]uint64)}
 	b.addBackends()
+	b.addEntrypoints()
 	b.addServices()
-	return &b.TrafficReport
+	return &b
 }
 
 // observe stores the current counters of an object, and returns its series and what it has counted in each window.
@@ -229,7 +245,6 @@ func (b *reportBuilder) rates(counted *windowTotals) admin.Recent {
 
 func (b *reportBuilder) addEntrypoints() {
 	v := b.view
-	var total windowTotals
 	for _, name := range control.SortedKeys(v.Entrypoints) {
 		e, p := v.Entrypoints[name], v.Plan.Entrypoints[name]
 		current, active := entrypointTotals(v, name)
@@ -243,15 +258,18 @@ func (b *reportBuilder) addEntrypoints() {
 		}
 		s, counted := b.observe(object, current)
 		s.charted = true
-		for w := range total {
-			total[w].Add(&counted[w])
+		for w := range b.total {
+			b.total[w].Add(&counted[w])
+		}
+		if m := &counted[oneMinute]; failing(&Totals{Errors: m.dropped, Connections: m.datagrams + m.dropped}) != "" {
+			b.symptoms.dropping[name] = m.dropped
 		}
 		out.Recent, out.History = b.rates(&counted), s.points.rates()
 		b.Entrypoints = append(b.Entrypoints, out)
 	}
 	b.Total = admin.TotalTraffic{
 		Active: v.Engine.Active() + v.Engine.Flows(), Max: int64(v.Limits.Connections),
-		Recent: b.rates(&total), History: b.traffic.total.rates(),
+		Recent: b.rates(&b.total), History: b.traffic.total.rates(),
 	}
 }
 
@@ -264,6 +282,20 @@ func (b *reportBuilder) addBackends() {
 		s, counted := b.observe(v.Backend, BackendTotals(v, b.view))
 		state, reason := backendCondition(v, &status, &counted[oneMinute])
 		since := s.setState(state, "up", b.Time)
+		check := v.Check()
+		if check.Standby {
+			b.otherRole[v.Service]++
+		}
+		if (state != "up" && state != "unknown") || check.Warning != "" || roleUnknown(&check) {
+			found := symptom{v.Service, state, reason, since, stillFailing(&counted)}
+			b.symptoms.servers = append(b.symptoms.servers, serverSymptom{found, status.Addr, check})
+		}
+		s.inTotal = len(b.view.HTTP.Entrypoints) == 0
+		if s.inTotal && s.latest != &noTotals {
+			for w := range counted {
+				b.total[w].Latency.Add(&counted[w].Latency)
+			}
+		}
 		if !b.details {
 			continue
 		}
@@ -272,6 +304,7 @@ func (b *reportBuilder) addBackends() {
 			Name: status.Name, Health: status.Health.String(), Ejected: status.Ejected(), Draining: status.Draining,
 			Weight: status.Weight, Active: v.Backend.Active(), Max: int64(status.MaxConnections),
 			Recent: b.rates(&counted), State: state, Reason: reason, Since: since,
+			Role: string(check.Role), LagSeconds: check.Lag.Seconds(),
 		}
 		b.Backends = append(b.Backends, out)
 
@@ -318,9 +351,17 @@ func (b *reportBuilder) addService(key plan.ServiceKey, object any, current Tota
 	if pool := b.view.Pools[key]; pool != nil {
 		stats := pool.Stats()
 		out.Backends, out.InUse, out.Waiting = stats.Backends, stats.InUse, stats.Waiting
+		stats.Usable += b.otherRole[key] // they do not degrade the service
 		out.State, out.Reason = poolCondition(&stats, &counted[oneMinute])
+	} else if len(b.view.Plan.ChildKeys(key)) > 0 {
+		out.State, out.Reason = parentCondition(b.view, key)
 	}
-	if out.Since = s.setState(out.State, "ok", b.Time); b.details {
+	out.Since = s.setState(out.State, "ok", b.Time)
+	if out.State != "ok" && out.State != "degraded" && b.view.Pools[key] != nil {
+		found := symptom{key, out.State, out.Reason, out.Since, stillFailing(&counted)}
+		b.symptoms.services = append(b.symptoms.services, found)
+	}
+	if b.details {
 		out.Recent = b.rates(&counted)
 		b.Services = append(b.Services, out)
 	}

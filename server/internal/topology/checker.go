@@ -24,6 +24,7 @@ type probeState struct {
 func (t *Topology) updateChecks(p *Pool, want *plan.Pool, now time.Time) {
 	t.primaries.updateRoles(p, want)
 	c := want.Check
+	p.wantsPrimary = c != nil && c.Params.Role.Want == health.Primary
 	p.markChanged()
 	if o, probed := p.Options(), waitsForFirstCheck(p.service, c); o.Probed != probed {
 		o.Probed = probed
@@ -106,6 +107,7 @@ func (t *Topology) startCheck(p *Pool, b *Backend, c *plan.HealthCheck, prober h
 		t.loop.Send(ctx, func() { t.handleTransition(b, transition) })
 	})
 	checker.OnWarning(func(s health.Status) { t.logCheckWarning(b, s) })
+	checker.OnCause(func(before, after health.Status) { logCause(t, b, before, after) })
 	onProbe := t.probes.onProbe
 	if b.evaluated = onProbe != nil; b.evaluated {
 		key := cluster.HealthKey(cluster.IDOf(b.live.Key().Service, b.live.Addr()), c.SpecFor(b.live.Endpoint()))

@@ -67,6 +67,14 @@ func (e *Entrypoint) UDP() *l4.UDPEntrypoint { return e.udp }
 // Addrs returns the bound addresses. The caller must not modify the slice.
 func (e *Entrypoint) Addrs() []netip.AddrPort { return e.addrs }
 
+// Lookup returns the TCP or UDP router that a client would get, or reports whether the HTTP routers would serve it.
+func (e *Entrypoint) Lookup(c l4.Client) (router string, http bool) {
+	if e.udp != nil {
+		return e.route.Lookup(c), false
+	}
+	return e.table.Lookup(c)
+}
+
 // Closed reports whether Close has been called.
 func (e *Entrypoint) Closed() bool { return e.closed }
 

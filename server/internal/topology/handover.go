@@ -44,6 +44,8 @@ type backendState struct {
 	Role        health.Role      `json:"role,omitempty"`
 	Lag         time.Duration    `json:"lag,omitempty"`
 	Conflict    bool             `json:"conflict,omitempty"`
+	Standby     bool             `json:"standby,omitempty"`
+	Rejected    bool             `json:"rejected,omitempty"`
 	Warning     string           `json:"warning,omitempty"`
 	InService   time.Time        `json:"inService,omitzero"` // when its slow start began
 	Decision    cluster.Decision `json:"decision,omitzero"`  // only in a cluster
@@ -74,6 +76,7 @@ func (t *Topology) inheritedState() inheritedState {
 				Key: b.live.Key(), Health: b.live.Health(), Since: s.Since, At: s.At, Duration: s.Duration,
 				Streak: s.Streak, CheckedRole: b.checkedRole(), Role: s.Role, Lag: s.Lag, Conflict: s.Conflict,
 				Warning: s.Warning, InService: b.live.Status().Since, Decision: b.Decision(), Agent: s.Agent,
+				Standby: s.Standby, Rejected: s.Rejected,
 			}
 			if s.Err != nil {
 				saved.Error = s.Err.Error()
@@ -101,6 +104,7 @@ func (t *Topology) inherit(state inheritedState, now time.Time) {
 		status := health.Status{
 			Health: b.Health, Since: b.Since, At: b.At, Duration: b.Duration, Streak: b.Streak,
 			Role: b.Role, Lag: b.Lag, Conflict: b.Conflict, Warning: b.Warning, Agent: b.Agent,
+			Standby: b.Standby, Rejected: b.Rejected,
 		}
 		if b.Error != "" {
 			status.Err = errors.New(b.Error)

@@ -45,6 +45,9 @@ func (t *Topology) ApplyHealth(changes []HealthChange, now time.Time) {
 	pools := make(map[*Pool]bool)
 	before := make([]upstream.Health, len(changes))
 	for i, c := range changes {
+		if !pools[c.Pool] {
+			c.Pool.failovers.observe(c.Pool, now) // the primary may be inherited
+		}
 		before[i] = c.Backend.live.Health()
 		c.Backend.live.SetHealth(c.Health, now)
 		pools[c.Pool] = true
@@ -80,13 +83,29 @@ func (t *Topology) logHealth(c HealthChange, before upstream.Health) {
 	if c.Cause != "" {
 		log, cause = log.With("cause", c.Cause), ": "+c.Cause
 	}
-	switch {
+	switch check := c.Backend.lastStatus(); {
+	case c.Health == upstream.Down && check.Standby:
+		logCause(t, c.Backend, health.Status{}, check)
 	case c.Health == upstream.Down:
 		log.Warn("backend is down")
 		t.loop.Events.Warning(backendEvent("backend-down", c.Backend, "server is down"+cause))
 	case c.Health == upstream.Up || before == upstream.Down:
 		log.Info("backend is up")
 		t.loop.Events.Info(backendEvent("backend-up", c.Backend, "server is up"+cause))
+	}
+}
+
+// logCause reports the new reason why a server fails its check. It is safe on any goroutine.
+func logCause(t *Topology, b *Backend, before, after health.Status) {
+	switch log, cause := t.backendLog(b), after.Err.Error(); {
+	case after.Standby:
+		log.Info("server is on standby", "role", after.Role)
+		t.loop.Events.Info(backendEvent("standby", b, "server is on standby: its role is "+string(after.Role)))
+	case before.Standby:
+		log.Warn("standby is down", "cause", cause)
+		t.loop.Events.Warning(backendEvent("backend-down", b, "standby is down: "+cause))
+	default:
+		log.Warn("server is still down, for another cause", "cause", cause)
 	}
 }
 
@@ -243,7 +262,10 @@ func (t *Topology) eject(p *Pool, now time.Time) {
 	p.update(now)
 	for i, b := range p.backends {
 		if status := b.live.Status(); status.Ejections > before[i] {
-			const text = "server is ejected after failed connections"
+			text := "server is ejected after failed connections"
+			if b.service.Protocol == plan.UDP {
+				text = "server is ejected after refused datagrams"
+			}
 			t.backendLog(b).Warn(text, "until", status.EjectedUntil)
 			t.loop.Events.Warning(backendEvent("ejected", b, text))
 		}

@@ -39,8 +39,10 @@ type Pool struct {
 	holding  holding
 	lastHold *Hold // immutable; &noHold if no command has held the service
 
-	rebalancing rebalancing
-	agents      agents
+	rebalancing  rebalancing
+	agents       agents
+	failovers    failoverLog
+	wantsPrimary bool // the health check requires that role
 
 	inGrace    []*Backend  // backends that are down but keep their sessions; see reviewGrace
 	graceTimer *time.Timer // nil unless reviewGrace is scheduled
@@ -76,6 +78,7 @@ type Backend struct {
 // newPool returns a pool without backends. Event loops run its callbacks, so they must not block.
 func (t *Topology) newPool(service plan.ServiceKey) *Pool {
 	p := &Pool{service: service, work: t.work, wake: t.wake, lastHold: t.inheritedHold(service)}
+	p.failovers.loop = t.loop
 	p.live = upstream.NewPool(service.String(), func(*upstream.Backend) {
 		p.ejectionDue.Store(true)
 		p.wake()
@@ -146,6 +149,7 @@ func (p *Pool) setOptions(o upstream.Options, now time.Time) {
 	p.next = p.live.Update(o, backends, now)
 	p.panicEnded = p.panicEnded || wasPanic && !p.live.Stats().Panic
 	p.updates++
+	p.failovers.observe(p, now)
 	if o.Rebalance > 0 || p.rebalancing.moves != nil {
 		p.rebalancing.due = now
 	}

@@ -241,7 +241,7 @@ func (t *Topology) logSourceChange(c sourceChange) {
 			"kept", kept, "confirm", "weir discovery confirm "+c.key.Name)
 	}
 	if c.changed && (!c.kept || len(c.added)+len(c.removed) > 0) {
-		log.Info("backends found", "added", c.added, "removed", c.removed, "backends", c.total)
+		log.Info("discovered servers changed", "added", c.added, "removed", c.removed, "backends", c.total)
 	}
 	failed, fails := c.before.Outcome == discovery.Failed, status.Outcome == discovery.Failed
 	switch {

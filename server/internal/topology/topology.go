@@ -208,6 +208,7 @@ func (t *Topology) Apply(to *plan.Plan, now time.Time) ([]plan.Step, error) {
 	to.KeepKernelFlows(t.plan)
 	t.plan = to
 	t.sortPools(steps)
+	linkNested(t, steps)
 	t.dropAgents(steps, now)
 	t.copyForViews(steps)
 	t.accessLog.SetMissing(missingPaths(to))

@@ -76,6 +76,14 @@ type BackendView struct {
 // IsStandby reports whether the backend's service uses one server at a time, and that is another server.
 func (b BackendView) IsStandby() bool { return b.pool != nil && b.pool.IsStandby(b.Backend) }
 
+// Check returns the status of the health check, which is zero without a check.
+func (b BackendView) Check() health.Status {
+	if b.Checker == nil {
+		return health.Status{}
+	}
+	return b.Checker.Status()
+}
+
 // ConfigState describes the active configuration. It is part of the view so that readers see it together with the
 // objects that were built from it.
 type ConfigState struct {

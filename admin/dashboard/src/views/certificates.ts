@@ -13,7 +13,7 @@ function left(c: Certificate): number {
 }
 
 /** Whether somebody has to act: a month is left of a year, a week of a shorter life. */
-export function expiresSoon(c: Certificate): boolean {
+function expiresSoon(c: Certificate): boolean {
   const life = (Date.parse(c.notAfter) - Date.parse(c.notBefore)) / 1000;
   return left(c) < (life > 180 * day ? 30 : 7) * day;
 }
@@ -23,7 +23,7 @@ function missing(c: Certificate): boolean {
   return c.fingerprint === '';
 }
 
-export function expiry(c: Certificate): Child {
+function expiry(c: Certificate): Child {
   if (missing(c)) return mark('missing', c.error ? 'request failed' : 'requested');
   if (left(c) < 0) return mark('expired', `expired ${duration(-left(c))} ago`);
   return mark(expiresSoon(c) ? 'expires' : 'ok', `${duration(left(c))} left`);

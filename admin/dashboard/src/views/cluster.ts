@@ -32,7 +32,7 @@ export function nodeTraffic(members: Member[]): Child {
       [
         { title: 'Node', cell: (r) => r.name, kind: 'name' },
         { title: 'Share', cell: ({ t }) => (t ? [h('span', { class: 'bar' }, h('span', { style: { width: `${100 * share(t)}%` } })), percent(share(t))] : none) },
-        { title: 'Requests', cell: (r) => perSecond(r.t?.requests), kind: 'number' },
+        ...(total.requests ? [{ title: 'Requests', cell: (r: { t?: Traffic }) => perSecond(r.t?.requests), kind: 'number' as const }] : []),
         { title: 'New connections', cell: (r) => perSecond(r.t?.connections), kind: 'number' },
         { title: 'Errors', cell: (r) => percent(r.t?.errorShare), kind: 'number' },
         { title: 'p99', cell: (r) => latency(r.t?.p99), kind: 'number' },
@@ -50,7 +50,7 @@ export function nodeTraffic(members: Member[]): Child {
 function sum(nodes: Member[]): Traffic {
   const add = (of: (t: Traffic) => number | undefined) => nodes.reduce((n, m) => n + ((m.traffic && of(m.traffic)) ?? 0), 0);
   const errors = add((t) => t.errors);
-  const attempts = add((t) => t.requests || t.connections);
+  const attempts = add((t) => (t.errors && t.errorShare ? t.errors / t.errorShare : t.requests || t.connections));
   return {
     seconds: 60,
     requests: add((t) => t.requests),
@@ -153,7 +153,7 @@ export const cluster: View = async () => {
     section(
       'Health reports',
       reports.length === 0
-        ? nothing('No server is down.')
+        ? nothing('The nodes share no reports of failed servers.')
         : table(
             'Health reports',
             [

@@ -4,7 +4,7 @@ import { clock, text } from '../format';
 import { serverLink, choice, heading, mark, nothing, pager, pageSize, serviceLink, table, type Column } from '../parts';
 import type { View } from '../shell';
 
-const kinds = ['start', 'stop', 'backend-up', 'backend-down', 'role-conflict', 'ejected', 'panic-mode', 'reload', 'reload-failed', 'upgrade', 'upgrade-failed', 'order', 'cluster', 'certificate', 'certificate-failed', 'forwarding', 'overload'];
+const kinds = ['start', 'stop', 'backend-up', 'backend-down', 'standby', 'primary-changed', 'role-conflict', 'ejected', 'panic-mode', 'reload', 'reload-failed', 'upgrade', 'upgrade-failed', 'order', 'cluster', 'certificate', 'certificate-failed', 'forwarding', 'overload'];
 
 /** Returns a kind of event in the manual's vocabulary. */
 function kindName(kind: string): string {

@@ -43,7 +43,7 @@ function drawGraph(g: Graph): Item {
   const most = Math.max(1, ...g.edges.map((e) => e.load));
 
   const edge = (e: GraphEdge, d: string) => {
-    const classes = ['edge', levelOf(e.to.state), e.load === 0 && (!e.to.busy || e.from.busy === false) && 'quiet', lit && !lit.has(e) && 'dim'];
+    const classes = ['edge', levelOf(e.to.state), e.load === 0 && (e.spare || !e.to.busy || e.from.busy === false) && 'quiet', lit && !lit.has(e) && 'dim'];
     return h('path', { d, class: classes.filter(Boolean).join(' '), 'stroke-width': (1.5 + (narrow.matches ? 4 : 9) * Math.sqrt(e.load / most)).toFixed(1) });
   };
   const box = ({ node: n, key, left, width, top }: (typeof layout.boxes)[number]) =>

@@ -1,107 +1,95 @@
-import { get, maybe, type AllTraffic, type BackendTraffic, type Certificate, type Client, type EntrypointTraffic, type Event, type Member, type Point, type ServiceTraffic, type Status } from '../api';
+import { get, maybe, type AllTraffic, type BackendTraffic, type Client, type EntrypointTraffic, type Event, type Finding, type Member, type Point, type ServiceTraffic, type Status } from '../api';
 import { trafficCharts } from '../chart';
 import { h, type Child } from '../dom';
 import { amount, bytesPerSecond, count, latency, percent, perSecond, plain, text } from '../format';
-import { active, serverKey, serverLink, banner, figures, heading, inWindow, levelOf, mark, section, serviceKey, serviceLink, since, table, trafficColumns, trafficFigures, why, windowChoice } from '../parts';
+import { active, serverKey, serverLink, banner, facts, figures, heading, inWindow, levelOf, mark, section, serviceKey, serviceLink, since, table, tags, trafficColumns, trafficFigures, windowChoice } from '../parts';
 import { link } from '../place';
 import { currentStatus, redraw, type View } from '../shell';
-import { expiresSoon, expiry } from './certificates';
 import { nodeTraffic } from './cluster';
 import { clientTable } from './connections';
 import { eventTable } from './events';
 import { serviceColumns } from './services';
 
-/** Something that needs attention, with a link to its cause. */
-interface Problem {
-  key: string;
-  state: Child;
-  what: Child;
-  why?: Child;
-  since?: string;
-  bad: boolean;
-}
-
-/** The most services, and the most servers, in the list of problems. */
+/** The most services, primaries and notices. */
 const most = 8;
+const mostProblems = 20;
 /** The most slow servers and busy clients. */
 const few = 5;
-/** Part of a limit from which on it is a problem. */
-const near = 0.8;
 
 function view(path: string, title: string): Child {
   return h('a', { href: link([path]) }, title);
 }
 
-function serverStates(b: Status['backends']): string {
-  const states = Object.entries({ up: b.up, down: b.down, unchecked: b.unknown, ejected: b.ejected, draining: b.draining });
+export function serversDown(s: Status): number {
+  return s.backends.down - (s.backends.otherRole ?? 0);
+}
+
+function serverStates(s: Status): string {
+  const b = s.backends;
+  const states = Object.entries({ up: b.up, standby: b.otherRole ?? 0, down: serversDown(s), unchecked: b.unknown, ejected: b.ejected, draining: b.draining });
   return states
     .filter(([, n]) => n > 0)
     .map(([name, n]) => `${count(n)} ${name}`)
     .join(', ');
 }
 
-function ofStatus(s: Status): Problem[] {
-  const found: Problem[] = [];
-  for (const reason of s.notReady ?? []) found.push({ key: reason, state: mark('down', 'not ready'), what: view('configuration', 'weir'), why: text(reason, 300), bad: true });
-  const last = s.reloads.last;
-  if (!last.ok && last.at)
-    found.push({ key: 'reload', state: mark('failed', 'reload rejected'), what: view('configuration', 'Configuration'), why: ['The previous configuration stays active. ', text(last.error, 300)], since: last.at, bad: true });
-  const limits: [string, number, number][] = [
-    ['Client connections', s.connections.active, s.connections.max],
-    ['Connections to HTTP servers', s.connections.httpBackend, s.connections.maxHTTPBackend],
-    ['UDP flows', s.flows.active, s.flows.max],
-  ];
-  for (const [what, n, max] of limits) {
-    if (max > 0 && n / max >= near) found.push({ key: what, state: mark('warning', 'near its limit'), what: view('connections', what), why: `${count(n)} of ${count(max)}`, bad: n >= max });
-  }
-  const failed = s.sources?.outcomes.failed ?? 0;
-  if (failed > 0) found.push({ key: 'sources', state: mark('failed'), what: view('discovery', 'Discovery'), why: `${amount(failed, 'source')} failed; the last valid results stay active`, bad: false });
-  return [...found, ...ofCluster(s)];
+/** The page with the details of a problem, by the first word of its code. */
+const pages: Record<string, string> = { reload: 'configuration', invalid: 'discovery', discovery: 'discovery', near: 'connections', certificate: 'certificates', node: 'cluster', nodes: 'cluster', vip: 'cluster' };
+
+function subject(f: Finding): Child {
+  const [kind, name = ''] = f.object.split(' ');
+  const s = f.services?.[0];
+  const page = pages[f.code.split('-')[0]!];
+  const path = page ? [page] : s && (kind === 'server' ? ['server', s.protocol, s.service, name] : ['service', s.protocol, s.service]);
+  return path ? h('a', { href: link(path) }, text(f.subject, 120)) : text(f.subject, 120);
 }
 
-function ofCluster(s: Status): Problem[] {
-  const c = s.cluster;
-  if (!c) return [];
-  const list: [string, string, string | undefined][] = [
-    ['failed', 'nodes failed', c.members.failed ? amount(c.members.failed, 'node') : undefined],
-    ['warning', 'configuration differs', c.configDrift?.join(', ')],
-    ['warning', 'hash tables differ', c.tableDrift?.join(', ')],
-    ['warning', 'name claimed twice', c.contested?.join(', ')],
-  ];
-  return list.flatMap(([state, words, why]) => (why ? [{ key: words, state: mark(state, words), what: view('cluster', 'Cluster'), why: text(why, 300), bad: false }] : []));
-}
-
-function ofTraffic(services: ServiceTraffic[], backends: BackendTraffic[]): Problem[] {
-  return [
-    ...services.map((s) => ({ key: serviceKey(s), state: mark(s.state), what: ['Service ', serviceLink(s)], why: why(s), since: s.since, bad: levelOf(s.state) === 'bad' })),
-    ...backends.map((b) => ({ key: serverKey(b), state: mark(b.state), what: ['Server ', serverLink(b), ' of ', serviceLink(b)], why: why(b), since: b.since, bad: b.state === 'down' })),
-  ];
-}
-
-function ofCertificates(list: Certificate[]): Problem[] {
-  return list.filter(expiresSoon).map((c) => ({ key: c.fingerprint || c.names.join(), state: expiry(c), what: view('certificates', 'Certificate'), why: text([c.names.join(', '), c.error].filter(Boolean).join(': '), 200), bad: Date.parse(c.notAfter) < Date.now() }));
-}
-
-function problemTable(problems: Problem[], moreServices: number, moreServers: number): Child {
+function problemTable({ problems, omittedProblems = 0 }: Status, all: boolean): Child {
   if (problems.length === 0) return banner('ok', mark('ok', 'No problems'));
-  problems.sort((a, b) => Number(b.bad) - Number(a.bad));
+  const shown = all ? problems : problems.slice(0, mostProblems);
   return h(
     'section',
-    { class: `problems ${problems[0]!.bad ? 'bad' : 'warning'}`, key: 'problems' },
-    h('h2', null, amount(problems.length + moreServices + moreServers, 'problem')),
+    { class: `problems ${levelOf(problems[0]!.severity)}`, key: 'problems' },
+    h('h2', null, amount(problems.length + omittedProblems, 'problem')),
     table(
       'Problems',
       [
-        { title: 'State', cell: (p) => [p.state, ' ', since(p.since)] },
-        { title: 'Object', cell: (p) => p.what, kind: 'name' },
-        { title: 'Reason', cell: (p) => p.why, kind: 'text' },
+        { title: 'Problem', cell: (p) => [mark(p.severity, p.code), ' ', since(p.since)] },
+        { title: 'Object', cell: subject, kind: 'text' },
+        { title: 'Cause', cell: (p) => text(p.reason, 300), kind: 'text' },
+        { title: 'Next step', cell: (p) => p.hint, kind: 'text' },
       ],
-      problems,
-      (p) => p.key,
+      shown,
+      (p) => `${p.code} ${p.object}`,
     ),
-    moreServices > 0 && h('p', { key: 'more services' }, h('a', { href: link(['services']) }, `${amount(moreServices, 'more service')} with problems`)),
-    moreServers > 0 && h('p', { key: 'more servers' }, h('a', { href: link(['servers'], { state: 'down,ejected,failing' }) }, `${amount(moreServers, 'more server')} with problems`)),
+    shown.length < problems.length && h('p', null, h('a', { href: link([''], { problems: 'all' }) }, 'Show more')),
   );
+}
+
+/** The nodes, the owners of the virtual IPs, and the primaries, as far as the configuration has them. */
+function tier(s: Status, members: Member[] = []): Child {
+  const addresses = s.cluster?.virtualAddresses ?? [];
+  const primaries = (s.primaries ?? []).toSorted((a, b) => Number(!!a.address) - Number(!!b.address));
+  return [
+    members.length > 0 &&
+      facts([
+        ['Nodes', tags(members.map((m) => mark(m.state, plain(m.state === 'alive' ? m.name : `${m.name} ${m.state}`))))],
+        ...addresses.slice(0, most).map((a): [string, Child] => [`Virtual IP ${a.address}`, a.node ? [mark('ok', plain(a.node)), ' ', since(a.since)] : mark('down', 'no owner')]),
+        ['More virtual IPs', addresses.length > most && view('cluster', count(addresses.length - most))],
+      ]),
+    primaries.length > 0 &&
+      table(
+        'Primaries',
+        [
+          { title: primaries.length > most ? `Service, ${most} of ${count(primaries.length)}` : 'Service', cell: serviceLink, kind: 'name' },
+          { title: 'Primary or active server', cell: (p) => serverLink(p) || mark('down', 'none'), kind: 'name' },
+          { title: 'Healthy standbys', cell: (p) => count(p.standbys), kind: 'number' },
+          { title: 'Largest lag', cell: (p) => latency(p.lagSeconds), kind: 'number' },
+        ],
+        primaries.slice(0, most),
+        serviceKey,
+      ),
+  ];
 }
 
 let history: Point[] = [];
@@ -118,47 +106,31 @@ async function fetchTraffic(): Promise<AllTraffic> {
   return data;
 }
 
-let certificates: Certificate[] = [];
-let certificatesAt = 0;
-
-/** The certificates that expire next. They need no fetch each time. */
-async function fetchCertificates(): Promise<Certificate[]> {
-  if (Date.now() - certificatesAt > 60_000) {
-    certificates = (await maybe<Certificate[]>('certificates', { page: 1, per_page: 5 }))?.data ?? [];
-    certificatesAt = Date.now();
-  }
-  return certificates;
-}
-
-export const overview: View = async () => {
+export const overview: View = async (place) => {
   const s = await currentStatus();
-  const [members, traffic, services, troubled, held, backends, slowest, clients, expiring, events] = await Promise.all([
+  const [members, traffic, services, slowest, clients, events] = await Promise.all([
     s.cluster && maybe<Member[]>('members'),
     fetchTraffic(),
     get<ServiceTraffic[]>('traffic/services', { page: 1, per_page: most }),
-    get<ServiceTraffic[]>('traffic/services', { state: 'down,panic,queueing,failing', per_page: most }),
-    get<ServiceTraffic[]>('traffic/services', { state: 'held', per_page: most }),
-    get<BackendTraffic[]>('traffic/backends', { state: 'down,ejected,failing', page: 1, per_page: most }),
     get<BackendTraffic[]>('traffic/backends', { sort: 'latency', page: 1, per_page: few }),
     maybe<Client[]>('traffic/clients', { page: 1, per_page: few }),
-    fetchCertificates(),
     maybe<Event[]>('events', { page: 1, per_page: 8 }),
   ]);
   const { total, entrypoints } = traffic;
   const slow = slowest.data.filter((b) => b.last1m.p99 !== undefined);
   return () => {
     const t = inWindow(total);
-    const problems = [...ofStatus(s), ...ofTraffic(troubled.data, backends.data), ...ofCertificates(expiring)];
     return [
       heading(['Overview', s.cluster && h('small', null, ' node ', text(s.cluster.node))], windowChoice(redraw)),
-      problemTable(problems, troubled.total - troubled.data.length, backends.total - backends.data.length),
-      held.data.map((v) => h('p', { class: 'banner notice', key: `held ${serviceKey(v)}` }, mark('held'), ' Service ', serviceLink(v), ': ', why(v))),
+      problemTable(s, place.query.problems === 'all'),
+      s.notices.slice(0, most).map((n) => h('p', { class: 'banner notice', key: `${n.code} ${n.object}` }, mark('held', n.state), ' ', subject(n), ': ', text(n.reason, 300))),
+      tier(s, members?.data),
       figures([
-        ...trafficFigures(t.requests || !t.connections ? 'http' : 'tcp', t),
+        ...trafficFigures(s.requests && (t.requests || !t.connections) ? 'http' : s.udp ? '' : 'tcp', t),
         ['Open connections', count(total.active), total.max > 0 && `limit ${count(total.max)}`],
-        ['Servers', count(s.backends.total), serverStates(s.backends)],
+        ['Servers', count(s.backends.total), serverStates(s)],
       ]),
-      trafficCharts(history),
+      trafficCharts(history, '', !!s.requests),
       s.oldProcesses?.map((p) => h('p', { class: 'note' }, `The previous process ${p.pid} (version ${plain(p.version)}) still serves ${amount(p.connections, 'connection')}.`)),
       members && nodeTraffic(members.data),
       section(
@@ -192,7 +164,7 @@ export const overview: View = async () => {
             { title: 'Address', cell: (e) => [plain(e.address), ' ', h('small', null, e.protocol)], kind: 'name' },
             { title: 'Active', cell: (e) => active(e.active, e.max), kind: 'number' },
             { title: 'New connections', cell: (e) => perSecond(inWindow(e).connections), kind: 'number' },
-            { title: 'Requests', cell: (e) => perSecond(inWindow(e).requests), kind: 'number' },
+            { title: 'Requests or datagrams', cell: (e) => perSecond(inWindow(e).datagrams ?? inWindow(e).requests), kind: 'number' },
             ...trafficColumns<EntrypointTraffic>().slice(1),
             { title: 'In', cell: (e) => bytesPerSecond(inWindow(e).bytesIn), kind: 'number' },
             { title: 'Out', cell: (e) => bytesPerSecond(inWindow(e).bytesOut), kind: 'number' },

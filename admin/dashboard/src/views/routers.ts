@@ -20,7 +20,7 @@ export function routerLink(r: Router): Child {
 /** The traffic of the services that these routers lead to. */
 export function fetchRouterTraffic(t: Topology, list: Router[]): Promise<Traffic> {
   const services = new Set([...list.flatMap((r) => t.services.get(targetOf(r)) ?? []), ...list.flatMap((r) => [...servicesBelow(t, targetOf(r))])]);
-  return fetchServiceTraffic(t, [...services].slice(0, maxServices));
+  return fetchServiceTraffic([...services].slice(0, maxServices));
 }
 
 /** A router has the state of its service, unless it is blocked. */

@@ -3,7 +3,7 @@ import { extendHistory, trafficCharts } from '../chart';
 import { h } from '../dom';
 import { count, latency, plain, text } from '../format';
 import { overrideButtons } from '../overrides';
-import { active, banner, facts, figures, heading, inWindow, nothing, section, serverKey, serviceLink, since, stateAndAge, trafficFigures, why, windowChoice } from '../parts';
+import { active, banner, facts, figures, heading, inWindow, nothing, roleAndLag, section, serverKey, serviceLink, since, stateAndAge, trafficFigures, why, windowChoice } from '../parts';
 import { link } from '../place';
 import { redraw, type View } from '../shell';
 import { failureTable } from './errors';
@@ -33,6 +33,7 @@ export const server: View = async (place) => {
     facts([
       ['Service', serviceLink(b)],
       ['Name', b.name && text(b.name)],
+      ['Role', roleAndLag(t)],
       ['Weight', count(b.weight)],
       ['Priority', b.priority > 0 && count(b.priority)],
       ['Discovered by', b.sources && text(b.sources.join(', '))],

@@ -1,6 +1,6 @@
 import { get, type BackendTraffic } from '../api';
 import { overrideButtons } from '../overrides';
-import { active, serverKey, serverLink, choice, filter, heading, nothing, actionColumn, pager, pageSize, serviceLink, stateAndAge, table, trafficColumns, why, windowChoice, type Column } from '../parts';
+import { active, serverKey, serverLink, choice, filter, heading, nothing, actionColumn, pager, pageSize, roleAndLag, serviceLink, stateAndAge, table, trafficColumns, why, windowChoice, type Column } from '../parts';
 import { text, count } from '../format';
 import { h } from '../dom';
 import { link } from '../place';
@@ -13,15 +13,17 @@ const states: [string, string][] = [
   ['ejected', 'ejected'],
   ['failing', 'failing'],
   ['draining', 'draining'],
+  ['standby', 'standby'],
   ['unused', 'weight 0'],
   ['unknown', 'not checked yet'],
 ];
 
-export function serverColumns(): Column<BackendTraffic>[] {
+export function serverColumns(rows: BackendTraffic[]): Column<BackendTraffic>[] {
   return [
     { title: 'State', cell: stateAndAge },
     { title: 'Server', cell: serverLink, kind: 'name', sort: 'name' },
     { title: 'Service', cell: serviceLink, kind: 'name' },
+    ...(rows.some((b) => b.role) ? [{ title: 'Role', cell: roleAndLag }] : []),
     { title: 'Reason', cell: why, kind: 'text' },
     { title: 'Active', cell: (b) => active(b.active, b.max), kind: 'number', sort: 'active' },
     ...trafficColumns<BackendTraffic>(),
@@ -37,7 +39,7 @@ export const servers: View = async (place) => {
     service && h('p', { key: 'service' }, 'Servers of service ', text(service), ` (${protocol || 'any protocol'}). `, h('a', { href: link(['servers']) }, 'Show all')),
     list.total === 0
       ? nothing(q || state || service ? 'No server matches.' : 'The configuration has no servers.')
-      : table('Servers', [...serverColumns(), ...actionColumn<BackendTraffic>(overrideButtons)], list.data, serverKey, place),
+      : table('Servers', [...serverColumns(list.data), ...actionColumn<BackendTraffic>(overrideButtons)], list.data, serverKey, place),
     pager(place, list.total),
   ];
 };

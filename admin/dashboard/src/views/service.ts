@@ -6,14 +6,12 @@ import { overrideButtons } from '../overrides';
 import { actionColumn, banner, facts, figures, heading, inWindow, nothing, section, serverKey, stateAndAge, table, trafficFigures, why, windowChoice } from '../parts';
 import { link } from '../place';
 import { redraw, type View } from '../shell';
-import { fetchServiceTraffic, fetchTopology, keyOf, providerOf, servicesBelow } from '../topology';
+import { fetchTopology, keyOf, providerOf } from '../topology';
 import { failureTable } from './errors';
 import { fetchMap } from './map';
 import { serverColumns } from './servers';
 
 const maxServers = 20;
-/** The most services below this one whose state is fetched. */
-const maxServices = 100;
 
 export const service: View = async (place) => {
   const [, protocol = '', name = ''] = place.path;
@@ -24,20 +22,18 @@ export const service: View = async (place) => {
   const topology = await fetchTopology();
   const s = topology.services.get(key);
   if (!s) return missing;
-  const [traffic, states, servers, errors, drawMap] = await Promise.all([
+  const [traffic, servers, errors, drawMap] = await Promise.all([
     get<ServiceTraffic[]>('traffic/services', { ...which, history: true }),
-    s.services && fetchServiceTraffic(topology, [...servicesBelow(topology, key)].slice(0, maxServices)),
     get<BackendTraffic[]>('traffic/backends', { ...which, per_page: maxServers }),
     maybe<Failure[]>('errors', which),
     fetchMap({ kind: 'service', protocol, name }, { ...place, query: { ...place.query, servers: 'collapsed' } }),
   ]);
   const [t] = traffic.data;
   if (!t) return missing;
-  const condition = states?.get(key) ?? t;
   const history = extendHistory(key, t.history ?? []);
   return () => [
     heading(title, t.backends > 0 && overrideButtons(t), windowChoice(redraw)),
-    banner(condition.state, stateAndAge(condition), ' ', why(condition)),
+    banner(t.state, stateAndAge(t), ' ', why(t)),
     figures([...trafficFigures(protocol, inWindow(t)), ['Active', count(t.active), `${count(t.waiting)} queued`]]),
     trafficCharts(history, protocol),
     facts([
@@ -49,7 +45,7 @@ export const service: View = async (place) => {
     servers.total > 0 &&
       section(
         'Servers',
-        table('Servers', [...serverColumns().filter((c) => c.title !== 'Service'), ...actionColumn<BackendTraffic>(overrideButtons)], servers.data, serverKey),
+        table('Servers', [...serverColumns(servers.data).filter((c) => c.title !== 'Service'), ...actionColumn<BackendTraffic>(overrideButtons)], servers.data, serverKey),
         servers.total > maxServers && h('p', null, h('a', { href: link(['servers'], which) }, `All ${count(servers.total)} servers`)),
       ),
     !!errors?.total && section('Recent errors', failureTable(errors.data)),

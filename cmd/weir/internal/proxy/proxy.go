@@ -77,7 +77,8 @@ func parseAddress(text string, schemes ...string) (Address, error) {
 	a.Port, err = strconv.Atoi(cmp.Or(u.Port(), "0"))
 	switch {
 	case a.Scheme != "" && !slices.Contains(schemes, a.Scheme):
-		return a, fmt.Errorf("the scheme must be %s", strings.Join(schemes, " or "))
+		list := strings.Replace(strings.Join(schemes, " or "), " or ", ", ", max(len(schemes)-2, 0))
+		return a, fmt.Errorf("the scheme must be %s", list)
 	case u.User != nil || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "":
 		return a, errors.New("a path, query or user name needs a configuration file; start with --print")
 	case a.Host != "" && !a.isIP() && !hostName.MatchString(a.Host):

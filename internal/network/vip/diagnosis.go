@@ -1,0 +1,57 @@
+package vip
+
+import (
+	"net/netip"
+	"slices"
+	"time"
+)
+
+// Diagnosis describes the health of an address for operators.
+type Diagnosis struct {
+	IP    netip.Addr
+	Owned bool   // by any known node
+	Rival string // another host that uses the address while this node owns it
+	Fault string // why this node cannot own the address
+	Delay string // why this node has not taken the address, if it has no owner and there is no Fault
+}
+
+// Diagnose returns the health of each address. Secondary addresses count as part of their first address.
+func (m *Manager) Diagnose() (all []Diagnosis) {
+	m.call(func(now time.Time) {
+		for _, a := range m.elector.addrs {
+			d := m.elector.diagnose(a, now)
+			d.Owned = slices.ContainsFunc(m.Assignments(), func(p Assignment) bool { return p.IP == a.IP && p.Node != "" })
+			for _, b := range a.group() {
+				if err := m.host.usable(b); err != nil {
+					d.Fault = err.Error()
+				}
+			}
+			all = append(all, d)
+		}
+	})
+	return all
+}
+
+func (e *Elector) diagnose(a *address, now time.Time) Diagnosis {
+	d := Diagnosis{IP: a.IP, Fault: a.conditions.Failure, Delay: "the nodes have not elected an owner yet"}
+	if a.role == Standby && now.Sub(a.failedAt) < 2*retryDelay {
+		d.Fault = "weir cannot configure the address; it needs CAP_NET_ADMIN and CAP_NET_RAW"
+	}
+	switch {
+	case e.status.Reason != "":
+		d.Delay = e.status.Reason
+	case a.pending(), now.Before(a.acquisition.benchedUntil):
+		d.Delay = `its driver has not acquired it; see "weir events"`
+	case a.inUse:
+		d.Delay = "a host that is not a reachable member of the cluster uses it"
+	}
+	if a.role != Owner {
+		return d
+	}
+	if other, claim := e.rival(a, now); other != nil && claim.Role == Owner {
+		d.Rival = "node " + other.name
+	} else if a.conflict.reported {
+		d.Rival = "the host with the MAC address " + a.conflict.from.String()
+	}
+	return d
+}

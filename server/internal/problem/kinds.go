@@ -1,0 +1,56 @@
+package problem
+
+// The severities.
+const (
+	Critical = "critical" // clients fail, or data is at risk
+	Warning  = "warning"
+	Notice   = "notice" // no action is needed
+)
+
+// Kind is a kind of problem, with its usual severity and the next step.
+type Kind struct{ Code, Severity, State, Hint string }
+
+// The kinds. Their codes are stable, and docs/how-to/troubleshooting.md explains each.
+var (
+	NotReady        = Kind{"not-ready", Critical, "down", "see the log for what weir is waiting for"}
+	ReloadFailed    = Kind{"reload-failed", Warning, "failed", `fix the errors that "weir check" lists`}
+	InvalidObject   = Kind{"invalid-object", Warning, "failed", "correct the file, label or resource"}
+	Overloaded      = Kind{"overloaded", Warning, "warning", "raise the memory limit, or add nodes"}
+	NearLimit       = Kind{"near-limit", Warning, "warning", `raise the limit; see "weir check --host"`}
+	ServiceDown     = Kind{"service-down", Critical, "down", `see "weir servers" for the state of each server`}
+	ServicePanic    = Kind{"service-panic", Critical, "panic", "restore the servers, or correct the health check"}
+	ServiceQueueing = Kind{"service-queueing", Warning, "queueing", "add servers, or raise their maxConnections"}
+	ServiceFailing  = Kind{"service-failing", Warning, "failing", `see "weir errors"`}
+	DatagramsLost   = Kind{"datagrams-lost", Warning, "failing", `see "weir errors"`}
+	NoPrimary       = Kind{"no-primary", Critical, "down", "restore the primary, or promote a replica"}
+	PrimaryConflict = Kind{"primary-conflict", Critical, "conflict", "check which server has the latest data"}
+	NoActiveServer  = Kind{"no-active-server", Critical, "down", `check this node's network, or run "weir primary"`}
+	ServerDown      = Kind{"server-down", Warning, "down", "check the server and the network path to it"}
+	ServerFailing   = Kind{"server-failing", Warning, "failing", `see "weir errors" and the server's log`}
+	LoginRejected   = Kind{"check-login-rejected", Warning, "warning", "correct the account or the check's password"}
+	CheckIncomplete = Kind{"check-incomplete", Warning, "warning", "check the health check's account and settings"}
+	DiscoveryFailed = Kind{"discovery-failed", Warning, "failed", `check the source; see "weir discovery"`}
+	DiscoveryEmpty  = Kind{
+		"discovery-empty", Warning, "empty", `check the name and its records; see "weir discovery"`,
+	}
+	CertificateFailed   = Kind{"certificate-failed", Warning, "failed", "fix the cause; weir retries automatically"}
+	CertificateExpiring = Kind{"certificate-expiring", Warning, "expiring", "replace or renew the certificate"}
+	CertificateExpired  = Kind{"certificate-expired", Critical, "expired", "replace or renew the certificate"}
+	NodeFailed          = Kind{
+		"node-failed", Warning, "failed", "check the node and the network path to its cluster port",
+	}
+	NodeNotJoined    = Kind{"node-not-joined", Warning, "failed", "check the node, its cluster port, name and key"}
+	NodeNameConflict = Kind{"node-name-conflict", Warning, "warning", "give each node its own cluster.node"}
+	NodeStateUnsaved = Kind{"node-state-unsaved", Warning, "warning", "check its disk and the file's permissions"}
+	NodesDiffer      = Kind{"nodes-differ", Warning, "warning", "compare their configurations and servers"}
+	VIPUnowned       = Kind{
+		"vip-no-owner", Critical, "down", `run "weir status" and "weir check --host" on each node`,
+	}
+	VIPDuplicate       = Kind{"vip-duplicate", Critical, "conflict", "remove the address from the other host"}
+	VIPIneligible      = Kind{"vip-ineligible", Warning, "warning", "check the interface and the track conditions"}
+	BGPDown            = Kind{"bgp-down", Warning, "down", "check the router and the settings of the peer"}
+	KernelFallback     = Kind{"kernel-fallback", Warning, "warning", `run "weir check --host"`}
+	ServiceHeld        = Kind{"service-held", Notice, "held", ""}
+	ServerDraining     = Kind{"server-draining", Notice, "draining", ""}
+	CertificatePending = Kind{"certificate-pending", Notice, "pending", ""}
+)

@@ -1,0 +1,217 @@
+package status
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/discovery"
+	"github.com/weirlb/weir/health"
+	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/problem"
+	"github.com/weirlb/weir/server/internal/topology"
+	"github.com/weirlb/weir/upstream"
+)
+
+// symptoms are the objects that a traffic report has found in an unusual state. Several symptoms can have one cause.
+type symptoms struct {
+	view     *topology.View
+	servers  []serverSymptom
+	services []symptom
+	dropping map[string]uint64 // by UDP entrypoint: datagrams of the last minute that weir had no capacity for
+}
+
+type symptom struct {
+	service       plan.ServiceKey
+	state, reason string
+	since         time.Time
+	failing       bool // see stillFailing
+}
+
+type serverSymptom struct {
+	symptom
+	addr  netip.AddrPort
+	check health.Status
+}
+
+// causes holds a problem of each service's sources or servers.
+type causes map[plan.ServiceKey]*admin.Finding
+
+// stillFailing reports whether the last minute had too many errors, unless the last seconds show a recovery.
+func stillFailing(counted *windowTotals) bool {
+	recent := &counted[tenSeconds]
+	return failing(&counted[oneMinute]) != "" && (recent.Errors > 0 || recent.attempts() < minErrors)
+}
+
+func affected(key plan.ServiceKey) admin.AffectedService {
+	return admin.AffectedService{Service: key.Name, Protocol: string(key.Protocol)}
+}
+
+func (s *symptoms) diagnose(l *problem.List) {
+	s.diagnoseServices(l, s.diagnoseSources(l), s.diagnoseServers(l))
+	for name, n := range s.dropping {
+		cause := fmt.Sprintf("%d datagrams were dropped in the last minute, because a limit or buffer was full", n)
+		l.Add(problem.DatagramsLost, "entrypoint "+name, cause).Hint = "raise the limit that the log names"
+	}
+}
+
+func (s *symptoms) diagnoseSources(l *problem.List) causes {
+	found := make(causes)
+	for _, source := range s.view.Sources {
+		kind, cause := problem.DiscoveryEmpty, "it lists no servers"
+		switch status := source.Status; {
+		case source.Kept > 0 && status.Outcome == discovery.OK:
+			cause = "it lists no healthy server, so the previous servers stay in use"
+		case source.Provided:
+			continue
+		case status.Outcome == discovery.Failed && status.Stale:
+			kind, cause = problem.DiscoveryFailed, "its last result is stale: "+status.Error
+		case status.Outcome == discovery.Failed:
+			kind, cause = problem.DiscoveryFailed, status.Error
+		case status.Outcome != discovery.Empty:
+			continue
+		case source.Resolver != "":
+			cause = "the name does not exist (NXDOMAIN), or has no usable records"
+		}
+		found[source.Key] = l.Add(kind, "discovery "+source.Name, cause, affected(source.Key))
+	}
+	return found
+}
+
+func (s *symptoms) diagnoseServers(l *problem.List) causes {
+	found, down := make(causes), make(map[netip.AddrPort]bool)
+	for _, b := range s.servers {
+		if b.state == "down" && !b.check.Conflict && !b.check.Rejected {
+			down[b.addr] = true
+		}
+	}
+	lossy := make(map[plan.ServiceKey]bool) // their problem is DatagramsLost
+	for _, v := range s.services {
+		lossy[v.service] = v.failing && v.service.Protocol == plan.UDP
+	}
+	var unchecked []serverSymptom
+	add := func(b serverSymptom, kind problem.Kind, cause string) *admin.Finding {
+		return l.Add(kind, "server "+upstream.Show(b.addr), cause, affected(b.service))
+	}
+	for _, b := range s.servers {
+		switch {
+		case b.check.Conflict:
+			cause := "server " + upstream.Show(b.addr) + ": " + b.check.Warning
+			found[b.service] = l.Add(problem.PrimaryConflict, serviceObject(b.service), cause, affected(b.service))
+		case b.check.Rejected:
+			found[b.service] = add(b, problem.LoginRejected, b.check.Warning)
+		case b.state == "down":
+			found[b.service] = add(b, problem.ServerDown, b.reason)
+			if b.check.Health == upstream.Down && wantedRole(s.view, b.service) == "" { // a healthy standby is down too
+				found[b.service].Since = b.check.Since
+			}
+		case b.state == "ejected", b.state == "failing" && b.failing && !lossy[b.service]:
+			unchecked = append(unchecked, b)
+		case b.state == "draining":
+			add(b, problem.ServerDraining, b.reason)
+		case b.check.Warning != "":
+			add(b, problem.CheckIncomplete, b.check.Warning)
+		case roleUnknown(&b.check):
+			add(b, problem.CheckIncomplete, b.check.Err.Error())
+		}
+	}
+	for _, b := range unchecked { // last, because the health check of another service knows the cause better
+		kind := problem.ServerDown
+		if !down[b.addr] {
+			kind = problem.ServerFailing
+			kind.State = b.state
+		}
+		found[b.service] = add(b, kind, b.reason)
+	}
+	return found
+}
+
+// roleUnknown reports whether the last probe failed without counting against the server, because it returned no role.
+func roleUnknown(check *health.Status) bool { return check.Err != nil && check.Streak == 0 }
+
+func serviceObject(key plan.ServiceKey) string {
+	return fmt.Sprintf("service %s (%s)", key.Name, key.Protocol)
+}
+
+func (s *symptoms) diagnoseServices(l *problem.List, sources, servers causes) {
+	first := make(map[string]plan.ServiceKey) // services with the same problem and servers are listed together
+	covered := sync.OnceValue(s.withFallback)
+	for _, v := range s.services {
+		pool := s.view.Pools[v.service]
+		add := func(kind problem.Kind, cause string) *admin.Finding {
+			id := kind.Code + serverSet(pool)
+			if _, ok := first[id]; !ok || kind == problem.ServiceHeld {
+				first[id] = v.service
+			}
+			f := l.Add(kind, serviceObject(first[id]), cause, affected(v.service))
+			f.Since = control.Earlier(f.Since, v.since)
+			return f
+		}
+		switch stats := pool.Stats(); {
+		case v.state == "held":
+			add(problem.ServiceHeld, v.reason)
+		case stats.Backends == 0 && sources[v.service] != nil:
+			sources[v.service].Severity = problem.Critical
+		case stats.Switching:
+			add(problem.NoActiveServer, switchReason(pool))
+		case v.state == "down" && wantedRole(s.view, v.service) == "primary":
+			add(problem.NoPrimary, "it has no usable primary")
+		case v.state == "down":
+			f := servers[v.service]
+			if f == nil || stats.Backends > 1 {
+				kind := problem.ServiceDown
+				kind.Severity = problem.Warning
+				f = add(kind, v.reason)
+			}
+			if !covered()[v.service] {
+				f.Severity = problem.Critical
+			}
+		case v.state == "panic":
+			add(problem.ServicePanic, v.reason)
+		case v.state == "queueing":
+			add(problem.ServiceQueueing, v.reason)
+		case v.failing && v.service.Protocol == plan.UDP:
+			add(problem.DatagramsLost, "its servers refuse datagrams or do not respond: "+v.reason)
+		case v.failing && servers[v.service] == nil:
+			add(problem.ServiceFailing, v.reason)
+		}
+	}
+}
+
+// serverSet returns a text that is equal for pools with the same servers, unless they have none.
+func serverSet(pool *topology.PoolView) string {
+	var addrs []string
+	for _, b := range pool.Backends() {
+		addrs = append(addrs, b.Addr().String())
+	}
+	slices.Sort(addrs)
+	return cmp.Or(strings.Join(addrs, " "), pool.Service())
+}
+
+// withFallback returns the TCP and UDP services for which a failover service has a usable fallback.
+func (s *symptoms) withFallback() map[plan.ServiceKey]bool {
+	covered := make(map[plan.ServiceKey]bool)
+	for key, service := range s.view.Plan.Services {
+		if f := service.Failover; f != nil {
+			if pool := s.view.Pools[key.Protocol.Key(f.Fallback)]; pool != nil && pool.Stats().InUse > 0 {
+				covered[key.Protocol.Key(f.Service)] = true
+			}
+		}
+	}
+	return covered
+}
+
+// switchReason returns why the clients of a pool with activeStandby wait.
+func switchReason(pool *topology.PoolView) string {
+	if o := pool.Options(); o.Active != nil && !o.Switching {
+		return "this node cannot use the active server " + upstream.Show(o.Active.Addr()) +
+			", and the nodes have not chosen another"
+	}
+	return "clients wait until the nodes have agreed on the active server"
+}
