@@ -9,11 +9,13 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
@@ -33,7 +35,22 @@ func startExample(t testing.TB, name string, changes ...string) *weirtest.WeirPr
 	}
 	config = regexp.MustCompile(`healthCheck: \{ *`).ReplaceAllString(config, "healthCheck: { timeout: 1m, ")
 	config = regexp.MustCompile(`(?m)^( +)healthCheck:\n`).ReplaceAllString(config, "${1}healthCheck:\n${1}  timeout: 1m\n")
-	return weirtest.Weir(t, strings.ReplaceAll(config, ", }", " }"))
+	w := weirtest.Weir(t, strings.ReplaceAll(config, ", }", " }"))
+	if name == "galera" { // its tests start with a server or a node missing
+		return w
+	}
+	weirtest.Await(t, soon, func() string {
+		var status admin.Status
+		var servers []admin.Backend
+		w.JSON("/api/v1/backends", &servers)
+		w.JSON("/api/v1/status", &status)
+		unchecked := func(b admin.Backend) bool { return b.WantedRole != "" && b.Health == "unknown" }
+		if len(status.Problems) == 0 && !slices.ContainsFunc(servers, unchecked) {
+			return ""
+		}
+		return fmt.Sprintf("example %s has the problems %+v, want none and all roles known", name, status.Problems)
+	})
+	return w
 }
 
 // startExample starts an example on the balancer.
