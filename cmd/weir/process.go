@@ -71,8 +71,9 @@ func newUpgrade() *cobra.Command {
 		Use:   "upgrade",
 		Short: "Replace the weir process with zero downtime",
 		Long: `Start a new weir process from the same path with the same arguments, and wait until it serves
-traffic. The new process takes over all listening sockets. The old process finishes its open
-connections and then exits.
+traffic. The new process takes over all listening sockets and UDP flows. After the probation, it also
+takes over TCP connections in plaintext or with TLS passthrough, unless engine.upgradeConnections is
+drain. The old process finishes its other connections and then exits.
 
 If the new process does not become ready, the old process continues, and the command prints the
 reason and exits with 1. SIGUSR2 starts the same upgrade and logs the result.`,
