@@ -29,21 +29,28 @@ type Row struct {
 	Same string // the key whose keys are the same
 }
 
-// misplaced lists keys that a type has but that are refused in this place.
-var misplaced = []string{
-	"tcp.services.NAME.loadBalancer.healthCheck.mode",
-	"tcp.services.NAME.loadBalancer.healthCheck.followRedirects",
-	"tcp.services.NAME.loadBalancer.healthCheck.name",
-	"tcp.services.NAME.loadBalancer.healthCheck.recordType",
-	"udp.services.NAME.loadBalancer.healthCheck.mode",
-	"udp.services.NAME.loadBalancer.healthCheck.followRedirects",
-	"udp.services.NAME.loadBalancer.healthCheck.database",
-	"udp.services.NAME.loadBalancer.healthCheck.user",
-	"http.services.NAME.loadBalancer.healthCheck.database",
-	"http.services.NAME.loadBalancer.healthCheck.name",
-	"http.services.NAME.loadBalancer.healthCheck.recordType",
-	"http.services.NAME.loadBalancer.healthCheck.user",
+// checkUse describes the health check in one kind of service. All kinds share one type in the schema.
+type checkUse struct {
+	types   []string // the allowed values of type
+	refused []string // keys
 }
+
+var healthChecks = map[string]checkUse{
+	"tcp.services.NAME.loadBalancer.healthCheck": {
+		types:   strings.Fields("tcp tls http grpc postgres mysql redis mongodb patroni dns command"),
+		refused: strings.Fields("mode followRedirects"),
+	},
+	"udp.services.NAME.loadBalancer.healthCheck": {
+		types:   strings.Fields("udp dns tftp tcp http command"),
+		refused: strings.Fields("mode followRedirects service " + databaseKeys),
+	},
+	"http.services.NAME.loadBalancer.healthCheck": {
+		types:   strings.Fields("http grpc tcp tls command"),
+		refused: strings.Fields("name recordType " + databaseKeys),
+	},
+}
+
+const databaseKeys = "database maxLag passwordEnv passwordFile query role sentinel user"
 
 // Sections returns the keys that a schema from config.Schema describes. Keys of HTTP middlewares follow the section http, each
 // kind in a section of its own.
@@ -123,14 +130,19 @@ func (l *lister) rows(section, at string, s *schema) {
 		return
 	}
 	s = l.root.resolve(s)
+	check, isCheck := healthChecks[section+"."+at]
 	for _, key := range slices.Sorted(maps.Keys(s.Properties)) {
 		property, here := s.Properties[key], strings.TrimPrefix(at+"."+key, ".")
-		if slices.Contains(misplaced, section+"."+here) {
+		if slices.Contains(check.refused, key) {
 			continue
+		}
+		values := property.values()
+		if isCheck && key == "type" {
+			values = check.types
 		}
 		l.add(Row{
 			Key: here, Default: property.defaultText(), Required: slices.Contains(s.Required, key),
-			Meaning: property.Description, Values: property.values(),
+			Meaning: property.Description, Values: values,
 		})
 		if section == "http" && strings.HasPrefix(here, "middlewares.NAME.") {
 			continue // has its own section
@@ -153,11 +165,15 @@ func (l *lister) rows(section, at string, s *schema) {
 }
 
 // refer adds a single reference if the keys of s are already listed elsewhere, and reports whether it did. Types with one
-// or two keys, and those with misplaced keys, are always written out.
+// or two keys, and those that contain a health check, are always written out.
 func (l *lister) refer(section, at string, s *schema) bool {
 	here := section + "." + at
-	isMisplaced := func(key string) bool { return strings.HasPrefix(key, here+".") }
-	if s.Ref == "" || len(l.root.resolve(s).Properties) < 3 || slices.ContainsFunc(misplaced, isMisplaced) {
+	for path := range healthChecks {
+		if strings.HasPrefix(path+".", here+".") {
+			return false
+		}
+	}
+	if s.Ref == "" || len(l.root.resolve(s).Properties) < 3 {
 		return false
 	}
 	first, again := l.shown[s.Ref]
@@ -186,6 +202,8 @@ func (s *schema) defaultText() string {
 			return strconv.FormatFloat(number, 'f', -1, 64)
 		}
 		return fmt.Sprint(s.Default)
+	case strings.Contains(s.Description, "Default: "): // it depends on other keys
+		return ""
 	case s.Type == "boolean":
 		return "false"
 	case isZero(s):
