@@ -20,7 +20,7 @@ func markdownPage(r *results) string {
 		"## Costs",
 		wrap("", "The table shows the CPU time for one unit of work, or the memory for an idle connection. *Ratio* is "+
 			"weir's cost divided by the cheapest rival's cost: the median of the rounds, with the quartiles in "+
-			"parentheses. *Target* is the ratio that weir aims for. A dash means that the balancer does not support the "+
+			"parentheses. A dash means that the balancer does not support the "+
 			"work, and *overloaded* that it did not sustain the rate. The rivals are general proxies, also for DNS."),
 		markdownTable(costTable(r.Scenarios, r.Entrants)),
 		problems(r.Scenarios),
@@ -62,6 +62,9 @@ func conclusions(r *results) string {
 		}
 	}
 	list("Largest leads", wins[:min(len(wins), 4)])
+	if n := uncertainLeads(r.Scenarios); n > 0 {
+		text += wrap("- ", fmt.Sprintf("**Uncertain:** In %d of the leads, the upper quartile is 1.00 or more.", n))
+	}
 	list(fmt.Sprintf("Level within %.0f%%", 100*tolerance), level)
 	list("More CPU time", losses)
 	list("Less memory", smaller)
@@ -72,6 +75,16 @@ func conclusions(r *results) string {
 			"chart omit the DNS workload.")
 	}
 	return text
+}
+
+// uncertainLeads counts the wins in CPU time whose upper quartile rounds to 1.00 or more.
+func uncertainLeads(all []*outcome) (n int) {
+	for _, o := range ranked(all, false) {
+		if verdict(o) == 0 && o.ratioTo(o.cheapest()).High >= 0.995 {
+			n++
+		}
+	}
+	return n
 }
 
 // isDNS reports whether o is the DNS workload. Its ratio overstates weir's lead, as all rivals are general proxies.

@@ -50,9 +50,9 @@ func TestReport(t *testing.T) {
 			"**More memory:** Idle (2.00)", "dnsdist, were not compared",
 		},
 		chartPath:  {"0.80 of HAProxy", "1.50 of nginx"},
-		"terminal": {"2.00  worse"},
+		"terminal": {"2.00  worse", "0.75, missed"},
 		pagePath: {
-			"| Win | µs | 8.00 | 10.0 | 20.0 | 0.80 | 0.75, missed |", "| Loss | p99 | 20 | +50 | overloaded | +70 |",
+			"| Win | µs | 8.00 | 10.0 | 20.0 | 0.80 |\n", "| Loss | p99 | 20 | +50 | overloaded | +70 |",
 			"nginx had 3 failed exchanges", "nginx failed: crash", "| DNS | µs | 1.00 | - | 4.00 | 0.25 |",
 		},
 	} {

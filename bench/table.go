@@ -31,7 +31,12 @@ func progressText(o *outcome) string {
 // summaryText has all results of a run, for a terminal.
 func summaryText(r *results) string {
 	var b strings.Builder
-	for _, t := range [][][]string{costTable(r.Scenarios, r.Entrants), latencyTable(r.Scenarios, r.Entrants), baselineTable(r.Scenarios)} {
+	costs := costTable(r.Scenarios, r.Entrants)
+	costs[0] = append(costs[0], "Target")
+	for i, o := range r.Scenarios {
+		costs[i+1] = append(costs[i+1], targetCell(o))
+	}
+	for _, t := range [][][]string{costs, latencyTable(r.Scenarios, r.Entrants), baselineTable(r.Scenarios)} {
 		if len(t) > 1 {
 			b.WriteString("\n" + columns(t))
 		}
@@ -47,13 +52,13 @@ func namesOf(entrants []*entrant) (names []string) {
 }
 
 func costTable(outcomes []*outcome, entrants []*entrant) [][]string {
-	t := [][]string{slices.Concat([]string{"Work", "Unit"}, namesOf(entrants), []string{"Ratio", "Target"})}
+	t := [][]string{slices.Concat([]string{"Work", "Unit"}, namesOf(entrants), []string{"Ratio"})}
 	for _, o := range outcomes {
 		line := []string{o.Title, string(o.Unit)}
 		for _, e := range entrants {
 			line = append(line, costCell(o, o.row(e.Name)))
 		}
-		t = append(t, append(line, o.ratioTo(o.cheapest()).String(), targetCell(o)))
+		t = append(t, append(line, o.ratioTo(o.cheapest()).String()))
 	}
 	return t
 }
