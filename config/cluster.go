@@ -21,7 +21,7 @@ import (
 type Cluster struct {
 	Name      string   `yaml:"name" need:"true" secret:"no" doc:"Name of the cluster. Nodes with a different cluster name are rejected. A change requires a restart."`
 	Node      string   `yaml:"node" secret:"no" doc:"Name of this node, which must be unique in the cluster. Default: the host name. A change requires a restart."`
-	Bind      string   `yaml:"bind" need:"true" secret:"no" doc:"Address for TCP and UDP traffic between nodes, as ip:port. A change requires a restart."`
+	Bind      string   `yaml:"bind" secret:"no" doc:"Address for TCP and UDP traffic between nodes, as ip:port or :port. Default: this host's entry in join, or else port 7946 at the address from which it reaches the other nodes. A change requires a restart."`
 	Advertise string   `yaml:"advertise" secret:"no" doc:"Address at which other nodes reach this node, as ip:port or ip. Required if bind is 0.0.0.0 or [::]. Default: bind. A change requires a restart."`
 	Join      []string `yaml:"join" secret:"no" doc:"Nodes to contact at startup; one reachable node is enough. Each entry is ip:port, ip, host:port, host, or srv+NAME for an SRV record. The default port is 7946. A change requires a restart."`
 	KeyFile   string   `yaml:"keyFile" secret:"no" doc:"File with up to 4 cluster keys in base64, one per line, each at least 16 bytes long. The first key encrypts. Required unless all addresses are loopback addresses. A change requires a restart."`
@@ -32,7 +32,7 @@ type Cluster struct {
 	Witness   []string         `yaml:"witness" secret:"no" doc:"IP addresses in the clients' network, such as the gateway. A node that cannot reach them passes its virtual IPs to a node that can. If it cannot reach another node either, it releases its virtual IPs."`
 }
 
-func (c *Cluster) setDefaults() { c.Profile = "lan" }
+func (c *Cluster) setDefaults() { c.Name, c.Profile = "weir", "lan" }
 
 func (n *Cluster) check(c *checker) {
 	if n == nil {
@@ -55,7 +55,10 @@ func (n *Cluster) check(c *checker) {
 func (n *Cluster) checkBind(c *checker) {
 	socket, err := netip.ParseAddrPort(n.Bind)
 	bind, bound := socket.Addr().Unmap(), err == nil
-	if n.Bind != "" && !bound {
+	port, hasNoHost := strings.CutPrefix(n.Bind, ":")
+	_, portErr := parsePort(port)
+	automatic := n.Bind == "" || (hasNoHost && portErr == nil)
+	if !automatic && !bound {
 		c.fail("cluster.bind", fmt.Sprintf("%q is not ip:port", abbreviated(n.Bind)), `write it like "10.0.0.11:7946"`)
 	}
 	advertise, written := parseAdvertise(n.Advertise)
@@ -70,7 +73,7 @@ func (n *Cluster) checkBind(c *checker) {
 		c.failf("cluster.advertise", "%q is not an address at which other nodes can reach this node", abbreviated(n.Advertise))
 	}
 	switch {
-	case !bound || n.KeyFile != "":
+	case (!bound && !automatic) || n.KeyFile != "":
 	case bind.IsLoopback() && advertise.IsLoopback():
 		c.warn("cluster.keyFile", "missing, so every user of this host can join the cluster and run programs as weir's user",
 			"create a key with `openssl rand -base64 32` and name its file here")

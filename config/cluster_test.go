@@ -37,7 +37,9 @@ func TestClusterIsChecked(t *testing.T) {
 		{"wide area", `bind: "127.0.0.1:7946", profile: wan`, nil},
 		{"itself among all nodes", `bind: "127.0.0.1:7946", join: ["127.0.0.1:7946", "127.0.0.2:7946"]`, nil},
 
-		{"no bind", `node: a`, []string{`cluster.bind: missing (Address for TCP and UDP traffic between nodes, as ip:port)`}},
+		{"no bind", `keyFile: k`, nil},
+		{"only a port", `bind: ":7947", keyFile: k`, nil},
+		{"neither bind nor key", `node: a`, []string{`cluster.keyFile: missing (traffic between nodes must be encrypted unless it stays on loopback)`}},
 		{"a host to bind to", `bind: "lb-1:7946"`, []string{`cluster.bind: "lb-1:7946" is not ip:port (write it like "10.0.0.11:7946")`}},
 		{"unknown profile", `bind: "127.0.0.1:1", profile: vpn`, []string{`cluster.profile: unknown value "vpn" (one of lan, wan)`}},
 		{"no key", `bind: "10.0.0.1:7946"`, []string{`cluster.keyFile: missing (traffic between nodes must be encrypted unless it stays on loopback)`}},

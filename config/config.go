@@ -30,7 +30,7 @@ type Config struct {
 	BGP         *BGP                   `yaml:"bgp" doc:"Announces IP addresses over BGP while this node is ready."`
 	Rollout     Rollout                `yaml:"rollout" doc:"How a new configuration replaces the active configuration."`
 	Core        *Core                  `yaml:"core" doc:"Traefik's general settings. The key defaultRuleSyntax is also accepted."`
-	Defaults    string                 `yaml:"defaults" enum:"weir|traefik" doc:"Selects weir's or Traefik's defaults where they differ, including the response to clients that reach no server. Default: traefik if the configuration has providers and none of the sections that only weir has (admin, bgp, cluster, engine, resolvers and rollout); otherwise weir."`
+	Defaults    string                 `yaml:"defaults" enum:"weir|traefik" doc:"Selects weir's or Traefik's defaults where they differ, including the response to clients that reach no server. Default: traefik if the configuration has providers and none of the sections that only weir has (admin, bgp, cluster, engine, listen, resolvers and rollout); otherwise weir."`
 	OnError     string                 `yaml:"onError" enum:"refuse|skip" doc:"Effect of an error in a router, service, middleware or entry of tls.options. refuse rejects the whole configuration. skip disables only the broken object; a broken router that may restrict access refuses its requests. Default: refuse, or skip with providers.file, as in Traefik."`
 
 	CertificatesResolvers map[string]*CertificatesResolver `yaml:"certificatesResolvers" doc:"Certificate resolvers, which obtain certificates automatically, by name."`

@@ -246,6 +246,9 @@ func (d *decoder) unknown(p tree.Path, n *tree.Node, e tree.Entry, fields []fiel
 	for i, f := range fields {
 		keys[i] = f.key
 	}
+	if p.Text == "" {
+		keys = append(keys, listenSection)
+	}
 	hint := cmp.Or(misplacedHint(n, fields, e.Key), suggestion(e.Key, keys))
 	if p.Text == "" && slices.Contains([]string{"routers", "services", "middlewares"}, strings.ToLower(e.Key)) {
 		hint = "it belongs to http, tcp or udp: indent it, and write that above it"

@@ -10,6 +10,7 @@ type EntryPoint struct {
 	Address          string           `yaml:"address" need:"true" secret:"no" provider:"yes" doc:"Address to listen on: [ip]:port or [ip]:first-last, optionally followed by /tcp or /udp. Without an IP address, weir listens on all IPv4 and IPv6 addresses."`
 	Protocol         string           `yaml:"protocol" enum:"smtp|imap|pop3|ldap|mysql|ftp|xmpp|rdp" provider:"no" doc:"Protocol in which clients negotiate TLS before the handshake, as with STARTTLS. weir performs the negotiation, and then routes by the TLS server name. Clients that do not start TLS are refused."`
 	AsDefault        bool             `yaml:"asDefault" provider:"no" doc:"Makes this a default entrypoint for TCP and HTTP routers without entryPoints. If no entrypoint has this key, such routers use all TCP entrypoints."`
+	Dedicated        bool             `yaml:"dedicated" json:",omitzero" provider:"no" doc:"Reserves the entrypoint for routers that name it in entryPoints. The entries of listen set this key."`
 	ProxyProtocol    *ProxyProtocol   `yaml:"proxyProtocol" toggle:"bool" provider:"no" doc:"Accepts PROXY protocol v1 and v2 headers from trusted peers."`
 	Transport        Transport        `yaml:"transport" provider:"no" doc:"Connection timeouts and graceful shutdown."`
 	ForwardedHeaders ForwardedHeaders `yaml:"forwardedHeaders" provider:"no" doc:"Peers whose X-Forwarded-* headers are trusted. weir removes these headers from the requests of other peers."`
@@ -17,7 +18,7 @@ type EntryPoint struct {
 	MaxConnections   int              `yaml:"maxConnections" min:"0" provider:"no" doc:"Maximum number of client connections on this entrypoint. 0 means no limit."`
 	HTTP2            EntryPointHTTP2  `yaml:"http2" provider:"no" doc:"HTTP/2 settings. Clients negotiate HTTP/2 over TLS (see alpnProtocols), or use it with prior knowledge over plaintext."`
 	HTTP3            *EntryPointHTTP3 `yaml:"http3" provider:"no" doc:"Also serves HTTP/3, on the UDP port with the same number. {} uses the defaults."`
-	UDP              *UDPSessions     `yaml:"udp" provider:"no" doc:"Limits of a UDP entrypoint. The only other keys that apply to a UDP entrypoint are address, forwarding, keepClientAddress, directServerReturn, conntrackEvents and transport.lifeCycle."`
+	UDP              *UDPSessions     `yaml:"udp" provider:"no" doc:"Limits of a UDP entrypoint. The only other keys that apply to a UDP entrypoint are address, dedicated, forwarding, keepClientAddress, directServerReturn, conntrackEvents and transport.lifeCycle."`
 
 	Observability *Observability `yaml:"observability" provider:"no" doc:"Excludes HTTP requests from the access log or from metrics, unless their router includes them."`
 
@@ -168,6 +169,9 @@ func checkEntryPoints(c *checker) {
 			e.checkNetwork(c, at, l.Network)
 		} else if e.Address != "" {
 			c.fail(at+".address", err.Error(), "")
+		}
+		if e.Dedicated && e.AsDefault {
+			c.fail(at+".dedicated", "contradicts asDefault", "remove one of them")
 		}
 		if e.ProxyProtocol != nil {
 			e.ProxyProtocol.check(c, at+".proxyProtocol")

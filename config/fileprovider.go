@@ -234,7 +234,8 @@ func hasSections(data []byte) bool {
 	sections, _ := document.(map[string]any)
 	for key, value := range sections {
 		inner, _ := value.(map[string]any)
-		if fieldByKey(keysOf(reflect.TypeFor[Config]()), key) != nil && inner["Account"] == nil || inner["routers"] != nil {
+		isSection := key == listenSection || fieldByKey(keysOf(reflect.TypeFor[Config]()), key) != nil
+		if (isSection && inner["Account"] == nil) || inner["routers"] != nil {
 			return true
 		}
 	}

@@ -48,6 +48,8 @@ type HealthCheck struct {
 	Agent   *AgentCheck `yaml:"agent" json:",omitempty" provider:"yes" doc:"Also polls an agent on each server, which sets the server's weight and state with HAProxy's agent protocol."`
 	Steps   []CheckStep `yaml:"steps" json:",omitempty" provider:"yes" doc:"Up to 32 exchanges on one connection, instead of send and expect, for the types tcp, tls and udp."`
 	TLS     *CheckTLS   `yaml:"tls" json:",omitzero" provider:"yes" doc:"Runs the check over TLS and verifies the server's certificate. These settings replace the TLS settings of serversTransport for the check, and do not apply to traffic."`
+
+	PasswordEnv string `yaml:"passwordEnv" json:",omitzero" secret:"no" provider:"no" doc:"Environment variable that contains the user's password, instead of passwordFile."`
 }
 
 // CheckStep is one exchange of a health check.
@@ -232,6 +234,10 @@ func (h *HealthCheck) checkValues(c *checker, at string) {
 		c.fail(at+".maxLag", "has no effect without role: replica", "")
 	case h.Sentinel != nil && h.Role == "":
 		c.fail(at+".sentinel", "has no effect without role", "add role: primary")
+	case h.PasswordEnv != "" && h.PasswordFile != "":
+		c.fail(at+".passwordEnv", "cannot be combined with passwordFile", "remove one of them")
+	case h.PasswordEnv != "" && h.Role == "" && h.Query == "":
+		c.fail(at+".passwordEnv", "has no effect without role or query", "remove it")
 	case h.PasswordFile != "" && h.Role == "" && h.Query == "":
 		c.fail(at+".passwordFile", "has no effect without role", "remove it: a server that refuses a login without a password is working")
 	case h.Type == "udp" && h.Send == "" && len(h.Steps) == 0:
@@ -313,6 +319,7 @@ var healthKeys = map[string][]string{
 	"followRedirects": {"http"},
 	"hostname":        {"http", "tls", "grpc"},
 	"role":            {"postgres", "mysql", "redis", "mongodb", "patroni"},
+	"passwordEnv":     {"postgres", "mysql", "redis"},
 	"sentinel":        {"redis"},
 	"user":            {"postgres", "mysql"}, // and redis, with role
 	"database":        {"postgres"},

@@ -35,7 +35,10 @@ func normalizeKeys(root *tree.Node) Problems {
 	if root == nil || root.Kind != tree.Mapping {
 		return nil
 	}
-	root.FixCase("serversTransport", "tcpServersTransport")
+	root.FixCase("serversTransport", "tcpServersTransport", listenSection)
+	if n := root.Get(listenSection); n != nil && n.Kind == tree.Null {
+		n.Kind = tree.Mapping
+	}
 	var r keyReader
 	r.value(make(keyPath, 0, 256), root, reflect.TypeFor[Config]())
 	r.section(root, "providers", reflect.TypeFor[fileProviders]())

@@ -47,6 +47,19 @@ func (a assembly) assemble() (*Config, error) {
 	if a.installs {
 		a.warnings = slices.Concat(a.warnings, traefik.ChooseDefaults(a.root))
 	}
+	short := expandListen(a.root)
+	if len(short.problems) > 0 {
+		return nil, asError(short.problems)
+	}
+	cfg, err := a.decode()
+	if problems, ok := errors.AsType[Problems](err); ok {
+		short.shortenPaths(problems)
+	}
+	return cfg, err
+}
+
+// decode is assemble for a tree in the long form.
+func (a assembly) decode() (*Config, error) {
 	if a.relax(); !a.skips() && !traefik.Selected(a.root) {
 		cfg, problems := a.once(a.root, false)
 		return cfg, asError(problems)

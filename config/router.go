@@ -196,7 +196,7 @@ func (c *checker) defaultEntryPoints(network string) []string {
 func defaultEntryPointsIn(entryPoints map[string]*EntryPoint, network string) []string {
 	var marked, all []string
 	for name, e := range sorted(entryPoints) {
-		if e.Listen().Network != network || isProvided(name) {
+		if e.Listen().Network != network || isProvided(name) || e.Dedicated {
 			continue
 		}
 		all = append(all, name)

@@ -12,6 +12,7 @@ import (
 func Schema() ([]byte, error) {
 	s := &schemas{defs: map[string]any{}}
 	root := s.object(reflect.TypeFor[Config]())
+	root["properties"].(map[string]any)[listenSection] = listenSchema(s)
 	root["$schema"] = "https://json-schema.org/draft/2020-12/schema"
 	root["title"] = "weir configuration"
 	root["minProperties"] = 1

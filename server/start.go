@@ -67,6 +67,7 @@ func (s *Server) open(p *plan.Plan, limits system.Limits) error {
 	s.topology.UseSockets(s.systemd.Sockets(), p)
 	err = s.upgrade.Inherit()
 	if err == nil {
+		s.node.AvoidVirtualIPs(p)
 		err = s.node.Join(p.Start.Cluster)
 	}
 	if err == nil {

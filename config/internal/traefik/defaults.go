@@ -13,7 +13,7 @@ import (
 const Defaults = "traefik"
 
 // weirSections are the sections that only weir has.
-var weirSections = []string{"admin", "bgp", "cluster", "engine", "resolvers", "rollout"}
+var weirSections = []string{"admin", "bgp", "cluster", "engine", "listen", "resolvers", "rollout"}
 
 // ChooseDefaults selects Traefik's defaults for a configuration with providers, unless it has the key defaults or a
 // section that only weir has.

@@ -89,9 +89,8 @@ func TestPostgresPage(t *testing.T) {
 	var nodes []*balancer
 	for i, h := range []*weirtest.Host{one, two} {
 		b := &balancer{t: t, name: fmt.Sprintf("lb-%d", i+1), host: h}
-		text := strings.Replace(config, `bind: "192.0.2.11`, `bind: "`+h.Addr.String(), 1)
 		// The hosts of this test share the machine's name and state directory.
-		text = strings.Replace(text, "cluster:\n", fmt.Sprintf("cluster:\n  node: %s\n  stateFile: %s/%s.state\n", b.name, dir, b.name), 1)
+		text := strings.Replace(config, "cluster:\n", fmt.Sprintf("cluster:\n  node: %s\n  stateFile: %s/%s.state\n", b.name, dir, b.name), 1)
 		b.WeirProcess = h.PrepareWeir(0, here.Replace(text))
 		nodes = append(nodes, b)
 	}

@@ -3,13 +3,11 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/netip"
-	"strconv"
-	"strings"
 	"sync/atomic"
 	"time"
 
@@ -23,18 +21,19 @@ import (
 // Node connects the topology to the cluster. Only the control goroutine may call its methods, unless a method says
 // otherwise.
 type Node struct {
-	control.Stateless // the successor rejoins under the same name and gets its state from the other nodes
-	loop              *control.Loop
-	log               *slog.Logger
-	topology          *topology.Topology
-	version           string
-	subscribers       []Subscriber
-	localOnly         func(plan.ServiceKey, netip.AddrPort) bool
-	member            atomic.Pointer[Member]
-	session           *session      // nil unless the node is running
-	suspended         *plan.Cluster // the node's settings while it is suspended for a successor
-	pending           pendingBackends
-	explanations      healthExplanations
+	binding      // all that the successor needs: it rejoins under the same name, and gets its state from the other nodes
+	loop         *control.Loop
+	log          *slog.Logger
+	topology     *topology.Topology
+	version      string
+	subscribers  []Subscriber
+	localOnly    func(plan.ServiceKey, netip.AddrPort) bool
+	member       atomic.Pointer[Member]
+	advertised   atomic.Pointer[netip.Addr] // nil before the first Join
+	session      *session                   // nil unless the node is running
+	suspended    *plan.Cluster              // the node's settings while it is suspended for a successor
+	pending      pendingBackends
+	explanations healthExplanations
 }
 
 // Member is the running cluster node. Its methods are safe on any goroutine, and fail once the node has stopped.
@@ -84,6 +83,10 @@ func (n *Node) SetLocalOnly(f func(plan.ServiceKey, netip.AddrPort) bool) { n.lo
 // Current returns the running node, or nil if there is no cluster or the node is suspended. It is safe on any
 // goroutine. Keep the result for the duration of one operation.
 func (n *Node) Current() *Member { return n.member.Load() }
+
+// IP returns the address at which other nodes reach this node, even while it is suspended. The result is zero before
+// Join. It is safe on any goroutine.
+func (n *Node) IP() netip.Addr { return *cmp.Or(n.advertised.Load(), new(netip.Addr)) }
 
 // IsSuspended reports whether Suspend has stopped the node for a successor.
 func (n *Node) IsSuspended() bool { return n.suspended != nil }
@@ -140,6 +143,11 @@ func (n *Node) Join(p *plan.Cluster) error {
 	if err != nil {
 		return fmt.Errorf("cluster.join: %w", err)
 	}
+	names := peers{Resolver: resolver}
+	names.self, err = n.bind(n.loop.Context(), p, names)
+	if err != nil {
+		return err
+	}
 	ctx, stop := context.WithCancel(n.loop.Context())
 	s := &session{
 		plan: p, stop: stop, evaluator: cluster.NewHealthEvaluator(p.Node),
@@ -148,8 +156,8 @@ func (n *Node) Join(p *plan.Cluster) error {
 		members: make(map[string]cluster.MemberState),
 	}
 	s.node, err = cluster.New(cluster.NodeOptions{
-		Name: p.Name, Node: p.Node, Bind: p.Bind, Advertise: p.Advertise, Version: n.version, Keys: p.Keys,
-		Join: p.Join, Resolve: peers{resolver}.resolve, Profile: p.Profile, StateFile: p.StateFile,
+		Name: p.Name, Node: p.Node, Bind: names.self, Advertise: p.Advertise, Version: n.version, Keys: p.Keys,
+		Join: p.Join, Resolve: names.resolve, Profile: p.Profile, StateFile: p.StateFile,
 		Receive: n.receiveHeartbeat, Log: n.log, ManualAcks: true, // see package operator
 		Watch: func(u cluster.Update) {
 			n.loop.Send(ctx, func() {
@@ -164,6 +172,7 @@ func (n *Node) Join(p *plan.Cluster) error {
 		return err
 	}
 	n.session = s
+	n.advertised.Store(new(s.node.Addr().Addr()))
 	n.member.Store(&Member{Node: s.node, Name: p.Node, clusterName: p.Name})
 	n.loop.Go(func() {
 		select {
@@ -255,39 +264,4 @@ func (n *Node) Name() string {
 		return n.session.plan.Node
 	}
 	return control.Hostname()
-}
-
-// peers resolves the names in cluster.join.
-type peers struct{ *discovery.Resolver }
-
-// resolve returns the addresses for HOST, HOST:PORT, or srv+NAME, where NAME has an SRV record.
-func (p peers) resolve(ctx context.Context, name string) (found []netip.AddrPort, err error) {
-	add := func(addrs []netip.Addr, port uint16) {
-		for _, addr := range addrs {
-			found = append(found, netip.AddrPortFrom(addr, port))
-		}
-	}
-	if record, ok := strings.CutPrefix(name, "srv+"); ok {
-		services, err := p.LookupSRV(ctx, record)
-		if err != nil {
-			return nil, err
-		}
-		for _, s := range services {
-			add(s.Addrs, s.Port)
-		}
-		return found, nil
-	}
-	host, port := name, uint64(cluster.DefaultPort)
-	if h, digits, err := net.SplitHostPort(name); err == nil {
-		if port, err = strconv.ParseUint(digits, 10, 16); err != nil {
-			return nil, err
-		}
-		host = h
-	}
-	addrs, err := p.LookupHost(ctx, host)
-	if err != nil {
-		return nil, err
-	}
-	add(addrs, uint16(port))
-	return found, nil
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -19,7 +20,7 @@ import (
 // Cluster holds the settings of this process as a node of a cluster.
 type Cluster struct {
 	Name, Node      string
-	Bind, Advertise netip.AddrPort // Advertise is zero if it equals Bind
+	Bind, Advertise netip.AddrPort // Bind may lack the address or be zero; Advertise is zero if it equals Bind
 	Join            []string
 	Keys            [][]byte
 	Profile         cluster.Profile
@@ -32,6 +33,7 @@ func (c *compiler) cluster(n *config.Cluster) *Cluster {
 		Name: n.Name, Node: n.Node, Join: slices.Clone(n.Join), Profile: cluster.Profile(n.Profile),
 		Resolver: c.resolverOptions(""),
 	}
+	p.Resolver.System = true
 	if p.Node == "" {
 		var err error
 		if p.Node, err = os.Hostname(); err != nil {
@@ -39,6 +41,9 @@ func (c *compiler) cluster(n *config.Cluster) *Cluster {
 		}
 	}
 	p.Bind, _ = netip.ParseAddrPort(n.Bind) // package config has validated it
+	if port, err := strconv.ParseUint(strings.TrimPrefix(n.Bind, ":"), 10, 16); err == nil {
+		p.Bind = netip.AddrPortFrom(netip.Addr{}, uint16(port))
+	}
 	if addr, err := netip.ParseAddr(n.Advertise); err == nil {
 		p.Advertise = netip.AddrPortFrom(addr, 0)
 	} else if n.Advertise != "" {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,6 +25,12 @@ import (
 func (c *compiler) check(at string, h *config.HealthCheck, proxyVersion int) *HealthCheck {
 	p := c.baseCheck(at, h, proxyVersion)
 	p.Params.Login = health.Login{User: h.User, Password: c.password(h.PasswordFile), Database: h.Database}
+	if h.PasswordEnv != "" {
+		p.Params.Login.Password = os.Getenv(h.PasswordEnv)
+		if p.Params.Login.Password == "" {
+			c.fail(at+".passwordEnv", "this variable is not set", "set it in weir's environment, or use passwordFile")
+		}
+	}
 	p.Params.Role = health.RoleCheck{Want: health.Role(h.Role), MaxLag: time.Duration(h.MaxLag), Fall: h.Fall}
 	if s := h.Sentinel; s != nil {
 		p.Params.Role.Sentinel = health.Sentinel{

@@ -67,6 +67,9 @@ func (c *compiler) fillPool(p *Pool, at string, servers []config.Server, d confi
 		p.Check = c.check(at+".healthCheck", h, p.Options.ProxyProtocol)
 	}
 	p.nameDiscovered("tcp", p.TLS, h)
+	if h != nil && h.Role != "" && h.Type != "patroni" {
+		p.useOneFamily()
+	}
 }
 
 // addServer adds a listed server to a pool: an address or Unix socket as an endpoint, and a host name as a source.

@@ -29,6 +29,7 @@ type Source struct {
 	Resolver string // key in Plan.Resolvers; only for srv and Host
 
 	hostScheme string // if set, the names from DNS become Endpoint.Host; see Pool.nameDiscovered
+	oneFamily  bool   // see Pool.useOneFamily
 }
 
 // HostSource is a host name whose addresses are backends.
@@ -104,6 +105,9 @@ func (p Source) WithOptions(endpoints []upstream.Endpoint) []upstream.Endpoint {
 	if p.Host == nil && p.srv == nil {
 		return endpoints
 	}
+	if p.oneFamily {
+		endpoints = preferIPv4(endpoints)
+	}
 	out := make([]upstream.Endpoint, len(endpoints))
 	for i, e := range endpoints {
 		out[i] = upstream.Endpoint{Weight: e.Weight, Priority: e.Priority}
@@ -120,6 +124,24 @@ func (p Source) WithOptions(endpoints []upstream.Endpoint) []upstream.Endpoint {
 		}
 	}
 	return out
+}
+
+// useOneFamily is for pools that elect a primary. The IPv4 and the IPv6 address of one database would otherwise count
+// as two primaries.
+func (p *Pool) useOneFamily() {
+	for i, s := range p.Sources {
+		p.Sources[i].oneFamily = s.srv != nil || s.Host != nil
+	}
+}
+
+// preferIPv4 omits the IPv6 addresses of the names that also have an IPv4 address.
+func preferIPv4(endpoints []upstream.Endpoint) []upstream.Endpoint {
+	hasIPv4 := make(map[string]bool)
+	for _, e := range endpoints {
+		hasIPv4[e.Name] = hasIPv4[e.Name] || e.Addr.Addr().Is4()
+	}
+	redundant := func(e upstream.Endpoint) bool { return e.Addr.Addr().Is6() && hasIPv4[e.Name] }
+	return slices.DeleteFunc(slices.Clone(endpoints), redundant)
 }
 
 // plainHostName matches the names that are safe in a Host header. The target of an SRV record can contain any byte.

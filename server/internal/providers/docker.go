@@ -3,7 +3,6 @@ package providers
 import (
 	"cmp"
 	"context"
-	"net/netip"
 	"strings"
 	"time"
 
@@ -80,12 +79,7 @@ func (m *Manager) containerReach(d *config.DockerProvider) (r inventory.Reach, o
 		return r, false
 	}
 	r = inventory.Reach{Node: cmp.Or(c.Node, control.Hostname()), Networks: d.SharedNetworks}
-	text := cmp.Or(c.Advertise, c.Bind)
-	if withPort, err := netip.ParseAddrPort(text); err == nil {
-		r.Addr = withPort.Addr().Unmap()
-	} else if addr, err := netip.ParseAddr(text); err == nil {
-		r.Addr = addr.Unmap()
-	}
+	r.Addr = m.node.IP().Unmap()
 	return r, r.Addr.IsValid()
 }
 

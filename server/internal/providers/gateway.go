@@ -44,10 +44,11 @@ func gatewayPlan(cfg *config.Config, isOwn func(netip.AddrPort) bool) providerPl
 	return k.plan()
 }
 
-// gatewayEntrypoints returns the entrypoints that listeners can use, which are those with a single port.
+// gatewayEntrypoints returns the entrypoints that listeners can use: those that have a single port and are not dedicated.
 func gatewayEntrypoints(cfg *config.Config) (all []gateway.Entrypoint) {
 	for _, name := range control.SortedKeys(cfg.EntryPoints) {
-		if l := cfg.EntryPoints[name].Listen(); l.First != 0 && l.First == l.Last {
+		e := cfg.EntryPoints[name]
+		if l := e.Listen(); l.First != 0 && l.First == l.Last && !e.Dedicated {
 			all = append(all, gateway.Entrypoint{Name: name, UDP: l.Network == "udp", Port: int(l.First)})
 		}
 	}

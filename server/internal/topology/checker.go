@@ -106,7 +106,7 @@ func (t *Topology) startCheck(p *Pool, b *Backend, c *plan.HealthCheck, prober h
 	checker := health.NewChecker(b.live, o, func(transition health.Transition) {
 		t.loop.Send(ctx, func() { t.handleTransition(b, transition) })
 	})
-	checker.OnWarning(func(s health.Status) { t.logCheckWarning(b, s) })
+	checker.OnWarning(func(s health.Status) { t.logCheckWarning(b, c.Kind, s) })
 	checker.OnCause(func(before, after health.Status) { logCause(t, b, before, after) })
 	onProbe := t.probes.onProbe
 	if b.evaluated = onProbe != nil; b.evaluated {

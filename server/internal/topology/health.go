@@ -67,10 +67,22 @@ func (t *Topology) ApplyHealth(changes []HealthChange, now time.Time) {
 	}
 }
 
+// loginRemedies says how to fix a rejected login, by the type of the check.
+var loginRemedies = map[string]string{
+	"postgres": "correct the check's user and password and pg_hba.conf, or run: CREATE ROLE weir LOGIN PASSWORD '...'",
+	"mysql": "correct the check's user and password, or run: CREATE USER weir IDENTIFIED BY '...'; " +
+		"GRANT REPLICATION CLIENT ON *.* TO weir (in MariaDB: REPLICA MONITOR)",
+	"redis": "correct the check's user and password; the user needs the commands ROLE and INFO",
+}
+
 // logCheckWarning logs a problem that a check has found. It is called on the checker's goroutine.
-func (t *Topology) logCheckWarning(b *Backend, status health.Status) {
+func (t *Topology) logCheckWarning(b *Backend, kind string, status health.Status) {
 	if !status.Conflict {
-		t.backendLog(b).Warn("health check needs attention", "cause", status.Warning)
+		details := []any{"cause", status.Warning}
+		if status.Rejected {
+			details = append(details, "remedy", loginRemedies[kind])
+		}
+		t.backendLog(b).Warn("health check needs attention", details...)
 		return
 	}
 	t.backendLog(b).Error("role conflict", "cause", status.Warning)
