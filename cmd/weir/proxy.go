@@ -3,11 +3,9 @@ package main
 import (
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/user"
 	"path/filepath"
-	"strings"
 	"syscall"
 	"time"
 
@@ -21,21 +19,38 @@ import (
 func newProxy() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "proxy --from ADDRESS --to ADDRESS...",
-		Short: "Run a reverse proxy without a configuration file",
-		Long: `Run a reverse proxy that balances one address across one or more servers. weir checks the servers'
-health, and tries another server if a connection fails. "weir status" shows failed servers.
+		Short: "Run a load balancer without a configuration file",
+		Long: `Balance one address across one or more servers. weir checks the servers' health, and tries another
+server if a connection fails. "weir status" shows failed servers.
 
+  --from postgres://:5432     the current primary; also mysql://, redis:// and mongodb://
+  --from dns://:53            DNS over UDP and TCP
+  --from tcp://:1883          TCP
+  --from udp://:514           UDP
   --from example.com          HTTPS with a certificate from Let's Encrypt; HTTP redirects to HTTPS
   --from app.localhost:8443   HTTPS with a certificate from weir's local CA; see "weir trust"
   --from http://example.com   plain HTTP for one host name
   --from :8080                plain HTTP for all host names
-  --from tcp://:5432          TCP
-  --from udp://:53            UDP
+
+--to srv://NAME finds the servers by DNS SRV. A server's default port is the standard port of the
+scheme, or for TCP and UDP, the port in --from.
+
+Except for MongoDB, the health check of a database logs in. Without --user and --password-file, it
+reads the variables of the database's client:
+
+  postgres   PGUSER, PGPASSWORD, PGPASSFILE or ~/.pgpass; always PGDATABASE, PGSSLMODE, PGSSLROOTCERT
+  mysql      MYSQL_USER, MYSQL_PWD
+  redis      REDISCLI_AUTH
+
+For high availability, run the same command with --vip, --join and --key-file on each node. The
+nodes need root, or CAP_NET_ADMIN and CAP_NET_RAW, and reach each other on TCP and UDP port 7946.
 
 The local CA serves IP addresses, names without a dot, and names that end in .localhost, .local,
 .internal, .home.arpa or .test.`,
-		Example: `  weir proxy --from app.localhost --to :3000 --to :3001
-  weir proxy --from tcp://:5432 --to 10.0.0.1 --to 10.0.0.2
+		Example: `  weir proxy --from postgres://:5432 --to db1 --to db2 --replica-port 5433
+  weir proxy --from dns://:53 --to srv://_dns._udp.example.com
+  weir proxy --from redis://:6379 --to db1 --to db2 --vip 192.0.2.10 --join lb1,lb2 --key-file cluster.key
+  weir proxy --from app.localhost --to :3000 --to :3001
   weir proxy --from shop.example.com --to :3000 --print > weir.yaml`,
 		Args: noArgs,
 	}
@@ -50,6 +65,7 @@ The local CA serves IP addresses, names without a dot, and names that end in .lo
 	flags.StringVar(&o.HealthPath, "health-path", "", "`path` for HTTP health checks (default: check by connecting)")
 	flags.StringVar(&o.Email, "email", "", "contact `address` for the ACME account")
 	flags.StringVar(&o.CAServer, "ca-server", "", "`URL` of an ACME directory (default: Let's Encrypt)")
+	addLayer4Flags(cmd, &o)
 	printOnly := flags.Bool("print", false, `print the equivalent configuration for "weir run", and exit`)
 	addSettingFlags(cmd, "admin.address")
 	addOutputFlag(cmd)
@@ -64,22 +80,40 @@ The local CA serves IP addresses, names without a dot, and names that end in .lo
 		if err != nil {
 			return usage(cmd, err)
 		}
-		text, err := proxyConfig(p)
+		text, err := proxyConfig(p, *printOnly)
 		switch {
 		case err != nil:
 			return err
 		case *printOnly:
 			return printYAML(cmd, text)
-		case !wantsJSON(cmd):
-			describeProxy(cmd.ErrOrStderr(), p)
+		}
+		if err := p.Prepare(); err != nil {
+			return err
+		}
+		if !wantsJSON(cmd) {
+			fmt.Fprint(cmd.ErrOrStderr(), p.Describe())
 		}
 		return explainProxyError(serveText(cmd, text), p)
 	}
 	return cmd
 }
 
+func addLayer4Flags(cmd *cobra.Command, o *proxy.Options) {
+	flags := cmd.Flags()
+	flags.StringSliceVar(&o.Resolvers, "resolver", nil, "`addresses` of DNS servers (default: /etc/resolv.conf)")
+	flags.IntVar(&o.Database.ReplicaPort, "replica-port", 0, "additional `port` that leads only to the replicas")
+	flags.StringVar(&o.Database.User, "user", "", "database `user` for health checks (default: weir; for Redis, default)")
+	flags.StringVar(&o.Database.PasswordFile, "password-file", "", "`file` with that user's password")
+	flags.StringSliceVar(&o.Cluster.VIPs, "vip", nil, "virtual `IPs` that move to another node if this node fails")
+	flags.StringSliceVar(&o.Cluster.Join, "join", nil, "`nodes` of the cluster, separated by commas")
+	flags.StringVar(&o.Cluster.KeyFile, "key-file", "", "`file` with the cluster key")
+	flags.StringVar(&o.Cluster.Node, "node", "", "`name` of this node (default: the host name)")
+	flags.StringVar(&o.Cluster.Bind, "cluster-bind", "", "`address` for traffic between nodes: [IP]:PORT "+
+		"(default: derived from --join)")
+}
+
 // proxyConfig returns the validated configuration of a proxy. It issues the local certificate if there has to be one.
-func proxyConfig(p *proxy.Proxy) ([]byte, error) {
+func proxyConfig(p *proxy.Proxy, printed bool) ([]byte, error) {
 	certificate := ""
 	if p.UsesLocalCA() {
 		ca, err := localca.Open(localCADir(), time.Now())
@@ -90,22 +124,15 @@ func proxyConfig(p *proxy.Proxy) ([]byte, error) {
 			return nil, err
 		}
 	}
-	text, err := p.Config(certificate)
+	render := p.Config
+	if printed {
+		render = p.Printed
+	}
+	text, err := render(certificate)
 	if err == nil {
 		_, err = config.Parse("proxy.yaml", []byte(text))
 	}
 	return []byte(text), err
-}
-
-func describeProxy(out io.Writer, p *proxy.Proxy) {
-	var servers []string
-	for _, to := range p.To {
-		servers = append(servers, to.String())
-	}
-	fmt.Fprintf(out, "Starting a proxy from %s to %s.\n", p.From, strings.Join(servers, ", "))
-	if p.UsesLocalCA() {
-		fmt.Fprintln(out, `The certificate is from weir's local CA. Run "weir trust" once so that clients accept it.`)
-	}
 }
 
 // serveText runs weir with a configuration in a temporary file, so that it behaves exactly like "weir run".
@@ -137,8 +164,8 @@ func explainProxyError(err error, p *proxy.Proxy) error {
 		return fmt.Errorf("%w\nrun it with sudo, or allow low ports once: sudo setcap cap_net_bind_service=+ep %s\n"+
 			"or use only ports from 1024, as in --from %s", err, program, unprivileged)
 	case errors.Is(err, syscall.EADDRINUSE):
-		return fmt.Errorf("%w\nstop that program, or choose another port with --from, --http-port or --admin.address",
-			err)
+		return fmt.Errorf("%w\nstop that program, or choose another port with --from, --http-port or "+
+			"--admin.address, or another address with --bind", err)
 	}
 	return err
 }

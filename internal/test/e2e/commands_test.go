@@ -63,7 +63,7 @@ func TestCheck(t *testing.T) {
 			at("wieght") + "tcp.services.one.loadBalancer.servers[0].wieght: ",
 			"did you mean \"weight\"?",
 			at("sslHost") + "http.middlewares.x.headers.sslHost: not supported by weir",
-			at("cluster") + "cluster.bind: missing",
+			at("cluster") + "cluster.keyFile: missing",
 		}},
 		{"a key given twice", []string{"check", "-c", twice}, 1, nil, []string{twice + ":2:1: "}},
 		{"an empty document", []string{"check", "-c", writeConfig(t, "# nothing\n")}, 1, nil, []string{"empty"}},

@@ -46,10 +46,15 @@ entryPoints:
   services:
     app:
       loadBalancer:
+        {{- with .Servers}}
         servers:
-          {{- range .Servers}}
+          {{- range .}}
           - {{.}}
           {{- end}}
+        {{- end}}
+        {{- with .Discovery}}
+        discovery: {{.}}
+        {{- end}}
         {{- with .HealthCheck}}
         healthCheck:
           {{- range .}}
@@ -88,14 +93,18 @@ certificatesResolvers:
 // Config returns the configuration in YAML. If UsesLocalCA is true, certificate is the path of a file with the
 // certificate and its key; otherwise it must be empty.
 func (p *Proxy) Config(certificate string) (string, error) {
+	if !p.From.isHTTP() && p.From.Scheme != "tcp" && p.From.Scheme != "udp" {
+		return p.shortForm(), nil
+	}
 	v := struct {
 		Protocol, Entrypoint, Address, HTTPAddress, Rule string
 		Servers, HealthCheck                             []string
-		Certificate, Email, CAServer                     string
+		Certificate, Email, CAServer, Discovery          string
 		ACME, TLSChallenge, RedirectsItself              bool
 	}{
 		Protocol: p.From.Scheme, Entrypoint: p.From.Scheme, Address: p.listen.hostPort(), HealthCheck: p.healthCheck(),
 		Certificate: certificate, Email: p.options.Email, CAServer: p.options.CAServer, ACME: p.usesACME(),
+		Discovery: p.discovery(),
 		// A public CA connects to port 443 for this challenge. Without an HTTP port, it is the only one possible.
 		TLSChallenge: p.From.Port == 443 || p.httpPort == 0,
 		// http://host:8443 reaches the HTTPS port.
@@ -129,24 +138,40 @@ func (p *Proxy) Config(certificate string) (string, error) {
 	}
 	var text strings.Builder
 	err := configTemplate.Execute(&text, v)
-	return text.String(), err
+	return text.String() + p.otherSections(), err
+}
+
+// Printed is like Config, but also uses the short form for TCP and UDP. Config cannot: the short form renames the
+// entrypoint, whose name appears in the metrics of existing proxies.
+func (p *Proxy) Printed(certificate string) (string, error) {
+	if p.From.isHTTP() {
+		return p.Config(certificate)
+	}
+	return p.shortForm(), nil
+}
+
+// anyDNSResponse is the check of name servers. The type dns would fail an authoritative server, which refuses names
+// outside its zones.
+var anyDNSResponse = []string{
+	"type: udp", `send: "hex: 0001 0000 0001 0000 0000 0000 00 0002 0001" # any DNS response passes`,
 }
 
 // healthCheck returns the lines of a health check that a working server passes, whichever application it runs.
 func (p *Proxy) healthCheck() []string {
+	port := p.From.Port
+	if len(p.To) > 0 {
+		port = p.To[0].Port
+	}
 	switch udp := p.From.Scheme == "udp"; {
 	case p.options.HealthPath != "":
 		return []string{"path: " + strconv.Quote(p.options.HealthPath)}
-	case udp && (p.From.Port == 53 || p.To[0].Port == 53):
-		// The type dns would fail an authoritative server, which refuses names outside its zones.
-		return []string{
-			"type: udp", `send: "hex: 0001 0000 0001 0000 0000 0000 00 0002 0001" # any DNS response passes`,
-		}
+	case udp && (p.From.Port == 53 || port == 53):
+		return anyDNSResponse
 	case udp:
 		return nil // no probe suits every protocol; weir ejects a server after ICMP errors
-	case p.From.Scheme == "tcp" && p.To[0].Port == 3306:
+	case p.From.Scheme == "tcp" && port == 3306:
 		return []string{"type: mysql"} // MySQL blocks a host that only connects and disconnects
-	case p.From.Scheme == "tcp" && p.To[0].Port == 5432:
+	case p.From.Scheme == "tcp" && port == 5432:
 		return []string{"type: postgres"} // PostgreSQL may log every such connection
 	}
 	return []string{"type: tcp"}

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/netip"
 	"net/url"
+	"os"
 	"regexp"
 	"slices"
 	"strconv"
@@ -18,11 +19,15 @@ import (
 type Options struct {
 	From       string
 	To         []string
-	Bind       string // IP address to listen on; empty selects one by the host in From
-	HTTPPort   *int   // port that redirects to HTTPS; nil selects the default, and zero means none
-	HealthPath string // path for HTTP health checks; empty means TCP checks
-	Email      string // contact address for the ACME account
-	CAServer   string // ACME directory; empty means Let's Encrypt
+	Bind       string   // IP address to listen on; empty selects one by the host in From
+	HTTPPort   *int     // port that redirects to HTTPS; nil selects the default, and zero means none
+	HealthPath string   // path for HTTP health checks; empty means TCP checks
+	Email      string   // contact address for the ACME account
+	CAServer   string   // ACME directory; empty means Let's Encrypt
+	Resolvers  []string // DNS servers; empty means those of the system
+
+	Database DatabaseOptions
+	Cluster  ClusterOptions
 }
 
 // Address is a parsed value of --from or --to.
@@ -34,12 +39,16 @@ type Address struct {
 
 func (a Address) hostPort() string { return net.JoinHostPort(a.Host, strconv.Itoa(a.Port)) }
 
-// String returns the address as a URL, without a default port.
+// String returns the address as a URL, without a default port of HTTP.
 func (a Address) String() string {
-	return a.Scheme + "://" + strings.TrimSuffix(a.hostPort(), ":"+strconv.Itoa(defaultPorts[a.Scheme]))
+	host := a.hostPort()
+	if a.isHTTP() || a.Scheme == "srv" {
+		host = strings.TrimSuffix(host, ":"+strconv.Itoa(defaultPorts[a.Scheme]))
+	}
+	return a.Scheme + "://" + host
 }
 
-func (a Address) isHTTP() bool { return defaultPorts[a.Scheme] != 0 }
+func (a Address) isHTTP() bool { return slices.Contains(httpSchemes, a.Scheme) }
 
 func (a Address) isIP() bool { return net.ParseIP(a.Host) != nil }
 
@@ -55,8 +64,12 @@ func (a Address) isPrivate() bool {
 }
 
 var (
-	defaultPorts = map[string]int{"http": 80, "h2c": 80, "https": 443}
-	hostName     = regexp.MustCompile(`^[a-z0-9_-]{1,63}(\.[a-z0-9_-]{1,63})*$`)
+	defaultPorts = map[string]int{
+		"http": 80, "h2c": 80, "https": 443, "dns": 53, "postgres": 5432, "mysql": 3306, "redis": 6379, "mongodb": 27017,
+	}
+	httpSchemes = []string{"http", "https", "h2c"}
+	aliases     = map[string]string{"postgresql": "postgres", "mariadb": "mysql", "valkey": "redis"}
+	hostName    = regexp.MustCompile(`^[a-z0-9_-]{1,63}(\.[a-z0-9_-]{1,63})*$`)
 )
 
 // parseAddress parses [SCHEME://][HOST][:PORT], or a port alone. It leaves missing parts empty.
@@ -70,17 +83,21 @@ func parseAddress(text string, schemes ...string) (Address, error) {
 		text = "//" + text
 	}
 	u, err := url.Parse(text)
+	if strings.Contains(text, "@") {
+		return Address{}, errors.New("other users can see credentials in arguments; use --user and --password-file")
+	}
 	if err != nil || u.Host == "" {
 		return Address{}, errors.New("not an address: write [SCHEME://][HOST][:PORT]")
 	}
-	a := Address{Scheme: u.Scheme, Host: strings.TrimSuffix(strings.ToLower(u.Hostname()), ".")}
+	a := Address{Scheme: cmp.Or(aliases[u.Scheme], u.Scheme)}
+	a.Host = strings.TrimSuffix(strings.ToLower(u.Hostname()), ".")
 	a.Port, err = strconv.Atoi(cmp.Or(u.Port(), "0"))
 	switch {
 	case a.Scheme != "" && !slices.Contains(schemes, a.Scheme):
 		list := strings.Replace(strings.Join(schemes, " or "), " or ", ", ", max(len(schemes)-2, 0))
 		return a, fmt.Errorf("the scheme must be %s", list)
-	case u.User != nil || strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "":
-		return a, errors.New("a path, query or user name needs a configuration file; start with --print")
+	case strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "":
+		return a, errors.New("a path or query needs a configuration file; start with --print")
 	case a.Host != "" && !a.isIP() && !hostName.MatchString(a.Host):
 		return a, fmt.Errorf("%q is not a host name or an IP address", a.Host)
 	case u.Port() != "" && (err != nil || a.Port < 1 || a.Port > 65535):
@@ -96,7 +113,9 @@ func parseAddress(text string, schemes ...string) (Address, error) {
 type Proxy struct {
 	From Address
 	To   []Address
+	SRV  []Address // names of SRV records
 
+	login    login
 	options  Options
 	listen   Address
 	httpPort int // zero if no separate port redirects to HTTPS
@@ -106,12 +125,19 @@ type Proxy struct {
 func New(o Options) (*Proxy, error) {
 	p := &Proxy{options: o}
 	if err := p.setFrom(); err != nil {
-		return nil, fmt.Errorf("--from %s: %w", o.From, err)
+		return nil, fmt.Errorf("--from %s: %w", withoutCredentials(o.From), err)
 	}
 	for _, to := range o.To {
 		if err := p.addServer(to); err != nil {
-			return nil, fmt.Errorf("--to %s: %w", to, err)
+			return nil, fmt.Errorf("--to %s: %w", withoutCredentials(to), err)
 		}
+	}
+	if err := cmp.Or(o.Cluster.check(), o.Database.check(p.From)); err != nil {
+		return nil, err
+	}
+	var err error
+	if p.login, err = findLogin(p); err != nil {
+		return nil, err
 	}
 	switch {
 	case o.Bind != "" && net.ParseIP(o.Bind) == nil:
@@ -130,8 +156,11 @@ func New(o Options) (*Proxy, error) {
 	return p, nil
 }
 
+func withoutCredentials(text string) string { return text[strings.LastIndexByte(text, '@')+1:] }
+
 func (p *Proxy) setFrom() error {
-	from, err := parseAddress(p.options.From, "https", "http", "tcp", "udp")
+	from, err := parseAddress(p.options.From,
+		"https", "http", "tcp", "udp", "dns", "postgres", "mysql", "redis", "mongodb")
 	if err != nil {
 		return err
 	}
@@ -160,18 +189,25 @@ func (p *Proxy) setFrom() error {
 func (p *Proxy) addServer(text string) error {
 	schemes := []string{p.From.Scheme}
 	if p.From.isHTTP() {
-		schemes = []string{"http", "https", "h2c"}
+		schemes = slices.Clone(httpSchemes)
 	}
-	to, err := parseAddress(text, schemes...)
+	to, err := parseAddress(text, append(schemes, "srv")...)
 	if err != nil {
 		return err
+	}
+	if to.Scheme == "srv" {
+		if to.Port != 0 || to.isIP() || slices.Contains(p.SRV, to) {
+			return errors.New("list each SRV name once and without a port, as in srv://_dns._udp.example.com")
+		}
+		p.SRV = append(p.SRV, to)
+		return nil
 	}
 	to.Scheme, to.Host = cmp.Or(to.Scheme, schemes[0]), cmp.Or(to.Host, "127.0.0.1")
 	to.Port = cmp.Or(to.Port, defaultPorts[to.Scheme], p.From.Port)
 	sameHost := to.Host == p.listen.Host || p.listen.Host == "" && to.isLoopback() ||
 		p.listen.Host == "127.0.0.1" && to.Host == "localhost"
 	switch {
-	case sameHost && to.Port == p.listen.Port:
+	case sameHost && (to.Port == p.listen.Port || to.Port == p.options.Database.ReplicaPort):
 		return errors.New("weir itself would listen on this address; use another port in --from")
 	case slices.Contains(p.To, to):
 		return errors.New("this server is listed twice")
@@ -186,3 +222,30 @@ func (p *Proxy) addServer(text string) error {
 func (p *Proxy) UsesLocalCA() bool { return p.From.Scheme == "https" && p.From.isPrivate() }
 
 func (p *Proxy) usesACME() bool { return p.From.Scheme == "https" && !p.From.isPrivate() }
+
+// Prepare checks that this process can run the proxy, and sets the variable that its configuration may need.
+func (p *Proxy) Prepare() error {
+	if _, err := os.Stat(p.login.file); p.login.file != "" && err != nil {
+		return fmt.Errorf("--password-file: %w", err)
+	}
+	if err := p.options.Cluster.checkHost(); err != nil {
+		return err
+	}
+	if p.login.password != "" {
+		return os.Setenv(p.login.variable, p.login.password)
+	}
+	return nil
+}
+
+// Describe returns the lines that a starting proxy prints.
+func (p *Proxy) Describe() string {
+	var servers []string
+	for _, to := range slices.Concat(p.To, p.SRV) {
+		servers = append(servers, to.String())
+	}
+	text := fmt.Sprintf("Starting a proxy from %s to %s.\n", p.From, strings.Join(servers, ", "))
+	if p.UsesLocalCA() {
+		text += "The certificate is from weir's local CA. Run \"weir trust\" once so that clients accept it.\n"
+	}
+	return text + p.login.describe()
+}

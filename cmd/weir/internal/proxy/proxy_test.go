@@ -1,6 +1,8 @@
 package proxy
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -27,6 +29,12 @@ func TestConfig(t *testing.T) {
 		{Options{From: "tcp://:5432", To: []string{"10.0.0.1"}}, []string{"HostSNI", `"10.0.0.1:5432"`, "type: postgres"}, nil},
 		{Options{From: "tcp://10.0.0.9:3306", To: []string{"10.0.0.1"}}, []string{`"10.0.0.9:3306"`, "type: mysql"}, nil},
 		{Options{From: "udp://:53", To: []string{"10.0.0.1"}}, []string{`":53/udp"`, "type: udp"}, []string{"rule"}},
+		{Options{From: "postgresql://:6432", To: []string{"db1", "null:6432"}}, []string{`["db1:5432", "null"]`, "role: primary"}, []string{"replica"}},
+		{Options{From: "mysql://:3306", To: []string{"a", "b"}, Database: DatabaseOptions{3307, `{{ env "X" }}`, "p"}},
+			[]string{"[a, b]", `":3307"`, "role: replica", "passwordFile: p"}, []string{"{{"}},
+		{Options{From: "mongodb://:1", Cluster: ClusterOptions{VIPs: []string{"2001:db8::1"}, Join: []string{"a", "srv://_w._tcp.test"}, KeyFile: "k"}},
+			[]string{"type: mongodb", `"2001:db8::1"`, "srv+_w"}, []string{"bind"}},
+		{Options{From: "dns://:53", Resolvers: []string{"127.0.0.1:8600"}}, []string{`":53/udp"`, `":53"`, "protocol: dns", "8600"}, nil},
 		{Options{From: "udp://:514", To: []string{"10.0.0.1"}}, []string{`"10.0.0.1:514"`}, []string{"healthCheck"}},
 	} {
 		t.Run(tt.From, func(t *testing.T) {
@@ -91,6 +99,13 @@ func TestErrors(t *testing.T) {
 		"--to 127.0.0.1:1: this server is listed":  {From: "a", To: []string{":1", "127.0.0.1:1"}},
 		"all servers must use the same scheme":     {From: "a", To: []string{":1", "https://b"}},
 		"--to http://b: the scheme must be udp":    {From: "udp://:53", To: []string{"http://b"}},
+		"--to db: other users can see credentials": {From: "redis://:1", To: []string{"redis://a:se/cret@db"}},
+		"SRV name once and without a port":         {From: "dns://:53", To: []string{"srv://a:53"}},
+		"a cluster needs --key-file":               {From: "dns://:53", Cluster: ClusterOptions{Join: []string{"a"}}},
+		"--vip 192.0.2.1/24":                       {From: "dns://:53", Cluster: ClusterOptions{VIPs: []string{"192.0.2.1/24"}}},
+		"--replica-port needs":                     {From: "dns://:53", Database: DatabaseOptions{ReplicaPort: 1}},
+		"--replica-port must":                      {From: "redis://:1", Database: DatabaseOptions{ReplicaPort: 1}},
+		"--password-file apply only":               {From: "mongodb://:1", Database: DatabaseOptions{User: "a"}},
 		"--bind eth0":                              {From: "a", Bind: "eth0"},
 		"--health-path needs":                      {From: "tcp://:1", HealthPath: "/"},
 		"apply only to HTTPS with a public":        {From: "localhost", Email: "ada@example.com"},
@@ -99,6 +114,55 @@ func TestErrors(t *testing.T) {
 	} {
 		if _, err := New(o); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%+v: %v, want %q", o, err, want)
+		}
+	}
+}
+
+func TestSRVWithEveryScheme(t *testing.T) {
+	for _, scheme := range []string{"https", "http", "tcp", "udp", "dns", "postgres", "mysql", "redis", "mongodb"} {
+		p, err := New(Options{From: scheme + "://127.0.0.1:53", To: []string{"srv://_a._tcp.test"}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, render := range []func(string) (string, error){p.Config, p.Printed} {
+			text, _ := render("")
+			if _, err := config.Parse("weir.yaml", []byte(text)); err != nil || !strings.Contains(text, "dnsSRV") {
+				t.Errorf("%s: got %v, want a valid configuration with dnsSRV:\n%s", scheme, err, text)
+			}
+		}
+	}
+}
+
+func TestCredentials(t *testing.T) {
+	const secret = `se:cr\et`
+	pgpass := filepath.Join(t.TempDir(), "pgpass")
+	lines := "#*:*:*:*:comment\r\ndb1:5432:*:bob:only for db1\r\n*:5432:postgres:weir:se\\:cr\\\\et\r\n"
+	if err := os.WriteFile(pgpass, []byte(lines), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for _, tt := range []struct{ scheme, environment, want, variable string }{
+		{"postgres", "", "role: primary}", ""},
+		{"postgres", "PGUSER=ada PGDATABASE=shop PGPASSWORD=" + secret, "user: ada, database: shop, passwordEnv", "PGPASSWORD"},
+		{"postgres", "PGPASSFILE=" + pgpass, "passwordEnv: PGPASSWORD", "PGPASSWORD"},
+		{"postgres", "PGUSER=bob PGPASSFILE=" + pgpass, "user: bob}", ""},
+		{"postgres", "PGSSLMODE=verify-full PGSSLROOTCERT=ca.pem", "tls: {rootCAs: [ca.pem]}", ""},
+		{"mysql", "MYSQL_PWD=" + secret, "passwordEnv: MYSQL_PWD", "MYSQL_PWD"},
+		{"redis", "PGUSER=ada REDISCLI_AUTH=" + secret, "primary, passwordEnv: REDISCLI_AUTH", "REDISCLI_AUTH"},
+	} {
+		const unset = "HOME=/nonexistent PGUSER PGDATABASE PGPASSWORD PGPASSFILE PGSSLMODE PGSSLROOTCERT "
+		for assignment := range strings.FieldsSeq(unset + tt.environment) {
+			name, value, _ := strings.Cut(assignment, "=")
+			t.Setenv(name, value)
+		}
+		p, err := New(Options{From: tt.scheme + "://:1", To: []string{"db1", "db2"}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if text := p.shortForm() + p.Describe(); !strings.Contains(text, tt.want) || strings.Contains(text, "se:cr") {
+			t.Errorf("%s: want %q and no password in:\n%s", tt.environment, tt.want, text)
+		}
+		if err := p.Prepare(); err != nil || (tt.variable != "" && os.Getenv(tt.variable) != secret) {
+			t.Errorf("%s: got the password %q, %v; want %q", tt.environment, os.Getenv(tt.variable), err, secret)
 		}
 	}
 }

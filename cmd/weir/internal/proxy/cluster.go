@@ -1,0 +1,93 @@
+package proxy
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"strings"
+
+	"github.com/weirlb/weir/config"
+)
+
+// ClusterOptions are the flags that make a proxy a node of a cluster.
+type ClusterOptions struct {
+	VIPs, Join          []string
+	KeyFile, Node, Bind string
+}
+
+const keyHint = "create the key once with: (umask 077; openssl rand -base64 32 > cluster.key), " +
+	"and copy the file to every node"
+
+func (o ClusterOptions) check() error {
+	for _, vip := range o.VIPs {
+		if _, err := netip.ParseAddr(vip); err != nil {
+			return fmt.Errorf("--vip %s: write an IP address without a port or prefix length", vip)
+		}
+	}
+	for _, node := range o.Join {
+		if _, err := config.ParsePeer(peer(node)); err != nil {
+			return fmt.Errorf("--join %s: %w", node, err)
+		}
+	}
+	if o.KeyFile == "" && (len(o.VIPs)+len(o.Join) > 0 || o.Node+o.Bind != "") {
+		return errors.New("a cluster needs --key-file; " + keyHint)
+	}
+	return nil
+}
+
+// peer converts a value of --join to an entry of cluster.join.
+func peer(node string) string { return strings.Replace(strings.TrimSpace(node), "srv://", "srv+", 1) }
+
+// section returns the section cluster, or "".
+func (o ClusterOptions) section() string {
+	if o.KeyFile == "" {
+		return ""
+	}
+	lines := appendKey([]string{"\ncluster:"}, "node", o.Node)
+	lines = appendKey(lines, "bind", o.Bind)
+	var peers []string
+	for _, node := range o.Join {
+		peers = append(peers, peer(node))
+	}
+	if len(peers) > 0 {
+		lines = append(lines, "join: "+list("%s", peers))
+	}
+	lines = appendKey(lines, "keyFile", o.KeyFile)
+	if len(o.VIPs) > 0 {
+		lines = append(lines, "addresses: "+list("{address: %s}", o.VIPs))
+	}
+	return strings.Join(lines, "\n  ") + "\n"
+}
+
+// appendKey appends a line of YAML, unless the value is empty.
+func appendKey(lines []string, key, value string) []string {
+	if value == "" {
+		return lines
+	}
+	return append(lines, key+": "+scalar(value))
+}
+
+// checkHost returns an error if this process cannot be such a node.
+func (o ClusterOptions) checkHost() error {
+	if _, err := os.Stat(o.KeyFile); o.KeyFile != "" && err != nil {
+		return fmt.Errorf("--key-file: %w\n%s", err, keyHint)
+	}
+	if len(o.VIPs) > 0 && lacksNetworkCapabilities() {
+		program, _ := os.Executable()
+		return fmt.Errorf("--vip needs the capabilities CAP_NET_ADMIN and CAP_NET_RAW\n"+
+			"run it with sudo, or grant them once: sudo setcap cap_net_admin,cap_net_raw,cap_net_bind_service=+ep %s\n"+
+			"in a container, use --user root --cap-add NET_ADMIN --cap-add NET_RAW", program)
+	}
+	return nil
+}
+
+// lacksNetworkCapabilities reports false if the capabilities are unknown.
+func lacksNetworkCapabilities() bool {
+	const needed = 1<<12 | 1<<13
+	status, _ := os.ReadFile("/proc/self/status")
+	_, mask, _ := strings.Cut(string(status), "CapEff:")
+	var effective uint64
+	_, err := fmt.Sscanf(mask, "%x", &effective)
+	return err == nil && effective&needed != needed
+}

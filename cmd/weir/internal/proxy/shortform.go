@@ -1,0 +1,99 @@
+package proxy
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// shortForm returns the configuration of a proxy for another protocol than HTTP.
+func (p *Proxy) shortForm() string {
+	text := "listen:\n"
+	switch scheme, port := p.From.Scheme, p.From.Port; scheme {
+	case "tcp":
+		text += p.listener("app", port, "", p.healthCheck())
+	case "udp":
+		text += p.listener("app", port, "/udp", p.healthCheck())
+	case "dns":
+		text += p.listener("dns", port, "/udp", anyDNSResponse, "affinity: none", "protocol: dns")
+		text += p.listener("dns-tcp", port, "", []string{"type: tcp"})
+	default:
+		text += p.listener(scheme, port, "", p.login.roleCheck("primary"))
+		if port := p.options.Database.ReplicaPort; port != 0 {
+			strategy := "strategy: " + databases[scheme].replicaStrategy
+			text += p.listener(scheme+"-replicas", port, "", p.login.roleCheck("replica"), strategy)
+		}
+	}
+	return text + p.otherSections()
+}
+
+// listener returns an entry of listen. check and more are lines of YAML.
+func (p *Proxy) listener(name string, port int, suffix string, check []string, more ...string) string {
+	lines := []string{"address: " + scalar(Address{Host: p.listen.Host, Port: port}.hostPort()+suffix)}
+	var servers []string
+	for _, to := range p.To {
+		server := to.hostPort()
+		if to.Port == port {
+			server = to.Host
+		}
+		servers = append(servers, server)
+	}
+	if len(servers) > 0 {
+		lines = append(lines, "servers: "+list("%s", servers))
+	}
+	if len(p.SRV) > 0 {
+		lines = append(lines, "discovery: "+p.discovery())
+	}
+	lines = append(lines, more...)
+	if slices.Equal(check, anyDNSResponse) { // it has a comment
+		lines = append(lines, "healthCheck:\n      "+strings.Join(check, "\n      "))
+	} else if len(check) > 0 {
+		lines = append(lines, "healthCheck: {"+strings.Join(check, ", ")+"}")
+	}
+	return "  " + name + ":\n    " + strings.Join(lines, "\n    ") + "\n"
+}
+
+// discovery returns the value of that key, or "".
+func (p *Proxy) discovery() string {
+	if len(p.SRV) == 0 {
+		return ""
+	}
+	var names []string
+	for _, srv := range p.SRV {
+		names = append(names, srv.Host)
+	}
+	return list("{dnsSRV: {name: %s}}", names)
+}
+
+// otherSections returns the sections that do not depend on the protocol.
+func (p *Proxy) otherSections() string {
+	text := p.options.Cluster.section()
+	if len(p.options.Resolvers) > 0 {
+		text += "\nresolvers:\n  default: {nameservers: " + list("%s", p.options.Resolvers) + "}\n"
+	}
+	return text
+}
+
+// list returns a YAML list. format has one verb, for a value.
+func list(format string, values []string) string {
+	var items []string
+	for _, value := range values {
+		items = append(items, fmt.Sprintf(format, scalar(value)))
+	}
+	return "[" + strings.Join(items, ", ") + "]"
+}
+
+var (
+	plainText   = regexp.MustCompile(`^(_?[A-Za-z/][\w./-]*|\d+(\.\d+){3})$`)
+	yamlKeyword = regexp.MustCompile(`^(?i:null|true|false|yes|no|on|off|y|n)$`)
+)
+
+// scalar returns text in a form that neither YAML nor the template engine interprets.
+func scalar(text string) string {
+	if plainText.MatchString(text) && !yamlKeyword.MatchString(text) {
+		return text
+	}
+	return strings.ReplaceAll(strconv.Quote(text), "{", `\x7b`)
+}
