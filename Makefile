@@ -75,8 +75,8 @@ image: ## build the container images for this machine, and load them as weir and
 		-formats image -arch "$$(go env GOHOSTARCH)" -out bin/image
 	set -e; for image in bin/image/weir-*.tar; do $(DOCKER) load --input "$$image"; done
 
-demo: slim ## run weir with sample servers, traffic and a failure; needs nothing installed
-	bin/slim/weir demo
+demo: slim ## run three nodes with sample servers, and show what clients see of failures; needs nothing installed
+	bin/slim/weir demo --scene tier
 
 # Node.js 20.19 or later and npm build the dashboard. Nothing else needs them: what they write is committed.
 dashboard: admin/dashboard/node_modules ## build the admin endpoint's web page, after a change of its sources

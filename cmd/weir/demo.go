@@ -31,8 +31,9 @@ func newDemo() *cobra.Command {
 prints the dashboard's URL and commands to try. It installs nothing and leaves no files. Ctrl-C ends
 it.
 
---scene shows one feature under load instead, in about a minute:` + summaries,
+--scene shows a scenario under load instead, in about a minute. The first two leave a log file:` + summaries,
 		Example: `  weir demo
+  weir demo --scene tier
   weir demo --nodes 3`,
 		Args: noArgs,
 	}

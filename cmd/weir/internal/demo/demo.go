@@ -37,6 +37,8 @@ type Scene struct {
 // Scenes returns the scenes of "weir demo --scene", in the order of the help.
 func Scenes() []Scene {
 	return []Scene{
+		{"tier", "three nodes balance a database, DNS, TLS and HTTP while servers and a node fail", runTierScene},
+		{"vip", "unplug the node that has a virtual IP, in unprivileged network namespaces", runVIPScene},
 		{"hold", "restart the only server of a service: clients wait instead of failing", runHoldScene},
 		{
 			"spread", "empty a server with thousands of connections, and fill it again: clients reconnect evenly",

@@ -138,43 +138,52 @@ func (r loadResult) print(out io.Writer) {
 func webClient(url string) loadClient {
 	client := httpclient.New(&http.Transport{DisableKeepAlives: true})
 	return func(ctx context.Context) error {
-		req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
-		if err != nil {
-			return err
-		}
-		resp, err := client.Do(req)
-		if err != nil {
-			return err
-		}
-		defer resp.Body.Close()
-		if _, err := io.Copy(io.Discard, resp.Body); err != nil {
-			return err
-		}
-		if resp.StatusCode != http.StatusOK {
-			return fmt.Errorf("status %s", resp.Status)
-		}
-		return nil
+		_, err := getPage(ctx, client, url)
+		return err
 	}
+}
+
+func getPage(ctx context.Context, client *http.Client, url string) (string, error) {
+	req, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return "", err
+	}
+	resp, err := client.Do(req)
+	if err != nil {
+		return "", err
+	}
+	defer resp.Body.Close()
+	body, err := io.ReadAll(resp.Body)
+	if err == nil && resp.StatusCode != http.StatusOK {
+		err = fmt.Errorf("status %s", resp.Status)
+	}
+	return string(body), err
 }
 
 // lineClient opens a TCP connection, sends a line and waits for a line in return.
 func lineClient(addr string) loadClient {
 	return func(ctx context.Context) error {
-		conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
-		if err != nil {
-			return fmt.Errorf("connect: %w", withoutAddrs(err))
-		}
-		defer conn.Close()
-		deadline, _ := ctx.Deadline()
-		_ = conn.SetDeadline(deadline) // fails only when conn is closed
-		if _, err := io.WriteString(conn, "hello\n"); err != nil {
-			return fmt.Errorf("send: %w", withoutAddrs(err))
-		}
-		if _, err := bufio.NewReader(conn).ReadString('\n'); err != nil {
-			return fmt.Errorf("receive: %w", withoutAddrs(err))
-		}
-		return nil
+		_, err := exchangeLine(ctx, addr, "hello\n")
+		return err
 	}
+}
+
+func exchangeLine(ctx context.Context, addr, line string) (string, error) {
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
+	if err != nil {
+		return "", fmt.Errorf("connect: %w", withoutAddrs(err))
+	}
+	defer conn.Close()
+	deadline, _ := ctx.Deadline()
+	_ = conn.SetDeadline(deadline) // fails only when conn is closed
+	if _, err := io.WriteString(conn, line); err != nil {
+		return "", fmt.Errorf("send: %w", withoutAddrs(err))
+	}
+	response, err := bufio.NewReader(conn).ReadString('\n')
+	if err != nil {
+		return "", fmt.Errorf("receive: %w", withoutAddrs(err))
+	}
+	return response, nil
 }
 
 // withoutAddrs strips the connection's addresses from err, so that equal errors have the same text.
