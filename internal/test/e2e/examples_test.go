@@ -41,7 +41,14 @@ func TestExamplesAreValid(t *testing.T) {
 			users := writeConfig(t, "ada:$2y$05$c4WoMPo3SXsafkva.HHa6uXQZWr7oboPiC2bT/r7q1BB8I2s0BRqC\n")
 			dir = filepath.Dir(writeConfig(t, strings.Replace(readExample(t, dir+"/config/weir.yaml"), "/etc/weir/dashboard.htpasswd", users, 1)))
 		}
+		if text := readExample(t, dir+"/weir.yaml"); strings.Contains(text, "cluster.key") {
+			dir = filepath.Dir(writeConfig(t, text))
+			if err := os.WriteFile(dir+"/cluster.key", []byte(strings.Repeat("A", 32)), 0o600); err != nil {
+				t.Fatal(err)
+			}
+		}
 		cmd := exec.Command(weirtest.Binary(t), strings.Fields(command[1])...)
+		cmd.Env = append(cmd.Environ(), "PGPASSWORD=from compose.yaml")
 		cmd.Dir = dir
 		if got := resultOf(t, cmd); got.code != 0 || got.stderr != "" {
 			t.Errorf("%s: weir check exits with %d:\n%s", name, got.code, got.stderr)
