@@ -33,7 +33,12 @@ var nodeFaults = []*event{
 	}},
 	{"link down", nodeFault, 2, nil, func(a *action) {
 		port := a.victim.frontPort
-		a.failNode("loses its link to the clients", deadHostTime, a.outlivesNode(), func() { a.site.front.SetPort(port, false) }, func() { a.site.front.SetPort(port, true) })
+		a.failNode("loses its link to the clients", deadHostTime, a.outlivesNode(), func() { a.site.front.SetPort(port, false) }, func() {
+			if a.size == 1 && a.clustered && !a.bgp { // no other node takes over, so clients keep failing
+				a.expect(reactionTimeout, a.lists("vip-no-owner", "virtual IP "+a.site.address.String()))
+			}
+			a.site.front.SetPort(port, true)
+		})
 	}},
 	{"cut off from the clients", nodeFault, 2, several, func(a *action) {
 		a.failNode("is cut off from the clients", cutOffTime, false, func() { a.site.front.Filter(drop(a.victim.frontPort, "")) }, func() { a.site.front.Filter("") })

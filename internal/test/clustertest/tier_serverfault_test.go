@@ -56,6 +56,7 @@ func (a *action) failServer(hang bool) {
 	a.stopServer(s, one, hang)
 	a.outlast(detectionTime, a.reportsDown(s, one))
 	a.expect(0, a.reportsDown(s, one))
+	a.expect(reactionTimeout, a.lists("server-down", "server "+one.addr.String()))
 	a.restoreServer(one)
 }
 
@@ -71,6 +72,8 @@ func (a *action) withoutPrimary(hang bool, f func()) {
 	wait := a.open(window{kind: waitWindow, service: a.db})
 	a.stopServer(a.db, a.db.primary, hang)
 	a.waitOut(detectionTime+slack, a.reportsDown(a.db, a.db.primary))
+	a.expect(reactionTimeout, a.lists("server-down", "server "+a.db.primary.addr.String()))
+	a.expect(reactionTimeout, a.lists("no-primary", "service "+a.nameOf(a.db)+" (tcp)"))
 	time.Sleep(500 * time.Millisecond)
 	f()
 	a.expire(detectionTime, wait)

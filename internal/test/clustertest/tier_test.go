@@ -121,6 +121,7 @@ func runTier(t *testing.T, binary string, seed uint64) {
 	if c.ipv6 {
 		time.Sleep(2 * time.Second) // new interfaces detect duplicate addresses before they take part in neighbour discovery
 	}
+	c.expect(reactionTimeout, c.listsNothing())
 	c.begin()
 	defer c.startClients()()
 	defer c.waiters.close()
@@ -136,6 +137,7 @@ func runTier(t *testing.T, binary string, seed uint64) {
 		for _, s := range c.services() {
 			c.expect(reactionTimeout, c.serves(s))
 		}
+		c.expect(reactionTimeout, c.listsNothing(errorRates...))
 		time.Sleep(time.Until(end))
 		if !c.checkWaiters() {
 			return

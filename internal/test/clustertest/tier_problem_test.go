@@ -1,0 +1,58 @@
+//go:build system && !race
+
+package clustertest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+const truthfulStatus = "status tells the truth"
+
+type listedProblem struct{ Code, Object, Reason string }
+
+func (n *node) problems() ([]listedProblem, error) {
+	var status struct{ Problems []listedProblem }
+	err := n.call("status", "", &status)
+	return status.Problems, err
+}
+
+// lists expects a working node to list a problem with this code and object.
+func (a *action) lists(code, object string) reaction {
+	return func() (guarantee, problem string) {
+		var all []listedProblem
+		for _, n := range a.nodes {
+			if n != a.victim || !a.has(nodeFault) || a.size == 1 {
+				got, _ := n.problems() // an unreachable node lists nothing
+				all = append(all, got...)
+			}
+		}
+		if slices.ContainsFunc(all, func(p listedProblem) bool { return p.Code == code && p.Object == object }) {
+			return "", ""
+		}
+		return truthfulStatus, fmt.Sprintf("the nodes list %v, want %s of %s", all, code, object)
+	}
+}
+
+// listsNothing expects no node to list a problem, except about a replaced primary that has not become a replica. The
+// codes in lingering are ignored.
+func (c *tier) listsNothing(lingering ...string) reaction {
+	expected := func(p listedProblem) bool {
+		replaced := c.db != nil && c.db.replaced != nil && strings.Contains(p.Object+p.Reason, c.db.replaced.addr.String())
+		return replaced || slices.Contains(lingering, p.Code)
+	}
+	return func() (guarantee, problem string) {
+		for _, n := range c.nodes {
+			got, err := n.problems()
+			got = slices.DeleteFunc(got, expected)
+			if err != nil || len(got) > 0 {
+				return truthfulStatus, fmt.Sprintf("%s lists %v (%v), want no problems", n.name, got, err)
+			}
+		}
+		return "", ""
+	}
+}
+
+// errorRates are the problems that describe the last minute, and so outlast their fault.
+var errorRates = []string{"service-failing", "server-failing", "datagrams-lost"}
