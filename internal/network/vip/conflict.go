@@ -9,10 +9,12 @@ import (
 )
 
 // Nodes that share a network but get no heartbeats from each other, as behind a firewall, resolve ownership by ARP and
-// NDP. While a peer is missing, an owner probes for its own address, and a mark in the probe identifies the sender.
+// NDP. An owner probes for its own address, and a mark in the probe identifies the sender.
 
 const (
-	// An owner probes every slowProbeInterval, or every fastProbeInterval at the start of a conflict.
+	// An owner probes every idleProbeInterval to find hosts outside the cluster, every slowProbeInterval while a peer
+	// is missing or a conflict lasts, and every fastProbeInterval at the start of a conflict.
+	idleProbeInterval = 5 * time.Second
 	slowProbeInterval = 250 * time.Millisecond
 	fastProbeInterval = 100 * time.Millisecond
 	// conflictTimeout is how long the other host must be silent for a conflict to end.
@@ -105,11 +107,14 @@ func (e *Elector) detectConflict(a *address, now time.Time) string {
 	}
 	unheard := len(e.live(now)) == 0 || e.HasLostPeers(now)
 	own := newMark(ownerMark, e.view(now), a.term)
-	interval := slowProbeInterval
+	elapsed := now.Sub(a.probed)
+	due := elapsed >= idleProbeInterval && now.After(a.overlapUntil)
 	if now.Sub(c.first) < duplicateAfter {
-		interval = fastProbeInterval
+		due = elapsed >= fastProbeInterval
+	} else if unheard || !c.first.IsZero() {
+		due = elapsed >= slowProbeInterval
 	}
-	if (unheard || !c.first.IsZero()) && now.Sub(a.probed) >= interval {
+	if due {
 		a.probed = now
 		e.actions = append(e.actions, Action{Probe, a.Address, own})
 	}

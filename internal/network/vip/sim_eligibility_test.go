@@ -266,6 +266,16 @@ func TestUnmarkedConflict(t *testing.T) {
 	}
 }
 
+// TestUnannouncedDuplicate adds the address to a foreign host, which only answers for it.
+func TestUnannouncedDuplicate(t *testing.T) {
+	s, _ := started(t, 1, 2)
+	s.foreign = true
+	s.run(idleProbeInterval+2*duplicateAfter, nil)
+	if len(s.events) != 1 || s.events[0].Kind != Duplicate {
+		t.Errorf("events = %+v, want one duplicate", s.events)
+	}
+}
+
 // upgrade replaces the process of a node. The new one starts after a pause, with memos unless the old one is of an earlier release.
 func (s *sim) upgrade(n *simNode, pause time.Duration, withMemos bool) {
 	a, memo, left := n.find(ip1), AddressState{IP: ip1}, stateNone
