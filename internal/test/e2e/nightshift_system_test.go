@@ -23,7 +23,7 @@ func TestNightShift(t *testing.T) {
 	// Servers are ranked by their p99, so a single stalled request to the fast one must not take longer than this.
 	slow := serveHTTP(t, func(http.ResponseWriter, *http.Request) { time.Sleep(5 * time.Second) })
 	echo := weirtest.Serve(t, weirtest.Echo)
-	certificate := weirtest.CA(t).Server("shop.example")
+	certificate := weirtest.CA(t).ServerOfAge(89*24*time.Hour, "shop.example")
 	config := fmt.Sprintf(`
 entryPoints:
   web: { address: "127.0.0.1:0" }

@@ -72,6 +72,12 @@ func (a *Authority) Pool() *x509.CertPool {
 // Server issues a certificate for the given host names and IP addresses.
 func (a *Authority) Server(names ...string) *Certificate {
 	a.t.Helper()
+	return a.ServerOfAge(time.Hour, names...)
+}
+
+// ServerOfAge is like Server for a certificate that was issued some time ago. It expires in a day, like all others.
+func (a *Authority) ServerOfAge(age time.Duration, names ...string) *Certificate {
+	a.t.Helper()
 	template := &x509.Certificate{ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth}}
 	for _, name := range names {
 		if ip := net.ParseIP(name); ip != nil {
@@ -83,23 +89,23 @@ func (a *Authority) Server(names ...string) *Certificate {
 	if len(names) > 0 {
 		template.Subject.CommonName = names[0]
 	}
-	return a.issue(template)
+	return a.issue(age, template)
 }
 
 // Client issues a client certificate for the given common name.
 func (a *Authority) Client(name string) *Certificate {
 	a.t.Helper()
-	return a.issue(&x509.Certificate{
+	return a.issue(time.Hour, &x509.Certificate{
 		Subject:     pkix.Name{CommonName: name},
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth},
 	})
 }
 
-func (a *Authority) issue(template *x509.Certificate) *Certificate {
+func (a *Authority) issue(age time.Duration, template *x509.Certificate) *Certificate {
 	t := a.t
 	t.Helper()
 	template.SerialNumber = newSerial(t)
-	template.NotBefore = time.Now().Add(-time.Hour)
+	template.NotBefore = time.Now().Add(-age)
 	template.NotAfter = time.Now().Add(24 * time.Hour)
 	template.KeyUsage = x509.KeyUsageDigitalSignature
 	key := newKey(t)
