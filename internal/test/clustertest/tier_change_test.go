@@ -117,6 +117,7 @@ func (a *action) apply() bool {
 	if ok {
 		a.versions = []int{version}
 	}
+	a.changeFailed = a.changeFailed || !ok
 	return ok
 }
 
@@ -136,6 +137,7 @@ func applyBroken(a *action) {
 	config := a.config(a.admin, a.nextVersion())
 	section(config, "tcp", "routers", "app")["service"] = "closed"
 	section(config, "tcp", "services", "closed", "loadBalancer")["servers"] = []object{{"address": netip.AddrPortFrom(a.app.servers[0].addr.Addr(), 1)}}
+	a.changeFailed = true
 	outage := a.open(window{kind: outageWindow, service: a.app})
 	if a.admin.run("apply", "--yes", "--trial", "4s", a.admin.write("apply.json", config)) == nil {
 		if !a.disturbed() { // a stall can leave the trial without requests

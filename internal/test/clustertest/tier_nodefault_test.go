@@ -37,6 +37,9 @@ var nodeFaults = []*event{
 			if a.size == 1 && a.clustered && !a.bgp { // no other node takes over, so clients keep failing
 				a.expect(reactionTimeout, a.lists("vip-no-owner", "virtual IP "+a.site.address.String()))
 			}
+			if a.size == 1 && a.bgp {
+				a.expect(reactionTimeout, a.lists("bgp-down", "BGP"))
+			}
 			a.site.front.SetPort(port, true)
 		})
 	}},

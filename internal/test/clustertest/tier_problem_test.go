@@ -18,7 +18,7 @@ func (n *node) problems() ([]listedProblem, error) {
 	return status.Problems, err
 }
 
-// lists expects a working node to list a problem with this code and object.
+// lists expects a working node to list a problem with this code, whose object starts as given.
 func (a *action) lists(code, object string) reaction {
 	return func() (guarantee, problem string) {
 		var all []listedProblem
@@ -28,17 +28,24 @@ func (a *action) lists(code, object string) reaction {
 				all = append(all, got...)
 			}
 		}
-		if slices.ContainsFunc(all, func(p listedProblem) bool { return p.Code == code && p.Object == object }) {
+		matches := func(p listedProblem) bool { return p.Code == code && strings.HasPrefix(p.Object+" ", object+" ") }
+		if slices.ContainsFunc(all, matches) {
 			return "", ""
 		}
 		return truthfulStatus, fmt.Sprintf("the nodes list %v, want %s of %s", all, code, object)
 	}
 }
 
-// listsNothing expects no node to list a problem, except about a replaced primary that has not become a replica. The
-// codes in lingering are ignored.
+// listsNothing expects no node to list a problem, except for the faults that remain: a replaced primary that has not
+// become a replica, a firewall that blocks forwarding, and a rolled-back change. The codes in lingering are ignored.
 func (c *tier) listsNothing(lingering ...string) reaction {
 	expected := func(p listedProblem) bool {
+		switch p.Code {
+		case "kernel-fallback":
+			return c.firewall == "blocks"
+		case "reload-failed":
+			return c.changeFailed
+		}
 		replaced := c.db != nil && c.db.replaced != nil && strings.Contains(p.Object+p.Reason, c.db.replaced.addr.String())
 		return replaced || slices.Contains(lingering, p.Code)
 	}

@@ -94,9 +94,10 @@ type tier struct {
 	keepConnections atomic.Bool // clients do not replace their long-lived connections
 
 	// Events of one class write these fields, and such events do not overlap.
-	lastVersion int   // of the configuration
-	versions    []int // one of which all nodes must have when they have settled
-	weight      int   // the override of the first app server; 0 = none
+	lastVersion  int   // of the configuration
+	versions     []int // one of which all nodes must have when they have settled
+	changeFailed bool  // a configuration was rejected or rolled back
+	weight       int   // the override of the first app server; 0 = none
 }
 
 func runTier(t *testing.T, binary string, seed uint64) {

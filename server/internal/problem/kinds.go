@@ -13,7 +13,7 @@ type Kind struct{ Code, Severity, State, Hint string }
 // The kinds. Their codes are stable, and docs/how-to/troubleshooting.md explains each.
 var (
 	NotReady        = Kind{"not-ready", Critical, "down", "see the log for what weir is waiting for"}
-	ReloadFailed    = Kind{"reload-failed", Warning, "failed", `fix the errors that "weir check" lists`}
+	ReloadFailed    = Kind{"reload-failed", Warning, "failed", `correct the cause (see "weir check"), then reload`}
 	InvalidObject   = Kind{"invalid-object", Warning, "failed", "correct the file, label or resource"}
 	Overloaded      = Kind{"overloaded", Warning, "warning", "raise the memory limit, or add nodes"}
 	NearLimit       = Kind{"near-limit", Warning, "warning", `raise the limit; see "weir check --host"`}
