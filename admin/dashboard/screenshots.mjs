@@ -1,6 +1,6 @@
 // Takes screenshots of the built dashboard. It runs three weir nodes with sample servers and traffic on loopback.
 //
-//   npm run screenshots               updates the picture in the manual and the README
+//   npm run screenshots               updates the picture in the manual
 //   npm run screenshots -- DIRECTORY  writes every page there, light and dark, 1440 and 390 pixels wide
 //
 // It needs chromium, openssl and bin/weir, or the binary that WEIR names. The page comes from dist, not from the binary.

@@ -75,8 +75,8 @@ func (reportedError) Error() string { return "" }
 func newRoot() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "weir",
-		Short: "A load balancer and reverse proxy for HTTP, TCP and UDP",
-		Long: `weir is a load balancer and reverse proxy for HTTP, TCP and UDP.
+		Short: "A clustered load balancer for databases, TCP, UDP and HTTP",
+		Long: `weir is a clustered load balancer for databases, TCP, UDP and HTTP.
 
 With -o json, commands print JSON. In a terminal, tables omit columns that do not fit, and use color
 unless NO_COLOR is set. In a pipe, tables have all columns, and call servers backends, like the JSON

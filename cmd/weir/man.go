@@ -127,6 +127,10 @@ func configurationPage(schema []byte) (string, error) {
 and [] for a list item.
 
 To validate a configuration, run "weir check"; see weir(1).`)
+	p.section("listen")
+	p.paragraphs(`Each entry NAME expands to an entrypoint, a TCP or UDP router and a service of that name. It takes
+the entrypoint's address and limits, the router's middlewares, and the keys of the service's
+loadBalancer. A server can be a host name, whose port defaults to that of the address.`)
 	for _, s := range sections {
 		p.section(s.Name)
 		if s.Description != "" {
