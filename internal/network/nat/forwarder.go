@@ -26,12 +26,6 @@ const retryDelay = time.Second
 // pinHandoverTime is how long a replaced process keeps its pins loaded, so that its successor can load them.
 const pinHandoverTime = 10 * time.Second
 
-// hostCheckInterval is how often routing rules are read, and the firewall's ruleset if probing is not possible.
-const hostCheckInterval = time.Minute
-
-// unknownGrace is how long flows of unknown services, inherited from a previous process, may continue.
-const unknownGrace = 30 * time.Second
-
 // Hooks connect a Forwarder to the rest of the process. They are called on the Forwarder's goroutines.
 type Hooks struct {
 	Broadcast func([]byte)                    // sends a message to ReceivePins on the other nodes
@@ -347,53 +341,6 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 	return wait
 }
 
-// adoptMarks reads the marks from a table that another process has left.
-func (f *Forwarder) adoptMarks() {
-	if f.loaded != nil || !f.kernel.hasTable(f.table) {
-		return
-	}
-	if err := f.kernel.readMarks(f.table, f.marks); err != nil {
-		f.logError(fmt.Errorf("cannot read the present rules: %w", err))
-	}
-}
-
-// checkRoutes logs routing rules that may misroute replies, whenever they change.
-func (f *Forwarder) checkRoutes(all []Service, now time.Time) {
-	var entrypoints []netip.Addr
-	for _, s := range all {
-		for i, a := range s.Addrs {
-			if !s.Direct && len(s.Targets) > 0 && (i == 0 || a.Addr() != s.Addrs[i-1].Addr()) {
-				entrypoints = append(entrypoints, a.Addr())
-			}
-		}
-	}
-	if len(entrypoints) == 0 || now.Sub(f.routesChecked) < hostCheckInterval {
-		return
-	}
-	f.routesChecked = now
-	if problems := f.kernel.checkSourceRouting(entrypoints); !slices.Equal(problems, f.routeProblems) {
-		f.routeProblems = problems
-		for _, r := range problems {
-			f.log.Warn(r.Text+"; they may be lost", "mend", r.Fix)
-		}
-	}
-}
-
-// newlyBlocked returns the UDP servers that the firewall has begun to block. Their flows must end, or clients that keep
-// sending would never reach the relay.
-func (f *Forwarder) newlyBlocked(want []Service) (all []server) {
-	for _, s := range want {
-		for _, t := range s.Targets {
-			i := familyOf(t.Addr.Addr()).index()
-			wasBlocked := func(b Service) bool { return b.Name == s.Name && b.blocked[i] }
-			if s.Network == "udp" && s.blocked[i] && !slices.ContainsFunc(f.loaded, wasBlocked) {
-				all = append(all, server{encode(s.Name), t.Addr})
-			}
-		}
-	}
-	return all
-}
-
 // loadRules replaces the table, and schedules the end of flows to removed servers.
 func (f *Forwarder) loadRules(want []Service, now, rollbackUntil time.Time) {
 	if f.loaded == nil && !f.kernel.hasTable(f.table) {
@@ -481,76 +428,6 @@ func (f *Forwarder) loadRules(want []Service, now, rollbackUntil time.Time) {
 	}
 }
 
-// logError logs each distinct error once.
-func (f *Forwarder) logError(err error) {
-	if text := err.Error(); !slices.Contains(f.loggedErrors, text) {
-		f.loggedErrors = append(f.loggedErrors, text)
-		f.log.Error("the kernel does not forward as configured; weir relays new connections itself", "error", text)
-	}
-}
-
-// endDueFlows ends the flows of the given servers, of removed servers after their grace period, and of servers for
-// which an earlier attempt has failed. It returns the time until the next call.
-func (f *Forwarder) endDueFlows(servers []server, now time.Time) (wait time.Duration) {
-	wait = checkInterval
-	collect := func(schedule map[server]time.Time) {
-		for s, at := range schedule {
-			if now.Before(at) {
-				wait = min(wait, at.Sub(now))
-			} else {
-				servers = append(servers, s)
-			}
-		}
-	}
-	collect(f.expiring)
-	if !f.loadFailed {
-		collect(f.unended)
-	}
-	if err := f.endFlows(servers); err != nil {
-		f.logError(fmt.Errorf("cannot end flows to servers that are down or removed: %w", err))
-		return min(wait, retryDelay)
-	}
-	return wait
-}
-
-// endFlows deletes the conntrack entries of servers. TCP connections are reset, and UDP clients get another server.
-func (f *Forwarder) endFlows(servers []server) error {
-	if len(servers) == 0 {
-		return nil
-	}
-	errs, numbers := []error{f.queueResets(servers)}, make(map[uint32]bool)
-	errs = append(errs, f.kernel.forgetDSR(f.table, f.loaded, servers, f.marks))
-	defer f.pins.dropServers(numbers)
-	for _, s := range servers {
-		if n, ok := f.marks.numbers[s]; ok {
-			numbers[n] = true
-			f.flows.expectDeletion(n, time.Now())
-		}
-	}
-	err := f.kernel.deleteServerFlows(numbers)
-	expired := false
-	for _, s := range servers {
-		delete(f.unended, s)
-		at, expiring := f.expiring[s]
-		due := expiring && !time.Now().Before(at)
-		switch {
-		case due && err != nil:
-			f.expiring[s] = time.Now().Add(retryDelay)
-		case due:
-			expired = true
-			delete(f.expiring, s)
-			delete(f.unresponsive, s)
-			f.marks.remove(s)
-		case err != nil || f.loadFailed: // outdated rules may send the server new flows
-			f.unended[s] = time.Now().Add(retryDelay)
-		}
-	}
-	if expired {
-		f.reader.catchUp() // while the flow table still knows the removed marks
-	}
-	return errors.Join(append(errs, err)...)
-}
-
 // CountConnections is like Connections, but counts them now.
 func (f *Forwarder) CountConnections() int {
 	f.flows.mu.Lock()
@@ -598,4 +475,53 @@ func (f *Forwarder) Remove() error {
 func TableExists(table string) bool {
 	exists, err := tableExists(table)
 	return err == nil && exists
+}
+
+// finishReader stops the event reader when Run returns, unless Remove still needs the last events.
+func (f *Forwarder) finishReader() {
+	select {
+	case <-f.removed:
+	default:
+		f.stopReader()
+	}
+}
+
+// AfterReconcile calls fn once the rules of the last Set are loaded and the counters include all earlier flows.
+func (f *Forwarder) AfterReconcile(fn func()) {
+	f.mu.Lock()
+	f.newCallbacks = append(f.newCallbacks, fn)
+	f.mu.Unlock()
+	f.signal()
+}
+
+// Replicate reports whether the other nodes have been sent the pins that the last Set made necessary. If not, it starts
+// the dump that finds these flows without the usual pause. Call it repeatedly before an address moves.
+func (f *Forwarder) Replicate(now time.Time) (done bool) {
+	f.mu.Lock()
+	unpinned := f.unpinned && !f.suspended
+	f.moving = f.moving || unpinned
+	f.mu.Unlock()
+	if unpinned {
+		f.signal()
+		return false
+	}
+	return f.pins.backlogDelivered(now)
+}
+
+// Drain gradually closes the TCP connections from a service to a server until a deadline. A zero deadline cancels the
+// drain, as does making the server a target again.
+func (f *Forwarder) Drain(service string, addr netip.AddrPort, until time.Time) {
+	f.mu.Lock()
+	f.drainRequests = append(f.drainRequests, drainRequest{server{encode(service), addr}, until})
+	f.mu.Unlock()
+	f.signal()
+}
+
+// Fallbacks returns why weir relays connections that the kernel should forward, apart from FirewallProblem. It is safe
+// on any goroutine.
+func (f *Forwarder) Fallbacks() []string {
+	if all := f.fallbacks.Load(); all != nil {
+		return *all
+	}
+	return nil
 }

@@ -113,26 +113,6 @@ func (f *Forwarder) Intercept(clients []sweep.End) error {
 	return nil
 }
 
-// reportDestroyed handles the end of a conntrack entry. The kernel silently deletes masqueraded connections when their
-// interface is disabled, or when they expire.
-func (f *Forwarder) reportDestroyed(fl *flow) {
-	if fl.mark&ownerMask == markOwner && fl.connected() && fl.masqueraded() {
-		client, server := fl.ends()
-		f.hooks.Lost(client)
-		f.hooks.Lost(server)
-	}
-}
-
-// reportMoved handles a flow that is deleted here because its address has moved.
-func (f *Forwarder) reportMoved(fl *flow) {
-	if fl.connected() && !fl.masqueraded() {
-		client, server := fl.ends()
-		server.Movable = true
-		f.hooks.Lost(client)
-		f.hooks.Lost(server)
-	}
-}
-
 // failureMemory is how long a server that is up again still counts as failed.
 const failureMemory = 30 * time.Second
 

@@ -14,78 +14,6 @@ const reconcileInterval = 10 * time.Second
 // reconcileCPUShare is the largest fraction of a CPU that regular reconciliation may use.
 const reconcileCPUShare = 1. / 400
 
-// startReader feeds conntrack events to the flow table. A process that may not read events has no flows either.
-func (f *Forwarder) startReader() {
-	socket, err := openEventSocket()
-	if err != nil {
-		return
-	}
-	requests, err := openNetfilter() // a socket gets no events for its own requests
-	if err != nil {
-		socket.free()
-		return
-	}
-	observe := func(fl *flow, gone bool, now time.Time) {
-		if f.pins.observe(fl, gone, now); !gone && fl.blocksPort() {
-			_, _ = requests.Write(fl.tuple().appendDelete(nil)) // otherwise the entry expires
-		}
-		if gone {
-			f.reportDestroyed(fl)
-		}
-	}
-	f.reader = &eventReader{
-		receive: socket.read, flows: f.flows, observe: observe, flush: f.flushRecords, lost: f.onEventsLost,
-	}
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		defer socket.free()
-		defer requests.Close()
-		f.reader.run(socket)
-	}()
-	f.stopReader = func() {
-		socket.Close()
-		<-done
-		f.reader, f.stopReader = nil, func() {}
-	}
-}
-
-func (f *Forwarder) onEventsLost() {
-	f.eventsLost.Store(true)
-	f.signal()
-}
-
-// finishReader stops the event reader when Run returns, unless Remove still needs the last events.
-func (f *Forwarder) finishReader() {
-	select {
-	case <-f.removed:
-	default:
-		f.stopReader()
-	}
-}
-
-// AfterReconcile calls fn once the rules of the last Set are loaded and the counters include all earlier flows.
-func (f *Forwarder) AfterReconcile(fn func()) {
-	f.mu.Lock()
-	f.newCallbacks = append(f.newCallbacks, fn)
-	f.mu.Unlock()
-	f.signal()
-}
-
-// Replicate reports whether the other nodes have been sent the pins that the last Set made necessary. If not, it starts
-// the dump that finds these flows without the usual pause. Call it repeatedly before an address moves.
-func (f *Forwarder) Replicate(now time.Time) (done bool) {
-	f.mu.Lock()
-	unpinned := f.unpinned && !f.suspended
-	f.moving = f.moving || unpinned
-	f.mu.Unlock()
-	if unpinned {
-		f.signal()
-		return false
-	}
-	return f.pins.backlogDelivered(now)
-}
-
 func (f *Forwarder) runCallbacks() {
 	for _, fn := range f.callbacks {
 		fn()
@@ -143,13 +71,6 @@ func (f *Forwarder) reconcile(now time.Time) (wait time.Duration) {
 	wait = max(reconcileInterval, time.Duration(float64(took)/reconcileCPUShare))
 	f.nextReconcile = now.Add(wait)
 	return wait
-}
-
-// flushRecords flushes the records of flows that have ended.
-func (f *Forwarder) flushRecords() {
-	f.flows.mu.Lock()
-	defer f.flows.mu.Unlock()
-	f.flush()
 }
 
 // warnLostEvents logs at most once a minute.
