@@ -63,10 +63,12 @@ func parseIfAddr(b []byte) (addr netip.Addr) {
 }
 
 func (f *Forwarder) onAddressAdded(addr netip.Addr) {
-	f.mu.Lock()
-	f.newAddrs[addr] = time.Now()
-	f.mu.Unlock()
-	f.signal()
+	f.inbox.post(func(r *requests) {
+		if r.newAddrs == nil {
+			r.newAddrs = make(map[netip.Addr]time.Time)
+		}
+		r.newAddrs[addr] = time.Now()
+	})
 }
 
 func localAddrs() (map[netip.Addr]bool, error) {

@@ -21,12 +21,12 @@ func (s *tier) pauseEvents(f *Forwarder, a tierAddrs) (finish func()) {
 		<-resume
 		return false
 	}))
-	s.balancer.Do(f.startReader)
+	s.balancer.Do(f.events.start)
 	s.connections(a, 1)
 	<-paused
 	finish = sync.OnceFunc(func() {
 		close(resume)
-		f.stopReader()
+		f.events.stop()
 	})
 	s.t.Cleanup(finish)
 	return finish
@@ -56,7 +56,7 @@ func TestPurgeWithUnreadEvents(t *testing.T) {
 			f := s.load(service)
 			step := func() {
 				s.balancer.Do(func() {
-					f.nextReconcile = time.Now().Add(time.Hour)
+					f.reconciler.next = time.Now().Add(time.Hour)
 					f.step(time.Now())
 					if err := f.pinTable.load(f.pins); err != nil {
 						t.Error(err)

@@ -10,13 +10,14 @@ type Change struct {
 
 // Change returns the Change for the calls so far.
 func (f *Forwarder) Change() *Change {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	if f.change == nil {
-		f.change = &Change{applied: make(chan struct{}), stopped: f.done}
-	}
-	f.signal()
-	return f.change
+	var change *Change
+	f.inbox.post(func(r *requests) {
+		if r.change == nil {
+			r.change = &Change{applied: make(chan struct{}), stopped: f.done}
+		}
+		change = r.change
+	})
+	return change
 }
 
 // Wait waits until the forwarder has applied the change, or until ctx ends. It also returns if the forwarder has failed

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/backoff"
 )
 
 // drain closes a server's TCP connections gradually, so that their clients do not all reconnect at once.
@@ -20,12 +22,27 @@ type drainRequest struct {
 	until  time.Time
 }
 
-func (f *Forwarder) scheduleDrain(s server, from, until time.Time) {
+// drainer runs the drains of all servers.
+type drainer struct {
+	kernel   *kernel
+	rules    *ruleset
+	report   *reporter
+	flows    *flowTable
+	resetter *resetter
+	dumpCost *backoff.Cost // shared with the reconciler
+
+	drains   map[server]drain
+	nextDump time.Time // earliest time of the next dump
+}
+
+func (dr *drainer) cancel(s server) { delete(dr.drains, s) }
+
+func (dr *drainer) schedule(s server, from, until time.Time) {
 	if until.IsZero() {
-		delete(f.drains, s)
+		delete(dr.drains, s)
 		return
 	}
-	f.drains[s] = drain{last: from, until: until}
+	dr.drains[s] = drain{last: from, until: until}
 }
 
 // dumpPauseFactor limits dumps to a tenth of the time. Dumping several hundred thousand entries takes a second.
@@ -34,64 +51,65 @@ const dumpPauseFactor = 10
 // minDrainInterval limits the rate of drain steps, which rises towards the deadline.
 const minDrainInterval = 50 * time.Millisecond
 
-// drainStep closes the connections that are due, and returns the time until the next step. It does not close the
+// step closes the connections that are due, and returns the time until the next step. It does not close the
 // connections that remain at the deadline.
-func (f *Forwarder) drainStep(now time.Time) (wait time.Duration) {
+func (dr *drainer) step(now time.Time) (wait time.Duration) {
 	wait = checkInterval
-	if err := f.dumpDraining(now); err != nil {
-		f.logError(err)
+	if err := dr.dumpDraining(now); err != nil {
+		dr.report.logError(err)
 	}
 	var ended []tuple
-	for s, d := range f.drains {
+	for s, d := range dr.drains {
 		if !now.Before(d.until) {
-			delete(f.drains, s)
+			delete(dr.drains, s)
 			continue
 		}
 		if d.dumped && now.After(d.last) {
 			fraction := float64(now.Sub(d.last)) / float64(d.until.Sub(d.last))
 			if n := int(math.Round(fraction * float64(len(d.open)))); n > 0 {
-				f.flows.expectDeletion(f.marks.numbers[s], time.Now())
+				dr.flows.expectDeletion(dr.rules.marks.numbers[s], time.Now())
 				for _, fl := range d.open[:n] {
-					ended, f.resets = append(ended, fl.tuple()), fl.resets(f.resets)
+					ended = append(ended, fl.tuple())
+					dr.resetter.queueFlow(&fl)
 				}
 				d.last, d.open = now, d.open[n:]
-				f.drains[s] = d
+				dr.drains[s] = d
 			}
 		}
 		wait = min(wait, max(d.last.Sub(now), min(time.Second, d.until.Sub(now)/8), minDrainInterval))
 	}
-	if err := f.kernel.deleteFlows(ended); err != nil {
-		f.logError(err)
+	if err := dr.kernel.deleteFlows(ended); err != nil {
+		dr.report.logError(err)
 	}
 	return wait
 }
 
 // dumpDraining lists the connections of the servers whose drain has just started.
-func (f *Forwarder) dumpDraining(now time.Time) error {
+func (dr *drainer) dumpDraining(now time.Time) error {
 	due := make(map[uint32][]flow) // by server number
-	for s, d := range f.drains {
+	for s, d := range dr.drains {
 		if !d.dumped && now.After(d.last) && now.Before(d.until) {
-			due[f.marks.numbers[s]] = nil
+			due[dr.rules.marks.numbers[s]] = nil
 		}
 	}
-	if len(due) == 0 || now.Before(f.nextDrainDump) {
+	if len(due) == 0 || now.Before(dr.nextDump) {
 		return nil
 	}
 	began := time.Now()
-	err := f.kernel.eachFlow(func(fl *flow) {
+	err := dr.kernel.eachFlow(func(fl *flow) {
 		n := fl.mark & numberMask
 		if open, ok := due[n]; ok && fl.protocol == unix.IPPROTO_TCP && fl.state == established {
 			due[n] = append(open, *fl)
 		}
 	})
-	f.nextDrainDump = now.Add(dumpPauseFactor * f.dumpCost.Observe(time.Since(began)))
+	dr.nextDump = now.Add(dumpPauseFactor * dr.dumpCost.Observe(time.Since(began)))
 	if err != nil {
 		return err
 	}
-	for s, d := range f.drains {
-		if open, ok := due[f.marks.numbers[s]]; ok {
+	for s, d := range dr.drains {
+		if open, ok := due[dr.rules.marks.numbers[s]]; ok {
 			d.dumped, d.open = true, open
-			f.drains[s] = d
+			dr.drains[s] = d
 		}
 	}
 	return nil

@@ -44,8 +44,8 @@ func testDirectReturnTCP(t *testing.T, prefix string) {
 			s.Targets = append(s.Targets, Target{at(host), 1})
 		}
 		f.Set([]Service{s})
-		if balancer.Do(func() { f.step(time.Now()) }); len(f.loggedErrors) > 0 {
-			t.Fatal(f.loggedErrors)
+		if balancer.Do(func() { f.step(time.Now()) }); len(f.report.loggedErrors) > 0 {
+			t.Fatal(f.report.loggedErrors)
 		}
 	}
 	open, ended := make(map[net.Conn]byte), byte(0)

@@ -1,9 +1,31 @@
 package nat
 
-import "time"
+import (
+	"sync/atomic"
+	"time"
+)
 
-// startReader feeds conntrack events to the flow table. A process that may not read events has no flows either.
-func (f *Forwarder) startReader() {
+// eventFeed runs the eventReader on a goroutine, and connects it to the flow table and the pins.
+type eventFeed struct {
+	hooks *Hooks
+	flows *flowTable
+	pins  *pins
+	flush func() // see Forwarder.SetFlush
+	wake  func() // requests a step of the Forwarder
+
+	reader *eventReader // nil unless it is running
+	stop   func()       // stops the reader
+	lost   atomic.Bool  // the event socket has overflowed
+}
+
+// catchUp applies the pending events now.
+func (e *eventFeed) catchUp() { e.reader.catchUp() }
+
+// takeLost reports whether events have been lost since the last call.
+func (e *eventFeed) takeLost() bool { return e.lost.Swap(false) }
+
+// start feeds conntrack events to the flow table. A process that may not read events has no flows either.
+func (e *eventFeed) start() {
 	socket, err := openEventSocket()
 	if err != nil {
 		return
@@ -14,48 +36,48 @@ func (f *Forwarder) startReader() {
 		return
 	}
 	observe := func(fl *flow, gone bool, now time.Time) {
-		if f.pins.observe(fl, gone, now); !gone && fl.blocksPort() {
+		if e.pins.observe(fl, gone, now); !gone && fl.blocksPort() {
 			_, _ = requests.Write(fl.tuple().appendDelete(nil)) // otherwise the entry expires
 		}
 		if gone {
-			f.reportDestroyed(fl)
+			e.reportDestroyed(fl)
 		}
 	}
-	f.reader = &eventReader{
-		receive: socket.read, flows: f.flows, observe: observe, flush: f.flushRecords, lost: f.onEventsLost,
+	e.reader = &eventReader{
+		receive: socket.read, flows: e.flows, observe: observe, flush: e.flushRecords, lost: e.onLost,
 	}
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		defer socket.free()
 		defer requests.Close()
-		f.reader.run(socket)
+		e.reader.run(socket)
 	}()
-	f.stopReader = func() {
+	e.stop = func() {
 		socket.Close()
 		<-done
-		f.reader, f.stopReader = nil, func() {}
+		e.reader, e.stop = nil, func() {}
 	}
 }
 
-func (f *Forwarder) onEventsLost() {
-	f.eventsLost.Store(true)
-	f.signal()
+func (e *eventFeed) onLost() {
+	e.lost.Store(true)
+	e.wake()
 }
 
 // flushRecords flushes the records of flows that have ended.
-func (f *Forwarder) flushRecords() {
-	f.flows.mu.Lock()
-	defer f.flows.mu.Unlock()
-	f.flush()
+func (e *eventFeed) flushRecords() {
+	e.flows.mu.Lock()
+	defer e.flows.mu.Unlock()
+	e.flush()
 }
 
 // reportDestroyed handles the end of a conntrack entry. The kernel silently deletes masqueraded connections when their
 // interface is disabled, or when they expire.
-func (f *Forwarder) reportDestroyed(fl *flow) {
+func (e *eventFeed) reportDestroyed(fl *flow) {
 	if fl.mark&ownerMask == markOwner && fl.connected() && fl.masqueraded() {
 		client, server := fl.ends()
-		f.hooks.Lost(client)
-		f.hooks.Lost(server)
+		e.hooks.Lost(client)
+		e.hooks.Lost(server)
 	}
 }

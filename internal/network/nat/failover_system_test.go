@@ -133,8 +133,8 @@ func TestPortIsFreeAfterReset(t *testing.T) {
 	s, a := newTier(t), tierFamilies[0]
 	s.sh(s.balancer, "sysctl -qw net.netfilter.nf_conntrack_tcp_timeout_close=3600")
 	f := s.load(a.service(Source))
-	s.balancer.Do(f.startReader)
-	defer f.stopReader()
+	s.balancer.Do(f.events.start)
+	defer f.events.stop()
 	s.sh(s.client, "sysctl -qw net.ipv4.ip_local_port_range='40000 40000' net.ipv4.tcp_syn_retries=4")
 	ends := s.connections(a, 1)[0]
 	for closer := range ends {

@@ -13,9 +13,69 @@ import (
 // unknownGrace is how long flows of unknown services, inherited from a previous process, may continue.
 const unknownGrace = 30 * time.Second
 
+// flowEnder ends the flows to servers that are down or removed.
+type flowEnder struct {
+	kernel   *kernel
+	rules    *ruleset
+	report   *reporter
+	flows    *flowTable
+	pins     *pins
+	events   *eventFeed
+	drainer  *drainer
+	halfOpen *halfOpenCleaner
+	resetter *resetter
+
+	expiring map[server]time.Time // when the flows to each removed server end
+	unended  map[server]time.Time // when to repeat endFlows for each server
+}
+
+// schedule plans the end of the flows to servers that new rules have removed, and cancels it for servers that are back.
+func (e *flowEnder) schedule(want []Service, now, rollbackUntil time.Time) {
+	stays := make(map[server]bool)
+	grace := make(map[string]time.Duration) // by known service
+	for _, s := range e.rules.loaded {
+		grace[encode(s.Name)] = s.grace()
+	}
+	for _, s := range want {
+		name := encode(s.Name)
+		grace[name] = s.grace()
+		for _, t := range s.Targets {
+			stays[server{name, t.Addr}] = true
+			e.halfOpen.forget(server{name, t.Addr})
+			if len(s.Addrs) > 0 {
+				e.drainer.cancel(server{name, t.Addr})
+				delete(e.unended, server{name, t.Addr})
+			}
+		}
+		for _, addr := range s.Inactive {
+			stays[server{name, addr}] = true
+		}
+		for _, addr := range s.Down {
+			e.halfOpen.markUnresponsive(server{name, addr}, now)
+		}
+	}
+	for s := range e.rules.marks.numbers {
+		if _, known := e.expiring[s]; stays[s] {
+			delete(e.expiring, s)
+		} else if !known {
+			g, ok := grace[s.service]
+			if !ok {
+				g = unknownGrace
+			}
+			from := now
+			if g > 0 && rollbackUntil.After(now) {
+				from = rollbackUntil
+			}
+			e.expiring[s] = from.Add(g)
+			e.halfOpen.markUnresponsive(s, now)
+			e.drainer.schedule(s, from, e.expiring[s])
+		}
+	}
+}
+
 // endDueFlows ends the flows of the given servers, of removed servers after their grace period, and of servers for
 // which an earlier attempt has failed. It returns the time until the next call.
-func (f *Forwarder) endDueFlows(servers []server, now time.Time) (wait time.Duration) {
+func (e *flowEnder) endDueFlows(servers []server, now time.Time) (wait time.Duration) {
 	wait = checkInterval
 	collect := func(schedule map[server]time.Time) {
 		for s, at := range schedule {
@@ -26,65 +86,65 @@ func (f *Forwarder) endDueFlows(servers []server, now time.Time) (wait time.Dura
 			}
 		}
 	}
-	collect(f.expiring)
-	if !f.loadFailed {
-		collect(f.unended)
+	collect(e.expiring)
+	if !e.rules.loadFailed {
+		collect(e.unended)
 	}
-	if err := f.endFlows(servers); err != nil {
-		f.logError(fmt.Errorf("cannot end flows to servers that are down or removed: %w", err))
+	if err := e.endFlows(servers); err != nil {
+		e.report.logError(fmt.Errorf("cannot end flows to servers that are down or removed: %w", err))
 		return min(wait, retryDelay)
 	}
 	return wait
 }
 
 // endFlows deletes the conntrack entries of servers. TCP connections are reset, and UDP clients get another server.
-func (f *Forwarder) endFlows(servers []server) error {
+func (e *flowEnder) endFlows(servers []server) error {
 	if len(servers) == 0 {
 		return nil
 	}
-	errs, numbers := []error{f.queueResets(servers)}, make(map[uint32]bool)
-	errs = append(errs, f.kernel.forgetDSR(f.table, f.loaded, servers, f.marks))
-	defer f.pins.dropServers(numbers)
+	errs, numbers := []error{e.resetter.queueServers(servers)}, make(map[uint32]bool)
+	errs = append(errs, e.kernel.forgetDSR(e.rules.table, e.rules.loaded, servers, e.rules.marks))
+	defer e.pins.dropServers(numbers)
 	for _, s := range servers {
-		if n, ok := f.marks.numbers[s]; ok {
+		if n, ok := e.rules.marks.numbers[s]; ok {
 			numbers[n] = true
-			f.flows.expectDeletion(n, time.Now())
+			e.flows.expectDeletion(n, time.Now())
 		}
 	}
-	err := f.kernel.deleteServerFlows(numbers)
+	err := e.kernel.deleteServerFlows(numbers)
 	expired := false
 	for _, s := range servers {
-		delete(f.unended, s)
-		at, expiring := f.expiring[s]
+		delete(e.unended, s)
+		at, expiring := e.expiring[s]
 		due := expiring && !time.Now().Before(at)
 		switch {
 		case due && err != nil:
-			f.expiring[s] = time.Now().Add(retryDelay)
+			e.expiring[s] = time.Now().Add(retryDelay)
 		case due:
 			expired = true
-			delete(f.expiring, s)
-			delete(f.unresponsive, s)
-			f.marks.remove(s)
-		case err != nil || f.loadFailed: // outdated rules may send the server new flows
-			f.unended[s] = time.Now().Add(retryDelay)
+			delete(e.expiring, s)
+			e.halfOpen.forget(s)
+			e.rules.marks.remove(s)
+		case err != nil || e.rules.loadFailed: // outdated rules may send the server new flows
+			e.unended[s] = time.Now().Add(retryDelay)
 		}
 	}
 	if expired {
-		f.reader.catchUp() // while the flow table still knows the removed marks
+		e.events.catchUp() // while the flow table still knows the removed marks
 	}
 	return errors.Join(append(errs, err)...)
 }
 
 // endFlowsToOldAddrs deletes UDP flows to addresses that their services no longer have, which active clients would keep
 // alive forever. The first load checks all services, because the addresses of a previous process are unknown.
-func (f *Forwarder) endFlowsToOldAddrs(services []Service) error {
+func (e *flowEnder) endFlowsToOldAddrs(services []Service) error {
 	changed := make(map[string]addrSet)
 	for _, s := range services {
 		if s.Network != "udp" || s.Direct || len(s.Addrs) == 0 {
 			continue
 		}
 		addrs := addrSetOf(s)
-		if f.loaded == nil || slices.ContainsFunc(f.loaded, func(b Service) bool {
+		if e.rules.loaded == nil || slices.ContainsFunc(e.rules.loaded, func(b Service) bool {
 			return b.Name == s.Name && slices.ContainsFunc(b.Addrs, func(a netip.AddrPort) bool { return !addrs[a] })
 		}) {
 			changed[encode(s.Name)] = addrs
@@ -94,15 +154,15 @@ func (f *Forwarder) endFlowsToOldAddrs(services []Service) error {
 		return nil
 	}
 	var stale []tuple
-	err := f.kernel.eachFlow(func(fl *flow) {
-		addrs, ok := changed[f.marks.servers[fl.mark&numberMask].service]
+	err := e.kernel.eachFlow(func(fl *flow) {
+		addrs, ok := changed[e.rules.marks.servers[fl.mark&numberMask].service]
 		if ok && fl.protocol == unix.IPPROTO_UDP && !addrs.has(fl.local) {
-			f.flows.expectDeletion(fl.mark&numberMask, time.Now())
+			e.flows.expectDeletion(fl.mark&numberMask, time.Now())
 			stale = append(stale, fl.tuple())
 		}
 	})
 	if err != nil {
 		return err
 	}
-	return f.kernel.deleteFlows(stale)
+	return e.kernel.deleteFlows(stale)
 }

@@ -48,7 +48,7 @@ func (s *scene) step(f *Forwarder) { s.host.Do(func() { f.step(time.Now()) }) }
 func (s *scene) connect(f *Forwarder, service Service, to netip.Addr, target netip.AddrPort) {
 	s.t.Helper()
 	s.last++
-	mark := f.marks.of(server{encode(service.Name), target})
+	mark := f.rules.marks.of(server{encode(service.Name), target})
 	if s.keeps {
 		mark |= keepClientFlag
 	}
@@ -76,7 +76,7 @@ func (s *scene) connect(f *Forwarder, service Service, to netip.Addr, target net
 // open returns how many flows a forwarder has to a server.
 func (s *scene) open(f *Forwarder, service Service, target netip.AddrPort) (n int) {
 	s.t.Helper()
-	mark := f.marks.of(server{encode(service.Name), target})
+	mark := f.rules.marks.of(server{encode(service.Name), target})
 	s.host.Do(func() {
 		conn, err := conntrack.Dial(nil)
 		if err != nil {
@@ -248,7 +248,7 @@ func TestTableOfAnotherProcess(t *testing.T) {
 		t.Error("rules that the next process does not want are left")
 	}
 	s.connect(old, service, s.host.Addr, serverA)
-	if next.marks.numbers[server{"tcp", serverA}] != old.marks.numbers[server{"tcp", serverA}] {
+	if next.rules.marks.numbers[server{"tcp", serverA}] != old.rules.marks.numbers[server{"tcp", serverA}] {
 		t.Error("the next process cannot end the connections of the one before")
 	}
 	old.Suspend()
@@ -300,8 +300,8 @@ func TestEvents(t *testing.T) {
 	f.SetCounters(map[Server]Counters{{"tcp", serverA}: account}, func() bool { return false })
 	f.Set([]Service{service})
 	s.step(f)
-	s.host.Do(f.startReader)
-	defer f.stopReader()
+	s.host.Do(f.events.start)
+	defer f.events.stop()
 	s.connect(f, service, s.host.Addr, serverA)
 	f.EndFlows("tcp", serverA)
 	s.step(f)
@@ -319,10 +319,10 @@ func TestFirstConnectionsAreNew(t *testing.T) {
 	account := &recordingCounters{}
 	f.SetCounters(map[Server]Counters{{"tcp", serverA}: account}, func() bool { return false })
 	f.Set([]Service{service})
-	f.nextReconcile = time.Now().Add(time.Hour)
+	f.reconciler.next = time.Now().Add(time.Hour)
 	s.step(f)
 	s.connect(f, service, s.host.Addr, serverA)
-	f.nextReconcile = time.Time{}
+	f.reconciler.next = time.Time{}
 	s.step(f)
 	if got := recorded(f, account); len(got) == 0 || got[0] != "begin false" {
 		t.Errorf("the counters got %q", got)

@@ -90,9 +90,7 @@ const interceptTimeout = 2 * time.Second
 // Intercept makes this host receive the next packets of clients that another node has relayed. The rules for KeepClient
 // would send them to a server, which cannot reset the clients if the firewall blocks forwarding.
 func (f *Forwarder) Intercept(clients []sweep.End) error {
-	f.mu.Lock()
-	services := f.want
-	f.mu.Unlock()
+	services := f.inbox.services()
 	if !slices.ContainsFunc(services, func(s Service) bool { return s.KeepClient && f.FirewallProblem(s.Name) != "" }) {
 		return nil
 	}

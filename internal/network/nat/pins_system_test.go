@@ -177,7 +177,7 @@ func TestFlowsContinueBehindAFirewall(t *testing.T) {
 			n := 0
 			s.balancer.Do(func() {
 				_ = eachFlow(func(each *flow) {
-					if each.local == a.virtual && each.server == a.servers[0].Addr && f.marks.servers[each.mark&numberMask].addr == each.server {
+					if each.local == a.virtual && each.server == a.servers[0].Addr && f.rules.marks.servers[each.mark&numberMask].addr == each.server {
 						n++
 					}
 				})
@@ -312,7 +312,7 @@ func TestReplicateAfterAChangeOfServers(t *testing.T) {
 		t.Error("a move waits although nothing has changed")
 	}
 
-	f.nextEarlyDump = now.Add(time.Hour)
+	f.reconciler.nextEarlyDump = now.Add(time.Hour)
 	service.Targets, service.Inactive = a.servers[:1], []netip.AddrPort{a.servers[1].Addr}
 	f.Set([]Service{service})
 	if step(); f.Replicate(now) {

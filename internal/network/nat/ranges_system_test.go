@@ -97,7 +97,7 @@ func TestFormerTable(t *testing.T) {
 	service.Addrs = portsOf(s.host.Addr, 80, 180)
 	f.Set([]Service{service})
 	s.step(f)
-	if a, b := f.marks.numbers[server{"tcp", serverA}], f.marks.numbers[server{"tcp", serverB}]; a != 0x11 || b != 0x12 {
+	if a, b := f.rules.marks.numbers[server{"tcp", serverA}], f.rules.marks.numbers[server{"tcp", serverB}]; a != 0x11 || b != 0x12 {
 		t.Errorf("the marks are %x and %x", a, b)
 	}
 	if out, err := s.host.Command("nft", "list", "ruleset").CombinedOutput(); err != nil || strings.Contains(string(out), "tcp . 81") || !strings.Contains(string(out), "80-180") {

@@ -1,10 +1,13 @@
 package nat
 
 import (
+	"log/slog"
 	"net/netip"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/backoff"
 )
 
 // reconcileInterval is the minimum time between regular reconciliations of the flow table with conntrack. The interval
@@ -14,70 +17,97 @@ const reconcileInterval = 10 * time.Second
 // reconcileCPUShare is the largest fraction of a CPU that regular reconciliation may use.
 const reconcileCPUShare = 1. / 400
 
-func (f *Forwarder) runCallbacks() {
-	for _, fn := range f.callbacks {
-		fn()
-	}
-	f.callbacks = nil
+// reconciler corrects the flow table and the pins from conntrack dumps, because events can be lost or disabled.
+type reconciler struct {
+	log      *slog.Logger
+	kernel   *kernel
+	rules    *ruleset
+	flows    *flowTable
+	pins     *pins
+	events   *eventFeed
+	dumpCost *backoff.Cost // shared with the drainer
+
+	next          time.Time        // of the next dump
+	nextEarlyDump time.Time        // earliest time of a dump for callbacks or needsDump
+	callbacks     []func()         // waiting for the next dump
+	needsDump     bool             // open flows may need pins
+	lossWarned    time.Time        // when lost events were last logged
+	portsWarned   map[portKey]bool // servers that warnPortExhaustion has logged
 }
 
-// reconcile updates the flow table from a conntrack dump if that is due, and returns the time until the next one.
-func (f *Forwarder) reconcile(now time.Time) (wait time.Duration) {
-	if f.loaded == nil {
-		f.runCallbacks() // without rules there is nothing to wait for
+// requestPins requests an early dump, which finds the open flows that need pins.
+func (r *reconciler) requestPins() { r.needsDump = true }
+
+// skipPause lets the next early dump begin at once.
+func (r *reconciler) skipPause(now time.Time) { r.nextEarlyDump = now }
+
+// addCallbacks adds functions to call after an early dump.
+func (r *reconciler) addCallbacks(all []func()) { r.callbacks = append(r.callbacks, all...) }
+
+func (r *reconciler) runCallbacks() {
+	for _, fn := range r.callbacks {
+		fn()
+	}
+	r.callbacks = nil
+}
+
+// step updates the flow table from a conntrack dump if that is due, and returns the time until the next one.
+func (r *reconciler) step(now time.Time) (wait time.Duration) {
+	if r.rules.loaded == nil {
+		r.runCallbacks() // without rules there is nothing to wait for
 		return checkInterval
 	}
-	if len(f.callbacks) > 0 || f.needsDump {
-		f.nextReconcile = earliest(f.nextReconcile, f.nextEarlyDump)
+	if len(r.callbacks) > 0 || r.needsDump {
+		r.next = earliest(r.next, r.nextEarlyDump)
 	}
-	if f.eventsLost.Swap(false) {
-		f.nextReconcile = earliest(f.nextReconcile, now.Add(time.Second))
-		f.warnLostEvents(now)
+	if r.events.takeLost() {
+		r.next = earliest(r.next, now.Add(time.Second))
+		r.warnLostEvents(now)
 	}
-	if now.Before(f.nextReconcile) {
-		return f.nextReconcile.Sub(now)
+	if now.Before(r.next) {
+		return r.next.Sub(now)
 	}
-	f.flows.beginDump()
+	r.flows.beginDump()
 	start, ports := time.Now(), make(portCount)
-	err := f.kernel.eachFlow(func(fl *flow) {
-		f.flows.dumped(fl, now)
-		f.pins.observe(fl, false, start)
+	err := r.kernel.eachFlow(func(fl *flow) {
+		r.flows.dumped(fl, now)
+		r.pins.observe(fl, false, start)
 		ports.add(fl)
 	})
 	if err == nil {
-		f.reader.catchUp() // otherwise a late event would count a flow again that endDump has ended
-		f.pins.endUnseen(start)
-		f.flows.endDump(now)
-		f.flushRecords()
-		f.warnPortExhaustion(ports)
+		r.events.catchUp() // otherwise a late event would count a flow again that endDump has ended
+		r.pins.endUnseen(start)
+		r.flows.endDump(now)
+		r.events.flushRecords()
+		r.warnPortExhaustion(ports)
 	} else {
-		f.flows.abortDump()
+		r.flows.abortDump()
 	}
-	took := f.dumpCost.Observe(time.Since(start))
-	if len(f.callbacks) > 0 || f.needsDump {
-		f.runCallbacks()
-		if f.needsDump && err != nil {
+	took := r.dumpCost.Observe(time.Since(start))
+	if len(r.callbacks) > 0 || r.needsDump {
+		r.runCallbacks()
+		if r.needsDump && err != nil {
 			wait = max(retryDelay, dumpPauseFactor*took)
-			f.nextEarlyDump = now.Add(wait)
-			f.nextReconcile = f.nextEarlyDump
+			r.nextEarlyDump = now.Add(wait)
+			r.next = r.nextEarlyDump
 			return wait
 		}
-		if f.needsDump {
-			f.pins.beginBacklog()
+		if r.needsDump {
+			r.pins.beginBacklog()
 		}
-		f.needsDump = false
-		f.nextEarlyDump = now.Add(dumpPauseFactor * took)
+		r.needsDump = false
+		r.nextEarlyDump = now.Add(dumpPauseFactor * took)
 	}
 	wait = max(reconcileInterval, time.Duration(float64(took)/reconcileCPUShare))
-	f.nextReconcile = now.Add(wait)
+	r.next = now.Add(wait)
 	return wait
 }
 
 // warnLostEvents logs at most once a minute.
-func (f *Forwarder) warnLostEvents(now time.Time) {
-	if now.Sub(f.lossWarned) >= time.Minute {
-		f.lossWarned = now
-		f.log.Warn("the kernel reports connections faster than weir reads; all are forwarded, but the access log "+
+func (r *reconciler) warnLostEvents(now time.Time) {
+	if now.Sub(r.lossWarned) >= time.Minute {
+		r.lossWarned = now
+		r.log.Warn("the kernel reports connections faster than weir reads; all are forwarded, but the access log "+
 			"and the metrics lack some",
 			"mend", "more CPU time for weir, or conntrackEvents: false at the entrypoint")
 	}
@@ -109,14 +139,14 @@ func (c portCount) add(f *flow) {
 }
 
 // warnPortExhaustion logs once for each server whose SNAT ports are nearly exhausted.
-func (f *Forwarder) warnPortExhaustion(c portCount) {
+func (r *reconciler) warnPortExhaustion(c portCount) {
 	for key, n := range c {
 		switch {
 		case n < snatPorts*7/10:
-			delete(f.portsWarned, key)
-		case n > snatPorts*8/10 && !f.portsWarned[key]:
-			f.portsWarned[key] = true
-			f.log.Warn("flows to a server use most ports that the kernel has for them; new ones are lost when none "+
+			delete(r.portsWarned, key)
+		case n > snatPorts*8/10 && !r.portsWarned[key]:
+			r.portsWarned[key] = true
+			r.log.Warn("flows to a server use most ports that the kernel has for them; new ones are lost when none "+
 				"is left", "server", key.server, "ports", n, "of", snatPorts,
 				"mend", "keepClientAddress: true at the entrypoint, or further addresses or ports of the server")
 		}

@@ -12,12 +12,6 @@ import (
 
 const refusalInterval = time.Second
 
-// refusals holds the last reading of the counters of refused datagrams, by server number.
-type refusals struct {
-	seen map[uint32]uint64
-	next time.Time
-}
-
 // refusalsSet names the set that has a counter for each mark.
 const refusalsSet = "refusals"
 
@@ -65,28 +59,41 @@ func (f family) countsRefusals(services []Service) bool {
 	})
 }
 
-// readRefusals passes new refusals to the servers' counters, and returns the time until the next call.
-func (f *Forwarder) readRefusals(now time.Time) (wait time.Duration) {
-	counted := slices.DeleteFunc(slices.Clone(families), func(fam family) bool { return !fam.countsRefusals(f.loaded) })
+// refusalReader polls the counters of refused datagrams.
+type refusalReader struct {
+	kernel *kernel
+	rules  *ruleset
+	flows  *flowTable
+
+	seen map[uint32]uint64 // the last reading, by server number
+	next time.Time
+}
+
+// reset forgets the last reading, because a new table counts from zero.
+func (r *refusalReader) reset() { r.seen = nil }
+
+// step passes new refusals to the servers' counters, and returns the time until the next call.
+func (r *refusalReader) step(now time.Time) (wait time.Duration) {
+	counted := slices.DeleteFunc(slices.Clone(families), func(fam family) bool { return !fam.countsRefusals(r.rules.loaded) })
 	if len(counted) == 0 {
 		return checkInterval
 	}
-	if now.Before(f.refusals.next) {
-		return f.refusals.next.Sub(now)
+	if now.Before(r.next) {
+		return r.next.Sub(now)
 	}
-	f.refusals.next = now.Add(refusalInterval)
+	r.next = now.Add(refusalInterval)
 	seen := make(map[uint32]uint64)
 	for _, fam := range counted {
-		if f.kernel.readCounters(fam.table(f.table), seen) != nil { // the table has been deleted
+		if r.kernel.readCounters(fam.table(r.rules.table), seen) != nil { // the table has been deleted
 			return refusalInterval
 		}
 	}
 	for n, refused := range seen {
-		if before := f.refusals.seen[n]; before < refused {
-			f.flows.countRefused(n, int(refused-before))
+		if before := r.seen[n]; before < refused {
+			r.flows.countRefused(n, int(refused-before))
 		}
 	}
-	f.refusals.seen = seen
+	r.seen = seen
 	return refusalInterval
 }
 

@@ -34,22 +34,36 @@ func (f *flow) resets(to []reset) []reset {
 	return append(to, reset{client, true}, reset{server, false})
 }
 
-// queueResets queues resets for the connections to servers. Call it before the connections are deleted.
-func (f *Forwarder) queueResets(servers []server) error {
+// resetter sends the resets for deleted connections.
+type resetter struct {
+	kernel *kernel
+	hooks  *Hooks
+	rules  *ruleset
+
+	queued []reset
+	sent   []sentResets // conntrack entries of sent resets, waiting to be deleted
+}
+
+func (rs *resetter) queue(all []reset) { rs.queued = append(rs.queued, all...) }
+
+func (rs *resetter) queueFlow(fl *flow) { rs.queued = fl.resets(rs.queued) }
+
+// queueServers queues resets for the connections to servers. Call it before the connections are deleted.
+func (rs *resetter) queueServers(servers []server) error {
 	ending := make(map[uint32]bool) // by server number
 	for _, s := range servers {
-		n, known := f.marks.numbers[s]
+		n, known := rs.rules.marks.numbers[s]
 		isUDP := func(l Service) bool { return l.Network == "udp" && encode(l.Name) == s.service }
-		if known && !slices.ContainsFunc(f.loaded, isUDP) {
+		if known && !slices.ContainsFunc(rs.rules.loaded, isUDP) {
 			ending[n] = true
 		}
 	}
 	if len(ending) == 0 {
 		return nil
 	}
-	return f.kernel.eachFlow(func(fl *flow) {
+	return rs.kernel.eachFlow(func(fl *flow) {
 		if ending[fl.mark&numberMask] {
-			f.resets = fl.resets(f.resets)
+			rs.queueFlow(fl)
 		}
 	})
 }
@@ -94,32 +108,32 @@ type sentResets struct {
 	at      time.Time
 }
 
-// sendResets sends queued resets for at most limit, and returns the time until the next call.
-func (f *Forwarder) sendResets(limit time.Duration) (wait time.Duration) {
+// send sends queued resets for at most limit, and returns the time until the next call.
+func (rs *resetter) send(limit time.Duration) (wait time.Duration) {
 	var sent []tuple
-	for end := time.Now().Add(limit); len(f.resets) > 0 && time.Now().Before(end); f.resets = f.resets[1:] {
-		r := f.resets[0]
-		f.hooks.Lost(r.End)
+	for end := time.Now().Add(limit); len(rs.queued) > 0 && time.Now().Before(end); rs.queued = rs.queued[1:] {
+		r := rs.queued[0]
+		rs.hooks.Lost(r.End)
 		if !r.Server || !r.Via.IsValid() { // only the sweeper can send from the client's address
-			f.kernel.sendReset(r)
+			rs.kernel.sendReset(r)
 		}
 		if r.deleteEntry {
 			sent = append(sent, tuple{unix.IPPROTO_TCP, r.Local, r.Peer})
 		}
 	}
 	if len(sent) > 0 {
-		f.sent = append(f.sent, sentResets{sent, time.Now().Add(resetEntryLifetime)})
+		rs.sent = append(rs.sent, sentResets{sent, time.Now().Add(resetEntryLifetime)})
 	}
-	for ; len(f.sent) > 0 && time.Now().After(f.sent[0].at); f.sent = f.sent[1:] {
-		_ = f.kernel.deleteFlows(f.sent[0].entries) // otherwise they expire
+	for ; len(rs.sent) > 0 && time.Now().After(rs.sent[0].at); rs.sent = rs.sent[1:] {
+		_ = rs.kernel.deleteFlows(rs.sent[0].entries) // otherwise they expire
 	}
 	switch {
-	case len(f.resets) > 0:
+	case len(rs.queued) > 0:
 		return 0
-	case len(f.sent) > 0:
-		return time.Until(f.sent[0].at)
+	case len(rs.sent) > 0:
+		return time.Until(rs.sent[0].at)
 	}
-	f.resets, f.sent = nil, nil
+	rs.queued, rs.sent = nil, nil
 	return checkInterval
 }
 
@@ -153,10 +167,7 @@ func (f *Forwarder) CloseFlows(flows []Flow) (closed int, err error) {
 			errs = append(errs, err)
 		}
 	}
-	f.mu.Lock()
-	f.newResets = append(f.newResets, resets...)
-	f.mu.Unlock()
-	f.signal()
+	f.inbox.post(func(r *requests) { r.resets = append(r.resets, resets...) })
 	return closed, errors.Join(errs...)
 }
 

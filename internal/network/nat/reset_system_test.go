@@ -66,7 +66,7 @@ func TestResets(t *testing.T) {
 				end(f, s)
 				f.step(time.Now())
 				f.step(time.Now().Add(50 * time.Minute))
-				f.sendResets(time.Minute)
+				f.resetter.send(time.Minute)
 			})
 			if s.KeepClient {
 				sides = sides[:1]
@@ -78,10 +78,10 @@ func TestResets(t *testing.T) {
 				}
 			}
 			balancer.Do(func() {
-				for i := range f.sent {
-					f.sent[i].at = time.Time{}
+				for i := range f.resetter.sent {
+					f.resetter.sent[i].at = time.Time{}
 				}
-				f.sendResets(time.Minute)
+				f.resetter.send(time.Minute)
 			})
 			if left := runLine(t, balancer, "conntrack -L -p tcp --orig-port-src 81"); strings.Contains(left, "sport=") {
 				t.Errorf("%s, %s: the client cannot use its port again: %s", s.Name, how, left)

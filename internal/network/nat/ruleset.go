@@ -5,24 +5,67 @@ import (
 	"slices"
 )
 
+// ruleset is what this process knows about the main nftables table.
+type ruleset struct {
+	table  string
+	kernel *kernel
+	report *reporter
+
+	marks      *marks
+	loaded     []Service // nil until this process has loaded the table
+	loadFailed bool      // the table may be older than the marks and pins
+}
+
+// needsLoad reports whether the table may differ from the wanted services.
+func (r *ruleset) needsLoad(want []Service) bool {
+	return r.loadFailed || !equalServices(want, r.loaded)
+}
+
+// replace replaces the table, and reports whether that succeeded. The loaded services stay until setLoaded, so that they
+// can be compared with the new ones.
+func (r *ruleset) replace(want []Service, from sources) bool {
+	err := r.kernel.replaceTable(r.table, want, r.marks, from)
+	r.loadFailed = err != nil
+	r.report.setLoadResult(err)
+	return err == nil
+}
+
+func (r *ruleset) setLoaded(all []Service) { r.loaded = append([]Service{}, all...) }
+
+// forget records that the table is gone, or that another process may have changed it.
+func (r *ruleset) forget() { r.loaded = nil }
+
+// assignMarks gives each server a mark.
+func (r *ruleset) assignMarks(want []Service) {
+	r.adoptMarks()
+	for _, s := range want {
+		for _, t := range s.Targets {
+			r.marks.of(server{encode(s.Name), t.Addr})
+		}
+		for _, addr := range s.resumable {
+			r.marks.of(server{encode(s.Name), addr})
+		}
+	}
+}
+
 // adoptMarks reads the marks from a table that another process has left.
-func (f *Forwarder) adoptMarks() {
-	if f.loaded != nil || !f.kernel.hasTable(f.table) {
+func (r *ruleset) adoptMarks() {
+	if r.loaded != nil || !r.kernel.hasTable(r.table) {
 		return
 	}
-	if err := f.kernel.readMarks(f.table, f.marks); err != nil {
-		f.logError(fmt.Errorf("cannot read the present rules: %w", err))
+	if err := r.kernel.readMarks(r.table, r.marks); err != nil {
+		r.report.logError(fmt.Errorf("cannot read the present rules: %w", err))
 	}
 }
 
 // newlyBlocked returns the UDP servers that the firewall has begun to block. Their flows must end, or clients that keep
 // sending would never reach the relay.
-func (f *Forwarder) newlyBlocked(want []Service) (all []server) {
+func (r *ruleset) newlyBlocked(want []Service) (all []server) {
 	for _, s := range want {
 		for _, t := range s.Targets {
 			i := familyOf(t.Addr.Addr()).index()
 			wasBlocked := func(b Service) bool { return b.Name == s.Name && b.blocked[i] }
-			if s.Network == "udp" && s.blocked[i] && !slices.ContainsFunc(f.loaded, wasBlocked) {
+			if s.Network == "udp" && s.blocked[i] && !slices.ContainsFunc(r.loaded, wasBlocked) {
 				all = append(all, server{encode(s.Name), t.Addr})
 			}
 		}

@@ -113,7 +113,7 @@ func (s *simulation) background() {
 		s.disconnect()
 	}
 	if s.chance(s.readRate) {
-		_, _ = s.f.reader.read()
+		_, _ = s.f.events.reader.read()
 	}
 }
 

@@ -103,10 +103,11 @@ func newSimulation(t *testing.T, seed uint64) *simulation {
 	s := &simulation{t: t, seed: seed, rand: rand.New(rand.NewPCG(seed, 0)), f: f, peer: newPins()}
 	s.hasAddress = true
 	f.kernel = s.kernel()
-	f.reader = &eventReader{
-		receive: s.receive, flows: f.flows, observe: f.pins.observe, flush: f.flushRecords, lost: f.onEventsLost,
+	f.events.reader = &eventReader{
+		receive: s.receive, flows: f.flows, observe: f.pins.observe,
+		flush: f.events.flushRecords, lost: f.events.onLost,
 	}
-	f.stopReader = f.reader.catchUp
+	f.events.stop = f.events.catchUp
 	close(f.done)
 	counters := make(map[Server]Counters)
 	for _, service := range []string{"tcp", "udp"} {
@@ -137,8 +138,8 @@ func (s *simulation) fail(format string, args ...any) {
 // run takes the place of Forwarder.Run and its goroutines. It calls step only when the forwarder has asked for that.
 func (s *simulation) run(d time.Duration) {
 	for end := time.Now().Add(d); time.Now().Before(end); {
-		if len(s.f.wake) > 0 {
-			<-s.f.wake
+		if len(s.f.inbox.wake) > 0 {
+			<-s.f.inbox.wake
 			s.nextStep = time.Now()
 		}
 		if !time.Now().Before(s.nextStep) {
@@ -170,7 +171,7 @@ func (s *simulation) disturb() {
 		case 2:
 			s.note("the ruleset is flushed")
 			s.rules = nil
-			s.f.signal()
+			s.f.inbox.signal()
 		case 3:
 			s.f.AfterReconcile(func() {})
 		default:
@@ -257,8 +258,8 @@ func (s *simulation) moveAddress() {
 	for _, f := range s.flows {
 		f.stale = f.mark&keepClientFlag != 0
 	}
-	s.f.purgeAt = time.Now().Add(purgeDelay)
-	s.f.signal()
+	s.f.purger.schedule(time.Now())
+	s.f.inbox.signal()
 }
 
 // checkDeletion checks that the forwarder has a reason to delete a flow.

@@ -112,7 +112,7 @@ func TestWarnPortExhaustion(t *testing.T) {
 			c.add(&flow{protocol: unix.IPPROTO_UDP, server: addr("10.0.0.2:53"), mark: keepClientFlag})
 			c.add(&flow{protocol: unix.IPPROTO_TCP, server: addr("10.0.0.3:53"), state: timeWait})
 		}
-		f.warnPortExhaustion(c)
+		f.reconciler.warnPortExhaustion(c)
 	}
 	if strings.Count(log.String(), "10.0.0.1:53") != 2 || strings.Count(log.String(), "\n") != 2 {
 		t.Errorf("want two lines: %s", log.String())

@@ -16,23 +16,31 @@ const sourceCheckInterval = time.Minute
 // sources maps each IPv4 server to its SNAT address, which is invalid if masquerading would choose the same address.
 type sources map[netip.Addr]netip.Addr
 
-// updateSources looks up the sources of new servers, and periodically of all. It reports whether a source has changed.
-func (f *Forwarder) updateSources(all []Service, now time.Time) (changed bool) {
-	before := f.sources
-	if now.Sub(f.sourcesChecked) >= sourceCheckInterval {
-		f.sources, f.sourcesChecked = make(sources), now
+// sourceCache keeps the sources of the servers between route lookups.
+type sourceCache struct {
+	kernel *kernel
+
+	sources sources
+	checked time.Time // when all sources were last looked up
+}
+
+// update looks up the sources of new servers, and periodically of all. It reports whether a source has changed.
+func (c *sourceCache) update(all []Service, now time.Time) (changed bool) {
+	before := c.sources
+	if now.Sub(c.checked) >= sourceCheckInterval {
+		c.sources, c.checked = make(sources), now
 	}
 	var unknown []netip.Addr
 	for addr := range serverAddrs(families[0], all, usesSNAT) {
-		if _, known := f.sources[addr]; !known {
+		if _, known := c.sources[addr]; !known {
 			unknown = append(unknown, addr)
 		}
 	}
 	if len(unknown) == 0 {
 		return false
 	}
-	for addr, source := range f.kernel.routedSources(unknown) {
-		f.sources[addr] = source
+	for addr, source := range c.kernel.routedSources(unknown) {
+		c.sources[addr] = source
 		if was, known := before[addr]; known && was != source {
 			changed = true
 		}

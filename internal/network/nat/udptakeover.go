@@ -14,17 +14,27 @@ type RelayedFlow struct{ Client, Local netip.AddrPort }
 // secondReleaseDelay is how long queued datagrams may take to reopen released flows in the relay.
 const secondReleaseDelay = 200 * time.Millisecond
 
+// udpTakeover moves UDP flows from the relay to the kernel.
+type udpTakeover struct {
+	kernel *kernel
+	hooks  *Hooks
+	rules  *ruleset
+
+	released  []RelayedFlow // see repeatRelease
+	releaseAt time.Time
+}
+
 // takeOverUnreplied moves unreplied UDP flows, which reached the relay while no server was usable, to the kernel. NAT
 // rules do not apply to existing flows, and one-way flows, such as logs and metrics, never expire.
 //
 // With KeepClient, the relay must close its sockets for these flows: they are bound to the client's address and port,
 // and the kernel does not forward a packet that matches a local socket. Their conntrack entries are deleted too, or the
 // server would see a different client port.
-func (f *Forwarder) takeOverUnreplied(all []Service, now time.Time) error {
+func (u *udpTakeover) takeOverUnreplied(all []Service, now time.Time) error {
 	var taken []Service
 	var addrs []addrSet
 	for _, s := range all {
-		took := slices.ContainsFunc(f.loaded, func(b Service) bool { return b.Name == s.Name && b.takesNewFlows() })
+		took := slices.ContainsFunc(u.rules.loaded, func(b Service) bool { return b.Name == s.Name && b.takesNewFlows() })
 		if s.Network == "udp" && s.takesNewFlows() && !took {
 			taken, addrs = append(taken, s), append(addrs, addrSetOf(s))
 		}
@@ -36,7 +46,7 @@ func (f *Forwarder) takeOverUnreplied(all []Service, now time.Time) error {
 	var released []RelayedFlow
 	services := make(map[netip.AddrPort]int) // index in taken, by released client
 	keepClient := slices.ContainsFunc(taken, func(s Service) bool { return s.KeepClient })
-	err := f.kernel.eachMarked(0, func(fl *flow) {
+	err := u.kernel.eachMarked(0, func(fl *flow) {
 		if fl.protocol != unix.IPPROTO_UDP || fl.server != fl.local {
 			return
 		}
@@ -60,21 +70,21 @@ func (f *Forwarder) takeOverUnreplied(all []Service, now time.Time) error {
 		return !ok || !slices.ContainsFunc(taken[i].Targets, isTarget)
 	})
 	if len(released) > 0 {
-		f.hooks.Release(released)
-		f.released, f.releaseAt = append(f.released, released...), now.Add(secondReleaseDelay)
+		u.hooks.Release(released)
+		u.released, u.releaseAt = append(u.released, released...), now.Add(secondReleaseDelay)
 	}
-	return f.kernel.deleteFlows(append(others, flows...))
+	return u.kernel.deleteFlows(append(others, flows...))
 }
 
 // repeatRelease releases flows a second time when that is due, and returns the time until the next call.
-func (f *Forwarder) repeatRelease(now time.Time) (wait time.Duration) {
-	if len(f.released) == 0 {
+func (u *udpTakeover) repeatRelease(now time.Time) (wait time.Duration) {
+	if len(u.released) == 0 {
 		return checkInterval
 	}
-	if now.Before(f.releaseAt) {
-		return f.releaseAt.Sub(now)
+	if now.Before(u.releaseAt) {
+		return u.releaseAt.Sub(now)
 	}
-	f.hooks.Release(f.released)
-	f.released = nil
+	u.hooks.Release(u.released)
+	u.released = nil
 	return checkInterval
 }
