@@ -1,7 +1,6 @@
 package provider
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -18,12 +17,6 @@ type System interface {
 	// error that ends the subscription. If the channel is nil, the system is only polled.
 	Watch(ctx context.Context) (<-chan error, error)
 	Close()
-}
-
-// Previewer is a System that can find some changes much faster than List.
-type Previewer interface {
-	// Preview returns the last list with these changes, or false if only List can find them. A call of List follows.
-	Preview(ctx context.Context) ([]Object, bool)
 }
 
 // Schedule controls how often a system is listed.
@@ -111,45 +104,26 @@ func (f *follower) follow(ctx context.Context, connect func() (System, error)) e
 		}
 		// Spend at most a fifth of the time on listing, unless a list takes very long.
 		earliest := time.Now().Add(max(f.Gap, min(4*time.Since(began), maxGap)-idle, minGap))
-		err = f.awaitChange(ctx, system, changed, earliest)
-		if err = cmp.Or(backoff.Sleep(ctx, time.Until(earliest)), err); err != nil {
+		if err := f.awaitChange(ctx, changed, earliest); err != nil {
 			return err
 		}
 		idle = time.Since(earliest)
 	}
 }
 
-// awaitChange returns when a list is needed. It emits previews until the earliest time for that list.
-func (f *follower) awaitChange(ctx context.Context, system System, changed <-chan error, earliest time.Time) error {
-	p, previews := system.(Previewer)
-	if !previews {
-		_ = backoff.Sleep(ctx, time.Until(earliest)) // changes during the pause count as one
+// awaitChange waits until the earliest time for the next list, and then for a change or the next poll.
+func (f *follower) awaitChange(ctx context.Context, changed <-chan error, earliest time.Time) error {
+	if err := backoff.Sleep(ctx, time.Until(earliest)); err != nil { // changes during the pause count as one
+		return err
 	}
-	for due := earliest.Add(f.Every); time.Now().Before(due); due = earliest {
-		select {
-		case err := <-changed:
-			if err != nil || !previews || !f.preview(ctx, p) {
-				return err
-			}
-		case <-time.After(time.Until(due)):
-		case <-ctx.Done():
-			return ctx.Err()
-		}
+	select {
+	case err := <-changed:
+		return err
+	case <-time.After(f.Every):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
 	}
-	return nil
-}
-
-// preview emits a preview and pauses, or returns false if there is none.
-func (f *follower) preview(ctx context.Context, p Previewer) bool {
-	began := time.Now()
-	within, cancel := context.WithTimeout(ctx, maxGap) // List reports a slow system
-	defer cancel()
-	objects, ok := p.Preview(within)
-	if ok {
-		f.emit(f.keepLost(objects))
-		_ = backoff.Sleep(within, max(4*time.Since(began), minGap))
-	}
-	return ok
 }
 
 // keepLost adds the objects that the system seems to have lost. If there are any, it also returns an error.

@@ -129,23 +129,3 @@ func TestSlowListIsReported(t *testing.T) {
 		}
 	})
 }
-
-type previewingSystem struct{ fakeSystem }
-
-func (*previewingSystem) Preview(context.Context) ([]Object, bool) { return make([]Object, 1), true }
-
-// Previews neither wait for the pause between two lists, nor postpone the next list.
-func TestPreviewsDuringPause(t *testing.T) {
-	weirtest.Bubble(t, func(t *testing.T) {
-		s := &previewingSystem{fakeSystem{changed: make(chan error)}}
-		var previews atomic.Int64
-		go Follow(t.Context(), Schedule{Every: time.Hour, Gap: 10 * minGap}, func() (System, error) { return s, nil },
-			func(all []Object, _ error) { previews.Add(int64(len(all))) })
-		for range 15 {
-			s.changed <- nil
-		}
-		if synctest.Wait(); previews.Load() != 15 || s.lists.Load() != 2 {
-			t.Errorf("got %d previews and %d lists, want 15 and 2", previews.Load(), s.lists.Load())
-		}
-	})
-}

@@ -51,9 +51,6 @@ type catalog struct {
 	seen   atomic.Int64             // instances in the last list, including unselected ones
 	checks map[registrationID]int   // number of checks per instance in the last result of byNode
 	nodes  map[string]nodeInstances // by name, from the last call of byNode
-
-	services int // number of services in the last list that may be selected
-	changes  tagChanges
 }
 
 func (o Options) connect(parts *provider.ServiceCache) (provider.System, error) {
@@ -77,18 +74,16 @@ func (c *catalog) Watch(ctx context.Context) (<-chan error, error) {
 	services := c.client.Query("/v1/catalog/services", "")
 	checks := c.client.Query("/v1/health/state/any", `Status != "passing"`)
 	checks.Compare = true // the index also grows when only the output of a check changes
-	services.Observe, checks.Observe = c.changes.observe, func(string) { c.changes.add(nil) }
 	return longpoll.Watch(ctx, services, checks)
 }
 
 // List reads the instances of all services that may be selected.
 func (c *catalog) List(ctx context.Context) ([]provider.Object, error) {
-	c.changes.take() // this list includes them
 	return c.parts.Consistent(func() ([]provider.Object, error) { return c.list(ctx) })
 }
 
 func (c *catalog) list(ctx context.Context) ([]provider.Object, error) {
-	var tags serviceTags
+	var tags map[string][]string // by service
 	if err := c.client.Get(ctx, "/v1/catalog/services", &tags); err != nil {
 		return nil, err
 	}
@@ -102,7 +97,6 @@ func (c *catalog) list(ctx context.Context) ([]provider.Object, error) {
 			services = append(services, name)
 		}
 	}
-	c.services = len(services)
 	c.seen.Store(0)
 	objects, err := c.read(ctx, services)
 	if err == nil && len(services) > 0 && c.seen.Load() == 0 {

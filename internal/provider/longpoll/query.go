@@ -24,8 +24,7 @@ const recheck = 2 * time.Second
 
 // Query waits for changes at one path. It is not safe for concurrent use.
 type Query struct {
-	Compare bool                  // Watch ignores a response that equals the previous one
-	Observe func(response string) // if not nil, Watch calls it before it reports a change
+	Compare bool // Watch ignores a response that equals the previous one
 
 	client      *Client
 	path        string
@@ -138,7 +137,7 @@ func Watch(ctx context.Context, queries ...*Query) (<-chan error, error) {
 func (q *Query) changed(ctx context.Context) (changed bool, err error) {
 	var response Text
 	var into any
-	if q.Compare || q.Observe != nil {
+	if q.Compare {
 		into = &response
 	}
 	last := q.index
@@ -146,9 +145,6 @@ func (q *Query) changed(ctx context.Context) (changed bool, err error) {
 		changed, q.last = response != q.last, response
 	} else {
 		changed = q.index != last || last <= 1 // the lowest indexes may come from a faulty server
-	}
-	if changed && q.Observe != nil {
-		q.Observe(string(response))
 	}
 	if changed { // the reader of Watch paces real changes
 		q.Refund(last)

@@ -1,7 +1,6 @@
 package store
 
 import (
-	"reflect"
 	"slices"
 	"strings"
 
@@ -110,9 +109,6 @@ func (d *documentDecoder) update(document dynamic.Tree) bool {
 // the given levels.
 func difference(a, b dynamic.Tree, levels int) (onlyA, onlyB map[string]any) {
 	onlyA, onlyB = make(map[string]any), make(map[string]any)
-	if reflect.ValueOf(a).UnsafePointer() == reflect.ValueOf(b).UnsafePointer() {
-		return onlyA, onlyB
-	}
 	for key, value := range a {
 		switch other, ok := b[key]; {
 		case !ok:

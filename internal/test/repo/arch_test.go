@@ -93,7 +93,6 @@ var mayImport = map[string][]string{
 	"internal/provider":                  {"internal/provider/dynamic", "internal/spelling"},
 	"internal/provider/dynamic":          {},
 	"internal/multimap":                  {},
-	"internal/provider/jsondiff":         {},
 	"internal/provider/sorted":           {},
 	"internal/spelling":                  {},
 	"internal/quic":                      {"sni"},
@@ -106,7 +105,7 @@ var mayImport = map[string][]string{
 	"internal/provider/store/etcd":       {"internal/provider", "internal/provider/store"},
 	"internal/provider/store/redis":      {"internal/provider/store"},
 	"internal/provider/store/zookeeper":  {"internal/provider/store"},
-	"internal/provider/store/document":   {"internal/httpclient/fetch", "internal/provider", "internal/provider/dynamic", "internal/provider/store"},
+	"internal/provider/store/document":   {"internal/httpclient/fetch", "internal/provider", "internal/provider/store"},
 	"internal/provider/store/storetest":  {"internal/provider", "internal/provider/store"},
 	"internal/telemetry/trace":           {},
 	"internal/file/symlink":              {},
@@ -184,7 +183,7 @@ func init() {
 }
 
 // utilities are packages that import nothing of weir, and that every package may import.
-var utilities = []string{"internal/backoff", "internal/command", "internal/file/statefile", "internal/file/textfile", "internal/flavor", "internal/httpclient", "internal/memory", "internal/multimap", "internal/network/ipset", "internal/panics", "internal/provider/jsondiff", "internal/provider/sorted", "internal/variable"}
+var utilities = []string{"internal/backoff", "internal/command", "internal/file/statefile", "internal/file/textfile", "internal/flavor", "internal/httpclient", "internal/memory", "internal/multimap", "internal/network/ipset", "internal/panics", "internal/provider/sorted", "internal/variable"}
 
 // testsMayImport lists further packages that tests may import: those of all packages ("*") and of some.
 var testsMayImport = map[string][]string{

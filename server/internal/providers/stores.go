@@ -83,7 +83,7 @@ func (m *Manager) zooKeeperPlan(c *config.ZooKeeperProvider) providerPlan {
 func (m *Manager) httpDocumentPlan(c *config.HTTPProvider) providerPlan {
 	o := document.Options{
 		Interval: time.Duration(c.PollInterval), Timeout: time.Duration(c.PollTimeout), MaxBytes: c.MaxBytes(),
-		Headers: make(http.Header), TLS: providerTLS(c.TLS),
+		Headers: make(http.Header), TLS: providerTLS(c.TLS), Parse: config.Document,
 	}
 	for name, value := range c.Headers {
 		o.Headers.Set(name, value)
@@ -95,9 +95,7 @@ func (m *Manager) httpDocumentPlan(c *config.HTTPProvider) providerPlan {
 	return m.storePlan("http", source, c, store.Options{
 		Endpoints: []string{c.Endpoint}, Polled: true, From: func(...string) string { return source },
 		Open: func(_ context.Context, endpoint string) (store.System, error) {
-			own := o
-			own.Parse = config.NewDocumentParser()
-			return document.Open(endpoint, own)
+			return document.Open(endpoint, o)
 		},
 	})
 }

@@ -7,12 +7,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"strings"
 	"time"
 
 	"github.com/weirlb/weir/internal/provider/consul/agent"
-	"github.com/weirlb/weir/internal/provider/jsondiff"
 	"github.com/weirlb/weir/internal/provider/longpoll"
 	"github.com/weirlb/weir/internal/provider/store"
 )
@@ -33,9 +31,7 @@ type client struct {
 	changes *longpoll.Query
 	waited  *store.Content // the content that Wait has received; nil once Read has returned it
 	index   uint64         // index of the last response with keys; any change has a higher one
-
-	last  *store.Content     // of the last response; nil if that had no keys
-	split *jsondiff.Document // its text; may be nil
+	last    *store.Content // of the last response; nil if that had no keys
 }
 
 // Open returns a client for HOST:PORT or the URL of an agent. It does not connect yet.
@@ -85,40 +81,20 @@ func (c *client) Wait(ctx context.Context) (err error) {
 func (c *client) next(ctx context.Context, q *longpoll.Query) (*store.Content, error) {
 	var text longpoll.Text
 	content, err := new(store.Content), q.Next(ctx, &text)
-	split := jsondiff.Split(string(text), "[")
 	if err == nil {
-		if content = c.update(split); content == nil {
-			content, err = c.decode([]byte(text))
-		}
+		content, err = c.decode([]byte(text))
 	}
-	switch c.last, c.split = nil, nil; {
+	c.last = nil
+	switch {
 	case err != nil && !errors.Is(err, longpoll.ErrNotFound):
 		return nil, c.withHint(err)
 	case len(content.Keys) > 0:
-		c.last, c.split, c.index = content, split, q.Index()
+		c.last, c.index = content, q.Index()
 	case q.Index() > 0 && q.Index() <= c.index:
 		// Before Consul 1.11, this is the only sign that a token has lost its permissions.
 		return nil, c.withHint(longpoll.ErrFiltered)
 	}
 	return content, nil
-}
-
-// update decodes only the keys that differ from the last response. It returns nil if all keys must be decoded.
-func (c *client) update(split *jsondiff.Document) *store.Content {
-	before, after, ok := jsondiff.Diff(c.split, split)
-	if !ok {
-		return nil
-	}
-	removed, beforeErr := c.decode(before)
-	added, afterErr := c.decode(after)
-	if beforeErr != nil || afterErr != nil {
-		return nil
-	}
-	content, err := c.last.Replace(maps.Keys(removed.Keys), added)
-	if err != nil || len(content.Keys) != split.Len() { // a key is repeated
-		return nil
-	}
-	return content
 }
 
 func (c *client) decode(text []byte) (*store.Content, error) {

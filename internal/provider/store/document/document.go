@@ -25,7 +25,7 @@ type Options struct {
 	Headers  http.Header                 // Host overrides the host of the URL
 	MaxBytes int64                       // size limit of the document
 	TLS      func() (*tls.Config, error) // for https; nil means the system's CAs
-	// Parse parses the document, or a copy that lacks some objects. name is for error messages.
+	// Parse parses the document. name is for error messages.
 	Parse func(name string, text []byte) (map[string]any, error)
 }
 
@@ -33,7 +33,6 @@ type document struct {
 	Options
 	name    string
 	fetcher *fetch.Fetcher
-	parser  parser
 	text    []byte
 	content *store.Content // the parsed text
 }
@@ -50,9 +49,7 @@ func Open(endpoint string, o Options) (store.System, error) {
 			return nil, err
 		}
 	}
-	name := fetch.Name(u)
-	parse := func(text []byte) (map[string]any, error) { return o.Parse(name, text) }
-	return &document{Options: o, name: name, parser: parser{parse: parse}, fetcher: fetch.New(fetch.Options{
+	return &document{Options: o, name: fetch.Name(u), fetcher: fetch.New(fetch.Options{
 		URL: u, Content: "a configuration", Headers: o.Headers, TLS: tlsConfig, MaxBytes: o.MaxBytes,
 		Idle: 2 * o.Interval,
 	})}, nil
@@ -66,7 +63,7 @@ func (d *document) Read(ctx context.Context) (*store.Content, error) {
 		if int64(len(text)) > d.MaxBytes {
 			return fmt.Errorf("%s: longer than %d bytes", d.name, d.MaxBytes)
 		}
-		parsed, err := d.parser.next(text)
+		parsed, err := d.Parse(d.name, text)
 		switch {
 		case err != nil:
 			return err
