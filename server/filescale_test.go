@@ -52,7 +52,7 @@ func startSiteFiles(t testing.TB, files, perFile, ingresses int) *siteFiles {
 		t.Fatal(err)
 	}
 	s.Server = New(Options{
-		Config: cfg, Load: loader.Load, loadChanges: loader.LoadChanges, Watch: true, Log: NewLog(s.log), history: h,
+		Config: cfg, Load: loader.Load, Watch: true, Log: NewLog(s.log), history: h,
 	})
 	done := make(chan error, 1)
 	go func() { done <- s.Run(t.Context()) }()
@@ -114,10 +114,9 @@ func (s *siteFiles) awaitChanges(n int) {
 		"the change is recorded")
 }
 
-func TestChangedFileIsReloadedAlone(t *testing.T) {
-	t.Run("many files", func(t *testing.T) { testFileChanges(t, startSiteFiles(t, 20, 55, 0)) })
-	t.Run("many files and a provider", func(t *testing.T) { testFileChanges(t, startSiteFiles(t, 20, 55, 1)) })
-	t.Run("large provider", func(t *testing.T) { testFileChanges(t, startSiteFiles(t, 5, 1, 600)) })
+func TestChangedFileIsReloaded(t *testing.T) {
+	t.Run("many files", func(t *testing.T) { testFileChanges(t, startSiteFiles(t, 20, 2, 0)) })
+	t.Run("many files and a provider", func(t *testing.T) { testFileChanges(t, startSiteFiles(t, 20, 2, 1)) })
 }
 
 func testFileChanges(t *testing.T, s *siteFiles) {
@@ -131,32 +130,16 @@ func testFileChanges(t *testing.T, s *siteFiles) {
 		{"middleware", strings.Replace(s.text(0, 1), "s0 }", "s0, middlewares: closed }", 1) + closed, http.StatusForbidden},
 		{"removal", "http:\n" + closed, http.StatusNotFound},
 	} {
-		before := s.topology.View().Plan
 		s.write("0", tt.text)
 		s.awaitChanges(i + 1)
 		view := s.topology.View()
-		if _, patched := view.Plan.PatchScope(before); !patched || s.status(1) != tt.status {
-			t.Errorf("%s: patched: %v, status %d, want %d", tt.name, patched, s.status(1), tt.status)
+		if got := s.status(1); got != tt.status {
+			t.Errorf("%s: got status %d, want %d", tt.name, got, tt.status)
 		}
 		stored, err := config.LoadTexts(s.reload.Active().Texts())
 		if err != nil || history.Hash(stored) != view.Config.Hash {
 			t.Errorf("%s: the files in the history give another configuration: %v", tt.name, err)
 		}
-	}
-}
-
-func TestChangedObjectOfLargeFileIsReloadedAlone(t *testing.T) {
-	for ingresses := range 2 {
-		t.Run(fmt.Sprint(ingresses, " Ingresses"), func(t *testing.T) {
-			s := startSiteFiles(t, 1, 1100, ingresses)
-			before := s.topology.View().Plan
-			s.write("0", "# This line moves all others.\n", s.text(0, 1))
-			s.awaitChanges(1)
-			_, patched := s.topology.View().Plan.PatchScope(before)
-			if old, now := s.status(0), s.status(1); !patched || old != http.StatusNotFound || now != http.StatusOK {
-				t.Errorf("patched: %v, status of the old host: %d, of the new host: %d", patched, old, now)
-			}
-		})
 	}
 }
 
@@ -177,24 +160,21 @@ func TestProblemsOfChangedFilesAreReported(t *testing.T) {
 	}
 }
 
-// BenchmarkFileEvent is like BenchmarkRouteEvent for 50,000 services in some number of files, or in Kubernetes. Each
-// change also moves all lines of its file.
+// BenchmarkFileEvent is like BenchmarkRouteEvent for a change to one file. Each case is named after its number of
+// services.
 func BenchmarkFileEvent(b *testing.B) {
 	for _, tt := range []struct {
 		name                      string
 		files, perFile, ingresses int
 	}{
-		{"1", 1, 50_000, 0}, {"100", 100, 500, 0}, {"1000", 1000, 50, 0}, {"5000", 5000, 10, 0},
-		{"1Ingress", 1, 50_000, 1}, {"1000Ingress", 1000, 50, 1}, {"1Ingresses", 1, 50, 50_000},
+		{"1000", 1, 1000, 0}, {"5000", 1, 5000, 0}, {"50000", 1, 50_000, 0},
+		{"50000InManyFiles", 1000, 50, 0}, {"50000Ingresses", 1, 1, 50_000},
 	} {
 		b.Run(tt.name, func(b *testing.B) {
-			collections := forcedCollections()
 			s := startSiteFiles(b, tt.files, tt.perFile, tt.ingresses)
-			weirtest.Eventually(b, time.Minute, func() bool { return forcedCollections() > collections },
-				"weir has collected the garbage of its start")
 			head, tail, _ := strings.Cut(s.text(0, 0), fillTemplate(routeHost, 0, 0))
 			measureChanges(b, func(version int) time.Duration {
-				s.write("0", strings.Repeat("\n", version), head, fillTemplate(routeHost, 0, version), tail)
+				s.write("0", head, fillTemplate(routeHost, 0, version), tail)
 				began := time.Now()
 				weirtest.Eventually(b, time.Minute, func() bool { return s.status(version) == http.StatusOK }, "the host is served")
 				defer s.awaitChanges(version)

@@ -65,7 +65,6 @@ func serve(from config.Loader, o Options) error {
 		return err
 	}
 	o.Config, o.Load, o.Watch, o.Signals, o.paths = cfg, from.Load, true, signals, from.Paths
-	o.loadChanges = from.LoadChanges
 	if err := New(o).Run(context.Background()); err != nil {
 		return fmt.Errorf("run: %w", err)
 	}

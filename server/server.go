@@ -45,8 +45,7 @@ type Options struct {
 	Middlewares map[string]MiddlewareFactory
 
 	// dialCA, if set, connects to ACME CAs and DNS servers instead of the system's dialer and proxy.
-	dialCA      func(ctx context.Context, network, address string) (net.Conn, error)
-	loadChanges func(*config.Config, *config.Snapshot) *config.Config // tried before Load when files change; may be nil
+	dialCA func(ctx context.Context, network, address string) (net.Conn, error)
 
 	restartable bool                 // the command line starts another server like this one
 	predecessor *upgrade.Predecessor // nil unless an upgrade started this process
@@ -107,7 +106,6 @@ func New(o Options) *Server {
 	s.reload = reload.New(reload.Options{
 		Loop: loop, Topology: s.topology, Node: s.node, Providers: s.providers, Status: s.status, Systemd: s.systemd,
 		History: o.history, Load: o.Load, Watch: o.Watch, Middlewares: o.Middlewares, Baseline: o.baseline,
-		LoadChanges: o.loadChanges,
 	})
 	s.rollout = rollout.New(loop, s.topology, s.node, s.reload, s.status, s.announce)
 	s.endpoint = endpoint.New(loop, s.adminOptions)

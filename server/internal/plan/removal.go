@@ -3,7 +3,6 @@ package plan
 import (
 	"fmt"
 	"maps"
-	"math"
 	"strings"
 
 	"github.com/weirlb/weir/server/internal/control"
@@ -25,15 +24,10 @@ type Removal struct {
 // CheckRemoval returns a *Removal if a plan removes too many routers or servers, or all servers of a remaining service.
 func CheckRemoval(from, to *Plan) error {
 	r := &Removal{ConfirmCommand: "weir reload --yes"}
-	// Listing all routers and servers is expensive, and needless if more remain than are lost.
-	old, now := narrow(from, to)
-	const all = math.MaxInt
-	if lost := len(routersOf(old, all)) - len(routersOf(now, all)); len(routersOf(to, lost)) < lost {
-		r.checkLoss("router", routersOf(from, all), routersOf(to, all))
-	}
-	before, after := PoolsOf(old), PoolsOf(now)
-	if !hasServers(to, countServers(before)-countServers(after)) {
-		r.checkLoss("server", serversOf(PoolsOf(from)), serversOf(PoolsOf(to)))
+	r.checkLoss("router", routersOf(from), routersOf(to))
+	before, after := PoolsOf(from), PoolsOf(to)
+	if countServers(after) < countServers(before) { // listing all servers is expensive
+		r.checkLoss("server", serversOf(before), serversOf(after))
 	}
 	maps.DeleteFunc(after, func(key ServiceKey, now *Pool) bool {
 		return !now.empty() || before[key] == nil || before[key].empty()
@@ -93,11 +87,11 @@ func Summarize(names []string) string {
 	return text
 }
 
-// routersOf returns the routers that are attached to an entrypoint, for checkLoss. It stops at limit routers.
-func routersOf(p *Plan, limit int) map[string]string {
+// routersOf returns the routers that are attached to an entrypoint, for checkLoss.
+func routersOf(p *Plan) map[string]string {
 	used := make(map[string]string)
 	add := func(key ServiceKey) {
-		if len(used) < limit && !p.isFurtherBlocker(key) {
+		if !p.isFurtherBlocker(key) {
 			used[key.String()] = key.Name
 		}
 	}
@@ -121,18 +115,6 @@ func (p *Plan) isFurtherBlocker(router ServiceKey) bool {
 	return strings.Contains(router.Name, "#") &&
 		(router.Protocol == HTTP && p.HTTP.Routers[router.Name].Service == unavailable ||
 			router.Protocol == TCP && p.Routers[router.Name].Service.Name == unavailable)
-}
-
-// hasServers reports whether a plan has a service, and at least n servers.
-func hasServers(p *Plan, n int) bool {
-	enough := func(pool *Pool) bool {
-		if pool != nil {
-			n -= len(pool.Endpoints) + len(pool.Sources)
-		}
-		return n <= 0
-	}
-	return anyValue(p.Services, func(s Service) bool { return enough(s.Pool) }) ||
-		anyValue(p.HTTP.Services, func(s HTTPService) bool { return enough(s.Pool) })
 }
 
 // countServers returns the number of entries that serversOf would return.

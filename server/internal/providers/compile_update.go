@@ -53,20 +53,18 @@ func hasParents(o *config.Provided) bool {
 // the changed objects and those that depend on them, both as they were and as they are now, and applies the difference
 // to the plan. It returns nil if that is not certain to give the same plan.
 func (c *Compilation) Update(objects []*config.Provided, compile CompileFunc) *Compilation {
-	return c.update(c.cfg, new(config.Edit), objects, compile, !c.IsSmall())
+	return c.update(objects, compile, !c.isSmall())
 }
 
-// IsSmall reports whether compiling the whole configuration takes little time.
-func (c *Compilation) IsSmall() bool {
+// isSmall reports whether compiling the whole configuration takes little time.
+func (c *Compilation) isSmall() bool {
 	p := c.Plan
 	return len(p.HTTP.Routers)+len(p.HTTP.Services)+len(p.Routers)+len(p.Services) <= maxHinted
 }
 
-// update also applies the edit that has turned the files into cfg.
-func (c *Compilation) update(cfg *config.Config, edit *config.Edit, objects []*config.Provided, compile CompileFunc,
-	mayReject bool) *Compilation {
-	u := &updater{old: c, now: new(*c), edit: edit, compile: compile}
-	u.now.cfg = cfg
+// update implements Update. mayReject allows it to omit invalid objects.
+func (c *Compilation) update(objects []*config.Provided, compile CompileFunc, mayReject bool) *Compilation {
+	u := &updater{old: c, now: new(*c), compile: compile}
 	var changes []change
 	u.now.reconciled, changes = c.reconciled.update(objects)
 	u.paths = u.dependents(changes)
@@ -82,7 +80,8 @@ func (c *Compilation) update(cfg *config.Config, edit *config.Edit, objects []*c
 	if len(u.after.problems) > 0 && !mayReject || !u.replaceRejections() {
 		return nil
 	}
-	if !u.patch() {
+	u.now.Plan = c.Plan.Patch(u.paths, u.before.plan, u.after.plan, u.after.cfg)
+	if u.now.Plan == nil {
 		return nil
 	}
 	u.now.references = c.references.update(changes, referencesOf)
@@ -92,7 +91,6 @@ func (c *Compilation) update(cfg *config.Config, edit *config.Edit, objects []*c
 // updater holds the state of one Update.
 type updater struct {
 	old, now      *Compilation
-	edit          *config.Edit // of the files; may be empty
 	compile       CompileFunc
 	paths         []string // sorted; the objects to replace
 	before, after excerpt
@@ -119,9 +117,6 @@ func (u *updater) dependents(changes []change) []string {
 		if kind == "routers" || kind == "certificates" || kind == "claims" { // canReplace rules out parents
 			return
 		}
-		if !strings.Contains(name, "@") { // providers qualify all references
-			name += "@file"
-		}
 		for user := range u.old.references.find(name) {
 			if section, _, _ := splitPath(user); section == protocol || section == "entryPoints" || protocol == "tls" {
 				add(user)
@@ -130,9 +125,6 @@ func (u *updater) dependents(changes []change) []string {
 	}
 	for _, c := range changes {
 		add(c.path())
-	}
-	for _, path := range u.edit.Paths {
-		add(path)
 	}
 	if paths := slices.Collect(maps.Keys(all)); inSection(paths, "udp") { // UDP routers and services affect each other
 		for _, o := range objectsBelow(u.now.objects, "udp.") {
@@ -148,9 +140,8 @@ func inSection(paths []string, section string) bool {
 
 // canReplace reports whether an excerpt can show all effects of an object.
 func (u *updater) canReplace(path string) bool {
-	_, edited := slices.BinarySearch(u.edit.Paths, path)
 	switch protocol, kind, name := splitPath(path); {
-	case !u.old.updatable[protocol], !edited && !strings.Contains(name, "@"), u.now.cfg.MayReferTo(name):
+	case !u.old.updatable[protocol], !strings.Contains(name, "@"), u.now.cfg.MayReferTo(name):
 		return false
 	case protocol == "tls":
 		return kind == "certificates" || kind == "claims" || kind == "options" && !strings.HasPrefix(name, "default@")
@@ -167,7 +158,7 @@ func (u *updater) compileExcerpts() (ok bool) {
 	if len(u.paths) > maxUpdated || slices.ContainsFunc(u.paths, func(path string) bool { return !u.canReplace(path) }) {
 		return false
 	}
-	names := slices.Clone(u.edit.Names) // both excerpts get the same context
+	var names []string // both excerpts get the same context
 	for _, o := range slices.Concat(findObjects(u.old.objects, u.paths), findObjects(u.now.objects, u.paths)) {
 		names = slices.AppendSeq(names, o.Names())
 	}
@@ -203,17 +194,6 @@ func (u *updater) excerpt(c *Compilation, names []string) (x excerpt, ok bool) {
 	}
 	interact := func(protocol string) bool { return inSection(u.paths, protocol) && x.cfg.RoutersInteract(protocol) }
 	return x, !interact("http") && !interact("tcp")
-}
-
-// patch applies the difference between the excerpts to the plan. It reports whether that was possible.
-func (u *updater) patch() bool {
-	var moved *relocation
-	if u.now.cfg != u.old.cfg {
-		moved = newRelocation(u.old.cfg, u.now.cfg)
-		moved.hide(u.before.plan, u.after.plan)
-	}
-	u.now.Plan = u.old.Plan.Patch(u.paths, u.before.plan, u.after.plan, u.after.cfg)
-	return u.now.Plan != nil && (moved == nil || moved.apply(u.now.Plan))
 }
 
 // replaceRejections reports false if the old excerpt has other problems than the whole configuration had.

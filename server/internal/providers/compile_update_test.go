@@ -49,7 +49,7 @@ func TestUpdateEqualsCompile(t *testing.T) {
 			if full, err = Compile(cfg, sortedObjects(objects), compilePlan); err != nil {
 				break
 			}
-			updated := current.update(cfg, new(config.Edit), sortedObjects(objects), compilePlan, true)
+			updated := current.update(sortedObjects(objects), compilePlan, true)
 			if updated == nil {
 				current, declined = full, declined+1
 				continue
@@ -162,7 +162,7 @@ func TestUpdateCompilesOnlyTheChange(t *testing.T) {
 				delete(objects, path)
 			}
 		}
-		c = c.update(c.cfg, new(config.Edit), sortedObjects(objects), func(cfg *config.Config) (*plan.Plan, error) {
+		c = c.update(sortedObjects(objects), func(cfg *config.Config) (*plan.Plan, error) {
 			if h := cfg.HTTP; len(h.Routers)+len(h.Services) > 3 {
 				t.Errorf("%v: %d routers and %d services are compiled", change, len(h.Routers), len(h.Services))
 			}
@@ -194,7 +194,7 @@ func TestUpdateOfInteractingRouters(t *testing.T) {
 		if err != nil || fullErr != nil {
 			t.Fatal(err, fullErr)
 		}
-		if updated := before.update(before.cfg, new(config.Edit), after, compilePlan, true); updated != nil {
+		if updated := before.update(after, compilePlan, true); updated != nil {
 			if diff := compareCompilations(before, full, updated); diff != "" {
 				t.Errorf("%s: (-Compile +Update):\n%s", name, diff)
 			}

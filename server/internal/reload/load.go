@@ -17,7 +17,7 @@ import (
 type Candidate struct {
 	Config    *config.Config
 	Plan      *plan.Plan        // compiled from Config and the results of the providers
-	Hash      string            // empty until ensureHash, if only changed files were loaded
+	Hash      string            // of Config
 	Addresses map[string]string // see history.Snapshot
 	Revision  *history.Revision // set by a rollout; nil if the change concerns only this node
 
@@ -35,14 +35,6 @@ type Candidate struct {
 	compiled *providers.Compilation // of Config and results; it has Plan
 	files    *config.Config         // as loaded from this node's files; nil if Config comes from elsewhere
 	ignored  *history.IgnoredFiles  // set if Config overrides the files
-}
-
-// ensureHash sets Hash and returns it. Hashing reads the whole configuration, so a small change is activated before that.
-func (c *Candidate) ensureHash() string {
-	if c.Hash == "" {
-		c.Hash = history.Hash(c.Config)
-	}
-	return c.Hash
 }
 
 // load loads and compiles this node's files. It is safe on any goroutine.
@@ -100,7 +92,9 @@ func (r *Reloader) compileFiles(c *Candidate) (err error) {
 // where possible. It retries without the invalid parts if the configuration allows that. A panic becomes an error.
 func (r *Reloader) compile(c *Candidate) error {
 	return panics.Catch(func() (err error) {
-		c.ensureHash()
+		if c.Hash == "" {
+			c.Hash = history.Hash(c.Config)
+		}
 		if c.Config.Providers == nil {
 			c.results = nil
 		}
@@ -125,7 +119,8 @@ func (r *Reloader) compile(c *Candidate) error {
 func (r *Reloader) catchUp(c *Candidate) {
 	if active := r.options.Providers.ActiveResults(); c.results.Precedes(active) {
 		current := *c
-		if current.results = active; r.compileEdit(&current, r.compiled) || r.compile(&current) == nil {
+		current.results = active
+		if r.compile(&current) == nil {
 			*c = current
 		}
 	}

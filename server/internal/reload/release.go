@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
@@ -98,22 +97,12 @@ func (r *Reloader) pace(p *plan.Plan, percent int) (done func()) {
 	}
 }
 
-// paceActivation is called when a large plan has become active.
-func (r *Reloader) paceActivation(patched bool) {
-	if now := time.Now(); !patched {
-		r.gc.schedule(now)
-	} else if r.patches.patched(readHeap(), now) {
-		r.loop.Go(r.patches.collect)
-	}
-}
-
 // releaseMemory returns free memory to the system if that is due, unless GOGC turns collections off. Otherwise it
 // returns when that is due, or the zero time.
 func (r *Reloader) releaseMemory(now time.Time) time.Time {
 	release, next := r.gc.poll(now)
-	idle, nextIdle := r.patches.poll(now)
-	if (release || idle) && os.Getenv("GOGC") != "off" {
+	if release && os.Getenv("GOGC") != "off" {
 		r.loop.Go(debug.FreeOSMemory)
 	}
-	return control.Earlier(next, nextIdle)
+	return next
 }

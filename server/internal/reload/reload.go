@@ -45,8 +45,6 @@ type Options struct {
 	Watch       bool                           // reload when the files change
 	Middlewares map[string]plan.MiddlewareFactory
 	Baseline    time.Duration // how long outcomes are counted before a trial; zero means the default
-
-	LoadChanges func(*config.Config, *config.Snapshot) *config.Config // see config.Loader.LoadChanges; may be nil
 }
 
 // Reloader loads, tries, activates and records configurations. Only the control goroutine may call its methods, unless
@@ -69,7 +67,6 @@ type Reloader struct {
 	clusterSum func() uint64          // returns the history.ClusterSum of the active configuration
 	unreported unreported
 	gc         gcPacer
-	patches    patchPacer
 	generation uint64
 	reloads    admin.Reloads
 
@@ -140,7 +137,9 @@ func (r *Reloader) setActive(c *Candidate, changes plan.Changes) {
 			return history.ClusterSum(cfg)
 		})
 	}
-	r.active, r.hash, r.compiled = c.Config, c.ensureHash(), c.compiled
+	r.active = c.Config
+	r.hash = c.Hash
+	r.compiled = c.compiled
 	r.addToHistory(c, changes)
 	r.topology.SetConfigState(r.state()) // the next two calls may publish a view
 	r.options.Providers.SetActive(c.Config, c.results, c.compiled.Rejected)
@@ -315,13 +314,13 @@ func (r *Reloader) finishLoad(c *Candidate, err error) {
 
 // isActive reports whether activating a candidate would change nothing, not even the reported problems.
 func (r *Reloader) isActive(c *Candidate) bool {
-	if c.err != nil || c.Hash != "" && c.Hash != r.hash {
+	if c.err != nil || c.Hash != r.hash {
 		return false
 	}
 	active := r.topology.Plan()
 	warnings := func(p *plan.Plan) []string { return slices.Sorted(slices.Values(p.Warnings)) }
 	return slices.Equal(active.Missing, c.Plan.Missing) && slices.Equal(warnings(active), warnings(c.Plan)) &&
-		len(plan.Diff(active, c.Plan)) == 0 && c.ensureHash() == r.hash
+		len(plan.Diff(active, c.Plan)) == 0
 }
 
 // apply activates a candidate. If that fails, the previous configuration stays active.
@@ -368,8 +367,8 @@ func (r *Reloader) apply(c *Candidate) error {
 		return err
 	}
 	r.reloads.Succeeded++
-	if _, patched := c.Plan.PatchScope(before); isLarge(c.Plan) {
-		defer r.paceActivation(patched)
+	if _, patched := c.Plan.PatchScope(before); !patched && isLarge(c.Plan) {
+		defer func() { r.gc.schedule(time.Now()) }()
 	}
 	changes := plan.ChangesOf(before, c.Plan)
 	if c.Origin != originProvider {
