@@ -71,7 +71,7 @@ func validate(cfg *Config, d *decoder) {
 	c.applyDefaultTLS()
 	cfg.warnings = append(cfg.warnings, d.warnings...)
 	if len(c.problems) == 0 && !c.partial {
-		cfg.overallWarnings = overallWarnings(cfg)
+		cfg.warnings = append(cfg.warnings, overallWarnings(cfg)...)
 	}
 }
 

@@ -36,9 +36,8 @@ type Config struct {
 	CertificatesResolvers map[string]*CertificatesResolver `yaml:"certificatesResolvers" doc:"Certificate resolvers, which obtain certificates automatically, by name."`
 	Experimental          *Experimental                    `yaml:"experimental" toggle:"null" doc:"Declares plugins, as in Traefik."`
 
-	origin          *position.Index
-	warnings        Problems // see Warnings
-	overallWarnings Problems
+	origin   *position.Index
+	warnings Problems // see Warnings
 
 	forwardingChoices []ForwardingChoice
 	missing           []Missing
@@ -49,8 +48,6 @@ type Config struct {
 	sources      []string  // files in the order in which they were read
 	digest       digest    // of the contents of Files at load time
 	texts        []Text    // see Texts
-	files        *sources  // nil unless a Loader has read them
-	edit         *Edit     // nil unless LoadChanges has made the Config
 	base         *base     // see With; nil without providers
 	assembly     *assembly // see Without; nil if onError is not skip
 }

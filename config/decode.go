@@ -30,14 +30,13 @@ type decoder struct {
 	provided   bool               // the current value is from a provider, see admit
 
 	// What the checker needs to know of the loader's work.
-	root              *tree.Node            // the decoded tree
-	files             func() *tree.Node     // returns the tree of the files before anything was left out
-	packed            *tree.Packed          // the same tree; nil if nothing can be left out
-	rewritten         map[string]*tree.Node // by path: objects that have changed since that tree was read; nil if removed
-	leftOut           map[string]omission   // by path, such as http.routers.shop
-	skips             bool                  // objects of the files with a problem are left out
-	partial           bool                  // the tree is that of an Excerpt
-	internals         map[string]bool       // internal services that the files enable
+	root              *tree.Node          // the decoded tree
+	files             func() *tree.Node   // returns the tree of the files before anything was left out
+	packed            *tree.Packed        // the same tree; nil if nothing can be left out
+	leftOut           map[string]omission // by path, such as http.routers.shop
+	skips             bool                // objects of the files with a problem are left out
+	partial           bool                // the tree is that of an Excerpt
+	internals         map[string]bool     // internal services that the files enable
 	defaultRuleSyntax string
 	defaultTransport  string // the entry of http.serversTransports for services that name none
 }

@@ -332,21 +332,13 @@ func (d *dumper) hashNode(h io.Writer, n *yaml.Node) {
 		return
 	}
 	objects, used := d.deferred[n], d.used
-	appendObject := func(b []byte, name string) []byte {
-		d.used = used
-		return appendNode(appendNode(b, d.text(name)), d.member(objects, name))
-	}
-	if edit := d.config.edit; edit != nil {
-		list := edit.encodingsOf(objects)
-		_, _ = h.Write(appendNodeHeader(nil, n, 2*list.Len()))
-		_ = list.Encode(h, appendObject)
-		return
-	}
 	names := dumpedNames(objects)
 	b := appendNodeHeader(nil, n, 2*len(names))
 	_, _ = h.Write(b)
 	for _, name := range names {
-		b = appendObject(b[:0], name)
+		d.used = used
+		b = appendNode(b[:0], d.text(name))
+		b = appendNode(b, d.member(objects, name))
 		_, _ = h.Write(b)
 	}
 }

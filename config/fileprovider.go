@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirlb/weir/config/internal/filegraph"
 	"github.com/weirlb/weir/config/internal/traefik"
 	"github.com/weirlb/weir/config/internal/tree"
 )
@@ -114,14 +113,6 @@ type traefikFiles struct {
 	unrelated  map[string]bool // JSON files below dynamic that have no configuration, such as acme.json
 	duplicates []traefik.Duplicate
 	warnings   Problems
-	graph      filegraph.Graph // nil if no summaries are needed
-}
-
-// summarize adds a parsed file to the graph. A template can change even if its text does not.
-func (t *traefikFiles) summarize(file string, data []byte, root *tree.Node) {
-	if t.graph != nil {
-		t.graph[file] = filegraph.Summarize(data, root, !t.literal[file])
-	}
 }
 
 // isDynamic reports whether a file belongs to providers.file.
@@ -154,7 +145,7 @@ func (d *documents) parse(file string, data []byte) (root *tree.Node, problems P
 	if len(problems) > 0 {
 		return root, problems
 	}
-	if t.summarize(file, data, root); d.root == nil || traefik.WouldSelect(d.root) {
+	if d.root == nil || traefik.WouldSelect(d.root) {
 		t.readStatic(root, file)
 	}
 	return root, nil
@@ -216,7 +207,6 @@ func (t *traefikFiles) parseDynamic(file string, data []byte, merged *tree.Node)
 	if len(problems) > 0 {
 		return root, problems
 	}
-	t.summarize(file, data, root)
 	t.warnings = append(t.warnings, traefik.DropStatic(root, merged, t.commandLine != nil)...)
 	if mode := merged.Get("onError"); mode == nil || !strings.EqualFold(mode.Value, "refuse") {
 		t.duplicates = append(t.duplicates, traefik.TakeDuplicates(root, merged, t.static)...)

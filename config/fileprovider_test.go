@@ -96,11 +96,11 @@ func TestProviderThatIsNotWatched(t *testing.T) {
 	write(t, dir, "one/a.yml", documentWithLimit(1))
 	w, delivered := newWatcher(t, file)
 	write(t, dir, "one/a.yml", documentWithLimit(2))
-	if again := w.check(nil); again || len(*delivered) != 0 {
+	if again := w.check(); again || len(*delivered) != 0 {
 		t.Errorf("again %v, delivered %v", again, *delivered)
 	}
 	write(t, dir, "traefik.yml", "log: {}\nproviders: { file: { directory: "+filepath.Join(dir, "one")+" } }\n")
-	if again := w.check(nil); again || len(*delivered) != 1 || (*delivered)[0] != "2" {
+	if again := w.check(); again || len(*delivered) != 1 || (*delivered)[0] != "2" {
 		t.Errorf("another change: again %v, delivered %v", again, *delivered)
 	}
 }

@@ -45,9 +45,6 @@ func (c *Config) Files() []string {
 // secrets returns the files that the configuration names: certificates, keys, CAs, users and secrets.
 func (c *Config) secrets() (files []string) {
 	files = c.Providers.usersFiles()
-	if c.edit != nil && len(files) == 0 { // an edit names no other files
-		return c.files.secrets
-	}
 	for _, named := range c.NamedFiles() {
 		files = append(files, named.File)
 	}
@@ -156,7 +153,7 @@ func appendFiles(all []NamedFile, at string, files []string) []NamedFile {
 
 // setOrigin records the files from which the configuration was loaded.
 func (c *Config) setOrigin(files *sources) {
-	c.files, c.roots = files, slices.Clone(files.roots)
+	c.roots = slices.Clone(files.roots)
 	for _, s := range files.all {
 		c.sources = append(c.sources, s.file)
 		if kept, ok := files.kept[s.file]; ok {
@@ -166,20 +163,19 @@ func (c *Config) setOrigin(files *sources) {
 			c.texts = append(c.texts, Text{s.file, s.data})
 		}
 	}
-	c.digest, files.secretsDigest = files.digests()
+	c.digest = files.digest(c.secrets())
 }
 
-// digests reads the secrets. It returns the digest of the watched files and the secrets, and that of the secrets alone.
-func (s *sources) digests() (all, secrets digest) {
+// digest returns the digest of the watched files as they were loaded, and of the secrets, which it reads.
+func (s *sources) digest(secrets []string) digest {
 	var d digester
 	for _, f := range s.all {
 		if !s.fresh[f.file] || s.named.watched {
 			d.add(f.file, f.data)
 		}
 	}
-	start := len(d.all)
-	d.files(s.secrets)
-	return d.sum(), sha256.Sum256(d.all[start:])
+	d.files(secrets)
+	return d.sum()
 }
 
 // digest is a hash over the contents of a set of files. It is valid only in this process.

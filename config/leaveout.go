@@ -89,13 +89,6 @@ func (c *Config) Without(err error) (without *Config, ok bool) {
 		return nil, false
 	}
 	a := *c.assembly
-	if c.edit != nil { // a has only an excerpt
-		whole, err := c.edit.loadAll()
-		if err != nil {
-			return nil, false
-		}
-		a = *whole.assembly
-	}
 	a.root = a.packed.Unpack()
 	if !a.disable(err) && !a.leaveOut(err) {
 		return nil, false
@@ -109,7 +102,6 @@ func (c *Config) Without(err error) (without *Config, ok bool) {
 	whole.CertificatesResolvers, whole.Tracing = without.CertificatesResolvers, without.Tracing
 	whole.origin, whole.warnings, whole.missing = without.origin, without.warnings, without.missing
 	whole.base, whole.assembly, whole.interacting = without.base, without.assembly, without.interacting
-	whole.overallWarnings, whole.files, whole.edit = without.overallWarnings, nil, nil
 	return &whole, true
 }
 
@@ -282,7 +274,7 @@ func constructWith(root *tree.Node, warnings Problems, override func(*Config, *d
 	cfg.warnings = warnings
 	override(cfg, d)
 	if cfg.Providers != nil {
-		cfg.base = &base{root: root, warnings: warnings, override: override, transport: transport, files: d.files}
+		cfg.base = &base{root: root, warnings: warnings, override: override, transport: transport}
 		files := d.packed
 		cfg.base.providedNames = sync.OnceValue(func() map[string]bool {
 			return providedNames(root, files.Unpack())

@@ -16,7 +16,6 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/spf13/viper"
 
-	"github.com/weirlb/weir/config/internal/filegraph"
 	"github.com/weirlb/weir/config/internal/filesearch"
 	"github.com/weirlb/weir/config/internal/tree"
 	"github.com/weirlb/weir/internal/file/textfile"
@@ -55,14 +54,8 @@ func (l Loader) StartsInPart() bool {
 }
 
 // Load reads the configuration. See the function [Load].
-func (l Loader) Load() (*Config, error) { return l.load(nil) }
-
-// load loads files that have been read already, or reads them if files is nil.
-func (l Loader) load(files *sources) (*Config, error) {
+func (l Loader) Load() (*Config, error) {
 	docs := &documents{skips: l.Starts && !l.Strict && !l.skips}
-	if files == nil {
-		docs.traefik.graph = make(filegraph.Graph)
-	}
 	if l.skips {
 		docs.root = tree.FromValue(map[string]any{"onError": "skip"}, tree.Position{})
 	}
@@ -70,10 +63,10 @@ func (l Loader) load(files *sources) (*Config, error) {
 	if err := bindSettings(v, l.Flags); err != nil {
 		return nil, Problems{{File: "flags", Message: err.Error()}}
 	}
-	problems := l.addCommandLine(docs)
-	if files == nil && len(problems) == 0 {
-		files, problems = l.sources()
+	if problems := l.addCommandLine(docs); len(problems) > 0 {
+		return nil, asError(problems)
 	}
+	files, problems := l.sources()
 	if len(problems) == 0 {
 		problems = docs.merge(v, files.contents(false))
 	}
@@ -85,7 +78,7 @@ func (l Loader) load(files *sources) (*Config, error) {
 	}
 	installs := docs.root.Get("providers") != nil
 	named, warnings, problems := takeProviders(docs.root)
-	if named != nil && files.named == nil && len(problems) == 0 {
+	if named != nil && len(problems) == 0 {
 		problems = docs.skipPath(named, files.extend(named))
 	}
 	if len(problems) == 0 {
@@ -102,10 +95,6 @@ func (l Loader) load(files *sources) (*Config, error) {
 	}.assemble()
 	if err != nil {
 		return nil, err
-	}
-	mayBeLarge := files.size() >= minEditable || cfg.Providers != nil
-	if files.secrets = cfg.secrets(); mayBeLarge && len(files.kept)+len(docs.missing) == 0 {
-		files.graph = docs.traefik.graph
 	}
 	cfg.setOrigin(files)
 	return cfg, nil
@@ -249,10 +238,6 @@ type sources struct {
 	named *providedPath     // nil without providers.file
 	fresh map[string]bool   // files added by providers.file
 	kept  map[string][]byte // the previous content of those that have become empty
-
-	graph         filegraph.Graph // nil if LoadChanges cannot use the files
-	secrets       []string        // see Config.secrets
-	secretsDigest digest
 }
 
 // readSources reads all files at the given paths.
@@ -286,13 +271,6 @@ func (s *sources) contents(fresh bool) (some []source) {
 		}
 	}
 	return some
-}
-
-func (s *sources) size() (total int) {
-	for _, f := range s.all {
-		total += len(f.data)
-	}
-	return total
 }
 
 // keepEmptied replaces the content of the files of providers.file that have become empty by their previous content, and returns a warning for each.
@@ -444,15 +422,4 @@ func Parse(name string, data []byte) (*Config, error) {
 func Document(name string, data []byte) (map[string]any, error) {
 	document, problems := tree.ParsePlain(name, data, normalizeDocument)
 	return document, asError(problems)
-}
-
-// NewDocumentParser returns a function like [Document] for successive versions of one document. In YAML in block style,
-// that function parses only the changed objects, so the caller must modify neither such a text nor its result. The
-// function is not safe for concurrent use.
-func NewDocumentParser() func(name string, data []byte) (map[string]any, error) {
-	p := filegraph.DocumentParser{Normalize: normalizeDocument}
-	return func(name string, data []byte) (map[string]any, error) {
-		document, problems := p.Parse(name, data)
-		return document, asError(problems)
-	}
 }

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirlb/weir/config/internal/position"
 	"github.com/weirlb/weir/config/internal/traefik"
 	"github.com/weirlb/weir/config/internal/tree"
 )
@@ -27,10 +26,6 @@ type base struct {
 	transport string // of HTTP services that name none; empty = that with the defaults
 	partial   bool   // root is that of an Excerpt
 
-	files         func() *tree.Node      // see decoder.files; it lacks the changes in rewritten
-	rewritten     map[string]*tree.Node  // see decoder.rewritten
-	origin        *position.Index        // current positions of the values in root; nil before the first edit
-	missing       []Missing              // with current positions; nil before the first edit
 	providedNames func() map[string]bool // see MayReferTo
 }
 
@@ -73,8 +68,7 @@ func (c *Config) merge(objects map[string]Provided, leftOut map[string]omission)
 	merged, problems := constructWith(root, warnings, func(cfg *Config, d *decoder) {
 		decoded = d
 		c.base.override(cfg, d)
-		c.base.updatePositions(cfg, d)
-		d.defaultTransport, d.partial, d.rewritten = c.base.transport, c.base.partial, c.base.rewritten
+		d.defaultTransport, d.partial = c.base.transport, c.base.partial
 		maps.Copy(d.leftOut, leftOut)
 		for _, o := range certificates {
 			d.addCertificate(cfg, &keys, o)
@@ -92,7 +86,7 @@ func (c *Config) merge(objects map[string]Provided, leftOut map[string]omission)
 		}
 	}
 	whole.origin, whole.warnings, whole.missing = merged.origin, merged.warnings, merged.missing
-	whole.interacting, whole.overallWarnings = merged.interacting, merged.overallWarnings
+	whole.interacting = merged.interacting
 	return &whole, nil
 }
 

@@ -112,11 +112,7 @@ func (c *checker) asWritten(section, name string) *tree.Node {
 		return o.written
 	}
 	protocol, kind, _ := strings.Cut(section, ".")
-	n, changed := c.rewritten[section+"."+name]
-	if !changed {
-		n = c.files().At(protocol, kind, name)
-	}
-	return cmp.Or(n, c.root.At(protocol, kind, name))
+	return cmp.Or(c.files().At(protocol, kind, name), c.root.At(protocol, kind, name))
 }
 
 // writtenRouter is what can be read of a router that may have any mistake, including misspelled keys.

@@ -19,7 +19,7 @@ import (
 
 // Warnings returns problems that do not prevent the configuration from taking effect, sorted by position.
 func (c *Config) Warnings() Problems {
-	return sortedProblems(slices.Concat(c.warnings, c.overallWarnings))
+	return sortedProblems(c.warnings)
 }
 
 // overallWarnings returns the warnings that depend on all routers, so that an excerpt cannot show them.

@@ -13,7 +13,6 @@ import (
 	"github.com/fsnotify/fsnotify"
 
 	"github.com/weirlb/weir/config/internal/filesearch"
-	"github.com/weirlb/weir/config/internal/replaced"
 	"github.com/weirlb/weir/internal/file/symlink"
 )
 
@@ -43,12 +42,6 @@ func Watch(ctx context.Context, current *Config, load func() (*Config, error), o
 // WatchOrPoll is like Watch. It also calls polled, at most once, if the kernel provides no change
 // events, with the reason. Changes are then detected by polling every 30 seconds.
 func WatchOrPoll(ctx context.Context, current *Config, load func() (*Config, error), out func(*Config, error), polled func(error)) error {
-	return WatchChanges(ctx, current, func(*Snapshot) (*Config, error) { return load() }, out, polled)
-}
-
-// WatchChanges is like WatchOrPoll, but gives load an argument for [Loader.LoadChanges], which may be nil.
-func WatchChanges(ctx context.Context, current *Config, load func(*Snapshot) (*Config, error), out func(*Config, error),
-	polled func(error)) error {
 	if len(current.roots) == 0 && (current.assembly == nil || current.assembly.files.commandLine == nil) {
 		return errors.New("watch: the configuration was not loaded from files")
 	}
@@ -63,7 +56,7 @@ func WatchChanges(ctx context.Context, current *Config, load func(*Snapshot) (*C
 
 // watcher is the state of one Watch. Only its goroutine uses it.
 type watcher struct {
-	load func(*Snapshot) (*Config, error)
+	load func() (*Config, error)
 	out  func(*Config, error)
 
 	debounce, maxDelay, poll time.Duration
@@ -83,9 +76,6 @@ type watcher struct {
 	since   time.Time           // time of the first unprocessed event
 	inPlace bool                // an unprocessed event may belong to a write or a removal that is still in progress
 	quiet   *time.Timer
-
-	replaced  replaced.Tracker
-	unwatched bool // the kernel has refused a watch
 }
 
 func (w *watcher) run(ctx context.Context) {
@@ -110,7 +100,6 @@ func (w *watcher) run(ctx context.Context) {
 		case e := <-happened:
 			w.event(e)
 		case <-trouble: // most likely, events were lost
-			w.replaced.Invalidate()
 			w.restartDelay(time.Now())
 		case <-poll.C:
 			w.polled()
@@ -125,7 +114,6 @@ func (w *watcher) event(e fsnotify.Event) {
 	if !w.concerns(e.Name) {
 		return
 	}
-	w.replaced.Add(e.Name)
 	first := w.since.IsZero()
 	w.restartDelay(time.Now())
 	// A file that is renamed into place is complete. Replacing a file also reports the removal of the previous one.
@@ -180,31 +168,16 @@ func (w *watcher) polled() {
 func (w *watcher) afterDelay() {
 	w.deferred = cmp.Or(w.deferred, w.since, time.Now())
 	w.since = time.Time{}
-	snapshot := w.readReplaced()
-	again := w.check(snapshot)
+	again := w.check()
 	if !again {
 		w.deferred = time.Time{}
 	}
-	if !snapshot.matches(w.last) && w.follow() {
+	if w.follow() {
 		again = true // it may have changed before it was watched
 	}
 	if again {
 		w.quiet.Reset(w.debounce)
 	}
-	w.replaced.Reset(!again && w.seen == w.last.digest)
-}
-
-// readReplaced watches and reads the files that were renamed into place. It returns nil if all files have to be read.
-func (w *watcher) readReplaced() *Snapshot {
-	for path := range w.replaced.Paths() {
-		if w.events.Add(path) != nil {
-			return nil
-		}
-	}
-	if w.inPlace || w.unstable != nil || w.unwatched || !w.last.allowsSnapshots() {
-		return nil
-	}
-	return w.last.snapshotWith(w.replaced.Read(readBounded))
 }
 
 // overdue reports whether the files have kept changing for so long that a check must not wait for stable content. That
@@ -218,14 +191,8 @@ func (w *watcher) overdue() bool {
 }
 
 // check reports new content if it is stable or overdue. It returns true if another check is necessary.
-// snapshot may be nil.
-func (w *watcher) check(snapshot *Snapshot) (again bool) {
-	var before digest
-	if snapshot != nil {
-		before = snapshot.digest
-	} else {
-		before = w.currentDigest(w.last)
-	}
+func (w *watcher) check() (again bool) {
+	before := w.currentDigest(w.last)
 	overdue := w.overdue()
 	if w.unstable != nil && *w.unstable != before && !overdue {
 		w.unstable = &before
@@ -236,15 +203,14 @@ func (w *watcher) check(snapshot *Snapshot) (again bool) {
 		w.invalidOnce = nil
 		return false
 	}
-	cfg, err := w.load(snapshot)
-	if err == nil && cfg.edit == nil { // an edit changes none of these files
+	cfg, err := w.load()
+	if err == nil {
 		err = cfg.CheckFiles()
 	}
 	if err != nil {
 		return w.invalid(err, overdue)
 	}
-	// An edit loads so quickly that another reading of thousands of files would delay it noticeably.
-	stable := (cfg.edit != nil && cfg.digest == before) || w.currentDigest(cfg) == cfg.digest
+	stable := w.currentDigest(cfg) == cfg.digest
 	if !stable && !overdue {
 		return true
 	}
@@ -287,17 +253,13 @@ func (w *watcher) follow() (more bool) {
 	found := filesearch.Find(w.last.roots)
 	w.names, w.dirs = make(map[string]struct{}), make(map[string]struct{})
 	dirs, files := make(map[string]struct{}), make(map[string]struct{})
-	w.replaced.Files, w.unwatched = make(map[string][]string), false
-	for i, path := range slices.Concat(found.Files, w.last.roots, found.Dirs, w.last.secrets()) {
+	for _, path := range slices.Concat(found.Files, w.last.roots, found.Dirs, w.last.secrets()) {
 		names := symlink.Paths(path)
 		for _, name := range names {
 			w.names[name], dirs[filepath.Dir(name)] = struct{}{}, struct{}{}
 		}
 		if len(names) > 0 {
-			real := names[len(names)-1]
-			if files[real] = struct{}{}; i < len(found.Files) {
-				w.replaced.Files[real] = append(w.replaced.Files[real], path)
-			}
+			files[names[len(names)-1]] = struct{}{}
 		}
 	}
 	for _, dir := range found.Dirs {
@@ -326,7 +288,6 @@ func (w *watcher) follow() (more bool) {
 			if _, known := followed[name]; err == nil && !known {
 				more = true
 			}
-			w.unwatched = w.unwatched || err != nil
 		}
 	}
 	return more

@@ -33,8 +33,8 @@ const testDebounce = 100 * time.Millisecond
 // newWatcher returns a watcher of paths and what it delivers.
 func newWatcher(t *testing.T, paths ...string) (w *watcher, delivered *[]string) {
 	t.Helper()
-	load := func(*Snapshot) (*Config, error) { return Load(paths...) }
-	current, err := load(nil)
+	load := func() (*Config, error) { return Load(paths...) }
+	current, err := load()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -89,7 +89,7 @@ func TestCheckDecides(t *testing.T) {
 				} else {
 					write(t, dir, "weir.yaml", s.content)
 				}
-				again := w.check(nil)
+				again := w.check()
 				got := ""
 				for _, d := range *delivered {
 					got += d
@@ -107,16 +107,16 @@ func TestCheckSeesAChangeDuringLoad(t *testing.T) {
 	path := write(t, dir, "weir.yaml", documentWithLimit(1))
 	w, delivered := newWatcher(t, path)
 	load := w.load
-	w.load = func(*Snapshot) (*Config, error) {
-		cfg, err := load(nil)
+	w.load = func() (*Config, error) {
+		cfg, err := load()
 		write(t, dir, "weir.yaml", documentWithLimit(3))
 		return cfg, err
 	}
 	write(t, dir, "weir.yaml", documentWithLimit(2))
-	if again := w.check(nil); !again || len(*delivered) != 0 {
+	if again := w.check(); !again || len(*delivered) != 0 {
 		t.Fatalf("again %v, delivered %v; want another look", again, *delivered)
 	}
-	if again := w.check(nil); again || len(*delivered) != 1 || (*delivered)[0] != "3" {
+	if again := w.check(); again || len(*delivered) != 1 || (*delivered)[0] != "3" {
 		t.Fatalf("again %v, delivered %v; want 3", again, *delivered)
 	}
 }
@@ -131,11 +131,11 @@ func TestCheckWaitsForCertificateAndKey(t *testing.T) {
 	w, delivered := newWatcher(t, path)
 
 	write(t, dir, "a.crt", newCert)
-	if again := w.check(nil); !again || len(*delivered) != 0 {
+	if again := w.check(); !again || len(*delivered) != 0 {
 		t.Fatalf("a certificate without its key: again %v, delivered %v", again, *delivered)
 	}
 	write(t, dir, "a.key", newKey)
-	if again := w.check(nil); again || len(*delivered) != 1 || (*delivered)[0] != "1" {
+	if again := w.check(); again || len(*delivered) != 1 || (*delivered)[0] != "1" {
 		t.Fatalf("the new pair: again %v, delivered %v", again, *delivered)
 	}
 }
@@ -156,10 +156,10 @@ func TestMaxDelay(t *testing.T) {
 		t.Fatal("maxDelay had no effect")
 	}
 	write(t, dir, "weir.yaml", documentWithLimit(3))
-	if again := w.check(nil); !again || len(*delivered) != 0 {
+	if again := w.check(); !again || len(*delivered) != 0 {
 		t.Fatalf("unstable content is accepted: again %v, delivered %v", again, *delivered)
 	}
-	if again := w.check(nil); again || len(*delivered) != 1 || (*delivered)[0] != "3" {
+	if again := w.check(); again || len(*delivered) != 1 || (*delivered)[0] != "3" {
 		t.Fatalf("stable content is not accepted: again %v, delivered %v", again, *delivered)
 	}
 }
@@ -449,10 +449,10 @@ func TestWatchProgressesUnderConstantChanges(t *testing.T) {
 				w, _ := newWatcher(t, plainFile(t, dir))
 				w.debounce, w.maxDelay = time.Millisecond, 10*time.Millisecond
 				load, version := w.load, 2
-				w.load = func(*Snapshot) (*Config, error) {
+				w.load = func() (*Config, error) {
 					version++
 					defer change(t, dir, "weir.yaml", documentWithLimit(version)+tail)
-					return load(nil)
+					return load()
 				}
 				change(t, dir, "weir.yaml", documentWithLimit(2)+tail)
 				ctx, stop := context.WithTimeout(t.Context(), time.Minute)

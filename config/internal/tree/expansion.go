@@ -5,7 +5,7 @@ import "go.yaml.in/yaml/v3"
 // Limits on the size of a document in memory. They keep any document near the cost of an ordinary one of MaxSize bytes,
 // and allow an anchor with 40 values to be shared by 50,000 services.
 const (
-	MaxValues       = 2_000_000 // written in the document
+	maxValues       = 2_000_000 // written in the document
 	maxAliasedNodes = 2_000_000 // values that aliases repeat
 	maxAliasedText  = 32 << 20  // bytes in the keys and values that aliases repeat
 	maxMergedKeys   = 4_000_000 // keys that merge keys copy, counted at each level of nesting
@@ -17,10 +17,10 @@ const (
 	aliasedNodesPerByte = 10
 )
 
-// EstimateValues returns about how many values a document has, without parsing it: the number of places where a line,
+// estimateValues returns about how many values a document has, without parsing it: the number of places where a line,
 // an element of a list, or a member of a map begins. The parsers need hundreds of bytes for each value, and a value can
 // be written in two.
-func EstimateValues[T string | []byte](data T) (n int) {
+func estimateValues[T string | []byte](data T) (n int) {
 	expected := true
 	for i := range len(data) {
 		switch c := data[i]; c {

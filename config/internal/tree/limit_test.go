@@ -161,7 +161,7 @@ func TestDocumentBombs(t *testing.T) {
 	}
 	const values = "more than 2 million lines and values: split the document"
 	for _, tt := range []struct{ name, file, document, want string }{
-		{"a long dotted key", "x.toml", strings.Repeat("a.", MaxValues+1) + "a = 1", "more than 2 million dots: split the document"},
+		{"a long dotted key", "x.toml", strings.Repeat("a.", maxValues+1) + "a = 1", "more than 2 million dots: split the document"},
 		{"a deep dotted key", "x.toml", strings.Repeat("a.", 200000) + "a = 1", "nested too deeply"},
 		{"long text", "x.yaml", "a: &a " + strings.Repeat("x", 100000) + "\nb: " + list("*a", 10000), "aliases repeat more than 32 MiB of text"},
 		{"long keys", "x.yaml", "a: &a {" + strings.Repeat("x", 1000) + ": 1}\nb: " + list("*a", 40000), "aliases repeat more than 32 MiB of text"},
@@ -169,7 +169,7 @@ func TestDocumentBombs(t *testing.T) {
 		{"merge keys", "x.yaml", merges, "aliases repeat more than 100,000 values, plus 10 for each byte of the document"},
 		{"a list in itself", "x.yaml", "a: &a [*a, *a]", "the alias *a is inside its own anchor"},
 		{"a map merged into itself", "x.yaml", "a: &a {<<: *a}", "the alias *a is inside its own anchor"},
-		{"short values", "x.json", `{"a": ` + list("1", MaxValues) + "}", values},
+		{"short values", "x.json", `{"a": ` + list("1", maxValues) + "}", values},
 		{"short values from a template", "x.yaml", `a: [{{ repeat 1000000 "1,2,3," }}]`, values + ", in the output of the template"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -303,3 +303,14 @@ func (n *Node) ShallowClone() *Node {
 	}
 	return &c
 }
+
+// At returns the value that some keys lead to, or nil. n may be nil.
+func (n *Node) At(keys ...string) *Node {
+	for _, key := range keys {
+		if n == nil {
+			break
+		}
+		n = n.Get(key)
+	}
+	return n
+}

@@ -257,7 +257,7 @@ func (p *parser) parse() *Node {
 }
 
 func (p *parser) parseAs(format string) (root *Node) {
-	if EstimateValues(p.data) > MaxValues {
+	if estimateValues(p.data) > maxValues {
 		p.report(Position{p.file, 1, 1}, "more than 2 million lines and values: split the document")
 		return nil
 	}

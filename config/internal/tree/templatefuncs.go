@@ -158,7 +158,7 @@ func (b *budget) predict(name string, args []reflect.Value, size int64) {
 	case "splitn":
 		checkSize(count(text(2), text(0)) * entrySize)
 	case "fromJson", "mustFromJson":
-		checkSize(int64(EstimateValues(text(0))) * entrySize)
+		checkSize(int64(estimateValues(text(0))) * entrySize)
 	case "expandenv":
 		os.Expand(text(0), func(name string) string {
 			size = checkSize(size + int64(len(os.Getenv(name))))

@@ -35,7 +35,7 @@ func (p *parser) toml() *Node {
 		p.report(Position{p.file, 1, 1}, tooDeep)
 		return nil
 	}
-	if bytes.Count(p.data, []byte{'.'}) > MaxValues { // each dot in a key creates a table
+	if bytes.Count(p.data, []byte{'.'}) > maxValues { // each dot in a key creates a table
 		p.report(Position{p.file, 1, 1}, "more than 2 million dots: split the document")
 		return nil
 	}

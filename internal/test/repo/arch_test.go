@@ -29,11 +29,8 @@ var mayImport = map[string][]string{
 	"cmd/weir/internal/localca":          {},
 	"cmd/weir/internal/proxy":            {"config"},
 	"cmd/weir/internal/toolbox":          {},
-	"config":                             {"config/internal/encoded", "config/internal/filegraph", "config/internal/filesearch", "config/internal/position", "config/internal/replaced", "config/internal/traefik", "config/internal/tree", "internal/rule/expression", "internal/provider", "internal/rule", "internal/spelling", "internal/file/symlink"},
-	"config/internal/encoded":            {},
-	"config/internal/position":           {"config/internal/filegraph", "config/internal/tree"},
-	"config/internal/replaced":           {},
-	"config/internal/filegraph":          {"config/internal/tree"},
+	"config":                             {"config/internal/filesearch", "config/internal/position", "config/internal/traefik", "config/internal/tree", "internal/rule/expression", "internal/provider", "internal/rule", "internal/spelling", "internal/file/symlink"},
+	"config/internal/position":           {"config/internal/tree"},
 	"config/internal/filesearch":         {"config/internal/tree"},
 	"config/internal/traefik":            {"config/internal/tree", "internal/provider", "internal/rule", "internal/spelling"},
 	"config/internal/tree":               {},
@@ -250,7 +247,7 @@ var owners = map[string][]string{
 	"github.com/prometheus/...":         {"admin"},
 	"github.com/quic-go/quic-go":        {"internal/http3", "bench/load", "bench/wan", "l4", "server", "internal/test/e2e"}, // the last three in tests
 	"github.com/quic-go/quic-go/...":    {"internal/http3", "bench/load", "bench/wan", "server", "internal/test/e2e"},
-	"github.com/klauspost/compress/...": {"config/internal/encoded", "l7/middleware", "l7/internal/l7test"},
+	"github.com/klauspost/compress/...": {"l7/middleware", "l7/internal/l7test"},
 	"github.com/andybalholm/brotli":     {"l7/middleware", "l7/internal/l7test"},
 	"google.golang.org/grpc/...":        {"internal/provider/store/etcd", "internal/telemetry/otlp", "l7/exchange", "l7/internal/l7test", "l7/middleware", "internal/test/e2e"}, // all but the first in tests
 	"go.opentelemetry.io/...":           {"internal/telemetry/otlp", "internal/telemetry/span", "l7/exchange", "l7/internal/l7test", "internal/test/e2e"},                       // in tests
