@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/weirlb/weir/config/internal/position"
 	"github.com/weirlb/weir/config/internal/traefik"
+	"github.com/weirlb/weir/config/internal/tree"
 )
 
 // Config is the effective configuration: the files, overridden by environment
@@ -36,7 +36,7 @@ type Config struct {
 	CertificatesResolvers map[string]*CertificatesResolver `yaml:"certificatesResolvers" doc:"Certificate resolvers, which obtain certificates automatically, by name."`
 	Experimental          *Experimental                    `yaml:"experimental" toggle:"null" doc:"Declares plugins, as in Traefik."`
 
-	origin   *position.Index
+	origin   *tree.PositionIndex
 	warnings Problems // see Warnings
 
 	forwardingChoices []ForwardingChoice

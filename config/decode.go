@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirlb/weir/config/internal/position"
 	"github.com/weirlb/weir/config/internal/traefik"
 	"github.com/weirlb/weir/config/internal/tree"
 	"github.com/weirlb/weir/internal/file/textfile"
@@ -20,7 +19,7 @@ import (
 // so that one run reports all of them.
 type decoder struct {
 	problems   Problems
-	origin     *position.Index
+	origin     *tree.PositionIndex
 	broken     map[string]bool // paths whose value was rejected, or is deliberately empty: further checks skip them
 	hasBroken  map[string]bool // paths that contain a broken path; see brokenWithin
 	warnings   Problems
@@ -43,7 +42,7 @@ type decoder struct {
 
 // newDecoder returns a decoder for the value at a path.
 func newDecoder(path string, n *tree.Node) *decoder {
-	d := &decoder{origin: position.New(n.Count()), broken: make(map[string]bool)}
+	d := &decoder{origin: tree.NewPositionIndex(n.Count()), broken: make(map[string]bool)}
 	d.origin.Set(path, n.Pos)
 	return d
 }

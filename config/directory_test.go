@@ -8,8 +8,6 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
-
-	"github.com/weirlb/weir/config/internal/filesearch"
 )
 
 // TestFind creates a tree of files, and of symbolic links where an entry has an arrow,
@@ -41,7 +39,7 @@ func TestFind(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Chdir(t.TempDir())
 			grow(t, tt.tree)
-			found := filesearch.Find(tt.paths)
+			found := findFiles(tt.paths)
 			if diff := cmp.Diff(tt.want, found.Files); diff != "" || len(found.Problems) > 0 {
 				t.Errorf("files (-want +got):\n%s%v", diff, found.Problems)
 			}
@@ -66,9 +64,9 @@ func grow(t *testing.T, tree []string) {
 
 func TestFindHasBounds(t *testing.T) {
 	t.Chdir(t.TempDir())
-	deep := strings.Repeat("d/", filesearch.MaxLevels)
+	deep := strings.Repeat("d/", maxLevels)
 	grow(t, []string{"deep/" + deep + "a.yaml", "deep/b.yaml"})
-	for i := range filesearch.MaxDirectories {
+	for i := range maxDirectories {
 		if err := os.MkdirAll(fmt.Sprintf("wide/%d", i), 0o755); err != nil {
 			t.Fatal(err)
 		}
@@ -78,7 +76,7 @@ func TestFindHasBounds(t *testing.T) {
 		{"wide", "wide/999: more than 1000 directories (check for a symbolic link that points outside the configuration)"},
 	}
 	for _, tt := range tests {
-		if got := filesearch.Find([]string{tt.dir}).Problems.Error(); got != tt.want {
+		if got := findFiles([]string{tt.dir}).Problems.Error(); got != tt.want {
 			t.Errorf("%s: %s, want %s", tt.dir, got, tt.want)
 		}
 	}

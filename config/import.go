@@ -10,7 +10,6 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/weirlb/weir/config/internal/filesearch"
 	"github.com/weirlb/weir/config/internal/traefik"
 	"github.com/weirlb/weir/config/internal/tree"
 )
@@ -98,7 +97,7 @@ func (s *TraefikStart) tree() (*tree.Node, Problems) {
 	}
 	data, err := readBounded(s.File)
 	if err != nil {
-		return nil, Problems{{File: s.File, Message: "cannot be read: " + filesearch.Reason(err)}}
+		return nil, Problems{{File: s.File, Message: "cannot be read: " + fileErrorText(err)}}
 	}
 	return tree.Parse(s.File, data, normalizeSpellings)
 }
@@ -198,7 +197,7 @@ func importTree(root *tree.Node, environ []string) ([]byte, error) {
 // namesItself reports whether providers.file names the file that it is in. What that defines is in the output already.
 func namesItself(n *tree.Node) bool {
 	name := n.Get("filename")
-	return name != nil && filesearch.RealPath(name.Value) == filesearch.RealPath(n.Pos.File)
+	return name != nil && realPath(name.Value) == realPath(n.Pos.File)
 }
 
 // yamlOfTree returns the tree as YAML.

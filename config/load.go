@@ -16,7 +16,6 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/spf13/viper"
 
-	"github.com/weirlb/weir/config/internal/filesearch"
 	"github.com/weirlb/weir/config/internal/tree"
 	"github.com/weirlb/weir/internal/file/textfile"
 )
@@ -242,18 +241,18 @@ type sources struct {
 
 // readSources reads all files at the given paths.
 func readSources(paths []string) (*sources, Problems) {
-	all, _, problems := readFound(filesearch.Find(paths), nil)
+	all, _, problems := readFound(findFiles(paths), nil)
 	return &sources{roots: paths, all: all}, problems
 }
 
 // extend adds the files that the configuration itself names.
 func (s *sources) extend(named *providedPath) Problems {
 	roots := append(slices.Clip(s.roots), named.path)
-	if s.named = named; filesearch.Find(s.roots).Has(named.path) {
+	if s.named = named; findFiles(s.roots).Has(named.path) {
 		return nil
 	}
 	var problems Problems
-	s.all, s.fresh, problems = readFound(filesearch.FindBeside(roots, named.path), s.all)
+	s.all, s.fresh, problems = readFound(findFilesAllowEmpty(roots, named.path), s.all)
 	if named.watched {
 		s.roots = roots
 	}
@@ -289,7 +288,7 @@ func (s *sources) keepEmptied(previous func(file string) []byte) (warnings Probl
 }
 
 // readFound returns the content of all files found, and the names that are not in known.
-func readFound(s *filesearch.Result, known []source) (all []source, fresh map[string]bool, problems Problems) {
+func readFound(s *fileSearch, known []source) (all []source, fresh map[string]bool, problems Problems) {
 	before := make(map[string]source, len(known))
 	for _, k := range known {
 		before[k.file] = k
@@ -303,7 +302,7 @@ func readFound(s *filesearch.Result, known []source) (all []source, fresh map[st
 		}
 		data, err := readInto(&buf, file)
 		if err != nil {
-			problems = append(problems, Problem{File: file, Message: "cannot be read: " + filesearch.Reason(err)})
+			problems = append(problems, Problem{File: file, Message: "cannot be read: " + fileErrorText(err)})
 			continue
 		}
 		all = append(all, source{file, bytes.Clone(data)})

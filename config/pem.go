@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/weirlb/weir/config/internal/filesearch"
 	"github.com/weirlb/weir/config/internal/tree"
 	"github.com/weirlb/weir/internal/file/textfile"
 )
@@ -162,7 +161,7 @@ func readPEM(value string) ([]byte, error) {
 	}
 	data, err := readBounded(value)
 	if err != nil {
-		return nil, fmt.Errorf("%s cannot be read: %s%s", value, filesearch.Reason(err), relativeNote(value, err))
+		return nil, fmt.Errorf("%s cannot be read: %s%s", value, fileErrorText(err), relativeNote(value, err))
 	}
 	return data, nil
 }

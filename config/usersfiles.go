@@ -4,8 +4,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-
-	"github.com/weirlb/weir/config/internal/filesearch"
 )
 
 // isUsersFile reports whether a path names a regular file directly in dir. A symbolic link must stay below dir.
@@ -14,8 +12,8 @@ func isUsersFile(dir, file string) bool {
 		return false
 	}
 	info, err := os.Stat(file)
-	below := strings.TrimSuffix(filesearch.RealPath(dir), "/") + "/"
-	return err == nil && info.Mode().IsRegular() && strings.HasPrefix(filesearch.RealPath(file), below)
+	below := strings.TrimSuffix(realPath(dir), "/") + "/"
+	return err == nil && info.Mode().IsRegular() && strings.HasPrefix(realPath(file), below)
 }
 
 // usersFiles returns the files that providers may name. They are all watched, because any of them may be in use.

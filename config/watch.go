@@ -12,7 +12,6 @@ import (
 
 	"github.com/fsnotify/fsnotify"
 
-	"github.com/weirlb/weir/config/internal/filesearch"
 	"github.com/weirlb/weir/internal/file/symlink"
 )
 
@@ -135,7 +134,7 @@ func (w *watcher) concerns(name string) bool {
 	}
 	_, ok := w.dirs[filepath.Dir(name)]
 	base := filepath.Base(name)
-	return ok && (filesearch.IsConfigName(base) || strings.HasPrefix(base, "..") || !filesearch.IsHidden(base) && filesearch.IsDir(name))
+	return ok && (isConfigName(base) || strings.HasPrefix(base, "..") || !isHiddenName(base) && isDirectory(name))
 }
 
 // restartDelay restarts the delay, but not forever: a file that is written continuously must not hide a
@@ -241,7 +240,7 @@ func (w *watcher) invalid(err error, overdue bool) (again bool) {
 // currentDigest returns the digest of the current content of the files. cfg determines the files.
 func (w *watcher) currentDigest(cfg *Config) digest {
 	var d digester
-	d.files(filesearch.Find(cfg.roots).Files) // a missing file is not in the digest
+	d.files(findFiles(cfg.roots).Files) // a missing file is not in the digest
 	d.files(cfg.secrets())
 	return d.sum()
 }
@@ -250,7 +249,7 @@ func (w *watcher) currentDigest(cfg *Config) digest {
 // a file that is a mount point, or has another hard link, are not visible in a directory. It returns
 // true if it added a watch.
 func (w *watcher) follow() (more bool) {
-	found := filesearch.Find(w.last.roots)
+	found := findFiles(w.last.roots)
 	w.names, w.dirs = make(map[string]struct{}), make(map[string]struct{})
 	dirs, files := make(map[string]struct{}), make(map[string]struct{})
 	for _, path := range slices.Concat(found.Files, w.last.roots, found.Dirs, w.last.secrets()) {
@@ -263,7 +262,7 @@ func (w *watcher) follow() (more bool) {
 		}
 	}
 	for _, dir := range found.Dirs {
-		real := filesearch.RealPath(dir)
+		real := realPath(dir)
 		dirs[real], w.dirs[real] = struct{}{}, struct{}{}
 	}
 	for dir := range dirs {

@@ -10,8 +10,6 @@ import (
 	"time"
 
 	"github.com/fsnotify/fsnotify"
-
-	"github.com/weirlb/weir/config/internal/filesearch"
 )
 
 // documentWithLimit is a valid configuration; n identifies the version.
@@ -352,7 +350,7 @@ func TestWatchNotices(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if filesearch.IsDir(live) {
+			if isDirectory(live) {
 				live = entryOf(t, live)
 			}
 			if live, err = filepath.EvalSymlinks(live); err != nil {
@@ -367,7 +365,7 @@ func TestWatchNotices(t *testing.T) {
 // entryOf returns the only configuration file in a directory.
 func entryOf(t *testing.T, dir string) string {
 	t.Helper()
-	found := filesearch.Find([]string{dir})
+	found := findFiles([]string{dir})
 	if len(found.Problems) > 0 || len(found.Files) != 1 {
 		t.Fatalf("files in %s: %v, %v", dir, found.Files, found.Problems)
 	}
