@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 // CertificatesResolver gets certificates for the routers that name it.
@@ -217,7 +219,7 @@ func (a *ACME) proves() bool {
 }
 
 func checkChallengeEntryPoint(c *checker, at string, name *string) {
-	if c.cfg.likeTraefik() && *name != "" && c.cfg.EntryPoints[strings.TrimSuffix(*name, "@file")] == nil {
+	if c.cfg.likeTraefik() && *name != "" && c.cfg.EntryPoints[objectid.Named(*name).Key()] == nil {
 		c.warnf(at, hintForMissing(c, *name, entryPoints, c.cfg.EntryPoints),
 			"no %q in entryPoints: only entrypoints with HTTP routers respond to challenges", abbreviated(*name))
 		*name = ""
@@ -261,9 +263,7 @@ func (c *Config) resolvedTLS() (all []resolvedTLS) {
 
 // checkResolverName checks a reference to a resolver of certificates, which may be empty.
 func checkResolverName(c *checker, at string, name *string) {
-	if plain, ok := strings.CutSuffix(*name, "@file"); ok {
-		*name = plain
-	}
+	*name = objectid.Named(*name).Key()
 	if *name != "" && !c.resolves(*name) && !c.brokenAt("certificatesResolvers."+*name) {
 		hint := suggestion(*name, sortedKeys(c.cfg.CertificatesResolvers))
 		c.warnf(at, hint, "no %q in certificatesResolvers: clients get the default certificate", abbreviated(*name))

@@ -3,8 +3,9 @@ package config
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
+
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 const (
@@ -43,7 +44,7 @@ func checkStickTable(c *checker, at string, name *string, rebalance Duration) {
 		return
 	}
 	// Only files define tables, so a provider's service needs no suffix.
-	if *name = strings.TrimSuffix(*name, "@file"); c.cfg.StickTables[*name] == nil {
+	if *name = objectid.Named(*name).Key(); c.cfg.StickTables[*name] == nil {
 		c.fail(at+".stickTable", fmt.Sprintf("no %q in stickTables", abbreviated(*name)),
 			hintForMissing(c, *name, "stickTables", c.cfg.StickTables))
 	}

@@ -2,7 +2,6 @@ package config
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"regexp"
 	"slices"
@@ -10,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/weirlb/weir/config/internal/tree"
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/rule"
 )
 
@@ -118,7 +118,7 @@ func (b *blocking) replace(at string, o omission) {
 			return b.cfg.UsesNftables(name) && len(b.working().rules[side{entryPoint: name}]) > 0
 		})
 		ruleMissing := len(w.rules) == 0 && w.unknownKey && b.protocol != "udp"
-		if i == 0 && !isProvided(at) && (b.added == before && (unreadable || ruleMissing) || inKernel) {
+		if i == 0 && !objectid.HasProvider(at) && (b.added == before && (unreadable || ruleMissing) || inKernel) {
 			b.report(tree.Path{Text: o.Path}, tree.Position{File: o.File, Line: o.Line, Col: o.Col},
 				o.Message+"; onError cannot skip this router: it may restrict access, and weir cannot block its requests", o.Hint)
 		}
@@ -151,7 +151,7 @@ func (b *blocking) blockRule(at string, w *writtenRouter, text string, rejected 
 	}
 	if meant.Incomplete && w.service != "noop@internal" && w.service != "ping@internal" {
 		// The hosts are unknown. What matters is that no other router leads to the same service.
-		for _, r := range b.working().byService[strings.TrimSuffix(w.service, "@file")] {
+		for _, r := range b.working().byService[objectid.Named(w.service).Key()] {
 			b.blockBefore(at, r, meant.Possible)
 		}
 	}
@@ -190,7 +190,7 @@ func (b *blocking) blockBelowParents(at string, w *writtenRouter, e rule.Expr, t
 		parent := b.working().byName[name]
 		switch {
 		case b.isLeftOutParent(name): // its blocker covers this router
-		case parent == nil || !b.confinementAt(at).allowsReference(name, providerOf(at)) || b.ways[name] > b.waysLeft:
+		case parent == nil || !b.confinementAt(at).allowsReference(name, objectid.ProviderOf(at)) || b.ways[name] > b.waysLeft:
 			known = false
 		case parent.service == "":
 			b.waysLeft -= b.ways[name]
@@ -216,7 +216,7 @@ func (b *blocking) blockBefore(at string, r *indexedRouter, e rule.Expr) {
 		return
 	}
 	b.copies++
-	limits, provider := b.confinementAt(at), providerOf(at)
+	limits, provider := b.confinementAt(at), objectid.ProviderOf(at)
 	view := routerView{priority: above(r.priority), tls: r.tls}
 	view.entryPoints = slices.DeleteFunc(slices.Clone(r.entryPoints), func(name string) bool { return !limits.allowsEntryPoint(name, provider) })
 	view.parents = slices.DeleteFunc(slices.Clone(r.parents), func(name string) bool { return !limits.allowsReference(name, provider) || b.ways[name] > b.waysLeft })
@@ -264,17 +264,13 @@ func (b *blocking) ruleTexts(e rule.Expr) (texts []string) {
 
 // nextName returns the name of a broken router for its first blocker, and numbered names such as admin#2@docker for further ones.
 func (b *blocking) nextName(at string) string {
-	_, _, name := splitObject(at)
-	plain, provider, provided := strings.Cut(name, "@")
+	id := objectid.Parse(at)
 	for {
 		addTo(&b.numbers, at, b.numbers[at]+1)
 		if _, leftOut := b.leftOut[at]; leftOut && b.numbers[at] == 1 {
-			return name
+			return id.Name
 		}
-		numbered := fmt.Sprintf("%s#%d", plain, b.numbers[at])
-		if provided {
-			numbered += "@" + provider
-		}
+		numbered := id.Numbered(b.numbers[at]).Name
 		if b.asWritten(b.protocol+".routers", numbered) == nil {
 			return numbered
 		}

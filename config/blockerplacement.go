@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weirlb/weir/config/internal/tree"
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/rule"
 	"github.com/weirlb/weir/internal/spelling"
 )
@@ -36,7 +37,7 @@ func (b *blocking) place(at string, w *writtenRouter, e rule.Expr, priority int)
 
 // coverMisspelledEntryPoints adds blockers for a working router that has skipped an entrypoint.
 func (b *blocking) coverMisspelledEntryPoints(at string) {
-	_, _, name := splitObject(at)
+	name := objectid.Parse(at).Name
 	if len(b.misspelledEntryPoints(at, b.skippedEntryPoints[at])) == 0 {
 		return
 	}
@@ -58,7 +59,7 @@ func (b *blocking) declaredEntryPoints(at string, w *writtenRouter) []string {
 
 func (b *blocking) usableEntryPoints(at string, names []string) (usable []string) {
 	for _, name := range names {
-		name = strings.TrimSuffix(strings.TrimSpace(name), "@file")
+		name = objectid.Named(strings.TrimSpace(name)).Key()
 		if b.entryPointProblem(at, name, networkOf(b.protocol)) == "" && !slices.Contains(usable, name) {
 			usable = append(usable, name)
 		}

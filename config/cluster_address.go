@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 // virtualIPs returns cluster.addresses, or nil without a cluster.
@@ -128,7 +130,7 @@ func checkConditions(c *checker, at string, all []AddressCondition) {
 }
 
 func (t *AddressCondition) check(c *checker, at string) {
-	t.Service = strings.TrimSuffix(t.Service, "@file")
+	t.Service = objectid.Named(t.Service).Key()
 	defined := func(protocol string) bool { return c.asWritten(protocol+".services", t.Service) != nil }
 	switch _, notIP := netip.ParseAddr(t.Host); {
 	case c.brokenWithin(at):
@@ -136,7 +138,7 @@ func (t *AddressCondition) check(c *checker, at string) {
 		c.fail(at, "needs exactly one of interface, host, service and command", "give each condition its own entry")
 	case t.Host != "" && notIP != nil:
 		c.hostPort(at+".host", t.Host)
-	case t.Service != "" && !isProvided(t.Service) && !c.partial && !slices.ContainsFunc(protocols, defined):
+	case t.Service != "" && !objectid.HasProvider(t.Service) && !c.partial && !slices.ContainsFunc(protocols, defined):
 		c.failf(at+".service", "no %q in tcp.services, udp.services or http.services", abbreviated(t.Service))
 	}
 	c.command(at+".command", t.Command)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/rule"
 )
 
@@ -35,7 +36,7 @@ func (p *Providers) confinement(provider string) (found *Confinement) {
 
 // confinementAt returns the limits for the object that a path is in, or nil.
 func (c *checker) confinementAt(at string) *Confinement {
-	return c.cfg.Providers.confinement(providerOf(at))
+	return c.cfg.Providers.confinement(objectid.ProviderOf(at))
 }
 
 // checkConfinement checks providers.confinement. It runs before the checks that enforce it.
@@ -182,17 +183,15 @@ func (l *Confinement) narrow(e rule.Expr, f rule.Family) rule.Expr {
 
 // allowsEntryPoint always allows the entrypoints that the provider itself defines.
 func (l *Confinement) allowsEntryPoint(name, provider string) bool {
-	return l == nil || l.EntryPoints == nil || slices.Contains(l.EntryPoints, name) || providerOf(name) == provider
+	return l == nil || l.EntryPoints == nil || slices.Contains(l.EntryPoints, name) || objectid.ProviderOf(name) == provider
 }
 
 // allowsReference reports whether an object of a provider may refer to a name. A name without a provider is in the files.
 func (l *Confinement) allowsReference(name, provider string) bool {
-	if l == nil || l.References == nil || providerOf(name) == provider {
+	if l == nil || l.References == nil || objectid.ProviderOf(name) == provider {
 		return true
 	}
-	if !isProvided(name) {
-		name += "@file"
-	}
+	name = objectid.Named(name).Qualified(objectid.File)
 	return slices.ContainsFunc(l.References, func(pattern string) bool {
 		prefix, suffix, wildcard := strings.Cut(pattern, "*")
 		rest, ok := strings.CutPrefix(name, prefix)

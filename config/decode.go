@@ -12,6 +12,7 @@ import (
 	"github.com/weirlb/weir/config/internal/traefik"
 	"github.com/weirlb/weir/config/internal/tree"
 	"github.com/weirlb/weir/internal/file/textfile"
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/provider"
 )
 
@@ -297,7 +298,7 @@ func (d *decoder) named(p tree.Path, n *tree.Node, v reflect.Value) {
 		if item.Kind() == reflect.String && item.Type() != rawType {
 			value = value.AsText()
 		}
-		if e.Provided && providerOf(e.Key) != "internal" {
+		if e.Provided && objectid.ProviderOf(e.Key) != objectid.Internal {
 			d.untrusted(here, value, item)
 		} else {
 			d.value(here, field{}, value, item)
@@ -323,7 +324,7 @@ func nameError(name string, object bool) *valueError {
 		return &valueError{message: fmt.Sprintf("the name %q is longer than %d bytes", abbreviated(name), maxLen)}
 	case strings.ContainsFunc(name, func(r rune) bool { return r < ' ' || r == 0x7f }):
 		return &valueError{message: fmt.Sprintf("the name %q has a control character", abbreviated(name))}
-	case object && strings.ContainsRune(name, '@'):
+	case object && objectid.HasProvider(name):
 		return &valueError{fmt.Sprintf("the name %q has an @", name), "the part after @ is the provider of a name; remove it"}
 	}
 	return nil

@@ -17,6 +17,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/weirlb/weir/config/internal/tree"
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 // Dump returns the effective configuration as YAML, with defaults, environment
@@ -106,7 +107,7 @@ func dumpedNames(m reflect.Value) []string {
 	}
 	names, key := make([]string, 0, m.Len()), reflect.New(m.Type().Key()).Elem()
 	for entries := m.MapRange(); entries.Next(); {
-		if key.SetIterKey(entries); !isNamed(m.Type()) || !isProvided(key.String()) {
+		if key.SetIterKey(entries); !isNamed(m.Type()) || !objectid.HasProvider(key.String()) {
 			names = append(names, key.String())
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/weirlb/weir/config/internal/tree"
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 // Hidden reads the content of [Config.DumpHidden] as JSON. Reading a part costs only as much as that part, and reading
@@ -51,7 +52,7 @@ func (h Hidden) Names(protocol, kind string) []string { return dumpedNames(h.obj
 // Object returns one object, or nil if it does not exist.
 func (h Hidden) Object(protocol, kind, name string) []byte {
 	objects, d := h.objects(protocol, kind), h.dumper()
-	if !objects.IsValid() || isProvided(name) {
+	if !objects.IsValid() || objectid.HasProvider(name) {
 		return nil
 	}
 	if n := d.member(objects, name); n != nil {

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/weirlb/weir/config/internal/tree"
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 // This file lets a change to a few objects be checked and compiled without the rest of a large configuration. It
@@ -68,7 +69,7 @@ func providedNames(roots ...*tree.Node) map[string]bool {
 	names := make(map[string]bool)
 	for _, root := range slices.Compact(roots) {
 		namesInTree(root, func(name string) {
-			if isProvided(name) && !strings.HasSuffix(name, "@file") {
+			if objectid.HasProvider(name) && objectid.Named(name).Provider() != objectid.File {
 				names[name] = true
 			}
 		})
@@ -97,7 +98,7 @@ func (c *Config) Excerpt(paths, names []string, udp bool, find func(path string)
 	}
 	x := &excerpt{files: c.base.root, find: find, provided: make(map[string]Provided), seen: make(map[string]bool)}
 	for _, path := range paths {
-		if isProvided(path) || isRouter(path) {
+		if objectid.HasProvider(path) || objectid.Parse(path).IsRouter() {
 			x.add(path)
 		}
 	}
@@ -137,22 +138,22 @@ func (c *checker) knowsAll(section string) bool {
 
 // add adds the object at a path, if there is one, and the objects that it refers to.
 func (x *excerpt) add(path string) {
-	protocol, kind, name := splitObject(path)
+	id := objectid.Parse(path)
 	if o := x.find(path); o != nil {
 		x.provided[path] = *o
-		for name := range o.Names() {
-			x.addName(name)
+		for reference := range o.Names() {
+			x.addName(reference)
 		}
-	} else if objects := x.files.At(protocol, kind); objects.At(name) != nil {
-		e, _ := objects.Lookup(name)
-		addTo(&x.own, protocol+"."+kind, append(x.own[protocol+"."+kind], e))
+	} else if objects := x.files.At(id.Protocol, id.Kind); objects.At(id.Name) != nil {
+		e, _ := objects.Lookup(id.Name)
+		addTo(&x.own, id.Section(), append(x.own[id.Section()], e))
 		namesInTree(e.Value, x.addName)
 	}
 }
 
 // addName adds the objects that have a name, and those that they refer to.
 func (x *excerpt) addName(name string) {
-	if name = strings.TrimSuffix(name, "@file"); x.seen[name] {
+	if name = objectid.Named(name).Key(); x.seen[name] {
 		return
 	}
 	x.seen[name] = true

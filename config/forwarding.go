@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/rule"
 )
 
@@ -400,7 +401,7 @@ func (c *forwardingCheck) checkClientAddress() {
 func (c *checker) blameRouter(router string, check func()) {
 	before := len(c.problems)
 	check()
-	for i := before; i < len(c.problems) && isProvided(router); i++ {
+	for i := before; i < len(c.problems) && objectid.HasProvider(router); i++ {
 		if p := &c.problems[i]; !strings.HasPrefix(p.Path, router+".") {
 			p.Path, p.Message = router+".service", p.Path+": "+p.Message
 		}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 // maxLayers limits how deep routers are nested. A router may have several above it, so the number of ways through them multiplies with each layer.
@@ -25,7 +27,7 @@ func (h *HTTP) checkLayers(c *checker) {
 			checkReference(c, here, &r.ParentRefs[i], "http.routers", h.Routers)
 			switch parent := h.Routers[r.ParentRefs[i]]; {
 			case parent == nil || c.brokenAt(here):
-			case parent.Service != "" && (isProvided(name) || c.skips): // the parent works without this router
+			case parent.Service != "" && (objectid.HasProvider(name) || c.skips): // the parent works without this router
 				c.fail(here, fmt.Sprintf("%s has a service, so it passes no requests on", r.ParentRefs[i]), "remove parentRefs, or name a router without a service")
 			default:
 				parent.Below = append(parent.Below, name)
@@ -130,10 +132,10 @@ func (c *checker) isLeftOutParent(name string) bool {
 // parentName resolves a name in the parentRefs of the router at a path. A name without a provider means a router of the same provider if there
 // is one, and otherwise a router of the files.
 func (c *checker) parentName(at, name string) string {
-	if own := name + "@" + providerOf(at); isProvided(at) && !isProvided(name) && c.asWritten("http.routers", own) != nil {
+	if own := name + "@" + objectid.ProviderOf(at); objectid.HasProvider(at) && !objectid.HasProvider(name) && c.asWritten("http.routers", own) != nil {
 		return own
 	}
-	return strings.TrimSuffix(name, "@file")
+	return objectid.Named(name).Key()
 }
 
 // checkLayer checks that a router has what its place needs: the first layer decides on connections, the last on services.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config/internal/traefik"
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 // Experimental is Traefik's section for plugins.
@@ -62,7 +63,7 @@ func checkReplacedPlugin(c *checker, at, name string) {
 	if p == nil || !p.BuiltIn || p.WasmFile != "" {
 		return
 	}
-	_, _, middleware := splitObject(at)
+	middleware := objectid.Parse(at).Name
 	options := c.root.Get("http").Get("middlewares").Get(middleware).Get("plugin").Get(name)
 	if kind, names := traefik.UnsupportedOptions(p.ModuleName, options); len(names) > 0 {
 		c.fail(at+".plugin."+name,

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 // HTTPService has exactly one member set. All but LoadBalancer, Reply and Admin refer to other
@@ -50,7 +52,7 @@ type HTTPWeighted struct {
 // applyTraefikDefaults gives a service the meaning that healthCheck has in Traefik, if all services below it are of the files: without it, their health
 // does not matter; with it, they need one too.
 func (w *HTTPWeighted) applyTraefikDefaults(c *checker, at string) {
-	provided := func(s WeightedService) bool { return strings.Contains(s.Name, "@") }
+	provided := func(s WeightedService) bool { return objectid.HasProvider(s.Name) }
 	switch {
 	case slices.ContainsFunc(w.Services, provided):
 	case w.HealthCheck == nil:
@@ -212,7 +214,7 @@ func (p *AdminPages) check(c *checker, at string) {
 // routesAdmin reports whether a router leads to the admin endpoint.
 func routesAdmin(c *checker) bool {
 	for _, r := range c.cfg.http().Routers {
-		if s := c.cfg.http().Services[strings.TrimSuffix(r.Service, "@file")]; s != nil && s.Admin != nil || internalServices[r.Service].Admin != nil {
+		if s := c.cfg.http().Services[objectid.Named(r.Service).Key()]; s != nil && s.Admin != nil || internalServices[r.Service].Admin != nil {
 			return true
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/variable"
 )
 
@@ -18,7 +19,7 @@ import (
 // isTranslated reports whether weir has generated the object at a path from another language, such as an nginx snippet,
 // in which empty variables and futile conditions are valid.
 func isTranslated(at string) bool {
-	return slices.Contains([]string{"kubernetesingress", "kubernetesingressnginx", "kubernetesgateway"}, providerOf(at))
+	return slices.Contains([]string{"kubernetesingress", "kubernetesingressnginx", "kubernetesgateway"}, objectid.ProviderOf(at))
 }
 
 // customVariables records the paths at which custom variables and groups, such as var.user and 1, are set and used.
@@ -85,7 +86,7 @@ func (v *customVariables) check(c *checker) {
 			continue
 		}
 		report := c.fail
-		if c.cfg.Providers != nil && !isProvided(use.at) && (own == nil || slices.ContainsFunc(own, incomplete)) {
+		if c.cfg.Providers != nil && !objectid.HasProvider(use.at) && (own == nil || slices.ContainsFunc(own, incomplete)) {
 			report = c.warn // this check runs again with the objects of the providers
 		}
 		report(use.at, "no rule gives {"+abbreviated(use.name)+"} a value",

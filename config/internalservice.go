@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config/internal/traefik"
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 // internalServices are the services that Traefik has itself, by name. Redirections in its files refer to noop@internal, whose response nobody
@@ -24,16 +25,16 @@ var internalServices = map[string]HTTPService{
 func (c *checker) internalDisabled(name, provider string) (hint string) {
 	enabled, optional := c.internals[name]
 	traefiksFile := c.cfg.likeTraefik() && c.cfg.OnError == "skip" && name != "ping@internal"
-	if enabled || !optional || provider == "internal" || provider == "" && !traefiksFile {
+	if enabled || !optional || provider == objectid.Internal || provider == "" && !traefiksFile {
 		return ""
 	}
 	section := map[string]string{"dashboard@internal": "api", "prometheus@internal": "metrics.prometheus"}[name]
-	return "add the section " + cmp.Or(section, strings.TrimSuffix(name, "@internal")) + " to the configuration"
+	return "add the section " + cmp.Or(section, objectid.Named(name).Base()) + " to the configuration"
 }
 
 // isHarmlessInternal reports whether a name is an internal object that reveals nothing.
 func isHarmlessInternal(name string) bool {
-	return providerOf(name) == "internal" && internalServices[name].Admin == nil
+	return objectid.ProviderOf(name) == objectid.Internal && internalServices[name].Admin == nil
 }
 
 const plainText8 = "text/plain; charset=utf-8"
@@ -78,7 +79,7 @@ func (c *checker) internalObject(name, section string) bool {
 		c.cfg.missing = append(c.cfg.missing, Missing{object: section + "." + name})
 		return true
 	}
-	if limit, ok := strings.CutPrefix(strings.TrimSuffix(name, "@internal"), traefik.TimeoutPrefix); ok && section == "http.middlewares" {
+	if limit, ok := strings.CutPrefix(objectid.Named(name).Base(), traefik.TimeoutPrefix); ok && section == "http.middlewares" {
 		total, err := time.ParseDuration(limit)
 		if err == nil && total > 0 && c.cfg.HTTP != nil { // without HTTP routers, nothing needs it
 			addTo(&c.cfg.HTTP.Middlewares, name, &HTTPMiddleware{Timeout: &RequestTimeout{Total: Duration(total)}})

@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirlb/weir/config/internal/traefik"
 	"github.com/weirlb/weir/config/internal/tree"
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 // assembly is what a Config is made of: the merged tree of all files, and what belongs to it.
@@ -124,10 +125,10 @@ func (a *assembly) leaveOut(err error) (progress bool) {
 			return false
 		}
 		if _, out := a.leftOut[object]; !out {
-			protocol, kind, name := splitObject(object)
+			id := objectid.Parse(object)
 			o := omission{Problem: p}
 			if !strings.HasPrefix(object, certificatesOf) {
-				o.written = a.root.Get(protocol).Get(kind).Get(name)
+				o.written = a.root.Get(id.Protocol).Get(id.Kind).Get(id.Name)
 			}
 			a.leftOut[object], progress = o, true
 		}
@@ -138,20 +139,20 @@ func (a *assembly) leaveOut(err error) (progress bool) {
 // removable returns the object that a path is in, if the rest works without it, or "". Names may have dots. Of two objects with the same name,
 // nobody knows which one counts.
 func (a *assembly) removable(at string) string {
-	protocol, kind, name := splitObject(at)
-	if protocol == "tls" && kind != "options" && (kind != "stores" || !a.starts) {
+	id := objectid.Parse(at)
+	if id.Protocol == "tls" && id.Kind != "options" && (id.Kind != "stores" || !a.starts) {
 		return ""
 	}
-	section := a.root.Get(protocol)
-	if section == nil || section.Get(kind) == nil || !tree.IsRouting(protocol) {
+	section := a.root.Get(id.Protocol)
+	if section == nil || section.Get(id.Kind) == nil || !tree.IsRouting(id.Protocol) {
 		return ""
 	}
-	for section = section.Get(kind); name != ""; name = name[:max(strings.LastIndexAny(name, ".["), 0)] {
-		if slices.ContainsFunc(section.Duplicates(), func(e tree.Entry) bool { return e.Key == name }) {
+	for section = section.Get(id.Kind); id.Name != ""; id.Name = parentPath(id.Name) {
+		if slices.ContainsFunc(section.Duplicates(), func(e tree.Entry) bool { return e.Key == id.Name }) {
 			return ""
 		}
-		if section.Get(name) != nil {
-			return protocol + "." + kind + "." + name
+		if section.Get(id.Name) != nil {
+			return id.Path()
 		}
 	}
 	return ""
@@ -208,15 +209,15 @@ func (a *assembly) once(root *tree.Node, skips bool) (*Config, Problems) {
 	dropped := make(map[*tree.Node]map[string]bool) // names by section
 	for _, object := range slices.Sorted(maps.Keys(a.leftOut)) {
 		problem := a.leftOut[object].Problem
-		protocol, kind, name := splitObject(object)
-		switch section := root.Get(protocol).Get(kind); {
+		id := objectid.Parse(object)
+		switch section := root.Get(id.Protocol).Get(id.Kind); {
 		case strings.HasPrefix(object, certificatesOf): // dropped above
-		case kind == "routers", kind == "serversTransports", kind == "stores":
+		case id.IsRouter(), id.Kind == "serversTransports", id.Kind == "stores":
 			names := dropped[section]
-			addTo(&names, name, true)
+			addTo(&names, id.Name, true)
 			dropped[section] = names
 		default:
-			section.Set(name, tree.FromValue(placeholders[protocol+"."+kind], tree.Position{File: problem.File, Line: problem.Line, Col: problem.Col}))
+			section.Set(id.Name, tree.FromValue(placeholders[id.Section()], tree.Position{File: problem.File, Line: problem.Line, Col: problem.Col}))
 		}
 		problem.Message = "left out: " + problem.Message
 		problem.Path = cmp.Or(problem.Path, object)

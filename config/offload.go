@@ -1,6 +1,10 @@
 package config
 
-import "slices"
+import (
+	"slices"
+
+	"github.com/weirlb/weir/internal/objectid"
+)
 
 // relayKeys are the keys of a TCP entrypoint that apply only to connections that weir accepts itself.
 var relayKeys = []string{"proxyProtocol", "maxConnections", "transport.idleTimeout", "transport.maxConnectionAge"}
@@ -17,7 +21,7 @@ func (c *Config) Offloads(entryPoint string) bool {
 	for name, r := range c.TCP.Routers {
 		switch passthrough := r.TLS != nil && r.TLS.Passthrough; {
 		case !slices.Contains(r.EntryPoints, entryPoint):
-		case isProvided(name):
+		case objectid.HasProvider(name):
 			provided = provided || passthrough
 		case passthrough:
 			return true

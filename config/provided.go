@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirlb/weir/config/internal/traefik"
 	"github.com/weirlb/weir/config/internal/tree"
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 // Provided is an object that a provider has found: an entry of tls.certificates or entryPoints, or of any section that has names.
@@ -36,29 +37,27 @@ func (c *Config) merge(objects map[string]Provided, leftOut map[string]omission)
 	for _, at := range slices.Sorted(maps.Keys(objects)) {
 		o := objects[at]
 		pos := tree.Position{File: o.From}
-		protocol, kind, name := splitObject(at)
-		if protocol == "tls" && kind == "certificates" { // a list
+		id := objectid.Parse(at)
+		if id.Protocol == "tls" && id.Kind == "certificates" { // a list
 			certificates = append(certificates, o)
 			continue
 		}
-		section := root.ProvidedSection(protocol, pos)
-		if protocol == entryPoints {
-			name = strings.TrimPrefix(at, entryPoints+".")
-		} else {
-			section = section.ProvidedSection(kind, pos)
+		section := root.ProvidedSection(id.Protocol, pos)
+		if id.Protocol != entryPoints {
+			section = section.ProvidedSection(id.Kind, pos)
 		}
-		section.Put(tree.Entry{Key: name, Pos: pos, Value: tree.FromValue(o.Value, pos), Provided: true})
+		section.Put(tree.Entry{Key: id.Name, Pos: pos, Value: tree.FromValue(o.Value, pos), Provided: true})
 	}
 	for at := range leftOut {
-		if protocol, kind, _ := splitObject(at); kind == "routers" { // for its blockers
-			root.ProvidedSection(protocol, tree.Position{})
+		if id := objectid.Parse(at); id.IsRouter() { // for its blockers
+			root.ProvidedSection(id.Protocol, tree.Position{})
 		}
 	}
 	keys := keyReader{normalizeKeys(root)}
 	if transport := c.base.transport; transport != "" {
 		for at := range objects {
-			if protocol, kind, name := splitObject(at); protocol == "http" && kind == "services" {
-				traefik.SetTransport(root.Get(protocol).Get(kind).Get(name), transport, tree.Position{File: objects[at].From})
+			if id := objectid.Parse(at); id.Protocol == "http" && id.Kind == "services" {
+				traefik.SetTransport(root.Get(id.Protocol).Get(id.Kind).Get(id.Name), transport, tree.Position{File: objects[at].From})
 			}
 		}
 	}
@@ -81,7 +80,7 @@ func (c *Config) merge(objects map[string]Provided, leftOut map[string]omission)
 	whole.TCP, whole.UDP, whole.HTTP, whole.TLS, whole.certificates = merged.TCP, merged.UDP, merged.HTTP, merged.TLS, merged.certificates
 	whole.EntryPoints = maps.Clone(c.EntryPoints)
 	for name, e := range merged.EntryPoints {
-		if isProvided(name) {
+		if objectid.HasProvider(name) {
 			whole.EntryPoints[name] = e
 		}
 	}
@@ -102,22 +101,6 @@ func (d *decoder) addCertificate(cfg *Config, keys *keyReader, o Provided) {
 	d.untrusted(tree.Path{Text: o.Path, Shape: "tls.certificates[]"}, value, reflect.ValueOf(&certificate).Elem())
 	cfg.TLS.Certificates = append(cfg.TLS.Certificates, certificate)
 	cfg.certificates = append(cfg.certificates, o.Path)
-}
-
-// splitObject splits http.routers.NAME. The name may contain dots.
-func splitObject(at string) (protocol, kind, name string) {
-	protocol, rest, _ := strings.Cut(at, ".")
-	kind, name, _ = strings.Cut(rest, ".")
-	return protocol, kind, name
-}
-
-// providerOf returns the provider of a name, or of the object that a path is in. It returns "" for the files.
-func providerOf(at string) string {
-	_, provider, _ := strings.Cut(at, "@")
-	if end := strings.IndexAny(provider, ".["); end >= 0 {
-		return provider[:end]
-	}
-	return provider
 }
 
 // Values of the provider tag, which is the allow list for everything that providers define. A provider cannot set a

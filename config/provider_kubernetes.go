@@ -5,6 +5,8 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 // KubernetesAPI says how a provider reaches the API server of a cluster, and what it reads there.
@@ -89,7 +91,7 @@ func (p *KubernetesIngressProvider) check(c *checker, at string) {
 func ingressEntryPoints(c *checker) (all []IngressEntryPoint) {
 	defaults := c.defaultEntryPoints("tcp")
 	for _, name := range sortedKeys(c.cfg.EntryPoints) {
-		if e := c.cfg.EntryPoints[name]; e.Listen().Network == "tcp" && !isProvided(name) {
+		if e := c.cfg.EntryPoints[name]; e.Listen().Network == "tcp" && !objectid.HasProvider(name) {
 			all = append(all, IngressEntryPoint{name, e.HTTP.TLS != nil, slices.Contains(defaults, name)})
 		}
 	}

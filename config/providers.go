@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config/internal/tree"
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/provider"
 )
 
@@ -63,9 +64,9 @@ func (p *Providers) Rank(router string) int {
 	if p == nil {
 		return 0
 	}
-	_, provider, found := strings.Cut(router, "@")
-	if !found || provider == "weir" || provider == "internal" {
-		provider = "file"
+	provider := objectid.Named(router).Provider()
+	if provider == "" || provider == objectid.Weir || provider == objectid.Internal {
+		provider = objectid.File
 	}
 	provider, _, _ = strings.Cut(provider, "-") // of providers with namespaces
 	order := p.Precedence

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 // checkReference checks that a section has an entry of that name, and removes
@@ -16,12 +18,13 @@ func checkReference[V any](c *checker, at string, name *string, section string, 
 	if _, ok := known[*name]; ok {
 		return
 	}
-	plain, provider, qualified := strings.Cut(*name, "@")
-	if _, ok := known[plain]; ok && provider == "file" {
+	id := objectid.Named(*name)
+	plain, provider := id.Base(), id.Provider()
+	if _, ok := known[plain]; ok && provider == objectid.File {
 		*name = plain
 		return
 	}
-	if qualified && provider != "file" {
+	if objectid.HasProvider(*name) && provider != objectid.File {
 		c.referenceToProvider(at, *name, section, func() string {
 			if !c.knowsAll(section) {
 				return ""
@@ -81,7 +84,7 @@ func checkReferences[V any](c *checker, section string, known map[string]V, name
 		checkReference(c, m.at, m.name, section, known)
 		if _, ok := known[*m.name]; ok {
 			out = append(out, checkedRef{m.at, *m.name})
-			if isProvided(m.at) && strings.HasPrefix(m.at, section) {
+			if objectid.HasProvider(m.at) && strings.HasPrefix(m.at, section) {
 				c.nested = append(c.nested, checkedRef{m.at, *m.name})
 			}
 		}
@@ -157,7 +160,7 @@ func (m *Missing) Object() string {
 
 // mayReference reports whether the object that a path is in may refer to a name, and reports a problem if not.
 func (c *checker) mayReference(at, name, section string) bool {
-	provider := providerOf(at)
+	provider := objectid.ProviderOf(at)
 	if hint := c.internalDisabled(name, provider); hint != "" && section == "http.services" {
 		c.fail(at, name+" is not enabled", hint)
 		return false
@@ -180,8 +183,8 @@ func checkCopiedTransports(c *checker) {
 // referenceToProvider checks a reference to an object that does not exist, such as shop@docker. In a file, that is a warning if the provider
 // may still define it.
 func (c *checker) referenceToProvider(at, name, section string, suggest func() string) {
-	_, provider, _ := strings.Cut(name, "@")
-	if provider == "internal" && c.internalObject(name, section) {
+	provider := objectid.Named(name).Provider()
+	if provider == objectid.Internal && c.internalObject(name, section) {
 		return
 	}
 	key, used := c.cfg.Providers.find(provider)
@@ -195,7 +198,7 @@ func (c *checker) referenceToProvider(at, name, section string, suggest func() s
 			"add providers."+key+"; for an object of the files, remove the @ suffix")
 	case !waits:
 		c.fail(at, fmt.Sprintf("%q: only services, middlewares and tls.options of a provider can be used here", abbreviated(name)), "define it in a file")
-	case isProvided(at):
+	case objectid.HasProvider(at):
 		c.fail(at, fmt.Sprintf("no %q in %s", abbreviated(name), section), suggest())
 	case !c.brokenAt(at):
 		hint := cmp.Or(suggest(), "until then, requests that need it get 503, and connections are closed")
@@ -210,8 +213,8 @@ func similar(plain, provider string, known []string) string {
 	const most = 8
 	var theirs []string
 	for _, name := range known {
-		if name, own := strings.CutSuffix(name, "@"+provider); own {
-			theirs = append(theirs, name)
+		if id := objectid.Named(name); id.Provider() == provider {
+			theirs = append(theirs, id.Base())
 		}
 	}
 	if hint := suggestion(plain, theirs); hint != "" {
@@ -223,13 +226,10 @@ func similar(plain, provider string, known []string) string {
 	return provider + " has " + strings.Join(theirs, ", ")
 }
 
-// isProvided reports whether the path of an object or reference belongs to a provider: names in files have no @.
-func isProvided(at string) bool { return strings.Contains(at, "@") }
-
 // blamed returns the first path that is in an object of a provider, or at if there is none. Of objects that do not go together, With leaves out
 // the one that is blamed.
 func blamed(at string, others ...string) string {
-	if i := slices.IndexFunc(others, isProvided); i >= 0 && !isProvided(at) {
+	if i := slices.IndexFunc(others, objectid.HasProvider); i >= 0 && !objectid.HasProvider(at) {
 		return others[i]
 	}
 	return at
@@ -239,7 +239,7 @@ func blamed(at string, others ...string) string {
 func filesFirst[V any](m map[string]V) []string {
 	var own, provided []string
 	for _, name := range sortedKeys(m) {
-		if isProvided(name) {
+		if objectid.HasProvider(name) {
 			provided = append(provided, name)
 		} else {
 			own = append(own, name)
@@ -277,12 +277,12 @@ var standIns = map[string]func(c *checker, name string){
 // addStandIns completes a checked configuration.
 func addStandIns(c *checker) {
 	for _, m := range c.cfg.missing {
-		protocol, kind, name := splitObject(m.object)
-		if protocol == "http" && c.cfg.HTTP == nil { // an entrypoint without HTTP routers names a middleware
+		id := objectid.Parse(m.object)
+		if id.Protocol == "http" && c.cfg.HTTP == nil { // an entrypoint without HTTP routers names a middleware
 			continue
 		}
-		if add := standIns[protocol+"."+kind]; add != nil { // a router has none
-			add(c, name)
+		if add := standIns[id.Section()]; add != nil { // a router has none
+			add(c, id.Name)
 		}
 	}
 	if c.cfg.likeTraefik() && c.cfg.HTTP != nil {

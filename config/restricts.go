@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirlb/weir/config/internal/traefik"
 	"github.com/weirlb/weir/config/internal/tree"
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/provider"
 	"github.com/weirlb/weir/internal/spelling"
 )
@@ -30,22 +31,22 @@ func (c *checker) restrictions() *restrictions {
 
 // router reports whether the router at a path may restrict access.
 func (r *restrictions) router(at string, w *writtenRouter) bool {
-	protocol, _, name := splitObject(at)
+	id := objectid.Parse(at)
 	switch {
-	case w.unknownKey, r.defaultTLS && protocol != "udp", protocol == "http" && w.service == "" && r.namedAsParent[name]:
+	case w.unknownKey, r.defaultTLS && id.Protocol != "udp", id.Protocol == "http" && w.service == "" && r.namedAsParent[id.Name]:
 		return true
-	case protocol == "tcp" && slices.ContainsFunc(w.rules, postgresMatcher.MatchString):
+	case id.Protocol == "tcp" && slices.ContainsFunc(w.rules, postgresMatcher.MatchString):
 		return true // it may keep a user away from the servers of a broader router
 	case w.tls != nil && !onlyKeys(w.tls, "certResolver", "domains", "passthrough"):
 		return true
 	case slices.ContainsFunc(w.parents, func(parent string) bool { return r.asWritten("http.routers", r.parentName(at, parent)) == nil }):
 		return true // the unknown parent may have the login
 	}
-	return r.service(protocol, w.service) || slices.ContainsFunc(w.middlewares, func(name string) bool { return r.middleware(protocol, name) })
+	return r.service(id.Protocol, w.service) || slices.ContainsFunc(w.middlewares, func(m string) bool { return r.middleware(id.Protocol, m) })
 }
 
 func (r *restrictions) middleware(protocol, name string) bool {
-	if strings.HasPrefix(name, traefik.TimeoutPrefix) && providerOf(name) == "internal" {
+	if strings.HasPrefix(name, traefik.TimeoutPrefix) && objectid.ProviderOf(name) == objectid.Internal {
 		return false
 	}
 	n := r.asWritten("http.middlewares", name)
@@ -92,7 +93,7 @@ func (r *restrictions) service(protocol, name string) bool {
 
 // tlsOptionsRestrict reports whether TLS options may require client certificates.
 func (c *checker) tlsOptionsRestrict(name string) bool {
-	name = strings.TrimSuffix(name, "@file")
+	name = objectid.Named(name).Key()
 	if o, leftOut := c.leftOut["tls.options."+name]; leftOut {
 		return !onlyKeys(o.written, "minVersion", "maxVersion", "cipherSuites", "curvePreferences", "sniStrict", "alpnProtocols",
 			"disableSessionTickets", "preferServerCipherSuites")
@@ -107,7 +108,7 @@ func (c *checker) tlsOptionsRestrict(name string) bool {
 
 // asWritten returns an object before it was left out, or nil if there is none. section is a path such as http.services.
 func (c *checker) asWritten(section, name string) *tree.Node {
-	name = strings.TrimSuffix(name, "@file")
+	name = objectid.Named(name).Key()
 	if o, ok := c.leftOut[section+"."+name]; ok {
 		return o.written
 	}

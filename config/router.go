@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/weirlb/weir/config/internal/tree"
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/rule"
 )
 
@@ -103,12 +104,12 @@ func (c *checker) routerEntryPoints(router string, names *[]string, network stri
 	if c.brokenAt(entryPoints) {
 		return
 	}
-	tolerant := c.skips || isProvided(router)
+	tolerant := c.skips || objectid.HasProvider(router)
 	var usable []string
 	var first Problem
 	for i, name := range *names {
 		here, hint := fmt.Sprintf("%s[%d]", at, i), ""
-		name = strings.TrimSuffix(name, "@file")
+		name = objectid.Named(name).Key()
 		message := c.entryPointProblem(router, name, network)
 		switch {
 		case c.cfg.EntryPoints[name] == nil:
@@ -144,7 +145,7 @@ func (c *checker) entryPointProblem(router, name, network string) string {
 	if l, err := ParseListen(e.Address); err == nil && l.Network != network {
 		return fmt.Sprintf("%q listens on %s and this router is for %s", name, l.Network, network)
 	}
-	if !c.confinementAt(router).allowsEntryPoint(name, providerOf(router)) {
+	if !c.confinementAt(router).allowsEntryPoint(name, objectid.ProviderOf(router)) {
 		return fmt.Sprintf("providers.confinement does not allow the entrypoint %q", name)
 	}
 	return ""
@@ -196,7 +197,7 @@ func (c *checker) defaultEntryPoints(network string) []string {
 func defaultEntryPointsIn(entryPoints map[string]*EntryPoint, network string) []string {
 	var marked, all []string
 	for name, e := range sorted(entryPoints) {
-		if e.Listen().Network != network || isProvided(name) || e.Dedicated {
+		if e.Listen().Network != network || objectid.HasProvider(name) || e.Dedicated {
 			continue
 		}
 		all = append(all, name)
@@ -292,11 +293,13 @@ func (c *checker) sameRules(protocol string) {
 	if protocol != "udp" {
 		ranks := make(map[string]int) // by provider
 		for _, r := range routers {
-			if _, known := ranks[providerOf(r.name)]; !known {
-				ranks[providerOf(r.name)] = c.cfg.Providers.Rank(r.name)
+			if _, known := ranks[objectid.ProviderOf(r.name)]; !known {
+				ranks[objectid.ProviderOf(r.name)] = c.cfg.Providers.Rank(r.name)
 			}
 		}
-		slices.SortStableFunc(routers, func(a, b routerView) int { return ranks[providerOf(a.name)] - ranks[providerOf(b.name)] })
+		slices.SortStableFunc(routers, func(a, b routerView) int {
+			return ranks[objectid.ProviderOf(a.name)] - ranks[objectid.ProviderOf(b.name)]
+		})
 	}
 	taken := make(map[routeKey]string, len(routers)) // name of the first router
 	for _, r := range routers {

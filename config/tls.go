@@ -3,7 +3,8 @@ package config
 import (
 	"cmp"
 	"fmt"
-	"strings"
+
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 // TLS holds certificates and named TLS settings.
@@ -21,7 +22,7 @@ func (t *TLS) check(c *checker) {
 		}
 	}
 	for _, name := range sortedKeys(t.Stores) {
-		plain, _, _ := strings.Cut(name, "@")
+		plain := objectid.Named(name).Base()
 		checkStoreName(c, "tls.stores."+name, plain)
 	}
 	t.checkDefaultCertificate(c)
@@ -130,7 +131,7 @@ func (t *TLS) DefaultCertificate() *KeyPair {
 // DefaultStore returns the default certificate with the name of its store, which a provider may have defined. nil means the first of Certificates.
 func (t *TLS) DefaultStore() (name string, certificate *KeyPair) {
 	for _, name := range sortedKeys(t.Stores) {
-		if own := t.Stores["default"]; own != nil && own.DefaultGeneratedCert != nil && strings.Contains(name, "@kubernetes") {
+		if own := t.Stores["default"]; own != nil && own.DefaultGeneratedCert != nil && objectid.FromKubernetes(name) {
 			continue // a namespace must not replace the default certificate of the files
 		}
 		if pair := t.Stores[name].DefaultCertificate; pair != nil {

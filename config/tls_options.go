@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 // TLSOptions are the settings for terminating TLS.
@@ -86,23 +88,28 @@ type defaultTLS struct {
 // chooseDefaultTLS chooses among the TLS options called default. Options that require client certificates come first, so that no other source
 // can remove the requirement; then those of the files; then those of the providers by precedence. Confined providers take no part.
 func (c *checker) chooseDefaultTLS() {
+	isProvidedDefault := func(name string) bool { return name != "default" && objectid.Named(name).Base() == "default" }
 	var names []string
 	for name := range c.cfg.TLS.Options {
 		names = append(names, name)
 	}
 	for at := range c.leftOut {
 		// Broken options of a provider that may require client certificates are replaced by options that no client can meet.
-		if name, ok := strings.CutPrefix(at, "tls.options."); ok && strings.HasPrefix(name, "default@") && c.tlsOptionsRestrict(name) {
+		if name, ok := strings.CutPrefix(at, "tls.options."); ok && isProvidedDefault(name) && c.tlsOptionsRestrict(name) {
 			names = append(names, name)
 			c.cfg.missing = append(c.cfg.missing, Missing{object: at})
 		}
 	}
 	names = slices.DeleteFunc(names, func(name string) bool {
-		return name != "default" && (!strings.HasPrefix(name, "default@") || c.confinementAt(name) != nil)
+		return name != "default" && (!isProvidedDefault(name) || c.confinementAt(name) != nil)
 	})
-	slices.SortFunc(names, func(a, b string) int {
-		return cmp.Or(strings.Count(a, "@")-strings.Count(b, "@"), c.cfg.Providers.Rank(a)-c.cfg.Providers.Rank(b), strings.Compare(a, b))
-	})
+	rank := func(name string) int {
+		if !objectid.HasProvider(name) {
+			return -1 // the files come first, regardless of providers.precedence
+		}
+		return c.cfg.Providers.Rank(name)
+	}
+	slices.SortFunc(names, func(a, b string) int { return cmp.Or(rank(a)-rank(b), strings.Compare(a, b)) })
 	if i := slices.IndexFunc(names, c.tlsOptionsRestrict); i >= 0 {
 		c.defaultTLS = defaultTLS{names[i], true}
 	} else if len(names) > 0 {
@@ -124,7 +131,7 @@ func (c *checker) tlsOptionsName(at string, name *string) {
 		checkReference(c, at, name, "tls.options", c.cfg.TLS.Options)
 		return
 	}
-	own := "default@" + providerOf(at)
+	own := "default@" + objectid.ProviderOf(at)
 	_, leftOut := c.leftOut["tls.options."+own]
 	if works := c.cfg.TLS.Options[own] != nil; (works || leftOut) && c.tlsOptionsRestrict(own) || works && !c.defaultTLS.restricts {
 		*name = own

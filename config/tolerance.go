@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirlb/weir/config/internal/traefik"
 	"github.com/weirlb/weir/config/internal/tree"
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 // With Traefik's defaults, weir starts with whatever Traefik starts with, and warns. The exception is access control,
@@ -102,8 +103,7 @@ func (a *assembly) disable(err error) (progress bool) {
 		return false
 	}
 	problems = slices.DeleteFunc(slices.Clone(problems), func(p Problem) bool {
-		section, _, _ := splitObject(p.Path)
-		return tree.IsRouting(section)
+		return tree.IsRouting(objectid.Parse(p.Path).Protocol)
 	})
 	if len(problems) == 0 {
 		return false

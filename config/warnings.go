@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config/internal/tree"
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 // This file has the warnings about valid configurations that are probably not what the user meant.
@@ -246,7 +247,7 @@ func warnOfPlaintextHTTPS(c *checker) {
 	for router, r := range c.cfg.http().Routers {
 		for _, name := range r.EntryPoints {
 			hasTLS[name] = hasTLS[name] || r.TLS != nil
-			if https[name] && c.cfg.RouterTLS(r, name) == nil && !isProvided(router) && !r.Blocks() {
+			if https[name] && c.cfg.RouterTLS(r, name) == nil && !objectid.HasProvider(router) && !r.Blocks() {
 				plaintext[name] = append(plaintext[name], router)
 			}
 		}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/weirlb/weir/config/internal/tree"
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 // With returns the configuration together with what providers have found. Objects with a problem are left out, as are those that need them;
@@ -114,6 +115,7 @@ func (s *selection) leaveOut(problems Problems) (changed bool) {
 
 // culprit finds by bisection an object that causes a problem that is reported in the files. found is false if the files have it on their own.
 func (s *selection) culprit(c *Config, check func(*Config) error) (path string, found bool) {
+	isRouter := func(path string) bool { return objectid.Parse(path).IsRouter() }
 	paths := slices.Collect(maps.Keys(s.used))
 	for at, o := range s.leftOut {
 		if isRouter(at) && !o.unblockable {
@@ -145,18 +147,12 @@ func (s *selection) culprit(c *Config, check func(*Config) error) (path string, 
 	return paths[sort.Search(len(paths)-1, func(i int) bool { return fails(i + 1) })], true
 }
 
-func isRouter(at string) bool {
-	_, kind, _ := splitObject(at)
-	return kind == "routers"
-}
-
 // withDependents adds a problem for each reference that breaks when the objects with problems are left out. Otherwise,
 // each link of a chain of services would take another pass over the whole configuration.
 func withDependents(problems Problems, objects map[string]Provided, references []checkedRef) Problems {
 	users := make(map[string][]string) // paths of the references, by the path of their target
 	for _, r := range references {
-		protocol, kind, _ := splitObject(r.at)
-		target := protocol + "." + kind + "." + r.name
+		target := objectid.Parse(r.at).Section() + "." + r.name
 		users[target] = append(users[target], r.at)
 	}
 	for i := 0; i < len(problems); i++ {
@@ -164,9 +160,9 @@ func withDependents(problems Problems, objects map[string]Provided, references [
 		if !ok || objects[broken].Else != nil {
 			continue
 		}
-		protocol, kind, name := splitObject(broken)
+		id := objectid.Parse(broken)
 		for _, at := range users[broken] {
-			message := fmt.Sprintf("no %q in %s.%s", abbreviated(name), protocol, kind)
+			message := fmt.Sprintf("no %q in %s", abbreviated(id.Name), id.Section())
 			problems = append(problems, Problem{Path: at, Message: message})
 		}
 		delete(users, broken)

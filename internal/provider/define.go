@@ -12,6 +12,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
@@ -80,14 +81,14 @@ func (d *definer) limitLabels() {
 	d.refused = []Refusal{{Path: d.object.Base, Reason: reason}}
 	restricted := make(map[string]bool) // services, by name
 	for _, def := range d.defined {
-		if kindOf(def.path) == "services" && hasRestrictingKey(def.value) {
-			restricted[nameIn(def.path)] = true
+		if objectid.Parse(def.path).Kind == "services" && hasRestrictingKey(def.value) {
+			restricted[objectid.Parse(def.path).Name] = true
 		}
 	}
 	d.defined = slices.DeleteFunc(d.defined, func(def *definition) bool {
 		router := dynamic.AsTree(def.value)
 		service, _ := router.GetFold("service").(string)
-		return kindOf(def.path) != "routers" || !hasRestrictingKey(router) && !restricted[service]
+		return objectid.Parse(def.path).Kind != "routers" || !hasRestrictingKey(router) && !restricted[service]
 	})
 	for _, def := range d.defined {
 		dynamic.AsTree(def.value)["too many labels"] = "" // package config rejects this key, and blocks the router

@@ -3,8 +3,8 @@ package provider
 import (
 	"crypto/sha256"
 	"fmt"
-	"strings"
 
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
@@ -41,13 +41,12 @@ var labelReferences = map[string][]struct {
 
 // mapReferences returns a copy of value in which change has replaced the path of each reference.
 func (d *definition) mapReferences(value any, change func(path string) string) any {
-	protocol, _, _ := strings.Cut(d.path, ".")
-	_, provider, _ := strings.Cut(d.path, "@")
-	for _, r := range labelReferences[kindOf(d.path)] {
+	id := objectid.Parse(d.path)
+	for _, r := range labelReferences[id.Kind] {
 		value = mapNames(value, r.keys, func(name string) string {
-			path := protocol + "." + r.kind + "." + qualify(name, provider)
+			path := id.Protocol + "." + r.kind + "." + objectid.Named(name).Qualified(id.Provider())
 			if changed := change(path); changed != path {
-				return nameIn(changed)
+				return objectid.Parse(changed).Name
 			}
 			return name
 		})
@@ -66,9 +65,9 @@ func link(defined []*definition) {
 			d.references = append(d.references, path)
 			switch target := own[path]; {
 			case target == nil:
-			case kindOf(path) != "services":
+			case objectid.Parse(path).Kind != "services":
 				d.uses = append(d.uses, target)
-			case kindOf(d.path) == "routers":
+			case objectid.Parse(d.path).Kind == "routers":
 				router := dynamic.AsTree(d.value)
 				route := fmt.Sprint("route ", router.GetFold("entryPoints"), " ", router.GetFold("rule"))
 				target.routes = append(target.routes, route)

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
@@ -116,7 +117,7 @@ func nameFault(name string) string {
 		return "a name must not be empty"
 	case len(name) > maxLen:
 		return fmt.Sprintf("the name is longer than %d bytes", maxLen)
-	case strings.Contains(name, "@"):
+	case objectid.HasProvider(name):
 		return "the name has an @, which separates names from providers"
 	case strings.ContainsFunc(name, func(r rune) bool { return r < ' ' || r == 0x7f }):
 		return "the name has a control character"
@@ -149,15 +150,8 @@ func qualified(value any, provider string, path ...string) any {
 		if name == "default" && path[len(path)-1] == "options" { // all providers share the default TLS options
 			return name
 		}
-		return qualify(name, provider)
+		return objectid.Named(name).Qualified(provider)
 	})
-}
-
-func qualify(name, provider string) string {
-	if strings.Contains(name, "@") {
-		return name
-	}
-	return name + "@" + provider
 }
 
 // mapNames returns a copy of value in which change has replaced the names at path. The path omits list indexes.

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
@@ -25,13 +26,6 @@ func idle(path string, o *Object) Refusal {
 		reason = cmp.Or(o.Waiting, "it is not ready")
 	}
 	return Refusal{Path: path, From: o.Name, Reason: reason, Idle: true}
-}
-
-// kindOf returns the kind of object at a path, such as routers.
-func kindOf(path string) string {
-	_, rest, _ := strings.Cut(path, ".")
-	kind, _, _ := strings.Cut(rest, ".")
-	return kind
 }
 
 // rank groups the equal definitions of one application. The group with the most ready objects comes first, and the
@@ -113,7 +107,7 @@ func (o *Object) project() string {
 func (j *Joiner) JoinedProjects() map[string][]string {
 	joined := make(map[string][]string)
 	for path, p := range j.irregular {
-		if kindOf(path) != "services" || len(p.defined) == 1 {
+		if objectid.Parse(path).Kind != "services" || len(p.defined) == 1 {
 			continue
 		}
 		for _, v := range p.variants {
@@ -125,8 +119,8 @@ func (j *Joiner) JoinedProjects() map[string][]string {
 			}
 			slices.Sort(projects)
 			if projects = slices.Compact(projects); len(projects) > 1 {
-				service, _, _ := strings.Cut(v.item.Path, "@")
-				joined[service] = projects
+				id := objectid.Parse(v.item.Path)
+				joined[id.Section()+"."+id.Base()] = projects
 			}
 		}
 	}

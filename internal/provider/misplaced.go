@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/provider/dynamic"
 	"github.com/weirlb/weir/internal/spelling"
 )
@@ -49,7 +50,8 @@ func misplacedRouter(path []string) (protocol, name string, rest []string, ok bo
 	}
 	correct := i == 1 && strings.EqualFold(path[0], protocol) && strings.EqualFold(path[1], "routers") &&
 		nameFault(name) == ""
-	if name, _, _ = strings.Cut(name, "@"); nameFault(name) != "" {
+	name = objectid.Named(name).Base()
+	if nameFault(name) != "" {
 		name = fmt.Sprintf("invalid-%.4x", sha256.Sum256([]byte(path[i+1])))
 	}
 	return protocol, name, path[i+2:], !correct

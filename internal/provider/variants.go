@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
@@ -46,7 +46,7 @@ func joinPath(path string, all []*definition) *joinedPath {
 	j := &joinedPath{defined: all}
 	oldestFirst := slices.SortedFunc(slices.Values(all), byAge)
 	var groups [][]*definition
-	switch kindOf(path) {
+	switch objectid.Parse(path).Kind {
 	case "services":
 		groups = separatePools(oldestFirst)
 	case "routers":
@@ -56,7 +56,7 @@ func joinPath(path string, all []*definition) *joinedPath {
 	}
 	for i, members := range groups {
 		own := path
-		if kindOf(path) == "services" && len(groups) > 1 {
+		if objectid.Parse(path).Kind == "services" && len(groups) > 1 {
 			own = variantPath(path, poolKey(members))
 		} else if i > 0 {
 			own = variantPath(path, members[0].deepSum())
@@ -65,7 +65,7 @@ func joinPath(path string, all []*definition) *joinedPath {
 		if i > 0 {
 			j.refused = append(j.refused, Refusal{Path: path, From: objectNames(members), Reason: fmt.Sprintf(
 				"%s has another definition of this name; this one is served as %s: rename one of them",
-				groups[0][0].object.Name, nameIn(own))})
+				groups[0][0].object.Name, objectid.Parse(own).Name)})
 		}
 	}
 	if len(groups) > 1 {
@@ -79,12 +79,9 @@ func byAge(a, b *definition) int {
 }
 
 func variantPath(path, key string) string {
-	plain, provider, _ := strings.Cut(path, "@")
-	return fmt.Sprintf("%s.%.6x@%s", plain, sha256.Sum256([]byte(key)), provider)
+	id := objectid.Parse(path)
+	return id.WithBase(fmt.Sprintf("%s.%.6x", id.Base(), sha256.Sum256([]byte(key)))).Path()
 }
-
-// nameIn returns the name in a path such as http.routers.shop@docker.
-func nameIn(path string) string { return strings.SplitN(path, ".", 3)[2] }
 
 // separateRouters groups the definitions of a router. Different definitions share a group only during a rolling update,
 // when they belong to one application and match the same requests.
@@ -128,13 +125,13 @@ func (j *joinedPath) addVariant(path string, members []*definition) {
 			next = next.Else
 		}
 		*next = Item{Path: path, From: objectNames(equal), Value: equal[0].value}
-		if kindOf(path) == "services" {
+		if objectid.Parse(path).Kind == "services" {
 			next.Value = dynamic.Encode(balancer(equal[0], members))
 		}
 		v.sources = append(v.sources, slices.MinFunc(equal, byAge))
 	}
 	v.claim = claimOf(path, v.item.Value, members)
-	if kindOf(path) == "services" &&
+	if objectid.Parse(path).Kind == "services" &&
 		!slices.ContainsFunc(members, func(d *definition) bool { return d.server != nil }) {
 		j.refused = append(j.refused, idle(path, members[0].object))
 	}
@@ -152,7 +149,7 @@ func (j *joinedPath) indexVariants(path string) {
 	if first := j.variants[0].item; first.Path != path {
 		// The plain name is only an alias. Servers change without a reload, so they could otherwise move to a new owner
 		// while the previous owner's routers are still active.
-		target := []dynamic.WeightedService{{Name: nameIn(first.Path)}}
+		target := []dynamic.WeightedService{{Name: objectid.Parse(first.Path).Name}}
 		alias := dynamic.Encode(dynamic.Service{Weighted: &dynamic.Weighted{Services: target}})
 		j.variants = append(j.variants, &variant{item: Item{Path: path, From: first.From, Value: alias}})
 	}

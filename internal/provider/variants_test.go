@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 // routes describes what Join makes of each HTTP router, with references resolved: its rule, the settings of its middlewares, and the last
@@ -43,7 +45,7 @@ func routes(objects []Object) (all []string) {
 		return all
 	}
 	for _, i := range items {
-		if r, _ := i.Value.(map[string]any); kindOf(i.Path) == "routers" {
+		if r, _ := i.Value.(map[string]any); objectid.Parse(i.Path).Kind == "routers" {
 			rule := fmt.Sprint(r["rule"])
 			if r["priority"] != nil {
 				rule += "(shadowed)"

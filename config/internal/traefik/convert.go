@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/weirlb/weir/config/internal/tree"
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/rule"
 )
 
@@ -230,7 +231,7 @@ func (c *converter) routersByService() map[string][]*tree.Node {
 	routers := make(map[string][]*tree.Node)
 	c.root.Each("http.routers.*", func(_ *tree.Node, _ tree.Path, r tree.Entry) {
 		if service := r.Value.Get("service"); service != nil {
-			name := strings.TrimSuffix(service.Value, "@file")
+			name := objectid.Named(service.Value).Key()
 			routers[name] = append(routers[name], r.Value)
 		}
 	})
@@ -243,7 +244,7 @@ func mentions(n *tree.Node, name string) bool {
 		return false
 	}
 	if n.Kind == tree.Text {
-		return strings.TrimSuffix(n.Value, "@file") == name
+		return objectid.Named(n.Value).Key() == name
 	}
 	return slices.ContainsFunc(n.Items, func(item *tree.Node) bool { return mentions(item, name) }) ||
 		slices.ContainsFunc(n.Entries(), func(e tree.Entry) bool { return mentions(e.Value, name) })
@@ -255,7 +256,7 @@ func countMentions(n *tree.Node, counts map[string]int, delta int) {
 		return
 	}
 	if n.Kind == tree.Text {
-		counts[strings.TrimSuffix(n.Value, "@file")] += delta
+		counts[objectid.Named(n.Value).Key()] += delta
 	}
 	for _, item := range n.Items {
 		countMentions(item, counts, delta)

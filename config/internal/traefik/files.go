@@ -3,10 +3,10 @@ package traefik
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/weirlb/weir/config/internal/tree"
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/provider"
 	"github.com/weirlb/weir/internal/spelling"
 )
@@ -162,7 +162,7 @@ func (d *Duplicate) Enforce(root *tree.Node, s *Schema) (broken string) {
 	objects, section := root.Get(d.Protocol).Get(d.Kind), d.Protocol+"."+d.Kind+"."
 	unused := func() string {
 		for i := 2; ; i++ {
-			if name := d.Key + "#" + strconv.Itoa(i); objects.Get(name) == nil {
+			if name := objectid.Named(d.Key).Numbered(i).Name; objects.Get(name) == nil {
 				return name
 			}
 		}
@@ -205,7 +205,7 @@ func isGuard(middleware, all *tree.Node, s *Schema, depth int) bool {
 			return kind == nil || kind.Guard || e.Key == "plugin" || e.Value.Get("allowedHosts") != nil
 		}
 		return slices.ContainsFunc(e.Value.Get("middlewares").Elements(), func(name *tree.Node) bool {
-			member := all.Get(strings.TrimSuffix(name.Value, "@file"))
+			member := all.Get(objectid.Named(name.Value).Key())
 			return member == nil || depth == maxDepth || isGuard(member, all, s, depth+1)
 		})
 	})

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/weirlb/weir/config/internal/tree"
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/rule"
 )
 
@@ -26,7 +27,7 @@ func (r *relaxer) entryPointMiddlewares(root *tree.Node) {
 		}
 		names := e.Value.Elements()
 		for _, n := range names {
-			if n.Kind == tree.Text && n.Value != "" && !strings.Contains(n.Value, "@") && !defined[n.Value] {
+			if n.Kind == tree.Text && n.Value != "" && !objectid.HasProvider(n.Value) && !defined[n.Value] {
 				r.warn(n.Pos, fmt.Sprintf("no file defines %q, so weir expects it in Docker labels", n.Value), at.Text)
 				n.Value += "@docker"
 				*e.Value = tree.Node{Kind: tree.List, Pos: e.Value.Pos, Items: names}
@@ -42,7 +43,7 @@ var hostMatcher = regexp.MustCompile("^\\s*Host\\(`([^`]+)`\\)\\s*$")
 func (r *relaxer) impossibleHosts(router *tree.Node) {
 	text := textOf(router, "rule")
 	if !strings.Contains(text, "||") || !hasOnly(router, "rule", "service", "entryPoints", "priority", "tls") ||
-		strings.HasSuffix(textOf(router, "service"), "@internal") {
+		objectid.Named(textOf(router, "service")).Provider() == objectid.Internal {
 		return
 	}
 	if tls := router.Get("tls"); tls != nil && tls.Kind == tree.Mapping && !hasOnly(tls, "certResolver", "domains") {

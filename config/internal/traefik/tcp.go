@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/weirlb/weir/config/internal/tree"
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 // repeatedServers converts a TCP or UDP server that is listed n times to one server with weight n. Repetition is the
@@ -79,7 +80,7 @@ func (c *converter) tcpServers() {
 			name = p.Text
 			take(transport, p.Key("serversTransport"), name)
 		default:
-			name = strings.TrimSuffix(transport.Value, "@file")
+			name = objectid.Named(transport.Value).Key()
 		}
 		if takeServerTLS(balancer.Get("servers")) {
 			c.addToTransport(balancer,
@@ -108,7 +109,7 @@ func (c *converter) addToTransport(balancer *tree.Node, setting tree.Entry) (add
 	if own.Kind == tree.Text {
 		var named *tree.Node
 		c.root.Each("tcp.serversTransports", func(_ *tree.Node, _ tree.Path, e tree.Entry) {
-			named = e.Value.Get(strings.TrimSuffix(own.Value, "@file"))
+			named = e.Value.Get(objectid.Named(own.Value).Key())
 		})
 		if named == nil || named.Kind != tree.Mapping || named.Get(setting.Key) != nil {
 			return false // the checker reports a missing transport

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/provider/ingressnginx"
 )
 
@@ -43,7 +44,7 @@ var traefikAnnotations = map[string]func(s *settings, value string) error{
 	},
 	"router.tls.options": func(s *settings, value string) error {
 		s.tls = true
-		if !strings.Contains(value, "@") {
+		if !objectid.HasProvider(value) {
 			return errors.New("it lacks the provider, such as shop-mutual@" + CustomProvider)
 		}
 		if err := s.options.checkCrossProvider(s.ingress.Metadata.Namespace, value); err != nil {
@@ -92,7 +93,7 @@ var traefikAnnotations = map[string]func(s *settings, value string) error{
 func (s *settings) annotatedNames(value string) ([]string, error) {
 	names := split(value)
 	for _, name := range names {
-		if !strings.HasSuffix(name, "@file") && !strings.HasSuffix(name, "@"+CustomProvider) {
+		if from := objectid.Named(name).Provider(); from != objectid.File && from != CustomProvider {
 			return nil, fmt.Errorf("%q is neither in a file, such as auth@file, nor one of Traefik's kinds, such as "+
 				"shop-auth@%s", name, CustomProvider)
 		}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/provider"
 	"github.com/weirlb/weir/internal/provider/dynamic"
 	"github.com/weirlb/weir/internal/provider/kubernetes"
@@ -272,14 +273,14 @@ func (c *custom) namespaceOf(ref dynamic.Tree) (string, error) {
 // named resolves a reference to a name in the configuration. A name with an @ belongs to a file or another provider.
 func (c *custom) named(kind string, ref dynamic.Tree) (string, error) {
 	name := ref.Text("name")
-	_, provider, foreign := strings.Cut(name, "@")
+	provider := objectid.Named(name).Provider()
 	switch {
 	case name == "":
 		return "", nil
 	case strings.HasPrefix(strings.ToLower(provider), "kubernetes") && !c.CrossNamespace:
 		return "", fmt.Errorf("%s may be in another namespace: write its own name, without the provider, or set "+
 			"allowCrossNamespace", name)
-	case foreign:
+	case objectid.HasProvider(name):
 		return name, c.checkCrossProvider(c.object.Metadata.Namespace, name)
 	}
 	namespace, err := c.namespaceOf(ref)

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/provider"
 	"github.com/weirlb/weir/internal/provider/dynamic"
 	"github.com/weirlb/weir/internal/rule"
@@ -22,7 +23,8 @@ func Reconcile(items []provider.Item) {
 }
 
 func fromIngress(path string) bool {
-	return strings.HasSuffix(path, "@"+IngressProvider) || strings.HasSuffix(path, "@"+NginxProvider)
+	from := objectid.Parse(path).Provider()
+	return from == IngressProvider || from == NginxProvider
 }
 
 // preferOwnObjects resolves the names in Ingress annotations. An Ingress gets the object in its own namespace, even if
@@ -30,7 +32,7 @@ func fromIngress(path string) bool {
 func preferOwnObjects(items []provider.Item) {
 	defined := make(map[string]bool)
 	for _, item := range items {
-		if strings.HasSuffix(item.Path, "@"+CustomProvider) {
+		if objectid.Parse(item.Path).Provider() == CustomProvider {
 			defined[item.Path] = true
 		}
 	}
@@ -52,7 +54,7 @@ func withOwnObjects(item provider.Item, bothExist func(shared, own string) bool)
 	namespace = namespace[strings.LastIndexByte(namespace, '.')+1:]
 	resolve := func(kind string, reference any) (string, bool) {
 		name, _ := reference.(string)
-		if !strings.HasSuffix(name, "@"+CustomProvider) {
+		if objectid.Named(name).Provider() != CustomProvider {
 			return "", false
 		}
 		rest, own := strings.CutPrefix(name, joinedName(namespace, ""))
@@ -104,7 +106,7 @@ const (
 
 // ScaleOf returns NoScale unless the item is an HTTP router from Kubernetes without parents.
 func ScaleOf(item provider.Item) Scale {
-	_, from, _ := strings.Cut(item.Path, "@")
+	from := objectid.Parse(item.Path).Provider()
 	switch value := dynamic.AsTree(item.Value); {
 	case !strings.HasPrefix(item.Path, "http.routers.") || value == nil || value["parentRefs"] != nil:
 	case from == Provider, from == NginxProvider, from == IngressProvider && value["ruleSyntax"] == nil:
@@ -166,7 +168,7 @@ func liftNarrowRouters(items []provider.Item) {
 			if protected {
 				broader = topOpen[scope{host, path}]
 			}
-			if protected || strings.HasSuffix(r.item.Path, "@"+IngressProvider) {
+			if protected || objectid.Parse(r.item.Path).Provider() == IngressProvider {
 				broader = max(broader, highestBroader(top, scope{host, path}))
 			}
 			if broader > 0 { // the next 1<<15 priorities are free, see rank
@@ -227,7 +229,7 @@ func (r *scaledRouter) hasMiddlewares() bool {
 // mayRestrict reports whether a router or one of its children may deny requests.
 func (r *scaledRouter) mayRestrict() bool {
 	tls := r.value.Child("tls")
-	service, _, _ := strings.Cut(r.value.Text("service"), "@")
+	service := objectid.Named(r.value.Text("service")).Base()
 	return r.value["middlewares"] != nil || tls["options"] != nil ||
 		slices.Contains([]string{"", "403", "404", "503"}, service)
 }

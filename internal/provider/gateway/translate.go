@@ -9,9 +9,9 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/provider"
 	"github.com/weirlb/weir/internal/provider/dynamic"
 )
@@ -122,10 +122,6 @@ func assignedAddresses(t *translator) map[string]netip.Addr {
 // add defines an object, unless its path is taken, and returns its full name. Several routes may need the same one.
 // Routes that may define a path with different values must share a fact.
 func (t *translator) add(path, from string, value any) (name string) {
-	section, name, _ := strings.Cut(path, ".")
-	if section != "entryPoints" {
-		_, name, _ = strings.Cut(name, ".")
-	}
 	path += "@" + t.provider
 	item, has := t.items[path]
 	if !has {
@@ -133,7 +129,7 @@ func (t *translator) add(path, from string, value any) (name string) {
 		t.items[path] = item
 	}
 	t.deps.define(item.Path)
-	return name + "@" + t.provider
+	return objectid.Parse(path).Name
 }
 
 func (t *translator) has(path string) bool {

@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"strings"
 
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/provider"
 	"github.com/weirlb/weir/internal/provider/dynamic"
 )
@@ -91,7 +92,7 @@ func (w *watcher) dangling(routers, items []provider.Item) map[[2]string]bool {
 				text, _ := element.(string)
 				for name := range strings.SplitSeq(text, ",") {
 					path := protocol + reference[1] + name
-					if _, exists := provider.Find(items, path); !exists && strings.HasSuffix(name, "@"+w.Provider) {
+					if _, exists := provider.Find(items, path); !exists && objectid.Named(name).Provider() == w.Provider {
 						found[[2]string{i.Path, path}] = true
 					}
 				}

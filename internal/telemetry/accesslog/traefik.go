@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 // Traefik's dialect is for programs that were set up to read Traefik's access log, such as CrowdSec and fail2ban.
@@ -127,7 +129,7 @@ func appendLogEntry(dst []byte, r *Record) []byte {
 // ProviderSuffix returns what Traefik adds to the name of a router or a service: "@file" for an object of the
 // configuration files, and "" for the other objects, whose names already end in their provider.
 func ProviderSuffix(name string) string {
-	if name == "" || strings.Contains(name, "@") {
+	if name == "" || objectid.HasProvider(name) {
 		return ""
 	}
 	return "@file"

@@ -178,7 +178,7 @@ func init() {
 }
 
 // utilities are packages that import nothing of weir, and that every package may import.
-var utilities = []string{"internal/backoff", "internal/command", "internal/file/statefile", "internal/file/textfile", "internal/flavor", "internal/httpclient", "internal/memory", "internal/multimap", "internal/network/ipset", "internal/panics", "internal/provider/sorted", "internal/variable"}
+var utilities = []string{"internal/backoff", "internal/command", "internal/file/statefile", "internal/file/textfile", "internal/flavor", "internal/httpclient", "internal/memory", "internal/multimap", "internal/network/ipset", "internal/objectid", "internal/panics", "internal/provider/sorted", "internal/variable"}
 
 // testsMayImport lists further packages that tests may import: those of all packages ("*") and of some.
 var testsMayImport = map[string][]string{

@@ -12,9 +12,6 @@ import (
 	"github.com/weirlb/weir/internal/provider/sorted"
 )
 
-// FromKubernetes reports whether the object at a path comes from a Kubernetes namespace.
-func FromKubernetes(path string) bool { return strings.Contains(path, "@kubernetes") }
-
 // Certificate is a certificate of the configuration.
 type Certificate struct {
 	Path  string

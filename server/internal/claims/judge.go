@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 // rank is the age and the namespace of a claim.
@@ -90,7 +92,7 @@ func (j *judge) collect(text string, wildcard *name) *name {
 	}
 	var offers []offer
 	for _, c := range j.listing.Get(text) {
-		if FromKubernetes(c.Path) {
+		if objectid.FromKubernetes(c.Path) {
 			offers = append(offers, j.offersFor(c)...)
 		} else {
 			n.reserved = true

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/acme"
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/server/internal/certindex"
 	"github.com/weirlb/weir/server/internal/claims"
 )
@@ -41,7 +42,7 @@ type configuredCertificate struct {
 
 func newConfiguredCertificate(at string, p Certificate, parsed *tls.Certificate) *configuredCertificate {
 	claimed := claims.Certificate{Path: at, Names: certindex.Names(parsed.Leaf), Chain: parsed.Certificate}
-	return &configuredCertificate{p, parsed, at, claimed, claims.FromKubernetes(at)}
+	return &configuredCertificate{p, parsed, at, claimed, objectid.FromKubernetes(at)}
 }
 
 // limitedCertificate is a configured certificate with the limits that the claims set.
@@ -207,7 +208,7 @@ func (s *certificateSources) explicitDefault(cfg *config.Config) (index int, ok 
 	own := slices.IndexFunc(s.configured, func(c *configuredCertificate) bool { return !c.kubernetes })
 	first, store, p := s.configured[0].at, cfg.TLS.Stores["default"], cfg.Providers
 	named := p != nil && p.KubernetesCRD != nil && p.KubernetesCRD.DefaultTLSNamespace != "" ||
-		strings.Contains(first, "@kubernetesingressnginx.") // only defaultSSLCertificate defines this store
+		objectid.ProviderOf(first) == "kubernetesingressnginx" // only defaultSSLCertificate defines this store
 	if strings.HasPrefix(first, "tls.stores.") && (own < 0 || store != nil && store.SelfSigned || named) {
 		return 0, true
 	}

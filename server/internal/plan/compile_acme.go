@@ -14,6 +14,7 @@ import (
 	"github.com/weirlb/weir/internal/acme"
 	"github.com/weirlb/weir/internal/file/textfile"
 	"github.com/weirlb/weir/internal/flavor"
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/rule"
 	"github.com/weirlb/weir/server/internal/claims"
 	"github.com/weirlb/weir/server/internal/control"
@@ -37,7 +38,7 @@ func (c *compiler) compileACME() {
 		if !use.passthrough {
 			r.specs = c.specs(p.Resolvers, use)
 		}
-		if !claims.FromKubernetes(use.at) {
+		if !objectid.FromKubernetes(use.at) {
 			r.reserved.Names = slices.Concat(use.names(1)...)
 		}
 		s.requests = append(s.requests, r)

@@ -9,6 +9,7 @@ import (
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/discovery"
 	"github.com/weirlb/weir/internal/aws/ec2"
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -23,7 +24,7 @@ func (c *compiler) addSources(pool *Pool, at string, d config.Discovery, scheme 
 		}
 	}
 	service := strings.TrimSuffix(at, ".loadBalancer")
-	if provider := ProviderOf(service); provider != "" {
+	if provider := objectid.ProviderOf(service); provider != "" {
 		pool.Sources = append(pool.Sources, Source{Provided: &ProvidedService{provider, service, scheme}})
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/middleware"
 	"github.com/weirlb/weir/server/internal/control"
@@ -29,7 +30,7 @@ type HTTPMiddleware struct {
 func (c *compiler) httpMiddleware(name string, m *config.HTTPMiddleware) HTTPMiddleware {
 	at, p := "http.middlewares."+name, HTTPMiddleware{Spec: middlewares.Spec{Config: *m}}
 	// Annotations follow ingress-nginx.
-	p.Traefik = c.cfg.HasTraefikDefaults() && !strings.HasPrefix(ProviderOf(at), "kubernetesingress")
+	p.Traefik = c.cfg.HasTraefikDefaults() && !strings.HasPrefix(objectid.ProviderOf(at), "kubernetesingress")
 	switch {
 	case m.BasicAuth != nil:
 		p.Users = readUsers(c, at+".basicAuth", m.BasicAuth.Users, m.BasicAuth.UsersFile, middleware.NewBasicUsers)

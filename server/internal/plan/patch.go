@@ -7,6 +7,7 @@ import (
 	"weak"
 
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/provider/sorted"
 	"github.com/weirlb/weir/server/internal/claims"
 	"github.com/weirlb/weir/server/internal/control"
@@ -134,7 +135,7 @@ func withPaths[T any](list []T, paths []string, pathOf func(T) string) []T {
 // needsService reports whether a service has to stay. A built-in service exists only while something refers to it.
 func (p *Plan) needsService(key ServiceKey) bool {
 	switch {
-	case !strings.HasSuffix(key.Name, "@internal"),
+	case objectid.Named(key.Name).Provider() != objectid.Internal,
 		anyValue(p.Routers, func(r Router) bool { return r.Service == key }),
 		anyValue(p.UDPRouters, func(r UDPRouter) bool { return r.Service == key }):
 		return true

@@ -7,7 +7,6 @@ import (
 	"net/url"
 	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/weirlb/weir/config"
@@ -170,15 +169,6 @@ type ProvidedService struct {
 	Provider string
 	Service  string // path in the configuration, such as http.services.shop@docker
 	Scheme   string // empty for TCP and UDP
-}
-
-// ProviderOf returns the provider in a path such as http.routers.shop@docker.rule, or "" for an object from the files.
-func ProviderOf(path string) string {
-	_, rest, _ := strings.Cut(path, "@")
-	if end := strings.IndexAny(rest, ".["); end >= 0 {
-		return rest[:end]
-	}
-	return rest
 }
 
 // OnDemand says how to start the servers of a pool. The zero value does nothing.

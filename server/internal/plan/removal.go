@@ -5,6 +5,7 @@ import (
 	"maps"
 	"strings"
 
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/upstream"
 )
@@ -112,7 +113,7 @@ func routersOf(p *Plan) map[string]string {
 // isFurtherBlocker reports whether a router is one of the numbered routers that block for a broken router. Repairing
 // that router removes them.
 func (p *Plan) isFurtherBlocker(router ServiceKey) bool {
-	return strings.Contains(router.Name, "#") &&
+	return objectid.Named(router.Name).IsNumbered() &&
 		(router.Protocol == HTTP && p.HTTP.Routers[router.Name].Service == unavailable ||
 			router.Protocol == TCP && p.Routers[router.Name].Service.Name == unavailable)
 }

@@ -2,10 +2,11 @@ package plan
 
 import (
 	"hash/maphash"
-	"regexp"
 	"slices"
 	"strings"
 	"weak"
+
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 // Scope names the routers, services and middlewares that Patch has replaced.
@@ -39,7 +40,7 @@ func scopeOf(paths []string, old, now *Plan) Scope {
 			}
 		}
 		for _, name := range compiled {
-			if contains(paths, section+blocked(name)) {
+			if contains(paths, blocked(section+name)) {
 				all = append(all, name)
 			}
 		}
@@ -57,16 +58,19 @@ func scopeOf(paths []string, old, now *Plan) Scope {
 	}
 }
 
-var blockerNumber = regexp.MustCompile(`#\d+@`)
-
-// blocked returns the name or path of the broken router that a router such as admin#2@docker blocks for. It returns
-// other names unchanged.
-func blocked(router string) string { return blockerNumber.ReplaceAllString(router, "@") }
+// blocked returns the path of the provider's broken router that a router such as http.routers.admin#2@docker blocks
+// for. It returns other paths unchanged.
+func blocked(path string) string {
+	if id := objectid.Parse(path); id.IsNumbered() && id.Provider() != "" {
+		return id.Unnumbered().Path()
+	}
+	return path
+}
 
 // Within reports whether a path leads to one of the objects at the given sorted paths, or to a value in one.
 func Within(objects []string, path string) bool {
 	for ; path != ""; path = path[:max(strings.LastIndexAny(path, ".["), 0)] {
-		if contains(objects, path) || strings.Contains(path, "#") && contains(objects, blocked(path)) {
+		if contains(objects, path) || contains(objects, blocked(path)) {
 			return true
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
@@ -55,7 +56,7 @@ func Compile(cfg *config.Config, objects []*config.Provided, compile CompileFunc
 
 func (c *Compilation) reject(problems config.Problems) {
 	for _, problem := range problems {
-		c.Rejected = append(c.Rejected, Rejection{plan.ProviderOf(problem.Path), problem})
+		c.Rejected = append(c.Rejected, Rejection{objectid.ProviderOf(problem.Path), problem})
 	}
 }
 

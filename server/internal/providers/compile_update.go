@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
@@ -24,7 +25,7 @@ func referencesOf(o *config.Provided) (keys []string) {
 	}
 	child := hasParents(o)
 	for name := range o.Names() {
-		if strings.Contains(name, "@") {
+		if objectid.HasProvider(name) {
 			keys = append(keys, name)
 		}
 		if child {
@@ -36,8 +37,7 @@ func referencesOf(o *config.Provided) (keys []string) {
 
 // parentKey ignores the provider of a router's name, which parentRefs may omit.
 func parentKey(router string) string {
-	plain, _, _ := strings.Cut(router, "@")
-	return "parent " + plain
+	return "parent " + objectid.Named(router).Base()
 }
 
 // hasParents reports whether a router or one of its alternatives has parentRefs. o may be nil.
@@ -113,12 +113,12 @@ func (u *updater) dependents(changes []change) []string {
 			return
 		}
 		all[path] = true
-		protocol, kind, name := splitPath(path)
-		if kind == "routers" || kind == "certificates" || kind == "claims" { // canReplace rules out parents
+		id := objectid.Parse(path)
+		if id.IsRouter() || id.Kind == "certificates" || id.Kind == "claims" { // canReplace rules out parents
 			return
 		}
-		for user := range u.old.references.find(name) {
-			if section, _, _ := splitPath(user); section == protocol || section == "entryPoints" || protocol == "tls" {
+		for user := range u.old.references.find(id.Name) {
+			if section := objectid.Parse(user).Protocol; section == id.Protocol || section == "entryPoints" || id.Protocol == "tls" {
 				add(user)
 			}
 		}
@@ -140,16 +140,16 @@ func inSection(paths []string, section string) bool {
 
 // canReplace reports whether an excerpt can show all effects of an object.
 func (u *updater) canReplace(path string) bool {
-	switch protocol, kind, name := splitPath(path); {
-	case !u.old.updatable[protocol], !strings.Contains(name, "@"), u.now.cfg.MayReferTo(name):
+	switch id := objectid.Parse(path); {
+	case !u.old.updatable[id.Protocol], !objectid.HasProvider(id.Name), u.now.cfg.MayReferTo(id.Name):
 		return false
-	case protocol == "tls":
-		return kind == "certificates" || kind == "claims" || kind == "options" && !strings.HasPrefix(name, "default@")
-	case kind == "routers": // the routers that block for a broken router have a #
-		return !strings.Contains(name, "#") && len(slices.Collect(u.old.references.find(parentKey(name)))) == 0 &&
+	case id.Protocol == "tls":
+		return id.Kind == "certificates" || id.Kind == "claims" || id.Kind == "options" && id.Base() != "default"
+	case id.IsRouter(): // the routers that block for a broken router have a #
+		return !id.IsNumbered() && len(slices.Collect(u.old.references.find(parentKey(id.Name)))) == 0 &&
 			!hasParents(findObject(u.old.objects, path)) && !hasParents(findObject(u.now.objects, path))
 	default:
-		return kind == "services" || kind == "middlewares" || kind == "serversTransports"
+		return id.Kind == "services" || id.Kind == "middlewares" || id.Kind == "serversTransports"
 	}
 }
 

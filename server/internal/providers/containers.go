@@ -15,6 +15,7 @@ import (
 
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/panics"
 	"github.com/weirlb/weir/internal/provider"
 	"github.com/weirlb/weir/internal/provider/docker"
@@ -240,5 +241,5 @@ func (c *sharedContainers) emitAll(emit objectsFunc) {
 // a private network does. It is safe on any goroutine.
 func (c *sharedContainers) isNodeLocal(service plan.ServiceKey, server netip.AddrPort) bool {
 	global := c.globalAddrs.Load()
-	return strings.HasSuffix(service.Name, "@docker") && (global == nil || !(*global)[server.Addr()])
+	return objectid.Named(service.Name).Provider() == "docker" && (global == nil || !(*global)[server.Addr()])
 }

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/provider/dynamic"
 	"github.com/weirlb/weir/internal/provider/gateway"
 )
@@ -27,7 +28,7 @@ func addIngressOptions(o *gateway.Options, cfg *config.Config, all []config.Ingr
 			name = cmp.Or(settings.TLS.Options, name)
 		}
 		options := cfg.TLS.Options[name]
-		mutual := strings.Contains(name, "@") || // a provider's options may change at any time
+		mutual := objectid.HasProvider(name) || // a provider's options may change at any time
 			options != nil && options.ClientAuth != nil &&
 				strings.HasPrefix(options.ClientAuth.ClientAuthType, "Require")
 		if mutual {

@@ -205,10 +205,3 @@ func differing(before, after []*config.Provided) iter.Seq2[*config.Provided, *co
 		}
 	}
 }
-
-// splitPath splits a path such as http.routers.shop@docker. The name may contain dots.
-func splitPath(path string) (protocol, kind, name string) {
-	protocol, rest, _ := strings.Cut(path, ".")
-	kind, name, _ = strings.Cut(rest, ".")
-	return protocol, kind, name
-}

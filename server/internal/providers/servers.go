@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/topology"
@@ -59,7 +59,7 @@ func (m *Manager) updateServers(now time.Time) {
 			r := latest.of(service.Provider)
 			endpoints, known := r.content.servers(service)
 			h, wasHeld := before[service.Service]
-			_, _, name := splitPath(service.Service)
+			name := objectid.Parse(service.Service).Name
 			// a failover there must not wait for stopped servers
 			inFiles := len(endpoints) == 0 && m.active.MayReferTo(name)
 			switch {
@@ -102,8 +102,8 @@ func (m *Manager) setServers(paths []string, results *Results, now time.Time, ch
 	slices.Sort(paths)
 	var keys []plan.ServiceKey
 	for _, path := range slices.Compact(paths) {
-		protocol, _, name := splitPath(path)
-		keys = append(keys, plan.Protocol(protocol).Key(name))
+		id := objectid.Parse(path)
+		keys = append(keys, plan.Protocol(id.Protocol).Key(id.Name))
 	}
 	lookup := func(service plan.ProvidedService, current []upstream.Endpoint) (topology.ProvidedServers, bool) {
 		r := results.of(service.Provider)
@@ -120,7 +120,7 @@ func (m *Manager) setServers(paths []string, results *Results, now time.Time, ch
 func changedServices(before, after *Results) (paths []string) {
 	for old, now := range differing(before.Objects(), after.Objects()) {
 		path := cmp.Or(now, old).Path
-		if _, kind, _ := splitPath(path); kind == "services" {
+		if id := objectid.Parse(path); id.Kind == "services" {
 			paths = append(paths, path)
 		}
 	}
@@ -142,9 +142,9 @@ func (m *Manager) rerouted(latest *Results) map[string]bool {
 				return
 			}
 			found[o.Path] = true
-			protocol, _, _ := splitPath(o.Path)
+			protocol := objectid.Parse(o.Path).Protocol
 			for name := range o.Names() {
-				if strings.Contains(name, "@") {
+				if objectid.HasProvider(name) {
 					add(findObject(objects, protocol+".services."+name))
 					add(findObject(objects, protocol+".middlewares."+name))
 				}

@@ -4,9 +4,9 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/topology"
@@ -50,7 +50,7 @@ func narrow(v *topology.View, f admin.Filter) *topology.View {
 	if f.ProvidedServices {
 		out.HTTP.Services = maps.Clone(out.HTTP.Services)
 		maps.DeleteFunc(out.HTTP.Services, func(name string, _ *exchange.Service) bool {
-			return !strings.Contains(name, "@")
+			return !objectid.HasProvider(name)
 		})
 	}
 	selected := func(key plan.ServiceKey) bool {
@@ -130,7 +130,7 @@ func routerStates(v *topology.View, f admin.Filter) (all []admin.Router) {
 // routerNames returns the sorted names of the routers that a filter selects and that keep returns true for.
 func routerNames[R any](routers map[string]R, f admin.Filter, keep func(R) bool) (names []string) {
 	for name, r := range only(routers, f.Router, f.Router) {
-		if (!f.ProvidedRouters || strings.Contains(name, "@")) && keep(r) {
+		if (!f.ProvidedRouters || objectid.HasProvider(name)) && keep(r) {
 			names = append(names, name)
 		}
 	}
