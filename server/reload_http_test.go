@@ -303,7 +303,7 @@ tls:
   options: { mutual: { clientAuth: { caFiles: [ %[5]s ], clientAuthType: RequireAndVerifyClientCert } } }
 `, "`", app.addr, cert.CertFile, cert.KeyFile, ca.File)
 	p := mustCompile(t, text)
-	if len(p.Warnings) != 1 || !strings.Contains(p.Warnings[0], "different tls.options for a.example at entrypoint web") {
+	if len(p.Warnings) != 1 || !strings.Contains(p.Warnings[0].Error(), "different tls.options for a.example at entrypoint web") {
 		t.Errorf("warnings %q", p.Warnings)
 	}
 	front := p.Entrypoints["web"].HTTP

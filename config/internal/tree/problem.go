@@ -17,14 +17,16 @@ type Problem struct {
 	Hint    string `json:"hint,omitempty"` // how to fix it; may be empty
 }
 
-// Error returns the problem on one line: file:line:col: path: message (hint).
+// Error returns the problem on one line: file:line:col: path: message (hint). It omits the empty parts.
 func (p Problem) Error() string {
 	var b strings.Builder
 	b.WriteString(p.File)
 	if p.Line > 0 {
 		fmt.Fprintf(&b, ":%d:%d", p.Line, p.Col)
 	}
-	b.WriteString(": ")
+	if b.Len() > 0 {
+		b.WriteString(": ")
+	}
 	if p.Path != "" {
 		b.WriteString(p.Path)
 		b.WriteString(": ")

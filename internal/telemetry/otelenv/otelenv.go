@@ -18,7 +18,7 @@ import (
 // Environment connects the variables to a configuration.
 type Environment struct {
 	Written func(key string) bool              // reports whether the configuration has a key, such as tracing.sampleRate
-	Warn    func(message, hint string)         // reports an ignored variable
+	Warn    func(at, message, hint string)     // reports an ignored variable
 	ReadPEM func(variable, file string) string // returns "" if the name is empty or the file is unusable
 }
 
@@ -43,7 +43,7 @@ func (e Environment) Apply(o *otlp.Options, rate *float64) {
 
 // ignore warns about a variable. It omits the value, which may be secret.
 func (e Environment) ignore(variable, want string) {
-	e.Warn("tracing: the environment variable "+variable+" is ignored", "set it to "+want)
+	e.Warn("tracing", "the environment variable "+variable+" is ignored", "set it to "+want)
 }
 
 // exporterVariable returns the name of an exporter's variable: the one for traces if it is set, or the general one.

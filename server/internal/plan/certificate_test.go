@@ -156,7 +156,7 @@ func TestClaimWithoutCertificate(t *testing.T) {
 		t.Errorf("certificates %+v, self-signed default: %t", p.Certificates, p.SelfSigned)
 	}
 	const want = "certificates from Kubernetes are not used for files.test (namespace aaa), shop.test (namespace aaa) ("
-	if len(p.Warnings) != 1 || !strings.HasPrefix(p.Warnings[0], want) {
+	if len(p.Warnings) != 1 || !strings.HasPrefix(p.Warnings[0].Error(), want) {
 		t.Errorf("warnings %q, want %q", p.Warnings, want)
 	}
 }

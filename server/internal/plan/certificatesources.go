@@ -26,7 +26,7 @@ type certificateSources struct {
 	assignment claims.Assignment                             // empty without certificates from Kubernetes
 	limited    map[*configuredCertificate]limitedCertificate // the certificates that do not serve exactly their names
 	loaded     []*tls.Certificate                            // Plan.Certificates after Load
-	warning    string                                        // about the claims; may be empty
+	warning    config.Problem                                // about the claims; may be zero
 	index      certindex.Index                               // of loaded; empty if there is nothing to order
 	orders     acme.Consolidation
 }
@@ -89,7 +89,7 @@ func (c *compiler) compileCertificates() {
 func (p *Plan) chooseCertificates(cfg *config.Config) {
 	s, before, first := &p.sources, p.sources.loaded, 0
 	p.Warnings = p.objectWarnings()
-	p.SelfSigned, s.warning = s.selfSigned, ""
+	p.SelfSigned, s.warning = s.selfSigned, config.Problem{}
 	if slices.ContainsFunc(s.configured, func(c *configuredCertificate) bool { return c.kubernetes }) {
 		first = p.applyClaims(cfg)
 	} else {
@@ -125,8 +125,8 @@ func (s *certificateSources) consolidate(reloaded bool) []acme.Spec {
 }
 
 // objectWarnings returns a copy of the warnings without the one about all claims together.
-func (p *Plan) objectWarnings() []string {
-	return slices.DeleteFunc(slices.Clone(p.Warnings), func(text string) bool { return text == p.sources.warning })
+func (p *Plan) objectWarnings() config.Problems {
+	return slices.DeleteFunc(slices.Clone(p.Warnings), func(w config.Problem) bool { return w == p.sources.warning })
 }
 
 // serve lists the certificates, beginning with the default. It omits the others that may serve no name.
@@ -151,8 +151,10 @@ func (p *Plan) applyClaims(cfg *config.Config) int {
 	s := &p.sources
 	s.assign()
 	if denied := s.assignment.Denied(); len(denied) > 0 {
-		s.warning = "certificates from Kubernetes are not used for " + Summarize(denied) +
-			" (files and the oldest claim on a host take precedence; tls.claims assigns hosts to namespaces)"
+		s.warning = config.Problem{
+			Message: "certificates from Kubernetes are not used for " + Summarize(denied),
+			Hint:    "files and the oldest claim on a host take precedence; tls.claims assigns hosts to namespaces",
+		}
 		p.Warnings = append(p.Warnings, s.warning)
 	}
 	first, explicit := s.explicitDefault(cfg)

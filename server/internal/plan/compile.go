@@ -27,7 +27,7 @@ type compiler struct {
 	custom   *CustomMiddlewares
 	plan     *Plan
 	problems config.Problems
-	warned   map[string]bool // the warnings that warn has added
+	warned   map[config.Problem]bool // the warnings that warn has added
 
 	lastOptions  *upstream.Options // see shareOptions
 	lastBalancer *Balancer
@@ -52,7 +52,7 @@ func Compile(custom *CustomMiddlewares, cfg *config.Config, files Files) (*Plan,
 		Admin: cfg.Admin.Address, Loops: cfg.Engine.Loops, MaxConnections: cfg.Engine.MaxConnections,
 		MaxMemory: cfg.Engine.MaxMemoryBytes,
 	}
-	c := &compiler{cfg: cfg, files: files, custom: custom, plan: p, warned: make(map[string]bool)}
+	c := &compiler{cfg: cfg, files: files, custom: custom, plan: p, warned: make(map[config.Problem]bool)}
 	c.udp, c.http = cmp.Or(cfg.UDP, &config.UDP{}), cmp.Or(cfg.HTTP, &config.HTTP{})
 	c.checkFlavor()
 	c.compileTCP()
@@ -73,9 +73,7 @@ func Compile(custom *CustomMiddlewares, cfg *config.Config, files Files) (*Plan,
 	}
 	p.Missing = cfg.Missing()
 	isolatePlaceholders(p)
-	for _, w := range cfg.Warnings() {
-		p.Warnings = append(p.Warnings, w.Error())
-	}
+	p.Warnings = append(p.Warnings, cfg.Warnings()...)
 	return p, nil
 }
 
@@ -103,11 +101,13 @@ func (c *compiler) ok(at string, err error) bool {
 	return err == nil
 }
 
-// warn adds a warning to the plan, unless the plan has it already.
-func (c *compiler) warn(text, hint string) {
-	if text = fmt.Sprintf("%s (%s)", text, hint); !c.warned[text] {
-		c.warned[text] = true
-		c.plan.Warnings = append(c.plan.Warnings, text)
+// warn adds a warning about the value at a path, unless the plan has it already. The path is empty if the warning is
+// about several objects.
+func (c *compiler) warn(at, message, hint string) {
+	w := config.Problem{Path: at, Message: message, Hint: hint}
+	if !c.warned[w] {
+		c.warned[w] = true
+		c.plan.Warnings = append(c.plan.Warnings, w)
 	}
 }
 

@@ -96,7 +96,7 @@ func (c *compiler) certificatesResolver(name string, a *config.ACME) acme.Resolv
 		}
 		if hint, err := acme.CheckDNSProvider(d.Provider); err != nil {
 			if message := err.Error(); c.cfg.Defaults == "traefik" && !flavor.Slim {
-				c.warn(at+": "+message+": stored certificates are served, but none is ordered or renewed", hint)
+				c.warn(at, message+": stored certificates are served, but none is ordered or renewed", hint)
 			} else {
 				c.fail(at+".dnsChallenge.provider", message, hint)
 			}
@@ -128,7 +128,7 @@ func (c *compiler) environmentPEM(at, variable, file string) string {
 		err = fmt.Errorf("%s is not in PEM format", file)
 	}
 	if err != nil {
-		c.warn(fmt.Sprintf("%s: cannot use %s: %v", at, variable, err), "correct the variable, or unset it")
+		c.warn(at, fmt.Sprintf("cannot use %s: %v", variable, err), "correct the variable, or unset it")
 		return ""
 	}
 	return string(text)
@@ -190,12 +190,12 @@ func (c *compiler) specs(resolvers []acme.Resolver, r resolverUse) (all []acme.S
 	}
 	sets := r.names(resolvers[i].MaxNames())
 	if len(sets) == 0 {
-		c.warn(r.at+": no certificate is ordered, because the rule names no host", "set tls.domains")
+		c.warn(r.at, "no certificate is ordered, because the rule names no host", "set tls.domains")
 	}
 	for _, names := range sets {
 		wildcard := slices.IndexFunc(names, func(n string) bool { return strings.HasPrefix(n, "*.") })
 		if wildcard >= 0 && !resolvers[i].SupportsWildcards() {
-			c.warn(r.at+": no certificate is ordered for "+names[wildcard],
+			c.warn(r.at, "no certificate is ordered for "+names[wildcard],
 				"wildcard certificates require dnsChallenge, which the resolver "+r.resolver+" does not have")
 			continue
 		}

@@ -208,7 +208,7 @@ func (c *compiler) addHostTLS(hosts map[rule.HostPattern]string, entrypoint stri
 		}
 		hosts[host] = c.httpTLS(c.cfg.ConflictTLSOptions())
 		const format = "http.routers.%s and another router have different tls.options for %s at entrypoint %s: %s"
-		c.plan.Warnings = append(c.plan.Warnings, fmt.Sprintf(format, router, host.Name, entrypoint, result))
+		c.warn("", fmt.Sprintf(format, router, host.Name, entrypoint, result), "")
 	}
 }
 

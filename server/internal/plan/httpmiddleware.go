@@ -47,7 +47,7 @@ func (c *compiler) httpMiddleware(name string, m *config.HTTPMiddleware) HTTPMid
 	default:
 		var err error
 		if p.plugin, err = c.plugins(name).HTTP(m); c.ok(at, err) && p.plugin != nil && p.plugin.Warning != "" {
-			c.warn(at+": "+p.plugin.Warning, "check their spelling")
+			c.warn(at, p.plugin.Warning, "check their spelling")
 		}
 	}
 	return p

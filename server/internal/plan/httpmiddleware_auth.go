@@ -40,7 +40,7 @@ func skipInvalidUsers[T any](c *compiler, at string, lines []string, parse func(
 		if _, err := parse(lines[i : i+1]); err != nil && hasHash {
 			invalid[user] = true
 			cause := strings.TrimPrefix(err.Error(), "line 1: ")
-			c.plan.Warnings = append(c.plan.Warnings, fmt.Sprintf("%s: the user in line %d cannot log in: %s", at, i+1, cause))
+			c.warn(at, fmt.Sprintf("the user in line %d cannot log in: %s", i+1, cause), "")
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(lines), func(line string) bool {

@@ -3,7 +3,6 @@ package plan
 import (
 	"maps"
 	"slices"
-	"strings"
 	"weak"
 
 	"github.com/weirlb/weir/config"
@@ -47,17 +46,13 @@ func (p *Plan) Patch(paths []string, old, now *Plan, cfg *config.Config) *Plan {
 // warnings replaces the warnings about the patched objects.
 func (x *patcher) warnings() bool {
 	old, now := x.old.objectWarnings(), x.now.objectWarnings()
-	without := func(all, some []string) []string {
-		slices.Sort(some)
-		return slices.DeleteFunc(slices.Clone(all), func(text string) bool { return contains(some, text) })
-	}
-	removed, added := without(old, now), without(now, old)
-	for _, text := range slices.Concat(removed, added) {
-		if !slices.ContainsFunc(strings.Split(text, ": "), func(part string) bool { return Within(x.paths, part) }) {
+	removed, added := withoutWarnings(old, now), withoutWarnings(now, old)
+	for _, w := range slices.Concat(removed, added) {
+		if !Within(x.paths, w.Path) {
 			return false
 		}
 	}
-	kept := without(x.base.Warnings, removed)
+	kept := withoutWarnings(x.base.Warnings, removed)
 	x.next.Warnings = append(kept, added...)
 	return len(kept)+len(removed) == len(x.base.Warnings)
 }

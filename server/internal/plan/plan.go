@@ -49,7 +49,7 @@ type Plan struct {
 	VirtualIPs   []vip.Address    // virtual IPs
 	BGP          *config.BGP      // nil if no address is announced
 	Witnesses    []netip.Addr     // hosts that decide whether an isolated node may own virtual IPs
-	Warnings     []string         // valid settings that are probably mistakes
+	Warnings     config.Problems  // valid settings that are probably mistakes
 	Missing      []config.Missing // objects that the files refer to and that no provider has defined yet
 
 	AddressConfigs []config.ClusterAddress // the drivers and conditions of VirtualIPs, in the same order

@@ -76,7 +76,7 @@ func (c *compiler) checkRevocationList(at, file string, der []byte, cas []*x509.
 		c.fail(at, fmt.Sprintf("%s has a list from %s that is signed by none of the CAs in caFiles", file, list.Issuer),
 			"add the CA that signed the list")
 	case !list.NextUpdate.IsZero() && time.Now().After(list.NextUpdate):
-		c.warn(fmt.Sprintf("%s: %s expired on %s, but is still used", at, file, list.NextUpdate.Format(time.DateOnly)),
+		c.warn(at, fmt.Sprintf("%s expired on %s, but is still used", file, list.NextUpdate.Format(time.DateOnly)),
 			"get a new list from the CA")
 	}
 }

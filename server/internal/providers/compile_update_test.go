@@ -80,16 +80,17 @@ func compareCompilations(from, full, updated *Compilation) string {
 	outcomeOf := func(c *Compilation) outcome {
 		o := outcome{Plan: *c.Plan, Steps: plan.Diff(from.Plan, c.Plan), Changes: plan.ChangesOf(from.Plan, c.Plan)}
 		o.Plan.Warnings, o.Plan.Missing = nil, append([]config.Missing{}, c.Plan.Missing...)
-		for _, text := range c.Plan.Warnings {
-			if text, _, _ = strings.Cut(text, " ("); !strings.Contains(text, "self-signed") {
-				o.Plan.Warnings = append(o.Plan.Warnings, text)
+		for _, w := range c.Plan.Warnings {
+			if !strings.Contains(w.Message, "self-signed") {
+				w.Hint = ""
+				o.Plan.Warnings = append(o.Plan.Warnings, w)
 			}
 		}
 		for _, r := range c.Rejected {
 			o.Rejected = append(o.Rejected, r.Path+": "+r.Message)
 		}
 		slices.Sort(o.Rejected)
-		slices.Sort(o.Plan.Warnings)
+		slices.SortFunc(o.Plan.Warnings, func(a, b config.Problem) int { return strings.Compare(a.Error(), b.Error()) })
 		return o
 	}
 	want, got := outcomeOf(full), outcomeOf(updated)

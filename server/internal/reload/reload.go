@@ -318,9 +318,8 @@ func (r *Reloader) isActive(c *Candidate) bool {
 		return false
 	}
 	active := r.topology.Plan()
-	warnings := func(p *plan.Plan) []string { return slices.Sorted(slices.Values(p.Warnings)) }
-	return slices.Equal(active.Missing, c.Plan.Missing) && slices.Equal(warnings(active), warnings(c.Plan)) &&
-		len(plan.Diff(active, c.Plan)) == 0
+	sameWarnings := len(c.Plan.WarningsSince(active)) == 0 && len(active.WarningsSince(c.Plan)) == 0
+	return sameWarnings && slices.Equal(active.Missing, c.Plan.Missing) && len(plan.Diff(active, c.Plan)) == 0
 }
 
 // apply activates a candidate. If that fails, the previous configuration stays active.

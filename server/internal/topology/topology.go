@@ -204,7 +204,7 @@ func (t *Topology) Apply(to *plan.Plan, now time.Time) ([]plan.Step, error) {
 	if err := newApplier(t, to, steps, now).run(steps); err != nil {
 		return nil, err
 	}
-	known, missing := setOf(t.plan.Warnings), setOf(t.plan.Missing)
+	warnings, missing := to.WarningsSince(t.plan), setOf(t.plan.Missing)
 	to.KeepKernelFlows(t.plan)
 	t.plan = to
 	t.sortPools(steps)
@@ -214,10 +214,8 @@ func (t *Topology) Apply(to *plan.Plan, now time.Time) ([]plan.Step, error) {
 	t.accessLog.SetMissing(missingPaths(to))
 	t.http3.update()
 	t.updateQUICServers()
-	for _, text := range to.Warnings {
-		if !known[text] {
-			t.log.Warn(text)
-		}
+	for _, w := range warnings {
+		t.log.Warn(w.Error())
 	}
 	for _, m := range to.Missing {
 		if m.Provider == "" && !missing[m] {
