@@ -20,7 +20,7 @@
 //
 // Three tags classify keys for security. A key without the tag gets the strictest treatment:
 //
-//	secret:"..."   which part of the text a dump hides: all, hash, url, rule or no. See hide.go
+//	secret:"..."   which part of the text a dump hides: all, hash, url, rule or no. See dump_secrets.go
 //	provider:"..." whether providers may set the key: yes, pem, address, users or no. See decoder.admit
 //	restricts:"no" the middleware never refuses a request, and hides none of its headers from the server.
 //	               "yes" marks access control, which causes a warning if no router uses it

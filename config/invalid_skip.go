@@ -200,7 +200,7 @@ func (a *assembly) dropCertificates(root *tree.Node) {
 }
 
 // once converts the tree, without what is left out. Services, middlewares and TLS options are replaced by objects that let nothing through, so
-// that no request gets past a broken middleware. The checker replaces routers, see blocker.go.
+// that no request gets past a broken middleware. The checker replaces routers, see invalid_blocker.go.
 func (a *assembly) once(root *tree.Node, skips bool) (*Config, Problems) {
 	missing, leftOut, internals := slices.Clone(a.missing), a.leftOut, traefik.EnabledInternals(root)
 	syntax := ""
