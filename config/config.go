@@ -2,7 +2,6 @@ package config
 
 import (
 	"cmp"
-	"time"
 
 	"github.com/weirlb/weir/config/internal/traefik"
 	"github.com/weirlb/weir/config/internal/tree"
@@ -66,49 +65,9 @@ func (c *Config) TakenForTraefiks() bool {
 	return c.likeTraefik() && c.origin.Of("defaults").Line == 0
 }
 
-// Log configures the log of the process.
-type Log struct {
-	Level    string `yaml:"level" enum:"debug|info|warn|error" also:"trace=debug|fatal=error|panic=error" doc:"Minimum level of the messages to log."`
-	Format   string `yaml:"format" enum:"text|json" also:"common=text" doc:"Log format. text writes key=value pairs. json writes one JSON object per line."`
-	Failures bool   `yaml:"failures" doc:"Logs requests, connections and flows that weir or a server failed to serve, at most ten per second."`
-	Path     string `yaml:"path" secret:"no" doc:"File to write the log to. SIGUSR1 reopens the file. Default: standard error, which also receives the messages from before the configuration is read."`
-}
-
-func (l *Log) setDefaults() { *l = Log{Level: "info", Format: "text", Failures: true} }
-
-// Engine configures the event loops.
-type Engine struct {
-	Loops          int `yaml:"loops" min:"0" max:"1024" doc:"Number of event loops. 0 means one per CPU. A change requires a restart."`
-	MaxConnections int `yaml:"maxConnections" min:"0" doc:"Maximum number of client connections of the process. 0 means as many as the file descriptor limit allows. A change requires a restart."`
-
-	MaxMemoryBytes int `yaml:"maxMemoryBytes" min:"0" doc:"Memory limit of the process, at least 32 MiB. weir sheds load as traffic approaches the lowest of this limit, GOMEMLIMIT, the limit of its cgroup and the memory of the host. 0 means no limit of its own. A change requires a restart."`
-
-	UpgradeConnections  string   `yaml:"upgradeConnections" enum:"move|drain" default:"\"move\"" doc:"What weir upgrade does with relayed TCP connections that are plaintext or use TLS passthrough. move passes them to the new process. drain leaves them in the old process, like all other connections."`
-	UpgradeDrainTimeout Duration `yaml:"upgradeDrainTimeout" min:"0s" doc:"How long connections may stay open in the old process after weir upgrade. 0 means no limit."`
-}
-
-func (e *Engine) setDefaults() { e.UpgradeDrainTimeout = Duration(time.Hour) }
-
-func (e *Engine) check(c *checker) {
-	if e.MaxMemoryBytes > 0 && e.MaxMemoryBytes < 32<<20 {
-		c.fail("engine.maxMemoryBytes", "weir needs at least 32 MiB", "write the unit, as in 512MiB")
-	}
-}
-
-// Rollout says how a new configuration replaces the active one.
-type Rollout struct {
-	Trial        Duration `yaml:"trial" min:"0s" max:"10m" doc:"How long one node tests changed files, as weir config apply does, before all nodes activate them or none does. 0 means that each node activates its files immediately."`
-	AllowRemoval bool     `yaml:"allowRemoval" doc:"Activates this configuration without weir reload --yes even if it removes most of the active configuration. Default: false, or true with a warning if defaults is traefik."`
-}
-
 // Core has the keys of Traefik's section core that remain after loading.
 type Core struct {
 	StrictTLSOptions bool `yaml:"strictTLSOptions" doc:"If HTTP routers have different tls.options for one host, refuses all TLS connections to that host instead of using the default options."`
-}
-
-// AllowsRemoval reports whether this configuration takes effect even if it takes away most of what runs.
-func (c *Config) AllowsRemoval() bool {
-	return c.Rollout.AllowRemoval || c.likeTraefik() && !c.Written("rollout.allowRemoval")
 }
 
 // ConflictTLSOptions returns the name of the TLS options for a host whose routers disagree. It is empty for the default options.

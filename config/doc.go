@@ -29,4 +29,14 @@
 // comes from a flag, a WEIR_* variable, the file or the default. The rest passes
 // through it as one opaque value, because viper converts keys to lower case, splits
 // them at dots and drops empty maps.
+//
+// Most files have the types and checks of one section, and are named after it. The others are grouped by prefix:
+//
+//	load      finds, reads and merges files, flags and variables
+//	decode    fills the types from the merged tree
+//	check     validates what concerns several sections, and finds warnings
+//	invalid   skips or blocks invalid objects without lifting access control
+//	provided  adds the objects of providers
+//	problem   describes errors and suggests corrections
+//	dump      writes and hashes the effective configuration
 package config

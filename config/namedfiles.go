@@ -1,12 +1,8 @@
 package config
 
 import (
-	"bytes"
-	"crypto/sha256"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/maphash"
 	"slices"
 
 	"github.com/weirlb/weir/config/internal/tree"
@@ -150,59 +146,6 @@ func appendFiles(all []NamedFile, at string, files []string) []NamedFile {
 	}
 	return all
 }
-
-// setOrigin records the files from which the configuration was loaded.
-func (c *Config) setOrigin(files *sources) {
-	c.roots = slices.Clone(files.roots)
-	for _, s := range files.all {
-		c.sources = append(c.sources, s.file)
-		if kept, ok := files.kept[s.file]; ok {
-			s.data = kept
-		}
-		if c.assembly == nil || !c.assembly.files.unrelated[s.file] {
-			c.texts = append(c.texts, Text{s.file, s.data})
-		}
-	}
-	c.digest = files.digest(c.secrets())
-}
-
-// digest returns the digest of the watched files as they were loaded, and of the secrets, which it reads.
-func (s *sources) digest(secrets []string) digest {
-	var d digester
-	for _, f := range s.all {
-		if !s.fresh[f.file] || s.named.watched {
-			d.add(f.file, f.data)
-		}
-	}
-	d.files(secrets)
-	return d.sum()
-}
-
-// digest is a hash over the contents of a set of files. It is valid only in this process.
-type digest [sha256.Size]byte
-
-var digestSeed = maphash.MakeSeed()
-
-// digester computes a digest. An unreadable file is part of it, as unreadable.
-type digester struct{ all []byte }
-
-func (d *digester) add(file string, data []byte) {
-	d.all = binary.LittleEndian.AppendUint64(append(append(d.all, file...), 0), maphash.Bytes(digestSeed, data))
-}
-
-func (d *digester) files(files []string) {
-	var buf bytes.Buffer
-	for _, file := range files {
-		data, err := readInto(&buf, file)
-		if err != nil {
-			d.all = fmt.Appendf(d.all, "%q unreadable\n", file)
-			continue
-		}
-		d.add(file, data)
-	}
-}
-
-func (d *digester) sum() digest { return sha256.Sum256(d.all) }
 
 // CheckFiles checks that the files named by the configuration can be read and used.
 // The error is a [Problems]. It opens no socket.
