@@ -183,7 +183,8 @@ func (l *Confinement) narrow(e rule.Expr, f rule.Family) rule.Expr {
 
 // allowsEntryPoint always allows the entrypoints that the provider itself defines.
 func (l *Confinement) allowsEntryPoint(name, provider string) bool {
-	return l == nil || l.EntryPoints == nil || slices.Contains(l.EntryPoints, name) || objectid.ProviderOf(name) == provider
+	return l == nil || l.EntryPoints == nil || slices.Contains(l.EntryPoints, name) ||
+		objectid.ProviderOf(name) == provider
 }
 
 // allowsReference reports whether an object of a provider may refer to a name. A name without a provider is in the files.

@@ -132,7 +132,8 @@ func (c *checker) isLeftOutParent(name string) bool {
 // parentName resolves a name in the parentRefs of the router at a path. A name without a provider means a router of the same provider if there
 // is one, and otherwise a router of the files.
 func (c *checker) parentName(at, name string) string {
-	if own := name + "@" + objectid.ProviderOf(at); objectid.HasProvider(at) && !objectid.HasProvider(name) && c.asWritten("http.routers", own) != nil {
+	if own := name + "@" + objectid.ProviderOf(at); objectid.HasProvider(at) && !objectid.HasProvider(name) &&
+		c.asWritten("http.routers", own) != nil {
 		return own
 	}
 	return objectid.Named(name).Key()

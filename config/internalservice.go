@@ -79,7 +79,8 @@ func (c *checker) internalObject(name, section string) bool {
 		c.cfg.missing = append(c.cfg.missing, Missing{object: section + "." + name})
 		return true
 	}
-	if limit, ok := strings.CutPrefix(objectid.Named(name).Base(), traefik.TimeoutPrefix); ok && section == "http.middlewares" {
+	if limit, ok := strings.CutPrefix(objectid.Named(name).Base(), traefik.TimeoutPrefix); ok &&
+		section == "http.middlewares" {
 		total, err := time.ParseDuration(limit)
 		if err == nil && total > 0 && c.cfg.HTTP != nil { // without HTTP routers, nothing needs it
 			addTo(&c.cfg.HTTP.Middlewares, name, &HTTPMiddleware{Timeout: &RequestTimeout{Total: Duration(total)}})

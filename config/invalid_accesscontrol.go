@@ -42,7 +42,8 @@ func (r *restrictions) router(at string, w *writtenRouter) bool {
 	case slices.ContainsFunc(w.parents, func(parent string) bool { return r.asWritten("http.routers", r.parentName(at, parent)) == nil }):
 		return true // the unknown parent may have the login
 	}
-	return r.service(id.Protocol, w.service) || slices.ContainsFunc(w.middlewares, func(m string) bool { return r.middleware(id.Protocol, m) })
+	return r.service(id.Protocol, w.service) ||
+		slices.ContainsFunc(w.middlewares, func(m string) bool { return r.middleware(id.Protocol, m) })
 }
 
 func (r *restrictions) middleware(protocol, name string) bool {

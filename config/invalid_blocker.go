@@ -190,7 +190,8 @@ func (b *blocking) blockBelowParents(at string, w *writtenRouter, e rule.Expr, t
 		parent := b.working().byName[name]
 		switch {
 		case b.isLeftOutParent(name): // its blocker covers this router
-		case parent == nil || !b.confinementAt(at).allowsReference(name, objectid.ProviderOf(at)) || b.ways[name] > b.waysLeft:
+		case parent == nil || !b.confinementAt(at).allowsReference(name, objectid.ProviderOf(at)) ||
+			b.ways[name] > b.waysLeft:
 			known = false
 		case parent.service == "":
 			b.waysLeft -= b.ways[name]
