@@ -3,6 +3,7 @@
 package nat
 
 import (
+	"fmt"
 	"net/netip"
 	"sync"
 	"testing"
@@ -92,5 +93,29 @@ func TestPurgeWithUnreadEvents(t *testing.T) {
 				passes(t, pair[0], pair[1])
 			}
 		})
+	}
+}
+
+// A client's first SYN can reach a host just after it has lost the address. The connection must be able to move there.
+func TestConnectionWhoseSYNWasRouted(t *testing.T) {
+	t.Parallel()
+	s, a := newTier(t), tierFamilies[0]
+	service := a.service(Random)
+	service.Targets = service.Targets[:1]
+	f := s.load(service)
+	pair := s.connections(a, 1)[0]
+	client := addrOfEnd(pair[0].LocalAddr())
+	s.sh(s.balancer, "conntrack -F")
+	s.sh(s.balancer, fmt.Sprintf("conntrack -I -p tcp --state SYN_SENT -t 120 -s %v --sport %d -d %v --dport %d",
+		client.Addr(), client.Port(), a.virtual.Addr(), a.virtual.Port()))
+	f.onAddressAdded(a.virtual.Addr())
+	s.balancer.Do(func() { f.step(time.Now()) })
+
+	if _, err := pair[0].Write([]byte{1}); err != nil {
+		t.Fatal(err)
+	}
+	_ = pair[1].SetReadDeadline(time.Now().Add(10 * time.Second))
+	if _, err := pair[1].Read(make([]byte, 1)); err != nil {
+		t.Errorf("the server gets no data: %v", err)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"net/netip"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // purgeDelay is how long flows outlive the removal of their address, because servers may still reply through this host.
@@ -88,7 +90,29 @@ func (p *purger) purgeMovedFlows(removed bool, added map[netip.Addr]time.Time) e
 		p.pins.moved(moved, time.Now())
 		_ = p.kernel.loadPins(p.pins) // first, because the address may be back; runPins logs errors
 	}
-	return p.kernel.deleteFlows(moved)
+	if err := p.kernel.deleteFlows(moved); err != nil {
+		return err
+	}
+	return p.purgeRouted(added)
+}
+
+// purgeRouted deletes the entries of TCP packets that this host routed on because it did not have their address, as
+// happens just after it has lost the address. If such a connection moved here, its entry would prevent the translation.
+func (p *purger) purgeRouted(added map[netip.Addr]time.Time) error {
+	if len(added) == 0 {
+		return nil
+	}
+	var routed []tuple
+	err := p.kernel.eachMarked(0, func(fl *flow) {
+		_, isAdded := added[fl.local.Addr()]
+		if isAdded && fl.protocol == unix.IPPROTO_TCP && fl.status&(statusSeenReply|statusAssured|statusDNAT) == 0 {
+			routed = append(routed, fl.tuple())
+		}
+	})
+	if err != nil {
+		return err
+	}
+	return p.kernel.deleteFlows(routed)
 }
 
 // reportMoved handles a flow that is deleted here because its address has moved.
