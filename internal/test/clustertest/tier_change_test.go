@@ -49,7 +49,7 @@ func upgradeAll(a *action) {
 // reloadFirewalls flushes the rule sets. That ends the connections that a former owner still serves after a move.
 func reloadFirewalls(a *action) {
 	if a.handsOn() {
-		a.open(window{kind: lossWindow, onlyMoved: true})
+		a.open(window{kind: lossWindow, onlyMoved: true, alsoMoving: true})
 	}
 	for range 3 {
 		a.note("the firewalls are reloaded")

@@ -149,7 +149,11 @@ func (h *history) excuses(w *window, l loss) bool {
 	case w.onlyRelayed && !h.within(waitWindow, opened.service, opened.start, slow) && !h.within(outageWindow, opened.service, opened.start, slow):
 		return false
 	case w.onlyMoved:
-		return slices.ContainsFunc(h.tenures, func(t *tenure) bool { return t.from.After(opened.start) && t.from.Before(w.from) })
+		latest := w.from
+		if w.alsoMoving {
+			latest = w.to
+		}
+		return slices.ContainsFunc(h.tenures, func(t *tenure) bool { return t.from.After(opened.start) && t.from.Before(latest) })
 	case w.node != "":
 		return slices.ContainsFunc(h.tenures, func(t *tenure) bool { return t.node == w.node && t.to.After(opened.start) && t.from.Before(l.last.end) })
 	}

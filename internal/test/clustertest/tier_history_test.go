@@ -77,6 +77,7 @@ type window struct {
 	node        string // only connections that this node may have accepted
 	onlyRelayed bool   // only connections that were opened during another window, when weir may have relayed them
 	onlyMoved   bool   // only connections that an earlier move has left behind
+	alsoMoving  bool   // with onlyMoved, a move during the window counts too
 	doomed      bool   // connections from before it may also end later, when a node removes what is left of them
 	guarantee   string // that a forbidden request violates
 }
