@@ -21,23 +21,20 @@ const ownerFlag = 2
 // flush ruleset", and deletes it when the process exits. Older kernels do neither, so there the name includes the
 // process ID, which lets the next process delete the table.
 type processTable struct {
-	conn  *nftables.Conn // the owner
-	table *nftables.Table
-	owned bool
+	conn   *nftables.Conn
+	socket *netlink.Conn // the owner
+	table  *nftables.Table
+	owned  bool
 }
 
 // openProcessTable creates an empty table whose name begins with prefix. flag is ownerFlag, except in tests.
 func openProcessTable(prefix string, flag uint32) (*processTable, error) {
-	var socket *netlink.Conn
-	saveSocket := func(c *netlink.Conn) error {
-		socket = c
-		return nil
-	}
-	conn, err := nftables.New(nftables.AsLasting(), nftables.WithSockOptions(enlargeBuffers, saveSocket))
+	conn, socket, err := dialForRules()
 	if err != nil {
 		return nil, err
 	}
-	t := &processTable{conn: conn, table: tableOf(fmt.Sprintf("%s_%08x", prefix, rand.Uint32())), owned: true}
+	name := fmt.Sprintf("%s_%08x", prefix, rand.Uint32())
+	t := &processTable{conn: conn, socket: socket, table: tableOf(name), owned: true}
 	err = createTable(socket, t.table.Name, flag)
 	if errors.Is(err, unix.EINVAL) || errors.Is(err, unix.EOPNOTSUPP) {
 		t.table, t.owned = tableOf(fmt.Sprintf("%s_pid%d", prefix, os.Getpid())), false
@@ -47,7 +44,7 @@ func openProcessTable(prefix string, flag uint32) (*processTable, error) {
 		err = conn.Flush()
 	}
 	if err != nil {
-		_ = conn.CloseLasting()
+		_ = socket.Close()
 		return nil, fmt.Errorf("create the nftables table %s: %w", t.table.Name, err)
 	}
 	return t, nil
@@ -93,7 +90,7 @@ func (t *processTable) close() {
 	if t == nil {
 		return
 	}
-	_ = t.conn.CloseLasting() // deletes an owned table
+	_ = t.socket.Close() // deletes an owned table
 	if !t.owned {
 		_ = removeTable(t.table.Name) // otherwise processTables deletes it
 	}

@@ -110,10 +110,11 @@ var setIDMu sync.Mutex
 
 // replaceTable atomically replaces the rules for all services.
 func replaceTable(name string, services []Service, m *marks, from sources) error {
-	conn, err := dialNftables()
+	conn, socket, err := dialForRules()
 	if err != nil {
 		return err
 	}
+	defer socket.Close()
 	setIDMu.Lock()
 	defer setIDMu.Unlock()
 	b := &batch{conn: conn, table: tableOf(name), marks: m, sources: from}
