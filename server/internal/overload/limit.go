@@ -124,7 +124,7 @@ func findCgroup(root string) cgroup {
 		var g cgroup
 		switch {
 		case controllers == "":
-			g = readCgroup(filepath.Join(root, "sys/fs/cgroup"), path, "memory.max")
+			g = readCgroup(filepath.Join(root, "sys/fs/cgroup"), path, "memory.max", "memory.high")
 			g.v2 = true
 		case slices.Contains(strings.Split(controllers, ","), "memory"):
 			g = readCgroup(filepath.Join(root, "sys/fs/cgroup/memory"), path, "memory.limit_in_bytes")
@@ -137,14 +137,18 @@ func findCgroup(root string) cgroup {
 }
 
 // readCgroup reads a group and its ancestors. A container may see its own group at the root of the mount.
-func readCgroup(mount, path, limitFile string) (g cgroup) {
+func readCgroup(mount, path string, limitFiles ...string) (g cgroup) {
 	for path = filepath.Clean("/" + path); ; path = filepath.Dir(path) {
-		if text, err := textfile.Read(filepath.Join(mount, path, limitFile), 4096); err == nil {
+		for _, name := range limitFiles {
+			text, err := textfile.Read(filepath.Join(mount, path, name), 4096)
+			if err != nil {
+				continue
+			}
 			if g.stat == "" {
 				g.stat = filepath.Join(mount, path, "memory.stat")
 			}
-			if n, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); err == nil &&
-				(g.limit == 0 || n < g.limit) {
+			n, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64)
+			if err == nil && (g.limit == 0 || n < g.limit) {
 				g.limit = n
 			}
 		}

@@ -4,6 +4,7 @@ package overload
 
 import (
 	"log/slog"
+	"math"
 	"os"
 	"runtime/debug"
 	"sync"
@@ -28,12 +29,13 @@ type Manager struct {
 	control.Stateless // each process measures itself
 	loop              *control.Loop
 	topology          *topology.Topology
-	limit             limit
+	limit             atomic.Pointer[limit]
 	budget            atomic.Pointer[memory.Budget] // nil before Start
 	processes         atomic.Int64                  // see ShareMemory
 	wake              chan struct{}                 // capacity 1
 
 	measuring    sync.Mutex // guards the fields below
+	watcher      limitWatcher
 	meter        meter
 	floor        heapFloor
 	reporter     reporter
@@ -50,14 +52,22 @@ func New(loop *control.Loop, t *topology.Topology) *Manager {
 
 // Open finds the memory limit. configured is engine.maxMemoryBytes. Call it before the first plan is applied.
 func (m *Manager) Open(configured int64, log *slog.Logger) {
-	m.limit = findLimit("/", configured, environmentLimit())
-	m.meter.limit = m.limit
+	m.watcher.find = func() limit { return findLimit("/", configured, environmentLimit()) }
+	l := m.watcher.find()
+	m.setLimit(l)
 	m.floor.disabled = os.Getenv("GOGC") != ""
-	m.setRuntimeLimit(m.limit.bytes) // nothing is measured while the first plan is applied
-	if m.limit.source != hostMemory {
-		log.Info("memory is limited", "bytes", m.limit.bytes, "source", m.limit.source)
+	m.setRuntimeLimit(l.bytes) // nothing is measured while the first plan is applied
+	if l.source != hostMemory {
+		log.Info("memory is limited", "bytes", l.bytes, "source", l.source)
 	}
 }
+
+func (m *Manager) setLimit(l limit) {
+	m.limit.Store(&l)
+	m.meter.limit = l
+}
+
+func (m *Manager) countsSockets() bool { return m.limit.Load().countsSockets() }
 
 // ShareMemory divides the Go runtime's limit among the given number of processes, which share it during an upgrade.
 func (m *Manager) ShareMemory(processes int) {
@@ -74,16 +84,16 @@ func (m *Manager) signal() {
 
 // Start implements control.Starter.
 func (m *Manager) Start() {
-	if m.limit.bytes == 0 {
+	if m.meter.limit.bytes == 0 {
 		return
 	}
 	budget := m.topology.Engine().EventLoops()[0].Memory().Budget
-	budget.SetCountsSockets(m.limit.countsSockets())
+	budget.SetCountsSockets(m.countsSockets())
 	budget.OnRise(m.signal)
 	m.meter.measure(budget)
 	m.budget.Store(budget)
 	s := &shedder{
-		topology: m.topology, log: m.loop.Log, budget: budget, countsSockets: m.limit.countsSockets(),
+		topology: m.topology, log: m.loop.Log, budget: budget, countsSockets: m.countsSockets,
 		measure: func() { m.measure(budget) },
 	}
 	measured := make(chan struct{}, 1)
@@ -124,9 +134,14 @@ func (m *Manager) measure(budget *memory.Budget) {
 	m.measuring.Lock()
 	defer m.measuring.Unlock()
 	now := time.Now()
+	if l := m.watcher.poll(m.meter.limit, now); l != m.meter.limit {
+		m.setLimit(l)
+		budget.SetCountsSockets(l.countsSockets())
+		m.loop.Log.Info("memory limit changed", "bytes", l.bytes, "source", l.source)
+	}
 	m.floor.update(m.meter.measure(budget), budget, now)
 	m.setRuntimeLimit(m.meter.rest)
-	m.reporter.update(budget, m.limit, now)
+	m.reporter.update(budget, m.meter.limit, now)
 	if !now.Before(m.nextTCP) {
 		excess, _ := tcpExcess("/")
 		budget.SetTCPScarce(excess > 0)
@@ -136,7 +151,11 @@ func (m *Manager) measure(budget *memory.Budget) {
 
 // setRuntimeLimit tells the garbage collector how much memory it may use. rest is the live memory without traffic.
 func (m *Manager) setRuntimeLimit(rest int64) {
-	n := m.limit.runtimeLimit(max(m.meter.charged-m.meter.overcharged, 0), rest, m.meter.sockets, m.processes.Load())
+	traffic := max(m.meter.charged-m.meter.overcharged, 0)
+	n := m.meter.limit.runtimeLimit(traffic, rest, m.meter.sockets, m.processes.Load())
+	if n == 0 && m.runtimeLimit > 0 { // the limit was lifted
+		n = math.MaxInt64
+	}
 	if n > 0 && n != m.runtimeLimit {
 		m.runtimeLimit = n
 		debug.SetMemoryLimit(n)
@@ -150,9 +169,9 @@ func (m *Manager) Report(out *admin.State, _ *topology.View, _ admin.Part) {
 		return
 	}
 	used, room := b.Usage()
-	level := b.Level()
+	level, l := b.Level(), m.limit.Load()
 	out.Memory = admin.Memory{
-		Limit: m.limit.bytes, Source: m.limit.source, Used: used, Room: room, Level: level.String(), Step: int(level),
+		Limit: l.bytes, Source: l.source, Used: used, Room: room, Level: level.String(), Step: int(level),
 		Spilled: b.Counted(memory.Spilled), ClosedIdle: b.Counted(memory.ClosedIdle),
 		DroppedStalled: b.Counted(memory.DroppedStalled), Refused: b.Counted(memory.Refused),
 	}

@@ -39,6 +39,11 @@ func TestFindLimit(t *testing.T) {
 			bytes: 4096, source: controlGroup, stat: v2 + "system/weir/memory.stat", sockets: true,
 		},
 		{
+			name: "v2 with memory.high", membership: "0::/weir\n",
+			files: map[string]string{v2 + "weir/memory.high": "4096\n", v2 + "weir/memory.max": "8192\n"},
+			bytes: 4096, source: controlGroup, stat: v2 + "weir/memory.stat", sockets: true,
+		},
+		{
 			name: "v2 with a path above the root", membership: "0::/../../system\n",
 			files: map[string]string{v2 + "system/memory.max": "4096\n"},
 			bytes: 4096, source: controlGroup, stat: v2 + "system/memory.stat", sockets: true,
@@ -69,6 +74,21 @@ func TestFindLimit(t *testing.T) {
 				t.Errorf("got %+v", l)
 			}
 		})
+	}
+}
+
+func TestLimitChanges(t *testing.T) {
+	current, now := limit{bytes: 900, code: 1}, time.Now()
+	var w limitWatcher
+	for i, step := range []struct{ read, want int64 }{
+		{200, 900}, {200, 200}, {0, 200}, {0, 200}, {8000, 200}, {200, 200}, {8000, 200}, {8000, 8000},
+	} {
+		w.find = func() limit { return limit{bytes: step.read, code: int64(i + 2)} }
+		now = now.Add(limitInterval)
+		current = w.poll(current, now)
+		if want := (limit{bytes: step.want, code: 1}); current != want {
+			t.Errorf("step %d: limit = %+v, want %+v", i, current, want)
+		}
 	}
 }
 

@@ -30,8 +30,8 @@ type shedder struct {
 	topology      *topology.Topology
 	log           *slog.Logger
 	budget        *memory.Budget
-	countsSockets bool   // see limit.countsSockets
-	measure       func() // updates the budget
+	countsSockets func() bool // see limit.countsSockets
+	measure       func()      // updates the budget
 
 	congestedSince time.Time // zero unless the room is filled to memory.CongestedPercent
 	nextRelief     time.Time // when bodies may be spilled and idle connections closed again

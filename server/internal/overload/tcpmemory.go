@@ -85,7 +85,7 @@ func (s *shedder) relieveTCP() {
 		defer s.budget.SetCongested(false)
 		s.budget.SetCountsSockets(true)
 		stalls := s.stalled(tcpStall)
-		s.budget.SetCountsSockets(s.countsSockets)
+		s.budget.SetCountsSockets(s.countsSockets())
 		for i := range stalls {
 			stalls[i] = slices.DeleteFunc(stalls[i], func(s eventloop.Stall) bool { return s.Bytes < tcpBacklog })
 		}
