@@ -2,6 +2,9 @@ package plugins
 
 import (
 	"context"
+	"log/slog"
+	"sync"
+	"syscall"
 
 	"github.com/weirlb/weir/internal/plugin/crowdsec"
 	"github.com/weirlb/weir/server/internal/control"
@@ -9,7 +12,10 @@ import (
 
 // Runner runs the background work of the active middlewares. It belongs to the control goroutine. The zero value is
 // ready to use.
-type Runner struct{ polls map[*crowdsec.Stream]poll }
+type Runner struct {
+	polls     map[*crowdsec.Stream]poll
+	checkWasm sync.Once
+}
 
 type poll struct {
 	schedule crowdsec.Schedule
@@ -22,6 +28,7 @@ func (r *Runner) Activate(loop *control.Loop, active []*Middleware) {
 	for _, m := range active {
 		if m.wasm != nil {
 			m.wasm.SetLog(loop.Log)
+			r.checkWasm.Do(func() { warnIfInterpreted(loop.Log) })
 		}
 		if s := m.schedule; m.stream != nil {
 			if other, shared := wanted[m.stream]; shared {
@@ -45,6 +52,19 @@ func (r *Runner) Activate(loop *control.Loop, active []*Middleware) {
 		}
 	}
 	r.polls = wanted
+}
+
+// warnIfInterpreted warns if the process may not generate machine code. wazero then silently uses its interpreter.
+func warnIfInterpreted(log *slog.Logger) {
+	page, err := syscall.Mmap(-1, 0, 1, syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_ANON|syscall.MAP_PRIVATE)
+	if err != nil {
+		return
+	}
+	defer syscall.Munmap(page)
+	if err := syscall.Mprotect(page, syscall.PROT_READ|syscall.PROT_EXEC); err != nil {
+		log.Warn("WebAssembly plugins are interpreted, which is many times slower, because weir may not generate code",
+			"error", err, "remedy", "run systemctl edit weir, set MemoryDenyWriteExecute=no, and restart weir")
+	}
 }
 
 // Pending describes what the middlewares need before weir is ready.
