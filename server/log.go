@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/telemetry/journal"
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
@@ -23,7 +24,7 @@ type Log struct {
 
 // NewLog returns a log that writes to w, initially as text at level info.
 func NewLog(w io.Writer) *Log {
-	level, out := new(slog.LevelVar), &logOutput{fallback: w}
+	level, out := new(slog.LevelVar), &logOutput{fallback: journal.Writer(w)}
 	o := &slog.HandlerOptions{Level: level, ReplaceAttr: redactURLs}
 	handler := &formatSwitch{&out.asJSON, slog.NewTextHandler(out, o), slog.NewJSONHandler(out, o)}
 	return &Log{Logger: slog.New(handler), level: level, output: out}

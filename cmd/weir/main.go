@@ -16,6 +16,7 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cmd/weir/internal/toolbox"
+	"github.com/weirlb/weir/internal/telemetry/journal"
 )
 
 // Exit codes.
@@ -51,7 +52,7 @@ func report(err error, stderr io.Writer) int {
 		return exitOK
 	}
 	for line := range strings.Lines(err.Error()) {
-		fmt.Fprintf(stderr, "weir: %s\n", strings.TrimSuffix(line, "\n"))
+		fmt.Fprintf(journal.Writer(stderr), "weir: %s\n", strings.TrimSuffix(line, "\n"))
 	}
 	switch {
 	case errors.As(err, new(usageError)):
