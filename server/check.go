@@ -3,6 +3,8 @@ package server
 import (
 	"context"
 	"net/http"
+	"path/filepath"
+	"slices"
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/server/internal/plan"
@@ -47,6 +49,24 @@ type HostFinding = system.HostFinding
 
 // CheckHost returns the problems of this machine for a valid configuration. It makes no permanent changes.
 func CheckHost(cfg *config.Config) []HostFinding { return system.CheckHost(cfg) }
+
+// CheckServiceFiles reports the files of a valid configuration that weir's systemd service cannot use. It does nothing
+// unless the process runs as root. The whole process has the service's user and mounts while from loads cfg again.
+func CheckServiceFiles(cfg *config.Config, from config.Loader) []HostFinding {
+	from.Paths = slices.Clone(from.Paths)
+	for i, path := range from.Paths {
+		if absolute, err := filepath.Abs(path); err == nil {
+			from.Paths[i] = absolute
+		}
+	}
+	return system.CheckServiceFiles(cfg, func() error {
+		again, err := from.Load()
+		if err != nil {
+			return err
+		}
+		return Check(again)
+	})
+}
 
 // Question is the HTTP request that Explain routes. It has an absolute URL, a Method, a Header, the Client's address,
 // and an optional Entrypoint.

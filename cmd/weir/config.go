@@ -19,8 +19,10 @@ func newCheck() *cobra.Command {
 		Short: "Validate a configuration",
 		Long: `Validate a configuration and the certificates and other files that it names, and print all errors
 and warnings. The command does not listen on the entrypoints or connect to servers or providers, so
-it is safe to use while weir runs. For the same reason, it does not detect a port that is in use or
-a server that is down.
+it is safe to use while weir runs. It does not detect a server that is down.
+
+--host also reports low limits, old versions of Linux and systemd, and ports that other programs use.
+As root, it tries the files with the user and the mounts of the systemd service.
 
 ` + configPathsHelp + "\n" + settingFlagsHelp + `
 
@@ -32,7 +34,7 @@ Exit codes: 0 valid, even with warnings; 1 invalid; 2 usage error.`,
 	addConfigFlag(cmd)
 	addSettingFlags(cmd)
 	addOutputFlag(cmd)
-	host := cmd.Flags().Bool("host", false, "also check this host's limits: open files, ports, buffers and conntrack")
+	host := cmd.Flags().Bool("host", false, "also check this host, and the permissions of the systemd service")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		l, err := configLoader(cmd, args)
 		if err != nil {
@@ -72,7 +74,7 @@ func check(cmd *cobra.Command, l config.Loader, host bool) error {
 		r.Hints = append(keyHints(cfg), metricsHints(cfg)...)
 	}
 	if host && r.OK {
-		r.Host = server.CheckHost(cfg)
+		r.Host = append(server.CheckHost(cfg), server.CheckServiceFiles(cfg, l)...)
 	}
 	if !wantsJSON(cmd) {
 		printCheck(cmd, r, cfg)

@@ -1,12 +1,9 @@
 package system
 
 import (
-	"context"
 	"os"
-	"os/exec"
 	"strconv"
 	"strings"
-	"time"
 )
 
 // Bits of CapEff in /proc/self/status. Virtual IPs need both capabilities, and kernel forwarding needs the first.
@@ -24,8 +21,8 @@ const (
 // checkCapabilities reports the capabilities that are missing for virtual IPs, or, if vips is false, for kernel
 // forwarding. It checks weir's systemd service if there is one, and otherwise this process.
 func checkCapabilities(vips bool) []HostFinding {
-	if unit, ok := unitProperties(); ok {
-		return missingInUnit(unit, vips)
+	if u := findUnit(); u != nil {
+		return missingInUnit(u, vips)
 	}
 	status, err := os.ReadFile("/proc/self/status")
 	if err != nil {
@@ -34,32 +31,14 @@ func checkCapabilities(vips bool) []HostFinding {
 	return missingInProcess(string(status), vips)
 }
 
-// unitProperties returns the permissions of weir's systemd service, if there is one.
-func unitProperties() (properties string, ok bool) {
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
-	defer cancel()
-	unit, err := exec.CommandContext(ctx, "systemctl", "show", "weir.service",
-		"--property=LoadState,User,AmbientCapabilities,CapabilityBoundingSet,RestrictAddressFamilies").Output()
-	return string(unit), err == nil && strings.Contains(string(unit), "LoadState=loaded")
-}
-
 // missingInUnit is checkCapabilities for the properties of a systemd unit.
-func missingInUnit(properties string, vips bool) []HostFinding {
-	unit := make(map[string]string)
-	for line := range strings.Lines(properties) {
-		name, value, _ := strings.Cut(strings.TrimSpace(line), "=")
-		unit[name] = value
-	}
-	granted := unit["CapabilityBoundingSet"]
-	if user := unit["User"]; user != "" && user != "root" {
-		granted = unit["AmbientCapabilities"]
-	}
-	netAdmin := strings.Contains(granted, "cap_net_admin")
-	families := unit["RestrictAddressFamilies"] // empty allows all; a leading ~ makes it a deny list
+func missingInUnit(u unit, vips bool) []HostFinding {
+	netAdmin := u.grants("cap_net_admin")
+	families := u["RestrictAddressFamilies"] // empty allows all; a leading ~ makes it a deny list
 	packets := families == "" || strings.HasPrefix(families, "~") != strings.Contains(families, "AF_PACKET")
 	const dir, restart = "/etc/systemd/system/weir.service.d", " && systemctl daemon-reload && systemctl restart weir"
 	switch {
-	case vips && (!netAdmin || !strings.Contains(granted, "cap_net_raw") || !packets):
+	case vips && (!netAdmin || !u.grants("cap_net_raw") || !packets):
 		fix := "install -D -m 644 -t " + dir + " /usr/lib/weir/addresses.conf"
 		return []HostFinding{{"the weir service" + cannotOwnVIPs, fix + restart}}
 	case !netAdmin:

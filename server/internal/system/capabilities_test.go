@@ -17,7 +17,7 @@ func TestAddressRights(t *testing.T) {
 		{"without ARP", granted + "RestrictAddressFamilies=AF_INET\n", 1, 0},
 		{"root with all", "User=\nAmbientCapabilities=\nCapabilityBoundingSet=cap_chown cap_net_admin cap_net_raw\nRestrictAddressFamilies=\n", 0, 0},
 	} {
-		if addresses, kernel := missingInUnit(tt.unit, true), missingInUnit(tt.unit, false); len(addresses) != tt.addresses || len(kernel) != tt.kernel {
+		if addresses, kernel := missingInUnit(parseUnit(tt.unit), true), missingInUnit(parseUnit(tt.unit), false); len(addresses) != tt.addresses || len(kernel) != tt.kernel {
 			t.Errorf("%s: %v, %v", tt.name, addresses, kernel)
 		}
 	}

@@ -54,7 +54,12 @@ func CheckHost(cfg *config.Config) []HostFinding {
 		needs.kernel = needs.kernel || cfg.UsesNftables(name)
 		keepsClient = keepsClient || e.KeepClientAddress && !e.DirectServerReturn
 	}
-	all := append(readHostLimits().check(needs), checkOffload(cfg)...)
+	u := findUnit()
+	all := slices.Concat(checkKernelVersion(readSysctl("kernel.osrelease"), needs.kernel),
+		readHostLimits().check(needs), checkPorts(cfg, u), checkOffload(cfg))
+	if u != nil {
+		all = append(all, checkSystemdVersion(systemctl("--version"))...)
+	}
 	if needs.kernel {
 		all = append(all, checkKernelForwarding(cfg)...)
 	}

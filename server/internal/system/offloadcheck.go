@@ -3,7 +3,6 @@ package system
 import (
 	"os"
 	"slices"
-	"strings"
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/network/offload"
@@ -15,12 +14,12 @@ func checkOffload(cfg *config.Config) (all []HostFinding) {
 	if !slices.ContainsFunc(control.SortedKeys(cfg.EntryPoints), cfg.Offloads) {
 		return nil
 	}
-	switch unit, ok := unitProperties(); {
-	case ok && !strings.Contains(unit, "cap_bpf"):
+	switch u := findUnit(); {
+	case u != nil && !u.grants("cap_bpf"):
 		return []HostFinding{{"the weir service lacks CAP_BPF, which offloading needs; weir relays instead",
 			"install -D -m 644 -t /etc/systemd/system/weir.service.d /usr/lib/weir/offload.conf" +
 				" && systemctl daemon-reload && systemctl restart weir"}}
-	case ok && os.Geteuid() != 0: // this process has fewer permissions than the service
+	case u != nil && os.Geteuid() != 0: // this process has fewer permissions than the service
 		return nil
 	}
 	for _, p := range offload.Check() {

@@ -1,0 +1,66 @@
+package system
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/config"
+)
+
+// CheckServiceFiles reports the files that weir's systemd service cannot use. It calls check, which must load and check
+// cfg again, with the service's permissions. These apply to the whole process meanwhile.
+func CheckServiceFiles(cfg *config.Config, check func() error) (all []HostFinding) {
+	u := findUnit()
+	if u == nil || os.Geteuid() != 0 {
+		return nil
+	}
+	err := u.impersonate(func() {
+		if err := check(); err != nil {
+			fix := fmt.Sprintf("let the user %s read the file, and keep it outside /home, /root and /tmp", u.user())
+			for line := range strings.SplitSeq(err.Error(), "\n") {
+				all = append(all, HostFinding{"the weir service would fail: " + line, fix})
+			}
+		}
+		for _, path := range logFiles(cfg) {
+			if err := checkWritable(path); err != nil {
+				all = append(all, HostFinding{fmt.Sprintf("the weir service cannot write %s: %v", path, err),
+					"use /var/log/weir, or add the directory to the unit's ReadWritePaths and give it to " + u.user()})
+			}
+		}
+	})
+	if err != nil {
+		all = append(all, HostFinding{"cannot check the files as the service's user: " + err.Error(),
+			"run weir check as " + u.user()})
+	}
+	return all
+}
+
+func logFiles(cfg *config.Config) []string {
+	paths := []string{cfg.Log.Path, cfg.Admin.AuditLog}
+	if cfg.AccessLog != nil {
+		paths = append(paths, cfg.AccessLog.Path)
+	}
+	return paths
+}
+
+// checkWritable returns an error unless the effective user can write or create a file. It ignores streams, and the
+// directory that systemd creates when the service starts.
+func checkWritable(path string) error {
+	if !filepath.IsAbs(path) || strings.HasPrefix(path, "/dev/") {
+		return nil
+	}
+	err := unix.Faccessat(unix.AT_FDCWD, path, unix.W_OK, unix.AT_EACCESS)
+	switch {
+	case !errors.Is(err, fs.ErrNotExist):
+		return err
+	case path == "/var/log/weir":
+		return nil
+	}
+	return checkWritable(filepath.Dir(path))
+}
