@@ -105,6 +105,8 @@ type refusal struct {
 	status int
 	text   string
 	wait   time.Duration // of status 429
+
+	localName string // the socket on which the request may be allowed; empty if there is none
 }
 
 // identifier returns who has sent a request that needs a right. Whether the user has the right is up to authorize.
@@ -127,10 +129,16 @@ func (m router) authenticate(identify identifier, next http.Handler) http.Handle
 func (s *Server) identify(r *http.Request, needed right) (user, *refusal) {
 	a := s.access.Load()
 	switch {
+	case onLocalSocket(r):
+		return identifyLocal(r)
 	case a.isPublic(needed):
 		return user{role: RoleMetrics, login: "none"}, nil
 	case a.Login:
-		return s.login(a, r, time.Now())
+		u, refused := s.login(a, r, time.Now())
+		if refused != nil && isLocalCommand(r) && !a.offersLogin(r) {
+			refused.localName = s.localName
+		}
+		return u, refused
 	}
 	u, err := anonymous(r)
 	switch {
@@ -153,6 +161,9 @@ func refuseLogin(w http.ResponseWriter, r *http.Request, refused *refusal) {
 	switch refused.status {
 	case http.StatusUnauthorized:
 		w.Header().Set("WWW-Authenticate", challenge(r))
+		if refused.localName != "" {
+			w.Header().Set(localHeader, refused.localName)
+		}
 	case http.StatusTooManyRequests:
 		w.Header().Set("Retry-After", strconv.Itoa(int(refused.wait/time.Second)+1))
 	}

@@ -214,7 +214,9 @@ func (c *Client) exchange(ctx context.Context, method, path string, body, into a
 		return nil, err
 	}
 	if resp.StatusCode != http.StatusOK {
-		return nil, c.apiError(resp.StatusCode, text)
+		return nil, retryLocally(ctx, resp, c.apiError(resp.StatusCode, text), func(local *Client) error {
+			return local.do(ctx, method, path, body, into)
+		})
 	}
 	if err := json.Unmarshal(text, into); err != nil {
 		return nil, fmt.Errorf("%s is not the admin endpoint of weir: %w", c.address, err)

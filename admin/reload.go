@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"strconv"
+	"time"
 )
 
 // ReloadOptions says how to reload.
@@ -34,7 +35,9 @@ func (s *Server) reload(w http.ResponseWriter, r *http.Request) {
 	if reload == nil {
 		reload = func(ctx context.Context, _ ReloadOptions) error { return s.o.Reload(ctx) }
 	}
-	if err := reload(r.Context(), o); err != nil {
+	err := reload(r.Context(), o)
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTimeout)) // a trial can take minutes
+	if err != nil {
 		replyError(w, http.StatusUnprocessableEntity, err.Error())
 		return
 	}

@@ -10,6 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/weirlb/weir/internal/localsocket"
 )
 
 // Options configures a Server. Weir is required. For a function that is nil, the response has status 501.
@@ -72,6 +74,7 @@ type Server struct {
 	dumps    gate // for the configuration and Traefik's lists
 	lists    gate // for the other lists, which need not wait for dumps
 
+	localName string                           // of the local socket
 	selection atomic.Pointer[MetricsSelection] // of metrics
 
 	mu       sync.Mutex
@@ -84,7 +87,7 @@ func New(o Options) *Server {
 	if o.Log == nil {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
-	s := &Server{o: o, dumps: make(gate, gateWidth), lists: make(gate, gateWidth)}
+	s := &Server{o: o, dumps: make(gate, gateWidth), lists: make(gate, gateWidth), localName: localsocket.NewName()}
 	s.metrics = newMetricsHandler(s.snapshot, func(err error) { o.Log.Warn("cannot write metrics", "error", err) })
 	s.SetMetrics(o.Metrics)
 	s.SetAccess(o.Access)
@@ -113,6 +116,9 @@ func (s *Server) Serve(ln net.Listener) error {
 	if released {
 		_ = ln.Close()
 		return http.ErrServerClosed
+	}
+	if isMarked() {
+		defer s.serveLocal()()
 	}
 	err := s.http.Serve(&tlsListener{ln, s.access.Load})
 	s.mu.Lock()

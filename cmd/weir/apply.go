@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"syscall"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -25,13 +27,23 @@ func newReload() *cobra.Command {
 		Long: `Reload the configuration files and wait for the result. If they are invalid, the command prints the
 errors and exits with 1, and the active configuration stays unchanged.
 
-A configuration that removes most routers or servers, such as an empty file, needs --yes.`,
+A configuration that removes most routers or servers, such as an empty file, needs --yes.
+
+` + localHelp,
 		Args: noArgs,
 	}
 	addAdminFlags(cmd)
+	addPIDFlag(cmd)
 	yes := cmd.Flags().Bool("yes", false, confirmRemovalUsage)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return call(cmd, func(ctx context.Context, c *admin.Client) error {
+		if signaled, err := resolvePID(cmd, syscall.SIGHUP); signaled != 0 || err != nil {
+			return err
+		}
+		timeout := callTimeout
+		if cmd.Flags().Changed("pid") { // a trial can take minutes, and systemd has its own limit
+			timeout = time.Hour
+		}
+		return callWithin(cmd, timeout, func(ctx context.Context, c *admin.Client) error {
 			generation, err := c.ReloadBy(ctx, admin.ReloadOptions{Confirmed: *yes})
 			if err != nil {
 				return err

@@ -8,6 +8,7 @@ import (
 	"runtime/debug"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -76,17 +77,31 @@ takes over TCP connections in plaintext or with TLS passthrough, unless engine.u
 drain. The old process finishes its other connections and then exits.
 
 If the new process does not become ready, the old process continues, and the command prints the
-reason and exits with 1. SIGUSR2 starts the same upgrade and logs the result.`,
+reason and exits with 1. SIGUSR2 starts the same upgrade and logs the result.
+
+` + localHelp,
 		Example: `  weir upgrade
   weir upgrade --timeout 5m`,
 		Args: noArgs,
 	}
 	addAdminFlags(cmd)
+	addPIDFlag(cmd)
 	timeout := cmd.Flags().Duration("timeout", admin.DefaultUpgradeTimeout,
 		"maximum `time` until the new process is ready, at most 1h")
 	probation := cmd.Flags().Duration("probation", admin.DefaultProbation,
 		"`time` during which the old process takes over again if the new one exits, at most 1h")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		signaled, err := resolvePID(cmd, syscall.SIGUSR2)
+		if err != nil {
+			return err
+		}
+		if signaled != 0 {
+			_, successor := awaitLocalSocket(signaled, *timeout)
+			if successor == 0 {
+				return fmt.Errorf("no new process has taken over within %v; see weir's log", *timeout)
+			}
+			return printResult(cmd, admin.Upgraded{PID: successor}, "process %d serves\n", successor)
+		}
 		return callWithin(cmd, *timeout+callTimeout, func(ctx context.Context, c *admin.Client) error {
 			result, err := c.Upgrade(ctx, *timeout, *probation)
 			if err != nil {

@@ -119,6 +119,9 @@ var mayImport = map[string][]string{
 	"internal/test/packaging":            {},
 	"internal/test/random":               {},
 	"internal/test/repo":                 {},
+	"internal/test/vm":                   {},
+	"internal/localsocket":               {},
+	"internal/telemetry/journal":         {},
 	"internal/released":                  {},
 	"internal/released/generate":         {},
 }
@@ -178,7 +181,7 @@ func init() {
 }
 
 // utilities are packages that import nothing of weir, and that every package may import.
-var utilities = []string{"internal/backoff", "internal/command", "internal/file/statefile", "internal/file/textfile", "internal/flavor", "internal/httpclient", "internal/memory", "internal/multimap", "internal/network/ipset", "internal/objectid", "internal/panics", "internal/provider/sorted", "internal/variable"}
+var utilities = []string{"internal/backoff", "internal/command", "internal/file/statefile", "internal/file/textfile", "internal/flavor", "internal/httpclient", "internal/localsocket", "internal/memory", "internal/multimap", "internal/network/ipset", "internal/objectid", "internal/panics", "internal/provider/sorted", "internal/telemetry/journal", "internal/variable"}
 
 // testsMayImport lists further packages that tests may import: those of all packages ("*") and of some.
 var testsMayImport = map[string][]string{
@@ -219,7 +222,7 @@ var owners = map[string][]string{
 	"github.com/Masterminds/sprig/v3":   {"config/internal/tree"},
 	"github.com/panjf2000/gnet/v2/...":  {"internal/eventloop"},
 	"github.com/panjf2000/gnet/v2":      {"internal/eventloop"},
-	"golang.org/x/sys/...":              {"internal/eventloop", "internal/network/nat", "internal/network/offload/...", "internal/network/sweep", "internal/network/transparent", "internal/test/weirtest", "bench/..."},
+	"golang.org/x/sys/...":              {"server/internal/system", "internal/eventloop", "internal/network/nat", "internal/network/offload/...", "internal/network/sweep", "internal/network/transparent", "internal/test/weirtest", "bench/..."},
 	"github.com/vishvananda/netlink":    {"internal/network/nat", "internal/network/offload", "internal/network/transparent", "internal/network/vip", "cmd/weir/internal/demo"},
 	"github.com/cilium/ebpf/...":        {"internal/network/offload/translator"},
 	"github.com/mdlayher/...":           {"internal/network/vip"},
@@ -452,7 +455,7 @@ func TestForbidden(t *testing.T) {
 		{"gnet outside the engine", listed{ImportPath: module + "/l4", Imports: in("github.com/panjf2000/gnet/v2/pkg/netpoll")},
 			[]string{"l4 imports github.com/panjf2000/gnet/v2/pkg/netpoll, which only these may import: internal/eventloop"}},
 		{"raw sockets outside the engine", listed{ImportPath: module + "/health", TestImports: in("golang.org/x/sys/unix")},
-			[]string{"health (test) imports golang.org/x/sys/unix, which only these may import: internal/eventloop, internal/network/nat, internal/network/offload/..., internal/network/sweep, internal/network/transparent, internal/test/weirtest, bench/..."}},
+			[]string{"health (test) imports golang.org/x/sys/unix, which only these may import: server/internal/system, internal/eventloop, internal/network/nat, internal/network/offload/..., internal/network/sweep, internal/network/transparent, internal/test/weirtest, bench/..."}},
 		{"dns outside discovery", listed{ImportPath: module + "/health", Imports: in("github.com/miekg/dns")},
 			[]string{"health imports github.com/miekg/dns, which only these may import: discovery, internal/acme/dns, cmd/weir/internal/demo"}},
 		{"memberlist outside cluster", listed{ImportPath: module + "/server", Imports: in("github.com/hashicorp/memberlist")},
