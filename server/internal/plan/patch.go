@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"weak"
@@ -12,7 +14,7 @@ import (
 	"github.com/weirlb/weir/server/internal/control"
 )
 
-// patcher derives a plan from another. Its methods each patch a part, and report false if they cannot.
+// patcher derives a plan from another. Each of its methods patches one part.
 type patcher struct {
 	base, next *Plan
 	old, now   *Plan          // of the excerpts
@@ -24,41 +26,73 @@ type patcher struct {
 
 // Patch returns a copy of the plan in which the objects at the sorted paths are replaced. old and now are the plans
 // of two excerpts (see config.Config.Excerpt) with the previous and the new versions of these objects, and cfg is the
-// second excerpt. The paths must include every object that depends on one of the objects. Patch returns nil if the
-// change has effects that the excerpts do not show.
-func (p *Plan) Patch(paths []string, old, now *Plan, cfg *config.Config) *Plan {
+// second excerpt. The paths must include every object that depends on one of the objects. If the change has effects
+// that the excerpts do not show, Patch returns an error with the reason.
+func (p *Plan) Patch(paths []string, old, now *Plan, cfg *config.Config) (*Plan, error) {
 	next := *p
 	next.Entrypoints = maps.Clone(p.Entrypoints)
 	x := &patcher{base: p, next: &next, old: old, now: now, cfg: cfg, paths: paths, scope: scopeOf(paths, old, now)}
-	ok := slices.Equal(old.Missing, now.Missing) && x.warnings() && x.http() &&
-		x.streams(TCP, &x.scope.TCP) && x.streams(UDP, &x.scope.UDP)
-	for name := range p.Entrypoints {
-		ok = ok && x.entrypoint(name)
-	}
-	if !ok || !x.tls() || !x.certificates() ||
-		!patchShared(&next.Resolvers, old.Resolvers, now.Resolvers, next.usesResolver) {
-		return nil
+	if err := x.patch(); err != nil {
+		return nil, err
 	}
 	next.origin = patchOrigin{weak.Make(p), x.scope}
-	return &next
+	return &next, nil
+}
+
+func (x *patcher) patch() error {
+	if !slices.Equal(x.old.Missing, x.now.Missing) {
+		return errors.New("the change affects an object that the files refer to")
+	}
+	if err := x.warnings(); err != nil {
+		return err
+	}
+	if !x.http() {
+		return errors.New("the changed HTTP objects affect other objects")
+	}
+	if err := x.streams(TCP, &x.scope.TCP); err != nil {
+		return err
+	}
+	if err := x.streams(UDP, &x.scope.UDP); err != nil {
+		return err
+	}
+	for name := range x.base.Entrypoints {
+		if err := x.entrypoint(name); err != nil {
+			return fmt.Errorf("entrypoint %s: %w", name, err)
+		}
+	}
+	if !x.tls() {
+		return errors.New("TLS options change while they are in use")
+	}
+	if err := x.certificates(); err != nil {
+		return err
+	}
+	if !patchShared(&x.next.Resolvers, x.old.Resolvers, x.now.Resolvers, x.next.usesResolver) {
+		return errors.New("a DNS resolver changes while it is in use")
+	}
+	return nil
 }
 
 // warnings replaces the warnings about the patched objects.
-func (x *patcher) warnings() bool {
+func (x *patcher) warnings() error {
 	old, now := x.old.objectWarnings(), x.now.objectWarnings()
 	removed, added := withoutWarnings(old, now), withoutWarnings(now, old)
 	for _, w := range slices.Concat(removed, added) {
 		if !Within(x.paths, w.Path) {
-			return false
+			return errors.New("the change adds or removes a warning about other objects")
 		}
 	}
 	kept := withoutWarnings(x.base.Warnings, removed)
+	if len(kept)+len(removed) != len(x.base.Warnings) {
+		return errors.New("the warnings about the changed objects depend on other objects")
+	}
 	x.next.Warnings = append(kept, added...)
-	return len(kept)+len(removed) == len(x.base.Warnings)
+	return nil
 }
 
+// http patches the HTTP objects, and reports whether that was possible.
 func (x *patcher) http() bool {
-	s, next, old, now := &x.scope.HTTP, &x.next.HTTP, x.old.HTTP, x.now.HTTP
+	s, next := &x.scope.HTTP, &x.next.HTTP
+	old, now := x.old.HTTP, x.now.HTTP
 	if s.empty() {
 		return true
 	}
@@ -71,35 +105,48 @@ func (x *patcher) http() bool {
 }
 
 // streams patches the TCP or the UDP objects.
-func (x *patcher) streams(protocol Protocol, s *Objects) bool {
+func (x *patcher) streams(protocol Protocol, s *Objects) error {
 	if s.empty() {
-		return true
+		return nil
 	}
-	next, old, now := x.next, x.old, x.now
+	next := x.next
+	old, now := x.old, x.now
 	services, middlewares := protocol.keys(s.Services), protocol.keys(s.Middlewares)
 	hashesPorts := func(s Service) bool {
 		return s.Pool != nil && len(s.Pool.Endpoints) > 0 && s.Pool.Options.Strategy.Hashes()
 	}
 	if anyValue(pick(old.Services, services), hashesPorts) || anyValue(pick(now.Services, services), hashesPorts) {
-		return false // see ignorePortsOfRelated
+		return errors.New("a changed service hashes clients to servers that other services may list") // see ignorePortsOfRelated
 	}
 	context := func(p *Plan) map[ServiceKey]Service {
 		others := omit(p.Services, services)
 		maps.DeleteFunc(others, func(key ServiceKey, _ Service) bool { return key.Protocol != protocol })
 		return others
 	}
-	return (protocol != TCP || patchMap(&next.Routers, old.Routers, now.Routers, s.Routers)) &&
-		(protocol != UDP || patchMap(&next.UDPRouters, old.UDPRouters, now.UDPRouters, s.Routers) &&
-			control.Equal(next.UDPRouters, now.UDPRouters)) &&
-		patchMap(&next.Middlewares, old.Middlewares, now.Middlewares, middlewares) &&
+	var ok bool
+	if protocol == TCP {
+		ok = patchMap(&next.Routers, old.Routers, now.Routers, s.Routers)
+	} else {
+		ok = patchMap(&next.UDPRouters, old.UDPRouters, now.UDPRouters, s.Routers) &&
+			control.Equal(next.UDPRouters, now.UDPRouters)
+	}
+	if !ok {
+		return fmt.Errorf("the changed %s routers affect other routers", protocol)
+	}
+	ok = patchMap(&next.Middlewares, old.Middlewares, now.Middlewares, middlewares) &&
 		sameContext(next.Middlewares, old.Middlewares, now.Middlewares, middlewares) &&
 		patchMap(&next.Services, old.Services, now.Services, services) &&
 		patchShared(&next.Services, context(old), context(now), next.needsService)
+	if !ok {
+		return fmt.Errorf("the changed %s services or middlewares affect other objects", protocol)
+	}
+	return nil
 }
 
 // certificates patches the certificates, the claims and the routers' requests for certificates.
-func (x *patcher) certificates() bool {
-	s, old, now := &x.next.sources, x.inScope(x.old.sources), x.inScope(x.now.sources)
+func (x *patcher) certificates() error {
+	s := &x.next.sources
+	old, now := x.inScope(x.old.sources), x.inScope(x.now.sources)
 	sameCertificate := func(a, b *configuredCertificate) bool { return a.at == b.at && control.Equal(a.plan, b.plan) }
 	if !slices.EqualFunc(old.configured, now.configured, sameCertificate) || !control.Equal(old.claims, now.claims) ||
 		!control.Equal(old.requests, now.requests) {
@@ -110,8 +157,15 @@ func (x *patcher) certificates() bool {
 	}
 	// Package config warns about TLS without any certificate only if it sees the whole configuration.
 	terminates := func(key string) bool { return key != "" }
-	return len(s.configured) > 0 ||
-		len(old.configured) == 0 && (!x.now.hasTLSRouter(terminates) || x.base.hasTLSRouter(terminates))
+	switch {
+	case len(s.configured) > 0:
+		return nil
+	case len(old.configured) > 0:
+		return errors.New("the last certificate is removed")
+	case x.now.hasTLSRouter(terminates) && !x.base.hasTLSRouter(terminates):
+		return errors.New("the first TLS router is added, and there is no certificate")
+	}
+	return nil
 }
 
 // inScope returns the sources that belong to the patched objects.

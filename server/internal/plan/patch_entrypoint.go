@@ -2,6 +2,7 @@ package plan
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"sort"
 	"strings"
@@ -13,35 +14,43 @@ import (
 )
 
 // entrypoint patches the routes of an entrypoint.
-func (x *patcher) entrypoint(name string) bool {
-	e, old, now := x.base.Entrypoints[name], x.old.Entrypoints[name], x.now.Entrypoints[name]
+func (x *patcher) entrypoint(name string) error {
+	e := x.base.Entrypoints[name]
+	old, now := x.old.Entrypoints[name], x.now.Entrypoints[name]
 	http, tcp := x.scope.HTTP.Routers, x.scope.TCP.Routers
 	removed, added := x.old.RoutesOf(name, http), x.now.RoutesOf(name, http)
 	removedTCP, addedTCP := among(old.Routers, tcp), among(now.Routers, tcp)
 	changedTCP := len(removedTCP)+len(addedTCP) > 0
 	switch {
 	case !control.Equal(x.base.RoutesOf(name, http), removed), !slices.Equal(among(e.Routers, tcp), removedTCP):
-		return false
+		return errors.New("the changed routers depend on its other routers")
 	case !changedTCP && control.Equal(old, now):
-		return true
+		return nil
 	case x.cfg.EntryPoints[name].ForwardsInKernel(): // its routers exclude each other
-		return false
+		return errors.New("it uses kernel forwarding")
 	case control.Equal(e, old): // the excerpts have all its routers
-		x.next.Entrypoints[name], x.replaced = now, append(x.replaced, name)
-		return true
+		x.next.Entrypoints[name] = now
+		x.replaced = append(x.replaced, name)
+		return nil
 	case e.UDP != nil:
-		return false
+		return errors.New("its UDP settings depend on other objects")
 	}
 	if !control.Equal(removed, added) {
-		if e.HTTP = e.HTTP.patch(name, removed, added); e.HTTP == nil {
-			return false
+		patched, err := e.HTTP.patch(name, removed, added)
+		if err != nil {
+			return err
 		}
+		e.HTTP = patched
 	}
-	if e.Routers = sorted.Patch(e.Routers, removedTCP, addedTCP, strings.Compare); len(e.Routers) == 0 {
+	e.Routers = sorted.Patch(e.Routers, removedTCP, addedTCP, strings.Compare)
+	if len(e.Routers) == 0 {
 		e.Routers = nil
 	}
 	x.next.Entrypoints[name] = e
-	return !changedTCP || x.keepsNotFound(name)
+	if changedTCP && !x.keepsNotFound(name) {
+		return errors.New("its response to clients without a router changes")
+	}
+	return nil
 }
 
 // keepsNotFound reports whether an entrypoint responds with 404 to the same kinds of clients as before.
@@ -99,47 +108,50 @@ func searchRoutes(all []HTTPRoute, router string) (int, bool) {
 	return sort.Find(len(all), func(i int) int { return strings.Compare(router, all[i].Router) })
 }
 
-// patch returns a copy of e with some routes replaced. It returns nil if the entrypoint gets its first route or loses
-// its last one, or if patchHosts fails. e may be nil.
-func (e *HTTPEntrypoint) patch(name string, removed, added []HTTPRoute) *HTTPEntrypoint {
+// patch returns a copy of e with some routes replaced. e may be nil.
+func (e *HTTPEntrypoint) patch(name string, removed, added []HTTPRoute) (*HTTPEntrypoint, error) {
 	if e == nil || len(e.Routes) == 0 || len(e.Routes)+len(added) == len(removed) {
-		return nil
+		return nil, errors.New("it gets its first or loses its last HTTP router")
 	}
 	next, routes := *e, sortedRoutes(name, e.Routes)
 	byRouter := func(a, b HTTPRoute) int { return strings.Compare(a.Router, b.Router) }
 	next.Routes = append(sorted.Patch(routes, removed, added, byRouter), e.Routes[len(routes):]...)
-	if !next.patchHosts(removed, added) {
-		return nil
+	if err := next.patchHosts(removed, added); err != nil {
+		return nil, err
 	}
-	return &next
+	return &next, nil
 }
 
-// patchHosts updates Hosts after routes were replaced. It reports false if routers disagree about the TLS options of
-// one of their hosts, or if the entry for all other hosts may change.
-func (e *HTTPEntrypoint) patchHosts(removed, added []HTTPRoute) bool {
+var errTLSConflict = errors.New("routers have different TLS options for one host")
+
+// patchHosts updates Hosts after routes were replaced.
+func (e *HTTPEntrypoint) patchHosts(removed, added []HTTPRoute) error {
 	if slices.EqualFunc(removed, added, func(a, b HTTPRoute) bool {
 		return a.Router == b.Router && a.TLSKey == b.TLSKey && a.blocks == b.blocks &&
 			slices.Equal(a.tlsHosts, b.tlsHosts)
 	}) {
-		return true
+		return nil
 	}
 	keys := make(map[rule.HostPattern]string) // the TLS keys of the hosts concerned
 	for _, r := range slices.Concat(removed, added) {
 		for _, host := range r.tlsHosts {
-			if host == anyHost || cmp.Or(keys[host], r.TLSKey) != r.TLSKey {
-				return false
+			if host == anyHost {
+				return errors.New("a changed HTTPS router matches any host")
+			}
+			if cmp.Or(keys[host], r.TLSKey) != r.TLSKey {
+				return errTLSConflict
 			}
 			keys[host] = r.TLSKey
 		}
 	}
 	if len(keys) == 0 {
-		return true
+		return nil
 	}
 	used := make(map[rule.HostPattern]bool)
 	for i := range e.Routes {
 		for _, host := range e.Routes[i].tlsHosts {
 			if key, concerned := keys[host]; concerned && key != e.Routes[i].TLSKey {
-				return false
+				return errTLSConflict
 			} else if concerned {
 				used[host] = true
 			}
@@ -156,7 +168,10 @@ func (e *HTTPEntrypoint) patchHosts(removed, added []HTTPRoute) bool {
 	}
 	before := len(e.Hosts)
 	e.Hosts = sorted.Patch(e.Hosts, obsolete, fresh, CompareHosts)
-	return before > 1 && len(e.Hosts) > 1 // the entry for all other hosts comes with the first named host
+	if before <= 1 || len(e.Hosts) <= 1 { // the entry for all other hosts comes with the first named host
+		return errors.New("it gets its first or loses its last HTTPS host")
+	}
+	return nil
 }
 
 // tls adds the TLS settings that the patched routers need, and removes the settings that nothing needs any more.

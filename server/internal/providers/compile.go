@@ -1,6 +1,7 @@
 package providers
 
 import (
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -23,9 +24,9 @@ type Compilation struct {
 
 	// The remaining fields are for Update.
 	*reconciled
-	cfg        *config.Config  // without the objects
-	updatable  map[string]bool // by the first key of a path
-	references index           // see referencesOf
+	cfg        *config.Config   // without the objects
+	obstacles  map[string]error // by protocol: why none of its objects can be patched
+	references index            // see referencesOf
 }
 
 // CompileFunc compiles a configuration into a plan.
@@ -34,7 +35,7 @@ type CompileFunc = func(*config.Config) (*plan.Plan, error)
 // Compile compiles a configuration together with the objects of providers, which are sorted by path. It omits the
 // invalid objects.
 func Compile(cfg *config.Config, objects []*config.Provided, compile CompileFunc) (_ *Compilation, err error) {
-	c := &Compilation{cfg: cfg, reconciled: newReconciled(objects), updatable: make(map[string]bool)}
+	c := &Compilation{cfg: cfg, reconciled: newReconciled(objects), obstacles: make(map[string]error)}
 	c.references = newIndex(c.objects, referencesOf)
 	all := make([]config.Provided, len(objects))
 	for i, o := range c.objects {
@@ -48,8 +49,12 @@ func Compile(cfg *config.Config, objects []*config.Provided, compile CompileFunc
 	if merged == cfg {
 		c.Plan, err = compile(cfg)
 	}
-	for _, section := range []string{"http", "tcp", "udp", "tls"} {
-		c.updatable[section] = (merged != cfg || len(objects) == 0) && !merged.RoutersInteract(section)
+	for _, protocol := range []string{"http", "tcp", "udp", "tls"} {
+		if merged == cfg && len(objects) > 0 {
+			c.obstacles[protocol] = errors.New("none of the previous objects could be used")
+		} else {
+			c.obstacles[protocol] = checkIndependent(merged, protocol)
+		}
 	}
 	return c, err
 }

@@ -1,6 +1,8 @@
 package providers
 
 import (
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -51,8 +53,8 @@ func hasParents(o *config.Provided) bool {
 
 // Update returns what Compile would return for other objects, at a cost that depends on the change. It compiles only
 // the changed objects and those that depend on them, both as they were and as they are now, and applies the difference
-// to the plan. It returns nil if that is not certain to give the same plan.
-func (c *Compilation) Update(objects []*config.Provided, compile CompileFunc) *Compilation {
+// to the plan. If that is not certain to give the same plan, the error says why, and the caller has to call Compile.
+func (c *Compilation) Update(objects []*config.Provided, compile CompileFunc) (*Compilation, error) {
 	return c.update(objects, compile, !c.isSmall())
 }
 
@@ -63,29 +65,30 @@ func (c *Compilation) isSmall() bool {
 }
 
 // update implements Update. mayReject allows it to omit invalid objects.
-func (c *Compilation) update(objects []*config.Provided, compile CompileFunc, mayReject bool) *Compilation {
+func (c *Compilation) update(objects []*config.Provided, compile CompileFunc, mayReject bool) (*Compilation, error) {
 	u := &updater{old: c, now: new(*c), compile: compile}
 	var changes []change
 	u.now.reconciled, changes = c.reconciled.update(objects)
 	u.paths = u.dependents(changes)
-	if !u.compileExcerpts() {
-		return nil
+	if err := u.compileExcerpts(); err != nil {
+		return nil, err
 	}
-	if others := c.Plan.SameRules(u.paths, u.before.plan, u.after.plan); len(others) > 0 {
-		u.paths = slices.Compact(slices.Sorted(slices.Values(append(others, u.paths...))))
-		if !u.compileExcerpts() || len(c.Plan.SameRules(u.paths, u.before.plan, u.after.plan)) > 0 {
-			return nil
-		}
+	if err := u.includeSameRules(); err != nil {
+		return nil, err
 	}
-	if len(u.after.problems) > 0 && !mayReject || !u.replaceRejections() {
-		return nil
+	if len(u.after.problems) > 0 && !mayReject {
+		return nil, errors.New("a changed object is invalid")
 	}
-	u.now.Plan = c.Plan.Patch(u.paths, u.before.plan, u.after.plan, u.after.cfg)
-	if u.now.Plan == nil {
-		return nil
+	if !u.replaceRejections() {
+		return nil, errors.New("the errors of the changed objects depend on other objects")
 	}
+	patched, err := c.Plan.Patch(u.paths, u.before.plan, u.after.plan, u.after.cfg)
+	if err != nil {
+		return nil, err
+	}
+	u.now.Plan = patched
 	u.now.references = c.references.update(changes, referencesOf)
-	return u.now
+	return u.now, nil
 }
 
 // updater holds the state of one Update.
@@ -114,11 +117,12 @@ func (u *updater) dependents(changes []change) []string {
 		}
 		all[path] = true
 		id := objectid.Parse(path)
-		if id.IsRouter() || id.Kind == "certificates" || id.Kind == "claims" { // canReplace rules out parents
+		if id.IsRouter() || id.Kind == "certificates" || id.Kind == "claims" { // checkReplaceable rules out parents
 			return
 		}
 		for user := range u.old.references.find(id.Name) {
-			if section := objectid.Parse(user).Protocol; section == id.Protocol || section == "entryPoints" || id.Protocol == "tls" {
+			section := objectid.Parse(user).Protocol
+			if section == id.Protocol || section == "entryPoints" || id.Protocol == "tls" {
 				add(user)
 			}
 		}
@@ -138,38 +142,97 @@ func inSection(paths []string, section string) bool {
 	return slices.ContainsFunc(paths, func(path string) bool { return strings.HasPrefix(path, section+".") })
 }
 
-// canReplace reports whether an excerpt can show all effects of an object.
-func (u *updater) canReplace(path string) bool {
-	switch id := objectid.Parse(path); {
-	case !u.old.updatable[id.Protocol], !objectid.HasProvider(id.Name), u.now.cfg.MayReferTo(id.Name):
-		return false
-	case id.Protocol == "tls":
-		return id.Kind == "certificates" || id.Kind == "claims" || id.Kind == "options" && id.Base() != "default"
-	case id.IsRouter(): // the routers that block for a broken router have a #
-		return !id.IsNumbered() && len(slices.Collect(u.old.references.find(parentKey(id.Name)))) == 0 &&
-			!hasParents(findObject(u.old.objects, path)) && !hasParents(findObject(u.now.objects, path))
-	default:
-		return id.Kind == "services" || id.Kind == "middlewares" || id.Kind == "serversTransports"
+// checkIndependent returns an error if the effect of a protocol's routers may depend on other routers.
+func checkIndependent(cfg *config.Config, protocol string) error {
+	switch {
+	case !cfg.RoutersInteract(protocol):
+		return nil
+	case len(cfg.ForwardingChoices()) > 0:
+		return errors.New("an entrypoint has forwarding: auto, which depends on all routers")
 	}
+	return fmt.Errorf("%s routers affect each other through a broken router, parentRefs or custom variables", protocol)
 }
 
-// compileExcerpts compiles the objects to replace as they were and as they are. It reports whether that was possible.
-func (u *updater) compileExcerpts() (ok bool) {
-	if len(u.paths) > maxUpdated || slices.ContainsFunc(u.paths, func(path string) bool { return !u.canReplace(path) }) {
-		return false
+// checkReplaceable returns an error unless an excerpt can show all effects of an object.
+func (u *updater) checkReplaceable(id objectid.ID) error {
+	if err := u.old.obstacles[id.Protocol]; err != nil {
+		return err
+	}
+	if id.Provider() == "" {
+		return fmt.Errorf("the change affects %s in the files", id.Path())
+	}
+	if u.now.cfg.MayReferTo(id.Name) {
+		return fmt.Errorf("the files refer to %s", id.Name)
+	}
+	switch id.Kind {
+	case "services", "middlewares", "serversTransports", "certificates", "claims":
+		return nil
+	case "routers":
+		return u.checkRouter(id)
+	case "options":
+		if id.Base() != "default" {
+			return nil
+		}
+	}
+	return fmt.Errorf("%s may affect any router", id.Path())
+}
+
+// checkRouter implements checkReplaceable for a router.
+func (u *updater) checkRouter(id objectid.ID) error {
+	path := id.Path()
+	children := slices.Collect(u.old.references.find(parentKey(id.Name)))
+	switch {
+	case id.IsNumbered():
+		return fmt.Errorf("%s is named like the routers that block for a broken router", path)
+	case len(children) > 0:
+		return fmt.Errorf("%s is a parent of %s", path, children[0])
+	case hasParents(findObject(u.old.objects, path)), hasParents(findObject(u.now.objects, path)):
+		return fmt.Errorf("%s has parentRefs", path)
+	}
+	return nil
+}
+
+// compileExcerpts compiles the objects to replace as they were and as they are.
+func (u *updater) compileExcerpts() (err error) {
+	if len(u.paths) > maxUpdated {
+		return fmt.Errorf("the change affects more than %d objects", maxUpdated)
+	}
+	for _, path := range u.paths {
+		if err := u.checkReplaceable(objectid.Parse(path)); err != nil {
+			return err
+		}
 	}
 	var names []string // both excerpts get the same context
 	for _, o := range slices.Concat(findObjects(u.old.objects, u.paths), findObjects(u.now.objects, u.paths)) {
 		names = slices.AppendSeq(names, o.Names())
 	}
-	if u.before, ok = u.excerpt(u.old, names); ok {
-		u.after, ok = u.excerpt(u.now, names)
+	u.before, err = u.excerpt(u.old, names)
+	if err != nil {
+		return err
 	}
-	return ok
+	u.after, err = u.excerpt(u.now, names)
+	return err
+}
+
+// includeSameRules extends the excerpts by the routers that have the same rule as a changed router, because they cause
+// a warning together.
+func (u *updater) includeSameRules() error {
+	others := u.old.Plan.SameRules(u.paths, u.before.plan, u.after.plan)
+	if len(others) == 0 {
+		return nil
+	}
+	u.paths = slices.Compact(slices.Sorted(slices.Values(append(others, u.paths...))))
+	if err := u.compileExcerpts(); err != nil {
+		return err
+	}
+	if more := u.old.Plan.SameRules(u.paths, u.before.plan, u.after.plan); len(more) > 0 {
+		return fmt.Errorf("%s has the same rule as a changed router", more[0])
+	}
+	return nil
 }
 
 // excerpt compiles the objects to replace, and the objects with some names.
-func (u *updater) excerpt(c *Compilation, names []string) (x excerpt, ok bool) {
+func (u *updater) excerpt(c *Compilation, names []string) (excerpt, error) {
 	// Routers use entrypoints and default TLS options without naming them.
 	paths := slices.Clone(u.paths)
 	for _, prefix := range []string{"entryPoints.", "tls.options.default@"} {
@@ -177,6 +240,7 @@ func (u *updater) excerpt(c *Compilation, names []string) (x excerpt, ok bool) {
 			paths = append(paths, o.Path)
 		}
 	}
+	var x excerpt
 	x.cfg, x.problems = c.cfg.Excerpt(paths, names, inSection(u.paths, "udp"),
 		func(path string) *config.Provided { return findObject(c.objects, path) },
 		func(cfg *config.Config) (err error) {
@@ -184,16 +248,20 @@ func (u *updater) excerpt(c *Compilation, names []string) (x excerpt, ok bool) {
 			return err
 		})
 	if x.cfg == nil {
-		return x, false
+		return x, errors.New("the changed objects cannot be checked without the rest of the files")
 	}
 	x.problems = slices.DeleteFunc(x.problems, func(p config.Problem) bool { return !plan.Within(u.paths, p.Path) })
 	for _, e := range x.cfg.EntryPoints { // what the kernel can forward depends on an entrypoint's other routers
 		if e.ForwardsInKernel() && len(x.problems) > 0 && inSection(u.paths, "tcp") {
-			return x, false
+			return x, errors.New("a changed TCP object is invalid, and an entrypoint uses kernel forwarding")
 		}
 	}
-	interact := func(protocol string) bool { return inSection(u.paths, protocol) && x.cfg.RoutersInteract(protocol) }
-	return x, !interact("http") && !interact("tcp")
+	for _, protocol := range []string{"http", "tcp"} {
+		if err := checkIndependent(x.cfg, protocol); err != nil && inSection(u.paths, protocol) {
+			return x, err
+		}
+	}
+	return x, nil
 }
 
 // replaceRejections reports false if the old excerpt has other problems than the whole configuration had.

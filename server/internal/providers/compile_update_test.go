@@ -49,8 +49,8 @@ func TestUpdateEqualsCompile(t *testing.T) {
 			if full, err = Compile(cfg, sortedObjects(objects), compilePlan); err != nil {
 				break
 			}
-			updated := current.update(sortedObjects(objects), compilePlan, true)
-			if updated == nil {
+			updated, reason := current.update(sortedObjects(objects), compilePlan, true)
+			if reason != nil {
 				current, declined = full, declined+1
 				continue
 			}
@@ -163,14 +163,14 @@ func TestUpdateCompilesOnlyTheChange(t *testing.T) {
 				delete(objects, path)
 			}
 		}
-		c = c.update(sortedObjects(objects), func(cfg *config.Config) (*plan.Plan, error) {
+		c, err = c.update(sortedObjects(objects), func(cfg *config.Config) (*plan.Plan, error) {
 			if h := cfg.HTTP; len(h.Routers)+len(h.Services) > 3 {
 				t.Errorf("%v: %d routers and %d services are compiled", change, len(h.Routers), len(h.Services))
 			}
 			return compilePlan(cfg)
 		}, true)
-		if c == nil {
-			t.Fatalf("%v is declined", change)
+		if err != nil {
+			t.Fatalf("%v is declined: %v", change, err)
 		}
 	}
 }
@@ -195,10 +195,43 @@ func TestUpdateOfInteractingRouters(t *testing.T) {
 		if err != nil || fullErr != nil {
 			t.Fatal(err, fullErr)
 		}
-		if updated := before.update(after, compilePlan, true); updated != nil {
+		if updated, err := before.update(after, compilePlan, true); err == nil {
 			if diff := compareCompilations(before, full, updated); diff != "" {
 				t.Errorf("%s: (-Compile +Update):\n%s", name, diff)
 			}
+		}
+	}
+}
+
+func TestUpdateSaysWhyItDeclines(t *testing.T) {
+	files := updateFiles[0]
+	auto := strings.Replace(files, `":5432"`, `":5432", forwarding: auto`, 1)
+	referring := files + "  routers: { own: { rule: Path(`/`), service: s0@docker } }"
+	router := fields{"rule": "Host(`new.test`)", "service": "own@file"}
+	for _, tt := range []struct {
+		files, path string
+		value       fields
+		want        string
+	}{
+		{auto, "http.routers.r0", router, "forwarding: auto"},
+		{referring, "http.services.s0", fields{"reply": fields{"status": "200"}}, "the files refer to s0@docker"},
+		{files, "http.routers.parent", router, "is a parent of http.routers.child@docker"},
+		{files, "http.routers.child", router, "http.routers.child@docker has parentRefs"},
+		{files, "tls.options.default", fields{"sniStrict": "true"}, "default@docker may affect any router"},
+		{files, "http.routers.r0", fields{"rule": "Host(`new.test`)", "service": "none@docker"}, "is invalid"},
+		{files, "http.routers.r0", fields{"rule": "Path(`/a`)", "service": "own@file"},
+			"entrypoint secure: a changed HTTPS router matches any host"},
+	} {
+		objects := manyObjects(2)
+		c, err := Compile(parttest.Parse(t, tt.files), sortedObjects(objects), compilePlan)
+		if err != nil {
+			t.Fatal(err)
+		}
+		path := tt.path + "@docker"
+		objects[path] = &config.Provided{Path: path, Value: tt.value}
+		_, err = c.Update(sortedObjects(objects), compilePlan)
+		if err == nil || !strings.Contains(err.Error(), tt.want) {
+			t.Errorf("%s: got reason %v, want %q", path, err, tt.want)
 		}
 	}
 }

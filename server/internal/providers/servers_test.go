@@ -84,7 +84,7 @@ func (r *rig) must(err error) {
 func (r *rig) activate(cfg *config.Config, results *Results) {
 	var err error
 	if r.compiled != nil {
-		r.compiled = r.compiled.Update(results.Objects(), compilePlan)
+		r.compiled, _ = r.compiled.Update(results.Objects(), compilePlan)
 	}
 	if r.compiled == nil {
 		r.compiled, err = Compile(cfg, results.Objects(), compilePlan)

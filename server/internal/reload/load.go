@@ -30,6 +30,7 @@ type Candidate struct {
 	watched   bool   // a file change has caused the load, so nobody waits for the outcome
 	transient bool   // it is not added to the history, because it is on trial or is there already
 	err       error  // why loading or compiling has failed
+	declined  error  // why a provider's change could not be patched into the plan; may be nil
 
 	results  *providers.Results     // nil if there are none
 	compiled *providers.Compilation // of Config and results; it has Plan
@@ -99,10 +100,12 @@ func (r *Reloader) compile(c *Candidate) error {
 			c.results = nil
 		}
 		if c.compiled != nil {
-			if updated := c.compiled.Update(c.results.Objects(), r.compilePlan); updated != nil {
+			updated, err := c.compiled.Update(c.results.Objects(), r.compilePlan)
+			if err == nil {
 				c.compiled, c.Plan = updated, updated.Plan
 				return nil
 			}
+			c.declined = err
 		}
 		for cfg, retry := c.Config, true; retry; cfg, retry = cfg.Without(err) {
 			if c.compiled, err = providers.Compile(cfg, c.results.Objects(), r.compilePlan); err == nil {

@@ -373,11 +373,11 @@ func (r *Reloader) apply(c *Candidate) error {
 	if c.Origin != originProvider {
 		r.flushProvided(time.Now())
 		r.setActive(c, changes)
-		r.report(c.Origin, 1, changes)
+		r.report(c.Origin, summary{reloads: 1, changes: changes, declined: c.declined})
 		return nil
 	}
 	r.setActive(c, changes)
-	r.unreported.add(changes)
+	r.unreported.add(changes, c.declined)
 	r.reportProvided(time.Now())
 	return nil
 }

@@ -18,15 +18,24 @@ const (
 	reportBurst    = 10
 )
 
+// summary describes one or more successful reloads.
+type summary struct {
+	reloads  int
+	changes  plan.Changes
+	declined error // the latest Candidate.declined; may be nil
+}
+
 // unreported holds the successful reloads that have not been reported yet.
 type unreported struct {
-	reloads int
-	changes plan.Changes
-	full    time.Time // when the token bucket is full again
+	summary
+	full time.Time // when the token bucket is full again
 }
 
 // add adds a reload.
-func (u *unreported) add(c plan.Changes) {
+func (u *unreported) add(c plan.Changes, declined error) {
+	if declined != nil {
+		u.declined = declined
+	}
 	u.reloads++
 	u.changes.Added = append(u.changes.Added, c.Added...)
 	u.changes.Changed = append(u.changes.Changed, c.Changed...)
@@ -36,17 +45,17 @@ func (u *unreported) add(c plan.Changes) {
 // due returns when the reloads may be reported.
 func (u *unreported) due() time.Time { return u.full.Add(-(reportBurst - 1) * reportInterval) }
 
-// take returns the number of reloads and their changes, and charges the token bucket.
-func (u *unreported) take(now time.Time) (reloads int, c plan.Changes) {
-	reloads, c = u.reloads, u.changes
+// take returns the summary, and charges the token bucket.
+func (u *unreported) take(now time.Time) summary {
+	s := u.summary
 	*u = unreported{full: control.Later(u.full, now).Add(reportInterval)}
-	if reloads > 1 {
-		for _, names := range []*plan.Names{&c.Added, &c.Changed, &c.Removed} {
+	if s.reloads > 1 {
+		for _, names := range []*plan.Names{&s.changes.Added, &s.changes.Changed, &s.changes.Removed} {
 			slices.Sort(*names)
 			*names = slices.Compact(*names)
 		}
 	}
-	return reloads, c
+	return s
 }
 
 // reportProvided reports the reloads that providers have caused, if that is due. Otherwise it returns when it is due,
@@ -62,23 +71,27 @@ func (r *Reloader) reportProvided(now time.Time) (due time.Time) {
 // flushProvided reports the reloads that providers have caused, if there are any.
 func (r *Reloader) flushProvided(now time.Time) {
 	if r.unreported.reloads > 0 {
-		reloads, changes := r.unreported.take(now)
-		r.report(originProvider, reloads, changes)
+		r.report(originProvider, r.unreported.take(now))
 	}
 }
 
-// report reports the active generation to the log, the events, the other nodes and the replaced processes. c combines
-// the changes of one or more reloads.
-func (r *Reloader) report(origin string, reloads int, c plan.Changes) {
+// report reports the active generation to the log, the events, the other nodes and the replaced processes.
+func (r *Reloader) report(origin string, s summary) {
+	c := s.changes
 	text := fmt.Sprintf("configuration reloaded, generation %d: %d added, %d changed, %d removed",
 		r.generation, len(c.Added), len(c.Changed), len(c.Removed))
 	var count slog.Attr // omitted for a single reload
-	if reloads > 1 {
-		count, text = slog.Int("reloads", reloads), fmt.Sprintf("%s in %d reloads", text, reloads)
+	if s.reloads > 1 {
+		count = slog.Int("reloads", s.reloads)
+		text = fmt.Sprintf("%s in %d reloads", text, s.reloads)
+	}
+	var reason slog.Attr
+	if s.declined != nil {
+		reason = slog.String("recompiled", s.declined.Error())
 	}
 	r.loop.Events.Info(admin.Event{Kind: "reload", Text: text})
 	r.log.Info("configuration reloaded", "origin", origin, "generation", r.generation, "config", r.hash[:12],
-		"added", c.Added, "changed", c.Changed, "removed", c.Removed, count)
+		"added", c.Added, "changed", c.Changed, "removed", c.Removed, count, reason)
 	if keys := restartKeys(r.startOptions, r.topology.Plan().Start); len(keys) > 0 {
 		r.log.Warn("some changes need a restart", "keys", keys)
 	}
