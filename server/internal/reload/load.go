@@ -1,6 +1,7 @@
 package reload
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"time"
@@ -117,16 +118,26 @@ func (r *Reloader) compile(c *Candidate) error {
 	})
 }
 
-// catchUp compiles a candidate again if a provider's reload has overtaken it. Routes would otherwise return to an
-// earlier state for a moment, whose servers may have stopped.
-func (r *Reloader) catchUp(c *Candidate) {
-	if active := r.options.Providers.ActiveResults(); c.results.Precedes(active) {
+// catchUpAndDo calls activate on the control goroutine, like control.Loop.Do.
+//
+// If a provider's reload has overtaken the candidate, catchUpAndDo first compiles the candidate again. Routes would
+// otherwise return to an earlier state for a moment, whose servers may have stopped. Compiling can take seconds, so it
+// runs on the caller's goroutine: other activations wait for it, but health changes and the watchdog do not.
+func (r *Reloader) catchUpAndDo(ctx context.Context, c *Candidate, activate func()) bool {
+	r.activation.Lock()
+	defer r.activation.Unlock()
+	var active *providers.Results
+	if !r.loop.Do(ctx, func() { active = r.options.Providers.ActiveResults() }) {
+		return false
+	}
+	if c.err == nil && c.results.Precedes(active) {
 		current := *c
 		current.results = active
 		if r.compile(&current) == nil {
 			*c = current
 		}
 	}
+	return r.loop.Do(ctx, activate)
 }
 
 func (r *Reloader) compilePlan(cfg *config.Config) (*plan.Plan, error) {

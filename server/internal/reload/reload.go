@@ -58,6 +58,7 @@ type Reloader struct {
 	custom            *plan.CustomMiddlewares
 	loadCount         atomic.Uint64          // how many loads have begun
 	largeLoad         sync.Mutex             // see lockIfLarge
+	activation        sync.Mutex             // held by the goroutine that waits for apply; see catchUpAndDo
 	tryFiles          func(*Candidate) error // see OnTrial
 	startOptions      plan.Start             // the settings that need a restart, as they were at the start
 
@@ -205,6 +206,8 @@ func (r *Reloader) ReloadProvided(results *providers.Results, done func(apply fu
 	c.results = results
 	r.loop.Go(func() {
 		c.err = r.compile(c)
+		r.activation.Lock()
+		defer r.activation.Unlock()
 		r.loop.Call(func() {
 			if c.Config != r.active || results.Precedes(r.options.Providers.ActiveResults()) {
 				done(nil)
@@ -263,7 +266,7 @@ func (r *Reloader) Request(origin string, confirmed bool, reply chan error) {
 		r.loop.Go(func() {
 			defer r.lockIfLarge()()
 			c := r.load(origin, confirmed)
-			r.loop.Call(func() { r.handleLoad(c) })
+			r.catchUpAndDo(r.loop.Context(), c, func() { r.handleLoad(c) })
 		})
 	}
 }
@@ -336,9 +339,6 @@ func (r *Reloader) apply(c *Candidate) error {
 	}
 	r.newest = max(r.newest, c.number)
 	before, err := r.topology.Plan(), c.err
-	if err == nil {
-		r.catchUp(c)
-	}
 	if c.watched && r.isActive(c) {
 		// A requested reload has already applied these files, or an invalid change was reverted.
 		r.addToHistory(c, plan.Changes{})

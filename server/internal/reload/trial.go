@@ -58,7 +58,13 @@ func (r *Reloader) Try(ctx context.Context, c *Candidate, trial time.Duration, d
 			r.recordFailure(c.Origin, err)
 		}
 	}
-	if !r.loop.Call(finish) {
+	var finished bool
+	if err == nil {
+		finished = r.loop.Call(finish)
+	} else {
+		finished = r.catchUpAndDo(r.loop.Context(), previous, finish)
+	}
+	if !finished {
 		return control.ErrStopping
 	}
 	r.loop.Settle(r.loop.Context()) // ctx has ended if the trial has failed
@@ -100,7 +106,7 @@ func (r *Reloader) watchTrial(ctx context.Context, hash string, trial time.Durat
 // goroutine must not call it.
 func (r *Reloader) Activate(ctx context.Context, c *Candidate, trial time.Duration) (previous *Candidate, err error) {
 	err = control.ErrStopping
-	r.loop.Do(ctx, func() {
+	r.catchUpAndDo(ctx, c, func() {
 		if r.loop.Phase().Ending() {
 			return
 		}

@@ -25,7 +25,7 @@ func (r *Reloader) watch(ctx context.Context, files *config.Config) {
 		if err == nil {
 			c.err = r.compileFiles(c)
 		}
-		r.loop.Do(ctx, func() { r.handleLoad(c) })
+		r.catchUpAndDo(ctx, c, func() { r.handleLoad(c) })
 	}
 	warn := control.WarnPolling(r.log, "configuration files")
 	for failures := 1; ; failures++ {
