@@ -14,15 +14,21 @@ import (
 // free memory to the system afterwards. A memory limit applies in addition: see package overload.
 const (
 	largePlan        = 10_000 // routers and services, which take about 25 MB
+	hugePlan         = 40_000 // below this size, collecting more often costs much CPU time and saves little memory
 	defaultGCPercent = 100
 	loadGCPercent    = 30
 	startGCPercent   = 300         // most of what the first plan allocates stays live, and the release collects the rest
 	releaseDelay     = time.Second // loads that follow each other more closely share one release
 )
 
-func isLarge(p *plan.Plan) bool {
-	return p != nil &&
-		len(p.Routers)+len(p.UDPRouters)+len(p.HTTP.Routers)+len(p.Services)+len(p.HTTP.Services) >= largePlan
+func isLarge(p *plan.Plan) bool { return sizeOf(p) >= largePlan }
+
+// sizeOf returns the number of routers and services in a plan, which may be nil.
+func sizeOf(p *plan.Plan) int {
+	if p == nil {
+		return 0
+	}
+	return len(p.Routers) + len(p.UDPRouters) + len(p.HTTP.Routers) + len(p.Services) + len(p.HTTP.Services)
 }
 
 // gcPacer adapts the garbage collector to loads of large configurations. Its methods are safe for concurrent use.
@@ -80,7 +86,13 @@ func (g *gcPacer) poll(now time.Time) (release bool, next time.Time) {
 }
 
 // paceGC is called at the start of each phase of a load, and its result at the end. It is safe on any goroutine.
-func (r *Reloader) paceGC() (done func()) { return r.pace(r.topology.View().Plan, loadGCPercent) }
+func (r *Reloader) paceGC() (done func()) {
+	active := r.topology.View().Plan
+	if sizeOf(active) < hugePlan {
+		return r.pace(active, defaultGCPercent)
+	}
+	return r.pace(active, loadGCPercent)
+}
 
 // PaceStart is called before the first plan is applied, and its result afterwards. The memory limit must be set by
 // then.
