@@ -4,8 +4,6 @@ import (
 	"errors"
 
 	"github.com/spf13/cobra"
-
-	"github.com/weirlb/weir/cmd/weir/internal/builder"
 )
 
 func newBuild() *cobra.Command {
@@ -20,7 +18,7 @@ The new binary has only the plugins that --with names. They run with all of weir
   weir build --with example.com/tenant=./tenant --binary /usr/local/bin/weir`,
 		Args: noArgs,
 	}
-	var o builder.Options
+	var o buildOptions
 	with := cmd.Flags().StringArray("with", nil,
 		"`module` of a plugin, optionally with @VERSION or =DIRECTORY; may be repeated")
 	cmd.Flags().StringVar(&o.Source, "source", "", "`directory` with weir's source")
@@ -31,14 +29,14 @@ The new binary has only the plugins that --with names. They run with all of weir
 			return usage(cmd, errors.New("name a plugin with --with MODULE"))
 		}
 		for _, text := range *with {
-			p, err := builder.ParsePlugin(text)
+			p, err := parseGoPlugin(text)
 			if err != nil {
 				return usage(cmd, err)
 			}
 			o.Plugins = append(o.Plugins, p)
 		}
 		o.Version, o.Log = build().Version, cmd.ErrOrStderr()
-		if err := builder.Build(cmd.Context(), o); err != nil {
+		if err := buildWithPlugins(cmd.Context(), o); err != nil {
 			return err
 		}
 		result := map[string]any{"binary": o.Output, "plugins": *with}

@@ -20,9 +20,8 @@ const module = "github.com/weirlb/weir"
 // covers a whole tree, whose packages may import each other. A package that is not listed fails the test.
 var mayImport = map[string][]string{
 	".":                                  {},
-	"cmd/weir":                           {"config", "server", "admin", "cmd/weir/internal/builder", "cmd/weir/internal/demo", "cmd/weir/internal/localca", "cmd/weir/internal/proxy", "cmd/weir/internal/toolbox", "internal/provider/gateway", "internal/provider/kubernetes", "internal/reference", "internal/spelling"},
+	"cmd/weir":                           {"config", "server", "admin", "cmd/weir/internal/demo", "cmd/weir/internal/localca", "cmd/weir/internal/proxy", "cmd/weir/internal/toolbox", "internal/provider/gateway", "internal/provider/kubernetes", "internal/reference", "internal/spelling"},
 	"cmd/weir/internal/demo":             {"config", "server", "admin", "cmd/weir/internal/localca"},
-	"cmd/weir/internal/builder":          {},
 	"internal/plugin/crowdsec":           {},
 	"internal/plugin/geoip":              {},
 	"internal/plugin/wasm":               {"l7/exchange"},
@@ -60,8 +59,6 @@ var mayImport = map[string][]string{
 	"internal/acme":                      {"internal/acme/dns"},
 	"internal/acme/dns":                  {"internal/aws", "internal/spelling"},
 	"internal/aws":                       {},
-	"internal/aws/ec2":                   {"discovery", "internal/aws", "upstream"},
-	"internal/telemetry/otelenv":         {"internal/telemetry/otlp"},
 	"internal/provider/ecs":              {"internal/aws", "internal/provider"},
 	"internal/provider/consul/agent":     {"internal/provider/longpoll"},
 	"internal/network/offload/...":       {"internal/eventloop", "internal/eventloop/freelist"},
@@ -139,7 +136,7 @@ var serverParts = []struct{ name, imports string }{
 	{"claims", "config"},
 	{"certindex", ""},
 	{"plan", `admin cluster config discovery health upstream l4 l4/flow l4/peek l7/exchange l7/http1 l7/middleware l7/route
-		internal/acme internal/aws/ec2 internal/telemetry/otelenv internal/limit internal/network/vip internal/rule internal/stick internal/telemetry/accesslog internal/telemetry/otlp`},
+		internal/acme internal/aws internal/limit internal/network/vip internal/rule internal/stick internal/telemetry/accesslog internal/telemetry/otlp`},
 	{"system", "config internal/eventloop internal/network/nat internal/network/offload internal/network/transparent internal/network/vip"},
 	{"topology", `admin cluster discovery health sni upstream l4 l4/flow l4/peek l7/exchange l7/http1 l7/middleware l7/route
 		internal/acme internal/http3 internal/limit internal/quic internal/rule internal/stick

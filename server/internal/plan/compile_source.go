@@ -8,7 +8,6 @@ import (
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/discovery"
-	"github.com/weirlb/weir/internal/aws/ec2"
 	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/upstream"
 )
@@ -71,7 +70,7 @@ func (c *compiler) source(at string, s *config.Source) Source {
 		return Source{http: p}
 	case s.EC2 != nil:
 		c.refuseInSlim(at+".ec2", "the AWS SDK")
-		return Source{ec2: &ec2.Source{
+		return Source{ec2: &ec2Source{
 			Region: s.EC2.Region, Tags: maps.Clone(s.EC2.Tags), Group: s.EC2.AutoScalingGroup,
 			Address: s.EC2.Address, Port: uint16(s.EC2.Port), Interval: time.Duration(s.EC2.Interval),
 		}}

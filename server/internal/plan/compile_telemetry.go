@@ -8,7 +8,6 @@ import (
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
-	"github.com/weirlb/weir/internal/telemetry/otelenv"
 	"github.com/weirlb/weir/internal/telemetry/otlp"
 	"github.com/weirlb/weir/l7/exchange"
 )
@@ -65,7 +64,7 @@ type Exporter struct {
 
 // tracing compiles the tracing section. It returns nil if there is none.
 func (c *compiler) tracing() *Tracing {
-	t, env := c.cfg.Tracing, otelenv.Environment{Written: c.cfg.Written, Warn: c.warn}
+	t, env := c.cfg.Tracing, otelEnvironment{Written: c.cfg.Written, Warn: c.warn}
 	env.ReadPEM = func(variable, file string) string { return c.environmentPEM("tracing", variable, file) }
 	if t == nil || env.Disabled() {
 		return nil

@@ -11,7 +11,6 @@ import (
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/discovery"
-	"github.com/weirlb/weir/internal/aws/ec2"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/upstream"
 )
@@ -22,7 +21,7 @@ type Source struct {
 	Host     *HostSource
 	File     string
 	http     *httpSource
-	ec2      *ec2.Source
+	ec2      *ec2Source
 	Provided *ProvidedService
 
 	Resolver string // key in Plan.Resolvers; only for srv and Host

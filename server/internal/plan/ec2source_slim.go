@@ -1,6 +1,6 @@
 //go:build slim
 
-package ec2
+package plan
 
 import (
 	"github.com/weirlb/weir/discovery"
@@ -8,4 +8,6 @@ import (
 )
 
 // NewProvider fails in the slim build.
-func (*Source) NewProvider() (discovery.Provider, error) { return nil, flavor.Missing("the AWS SDK") }
+func (*ec2Source) NewProvider() (discovery.Provider, error) {
+	return nil, flavor.Missing("the AWS SDK")
+}

@@ -1,5 +1,4 @@
-// Package ec2 discovers servers among the instances of Amazon EC2.
-package ec2
+package plan
 
 import (
 	"fmt"
@@ -9,8 +8,8 @@ import (
 	"time"
 )
 
-// Source selects the instances that are the servers of a service.
-type Source struct {
+// ec2Source selects the instances that are the servers of a service.
+type ec2Source struct {
 	Region   string
 	Tags     map[string]string
 	Group    string // name of an Auto Scaling group; may be empty
@@ -19,7 +18,7 @@ type Source struct {
 	Interval time.Duration
 }
 
-func (s *Source) filters() map[string][]string {
+func (s *ec2Source) filters() map[string][]string {
 	all := make(map[string][]string)
 	for name, value := range s.Tags {
 		all["tag:"+name] = []string{value}
@@ -31,7 +30,7 @@ func (s *Source) filters() map[string][]string {
 }
 
 // Name returns a text such as "ec2 eu-west-1 role=web private:8080".
-func (s *Source) Name() string {
+func (s *ec2Source) Name() string {
 	text, filters := strings.TrimSpace("ec2 "+s.Region), s.filters()
 	for _, name := range slices.Sorted(maps.Keys(filters)) {
 		text += " " + strings.TrimPrefix(name, "tag:") + "=" + filters[name][0]

@@ -1,6 +1,4 @@
-// Package otelenv applies the standard OTEL_ variables to the tracing keys that the configuration omits. As
-// OpenTelemetry specifies, an invalid value causes a warning and is ignored.
-package otelenv
+package plan
 
 import (
 	"cmp"
@@ -15,21 +13,22 @@ import (
 	"github.com/weirlb/weir/internal/telemetry/otlp"
 )
 
-// Environment connects the variables to a configuration.
-type Environment struct {
+// otelEnvironment applies the standard OTEL_ variables to the tracing keys that the configuration omits. As
+// OpenTelemetry specifies, an invalid value causes a warning and is ignored.
+type otelEnvironment struct {
 	Written func(key string) bool              // reports whether the configuration has a key, such as tracing.sampleRate
 	Warn    func(at, message, hint string)     // reports an ignored variable
 	ReadPEM func(variable, file string) string // returns "" if the name is empty or the file is unusable
 }
 
 // Disabled reports whether the variables turn tracing off.
-func (e Environment) Disabled() bool {
+func (e otelEnvironment) Disabled() bool {
 	return strings.EqualFold(os.Getenv("OTEL_SDK_DISABLED"), "true") || os.Getenv("OTEL_TRACES_EXPORTER") == "none" ||
 		os.Getenv("OTEL_TRACES_SAMPLER") == "always_off" && !e.Written("tracing.sampleRate")
 }
 
 // Apply updates the exporter's options and the sample rate.
-func (e Environment) Apply(o *otlp.Options, rate *float64) {
+func (e otelEnvironment) Apply(o *otlp.Options, rate *float64) {
 	e.addResource(o.Resource)
 	e.addHeaders(o)
 	if !e.Written("tracing.sampleRate") {
@@ -42,7 +41,7 @@ func (e Environment) Apply(o *otlp.Options, rate *float64) {
 }
 
 // ignore warns about a variable. It omits the value, which may be secret.
-func (e Environment) ignore(variable, want string) {
+func (e otelEnvironment) ignore(variable, want string) {
 	e.Warn("tracing", "the environment variable "+variable+" is ignored", "set it to "+want)
 }
 
@@ -55,7 +54,7 @@ func exporterVariable(setting string) string {
 }
 
 // pairs parses a variable such as a=1,b=2.
-func (e Environment) pairs(variable string) map[string]string {
+func (e otelEnvironment) pairs(variable string) map[string]string {
 	all := make(map[string]string)
 	for pair := range strings.SplitSeq(os.Getenv(variable), ",") {
 		name, value, ok := strings.Cut(pair, "=")
@@ -72,7 +71,7 @@ func (e Environment) pairs(variable string) map[string]string {
 	return all
 }
 
-func (e Environment) addResource(resource map[string]string) {
+func (e otelEnvironment) addResource(resource map[string]string) {
 	const service = "service.name"
 	attributes := e.pairs("OTEL_RESOURCE_ATTRIBUTES")
 	for name, value := range attributes {
@@ -83,7 +82,7 @@ func (e Environment) addResource(resource map[string]string) {
 	}
 }
 
-func (e Environment) addHeaders(o *otlp.Options) {
+func (e otelEnvironment) addHeaders(o *otlp.Options) {
 	variable, all := exporterVariable("HEADERS"), make(map[string]string)
 	for name, value := range e.pairs(variable) {
 		if !httpguts.ValidHeaderFieldName(name) || !httpguts.ValidHeaderFieldValue(value) {
@@ -100,7 +99,7 @@ func (e Environment) addHeaders(o *otlp.Options) {
 	}
 }
 
-func (e Environment) setRate(rate *float64) {
+func (e otelEnvironment) setRate(rate *float64) {
 	switch strings.TrimPrefix(os.Getenv("OTEL_TRACES_SAMPLER"), "parentbased_") {
 	case "", "always_on":
 	case "always_off":
@@ -117,7 +116,7 @@ func (e Environment) setRate(rate *float64) {
 	}
 }
 
-func (e Environment) setProtocol(o *otlp.Options) {
+func (e otelEnvironment) setProtocol(o *otlp.Options) {
 	switch variable := exporterVariable("PROTOCOL"); os.Getenv(variable) {
 	case "", "http/protobuf":
 	case "grpc":
@@ -132,7 +131,7 @@ func (e Environment) setProtocol(o *otlp.Options) {
 	}
 }
 
-func (e Environment) setEndpoint(o *otlp.Options) {
+func (e otelEnvironment) setEndpoint(o *otlp.Options) {
 	variable := exporterVariable("ENDPOINT")
 	address := os.Getenv(variable)
 	if address == "" {
@@ -154,7 +153,7 @@ func (e Environment) setEndpoint(o *otlp.Options) {
 }
 
 // TLS returns the CA certificates, the client certificate and its key as PEM text. Each may be empty.
-func (e Environment) TLS() (ca, cert, key string) {
+func (e otelEnvironment) TLS() (ca, cert, key string) {
 	read := func(setting string) string {
 		variable := exporterVariable(setting)
 		return e.ReadPEM(variable, os.Getenv(variable))

@@ -1,6 +1,6 @@
 //go:build !slim
 
-package ec2
+package plan
 
 import (
 	"context"
@@ -12,14 +12,14 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// pollTimeout limits one poll, including its retries.
-const pollTimeout = 25 * time.Second
+// ec2PollTimeout limits one poll, including its retries.
+const ec2PollTimeout = 25 * time.Second
 
 // NewProvider returns a provider that polls EC2. It looks for credentials only when it runs.
-func (s *Source) NewProvider() (discovery.Provider, error) {
+func (s *ec2Source) NewProvider() (discovery.Provider, error) {
 	list := aws.InstanceLister(aws.Options{Region: s.Region}, s.filters())
 	return discovery.NewPoller(s.Name(), s.Interval, func(ctx context.Context) (all []upstream.Endpoint, err error) {
-		ctx, cancel := context.WithTimeout(ctx, pollTimeout)
+		ctx, cancel := context.WithTimeout(ctx, ec2PollTimeout)
 		defer cancel()
 		instances, err := list(ctx)
 		for _, i := range instances {

@@ -1,5 +1,4 @@
-// Package builder compiles weir together with Traefik Go plugins.
-package builder
+package main
 
 import (
 	"cmp"
@@ -17,38 +16,38 @@ import (
 
 const weirModule = "github.com/weirlb/weir"
 
-// Plugin is a module to compile in. Version and Dir may be empty.
-type Plugin struct{ Module, Version, Dir string }
+// goPlugin is a module to compile in. Version and Dir may be empty.
+type goPlugin struct{ Module, Version, Dir string }
 
 var pluginSyntax = regexp.MustCompile(`^(\w[\w.~/-]*)(?:@(\w[\w.+/-]*)|=(.+))?$`)
 
-// ParsePlugin parses MODULE, MODULE@VERSION or MODULE=DIRECTORY.
-func ParsePlugin(text string) (p Plugin, err error) {
+// parseGoPlugin parses MODULE, MODULE@VERSION or MODULE=DIRECTORY.
+func parseGoPlugin(text string) (p goPlugin, err error) {
 	m := pluginSyntax.FindStringSubmatch(text)
 	if m == nil {
 		return p, fmt.Errorf("%q is not MODULE, MODULE@VERSION or MODULE=DIRECTORY", text)
 	}
-	if p = (Plugin{Module: m[1], Version: m[2]}); m[3] != "" {
+	if p = (goPlugin{Module: m[1], Version: m[2]}); m[3] != "" {
 		p.Dir, err = filepath.Abs(m[3])
 	}
 	return p, err
 }
 
-// Options say what to build.
-type Options struct {
-	Plugins []Plugin
+// buildOptions say what to build.
+type buildOptions struct {
+	Plugins []goPlugin
 	Source  string // directory with weir's source, which is not modified; if empty, Version is downloaded
 	Version string
 	Output  string
 	Log     io.Writer // gets the messages of the go command
 }
 
-// Build writes a weir binary with the plugins.
-func Build(ctx context.Context, o Options) (err error) {
+// buildWithPlugins writes a weir binary with the plugins.
+func buildWithPlugins(ctx context.Context, o buildOptions) (err error) {
 	if _, err := exec.LookPath("go"); err != nil {
 		return errors.New("cannot find the go command; install Go, or run this command in the golang container image")
 	}
-	b := &builder{Options: o, ctx: ctx}
+	b := &builder{buildOptions: o, ctx: ctx}
 	if b.Output, err = filepath.Abs(o.Output); err != nil {
 		return err
 	}
@@ -65,7 +64,7 @@ func Build(ctx context.Context, o Options) (err error) {
 }
 
 type builder struct {
-	Options
+	buildOptions
 	ctx  context.Context
 	temp string
 }
@@ -121,7 +120,7 @@ func (b *builder) writeFiles() error {
 	return err
 }
 
-func registrations(plugins []Plugin) []byte {
+func registrations(plugins []goPlugin) []byte {
 	var imports, calls strings.Builder
 	for i, p := range plugins {
 		fmt.Fprintf(&imports, "import plugin%d %q\n", i, p.Module)
