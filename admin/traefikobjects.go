@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/weirlb/weir/internal/objectid"
 )
 
 // traefikObject is a router, service or middleware in the form of Traefik's API.
@@ -19,15 +21,12 @@ const (
 
 // traefikName adds the provider that Traefik's API shows for objects of files.
 func traefikName(name string) string {
-	if strings.Contains(name, "@") {
-		return name
-	}
-	return name + "@file"
+	return objectid.Named(name).Qualified(objectid.File)
 }
 
 // isProvided reports whether an object is known only from the state, because the configuration is that of the files.
 func isProvided(name string) bool {
-	return strings.Contains(name, "@") && !strings.HasSuffix(name, "@weir") && name != closedService
+	return objectid.HasProvider(name) && objectid.Named(name).Provider() != objectid.Weir && name != closedService
 }
 
 // traefikObjects builds the objects of one protocol and kind, one at a time. Its maps are keyed by Traefik's names.
@@ -47,7 +46,7 @@ type traefikObjects struct {
 // traefikObjects prepares to build the object with a name, or all objects if the name is empty.
 func (s *Server) traefikObjects(config ConfigView, protocol, kind, name string) *traefikObjects {
 	parts, filter := Routers|Sources, Filter{Protocol: protocol, ProvidedServices: true, NoCounters: true}
-	switch own := strings.TrimSuffix(name, "@file"); kind {
+	switch own := objectid.Named(name).Key(); kind {
 	case "routers":
 		filter.Router = own
 	case "services":
@@ -80,7 +79,7 @@ func (s *Server) traefikObjects(config ConfigView, protocol, kind, name string) 
 
 // indexRouters records the routers, or which objects they use. only is as the name in traefikObjects.
 func (t *traefikObjects) indexRouters(state *State, only string) {
-	own := strings.TrimSuffix(only, "@file")
+	own := objectid.Named(only).Key()
 	wanted := func(object string) bool { return only == "" || object == own || object == only }
 	use := func(router, object string) {
 		t.users[traefikName(object)] = append(t.users[traefikName(object)], router)
@@ -91,7 +90,7 @@ func (t *traefikObjects) indexRouters(state *State, only string) {
 		case t.kind == "routers":
 			t.routers[traefikName(r.Name)] = r
 			t.provide(r.Name)
-		case t.kind == "services" && (isProvided(r.Name) || !strings.Contains(r.Name, "@")):
+		case t.kind == "services" && (isProvided(r.Name) || !objectid.HasProvider(r.Name)):
 			use(r.Name, r.Service)
 		case t.kind == "middlewares":
 			for _, name := range r.Middlewares {
@@ -107,7 +106,7 @@ func (t *traefikObjects) indexRouters(state *State, only string) {
 	// The state lists the members of a chain instead of the chain.
 	t.config.EachRouter(t.protocol, func(name string, middlewares []string) {
 		for _, object := range middlewares {
-			if wanted(object) && !strings.Contains(name, "@") {
+			if wanted(object) && !objectid.HasProvider(name) {
 				use(name, object)
 			}
 		}
@@ -164,7 +163,7 @@ func (t *traefikObjects) object(name string) traefikObject {
 		if t.kind != "routers" && len(o) > 0 {
 			o["type"] = strings.ToLower(slices.Min(slices.Collect(maps.Keys(o))))
 		}
-		_, provider, _ := strings.Cut(name, "@")
+		provider := objectid.Named(name).Provider()
 		o["name"], o["provider"], o["status"] = name, provider, "enabled"
 		if r := t.routers[name]; r != nil {
 			o.completeRouter(r)
@@ -190,8 +189,8 @@ func (t *traefikObjects) object(name string) traefikObject {
 
 // definition returns an object as the files or a provider define it, or nil.
 func (t *traefikObjects) definition(name string) (o traefikObject) {
-	text := t.config.Object(t.protocol, t.kind, strings.TrimSuffix(name, "@file"))
-	if strings.Contains(name, "@") && text != nil && json.Unmarshal(text, &o) == nil {
+	text := t.config.Object(t.protocol, t.kind, objectid.Named(name).Key())
+	if objectid.HasProvider(name) && text != nil && json.Unmarshal(text, &o) == nil {
 		return o
 	}
 	if !t.provided[name] {
@@ -202,7 +201,7 @@ func (t *traefikObjects) definition(name string) (o traefikObject) {
 		o["service"], o["rule"] = r.Service, r.Rule
 		var middlewares []any
 		for _, name := range r.Middlewares {
-			if !strings.HasSuffix(name, "@weir") {
+			if objectid.Named(name).Provider() != objectid.Weir {
 				middlewares = append(middlewares, name)
 			}
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/spelling"
 )
 
@@ -146,7 +147,7 @@ func checkName[T any](ctx context.Context, kind, name string, list func(context.
 			return nil
 		}
 		// Users also omit the provider of a service, or the port of a server.
-		if short, _, _ := strings.Cut(known, "@"); spelling.IsMisspelling(name, short) ||
+		if short := objectid.Named(known).Base(); spelling.IsMisspelling(name, short) ||
 			spelling.IsMisspelling(name, known) || strings.HasPrefix(known, name+":") {
 			hint = fmt.Sprintf("did you mean %q?", known)
 		}
