@@ -38,6 +38,9 @@ type sharedContainers struct {
 	changed  chan struct{}     // capacity 1: the control goroutine has received a cluster update
 	messages chan cluster.Data // from other nodes, forwarded by the control goroutine
 
+	joining context.Context // ends when this node first joins the cluster
+	joined  context.CancelFunc
+
 	synced      atomic.Bool                         // the other nodes' initial lists are in use, or have timed out
 	globalAddrs atomic.Pointer[map[netip.Addr]bool] // addresses that mean the same server on all nodes; may be nil
 	status      atomic.Pointer[[]inventory.Status]  // of the other nodes; nil if unknown
@@ -72,7 +75,9 @@ type sharedContainers struct {
 }
 
 func newSharedContainers() *sharedContainers {
+	joining, joined := context.WithCancel(context.Background())
 	return &sharedContainers{
+		joining: joining, joined: joined,
 		changed: make(chan struct{}, 1), messages: make(chan cluster.Data, 64), dockerErr: errNoResponseYet,
 		loggedUnshared: make(map[string]bool), warned: make(map[string]string),
 		probed: make(chan map[netip.AddrPort]bool, 1),

@@ -3,6 +3,7 @@ package providers
 import (
 	"cmp"
 	"context"
+	"net/netip"
 	"strings"
 	"time"
 
@@ -30,13 +31,29 @@ func (m *Manager) dockerPlan(c *config.DockerProvider) providerPlan {
 			m.warnJoinedProjects(joiner.JoinedProjects())
 			emit(items, refused, err)
 		}
-		if reach, ok := m.containerReach(c); ok {
-			m.containers.watch(ctx, m, reach, c, convert)
-		} else {
+		if m.first.Cluster == nil || !c.Share {
 			docker.Watch(ctx, dockerOptions(c), convert)
+			return
+		}
+		if !m.containerReach(c).Addr.IsValid() {
+			m.watchUntilJoined(ctx, c, convert)
+		}
+		if ctx.Err() == nil {
+			m.containers.watch(ctx, m, m.containerReach(c), c, convert)
 		}
 	}
 	return providerPlan{name: "docker", endpoint: c.Endpoint, exact: true, config: c, watch: watch}
+}
+
+// watchUntilJoined emits only this node's containers until the node has joined the cluster. A node without a configured
+// address chooses one when it joins, which happens after the first result of the providers.
+func (m *Manager) watchUntilJoined(ctx context.Context, c *config.DockerProvider, emit objectsFunc) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	stop := context.AfterFunc(m.containers.joining, cancel)
+	defer stop()
+	docker.Watch(ctx, dockerOptions(c), emit)
+	<-ctx.Done() // Watch returns early with watch: false
 }
 
 func dockerOptions(c *config.DockerProvider) docker.Options {
@@ -65,22 +82,23 @@ func containerName(o provider.Object) string {
 }
 
 // sharesContainers reports whether this node shares its containers with the cluster.
-func (m *Manager) sharesContainers() (shares bool) {
-	if c := m.active.Providers; c != nil && c.Docker != nil {
-		_, shares = m.containerReach(c.Docker)
-	}
-	return shares
+func (m *Manager) sharesContainers() bool {
+	c := m.active.Providers
+	return m.first.Cluster != nil && c != nil && c.Docker != nil && c.Docker.Share
 }
 
-// containerReach returns how other nodes reach this node's containers. ok is false if the containers are not shared.
-func (m *Manager) containerReach(d *config.DockerProvider) (r inventory.Reach, ok bool) {
+// containerReach returns how other nodes reach this node's containers. The address is zero if it is not configured and
+// the node has not joined yet.
+func (m *Manager) containerReach(d *config.DockerProvider) inventory.Reach {
 	c := m.first.Cluster // a change to this section needs a restart
-	if c == nil || !d.Share {
-		return r, false
+	addr := m.node.IP()
+	configured := cmp.Or(c.Advertise, c.Bind)
+	if withPort, err := netip.ParseAddrPort(configured); err == nil {
+		addr = withPort.Addr()
+	} else if ip, err := netip.ParseAddr(configured); err == nil {
+		addr = ip
 	}
-	r = inventory.Reach{Node: cmp.Or(c.Node, control.Hostname()), Networks: d.SharedNetworks}
-	r.Addr = m.node.IP().Unmap()
-	return r, r.Addr.IsValid()
+	return inventory.Reach{Node: cmp.Or(c.Node, control.Hostname()), Networks: d.SharedNetworks, Addr: addr.Unmap()}
 }
 
 // warnJoinedProjects logs once which Compose projects share a service. It runs on the provider's goroutine.

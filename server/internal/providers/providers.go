@@ -133,6 +133,7 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, first *config.C
 	m.servers.held = make(map[string]hold)
 	n.SetLocalOnly(m.containers.isNodeLocal)
 	n.Subscribe(node.Subscriber{Joined: m.retractContainers, Update: m.containers.notify})
+	n.Subscribe(node.Subscriber{Joined: m.containers.joined})
 	return m
 }
 
