@@ -1,6 +1,8 @@
 package l4
 
 import (
+	"bytes"
+	"errors"
 	"net/netip"
 	"slices"
 	"time"
@@ -279,4 +281,24 @@ func (x *cancelConn) Ready(s *eventloop.Conn) {
 	}
 	s.Close()
 	x.next()
+}
+
+// readCancel reads a complete PostgreSQL CancelRequest and forwards it.
+func (c *downstreamConn) readCancel(held []byte) (done bool) {
+	_, n, err := peek.Postgres(held)
+	if errors.Is(err, peek.ErrShort) {
+		return false
+	}
+	if err != nil || !c.forwardCancel(bytes.Clone(held[:n])) {
+		c.routePlain()
+	}
+	return true
+}
+
+// switchToCancel gives up the backend or the place in the queue, and sends the CancelRequest to all servers instead.
+func (c *downstreamConn) switchToCancel(request []byte) {
+	c.leaveBackend()
+	if !c.forwardCancel(request) {
+		c.end(accesslog.Weir, accesslog.NoBackend) // all backends were removed in the meantime
+	}
 }

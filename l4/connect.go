@@ -1,7 +1,6 @@
 package l4
 
 import (
-	"cmp"
 	"errors"
 	"net/netip"
 	"syscall"
@@ -210,42 +209,11 @@ func (c *downstreamConn) sendPreamble() {
 	c.secureServer()
 }
 
-// asksPostgres reports whether the backend gets an SSLRequest: that of a client whose TLS it terminates, or one of weir's own, because
-// PostgreSQL starts TLS in no other way before version 17.
-func (c *downstreamConn) asksPostgres() bool {
-	if c.Pool.Options().TLS == nil {
-		return c.postgres && c.route.TLS != Terminate
-	}
-	return c.postgres || c.route.speaksPostgres()
-}
-
 func appendProxy(dst []byte, version int, source, destination netip.AddrPort) []byte {
 	if version == 1 {
 		return peek.AppendProxyV1(dst, source, destination)
 	}
 	return peek.AppendProxyV2(dst, source, destination, false)
-}
-
-// readSSLReply reads the one-byte answer of a PostgreSQL server to the SSLRequest. The client was promised TLS, so any
-// answer but yes rules out this backend. A plain no does not count as a failure of the backend: libpq asks for TLS by
-// default, so any client could get the backend ejected.
-func (c *downstreamConn) readSSLReply() {
-	if c.settings.StartTLS != 0 {
-		c.continueAsking()
-		return
-	}
-	var answer [2]byte // more than one byte is an error: the server must not send anything else before TLS
-	n, err := c.server.Read(answer[:])
-	switch {
-	case n == 1 && answer[0] == postgresYes:
-		c.secureServer()
-	case n == 1 && answer[0] == postgresNo:
-		c.tlsRefused = true
-		c.tryAnother(accesslog.ConnectFailed, errTLSRefused, time.Now())
-	case err == eventloop.ErrAgain:
-	default:
-		c.connectFailed(accesslog.ConnectFailed, cmp.Or(err, errSSLReply))
-	}
 }
 
 // startRelay starts copying between client and backend.

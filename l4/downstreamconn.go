@@ -298,31 +298,10 @@ func (c *downstreamConn) closeConns(reason accesslog.Reason, last phase) {
 	}
 }
 
-// waitsForPostgres reports whether a PostgreSQL client has sent its login and no server takes it. Drivers report an error message, and
-// many try again after this one, but not after a closed connection.
-func (c *downstreamConn) waitsForPostgres(reason accesslog.Reason, last phase) bool {
-	if last < queueing && reason != accesslog.NoBackend || last >= relaying || c.tls == accesslog.Passthrough {
-		return false
-	}
-	if !lacksServer[reason] {
-		return false
-	}
-	kind, _, err := peek.Postgres(c.client.Peeked())
-	return err == nil && kind == peek.PostgresStart
-}
-
 // lacksServer has the reasons why no server has taken a client.
 var lacksServer = map[accesslog.Reason]bool{
 	accesslog.NoBackend: true, accesslog.QueueFull: true, accesslog.QueueTimeout: true,
 	accesslog.Refused: true, accesslog.ConnectTimeout: true, accesslog.ConnectFailed: true,
-}
-
-// waitsForMySQL reports whether a MySQL client waits for a server, and none takes it. It gets an error message, as from a server that stops.
-func (c *downstreamConn) waitsForMySQL(reason accesslog.Reason, last phase) bool {
-	if !lacksServer[reason] || last >= relaying || c.tls == accesslog.Passthrough || c.upstreamState == nil || c.Pool == nil || c.mysqlAnswered() {
-		return false
-	}
-	return c.Pool.Options().MySQL || c.settings.StartTLS == peek.MySQL
 }
 
 // alerts are the TLS alerts for connections that end before the ClientHello was forwarded.

@@ -15,15 +15,6 @@ type mysqlLogin struct {
 	answered bool // the client has got something from the server, so another server is no choice
 }
 
-// joinsMySQL reports whether weir takes part in the login. If the client's TLS is passed through, it cannot.
-func (c *downstreamConn) joinsMySQL() bool {
-	if c.settings.StartTLS == peek.MySQL {
-		return c.tls == accesslog.Terminated
-	}
-	o := c.Pool.Options()
-	return o.MySQL && c.tls != accesslog.Passthrough && (o.TLS != nil || o.HoldFor > 0)
-}
-
 // joinMySQL begins with a new connection to a server.
 func (c *downstreamConn) joinMySQL() {
 	o := c.Pool.Options()

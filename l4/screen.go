@@ -53,11 +53,3 @@ func (c *downstreamConn) readWhileQueued() {
 		c.switchToCancel(append([]byte(nil), c.client.Peeked()[:n]...))
 	}
 }
-
-// switchToCancel gives up the backend or the place in the queue, and sends the CancelRequest to all servers instead.
-func (c *downstreamConn) switchToCancel(request []byte) {
-	c.leaveBackend()
-	if !c.forwardCancel(request) {
-		c.end(accesslog.Weir, accesslog.NoBackend) // all backends were removed in the meantime
-	}
-}

@@ -1,11 +1,9 @@
 package l4
 
 import (
-	"bytes"
 	"crypto/tls"
 	"errors"
 	"io"
-	"slices"
 	"time"
 
 	"github.com/weirlb/weir/internal/eventloop"
@@ -13,7 +11,6 @@ import (
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4/peek"
 	"github.com/weirlb/weir/sni"
-	"github.com/weirlb/weir/upstream"
 )
 
 // peekLimit is the maximum number of bytes buffered from a client before it is routed.
@@ -21,13 +18,6 @@ const peekLimit = sni.MaxStream
 
 // postponedRecheck extends the deadline of a client whose bytes weir does not read because memory is short.
 const postponedRecheck = 10 * time.Millisecond
-
-// postgresYes and postgresNo are the answers to PostgreSQL's requests for encryption (PostgreSQL documentation, "SSL
-// Session Encryption" and "GSSAPI Session Encryption" in the message flow).
-const (
-	postgresYes = 'S'
-	postgresNo  = 'N'
-)
 
 // sniff reads and inspects the client's bytes until the route is decided or more bytes are needed.
 func (c *downstreamConn) sniff() {
@@ -113,18 +103,6 @@ func (c *downstreamConn) malformed() accesslog.Reason {
 	return accesslog.MalformedHello
 }
 
-// readCancel reads a complete PostgreSQL CancelRequest and forwards it.
-func (c *downstreamConn) readCancel(held []byte) (done bool) {
-	_, n, err := peek.Postgres(held)
-	if errors.Is(err, peek.ErrShort) {
-		return false
-	}
-	if err != nil || !c.forwardCancel(bytes.Clone(held[:n])) {
-		c.routePlain()
-	}
-	return true
-}
-
 // readProxy removes a PROXY header. For a trusted peer it is optional unless Require is set. A header from an untrusted
 // peer is ignored but removed too, so that the backend does not see it.
 func (c *downstreamConn) readProxy(held []byte) (done bool) {
@@ -197,30 +175,6 @@ func (c *downstreamConn) readHello(held []byte) (done bool) {
 		c.end(accesslog.Weir, accesslog.NoRoute)
 	}
 	return true
-}
-
-// answerPostgres answers a request for encryption. After yes the client sends a ClientHello, after no another request
-// or a plaintext startup message.
-func (c *downstreamConn) answerPostgres(held []byte, kind peek.Kind, answer byte) (done bool) {
-	if len(held) > peek.PostgresRequestSize || c.encryptionAnswered && kind == peek.PostgresGSS {
-		// Bytes after the request were sent before the answer: an attacker on the network may have inserted them
-		// (CVE-2021-23214). No client asks for GSSAPI encryption twice.
-		c.end(accesslog.Client, accesslog.MalformedPostgres)
-		return true
-	}
-	c.client.Consume(len(held))
-	c.encryptionAnswered, c.postgres = true, answer == postgresYes
-	if c.client.Write([]byte{answer}) != nil {
-		c.end(accesslog.Client, accesslog.ClientAbort)
-		return true
-	}
-	return false
-}
-
-// encryptsForClients reports whether connections without TLS go to servers with which weir uses TLS.
-func (c *downstreamConn) encryptsForClients() bool {
-	r := c.settings.table.plainRoute(c.source().Addr())
-	return r != nil && slices.ContainsFunc(upstream.Pools(*r.Service.chooser.Load()), func(p *upstream.Pool) bool { return p.Options().TLS != nil })
 }
 
 // clientClosed handles a client that closed its side before it was routed. It may have sent its complete request, and a
@@ -358,19 +312,4 @@ func (c *downstreamConn) HandshakeDone(s *eventloop.Conn, err error) {
 		return
 	}
 	c.pick(now)
-}
-
-// inspectMySQLLogin waits for a client's login inside TLS: servers block the address of those who connect and do not log in.
-func (c *downstreamConn) inspectMySQLLogin(held []byte) (done bool) {
-	login, _, _, err := peek.MySQLPacket(held)
-	switch {
-	case errors.Is(err, peek.ErrShort):
-		return false
-	case err != nil || len(login) == 0:
-		c.fail(accesslog.Client, accesslog.MalformedHello, err)
-		return true
-	}
-	c.worker.loop.Disarm(&c.client.Timer)
-	c.pick(time.Now())
-	return true
 }

@@ -13,9 +13,6 @@ import (
 // On an entrypoint with a StartTLS protocol, weir first plays the server, until the client begins TLS. Then the name in the ClientHello
 // decides the route, and weir plays the client towards the server, until that expects a ClientHello, too.
 
-// mysqlMaxPacket is the largest packet that weir announces to MySQL in place of the client, which then says it itself.
-const mysqlMaxPacket = 1 << 24
-
 // greet says what a server says first.
 func (c *downstreamConn) greet() {
 	if greeting := c.settings.StartTLS.Greeting(); greeting != "" {
