@@ -28,8 +28,8 @@ const (
 )
 
 const (
-	postgresPort     = 5432
-	postgresProtocol = "postgresql" // the ALPN protocol
+	postgresPort = 5432
+	postgresALPN = "postgresql" // the ALPN protocol
 )
 
 // cancelTarget is a server that a CancelRequest is sent to.
@@ -132,7 +132,7 @@ func matchesPostgresALPN(e rule.Expr) bool {
 	case rule.Or:
 		return slices.ContainsFunc(e, matchesPostgresALPN)
 	case rule.Match:
-		return e.Name == "ALPN" && e.Args[0] == postgresProtocol
+		return e.Name == "ALPN" && e.Args[0] == postgresALPN
 	}
 	return false
 }

@@ -193,7 +193,7 @@ func (c *downstreamConn) sendPreamble() {
 		return
 	}
 	if c.asksPostgres() {
-		c.phase = awaitingSSLReply
+		c.phase = negotiating
 		c.server.SetHandler(c)
 		if err := c.server.Write(peek.PostgresSSLRequest); err != nil {
 			c.connectFailed(accesslog.ConnectFailed, err)

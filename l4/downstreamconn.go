@@ -18,12 +18,12 @@ import (
 type phase uint8
 
 const (
-	readingProxy     phase = iota // waiting for a PROXY header
-	sniffing                      // waiting for the bytes that decide the route
-	handshaking                   // TLS handshake with the client
-	queueing                      // waiting for a slot on a backend
-	connecting                    // to a backend
-	awaitingSSLReply              // waiting for a PostgreSQL backend's answer to the SSLRequest
+	readingProxy phase = iota // waiting for a PROXY header
+	sniffing                  // waiting for the bytes that decide the route
+	handshaking               // TLS handshake with the client
+	queueing                  // waiting for a slot on a backend
+	connecting                // to a backend
+	negotiating               // waiting for a PostgreSQL backend's answer to the SSLRequest
 	relaying
 	moving     // paused on its way to another process; see ConnSender
 	handedOver // a Handler owns the connection
@@ -121,7 +121,7 @@ func (c *downstreamConn) Ready(s *eventloop.Conn) {
 		} else if c.phase == queueing && !c.firstBytesChecked {
 			c.readWhileQueued()
 		}
-	case awaitingSSLReply:
+	case negotiating:
 		switch {
 		case s == &c.client && s.FullyClosed():
 			c.end(accesslog.Client, accesslog.ClientAbort)
@@ -151,7 +151,7 @@ func (c *downstreamConn) Expired(t *eventloop.Timer) {
 		c.fail(accesslog.Weir, accesslog.TLSHandshake, accesslog.ErrHandshakeTimeout)
 	case queueing:
 		c.queueExpired()
-	case connecting, awaitingSSLReply:
+	case connecting, negotiating:
 		switch c.login {
 		case awaitingClient, awaitingAnswer, awaitingServer:
 			c.settings.entrypoint.logIdleClose(c)
@@ -195,7 +195,7 @@ func (c *downstreamConn) stop(reason accesslog.Reason) {
 // backendRemoved is called when the connection's backend is closed. It retries on another backend if nothing from the
 // client was sent to this one yet.
 func (c *downstreamConn) backendRemoved(reason accesslog.Reason) {
-	if c.phase == connecting || c.phase == awaitingSSLReply {
+	if c.phase == connecting || c.phase == negotiating {
 		c.tryAnother(reason, nil, time.Now())
 		return
 	}

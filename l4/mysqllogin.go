@@ -22,7 +22,7 @@ func (c *downstreamConn) joinMySQL() {
 		c.worker.mysqlLogins = make(map[*downstreamConn]*mysqlLogin)
 	}
 	c.worker.mysqlLogins[c] = &mysqlLogin{MySQLLogin: peek.MySQLLogin{ClientTLS: c.settings.StartTLS == peek.MySQL, ServerTLS: o.TLS != nil, Key: o.PasswordKey}}
-	c.phase, c.login, c.watched = awaitingSSLReply, awaitingGreeting, 0
+	c.phase, c.login, c.watched = negotiating, awaitingGreeting, 0
 	c.server.SetHandler(c)
 	c.server.Uncork() // the server waits for the PROXY header
 	// Without TLS, the client decides how long it waits for a server that looks up names before it greets.
@@ -43,9 +43,9 @@ func (c *downstreamConn) continueMySQL() {
 		case awaitingMySQLLogin:
 			progress = c.readMySQLLogin(l)
 		case exchangingProofs:
-			progress = c.passFromServer(l) || c.phase == awaitingSSLReply && c.login == step && c.passFromClient(l)
+			progress = c.passFromServer(l) || c.phase == negotiating && c.login == step && c.passFromClient(l)
 		}
-		if !progress || c.phase != awaitingSSLReply {
+		if !progress || c.phase != negotiating {
 			return
 		}
 	}
@@ -119,7 +119,7 @@ func (c *downstreamConn) readGreeting(l *mysqlLogin) bool {
 func (c *downstreamConn) readMySQLLogin(l *mysqlLogin) bool {
 	login, _, _, ok := c.readMySQL(&c.client)
 	if !ok {
-		if c.phase == awaitingSSLReply && c.server.PeerClosed() {
+		if c.phase == negotiating && c.server.PeerClosed() {
 			c.connectFailed(accesslog.ConnectFailed, errClosedLogin)
 		}
 		return false
@@ -160,7 +160,7 @@ func (c *downstreamConn) sendMySQLLogin(l *mysqlLogin) bool {
 	}
 	c.client.Consume(n)
 	l.answered = true // the login is gone
-	c.phase, c.login = awaitingSSLReply, exchangingProofs
+	c.phase, c.login = negotiating, exchangingProofs
 	c.server.SetHandler(c)
 	c.setDeadline(c.settings.SniffTimeout)
 	return true

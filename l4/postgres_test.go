@@ -238,7 +238,7 @@ func TestPostgresBackendThatDeclines(t *testing.T) {
 				if tt.want == accesslog.ConnectTimeout {
 					weirtest.Eventually(t, patience, func() bool { return len(done) > 0 || bad.Accepted() > accepted }, "a backend is asked")
 					if bad.Accepted() > accepted {
-						b.expire(awaitingSSLReply)
+						b.expire(negotiating)
 					}
 				}
 				return conn, <-done

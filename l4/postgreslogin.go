@@ -33,7 +33,7 @@ func (c *downstreamConn) watchesLogin() bool {
 
 // watchLogin begins with a new connection to a backend.
 func (c *downstreamConn) watchLogin() {
-	c.phase, c.login = awaitingSSLReply, awaitingClient
+	c.phase, c.login = negotiating, awaitingClient
 	c.server.SetHandler(c)
 	if limit := c.settings.IdleTimeout; limit > 0 {
 		c.setDeadline(limit)
@@ -57,7 +57,7 @@ func (c *downstreamConn) continueLogin() {
 		case awaitingServer:
 			c.readLoginReply()
 		}
-		if c.login == step || c.phase != awaitingSSLReply {
+		if c.login == step || c.phase != negotiating {
 			return
 		}
 	}

@@ -73,7 +73,7 @@ func (c *downstreamConn) answerCommands() (done bool) {
 // askServer begins the way to TLS on a new connection to a backend. If weir has terminated the client's TLS and the backend is to get
 // plaintext, that is only to read its greeting, because the client had one.
 func (c *downstreamConn) askServer() {
-	c.phase, c.upgradeStep = awaitingSSLReply, 0
+	c.phase, c.upgradeStep = negotiating, 0
 	c.server.SetHandler(c)
 	c.server.Uncork() // a server that speaks first waits for the PROXY header
 	c.continueAsking()

@@ -75,7 +75,7 @@ var stages = map[phase]func(t *testing.T) stage{
 		e, addr := b.open(EntrypointOptions{}, mustTable(t, b.catchAll(v)))
 		return stage{testServer: b, entry: e, pool: pool, conn: dial(t, addr)}
 	},
-	awaitingSSLReply: func(t *testing.T) stage {
+	negotiating: func(t *testing.T) stage {
 		b := newTestServer(t, 0)
 		v, pool := b.pool(upstream.Options{}, weirtest.Serve(t, weirtest.Silent).Addr)
 		e, addr := b.open(EntrypointOptions{}, mustTable(t, b.passthrough("one.test", v)))
@@ -128,7 +128,7 @@ func helloBytes(t testing.TB, name string, alpn ...string) []byte {
 
 // termination is the termination state in the record of a connection that was stopped in a phase.
 var termination = map[phase]string{
-	readingProxy: "KR", sniffing: "KR", handshaking: "KR", queueing: "KQ", connecting: "KC", awaitingSSLReply: "KC", relaying: "KD", handedOver: "KC",
+	readingProxy: "KR", sniffing: "KR", handshaking: "KR", queueing: "KQ", connecting: "KC", negotiating: "KC", relaying: "KD", handedOver: "KC",
 }
 
 // TestStoppedInEveryPhase: a connection can be ended in every phase, has one record, and is no longer counted;
@@ -141,7 +141,7 @@ func TestStoppedInEveryPhase(t *testing.T) {
 		}
 		t.Run(map[phase]string{
 			readingProxy: "PROXY header", sniffing: "first bytes", handshaking: "TLS handshake", queueing: "queue",
-			connecting: "connecting", awaitingSSLReply: "SSLRequest", relaying: "relay", handedOver: "handler",
+			connecting: "connecting", negotiating: "SSLRequest", relaying: "relay", handedOver: "handler",
 		}[p], func(t *testing.T) {
 			for _, tt := range []struct {
 				name string
@@ -206,7 +206,7 @@ func TestStoppedWhileMoving(t *testing.T) {
 // TestBackendClosedWhileConnecting: if the backend is closed while a connection is still connecting, another one is
 // tried.
 func TestBackendClosedWhileConnecting(t *testing.T) {
-	for _, p := range []phase{connecting, awaitingSSLReply, queueing, relaying} {
+	for _, p := range []phase{connecting, negotiating, queueing, relaying} {
 		t.Run(termination[p], func(t *testing.T) {
 			s := stages[p](t)
 			s.awaitPhase(p, 1)
@@ -222,7 +222,7 @@ func TestBackendClosedWhileConnecting(t *testing.T) {
 			case relaying:
 				expectGone(t, s.conn)
 				s.wantReason(accesslog.BackendDown)
-			case awaitingSSLReply:
+			case negotiating:
 				s.awaitPhase(relaying, 1) // the next backend has accepted
 			default:
 				send(t, s.conn, startUp)
