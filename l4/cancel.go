@@ -46,8 +46,8 @@ func (s *Server) cancelLimit() *limit.Rate {
 
 // forwardCancel sends a CancelRequest to the PostgreSQL servers that this client can reach, and keeps the slice. It
 // returns false if there is none.
-func (c *downstreamConn) forwardCancel(request []byte) bool {
-	targets, denied := c.cancelTargets()
+func forwardCancel(c *downstreamConn, request []byte) bool {
+	targets, denied := cancelTargets(c)
 	if len(targets) == 0 && !denied {
 		return false
 	}
@@ -71,7 +71,7 @@ func (c *downstreamConn) forwardCancel(request []byte) bool {
 // connections without TLS, and those of the PostgreSQL services that it can reach by server name. If the request came
 // over TLS that weir terminated, the route may already be known. denied reports that a middleware refuses the client
 // on at least one of the routes.
-func (c *downstreamConn) cancelTargets() (targets []cancelTarget, denied bool) {
+func cancelTargets(c *downstreamConn) (targets []cancelTarget, denied bool) {
 	routes := []*Route{c.route}
 	if c.tls != accesslog.Terminated || c.route == nil {
 		routes = c.settings.table.cancelRoutes(c.source().Addr())
@@ -284,21 +284,21 @@ func (x *cancelConn) Ready(s *eventloop.Conn) {
 }
 
 // readCancel reads a complete PostgreSQL CancelRequest and forwards it.
-func (c *downstreamConn) readCancel(held []byte) (done bool) {
+func readCancel(c *downstreamConn, held []byte) (done bool) {
 	_, n, err := peek.Postgres(held)
 	if errors.Is(err, peek.ErrShort) {
 		return false
 	}
-	if err != nil || !c.forwardCancel(bytes.Clone(held[:n])) {
+	if err != nil || !forwardCancel(c, bytes.Clone(held[:n])) {
 		c.routePlain()
 	}
 	return true
 }
 
 // switchToCancel gives up the backend or the place in the queue, and sends the CancelRequest to all servers instead.
-func (c *downstreamConn) switchToCancel(request []byte) {
+func switchToCancel(c *downstreamConn, request []byte) {
 	c.leaveBackend()
-	if !c.forwardCancel(request) {
+	if !forwardCancel(c, request) {
 		c.end(accesslog.Weir, accesslog.NoBackend) // all backends were removed in the meantime
 	}
 }

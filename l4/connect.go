@@ -154,7 +154,7 @@ func (c *downstreamConn) connectFailed(reason accesslog.Reason, err error) {
 // sent has been consumed, so the retry is invisible to it.
 func (c *downstreamConn) tryAnother(reason accesslog.Reason, err error, now time.Time) {
 	c.setCause(reason, err)
-	if c.mysqlAnswered() {
+	if n := c.negotiation(); n != nil && n.committed() {
 		c.end(accesslog.Backend, reason)
 		return
 	}
@@ -174,37 +174,23 @@ func (c *downstreamConn) leaveBackend() {
 	c.LeaveQueue()
 	c.removeHop()
 	c.server.Close()
-	c.leaveMySQL()
+	c.endNegotiation()
 	if b := c.Backend; b != nil {
 		c.Backend = nil
 		c.Pool.Release(b)
 	}
 }
 
-// sendPreamble sends what precedes the client's bytes: the PROXY header, and the SSLRequest of a PostgreSQL client,
-// which weir has already answered itself.
+// sendPreamble sends what precedes the client's bytes: the PROXY header, and a protocol's request for TLS.
 func (c *downstreamConn) sendPreamble() {
 	if version := c.Pool.Options().ProxyProtocol; version != 0 {
 		var room [peek.MaxProxyHeader]byte
 		c.server.Cork(appendProxy(room[:0], version, c.source(), c.destinationAddr()))
 	}
-	if c.joinsMySQL() {
-		c.startRelay()
-		return
-	}
-	if c.asksPostgres() {
-		c.phase = negotiating
-		c.server.SetHandler(c)
-		if err := c.server.Write(peek.PostgresSSLRequest); err != nil {
-			c.connectFailed(accesslog.ConnectFailed, err)
+	for _, p := range protocols {
+		if p.connected(c) {
 			return
 		}
-		c.readSSLReply() // the backend may have closed already, which is not reported again
-		return
-	}
-	if c.settings.StartTLS != 0 {
-		c.askServer()
-		return
 	}
 	c.secureServer()
 }
@@ -218,6 +204,7 @@ func appendProxy(dst []byte, version int, source, destination netip.AddrPort) []
 
 // startRelay starts copying between client and backend.
 func (c *downstreamConn) startRelay() {
+	c.endNegotiation()
 	now := time.Now()
 	took := c.phaseTime(now)
 	c.connectTime += took
@@ -230,15 +217,11 @@ func (c *downstreamConn) startRelay() {
 	if _, _, err := peek.Postgres(c.client.Peeked()); c.postgres || err == nil {
 		c.route.Service.hasPostgres()
 	}
-	if c.joinsMySQL() {
-		c.phaseStart = now.Sub(c.start)
-		c.joinMySQL()
-		return
-	}
-	if c.watchesLogin() {
-		c.phaseStart = now.Sub(c.start)
-		c.watchLogin()
-		return
+	c.phaseStart = now.Sub(c.start)
+	for _, p := range protocols {
+		if p.login(c) {
+			return
+		}
 	}
 	c.relayAll()
 }

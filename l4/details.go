@@ -19,7 +19,9 @@ type details struct {
 	errReason accesslog.Reason // the reason that err explains
 	declined  bool             // another process did not take the connection; see ConnSender
 
-	unrouted *unroutedTLS // set while weir terminates TLS in order to read PostgreSQL's startup message
+	negotiation negotiation      // with the current backend; nil if there is none
+	startTLS    *startTLSSession // set when the client asks for STARTTLS
+	unrouted    *unroutedTLS     // set while weir terminates TLS in order to read PostgreSQL's startup message
 
 	hop hop // the connection to the backend, if that is an entrypoint of this process; otherwise zero
 

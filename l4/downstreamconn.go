@@ -9,7 +9,6 @@ import (
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/limit"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
-	"github.com/weirlb/weir/l4/peek"
 	"github.com/weirlb/weir/sni"
 )
 
@@ -23,7 +22,7 @@ const (
 	handshaking               // TLS handshake with the client
 	queueing                  // waiting for a slot on a backend
 	connecting                // to a backend
-	negotiating               // waiting for a PostgreSQL backend's answer to the SSLRequest
+	negotiating               // a protocol exchanges messages with the backend; see negotiation
 	relaying
 	moving     // paused on its way to another process; see ConnSender
 	handedOver // a Handler owns the connection
@@ -46,12 +45,10 @@ type downstreamConn struct {
 	handlerLogs        bool             // the Handler writes the access log records
 	encryptionAnswered bool             // a PostgreSQL request for encryption was accepted or declined
 	proxyChecked       bool             // the connection was checked for a PROXY header
-	login              loginStep        // of a PostgreSQL login that is watched
 	tlsRefused         bool             // a PostgreSQL server has refused TLS, which the client was promised
 	firstBytesChecked  bool             // the client's first bytes were inspected, inside TLS if weir terminates it
 	lastFailure        accesslog.Reason // of the last connection attempt
 	stopReason         accesslog.Reason // the reason given to stop, while the relay ends
-	upgradeStep        uint8            // on the way to TLS with the backend, see continueAsking
 	tlsVersion         uint16           // TLS version, if weir terminates TLS
 	admitted           uint16           // how many of the route's middlewares have admitted the connection
 
@@ -64,7 +61,7 @@ type downstreamConn struct {
 	start      time.Time
 	phaseStart time.Duration // start of the current phase, relative to start
 	routeTime  time.Duration // time until the routing decision
-	watched    int64         // bytes moved when reachAge last looked; before the relay, see answerCommands
+	watched    int64         // bytes moved when reachAge last looked
 }
 
 // source returns the client's address: the peer address of the socket, or the one in the PROXY header.
@@ -94,7 +91,7 @@ func (c *downstreamConn) begin(set *settings, ln *eventloop.Listener, fd int, fr
 		c.phase = readingProxy
 	case c.needsFirstBytes():
 		c.phase = sniffing
-		c.greet()
+		sendGreeting(c)
 	default:
 		c.routePlain()
 		return
@@ -122,13 +119,10 @@ func (c *downstreamConn) Ready(s *eventloop.Conn) {
 			c.readWhileQueued()
 		}
 	case negotiating:
-		switch {
-		case s == &c.client && s.FullyClosed():
+		if s == &c.client && s.FullyClosed() {
 			c.end(accesslog.Client, accesslog.ClientAbort)
-		case c.login != notWatched:
-			c.continueLogin()
-		case s == &c.server:
-			c.readSSLReply()
+		} else {
+			c.negotiation().ready(s)
 		}
 	}
 }
@@ -151,16 +145,10 @@ func (c *downstreamConn) Expired(t *eventloop.Timer) {
 		c.fail(accesslog.Weir, accesslog.TLSHandshake, accesslog.ErrHandshakeTimeout)
 	case queueing:
 		c.queueExpired()
-	case connecting, negotiating:
-		switch c.login {
-		case awaitingClient, awaitingAnswer, awaitingServer:
-			c.settings.entrypoint.logIdleClose(c)
-			c.end(accesslog.Weir, accesslog.IdleTimeout)
-		case awaitingMySQLLogin, exchangingProofs:
-			c.end(accesslog.Weir, accesslog.SniffTimeout)
-		default:
-			c.connectFailed(accesslog.ConnectTimeout, nil)
-		}
+	case connecting:
+		c.connectFailed(accesslog.ConnectTimeout, nil)
+	case negotiating:
+		c.negotiation().expired()
 	case relaying:
 		c.reachAge()
 	}
@@ -249,7 +237,6 @@ func (c *downstreamConn) end(by accesslog.Side, reason accesslog.Reason) {
 
 // release frees the slots and limits of a connection whose sockets are closed, and recycles c.
 func (c *downstreamConn) release() {
-	c.leaveMySQL()
 	if c.upstreamState != nil && c.Backend != nil {
 		c.Pool.Release(c.Backend)
 	}
@@ -276,17 +263,8 @@ func (c *downstreamConn) closeConns(reason accesslog.Reason, last phase) {
 		c.client.Close()
 		return
 	}
-	if c.waitsForPostgres(reason, last) {
-		_ = c.client.Write(peek.PostgresNotNow) // best effort
-		c.client.Close()
-		return
-	}
-	if c.waitsForMySQL(reason, last) {
-		number := byte(0) // of the first message, or of the one after a login inside TLS
-		if c.settings.StartTLS == peek.MySQL {
-			number = 3
-		}
-		_ = c.client.Write(peek.MySQLRefusal(number, "no server takes connections at the moment")) // best effort
+	if message := refusalFor(c, reason, last); message != nil {
+		_ = c.client.Write(message) // best effort
 		c.client.Close()
 		return
 	}
@@ -296,12 +274,6 @@ func (c *downstreamConn) closeConns(reason accesslog.Reason, last phase) {
 	default:
 		c.client.Reset()
 	}
-}
-
-// lacksServer has the reasons why no server has taken a client.
-var lacksServer = map[accesslog.Reason]bool{
-	accesslog.NoBackend: true, accesslog.QueueFull: true, accesslog.QueueTimeout: true,
-	accesslog.Refused: true, accesslog.ConnectTimeout: true, accesslog.ConnectFailed: true,
 }
 
 // alerts are the TLS alerts for connections that end before the ClientHello was forwarded.

@@ -49,7 +49,7 @@ type Entrypoint struct {
 	settings     atomic.Pointer[settings] // writer: the owner of the topology
 	active       atomic.Int64             // open connections; written by the loops
 	lastIdleLog  atomic.Int64             // time of the last log message about the idle timeout, in Unix nanoseconds; written by the loops
-	rdp          atomic.Uint32            // what a server has answered last, see answerRDP; written by the loops
+	rdp          rdpLastChoice            // written by the loops
 	loopCounters []counters               // by loop, and then those of the kernel
 	sockets      *Sockets                 // passed to Open
 	listeners    []*eventloop.Listener    // several per loop for a port range; each belongs to its loop; complete when Open returns

@@ -1,6 +1,7 @@
 package l4
 
 import (
+	"encoding/binary"
 	"errors"
 	"time"
 
@@ -8,31 +9,64 @@ import (
 	"github.com/weirlb/weir/l4/peek"
 )
 
-// inspectMySQLLogin waits for a client's login inside TLS: servers block the address of those who connect and do not log in.
-func (c *downstreamConn) inspectMySQLLogin(held []byte) (done bool) {
-	login, _, _, err := peek.MySQLPacket(held)
+// mysqlProtocol takes part in MySQL logins, and tells MySQL clients when there is no server.
+type mysqlProtocol struct{}
+
+// inspect waits for the client's login inside TLS, because servers block addresses that connect without logging in.
+func (mysqlProtocol) inspect(c *downstreamConn) verdict {
+	if c.settings.StartTLS != peek.MySQL || c.route == nil {
+		return passOn
+	}
+	login, _, _, err := peek.MySQLPacket(c.client.Peeked())
 	switch {
 	case errors.Is(err, peek.ErrShort):
-		return false
+		return needMore
 	case err != nil || len(login) == 0:
 		c.fail(accesslog.Client, accesslog.MalformedHello, err)
-		return true
+		return decided
 	}
 	c.worker.loop.Disarm(&c.client.Timer)
 	c.pick(time.Now())
+	return decided
+}
+
+// connected postpones TLS with the backend, because MySQL begins it during the login.
+func (mysqlProtocol) connected(c *downstreamConn) bool {
+	if !joinsMySQL(c) {
+		return false
+	}
+	c.startRelay()
 	return true
 }
 
-// waitsForMySQL reports whether a MySQL client waits for a server, and none takes it. It gets an error message, as from a server that stops.
-func (c *downstreamConn) waitsForMySQL(reason accesslog.Reason, last phase) bool {
-	if !lacksServer[reason] || last >= relaying || c.tls == accesslog.Passthrough || c.upstreamState == nil || c.Pool == nil || c.mysqlAnswered() {
+func (mysqlProtocol) login(c *downstreamConn) bool {
+	if !joinsMySQL(c) {
 		return false
 	}
-	return c.Pool.Options().MySQL || c.settings.StartTLS == peek.MySQL
+	startMySQLLogin(c)
+	return true
+}
+
+// refusal returns the kind of error that a server sends while it is stopping.
+func (mysqlProtocol) refusal(c *downstreamConn, _ accesslog.Reason, _ phase) []byte {
+	if c.upstreamState == nil || c.Pool == nil {
+		return nil
+	}
+	if n := c.negotiation(); n != nil && n.committed() {
+		return nil
+	}
+	const text = "no server takes connections at the moment"
+	switch {
+	case c.settings.StartTLS == peek.MySQL:
+		return peek.MySQLRefusal(3, text) // the sequence number after a login inside TLS
+	case c.Pool.Options().MySQL:
+		return peek.MySQLRefusal(0, text)
+	}
+	return nil
 }
 
 // joinsMySQL reports whether weir takes part in the login. If the client's TLS is passed through, it cannot.
-func (c *downstreamConn) joinsMySQL() bool {
+func joinsMySQL(c *downstreamConn) bool {
 	if c.settings.StartTLS == peek.MySQL {
 		return c.tls == accesslog.Terminated
 	}
@@ -42,3 +76,24 @@ func (c *downstreamConn) joinsMySQL() bool {
 
 // mysqlMaxPacket is the largest packet that weir announces to MySQL in place of the client, which then says it itself.
 const mysqlMaxPacket = 1 << 24
+
+// mysqlTLSRequest is the tlsRequest of a MySQL client.
+type mysqlTLSRequest struct {
+	capabilities uint32
+	characterSet byte
+}
+
+func (r *mysqlTLSRequest) answer(_ *downstreamConn, message []byte, standard string) (response string, ok bool) {
+	r.capabilities = binary.LittleEndian.Uint32(message[4:])
+	r.characterSet = message[12]
+	return standard, true
+}
+
+func (r *mysqlTLSRequest) repeat(standard []byte) []byte {
+	binary.LittleEndian.PutUint32(standard[4:], r.capabilities)
+	binary.LittleEndian.PutUint32(standard[8:], mysqlMaxPacket)
+	standard[12] = r.characterSet
+	return standard
+}
+
+func (*mysqlTLSRequest) checkReply(*downstreamConn, []byte) error { return nil }

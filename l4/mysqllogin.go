@@ -8,51 +8,78 @@ import (
 	"github.com/weirlb/weir/l4/peek"
 )
 
-// mysqlLogin is a login at MySQL that weir takes part in, because it has TLS of its own with the server or the client, or because the service
-// holds its clients. The server speaks first in plain text, then the client may begin TLS, and both count their messages.
+// mysqlLogin is a MySQL login in which weir takes part, because it uses TLS with the server or the client, or because
+// the service holds its clients. The server speaks first in plaintext, and then the client may begin TLS.
 type mysqlLogin struct {
+	baseNegotiation
 	peek.MySQLLogin
-	answered bool // the client has got something from the server, so another server is no choice
+	step     mysqlStep
+	answered bool // the client and this server have exchanged a message, so no other server can continue
 }
 
-// joinMySQL begins with a new connection to a server.
-func (c *downstreamConn) joinMySQL() {
+type mysqlStep uint8
+
+const (
+	awaitingGreeting mysqlStep = iota
+	awaitingMySQLLogin
+	securingMySQL
+	exchangingProofs
+)
+
+func startMySQLLogin(c *downstreamConn) {
 	o := c.Pool.Options()
-	if c.worker.mysqlLogins == nil {
-		c.worker.mysqlLogins = make(map[*downstreamConn]*mysqlLogin)
+	l := &mysqlLogin{
+		baseNegotiation: baseNegotiation{c},
+		MySQLLogin: peek.MySQLLogin{
+			ClientTLS: c.settings.StartTLS == peek.MySQL, ServerTLS: o.TLS != nil, Key: o.PasswordKey,
+		},
 	}
-	c.worker.mysqlLogins[c] = &mysqlLogin{MySQLLogin: peek.MySQLLogin{ClientTLS: c.settings.StartTLS == peek.MySQL, ServerTLS: o.TLS != nil, Key: o.PasswordKey}}
-	c.phase, c.login, c.watched = negotiating, awaitingGreeting, 0
-	c.server.SetHandler(c)
+	c.negotiate(l)
 	c.server.Uncork() // the server waits for the PROXY header
 	// Without TLS, the client decides how long it waits for a server that looks up names before it greets.
 	if o.TLS != nil || c.tls == accesslog.Terminated {
 		c.setDeadline(o.Connect.Timeout)
 	}
-	c.continueMySQL()
+	l.ready(&c.server)
 }
 
-// continueMySQL is called when one side has sent something, or has closed.
-func (c *downstreamConn) continueMySQL() {
-	for {
-		step, l := c.login, c.worker.mysqlLogins[c]
-		progress := false
-		switch step {
+func (l *mysqlLogin) ready(*eventloop.Conn) {
+	for progress := true; progress && l.active(); {
+		switch l.step {
 		case awaitingGreeting:
-			progress = c.readGreeting(l)
+			progress = l.readGreeting()
 		case awaitingMySQLLogin:
-			progress = c.readMySQLLogin(l)
-		case exchangingProofs:
-			progress = c.passFromServer(l) || c.phase == negotiating && c.login == step && c.passFromClient(l)
-		}
-		if !progress || c.phase != negotiating {
+			progress = l.readLogin()
+		case securingMySQL:
 			return
+		case exchangingProofs:
+			progress = l.passFromServer() || (l.active() && l.passFromClient())
 		}
 	}
 }
 
-// readMySQL reads one packet, which the caller consumes. ok is false if there is none yet, or never will be: then the connection may have ended.
-func (c *downstreamConn) readMySQL(s *eventloop.Conn) (payload []byte, number byte, n int, ok bool) {
+// active reports whether the login has neither finished nor failed.
+func (l *mysqlLogin) active() bool { return l.conn.negotiation() == l }
+
+func (l *mysqlLogin) expired() {
+	if l.step == awaitingGreeting {
+		l.conn.connectFailed(accesslog.ConnectTimeout, nil)
+		return
+	}
+	l.conn.end(accesslog.Weir, accesslog.SniffTimeout)
+}
+
+func (l *mysqlLogin) secured() {
+	if l.sendLogin() {
+		l.ready(&l.conn.server)
+	}
+}
+
+func (l *mysqlLogin) committed() bool { return l.answered }
+
+// readPacket reads one packet, which the caller consumes. ok is false if there is none yet, or never will be: then the connection may have ended.
+func (l *mysqlLogin) readPacket(s *eventloop.Conn) (payload []byte, number byte, n int, ok bool) {
+	c := l.conn
 	for {
 		payload, number, n, err := peek.MySQLPacket(s.Peeked())
 		if err == nil {
@@ -84,8 +111,9 @@ func clientFault(err error) accesslog.Reason {
 }
 
 // readGreeting passes the server's greeting on, unless the client has had one of weir's.
-func (c *downstreamConn) readGreeting(l *mysqlLogin) bool {
-	greeting, _, n, ok := c.readMySQL(&c.server)
+func (l *mysqlLogin) readGreeting() bool {
+	c := l.conn
+	greeting, _, n, ok := l.readPacket(&c.server)
 	if !ok {
 		return false
 	}
@@ -95,7 +123,7 @@ func (c *downstreamConn) readGreeting(l *mysqlLogin) bool {
 	}
 	refused := greeting[0] == 0xff && !peek.MySQLUnavailable(greeting) // it says to the client why
 	if !l.ClientTLS && (refused || !l.ServerTLS && greeting[0] != 0xff) {
-		c.endMySQL()
+		l.finish()
 		return false
 	}
 	if err := l.Greeting(greeting); err != nil {
@@ -110,26 +138,27 @@ func (c *downstreamConn) readGreeting(l *mysqlLogin) bool {
 		}
 	}
 	c.server.Consume(n)
-	c.login = awaitingMySQLLogin
+	l.step = awaitingMySQLLogin
 	c.setDeadline(c.settings.SniffTimeout)
 	return true
 }
 
-// readMySQLLogin reads the client's login. A client that begins TLS itself has it with the server.
-func (c *downstreamConn) readMySQLLogin(l *mysqlLogin) bool {
-	login, _, _, ok := c.readMySQL(&c.client)
+// readLogin reads the client's login. A client that begins TLS itself has it with the server.
+func (l *mysqlLogin) readLogin() bool {
+	c := l.conn
+	login, _, _, ok := l.readPacket(&c.client)
 	if !ok {
-		if c.phase == negotiating && c.server.PeerClosed() {
+		if l.active() && c.server.PeerClosed() {
 			c.connectFailed(accesslog.ConnectFailed, errClosedLogin)
 		}
 		return false
 	}
 	if !l.ClientTLS && peek.MySQLAsksTLS(login) {
-		c.endMySQL()
+		l.finish()
 		return false
 	}
 	if !l.ServerTLS {
-		return c.sendMySQLLogin(l)
+		return l.sendLogin()
 	}
 	request, err := l.Request(login)
 	if err != nil {
@@ -140,14 +169,15 @@ func (c *downstreamConn) readMySQLLogin(l *mysqlLogin) bool {
 		c.connectFailed(accesslog.ConnectFailed, err)
 		return false
 	}
-	c.login = securingMySQL
+	l.step = securingMySQL
 	c.setDeadline(c.Pool.Options().Connect.Timeout)
 	c.secureServer()
 	return false
 }
 
-// sendMySQLLogin passes the client's login on, inside TLS if there is any.
-func (c *downstreamConn) sendMySQLLogin(l *mysqlLogin) bool {
+// sendLogin passes the client's login on, inside TLS if there is any.
+func (l *mysqlLogin) sendLogin() bool {
+	c := l.conn
 	login, number, n, _ := peek.MySQLPacket(c.client.Peeked())
 	message, err := l.Login(login, number)
 	if err != nil {
@@ -160,15 +190,16 @@ func (c *downstreamConn) sendMySQLLogin(l *mysqlLogin) bool {
 	}
 	c.client.Consume(n)
 	l.answered = true // the login is gone
-	c.phase, c.login = negotiating, exchangingProofs
-	c.server.SetHandler(c)
+	l.step = exchangingProofs
+	c.negotiate(l) // again, after a TLS handshake
 	c.setDeadline(c.settings.SniffTimeout)
 	return true
 }
 
 // passFromServer passes a message of the server on. It returns false if there is none, or if the login is over.
-func (c *downstreamConn) passFromServer(l *mysqlLogin) bool {
-	p, number, n, ok := c.readMySQL(&c.server)
+func (l *mysqlLogin) passFromServer() bool {
+	c := l.conn
+	p, number, n, ok := l.readPacket(&c.server)
 	if !ok {
 		return false
 	}
@@ -178,18 +209,19 @@ func (c *downstreamConn) passFromServer(l *mysqlLogin) bool {
 		return false
 	}
 	c.server.Consume(n)
-	if !c.sendMySQL(toClient, toServer) {
+	if !l.send(toClient, toServer) {
 		return false
 	}
 	if done {
-		c.endMySQL()
+		l.finish()
 	}
 	return !done
 }
 
 // passFromClient does the same for the client.
-func (c *downstreamConn) passFromClient(l *mysqlLogin) bool {
-	p, number, n, ok := c.readMySQL(&c.client)
+func (l *mysqlLogin) passFromClient() bool {
+	c := l.conn
+	p, number, n, ok := l.readPacket(&c.client)
 	if !ok {
 		return false
 	}
@@ -199,10 +231,11 @@ func (c *downstreamConn) passFromClient(l *mysqlLogin) bool {
 		return false
 	}
 	c.client.Consume(n)
-	return c.sendMySQL(toClient, toServer)
+	return l.send(toClient, toServer)
 }
 
-func (c *downstreamConn) sendMySQL(toClient, toServer []byte) bool {
+func (l *mysqlLogin) send(toClient, toServer []byte) bool {
+	c := l.conn
 	if len(toClient) > 0 && c.client.Write(toClient) != nil {
 		c.end(accesslog.Client, accesslog.ClientAbort)
 		return false
@@ -217,23 +250,9 @@ func (c *downstreamConn) sendMySQL(toClient, toServer []byte) bool {
 	return true
 }
 
-// endMySQL relays what comes from now on.
-func (c *downstreamConn) endMySQL() {
-	c.leaveMySQL()
+// finish relays what comes from now on.
+func (l *mysqlLogin) finish() {
+	c := l.conn
 	c.firstBytesChecked = true
-	c.worker.loop.Disarm(&c.client.Timer)
-	c.relayAll()
-}
-
-// leaveMySQL forgets the login.
-func (c *downstreamConn) leaveMySQL() {
-	if c.login >= awaitingGreeting {
-		delete(c.worker.mysqlLogins, c)
-	}
-	c.login = notWatched
-}
-
-// mysqlAnswered reports whether the client has begun a login that no other server can continue.
-func (c *downstreamConn) mysqlAnswered() bool {
-	return c.login >= awaitingGreeting && c.worker.mysqlLogins[c].answered
+	c.relayAfterLogin()
 }

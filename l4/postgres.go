@@ -11,6 +11,81 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
+// postgresProtocol answers PostgreSQL's requests for encryption, routes by the startup message, forwards cancel
+// requests, and retries logins.
+type postgresProtocol struct{}
+
+func (postgresProtocol) inspect(c *downstreamConn) verdict {
+	held := c.client.Peeked()
+	if c.tls == accesslog.Terminated {
+		return decidedIf(readStartup(c, held))
+	}
+	if held[0] != 0 && !c.postgres { // PostgreSQL begins with the high byte of a small length
+		return passOn
+	}
+	kind, err := peek.Classify(held)
+	if err != nil && held[0] < ' ' {
+		return needMore
+	}
+	c.firstBytesChecked = true
+	table := c.settings.table
+	asksEncryption := kind == peek.PostgresSSL || kind == peek.PostgresGSS
+	switch {
+	case kind == peek.PostgresCancel && !c.postgres:
+		return decidedIf(readCancel(c, held))
+	case asksEncryption && !table.acceptsTLS && (awaitsStartup(c) || encryptsForClients(c)):
+		return decidedIf(answerPostgres(c, held, kind, postgresNo))
+	case !table.sniffs || kind == peek.TLS || c.settings.StartTLS != 0:
+		return passOn
+	case c.postgres:
+		// The client asked for TLS and was told to start it, so plaintext is an error.
+		c.fail(accesslog.Client, accesslog.MalformedPostgres, errNotTLS)
+		return decided
+	case kind == peek.PostgresSSL && table.acceptsTLS:
+		return decidedIf(answerPostgres(c, held, kind, postgresYes))
+	case kind == peek.PostgresGSS && table.acceptsTLS:
+		return decidedIf(answerPostgres(c, held, kind, postgresNo))
+	case kind == peek.PostgresStart && awaitsStartup(c):
+		return decidedIf(readStartup(c, held))
+	}
+	return passOn
+}
+
+func (postgresProtocol) connected(c *downstreamConn) bool {
+	if !asksPostgres(c) {
+		return false
+	}
+	request := postgresSSLRequest{baseNegotiation{c}}
+	c.negotiate(request)
+	if err := c.server.Write(peek.PostgresSSLRequest); err != nil {
+		c.connectFailed(accesslog.ConnectFailed, err)
+		return true
+	}
+	request.ready(&c.server) // the backend may have closed already, which is not reported again
+	return true
+}
+
+// login watches the login if the service holds its clients. That is impossible if TLS is passed through.
+func (postgresProtocol) login(c *downstreamConn) bool {
+	if c.Pool.Options().HoldFor <= 0 || c.tls == accesslog.Passthrough || !c.route.speaksPostgres() {
+		return false
+	}
+	startPostgresLogin(c)
+	return true
+}
+
+// refusal returns an error message for a client that has sent its login. Many drivers retry after this message, but not
+// after a closed connection.
+func (postgresProtocol) refusal(c *downstreamConn, reason accesslog.Reason, last phase) []byte {
+	if last < queueing && reason != accesslog.NoBackend {
+		return nil
+	}
+	if kind, _, err := peek.Postgres(c.client.Peeked()); err != nil || kind != peek.PostgresStart {
+		return nil
+	}
+	return peek.PostgresNotNow
+}
+
 // postgresYes and postgresNo are the answers to PostgreSQL's requests for encryption (PostgreSQL documentation, "SSL
 // Session Encryption" and "GSSAPI Session Encryption" in the message flow).
 const (
@@ -20,7 +95,7 @@ const (
 
 // answerPostgres answers a request for encryption. After yes the client sends a ClientHello, after no another request
 // or a plaintext startup message.
-func (c *downstreamConn) answerPostgres(held []byte, kind peek.Kind, answer byte) (done bool) {
+func answerPostgres(c *downstreamConn, held []byte, kind peek.Kind, answer byte) (done bool) {
 	if len(held) > peek.PostgresRequestSize || c.encryptionAnswered && kind == peek.PostgresGSS {
 		// Bytes after the request were sent before the answer: an attacker on the network may have inserted them
 		// (CVE-2021-23214). No client asks for GSSAPI encryption twice.
@@ -37,26 +112,29 @@ func (c *downstreamConn) answerPostgres(held []byte, kind peek.Kind, answer byte
 }
 
 // encryptsForClients reports whether connections without TLS go to servers with which weir uses TLS.
-func (c *downstreamConn) encryptsForClients() bool {
+func encryptsForClients(c *downstreamConn) bool {
 	r := c.settings.table.plainRoute(c.source().Addr())
 	return r != nil && slices.ContainsFunc(upstream.Pools(*r.Service.chooser.Load()), func(p *upstream.Pool) bool { return p.Options().TLS != nil })
 }
 
 // asksPostgres reports whether the backend gets an SSLRequest: that of a client whose TLS it terminates, or one of weir's own, because
 // PostgreSQL starts TLS in no other way before version 17.
-func (c *downstreamConn) asksPostgres() bool {
+func asksPostgres(c *downstreamConn) bool {
 	if c.Pool.Options().TLS == nil {
 		return c.postgres && c.route.TLS != Terminate
 	}
 	return c.postgres || c.route.speaksPostgres()
 }
 
-// readSSLReply reads the one-byte answer of a PostgreSQL server to the SSLRequest. The client was promised TLS, so any
+// postgresSSLRequest is the negotiation that asks a PostgreSQL server for TLS.
+type postgresSSLRequest struct{ baseNegotiation }
+
+// ready reads the one-byte answer of a PostgreSQL server to the SSLRequest. The client was promised TLS, so any
 // answer but yes rules out this backend. A plain no does not count as a failure of the backend: libpq asks for TLS by
 // default, so any client could get the backend ejected.
-func (c *downstreamConn) readSSLReply() {
-	if c.settings.StartTLS != 0 {
-		c.continueAsking()
+func (r postgresSSLRequest) ready(s *eventloop.Conn) {
+	c := r.conn
+	if s != &c.server {
 		return
 	}
 	var answer [2]byte // more than one byte is an error: the server must not send anything else before TLS
@@ -71,17 +149,4 @@ func (c *downstreamConn) readSSLReply() {
 	default:
 		c.connectFailed(accesslog.ConnectFailed, cmp.Or(err, errSSLReply))
 	}
-}
-
-// waitsForPostgres reports whether a PostgreSQL client has sent its login and no server takes it. Drivers report an error message, and
-// many try again after this one, but not after a closed connection.
-func (c *downstreamConn) waitsForPostgres(reason accesslog.Reason, last phase) bool {
-	if last < queueing && reason != accesslog.NoBackend || last >= relaying || c.tls == accesslog.Passthrough {
-		return false
-	}
-	if !lacksServer[reason] {
-		return false
-	}
-	kind, _, err := peek.Postgres(c.client.Peeked())
-	return err == nil && kind == peek.PostgresStart
 }

@@ -8,72 +8,66 @@ import (
 	"github.com/weirlb/weir/l4/peek"
 )
 
-// loginStep is the progress of a login that weir watches. With PostgreSQL it does so because the service holds its clients: a server that starts or stops
-// accepts connections and refuses the sessions. The client's login stays buffered until the server has begun to answer it, so that it can
-// be sent to the next server instead.
-type loginStep uint8
-
-const (
-	notWatched     loginStep = iota
-	awaitingClient           // for its login, or its request for encryption
-	awaitingAnswer           // of the server to a request for encryption
-	awaitingServer           // for its reply to the login
-
-	// A login at MySQL, see mysqllogin.go.
-	awaitingGreeting
-	awaitingMySQLLogin
-	securingMySQL
-	exchangingProofs
-)
-
-// watchesLogin reports whether the login on a new connection to a backend is to be watched. Inside TLS that is passed through it cannot.
-func (c *downstreamConn) watchesLogin() bool {
-	return c.Pool.Options().HoldFor > 0 && c.tls != accesslog.Passthrough && c.route.speaksPostgres()
+// postgresLogin watches a login for a service that holds its clients. A server that is starting or stopping accepts
+// connections but refuses sessions. The client's login stays buffered until the server has begun to answer it, so that
+// it can be sent to the next server instead.
+type postgresLogin struct {
+	baseNegotiation
+	step postgresStep
 }
 
-// watchLogin begins with a new connection to a backend.
-func (c *downstreamConn) watchLogin() {
-	c.phase, c.login = negotiating, awaitingClient
-	c.server.SetHandler(c)
+type postgresStep uint8
+
+const (
+	awaitingClient postgresStep = iota // the client's login or request for encryption is next
+	awaitingAnswer                     // the server's answer to a request for encryption is next
+	awaitingServer                     // the server's reply to the login is next
+)
+
+func startPostgresLogin(c *downstreamConn) {
+	l := &postgresLogin{baseNegotiation: baseNegotiation{c}}
+	c.negotiate(l)
 	if limit := c.settings.IdleTimeout; limit > 0 {
 		c.setDeadline(limit)
 	}
-	c.continueLogin()
+	l.ready(&c.client)
 }
 
-// continueLogin is called when the client or the server has sent something, or has closed.
-func (c *downstreamConn) continueLogin() {
-	if c.login >= awaitingGreeting {
-		c.continueMySQL()
-		return
-	}
+func (l *postgresLogin) ready(*eventloop.Conn) {
 	for {
-		step := c.login
+		step := l.step
 		switch step {
 		case awaitingClient:
-			c.readLogin()
+			l.readLogin()
 		case awaitingAnswer:
-			c.readEncryptionAnswer()
+			l.readEncryptionAnswer()
 		case awaitingServer:
-			c.readLoginReply()
+			l.readLoginReply()
 		}
-		if c.login == step || c.phase != negotiating {
+		if l.step == step || l.conn.negotiation() != l {
 			return
 		}
 	}
 }
 
+func (l *postgresLogin) expired() {
+	c := l.conn
+	c.settings.entrypoint.logIdleClose(c)
+	c.end(accesslog.Weir, accesslog.IdleTimeout)
+}
+
 // readLogin reads the client's first message and passes it on. What is not PostgreSQL is relayed as it comes.
-func (c *downstreamConn) readLogin() {
+func (l *postgresLogin) readLogin() {
+	c := l.conn
 	kind, n, err := peek.Postgres(c.client.Peeked())
 	for errors.Is(err, peek.ErrShort) {
 		if failed := c.client.Fill(peekLimit); failed == eventloop.ErrAgain {
 			if c.server.PeerClosed() || c.server.UnreadBytes() > 0 {
-				c.endLogin(0)
+				l.finish(0)
 			}
 			return
 		} else if failed != nil {
-			c.endLogin(0)
+			l.finish(0)
 			return
 		}
 		kind, n, err = peek.Postgres(c.client.Peeked())
@@ -81,7 +75,7 @@ func (c *downstreamConn) readLogin() {
 	next := awaitingServer
 	switch {
 	case err != nil || kind == peek.PostgresCancel:
-		c.endLogin(0)
+		l.finish(0)
 		return
 	case kind != peek.PostgresStart:
 		next = awaitingAnswer
@@ -90,27 +84,29 @@ func (c *downstreamConn) readLogin() {
 		c.connectFailed(accesslog.ConnectFailed, err)
 		return
 	}
-	c.login = next
+	l.step = next
 }
 
 // readEncryptionAnswer passes a no on to the client, whose login follows. With a yes, the rest is encrypted.
-func (c *downstreamConn) readEncryptionAnswer() {
+func (l *postgresLogin) readEncryptionAnswer() {
+	c := l.conn
 	switch err := c.server.Fill(1); {
 	case len(c.server.Peeked()) == 0 && err == eventloop.ErrAgain:
 	case len(c.server.Peeked()) == 0:
 		c.connectFailed(accesslog.ConnectFailed, err)
 	case c.server.Peeked()[0] != postgresNo:
-		c.endLogin(peek.PostgresRequestSize)
+		l.finish(peek.PostgresRequestSize)
 	default:
 		c.server.Consume(1)
 		c.client.Consume(peek.PostgresRequestSize)
-		c.login = awaitingClient
+		l.step = awaitingClient
 		_ = c.client.Write([]byte{postgresNo}) // a failure shows when the client's login is read
 	}
 }
 
 // readLoginReply leaves a server that starts or stops. Any other reply is the client's.
-func (c *downstreamConn) readLoginReply() {
+func (l *postgresLogin) readLoginReply() {
+	c := l.conn
 	for {
 		unavailable, short := peek.PostgresUnavailable(c.server.Peeked())
 		switch {
@@ -119,7 +115,7 @@ func (c *downstreamConn) readLoginReply() {
 			return
 		case short == nil:
 			_, n, _ := peek.Postgres(c.client.Peeked())
-			c.endLogin(n)
+			l.finish(n)
 			return
 		}
 		switch err := c.server.Fill(peekLimit); {
@@ -132,13 +128,12 @@ func (c *downstreamConn) readLoginReply() {
 	}
 }
 
-// endLogin begins to relay, after the first n bytes of the client, which the server has.
-func (c *downstreamConn) endLogin(n int) {
+// finish begins to relay, after the first n bytes of the client, which the server has.
+func (l *postgresLogin) finish(n int) {
+	c := l.conn
 	if n > 0 {
 		c.client.Consume(n)
 		c.firstBytesChecked = true
 	}
-	c.login = notWatched
-	c.worker.loop.Disarm(&c.client.Timer)
-	c.relayAll()
+	c.relayAfterLogin()
 }

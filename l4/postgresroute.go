@@ -64,7 +64,7 @@ type unroutedTLS struct {
 }
 
 // terminateUnrouted terminates TLS with the settings of the best route that could match. held is the ClientHello.
-func (c *downstreamConn) terminateUnrouted(r *Route, held []byte) {
+func terminateUnrouted(c *downstreamConn, r *Route, held []byte) {
 	if r.TLS != Terminate {
 		c.fail(accesslog.Weir, accesslog.NoRoute, errNoStartup)
 		return
@@ -78,16 +78,16 @@ func (c *downstreamConn) terminateUnrouted(r *Route, held []byte) {
 }
 
 // awaitsStartup reports whether the route of a connection that has no route yet depends on the startup message.
-func (c *downstreamConn) awaitsStartup() bool {
+func awaitsStartup(c *downstreamConn) bool {
 	t := c.settings.table
 	return len(t.postgres) > 0 &&
 		(c.tls == accesslog.Terminated || t.postgres.needsStartup(t.plainRoute(c.source().Addr())))
 }
 
 // readStartup routes by PostgreSQL's startup message.
-func (c *downstreamConn) readStartup(held []byte) (done bool) {
+func readStartup(c *downstreamConn, held []byte) (done bool) {
 	if kind, _ := peek.Classify(held); kind == peek.PostgresCancel {
-		return c.readCancel(held)
+		return readCancel(c, held)
 	}
 	user, database, err := peek.PostgresStartup(held)
 	if errors.Is(err, peek.ErrShort) {
@@ -97,7 +97,7 @@ func (c *downstreamConn) readStartup(held []byte) (done bool) {
 		c.fail(accesslog.Client, accesslog.MalformedPostgres, err)
 		return true
 	}
-	route, err := c.startupRoute(clientInfo{c.source().Addr(), view(user), view(database)})
+	route, err := startupRoute(c, clientInfo{c.source().Addr(), view(user), view(database)})
 	if route == nil {
 		if err == nil {
 			err = cause(fmt.Sprintf("no router matches user %.63q and database %.63q", user, database),
@@ -114,7 +114,7 @@ func (c *downstreamConn) readStartup(held []byte) (done bool) {
 }
 
 // startupRoute does the second lookup. It returns nil if there is no usable route, possibly with a cause.
-func (c *downstreamConn) startupRoute(client clientInfo) (*Route, error) {
+func startupRoute(c *downstreamConn, client clientInfo) (*Route, error) {
 	if c.tls != accesslog.Terminated {
 		return c.settings.table.plainRouteFor(client), nil
 	}

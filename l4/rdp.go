@@ -2,79 +2,94 @@ package l4
 
 import (
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirlb/weir/internal/eventloop"
-	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4/peek"
 	"github.com/weirlb/weir/upstream"
 )
 
-// A server of RDP chooses among the ways to secure the connection that the client has, before weir knows which server that is. So weir tells
-// the client what a server of the entrypoint has chosen last, and asks one for the first client. If the server that the client gets chooses
-// another way, the client has to connect anew.
+// An RDP server chooses one of the client's security protocols, but weir must answer before it knows the server. So it
+// repeats the last choice of any server of the entrypoint, and asks a server on behalf of the first client. If the
+// client's own server chooses differently, the client has to reconnect.
 
-// answerRDP returns the answer to a connection request, and keeps both for the server. There is no room for a field of their own.
-func (c *downstreamConn) answerRDP(message []byte) (response string) {
-	request, _, _ := peek.ParseRDPRequest(message)
-	last := c.settings.entrypoint.rdp.Load()
-	choice := request.Choose(peek.RDPChoice{Protocol: byte(last), Flags: byte(last >> 8)})
-	c.watched = int64(request.Protocols) | int64(request.Flags)<<32 | int64(choice.Protocol)<<40
-	return string(choice.Message())
+// rdpLastChoice is the last choice of an entrypoint's servers. It is safe for concurrent use.
+type rdpLastChoice struct{ packed atomic.Uint32 }
+
+func packRDPChoice(c peek.RDPChoice) uint32 { return uint32(c.Protocol) | uint32(c.Flags)<<8 }
+
+func (l *rdpLastChoice) known() bool               { return l.packed.Load() != 0 }
+func (l *rdpLastChoice) set(c peek.RDPChoice)      { l.packed.Store(packRDPChoice(c)) }
+func (l *rdpLastChoice) setFirst(c peek.RDPChoice) { l.packed.CompareAndSwap(0, packRDPChoice(c)) }
+
+func (l *rdpLastChoice) get() peek.RDPChoice {
+	packed := l.packed.Load()
+	return peek.RDPChoice{Protocol: byte(packed), Flags: byte(packed >> 8)}
 }
 
-// requestedRDP returns the client's request and the protocol that it was told.
-func (c *downstreamConn) requestedRDP() (r peek.RDPRequest, told byte) {
-	return peek.RDPRequest{Protocols: uint32(c.watched), Flags: byte(c.watched >> 32)}, byte(c.watched >> 40)
+// rdpRequest is the tlsRequest of an RDP client.
+type rdpRequest struct {
+	offered   peek.RDPRequest
+	announced byte // the security protocol in the response to the client
+	waiting   bool // an rdpQuestion is in progress
 }
 
-// agreesRDP reports whether a server has chosen what the client was told. If not, another server may.
-func (c *downstreamConn) agreesRDP(answer []byte) bool {
-	choice, _ := peek.ParseRDPChoice(answer)
-	request, told := c.requestedRDP()
-	last := c.settings.entrypoint.rdp.Load()
-	next := request.Learn(peek.RDPChoice{Protocol: byte(last), Flags: byte(last >> 8)}, choice)
-	c.settings.entrypoint.rdp.Store(uint32(next.Protocol) | uint32(next.Flags)<<8)
-	if choice.Protocol == told {
-		return true
+func (r *rdpRequest) answer(c *downstreamConn, message []byte, _ string) (response string, ok bool) {
+	last := &c.settings.entrypoint.rdp
+	if !r.waiting && !last.known() {
+		r.waiting = r.startQuestion(c)
 	}
-	c.tlsRefused = true // no fault of the server's
-	c.tryAnother(accesslog.ConnectFailed, errRDPSelection, time.Now())
-	return false
+	if r.waiting {
+		return "", false
+	}
+	r.offered, _, _ = peek.ParseRDPRequest(message)
+	choice := r.offered.Choose(last.get())
+	r.announced = choice.Protocol
+	return string(choice.Message()), true
+}
+
+func (r *rdpRequest) repeat([]byte) []byte { return r.offered.Message() }
+
+func (r *rdpRequest) checkReply(c *downstreamConn, reply []byte) error {
+	choice, _ := peek.ParseRDPChoice(reply)
+	last := &c.settings.entrypoint.rdp
+	last.set(r.offered.Learn(last.get(), choice))
+	if choice.Protocol != r.announced {
+		return errRDPSelection
+	}
+	return nil
 }
 
 // rdpQuestion asks a server what it chooses, while a client waits.
 type rdpQuestion struct {
-	server eventloop.Conn
-	timer  eventloop.Timer
-	worker *worker
-	pool   *upstream.Pool
-	client *downstreamConn
-	since  time.Time // start of the client's connection, whose object may be used for another one meanwhile
+	server  eventloop.Conn
+	timer   eventloop.Timer
+	worker  *worker
+	pool    *upstream.Pool
+	request *rdpRequest
+	client  *downstreamConn
+	since   time.Time // start of the client's connection, whose object may be used for another one meanwhile
 }
 
 const rdpQuestionTimeout = 3 * time.Second
 
-// waitsForRDP reports whether the client waits for the answer to a question, and asks it if nobody has.
-func (c *downstreamConn) waitsForRDP() bool {
-	if c.settings.entrypoint.rdp.Load() != 0 || c.upgradeStep != 0 {
-		return c.upgradeStep != 0
-	}
-	for _, r := range c.settings.table.routes {
-		if r.TLS == NoTLS || !canMatch(r.Rule, c.source().Addr()) {
+// startQuestion asks any server that the client could reach. It returns false if there is none.
+func (r *rdpRequest) startQuestion(c *downstreamConn) bool {
+	for _, route := range c.settings.table.routes {
+		if route.TLS == NoTLS || !canMatch(route.Rule, c.source().Addr()) {
 			continue
 		}
-		for _, pool := range upstream.Pools(*r.Service.chooser.Load()) {
+		for _, pool := range upstream.Pools(*route.Service.chooser.Load()) {
 			for _, b := range pool.Backends() {
 				if b.Health() == upstream.Down {
 					continue
 				}
-				q := &rdpQuestion{worker: c.worker, pool: pool, client: c, since: c.start}
+				q := &rdpQuestion{worker: c.worker, pool: pool, request: r, client: c, since: c.start}
 				if q.server.Dial(c.worker.loop, b.Addr(), q) != nil {
 					continue
 				}
 				c.worker.loop.Arm(&q.timer, rdpQuestionTimeout, q)
-				c.upgradeStep = 1
 				return true
 			}
 		}
@@ -132,7 +147,7 @@ func (q *rdpQuestion) end(choice peek.RDPChoice) {
 	if choice.Protocol == 0 {
 		choice = peek.RDPAnything.Choose(choice)
 	}
-	c.settings.entrypoint.rdp.CompareAndSwap(0, uint32(choice.Protocol)|uint32(choice.Flags)<<8)
-	c.upgradeStep = 0
+	c.settings.entrypoint.rdp.setFirst(choice)
+	q.request.waiting = false
 	c.sniff()
 }

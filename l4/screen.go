@@ -37,7 +37,7 @@ func (c *downstreamConn) Screen(first []byte) (drop int, enough bool) {
 	case kind == peek.PostgresCancel:
 		request := append([]byte(nil), first[:n]...)
 		c.relay.Release()
-		c.switchToCancel(request)
+		switchToCancel(c, request)
 	default:
 		c.route.Service.hasPostgres()
 	}
@@ -50,6 +50,6 @@ func (c *downstreamConn) readWhileQueued() {
 		return // errors are handled when the connection gets a slot
 	}
 	if kind, n, err := peek.Postgres(c.client.Peeked()); err == nil && kind == peek.PostgresCancel {
-		c.switchToCancel(append([]byte(nil), c.client.Peeked()[:n]...))
+		switchToCancel(c, append([]byte(nil), c.client.Peeked()[:n]...))
 	}
 }

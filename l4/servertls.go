@@ -33,10 +33,8 @@ func (c *downstreamConn) serverSecured(err error) {
 		c.connectFailed(accesslog.ConnectFailed, err)
 		return
 	}
-	if c.login == securingMySQL {
-		if c.sendMySQLLogin(c.worker.mysqlLogins[c]) {
-			c.continueMySQL()
-		}
+	if n := c.negotiation(); n != nil {
+		n.secured()
 		return
 	}
 	c.startRelay()

@@ -49,47 +49,24 @@ func (c *downstreamConn) inspect(held []byte) (done bool) {
 	if c.phase == readingProxy {
 		return c.readProxy(held)
 	}
-	if c.route != nil {
-		return c.inspectMySQLLogin(held)
-	}
-	if c.tls == accesslog.Terminated {
-		return c.readStartup(held)
-	}
-	if c.settings.StartTLS != 0 && !c.encryptionAnswered {
-		if done := c.answerCommands(); done || !c.encryptionAnswered {
-			return done
-		}
-		if held = c.client.Peeked(); len(held) == 0 {
-			return false
+	for _, p := range protocols {
+		if v := p.inspect(c); v != passOn {
+			return v == decided
 		}
 	}
+	held = c.client.Peeked()
 	kind, err := peek.Classify(held)
 	if err != nil && held[0] < ' ' {
 		return false // text is plaintext in any case; if it is HTTP, the HTTP handler reads the rest
 	}
 	c.firstBytesChecked = true
 	switch {
-	case kind == peek.PostgresCancel && !c.postgres:
-		return c.readCancel(held)
-	case (kind == peek.PostgresSSL || kind == peek.PostgresGSS) && !c.settings.table.acceptsTLS &&
-		(c.awaitsStartup() || c.encryptsForClients()):
-		return c.answerPostgres(held, kind, postgresNo)
 	case !c.settings.table.sniffs:
 	case kind == peek.TLS:
 		return c.readHello(held)
 	case c.settings.StartTLS != 0:
 		c.fail(accesslog.Client, accesslog.MalformedHello, errNotTLS)
 		return true
-	case c.postgres:
-		// The client asked for TLS and was told to start it, so plaintext is an error.
-		c.fail(accesslog.Client, accesslog.MalformedPostgres, errNotTLS)
-		return true
-	case kind == peek.PostgresSSL && c.settings.table.acceptsTLS:
-		return c.answerPostgres(held, kind, postgresYes)
-	case kind == peek.PostgresGSS && c.settings.table.acceptsTLS:
-		return c.answerPostgres(held, kind, postgresNo)
-	case kind == peek.PostgresStart && c.awaitsStartup():
-		return c.readStartup(held)
 	}
 	c.routePlain() // also requests for encryption if no route uses TLS: the backend answers them
 	return true
@@ -128,7 +105,7 @@ func (c *downstreamConn) readProxy(held []byte) (done bool) {
 		return true
 	}
 	c.phase = sniffing
-	c.greet()
+	sendGreeting(c)
 	if held = c.client.Peeked(); len(held) > 0 {
 		return c.inspect(held)
 	}
@@ -167,7 +144,7 @@ func (c *downstreamConn) readHello(held []byte) (done bool) {
 	case handler != nil:
 		c.serve(handler)
 	case c.settings.table.postgres.needsStartup(route):
-		c.terminateUnrouted(route, held)
+		terminateUnrouted(c, route, held)
 	case route != nil:
 		c.useRoute(route)
 	default:
@@ -180,7 +157,7 @@ func (c *downstreamConn) readHello(held []byte) (done bool) {
 // clientClosed handles a client that closed its side before it was routed. It may have sent its complete request, and a
 // server may still answer, so a plaintext route gets the connection if there is one.
 func (c *downstreamConn) clientClosed() {
-	if c.phase == sniffing && !c.encryptionAnswered && c.settings.StartTLS == 0 && !c.awaitsStartup() &&
+	if c.phase == sniffing && !c.encryptionAnswered && c.settings.StartTLS == 0 && !awaitsStartup(c) &&
 		c.settings.table.plainRoute(c.source().Addr()) != nil {
 		c.routePlain()
 		return
@@ -192,7 +169,7 @@ func (c *downstreamConn) clientClosed() {
 // speak first, so it goes to the plaintext route if there is one.
 func (c *downstreamConn) sniffTimedOut() {
 	asked := c.phase == readingProxy && c.settings.Proxy.Require || c.encryptionAnswered || c.settings.StartTLS != 0
-	if len(c.client.Peeked()) == 0 && !asked && !c.awaitsStartup() &&
+	if len(c.client.Peeked()) == 0 && !asked && !awaitsStartup(c) &&
 		c.settings.table.plainRoute(c.source().Addr()) != nil {
 		c.routePlain()
 		return
@@ -216,7 +193,7 @@ func (c *downstreamConn) needsFirstBytes() bool {
 
 // routePlain routes a plaintext connection.
 func (c *downstreamConn) routePlain() {
-	t, lacksStartup := c.settings.table, c.awaitsStartup()
+	t, lacksStartup := c.settings.table, awaitsStartup(c)
 	switch route := t.plainRoute(c.source().Addr()); {
 	case route != nil && !lacksStartup:
 		c.useRoute(route)

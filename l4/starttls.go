@@ -2,26 +2,99 @@ package l4
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
+	"time"
 
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4/peek"
 )
 
-// On an entrypoint with a StartTLS protocol, weir first plays the server, until the client begins TLS. Then the name in the ClientHello
-// decides the route, and weir plays the client towards the server, until that expects a ClientHello, too.
+// startTLSProtocol serves entrypoints with the option StartTLS. weir acts as the server until the client begins TLS,
+// and routes by the ClientHello. It then acts as the client until the backend expects a ClientHello too.
+type startTLSProtocol struct{}
 
-// greet says what a server says first.
-func (c *downstreamConn) greet() {
+func (startTLSProtocol) inspect(c *downstreamConn) verdict {
+	if c.settings.StartTLS == 0 || c.encryptionAnswered {
+		return passOn
+	}
+	if ended := answerCommands(c); ended {
+		return decided
+	}
+	if !c.encryptionAnswered || len(c.client.Peeked()) == 0 {
+		return needMore
+	}
+	return passOn
+}
+
+func (startTLSProtocol) connected(c *downstreamConn) bool {
+	if c.settings.StartTLS == 0 {
+		return false
+	}
+	startTLSSessionOf(c).askServer()
+	return true
+}
+
+func (startTLSProtocol) login(*downstreamConn) bool { return false }
+
+func (startTLSProtocol) refusal(*downstreamConn, accesslog.Reason, phase) []byte { return nil }
+
+// startTLSSession keeps a client's request for TLS, and is the negotiation that repeats it to each backend.
+type startTLSSession struct {
+	baseNegotiation
+	request tlsRequest
+	step    int  // index into peek.StartTLS.Steps
+	sent    bool // the step's message has been sent
+}
+
+// startTLSSessionOf returns the session of a connection, which it creates on first use.
+func startTLSSessionOf(c *downstreamConn) *startTLSSession {
+	d := c.ownDetails()
+	if d.startTLS == nil {
+		d.startTLS = &startTLSSession{baseNegotiation: baseNegotiation{c}, request: newTLSRequest(c.settings.StartTLS)}
+	}
+	return d.startTLS
+}
+
+// tlsRequest carries the parameters of a client's request for TLS to the backend. It adapts the standard messages of
+// package peek.
+type tlsRequest interface {
+	// answer records the client's message and returns the response. If ok is false, it calls sniff again later.
+	answer(c *downstreamConn, message []byte, standard string) (response string, ok bool)
+	// repeat returns the message for the backend. It may modify standard.
+	repeat(standard []byte) []byte
+	// checkReply returns an error if the backend's valid reply contradicts the response that the client got.
+	checkReply(c *downstreamConn, reply []byte) error
+}
+
+func newTLSRequest(p peek.StartTLS) tlsRequest {
+	switch p {
+	case peek.MySQL:
+		return new(mysqlTLSRequest)
+	case peek.RDP:
+		return new(rdpRequest)
+	}
+	return standardRequest{}
+}
+
+// standardRequest is a tlsRequest without parameters.
+type standardRequest struct{}
+
+func (standardRequest) answer(_ *downstreamConn, _ []byte, standard string) (string, bool) {
+	return standard, true
+}
+func (standardRequest) repeat(standard []byte) []byte            { return standard }
+func (standardRequest) checkReply(*downstreamConn, []byte) error { return nil }
+
+// sendGreeting says what a server says first.
+func sendGreeting(c *downstreamConn) {
 	if greeting := c.settings.StartTLS.Greeting(); greeting != "" {
 		_ = c.client.Write([]byte(greeting)) // a failure shows when the answer is read
 	}
 }
 
 // answerCommands answers the client until it begins TLS. It returns true if the connection has ended.
-func (c *downstreamConn) answerCommands() (done bool) {
+func answerCommands(c *downstreamConn) (done bool) {
 	for held := c.client.Peeked(); len(held) > 0; held = c.client.Peeked() {
 		response, n, begins, err := c.settings.StartTLS.Answer(held)
 		switch err {
@@ -42,15 +115,12 @@ func (c *downstreamConn) answerCommands() (done bool) {
 			c.fail(accesslog.Client, accesslog.MalformedHello, err)
 			return true
 		}
-		if begins && c.settings.StartTLS == peek.MySQL {
-			// The server needs the client's capabilities and character set, too. There is no room for a field of their own.
-			c.watched = int64(binary.LittleEndian.Uint32(held[4:])) | int64(held[12])<<32
-		}
-		if begins && c.settings.StartTLS == peek.RDP {
-			if c.waitsForRDP() {
+		if begins {
+			var ok bool
+			response, ok = startTLSSessionOf(c).request.answer(c, held, response)
+			if !ok {
 				return false
 			}
-			response = c.answerRDP(held)
 		}
 		if c.settings.StartTLS == peek.XMPP {
 			if domain := peek.StreamDomain(held); domain != nil {
@@ -72,15 +142,20 @@ func (c *downstreamConn) answerCommands() (done bool) {
 
 // askServer begins the way to TLS on a new connection to a backend. If weir has terminated the client's TLS and the backend is to get
 // plaintext, that is only to read its greeting, because the client had one.
-func (c *downstreamConn) askServer() {
-	c.phase, c.upgradeStep = negotiating, 0
-	c.server.SetHandler(c)
+func (s *startTLSSession) askServer() {
+	c := s.conn
+	s.step = 0
+	s.sent = false
+	c.negotiate(s)
 	c.server.Uncork() // a server that speaks first waits for the PROXY header
-	c.continueAsking()
+	s.ready(&c.server)
 }
 
-// continueAsking is called when the backend has replied. Two steps of upgradeStep are one of the protocol: to send and to read.
-func (c *downstreamConn) continueAsking() {
+func (s *startTLSSession) ready(from *eventloop.Conn) {
+	c := s.conn
+	if from != &c.server {
+		return
+	}
 	steps := c.settings.StartTLS.Steps()
 	if c.tls == accesslog.Terminated && c.Pool.Options().TLS == nil {
 		if c.settings.StartTLS.Greeting() == "" {
@@ -89,32 +164,21 @@ func (c *downstreamConn) continueAsking() {
 			steps = steps[:1]
 		}
 	}
-	for int(c.upgradeStep/2) < len(steps) {
-		step := &steps[c.upgradeStep/2]
-		switch {
-		case c.upgradeStep%2 == 1:
-			if step.Reply != nil && !c.readReply(step.Reply) {
-				return
-			}
-		case step.Send != "":
-			request := bytes.ReplaceAll([]byte(step.Send), []byte(peek.ServerNameHere), c.serverName())
-			if c.settings.StartTLS == peek.RDP {
-				asked, _ := c.requestedRDP()
-				request = asked.Message()
-			}
-			if c.settings.StartTLS == peek.MySQL {
-				binary.LittleEndian.PutUint32(request[4:], uint32(c.watched))
-				binary.LittleEndian.PutUint32(request[8:], mysqlMaxPacket)
-				request[12] = byte(c.watched >> 32)
-			}
-			if err := c.server.Write(request); err != nil {
+	for ; s.step < len(steps); s.step++ {
+		step := &steps[s.step]
+		if step.Send != "" && !s.sent {
+			message := bytes.ReplaceAll([]byte(step.Send), []byte(peek.ServerNameHere), c.serverName())
+			if err := c.server.Write(s.request.repeat(message)); err != nil {
 				c.connectFailed(accesslog.ConnectFailed, err)
 				return
 			}
+			s.sent = true
 		}
-		c.upgradeStep++
+		if step.Reply != nil && !s.readReply(step.Reply) {
+			return
+		}
+		s.sent = false
 	}
-	c.watched = 0
 	if c.settings.StartTLS == peek.MySQL {
 		c.startRelay() // the TLS is the client's
 		return
@@ -123,12 +187,15 @@ func (c *downstreamConn) continueAsking() {
 }
 
 // readReply reads a reply of the backend. It returns false if that is not complete, or refuses TLS: then another backend is tried.
-func (c *downstreamConn) readReply(check func([]byte) error) bool {
+func (s *startTLSSession) readReply(check func([]byte) error) bool {
+	c := s.conn
 	for {
 		held := c.server.Peeked()
 		err := check(held)
 		if err == nil {
-			if c.settings.StartTLS == peek.RDP && !c.agreesRDP(held) {
+			if err := s.request.checkReply(c, held); err != nil {
+				c.tlsRefused = true // this does not count against the backend
+				c.tryAnother(accesslog.ConnectFailed, err, time.Now())
 				return false
 			}
 			c.server.Consume(len(held))

@@ -36,9 +36,8 @@ type worker struct {
 	activeUpstreams atomic.Int64      // upstreamStates in use; any goroutine may read it
 	flushTimer      eventloop.Timer
 
-	busiest     *limit.Busiest // clients
-	openCancels int            // PostgreSQL CancelRequests in progress
-	mysqlLogins map[*downstreamConn]*mysqlLogin
+	busiest     *limit.Busiest  // clients
+	openCancels int             // PostgreSQL CancelRequests in progress
 	offload     *offload.Worker // nil until SetOffload
 	sweeper     *sweep.Sweeper  // nil until SetSweeper
 
