@@ -1,9 +1,7 @@
 package topology
 
 import (
-	"context"
 	"sync/atomic"
-	"time"
 
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/health"
@@ -46,36 +44,4 @@ func (a *agents) adjust(b *Backend, e *upstream.Endpoint, overrides *cluster.Ope
 		e.MaxConnections = s.MaxConnections
 	}
 	return s
-}
-
-// applyAgents updates a pool, once for concurrent calls. The control goroutine must not call it.
-func (t *Topology) applyAgents(ctx context.Context, p *Pool) {
-	p.agents.changed.Store(true)
-	t.loop.Do(ctx, func() {
-		if p.agents.changed.Swap(false) && t.pools[p.service] == p {
-			t.applyPoolOverrides(p, time.Now())
-		}
-	})
-}
-
-// dropAgents restores the configured settings in the pools whose agent checks some steps have removed.
-func (t *Topology) dropAgents(steps []plan.Step, now time.Time) {
-	for _, s := range steps {
-		if s.Kind == plan.SetChecks && t.pools[s.Key].agents.scale != 0 && !t.plan.Pool(s.Key).Check.HasAgent() {
-			t.applyPoolOverrides(t.pools[s.Key], now)
-		}
-	}
-}
-
-// followAgent applies and logs the changes that a checker's agent makes. Call it before the checker runs.
-func (t *Topology) followAgent(ctx context.Context, p *Pool, b *Backend, checker *health.Checker) {
-	last := checker.Status().Agent
-	checker.OnAgent(func() {
-		s := checker.Status().Agent
-		t.applyAgents(ctx, p)
-		if s.Drain != last.Drain || s.Maintenance != last.Maintenance {
-			t.backendLog(b).Info("agent has changed the server's state", "drain", s.Drain, "maint", s.Maintenance)
-		}
-		last = s
-	})
 }

@@ -8,6 +8,8 @@ import (
 	"github.com/weirlb/weir/discovery"
 	"github.com/weirlb/weir/internal/panics"
 	"github.com/weirlb/weir/l4"
+	"github.com/weirlb/weir/l7/exchange"
+	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/system"
 	"github.com/weirlb/weir/upstream"
@@ -208,4 +210,24 @@ func (a *applier) switchAccessLog() (undo func(), err error) {
 			a.t.log.Error("cannot restore previous access log settings", "error", err)
 		}
 	}, nil
+}
+
+// setTracing applies the planned tracing. The exporter is replaced only if its plan has changed.
+func (a *applier) setTracing() {
+	old, want := a.t.plan.Tracing, a.to.Tracing
+	t := &a.t.tracer
+	switch {
+	case want == nil:
+		a.t.http.server.SetTracing(nil)
+		t.exporter.Finish()
+		t.exporter = nil
+		return
+	case old == nil:
+		t.exporter = t.start(want.Exporter, a.t.log)
+	case !control.Equal(old.Exporter, want.Exporter):
+		before := t.exporter
+		t.exporter = t.start(want.Exporter, a.t.log)
+		before.Retire()
+	}
+	a.t.http.server.SetTracing(exchange.NewTracing(want.Requests))
 }

@@ -174,3 +174,16 @@ func probeSchedule(id cluster.BackendID, a cluster.ProbeAssignment) health.Probe
 		return cluster.NextProbe(now, cluster.Phase(id, a.Rank, a.Of, interval), interval)
 	}}
 }
+
+// followAgent applies and logs the changes that a checker's agent makes. Call it before the checker runs.
+func (t *Topology) followAgent(ctx context.Context, p *Pool, b *Backend, checker *health.Checker) {
+	last := checker.Status().Agent
+	checker.OnAgent(func() {
+		s := checker.Status().Agent
+		t.applyAgents(ctx, p)
+		if s.Drain != last.Drain || s.Maintenance != last.Maintenance {
+			t.backendLog(b).Info("agent has changed the server's state", "drain", s.Drain, "maint", s.Maintenance)
+		}
+		last = s
+	})
+}

@@ -13,12 +13,10 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/weirlb/weir/discovery"
 	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/internal/file/statefile"
 	"github.com/weirlb/weir/server/internal/packed"
 	"github.com/weirlb/weir/server/internal/plan"
-	"github.com/weirlb/weir/upstream"
 )
 
 const (
@@ -191,56 +189,4 @@ func (saved *savedDNS) updated(v *View, now time.Time) *savedDNS {
 func (r *dnsResults) find(s *source, now time.Time) (dnsResult, bool) {
 	saved, ok := r.latest.Load().Results[dnsKey(r.topology.plan, s.plan.DNSQuery(), s.plan.Resolver)]
 	return saved, ok && now.Sub(saved.Used) <= dnsRetention
-}
-
-// stopWaiting treats the unfinished first lookups of the sources with a saved result as failed. The lookups continue.
-func (r *dnsResults) stopWaiting() {
-	t, now := r.topology, time.Now()
-	silent := discovery.Status{Outcome: discovery.Failed, Asked: now, Error: "no response within " + dnsPatience.String()}
-	for p, s := range t.sources {
-		if _, ok := r.find(s, now); ok && s.awaitsFirstLookup() {
-			t.logSourceChange(t.updateSource(p, s, discovery.Update{Status: silent}, now))
-		}
-	}
-	t.Publish()
-}
-
-// restore gives a source whose lookups have all failed its saved result, and removes that result after maxStale. It
-// reports whether the source's result has changed.
-func (r *dnsResults) restore(p *Pool, s *source, now time.Time) (changed bool) {
-	saved, ok := r.find(s, now)
-	if !ok {
-		return false
-	}
-	var set []upstream.Endpoint
-	for _, e := range saved.Servers {
-		set = append(set, upstream.Endpoint{Addr: e.Address, Name: e.Name, Weight: e.Weight, Priority: e.Priority})
-	}
-	set = s.plan.WithOptions(set)
-	if !s.restored && len(s.result) > 0 && !slices.Equal(set, s.result) {
-		return false // the servers from an upgrade or a reload are more recent
-	}
-	if limit := s.plan.MaxStale(); limit > 0 {
-		left := limit - now.Sub(saved.Answered).Abs()
-		if left <= 0 {
-			set = nil
-		} else if now.Add(left).Before(s.status.Next) {
-			time.AfterFunc(left, func() { r.topology.loop.Call(func() { r.expire(p, s) }) })
-		}
-	}
-	changed = !slices.Equal(set, s.result)
-	s.result = set
-	s.restored, s.inherited = true, len(set) > 0
-	s.status.Stale, s.status.Held = s.inherited, s.inherited
-	return changed
-}
-
-// expire applies maxStale between two lookups.
-func (r *dnsResults) expire(p *Pool, s *source) {
-	if !s.status.Answered.IsZero() {
-		return
-	}
-	if change, ok := r.topology.applySourceUpdate(p, s, discovery.Update{Status: s.status}, time.Now()); ok {
-		r.topology.finishSourceChange(change)
-	}
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
-	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
@@ -202,62 +201,6 @@ func (d *Drainer) Backends(service plan.ServiceKey) (all []*upstream.Backend) {
 
 // InProgress reports whether any removed object may still have connections.
 func (d *Drainer) InProgress() bool { return len(d.draining) > 0 }
-
-// TrialEnd returns when the trial of the active configuration ends. It is zero or past if there is no trial.
-func (t *Topology) TrialEnd() time.Time { return t.trialEnd }
-
-// SetTrialEnd postpones the closing of connections that a configuration on trial no longer serves.
-func (t *Topology) SetTrialEnd(end time.Time) { t.trialEnd = end }
-
-// activityWindow is how long connections are observed, to find the busy ones, before the first one is ended.
-const activityWindow = time.Second
-
-// firstEnd returns when to end the first of the connections that must all have ended by until.
-func firstEnd(now, until time.Time) time.Time { return now.Add(min(activityWindow, until.Sub(now)/8)) }
-
-// EndLongLived ends an entrypoint's TCP connections, WebSockets and streams gradually until a deadline. http is the
-// entrypoint's HTTP side, or nil. cancel keeps the remaining connections open.
-func (t *Topology) EndLongLived(e *Entrypoint, http *exchange.Entrypoint, reason accesslog.Reason,
-	now, until time.Time) (cancel func()) {
-	from := firstEnd(now, until)
-	cancelTCP := t.engine.EndLasting(l4.Lasting{Entrypoint: e.live, Reason: reason, From: from, Until: until})
-	if http == nil {
-		return cancelTCP
-	}
-	cancelHTTP := t.http.server.EndLasting(exchange.Lasting{Entrypoint: http, Reason: reason, From: from, Until: until})
-	return func() { cancelTCP(); cancelHTTP() }
-}
-
-// connFilter selects connections to some backends of one protocol.
-type connFilter struct {
-	protocol plan.Protocol
-	backends map[*upstream.Backend]bool
-	moves    *upstream.Rebalance          // if not nil, selects only connections that must move
-	spared   func(*upstream.Backend) bool // if not nil, exempts backends; called on event loops
-}
-
-// endBackendConns is like EndLongLived for the connections, flows and requests to backends.
-func (t *Topology) endBackendConns(f connFilter, now, until time.Time) (cancel func()) {
-	from, reason := firstEnd(now, until), accesslog.Drain
-	if f.protocol == plan.HTTP {
-		return t.http.server.EndLasting(exchange.Lasting{
-			Backends: f.backends, Rebalance: f.moves, Spared: f.spared, Reason: reason, From: from, Until: until,
-		})
-	}
-	cancelRelayed := t.engine.EndLasting(l4.Lasting{
-		Backends: f.backends, Rebalance: f.moves, Spared: f.spared, Reason: reason, From: from, Until: until,
-	})
-	if f.moves != nil {
-		return cancelRelayed // config rejects rebalancing with kernel forwarding
-	}
-	match := func(_ string, b *upstream.Backend) bool { return f.backends[b] }
-	cancelKernel := t.options.Offload.EndFlows(match, reason, until)
-	return func() { cancelRelayed(); cancelKernel() }
-}
-
-// forceCloseDelay is how long after a drain's deadline the remaining connections are reset. The delay lets the last
-// connection close gracefully at the deadline.
-const forceCloseDelay = 250 * time.Millisecond
 
 // timedDrain holds the backends of a pool that an operator has drained over a period.
 type timedDrain struct {

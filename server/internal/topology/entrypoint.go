@@ -3,9 +3,7 @@ package topology
 import (
 	"net/netip"
 
-	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4"
-	"github.com/weirlb/weir/l4/flow"
 )
 
 // Entrypoint is an open TCP or UDP entrypoint.
@@ -28,18 +26,6 @@ func (e *Entrypoint) Close() {
 		return
 	}
 	e.live.Close()
-}
-
-// ForceCloseEntrypoint closes the connections and flows of an entrypoint. reason is Drain or Shutdown.
-func (t *Topology) ForceCloseEntrypoint(e *Entrypoint, reason accesslog.Reason) {
-	switch {
-	case e.udp == nil:
-		t.engine.CloseEntrypoint(e.live, reason)
-	case reason == accesslog.Shutdown:
-		e.udp.CloseNow(flow.Stopped)
-	default:
-		e.udp.CloseNow(flow.Removed)
-	}
 }
 
 // OpenConnections returns the number of client connections and UDP flows.

@@ -3,7 +3,6 @@ package topology
 import (
 	"context"
 	"errors"
-	"log/slog"
 	"os"
 	"slices"
 	"syscall"
@@ -67,60 +66,6 @@ func (t *Topology) ApplyHealth(changes []HealthChange, now time.Time) {
 	}
 }
 
-// loginRemedies says how to fix a rejected login, by the type of the check.
-var loginRemedies = map[string]string{
-	"postgres": "correct the check's user and password and pg_hba.conf, or run: CREATE ROLE weir LOGIN PASSWORD '...'",
-	"mysql": "correct the check's user and password, or run: CREATE USER weir IDENTIFIED BY '...'; " +
-		"GRANT REPLICATION CLIENT ON *.* TO weir (in MariaDB: REPLICA MONITOR)",
-	"redis": "correct the check's user and password; the user needs the commands ROLE and INFO",
-}
-
-// logCheckWarning logs a problem that a check has found. It is called on the checker's goroutine.
-func (t *Topology) logCheckWarning(b *Backend, kind string, status health.Status) {
-	if !status.Conflict {
-		details := []any{"cause", status.Warning}
-		if status.Rejected {
-			details = append(details, "remedy", loginRemedies[kind])
-		}
-		t.backendLog(b).Warn("health check needs attention", details...)
-		return
-	}
-	t.backendLog(b).Error("role conflict", "cause", status.Warning)
-	t.loop.Events.Warning(backendEvent("role-conflict", b, status.Warning))
-}
-
-// logHealth writes a change to the log and to the events.
-func (t *Topology) logHealth(c HealthChange, before upstream.Health) {
-	log, cause := t.backendLog(c.Backend), ""
-	if c.Cause != "" {
-		log, cause = log.With("cause", c.Cause), ": "+c.Cause
-	}
-	switch check := c.Backend.lastStatus(); {
-	case c.Health == upstream.Down && check.Standby:
-		logCause(t, c.Backend, health.Status{}, check)
-	case c.Health == upstream.Down:
-		log.Warn("backend is down")
-		t.loop.Events.Warning(backendEvent("backend-down", c.Backend, "server is down"+cause))
-	case c.Health == upstream.Up || before == upstream.Down:
-		log.Info("backend is up")
-		t.loop.Events.Info(backendEvent("backend-up", c.Backend, "server is up"+cause))
-	}
-}
-
-// logCause reports the new reason why a server fails its check. It is safe on any goroutine.
-func logCause(t *Topology, b *Backend, before, after health.Status) {
-	switch log, cause := t.backendLog(b), after.Err.Error(); {
-	case after.Standby:
-		log.Info("server is on standby", "role", after.Role)
-		t.loop.Events.Info(backendEvent("standby", b, "server is on standby: its role is "+string(after.Role)))
-	case before.Standby:
-		log.Warn("standby is down", "cause", cause)
-		t.loop.Events.Warning(backendEvent("backend-down", b, "standby is down: "+cause))
-	default:
-		log.Warn("server is still down, for another cause", "cause", cause)
-	}
-}
-
 // closeDown closes the connections to a backend that went down, if the pool's options say so. HTTP requests always
 // leave an unresponsive backend.
 func (t *Topology) closeDown(p *Pool, b *Backend, now time.Time) {
@@ -157,21 +102,6 @@ func (p *Pool) unresponsive(b *Backend) bool {
 // noResponse lists the errors of a probe that got no response at all, not even a refusal.
 var noResponse = []error{
 	context.DeadlineExceeded, os.ErrDeadlineExceeded, syscall.ETIMEDOUT, syscall.EHOSTUNREACH, syscall.ENETUNREACH,
-}
-
-func backendEvent(kind string, b *Backend, text string) admin.Event {
-	return admin.Event{
-		Kind: kind, Service: b.service.Name, Protocol: string(b.service.Protocol),
-		Backend: upstream.Show(b.live.Addr()), Text: text,
-	}
-}
-
-func (t *Topology) backendLog(b *Backend) *slog.Logger {
-	log := t.log.With("service", b.service.Name, "backend", upstream.Show(b.live.Addr()))
-	if name := b.live.Endpoint().Name; name != "" {
-		log = log.With("name", name)
-	}
-	return log
 }
 
 // Delegate makes a cluster decide on the health of backends. The first call must come before the first Apply.
@@ -244,27 +174,6 @@ func (t *Topology) reviewGrace(p *Pool, now time.Time) {
 	}
 }
 
-// handleFailures handles what event loops have flagged in the pools.
-func (t *Topology) handleFailures() {
-	for _, p := range t.pools {
-		if p.outdated.Load() && !p.refreshed {
-			p.RefreshSources()
-		}
-		if p.panicEnded {
-			p.panicEnded = false
-			t.closeAfterPanic(p)
-		}
-		if p.ejectionDue.Load() {
-			t.eject(p, time.Now())
-		}
-	}
-	if t.cluster != nil {
-		t.cluster.ConnectsFailed(time.Now())
-	}
-	t.checkHolds(time.Now())
-	t.logPanics()
-}
-
 // eject updates a pool that has backends to eject, and logs them.
 func (t *Topology) eject(p *Pool, now time.Time) {
 	before := make([]int64, len(p.backends))
@@ -310,4 +219,14 @@ func (t *Topology) logPanics() {
 		t.log.Warn(text, "service", key.Name, "healthy", stats.Usable, "servers", stats.Backends,
 			"panic_threshold", p.Options().PanicThreshold)
 	}
+}
+
+// ClusterDelegate decides on the health of backends in a cluster, where checkers only report what they see.
+type ClusterDelegate interface {
+	// ProbeChanged is called on a checker's goroutine after a failed or changed probe. It must not block.
+	ProbeChanged(cluster.Key)
+	// ConnectsFailed is called when connections to backends may have begun to fail; see Pool.TakeConnectFailure.
+	ConnectsFailed(now time.Time)
+	// PublishPrimaries shares this node's records of primaries.
+	PublishPrimaries(map[plan.ServiceKey]PrimaryEntry)
 }

@@ -2,17 +2,11 @@ package topology
 
 import (
 	"context"
-	"errors"
-	"fmt"
-	"log/slog"
-	"net/http"
 	"sync/atomic"
 	"time"
 
+	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/health"
-	"github.com/weirlb/weir/internal/command"
-	"github.com/weirlb/weir/internal/httpclient"
-	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -30,22 +24,6 @@ type holding struct {
 	starter starter
 	begun   atomic.Bool // a client has begun to wait; set by event loops, cleared by checkHold
 	due     time.Time   // when to probe the servers again, or zero
-}
-
-// checkHolds probes the servers of the pools that hold clients, when that is due, and runs their onDemand hooks.
-func (t *Topology) checkHolds(now time.Time) {
-	for _, p := range t.sorted {
-		key, h := p.service, &p.holding
-		if h.due.IsZero() && !h.begun.Load() || now.Before(h.due) {
-			continue
-		}
-		p.checkHold(now)
-		p.schedule()
-		waiting := !h.due.IsZero() && !p.live.HasUsable() && p.live.Stats().Waiting > 0
-		if want := t.plan.Pool(key); waiting && want != nil {
-			h.starter.start(want.OnDemand, key.Name, t.log, now)
-		}
-	}
 }
 
 // checkHold resumes the suspended servers that have recovered, and probes the other unusable servers.
@@ -100,59 +78,26 @@ func (b *Backend) ProbeNow() {
 	}()
 }
 
-// starter runs the onDemand hook of a pool, once for all waiting clients.
-type starter struct {
-	running atomic.Bool
-	last    time.Time // start of the last run
+// Hold is the last command to hold or release the service of a pool. The zero value means that there was none.
+type Hold struct {
+	cluster.Hold
+	Until     time.Time // by this node's clock
+	CountedAt time.Time // when Open was last counted
+	Published bool      // the other nodes know Open
 }
 
-// start runs the hook in the background, unless it is running or started less than p.Interval ago.
-func (s *starter) start(p plan.OnDemand, service string, log *slog.Logger, now time.Time) {
-	if p.URL == "" && len(p.Command) == 0 || !s.last.IsZero() && now.Sub(s.last) < p.Interval || s.running.Swap(true) {
-		return
-	}
-	s.last = now
-	log = log.With("service", service)
-	log.Info("clients are waiting; onDemand is starting the server")
-	go func() {
-		defer s.running.Store(false)
-		ctx, cancel := context.WithTimeout(context.Background(), p.Timeout)
-		defer cancel()
-		run := requestStart
-		if p.URL == "" {
-			run = executeStart
-		}
-		if err := run(ctx, p, service); err != nil {
-			log.Error("onDemand has failed to start the server", "error", err)
-			return
-		}
-		log.Info("onDemand has finished", "took", time.Since(now).Round(time.Millisecond))
-	}()
-}
+// noHold is shared by the services that no command has held.
+var noHold Hold
 
-// requestStart posts to the hook's URL.
-func requestStart(ctx context.Context, p plan.OnDemand, _ string) error {
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, p.URL, nil)
-	if err != nil {
-		return err
-	}
-	client := httpclient.FollowingRedirects(&http.Transport{DisableKeepAlives: true})
-	resp, err := client.Do(req)
-	if err != nil {
-		return err
-	}
-	resp.Body.Close()
-	if resp.StatusCode/100 != 2 {
-		return fmt.Errorf("%s responded with %s", req.URL.Redacted(), resp.Status)
-	}
-	return nil
-}
+// Hold returns the last command that held or released the service.
+func (p *Pool) Hold() Hold { return *p.lastHold }
 
-// executeStart runs the command, without a shell.
-func executeStart(ctx context.Context, p plan.OnDemand, service string) error {
-	err := command.Launch(ctx, p.Command, "WEIR_SERVICE="+service)
-	if errors.Is(err, context.DeadlineExceeded) {
-		return fmt.Errorf("%s did not exit within %v", p.Command[0], p.Timeout)
+// SetHold records a hold or release, and applies it if its end has changed.
+func (p *Pool) SetHold(h Hold, now time.Time) {
+	p.lastHold = &h
+	p.invalidateView()
+	if o := p.Options(); !h.Until.IsZero() && !h.Until.Equal(o.HeldUntil) {
+		o.HeldUntil = h.Until
+		p.setOptions(o, now)
 	}
-	return err
 }

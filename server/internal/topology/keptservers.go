@@ -1,14 +1,11 @@
 package topology
 
 import (
-	"fmt"
 	"net/netip"
 	"slices"
 	"time"
 
-	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/discovery"
-	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/upstream"
 )
@@ -63,64 +60,4 @@ func (s *source) updateKept(p *Pool, now time.Time) {
 	if len(s.kept) == 0 {
 		s.previous = nil
 	}
-}
-
-// reviewKept removes the kept servers that are no longer needed, and repeats while any are left.
-func (t *Topology) reviewKept() {
-	t.keptTimer = nil
-	now := time.Now()
-	for p, s := range t.sources {
-		if len(s.previous) == 0 {
-			continue
-		}
-		before := s.kept
-		if s.updateKept(p, now); !slices.Equal(before, s.kept) {
-			t.finishSourceChange(t.refill(p, s, now))
-		}
-	}
-	t.scheduleReview()
-}
-
-// scheduleReview schedules reviewKept if any source has kept servers.
-func (t *Topology) scheduleReview() {
-	if t.keptTimer != nil {
-		return
-	}
-	for _, p := range t.sorted {
-		if slices.ContainsFunc(p.sources, func(s *source) bool { return len(s.previous) > 0 }) {
-			t.keptTimer = time.AfterFunc(keptInterval, func() { t.loop.Call(t.reviewKept) })
-			return
-		}
-	}
-}
-
-// ConfirmSources accepts the last results of a service's sources, and returns how many kept servers this removes. It
-// must not be called on the control goroutine.
-func (t *Topology) ConfirmSources(want admin.ConfirmSources) (removed int, err error) {
-	err = fmt.Errorf("%w: no service with discovery is named %s", admin.ErrNoSuch, want.Service)
-	now := time.Now()
-	done := t.loop.Call(func() {
-		for p, s := range t.sources {
-			if !p.service.Matches(want.Service, want.Protocol) {
-				continue
-			}
-			err = nil
-			if len(s.previous) > 0 {
-				s.previous, s.kept = nil, nil
-				c := t.refill(p, s, now)
-				removed += len(c.removed)
-				t.finishSourceChange(c)
-			}
-		}
-	})
-	if !done {
-		return 0, control.ErrStopping
-	}
-	if err == nil {
-		t.loop.Settle(t.loop.Context())
-		t.log.Info("discovery results confirmed", "service", want.Service, "removed", removed, "by", want.By)
-		text := fmt.Sprintf("discovery results confirmed; %d servers removed", removed)
-		t.loop.Events.Info(admin.Event{Kind: "order", Service: want.Service, Text: text, By: want.By})
-	}
-	return removed, err
 }

@@ -1,7 +1,7 @@
 package topology
 
 import (
-	"math"
+	"context"
 	"net/netip"
 	"slices"
 	"time"
@@ -107,34 +107,6 @@ func (t *Topology) ServingPools(pools []*Pool, key plan.ServiceKey) []*Pool {
 	return pools
 }
 
-// Hold is the last command to hold or release the service of a pool. The zero value means that there was none.
-type Hold struct {
-	cluster.Hold
-	Until     time.Time // by this node's clock
-	CountedAt time.Time // when Open was last counted
-	Published bool      // the other nodes know Open
-}
-
-// noHold is shared by the services that no command has held.
-var noHold Hold
-
-// Hold returns the last command that held or released the service.
-func (p *Pool) Hold() Hold { return *p.lastHold }
-
-// SetHold records a hold or release, and applies it if its end has changed.
-func (p *Pool) SetHold(h Hold, now time.Time) {
-	p.lastHold = &h
-	p.invalidateView()
-	if o := p.Options(); !h.Until.IsZero() && !h.Until.Equal(o.HeldUntil) {
-		o.HeldUntil = h.Until
-		p.setOptions(o, now)
-	}
-}
-
-// sharedWeight is the sum of the weights in a tier where a backend has a share. It is precise enough for half a
-// percent, and fits into one round of the weighted round robin.
-const sharedWeight = 8000
-
 // overrideWeights applies the operators' weights and shares. service returns an endpoint's cluster.Target.Service.
 func (t *Topology) overrideWeights(endpoints []upstream.Endpoint, service func(i int) string) {
 	shares := make([]int, len(endpoints))
@@ -144,35 +116,6 @@ func (t *Topology) overrideWeights(endpoints []upstream.Endpoint, service func(i
 		}
 	}
 	applyShares(endpoints, shares)
-}
-
-// applyShares sets the weights so that backends get their shares of their tier's traffic, in hundredths of a percent.
-// Backends with share 0 divide the rest in proportion to their weights.
-func applyShares(endpoints []upstream.Endpoint, shares []int) {
-	type tier struct{ shares, weights int }
-	tiers := make(map[int]tier)
-	for i, e := range endpoints {
-		t := tiers[e.Priority]
-		if t.shares += shares[i]; shares[i] == 0 {
-			t.weights += max(e.Weight, 0)
-		}
-		tiers[e.Priority] = t
-	}
-	for i := range endpoints {
-		e := &endpoints[i]
-		t := tiers[e.Priority]
-		all := float64(max(t.shares, cluster.MaxShare))
-		switch {
-		case t.shares == 0 || e.Weight <= 0 && shares[i] == 0:
-		case shares[i] > 0:
-			e.Weight = max(int(math.Round(sharedWeight*float64(shares[i])/all)), 1)
-		case t.shares >= cluster.MaxShare:
-			e.Weight = 0
-		default:
-			rest := sharedWeight * (all - float64(t.shares)) / all
-			e.Weight = max(int(math.Round(rest*float64(e.Weight)/float64(t.weights))), 1)
-		}
-	}
 }
 
 // WeightForShare converts an override's share to a weight, for nodes of releases without shares. With this weight the
@@ -200,14 +143,21 @@ func (t *Topology) WeightForShare(key plan.ServiceKey, o cluster.OperatorOrder) 
 	return weightBelow(o.Share, others)
 }
 
-// weightBelow returns the greatest weight that gives a backend at most a share. others is the sum of the other weights;
-// if it is 0, the result is 1.
-func weightBelow(share, others int) int {
-	switch {
-	case others == 0:
-		return 1
-	case share >= cluster.MaxShare:
-		return cluster.MaxWeight
+// applyAgents updates a pool, once for concurrent calls. The control goroutine must not call it.
+func (t *Topology) applyAgents(ctx context.Context, p *Pool) {
+	p.agents.changed.Store(true)
+	t.loop.Do(ctx, func() {
+		if p.agents.changed.Swap(false) && t.pools[p.service] == p {
+			t.applyPoolOverrides(p, time.Now())
+		}
+	})
+}
+
+// dropAgents restores the configured settings in the pools whose agent checks some steps have removed.
+func (t *Topology) dropAgents(steps []plan.Step, now time.Time) {
+	for _, s := range steps {
+		if s.Kind == plan.SetChecks && t.pools[s.Key].agents.scale != 0 && !t.plan.Pool(s.Key).Check.HasAgent() {
+			t.applyPoolOverrides(t.pools[s.Key], now)
+		}
 	}
-	return min(share*others/(cluster.MaxShare-share), cluster.MaxWeight)
 }

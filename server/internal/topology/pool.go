@@ -2,11 +2,8 @@ package topology
 
 import (
 	"context"
-	"crypto/rand"
-	"crypto/rsa"
 	"net/netip"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -75,53 +72,6 @@ type Backend struct {
 	connectedAt atomic.Int64 // start of the last successful connect probe, in Unix nanoseconds
 }
 
-// newPool returns a pool without backends. Event loops run its callbacks, so they must not block.
-func (t *Topology) newPool(service plan.ServiceKey) *Pool {
-	p := &Pool{service: service, work: t.work, wake: t.wake, lastHold: t.inheritedHold(service)}
-	p.failovers.loop = t.loop
-	p.live = upstream.NewPool(service.String(), func(*upstream.Backend) {
-		p.ejectionDue.Store(true)
-		p.wake()
-	})
-	p.live.OnHold(func() {
-		if !p.holding.begun.Swap(true) {
-			p.wake()
-		}
-	})
-	// A cluster evaluates each backend that begins to fail. Discovery needs only the first failure after each result.
-	clustered := t.probes.onProbe != nil
-	p.live.OnFirstFailure(func(*upstream.Backend) {
-		p.connectFailed.Store(true)
-		if first := !p.outdated.Swap(true); first || clustered {
-			p.wake()
-		}
-	})
-	return p
-}
-
-// upstreamOptions returns the options of the live pool.
-func upstreamOptions(p *plan.Pool, service plan.ServiceKey) upstream.Options {
-	o := *p.Options
-	o.Probed = waitsForFirstCheck(service, p.Check)
-	if p.TLS != nil {
-		o.TLS = plan.NewClientTLS(p.TLS)
-		o.TLS.NextProtos = nil
-		if o.MySQL {
-			o.PasswordKey = passwordKey()
-		}
-	}
-	return o
-}
-
-// passwordKey returns the key with which MySQL clients encrypt passwords if they do not use TLS.
-var passwordKey = sync.OnceValue(func() *rsa.PrivateKey {
-	key, err := rsa.GenerateKey(rand.Reader, 2048)
-	if err != nil {
-		panic(err) // unreachable: the size is valid
-	}
-	return key
-})
-
 // waitsForFirstCheck reports whether a new backend gets no connections until its first probe has finished. Datagrams
 // cannot be queued that long.
 func waitsForFirstCheck(service plan.ServiceKey, c *plan.HealthCheck) bool {
@@ -166,61 +116,6 @@ func (p *Pool) find(addr netip.AddrPort) *Backend {
 		return nil
 	}
 	return p.backends[i]
-}
-
-// fill sets the options and backends of a pool, with the operators' overrides. Existing backends are reused. It returns
-// the draining backends that it reclaimed, and the backends that the pool no longer has.
-func (t *Topology) fill(p *Pool, want *plan.Pool, endpoints []upstream.Endpoint, now time.Time) (
-	reclaimed []*draining, removed []*Backend) {
-	known := make(map[netip.AddrPort]*Backend, len(p.backends))
-	for _, b := range p.backends {
-		known[b.live.Addr()] = b
-	}
-	var backends []*Backend
-	renamed := false
-	endpoints = slices.Clone(endpoints)
-	t.overrideWeights(endpoints, func(int) string { return p.live.Service() })
-	p.agents.prepare(want.Check, endpoints)
-	for _, e := range endpoints {
-		b := known[e.Addr]
-		delete(known, e.Addr)
-		if b == nil {
-			if item := t.drains.reclaim(p.service, func(item *draining) bool {
-				return item.backend != nil && item.backend.service == p.service && item.backend.live.Addr() == e.Addr
-			}); item != nil {
-				b = item.backend
-				reclaimed = append(reclaimed, item)
-			} else {
-				b = t.newBackend(p.service, e, now)
-			}
-		}
-		agent := p.agents.adjust(b, &e, t.overrides)
-		if old := b.live.Endpoint(); old != e {
-			b.live.SetEndpoint(e)
-			renamed = renamed || old.Host != e.Host
-		}
-		drained := agent.Maintenance || t.overrides.Order(p.live.Service(), e.Addr).Drained
-		if b.live.Draining() != drained {
-			b.live.SetDraining(drained, now)
-		}
-		backends = append(backends, b)
-	}
-	for _, b := range p.backends {
-		if known[b.live.Addr()] == b {
-			removed = append(removed, b)
-		}
-	}
-	o := upstreamOptions(want, p.service)
-	if table := t.sticks.Get(want.StickTable); table != nil {
-		o.Stick = table
-	}
-	o.HeldUntil, o.Discovering = p.lastHold.Until, len(backends) == 0 && p.awaitsDiscovery(want)
-	setStandby(t, p, want.Standby)
-	p.set(o, backends, now)
-	if renamed {
-		t.reconnectRenamed(p.service, now)
-	}
-	return reclaimed, removed
 }
 
 func endpointsOf(backends []*Backend) (endpoints []upstream.Endpoint) {

@@ -1,8 +1,6 @@
 package topology
 
 import (
-	"iter"
-	"maps"
 	"slices"
 	"time"
 
@@ -44,14 +42,6 @@ func (w *poolWork) takeUnpublished() []plan.ServiceKey {
 	return slices.Compact(keys)
 }
 
-// TakeChangedPools returns the services whose pools were added or removed, or whose options, backends or checkers
-// changed, since the last call. The first call returns none.
-func (t *Topology) TakeChangedPools() iter.Seq[plan.ServiceKey] {
-	changed := t.work.unevaluated
-	t.work.unevaluated = make(map[plan.ServiceKey]bool)
-	return maps.Keys(changed)
-}
-
 // deadline returns when Tick has to look at the pool, or zero.
 func (p *Pool) deadline() time.Time {
 	return control.Earlier(p.next, control.Earlier(p.holding.due, p.rebalancing.due))
@@ -61,16 +51,5 @@ func (p *Pool) deadline() time.Time {
 func (p *Pool) schedule() {
 	if !p.deadline().IsZero() {
 		p.work.timed[p] = true
-	}
-}
-
-// timedPools yields the active pools that have a deadline.
-func (t *Topology) timedPools(yield func(*Pool) bool) {
-	for p := range t.work.timed {
-		if p.deadline().IsZero() || t.pools[p.service] != p {
-			delete(t.work.timed, p)
-		} else if !yield(p) {
-			return
-		}
 	}
 }

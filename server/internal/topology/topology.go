@@ -16,6 +16,7 @@ import (
 	"errors"
 	"iter"
 	"log/slog"
+	"maps"
 	"os"
 	"slices"
 	"sync/atomic"
@@ -98,28 +99,6 @@ type Options struct {
 	// SetLog and SetAdminAccess apply the parts of a plan that the topology does not own.
 	SetLog         func(plan.Log)
 	SetAdminAccess func(*plan.Plan)
-}
-
-// Offload forwards connections outside this process.
-type Offload interface {
-	// Prepare is called before an entrypoint begins to accept connections under a plan.
-	Prepare(to *plan.Plan, entrypoint string)
-	// EndFlows ends the matching connections. With a zero deadline it ends them at once, UDP flows included. Otherwise
-	// it ends TCP connections gradually until the deadline, and cancel keeps the remaining ones open.
-	EndFlows(match FlowFilter, reason accesslog.Reason, deadline time.Time) (cancel func())
-}
-
-// FlowFilter selects connections by their entrypoint and backend.
-type FlowFilter func(entrypoint string, backend *upstream.Backend) bool
-
-// ClusterDelegate decides on the health of backends in a cluster, where checkers only report what they see.
-type ClusterDelegate interface {
-	// ProbeChanged is called on a checker's goroutine after a failed or changed probe. It must not block.
-	ProbeChanged(cluster.Key)
-	// ConnectsFailed is called when connections to backends may have begun to fail; see Pool.TakeConnectFailure.
-	ConnectsFailed(now time.Time)
-	// PublishPrimaries shares this node's records of primaries.
-	PublishPrimaries(map[plan.ServiceKey]PrimaryEntry)
 }
 
 // New returns an empty topology, whose event loops Open starts.
@@ -251,20 +230,6 @@ func setOf[T comparable](list []T) map[T]bool {
 		set[v] = true
 	}
 	return set
-}
-
-// closeBackend closes all connections and flows to a backend.
-func (t *Topology) closeBackend(b *Backend, reason accesslog.Reason) {
-	match := func(_ string, other *upstream.Backend) bool { return other == b.live }
-	t.options.Offload.EndFlows(match, reason, time.Time{})
-	switch b.service.Protocol {
-	case plan.HTTP:
-		t.http.server.CloseBackend(b.live, reason)
-	case plan.UDP:
-		t.engine.CloseBackendFlows(b.live)
-	default:
-		t.engine.CloseBackend(b.live, reason)
-	}
 }
 
 // Close stops discovery and health checks, closes all sockets and ends the event loops.
@@ -403,4 +368,87 @@ func missingPaths(p *plan.Plan) (paths []string) {
 		paths = append(paths, cmp.Or(m.Awaited(), m.Object()))
 	}
 	return paths
+}
+
+// TrialEnd returns when the trial of the active configuration ends. It is zero or past if there is no trial.
+func (t *Topology) TrialEnd() time.Time { return t.trialEnd }
+
+// SetTrialEnd postpones the closing of connections that a configuration on trial no longer serves.
+func (t *Topology) SetTrialEnd(end time.Time) { t.trialEnd = end }
+
+// handleFailures handles what event loops have flagged in the pools.
+func (t *Topology) handleFailures() {
+	for _, p := range t.pools {
+		if p.outdated.Load() && !p.refreshed {
+			p.RefreshSources()
+		}
+		if p.panicEnded {
+			p.panicEnded = false
+			t.closeAfterPanic(p)
+		}
+		if p.ejectionDue.Load() {
+			t.eject(p, time.Now())
+		}
+	}
+	if t.cluster != nil {
+		t.cluster.ConnectsFailed(time.Now())
+	}
+	t.checkHolds(time.Now())
+	t.logPanics()
+}
+
+// TakeChangedPools returns the services whose pools were added or removed, or whose options, backends or checkers
+// changed, since the last call. The first call returns none.
+func (t *Topology) TakeChangedPools() iter.Seq[plan.ServiceKey] {
+	changed := t.work.unevaluated
+	t.work.unevaluated = make(map[plan.ServiceKey]bool)
+	return maps.Keys(changed)
+}
+
+// timedPools yields the active pools that have a deadline.
+func (t *Topology) timedPools(yield func(*Pool) bool) {
+	for p := range t.work.timed {
+		if p.deadline().IsZero() || t.pools[p.service] != p {
+			delete(t.work.timed, p)
+		} else if !yield(p) {
+			return
+		}
+	}
+}
+
+// sources yields all sources with their pools, sorted by pool.
+func (t *Topology) sources(yield func(*Pool, *source) bool) {
+	for _, p := range t.sorted {
+		for _, s := range p.sources {
+			if !yield(p, s) {
+				return
+			}
+		}
+	}
+}
+
+// Pending implements control.Waiter. It returns the discovery sources that have not finished their first lookup.
+func (t *Topology) Pending() (waiting []string) {
+	for p, s := range t.sources {
+		if s.awaitsFirstLookup() {
+			waiting = append(waiting, "service "+p.service.Name+": waiting for discovery ("+s.plan.Name()+")")
+		}
+	}
+	return append(waiting, t.plugins.Pending()...)
+}
+
+// checkHolds probes the servers of the pools that hold clients, when that is due, and runs their onDemand hooks.
+func (t *Topology) checkHolds(now time.Time) {
+	for _, p := range t.sorted {
+		key, h := p.service, &p.holding
+		if h.due.IsZero() && !h.begun.Load() || now.Before(h.due) {
+			continue
+		}
+		p.checkHold(now)
+		p.schedule()
+		waiting := !h.due.IsZero() && !p.live.HasUsable() && p.live.Stats().Waiting > 0
+		if want := t.plan.Pool(key); waiting && want != nil {
+			h.starter.start(want.OnDemand, key.Name, t.log, now)
+		}
+	}
 }

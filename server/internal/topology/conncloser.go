@@ -1,0 +1,100 @@
+package topology
+
+import (
+	"time"
+
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/l4"
+	"github.com/weirlb/weir/l4/flow"
+	"github.com/weirlb/weir/l7/exchange"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/upstream"
+)
+
+// closeBackend closes all connections and flows to a backend.
+func (t *Topology) closeBackend(b *Backend, reason accesslog.Reason) {
+	match := func(_ string, other *upstream.Backend) bool { return other == b.live }
+	t.options.Offload.EndFlows(match, reason, time.Time{})
+	switch b.service.Protocol {
+	case plan.HTTP:
+		t.http.server.CloseBackend(b.live, reason)
+	case plan.UDP:
+		t.engine.CloseBackendFlows(b.live)
+	default:
+		t.engine.CloseBackend(b.live, reason)
+	}
+}
+
+// ForceCloseEntrypoint closes the connections and flows of an entrypoint. reason is Drain or Shutdown.
+func (t *Topology) ForceCloseEntrypoint(e *Entrypoint, reason accesslog.Reason) {
+	switch {
+	case e.udp == nil:
+		t.engine.CloseEntrypoint(e.live, reason)
+	case reason == accesslog.Shutdown:
+		e.udp.CloseNow(flow.Stopped)
+	default:
+		e.udp.CloseNow(flow.Removed)
+	}
+}
+
+// activityWindow is how long connections are observed, to find the busy ones, before the first one is ended.
+const activityWindow = time.Second
+
+// firstEnd returns when to end the first of the connections that must all have ended by until.
+func firstEnd(now, until time.Time) time.Time { return now.Add(min(activityWindow, until.Sub(now)/8)) }
+
+// EndLongLived ends an entrypoint's TCP connections, WebSockets and streams gradually until a deadline. http is the
+// entrypoint's HTTP side, or nil. cancel keeps the remaining connections open.
+func (t *Topology) EndLongLived(e *Entrypoint, http *exchange.Entrypoint, reason accesslog.Reason,
+	now, until time.Time) (cancel func()) {
+	from := firstEnd(now, until)
+	cancelTCP := t.engine.EndLasting(l4.Lasting{Entrypoint: e.live, Reason: reason, From: from, Until: until})
+	if http == nil {
+		return cancelTCP
+	}
+	cancelHTTP := t.http.server.EndLasting(exchange.Lasting{Entrypoint: http, Reason: reason, From: from, Until: until})
+	return func() { cancelTCP(); cancelHTTP() }
+}
+
+// connFilter selects connections to some backends of one protocol.
+type connFilter struct {
+	protocol plan.Protocol
+	backends map[*upstream.Backend]bool
+	moves    *upstream.Rebalance          // if not nil, selects only connections that must move
+	spared   func(*upstream.Backend) bool // if not nil, exempts backends; called on event loops
+}
+
+// endBackendConns is like EndLongLived for the connections, flows and requests to backends.
+func (t *Topology) endBackendConns(f connFilter, now, until time.Time) (cancel func()) {
+	from, reason := firstEnd(now, until), accesslog.Drain
+	if f.protocol == plan.HTTP {
+		return t.http.server.EndLasting(exchange.Lasting{
+			Backends: f.backends, Rebalance: f.moves, Spared: f.spared, Reason: reason, From: from, Until: until,
+		})
+	}
+	cancelRelayed := t.engine.EndLasting(l4.Lasting{
+		Backends: f.backends, Rebalance: f.moves, Spared: f.spared, Reason: reason, From: from, Until: until,
+	})
+	if f.moves != nil {
+		return cancelRelayed // config rejects rebalancing with kernel forwarding
+	}
+	match := func(_ string, b *upstream.Backend) bool { return f.backends[b] }
+	cancelKernel := t.options.Offload.EndFlows(match, reason, until)
+	return func() { cancelRelayed(); cancelKernel() }
+}
+
+// forceCloseDelay is how long after a drain's deadline the remaining connections are reset. The delay lets the last
+// connection close gracefully at the deadline.
+const forceCloseDelay = 250 * time.Millisecond
+
+// Offload forwards connections outside this process.
+type Offload interface {
+	// Prepare is called before an entrypoint begins to accept connections under a plan.
+	Prepare(to *plan.Plan, entrypoint string)
+	// EndFlows ends the matching connections. With a zero deadline it ends them at once, UDP flows included. Otherwise
+	// it ends TCP connections gradually until the deadline, and cancel keeps the remaining ones open.
+	EndFlows(match FlowFilter, reason accesslog.Reason, deadline time.Time) (cancel func())
+}
+
+// FlowFilter selects connections by their entrypoint and backend.
+type FlowFilter func(entrypoint string, backend *upstream.Backend) bool
