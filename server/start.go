@@ -7,6 +7,7 @@ import (
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/primaries"
 	"github.com/weirlb/weir/server/internal/system"
 	"github.com/weirlb/weir/server/internal/topology"
 )
@@ -59,7 +60,7 @@ func (s *Server) open(p *plan.Plan, limits system.Limits) error {
 		Offload: s.kernel, Provided: s.providers.Servers, SetLog: s.options.Log.set,
 		SetAdminAccess: s.endpoint.Configure,
 		StateDir:       s.options.stateDir(),
-		PrimariesFile:  topology.PrimariesPath(p.Start.Cluster, s.options.stateDir()),
+		PrimariesFile:  primaries.Path(p.Start.Cluster, s.options.stateDir()),
 	})
 	if err != nil {
 		return err

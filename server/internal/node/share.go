@@ -12,6 +12,7 @@ import (
 	"github.com/weirlb/weir/health"
 	"github.com/weirlb/weir/internal/limit"
 	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/primaries"
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
@@ -60,7 +61,7 @@ func (n *Node) Start() {
 // does, and nodes of earlier releases relay it without understanding it.
 
 // PublishPrimaries implements topology.ClusterDelegate. It sends only the records that have changed.
-func (n *Node) PublishPrimaries(entries map[plan.ServiceKey]topology.PrimaryEntry) {
+func (n *Node) PublishPrimaries(entries primaries.Entries) {
 	s := n.session
 	for service, e := range entries {
 		value := e.Record.Encode()

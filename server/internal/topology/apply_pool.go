@@ -79,7 +79,7 @@ func (a *applier) drainPool(key plan.ServiceKey) {
 	p.stopChecks()
 	p.stopRebalance()
 	if a.t.plan.Pool(key).ElectsPrimary() {
-		a.t.primaries.signal()
+		a.t.primaries.SyncSoon()
 	}
 	delete(a.t.pools, key)
 	a.t.drains.add(&draining{pool: p}, a.t.plan.Grace(), a.now)

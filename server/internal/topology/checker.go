@@ -22,7 +22,7 @@ type probeState struct {
 // updateChecks starts a checker for each backend, unless its checker has the wanted settings. If the pool has no health
 // check, it stops all checkers, and the health of the backends becomes unknown.
 func (t *Topology) updateChecks(p *Pool, want *plan.Pool, now time.Time) {
-	t.primaries.updateRoles(p, want)
+	p.updateRoles(t.primaries, want)
 	c := want.Check
 	p.wantsPrimary = c != nil && c.Params.Role.Want == health.Primary
 	p.markChanged()

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"net/netip"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/weirlb/weir/cluster"
@@ -12,6 +11,7 @@ import (
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/primaries"
 	"github.com/weirlb/weir/server/internal/system"
 	"github.com/weirlb/weir/upstream"
 )
@@ -21,7 +21,7 @@ type inheritedState struct {
 	Backends  []backendState          `json:"backends,omitempty"`
 	Sources   []sourceState           `json:"sources,omitempty"`
 	Kept      []sourceState           `json:"kept,omitempty"` // kept servers of providers
-	Primaries primaryEntries          `json:"primaries"`      // nil in releases that have no records
+	Primaries primaries.Entries       `json:"primaries"`      // nil in releases that have no records
 	Overrides []cluster.OperatorOrder `json:"orders,omitempty"`
 	Holds     []holdState             `json:"holds,omitempty"`
 	CookieKey []byte                  `json:"cookieKey,omitempty"`
@@ -54,7 +54,7 @@ type backendState struct {
 
 func (t *Topology) inheritedState() inheritedState {
 	state := inheritedState{
-		Overrides: t.overrides.All(), Holds: t.holdStates(), Primaries: t.primaries.collect(time.Now()),
+		Overrides: t.overrides.All(), Holds: t.holdStates(), Primaries: t.primaries.Collect(time.Now()),
 		CookieKey: t.http.key, Tickets: t.tls.ticketKeys, ResetKey: t.http3.resetKey[:],
 	}
 	for p, s := range t.sources {
@@ -113,31 +113,7 @@ func (t *Topology) inherit(state inheritedState, now time.Time) {
 	if state.Primaries == nil {
 		state.Primaries = primariesFromHealth(state.Backends, now)
 	}
-	t.primaries.restore(state.Primaries)
-}
-
-// primariesFromHealth derives the records for a predecessor whose release has none. The records only matter if that
-// process has rejected a server that claims to be the primary, which it shows only in the text of the error.
-func primariesFromHealth(backends []backendState, now time.Time) primaryEntries {
-	entries := make(primaryEntries)
-	for _, b := range backends {
-		if !strings.HasPrefix(b.Error, "says that it is the primary, but so does") {
-			continue
-		}
-		fence := health.Fence{Addr: b.Key.Addr, Kind: health.Rival, Version: now.UnixMilli()}
-		if strings.HasSuffix(b.Error, "promoted later") {
-			fence.Kind = health.Replaced
-		}
-		key := plan.ParseServiceKey(b.Key.Service)
-		entries[key] = entries[key].merge(health.PrimaryRecord{Fences: []health.Fence{fence}})
-	}
-	for _, b := range backends {
-		key := plan.ParseServiceKey(b.Key.Service)
-		if e, ok := entries[key]; ok && b.Health == upstream.Up {
-			entries[key] = e.merge(health.PrimaryRecord{Addr: b.Key.Addr, Since: b.Since.UnixMilli()})
-		}
-	}
-	return entries
+	t.primaries.Restore(state.Primaries)
 }
 
 // sourceState is what a successor knows of a source before its first result.

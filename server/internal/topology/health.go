@@ -13,6 +13,7 @@ import (
 	"github.com/weirlb/weir/health"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/primaries"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -228,5 +229,5 @@ type ClusterDelegate interface {
 	// ConnectsFailed is called when connections to backends may have begun to fail; see Pool.TakeConnectFailure.
 	ConnectsFailed(now time.Time)
 	// PublishPrimaries shares this node's records of primaries.
-	PublishPrimaries(map[plan.ServiceKey]PrimaryEntry)
+	PublishPrimaries(primaries.Entries)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/health"
 	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/primaries"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -180,4 +181,35 @@ func (p *Pool) FindByName(text string) *Backend {
 		return p.find(netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port()))
 	}
 	return nil
+}
+
+// updateRoles gives a pool's role checks its servers and its record. Call it when servers or sources have changed.
+func (p *Pool) updateRoles(r *primaries.Registry, want *plan.Pool) {
+	if want == nil || want.Check == nil {
+		return
+	}
+	if p.peers == nil {
+		p.peers = new(health.Peers)
+		p.peers.OnChange(r.SyncSoon)
+	}
+	if want.Check.Params.Role.Want == "" {
+		return
+	}
+	listed := plan.AddrSet(want.Endpoints)
+	m := health.Members{Listed: []netip.AddrPort{}}
+	for _, s := range p.sources {
+		for _, e := range s.result {
+			listed[e.Addr] = true
+		}
+		m.Incomplete = m.Incomplete || s.awaitsFirstLookup()
+	}
+	for _, b := range p.backends {
+		if listed[b.live.Addr()] {
+			m.Listed = append(m.Listed, b.live.Addr())
+		}
+	}
+	if want.ElectsPrimary() {
+		r.PrepareElection(p.service, want, p.peers, &m)
+	}
+	p.peers.SetMembers(m)
 }

@@ -18,13 +18,14 @@ import (
 	"github.com/weirlb/weir/server/internal/handover"
 	"github.com/weirlb/weir/server/internal/parttest"
 	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/primaries"
 	"github.com/weirlb/weir/upstream"
 )
 
 // releasedPrimaries returns the record of a Redis service whose replica was promoted at a time in Unix milliseconds.
-func releasedPrimaries(promoted int64) primaryEntries {
+func releasedPrimaries(promoted int64) primaries.Entries {
 	addr := netip.MustParseAddrPort
-	return primaryEntries{plan.TCP.Key("db"): {Listed: "10.0.1.2:6379", Record: health.PrimaryRecord{
+	return primaries.Entries{plan.TCP.Key("db"): {Listed: "10.0.1.2:6379", Record: health.PrimaryRecord{
 		Addr: addr("10.0.1.2:6379"), Term: promoted, Since: promoted,
 		Lineage: health.Lineage{History: 11840841288898380801},
 		Fences: []health.Fence{
@@ -35,23 +36,23 @@ func releasedPrimaries(promoted int64) primaryEntries {
 
 func TestReleasedPrimaries(t *testing.T) {
 	parttest.EachRelease(t, func(t *testing.T, r parttest.Release) {
-		want := map[string]struct{ alone, clustered primaryEntries }{
+		want := map[string]struct{ alone, clustered primaries.Entries }{
 			"2cc9f569": {}, // stored no primaries
 			"50af88c4": {releasedPrimaries(1798522222252), releasedPrimaries(1798522222284)},
 		}[r.Name]
-		check := func(path string, want primaryEntries) {
-			f := primariesFile{path: path, log: slog.New(slog.NewTextHandler(t.Output(), nil))}
-			parttest.CheckReleased(t, path, want, f.read(), cmp.AllowUnexported(PrimaryEntry{}))
+		check := func(path string, want primaries.Entries) {
+			got := primaries.Read(path, slog.New(slog.NewTextHandler(t.Output(), nil)))
+			parttest.CheckReleased(t, path, want, got, cmp.AllowUnexported(primaries.Entry{}))
 		}
-		check(PrimariesPath(nil, "."), want.alone)
-		check(PrimariesPath(&plan.Cluster{StateFile: "cluster-prod-lb-1.json"}, "."), want.clustered)
+		check(primaries.Path(nil, "."), want.alone)
+		check(primaries.Path(&plan.Cluster{StateFile: "cluster-prod-lb-1.json"}, "."), want.clustered)
 	})
 }
 
 // releasedOffer has the values in which the samples of upgrade-offer.json differ.
 type releasedOffer struct {
 	backends  []backendState
-	primaries primaryEntries
+	primaries primaries.Entries
 	stickID   uint64 // the server of the only client in the stick table
 
 	drain, weight, share, beforeUndrain, undrain, hold int64 // times of commands
@@ -193,7 +194,7 @@ func testReleasedUpgradeOffer(t *testing.T, r parttest.Release) {
 		CookieKey: key(want.cookieKey),
 		Tickets:   []TicketKey{{Secret: key(want.ticketKey), Created: want.ticketCreated}},
 		ResetKey:  key(want.resetKey),
-	}, topo.inherited.state, cmp.AllowUnexported(PrimaryEntry{}))
+	}, topo.inherited.state, cmp.AllowUnexported(primaries.Entry{}))
 
 	tables := stick.NewTables(r.Time(50, 0))
 	tables.Add(map[string]stick.Options{"clients": {Size: 100, Expire: time.Hour}}, r.Time(50, 0))

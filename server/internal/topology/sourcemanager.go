@@ -60,7 +60,7 @@ func (t *Topology) updateSource(p *Pool, s *source, u discovery.Update, now time
 	p.refreshed = false
 	p.outdated.Store(false)
 	if s.awaitsFirstLookup() { // elections wait for the first lookup, even if it changes nothing
-		defer t.primaries.updateRoles(p, t.plan.Pool(p.service))
+		defer p.updateRoles(t.primaries, t.plan.Pool(p.service))
 	}
 	before := s.status
 	c = sourceChange{key: p.service, source: s, before: before}

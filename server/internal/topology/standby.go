@@ -28,7 +28,7 @@ func setStandby(t *Topology, p *Pool, want *plan.Standby) {
 	}
 	if p.standby == nil {
 		p.standby = &StandbyPool{Pool: p, topology: t}
-		t.primaries.signal()
+		t.primaries.SyncSoon()
 	}
 	p.standby.settings = *want
 	t.work.standby[p] = true
@@ -89,7 +89,7 @@ func (s *StandbyPool) FailbackAfter() time.Duration { return s.settings.Failback
 
 // Complete reports whether the first lookups of the servers, and the records of the other nodes, have arrived.
 func (s *StandbyPool) Complete() bool {
-	return !s.topology.primaries.unsettled && !slices.ContainsFunc(s.sources, (*source).awaitsFirstLookup)
+	return s.topology.primaries.Settled() && !slices.ContainsFunc(s.sources, (*source).awaitsFirstLookup)
 }
 
 // Use sets the active server. New connections wait unless open is set.

@@ -37,6 +37,7 @@ import (
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/plugins"
+	"github.com/weirlb/weir/server/internal/primaries"
 	"github.com/weirlb/weir/server/internal/system"
 	"github.com/weirlb/weir/upstream"
 )
@@ -52,7 +53,7 @@ type Topology struct {
 	tracer    tracer
 	probes    probeState
 	files     *discovery.Watcher // shared by all file sources
-	primaries *Primaries
+	primaries *primaries.Registry
 	wake      func()          // schedules handleFailures; event loops call it
 	cluster   ClusterDelegate // nil unless this process is a running cluster node
 
@@ -121,9 +122,7 @@ func New(loop *control.Loop) *Topology {
 		overrides:   cluster.NewOperatorOrders("", nil),
 	}
 	t.wake = loop.NewSignal(t.handleFailures)
-	t.primaries = &Primaries{topology: t, entries: make(primaryEntries), unsaved: make(chan primaryEntries, 1)}
-	t.primaries.signal = loop.NewSignal(t.primaries.Sync)
-	loop.Relay.Handle(messagePrimaries, t.primaries.receive)
+	t.primaries = primaries.New(loop, primariesHost{t})
 	t.views.current.Store(new(View))
 	t.dnsResults = newDNSResults(t)
 	t.drains = Drainer{
@@ -160,8 +159,7 @@ func (t *Topology) Open(o Options) (err error) {
 		IsEntrypoint: t.engine.IsEntrypoint,
 	}), o.Admin)
 	t.views.http.Server = t.http.server
-	t.primaries.file = primariesFile{o.PrimariesFile, t.log}
-	t.primaries.restore(t.primaries.file.read())
+	t.primaries.Open(o.PrimariesFile)
 	return nil
 }
 
@@ -170,8 +168,7 @@ func (t *Topology) Start() {
 	t.dnsResults.start(t.options.StateDir)
 	t.inheritServers(t.inherited.state)
 	t.inherited.state = inheritedState{}
-	t.primaries.Sync()
-	t.loop.Go(func() { t.primaries.file.writeLoop(t.loop.Context(), t.primaries.unsaved) })
+	t.primaries.Start()
 	t.Publish()
 }
 

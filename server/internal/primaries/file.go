@@ -1,4 +1,4 @@
-package topology
+package primaries
 
 import (
 	"context"
@@ -28,8 +28,8 @@ const (
 // savedPrimaries is the content of the file. The file is separate from the cluster's state file, because a single node
 // needs it too, and because earlier releases drop unknown keys when they rewrite the state file.
 type savedPrimaries struct {
-	Format   int            `json:"format"`
-	Services primaryEntries `json:"services"`
+	Format   int     `json:"format"`
+	Services Entries `json:"services"`
 }
 
 // primariesFile stores the records of primaries. Without a path it stores nothing.
@@ -38,8 +38,8 @@ type primariesFile struct {
 	log  *slog.Logger
 }
 
-// PrimariesPath returns the path of the file: next to the cluster's state file, otherwise in stateDir, otherwise "".
-func PrimariesPath(c *plan.Cluster, stateDir string) string {
+// Path returns the path of the file: next to the cluster's state file, otherwise in stateDir, otherwise "".
+func Path(c *plan.Cluster, stateDir string) string {
 	switch {
 	case c != nil:
 		return strings.TrimSuffix(c.StateFile, ".json") + ".primaries.json"
@@ -49,9 +49,9 @@ func PrimariesPath(c *plan.Cluster, stateDir string) string {
 	return ""
 }
 
-// read returns the stored entries. An unusable file is renamed.
-func (f primariesFile) read() primaryEntries {
-	file, err := os.Open(f.path)
+// Read returns the entries in a file. It renames an unusable file.
+func Read(path string, log *slog.Logger) Entries {
+	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 		return nil
 	}
@@ -64,15 +64,15 @@ func (f primariesFile) read() primaryEntries {
 		err = fmt.Errorf("its format is %d, not %d", saved.Format, primariesFormat)
 	}
 	if err != nil {
-		aside, renameErr := statefile.SetAside(f.path, time.Now())
-		f.log.Error("cannot read the stored primaries; this node relies on the other nodes and on its checks",
-			"file", f.path, "renamed", aside, "error", errors.Join(err, renameErr))
+		aside, renameErr := statefile.SetAside(path, time.Now())
+		log.Error("cannot read the stored primaries; this node relies on the other nodes and on its checks",
+			"file", path, "renamed", aside, "error", errors.Join(err, renameErr))
 		return nil
 	}
 	return saved.Services
 }
 
-func (f primariesFile) write(entries primaryEntries) error {
+func (f primariesFile) write(entries Entries) error {
 	if f.path == "" {
 		return nil
 	}
@@ -87,8 +87,8 @@ func (f primariesFile) write(entries primaryEntries) error {
 }
 
 // writeLoop writes what arrives on unsaved, and retries failed writes, until ctx ends.
-func (f primariesFile) writeLoop(ctx context.Context, unsaved <-chan primaryEntries) {
-	var entries primaryEntries
+func (f primariesFile) writeLoop(ctx context.Context, unsaved <-chan Entries) {
+	var entries Entries
 	var retry <-chan time.Time // nil once entries are saved
 	for {
 		select {

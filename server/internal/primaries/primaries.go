@@ -1,0 +1,227 @@
+// Package primaries remembers which server is the primary of each service.
+//
+// The role checks of a pool elect its primary (health.Peers). This package exchanges the resulting record with
+// everything that outlives the pool: the state directory, the other nodes, and the other processes of an upgrade.
+package primaries
+
+import (
+	"cmp"
+	"maps"
+	"net/netip"
+	"time"
+
+	"github.com/weirlb/weir/health"
+	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/upstream"
+)
+
+const (
+	// maxPrimaries limits the number of records, so that other nodes cannot add services without bound.
+	maxPrimaries = 4096
+	// primaryRetention is how long the record of a removed service is kept.
+	primaryRetention = 30 * 24 * time.Hour
+	// messagePrimaries passes the records to a replaced process, which may still relay sessions.
+	messagePrimaries = "primaries"
+)
+
+// Host gives a Registry access to the running pools.
+type Host interface {
+	// Pool returns the pool of a service, if it has one.
+	Pool(plan.ServiceKey) (Pool, bool)
+	// Pools yields all pools.
+	Pools(yield func(plan.ServiceKey, Pool) bool)
+	// ListedAs returns the entry in a pool's servers that yields an address, or "".
+	ListedAs(plan.ServiceKey, netip.AddrPort) string
+	// UpdateRoles gives the role checks of all pools their servers again; see Registry.PrepareElection.
+	UpdateRoles()
+	// Collected is called with the current records, whether or not they have changed.
+	Collected(Entries)
+}
+
+// Pool is what a Registry needs to know about a pool.
+type Pool struct {
+	Peers   *health.Peers // nil without a health check
+	Elects  bool          // the role checks elect a primary
+	Standby bool          // the pool uses one server at a time
+}
+
+// Registry holds the records of all services' primaries. Only the control goroutine may call its methods.
+type Registry struct {
+	entries   Entries
+	unsettled bool // the records of the other nodes have not arrived yet
+
+	loop    *control.Loop
+	host    Host
+	file    primariesFile
+	signal  func()       // schedules Sync; safe on any goroutine
+	unsaved chan Entries // capacity 1: the next content of the file
+	synced  Entries      // as last saved and sent
+}
+
+// Entries holds an entry for each service.
+type Entries = map[plan.ServiceKey]Entry
+
+// Entry is the record of a service, with the details that apply only to this node.
+type Entry struct {
+	Record health.PrimaryRecord `json:"record"`
+	Listed string               `json:"listed,omitempty"` // the entry in servers that yields the primary, if any
+	Unused time.Time            `json:"unused,omitzero"`  // since when the service has had no check for the primary
+
+	foreign bool // only other nodes have had the service
+}
+
+// New returns an empty registry.
+func New(loop *control.Loop, host Host) *Registry {
+	r := &Registry{loop: loop, host: host, entries: make(Entries), unsaved: make(chan Entries, 1)}
+	r.signal = loop.NewSignal(r.Sync)
+	loop.Relay.Handle(messagePrimaries, r.receive)
+	return r
+}
+
+// Open reads the stored records. With an empty path, nothing is stored.
+func (r *Registry) Open(path string) {
+	r.file = primariesFile{path, r.loop.Log}
+	r.Restore(Read(path, r.loop.Log))
+}
+
+// Start begins to keep the file current.
+func (r *Registry) Start() {
+	r.Sync()
+	r.loop.Go(func() { r.file.writeLoop(r.loop.Context(), r.unsaved) })
+}
+
+// SyncSoon schedules Sync. It is safe on any goroutine.
+func (r *Registry) SyncSoon() { r.signal() }
+
+// Settled reports whether elections may run; see AwaitPeers.
+func (r *Registry) Settled() bool { return !r.unsettled }
+
+// PrepareElection gives a pool's role checks the record of their service, and completes their members.
+func (r *Registry) PrepareElection(service plan.ServiceKey, want *plan.Pool, peers *health.Peers, m *health.Members) {
+	e := r.entries[service]
+	if e.Listed != "" && !want.HasServer(e.Listed) {
+		m.Removed = e.Record.Addr
+	}
+	m.Incomplete = m.Incomplete || r.unsettled
+	peers.Adopt(e.Record)
+	r.signal()
+}
+
+// AwaitPeers suspends elections until PeersArrived is called.
+func (r *Registry) AwaitPeers() { r.unsettled = true }
+
+// PeersArrived starts the elections, because the records of the other nodes are known.
+func (r *Registry) PeersArrived() {
+	if r.unsettled {
+		r.unsettled = false
+		r.host.UpdateRoles()
+	}
+}
+
+// Appoint makes a server the primary of a service that elects one, and returns the new record.
+func (r *Registry) Appoint(service plan.ServiceKey, server netip.AddrPort) (health.PrimaryRecord, error) {
+	p, _ := r.host.Pool(service)
+	if err := p.Peers.Appoint(server); err != nil {
+		return health.PrimaryRecord{}, err
+	}
+	r.Sync()
+	return p.Peers.Primary(), nil
+}
+
+// Record returns the record of a service.
+func (r *Registry) Record(service plan.ServiceKey) health.PrimaryRecord {
+	return r.entries[service].Record
+}
+
+// Merge returns the entry with another record merged into its own.
+func (e Entry) Merge(record health.PrimaryRecord) Entry {
+	if record = e.Record.Merge(record); record.Addr != e.Record.Addr {
+		e.Listed = ""
+	}
+	e.Record = record
+	return e
+}
+
+// Restore adds the entries from the file or from the predecessor.
+func (r *Registry) Restore(entries Entries) {
+	for service, e := range entries {
+		r.entries[service] = e.Merge(r.entries[service].Record)
+	}
+}
+
+// Adopt applies a record from another node or process, or the choice of an active server.
+func (r *Registry) Adopt(service plan.ServiceKey, record health.PrimaryRecord) {
+	p, exists := r.host.Pool(service)
+	if e, known := r.entries[service]; known || exists || len(r.entries) < maxPrimaries {
+		e.foreign = e.foreign || !known
+		r.entries[service] = e.Merge(record)
+	}
+	if p.Elects {
+		p.Peers.Adopt(record)
+	}
+	if p.Standby {
+		r.signal()
+	}
+}
+
+// receive applies the records that the successor has sent.
+func (r *Registry) receive(decode func(any) error) {
+	var entries Entries
+	if decode(&entries) != nil {
+		return
+	}
+	for service, e := range entries {
+		r.Adopt(service, e.Record)
+	}
+}
+
+// Sync collects the records of the pools, and saves and sends them if they have changed.
+func (r *Registry) Sync() {
+	entries := r.Collect(time.Now())
+	r.host.Collected(entries)
+	if control.Equal(entries, r.synced) || len(entries)+len(r.synced) == 0 || r.loop.Phase().Replaced() {
+		return
+	}
+	for service, e := range entries {
+		if addr := e.Record.Addr; addr.IsValid() && addr != r.synced[service].Record.Addr {
+			r.loop.Log.Info("primary recorded", "service", service.Name, "backend", upstream.Show(addr))
+		}
+	}
+	r.synced = entries
+	select {
+	case <-r.unsaved:
+	default:
+	}
+	r.unsaved <- entries
+	r.loop.Relay.Send(messagePrimaries, entries)
+}
+
+// Collect updates the entries from the pools, and returns the entries of the services that this node has or had.
+func (r *Registry) Collect(now time.Time) Entries {
+	for service, e := range r.entries {
+		switch {
+		case e.Unused.IsZero():
+			e.Unused = now
+			r.entries[service] = e
+		case now.Sub(e.Unused) > primaryRetention:
+			delete(r.entries, service)
+		}
+	}
+	for service, p := range r.host.Pools {
+		if p.Elects {
+			e := r.entries[service].Merge(p.Peers.Primary())
+			e.Listed = cmp.Or(r.host.ListedAs(service, e.Record.Addr), e.Listed)
+			e.Unused = time.Time{}
+			e.foreign = false
+			r.entries[service] = e
+		} else if p.Standby {
+			r.entries[service] = Entry{Record: r.Record(service)}
+		}
+	}
+	own := maps.Clone(r.entries)
+	maps.DeleteFunc(own, func(_ plan.ServiceKey, e Entry) bool {
+		return e.foreign || e.Record.Equal(health.PrimaryRecord{})
+	})
+	return own
+}

@@ -1,0 +1,104 @@
+package topology
+
+import (
+	"net/netip"
+	"strings"
+	"time"
+
+	"github.com/weirlb/weir/health"
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/primaries"
+	"github.com/weirlb/weir/upstream"
+)
+
+// primariesFromHealth derives the records for a predecessor whose release has none. The records only matter if that
+// process has rejected a server that claims to be the primary, which it shows only in the text of the error.
+func primariesFromHealth(backends []backendState, now time.Time) primaries.Entries {
+	entries := make(primaries.Entries)
+	for _, b := range backends {
+		if !strings.HasPrefix(b.Error, "says that it is the primary, but so does") {
+			continue
+		}
+		fence := health.Fence{Addr: b.Key.Addr, Kind: health.Rival, Version: now.UnixMilli()}
+		if strings.HasSuffix(b.Error, "promoted later") {
+			fence.Kind = health.Replaced
+		}
+		key := plan.ParseServiceKey(b.Key.Service)
+		entries[key] = entries[key].Merge(health.PrimaryRecord{Fences: []health.Fence{fence}})
+	}
+	for _, b := range backends {
+		key := plan.ParseServiceKey(b.Key.Service)
+		if e, ok := entries[key]; ok && b.Health == upstream.Up {
+			entries[key] = e.Merge(health.PrimaryRecord{Addr: b.Key.Addr, Since: b.Since.UnixMilli()})
+		}
+	}
+	return entries
+}
+
+// Primaries returns the records of which server is each service's primary.
+func (t *Topology) Primaries() *primaries.Registry { return t.primaries }
+
+// listedAs returns the entry in servers that yields an address, or "".
+func (p *Pool) listedAs(addr netip.AddrPort, want *plan.Pool) string {
+	if plan.AddrSet(want.Endpoints)[addr] {
+		return upstream.Show(addr)
+	}
+	for _, s := range p.sources {
+		if s.plan.Host != nil && s.plan.Host.Listed && plan.AddrSet(s.result)[addr] {
+			return s.plan.Name()
+		}
+	}
+	return ""
+}
+
+// primariesHost implements primaries.Host.
+type primariesHost struct{ topology *Topology }
+
+func (h primariesHost) Pool(service plan.ServiceKey) (primaries.Pool, bool) {
+	p := h.topology.pools[service]
+	if p == nil {
+		return primaries.Pool{}, false
+	}
+	return h.describe(p), true
+}
+
+func (h primariesHost) Pools(yield func(plan.ServiceKey, primaries.Pool) bool) {
+	for service, p := range h.topology.pools {
+		if !yield(service, h.describe(p)) {
+			return
+		}
+	}
+}
+
+func (h primariesHost) describe(p *Pool) primaries.Pool {
+	elects := h.topology.plan.Pool(p.service).ElectsPrimary()
+	return primaries.Pool{Peers: p.peers, Elects: elects, Standby: p.standby != nil}
+}
+
+func (h primariesHost) ListedAs(service plan.ServiceKey, addr netip.AddrPort) string {
+	return h.topology.pools[service].listedAs(addr, h.topology.plan.Pool(service))
+}
+
+func (h primariesHost) UpdateRoles() {
+	t := h.topology
+	for service, p := range t.pools {
+		p.updateRoles(t.primaries, t.plan.Pool(service))
+	}
+}
+
+func (h primariesHost) Collected(entries primaries.Entries) {
+	t := h.topology
+	if t.cluster != nil {
+		t.cluster.PublishPrimaries(entries)
+	}
+	// A former primary that is no longer listed has no health check that would close its sessions.
+	for _, item := range t.drains.draining {
+		if b := item.backend; b != nil {
+			want, primary := t.plan.Pool(b.service), entries[b.service].Record.Addr
+			if want.ElectsPrimary() && want.Options.CloseOnDown && primary.IsValid() && primary != b.live.Addr() {
+				t.closeBackend(b, accesslog.BackendDown)
+			}
+		}
+	}
+}
