@@ -49,7 +49,7 @@ func New(
 	}
 	m.acme = acme.New(acme.Options{
 		Log: loop.Log, Network: network,
-		OnChange: func() { loop.Call(t.TLS().Refresh) }, OnAttemptDone: m.addEvent,
+		OnChange: func() { loop.Call(t.RefreshCertificates) }, OnAttemptDone: m.addEvent,
 	})
 	n.Subscribe(node.Subscriber{Joined: func() { m.acme.Join(&m.peers) }, Update: m.handleUpdate})
 	return m

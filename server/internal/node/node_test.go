@@ -6,7 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/weirlb/weir/server/internal/topology"
+	"github.com/weirlb/weir/server/internal/tlsstore"
 )
 
 func TestPeersRefuseBadPorts(t *testing.T) {
@@ -17,10 +17,10 @@ func TestPeersRefuseBadPorts(t *testing.T) {
 
 func TestTicketKeysOfOtherNodes(t *testing.T) {
 	now := time.Unix(1_800_000_000, 0)
-	key := func(id byte, age time.Duration) topology.TicketKey {
-		return topology.TicketKey{Secret: append(make([]byte, 31), id), Created: now.Add(-age)}
+	key := func(id byte, age time.Duration) tlsstore.TicketKey {
+		return tlsstore.TicketKey{Secret: append(make([]byte, 31), id), Created: now.Add(-age)}
 	}
-	keys := []topology.TicketKey{key(1, 0), key(2, time.Hour), key(3, 2*time.Hour), key(4, 3*time.Hour), key(5, 4*time.Hour)}
+	keys := []tlsstore.TicketKey{key(1, 0), key(2, time.Hour), key(3, 2*time.Hour), key(4, 3*time.Hour), key(5, 4*time.Hour)}
 	told := decodeTicketKeys(encodeTicketKeys(keys))
 	if diff := cmp.Diff(keys[:sharedTicketKeys], told); diff != "" {
 		t.Errorf("told (-want +got):\n%s", diff)

@@ -13,7 +13,7 @@ import (
 	"github.com/weirlb/weir/internal/limit"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/primaries"
-	"github.com/weirlb/weir/server/internal/topology"
+	"github.com/weirlb/weir/server/internal/tlsstore"
 )
 
 // shareLimits exchanges the counts of cluster-wide limits with the other nodes until ctx ends. It also passes the other
@@ -121,7 +121,7 @@ const (
 )
 
 // encodeTicketKeys encodes the newest keys for a record: the format, then each key's creation time and secret.
-func encodeTicketKeys(keys []topology.TicketKey) []byte {
+func encodeTicketKeys(keys []tlsstore.TicketKey) []byte {
 	b := []byte{ticketFormat}
 	for _, k := range keys[:min(len(keys), sharedTicketKeys)] {
 		b = append(binary.BigEndian.AppendUint64(b, uint64(k.Created.Unix())), k.Secret...)
@@ -130,13 +130,13 @@ func encodeTicketKeys(keys []topology.TicketKey) []byte {
 }
 
 // decodeTicketKeys is the inverse of encodeTicketKeys. It ignores keys in a later format.
-func decodeTicketKeys(b []byte) (keys []topology.TicketKey) {
+func decodeTicketKeys(b []byte) (keys []tlsstore.TicketKey) {
 	if len(b) == 0 || b[0] != ticketFormat {
 		return nil
 	}
 	for b = b[1:]; len(b) >= ticketKeySize; b = b[ticketKeySize:] {
 		created := time.Unix(int64(binary.BigEndian.Uint64(b)), 0)
-		keys = append(keys, topology.TicketKey{Secret: bytes.Clone(b[8:ticketKeySize]), Created: created})
+		keys = append(keys, tlsstore.TicketKey{Secret: bytes.Clone(b[8:ticketKeySize]), Created: created})
 	}
 	return keys
 }
@@ -144,7 +144,7 @@ func decodeTicketKeys(b []byte) (keys []topology.TicketKey) {
 // shareTicketKeys publishes this node's keys, and accepts the keys of the other nodes.
 func (n *Node) shareTicketKeys(now time.Time) {
 	node := n.session.node
-	var received []topology.TicketKey
+	var received []tlsstore.TicketKey
 	mine := encodeTicketKeys(n.topology.TLS().TicketKeys())
 	published := false
 	err := node.Read(func(store *cluster.Store, m cluster.Members, _ *cluster.OperatorOrders) {

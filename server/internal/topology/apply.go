@@ -85,7 +85,7 @@ func (a *applier) run(steps []plan.Step) error {
 	if a.hostsChanged || slices.ContainsFunc(steps, func(s plan.Step) bool {
 		return s.Kind == plan.StoreCertificates || s.Kind == plan.MakeTLS
 	}) {
-		a.t.tls.renewClients(a.oldCertificates)
+		a.t.renewClients(a.oldCertificates)
 	}
 	return nil
 }
@@ -94,10 +94,7 @@ func (a *applier) run(steps []plan.Step) error {
 func (a *applier) create(s plan.Step) (undo func(), err error) {
 	switch s.Kind {
 	case plan.MakeTLS:
-		p := a.to.TLS[s.Name]
-		c := plan.NewTLSConfig(p, &a.t.tls.certificates)
-		setTicketKeys(c, s.Name, p, a.t.tls.allTicketKeys())
-		return replace(a.t.tls.tlsConfigs, s.Name, c), nil
+		return a.t.tls.MakeConfig(s.Name, a.to.TLS[s.Name]), nil
 	case plan.MakeResolver:
 		r, err := discovery.NewResolver(a.to.Resolvers[s.Name])
 		if err != nil {
@@ -122,7 +119,8 @@ func (a *applier) create(s plan.Step) (undo func(), err error) {
 	case plan.MakeTable:
 		return nil, a.makeTable(s.Name)
 	case plan.StoreCertificates:
-		return a.storeCertificates()
+		a.oldCertificates, undo, err = a.t.tls.SetCertificates(a.to, a.now)
+		return undo, err
 	case plan.SetAccessLog:
 		return a.switchAccessLog()
 	case plan.BindEntrypoint:
@@ -175,7 +173,7 @@ func (a *applier) commit(s plan.Step) {
 	case plan.DropHTTPMiddleware:
 		delete(a.t.http.middlewares, s.Name)
 	case plan.DropTLS:
-		delete(a.t.tls.tlsConfigs, s.Name)
+		a.t.tls.DropConfig(s.Name)
 	case plan.DropResolver:
 		delete(a.t.resolvers, s.Name)
 	case plan.SetLog:

@@ -79,7 +79,7 @@ func (a *applier) replaceNames(t *table, active l4.HostHandler, keys map[string]
 	a.hostsChanged = a.hostsChanged || len(names) > 0
 	t.httpSettings.Security, err = t.httpEntrypoint.Settings().Security.Update(names,
 		func(name string, _ *exchange.HostTLS) (*exchange.HostTLS, bool) {
-			return &exchange.HostTLS{Name: keys[name], Config: a.t.tls.tlsConfigs[keys[name]]}, keys[name] != ""
+			return &exchange.HostTLS{Name: keys[name], Config: a.t.tls.Configs()[keys[name]]}, keys[name] != ""
 		})
 	if h, ok := active.(preferredHostHandler); ok && err == nil {
 		h.names, err = h.names.Update(names, func(name string, v struct{}) (struct{}, bool) { return v, keys[name] != "" })
@@ -94,7 +94,7 @@ func (a *applier) hostTLS(hosts []plan.HostTLS) (*sni.Table[*exchange.HostTLS], 
 	byKey := make(map[string]*exchange.HostTLS)
 	for _, h := range hosts {
 		if byKey[h.TLSKey] == nil {
-			byKey[h.TLSKey] = &exchange.HostTLS{Name: h.TLSKey, Config: a.t.tls.tlsConfigs[h.TLSKey]}
+			byKey[h.TLSKey] = &exchange.HostTLS{Name: h.TLSKey, Config: a.t.tls.Configs()[h.TLSKey]}
 		}
 		slot, err := b.Slot(hostKinds[h.Host.Kind], h.Host.Name)
 		if err != nil {
@@ -188,7 +188,7 @@ func (a *applier) httpRoutes(routes []plan.HTTPRoute) (all []*route.Route[*excha
 			Counters: http.routers[at.Router], IgnoresPath: true, Observability: p.Observability,
 		}
 		if a.to.TLS[at.TLSKey].RequiresClientCert() {
-			r.Demands = a.t.tls.tlsConfigs[at.TLSKey]
+			r.Demands = a.t.tls.Configs()[at.TLSKey]
 		}
 		for _, m := range at.Middlewares {
 			used := http.middlewares[m]

@@ -13,6 +13,7 @@ import (
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/primaries"
 	"github.com/weirlb/weir/server/internal/system"
+	"github.com/weirlb/weir/server/internal/tlsstore"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -25,7 +26,7 @@ type inheritedState struct {
 	Overrides []cluster.OperatorOrder `json:"orders,omitempty"`
 	Holds     []holdState             `json:"holds,omitempty"`
 	CookieKey []byte                  `json:"cookieKey,omitempty"`
-	Tickets   []TicketKey             `json:"tickets,omitempty"`
+	Tickets   []tlsstore.TicketKey    `json:"tickets,omitempty"`
 	ResetKey  []byte                  `json:"resetKey,omitempty"`
 }
 
@@ -55,7 +56,7 @@ type backendState struct {
 func (t *Topology) inheritedState() inheritedState {
 	state := inheritedState{
 		Overrides: t.overrides.All(), Holds: t.holdStates(), Primaries: t.primaries.Collect(time.Now()),
-		CookieKey: t.http.key, Tickets: t.tls.ticketKeys, ResetKey: t.http3.resetKey[:],
+		CookieKey: t.http.key, Tickets: t.tls.TicketKeys(), ResetKey: t.http3.resetKey[:],
 	}
 	for p, s := range t.sources {
 		switch list := s.endpoints(); {
@@ -94,7 +95,7 @@ func (t *Topology) inherit(state inheritedState, now time.Time) {
 		t.http.key = state.CookieKey
 	}
 	if len(state.Tickets) > 0 {
-		t.tls.ticketKeys = state.Tickets
+		t.tls.InheritTicketKeys(state.Tickets)
 	}
 	if len(state.ResetKey) == len(t.http3.resetKey) {
 		copy(t.http3.resetKey[:], state.ResetKey)

@@ -208,7 +208,7 @@ func visible(t *rapid.T, topo *Topology) string {
 	fmt.Fprintf(&b, "resolvers %v\n", control.SortedKeys(topo.resolvers))
 	fmt.Fprintf(&b, "udp services %v\n", plan.SortedKeys(topo.udpServices))
 	fmt.Fprintf(&b, "middlewares %v services %v tls %v certificates %d\n", plan.SortedKeys(topo.middlewares), plan.SortedKeys(topo.services),
-		control.SortedKeys(topo.tls.tlsConfigs), len(topo.tls.certificates.Load().Fallback))
+		control.SortedKeys(topo.tls.Configs()), len(topo.tls.Certificates().Fallback))
 	for _, name := range plan.SortedKeys(topo.pools) {
 		p := topo.pools[name]
 		fmt.Fprintf(&b, "pool %s %+v\n", name, p.live.Options())

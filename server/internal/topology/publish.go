@@ -42,7 +42,7 @@ func (t *Topology) Publish() {
 		UDPServices: t.views.udpServices,
 		HTTP:        t.views.http,
 		HTTP3:       t.http3.view(),
-		Expiries:    t.tls.expiries,
+		Expiries:    t.tls.Expiries(),
 	}
 	last := t.View()
 	switch scope, patched := t.plan.PatchScope(last.Plan); {
@@ -142,7 +142,7 @@ func (t *Topology) copyForViews(steps []plan.Step) {
 	v := &t.views
 	v.http.Entrypoints = maps.Clone(t.http.entrypoints)
 	if ran(plan.StoreCertificates, plan.SetAdminAccess) {
-		t.tls.updateExpiries()
+		t.tls.UpdateExpiries()
 	}
 	if ran(plan.MakeService, plan.DropService) {
 		v.services, v.udpServices = maps.Clone(t.services), maps.Clone(t.udpServices)

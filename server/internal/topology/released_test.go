@@ -19,6 +19,7 @@ import (
 	"github.com/weirlb/weir/server/internal/parttest"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/primaries"
+	"github.com/weirlb/weir/server/internal/tlsstore"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -192,7 +193,7 @@ func testReleasedUpgradeOffer(t *testing.T, r parttest.Release) {
 			Until: want.heldUntil,
 		}},
 		CookieKey: key(want.cookieKey),
-		Tickets:   []TicketKey{{Secret: key(want.ticketKey), Created: want.ticketCreated}},
+		Tickets:   []tlsstore.TicketKey{{Secret: key(want.ticketKey), Created: want.ticketCreated}},
 		ResetKey:  key(want.resetKey),
 	}, topo.inherited.state, cmp.AllowUnexported(primaries.Entry{}))
 

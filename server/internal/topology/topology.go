@@ -12,7 +12,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"crypto/tls"
 	"errors"
 	"iter"
 	"log/slog"
@@ -39,6 +38,7 @@ import (
 	"github.com/weirlb/weir/server/internal/plugins"
 	"github.com/weirlb/weir/server/internal/primaries"
 	"github.com/weirlb/weir/server/internal/system"
+	"github.com/weirlb/weir/server/internal/tlsstore"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -75,7 +75,7 @@ type Topology struct {
 	overrides   *cluster.OperatorOrders // operators' drains and weights
 	inherited   inheritance
 	views       viewPublisher
-	tls         TLS
+	tls         *tlsstore.Store
 	http3       http3State
 	drains      Drainer
 	trialEnd    time.Time
@@ -130,16 +130,14 @@ func New(loop *control.Loop) *Topology {
 	}
 	t.http3 = http3State{topology: t, listeners: make(map[string]http3Listener)}
 	_, _ = rand.Read(t.http3.resetKey[:]) // never fails
-	t.tls = TLS{topology: t, tlsConfigs: make(map[string]*tls.Config)}
-	t.tls.certificates.Store(plan.NewCertificateIndex(nil))
-	t.tls.expiries = plan.CertificateExpiries(t.plan)
-	t.tls.rotateTicketKeys(time.Now())
+	t.tls = tlsstore.New(t.Plan)
 	return t
 }
 
 // Open starts the event loops.
 func (t *Topology) Open(o Options) (err error) {
 	t.options = o
+	t.tls.SetACME(o.ACME)
 	t.accessLog = accesslog.New(func(err error) { t.log.Error("cannot write access log", "error", err) })
 	t.engine, err = l4.NewServer(l4.Options{
 		Loops: o.Limits.Loops, MaxConnections: o.Limits.Connections, MaxFlows: o.Limits.Flows, AccessLog: t.accessLog,
@@ -308,7 +306,7 @@ func (t *Topology) Tallies(entrypoint string, service plan.ServiceKey) [2]l4.Tal
 }
 
 // TLS returns the certificates and session ticket keys.
-func (t *Topology) TLS() *TLS { return &t.tls }
+func (t *Topology) TLS() *tlsstore.Store { return t.tls }
 
 // Drains returns the removed objects that may still have connections.
 func (t *Topology) Drains() *Drainer { return &t.drains }
@@ -337,7 +335,7 @@ func (t *Topology) Tick(now time.Time) {
 		}
 	}
 	t.drains.releaseDrained(now)
-	t.tls.rotateTicketKeys(now)
+	t.tls.RotateTicketKeys(now)
 	t.dropExpiredHealth(now)
 	if len(t.drains.draining) != before || t.discovers && now.Sub(t.views.publishedAt) >= viewInterval {
 		t.Publish()

@@ -1,4 +1,4 @@
-package topology
+package tlsstore
 
 import (
 	"bytes"
@@ -55,33 +55,36 @@ func setTicketKeys(c *tls.Config, name string, p plan.TLS, keys []TicketKey) {
 	c.SetSessionTicketKeys(derived)
 }
 
-// rotateTicketKeys rotates the keys of all TLS settings when that is due.
-func (c *TLS) rotateTicketKeys(now time.Time) {
-	if keys, changed := rotateTicketKeys(c.ticketKeys, now); changed {
-		c.ticketKeys = keys
-		c.useTicketKeys()
+// RotateTicketKeys rotates the keys of all TLS settings when that is due.
+func (s *Store) RotateTicketKeys(now time.Time) {
+	if keys, changed := rotateTicketKeys(s.ticketKeys, now); changed {
+		s.ticketKeys = keys
+		s.useTicketKeys()
 	}
 }
 
 // useTicketKeys activates changed keys.
-func (c *TLS) useTicketKeys() {
-	for name, config := range c.tlsConfigs {
-		setTicketKeys(config, name, c.topology.plan.TLS[name], c.allTicketKeys())
+func (s *Store) useTicketKeys() {
+	for name, config := range s.tlsConfigs {
+		setTicketKeys(config, name, s.active().TLS[name], s.allTicketKeys())
 	}
 }
 
 // allTicketKeys returns this node's keys, of which the first encrypts, followed by the other nodes' keys.
-func (c *TLS) allTicketKeys() []TicketKey { return slices.Concat(c.ticketKeys, c.peerTicketKeys) }
+func (s *Store) allTicketKeys() []TicketKey { return slices.Concat(s.ticketKeys, s.peerTicketKeys) }
 
 // TicketKeys returns this node's session ticket keys, newest first.
-func (c *TLS) TicketKeys() []TicketKey { return c.ticketKeys }
+func (s *Store) TicketKeys() []TicketKey { return s.ticketKeys }
+
+// InheritTicketKeys replaces this node's keys. Call it before the first MakeConfig.
+func (s *Store) InheritTicketKeys(keys []TicketKey) { s.ticketKeys = keys }
 
 // AddPeerTicketKeys accepts the session tickets of other nodes from now on.
-func (c *TLS) AddPeerTicketKeys(keys []TicketKey, now time.Time) {
-	merged := mergeTicketKeys(c.peerTicketKeys, keys, now)
-	if !slices.EqualFunc(merged, c.peerTicketKeys, sameTicketKey) {
-		c.peerTicketKeys = merged
-		c.useTicketKeys()
+func (s *Store) AddPeerTicketKeys(keys []TicketKey, now time.Time) {
+	merged := mergeTicketKeys(s.peerTicketKeys, keys, now)
+	if !slices.EqualFunc(merged, s.peerTicketKeys, sameTicketKey) {
+		s.peerTicketKeys = merged
+		s.useTicketKeys()
 	}
 }
 

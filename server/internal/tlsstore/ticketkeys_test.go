@@ -1,4 +1,4 @@
-package topology
+package tlsstore
 
 import (
 	"crypto/tls"
@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/weirlb/weir/server/internal/parttest"
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
@@ -47,8 +48,17 @@ func TestTicketsAreValidForTheSameSettings(t *testing.T) {
 		t.Fatal(err)
 	}
 	settings := func(options string) plan.TLS {
-		return mustCompile(t, "entryPoints: { web: { address: ':443' } }\ntls: { options: { default: "+options+" } }\n"+
-			"tcp: { routers: { r: { rule: 'HostSNI(`*`)', service: s, tls: {} } }, services: { s: { loadBalancer: { servers: [ { address: '127.0.0.1:1' } ] } } } }").TLS["default"]
+		cfg := parttest.Parse(t, "entryPoints: { web: { address: ':443' } }\ntls: { options: { default: "+options+" } }\n"+
+			"tcp: { routers: { r: { rule: 'HostSNI(`*`)', service: s, tls: {} } }, services: { s: { loadBalancer: { servers: [ { address: '127.0.0.1:1' } ] } } } }")
+		contents, err := plan.ReadFiles(cfg)
+		if err != nil {
+			t.Fatal(err)
+		}
+		p, err := plan.Compile(new(plan.CustomMiddlewares), cfg, contents)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return p.TLS["default"]
 	}
 	strict := settings("{ minVersion: VersionTLS13, clientAuth: { clientAuthType: RequestClientCert } }")
 	config := func(name string, p plan.TLS, keys []TicketKey) *tls.Config {
