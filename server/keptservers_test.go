@@ -52,11 +52,11 @@ func TestHealthyServersOutliveTheirSource(t *testing.T) {
 
 	writeEndpoints(t, path)
 	kept(1)
-	if n, err := r.topology.ConfirmSources(admin.ConfirmSources{Service: "app"}); n != 1 || err != nil {
+	if n, err := r.topology.Discovery().Confirm(admin.ConfirmSources{Service: "app"}); n != 1 || err != nil {
 		t.Errorf("confirmed: %d servers are removed, %v", n, err)
 	}
 	r.waitForBackends()
-	if _, err := r.topology.ConfirmSources(admin.ConfirmSources{Service: "other"}); err == nil {
+	if _, err := r.topology.Discovery().Confirm(admin.ConfirmSources{Service: "other"}); err == nil {
 		t.Error("a service without sources is confirmed")
 	}
 }

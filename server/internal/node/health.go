@@ -188,7 +188,7 @@ func (n *Node) evaluateHealth(named []cluster.Key) {
 			n.explanations.outdated.Store(true)
 		}
 	}
-	n.topology.ApplyHealth(changes, now)
+	n.topology.Health().Apply(changes, now)
 	if damped := s.dampedBy(changes); len(damped) > 0 {
 		n.evaluateHealth(damped)
 	}

@@ -184,7 +184,7 @@ func (n *Node) Join(p *plan.Cluster) error {
 	if n.suspended == nil && !n.loop.Inherited {
 		n.topology.Primaries().AwaitPeers()
 	}
-	n.topology.Delegate(n)
+	n.topology.Health().Delegate(n)
 	n.log.Info("cluster node started", "cluster", p.Name, "node", p.Node, "address", s.node.Addr().String(),
 		"encrypted", len(p.Keys) > 0, "state_file", p.StateFile)
 	for _, sub := range n.subscribers {
@@ -212,7 +212,7 @@ func (n *Node) Leave() {
 		n.log.Info("left the cluster; no other node confirmed", "error", err)
 	}
 	if n.loop.Phase().Replaced() { // the process keeps running for its open connections
-		n.topology.EndDelegation()
+		n.topology.Health().EndDelegation()
 	}
 }
 
@@ -227,7 +227,7 @@ func (n *Node) Suspend() {
 	if err := n.detach(false).Close(); err != nil {
 		n.log.Warn("cluster: cannot close this node properly", "error", err)
 	}
-	n.topology.EndDelegation()
+	n.topology.Health().EndDelegation()
 }
 
 // detach stops using the node and returns it.

@@ -131,7 +131,7 @@ func (s *Shutdown) Tick(now time.Time) {
 		}
 		if !g.forceClosed && !now.Before(g.forceCloseAt) {
 			g.forceClosed = true
-			s.topology.ForceCloseEntrypoint(g.entrypoint, accesslog.Shutdown)
+			s.topology.Closer().ForceCloseEntrypoint(g.entrypoint, accesslog.Shutdown)
 			s.kernel.EndFlows(g.hasFlow, accesslog.Shutdown, time.Time{})
 		}
 		closed, forced = closed && g.closed, forced && g.forceClosed
@@ -197,7 +197,7 @@ func (s *Shutdown) closeGradually(g *entrypointStop, now time.Time) {
 	}
 	if g.entrypoint.UDP() == nil {
 		http := s.topology.HTTPEntrypoint(g.name)
-		cancel := s.topology.EndLongLived(g.entrypoint, http, accesslog.Shutdown, now, g.forceCloseAt)
+		cancel := s.topology.Closer().EndLongLived(g.entrypoint, http, accesslog.Shutdown, now, g.forceCloseAt)
 		cancelKernel := s.kernel.EndFlows(g.hasFlow, accesslog.Shutdown, g.forceCloseAt)
 		g.cancel = func() { cancel(); cancelKernel() }
 	}

@@ -100,7 +100,7 @@ func (a *applier) create(s plan.Step) (undo func(), err error) {
 		if err != nil {
 			return nil, err
 		}
-		return replace(a.t.resolvers, s.Name, r), nil
+		return replace(a.t.discovery.resolvers, s.Name, r), nil
 	case plan.MakeMiddleware:
 		m := plan.NewMiddleware(s.Key, a.to.Middlewares[s.Key], a.t.limits, a.now)
 		return replace(a.t.middlewares, s.Key, m), nil
@@ -145,7 +145,7 @@ func (a *applier) commit(s plan.Step) {
 	case plan.SetEntrypoint:
 		a.setEntrypoint(s.Name)
 	case plan.SetChecks:
-		a.t.updateChecks(a.t.pools[s.Key], a.to.Pool(s.Key), a.now)
+		a.t.health.updateChecks(a.t.pools[s.Key], a.to.Pool(s.Key), a.now)
 	case plan.SetTracing:
 		a.setTracing()
 	case plan.SetACME:
@@ -175,7 +175,7 @@ func (a *applier) commit(s plan.Step) {
 	case plan.DropTLS:
 		a.t.tls.DropConfig(s.Name)
 	case plan.DropResolver:
-		delete(a.t.resolvers, s.Name)
+		delete(a.t.discovery.resolvers, s.Name)
 	case plan.SetLog:
 		a.t.options.SetLog(a.to.Log)
 	case plan.SetAdminAccess:

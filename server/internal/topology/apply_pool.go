@@ -55,7 +55,7 @@ func (a *applier) fill(p *Pool) (reclaimed []*draining) {
 	want := a.to.Pool(p.service)
 	endpoints := p.endpoints(want.Endpoints)
 	if len(p.sources) == 0 && len(want.Sources) > 0 { // sources start once all entrypoints are open
-		endpoints = discovery.Union(endpoints, a.t.knownEndpoints(want.Sources))
+		endpoints = discovery.Union(endpoints, a.t.discovery.knownEndpoints(want.Sources))
 	}
 	reclaimed, removed := a.t.fill(p, want, endpoints, a.now)
 	for _, b := range removed {
@@ -69,7 +69,7 @@ func (a *applier) setSources(key plan.ServiceKey) {
 	if old := a.t.plan.Pool(key); old != nil {
 		listed = old.Endpoints
 	}
-	a.t.updateSources(a.t.pools[key], a.to.Pool(key), listed)
+	a.t.discovery.updateSources(a.t.pools[key], a.to.Pool(key), listed)
 }
 
 // drainPool starts to drain a pool that no service uses anymore.

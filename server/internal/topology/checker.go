@@ -12,17 +12,10 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// probeState is what the checkers of all pools share.
-type probeState struct {
-	sessions health.Sessions   // connections of role checks
-	pace     health.Pace       // spreads the first probes over time
-	onProbe  func(cluster.Key) // ClusterDelegate.ProbeChanged; nil without a cluster
-}
-
 // updateChecks starts a checker for each backend, unless its checker has the wanted settings. If the pool has no health
 // check, it stops all checkers, and the health of the backends becomes unknown.
-func (t *Topology) updateChecks(p *Pool, want *plan.Pool, now time.Time) {
-	p.updateRoles(t.primaries, want)
+func (m *HealthMonitor) updateChecks(p *Pool, want *plan.Pool, now time.Time) {
+	p.updateRoles(m.primaries, want)
 	c := want.Check
 	p.wantsPrimary = c != nil && c.Params.Role.Want == health.Primary
 	p.markChanged()
@@ -48,9 +41,9 @@ func (t *Topology) updateChecks(p *Pool, want *plan.Pool, now time.Time) {
 		}
 		if probers[target] == nil {
 			prober, err := c.NewProber(b.live.Endpoint(),
-				health.RoleCheck{Sessions: &t.probes.sessions, Peers: p.peers})
+				health.RoleCheck{Sessions: &m.sessions, Peers: p.peers})
 			if err != nil { // unreachable: Compile has created a prober from the same values
-				t.log.Error("cannot start health check", "service", p.service.Name, "error", err)
+				m.loop.Log.Error("cannot start health check", "service", p.service.Name, "error", err)
 				return
 			}
 			probers[target] = prober
@@ -64,7 +57,7 @@ func (t *Topology) updateChecks(p *Pool, want *plan.Pool, now time.Time) {
 			b.status = nil // it belongs to a server with another name, or says nothing about the role
 		}
 		b.target = target
-		t.startCheck(p, b, c, probers[target])
+		m.startCheck(p, b, c, probers[target])
 	}
 }
 
@@ -99,23 +92,23 @@ func (p *Pool) stopChecks() {
 }
 
 // startCheck starts a checker that continues from the status of the previous checker.
-func (t *Topology) startCheck(p *Pool, b *Backend, c *plan.HealthCheck, prober health.Prober) {
+func (m *HealthMonitor) startCheck(p *Pool, b *Backend, c *plan.HealthCheck, prober health.Prober) {
 	ctx, cancel := context.WithCancel(context.Background())
 	o := c.Options
-	o.Prober, o.Pace = prober, &t.probes.pace
+	o.Prober, o.Pace = prober, &m.pace
 	checker := health.NewChecker(b.live, o, func(transition health.Transition) {
-		t.loop.Send(ctx, func() { t.handleTransition(b, transition) })
+		m.loop.Send(ctx, func() { m.handleTransition(b, transition) })
 	})
-	checker.OnWarning(func(s health.Status) { t.logCheckWarning(b, c.Kind, s) })
-	checker.OnCause(func(before, after health.Status) { logCause(t, b, before, after) })
-	onProbe := t.probes.onProbe
+	checker.OnWarning(func(s health.Status) { m.log.logCheckWarning(b, c.Kind, s) })
+	checker.OnCause(func(before, after health.Status) { m.log.logCause(b, before, after) })
+	onProbe := m.onProbe
 	if b.evaluated = onProbe != nil; b.evaluated {
 		key := cluster.HealthKey(cluster.IDOf(b.live.Key().Service, b.live.Addr()), c.SpecFor(b.live.Endpoint()))
 		checker.OnChange(func() { onProbe(key) })
 	}
 	checker.Resume(valueOf(b.status))
 	if c.HasAgent() {
-		t.followAgent(ctx, p, b, checker)
+		m.followAgent(ctx, p, b, checker)
 	}
 	done := make(chan struct{})
 	b.check, b.checker, b.cancel, b.done = c, checker, cancel, done
@@ -176,13 +169,13 @@ func probeSchedule(id cluster.BackendID, a cluster.ProbeAssignment) health.Probe
 }
 
 // followAgent applies and logs the changes that a checker's agent makes. Call it before the checker runs.
-func (t *Topology) followAgent(ctx context.Context, p *Pool, b *Backend, checker *health.Checker) {
+func (m *HealthMonitor) followAgent(ctx context.Context, p *Pool, b *Backend, checker *health.Checker) {
 	last := checker.Status().Agent
 	checker.OnAgent(func() {
 		s := checker.Status().Agent
-		t.applyAgents(ctx, p)
+		m.applyAgents(ctx, p)
 		if s.Drain != last.Drain || s.Maintenance != last.Maintenance {
-			t.backendLog(b).Info("agent has changed the server's state", "drain", s.Drain, "maint", s.Maintenance)
+			m.log.backendLog(b).Info("agent has changed the server's state", "drain", s.Drain, "maint", s.Maintenance)
 		}
 		last = s
 	})

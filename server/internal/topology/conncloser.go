@@ -11,25 +11,32 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
+// ConnCloser ends connections wherever they are: in the TCP and UDP server, in the HTTP server, or in the kernel.
+type ConnCloser struct {
+	engine  *l4.Server
+	http    *exchange.Server
+	offload Offload
+}
+
 // closeBackend closes all connections and flows to a backend.
-func (t *Topology) closeBackend(b *Backend, reason accesslog.Reason) {
+func (c *ConnCloser) closeBackend(b *Backend, reason accesslog.Reason) {
 	match := func(_ string, other *upstream.Backend) bool { return other == b.live }
-	t.options.Offload.EndFlows(match, reason, time.Time{})
+	c.offload.EndFlows(match, reason, time.Time{})
 	switch b.service.Protocol {
 	case plan.HTTP:
-		t.http.server.CloseBackend(b.live, reason)
+		c.http.CloseBackend(b.live, reason)
 	case plan.UDP:
-		t.engine.CloseBackendFlows(b.live)
+		c.engine.CloseBackendFlows(b.live)
 	default:
-		t.engine.CloseBackend(b.live, reason)
+		c.engine.CloseBackend(b.live, reason)
 	}
 }
 
 // ForceCloseEntrypoint closes the connections and flows of an entrypoint. reason is Drain or Shutdown.
-func (t *Topology) ForceCloseEntrypoint(e *Entrypoint, reason accesslog.Reason) {
+func (c *ConnCloser) ForceCloseEntrypoint(e *Entrypoint, reason accesslog.Reason) {
 	switch {
 	case e.udp == nil:
-		t.engine.CloseEntrypoint(e.live, reason)
+		c.engine.CloseEntrypoint(e.live, reason)
 	case reason == accesslog.Shutdown:
 		e.udp.CloseNow(flow.Stopped)
 	default:
@@ -45,14 +52,14 @@ func firstEnd(now, until time.Time) time.Time { return now.Add(min(activityWindo
 
 // EndLongLived ends an entrypoint's TCP connections, WebSockets and streams gradually until a deadline. http is the
 // entrypoint's HTTP side, or nil. cancel keeps the remaining connections open.
-func (t *Topology) EndLongLived(e *Entrypoint, http *exchange.Entrypoint, reason accesslog.Reason,
+func (c *ConnCloser) EndLongLived(e *Entrypoint, http *exchange.Entrypoint, reason accesslog.Reason,
 	now, until time.Time) (cancel func()) {
 	from := firstEnd(now, until)
-	cancelTCP := t.engine.EndLasting(l4.Lasting{Entrypoint: e.live, Reason: reason, From: from, Until: until})
+	cancelTCP := c.engine.EndLasting(l4.Lasting{Entrypoint: e.live, Reason: reason, From: from, Until: until})
 	if http == nil {
 		return cancelTCP
 	}
-	cancelHTTP := t.http.server.EndLasting(exchange.Lasting{Entrypoint: http, Reason: reason, From: from, Until: until})
+	cancelHTTP := c.http.EndLasting(exchange.Lasting{Entrypoint: http, Reason: reason, From: from, Until: until})
 	return func() { cancelTCP(); cancelHTTP() }
 }
 
@@ -65,21 +72,21 @@ type connFilter struct {
 }
 
 // endBackendConns is like EndLongLived for the connections, flows and requests to backends.
-func (t *Topology) endBackendConns(f connFilter, now, until time.Time) (cancel func()) {
+func (c *ConnCloser) endBackendConns(f connFilter, now, until time.Time) (cancel func()) {
 	from, reason := firstEnd(now, until), accesslog.Drain
 	if f.protocol == plan.HTTP {
-		return t.http.server.EndLasting(exchange.Lasting{
+		return c.http.EndLasting(exchange.Lasting{
 			Backends: f.backends, Rebalance: f.moves, Spared: f.spared, Reason: reason, From: from, Until: until,
 		})
 	}
-	cancelRelayed := t.engine.EndLasting(l4.Lasting{
+	cancelRelayed := c.engine.EndLasting(l4.Lasting{
 		Backends: f.backends, Rebalance: f.moves, Spared: f.spared, Reason: reason, From: from, Until: until,
 	})
 	if f.moves != nil {
 		return cancelRelayed // config rejects rebalancing with kernel forwarding
 	}
 	match := func(_ string, b *upstream.Backend) bool { return f.backends[b] }
-	cancelKernel := t.options.Offload.EndFlows(match, reason, until)
+	cancelKernel := c.offload.EndFlows(match, reason, until)
 	return func() { cancelRelayed(); cancelKernel() }
 }
 

@@ -15,6 +15,7 @@ import (
 
 	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/internal/file/statefile"
+	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/packed"
 	"github.com/weirlb/weir/server/internal/plan"
 )
@@ -36,7 +37,8 @@ const (
 
 // dnsResults stores the results of DNS sources, so that weir keeps its servers if it restarts during a DNS outage.
 type dnsResults struct {
-	topology *Topology
+	loop     *control.Loop
+	view     func() *View
 	path     string                   // empty without a state directory
 	latest   atomic.Pointer[savedDNS] // immutable
 	lookedUp chan struct{}            // capacity 1: the view may have new results
@@ -66,14 +68,15 @@ func dnsKey(p *plan.Plan, query, resolver string) string {
 	return query + " nameservers=" + strings.Join(p.Resolvers[resolver].Nameservers, ",")
 }
 
-func newDNSResults(t *Topology) *dnsResults {
-	r := &dnsResults{topology: t, lookedUp: make(chan struct{}, 1)}
+func newDNSResults(loop *control.Loop, view func() *View) *dnsResults {
+	r := &dnsResults{loop: loop, view: view, lookedUp: make(chan struct{}, 1)}
 	r.latest.Store(new(savedDNS))
 	return r
 }
 
-// start reads the file and keeps it current. It renames an unusable file.
-func (r *dnsResults) start(stateDir string) {
+// start reads the file and keeps it current. It renames an unusable file. If the file is usable, stopWaiting is called
+// on the control goroutine after dnsPatience.
+func (r *dnsResults) start(stateDir string, stopWaiting func()) {
 	if stateDir == "" {
 		return
 	}
@@ -81,13 +84,13 @@ func (r *dnsResults) start(stateDir string) {
 	switch saved, err := readDNSResults(r.path); {
 	case err == nil:
 		r.latest.Store(saved)
-		time.AfterFunc(dnsPatience, func() { r.topology.loop.Call(r.stopWaiting) })
+		time.AfterFunc(dnsPatience, func() { r.loop.Call(stopWaiting) })
 	case !errors.Is(err, fs.ErrNotExist):
 		aside, renameErr := statefile.SetAside(r.path, time.Now())
-		r.topology.log.Error("cannot read saved DNS results; waiting for DNS",
+		r.loop.Log.Error("cannot read saved DNS results; waiting for DNS",
 			"file", r.path, "renamed", aside, "error", errors.Join(err, renameErr))
 	}
-	r.topology.loop.Go(r.saveLoop)
+	r.loop.Go(r.saveLoop)
 }
 
 func readDNSResults(path string) (*savedDNS, error) {
@@ -123,7 +126,7 @@ func (r *dnsResults) noteLookup(s *source) {
 
 // saveLoop writes the file after lookups, and when the loop is closed. In an upgrade, only the serving process writes.
 func (r *dnsResults) saveLoop() {
-	loop := r.topology.loop
+	loop := r.loop
 	ctx := loop.Context()
 	sameServers := func(a, b dnsResult) bool { return slices.Equal(a.Servers, b.Servers) }
 	written := r.latest.Load()
@@ -137,7 +140,7 @@ func (r *dnsResults) saveLoop() {
 			}
 		}
 		stopping = backoff.Sleep(ctx, minDNSSaveInterval) != nil
-		current := r.latest.Load().updated(r.topology.View(), time.Now())
+		current := r.latest.Load().updated(r.view(), time.Now())
 		r.latest.Store(current)
 		unsaved = !maps.EqualFunc(current.Results, written.Results, sameServers)
 		aged := len(current.Results) > 0 && (stopping || time.Since(writtenAt) >= maxDNSSaveInterval)
@@ -186,7 +189,7 @@ func (saved *savedDNS) updated(v *View, now time.Time) *savedDNS {
 }
 
 // find returns the saved result of a source.
-func (r *dnsResults) find(s *source, now time.Time) (dnsResult, bool) {
-	saved, ok := r.latest.Load().Results[dnsKey(r.topology.plan, s.plan.DNSQuery(), s.plan.Resolver)]
+func (r *dnsResults) find(active *plan.Plan, s *source, now time.Time) (dnsResult, bool) {
+	saved, ok := r.latest.Load().Results[dnsKey(active, s.plan.DNSQuery(), s.plan.Resolver)]
 	return saved, ok && now.Sub(saved.Used) <= dnsRetention
 }

@@ -34,7 +34,13 @@ type draining struct {
 
 // Drainer closes the connections of removed objects, and of backends that an operator has drained over a period.
 type Drainer struct {
-	topology    *Topology
+	pools     map[plan.ServiceKey]*Pool // the Topology adds and removes them
+	closer    *ConnCloser
+	retained  healthCache
+	plan      func() *plan.Plan
+	overrides func() *cluster.OperatorOrders
+
+	trialEnd    time.Time // see Topology.SetTrialEnd
 	draining    []*draining
 	services    map[plan.ServiceKey]bool        // includes the services of all draining pools and backends
 	timedDrains map[plan.ServiceKey]*timedDrain // by pool
@@ -58,7 +64,7 @@ func (item *draining) empty() bool {
 // add starts to drain an object. The grace period begins after a configuration's trial, so that the connections survive
 // a rollback.
 func (d *Drainer) add(item *draining, grace time.Duration, now time.Time) *draining {
-	item.from = control.Later(now, d.topology.trialEnd)
+	item.from = control.Later(now, d.trialEnd)
 	item.until = item.from.Add(grace)
 	d.draining = append(d.draining, item)
 	d.index(item)
@@ -78,7 +84,7 @@ func (d *Drainer) index(item *draining) {
 func (d *Drainer) drain(b *Backend, now time.Time) {
 	b.stopCheck()
 	b.live.SetDraining(true, now)
-	d.add(&draining{backend: b}, d.topology.plan.Grace(), now)
+	d.add(&draining{backend: b}, d.plan().Grace(), now)
 }
 
 // endRemoved gradually ends the long-lived connections of removed objects, so that their clients do not all reconnect
@@ -96,7 +102,7 @@ func (d *Drainer) endRemoved(now time.Time) {
 		}
 		item.ending = true
 		if item.entrypoint != nil && item.entrypoint.udp == nil {
-			d.topology.EndLongLived(item.entrypoint, item.http, accesslog.Drain, now, until)
+			d.closer.EndLongLived(item.entrypoint, item.http, accesslog.Drain, now, until)
 		}
 		for _, b := range item.backends() {
 			if b.service.Protocol == plan.UDP {
@@ -115,7 +121,7 @@ func (d *Drainer) endRemoved(now time.Time) {
 		for b := range removed {
 			filter.backends[b] = true
 		}
-		d.topology.endBackendConns(filter, now, g.until)
+		d.closer.endBackendConns(filter, now, g.until)
 	}
 }
 
@@ -142,13 +148,13 @@ func (d *Drainer) releaseDrained(now time.Time) {
 		}
 		// This is needed even without active connections: HTTP keeps idle connections and counters.
 		if item.entrypoint != nil {
-			d.topology.ForceCloseEntrypoint(item.entrypoint, accesslog.Drain)
+			d.closer.ForceCloseEntrypoint(item.entrypoint, accesslog.Drain)
 		}
 		for _, b := range item.backends() {
-			d.topology.closeBackend(b, accesslog.Drain)
+			d.closer.closeBackend(b, accesslog.Drain)
 		}
 		if item.backend != nil {
-			d.topology.retainHealth(item.backend, now)
+			d.retained.retain(item.backend, now)
 		}
 		return true
 	})
@@ -213,8 +219,8 @@ type timedDrain struct {
 // changed, the connections keep their schedule.
 func (d *Drainer) startTimedDrains(pool plan.ServiceKey, now time.Time) {
 	want, drained := make(map[*Backend]time.Time), make(map[*upstream.Backend]bool)
-	for _, b := range d.topology.pools[pool].backends {
-		o := d.topology.overrides.Order(pool.String(), b.live.Addr())
+	for _, b := range d.pools[pool].backends {
+		o := d.overrides().Order(pool.String(), b.live.Addr())
 		if o.Drained {
 			drained[b.live] = true
 		}
@@ -225,7 +231,7 @@ func (d *Drainer) startTimedDrains(pool plan.ServiceKey, now time.Time) {
 		}
 	}
 	if pool.Protocol == plan.HTTP && len(drained) > 0 {
-		d.topology.http.server.CloseIdle(drained)
+		d.closer.http.CloseIdle(drained)
 	}
 	if old := d.timedDrains[pool]; old != nil {
 		if maps.Equal(old.until, want) {
@@ -251,17 +257,17 @@ func (d *Drainer) startTimedDrains(pool plan.ServiceKey, now time.Time) {
 	for until, backends := range byDeadline {
 		if until.After(now) {
 			filter := connFilter{protocol: pool.Protocol, backends: backends}
-			e.cancel = append(e.cancel, d.topology.endBackendConns(filter, now, until))
+			e.cancel = append(e.cancel, d.closer.endBackendConns(filter, now, until))
 		}
 	}
 }
 
 // Reschedule extends the operators' timed drains to the connections that have come from another process.
 func (d *Drainer) Reschedule(now time.Time) {
-	if !slices.ContainsFunc(d.topology.overrides.All(), func(o cluster.OperatorOrder) bool { return o.Within > 0 }) {
+	if !slices.ContainsFunc(d.overrides().All(), func(o cluster.OperatorOrder) bool { return o.Within > 0 }) {
 		return
 	}
-	for pool := range d.topology.pools {
+	for pool := range d.pools {
 		if pool.Protocol == plan.HTTP {
 			continue
 		}
@@ -275,7 +281,7 @@ func (d *Drainer) Reschedule(now time.Time) {
 // endTimedDrains closes the connections that remain after their deadline.
 func (d *Drainer) endTimedDrains(now time.Time) {
 	for pool, e := range d.timedDrains {
-		if d.topology.pools[pool] == nil {
+		if d.pools[pool] == nil {
 			delete(d.timedDrains, pool) // the pool has been removed and drains as a whole
 			continue
 		}
@@ -285,9 +291,9 @@ func (d *Drainer) endTimedDrains(now time.Time) {
 			}
 			e.ended[b] = true
 			if pool.Protocol == plan.HTTP {
-				d.topology.http.server.EndRequests(b.live, accesslog.Drain)
+				d.closer.http.EndRequests(b.live, accesslog.Drain)
 			} else {
-				d.topology.closeBackend(b, accesslog.Drain)
+				d.closer.closeBackend(b, accesslog.Drain)
 			}
 		}
 	}

@@ -26,7 +26,7 @@ func (t *Topology) newPool(service plan.ServiceKey) *Pool {
 		}
 	})
 	// A cluster evaluates each backend that begins to fail. Discovery needs only the first failure after each result.
-	clustered := t.probes.onProbe != nil
+	clustered := t.health.onProbe != nil
 	p.live.OnFirstFailure(func(*upstream.Backend) {
 		p.connectFailed.Store(true)
 		if first := !p.outdated.Swap(true); first || clustered {
@@ -59,7 +59,7 @@ func (t *Topology) fill(p *Pool, want *plan.Pool, endpoints []upstream.Endpoint,
 				b = item.backend
 				reclaimed = append(reclaimed, item)
 			} else {
-				b = t.newBackend(p.service, e, now)
+				b = t.retained.newBackend(p.service, e, t.inherited.addrs != nil, now)
 			}
 		}
 		agent := p.agents.adjust(b, &e, t.overrides)
@@ -131,7 +131,7 @@ func (t *Topology) refill(p *Pool, s *source, now time.Time) sourceChange {
 	}
 	c.total = len(p.backends)
 	if want.Check != nil {
-		t.updateChecks(p, want, now)
+		t.health.updateChecks(p, want, now)
 	}
 	return c
 }

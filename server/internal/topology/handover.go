@@ -143,7 +143,7 @@ func (t *Topology) inheritServers(state inheritedState) {
 			}
 		}
 	}
-	t.scheduleReview()
+	t.discovery.scheduleReview()
 }
 
 // sourcesLike returns the sources that have the pool and the name of a saved source.
@@ -195,7 +195,7 @@ func (t *Topology) inheritedHold(pool plan.ServiceKey) *Hold {
 // them from the cluster instead.
 func (t *Topology) inheritCommands(overrides []cluster.OperatorOrder, holds []holdState) {
 	t.inherited.holds = holds
-	if t.cluster != nil {
+	if t.health.cluster != nil {
 		return
 	}
 	if !slices.Equal(overrides, t.overrides.All()) {

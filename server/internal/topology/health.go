@@ -12,12 +12,13 @@ import (
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/health"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/primaries"
 	"github.com/weirlb/weir/upstream"
 )
 
-// HealthChange is the new health of a backend. Every change reaches the pool through ApplyHealth. Without a cluster,
+// HealthChange is the new health of a backend. Every change reaches the pool through Apply. Without a cluster,
 // each transition of a checker is a change. In a cluster, checkers only report, and the ClusterDelegate decides.
 type HealthChange struct {
 	Pool    *Pool
@@ -26,22 +27,37 @@ type HealthChange struct {
 	Cause   string // for the log; may be empty
 }
 
+// HealthMonitor runs the health checks of all pools, and applies changes of health.
+type HealthMonitor struct {
+	loop        *control.Loop
+	log         healthLog
+	pools       map[plan.ServiceKey]*Pool // the Topology adds and removes them
+	closer      *ConnCloser
+	primaries   *primaries.Registry
+	applyAgents func(context.Context, *Pool) // see Topology.applyAgents
+
+	sessions health.Sessions   // connections of role checks
+	pace     health.Pace       // spreads the first probes over time
+	cluster  ClusterDelegate   // nil unless this process is a running cluster node
+	onProbe  func(cluster.Key) // ClusterDelegate.ProbeChanged; nil without a cluster
+}
+
 // handleTransition applies a checker's transition, unless the cluster decides.
-func (t *Topology) handleTransition(b *Backend, transition health.Transition) {
-	p := t.pools[b.service]
-	if p == nil || !slices.Contains(p.backends, b) || t.cluster != nil {
+func (m *HealthMonitor) handleTransition(b *Backend, transition health.Transition) {
+	p := m.pools[b.service]
+	if p == nil || !slices.Contains(p.backends, b) || m.cluster != nil {
 		return
 	}
 	change := HealthChange{p, b, upstream.Up, ""}
 	if !transition.Up {
 		change.Health, change.Cause = upstream.Down, transition.Cause.Error()
 	}
-	t.ApplyHealth([]HealthChange{change}, time.Now())
+	m.Apply([]HealthChange{change}, time.Now())
 }
 
-// ApplyHealth applies changes of health. It updates all pools before it closes connections to backends that are down,
+// Apply applies changes of health. It updates all pools before it closes connections to backends that are down,
 // so that retries cannot reach these backends again.
-func (t *Topology) ApplyHealth(changes []HealthChange, now time.Time) {
+func (m *HealthMonitor) Apply(changes []HealthChange, now time.Time) {
 	pools := make(map[*Pool]bool)
 	before := make([]upstream.Health, len(changes))
 	for i, c := range changes {
@@ -56,30 +72,30 @@ func (t *Topology) ApplyHealth(changes []HealthChange, now time.Time) {
 		p.update(now)
 	}
 	for i, c := range changes {
-		t.logHealth(c, before[i])
+		m.log.logHealth(c, before[i])
 		if c.Health == upstream.Down {
-			t.closeDown(c.Pool, c.Backend, now)
+			m.closeDown(c.Pool, c.Backend, now)
 			c.Pool.RefreshSources()
 		}
 	}
 	for p := range pools {
-		t.reviewGrace(p, now)
+		m.reviewGrace(p, now)
 	}
 }
 
 // closeDown closes the connections to a backend that went down, if the pool's options say so. HTTP requests always
 // leave an unresponsive backend.
-func (t *Topology) closeDown(p *Pool, b *Backend, now time.Time) {
+func (m *HealthMonitor) closeDown(p *Pool, b *Backend, now time.Time) {
 	if b.service.Protocol == plan.HTTP && p.unresponsive(b) {
 		b.live.SetSilent()
-		t.http.server.LeaveSilent(b.live)
+		m.closer.http.LeaveSilent(b.live)
 	}
 	switch {
 	case !p.Options().CloseOnDown || b.stillReplica():
 	case p.keepsSessions(b):
 		p.inGrace, b.graceEnd = append(p.inGrace, b), now.Add(sessionGrace)
 	default:
-		t.closeBackend(b, accesslog.BackendDown)
+		m.closer.closeBackend(b, accesslog.BackendDown)
 	}
 }
 
@@ -105,16 +121,16 @@ var noResponse = []error{
 	context.DeadlineExceeded, os.ErrDeadlineExceeded, syscall.ETIMEDOUT, syscall.EHOSTUNREACH, syscall.ENETUNREACH,
 }
 
-// Delegate makes a cluster decide on the health of backends. The first call must come before the first Apply.
-func (t *Topology) Delegate(d ClusterDelegate) {
-	t.cluster, t.probes.onProbe = d, d.ProbeChanged
+// Delegate makes a cluster decide on the health of backends. The first call must come before the first plan.
+func (m *HealthMonitor) Delegate(d ClusterDelegate) {
+	m.cluster, m.onProbe = d, d.ProbeChanged
 }
 
 // EndDelegation undoes Delegate: every checker probes on its own schedule again, and decides alone.
-func (t *Topology) EndDelegation() {
-	t.cluster = nil
+func (m *HealthMonitor) EndDelegation() {
+	m.cluster = nil
 	var changes []HealthChange
-	for _, p := range t.pools {
+	for _, p := range m.pools {
 		for _, b := range p.backends {
 			if b.checker == nil {
 				continue
@@ -127,7 +143,7 @@ func (t *Topology) EndDelegation() {
 			}
 		}
 	}
-	t.ApplyHealth(changes, time.Now())
+	m.Apply(changes, time.Now())
 }
 
 // A server that stops responding to its role check may still serve its sessions: Patroni restarts, or Redis runs a slow
@@ -154,29 +170,48 @@ func (p *Pool) keepsSessions(b *Backend) bool {
 }
 
 // reviewGrace closes the sessions of backends whose grace period has ended, and repeats while any backend is left.
-func (t *Topology) reviewGrace(p *Pool, now time.Time) {
+func (m *HealthMonitor) reviewGrace(p *Pool, now time.Time) {
 	p.inGrace = slices.DeleteFunc(p.inGrace, func(b *Backend) bool {
 		switch {
 		case b.live.Health() != upstream.Down || b.stillReplica():
 		case now.Before(b.graceEnd) && p.keepsSessions(b):
 			return false
 		default:
-			t.closeBackend(b, accesslog.BackendDown)
+			m.closer.closeBackend(b, accesslog.BackendDown)
 		}
 		return true
 	})
 	if len(p.inGrace) > 0 && p.graceTimer == nil {
 		p.graceTimer = time.AfterFunc(GraceInterval, func() {
-			t.loop.Call(func() {
+			m.loop.Call(func() {
 				p.graceTimer = nil
-				t.reviewGrace(p, time.Now())
+				m.reviewGrace(p, time.Now())
 			})
 		})
 	}
 }
 
+// handleFailures reacts to the failed connections that event loops have flagged in the pools.
+func (m *HealthMonitor) handleFailures() {
+	for _, p := range m.pools {
+		if p.outdated.Load() && !p.refreshed {
+			p.RefreshSources()
+		}
+		if p.panicEnded {
+			p.panicEnded = false
+			m.closeAfterPanic(p)
+		}
+		if p.ejectionDue.Load() {
+			m.eject(p, time.Now())
+		}
+	}
+	if m.cluster != nil {
+		m.cluster.ConnectsFailed(time.Now())
+	}
+}
+
 // eject updates a pool that has backends to eject, and logs them.
-func (t *Topology) eject(p *Pool, now time.Time) {
+func (m *HealthMonitor) eject(p *Pool, now time.Time) {
 	before := make([]int64, len(p.backends))
 	for i, b := range p.backends {
 		before[i] = b.live.Status().Ejections
@@ -188,24 +223,24 @@ func (t *Topology) eject(p *Pool, now time.Time) {
 			if b.service.Protocol == plan.UDP {
 				text = "server is ejected after refused datagrams"
 			}
-			t.backendLog(b).Warn(text, "until", status.EjectedUntil)
-			t.loop.Events.Warning(backendEvent("ejected", b, text))
+			m.log.backendLog(b).Warn(text, "until", status.EjectedUntil)
+			m.loop.Events.Warning(backendEvent("ejected", b, text))
 		}
 	}
 }
 
 // closeAfterPanic applies CloseOnDown to the connections that panic mode has sent to backends that are down.
-func (t *Topology) closeAfterPanic(p *Pool) {
+func (m *HealthMonitor) closeAfterPanic(p *Pool) {
 	for _, b := range p.backends {
 		if p.Options().CloseOnDown && b.live.Health() == upstream.Down {
-			t.closeBackend(b, accesslog.BackendDown)
+			m.closer.closeBackend(b, accesslog.BackendDown)
 		}
 	}
 }
 
 // logPanics logs the pools that have entered or left panic mode.
-func (t *Topology) logPanics() {
-	for key, p := range t.pools {
+func (m *HealthMonitor) logPanics() {
+	for key, p := range m.pools {
 		stats := p.live.Stats()
 		if stats.Panic == p.inPanic {
 			continue
@@ -216,8 +251,8 @@ func (t *Topology) logPanics() {
 			text = "panic mode: health of servers is ignored, fewer than panicThreshold percent are healthy"
 		}
 		event := admin.Event{Kind: "panic-mode", Service: key.Name, Protocol: string(key.Protocol), Text: text}
-		t.loop.Events.Warning(event)
-		t.log.Warn(text, "service", key.Name, "healthy", stats.Usable, "servers", stats.Backends,
+		m.loop.Events.Warning(event)
+		m.loop.Log.Warn(text, "service", key.Name, "healthy", stats.Usable, "servers", stats.Backends,
 			"panic_threshold", p.Options().PanicThreshold)
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/health"
+	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -16,40 +17,43 @@ var loginRemedies = map[string]string{
 	"redis": "correct the check's user and password; the user needs the commands ROLE and INFO",
 }
 
+// healthLog writes changes of health to the log and to the events.
+type healthLog struct{ loop *control.Loop }
+
 // logCheckWarning logs a problem that a check has found. It is called on the checker's goroutine.
-func (t *Topology) logCheckWarning(b *Backend, kind string, status health.Status) {
+func (l healthLog) logCheckWarning(b *Backend, kind string, status health.Status) {
 	if !status.Conflict {
 		details := []any{"cause", status.Warning}
 		if status.Rejected {
 			details = append(details, "remedy", loginRemedies[kind])
 		}
-		t.backendLog(b).Warn("health check needs attention", details...)
+		l.backendLog(b).Warn("health check needs attention", details...)
 		return
 	}
-	t.backendLog(b).Error("role conflict", "cause", status.Warning)
-	t.loop.Events.Warning(backendEvent("role-conflict", b, status.Warning))
+	l.backendLog(b).Error("role conflict", "cause", status.Warning)
+	l.loop.Events.Warning(backendEvent("role-conflict", b, status.Warning))
 }
 
 // logHealth writes a change to the log and to the events.
-func (t *Topology) logHealth(c HealthChange, before upstream.Health) {
-	log, cause := t.backendLog(c.Backend), ""
+func (l healthLog) logHealth(c HealthChange, before upstream.Health) {
+	log, cause := l.backendLog(c.Backend), ""
 	if c.Cause != "" {
 		log, cause = log.With("cause", c.Cause), ": "+c.Cause
 	}
 	switch check := c.Backend.lastStatus(); {
 	case c.Health == upstream.Down && check.Standby:
-		logCause(t, c.Backend, health.Status{}, check)
+		l.logCause(c.Backend, health.Status{}, check)
 	case c.Health == upstream.Down:
 		log.Warn("backend is down")
-		t.loop.Events.Warning(backendEvent("backend-down", c.Backend, "server is down"+cause))
+		l.loop.Events.Warning(backendEvent("backend-down", c.Backend, "server is down"+cause))
 	case c.Health == upstream.Up || before == upstream.Down:
 		log.Info("backend is up")
-		t.loop.Events.Info(backendEvent("backend-up", c.Backend, "server is up"+cause))
+		l.loop.Events.Info(backendEvent("backend-up", c.Backend, "server is up"+cause))
 	}
 }
 
-func (t *Topology) backendLog(b *Backend) *slog.Logger {
-	log := t.log.With("service", b.service.Name, "backend", upstream.Show(b.live.Addr()))
+func (l healthLog) backendLog(b *Backend) *slog.Logger {
+	log := l.loop.Log.With("service", b.service.Name, "backend", upstream.Show(b.live.Addr()))
 	if name := b.live.Endpoint().Name; name != "" {
 		log = log.With("name", name)
 	}
@@ -57,14 +61,14 @@ func (t *Topology) backendLog(b *Backend) *slog.Logger {
 }
 
 // logCause reports the new reason why a server fails its check. It is safe on any goroutine.
-func logCause(t *Topology, b *Backend, before, after health.Status) {
-	switch log, cause := t.backendLog(b), after.Err.Error(); {
+func (l healthLog) logCause(b *Backend, before, after health.Status) {
+	switch log, cause := l.backendLog(b), after.Err.Error(); {
 	case after.Standby:
 		log.Info("server is on standby", "role", after.Role)
-		t.loop.Events.Info(backendEvent("standby", b, "server is on standby: its role is "+string(after.Role)))
+		l.loop.Events.Info(backendEvent("standby", b, "server is on standby: its role is "+string(after.Role)))
 	case before.Standby:
 		log.Warn("standby is down", "cause", cause)
-		t.loop.Events.Warning(backendEvent("backend-down", b, "standby is down: "+cause))
+		l.loop.Events.Warning(backendEvent("backend-down", b, "standby is down: "+cause))
 	default:
 		log.Warn("server is still down, for another cause", "cause", cause)
 	}

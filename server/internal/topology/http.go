@@ -61,3 +61,15 @@ func (t *Topology) CloseIdleHTTP() {
 		e.RetireOver(t.plan.Entrypoints[name].Grace/2, true)
 	}
 }
+
+// wantedHTTP3 returns the settings of the entrypoints that serve HTTP/3 in the active plan.
+func (t *Topology) wantedHTTP3() map[string]http3Listener {
+	wanted := make(map[string]http3Listener)
+	for name, p := range t.plan.Entrypoints {
+		e, http := t.entrypoints[name], t.http.entrypoints[name]
+		if p.HTTP3 != nil && e != nil && http != nil && len(e.addrs) > 0 {
+			wanted[name] = http3Listener{plan: *p.HTTP3, addr: e.addrs[0], entrypoint: http, tcp: e.live}
+		}
+	}
+	return wanted
+}

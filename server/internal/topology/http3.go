@@ -2,18 +2,20 @@ package topology
 
 import (
 	"cmp"
+	"log/slog"
 	"net/netip"
 	"slices"
 	"time"
 
 	"github.com/weirlb/weir/internal/http3"
+	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
 // http3State holds the HTTP/3 listeners.
 type http3State struct {
-	topology  *Topology
+	log       *slog.Logger
 	listeners map[string]http3Listener // by entrypoint
 	stopped   []http3.Listener         // may still be serving their last requests
 	resetKey  [32]byte                 // for stateless resets
@@ -25,6 +27,7 @@ type http3Listener struct {
 	plan       plan.HTTP3
 	addr       netip.AddrPort
 	entrypoint *exchange.Entrypoint
+	tcp        *l4.Entrypoint  // limits the connections
 	counters   *http3.Counters // carried over from the previous listener
 }
 
@@ -32,38 +35,27 @@ type http3Listener struct {
 const ReplacedHTTP3Grace = 10 * time.Second
 
 // update opens and closes listeners after a reload. An unchanged listener keeps its connections.
-func (h *http3State) update() {
+func (h *http3State) update(wanted map[string]http3Listener) {
 	counters := make(map[string]*http3.Counters)
 	for name, l := range h.listeners {
 		counters[name] = l.counters
-		want, ok := h.wanted(name)
+		want, ok := wanted[name]
 		if !ok || want.plan != l.plan || want.addr != l.addr || want.entrypoint != l.entrypoint {
 			h.stop(name, http3.EntrypointClosed, ReplacedHTTP3Grace)
 		}
 	}
-	for name := range h.topology.plan.Entrypoints {
-		want, ok := h.wanted(name)
-		if _, open := h.listeners[name]; open || !ok {
+	for name, want := range wanted {
+		if _, open := h.listeners[name]; open {
 			continue
 		}
 		want.counters = cmp.Or(counters[name], new(http3.Counters))
 		want.Listener = http3.Listen(http3.Options{
 			Addr: want.addr, Port: want.plan.AdvertisedPort, EarlyData: want.plan.EarlyData,
-			Entrypoint: want.entrypoint, Limit: h.topology.entrypoints[name].live.QUICConns(),
-			Counters: want.counters, ResetKey: h.resetKey, Log: h.topology.log,
+			Entrypoint: want.entrypoint, Limit: want.tcp.QUICConns(),
+			Counters: want.counters, ResetKey: h.resetKey, Log: h.log,
 		})
 		h.listeners[name] = want
 	}
-}
-
-// wanted returns the HTTP/3 settings of an entrypoint in the active plan. ok is false if it does not serve HTTP/3.
-func (h *http3State) wanted(name string) (l http3Listener, ok bool) {
-	t := h.topology
-	p, e, http := t.plan.Entrypoints[name].HTTP3, t.entrypoints[name], t.http.entrypoints[name]
-	if p == nil || e == nil || http == nil || len(e.addrs) == 0 {
-		return l, false
-	}
-	return http3Listener{plan: *p, addr: e.addrs[0], entrypoint: http}, true
 }
 
 // stop stops an entrypoint's listener, if any. Requests in flight have the grace period to finish.

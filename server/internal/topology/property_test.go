@@ -205,7 +205,7 @@ func visible(t *rapid.T, topo *Topology) string {
 	}
 	fmt.Fprintf(&b, "http middlewares %v services %v routers %v transports %v\n", control.SortedKeys(topo.http.middlewares), control.SortedKeys(topo.http.services),
 		control.SortedKeys(topo.http.routers), control.SortedKeys(topo.http.transports))
-	fmt.Fprintf(&b, "resolvers %v\n", control.SortedKeys(topo.resolvers))
+	fmt.Fprintf(&b, "resolvers %v\n", control.SortedKeys(topo.discovery.resolvers))
 	fmt.Fprintf(&b, "udp services %v\n", plan.SortedKeys(topo.udpServices))
 	fmt.Fprintf(&b, "middlewares %v services %v tls %v certificates %d\n", plan.SortedKeys(topo.middlewares), plan.SortedKeys(topo.services),
 		control.SortedKeys(topo.tls.Configs()), len(topo.tls.Certificates().Fallback))
@@ -213,7 +213,7 @@ func visible(t *rapid.T, topo *Topology) string {
 		p := topo.pools[name]
 		fmt.Fprintf(&b, "pool %s %+v\n", name, p.live.Options())
 		for _, s := range p.sources {
-			if s.cancel == nil || s.resolver != topo.resolvers[s.plan.Resolver] {
+			if s.cancel == nil || s.resolver != topo.discovery.resolvers[s.plan.Resolver] {
 				t.Fatalf("a source of pool %s does not run, or asks by a resolver that is not in force", name)
 			}
 			fmt.Fprintf(&b, "  source %s resolver=%q\n", s.plan.Name(), s.plan.Resolver)

@@ -45,7 +45,7 @@ func (t *Topology) UpdateProvidedServers(services []plan.ServiceKey,
 			if len(servers.Endpoints) == 0 {
 				u.Status.Outcome = discovery.Empty
 			}
-			changes = append(changes, t.updateSource(p, s, u, now))
+			changes = append(changes, t.discovery.updateSource(p, s, u, now))
 		}
 	}
 	if len(changes) == 0 {
@@ -53,7 +53,7 @@ func (t *Topology) UpdateProvidedServers(services []plan.ServiceKey,
 	}
 	slices.SortFunc(changes, func(a, b sourceChange) int { return a.key.Compare(b.key) })
 	for _, c := range changes {
-		t.logSourceChange(c)
+		t.discovery.logSourceChange(c)
 	}
 	beforePublish()
 	t.Publish()

@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"log/slog"
 	"slices"
 	"time"
 
@@ -17,34 +18,40 @@ type rebalancing struct {
 	stop  func()              // keeps the remaining connections open
 }
 
+// rebalancer advances the rebalancing of pools.
+type rebalancer struct {
+	log    *slog.Logger
+	closer *ConnCloser
+}
+
 // rebalance starts, restarts or ends the move of a pool's connections.
-func (t *Topology) rebalance(p *Pool, now time.Time) {
+func (rb rebalancer) rebalance(p *Pool, trialEnd, now time.Time) {
 	r := &p.rebalancing
 	if r.moves != nil && !now.Before(r.until) {
-		t.endRebalance(p)
+		rb.endRebalance(p)
 	}
 	joined, next := p.joined(now)
 	if r.moves != nil && !slices.Equal(joined, r.to) { // another server has joined, or a server is no longer usable
 		stopped := *r
 		p.stopRebalance()
-		t.logRebalance(p, &stopped, "stopped moving connections to new servers")
+		rb.logRebalance(p, &stopped, "stopped moving connections to new servers")
 	}
 	switch {
 	case r.moves != nil:
 		r.due = control.Earlier(next, r.until)
 	case len(joined) == 0:
 		r.due = next
-	case now.Before(t.trialEnd): // a rollback may soon remove the new servers
-		r.due = control.Earlier(next, t.trialEnd)
+	case now.Before(trialEnd): // a rollback may soon remove the new servers
+		r.due = control.Earlier(next, trialEnd)
 	default:
 		r.to = joined
-		t.startRebalance(p, now)
+		rb.startRebalance(p, now)
 		r.due = control.Earlier(next, r.until)
 	}
 }
 
 // startRebalance begins to end the surplus connections of the other servers.
-func (t *Topology) startRebalance(p *Pool, now time.Time) {
+func (rb rebalancer) startRebalance(p *Pool, now time.Time) {
 	all, to := make(map[*upstream.Backend]bool), make([]*upstream.Backend, len(p.rebalancing.to))
 	for _, b := range p.backends {
 		all[b.live] = true
@@ -55,34 +62,35 @@ func (t *Topology) startRebalance(p *Pool, now time.Time) {
 	}
 	until := now.Add(p.Options().Rebalance)
 	r.moves = p.live.Rebalance(to)
-	r.stop = t.endBackendConns(connFilter{protocol: p.service.Protocol, backends: all, moves: r.moves}, now, until)
+	filter := connFilter{protocol: p.service.Protocol, backends: all, moves: r.moves}
+	r.stop = rb.closer.endBackendConns(filter, now, until)
 	r.until = until.Add(forceCloseDelay)
 	if _, surplus := r.moves.Progress(); surplus == 0 {
-		t.endRebalance(p)
+		rb.endRebalance(p)
 		return
 	}
-	t.logRebalance(p, r, "moving connections to new servers")
+	rb.logRebalance(p, r, "moving connections to new servers")
 }
 
 // endRebalance records that the servers have their share. Clients that reconnect later are still sent to them.
-func (t *Topology) endRebalance(p *Pool) {
+func (rb rebalancer) endRebalance(p *Pool) {
 	r := &p.rebalancing
 	for _, b := range r.to {
 		b.balanced = b.live.Status().Since
 	}
 	if _, surplus := r.moves.Progress(); surplus > 0 {
-		t.logRebalance(p, r, "moved connections to new servers")
+		rb.logRebalance(p, r, "moved connections to new servers")
 	}
 	r.moves, r.until = nil, time.Time{}
 }
 
-func (t *Topology) logRebalance(p *Pool, r *rebalancing, text string) {
+func (rb rebalancer) logRebalance(p *Pool, r *rebalancing, text string) {
 	var servers []string
 	for _, b := range r.to {
 		servers = append(servers, upstream.Show(b.live.Addr()))
 	}
 	moved, surplus := r.moves.Progress()
-	t.log.Info(text, "service", p.service.Name, "backends", servers, "moved", moved, "surplus", surplus)
+	rb.log.Info(text, "service", p.service.Name, "backends", servers, "moved", moved, "surplus", surplus)
 }
 
 // joined returns the servers that have joined, are past their slow start, and do not have their share yet. next is when

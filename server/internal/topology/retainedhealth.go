@@ -23,28 +23,31 @@ type retainedHealth struct {
 	inherited *backendState // nil unless the health comes from the predecessor
 }
 
-func (t *Topology) retainHealth(b *Backend, now time.Time) {
-	if b.status != nil && b.status.Health != upstream.Unknown && len(t.retained) < maxRetainedHealth {
-		t.retained[b.live.Key()] = retainedHealth{status: *b.status, until: now.Add(retainedHealthTTL)}
+// healthCache holds the health of the backends that no pool has at present.
+type healthCache map[upstream.Key]retainedHealth
+
+func (c healthCache) retain(b *Backend, now time.Time) {
+	if b.status != nil && b.status.Health != upstream.Unknown && len(c) < maxRetainedHealth {
+		c[b.live.Key()] = retainedHealth{status: *b.status, until: now.Add(retainedHealthTTL)}
 	}
 }
 
 // newBackend creates a backend, with the retained health of an earlier backend at the same address.
-func (t *Topology) newBackend(service plan.ServiceKey, e upstream.Endpoint, now time.Time) *Backend {
+func (c healthCache) newBackend(service plan.ServiceKey, e upstream.Endpoint, upgrading bool, now time.Time) *Backend {
 	b := &Backend{service: service, live: upstream.NewBackend(service.String(), e)}
-	r := t.retained[b.live.Key()]
-	delete(t.retained, b.live.Key())
+	r := c[b.live.Key()]
+	delete(c, b.live.Key())
 	if now.Before(r.until) {
 		b.status = new(r.status)
 		b.live.SetHealth(r.status.Health, now)
 	}
-	if r.inherited != nil && t.inherited.addrs != nil { // after the takeover, the state is too old to prove a role
+	if r.inherited != nil && upgrading { // after the takeover, the state is too old to prove a role
 		b.inheritedRole, b.decision = r.inherited.CheckedRole, new(r.inherited.Decision)
 		b.live.SetInService(r.inherited.InService)
 	}
 	return b
 }
 
-func (t *Topology) dropExpiredHealth(now time.Time) {
-	maps.DeleteFunc(t.retained, func(_ upstream.Key, r retainedHealth) bool { return !now.Before(r.until) })
+func (c healthCache) dropExpired(now time.Time) {
+	maps.DeleteFunc(c, func(_ upstream.Key, r retainedHealth) bool { return !now.Before(r.until) })
 }

@@ -1,6 +1,7 @@
 package topology
 
 import (
+	"iter"
 	"net/netip"
 	"strings"
 	"time"
@@ -89,16 +90,62 @@ func (h primariesHost) UpdateRoles() {
 
 func (h primariesHost) Collected(entries primaries.Entries) {
 	t := h.topology
-	if t.cluster != nil {
-		t.cluster.PublishPrimaries(entries)
+	if t.health.cluster != nil {
+		t.health.cluster.PublishPrimaries(entries)
 	}
 	// A former primary that is no longer listed has no health check that would close its sessions.
 	for _, item := range t.drains.draining {
 		if b := item.backend; b != nil {
 			want, primary := t.plan.Pool(b.service), entries[b.service].Record.Addr
 			if want.ElectsPrimary() && want.Options.CloseOnDown && primary.IsValid() && primary != b.live.Addr() {
-				t.closeBackend(b, accesslog.BackendDown)
+				t.closer.closeBackend(b, accesslog.BackendDown)
 			}
 		}
 	}
+}
+
+// setStandby applies the plan's settings, which may be nil. They take effect with the pool's next update.
+func setStandby(t *Topology, p *Pool, want *plan.Standby) {
+	if want == nil {
+		p.standby = nil
+		return
+	}
+	if p.standby == nil {
+		p.standby = &StandbyPool{Pool: p, closer: &t.closer, primaries: t.primaries}
+		t.primaries.SyncSoon()
+	}
+	p.standby.settings = *want
+	t.work.standby[p] = true
+}
+
+// StandbyPools yields the pools that use one server at a time.
+func StandbyPools(t *Topology) iter.Seq[*StandbyPool] {
+	return func(yield func(*StandbyPool) bool) {
+		for p := range t.work.standby {
+			if p.standby == nil || t.pools[p.service] != p {
+				delete(t.work.standby, p)
+				continue
+			}
+			if p.standby.enabled() != p.Options().ActiveStandby { // a probe has found out whether it is Galera
+				p.standby.Use(netip.AddrPort{}, false)
+			}
+			if p.Options().ActiveStandby && !yield(p.standby) {
+				return
+			}
+		}
+	}
+}
+
+// InheritStandby continues with the active server of the previous process. It returns nil if the service no longer uses
+// one server.
+func InheritStandby(t *Topology, service plan.ServiceKey, active netip.AddrPort, open bool) *StandbyPool {
+	p := t.pools[service]
+	if p == nil || p.standby == nil {
+		return nil
+	}
+	if p.standby.settings.IfMultiWriter {
+		p.peers.AssumeMultiWriter()
+	}
+	p.standby.Use(active, open)
+	return p.standby
 }

@@ -21,16 +21,16 @@ func TestRetainedHealthExpires(t *testing.T) {
 	k := upstream.Key{Service: "app", Addr: netip.MustParseAddrPort("10.0.0.1:1")}
 	m := &Backend{live: upstream.NewBackend("app", upstream.Endpoint{Addr: k.Addr})}
 	m.status = &health.Status{Health: upstream.Down}
-	topo.retainHealth(m, now)
-	topo.dropExpiredHealth(now.Add(retainedHealthTTL - time.Second))
+	topo.retained.retain(m, now)
+	topo.retained.dropExpired(now.Add(retainedHealthTTL - time.Second))
 	if len(topo.retained) != 1 {
 		t.Fatal("it is forgotten too soon")
 	}
-	if got := topo.newBackend(plan.TCP.Key("app"), upstream.Endpoint{Addr: k.Addr}, now.Add(retainedHealthTTL)); got.live.Health() != upstream.Unknown {
+	if got := topo.retained.newBackend(plan.TCP.Key("app"), upstream.Endpoint{Addr: k.Addr}, false, now.Add(retainedHealthTTL)); got.live.Health() != upstream.Unknown {
 		t.Errorf("it is %v by what is too old", got.live.Health())
 	}
-	topo.retainHealth(m, now)
-	topo.dropExpiredHealth(now.Add(retainedHealthTTL))
+	topo.retained.retain(m, now)
+	topo.retained.dropExpired(now.Add(retainedHealthTTL))
 	if len(topo.retained) != 0 {
 		t.Error("it is not forgotten")
 	}
@@ -50,13 +50,13 @@ func TestFirstEmptyAnswerOfNewSource(t *testing.T) {
 		u := discovery.Update{Status: s.status}
 		u.Status.Outcome, u.Status.Answered = o, time.Now()
 		u.Status.Counters.Count(o)
-		if _, ok := topo.applySourceUpdate(p, s, u, time.Now()); !ok || len(p.backends) != want {
+		if _, ok := topo.discovery.applySourceUpdate(p, s, u, time.Now()); !ok || len(p.backends) != want {
 			t.Errorf("after %v: %v, %d backends, want %d", o, ok, len(p.backends), want)
 		}
 	}
 	update(discovery.Empty, 1)
 	update(discovery.Empty, 0)
-	if _, ok := topo.applySourceUpdate(p, &source{}, discovery.Update{}, time.Now()); ok {
+	if _, ok := topo.discovery.applySourceUpdate(p, &source{}, discovery.Update{}, time.Now()); ok {
 		t.Error("a source that nobody asks is listened to")
 	}
 }
@@ -73,7 +73,7 @@ func TestUnchangedAnswerChangesNothing(t *testing.T) {
 		t.Helper()
 		u := discovery.Update{Endpoints: []upstream.Endpoint{{Addr: netip.MustParseAddrPort("10.0.0.1:1"), Weight: weight}}}
 		u.Status.Outcome, u.Status.Answered = discovery.OK, time.Now()
-		c, ok := topo.applySourceUpdate(p, s, u, time.Now())
+		c, ok := topo.discovery.applySourceUpdate(p, s, u, time.Now())
 		if !ok {
 			t.Fatal("it is not listened to")
 		}
@@ -99,7 +99,7 @@ func TestSourceFailuresAreLogged(t *testing.T) {
 		before := from.status
 		from.status.Outcome, from.status.Error = o, wrong
 		already := len(log.String())
-		topo.logSourceChange(sourceChange{key: plan.TCP.Key("app"), source: from, before: before})
+		topo.discovery.logSourceChange(sourceChange{key: plan.TCP.Key("app"), source: from, before: before})
 		return log.String()[already:]
 	}
 	for _, step := range []struct {

@@ -10,12 +10,50 @@ import (
 	"github.com/weirlb/weir/discovery"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/primaries"
 	"github.com/weirlb/weir/upstream"
 )
 
+// SourceManager runs the discovery sources of all pools, and decides which of their results to use.
+type SourceManager struct {
+	loop      *control.Loop
+	host      sourceHost
+	primaries *primaries.Registry
+	provided  func(plan.ProvidedService) []upstream.Endpoint // see Options.Provided
+
+	resolvers  map[string]*discovery.Resolver
+	files      *discovery.Watcher // shared by all file sources
+	dnsResults *dnsResults
+	keptTimer  *time.Timer // nil unless a review of kept servers is scheduled
+}
+
+// sourceHost is what a SourceManager needs from the Topology.
+type sourceHost interface {
+	Plan() *plan.Plan
+	Pool(plan.ServiceKey) *Pool
+	View() *View
+	Publish()
+	sources(yield func(*Pool, *source) bool)
+	refill(p *Pool, s *source, now time.Time) sourceChange
+}
+
+func newSourceManager(loop *control.Loop, host sourceHost, registry *primaries.Registry) *SourceManager {
+	return &SourceManager{
+		loop:       loop,
+		host:       host,
+		primaries:  registry,
+		resolvers:  make(map[string]*discovery.Resolver),
+		files:      &discovery.Watcher{Failed: control.WarnPolling(loop.Log, "discovery files")},
+		dnsResults: newDNSResults(loop, host.View),
+	}
+}
+
+// start reads the saved DNS results, and keeps them current.
+func (m *SourceManager) start(stateDir string) { m.dnsResults.start(stateDir, m.stopWaiting) }
+
 // startSource starts a source, whose results are applied on the control goroutine.
-func (t *Topology) startSource(p *Pool, s *source) error {
-	provider, err := s.plan.NewProvider(s.resolver, t.files)
+func (m *SourceManager) startSource(p *Pool, s *source) error {
+	provider, err := s.plan.NewProvider(s.resolver, m.files)
 	if err != nil {
 		return err
 	}
@@ -27,10 +65,10 @@ func (t *Topology) startSource(p *Pool, s *source) error {
 	go func() {
 		defer close(s.done)
 		provider.Run(ctx, func(u discovery.Update) {
-			t.loop.Send(ctx, func() {
-				if change, ok := t.applySourceUpdate(p, s, u, time.Now()); ok {
-					t.finishSourceChange(change)
-					t.dnsResults.noteLookup(s)
+			m.loop.Send(ctx, func() {
+				if change, ok := m.applySourceUpdate(p, s, u, time.Now()); ok {
+					m.finishSourceChange(change)
+					m.dnsResults.noteLookup(s)
 				}
 			})
 		})
@@ -39,28 +77,29 @@ func (t *Topology) startSource(p *Pool, s *source) error {
 }
 
 // finishSourceChange logs and publishes the effect of a source's result.
-func (t *Topology) finishSourceChange(change sourceChange) {
-	t.logSourceChange(change)
+func (m *SourceManager) finishSourceChange(change sourceChange) {
+	m.logSourceChange(change)
 	if change.isVisible() {
-		t.Publish()
+		m.host.Publish()
 	}
 }
 
 // applySourceUpdate applies a source's result to its pool. It returns false if the source has been removed.
-func (t *Topology) applySourceUpdate(p *Pool, s *source, u discovery.Update, now time.Time) (c sourceChange, ok bool) {
-	if t.pools[p.service] != p || !slices.Contains(p.sources, s) {
+func (m *SourceManager) applySourceUpdate(p *Pool, s *source, u discovery.Update, now time.Time) (
+	c sourceChange, ok bool) {
+	if m.host.Pool(p.service) != p || !slices.Contains(p.sources, s) {
 		return c, false
 	}
-	return t.updateSource(p, s, u, now), true
+	return m.updateSource(p, s, u, now), true
 }
 
 // updateSource applies the result of one of a pool's sources.
-func (t *Topology) updateSource(p *Pool, s *source, u discovery.Update, now time.Time) (c sourceChange) {
+func (m *SourceManager) updateSource(p *Pool, s *source, u discovery.Update, now time.Time) (c sourceChange) {
 	p.invalidateView()
 	p.refreshed = false
 	p.outdated.Store(false)
 	if s.awaitsFirstLookup() { // elections wait for the first lookup, even if it changes nothing
-		defer p.updateRoles(t.primaries, t.plan.Pool(p.service))
+		defer p.updateRoles(m.primaries, m.host.Plan().Pool(p.service))
 	}
 	before := s.status
 	c = sourceChange{key: p.service, source: s, before: before}
@@ -68,8 +107,8 @@ func (t *Topology) updateSource(p *Pool, s *source, u discovery.Update, now time
 	// A single empty result may be an error, so inherited backends survive it. A file yields only one result.
 	firstEmpty := s.plan.File == "" && u.Status.Outcome == discovery.Empty && u.Status.Counters.Empty < 2
 	defer p.endDiscovery(now)
-	if u.Status.Answered.IsZero() && s.resolver != nil && t.dnsResults.restore(p, s, now) {
-		c = t.refill(p, s, now)
+	if u.Status.Answered.IsZero() && s.resolver != nil && m.restoreSaved(p, s, now) {
+		c = m.host.refill(p, s, now)
 		c.before = before
 	}
 	if u.Status.Answered.IsZero() || s.inherited && firstEmpty {
@@ -86,18 +125,18 @@ func (t *Topology) updateSource(p *Pool, s *source, u discovery.Update, now time
 	}
 	s.result = set
 	if s.updateKept(p, now); len(s.previous) > 0 {
-		t.scheduleReview()
+		m.scheduleReview()
 	}
-	c = t.refill(p, s, now)
+	c = m.host.refill(p, s, now)
 	c.before, c.kept = before, first && len(s.kept) > 0
 	return c
 }
 
 // logSourceChange logs changed backends, and a source that starts or stops failing. A result that is held back because
 // it omits more than half of the backends counts as a partial failure.
-func (t *Topology) logSourceChange(c sourceChange) {
+func (m *SourceManager) logSourceChange(c sourceChange) {
 	status := c.source.status
-	log := t.log.With("service", c.key.Name, "source", c.source.plan.Name())
+	log := m.loop.Log.With("service", c.key.Name, "source", c.source.plan.Name())
 	if c.kept {
 		var kept []string
 		for _, e := range c.source.kept {
@@ -129,16 +168,16 @@ func (t *Topology) logSourceChange(c sourceChange) {
 // updateSources replaces the sources of a pool. Sources with an unchanged query keep running. The first new source
 // inherits the backends of the removed sources until it has a result, so that the pool is not empty in the meantime. If
 // there are no such backends, it inherits listed, the static servers of the previous plan.
-func (t *Topology) updateSources(p *Pool, want *plan.Pool, listed []upstream.Endpoint) {
+func (m *SourceManager) updateSources(p *Pool, want *plan.Pool, listed []upstream.Endpoint) {
 	p.invalidateView()
 	before := p.sources
 	p.sources = nil
 	var fresh []*source
 	for _, planned := range want.Sources {
-		resolver := t.resolvers[planned.Resolver]
+		resolver := m.resolvers[planned.Resolver]
 		s := takeSource(&before, planned, resolver)
 		if s == nil {
-			s = &source{plan: planned, resolver: resolver, result: t.knownEndpoints([]plan.Source{planned})}
+			s = &source{plan: planned, resolver: resolver, result: m.knownEndpoints([]plan.Source{planned})}
 			if planned.Provided == nil {
 				fresh = append(fresh, s)
 			}
@@ -158,21 +197,21 @@ func (t *Topology) updateSources(p *Pool, want *plan.Pool, listed []upstream.End
 			s.result, left = discovery.Union(left...), nil
 			s.inherited = len(s.result) > 0
 		}
-		if err := t.startSource(p, s); err != nil { // unreachable: Compile has created a source from the same values
-			t.log.Error("cannot start discovery source", "service", p.service.Name, "error", err)
+		if err := m.startSource(p, s); err != nil { // unreachable: Compile has created a source from the same values
+			m.loop.Log.Error("cannot start discovery source", "service", p.service.Name, "error", err)
 		}
 	}
 }
 
 // knownEndpoints returns the backends that need no lookup: the servers of providers, and names that this host resolves
 // without DNS, such as localhost.
-func (t *Topology) knownEndpoints(plans []plan.Source) (known []upstream.Endpoint) {
+func (m *SourceManager) knownEndpoints(plans []plan.Source) (known []upstream.Endpoint) {
 	for _, p := range plans {
 		switch {
 		case p.Provided != nil:
-			known = append(known, t.options.Provided(*p.Provided)...)
+			known = append(known, m.provided(*p.Provided)...)
 		case p.Host != nil:
-			known = append(known, p.WithOptions(t.resolvers[p.Resolver].OwnHost(p.Host.Options))...)
+			known = append(known, p.WithOptions(m.resolvers[p.Resolver].OwnHost(p.Host.Options))...)
 		}
 	}
 	return known
@@ -210,50 +249,50 @@ func takeSource(sources *[]*source, p plan.Source, r *discovery.Resolver) *sourc
 }
 
 // reviewKept removes the kept servers that are no longer needed, and repeats while any are left.
-func (t *Topology) reviewKept() {
-	t.keptTimer = nil
+func (m *SourceManager) reviewKept() {
+	m.keptTimer = nil
 	now := time.Now()
-	for p, s := range t.sources {
+	for p, s := range m.host.sources {
 		if len(s.previous) == 0 {
 			continue
 		}
 		before := s.kept
 		if s.updateKept(p, now); !slices.Equal(before, s.kept) {
-			t.finishSourceChange(t.refill(p, s, now))
+			m.finishSourceChange(m.host.refill(p, s, now))
 		}
 	}
-	t.scheduleReview()
+	m.scheduleReview()
 }
 
 // scheduleReview schedules reviewKept if any source has kept servers.
-func (t *Topology) scheduleReview() {
-	if t.keptTimer != nil {
+func (m *SourceManager) scheduleReview() {
+	if m.keptTimer != nil {
 		return
 	}
-	for _, p := range t.sorted {
-		if slices.ContainsFunc(p.sources, func(s *source) bool { return len(s.previous) > 0 }) {
-			t.keptTimer = time.AfterFunc(keptInterval, func() { t.loop.Call(t.reviewKept) })
+	for _, s := range m.host.sources {
+		if len(s.previous) > 0 {
+			m.keptTimer = time.AfterFunc(keptInterval, func() { m.loop.Call(m.reviewKept) })
 			return
 		}
 	}
 }
 
-// ConfirmSources accepts the last results of a service's sources, and returns how many kept servers this removes. It
+// Confirm accepts the last results of a service's sources, and returns how many kept servers this removes. It
 // must not be called on the control goroutine.
-func (t *Topology) ConfirmSources(want admin.ConfirmSources) (removed int, err error) {
+func (m *SourceManager) Confirm(want admin.ConfirmSources) (removed int, err error) {
 	err = fmt.Errorf("%w: no service with discovery is named %s", admin.ErrNoSuch, want.Service)
 	now := time.Now()
-	done := t.loop.Call(func() {
-		for p, s := range t.sources {
+	done := m.loop.Call(func() {
+		for p, s := range m.host.sources {
 			if !p.service.Matches(want.Service, want.Protocol) {
 				continue
 			}
 			err = nil
 			if len(s.previous) > 0 {
 				s.previous, s.kept = nil, nil
-				c := t.refill(p, s, now)
+				c := m.host.refill(p, s, now)
 				removed += len(c.removed)
-				t.finishSourceChange(c)
+				m.finishSourceChange(c)
 			}
 		}
 	})
@@ -261,30 +300,30 @@ func (t *Topology) ConfirmSources(want admin.ConfirmSources) (removed int, err e
 		return 0, control.ErrStopping
 	}
 	if err == nil {
-		t.loop.Settle(t.loop.Context())
-		t.log.Info("discovery results confirmed", "service", want.Service, "removed", removed, "by", want.By)
+		m.loop.Settle(m.loop.Context())
+		m.loop.Log.Info("discovery results confirmed", "service", want.Service, "removed", removed, "by", want.By)
 		text := fmt.Sprintf("discovery results confirmed; %d servers removed", removed)
-		t.loop.Events.Info(admin.Event{Kind: "order", Service: want.Service, Text: text, By: want.By})
+		m.loop.Events.Info(admin.Event{Kind: "order", Service: want.Service, Text: text, By: want.By})
 	}
 	return removed, err
 }
 
 // stopWaiting treats the unfinished first lookups of the sources with a saved result as failed. The lookups continue.
-func (r *dnsResults) stopWaiting() {
-	t, now := r.topology, time.Now()
+func (m *SourceManager) stopWaiting() {
+	now := time.Now()
 	silent := discovery.Status{Outcome: discovery.Failed, Asked: now, Error: "no response within " + dnsPatience.String()}
-	for p, s := range t.sources {
-		if _, ok := r.find(s, now); ok && s.awaitsFirstLookup() {
-			t.logSourceChange(t.updateSource(p, s, discovery.Update{Status: silent}, now))
+	for p, s := range m.host.sources {
+		if _, ok := m.dnsResults.find(m.host.Plan(), s, now); ok && s.awaitsFirstLookup() {
+			m.logSourceChange(m.updateSource(p, s, discovery.Update{Status: silent}, now))
 		}
 	}
-	t.Publish()
+	m.host.Publish()
 }
 
-// restore gives a source whose lookups have all failed its saved result, and removes that result after maxStale. It
+// restoreSaved gives a source whose lookups have all failed its saved result, and removes that result after maxStale. It
 // reports whether the source's result has changed.
-func (r *dnsResults) restore(p *Pool, s *source, now time.Time) (changed bool) {
-	saved, ok := r.find(s, now)
+func (m *SourceManager) restoreSaved(p *Pool, s *source, now time.Time) (changed bool) {
+	saved, ok := m.dnsResults.find(m.host.Plan(), s, now)
 	if !ok {
 		return false
 	}
@@ -301,7 +340,7 @@ func (r *dnsResults) restore(p *Pool, s *source, now time.Time) (changed bool) {
 		if left <= 0 {
 			set = nil
 		} else if now.Add(left).Before(s.status.Next) {
-			time.AfterFunc(left, func() { r.topology.loop.Call(func() { r.expire(p, s) }) })
+			time.AfterFunc(left, func() { m.loop.Call(func() { m.expireSaved(p, s) }) })
 		}
 	}
 	changed = !slices.Equal(set, s.result)
@@ -311,12 +350,12 @@ func (r *dnsResults) restore(p *Pool, s *source, now time.Time) (changed bool) {
 	return changed
 }
 
-// expire applies maxStale between two lookups.
-func (r *dnsResults) expire(p *Pool, s *source) {
+// expireSaved applies maxStale between two lookups.
+func (m *SourceManager) expireSaved(p *Pool, s *source) {
 	if !s.status.Answered.IsZero() {
 		return
 	}
-	if change, ok := r.topology.applySourceUpdate(p, s, discovery.Update{Status: s.status}, time.Now()); ok {
-		r.topology.finishSourceChange(change)
+	if change, ok := m.applySourceUpdate(p, s, discovery.Update{Status: s.status}, time.Now()); ok {
+		m.finishSourceChange(change)
 	}
 }

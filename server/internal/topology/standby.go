@@ -1,37 +1,24 @@
 package topology
 
 import (
-	"iter"
 	"net/netip"
 	"slices"
 	"time"
 
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/primaries"
 	"github.com/weirlb/weir/upstream"
 )
 
 // StandbyPool is a pool that uses one server at a time. Package standby chooses the server.
 type StandbyPool struct {
 	*Pool
-	topology *Topology
-	settings plan.Standby
-	active   netip.AddrPort // zero until a server has been chosen
-	open     bool           // the active server gets new connections
-}
-
-// setStandby applies the plan's settings, which may be nil. They take effect with the pool's next update.
-func setStandby(t *Topology, p *Pool, want *plan.Standby) {
-	if want == nil {
-		p.standby = nil
-		return
-	}
-	if p.standby == nil {
-		p.standby = &StandbyPool{Pool: p, topology: t}
-		t.primaries.SyncSoon()
-	}
-	p.standby.settings = *want
-	t.work.standby[p] = true
+	closer    *ConnCloser
+	primaries *primaries.Registry
+	settings  plan.Standby
+	active    netip.AddrPort // zero until a server has been chosen
+	open      bool           // the active server gets new connections
 }
 
 // enabled reports whether the pool must use one server. s may be nil.
@@ -52,44 +39,12 @@ func (s *StandbyPool) restrict(o *upstream.Options) {
 	}
 }
 
-// StandbyPools yields the pools that use one server at a time.
-func StandbyPools(t *Topology) iter.Seq[*StandbyPool] {
-	return func(yield func(*StandbyPool) bool) {
-		for p := range t.work.standby {
-			if p.standby == nil || t.pools[p.service] != p {
-				delete(t.work.standby, p)
-				continue
-			}
-			if p.standby.enabled() != p.Options().ActiveStandby { // a probe has found out whether it is Galera
-				p.standby.Use(netip.AddrPort{}, false)
-			}
-			if p.Options().ActiveStandby && !yield(p.standby) {
-				return
-			}
-		}
-	}
-}
-
-// InheritStandby continues with the active server of the previous process. It returns nil if the service no longer uses
-// one server.
-func InheritStandby(t *Topology, service plan.ServiceKey, active netip.AddrPort, open bool) *StandbyPool {
-	p := t.pools[service]
-	if p == nil || p.standby == nil {
-		return nil
-	}
-	if p.standby.settings.IfMultiWriter {
-		p.peers.AssumeMultiWriter()
-	}
-	p.standby.Use(active, open)
-	return p.standby
-}
-
 // FailbackAfter returns how long a preferred server must be up until it takes over, or zero.
 func (s *StandbyPool) FailbackAfter() time.Duration { return s.settings.FailbackAfter }
 
 // Complete reports whether the first lookups of the servers, and the records of the other nodes, have arrived.
 func (s *StandbyPool) Complete() bool {
-	return s.topology.primaries.Settled() && !slices.ContainsFunc(s.sources, (*source).awaitsFirstLookup)
+	return s.primaries.Settled() && !slices.ContainsFunc(s.sources, (*source).awaitsFirstLookup)
 }
 
 // Use sets the active server. New connections wait unless open is set.
@@ -117,9 +72,9 @@ func (s *StandbyPool) CloseStandbys() {
 			reason = accesslog.BackendDown
 		}
 		if s.service.Protocol == plan.HTTP {
-			s.topology.http.server.EndRequests(b, reason) // unlike closeBackend, it keeps the counters
+			s.closer.http.EndRequests(b, reason) // unlike closeBackend, it keeps the counters
 		} else {
-			s.topology.closeBackend(&Backend{service: s.service, live: b}, reason)
+			s.closer.closeBackend(&Backend{service: s.service, live: b}, reason)
 		}
 	}
 }

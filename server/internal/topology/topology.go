@@ -5,6 +5,9 @@
 // reload does not change keeps its object, and with it its connections, health and counters. Backends are identified by
 // service and address, entrypoints by name and address, and everything else by name.
 //
+// Topology holds the objects of the active plan. Between reloads, HealthMonitor, SourceManager and Drainer change the
+// pools, and end connections through ConnCloser. Their fields list all that they depend on.
+//
 // Only the control goroutine changes the topology. Other goroutines read an immutable View.
 package topology
 
@@ -23,7 +26,6 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
-	"github.com/weirlb/weir/discovery"
 	"github.com/weirlb/weir/internal/acme"
 	"github.com/weirlb/weir/internal/http3"
 	"github.com/weirlb/weir/internal/limit"
@@ -51,11 +53,8 @@ type Topology struct {
 	engine    *l4.Server
 	accessLog *accesslog.Writer
 	tracer    tracer
-	probes    probeState
-	files     *discovery.Watcher // shared by all file sources
 	primaries *primaries.Registry
-	wake      func()          // schedules handleFailures; event loops call it
-	cluster   ClusterDelegate // nil unless this process is a running cluster node
+	wake      func() // schedules handleFailures; event loops call it
 
 	plan        *plan.Plan
 	middlewares map[plan.MiddlewareKey]l4.Middleware
@@ -71,19 +70,16 @@ type Topology struct {
 	choosers    map[plan.ServiceKey]upstream.Chooser // how each service selects a backend
 	http        httpTopology
 	entrypoints map[string]*Entrypoint
-	retained    map[upstream.Key]retainedHealth
+	retained    healthCache
 	overrides   *cluster.OperatorOrders // operators' drains and weights
 	inherited   inheritance
 	views       viewPublisher
 	tls         *tlsstore.Store
 	http3       http3State
 	drains      Drainer
-	trialEnd    time.Time
-
-	resolvers map[string]*discovery.Resolver
-	keptTimer *time.Timer // nil unless a review of kept servers is scheduled
-
-	dnsResults *dnsResults
+	closer      ConnCloser
+	health      *HealthMonitor
+	discovery   *SourceManager
 }
 
 // Options connect a topology to the rest of the server.
@@ -107,8 +103,6 @@ func New(loop *control.Loop) *Topology {
 	t := &Topology{
 		sticks: stick.NewTables(time.Now()),
 		loop:   loop, log: loop.Log,
-		resolvers:   make(map[string]*discovery.Resolver),
-		files:       &discovery.Watcher{Failed: control.WarnPolling(loop.Log, "discovery files")},
 		plan:        &plan.Plan{},
 		middlewares: make(map[plan.MiddlewareKey]l4.Middleware),
 		limits:      limit.NewCluster(cluster.MaxDatagram),
@@ -118,17 +112,22 @@ func New(loop *control.Loop) *Topology {
 		udpServices: make(map[plan.ServiceKey]*l4.UDPService),
 		choosers:    make(map[plan.ServiceKey]upstream.Chooser),
 		entrypoints: make(map[string]*Entrypoint),
-		retained:    make(map[upstream.Key]retainedHealth),
+		retained:    make(healthCache),
 		overrides:   cluster.NewOperatorOrders("", nil),
 	}
 	t.wake = loop.NewSignal(t.handleFailures)
 	t.primaries = primaries.New(loop, primariesHost{t})
 	t.views.current.Store(new(View))
-	t.dnsResults = newDNSResults(t)
-	t.drains = Drainer{
-		topology: t, services: make(map[plan.ServiceKey]bool), timedDrains: make(map[plan.ServiceKey]*timedDrain),
+	t.discovery = newSourceManager(loop, t, t.primaries)
+	t.health = &HealthMonitor{
+		loop: loop, log: healthLog{loop}, pools: t.pools, closer: &t.closer, primaries: t.primaries,
+		applyAgents: t.applyAgents,
 	}
-	t.http3 = http3State{topology: t, listeners: make(map[string]http3Listener)}
+	t.drains = Drainer{
+		pools: t.pools, closer: &t.closer, retained: t.retained, plan: t.Plan, overrides: t.Overrides,
+		services: make(map[plan.ServiceKey]bool), timedDrains: make(map[plan.ServiceKey]*timedDrain),
+	}
+	t.http3 = http3State{log: t.log, listeners: make(map[string]http3Listener)}
 	_, _ = rand.Read(t.http3.resetKey[:]) // never fails
 	t.tls = tlsstore.New(t.Plan)
 	return t
@@ -156,6 +155,8 @@ func (t *Topology) Open(o Options) (err error) {
 		MaxLinks: o.Limits.UpstreamConns, Others: t.engine.Relayed, Log: t.log, Challenge: o.ACME.HTTPChallengeResponse,
 		IsEntrypoint: t.engine.IsEntrypoint,
 	}), o.Admin)
+	t.closer = ConnCloser{engine: t.engine, http: t.http.server, offload: o.Offload}
+	t.discovery.provided = o.Provided
 	t.views.http.Server = t.http.server
 	t.primaries.Open(o.PrimariesFile)
 	return nil
@@ -163,7 +164,7 @@ func (t *Topology) Open(o Options) (err error) {
 
 // Start implements control.Starter.
 func (t *Topology) Start() {
-	t.dnsResults.start(t.options.StateDir)
+	t.discovery.start(t.options.StateDir)
 	t.inheritServers(t.inherited.state)
 	t.inherited.state = inheritedState{}
 	t.primaries.Start()
@@ -186,7 +187,7 @@ func (t *Topology) Apply(to *plan.Plan, now time.Time) ([]plan.Step, error) {
 	t.dropAgents(steps, now)
 	t.copyForViews(steps)
 	t.accessLog.SetMissing(missingPaths(to))
-	t.http3.update()
+	t.http3.update(t.wantedHTTP3())
 	t.updateQUICServers()
 	for _, w := range warnings {
 		t.log.Warn(w.Error())
@@ -308,6 +309,15 @@ func (t *Topology) Tallies(entrypoint string, service plan.ServiceKey) [2]l4.Tal
 // TLS returns the certificates and session ticket keys.
 func (t *Topology) TLS() *tlsstore.Store { return t.tls }
 
+// Health returns the monitor that runs the health checks.
+func (t *Topology) Health() *HealthMonitor { return t.health }
+
+// Discovery returns the manager of the discovery sources.
+func (t *Topology) Discovery() *SourceManager { return t.discovery }
+
+// Closer returns the means to end connections. It is usable after Open.
+func (t *Topology) Closer() *ConnCloser { return &t.closer }
+
 // Drains returns the removed objects that may still have connections.
 func (t *Topology) Drains() *Drainer { return &t.drains }
 
@@ -331,12 +341,12 @@ func (t *Topology) Tick(now time.Time) {
 	t.checkHolds(now)
 	for p := range t.timedPools {
 		if due := p.rebalancing.due; !due.IsZero() && !now.Before(due) {
-			t.rebalance(p, now)
+			rebalancer{t.log, &t.closer}.rebalance(p, t.TrialEnd(), now)
 		}
 	}
 	t.drains.releaseDrained(now)
 	t.tls.RotateTicketKeys(now)
-	t.dropExpiredHealth(now)
+	t.retained.dropExpired(now)
 	if len(t.drains.draining) != before || t.discovers && now.Sub(t.views.publishedAt) >= viewInterval {
 		t.Publish()
 	}
@@ -366,30 +376,16 @@ func missingPaths(p *plan.Plan) (paths []string) {
 }
 
 // TrialEnd returns when the trial of the active configuration ends. It is zero or past if there is no trial.
-func (t *Topology) TrialEnd() time.Time { return t.trialEnd }
+func (t *Topology) TrialEnd() time.Time { return t.drains.trialEnd }
 
 // SetTrialEnd postpones the closing of connections that a configuration on trial no longer serves.
-func (t *Topology) SetTrialEnd(end time.Time) { t.trialEnd = end }
+func (t *Topology) SetTrialEnd(end time.Time) { t.drains.trialEnd = end }
 
 // handleFailures handles what event loops have flagged in the pools.
 func (t *Topology) handleFailures() {
-	for _, p := range t.pools {
-		if p.outdated.Load() && !p.refreshed {
-			p.RefreshSources()
-		}
-		if p.panicEnded {
-			p.panicEnded = false
-			t.closeAfterPanic(p)
-		}
-		if p.ejectionDue.Load() {
-			t.eject(p, time.Now())
-		}
-	}
-	if t.cluster != nil {
-		t.cluster.ConnectsFailed(time.Now())
-	}
+	t.health.handleFailures()
 	t.checkHolds(time.Now())
-	t.logPanics()
+	t.health.logPanics()
 }
 
 // TakeChangedPools returns the services whose pools were added or removed, or whose options, backends or checkers
