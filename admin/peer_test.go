@@ -7,14 +7,34 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/weirlb/weir/admin/internal/peer"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
+
+// connected returns both ends of a TCP connection on loopback.
+func connected(t *testing.T, address string) (client, server *net.TCPConn) {
+	t.Helper()
+	ln, err := net.Listen("tcp", address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer ln.Close()
+	c, err := net.Dial("tcp", ln.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := ln.Accept()
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _, _ = c.Close(), s.Close() })
+	return c.(*net.TCPConn), s.(*net.TCPConn)
+}
 
 // requestOn returns a request as net/http makes it for an accepted connection.
 func requestOn(t *testing.T, accepted net.Conn) *http.Request {
@@ -43,7 +63,7 @@ func TestClosedPeerHasNoPermissions(t *testing.T) {
 		t.Helper()
 		_ = server.SetReadDeadline(time.Now().Add(time.Minute))
 		_, _ = server.Read(make([]byte, 1)) // until the end has arrived
-		if u, err := anonymous(requestOn(t, server)); !errors.Is(err, errClosed) {
+		if u, err := anonymous(requestOn(t, server)); !errors.Is(err, peer.ErrClosed) {
 			t.Errorf("%s: %+v, %v", name, u, err)
 		}
 	}
@@ -85,7 +105,7 @@ func TestLocalAddressWithoutSocketHasNoPermissions(t *testing.T) {
 	_, server := connected(t, "127.0.0.1:0")
 	r := requestOn(t, server)
 	r.RemoteAddr = "127.0.0.1:1"
-	if u, err := anonymous(r); !errors.Is(err, errNoSocket) {
+	if u, err := anonymous(r); !errors.Is(err, peer.ErrNoSocket) {
 		t.Errorf("%+v, %v", u, err)
 	}
 }
@@ -143,16 +163,4 @@ func TestOwnConnectionsNeedALoginOnEveryRoute(t *testing.T) {
 			t.Errorf("%s: a Client in this process: %v", address, err)
 		}
 	}
-}
-
-func TestImitatedMarkIsIgnored(t *testing.T) {
-	ln, err := net.Listen("unix", filepath.Join(t.TempDir(), "s"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	m := mark{name: ln.Addr().String(), uid: uint32(os.Geteuid()) + 1}
-	if conn, _, err := m.dial(); conn != nil || err != nil {
-		t.Errorf("another user's imitation of a mark counts: %v", err)
-	}
-	_ = ln.Close()
 }

@@ -6,6 +6,7 @@ import (
 	"net/http/httptest"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 )
 
@@ -17,9 +18,15 @@ var operations = []string{
 	"/api/v1/hold", "/api/v1/release", "/api/v1/move", "/api/v1/log-level",
 }
 
+// knownOwner is a TCP client that is privileged or not.
+type knownOwner bool
+
+func (o knownOwner) Privileged(*http.Request) (bool, error) { return bool(o), nil }
+func (knownOwner) Credentials() *syscall.Ucred              { return nil }
+
 // from returns a request of a client that the endpoint has inspected already.
 func from(privileged bool, r *http.Request) *http.Request {
-	return r.WithContext(context.WithValue(r.Context(), peerKey{}, &peer{known: true, privileged: privileged}))
+	return r.WithContext(context.WithValue(r.Context(), peerKey{}, &connInfo{owner: knownOwner(privileged)}))
 }
 
 func TestRightsOfEveryRoute(t *testing.T) {

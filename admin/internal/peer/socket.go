@@ -1,4 +1,4 @@
-package admin
+package peer
 
 import (
 	"encoding/binary"
@@ -176,7 +176,7 @@ func checkDestination(conn syscall.RawConn, local netip.AddrPort) error {
 	case err != nil:
 		return fmt.Errorf("cannot find the original destination of this connection: %w", err)
 	case original != local:
-		return errForwarded
+		return ErrForwarded
 	}
 	return nil
 }

@@ -1,4 +1,4 @@
-package admin
+package peer
 
 import (
 	"bytes"
@@ -31,13 +31,13 @@ func checkSocket(s socket) error {
 	if err != nil {
 		return err
 	}
-	couldBeOwn := isMarked() && int(s.uid) == os.Geteuid()
+	couldBeOwn := IsMarked() && int(s.uid) == os.Geteuid()
 	if !couldBeOwn && len(marks) == 0 || inOtherProgram(s, marks) {
 		return nil
 	}
 	for range 2 { // an upgrade can move the socket to a process that the first pass has already searched
 		if couldBeOwn && hasSocket(s.inode) {
-			return errFromWeir
+			return ErrFromWeir
 		}
 		for _, m := range marks {
 			if err := m.checkSocket(s.inode); err != nil {
@@ -48,15 +48,15 @@ func checkSocket(s socket) error {
 	// No weir has the socket now. That proves that none had it only if it is still open.
 	time.Sleep(closeDelay)
 	if now, _, err := findSocket(s.local, s.remote); err != nil || now.inode != s.inode || !now.established {
-		return errClosed
+		return ErrClosed
 	}
 	return nil
 }
 
 // checkProcess returns an error if the client of a Unix socket is a weir process, or could be one.
 func checkProcess(client *syscall.Ucred) error {
-	if isMarked() && int(client.Pid) == os.Getpid() {
-		return errFromWeir
+	if IsMarked() && int(client.Pid) == os.Getpid() {
+		return ErrFromWeir
 	}
 	marks, err := marksOf(client.Uid)
 	if err != nil {
@@ -72,7 +72,7 @@ func checkProcess(client *syscall.Ucred) error {
 		}
 		_ = conn.Close()
 		if pid == int(client.Pid) {
-			return errFromWeir
+			return ErrFromWeir
 		}
 	}
 	return nil
@@ -83,7 +83,7 @@ func checkProcess(client *syscall.Ucred) error {
 func checkOpener(client *syscall.Ucred) error {
 	err := checkProcess(client)
 	if err == nil && client.Pid > 0 && syscall.Kill(int(client.Pid), 0) == syscall.ESRCH {
-		return errExited
+		return ErrExited
 	}
 	return err
 }
@@ -96,7 +96,7 @@ var lastClient atomic.Int64
 func inOtherProgram(s socket, marks []mark) bool {
 	budget := maxSearch
 	has := func(pid int) bool {
-		if pid == os.Getpid() && isMarked() {
+		if pid == os.Getpid() && IsMarked() {
 			return false
 		}
 		dir := "/proc/" + strconv.Itoa(pid)
