@@ -1,5 +1,7 @@
 package admin
 
+import "github.com/weirlb/weir/admin/internal/promtext"
+
 // clusterFamilies returns the metrics of the cluster. The label member is the name of a node that has proved to be a member;
 // other label values come from fixed sets.
 func clusterFamilies() []family {
@@ -10,7 +12,7 @@ func clusterFamilies() []family {
 		}
 		return []labelled[Cluster]{{v: s.Cluster}}
 	}
-	one := func(name, help string, kind metricKind, write func(*metricWriter, *Cluster)) family {
+	one := func(name, help string, kind promtext.Kind, write func(*metricWriter, *Cluster)) family {
 		return family{prefix + name, help, kind, func(w *metricWriter, s *snapshot) {
 			if s.Cluster != nil {
 				write(w, s.Cluster)
@@ -21,7 +23,7 @@ func clusterFamilies() []family {
 		return one(name, help, gauge, func(w *metricWriter, c *Cluster) {
 			for i := range c.Members {
 				if m := &c.Members[i]; !m.Self && m.State == memberAlive && seconds(m) > 0 {
-					w.sampleWith(nil, "member", m.Name, seconds(m))
+					w.SampleWith(nil, "member", m.Name, seconds(m))
 				}
 			}
 		})
@@ -30,28 +32,28 @@ func clusterFamilies() []family {
 		one("members", "Current and former members, including this node, by state.", gauge, func(w *metricWriter, c *Cluster) {
 			states := c.Status().Members
 			for _, state := range memberStates {
-				w.sampleWith(nil, "state", state, float64(states[state]))
+				w.SampleWith(nil, "state", state, float64(states[state]))
 			}
 		}),
 		one("sent_messages_total", "Messages sent, by transport.", counter, func(w *metricWriter, c *Cluster) {
-			w.sampleWith(nil, "way", "gossip", float64(c.Sent.Gossiped))
-			w.sampleWith(nil, "way", "packet", float64(c.Sent.Direct))
-			w.sampleWith(nil, "way", "stream", float64(c.Sent.Streamed))
+			w.SampleWith(nil, "way", "gossip", float64(c.Sent.Gossiped))
+			w.SampleWith(nil, "way", "packet", float64(c.Sent.Direct))
+			w.SampleWith(nil, "way", "stream", float64(c.Sent.Streamed))
 		}),
 		one("sent_bytes_total", "Bytes sent to other nodes, including those of memberlist.", counter, func(w *metricWriter, c *Cluster) {
-			w.sampleWith(nil, "way", "packet", float64(c.Sent.PacketBytes))
-			w.sampleWith(nil, "way", "stream", float64(c.Sent.StreamBytes))
+			w.SampleWith(nil, "way", "packet", float64(c.Sent.PacketBytes))
+			w.SampleWith(nil, "way", "stream", float64(c.Sent.StreamBytes))
 		}),
 		one("received_bytes_total", "Bytes received from other nodes, including those of memberlist.", counter, func(w *metricWriter, c *Cluster) {
-			w.sampleWith(nil, "way", "packet", float64(c.Received.PacketBytes))
-			w.sampleWith(nil, "way", "stream", float64(c.Received.StreamBytes))
+			w.SampleWith(nil, "way", "packet", float64(c.Received.PacketBytes))
+			w.SampleWith(nil, "way", "stream", float64(c.Received.StreamBytes))
 		}),
 		reasonsOf(prefix+"dropped_total", "Messages, packets and connections lost because of full queues or missing connections, by reason; the content is sent again.",
 			clusters, func(c *Cluster) map[string]uint64 { return c.Dropped }),
 		reasonsOf(prefix+"refused_total", "Packets, messages and nodes rejected, by reason.", clusters, func(c *Cluster) map[string]uint64 { return c.Refused }),
 		one("virtual_address", "Whether this node has the virtual IP.", gauge, func(w *metricWriter, c *Cluster) {
 			for _, a := range c.VirtualAddresses {
-				w.sampleWith(nil, "address", a.Address, boolValue(a.Node == c.Node))
+				w.SampleWith(nil, "address", a.Address, boolValue(a.Node == c.Node))
 			}
 		}),
 		byMember("propagation_delay_seconds", "Smoothed time until the member has the updates of this node.", func(m *Member) float64 { return m.DelaySeconds }),

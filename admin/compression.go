@@ -22,7 +22,7 @@ func compressionFamilies() []family {
 		family{prefix + "responses_total", "Compressed responses, by encoding.", counter, func(w *metricWriter, s *snapshot) {
 			for _, c := range all(s) {
 				for coding, n := range c.v.Responses {
-					w.sampleWith(c.labels, "coding", coding, float64(n))
+					w.SampleWith(c.labels, "coding", coding, float64(n))
 				}
 			}
 		}},

@@ -23,7 +23,7 @@ func httpFamilies() []family {
 		family{"weir_upstream_idle_connections", "Idle HTTP connections to backends.", gauge, func(w *metricWriter, s *snapshot) {
 			for _, v := range s.services {
 				if v.v.HTTP != nil && !v.idle {
-					w.sample(v.labels, float64(v.v.Idle))
+					w.Sample(v.labels, float64(v.v.Idle))
 				}
 			}
 		}},
@@ -34,7 +34,7 @@ func httpFamilies() []family {
 				}
 				for _, status := range slices.Sorted(maps.Keys(v.v.HTTP.Calls)) {
 					if n := v.v.HTTP.Calls[status]; n > 0 || !v.sparse {
-						w.sampleWith(labelsOf("service", v.v.Name), "status", status, float64(n))
+						w.SampleWith(labelsOf("service", v.v.Name), "status", status, float64(n))
 					}
 				}
 			}
@@ -61,18 +61,18 @@ func httpMetricsOf[T any](kind string, help httpHelp, list func(*snapshot) []lab
 		{prefix + "requests_total", help.requests, counter, each(func(w *metricWriter, o labelled[T], h *HTTPStats) {
 			for _, class := range httpClasses {
 				if n := h.Requests[class]; n > 0 || !o.sparse {
-					w.sampleWith(o.labels, "code", class, float64(n))
+					w.SampleWith(o.labels, "code", class, float64(n))
 				}
 			}
 		})},
 		{prefix + "request_duration_seconds", help.duration, histogram, each(func(w *metricWriter, o labelled[T], h *HTTPStats) {
-			w.histogram(o.labels, &h.Duration)
+			writeHistogram(w, o.labels, &h.Duration)
 		})},
 		{prefix + "request_bytes_total", "Body bytes of HTTP requests.", counter, each(func(w *metricWriter, o labelled[T], h *HTTPStats) {
-			w.sample(o.labels, float64(h.BytesIn))
+			w.Sample(o.labels, float64(h.BytesIn))
 		})},
 		{prefix + "response_bytes_total", "Body bytes of HTTP responses.", counter, each(func(w *metricWriter, o labelled[T], h *HTTPStats) {
-			w.sample(o.labels, float64(h.BytesOut))
+			w.Sample(o.labels, float64(h.BytesOut))
 		})},
 	}
 }

@@ -45,10 +45,10 @@ func memoryFamilies() []family {
 	})
 	actions := func(w *metricWriter, s *snapshot) {
 		if m := &s.Memory; m.Limit != 0 {
-			w.sampleWith(nil, "action", "close_idle", float64(m.ClosedIdle))
-			w.sampleWith(nil, "action", "drop_stalled", float64(m.DroppedStalled))
-			w.sampleWith(nil, "action", "refuse", float64(m.Refused))
-			w.sampleWith(nil, "action", "spill", float64(m.Spilled))
+			w.SampleWith(nil, "action", "close_idle", float64(m.ClosedIdle))
+			w.SampleWith(nil, "action", "drop_stalled", float64(m.DroppedStalled))
+			w.SampleWith(nil, "action", "refuse", float64(m.Refused))
+			w.SampleWith(nil, "action", "spill", float64(m.Spilled))
 		}
 	}
 	return append(gauges, family{"weir_overload_actions_total", "Actions taken to save memory.", counter, actions})

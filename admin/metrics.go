@@ -5,24 +5,35 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"github.com/weirlb/weir/admin/internal/promtext"
 )
 
 // family is a metric with its series, which write writes. Label values are names from the configuration, addresses, and values
 // from fixed sets, never data from clients. Series of removed objects disappear.
 type family struct {
 	name, help string
-	kind       metricKind
+	kind       promtext.Kind
 	write      func(*metricWriter, *snapshot)
 }
 
-// metricKind is the type of a metric, as Prometheus names it.
-type metricKind string
-
+// Short names for the tables of metrics.
 const (
-	counter   metricKind = "counter"
-	gauge     metricKind = "gauge"
-	histogram metricKind = "histogram"
+	counter   = promtext.Counter
+	gauge     = promtext.Gauge
+	histogram = promtext.Histogram
 )
+
+type (
+	metricWriter = promtext.Writer
+	labels       = promtext.Labels
+)
+
+func labelsOf(pairs ...string) labels { return promtext.LabelsOf(pairs...) }
+
+func writeHistogram(w *metricWriter, of labels, h *Histogram) {
+	w.Histogram(of, h.Bounds, h.Counts, h.Sum)
+}
 
 // snapshot is the State of one scrape, with the labels of its objects.
 type snapshot struct {
@@ -78,7 +89,7 @@ func sourcesOf(s *snapshot) []labelled[Source]         { return s.sources }
 // metricInfo describes a metric of objects of one kind.
 type metricInfo[T any] struct {
 	name, help string
-	kind       metricKind
+	kind       promtext.Kind
 	value      func(*T) float64
 }
 
@@ -92,7 +103,7 @@ func metricsOf[T any](list func(*snapshot) []labelled[T], only func(*T) bool, al
 					continue
 				}
 				if v := m.value(o.v); v != 0 || !o.idle || exportedWhenIdle[m.name] {
-					w.sample(o.labels, v)
+					w.Sample(o.labels, v)
 				}
 			}
 		}})
@@ -104,7 +115,7 @@ func metricsOf[T any](list func(*snapshot) []labelled[T], only func(*T) bool, al
 func reasonsOf[T any](name, help string, list func(*snapshot) []labelled[T], reasons func(*T) map[string]uint64) family {
 	return family{name, help, counter, func(w *metricWriter, s *snapshot) {
 		for _, o := range list(s) {
-			w.reasons(o.labels, reasons(o.v), o.sparse)
+			w.Reasons(o.labels, reasons(o.v), o.sparse)
 		}
 	}}
 }
@@ -136,7 +147,7 @@ func families() []family {
 			{"weir_backend_info", "Always 1; the labels have the names of backends with a name.", gauge, func(w *metricWriter, s *snapshot) {
 				for _, b := range s.backends {
 					if b.v.Name != "" {
-						w.sampleWith(b.labels, "name", b.v.Name, 1)
+						w.SampleWith(b.labels, "name", b.v.Name, 1)
 					}
 				}
 			}},
@@ -157,15 +168,15 @@ func processFamilies() []family {
 	return append(slices.Concat(metricsOf(process, nil, processMetrics()), metricsOf(process, servesHTTP, httpProcessMetrics()), metricsOf(process, tracks, conntrackMetrics())),
 		reasonsOf("weir_connections_ended_total", "Ended connections, by reason.", process, func(s *State) map[string]uint64 { return s.Ended }),
 		family{"weir_build_info", "Always 1; the labels have the version.", gauge, func(w *metricWriter, s *snapshot) {
-			w.sample(labelsOf("commit", s.Commit, "go_version", s.GoVersion, "version", s.Version), 1)
+			w.Sample(labelsOf("commit", s.Commit, "go_version", s.GoVersion, "version", s.Version), 1)
 		}},
 		family{"weir_config_reloads_total", "Reloads of the configuration, by result.", counter, func(w *metricWriter, s *snapshot) {
-			w.sampleWith(nil, "result", "failure", float64(s.Reloads.Failed))
-			w.sampleWith(nil, "result", "success", float64(s.Reloads.Succeeded))
+			w.SampleWith(nil, "result", "failure", float64(s.Reloads.Failed))
+			w.SampleWith(nil, "result", "success", float64(s.Reloads.Succeeded))
 		}},
 		family{"weir_loop_active_connections", "Open client connections of an event loop.", gauge, func(w *metricWriter, s *snapshot) {
 			for i, l := range s.Loops {
-				w.sampleWith(nil, "loop", strconv.Itoa(i), float64(l.Active))
+				w.SampleWith(nil, "loop", strconv.Itoa(i), float64(l.Active))
 			}
 		}},
 	)

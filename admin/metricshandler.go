@@ -14,6 +14,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
+
+	"github.com/weirlb/weir/admin/internal/promtext"
 )
 
 // metricsHandler serves /metrics. The metrics of weir are written by hand: client_golang, which has those of the Go runtime and
@@ -88,10 +90,10 @@ func (m *metricsHandler) write(out io.Writer, format expfmt.Format, names []stri
 	}
 	switch format.FormatType() {
 	case expfmt.TypeTextPlain, expfmt.TypeOpenMetrics:
-		w := newMetricWriter(out, format.FormatType() == expfmt.TypeOpenMetrics)
+		w := promtext.NewWriter(out, format.FormatType() == expfmt.TypeOpenMetrics)
 		m.writeFamilies(w, selected)
-		if w.err != nil {
-			return w.err
+		if err := w.Err(); err != nil {
+			return err
 		}
 	default:
 		if err := m.convert(enc, selected); err != nil {
@@ -108,17 +110,17 @@ func (m *metricsHandler) writeFamilies(w *metricWriter, selected func(string) bo
 	s := m.snapshot()
 	for i := range m.families {
 		if f := &m.families[i]; selected(f.name) {
-			w.begin(f)
+			w.Begin(f.name, f.help, f.kind)
 			f.write(w, s)
 		}
 	}
-	w.flush()
+	w.Flush()
 }
 
 // convert writes the metrics in a format that metricWriter does not have, such as protocol buffers, which is slow.
 func (m *metricsHandler) convert(enc expfmt.Encoder, selected func(string) bool) error {
 	var text bytes.Buffer
-	m.writeFamilies(newMetricWriter(&text, false), selected)
+	m.writeFamilies(promtext.NewWriter(&text, false), selected)
 	parser := expfmt.NewTextParser(model.LegacyValidation)
 	parsed, err := parser.TextToMetricFamilies(&text)
 	if err != nil {

@@ -68,7 +68,7 @@ func roleFamilies() []family {
 	roles := func(w *metricWriter, s *snapshot) {
 		for _, b := range s.backends {
 			if b.v.Role != "" {
-				w.sampleWith(b.labels, "role", b.v.Role, 1)
+				w.SampleWith(b.labels, "role", b.v.Role, 1)
 			}
 		}
 	}

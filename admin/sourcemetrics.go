@@ -9,7 +9,7 @@ func sourceFamilies() []family {
 		family{"weir_discovery_attempts_total", "Lookups of the source, by result.", counter, func(w *metricWriter, s *snapshot) {
 			for _, outcome := range slices.Sorted(slices.Values(attemptOutcomes[:])) {
 				for _, v := range s.sources {
-					w.sampleWith(v.labels, "outcome", outcome, float64(v.v.Attempts[outcome]))
+					w.SampleWith(v.labels, "outcome", outcome, float64(v.v.Attempts[outcome]))
 				}
 			}
 		}},

@@ -62,9 +62,9 @@ func traefikFamilies() []family {
 		traefikRequestFamilies("service", func(m *TraefikMetrics) []TraefikSeries { return m.Services }),
 		[]family{
 			{"traefik_config_reloads_total", "Configurations activated, including the first.", counter,
-				func(w *metricWriter, s *snapshot) { w.sample(nil, float64(s.Generation)) }},
+				func(w *metricWriter, s *snapshot) { w.Sample(nil, float64(s.Generation)) }},
 			{"traefik_config_last_reload_success", "Time of the last successful load, as Unix time.", gauge,
-				func(w *metricWriter, s *snapshot) { w.sample(nil, float64(s.Traefik.ReloadedAt.Unix())) }},
+				func(w *metricWriter, s *snapshot) { w.Sample(nil, float64(s.Traefik.ReloadedAt.Unix())) }},
 			{"traefik_open_connections", "Open client connections.", gauge, writeOpenConnections},
 			{"traefik_tls_certs_not_after", "Expiry of the certificate, as Unix time.", gauge, writeNotAfter},
 			{"traefik_service_retries_total", "Attempts of HTTP requests after the first.", counter, writeRetries},
@@ -84,7 +84,7 @@ func traefikFamilies() []family {
 func writeOpenConnections(w *metricWriter, s *snapshot) {
 	for _, e := range s.Entrypoints {
 		if e.Protocol != udp {
-			w.sample(labelsOf("entrypoint", e.Name, "protocol", "TCP"), float64(e.Active))
+			w.Sample(labelsOf("entrypoint", e.Name, "protocol", "TCP"), float64(e.Active))
 		}
 	}
 }
@@ -93,13 +93,13 @@ func writeNotAfter(w *metricWriter, s *snapshot) {
 	for _, c := range label(s.Traefik.Certificates, func(c *TraefikCertificate) labels {
 		return labelsOf("cn", c.CommonName, "sans", strings.Join(c.Names, ","), "serial", c.Serial)
 	}) {
-		w.sample(c.labels, float64(c.v.NotAfter.Unix()))
+		w.Sample(c.labels, float64(c.v.NotAfter.Unix()))
 	}
 }
 
 func writeRetries(w *metricWriter, s *snapshot) {
 	for _, v := range s.Traefik.Services {
-		w.sample(labelsOf("service", v.Name), float64(v.Retries))
+		w.Sample(labelsOf("service", v.Name), float64(v.Retries))
 	}
 }
 
@@ -113,7 +113,7 @@ func writeServerUp(w *metricWriter, s *snapshot) {
 	for _, v := range label(s.Traefik.Servers, func(v *TraefikServer) labels {
 		return labelsOf("service", v.Service, "url", v.URL)
 	}) {
-		w.sample(v.labels, boolValue(up[[2]string{v.v.Service, v.v.URL}]))
+		w.Sample(v.labels, boolValue(up[[2]string{v.v.Service, v.v.URL}]))
 	}
 }
 
@@ -146,20 +146,20 @@ func traefikRequestFamilies(kind string, list func(*TraefikMetrics) []TraefikSer
 				for _, n := range r.Duration.Counts {
 					total += n
 				}
-				w.sample(l, float64(total))
+				w.Sample(l, float64(total))
 			})},
 		{prefix + "request_duration_seconds", "Duration of HTTP requests.", histogram,
-			each(func(w *metricWriter, l labels, r *TraefikRequests) { w.histogram(l, &r.Duration) })},
+			each(func(w *metricWriter, l labels, r *TraefikRequests) { writeHistogram(w, l, &r.Duration) })},
 		{prefix + "requests_bytes_total", "Body bytes of HTTP requests.", counter,
-			each(func(w *metricWriter, l labels, r *TraefikRequests) { w.sample(l, float64(r.BytesIn)) })},
+			each(func(w *metricWriter, l labels, r *TraefikRequests) { w.Sample(l, float64(r.BytesIn)) })},
 		{prefix + "responses_bytes_total", "Body bytes of HTTP responses.", counter,
-			each(func(w *metricWriter, l labels, r *TraefikRequests) { w.sample(l, float64(r.BytesOut)) })},
+			each(func(w *metricWriter, l labels, r *TraefikRequests) { w.Sample(l, float64(r.BytesOut)) })},
 		{prefix + "requests_tls_total", "Ended HTTP requests over TLS.", counter, func(w *metricWriter, s *snapshot) {
 			for _, o := range list(s.Traefik) {
 				for _, t := range label(o.TLS, func(t *TraefikTLSRequests) labels {
 					return with(&o, "tls_cipher", t.Cipher, "tls_version", t.Version)
 				}) {
-					w.sample(t.labels, float64(t.v.Requests))
+					w.Sample(t.labels, float64(t.v.Requests))
 				}
 			}
 		}},

@@ -1,4 +1,5 @@
-package admin
+// Package promtext encodes metrics in the text formats of Prometheus and OpenMetrics.
+package promtext
 
 import (
 	"io"
@@ -9,40 +10,62 @@ import (
 	"strings"
 )
 
-// metricWriter writes metrics in the text format of Prometheus or in that of OpenMetrics. It writes one family after the
+// Kind is the type of a metric.
+type Kind string
+
+// The kinds, as Prometheus names them.
+const (
+	Counter   Kind = "counter"
+	Gauge     Kind = "gauge"
+	Histogram Kind = "histogram"
+)
+
+type family struct {
+	name, help string
+	kind       Kind
+}
+
+// Writer writes metrics in the text format of Prometheus or in that of OpenMetrics. It writes one family after the
 // other and keeps only a small buffer, because ten thousand services have a million series.
-type metricWriter struct {
+type Writer struct {
 	out         io.Writer
 	buf         []byte
 	err         error // of out; the rest is discarded
 	openMetrics bool
-	family      *family
+	family      family
 	headed      bool // the head of the family is written
 }
 
-const metricBuffer = 32 << 10
+const bufferSize = 32 << 10
 
-func newMetricWriter(out io.Writer, openMetrics bool) *metricWriter {
-	return &metricWriter{out: out, buf: make([]byte, 0, metricBuffer+4<<10), openMetrics: openMetrics}
+// NewWriter returns a Writer for the format of Prometheus, or else of OpenMetrics.
+func NewWriter(out io.Writer, openMetrics bool) *Writer {
+	return &Writer{out: out, buf: make([]byte, 0, bufferSize+4<<10), openMetrics: openMetrics}
 }
 
-// flush writes the buffer.
-func (w *metricWriter) flush() {
+// Flush writes the buffer.
+func (w *Writer) Flush() {
 	if w.err == nil && len(w.buf) > 0 {
 		_, w.err = w.out.Write(w.buf)
 	}
 	w.buf = w.buf[:0]
 }
 
-// begin begins a family. Without series, nothing is written.
-func (w *metricWriter) begin(f *family) { w.family, w.headed = f, false }
+// Begin begins a family. Without series, nothing is written.
+func (w *Writer) Begin(name, help string, kind Kind) {
+	w.family = family{name, help, kind}
+	w.headed = false
+}
 
-func (w *metricWriter) head() {
+// Err returns the first error of the output.
+func (w *Writer) Err() error { return w.err }
+
+func (w *Writer) head() {
 	w.headed = true
 	name, escape := w.family.name, helpEscapes
 	if w.openMetrics {
 		escape = labelEscapes
-		if w.family.kind == counter {
+		if w.family.kind == Counter {
 			name = strings.TrimSuffix(name, "_total")
 		}
 	}
@@ -53,18 +76,18 @@ func (w *metricWriter) head() {
 }
 
 // name begins a line, up to the labels.
-func (w *metricWriter) name(suffix string) {
+func (w *Writer) name(suffix string) {
 	if !w.headed {
 		w.head()
 	}
-	if len(w.buf) >= metricBuffer {
-		w.flush()
+	if len(w.buf) >= bufferSize {
+		w.Flush()
 	}
 	w.buf = append(append(w.buf, w.family.name...), suffix...)
 }
 
 // labels writes labels, and ends them.
-func (w *metricWriter) labels(all labels) {
+func (w *Writer) labels(all Labels) {
 	if len(all) == 0 {
 		w.buf = append(w.buf, ' ')
 		return
@@ -77,15 +100,15 @@ func (w *metricWriter) labels(all labels) {
 	w.buf = append(w.buf, '}', ' ')
 }
 
-// sample writes a series.
-func (w *metricWriter) sample(of labels, v float64) {
+// Sample writes a series.
+func (w *Writer) Sample(of Labels, v float64) {
 	w.name("")
 	w.labels(of)
 	w.value(v)
 }
 
-// sampleWith writes a series with a further label, at its place in the order of the names.
-func (w *metricWriter) sampleWith(of labels, name, value string, v float64) {
+// SampleWith writes a series with a further label, at its place in the order of the names.
+func (w *Writer) SampleWith(of Labels, name, value string, v float64) {
 	w.name("")
 	between, written := byte('{'), false
 	further := func() {
@@ -107,18 +130,18 @@ func (w *metricWriter) sampleWith(of labels, name, value string, v float64) {
 	w.value(v)
 }
 
-// reasons writes a series for each reason, with - replaced by _: client_abort for client-abort. If sparse is set, it
+// Reasons writes a series for each reason, with - replaced by _: client_abort for client-abort. If sparse is set, it
 // omits the reasons that have not occurred.
-func (w *metricWriter) reasons(of labels, byReason map[string]uint64, sparse bool) {
+func (w *Writer) Reasons(of Labels, byReason map[string]uint64, sparse bool) {
 	for _, reason := range slices.Sorted(maps.Keys(byReason)) {
 		if n := byReason[reason]; n > 0 || !sparse {
-			w.sampleWith(of, "reason", strings.ReplaceAll(reason, "-", "_"), float64(n))
+			w.SampleWith(of, "reason", strings.ReplaceAll(reason, "-", "_"), float64(n))
 		}
 	}
 }
 
-// histogram writes the series of a histogram.
-func (w *metricWriter) histogram(of labels, h *Histogram) {
+// Histogram writes the series of a histogram. counts is not cumulative.
+func (w *Writer) Histogram(of Labels, bounds []float64, counts []uint64, sum float64) {
 	total := uint64(0)
 	bucket := func(bound float64) {
 		w.name("_bucket")
@@ -131,29 +154,29 @@ func (w *metricWriter) histogram(of labels, h *Histogram) {
 		w.buf = append(w.appendFloat(append(w.buf, `le="`...), bound), `"} `...)
 		w.count(total)
 	}
-	for i, bound := range h.Bounds {
-		if i < len(h.Counts) {
-			total += h.Counts[i]
+	for i, bound := range bounds {
+		if i < len(counts) {
+			total += counts[i]
 		}
 		bucket(bound)
 	}
-	for i := len(h.Bounds); i < len(h.Counts); i++ {
-		total += h.Counts[i]
+	for i := len(bounds); i < len(counts); i++ {
+		total += counts[i]
 	}
 	bucket(math.Inf(1))
 	w.name("_sum")
 	w.labels(of)
-	w.value(h.Sum)
+	w.value(sum)
 	w.name("_count")
 	w.labels(of)
 	w.count(total)
 }
 
 // value ends a line.
-func (w *metricWriter) value(v float64) { w.buf = append(w.appendFloat(w.buf, v), '\n') }
+func (w *Writer) value(v float64) { w.buf = append(w.appendFloat(w.buf, v), '\n') }
 
 // count ends a line with a number of observations, which is an integer in OpenMetrics.
-func (w *metricWriter) count(n uint64) {
+func (w *Writer) count(n uint64) {
 	if w.openMetrics {
 		w.buf = append(strconv.AppendUint(w.buf, n, 10), '\n')
 		return
@@ -161,7 +184,7 @@ func (w *metricWriter) count(n uint64) {
 	w.value(float64(n))
 }
 
-func (w *metricWriter) appendFloat(dst []byte, v float64) []byte {
+func (w *Writer) appendFloat(dst []byte, v float64) []byte {
 	const short = 1_000_000 // from here on, the format 'g' has an exponent
 	if v == math.Trunc(v) && math.Abs(v) < short {
 		dst = strconv.AppendInt(dst, int64(v), 10)
@@ -189,12 +212,12 @@ func escaped(value string) string {
 	return value
 }
 
-// labels are labels as they are written, such as service="shop", sorted.
-type labels []string
+// Labels are labels as they are written, such as service="shop", sorted.
+type Labels []string
 
-// labelsOf returns labels, from names and values in turn. The names must be sorted.
-func labelsOf(pairs ...string) labels {
-	all := make(labels, 0, len(pairs)/2)
+// LabelsOf returns labels, from names and values in turn. The names must be sorted.
+func LabelsOf(pairs ...string) Labels {
+	all := make(Labels, 0, len(pairs)/2)
 	for i := 0; i < len(pairs); i += 2 {
 		all = append(all, pairs[i]+`="`+escaped(pairs[i+1])+`"`)
 	}
