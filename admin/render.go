@@ -10,7 +10,6 @@ import (
 	"strings"
 	"text/tabwriter"
 	"time"
-	"unicode"
 )
 
 // Render writes v, a result of Client, as a "table" or as "json". Tables support *Status, []Entrypoint, []Router,
@@ -126,68 +125,6 @@ func writeRows(w io.Writer, rows [][]string) error {
 	return tw.Flush()
 }
 
-// printable replaces control characters. Errors of health checks, for example, contain data from servers, which could
-// control the terminal.
-func printable(s string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsPrint(r) {
-			return r
-		}
-		return '\ufffd'
-	}, s)
-}
-
-func statusRows(s *Status) [][]string {
-	ready := "yes"
-	if !s.Ready {
-		ready = "no: " + strings.Join(s.NotReady, "; ")
-	}
-	rows := [][]string{
-		{"version", fmt.Sprintf("%s (%s)", s.Version, s.GoVersion)},
-		{"up for", duration(s.UptimeSeconds)},
-		{"ready", ready},
-		{"configuration", fmt.Sprintf("generation %d, %s", s.Generation, orDash(s.ConfigHash))},
-		{"last load", lastLoad(s.Reloads)},
-	}
-	if s.Reloads.IgnoredFiles != "" {
-		rows = append(rows, []string{"files", s.Reloads.IgnoredFiles})
-	}
-	rows = append(rows, [][]string{
-		{"event loops", strconv.Itoa(len(s.Loops))},
-		{"connections", ofMax(s.Connections.Active, s.Connections.Max)},
-		{"entrypoints", strconv.Itoa(s.Entrypoints)},
-		{"routers", strconv.Itoa(s.Routers)},
-		{"services", strconv.Itoa(s.Services)},
-		{"backends", backendCounts(s.Backends)},
-	}...)
-	rows = append(rows, primaryRows(s.Primaries)...)
-	rows = append(rows, memoryStatusRows(s.Memory)...)
-	for _, problem := range s.Forwarding {
-		rows = append(rows, []string{"forwarding", problem})
-	}
-	for _, conflict := range s.RoleConflicts {
-		rows = append(rows, []string{"role conflict", conflict})
-	}
-	rows = append(rows, oldProcessRows(s)...)
-	rows = append(rows, sourceStatusRows(s.Sources)...)
-	rows = append(rows, clusterStatusRows(s.Cluster)...)
-	rows = append(rows, bgpStatusRows(s.BGP)...)
-	rows = append(rows, []string{"log level", orDash(s.LogLevel)})
-	if s.Requests != nil {
-		rows = append(rows, []string{"requests", requestCounts(s.Requests)})
-	}
-	rows = append(rows, http2StatusRows(s.HTTP2)...)
-	rows = append(rows, http3StatusRows(s.HTTP3)...)
-	if l := s.AccessLog; l != (AccessLog{}) {
-		rows = append(rows, []string{"access log", fmt.Sprintf("%d records, %d dropped, %d errors", l.Written, l.Dropped, l.Errors)})
-	}
-	if p := s.Spans; p != (Spans{}) {
-		rows = append(rows, []string{"spans", fmt.Sprintf("%d exported, %d failed, %d dropped", p.Exported, p.Failed, p.Dropped)})
-	}
-	rows = append(rows, reasonRows("connections ended: ", s.Ended)...)
-	return append(rows, udpStatusRows(s)...)
-}
-
 // reasonRows returns a row for each reason with a count above 0.
 func reasonRows(title string, byReason map[string]uint64) [][]string {
 	var rows [][]string
@@ -205,32 +142,6 @@ func totalOf(byReason map[string]uint64) uint64 {
 		total += n
 	}
 	return total
-}
-
-func lastLoad(r Reloads) string {
-	switch {
-	case r.Last.At.IsZero():
-		return "-"
-	case r.Last.OK:
-		return "ok at " + r.Last.At.Format(time.RFC3339)
-	}
-	return "failed at " + r.Last.At.Format(time.RFC3339) + ": " + strings.ReplaceAll(r.Last.Error, "\n", "; ") // an error in each line
-}
-
-func backendCounts(c BackendCount) string {
-	parts := []string{fmt.Sprintf("%d: %d up", c.Total, c.Up)}
-	for _, p := range []struct {
-		n    int
-		what string
-	}{
-		{c.OtherRole, "standby"}, {c.Down - c.OtherRole, "down"}, {c.Unknown, "not checked"}, {c.Ejected, "ejected"},
-		{c.Draining, "draining"},
-	} {
-		if p.n > 0 {
-			parts = append(parts, fmt.Sprintf("%d %s", p.n, p.what))
-		}
-	}
-	return strings.Join(parts, ", ")
 }
 
 func entrypointRow(e *Entrypoint) []string {
@@ -344,25 +255,4 @@ func ofMax(n, limit int64) string {
 		return strconv.FormatInt(n, 10)
 	}
 	return fmt.Sprintf("%d/%d", n, limit)
-}
-
-func duration(seconds float64) string {
-	return time.Duration(seconds * float64(time.Second)).Truncate(time.Second).String()
-}
-
-// size formats bytes with a binary unit: 512 B, 1.5 KiB, 20 GiB.
-func size(n uint64) string {
-	if n < 1024 {
-		return strconv.FormatUint(n, 10) + " B"
-	}
-	value, unit := float64(n)/1024, 0
-	for value >= 1023.5 && unit < 5 {
-		value /= 1024
-		unit++
-	}
-	digits := 1
-	if value >= 100 {
-		digits = 0
-	}
-	return strconv.FormatFloat(value, 'f', digits, 64) + " " + string("KMGTPE"[unit]) + "iB"
 }

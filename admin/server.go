@@ -60,7 +60,6 @@ const (
 	idleTimeout       = 60 * time.Second
 	maxHeaderBytes    = 16 << 10
 	maxBodyBytes      = 4 << 10
-	maxScrapes        = 4 // concurrent
 )
 
 // Server is the admin endpoint.

@@ -1,0 +1,42 @@
+package admin
+
+import (
+	"log/slog"
+	"slices"
+)
+
+// Role is what a user may do. Each role includes those before it.
+type Role string
+
+// The roles.
+const (
+	RoleMetrics  Role = "metrics"  // /metrics and the probes
+	RoleReadOnly Role = "readOnly" // everything that changes nothing
+	RoleFull     Role = "full"     // everything
+)
+
+var roles = []Role{RoleMetrics, RoleReadOnly, RoleFull}
+
+// includes reports whether r may do what needed may.
+func (r Role) includes(needed Role) bool {
+	return slices.Index(roles, r) >= slices.Index(roles, needed)
+}
+
+// WhoAmI is the response of /api/v1/whoami.
+type WhoAmI struct {
+	Name  string `json:"name"`  // of the token or the client certificate; empty = no login was needed
+	Role  Role   `json:"role"`  // readOnly or full
+	Login string `json:"login"` // token, certificate, router (a middleware there) or none
+}
+
+// Secret is a key. It is only visible in requests, not in logs or formatted output.
+type Secret []byte
+
+// LogValue hides the secret.
+func (Secret) LogValue() slog.Value { return slog.StringValue("(secret)") }
+
+// String hides the secret.
+func (Secret) String() string { return "(secret)" }
+
+// GoString hides the secret.
+func (Secret) GoString() string { return "(secret)" }

@@ -1,0 +1,103 @@
+package admin
+
+import (
+	"errors"
+	"fmt"
+	"time"
+)
+
+// Bounds of an apply request.
+const (
+	DefaultTrial  = 10 * time.Second
+	maxTrial      = 10 * time.Minute
+	maxApplyBytes = 16 << 20
+	applyPath     = "/api/v1/apply"
+)
+
+// Apply is the body of a request to apply a configuration.
+type Apply struct {
+	Texts        []ConfigText `json:"texts"`                  // its files
+	DryRun       bool         `json:"dryRun,omitempty"`       // only say what would change
+	Confirmed    bool         `json:"confirmed,omitempty"`    // it may take away most of what runs
+	TrialSeconds *float64     `json:"trialSeconds,omitempty"` // how long one node tries it; default 10
+	By           string       `json:"by,omitempty"`           // name to record, up to 64 bytes
+}
+
+// Trial returns how long one node tries the configuration.
+func (a *Apply) Trial() time.Duration {
+	if a.TrialSeconds == nil {
+		return DefaultTrial
+	}
+	return time.Duration(*a.TrialSeconds * float64(time.Second))
+}
+
+// ConfigText is the content of a configuration file.
+type ConfigText struct {
+	File string `json:"file"` // the extension determines the format
+	Data []byte `json:"data"` // in base64
+}
+
+func (a *Apply) check() error {
+	switch {
+	case len(a.Texts) == 0:
+		return errors.New("no texts")
+	case a.TrialSeconds != nil && !(*a.TrialSeconds >= 0 && *a.TrialSeconds <= maxTrial.Seconds()):
+		return fmt.Errorf("trialSeconds must be from 0 to %v", maxTrial.Seconds())
+	case !isOperatorName(a.By):
+		return fmt.Errorf("by is longer than %d bytes or not printable", MaxBy)
+	}
+	return nil
+}
+
+// ConfigRecord is a configuration that was put in force.
+type ConfigRecord struct {
+	Number    int       `json:"number"`
+	At        time.Time `json:"at"`
+	Hash      string    `json:"hash"`
+	Origin    string    `json:"origin"` // what put it in force, such as start, file change or rollback to 3
+	By        string    `json:"by,omitempty"`
+	Added     int       `json:"added"` // routers, services, servers and so on, compared with the configuration before
+	Changed   int       `json:"changed"`
+	Removed   int       `json:"removed"`
+	TakenBack bool      `json:"takenBack,omitempty"` // by a rollback
+	InForce   bool      `json:"inForce,omitempty"`
+}
+
+// Rollback is the body of a rollback request. All fields are optional.
+type Rollback struct {
+	Number int    `json:"number,omitempty"` // of the record; 0 = the last one before that in force that was not taken back
+	By     string `json:"by,omitempty"`     // name to record, up to 64 bytes
+}
+
+// Applied is the response when an operator has put a configuration in force, or has asked what it would change.
+type Applied struct {
+	Generation uint64        `json:"generation"` // of this node
+	Hash       string        `json:"hash"`       // of the configuration
+	Nodes      []NodeResult  `json:"nodes"`      // the other nodes; empty without a cluster
+	Changes    ConfigChanges `json:"changes"`
+	Warning    string        `json:"warning,omitempty"` // why the configuration will not survive a restart
+}
+
+// NodeResult says whether another node has taken a configuration.
+type NodeResult struct {
+	Node  string `json:"node"`
+	Error string `json:"error,omitempty"` // why it has not
+}
+
+// ConfigChanges are the names of what differs from the configuration in force, such as "service orders".
+type ConfigChanges struct {
+	Added    []string `json:"added"`
+	Changed  []string `json:"changed"`
+	Removed  []string `json:"removed"`
+	Rerouted []string `json:"rerouted"` // recent requests that would go elsewhere
+}
+
+// ReloadOptions says how to reload.
+type ReloadOptions struct {
+	Confirmed bool // the new configuration may take away most of what runs
+}
+
+// Reloaded is the response to a successful reload.
+type Reloaded struct {
+	Generation uint64 `json:"generation"`
+}

@@ -1,0 +1,56 @@
+package admin
+
+import (
+	"encoding/json"
+	"strings"
+	"time"
+)
+
+// Event is something that changed, or that an operator did.
+type Event struct {
+	ID       uint64    `json:"id"` // rises by one for each event, from 1 at each start
+	Time     time.Time `json:"time"`
+	Kind     string    `json:"kind"`              // one of eventKinds
+	Level    string    `json:"level"`             // info or warning
+	Service  string    `json:"service,omitempty"` // this, Protocol and Backend are empty if it is about none
+	Protocol string    `json:"protocol,omitempty"`
+	Backend  string    `json:"backend,omitempty"` // address
+	Text     string    `json:"text"`
+	By       string    `json:"by,omitempty"` // name given by the operator
+}
+
+var eventKinds = []string{
+	"start", "stop", "backend-up", "backend-down", "role-conflict", "ejected", "panic-mode", "reload", "reload-failed",
+	"upgrade", "upgrade-failed", "order", "cluster", "certificate", "certificate-failed", "forwarding", "overload",
+	"standby", "primary-changed",
+}
+
+// Failure is a connection, flow or request that failed.
+type Failure struct {
+	ID         uint64    `json:"id"` // as in Event
+	Time       time.Time `json:"time"`
+	Protocol   string    `json:"protocol"`
+	Reason     string    `json:"reason"` // as in the access log
+	By         string    `json:"by"`     // who ended it: client, backend or weir
+	Client     string    `json:"client,omitempty"`
+	Entrypoint string    `json:"entrypoint"`
+	Service    string    `json:"service,omitempty"`
+	Backend    string    `json:"backend,omitempty"`
+	Status     int       `json:"status,omitempty"` // HTTP
+	Method     string    `json:"method,omitempty"` // of an HTTP request
+	Host       string    `json:"host,omitempty"`   // of an HTTP request
+	Path       string    `json:"path,omitempty"`   // of an HTTP request, with the query hidden
+	Cause      string    `json:"cause,omitempty"`  // what failed, with the underlying error
+	Hint       string    `json:"hint,omitempty"`   // the setting or action that fixes the failure
+	// others with this reason that were not kept since the one before
+	Skipped uint64          `json:"skipped,omitempty"`
+	Record  json.RawMessage `json:"record"` // as in the access log; texts from the client may be anything
+}
+
+// Description returns the text of the event for display.
+func (e *Event) Description() string {
+	if rest, ok := strings.CutPrefix(e.Text, StepsFailed); ok {
+		return "canary rolled back: " + rest
+	}
+	return e.Text
+}

@@ -1,0 +1,107 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+)
+
+// Top fetches the traffic of late, with up to rows services, backends and slowest backends, the worst first.
+func (c *Client) Top(ctx context.Context, rows int) (*TrafficReport, error) {
+	t := new(TrafficReport)
+	var err error
+	if t.Traffic, err = get[Traffic](ctx, c, "/api/v1/traffic"); err != nil {
+		return nil, err
+	}
+	if t.Services, err = get[[]ServiceTraffic](ctx, c, fmt.Sprintf("/api/v1/traffic/services?per_page=%d", rows)); err != nil {
+		return nil, err
+	}
+	if t.Backends, err = get[[]BackendTraffic](ctx, c, fmt.Sprintf("/api/v1/traffic/backends?per_page=%d", rows)); err != nil {
+		return nil, err
+	}
+	t.Slowest, err = get[[]BackendTraffic](ctx, c, fmt.Sprintf("/api/v1/traffic/backends?sort=latency&per_page=%d", rows))
+	if err != nil {
+		return nil, err
+	}
+	t.Slowest = slices.DeleteFunc(t.Slowest, func(b BackendTraffic) bool { return b.Last1m.P99 == 0 })
+	t.Clients, err = get[[]ClientTraffic](ctx, c, fmt.Sprintf("/api/v1/traffic/clients?per_page=%d", rows))
+	return t, err
+}
+
+// Connections fetches up to limit open connections and flows that match, by "bytes" or "age", and how many match.
+func (c *Client) Connections(ctx context.Context, f ConnectionFilter, sort string, limit int) (list []Connection, matching int, err error) {
+	query := queryOf("kind", f.Kind, "client", f.Client, "service", f.Service, "protocol", f.Protocol, "backend", f.Backend, "entrypoint", f.Entrypoint,
+		"sort", sort, "per_page", strconv.Itoa(limit))
+	if f.MinAge > 0 {
+		query += fmt.Sprintf("&min_age=%v", f.MinAge)
+	}
+	for _, id := range f.IDs {
+		query += "&id=" + url.QueryEscape(id)
+	}
+	header, err := c.exchange(ctx, http.MethodGet, "/api/v1/connections?"+query, nil, &list)
+	if err != nil {
+		return nil, 0, err
+	}
+	matching, err = strconv.Atoi(header.Get("X-Total-Count"))
+	return list, matching, err
+}
+
+// CloseConnections ends all connections and flows that match.
+func (c *Client) CloseConnections(ctx context.Context, want CloseConnections) (*ClosedConnections, error) {
+	var done ClosedConnections
+	err := c.do(ctx, http.MethodPost, "/api/v1/connections/close", want, &done)
+	return &done, err
+}
+
+// HistoryFilter selects events and failures. Empty fields select all.
+type HistoryFilter struct {
+	Kind                       string // of events; several are separated by commas
+	Service, Protocol, Backend string
+	After                      uint64 // selects higher IDs
+}
+
+func (f *HistoryFilter) query() string {
+	after := ""
+	if f.After > 0 {
+		after = strconv.FormatUint(f.After, 10)
+	}
+	return queryOf("kind", f.Kind, "service", f.Service, "protocol", f.Protocol, "backend", f.Backend, "after", after)
+}
+
+// queryOf returns a query with the pairs whose value is not empty.
+func queryOf(pairs ...string) string {
+	q := url.Values{}
+	for i := 0; i < len(pairs); i += 2 {
+		if pairs[i+1] != "" {
+			q.Set(pairs[i], pairs[i+1])
+		}
+	}
+	return q.Encode()
+}
+
+// Events fetches the latest events, the newest first.
+func (c *Client) Events(ctx context.Context, f HistoryFilter) ([]Event, error) {
+	return get[[]Event](ctx, c, "/api/v1/events?"+f.query())
+}
+
+// Failures fetches the connections, flows and requests that failed recently, the newest first.
+func (c *Client) Failures(ctx context.Context, f HistoryFilter) ([]Failure, error) {
+	return get[[]Failure](ctx, c, "/api/v1/errors?"+f.query())
+}
+
+// Explain asks which router, middlewares, services and servers a request would get. weir does not send the request.
+func (c *Client) Explain(ctx context.Context, q Question) ([]Explanation, error) {
+	v := url.Values{"url": {q.URL.String()}, "method": {q.Method}, "entrypoint": {q.Entrypoint}}
+	if q.Client.IsValid() {
+		v.Set("client", q.Client.String())
+	}
+	for name, values := range q.Header {
+		for _, value := range values {
+			v.Add("header", name+": "+value)
+		}
+	}
+	return get[[]Explanation](ctx, c, "/api/v1/explain?"+v.Encode())
+}

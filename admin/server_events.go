@@ -1,0 +1,68 @@
+package admin
+
+import (
+	"cmp"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// events responds with the latest events, the newest first.
+func (s *Server) events(w http.ResponseWriter, r *http.Request) {
+	kinds := r.URL.Query().Get("kind")
+	for kind := range strings.SplitSeq(kinds, ",") {
+		if kinds != "" && !slices.Contains(eventKinds, kind) {
+			replyError(w, http.StatusBadRequest,
+				fmt.Sprintf("kind %q is none of %s", kind, strings.Join(eventKinds, ", ")))
+			return
+		}
+	}
+	replyHistory(w, r, s.o.Events, func(e *Event) happened {
+		return happened{e.ID, e.Service, e.Protocol, e.Backend}
+	}, func(e *Event) bool {
+		return kinds == "" || slices.Contains(strings.Split(kinds, ","), e.Kind)
+	})
+}
+
+// recentErrors responds with the latest failures, the newest first.
+func (s *Server) recentErrors(w http.ResponseWriter, r *http.Request) {
+	replyHistory(w, r, s.o.Failures, func(f *Failure) happened {
+		return happened{f.ID, f.Service, f.Protocol, f.Backend}
+	}, func(*Failure) bool { return true })
+}
+
+// happened is what events and failures are filtered by.
+type happened struct {
+	id                         uint64
+	service, protocol, backend string
+}
+
+// replyHistory responds with a list, filtered by ?after=, ?service=, ?protocol= and ?backend=, and by wanted.
+func replyHistory[T any](w http.ResponseWriter, r *http.Request, list func() []T, of func(*T) happened,
+	wanted func(*T) bool) {
+	if list == nil {
+		replyError(w, http.StatusNotImplemented, "the history is not available")
+		return
+	}
+	q := r.URL.Query()
+	after, err := strconv.ParseUint(cmp.Or(q.Get("after"), "0"), 10, 64)
+	if err != nil {
+		replyError(w, http.StatusBadRequest, fmt.Sprintf("after %q is not an id", q.Get("after")))
+		return
+	}
+	if protocol := q.Get("protocol"); protocol != "" && !slices.Contains(protocols, protocol) {
+		replyError(w, http.StatusBadRequest, unknownProtocol(protocol))
+		return
+	}
+	replyList(w, r, slices.DeleteFunc(list(), func(v T) bool {
+		h := of(&v)
+		return h.id <= after || !selects(q, "service", h.service) || !selects(q, "protocol", h.protocol) ||
+			!selects(q, "backend", h.backend) || !wanted(&v)
+	}))
+}
+
+// selects reports whether a query parameter is missing or equal to value.
+func selects(q url.Values, key, value string) bool { return q.Get(key) == "" || q.Get(key) == value }

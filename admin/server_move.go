@@ -1,0 +1,36 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/http"
+)
+
+// Addresses has what operators do with the virtual addresses of the cluster. If it is nil, the response has status 501.
+type Addresses struct {
+	// MoveAddress moves an address to another node. It returns when that one has it. Errors are as those of Commands.
+	MoveAddress func(context.Context, Move) error
+}
+
+func (s *Server) move(w http.ResponseWriter, r *http.Request) {
+	var want Move
+	err := decodeStrict(r.Body, &want)
+	want.By = cmp.Or(want.By, operatorOf(r))
+	switch {
+	case err != nil:
+		replyError(w, http.StatusBadRequest, `the body must be {"address": ..., "node": ...}: `+err.Error())
+	case want.Address == "" || want.Node == "":
+		replyError(w, http.StatusBadRequest, "an address and a node are needed")
+	case !isOperatorName(want.By):
+		replyError(w, http.StatusBadRequest, fmt.Sprintf("by is longer than %d bytes or not printable", MaxBy))
+	case s.o.MoveAddress == nil:
+		replyError(w, http.StatusNotImplemented, "moving virtual IPs is not available")
+	default:
+		if err := s.o.MoveAddress(r.Context(), want); err != nil {
+			replyError(w, statusOf(err), err.Error())
+			return
+		}
+		replyJSON(w, http.StatusOK, want)
+	}
+}

@@ -1,0 +1,35 @@
+package admin
+
+import (
+	"context"
+	"net/http"
+	"strconv"
+	"time"
+)
+
+// reload responds when the new configuration is in effect. After an error the old one still is.
+func (s *Server) reload(w http.ResponseWriter, r *http.Request) {
+	if s.o.Reload == nil && s.o.ReloadBy == nil {
+		replyError(w, http.StatusNotImplemented, "reload is not available")
+		return
+	}
+	var o ReloadOptions
+	if text := r.URL.Query().Get("confirm"); text != "" {
+		var err error
+		if o.Confirmed, err = strconv.ParseBool(text); err != nil {
+			replyError(w, http.StatusBadRequest, "confirm must be true or false")
+			return
+		}
+	}
+	reload := s.o.ReloadBy
+	if reload == nil {
+		reload = func(ctx context.Context, _ ReloadOptions) error { return s.o.Reload(ctx) }
+	}
+	err := reload(r.Context(), o)
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(writeTimeout)) // a trial can take minutes
+	if err != nil {
+		replyError(w, http.StatusUnprocessableEntity, err.Error())
+		return
+	}
+	replyJSON(w, http.StatusOK, Reloaded{s.state(0).Generation})
+}
