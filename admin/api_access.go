@@ -11,22 +11,22 @@ type Role string
 // The roles.
 const (
 	RoleMetrics  Role = "metrics"  // /metrics and the probes
-	RoleReadOnly Role = "readOnly" // everything that changes nothing
+	RoleReadOnly Role = "readOnly" // all queries
 	RoleFull     Role = "full"     // everything
 )
 
 var roles = []Role{RoleMetrics, RoleReadOnly, RoleFull}
 
-// includes reports whether r may do what needed may.
+// includes reports whether r has all permissions of needed.
 func (r Role) includes(needed Role) bool {
 	return slices.Index(roles, r) >= slices.Index(roles, needed)
 }
 
 // WhoAmI is the response of /api/v1/whoami.
 type WhoAmI struct {
-	Name  string `json:"name"`  // of the token or the client certificate; empty = no login was needed
+	Name  string `json:"name"`  // name of the token or certificate; empty without a login
 	Role  Role   `json:"role"`  // readOnly or full
-	Login string `json:"login"` // token, certificate, router (a middleware there) or none
+	Login string `json:"login"` // token, certificate, router (an auth middleware) or none
 }
 
 // Secret is a key. It is only visible in requests, not in logs or formatted output.

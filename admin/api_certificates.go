@@ -11,13 +11,13 @@ type Certificate struct {
 	Key         string           `json:"key"`            // algorithm and size of the public key, such as ECDSA P-256
 	Fingerprint string           `json:"fingerprint"`    // SHA-256 of the certificate in hexadecimal
 	File        string           `json:"file,omitempty"` // empty = not from a file
-	Default     bool             `json:"default"`        // for clients that ask for no name, or for one without a certificate
+	Default     bool             `json:"default"`        // served if no certificate matches the server name
 	Routers     []CertificateUse `json:"routers"`        // routers for hosts of this certificate
 
-	// The following are of certificates that weir gets itself. One that is not here yet has no times, key and fingerprint.
+	// The remaining fields apply to ACME certificates. A pending certificate has no dates, key or fingerprint.
 	Resolver  string     `json:"resolver,omitempty"`  // in certificatesResolvers
 	NextOrder *time.Time `json:"nextOrder,omitempty"` // when it is renewed, or the next attempt begins
-	Error     string     `json:"error,omitempty"`     // of the last attempt
+	Error     string     `json:"error,omitempty"`     // why the last attempt failed
 	FailedAt  time.Time  `json:"failedAt,omitzero"`   // when the last attempt failed; zero if it did not
 }
 
@@ -33,7 +33,7 @@ type RenewCertificates struct {
 	All   bool     `json:"all,omitempty"`
 }
 
-// CertificateExpiry is when a certificate expires.
+// CertificateExpiry is the expiry date of a certificate.
 type CertificateExpiry struct {
 	File string // path of the certificate
 	Name string // its DNS names and addresses, separated by spaces

@@ -16,17 +16,17 @@ type Cluster struct {
 
 	Members   []Member       `json:"members"`             // all current and former members, including this node, sorted by name
 	Tables    []Table        `json:"tables"`              // hash tables of the services that use one
-	Conflicts []NameConflict `json:"conflicts,omitempty"` // recent ones
+	Conflicts []NameConflict `json:"conflicts,omitempty"` // recent name conflicts
 
 	VirtualAddresses      []VirtualAddress `json:"virtualAddresses,omitempty"`      // in the order of the configuration
-	VirtualAddressesTaken uint64           `json:"virtualAddressesTaken,omitempty"` // how often this node has taken one
+	VirtualAddressesTaken uint64           `json:"virtualAddressesTaken,omitempty"` // takeovers by this node
 
 	Disagreements uint64 `json:"disagreements"` // Deprecated: always 0
 	Cells         int    `json:"cells"`         // replicated records of all members, including tombstones
-	Orders        int    `json:"orders"`        // operator orders, including cancelled ones
+	Orders        int    `json:"orders"`        // overrides, including canceled overrides
 
 	GossipQueue      int     `json:"gossipQueue"`      // packets waiting to be gossiped
-	GossipAgeSeconds float64 `json:"gossipAgeSeconds"` // waiting time of the oldest of them
+	GossipAgeSeconds float64 `json:"gossipAgeSeconds"` // waiting time of the oldest packet
 	InboxWaitSeconds float64 `json:"inboxWaitSeconds"` // recent maximum waiting time of a received message
 
 	Sent     ClusterSent       `json:"sent"`
@@ -35,10 +35,10 @@ type Cluster struct {
 	Refused  map[string]uint64 `json:"refused"` // rejected, by reason
 
 	Saves       uint64 `json:"saves"`       // writes of the state file
-	SavesFailed uint64 `json:"savesFailed"` // failed ones
+	SavesFailed uint64 `json:"savesFailed"` // failed writes
 }
 
-// ClusterSent counts sent data. Messages are those of weir; packets and streams include those of memberlist.
+// ClusterSent counts sent data. Packets and streams include memberlist's own traffic; messages do not.
 type ClusterSent struct {
 	Gossiped    uint64 `json:"gossiped"` // messages sent by gossip
 	Direct      uint64 `json:"direct"`   // messages to one member, as packets
@@ -78,23 +78,23 @@ type Member struct {
 	DelaySeconds float64   `json:"delaySeconds"`       // smoothed time until it has the updates of this node; 0 = not measured
 	ConfigHash   string    `json:"configHash"`         // hash of its configuration, for comparison between members; empty = unknown
 	Generation   uint64    `json:"generation"`         // number of configurations it has loaded
-	SameConfig   bool      `json:"sameConfig"`         // whether its configuration equals that of this node
+	SameConfig   bool      `json:"sameConfig"`         // whether its configuration equals this node's
 
-	Addresses []VirtualAddress `json:"addresses,omitempty"` // virtual addresses that it has
+	Addresses []VirtualAddress `json:"addresses,omitempty"` // the virtual IPs that it owns
 
 	// Traffic has the node's total rates over the last minute, and is up to ten seconds old. It is nil if the node does
 	// not share its rates, as in earlier releases.
 	Traffic *Rates `json:"traffic,omitempty"`
 
-	StateUnwritable bool `json:"stateUnwritable,omitempty"` // it cannot write its state file, so orders and keys are lost in a restart
+	StateUnwritable bool `json:"stateUnwritable,omitempty"` // it cannot write its state file, so overrides and keys are lost in a restart
 	StateUnusable   bool `json:"stateUnusable,omitempty"`   // its state file was unusable at its start
 }
 
 // VirtualAddress is an address of the cluster that moves between its nodes.
 type VirtualAddress struct {
 	Address string    `json:"address"`
-	Node    string    `json:"node,omitempty"` // that has it; empty = none, or the member that it is listed for
-	Since   time.Time `json:"since,omitzero"` // since when the node has it
+	Node    string    `json:"node,omitempty"` // the owner; empty if there is none, and in Member.Addresses
+	Since   time.Time `json:"since,omitzero"` // when the node became the owner
 }
 
 // The states of a Member.
@@ -129,7 +129,7 @@ type NameConflict struct {
 	First    time.Time `json:"first"` // time of the first claim
 	Last     time.Time `json:"last"`
 	Count    int       `json:"count"` // number of claims
-	Alarm    bool      `json:"alarm"` // it has lasted too long for a node that only changed its address
+	Alarm    bool      `json:"alarm"` // the conflict has lasted longer than an address change would
 }
 
 // ClusterStatus is the summary of the cluster for `weir status`.
@@ -139,14 +139,14 @@ type ClusterStatus struct {
 	Settled     bool           `json:"settled"`
 	Encrypted   bool           `json:"encrypted"`
 	Members     map[string]int `json:"members"`               // by state, including this node
-	ConfigDrift []string       `json:"configDrift,omitempty"` // live members whose configuration differs from that of this node
+	ConfigDrift []string       `json:"configDrift,omitempty"` // live members whose configuration differs from this node's
 	TableDrift  []string       `json:"tableDrift,omitempty"`  // services whose tables differ, such as "orders (tcp)"
 	Contested   []string       `json:"contested,omitempty"`   // names claimed by two nodes
 
 	VirtualAddresses []VirtualAddress `json:"virtualAddresses,omitempty"`
 }
 
-// differs reports whether the member is alive and its configuration differs from that of this node.
+// differs reports whether the member is alive and its configuration differs from this node's.
 func (m *Member) differs() bool { return m.State == memberAlive && m.ConfigHash != "" && !m.SameConfig }
 
 // differs reports whether members have different tables. Unknown ones are ignored.
@@ -194,7 +194,7 @@ type BGPSession struct {
 	Peer      string      `json:"peer"` // ip:port
 	AS        uint32      `json:"as"`
 	Up        bool        `json:"up"`
-	Since     time.Time   `json:"since"` // of Up, or of the first failure since then
+	Since     time.Time   `json:"since"` // when the session came up, or first failed
 	Addresses int         `json:"addresses"`
 	Error     string      `json:"error,omitempty"` // why there is no session
 	BFD       *BFDSession `json:"bfd,omitempty"`   // nil = not configured
@@ -205,7 +205,7 @@ type BFDSession struct {
 	Up       bool      `json:"up"`
 	Multihop bool      `json:"multihop"`
 	Since    time.Time `json:"since"`           // last change of Up
-	Failures uint64    `json:"failures"`        // how often it was up and failed
+	Failures uint64    `json:"failures"`        // number of times that the session went down
 	Error    string    `json:"error,omitempty"` // why it is not up
 }
 

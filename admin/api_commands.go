@@ -9,13 +9,13 @@ import (
 )
 
 var (
-	// ErrNoSuch means that an order names an unknown object, such as a service. The response has status 404.
+	// ErrNoSuch means that a command names an unknown object, such as a service. The response has status 404.
 	ErrNoSuch = errors.New("not found")
-	// ErrInvalid means that an order is not possible. The response has status 422.
+	// ErrInvalid means that a command is not possible. The response has status 422.
 	ErrInvalid = errors.New("not possible")
 )
 
-// Order is an operator order for a backend or a service. Exactly one of Drain, Weight and ResetWeight is set.
+// Order is an override for a backend or a service. Exactly one of Drain, Weight and ResetWeight is set.
 type Order struct {
 	Service     string
 	Protocol    string        // tcp, udp or http; may be empty if the service name is unique
@@ -29,7 +29,7 @@ type Order struct {
 	By          string        // name given by the client, up to MaxBy bytes of printable UTF-8; may be empty
 }
 
-// Steps say how the share of a backend is raised. When the condition fails, the backend gets the weight again that it had before.
+// Steps say how the share of a backend is raised. When the condition fails, the backend's previous weight is restored.
 type Steps struct {
 	By    float64 `json:"by"`              // percent of the traffic that each step adds
 	Every float64 `json:"every"`           // seconds from one step to the next
@@ -45,20 +45,20 @@ const (
 // MaxBy is the maximum length of Order.By in bytes.
 const MaxBy = 64
 
-// isOperatorName reports whether a name may be recorded for an order.
+// isOperatorName reports whether a name may be recorded for a command.
 func isOperatorName(by string) bool {
 	return len(by) <= MaxBy && !strings.ContainsFunc(by, func(r rune) bool { return r == utf8.RuneError || !unicode.IsPrint(r) })
 }
 
-// Ordered is the result of an order.
+// Ordered is the result of a command.
 type Ordered struct {
-	Acked    []string `json:"acked"`            // names of the nodes that have saved the order
-	Missing  []string `json:"missing"`          // names of members that have not confirmed it yet; they will get it
-	Failed   []string `json:"failed,omitempty"` // names of nodes that stopped responding; they will get it when they are back
+	Acked    []string `json:"acked"`            // names of the nodes that have saved the override
+	Missing  []string `json:"missing"`          // members that have not confirmed the command yet
+	Failed   []string `json:"failed,omitempty"` // names of nodes that stopped responding; they will get it when they recover
 	Backends int      `json:"backends"`         // number of affected backends of this node
 }
 
-// StandingOrder is an active order.
+// StandingOrder is an active override.
 type StandingOrder struct {
 	Service  string    `json:"service"`
 	Protocol string    `json:"protocol"`
@@ -67,7 +67,7 @@ type StandingOrder struct {
 	Weight   int       `json:"weight"`            // weight that replaces the configured one; 0 for a drain
 	Share    float64   `json:"share,omitempty"`   // percent of the service's traffic, in place of the weight
 	By       string    `json:"by,omitempty"`      // name given by the client
-	Node     string    `json:"node"`              // node that received the order
+	Node     string    `json:"node"`              // node that received the command
 	Since    time.Time `json:"since"`
 }
 
@@ -76,7 +76,7 @@ type Drain struct {
 	Service  string  `json:"service"`
 	Protocol string  `json:"protocol,omitempty"` // tcp, udp or http; may be empty if the service name is unique
 	Backend  string  `json:"backend,omitempty"`  // address of the backend; empty = all backends of the service, including future ones
-	By       string  `json:"by,omitempty"`       // name to record for the order, up to 64 bytes
+	By       string  `json:"by,omitempty"`       // name of the operator, up to 64 bytes
 	Over     float64 `json:"over,omitempty"`     // drain only: seconds over which the open connections end; 0 = they continue
 }
 
@@ -92,7 +92,7 @@ type Weight struct {
 	Steps *Steps  `json:"steps,omitempty"` // with share: raise it step by step
 }
 
-// Hold is an order to hold a service.
+// Hold is a command to hold a service.
 type Hold struct {
 	Service  string
 	Protocol string        // tcp, udp or http; may be empty if the service name is unique
@@ -104,17 +104,17 @@ type Hold struct {
 type Held struct {
 	Service  string     `json:"service"`
 	Protocol string     `json:"protocol"`
-	Until    time.Time  `json:"until"`        // when the hold ends by itself
+	Until    time.Time  `json:"until"`        // when the hold expires
 	By       string     `json:"by,omitempty"` // name given by the client
 	Waiting  int64      `json:"waiting"`      // connections and requests that wait at this node
-	Nodes    []HeldNode `json:"nodes"`        // that have confirmed the order
-	Missing  []string   `json:"missing"`      // names of members that have not
+	Nodes    []HeldNode `json:"nodes"`        // nodes that have confirmed the command
+	Missing  []string   `json:"missing"`      // members that have not confirmed the command yet
 }
 
 // HeldNode is a node that holds a service.
 type HeldNode struct {
 	Name string `json:"name"`
-	Open int    `json:"open"` // connections and requests of the service that are still under way
+	Open int    `json:"open"` // connections and requests of the service that are still in flight
 }
 
 // HoldRequest is the request body for hold.
@@ -127,14 +127,14 @@ type HoldRequest struct {
 type ReleaseRequest struct {
 	Service  string `json:"service"`
 	Protocol string `json:"protocol,omitempty"` // tcp, udp or http; may be empty if the service name is unique
-	By       string `json:"by,omitempty"`       // name to record for the order, up to 64 bytes
+	By       string `json:"by,omitempty"`       // name of the operator, up to 64 bytes
 }
 
-// Move is the request body to move a virtual address, and the response to that.
+// Move is the body of the request to move a virtual IP, and of its response.
 type Move struct {
 	Address string `json:"address"`
-	Node    string `json:"node"`         // that is to have it
-	By      string `json:"by,omitempty"` // name to record for the order, up to 64 bytes
+	Node    string `json:"node"`         // the new owner
+	By      string `json:"by,omitempty"` // name of the operator, up to 64 bytes
 }
 
 // SetPrimary is the request body to choose the primary or the active server of a service.
@@ -160,8 +160,8 @@ const (
 
 // Upgrade is the body of an upgrade request. All fields are optional.
 type Upgrade struct {
-	TimeoutSeconds   *float64 `json:"timeoutSeconds,omitempty"`   // until the new process must be ready; default 60
-	ProbationSeconds *float64 `json:"probationSeconds,omitempty"` // how long the old process takes over again if the new one dies; default 10
+	TimeoutSeconds   *float64 `json:"timeoutSeconds,omitempty"`   // time for the new process to become ready; default 60
+	ProbationSeconds *float64 `json:"probationSeconds,omitempty"` // period in which the old process resumes if the new one dies; default 10
 }
 
 // Upgraded is the response to an upgrade request.

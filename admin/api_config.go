@@ -16,11 +16,11 @@ const (
 
 // Apply is the body of a request to apply a configuration.
 type Apply struct {
-	Texts        []ConfigText `json:"texts"`                  // its files
-	DryRun       bool         `json:"dryRun,omitempty"`       // only say what would change
-	Confirmed    bool         `json:"confirmed,omitempty"`    // it may take away most of what runs
-	TrialSeconds *float64     `json:"trialSeconds,omitempty"` // how long one node tries it; default 10
-	By           string       `json:"by,omitempty"`           // name to record, up to 64 bytes
+	Texts        []ConfigText `json:"texts"`                  // the configuration files
+	DryRun       bool         `json:"dryRun,omitempty"`       // only report the changes
+	Confirmed    bool         `json:"confirmed,omitempty"`    // allow the removal of most routers or servers
+	TrialSeconds *float64     `json:"trialSeconds,omitempty"` // length of the trial on one node; default 10
+	By           string       `json:"by,omitempty"`           // name of the operator, up to 64 bytes
 }
 
 // Trial returns how long one node tries the configuration.
@@ -49,27 +49,27 @@ func (a *Apply) check() error {
 	return nil
 }
 
-// ConfigRecord is a configuration that was put in force.
+// ConfigRecord is an entry in the history of configurations.
 type ConfigRecord struct {
 	Number    int       `json:"number"`
 	At        time.Time `json:"at"`
 	Hash      string    `json:"hash"`
-	Origin    string    `json:"origin"` // what put it in force, such as start, file change or rollback to 3
+	Origin    string    `json:"origin"` // the trigger, such as start, file change or rollback to 3
 	By        string    `json:"by,omitempty"`
-	Added     int       `json:"added"` // routers, services, servers and so on, compared with the configuration before
+	Added     int       `json:"added"` // number of objects, relative to the previous configuration
 	Changed   int       `json:"changed"`
 	Removed   int       `json:"removed"`
-	TakenBack bool      `json:"takenBack,omitempty"` // by a rollback
+	TakenBack bool      `json:"takenBack,omitempty"` // the configuration was rolled back
 	InForce   bool      `json:"inForce,omitempty"`
 }
 
 // Rollback is the body of a rollback request. All fields are optional.
 type Rollback struct {
-	Number int    `json:"number,omitempty"` // of the record; 0 = the last one before that in force that was not taken back
-	By     string `json:"by,omitempty"`     // name to record, up to 64 bytes
+	Number int    `json:"number,omitempty"` // see ConfigRecord; 0 means the latest earlier one that was not rolled back
+	By     string `json:"by,omitempty"`     // name of the operator, up to 64 bytes
 }
 
-// Applied is the response when an operator has put a configuration in force, or has asked what it would change.
+// Applied is the response to an apply, a dry run or a rollback.
 type Applied struct {
 	Generation uint64        `json:"generation"` // of this node
 	Hash       string        `json:"hash"`       // of the configuration
@@ -78,23 +78,23 @@ type Applied struct {
 	Warning    string        `json:"warning,omitempty"` // why the configuration will not survive a restart
 }
 
-// NodeResult says whether another node has taken a configuration.
+// NodeResult says whether another node has activated a configuration.
 type NodeResult struct {
 	Node  string `json:"node"`
-	Error string `json:"error,omitempty"` // why it has not
+	Error string `json:"error,omitempty"` // empty on success
 }
 
-// ConfigChanges are the names of what differs from the configuration in force, such as "service orders".
+// ConfigChanges lists the objects that differ from the active configuration, such as "service orders".
 type ConfigChanges struct {
 	Added    []string `json:"added"`
 	Changed  []string `json:"changed"`
 	Removed  []string `json:"removed"`
-	Rerouted []string `json:"rerouted"` // recent requests that would go elsewhere
+	Rerouted []string `json:"rerouted"` // recent requests that would be routed differently
 }
 
 // ReloadOptions says how to reload.
 type ReloadOptions struct {
-	Confirmed bool // the new configuration may take away most of what runs
+	Confirmed bool // allow the removal of most routers or servers
 }
 
 // Reloaded is the response to a successful reload.

@@ -18,18 +18,18 @@ type Connection struct {
 	Entrypoint string    `json:"entrypoint"`
 	Service    string    `json:"service,omitempty"`    // empty = not routed yet
 	Backend    string    `json:"backend,omitempty"`    // empty = none yet
-	ServerName string    `json:"serverName,omitempty"` // SNI as the client sent it; any text
-	State      string    `json:"state"`                // what it does or waits for, such as relaying, queued or connecting
+	ServerName string    `json:"serverName,omitempty"` // SNI; untrusted text
+	State      string    `json:"state"`                // such as relaying, queued or connecting
 	Started    time.Time `json:"started"`
 	Seconds    float64   `json:"seconds"` // since Started
 	BytesIn    int64     `json:"bytesIn"`
 	BytesOut   int64     `json:"bytesOut"`
-	Method     string    `json:"method,omitempty"` // of a request; this, Host and Path may be any text
+	Method     string    `json:"method,omitempty"` // requests only; Method, Host and Path are untrusted text
 	Host       string    `json:"host,omitempty"`
 	Path       string    `json:"path,omitempty"` // a query is shown as ?(hidden)
 }
 
-// connectionKinds are what the list has. An HTTP connection is in it as well as its requests in progress.
+// connectionKinds lists the values of Connection.Kind. An HTTP connection and its requests are listed separately.
 var connectionKinds = []string{"connection", "flow", "request"}
 
 // ConnectionFilter selects connections and flows. Empty fields select all.
@@ -48,15 +48,15 @@ type ConnectionFilter struct {
 type CloseConnections struct {
 	ConnectionFilter
 	All bool   `json:"all,omitempty"`
-	By  string `json:"by,omitempty"` // name to record for the order, up to 64 bytes
+	By  string `json:"by,omitempty"` // name of the operator, up to 64 bytes
 }
 
-// ClosedConnections is the response to such a request.
+// ClosedConnections is the response to CloseConnections.
 type ClosedConnections struct {
 	Closed int `json:"closed"`
 }
 
-// maxAge is the greatest MinAge, some 30 years.
+// maxAge is the greatest MinAge, about 30 years.
 const maxAge = 1e9
 
 func (f *ConnectionFilter) check() error {

@@ -6,13 +6,13 @@ import (
 	"time"
 )
 
-// Event is something that changed, or that an operator did.
+// Event is a change of state or an operator's action.
 type Event struct {
-	ID       uint64    `json:"id"` // rises by one for each event, from 1 at each start
+	ID       uint64    `json:"id"` // sequential, starting at 1 in each process
 	Time     time.Time `json:"time"`
 	Kind     string    `json:"kind"`              // one of eventKinds
 	Level    string    `json:"level"`             // info or warning
-	Service  string    `json:"service,omitempty"` // this, Protocol and Backend are empty if it is about none
+	Service  string    `json:"service,omitempty"` // Service, Protocol and Backend are optional
 	Protocol string    `json:"protocol,omitempty"`
 	Backend  string    `json:"backend,omitempty"` // address
 	Text     string    `json:"text"`
@@ -42,9 +42,9 @@ type Failure struct {
 	Path       string    `json:"path,omitempty"`   // of an HTTP request, with the query hidden
 	Cause      string    `json:"cause,omitempty"`  // what failed, with the underlying error
 	Hint       string    `json:"hint,omitempty"`   // the setting or action that fixes the failure
-	// others with this reason that were not kept since the one before
+	// Skipped counts the failures with this reason that were omitted since the previous entry.
 	Skipped uint64          `json:"skipped,omitempty"`
-	Record  json.RawMessage `json:"record"` // as in the access log; texts from the client may be anything
+	Record  json.RawMessage `json:"record"` // as in the access log; contains untrusted text
 }
 
 // Description returns the text of the event for display.

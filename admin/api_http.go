@@ -78,19 +78,19 @@ func addHTTP2(sum, h *HTTP2Stats) *HTTP2Stats {
 	return sum
 }
 
-// HTTP3Stats counts HTTP/3 connections of clients, which are also counted in the fields for all connections, and their streams. Missing reasons
-// mean 0.
+// HTTP3Stats counts HTTP/3 connections of clients, which are also counted in the fields for all connections, and their
+// streams. Missing reasons mean 0.
 type HTTP3Stats struct {
 	Connections      uint64            `json:"connections"` // total, after their handshake
 	Active           int64             `json:"active"`      // currently open
 	Streams          uint64            `json:"streams"`     // requests, total
 	ActiveStreams    int64             `json:"activeStreams"`
 	FailedHandshakes uint64            `json:"failedHandshakes"`
-	BytesIn          uint64            `json:"bytesIn"`  // of UDP datagrams, with all that QUIC adds and repeats
+	BytesIn          uint64            `json:"bytesIn"`  // UDP payload, including QUIC's overhead and retransmissions
 	BytesOut         uint64            `json:"bytesOut"` // likewise
 	PacketsSent      uint64            `json:"packetsSent"`
-	PacketsLost      uint64            `json:"packetsLost"` // of those sent
-	GoAways          map[string]uint64 `json:"goAways"`     // connections that weir has told to end, by reason; reasons that start with h3- are errors of the client
+	PacketsLost      uint64            `json:"packetsLost"` // sent packets that were lost
+	GoAways          map[string]uint64 `json:"goAways"`     // GOAWAY frames sent, by reason; reasons that start with h3- are errors of the client
 }
 
 // addHTTP3 adds h to sum and returns it. If sum is nil, it is created, unless h is nil too.
@@ -122,5 +122,5 @@ type Compression struct {
 	Responses  map[string]uint64 // compressed, by encoding
 	Skipped    map[string]uint64 // not compressed, by reason
 	BytesIn    uint64            // body bytes of compressed responses before compression
-	BytesOut   uint64            // and after compression
+	BytesOut   uint64            // the same bodies after compression
 }

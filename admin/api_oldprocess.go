@@ -11,7 +11,7 @@ type OldProcess struct {
 	PID         int       `json:"pid"`
 	Version     string    `json:"version"`
 	Started     time.Time `json:"started"`
-	Connections int64     `json:"connections"` // and UDP flows
+	Connections int64     `json:"connections"` // includes UDP flows
 }
 
 func oldConnections(s *State) (n int64) {
@@ -21,8 +21,8 @@ func oldConnections(s *State) (n int64) {
 	return n
 }
 
-// AddCounters adds the counters of another process for everything that s has, too, so that an upgrade does not reset them.
-// Counters are the fields of type uint64; gauges have other types.
+// AddCounters adds the counters of another process to the matching objects of s, so that an upgrade does not reset
+// them. Counters are the fields of type uint64; gauges have other types.
 func (s *State) AddCounters(old *State) {
 	addAll(s.Entrypoints, old.Entrypoints, func(e *Entrypoint) [3]string { return [3]string{e.Protocol, e.Name} })
 	addAll(s.Routers, old.Routers, func(r *Router) [3]string { return [3]string{r.Protocol, r.Name} })
@@ -95,7 +95,7 @@ func addValue(to, from reflect.Value) {
 // add adds the durations of another histogram with the same buckets.
 func (h *Histogram) add(old Histogram) {
 	if !slices.Equal(h.Bounds, old.Bounds) || len(h.Counts) != len(old.Counts) {
-		return // another version has other buckets
+		return // another version may use different buckets
 	}
 	h.Sum += old.Sum
 	for i, n := range old.Counts {

@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// Source is a discovery source of a service, a provider such as Docker, or something that is left out of what a provider has found. The
-// last two have no service. Missing results in Attempts mean 0.
+// Source is a service's discovery source, a provider such as Docker, or a provider's object that was skipped. Only
+// discovery sources have a Service. Missing outcomes in Attempts mean 0.
 type Source struct {
 	Service     string            `json:"service"`
 	Protocol    string            `json:"protocol"`              // protocol of the service: tcp, udp or http
 	Source      string            `json:"source"`                // kind and name, such as "dnsSRV _postgres._tcp.orders.internal"
-	LeftOut     string            `json:"leftOut,omitempty"`     // the object that is left out because of the error, such as http.routers.shop
-	Resolver    string            `json:"resolver,omitempty"`    // name of the resolver; empty = that of the system, or not needed
+	LeftOut     string            `json:"leftOut,omitempty"`     // the object that was skipped because of the error, such as http.routers.shop
+	Resolver    string            `json:"resolver,omitempty"`    // name of the resolver; empty = the system's resolver, or none
 	Outcome     string            `json:"outcome"`               // result of the last lookup: ok, empty, failed, or unasked before the first
 	Error       string            `json:"error,omitempty"`       // error of the last lookup, even if a part of the result is used
 	Asked       time.Time         `json:"asked,omitzero"`        // end of the last lookup; zero = none yet
@@ -23,7 +23,7 @@ type Source struct {
 	Stale       bool              `json:"stale"`                 // the last lookup failed, and an earlier result is used
 	Endpoints   int               `json:"endpoints"`             // number of current endpoints
 	Objects     int               `json:"objects,omitempty"`     // routers, services and middlewares of a provider's answer
-	Unconfirmed int               `json:"unconfirmed,omitempty"` // those that the last result lacks and that stay in use, because they pass their health check
+	Unconfirmed int               `json:"unconfirmed,omitempty"` // healthy endpoints that stay in use although the last result omits them
 	Attempts    map[string]uint64 `json:"attempts"`              // by outcome
 }
 
@@ -41,7 +41,7 @@ var (
 type SourceCount struct {
 	Total    int            `json:"total"`
 	Outcomes map[string]int `json:"outcomes"` // by result of the last lookup
-	Held     map[string]int `json:"held"`     // number of these with held endpoints
+	Held     map[string]int `json:"held"`     // sources with held endpoints, by outcome
 }
 
 // countSources returns the counts, or nil if list is empty.
@@ -62,7 +62,7 @@ func countSources(list []Source) *SourceCount {
 	return c
 }
 
-// found says what the source has now.
+// found formats the number of the source's objects or endpoints.
 func (s *Source) found() string {
 	if s.Objects > 0 {
 		return amount(s.Objects, "object")
@@ -70,7 +70,8 @@ func (s *Source) found() string {
 	return strconv.Itoa(s.Endpoints)
 }
 
-// title returns the name of a source with its resolver, which may be the only difference between two sources of a service.
+// title returns the name of a source with its resolver, which may be the only difference between two sources of a
+// service.
 func (s *Source) title() string {
 	if s.Resolver == "" {
 		return s.Source
@@ -78,14 +79,14 @@ func (s *Source) title() string {
 	return s.Source + " (" + s.Resolver + ")"
 }
 
-// ConfirmSources is the body of a request to believe the last results of discovery, which lack servers that pass their health check.
+// ConfirmSources is the body of a request to accept the latest discovery results although they omit healthy servers.
 type ConfirmSources struct {
 	Service  string `json:"service"`
 	Protocol string `json:"protocol,omitempty"` // of the service; empty = any
 	By       string `json:"by,omitempty"`       // name of the operator, for the log
 }
 
-// ConfirmedSources is the response to that.
+// ConfirmedSources is the response to ConfirmSources.
 type ConfirmedSources struct {
-	Removed int `json:"removed"` // number of servers that are not used any more
+	Removed int `json:"removed"` // number of removed servers
 }

@@ -14,7 +14,7 @@ type State struct {
 	PID         int
 	Started     time.Time
 	NotReady    []string // reasons; empty = ready
-	Forwarding  []string // what the host's firewall blocks of kernel forwarding
+	Forwarding  []string // firewall problems that affect kernel forwarding
 	Generation  uint64   // number of the current configuration; 1 = the one at start
 	ConfigHash  string   // hash of the current configuration
 	Reloads     Reloads
@@ -45,7 +45,7 @@ type State struct {
 
 	Traefik *TraefikMetrics `json:"-"` // nil unless TraefikPart was requested
 
-	OldProcesses []OldProcess // that were replaced by an upgrade and still have connections
+	OldProcesses []OldProcess // replaced processes that still have connections
 }
 
 // Reloads counts reloads of the configuration.
@@ -54,7 +54,7 @@ type Reloads struct {
 	Failed    uint64     `json:"failed"`
 	Last      LastReload `json:"last"` // includes the initial load
 
-	IgnoredFiles string `json:"ignoredFiles,omitempty"` // why the configuration files are not in force; empty = they are
+	IgnoredFiles string `json:"ignoredFiles,omitempty"` // why the configuration files are ignored, if they are
 }
 
 // LastReload is the last load of a configuration.
@@ -83,7 +83,8 @@ type Flows struct {
 	Max    int64 `json:"max"` // limit; 0 = none
 }
 
-// Conntrack counts the connections that the kernel tracks, those of other programs, too. It is empty if it tracks none.
+// Conntrack counts all connections that the kernel tracks, including other programs' connections. It is zero without
+// connection tracking.
 type Conntrack struct{ Active, Max int64 }
 
 // AccessLog counts access log records.
@@ -100,7 +101,7 @@ type Spans struct {
 	Dropped  uint64 `json:"dropped"` // not sent, because the queue was full or weir stopped
 }
 
-// Entrypoint is an entrypoint.
+// Entrypoint is the state of an entrypoint.
 type Entrypoint struct {
 	Name         string            `json:"name"`
 	Protocol     string            `json:"protocol"`    // tcp or udp
@@ -119,7 +120,7 @@ type Entrypoint struct {
 	UDP   *UDPStats   `json:"udp,omitempty"`   // nil = no UDP
 }
 
-// Router is a router.
+// Router is the state of a router.
 type Router struct {
 	Name        string   `json:"name"`
 	Protocol    string   `json:"protocol"`
@@ -133,7 +134,7 @@ type Router struct {
 	HTTP *HTTPStats `json:"http,omitempty"` // nil = no HTTP
 }
 
-// Service is a service: backends, or other services.
+// Service is the state of a service, which consists of backends or of other services.
 type Service struct {
 	Name           string            `json:"name"`
 	Protocol       string            `json:"protocol"`

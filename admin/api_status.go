@@ -18,7 +18,7 @@ type Status struct {
 	UptimeSeconds float64           `json:"uptimeSeconds"`
 	Ready         bool              `json:"ready"`
 	NotReady      []string          `json:"notReady,omitempty"`
-	Forwarding    []string          `json:"forwarding,omitempty"` // what the host's firewall blocks of kernel forwarding
+	Forwarding    []string          `json:"forwarding,omitempty"` // firewall problems that affect kernel forwarding
 	Generation    uint64            `json:"generation"`
 	ConfigHash    string            `json:"configHash"`
 	Reloads       Reloads           `json:"reloads"`

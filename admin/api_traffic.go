@@ -5,27 +5,27 @@ import (
 	"time"
 )
 
-// TrafficReport has everything that is known about the traffic of late. The lists of a server are complete and in display
-// order; those of Client.Top have the worst first.
+// TrafficReport describes recent traffic. In the server, its lists are complete and in display order. Client.Top sorts
+// them worst first.
 type TrafficReport struct {
 	Traffic
 	Services []ServiceTraffic `json:"services"`
 	Backends []BackendTraffic `json:"backends"`
-	Slowest  []BackendTraffic `json:"slowest,omitempty"` // this and Clients are only in the result of Client.Top
+	Slowest  []BackendTraffic `json:"slowest,omitempty"` // only Client.Top sets Slowest and Clients
 	Clients  []ClientTraffic  `json:"clients,omitempty"`
 }
 
-// Traffic has the rates and latencies of the last minutes, for everything and for each entrypoint.
+// Traffic has the rates and latencies of the last minutes, in total and for each entrypoint.
 type Traffic struct {
 	Time        time.Time           `json:"time"`
 	Total       TotalTraffic        `json:"total"`
 	Entrypoints []EntrypointTraffic `json:"entrypoints"`
 }
 
-// Rates are what was counted in a time window, per second, and its latencies.
+// Rates holds the per-second rates and the latencies of a time window.
 type Rates struct {
 	Seconds     float64 `json:"seconds"`     // length of the window
-	Connections float64 `json:"connections"` // new ones; for UDP: flows
+	Connections float64 `json:"connections"` // new connections or UDP flows
 	Requests    float64 `json:"requests"`    // HTTP requests that ended
 	Aborted     float64 `json:"aborted"`     // HTTP requests without a complete response, mostly because the client left
 	Errors      float64 `json:"errors"`      // HTTP responses 5xx; connections and flows that weir or a backend failed
@@ -37,8 +37,8 @@ type Rates struct {
 	Open         int64   `json:"open,omitempty"`         // connections and flows at the end of the window
 	QueueSeconds float64 `json:"queueSeconds,omitempty"` // average wait of a TCP service's new connections
 
-	// Quantiles of the latency, at most 12.5 % off. For HTTP, latency is the time from the request to the backend's
-	// response; for TCP, that of connecting to the backend; for UDP, that until the first response to a flow.
+	// Quantiles of the latency, accurate to 12.5%. For HTTP, latency is the time from the request to the backend's
+	// response; for TCP, the time to connect; for UDP, the time until the first response to a flow.
 	P50 float64 `json:"p50,omitempty"` // seconds; missing if there is no latency
 	P90 float64 `json:"p90,omitempty"` // likewise
 	P99 float64 `json:"p99,omitempty"` // likewise
@@ -121,11 +121,11 @@ var (
 // rate returns requests or datagrams if there are any, else connections.
 func (r *Rates) rate() float64 { return cmp.Or(r.Requests, r.Datagrams, r.Connections) }
 
-// ClientTraffic is what a client has open and did in the last minute. Rates are per second.
+// ClientTraffic is a client's traffic in the last minute. Rates are per second.
 type ClientTraffic struct {
 	Client      string  `json:"client"`      // address
 	Active      int     `json:"active"`      // open connections and flows
-	Connections float64 `json:"connections"` // that ended
+	Connections float64 `json:"connections"` // ended connections
 	Requests    float64 `json:"requests"`    // HTTP requests that ended
 	BytesIn     float64 `json:"bytesIn"`
 	BytesOut    float64 `json:"bytesOut"`

@@ -48,7 +48,7 @@ type ClientOptions struct {
 // NewClient returns a client for an admin address: ip:port, unix:/path, or a URL with http or https.
 func NewClient(address string) (*Client, error) { return NewClientWith(address, ClientOptions{}) }
 
-// NewClientWith is NewClient for an endpoint that needs a login or TLS.
+// NewClientWith is like NewClient, but for an endpoint that needs a login or TLS.
 func NewClientWith(address string, o ClientOptions) (*Client, error) {
 	c := &Client{address: address, base: "http://" + address, token: o.Token}
 	if o.TLS != nil {
@@ -80,7 +80,7 @@ func NewClientWith(address string, o ClientOptions) (*Client, error) {
 	return c, nil
 }
 
-// WhoAmI fetches who is logged in.
+// WhoAmI fetches the logged-in user.
 func (c *Client) WhoAmI(ctx context.Context) (*WhoAmI, error) {
 	return get[*WhoAmI](ctx, c, "/api/v1/whoami")
 }
@@ -137,13 +137,13 @@ func (c *Client) Members(ctx context.Context) ([]Member, error) {
 	return get[[]Member](ctx, c, "/api/v1/members")
 }
 
-// Orders fetches the active operator orders.
+// Orders fetches the active overrides.
 func (c *Client) Orders(ctx context.Context) ([]StandingOrder, error) {
 	return get[[]StandingOrder](ctx, c, "/api/v1/orders")
 }
 
 // Order drains a backend or a service on all nodes, undoes that, or sets its weight. It returns an *APIError with
-// status 404 if there is no such backend or service, and 422 if the order is not possible.
+// status 404 if there is no such backend or service, and 422 if the command is not possible.
 func (c *Client) Order(ctx context.Context, o Order) (*Ordered, error) {
 	var done Ordered
 	path, body := "/api/v1/weight", any(Weight{o.Service, o.Protocol, o.Backend, o.Weight, o.By, o.Share, o.Steps})
@@ -191,8 +191,8 @@ func (c *Client) do(ctx context.Context, method, path string, body, into any) er
 	return err
 }
 
-// exchange is do and also returns the header of the response. Unknown keys are ignored, because client and server may have
-// different versions.
+// exchange is like do, but also returns the header of the response. Unknown keys are ignored, because client and server
+// may have different versions.
 func (c *Client) exchange(ctx context.Context, method, path string, body, into any) (http.Header, error) {
 	var payload io.Reader
 	if body != nil {

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// ConfirmSources removes the servers that the last results of discovery lack, and returns their number.
+// ConfirmSources removes the servers that the latest discovery results omit, and returns their number.
 func (c *Client) ConfirmSources(ctx context.Context, want ConfirmSources) (removed int, err error) {
 	var got ConfirmedSources
 	err = c.do(ctx, http.MethodPost, "/api/v1/sources/confirm", want, &got)
@@ -36,8 +36,8 @@ func (c *Client) Move(ctx context.Context, m Move) error {
 	return c.do(ctx, http.MethodPost, "/api/v1/move", m, &m)
 }
 
-// SetPrimary makes a server the primary of a service on all nodes. It returns an *APIError with status 404 if there is no such service or
-// server, and 422 if the server does not accept writes.
+// SetPrimary makes a server the primary of a service on all nodes. It returns an *APIError with status 404 if there is
+// no such service or server, and 422 if the server does not accept writes.
 func (c *Client) SetPrimary(ctx context.Context, want SetPrimary) (*Ordered, error) {
 	var done Ordered
 	if err := c.do(ctx, http.MethodPost, "/api/v1/primary", want, &done); err != nil {
@@ -46,7 +46,8 @@ func (c *Client) SetPrimary(ctx context.Context, want SetPrimary) (*Ordered, err
 	return &done, nil
 }
 
-// Upgrade replaces the running process by a new one and returns when that serves. After an *APIError, the old one goes on.
+// Upgrade replaces the running process by a new one and waits until it serves. After an *APIError, the old process
+// keeps serving.
 func (c *Client) Upgrade(ctx context.Context, timeout, probation time.Duration) (*Upgraded, error) {
 	var done Upgraded
 	limit, watch := timeout.Seconds(), probation.Seconds()

@@ -5,7 +5,7 @@ import (
 	"net/http"
 )
 
-// Certificates fetches the certificates for clients, the next to expire first.
+// Certificates fetches the certificates for clients, sorted by expiry.
 func (c *Client) Certificates(ctx context.Context) ([]Certificate, error) {
 	return get[[]Certificate](ctx, c, "/api/v1/certificates")
 }
@@ -24,12 +24,12 @@ func (c *Client) Apply(ctx context.Context, a Apply) (*Applied, error) {
 	return &done, err
 }
 
-// History fetches the last configurations that were in force, the newest first.
+// History fetches the recently active configurations, newest first.
 func (c *Client) History(ctx context.Context) ([]ConfigRecord, error) {
 	return get[[]ConfigRecord](ctx, c, "/api/v1/config/history")
 }
 
-// Rollback puts an earlier configuration in force on all nodes.
+// Rollback activates an earlier configuration on all nodes.
 func (c *Client) Rollback(ctx context.Context, r Rollback) (*Applied, error) {
 	var done Applied
 	err := c.do(ctx, http.MethodPost, "/api/v1/rollback", r, &done)
@@ -42,7 +42,7 @@ func (c *Client) Reload(ctx context.Context) (uint64, error) {
 	return c.ReloadBy(ctx, ReloadOptions{})
 }
 
-// ReloadBy is Reload with options.
+// ReloadBy is like Reload, but with options.
 func (c *Client) ReloadBy(ctx context.Context, o ReloadOptions) (uint64, error) {
 	path := "/api/v1/reload"
 	if o.Confirmed {

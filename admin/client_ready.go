@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Ready asks /readyz and returns the reasons why weir is not ready; there are none if it is. A client without read access gets a
-// single reason that says so.
+// Ready asks /readyz and returns the reasons why weir is not ready; there are none if it is. A client without read
+// access gets a single reason that says so.
 func (c *Client) Ready(ctx context.Context) (reasons []string, err error) {
 	status, text, err := c.getText(ctx, "/readyz")
 	switch {

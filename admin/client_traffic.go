@@ -9,7 +9,7 @@ import (
 	"strconv"
 )
 
-// Top fetches the traffic of late, with up to rows services, backends and slowest backends, the worst first.
+// Top fetches the recent traffic, with up to rows services, backends and slowest backends, the worst first.
 func (c *Client) Top(ctx context.Context, rows int) (*TrafficReport, error) {
 	t := new(TrafficReport)
 	var err error
@@ -58,7 +58,7 @@ func (c *Client) CloseConnections(ctx context.Context, want CloseConnections) (*
 
 // HistoryFilter selects events and failures. Empty fields select all.
 type HistoryFilter struct {
-	Kind                       string // of events; several are separated by commas
+	Kind                       string // comma-separated kinds of events
 	Service, Protocol, Backend string
 	After                      uint64 // selects higher IDs
 }
@@ -82,12 +82,12 @@ func queryOf(pairs ...string) string {
 	return q.Encode()
 }
 
-// Events fetches the latest events, the newest first.
+// Events fetches the latest events, newest first.
 func (c *Client) Events(ctx context.Context, f HistoryFilter) ([]Event, error) {
 	return get[[]Event](ctx, c, "/api/v1/events?"+f.query())
 }
 
-// Failures fetches the connections, flows and requests that failed recently, the newest first.
+// Failures fetches the connections, flows and requests that failed recently, newest first.
 func (c *Client) Failures(ctx context.Context, f HistoryFilter) ([]Failure, error) {
 	return get[[]Failure](ctx, c, "/api/v1/errors?"+f.query())
 }

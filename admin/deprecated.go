@@ -1,6 +1,6 @@
 package admin
 
-// These names are kept for programs that were written for former releases.
+// These names are kept for programs that were written for earlier releases.
 
 // Weir is the former name of StateSource.
 //

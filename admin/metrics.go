@@ -9,8 +9,8 @@ import (
 	"github.com/weirlb/weir/admin/internal/promtext"
 )
 
-// family is a metric with its series, which write writes. Label values are names from the configuration, addresses, and values
-// from fixed sets, never data from clients. Series of removed objects disappear.
+// family is a metric and the function that writes its series. Label values are names from the configuration, addresses,
+// and values from fixed sets, never data from clients. Series of removed objects disappear.
 type family struct {
 	name, help string
 	kind       promtext.Kind
@@ -46,7 +46,7 @@ type snapshot struct {
 	problems    []Finding
 }
 
-// labelled is an object and its labels as they are written.
+// labelled is an object and its encoded labels.
 type labelled[T any] struct {
 	labels labels
 	v      *T
@@ -69,7 +69,7 @@ func newSnapshot(s *State) *snapshot {
 	}
 }
 
-// label returns the objects sorted by their labels, each once: Prometheus does not want a series twice.
+// label returns the objects sorted by their labels, without duplicates, which Prometheus rejects.
 func label[T any](all []T, of func(*T) labels) []labelled[T] {
 	out := make([]labelled[T], len(all))
 	for i := range all {
@@ -93,7 +93,7 @@ type metricInfo[T any] struct {
 	value      func(*T) float64
 }
 
-// metricsOf returns metrics that have a series for each object of a list, or for those that only returns true for.
+// metricsOf returns metrics with one series for each object of a list. If only is not nil, it filters the objects.
 func metricsOf[T any](list func(*snapshot) []labelled[T], only func(*T) bool, all []metricInfo[T]) []family {
 	var out []family
 	for _, m := range all {

@@ -1,7 +1,6 @@
 package admin
 
-// certificateFamilies returns the metrics of certificates. A renewed certificate continues the series of the former one, and that
-// of a removed one ends.
+// certificateFamilies returns the metrics of certificates. A renewed certificate continues its predecessor's series.
 func certificateFamilies() []family {
 	all := func(s *snapshot) []labelled[CertificateExpiry] {
 		return label(s.Expiries, func(c *CertificateExpiry) labels { return labelsOf("file", c.File, "name", c.Name) })

@@ -2,8 +2,8 @@ package admin
 
 import "github.com/weirlb/weir/admin/internal/promtext"
 
-// clusterFamilies returns the metrics of the cluster. The label member is the name of a node that has proved to be a member;
-// other label values come from fixed sets.
+// clusterFamilies returns the metrics of the cluster. The label member is the name of a node that has proved to be a
+// member; other label values come from fixed sets.
 func clusterFamilies() []family {
 	const prefix = "weir_cluster_"
 	clusters := func(s *snapshot) []labelled[Cluster] {

@@ -21,8 +21,8 @@ import (
 // maxScrapes limits the concurrent requests for metrics.
 const maxScrapes = 4
 
-// metricsHandler serves /metrics. The metrics of weir are written by hand: client_golang, which has those of the Go runtime and
-// the process, needs many times the processor time for a large configuration.
+// metricsHandler serves /metrics. It uses client_golang only for the Go runtime and the process, because that library
+// needs many times more CPU time for a large configuration.
 type metricsHandler struct {
 	snapshot func() *snapshot
 	families []family
@@ -54,7 +54,7 @@ func (m *metricsHandler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	var out io.Writer = w
 	if acceptsGzip(r.Header.Get("Accept-Encoding")) {
 		h.Set("Content-Encoding", "gzip")
-		// The text repeats itself, so the fastest level makes it almost as small as the best.
+		// The text is repetitive, so the fastest level compresses almost as well as the best.
 		z, _ := gzip.NewWriterLevel(w, gzip.BestSpeed) // fails only for unknown levels
 		defer z.Close()
 		out = z

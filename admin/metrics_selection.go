@@ -1,10 +1,10 @@
 package admin
 
-// MetricsSelection leaves out metrics. The zero value has all.
+// MetricsSelection omits groups of metrics. The zero value omits none.
 type MetricsSelection struct {
 	NoEntrypoints bool
 	NoRouters     bool
-	NoServices    bool // nor their backends and sources
+	NoServices    bool // also omits backends and sources
 	NoBackends    bool
 
 	// NoIdle omits the series of routers, services and backends that have had no traffic, and of their outcomes that
@@ -14,7 +14,7 @@ type MetricsSelection struct {
 	Traefik bool // adds the metrics with Traefik's names
 }
 
-// exportedWhenIdle lists the gauges for which zero is news, so that alerts need them whether or not there is traffic.
+// exportedWhenIdle lists the gauges whose zero value alerts depend on, even without traffic.
 var exportedWhenIdle = map[string]bool{
 	"weir_service_backends": true, "weir_service_backends_in_use": true,
 	"weir_backend_up": true, "weir_backend_weight": true,

@@ -2,8 +2,8 @@ package admin
 
 import "slices"
 
-// sourceFamilies returns the metrics of discovery sources. Labels come from the configuration, never from results. Every
-// outcome is present from the start, so that Prometheus sees the first failure as an increase.
+// sourceFamilies returns the metrics of discovery sources. Labels come from the configuration, never from results.
+// Every outcome is present from the start, so that Prometheus sees the first failure as an increase.
 func sourceFamilies() []family {
 	return append(metricsOf(sourcesOf, nil, sourceMetrics()),
 		family{"weir_discovery_attempts_total", "Lookups of the source, by result.", counter, func(w *metricWriter, s *snapshot) {

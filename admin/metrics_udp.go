@@ -6,7 +6,8 @@ func udpFamilies() []family {
 		udpMetricsOf("service", servicesOf, func(v *Service) *UDPStats { return v.UDP })...)
 }
 
-// udpMetricsOf returns the metrics weir_<kind>_datagrams_... and weir_<kind>_flows_... of the objects that have UDPStats.
+// udpMetricsOf returns the metrics weir_<kind>_datagrams_... and weir_<kind>_flows_... of the objects that have
+// UDPStats.
 func udpMetricsOf[T any](kind string, list func(*snapshot) []labelled[T], stats func(*T) *UDPStats) []family {
 	prefix := "weir_" + kind + "_"
 	served := func(v *T) bool { return stats(v) != nil }

@@ -38,7 +38,7 @@ func rate(n float64) string {
 	return strings.TrimSuffix(strconv.FormatFloat(n, 'f', digits, 64), ".0")
 }
 
-// percent formats a share without the sign: 0, 0.2, 12. Few errors are not shown as none.
+// percent formats a share without the sign: 0, 0.2, 12. A tiny share is not rounded to 0.
 func percent(share float64) string {
 	if share > 0 && share < 0.001 {
 		return "<0.1"
@@ -103,7 +103,7 @@ func backendTrafficRows(title string, list []BackendTraffic, now time.Time) [][]
 	return rows
 }
 
-// reasonSince formats a reason and for how long it has been so.
+// reasonSince formats a reason and its duration.
 func reasonSince(reason string, since, now time.Time) string {
 	if reason == "" {
 		return ""

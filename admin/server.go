@@ -22,34 +22,35 @@ type Options struct {
 
 	// Config returns the effective configuration as JSON. It may block.
 	Config func(context.Context) ([]byte, error)
-	// ConfigView takes the place of Config if it is set. It lets a request for one object avoid reading the rest.
+	// ConfigView replaces Config if it is set. It lets a request for one object avoid reading the rest.
 	ConfigView func() (ConfigView, error)
-	// Certificates returns the certificates for clients, the next to expire first.
+	// Certificates returns the certificates for clients, sorted by expiry.
 	Certificates func() []Certificate
-	// RenewCertificates starts renewals and returns the current certificates. It fails with the same errors as Commands.
+	// RenewCertificates starts renewals and returns the current certificates. It fails with the same errors as
+	// Commands.
 	RenewCertificates func(context.Context, RenewCertificates) ([]Certificate, error)
 	// Explain returns the routes that a request would take. An error says what is wrong with the question.
 	Explain func(Question) ([]Explanation, error)
 	// Reload reloads the configuration and returns when it is in effect, or an error. It may block.
 	Reload func(context.Context) error
-	// ReloadBy takes the place of Reload if it is set.
+	// ReloadBy replaces Reload if it is set.
 	ReloadBy func(context.Context, ReloadOptions) error
 	// SetLogLevel sets the log level: debug, info, warn or error.
 	SetLogLevel func(level string) error
 
 	// Upgrade replaces this process by a new one.
 	Upgrade UpgradeFunc
-	// ConfirmSources removes the servers that the last results of discovery lack, and returns their number.
+	// ConfirmSources removes the servers that the latest discovery results omit, and returns their number.
 	ConfirmSources func(ConfirmSources) (int, error)
 
-	Commands       // operator orders and cluster keys
-	Configurations // earlier and new ones
+	Commands       // overrides and cluster keys
+	Configurations // history, apply and rollback
 	Holds
 	Addresses
 
 	Access  Access           // who may use the endpoint; SetAccess replaces it
 	Metrics MetricsSelection // SetMetrics replaces it
-	Live                     // what happens now and happened of late
+	Live                     // current and recent activity
 }
 
 // Timeouts and limits of the admin endpoint. writeTimeout is long enough for a CPU profile of 30 seconds.

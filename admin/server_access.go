@@ -13,15 +13,15 @@ import (
 	"time"
 )
 
-// Access says who may use the endpoint. The zero value has no TLS and gives the role full to every client but weir itself; see
-// MarkProcess. Only root and this process's user may then change the configuration.
+// Access says who may use the endpoint. The zero value has no TLS and gives the role full to every client but weir
+// itself; see MarkProcess. Only root and this process's user may then change the configuration.
 type Access struct {
 	Login         bool             // require a token or a client certificate
 	RoutedLogin   bool             // the same for requests that come through a router, see ServeRouted
 	Tokens        []Token          //
 	ClientCAs     *x509.CertPool   // verify client certificates; nil = none are accepted
-	Roles         map[string]Role  // of client certificates, by name; * = all others
-	Certificate   *tls.Certificate // of the endpoint; nil = no TLS
+	Roles         map[string]Role  // roles by certificate name; * matches all other names
+	Certificate   *tls.Certificate // the endpoint's certificate; nil disables TLS
 	PublicProbes  bool             // /livez, /healthz and /readyz need no login
 	PublicMetrics bool             // /metrics needs no login
 	AuditLog      string           // path of a file for the audit log; empty = only Options.Log
@@ -34,7 +34,7 @@ type Token struct {
 	Secret Secret
 }
 
-// access is an Access in force.
+// access is the active Access, prepared for checking requests.
 type access struct {
 	Access
 	digests [][sha256.Size]byte // of the tokens
@@ -49,7 +49,7 @@ func newAccess(a Access) *access {
 	return v
 }
 
-// SetAccess replaces who may use the endpoint, from the next request on. Open connections keep their certificate.
+// SetAccess replaces the access rules for later requests. Open connections keep their certificate.
 func (s *Server) SetAccess(a Access) {
 	s.access.Store(newAccess(a))
 	if err := testAuditLog(a.AuditLog); err != nil {
@@ -57,7 +57,7 @@ func (s *Server) SetAccess(a Access) {
 	}
 }
 
-// user is who has sent a request.
+// user is the sender of a request.
 type user struct {
 	name  string
 	role  Role
@@ -68,13 +68,13 @@ type user struct {
 
 type userKey struct{}
 
-// userOf returns who has sent a request. The zero user has no role.
+// userOf returns the sender of a request. The zero user has no role.
 func userOf(r *http.Request) user {
 	u, _ := r.Context().Value(userKey{}).(user)
 	return u
 }
 
-// operatorOf returns the name to record for an order that names nobody; empty if nobody has logged in.
+// operatorOf returns the name of the logged-in user, or "". It is recorded for commands that name no operator.
 func operatorOf(r *http.Request) string {
 	if name := userOf(r).name; isOperatorName(name) {
 		return name
@@ -106,8 +106,8 @@ func (m router) authenticate(identify identifier, next http.Handler) http.Handle
 	})
 }
 
-// identify is the identifier of the endpoint itself. Where no login is required, a credential still adds to the permissions that the
-// connection gives.
+// identify is the identifier of the endpoint itself. Where no login is required, a credential still adds to the
+// permissions that the connection gives.
 func (s *Server) identify(r *http.Request, needed right) (user, *refusal) {
 	a := s.access.Load()
 	switch {
@@ -152,8 +152,8 @@ func refuseLogin(w http.ResponseWriter, r *http.Request, refused *refusal) {
 	replyError(w, refused.status, refused.text)
 }
 
-// challenge says how to log in (RFC 9110, section 11.6.1). Browsers ask for a password then, but not if the request is a
-// script's, which asks for the token itself.
+// challenge returns the WWW-Authenticate header (RFC 9110, section 11.6.1). Basic makes browsers prompt for a password,
+// so scripts, which have their own prompt, get Bearer.
 func challenge(r *http.Request) string {
 	if r.Header.Get("Sec-Fetch-Dest") == "empty" {
 		return `Bearer realm="weir"`
@@ -161,7 +161,7 @@ func challenge(r *http.Request) string {
 	return `Basic realm="weir", charset="UTF-8"`
 }
 
-// login returns who has sent a request, by the token or else the client certificate.
+// login authenticates a request by its token, or else by its client certificate.
 func (s *Server) login(a *access, r *http.Request, now time.Time) (user, *refusal) {
 	token, given := credentials(r)
 	if !given {

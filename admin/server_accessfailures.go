@@ -10,13 +10,13 @@ import (
 
 // Limits for wrong tokens.
 const (
-	maxFailures    = 10          // different wrong tokens of a client in failureWindow, after which no token is checked
-	failureWindow  = time.Minute // from the first of them
+	maxFailures    = 10          // distinct wrong tokens within failureWindow that block a client
+	failureWindow  = time.Minute // starts with the first wrong token
 	maxFailClients = 4096        // clients that are remembered
 )
 
-// failures counts the wrong tokens of each client. The same wrong token counts once: it is no further guess, but a scraper, say,
-// with an old token, which must not lock out others behind the same address.
+// failures counts the distinct wrong tokens of each client. A repeated token is not a new guess: a scraper with an old
+// token must not lock out other users at the same address.
 type failures struct {
 	mu      sync.Mutex
 	clients map[netip.Prefix]*failedClient
@@ -27,7 +27,7 @@ type failedClient struct {
 	wrong [][sha256.Size]byte // digests of different tokens
 }
 
-// blocked returns how long the client's tokens will not be checked, 0 if they are.
+// blocked returns how long the client remains blocked, or 0.
 func (f *failures) blocked(client netip.Addr, now time.Time) time.Duration {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -38,7 +38,7 @@ func (f *failures) blocked(client netip.Addr, now time.Time) time.Duration {
 	return max(c.since.Add(failureWindow).Sub(now), 0)
 }
 
-// add counts a wrong token and returns the number of different ones, 0 if this one is known.
+// add records a wrong token. It returns the number of distinct wrong tokens, or 0 for a repeated token.
 func (f *failures) add(client netip.Addr, digest [sha256.Size]byte, now time.Time) int {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -58,13 +58,13 @@ func (f *failures) add(client netip.Addr, digest [sha256.Size]byte, now time.Tim
 	return len(c.wrong)
 }
 
-// networkOf returns what a single client has: an IPv4 address, or a /64 of IPv6.
+// networkOf returns the network that counts as one client: an IPv4 address or an IPv6 /64.
 func networkOf(client netip.Addr) netip.Prefix {
 	client = client.Unmap().WithZone("")
 	bits := 32
 	if client.Is6() {
 		bits = 64
 	}
-	network, _ := client.Prefix(bits) // fails only for an invalid address, which is a key, too
+	network, _ := client.Prefix(bits) // fails only for an invalid address, whose zero prefix also works as a key
 	return network
 }

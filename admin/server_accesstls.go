@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// newTLSConfig returns the TLS settings of the endpoint, nil if it has no certificate. Client certificates are optional and
-// verified with each request, so that a removed CA takes effect on open connections, too.
+// newTLSConfig returns the TLS settings of the endpoint, nil if it has no certificate. Client certificates are optional
+// and verified with each request, so that a removed CA takes effect on open connections, too.
 func newTLSConfig(a Access) *tls.Config {
 	if a.Certificate == nil {
 		return nil
@@ -64,7 +64,7 @@ func certificateNames(cert *x509.Certificate) []string {
 	return names
 }
 
-// tlsListener serves TLS while the access in force has a certificate.
+// tlsListener serves TLS while the active Access has a certificate.
 type tlsListener struct {
 	net.Listener
 	current func() *access

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// apply responds when all nodes have the configuration, or it was taken back.
+// apply responds when all nodes have activated the configuration, or after a rollback.
 func (s *Server) apply(w http.ResponseWriter, r *http.Request) {
 	var want Apply
 	err := decodeStrict(r.Body, &want)
@@ -22,7 +22,7 @@ func (s *Server) apply(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	want.By = cmp.Or(want.By, operatorOf(r))
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(want.Trial() + 2*writeTimeout)) // if it fails, a slow one gets no response
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(want.Trial() + 2*writeTimeout)) // best effort
 	done, err := s.o.Apply(r.Context(), want)
 	replyApplied(w, done, err)
 }

@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// auditEntry is an order in the audit log.
+// auditEntry is a command in the audit log.
 type auditEntry struct {
 	Time    time.Time      `json:"time"`
 	User    string         `json:"user,omitempty"` // name of the token or client certificate
@@ -42,7 +42,7 @@ func (s *Server) audit(mux *http.ServeMux, next http.Handler) http.Handler {
 		defer func() { // also if the handler panics
 			e.Time, e.Status, e.Error = time.Now(), answer.status, answer.problem()
 			if e.Order == "keys" && e.Status != http.StatusOK {
-				e.Details = nil // a key may be at the wrong place
+				e.Details = nil // a secret may be in the wrong field
 			}
 			s.record(e)
 		}()
@@ -50,7 +50,7 @@ func (s *Server) audit(mux *http.ServeMux, next http.Handler) http.Handler {
 	})
 }
 
-// orderName returns the name of an order: drain for /api/v1/drain.
+// orderName returns the name of a command, such as drain for /api/v1/drain.
 func orderName(path string) string {
 	return strings.TrimPrefix(strings.TrimPrefix(path, "/api/v1"), "/")
 }
@@ -73,7 +73,7 @@ func (f failedReader) Read([]byte) (int, error) { return 0, f.err }
 // maxAuditText is how many bytes of a value or an error message are recorded.
 const maxAuditText = 1024
 
-// auditDetails returns the parameters of an order, without secrets.
+// auditDetails returns the parameters of a command, without secrets.
 func auditDetails(query url.Values, body []byte) map[string]any {
 	details := make(map[string]any)
 	for name, values := range query {
@@ -88,8 +88,8 @@ func auditDetails(query url.Values, body []byte) map[string]any {
 	return details
 }
 
-// addDetail adds a parameter. Names of other characters are left out: encoding/json takes some of them for ASCII letters, so
-// they could hide a secret.
+// addDetail adds a parameter. It skips names with unusual characters, because encoding/json folds some of these to
+// ASCII letters, so they could disguise a secret.
 func addDetail(details map[string]any, name string, value any) {
 	plain := func(r rune) bool {
 		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '_' || r == '-'
@@ -157,7 +157,7 @@ func (a *auditedResponse) problem() string {
 	return clipText(p.Error)
 }
 
-// record writes an entry to the log, whatever its level is, and to the file.
+// record writes an entry to the log, regardless of the log level, and to the file.
 func (s *Server) record(e auditEntry) {
 	r := slog.NewRecord(e.Time, slog.LevelInfo, "admin command", 0)
 	r.Add("order", e.Order)
@@ -176,7 +176,7 @@ func (s *Server) record(e auditEntry) {
 	}
 }
 
-// appendAudit opens the file for each entry, so that logrotate may rename it at any time. Orders are rare.
+// appendAudit opens the file for each entry, so that logrotate may rename it at any time. Commands are rare.
 func appendAudit(path string, e auditEntry) error {
 	line, err := json.Marshal(e)
 	if err != nil {
@@ -193,7 +193,7 @@ func appendAudit(path string, e auditEntry) error {
 	return err
 }
 
-// testAuditLog reports whether the file can be written. An empty path is none.
+// testAuditLog returns an error if the file is not writable. It ignores an empty path.
 func testAuditLog(path string) error {
 	if path == "" {
 		return nil

@@ -2,7 +2,7 @@ package admin
 
 import "net/http"
 
-// certificates lists the certificates, the next to expire first.
+// certificates lists the certificates, sorted by expiry.
 func (s *Server) certificates(w http.ResponseWriter, r *http.Request) {
 	if s.o.Certificates == nil {
 		replyError(w, http.StatusNotImplemented, "certificates are not available")

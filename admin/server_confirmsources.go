@@ -5,7 +5,7 @@ import (
 	"net/http"
 )
 
-// confirmSources removes the servers that the last results of discovery lack.
+// confirmSources removes the servers that the latest discovery results omit.
 func (s *Server) confirmSources(w http.ResponseWriter, r *http.Request) {
 	var want ConfirmSources
 	err := decodeStrict(r.Body, &want)

@@ -9,7 +9,7 @@ import (
 	"strconv"
 )
 
-// maxConnections is how many connections a list has at most.
+// maxConnections is the maximum length of a list of connections.
 const maxConnections = 1000
 
 // connections responds with a page of the connections that match.

@@ -9,13 +9,13 @@ import (
 	"strings"
 )
 
-// builtDashboard has the files that `make dashboard` builds: dashboard/dist/index.html, and what it loads from dashboard/.
+// builtDashboard has the files that `make dashboard` builds: dashboard/dist/index.html, and what it loads from
+// dashboard/.
 //
 //go:embed dashboard/dist
 var builtDashboard embed.FS
 
-// dashboardPolicy lets the page load only its own files and send requests only to where it comes from. Scripts cannot turn text
-// into markup.
+// dashboardPolicy restricts the page to its own origin, and keeps scripts from turning text into markup.
 const dashboardPolicy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 	"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'"
 
@@ -38,8 +38,8 @@ func (s *Server) dashboardFile(w http.ResponseWriter, r *http.Request) {
 // plainPath matches prefixes that need no escaping in the page.
 var plainPath = regexp.MustCompile(`^(/[A-Za-z0-9._~-]+)+$`)
 
-// servePage serves the page. Its paths are relative, so that a proxy may serve it below a prefix. If that removes the prefix from
-// the path, the page is the same for /prefix and /prefix/, of which the first would lead to the wrong place.
+// servePage serves the dashboard's page. Its links are relative, so that a proxy can serve it below a prefix. They
+// would break at /prefix without a trailing slash, so X-Forwarded-Prefix makes them absolute.
 func servePage(w http.ResponseWriter, r *http.Request) {
 	prefix := strings.TrimSuffix(r.Header.Get("X-Forwarded-Prefix"), "/")
 	if !plainPath.MatchString(prefix) {

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// events responds with the latest events, the newest first.
+// events responds with the latest events, newest first.
 func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	kinds := r.URL.Query().Get("kind")
 	for kind := range strings.SplitSeq(kinds, ",") {
@@ -27,14 +27,14 @@ func (s *Server) events(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
-// recentErrors responds with the latest failures, the newest first.
+// recentErrors responds with the latest failures, newest first.
 func (s *Server) recentErrors(w http.ResponseWriter, r *http.Request) {
 	replyHistory(w, r, s.o.Failures, func(f *Failure) happened {
 		return happened{f.ID, f.Service, f.Protocol, f.Backend}
 	}, func(*Failure) bool { return true })
 }
 
-// happened is what events and failures are filtered by.
+// happened holds the fields by which events and failures are filtered.
 type happened struct {
 	id                         uint64
 	service, protocol, backend string

@@ -10,14 +10,15 @@ import (
 	"time"
 )
 
-// Configurations has the functions for earlier and new configurations. They must be safe for concurrent use. If one is nil, the
-// response has status 501.
+// Configurations has the functions that list, apply and roll back configurations. They must be safe for concurrent use.
+// If one is nil, the response has status 501.
 type Configurations struct {
-	// Records returns the last configurations that were in force, the newest first.
+	// Records returns the recently active configurations, newest first.
 	Records func() []ConfigRecord
-	// Rollback puts an earlier one in force on all nodes. Errors are as in Commands.
+	// Rollback activates an earlier configuration on all nodes. Errors are as in Commands.
 	Rollback func(context.Context, Rollback) (*Applied, error)
-	// Apply tries a configuration on this node, and gives it to the others if clients are served as before. Errors are as in Commands.
+	// Apply tries a configuration on this node, and activates it on the others if the trial succeeds. Errors are as in
+	// Commands.
 	Apply func(context.Context, Apply) (*Applied, error)
 }
 
@@ -44,7 +45,7 @@ func (s *Server) rollback(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	want.By = cmp.Or(want.By, operatorOf(r))
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(2 * writeTimeout)) // if it fails, a slow one gets no response
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(2 * writeTimeout)) // best effort
 	done, err := s.o.Rollback(r.Context(), want)
 	replyApplied(w, done, err)
 }

@@ -9,10 +9,11 @@ import (
 	"time"
 )
 
-// Holds are the functions that hold the new clients of a service. They apply to all nodes, whichever node is asked. If one is nil, the
-// response has status 501. Errors are as those of Commands.
+// Holds are the functions that hold the new clients of a service. They apply to all nodes, whichever node is asked. If
+// one is nil, the response has status 501. Errors are as in Commands.
 type Holds struct {
-	// Hold holds a service or, if For is 0, releases it. It returns when all nodes have confirmed that, or after a timeout.
+	// Hold holds a service or, if For is 0, releases it. It returns when all nodes have confirmed that, or after a
+	// timeout.
 	Hold func(context.Context, Hold) (Held, error)
 	// Held returns the services that are held.
 	Held func() []Held
@@ -41,7 +42,7 @@ func (s *Server) release(w http.ResponseWriter, r *http.Request) {
 	s.setHold(w, r, want, 0)
 }
 
-// setHold validates and executes an order.
+// setHold validates and executes a command.
 func (s *Server) setHold(w http.ResponseWriter, r *http.Request, want ReleaseRequest, d time.Duration) {
 	switch {
 	case want.Service == "":

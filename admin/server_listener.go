@@ -61,8 +61,8 @@ func CopyListener(ln net.Listener) (*os.File, error) {
 	return file, nil
 }
 
-// InheritListener returns a listener for a socket that CopyListener has copied, and closes file. The path of a Unix socket
-// still belongs to the other process.
+// InheritListener returns a listener for a socket that CopyListener has copied, and closes file. The path of a Unix
+// socket still belongs to the other process.
 func InheritListener(file *os.File) (net.Listener, error) {
 	defer file.Close()
 	ln, err := net.FileListener(file)

@@ -3,7 +3,7 @@ package admin
 // SetMetrics replaces the selection of metrics, from the next scrape on.
 func (s *Server) SetMetrics(m MetricsSelection) { s.selection.Store(&m) }
 
-// snapshot returns the state for a scrape, without objects that no metric is selected of.
+// snapshot returns the state for a scrape, without the objects whose metrics are disabled.
 func (s *Server) snapshot() *snapshot {
 	m, parts := *s.selection.Load(), AllParts
 	m.NoBackends = m.NoBackends || m.NoServices

@@ -7,9 +7,9 @@ import (
 	"net/http"
 )
 
-// Addresses has what operators do with the virtual addresses of the cluster. If it is nil, the response has status 501.
+// Addresses has the function that moves the cluster's virtual IPs. If it is nil, the response has status 501.
 type Addresses struct {
-	// MoveAddress moves an address to another node. It returns when that one has it. Errors are as those of Commands.
+	// MoveAddress moves an address to another node. It returns when that node owns it. Errors are as in Commands.
 	MoveAddress func(context.Context, Move) error
 }
 

@@ -11,14 +11,14 @@ import (
 	"time"
 )
 
-// Commands are the functions for operator orders and cluster keys. They apply to all nodes, whichever node is asked.
-// They may block and must be safe for concurrent use. If one is nil, the response has status 501. Errors may wrap
-// ErrNoSuch or ErrInvalid; others result in status 500.
+// Commands are the functions for overrides and cluster keys. They apply to all nodes, whichever node is asked. They may
+// block and must be safe for concurrent use. If one is nil, the response has status 501. Errors may wrap ErrNoSuch or
+// ErrInvalid; others result in status 500.
 type Commands struct {
-	// Order applies an order on this node and sends it to the others. It returns when all have confirmed it, or after a
-	// timeout with the missing ones.
+	// Order applies a command on this node and sends it to the others. It returns when all have confirmed it, or after
+	// a timeout, and lists the nodes that have not.
 	Order func(context.Context, Order) (Ordered, error)
-	// Orders returns the active orders in display order.
+	// Orders returns the active overrides in display order.
 	Orders func() []StandingOrder
 
 	// Keys returns the fingerprints of the keys that encrypt traffic between the nodes.
@@ -30,7 +30,7 @@ type Commands struct {
 func (s *Server) drain(w http.ResponseWriter, r *http.Request)   { s.setDrained(w, r, true) }
 func (s *Server) undrain(w http.ResponseWriter, r *http.Request) { s.setDrained(w, r, false) }
 
-// maxOver is the longest time over which connections can be made to end, in seconds: a week.
+// maxOver is the longest drain period, in seconds: a week.
 const maxOver = 7 * 24 * 3600
 
 func (s *Server) setDrained(w http.ResponseWriter, r *http.Request, drained bool) {
@@ -74,7 +74,7 @@ func (s *Server) weight(w http.ResponseWriter, r *http.Request) {
 	s.order(w, r, o)
 }
 
-// order validates and executes an order.
+// order validates and executes a command.
 func (s *Server) order(w http.ResponseWriter, r *http.Request, o Order) {
 	wrong := ""
 	switch {

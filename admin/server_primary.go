@@ -9,7 +9,7 @@ import (
 
 // PrimarySetter is an optional interface of a StateSource. Without it, requests to set a primary get status 501.
 type PrimarySetter interface {
-	// SetPrimary makes a server the primary of a service on all nodes. Errors are as those of Commands.
+	// SetPrimary makes a server the primary of a service on all nodes. Errors are as in Commands.
 	SetPrimary(context.Context, SetPrimary) (Ordered, error)
 }
 

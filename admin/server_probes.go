@@ -27,7 +27,7 @@ func (s *Source) lastResult(now time.Time) string {
 	return printable(text)
 }
 
-// livez responds as long as the process can.
+// livez always responds with 200.
 func (s *Server) livez(w http.ResponseWriter, _ *http.Request) { replyText(w, http.StatusOK, "ok\n") }
 
 // readyz responds with 200 if weir is ready, else with 503.

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// reload responds when the new configuration is in effect. After an error the old one still is.
+// reload responds when the new configuration is in effect. After an error the old configuration stays active.
 func (s *Server) reload(w http.ResponseWriter, r *http.Request) {
 	if s.o.Reload == nil && s.o.ReloadBy == nil {
 		replyError(w, http.StatusNotImplemented, "reload is not available")

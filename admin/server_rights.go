@@ -6,7 +6,7 @@ import (
 	"net/http"
 )
 
-// right is what a client needs for a route.
+// right is the permission that a route requires.
 type right uint8
 
 const (
@@ -67,7 +67,8 @@ func newRouter(routes []route) router {
 	return m
 }
 
-// needs returns the right that a request needs. Those that will get 404 or 405 need one too, so that they reveal nothing.
+// needs returns the right that a request needs. Requests that will get 404 or 405 need one too, so that they reveal
+// nothing.
 func (m router) needs(r *http.Request) right {
 	_, pattern := m.Handler(r)
 	switch needed, known := m.rights[pattern]; {

@@ -8,10 +8,10 @@ import (
 	"time"
 )
 
-// Routed says what a router shows of the endpoint.
+// Routed selects the parts of the endpoint that a router exposes.
 type Routed struct {
 	Serves   string // all, api, dashboard or metrics
-	BasePath string // that all paths are below; empty = none
+	BasePath string // prefix of all paths; may be empty
 }
 
 // Limits of requests through a router.
@@ -20,9 +20,10 @@ const (
 	RoutedTimeout = writeTimeout
 )
 
-// ServeRouted answers a request that has come through a router. by is who has logged in at a middleware of the router; empty = nobody.
+// ServeRouted answers a request that has come through a router. by is the user that the router's middlewares have
+// authenticated, or "".
 //
-// Such requests may read. More needs a token, as at the endpoint itself.
+// Such requests are read-only unless they have a token.
 func (s *Server) ServeRouted(w http.ResponseWriter, r *http.Request, o Routed, by string) {
 	path, below := strings.CutPrefix(r.URL.Path, o.BasePath)
 	if !below || path != "" && path[0] != '/' {
@@ -69,7 +70,7 @@ func (o Routed) shows(path string) bool {
 	return false
 }
 
-// redirectToDashboard leads to the page, also where a middleware has removed the beginning of the path.
+// redirectToDashboard redirects to the page. It restores a prefix that a middleware has stripped.
 func redirectToDashboard(w http.ResponseWriter, r *http.Request, base string) {
 	prefix := strings.TrimSuffix(r.Header.Get("X-Forwarded-Prefix"), "/")
 	if !plainPath.MatchString(prefix) {
@@ -79,7 +80,7 @@ func redirectToDashboard(w http.ResponseWriter, r *http.Request, base string) {
 	w.WriteHeader(http.StatusFound)
 }
 
-// serveDashboardPage serves the page at /dashboard/, beside the files that it loads.
+// serveDashboardPage serves the page at /dashboard/, next to the files that it loads.
 func serveDashboardPage(w http.ResponseWriter) {
 	page, err := builtDashboard.ReadFile("dashboard/dist/index.html")
 	if err != nil {

@@ -33,7 +33,8 @@ const (
 // TraefikPart is State.Traefik. Only /metrics needs it, so AllParts does not include it.
 const TraefikPart = InCluster << 1
 
-// Partial is an optional interface of a StateSource that can omit parts. With ten thousand services that saves much time.
+// Partial is an optional interface of a StateSource that can omit parts. With ten thousand services that saves much
+// time.
 type Partial interface {
 	// StateOf is like State, but sets only these parts.
 	StateOf(Part) *State

@@ -23,7 +23,7 @@ type traefikSettings struct {
 }
 
 func settingsOf(config ConfigView) (settings traefikSettings) {
-	_ = json.Unmarshal(config.Settings(), &settings) // what does not fit is not shown
+	_ = json.Unmarshal(config.Settings(), &settings) // values of unexpected types are omitted
 	return settings
 }
 
@@ -157,7 +157,7 @@ func replyTraefikList(w http.ResponseWriter, r *http.Request, names []string, ob
 		names = slices.DeleteFunc(names, func(name string) bool { return !object(name).selected(q) })
 	}
 	first := min((page-1)*size, len(names))
-	end, next := min(first+size, len(names)), 1 // Traefik's clients end at 1
+	end, next := min(first+size, len(names)), 1 // Traefik's clients stop when the next page is 1
 	if end < len(names) {
 		next = page + 1
 	}

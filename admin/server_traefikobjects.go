@@ -77,7 +77,7 @@ func (s *Server) traefikObjects(config ConfigView, protocol, kind, name string) 
 	return t
 }
 
-// indexRouters records the routers, or which objects they use. only is as the name in traefikObjects.
+// indexRouters records the routers, or which objects they use. If only is not empty, other objects may be skipped.
 func (t *traefikObjects) indexRouters(state *State, only string) {
 	own := objectid.Named(only).Key()
 	wanted := func(object string) bool { return only == "" || object == own || object == only }
@@ -119,7 +119,7 @@ func (t *traefikObjects) provide(name string) {
 	}
 }
 
-// listedName is how the name of a source begins if the source is a server with a host name.
+// listedName is the prefix of the sources that stand for a server with a host name.
 const listedName = "server "
 
 func (t *traefikObjects) indexServices(state *State) {
@@ -176,7 +176,7 @@ func (t *traefikObjects) object(name string) traefikObject {
 		}
 	}
 	if message, disabled := t.errors[name]; disabled {
-		if o == nil { // nothing is left of it
+		if o == nil { // its definition was skipped
 			o = traefikObject{"name": name, "provider": "file"}
 		}
 		o["status"], o["error"] = "disabled", []string{message}

@@ -10,27 +10,27 @@ import (
 	"strings"
 )
 
-// Live has the functions for what happens now and happened of late. They must be safe for concurrent use. If one is nil,
+// Live has the functions that report current and recent activity. They must be safe for concurrent use. If one is nil,
 // the response has status 501.
 type Live struct {
 	// Findings returns the current problems and notices. If it is nil, there are none.
 	Findings func() Findings
-	// Traffic returns rates and latencies. It may be called often: it returns the same value for a second. Nobody may
-	// modify it.
+	// Traffic returns rates and latencies. It may be called often: it returns the same value for a second. The caller
+	// must not modify it.
 	Traffic func() *TrafficReport
 	// ServiceTraffic is like Traffic, but may omit other services and their backends. If it is nil, Traffic is used.
 	ServiceTraffic func(service string) *TrafficReport
 	// TrafficHistory returns the last five minutes of a backend, or of the service if backend is empty, the oldest
 	// point first.
 	TrafficHistory func(service, protocol, backend string) []TrafficPoint
-	// Clients returns the clients that did most in the last minute and those with the most open connections, by bytes. The
-	// same holds for its result.
+	// Clients returns the busiest clients of the last minute and the clients with the most open connections, sorted by
+	// bytes. The caller must not modify the result.
 	Clients func() []ClientTraffic
-	// Events and Failures return new lists of what happened of late, the newest first.
+	// Events and Failures return copies of the recent entries, newest first.
 	Events   func() []Event
 	Failures func() []Failure
-	// Connections returns the first limit connections and flows that match, those with the most bytes or the oldest first,
-	// and how many match. CloseConnections ends all that match and returns their number. Errors are as in Commands.
+	// Connections returns up to limit matching connections and flows, sorted by bytes or by age, and the number of
+	// matches. CloseConnections ends all matches and returns their number. Errors are as in Commands.
 	Connections      func(f ConnectionFilter, byAge bool, limit int) (list []Connection, matching int, err error)
 	CloseConnections func(CloseConnections) (closed int, err error)
 }
@@ -109,22 +109,22 @@ func (s *Server) trafficHistory(service, protocol, backend string) []TrafficPoin
 	return notNil(s.o.TrafficHistory(service, protocol, backend))
 }
 
-// ranked is what services and backends are filtered and sorted by.
+// ranked holds the fields by which services and backends are filtered and sorted.
 type ranked struct {
 	service, protocol, state string
 	address                  string // empty for a service
 	active                   int64
 	recent                   *Recent
-	names                    []string // what ?q= is compared with
+	names                    []string // searched by ?q=
 }
 
-// isSame reports whether both have the same identity. A removed backend that still drains can have the same address as a
-// configured backend.
+// isSame reports whether both have the same identity. A removed backend that still drains can have the same address as
+// a configured backend.
 func (v *ranked) isSame(other *ranked) bool {
 	return v.service == other.service && v.protocol == other.protocol && v.address == other.address
 }
 
-// rankings are the values that ?sort= compares, besides worst, the default, and name, the order of the lists. The greatest comes first.
+// rankings has the sort keys for ?sort=, apart from "worst" and "name". Items are sorted in descending order.
 var rankings = map[string]func(*ranked) float64{
 	"errors":  func(v *ranked) float64 { return v.recent.Last1m.Errors },
 	"latency": func(v *ranked) float64 { return v.recent.Last1m.P99 },
@@ -133,8 +133,8 @@ var rankings = map[string]func(*ranked) float64{
 	"active":  func(v *ranked) float64 { return float64(v.active) },
 }
 
-// replyRanked responds with a list, filtered by ?service=, ?protocol=, ?backend=, ?state= and ?q=, and sorted by ?sort=.
-// ?history=true is limited to one item, because each history is computed on request.
+// replyRanked responds with a list, filtered by ?service=, ?protocol=, ?backend=, ?state= and ?q=, and sorted by
+// ?sort=. ?history=true is limited to one item, because each history is computed on request.
 func replyRanked[T any](
 	w http.ResponseWriter, r *http.Request, list []T, states []string, rank func(*T) ranked, withHistory func(T) any,
 ) {
@@ -170,7 +170,7 @@ func replyRanked[T any](
 	}
 }
 
-// rankedFilter is what a request for ranked items asks for.
+// rankedFilter holds the filters and the sort order of a request.
 type rankedFilter struct {
 	query   url.Values
 	text    string

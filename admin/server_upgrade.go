@@ -13,7 +13,7 @@ import (
 // UpgradeFunc replaces the process. It returns when the new process serves, or an error if the old one still does.
 type UpgradeFunc func(ctx context.Context, timeout, probation time.Duration) (Upgraded, error)
 
-// upgrade responds when the new process serves. After an error, this one goes on.
+// upgrade responds when the new process serves. After an error, this process keeps serving.
 func (s *Server) upgrade(w http.ResponseWriter, r *http.Request) {
 	if s.o.Upgrade == nil {
 		replyError(w, http.StatusNotImplemented, "upgrades are not available")
@@ -30,7 +30,7 @@ func (s *Server) upgrade(w http.ResponseWriter, r *http.Request) {
 		replyError(w, http.StatusBadRequest, err.Error())
 		return
 	}
-	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(timeout + writeTimeout)) // if it fails, a slow upgrade gets no response
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(timeout + writeTimeout)) // best effort
 	done, err := s.o.Upgrade(r.Context(), timeout, probation)
 	if err != nil {
 		replyError(w, http.StatusUnprocessableEntity, err.Error())

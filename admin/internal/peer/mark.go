@@ -15,9 +15,10 @@ import (
 	"time"
 )
 
-// Several weir processes can share a host: the old and the new one after an upgrade, or unrelated ones. Each has a mark, an abstract
-// Unix socket named @weir/UID/RANDOM. Like loopback, it is visible in the whole network namespace, across users and containers.
-// A process that connects to a mark sends the inode of a socket, and reads one byte: 1 if the marked process has that socket.
+// Several weir processes can share a host: the old and the new one after an upgrade, or unrelated ones. Each has a
+// mark, an abstract Unix socket named @weir/UID/RANDOM. Like loopback, it is visible in the whole network namespace,
+// across users and containers. A process that connects to a mark sends the inode of a socket, and reads one byte: 1 if
+// the marked process has that socket.
 
 // Time limits of a query at a mark.
 const (
@@ -102,7 +103,8 @@ func marksOf(uid uint32) ([]mark, error) {
 	return marks, nil
 }
 
-// dial connects to a mark and returns the ID of its process. conn is nil if the mark is gone, or if it is another user's imitation.
+// dial connects to a mark and returns the ID of its process. conn is nil if the mark is gone, or if it is another
+// user's imitation.
 func (m mark) dial() (conn *net.UnixConn, pid int, err error) {
 	conn, err = net.DialUnix("unix", nil, &net.UnixAddr{Net: "unix", Name: m.name})
 	if errors.Is(err, syscall.ECONNREFUSED) {

@@ -105,7 +105,8 @@ func (p *Peer) inspectTCP(local netip.AddrPort, remoteAddr string) (privileged b
 	return s.uid == 0 || int(s.uid) == os.Geteuid(), checkSocket(s)
 }
 
-// closed reports whether the peer has reset a TCP connection or closed a Unix socket. Its request can still be read then.
+// closed reports whether the peer has reset a TCP connection or closed a Unix socket. Its request can still be read
+// then.
 func (p *Peer) closed() bool {
 	return p.conn != nil && control(p.conn, func(fd int) error {
 		return syscall.Sendto(fd, nil, syscall.MSG_NOSIGNAL|syscall.MSG_DONTWAIT, nil) // sends nothing
@@ -120,7 +121,8 @@ func control(conn syscall.RawConn, f func(fd int) error) (err error) {
 	return err
 }
 
-// peerCredentials returns the process at the other end of a Unix socket. Its Pid is 0 if it is outside this PID namespace.
+// peerCredentials returns the process at the other end of a Unix socket. Its Pid is 0 if it is outside this PID
+// namespace.
 func peerCredentials(conn *net.UnixConn) (cred *syscall.Ucred, err error) {
 	raw, err := conn.SyscallConn()
 	if err != nil {

@@ -13,8 +13,9 @@ import (
 	"time"
 )
 
-// Linux does not say which process has a socket; only the descriptors of a process do. Most clients are identified without looking
-// at weir's many descriptors: their user runs no weir, or their socket is found in a process that is not weir.
+// Linux does not say which process has a socket; only the descriptors of a process do. Most clients are identified
+// without looking at weir's many descriptors: their user runs no weir, or their socket is found in a process that is
+// not weir.
 
 // Limits of the search for a client's process, in descriptors.
 const (
@@ -78,8 +79,8 @@ func checkProcess(client *syscall.Ucred) error {
 	return nil
 }
 
-// checkOpener is checkProcess for a connection that has just been accepted. The first request would be too late, because
-// an upgrade can move the connection to another weir process while its credentials keep naming the old process.
+// checkOpener is checkProcess for a connection that has just been accepted. The first request would be too late,
+// because an upgrade can move the connection to another weir process while its credentials keep naming the old process.
 func checkOpener(client *syscall.Ucred) error {
 	err := checkProcess(client)
 	if err == nil && client.Pid > 0 && syscall.Kill(int(client.Pid), 0) == syscall.ESRCH {
@@ -91,8 +92,8 @@ func checkOpener(client *syscall.Ucred) error {
 // lastClient is the process in which inOtherProgram last found a socket.
 var lastClient atomic.Int64
 
-// inOtherProgram reports whether a bounded search finds the socket in a process that is not weir. It cannot see into processes of
-// other users or PID namespaces.
+// inOtherProgram reports whether a bounded search finds the socket in a process that is not weir. It cannot see into
+// processes of other users or PID namespaces.
 func inOtherProgram(s socket, marks []mark) bool {
 	budget := maxSearch
 	has := func(pid int) bool {
@@ -106,7 +107,8 @@ func inOtherProgram(s socket, marks []mark) bool {
 		if !found || slices.ContainsFunc(marks, func(m mark) bool { return sockets[m.inode] != "" }) {
 			return false
 		}
-		// A child of weir has copies of all descriptors until exec closes them, one by one. It has no command line meanwhile.
+		// A child of weir has copies of all descriptors until exec closes them, one by one. It has no command line
+		// meanwhile.
 		command, _ := os.ReadFile(dir + "/cmdline")
 		return len(command) > 0 && inodeAt(link) == s.inode
 	}
@@ -126,8 +128,8 @@ func inOtherProgram(s socket, marks []mark) bool {
 	return false
 }
 
-// socketsOf returns the paths of a process's sockets by inode, and what it cost to read them. It returns none if the process has
-// another user or too many descriptors.
+// socketsOf returns the paths of a process's sockets by inode, and what it cost to read them. It returns none if the
+// process has another user or too many descriptors.
 func socketsOf(dir string, uid uint32) (sockets map[uint32]string, cost int) {
 	var stat syscall.Stat_t
 	if syscall.Stat(dir, &stat) != nil || stat.Uid != uid {

@@ -118,8 +118,8 @@ func procSocket(local, remote netip.AddrPort) (s socket, found bool, err error) 
 	return socket{}, false, nil
 }
 
-// procAddr parses an address of /proc/net: words of 32 bits in the order of the machine, a colon, and the port. It returns the zero
-// AddrPort if that is something else.
+// procAddr parses an address in /proc/net: 32-bit words in native byte order, a colon and the port. It returns the zero
+// AddrPort for invalid input.
 func procAddr(s string) netip.AddrPort {
 	words, port, _ := strings.Cut(s, ":")
 	b, err1 := hex.DecodeString(words)
@@ -154,11 +154,12 @@ func isOwnAddress(addr netip.Addr) bool {
 	})
 }
 
-// checkDestination returns an error if the client connected to another address than local, as with forwarding: kernel.
+// checkDestination returns an error if the client connected to an address other than local, as with forwarding: kernel.
 func checkDestination(conn syscall.RawConn, local netip.AddrPort) error {
 	const soOriginalDst = 80 // from linux/netfilter_ipv4.h; the same for IPv6
 	var original netip.AddrPort
-	// Package syscall has no function for this option. These two read structs that begin with enough room for the address.
+	// Package syscall has no function for this option. These two read structs that begin with enough room for the
+	// address.
 	err := control(conn, func(fd int) error {
 		if local.Addr().Is4() {
 			v, err := syscall.GetsockoptIPv6Mreq(fd, syscall.SOL_IP, soOriginalDst)

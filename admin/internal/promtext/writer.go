@@ -25,15 +25,14 @@ type family struct {
 	kind       Kind
 }
 
-// Writer writes metrics in the text format of Prometheus or in that of OpenMetrics. It writes one family after the
-// other and keeps only a small buffer, because ten thousand services have a million series.
+// Writer streams metric families through a small buffer, because ten thousand services have a million series.
 type Writer struct {
 	out         io.Writer
 	buf         []byte
-	err         error // of out; the rest is discarded
+	err         error // the first error from out; later output is discarded
 	openMetrics bool
 	family      family
-	headed      bool // the head of the family is written
+	headed      bool // the family's HELP and TYPE lines have been written
 }
 
 const bufferSize = 32 << 10
@@ -86,7 +85,7 @@ func (w *Writer) name(suffix string) {
 	w.buf = append(append(w.buf, w.family.name...), suffix...)
 }
 
-// labels writes labels, and ends them.
+// labels writes a label set and the space after it.
 func (w *Writer) labels(all Labels) {
 	if len(all) == 0 {
 		w.buf = append(w.buf, ' ')
@@ -107,7 +106,7 @@ func (w *Writer) Sample(of Labels, v float64) {
 	w.value(v)
 }
 
-// SampleWith writes a series with a further label, at its place in the order of the names.
+// SampleWith writes a series with an additional label, which it inserts in sorted order.
 func (w *Writer) SampleWith(of Labels, name, value string, v float64) {
 	w.name("")
 	between, written := byte('{'), false
@@ -202,7 +201,7 @@ var (
 	labelEscapes = strings.NewReplacer(`\`, `\\`, "\n", `\n`, `"`, `\"`)
 )
 
-// escaped returns a label value as it is written. Invalid UTF-8 is replaced.
+// escaped escapes a label value. Invalid UTF-8 is replaced.
 func escaped(value string) string {
 	for i := range len(value) {
 		if c := value[i]; c == '\\' || c == '\n' || c == '"' || c >= 0x80 {
@@ -212,10 +211,10 @@ func escaped(value string) string {
 	return value
 }
 
-// Labels are labels as they are written, such as service="shop", sorted.
+// Labels is a sorted list of encoded labels, such as service="shop".
 type Labels []string
 
-// LabelsOf returns labels, from names and values in turn. The names must be sorted.
+// LabelsOf encodes alternating names and values. The names must be sorted.
 func LabelsOf(pairs ...string) Labels {
 	all := make(Labels, 0, len(pairs)/2)
 	for i := 0; i < len(pairs); i += 2 {
