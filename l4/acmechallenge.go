@@ -11,7 +11,7 @@ import (
 // acmeTLS is the only protocol that a CA offers when it checks a server name (RFC 8737, section 4).
 const acmeTLS = "acme-tls/1"
 
-// validation is a connection of a CA that checks a server name. The handshake is all that it wants.
+// validation serves an acme-tls/1 challenge, which consists only of the handshake.
 type validation struct {
 	config  *tls.Config
 	timeout time.Duration
@@ -19,7 +19,7 @@ type validation struct {
 	timer   eventloop.Timer
 }
 
-// validation returns the handler for a CA that checks a server name of weir's own, nil for all other clients.
+// validation returns the handler for a pending acme-tls/1 challenge, or nil for other clients.
 func (c *downstreamConn) validation() *validation {
 	find := c.worker.server.options.Validation
 	if find == nil || string(c.alpn()) != acmeTLS {

@@ -9,8 +9,8 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// kept returns the address from which a server is to see a client; invalid = weir's own. Clients and servers on this machine have that:
-// responses to others' addresses would not come back from them.
+// kept returns the source address for a connection to a server, or the zero value for weir's own address. Local clients
+// and servers always get weir's address, because replies would not return otherwise.
 func kept(keep bool, client, server netip.AddrPort) netip.AddrPort {
 	if _, unix := upstream.UnixPath(server); !keep || unix || client.Addr().IsLoopback() || server.Addr().IsLoopback() {
 		return netip.AddrPort{}
@@ -18,8 +18,8 @@ func kept(keep bool, client, server netip.AddrPort) netip.AddrPort {
 	return client
 }
 
-// UsesClientAddresses reports whether an open connection or flow may have a socket with the address of its client. It visits all of them. Safe from
-// any goroutine except the loops.
+// UsesClientAddresses reports whether an open connection or flow may have a socket with the address of its client. It
+// visits all of them. Safe from any goroutine except the loops.
 func (s *Server) UsesClientAddresses() bool {
 	var found atomic.Bool
 	s.walk(func(*worker) visitor {

@@ -7,8 +7,8 @@ import (
 	"github.com/weirlb/weir/l4/flow"
 )
 
-// BusyClients returns what clients have done since the last call, for those that did most: connections that ended, and bytes. A client
-// can be listed several times, once for each loop.
+// BusyClients returns the ended connections and the bytes of the busiest clients since the last call. A client may be
+// listed once for each loop.
 func (s *Server) BusyClients() []limit.Client {
 	var all []limit.Client
 	s.eachWorker(func(w *worker) { all = append(all, w.busiest.Take()...) })

@@ -38,7 +38,7 @@ func (c *downstreamConn) setCause(reason accesslog.Reason, err error) {
 	}
 }
 
-// ownDetails returns the details of the connection, to be written.
+// ownDetails returns the connection's details for writing. It creates them on first use.
 func (c *downstreamConn) ownDetails() *details {
 	if c.details == nil {
 		c.details = c.worker.newDetails()
@@ -89,8 +89,8 @@ func (c *downstreamConn) alpn() []byte {
 	return c.details.alpn
 }
 
-// destinationAddr returns the address the client connected to. If the listener accepts on all addresses, the kernel tells it, as long as the
-// client's socket is open.
+// destinationAddr returns the address the client connected to. If the listener accepts on all addresses, it asks the
+// kernel, which requires the client's socket to be open.
 func (c *downstreamConn) destinationAddr() netip.AddrPort {
 	if c.details != nil && c.details.destination.IsValid() {
 		return c.details.destination

@@ -47,7 +47,7 @@ func (c *downstreamConn) key(o upstream.Options) uint64 {
 	return upstream.KeyOf(o.HashKey, c.source(), c.serverName())
 }
 
-// acquire takes a slot on a backend: one that has joined and lacks connections, or the one that the strategy chooses.
+// acquire takes a slot on a backend. It prefers a backend to which connections are being rebalanced.
 func (c *downstreamConn) acquire(key uint64, now time.Time) (*upstream.Backend, error) {
 	if len(c.Tried) == 0 {
 		if b := c.Pool.AcquireMoved(now); b != nil {
@@ -84,7 +84,7 @@ func (c *downstreamConn) queue(key uint64, now time.Time) {
 	c.setDeadline(max(c.Patience(now), 0))
 }
 
-// queueExpired ends the wait for a slot, unless the reason to wait has changed so that it may go on.
+// queueExpired ends the wait for a slot, unless its deadline has been extended.
 func (c *downstreamConn) queueExpired() {
 	if more := c.Patience(time.Now()); more > 0 {
 		c.setDeadline(more)
@@ -234,7 +234,7 @@ func (c *downstreamConn) enterRelaying() {
 	}
 }
 
-// relayAll copies what comes from now on.
+// relayAll relays the rest of the connection, or offloads it to the kernel.
 func (c *downstreamConn) relayAll() {
 	c.enterRelaying()
 	if wantsOffload(c) && startOffload(c) {
@@ -261,7 +261,8 @@ func (c *downstreamConn) Relayed(_ *eventloop.Relay, end eventloop.End) {
 	case end.By == eventloop.Neither: // a panic, or a failure of this host
 		c.fail(by, accesslog.Internal, end.Err)
 	case end.Both && c.tls == accesslog.Passthrough && errors.Is(end.Err, syscall.ECONNRESET):
-		// Both have closed, and one of them before it had read the other's close_notify. With PostgreSQL this is common.
+		// Both have closed, and one of them before it had read the other's close_notify. With PostgreSQL this is
+		// common.
 		c.end(by, accesslog.Done)
 	case end.By == eventloop.SideB:
 		c.fail(by, accesslog.BackendAbort, end.Err)

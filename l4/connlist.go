@@ -47,8 +47,8 @@ func (f *flowForwarder) live(fl *flow.Flow) connlist.Conn {
 	return l
 }
 
-// Conns returns the first limit of the open connections and flows that match, by loop. Loops serve traffic meanwhile. DNS queries over
-// shared sockets are not included.
+// Conns returns up to limit matching connections and flows for each loop. Loops serve traffic meanwhile. DNS queries
+// over shared sockets are not included.
 func (s *Server) Conns(want *connlist.Filter, by connlist.Order, limit int) []*connlist.First {
 	found := make([]*connlist.First, len(s.workers))
 	s.walk(func(w *worker) visitor {
@@ -62,7 +62,8 @@ func (s *Server) Conns(want *connlist.Filter, by connlist.Order, limit int) []*c
 	return found
 }
 
-// CloseConns ends the open connections and flows that match and returns their number. Those that begin meanwhile may remain.
+// CloseConns ends the open connections and flows that match and returns their number. Those that begin meanwhile may
+// remain.
 func (s *Server) CloseConns(want *connlist.Filter) (closed int) {
 	counts := make([]int, len(s.workers))
 	s.walk(func(w *worker) visitor {

@@ -12,8 +12,8 @@ import (
 	"github.com/weirlb/weir/sni"
 )
 
-// phase is the state of a client connection. Phases are passed in this order; only a retry goes back, to queueing or
-// connecting, and a login at MySQL inside TLS, to sniffing.
+// phase is the state of a client connection. A connection passes the phases in this order, except that a retry returns
+// to queueing or connecting, and reading a login inside TLS returns to sniffing.
 type phase uint8
 
 const (
@@ -35,7 +35,7 @@ type downstreamConn struct {
 	worker     *worker
 	prev, next *downstreamConn // neighbours in the worker's list of open connections
 
-	settings *settings // of the entrypoint, at the time of accept
+	settings *settings // the entrypoint's settings when the connection was accepted
 	listener *eventloop.Listener
 
 	// Small fields are grouped, so that the struct fits the allocator's size class of 352 bytes.
@@ -43,11 +43,11 @@ type downstreamConn struct {
 	tls                accesslog.TLSMode
 	postgres           bool             // the connection began with a PostgreSQL SSLRequest, which was accepted
 	handlerLogs        bool             // the Handler writes the access log records
-	encryptionAnswered bool             // a PostgreSQL request for encryption was accepted or declined
+	encryptionAnswered bool             // a request for encryption was accepted or declined
 	proxyChecked       bool             // the connection was checked for a PROXY header
-	tlsRefused         bool             // a PostgreSQL server has refused TLS, which the client was promised
+	tlsRefused         bool             // a server has refused the TLS that the client was promised
 	firstBytesChecked  bool             // the client's first bytes were inspected, inside TLS if weir terminates it
-	lastFailure        accesslog.Reason // of the last connection attempt
+	lastFailure        accesslog.Reason // why the last connection attempt failed
 	stopReason         accesslog.Reason // the reason given to stop, while the relay ends
 	tlsVersion         uint16           // TLS version, if weir terminates TLS
 	admitted           uint16           // how many of the route's middlewares have admitted the connection
@@ -61,7 +61,7 @@ type downstreamConn struct {
 	start      time.Time
 	phaseStart time.Duration // start of the current phase, relative to start
 	routeTime  time.Duration // time until the routing decision
-	watched    int64         // bytes moved when reachAge last looked
+	watched    int64         // bytes relayed at the last call of reachAge
 }
 
 // source returns the client's address: the peer address of the socket, or the one in the PROXY header.
@@ -205,7 +205,7 @@ func (c *downstreamConn) serve(h Handler) {
 	}
 }
 
-// fail is end with the error that caused it.
+// fail is like end, and records the error.
 func (c *downstreamConn) fail(by accesslog.Side, reason accesslog.Reason, err error) {
 	c.setCause(reason, err)
 	c.end(by, reason)
@@ -221,7 +221,7 @@ func (c *downstreamConn) end(by accesslog.Side, reason accesslog.Reason) {
 		c.LeaveQueue()
 	}
 	c.countBytes()
-	// Counted first: who sees the end of the connection, or its record, finds it in the metrics.
+	// Count first, so that the metrics include the connection by the time that its end is visible.
 	c.entrypointCounters().ended[reason].Add(1)
 	if c.route != nil {
 		countInServices(c, func(s *counters) { s.ended[reason].Add(1) })

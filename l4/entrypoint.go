@@ -19,12 +19,12 @@ type EntrypointOptions struct {
 	Proxy          ProxyOptions
 	SniffTimeout   time.Duration // time from accept to the routing decision; not extended by new bytes
 	IdleTimeout    time.Duration // closes relayed connections without traffic in either direction; 0 = never
-	MaxAge         time.Duration // ends relayed connections, each at 80 to 100 % of it; 0 = never
+	MaxAge         time.Duration // ends each relayed connection after 80 to 100% of this time; 0 = never
 	MaxConnections int           // open at the same time; 0 = only the limit of the server
 	StartTLS       peek.StartTLS // clients ask for TLS in this protocol; 0 = they begin it at once
 
 	KeepClientAddress bool // connect to servers from the clients' addresses
-	NoAlerts          bool // TLS clients that get no server see a closed connection, without an alert that says why
+	NoAlerts          bool // close without a TLS alert if there is no server
 	Offload           bool // leave routed connections to the kernel where possible; see Server.SetOffload
 }
 
@@ -50,7 +50,7 @@ type Entrypoint struct {
 	active       atomic.Int64             // open connections; written by the loops
 	lastIdleLog  atomic.Int64             // time of the last log message about the idle timeout, in Unix nanoseconds; written by the loops
 	rdp          rdpLastChoice            // written by the loops
-	loopCounters []counters               // by loop, and then those of the kernel
+	loopCounters []counters               // one for each loop, and a last one for the kernel
 	sockets      *Sockets                 // passed to Open
 	listeners    []*eventloop.Listener    // several per loop for a port range; each belongs to its loop; complete when Open returns
 }

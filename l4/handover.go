@@ -4,8 +4,8 @@ import (
 	"github.com/weirlb/weir/internal/eventloop"
 )
 
-// Hold makes entrypoints that are opened from now on wait for their Resume: clients queue in the kernel meanwhile. A
-// process that replaces another one opens its entrypoints so, and serves nobody before it is ready for all.
+// Hold makes entrypoints that are opened later wait for Resume, while clients queue in the kernel. In an upgrade, the
+// new process uses it to serve no client until it is ready for all.
 func (s *Server) Hold() { s.holding = true }
 
 // EndHold ends the effect of Hold on later entrypoints.

@@ -14,7 +14,7 @@ type InFlightConn struct{ limit *limit.InFlight }
 // NewInFlightConn returns a limit of amount connections, 1 to 2^24-1, for each client address.
 func NewInFlightConn(amount int) *InFlightConn { return &InFlightConn{limit.NewInFlight(amount)} }
 
-// NewClusterInFlightConn is NewInFlightConn for the limits with one name on all nodes of a cluster together.
+// NewClusterInFlightConn is like NewInFlightConn, but all nodes of a cluster share the named limit.
 func NewClusterInFlightConn(c *limit.Cluster, name string, amount int) *InFlightConn {
 	return &InFlightConn{c.InFlight(name, amount)}
 }

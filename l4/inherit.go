@@ -13,7 +13,7 @@ import (
 type PassedSocket struct {
 	FD   int
 	UDP  bool
-	Loop int // that serves it in the old process
+	Loop int // the loop that serves it in the old process
 }
 
 // inheritedByProtocol are the sockets that another process has passed and no entrypoint has bound yet.
@@ -29,8 +29,8 @@ type inheritedSocket[S socket] struct {
 	loop   int
 }
 
-// Inherit keeps sockets of another process for Bind and BindUDP, which use them instead of opening new ones, and returns
-// their addresses. Sockets that are no listening ones are closed, and an error is returned in addition.
+// Inherit keeps sockets of another process for Bind and BindUDP, which use them instead of opening new ones, and
+// returns their addresses. It closes sockets that are not listening, and reports them in the error.
 func (s *Server) Inherit(sockets []PassedSocket) ([]netip.AddrPort, error) {
 	addrs := make([]netip.AddrPort, len(sockets))
 	var errs []error
@@ -96,8 +96,8 @@ func isBoundTo[S socket](s S, addr netip.AddrPort) bool {
 	return s.Addr().Port() == addr.Port() && (s.DualStack() || s.Addr().Addr() == netip.IPv4Unspecified())
 }
 
-// adopt adds the inherited sockets of one address. The other process may have had more loops, or fewer: a loop may get several
-// sockets, so that none is without a reader, and one without a socket gets a copy.
+// adopt adds the inherited sockets of one address. The other process may have had more loops, or fewer: a loop may get
+// several sockets, so that none is without a reader, and one without a socket gets a copy.
 func (n network[S]) adopt(b *BoundSockets[S], sockets []inheritedSocket[S]) error {
 	byLoop := make([][]S, len(b.perLoop))
 	for i, s := range sockets {

@@ -5,23 +5,23 @@ import (
 	"github.com/weirlb/weir/l4/flow"
 )
 
-// Tally counts connections or flows that the kernel forwards, beside those of the loops. Its methods are safe from any goroutine.
+// Tally adds the connections or flows that the kernel forwards to the loops' counters. It is safe for concurrent use.
 type Tally interface {
 	Open(n int64) // 1, or -1 if another process counts it from now on
 	Pass(in, out flow.Traffic)
 	End(accesslog.Reason)
 }
 
-// Tally counts among the entrypoint's connections.
+// Tally returns the kernel's counters for the entrypoint's connections.
 func (e *Entrypoint) Tally() Tally { return &e.loopCounters[len(e.loopCounters)-1] }
 
-// Tally counts among the service's connections.
+// Tally returns the kernel's counters for the service's connections.
 func (v *Service) Tally() Tally { return &v.loopCounters[len(v.loopCounters)-1] }
 
-// Tally counts among the entrypoint's flows.
+// Tally returns the kernel's counters for the entrypoint's flows.
 func (e *UDPEntrypoint) Tally() Tally { return flowTally{e.loopCounters[len(e.loopCounters)-1]} }
 
-// Tally counts among the service's flows.
+// Tally returns the kernel's counters for the service's flows.
 func (v *UDPService) Tally() Tally { return flowTally{v.loopCounters[len(v.loopCounters)-1]} }
 
 // Open implements Tally.

@@ -11,16 +11,16 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// Lasting selects what EndLasting ends: by backend or by entrypoint.
+// Lasting selects the long-lived connections for EndLasting, by backend or by entrypoint.
 type Lasting struct {
-	Backends   map[*upstream.Backend]bool // nil = all, but no flows
+	Backends   map[*upstream.Backend]bool // nil selects all TCP connections and no flows
 	Entrypoint *Entrypoint
 	Reason     accesslog.Reason // Drain or Shutdown
-	From       time.Time        // of the first end
-	Until      time.Time        // of the last one
+	From       time.Time        // when to end the first connection
+	Until      time.Time        // when to end the last connection
 
 	Rebalance *upstream.Rebalance          // end only connections of Backends that have to move; nil = all
-	Spared    func(*upstream.Backend) bool // of Backends: no more connections are to end; nil = none. Called on loops
+	Spared    func(*upstream.Backend) bool // exempts a backend's remaining connections; may be nil; called on loops
 }
 
 // lastingConn is a connection or a flow that EndLasting is to end. The objects may have been reused since.
@@ -28,16 +28,16 @@ type lastingConn struct {
 	conn   *downstreamConn
 	start  time.Time // of conn
 	placed upstream.Placed
-	moved  int64 // bytes that conn had moved when it was last looked at
+	moved  int64 // bytes that conn had relayed at the last check
 
 	forwarder *flowForwarder
 	flow      *flow.Flow
 	id        uint64 // of flow
 }
 
-// EndLasting ends relayed connections, and UDP flows of a backend, evenly until a time. Connections that move bytes are left alone for
-// the first half of the time. The client of a flow begins another one with its next datagram. EndLasting returns when all that are open
-// are known; stop leaves the remaining ones alone. Neither may be called on a loop.
+// EndLasting gradually ends relayed connections, and the UDP flows of the selected backends. It spares busy connections
+// for the first half of the period. A UDP client starts a new flow with its next datagram. EndLasting returns once it
+// has listed the connections, and stop keeps the remaining ones open. Neither may be called on a loop.
 func (s *Server) EndLasting(which Lasting) (stop func()) {
 	found := make([][]lastingConn, len(s.workers))
 	s.walk(func(w *worker) visitor {
@@ -61,7 +61,7 @@ func (s *Server) EndLasting(which Lasting) (stop func()) {
 		}
 	})
 	for _, mine := range found {
-		slices.Reverse(mine) // the oldest first: of the others, more end by themselves
+		slices.Reverse(mine) // oldest first, because young connections are more likely to end on their own
 	}
 	if which.Rebalance != nil {
 		found = attempt.Surplus(which.Rebalance, found, func(l *lastingConn) upstream.Placed { return l.placed })
@@ -80,10 +80,10 @@ func (s *Server) EndLasting(which Lasting) (stop func()) {
 	})
 }
 
-// agePoll is how long a connection must move nothing to count as unused when it has reached its age.
+// agePoll is how long a connection near its maximum age must be silent to count as idle.
 const agePoll = time.Second
 
-// reachAge ends a relayed connection because of its age: while it moves nothing, or at the latest when it reaches the limit.
+// reachAge ends a connection near its maximum age as soon as it is idle, or else at the limit.
 func (c *downstreamConn) reachAge() {
 	moved, left := c.moved(), c.settings.MaxAge-time.Since(c.start)
 	quiet := moved == c.watched && c.mover().Settled()
@@ -101,10 +101,10 @@ func (c *downstreamConn) moved() int64 {
 	return in + out
 }
 
-// gone reports whether the connection has ended by itself.
+// gone reports whether the connection has already ended.
 func (l *lastingConn) gone() bool { return !l.conn.start.Equal(l.start) || l.conn.upstreamState == nil }
 
-// move ends the connection if its client should come back and get a joined backend. It reports whether it did.
+// move ends the connection if its client should reconnect to a new backend. It reports whether it did.
 func (l *lastingConn) move(r *upstream.Rebalance, reason accesslog.Reason, late bool) (done bool) {
 	if !r.Move(l.placed) {
 		return false

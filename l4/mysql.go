@@ -74,7 +74,7 @@ func joinsMySQL(c *downstreamConn) bool {
 	return o.MySQL && c.tls != accesslog.Passthrough && (o.TLS != nil || o.HoldFor > 0)
 }
 
-// mysqlMaxPacket is the largest packet that weir announces to MySQL in place of the client, which then says it itself.
+// mysqlMaxPacket is the maximum packet size in weir's request for TLS. The client's login overrides it.
 const mysqlMaxPacket = 1 << 24
 
 // mysqlTLSRequest is the tlsRequest of a MySQL client.

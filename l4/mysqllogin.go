@@ -36,7 +36,7 @@ func startMySQLLogin(c *downstreamConn) {
 	}
 	c.negotiate(l)
 	c.server.Uncork() // the server waits for the PROXY header
-	// Without TLS, the client decides how long it waits for a server that looks up names before it greets.
+	// A server may resolve names before it greets. Without TLS, only the client's own timeout applies.
 	if o.TLS != nil || c.tls == accesslog.Terminated {
 		c.setDeadline(o.Connect.Timeout)
 	}
@@ -77,7 +77,8 @@ func (l *mysqlLogin) secured() {
 
 func (l *mysqlLogin) committed() bool { return l.answered }
 
-// readPacket reads one packet, which the caller consumes. ok is false if there is none yet, or never will be: then the connection may have ended.
+// readPacket reads one packet, which the caller must consume. If ok is false, the packet is incomplete or the login has
+// failed.
 func (l *mysqlLogin) readPacket(s *eventloop.Conn) (payload []byte, number byte, n int, ok bool) {
 	c := l.conn
 	for {
@@ -102,7 +103,7 @@ func (l *mysqlLogin) readPacket(s *eventloop.Conn) (payload []byte, number byte,
 	}
 }
 
-// clientFault returns the reason for an error of a client before it is relayed.
+// clientFault classifies an error in reading from the client during the login.
 func clientFault(err error) accesslog.Reason {
 	if err == io.EOF || err == io.ErrUnexpectedEOF || err == eventloop.ErrClosed {
 		return accesslog.ClientAbort
@@ -110,7 +111,7 @@ func clientFault(err error) accesslog.Reason {
 	return accesslog.MalformedHello
 }
 
-// readGreeting passes the server's greeting on, unless the client has had one of weir's.
+// readGreeting forwards the server's greeting, unless weir has already greeted the client.
 func (l *mysqlLogin) readGreeting() bool {
 	c := l.conn
 	greeting, _, n, ok := l.readPacket(&c.server)
@@ -121,7 +122,7 @@ func (l *mysqlLogin) readGreeting() bool {
 		c.connectFailed(accesslog.ConnectFailed, errGreeting)
 		return false
 	}
-	refused := greeting[0] == 0xff && !peek.MySQLUnavailable(greeting) // it says to the client why
+	refused := greeting[0] == 0xff && !peek.MySQLUnavailable(greeting) // the error message is for the client
 	if !l.ClientTLS && (refused || !l.ServerTLS && greeting[0] != 0xff) {
 		l.finish()
 		return false
@@ -143,7 +144,7 @@ func (l *mysqlLogin) readGreeting() bool {
 	return true
 }
 
-// readLogin reads the client's login. A client that begins TLS itself has it with the server.
+// readLogin reads the client's login. If the client starts TLS instead, weir passes that through.
 func (l *mysqlLogin) readLogin() bool {
 	c := l.conn
 	login, _, _, ok := l.readPacket(&c.client)
@@ -175,7 +176,7 @@ func (l *mysqlLogin) readLogin() bool {
 	return false
 }
 
-// sendLogin passes the client's login on, inside TLS if there is any.
+// sendLogin forwards the client's login to the server.
 func (l *mysqlLogin) sendLogin() bool {
 	c := l.conn
 	login, number, n, _ := peek.MySQLPacket(c.client.Peeked())
@@ -189,14 +190,14 @@ func (l *mysqlLogin) sendLogin() bool {
 		return false
 	}
 	c.client.Consume(n)
-	l.answered = true // the login is gone
+	l.answered = true // the login is no longer buffered
 	l.step = exchangingProofs
 	c.negotiate(l) // again, after a TLS handshake
 	c.setDeadline(c.settings.SniffTimeout)
 	return true
 }
 
-// passFromServer passes a message of the server on. It returns false if there is none, or if the login is over.
+// passFromServer forwards one message to the client. It returns false if there is none, or if the login is over.
 func (l *mysqlLogin) passFromServer() bool {
 	c := l.conn
 	p, number, n, ok := l.readPacket(&c.server)
@@ -218,7 +219,7 @@ func (l *mysqlLogin) passFromServer() bool {
 	return !done
 }
 
-// passFromClient does the same for the client.
+// passFromClient forwards one message to the server. It returns false if there is none, or on failure.
 func (l *mysqlLogin) passFromClient() bool {
 	c := l.conn
 	p, number, n, ok := l.readPacket(&c.client)
@@ -250,7 +251,7 @@ func (l *mysqlLogin) send(toClient, toServer []byte) bool {
 	return true
 }
 
-// finish relays what comes from now on.
+// finish ends the login and starts the relay.
 func (l *mysqlLogin) finish() {
 	c := l.conn
 	c.firstBytesChecked = true

@@ -117,8 +117,8 @@ func encryptsForClients(c *downstreamConn) bool {
 	return r != nil && slices.ContainsFunc(upstream.Pools(*r.Service.chooser.Load()), func(p *upstream.Pool) bool { return p.Options().TLS != nil })
 }
 
-// asksPostgres reports whether the backend gets an SSLRequest: that of a client whose TLS it terminates, or one of weir's own, because
-// PostgreSQL starts TLS in no other way before version 17.
+// asksPostgres reports whether the backend needs an SSLRequest, either for the client's TLS or for weir's own. Before
+// version 17, PostgreSQL has no other way to start TLS.
 func asksPostgres(c *downstreamConn) bool {
 	if c.Pool.Options().TLS == nil {
 		return c.postgres && c.route.TLS != Terminate

@@ -196,7 +196,7 @@ type cancellation struct {
 	timer               eventloop.Timer
 }
 
-// cancelConn connects to one server after the other.
+// cancelConn connects to one server at a time.
 type cancelConn struct {
 	*cancellation
 	server eventloop.Conn

@@ -56,7 +56,7 @@ func (l *postgresLogin) expired() {
 	c.end(accesslog.Weir, accesslog.IdleTimeout)
 }
 
-// readLogin reads the client's first message and passes it on. What is not PostgreSQL is relayed as it comes.
+// readLogin reads the client's first message and passes it on. Other protocols are relayed unchanged.
 func (l *postgresLogin) readLogin() {
 	c := l.conn
 	kind, n, err := peek.Postgres(c.client.Peeked())
@@ -87,7 +87,8 @@ func (l *postgresLogin) readLogin() {
 	l.step = next
 }
 
-// readEncryptionAnswer passes a no on to the client, whose login follows. With a yes, the rest is encrypted.
+// readEncryptionAnswer forwards a refusal of encryption, after which the client sends its login. If the server accepts,
+// the rest is encrypted and can only be relayed.
 func (l *postgresLogin) readEncryptionAnswer() {
 	c := l.conn
 	switch err := c.server.Fill(1); {
@@ -104,7 +105,7 @@ func (l *postgresLogin) readEncryptionAnswer() {
 	}
 }
 
-// readLoginReply leaves a server that starts or stops. Any other reply is the client's.
+// readLoginReply tries another server if this server is starting or stopping. It relays any other reply.
 func (l *postgresLogin) readLoginReply() {
 	c := l.conn
 	for {
@@ -128,7 +129,7 @@ func (l *postgresLogin) readLoginReply() {
 	}
 }
 
-// finish begins to relay, after the first n bytes of the client, which the server has.
+// finish starts the relay. It skips the client's first n bytes, which the server has already received.
 func (l *postgresLogin) finish(n int) {
 	c := l.conn
 	if n > 0 {

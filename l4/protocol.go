@@ -42,7 +42,7 @@ func decidedIf(done bool) verdict {
 	return needMore
 }
 
-// lacksServer has the reasons why no server has taken a client.
+// lacksServer is the set of reasons which mean that no server has accepted the client.
 var lacksServer = map[accesslog.Reason]bool{
 	accesslog.NoBackend: true, accesslog.QueueFull: true, accesslog.QueueTimeout: true,
 	accesslog.Refused: true, accesslog.ConnectTimeout: true, accesslog.ConnectFailed: true,

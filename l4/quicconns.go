@@ -7,14 +7,15 @@ import (
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 )
 
-// QUICConns counts the QUIC connections of an entrypoint, which it does not accept itself, together with those over TCP. Its methods are safe
-// from any goroutine.
+// QUICConns counts the QUIC connections of an entrypoint, which it does not accept itself, together with those over
+// TCP. Its methods are safe from any goroutine.
 type QUICConns struct{ entrypoint *Entrypoint }
 
 // QUICConns returns the count of the entrypoint's QUIC connections.
 func (e *Entrypoint) QUICConns() QUICConns { return QUICConns{e} }
 
-// Admit counts a new connection. It returns false if there are too many. most is the limit of those over QUIC if the entrypoint has none.
+// Admit counts a new connection. It returns false if there are too many. most is the limit of those over QUIC if the
+// entrypoint has none.
 func (c QUICConns) Admit(most int) bool {
 	e := c.entrypoint
 	set, own := e.settings.Load(), e.loopCounters[len(e.loopCounters)-1:]

@@ -17,7 +17,7 @@ func NewRateLimit(average, burst int, period time.Duration, now time.Time) *Rate
 	return &RateLimit{limit.NewRate(average, burst, period, now)}
 }
 
-// NewClusterRateLimit is NewRateLimit for the limits with one name on all nodes of a cluster together.
+// NewClusterRateLimit is like NewRateLimit, but all nodes of a cluster share the named limit.
 func NewClusterRateLimit(c *limit.Cluster, name string, average, burst int, period time.Duration, now time.Time) *RateLimit {
 	return &RateLimit{c.Rate(name, average, burst, period, now)}
 }

@@ -61,7 +61,7 @@ func (r *rdpRequest) checkReply(c *downstreamConn, reply []byte) error {
 	return nil
 }
 
-// rdpQuestion asks a server what it chooses, while a client waits.
+// rdpQuestion asks a server for its preferred security protocol while a client waits.
 type rdpQuestion struct {
 	server  eventloop.Conn
 	timer   eventloop.Timer
@@ -69,7 +69,7 @@ type rdpQuestion struct {
 	pool    *upstream.Pool
 	request *rdpRequest
 	client  *downstreamConn
-	since   time.Time // start of the client's connection, whose object may be used for another one meanwhile
+	since   time.Time // client.start, to detect that the object has been reused
 }
 
 const rdpQuestionTimeout = 3 * time.Second
@@ -97,7 +97,7 @@ func (r *rdpRequest) startQuestion(c *downstreamConn) bool {
 	return false
 }
 
-// waits reports whether the client is still there.
+// waits reports whether the client is still connected.
 func (q *rdpQuestion) waits() bool { return q.client.phase == sniffing && q.client.start == q.since }
 
 // Connected asks the question.
@@ -136,7 +136,7 @@ func (q *rdpQuestion) Ready(*eventloop.Conn) {
 // Expired gives up.
 func (q *rdpQuestion) Expired(*eventloop.Timer) { q.end(peek.RDPChoice{}) }
 
-// end answers the client, with the zero value as if the server had chosen the best way.
+// end resumes the client. A zero choice stands for the strongest protocol.
 func (q *rdpQuestion) end(choice peek.RDPChoice) {
 	q.worker.loop.Disarm(&q.timer)
 	q.server.Reset()

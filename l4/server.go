@@ -25,8 +25,8 @@ type Options struct {
 	AccessLog      *accesslog.Writer // nil = no access log
 	Log            *slog.Logger
 
-	// Validation returns the TLS settings for a CA that checks a server name by acme-tls/1 (RFC 8737). nil means that weir has not
-	// asked for that, so the routing table decides. It is called on loops; nil = weir never asks.
+	// Validation returns the TLS settings for a pending acme-tls/1 challenge (RFC 8737). If it is nil or returns nil,
+	// the routing table decides. It is called on loops.
 	Validation func(serverName []byte) *tls.Config
 
 	// InlineHandshakes computes TLS handshakes with clients on the event loops, which saves CPU time. A callback of a
@@ -132,8 +132,8 @@ func (s *Server) eachWorker(do func(*worker)) {
 // Flows returns the number of UDP flows. Shared sockets do not count.
 func (s *Server) Flows() int64 { return s.flows.Used() }
 
-// Sync updates the byte counters of entrypoints, services and backends for connections and flows that are still open. Loops
-// serve traffic meanwhile.
+// Sync updates the byte counters of entrypoints, services and backends for connections and flows that are still open.
+// Loops serve traffic meanwhile.
 func (s *Server) Sync() {
 	s.walk(func(*worker) visitor {
 		return visitor{conn: (*downstreamConn).countBytes, flow: func(_ *flowForwarder, f *flow.Flow) { f.Sync() }}

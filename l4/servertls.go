@@ -9,7 +9,7 @@ import (
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 )
 
-// secureServer starts TLS with the backend, if its pool wants that, and then relays.
+// secureServer starts TLS with the backend, if its pool requires it, and then relays.
 func (c *downstreamConn) secureServer() {
 	config := c.Pool.Options().TLS
 	if config == nil {
@@ -40,7 +40,7 @@ func (c *downstreamConn) serverSecured(err error) {
 	c.startRelay()
 }
 
-// handshakingServer is the handler of a connection to a backend during the TLS handshake, whose result HandshakeDone gets.
+// handshakingServer ignores a backend's events during the TLS handshake. HandshakeDone receives the result.
 type handshakingServer struct{}
 
 func (handshakingServer) Ready(*eventloop.Conn) {}

@@ -10,7 +10,7 @@ import (
 type Service struct {
 	name         string
 	chooser      atomic.Pointer[upstream.Chooser] // writer: the owner of the topology
-	loopCounters []counters                       // by loop, and then those of the kernel
+	loopCounters []counters                       // one for each loop, and a last one for the kernel
 	nested       byPool[[]*Service]
 
 	postgres atomic.Bool // a client has started a PostgreSQL session

@@ -41,7 +41,7 @@ func (s *Server) Bind(addrs []netip.AddrPort) (*Sockets, error) {
 	return s.bindTCP(eventloop.OpenListenSocket, eventloop.CheckTCPFree, addrs)
 }
 
-// BindAbsent is Bind for addresses that another host may have at present.
+// BindAbsent is like Bind, but allows addresses that this host does not have.
 func (s *Server) BindAbsent(addrs []netip.AddrPort) (*Sockets, error) {
 	return s.bindTCP(eventloop.OpenAbsentListenSocket, eventloop.CheckAbsentTCPFree, addrs)
 }
@@ -56,7 +56,7 @@ func (s *Server) BindUDP(addrs []netip.AddrPort) (*UDPSockets, error) {
 	return s.bindUDP(eventloop.OpenUDPSocket, eventloop.CheckUDPFree, addrs)
 }
 
-// BindAbsentUDP is BindUDP for addresses that another host may have at present.
+// BindAbsentUDP is like BindUDP, but allows addresses that this host does not have.
 func (s *Server) BindAbsentUDP(addrs []netip.AddrPort) (*UDPSockets, error) {
 	return s.bindUDP(eventloop.OpenAbsentUDPSocket, eventloop.CheckAbsentUDPFree, addrs)
 }
@@ -120,7 +120,7 @@ func (n network[S]) add(b *BoundSockets[S], addr netip.AddrPort) error {
 	return nil
 }
 
-// record adds the address of which the sockets were added last.
+// record registers the address of the most recently added sockets.
 func (b *BoundSockets[S]) record(port uint16) {
 	b.addrs = append(b.addrs, b.perLoop[0][len(b.addrs)].Addr())
 	b.ports = append(b.ports, port)

@@ -86,7 +86,7 @@ func (standardRequest) answer(_ *downstreamConn, _ []byte, standard string) (str
 func (standardRequest) repeat(standard []byte) []byte            { return standard }
 func (standardRequest) checkReply(*downstreamConn, []byte) error { return nil }
 
-// sendGreeting says what a server says first.
+// sendGreeting greets the client if the server speaks first in the entrypoint's protocol.
 func sendGreeting(c *downstreamConn) {
 	if greeting := c.settings.StartTLS.Greeting(); greeting != "" {
 		_ = c.client.Write([]byte(greeting)) // a failure shows when the answer is read
@@ -109,8 +109,8 @@ func answerCommands(c *downstreamConn) (done bool) {
 			}
 			return true
 		}
-		// What follows a request for TLS may have been added by an attacker on the network (CVE-2011-0411). Clients of MySQL do not wait for a
-		// response, so theirs is the ClientHello.
+		// What follows a request for TLS may have been added by an attacker on the network (CVE-2011-0411). MySQL is
+		// the exception: its clients send the ClientHello without waiting.
 		if err != nil || begins && len(held) > n && c.settings.StartTLS != peek.MySQL {
 			c.fail(accesslog.Client, accesslog.MalformedHello, err)
 			return true
@@ -125,7 +125,7 @@ func answerCommands(c *downstreamConn) (done bool) {
 		if c.settings.StartTLS == peek.XMPP {
 			if domain := peek.StreamDomain(held); domain != nil {
 				d := c.ownDetails()
-				d.serverName = append(d.serverName[:0], domain...) // unless there is a name in TLS
+				d.serverName = append(d.serverName[:0], domain...) // SNI overrides it
 			}
 		}
 		c.client.Consume(n)
@@ -140,8 +140,8 @@ func answerCommands(c *downstreamConn) (done bool) {
 	return false
 }
 
-// askServer begins the way to TLS on a new connection to a backend. If weir has terminated the client's TLS and the backend is to get
-// plaintext, that is only to read its greeting, because the client had one.
+// askServer requests TLS on a new connection to a backend. If the backend gets plaintext, it only discards the
+// backend's greeting, because the client has had one.
 func (s *startTLSSession) askServer() {
 	c := s.conn
 	s.step = 0
@@ -180,13 +180,13 @@ func (s *startTLSSession) ready(from *eventloop.Conn) {
 		s.sent = false
 	}
 	if c.settings.StartTLS == peek.MySQL {
-		c.startRelay() // the TLS is the client's
+		c.startRelay() // the client's TLS is passed through
 		return
 	}
 	c.secureServer()
 }
 
-// readReply reads a reply of the backend. It returns false if that is not complete, or refuses TLS: then another backend is tried.
+// readReply reads the backend's reply. It returns false if the reply is incomplete, or if the attempt has failed.
 func (s *startTLSSession) readReply(check func([]byte) error) bool {
 	c := s.conn
 	for {

@@ -19,11 +19,11 @@ type Table struct {
 	routes      []*Route
 	named       *sni.Table[[]*match] // TLS routes with a server name in their rule
 	any         []*match             // TLS routes for any server name, or none
-	conditional []*match             // those of any that do not match all connections
+	conditional []*match             // the routes in any that have further conditions
 	plain       []*match             // routes without TLS
 	http        Handler              // plaintext connections that match no route; nil = none
 	https       HostHandler          // server names of HTTP routers; nil = none
-	prefers     func([]byte) bool    // of a PreferredHandler; nil = https is none
+	prefers     func([]byte) bool    // nil unless https is a PreferredHandler
 	sniffs      bool                 // the route depends on the first bytes
 	acceptsTLS  bool                 // there is a route or handler for TLS
 	emptyHello  sni.Hello            // ClientHello for the rules of plaintext connections; kept here to avoid an allocation
@@ -37,14 +37,14 @@ type HostHandler interface {
 }
 
 // UnnamedHandler is a HostHandler that also serves clients without a server name, such as those that connect to an IP
-// address, and those with a name that nothing is for.
+// address, and clients with an unknown name.
 type UnnamedHandler interface {
 	// Unnamed returns the handler of TLS connections that match no route, or nil.
 	Unnamed() Handler
 }
 
-// PreferredHandler is a HostHandler that goes before all TCP routes for some names. It comes after TCP routes that select connections by anything else
-// than their name, too. This is Traefik's order.
+// PreferredHandler is a HostHandler that takes precedence over all TCP routes for some names. For other names, it comes
+// after every TCP route that has a condition. This is Traefik's order.
 type PreferredHandler interface {
 	Prefers(serverName []byte) bool
 }
@@ -158,8 +158,8 @@ func (t *Table) tlsRouteFor(hello *sni.Hello, client clientInfo) (*Route, Handle
 	return nil, nil
 }
 
-// selecting returns the first TLS route that selects the connection by its server name or, if https is a PreferredHandler, by anything else. It is nil
-// if there is none.
+// selecting returns the first TLS route that selects the connection by its server name or, if https is a
+// PreferredHandler, by anything else. It is nil if there is none.
 func (t *Table) selecting(hello *sni.Hello, client clientInfo) *Route {
 	var best *Route
 	consider := func(m *match) {
@@ -176,8 +176,8 @@ func (t *Table) selecting(hello *sni.Hello, client clientInfo) *Route {
 	return best
 }
 
-// Claims returns a function that reports whether TLS connections to a server name have a route of their own, so that HTTP routers do not get them.
-// It is nil if there is no such route.
+// Claims returns a function that reports whether TLS connections to a server name have a route of their own, so that
+// HTTP routers do not get them. It is nil if there is no such route.
 func (t *Table) Claims() func(serverName []byte) bool {
 	if !slices.ContainsFunc(t.routes, func(r *Route) bool { _, any := rule.Hosts(r.Rule); return r.TLS != NoTLS && !any }) {
 		return nil

@@ -7,28 +7,28 @@ import (
 	"github.com/weirlb/weir/l4/flow"
 )
 
-// walkStep is how many connections and flows a walk visits in one turn, before the loop serves others. That takes about 0.1 ms, because
-// each is a cache miss or more.
+// walkStep is how many connections and flows a walk visits in one turn, before the loop serves others. That takes about
+// 0.1 ms, because each is a cache miss or more.
 const walkStep = 250
 
-// visitor is what a walk does with the open connections and flows. It is used on one loop.
+// visitor holds the callbacks of a walk for one loop.
 type visitor struct {
 	conn func(*downstreamConn)            // may end the connection
 	flow func(*flowForwarder, *flow.Flow) // may end the flow; nil skips the flows
 }
 
-// walk visits all connections and flows of a loop, some in each turn. What begins meanwhile may be left out.
+// walk visits all connections and flows of a loop, some in each turn. It may miss those that start during the walk.
 type walk struct {
 	worker    *worker
 	visit     visitor
 	begun     bool
-	listeners []*udpListener // not begun
-	forwarder *flowForwarder // of flows
-	flows     *flow.Walk     // nil = none begun
+	listeners []*udpListener // not visited yet
+	forwarder *flowForwarder // the owner of flows
+	flows     *flow.Walk     // nil between listeners
 }
 
-// walk visits the connections and flows of all loops at the same time, and waits. visitorFor is called once for each loop, not on it.
-// One walk runs at a time.
+// walk visits the connections and flows of all loops at the same time, and waits. visitorFor is called once for each
+// loop, not on it. One walk runs at a time.
 func (s *Server) walk(visitorFor func(*worker) visitor) {
 	s.walking.Lock()
 	defer s.walking.Unlock()
@@ -51,7 +51,7 @@ func (k *walk) step() (more bool) {
 		if c == nil {
 			return k.visit.flow != nil && k.stepFlows()
 		}
-		k.worker.visitNext = c.next // recycleConn moves it on if that connection ends
+		k.worker.visitNext = c.next // recycleConn advances it if that connection ends
 		k.visit.conn(c)
 	}
 	return true
