@@ -2,6 +2,7 @@ package admin
 
 import (
 	"log/slog"
+	"net/http"
 	"slices"
 )
 
@@ -40,3 +41,10 @@ func (Secret) String() string { return "(secret)" }
 
 // GoString hides the secret.
 func (Secret) GoString() string { return "(secret)" }
+
+// localHeader names the local socket in a response with status 401.
+const localHeader = "Weir-Local-Socket"
+
+func isLocalCommand(r *http.Request) bool {
+	return r.Method == http.MethodPost && (r.URL.Path == "/api/v1/reload" || r.URL.Path == "/api/v1/upgrade")
+}

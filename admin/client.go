@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/httpclient"
+	"github.com/weirlb/weir/internal/localsocket"
 )
 
 // ErrUnreachable is wrapped by every error that means that the admin endpoint could not be reached.
@@ -261,4 +262,23 @@ func (c *Client) apiError(status int, text []byte) error {
 		return &APIError{status, c.address + " requires TLS: set --ca-file, or use a URL with https"}
 	}
 	return &APIError{status, fmt.Sprintf("%s returned %d %s: check that it is the admin endpoint of weir", c.address, status, http.StatusText(status))}
+}
+
+// retryLocally repeats a command on the local socket that a refusal names. It returns refused if the socket is on
+// another host, or does not admit this user.
+func retryLocally(ctx context.Context, resp *http.Response, refused error, send func(*Client) error) error {
+	name := resp.Header.Get(localHeader)
+	if !localsocket.IsName(name) || !isLocalCommand(resp.Request) {
+		return refused
+	}
+	local, err := NewClient("unix:" + name)
+	if err != nil {
+		return refused
+	}
+	defer local.http.CloseIdleConnections()
+	err = send(local)
+	if errors.Is(err, ErrUnreachable) && ctx.Err() == nil {
+		return refused
+	}
+	return err
 }
