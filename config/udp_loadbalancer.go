@@ -26,12 +26,14 @@ type UDPLoadBalancer struct {
 	Discovery          Discovery              `yaml:"discovery" lone:"true" provider:"no" doc:"Source, or list of sources, that discovers servers at run time. Discovered servers are used in addition to servers."`
 	QUICLB             []*QUICLB              `yaml:"quicLB" lone:"true" provider:"no" doc:"Routes by the server IDs that QUIC servers encode in their connection IDs (QUIC-LB). A client whose address changes then keeps its server, on every node. Use a list while you rotate the key. Cannot be used with affinity none."`
 	HealthCheck        *HealthCheck           `yaml:"healthCheck" toggle:"null" provider:"yes" doc:"Active health check that weir runs against each server."`
-	PassiveHealthCheck PassiveHealthCheck     `yaml:"passiveHealthCheck" provider:"yes" doc:"Ejects a server after it refuses datagrams."`
+	PassiveHealthCheck PassiveHealthCheck     `yaml:"passiveHealthCheck" provider:"yes" doc:"Ejects a server that refuses datagrams, is unreachable, or stops responding."`
 	SlowStart          Duration               `yaml:"slowStart" min:"0s" provider:"yes" doc:"Time over which a new or recovered server gradually reaches its full weight. 0 means immediately."`
 	PanicThreshold     int                    `yaml:"panicThreshold" min:"0" max:"100" provider:"yes" doc:"Ignores server health if less than this percentage of the servers is usable. 0 means never."`
 	Responses          int                    `yaml:"responses" min:"0" provider:"no" doc:"Number of responses per client datagram after which a flow ends. 0 means that only the idle timeout ends a flow. Cannot be used with affinity none. Default: 1 for DNS, otherwise 0."`
-	Retries            int                    `yaml:"retries" min:"0" max:"3" provider:"yes" doc:"Number of other servers to try for a flow after a server refuses its datagrams."`
+	Retries            int                    `yaml:"retries" min:"0" max:"3" provider:"yes" doc:"Number of other servers to try for a flow or a DNS query whose server is unreachable or silent."`
 	ServersTransport   UDPServersTransportRef `yaml:"serversTransport" provider:"yes" doc:"Settings for datagrams to the servers: the name of an entry of udp.serversTransports, or inline settings."`
+
+	ResponseTimeout Duration `yaml:"responseTimeout" json:",omitzero" min:"500ms" provider:"yes" doc:"A server is silent if a request has waited this long and no client has received a response from the server meanwhile. Default: 500ms for DNS with affinity none, 2s on the ports of RADIUS and NTP, and 1s with responses. Other services expect no response by default."`
 
 	ActiveStandby bool     `yaml:"activeStandby" json:",omitzero" provider:"yes" doc:"Uses only one server at a time, the same on all nodes, and closes its flows before another server takes over. Without healthCheck, the server changes when it is ejected."`
 	FailbackAfter Duration `yaml:"failbackAfter" json:",omitzero" min:"0s" max:"24h" provider:"yes" doc:"With activeStandby, returns to a server with a lower priority number once that server has been up for this time. 0 means never."`
@@ -80,6 +82,9 @@ func (l *UDPLoadBalancer) checkAffinity(c *checker, at string) {
 		}
 		if l.KeepPort {
 			c.fail(at+".keepPort", "cannot be used with affinity none", "which sends the datagrams of all clients through one socket; remove one of the keys")
+		}
+		if l.Protocol == "oneWay" && l.ResponseTimeout > 0 {
+			c.fail(at+".responseTimeout", "has no effect with protocol oneWay", "there are no responses; remove the key")
 		}
 		if l.Protocol == "oneWay" && l.QueryTimeout > 0 {
 			c.fail(at+".queryTimeout", "has no effect with protocol oneWay", "there are no responses; remove the key")

@@ -19,6 +19,7 @@ type localSockets struct {
 	ports []localPort                            // by port number
 	bound atomic.Pointer[map[netip.AddrPort]int] // addresses of entrypoints with the number of sockets; writer: the owner of the topology
 	hostAddrs
+	quarantine *portQuarantine
 }
 
 // hostAddrs holds the addresses of this host. Only refresh writes it.
@@ -62,6 +63,7 @@ func (s *Server) keepRefreshing(addrs *hostAddrs) {
 
 func newLocalSockets() *localSockets {
 	o := &localSockets{seed: maphash.MakeSeed(), ports: make([]localPort, 1<<16)}
+	o.quarantine = &portQuarantine{epoch: time.Now()}
 	o.bound.Store(&map[netip.AddrPort]int{})
 	o.refresh()
 	return o

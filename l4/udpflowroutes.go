@@ -50,7 +50,7 @@ func (r *flowRoutes) newRoute(set *udpSettings, route *UDPRoute) *flow.Route {
 	loop := r.listener.worker.loop.ID()
 	f.Pick = func(key flow.Key, tried []*upstream.Backend, now time.Time) (flow.Assignment, error) {
 		if known := r.chosen.known; known != nil && len(tried) == 0 && known.pool.AcquireBackend(known.backend, now) == nil {
-			return route.Service.assignment(loop, known.pool, known.backend), nil
+			return route.Service.assignment(loop, key, known.pool, known.backend), nil
 		}
 		return route.Service.pick(r.listener, key, tried, now)
 	}

@@ -20,6 +20,8 @@ type flowForwarder struct {
 	table    *flow.Table
 	routes   flowRoutes
 	actions  []flow.Action // reused for the next call
+
+	portsScarce bool // the last flow has found no port outside the quarantine
 }
 
 func newFlowForwarder(d *udpListener, set *udpSettings) *flowForwarder {
@@ -110,7 +112,7 @@ func (f *flowForwarder) execute(actions []flow.Action, p []byte, now time.Time) 
 			}
 			f.toBackend(fl, p)
 		case flow.ToClient:
-			f.listener.reply(fl.Key, p)
+			f.toClient(fl, p, now)
 		case flow.End:
 			f.end(fl)
 		}
@@ -126,7 +128,7 @@ func (f *flowForwarder) open(fl *flow.Flow, now time.Time, actions []flow.Action
 	to := serverOf(fl)
 	// A client on this machine has its address and port itself.
 	keep := f.listener.settings.KeepClientAddress && !f.listener.worker.server.localSockets.isHost(fl.Key.Client.Addr())
-	if err := w.dial(f.listener.worker, to, kept(keep, fl.Key.Client, to), fl.Pool().Options().TFTP, w, w); err != nil {
+	if err := w.dialUnused(to, kept(keep, fl.Key.Client, to), now); err != nil {
 		f.listener.worker.recycleUDPSocket(w)
 		if isUnreachable(err) {
 			return f.table.Unreachable(fl, now, actions)
@@ -152,6 +154,9 @@ func (f *flowForwarder) close(fl *flow.Flow) {
 		return // the socket was never opened
 	}
 	fl.Socket = nil
+	if w.local.IsValid() && fl.MayGetLateResponse() {
+		f.listener.worker.server.localSockets.quarantine.add(w.local.Port(), time.Now())
+	}
 	w.closeSocket(f.listener.worker)
 	f.listener.worker.recycleUDPSocket(w)
 }
@@ -169,6 +174,14 @@ func (f *flowForwarder) toBackend(fl *flow.Flow, p []byte) {
 		return
 	}
 	w.send(f.listener.worker, fl.Pool(), fl.Key, p)
+}
+
+func (f *flowForwarder) toClient(fl *flow.Flow, p []byte, now time.Time) {
+	if w, ok := fl.Socket.(*flowSocket); ok && w.quarantined && w.inQuarantine(now) {
+		f.listener.counters.Dropped(flow.FlowEnded)
+		return
+	}
+	f.listener.reply(fl.Key, p)
 }
 
 // end writes the access log record of a flow and frees it.
@@ -227,6 +240,8 @@ type flowSocket struct {
 	forwarder *flowForwarder
 	flow      *flow.Flow
 	id        quicID // of a QUIC connection
+
+	quarantined bool // the port was in quarantine when the socket was opened
 }
 
 // Received forwards the backend's datagrams to the client.

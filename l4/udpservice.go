@@ -50,14 +50,34 @@ func (v *UDPService) pick(d *udpListener, key flow.Key, tried []*upstream.Backen
 		}
 		return flow.Assignment{}, err
 	}
-	return v.assignment(d.worker.loop.ID(), pool, b), nil
+	return v.assignment(d.worker.loop.ID(), key, pool, b), nil
 }
 
 // assignment returns the assignment to a backend on which the caller has taken a slot.
-func (v *UDPService) assignment(loop int, pool *upstream.Pool, b *upstream.Backend) flow.Assignment {
+func (v *UDPService) assignment(loop int, key flow.Key, pool *upstream.Pool, b *upstream.Backend) flow.Assignment {
 	counters := v.nested.get(pool)
 	if counters == nil {
 		counters = v.loopCounters
 	}
-	return flow.Assignment{Backend: b, Pool: pool, Responses: pool.Options().Responses, Counters: counters[loop]}
+	o := pool.Options()
+	a := flow.Assignment{
+		Backend: b, Pool: pool, Responses: o.Responses, ResponseTimeout: o.ResponseTimeout, Counters: counters[loop],
+	}
+	switch {
+	case a.ResponseTimeout > 0:
+	case expectsResponses(key.Local.Port()) || expectsResponses(b.Addr().Port()):
+		a.ResponseTimeout = 2 * time.Second // RADIUS servers delay rejections by a second
+	case a.Responses > 0:
+		a.ResponseTimeout = time.Second
+	}
+	return a
+}
+
+// expectsResponses reports whether a port belongs to NTP or RADIUS, whose servers respond to every valid request.
+func expectsResponses(port uint16) bool {
+	switch port {
+	case 123, 1645, 1646, 1812, 1813:
+		return true
+	}
+	return false
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/eventloop"
+	"github.com/weirlb/weir/internal/memory"
 	"github.com/weirlb/weir/l4/flow"
 	"github.com/weirlb/weir/upstream"
 )
@@ -25,26 +26,41 @@ func sharedOptions(d *udpListener, set *udpSettings) flow.SharedOptions {
 		Options: d.flowOptions(set), Protocol: set.route.Shared.Protocol, QueryTimeout: set.route.Shared.QueryTimeout,
 	}
 	o.Sockets = nil // no limit needed: there is one for each backend
+	o.Charge = func(n int) bool {
+		budget := d.worker.loop.Memory()
+		if n > 0 && budget.Level() != memory.Normal {
+			return false
+		}
+		budget.Charge(n)
+		return true
+	}
 	return o
 }
 
 func (s *sharedForwarder) forward(key flow.Key, p []byte, now time.Time) {
-	actions := s.shared.FromClient(key, p, now, s.actions)
+	s.send(s.shared.FromClient(key, p, now, s.actions), key, p, now)
+}
+
+// send executes the actions for a datagram of a client.
+func (s *sharedForwarder) send(actions []flow.Action, key flow.Key, p []byte, now time.Time) {
 	for i := range actions {
 		if a := &actions[i]; a.Kind == flow.ToBackend {
-			s.toBackend(a.Peer, key, p)
+			s.toBackend(a.Peer, key, p, now)
 		} else {
-			s.execute(a, now)
+			s.execute(a)
 		}
 	}
 	s.recycleActions(actions)
 }
 
-// execute opens or closes a socket.
-func (s *sharedForwarder) execute(a *flow.Action, now time.Time) {
+// unopened stands for a socket that the next datagram opens. It stays while there is no route to the backend.
+type unopened struct{}
+
+// execute executes Open or Close.
+func (s *sharedForwarder) execute(a *flow.Action) {
 	switch a.Kind {
 	case flow.Open:
-		s.open(a.Peer, now)
+		a.Peer.Socket = unopened{}
 	case flow.Close:
 		if w, ok := a.Peer.Socket.(*sharedSocket); ok {
 			a.Peer.Socket = nil
@@ -67,13 +83,16 @@ func (s *sharedForwarder) open(p *flow.BackendSocket, now time.Time) {
 		p.Socket = w
 	case isUnreachable(err):
 		s.shared.Unreachable(p, now)
-		s.shared.NoSocket(p, now)
 	default:
+		p.Socket = nil
 		s.shared.NoSocket(p, now)
 	}
 }
 
-func (s *sharedForwarder) toBackend(p *flow.BackendSocket, key flow.Key, msg []byte) {
+func (s *sharedForwarder) toBackend(p *flow.BackendSocket, key flow.Key, msg []byte, now time.Time) {
+	if _, ok := p.Socket.(unopened); ok {
+		s.open(p, now)
+	}
 	w, ok := p.Socket.(*sharedSocket)
 	if !ok {
 		s.listener.counters.Dropped(flow.WithoutSocket)
@@ -88,22 +107,35 @@ func (s *sharedForwarder) applySettings(set *udpSettings, _ bool) {
 func (s *sharedForwarder) nextExpiry() (time.Time, bool) { return s.shared.Next() }
 func (s *sharedForwarder) stop()                         { s.shared.Stop() }
 
-func (s *sharedForwarder) expire(now time.Time) { s.close(s.shared.Expire(now, s.actions), now) }
+// maxRetriesAtOnce is how many queries are retried before the loop serves other events.
+const maxRetriesAtOnce = 32
+
+func (s *sharedForwarder) expire(now time.Time) {
+	s.listener.payloadKey = 0 // it belongs to another datagram
+	for range maxRetriesAtOnce {
+		actions, client, msg := s.shared.Retry(now, s.actions)
+		s.send(actions, client, msg, now)
+		if msg == nil {
+			break
+		}
+	}
+	s.close(s.shared.Expire(now, s.actions))
+}
 
 func (s *sharedForwarder) endAll(why flow.EndReason, now time.Time) (more bool) {
-	s.close(s.shared.EndAll(why, now, s.actions), now)
+	s.close(s.shared.EndAll(why, now, s.actions))
 	return false
 }
 
 func (s *sharedForwarder) endBackend(b *upstream.Backend, now time.Time) (more bool) {
-	s.close(s.shared.EndBackend(b, flow.Lost, now, s.actions), now)
+	s.close(s.shared.EndBackend(b, flow.Lost, now, s.actions))
 	return false
 }
 
 // close executes actions that only close sockets.
-func (s *sharedForwarder) close(actions []flow.Action, now time.Time) {
+func (s *sharedForwarder) close(actions []flow.Action) {
 	for i := range actions {
-		s.execute(&actions[i], now)
+		s.execute(&actions[i])
 	}
 	s.recycleActions(actions)
 }
@@ -133,6 +165,8 @@ func (w *sharedSocket) Received(_ *eventloop.UDPConn, batch []eventloop.Datagram
 func (w *sharedSocket) Lost(_ *eventloop.UDPConn, _ netip.AddrPort, n int, err error) {
 	w.forwarder.listener.counters.DroppedMany(flow.Unsent, uint64(n))
 	if isBackendError(n, err) {
-		w.forwarder.shared.Unreachable(w.backend, time.Now())
+		now := time.Now()
+		w.forwarder.shared.Unreachable(w.backend, now)
+		w.forwarder.listener.arm(now)
 	}
 }

@@ -74,6 +74,7 @@ func (k *worker) newUDPSocket() *flowSocket {
 // recycleUDPSocket keeps a closed flowSocket for reuse.
 func (k *worker) recycleUDPSocket(w *flowSocket) {
 	w.forwarder, w.flow = nil, nil
+	w.quarantined = false
 	if len(k.freeSockets) < maxFreeSockets {
 		k.freeSockets = append(k.freeSockets, w)
 	}

@@ -89,7 +89,9 @@ type Backend struct {
 	lastConnect     atomic.Int64 // nanoseconds
 	failedAt        atomic.Int64 // nanoseconds since the pool's epoch; so is succeededAt
 	succeededAt     atomic.Int64
-	suspendedAt     atomic.Int64 // nanoseconds since the Unix epoch; 0 = not suspended; see hold.go
+	suspendedAt     atomic.Int64  // nanoseconds since the Unix epoch; 0 = not suspended; see hold.go
+	avoidedBy       atomic.Uint64 // set of clientBit; see silence.go
+	avoidedAt       atomic.Int64  // nanoseconds since the pool's epoch
 
 	bytesIn  atomic.Uint64
 	bytesOut atomic.Uint64
@@ -169,6 +171,7 @@ func (b *Backend) SetHealth(h Health, now time.Time) {
 			s.Since = now
 			s.EjectedUntil = time.Time{}
 			b.failures.Store(0)
+			b.avoidedBy.Store(0)
 		}
 		s.Health, s.Silent, s.Unproven = h, false, false
 	})

@@ -1,6 +1,9 @@
 package upstream
 
-import "time"
+import (
+	"sync/atomic"
+	"time"
+)
 
 // successResolution is the resolution of ConnResults.Served. An update for every connection would make the loops
 // compete for a cache line.
@@ -45,7 +48,15 @@ func (b *Backend) recordSuccess(at time.Duration) {
 	if b.failures.Load() != 0 {
 		b.failures.Store(0)
 	}
-	if last := b.succeededAt.Load(); last == 0 || int64(at)-last > int64(successResolution) {
-		b.succeededAt.Store(max(int64(at), 1))
+	if b.avoidedBy.Load() != 0 {
+		b.avoidedBy.Store(0)
+	}
+	advance(&b.succeededAt, at)
+}
+
+// advance updates the time of the last success, with successResolution.
+func advance(succeededAt *atomic.Int64, at time.Duration) {
+	if last := succeededAt.Load(); last == 0 || int64(at)-last > int64(successResolution) {
+		succeededAt.Store(max(int64(at), 1))
 	}
 }

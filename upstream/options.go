@@ -62,6 +62,8 @@ type Options struct {
 	// it: see Pool.Rebalance.
 	Rebalance time.Duration
 
+	ResponseTimeout time.Duration // UDP: after this time, a response is overdue; 0 = the default of the protocol
+
 	TFTP bool // UDP: backends answer each request for a file from another port, to which the client's further datagrams go
 }
 

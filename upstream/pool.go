@@ -34,9 +34,10 @@ type Pool struct {
 	onFirstFailure func(*Backend) // set by OnFirstFailure; may be nil
 	onHold         func()         // set by OnHold; may be nil
 
-	snapshot  atomic.Pointer[snapshot]  // writer: Update
-	rebalance atomic.Pointer[Rebalance] // nil = none
-	_         [cacheLine]byte
+	snapshot    atomic.Pointer[snapshot]  // writer: Update
+	rebalance   atomic.Pointer[Rebalance] // nil = none
+	succeededAt atomic.Int64              // like Backend.succeededAt, for all backends
+	_           [cacheLine]byte
 
 	cursor atomic.Uint64 // position of the round robin; kept across snapshots, so that an update does not favour the first backend
 	_      [cacheLine - 8]byte
@@ -201,7 +202,9 @@ func (p *Pool) Failed(b *Backend, now time.Time) {
 // Succeeded records a successful connection to the backend, which resets its consecutive failures. Lock-free.
 func (p *Pool) Succeeded(b *Backend, now time.Time) {
 	b.resetStreak()
-	b.recordSuccess(p.snapshot.Load().sinceEpoch(now))
+	at := p.snapshot.Load().sinceEpoch(now)
+	b.recordSuccess(at)
+	advance(&p.succeededAt, at)
 }
 
 // AllowRetry counts a retry, or returns false if the retry budget is exhausted. In the last 10 seconds there may be one

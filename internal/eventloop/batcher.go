@@ -62,6 +62,7 @@ type Batcher struct {
 	batch            []Datagram
 
 	out    outbox
+	errors errorReader
 	gso    bool // the kernel supports GSO
 	closed bool
 }

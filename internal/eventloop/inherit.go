@@ -130,7 +130,7 @@ func (d *UDPConn) Resume() error {
 
 // Inherit opens d on a descriptor that another process has dialled and held. d owns fd from now on; an error closes it.
 func (d *UDPConn) Inherit(b *Batcher, fd int, r Receiver, sendErrors SendErrorHandler) error {
-	_, _, err := inherit(fd, unix.SOCK_DGRAM)
+	local, _, err := inherit(fd, unix.SOCK_DGRAM)
 	if err == nil {
 		err = b.loop.addr.peerName(fd)
 	}
@@ -139,6 +139,7 @@ func (d *UDPConn) Inherit(b *Batcher, fd int, r Receiver, sendErrors SendErrorHa
 		return fmt.Errorf("inherited descriptor %d is not a connected UDP socket: %w", fd, err)
 	}
 	d.begin(b, fd, r, sendErrors)
+	d.queueErrors(local.Addr())
 	d.shared = true
 	return d.watch()
 }

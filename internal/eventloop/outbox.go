@@ -270,7 +270,9 @@ func (b *Batcher) transmit(d *UDPConn, n int) bool {
 			continue
 		case told != done && d.socket == nil && isICMPError(errno):
 			told = done
-			b.recordLoss(d, netip.AddrPort{}, 0, errno)
+			if !d.queuesErrors {
+				b.recordLoss(d, netip.AddrPort{}, 0, errno)
+			}
 			continue // this message was not tried yet
 		case isBufferFull(errno):
 			b.dropSpans(d, done, n, errno)

@@ -60,6 +60,8 @@ type UDPConn struct {
 	shared     bool // another process may have the descriptor as well
 	held       bool // see Hold
 	anyPort    bool // see DialHost
+
+	queuesErrors bool // receiveErrors reports ICMP errors, although other calls return them too
 }
 
 // Open opens d on a bound socket, which d owns from now on. sendErrors may be nil.
@@ -125,6 +127,7 @@ func (d *UDPConn) dial(b *Batcher, addr, client netip.AddrPort, r Receiver, send
 		return fmt.Errorf("dial %s/udp: %w", addr, err)
 	}
 	d.begin(b, fd, r, sendErrors)
+	d.queueErrors(addr.Addr())
 	if err := d.watch(); err != nil {
 		return fmt.Errorf("dial %s/udp: %w", addr, err)
 	}
@@ -223,10 +226,14 @@ func (d *UDPConn) Close() {
 }
 
 // event reads what has arrived. What the receiver sends to other sockets goes out at the end of the loop iteration.
-func (d *UDPConn) event(uint32) {
-	if !d.batcher.closed {
-		d.receive(min(maxPerSocket, maxPerIteration/d.batcher.loop.eventCount))
+func (d *UDPConn) event(events uint32) {
+	if d.batcher.closed {
+		return
 	}
+	if events&unix.EPOLLERR != 0 && !d.receiveErrors() {
+		return
+	}
+	d.receive(min(maxPerSocket, maxPerIteration/d.batcher.loop.eventCount))
 }
 
 // receive reads until the socket is empty or `left` datagrams were read. A batch that is not full means that it is empty,
@@ -246,7 +253,9 @@ func (d *UDPConn) receive(left int) {
 		case unix.EINTR:
 		default:
 			left -= receiveBatch // the call returned the socket's pending error, not its datagrams
-			d.reportLost(netip.AddrPort{}, 0, err)
+			if !d.queuesErrors {
+				d.reportLost(netip.AddrPort{}, 0, err)
+			}
 			if d.gen != gen {
 				return
 			}

@@ -17,12 +17,16 @@ type Assignment struct {
 	// client that sends several requests at once gets all responses.
 	Responses int
 
+	// ResponseTimeout is the time after which a response is overdue. 0 = never for a flow, and 500 ms for a DNS query.
+	ResponseTimeout time.Duration
+
 	Counters *Counters // of the service on this loop; nil = not counted
 }
 
 // Choose picks a backend for a client in the same way as for TCP connections: the chooser selects a pool, and the pool
 // picks by its strategy and counts the slot, which Pool.Release returns. Strategies that hash use only the client's
-// address, and its port if configured, so all nodes of a cluster pick the same backend.
+// address, and its port if configured, so all nodes of a cluster pick the same backend. It passes over
+// backends that the client avoids; see upstream.Pool.Avoid.
 func Choose(c upstream.Chooser, client netip.AddrPort, tried []*upstream.Backend, now time.Time) (
 	*upstream.Pool, *upstream.Backend, error) {
 	return ChooseFor(c, client, 0, tried, now)
@@ -30,6 +34,33 @@ func Choose(c upstream.Chooser, client netip.AddrPort, tried []*upstream.Backend
 
 // ChooseFor is like Choose, but also supports keys from the payload.
 func ChooseFor(c upstream.Chooser, client netip.AddrPort, payloadKey uint64, tried []*upstream.Backend,
+	now time.Time) (*upstream.Pool, *upstream.Backend, error) {
+	pool, b, err := acquire(c, client, payloadKey, tried, now)
+	if err != nil || len(tried) > 0 {
+		return pool, b, err
+	}
+	since, avoided := pool.Avoided(b, client, now)
+	if !avoided {
+		return pool, b, nil
+	}
+	skip := append(make([]*upstream.Backend, 0, maxTried+1), b)
+	for range min(pool.Options().Connect.Retries, maxTried) {
+		otherPool, other, err := acquire(c, client, payloadKey, skip, now)
+		if err != nil {
+			break
+		}
+		if _, avoided := otherPool.Avoided(other, client, now); !avoided && !other.Ejected() {
+			pool.Release(b)
+			pool.Unanswered(b, since, now)
+			return otherPool, other, nil
+		}
+		otherPool.Release(other)
+		skip = append(skip, other)
+	}
+	return pool, b, nil // the other backends ignore this client too
+}
+
+func acquire(c upstream.Chooser, client netip.AddrPort, payloadKey uint64, tried []*upstream.Backend,
 	now time.Time) (*upstream.Pool, *upstream.Backend, error) {
 	pool := upstream.ChooseUntried(c, upstream.KeyOf(upstream.SourceIP, client, ""), tried)
 	if pool == nil {

@@ -21,6 +21,7 @@ type Flow struct {
 	assignment Assignment // Backend is kept for the record after the slot is released
 	hash       uint64
 	prev, next *Flow // in the order of activity; of free flows only next is used
+	wait       responseWait
 
 	start, lastActive time.Duration // since the table's epoch; lastActive may be too early by up to activityStep
 	assignedAt        time.Duration // when the backend was assigned
@@ -118,7 +119,8 @@ func (f *Flow) assign(c Assignment, at time.Duration) {
 }
 
 // leaveBackend releases the slot. The assignment is kept for the counters.
-func (f *Flow) leaveBackend() {
+func (t *Table) leaveBackend(f *Flow) {
+	t.waits.remove(f)
 	f.pending.flush(f.assignment.Backend)
 	f.assignment.Pool.Release(f.assignment.Backend)
 	f.hasSlot = false
@@ -128,6 +130,9 @@ func (f *Flow) leaveBackend() {
 // may be tried again.
 func (f *Flow) succeed(at time.Duration, now time.Time) {
 	if f.backendReplied {
+		if f.assignment.ResponseTimeout > 0 { // other flows must know that the backend is not quiet
+			f.assignment.Pool.Succeeded(f.assignment.Backend, now)
+		}
 		return
 	}
 	f.backendReplied = true

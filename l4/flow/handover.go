@@ -90,7 +90,7 @@ func (t *Table) Forget(closeSocket func(*Flow)) {
 		t.order.remove(f)
 		t.options.release(f.Key.Client.Addr(), f.admission)
 		if f.hasSlot {
-			f.leaveBackend()
+			t.leaveBackend(f)
 		} else {
 			t.options.Counters.end(Stopped)
 			f.assignment.Counters.end(Stopped)

@@ -66,6 +66,9 @@ func (t *Table) recheck(f *Flow, now time.Time, dst []Action) []Action {
 	if f.stale(t.generation) {
 		return t.move(f, now, dst)
 	}
+	if f.wait.overdue {
+		return t.leaveQuiet(f, now, dst)
+	}
 	return dst
 }
 
@@ -90,7 +93,7 @@ func (t *Table) readmit(f *Flow, now time.Time) DropReason {
 func (t *Table) move(f *Flow, now time.Time, dst []Action) []Action {
 	old, placed := f.assignment, f.hasSlot
 	if placed {
-		f.leaveBackend() // before Pick, which may need this slot
+		t.leaveBackend(f) // before Pick, which may need this slot
 	}
 	c, err := f.route.Pick(f.Key, f.tried[:f.tries], now)
 	if err != nil {
@@ -106,6 +109,11 @@ func (t *Table) move(f *Flow, now time.Time, dst []Action) []Action {
 		f.setRoute(t.generation)
 		return dst
 	}
+	return t.reassign(f, c, dst)
+}
+
+// reassign gives a flow that has left its backend a socket to another one.
+func (t *Table) reassign(f *Flow, c Assignment, dst []Action) []Action {
 	if f.socketOpen {
 		dst = append(dst, Action{Kind: Close, Flow: f})
 	}
@@ -126,7 +134,7 @@ func (t *Table) end(f *Flow, why EndReason, dst []Action) []Action {
 	f.assignment.Counters.end(why)
 	t.options.release(f.Key.Client.Addr(), f.admission) // after the counters: who sees that the flow has gone finds it there
 	if f.hasSlot {
-		f.leaveBackend()
+		t.leaveBackend(f)
 	}
 	if f.socketOpen {
 		f.socketOpen = false

@@ -139,3 +139,15 @@ func skipName(msg []byte, at int) (end int, ok bool) {
 	}
 	return 0, false
 }
+
+// isRepeatable reports whether msg is an ordinary query, which a second server may receive too. Updates, notifications,
+// zone transfers and key exchanges are not.
+func isRepeatable(msg []byte) bool {
+	const tkey, ixfr, axfr = 249, 251, 252
+	if !isQuery(msg) {
+		return false
+	}
+	end, _ := skipName(msg, dnsHeader)
+	kind := binary.BigEndian.Uint16(msg[end:])
+	return kind != tkey && kind != ixfr && kind != axfr
+}

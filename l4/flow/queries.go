@@ -6,17 +6,21 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// query is a DNS query that was sent to a backend and has no response yet.
+// query is a DNS query that was sent to a backend and has no response yet. A retried query has one such entry
+// for each backend. These attempts form a ring, and end together.
 type query struct {
 	key        Key
 	pool       *upstream.Pool // counts the query's slot on the backend
 	counters   *Counters      // of the service
 	admission  Admission      // that admitted the query; nil = none
+	saved      *savedQuery    // nil unless this is the latest attempt and may be retried
+	sibling    *BackendSocket // has the next attempt in the ring; nil = not retried
 	sent       time.Duration
 	question   uint64
 	prev, next int32  // in the order of time; none at the ends
 	original   uint16 // identifier that the client sent
 	id         uint16 // identifier that weir sends to the backend
+	siblingID  uint16 // identifier of the next attempt
 	waiting    bool   // the slot is in use
 }
 
@@ -33,6 +37,7 @@ type queries struct {
 	slots      []query
 	free       []uint16
 	head, tail int32 // the oldest and the newest
+	unretried  int32 // the oldest that Retry has not handled
 	limit      int   // a power of two, at most 65,536
 	random     func() uint32
 }
@@ -72,6 +77,9 @@ func (q *queries) put(e query) {
 	} else {
 		q.slots[q.tail].next = at
 	}
+	if q.unretried == none {
+		q.unretried = at
+	}
 	q.tail = at
 	q.slots[at] = e
 }
@@ -95,6 +103,9 @@ func (q *queries) oldest() *query {
 
 // remove deletes a query that find or oldest returned. It may be read until the next call of add.
 func (q *queries) remove(e *query) {
+	if q.unretried == int32(e.id)&int32(len(q.slots)-1) {
+		q.unretried = e.next
+	}
 	if e.prev == none {
 		q.head = e.next
 	} else {
@@ -114,6 +125,7 @@ func (q *queries) remove(e *query) {
 func (q *queries) resize(n int) {
 	old, at := q.slots, q.head
 	q.slots, q.head, q.tail = make([]query, n), none, none
+	q.unretried = none
 	for at != none {
 		next := old[at].next
 		q.put(old[at])

@@ -30,6 +30,10 @@ type SharedOptions struct {
 	QueryTimeout time.Duration // how long to wait for a response; 0 = 5 s
 	MaxQueries   int           // pending for each backend, up to 65,536, rounded up to a power of two; 0 = 16,384
 	Draw         func() uint32 // random numbers for identifiers; nil = the runtime's ChaCha8
+
+	// Charge enables retries, for which the caller must call Retry before each Expire. It asks for n bytes for copies of
+	// queries, or returns them if n is negative.
+	Charge func(n int) (granted bool)
 }
 
 const (
@@ -68,6 +72,8 @@ type SharedForwarder struct {
 	epoch    time.Time
 	latest   time.Duration // latest time seen, since epoch; never goes back
 	waiting  int
+	saved    savedQueries
+	tried    [maxTried + 1]*upstream.Backend // memory for Retry
 	stopping bool
 }
 
@@ -78,13 +84,15 @@ func NewSharedForwarder(o SharedOptions, now time.Time) *SharedForwarder {
 		sockets: make(map[*upstream.Backend]*BackendSocket),
 		seed:    maphash.MakeSeed(),
 		epoch:   now,
+		saved:   savedQueries{charge: o.Charge},
 	}
 }
 
-// SetOptions replaces the options except Flows, Counters and Protocol. Timeouts apply immediately, MaxQueries to
-// sockets that are opened from now on.
+// SetOptions replaces the options except Flows, Counters, Protocol and Charge. Timeouts apply immediately, MaxQueries
+// to sockets that are opened from now on.
 func (s *SharedForwarder) SetOptions(o SharedOptions) {
 	o.Protocol = s.options.Protocol
+	o.Charge = s.options.Charge
 	s.options = o.withDefaults(s.options)
 }
 
@@ -175,6 +183,7 @@ func (s *SharedForwarder) forwardQuery(key Key, msg []byte, now time.Time, dst [
 		c.Pool.Release(c.Backend)
 		return dst, c.Counters, QueryLimit
 	}
+	p.queries.find(id).saved = s.saved.save(msg)
 	s.waiting++
 	s.options.Counters.open()
 	c.Counters.open()
@@ -189,7 +198,7 @@ func (s *SharedForwarder) socketFor(c Assignment, dst []Action) (*BackendSocket,
 	if p == nil {
 		p = &BackendSocket{Backend: c.Backend}
 		if s.options.Protocol == OneWay {
-			p.queries = queries{head: none, tail: none}
+			p.queries = queries{head: none, tail: none, unretried: none}
 		} else {
 			p.queries = newQueries(s.options.MaxQueries, s.options.Draw)
 		}
@@ -199,6 +208,7 @@ func (s *SharedForwarder) socketFor(c Assignment, dst []Action) (*BackendSocket,
 	}
 	p.pool, p.used = c.Pool, s.latest
 	p.service = c.Counters
+	p.responseTimeout = c.ResponseTimeout
 	return p, dst
 }
 
@@ -218,6 +228,9 @@ func (s *SharedForwarder) FromBackend(p *BackendSocket, msg []byte, now time.Tim
 	e.counters.out(len(msg))
 	e.pool.Succeeded(p.Backend, now)
 	p.Backend.AddFirstByte(at - e.sent)
+	if e.sibling != nil {
+		s.reportOvertaken(e, now)
+	}
 	s.end(p, e, Done)
 	return e.key, NotDropped
 }
@@ -240,20 +253,25 @@ func (s *SharedForwarder) match(p *BackendSocket, msg []byte) *query {
 
 // end removes a pending query and releases what it holds.
 func (s *SharedForwarder) end(p *BackendSocket, e *query, why EndReason) {
-	p.queries.remove(e)
+	for e.sibling != nil {
+		s.endAttempt(e.nextAttempt())
+	}
+	s.endAttempt(p, e)
 	s.waiting--
 	s.options.release(e.key.Client.Addr(), e.admission)
-	e.pool.Release(p.Backend)
 	s.options.Counters.end(why)
 	e.counters.end(why)
 }
 
 // Unreachable reports that the backend refuses datagrams or cannot be reached. It counts against the backend. The error
-// does not say which datagram was lost, so queries stay pending and clients retry.
+// does not say which datagram was lost, so all queries stay pending, and are due for Retry.
 func (s *SharedForwarder) Unreachable(p *BackendSocket, now time.Time) {
 	s.tick(now)
 	p.Backend.AddConnectFailure(false)
 	p.pool.Failed(p.Backend, now)
+	if !p.refused {
+		p.retryAfter = 0
+	}
 	p.refused = true
 	if p.queries.oldest() == nil { // queries fail when they expire
 		s.options.fail(Failure{Backend: p.Backend, Refused: true}, p.service, now)
@@ -268,14 +286,21 @@ func (s *SharedForwarder) NoSocket(p *BackendSocket, now time.Time) {
 	}
 }
 
-// remove removes a socket and ends its pending queries.
+// remove removes a socket and ends its pending queries, unless other backends have them too.
 func (s *SharedForwarder) remove(p *BackendSocket, why EndReason) {
 	for e := p.queries.oldest(); e != nil; e = p.queries.oldest() {
-		s.end(p, e, why)
+		if e.sibling != nil {
+			s.endAttempt(p, e)
+		} else {
+			s.end(p, e, why)
+		}
 	}
 	p.pending.flush(p.Backend)
 	delete(s.sockets, p.Backend)
 	s.order = slices.DeleteFunc(s.order, func(q *BackendSocket) bool { return q == p })
+	if len(s.order) == 0 {
+		s.saved.clear()
+	}
 }
 
 // Next returns when Expire should be called, or false if no socket is open. It looks at every socket.
@@ -299,6 +324,9 @@ func (s *SharedForwarder) Expire(now time.Time, dst []Action) []Action {
 		e := p.queries.oldest()
 		for ; e != nil && at-e.sent >= s.options.QueryTimeout && budget > 0; budget-- {
 			s.options.fail(Failure{Key: e.key, Backend: p.Backend, Refused: p.refused}, e.counters, now)
+			if e.sibling == nil { // otherwise other backends have ignored the query too
+				e.pool.Unanswered(p.Backend, s.epoch.Add(e.sent), now)
+			}
 			s.end(p, e, Idle)
 			e = p.queries.oldest()
 		}

@@ -478,7 +478,7 @@ func FuzzIsQuery(f *testing.F) {
 	f.Add([]byte("<34>hello"))
 	seed := maphash.MakeSeed()
 	f.Fuzz(func(t *testing.T, msg []byte) {
-		if !isQuery(msg) {
+		if !isRepeatable(msg) && !isQuery(msg) {
 			return
 		}
 		if m, sound := parseMessage(msg, seed); !sound || m.response {

@@ -19,6 +19,7 @@ type Table struct {
 	options    Options
 	index      index
 	order      queue
+	waits      waitList
 	epoch      time.Time
 	latest     time.Duration // latest time seen, since epoch; never goes back
 	sole       *Route        // of all flows, if the options have no Routes
@@ -105,6 +106,7 @@ func (t *Table) FromClientWithPayloadKey(key Key, payloadKey uint64, n int, now 
 	t.touch(f, at)
 	f.validated = f.validated || f.clientSentTo
 	f.unanswered = true
+	t.waits.add(f, at)
 	f.expectedReplies += int64(f.assignment.Responses)
 	f.in.add(n)
 	f.pending.add(f.assignment.Backend, n, 0)
@@ -122,6 +124,7 @@ func (t *Table) FromBackend(f *Flow, n int, now time.Time, dst []Action) []Actio
 	}
 	t.touch(f, at)
 	f.unanswered = false
+	t.waits.remove(f)
 	f.expectedReplies--
 	f.succeed(at, now)
 	if f.withinAmplification(n, t.options.Amplification) {
@@ -174,7 +177,7 @@ func (t *Table) Unreachable(f *Flow, now time.Time, dst []Action) []Action {
 		return t.end(f, Unreachable, dst)
 	}
 	t.options.fail(Failure{f.Key, f.route, b, true}, f.assignment.Counters, now)
-	f.leaveBackend()
+	t.leaveBackend(f)
 	f.socketOpen = false
 	return append(dst, Action{Kind: Close, Flow: f})
 }
@@ -195,14 +198,19 @@ func (t *Table) Next() (time.Time, bool) {
 	if t.order.head == nil {
 		return time.Time{}, false
 	}
-	return t.epoch.Add(t.order.head.lastActive + t.options.IdleTimeout + t.activityStep()), true
+	next := t.order.head.lastActive + t.options.IdleTimeout + t.activityStep()
+	if f := t.waits.head; f != nil {
+		next = min(next, t.responseDue(f))
+	}
+	return t.epoch.Add(next), true
 }
 
 // Expire ends flows that have been idle for the timeout, the longest idle first, at most 256 in one call; Next returns
 // when to call it again. Its cost depends only on the number of flows it ends. A flow never ends early, and at most
-// 1/64 of the timeout late.
+// 1/64 of the timeout late. Expire also notices overdue responses.
 func (t *Table) Expire(now time.Time, dst []Action) []Action {
 	at := t.tick(now)
+	t.reportOverdue(now)
 	for range maxEndedPerCall {
 		f := t.order.head
 		if f == nil || at-f.lastActive < t.options.IdleTimeout+t.activityStep() {

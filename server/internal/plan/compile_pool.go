@@ -46,7 +46,7 @@ func (c *compiler) udpPool(at string, l *config.UDPLoadBalancer) *Pool {
 		SlowStart: time.Duration(l.SlowStart), PanicThreshold: l.PanicThreshold,
 		Passive: passiveOf(l.PassiveHealthCheck), Connect: upstream.ConnectOptions{Retries: l.Retries},
 		ProxyProtocol: proxyVersion(c.udp.Transport(l).ProxyProtocol), KeepPort: l.KeepPort,
-		Responses: l.Responses, TFTP: l.Protocol == "tftp",
+		Responses: l.Responses, ResponseTimeout: time.Duration(l.ResponseTimeout), TFTP: l.Protocol == "tftp",
 	}}
 	c.fillPool(p, at, l.Servers, l.Discovery, l.HealthCheck)
 	p.setStandby(l.ActiveStandby, l.FailbackAfter)

@@ -1,0 +1,110 @@
+package flow
+
+import "time"
+
+// responseWait is a flow's entry in a waitList.
+type responseWait struct {
+	prev, next *Flow
+	since      time.Duration
+	listed     bool
+	overdue    bool // the backend was quiet when the wait ended
+}
+
+// waitList has the flows that wait for a response, the oldest request first. If the services of one entrypoint have
+// different timeouts, a longer one can delay a shorter one.
+type waitList struct{ head, tail *Flow }
+
+// add starts a wait, unless the flow already waits or expects no response.
+func (l *waitList) add(f *Flow, at time.Duration) {
+	if f.assignment.ResponseTimeout == 0 || f.wait.listed {
+		return
+	}
+	f.wait = responseWait{prev: l.tail, since: at, listed: true}
+	if l.tail == nil {
+		l.head = f
+	} else {
+		l.tail.wait.next = f
+	}
+	l.tail = f
+}
+
+// remove ends the wait of a flow, if there is one.
+func (l *waitList) remove(f *Flow) {
+	w := &f.wait
+	w.overdue = false
+	if !w.listed {
+		return
+	}
+	if w.prev == nil {
+		l.head = w.next
+	} else {
+		w.prev.wait.next = w.next
+	}
+	if w.next == nil {
+		l.tail = w.prev
+	} else {
+		w.next.wait.prev = w.prev
+	}
+	*w = responseWait{since: w.since}
+}
+
+// responseDue returns when the response that a flow waits for becomes overdue.
+func (t *Table) responseDue(f *Flow) time.Duration {
+	return f.wait.since + min(f.assignment.ResponseTimeout, t.options.IdleTimeout)
+}
+
+// reportOverdue reports overdue responses to the pools. Their flows stay open, because a response may still arrive.
+func (t *Table) reportOverdue(now time.Time) {
+	for range maxEndedPerCall {
+		f := t.waits.head
+		if f == nil || t.latest < t.responseDue(f) {
+			return
+		}
+		t.waits.remove(f)
+		pool, b := f.assignment.Pool, f.assignment.Backend
+		since := t.epoch.Add(f.wait.since)
+		if pool.Options().Passive.MaxFailedAttempts > 0 && pool.Quiet(b, since) {
+			f.wait.overdue = true
+			pool.Unanswered(b, since, now)
+			pool.Avoid(b, f.Key.Client, now)
+		}
+	}
+}
+
+// leaveQuiet moves a flow with an overdue response to another backend, if its own backend is still quiet. A flow that
+// has used its retries stays for the idle timeout, because the backends may only be slow.
+func (t *Table) leaveQuiet(f *Flow, now time.Time, dst []Action) []Action {
+	f.wait.overdue = false
+	old := f.assignment
+	if t.latest-f.assignedAt >= t.options.IdleTimeout {
+		f.tries = 0
+	}
+	if !old.Pool.Quiet(old.Backend, t.epoch.Add(f.wait.since)) {
+		return dst
+	}
+	if !f.addFailed(old.Backend, old.Pool.Options().Connect.Retries) {
+		return dst
+	}
+	c, err := f.route.Pick(f.Key, f.tried[:f.tries], now)
+	if err != nil {
+		f.tries--
+		return dst
+	}
+	t.options.fail(Failure{f.Key, f.route, old.Backend, false}, old.Counters, now)
+	t.leaveBackend(f)
+	old.Counters.transfer(c.Counters)
+	return t.reassign(f, c, dst)
+}
+
+// MayGetLateResponse reports, during the action Close, whether the backend may still send to the closed socket.
+func (f *Flow) MayGetLateResponse() bool {
+	switch f.reason {
+	case Done, Unreachable:
+		return false
+	case Idle:
+		return f.unanswered || f.expectedReplies > 0 || f.in.Datagrams > f.out.Datagrams
+	case Live:
+		return f.hasSlot // otherwise the backend has refused the flow
+	}
+	return true
+}

@@ -1,0 +1,168 @@
+package flow
+
+import (
+	"cmp"
+	"encoding/binary"
+	"math"
+	"time"
+
+	"github.com/weirlb/weir/upstream"
+)
+
+const (
+	// defaultRetryDelay is below one second, after which the first DNS clients give up or repeat a query.
+	defaultRetryDelay = 500 * time.Millisecond
+	// retryPoll is how often a retry is considered again while the backend responds to others, or the budget is empty.
+	retryPoll = 50 * time.Millisecond
+)
+
+// retryDelay returns how long a query must wait, and its backend must be quiet, before a retry.
+func (p *BackendSocket) retryDelay(o *SharedOptions) time.Duration {
+	return cmp.Or(p.responseTimeout, min(defaultRetryDelay, o.QueryTimeout/2))
+}
+
+// retryDue returns when Retry should look at the socket, since the epoch.
+func (p *BackendSocket) retryDue(o *SharedOptions) time.Duration {
+	if o.Charge == nil || p.queries.unretried == none {
+		return math.MaxInt64
+	}
+	due := p.queries.slots[p.queries.unretried].sent
+	if !p.refused {
+		due += p.retryDelay(o)
+	}
+	return max(due, p.retryAfter)
+}
+
+// Retry finds one DNS query whose backend refuses datagrams or is quiet, and appends the actions that send msg to
+// another backend. The earlier attempts stay pending, and the client gets the first response. msg is valid until the
+// next call of FromClient or Retry, and nil if no retry is due.
+func (s *SharedForwarder) Retry(now time.Time, dst []Action) (actions []Action, client Key, msg []byte) {
+	at := s.tick(now)
+	for _, p := range s.order {
+		for p.retryDue(&s.options) <= at {
+			e := &p.queries.slots[p.queries.unretried]
+			c, later := s.pickRetry(p, e, now)
+			if later {
+				p.retryAfter = at + retryPoll
+				break
+			}
+			p.queries.unretried = e.next
+			if c.Backend == nil {
+				continue
+			}
+			dst, msg = s.addAttempt(p, e, c, dst)
+			if msg != nil {
+				return dst, e.key, msg
+			}
+		}
+	}
+	return dst, Key{}, nil
+}
+
+// pickRetry takes a slot for another attempt of a query. Without one, later reports whether to ask again.
+func (s *SharedForwarder) pickRetry(p *BackendSocket, e *query, now time.Time) (c Assignment, later bool) {
+	if e.saved == nil || !isRepeatable(e.saved.message()) {
+		return Assignment{}, false
+	}
+	tried := append(s.tried[:0], p.Backend)
+	for other := range e.otherAttempts {
+		tried = append(tried, other.Backend)
+	}
+	if len(tried) > min(e.pool.Options().Connect.Retries, maxTried) {
+		return Assignment{}, false
+	}
+	if !p.refused && !e.pool.Quiet(p.Backend, now.Add(-p.retryDelay(&s.options))) {
+		return Assignment{}, true // a slow lookup, unless the backend becomes quiet
+	}
+	c, err := s.options.Pick(e.key, tried, now)
+	if err != nil {
+		return Assignment{}, len(tried) == 1 // the following queries would find no backend either
+	}
+	if !p.allowRetry(e.pool, now) {
+		c.Pool.Release(c.Backend)
+		return Assignment{}, true
+	}
+	return c, false
+}
+
+// allowRetry takes a retry from the budget, which is larger if the backend is known to have failed.
+func (p *BackendSocket) allowRetry(pool *upstream.Pool, now time.Time) bool {
+	if p.refused || p.Backend.Ejected() || p.Backend.Health() == upstream.Down {
+		return pool.AllowRetryAfterRefusal(now)
+	}
+	return pool.AllowReconnect(now)
+}
+
+// addAttempt adds an attempt on the assigned backend to the ring of e. It returns the message to send, or nil.
+func (s *SharedForwarder) addAttempt(p *BackendSocket, e *query, c Assignment, dst []Action) ([]Action, []byte) {
+	next := *e
+	next.pool = c.Pool
+	next.sent = s.latest
+	if next.sibling == nil {
+		next.sibling, next.siblingID = p, e.id
+	}
+	to, dst := s.socketFor(c, dst)
+	id, added := to.queries.add(next)
+	if !added {
+		c.Pool.Release(c.Backend)
+		return dst, nil
+	}
+	e.sibling, e.siblingID = to, id
+	e.saved = nil
+	msg := next.saved.message()
+	binary.BigEndian.PutUint16(msg, id)
+	to.pending.add(to.Backend, len(msg), 0)
+	s.options.Counters.move()
+	e.counters.move()
+	return append(dst, Action{Kind: ToBackend, Peer: to}), msg
+}
+
+// nextAttempt returns the next attempt in the ring of a retried query.
+func (e *query) nextAttempt() (*BackendSocket, *query) {
+	return e.sibling, e.sibling.queries.find(e.siblingID)
+}
+
+// otherAttempts yields the other attempts of the same query.
+func (e *query) otherAttempts(yield func(*BackendSocket, *query) bool) {
+	if e.sibling == nil {
+		return
+	}
+	for p, other := e.nextAttempt(); other != e; p, other = other.nextAttempt() {
+		if !yield(p, other) {
+			return
+		}
+	}
+}
+
+// reportOvertaken reports the backends that received a query earlier than the backend that has responded to it.
+func (s *SharedForwarder) reportOvertaken(answered *query, now time.Time) {
+	for p, e := range answered.otherAttempts {
+		if e.sent < answered.sent {
+			e.pool.Unanswered(p.Backend, now.Add(-p.retryDelay(&s.options)), now)
+		}
+	}
+}
+
+// endAttempt removes an attempt from its socket and from its ring.
+func (s *SharedForwarder) endAttempt(p *BackendSocket, e *query) {
+	if e.sibling != nil {
+		e.leaveRing()
+	}
+	p.queries.remove(e)
+	e.pool.Release(p.Backend)
+	s.saved.release(e.saved)
+	e.saved = nil
+}
+
+func (e *query) leaveRing() {
+	_, next := e.nextAttempt()
+	previous := next
+	for _, other := range e.otherAttempts {
+		previous = other
+	}
+	previous.sibling, previous.siblingID = e.sibling, e.siblingID
+	if previous == next {
+		previous.sibling = nil
+	}
+	e.sibling = nil
+}
