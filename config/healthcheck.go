@@ -12,7 +12,7 @@ import (
 // HealthCheck is an active health check. Which keys are allowed, apart from those
 // for timing, depends on Type.
 type HealthCheck struct {
-	Type            string            `yaml:"type" enum:"tcp|tls|http|grpc|postgres|mysql|redis|mongodb|patroni|dns|udp|tftp|command" provider:"yes" doc:"Protocol of the health check. Default: tcp for a TCP service, udp for a UDP service, and http for an HTTP service."`
+	Type            string            `yaml:"type" enum:"tcp|tls|http|grpc|postgres|mysql|redis|mongodb|patroni|dns|udp|tftp|radius|ntp|stun|sip|ping|command" provider:"yes" doc:"Protocol of the health check. Default: tcp for a TCP service, udp for a UDP service, and http for an HTTP service."`
 	Mode            string            `yaml:"mode" enum:"http|grpc" provider:"yes" doc:"Traefik's name for type, only for HTTP services. Cannot be combined with type."`
 	Interval        Duration          `yaml:"interval" min:"1ms" provider:"yes" doc:"Time between checks of one server."`
 	Timeout         Duration          `yaml:"timeout" min:"1ms" provider:"yes" doc:"Timeout of one check."`
@@ -23,7 +23,7 @@ type HealthCheck struct {
 	Unhealthy       Duration          `yaml:"unhealthyInterval" min:"1ms" provider:"yes" doc:"Time between checks while a server is down. Default: interval."`
 	Port            int               `yaml:"port" min:"1" max:"65535" provider:"yes" doc:"Port to check instead of the server's own port. For the type patroni, the default is 8008."`
 	Send            string            `yaml:"send" secret:"all" provider:"yes" doc:"Data to send, for the types tcp, tls and udp. Required for udp."`
-	Expect          string            `yaml:"expect" secret:"all" provider:"yes" doc:"Data that the response must contain, in the same notation as send, for the types tcp, tls and udp. For http, the body must contain it. Without it, any response passes a udp check. With query, it is the exact text of the first column of the first row."`
+	Expect          string            `yaml:"expect" secret:"all" provider:"yes" doc:"Data that the response must contain, in the same notation as send, for the types tcp, tls and udp. For http, the body must contain it. Without it, any response passes a udp check. With query, it is the exact text of the first column of the first row. For dns, it is the address, text or host name in one record."`
 	Scheme          string            `yaml:"scheme" enum:"http|https" provider:"yes" doc:"Scheme of the check, for the types http, grpc and patroni. Default: https if tls is set, otherwise the servers' scheme, or else http."`
 	Service         string            `yaml:"service" secret:"no" provider:"yes" doc:"Service name to check, for the type grpc. Default: the server as a whole."`
 	Path            string            `yaml:"path" secret:"url" provider:"yes" doc:"Request path, for the types http and patroni. The default is / for http, and /primary or /replica for patroni, depending on role. For tftp, it names a file that the server must have."`
@@ -36,7 +36,7 @@ type HealthCheck struct {
 	MaxLag          Duration          `yaml:"maxLag" min:"1ms" provider:"yes" doc:"Maximum replication lag of a server. Requires role: replica, and does not apply to patroni. Default: no limit."`
 	Sentinel        *Sentinel         `yaml:"sentinel" provider:"yes" doc:"Redis Sentinels that determine which server is the master. Requires the type redis and a role."`
 	User            string            `yaml:"user" secret:"no" provider:"yes" doc:"User name for the types postgres and mysql, where the default is weir and no password is sent unless role or query is set. For redis it requires role, and the default is Redis's default user."`
-	PasswordFile    string            `yaml:"passwordFile" secret:"no" provider:"no" doc:"File that contains the user's password. Requires role or query. weir reads the file again when it changes."`
+	PasswordFile    string            `yaml:"passwordFile" secret:"no" provider:"no" doc:"File that contains the user's password. Requires role or query. For the type radius, it contains the shared secret. weir reads the file again when it changes."`
 	Database        string            `yaml:"database" secret:"no" provider:"yes" doc:"Database name, for the type postgres. Default: the user name, or postgres if role or query is set."`
 	Name            string            `yaml:"name" secret:"no" provider:"yes" doc:"Name to query, for the type dns. NOERROR and NXDOMAIN pass the check. SERVFAIL, REFUSED and other response codes fail it."`
 	RecordType      string            `yaml:"recordType" enum:"A|AAAA|SOA|NS|SRV|TXT|MX|PTR|CNAME" default:"\"A\"" provider:"yes" doc:"Record type to query, for the type dns."`
@@ -236,6 +236,12 @@ func (h *HealthCheck) checkValues(c *checker, at string) {
 		c.fail(at+".sentinel", "has no effect without role", "add role: primary")
 	case h.PasswordEnv != "" && h.PasswordFile != "":
 		c.fail(at+".passwordEnv", "cannot be combined with passwordFile", "remove one of them")
+	case h.Type == "radius":
+		if h.PasswordFile == "" && h.PasswordEnv == "" {
+			c.fail(at+".passwordFile", "missing", "name a file that contains the RADIUS shared secret")
+		}
+	case h.Type == "ping" && h.Port != 0:
+		c.fail(at+".port", "has no effect for type ping", "remove it")
 	case h.PasswordEnv != "" && h.Role == "" && h.Query == "":
 		c.fail(at+".passwordEnv", "has no effect without role or query", "remove it")
 	case h.PasswordFile != "" && h.Role == "" && h.Query == "":
@@ -299,15 +305,15 @@ func (h *HealthCheck) normalize(family string) {
 // healthTypes lists the check types for each kind of service. The first is the
 // default.
 var healthTypes = map[string][]string{
-	"TCP":  {"tcp", "tls", "http", "postgres", "mysql", "redis", "mongodb", "patroni", "grpc", "dns", "command"},
-	"UDP":  {"udp", "dns", "tftp", "tcp", "http", "command"},
+	"TCP":  {"tcp", "tls", "http", "postgres", "mysql", "redis", "mongodb", "patroni", "grpc", "dns", "ping", "command"},
+	"UDP":  {"udp", "dns", "tftp", "radius", "ntp", "stun", "sip", "ping", "tcp", "http", "command"},
 	"HTTP": {"http", "grpc", "tcp", "tls", "command"},
 }
 
 // healthKeys lists the keys that apply to some check types only, with those types.
 var healthKeys = map[string][]string{
 	"send":            {"tcp", "tls", "udp"},
-	"expect":          {"tcp", "tls", "udp", "http"},
+	"expect":          {"tcp", "tls", "udp", "http", "dns"},
 	"steps":           {"tcp", "tls", "udp"},
 	"tls":             {"tcp", "tls", "http", "grpc", "postgres", "mysql", "redis", "mongodb", "patroni", "dns"},
 	"scheme":          {"http", "grpc", "patroni"},
@@ -319,7 +325,7 @@ var healthKeys = map[string][]string{
 	"followRedirects": {"http"},
 	"hostname":        {"http", "tls", "grpc"},
 	"role":            {"postgres", "mysql", "redis", "mongodb", "patroni"},
-	"passwordEnv":     {"postgres", "mysql", "redis"},
+	"passwordEnv":     {"postgres", "mysql", "redis", "radius"},
 	"sentinel":        {"redis"},
 	"user":            {"postgres", "mysql"}, // and redis, with role
 	"database":        {"postgres"},

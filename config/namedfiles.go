@@ -215,6 +215,11 @@ func (c *Config) accessFiles() []NamedFile {
 			}
 		}
 	}
+	for name, s := range sorted(c.udp().Services) {
+		if l := s.LoadBalancer; l != nil && l.HealthCheck != nil {
+			add("udp.services."+name+".loadBalancer.healthCheck.passwordFile", l.HealthCheck.PasswordFile)
+		}
+	}
 	for i, a := range c.virtualIPs() {
 		if a.Driver != nil && a.Driver.Hetzner != nil {
 			add(fmt.Sprintf("cluster.addresses[%d].driver.hetzner.tokenFile", i), a.Driver.Hetzner.TokenFile)

@@ -93,3 +93,39 @@ func awaitDatagram(conn net.Conn, size int, accept func(datagram []byte) error) 
 		}
 	}
 }
+
+// requestProber sends one datagram and judges the response.
+type requestProber struct {
+	target  target
+	request func(conn net.Conn) []byte
+	// judge returns nil for the response of a healthy server, and an unhealthy error for that of another server. After
+	// any other error, the prober keeps waiting.
+	judge func(request, response []byte) error
+}
+
+// unhealthy is a valid response that fails the check.
+type unhealthy string
+
+func (e unhealthy) Error() string { return string(e) }
+
+func (p requestProber) Probe(ctx context.Context, addr netip.AddrPort) error {
+	const responseLimit = 4096 // the maximum of RADIUS
+	return p.target.runUDP(ctx, addr, func(conn net.Conn) error {
+		request := p.request(conn)
+		if err := write(conn, "the request", request); err != nil {
+			return err
+		}
+		var verdict error
+		err := awaitDatagram(conn, responseLimit, func(response []byte) error {
+			verdict = p.judge(request, response)
+			if errors.As(verdict, new(unhealthy)) {
+				return nil
+			}
+			return verdict
+		})
+		if err != nil {
+			return err
+		}
+		return verdict
+	})
+}

@@ -19,12 +19,14 @@ import (
 func datagramKinds() []string { return []string{"dns", "udp"} }
 
 // allDatagramKinds has tftp, too, whose servers answer in a form of their own.
-func allDatagramKinds() []string { return append(datagramKinds(), "tftp") }
+func allDatagramKinds() []string {
+	return append(datagramKinds(), "tftp", "radius", "ntp", "stun", "sip")
+}
 
 // streamKinds returns the kinds that use connections.
 func streamKinds() []string {
 	return slices.DeleteFunc(Kinds(), func(kind string) bool {
-		return kind == "command" || slices.Contains(allDatagramKinds(), kind)
+		return kind == "command" || kind == "ping" || slices.Contains(allDatagramKinds(), kind)
 	})
 }
 

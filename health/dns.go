@@ -32,6 +32,7 @@ type dnsProber struct {
 	name   dnsmessage.Name
 	kind   dnsmessage.Type
 	tcp    bool
+	expect string // see expectedRecord
 }
 
 func newDNS(t target, p Params) (Prober, error) {
@@ -43,10 +44,14 @@ func newDNS(t target, p Params) (Prober, error) {
 	if err != nil {
 		return nil, err
 	}
+	expect, err := expectedRecord(kind, p.DNS.Expect)
+	if err != nil {
+		return nil, err
+	}
 	if !p.DNS.TCP {
 		t, err = newDatagramTarget(t, p.ProxyProtocol)
 	}
-	return dnsProber{target: t, name: name, kind: kind, tcp: p.DNS.TCP}, err
+	return dnsProber{target: t, name: name, kind: kind, tcp: p.DNS.TCP, expect: expect}, err
 }
 
 func (p dnsProber) Probe(ctx context.Context, addr netip.AddrPort) error {
@@ -89,7 +94,7 @@ func (p dnsProber) probeConn(conn net.Conn) error {
 	return nil
 }
 
-// ask sends one query and returns the response code.
+// ask sends one query and returns the response code. A missing expected record is an error.
 func (p dnsProber) ask(conn net.Conn, edns bool) (dnsmessage.RCode, error) {
 	var random [34]byte // rand.Read never fails
 	_, _ = rand.Read(random[:])
@@ -111,10 +116,17 @@ func (p dnsProber) ask(conn net.Conn, edns bool) (dnsmessage.RCode, error) {
 		limit = readLimit
 	}
 	var code dnsmessage.RCode
+	var missing error
 	err = awaitDatagram(conn, limit, func(datagram []byte) (err error) {
 		code, err = q.read(datagram)
+		if err == nil && p.expect != "" && (code == dnsmessage.RCodeSuccess || code == dnsmessage.RCodeNameError) {
+			missing = findRecord(datagram, p.kind, p.expect)
+		}
 		return err
 	})
+	if missing != nil {
+		return code, fmt.Errorf("%s %s: %w", p.name, dnsTypeName(p.kind), missing)
+	}
 	return code, err
 }
 

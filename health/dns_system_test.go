@@ -24,6 +24,10 @@ func TestDNSServers(t *testing.T) {
 	}{
 		{"address", DNS{Name: "a.example.test"}, ""},
 		{"service", DNS{Name: "_db._tcp.example.test", RecordType: "SRV"}, ""},
+		{"expected address", DNS{Name: "a.example.test", Expect: "127.0.0.1", TCP: true}, ""},
+		{"expected target", DNS{Name: "_db._tcp.example.test", RecordType: "SRV", Expect: "A.example.test"}, ""},
+		{"other address", DNS{Name: "a.example.test", Expect: "127.0.0.10"}, `not among "127.0.0.1"`},
+		{"expected name is missing", DNS{Name: "nothing.example.test", Expect: "127.0.0.1"}, "NXDOMAIN and no record"},
 		{"no such record", DNS{Name: "a.example.test", RecordType: "MX"}, ""},
 		{"no such name", DNS{Name: "nothing.example.test"}, ""},
 		{"truncated", DNS{Name: "big.example.test", RecordType: "TXT"}, ""},

@@ -44,7 +44,7 @@ type Params struct {
 	DNS      DNS          // dns
 	HTTP     HTTP         // http, patroni; tftp: only Path
 	GRPC     GRPC         // grpc
-	Login    Login        // postgres, mysql
+	Login    Login        // postgres, mysql; radius: Password is the shared secret
 	Role     RoleCheck    // postgres, mysql, redis, mongodb; patroni: only Want
 	Query    Query        // postgres, mysql
 	Command  []string     // command: the program and its arguments
@@ -84,6 +84,9 @@ type DNS struct {
 
 	RecordType string // A, AAAA, SRV, SOA and so on; empty = A
 	TCP        bool   // query over TCP instead of UDP
+
+	// Expect, if set, must equal the address, text or host name in one record of the response.
+	Expect string
 }
 
 // HTTP is the request of an http probe.
@@ -132,6 +135,11 @@ var kinds = map[string]func(target, Params) (Prober, error){
 	"mongodb":  newMongoDB,
 	"patroni":  newPatroni,
 	"tftp":     newTFTP,
+	"ping":     newPing,
+	"radius":   newRADIUS,
+	"ntp":      newNTP,
+	"stun":     newSTUN,
+	"sip":      newSIP,
 	"command":  newCommand,
 }
 

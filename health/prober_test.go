@@ -60,7 +60,7 @@ func TestNewRefuses(t *testing.T) {
 		params     Params
 		want       string
 	}{
-		{"unknown kind", "ftp", Params{}, "dns, grpc, http, mongodb, mysql, patroni, postgres, redis, tcp, tftp, tls, udp"},
+		{"unknown kind", "ftp", Params{}, "dns, grpc, http, mongodb, mysql, ntp, patroni, ping, postgres, radius, redis, sip, stun, tcp, tftp, tls, udp"},
 		{"PROXY version", "tcp", Params{ProxyProtocol: 3}, "version 3"},
 		{"endless expectation", "tcp", Params{Exchange: SendExpect{Expect: make([]byte, readLimit+1)}}, "longer"},
 		{"more to send than a datagram", "udp", Params{Exchange: SendExpect{Send: make([]byte, datagramLimit+1)}}, "send is longer"},
@@ -455,7 +455,7 @@ func FuzzParsePayload(f *testing.F) {
 }
 
 func TestKindsAreInOrder(t *testing.T) {
-	if kinds := Kinds(); !slices.IsSorted(kinds) || len(kinds) != 13 {
+	if kinds := Kinds(); !slices.IsSorted(kinds) || len(kinds) != 18 {
 		t.Errorf("kinds %v", kinds)
 	}
 }

@@ -88,7 +88,7 @@ func (c *compiler) baseCheck(at string, h *config.HealthCheck, proxyVersion int)
 		p.Params.Query = health.Query{Text: h.Query, Expect: h.Expect, Timeout: time.Duration(h.Timeout)}
 		p.Params.StartTLS = h.TLS != nil
 	case "dns":
-		p.Params.DNS = health.DNS{Name: h.Name, RecordType: h.RecordType, TCP: strings.HasPrefix(at, "tcp.")}
+		p.Params.DNS = health.DNS{Name: h.Name, RecordType: h.RecordType, Expect: h.Expect, TCP: strings.HasPrefix(at, "tcp.")}
 	case "tcp", "tls", "udp":
 		p.Params.Exchange = c.checkStep(at, config.CheckStep{Send: h.Send, Expect: h.Expect})
 		for i, step := range h.Steps {
