@@ -33,6 +33,7 @@ func overallWarnings(cfg *Config) Problems {
 	warnOfPlaintextHTTPS(c)
 	warnOfUnusedAccessControl(c)
 	warnOfInterference(c)
+	warnOfUnpinnedFlows(c)
 	slices.SortStableFunc(c.cfg.warnings, func(a, b Problem) int { return strings.Compare(a.Path, b.Path) })
 	return c.cfg.warnings
 }

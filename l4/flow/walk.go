@@ -59,3 +59,6 @@ func (f *Flow) Sync() {
 		f.pending.flush(f.assignment.Backend)
 	}
 }
+
+// Idle returns the time since a flow's last datagram. It may be too long by 1/64 of the idle timeout.
+func (t *Table) Idle(f *Flow, now time.Time) time.Duration { return t.tick(now) - f.lastActive }

@@ -86,7 +86,7 @@ func (n *interfaces) hasRules(a Address) bool {
 	return state.hasRules
 }
 
-func (n *interfaces) take(a Address, previous macAddr) (err error) {
+func (n *interfaces) take(a Address, previous macAddr, flows []Flow) (err error) {
 	state, l := n.drainOf(a)
 	if !state.supported || l == nil || previous == (macAddr{}) {
 		return n.stopForwarding(a)
@@ -96,6 +96,7 @@ func (n *interfaces) take(a Address, previous macAddr) (err error) {
 		open, err = sweep.Sockets(sweep.Connected, func(local netip.Addr) bool { return local == a.IP })
 	}
 	err = errors.Join(err, n.rules.forwardToPrevious(a.IP, l.Interface, previous, open))
+	err = errors.Join(err, n.rules.forwardFlows(a.IP, l.Interface, previous, flows))
 	if state.draining {
 		err = errors.Join(err, n.rules.unmuteARP(a.IP))
 	}

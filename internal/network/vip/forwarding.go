@@ -186,9 +186,15 @@ func (r *ruleset) recordSenders(ip netip.Addr, at net.Interface) error {
 		if err := c.AddSet(senders, nil); err != nil {
 			return err
 		}
-		c.AddRule(&nftables.Rule{Table: t, Chain: ingressChain(c, t, at), Exprs: append(headerOf(ip).isTCPTo(ip),
-			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseLLHeader, Offset: 6, Len: 6},
-			&expr.Dynset{SrcRegKey: reg0, SetName: senders.Name, SetID: senders.ID},
+		chain := ingressChain(c, t, at)
+		for _, protocol := range []byte{syscall.IPPROTO_TCP, syscall.IPPROTO_UDP} {
+			c.AddRule(&nftables.Rule{Table: t, Chain: chain, Exprs: slices.Concat(
+				headerOf(ip).isTo(ip), isProtocol(protocol), []expr.Any{
+					&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseLLHeader, Offset: 6, Len: 6},
+					&expr.Dynset{SrcRegKey: reg0, SetName: senders.Name, SetID: senders.ID},
+				})})
+		}
+		c.AddRule(&nftables.Rule{Table: t, Chain: chain, Exprs: append(headerOf(ip).isTCPTo(ip),
 			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseTransportHeader, Offset: 0, Len: 2},
 			&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{0, 0}}, // a copy from forwardToPrevious
 			&expr.Verdict{Kind: expr.VerdictDrop})})
@@ -196,10 +202,12 @@ func (r *ruleset) recordSenders(ip netip.Addr, at net.Interface) error {
 	})
 }
 
+const ingressChainName = "arriving"
+
 func ingressChain(c *nftables.Conn, t *nftables.Table, at net.Interface) *nftables.Chain {
 	return c.AddChain(&nftables.Chain{
-		Name: "arriving", Table: t, Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookIngress, Device: at.Name,
-		Priority: nftables.ChainPriorityFilter,
+		Name: ingressChainName, Table: t, Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookIngress,
+		Device: at.Name, Priority: nftables.ChainPriorityFilter,
 	})
 }
 
@@ -233,7 +241,7 @@ func (r *ruleset) forwardToPrevious(ip netip.Addr, at net.Interface, previous ma
 		h := headerOf(ip)
 		known := &nftables.Set{
 			Table: t, ID: 1, Name: "begun_here", Dynamic: true, Size: maxNewConns,
-			KeyType: nftables.MustConcatSetType(h.addr, nftables.TypeInetService, nftables.TypeInetService),
+			KeyType: h.clientType(),
 		}
 		full := &nftables.Set{Table: t, ID: 2, Name: "full", Dynamic: true, Size: 1, KeyType: nftables.TypeInetProto}
 		sent := macSet(t)
@@ -243,9 +251,7 @@ func (r *ruleset) forwardToPrevious(ip netip.Addr, at net.Interface, previous ma
 		for chunk := range slices.Chunk(open, 256) { // as many as fit into one message
 			elements := make([]nftables.SetElement, len(chunk))
 			for i, b := range chunk {
-				elements[i].Key = binary.BigEndian.AppendUint16(b.Peer.Addr().AsSlice(), b.Peer.Port())
-				elements[i].Key = binary.BigEndian.AppendUint16(append(elements[i].Key, 0, 0), b.Local.Port())
-				elements[i].Key = append(elements[i].Key, 0, 0)
+				elements[i].Key = clientKey(b.Peer, b.Local)
 			}
 			if err := c.SetAddElements(known, elements); err != nil {
 				return err
@@ -257,10 +263,7 @@ func (r *ruleset) forwardToPrevious(ip netip.Addr, at net.Interface, previous ma
 		}
 		accept := []expr.Any{&expr.Verdict{Kind: expr.VerdictAccept}}
 		drop := []expr.Any{&expr.Verdict{Kind: expr.VerdictDrop}}
-		send := []expr.Any{
-			&expr.Immediate{Register: reg0, Data: binaryutil.NativeEndian.PutUint32(uint32(at.Index))},
-			&expr.Dup{RegDev: reg0, IsRegDevSet: true},
-		}
+		send := sendCopy(at)
 		protocol := &expr.Meta{Key: expr.MetaKeyL4PROTO, Register: reg0}
 		rule(isSYN(), h.loadClient(), []expr.Any{&expr.Dynset{SrcRegKey: reg0, SetName: known.Name, SetID: known.ID}},
 			accept)
@@ -268,11 +271,9 @@ func (r *ruleset) forwardToPrevious(ip netip.Addr, at net.Interface, previous ma
 		rule(isSYN(), []expr.Any{protocol, &expr.Dynset{SrcRegKey: reg0, SetName: full.Name, SetID: full.ID}}, accept)
 		rule([]expr.Any{
 			protocol, &expr.Lookup{SourceRegister: reg0, SetName: full.Name, SetID: full.ID, Invert: true},
-			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseLLHeader, Offset: 6, Len: 6},
-			&expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: previous[:]}, // never bounce a packet back
-		}, h.loadClient(),
+		}, isNotFrom(previous), h.loadClient(),
 			[]expr.Any{&expr.Lookup{SourceRegister: reg0, SetName: known.Name, SetID: known.ID, Invert: true}},
-			write(expr.PayloadBaseLLHeader, 0, slices.Concat(previous[:], at.HardwareAddr)),
+			readdress(at, previous),
 			[]expr.Any{
 				&expr.Dynset{SrcRegKey: reg0, SetName: sent.Name, SetID: sent.ID}, // reg0 still holds previous
 			}, send,
@@ -287,14 +288,43 @@ func (r *ruleset) forwardToPrevious(ip netip.Addr, at net.Interface, previous ma
 	})
 }
 
+// isNotFrom keeps a packet from bouncing back to the node that has forwarded it.
+func isNotFrom(node macAddr) []expr.Any {
+	return []expr.Any{
+		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseLLHeader, Offset: 6, Len: 6},
+		&expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: node[:]},
+	}
+}
+
+// readdress sets the MAC addresses of a packet, and leaves the destination in reg0.
+func readdress(from net.Interface, to macAddr) []expr.Any {
+	return write(expr.PayloadBaseLLHeader, 0, slices.Concat(to[:], from.HardwareAddr))
+}
+
+func sendCopy(at net.Interface) []expr.Any {
+	return []expr.Any{
+		&expr.Immediate{Register: reg0, Data: binaryutil.NativeEndian.PutUint32(uint32(at.Index))},
+		&expr.Dup{RegDev: reg0, IsRegDevSet: true},
+	}
+}
+
 func (h header) isTCPTo(ip netip.Addr) []expr.Any {
+	return append(h.isTo(ip), isProtocol(syscall.IPPROTO_TCP)...)
+}
+
+func (h header) isTo(ip netip.Addr) []expr.Any {
 	return []expr.Any{
 		&expr.Meta{Key: expr.MetaKeyPROTOCOL, Register: reg0},
 		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: binary.BigEndian.AppendUint16(nil, h.protocol)},
 		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: h.dest, Len: h.addrLen},
 		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: ip.AsSlice()},
+	}
+}
+
+func isProtocol(protocol byte) []expr.Any {
+	return []expr.Any{
 		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: reg0},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{syscall.IPPROTO_TCP}},
+		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{protocol}},
 	}
 }
 
@@ -316,4 +346,15 @@ func (h header) loadClient() []expr.Any {
 		&expr.Payload{DestRegister: next, Base: expr.PayloadBaseTransportHeader, Offset: 0, Len: 2},
 		&expr.Payload{DestRegister: next + 1, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2},
 	}
+}
+
+// clientType is the type of the value that loadClient loads.
+func (h header) clientType() nftables.SetDatatype {
+	return nftables.MustConcatSetType(h.addr, nftables.TypeInetService, nftables.TypeInetService)
+}
+
+// clientKey returns the value that loadClient loads. Each port is padded to a register.
+func clientKey(client, local netip.AddrPort) []byte {
+	key := binary.BigEndian.AppendUint32(client.Addr().AsSlice(), uint32(client.Port())<<16)
+	return binary.BigEndian.AppendUint32(key, uint32(local.Port())<<16)
 }

@@ -74,9 +74,30 @@ func TestDrainForwarding(t *testing.T) {
 			t.Fatal(err)
 		}
 
+		service := netip.AddrPortFrom(address.IP, 80)
+		serveUDP := func(h *weirtest.Host) {
+			weirtest.ServeUDPAt(h.T(t), service.String(), func(netip.AddrPort, []byte) [][]byte {
+				return [][]byte{[]byte(h.Name)}
+			})
+		}
+		serveUDP(former)
+		udpClients := map[*weirtest.Host]net.Conn{}
+		for _, h := range []*weirtest.Host{former, next} {
+			if udpClients[h], err = client.Dial(t.Context(), "udp", service.String()); err != nil {
+				t.Fatal(err)
+			}
+			defer udpClients[h].Close()
+		}
+		var flows []Flow
+		for port := range uint16(1 << 15) {
+			flows = append(flows, Flow{netip.AddrPortFrom(address.IP.Next(), port), service})
+		}
+		flows = append(flows, Flow{netip.MustParseAddrPort(udpClients[former].LocalAddr().String()), service})
+
 		network.Filter("ether saddr " + net.HardwareAddr(ptr(at[next])[:]).String() + " tcp dport 80 drop")
-		on(next, func(n *interfaces) error { return n.take(address, at[former]) })
+		on(next, func(n *interfaces) error { return n.take(address, at[former], flows) })
 		on(next, hold)
+		serveUDP(next)
 		weirtest.Eventually(t, time.Minute, func() (sent bool) { // for IPv6, the kernel first checks the address that it comes from
 			next.Do(func() { sent = hosts[next].announce(address) == nil })
 			return sent
@@ -99,6 +120,16 @@ func TestDrainForwarding(t *testing.T) {
 		network.Filter("")
 		if err := <-answered; err != nil {
 			t.Errorf("%s: an open connection after the move: %v", address.IP, err)
+		}
+		for want, conn := range udpClients {
+			for _, size := range []int{100, 4000} { // the second datagram has three fragments
+				buf := make([]byte, size)
+				_ = conn.SetDeadline(time.Now().Add(time.Minute))
+				_, _ = conn.Write(buf)
+				if n, err := conn.Read(buf); string(buf[:n]) != want.Name {
+					t.Fatalf("%s: %d bytes got a response from %q (%v), want %s", address.IP, size, buf[:n], err, want.Name)
+				}
+			}
 		}
 		if !seen(former, next) {
 			t.Errorf("%s: the former node has not noted where packets come from", address.IP)

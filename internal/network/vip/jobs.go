@@ -80,7 +80,12 @@ func (m *Manager) take(a Action, decided time.Time) {
 			m.elector.Tick(now)
 		}
 	}
-	m.enqueue(a.IP, job{work: func() error { return m.host.take(a.Address, a.MAC) }, finish: finish, takes: true})
+	var flows []Flow
+	if state := m.elector.find(a.IP); state != nil && m.options.Flows != nil {
+		flows = m.options.Flows(state.previous, a.IP)
+	}
+	work := func() error { return m.host.take(a.Address, a.MAC, flows) }
+	m.enqueue(a.IP, job{work: work, finish: finish, takes: true})
 }
 
 // heartbeat returns the next heartbeat. It repeats the previous claim for an address that this node is still taking, so

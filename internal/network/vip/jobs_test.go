@@ -40,7 +40,7 @@ func (*slowHost) close()                         {}
 func (*slowHost) observations() <-chan Observation { return nil }
 func (*slowHost) network(Address) (network, bool)  { return network{}, false }
 
-func (h *slowHost) take(Address, macAddr) error {
+func (h *slowHost) take(Address, macAddr, []Flow) error {
 	defer h.loaded.Store(true)
 	return h.wait()
 }

@@ -46,6 +46,9 @@ type Options struct {
 	Log         *slog.Logger            // for errors
 	Inherited   []Assignment            // from the previous process; shown until heartbeats arrive
 	host        func(*slog.Logger) host // for tests; nil means this host's interfaces
+
+	// Flows returns the UDP flows that a node has listed for a planned move. It must not block, and may be nil.
+	Flows func(node string, ip netip.Addr) []Flow
 }
 
 // host configures addresses on the local machine. It is safe for concurrent use. The Manager's goroutine must not call
@@ -66,8 +69,8 @@ type host interface {
 	// mac returns the MAC address at which this host can drain an address, or zero.
 	mac(a Address) macAddr
 	// take makes this host answer for an address that it is about to assign. Packets of older connections are forwarded
-	// to previous, unless that is zero.
-	take(a Address, previous macAddr) error
+	// to previous, unless that is zero. So are the datagrams of flows.
+	take(a Address, previous macAddr, flows []Flow) error
 	// hasRules reports whether take has rules to remove.
 	hasRules(a Address) bool
 	stopForwarding(a Address) error

@@ -160,15 +160,21 @@ func (c *clients) sendDatagrams(s *service, source netip.Addr) {
 	}
 	defer conn.Close()
 	buf := make([]byte, 256)
+	signature := fmt.Sprintf("client=%s request ", conn.LocalAddr())
 	for i := 0; c.pause(2 * requestInterval); i++ {
-		a, question, reply := attempt{service: s, client: conn.LocalAddr().String(), start: time.Now()}, fmt.Sprintf("request %d", i), ""
+		a, question, reply := attempt{service: s, client: conn.LocalAddr().String(), start: time.Now()}, fmt.Sprintf("%s%d", signature, i), ""
 		_ = conn.SetDeadline(a.start.Add(slow))
 		_, err := io.WriteString(conn, question)
 		for err == nil && !strings.HasSuffix(reply, question) {
 			var n int
 			n, err = conn.Read(buf)
 			reply = string(buf[:n])
+			if err == nil && !strings.Contains(reply, signature) {
+				c.violate(udpSessions, "%s received the response %q", a.client, reply)
+			}
 		}
+		_, a.source, _ = strings.Cut(reply, "source=")
+		a.source, _, _ = strings.Cut(a.source, " ")
 		c.finish(a, localAddress(reply), err)
 	}
 }

@@ -44,6 +44,7 @@ type attempt struct {
 	inSession  bool   // on a long-lived connection
 	start, end time.Time
 	server     *server // that has answered
+	source     string  // of a datagram, as the server saw it
 	err        error
 }
 

@@ -191,7 +191,7 @@ func (s *standIn) answerDatagrams(conn *net.UDPConn) {
 	buf := make([]byte, 256)
 	for n, from, err := conn.ReadFromUDPAddrPort(buf); err == nil; n, from, err = conn.ReadFromUDPAddrPort(buf) {
 		s.awaitThaw()
-		_, _ = conn.WriteToUDPAddrPort(fmt.Appendf(nil, "laddr=%s %s", s.addr, buf[:n]), from)
+		_, _ = conn.WriteToUDPAddrPort(fmt.Appendf(nil, "laddr=%s source=%s %s", s.addr, from, buf[:n]), from)
 	}
 }
 

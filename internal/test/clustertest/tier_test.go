@@ -155,6 +155,7 @@ func (c *tier) services() []*service {
 func (c *tier) report(seed uint64) {
 	c.checkPanics()
 	c.features.check()
+	checkUDPSessions(c)
 	violations := c.check(c.T)
 	if len(violations) == 0 && !c.Failed() {
 		c.Logf("%v: %s", c.setup, c.summary())

@@ -158,7 +158,7 @@ var serverParts = []struct{ name, imports string }{
 	{"certs", "admin cluster config internal/acme"},
 	{"kernel", "admin config l4 l4/flow upstream internal/network/nat internal/network/offload internal/network/sweep internal/telemetry/accesslog internal/telemetry/connlist"},
 	{"announce", `admin cluster config upstream internal/aws internal/eventloop internal/network/bgp internal/network/vip
-		internal/network/vip/driver internal/network/vip/track internal/network/sweep`},
+		internal/network/vip/driver internal/network/vip/track internal/network/sweep l4 l4/flow`},
 	{"status", `admin config discovery health l4 l4/flow l7/exchange upstream internal/rule internal/telemetry/accesslog
 		internal/telemetry/connlist`},
 	{"operator", "admin cluster health upstream"},

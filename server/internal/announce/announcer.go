@@ -25,6 +25,7 @@ type Announcer struct {
 	stale     func() string
 	replicate func(time.Time) bool
 	sweeper   *sweep.Sweeper
+	flows     *flowLists
 
 	virtual  virtualIPs
 	manager  atomic.Pointer[vip.Manager] // nil unless the node is running and has virtual IPs or BGP routes
@@ -41,7 +42,8 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, stale func() st
 		loop: loop, log: loop.Log, topology: t, node: n, stale: stale, replicate: replicate, sweeper: sweeper,
 	}
 	a.virtual.attachments = attachments{loop: loop, topology: t}
-	n.Subscribe(node.Subscriber{Heartbeat: a.receiveHeartbeat, Closing: a.stopManager})
+	a.flows = &flowLists{loop: loop, topology: t, node: n, received: make(map[string]*receivedFlows)}
+	n.Subscribe(node.Subscriber{Heartbeat: a.receiveHeartbeat, Update: a.flows.handleUpdate, Closing: a.stopManager})
 	return a
 }
 

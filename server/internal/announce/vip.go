@@ -95,7 +95,8 @@ func (a *Announcer) newManager(self *node.Member) *vip.Manager {
 	a.virtual.eligibility.watchLoops(a.loop, a.topology.Engine().EventLoops())
 	return vip.New(vip.Options{
 		Self: self.Name, Addr: self.Addr().Addr(), Eligibility: a.virtual.eligibility.load, Event: a.logEvent,
-		Log: a.log, Inherited: a.virtual.inherited.Assignments, Replicate: a.replicate, Sweeper: a.sweeper,
+		Log: a.log, Inherited: a.virtual.inherited.Assignments, Sweeper: a.sweeper, Flows: a.flows.flowsOf,
+		Replicate: func(now time.Time) bool { return a.replicate(now) && a.flows.replicate(now) },
 		LostNodes: func() (all []netip.Addr) {
 			members, _ := self.Members()
 			for _, m := range members {

@@ -72,11 +72,28 @@ func (s *Shutdown) Begin(cause string) {
 		g.forceCloseAt = g.closeAt.Add(p.Grace)
 		s.stages = append(s.stages, g)
 	}
+	if len(s.topology.Plan().VirtualIPs) > 0 {
+		s.closeUDPLast()
+	}
 	s.topology.HTTPServer().Terminate()
 	s.systemd.NotifyStopping()
 	s.loop.Events.Info(admin.Event{Kind: "stop", Text: "stopping: " + cause})
 	s.loop.Log.Info("stopping", "cause", cause, "connections", s.kernel.AllConnections())
 	s.Tick(now)
+}
+
+// closeUDPLast keeps UDP flows open as long as any connection. The new owner of a virtual IP forwards their datagrams
+// to this node until it has stopped, so their clients could not start new flows earlier.
+func (s *Shutdown) closeUDPLast() {
+	var last time.Time
+	for _, g := range s.stages {
+		last = control.Later(last, g.forceCloseAt)
+	}
+	for _, g := range s.stages {
+		if g.entrypoint.UDP() != nil {
+			g.forceCloseAt = last
+		}
+	}
 }
 
 // BeginReplaced begins the shutdown of a replaced process. Its connections have engine.upgradeDrainTimeout to finish.

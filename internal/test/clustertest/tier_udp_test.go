@@ -1,0 +1,77 @@
+//go:build system && !race
+
+package clustertest
+
+import (
+	"fmt"
+	"slices"
+	"time"
+)
+
+const (
+	udpSessions = "UDP sessions"
+
+	drainTime = time.Minute // how long a former owner serves its flows
+)
+
+// checkUDPSessions checks what happens to relayed flows when the virtual IP moves. It also allows the datagrams to be
+// lost that a former owner receives while its connections may end.
+func checkUDPSessions(c *tier) {
+	if !c.udp || c.bgp || !c.relays() {
+		return
+	}
+	var entries []entry
+	c.record(func() { entries = slices.Clone(c.entries) })
+	reasons := reasonsToMove(c, entries)
+	hadReason := func(from, to time.Time) bool {
+		return slices.ContainsFunc(reasons, func(w *window) bool { return w.covers(nil, from, to) })
+	}
+	pinned := c.strategy != "wrr" || c.uses("stickTable")
+	c.record(func() {
+		first := make(map[string]attempt) // of each client's current flow
+		latest := make(map[string]attempt)
+		for _, a := range c.attempts {
+			if a.service != c.echo {
+				continue
+			}
+			opened, known := first[a.client]
+			if a.err != nil {
+				if known && c.handsOn() && c.movedBetween(opened.start, a.end) && c.flowMayEnd(opened, a) {
+					c.windows = append(c.windows, &window{kind: outageWindow, service: c.echo, from: a.start, to: a.start})
+				}
+				continue
+			}
+			before := latest[a.client]
+			latest[a.client] = a
+			if a.source == opened.source && a.server == opened.server {
+				continue
+			}
+			first[a.client] = a
+			if !known || !c.movedBetween(before.start.Add(-healTime), a.end) {
+				continue
+			}
+			a.start = before.start
+			lostServer := pinned && a.server != opened.server && !hadReason(c.created, a.end)
+			outage := c.within(outageWindow, c.echo, a.start, a.end.Sub(a.start))
+			lostFlow := c.handsOn() && !outage && !hadReason(a.start, a.end) && !c.flowMayEnd(opened, a)
+			if lostServer || lostFlow {
+				text := fmt.Sprintf("%v reached %s from %s, want %s from %s",
+					a, a.server.name, a.source, opened.server.name, opened.source)
+				c.violations = append(c.violations, violation{udpSessions, entry{a.end, text}})
+			}
+		}
+	})
+}
+
+// movedBetween reports whether a node took the address between two times.
+func (h *history) movedBetween(from, to time.Time) bool {
+	return slices.ContainsFunc(h.tenures, func(t *tenure) bool { return t.from.After(from) && t.from.Before(to) })
+}
+
+// flowMayEnd reports whether a flow may end at a request: if a TCP connection may, if its drain is over, or if the flow
+// began during the move.
+func (h *history) flowMayEnd(opened, last attempt) bool {
+	return slices.ContainsFunc(h.windows, func(w *window) bool { return h.excuses(w, loss{opened, last}) }) ||
+		h.movedBetween(opened.start, last.end.Add(slack-drainTime)) ||
+		h.movedBetween(opened.start, opened.end.Add(slack))
+}
