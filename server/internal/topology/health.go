@@ -221,7 +221,7 @@ func (m *HealthMonitor) eject(p *Pool, now time.Time) {
 		if status := b.live.Status(); status.Ejections > before[i] {
 			text := "server is ejected after failed connections"
 			if b.service.Protocol == plan.UDP {
-				text = "server is ejected after refused datagrams"
+				text = "server is ejected after refused or unanswered datagrams"
 			}
 			m.log.backendLog(b).Warn(text, "until", status.EjectedUntil)
 			m.loop.Events.Warning(backendEvent("ejected", b, text))
