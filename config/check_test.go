@@ -188,7 +188,7 @@ tcp:
     d: {loadBalancer: {<<: *l, healthCheck: {user: weir, jitter: 101, fall: 0, mode: http, followRedirects: true}}}
     e: {loadBalancer: {<<: *l, healthCheck: {type: grpc}}}
 `, []string{
-			`4:83: tcp.services.a.loadBalancer.healthCheck.type: udp does not fit a TCP service (one of tcp, tls, http, postgres, mysql, redis, mongodb, patroni, grpc, dns, command)`,
+			`4:83: tcp.services.a.loadBalancer.healthCheck.type: udp does not fit a TCP service (one of tcp, tls, http, postgres, mysql, redis, mongodb, patroni, grpc, dns, ping, command)`,
 			`5:65: tcp.services.b.loadBalancer.healthCheck.path: has no effect for type redis (only for type http, patroni, tftp)`,
 			`5:75: tcp.services.b.loadBalancer.healthCheck.send: has no effect for type redis (only for type tcp, tls, udp)`,
 			`6:64: tcp.services.c.loadBalancer.healthCheck.path: "x" is not the path of a request: it must start with / and have no spaces`,

@@ -157,7 +157,7 @@ entryPoints: {a: {address: ":53"}, b: {address: ":50-60/udp"}, c: {address: "10.
 			`8:44: udp.services.a.loadBalancer.servers[0].address: "x" is not ip:port or name:port (write ip:port or name:port, such as "10.0.0.1:5432" or "db.internal:5432")`,
 			`8:47: udp.services.a.loadBalancer.servers[0].tls: unknown key (known here: address, weight, priority, maxConnections, checkPort, name)`,
 			`8:69: udp.services.a.loadBalancer.hashKey: unknown value "sni" (one of sourceIP, sourceIPPort, payload)`,
-			`8:74: udp.services.a.loadBalancer.onUnhealthy: unknown key (known here: strategy, hashKey, hashPayload, hashServerPort, stickTable, affinity, protocol, queryTimeout, servers, keepPort, discovery, quicLB, healthCheck, passiveHealthCheck, slowStart, panicThreshold, responses, retries, serversTransport, activeStandby, failbackAfter)`,
+			`8:74: udp.services.a.loadBalancer.onUnhealthy: unknown key (known here: strategy, hashKey, hashPayload, hashServerPort, stickTable, affinity, protocol, queryTimeout, servers, keepPort, discovery, quicLB, healthCheck, passiveHealthCheck, slowStart, panicThreshold, responses, retries, serversTransport, responseTimeout, activeStandby, failbackAfter)`,
 			`8:103: udp.services.a.loadBalancer.retries: 4 is above the maximum of 3`,
 			`9:70: udp.services.b.loadBalancer.strategy: unknown value "leasttime" (one of wrr, leastconn, p2c, maglev, hrw, random)`,
 			`9:90: udp.services.b.loadBalancer.retries: -1 is below the minimum of 0`,
@@ -262,12 +262,11 @@ udp:
 			`11:61: udp.services.d.loadBalancer.healthCheck.name: has no effect for type udp (only for type dns)`,
 			`11:76: udp.services.d.loadBalancer.healthCheck.recordType: has no effect for type udp (only for type dns)`,
 			`11:85: udp.services.d.loadBalancer.healthCheck.path: has no effect for type udp (only for type http, patroni, tftp)`,
-			`12:52: udp.services.e.loadBalancer.healthCheck.type: redis does not fit a UDP service (one of udp, dns, tftp, tcp, http, command)`,
+			`12:52: udp.services.e.loadBalancer.healthCheck.type: redis does not fit a UDP service (one of udp, dns, tftp, radius, ntp, stun, sip, ping, tcp, http, command)`,
 			`13:76: udp.services.f.loadBalancer.healthCheck.mode: not supported by weir (write type)`,
 			`13:99: udp.services.f.loadBalancer.healthCheck.followRedirects: not supported by weir (redirects are healthy unless status is set)`,
 			`13:117: udp.services.f.loadBalancer.healthCheck.recordType: has no effect for type http (only for type dns)`,
 			`14:63: udp.services.g.loadBalancer.healthCheck.name: "a..b" is not a domain name`,
-			`14:77: udp.services.g.loadBalancer.healthCheck.expect: has no effect for type dns (only for type tcp, tls, udp, http)`,
 		}},
 	}
 	for _, tt := range tests {
