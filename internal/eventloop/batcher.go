@@ -124,7 +124,6 @@ func (b *Batcher) connect(fd int, addr, client netip.AddrPort) error {
 			return err
 		}
 	}
-	_ = unix.SetsockoptInt(fd, enableGRO.level, enableGRO.option, enableGRO.value)
 	raw.set(addr)
 	if err := raw.connect(fd); err != nil {
 		return fmt.Errorf("connect: %w", err)

@@ -140,6 +140,7 @@ func (d *UDPConn) Inherit(b *Batcher, fd int, r Receiver, sendErrors SendErrorHa
 	}
 	d.begin(b, fd, r, sendErrors)
 	d.queueErrors(local.Addr())
+	d.wantsGRO = true
 	d.shared = true
 	return d.watch()
 }

@@ -62,6 +62,7 @@ type UDPConn struct {
 	anyPort    bool // see DialHost
 
 	queuesErrors bool // receiveErrors reports ICMP errors, although other calls return them too
+	wantsGRO     bool // GRO is enabled after the first event, because many dialled sockets are closed by then
 }
 
 // Open opens d on a bound socket, which d owns from now on. sendErrors may be nil.
@@ -128,6 +129,7 @@ func (d *UDPConn) dial(b *Batcher, addr, client netip.AddrPort, r Receiver, send
 	}
 	d.begin(b, fd, r, sendErrors)
 	d.queueErrors(addr.Addr())
+	d.wantsGRO = true
 	if err := d.watch(); err != nil {
 		return fmt.Errorf("dial %s/udp: %w", addr, err)
 	}
@@ -234,6 +236,10 @@ func (d *UDPConn) event(events uint32) {
 		return
 	}
 	d.receive(min(maxPerSocket, maxPerIteration/d.batcher.loop.eventCount))
+	if d.open && d.wantsGRO {
+		d.wantsGRO = false
+		_ = unix.SetsockoptInt(int(d.fd), enableGRO.level, enableGRO.option, enableGRO.value)
+	}
 }
 
 // receive reads until the socket is empty or `left` datagrams were read. A batch that is not full means that it is empty,
