@@ -31,7 +31,7 @@ func TestSceneTier(t *testing.T) {
 	for _, want := range []string{
 		`Database writes .* ms  db-1`, `DNS over UDP .* dns-1 dns-2`, `TLS .* shop.* ms  shop`, `TLS .* blog.* ms  blog`,
 		`HTTP, .* web-1 web-2`, `Primary dies.* db-1.*, then db-2`, `An HTTP server dies .*, then web-2`,
-		`A DNS server dies .*, then dns-2`, `Node lb-3 .*, then db-2`, `The owner .*, then lb-\d.*`,
+		`A DNS server dies +\d+ +0 .*, then dns-2`, `Node lb-3 .*, then db-2`, `The owner .*, then lb-\d.*`,
 	} {
 		if !regexp.MustCompile(`(?m)^` + want + `$`).Match(out) {
 			t.Errorf("no line matches %s:\n%s", want, out)
