@@ -2,6 +2,7 @@ package server
 
 import (
 	"cmp"
+	"crypto/md5"
 	"crypto/tls"
 	"encoding/binary"
 	"fmt"
@@ -11,6 +12,7 @@ import (
 	"net/http/httptest"
 	"net/netip"
 	"os"
+	"path/filepath"
 	"reflect"
 	"regexp"
 	"slices"
@@ -106,6 +108,15 @@ func TestDocumentedCheckTypes(t *testing.T) {
 	mongoHeader, _ := binary.Append(nil, binary.LittleEndian, []uint32{38, 0, 0, 2013, 0})
 	web, _ := serveHealth(t, nil)
 	echo := weirtest.Serve(t, weirtest.Echo).Addr
+	secretFile := filepath.Join(t.TempDir(), "secret")
+	if err := os.WriteFile(secretFile, []byte("shared\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	radiusResponse := func(request []byte) []byte {
+		header := []byte{2, request[1], 0, 20}
+		sum := md5.Sum(slices.Concat(header, request[4:20], []byte("shared")))
+		return append(header, sum[:]...)
+	}
 	healthy := map[string]struct{ server, keys string }{
 		"http":     {web, "expect: ready"},
 		"grpc":     {web, "service: orders"},
@@ -116,6 +127,11 @@ func TestDocumentedCheckTypes(t *testing.T) {
 		"dns UDP":  {datagrams(dnsResponse(2)), "name: a.test"},
 		"dns":      {weirtest.Serve(t, respondWith(dnsResponse(4))).Addr, "name: a.test"},
 		"tftp":     {datagrams(func([]byte) []byte { return []byte{0, 3, 0, 1} }), "path: boot"},
+		"radius":   {datagrams(radiusResponse), "passwordFile: " + secretFile},
+		"ntp":      {datagrams(func(d []byte) []byte { return slices.Concat([]byte{0x24, 2, 23: 0}, d[40:], d[32:]) }), ""},
+		"stun":     {datagrams(func(d []byte) []byte { return append([]byte{1}, d[1:]...) }), ""},
+		"sip":      {datagrams(func(d []byte) []byte { return append([]byte("SIP/2.0 200 OK\r\n"), d...) }), ""},
+		"ping":     {echo, ""},
 		"postgres": {always("R\x00\x00\x00\x08\x00\x00\x00\x03"), ""},
 		"mysql":    {weirtest.Serve(t, weirtest.Greet("\x03\x00\x00\x00\xff\x10\x04")).Addr, ""},
 		"redis":    {always("+PONG\r\n"), ""},
@@ -123,8 +139,10 @@ func TestDocumentedCheckTypes(t *testing.T) {
 		"command":  {echo, "command: [ sh, -c, 'test 127.0.0.1:$WEIR_SERVER_PORT = " + echo + "' ]"},
 	}
 	closes := weirtest.Serve(t, func(net.Conn) {}).Addr
+	refused := weirtest.RefusedUDP(t)
 	unhealthy := map[string]string{
-		"udp UDP": weirtest.RefusedUDP(t), "dns UDP": weirtest.RefusedUDP(t),
+		"udp UDP": refused, "dns UDP": refused, "radius UDP": refused, "ntp UDP": refused, "stun UDP": refused,
+		"sip UDP":  refused,
 		"tftp UDP": datagrams(func([]byte) []byte { return []byte{0, 5, 0, 1} }),
 	}
 
@@ -149,6 +167,10 @@ func TestDocumentedCheckTypes(t *testing.T) {
 					if _, err := config.Parse("weir.yaml", []byte(text(good.server))); !strings.Contains(fmt.Sprint(err), "does not fit") {
 						t.Errorf("got %v, want an error that the type does not fit", err)
 					}
+					return
+				}
+				if checkType == "ping" { // its result depends on privileges; TestRecipeSyslog checks both results
+					start(t, text(good.server))
 					return
 				}
 				start(t, text(good.server)).expectProbe("")
