@@ -91,6 +91,7 @@ type flowEntry struct {
 	generation    int  // the last dump that included the flow
 	timedOut      bool // Unanswered has been called
 	tcp           bool
+	established   bool // when it was first seen, as is a connection that has moved here
 }
 
 func newFlowTable() *flowTable {
@@ -180,6 +181,7 @@ func (t *flowTable) add(key flowKey, f *flow, now time.Time, adopted bool) *flow
 	e := freelist.Pop(&t.free)
 	*e = flowEntry{counters: a, client: f.client, local: f.local, start: f.start, generation: t.generation}
 	e.tcp = f.protocol == unix.IPPROTO_TCP
+	e.established = f.state > synReceived && f.state < timeWait
 	if !f.masqueraded() {
 		e.server = f.server
 	}
@@ -222,6 +224,8 @@ func (t *flowTable) reason(e *flowEntry, f *flow, now time.Time) EndReason {
 	at, announced := t.deleted[f.mark&numberMask]
 	wasDeleted := announced && (e.start <= at.UnixNano() || now.Sub(at) < time.Second)
 	switch {
+	case e.tcp && f.state == 0 && !e.established && f.status&statusSeenReply == 0 && f.out.Packets > 0:
+		return Refused // Linux 5.10 omits the state from the last event; only a reset does not count as a reply
 	case f.protocol != unix.IPPROTO_TCP || f.state > synReceived && f.state < timeWait || f.state == 0:
 		if wasDeleted {
 			return Deleted
@@ -229,7 +233,7 @@ func (t *flowTable) reason(e *flowEntry, f *flow, now time.Time) EndReason {
 		return Idle
 	case f.state == timeWait:
 		return Finished
-	case f.state == closed && f.status&statusAssured != 0:
+	case f.state == closed && (e.established || f.status&statusAssured != 0):
 		return Reset
 	case f.state == closed && f.in.Packets > 1 && f.out.Packets == 0:
 		return Abandoned // the client sent the reset, as it does if the server still has its port in TIME_WAIT

@@ -56,6 +56,14 @@ func TestFlowTable(t *testing.T) {
 			l.handle(eventNew, with(synSent, 0, 0, 0), at)
 			l.handle(eventDestroy, with(closed, 0, 100, 100), at)
 		}, []string{"begin false", "end 1", "pass 100 100", record + " 0s 100 100"}},
+		{"a refused one on Linux 5.10", func(l *flowTable) {
+			l.handle(eventNew, with(synSent, 0, 0, 0), at)
+			l.handle(eventDestroy, with(0, 0, 100, 100), at)
+		}, []string{"begin false", "end 1", "pass 100 100", record + " 0s 100 100"}},
+		{"a packet of a connection that the server does not know", func(l *flowTable) {
+			l.handle(eventNew, with(established, 0, 0, 0), at)
+			l.handle(eventDestroy, with(closed, 0, 100, 100), at)
+		}, []string{"begin false", "end 4", "pass 100 100", record + " 0s 100 100"}},
 		{"a handshake that the client resets", func(l *flowTable) {
 			l.handle(eventNew, with(synSent, 0, 0, 0), at)
 			l.handle(eventDestroy, with(closed, 0, 200, 0), at)
