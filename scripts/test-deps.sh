@@ -42,6 +42,11 @@ bird2	bird
 wrk	wrk
 dnsperf	dnsperf
 sip-tester	sipp
+kamailio	kamailio
+coturn	turnserver
+freeradius	freeradius
+freeradius-utils	radclient
+dnsdist	dnsdist
 iperf3	iperf3
 curl	curl
 fonts-dejavu-core	/usr/share/fonts/truetype/dejavu/DejaVuSans.ttf
@@ -117,6 +122,9 @@ jars=/opt/weir-test-deps-zookeeper
 # Installing CrowdSec's package would register this machine with CrowdSec's central API.
 crowdsec=/opt/weir-test-deps-crowdsec
 
+# Installing chrony would replace this machine's time service.
+chrony=/opt/weir-test-deps-chrony
+
 # unpack DIRECTORY PACKAGES extracts packages without running their scripts.
 unpack() {
 	[ ! -e "$1" ] || return 0
@@ -134,12 +142,12 @@ unpack() {
 
 packages=$(missing | tr '\n' ' ')
 packages=${packages% }
-if [ -z "$packages" ] && [ -e "$jars" ] && [ -e "$crowdsec" ]; then
+if [ -z "$packages" ] && [ -e "$jars" ] && [ -e "$crowdsec" ] && [ -e "$chrony" ]; then
 	echo "test-deps: everything is installed"
 	exit 0
 fi
 if [ "$(id -u)" -ne 0 ] || ! command -v apt-get >/dev/null 2>&1; then
-	echo "test-deps: missing: ${packages:-ZooKeeper in $jars or CrowdSec in $crowdsec}" >&2
+	echo "test-deps: missing: ${packages:-ZooKeeper in $jars, CrowdSec in $crowdsec or chrony in $chrony}" >&2
 	echo "test-deps: run as root on Debian: apt-get install --no-install-recommends $packages" >&2
 	exit 1
 fi
@@ -148,13 +156,14 @@ fi
 exec 9>/run/lock/weir-test-deps
 flock 9
 
-echo "test-deps: installing: ${packages:-ZooKeeper, CrowdSec}"
+echo "test-deps: installing: ${packages:-ZooKeeper, CrowdSec, chrony}"
 forbid_services
 export DEBIAN_FRONTEND=noninteractive
 apt-get update -qq
 {
 	unpack "$jars" "$zookeeper"
 	unpack "$crowdsec" crowdsec
+	unpack "$chrony" chrony
 } &
 # Unquoted: a list of package names.
 # shellcheck disable=SC2086
@@ -166,4 +175,4 @@ if [ -n "$left" ]; then
 	echo "test-deps: still missing after the installation: $left" >&2
 	exit 1
 fi
-echo "test-deps: installed: ${packages:-ZooKeeper, CrowdSec}"
+echo "test-deps: installed: ${packages:-ZooKeeper, CrowdSec, chrony}"
