@@ -72,7 +72,8 @@ func writeServerUp(w *metricWriter, s *snapshot) {
 // traefikRequestFamilies returns the metrics of the requests of one kind of object.
 func traefikRequestFamilies(kind string, list func(*TraefikMetrics) []TraefikSeries) []family {
 	with := func(o *TraefikSeries, pairs ...string) labels {
-		if pairs = append(pairs, kind, o.Name); kind == "router" {
+		pairs = append(pairs, kind, o.Name)
+		if kind == "router" {
 			pairs = append(pairs, "service", o.Service)
 		}
 		all := labelsOf(pairs...)

@@ -187,7 +187,8 @@ func appendAudit(path string, e auditEntry) error {
 		return err
 	}
 	_, err = f.Write(append(line, '\n'))
-	if closed := f.Close(); err == nil {
+	closed := f.Close()
+	if err == nil {
 		err = closed
 	}
 	return err

@@ -157,7 +157,8 @@ func (l *limited) victim(now time.Time) *limitedConn {
 				idle = c
 			}
 		case c.activity == servingQuery:
-			if queries++; query == nil || c.since.Before(query.since) {
+			queries++
+			if query == nil || c.since.Before(query.since) {
 				query = c
 			}
 		}
@@ -171,7 +172,8 @@ func (l *limited) victim(now time.Time) *limitedConn {
 // Close implements net.Listener.
 func (l *limited) Close() error {
 	l.mu.Lock()
-	if l.closed = true; l.spare != nil {
+	l.closed = true
+	if l.spare != nil {
 		_ = l.spare.Close()
 		l.spare = nil
 	}
@@ -209,7 +211,8 @@ func (c *limitedConn) setActivity(a activity, now time.Time) {
 // Close implements net.Conn.
 func (c *limitedConn) Close() error {
 	err := c.Conn.Close()
-	if l := c.listener; !c.closed.Swap(true) {
+	l := c.listener
+	if !c.closed.Swap(true) {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		l.conns = slices.DeleteFunc(l.conns, func(other *limitedConn) bool { return other == c })

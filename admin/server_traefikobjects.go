@@ -94,7 +94,8 @@ func (t *traefikObjects) indexRouters(state *State, only string) {
 			use(r.Name, r.Service)
 		case t.kind == "middlewares":
 			for _, name := range r.Middlewares {
-				if t.provide(name); isProvided(r.Name) {
+				t.provide(name)
+				if isProvided(r.Name) {
 					use(r.Name, name)
 				}
 			}
@@ -271,7 +272,8 @@ func (t *traefikObjects) serverStatus(service traefikObject, backends []*Backend
 	}
 	status := make(map[string]string)
 	for _, b := range backends {
-		if address := prefix + b.writtenAs(); b.Health != "down" {
+		address := prefix + b.writtenAs()
+		if b.Health != "down" {
 			status[address] = "UP"
 		} else if status[address] == "" { // a name may have several addresses
 			status[address] = "DOWN"

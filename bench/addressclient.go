@@ -82,7 +82,8 @@ func outageOf(all []addressRequest) (o addressOutage) {
 		o.requests++
 		switch {
 		case r.Failed:
-			if o.failed++; since.IsZero() {
+			o.failed++
+			if since.IsZero() {
 				since = r.At
 			}
 			o.took = max(o.took, r.At.Sub(since))

@@ -244,7 +244,8 @@ func (s *addressScene) suffer(f addressFault) (o addressOutage, err error) {
 		}
 		healed := time.Now()
 		for time.Since(healed) < 1500*time.Millisecond {
-			if time.Sleep(lookAtAddresses); len(s.owners()) > 1 {
+			time.Sleep(lookAtAddresses)
+			if len(s.owners()) > 1 {
 				o.twice = time.Since(healed)
 			}
 		}

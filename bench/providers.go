@@ -128,7 +128,8 @@ func measureProvider(ctx context.Context, o providersOptions, port int, labels b
 	if r.idle, r.memory, err = usedCPU(ctx, p.PID, o.rest); err != nil {
 		return r, err
 	}
-	if r.restarting = "-"; labels {
+	r.restarting = "-"
+	if labels {
 		restarting, end := context.WithCancel(ctx)
 		defer end()
 		go daemon.restart(restarting, time.Second)

@@ -269,11 +269,13 @@ func (l *restartLoad) run(ctx context.Context) {
 			err := l.ask()
 			l.mu.Lock()
 			defer l.mu.Unlock()
-			if l.requests++; err == nil {
+			l.requests++
+			if err == nil {
 				l.longest = max(l.longest, time.Since(began))
 				return
 			}
-			if l.errors++; l.example == nil {
+			l.errors++
+			if l.example == nil {
 				l.example = err
 			}
 		})

@@ -67,7 +67,8 @@ type sample struct {
 }
 
 func (r *row) record(s sample, err error) {
-	if r.Samples = append(r.Samples, s); err != nil {
+	r.Samples = append(r.Samples, s)
+	if err != nil {
 		r.Failed, r.Samples = err.Error(), nil
 	}
 }

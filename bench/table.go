@@ -106,7 +106,8 @@ func baselineTable(outcomes []*outcome) [][]string {
 	tail := func(s sample) float64 { return float64(s.P999) }
 	for _, o := range outcomes {
 		base := o.row(baselineName)
-		if add(o.Name, o.ratioTo(base)); o.Offered > 0 {
+		add(o.Name, o.ratioTo(base))
+		if o.Offered > 0 {
 			add(o.Name+" p99.9", compare(o.row(weirName).values(tail), base.values(tail)))
 		}
 	}

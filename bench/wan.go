@@ -170,7 +170,8 @@ func measureWAN(ctx context.Context, o wanOptions, scenes []*wanScene, progress 
 					rate, err := s.measure(ctx, row, uint64(round), o.limit)
 					<-busy
 					mutex.Lock()
-					if cell := (wanCell{row, s.name}); err == nil {
+					cell := (wanCell{row, s.name})
+					if err == nil {
 						rates[cell] = append(rates[cell], rate/1e6)
 						fmt.Fprintf(progress, "%s, %s: %.2f MB/s\n", row, s.name, rate/1e6)
 					} else {
@@ -203,7 +204,8 @@ func (r wanRates) print(out io.Writer, rows []wanRow, balancers []string) {
 		var medians []float64
 		for _, name := range balancers {
 			rate := median(r[wanCell{row, name}])
-			if medians = append(medians, rate); rate > 0 {
+			medians = append(medians, rate)
+			if rate > 0 {
 				fmt.Fprintf(out, " %.2f |", rate)
 			} else {
 				fmt.Fprint(out, " - |")
@@ -215,7 +217,8 @@ func (r wanRates) print(out io.Writer, rows []wanRow, balancers []string) {
 			continue
 		}
 		format := " %.2f |\n"
-		if compared++; medians[0]/best < wanTarget {
+		compared++
+		if medians[0]/best < wanTarget {
 			missed++
 			format = " **%.2f** |\n"
 		}

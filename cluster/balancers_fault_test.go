@@ -67,7 +67,8 @@ func TestMostBalancersFail(t *testing.T) {
 					var last time.Duration
 					for _, k := range s.backends[:3] {
 						took, ok := s.reactionTime(k, failed, Down)
-						if last = max(last, took); !ok {
+						last = max(last, took)
+						if !ok {
 							t.Errorf("%s is not down everywhere", k.name)
 						}
 					}

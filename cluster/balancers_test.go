@@ -232,7 +232,8 @@ func (s *balancerCluster) boot(name string, spec uint64, change func(*NodeOption
 		join = append(join, addr.String())
 	}
 	b.node = s.start(name, func(o *NodeOptions) {
-		if o.Watch = b.onUpdate; change != nil {
+		o.Watch = b.onUpdate
+		if change != nil {
 			change(o)
 		}
 	}, join...)

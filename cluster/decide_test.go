@@ -443,7 +443,8 @@ func TestFlappingIsBounded(t *testing.T) {
 					n++
 				}
 			}
-			if worst = max(worst, n); n > maxChangesPerMinute {
+			worst = max(worst, n)
+			if n > maxChangesPerMinute {
 				t.Fatalf("%d changes within a minute", n)
 			}
 		}

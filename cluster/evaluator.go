@@ -154,7 +154,8 @@ func (e *HealthEvaluator) SetPool(pool string, o Options, backends []ProbedBacke
 	for _, s := range known {
 		e.withdraw(s)
 	}
-	if delete(e.pools, pool); len(p.backends) > 0 {
+	delete(e.pools, pool)
+	if len(p.backends) > 0 {
 		e.pools[pool] = p
 	}
 }

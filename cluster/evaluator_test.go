@@ -199,7 +199,8 @@ func TestEvaluateBackendUnknownToProbers(t *testing.T) {
 	id, _, _ := h.keys["a"].backend()
 	members := []string{"A", "B", "C", "D", "E", "F", "G"}
 	probers := Probers(id, members, DefaultProbers)
-	if h.self = "A"; probers[0] == "A" || probers[1] == "A" || probers[2] == "A" {
+	h.self = "A"
+	if probers[0] == "A" || probers[1] == "A" || probers[2] == "A" {
 		h.self = "B"
 	}
 	if r, _ := h.evaluate("a", members...); !r.Duty.On {
@@ -219,7 +220,8 @@ func unassignedEvaluator() (h *testEvaluator, members, probers []string) {
 	members = []string{"A", "B", "C", "D", "E", "F"}
 	probers = Probers(id, members, DefaultProbers)
 	for _, name := range members {
-		if h.self = name; name != probers[0] && name != probers[1] && name != probers[2] {
+		h.self = name
+		if name != probers[0] && name != probers[1] && name != probers[2] {
 			break
 		}
 	}

@@ -66,7 +66,8 @@ func (c *OperatorOrders) Issue(n OperatorOrder, now time.Time) (OperatorOrder, e
 	if !ok && len(c.latest) >= MaxOrders {
 		return OperatorOrder{}, fmt.Errorf("%w: at most %d, those cancelled within the last 30 days included", ErrTooMany, MaxOrders)
 	}
-	if n.Over = c.seen; old.Stamp.ahead(now) {
+	n.Over = c.seen
+	if old.Stamp.ahead(now) {
 		n.Over = max(n.Over, now.UnixMilli())
 	}
 	n.Stamp = old.Stamp.next(c.self, now)

@@ -130,7 +130,8 @@ func TestRestartedMember(t *testing.T) {
 				a.Leave("b", after(time.Second))
 				a.Join("b", tt.boot)
 			}
-			if joining := b.Join("a", 0); tt.asks {
+			joining := b.Join("a", 0)
+			if tt.asks {
 				exchange(t, b, a, after(time.Second), joining...)
 			}
 			want := map[Key]string{}
@@ -350,7 +351,8 @@ func TestMembersAreBounded(t *testing.T) {
 	if out := r.Join("lb-00", 9); out != nil {
 		t.Errorf("joining itself sends %v", out)
 	}
-	if r.Leave("lb-00", start); !slices.Contains(r.Members().Names(), "lb-00") {
+	r.Leave("lb-00", start)
+	if !slices.Contains(r.Members().Names(), "lb-00") {
 		t.Error("it has left itself")
 	}
 }

@@ -186,7 +186,8 @@ func (s *sim) gossip(n *simNode, packet []byte, times int) {
 	for range min(3, len(members)-1) {
 		s.datagram(n, members[s.r.IntN(len(members))], packet)
 	}
-	if replica := n.replica; times > 1 {
+	replica := n.replica
+	if times > 1 {
 		s.after(100*time.Millisecond, func() {
 			if n.up && n.replica == replica {
 				s.gossip(n, packet, times-1)

@@ -57,7 +57,8 @@ func (k *stateSaver) read(log *slog.Logger, now time.Time) Saved {
 		return saved
 	}
 	renamed, failed := statefile.SetAside(k.path, now)
-	if k.lost, k.unusable = true, failed != nil; failed != nil {
+	k.lost, k.unusable = true, failed != nil
+	if failed != nil {
 		renamed = k.path
 	}
 	log.Error("cluster: cannot use the state file; this node gets operator orders, keys and peers from the other nodes. "+

@@ -70,7 +70,8 @@ func (o *ACMEOnDemand) check(c *checker, at string) {
 		c.fail(at, "allows no name", "write names, or the url of a server that knows them")
 	}
 	for i, name := range o.Names {
-		if o.Names[i] = strings.ToLower(name); !isCertificateName(name) {
+		o.Names[i] = strings.ToLower(name)
+		if !isCertificateName(name) {
 			c.failf(fmt.Sprintf("%s.names[%d]", at, i), "%q is not a name for a certificate", abbreviated(name))
 		}
 	}
@@ -182,7 +183,8 @@ func checkCertificatesResolvers(c *checker) {
 	}
 	for _, name := range sortedKeys(c.cfg.TLS.Stores) {
 		if g, at := c.cfg.TLS.Stores[name].DefaultGeneratedCert, "tls.stores."+name+".defaultGeneratedCert"; g != nil {
-			if g.Domain.check(c, at+".domain"); len(g.Domain.Names()) == 0 {
+			g.Domain.check(c, at+".domain")
+			if len(g.Domain.Names()) == 0 {
 				c.fail(at+".domain", "has no name", "write main")
 			}
 			checkResolverName(c, at+".resolver", &g.Resolver)

@@ -30,7 +30,8 @@ func TestFilesNameObjectsOfProviders(t *testing.T) {
 	cfg := mustParse(t, "weir.yaml", namesDocker)
 	var waits []string
 	for _, m := range cfg.Missing() {
-		if waits = append(waits, m.Path); m.Provider != "docker" || m.Line == 0 || !strings.Contains(m.Message, "waits for docker") {
+		waits = append(waits, m.Path)
+		if m.Provider != "docker" || m.Line == 0 || !strings.Contains(m.Message, "waits for docker") {
 			t.Errorf("%+v", m)
 		}
 	}

@@ -132,7 +132,8 @@ func newListeners(entryPoints map[string]*EntryPoint) *listeners {
 			key := listenAddr{network, l.Addr}
 			x.ports[key] = append(x.ports[key], portRange{l.First, l.Last, name})
 		}
-		if add(l.Network); e.HTTP3 != nil {
+		add(l.Network)
+		if e.HTTP3 != nil {
 			add("udp")
 		}
 	}

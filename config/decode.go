@@ -213,7 +213,8 @@ func (d *decoder) emptyRestriction(p tree.Path, e tree.Entry, v reflect.Value) {
 	restricts := e.Key == "middlewares" && v.Kind() == reflect.Slice || e.Key == "options" && v.Kind() == reflect.String ||
 		e.Key == "authResponseHeadersRegex" ||
 		e.Key == entryPoints && strings.HasSuffix(p.Shape, ".routers.*.entryPoints") && e.Value.Kind == tree.Text
-	if at := e.ProblemPos(); restricts && v.Len() == 0 {
+	at := e.ProblemPos()
+	if restricts && v.Len() == 0 {
 		d.warnings = append(d.warnings, at.Problem(p.Text, "is empty, so it restricts nothing", hint))
 	}
 }
@@ -392,7 +393,8 @@ func (d *decoder) brokenAt(at string) bool {
 // the same order on every run.
 func sortedKeys[V any](m map[string]V) []string {
 	keys := slices.AppendSeq(make([]string, 0, len(m)), maps.Keys(m))
-	if slices.Sort(keys); len(keys) == 0 {
+	slices.Sort(keys)
+	if len(keys) == 0 {
 		return nil
 	}
 	return keys

@@ -89,7 +89,8 @@ func (d *dumper) objects(n *yaml.Node) iter.Seq2[string, *yaml.Node] {
 	return func(yield func(string, *yaml.Node) bool) {
 		before := d.used
 		for _, name := range names {
-			if d.used = before; !yield(name, d.member(objects, name)) {
+			d.used = before
+			if !yield(name, d.member(objects, name)) {
 				return
 			}
 		}
@@ -104,7 +105,8 @@ func dumpedNames(m reflect.Value) []string {
 	}
 	names, key := make([]string, 0, m.Len()), reflect.New(m.Type().Key()).Elem()
 	for entries := m.MapRange(); entries.Next(); {
-		if key.SetIterKey(entries); !isNamed(m.Type()) || !objectid.HasProvider(key.String()) {
+		key.SetIterKey(entries)
+		if !isNamed(m.Type()) || !objectid.HasProvider(key.String()) {
 			names = append(names, key.String())
 		}
 	}
@@ -286,8 +288,11 @@ func (d *dumper) yamlStruct(v reflect.Value) *yaml.Node {
 		if d.deferred != nil && holdsObjects(v.Type(), f) {
 			inner = d.node(yaml.MappingNode, "", "")
 			d.deferred[inner] = value
-		} else if inner = d.yamlOf(value); d.hides {
-			f.secret.hide(inner)
+		} else {
+			inner = d.yamlOf(value)
+			if d.hides {
+				f.secret.hide(inner)
+			}
 		}
 		n.Content = append(n.Content, d.text(f.key), inner)
 	}

@@ -153,7 +153,8 @@ func (w *jsonWriter) value(n *yaml.Node, depth int) {
 	case w.dumper.isDeferred(n):
 		w.write("{")
 		for name, object := range w.dumper.objects(n) {
-			if member(name, object); w.failed {
+			member(name, object)
+			if w.failed {
 				break
 			}
 		}

@@ -39,14 +39,15 @@ func (e *EntryPoint) checkNetwork(c *checker, at, network string) {
 		if e.UDP != nil {
 			c.failf(at+".udp", "only for an address that ends in /udp")
 		}
-		if t := &e.Transport; c.cfg.Written(at+".transport.idleTimeout") && !c.cfg.Written(at+".transport.respondingTimeouts.streamIdleTimeout") {
+		t := &e.Transport
+		if c.cfg.Written(at+".transport.idleTimeout") && !c.cfg.Written(at+".transport.respondingTimeouts.streamIdleTimeout") {
 			t.RespondingTimeouts.StreamIdleTimeout = t.IdleTimeout
 		}
 		timeouts := at + ".transport.respondingTimeouts."
 		if c.cfg.Written(timeouts+"readTimeout") && !c.cfg.Written(timeouts+"sendTimeout") && !c.cfg.likeTraefik() {
 			e.Transport.RespondingTimeouts.SendTimeout = e.Transport.RespondingTimeouts.ReadTimeout
 		}
-		if t := &e.Transport; t.RespondingTimeouts.ReadTimeout > 0 && !c.cfg.Written(at+".transport.sniffTimeout") {
+		if t.RespondingTimeouts.ReadTimeout > 0 && !c.cfg.Written(at+".transport.sniffTimeout") {
 			t.SniffTimeout = min(t.SniffTimeout, t.RespondingTimeouts.ReadTimeout)
 		}
 		return

@@ -55,7 +55,8 @@ http:
 			text = strings.Replace(text, " "+place, "", 1)
 		}
 		_, err := Parse("weir.yaml", []byte(text))
-		if got := ""; err != nil {
+		got := ""
+		if err != nil {
 			got = err.Error()
 			if tt.want == "" || !strings.Contains(got, tt.want) {
 				t.Errorf("%s: %s", tt.text, got)

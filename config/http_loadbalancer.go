@@ -131,7 +131,8 @@ func (l *HTTPLoadBalancer) checkScheme(c *checker, at string) {
 			continue // reported there
 		}
 		if u.scheme == "unix" {
-			if u.scheme = "http"; l.Scheme == "h2c" {
+			u.scheme = "http"
+			if l.Scheme == "h2c" {
 				u.scheme = "h2c"
 			}
 		}

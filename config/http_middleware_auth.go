@@ -17,7 +17,8 @@ type AnyOf struct {
 const maxAlternatives = 16
 
 func (a *AnyOf) check(c *checker, at string) {
-	if at += ".middlewares"; len(a.Middlewares) > maxAlternatives {
+	at += ".middlewares"
+	if len(a.Middlewares) > maxAlternatives {
 		c.failf(at, "has more than %d middlewares", maxAlternatives)
 	}
 	all := c.cfg.HTTP.Middlewares

@@ -115,7 +115,8 @@ func (b *CrowdSec) check(c *checker, at string) {
 		checkCrowdSecEndpoint(c, at, b.URL, b.TLS)
 	}
 	if a := b.AppSec; a != nil {
-		if checkCrowdSecEndpoint(c, at+".appSec", a.URL, a.TLS); !hasKey && a.Key == "" && a.KeyFile == "" {
+		checkCrowdSecEndpoint(c, at+".appSec", a.URL, a.TLS)
+		if !hasKey && a.Key == "" && a.KeyFile == "" {
 			c.fail(at+".appSec.key", "missing", "create a key with: cscli bouncers add weir")
 		}
 	}
@@ -125,7 +126,8 @@ func (b *CrowdSec) check(c *checker, at string) {
 }
 
 func checkCrowdSecEndpoint(c *checker, at, url string, t *ForwardAuthTLS) {
-	if c.webURL(at+".url", url); t != nil {
+	c.webURL(at+".url", url)
+	if t != nil {
 		c.clientTLS(at+".tls", t.CA, t.Cert, t.Key)
 	}
 }
@@ -216,7 +218,8 @@ func (g *GeoBlock) check(c *checker, at string) {
 	checkCountries(c, at+".allowedCountries", g.AllowedCountries)
 	checkCountries(c, at+".deniedCountries", g.DeniedCountries)
 	if l := g.Lookup; l != nil {
-		if c.webURL(at+".lookup.url", strings.ReplaceAll(l.URL, "{ip}", "ip")); !strings.Contains(l.URL, "{ip}") {
+		c.webURL(at+".lookup.url", strings.ReplaceAll(l.URL, "{ip}", "ip"))
+		if !strings.Contains(l.URL, "{ip}") {
 			c.fail(at+".lookup.url", "lacks the placeholder {ip}", "")
 		}
 	}

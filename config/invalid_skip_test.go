@@ -72,7 +72,8 @@ tls: { options: { strict: { clientAuth: { caFiles: [], clientAuthType: RequireAn
 		}
 	}
 	want := []string{"http.middlewares.login", "http.routers.gone", "http.routers.open", "http.routers.typo", "http.services.broken", "tcp.middlewares.near", "tls.options.strict", "udp.services.dns"}
-	if slices.Sort(left); !slices.Equal(left, want) {
+	slices.Sort(left)
+	if !slices.Equal(left, want) {
 		t.Errorf("left out: %v\nwant      %v", left, want)
 	}
 }

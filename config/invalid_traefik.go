@@ -40,7 +40,8 @@ func describeKey(f field) *traefik.Schema {
 	switch {
 	case t == rawType || f.lone:
 	case t == durationType:
-		if s.Kind = traefik.Duration; s.Min == nil {
+		s.Kind = traefik.Duration
+		if s.Min == nil {
 			s.Min = new(int64)
 		}
 		if s.Max == nil {

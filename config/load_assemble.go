@@ -47,7 +47,8 @@ func (a assembly) assemble() (*Config, error) {
 
 // decode is assemble for a tree in the long form.
 func (a assembly) decode() (*Config, error) {
-	if a.relax(); !a.skips() && !traefik.Selected(a.root) {
+	a.relax()
+	if !a.skips() && !traefik.Selected(a.root) {
 		cfg, problems := a.once(a.root, false)
 		return cfg, asError(problems)
 	}
@@ -63,7 +64,8 @@ func (a assembly) decode() (*Config, error) {
 		}
 		a.root = a.packed.Unpack()
 		all := byPosition(problems) // not limited to maxProblems, because each round decodes the whole tree
-		if hideValues(all); !a.disable(all) && !a.leaveOut(all) {
+		hideValues(all)
+		if !a.disable(all) && !a.leaveOut(all) {
 			return nil, asError(problems)
 		}
 	}
@@ -129,7 +131,8 @@ func constructWith(root *tree.Node, warnings Problems, override func(*Config, *d
 			return providedNames(root, files.Unpack())
 		})
 	}
-	if validate(cfg, d); len(d.problems) > 0 {
+	validate(cfg, d)
+	if len(d.problems) > 0 {
 		return nil, d.problems
 	}
 	return cfg, nil

@@ -42,7 +42,8 @@ func readSources(paths []string) (*sources, Problems) {
 // extend adds the files that the configuration itself names.
 func (s *sources) extend(named *providedPath) Problems {
 	roots := append(slices.Clip(s.roots), named.path)
-	if s.named = named; findFiles(s.roots).Has(named.path) {
+	s.named = named
+	if findFiles(s.roots).Has(named.path) {
 		return nil
 	}
 	var problems Problems

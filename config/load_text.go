@@ -26,7 +26,8 @@ func LoadTexts(texts []Text) (*Config, error) {
 			continue
 		}
 		root, problems := docs.parse(t.File, t.Data)
-		if docs.problems = append(docs.problems, problems...); len(problems) == 0 {
+		docs.problems = append(docs.problems, problems...)
+		if len(problems) == 0 {
 			docs.add(root)
 		}
 	}

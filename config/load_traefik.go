@@ -151,7 +151,8 @@ func Import(file string, flags, environ []string) (text []byte, err error) {
 	case len(flags) > 0:
 		start.settings = settings
 	default:
-		if start.settings = traefik.ReadVariables(environ); start.IsEmpty() {
+		start.settings = traefik.ReadVariables(environ)
+		if start.IsEmpty() {
 			return fail("names neither a file nor flags, and no variable begins with TRAEFIK_", "")
 		}
 	}

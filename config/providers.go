@@ -53,7 +53,8 @@ func (p *Providers) check(c *checker) {
 
 func (p *Providers) checkPrecedence(c *checker) {
 	for i, name := range p.Precedence {
-		if at := fmt.Sprintf("providers.precedence[%d]", i); !slices.Contains(providerOrder, precedenceName(name)) {
+		at := fmt.Sprintf("providers.precedence[%d]", i)
+		if !slices.Contains(providerOrder, precedenceName(name)) {
 			c.fail(at, fmt.Sprintf("%q is not the name of a provider", abbreviated(name)), "there are "+strings.Join(providerOrder, ", "))
 		}
 	}

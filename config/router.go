@@ -131,7 +131,8 @@ func (c *checker) routerEntryPoints(router string, names *[]string, network stri
 			usable = append(usable, name) // keeps the positions for later problems
 		}
 	}
-	if *names = usable; len(usable) == 0 {
+	*names = usable
+	if len(usable) == 0 {
 		c.fail(first.Path, first.Message, first.Hint)
 	}
 }

@@ -89,7 +89,8 @@ func (u *UDP) checkRulesHaveFlows(c *checker, leaders map[string]string) {
 			continue
 		}
 		for _, e := range r.EntryPoints {
-			if addTo(&c.flowless, e, true); ruled[e] != "" {
+			addTo(&c.flowless, e, true)
+			if ruled[e] != "" {
 				c.fail(blamed("udp.routers."+name+".service", "udp.routers."+ruled[e]+".rule", "udp.services."+leader+".loadBalancer"),
 					fmt.Sprintf("udp.services.%s has no flows (affinity none), but udp.routers.%s has a rule at the same entrypoint, %s", leader, ruled[e], e),
 					"write affinity: source, or use another entrypoint")

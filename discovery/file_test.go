@@ -204,7 +204,8 @@ func TestCheck(t *testing.T) {
 			}
 			for i, s := range tt.steps {
 				told = nil
-				if p.remove("e.json"); s.content != "-" {
+				p.remove("e.json")
+				if s.content != "-" {
 					p.write("e.json", s.content)
 				}
 				again := f.check(time.Unix(2, 0))
@@ -331,7 +332,8 @@ func TestNoFailureEmptiesAFilesSet(t *testing.T) {
 		var h held
 		for range rapid.IntRange(1, 20).Draw(t, "steps") {
 			content := ""
-			if p.remove("e.json"); rapid.Bool().Draw(t, "there") {
+			p.remove("e.json")
+			if rapid.Bool().Draw(t, "there") {
 				content = anyContent().Draw(t, "content")
 				p.write("e.json", content)
 			}

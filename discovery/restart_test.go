@@ -52,7 +52,8 @@ func TestLookupThatPanicsKeepsTheEndpoints(t *testing.T) {
 			if len(u.Endpoints) != 1 {
 				t.Errorf("the endpoints are %v", u.Endpoints)
 			}
-			if got = append(got, u.Status.Outcome.String()); u.Status.Counters.OK == 2 {
+			got = append(got, u.Status.Outcome.String())
+			if u.Status.Counters.OK == 2 {
 				cancel()
 			}
 		})
@@ -81,7 +82,8 @@ func TestPollingSourcesRestartAfterAPanic(t *testing.T) {
 				defer cancel()
 				var got []Status
 				provider.Run(ctx, func(u Update) {
-					switch got = append(got, u.Status); len(got) {
+					got = append(got, u.Status)
+					switch len(got) {
 					case 1:
 						panic("broken source")
 					case 3:

@@ -246,7 +246,8 @@ func (c *Checker) Run(ctx context.Context) {
 	defer timer.Stop()
 	for {
 		next := earlier(due, extra)
-		if timer.Stop(); !next.IsZero() {
+		timer.Stop()
+		if !next.IsZero() {
 			timer.Reset(time.Until(next))
 		}
 		select {

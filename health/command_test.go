@@ -20,7 +20,8 @@ func TestCommandsAreLimited(t *testing.T) {
 	awaitSlot(t.Context(), tcpProber{})()
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
 	defer cancel()
-	if awaitSlot(ctx, commandProber{})(); ctx.Err() == nil {
+	awaitSlot(ctx, commandProber{})()
+	if ctx.Err() == nil {
 		t.Error("a command has exceeded the limit")
 	}
 }

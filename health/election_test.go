@@ -255,7 +255,8 @@ func TestTwoClaimants(t *testing.T) {
 		n.blind = "ab"
 		n.expect("")
 		s.servers["b"], n.blind = writable(), ""
-		if n.probe("a"); n.up() != "" {
+		n.probe("a")
+		if n.up() != "" {
 			t.Fatal("the former primary is up before the other server was probed")
 		}
 		n.expect("")

@@ -100,7 +100,8 @@ func TestSessionReaderThatPanicsEndsTheSession(t *testing.T) {
 	ended := make(chan struct{})
 	c.start(func() { close(ended) })
 	<-ended
-	if c.close(); !errors.Is(c.err, panics.Err) {
+	c.close()
+	if !errors.Is(c.err, panics.Err) {
 		t.Error(c.err)
 	}
 }

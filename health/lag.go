@@ -35,7 +35,8 @@ func (p *Peers) judgeLag(s *peer, maxLag time.Duration, now time.Time) error {
 		if !s.linked.IsZero() && (age == 0 || now.Sub(s.linked) < age) {
 			age = now.Sub(s.linked)
 		}
-		if s.behind = max(s.behind, age); maxLag > 0 && (age == 0 || age > maxLag) {
+		s.behind = max(s.behind, age)
+		if maxLag > 0 && (age == 0 || age > maxLag) {
 			return &RoleError{reason: "has no replication link to its primary, so it may be more than maxLag behind", Serves: true}
 		}
 	}

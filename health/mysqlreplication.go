@@ -51,7 +51,8 @@ func (p mysqlAccount) standing(d dialog) (standing, error) {
 		st.replicates, st.multiPrimary = true, true
 	}
 
-	switch a, err = mysqlChannels(d, mariaDB); {
+	a, err = mysqlChannels(d, mariaDB)
+	switch {
 	case err != nil:
 		return st, err
 	case a.refusal == nil:

@@ -115,7 +115,8 @@ func (p *Peers) removeFollower(addr netip.AddrPort, f *follower) func() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if s := p.servers[addr]; s != nil && s.follower == f {
-		if s.follower = nil; !s.kept {
+		s.follower = nil
+		if !s.kept {
 			delete(p.servers, addr)
 		}
 		if !s.kept && s.claims {
@@ -214,7 +215,8 @@ func (p *Peers) setRecord(r PrimaryRecord) {
 	if r.primary() != old.primary() {
 		p.written, p.formerHistory = nil, 0 // the former primary may have written what this one never received
 		if s := p.servers[old.primary()]; s != nil && s.follower != nil && (!s.answered || s.role == Primary && !s.everywhere) {
-			if s.deposed = true; s.interrupt != nil {
+			s.deposed = true
+			if s.interrupt != nil {
 				s.interrupt()
 			}
 			s.probeSoon()
@@ -240,7 +242,8 @@ func (p *Peers) begin(addr netip.AddrPort, interrupt context.CancelFunc) (notBef
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := p.peer(addr)
-	if s.interrupt = interrupt; s.deposed {
+	s.interrupt = interrupt
+	if s.deposed {
 		interrupt()
 	}
 	return p.changed

@@ -334,7 +334,8 @@ func postgresRow(body []byte) ([]string, error) {
 			return nil, wrong
 		}
 		n := int32(binary.BigEndian.Uint32(body))
-		if body = body[4:]; n < 0 {
+		body = body[4:]
+		if n < 0 {
 			continue
 		}
 		if int64(n) > int64(len(body)) {

@@ -142,7 +142,8 @@ func TestRedisRoles(t *testing.T) {
 	for _, tt := range []struct{ master, password, want string }{{"orders", "quiet", ""}, {"byname", "quiet", ""}, {"nobody", "quiet", "No such master"}, {"orders", "loud", "WRONGPASS"}} {
 		s := Sentinel{Master: tt.master, Servers: []string{sentinel.Addr}, User: "observer", Password: tt.password}
 		a, err := s.ask(t.Context(), sentinel.Addr)
-		if check(t, err, tt.want); err == nil && !slices.Contains(a.addrs, netip.MustParseAddrPort(first.Addr)) {
+		check(t, err, tt.want)
+		if err == nil && !slices.Contains(a.addrs, netip.MustParseAddrPort(first.Addr)) {
 			t.Errorf("the master of %s is at %v", tt.master, a.addrs)
 		}
 	}

@@ -157,7 +157,8 @@ func (s *session) standing(ctx context.Context, notBefore time.Time) (standing, 
 	case ctx.Err() != nil:
 		s.at = time.Time{} // it may have ended for a reason of the caller's
 	case s.err == nil:
-		if s.bye = nil; before.role != s.last.role {
+		s.bye = nil
+		if before.role != s.last.role {
 			s.changed()
 		}
 	}

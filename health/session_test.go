@@ -25,7 +25,8 @@ type pipeLogin struct {
 func (l *pipeLogin) same(other login) bool { return other == login(l) }
 
 func (l *pipeLogin) connect(ctx context.Context, _ netip.AddrPort) (*conversation, error) {
-	if l.logins.Add(1); l.fail != nil {
+	l.logins.Add(1)
+	if l.fail != nil {
 		return nil, l.fail(ctx)
 	}
 	client, server := net.Pipe()
@@ -49,7 +50,8 @@ func TestSessionIsRenewed(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 			defer cancel()
 			_, err := s.standing(ctx, time.Time{})
-			if check(t, err, want); l.logins.Load() != logins {
+			check(t, err, want)
+			if l.logins.Load() != logins {
 				t.Errorf("%d logins, want %d", l.logins.Load(), logins)
 			}
 		}
@@ -162,7 +164,8 @@ func TestSentinelTLS(t *testing.T) {
 	} {
 		s := Sentinel{TLS: &TLS{ServerName: tt.name, RootCAs: ca.Pool()}, DetectTLS: tt.detect}
 		ctx, cancel := context.WithCancel(t.Context())
-		if err := s.listen(ctx, tt.addr, func(appointment) { cancel() }); tt.want != "" || ctx.Err() == nil {
+		err := s.listen(ctx, tt.addr, func(appointment) { cancel() })
+		if tt.want != "" || ctx.Err() == nil {
 			check(t, err, tt.want)
 		}
 		cancel()

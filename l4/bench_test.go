@@ -118,7 +118,8 @@ func (l *rawClient) connect(t testing.TB, request []byte) {
 		if err != nil || n == 0 && got != 4 {
 			t.Fatalf("%d bytes, %v", got, err)
 		}
-		if got += n; n == 0 {
+		got += n
+		if n == 0 {
 			return
 		}
 	}

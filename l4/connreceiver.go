@@ -138,7 +138,8 @@ func countInMiddlewares(c *downstreamConn, now time.Time) {
 	for _, m := range c.route.Middlewares {
 		if _, counts := m.(CloseObserver); counts {
 			reason := accesslog.Internal // if Admit panics
-			if c.worker.guard(func() { reason = m.Admit(c.source().Addr(), now) }); reason != accesslog.Unknown {
+			c.worker.guard(func() { reason = m.Admit(c.source().Addr(), now) })
+			if reason != accesslog.Unknown {
 				return
 			}
 		}

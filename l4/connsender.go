@@ -145,7 +145,8 @@ func (b *ConnBatch) finish() {
 			continue
 		}
 		c.ownDetails().declined = true
-		if c.enterRelaying(); c.stopReason != accesslog.Unknown { // it was stopped during the pause
+		c.enterRelaying()
+		if c.stopReason != accesslog.Unknown { // it was stopped during the pause
 			c.stop(c.stopReason)
 		} else {
 			c.relay.Resume()

@@ -159,7 +159,8 @@ func TestHalfClosedPeers(t *testing.T) {
 			}
 			_, addr := b.open(EntrypointOptions{}, mustTable(t, route))
 			connect := func() net.Conn {
-				if conn := dial(t, addr); mode == NoTLS {
+				conn := dial(t, addr)
+				if mode == NoTLS {
 					return conn
 				} else {
 					return tls.Client(conn, &tls.Config{ServerName: "one.test", RootCAs: ca.Pool()})

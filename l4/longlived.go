@@ -87,7 +87,8 @@ const agePoll = time.Second
 func (c *downstreamConn) reachAge() {
 	moved, left := c.moved(), c.settings.MaxAge-time.Since(c.start)
 	quiet := moved == c.watched && c.mover().Settled()
-	if c.watched = moved; !quiet && left > 0 {
+	c.watched = moved
+	if !quiet && left > 0 {
 		c.setDeadline(min(agePoll, left))
 		return
 	}
@@ -126,7 +127,8 @@ func (l *lastingConn) endConn(reason accesslog.Reason, late bool) (done bool) {
 	}
 	moved := c.moved()
 	quiet := moved == l.moved && c.mover().Settled()
-	if l.moved = moved; !quiet && !late {
+	l.moved = moved
+	if !quiet && !late {
 		return false
 	}
 	c.stopReason = reason

@@ -51,7 +51,8 @@ func startOffload(c *downstreamConn) bool {
 			Postgres: c.route.Service.postgres.Load(),
 		},
 	}, h)
-	if c.ownDetails().offloaded = conn; conn == nil && sent > 0 {
+	c.ownDetails().offloaded = conn
+	if conn == nil && sent > 0 {
 		h.Canceled(sent)
 	}
 	return conn != nil || sent > 0

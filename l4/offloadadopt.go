@@ -78,7 +78,8 @@ func (a adoption) resume(c *downstreamConn, now time.Time) {
 	c.entrypointCounters().adopted.Add(1)
 	adoptInServices(c)
 	countInMiddlewares(c, now)
-	switch c.enterRelaying(); {
+	c.enterRelaying()
+	switch {
 	case a.mustClose():
 		c.stop(accesslog.BackendDown)
 	case a.removed:

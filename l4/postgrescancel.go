@@ -99,7 +99,8 @@ func (t *Table) cancelRoutes(client netip.Addr) []*Route {
 		if m.residual != nil && !m.residual(&t.emptyHello, clientInfo{addr: client}) {
 			continue
 		}
-		if routes = append(routes, m.Route); !t.postgres.needsStartup(m.Route) {
+		routes = append(routes, m.Route)
+		if !t.postgres.needsStartup(m.Route) {
 			break // it gets all remaining sessions
 		}
 	}

@@ -64,7 +64,8 @@ func (s *startupRoutes) connect(t *testing.T, mode string) net.Conn {
 	}
 	send(t, conn, gssRequest)
 	expect(t, conn, "N")
-	if send(t, conn, sslRequest); mode == "plain" {
+	send(t, conn, sslRequest)
+	if mode == "plain" {
 		expect(t, conn, "N")
 		return conn
 	}

@@ -133,7 +133,8 @@ func answerCommands(c *downstreamConn) (done bool) {
 			c.end(accesslog.Client, accesslog.ClientAbort)
 			return true
 		}
-		if c.encryptionAnswered = begins; begins {
+		c.encryptionAnswered = begins
+		if begins {
 			return false
 		}
 	}

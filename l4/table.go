@@ -102,7 +102,8 @@ func (t *Table) add(b *sni.Builder[[]*match], r *Route) error {
 	if any {
 		left, _ := rule.Residual(r.Rule, rule.HostPattern{Kind: rule.Any, Name: "*"})
 		m := &match{Route: r, residual: compile(left)}
-		if t.any = append(t.any, m); m.residual != nil {
+		t.any = append(t.any, m)
+		if m.residual != nil {
 			t.conditional = append(t.conditional, m)
 		}
 		return nil

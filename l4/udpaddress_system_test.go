@@ -86,7 +86,8 @@ func TestUDPRepliesFromDestinationAddress(t *testing.T) {
 			}
 			var sockets *UDPSockets
 			var err error
-			if weir.Do(func() { sockets, err = b.BindUDP(addrs) }); err != nil {
+			weir.Do(func() { sockets, err = b.BindUDP(addrs) })
+			if err != nil {
 				t.Fatal(err)
 			}
 			e := b.openOn(sockets, UDPOptions{}, &UDPRoute{Name: "r", Service: v})

@@ -55,7 +55,8 @@ func TestEndFlows(t *testing.T) {
 	for _, conn := range live[:3] {
 		keys[flow.Key{Client: netip.MustParseAddrPort(conn.LocalAddr().String()), Local: b.bound}] = true
 	}
-	if b.EndFlows(keys); b.entry.Flows() != 5 || b.UsesClientAddresses() {
+	b.EndFlows(keys)
+	if b.entry.Flows() != 5 || b.UsesClientAddresses() {
 		t.Errorf("%d flows are left; some have the address of their client: %t", b.entry.Flows(), b.UsesClientAddresses())
 	}
 }

@@ -64,7 +64,8 @@ func (i *udpListenSocket) Received(_ *eventloop.UDPConn, batch []eventloop.Datag
 			d.counters.Dropped(why)
 			continue
 		}
-		if d.payloadKey = 0; d.settings.route.Payload.Length > 0 {
+		d.payloadKey = 0
+		if d.settings.route.Payload.Length > 0 {
 			d.payloadKey = d.settings.route.Payload.KeyOf(g.Bytes)
 		}
 		d.current.forward(flow.Key{Client: g.From, Local: netip.AddrPortFrom(g.Local, port)}, g.Bytes, now)

@@ -44,7 +44,8 @@ func TestUDPSourceLoop(t *testing.T) {
 				}
 				one, oneBound, onePool := open(tt.one)
 				last := one
-				if setOnlyBackend(onePool, oneBound); tt.two != "" {
+				setOnlyBackend(onePool, oneBound)
+				if tt.two != "" {
 					two, twoBound, twoPool := open(tt.two)
 					setOnlyBackend(onePool, twoBound)
 					setOnlyBackend(twoPool, oneBound)

@@ -400,7 +400,8 @@ func TestWaitingFlows(t *testing.T) {
 	if due, _ := all.nextExpiry(); !due.Equal(now.Add(maxWaitingTime + time.Second)) {
 		t.Errorf("the first expires %v after it came", due.Sub(now))
 	}
-	if all.expire(now.Add(maxWaitingTime + time.Second)); len(all.byKey) != 0 || all.bytes != 0 || all.first != nil || all.last != nil {
+	all.expire(now.Add(maxWaitingTime + time.Second))
+	if len(all.byKey) != 0 || all.bytes != 0 || all.first != nil || all.last != nil {
 		t.Errorf("%d wait forever", len(all.byKey))
 	}
 }

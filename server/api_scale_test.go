@@ -80,7 +80,8 @@ udp:
 		"tcpServices": "tcp/services", "tcpMiddlewares": "tcp/middlewares", "udpRouters": "udp/routers", "udpServices": "udp/services",
 	} {
 		var list []map[string]any
-		if read("/api/"+path, &list); len(list) == 0 || len(list) != len(raw[key]) {
+		read("/api/"+path, &list)
+		if len(list) == 0 || len(list) != len(raw[key]) {
 			t.Errorf("%s has %d objects, and the raw data %d", path, len(list), len(raw[key]))
 		}
 		for _, listed := range list {
@@ -98,7 +99,8 @@ udp:
 	}
 	for query, want := range map[string]int{"service=s": 4, "service=s&protocol=udp": 1, "backend=127.0.0.1:2": 1, "service=t": 0} {
 		var backends []admin.Backend
-		if read("/api/v1/backends?"+query, &backends); len(backends) != want {
+		read("/api/v1/backends?"+query, &backends)
+		if len(backends) != want {
 			t.Errorf("%s: %d backends, want %d", query, len(backends), want)
 		}
 	}

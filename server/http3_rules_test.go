@@ -266,8 +266,11 @@ func (s *http3Site) checkCertificates(t *testing.T, c *http.Client, addr string)
 	req.Host = "b.example"
 	if res, err := c.Do(req); err != nil {
 		t.Error(err)
-	} else if res.Body.Close(); res.StatusCode != 421 {
-		t.Errorf("a host that demands a certificate, on a connection without: %s", res.Status)
+	} else {
+		res.Body.Close()
+		if res.StatusCode != 421 {
+			t.Errorf("a host that demands a certificate, on a connection without: %s", res.Status)
+		}
 	}
 	anna := s.people.Client("anna")
 	for name, client := range map[string]struct {

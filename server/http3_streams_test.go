@@ -95,7 +95,8 @@ func TestHTTP3LogsLargeFieldSections(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if res.Body.Close(); res.StatusCode/100 != 4 {
+		res.Body.Close()
+		if res.StatusCode/100 != 4 {
 			t.Errorf("%s: status %s", want, res.Status)
 		}
 		weirtest.Eventually(t, time.Minute, func() bool {

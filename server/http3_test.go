@@ -184,7 +184,8 @@ func TestHTTP3SurvivesReload(t *testing.T) {
 		t.Error("the reload does not hold for an open connection, or ends it")
 	}
 	after, resumed := newHTTP3ClientWith(t, addr, remembers)
-	if answerTo(t, after, "GET", "https://a.example/", nil); !resumed().ConnectionState().TLS.DidResume {
+	answerTo(t, after, "GET", "https://a.example/", nil)
+	if !resumed().ConnectionState().TLS.DidResume {
 		t.Error("the session is not resumed")
 	}
 

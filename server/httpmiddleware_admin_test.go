@@ -35,7 +35,8 @@ http:
 		if err != nil {
 			t.Fatal(err)
 		}
-		if q.Host = host; edit != nil {
+		q.Host = host
+		if edit != nil {
 			edit(q)
 		}
 		resp, err := http.DefaultTransport.RoundTrip(q)

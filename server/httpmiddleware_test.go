@@ -174,7 +174,8 @@ func TestEveryMiddlewareIsMade(t *testing.T) {
 			t.Errorf("%s: there is none", text)
 		}
 		before := object(r.topology, "http", "middlewares", "m")
-		if r.mustReload(withMiddleware(text, a.addr)); object(r.topology, "http", "middlewares", "m") != before {
+		r.mustReload(withMiddleware(text, a.addr))
+		if object(r.topology, "http", "middlewares", "m") != before {
 			t.Errorf("%s: it is made anew without a change", text)
 		}
 		if status, _ := conn.get("/"); status != want {

@@ -44,7 +44,8 @@ func TestKubernetesCRD(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if resp.Body.Close(); resp.StatusCode != 200 {
+		resp.Body.Close()
+		if resp.StatusCode != 200 {
 			t.Errorf("%s with the password: %s", path, resp.Status)
 		}
 	}

@@ -90,7 +90,8 @@ func TestHTTPProvider(t *testing.T) {
 				}
 				m = m[part].(map[string]any)
 			}
-			if m[parts[len(parts)-1]] = value; parts[len(parts)-1] == "servers" {
+			m[parts[len(parts)-1]] = value
+			if parts[len(parts)-1] == "servers" {
 				m["servers"] = []any{map[string]any{"url": value}}
 			}
 			body, err := json.Marshal(document)

@@ -161,7 +161,8 @@ func switchUnderLoad(t testing.TB, s switcher, more func() bool) {
 	load.Go(func() {
 		for ; !done.Load(); time.Sleep(time.Millisecond) {
 			got := r.get("/")
-			if last.Store(got); pods[got] == "" {
+			last.Store(got)
+			if pods[got] == "" {
 				t.Errorf("a request gets %q", got)
 			}
 		}

@@ -138,7 +138,8 @@ func BenchmarkRouteEvent(b *testing.B) {
 				templates, changes, addr := routeTargets(b), make(chan string), weirtest.FreeAddr(b)
 				templates["ingresses"] = fillTemplate(plainIngress, 1, 1)
 				templates["ingressroutes"] = fillTemplate(ingressRoute("Host", ""), 2, 1)
-				if templates[tt.resource] = tt.template; tt.name == "SecretEach" {
+				templates[tt.resource] = tt.template
+				if tt.name == "SecretEach" {
 					templates["secrets"] = secretsForAll(b, n)
 				}
 				collections := forcedCollections()
@@ -199,7 +200,8 @@ func mustServe(b *testing.B, url, host string) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	if resp.Body.Close(); resp.StatusCode != http.StatusOK {
+	resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
 		b.Fatalf("%s responds with %s", host, resp.Status)
 	}
 }

@@ -37,7 +37,8 @@ func launchWithState(t *testing.T, text, dir string) (r *running, stop func()) {
 	return r, func() {
 		r.signals <- os.Interrupt
 		r.signals <- os.Interrupt
-		if <-r.done; r.err != nil {
+		<-r.done
+		if r.err != nil {
 			t.Error(r.err)
 		}
 	}

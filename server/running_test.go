@@ -298,7 +298,8 @@ func object(root any, path ...any) unsafe.Pointer {
 func follow(root any, path ...any) reflect.Value {
 	v := reflect.ValueOf(root)
 	for _, step := range path {
-		switch v = reflect.Indirect(v); v.Kind() {
+		v = reflect.Indirect(v)
+		switch v.Kind() {
 		case reflect.Map:
 			v = v.MapIndex(reflect.ValueOf(step))
 		case reflect.Slice:

@@ -92,7 +92,8 @@ func loadTFTP(t *testing.T, conn net.PacketConn, server, name string) string {
 			continue // sent again
 		}
 		content = append(content, b[4:n]...)
-		if message = append([]byte{0, 4}, b[2:4]...); n < len(b) {
+		message = append([]byte{0, 4}, b[2:4]...)
+		if n < len(b) {
 			_, _ = conn.WriteTo(message, to)
 			return string(content)
 		}

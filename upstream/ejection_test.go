@@ -46,7 +46,8 @@ func TestStreak(t *testing.T) {
 			backends := backendsOf(1, 1)
 			p.Update(Options{Passive: PassiveOptions{MaxFailedAttempts: 3, FailureWindow: tt.window}}, backends, start)
 			for _, ms := range tt.steps {
-				if now := start.Add(time.Duration(ms) * time.Millisecond); ms == ok {
+				now := start.Add(time.Duration(ms) * time.Millisecond)
+				if ms == ok {
 					p.Succeeded(backends[0], now)
 				} else {
 					p.Failed(backends[0], now)

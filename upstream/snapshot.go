@@ -64,7 +64,8 @@ func buildSnapshot(old *snapshot, o Options, backends []*Backend, now time.Time,
 	if s.epoch.IsZero() {
 		s.epoch = now
 	}
-	if s.byHash = old.byHash; !slices.Equal(old.all, s.all) {
+	s.byHash = old.byHash
+	if !slices.Equal(old.all, s.all) {
 		s.byHash = sortedByHash(s.all)
 	}
 	if o.IgnorePort && o.Strategy.Hashes() {

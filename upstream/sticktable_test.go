@@ -68,7 +68,8 @@ func TestStickTableRespectsHoldsAndRetries(t *testing.T) {
 	if !errors.Is(err, ErrFull) || p.Wait(&Waiter{Key: 1, Grant: func(b *Backend) { granted = b }}) != nil || granted != nil {
 		t.Fatal("a known client does not wait during a hold")
 	}
-	if p.Update(o, backends, o.HeldUntil); granted != second {
+	p.Update(o, backends, o.HeldUntil)
+	if granted != second {
 		t.Error("the held client did not get the backend of its retry")
 	}
 }

@@ -204,7 +204,8 @@ func TestErrors(t *testing.T) {
 		t.Fatal(err)
 	}
 	said, err := io.ReadAll(r)
-	if <-p.Done(); err != nil || string(said) != "aside\n" || Tail(log, 100) != "" {
+	<-p.Done()
+	if err != nil || string(said) != "aside\n" || Tail(log, 100) != "" {
 		t.Errorf("standard error is %q (%v), the log %q", said, err, Tail(log, 100))
 	}
 }

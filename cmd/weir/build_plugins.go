@@ -27,7 +27,8 @@ func parseGoPlugin(text string) (p goPlugin, err error) {
 	if m == nil {
 		return p, fmt.Errorf("%q is not MODULE, MODULE@VERSION or MODULE=DIRECTORY", text)
 	}
-	if p = (goPlugin{Module: m[1], Version: m[2]}); m[3] != "" {
+	p = (goPlugin{Module: m[1], Version: m[2]})
+	if m[3] != "" {
 		p.Dir, err = filepath.Abs(m[3])
 	}
 	return p, err

@@ -38,7 +38,8 @@ func rsaOnlyCertificates(cfg *config.Config) (paths []string) {
 		if leaf == nil {
 			return
 		}
-		if names[at] = leaf.DNSNames; len(leaf.DNSNames) == 0 {
+		names[at] = leaf.DNSNames
+		if len(leaf.DNSNames) == 0 {
 			names[at] = []string{leaf.Subject.CommonName}
 		}
 		if leaf.PublicKeyAlgorithm == x509.RSA {

@@ -86,7 +86,8 @@ func TestManualOfTheClusterIsTrue(t *testing.T) {
 					t.Fatal(err)
 				}
 				_ = resp.Body.Close()
-				if ran["curl"] = true; resp.StatusCode != http.StatusOK {
+				ran["curl"] = true
+				if resp.StatusCode != http.StatusOK {
 					t.Errorf("%s\nis answered %s", line, resp.Status)
 				}
 			}
@@ -100,7 +101,8 @@ func TestManualOfTheClusterIsTrue(t *testing.T) {
 			if name == "cluster" {
 				name = args[1]
 			}
-			switch ran[name] = true; name {
+			ran[name] = true
+			switch name {
 			case "check":
 				continue // see TestManualCommandsAreTrue
 			case "nodes", "overrides": // as in a wide terminal

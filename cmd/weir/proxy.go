@@ -73,7 +73,8 @@ The local CA serves IP addresses, names without a dot, and names that end in .lo
 		if len(*from) != 1 || len(o.To) == 0 {
 			return usage(cmd, errors.New("weir proxy needs exactly one --from and at least one --to"))
 		}
-		if o.From = (*from)[0]; flags.Changed("http-port") {
+		o.From = (*from)[0]
+		if flags.Changed("http-port") {
 			o.HTTPPort = httpPort
 		}
 		p, err := proxy.New(o)

@@ -112,7 +112,8 @@ func TestTopInATerminal(t *testing.T) {
 		reader.Go(func() {
 			for buf := make([]byte, 4096); !strings.Contains(string(shown), "Press q"); {
 				n, err := keyboard.Read(buf)
-				if shown = append(shown, buf[:n]...); err != nil {
+				shown = append(shown, buf[:n]...)
+				if err != nil {
 					return
 				}
 			}

@@ -89,7 +89,8 @@ func healthcheck(start *config.TraefikStart, stdout io.Writer) error {
 	if err != nil {
 		return err
 	}
-	if resp.Body.Close(); resp.StatusCode != http.StatusOK {
+	resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
 		return fmt.Errorf("%s returned %s", url, resp.Status)
 	}
 	fmt.Fprintln(stdout, "OK:", url)
@@ -146,7 +147,8 @@ func partitionFlags(args []string, known *pflag.FlagSet, short bool) (own, other
 			others = append(others, args[i])
 			continue
 		}
-		if own = append(own, args[i]); f.NoOptDefVal == "" && !strings.Contains(args[i], "=") && i+1 < len(args) {
+		own = append(own, args[i])
+		if f.NoOptDefVal == "" && !strings.Contains(args[i], "=") && i+1 < len(args) {
 			i++
 			own = append(own, args[i])
 		}

@@ -146,7 +146,8 @@ func (a *attempt) failureReason(ctx context.Context) error {
 			continue
 		}
 		names = append(names, challenge.GetTargetedDomain(auth))
-		if c := auth.Challenges[i]; first == nil {
+		if first == nil {
+			c := auth.Challenges[i]
 			first = fmt.Errorf("%s: %s: %s", auth.Identifier.Value, c.Type, c.Error.Detail)
 		}
 	}

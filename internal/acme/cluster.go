@@ -173,7 +173,8 @@ func (c *clusterNode) setRole(role Role, minority, evenSplit bool) {
 	} else if !wasMinority {
 		c.minoritySince = time.Now()
 	}
-	if c.role = role; role != old {
+	c.role = role
+	if role != old {
 		c.roleSince = time.Now()
 		c.stepDown()
 		if role == Leader {

@@ -427,7 +427,8 @@ func TestMinorityRenewsInTime(t *testing.T) {
 	if s.mayOrder(nil, now) || s.mayOrder(nil, now.Add(evenSplitDelay)) {
 		t.Error("the smaller part orders for names without a certificate")
 	}
-	if s.evenSplit = true; s.mayOrder(nil, now) || !s.mayOrder(nil, now.Add(evenSplitDelay)) {
+	s.evenSplit = true
+	if s.mayOrder(nil, now) || !s.mayOrder(nil, now.Add(evenSplitDelay)) {
 		t.Error("in one of two halves, names without a certificate do not wait for a while, or for ever")
 	}
 }
@@ -505,7 +506,8 @@ func TestRepeatedChallengesAreRemoved(t *testing.T) {
 		if s.TLSChallengeConfig([]byte(name)) == nil {
 			t.Errorf("%s is not answered", name)
 		}
-		if s.removeChallenges(a); s.TLSChallengeConfig([]byte(name)) != nil {
+		s.removeChallenges(a)
+		if s.TLSChallengeConfig([]byte(name)) != nil {
 			t.Errorf("%s is still answered", name)
 		}
 	}
@@ -549,7 +551,8 @@ func TestFilesFollowTheKeysOfTheCluster(t *testing.T) {
 		}
 		again := newStore(dir, slog.New(slog.DiscardHandler))
 		again.keys = func() Keys { return plainKeys{id: keys.id} }
-		if again.load(); again.record(r.id()) == nil {
+		again.load()
+		if again.record(r.id()) == nil {
 			t.Errorf("the key %s does not open the file", keys.id)
 		}
 	}

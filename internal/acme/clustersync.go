@@ -185,7 +185,8 @@ func (c *clusterNode) fileBatch(names []string) (m message) {
 		if f, ok := c.newestFile(name); ok {
 			m.Files, size = append(m.Files, f), size+len(f.Content)
 		}
-		if m.Done++; size >= maxBatchBytes {
+		m.Done++
+		if size >= maxBatchBytes {
 			break
 		}
 	}

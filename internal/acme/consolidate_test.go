@@ -46,7 +46,8 @@ func TestConsolidationFollowsRandomChanges(t *testing.T) {
 			requests = slices.Insert(requests, r.IntN(len(requests)+1), &s)
 		}
 		reconfigured := r.IntN(5) == 0
-		if configured := pick(r.IntN(3)); reconfigured {
+		configured := pick(r.IntN(3))
+		if reconfigured {
 			isConfigured = func(name string) bool { return slices.Contains(configured, name) }
 		}
 		c = c.Update(requests, isConfigured, reconfigured)

@@ -54,7 +54,8 @@ func TestANameThatFailsIsLeftOut(t *testing.T) {
 		}
 		return names
 	}
-	if fail(2); len(due()) != 0 {
+	fail(2)
+	if len(due()) != 0 {
 		t.Errorf("ordered after two failures: %q", due())
 	}
 	for _, j := range s.jobs(now) {

@@ -75,7 +75,8 @@ func TestOnDemandNamesAreAbandoned(t *testing.T) {
 			}
 			time.Sleep(25 * time.Hour)
 		}
-		if s.prune(); len(s.all()) > 0 {
+		s.prune()
+		if len(s.all()) > 0 {
 			t.Error("the name is kept although no client asks")
 		}
 	})

@@ -34,7 +34,8 @@ func (q *queue) next() (j *job, timeout time.Duration) {
 		if j.dueAt().After(now) {
 			return nil, min(timeout, j.dueAt().Sub(now))
 		}
-		if q.pending = q.pending[1:]; !q.cluster.mayOrder(q.record(j.id), now) {
+		q.pending = q.pending[1:]
+		if !q.cluster.mayOrder(q.record(j.id), now) {
 			timeout = min(timeout, time.Minute)
 		} else if q.confirm(&j, now) {
 			return &j, 0
@@ -51,7 +52,8 @@ func (q *queue) maintain() time.Duration {
 	}
 	q.saveImports()
 	if !time.Now().Before(q.exportAt) {
-		if q.exportAt = (time.Time{}); !q.exportTraefik() {
+		q.exportAt = (time.Time{})
+		if !q.exportTraefik() {
 			q.exportAt = time.Now().Add(exportRetryInterval)
 		}
 	}
@@ -69,7 +71,8 @@ func (q *queue) confirm(j *job, now time.Time) bool {
 	if r := resolvers[j.Resolver]; r == nil || r != j.resolver && r.settingsHash() != j.settings || !q.acquire(j.id) {
 		return false
 	}
-	if q.schedule(j, q.index(), now); j.dueAt().After(now) {
+	q.schedule(j, q.index(), now)
+	if j.dueAt().After(now) {
 		q.release(j.id)
 		return false
 	}

@@ -62,17 +62,21 @@ func TestRequestedRenewalIsRetriedWithBackoff(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if request(); due() > 0 {
+	request()
+	if due() > 0 {
 		t.Errorf("due in %s after the request", due())
 	}
-	if fail(responseInfo{status: 403}); due() < time.Minute || due() > time.Hour {
+	fail(responseInfo{status: 403})
+	if due() < time.Minute || due() > time.Hour {
 		t.Errorf("due in %s after a failure", due())
 	}
-	if request(); due() > 0 {
+	request()
+	if due() > 0 {
 		t.Errorf("due in %s after the second request", due())
 	}
 	fail(responseInfo{status: 429, retryAfter: oneDay})
-	if request(); due() < oneDay {
+	request()
+	if due() < oneDay {
 		t.Errorf("due in %s despite Retry-After", due())
 	}
 }

@@ -146,7 +146,8 @@ func TestOrdersAskTheirOwnCA(t *testing.T) {
 			t.Errorf("an order for %s asks %s", r.CA, got)
 		}
 	}
-	if s.configure(map[string]*Resolver{"le": now}, nil); len(s.clients) != 1 {
+	s.configure(map[string]*Resolver{"le": now}, nil)
+	if len(s.clients) != 1 {
 		t.Errorf("%d clients for one resolver", len(s.clients))
 	}
 }

@@ -286,7 +286,8 @@ func (s *store) lock() (unlock func(), ok bool, err error) {
 func (s *store) remove(id string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.setRecord(id, nil); s.fileOnly.Load() {
+	s.setRecord(id, nil)
+	if s.fileOnly.Load() {
 		return nil
 	}
 	return os.Remove(filepath.Join(s.dir, id+recordSuffix))

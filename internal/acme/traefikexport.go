@@ -79,7 +79,8 @@ func mergeTraefik(data []byte, exports []resolverExport) ([]byte, error) {
 	}
 	for _, e := range exports {
 		for _, entry := range entriesOf(decodeObject(top[e.Name])) {
-			if names, _ := describeEntry(entry); e.isIn(top[e.Name]) {
+			names, _ := describeEntry(entry)
+			if e.isIn(top[e.Name]) {
 				placed[recordID(e.CA, names)] = true
 			}
 		}

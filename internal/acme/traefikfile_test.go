@@ -74,7 +74,8 @@ func TestTraefikFileKeepsWhatWeirDoesNotKnow(t *testing.T) {
 	}
 	defer reader.Close()
 	_, sched := s.start(t.TempDir(), spec("le: old.example"), spec("le: www.new.example new.example"))
-	if s.export(sched); s.text() != original {
+	s.export(sched)
+	if s.text() != original {
 		t.Error("the file is rewritten without a change")
 	}
 	renewed, added := s.issued(0, "old.example"), s.issued(0, "new.example", "www.new.example")
@@ -138,7 +139,8 @@ func TestProcessesThatShareOnlyTheTraefikFile(t *testing.T) {
 		t.Errorf("the lock is ignored, or not logged once: %s", log)
 	}
 	lock.Close()
-	if s.export(second); !s.has(newer) || !s.has(own) {
+	s.export(second)
+	if !s.has(newer) || !s.has(own) {
 		t.Error("a certificate is lost")
 	}
 }
@@ -150,7 +152,8 @@ func TestTraefikFileAfterAChangeOfCA(t *testing.T) {
 	s.resolver.CA = "https://staging.example/dir"
 	staging := s.issued(1, "a.example")
 	_, sched := s.start(t.TempDir())
-	if s.export(sched, staging); !s.has(staging) {
+	s.export(sched, staging)
+	if !s.has(staging) {
 		t.Error("the staging certificate is missing")
 	}
 	s.resolver.CA = production.CA
@@ -169,7 +172,8 @@ func TestDamagedTraefikFileIsRestored(t *testing.T) {
 	whole := s.text()
 	writeFile(t, s.resolver.TraefikFile, whole[:len(whole)/2])
 	log, sched := s.start(dir)
-	if s.export(sched); strings.TrimSpace(s.text()) != whole || !strings.Contains(whole, `"other"`) || strings.Contains(log.String(), "ERROR") {
+	s.export(sched)
+	if strings.TrimSpace(s.text()) != whole || !strings.Contains(whole, `"other"`) || strings.Contains(log.String(), "ERROR") {
 		t.Errorf("the file has %s\n%s", s.text(), log)
 	}
 	if copies, _ := filepath.Glob(filepath.Join(dir, "traefik-damaged-*")); len(copies) != 1 {
@@ -201,7 +205,8 @@ func TestOverwrite(t *testing.T) {
 			t.Fatal(err)
 		}
 		err = overwrite(smallDisk{f, 20}, []byte(before), []byte(after))
-		if f.Close(); readFile(t, path) != want || (err == nil) != (want == after) {
+		f.Close()
+		if readFile(t, path) != want || (err == nil) != (want == after) {
 			t.Errorf("writing %s leaves %s: %v", after, readFile(t, path), err)
 		}
 	}
@@ -227,7 +232,8 @@ func TestTraefikFileAsTheOnlyStorage(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer unlock()
-	if successor.reload(); successor.record(r.id()) == nil {
+	successor.reload()
+	if successor.record(r.id()) == nil {
 		t.Error("the successor lacks the certificate")
 	}
 }
@@ -242,11 +248,13 @@ func TestTraefikFilesThatAreNotWritten(t *testing.T) {
 		t.Error("an encrypted cluster creates a file with unencrypted keys")
 	}
 	writeFile(t, s.resolver.TraefikFile, "")
-	if s.export(sched); !s.has(r) {
+	s.export(sched)
+	if !s.has(r) {
 		t.Error("the file that the operator provides is not written")
 	}
 	old := traefikFiles(t, "https://ca.example/acct/1", s.issued(5, "old.example"))["1.7"]
-	if writeFile(t, s.resolver.TraefikFile, old); sched.exportTraefik() || s.text() != old {
+	writeFile(t, s.resolver.TraefikFile, old)
+	if sched.exportTraefik() || s.text() != old {
 		t.Error("a file of Traefik 1 is changed")
 	}
 }

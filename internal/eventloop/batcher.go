@@ -190,7 +190,8 @@ func (b *Batcher) unpack(d *UDPConn, i int, m *mmsghdr) int {
 	datagrams, gen := 1, d.gen
 	for ; c.segment > 0 && len(rest) > c.segment; datagrams++ {
 		one.Bytes, rest = rest[:c.segment:c.segment], rest[c.segment:]
-		if b.add(d, one); d.gen != gen {
+		b.add(d, one)
+		if d.gen != gen {
 			return datagrams
 		}
 	}

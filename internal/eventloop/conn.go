@@ -298,7 +298,8 @@ func (s *Conn) Close() {
 
 // Reset closes the connection with a TCP reset, which tells the peer that the data is incomplete.
 func (s *Conn) Reset() {
-	if s.reset = true; s.open && s.transport == nil {
+	s.reset = true
+	if s.open && s.transport == nil {
 		_ = unix.SetsockoptLinger(int(s.fd), unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1}) // without it the FIN of a plain close is sent
 	}
 	s.Close()

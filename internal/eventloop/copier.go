@@ -117,7 +117,8 @@ func (f *Copier) fillPipe(limit int64) (int, error) {
 	n, err := p.fill(int(f.src.fd), int(min(spliceChunk, limit)))
 	if n > 0 {
 		f.pipe = p
-		if f.small++; n >= spliceSmall {
+		f.small++
+		if n >= spliceSmall {
 			f.small = 0
 		} else if f.small == smallSplices {
 			f.largeReads, f.small = 0, 0

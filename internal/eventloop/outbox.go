@@ -106,7 +106,8 @@ func (b *Batcher) enqueue(d *UDPConn, p []byte, to netip.AddrPort, from netip.Ad
 		b.send()
 		fallthrough
 	default:
-		if o.usesSlots = o.usesSlots || lent; !lent {
+		o.usesSlots = o.usesSlots || lent
+		if !lent {
 			start := len(o.copies)
 			o.copies = append(o.copies, p...)
 			p = o.copies[start:]

@@ -41,7 +41,8 @@ func (p *prefetcher) open() {
 // prefetch reads the connections that are waiting for the bytes that at most ringEntries events announce.
 func (l *Loop) prefetch(events []unix.EpollEvent) {
 	p := &l.reads
-	if p.round++; l.ring == nil || len(events) < minBatch {
+	p.round++
+	if l.ring == nil || len(events) < minBatch {
 		return
 	}
 	batch := p.batch[:0]
@@ -69,7 +70,8 @@ func (t ringOp) finishRead(p *prefetcher) {
 	slot := &p.slots[t.conn.slot]
 	switch n := t.result; {
 	case n > 0:
-		if slot.unread = t.data[:n]; n < prefetchSize {
+		slot.unread = t.data[:n]
+		if n < prefetchSize {
 			slot.emptied = p.round
 		}
 	case n == 0, n == notRun, n == -int32(unix.EAGAIN): // a plain read finds out the same
@@ -123,7 +125,8 @@ func (s *Conn) recv(p []byte) (n int, err error) {
 		}
 		n += max(more, 0)
 	}
-	if s.releaseSlot(); n >= prefetchSize {
+	s.releaseSlot()
+	if n >= prefetchSize {
 		s.slot = noPrefetch
 	}
 	return n, nil

@@ -49,7 +49,8 @@ func TestPrefetchedBytesWait(t *testing.T) {
 			got := ask(t, l, func() (got []byte) {
 				for p := make([]byte, []int{100, prefetchSize, readBufferSize}[i%3]); ; {
 					n, err := conns[i].Read(p)
-					if got = append(got, p[:n]...); err != nil {
+					got = append(got, p[:n]...)
+					if err != nil {
 						return got
 					}
 				}

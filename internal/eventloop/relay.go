@@ -331,7 +331,8 @@ func (r *Relay) finishIfDone() bool {
 		return !r.running
 	}
 	for _, h := range [...]*half{&r.ab, &r.ba} {
-		if h.dst.sendQueued(); h.dst.writeErr != nil {
+		h.dst.sendQueued()
+		if h.dst.writeErr != nil {
 			return !r.fail(otherSide(h.side), h.dst.writeErr)
 		}
 	}

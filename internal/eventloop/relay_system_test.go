@@ -55,7 +55,8 @@ func TestUnreachablePeer(t *testing.T) {
 				weirtest.Eventually(t, testTimeout, func() bool {
 					return ask(t, l, func() bool { i, _ := tcpInfo(int(c.a.fd)); return i.Last_ack_recv > uint32(patient/time.Millisecond) })
 				}, "the system has heard nothing of the client for a while")
-				if on(t, l, func() { c.relay.Expired(&c.b.Timer) }); !ask(t, l, c.relay.Running) {
+				on(t, l, func() { c.relay.Expired(&c.b.Timer) })
+				if !ask(t, l, c.relay.Running) {
 					t.Error("the relay has ended")
 				}
 				return

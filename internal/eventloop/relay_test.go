@@ -335,7 +335,8 @@ func TestBothReset(t *testing.T) {
 	}
 	end := await(t, p.ends, "the end")
 	on(t, l, func() {
-		if l.Disarm(&ticker); polls > maxFlushPolls/2 {
+		l.Disarm(&ticker)
+		if polls > maxFlushPolls/2 {
 			t.Errorf("the relay ended after %d polls", polls)
 		}
 	})
@@ -651,7 +652,8 @@ func TestIdleTimeoutCountsChecks(t *testing.T) {
 				}
 				ended := 0
 				for check := 1; check <= 200 && ended == 0; check++ {
-					if c.relay.Expired(&c.b.Timer); !c.relay.Running() {
+					c.relay.Expired(&c.b.Timer)
+					if !c.relay.Running() {
 						ended = check
 					}
 				}

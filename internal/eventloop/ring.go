@@ -121,7 +121,8 @@ func (r *ring) mapQueues(p *ringParams) (err error) {
 func (r *ring) probe() error {
 	for _, opcode := range []uint8{ringOpSend, ringOpRecv} {
 		batch := []ringOp{{conn: &Conn{fd: int32(r.fd)}}}
-		if r.run(opcode, batch); batch[0].result != -int32(unix.ENOTSOCK) {
+		r.run(opcode, batch)
+		if batch[0].result != -int32(unix.ENOTSOCK) {
 			return errors.New("socket operations are not permitted")
 		}
 	}

@@ -185,7 +185,8 @@ func DropStalled(loops []*Loop, stalls [][]Stall, bytes int64) {
 			s := (*mine)[0]
 			(*mine)[0] = Stall{}
 
-			if *mine = (*mine)[1:]; s.conn.open && s.conn.gen == s.gen {
+			*mine = (*mine)[1:]
+			if s.conn.open && s.conn.gen == s.gen {
 				l.Memory().Count(memory.DroppedStalled)
 				s.drop()
 			}

@@ -51,7 +51,8 @@ func (t *timers) due(events []unix.EpollEvent) int64 {
 		return 0
 	}
 	now := t.first
-	if t.first = 0; now == 0 {
+	t.first = 0
+	if now == 0 {
 		now = t.tick()
 		if len(events) == pollEvents { // older events come before the timerfd is reported again
 			t.first = now

@@ -54,7 +54,8 @@ func (f *forwarder) way(first *Datagram) *forwarded {
 
 // begin sets the client-side socket of f, which has received nothing yet. It is called on the loop.
 func (f *forwarder) begin(front *UDPConn) {
-	if f.front = front; f.plain {
+	f.front = front
+	if f.plain {
 		f.front.withoutTrains()
 	}
 }

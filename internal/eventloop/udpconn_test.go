@@ -474,7 +474,8 @@ func TestClosedWithinItsIteration(t *testing.T) {
 	calls := 0
 	var sockets [2]*UDPConn
 	closeAll := receivedFunc(func(*UDPConn, []Datagram) {
-		if calls++; b.loop.eventCount < len(sockets) {
+		calls++
+		if b.loop.eventCount < len(sockets) {
 			t.Errorf("%d events came together", b.loop.eventCount)
 		}
 		for _, d := range sockets {

@@ -151,7 +151,8 @@ func addrPort(a net.Addr) netip.AddrPort {
 func (c *conn) retire(why GoAway) {
 	if !c.retired.Swap(true) {
 		c.listener.options.Counters.goAway(why)
-		if id := c.requests.seal(); c.control != nil {
+		id := c.requests.seal()
+		if c.control != nil {
 			_, _ = c.control.Write(appendFrame(nil, frameGoAway, quicvarint.Append(nil, uint64(id)))) // fits into the buffer too
 		}
 		c.closeWhenIdle()

@@ -83,7 +83,8 @@ func (r *frameReader) readSource(p []byte) (int, error) {
 		return 0, io.EOF
 	}
 	n, err := r.source.Read(p)
-	if r.ended = err == io.EOF; n > 0 {
+	r.ended = err == io.EOF
+	if n > 0 {
 		return n, nil // the next read repeats the error
 	}
 	return 0, err

@@ -25,7 +25,8 @@ func readFields(r *frameReader, limit int, add func(name, value string) (ok bool
 	next := qpack.NewDecoder().Decode(withoutBase(block))
 	for {
 		f, err := next()
-		switch limit -= len(f.Name) + len(f.Value) + fieldOverhead; {
+		limit -= len(f.Name) + len(f.Value) + fieldOverhead
+		switch {
 		case err == io.EOF:
 			return nil
 		case err != nil:

@@ -82,7 +82,8 @@ func (a *account) addBlocked(n int) (change int64) {
 	a.mutex.Lock()
 	defer a.mutex.Unlock()
 	change = int64(min((a.blocked+n)*streamWindow, connWindow) - min(a.blocked*streamWindow, connWindow))
-	if a.blocked += n; a.budget != nil {
+	a.blocked += n
+	if a.budget != nil {
 		unread := min(a.blocked*(streamWindow+a.reserved), connWindow+a.reserved)
 		a.budget.Charge(unread - a.unread)
 		a.unread = unread

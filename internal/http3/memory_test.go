@@ -13,19 +13,23 @@ func TestAccount(t *testing.T) {
 	if !a.open(&b, 0) || !a.reserve(8<<20) || a.reserve(8<<20) || b.Charged() != connMemory {
 		t.Errorf("%d bytes are charged, %d reserved", b.Charged(), b.Reserved())
 	}
-	if a.addBlocked(2); b.Charged() != connMemory+connWindow+8<<20 {
+	a.addBlocked(2)
+	if b.Charged() != connMemory+connWindow+8<<20 {
 		t.Errorf("%d bytes are charged with blocked uploads", b.Charged())
 	}
 	if !a.hasGrown() || !b.ReservationsScarce() {
 		t.Error("an idle connection would keep most of the reservations")
 	}
-	if a.close(); a.reserve(1) || b.Charged() != 0 || b.Reserved() != 0 {
+	a.close()
+	if a.reserve(1) || b.Charged() != 0 || b.Reserved() != 0 {
 		t.Errorf("after the end, %d bytes are charged, %d reserved", b.Charged(), b.Reserved())
 	}
-	if b.Adjust(40<<20, 30<<20); !new(account).open(&b, 1) || new(account).open(&b, 100) {
+	b.Adjust(40<<20, 30<<20)
+	if !new(account).open(&b, 1) || new(account).open(&b, 100) {
 		t.Error("want few connections to be admitted at the level", b.Level())
 	}
-	if b.Adjust(40<<20, 40<<20); new(account).open(&b, 0) {
+	b.Adjust(40<<20, 40<<20)
+	if new(account).open(&b, 0) {
 		t.Error("a connection is admitted at the level", b.Level())
 	}
 }

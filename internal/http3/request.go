@@ -91,7 +91,8 @@ func (q *request) start() {
 }
 
 func (q *request) readHead(h *requestHead) (hasBody bool, err error) {
-	if c := q.conn; !q.body.frames.ended {
+	c := q.conn
+	if !q.body.frames.ended {
 		_ = q.quic.SetReadDeadline(deadline(c.listener.options.Entrypoint.Settings().ReadTimeout))
 	}
 	if err := h.read(&q.body.frames, q.conn.headerBytes); err != nil {

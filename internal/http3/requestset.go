@@ -33,7 +33,8 @@ type requestSet struct {
 func (s *requestSet) add(q *request) bool {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	if id := q.quic.StreamID(); !s.sealed {
+	id := q.quic.StreamID()
+	if !s.sealed {
 		s.open[id], s.next = q, id+streamIDStep
 	}
 	return !s.sealed
@@ -47,7 +48,8 @@ func (s *requestSet) remove(q *request) (drained bool) {
 		reading := time.Duration(q.written/slowReadRate) * time.Millisecond
 		s.readBy = time.Now().Add(min(max(time.Until(s.readBy), 0)+reading, maxReadingTime))
 	}
-	if delete(s.open, q.quic.StreamID()); len(s.open) > 0 {
+	delete(s.open, q.quic.StreamID())
+	if len(s.open) > 0 {
 		return false
 	}
 	s.idleSince = time.Now()

@@ -93,7 +93,8 @@ func (q *request) Unsent() int {
 func (q *request) Finish(trailers []byte) {
 	q.mutex.Lock()
 	defer q.mutex.Unlock()
-	if q.finished = true; len(trailers) > 0 {
+	q.finished = true
+	if len(trailers) > 0 {
 		q.out = appendTrailers(q.out, trailers)
 	}
 }
@@ -135,7 +136,8 @@ func (q *request) settle() {
 	case q.finished && !q.writing:
 		q.ended = true
 		q.unwatch() // closing cancels the stream's context
-		if _ = q.quic.Close(); !q.over {
+		_ = q.quic.Close()
+		if !q.over {
 			q.unwatch = context.AfterFunc(q.conn.quic.Context(), q.stream.Lost)
 		}
 	}
@@ -204,7 +206,8 @@ func writePatiently(w deadlineWriter, p []byte, patience time.Duration, unsent *
 		_ = w.SetWriteDeadline(deadline(patience / stallChecks))
 		n, err := w.Write(p)
 		unsent.Add(-int64(n))
-		switch p = p[n:]; {
+		p = p[n:]
+		switch {
 		case !errors.Is(err, os.ErrDeadlineExceeded):
 			return err == nil
 		case n > 0:

@@ -77,7 +77,8 @@ func (f *fleet) advance(t *testing.T, d time.Duration) {
 		for _, l := range f.mail {
 			next = earlier(next, l.at)
 		}
-		if f.now = next; !next.Before(end) {
+		f.now = next
+		if !next.Before(end) {
 			return
 		}
 		f.mail = slices.DeleteFunc(f.mail, func(l letter) bool {

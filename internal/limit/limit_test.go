@@ -203,7 +203,8 @@ func TestRateForgets(t *testing.T) {
 	}
 	uncounted := func(net byte, at time.Time) (n int) {
 		for i := range 1000 {
-			if l.Admit(client(net, i), at); l.Admit(client(net, i), at) == 0 {
+			l.Admit(client(net, i), at)
+			if l.Admit(client(net, i), at) == 0 {
 				n++
 			}
 		}

@@ -27,7 +27,8 @@ func (l *Rate) report(w *writer, most int, now time.Time) int {
 func (l *Rate) hear(_, _ uint64, r *reader, now time.Time) {
 	for len(r.rest) > 0 {
 		k := Key(r.number(math.MaxUint64))
-		if n := r.number(math.MaxUint32); r.err == nil {
+		n := r.number(math.MaxUint32)
+		if r.err == nil {
 			l.charge(k, n, now)
 		}
 	}

@@ -20,7 +20,8 @@ func TestLevels(t *testing.T) {
 		{499, Normal}, {500, Shrink}, {450, Shrink}, {449, Normal}, {650, CloseIdle}, {990, DropStalled},
 		{1000, Refuse}, {990, DropStalled}, {640, CloseIdle}, {0, Normal},
 	} {
-		if b.Charge(int(step.used - b.Charged())); b.Level() != step.want {
+		b.Charge(int(step.used - b.Charged()))
+		if b.Level() != step.want {
 			t.Errorf("at %d of 1000, the level is %s, want %s", step.used, b.Level(), step.want)
 		}
 	}
@@ -31,26 +32,32 @@ func TestLevels(t *testing.T) {
 
 func TestClientsWaitBeforeTheyAreRefused(t *testing.T) {
 	var b Budget
-	if b.Adjust(1000, 790); b.Congested() {
+	b.Adjust(1000, 790)
+	if b.Congested() {
 		t.Error("congested at 79 %")
 	}
-	if b.Adjust(1000, 950); !b.Congested() || b.Level() != DropStalled {
+	b.Adjust(1000, 950)
+	if !b.Congested() || b.Level() != DropStalled {
 		t.Errorf("at 95 %%, the level is %s and congested is %t", b.Level(), b.Congested())
 	}
-	if b.AllowRefusing(true); b.Congested() || b.Level() != Refuse || b.Exhausted() {
+	b.AllowRefusing(true)
+	if b.Congested() || b.Level() != Refuse || b.Exhausted() {
 		t.Errorf("once refusing is allowed, the level is %s and congested is %t", b.Level(), b.Congested())
 	}
-	if b.Adjust(1000, 840); b.Congested() || b.Level() != DropStalled {
+	b.Adjust(1000, 840)
+	if b.Congested() || b.Level() != DropStalled {
 		t.Errorf("at 84 %%, the level is %s and congested is %t", b.Level(), b.Congested())
 	}
-	if b.Adjust(1000, 1000); !b.Exhausted() {
+	b.Adjust(1000, 1000)
+	if !b.Exhausted() {
 		t.Error("not exhausted at 100 %")
 	}
 }
 
 func TestWithoutALimit(t *testing.T) {
 	var b Budget
-	if b.Charge(1 << 30); b.Level() != Normal || !b.Reserve(defaultReservable) || b.Reserve(1) {
+	b.Charge(1 << 30)
+	if b.Level() != Normal || !b.Reserve(defaultReservable) || b.Reserve(1) {
 		t.Errorf("the level is %s, with %d bytes reserved", b.Level(), b.Reserved())
 	}
 }
@@ -62,20 +69,24 @@ func TestReservations(t *testing.T) {
 		t.Errorf("%d bytes are reserved, want a quarter of the room", b.Reserved())
 	}
 	b.Unreserve(250)
-	if b.Charge(500); b.Reserve(1) {
+	b.Charge(500)
+	if b.Reserve(1) {
 		t.Error("a reservation was granted at the level Shrink")
 	}
 }
 
 func TestAccountChargesInBatches(t *testing.T) {
 	a := Account{Budget: new(Budget)}
-	if a.Charge(accountBatch - 1); a.Charged() != 0 {
+	a.Charge(accountBatch - 1)
+	if a.Charged() != 0 {
 		t.Errorf("%d bytes are charged before the batch is full", a.Charged())
 	}
-	if a.Charge(1); a.Charged() != accountBatch {
+	a.Charge(1)
+	if a.Charged() != accountBatch {
 		t.Errorf("%d bytes are charged for a full batch", a.Charged())
 	}
-	if a.Charge(-accountBatch); a.Charged() != 0 {
+	a.Charge(-accountBatch)
+	if a.Charged() != 0 {
 		t.Errorf("%d bytes are left", a.Charged())
 	}
 }

@@ -55,7 +55,8 @@ func compare[V comparable](x Index[V], list []V, keysOf func(V) []string) (remov
 			list = list[1:]
 		default:
 			for _, key := range keysOf(old[0]) {
-				if removed[old[0]] = true; len(added[key]) == 0 {
+				removed[old[0]] = true
+				if len(added[key]) == 0 {
 					added[key] = nil
 				}
 			}

@@ -33,7 +33,8 @@ func TestIndexFollowsRandomChanges(t *testing.T) {
 					e.keys = append(e.keys, strconv.Itoa(r.IntN(tt.keys)))
 				}
 				if i := r.IntN(2 * tt.keys); i < len(list) {
-					if e, list = list[i], slices.Concat(list[:i], list[i+1:]); r.IntN(4) > 0 {
+					e, list = list[i], slices.Concat(list[:i], list[i+1:])
+					if r.IntN(4) > 0 {
 						continue // otherwise e moves
 					}
 				}
@@ -51,7 +52,8 @@ func TestIndexFollowsRandomChanges(t *testing.T) {
 				delete(before, key)
 				delete(after, key)
 			}
-			if x = next; !maps.EqualFunc(before, after, slices.Equal) {
+			x = next
+			if !maps.EqualFunc(before, after, slices.Equal) {
 				t.Fatal("a changed key is not reported")
 			}
 		}

@@ -37,7 +37,8 @@ func (m *Map[V]) Get(key string) []V {
 
 // Set replaces the values of a key. An empty list removes the key.
 func (m *Map[V]) Set(key string, values []V) {
-	if shard := m.writable(key); len(values) > 0 {
+	shard := m.writable(key)
+	if len(values) > 0 {
 		shard[key] = slices.Clip(values)
 	} else {
 		delete(shard, key)

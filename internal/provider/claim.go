@@ -73,7 +73,8 @@ func (x *claimIndex) update(stale, added []*variant) {
 	changed := make(map[claimKey]bool)
 	for _, v := range slices.Concat(stale, added) {
 		if key := (claimKey{v.claim.traffic, v.claim.priority}); key.traffic != "" {
-			if changed[key] = true; !v.stale {
+			changed[key] = true
+			if !v.stale {
 				x.routers[key] = append(x.routers[key], v)
 			}
 		}

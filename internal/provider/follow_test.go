@@ -123,7 +123,8 @@ func TestSlowListIsReported(t *testing.T) {
 		last()
 		s.slow.Store(true)
 		for _, want := range []string{"no complete response", "0"} {
-			if time.Sleep(45 * time.Second); !strings.HasPrefix(last(), want) {
+			time.Sleep(45 * time.Second)
+			if !strings.HasPrefix(last(), want) {
 				t.Errorf("got %q, want %q", last(), want)
 			}
 		}

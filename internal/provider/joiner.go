@@ -42,7 +42,8 @@ func (j *Joiner) Join(objects []Object) ([]Item, []Refusal) {
 
 	conflicts := make(conflicts)
 	for path, p := range j.irregular {
-		if refused = append(refused, p.refused...); p.byObject != nil {
+		refused = append(refused, p.refused...)
+		if p.byObject != nil {
 			conflicts[path] = p
 		}
 	}
@@ -138,7 +139,8 @@ func (j *Joiner) updatePaths(removed, added []*definition) (stale, fresh []*vari
 		p := joinPath(path, defined)
 		project := defined[0].object.Labels[ComposeProject]
 		otherProject := func(d *definition) bool { return d.object.Labels[ComposeProject] != project }
-		if j.paths[path] = p; len(p.refused) > 0 || slices.ContainsFunc(defined, otherProject) {
+		j.paths[path] = p
+		if len(p.refused) > 0 || slices.ContainsFunc(defined, otherProject) {
 			j.irregular[path] = p
 		}
 		fresh = append(fresh, p.variants...)

@@ -25,7 +25,8 @@ func TestJoinerMatchesJoin(t *testing.T) {
 				"http.middlewares.m.addprefix.prefix=/%[3]d; http.services.s%d.loadbalancer.server.port=80",
 				r.IntN(4), r.IntN(3), r.IntN(2), r.IntN(4)))
 			o.Ready, o.Name = r.IntN(4) > 0, fmt.Sprint("container c", n%7) // two of them share a name
-			if running[n] = o; r.IntN(3) == 0 {
+			running[n] = o
+			if r.IntN(3) == 0 {
 				delete(running, n)
 			}
 			objects := slices.Collect(maps.Values(running))
@@ -52,7 +53,8 @@ func TestEqualComparesAllFields(t *testing.T) {
 	full := Object{"n", "b", map[string]string{"k": "v"}, true, "w", true, true, time.Unix(1, 0), "f", []Network{{}}, []Port{{}}}
 	for field := range reflect.TypeFor[Object]().Fields() {
 		other := full
-		if reflect.ValueOf(&other).Elem().FieldByIndex(field.Index).SetZero(); full.equal(&other) {
+		reflect.ValueOf(&other).Elem().FieldByIndex(field.Index).SetZero()
+		if full.equal(&other) {
 			t.Errorf("%s is ignored", field.Name)
 		}
 	}

@@ -98,7 +98,8 @@ func (t *tree) add(path []string) *tree {
 }
 
 func (t *tree) addChild(child *tree) {
-	switch t.children = append(t.children, child); {
+	t.children = append(t.children, child)
+	switch {
 	case t.byName != nil:
 		t.byName[foldCase(child.name)] = child
 	case len(t.children) > fewChildren:

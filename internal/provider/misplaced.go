@@ -127,7 +127,8 @@ func (d *documentReader) adoptMisplaced(document dynamic.Tree) {
 		if !hasRestrictingKey(router) {
 			return
 		}
-		if router[strings.Join(at, ".")], item.Value = "", router.Plain(); exists {
+		router[strings.Join(at, ".")], item.Value = "", router.Plain()
+		if exists {
 			d.items[i] = item
 			return
 		}

@@ -45,7 +45,8 @@ func routes(objects []Object) (all []string) {
 		return all
 	}
 	for _, i := range items {
-		if r, _ := i.Value.(map[string]any); objectid.Parse(i.Path).Kind == "routers" {
+		r, _ := i.Value.(map[string]any)
+		if objectid.Parse(i.Path).Kind == "routers" {
 			rule := fmt.Sprint(r["rule"])
 			if r["priority"] != nil {
 				rule += "(shadowed)"

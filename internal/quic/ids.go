@@ -80,7 +80,8 @@ func (t *IDs[T]) Get(id []byte) *T {
 		if s.hash.Load() != hash {
 			continue
 		}
-		if owner := s.owner.Load(); s.hash.Load() == hash {
+		owner := s.owner.Load()
+		if s.hash.Load() == hash {
 			return owner
 		}
 	}

@@ -33,7 +33,8 @@ func Parse(s string) (Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	if p.space(); p.pos < len(s) {
+	p.space()
+	if p.pos < len(s) {
 		return nil, p.unexpected("&&, || or the end of the rule")
 	}
 	return e, nil
@@ -77,7 +78,8 @@ func (p *parser) chain(operator string, term func() (Expr, error)) ([]Expr, erro
 			return nil, err
 		}
 		terms = append(terms, e)
-		if p.space(); p.pos == len(p.text) || p.text[p.pos] != operator[0] {
+		p.space()
+		if p.pos == len(p.text) || p.text[p.pos] != operator[0] {
 			return terms, nil
 		}
 		if !strings.HasPrefix(p.text[p.pos:], operator) {
@@ -136,7 +138,8 @@ func (p *parser) group() (Expr, error) {
 	if err != nil {
 		return nil, err
 	}
-	if p.space(); p.pos == len(p.text) {
+	p.space()
+	if p.pos == len(p.text) {
 		return nil, &Error{Offset: open, Message: "parenthesis is not closed"}
 	}
 	if p.text[p.pos] != ')' {
@@ -169,7 +172,8 @@ func (p *parser) match() (Expr, error) {
 	if p.matches++; p.matches > MaxMatches {
 		return nil, &Error{Offset: start, Message: fmt.Sprintf("more than %d matchers", MaxMatches)}
 	}
-	if p.space(); p.pos == len(p.text) || p.text[p.pos] != '(' {
+	p.space()
+	if p.pos == len(p.text) || p.text[p.pos] != '(' {
 		return nil, &Error{Offset: p.pos, Message: m.name + " needs an argument", Hint: "write " + m.example}
 	}
 	p.pos++
@@ -203,7 +207,8 @@ func inASCII(names []string) {
 func (p *parser) args(m matcher) ([]string, error) {
 	var args []string
 	for {
-		if p.space(); p.pos < len(p.text) && p.text[p.pos] == ')' && len(args) == 0 {
+		p.space()
+		if p.pos < len(p.text) && p.text[p.pos] == ')' && len(args) == 0 {
 			return nil, &Error{Offset: p.pos, Message: m.name + " needs an argument", Hint: "write " + m.example}
 		}
 		arg, err := p.literal()
@@ -211,7 +216,8 @@ func (p *parser) args(m matcher) ([]string, error) {
 			return nil, err
 		}
 		args = append(args, arg)
-		if p.space(); p.pos == len(p.text) {
+		p.space()
+		if p.pos == len(p.text) {
 			return nil, p.unexpected(") after the arguments of " + m.name)
 		}
 		switch p.text[p.pos] {

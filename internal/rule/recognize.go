@@ -221,7 +221,8 @@ func (r *recognizer) matcherName(written, firstArg string) (name string, exact b
 	if m, ok := lookup(written); ok {
 		return m.name, true
 	}
-	switch name = closestMatcher(written); {
+	name = closestMatcher(written)
+	switch {
 	case name != "":
 		return name, false
 	case strings.HasPrefix(firstArg, "/"):
@@ -284,7 +285,8 @@ func join[T interface {
 	~[]Expr
 	Expr
 }](terms []Expr) Expr {
-	switch terms = slices.DeleteFunc(flatten[T](terms), func(e Expr) bool { return e == nil }); len(terms) {
+	terms = slices.DeleteFunc(flatten[T](terms), func(e Expr) bool { return e == nil })
+	switch len(terms) {
 	case 0:
 		return nil
 	case 1:

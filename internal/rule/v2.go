@@ -108,7 +108,8 @@ func (m Match) oneFromV2(arg string) (Expr, error) {
 	switch {
 	case m.Name == "Query":
 		name, value, _ := strings.Cut(arg, "=")
-		if out.Args = []string{name, value}; strings.Contains(value, "{") {
+		out.Args = []string{name, value}
+		if strings.Contains(value, "{") {
 			out.Name = "QueryRegexp"
 			out.Args[1], err = expressionOf(value, ".*", true)
 		}

@@ -129,7 +129,8 @@ func (r *Replicator) Receive(node string, b []byte, now time.Time) error {
 	if p == nil || p.table == nil || m.id != p.request.id {
 		return nil
 	}
-	if p.timeout = responseTimeout; m.position > p.request.position {
+	p.timeout = responseTimeout
+	if m.position > p.request.position {
 		p.request.position = m.position
 		r.request(node, p, now)
 		return nil

@@ -74,7 +74,8 @@ func (s *Scope) resolve(t Template) []piece {
 		p, first := &t.parts[i], len(s.pieces)
 		s.addPieces(p)
 		for n := first; n < len(s.pieces); n++ {
-			if start := len(s.out); p.escape {
+			start := len(s.out)
+			if p.escape {
 				s.out = appendEscaped(s.out, s.pieces[n].text, "")
 				s.pieces[n] = piece{s.out[start:], encoded}
 			}

@@ -129,7 +129,8 @@ func (u *urlBuilder) addPath(p piece) {
 			p.text = bytes.TrimLeft(p.text, "/")
 		}
 	}
-	if u.out = appendEscaped(u.out, p.text, keep); p.kind == target && bytes.IndexByte(p.text, '?') >= 0 {
+	u.out = appendEscaped(u.out, p.text, keep)
+	if p.kind == target && bytes.IndexByte(p.text, '?') >= 0 {
 		u.section = inQuery
 	}
 }

@@ -59,7 +59,8 @@ func (f *Flow) setRoute(generation uint32) {
 // were replaced, and must leave a backend that is no longer usable.
 func (t *Table) recheck(f *Flow, now time.Time, dst []Action) []Action {
 	if f.optionsSet != t.optionsSet {
-		if dst = t.follow(f, now, dst); f.reason != Live {
+		dst = t.follow(f, now, dst)
+		if f.reason != Live {
 			return dst
 		}
 	}

@@ -56,7 +56,8 @@ func (l *flowTest) play(event string) []string {
 	switch kind {
 	case "client":
 		said := l.named(l.client(1, n))
-		if key := keyOf(1); l.table.Len() > 0 {
+		key := keyOf(1)
+		if l.table.Len() > 0 {
 			l.of = l.table.index.find(&key, key.hash(l.table.index.seed))
 		}
 		return said

@@ -94,7 +94,8 @@ func (t *Table) FromClientWithPayloadKey(key Key, payloadKey uint64, n int, now 
 		f.PayloadKey = payloadKey
 		dst = append(dst, Action{Kind: Open, Flow: f})
 	} else {
-		if dst = t.recheck(f, now, dst); f.reason != Live {
+		dst = t.recheck(f, now, dst)
+		if f.reason != Live {
 			return dst
 		}
 		if f.route.Rate != nil {

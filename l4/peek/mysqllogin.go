@@ -80,7 +80,8 @@ func (l *MySQLLogin) Greeting(p []byte) error {
 		return errors.New("the server has no TLS")
 	}
 	l.nonce = append(bytes.Clone(rest[4:12]), rest[fixed:fixed+12]...)
-	if method, _, _ := bytes.Cut(rest[fixed+13:], []byte{0}); capabilities&mysqlWithMethod != 0 {
+	method, _, _ := bytes.Cut(rest[fixed+13:], []byte{0})
+	if capabilities&mysqlWithMethod != 0 {
 		l.method = string(method)
 	}
 	return nil

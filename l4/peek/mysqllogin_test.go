@@ -106,7 +106,8 @@ func TestMySQLPassword(t *testing.T) {
 			t.Fatalf("%q, %v", toServer, err)
 		}
 		got, err := rsa.DecryptOAEP(sha1.New(), nil, key, toServer[4:], nil)
-		if mask(got, []byte(nonce)); err != nil || string(got) != password {
+		mask(got, []byte(nonce))
+		if err != nil || string(got) != password {
 			t.Errorf("the server gets %q, %v", got, err)
 		}
 		if toClient, _, done, err := l.FromServer([]byte{0}, next+3); err != nil || !done || toClient[3] != 5 {

@@ -29,7 +29,8 @@ func PostgresStartup(b []byte) (user, database []byte, err error) {
 	for rest := b[minPostgres : n-1]; len(rest) > 0; {
 		name, after, _ := bytes.Cut(rest, []byte{0})
 		value, after, ok := bytes.Cut(after, []byte{0})
-		switch rest = after; {
+		rest = after
+		switch {
 		case !ok || len(name) == 0:
 			return nil, nil, errPostgresEnd
 		case string(name) == "user":

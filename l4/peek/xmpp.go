@@ -24,7 +24,8 @@ func answerXMPP(b []byte) (response string, n int, begins bool, err error) {
 	case "stream:stream":
 		return xmppStream + " id='weir'>" + xmppOffer, n, false, nil
 	case "starttls":
-		if end := "</starttls>"; !strings.HasSuffix(tag, "/") {
+		end := "</starttls>"
+		if !strings.HasSuffix(tag, "/") {
 			if len(b) < n+len(end) {
 				return "", 0, false, ErrShort
 			}

@@ -227,7 +227,8 @@ func (a *attempt) countServerError() {
 
 // countSuccess counts a complete response as a success of the backend, unless a failure was counted.
 func (a *attempt) countSuccess() {
-	if a.countServerError(); !a.reported && !a.x.rpc.pastDeadline() {
+	a.countServerError()
+	if !a.reported && !a.x.rpc.pastDeadline() {
 		a.reported = true
 		a.Pool.Succeeded(a.Backend, a.x.response.headAt)
 	}

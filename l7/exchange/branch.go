@@ -31,7 +31,8 @@ func AnyOf(name string, n int) *Middleware {
 // hasNext reports whether a middleware remains. It skips the alternatives to one that has admitted the request.
 func (c *chain) hasNext(x *Exchange) bool {
 	if a := &c.anyOf; a.end > 0 {
-		if a.refused = false; c.next > a.current {
+		a.refused = false
+		if c.next > a.current {
 			c.next, a.end = a.end, 0
 		}
 	}

@@ -121,7 +121,8 @@ func TestBulkInBoundedMemory(t *testing.T) {
 					t.Error(err)
 					return
 				}
-				if req.ContentLength = tt.size; tt.chunked {
+				req.ContentLength = tt.size
+				if tt.chunked {
 					req.ContentLength, req.TransferEncoding = -1, []string{"chunked"}
 				}
 				if err := req.Write(c); err != nil {

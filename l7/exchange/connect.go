@@ -83,7 +83,8 @@ func (a *attempt) giveUp(reason accesslog.Reason) {
 	if status == 0 {
 		status = 502
 	}
-	if a.failure = reason; a.failOver(status, nil) {
+	a.failure = reason
+	if a.failOver(status, nil) {
 		return
 	}
 	if a.Hold(reason, time.Now()) {

@@ -191,7 +191,8 @@ func TestEmptyLinesBeforeRequests(t *testing.T) {
 			for i == 0 && len(pieces) > 1 && !strings.HasSuffix(text, "ok") {
 				var buf [512]byte
 				n, err := c.Read(buf[:])
-				if text += string(buf[:n]); err != nil {
+				text += string(buf[:n])
+				if err != nil {
 					t.Fatal(text, err)
 				}
 			}

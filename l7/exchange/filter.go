@@ -116,7 +116,8 @@ func (r *response) filterPiece(l *upstreamconn.Conn) (int, error) {
 	b, err := l.Stream.Receive(filterRead)
 	out, n := r.worker.scratch(), 0
 	if len(b) == 0 {
-		if err = ended(&r.body, err); r.body.Done() {
+		err = ended(&r.body, err)
+		if r.body.Done() {
 			out = r.endFiltered(out)
 		}
 	} else {

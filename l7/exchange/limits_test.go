@@ -22,7 +22,8 @@ func TestHTTP2CancellationsDelayNewRequests(t *testing.T) {
 	var served atomic.Int32
 	b := NewTestServer(t, Setup{
 		Backends: []netip.AddrPort{Backend(t, func(w http.ResponseWriter, r *http.Request) {
-			if _, _ = io.Copy(w, r.Body); r.URL.Path == "/slow" {
+			_, _ = io.Copy(w, r.Body)
+			if r.URL.Path == "/slow" {
 				<-r.Context().Done()
 			}
 		})},
@@ -127,7 +128,8 @@ func TestSendTimeout(t *testing.T) {
 	w := b.DialH2C(xhttp2.Setting{ID: xhttp2.SettingInitialWindowSize, Val: 0})
 	w.SendGet(1, "/")
 	weirtest.Eventually(t, Patience, func() bool { return b.inPhase(answering) == 1 }, "the response begins")
-	if b.Elapse(Long / 2); b.inPhase(answering) != 1 {
+	b.Elapse(Long / 2)
+	if b.inPhase(answering) != 1 {
 		t.Fatal("readTimeout applies to a paused reader")
 	}
 	b.TimeOut(1)

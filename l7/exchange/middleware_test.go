@@ -73,7 +73,8 @@ func TestBufferingHoldsResponses(t *testing.T) {
 			var buf [1000]byte
 			for got := ""; !strings.Contains(got, "one "); {
 				n, err := c.Read(buf[:])
-				if got += string(buf[:n]); err != nil {
+				got += string(buf[:n])
+				if err != nil {
 					t.Fatal(got, err)
 				}
 			}
@@ -127,7 +128,8 @@ func TestCompressWithBackpressure(t *testing.T) {
 		for _, x := range b.InProgress() {
 			now = x.Sent
 		}
-		if same++; now != last || now < 64<<10 {
+		same++
+		if now != last || now < 64<<10 {
 			last, same = now, 0
 		}
 		return same == 50 // looks of the loop at which nothing moves

@@ -54,7 +54,8 @@ func TestBodiesSpillToDisk(t *testing.T) {
 			Send(t, c, "POST / HTTP/1.1\r\nHost: a\r\n"+parts[0])
 			weirtest.Eventually(t, Patience, func() bool { return b.KeptBytes() >= len(half) }, "the body is in memory")
 			budget := fill(b, memory.Shrink)
-			if b.Server.SpillBodies(); b.KeptBytes() >= 16<<10 || budget.Counted(memory.Spilled) != 1 {
+			b.Server.SpillBodies()
+			if b.KeptBytes() >= 16<<10 || budget.Counted(memory.Spilled) != 1 {
 				t.Errorf("%d bytes are in memory after %d spills", b.KeptBytes(), budget.Counted(memory.Spilled))
 			}
 			Send(t, c, parts[1])
@@ -177,7 +178,8 @@ func TestIdleConnectionsAreClosed(t *testing.T) {
 	weirtest.Eventually(t, Patience, func() bool { return len(b.InProgress()) == 1 }, "the last request has begun")
 
 	budget := b.Loops[0].Memory().Budget
-	if b.Server.CloseIdleFor(time.Hour); budget.Counted(memory.ClosedIdle) != 0 {
+	b.Server.CloseIdleFor(time.Hour)
+	if budget.Counted(memory.ClosedIdle) != 0 {
 		t.Error("a connection was closed before it had been idle long enough")
 	}
 	b.PauseTimers() // the second GOAWAY must wait for the client

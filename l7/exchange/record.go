@@ -150,7 +150,8 @@ func (x *Exchange) contentBytes() (in, out int64) {
 	if x.tunnel != nil {
 		return x.request.bytes, x.response.bytes
 	}
-	if in, out = x.request.body.Content(), x.response.body.Content(); x.response.page.on {
+	in, out = x.request.body.Content(), x.response.body.Content()
+	if x.response.page.on {
 		in = x.request.bytes // the request for an error page has no body
 	}
 	switch {

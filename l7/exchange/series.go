@@ -153,7 +153,8 @@ func observe(x *Exchange, status int, took time.Duration) observation {
 	}
 	if o.key.protocol >= grpcProtocol {
 		const unknown = 2 // the gRPC status of a call that has ended without one
-		if o.key.code = unknown; x.rpc.status != 0 {
+		o.key.code = unknown
+		if x.rpc.status != 0 {
 			o.key.code = uint16(x.rpc.status - 1)
 		}
 	}

@@ -117,7 +117,8 @@ func TestWeightedShares(t *testing.T) {
 		alive := rapid.IntRange(0, len(weights)-1).Draw(rt, "alive")
 		for i, v := range services {
 			l := (*v.target.Load()).(*leaf)
-			if l.asked = 0; i != alive {
+			l.asked = 0
+			if i != alive {
 				l.offer = rapid.SampledFrom([]availability{nothing, panicky}).Draw(rt, "offer")
 			}
 		}

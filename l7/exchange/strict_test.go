@@ -61,7 +61,8 @@ func TestTargetHost(t *testing.T) {
 		if want := fmt.Sprintf("HTTP/1.1 %d ", tt.status); !strings.HasPrefix(text, want) {
 			t.Errorf("%s with Host %s: %q", tt.target, tt.host, text)
 		}
-		if record := b.Records(i + 1)[i]; tt.logged != "" {
+		record := b.Records(i + 1)[i]
+		if tt.logged != "" {
 			Has(t, record, fmt.Sprintf(`"RequestHost":%q`, tt.logged))
 		}
 	}

@@ -105,7 +105,8 @@ func (t *requestTrace) start(w *worker, by *Tracing, h *head.Head) {
 		w.cleanTraceState(h)
 	} else {
 		t.Trace = w.names.Trace()
-		if t.Flags = trace.Random; by.sampler.Samples(t.Trace) {
+		t.Flags = trace.Random
+		if by.sampler.Samples(t.Trace) {
 			t.Flags |= trace.Sampled
 		}
 		h.DeleteReceived(head.TraceState) // it belongs to the ignored trace

@@ -316,7 +316,8 @@ func TestUpstreamH2Backpressure(t *testing.T) {
 		}
 		for piece := Pattern(64 << 10); sent.Load() < 64<<20; {
 			n, err := w.Write(piece)
-			if sent.Add(int64(n)); err != nil {
+			sent.Add(int64(n))
+			if err != nil {
 				return
 			}
 		}

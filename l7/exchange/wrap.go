@@ -74,7 +74,8 @@ func ChargeMemory(r *http.Request, n int) bool {
 	}
 	used, room := budget.Usage()
 	starved := budget.Level() == memory.Refuse || room > 0 && (used+int64(n))*100/room >= limit
-	if c.starved.Store(starved); !starved {
+	c.starved.Store(starved)
+	if !starved {
 		c.charge(n)
 	}
 	return !starved

@@ -144,7 +144,8 @@ func (w *handlerWriter) start(x *Exchange, p bodyPiece) error {
 	if err := w.setHead(&x.response.head, p, switched && !own); err != nil {
 		return err
 	}
-	if x.worker.date(&x.response.head, time.Now()); own {
+	x.worker.date(&x.response.head, time.Now())
+	if own {
 		x.entrypoint.http3.announce(x.client, &x.response.head)
 	}
 	if own && x.chain.onOutcome(x, w.status, nil) {
@@ -156,10 +157,12 @@ func (w *handlerWriter) start(x *Exchange, p bodyPiece) error {
 		x.response.preview = p.content[:min(len(p.content), sniffBytes)]
 	}
 	responded := x.chain.onResponse(x)
-	if x.response.preview = nil; !responded {
+	x.response.preview = nil
+	if !responded {
 		return nil
 	}
-	switch w.receiver = x.chain.receiver(); {
+	w.receiver = x.chain.receiver()
+	switch {
 	case w.receiver != nil:
 		w.pieces = make(chan bodyPiece)
 		w.receiver.deliver(bodyPiece{bytes.Clone(p.content), p.last}, w.nextPiece)

@@ -372,7 +372,8 @@ func TestTrailersAreAskedFor(t *testing.T) {
 	if got, want := string(h.AppendRequest(nil)), "GET / HTTP/1.1\r\nHost: a\r\nTE: trailers\r\nConnection: TE\r\n\r\n"; got != want || !h.AsksTrailers() {
 		t.Errorf("%q, want %q", got, want)
 	}
-	if h.Reset(); h.AsksTrailers() {
+	h.Reset()
+	if h.AsksTrailers() {
 		t.Error("TE: trailers is left after Reset")
 	}
 }

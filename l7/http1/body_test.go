@@ -60,7 +60,8 @@ func TestSkip(t *testing.T) {
 		t.Errorf("%d bytes after Skip", n)
 	}
 	body.Begin(head.Framing{Kind: head.UntilClose})
-	if body.Skip(1 << 40); body.Left() != math.MaxInt64 || body.Done() {
+	body.Skip(1 << 40)
+	if body.Left() != math.MaxInt64 || body.Done() {
 		t.Error("Left of an unknown length is not 0")
 	}
 	body.Begin(head.Framing{Kind: head.Chunked})

@@ -117,7 +117,8 @@ func onlyChunked(h *head.Head) bool {
 	n := 0
 	for value := range h.Values("Transfer-Encoding") {
 		for coding := range head.List(value) {
-			if n++; !head.EqualFold(coding, "chunked") {
+			n++
+			if !head.EqualFold(coding, "chunked") {
 				return false
 			}
 		}

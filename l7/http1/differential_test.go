@@ -195,7 +195,8 @@ func likeNetHTTPResponse(t failer, method string, in []byte) bool {
 		return false
 	}
 	odd := deviant(in)
-	if in = withoutBlanks(in, n, h.Framing()); odd {
+	in = withoutBlanks(in, n, h.Framing())
+	if odd {
 		in = append(h.AppendResponse(nil), in[n:]...)
 	}
 	resp, err := http.ReadResponse(bufio.NewReaderSize(bytes.NewReader(in), 64<<10), &http.Request{Method: method})

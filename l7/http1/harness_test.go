@@ -74,7 +74,8 @@ func read(t testing.TB, p Parser, method string, parts []string) (o outcome) {
 			break
 		}
 	}
-	if o.Err = reason(err); err != nil {
+	o.Err = reason(err)
+	if err != nil {
 		if n != 0 {
 			t.Fatalf("%d bytes together with error %v", n, err)
 		}

@@ -39,7 +39,8 @@ func (c *canceller) cancel(n int, prepare func(*Stream)) {
 		prepare(c.streams[id])
 		_ = c.WriteRSTStream(id, xhttp2.ErrCodeCancel)
 	}
-	if c.run(); c.err != nil {
+	c.run()
+	if c.err != nil {
 		c.t.Fatal(c.err)
 	}
 }
@@ -71,7 +72,8 @@ func TestRequestDelay(t *testing.T) {
 			if got := c.conn.RequestDelay(); got != tt.want {
 				t.Errorf("the delay is %v, want %v", got, tt.want)
 			}
-			if c.wait(tt.want); c.conn.RequestDelay() != 0 {
+			c.wait(tt.want)
+			if c.conn.RequestDelay() != 0 {
 				t.Error("the delay does not end")
 			}
 		})
@@ -95,11 +97,13 @@ func TestLateWindowUpdatesAreNoFlood(t *testing.T) {
 		}
 		p.run()
 	}
-	if update(); p.err != nil {
+	update()
+	if p.err != nil {
 		t.Fatal(p.err)
 	}
 	update()
-	if update(); p.err != errCalmFrames {
+	update()
+	if p.err != errCalmFrames {
 		t.Errorf("the response justifies any number of frames: %v", p.err)
 	}
 }

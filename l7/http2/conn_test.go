@@ -138,7 +138,8 @@ func TestPreface(t *testing.T) {
 	} {
 		p := newPeer(t, Options{})
 		p.in.WriteString(tt.text)
-		if p.run(); p.err != errPreface {
+		p.run()
+		if p.err != errPreface {
 			t.Errorf("%s: %v", tt.name, p.err)
 		}
 	}
@@ -194,7 +195,8 @@ func TestStreamErrors(t *testing.T) {
 			p.ask(1, true, "late", "too")
 			_ = p.WriteRSTStream(1, xhttp2.ErrCodeCancel)
 			window(1)(p)
-			if p.run(); p.err != nil || len(p.events) != 3 {
+			p.run()
+			if p.err != nil || len(p.events) != 3 {
 				t.Errorf("late frames: %v, %q", p.err, p.events)
 			}
 		})
@@ -409,7 +411,8 @@ func TestFloods(t *testing.T) {
 		{"requests that are malformed", func(p *peer, id uint32) { p.ask(id, true, with(get, "Bad", "1")...) }, 25, "h2-resets"},
 		{"and that are answered", func(p *peer, id uint32) {
 			p.ask(id, true, with(get, "Bad", "1")...)
-			if p.run(); p.err == nil {
+			p.run()
+			if p.err == nil {
 				p.conn.Head(p.streams[id], response(400, head.Framing{}), true)
 			}
 		}, 25, "h2-resets"},
@@ -466,7 +469,8 @@ func TestBudgetsOfHonestPeers(t *testing.T) {
 		}
 		id += 2
 	}
-	if p.run(); p.err != nil {
+	p.run()
+	if p.err != nil {
 		t.Fatal(p.err)
 	}
 	p = newPeer(t, Options{}).greet()

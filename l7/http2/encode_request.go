@@ -33,7 +33,8 @@ func (e *encoder) request(h *head.Head, scheme string) {
 // pseudo encodes a pseudo-header. index says whether it is likely to recur and is added to the HPACK table.
 func (e *encoder) pseudo(name string, value []byte, index bool) {
 	f := hpack.HeaderField{Name: name}
-	if f.Sensitive = !index; index {
+	f.Sensitive = !index
+	if index {
 		f.Value = e.cache.intern(value)
 	} else {
 		f.Value = toString(value) // the encoder does not keep it

@@ -12,7 +12,8 @@ func (c *Conn) window(f *frame) (Event, error) {
 	}
 	n := int64(binary.BigEndian.Uint32(f.payload) & maxWindow)
 	if f.stream == 0 {
-		switch c.send += n; {
+		c.send += n
+		switch {
 		case n == 0:
 			return Event{}, errWindowZero
 		case c.send > maxWindow:

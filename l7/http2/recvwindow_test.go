@@ -111,7 +111,8 @@ func TestWindowsFillTheLine(t *testing.T) {
 				t.Errorf("upload %v, %d ms: %d bytes are reserved", upload, rtt, p.memory.reserved)
 			}
 			p.sender.End(p.out, nil)
-			if p.run(rtt, 0, 0); p.memory.reserved != 0 {
+			p.run(rtt, 0, 0)
+			if p.memory.reserved != 0 {
 				t.Errorf("%d bytes are reserved after the end", p.memory.reserved)
 			}
 		}
@@ -120,11 +121,13 @@ func TestWindowsFillTheLine(t *testing.T) {
 
 func TestWindowsFollowTheConsumer(t *testing.T) {
 	p := newTransfer(t, true, 50, Options{})
-	if p.run(500, lineRate, 0); p.held != StreamWindow || p.memory.reserved != 0 {
+	p.run(500, lineRate, 0)
+	if p.held != StreamWindow || p.memory.reserved != 0 {
 		t.Errorf("without a consumer, %d bytes are held and %d reserved", p.held, p.memory.reserved)
 	}
 	p.run(500, lineRate, len(zeros))
-	if p.run(5000, lineRate, 1000); p.held > ReplyWindow {
+	p.run(5000, lineRate, 1000)
+	if p.held > ReplyWindow {
 		t.Errorf("%d bytes are held for a consumer that has become slow", p.held)
 	}
 }
@@ -149,7 +152,8 @@ func TestHeadStart(t *testing.T) {
 	for range 30 {
 		p.receiver.Cancel(open(), Cancel)
 	}
-	if open(); p.memory.reserved != 0 {
+	open()
+	if p.memory.reserved != 0 {
 		t.Errorf("%d bytes are reserved after many small responses", p.memory.reserved)
 	}
 }
@@ -164,17 +168,20 @@ func TestSlowStreamsReserveNothing(t *testing.T) {
 
 func TestWindowsStayWithinTheirLimits(t *testing.T) {
 	p := newTransfer(t, true, 150, Options{MaxWindow: 100_000})
-	if p.run(1000, lineRate, len(zeros)); p.in.ExtraWindow() > 100_000-StreamWindow || p.in.ExtraWindow() == 0 {
+	p.run(1000, lineRate, len(zeros))
+	if p.in.ExtraWindow() > 100_000-StreamWindow || p.in.ExtraWindow() == 0 {
 		t.Errorf("the window has grown by %d bytes", p.in.ExtraWindow())
 	}
 	for _, upload := range []bool{true, false} {
 		p = newTransfer(t, upload, 150, Options{})
 		p.memory.limit = 1 << 20
-		if p.run(1000, lineRate, len(zeros)); p.in.ExtraWindow() != p.memory.reserved || p.memory.reserved < 1<<19 {
+		p.run(1000, lineRate, len(zeros))
+		if p.in.ExtraWindow() != p.memory.reserved || p.memory.reserved < 1<<19 {
 			t.Errorf("the window has grown by %d bytes, with %d reserved", p.in.ExtraWindow(), p.memory.reserved)
 		}
 		p.memory.scarce = true
-		if p.run(500, lineRate, len(zeros)); p.memory.reserved != 0 {
+		p.run(500, lineRate, len(zeros))
+		if p.memory.reserved != 0 {
 			t.Errorf("%d bytes are reserved while memory is scarce", p.memory.reserved)
 		}
 		if got := p.run(1500, lineRate, len(zeros)); got == 0 || got > 11*StreamWindow {
@@ -184,7 +191,8 @@ func TestWindowsStayWithinTheirLimits(t *testing.T) {
 		p.run(500, lineRate, len(zeros))
 		grown := p.memory.reserved
 		p.receiver.Release()
-		if p.receiver.Reset(p.in, Cancel); grown == 0 || p.memory.reserved != 0 {
+		p.receiver.Reset(p.in, Cancel)
+		if grown == 0 || p.memory.reserved != 0 {
 			t.Errorf("%d of %d bytes are reserved after the end", p.memory.reserved, grown)
 		}
 	}
@@ -222,10 +230,12 @@ func TestIncompleteHeadsAreCharged(t *testing.T) {
 	p := newPeer(t, Options{Memory: &m}).greet()
 	_ = p.WriteHeaders(xhttp2.HeadersFrameParam{StreamID: 1, BlockFragment: p.encode(get...)})
 	_ = p.WriteContinuation(1, false, zeros[:MaxFrame])
-	if p.run(); m.charged < MaxFrame {
+	p.run()
+	if m.charged < MaxFrame {
 		t.Errorf("%d bytes are charged", m.charged)
 	}
-	if p.conn.Release(); m.charged != 0 {
+	p.conn.Release()
+	if m.charged != 0 {
 		t.Errorf("%d bytes are charged after the end", m.charged)
 	}
 }

@@ -29,7 +29,8 @@ func (b *block) code() (n int) {
 
 // checkResponse validates the decoded response head and returns its status. end means that no content follows.
 func (b *block) checkResponse(noBody, end bool) (code int, err error) {
-	switch code = b.code(); {
+	code = b.code()
+	switch {
 	case b.err != nil:
 		return 0, b.err
 	case b.present&status == 0:

@@ -26,7 +26,8 @@ func TestBasicAuthRemembers(t *testing.T) {
 	other := newPasswordCache()
 	for i := range 3 * passwordSlots {
 		mac := other.mac("u", string(rune(i)))
-		if other.put(&mac, start); !other.has(&mac, start) {
+		other.put(&mac, start)
+		if !other.has(&mac, start) {
 			t.Fatal("the newest entry is missing")
 		}
 	}

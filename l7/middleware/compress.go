@@ -91,7 +91,8 @@ func (o *CompressOptions) editNotModified(x *exchange.Exchange) {
 // compress compresses the response body. It returns false and changes nothing if no encoder is free, memory is
 // short, or the head is full.
 func (e *encoders) compress(x *exchange.Exchange, coding string, share *exchange.CompressionShare) bool {
-	if e.budget = exchange.MemoryBudget(x); e.freeIfShort() {
+	e.budget = exchange.MemoryBudget(x)
+	if e.freeIfShort() {
 		return false
 	}
 	c := e.get(coding)

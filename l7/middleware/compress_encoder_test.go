@@ -11,11 +11,13 @@ import (
 func TestIdleEncodersAreFreedWhenMemoryIsShort(t *testing.T) {
 	e := encoders{budget: new(memory.Budget)}
 	first, second := e.get("gzip"), e.get("zstd")
-	if e.put(first); len(e.idle["gzip"]) != 1 {
+	e.put(first)
+	if len(e.idle["gzip"]) != 1 {
 		t.Fatal("an encoder is not kept although there is enough memory")
 	}
 	e.budget.Adjust(100, int64(memory.Shrink.Threshold()))
-	if e.put(second); len(e.idle) > 0 || e.busy != 0 {
+	e.put(second)
+	if len(e.idle) > 0 || e.busy != 0 {
 		t.Errorf("encoders of %d codings are kept, and %d are in use", len(e.idle), e.busy)
 	}
 }

@@ -65,10 +65,8 @@ func TestDigestAuth(t *testing.T) {
 	}
 	good := digestClient{user: "test", password: "test", realm: "traefik", method: "GET", uri: "/a%2Fb?c=d", nonce: nonce, opaque: opaque, nc: "00000001"}
 	Has(t, ask(good.line()), "HTTP/1.1 200 ", `X-User=["test"]`)
-	if text := ask(good.line()); true {
-		if _, _, stale = challenge(text); !stale {
-			t.Error("a count that was used is not stale")
-		}
+	if _, _, stale = challenge(ask(good.line())); !stale {
+		t.Error("a count that was used is not stale")
 	}
 	edit := func(do func(*digestClient)) string {
 		p := good

@@ -59,7 +59,8 @@ func TestNonces(t *testing.T) {
 			}
 		})
 	}
-	if wg.Wait(); won != 1 {
+	wg.Wait()
+	if won != 1 {
 		t.Errorf("%d goroutines could use one count", won)
 	}
 }

@@ -323,7 +323,8 @@ func (a *forwardAuth) admit(x *exchange.Exchange, v authResponse) bool {
 	if a.passesAllCookies() && len(v.header["Set-Cookie"]) > 0 {
 		x.SetValue(a.self, v.header["Set-Cookie"])
 	} else if len(a.Cookies) > 0 {
-		if cookies := slices.DeleteFunc(slices.Clone(v.header["Set-Cookie"]), func(line string) bool { return !a.passesCookie(line) }); len(v.header["Set-Cookie"]) > 0 {
+		cookies := slices.DeleteFunc(slices.Clone(v.header["Set-Cookie"]), func(line string) bool { return !a.passesCookie(line) })
+		if len(v.header["Set-Cookie"]) > 0 {
 			x.SetValue(a.self, cookies)
 		}
 	}

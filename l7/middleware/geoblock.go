@@ -110,7 +110,8 @@ func (g *geoBlock) allow(x *exchange.Exchange, c geoip.Country) exchange.Action 
 }
 
 func (g *geoBlock) reject(x *exchange.Exchange, detail string) exchange.Action {
-	if x.SetDetail(detail); g.Redirect == "" {
+	x.SetDetail(detail)
+	if g.Redirect == "" {
 		x.Reject(g.Status, accesslog.Denied)
 	} else {
 		x.RejectWith(302, accesslog.Denied, func(h *head.Head) { _ = h.Set("Location", g.Redirect) })

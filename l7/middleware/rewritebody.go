@@ -106,13 +106,15 @@ func (b *bodyRewriter) finish() {
 		}
 	}
 	h := b.Header()
-	if h.Del("Content-Length"); b.request.Method != http.MethodHead {
+	h.Del("Content-Length")
+	if b.request.Method != http.MethodHead {
 		h.Set("Content-Length", strconv.Itoa(len(b.body)))
 	}
 	if tag := h.Get("Etag"); strings.HasPrefix(tag, `"`) {
 		h.Set("Etag", "W/"+tag)
 	}
-	if h.Del("Accept-Ranges"); !b.options.KeepLastModified {
+	h.Del("Accept-Ranges")
+	if !b.options.KeepLastModified {
 		h.Del("Last-Modified")
 	}
 	_ = b.release() // the client has left

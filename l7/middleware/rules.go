@@ -59,7 +59,8 @@ func Rules(name string, o RulesOptions) *exchange.Middleware {
 		s := variables(x)
 		for i := range o.Request {
 			r := &o.Request[i]
-			if applies := allHold(x, s, r.When); s.Err != nil {
+			applies := allHold(x, s, r.When)
+			if s.Err != nil {
 				return rejectValue(x, s.Err)
 			} else if !applies {
 				continue
@@ -148,7 +149,8 @@ func rewriteTarget(s *variable.Scope, h *head.Head, t variable.Template) error {
 	if err = cmp.Or(s.Err, err); err != nil {
 		return err
 	}
-	if target = append(target, path...); len(query) > 0 {
+	target = append(target, path...)
+	if len(query) > 0 {
 		target = append(append(target, '?'), query...)
 	}
 	return h.SetTargetBytes(target)
@@ -179,7 +181,8 @@ func (r *RequestRule) respond(x *exchange.Exchange, s *variable.Scope) exchange.
 }
 
 func bodyContext(contentType string) variable.Context {
-	switch contentType = strings.ToLower(contentType); {
+	contentType = strings.ToLower(contentType)
+	switch {
 	case contentType == "" || strings.HasPrefix(contentType, "text/plain"):
 		return variable.Raw
 	case strings.Contains(contentType, "json"):

@@ -92,7 +92,8 @@ func (r *ResponseRule) rewriteCookie(s *variable.Scope, line []byte) []byte {
 	for i, attribute := range parts[1:] {
 		var ok bool
 		name, value, _ := bytes.Cut(attribute, []byte("="))
-		switch value = head.Trim(value); {
+		value = head.Trim(value)
+		switch {
 		case head.EqualFold(head.Trim(name), "domain"):
 			value, ok = replaceFirst(s, r.CookieDomain, value, variable.CookieAttribute, cutName)
 		case head.EqualFold(head.Trim(name), "path"):

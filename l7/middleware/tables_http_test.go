@@ -34,7 +34,8 @@ func TestTablesOverHTTP2(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			UsedHTTP2 = 0
-			if tt.test(t); UsedHTTP2 == 0 {
+			tt.test(t)
+			if UsedHTTP2 == 0 {
 				t.Error("it does not speak HTTP/2")
 			}
 		})

@@ -57,7 +57,8 @@ func setHeaders(s *variable.Scope, h *head.Head, all []NamedTemplate) (err error
 		if isHost && len(s.Host) == 0 {
 			s.Host = append(s.Host, h.Host()...)
 		}
-		if dropLookalikes(h, t.Name); !isHost {
+		dropLookalikes(h, t.Name)
+		if !isHost {
 			_ = h.Delete(t.Name) // fails only for framing headers
 		}
 	}

@@ -39,7 +39,8 @@ func upper() *Middleware {
 // mirrorBody responds with the request body, with a Content-Length if the request has one.
 func mirrorBody(w http.ResponseWriter, r *http.Request) {
 	body, _ := io.ReadAll(r.Body)
-	if w.Header().Set("Content-Type", "text/plain"); r.ContentLength >= 0 {
+	w.Header().Set("Content-Type", "text/plain")
+	if r.ContentLength >= 0 {
 		w.Header().Set("Content-Length", strconv.Itoa(len(body)))
 	} else {
 		w.(http.Flusher).Flush()
@@ -155,8 +156,11 @@ func TestWrapStreams(t *testing.T) {
 			c.Close()
 			b.Ended(i+1, 200, "client", "client-abort")
 			events <- ""
-		} else if events <- ""; Rest(t, c, true) != "" {
-			t.Error("a truncated response was completed")
+		} else {
+			events <- ""
+			if Rest(t, c, true) != "" {
+				t.Error("a truncated response was completed")
+			}
 		}
 		<-returned
 	}

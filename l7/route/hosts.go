@@ -113,7 +113,8 @@ func (h *hosts) remove(host rule.HostPattern) (old *paths) {
 	}
 	switch host.Kind {
 	case rule.Exact:
-		if take(h.exact, host.Name); old != nil && isAddress(host.Name) {
+		take(h.exact, host.Name)
+		if old != nil && isAddress(host.Name) {
 			h.addresses--
 		}
 	case rule.Wildcard:

@@ -23,7 +23,8 @@ func TestReplace(t *testing.T) {
 		names := slices.Compact([]string{fmt.Sprint(rng.IntN(12)), fmt.Sprint(rng.IntN(12))})
 		var added []*Route[int]
 		for _, name := range names {
-			if delete(routes, name); rng.IntN(3) > 0 {
+			delete(routes, name)
+			if rng.IntN(3) > 0 {
 				e, _ := rule.Parse(hosts[rng.IntN(len(hosts))] + " && " + paths[rng.IntN(len(paths))])
 				routes[name] = &Route[int]{Name: name, Rule: e, Priority: rng.IntN(3), Rank: rng.IntN(2), TLS: rng.IntN(2) == 0}
 				added = append(added, routes[name])

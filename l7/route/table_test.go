@@ -66,7 +66,8 @@ func request(t testing.TB, url string, headers ...[2]string) *Request {
 	t.Helper()
 	r := &Request{Method: []byte("GET"), Client: netip.MustParseAddr("192.0.2.1"), Headers: newFields(headers...)}
 	rest, ok := strings.CutPrefix(url, "https://")
-	if r.TLS = ok; !ok {
+	r.TLS = ok
+	if !ok {
 		rest = strings.TrimPrefix(url, "http://")
 	}
 	rest, query, _ := strings.Cut(rest, "?")

@@ -85,7 +85,8 @@ func (c *converter) v2Rules() {
 	standard := "v3"
 	c.root.Each("core.defaultRuleSyntax", func(core *tree.Node, _ tree.Path, e tree.Entry) {
 		if standard = strings.ToLower(e.Value.Value); standard == "v2" || standard == "v3" {
-			if core.Drop(e.Key); len(core.Entries()) == 0 {
+			core.Drop(e.Key)
+			if len(core.Entries()) == 0 {
 				c.root.Drop("core")
 			}
 		}
@@ -270,7 +271,8 @@ func countMentions(n *tree.Node, counts map[string]int, delta int) {
 func (c *converter) semicolons() {
 	c.root.Each("entryPoints.*.http.encodeQuerySemicolons", func(http *tree.Node, _ tree.Path, e tree.Entry) {
 		if encode, ok := e.Value.Bool(); ok {
-			if http.Drop(e.Key); encode {
+			http.Drop(e.Key)
+			if encode {
 				setDefault(http, "querySemicolons", "encode")
 			}
 		}

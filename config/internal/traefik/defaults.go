@@ -92,7 +92,8 @@ func passiveCheckDefaults(root *tree.Node) {
 
 // setDefault adds a key with a text value to a mapping, unless the mapping has the key in any letter case.
 func setDefault(n *tree.Node, key, value string) {
-	if n.FixCase(key); n.Get(key) == nil {
+	n.FixCase(key)
+	if n.Get(key) == nil {
 		n.PutText(key, value, n.Pos)
 	}
 }

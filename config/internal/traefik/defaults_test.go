@@ -46,7 +46,8 @@ func TestServersMayBeMissing(t *testing.T) {
 	for document, want := range map[string]int{services: 2, services + "providers: { docker: {} }\n": 0} {
 		_, err := config.Load(write(t, t.TempDir(), "x.yaml", document))
 		var problems config.Problems
-		if errors.As(err, &problems); len(problems) != want {
+		errors.As(err, &problems)
+		if len(problems) != want {
 			t.Errorf("%s%v", document, err)
 		}
 	}

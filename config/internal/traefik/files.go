@@ -138,7 +138,8 @@ func TakeDuplicates(file, merged *tree.Node, static string) (all []Duplicate) {
 				if !twice {
 					continue
 				}
-				if kind.Value.Drop(e.Key); equal(first.Value, e.Value) {
+				kind.Value.Drop(e.Key)
+				if equal(first.Value, e.Value) {
 					continue
 				}
 				if first.Value.Pos.File == static {

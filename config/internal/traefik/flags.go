@@ -55,7 +55,8 @@ func ReadVariables(environ []string) (all []Setting) {
 func ReadFlags(args []string, s *Schema) (all []Setting, configFile string, rest []string) {
 	for len(args) > 0 && strings.HasPrefix(args[0], "-") && strings.TrimLeft(args[0], "-") != "" {
 		name, value, given := strings.Cut(strings.TrimLeft(args[0], "-"), "=")
-		if args = args[1:]; !given {
+		args = args[1:]
+		if !given {
 			value = "true"
 			if len(args) > 0 && takesValue(schemaAt(s, name), args[0]) {
 				value, args = args[0], args[1:]
@@ -164,7 +165,8 @@ func (t *settingTree) node(s *Schema, problems *tree.Problems) *tree.Node {
 		slices.SortStableFunc(t.children, func(a, b *settingTree) int { return a.index() - b.index() })
 	}
 	for _, c := range t.children {
-		if inner := c.node(s.key(c.key), problems); n.Kind == tree.List {
+		inner := c.node(s.key(c.key), problems)
+		if n.Kind == tree.List {
 			n.Items = append(n.Items, inner)
 		} else {
 			n.Put(tree.Entry{Key: c.key, Pos: c.pos, Value: inner})

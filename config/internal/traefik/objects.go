@@ -71,7 +71,8 @@ func (r *relaxer) tcpServersTransport(n *tree.Node) {
 		if _, isBool := e.Value.Bool(); !isBool && !hasOnly(e.Value, "insecureSkipVerify") {
 			return
 		}
-		if transport.Drop(e.Key); transport.IsEmpty() {
+		transport.Drop(e.Key)
+		if transport.IsEmpty() {
 			n.Drop("tcpServersTransport")
 		}
 		r.warn(e.Pos, "has no effect: set serversTransport on each TCP service", p.Text)
@@ -104,7 +105,8 @@ func (r *relaxer) entryPoint(n *tree.Node) {
 	if port, ok := strings.CutPrefix(host, "localhost:"); ok {
 		host = "127.0.0.1:" + port
 	}
-	if address.Value, network = host, strings.ToLower(network); hasNetwork {
+	address.Value, network = host, strings.ToLower(network)
+	if hasNetwork {
 		address.Value += "/" + network
 	}
 	if network != "udp" {
@@ -348,7 +350,8 @@ func (r *relaxer) cipherSuites(n *tree.Node) {
 	written, changed := n.Get("cipherSuites"), false
 	for _, item := range written.Elements() {
 		name, other := otherCipherSuites[item.Value]
-		switch changed = changed || other; {
+		changed = changed || other
+		switch {
 		case !other:
 			names = append(names, item)
 		case name != "":

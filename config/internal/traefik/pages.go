@@ -262,7 +262,8 @@ func (pages Pages) Restore(root *tree.Node) {
 		}
 		// Without providers, weir does not assume Traefik's default entrypoint.
 		if p := page.Value.Get("prometheus"); p != nil && p.Kind == tree.Mapping {
-			if p.FixCase("entryPoint"); p.Get("entryPoint") == nil {
+			p.FixCase("entryPoint")
+			if p.Get("entryPoint") == nil {
 				p.PutText("entryPoint", pagesEntryPoint, p.Pos)
 			}
 		}

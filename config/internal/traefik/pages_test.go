@@ -98,7 +98,8 @@ func TestPagesOfTraefik(t *testing.T) {
 			for _, e := range cfg.EntryPoints {
 				entries = append(entries, e.Address)
 			}
-			if slices.Sort(entries); strings.Join(entries, " ") != tt.entries {
+			slices.Sort(entries)
+			if strings.Join(entries, " ") != tt.entries {
 				t.Errorf("listens on %s, want %s", entries, tt.entries)
 			}
 			routers, api := map[string]string(nil), (*config.AdminPages)(nil)

@@ -118,7 +118,8 @@ func crowdSecEndpoint(o *pluginOptions, from, to, scheme, host string) string {
 		"InsecureVerify": "insecureSkipVerify", "CertificateAuthority": "ca", "CertificateBouncer": "cert",
 		"CertificateBouncerKey": "key",
 	} {
-		if value := cmp.Or(o.take(from+"TLS"+option+"File"), o.take(from+"TLS"+option)); scheme != "http" {
+		value := cmp.Or(o.take(from+"TLS"+option+"File"), o.take(from+"TLS"+option))
+		if scheme != "http" {
 			o.put(to+"tls."+key, value)
 		}
 	}

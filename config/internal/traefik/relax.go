@@ -316,7 +316,8 @@ var (
 )
 
 func (r *relaxer) text(key string, n *tree.Node, s *Schema) (keep bool) {
-	if toText(n); n.Kind != tree.Text {
+	toText(n)
+	if n.Kind != tree.Text {
 		return true
 	}
 	if n.Value == "" {
@@ -412,7 +413,8 @@ func (r *relaxer) list(key string, n *tree.Node, elem *Schema) {
 	case n.Kind == tree.Mapping && len(n.Entries()) == 0:
 		n.Kind = tree.List
 	case n.Kind != tree.List && n.Kind != tree.Mapping && n.Value != "":
-		if toText(n); elem.Kind == Status || slices.ContainsFunc(n.AsList().Items, isBlank) {
+		toText(n)
+		if elem.Kind == Status || slices.ContainsFunc(n.AsList().Items, isBlank) {
 			*n = *n.AsList()
 		}
 	}

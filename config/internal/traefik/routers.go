@@ -61,7 +61,8 @@ func (r *relaxer) impossibleHosts(router *tree.Node) {
 		}
 		return err != nil
 	})
-	if n := router.Get("rule"); cause != nil && len(matchers) > 0 {
+	n := router.Get("rule")
+	if cause != nil && len(matchers) > 0 {
 		r.warn(n.Pos, "a part of the rule matches no request: "+cause.Error(), "rule")
 		n.Value = strings.TrimSpace(strings.Join(matchers, "||"))
 		if router.Get("priority") == nil { // the default priority is the length of the rule

@@ -62,7 +62,8 @@ func (c *converter) tcpServers() {
 	}
 	c.root.Each("tcpServersTransport", func(_ *tree.Node, p tree.Path, e tree.Entry) {
 		given := len(e.Value.Entries())
-		if take(e.Value, p, ""); given > 0 && len(e.Value.Entries()) == 0 {
+		take(e.Value, p, "")
+		if given > 0 && len(e.Value.Entries()) == 0 {
 			c.root.Drop(e.Key)
 		}
 	})

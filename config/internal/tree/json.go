@@ -116,7 +116,8 @@ func (r *jsonReader) explain() {
 	for depth := 0; ; {
 		here := r.skip()
 		token, err := dec.Token()
-		switch r.at = int(dec.InputOffset()); {
+		r.at = int(dec.InputOffset())
+		switch {
 		case err != nil:
 			r.failed(err)
 			return

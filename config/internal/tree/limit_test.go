@@ -203,7 +203,8 @@ func TestPositionsInLongLines(t *testing.T) {
 		if pos := p.locate(offset); pos.Line != line || pos.Col != col || p.offset(line, col) != offset {
 			t.Fatalf("offset %d is %v, and %d:%d is %d", offset, pos, line, col, p.offset(line, col))
 		}
-		if col++; r == '\n' {
+		col++
+		if r == '\n' {
 			line, col = line+1, 1
 		}
 	}

@@ -152,7 +152,8 @@ func (p *parser) plain(n *Node) any {
 
 // decodeText converts a document to UTF-8 with LF line endings, or returns why the document cannot be parsed.
 func decodeText(name string, raw []byte) (data []byte, problem string) {
-	switch data = textfile.Decode(raw); {
+	data = textfile.Decode(raw)
+	switch {
 	case Format(name) == "":
 		return nil, "unsupported file name: use .yaml, .yml, .toml or .json"
 	case max(len(raw), len(data)) > MaxSize: // raw may be truncated, and decoding may shorten it
@@ -202,7 +203,8 @@ const maxSharedKeys = 1024
 func (s sharedKeys) intern(text []byte) string {
 	key, known := s[string(text)]
 	if !known {
-		if key = string(text); len(s) < maxSharedKeys {
+		key = string(text)
+		if len(s) < maxSharedKeys {
 			s[key] = key
 		}
 	}
@@ -216,7 +218,8 @@ func newParser(file string, data []byte, normalize Normalizer) *parser {
 	p.lines = make([]int, 1, bytes.Count(data, []byte{'\n'})+1)
 	var bits byte
 	for i, c := range data {
-		if bits |= c; c == '\n' {
+		bits |= c
+		if c == '\n' {
 			p.lines = append(p.lines, i+1)
 		}
 	}

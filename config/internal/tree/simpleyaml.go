@@ -34,7 +34,8 @@ func (p *parser) simpleYAML() *Node {
 		return nil
 	}
 	r := &simpleReader{parser: p, line: 1, keys: make(sharedKeys)}
-	if r.next(); r.column() == 0 && bytes.HasPrefix(r.data[r.at:], []byte("---\n")) {
+	r.next()
+	if r.column() == 0 && bytes.HasPrefix(r.data[r.at:], []byte("---\n")) {
 		r.at += len("---")
 		r.next()
 	}
@@ -121,7 +122,8 @@ func (r *simpleReader) blockMap(depth int) *Node {
 	for more := true; more; more = !r.gaveUp && r.continues(indent) {
 		e := r.key(false)
 		afterColon := r.pos()
-		switch r.next(); {
+		r.next()
+		switch {
 		case !r.first && r.at < len(r.data):
 			e.Value = r.inline(depth+1, false)
 		case r.column() > indent, r.column() == indent && r.isIndicator(r.at, '-'):
@@ -141,7 +143,8 @@ func (r *simpleReader) blockList(depth int) *Node {
 	n, indent := r.collection(List, depth), r.column()
 	for more := !r.gaveUp; more; more = !r.gaveUp && r.continues(indent) && r.isIndicator(r.at, '-') {
 		r.at++
-		if r.next(); r.column() <= indent { // an element without a value
+		r.next()
+		if r.column() <= indent { // an element without a value
 			r.giveUp()
 		}
 		n.Items = append(n.Items, r.block(depth+1))
@@ -159,7 +162,8 @@ func (r *simpleReader) inline(depth int, inFlow bool) *Node {
 	}
 	n := &Node{Kind: Text, Pos: r.pos()}
 	text, quoted := r.scalar(inFlow)
-	if n.Value = string(text); !quoted {
+	n.Value = string(text)
+	if !quoted {
 		r.plain.Kind, r.plain.Value = yaml.ScalarNode, n.Value
 		r.yamlScalar(n, &r.plain)
 	}
@@ -171,7 +175,8 @@ func (r *simpleReader) inline(depth int, inFlow bool) *Node {
 func (r *simpleReader) flow(n *Node, closing byte, depth int) *Node {
 	for !r.gaveUp {
 		r.at++ // the opening bracket or a comma
-		if r.next(); r.peek(r.at) == closing {
+		r.next()
+		if r.peek(r.at) == closing {
 			break
 		}
 		if n.Kind == List {
@@ -222,7 +227,8 @@ func (r *simpleReader) scalar(inFlow bool) (text []byte, quoted bool) {
 	if quote != '"' && quote != '\'' {
 		return text, false
 	}
-	switch text = text[1 : len(text)-1]; {
+	text = text[1 : len(text)-1]
+	switch {
 	case quote == '"' && bytes.IndexByte(text, '\\') >= 0:
 		text = []byte(doubleQuoted.Replace(string(text)))
 	case quote == '\'' && bytes.IndexByte(text, '\'') >= 0:

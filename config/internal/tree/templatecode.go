@@ -23,10 +23,12 @@ func scanActions(data []byte) (words map[string]bool, at int, err error) {
 		tokens += 4 // the braces take as much memory as four tokens
 		for previous := ""; at < len(data) && !bytes.HasPrefix(data[at:], []byte("}}")) && tokens <= maxTemplateCode; {
 			from := at
-			if at = tokenEnd(data, at); data[from] <= ' ' {
+			at = tokenEnd(data, at)
+			if data[from] <= ' ' {
 				continue
 			}
-			if tokens++; !isWordByte(data[from]) {
+			tokens++
+			if !isWordByte(data[from]) {
 				continue
 			}
 			word := string(data[from:at])
@@ -59,7 +61,8 @@ func isWordByte(c byte) bool {
 // tokenEnd returns the end of the word, quoted text, comment or other character that starts at an offset in an action.
 func tokenEnd(data []byte, at int) int {
 	c := data[at]
-	switch at++; {
+	at++
+	switch {
 	case c == '`':
 		return skipPast(data, at, "`")
 	case c == '/' && at < len(data) && data[at] == '*':
@@ -107,7 +110,8 @@ func (r *rendering) instrument(list *parse.ListNode, depth int) {
 		var block *parse.BranchNode
 		switch n := n.(type) {
 		case *parse.ActionNode:
-			if guardPipe(n.Pipe); len(n.Pipe.Decl) == 0 { // the result is printed
+			guardPipe(n.Pipe)
+			if len(n.Pipe.Decl) == 0 { // the result is printed
 				n.Pipe.Cmds = append(n.Pipe.Cmds, command(measureName, n))
 			}
 		case *parse.TemplateNode:
@@ -121,7 +125,8 @@ func (r *rendering) instrument(list *parse.ListNode, depth int) {
 		case *parse.WithNode:
 			block = &n.BranchNode
 		}
-		if nodes = append(nodes, n); block != nil {
+		nodes = append(nodes, n)
+		if block != nil {
 			guardPipe(block.Pipe)
 			r.instrument(block.List, depth+1)
 			r.instrument(block.ElseList, depth+1)
@@ -155,7 +160,8 @@ func guardPipe(pipe *parse.PipeNode) {
 		if compares && i > 0 {
 			commands = append(commands, command(measureName, c))
 		}
-		if commands = append(commands, c); function == nil && (i > 0 || len(c.Args) > 1) {
+		commands = append(commands, c)
+		if function == nil && (i > 0 || len(c.Args) > 1) {
 			commands = append(commands, command(chargingName, c))
 		}
 	}

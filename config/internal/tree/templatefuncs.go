@@ -73,7 +73,8 @@ func (b *budget) guard(name string, function any) any {
 	return reflect.MakeFunc(f.Type(), func(in []reflect.Value) []reflect.Value {
 		b.checkTime()
 		args := in
-		if last := len(in) - 1; f.Type().IsVariadic() {
+		last := len(in) - 1
+		if f.Type().IsVariadic() {
 			args = slices.Clip(in[:last])
 			for i := range in[last].Len() {
 				args = append(args, in[last].Index(i))
@@ -235,7 +236,8 @@ func printfSize(format string, args []reflect.Value) int64 {
 	for _, arg := range args {
 		size := deepSize(arg)
 		largest = max(largest, size)
-		switch arg = reflect.ValueOf(arg.Interface()); {
+		arg = reflect.ValueOf(arg.Interface())
+		switch {
 		case arg.CanInt():
 			star = max(star, arg.Int(), -arg.Int())
 		case arg.CanUint():

@@ -40,7 +40,8 @@ func TestTOMLAgreesWithLibrary(t *testing.T) {
 func TestTOMLNeedsNoSecondPass(t *testing.T) {
 	document := append(manyServices("x.toml", 20), "[http]\na.b = 1.5\na.c = [{d = 80}]\n"...)
 	r := &tomlReader{parser: newParser("x.toml", document, keepKeys), tables: make(map[*Node]tableKind)}
-	if r.document(); r.doubtful || len(r.problems) > 0 {
+	r.document()
+	if r.doubtful || len(r.problems) > 0 {
 		t.Errorf("doubtful is %t, and the problems are %v", r.doubtful, r.problems)
 	}
 }
@@ -56,7 +57,8 @@ func TestTOMLErrorIsInSmallExcerpt(t *testing.T) {
 		}
 		got, want := newParser("x.toml", document, keepKeys), newParser("x.toml", document, keepKeys)
 		want.tomlError(toml.Unmarshal(document, new(map[string]any)))
-		if got.toml(); !slices.Equal(got.problems, want.problems) {
+		got.toml()
+		if !slices.Equal(got.problems, want.problems) {
 			t.Errorf("%q: got %v, want %v", wrong, got.problems, want.problems)
 		}
 	}

@@ -226,7 +226,8 @@ func TestEnvironment(t *testing.T) {
 	}
 	for name, want := range map[string]string{"C": "C_FILE", "D": "D is missing"} {
 		var e environment
-		if e.require(name); e.err == nil || !strings.Contains(e.err.Error(), want) {
+		e.require(name)
+		if e.err == nil || !strings.Contains(e.err.Error(), want) {
 			t.Errorf("%s: got the error %v, want %q", name, e.err, want)
 		}
 	}

@@ -45,7 +45,8 @@ func openRoute53(ctx context.Context) (challenge.Provider, error) {
 	if c.AssumeRoleArn != "" {
 		account.Credentials = sdk.NewCredentialsCache(stscreds.NewAssumeRoleProvider(sts.NewFromConfig(account),
 			c.AssumeRoleArn, func(o *stscreds.AssumeRoleOptions) {
-				if o.RoleSessionName = session; c.ExternalID != "" {
+				o.RoleSessionName = session
+				if c.ExternalID != "" {
 					o.ExternalID = &c.ExternalID
 				}
 			}))

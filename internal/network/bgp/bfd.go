@@ -115,7 +115,8 @@ func (s *bfdSession) receive(b []byte, now time.Time) (reply bool, failed error)
 	switch {
 	case s.state == stateUp && state <= stateDown:
 		s.state, s.diag = stateDown, diagNeighborDown
-		if failed = errPeerDown; state == stateAdminDown {
+		failed = errPeerDown
+		if state == stateAdminDown {
 			failed = nil // an administrative shutdown is not a failure
 		}
 	case state == stateAdminDown:

@@ -267,7 +267,8 @@ func (b *bfdPeer) update(failure error, now time.Time) {
 	state.Multihop, state.Error = b.hops == Multihop, ""
 	if !isUp {
 		reason := b.downReason()
-		if state.Error = reason.Error(); !b.warned && now.Sub(state.Since) >= bfdWarnAfter {
+		state.Error = reason.Error()
+		if !b.warned && now.Sub(state.Since) >= bfdWarnAfter {
 			b.warned = true
 			b.log.Warn("BFD: the session is not up, so the peer notices a failure of this node "+
 				"only after the hold time", slog.Any("error", reason))

@@ -82,7 +82,8 @@ func (s *session) inherited() *connection {
 		}
 		conn, err := net.FileConn(p.File)
 		_ = p.File.Close()
-		if p.File = nil; err != nil {
+		p.File = nil
+		if err != nil {
 			return nil
 		}
 		c := s.newConnection(conn)

@@ -138,7 +138,8 @@ func parseOpen(b []byte) (open, error) {
 		if !ok {
 			return open{}, fmt.Errorf("%w: cut off parameters in OPEN", errMessage)
 		}
-		if parameters = rest; kind == 2 {
+		parameters = rest
+		if kind == 2 {
 			if err := o.readCapabilities(value); err != nil {
 				return open{}, err
 			}
@@ -153,7 +154,8 @@ func (o *open) readCapabilities(b []byte) error {
 		if !ok {
 			return fmt.Errorf("%w: cut off capabilities in OPEN", errMessage)
 		}
-		if b = rest; code == capabilityAS4 && len(value) == 4 {
+		b = rest
+		if code == capabilityAS4 && len(value) == 4 {
 			o.as, o.as4 = binary.BigEndian.Uint32(value), true
 		}
 	}

@@ -124,7 +124,8 @@ func (s *bfdSockets) join(peer, local netip.Addr, hops Hops, packets chan<- rece
 	return func() {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		if delete(socket.peers, peer); len(socket.peers) == 0 {
+		delete(socket.peers, peer)
+		if len(socket.peers) == 0 {
 			_ = socket.conn.Close()
 			delete(s.sockets, at)
 		}

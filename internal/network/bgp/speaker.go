@@ -87,7 +87,8 @@ func (s *Speaker) Announce(routes map[netip.Addr]Preference) {
 	if s.routes != nil && maps.Equal(routes, s.routes) {
 		return
 	}
-	if s.routes = routes; routes == nil {
+	s.routes = routes
+	if routes == nil {
 		s.routes = map[netip.Addr]Preference{}
 	}
 	for _, c := range s.sessions {

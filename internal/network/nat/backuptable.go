@@ -25,7 +25,8 @@ func (t *backupTable) load(all []Service, m *marks) error {
 		return nil
 	}
 	defer t.table.close()
-	if t.table, t.loaded = nil, services; len(services) == 0 {
+	t.table, t.loaded = nil, services
+	if len(services) == 0 {
 		return nil
 	}
 	next, err := openProcessTable(t.prefix, ownerFlag)

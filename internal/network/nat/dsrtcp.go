@@ -64,7 +64,8 @@ func (b *batch) clearTable(f family, services []Service) error {
 			}
 		}
 	}
-	if b.conn.AddTable(b.table); len(keep) == 0 {
+	b.conn.AddTable(b.table)
+	if len(keep) == 0 {
 		b.conn.DelTable(b.table)
 		return nil
 	}

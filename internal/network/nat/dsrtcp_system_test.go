@@ -44,7 +44,8 @@ func testDirectReturnTCP(t *testing.T, prefix string) {
 			s.Targets = append(s.Targets, Target{at(host), 1})
 		}
 		f.Set([]Service{s})
-		if balancer.Do(func() { f.step(time.Now()) }); len(f.report.loggedErrors) > 0 {
+		balancer.Do(func() { f.step(time.Now()) })
+		if len(f.report.loggedErrors) > 0 {
 			t.Fatal(f.report.loggedErrors)
 		}
 	}
@@ -102,7 +103,8 @@ const lastResponse = 4 << 20
 func serveNumber(t *testing.T, h *weirtest.Host, at netip.AddrPort, number byte) {
 	var ln net.Listener
 	var err error
-	if h.Do(func() { ln, err = net.Listen("tcp", at.String()) }); err != nil {
+	h.Do(func() { ln, err = net.Listen("tcp", at.String()) })
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = ln.Close() })

@@ -36,7 +36,8 @@ func (e *eventFeed) start() {
 		return
 	}
 	observe := func(fl *flow, gone bool, now time.Time) {
-		if e.pins.observe(fl, gone, now); !gone && fl.blocksPort() {
+		e.pins.observe(fl, gone, now)
+		if !gone && fl.blocksPort() {
 			_, _ = requests.Write(fl.tuple().appendDelete(nil)) // otherwise the entry expires
 		}
 		if gone {

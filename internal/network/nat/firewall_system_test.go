@@ -46,7 +46,8 @@ func TestProbes(t *testing.T) {
 				t.Fatalf("findings: %v", lacks)
 			}
 			for _, l := range lacks {
-				if s.sh(s.balancer, l.Fix); !strings.Contains(l.Text, tt.want) {
+				s.sh(s.balancer, l.Fix)
+				if !strings.Contains(l.Text, tt.want) {
 					t.Errorf("finding %q, want %q", l.Text, tt.want)
 				}
 			}

@@ -181,7 +181,8 @@ func (m *firewallMonitor) round(now time.Time) {
 			m.failure = ""
 			break
 		}
-		if m.closeProber(); !working { // if it was working, its veth pair may just have been deleted
+		m.closeProber()
+		if !working { // if it was working, its veth pair may just have been deleted
 			m.retry = now.Add(hostCheckInterval)
 			m.warnFromRuleset(all, err)
 		}
@@ -275,7 +276,8 @@ func (m *firewallMonitor) probe(s Service, f family, subnets []subnet) error {
 
 func (m *firewallMonitor) publish(s Service, path probedPath, before, now blockage) {
 	m.mu.Lock()
-	if delete(m.blocked, path); now.server.IsValid() {
+	delete(m.blocked, path)
+	if now.server.IsValid() {
 		m.blocked[path] = now
 	}
 	m.mu.Unlock()

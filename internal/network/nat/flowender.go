@@ -55,7 +55,8 @@ func (e *flowEnder) schedule(want []Service, now, rollbackUntil time.Time) {
 		}
 	}
 	for s := range e.rules.marks.numbers {
-		if _, known := e.expiring[s]; stays[s] {
+		_, known := e.expiring[s]
+		if stays[s] {
 			delete(e.expiring, s)
 		} else if !known {
 			g, ok := grace[s.service]

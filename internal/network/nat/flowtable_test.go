@@ -147,7 +147,8 @@ func TestFlowTable(t *testing.T) {
 		l.counters = map[server]Counters{db: account}
 		l.setServers(map[uint32]server{7: db})
 		l.beginDump()
-		if tt.do(l); !slices.Equal(account.lines, tt.want) {
+		tt.do(l)
+		if !slices.Equal(account.lines, tt.want) {
 			t.Errorf("%s: %q, want %q", tt.name, account.lines, tt.want)
 		}
 	}

@@ -293,7 +293,8 @@ func (p *pins) announce(now time.Time) (messages [][]byte, wait time.Duration) {
 			break
 		}
 		r := p.record(flow, now)
-		if w.add(r); r.lifetime == 0 {
+		w.add(r)
+		if r.lifetime == 0 {
 			p.endRepeats = append(p.endRepeats, flow)
 		}
 		delete(p.updates, flow)

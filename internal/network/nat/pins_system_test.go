@@ -315,10 +315,12 @@ func TestReplicateAfterAChangeOfServers(t *testing.T) {
 	f.reconciler.nextEarlyDump = now.Add(time.Hour)
 	service.Targets, service.Inactive = a.servers[:1], []netip.AddrPort{a.servers[1].Addr}
 	f.Set([]Service{service})
-	if step(); f.Replicate(now) {
+	step()
+	if f.Replicate(now) {
 		t.Error("a move does not wait for the dump")
 	}
-	if step(); f.Replicate(now) {
+	step()
+	if f.Replicate(now) {
 		t.Error("a move does not wait for the announcement")
 	}
 	if messages, _ := f.pins.announce(now); len(messages) == 0 {

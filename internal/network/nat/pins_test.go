@@ -57,7 +57,8 @@ func (c *pinCluster) run(d time.Duration) {
 	for end := c.now.Add(d); c.now.Before(end); c.now = c.now.Add(pinTick) {
 		for _, from := range c.nodes {
 			messages, _ := from.announce(c.now)
-			if c.sent += len(messages); len(messages) > updatesPerTick+repeatsPerTick {
+			c.sent += len(messages)
+			if len(messages) > updatesPerTick+repeatsPerTick {
 				c.t.Fatalf("%d messages in one tick", len(messages))
 			}
 			for _, b := range messages {
@@ -115,7 +116,8 @@ func TestOnlyFlowsThatDifferFromTheHashAreReplicated(t *testing.T) {
 	c := newPinCluster(t, 2, movableService(Source, three[:2]...))
 	owner, standby := c.nodes[0], c.nodes[1]
 	flows := c.open(owner, 300, three[:2])
-	if c.run(time.Second); c.sent != 0 {
+	c.run(time.Second)
+	if c.sent != 0 {
 		t.Errorf("%d messages although the hash finds all servers", c.sent)
 	}
 	for _, n := range c.nodes {
@@ -127,14 +129,16 @@ func TestOnlyFlowsThatDifferFromTheHashAreReplicated(t *testing.T) {
 	for _, f := range flows {
 		owner.observe(f, false, c.now)
 	}
-	if c.run(pinTick); moved == 0 || standby.wrong(flows) != 0 || len(standby.all) != moved {
+	c.run(pinTick)
+	if moved == 0 || standby.wrong(flows) != 0 || len(standby.all) != moved {
 		t.Errorf("%d flows differ from the hash; the standby has %d pins and misroutes %d", moved, len(standby.all), standby.wrong(flows))
 	}
 	for _, f := range flows[:150] {
 		owner.observe(f, true, c.now)
 	}
 	owner.endUnseen(c.now) // the events of the others are lost
-	if c.run(time.Second); len(standby.all) != 0 {
+	c.run(time.Second)
+	if len(standby.all) != 0 {
 		t.Errorf("%d pins are left after their flows have ended", len(standby.all))
 	}
 }
@@ -145,7 +149,8 @@ func TestPinsAnticipateAServerThatOnlyTheOwnerCannotReach(t *testing.T) {
 	s.Nominal = three
 	c := newPinCluster(t, 1, s)
 	standby, flows := c.join(movableService(Source, three...)), c.open(c.nodes[0], 300, three[:2])
-	if c.run(pinTick); standby.wrong(flows) != 0 {
+	c.run(pinTick)
+	if standby.wrong(flows) != 0 {
 		t.Errorf("the standby misroutes %d flows", standby.wrong(flows))
 	}
 }
@@ -158,13 +163,15 @@ func TestPinsOfIdleFlowsOutliveTheirNodes(t *testing.T) {
 	flows := c.open(c.nodes[0], 500, three)
 	for i := range 3 {
 		next := c.join(s)
-		if c.run(10 * time.Second); next.wrong(flows) != 0 {
+		c.run(10 * time.Second)
+		if next.wrong(flows) != 0 {
 			t.Fatalf("node %d misroutes %d flows", i+1, next.wrong(flows))
 		}
 		c.nodes = c.nodes[1:]
 	}
 	c.now = c.now.Add(24 * time.Hour)
-	if c.run(time.Second); len(c.nodes[0].all) != 0 {
+	c.run(time.Second)
+	if len(c.nodes[0].all) != 0 {
 		t.Errorf("%d pins never expire", len(c.nodes[0].all))
 	}
 }
@@ -181,15 +188,18 @@ func TestPinsSurviveAMoveAndAStop(t *testing.T) {
 		c.run(time.Second)
 		leave(c, flows[0])
 		c.nodes[0].observe(flows[0], true, c.now)
-		if c.run(time.Second); c.nodes[1].wrong(flows) != 0 {
+		c.run(time.Second)
+		if c.nodes[1].wrong(flows) != 0 {
 			t.Errorf("%s: the next node has lost the pin", name)
 		}
 		taken := c.nodes[1].flow(0, flows[0].server)
-		if c.nodes[1].observe(taken, false, c.now); c.nodes[1].route(taken.tuple()) != (pinRoute{}) {
+		c.nodes[1].observe(taken, false, c.now)
+		if c.nodes[1].route(taken.tuple()) != (pinRoute{}) {
 			t.Errorf("%s: the flow would continue after weir has ended it", name)
 		}
 		c.nodes[1].observe(taken, true, c.now)
-		if c.run(2 * time.Second); len(c.nodes[0].all)+len(c.nodes[2].all) != 0 {
+		c.run(2 * time.Second)
+		if len(c.nodes[0].all)+len(c.nodes[2].all) != 0 {
 			t.Errorf("%s: pins are left after the flow has ended on the next node", name)
 		}
 	}
@@ -199,7 +209,8 @@ func TestPinsLeadToDrainedServersButNotToThoseThatAreDown(t *testing.T) {
 	t.Parallel()
 	c := newPinCluster(t, 2, movableService(Source, three[1:]...))
 	standby, flows := c.nodes[1], c.open(c.nodes[0], 1, three[:1])
-	if c.run(pinTick); standby.wrong(flows) != 0 {
+	c.run(pinTick)
+	if standby.wrong(flows) != 0 {
 		t.Error("a connection does not stay with a drained server")
 	}
 	standby.routes(false)
@@ -227,7 +238,8 @@ func TestPinsAreBounded(t *testing.T) {
 	t.Parallel()
 	c := newPinCluster(t, 2, movableService(Random, three...))
 	c.open(c.nodes[0], maxPins+10, three)
-	if c.run(4 * time.Second); len(c.nodes[1].all) != maxPins || !c.nodes[0].overflowed() {
+	c.run(4 * time.Second)
+	if len(c.nodes[1].all) != maxPins || !c.nodes[0].overflowed() {
 		t.Errorf("the standby has %d pins, or the overflow is not reported", len(c.nodes[1].all))
 	}
 }

@@ -52,7 +52,8 @@ func (t *pinTable) load(p *pins) error {
 	if fresh {
 		err = t.open()
 	}
-	if routes := p.routes(fresh); err == nil {
+	routes := p.routes(fresh)
+	if err == nil {
 		err = t.table.change(func(b *batch) error { return t.update(b, routes) })
 	}
 	t.broken = err != nil

@@ -104,7 +104,8 @@ func (p *prober) probeService(s Service, clients []netip.Addr, servers []netip.A
 				continue
 			}
 			open = append(open, first)
-			if first.flags = tcpACK; first.protocol == unix.IPPROTO_TCP {
+			first.flags = tcpACK
+			if first.protocol == unix.IPPROTO_TCP {
 				byClient = append(byClient, first)
 			}
 			if back, ok := p.route(server.Addr(), nil); ok && p.forwards(back.LinkIndex, server.Addr(), client) {

@@ -238,7 +238,8 @@ func (p *prober) sendGroups(groups [][]probe, timeout time.Duration) ([]outcome,
 				}
 				for _, e := range elements {
 					if at, ours := sent[uint32(parseUint(e.Key))]; ours {
-						if outcomes[at.group].entered = true; name == passedSet {
+						outcomes[at.group].entered = true
+						if name == passedSet {
 							outcomes[at.group].passed = &groups[at.group][at.index]
 						}
 					}

@@ -26,7 +26,8 @@ func (s *tier) dialAsClient(network string, from, to netip.AddrPort) (conn net.C
 		d.LocalAddr = net.UDPAddrFromAddrPort(from)
 	}
 	var err error
-	if s.balancer.Do(func() { conn, err = d.Dial(network, to.String()) }); err != nil {
+	s.balancer.Do(func() { conn, err = d.Dial(network, to.String()) })
+	if err != nil {
 		s.t.Fatal(err)
 	}
 	s.t.Cleanup(func() { conn.Close() })
@@ -59,7 +60,8 @@ func TestReplyRouting(t *testing.T) {
 			do := func(f func() error) {
 				t.Helper()
 				var err error
-				if s.balancer.Do(func() { err = f() }); err != nil {
+				s.balancer.Do(func() { err = f() })
+				if err != nil {
 					t.Fatal(err)
 				}
 			}

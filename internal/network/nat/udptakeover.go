@@ -57,7 +57,8 @@ func (u *udpTakeover) takeOverUnreplied(all []Service, now time.Time) error {
 		if i < 0 || fl.status&statusSeenReply != 0 {
 			return
 		}
-		if flows = append(flows, fl.tuple()); taken[i].KeepClient {
+		flows = append(flows, fl.tuple())
+		if taken[i].KeepClient {
 			released, services[fl.client] = append(released, RelayedFlow{fl.client, fl.local}), i
 		}
 	})

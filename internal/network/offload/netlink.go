@@ -77,7 +77,8 @@ func (k *kernelSockets) route(from, to netip.Addr) (kind uint8, ifindex uint32) 
 	b := k.buffer[:attributesAt]
 	clear(b)
 	copy(b[unix.SizeofNlMsghdr:], []byte{familyOf(to), byte(to.BitLen()), byte(from.BitLen())})
-	if b = appendAddr(appendAttribute(b, unix.RTA_DST, to.BitLen()/8), to); from.IsValid() {
+	b = appendAddr(appendAttribute(b, unix.RTA_DST, to.BitLen()/8), to)
+	if from.IsValid() {
 		b = appendAddr(appendAttribute(b, unix.RTA_SRC, from.BitLen()/8), from)
 	}
 	request(k.routes, unix.RTM_GETROUTE, b)

@@ -157,7 +157,8 @@ func TestManyConnections(t *testing.T) {
 		s.hosts[front].Do(func() {
 			for i := 0; i < atOnce+inSequence && err == nil; i++ {
 				var p pair
-				if p, err = to.dial(nil); i < atOnce {
+				p, err = to.dial(nil)
+				if i < atOnce {
 					open[i] = p
 				} else if err == nil {
 					err = p.finish(r.IntN(5000), r.IntN(5000))

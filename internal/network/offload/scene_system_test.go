@@ -80,7 +80,8 @@ func inScene(t *testing.T, capacity uint32, test func(*scene)) {
 	test(s)
 	s.await("nothing is left", func() bool { return s.server.Active()+s.engine.Stats().Entries == 0 && s.engine.Empty() })
 	s.server.Close()
-	if check(t, s.engine.Close(true)); offload.Exists("test") || s.server.Panics() > 0 {
+	check(t, s.engine.Close(true))
+	if offload.Exists("test") || s.server.Panics() > 0 {
 		t.Error("pins are left, or a handler has panicked")
 	}
 }
@@ -255,7 +256,8 @@ func (s *scene) awaitOutcomes(want map[string]uint64) {
 	weirtest.Await(s, time.Minute, func() string {
 		got := s.engine.Stats().Relayed
 		got["offloaded"] = s.engine.Stats().Offloaded
-		if maps.DeleteFunc(got, func(_ string, n uint64) bool { return n == 0 }); !maps.Equal(got, want) {
+		maps.DeleteFunc(got, func(_ string, n uint64) bool { return n == 0 })
+		if !maps.Equal(got, want) {
 			return fmt.Sprintf("outcomes %v, want %v", got, want)
 		}
 		return ""

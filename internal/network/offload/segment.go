@@ -30,7 +30,8 @@ func (k *kernelSockets) probe(f *translator.Flow, side int) {
 // with an ACK, to which this host responds with the right reset.
 func (k *kernelSockets) reset(f *translator.Flow, side int) {
 	acked, sent := f.Peers[side].Acked.Load(), f.Peers[1-side].Sent.Load()
-	if k.inject(f, side, sent, translator.RST|translator.ACK); acked != sent {
+	k.inject(f, side, sent, translator.RST|translator.ACK)
+	if acked != sent {
 		k.inject(f, side, acked, translator.RST|translator.ACK)
 	}
 }
@@ -48,7 +49,8 @@ func (k *kernelSockets) inject(f *translator.Flow, side int, offset uint64, flag
 	b = be.AppendUint16(be.AppendUint16(b, from.Port()), to.Port())
 	b = be.AppendUint32(be.AppendUint32(b, p.AckBase+uint32(offset)), p.SeqBase+uint32(other.Acked.Load()))
 	b = be.AppendUint16(append(b, size<<2, flags), uint16(min(other.Window.Load()>>p.ScaleTo, 0xffff)))
-	if b = append(b, 0, 0, 0, 0); p.Timestamps {
+	b = append(b, 0, 0, 0, 0)
+	if p.Timestamps {
 		b = append(b, translator.OptionNOP, translator.OptionNOP, translator.OptionTimestamp, 10)
 		b = be.AppendUint32(be.AppendUint32(b, translatedStamp(other)), uint32(p.Stamp.Load()))
 	}

@@ -136,7 +136,8 @@ func connectSilently(k *translator.Key, sendNext, receiveNext uint32, ephemeral 
 		unix.Connect(fd, sockaddr(remote.Addr(), remote.Port())) == nil && localPort(fd) == int(local.Port()) {
 		return fd
 	}
-	if _ = unix.Close(fd); ephemeral {
+	_ = unix.Close(fd)
+	if ephemeral {
 		return connectSilently(k, sendNext, receiveNext, false)
 	}
 	return -1

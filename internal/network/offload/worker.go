@@ -110,7 +110,8 @@ func (w *Worker) linger(slot uint32) {
 		w.freeOldest()
 	}
 	w.lingering[(w.first+w.size)%len(w.lingering)] = closedFlow{slot, time.Now().Add(lingerTime)}
-	if w.size++; !w.timer.Armed() {
+	w.size++
+	if !w.timer.Armed() {
 		w.loop.Arm(&w.timer, lingerTime, w)
 	}
 }

@@ -172,7 +172,8 @@ func (e *Elector) adopt(m AddressState, state kernelState, now time.Time) {
 	case stateNone:
 		return
 	case stateDraining:
-		if a.drainStart, a.successor = m.DrainStart, unknownNode; a.drainStart.IsZero() {
+		a.drainStart, a.successor = m.DrainStart, unknownNode
+		if a.drainStart.IsZero() {
 			a.drainStart = now
 		}
 	case stateOwned, stateForwarding:

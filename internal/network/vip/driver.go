@@ -107,10 +107,12 @@ func (e *Elector) awaitSuccessor(a *address, other *peer, now time.Time) (kept b
 func (e *Elector) standBack(a *address, now time.Time) (kept bool) {
 	const reason = "its driver keeps failing"
 	to := e.choose(a, e.loads(now), now, e.self)
-	if a.acquisition.exhausted = false; to == "" {
+	a.acquisition.exhausted = false
+	if to == "" {
 		return true
 	}
-	if a.acquisition.benchedUntil = now.Add(benchTime); a.contested {
+	a.acquisition.benchedUntil = now.Add(benchTime)
+	if a.contested {
 		e.release(a, "", reason, now)
 		return false
 	}

@@ -68,7 +68,8 @@ func (e *Elector) callDrivers(now time.Time) {
 		} else if a != nil { // the address stays in use without this driver
 			c.unreleased = false
 		}
-		if e.callDriver(c, role, now); !configured && !c.unreleased && !c.running {
+		e.callDriver(c, role, now)
+		if !configured && !c.unreleased && !c.running {
 			delete(e.calls, ip)
 		}
 	}

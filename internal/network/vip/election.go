@@ -191,7 +191,8 @@ func (e *Elector) takeOver(a *address, now time.Time) {
 	}
 	previous := e.drainMACOf(a, from, now)
 	a.forwarded, a.forwardChecked = false, now
-	if a.drainStart, a.previous = (time.Time{}), ""; previous != (macAddr{}) {
+	a.drainStart, a.previous = (time.Time{}), ""
+	if previous != (macAddr{}) {
 		a.previous = from
 	}
 	a.role, a.since, a.renewed, a.wantedSince, a.querying, a.inUse = Owner, now, now, time.Time{}, false, false
@@ -201,7 +202,8 @@ func (e *Elector) takeOver(a *address, now time.Time) {
 	a.announcements, a.nextAnnounce = 0, now
 	e.actions = append(e.actions, Action{Take, a.Address, previous})
 	e.changed = true
-	if a.acquisition = (acquisition{}); a.Driver != nil {
+	a.acquisition = (acquisition{})
+	if a.Driver != nil {
 		e.reacquire(a, now)
 	} else {
 		e.events = append(e.events, Event{a.IP, Taken, from, reason})

@@ -115,7 +115,8 @@ func (s *segment) query(ip netip.Addr, mark macAddr) (bool, error) {
 			return true, nil
 		case <-time.After(queryRetry):
 		}
-		if reader.wait(); len(answer) > 0 {
+		reader.wait()
+		if len(answer) > 0 {
 			return true, nil
 		}
 		if time.Since(sent) < 2*queryRetry { // otherwise the process was busy and may have missed the reply

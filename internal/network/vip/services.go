@@ -133,7 +133,8 @@ func (e *Elector) compareServices(now time.Time) {
 			rest = append(rest, id)
 		}
 	}
-	if slices.Sort(rest); len(rest) > 0 {
+	slices.Sort(rest)
+	if len(rest) > 0 {
 		first := int(now.UnixNano() / int64(requestRotation) * maxRequested % int64(len(rest)))
 		requested = slices.Concat(requested, rest[first:], rest[:first])
 	}

@@ -145,7 +145,8 @@ func TestRemovedAddressIsReleased(t *testing.T) {
 	s.nodes[0].Set(nil, s.now)
 	s.run(time.Second, nil)
 	clear(s.cloud.denied)
-	if s.run(10*time.Second, nil); len(s.cloud.released) != 1 || len(s.nodes[0].calls) > 0 {
+	s.run(10*time.Second, nil)
+	if len(s.cloud.released) != 1 || len(s.nodes[0].calls) > 0 {
 		t.Errorf("released by %v, remaining calls %v", s.cloud.released, s.nodes[0].calls)
 	}
 }

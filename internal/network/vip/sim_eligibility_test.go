@@ -32,7 +32,8 @@ func (v *simService) probe(s *sim, n *simNode, urgent bool) {
 	}
 	if !v.started.IsZero() && !s.now.Before(v.ends) {
 		v.last, v.started = v.started, time.Time{}
-		if v.failures++; v.works {
+		v.failures++
+		if v.works {
 			v.failures = 0
 		}
 		v.up = v.works || v.up && v.failures < s.check.fall
@@ -220,7 +221,8 @@ func TestCutOffOwner(t *testing.T) {
 			t.Errorf("seed %d: the node that is cut off still has the address, or its connections", seed)
 		}
 		owner.contact, owner.apart = Connected, false
-		if s.run(5*time.Second, nil); s.moves != 1 {
+		s.run(5*time.Second, nil)
+		if s.moves != 1 {
 			t.Errorf("seed %d: %d moves, want 1", seed, s.moves)
 		}
 	}
@@ -257,11 +259,13 @@ func TestUnmarkedConflict(t *testing.T) {
 	s.foreign, s.firewalled = false, true
 	s.run(3*time.Second, nil)
 	owner.Observe(Observation{IP: ip1}, s.now)
-	if s.run(time.Second, nil); !owner.Has(ip1) {
+	s.run(time.Second, nil)
+	if !owner.Has(ip1) {
 		t.Error("a single packet has moved the address")
 	}
 	s.foreign = true
-	if s.run(time.Second, nil); owner.Has(ip1) {
+	s.run(time.Second, nil)
+	if owner.Has(ip1) {
 		t.Error("two owners after a second")
 	}
 }

@@ -455,7 +455,8 @@ func TestConnectionsOutlastMove(t *testing.T) {
 			s.run(simStep, nil)
 		}
 		between(t, tt.name, s.now.Sub(began)+time.Second, tt.least, tt.most+time.Second)
-		if s.run(time.Second, nil); next.find(ip1).previous != "" && !next.gone {
+		s.run(time.Second, nil)
+		if next.find(ip1).previous != "" && !next.gone {
 			t.Errorf("%s: packets still go to the former node", tt.name)
 		}
 	}

@@ -94,7 +94,8 @@ func (s *Stream) Run(ctx context.Context, when Schedule, log *slog.Logger, polle
 			log.Info("fetched CrowdSec decisions", "decisions", len(s.state.Load().bans.all))
 		}
 		s.once.Do(func() { close(s.polled) })
-		if polled(); backoff.Sleep(ctx, wait) != nil {
+		polled()
+		if backoff.Sleep(ctx, wait) != nil {
 			return
 		}
 	}

@@ -134,7 +134,8 @@ func (c hostCall) level() (level slog.Level, enabled bool) {
 
 func (c hostCall) logEnabled() {
 	_, enabled := c.level()
-	if c.stack[0] = 0; enabled {
+	c.stack[0] = 0
+	if enabled {
 		c.stack[0] = 1
 	}
 }
@@ -210,7 +211,8 @@ func (c hostCall) readBody() {
 	case c.unread != nil:
 		n, err = io.ReadFull(c.unread, buffer)
 	}
-	if c.stack[0] = uint64(n); err == io.EOF || err == io.ErrUnexpectedEOF || errors.Is(err, http.ErrBodyReadAfterClose) {
+	c.stack[0] = uint64(n)
+	if err == io.EOF || err == io.ErrUnexpectedEOF || errors.Is(err, http.ErrBodyReadAfterClose) {
 		c.stack[0] |= 1 << 32
 	} else {
 		must(err)
@@ -219,7 +221,8 @@ func (c hostCall) readBody() {
 
 func (c hostCall) writeBody() {
 	body, b := &c.written[c.arg(0)], c.bytes(1)
-	if must(c.hold(len(b))); *body == nil {
+	must(c.hold(len(b)))
+	if *body == nil {
 		*body = new(bytes.Buffer)
 	}
 	(*body).Write(b)

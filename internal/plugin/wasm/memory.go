@@ -25,7 +25,8 @@ func (p *Plugin) admit(b *memory.Budget) (c charge, ok bool) {
 
 // dismiss undoes admit.
 func (p *Plugin) dismiss(c *charge) {
-	if c.set(0); c.budget == nil {
+	c.set(0)
+	if c.budget == nil {
 		p.noBase <- struct{}{}
 	}
 }

@@ -46,7 +46,8 @@ func TestInstancesFollowTheBudget(t *testing.T) {
 	}
 	b.Adjust(4*pageSize, 3*pageSize)
 	p.release(spare, false)
-	if p.release(base, false); len(p.idle) != 1 || b.Charged() != 0 {
+	p.release(base, false)
+	if len(p.idle) != 1 || b.Charged() != 0 {
 		t.Errorf("%d instances and %d bytes are left while memory is short", len(p.idle), b.Charged())
 	}
 	p.release(acquire(), true)

@@ -211,7 +211,8 @@ func (s *session) limit(d time.Duration, run func(context.Context) error) error 
 	ctx, cancel := context.WithCancel(context.WithValue(context.Background(), sessionKey{}, s))
 	s.deadline, s.timer = time.Now().Add(d), time.AfterFunc(d, cancel)
 	err := run(ctx)
-	if s.timer.Stop(); ctx.Err() != nil {
+	s.timer.Stop()
+	if ctx.Err() != nil {
 		return fmt.Errorf("the guest exceeded its time limit of %s", d)
 	} else if err == nil {
 		return nil
@@ -229,7 +230,8 @@ func (s *session) untimed(f func()) {
 	s.timer.Stop()
 	f()
 	s.deadline = time.Now().Add(left)
-	if s.timer.Reset(left); left <= 0 {
+	s.timer.Reset(left)
+	if left <= 0 {
 		panic(context.DeadlineExceeded)
 	}
 }

@@ -127,7 +127,8 @@ func (s *session) Header() http.Header { return s.w.Header() }
 
 // WriteHeader calls the guest at once unless it needs the body, so that a long download occupies no instance.
 func (s *session) WriteHeader(status int) {
-	if s.status = status; s.features&bufferResponse != 0 {
+	s.status = status
+	if s.features&bufferResponse != 0 {
 		return
 	}
 	s.handleResponse(0)
@@ -140,7 +141,8 @@ func (s *session) Write(b []byte) (int, error) {
 	if s.streaming {
 		return s.w.Write(b)
 	}
-	if s.fail(s.hold(len(b))); s.err != nil {
+	s.fail(s.hold(len(b)))
+	if s.err != nil {
 		return 0, s.err
 	}
 	return s.buffered.Write(b)

@@ -27,7 +27,8 @@ func limitTables(code []byte) ([]byte, error) {
 			return nil, errors.New("the module is truncated")
 		}
 		id, section := rest[0], rest[1+n:][:size]
-		if rest = rest[1+n:][size:]; id == tableSection {
+		rest = rest[1+n:][size:]
+		if id == tableSection {
 			if section = limitTableSection(bytes.NewReader(section)); section == nil {
 				return nil, errTables
 			}

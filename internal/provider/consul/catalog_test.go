@@ -167,7 +167,8 @@ func TestUnknownIsNotEmpty(t *testing.T) {
 			tt.fails(c)
 			for failed := false; !failed; {
 				a := <-answers
-				if failed = a.err != nil && strings.Contains(a.err.Error(), tt.want); a.err == nil && len(a.objects) == 0 {
+				failed = a.err != nil && strings.Contains(a.err.Error(), tt.want)
+				if a.err == nil && len(a.objects) == 0 {
 					t.Fatal("the failure counts as an empty catalog")
 				}
 			}

@@ -125,7 +125,8 @@ func (s *swarm) List(ctx context.Context) ([]provider.Object, error) {
 	}
 	c.own = c.networksOf(s.identity)
 	found, faults := c.objects(), c.faults()
-	if s.listed, s.own, s.converging = began, c.own, c.converging(); len(faults) > 0 {
+	s.listed, s.own, s.converging = began, c.own, c.converging()
+	if len(faults) > 0 {
 		s.listed = time.Time{}
 	}
 	s.pollFast.Store(len(s.converging) > 0)

@@ -22,7 +22,8 @@ type view struct {
 // refine sets the exact creation times of some containers.
 func (v *view) update(ids []string, fresh []container, stopped map[string]bool, refine func([]container)) bool {
 	wasStopped := v.stopped
-	if v.stopped = stopped; ids == nil {
+	v.stopped = stopped
+	if ids == nil {
 		refine(fresh)
 		v.containers = fresh
 		return v.convertAll()

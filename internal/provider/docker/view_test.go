@@ -32,7 +32,8 @@ func TestViewMatchesFullList(t *testing.T) {
 				c.NetworkSettings.Networks[pick("net", 3)] = attachment{IPAddress: pick("10.0.0.", 9), Gateway: pick("10.1.0.", 2)}
 			}
 			fresh, stopped, before := []container{c}, map[string]bool{pick("c", 30): true}, describe(v.objects)
-			if running[c.ID] = c; r.IntN(4) == 0 {
+			running[c.ID] = c
+			if r.IntN(4) == 0 {
 				fresh = nil
 				delete(running, c.ID)
 			}

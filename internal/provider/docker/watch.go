@@ -84,7 +84,8 @@ func follow(ctx context.Context, o Options, emit func([]provider.Object), slow f
 	var ids []string // the containers to list; nil means all
 	var created creationTimes
 	refine := func(list []container) {
-		if times := created.refine(ctx, c, list); ids == nil {
+		times := created.refine(ctx, c, list)
+		if ids == nil {
 			created = times
 		} else {
 			maps.Copy(created, times)

@@ -181,7 +181,8 @@ func TestClosedStreamIsNoFailure(t *testing.T) {
 			d.Update(func(s *state) {
 				s.Intercept = func(_ http.ResponseWriter, r *http.Request) (closed bool) {
 					if strings.HasSuffix(r.URL.Path, "/events") {
-						if first.Do(func() { closed = true }); !closed {
+						first.Do(func() { closed = true })
+						if !closed {
 							close(resubscribed)
 						}
 					}

@@ -50,7 +50,8 @@ func (c *largeCluster) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		return strings.Join(all, ",")
 	}
-	switch c.calls[action]++; {
+	c.calls[action]++
+	switch {
 	case in.Cluster == "typo":
 		http.Error(w, `{"__type":"ClusterNotFoundException"}`, 400)
 	case len(in.Tasks) > 100 || len(in.ContainerInstances) > 100:

@@ -138,7 +138,8 @@ func runAccessCases(t *testing.T, cases []accessCase) {
 			}
 			t.Run(tt.name+"/"+replaces, func(t *testing.T) {
 				o, own := options(), CustomOptions{}
-				if o.ForIngresses.Entrypoints = testEntrypoints; tt.options != nil {
+				o.ForIngresses.Entrypoints = testEntrypoints
+				if tt.options != nil {
 					tt.options(&o, &own)
 				}
 				c := parseKinds(t, class+ingressServices("abc")+tt.objects.ingresses, NewIngressKinds("").All())

@@ -80,7 +80,8 @@ spec: { gatewayClassName: weir, addresses: [ { value: 192.0.2.0 } ], listeners: 
 	for _, inStatus := range []bool{false, true} {
 		c, o := parse(t, base), options()
 		o.Pool = []netip.Prefix{netip.MustParsePrefix("192.0.2.0/30")}
-		if r := Translate(c, o); inStatus {
+		r := Translate(c, o)
+		if inStatus {
 			apply(c, r.Updates)
 		} else {
 			o.Previous = r.Addresses

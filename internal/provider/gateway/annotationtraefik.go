@@ -37,7 +37,8 @@ var traefikAnnotations = map[string]func(s *settings, value string) error{
 	"router.entrypoints": func(s *settings, value string) error { s.entrypointNames = split(value); return nil },
 	"router.tls": func(s *settings, value string) error {
 		on, err := strconv.ParseBool(value)
-		if s.tls = s.tls || on || err != nil; err != nil && value != "" {
+		s.tls = s.tls || on || err != nil
+		if err != nil && value != "" {
 			return errors.New("it is neither true nor false")
 		}
 		return nil

@@ -149,7 +149,8 @@ func (x *customs) translate(o *Custom) error {
 	case "ServersTransportTCP":
 		err = c.certificatesOf(spec.Child("tls"))
 	case "TLSOption":
-		if err = c.tlsOption(spec); o.Metadata.Name == "default" {
+		err = c.tlsOption(spec)
+		if o.Metadata.Name == "default" {
 			c.defaultOptions(spec, err)
 		}
 	case "TraefikService":

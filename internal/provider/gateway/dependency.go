@@ -165,7 +165,8 @@ func (d *dependencies) define(path string) {
 // addOrigin makes the current unit a candidate for the From of an item.
 func (d *dependencies) addOrigin(path string) {
 	f := originFact.of(path)
-	if d.write(f); d.oldest[f] == nil || compareUnits(d.current, d.oldest[f]) <= 0 {
+	d.write(f)
+	if d.oldest[f] == nil || compareUnits(d.current, d.oldest[f]) <= 0 {
 		d.oldest[f] = d.current
 	}
 }
@@ -189,7 +190,8 @@ func (d *dependencies) reset(u *unit) {
 		d.readers.remove(f, u)
 	}
 	for _, f := range u.writes {
-		if d.writers.remove(f, u); !d.writers.has(f) {
+		d.writers.remove(f, u)
+		if !d.writers.has(f) {
 			delete(d.oldest, f)
 		}
 	}
@@ -230,8 +232,11 @@ func (s unitSets) add(f fact, u *unit) bool {
 func (s unitSets) remove(f fact, u *unit) {
 	if s.one[f] == u {
 		delete(s.one, f)
-	} else if delete(s.more[f], u); len(s.more[f]) == 0 {
-		delete(s.more, f)
+	} else {
+		delete(s.more[f], u)
+		if len(s.more[f]) == 0 {
+			delete(s.more, f)
+		}
 	}
 }
 

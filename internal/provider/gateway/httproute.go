@@ -91,7 +91,8 @@ func (x *httpRule) build(parents []*parent) {
 		all = append(all, share{name: x.invalidBackend(), weight: max(1, invalid)})
 	}
 	if slices.ContainsFunc(all, func(s share) bool { return len(s.filters) > 0 }) {
-		if x.shares = all; cookie != nil && len(all) > 1 {
+		x.shares = all
+		if cookie != nil && len(all) > 1 {
 			x.refuse(x.route, x.index, "a session may change its Service, because a backendRef has filters")
 		}
 		return

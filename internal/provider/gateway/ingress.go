@@ -167,7 +167,8 @@ func (x *ingresses) translate(isServed func(*Ingress) bool) {
 func entering(all []*ingress) iter.Seq[*ingress] {
 	return func(yield func(*ingress) bool) {
 		for _, i := range all {
-			if i.deps.current = i.unit; !yield(i) {
+			i.deps.current = i.unit
+			if !yield(i) {
 				return
 			}
 		}

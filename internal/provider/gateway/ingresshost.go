@@ -167,7 +167,8 @@ func (i *ingress) security(host, alias string, protected bool) security {
 	s := security{secure: protected && (secureBelow(host) || secureBelow(alias)), redirects: i.AlwaysRedirects}
 	for _, name := range slices.Concat([]string{host, alias}, patternsFor(host), patternsFor(alias)) {
 		if i.deps.marked(secureFact.of(name)) {
-			if s.secure = true; i.hosts[name] != nil {
+			s.secure = true
+			if i.hosts[name] != nil {
 				s.options = i.hosts[name].tlsOptions
 			}
 			break
@@ -182,7 +183,8 @@ func (i *ingress) security(host, alias string, protected bool) security {
 		s.clientOptions = shared.clientOptions
 	}
 	// A newer namespace must not force redirects on a host, and an alias may lack a certificate.
-	if h := i.hosts[alias]; i.Redirects && !i.closed {
+	h := i.hosts[alias]
+	if i.Redirects && !i.closed {
 		securedBy := func(o *ingress) bool { return i.deps.marked(securedByFact.of(alias, o.Metadata.Namespace)) }
 		s.redirects = s.redirects || securedBy(i) || h != nil && h.owner != nil && securedBy(h.owner)
 	}

@@ -32,7 +32,8 @@ func (i *ingress) readHostWide(name string, h *hostSettings) {
 
 func readServerSnippet(i *ingress, name string, h *hostSettings) {
 	namespace := i.Metadata.Namespace
-	if h.reroutes = h.reroutes || i.Reroutes(); i.Server == nil {
+	h.reroutes = h.reroutes || i.Reroutes()
+	if i.Server == nil {
 		return
 	}
 	if h.snippets == nil {

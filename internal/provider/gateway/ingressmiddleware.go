@@ -48,7 +48,8 @@ func (i *ingress) anyOf(names ...string) string {
 // share defines a middleware without state, and returns its name. Equal ones in a namespace have the same name.
 func (i *ingress) share(m middleware) string {
 	name, size := digest(m.Value)
-	if name = i.Metadata.Namespace + "/_" + name; !m.Protects {
+	name = i.Metadata.Namespace + "/_" + name
+	if !m.Protects {
 		name = passivePrefix + name
 	}
 	i.ruleBytes[i.Metadata.Namespace] += size / 16 // for the time that a repeated translation takes

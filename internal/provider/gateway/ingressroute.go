@@ -363,7 +363,8 @@ func (x *ingresses) addBlockers() {
 		if !r.protected && !r.from.tls || r.condition != nil {
 			continue
 		}
-		if x.deps.current = r.from.unit; isPattern(r.host) {
+		x.deps.current = r.from.unit
+		if isPattern(r.host) {
 			x.deps.read(belowFact.of(r.host))
 		}
 		overlapping := []map[side]int{lowest[r.host], below[r.host]}

@@ -377,7 +377,8 @@ func (t *translator) addCatchAll(l *listener) {
 	section, name, host := "http", l.place+"/"+cmp.Or(l.Hostname, "*"), l.Hostname
 	switch {
 	case l.Protocol == "TLS":
-		if section = "tcp"; !l.closed || host == "" {
+		section = "tcp"
+		if !l.closed || host == "" {
 			name, host = l.place, ""
 		}
 		router = l.router(serverNameRule(host), t.emptyService("tcp"))

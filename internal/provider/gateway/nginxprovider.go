@@ -209,7 +209,8 @@ func addStream(x *ingresses, section, key, target string, entrypoints []string) 
 	}
 	router, balancer := dynamic.Router{EntryPoints: entrypoints}, dynamic.LoadBalancer{}
 	if section == "tcp" {
-		if router.Rule = serverNameRule(""); m[4] != "" {
+		router.Rule = serverNameRule("")
+		if m[4] != "" {
 			balancer.Extra = dynamic.Tree{"proxyProtocol": dynamic.Tree{"version": 1}}
 		}
 	}

@@ -133,7 +133,8 @@ func (c *randomCluster) change(kind string, remove bool) {
 	c.decode(document, o)
 	o.Trim()
 	key := fmt.Sprint(kind, " ", o.Meta().Namespace, " ", o.Meta().Name)
-	if c.objects[key] = o; remove {
+	c.objects[key] = o
+	if remove {
 		delete(c.objects, key)
 	}
 }

@@ -152,7 +152,8 @@ func liftNarrowRouters(items []provider.Item) {
 		}
 		for _, host := range hostsOf(r.rule) {
 			at := scope{host, strings.TrimRight(prefix, "/")}
-			if top[at] = max(top[at], r.priority); !r.hasMiddlewares() {
+			top[at] = max(top[at], r.priority)
+			if !r.hasMiddlewares() {
 				topOpen[at] = max(topOpen[at], r.priority)
 			}
 		}

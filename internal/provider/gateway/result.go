@@ -85,7 +85,8 @@ func (r *Result) replaceSecrets(units []*unit) {
 			if !cloned {
 				r.Secrets, cloned = maps.Clone(r.Secrets), true
 			}
-			if r.Secrets[key] = true; !used {
+			r.Secrets[key] = true
+			if !used {
 				delete(r.Secrets, key)
 			}
 		}

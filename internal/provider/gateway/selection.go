@@ -26,7 +26,8 @@ func (s *selection) add(u *unit) bool {
 func (s *selection) invalidate(changed []fact) {
 	visitFacts(changed, func(f fact) (more []fact) {
 		for u := range s.deps.readers.of(f) {
-			if s.add(u); !s.stale[u] {
+			s.add(u)
+			if !s.stale[u] {
 				s.stale[u], more = true, append(more, s.written(u)...)
 			}
 		}
@@ -94,7 +95,8 @@ func addChanged[T interface {
 func (s *selection) reset(c Cluster) *Cluster {
 	c.Routes, c.Ingresses, c.Customs = nil, nil, nil
 	for u := range s.original {
-		if s.deps.reset(u); s.deps.units[u.source] == nil {
+		s.deps.reset(u)
+		if s.deps.units[u.source] == nil {
 			continue
 		}
 		switch o := u.source.(type) {

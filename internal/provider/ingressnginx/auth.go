@@ -49,7 +49,8 @@ func authURL(s *Settings, value string) error {
 		AuthResponseHeaders: Split(s.Value("auth-response-headers")),
 	}
 	if s.controller.Mode == Full {
-		if auth.Protocol = "nginx"; u.Scheme == "https" {
+		auth.Protocol = "nginx"
+		if u.Scheme == "https" {
 			auth.TLS = &dynamic.ClientTLS{InsecureSkipVerify: true}
 		}
 	}

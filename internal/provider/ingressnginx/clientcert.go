@@ -44,7 +44,8 @@ func clientCert(s *Settings, value string) error {
 	if data != nil && len(authorities) == 0 {
 		return fmt.Errorf("the Secret %s has no certificate under the key ca.crt", value)
 	}
-	if c.Auth.CAFiles = []string{string(data["ca.crt"])}; len(data["ca.crl"]) > 0 {
+	c.Auth.CAFiles = []string{string(data["ca.crt"])}
+	if len(data["ca.crl"]) > 0 {
 		c.Auth.CRLFiles = []string{string(data["ca.crl"])}
 	}
 	if c.Rules, err = s.certificateChecks(c.Required, authorities); err != nil {

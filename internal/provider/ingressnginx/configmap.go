@@ -101,7 +101,8 @@ func (c *Controller) block(when ...dynamic.Condition) {
 func (c *Controller) blockValues(value, list string) error {
 	for _, entry := range Split(list) {
 		expression, isRegex := strings.CutPrefix(strings.Trim(entry, `"'`), "~")
-		if rest, folded := strings.CutPrefix(expression, "*"); !isRegex {
+		rest, folded := strings.CutPrefix(expression, "*")
+		if !isRegex {
 			expression = "(?i)^" + regexp.QuoteMeta(expression) + "$"
 		} else if folded {
 			expression = "(?i)" + rest

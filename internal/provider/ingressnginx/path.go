@@ -59,7 +59,8 @@ func (s *Settings) ForPath(p Path) []Middleware {
 	}
 	phases, protects := route.Phases(), s.Protects() || p.Host.Protects()
 	add := func(order Order, request []dynamic.RequestRule, response ...dynamic.ResponseRule) {
-		if r := (&dynamic.Rules{Request: request, Response: response}); len(request)+len(response) > 0 {
+		r := (&dynamic.Rules{Request: request, Response: response})
+		if len(request)+len(response) > 0 {
 			all = append(all, Middleware{
 				Order: order, Value: dynamic.Middleware{Rules: r}, Protects: protects,
 				Alternative: order == OrderAccess && route.SatisfyAny,

@@ -79,11 +79,13 @@ func published(name, addr string) provider.Object {
 
 func TestFollow(t *testing.T) {
 	p := newPair(t)
-	if p.follow(0); !p.Complete() || p.Changes() != 0 {
+	p.follow(0)
+	if !p.Complete() || p.Changes() != 0 {
 		t.Error("a node that has told nothing yet is waited for")
 	}
 	p.tell(container("a"), container("b"), container("c"))
-	if p.Follow([]Member{p.other}, p.now); p.Complete() {
+	p.Follow([]Member{p.other}, p.now)
+	if p.Complete() {
 		t.Error("a list that is only announced is complete")
 	}
 	p.follow(retry)

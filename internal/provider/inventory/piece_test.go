@@ -90,7 +90,8 @@ func TestPackLimits(t *testing.T) {
 	var many []provider.Object
 	for i := 0; len(many) < 20; i++ {
 		o := container(fmt.Sprint("c", i))
-		if o.Labels["traefik.x"] = strings.Repeat("x", maxObject-1000); pieceOf(o.Name) == 0 {
+		o.Labels["traefik.x"] = strings.Repeat("x", maxObject-1000)
+		if pieceOf(o.Name) == 0 {
 			many = append(many, o)
 		}
 	}

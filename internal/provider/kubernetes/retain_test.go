@@ -26,7 +26,8 @@ func TestRetain(t *testing.T) {
 		t.Fatalf("after the first call: %v", f.objects)
 	}
 	<-w.changed
-	if w.store(f, "a/w1", new(widget)); len(w.changed) > 0 || len(f.objects) != 1 {
+	w.store(f, "a/w1", new(widget))
+	if len(w.changed) > 0 || len(f.objects) != 1 {
 		t.Error("a change of an unused object is stored or reported")
 	}
 

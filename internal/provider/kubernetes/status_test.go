@@ -146,7 +146,8 @@ func testRejectedStatus(t *testing.T, code int) {
 			k.Object(colours+"two"))
 	}
 	k.Refuse("/one/status", 0)
-	if write(began.Add(writeRetry)); k.Object(colours + "one")["status"] == nil || w.Err() != nil {
+	write(began.Add(writeRetry))
+	if k.Object(colours + "one")["status"] == nil || w.Err() != nil {
 		t.Errorf("the rejected status is not retried: %v", w.Err())
 	}
 }

@@ -76,7 +76,8 @@ func (f *follower) set(key string, o Object) {
 	if _, known := f.replaced[key]; !known && f.sorted != nil && o != f.objects[key] {
 		f.replaced[key] = f.objects[key]
 	}
-	if f.objects[key] = o; o == nil {
+	f.objects[key] = o
+	if o == nil {
 		delete(f.objects, key)
 	}
 }

@@ -56,7 +56,8 @@ func (q *Query) Next(ctx context.Context, into any) error {
 	}
 	wait, limit := time.Duration(0), timeout
 	if q.index > 0 {
-		if wait = q.client.options.Wait; q.advanced {
+		wait = q.client.options.Wait
+		if q.advanced {
 			wait = min(wait, recheck)
 		}
 		limit = wait + wait/16 + waitGrace // the server adds up to a sixteenth as jitter
@@ -141,7 +142,8 @@ func (q *Query) changed(ctx context.Context) (changed bool, err error) {
 		into = &response
 	}
 	last := q.index
-	if err = q.Next(ctx, into); q.Compare {
+	err = q.Next(ctx, into)
+	if q.Compare {
 		changed, q.last = response != q.last, response
 	} else {
 		changed = q.index != last || last <= 1 // the lowest indexes may come from a faulty server

@@ -130,7 +130,8 @@ func TestUnknownIsNotEmpty(t *testing.T) {
 			n.Instead("", fails)
 			for failed := false; !failed; {
 				answer := <-answers
-				if failed = strings.HasPrefix(answer, "error"); answer == "" {
+				failed = strings.HasPrefix(answer, "error")
+				if answer == "" {
 					t.Fatal("the failure counts as a list without services")
 				}
 			}

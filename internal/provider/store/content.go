@@ -48,7 +48,8 @@ func (c *Content) With(changes map[string]*string) (*Content, error) {
 	}
 	next := &Content{Keys: maps.Clone(c.Keys), size: c.size, log: c.log}
 	for key := range changes {
-		if *c.log = append(*c.log, key); c.has(key) {
+		*c.log = append(*c.log, key)
+		if c.has(key) {
 			next.size -= len(key) + len(c.Keys[key])
 			delete(next.Keys, key)
 		}

@@ -18,7 +18,8 @@ func edited(tree dynamic.Tree, value any, path ...string) map[string]any {
 	if len(path) > 1 {
 		value = edited(tree.Child(path[0]), value, path[1:]...)
 	}
-	if next[path[0]] = value; value == nil {
+	next[path[0]] = value
+	if value == nil {
 		delete(next, path[0])
 	}
 	return next

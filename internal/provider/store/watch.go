@@ -121,7 +121,8 @@ func (w *watcher) follow(ctx context.Context, endpoint string) error {
 		if w.wait(ctx, s) != nil {
 			return nil
 		}
-		if idle, w.retries = time.Since(began), 0; !w.Polled {
+		idle, w.retries = time.Since(began), 0
+		if !w.Polled {
 			_ = backoff.Sleep(ctx, firstDelay)
 		}
 	}
@@ -164,7 +165,8 @@ func (w *watcher) read(ctx context.Context, s System, succeeded bool) (took time
 			took = time.Since(asked)
 		}
 		if prompt = prompt && (complete == nil || complete.keepsKeys(now)); prompt && complete != nil {
-			if w.accept(complete.content, complete.items, complete.refused); now.equal(last) {
+			w.accept(complete.content, complete.items, complete.refused)
+			if now.equal(last) {
 				return took, nil
 			}
 			began = time.Now() // other objects have changed in the meantime
@@ -182,7 +184,8 @@ func (w *watcher) read(ctx context.Context, s System, succeeded bool) (took time
 			return took, nil
 		case prompt:
 			if complete = w.completeChange(now, items, refused); complete != nil {
-				if pause = shortQuiet; now.log == nil { // the next read gets all keys again
+				pause = shortQuiet
+				if now.log == nil { // the next read gets all keys again
 					pause = max(pause, 4*took)
 				}
 			}

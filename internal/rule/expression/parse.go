@@ -28,7 +28,8 @@ func Parse(text string, functions []Function) (*Expression, error) {
 	if err != nil {
 		return nil, err
 	}
-	if p.space(); p.pos < len(text) {
+	p.space()
+	if p.pos < len(text) {
 		return nil, p.unexpected("&&, || or the end")
 	}
 	return &Expression{calls: p.calls, root: root}, nil

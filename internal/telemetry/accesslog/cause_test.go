@@ -11,7 +11,8 @@ func TestEveryReasonHasACause(t *testing.T) {
 	for reason := range reasonEnd {
 		for _, protocol := range []Protocol{TCP, UDP, HTTP} {
 			r := Record{Protocol: protocol, Reason: reason, Status: 500}
-			if r.explain(); r.Cause == "" {
+			r.explain()
+			if r.Cause == "" {
 				t.Errorf("%s %s has no cause", protocol, reason)
 			}
 		}
@@ -35,7 +36,8 @@ func TestCauseIsBoundedAndEscaped(t *testing.T) {
 
 func TestCauseOmitsURL(t *testing.T) {
 	r := Record{Reason: Denied, Err: &url.Error{Op: "Get", URL: "http://a/?key=secret", Err: errors.New("EOF")}}
-	if r.explain(); strings.Contains(r.Cause, "secret") || !strings.HasSuffix(r.Cause, ": EOF") {
+	r.explain()
+	if strings.Contains(r.Cause, "secret") || !strings.HasSuffix(r.Cause, ": EOF") {
 		t.Errorf("cause: %s", r.Cause)
 	}
 }

@@ -35,7 +35,8 @@ func (s *settings) appendJSON(dst []byte, r *Record) []byte {
 	default:
 		dst = appendStartLocal(appendMembers(dst, r, true), r)
 	}
-	if dst = s.fields.filter(dst, start); s.traefik {
+	dst = s.fields.filter(dst, start)
+	if s.traefik {
 		dst = appendLogEntry(dst, r)
 	} else if s.withHeaders {
 		dst = append(dst, r.Headers...)

@@ -17,7 +17,8 @@ func TestFailures(t *testing.T) {
 		b.Append(&r)
 		r.Reason = Done
 		b.Append(&r)
-		if r.Reason = Refused; i%50 == 0 {
+		r.Reason = Refused
+		if i%50 == 0 {
 			b.Append(&r)
 		}
 	}

@@ -76,15 +76,18 @@ func appendJSONStatus(dst []byte, key string, status int) []byte {
 // In Traefik's dialect, the line ends after Nms, or after the agent if it is generic.
 func (s *settings) appendCommonRequest(dst []byte, r *Record) []byte {
 	f := &s.fields
-	if dst = s.appendCombined(dst, r); s.generic {
+	dst = s.appendCombined(dst, r)
+	if s.generic {
 		return append(dst, '\n')
 	}
 	dst = appendNumber(append(dst, ' '), int64(r.RequestCount), f.keeps("RequestCount"))
 	router := f.text("RouterName", r.Router)
-	if dst = appendWord(append(dst, ` "`...), router); s.traefik {
+	dst = appendWord(append(dst, ` "`...), router)
+	if s.traefik {
 		dst = append(dst, ProviderSuffix(router)...)
 	}
-	switch dst = append(dst, `" "`...); {
+	dst = append(dst, `" "`...)
+	switch {
 	case !r.Backend.IsValid() || !f.keeps("ServiceURL"):
 		dst = append(dst, '-')
 	case s.traefik:
@@ -92,7 +95,8 @@ func (s *settings) appendCommonRequest(dst []byte, r *Record) []byte {
 	default:
 		dst = appendURL(dst, r)
 	}
-	if dst = append(dst, `" `...); f.keeps("Duration") {
+	dst = append(dst, `" `...)
+	if f.keeps("Duration") {
 		dst = append(appendMillis(dst, r.Total), "ms"...)
 	} else {
 		dst = append(dst, "0ms"...)

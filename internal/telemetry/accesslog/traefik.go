@@ -27,7 +27,8 @@ func (s *settings) isNoiseForTraefik(r *Record) bool {
 func appendTraefikMembers(dst []byte, r *Record) []byte {
 	if r.Client.IsValid() {
 		dst = appendJSONAddr(dst, `,"ClientAddr":`, r.Client)
-		if dst = append(dst, `,"ClientHost":`...); r.ForwardedFor != "" {
+		dst = append(dst, `,"ClientHost":`...)
+		if r.ForwardedFor != "" {
 			dst = appendJSONString(dst, lastHops(r.ForwardedFor))
 		} else {
 			dst = append(appendHost(append(dst, '"'), r.Client.Addr()), '"')
@@ -160,7 +161,8 @@ func lastHops(list string) string {
 func appendHops(dst []byte, list string) []byte {
 	for list = lastHops(list); ; dst = append(dst, ',') {
 		hop, rest, more := strings.Cut(list, ",")
-		if dst, list = appendWord(dst, strings.Trim(hop, " \t")), rest; !more {
+		dst, list = appendWord(dst, strings.Trim(hop, " \t")), rest
+		if !more {
 			return dst
 		}
 	}

@@ -33,7 +33,8 @@ type cloud struct {
 func startCloud(t *testing.T, h *weirtest.Host, route func(node string) error) *cloud {
 	var ln net.Listener
 	var err error
-	if h.Do(func() { ln, err = net.Listen("tcp", h.Addr.String()+":0") }); err != nil {
+	h.Do(func() { ln, err = net.Listen("tcp", h.Addr.String()+":0") })
+	if err != nil {
 		t.Fatal(err)
 	}
 	c := &cloud{url: "http://" + ln.Addr().String()}

@@ -382,7 +382,8 @@ func flaps(c *testCluster) {
 	some := 0
 	for _, b := range c.nodes {
 		c.t.Logf("%s changed the health %d times", b.name, changes[b])
-		if some += changes[b]; changes[b] > most {
+		some += changes[b]
+		if changes[b] > most {
 			c.t.Errorf("%s changed the health %d times, want at most %d", b.name, changes[b], most)
 		}
 	}

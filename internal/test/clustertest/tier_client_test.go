@@ -240,7 +240,8 @@ func askPostgres(s *session, kind, body string) (value string, err error) {
 			break
 		}
 		message := make([]byte, binary.BigEndian.Uint32(header[1:])-4)
-		switch _, err = io.ReadFull(s.r, message); header[0] {
+		_, err = io.ReadFull(s.r, message)
+		switch header[0] {
 		case 'E':
 			err = fmt.Errorf("error %q", message)
 		case 'D':

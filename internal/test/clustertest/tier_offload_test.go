@@ -28,7 +28,8 @@ func drawOffload(c *tier, _ *rand.Rand) *feature {
 	return &feature{
 		start: func() {
 			weirtest.PrivateBPFFS(c.T)
-			if services = []*service{c.app}; c.database == "standIn" {
+			services = []*service{c.app}
+			if c.database == "standIn" {
 				services = append(services, c.db)
 			}
 			for _, s := range services {

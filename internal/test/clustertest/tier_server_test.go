@@ -181,7 +181,8 @@ func (s *standIn) offset() int64 { return time.Since(s.tier.created).Millisecond
 // followed returns the replication ID of a replica's primary, and whether the link to it is up.
 func (s *standIn) followed() (id string, linked bool) {
 	var primary *standIn
-	if s.locked(func() { primary = s.primary }); primary != nil {
+	s.locked(func() { primary = s.primary })
+	if primary != nil {
 		primary.locked(func() { id, linked = primary.replID, primary.sockets != nil })
 	}
 	return id, linked
@@ -212,7 +213,8 @@ func (s *standIn) serve(conn net.Conn) {
 		}
 		for err == nil {
 			s.awaitThaw()
-			if _, err = io.WriteString(conn, s.reply(command)); command != "SUBSCRIBE" {
+			_, err = io.WriteString(conn, s.reply(command))
+			if command != "SUBSCRIBE" {
 				break
 			}
 			time.Sleep(requestInterval)
@@ -230,7 +232,8 @@ func readCommand(r *bufio.Reader) (command string, err error) {
 		words, _ := strconv.Atoi(count)
 		for i := range 2 * words {
 			next, readErr := r.ReadString('\n')
-			if err = readErr; i == 1 {
+			err = readErr
+			if i == 1 {
 				line = next
 			}
 		}

@@ -252,7 +252,8 @@ func (c *tier) startDiscovery() {
 
 func (c *tier) listenTCP(h *weirtest.Host, addr netip.AddrPort) (ln *net.TCPListener) {
 	var err error
-	if h.Do(func() { ln, err = net.ListenTCP("tcp", net.TCPAddrFromAddrPort(addr)) }); err != nil {
+	h.Do(func() { ln, err = net.ListenTCP("tcp", net.TCPAddrFromAddrPort(addr)) })
+	if err != nil {
 		c.Fatal(err)
 	}
 	return ln
@@ -260,7 +261,8 @@ func (c *tier) listenTCP(h *weirtest.Host, addr netip.AddrPort) (ln *net.TCPList
 
 func (c *tier) listenUDP(h *weirtest.Host, addr netip.AddrPort) (conn *net.UDPConn) {
 	var err error
-	if h.Do(func() { conn, err = net.ListenUDP("udp", net.UDPAddrFromAddrPort(addr)) }); err != nil {
+	h.Do(func() { conn, err = net.ListenUDP("udp", net.UDPAddrFromAddrPort(addr)) })
+	if err != nil {
 		c.Fatal(err)
 	}
 	return conn

@@ -24,7 +24,8 @@ func drawStickTable(c *tier, _ *rand.Rand) *feature {
 	return &feature{
 		configureNode: func(_ *node, cfg object) { cfg["stickTables"] = object{"clients": object{}, "db": object{}} },
 		configureService: func(s *service, lb object) {
-			if lb["stickTable"] = "clients"; s == c.db {
+			lb["stickTable"] = "clients"
+			if s == c.db {
 				lb["stickTable"] = "db"
 			}
 		},

@@ -198,7 +198,8 @@ func awaitResponders(t *testing.T, port int, host string, want ...string) {
 				return err.Error()
 			}
 			body, _ := io.ReadAll(resp.Body)
-			if resp.Body.Close(); resp.StatusCode != http.StatusOK {
+			resp.Body.Close()
+			if resp.StatusCode != http.StatusOK {
 				body = fmt.Append(nil, resp.StatusCode)
 			}
 			got = append(got, string(body))

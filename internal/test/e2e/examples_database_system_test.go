@@ -144,7 +144,8 @@ func TestAgentCheckExample(t *testing.T) {
 	w.Write(withoutAgent)
 	awaitFirstServer(t, w.WeirProcess, "up 1 0 false")
 	redis.Kill()
-	if awaitEvents("exit status 1"); strings.Count(output(), "#backup") != 1 {
+	awaitEvents("exit status 1")
+	if strings.Count(output(), "#backup") != 1 {
 		t.Errorf("an event is repeated:\n%s", output())
 	}
 }

@@ -56,7 +56,8 @@ func TestExampleGalera(t *testing.T) {
 	write := func(node *weirtest.MariaDBServer) {
 		t.Helper()
 		for _, entrypoint := range []string{"mysql", "mysql-kernel"} {
-			if written++; entrypoint == "mysql-kernel" {
+			written++
+			if entrypoint == "mysql-kernel" {
 				weirtest.Await(t, soon, func() string {
 					if all := s.forwarded(t, entrypoint); len(all) != 1 || all[0] != node.Addr {
 						return fmt.Sprintf("the kernel forwards to %v, not to %s", all, node.Addr)

@@ -293,7 +293,8 @@ func TestHeldClientsWaitForTheHealthCheck(t *testing.T) {
 	var ready atomic.Bool
 	var checks atomic.Int32
 	serveAt(t, server, func(w http.ResponseWriter, r *http.Request) {
-		if checks.Add(1); !ready.Load() {
+		checks.Add(1)
+		if !ready.Load() {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
 	})

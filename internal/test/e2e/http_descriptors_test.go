@@ -118,7 +118,8 @@ tcp:
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _ = resp.Body.Close(); resp.StatusCode != http.StatusOK {
+	_ = resp.Body.Close()
+	if resp.StatusCode != http.StatusOK {
 		t.Errorf("status %d afterwards", resp.StatusCode)
 	}
 }

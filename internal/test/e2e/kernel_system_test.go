@@ -446,7 +446,8 @@ func TestKernelForwardsIPv6(t *testing.T) {
 	}, "the log says how to open the firewall")
 	s.connectTo("[fd99::3]:5432", "six") // by the relay
 	var status struct{ Forwarding []string }
-	if weir.JSON("/api/v1/status", &status); len(status.Forwarding) == 0 {
+	weir.JSON("/api/v1/status", &status)
+	if len(status.Forwarding) == 0 {
 		t.Error("the status does not name the firewall")
 	}
 	s.run(balancer, "ip6tables", strings.Fields(mend)...)

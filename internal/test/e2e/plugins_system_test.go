@@ -121,7 +121,8 @@ func (c *crowdSec) sendFrom(network, client, port, line string) (conn net.Conn, 
 	if network == "udp" {
 		d.LocalAddr = &net.UDPAddr{IP: net.ParseIP(client)}
 	}
-	if c.host.Do(func() { conn, err = d.Dial(network, "127.0.0.1:"+port) }); err == nil {
+	c.host.Do(func() { conn, err = d.Dial(network, "127.0.0.1:"+port) })
+	if err == nil {
 		c.t.Cleanup(func() { conn.Close() })
 		_ = conn.SetDeadline(time.Now().Add(soon))
 		_, err = fmt.Fprint(conn, line, "\r\n")

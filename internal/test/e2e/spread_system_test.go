@@ -48,7 +48,8 @@ func TestDrainOverATime(t *testing.T) {
 		}
 		weirtest.Eventually(t, soon, func() bool { return leaving.Active() == 0 }, "the server has seen the end of all connections")
 		var orders []struct{ Since time.Time } // the drain begins only when the command has started, which may take seconds
-		if w.JSON("/api/v1/orders", &orders); len(orders) != 1 {
+		w.JSON("/api/v1/orders", &orders)
+		if len(orders) != 1 {
 			t.Fatalf("the orders in force are %v, want only the drain", orders)
 		}
 		h.check(orders[0].Since, 3*time.Second, clients/3, clients*2/3)

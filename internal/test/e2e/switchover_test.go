@@ -105,7 +105,8 @@ func (w *writer) start() {
 			_, _ = io.WriteString(session, w.statement(n)+"\n") // the answer shows whether it has arrived
 			answer, err := answers.ReadString('\n')
 			if err == nil && w.ok(strings.TrimSpace(answer)) {
-				if now := time.Now(); w.written > 0 {
+				now := time.Now()
+				if w.written > 0 {
 					w.pause = max(w.pause, now.Sub(w.last))
 				}
 				w.written, w.last = w.written+1, time.Now()

@@ -79,7 +79,8 @@ func proxyOutput(t *testing.T, dynamic, format string, start func(static string,
 			body = "hello"
 		}
 		req, _ := http.NewRequest(r[1], scheme+addrs[r[0]]+r[2], strings.NewReader(body))
-		if req.Host = "app.example"; r[3] != "" {
+		req.Host = "app.example"
+		if r[3] != "" {
 			req.Header.Set(r[3], r[4])
 		}
 		resp, err := transport.RoundTrip(req)

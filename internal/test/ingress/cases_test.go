@@ -142,7 +142,8 @@ func (w *world) checkHashing(t *testing.T, host, format string) {
 	pods := make(map[string]bool)
 	for key := range 40 {
 		first, second := podOf(w.send(host, fmt.Sprintf(format, key))), podOf(w.send(host, fmt.Sprintf(format, key)))
-		if pods[first] = true; first != second {
+		pods[first] = true
+		if first != second {
 			t.Errorf("%s: key %d reaches %q and %q", format, key, first, second)
 		}
 	}

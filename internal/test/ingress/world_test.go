@@ -90,7 +90,8 @@ func (w *world) apply(version, kind, key string, metadata, o object) {
 	w.created++
 	namespace, name, _ := strings.Cut(key, "/")
 	all := object{"name": name, "uid": key, "creationTimestamp": time.Unix(int64(1e9+w.created), 0).UTC()}
-	if maps.Copy(all, metadata); namespace != "" {
+	maps.Copy(all, metadata)
+	if namespace != "" {
 		all["namespace"] = namespace
 	}
 	o["apiVersion"], o["kind"], o["metadata"] = version, kind, all
@@ -125,7 +126,8 @@ func (w *world) serviceFor(protocol, key string, ports ...int) {
 // serve starts a server, whose address replaces %NAME, and returns its port.
 func (w *world) serve(name string, secure *tls.Config, h http.HandlerFunc) int {
 	s := httptest.NewUnstartedServer(h)
-	if s.TLS = secure; secure != nil {
+	s.TLS = secure
+	if secure != nil {
 		s.StartTLS()
 	} else {
 		s.Start()

@@ -102,7 +102,8 @@ func (c *clusterLoad) send(method, path string, object map[string]any) error {
 		return err
 	}
 	defer resp.Body.Close()
-	if text, _ := io.ReadAll(resp.Body); resp.StatusCode/100 != 2 {
+	text, _ := io.ReadAll(resp.Body)
+	if resp.StatusCode/100 != 2 {
 		return fmt.Errorf("%s %s: %s", method, path, text)
 	}
 	return nil

@@ -78,7 +78,8 @@ func TestConformance(t *testing.T) {
 	h.Run("kubectl", "apply", "-f", file("class.json"))
 	h.Run("sh", "-c", `"$0" run -c "$1" >"$2" 2>&1 &`, weir, file("weir.yaml"), weirtest.WatchLogFile(t, file("log")))
 	t.Cleanup(func() {
-		if text, _ := os.ReadFile(file("log")); t.Failed() {
+		text, _ := os.ReadFile(file("log"))
+		if t.Failed() {
 			t.Logf("log of weir:\n%s", text[max(0, len(text)-20000):])
 		}
 	})
@@ -119,7 +120,8 @@ func suiteFailures(output string) string {
 	var failed, lines []string
 	first, current, cleaningUp := "", "", false
 	for _, m := range regexp.MustCompile(`--- FAIL: (\S+).*`).FindAllStringSubmatch(output, -1) {
-		if failed = append(failed, m[0]); first == "" || strings.HasPrefix(m[1], first+"/") {
+		failed = append(failed, m[0])
+		if first == "" || strings.HasPrefix(m[1], first+"/") {
 			first = m[1]
 		}
 	}

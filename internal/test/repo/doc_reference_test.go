@@ -40,7 +40,8 @@ func checkGenerated(t *testing.T, path, want string) {
 	}
 	before, rest, found := strings.Cut(string(text), referenceBegin)
 	got, after, closed := strings.Cut(rest, referenceEnd)
-	switch want += "\n"; {
+	want += "\n"
+	switch {
 	case err != nil || !found || !closed:
 		t.Errorf("%s: no generated part: %v", path, err)
 	case *update:

@@ -152,7 +152,8 @@ func (s *H2Conn) feed(budget int) int {
 	for s.state == Reading && budget > 0 {
 		size, e, err := s.Core.Next(s.Stream.Peeked()[n:])
 		n += size
-		if budget -= size; e.Kind == http2.Request {
+		budget -= size
+		if e.Kind == http2.Request {
 			budget -= requestCost
 		}
 		if err == http2.ErrShort {

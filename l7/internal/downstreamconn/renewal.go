@@ -33,7 +33,8 @@ func (w *Conns) Renew(e *Entrypoint, outdated func(*Info, *eventloop.Conn) bool)
 	step := RenewalPace(len(sessions)+len(conns), len(e.counters))
 	now, wait := time.Now(), time.Duration(0)
 	for _, s := range sessions {
-		if s.renewAt = now.Add(wait); wait == 0 {
+		s.renewAt = now.Add(wait)
+		if wait == 0 {
 			s.retire(goAwayCertificate) // with few connections there is no need to wait for a timer
 		} else {
 			s.arm()

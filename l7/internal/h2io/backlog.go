@@ -46,7 +46,8 @@ func (q *backlog) deliver(s *eventloop.Conn, p []byte) {
 
 // end signals EOF to s after the queued bytes.
 func (q *backlog) end(s *eventloop.Conn) {
-	if q.ended = true; q.first == nil {
+	q.ended = true
+	if q.first == nil {
 		s.DeliverEnd()
 	}
 }
@@ -55,7 +56,8 @@ func (q *backlog) end(s *eventloop.Conn) {
 func (q *backlog) refill(s *eventloop.Conn) {
 	for q.first != nil && len(s.Peeked())+blockSize <= maxDelivered {
 		s.Deliver(q.first.data)
-		if q.pop(); q.first == nil && q.ended {
+		q.pop()
+		if q.first == nil && q.ended {
 			s.DeliverEnd()
 		}
 	}

@@ -54,7 +54,8 @@ func TestBacklog(t *testing.T) {
 			}
 		}
 		before, queued := charged(), a.in.Backlog()
-		if a.Close(); a.in.Backlog() != 0 || charged() > before-queued {
+		a.Close()
+		if a.in.Backlog() != 0 || charged() > before-queued {
 			t.Errorf("%d bytes are charged after the end", charged())
 		}
 	}

@@ -19,15 +19,18 @@ func TestWaitlist(t *testing.T) {
 			at := slices.Index(want, g)
 			switch rapid.IntRange(0, 2).Draw(t, "step") {
 			case 0:
-				if q.Add(&g.spot, g, false); at < 0 {
+				q.Add(&g.spot, g, false)
+				if at < 0 {
 					want = append(want, g)
 				}
 			case 1:
-				if q.Add(&g.spot, g, true); at < 0 {
+				q.Add(&g.spot, g, true)
+				if at < 0 {
 					want = slices.Insert(want, 0, g)
 				}
 			case 2:
-				if q.Remove(&g.spot); at >= 0 {
+				q.Remove(&g.spot)
+				if at >= 0 {
 					want = slices.Delete(want, at, at+1)
 				}
 			}

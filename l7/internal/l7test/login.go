@@ -58,7 +58,8 @@ func LoginServer(t testing.TB, secure bool) *weirtest.Backend {
 	s.Config.ConnContext = func(ctx context.Context, _ net.Conn) context.Context {
 		return context.WithValue(ctx, loginKey{}, new(loginConn))
 	}
-	if s.EnableHTTP2 = secure; secure {
+	s.EnableHTTP2 = secure
+	if secure {
 		s.StartTLS()
 	} else {
 		s.Start()

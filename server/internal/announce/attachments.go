@@ -43,7 +43,8 @@ func (s *attachments) attach(p *plan.Plan, node string) []vip.Address {
 		} else {
 			found = s.start(c, *a, node)
 		}
-		if next[a.IP], a.Driver = found, found.driver; len(found.conditions) > 0 {
+		next[a.IP], a.Driver = found, found.driver
+		if len(found.conditions) > 0 {
 			a.Conditions = found.conditions.State
 		}
 	}
@@ -97,7 +98,8 @@ func (s *attachments) serviceCheck(name string) func(context.Context) error {
 			if one.pools = s.topology.ServingPools(one.pools[:0], key); len(one.pools) == 0 {
 				continue
 			}
-			if one.updateState(now); one.state != serviceServed {
+			one.updateState(now)
+			if one.state != serviceServed {
 				one.recheck(false, now)
 				return errors.New("it has no usable server")
 			}

@@ -114,7 +114,8 @@ func (g *addressGroup) measure(q *vip.ProbeRequests, now time.Time) {
 	for _, s := range g.services {
 		switch s.state {
 		case serviceServed:
-			if g.coverage.Served++; inUse {
+			g.coverage.Served++
+			if inUse {
 				s.ensureProbed(now)
 			}
 			if !wanted.IsZero() && !g.coverage.Confirmed && g.coverage.Served <= maxProbedAtOnce {

@@ -46,7 +46,8 @@ func TestRoutePreference(t *testing.T) {
 	} {
 		p, elapsed := routePreference{current: tt.from}, time.Duration(0)
 		for ; elapsed < time.Minute; elapsed += time.Second {
-			if p.update(tt.coverage, tt.q, tt.q.HasPeers, time.Unix(1e9, 0).Add(elapsed)); p.current != tt.from {
+			p.update(tt.coverage, tt.q, tt.q.HasPeers, time.Unix(1e9, 0).Add(elapsed))
+			if p.current != tt.from {
 				break
 			}
 		}

@@ -210,7 +210,8 @@ func (s *service) ensureProbed(now time.Time) {
 		if recent && status.Err == nil {
 			return
 		}
-		if failing = failing || status.Err != nil; !recent && s.usable(p, b) {
+		failing = failing || status.Err != nil
+		if !recent && s.usable(p, b) {
 			unprobed = append(unprobed, b)
 		}
 	}

@@ -136,7 +136,8 @@ func (n *name) add(o offer) {
 	if slices.ContainsFunc(o.hosts, matches) {
 		n.owner = older(n.owner, o.rank)
 	}
-	if n.offered = older(n.offered, o.rank); o.shared {
+	n.offered = older(n.offered, o.rank)
+	if o.shared {
 		n.shared = older(n.shared, o.rank)
 	}
 	if n.offers == nil {

@@ -32,7 +32,8 @@ func (p *Parcel) Put(key string, value any) {
 		p.Values = make(map[string]json.RawMessage)
 	}
 	text, err := json.Marshal(value)
-	if p.Values[key] = text; err != nil {
+	p.Values[key] = text
+	if err != nil {
 		p.err = fmt.Errorf("encode %s: %w", key, err)
 	}
 }

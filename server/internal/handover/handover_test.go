@@ -105,7 +105,8 @@ func TestUnknownProtocolIsRefused(t *testing.T) {
 	if _, err := link.Receive(time.Now().Add(soon)); !errors.Is(err, io.EOF) {
 		t.Errorf("after the refusal: %v", err)
 	}
-	if err := cmd.Wait(); cmd.ProcessState.ExitCode() != 3 {
+	err := cmd.Wait()
+	if cmd.ProcessState.ExitCode() != 3 {
 		t.Errorf("the new process ends with %v", err)
 	}
 }

@@ -120,7 +120,8 @@ func Open(file string, log *slog.Logger) *History {
 	if err == nil && s.Format != historyFormat {
 		err = fmt.Errorf("its format is %d, not %d", s.Format, historyFormat)
 	}
-	if h.readErr = err; err == nil {
+	h.readErr = err
+	if err == nil {
 		h.state = s
 	} else if _, err := os.Stat(h.markerFile()); err != nil {
 		h.setAside()
@@ -240,11 +241,13 @@ func (h *History) add(r admin.ConfigRecord, snapshot Snapshot, overridesFiles bo
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	s := &h.state
-	if r.Number = s.last().Number; s.last().Hash != r.Hash {
+	r.Number = s.last().Number
+	if s.last().Hash != r.Hash {
 		r.Number++
 		s.Records = append(slices.Clip(s.Records), Record{r, snapshot})
 	}
-	if s.Ignored = nil; overridesFiles {
+	s.Ignored = nil
+	if overridesFiles {
 		s.Ignored = &IgnoredFiles{textSum(h.files.Texts()), r}
 	}
 	size := 0

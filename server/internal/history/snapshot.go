@@ -61,7 +61,8 @@ func keepIdentity(c, loaded, own *config.Config) {
 		}
 		c.Cluster = &cluster
 	}
-	if c.BGP = own.BGP; own.BGP != nil && loaded.BGP != nil {
+	c.BGP = own.BGP
+	if own.BGP != nil && loaded.BGP != nil {
 		bgp := *own.BGP
 		bgp.Addresses, bgp.Communities = loaded.BGP.Addresses, loaded.BGP.Communities
 		c.BGP = &bgp

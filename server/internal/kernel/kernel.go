@@ -348,7 +348,8 @@ func (k *Forwarder) hooks() nat.Hooks {
 			engine.EndFlows(keys)
 		},
 		Notify: func(problem bool, text string) {
-			if e := (admin.Event{Kind: "forwarding", Text: text}); problem {
+			e := (admin.Event{Kind: "forwarding", Text: text})
+			if problem {
 				k.loop.Events.Warning(e)
 			} else {
 				k.loop.Events.Info(e)

@@ -52,7 +52,8 @@ func (o *offloader) prepare(wanted bool) {
 
 func (o *offloader) search(now time.Time) {
 	found, more := o.engine.Load().Orphans()
-	if o.orphans, o.searchAt = append(o.orphans, found...), (time.Time{}); len(found) > 0 {
+	o.orphans, o.searchAt = append(o.orphans, found...), (time.Time{})
+	if len(found) > 0 {
 		o.interval = 0
 	}
 	if more {

@@ -59,7 +59,8 @@ func (c *clientRouting) set(n routingNeed) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.need = n; n.wanted {
+	c.need = n
+	if n.wanted {
 		c.failure = c.rules.Install(n.forwards)
 	}
 }

@@ -250,7 +250,8 @@ func (n *Node) Resume() {
 		return
 	}
 	err := n.Join(n.suspended)
-	if n.suspended = nil; err != nil {
+	n.suspended = nil
+	if err != nil {
 		n.log.Error("cannot rejoin the cluster; this node runs alone until you restart weir", "error", err)
 		return
 	}

@@ -27,7 +27,8 @@ func (n *Node) shareLimits(ctx context.Context) {
 		select {
 		case now := <-tick.C:
 			if current := n.Current(); current != node {
-				if node, datagrams = current, nil; node != nil {
+				node, datagrams = current, nil
+				if node != nil {
 					datagrams = node.Datagrams()
 				}
 			}

@@ -39,7 +39,8 @@ func (n *Node) handleUpdate(u cluster.Update) {
 // Reconcile implements control.Reconciler. It only computes when Tick is due.
 func (n *Node) Reconcile(time.Time) (next time.Time) {
 	if s := n.session; s != nil {
-		if next = s.evaluatedAt.Add(evaluationInterval); s.failuresPending {
+		next = s.evaluatedAt.Add(evaluationInterval)
+		if s.failuresPending {
 			next = control.Earlier(next, s.failuresEvaluatedAt.Add(failureInterval))
 		}
 	}

@@ -37,7 +37,8 @@ func (op *Operator) Override(ctx context.Context, req admin.Order) (admin.Ordere
 		if t, err = op.resolve(req); err != nil {
 			return err
 		}
-		if o.Target = t.Target; o.Share > 0 {
+		o.Target = t.Target
+		if o.Share > 0 {
 			o.Value = op.topology.WeightForShare(t.key, o)
 		}
 		if self = op.node.Current(); self == nil {
@@ -74,7 +75,8 @@ func newOverride(req admin.Order) (cluster.OperatorOrder, error) {
 				admin.ErrInvalid, req.Over, cluster.MaxWithin*time.Second)
 		}
 	case req.Weight != nil:
-		if o.On, o.Value = true, *req.Weight; o.Value < 0 || o.Value > cluster.MaxWeight {
+		o.On, o.Value = true, *req.Weight
+		if o.Value < 0 || o.Value > cluster.MaxWeight {
 			return o, fmt.Errorf("%w: weight %d is not from 0 to %d", admin.ErrInvalid, o.Value, cluster.MaxWeight)
 		}
 	case req.Share > 0:
@@ -239,7 +241,8 @@ func targetNames(t cluster.Target) (service, protocol, backend string) {
 func overrideEvent(o cluster.OperatorOrder) (e admin.Event) {
 	e.Service, e.Protocol, e.Backend = targetNames(o.Target)
 	name := "service " + e.Service
-	if e.By = o.By; e.Backend != "" {
+	e.By = o.By
+	if e.Backend != "" {
 		name = e.Backend + " of " + name
 	}
 	switch {

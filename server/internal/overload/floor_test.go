@@ -33,7 +33,8 @@ func TestHeapFloor(t *testing.T) {
 		var b memory.Budget
 		b.Adjust(cmp.Or(step.room, 1<<30), step.used)
 		now, s.cycles, s.live, f.disabled = now.Add(cmp.Or(step.after, time.Second)), s.cycles+step.cycles, step.live, step.disabled
-		if f.update(s, &b, now); (f.ballast != nil) != step.want {
+		f.update(s, &b, now)
+		if (f.ballast != nil) != step.want {
 			t.Errorf("%s: a ballast of %d bytes", step.name, len(f.ballast))
 		}
 	}

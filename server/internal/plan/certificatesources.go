@@ -132,7 +132,8 @@ func (p *Plan) objectWarnings() config.Problems {
 // serve lists the certificates, beginning with the default. It omits the others that may serve no name.
 func (p *Plan) serve(first int) {
 	s, n := &p.sources, len(p.sources.configured)
-	if p.Certificates, s.loaded = nil, nil; n == 0 {
+	p.Certificates, s.loaded = nil, nil
+	if n == 0 {
 		return
 	}
 	p.Certificates, s.loaded = make([]*Certificate, 1, n), make([]*tls.Certificate, 1, n)
@@ -195,7 +196,8 @@ func (s *certificateSources) assign() {
 // limitTo applies a grant. The result is zero if the certificate needs no limits.
 func (c *configuredCertificate) limitTo(names, except []string) limitedCertificate {
 	p := c.plan
-	if p.except = except; !slices.Equal(names, c.claimed.Names) {
+	p.except = except
+	if !slices.Equal(names, c.claimed.Names) {
 		p.limited, p.names = true, names
 	} else if len(except) == 0 {
 		return limitedCertificate{}

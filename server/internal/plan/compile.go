@@ -151,7 +151,8 @@ func ReadFiles(cfg *config.Config) (Files, error) {
 			continue
 		}
 		content, err := textfile.ReadTextOrDER(f.File, textfile.MaxSize)
-		if c.files[f.File] = content; err != nil {
+		c.files[f.File] = content
+		if err != nil {
 			c.fail(f.At, unreadable(f.File, err), "")
 		}
 	}

@@ -95,7 +95,8 @@ func (c *compiler) certificatesResolver(name string, a *config.ACME) acme.Resolv
 			SkipChecks: d.Propagation.DisableChecks || d.DisablePropagationCheck,
 		}
 		if hint, err := acme.CheckDNSProvider(d.Provider); err != nil {
-			if message := err.Error(); c.cfg.Defaults == "traefik" && !flavor.Slim {
+			message := err.Error()
+			if c.cfg.Defaults == "traefik" && !flavor.Slim {
 				c.warn(at, message+": stored certificates are served, but none is ordered or renewed", hint)
 			} else {
 				c.fail(at+".dnsChallenge.provider", message, hint)

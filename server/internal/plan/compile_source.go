@@ -85,7 +85,8 @@ func (c *compiler) namedServer(name string, port uint16, template upstream.Endpo
 	const key, at = "default" + ServerNamesSuffix, "resolvers.default"
 	if _, done := c.plan.Resolvers[key]; !done {
 		o := c.resolverOptions("")
-		if o.System = true; !c.cfg.Written(at + ".maxTTL") {
+		o.System = true
+		if !c.cfg.Written(at + ".maxTTL") {
 			o.MaxTTL = max(listedNameTTL, o.MinTTL)
 		}
 		c.plan.Resolvers[key] = o

@@ -33,7 +33,8 @@ func (c *compiler) tcpRouter(name string, r *config.TCPRouter) Router {
 		Text: r.Rule, Rank: c.cfg.Providers.Rank(name), Middlewares: slices.Clone(r.Middlewares),
 		Service: TCP.Key(r.Service), Postgres: c.cfg.TCP.HasPostgres(r.Service), ruleHash: hashRule(r.Rule),
 	}
-	switch p.Rule, p.Priority = c.rule("tcp.routers."+name, r.Rule, r.Priority); {
+	p.Rule, p.Priority = c.rule("tcp.routers."+name, r.Rule, r.Priority)
+	switch {
 	case p.Rule == nil || r.TLS == nil:
 	case r.TLS.Passthrough:
 		p.TLS = l4.Passthrough

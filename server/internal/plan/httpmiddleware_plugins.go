@@ -15,7 +15,8 @@ func (c *compiler) plugins(name string) plugins.Compiler {
 func (c *compiler) pluginTLS(t *config.ForwardAuthTLS) (*tls.Config, error) {
 	own := *c
 	own.problems = nil
-	if p := own.calloutTLS("tls", t.CA, t.Cert, t.Key, t.InsecureSkipVerify); own.problems == nil {
+	p := own.calloutTLS("tls", t.CA, t.Cert, t.Key, t.InsecureSkipVerify)
+	if own.problems == nil {
 		return NewClientTLS(p), nil
 	}
 	return nil, config.Problem{Path: own.problems[0].Path, Message: own.problems[0].Message}

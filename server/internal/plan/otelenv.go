@@ -59,7 +59,8 @@ func (e otelEnvironment) pairs(variable string) map[string]string {
 	for pair := range strings.SplitSeq(os.Getenv(variable), ",") {
 		name, value, ok := strings.Cut(pair, "=")
 		value, err := url.PathUnescape(strings.TrimSpace(value))
-		switch name = strings.TrimSpace(name); {
+		name = strings.TrimSpace(name)
+		switch {
 		case name == "" && !ok:
 		case name == "" || !ok || err != nil:
 			e.ignore(variable, "name=value pairs with percent-encoded values, separated by commas")
@@ -137,7 +138,8 @@ func (e otelEnvironment) setEndpoint(o *otlp.Options) {
 	if address == "" {
 		return
 	}
-	if scheme, _, _ := strings.Cut(o.URL, "://"); o.GRPC && !strings.Contains(address, "://") {
+	scheme, _, _ := strings.Cut(o.URL, "://")
+	if o.GRPC && !strings.Contains(address, "://") {
 		address = scheme + "://" + address
 	}
 	switch u, err := url.Parse(address); {

@@ -152,7 +152,8 @@ func (p *Plan) only(s Scope) *Plan {
 	}
 	part.Entrypoints = make(map[string]Entrypoint, len(p.Entrypoints))
 	for name, e := range p.Entrypoints {
-		if e.Routers = among(e.Routers, s.TCP.Routers); e.HTTP != nil { // hosts change only together with routers
+		e.Routers = among(e.Routers, s.TCP.Routers)
+		if e.HTTP != nil { // hosts change only together with routers
 			e.HTTP = &HTTPEntrypoint{Routes: p.RoutesOf(name, s.HTTP.Routers), Hosts: e.HTTP.Hosts[:min(len(e.HTTP.Hosts), 1)]}
 		}
 		part.Entrypoints[name] = e

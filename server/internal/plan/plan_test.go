@@ -43,7 +43,8 @@ tcp:
 		t.Errorf("after a further reload, it is %+v", k)
 	}
 	again := with("kernel", "")
-	if again.KeepKernelFlows(relay); again.Entrypoints["db"].Kernel.Draining {
+	again.KeepKernelFlows(relay)
+	if again.Entrypoints["db"].Kernel.Draining {
 		t.Error("the kernel does not get new connections again")
 	}
 }

@@ -43,7 +43,8 @@ func (k ServiceKey) hasSuffix() bool { return k.Protocol != TCP || ParseServiceK
 
 // appendText appends what String returns.
 func (k ServiceKey) appendText(b []byte) []byte {
-	if b = append(b, k.Name...); k.hasSuffix() {
+	b = append(b, k.Name...)
+	if k.hasSuffix() {
 		b = append(append(b, '@'), k.Protocol...)
 	}
 	return b

@@ -112,7 +112,8 @@ func (g GoPlugin) start(ctx context.Context, m *Middleware, name string, options
 	if err != nil {
 		return err
 	}
-	if slices.Sort(unused); len(unused) > 0 {
+	slices.Sort(unused)
+	if len(unused) > 0 {
 		m.Warning = "the plugin ignores the unknown options " + strings.Join(unused, ", ")
 	}
 	h, err := g.New(ctx, exchange.NextHandler(), settings, name)

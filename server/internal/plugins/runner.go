@@ -30,7 +30,8 @@ func (r *Runner) Activate(loop *control.Loop, active []*Middleware) {
 			m.wasm.SetLog(loop.Log)
 			r.checkWasm.Do(func() { warnIfInterpreted(loop.Log) })
 		}
-		if s := m.schedule; m.stream != nil {
+		s := m.schedule
+		if m.stream != nil {
 			if other, shared := wanted[m.stream]; shared {
 				s.Interval, s.Timeout = min(s.Interval, other.schedule.Interval), max(s.Timeout, other.schedule.Timeout)
 			}

@@ -108,7 +108,8 @@ func (f primariesFile) writeLoop(ctx context.Context, unsaved <-chan Entries) {
 			f.log.Error("cannot store the primaries, so a restart would forget which servers were replaced; "+
 				"free disk space or make the directory writable", "file", f.path, "error", err)
 		}
-		if retry = nil; err != nil {
+		retry = nil
+		if err != nil {
 			retry = time.After(primariesRetryDelay)
 		}
 	}

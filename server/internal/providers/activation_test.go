@@ -50,7 +50,8 @@ func TestPatchedTopology(t *testing.T) {
 		const options = "tls: { options: { old: { maxVersion: VersionTLS12 } } }"
 		patched, full := newRig(t, nil, defaults, options), newRig(t, nil, defaults, options)
 		for step := range random.Scaled(60) {
-			if item := m.tlsItem(); m.IntN(4) == 0 {
+			item := m.tlsItem()
+			if m.IntN(4) == 0 {
 				delete(items, item.Path)
 			} else {
 				items[item.Path] = item

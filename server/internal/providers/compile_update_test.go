@@ -39,7 +39,8 @@ func TestUpdateEqualsCompile(t *testing.T) {
 		current, err := Compile(cfg, sortedObjects(objects), compilePlan)
 		for step := 0; step < 25 && err == nil; step++ {
 			for range 1 + m.IntN(2) {
-				if o := m.object(); m.IntN(8) == 0 {
+				o := m.object()
+				if m.IntN(8) == 0 {
 					delete(objects, o.Path)
 				} else {
 					objects[o.Path] = o
@@ -63,7 +64,8 @@ func TestUpdateEqualsCompile(t *testing.T) {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
 	}
-	if t.Logf("%d updates, %d declined", updates, declined); updates == 0 {
+	t.Logf("%d updates, %d declined", updates, declined)
+	if updates == 0 {
 		t.Error("Update has declined all changes")
 	}
 }
@@ -159,7 +161,8 @@ func TestUpdateCompilesOnlyTheChange(t *testing.T) {
 	} {
 		for name, value := range change {
 			path := name + "@docker"
-			if objects[path] = (&config.Provided{Path: path, Value: value}); value == nil {
+			objects[path] = (&config.Provided{Path: path, Value: value})
+			if value == nil {
 				delete(objects, path)
 			}
 		}

@@ -117,7 +117,8 @@ func (c *sharedContainers) watch(
 		listed := false
 		select {
 		case l := <-listings:
-			if listed, c.dockerErr = true, l.err; l.err == nil {
+			listed, c.dockerErr = true, l.err
+			if l.err == nil {
 				c.setLocal(l.objects)
 			}
 		case d := <-c.messages:

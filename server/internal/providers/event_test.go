@@ -191,7 +191,8 @@ func consulKeyEvents(a *eventAPI, w http.ResponseWriter, r *http.Request) {
 			`{"LockIndex":0,"Key":"traefik/http/%s","Flags":0,"Value":%q,"CreateIndex":1,"ModifyIndex":1}`,
 			key, base64.StdEncoding.EncodeToString([]byte(value)))
 	}
-	if a.block(w, r); r.URL.Query().Has("keys") {
+	a.block(w, r)
+	if r.URL.Query().Has("keys") {
 		io.WriteString(w, `["traefik/http/"]`)
 		return
 	}

@@ -93,7 +93,8 @@ func (r *reconciled) update(emitted []*config.Provided) (*reconciled, []change) 
 	changes = changesOf(findObjects(r.objects, paths), findObjects(results, paths))
 	var removed, added []*config.Provided
 	for _, c := range changes {
-		if removed = append(removed, &config.Provided{Path: c.path()}); c.now != nil {
+		removed = append(removed, &config.Provided{Path: c.path()})
+		if c.now != nil {
 			added = append(added, c.now)
 		}
 	}
@@ -113,7 +114,8 @@ func (r *reconciled) affected(changes []change) []string {
 	paths, seen := make(map[string]bool), make(map[string]bool)
 	var queue []string
 	for _, c := range changes {
-		if paths[c.path()] = true; c.old == nil || c.now == nil {
+		paths[c.path()] = true
+		if c.old == nil || c.now == nil {
 			queue = append(queue, c.path())
 		}
 		queue = append(append(queue, r.hostsOf(c.old)...), r.hostsOf(c.now)...)
@@ -137,7 +139,8 @@ func (r *reconciled) affected(changes []change) []string {
 func (r *reconciled) withContext(affected []string) []string {
 	paths, seen := slices.Clone(affected), make(map[string]bool)
 	for _, o := range findObjects(r.emitted, affected) {
-		if paths = append(paths, gateway.Needs(itemOf(o))...); scaleOf(o) != gateway.LowScale {
+		paths = append(paths, gateway.Needs(itemOf(o))...)
+		if scaleOf(o) != gateway.LowScale {
 			continue
 		}
 		for _, host := range r.hostsOf(o) {

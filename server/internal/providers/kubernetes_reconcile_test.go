@@ -29,7 +29,8 @@ func TestReconciledUpdate(t *testing.T) {
 		if m.IntN(8) == 0 {
 			o = &config.Provided{Path: fmt.Sprintf("http.middlewares.%s@kubernetescrd", m.pick("a-m", "a_m")), Value: fields{}}
 		}
-		if objects[o.Path] = o; m.IntN(3) == 0 {
+		objects[o.Path] = o
+		if m.IntN(3) == 0 {
 			delete(objects, o.Path)
 		}
 		next, changes := r.update(sortedObjects(objects))
@@ -39,7 +40,8 @@ func TestReconciledUpdate(t *testing.T) {
 		if want := changesOf(r.objects, next.objects); !slices.Equal(changes, want) {
 			t.Fatalf("step %d: the changes are %v, want %v", step, changes, want)
 		}
-		if r = next; len(changes) > 1 {
+		r = next
+		if len(changes) > 1 {
 			affected++
 		}
 	}

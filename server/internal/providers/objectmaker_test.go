@@ -114,12 +114,14 @@ func (m objectMaker) object() *config.Provided {
 
 func (m objectMaker) streamRouter(protocol, provider string) fields {
 	r := fields{"rule": fmt.Sprintf("HostSNI(`h%d.test`)", m.IntN(9)), "service": m.name("s", 2, provider)}
-	if r["entryPoints"] = m.pick("quic", "dns"); protocol == "tcp" {
+	r["entryPoints"] = m.pick("quic", "dns")
+	if protocol == "tcp" {
 		r["entryPoints"] = m.pick("secure", "secure", "db", "web,secure", "e@"+provider)
 		r["tls"] = m.pick("true", fields{"passthrough": "true"}, fields{"certResolver": "ca"})
 	}
 	if m.odd() {
-		if delete(r, "tls"); protocol == "udp" {
+		delete(r, "tls")
+		if protocol == "udp" {
 			delete(r, "rule")
 		} else {
 			r["rule"] = m.pick("HostSNI(`*`)", "ClientIP(`::1`)")

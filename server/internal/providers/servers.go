@@ -49,7 +49,8 @@ func (m *Manager) updateServers(now time.Time) {
 	if s.served != latest {
 		m.logRejections(now)
 	}
-	if s.served = latest; len(services) == 0 {
+	s.served = latest
+	if len(services) == 0 {
 		return
 	}
 	rerouted, delayed, before := m.rerouted(latest), m.reloadDelayed(now), s.held
@@ -164,7 +165,8 @@ func (m *Manager) rerouted(latest *Results) map[string]bool {
 // that the new routes need.
 func (m *Manager) Prepare(results *Results) {
 	s := &m.servers
-	if s.prepared = results; m.active == nil { // there are no pools yet
+	s.prepared = results
+	if m.active == nil { // there are no pools yet
 		s.served = results
 		return
 	}

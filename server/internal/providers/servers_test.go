@@ -307,7 +307,8 @@ func TestProviderPanics(t *testing.T) {
 	r, runs, resume := newRig(t, items), 0, make(chan struct{})
 	r.output.Panics.Expect()
 	w := r.startWatcher(providerPlan{name: "docker", watch: func(ctx context.Context, emit emitFunc) {
-		switch runs++; runs {
+		runs++
+		switch runs {
 		case 1:
 			panic("in the translation")
 		case 2:

@@ -43,7 +43,8 @@ type gcPacer struct {
 func (g *gcPacer) begin(percent int) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.loads++; os.Getenv("GOGC") != "" {
+	g.loads++
+	if os.Getenv("GOGC") != "" {
 		return
 	}
 	previous := debug.SetGCPercent(percent)

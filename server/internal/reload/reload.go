@@ -394,7 +394,8 @@ func (r *Reloader) recordFailure(origin string, err error) {
 		for _, p := range problems {
 			r.log.Error("configuration problem", "error", p)
 		}
-		if err = fmt.Errorf("%d problems", len(problems)); len(problems) == 1 {
+		err = fmt.Errorf("%d problems", len(problems))
+		if len(problems) == 1 {
 			err = errors.New("1 problem")
 		}
 	}

@@ -72,7 +72,8 @@ func (c *Coordinator) catchUp(ctx context.Context, settled <-chan struct{}) {
 				continue // a starting node is not ready yet
 			}
 		}
-		if wasBehind = peer != ""; !c.compared.Swap(true) {
+		wasBehind = peer != ""
+		if !c.compared.Swap(true) {
 			c.loop.Wake() // the process may be ready now
 		}
 	}
@@ -86,7 +87,8 @@ func (c *Coordinator) fetch(ctx context.Context, peer string) error {
 		return resp.err
 	}
 	record := history.PeerRevisions(c.node.Current())[peer]
-	if record.Revision = *resp.Revision; !c.history.Revision().IsBehind(record) {
+	record.Revision = *resp.Revision
+	if !c.history.Revision().IsBehind(record) {
 		return nil // the files of one of the two nodes have changed in the meantime
 	}
 	cand, err := c.compile(resp.message, c.history.LocalFiles())

@@ -82,7 +82,8 @@ func (c *Coordinator) request(
 	}
 	record := func(r response) {
 		delete(waiting, r.from)
-		if responses[r.from] = r; r.err != nil && onError != nil {
+		responses[r.from] = r
+		if r.err != nil && onError != nil {
 			onError(r)
 		}
 	}

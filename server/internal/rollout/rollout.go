@@ -158,7 +158,8 @@ func (c *Coordinator) rollOut(ctx context.Context, cand *reload.Candidate,
 	}
 	peers, absent := c.Peers()
 	defer func() {
-		if c.slot.finish(r, err); err != nil {
+		c.slot.finish(r, err)
+		if err != nil {
 			c.abort(peers, r.id, err)
 			err = reload.Refusal{Cause: err}
 		}
@@ -213,7 +214,8 @@ func (c *Coordinator) offer(ctx context.Context, self string, peers []string, m 
 	responses := c.request(ctx, peers, m, offerTimeout, nil)
 	measuring.Wait()
 	for _, name := range peers {
-		if traffic[name] = responses[name].Traffic; responses[name].err != nil {
+		traffic[name] = responses[name].Traffic
+		if responses[name].err != nil {
 			err = errors.Join(err, fmt.Errorf("%s: %w", name, responses[name].err))
 		}
 	}

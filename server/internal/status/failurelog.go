@@ -34,7 +34,8 @@ func logFailures(log *slog.Logger, v *topology.View, last uint64) uint64 {
 	}
 	logged, omitted, latest := 0, uint64(0), last
 	for _, failure := range slices.Backward(v.AccessLog.Failures()) { // from oldest to newest
-		if latest = failure.ID; !v.Plan.Log.Failures || failure.ID <= last {
+		latest = failure.ID
+		if !v.Plan.Log.Failures || failure.ID <= last {
 			continue
 		}
 		f := parseFailure(&failure)

@@ -53,7 +53,8 @@ func TestFailureLog(t *testing.T) {
 				t.Errorf("got %q, want %q", got, tt.want)
 			}
 			log.Reset()
-			if logFailures(slog.New(slog.NewTextHandler(log, nil)), v, last); log.Len() > 0 {
+			logFailures(slog.New(slog.NewTextHandler(log, nil)), v, last)
+			if log.Len() > 0 {
 				t.Errorf("logged again: %s", log)
 			}
 		})

@@ -31,7 +31,8 @@ func tcpEntrypointState(v *topology.View, name string, ended map[string]uint64) 
 		out.BytesOut += uint64(requests.Out)
 	}
 	for i, n := range stats.Ended {
-		if reason := accesslog.Reason(i); n != 0 {
+		reason := accesslog.Reason(i)
+		if n != 0 {
 			ended[reason.String()] += uint64(n)
 			if reason.Rejected() {
 				out.Rejected[reason.String()] = uint64(n)

@@ -139,7 +139,8 @@ func (r *Reader) readTraffic(sample, details bool) *admin.TrafficReport {
 	now := time.Now()
 	built := t.build(v, now, details)
 	report := new(built.TrafficReport)
-	if t.latest = nil; details {
+	t.latest = nil
+	if details {
 		t.latest = report
 	}
 	if sample {

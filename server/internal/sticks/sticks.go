@@ -91,7 +91,8 @@ func (k *Keeper) Export(p *control.Parcel) {
 
 // Import implements control.Part.
 func (k *Keeper) Import(p *control.Parcel) {
-	if p.Get(parcelKey, &k.inherited); p.Stage == control.Transfer {
+	p.Get(parcelKey, &k.inherited)
+	if p.Stage == control.Transfer {
 		k.Start()
 	}
 }
@@ -150,7 +151,8 @@ func (k *Keeper) replicate() {
 		case <-tick.C:
 		}
 		now, m := time.Now(), k.node.Current()
-		if k.tables.SetTime(now); m == nil || !m.IsSettled() {
+		k.tables.SetTime(now)
+		if m == nil || !m.IsSettled() {
 			continue
 		}
 		if giveUpAt.IsZero() {

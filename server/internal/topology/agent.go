@@ -17,7 +17,8 @@ type agents struct {
 
 // prepare chooses the scale for a pool's endpoints.
 func (a *agents) prepare(check *plan.HealthCheck, endpoints []upstream.Endpoint) {
-	if a.scale = 0; !check.HasAgent() {
+	a.scale = 0
+	if !check.HasAgent() {
 		return
 	}
 	a.scale = 100
@@ -32,7 +33,8 @@ func (a *agents) adjust(b *Backend, e *upstream.Endpoint, overrides *cluster.Ope
 		return s
 	}
 	s = b.lastStatus().Agent
-	switch e.Weight *= a.scale; {
+	e.Weight *= a.scale
+	switch {
 	case s.Drain:
 		e.Weight = 0 // sticky clients stay
 	case s.HasWeight && !overrides.Order(b.live.Key().Service, e.Addr).Weighed:

@@ -66,7 +66,8 @@ func changedNames(old, now []plan.HostTLS) (keys map[string]string, ok bool) {
 		if h.Host.Kind != rule.Exact {
 			return nil, false
 		}
-		if keys[h.Host.Name] = ""; i >= len(removed) {
+		keys[h.Host.Name] = ""
+		if i >= len(removed) {
 			keys[h.Host.Name] = h.TLSKey
 		}
 	}

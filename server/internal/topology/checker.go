@@ -53,7 +53,8 @@ func (m *HealthMonitor) updateChecks(p *Pool, want *plan.Pool, now time.Time) {
 		if c.Params.Role.Want != "" && !renamed {
 			p.peers.Keep(b.live.Addr())
 		}
-		if b.stopCheck(); renamed || c.RequiresNewRole(role) {
+		b.stopCheck()
+		if renamed || c.RequiresNewRole(role) {
 			b.status = nil // it belongs to a server with another name, or says nothing about the role
 		}
 		b.target = target

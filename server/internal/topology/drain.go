@@ -170,7 +170,8 @@ func (d *Drainer) nextRelease(now time.Time) (next time.Time) {
 		}
 	}
 	for _, item := range d.draining {
-		if next = control.Earlier(next, item.until); !item.ending && item.until.Add(-forceCloseDelay).After(now) {
+		next = control.Earlier(next, item.until)
+		if !item.ending && item.until.Add(-forceCloseDelay).After(now) {
 			next = control.Earlier(next, control.Later(now, item.from))
 		}
 		if item.backend != nil || item.entrypoint != nil && item.entrypoint.udp != nil {

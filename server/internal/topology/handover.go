@@ -258,7 +258,8 @@ func (t *Topology) Import(p *control.Parcel) {
 		var overrides []cluster.OperatorOrder
 		var holds []holdState
 		p.Get("orders", &overrides)
-		if p.Get("holds", &holds); p.Err() == nil {
+		p.Get("holds", &holds)
+		if p.Err() == nil {
 			t.inheritCommands(overrides, holds)
 		}
 	}

@@ -22,7 +22,8 @@ func TestOnDemandRunsOnce(t *testing.T) {
 	var asked atomic.Int32
 	finish := make(chan struct{})
 	hook := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if asked.Add(1); r.Method != http.MethodPost {
+		asked.Add(1)
+		if r.Method != http.MethodPost {
 			t.Errorf("method %s", r.Method)
 		}
 		<-finish

@@ -36,7 +36,8 @@ func (t *Topology) UpdateProvidedServers(services []plan.ServiceKey,
 			if !ok {
 				continue
 			}
-			if s.exact = servers.Exact; slices.Equal(servers.Endpoints, s.result) {
+			s.exact = servers.Exact
+			if slices.Equal(servers.Endpoints, s.result) {
 				continue
 			}
 			u := discovery.Update{Endpoints: servers.Endpoints, Status: discovery.Status{

@@ -18,7 +18,8 @@ func applyShares(endpoints []upstream.Endpoint, shares []int) {
 	tiers := make(map[int]tier)
 	for i, e := range endpoints {
 		t := tiers[e.Priority]
-		if t.shares += shares[i]; shares[i] == 0 {
+		t.shares += shares[i]
+		if shares[i] == 0 {
 			t.weights += max(e.Weight, 0)
 		}
 		tiers[e.Priority] = t

@@ -124,7 +124,8 @@ func (m *SourceManager) updateSource(p *Pool, s *source, u discovery.Update, now
 		s.previous = s.result
 	}
 	s.result = set
-	if s.updateKept(p, now); len(s.previous) > 0 {
+	s.updateKept(p, now)
+	if len(s.previous) > 0 {
 		m.scheduleReview()
 	}
 	c = m.host.refill(p, s, now)
@@ -257,7 +258,8 @@ func (m *SourceManager) reviewKept() {
 			continue
 		}
 		before := s.kept
-		if s.updateKept(p, now); !slices.Equal(before, s.kept) {
+		s.updateKept(p, now)
+		if !slices.Equal(before, s.kept) {
 			m.finishSourceChange(m.host.refill(p, s, now))
 		}
 	}

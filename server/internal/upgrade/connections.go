@@ -65,7 +65,8 @@ func (m connMover) run(ctx context.Context) {
 		wait := max(roundInterval, 100*cost.Observe(time.Since(began)))
 		if found {
 			err := m.round()
-			if m.sender.Protect(err == nil); err != nil && !warned {
+			m.sender.Protect(err == nil)
+			if err != nil && !warned {
 				warned = true
 				m.log.Warn("cannot move connections to the new process; they stay in this process", "error", err)
 			}
@@ -146,7 +147,8 @@ func awaitReply(link *handover.Link, kind string, into any, timeout time.Duratio
 	if err != nil {
 		return err
 	}
-	if m.CloseFiles(); m.Kind != kind {
+	m.CloseFiles()
+	if m.Kind != kind {
 		return fmt.Errorf("got message %q, want %q", m.Kind, kind)
 	}
 	return m.Decode(into)
@@ -160,7 +162,8 @@ func acceptConnections(loop *control.Loop, t *topology.Topology, m *handover.Mes
 		return
 	}
 	link, err := handover.Attach(os.NewFile(uintptr(m.Files[0]), "handover"))
-	if m.Files = nil; err != nil {
+	m.Files = nil
+	if err != nil {
 		return // the sender reads EOF, and logs that
 	}
 	receiver := l4.NewConnReceiver(t.Engine(), topology.ConnTargets(t))

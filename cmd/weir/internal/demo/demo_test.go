@@ -47,7 +47,8 @@ func startDemo(t *testing.T, nodes int) (text string, stop func() error) {
 		return <-ended
 	})
 	t.Cleanup(func() {
-		if err := stop(); t.Failed() {
+		err := stop()
+		if t.Failed() {
 			t.Logf("the demo ended with %v, and logged:\n%s", err, &log)
 		}
 		weirtest.CheckPanics(t, log.String())
@@ -117,7 +118,8 @@ func TestDemoExamples(t *testing.T) {
 			t.Errorf("%s: %q is printed", p.name, command)
 			continue
 		}
-		if words := strings.Fields(command); p.want == "" {
+		words := strings.Fields(command)
+		if p.want == "" {
 			weirtest.Start(t, words[0], words[1:], func() bool {
 				return strings.Count(try(t, "weir servers --admin "+admin[1]), " up") == 13
 			})

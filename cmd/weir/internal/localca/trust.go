@@ -43,7 +43,8 @@ func (ca *CA) Trust(h Host, install bool) (stores []string, err error) {
 	// The name differs for each CA, because each user of the host has their own.
 	name := strings.ReplaceAll(ca.root.Leaf.Subject.CommonName, " ", "-")
 	record := func(store string, failure error) {
-		if err = errors.Join(err, failure); failure == nil {
+		err = errors.Join(err, failure)
+		if failure == nil {
 			stores = append(stores, store)
 		}
 	}

@@ -43,7 +43,8 @@ func parse(script string) ([]command, error) {
 			continue
 		}
 		found := operator.FindString(script)
-		switch script = script[len(found):]; {
+		script = script[len(found):]
+		switch {
 		case found == "":
 			word, rest, err := readWord(script)
 			if err != nil || len(last.words) == 0 && slices.Contains(keywords, word) {

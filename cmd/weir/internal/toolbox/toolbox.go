@@ -173,7 +173,8 @@ func grep(args []string, s Streams) error {
 		if !expression.Match(lines.Bytes()) {
 			continue
 		}
-		if err = nil; !*quiet {
+		err = nil
+		if !*quiet {
 			fmt.Fprintln(s.Out, lines.Text())
 		}
 	}

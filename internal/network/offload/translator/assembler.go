@@ -70,7 +70,8 @@ func (a *assembler) load(dst asm.Register, src operand) {
 	case buffer:
 		a.emit(asm.Mov.Reg(dst, v.base), asm.Add.Imm(dst, int32(v.offset)))
 	case field:
-		if a.emit(asm.LoadMem(dst, v.base, v.offset, v.size)); v.bigEndian {
+		a.emit(asm.LoadMem(dst, v.base, v.offset, v.size))
+		if v.bigEndian {
 			a.emit(asm.HostTo(asm.BE, dst, v.size))
 		}
 	default:
@@ -79,7 +80,8 @@ func (a *assembler) load(dst asm.Register, src operand) {
 }
 
 func (a *assembler) store(dst field, src operand) {
-	if a.load(asm.R5, src); dst.bigEndian {
+	a.load(asm.R5, src)
+	if dst.bigEndian {
 		a.emit(asm.HostTo(asm.BE, asm.R5, dst.size))
 	}
 	a.emit(asm.StoreMem(dst.base, dst.offset, asm.R5, dst.size))

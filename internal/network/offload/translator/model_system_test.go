@@ -61,7 +61,8 @@ func step(f *Flow, side uint32, s segment) int32 {
 		return verdictPass
 	case state != Pending:
 	case side == Server && s.flags&(ACK|RST) == ACK && ack == 0:
-		if f.State.Store(Active); s.length() == 0 {
+		f.State.Store(Active)
+		if s.length() == 0 {
 			return verdictPass
 		}
 	default:
@@ -108,7 +109,8 @@ func progress(f *Flow, side uint32, s segment) {
 	raise(&from.Sent, end)
 	if ahead := distance(end, &to.Acked); s.flags&FIN != 0 && ahead > 0 {
 		if fin := to.Acked.Load() + uint64(ahead); from.Fin.Load() == 0 || fin < from.Fin.Load() {
-			if from.Fin.Store(fin); to.Fin.Load() == 0 {
+			from.Fin.Store(fin)
+			if to.Fin.Load() == 0 {
 				f.EndedBy.Store(side)
 			}
 		}

@@ -30,7 +30,8 @@ func (c *Condition) Run(ctx context.Context, changed func(failure string)) {
 		if ctx.Err() != nil {
 			return
 		}
-		if contrary++; (err != nil) == failed {
+		contrary++
+		if (err != nil) == failed {
 			contrary = 0
 		}
 		switch {
@@ -38,7 +39,8 @@ func (c *Condition) Run(ctx context.Context, changed func(failure string)) {
 			c.state.Store(new(vip.Conditions))
 		case !failed && contrary >= c.Fall, failed && contrary >= c.Rise:
 			var state vip.Conditions
-			if failed, contrary = !failed, 0; failed {
+			failed, contrary = !failed, 0
+			if failed {
 				state.Failure = "the condition on " + c.Name + " has failed: " + err.Error()
 			}
 			c.state.Store(&state)

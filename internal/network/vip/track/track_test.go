@@ -29,7 +29,8 @@ func TestFallAndRise(t *testing.T) {
 			return map[byte]error{'-': errors.New("failed")}[results[len(got)-1]]
 		}
 		c.Run(ctx, func(string) {})
-		if cancel(); got != want {
+		cancel()
+		if got != want {
 			t.Errorf("results %s: states %s, want %s", results, got, want)
 		}
 	}

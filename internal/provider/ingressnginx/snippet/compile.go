@@ -142,7 +142,8 @@ func (s *Snippet) report(b *block, name string, err error) {
 		if s.context == Auth { // a refusal there would only lead to the login
 			b = s.root
 		}
-		if b.closed, s.Restricts = true, true; b.parent != nil {
+		b.closed, s.Restricts = true, true
+		if b.parent != nil {
 			text += fmt.Sprintf(", so the requests in %.100q get 403", b.title)
 		}
 	}

@@ -181,7 +181,8 @@ func addReplacement(s *Snippet, b *block, d directive) error {
 	list := &r.CookieAttributes
 	switch d.name {
 	case "proxy_redirect":
-		if list = &r.Location; strings.HasPrefix(to, "/") {
+		list = &r.Location
+		if strings.HasPrefix(to, "/") {
 			to = "$scheme://$http_host" + to
 		}
 	case "proxy_cookie_domain":

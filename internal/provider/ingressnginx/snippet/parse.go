@@ -72,7 +72,8 @@ func (p *parser) block(depth int) (all []directive, err error) {
 }
 
 func (p *parser) children(d directive, depth int) ([]directive, error) {
-	switch p.count++; {
+	p.count++
+	switch {
 	case p.count > maxDirectives || depth > maxDepth:
 		return nil, fmt.Errorf("it has more than %d directives or %d levels", maxDirectives, maxDepth)
 	case !d.isBlock:

@@ -70,7 +70,8 @@ func splitLookaheads(text string) (p Pattern, err error) {
 	}
 	for {
 		before, rest, found := strings.Cut(text, "(?!")
-		if p.Match, marked = p.Match+before, marked+before; !found {
+		p.Match, marked = p.Match+before, marked+before
+		if !found {
 			break
 		}
 		end := closingParenthesis(rest)

@@ -159,7 +159,8 @@ func addReturn(s *Snippet, b *block, d directive) (err error) {
 		d.args = []string{"302", d.args[0]}
 	}
 	var r dynamic.RequestRule
-	switch r.Status, _ = strconv.Atoi(d.args[0]); {
+	r.Status, _ = strconv.Atoi(d.args[0])
+	switch {
 	case r.Status < 200 || r.Status > 599, s.context == Auth && r.Status >= 300:
 		return errArguments
 	case s.context == Auth: // see Exemptions
@@ -206,7 +207,8 @@ func (v Variables) Rewrite(expression, target string, status int) (r dynamic.Req
 	case !hasQuery && status == 0:
 		target += "?"
 	}
-	if r.When, r.Status = p.Conditions(decodedPath), status; status != 0 {
+	r.When, r.Status = p.Conditions(decodedPath), status
+	if status != 0 {
 		r.Redirect, err = v.Redirect(target)
 	} else {
 		r.Rewrite, err = v.Template(target)

@@ -27,7 +27,8 @@ type Phases struct {
 
 // ServerRules returns the rules of a server snippet that run before a location is selected.
 func (s *Snippet) ServerRules() (r dynamic.Rules) {
-	if r.Request = slices.Clone(s.root.rewritePhase()); s.Reroutes {
+	r.Request = slices.Clone(s.root.rewritePhase())
+	if s.Reroutes {
 		r.Request = append(r.Request, rerouteIfPending)
 	}
 	for _, name := range responseDirectives {
@@ -127,7 +128,8 @@ func (r Route) rewritePhase(t *tree) (rules []dynamic.RequestRule) {
 func (t *tree) contentPhase(b *block) []dynamic.RequestRule {
 	rules := slices.Clone(b.methodLimits)
 	if b.parent != nil && !b.isIf {
-		if rules = append(rules, denials(b.access)...); !b.proxied { // nginx looks for a file
+		rules = append(rules, denials(b.access)...)
+		if !b.proxied { // nginx looks for a file
 			rules = append(rules, dynamic.RequestRule{Status: 404})
 		}
 	}

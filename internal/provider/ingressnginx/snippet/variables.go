@@ -116,7 +116,8 @@ func (v Variables) SetHeader(headers map[string]string, name, value string) erro
 		return nil
 	}
 	t, err := v.Template(strings.TrimSpace(lineBreaks.ReplaceAllString(value, " ")))
-	if name, t = http.CanonicalHeaderKey(name), strings.TrimSpace(t); err != nil {
+	name, t = http.CanonicalHeaderKey(name), strings.TrimSpace(t)
+	if err != nil {
 		t, err = "", harmless{fmt.Errorf("%w, so %s is removed", err, name)}
 	}
 	if name != "Host" || t != "" {

@@ -93,7 +93,8 @@ func TestReadAfterChanges(t *testing.T) {
 	s := open(t, agent.URL, "")
 	for step := range 200 {
 		for range r.IntN(3) {
-			if key := fmt.Sprint(`",`, r.IntN(12)); r.IntN(3) == 0 {
+			key := fmt.Sprint(`",`, r.IntN(12))
+			if r.IntN(3) == 0 {
 				agent.Delete("traefik/" + key)
 				delete(want, key)
 			} else {

@@ -129,7 +129,8 @@ func (c *client) Wait(ctx context.Context) error {
 				return nil
 			}
 		case err := <-c.ended:
-			if c.changed = nil; err != nil {
+			c.changed = nil
+			if err != nil {
 				return c.describe(err)
 			}
 			return nil

@@ -43,7 +43,8 @@ func TestReadAfterEvents(t *testing.T) {
 		if err := s.Wait(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		switch key = fmt.Sprint(r.IntN(8)); r.IntN(5) {
+		key = fmt.Sprint(r.IntN(8))
+		switch r.IntN(5) {
 		case 0, 1:
 			write(etcd.OpDelete("traefik/" + key))
 			delete(want, key)

@@ -129,7 +129,8 @@ func (c *client) Read(ctx context.Context) (*store.Content, error) {
 	if c.content, err = c.readChanged(ctx); err != nil {
 		return nil, fmt.Errorf("%s: %w", c.addr, err)
 	}
-	if clear(c.changed); c.content == nil {
+	clear(c.changed)
+	if c.content == nil {
 		c.content, err = c.scan(ctx)
 		c.scanAt = time.Now().Add(c.every)
 	}

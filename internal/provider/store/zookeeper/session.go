@@ -93,7 +93,8 @@ func (s *session) begin(username, password string) error {
 	if err != nil {
 		return err
 	}
-	if response.readInt32(); response.readInt32() <= 0 || response.bad {
+	response.readInt32()
+	if response.readInt32() <= 0 || response.bad {
 		return errors.New("the server begins no session")
 	}
 	if username+password == "" {

@@ -93,7 +93,8 @@ func (c *client) update() error {
 // event.
 func (c *client) readChanged() (err error) {
 	paths, found := slices.Collect(maps.Keys(c.changed)), new(store.Content)
-	if clear(c.changed); slices.Contains(paths, c.root) {
+	clear(c.changed)
+	if slices.Contains(paths, c.root) {
 		if err := c.awaitRoot(); err != nil {
 			return err
 		}
@@ -129,7 +130,8 @@ func (c *client) level(paths []string, content *store.Content) (below []string, 
 	err = c.pipeline(requests, func(asked request, r *reader, err error) error {
 		switch {
 		case errors.Is(err, noNode): // the node has just been deleted, or the root does not exist yet
-			if exists = false; asked.path != c.root {
+			exists = false
+			if asked.path != c.root {
 				delete(c.watched, asked.path)
 			}
 			return nil
