@@ -75,7 +75,7 @@ func NewClientWith(address string, o ClientOptions) (*Client, error) {
 		c.base = strings.Replace(c.base, "://", "://localhost", 1)
 	}
 	u, err := url.Parse(c.base)
-	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+	if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") {
 		return nil, fmt.Errorf("admin address %q is none of ip:port, unix:/path, http://host:port", address)
 	}
 	return c, nil

@@ -185,7 +185,7 @@ func TestClientRefused(t *testing.T) {
 				t.Fatalf("error %v", err)
 			}
 			var api *APIError
-			if errors.As(err, &api) != (tt.code != 200) || api != nil && api.Status != tt.code {
+			if errors.As(err, &api) != (tt.code != 200) || (api != nil && api.Status != tt.code) {
 				t.Errorf("APIError %+v", api)
 			}
 		})

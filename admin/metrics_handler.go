@@ -70,7 +70,7 @@ func acceptsGzip(accepted string) bool {
 		coding, weight, _ := strings.Cut(strings.ReplaceAll(part, " ", ""), ";q=")
 		if strings.EqualFold(coding, "gzip") {
 			q, err := strconv.ParseFloat(weight, 64)
-			return weight == "" || err == nil && q > 0
+			return weight == "" || (err == nil && q > 0)
 		}
 	}
 	return false

@@ -30,7 +30,7 @@ func markIdle[T any](objects []labelled[T], isIdle func(*T) bool) {
 
 // isIdle reports whether nothing has been counted. h may be nil.
 func (h *HTTPStats) isIdle() bool {
-	return h == nil || h.BytesIn == 0 && h.BytesOut == 0 && totalRequests(h.Requests) == 0
+	return h == nil || (h.BytesIn == 0 && h.BytesOut == 0 && totalRequests(h.Requests) == 0)
 }
 
 func (s *Service) isIdle() bool {

@@ -136,7 +136,7 @@ func (s *Server) identify(r *http.Request, needed right) (user, *refusal) {
 // offersLogin reports whether a request has a kind of credential that the endpoint accepts.
 func (a *access) offersLogin(r *http.Request) bool {
 	_, hasToken := credentials(r)
-	return hasToken && len(a.Tokens) > 0 || a.ClientCAs != nil && r.TLS != nil && len(r.TLS.PeerCertificates) > 0
+	return (hasToken && len(a.Tokens) > 0) || (a.ClientCAs != nil && r.TLS != nil && len(r.TLS.PeerCertificates) > 0)
 }
 
 func refuseLogin(w http.ResponseWriter, r *http.Request, refused *refusal) {

@@ -92,7 +92,7 @@ func auditDetails(query url.Values, body []byte) map[string]any {
 // ASCII letters, so they could disguise a secret.
 func addDetail(details map[string]any, name string, value any) {
 	plain := func(r rune) bool {
-		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '_' || r == '-'
+		return (r >= 'a' && r <= 'z') || (r >= 'A' && r <= 'Z') || (r >= '0' && r <= '9') || r == '_' || r == '-'
 	}
 	if name == "" || len(name) > 64 || strings.ContainsFunc(name, func(r rune) bool { return !plain(r) }) {
 		return

@@ -119,7 +119,7 @@ func (l *limited) freeDescriptor() bool {
 		l.spare = nil
 		return spare != nil && spare.Close() == nil
 	}
-	return closeSpare() || l.evict(time.Now()) && closeSpare()
+	return closeSpare() || (l.evict(time.Now()) && closeSpare())
 }
 
 // admit counts a connection if there is room for it.

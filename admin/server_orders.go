@@ -39,7 +39,7 @@ func (s *Server) setDrained(w http.ResponseWriter, r *http.Request, drained bool
 		replyError(w, http.StatusBadRequest, `the body must be {"service": ..., "protocol": ..., "backend": ...}, protocol and backend are optional: `+err.Error())
 		return
 	}
-	if want.Over < 0 || want.Over > maxOver || !drained && want.Over != 0 {
+	if want.Over < 0 || want.Over > maxOver || (!drained && want.Over != 0) {
 		replyError(w, http.StatusBadRequest, fmt.Sprintf("over is %g seconds: it must be from 0 to %d, and only with a drain", want.Over, maxOver))
 		return
 	}
@@ -84,7 +84,7 @@ func (s *Server) order(w http.ResponseWriter, r *http.Request, o Order) {
 		wrong = unknownProtocol(o.Protocol)
 	case o.Weight != nil && *o.Weight < 0:
 		wrong = fmt.Sprintf("weight %d is less than 0", *o.Weight)
-	case o.Share < 0 || o.Share > 100 || o.Share != 0 && o.Backend == "":
+	case o.Share < 0 || o.Share > 100 || (o.Share != 0 && o.Backend == ""):
 		wrong = fmt.Sprintf("share %g: it must be a percentage up to 100, and needs a backend", o.Share)
 	case o.Steps != nil && (o.Share == 0 || !(o.Steps.By > 0) || !(o.Steps.Every >= 1) || o.Steps.Every > maxOver):
 		wrong = "steps need a share, by above 0, and every of at least a second"

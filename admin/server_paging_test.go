@@ -34,7 +34,7 @@ func TestPages(t *testing.T) {
 			continue
 		}
 		var got []Router
-		if err := json.Unmarshal(rec.Body.Bytes(), &got); err != nil || got == nil || len(got) != tt.n || tt.n > 0 && got[0].Name != tt.first {
+		if err := json.Unmarshal(rec.Body.Bytes(), &got); err != nil || got == nil || len(got) != tt.n || (tt.n > 0 && got[0].Name != tt.first) {
 			t.Errorf("%q: %v, %v", tt.query, got, err)
 		}
 	}

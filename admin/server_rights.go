@@ -31,7 +31,7 @@ func (r right) role() Role {
 
 // isPublic reports whether everybody has a right.
 func (a *access) isPublic(r right) bool {
-	return r == rightPage || r == rightProbe && a.PublicProbes || r == rightMetrics && a.PublicMetrics
+	return r == rightPage || (r == rightProbe && a.PublicProbes) || (r == rightMetrics && a.PublicMetrics)
 }
 
 // check returns an error unless the user has a right.

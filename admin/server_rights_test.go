@@ -36,7 +36,7 @@ func TestRightsOfEveryRoute(t *testing.T) {
 	for _, route := range append(s.routes(), profileRoutes...) {
 		profile := strings.HasPrefix(route.path, "/debug/")
 		command := route.method != http.MethodGet
-		configures := profile || command && !slices.Contains(operations, route.path)
+		configures := profile || (command && !slices.Contains(operations, route.path))
 		for _, tt := range []struct {
 			name       string
 			privileged bool
@@ -65,7 +65,7 @@ func TestRightsOfEveryRoute(t *testing.T) {
 			} else {
 				s.Handler().ServeHTTP(w, r)
 			}
-			if (w.Code == http.StatusForbidden) != tt.refused || tt.routed && profile && w.Code != http.StatusNotFound {
+			if (w.Code == http.StatusForbidden) != tt.refused || (tt.routed && profile && w.Code != http.StatusNotFound) {
 				t.Errorf("%s: %s %s: status %d", tt.name, route.method, route.path, w.Code)
 			}
 		}

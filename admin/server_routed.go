@@ -26,7 +26,7 @@ const (
 // Such requests are read-only unless they have a token.
 func (s *Server) ServeRouted(w http.ResponseWriter, r *http.Request, o Routed, by string) {
 	path, below := strings.CutPrefix(r.URL.Path, o.BasePath)
-	if !below || path != "" && path[0] != '/' {
+	if !below || (path != "" && path[0] != '/') {
 		replyError(w, http.StatusNotFound, "weir's pages are below "+o.BasePath+"/")
 		return
 	}
@@ -101,7 +101,7 @@ func (s *Server) identifyRouted(r *http.Request, needed right) (user, *refusal) 
 		return user{name: by, role: RoleReadOnly, login: "router"}, nil
 	}
 	if a := s.access.Load(); a.RoutedLogin || len(a.Tokens) > 0 {
-		if u, refused := s.login(a, r, time.Now()); refused == nil || a.RoutedLogin && !a.isPublic(needed) {
+		if u, refused := s.login(a, r, time.Now()); refused == nil || (a.RoutedLogin && !a.isPublic(needed)) {
 			return u, refused
 		}
 	}

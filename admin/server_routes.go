@@ -148,7 +148,7 @@ func replyOfService[T any](w http.ResponseWriter, r *http.Request, list []T, of 
 	}
 	list = slices.DeleteFunc(slices.Clone(list), func(v T) bool {
 		ofService, ofProtocol := of(&v)
-		return q.Has("service") && ofService != service || q.Has("protocol") && ofProtocol != protocol
+		return (q.Has("service") && ofService != service) || (q.Has("protocol") && ofProtocol != protocol)
 	})
 	replyList(w, r, list)
 }

@@ -107,7 +107,7 @@ func measureAddresses(text string, out, progress io.Writer) error {
 	fmt.Fprintln(out, "| event | nodes | | p50 | p99 | longest | failed requests | two owners afterwards |\n|---|--:|---|--:|--:|--:|--:|--:|")
 	for _, nodes := range o.Nodes {
 		for _, k := range addressKeepers {
-			if len(o.Keepers) > 0 && !slices.Contains(o.Keepers, k.name) ||
+			if (len(o.Keepers) > 0 && !slices.Contains(o.Keepers, k.name)) ||
 				slices.ContainsFunc(k.programs, func(p keeperProgram) bool { return o.Programs[p.name] == "" }) {
 				continue
 			}

@@ -47,7 +47,7 @@ func example(t *testing.T, sh shape) site {
 func TestEveryBalancerHasEveryShape(t *testing.T) {
 	for _, b := range knownBalancers() {
 		for _, sc := range scenarios() {
-			out := b.name == "haproxy" && sc.network() == "udp" || b.name == "caddy" && !sc.exchange.HTTP
+			out := (b.name == "haproxy" && sc.network() == "udp") || (b.name == "caddy" && !sc.exchange.HTTP)
 			if (b.configs[sc.shape] == "") != out || (b.without(sc.shape) != "") != out {
 				t.Errorf("%s in %s: configuration %q, out for %q", b.name, sc.name, b.configs[sc.shape], b.without(sc.shape))
 			}

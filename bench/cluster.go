@@ -88,7 +88,7 @@ func measureCluster(ctx context.Context, o clusterOptions, weir string, res *clu
 	}
 	defer os.RemoveAll(scratch)
 	for _, w := range o.plan.works() {
-		if len(o.works) > 0 && !slices.Contains(o.works, w.name) || len(w.sizes) == 0 {
+		if (len(o.works) > 0 && !slices.Contains(o.works, w.name)) || len(w.sizes) == 0 {
 			continue
 		}
 		got := &workResult{Name: w.name, Title: w.title, Aim: w.aim}

@@ -25,7 +25,7 @@ func TestParseCluster(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			var said strings.Builder
 			o, err := parseCluster(strings.Fields(tt.args), &said)
-			if !errors.Is(err, tt.err) || err == nil && len(o.works) != tt.works {
+			if !errors.Is(err, tt.err) || (err == nil && len(o.works) != tt.works) {
 				t.Errorf("works %q, error %v: %s", o.works, err, said.String())
 			}
 			if err != nil && said.String() == "" {

@@ -44,7 +44,7 @@ func TestBalancersChaos(t *testing.T) {
 		lasts    time.Duration
 	}{{1, 6, 3 * time.Minute}, {2, 40, 3 * time.Minute}, {3, 30, 4 * time.Minute}, {5, 10, 4 * time.Minute}, {10, 2, 3 * time.Minute},
 		{20, 1, time.Minute}} {
-		if len(clusterSizes(tt.n)) == 0 || tt.n > 10 && !weirtest.Soak() { // 20 take as long as all others together
+		if len(clusterSizes(tt.n)) == 0 || (tt.n > 10 && !weirtest.Soak()) { // 20 take as long as all others together
 			continue
 		}
 		for seed := range random.Seeds(t, seeds(t, tt.seeds)) {

@@ -39,7 +39,7 @@ func (b *balancer) check(v *balancerView, r DecisionChange, now time.Time) {
 // sooner.
 func (b *balancer) undamped(v *balancerView, r DecisionChange) bool {
 	last := len(v.changes) - 1
-	return b.usable(v) == 0 || r.Verdict.State == Down && last >= 0 && v.changes[last].undamped
+	return b.usable(v) == 0 || (r.Verdict.State == Down && last >= 0 && v.changes[last].undamped)
 }
 
 // checkOwn checks that a backend that the balancer itself has seen fail is down in the same evaluation.
@@ -47,7 +47,7 @@ func (b *balancer) checkOwn(v *balancerView, r DecisionChange, now time.Time) {
 	fresh := func(at time.Time) bool { return !at.IsZero() && now.Sub(at) <= 2*b.options.withDefaults().Interval }
 	own := v.lastLocal
 	probes := v.assignment.On && r.Duty.On && own.Probe == Down && own.Streak >= probeFall && own.ProbeFailed && fresh(own.Probed)
-	if (probes || own.Failures >= DefaultFailures && fresh(own.Failed)) && r.Verdict.State != Down {
+	if (probes || (own.Failures >= DefaultFailures && fresh(own.Failed))) && r.Verdict.State != Down {
 		b.violated("%s has proof that %s fails, but: %s", b.name, v.name, r.Verdict.Reason(now))
 	}
 }
@@ -98,7 +98,7 @@ func (b *balancer) downReporters(v *balancerView, now time.Time) []string {
 	for name, o := range b.balancers {
 		oldest := now.Add(-MaxSilence - time.Second)
 		ov := o.views[v.key]
-		if o == b || ov == nil || ov.reported != Down && ov.down.Before(oldest) {
+		if o == b || ov == nil || (ov.reported != Down && ov.down.Before(oldest)) {
 			continue
 		}
 		if at, known := b.lastReachable[[2]string{name, b.name}]; known && at.Before(oldest) {
@@ -161,7 +161,7 @@ func (s *balancerCluster) checkStates() error {
 		b := s.balancers[name]
 		for _, v := range b.order {
 			fails, state := v.failsFrom(name), v.decision.State
-			if held := state == Down && now.Before(v.decision.Until.Add(5*time.Second)); fails == (state == Down) || !fails && held {
+			if held := state == Down && now.Before(v.decision.Until.Add(5*time.Second)); fails == (state == Down) || (!fails && held) {
 				continue
 			}
 			return fmt.Errorf("at %s %s is %s, and it %s: %s (%+v; assigned %t; reported %s)", name, v.name, state, v.condition,
@@ -201,7 +201,7 @@ func (s *balancerCluster) checkAssignments() error {
 					wrong = fmt.Errorf("%s: %v probe at %s, and %v elsewhere", v.name, o.Probers, name, first)
 				}
 				probers[v.id] = o.Probers
-				if on := slices.Contains(o.Probers, name); on && !o.Duty.On || len(o.Probers) != min(DefaultProbers, len(names)) {
+				if on := slices.Contains(o.Probers, name); (on && !o.Duty.On) || len(o.Probers) != min(DefaultProbers, len(names)) {
 					wrong = fmt.Errorf("%s: %v are assigned, and at %s the assignment is %+v", v.name, o.Probers, name, o.Duty)
 				}
 				if s.sameProbes() && o.Duty.On && !slices.Contains(o.Probers, name) {

@@ -18,7 +18,7 @@ func (s *balancerCluster) expectNoneDown(d time.Duration, names ...string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for name, b := range s.balancers {
-		if b.falsify != nil || len(names) > 0 && !slices.Contains(names, name) {
+		if b.falsify != nil || (len(names) > 0 && !slices.Contains(names, name)) {
 			continue
 		}
 		for _, v := range b.order {

@@ -448,7 +448,7 @@ func (b *balancer) nextProbe(v *balancerView, d ProbeAssignment, now time.Time) 
 func (b *balancer) schedule(v *balancerView) {
 	v.timer.Stop()
 	at := v.due
-	if at.IsZero() || !v.verifyAt.IsZero() && v.verifyAt.Before(at) {
+	if at.IsZero() || (!v.verifyAt.IsZero() && v.verifyAt.Before(at)) {
 		at = v.verifyAt
 	}
 	if at.IsZero() || v.probing || b.closed {
@@ -461,7 +461,7 @@ func (b *balancer) schedule(v *balancerView) {
 func (b *balancer) probe(v *balancerView, due time.Time) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if v.probing || b.closed || due != v.due && due != v.verifyAt {
+	if v.probing || b.closed || (due != v.due && due != v.verifyAt) {
 		return
 	}
 	v.probing, v.began, v.late, v.verifyAt = true, time.Now(), time.Since(due), time.Time{}

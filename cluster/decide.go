@@ -164,7 +164,7 @@ func (c DecisionInput) shouldFollowUp(v Decision, o Options, now time.Time) bool
 	switch since := now.Sub(c.Own.Probed); {
 	case failing && c.Own.ProbeFailed && v.State != Down:
 		return since >= o.verifyInterval()
-	case failing || v.State == Down && v.Cause != FlapDamped:
+	case failing || (v.State == Down && v.Cause != FlapDamped):
 		return since >= o.Interval
 	}
 	return false
@@ -179,7 +179,7 @@ func (c DecisionInput) contradicted(state State, o Options, now time.Time) bool 
 		if !member || v.Boot != m.Boot || v.State == Unknown || v.State == state {
 			return false
 		}
-		return v.At.After(c.Own.Probed) || m.confirmed(v.Boot, now) && !o.fresh(c.Own.Probed, now)
+		return v.At.After(c.Own.Probed) || (m.confirmed(v.Boot, now) && !o.fresh(c.Own.Probed, now))
 	})
 }
 

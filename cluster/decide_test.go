@@ -385,7 +385,7 @@ func TestDecideInvariants(t *testing.T) {
 			if v.State > Down || v.Reason(start) == "" || len(c.Explain(Options{}, start)) != len(c.Votes) {
 				t.Fatalf("state %d: %s", v.State, v.Reason(start))
 			}
-			if v.State != c.Last.State && v.Since != start || v.State == c.Last.State && v.Since != c.Last.Since {
+			if (v.State != c.Last.State && v.Since != start) || (v.State == c.Last.State && v.Since != c.Last.Since) {
 				t.Fatalf("%s since %s, was %s since %s", v.State, v.Since, c.Last.State, c.Last.Since)
 			}
 		}},

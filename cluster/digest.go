@@ -17,7 +17,7 @@ func (s Summary) lacks(other Summary) bool {
 	if s.Boot != other.Boot {
 		return s.Boot < other.Boot
 	}
-	return s.Seq < other.Seq || s.Seq == other.Seq && s.Hash != other.Hash
+	return s.Seq < other.Seq || (s.Seq == other.Seq && s.Hash != other.Hash)
 }
 
 // Heartbeat is sent by every member once a second. It says that the member is alive, that all its records are still

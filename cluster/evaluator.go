@@ -216,7 +216,7 @@ func (s *backendState) shouldPublish(r Report) bool {
 	if s.assignment.On {
 		return r.Age >= 0 || r.State == Down
 	}
-	return r.State == Down && (!s.reportedDown || s.isPublished && s.published.State == Down)
+	return r.State == Down && (!s.reportedDown || (s.isPublished && s.published.State == Down))
 }
 
 // dueBackends returns the backends to evaluate, each once.

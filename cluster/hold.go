@@ -41,7 +41,7 @@ func (h Hold) Past(now time.Time) bool { return now.Sub(h.Stamp.Time()) > h.For+
 // Supersedes reports whether a node that follows old is to follow h: a later order, or word from another node that the hold is over.
 func (h Hold) Supersedes(old Hold) bool {
 	later := h.Stamp.Compare(old.Stamp)
-	return later > 0 || later == 0 && h.For == 0 && old.For > 0
+	return later > 0 || (later == 0 && h.For == 0 && old.For > 0)
 }
 
 // HoldKey is the key of a service's copies.

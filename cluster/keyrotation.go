@@ -78,7 +78,7 @@ func (n *Node) changeKeys(change func(*loop) (KeyRing, error)) error {
 			return
 		}
 		next, err := change(l)
-		if failed = err; failed != nil || l.keys.keyRing.Stamp.valid() && slices.Equal(next.Keys, l.keys.keyRing.Keys) {
+		if failed = err; failed != nil || (l.keys.keyRing.Stamp.valid() && slices.Equal(next.Keys, l.keys.keyRing.Keys)) {
 			return
 		}
 		next.Stamp = l.keys.last.next(l.options.Node, now)

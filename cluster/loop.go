@@ -319,7 +319,7 @@ func (l *loop) checkSettled(now time.Time) {
 	members := l.replica.Members()
 	alone := len(members) == 1 && len(l.options.Join)+len(l.savedPeers) > 0
 	for name, m := range members {
-		alone = alone || name != l.options.Node && m.Confirmed.IsZero()
+		alone = alone || (name != l.options.Node && m.Confirmed.IsZero())
 	}
 	if alone && now.Sub(l.joined) < l.timing.settle {
 		return

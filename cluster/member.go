@@ -43,7 +43,7 @@ func (m Members) Names() []string { return slices.Sorted(maps.Keys(m)) }
 // invalid or the cluster is full.
 func (m Members) Join(name string, boot uint64) bool {
 	old, ok := m[name]
-	if !ok && len(m) >= MaxMembers || name == "" || len(name) > MaxName {
+	if (!ok && len(m) >= MaxMembers) || name == "" || len(name) > MaxName {
 		return false
 	}
 	if !ok || boot > old.Boot {
@@ -57,7 +57,7 @@ func (m Members) Join(name string, boot uint64) bool {
 // the store is behind.
 func (m Members) ReceiveHeartbeat(b Heartbeat, have Summary, now time.Time) (fresh, lacks bool) {
 	member, ok := m[b.Observer]
-	if !ok || b.Boot < member.Boot || b.Boot == member.Boot && b.Beat <= member.Beat {
+	if !ok || b.Boot < member.Boot || (b.Boot == member.Boot && b.Beat <= member.Beat) {
 		return false, false
 	}
 	if b.Boot > member.Boot {

@@ -23,7 +23,7 @@ func parseMeta(b []byte) meta {
 		return meta{}
 	}
 	m := meta{boot: r.uvarint("a boot", MaxBoot), version: string(r.bytes("a version", maxVersion))}
-	if r.err != nil || m.version != "" && nameError(m.version, maxVersion) != nil {
+	if r.err != nil || (m.version != "" && nameError(m.version, maxVersion) != nil) {
 		return meta{}
 	}
 	return m

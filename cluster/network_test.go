@@ -121,7 +121,7 @@ func (n *network) isBlocked(from, to netip.AddrPort, stream bool) bool {
 		return there
 	}
 	only, back := n.blocked[oneWay{to, from}]
-	return there && !packets || back && !only
+	return (there && !packets) || (back && !only)
 }
 
 // largestPacket returns the size of the largest packet so far.

@@ -67,7 +67,7 @@ func (o Options) fresh(at, now time.Time) bool {
 // enough connections failed in a row, or enough extra probes did on a node that is not assigned to probe it.
 func (e Observations) provesDown(o Options, now time.Time) bool {
 	extraProbes := e.Probe == Unknown && e.ProbeFailed && e.Streak >= o.Looks
-	return (e.Probe == Down || extraProbes) && o.fresh(e.Probed, now) || e.Failures >= o.Failures && o.fresh(e.Failed, now)
+	return ((e.Probe == Down || extraProbes) && o.fresh(e.Probed, now)) || (e.Failures >= o.Failures && o.fresh(e.Failed, now))
 }
 
 // lastFailed reports whether the latest observation is a failure.

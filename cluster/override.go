@@ -68,11 +68,11 @@ func (c OperatorOrder) check() error {
 		return fmt.Errorf("%w: the names of service and backend have more than %d bytes together", ErrOrder, MaxKey)
 	case c.Aspect != Drain && c.Aspect != Weight:
 		return fmt.Errorf("%w: it must be a drain or a weight", ErrOrder)
-	case c.Value < 0 || c.Value > MaxWeight || (c.Aspect == Drain || !c.On) && c.Value != 0:
+	case c.Value < 0 || c.Value > MaxWeight || ((c.Aspect == Drain || !c.On) && c.Value != 0):
 		return fmt.Errorf("%w: weight %d: it must be from 0 to %d, and 0 if no weight is set", ErrOrder, c.Value, MaxWeight)
-	case c.Within < 0 || c.Within > MaxWithin || (c.Aspect != Drain || !c.On) && c.Within != 0:
+	case c.Within < 0 || c.Within > MaxWithin || ((c.Aspect != Drain || !c.On) && c.Within != 0):
 		return fmt.Errorf("%w: connections to end within %d seconds: it must be from 0 to %d, and 0 without a drain", ErrOrder, c.Within, MaxWithin)
-	case c.Share < 0 || c.Share > MaxShare || (c.Aspect != Weight || !c.On || !c.mayShare()) && c.Share != 0:
+	case c.Share < 0 || c.Share > MaxShare || ((c.Aspect != Weight || !c.On || !c.mayShare()) && c.Share != 0):
 		return fmt.Errorf("%w: share %d: it must be from 0 to %d, and is only for the weight of a backend, or of a service within another one", ErrOrder, c.Share, MaxShare)
 	case len(c.By) > maxOperatorName || !utf8.ValidString(c.By):
 		return fmt.Errorf("%w: the operator's name must be UTF-8 of at most %d bytes", ErrOrder, maxOperatorName)

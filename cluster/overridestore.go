@@ -45,7 +45,7 @@ func NewOperatorOrders(self string, saved []OperatorOrder) *OperatorOrders {
 // setLatest stores an order if it is the latest for its key, and reports whether it is.
 func (c *OperatorOrders) setLatest(n OperatorOrder) bool {
 	old, ok := c.latest[n.key()]
-	if ok && !n.supersedes(old) || !ok && len(c.latest) >= MaxOrders {
+	if (ok && !n.supersedes(old)) || (!ok && len(c.latest) >= MaxOrders) {
 		return false
 	}
 	c.latest[n.key()] = n

@@ -42,7 +42,7 @@ func TestNodeOptions(t *testing.T) {
 			o := valid
 			tt.change(&o)
 			_, err := o.check()
-			if tt.want == "" && err != nil || tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want)) {
+			if (tt.want == "" && err != nil) || (tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want))) {
 				t.Errorf("got %v, want %q", err, tt.want)
 			}
 			if err != nil && !errors.Is(err, ErrSettings) {
@@ -67,7 +67,7 @@ func TestLiteral(t *testing.T) {
 	}
 	for _, tt := range tests {
 		addr, ok := literal(tt.in)
-		if ok != (tt.want != "") || ok && addr.String() != tt.want {
+		if ok != (tt.want != "") || (ok && addr.String() != tt.want) {
 			t.Errorf("%s: %s, %t", tt.in, addr, ok)
 		}
 	}

@@ -33,7 +33,7 @@ func (r *memberList) signalled(now time.Time, rare bool) []memberlist.Node {
 	defer r.mu.Unlock()
 	all := make([]memberlist.Node, 0, len(r.peers))
 	for _, p := range r.peers {
-		if p.state == MemberAlive || p.state == MemberFailed && (rare || now.Sub(p.since) < recentlyFailed) {
+		if p.state == MemberAlive || (p.state == MemberFailed && (rare || now.Sub(p.since) < recentlyFailed)) {
 			all = append(all, p.node)
 		}
 	}

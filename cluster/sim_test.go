@@ -54,7 +54,7 @@ type simQueue []simEvent
 
 func (q simQueue) Len() int { return len(q) }
 func (q simQueue) Less(i, j int) bool {
-	return q[i].at.Before(q[j].at) || q[i].at.Equal(q[j].at) && q[i].order < q[j].order
+	return q[i].at.Before(q[j].at) || (q[i].at.Equal(q[j].at) && q[i].order < q[j].order)
 }
 func (q simQueue) Swap(i, j int) { q[i], q[j] = q[j], q[i] }
 func (q *simQueue) Push(x any)   { *q = append(*q, x.(simEvent)) }
@@ -166,7 +166,7 @@ func (s *sim) send(n *simNode, out []Outgoing) {
 	for _, o := range out {
 		packets, large := Pack(o.Message, 1300)
 		switch {
-		case o.Path == Stream || o.Path == Direct && (len(packets) > 8 || len(large) > 0):
+		case o.Path == Stream || (o.Path == Direct && (len(packets) > 8 || len(large) > 0)):
 			s.deliver(n, o.To, Encode(o.Message), 0, s.delay)
 		case o.Path == Direct:
 			for _, p := range packets {
@@ -401,7 +401,7 @@ func TestBrokenPath(t *testing.T) {
 		deliver := func(n *simNode, out []Outgoing) {
 			for _, m := range out {
 				for _, o := range s.nodes {
-					if o == n || m.To != "" && m.To != o.name {
+					if o == n || (m.To != "" && m.To != o.name) {
 						continue
 					}
 					_, replies := o.replica.Receive(m.Message, s.clock(o))

@@ -101,7 +101,7 @@ func (k *stateSaver) whenSaved() chan error {
 // due reports whether a write should start now.
 func (k *stateSaver) due(now time.Time) bool {
 	early := now.Sub(k.last) < saveInterval
-	return !k.writing && (k.dirty && !(k.failed && early) || k.peers && !early)
+	return !k.writing && ((k.dirty && !(k.failed && early)) || (k.peers && !early))
 }
 
 // begin starts a write. Without a state file, the caller calls end at once.

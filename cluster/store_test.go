@@ -78,7 +78,7 @@ func TestMergeIsMonotone(t *testing.T) {
 		for _, old := range before {
 			boot := store.Summary(old.Observer).Boot
 			now, _ := store.Get(old.Observer, old.Key)
-			if boot < old.Boot || boot == old.Boot && now.Seq < old.Seq {
+			if boot < old.Boot || (boot == old.Boot && now.Seq < old.Seq) {
 				t.Fatalf("%+v became %+v in boot %d", old, now, boot)
 			}
 		}

@@ -41,7 +41,7 @@ func TestAccessLogProblems(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			_, err := Parse("weir.yaml", []byte("accessLog: { "+tt.text+" }"))
-			if tt.problem == "" && err != nil || tt.problem != "" && (err == nil || !strings.Contains(err.Error(), tt.problem)) {
+			if (tt.problem == "" && err != nil) || (tt.problem != "" && (err == nil || !strings.Contains(err.Error(), tt.problem))) {
 				t.Errorf("got %v, want %q", err, tt.problem)
 			}
 		})

@@ -75,7 +75,7 @@ func (o *ACMEOnDemand) check(c *checker, at string) {
 			c.failf(fmt.Sprintf("%s.names[%d]", at, i), "%q is not a name for a certificate", abbreviated(name))
 		}
 	}
-	if u, err := url.Parse(o.URL); o.URL != "" && (err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "") {
+	if u, err := url.Parse(o.URL); o.URL != "" && (err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "") {
 		c.failf(at+".url", "%q is not an http or https URL", abbreviated(o.URL))
 	}
 }

@@ -117,7 +117,7 @@ type AdminTLS struct {
 }
 
 // hasLogin reports whether somebody can log in.
-func (a *Admin) hasLogin() bool { return len(a.Tokens) > 0 || a.TLS != nil && len(a.TLS.CAFiles) > 0 }
+func (a *Admin) hasLogin() bool { return len(a.Tokens) > 0 || (a.TLS != nil && len(a.TLS.CAFiles) > 0) }
 
 // isLocal reports whether only this host can reach the endpoint.
 func (a *Admin) isLocal() bool {

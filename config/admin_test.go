@@ -54,7 +54,7 @@ func TestAdminAccess(t *testing.T) {
 				t.Errorf("a login is needed: %v, want %v", got, tt.login)
 			}
 			warnings := cfg.Warnings()
-			if tt.warned == "" && len(warnings) > 0 || tt.warned != "" && (len(warnings) != 1 || !strings.Contains(warnings.Error(), tt.warned)) {
+			if (tt.warned == "" && len(warnings) > 0) || (tt.warned != "" && (len(warnings) != 1 || !strings.Contains(warnings.Error(), tt.warned))) {
 				t.Errorf("got the warnings %v, want %q", warnings, tt.warned)
 			}
 			again, err := cfg.Dump()

@@ -53,7 +53,7 @@ func validate(cfg *Config, d *decoder) {
 	checkForwarding(c)
 	if len(cfg.forwardingChoices) > 0 {
 		cfg.interacting = slices.Clone(protocols)
-	} else if len(c.hasLeftOutChild) > 0 || c.partial && len(c.namedAsParent) > 0 {
+	} else if len(c.hasLeftOutChild) > 0 || (c.partial && len(c.namedAsParent) > 0) {
 		cfg.interacting = append(cfg.interacting, "http")
 	}
 	checkCertificatesResolvers(c)

@@ -87,7 +87,7 @@ func TestReferencesToOtherProviders(t *testing.T) {
 		{"providers: { docker: {} }", "s@file", ""},
 	} {
 		_, err := Parse("weir.yaml", []byte(tt.providers+soundHTTP+"  routers: { r: { rule: \"Host(`a`)\", service: "+tt.service+" } }\n"))
-		if tt.want == "" && err != nil || tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want)) {
+		if (tt.want == "" && err != nil) || (tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want))) {
 			t.Errorf("%s: %v, want %q", tt.service, err, tt.want)
 		}
 	}

@@ -16,7 +16,7 @@ func (c *checker) headers(at string, headers map[string]string) {
 		switch {
 		case !isToken(name):
 			c.failf(at+"."+name, "%q is not a header name", abbreviated(name))
-		case strings.ContainsFunc(value, func(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f }):
+		case strings.ContainsFunc(value, func(r rune) bool { return (r < ' ' && r != '\t') || r == 0x7f }):
 			c.failf(at+"."+name, "%q has a control character", abbreviated(value))
 		}
 	}
@@ -47,7 +47,7 @@ func (c *checker) webURL(at, text string) {
 	}
 	u, err := url.Parse(text)
 	switch {
-	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
+	case err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Hostname() == "":
 		c.fail(at, fmt.Sprintf("%q is not an http or https URL", abbreviated(text)),
 			`write it like "https://auth.example.com/verify"`)
 	case u.Fragment != "":

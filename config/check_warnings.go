@@ -83,7 +83,7 @@ func (d *decoder) suspectVariable(p tree.Path, f field, n *tree.Node) {
 		}
 		// In secret text, what looks like a name could be part of the secret, unless it is a word of its own.
 		shown := f.secret == public || f.secret == urlSecret || f.secret == ruleSecret
-		if !envName.MatchString(name) || !shown && !slices.Contains(strings.Fields(n.Value), reference) {
+		if !envName.MatchString(name) || (!shown && !slices.Contains(strings.Fields(n.Value), reference)) {
 			d.suspect(p, n, "weir does not expand ${...}", envHint("NAME"))
 		} else {
 			d.suspect(p, n, "weir does not expand ${"+name+"}", envHint(name))
@@ -101,7 +101,7 @@ func envHint(name string) string {
 // round in milliseconds, such as 30000.
 func (d *decoder) suspectMilliseconds(p tree.Path, n *tree.Node, seconds int64, byDefault time.Duration) {
 	length := time.Duration(seconds) * time.Second
-	long := seconds >= 1000 || seconds >= 250 && byDefault > 0 && length >= 100*byDefault
+	long := seconds >= 1000 || (seconds >= 250 && byDefault > 0 && length >= 100*byDefault)
 	if long && (seconds%60 != 0 || seconds%500 == 0) {
 		d.suspect(p, n, fmt.Sprintf("a number without a unit is in seconds, so %d means %s", seconds, Duration(length)),
 			fmt.Sprintf("write %dms for milliseconds, or %s if that is intended", seconds, Duration(length)))
@@ -232,7 +232,7 @@ func warnOfPlaintextHTTPS(c *checker) {
 	for name, e := range c.cfg.EntryPoints {
 		named := strings.EqualFold(name, "websecure") || strings.EqualFold(name, "https")
 		behindProxy := e.ForwardedHeaders.Insecure || len(e.ForwardedHeaders.TrustedIPs) > 0 // which may terminate TLS
-		if l := e.Listen(); l.First == 443 && l.Last == 443 || named && !behindProxy {
+		if l := e.Listen(); (l.First == 443 && l.Last == 443) || (named && !behindProxy) {
 			https[name] = true
 		}
 	}
@@ -312,7 +312,7 @@ func warnOfUnusedAccessControl(c *checker) {
 		}
 	}
 	for name, m := range c.cfg.http().Middlewares {
-		warn("http.middlewares."+name, isAccessControl(m) || m.Headers != nil && len(m.Headers.AllowedHosts) > 0)
+		warn("http.middlewares."+name, isAccessControl(m) || (m.Headers != nil && len(m.Headers.AllowedHosts) > 0))
 	}
 	for name, m := range c.cfg.TCP.Middlewares {
 		warn("tcp.middlewares."+name, isAccessControl(m))

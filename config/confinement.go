@@ -196,6 +196,6 @@ func (l *Confinement) allowsReference(name, provider string) bool {
 	return slices.ContainsFunc(l.References, func(pattern string) bool {
 		prefix, suffix, wildcard := strings.Cut(pattern, "*")
 		rest, ok := strings.CutPrefix(name, prefix)
-		return ok && (rest == "" && !wildcard || wildcard && strings.HasSuffix(rest, suffix))
+		return ok && ((rest == "" && !wildcard) || (wildcard && strings.HasSuffix(rest, suffix)))
 	})
 }

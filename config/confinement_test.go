@@ -73,7 +73,7 @@ func TestConfinement(t *testing.T) {
 		{"docker", `tcp: { services: { s: { loadBalancer: { servers: [ { address: "10.0.0.1:1" } ], serversTransport: identity@file, proxyProtocol: {} } } } }`, false},
 	} {
 		_, refused := files.With(providedBy(t, tt.provider, tt.document))
-		if tt.allowed && len(refused) > 0 || !tt.allowed && !strings.Contains(refused.Error(), "providers.confinement") {
+		if (tt.allowed && len(refused) > 0) || (!tt.allowed && !strings.Contains(refused.Error(), "providers.confinement")) {
 			t.Errorf("%.200s by %s: refused: %v", tt.document, tt.provider, refused)
 		}
 	}

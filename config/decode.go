@@ -210,9 +210,9 @@ func (d *decoder) emptyRestriction(p tree.Path, e tree.Entry, v reflect.Value) {
 	if (e.Key == "allowedHosts" || e.Key == "authResponseHeaders") && e.Value.Kind == tree.Text && v.Len() == 0 {
 		d.report(p, e.ProblemPos(), "must not be empty", hint)
 	}
-	restricts := e.Key == "middlewares" && v.Kind() == reflect.Slice || e.Key == "options" && v.Kind() == reflect.String ||
+	restricts := (e.Key == "middlewares" && v.Kind() == reflect.Slice) || (e.Key == "options" && v.Kind() == reflect.String) ||
 		e.Key == "authResponseHeadersRegex" ||
-		e.Key == entryPoints && strings.HasSuffix(p.Shape, ".routers.*.entryPoints") && e.Value.Kind == tree.Text
+		(e.Key == entryPoints && strings.HasSuffix(p.Shape, ".routers.*.entryPoints") && e.Value.Kind == tree.Text)
 	at := e.ProblemPos()
 	if restricts && v.Len() == 0 {
 		d.warnings = append(d.warnings, at.Problem(p.Text, "is empty, so it restricts nothing", hint))
@@ -429,7 +429,7 @@ func sorted[V any](m map[string]V) iter.Seq2[string, V] {
 // isAbsent reports whether the value of a key means that its object is absent.
 func isAbsent(f field, n *tree.Node) bool {
 	yes, ok := n.Bool()
-	return ok && !yes && f.toggle != "" || n.Kind == tree.Null && f.toggle == "null"
+	return (ok && !yes && f.toggle != "") || (n.Kind == tree.Null && f.toggle == "null")
 }
 
 // isProcessSetting reports whether a key is a process setting. Traefik has no such

@@ -166,7 +166,7 @@ func mayBeEmpty(shape string, t reflect.Type) bool {
 	if shape == "" && t.Kind() == reflect.Pointer {
 		t = t.Elem()
 	}
-	return t.Kind() == reflect.Struct || t.Kind() == reflect.Map && t.Elem().Kind() == reflect.Pointer
+	return t.Kind() == reflect.Struct || (t.Kind() == reflect.Map && t.Elem().Kind() == reflect.Pointer)
 }
 
 func TestEveryKeyIsDescribed(t *testing.T) {
@@ -196,7 +196,7 @@ func TestEveryDefaultIsAllowed(t *testing.T) {
 					t.Errorf("%s: the default %q is not one of %q", tree.JoinPath(p.shape, f.key), v, f.enum)
 				}
 			case reflect.Int, reflect.Int64:
-				if f.min != nil && v.Int() < *f.min || f.max != nil && v.Int() > *f.max {
+				if (f.min != nil && v.Int() < *f.min) || (f.max != nil && v.Int() > *f.max) {
 					t.Errorf("%s: the default %d is out of bounds", tree.JoinPath(p.shape, f.key), v.Int())
 				}
 			}

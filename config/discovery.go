@@ -181,7 +181,7 @@ func parseListURL(written string) (*url.URL, *valueError) {
 		return nil, &valueError{withoutUser(written) + " is not a URL", form}
 	}
 	switch {
-	case u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "":
+	case (u.Scheme != "http" && u.Scheme != "https") || u.Hostname() == "":
 		return nil, &valueError{fmt.Sprintf("%q is not an http or https URL", abbreviated(u.Redacted())), form}
 	case u.User != nil:
 		return nil, &valueError{"user information in the URL would appear in logs", `write headers: { Authorization: "Basic ..." }`}

@@ -155,7 +155,7 @@ func secrecyAt(t reflect.Type, path string) secrecy {
 		}
 		for _, f := range keysOf(t) {
 			switch rest, ok := strings.CutPrefix(path, "."+f.key); {
-			case !ok || rest != "" && rest[0] != '.' && rest[0] != '[':
+			case !ok || (rest != "" && rest[0] != '.' && rest[0] != '['):
 			case f.secret == noText:
 				return secrecyAt(f.typ, rest)
 			default:

@@ -145,7 +145,7 @@ tcp:
   services: { db: { loadBalancer: { servers: [ { address: "10.0.0.1:6000" }, { address: "10.0.0.2:6000" } ], `+tt.service+` } } }
 `)
 			warned := strings.Contains(fmt.Sprint(cfg.Warnings()), "cancel a query")
-			if inKernel := cfg.EntryPoints["db"].ForwardsInKernel(); warned != (tt.lost && forwarding == "kernel") || inKernel != (forwarding == "kernel" || forwarding == "auto" && !tt.lost) {
+			if inKernel := cfg.EntryPoints["db"].ForwardsInKernel(); warned != (tt.lost && forwarding == "kernel") || inKernel != (forwarding == "kernel" || (forwarding == "auto" && !tt.lost)) {
 				t.Errorf("%s, %s: the kernel forwards: %t, and there is a warning: %t", forwarding, tt.service, inKernel, warned)
 			}
 		}

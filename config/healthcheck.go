@@ -129,12 +129,12 @@ func (h *HealthCheck) check(c *checker, at, family string) {
 			"one of "+strings.Join(healthTypes[family], ", "))
 		return
 	}
-	if c.brokenAt(at+".type") || family == "HTTP" && c.brokenAt(at+".mode") {
+	if c.brokenAt(at+".type") || (family == "HTTP" && c.brokenAt(at+".mode")) {
 		return // the allowed keys depend on the type
 	}
 	for _, f := range keysOf(reflect.TypeFor[HealthCheck]()) {
 		key, given := f.key, !reflect.ValueOf(h).Elem().Field(f.index).IsZero()
-		if key == "user" && h.Type == "redis" && h.Role != "" || key == "expect" && h.Query != "" {
+		if (key == "user" && h.Type == "redis" && h.Role != "") || (key == "expect" && h.Query != "") {
 			continue
 		}
 		if fits := healthKeys[key]; given && fits != nil && !slices.Contains(fits, h.Type) {

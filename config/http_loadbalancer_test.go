@@ -56,7 +56,7 @@ func TestAddedHeaders(t *testing.T) {
 		`{Content-Length: 5}`: "is connection-specific",
 	} {
 		_, err := Parse("x.yaml", []byte(soundHTTP+"  middlewares: {h: {headers: {addRequestHeaders: "+value+"}}}\n"))
-		if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
+		if (want == "" && err != nil) || (want != "" && (err == nil || !strings.Contains(err.Error(), want))) {
 			t.Errorf("%s: %v, want %q", value, err, want)
 		}
 	}
@@ -71,7 +71,7 @@ func TestRebalanceNeedsFreeClients(t *testing.T) {
 	} {
 		text := fmt.Sprintf("http: {services: {s: {loadBalancer: {rebalance: 5m, servers: [{url: 'http://10.0.0.1'}], %s}}}}", more)
 		_, err := Parse("weir.yaml", []byte(text))
-		if got := fmt.Sprint(err); (err == nil) != (want == "") || !strings.Contains(got, want) && want != "" {
+		if got := fmt.Sprint(err); (err == nil) != (want == "") || (!strings.Contains(got, want) && want != "") {
 			t.Errorf("%q: %v", more, err)
 		}
 	}

@@ -35,7 +35,7 @@ func (a *AnyOf) check(c *checker, at string) {
 func (m *HTTPMiddleware) isAlternative() bool {
 	return m.BasicAuth != nil || m.DigestAuth != nil || m.ForwardAuth != nil || m.JWT != nil || m.IPAllowList != nil ||
 		m.IPDenyList != nil || m.GeoBlock != nil || m.RateLimit != nil || m.InFlightReq != nil ||
-		m.Rules != nil && !m.Rules.ReroutePoint || reflect.ValueOf(*m).IsZero()
+		(m.Rules != nil && !m.Rules.ReroutePoint) || reflect.ValueOf(*m).IsZero()
 }
 
 // BasicAuth authenticates users by name and password (RFC 7617).
@@ -152,7 +152,7 @@ func (f *ForwardAuth) check(c *checker, at string) {
 	}
 	c.token(at+".headerField", f.HeaderField, "a header name")
 	if s := signin; s != "" {
-		if u, err := url.Parse(s); err != nil || strings.ContainsFunc(s, notVisible) || u.Scheme != "" && u.Scheme != "http" && u.Scheme != "https" {
+		if u, err := url.Parse(s); err != nil || strings.ContainsFunc(s, notVisible) || (u.Scheme != "" && u.Scheme != "http" && u.Scheme != "https") {
 			c.failf(at+".authSigninURL", "%q is not a URL", abbreviated(s))
 		}
 	}

@@ -126,7 +126,7 @@ func checkHeaderValue(c *checker, at, value string) {
 		c.failf(at, "is longer than 16384 bytes")
 	case value != strings.Trim(value, " \t"):
 		c.failf(at, "%q begins or ends with a space or tab", abbreviated(value))
-	case strings.ContainsFunc(value, func(r rune) bool { return r < ' ' && r != '\t' || r == 0x7f }):
+	case strings.ContainsFunc(value, func(r rune) bool { return (r < ' ' && r != '\t') || r == 0x7f }):
 		c.failf(at, "%q has a control character", abbreviated(value))
 	}
 }

@@ -138,7 +138,7 @@ func checkReplacement(c *checker, at, expression, with string, report func(at, m
 	}
 	for _, name := range groupsIn(with) {
 		n, err := strconv.Atoi(name)
-		if err == nil && n <= e.NumSubexp() || err != nil && slices.Contains(e.SubexpNames(), name) {
+		if (err == nil && n <= e.NumSubexp()) || (err != nil && slices.Contains(e.SubexpNames(), name)) {
 			continue
 		}
 		hint := "write ${1} where a letter, digit or _ follows, and $$ for a dollar sign"

@@ -25,7 +25,7 @@ func (e *Experimental) Plugin(name string) (found *Plugin) {
 	}
 	for _, plugins := range []map[string]*Plugin{e.Plugins, e.LocalPlugins} {
 		for key, p := range sorted(plugins) {
-			if key == name || found == nil && strings.EqualFold(key, name) {
+			if key == name || (found == nil && strings.EqualFold(key, name)) {
 				found = p
 			}
 		}

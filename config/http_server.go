@@ -103,7 +103,7 @@ func parseAnyServerURL(written string) (serverURL, *valueError) {
 	switch {
 	case u.Scheme == "unix":
 		return socketURL(u)
-	case u.Scheme != "http" && u.Scheme != "https" && u.Scheme != "h2c" || u.Hostname() == "":
+	case (u.Scheme != "http" && u.Scheme != "https" && u.Scheme != "h2c") || u.Hostname() == "":
 		return serverURL{}, &valueError{fmt.Sprintf("%q is not the URL of a server", abbreviated(u.Redacted())), serverURLForm}
 	}
 	port := u.Port()

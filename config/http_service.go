@@ -214,7 +214,7 @@ func (p *AdminPages) check(c *checker, at string) {
 // routesAdmin reports whether a router leads to the admin endpoint.
 func routesAdmin(c *checker) bool {
 	for _, r := range c.cfg.http().Routers {
-		if s := c.cfg.http().Services[objectid.Named(r.Service).Key()]; s != nil && s.Admin != nil ||
+		if s := c.cfg.http().Services[objectid.Named(r.Service).Key()]; (s != nil && s.Admin != nil) ||
 			internalServices[r.Service].Admin != nil {
 			return true
 		}

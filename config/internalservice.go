@@ -25,7 +25,7 @@ var internalServices = map[string]HTTPService{
 func (c *checker) internalDisabled(name, provider string) (hint string) {
 	enabled, optional := c.internals[name]
 	traefiksFile := c.cfg.likeTraefik() && c.cfg.OnError == "skip" && name != "ping@internal"
-	if enabled || !optional || provider == objectid.Internal || provider == "" && !traefiksFile {
+	if enabled || !optional || provider == objectid.Internal || (provider == "" && !traefiksFile) {
 		return ""
 	}
 	section := map[string]string{"dashboard@internal": "api", "prometheus@internal": "metrics.prometheus"}[name]

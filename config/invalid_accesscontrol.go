@@ -24,7 +24,7 @@ type restrictions struct {
 func (c *checker) restrictions() *restrictions {
 	r := &restrictions{checker: c, middlewares: make(map[string]bool), defaultTLS: c.defaultTLS.restricts}
 	for _, e := range c.cfg.EntryPoints {
-		r.defaultTLS = r.defaultTLS || e.HTTP.TLS != nil && e.HTTP.TLS.Options != "" && c.tlsOptionsRestrict(e.HTTP.TLS.Options)
+		r.defaultTLS = r.defaultTLS || (e.HTTP.TLS != nil && e.HTTP.TLS.Options != "" && c.tlsOptionsRestrict(e.HTTP.TLS.Options))
 	}
 	return r
 }
@@ -150,7 +150,7 @@ func readRouters(n *tree.Node) []writtenRouter {
 			r.parents = append(r.parents, writtenNames(e.Value)...)
 		case "middlewares":
 			r.middlewares = append(r.middlewares, writtenNames(e.Value)...)
-			r.unknownKey = r.unknownKey || e.Value.Kind != tree.Text && e.Value.Kind != tree.List
+			r.unknownKey = r.unknownKey || (e.Value.Kind != tree.Text && e.Value.Kind != tree.List)
 		case "tls":
 			if on, ok := e.Value.Bool(); on || !ok {
 				r.tls = e.Value

@@ -118,7 +118,7 @@ func (b *blocking) replace(at string, o omission) {
 			return b.cfg.UsesNftables(name) && len(b.working().rules[side{entryPoint: name}]) > 0
 		})
 		ruleMissing := len(w.rules) == 0 && w.unknownKey && b.protocol != "udp"
-		if i == 0 && !objectid.HasProvider(at) && (b.added == before && (unreadable || ruleMissing) || inKernel) {
+		if i == 0 && !objectid.HasProvider(at) && ((b.added == before && (unreadable || ruleMissing)) || inKernel) {
 			b.report(tree.Path{Text: o.Path}, tree.Position{File: o.File, Line: o.Line, Col: o.Col},
 				o.Message+"; onError cannot skip this router: it may restrict access, and weir cannot block its requests", o.Hint)
 		}

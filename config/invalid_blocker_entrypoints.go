@@ -17,8 +17,8 @@ func (b *blocking) place(at string, w *writtenRouter, e rule.Expr, priority int)
 	if len(w.parents) > 0 && len(w.entryPoints) == 0 { // the unknown parent has the entrypoints and TLS
 		declared, guessed = nil, b.usableEntryPoints(at, sortedKeys(b.cfg.EntryPoints))
 	}
-	tls := w.tls != nil || b.protocol == "tcp" && needsTLS(e)
-	tlsUnknown := len(w.parents) > 0 || w.tls != nil && w.tls.Kind != tree.Mapping && !strings.EqualFold(w.tls.Value, "true")
+	tls := w.tls != nil || (b.protocol == "tcp" && needsTLS(e))
+	tlsUnknown := len(w.parents) > 0 || (w.tls != nil && w.tls.Kind != tree.Mapping && !strings.EqualFold(w.tls.Value, "true"))
 	for _, secure := range []bool{tls, !tls} {
 		view := routerView{priority: priority, tls: secure}
 		candidates := guessed
@@ -106,7 +106,7 @@ func (b *blocking) canBlockOn(entryPoint string, e rule.Expr, tls bool) bool {
 	case ep.ForwardsInKernel() && (b.protocol != "tcp" || b.cfg.UsesNftables(entryPoint)):
 		return false
 	case b.protocol == "tcp":
-		return tls || ep.Protocol == "" && !needsTLS(e)
+		return tls || (ep.Protocol == "" && !needsTLS(e))
 	case b.protocol == "udp" && e == nil: // an entrypoint has at most one router without a rule
 		side := side{entryPoint: entryPoint}
 		taken := b.working().rules[side][""]

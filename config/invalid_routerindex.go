@@ -33,7 +33,7 @@ type side struct {
 
 // sideOf returns the traffic of an entrypoint that a router with or without TLS competes for.
 func (c *checker) sideOf(protocol, entryPoint string, tls bool) side {
-	return side{entryPoint, tls || protocol == "http" && c.cfg.EntryPoints[entryPoint].HTTP.TLS != nil}
+	return side{entryPoint, tls || (protocol == "http" && c.cfg.EntryPoints[entryPoint].HTTP.TLS != nil)}
 }
 
 func (c *checker) indexRouters(protocol string) *routerIndex {

@@ -135,7 +135,7 @@ func (a *assembly) disablePart(p Problem) (found bool) {
 // closeEntryPoint replaces an entrypoint's reference to a missing middleware or missing TLS options by a reference to
 // an object that lets nothing through. The other entrypoints keep working, as in Traefik.
 func (a *assembly) closeEntryPoint(p Problem) (found bool) {
-	if mode := a.root.Get("onError"); a.strict || mode != nil && !a.skips() {
+	if mode := a.root.Get("onError"); a.strict || (mode != nil && !a.skips()) {
 		return false
 	}
 	replace := func(shape, protocol, kind string) {

@@ -76,7 +76,7 @@ func TestRelaxedValues(t *testing.T) {
 			if diff := cmp.Diff(want, got, sameConfig); diff != "" {
 				t.Errorf("(-weir +traefik):\n%s", diff)
 			}
-			if w := got.Warnings(); !strings.Contains(w.Error(), tt.warning) || tt.warning == "" && len(w) > 0 {
+			if w := got.Warnings(); !strings.Contains(w.Error(), tt.warning) || (tt.warning == "" && len(w) > 0) {
 				t.Errorf("warnings %q, want %q", w, tt.warning)
 			}
 			if _, err := load("weir", tt.traefik); err == nil {

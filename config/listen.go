@@ -73,7 +73,7 @@ func (l *Listen) parseHost(host string) error {
 
 func parsePort(s string) (uint16, error) {
 	n, err := strconv.ParseUint(s, 10, 16)
-	if err != nil || len(s) > 1 && s[0] == '0' {
+	if err != nil || (len(s) > 1 && s[0] == '0') {
 		return 0, fmt.Errorf("%q is not a port: write a number from 0 to 65535", abbreviated(s))
 	}
 	return uint16(n), nil

@@ -107,7 +107,7 @@ func FuzzParseListen(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if l.Network != "tcp" && l.Network != "udp" || l.First > l.Last || l.First == 0 && l.Last != 0 {
+		if (l.Network != "tcp" && l.Network != "udp") || l.First > l.Last || (l.First == 0 && l.Last != 0) {
 			t.Errorf("%q gives %+v", address, l)
 		}
 		if !l.overlaps(l) && l.First != 0 {

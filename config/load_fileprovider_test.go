@@ -161,7 +161,7 @@ func TestProvidedPathWithoutFiles(t *testing.T) {
 			t.Errorf("%s: %v", tt.file, err)
 			continue
 		}
-		if got := cfg.Missing(); len(got) > 1 || (len(got) == 1) != (tt.missing != "") || len(got) == 1 && !strings.Contains(got[0].Message, tt.missing) {
+		if got := cfg.Missing(); len(got) > 1 || (len(got) == 1) != (tt.missing != "") || (len(got) == 1 && !strings.Contains(got[0].Message, tt.missing)) {
 			t.Errorf("%s: missing %v", tt.file, got)
 		}
 		if _, err := (Loader{Paths: []string{path}, Strict: true}).Load(); (err != nil) != (tt.missing != "") {

@@ -66,7 +66,7 @@ func (c *Config) cookieKeys() []NamedFile {
 		}
 	}
 	sticky := func(s *HTTPService) bool {
-		return s.Weighted != nil || s.LoadBalancer != nil && s.LoadBalancer.Sticky != nil
+		return s.Weighted != nil || (s.LoadBalancer != nil && s.LoadBalancer.Sticky != nil)
 	}
 	for _, name := range sortedKeysIf(c.http().Services, sticky) {
 		s, at := c.http().Services[name], "http.services."+name

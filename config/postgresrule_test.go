@@ -30,7 +30,7 @@ func TestBrokenPostgresRouterBlocks(t *testing.T) {
 	for _, tls := range []bool{false, true} {
 		keys := fmt.Sprint("entryPoints: [db], service: missing, tls: ", tls)
 		r := mustParse(t, "a.yaml", "onError: skip"+fmt.Sprintf(postgresRouter, "tcp", keys)).TCP.Routers["r"]
-		if r == nil || r.Service != unavailable || (r.TLS != nil) != tls || tls && r.TLS.Passthrough {
+		if r == nil || r.Service != unavailable || (r.TLS != nil) != tls || (tls && r.TLS.Passthrough) {
 			t.Errorf("%s: the router is %+v", keys, r)
 		}
 	}

@@ -17,7 +17,7 @@ func suggestion(written string, candidates []string) string {
 	best, distance := "", 1+max(1, len(written)/3)
 	for _, c := range candidates {
 		d := spelling.Distance(strings.ToLower(written), strings.ToLower(c))
-		if d < distance || d == distance && best != "" && c < best {
+		if d < distance || (d == distance && best != "" && c < best) {
 			best, distance = c, d
 		}
 	}

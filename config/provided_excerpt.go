@@ -166,7 +166,7 @@ func (x *excerpt) addName(name string) {
 func (x *excerpt) root(udp bool) *tree.Node {
 	root := x.files.ShallowClone()
 	reduce := func(protocol, kind string, to tree.Kind) {
-		if root.Get(protocol) == nil || root.Get(protocol).Get(kind) == nil || udp && protocol == "udp" {
+		if root.Get(protocol) == nil || root.Get(protocol).Get(kind) == nil || (udp && protocol == "udp") {
 			return
 		}
 		section := root.Get(protocol).ShallowClone()

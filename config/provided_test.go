@@ -202,7 +202,7 @@ func TestServerReader(t *testing.T) {
 		{"no address", options{"weight": "1"}, HTTPServer{}, false},
 		{"no server", "http://10.0.0.1", HTTPServer{}, false},
 	} {
-		if got, ok := r.HTTP(tt.value); ok != tt.ok || ok && got != tt.want {
+		if got, ok := r.HTTP(tt.value); ok != tt.ok || (ok && got != tt.want) {
 			t.Errorf("%s: got %+v, %t", tt.name, got, ok)
 		}
 	}

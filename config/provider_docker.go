@@ -53,7 +53,7 @@ func checkDaemon(c *checker, at string, endpoint *string) {
 	case strings.HasPrefix(*endpoint, "ssh:"):
 		c.fail(at, source+"not the address of a daemon that weir can reach: ssh:// is not supported",
 			"forward the socket with `ssh -N -L /run/remote-docker.sock:/var/run/docker.sock HOST` and set endpoint to unix:///run/remote-docker.sock, or use tcp:// with TLS")
-	case err != nil || u.Scheme == "unix" && u.Path == "" || u.Scheme != "unix" && u.Host == "" || !slices.Contains([]string{"unix", "tcp", "http", "https"}, u.Scheme):
+	case err != nil || (u.Scheme == "unix" && u.Path == "") || (u.Scheme != "unix" && u.Host == "") || !slices.Contains([]string{"unix", "tcp", "http", "https"}, u.Scheme):
 		c.fail(at, source+"not the address of a daemon", "write it like unix:///var/run/docker.sock or tcp://10.0.0.1:2376")
 	case u.User != nil:
 		c.fail(at, source+"has a user, which would appear in logs but not be sent", "use the keys username and password")

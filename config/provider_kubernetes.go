@@ -16,7 +16,7 @@ type KubernetesAPI struct {
 }
 
 func (p KubernetesAPI) check(c *checker, at string) {
-	if u, err := url.Parse(p.Endpoint); p.Endpoint != "" && (err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http") {
+	if u, err := url.Parse(p.Endpoint); p.Endpoint != "" && (err != nil || u.Host == "" || (u.Scheme != "https" && u.Scheme != "http")) {
 		c.fail(at+".endpoint", "not the URL of an API server", "write it like https://10.0.0.1:6443")
 	}
 }

@@ -85,7 +85,7 @@ func (p *Providers) Rank(router string) int {
 func (p *Providers) find(name string) (key string, used bool) {
 	for _, f := range keysOf(reflect.TypeFor[Providers]()) {
 		own := strings.ToLower(f.key)
-		if f.typ.Kind() != reflect.Pointer || name != own && !strings.HasPrefix(name, own+"-") {
+		if f.typ.Kind() != reflect.Pointer || (name != own && !strings.HasPrefix(name, own+"-")) {
 			continue
 		}
 		return f.key, p != nil && !reflect.ValueOf(p).Elem().Field(f.index).IsNil()

@@ -8,5 +8,5 @@ type Rollout struct {
 
 // AllowsRemoval reports whether this configuration takes effect even if it takes away most of what runs.
 func (c *Config) AllowsRemoval() bool {
-	return c.Rollout.AllowRemoval || c.likeTraefik() && !c.Written("rollout.allowRemoval")
+	return c.Rollout.AllowRemoval || (c.likeTraefik() && !c.Written("rollout.allowRemoval"))
 }

@@ -237,7 +237,7 @@ func (c *checker) rule(at, written string, family rule.Family, tls bool) {
 		return
 	}
 	for m := range rule.Matches(expr) {
-		if m.Name == "ClientIP" || m.ReadsPostgres() || m.Name == "HostSNI" && len(m.Args) == 1 && m.Args[0] == "*" {
+		if m.Name == "ClientIP" || m.ReadsPostgres() || (m.Name == "HostSNI" && len(m.Args) == 1 && m.Args[0] == "*") {
 			continue
 		}
 		reportRuleError(c, at, &rule.Error{

@@ -53,7 +53,7 @@ func (v *validator) keyword(at, keyword string, schema map[string]any, n *tree.N
 		v.check(at, v.defs[strings.TrimPrefix(want.(string), "#/$defs/")].(map[string]any), n)
 		return true
 	case "type":
-		return want == "number" && n.Kind == tree.Integer || want == map[tree.Kind]string{tree.Text: "string", tree.Integer: "integer", tree.Float: "number", tree.Boolean: "boolean", tree.List: "array", tree.Mapping: "object"}[n.Kind]
+		return (want == "number" && n.Kind == tree.Integer) || want == map[tree.Kind]string{tree.Text: "string", tree.Integer: "integer", tree.Float: "number", tree.Boolean: "boolean", tree.List: "array", tree.Mapping: "object"}[n.Kind]
 	case "enum":
 		return slices.Contains(want.([]any), any(n.Value))
 	case "pattern":

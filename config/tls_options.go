@@ -133,7 +133,7 @@ func (c *checker) tlsOptionsName(at string, name *string) {
 	}
 	own := "default@" + objectid.ProviderOf(at)
 	_, leftOut := c.leftOut["tls.options."+own]
-	if works := c.cfg.TLS.Options[own] != nil; (works || leftOut) && c.tlsOptionsRestrict(own) || works && !c.defaultTLS.restricts {
+	if works := c.cfg.TLS.Options[own] != nil; ((works || leftOut) && c.tlsOptionsRestrict(own)) || (works && !c.defaultTLS.restricts) {
 		*name = own
 	}
 }

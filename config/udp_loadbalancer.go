@@ -187,7 +187,7 @@ func (u *UDP) checkQUICLB(c *checker) {
 		}
 		for i, q := range l.QUICLB {
 			here := c.cfg.item(at, i)
-			if key, err := hex.DecodeString(q.Key); err != nil || len(key) != 16 && q.Key != "" {
+			if key, err := hex.DecodeString(q.Key); err != nil || (len(key) != 16 && q.Key != "") {
 				c.fail(here+".key", "is not a key of 32 hexadecimal digits", "make one with: openssl rand -hex 16")
 			}
 			if j := slices.IndexFunc(l.QUICLB[:i], func(other *QUICLB) bool { return other.ConfigID == q.ConfigID }); j >= 0 {
@@ -258,7 +258,7 @@ func (u *UDP) setDefaultResponses(c *checker, next map[string][]checkedRef) {
 	}
 	for name, s := range u.Services {
 		l, at := s.LoadBalancer, "udp.services."+name+".loadBalancer.responses"
-		if l == nil || l.Affinity == "none" || !(dns[name] && !others[name] || l.servesDNS()) {
+		if l == nil || l.Affinity == "none" || !((dns[name] && !others[name]) || l.servesDNS()) {
 			continue
 		}
 		if !c.cfg.Written(at) {

@@ -11,7 +11,7 @@ func TestParseSize(t *testing.T) {
 		"10": -1, "10m": -1, "10 k": -1, "MB": -1, "": -1, "-1MB": -1, "1.0001kB": -1, "NaN MB": -1, "Inf GB": -1, "1e300GB": -1, "10 MB/s": -1,
 	} {
 		got, ok := parseSize(written)
-		if ok != (want >= 0) || ok && got != want {
+		if ok != (want >= 0) || (ok && got != want) {
 			t.Errorf("%q: %d %v, want %d", written, got, ok, want)
 		}
 	}

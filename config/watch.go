@@ -116,7 +116,7 @@ func (w *watcher) event(e fsnotify.Event) {
 	first := w.since.IsZero()
 	w.restartDelay(time.Now())
 	// A file that is renamed into place is complete. Replacing a file also reports the removal of the previous one.
-	w.inPlace = !first && w.inPlace || e.Has(fsnotify.Write) || e.Has(fsnotify.Rename) || !hasContent(e.Name)
+	w.inPlace = (!first && w.inPlace) || e.Has(fsnotify.Write) || e.Has(fsnotify.Rename) || !hasContent(e.Name)
 	if !w.inPlace && w.unstable == nil {
 		w.quiet.Reset(min(watchRenamed, w.debounce))
 	}
@@ -134,7 +134,7 @@ func (w *watcher) concerns(name string) bool {
 	}
 	_, ok := w.dirs[filepath.Dir(name)]
 	base := filepath.Base(name)
-	return ok && (isConfigName(base) || strings.HasPrefix(base, "..") || !isHiddenName(base) && isDirectory(name))
+	return ok && (isConfigName(base) || strings.HasPrefix(base, "..") || (!isHiddenName(base) && isDirectory(name)))
 }
 
 // restartDelay restarts the delay, but not forever: a file that is written continuously must not hide a

@@ -78,7 +78,7 @@ func parseDocument(name string, data []byte) (*yaml.Node, error) {
 	dec := yaml.NewDecoder(bytes.NewReader(data))
 	var first, second yaml.Node
 	err := dec.Decode(&first)
-	if errors.Is(err, io.EOF) || err == nil && len(first.Content) == 0 {
+	if errors.Is(err, io.EOF) || (err == nil && len(first.Content) == 0) {
 		return nil, fmt.Errorf("%s: empty: write [] if there are no endpoints", name)
 	}
 	if err != nil {

@@ -63,7 +63,7 @@ func NewHTTP(o HTTPOptions) Provider {
 // parseSource parses the URL. Errors do not contain it, because it may include a password.
 func parseSource(raw string) (*url.URL, error) {
 	u, err := url.Parse(raw)
-	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
+	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" {
 		return nil, errors.New(`discovery by HTTP: invalid URL: write it like "https://inventory.example.com/endpoints"`)
 	}
 	return u, nil

@@ -177,7 +177,7 @@ func (c *conditional) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if c.changed != "" {
 		w.Header().Set("Last-Modified", c.changed)
 	}
-	if tag, since := r.Header.Get("If-None-Match"), r.Header.Get("If-Modified-Since"); tag != "" && tag == c.etag || tag == "" && since != "" && since == c.changed {
+	if tag, since := r.Header.Get("If-None-Match"), r.Header.Get("If-Modified-Since"); (tag != "" && tag == c.etag) || (tag == "" && since != "" && since == c.changed) {
 		c.short++
 		w.WriteHeader(http.StatusNotModified)
 		return
@@ -228,7 +228,7 @@ func TestHTTPConditional(t *testing.T) {
 			for i, s := range tt.steps {
 				s.change(c)
 				u, news := p.ask(t.Context())
-				if news != (s.outcome != NotAttempted) || news && u.Status.Outcome != s.outcome {
+				if news != (s.outcome != NotAttempted) || (news && u.Status.Outcome != s.outcome) {
 					t.Errorf("step %d: told %v: %+v, want %v", i, news, u.Status, s.outcome)
 				}
 				if diff := sameEndpoints(s.want, u.Endpoints); news && diff != "" {

@@ -23,7 +23,7 @@ func TestReachable(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			got := reachable(tt.given, func(a netip.Addr) bool {
-				return a.Is4() && tt.routed != "" && tt.routed[0] == '4' || a.Is6() && tt.routed != "" && tt.routed[len(tt.routed)-1] == '6'
+				return (a.Is4() && tt.routed != "" && tt.routed[0] == '4') || (a.Is6() && tt.routed != "" && tt.routed[len(tt.routed)-1] == '6')
 			})
 			if !slices.Equal(got, tt.want) {
 				t.Errorf("got %v, want %v", got, tt.want)

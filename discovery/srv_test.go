@@ -245,7 +245,7 @@ func TestSRVFamilies(t *testing.T) {
 				})
 				followSRV(t, resolver(t, nil, s.Addr), func(o *SRVOptions) { o.Family = tt.family }).awaitSet(tt.want...)
 				for _, q := range s.queries() {
-					if tt.family == IPv4Only && q.kind == dns.TypeAAAA || tt.family == IPv6Only && q.kind == dns.TypeA {
+					if (tt.family == IPv4Only && q.kind == dns.TypeAAAA) || (tt.family == IPv6Only && q.kind == dns.TypeA) {
 						t.Errorf("asked for %s", dns.TypeToString[q.kind])
 					}
 					if glue && q.kind != dns.TypeSRV && strings.EqualFold(q.name, "both.example.test.") {

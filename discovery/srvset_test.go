@@ -63,7 +63,7 @@ func TestSRVSet(t *testing.T) {
 			if diff := cmp.Diff(strings.Join(tt.want, "\n"), lines(got)); diff != "" {
 				t.Errorf("set (-want +got):\n%s", diff)
 			}
-			if (err == nil) != (tt.refused == "") || err != nil && !strings.Contains(err.Error(), tt.refused) {
+			if (err == nil) != (tt.refused == "") || (err != nil && !strings.Contains(err.Error(), tt.refused)) {
 				t.Errorf("refused %v, want %q", err, tt.refused)
 			}
 		})

@@ -36,7 +36,7 @@ func FuzzAgentResponse(f *testing.F) {
 	f.Fuzz(func(t *testing.T, response string) {
 		s, err := AgentState{}.apply(response)
 		again, _ := s.apply(response)
-		if s.Percent < 0 || s.Percent > maxAgentPercent || again != s || err != nil && s != (AgentState{}) {
+		if s.Percent < 0 || s.Percent > maxAgentPercent || again != s || (err != nil && s != (AgentState{})) {
 			t.Errorf("%+v, %v, then %+v", s, err, again)
 		}
 	})

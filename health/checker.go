@@ -292,7 +292,7 @@ func (c *Checker) begin() (stop func()) {
 
 // earlier returns the earlier of two times. Zero means none.
 func earlier(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
+	if a.IsZero() || (!b.IsZero() && b.Before(a)) {
 		return b
 	}
 	return a
@@ -359,7 +359,7 @@ func (c *Checker) probe(ctx context.Context, late time.Duration) bool {
 	}
 	end := time.Now()
 	c.noteShortage(err)
-	if errors.Is(err, errUndecided) || isInconclusive(err) || isTimeout(err) && pace.lateSince(start) {
+	if errors.Is(err, errUndecided) || isInconclusive(err) || (isTimeout(err) && pace.lateSince(start)) {
 		return false
 	}
 	old := c.status.Load()

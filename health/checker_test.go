@@ -209,7 +209,7 @@ func TestJitterBounds(t *testing.T) {
 		r := rapid.Float64Range(0, 0.999999).Draw(t, "r")
 		percent := rapid.IntRange(-1, 100).Draw(t, "percent")
 		most := d*time.Duration(max(percent, 0))/100 + 1
-		if got := jitter(d, percent, r); got < d-most || got > d+most || percent <= 0 && got != d {
+		if got := jitter(d, percent, r); got < d-most || got > d+most || (percent <= 0 && got != d) {
 			t.Fatalf("%v becomes %v by %d percent", d, got, percent)
 		}
 	})

@@ -15,8 +15,8 @@ func (p *Peers) updateClaims(now time.Time) {
 	}
 	for addr, s := range p.servers {
 		// A ring with a failed member cannot always be recognized, so the last finding stays.
-		s.circular = s.replicates && (s.multiPrimary || s.circular && !allRespond || p.inRing(s))
-		exempt := s.circular || addr == p.record.Addr && p.record.Replicates && !p.hasWritableSource(s)
+		s.circular = s.replicates && (s.multiPrimary || (s.circular && !allRespond) || p.inRing(s))
+		exempt := s.circular || (addr == p.record.Addr && p.record.Replicates && !p.hasWritableSource(s))
 		claims := s.answered && !s.gone && s.role == Primary && !s.everywhere && (!s.replicates || exempt)
 		if claims != s.claims {
 			s.claims, s.since = claims, now
@@ -72,7 +72,7 @@ func (p *Peers) replicatesFrom(s *peer, addr netip.AddrPort) bool {
 	if s.link != linkUp || s == o {
 		return false
 	}
-	return s.source == addr || slices.Contains(s.sources, o.id) || len(s.sources) == 0 && o.feeds && len(p.servers) == 2
+	return s.source == addr || slices.Contains(s.sources, o.id) || (len(s.sources) == 0 && o.feeds && len(p.servers) == 2)
 }
 
 // hasWritableSource reports whether a server replicates from an ordinary primary of the service.

@@ -287,7 +287,7 @@ func FuzzDNSAnswer(f *testing.F) {
 		if len(b) < 12 || b[0] != 0x12 || b[1] != 0x34 || b[2]&0xF8 != 0x80 || b[3]&0xF != byte(code&0xF) {
 			t.Fatalf("%x counts as an answer with code %d", b, code)
 		}
-		if questions := int(b[4])<<8 | int(b[5]); questions != 1 && (questions != 0 || code&0xF != 1 && code&0xF != 4) {
+		if questions := int(b[4])<<8 | int(b[5]); questions != 1 && (questions != 0 || (code&0xF != 1 && code&0xF != 4)) {
 			t.Fatalf("an answer to %d questions counts, with code %d", questions, code)
 		}
 	})

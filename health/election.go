@@ -84,7 +84,7 @@ func (p *Peers) listed(addr netip.AddrPort) bool {
 // probedSince reports whether all servers have been probed, and those other than skip that have a checker also since a time.
 func (p *Peers) probedSince(t time.Time, skip *peer) bool {
 	for _, s := range p.servers {
-		if s.probed.IsZero() || s != skip && s.follower != nil && s.probed.Before(t) {
+		if s.probed.IsZero() || (s != skip && s.follower != nil && s.probed.Before(t)) {
 			return false
 		}
 	}
@@ -95,7 +95,7 @@ func (p *Peers) probedSince(t time.Time, skip *peer) bool {
 func (p *Peers) successor(claimants []netip.AddrPort) (next netip.AddrPort) {
 	for _, addr := range claimants {
 		s, f := p.servers[addr], p.record.fence(addr)
-		if addr == p.record.Addr || s.missed > 0 || f.Kind != Lifted && (f.Claim == 0 || f.Claim == s.lineage.claim()) {
+		if addr == p.record.Addr || s.missed > 0 || (f.Kind != Lifted && (f.Claim == 0 || f.Claim == s.lineage.claim())) {
 			continue
 		}
 		if p.descends(s) && (!next.IsValid() || s.lineage.follows(p.servers[next].lineage)) {
@@ -117,7 +117,7 @@ func (p *Peers) descends(s *peer) bool {
 	case s.provesPromotion():
 		return s.parent == last.History || s.parent == p.formerHistory
 	}
-	return s.parent == last.History && current != nil && (current.gone || current.answered && current.lineage.History != last.History)
+	return s.parent == last.History && current != nil && (current.gone || (current.answered && current.lineage.History != last.History))
 }
 
 // provesPromotion reports whether a server is known to have been promoted while it ran.
@@ -125,7 +125,7 @@ func (s *peer) provesPromotion() bool { return s.promotedLive || !s.promoted.IsZ
 
 // supersedes reports whether the data of two claimants show that s was promoted later.
 func (s *peer) supersedes(o *peer) bool {
-	return s.lineage.follows(o.lineage) || s.parent != 0 && s.parent == o.lineage.History && s.provesPromotion()
+	return s.lineage.follows(o.lineage) || (s.parent != 0 && s.parent == o.lineage.History && s.provesPromotion())
 }
 
 // defend handles the other claimants while the primary claims the role.
@@ -146,9 +146,9 @@ func (p *Peers) defend(current *peer, claimants []netip.AddrPort, now time.Time)
 		slices.SortFunc(p.contested, netip.AddrPort.Compare)
 		return
 	}
-	p.confirmed = p.confirmed || current.missed == 0 && p.probedSince(current.since, current)
+	p.confirmed = p.confirmed || (current.missed == 0 && p.probedSince(current.since, current))
 	r := p.record
-	if !p.confirmed || r.Lineage == current.lineage && r.Replicates == current.replicates {
+	if !p.confirmed || (r.Lineage == current.lineage && r.Replicates == current.replicates) {
 		return
 	}
 	if r.Lineage.History != current.lineage.History {
@@ -161,7 +161,7 @@ func (p *Peers) defend(current *peer, claimants []netip.AddrPort, now time.Time)
 // fillVacancy elects a primary if there is none and the choice is clear.
 func (p *Peers) fillVacancy(claimants []netip.AddrPort, now time.Time) {
 	current := p.servers[p.record.primary()]
-	if !p.probedSince(time.Time{}, nil) || current != nil && !current.gone && !current.answered {
+	if !p.probedSince(time.Time{}, nil) || (current != nil && !current.gone && !current.answered) {
 		return
 	}
 	eligible := slices.DeleteFunc(slices.Clone(claimants), func(addr netip.AddrPort) bool { return p.objection(addr, now) != "" })
@@ -176,7 +176,7 @@ func (p *Peers) fillVacancy(claimants []netip.AddrPort, now time.Time) {
 		return
 	}
 	// That the primary is a replica must be more recent than the claim.
-	if next := p.servers[best[0]]; next.missed > 0 || current != nil && !current.gone && current.probed.Before(next.since) {
+	if next := p.servers[best[0]]; next.missed > 0 || (current != nil && !current.gone && current.probed.Before(next.since)) {
 		return
 	}
 	p.elect(best[0], now)

@@ -135,7 +135,7 @@ func validHost(host string) error {
 func isToken(s string) bool {
 	for i := range len(s) {
 		c := s[i]
-		alphanumeric := '0' <= c && c <= '9' || 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z'
+		alphanumeric := ('0' <= c && c <= '9') || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z')
 		if !alphanumeric && !strings.ContainsRune("!#$%&'*+-.^_`|~", rune(c)) {
 			return false
 		}
@@ -220,7 +220,7 @@ func (p httpProber) ask(ctx context.Context, addr netip.AddrPort, r httpRequest,
 // the body is read.
 func (p httpProber) send(ctx context.Context, conn net.Conn, in *bufio.Reader, r httpRequest, host string) (*http.Response, error) {
 	secure, ok := conn.(encrypted)
-	if p.prior || ok && secure.ConnectionState().NegotiatedProtocol == http2.NextProtoTLS {
+	if p.prior || (ok && secure.ConnectionState().NegotiatedProtocol == http2.NextProtoTLS) {
 		return p.sendHTTP2(ctx, conn, r, host)
 	}
 	return p.sendHTTP1(conn, in, r, host)

@@ -18,7 +18,7 @@ const maxProgress = 128
 func (p *Peers) noteProgress(position uint64, maxLag time.Duration, now time.Time) {
 	p.asked = now
 	n := len(p.written)
-	if position == 0 || n > 0 && (position <= p.written[n-1].position || now.Sub(p.written[n-1].at) < maxLag*2/maxProgress) {
+	if position == 0 || (n > 0 && (position <= p.written[n-1].position || now.Sub(p.written[n-1].at) < maxLag*2/maxProgress)) {
 		return
 	}
 	if n == maxProgress {

@@ -214,7 +214,7 @@ func (p *Peers) setRecord(r PrimaryRecord) {
 	p.record = r
 	if r.primary() != old.primary() {
 		p.written, p.formerHistory = nil, 0 // the former primary may have written what this one never received
-		if s := p.servers[old.primary()]; s != nil && s.follower != nil && (!s.answered || s.role == Primary && !s.everywhere) {
+		if s := p.servers[old.primary()]; s != nil && s.follower != nil && (!s.answered || (s.role == Primary && !s.everywhere)) {
 			s.deposed = true
 			if s.interrupt != nil {
 				s.interrupt()

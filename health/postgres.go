@@ -203,7 +203,7 @@ func (e postgresServerError) full() bool {
 func (e postgresServerError) outage(loggedIn bool) error {
 	const protocolViolation = "08P01"
 	class := e.code[:min(len(e.code), 2)]
-	failed := class == "08" || class == "58" && loggedIn // connection exception, system error
+	failed := class == "08" || (class == "58" && loggedIn) // connection exception, system error
 	if e.code == protocolViolation && !loggedIn {
 		failed = slices.ContainsFunc(poolerOutages, func(text string) bool { return strings.Contains(e.message, text) })
 	}

@@ -68,7 +68,7 @@ func FuzzRedisInfo(f *testing.F) {
 		if master {
 			st.role, role = Primary, "master"
 		}
-		if err := addRedisInfo(&st, role, info); err == nil && (st.silence < 0 || st.parent != 0 && !strings.Contains(info, "master_replid2")) {
+		if err := addRedisInfo(&st, role, info); err == nil && (st.silence < 0 || (st.parent != 0 && !strings.Contains(info, "master_replid2"))) {
 			t.Fatalf("%+v", st)
 		}
 	})

@@ -160,7 +160,7 @@ func TestRedirectOrigin(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if ok != (tt.path != "") || ok && next.path != tt.path {
+			if ok != (tt.path != "") || (ok && next.path != tt.path) {
 				t.Errorf("followed: %v to %q, want %q", ok, next.path, tt.path)
 			}
 		})

@@ -191,7 +191,7 @@ func readRedisValue(r *bufio.Reader, row *[]string, depth int) error {
 	case '$', '*':
 		n, err := strconv.Atoi(text)
 		switch {
-		case err != nil || n < -1 || n > redisTextLimit || kind == '*' && n > redisValueLimit || depth == redisDepthLimit:
+		case err != nil || n < -1 || n > redisTextLimit || (kind == '*' && n > redisValueLimit) || depth == redisDepthLimit:
 			return fmt.Errorf("not Redis: line is %s", quoted(line))
 		case n < 0:
 			*row = append(*row, "")

@@ -66,7 +66,7 @@ func TestMariaDBReplication(t *testing.T) {
 	b.Kill()
 	for _, user := range []string{"weir", "plain"} {
 		st := awaitStanding(t, "mysql", Login{User: user}, a.Addr, "the link is down", func(st standing) bool { return st.link != linkUp })
-		if !st.replicates || user == "weir" && st.stalled == nil {
+		if !st.replicates || (user == "weir" && st.stalled == nil) {
 			t.Errorf("user %s, without the source: %+v", user, st)
 		}
 	}

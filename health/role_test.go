@@ -94,7 +94,7 @@ func TestMySQLLag(t *testing.T) {
 		st := standing{lag: -1}
 		st.addChannels(a)
 		lag, fault := st.lag, st.stalled
-		if lag != tt.lag || (fault == nil) != (tt.fault == "") || fault != nil && !strings.Contains(fault.Error(), tt.fault) {
+		if lag != tt.lag || (fault == nil) != (tt.fault == "") || (fault != nil && !strings.Contains(fault.Error(), tt.fault)) {
 			t.Errorf("%s: %v, %v", tt.channels, lag, fault)
 		}
 	}
@@ -112,7 +112,7 @@ func FuzzPostgresAnswer(f *testing.F) {
 				size += len(field)
 			}
 		}
-		if size > len(b) || err == nil && !bytes.Contains(b, []byte("Z")) {
+		if size > len(b) || (err == nil && !bytes.Contains(b, []byte("Z"))) {
 			t.Fatalf("%v, %v", a, err)
 		}
 	})

@@ -41,7 +41,7 @@ func (p *Peers) watchSentinels(s Sentinel) {
 		defer p.mu.Unlock()
 		tried[sentinel] = true
 		defer func() { // the first to respond may have missed a failover
-			if len(named) > len(s.Servers)/2 || len(named) > 0 && len(tried) == len(s.Servers) {
+			if len(named) > len(s.Servers)/2 || (len(named) > 0 && len(tried) == len(s.Servers)) {
 				enough()
 			}
 		}()

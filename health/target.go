@@ -33,9 +33,9 @@ func (t target) same(o target) bool {
 	if t.port != o.port || t.proxy != o.proxy || t.local != o.local || (t.tls == nil) != (o.tls == nil) {
 		return false
 	}
-	return t.tls == nil || t.tls.ServerName == o.tls.ServerName && t.tls.InsecureSkipVerify == o.tls.InsecureSkipVerify &&
+	return t.tls == nil || (t.tls.ServerName == o.tls.ServerName && t.tls.InsecureSkipVerify == o.tls.InsecureSkipVerify &&
 		t.tls.RootCAs.Equal(o.tls.RootCAs) &&
-		slices.EqualFunc(t.tls.Certificates, o.tls.Certificates, func(a, b tls.Certificate) bool { return slices.EqualFunc(a.Certificate, b.Certificate, bytes.Equal) })
+		slices.EqualFunc(t.tls.Certificates, o.tls.Certificates, func(a, b tls.Certificate) bool { return slices.EqualFunc(a.Certificate, b.Certificate, bytes.Equal) }))
 }
 
 func newTarget(p Params) (target, error) {
@@ -53,7 +53,7 @@ func (o *TLS) config() *tls.Config {
 	return &tls.Config{
 		ServerName:         o.ServerName,
 		RootCAs:            o.RootCAs,
-		InsecureSkipVerify: o.InsecureSkipVerify || !o.Verify && o.RootCAs == nil,
+		InsecureSkipVerify: o.InsecureSkipVerify || (!o.Verify && o.RootCAs == nil),
 		Certificates:       o.Certificates,
 		NextProtos:         o.NextProtos,
 	}

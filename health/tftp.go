@@ -58,7 +58,7 @@ func (p tftpProber) ask(conn *net.UDPConn, server netip.AddrPort) error {
 	var refusal error
 	answers := &anyPortConn{UDPConn: conn}
 	err := awaitDatagram(answers, datagramLimit, func(d []byte) error {
-		if len(d) < 4 || d[0] != 0 || d[1] != tftpData && d[1] != tftpError {
+		if len(d) < 4 || d[0] != 0 || (d[1] != tftpData && d[1] != tftpError) {
 			return fmt.Errorf("%s is not an answer of TFTP", quoted(d))
 		}
 		if code := binary.BigEndian.Uint16(d[2:]); d[1] == tftpError && (p.file != "" || code != tftpNotFound) {

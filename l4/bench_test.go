@@ -115,7 +115,7 @@ func (l *rawClient) connect(t testing.TB, request []byte) {
 	}
 	for got := 0; ; {
 		n, err := syscall.Read(fd, l.buf[:])
-		if err != nil || n == 0 && got != 4 {
+		if err != nil || (n == 0 && got != 4) {
 			t.Fatalf("%d bytes, %v", got, err)
 		}
 		got += n

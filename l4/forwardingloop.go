@@ -61,8 +61,8 @@ func (s *Server) IsEntrypoint(addr netip.AddrPort) bool {
 	for _, bound := range (*byPort)[uint32(addr.Port())] {
 		ip := addr.Addr().Unmap().WithZone("")
 		// Linux connects to loopback in place of an unspecified address.
-		if ip == bound || ip.IsUnspecified() && bound.IsLoopback() ||
-			bound.IsUnspecified() && (ip.IsUnspecified() || s.own.host.isHost(ip)) {
+		if ip == bound || (ip.IsUnspecified() && bound.IsLoopback()) ||
+			(bound.IsUnspecified() && (ip.IsUnspecified() || s.own.host.isHost(ip))) {
 			return true
 		}
 	}

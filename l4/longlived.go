@@ -44,7 +44,7 @@ func (s *Server) EndLasting(which Lasting) (stop func()) {
 		mine := &found[w.loop.ID()]
 		return visitor{
 			conn: func(c *downstreamConn) {
-				if c.upstreamState == nil || which.Backends != nil && !which.Backends[c.Backend] || which.Entrypoint != nil && c.settings.entrypoint != which.Entrypoint {
+				if c.upstreamState == nil || (which.Backends != nil && !which.Backends[c.Backend]) || (which.Entrypoint != nil && c.settings.entrypoint != which.Entrypoint) {
 					return
 				}
 				l := lastingConn{conn: c, start: c.start, placed: upstream.Placed{Backend: c.Backend}, moved: c.moved()}

@@ -123,7 +123,7 @@ func (l *mysqlLogin) readGreeting() bool {
 		return false
 	}
 	refused := greeting[0] == 0xff && !peek.MySQLUnavailable(greeting) // the error message is for the client
-	if !l.ClientTLS && (refused || !l.ServerTLS && greeting[0] != 0xff) {
+	if !l.ClientTLS && (refused || (!l.ServerTLS && greeting[0] != 0xff)) {
 		l.finish()
 		return false
 	}

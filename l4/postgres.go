@@ -96,7 +96,7 @@ const (
 // answerPostgres answers a request for encryption. After yes the client sends a ClientHello, after no another request
 // or a plaintext startup message.
 func answerPostgres(c *downstreamConn, held []byte, kind peek.Kind, answer byte) (done bool) {
-	if len(held) > peek.PostgresRequestSize || c.encryptionAnswered && kind == peek.PostgresGSS {
+	if len(held) > peek.PostgresRequestSize || (c.encryptionAnswered && kind == peek.PostgresGSS) {
 		// Bytes after the request were sent before the answer: an attacker on the network may have inserted them
 		// (CVE-2021-23214). No client asks for GSSAPI encryption twice.
 		c.end(accesslog.Client, accesslog.MalformedPostgres)

@@ -41,7 +41,7 @@ func findPostgresRoutes(routes []*Route) postgresRoutes {
 		}
 		for _, p := range hostPatterns(r) {
 			// A route for any host comes after all routes with host names, so it leaves them no sessions.
-			overlaps := func(q rule.HostPattern) bool { return p.Covers(q) || q.Kind != rule.Any && q.Covers(p) }
+			overlaps := func(q rule.HostPattern) bool { return p.Covers(q) || (q.Kind != rule.Any && q.Covers(p)) }
 			if slices.ContainsFunc(hosts[r.Config], overlaps) {
 				found[r] = false
 			}

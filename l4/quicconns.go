@@ -20,7 +20,7 @@ func (c QUICConns) Admit(most int) bool {
 	e := c.entrypoint
 	set, own := e.settings.Load(), e.loopCounters[len(e.loopCounters)-1:]
 	e.Tally().Open(1)
-	if set.MaxConnections == 0 && sum(own).Active > int64(most) || !e.admit(set) {
+	if (set.MaxConnections == 0 && sum(own).Active > int64(most)) || !e.admit(set) {
 		e.Tally().End(accesslog.Limit)
 		return false
 	}

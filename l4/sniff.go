@@ -168,7 +168,7 @@ func (c *downstreamConn) clientClosed() {
 // sniffTimedOut handles a client that has not sent enough in time. One that has sent nothing may wait for the server to
 // speak first, so it goes to the plaintext route if there is one.
 func (c *downstreamConn) sniffTimedOut() {
-	asked := c.phase == readingProxy && c.settings.Proxy.Require || c.encryptionAnswered || c.settings.StartTLS != 0
+	asked := (c.phase == readingProxy && c.settings.Proxy.Require) || c.encryptionAnswered || c.settings.StartTLS != 0
 	if len(c.client.Peeked()) == 0 && !asked && !awaitsStartup(c) &&
 		c.settings.table.plainRoute(c.source().Addr()) != nil {
 		c.routePlain()

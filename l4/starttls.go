@@ -111,7 +111,7 @@ func answerCommands(c *downstreamConn) (done bool) {
 		}
 		// What follows a request for TLS may have been added by an attacker on the network (CVE-2011-0411). MySQL is
 		// the exception: its clients send the ClientHello without waiting.
-		if err != nil || begins && len(held) > n && c.settings.StartTLS != peek.MySQL {
+		if err != nil || (begins && len(held) > n && c.settings.StartTLS != peek.MySQL) {
 			c.fail(accesslog.Client, accesslog.MalformedHello, err)
 			return true
 		}

@@ -235,7 +235,7 @@ func TestUDPModeChangesUnderTraffic(t *testing.T) {
 	for round := range 25 {
 		mode := modes[(round+1)%len(modes)]
 		e.Set(o, mode)
-		if mode == nil || mode.Shared != nil && mode.Shared.Protocol == flow.OneWay {
+		if mode == nil || (mode.Shared != nil && mode.Shared.Protocol == flow.OneWay) {
 			continue
 		}
 		before := answered.Load()

@@ -119,7 +119,7 @@ func (e *UDPEntrypoint) Set(o UDPOptions, r *UDPRoute) {
 
 // SetQUICServers sets which servers write their IDs into connection IDs. It has an effect only with a route by NewUDPRouteByRule.
 func (e *UDPEntrypoint) SetQUICServers(all []QUICServers) {
-	if e.stopped || len(all) == 0 && len(e.settings.quicServers) == 0 {
+	if e.stopped || (len(all) == 0 && len(e.settings.quicServers) == 0) {
 		return
 	}
 	next := *e.settings

@@ -46,7 +46,7 @@ func (f *flowForwarder) overloaded() bool {
 	w := f.listener.worker
 	budget := w.loop.Memory()
 	_, room := budget.Usage()
-	refused := budget.Level() == memory.Refuse || room > 0 && w.server.flows.Used()*flowMemory >= room
+	refused := budget.Level() == memory.Refuse || (room > 0 && w.server.flows.Used()*flowMemory >= room)
 	if refused {
 		budget.Count(memory.Refused)
 	}

@@ -147,7 +147,7 @@ func (d *udpListener) arm(now time.Time) {
 		return
 	}
 	next, any := d.current.nextExpiry()
-	if !any || d.timer.Armed() && !next.Before(d.timerDue) {
+	if !any || (d.timer.Armed() && !next.Before(d.timerDue)) {
 		return
 	}
 	d.timerDue = next

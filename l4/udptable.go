@@ -33,7 +33,7 @@ func NewUDPRouteByRule(rules []UDPRule) (*UDPRoute, error) {
 		routes = append(routes, route)
 		t.routes[route] = r.Route
 		for m := range rule.Matches(r.Rule) {
-			t.needsHello = t.needsHello || m.Name != "ClientIP" && !(m.Name == "HostSNI" && m.Args[0] == "*")
+			t.needsHello = t.needsHello || (m.Name != "ClientIP" && !(m.Name == "HostSNI" && m.Args[0] == "*"))
 		}
 	}
 	var err error

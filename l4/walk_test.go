@@ -128,7 +128,7 @@ func TestConnsInOrder(t *testing.T) {
 		if matching != tt.matching || len(got) != min(tt.limit, matching) {
 			t.Fatalf("%s: %d of %d, want %d", tt.name, len(got), matching, tt.matching)
 		}
-		if !slices.IsSortedFunc(got, connlist.Oldest.Compare) || len(got) > 0 && got[0].Client.Addr().As4()[3] != tt.first {
+		if !slices.IsSortedFunc(got, connlist.Oldest.Compare) || (len(got) > 0 && got[0].Client.Addr().As4()[3] != tt.first) {
 			t.Errorf("%s: wrong order, first is %v", tt.name, got[0].Client)
 		}
 	}

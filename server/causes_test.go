@@ -105,7 +105,7 @@ http:
     page: { loadBalancer: { servers: [ { url: "http://%s" } ] } }
 `, accessLog, middleware, tt.transport, tt.url, plain))
 			status, body := fetchText(t, "http://"+r.addr("web")+"/cart?key=secret")
-			if status != tt.status || body != "" && body != http.StatusText(status)+"\n" {
+			if status != tt.status || (body != "" && body != http.StatusText(status)+"\n") {
 				t.Fatalf("response %d %q, want only the status %d", status, body, tt.status)
 			}
 			f := r.failure(tt.reason)

@@ -41,7 +41,7 @@ http:
 		{"/app/none", "X-A: b", "", 404},
 		{"/desk", "X-Role: staff", "", 404},
 	} {
-		if status, body := conn.with(tt.path, tt.role); status != tt.status || tt.want != "" && body != tt.want {
+		if status, body := conn.with(tt.path, tt.role); status != tt.status || (tt.want != "" && body != tt.want) {
 			t.Errorf("%s: %d %q, want %d %q", tt.path, status, body, tt.status, tt.want)
 		}
 	}

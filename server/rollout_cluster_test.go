@@ -255,7 +255,7 @@ func TestFilesAreTriedByOneNode(t *testing.T) {
 	errs := change(closed, "1m")
 	first := slices.IndexFunc(errs, func(err error) bool { return err != nil && !strings.Contains(err.Error(), "has tried these files") })
 	for i, err := range errs {
-		if err == nil || !strings.Contains(err.Error(), "rolled back") || i != first && !strings.Contains(err.Error(), fmt.Sprintf("node lb-%d has tried these files", first)) {
+		if err == nil || !strings.Contains(err.Error(), "rolled back") || (i != first && !strings.Contains(err.Error(), fmt.Sprintf("node lb-%d has tried these files", first))) {
 			t.Errorf("reload at node %d: %v", i, err)
 		}
 		if c.nodes[i].State().Reloads.Last.OK {

@@ -48,7 +48,7 @@ func isHostName[S ~string | ~[]byte](name S) bool {
 }
 
 func isLabelByte(c byte) bool {
-	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '-' || c == '_'
+	return ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') || ('0' <= c && c <= '9') || c == '-' || c == '_'
 }
 
 // isAddress reports whether name is an IP address. Only names that end in a digit or have a colon are parsed.

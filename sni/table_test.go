@@ -78,7 +78,7 @@ func TestLookup(t *testing.T) {
 				}
 			}
 			first, ok := tt.table.First([]byte(tt.host))
-			if ok != (tt.want != nil) || ok && first != tt.want[0] {
+			if ok != (tt.want != nil) || (ok && first != tt.want[0]) {
 				t.Errorf("First(%q) = %q, %v", tt.host, first, ok)
 			}
 		})
@@ -189,10 +189,10 @@ func naive(entries []entry, host string) (want []string) {
 		for _, e := range all {
 			first, parent, cut := strings.Cut(host, ".")
 			covered := e.kind == kind && (kind == Default ||
-				kind == Exact && e.name == host ||
-				kind == Wildcard && cut && first != "" && e.name == "*."+parent ||
-				kind == Subdomains && len(host) > len(e.name)-2 && strings.HasSuffix(host, e.name[2:]) ||
-				kind == Regexp && regexp.MustCompile(e.name).MatchString(host))
+				(kind == Exact && e.name == host) ||
+				(kind == Wildcard && cut && first != "" && e.name == "*."+parent) ||
+				(kind == Subdomains && len(host) > len(e.name)-2 && strings.HasSuffix(host, e.name[2:])) ||
+				(kind == Regexp && regexp.MustCompile(e.name).MatchString(host)))
 			if covered {
 				want = append(want, e.String())
 			}

@@ -180,7 +180,7 @@ func (b *Backend) readmit(now time.Time) {
 
 // earlier returns the earlier of two times; zero means none.
 func earlier(a, b time.Time) time.Time {
-	if a.IsZero() || !b.IsZero() && b.Before(a) {
+	if a.IsZero() || (!b.IsZero() && b.Before(a)) {
 		return b
 	}
 	return a

@@ -86,7 +86,7 @@ func TestHighestRandomWeightMovesOnlyWhatItMust(t *testing.T) {
 		before := where()
 		setUsable(gone, false)
 		for i, p := range where() {
-			if p == gone || before[i] != gone && p != before[i] {
+			if p == gone || (before[i] != gone && p != before[i]) {
 				t.Fatalf("key %x went from %s to %s when %s went down", keys[i], before[i].Service(), p.Service(), gone.Service())
 			}
 		}

@@ -33,7 +33,7 @@ func (h *hrw) Pick(key uint64, skip ExcludedBackends) *Backend {
 		s := &h.set[i]
 		u := mix(key ^ h.hashes[i])
 		if h.uniform {
-			if best != nil && u <= highest || skip.Has(s.Backend) {
+			if (best != nil && u <= highest) || skip.Has(s.Backend) {
 				continue
 			}
 			best, highest = s.Backend, u
@@ -44,7 +44,7 @@ func (h *hrw) Pick(key uint64, skip ExcludedBackends) *Backend {
 			continue // it cannot win, which is the common case
 		}
 		at := negLog2(u) / weight
-		if best != nil && at >= earliest || skip.Has(s.Backend) {
+		if (best != nil && at >= earliest) || skip.Has(s.Backend) {
 			continue
 		}
 		best, earliest = s.Backend, at

@@ -61,7 +61,7 @@ func (l *leastTime) Pick(_ uint64, skip ExcludedBackends) *Backend {
 	}
 	// A backend without measurements counts as fast as the fastest one, so that it gets some connections but not all.
 	best := known
-	if known.backend == nil || fresh.backend != nil && fresh.score*shortest <= known.score {
+	if known.backend == nil || (fresh.backend != nil && fresh.score*shortest <= known.score) {
 		best = fresh
 	}
 	best.markPicked(turn)

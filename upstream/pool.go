@@ -146,7 +146,7 @@ func (p *Pool) Wait(w *Waiter) error {
 	q.push(w)
 	s := p.snapshot.Load()
 	granted := q.assignFree(s, w)
-	full := w.queued && (q.length.Load() > int64(o.Limit) || o.MaxBytes > 0 && q.bytes > o.MaxBytes)
+	full := w.queued && (q.length.Load() > int64(o.Limit) || (o.MaxBytes > 0 && q.bytes > o.MaxBytes))
 	if full {
 		q.remove(w)
 	}

@@ -61,7 +61,7 @@ func (x stickIndex) find(server, key uint64) *Backend {
 func (s *snapshot) remembered(key uint64, tried []*Backend) (server uint64, b *Backend) {
 	server = s.options.Stick.Lookup(key)
 	b = s.stickIndex.find(server, key)
-	if b == nil || slices.Contains(tried, b) || !s.keepsSticky(b) && !(s.panicked && s.uses(b)) {
+	if b == nil || slices.Contains(tried, b) || (!s.keepsSticky(b) && !(s.panicked && s.uses(b))) {
 		return server, nil
 	}
 	return server, b

@@ -58,7 +58,7 @@ func TestAcquireBackend(t *testing.T) {
 			if !errors.Is(err, tt.want) {
 				t.Errorf("error %v, want %v", err, tt.want)
 			}
-			if got := b.Active() - before; (err == nil) != (got == 1) || err != nil && got != 0 {
+			if got := b.Active() - before; (err == nil) != (got == 1) || (err != nil && got != 0) {
 				t.Errorf("%d connections counted, error %v", got, err)
 			}
 			if err != nil {
@@ -141,7 +141,7 @@ func TestFind(t *testing.T) {
 			}
 			p.Update(Options{}, set, start)
 			for _, b := range all {
-				if got := p.Find(b.ID()); (got == b) != in[b] || got != nil && got != b {
+				if got := p.Find(b.ID()); (got == b) != in[b] || (got != nil && got != b) {
 					t.Fatalf("found %v for %v, in the pool: %v", got, b.Key(), in[b])
 				}
 			}

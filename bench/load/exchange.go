@@ -19,7 +19,7 @@ type Exchange struct {
 
 // check returns an error if the exchange is invalid.
 func (e Exchange) check() error {
-	if e.Answer <= 0 || e.Request < 0 || e.Request == 0 && !e.HTTP {
+	if e.Answer <= 0 || e.Request < 0 || (e.Request == 0 && !e.HTTP) {
 		return fmt.Errorf("an exchange of %d and %d bytes", e.Request, e.Answer)
 	}
 	if e.Proxy && (!e.Close || e.Request > small/4) {

@@ -63,7 +63,7 @@ func (s FlowSpec) check() error {
 		return fmt.Errorf("%d sockets for %d flows: use 1 to %d", s.sockets(), s.Flows, min(s.Flows, maxSockets))
 	case s.InFlight <= 0 || s.InFlight > MaxInFlight || s.InFlight%s.Datagrams.train() != 0:
 		return fmt.Errorf("%d datagrams in flight: use 1 to %d, a multiple of %d", s.InFlight, MaxInFlight, s.Datagrams.train())
-	case s.Window < 0 || s.Window > s.Flows || s.Window > 0 && (s.InFlight != 1 || s.Datagrams.train() > 1 || s.Hold || s.Open || s.Rate > 0):
+	case s.Window < 0 || s.Window > s.Flows || (s.Window > 0 && (s.InFlight != 1 || s.Datagrams.train() > 1 || s.Hold || s.Open || s.Rate > 0)):
 		return fmt.Errorf("a window of %d: use at most one datagram for each of %d flows, in a closed loop", s.Window, s.Flows)
 	case s.Renew < 0:
 		return fmt.Errorf("invalid Renew %d: use 0 or more", s.Renew)

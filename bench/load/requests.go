@@ -45,7 +45,7 @@ type Requests struct {
 
 // NewRequests validates spec. It does not connect yet.
 func NewRequests(spec RequestsSpec) (*Requests, error) {
-	if spec.Connections <= 0 || spec.Streams <= 0 || spec.Answer <= 0 || spec.Version != 2 && spec.Version != 3 {
+	if spec.Connections <= 0 || spec.Streams <= 0 || spec.Answer <= 0 || (spec.Version != 2 && spec.Version != 3) {
 		return nil, fmt.Errorf("HTTP/%d, %d connections with %d streams and answers of %d bytes", spec.Version, spec.Connections, spec.Streams, spec.Answer)
 	}
 	s := &Requests{spec: spec, answer: pattern(spec.Answer), tally: newTally(spec.Connections * spec.Streams)}

@@ -66,7 +66,7 @@ func TestPROXYHeaders(t *testing.T) {
 			for end := 0; end <= len(tt.header) && n == 0 && err == nil; end++ {
 				n, err = parseProxyHeader(tt.header[:end])
 			}
-			if tt.ok != (err == nil && n == len(tt.header)) || !tt.ok && !errors.Is(err, errProxyHeader) {
+			if tt.ok != (err == nil && n == len(tt.header)) || (!tt.ok && !errors.Is(err, errProxyHeader)) {
 				t.Errorf("%d of %d bytes, %v", n, len(tt.header), err)
 			}
 			kind := Exchange{Request: 64, Answer: 128, Close: true, Proxy: true}

@@ -52,7 +52,7 @@ func newRouters() *cobra.Command {
 		entrypoint := flagValue(cmd, "entrypoint")
 		return slices.DeleteFunc(list, func(r admin.Router) bool {
 			return !filterOf(cmd).matches(r.Service, r.Protocol, "") ||
-				entrypoint != "" && !slices.Contains(r.Entrypoints, entrypoint)
+				(entrypoint != "" && !slices.Contains(r.Entrypoints, entrypoint))
 		}), err
 	})
 }

@@ -57,7 +57,7 @@ func (t target) String() string { return cmp.Or(t.server, "all servers") + " of 
 func sameAddress(a, b string) bool {
 	x, errX := netip.ParseAddrPort(a)
 	y, errY := netip.ParseAddrPort(b)
-	return a == b || errX == nil && errY == nil && x.Port() == y.Port() && x.Addr().Unmap() == y.Addr().Unmap()
+	return a == b || (errX == nil && errY == nil && x.Port() == y.Port() && x.Addr().Unmap() == y.Addr().Unmap())
 }
 
 func isAddress(text string) bool {
@@ -167,7 +167,7 @@ func completeFlag(cmd *cobra.Command, flag string, values ...string) {
 // completeTarget completes the arguments SERVICE and, if the command has it, SERVER. It offers nothing if the running
 // weir does not respond in time.
 func completeTarget(cmd *cobra.Command, args []string, _ string) ([]cobra.Completion, cobra.ShellCompDirective) {
-	if len(args) > 1 || len(args) == 1 && !strings.Contains(cmd.Use, "SERVER") {
+	if len(args) > 1 || (len(args) == 1 && !strings.Contains(cmd.Use, "SERVER")) {
 		return nil, cobra.ShellCompDirectiveNoFileComp
 	}
 	var servers []admin.Backend

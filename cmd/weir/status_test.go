@@ -96,7 +96,7 @@ http:
 	} {
 		code, stdout, stderr := weir(append(strings.Fields(tt.line), "--admin", w.Admin)...)
 		words := strings.Join(strings.Fields(stdout+stderr), " ")
-		if code != tt.code || !strings.Contains(words, tt.want) || tt.lacks != "" && strings.Contains(words, tt.lacks) {
+		if code != tt.code || !strings.Contains(words, tt.want) || (tt.lacks != "" && strings.Contains(words, tt.lacks)) {
 			t.Errorf("weir %s: exit code %d\n%s%s", tt.line, code, stdout, stderr)
 		}
 	}

@@ -42,7 +42,7 @@ func TestTablesFitAndKeepTheReason(t *testing.T) {
 		text, omitted := servers.format(screen{width: width})
 		checkWidth(t, text, width)
 		if words := strings.Join(strings.Fields(text), " "); !strings.Contains(words, longReason) ||
-			!strings.Contains(words, "10.0.0.1:8080 down") || !strings.Contains(words, "SERVER STATE") || width == 250 && omitted != nil {
+			!strings.Contains(words, "10.0.0.1:8080 down") || !strings.Contains(words, "SERVER STATE") || (width == 250 && omitted != nil) {
 			t.Errorf("width %d omits %v:\n%s", width, omitted, text)
 		}
 	}

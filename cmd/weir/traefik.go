@@ -48,7 +48,7 @@ func executeAs(name string, args []string, s toolbox.Streams) int {
 		fmt.Fprintf(s.Out, "Version:      %s\nCodename:     weir\nGo version:   %s\nOS/Arch:      %s/%s\n",
 			build().Version, runtime.Version(), runtime.GOOS, runtime.GOARCH)
 		return exitOK
-	case len(args) == 0 || strings.HasPrefix(args[0], "-") && !slices.ContainsFunc(args, isHelpFlag):
+	case len(args) == 0 || (strings.HasPrefix(args[0], "-") && !slices.ContainsFunc(args, isHelpFlag)):
 		args = append([]string{"run", "--"}, args...)
 	}
 	return execute(args, s.Out, s.Err)
@@ -143,7 +143,7 @@ func partitionFlags(args []string, known *pflag.FlagSet, short bool) (own, other
 	others = []string{}
 	for i := 0; i < len(args); i++ {
 		f := lookupFlag(known, args[i])
-		if f == nil || config.IsTraefikFlag(args[i]) || !short && !strings.HasPrefix(args[i], "--") {
+		if f == nil || config.IsTraefikFlag(args[i]) || (!short && !strings.HasPrefix(args[i], "--")) {
 			others = append(others, args[i])
 			continue
 		}

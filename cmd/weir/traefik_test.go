@@ -33,7 +33,7 @@ func TestSplitTraefikArgs(t *testing.T) {
 		if theirs != nil {
 			got += " | " + strings.Join(theirs, " ")
 		}
-		if want == "" && got != line || want != "" && got != want {
+		if (want == "" && got != line) || (want != "" && got != want) {
 			t.Errorf("%q gives %q, want %q", line, got, want)
 		}
 	}

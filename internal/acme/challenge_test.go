@@ -70,7 +70,7 @@ func checkValidation(t *testing.T, c *tls.Config, name, answer string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if ip := net.ParseIP(name); ip != nil && (len(leaf.IPAddresses) != 1 || !leaf.IPAddresses[0].Equal(ip)) || ip == nil && (len(leaf.DNSNames) != 1 || leaf.DNSNames[0] != name) {
+	if ip := net.ParseIP(name); (ip != nil && (len(leaf.IPAddresses) != 1 || !leaf.IPAddresses[0].Equal(ip))) || (ip == nil && (len(leaf.DNSNames) != 1 || leaf.DNSNames[0] != name)) {
 		t.Errorf("%s: the certificate is for %v and %v", name, leaf.DNSNames, leaf.IPAddresses)
 	}
 	sum := sha256.Sum256([]byte(answer))

@@ -110,7 +110,7 @@ func (c *clusterNode) tick(ctx context.Context) {
 	c.synced = c.synced || upToDate || now.Sub(c.settledAt) >= initialSyncTimeout
 	role := nextRole(c.role, c.synced, n)
 	// After a partition heals, first pull what the majority may have ordered.
-	minority := inMinority(n) || !c.minoritySince.IsZero() && !upToDate
+	minority := inMinority(n) || (!c.minoritySince.IsZero() && !upToDate)
 	c.mu.Unlock()
 	c.setRole(role, minority, isEvenSplit(n))
 	c.peers.Announce(NodeStatus{role, sum})

@@ -296,7 +296,7 @@ func (s *store) accept(f sharedFile) (changed bool, err error) {
 	if r.id()+recordSuffix != f.Name {
 		return false, errors.New("it has the name of another certificate")
 	}
-	if old := s.record(r.id()); old != nil && old.version() >= r.version() || r.obsolete(time.Now()) {
+	if old := s.record(r.id()); (old != nil && old.version() >= r.version()) || r.obsolete(time.Now()) {
 		return false, nil
 	}
 	return true, s.putLocked(r)

@@ -58,7 +58,7 @@ func (c Consolidation) isRequested(name string) bool { return len(c.requests.Get
 
 func (c Consolidation) isCovered(name string) bool {
 	wildcard := wildcardOf(name)
-	return wildcard != "" && c.isRequested(wildcard) || c.isConfigured(name)
+	return (wildcard != "" && c.isRequested(wildcard)) || c.isConfigured(name)
 }
 
 // startingWith returns the specs of the result that have a name as their first name.

@@ -76,7 +76,7 @@ func (s *scheduler) schedule(j *job, records recordIndex, now time.Time) {
 	default:
 		j.orderAt, j.checkAt = record.renewAt(), record.Renewal.NextCheck
 	}
-	if requested || issued && (record.Order != nil || record.Failures > 0) {
+	if requested || (issued && (record.Order != nil || record.Failures > 0)) {
 		j.orderAt = earliest(j.orderAt, now) // a renewal that was requested or has begun continues until it succeeds
 	}
 	if record != nil && (requested || record.FailedAt.Before(resetAt)) {
@@ -121,7 +121,7 @@ func fallbackSpecs(resolvers map[string]*Resolver, specs []Spec, records recordI
 		}
 		r := records.find(resolvers[spec.Resolver].CA, spec.Names)
 		if r == nil || r.Failures < fallbackAfterFailures || len(r.FailedNames) == 0 ||
-			r.leaf() != nil && !expiresSoon(r.leaf(), now) {
+			(r.leaf() != nil && !expiresSoon(r.leaf(), now)) {
 			continue
 		}
 		failed := func(name string) bool { return slices.Contains(r.FailedNames, name) }

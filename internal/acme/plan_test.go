@@ -68,7 +68,7 @@ func TestCoverage(t *testing.T) {
 	}
 	for _, tt := range tests {
 		at := recordIndex{indexByName(records)}.coveredUntil(tt.ca, strings.Fields(tt.names), now)
-		if tt.want == 0 && !at.IsZero() || tt.want > 0 && at.Sub(now).Round(time.Minute) != tt.want {
+		if (tt.want == 0 && !at.IsZero()) || (tt.want > 0 && at.Sub(now).Round(time.Minute) != tt.want) {
 			t.Errorf("%s of %q: %s", tt.names, tt.ca, at.Sub(now))
 		}
 	}

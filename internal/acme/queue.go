@@ -68,7 +68,7 @@ func (q *queue) maintain() time.Duration {
 // confirm marks a job busy if it is still due. Its resolver, record or account may have changed since the listing.
 func (q *queue) confirm(j *job, now time.Time) bool {
 	resolvers, _ := q.config()
-	if r := resolvers[j.Resolver]; r == nil || r != j.resolver && r.settingsHash() != j.settings || !q.acquire(j.id) {
+	if r := resolvers[j.Resolver]; r == nil || (r != j.resolver && r.settingsHash() != j.settings) || !q.acquire(j.id) {
 		return false
 	}
 	q.schedule(j, q.index(), now)

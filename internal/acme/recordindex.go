@@ -62,7 +62,7 @@ func (x recordIndex) find(ca string, names []string) (found *Record) {
 // certificates cover the name, the one that is renewed last wins.
 func (x recordIndex) covering(ca, name string, now time.Time) *Record {
 	exact, wild := x.listing(ca, name, now), x.listing(ca, wildcardOf(name), now)
-	if exact == nil || wild != nil && wild.renewAt().After(exact.renewAt()) {
+	if exact == nil || (wild != nil && wild.renewAt().After(exact.renewAt())) {
 		return wild
 	}
 	return exact
@@ -72,7 +72,7 @@ func (x recordIndex) covering(ca, name string, now time.Time) *Record {
 func (x recordIndex) listing(ca, name string, now time.Time) (best *Record) {
 	for _, byName := range x {
 		for _, r := range byName.Get(name) {
-			if r.leaf() == nil || ca != "" && r.CA != ca || !now.Before(r.leaf().NotAfter) ||
+			if r.leaf() == nil || (ca != "" && r.CA != ca) || !now.Before(r.leaf().NotAfter) ||
 				x.find(r.CA, r.Names) != r {
 				continue
 			}

@@ -90,7 +90,7 @@ type renewalRequest struct {
 // isOpen reports whether no attempt has ended since the request. After a failure, the record itself keeps the renewal
 // due. Both q and r may be nil.
 func (q *renewalRequest) isOpen(r *Record) bool {
-	return q != nil && (r == nil || r.Issued == q.issued && r.FailedAt.Equal(q.failedAt))
+	return q != nil && (r == nil || (r.Issued == q.issued && r.FailedAt.Equal(q.failedAt)))
 }
 
 func (c *clusterNode) isLeader() bool {

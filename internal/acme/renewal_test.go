@@ -55,7 +55,7 @@ func TestRetryAt(t *testing.T) {
 	for _, tt := range tests {
 		tt.record.FailedAt, tt.record.SettingsHash = now, "s"
 		got := tt.record.retryAt(tt.settings)
-		if tt.want < 0 && !got.IsZero() || tt.want >= 0 && got.Sub(now) != tt.want {
+		if (tt.want < 0 && !got.IsZero()) || (tt.want >= 0 && got.Sub(now) != tt.want) {
 			t.Errorf("%s: %s, want %s later", tt.name, got, tt.want)
 		}
 	}

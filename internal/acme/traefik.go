@@ -84,7 +84,7 @@ func parseTraefik(data []byte) ([]traefikResolver, error) {
 // section is an object.
 func isTraefik1(top jsonObject) bool {
 	certificates := top[top.key("Certificates")]
-	return top[top.key("DomainsCertificate")] != nil || certificates != nil && certificates[0] != '{'
+	return top[top.key("DomainsCertificate")] != nil || (certificates != nil && certificates[0] != '{')
 }
 
 func parseTraefik15(data []byte) ([]traefikResolver, error) {
@@ -124,7 +124,7 @@ func hostOf(rawURL string) string {
 func selectTraefikResolvers(all []traefikResolver, r *Resolver) (selected []traefikResolver) {
 	named := slices.ContainsFunc(all, func(t traefikResolver) bool { return t.Name == r.Name })
 	for _, t := range all {
-		if host := t.host(); (t.Name == r.Name || !named) && (host == hostOf(r.CA) || host == "" && named) {
+		if host := t.host(); (t.Name == r.Name || !named) && (host == hostOf(r.CA) || (host == "" && named)) {
 			selected = append(selected, t)
 		}
 	}

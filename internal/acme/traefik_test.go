@@ -96,7 +96,7 @@ func TestUnusableTraefikFiles(t *testing.T) {
 		writeFile(t, file, tt.text)
 		log, s := newTestScheduler(t, filepath.Join(dir, "own"))
 		s.importTraefik(&Resolver{Name: "le", CA: "https://ca.example/dir", TraefikFile: file})
-		if len(s.all()) > 0 || tt.log == "" && log.Len() > 0 || !strings.Contains(log.String(), tt.log) {
+		if len(s.all()) > 0 || (tt.log == "" && log.Len() > 0) || !strings.Contains(log.String(), tt.log) {
 			t.Errorf("%s: %d certificates, log %q", tt.name, len(s.all()), log)
 		}
 	}

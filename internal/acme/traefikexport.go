@@ -212,7 +212,7 @@ func (e *resolverExport) mergeCertificates(section jsonObject, placed map[string
 	}
 	for _, id := range slices.Sorted(maps.Keys(e.records)) {
 		main, wanted := e.wanted[id]
-		if present[id] || !wanted && placed[id] {
+		if present[id] || (!wanted && placed[id]) {
 			continue
 		}
 		entry := make(jsonObject)

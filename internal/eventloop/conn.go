@@ -122,7 +122,7 @@ func (s *Conn) SetRemote(addr netip.AddrPort) { s.remoteIP, s.remotePort = addr.
 // FullyClosed reports whether both directions are closed, even if bytes are still unread. It is for a caller that is
 // waiting for something else.
 func (s *Conn) FullyClosed() bool {
-	return !s.open || s.broken && s.loop.addr.peerName(int(s.fd)) != nil // peerName fails too, unless the event was stale
+	return !s.open || (s.broken && s.loop.addr.peerName(int(s.fd)) != nil) // peerName fails too, unless the event was stale
 }
 
 // PeerClosed reports whether the peer has sent a FIN or is gone, even if bytes are still unread. It lets a caller stop work
@@ -131,7 +131,7 @@ func (s *Conn) PeerClosed() bool {
 	if !s.open || s.writeErr != nil {
 		return true
 	}
-	if s.transport != nil || !s.hangup && !s.eof {
+	if s.transport != nil || (!s.hangup && !s.eof) {
 		return false // the EOF of a virtual connection closes one direction only
 	}
 	return s.closedByPeer() // checked, because the event may have been stale

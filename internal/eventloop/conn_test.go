@@ -32,7 +32,7 @@ func fillTo(t testing.TB, l *Loop, s *Conn, ready <-chan struct{}, n, limit int)
 		var err error
 		held := 0
 		on(t, l, func() { err = s.Fill(limit); held = len(s.Peeked()) })
-		if held >= n || err != nil && err != ErrAgain {
+		if held >= n || (err != nil && err != ErrAgain) {
 			return err
 		}
 		await(t, ready, "bytes")

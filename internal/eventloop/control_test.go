@@ -66,7 +66,7 @@ func FuzzParseControl(f *testing.F) {
 	f.Fuzz(func(t *testing.T, b []byte) {
 		whole := slices.Clone(b)
 		c := parseControl(b)
-		if c.segment < 0 || c.local.IsValid() && c.local.Is4In6() || c.overflow != 0 && !c.hasOverflow {
+		if c.segment < 0 || (c.local.IsValid() && c.local.Is4In6()) || (c.overflow != 0 && !c.hasOverflow) {
 			t.Errorf("parsed %+v", c)
 		}
 		if !slices.Equal(b, whole) {

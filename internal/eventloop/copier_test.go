@@ -246,7 +246,7 @@ func TestReceiveAndUnread(t *testing.T) {
 	expect := func(limit int, want string, hold int) {
 		t.Helper()
 		text, err := receive(limit)
-		if text != want || err != nil && err != ErrAgain && err != ErrPeekFull {
+		if text != want || (err != nil && err != ErrAgain && err != ErrPeekFull) {
 			t.Fatalf("%q, %v, want %q", text, err, want)
 		}
 		on(t, l, func() {

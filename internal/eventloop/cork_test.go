@@ -32,7 +32,7 @@ func TestCork(t *testing.T) {
 				if !s.HasRoom() {
 					t.Error("there is no room after Cork")
 				}
-				if err := tt.next(); err != nil || s.Buffered() != 0 || !s.writeClosed && !s.HasRoom() {
+				if err := tt.next(); err != nil || s.Buffered() != 0 || (!s.writeClosed && !s.HasRoom()) {
 					t.Errorf("%v, %d bytes are still here", err, s.Buffered())
 				}
 			})

@@ -51,7 +51,7 @@ func TestFDReclaimer(t *testing.T) {
 		var s Conn
 		outOfDescriptors(t, l, spare, func() {
 			err := s.Dial(l, to, connectedFunc(func(_ *Conn, err error) { connected <- err }))
-			if (spare > 0) != (err == nil) || err != nil && !errors.Is(err, unix.EMFILE) {
+			if (spare > 0) != (err == nil) || (err != nil && !errors.Is(err, unix.EMFILE)) {
 				t.Errorf("%d descriptors to spare: dial: %v", spare, err)
 			}
 		})
@@ -70,7 +70,7 @@ func TestFDReclaimer(t *testing.T) {
 		var d UDPConn
 		outOfDescriptors(t, l, spare, func() {
 			err := d.Dial(b, to, netip.AddrPort{}, answerAll, nil)
-			if (spare > 0) != (err == nil) || err != nil && !errors.Is(err, unix.EMFILE) {
+			if (spare > 0) != (err == nil) || (err != nil && !errors.Is(err, unix.EMFILE)) {
 				t.Errorf("%d descriptors to spare: dial of UDP: %v", spare, err)
 			}
 			d.Close()

@@ -121,7 +121,7 @@ func (d *UDPConn) Hold() {
 
 // Resume receives again after Hold. If that fails, the socket is closed.
 func (d *UDPConn) Resume() error {
-	if !d.open || !d.held || d.socket != nil && d.socket.copied {
+	if !d.open || !d.held || (d.socket != nil && d.socket.copied) {
 		return nil
 	}
 	d.held = false

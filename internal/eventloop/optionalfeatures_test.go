@@ -21,7 +21,7 @@ func TestOptionsThatAKernelLacks(t *testing.T) {
 				}
 				return nil
 			})
-			needed := lacks.option == unix.SO_REUSEPORT && lacks.level == unix.SOL_SOCKET || lacks.level == unix.SOL_IP || lacks.level == unix.SOL_IPV6
+			needed := (lacks.option == unix.SO_REUSEPORT && lacks.level == unix.SOL_SOCKET) || lacks.level == unix.SOL_IP || lacks.level == unix.SOL_IPV6
 			switch {
 			case needed && !errors.Is(err, unix.ENOPROTOOPT):
 				t.Errorf("%s without %d/%d: %v", ip, lacks.level, lacks.option, err)

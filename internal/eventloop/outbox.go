@@ -102,7 +102,7 @@ func (b *Batcher) enqueue(d *UDPConn, p []byte, to netip.AddrPort, from netip.Ad
 		o.queue[d.tail].size += int32(len(p))
 		o.queue[d.tail].count++
 		return
-	case len(o.queue) == outboxSize || !lent && len(o.copies)+len(p) > copyBufferSize:
+	case len(o.queue) == outboxSize || (!lent && len(o.copies)+len(p) > copyBufferSize):
 		b.send()
 		fallthrough
 	default:
@@ -231,7 +231,7 @@ func (b *Batcher) canJoin(d *UDPConn, head, e *outgoing, count, total int32) boo
 	if d.noGSO || total != head.segment*count || count+e.count > maxGSOSegments || total+e.size > maxGSOBytes {
 		return false
 	}
-	alike := e.segment == head.segment || e.count == 1 && e.segment < head.segment
+	alike := e.segment == head.segment || (e.count == 1 && e.segment < head.segment)
 	return alike && e.size > 0 && e.to == head.to && e.from == head.from
 }
 

@@ -33,12 +33,12 @@ func (s *Conn) Postponed() bool { return s.open && s.loop.postponed.events[s.fd]
 
 // InputPending reports whether input is postponed, or waits for a busy loop. It can make a system call.
 func (s *Conn) InputPending() bool {
-	return s.Postponed() || s.open && s.transport == nil && !s.readable && s.UnreadBytes() > len(s.in)
+	return s.Postponed() || (s.open && s.transport == nil && !s.readable && s.UnreadBytes() > len(s.in))
 }
 
 // hold postpones an event if its input would be buffered, and reports whether it has.
 func (p *postponedEvents) hold(s *Conn, events uint32) bool {
-	if events&^unix.EPOLLOUT != unix.EPOLLIN || events&unix.EPOLLOUT != 0 && len(s.out) > 0 {
+	if events&^unix.EPOLLOUT != unix.EPOLLIN || (events&unix.EPOLLOUT != 0 && len(s.out) > 0) {
 		return false // the event may free memory
 	}
 	if h, ok := s.handler.(BufferingHandler); !ok || !h.BuffersInput() {

@@ -85,7 +85,7 @@ func (t *timers) tick() int64 { return int64(time.Since(t.epoch)) >> tickShift }
 // wake-up that finds nothing is cheaper than a system call per disarmed timer.
 func (t *timers) schedule() {
 	due, ok := t.wheel.due()
-	if !ok || t.wakeAt != 0 && t.wakeAt <= due {
+	if !ok || (t.wakeAt != 0 && t.wakeAt <= due) {
 		return
 	}
 	t.wakeAt = due

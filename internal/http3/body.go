@@ -52,7 +52,7 @@ func (b *body) begin(h *requestHead, setDeadline func(time.Time) error) (present
 // advance moves to the next content or to the trailers. It returns io.EOF if the request ends instead.
 func (b *body) advance() (err error) {
 	r := &b.frames
-	for err == nil && (r.kind == frameData && r.left == 0 || !isKnownFrame(r.kind)) {
+	for err == nil && ((r.kind == frameData && r.left == 0) || !isKnownFrame(r.kind)) {
 		err = r.next()
 	}
 	switch {

@@ -133,7 +133,7 @@ func maxHeaderBytes(limit int) int {
 
 // shorter returns the shorter of two durations, of which 0 means none.
 func shorter(a, b time.Duration) time.Duration {
-	if a == 0 || b > 0 && b < a {
+	if a == 0 || (b > 0 && b < a) {
 		return b
 	}
 	return a

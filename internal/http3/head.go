@@ -157,7 +157,7 @@ func (h *requestHead) check() error {
 		return head.ErrTarget
 	case h.method == http.MethodConnect && !h.connects():
 		h.path = h.authority // the parser refuses the request, which is then logged
-	case h.scheme == "" || !strings.HasPrefix(h.path, "/") && h.path != "*":
+	case h.scheme == "" || (!strings.HasPrefix(h.path, "/") && h.path != "*"):
 		return errMalformed
 	case h.connects() && (h.method != http.MethodConnect || h.length > 0):
 		return errMalformed

@@ -214,7 +214,7 @@ func (l *listener) Renew(changed func(serverName string) bool) {
 		if name == "" {
 			name = was.called.Addr().WithZone("").String()
 		}
-		if ok && now.Config != was.security.Config || changed(name) {
+		if (ok && now.Config != was.security.Config) || changed(name) {
 			outdated = append(outdated, c)
 		}
 	})

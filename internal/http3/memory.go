@@ -51,7 +51,7 @@ type account struct {
 // queue as with TCP, so they are refused earlier if the listener's other connections take much of the room.
 func (a *account) open(b *memory.Budget, others int64) bool {
 	_, room := b.Usage()
-	if level := b.Level(); level >= memory.Refuse || level >= memory.DropStalled && others*connMemory > room/16 {
+	if level := b.Level(); level >= memory.Refuse || (level >= memory.DropStalled && others*connMemory > room/16) {
 		b.Count(memory.Refused)
 		return false
 	}

@@ -62,7 +62,7 @@ func TestClusterInFlightBound(t *testing.T) {
 					recent++
 				}
 			}
-			if len(open) > amount && recent == 0 || len(open) > nodes*amount {
+			if (len(open) > amount && recent == 0) || len(open) > nodes*amount {
 				t.Fatalf("seed %d: %d open at %d nodes, the limit is %d, and %d are recent", seed, len(open), nodes, amount, recent)
 			}
 		}

@@ -131,7 +131,7 @@ func (b *Budget) AllowRefusing(allowed bool) {
 
 // Congested reports whether new connections should wait in the kernel's queue until stalled ones have been dropped.
 func (b *Budget) Congested() bool {
-	return b.congested.Load() || b.Level() >= DropStalled && b.waitsAt(CongestedPercent)
+	return b.congested.Load() || (b.Level() >= DropStalled && b.waitsAt(CongestedPercent))
 }
 
 // PostponesInput reports whether input of open connections should wait too, if it would be buffered.

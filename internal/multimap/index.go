@@ -48,7 +48,7 @@ func compare[V comparable](x Index[V], list []V, keysOf func(V) []string) (remov
 		switch {
 		case len(old) > 0 && len(list) > 0 && old[0] == list[0]:
 			old, list = old[1:], list[1:]
-		case len(old) == 0 || len(list) > 0 && isNew(list[0]):
+		case len(old) == 0 || (len(list) > 0 && isNew(list[0])):
 			for _, key := range keysOf(list[0]) {
 				added[key] = append(added[key], list[0])
 			}

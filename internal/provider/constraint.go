@@ -87,7 +87,7 @@ func (f functions) compile(e ast.Expr) (func(map[string]string) bool, error) {
 
 func (f functions) call(e *ast.CallExpr) (func(map[string]string) bool, error) {
 	name, _ := e.Fun.(*ast.Ident)
-	if name == nil || name.Name != f.equal && name.Name != f.regex {
+	if name == nil || (name.Name != f.equal && name.Name != f.regex) {
 		return nil, fmt.Errorf("only the functions %s and %s are known", f.equal, f.regex)
 	}
 	var args []string

@@ -54,7 +54,7 @@ func define(o *Object, options Options) ([]*definition, []Refusal) {
 	d.adoptMisplaced()
 	tcp := d.streams("tcp")
 	udp := d.streams("udp")
-	if http := labels.get("http"); http != nil || !tcp && !udp {
+	if http := labels.get("http"); http != nil || (!tcp && !udp) {
 		d.http(http)
 	}
 	d.limitLabels()
@@ -88,7 +88,7 @@ func (d *definer) limitLabels() {
 	d.defined = slices.DeleteFunc(d.defined, func(def *definition) bool {
 		router := dynamic.AsTree(def.value)
 		service, _ := router.GetFold("service").(string)
-		return objectid.Parse(def.path).Kind != "routers" || !hasRestrictingKey(router) && !restricted[service]
+		return objectid.Parse(def.path).Kind != "routers" || (!hasRestrictingKey(router) && !restricted[service])
 	})
 	for _, def := range d.defined {
 		dynamic.AsTree(def.value)["too many labels"] = "" // package config rejects this key, and blocks the router
@@ -291,7 +291,7 @@ func (d *definer) address(protocol, label string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if host := port.Host; port.Public || d.HostPorts && host.IsValid() && !host.Addr().IsUnspecified() {
+	if host := port.Host; port.Public || (d.HostPorts && host.IsValid() && !host.Addr().IsUnspecified()) {
 		return host.String(), nil
 	}
 	networks := d.object.Networks
@@ -325,8 +325,8 @@ func (o *Object) port(udp bool, label string) (found Port, err error) {
 		found.Number = addr.Port()
 	}
 	for _, p := range o.Ports {
-		if p.UDP == udp && (label == "" && !p.Shared && (found.Number == 0 || p.Number < found.Number) ||
-			label != "" && p.Number == found.Number) {
+		if p.UDP == udp && ((label == "" && !p.Shared && (found.Number == 0 || p.Number < found.Number)) ||
+			(label != "" && p.Number == found.Number)) {
 			found = p
 		}
 	}

@@ -128,7 +128,7 @@ func (f *follower) awaitChange(ctx context.Context, changed <-chan error, earlie
 
 // keepLost adds the objects that the system seems to have lost. If there are any, it also returns an error.
 func (f *follower) keepLost(list []Object) ([]Object, error) {
-	few := 2*len(list) < len(f.known) && (f.reconnected || len(list) == 0 && len(f.known) >= minLost)
+	few := 2*len(list) < len(f.known) && (f.reconnected || (len(list) == 0 && len(f.known) >= minLost))
 	var missing []Object
 	if f.Forgetful && (few || !f.lostSince.IsZero()) {
 		missing = f.missing(list)

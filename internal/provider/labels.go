@@ -73,7 +73,7 @@ func (t *tree) set(name, value string, override bool) error {
 				return fmt.Errorf("%q is not an index such as [0]", part)
 			}
 		}
-		if part == "" || !isIndex && strings.Contains(part, "]") {
+		if part == "" || (!isIndex && strings.Contains(part, "]")) {
 			return fmt.Errorf("%q is not the name of a label", name)
 		}
 	}

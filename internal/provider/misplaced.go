@@ -70,7 +70,7 @@ func ownLabel(label string) (rest string, misspelled, ok bool) {
 	}
 	prefix = strings.Trim(prefix, " \t\"'")
 	return rest, true, prefix == "traefik" ||
-		!strings.Contains(prefix, "traefik") && spelling.IsMisspelling(prefix, "traefik")
+		(!strings.Contains(prefix, "traefik") && spelling.IsMisspelling(prefix, "traefik"))
 }
 
 // adoptMisplaced handles labels that are outside the known sections or have an invalid router name. As in Traefik, they

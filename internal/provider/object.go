@@ -121,7 +121,7 @@ func (options Options) Uses(o *Object) bool {
 
 func (options Options) uses(o *Object, labels *tree) bool {
 	enable := labels.text("enable")
-	if on, _ := isTrue(enable); enable == "" && options.HiddenByDefault || enable != "" && !on {
+	if on, _ := isTrue(enable); (enable == "" && options.HiddenByDefault) || (enable != "" && !on) {
 		return false
 	}
 	return options.Constraint == nil || options.Constraint.matches(o.Labels)

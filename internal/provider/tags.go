@@ -49,7 +49,7 @@ func (t *Tags) Object(service string, tags []string) (o Object, ok bool) {
 // Flag returns the value of one of the provider's own tags, such as traefik.nomad.canary.
 func (t *Tags) Flag(o *Object, name string, otherwise bool) bool {
 	on, err := isTrue(labelValue(o.Labels, t.Provider+"."+name))
-	return on || err != nil && otherwise
+	return on || (err != nil && otherwise)
 }
 
 // labels converts tags to labels. It ignores the tags of other programs.

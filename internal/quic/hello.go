@@ -54,7 +54,7 @@ func (h *Hello) Add(datagram []byte, plain *[]byte) (sni.Hello, error) {
 	for rest := datagram; len(rest) > 0; {
 		head, ok := parseLong(rest)
 		kind := head.kindOf(rest[0])
-		if !ok || kind != initial && kind != zeroRTT {
+		if !ok || (kind != initial && kind != zeroRTT) {
 			break // padding, or a later part of the handshake
 		}
 		if kind == initial {

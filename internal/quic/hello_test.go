@@ -275,7 +275,7 @@ func FuzzFrames(f *testing.F) {
 				return
 			}
 			for i, p := range h.pieces {
-				if p.start >= p.end || p.end > MaxHello || i > 0 && p.start <= h.pieces[i-1].end {
+				if p.start >= p.end || p.end > MaxHello || (i > 0 && p.start <= h.pieces[i-1].end) {
 					t.Fatalf("pieces %v", h.pieces)
 				}
 			}

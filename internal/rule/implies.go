@@ -31,7 +31,7 @@ func Implies(a, b Expr) bool {
 // matchesAll reports whether m is one of the usual catch-all matchers.
 func (m Match) matchesAll() bool {
 	if p, ok := m.HostPattern(); ok {
-		return p.Kind == Any || p.Kind == Regexp && slices.Contains([]string{".+", ".*"}, strings.Trim(p.Name, "^$"))
+		return p.Kind == Any || (p.Kind == Regexp && slices.Contains([]string{".+", ".*"}, strings.Trim(p.Name, "^$")))
 	}
 	return m.Name == "PathPrefix" && m.Args[0] == "/"
 }

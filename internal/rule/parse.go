@@ -295,7 +295,7 @@ func (p *parser) unexpected(want string) *Error {
 }
 
 func isNameByte(c byte) bool {
-	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '_'
+	return ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') || ('0' <= c && c <= '9') || c == '_'
 }
 
 // operatorHint finds operators that are spelled as words, as in other rule languages.

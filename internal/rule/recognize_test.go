@@ -58,7 +58,7 @@ func TestRecognize(t *testing.T) {
 		if got := textOf(r.Certain); got != quoted(tt.certain) {
 			t.Errorf("%s: Certain is %q, want %q", tt.text, got, tt.certain)
 		}
-		if r.Incomplete != (tt.possible != "") || r.Incomplete && textOf(r.Possible) != quoted(strings.TrimPrefix(tt.possible, "*")) {
+		if r.Incomplete != (tt.possible != "") || (r.Incomplete && textOf(r.Possible) != quoted(strings.TrimPrefix(tt.possible, "*"))) {
 			t.Errorf("%s: Incomplete is %t and Possible %q, want %q", tt.text, r.Incomplete, textOf(r.Possible), tt.possible)
 		}
 	}

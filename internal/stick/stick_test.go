@@ -46,7 +46,7 @@ func TestSize(t *testing.T) {
 		for range size {
 			table.Swap(r.Uint64(), 0, 1)
 		}
-		if got := s.Sweep()[0]; got.Entries > spare*size || round == 0 && got.Evictions > size/10_000 {
+		if got := s.Sweep()[0]; got.Entries > spare*size || (round == 0 && got.Evictions > size/10_000) {
 			t.Errorf("round %d: %+v", round, got)
 		}
 		s.SetTime(start.Add(time.Duration(round+1) * 5 * time.Minute))
@@ -146,7 +146,7 @@ func TestNodesConverge(t *testing.T) {
 		c.run(1, always)
 		for _, name := range nodeNames {
 			for key := range 4 {
-				if got := c.table(name).Lookup(keyOf(key)); got != c.table("a").Lookup(keyOf(key)) || key == 0 && got != 1 {
+				if got := c.table(name).Lookup(keyOf(key)); got != c.table("a").Lookup(keyOf(key)) || (key == 0 && got != 1) {
 					t.Fatalf("node %s has server %d for key %d", name, got, key)
 				}
 			}

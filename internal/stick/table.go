@@ -149,7 +149,7 @@ func (t *Table) use(b *bucket, slot int) {
 // Swap implements upstream.StickTable.
 func (t *Table) Swap(key, old, server uint64) bool {
 	b, i, entry, found := t.find(key)
-	if found && entry&serverMask != old || !t.replace(b, i, entry, key&^serverMask|server) {
+	if (found && entry&serverMask != old) || !t.replace(b, i, entry, key&^serverMask|server) {
 		return false
 	}
 	version := t.clock.seconds.Load()
@@ -180,7 +180,7 @@ func (t *Table) merge(e Entry) {
 		if !found && entry != 0 && age < e.Age {
 			return // the bucket is full of more recent entries
 		}
-		if !found || ahead > 0 || ahead == 0 && e.Value > entry {
+		if !found || ahead > 0 || (ahead == 0 && e.Value > entry) {
 			if !t.replace(b, i, entry, e.Value) {
 				continue
 			}

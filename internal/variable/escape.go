@@ -66,7 +66,7 @@ func appendHex(dst []byte, prefix string, c byte) []byte {
 // valid escapes.
 func appendEscaped(dst, text []byte, keep string) []byte {
 	for i, c := range text {
-		if isUnreserved(c) || strings.IndexByte(keep, c) >= 0 && (c != '%' || isEscape(text[i:])) {
+		if isUnreserved(c) || (strings.IndexByte(keep, c) >= 0 && (c != '%' || isEscape(text[i:]))) {
 			dst = append(dst, c)
 		} else {
 			dst = appendHex(dst, "%", c)
@@ -76,7 +76,7 @@ func appendEscaped(dst, text []byte, keep string) []byte {
 }
 
 func isUnreserved(c byte) bool {
-	return 'a' <= c|0x20 && c|0x20 <= 'z' || '0' <= c && c <= '9' || c == '-' || c == '.' || c == '_' || c == '~'
+	return ('a' <= c|0x20 && c|0x20 <= 'z') || ('0' <= c && c <= '9') || c == '-' || c == '.' || c == '_' || c == '~'
 }
 
 func isEscape(b []byte) bool {

@@ -59,7 +59,7 @@ func (u *urlBuilder) atRoot() bool { return string(u.out[u.start:]) == "/" }
 func (u *urlBuilder) addLiteral(text []byte, first bool) {
 	for i := 0; i < len(text); i++ {
 		switch c := text[i]; {
-		case u.section == inScheme && bytes.HasPrefix(text[i:], []byte("//")) && (first && i == 0 || u.endsWith(":")):
+		case u.section == inScheme && bytes.HasPrefix(text[i:], []byte("//")) && ((first && i == 0) || u.endsWith(":")):
 			u.out, u.section = append(u.out, '/'), inAuthority
 			i++
 		case c == ':' && u.section == inScheme:

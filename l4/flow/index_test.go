@@ -21,7 +21,7 @@ func TestIndexAgainstMap(t *testing.T) {
 				m[n] = &Flow{Key: keyOf(n), hash: hash(n)}
 				x.add(m[n])
 			}
-			if x.used != len(m) || len(x.slots) > minSlots && 8*x.used < len(x.slots) || 4*x.used > 3*len(x.slots) {
+			if x.used != len(m) || (len(x.slots) > minSlots && 8*x.used < len(x.slots)) || 4*x.used > 3*len(x.slots) {
 				r.Fatalf("%d of %d slots are used, want %d", x.used, len(x.slots), len(m))
 			}
 		}

@@ -135,7 +135,7 @@ func (s *SharedForwarder) FromClient(key Key, msg []byte, now time.Time, dst []A
 
 // treatAsQuery reports whether msg is handled as a DNS query.
 func (s *SharedForwarder) treatAsQuery(msg []byte) bool {
-	return s.options.Protocol == DNS || s.options.Protocol == Auto && isQuery(msg)
+	return s.options.Protocol == DNS || (s.options.Protocol == Auto && isQuery(msg))
 }
 
 // forwardOneWay forwards a datagram without response. It releases its slot and its admission immediately.

@@ -312,7 +312,7 @@ func TestQueriesProperty(t *testing.T) {
 			switch {
 			case rapid.IntRange(0, 2).Draw(r, "kind") > 0 || len(order) == 0:
 				id, added := q.add(query{question: uint64(n)})
-				if _, twice := waiting[id]; added != (len(waiting) < limit) || added && twice {
+				if _, twice := waiting[id]; added != (len(waiting) < limit) || (added && twice) {
 					r.Fatalf("add to %d of %d: %v, %d", len(waiting), limit, added, id)
 				}
 				if added {
@@ -333,7 +333,7 @@ func TestQueriesProperty(t *testing.T) {
 					r.Fatalf("%d is found after its end", id)
 				}
 			}
-			if q.len() != len(waiting) || len(order) > 0 && q.oldest().id != order[0] {
+			if q.len() != len(waiting) || (len(order) > 0 && q.oldest().id != order[0]) {
 				r.Fatalf("%d wait, want %d", q.len(), len(waiting))
 			}
 		}

@@ -132,8 +132,8 @@ func equalFold(b []byte, lower string) bool {
 	return true
 }
 
-func isMethodByte(c byte) bool { return 'A' <= c && c <= 'Z' || c == '-' || c == '_' }
+func isMethodByte(c byte) bool { return ('A' <= c && c <= 'Z') || c == '-' || c == '_' }
 
 func isHostByte(c byte) bool {
-	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '['
+	return ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') || ('0' <= c && c <= '9') || c == '['
 }

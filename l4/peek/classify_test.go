@@ -183,12 +183,12 @@ func FuzzClassify(f *testing.F) {
 		}
 		_, tlsErr := sni.Parse(b)
 		isTLS := tlsErr != sni.ErrNotTLS && tlsErr != sni.ErrSSLv2
-		if kind == TLS && !isTLS || err == nil && kind != TLS && tlsErr != sni.ErrShort && isTLS {
+		if (kind == TLS && !isTLS) || (err == nil && kind != TLS && tlsErr != sni.ErrShort && isTLS) {
 			t.Fatalf("Classify says %v, sni.Parse %v", kind, tlsErr)
 		}
 		_, _, postgresErr := Postgres(b)
 		isPostgres := slices.Contains([]Kind{PostgresSSL, PostgresGSS, PostgresCancel, PostgresStart}, kind)
-		if isPostgres && postgresErr != nil && postgresErr != ErrShort && postgresErr != errPostgresEnd || !isPostgres && postgresErr == nil {
+		if (isPostgres && postgresErr != nil && postgresErr != ErrShort && postgresErr != errPostgresEnd) || (!isPostgres && postgresErr == nil) {
 			t.Fatalf("Classify says %v, Postgres %v", kind, postgresErr)
 		}
 	})

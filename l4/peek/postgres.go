@@ -61,7 +61,7 @@ func postgresKind(b []byte) (Kind, error) {
 		return Unknown, ErrShort
 	}
 	size := int(binary.BigEndian.Uint32(b))
-	if size < minPostgres || size > maxPostgres || len(b) > 4 && !postgresCodeBegins(b[4:]) {
+	if size < minPostgres || size > maxPostgres || (len(b) > 4 && !postgresCodeBegins(b[4:])) {
 		return Unknown, ErrNotPostgres
 	}
 	if len(b) < 8 {

@@ -122,7 +122,7 @@ func parseProxyText(text string) (source, destination netip.AddrPort, ok bool) {
 
 // protocolFits reports whether an address belongs to the protocol in a line of version 1.
 func protocolFits(protocol string, a netip.Addr) bool {
-	return protocol == "TCP4" && a.Is4() || protocol == "TCP6" && a.Is6() && a.Zone() == ""
+	return (protocol == "TCP4" && a.Is4()) || (protocol == "TCP6" && a.Is6() && a.Zone() == "")
 }
 
 // parsePort parses a decimal number without leading zeros.

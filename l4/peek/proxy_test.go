@@ -388,7 +388,7 @@ func FuzzParseProxy(f *testing.F) {
 		if earlyErr == ErrShort {
 			return
 		}
-		if early != h || earlyN != n || (earlyErr == nil) != (err == nil) || earlyErr != nil && earlyErr.Error() != err.Error() {
+		if early != h || earlyN != n || (earlyErr == nil) != (err == nil) || (earlyErr != nil && earlyErr.Error() != err.Error()) {
 			t.Fatalf("after %d bytes %+v %d %v, after all %+v %d %v", cut, early, earlyN, earlyErr, h, n, err)
 		}
 	})

@@ -101,7 +101,7 @@ func (p StartTLS) Answer(b []byte) (response string, n int, begins bool, err err
 		}
 	}
 	word, _, _ := strings.Cut(strings.ToUpper(line), " ")
-	if word == "QUIT" && p != IMAP || word == "LOGOUT" && p == IMAP {
+	if (word == "QUIT" && p != IMAP) || (word == "LOGOUT" && p == IMAP) {
 		err = ErrQuit
 	}
 	switch p {

@@ -65,7 +65,7 @@ func TestStartTLSAnswers(t *testing.T) {
 		{MySQL, "\x20\x00\x00\x00" + mysql[4:], "", false, ErrNotStartTLS},
 	} {
 		response, n, begins, err := tt.protocol.Answer([]byte(tt.said))
-		if !strings.HasPrefix(response, tt.response) || begins != tt.begins || !errors.Is(err, tt.err) || (err == nil || errors.Is(err, ErrQuit)) && n != len(tt.said) {
+		if !strings.HasPrefix(response, tt.response) || begins != tt.begins || !errors.Is(err, tt.err) || ((err == nil || errors.Is(err, ErrQuit)) && n != len(tt.said)) {
 			t.Errorf("%q: %q, %d bytes, begins %t, %v", tt.said, response, n, begins, err)
 		}
 	}
@@ -110,7 +110,7 @@ func TestStartTLSReplies(t *testing.T) {
 			t.Errorf("%q: %v", tt.reply, err)
 		}
 		for n := range tt.reply {
-			if err := check([]byte(tt.reply[:n])); err == nil || tt.ok && !errors.Is(err, ErrShort) {
+			if err := check([]byte(tt.reply[:n])); err == nil || (tt.ok && !errors.Is(err, ErrShort)) {
 				t.Errorf("%q: %v", tt.reply[:n], err)
 			}
 		}
@@ -126,7 +126,7 @@ func FuzzStartTLS(f *testing.F) {
 			t.Fatalf("domain %q", domain)
 		}
 		_, n, begins, err := p.Answer(b)
-		if n > len(b) || err == nil && n == 0 || begins && err != nil {
+		if n > len(b) || (err == nil && n == 0) || (begins && err != nil) {
 			t.Fatalf("%d bytes, begins %t, %v", n, begins, err)
 		}
 		for _, step := range p.Steps() {

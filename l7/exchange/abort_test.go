@@ -84,7 +84,7 @@ func TestClientLeaves(t *testing.T) {
 				way.Leave(c)
 				err := <-left
 				tunnel := s.name == "in a tunnel"
-				if cut := err != nil; cut == tunnel && !way.reset || way.reset && !cut {
+				if cut := err != nil; (cut == tunnel && !way.reset) || (way.reset && !cut) {
 					t.Errorf("the server's read ended with %v", err)
 				}
 				e := b.Entries(1)[0]

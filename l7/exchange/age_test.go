@@ -77,7 +77,7 @@ func TestAgesAreSpread(t *testing.T) {
 	backdate := func(i *downstreamconn.Info) {
 		n++
 		for i.Began = began; ; i.Began = i.Began.Add(1) {
-			if own := eventloop.SpreadAge(limit, i.Began); n%2 == 0 && own < limit/100*89 || n%2 == 1 && own > limit/100*91 {
+			if own := eventloop.SpreadAge(limit, i.Began); (n%2 == 0 && own < limit/100*89) || (n%2 == 1 && own > limit/100*91) {
 				return
 			}
 		}

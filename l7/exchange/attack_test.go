@@ -221,7 +221,7 @@ func TestHTTP2Floods(t *testing.T) {
 			found := false
 			weirtest.Eventually(t, Patience, func() bool {
 				for _, line := range b.Records(1) {
-					found = found || strings.Contains(line, `"Detail":"`+tt.word+`"`) && strings.Contains(line, `"Reason":"bad-request"`)
+					found = found || (strings.Contains(line, `"Detail":"`+tt.word+`"`) && strings.Contains(line, `"Reason":"bad-request"`))
 				}
 				return found
 			}, "the log says why")
@@ -624,7 +624,7 @@ func TestHTTP2Responses(t *testing.T) {
 			for _, f := range r.Trailers {
 				trailers = append(trailers, f.Name+"="+f.Value)
 			}
-			if r.Reset != nil || len(r.Interims) > 0 && fmt.Sprint(r.Interims) != tt.interims || tt.trailers != "" && fmt.Sprint(trailers) != tt.trailers {
+			if r.Reset != nil || (len(r.Interims) > 0 && fmt.Sprint(r.Interims) != tt.interims) || (tt.trailers != "" && fmt.Sprint(trailers) != tt.trailers) {
 				t.Errorf("%+v", r)
 			}
 			for _, f := range r.Fields {

@@ -169,7 +169,7 @@ func (a *attempt) upstreamClosed(err error) {
 	now := time.Now()
 	l := a.conn
 	unserved := l.Unserved() && x.Replayable(math.MaxInt64)
-	if !a.responded && !a.replayed && (unserved || a.reused && x.request.canResend()) {
+	if !a.responded && !a.replayed && (unserved || (a.reused && x.request.canResend())) {
 		multiplexed := l.H2Stream != nil
 		a.conn, a.replayed = nil, true
 		l.Close()
@@ -205,7 +205,7 @@ func resetDetail(err error) string {
 // backendRemoved moves the request to another backend if it can be resent, and ends it otherwise.
 func (a *attempt) backendRemoved(reason accesslog.Reason) {
 	x := a.x
-	if x.phase == connecting || x.phase == waiting && !a.responded && x.request.canResend() {
+	if x.phase == connecting || (x.phase == waiting && !a.responded && x.request.canResend()) {
 		a.tryNextBackend(reason, time.Now())
 		return
 	}

@@ -75,8 +75,8 @@ func Reroute(x *Exchange) Action {
 	n, in, t := len(shared), x.request.routeInput(), x.client.TLS
 	found, ok := x.set.Table.Match(in)
 	if !ok || n == 0 || len(found.Value.Middlewares) < n || !slices.Equal(found.Value.Middlewares[:n], shared) ||
-		c.calls != nil && c.calls.index >= n ||
-		t != nil && !x.set.secures(in.Hostname(), found.Value, t.Config, t.Options) {
+		(c.calls != nil && c.calls.index >= n) ||
+		(t != nil && !x.set.secures(in.Hostname(), found.Value, t.Config, t.Options)) {
 		x.SetCause(errRerouteTarget)
 		x.Reject(404, accesslog.NoRoute)
 		return Answered

@@ -31,7 +31,7 @@ func tighter(a, b bufferLimits) bufferLimits {
 
 // tighterOf returns the lower of two limits, where zero means no limit.
 func tighterOf(a, b int64) int64 {
-	if a == 0 || b > 0 && b < a {
+	if a == 0 || (b > 0 && b < a) {
 		return b
 	}
 	return a

@@ -17,7 +17,7 @@ func FuzzBegun(f *testing.F) {
 				t.Fatal(err)
 			}
 			res.SetFraming(framing)
-			if got, _ := begun(&res, rest); len(got) > sniffBytes || framing.Kind == head.Length && len(got) > 3 || framing.Kind == head.UntilClose && len(got) != min(len(rest), sniffBytes) {
+			if got, _ := begun(&res, rest); len(got) > sniffBytes || (framing.Kind == head.Length && len(got) > 3) || (framing.Kind == head.UntilClose && len(got) != min(len(rest), sniffBytes)) {
 				t.Errorf("%d bytes of %q", len(got), rest)
 			}
 		}

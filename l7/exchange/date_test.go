@@ -24,7 +24,7 @@ func TestDate(t *testing.T) {
 			_, got, _ := strings.Cut(text, "\r\nDate: ")
 			got, _, _ = strings.Cut(got, "\r\n")
 			at, err := http.ParseTime(got)
-			if strings.Count(text, "Date: ") != 1 || err != nil || tt.want != "" && got != tt.want || tt.want == "" && (at.Before(begin) || at.After(time.Now())) {
+			if strings.Count(text, "Date: ") != 1 || err != nil || (tt.want != "" && got != tt.want) || (tt.want == "" && (at.Before(begin) || at.After(time.Now()))) {
 				t.Errorf("%v: %q", err, text)
 			}
 		})

@@ -289,7 +289,7 @@ func (f *Entrypoint) outdated(config *tls.Config, name string, changed func(serv
 		return false
 	}
 	now, ok := set.Security.First([]byte(name))
-	return ok && now.Config != config || changed(name)
+	return (ok && now.Config != config) || changed(name)
 }
 
 // SessionStats are an entrypoint's counters of HTTP/2 connections.

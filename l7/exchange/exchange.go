@@ -215,7 +215,7 @@ func (x *Exchange) clientReady() {
 	case trailing:
 		x.finishUpload()
 	}
-	if (x.phase < trailing || x.phase == trailing && x.request.incomplete()) && x.client.Stream.PeerClosed() {
+	if (x.phase < trailing || (x.phase == trailing && x.request.incomplete())) && x.client.Stream.PeerClosed() {
 		x.abort(accesslog.Client, accesslog.ClientAbort)
 	}
 }

@@ -123,7 +123,7 @@ func untilIdle(t testing.TB, b *TestServer, c net.Conn) string {
 	weirtest.Eventually(t, Patience, func() bool {
 		yes := false
 		b.Server.each(func(w *worker) {
-			w.clients.Each(func(c *downstreamconn.Conn) { yes = yes || c.State() == downstreamconn.Idle && c.Count > 0 })
+			w.clients.Each(func(c *downstreamconn.Conn) { yes = yes || (c.State() == downstreamconn.Idle && c.Count > 0) })
 		})
 		return yes
 	}, "the connection is between requests")

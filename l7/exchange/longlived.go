@@ -103,8 +103,8 @@ func (s *Server) CloseIdle(backends map[*upstream.Backend]bool) {
 
 // isLasting reports whether the exchange can go on for as long as client and server like.
 func (x *Exchange) isLasting() bool {
-	sending := x.phase == answering || x.phase == wrapped && x.response.status != 0
-	return x.phase == switched || sending && (x.rpc.active || x.response.eventStream)
+	sending := x.phase == answering || (x.phase == wrapped && x.response.status != 0)
+	return x.phase == switched || (sending && (x.rpc.active || x.response.eventStream))
 }
 
 // endLasting ends the exchange, and reports whether it did, or had no need to. A WebSocket gets the status 1001 between

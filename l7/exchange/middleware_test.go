@@ -205,7 +205,7 @@ func TestContentType(t *testing.T) {
 				}
 				_, got, _ := strings.Cut(top+"\r\n", "\r\nContent-Type:")
 				got, _, there := strings.Cut(got, "\r\n")
-				if tt.want == "-" && (!there || strings.TrimSpace(got) != "") || tt.want != "-" && strings.TrimSpace(got) != tt.want {
+				if (tt.want == "-" && (!there || strings.TrimSpace(got) != "")) || (tt.want != "-" && strings.TrimSpace(got) != tt.want) {
 					t.Errorf("type %q, want %q in %s", got, tt.want, top)
 				}
 			})

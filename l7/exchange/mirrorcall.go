@@ -140,7 +140,7 @@ func (m *mirrorCall) BackendReady() {
 			return
 		}
 		b, err := l.Stream.Receive(maxResponse)
-		if len(b) > 0 || l.H2Stream != nil && l.H2Stream.Answered {
+		if len(b) > 0 || (l.H2Stream != nil && l.H2Stream.Answered) {
 			budget -= len(b)
 			n, bad := m.dropPiece(b)
 			l.Stream.Unread(b[n:])

@@ -26,7 +26,7 @@ func (x *Exchange) Attempts() int {
 // Unserved reports whether no server has processed the request: none was reached, or it declined the gRPC call. status
 // is the argument of the Outcome hook.
 func (x *Exchange) Unserved(status int) bool {
-	return x.response.upstreamStatus == 0 && (status == 502 || status == 504) || x.rpc.declined(&x.response)
+	return (x.response.upstreamStatus == 0 && (status == 502 || status == 504)) || x.rpc.declined(&x.response)
 }
 
 // MayHaveActed reports whether a server may have processed the request.

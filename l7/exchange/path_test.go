@@ -64,8 +64,8 @@ func TestKeptPaths(t *testing.T) {
 		before := len(o.Received())
 		text := b.Exchange("GET " + tt.sent + " HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n")
 		got := o.Received()[before:]
-		if tt.got == "" && (len(got) > 0 || !strings.HasPrefix(text, "HTTP/1.1 400 ")) ||
-			tt.got != "" && (len(got) != 1 || !strings.HasPrefix(got[0], "GET "+tt.got+" ")) {
+		if (tt.got == "" && (len(got) > 0 || !strings.HasPrefix(text, "HTTP/1.1 400 "))) ||
+			(tt.got != "" && (len(got) != 1 || !strings.HasPrefix(got[0], "GET "+tt.got+" "))) {
 			t.Errorf("%s: the server got %q, the client %q", tt.sent, got, text)
 		}
 	}

@@ -90,7 +90,7 @@ var errLeavesBase error = head.NewError(400, "bad-path", "path leads out of the 
 // head.ErrFull and errLeavesBase.
 func (w *worker) rebase(h *head.Head, before int, base string) (int, error) {
 	target := h.Target()[before:]
-	if base == "" && before == 0 || target[0] != '/' {
+	if (base == "" && before == 0) || target[0] != '/' {
 		return before, nil
 	}
 	if path, _, _ := bytes.Cut(target, []byte("?")); base != "" && route.LeavesRoot(path) {
@@ -139,7 +139,7 @@ func (r *request) appendBody(out []byte) ([]byte, error) {
 var errBodyTooLarge error = head.NewError(413, "long-body", "body is longer than the entrypoint allows")
 
 func (r *request) tooLarge() bool {
-	return r.maxBytes > 0 && r.bytes > r.maxBytes || r.maxBody > 0 && r.body.Content() > r.maxBody
+	return (r.maxBytes > 0 && r.bytes > r.maxBytes) || (r.maxBody > 0 && r.body.Content() > r.maxBody)
 }
 
 // copyTo forwards the body. It returns nil at the end of the body, and eventloop.ErrAgain if it has to wait.
@@ -251,7 +251,7 @@ func (r *request) heldBytes() int {
 // needsDedicatedConn reports whether the request needs a dedicated HTTP/1.1 connection, because it is an upgrade or
 // authenticates the connection.
 func (r *request) needsDedicatedConn(t *Transport) bool {
-	return r.head.Upgrade() != nil || upstreamconn.LogsInConnection(&r.head) && t.HTTP2 != upstreamconn.OnlyHTTP2
+	return r.head.Upgrade() != nil || (upstreamconn.LogsInConnection(&r.head) && t.HTTP2 != upstreamconn.OnlyHTTP2)
 }
 
 // mayBeLongLived reports whether the client asks for an upgrade or an event stream.

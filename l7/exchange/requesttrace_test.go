@@ -71,7 +71,7 @@ func TestTraceContext(t *testing.T) {
 			if err := json.Unmarshal([]byte(b.Records(i + 1)[i]), &line); err != nil {
 				t.Fatal(err)
 			}
-			if line.Trace != s.Trace || tt.rate < 0 && line.Span != "" || tt.rate >= 0 && (len(line.Span) != 16 || line.Span == ClientSpan) {
+			if line.Trace != s.Trace || (tt.rate < 0 && line.Span != "") || (tt.rate >= 0 && (len(line.Span) != 16 || line.Span == ClientSpan)) {
 				t.Errorf("the log names trace %q and span %q, the server sees %v", line.Trace, line.Span, s)
 			}
 			recorded := tt.rate >= 0 && (tt.want.Flags == "01" || tt.want.Flags == "03")

@@ -65,7 +65,7 @@ func (r *response) setLength() {
 // frame sets the framing and the hop-by-hop headers for the client.
 func (r *response) frame(req *request) {
 	// The client connection cannot be reused if the request body will not be read completely.
-	r.client.CloseAfter = r.client.CloseAfter || req.awaitsContinue || !req.body.Done() && !r.head.KeepAlive
+	r.client.CloseAfter = r.client.CloseAfter || req.awaitsContinue || (!req.body.Done() && !r.head.KeepAlive)
 	noChunks := req.head.Version() == head.HTTP10 || r.client.HTTP2()
 	if r.filters.n > 0 {
 		r.frameFiltered(noChunks)

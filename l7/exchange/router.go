@@ -84,7 +84,7 @@ func (r *request) normalize(set *settings) (sent sentPath, err error) {
 // restorePath replaces the normalized path, which has matched router, with the path that the client sent, and reports
 // whether it did. Servers read such a path in different ways, so every reading must lead to an equivalent router.
 func (r *request) restorePath(sent []byte, table *Table, router *Router, in *route.Request) bool {
-	if router.Below != nil || len(router.Middlewares) > 0 && !router.IgnoresPath {
+	if router.Below != nil || (len(router.Middlewares) > 0 && !router.IgnoresPath) {
 		return false
 	}
 	if !route.EveryReading(sent, func(path []byte) bool {

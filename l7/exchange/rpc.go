@@ -102,7 +102,7 @@ func grpcTimeout(v []byte) (time.Duration, bool) {
 // pastDeadline reports whether the deadline has passed, or is so close that the server may have acted on it.
 func (g *grpcCall) pastDeadline() bool {
 	const little = 50 * time.Millisecond
-	return g.expired || !g.until.IsZero() && time.Until(g.until) < little
+	return g.expired || (!g.until.IsZero() && time.Until(g.until) < little)
 }
 
 // grpcOf maps an HTTP status to a gRPC one (doc/http-grpc-status-mapping.md).
@@ -165,7 +165,7 @@ func (g *grpcCall) makeError(res *response, status int, reason accesslog.Reason)
 // endWithTrailers ends a call whose response has begun by sending error trailers, and reports whether it could.
 func (x *Exchange) endWithTrailers(by accesslog.Side, reason accesslog.Reason) bool {
 	c := x.client
-	if !x.rpc.active || x.rpc.grpcWeb || x.phase != answering && x.phase != wrapped || !x.response.unchunked ||
+	if !x.rpc.active || x.rpc.grpcWeb || (x.phase != answering && x.phase != wrapped) || !x.response.unchunked ||
 		!c.HTTP2() || c.Stream == nil || c.Stream.Failed() != nil {
 		return false
 	}

@@ -90,7 +90,7 @@ func TestCallsThatFail(t *testing.T) {
 			if tt.inHead {
 				fields = a.Fields
 			}
-			if got := FieldOf(fields, "grpc-status"); got != tt.want || a.Status != "200" || tt.inHead != (a.Body.Len() == 0) || a.Reset != nil && *a.Reset != xhttp2.ErrCodeNo {
+			if got := FieldOf(fields, "grpc-status"); got != tt.want || a.Status != "200" || tt.inHead != (a.Body.Len() == 0) || (a.Reset != nil && *a.Reset != xhttp2.ErrCodeNo) {
 				t.Errorf("%s: %+v, want grpc-status %s", got, a, tt.want)
 			}
 			if n := b.Pool.ConnResults(b.Pool.Backends()[0]).Failures; n != tt.failed {
@@ -118,7 +118,7 @@ func TestCallsThatFail(t *testing.T) {
 			}
 			for _, s := range own {
 				a := s.Attributes
-				if s.Kind == otlp.Span_SPAN_KIND_SERVER && name != "none" && a["rpc.grpc.status_code"] != tt.want || a["rpc.system"] != "grpc" || (a["error.type"] != "") != bad || (s.Status != nil) != bad {
+				if (s.Kind == otlp.Span_SPAN_KIND_SERVER && name != "none" && a["rpc.grpc.status_code"] != tt.want) || a["rpc.system"] != "grpc" || (a["error.type"] != "") != bad || (s.Status != nil) != bad {
 					t.Errorf("span: %v, %v", s.Kind, a)
 				}
 			}

@@ -483,7 +483,7 @@ func TestStatuses(t *testing.T) {
 		s.Add(r[0], r[1])
 	}
 	for code := -10; code < 1100; code++ {
-		want := code >= 500 && code <= 502 || code == 404 || code == 999
+		want := (code >= 500 && code <= 502) || code == 404 || code == 999
 		if s.Has(code) != want {
 			t.Errorf("Has(%d) = %v", code, !want)
 		}

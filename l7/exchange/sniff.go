@@ -22,7 +22,7 @@ func (x *Exchange) SniffContentType() { x.response.sniff = true }
 func (x *Exchange) Preview() []byte {
 	h := &x.response.head
 	// a Content-Encoding may be that of a filter, which runs later
-	if h.Has(head.ContentType) || x.response.filters.n == 0 && !untyped(h) {
+	if h.Has(head.ContentType) || (x.response.filters.n == 0 && !untyped(h)) {
 		return nil
 	}
 	return x.response.preview
@@ -36,7 +36,7 @@ func untyped(res *head.Head) bool {
 // needsMoreToSniff reports whether to wait for more content, so that the type does not depend on how the body is split.
 // rest is the data read with the head, and err the result of that read.
 func (r *response) needsMoreToSniff(rest []byte, err error) bool {
-	if !r.sniff || r.sniffDone || r.head.Status() < 200 || err != nil && err != eventloop.ErrAgain ||
+	if !r.sniff || r.sniffDone || r.head.Status() < 200 || (err != nil && err != eventloop.ErrAgain) ||
 		!untyped(&r.head) {
 		return false
 	}

@@ -151,7 +151,7 @@ func (h *HighestRandomWeight) next(key uint64, last int, score float64) (int, fl
 	best, least := -1, math.Inf(1)
 	for i, c := range h.children {
 		s := upstream.Score(key, h.ids[i], c.Weight)
-		if (s > score || s == score && i > last) && (s < least || best < 0) {
+		if (s > score || (s == score && i > last)) && (s < least || best < 0) {
 			best, least = i, s
 		}
 	}

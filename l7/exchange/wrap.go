@@ -73,7 +73,7 @@ func ChargeMemory(r *http.Request, n int) bool {
 		limit = memory.CongestedPercent
 	}
 	used, room := budget.Usage()
-	starved := budget.Level() == memory.Refuse || room > 0 && (used+int64(n))*100/room >= limit
+	starved := budget.Level() == memory.Refuse || (room > 0 && (used+int64(n))*100/room >= limit)
 	c.starved.Store(starved)
 	if !starved {
 		c.charge(n)

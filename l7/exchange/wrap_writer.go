@@ -33,7 +33,7 @@ type handlerWriter struct {
 func (w *handlerWriter) Header() http.Header { return w.header }
 
 func (w *handlerWriter) WriteHeader(status int) {
-	if w.status != 0 || status/100 == 1 && status != 101 {
+	if w.status != 0 || (status/100 == 1 && status != 101) {
 		return
 	}
 	w.status, w.final, w.length = status, w.header.Clone(), -1
@@ -137,7 +137,7 @@ func (w *handlerWriter) nextPiece() (bodyPiece, error) {
 func (w *handlerWriter) start(x *Exchange, p bodyPiece) error {
 	c := w.call
 	switched := c.incoming != nil && c.incoming.status == 101
-	own := c.incoming == nil || switched && w.status >= 300
+	own := c.incoming == nil || (switched && w.status >= 300)
 	if own {
 		w.takeOver(x, p)
 	}
@@ -195,7 +195,7 @@ func (w *handlerWriter) setHead(h *head.Head, p bodyPiece, switches bool) error 
 	if err := applyHeader(h, headerOf(h), w.final); err != nil || switches {
 		return err
 	}
-	if w.status < 200 || h.Status() != w.status && h.SetStatus(w.status, http.StatusText(w.status)) != nil {
+	if w.status < 200 || (h.Status() != w.status && h.SetStatus(w.status, http.StatusText(w.status)) != nil) {
 		return head.ErrStatus
 	}
 	switch {

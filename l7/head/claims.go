@@ -36,7 +36,7 @@ func byLength(names ...string) (lists [][]string) {
 // address, its connection or its original request. Only proxies may set such fields.
 func IsClaim(name []byte) bool {
 	k := Lookup(name)
-	return knownClaims.has(k) || k == Other && isOtherClaim(name)
+	return knownClaims.has(k) || (k == Other && isOtherClaim(name))
 }
 
 func isOtherClaim(name []byte) bool {
@@ -60,7 +60,7 @@ func isOtherClaim(name []byte) bool {
 func (h *Head) DiscardClaims() {
 	for i := range h.fields {
 		f := &h.fields[i]
-		if knownClaims.has(f.known) || f.known == Other && !f.deleted && isOtherClaim(h.nameOf(f)) {
+		if knownClaims.has(f.known) || (f.known == Other && !f.deleted && isOtherClaim(h.nameOf(f))) {
 			f.deleted = true
 		}
 	}

@@ -38,7 +38,7 @@ func makeClasses() (t [256]uint8) {
 		if digit || lower || upper || contains("-._~", b) {
 			t[c] |= classHost
 		}
-		if digit || 'a' <= toLower(b) && toLower(b) <= 'f' {
+		if digit || ('a' <= toLower(b) && toLower(b) <= 'f') {
 			t[c] |= classHex
 		}
 	}
@@ -125,7 +125,7 @@ func hasControl(b []byte) bool {
 
 func isValue[T ~string | ~[]byte](b T) bool {
 	for i := range len(b) {
-		if c := b[i]; c < ' ' && c != '\t' || c == 0x7f {
+		if c := b[i]; (c < ' ' && c != '\t') || c == 0x7f {
 			return false
 		}
 	}

@@ -421,7 +421,7 @@ func TestResetKeepsNoLargeMemory(t *testing.T) {
 
 func TestValues(t *testing.T) {
 	for c := range 256 {
-		good := c >= ' ' && c != 0x7f || c == '\t'
+		good := (c >= ' ' && c != 0x7f) || c == '\t'
 		for at := range 17 {
 			b := bytes.Repeat([]byte("\xe4"), 17)
 			b[at] = byte(c)
@@ -464,7 +464,7 @@ func TestParseLength(t *testing.T) {
 		{"", 0, false}, {"+1", 0, false}, {"-1", 0, false}, {"1_0", 0, false},
 		{"1Z", 0, false}, {"0x10", 0, false}, {"5,5", 0, false}, {" 5", 0, false}, {"5.0", 0, false}, {"5\xa0", 0, false},
 	} {
-		if n, ok := ParseLength([]byte(tt.in)); ok != tt.ok || ok && n != tt.want {
+		if n, ok := ParseLength([]byte(tt.in)); ok != tt.ok || (ok && n != tt.want) {
 			t.Errorf("ParseLength(%q) is %d, %v", tt.in, n, ok)
 		}
 	}

@@ -25,7 +25,7 @@ func (h *Head) CheckHost() error {
 	case h.repeated.has(Host):
 		return ErrHostRepeated
 	case h.present.has(Host):
-	case h.version == HTTP11 || h.version == HTTP2 && !h.hostFromTarget:
+	case h.version == HTTP11 || (h.version == HTTP2 && !h.hostFromTarget):
 		return ErrHostMissing
 	default:
 		return nil
@@ -83,7 +83,7 @@ func isHost[T ~string | ~[]byte](b T) bool {
 	}
 	i := 0
 	for dot := true; i < len(b) && b[i] != ':'; i++ {
-		if classes[b[i]]&classHost == 0 || b[i] == '.' && dot {
+		if classes[b[i]]&classHost == 0 || (b[i] == '.' && dot) {
 			return false
 		}
 		dot = b[i] == '.'

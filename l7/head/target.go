@@ -167,7 +167,7 @@ func (h *Head) originForm(s Span) (target, error) {
 	i := 0
 	for ; i < len(b) && b[i] != '?'; i++ {
 		switch c := b[i]; {
-		case classes[c]&classTarget == 0 || c == '\\' && !h.Backslashes:
+		case classes[c]&classTarget == 0 || (c == '\\' && !h.Backslashes):
 			return target{}, ErrTarget
 		case c == '%' && !isEscape(b[i:]):
 			return target{}, ErrTarget

@@ -18,7 +18,7 @@ type Body struct {
 // Begin starts a body with the given framing. Stream does not exist in HTTP/1 and counts as None.
 func (p *Body) Begin(f head.Framing) {
 	*p = Body{kind: f.Kind, left: f.Length}
-	if f.Kind == head.Stream || f.Kind == head.Length && f.Length <= 0 {
+	if f.Kind == head.Stream || (f.Kind == head.Length && f.Length <= 0) {
 		p.kind = head.None
 	}
 }

@@ -280,7 +280,7 @@ func (c *Chunked) endExtension(b byte) error {
 	return ErrChunkLine
 }
 
-func isText(b byte) bool { return b >= ' ' && b != 0x7f || b == '\t' }
+func isText(b byte) bool { return (b >= ' ' && b != 0x7f) || b == '\t' }
 
 // beginChunk is called at the end of a size line. Small chunks are allowed, but not large amounts of extensions with
 // little data.

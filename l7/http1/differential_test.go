@@ -53,7 +53,7 @@ func likeNetHTTP(t failer, in []byte) bool {
 		t.Fatalf("%s %s close %v there: %q", req.Method, req.RequestURI, req.Close, in)
 	}
 	path, err := url.PathUnescape(string(h.Path()))
-	if err != nil || escaped(req.URL.RawQuery) != query(&h) || path != req.URL.Path && req.URL.Path != "" {
+	if err != nil || escaped(req.URL.RawQuery) != query(&h) || (path != req.URL.Path && req.URL.Path != "") {
 		t.Fatalf("path %q, %v, query %q here, %q there: %q", h.Path(), err, query(&h), req.URL, in)
 	}
 	if req.Host != string(h.Host()) {
@@ -149,7 +149,7 @@ func sameFields(t failer, h *head.Head, theirs http.Header, trailer string, thei
 	if h.Status() > 0 {
 		apart = append(apart, "Connection")
 	}
-	if status := h.Status(); status == 204 || status >= 100 && status < 200 {
+	if status := h.Status(); status == 204 || (status >= 100 && status < 200) {
 		apart = append(apart, "Content-Length")
 	}
 	for _, name := range apart {
@@ -210,7 +210,7 @@ func likeNetHTTPResponse(t failer, method string, in []byte) bool {
 	if string(theirs) != body {
 		t.Fatalf("body is %q here and %q there: %q", body, theirs, in)
 	}
-	if resp.StatusCode != h.Status() || resp.Close && h.KeepAlive {
+	if resp.StatusCode != h.Status() || (resp.Close && h.KeepAlive) {
 		t.Fatalf("status %d, keep-alive %v here; %d, close %v there: %q", h.Status(), h.KeepAlive, resp.StatusCode, resp.Close, in)
 	}
 	if f := h.Framing(); f.Kind != head.None {

@@ -72,7 +72,7 @@ func CheckAnnounced(h *head.Head) error {
 // frame records the framing. If rewrite is set, or the coding is not spelled exactly chunked, it writes the field anew:
 // a server that handles letter case or spaces differently would see another body.
 func frame(h *head.Head, f head.Framing, rewrite bool) {
-	rewrite = rewrite || f.Kind == head.Chunked && string(h.Value(head.TransferEncoding)) != "chunked"
+	rewrite = rewrite || (f.Kind == head.Chunked && string(h.Value(head.TransferEncoding)) != "chunked")
 	if rewrite && f.Kind != head.None {
 		h.SetFraming(f)
 		return
@@ -104,7 +104,7 @@ func readOptions(h *head.Head) (o options, err error) {
 	n := 0
 	for value := range h.Values("Connection") {
 		for option := range head.List(value) {
-			if n++; n > head.MaxNominated || len(option) > 0 && !head.IsToken(option) {
+			if n++; n > head.MaxNominated || (len(option) > 0 && !head.IsToken(option)) {
 				return o, ErrOption
 			}
 			o.close = o.close || head.EqualFold(option, "close")

@@ -86,7 +86,7 @@ func FuzzChunked(f *testing.F) {
 		}
 		var body Body
 		body.Begin(head.Framing{Kind: head.Chunked})
-		if n, err := body.Scan([]byte(in)); n > len(in) || body.Done() != (o.Err == "") || err == nil && n < len(in) && !body.Done() {
+		if n, err := body.Scan([]byte(in)); n > len(in) || body.Done() != (o.Err == "") || (err == nil && n < len(in) && !body.Done()) {
 			t.Fatalf("%d of %d bytes, %v, done %v", n, len(in), err, body.Done())
 		}
 	})

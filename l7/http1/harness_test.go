@@ -126,7 +126,7 @@ func readBody(t testing.TB, o *outcome, f head.Framing, rest string, parts []str
 			if n == 0 && err == nil {
 				t.Fatal("Next makes no progress")
 			}
-			if (left > 0) != (piece == Data && n > 0) || int64(n) > left && left > 0 {
+			if (left > 0) != (piece == Data && n > 0) || (int64(n) > left && left > 0) {
 				t.Fatalf("Left says %d, Next %d bytes of %d", left, n, piece)
 			}
 			switch piece {

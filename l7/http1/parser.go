@@ -235,7 +235,7 @@ func (u Underscores) Judge(name []byte) (drop bool, err error) {
 	}
 	var buf [maxName]byte
 	d := withDashes(&buf, name)
-	return len(name) <= maxName && head.Lookup(d) != head.Other || head.IsClaim(d), nil
+	return (len(name) <= maxName && head.Lookup(d) != head.Other) || head.IsClaim(d), nil
 }
 
 // maxName is longer than all field names that weir compares.

@@ -90,7 +90,7 @@ func maySwitch(h *head.Head) bool {
 	}
 	for protocol := range head.List(h.Value(head.Upgrade)) {
 		name, version, versioned := bytes.Cut(protocol, []byte("/"))
-		if !head.IsToken(name) || versioned && !head.IsToken(version) {
+		if !head.IsToken(name) || (versioned && !head.IsToken(version)) {
 			return false
 		}
 		if head.EqualFold(name, "h2c") || head.EqualFold(name, "h2") || head.EqualFold(name, "HTTP") || head.EqualFold(name, "TLS") {

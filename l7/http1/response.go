@@ -8,7 +8,7 @@ func statusLine(line []byte, h *head.Head) error {
 	text := line[:len(line)-2]
 	const code = versionSize + 1
 	const reason = code + 3
-	if len(text) < reason || text[versionSize] != ' ' || len(text) > reason && text[reason] != ' ' {
+	if len(text) < reason || text[versionSize] != ' ' || (len(text) > reason && text[reason] != ' ') {
 		return ErrStatusLine
 	}
 	v, err := version(text[:versionSize])
@@ -58,7 +58,7 @@ func finishResponse(h *head.Head, method []byte, rewrite bool) error {
 	default:
 		frame(h, f, rewrite)
 	}
-	if (status == 101 && options.upgrade || status == 426) && h.Has(head.Upgrade) && !h.Repeated(head.Upgrade) {
+	if ((status == 101 && options.upgrade) || status == 426) && h.Has(head.Upgrade) && !h.Repeated(head.Upgrade) {
 		h.Switch(h.Value(head.Upgrade))
 	}
 	return nil

@@ -581,7 +581,7 @@ func (c *Conn) settings(f *frame) (Event, error) {
 		case settingTableSize:
 			c.encoder.hpack.SetMaxDynamicTableSize(min(v, tableSize))
 		case settingPush:
-			if v > 1 || v == 1 && c.client != nil {
+			if v > 1 || (v == 1 && c.client != nil) {
 				return Event{}, errSettings // a server must not enable push (RFC 9113 section 8.4)
 			}
 		case settingStreams:

@@ -36,5 +36,5 @@ func (c *Conn) GoingAway() bool { return c.goAway == goAwayAnnounced }
 
 // Done reports whether the connection can be closed.
 func (c *Conn) Done() bool {
-	return c.err != nil || len(c.streams) == 0 && (c.goAway == goAwayFinal || c.peerGoAway)
+	return c.err != nil || (len(c.streams) == 0 && (c.goAway == goAwayFinal || c.peerGoAway))
 }

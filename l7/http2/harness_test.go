@@ -181,7 +181,7 @@ func wants(t testing.TB, what string, got []string, want ...string) {
 	ok := len(got) == len(want)
 	for i := 0; ok && i < len(got); i++ {
 		prefix, open := strings.CutSuffix(want[i], "…")
-		ok = got[i] == want[i] || open && strings.HasPrefix(got[i], prefix)
+		ok = got[i] == want[i] || (open && strings.HasPrefix(got[i], prefix))
 	}
 	if !ok {
 		t.Errorf("%s:\n%s\nwant\n%s", what, strings.Join(got, "\n"), strings.Join(want, "\n"))

@@ -235,7 +235,7 @@ func (c *Conn) announceConn() {
 // creditStream returns n bytes to a stream's receive window. They are announced in batches, unless urgent is set.
 func (c *Conn) creditStream(s *Stream, n int32, urgent bool) {
 	t := &s.tuner
-	if s.credit += n; s.remoteClosed || !urgent && s.credit < max(StreamWindow/2, t.extra/8) {
+	if s.credit += n; s.remoteClosed || (!urgent && s.credit < max(StreamWindow/2, t.extra/8)) {
 		return
 	}
 	if !t.probing {

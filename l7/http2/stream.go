@@ -53,5 +53,5 @@ func (s *Stream) fits(n int, end bool) bool {
 		return true
 	}
 	s.expected -= int64(n)
-	return s.expected == 0 || s.expected > 0 && !end
+	return s.expected == 0 || (s.expected > 0 && !end)
 }

@@ -65,7 +65,7 @@ func TestCircuitTrips(t *testing.T) {
 				}
 			}
 			s := c.record(1, tt.last.at, tt.last.status, tt.last.latency)
-			if (s != nil) != tt.trips || tt.trips && (s.state != breakerOpen || s.until != tt.last.at+10*time.Second) {
+			if (s != nil) != tt.trips || (tt.trips && (s.state != breakerOpen || s.until != tt.last.at+10*time.Second)) {
 				t.Errorf("%+v", s)
 			}
 			if pass, _ := c.admit(tt.last.at); pass == tt.trips {

@@ -70,7 +70,7 @@ func (e Encoders) Compress(name string, o CompressOptions) *exchange.Middleware 
 // gets the weak form.
 func (o *CompressOptions) editNotModified(x *exchange.Exchange) {
 	h := x.ResponseHead()
-	if contentType := h.Value(head.ContentType); len(contentType) > 0 && !o.compressible(contentType) || h.Has(head.ContentEncoding) ||
+	if contentType := h.Value(head.ContentType); (len(contentType) > 0 && !o.compressible(contentType)) || h.Has(head.ContentEncoding) ||
 		hasCacheDirective(h, "no-transform") || hasCacheDirective(x.Head(), "no-transform") {
 		return
 	}

@@ -28,7 +28,7 @@ func negotiate(values iter.Seq[[]byte], offered []string, preferred string) stri
 				wildcard = weight
 			default:
 				for i, o := range offered {
-					if head.EqualFold(coding, o) || o == "gzip" && head.EqualFold(coding, "x-gzip") {
+					if head.EqualFold(coding, o) || (o == "gzip" && head.EqualFold(coding, "x-gzip")) {
 						weights[i] = weight
 					}
 				}
@@ -41,7 +41,7 @@ func negotiate(values iter.Seq[[]byte], offered []string, preferred string) stri
 		if weight == notListed {
 			weight = wildcard
 		}
-		if weight > bestWeight || weight == bestWeight && o == preferred && !named && weights[i] == notListed && bestWeight > 0 {
+		if weight > bestWeight || (weight == bestWeight && o == preferred && !named && weights[i] == notListed && bestWeight > 0) {
 			best, bestWeight, named = o, weight, weights[i] != notListed
 		}
 	}
@@ -76,7 +76,7 @@ func parseCoding(element []byte) (coding []byte, weight int, ok bool) {
 
 // parseWeight parses a qvalue (RFC 9110 section 12.4.2): 0 to 1 with up to three decimals.
 func parseWeight(b []byte) (thousandths int, ok bool) {
-	if len(b) == 0 || len(b) > len("0.000") || b[0] != '0' && b[0] != '1' || len(b) > 1 && b[1] != '.' {
+	if len(b) == 0 || len(b) > len("0.000") || (b[0] != '0' && b[0] != '1') || (len(b) > 1 && b[1] != '.') {
 		return 0, false
 	}
 	n := int(b[0]-'0') * 1000

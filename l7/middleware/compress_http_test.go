@@ -103,7 +103,7 @@ func TestCompress(t *testing.T) {
 			if changed {
 				tag, ranges = `W/"one"`, ""
 			}
-			if h.Get("ETag") != tag || h.Get("Accept-Ranges") != ranges || changed && resp.ContentLength != -1 {
+			if h.Get("ETag") != tag || h.Get("Accept-Ranges") != ranges || (changed && resp.ContentLength != -1) {
 				t.Errorf("%v, length %d", h, resp.ContentLength)
 			}
 			if tt.method != "HEAD" && resp.StatusCode != 204 && resp.StatusCode != 304 && !strings.HasPrefix(text, body) {
@@ -276,7 +276,7 @@ func TestCompressedBodyThatBreaksOff(t *testing.T) {
 		})}})
 		b.Add(compress(b, compressDefaults))
 		answer := b.Exchange("GET / HTTP/1.1\r\nHost: a\r\nAccept-Encoding: gzip\r\n\r\n")
-		if strings.HasSuffix(answer, "0\r\n\r\n") || !strings.Contains(answer, "reset") && !strings.Contains(answer, "EOF") {
+		if strings.HasSuffix(answer, "0\r\n\r\n") || (!strings.Contains(answer, "reset") && !strings.Contains(answer, "EOF")) {
 			t.Errorf("%q", answer)
 		}
 	}

@@ -23,7 +23,7 @@ func TestNonces(t *testing.T) {
 			t.Errorf("step %d: %v", i, got)
 		}
 	}
-	if newNonces().use(a, 5, start) || n.use(a[:len(a)-1]+"_", 5000, start) && n.use(a[:len(a)-1]+"-", 5000, start) {
+	if newNonces().use(a, 5, start) || (n.use(a[:len(a)-1]+"_", 5000, start) && n.use(a[:len(a)-1]+"-", 5000, start)) {
 		t.Error("a nonce with an invalid signature is accepted")
 	}
 	// No count is accepted twice, even when the table overflows.

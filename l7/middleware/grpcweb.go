@@ -129,7 +129,7 @@ func (g *grpcWeb) response(x *exchange.Exchange) {
 	h := x.ResponseHead()
 	g.addCORS(call.origin, h)
 	media, ok := call.kind.Response(h.Value(head.ContentType))
-	if !ok || x.ResponseHead().Framing().HasBody() && !x.Filter(webFilter(x, call.kind)) {
+	if !ok || (x.ResponseHead().Framing().HasBody() && !x.Filter(webFilter(x, call.kind))) {
 		return // not gRPC, such as an HTML error page: the client evaluates the status
 	}
 	_ = h.SetBytes("Content-Type", media) // fails only if the head is full; the client then reports the server's type as an error

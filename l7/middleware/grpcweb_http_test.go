@@ -335,7 +335,7 @@ func TestGRPCWebIsACall(t *testing.T) {
 				}
 				end := trailerFrame(fmt.Sprintf("grpc-status: %d", tt.status))
 				inHead := fields.Get("Grpc-Status") == strconv.Itoa(tt.status) && body == ""
-				if status != 200 || fields.Get("Content-Type") != "application/grpc-web+proto" || !inHead && body != GRPCMessage("hi")+end || fields.Get("Grpc-Message") != tt.words && tt.words != "" {
+				if status != 200 || fields.Get("Content-Type") != "application/grpc-web+proto" || (!inHead && body != GRPCMessage("hi")+end) || (fields.Get("Grpc-Message") != tt.words && tt.words != "") {
 					t.Errorf("%d, %v, %q", status, fields, body)
 				}
 				if n := b.Pool.ConnResults(b.Pool.Backends()[0]).Failures; n != tt.failed {

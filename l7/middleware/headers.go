@@ -129,7 +129,7 @@ func newHeaders(o HeadersOptions) *headers {
 			len(c.Headers)+len(c.Methods)+len(c.Origins)+len(c.OriginRegexps)+len(c.Expose) > 0,
 		headers: strings.Join(c.Headers, ","), methods: strings.Join(c.Methods, ","), expose: strings.Join(c.Expose, ","),
 	}
-	h.varies = c.Vary || len(c.OriginRegexps) > 0 || len(c.Origins) > 0 && (c.Credentials || !slices.Contains(c.Origins, "*"))
+	h.varies = c.Vary || len(c.OriginRegexps) > 0 || (len(c.Origins) > 0 && (c.Credentials || !slices.Contains(c.Origins, "*")))
 	h.security, h.secure = o.Security.fields()
 	return h
 }
@@ -224,7 +224,7 @@ func (h *headers) allowRequested(req, res *head.Head, what string, list []string
 // allowed returns the value of Access-Control-Allow-Origin for an origin, nil if it is not allowed.
 func (c *CORSOptions) allowed(origin []byte) []byte {
 	for _, o := range c.Origins {
-		if o == "*" && c.Credentials && !c.KeepWildcard || string(origin) == o {
+		if (o == "*" && c.Credentials && !c.KeepWildcard) || string(origin) == o {
 			return origin
 		} else if o == "*" {
 			return []byte(o)

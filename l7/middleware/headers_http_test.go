@@ -18,7 +18,7 @@ import (
 func echoHeaders(w http.ResponseWriter, r *http.Request) {
 	var lines []string
 	for name, values := range r.Header {
-		if strings.HasPrefix(name, "X-Forwarded-") && name != "X-Forwarded-For" || name == "X-Real-Ip" {
+		if (strings.HasPrefix(name, "X-Forwarded-") && name != "X-Forwarded-For") || name == "X-Real-Ip" {
 			continue
 		}
 		lines = append(lines, fmt.Sprintf("%s=%q", name, values))

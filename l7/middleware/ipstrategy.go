@@ -74,7 +74,7 @@ func (a *addressFinder) find(h *head.Head, peer netip.Addr) netip.Addr {
 			continue
 		}
 		first = false
-		if n++; n == a.depth || a.depth == 0 && (!addr.IsValid() || !a.excluded.Contains(addr)) {
+		if n++; n == a.depth || (a.depth == 0 && (!addr.IsValid() || !a.excluded.Contains(addr))) {
 			return a.mask(addr)
 		}
 	}

@@ -73,7 +73,7 @@ const ed25519Name = "Ed25519"
 
 func sameAlgorithm(a, b string) bool {
 	isEdDSA := func(name string) bool { return name == ed25519Name || name == string(jose.EdDSA) }
-	return a == b || isEdDSA(a) && isEdDSA(b)
+	return a == b || (isEdDSA(a) && isEdDSA(b))
 }
 
 type jwtAuth struct {
@@ -231,7 +231,7 @@ func (j *jwtAuth) token(h *head.Head) (string, bool) {
 		if n > 1 {
 			return "", false
 		}
-		if t, bearer := cutBearer(value); bearer || len(t) > 0 && !head.EqualFold(j.Header, "Authorization") {
+		if t, bearer := cutBearer(value); bearer || (len(t) > 0 && !head.EqualFold(j.Header, "Authorization")) {
 			return string(t), len(t) > 0
 		}
 	}
@@ -345,7 +345,7 @@ func (j *jwtAuth) verify(token string, known []JWTKey, now time.Time) (claims, *
 	tried, triedSet := 0, j.set == nil
 	for i := range known {
 		k := &known[i]
-		if k.ID != "" && id != "" && k.ID != id || !k.fits(algorithm) || tried == maxTokenKeys {
+		if (k.ID != "" && id != "" && k.ID != id) || !k.fits(algorithm) || tried == maxTokenKeys {
 			continue
 		}
 		tried++

@@ -199,7 +199,7 @@ func TestParseJWTKey(t *testing.T) {
 		"broken":         {text("PUBLIC KEY", []byte("x")), false},
 		"no certificate": {text("CERTIFICATE", []byte("x")), false},
 	} {
-		if key, err := middleware.ParseJWTKey(tt.text); (err == nil) != tt.good || err != nil && !errors.Is(err, middleware.ErrKey) || err == nil && key == nil {
+		if key, err := middleware.ParseJWTKey(tt.text); (err == nil) != tt.good || (err != nil && !errors.Is(err, middleware.ErrKey)) || (err == nil && key == nil) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

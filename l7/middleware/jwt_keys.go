@@ -245,7 +245,7 @@ func parseKeySet(b []byte) ([]JWTKey, error) {
 	var list []JWTKey
 	for _, raw := range set.Keys {
 		var k jose.JSONWebKey
-		if k.UnmarshalJSON(raw) != nil || !k.IsPublic() || k.Use != "" && k.Use != "sig" || checkKey(k.Key) != nil {
+		if k.UnmarshalJSON(raw) != nil || !k.IsPublic() || (k.Use != "" && k.Use != "sig") || checkKey(k.Key) != nil {
 			continue
 		}
 		if list = append(list, JWTKey{ID: k.KeyID, Algorithm: k.Algorithm, Public: k.Key}); len(list) == maxKeysInSet {

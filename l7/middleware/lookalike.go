@@ -26,7 +26,7 @@ func isLookalike(a []byte, b string) (differ bool) {
 		if x != y {
 			return false
 		}
-		differ = differ || x == '-' && c != b[i]
+		differ = differ || (x == '-' && c != b[i])
 	}
 	return differ
 }

@@ -95,7 +95,7 @@ func forwardedClient(x *exchange.Exchange, isProxy func(netip.Addr) bool) netip.
 	peer, first := peerOf(x), true
 	addr := peer
 	for via := range forwardedFor(x.Head()) {
-		if addr = parseForwardedAddr(via); !addr.IsValid() || !isProxy(addr) && (!first || addr != peer) {
+		if addr = parseForwardedAddr(via); !addr.IsValid() || (!isProxy(addr) && (!first || addr != peer)) {
 			break
 		}
 		first = false

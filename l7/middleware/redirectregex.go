@@ -45,7 +45,7 @@ func redirectLocation(x *exchange.Exchange, expression *regexp.Regexp, replaceme
 	client := requestURL(x, x.ClientScheme())
 	if x.Scheme() != x.ClientScheme() {
 		requested := requestURL(x, x.Scheme())
-		if location, ok = replaceURL(requested, expression, replacement); !ok || location != requested && location != client {
+		if location, ok = replaceURL(requested, expression, replacement); !ok || (location != requested && location != client) {
 			return location, ok
 		}
 	}

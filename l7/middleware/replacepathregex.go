@@ -44,5 +44,5 @@ func escapePath(b []byte) []byte {
 func isEscape(b []byte) bool { return len(b) >= 3 && isHex(b[1]) && isHex(b[2]) }
 
 func isHex(c byte) bool {
-	return '0' <= c && c <= '9' || 'a' <= c|0x20 && c|0x20 <= 'f'
+	return ('0' <= c && c <= '9') || ('a' <= c|0x20 && c|0x20 <= 'f')
 }

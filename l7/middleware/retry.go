@@ -38,7 +38,7 @@ func Retry(name string, o RetryOptions) *exchange.Middleware {
 		},
 		Outcome: func(x *exchange.Exchange, status int) bool {
 			wait := backoff(x.Attempts(), o.Attempts, o.InitialInterval, rand.Float64())
-			if !o.mayRetry(x, status) || o.Timeout > 0 && time.Since(x.Routed())+wait > o.Timeout {
+			if !o.mayRetry(x, status) || (o.Timeout > 0 && time.Since(x.Routed())+wait > o.Timeout) {
 				return false
 			}
 			return x.Retry(status, wait)
@@ -51,7 +51,7 @@ func (o *RetryOptions) mayRetry(x *exchange.Exchange, status int) bool {
 	if n := x.Attempts(); n == 0 || n >= o.Attempts || status < 200 {
 		return false
 	}
-	if !(x.Unserved(status) && !o.IgnoreNetworkErrors || o.Statuses.Has(status)) {
+	if !((x.Unserved(status) && !o.IgnoreNetworkErrors) || o.Statuses.Has(status)) {
 		return false
 	}
 	return (o.AnyMethod || !x.MayHaveActed() || exchange.Idempotent(x.Head().Method())) && x.Replayable(o.MaxBody)

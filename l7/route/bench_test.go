@@ -133,7 +133,7 @@ func BenchmarkMatch(b *testing.B) {
 		for _, n := range []int{1, 10, 1000, 10000} {
 			b.Run(fmt.Sprintf("%s/%d", s.name, n), func(b *testing.B) {
 				table, req, want := s.build(b, n)
-				if r, ok := table.Match(req); ok != (want != "") || ok && r.Name != want {
+				if r, ok := table.Match(req); ok != (want != "") || (ok && r.Name != want) {
 					b.Fatalf("goes to %v, want %q", r, want)
 				}
 				b.ReportAllocs()

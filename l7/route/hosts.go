@@ -53,7 +53,7 @@ func (h *hosts) find(r *Request) rank {
 
 // has reports whether there is a route for the host, which must be in canonical form.
 func (h *hosts) has(host []byte) bool {
-	if h.any != nil || h.exact[string(host)] != nil || len(host) == 0 && h.addresses > 0 {
+	if h.any != nil || h.exact[string(host)] != nil || (len(host) == 0 && h.addresses > 0) {
 		return true
 	}
 	if dot := bytes.IndexByte(host, '.'); dot > 0 && h.wildcards[string(host[dot+1:])] != nil {

@@ -143,7 +143,7 @@ func (n Normalizer) isNormal(raw []byte) bool {
 	for i := 0; i < len(raw); i++ {
 		switch c := raw[i]; {
 		case c == '/':
-			if rest := raw[i+1:]; len(rest) > 0 && (rest[0] == '.' && dotted(rest) || rest[0] == '/' && !n.KeepEmpty) {
+			if rest := raw[i+1:]; len(rest) > 0 && ((rest[0] == '.' && dotted(rest)) || (rest[0] == '/' && !n.KeepEmpty)) {
 				return false
 			}
 		case c == '%':

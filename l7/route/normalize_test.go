@@ -268,7 +268,7 @@ func TestAsSent(t *testing.T) {
 		"/a/../b": "/a/../b", "/a/%2e%2E/b": "/a/../b", "/a/./b": "/a/./b", "/a/..": "/a/..", "/get/https://b.test/": "/get/https://b.test/", "//a": "//a",
 		"/a/": "", "/": "", "": "", "*": "", "a//b": "", "/../a": "", "/a/../../b": "", "/a//../b": "", "/a//./b": "", "/%zz/../a": "",
 	} {
-		if path, ok := (Normalizer{}).AsSent([]byte(raw)); ok != (want != "") || ok && string(path) != want {
+		if path, ok := (Normalizer{}).AsSent([]byte(raw)); ok != (want != "") || (ok && string(path) != want) {
 			t.Errorf("%q becomes %q, %v", raw, path, ok)
 		}
 	}

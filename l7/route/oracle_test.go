@@ -150,7 +150,7 @@ func (o oracle) matches(name string, args []string) bool {
 func (o oracle) choose(routes []*Route[string]) string {
 	var best *Route[string]
 	for _, r := range routes {
-		better := best == nil || r.Priority > best.Priority || r.Priority == best.Priority && r.Name < best.Name
+		better := best == nil || r.Priority > best.Priority || (r.Priority == best.Priority && r.Name < best.Name)
 		if better && r.TLS == o.req.TLS && o.holds(r.Rule) {
 			best = r
 		}

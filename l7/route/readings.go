@@ -60,7 +60,7 @@ func EveryReading(raw []byte, accept func(path []byte) bool) bool {
 // LeavesRoot reports whether a server might read a path as leading above the root. It is false for normalized paths.
 func LeavesRoot(path []byte) bool {
 	has := func(s string) bool { return bytes.Contains(path, []byte(s)) }
-	if !has("..") && !has("%2e") && !has("%2E") || !hidesDots(recodeLeniently(path)) {
+	if (!has("..") && !has("%2e") && !has("%2E")) || !hidesDots(recodeLeniently(path)) {
 		return false
 	}
 	return !EveryReading(path, func(path []byte) bool {
@@ -106,7 +106,7 @@ func replacing(text string, spellings ...string) func([]byte) []byte {
 func removeParameters(path []byte) []byte {
 	out, inParameter := make([]byte, 0, len(path)), false
 	for _, c := range path {
-		if inParameter = c == ';' || inParameter && c != '/'; !inParameter {
+		if inParameter = c == ';' || (inParameter && c != '/'); !inParameter {
 			out = append(out, c)
 		}
 	}

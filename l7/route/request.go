@@ -52,7 +52,7 @@ func (r *Request) prepare() {
 // form without brackets.
 func (r *Request) canonicalHost() []byte {
 	host := r.Host
-	if i := bytes.IndexByte(host, ':'); i >= 0 || len(host) > 0 && host[0] == '[' {
+	if i := bytes.IndexByte(host, ':'); i >= 0 || (len(host) > 0 && host[0] == '[') {
 		if i >= 0 && host[0] != '[' && bytes.IndexByte(host[i+1:], ':') < 0 {
 			host = host[:i]
 		} else if a, ok := address(host); ok {
@@ -74,7 +74,7 @@ func (r *Request) canonicalHost() []byte {
 func address(host []byte) (a netip.Addr, ok bool) {
 	if host[0] == '[' {
 		end := bytes.IndexByte(host, ']')
-		if end < 0 || end+1 < len(host) && host[end+1] != ':' {
+		if end < 0 || (end+1 < len(host) && host[end+1] != ':') {
 			return a, false
 		}
 		host = host[1:end]

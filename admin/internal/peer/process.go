@@ -33,7 +33,7 @@ func checkSocket(s socket) error {
 		return err
 	}
 	couldBeOwn := IsMarked() && int(s.uid) == os.Geteuid()
-	if !couldBeOwn && len(marks) == 0 || inOtherProgram(s, marks) {
+	if (!couldBeOwn && len(marks) == 0) || inOtherProgram(s, marks) {
 		return nil
 	}
 	for range 2 { // an upgrade can move the socket to a process that the first pass has already searched

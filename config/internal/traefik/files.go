@@ -29,7 +29,7 @@ func mayBeMisplacedGuard(e tree.Entry) bool {
 		return slices.ContainsFunc(names, func(name string) bool { return spelling.IsMisspelling(e.Key, name) })
 	}
 	routing := resembles("http", "tcp", "udp", "tls", "routers", "options") || e.Value.Get("routers") != nil
-	return resembles(weirSections...) || routing && hasRestrictingKey(e.Value)
+	return resembles(weirSections...) || (routing && hasRestrictingKey(e.Value))
 }
 
 func hasRestrictingKey(n *tree.Node) bool {
@@ -100,7 +100,7 @@ func DropStatic(file, merged *tree.Node, all bool) tree.Problems {
 		earlier := merged.Get(e.Key)
 		switch {
 		case tree.IsRouting(e.Key) || !isStaticSection(e.Key):
-		case all || e.Key == "providers" && e.Value.Get("file") != nil,
+		case all || (e.Key == "providers" && e.Value.Get("file") != nil),
 			earlier != nil && (earlier.Kind != tree.Mapping || e.Value.Kind != tree.Mapping):
 			r.drop(file, e.Key, message)
 		case earlier != nil:

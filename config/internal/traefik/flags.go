@@ -107,7 +107,7 @@ func BuildTree(settings []Setting, s *Schema) (*tree.Node, tree.Problems) {
 	var problems tree.Problems
 	for _, setting := range settings {
 		keys, pos := splitName(setting.Name), tree.Position{File: setting.Source}
-		if len(keys) > tree.MaxDepth || slices.Contains(keys, "") || !IsFlag("-"+keys[0]) && s.key(keys[0]) == nil {
+		if len(keys) > tree.MaxDepth || slices.Contains(keys, "") || (!IsFlag("-"+keys[0]) && s.key(keys[0]) == nil) {
 			problems = append(problems, pos.Problem("", "is not a flag of Traefik", ""))
 			continue
 		}

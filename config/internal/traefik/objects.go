@@ -87,7 +87,7 @@ func (r *relaxer) log(n *tree.Node) {
 
 func (r *relaxer) docker(n *tree.Node) {
 	n.FixCase("swarmMode", "swarmModeRefreshSeconds")
-	if on, err := strconv.ParseBool(textOf(n, "swarmMode")); n.Get("swarmMode") == nil || err == nil && !on {
+	if on, err := strconv.ParseBool(textOf(n, "swarmMode")); n.Get("swarmMode") == nil || (err == nil && !on) {
 		n.Drop("swarmMode")
 		n.Drop("swarmModeRefreshSeconds")
 	}
@@ -173,7 +173,7 @@ func (r *relaxer) middleware(n *tree.Node) {
 	average, err := strconv.Atoi(textOf(e.Value, "average"))
 	switch {
 	case e.Key == "rateLimit" && hasOnly(e.Value, "average", "burst", "period", "sourceCriterion", "redis", "scope") &&
-		(e.Value.Get("average") == nil || err == nil && average <= 0):
+		(e.Value.Get("average") == nil || (err == nil && average <= 0)):
 		r.drop(n, e.Key, "limits nothing, because average is not above 0")
 	case e.Key == "errors" && hasOnly(e.Value, "service", "query") && len(e.Value.Entries()) > 0:
 		r.drop(n, e.Key, "replaces no response, because status is missing")
@@ -218,7 +218,7 @@ func (r *relaxer) replacePathRegex(n *tree.Node) {
 		switch {
 		case name == "":
 			return reference
-		case err == nil && i <= expression.NumSubexp() || expression.SubexpIndex(name) >= 0:
+		case (err == nil && i <= expression.NumSubexp()) || expression.SubexpIndex(name) >= 0:
 			return "${" + name + "}" // the text after it may change
 		}
 		changed = true
@@ -299,8 +299,8 @@ func (r *relaxer) sticky(n *tree.Node) {
 		return
 	}
 	on, _ := sticky.Bool()
-	if cookie := sticky.Get("cookie"); on || hasOnly(sticky, "cookie") &&
-		(cookie == nil || cookie.Kind == tree.Null || strings.EqualFold(cookie.Value, "false")) {
+	if cookie := sticky.Get("cookie"); on || (hasOnly(sticky, "cookie") &&
+		(cookie == nil || cookie.Kind == tree.Null || strings.EqualFold(cookie.Value, "false"))) {
 		r.drop(n, "sticky", "has no effect without cookie")
 	}
 }

@@ -188,7 +188,7 @@ func (c *converter) metrics() {
 
 // bucketsAsDurations converts numbers of seconds, which may have a fraction, to durations. buckets may be nil.
 func bucketsAsDurations(buckets *tree.Node) {
-	if buckets == nil || buckets.Kind != tree.List && buckets.Kind != tree.Text {
+	if buckets == nil || (buckets.Kind != tree.List && buckets.Kind != tree.Text) {
 		return
 	}
 	var items []*tree.Node

@@ -79,7 +79,7 @@ func (c *converter) dropExperiments() {
 func (c *converter) replacementFor(name string) *replacement {
 	var declared *tree.Node
 	c.root.Each("experimental.*.*", func(_ *tree.Node, _ tree.Path, e tree.Entry) {
-		if e.Key == name || declared == nil && strings.EqualFold(e.Key, name) {
+		if e.Key == name || (declared == nil && strings.EqualFold(e.Key, name)) {
 			declared = e.Value
 		}
 	})
@@ -116,7 +116,7 @@ func (r *replacement) translate(options *tree.Node) *pluginOptions {
 	for key, e := range o.in {
 		if !slices.ContainsFunc(strings.Fields(strings.ToLower(r.ignored)), func(pattern string) bool {
 			prefix, wildcard := strings.CutSuffix(pattern, "*")
-			return key == pattern || wildcard && strings.HasPrefix(key, prefix)
+			return key == pattern || (wildcard && strings.HasPrefix(key, prefix))
 		}) {
 			o.unsupported = append(o.unsupported, tree.Abbreviate(e.Key))
 		}

@@ -427,7 +427,7 @@ func (r *relaxer) list(key string, n *tree.Node, elem *Schema) {
 }
 
 func isBlank(n *tree.Node) bool {
-	return n.Kind == tree.Null || n.Kind == tree.Text && strings.TrimSpace(n.Value) == ""
+	return n.Kind == tree.Null || (n.Kind == tree.Text && strings.TrimSpace(n.Value) == "")
 }
 
 // dropBlanks removes the empty elements of a list, unless the list would then restrict less than was intended. An empty

@@ -35,7 +35,7 @@ func estimateValues[T string | []byte](data T) (n int) {
 			}
 			beforeSpace := i+1 < len(data) && data[i+1] <= ' '
 			// YAML also breaks lines at U+0085, U+2028 and U+2029, which end with these bytes.
-			expected = c == '[' || c == '{' || beforeSpace && (c == '-' || c == '?') || c == 0x85 || c == 0xa8 ||
+			expected = c == '[' || c == '{' || (beforeSpace && (c == '-' || c == '?')) || c == 0x85 || c == 0xa8 ||
 				c == 0xa9
 		}
 	}

@@ -108,7 +108,7 @@ func TestTemplateBombs(t *testing.T) {
 func TestCreatedValuesAddUp(t *testing.T) {
 	for _, document := range []string{`{{ $_ := repeat 1000 "x" }}`, `{{ $_ := ($t.Format "2006") }}`, `{{ $_ := "2006" | $t.Format }}`} {
 		r, _, err := render("file", []byte(`{{ $t := .Time }}{{ range 10 }}`+document+`{{ end }}`), struct{ Time time.Time }{})
-		if err != nil || r.created != 10*1000 && r.created != 10*4 {
+		if err != nil || (r.created != 10*1000 && r.created != 10*4) {
 			t.Errorf("%s creates %d bytes, %v", document, r.created, err)
 		}
 	}

@@ -307,7 +307,7 @@ func TestDocument(t *testing.T) {
 			if diff := cmp.Diff(tt.want, got); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
-			if tt.wrong == "" && err != nil || tt.wrong != "" && (err == nil || !strings.Contains(err.Error(), tt.wrong)) {
+			if (tt.wrong == "" && err != nil) || (tt.wrong != "" && (err == nil || !strings.Contains(err.Error(), tt.wrong))) {
 				t.Errorf("error %v, want %q", err, tt.wrong)
 			}
 		})

@@ -140,5 +140,5 @@ func HideURL(text string) string {
 
 // couldBeUser reports whether the text after a scheme could be user information, as opposed to a host and a path.
 func couldBeUser(scheme, text string) bool {
-	return strings.ContainsAny(text, ":@") || !strings.Contains(text, "/") && !strings.HasSuffix(scheme, "///")
+	return strings.ContainsAny(text, ":@") || (!strings.Contains(text, "/") && !strings.HasSuffix(scheme, "///"))
 }

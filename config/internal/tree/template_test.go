@@ -84,7 +84,7 @@ func TestTemplateWithoutEnd(t *testing.T) {
 	_, err := config.Parse("x.yaml", []byte("a:\n{{ range 1000000000 }}{{ end }}"))
 	got := problemsOf(t, err)[0].Error()
 	reason, ok := strings.CutPrefix(got, "x.yaml:2:23: the template cannot be rendered: ")
-	if !ok || reason != "more than a million steps: check for an infinite loop" && reason != "longer than 30s" {
+	if !ok || (reason != "more than a million steps: check for an infinite loop" && reason != "longer than 30s") {
 		t.Error(got)
 	}
 }

@@ -55,7 +55,7 @@ func scanActions(data []byte) (words map[string]bool, at int, err error) {
 }
 
 func isWordByte(c byte) bool {
-	return c >= '0' && c <= '9' || c|0x20 >= 'a' && c|0x20 <= 'z' || c == '_' || c >= utf8.RuneSelf
+	return (c >= '0' && c <= '9') || (c|0x20 >= 'a' && c|0x20 <= 'z') || c == '_' || c >= utf8.RuneSelf
 }
 
 // tokenEnd returns the end of the word, quoted text, comment or other character that starts at an offset in an action.

@@ -178,7 +178,7 @@ func (b *budget) predict(name string, args []reflect.Value, size int64) {
 	case "semver", "semverCompare", "buildCustomCert", "genCAWithKey":
 		checkShort(size)
 	default:
-		if strings.HasPrefix(name, "regex") && name != "regexQuoteMeta" || strings.HasPrefix(name, "mustRegex") {
+		if (strings.HasPrefix(name, "regex") && name != "regexQuoteMeta") || strings.HasPrefix(name, "mustRegex") {
 			b.predictRegexp(name, args)
 		}
 	}

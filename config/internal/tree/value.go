@@ -30,7 +30,7 @@ func (n *Node) Describe() string {
 
 // IsEmpty reports whether a document has no content, for example only comments. n may be nil.
 func (n *Node) IsEmpty() bool {
-	return n == nil || n.Kind == Null || n.Kind == Mapping && len(n.entries) == 0
+	return n == nil || n.Kind == Null || (n.Kind == Mapping && len(n.entries) == 0)
 }
 
 // Bool returns the value of a boolean, quoted or not. ok is false for anything

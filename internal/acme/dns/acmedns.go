@@ -57,7 +57,7 @@ var acmeDNSFileMu sync.Mutex
 func (p *acmeDNS) accounts() (map[string]goacmedns.Account, error) {
 	all := make(map[string]goacmedns.Account)
 	data, err := os.ReadFile(p.file)
-	if errors.Is(err, fs.ErrNotExist) || err == nil && len(data) == 0 {
+	if errors.Is(err, fs.ErrNotExist) || (err == nil && len(data) == 0) {
 		return all, nil
 	}
 	if err != nil {

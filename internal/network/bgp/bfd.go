@@ -100,7 +100,7 @@ func (s *bfdSession) receive(b []byte, now time.Time) (reply bool, failed error)
 		return false, nil
 	}
 	from, to, state := binary.BigEndian.Uint32(b[4:]), binary.BigEndian.Uint32(b[8:]), b[1]>>6
-	if from == 0 || to != 0 && to != s.localID || to == 0 && state > stateDown {
+	if from == 0 || (to != 0 && to != s.localID) || (to == 0 && state > stateDown) {
 		return false, nil
 	}
 	s.remoteID, s.remoteState, s.remoteMult, s.lastRx = from, state, int(b[2]), now

@@ -70,7 +70,7 @@ func (b *bfdPeer) resume(ids [2]uint32, state BFDState, local net.Addr) {
 	if state.Multihop {
 		hops = Multihop
 	}
-	if ids == [2]uint32{} || b.hops != AnyHops && b.hops != hops {
+	if ids == [2]uint32{} || (b.hops != AnyHops && b.hops != hops) {
 		return
 	}
 	b.session.resume(ids, time.Now())

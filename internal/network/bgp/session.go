@@ -291,7 +291,7 @@ func (c *connection) update() error {
 		}
 	}
 	for addr, pref := range routes {
-		if before, ok := c.sent[addr]; ok && before == pref || addr.Is4() != c.local.Is4() {
+		if before, ok := c.sent[addr]; (ok && before == pref) || addr.Is4() != c.local.Is4() {
 			continue
 		}
 		if err := c.send(typeUpdate, c.path.announce(addr, pref)); err != nil {

@@ -55,7 +55,7 @@ func parseIfAddr(b []byte) (addr netip.Addr) {
 		return addr
 	}
 	for kind, value := range attributes(b[unix.SizeofIfAddrmsg:]) {
-		if kind == unix.IFA_LOCAL || kind == unix.IFA_ADDRESS && !addr.IsValid() {
+		if kind == unix.IFA_LOCAL || (kind == unix.IFA_ADDRESS && !addr.IsValid()) {
 			addr, _ = netip.AddrFromSlice(value)
 		}
 	}

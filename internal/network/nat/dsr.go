@@ -46,7 +46,7 @@ type rangeDispatch struct {
 func (b *batch) addDSRRules(f family, icmp icmpLayout, services []Service) error {
 	var to dsrDispatches
 	for _, s := range services {
-		if !s.Direct || len(s.Addrs) == 0 || len(f.targets(s.Targets)) == 0 && !s.hasDSRMaps(f) {
+		if !s.Direct || len(s.Addrs) == 0 || (len(f.targets(s.Targets)) == 0 && !s.hasDSRMaps(f)) {
 			continue
 		}
 		b.conn.AddTable(b.table)

@@ -23,7 +23,7 @@ const maxBypassed = 1 << 16
 // failoverAddrs returns the addresses of a service that may have moved here with their flows, and for how long servers
 // may still send first in these flows. Zero means indefinitely.
 func (s Service) failoverAddrs(now time.Time) (addrs []netip.AddrPort, left time.Duration) {
-	if !s.Floating || !s.KeepClient || len(s.Addrs) != 1 && !s.KeepPort {
+	if !s.Floating || !s.KeepClient || (len(s.Addrs) != 1 && !s.KeepPort) {
 		return nil, 0
 	}
 	if s.Network == "udp" {

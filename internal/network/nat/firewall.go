@@ -39,7 +39,7 @@ func forwardChains(conn *nftables.Conn, f family) (all []forwardChain) {
 	for _, t := range tables {
 		const dormant = 0x01000000 | 1 // the library does not convert the byte order
 		if t.Flags&dormant != 0 || strings.HasPrefix(t.Name, "weir_") ||
-			t.Family != nftables.TableFamilyINet && t.Family != f.table("").Family {
+			(t.Family != nftables.TableFamilyINet && t.Family != f.table("").Family) {
 			continue
 		}
 		siblings := slices.DeleteFunc(slices.Clone(chains), func(c *nftables.Chain) bool {
@@ -51,7 +51,7 @@ func forwardChains(conn *nftables.Conn, f family) (all []forwardChain) {
 			}
 			c := forwardChain{chain, siblings}
 			rules, err := conn.GetRules(t, chain)
-			if mangles := t.Name == "mangle"; c.dropsByDefault() || !mangles && (err != nil || len(rules) > 0) {
+			if mangles := t.Name == "mangle"; c.dropsByDefault() || (!mangles && (err != nil || len(rules) > 0)) {
 				all = append(all, c)
 			}
 		}

@@ -241,7 +241,7 @@ func (m *firewallMonitor) probe(s Service, f family, subnets []subnet) error {
 	}
 	if before.server.IsValid() {
 		i := slices.IndexFunc(all, func(a netip.AddrPort) bool {
-			return a == before.server || s.KeepPort && a.Addr() == before.server.Addr()
+			return a == before.server || (s.KeepPort && a.Addr() == before.server.Addr())
 		})
 		if i >= 0 && !slices.Contains(servers, all[i]) {
 			servers = append(servers, all[i])

@@ -144,12 +144,12 @@ func (t *flowTable) handle(kind eventKind, f *flow, now time.Time) {
 	}
 	key := flowKey{f.id, f.client.Port()}
 	e := t.entries[key]
-	if e == nil || kind == eventNew && e.end != 0 {
+	if e == nil || (kind == eventNew && e.end != 0) {
 		if e = t.add(key, f, now, false); e == nil {
 			return
 		}
 	}
-	if kind == eventDestroy || f.protocol == unix.IPPROTO_TCP && f.state >= timeWait {
+	if kind == eventDestroy || (f.protocol == unix.IPPROTO_TCP && f.state >= timeWait) {
 		t.end(e, f, now)
 	}
 	if kind == eventDestroy {
@@ -226,7 +226,7 @@ func (t *flowTable) reason(e *flowEntry, f *flow, now time.Time) EndReason {
 	switch {
 	case e.tcp && f.state == 0 && !e.established && f.status&statusSeenReply == 0 && f.out.Packets > 0:
 		return Refused // Linux 5.10 omits the state from the last event; only a reset does not count as a reply
-	case f.protocol != unix.IPPROTO_TCP || f.state > synReceived && f.state < timeWait || f.state == 0:
+	case f.protocol != unix.IPPROTO_TCP || (f.state > synReceived && f.state < timeWait) || f.state == 0:
 		if wasDeleted {
 			return Deleted
 		}
@@ -250,7 +250,7 @@ func (t *flowTable) reason(e *flowEntry, f *flow, now time.Time) EndReason {
 // addTraffic counts the traffic since the last call.
 func (e *flowEntry) addTraffic(f *flow) {
 	in, out := f.payload()
-	if in.Packets < e.in.Packets || out.Packets < e.out.Packets || in == e.in && out == e.out {
+	if in.Packets < e.in.Packets || out.Packets < e.out.Packets || (in == e.in && out == e.out) {
 		return
 	}
 	e.counters.AddTraffic(in.sub(e.in), out.sub(e.out))
@@ -278,7 +278,7 @@ func (t *flowTable) dumped(f *flow, now time.Time) {
 		return
 	}
 	e, ended := t.entries[key], f.protocol == unix.IPPROTO_TCP && f.state >= timeWait
-	if e == nil || !ended && e.end != 0 && e.end < now.UnixNano() {
+	if e == nil || (!ended && e.end != 0 && e.end < now.UnixNano()) {
 		if ended && !t.adopting {
 			return // its event will add and end it
 		}

@@ -71,7 +71,7 @@ func CheckFailover(all []Service) []Problem {
 
 // isUnroutable reports whether the kernel cannot forward to an address. It can forward to IPv4 link-local addresses.
 func isUnroutable(a netip.AddrPort) bool {
-	return a.Addr().IsLoopback() || a.Addr().Is6() && a.Addr().IsLinkLocalUnicast()
+	return a.Addr().IsLoopback() || (a.Addr().Is6() && a.Addr().IsLinkLocalUnicast())
 }
 
 func sysctlOff(name string) bool { return sysctl(name) == "0" }
@@ -112,8 +112,8 @@ func forwardable(all []Service) (usable []Service, problems []Problem) {
 		}
 		if len(problems) > 0 {
 			usable[i].Targets = slices.DeleteFunc(slices.Clone(s.Targets), func(t Target) bool {
-				return slices.Contains(problems, noIPv6Forwarding) && t.Addr.Addr().Is6() ||
-					slices.Contains(problems, noIPv4Forwarding) && t.Addr.Addr().Is4()
+				return (slices.Contains(problems, noIPv6Forwarding) && t.Addr.Addr().Is6()) ||
+					(slices.Contains(problems, noIPv4Forwarding) && t.Addr.Addr().Is4())
 			})
 		}
 	}
@@ -136,7 +136,7 @@ func CheckSourceRouting(entrypoints []netip.Addr) (all []Problem) {
 	for _, r := range sourceRules() {
 		for addr := range local {
 			if r.from.Contains(addr) && slices.ContainsFunc(entrypoints, func(e netip.Addr) bool {
-				return !e.IsValid() || e == addr || e.IsUnspecified() && e.Is4() == addr.Is4()
+				return !e.IsValid() || e == addr || (e.IsUnspecified() && e.Is4() == addr.Is4())
 			}) {
 				all = append(all, Problem{
 					fmt.Sprintf("replies to clients that connect to %v do not take the routing table %d, which a "+

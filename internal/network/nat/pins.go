@@ -109,7 +109,7 @@ func (p *pins) observe(f *flow, destroyed bool, now time.Time) {
 	defer p.mu.Unlock()
 	key := f.tuple()
 	e, pinned := p.all[key]
-	if destroyed || f.protocol == unix.IPPROTO_TCP && f.state >= timeWait {
+	if destroyed || (f.protocol == unix.IPPROTO_TCP && f.state >= timeWait) {
 		if e.local && e.id == f.id {
 			p.end(key)
 		}
@@ -229,7 +229,7 @@ func (p *pins) markDirty(flow tuple) {
 // makeRoom reports whether another pin fits. It may evict a pin whose flow no node has confirmed for a minute.
 func (p *pins) makeRoom(flow tuple, now time.Time) bool {
 	// UDP must not crowd out TCP
-	if len(p.all) < maxPins/2 || len(p.all) < maxPins && flow.protocol == unix.IPPROTO_TCP {
+	if len(p.all) < maxPins/2 || (len(p.all) < maxPins && flow.protocol == unix.IPPROTO_TCP) {
 		return true
 	}
 	tries := 8
@@ -261,8 +261,8 @@ func (p *pins) receive(records []pinRecord, now time.Time) {
 				p.drop(r.flow)
 			}
 			continue
-		case !r.live && (pinned && e.server != r.server ||
-			!pinned && (p.tombstones[0][r.flow] || p.tombstones[1][r.flow] || len(p.all) >= maxPins)):
+		case !r.live && ((pinned && e.server != r.server) ||
+			(!pinned && (p.tombstones[0][r.flow] || p.tombstones[1][r.flow] || len(p.all) >= maxPins))):
 			continue
 		case !pinned && !p.makeRoom(r.flow, now):
 			continue

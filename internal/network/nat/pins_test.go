@@ -262,7 +262,7 @@ func FuzzPinMessage(f *testing.F) {
 		c.nodes[0].receive(records, c.now)
 		c.run(time.Second)
 		for flow, e := range c.nodes[0].all {
-			if e.expires.Sub(c.now) > 2*time.Second && c.nodes[1].all[flow].server != e.server || e.expires.Sub(c.now) > pinLifetime(flow) {
+			if (e.expires.Sub(c.now) > 2*time.Second && c.nodes[1].all[flow].server != e.server) || e.expires.Sub(c.now) > pinLifetime(flow) {
 				t.Errorf("%v has the pin %+v, and %+v on the next node", flow, e, c.nodes[1].all[flow])
 			}
 		}

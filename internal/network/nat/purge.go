@@ -63,7 +63,7 @@ func (p *purger) purgeMovedFlows(removed bool, added map[netip.Addr]time.Time) e
 	p.rules.adoptMarks()
 	isStale := func(fl *flow) bool {
 		at, readded := added[fl.local.Addr()]
-		return readded && !p.flows.startedAfter(fl, at) || removed && !local[fl.local.Addr()]
+		return (readded && !p.flows.startedAfter(fl, at)) || (removed && !local[fl.local.Addr()])
 	}
 	var candidates []flow
 	now := time.Now()

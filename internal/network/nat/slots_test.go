@@ -81,7 +81,7 @@ func TestEncode(t *testing.T) {
 	seen := make(map[string]string)
 	for _, name := range []string{"db", "d_b", "d-b", "d_2db", "", "web@docker", "ü", strings.Repeat("x", 300), strings.Repeat("x", 301), strings.Repeat("\x00", 90)} {
 		got := encode(name)
-		if other, taken := seen[got]; taken || len(got) > 128 || strings.ContainsFunc(got, func(r rune) bool { return r != '_' && r < '0' || r > 'z' }) {
+		if other, taken := seen[got]; taken || len(got) > 128 || strings.ContainsFunc(got, func(r rune) bool { return (r != '_' && r < '0') || r > 'z' }) {
 			t.Errorf("%s becomes %q, like %q", fmt.Sprintf("%.20q", name), got, other)
 		}
 		seen[got] = name

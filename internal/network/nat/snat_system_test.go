@@ -94,7 +94,7 @@ func TestCheckSourceRouting(t *testing.T) {
 	} {
 		var all []Problem
 		host.Do(func() { all = CheckSourceRouting([]netip.Addr{tt.entrypoint}) })
-		if len(all) != tt.want || tt.want > 0 && !strings.Contains(all[0].Text, "10.99.0.1 do not take the routing table 1007") {
+		if len(all) != tt.want || (tt.want > 0 && !strings.Contains(all[0].Text, "10.99.0.1 do not take the routing table 1007")) {
 			t.Errorf("%v: %v", tt.entrypoint, all)
 		}
 	}

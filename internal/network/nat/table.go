@@ -432,7 +432,7 @@ func chainName(service string) string { return "to_" + encode(service) }
 func encode(name string) string {
 	var b strings.Builder
 	for _, c := range []byte(name) {
-		if c >= '0' && c <= '9' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' {
+		if (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') {
 			b.WriteByte(c)
 		} else {
 			fmt.Fprintf(&b, "_%02x", c)

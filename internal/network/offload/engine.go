@@ -123,7 +123,7 @@ func (e *Engine) Close(final bool) (err error) {
 		w.close()
 	}
 	err = unix.FcntlFlock(e.dir.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_UNLCK})
-	if !e.locked(0, 0) && (final || e.translator != nil && e.translator.Empty()) {
+	if !e.locked(0, 0) && (final || (e.translator != nil && e.translator.Empty())) {
 		err = os.RemoveAll(e.dir.Name())
 	}
 	if e.translator != nil {

@@ -123,7 +123,7 @@ func (e *Elector) detectConflict(a *address, now time.Time) string {
 		delay = yieldLast
 	}
 	order, marked := bytes.Compare(own[:], c.mark[:]), c.mark != (macAddr{})
-	switch wins := order > 0 || order == 0 && c.higher; {
+	switch wins := order > 0 || (order == 0 && c.higher); {
 	case marked && wins && !c.defended:
 		c.defended = true
 		a.announcements, a.nextAnnounce = 0, now

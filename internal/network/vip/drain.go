@@ -23,7 +23,7 @@ func (e *Elector) maintainDrain(a *address, now time.Time) {
 	}
 	// A silent successor may be upgrading. If it has failed, another node takes the address.
 	switch {
-	case owner != nil && owner.name != a.successor || !a.usable || now.Sub(a.drainStart) > drainTimeout ||
+	case (owner != nil && owner.name != a.successor) || !a.usable || now.Sub(a.drainStart) > drainTimeout ||
 		now.Sub(a.renewed) > lateRenewal || e.forwardingEnded(a, now):
 		e.endDrain(a)
 		return

@@ -95,7 +95,7 @@ func (e *Elector) awaitSuccessor(a *address, other *peer, now time.Time) (kept b
 		a.successor, a.giveUpAt = other.name, now.Add(successorTimeout)
 		a.replaced = trueSince(a.replaced, !other.isPending(a.IP), now)
 	}
-	if heldFor(a.replaced, lingerTime, now) || !a.replaced.IsZero() && (other == nil || a.pending()) {
+	if heldFor(a.replaced, lingerTime, now) || (!a.replaced.IsZero() && (other == nil || a.pending())) {
 		e.release(a, a.successor, "", now)
 		return false
 	}
@@ -126,7 +126,7 @@ func (e *Elector) acquiredBy(a *address, now time.Time) (owner *peer, claim Clai
 		return e.owner(a, now)
 	}
 	for _, p := range e.live(now) {
-		if c, _ := p.claim(a.IP); !p.isPending(a.IP) && (c.Role == Owner || c.Role == Leaving && owner == nil) {
+		if c, _ := p.claim(a.IP); !p.isPending(a.IP) && (c.Role == Owner || (c.Role == Leaving && owner == nil)) {
 			owner, claim = p, c
 		}
 	}

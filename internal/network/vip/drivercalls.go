@@ -83,7 +83,7 @@ func (e *Elector) callDriver(c *driverCalls, role Role, now time.Time) {
 	}
 	kind := CallAcquire
 	switch {
-	case c.running || now.Before(c.due) || role == Leaving || role == Standby && !c.unreleased:
+	case c.running || now.Before(c.due) || role == Leaving || (role == Standby && !c.unreleased):
 		return
 	case role == Standby:
 		kind = CallRelease

@@ -32,7 +32,7 @@ func (e *Elector) preemptTarget(a *address, now time.Time) string {
 	if a.shortfall == servesNothing && len(a.coverage.Missing) > 0 {
 		return "" // an outage on all nodes could hide a fault of the target
 	}
-	if rank(a, to) < rank(a, e.self) || rank(a, to) == rank(a, e.self) && loads[to] < loads[e.self] {
+	if rank(a, to) < rank(a, e.self) || (rank(a, to) == rank(a, e.self) && loads[to] < loads[e.self]) {
 		return to
 	}
 	return ""
@@ -176,7 +176,7 @@ func (e *Elector) QueryDone(ip netip.Addr, answered, known bool, now time.Time) 
 		}
 	}
 	// Without a result, wait until the previous owner's lease has expired.
-	if answered || !known && now.Sub(a.wantedSince) <= Lease {
+	if answered || (!known && now.Sub(a.wantedSince) <= Lease) {
 		return
 	}
 	if !a.wantedSince.IsZero() && a.role == Standby && e.isFree(a, now) {
@@ -214,7 +214,7 @@ func (e *Elector) takeOver(a *address, now time.Time) {
 // moveRequested reports whether an operator has just asked to move the address to this node.
 func (e *Elector) moveRequested(a *address, now time.Time) bool {
 	byPeer := func(p *peer) bool { return p.Move.ID != 0 && p.Move.IP == a.IP && p.Move.To == e.id }
-	return e.move.IP == a.IP && e.move.To == e.id && now.Before(e.moveUntil) || slices.ContainsFunc(e.live(now), byPeer)
+	return (e.move.IP == a.IP && e.move.To == e.id && now.Before(e.moveUntil)) || slices.ContainsFunc(e.live(now), byPeer)
 }
 
 // Failed records that this node cannot own an address for now: adding it has failed, or capabilities are missing.

@@ -288,7 +288,7 @@ func (e *Elector) Heartbeat(now time.Time) *Heartbeat {
 			hb.Pending |= 1 << len(hb.Claims)
 		}
 		hb.Claims = append(hb.Claims, c)
-		if (a.role == Leaving || !a.drainStart.IsZero() || a.previous != "" && a.forwarded) &&
+		if (a.role == Leaving || !a.drainStart.IsZero() || (a.previous != "" && a.forwarded)) &&
 			a.drainMAC() != (macAddr{}) {
 			hb.addDrain(len(hb.Claims)-1, a.mac)
 		}
@@ -340,8 +340,8 @@ func (e *Elector) prepared(ip netip.Addr, now time.Time) bool {
 // NeedsHandover reports whether this node owns an address that a peer could take, or that neighbors still send here.
 func (e *Elector) NeedsHandover(now time.Time) bool {
 	return slices.ContainsFunc(e.addrs, func(a *address) bool {
-		return a.role == Leaving || !a.drainStart.IsZero() && now.Sub(a.drainStart) < staleNeighborTime ||
-			a.role == Owner && e.choose(a, e.loads(now), now, e.self) != ""
+		return a.role == Leaving || (!a.drainStart.IsZero() && now.Sub(a.drainStart) < staleNeighborTime) ||
+			(a.role == Owner && e.choose(a, e.loads(now), now, e.self) != "")
 	})
 }
 

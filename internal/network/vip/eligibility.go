@@ -82,7 +82,7 @@ func (e *Elector) compareNodes(a *address, now time.Time) {
 		}
 		c.better = trueSince(c.better, diff < 0, now)
 		c.connected = trueSince(c.connected, a.connectivity == CutOff && theirs.Connectivity == Connected, now)
-		if diff > 0 || a.Conditions != nil && !p.canTake(a) {
+		if diff > 0 || (a.Conditions != nil && !p.canTake(a)) {
 			c.worse = now
 		}
 		leads[p.name] = c

@@ -260,7 +260,7 @@ func (m *Manager) probeWitnesses(now time.Time) {
 				if configured {
 					m.logError("send an ARP or NDP query for", Address{IP: ip}, err)
 				}
-				if answered || configured && err != nil { // a failure to query does not mean that the node is cut off
+				if answered || (configured && err != nil) { // a failure to query does not mean that the node is cut off
 					m.witnesses.recordReply(ip, now)
 				}
 			})
@@ -479,7 +479,7 @@ func (m *Manager) apply(now time.Time) {
 // send sends the report before the heartbeat, so that peers do not mistake this node for a legacy node.
 func (m *Manager) send(now time.Time) {
 	m.sent = now
-	if s := m.elector.status.Services; len(m.addrs) > 0 || s != nil && s.Announces {
+	if s := m.elector.status.Services; len(m.addrs) > 0 || (s != nil && s.Announces) {
 		r := m.elector.Report()
 		r.Upgrading, r.Hosts = m.detached, m.witnesses.proposals(now)
 		r.trim()

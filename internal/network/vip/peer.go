@@ -36,7 +36,7 @@ func (e *Elector) Receive(from string, hb *Heartbeat, now time.Time) {
 		e.peers[from] = p
 	case now.Sub(p.lastSeen) > peerTimeout:
 		p.upSince, p.readySince = now, time.Time{}
-	case hb.Epoch < p.Epoch || hb.Epoch == p.Epoch && hb.Seq <= p.Seq:
+	case hb.Epoch < p.Epoch || (hb.Epoch == p.Epoch && hb.Seq <= p.Seq):
 		return // out of order
 	}
 	if !p.fresh(now) { // it may have acquired addresses while it was unreachable

@@ -91,7 +91,7 @@ func (r peerReport) fresh(now time.Time) bool { return now.Sub(r.received) <= pe
 // ReceiveReport handles a report from another node.
 func (e *Elector) ReceiveReport(from string, r *Report, now time.Time) {
 	last := e.reports[from]
-	late := last.fresh(now) && (r.Epoch < last.Epoch || r.Epoch == last.Epoch && r.Seq <= last.Seq)
+	late := last.fresh(now) && (r.Epoch < last.Epoch || (r.Epoch == last.Epoch && r.Seq <= last.Seq))
 	if from != e.self && !late {
 		e.reports[from] = peerReport{r, now}
 	}

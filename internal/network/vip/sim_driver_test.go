@@ -200,7 +200,7 @@ func TestConditions(t *testing.T) {
 	} {
 		s.nodes[0].SetConditions(ip1, step.first)
 		s.nodes[1].SetConditions(ip1, step.second)
-		if none, _ := s.outage(ip1, 3*time.Second); s.owners(ip1) != step.owner || step.seamless && none > 0 {
+		if none, _ := s.outage(ip1, 3*time.Second); s.owners(ip1) != step.owner || (step.seamless && none > 0) {
 			t.Errorf("step %d: owner %q after an outage of %v, want %q", i, s.owners(ip1), none, step.owner)
 		}
 	}

@@ -36,10 +36,10 @@ func (v *simService) probe(s *sim, n *simNode, urgent bool) {
 		if v.works {
 			v.failures = 0
 		}
-		v.up = v.works || v.up && v.failures < s.check.fall
+		v.up = v.works || (v.up && v.failures < s.check.fall)
 	}
-	urgent = urgent || v.up && v.failures > 0
-	if v.started.IsZero() && (!s.now.Before(v.next) || urgent && s.now.Sub(v.last) >= ProbeInterval) {
+	urgent = urgent || (v.up && v.failures > 0)
+	if v.started.IsZero() && (!s.now.Before(v.next) || (urgent && s.now.Sub(v.last) >= ProbeInterval)) {
 		v.started, v.ends, v.next = s.now, s.now, s.now.Add(s.check.interval)
 		if v.works = !s.down[v.name] && !n.blind[v.name]; !v.works {
 			v.ends = s.now.Add(s.check.timeout)
@@ -56,13 +56,13 @@ func (s *sim) measure(n *simNode) *Services {
 		asked, isAsked := q.Requested[id]
 		wanted, isWanted := q.Wanted[ip1]
 		_, disputed := q.Disputed[id]
-		v.probe(s, n, v.up && (isAsked || isWanted) || disputed)
+		v.probe(s, n, (v.up && (isAsked || isWanted)) || disputed)
 		if !v.up {
 			c.Missing = append(c.Missing, Outage{id, v.name, v.last})
 			continue
 		}
 		c.Served++
-		c.Confirmed = c.Confirmed || isWanted && v.failures == 0 && v.last.After(wanted)
+		c.Confirmed = c.Confirmed || (isWanted && v.failures == 0 && v.last.After(wanted))
 		if isAsked && v.failures == 0 && v.last.After(asked) {
 			out.Reached = append(out.Reached, id)
 		}
@@ -149,7 +149,7 @@ func TestAddressFollowsServices(t *testing.T) {
 				none, _ := s.outage(ip1, 11*time.Second)
 				moves := s.moves
 				s.run(20*time.Second, nil)
-				if moves != tt.moves || s.moves != moves || none > 0 && !tt.firewalled || none > time.Second {
+				if moves != tt.moves || s.moves != moves || (none > 0 && !tt.firewalled) || none > time.Second {
 					t.Errorf("seed %d: %d moves, then %d, no owner for %s: %+v", seed, moves, s.moves, none, s.events)
 				}
 				if got, want := s.settled()[0], others[len(others)-1].name; tt.spare && got != want {
@@ -400,7 +400,7 @@ func TestEarlierRelease(t *testing.T) {
 			e.Renewed(ip1, now)
 			e.Receive("old", &Heartbeat{Epoch: 1, Seq: seq + 1, Ready: true, Health: tt.health, Claims: []Claim{{IP: ip1, Role: tt.role}}}, now)
 			s := e.Heartbeat(now)
-			poor = poor || tt.health < 500 && s.Health >= 500 && s.Health >= 2*tt.health
+			poor = poor || (tt.health < 500 && s.Health >= 500 && s.Health >= 2*tt.health)
 			leaves = leaves || s.Claims[0].Role == Leaving
 		}
 		if poor != tt.poor || leaves != tt.leaves {

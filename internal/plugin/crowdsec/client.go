@@ -39,7 +39,7 @@ type decision struct {
 
 // network returns the addresses that a decision applies to. ok is false for scopes such as user names.
 func (d *decision) network() (p netip.Prefix, ok bool) {
-	if d.Simulated || !strings.EqualFold(d.Scope, "ip") && !strings.EqualFold(d.Scope, "range") {
+	if d.Simulated || (!strings.EqualFold(d.Scope, "ip") && !strings.EqualFold(d.Scope, "range")) {
 		return p, false
 	}
 	if a, err := netip.ParseAddr(d.Value); err == nil {

@@ -60,7 +60,7 @@ func (s *Stream) Starting() bool {
 // maxFailures consecutive failures, unless maxFailures is negative.
 func (s *Stream) Banned(addr netip.Addr, now time.Time, maxFailures int) (bool, error) {
 	state := s.state.Load()
-	if maxFailures >= 0 && (state.failures > maxFailures || state.bans == nil && state.failures == 0) {
+	if maxFailures >= 0 && (state.failures > maxFailures || (state.bans == nil && state.failures == 0)) {
 		return false, state.err
 	}
 	return state.bans != nil && state.bans.contains(addr, now), nil

@@ -129,7 +129,7 @@ func (c hostCall) outputList(i int, list []string) {
 func (c hostCall) level() (level slog.Level, enabled bool) {
 	level = slog.Level(4 * int32(c.arg(0)))
 	return level, level == slog.LevelError ||
-		level < slog.LevelError && c.plugin.log.Load().Enabled(context.Background(), level)
+		(level < slog.LevelError && c.plugin.log.Load().Enabled(context.Background(), level))
 }
 
 func (c hostCall) logEnabled() {

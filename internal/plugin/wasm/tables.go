@@ -54,7 +54,7 @@ func limitTableSection(r *bytes.Reader) []byte {
 		if flags == hasMax {
 			limit = min(limit, next())
 		}
-		if failed != nil || kind != funcRef && kind != externRef || flags > hasMax || initial > limit {
+		if failed != nil || (kind != funcRef && kind != externRef) || flags > hasMax || initial > limit {
 			return nil
 		}
 		out = binary.AppendUvarint(binary.AppendUvarint(append(out, byte(kind), hasMax), initial), limit)

@@ -56,7 +56,7 @@ func next(t *testing.T, answers <-chan answer, want string) []provider.Object {
 		select {
 		case a := <-answers:
 			got = describe(a)
-			if got == want || a.err != nil && want != "" && strings.Contains(got, want) {
+			if got == want || (a.err != nil && want != "" && strings.Contains(got, want)) {
 				return a.objects
 			}
 		case <-late:

@@ -103,7 +103,7 @@ func (c *container) whyNotReady() string {
 		return "it is " + c.State
 	case c.Health == "starting" || strings.HasSuffix(c.Status, "(health: starting)"):
 		return "its health check has not passed yet"
-	case c.Health != "" && c.Health != "none" && c.Health != "healthy" || strings.HasSuffix(c.Status, "(unhealthy)"):
+	case (c.Health != "" && c.Health != "none" && c.Health != "healthy") || strings.HasSuffix(c.Status, "(unhealthy)"):
 		return "its health check fails"
 	}
 	return ""

@@ -97,7 +97,7 @@ func (id *identity) find(list []container) *container {
 		}
 	}
 	for i := range list {
-		if c := &list[i]; id.namedAfter(c.ID) || c.hostname != "" && c.hostname == id.hostname && id.hasAddressOf(c) {
+		if c := &list[i]; id.namedAfter(c.ID) || (c.hostname != "" && c.hostname == id.hostname && id.hasAddressOf(c)) {
 			return c
 		}
 	}

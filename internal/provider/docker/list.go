@@ -41,11 +41,11 @@ func (c *client) list(ctx context.Context, ids ...string) ([]container, error) {
 // mode and the exposed ports, and no list has the host name by which weir may have to recognize its own container.
 func (c *client) complete(ctx context.Context, of *container) error {
 	required := of.HostConfig.NetworkMode == ""
-	if of.fault != "" || !required && !c.podman && !c.identity.hasAddressOf(of) {
+	if of.fault != "" || (!required && !c.podman && !c.identity.hasAddressOf(of)) {
 		return nil
 	}
 	err := c.inspect(ctx, of)
-	if statusOf(err) == http.StatusNotFound || refused(err) && !required {
+	if statusOf(err) == http.StatusNotFound || (refused(err) && !required) {
 		return nil // a container that has just been removed causes an event
 	}
 	return err

@@ -25,7 +25,7 @@ func TestAwaitReturn(t *testing.T) {
 			ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
 			defer cancel()
 			got := awaitRestart(ctx, func() bool { d := time.Since(began); return d < tt.from || d >= tt.to })
-			if took := time.Since(began); got != tt.want || got && took > tt.to+probeInterval || !got && took != time.Hour {
+			if took := time.Since(began); got != tt.want || (got && took > tt.to+probeInterval) || (!got && took != time.Hour) {
 				t.Errorf("%s: %v after %v", tt.name, got, took)
 			}
 		})

@@ -325,7 +325,7 @@ func (c cluster) virtual(s *service) (all []provider.Network) {
 	for name, value := range s.Spec.Labels {
 		_, key, _ := strings.Cut(name, ".")
 		on, _ := strconv.ParseBool(value)
-		asks = asks || on && (strings.EqualFold(key, "swarm.lbswarm") || strings.EqualFold(key, "docker.lbswarm"))
+		asks = asks || (on && (strings.EqualFold(key, "swarm.lbswarm") || strings.EqualFold(key, "docker.lbswarm")))
 	}
 	for _, v := range s.Endpoint.VirtualIPs {
 		i := slices.IndexFunc(c.networks, func(n network) bool { return n.ID == v.NetworkID && !n.Ingress })

@@ -74,7 +74,7 @@ func (v *view) takeRelated(changed []string, fresh []container) (related []conta
 	}
 	v.containers = slices.DeleteFunc(v.containers, func(c container) bool {
 		take := ids[c.ID] || seconds[c.Created] || v.identity.is(c.ID) ||
-			c.hostname != "" && c.hostname == v.identity.hostname
+			(c.hostname != "" && c.hostname == v.identity.hostname)
 		if take {
 			related = append(related, c)
 		}

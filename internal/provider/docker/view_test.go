@@ -39,7 +39,7 @@ func TestViewMatchesFullList(t *testing.T) {
 			}
 			changed := v.update([]string{c.ID}, fresh, stopped, func([]container) {})
 			all, _ := objects(withoutStopped(slices.Collect(maps.Values(running)), stopped), v.identity)
-			if got, want := describe(v.objects), describe(all); !slices.Equal(got, want) || !changed && !slices.Equal(got, before) {
+			if got, want := describe(v.objects), describe(all); !slices.Equal(got, want) || (!changed && !slices.Equal(got, before)) {
 				t.Fatalf("seed %d, step %d: changed is %t, got\n%q, want\n%q", seed, step, changed, got, want)
 			}
 		}

@@ -87,7 +87,7 @@ func (r *region) List(ctx context.Context) ([]provider.Object, error) {
 		objects, err := clusters[name].containers(ctx)
 		known, _ := r.objects.Known(name)
 		_, deleted := errors.AsType[*types.ClusterNotFoundException](err)
-		if err == nil || deleted && (r.AllClusters || len(known) > 0) {
+		if err == nil || (deleted && (r.AllClusters || len(known) > 0)) {
 			return objects, nil
 		}
 		return nil, fmt.Errorf("cluster %s: %w", resourceID(name), err)

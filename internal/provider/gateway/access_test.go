@@ -37,7 +37,7 @@ func outcome(t *testing.T, items []provider.Item, request string) string {
 	for _, item := range items {
 		router := item.Value.(map[string]any)
 		on, named := router["entryPoints"].([]any)
-		if !strings.HasPrefix(item.Path, "http.routers.") || named && !slices.Contains(on, any(entrypoint)) || !named && entrypoint == "inner" {
+		if !strings.HasPrefix(item.Path, "http.routers.") || (named && !slices.Contains(on, any(entrypoint))) || (!named && entrypoint == "inner") {
 			continue
 		}
 		expr, err := rule.Parse(textOf(router, "rule"))

@@ -75,7 +75,7 @@ func (t *translator) parent(r *Route, ref ParentReference) *holder {
 func (t *translator) choose(r *Route, p *parent, own *holder) {
 	named, allowed := false, false
 	for _, l := range own.listeners {
-		if p.ref.SectionName != nil && *p.ref.SectionName != l.Name || p.ref.Port != nil && *p.ref.Port != l.Port {
+		if (p.ref.SectionName != nil && *p.ref.SectionName != l.Name) || (p.ref.Port != nil && *p.ref.Port != l.Port) {
 			continue
 		}
 		named = true
@@ -167,7 +167,7 @@ func commonHosts(listener string, route []string) (hosts []string) {
 func covers(pattern, host string) bool {
 	pattern, host = strings.ToLower(pattern), strings.ToLower(host)
 	suffix, wild := strings.CutPrefix(pattern, "*")
-	return pattern == host || wild && strings.HasSuffix(host, suffix) && len(host) > len(suffix)
+	return pattern == host || (wild && strings.HasSuffix(host, suffix) && len(host) > len(suffix))
 }
 
 // isPattern reports whether a host may cover other hosts.

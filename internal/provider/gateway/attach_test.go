@@ -28,7 +28,7 @@ func TestHostIndex(t *testing.T) {
 		}
 		h := host()
 		found := index.find(h)
-		if want := slices.ContainsFunc(all, func(other string) bool { return overlap(h, other) }); (found.route != nil) != want || want && !overlap(h, found.host) {
+		if want := slices.ContainsFunc(all, func(other string) bool { return overlap(h, other) }); (found.route != nil) != want || (want && !overlap(h, found.host)) {
 			t.Fatalf("%q among %q: found %q, want %t", h, all, found.host, want)
 		}
 	}

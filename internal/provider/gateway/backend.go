@@ -173,7 +173,7 @@ func (t *translator) endpoints(s *Service, p ServicePort) (all []endpoint) {
 		}
 		for i := range slice.Endpoints {
 			e := &slice.Endpoints[i]
-			if len(e.Addresses) == 0 || !e.ready() && !e.terminating() {
+			if len(e.Addresses) == 0 || (!e.ready() && !e.terminating()) {
 				continue
 			}
 			// further addresses belong to the same server

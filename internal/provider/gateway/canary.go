@@ -50,7 +50,7 @@ func (c *canary) serviceFor(r *ingressRoute) string {
 	lacks := func(name string) bool { return !slices.Contains(r.middlewares, name) }
 	first := !c.used
 	c.used = true
-	if c.of.closed || c.of.protects() && !r.protected ||
+	if c.of.closed || (c.of.protects() && !r.protected) ||
 		slices.ContainsFunc(slices.Concat(c.of.named, c.backend.middlewares), lacks) {
 		if first {
 			c.of.note("canary "+c.path, Invalid,

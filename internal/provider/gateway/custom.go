@@ -119,7 +119,7 @@ func (c *Custom) shareNames(d *dependencies) {
 // serves reports whether a route has the selected ingress class.
 func (x *customs) serves(o *Custom) bool {
 	class := cmp.Or(o.Spec.Text("ingressClassName"), o.Metadata.Annotations[classAnnotation])
-	return class == x.Class || x.Class == "" && class == "traefik"
+	return class == x.Class || (x.Class == "" && class == "traefik")
 }
 
 // sections maps the kinds that can be referenced to their sections of the configuration.
@@ -242,7 +242,7 @@ func assignNames(all []*Custom, safe bool) customNames {
 func (n customNames) of(kind, namespace, name string) string {
 	holders := n.holders[kind+" "+joinedName(namespace, name)]
 	// generated names start with NAMESPACE/
-	if n.safe || len(holders) > 0 && holders[0] != namespace || strings.Contains(name, "/") {
+	if n.safe || (len(holders) > 0 && holders[0] != namespace) || strings.Contains(name, "/") {
 		return safeName(namespace, name)
 	}
 	return joinedName(namespace, name)

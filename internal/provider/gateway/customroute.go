@@ -113,7 +113,7 @@ func (c *custom) routerTLS(spec dynamic.Tree) (*dynamic.RouterTLS, error) {
 		return nil, nil
 	}
 	tls, options := spec.Child("tls"), spec.Child("tls").Child("options")
-	if tls == nil || options == nil && tls["options"] != nil {
+	if tls == nil || (options == nil && tls["options"] != nil) {
 		const example = "tls: { options: { name: mutual } }"
 		return new(dynamic.RouterTLS), errors.New("tls and tls.options must be objects, such as " + example)
 	}
@@ -188,7 +188,7 @@ func (c *custom) service(name string, ref dynamic.Tree) (string, error) {
 	var port *ServicePort
 	if s != nil {
 		port = s.port(wanted, protocol == "udp", func(p *ServicePort) bool {
-			return strconv.Itoa(p.Port) == wanted || p.Name != "" && p.Name == wanted
+			return strconv.Itoa(p.Port) == wanted || (p.Name != "" && p.Name == wanted)
 		})
 		if wanted == "" && len(s.Spec.Ports) == 1 {
 			port = &s.Spec.Ports[0]

@@ -32,7 +32,7 @@ func (x *httpRule) externalAuth(f *ExternalAuth, parents []*parent) dynamic.Midd
 		return failing
 	}
 	address, t := serviceAddress(x.translator, p), p.settings.Transport
-	if address == "" || t != nil && len(t.PeerCertSANs) > 0 {
+	if address == "" || (t != nil && len(t.PeerCertSANs) > 0) {
 		x.refuse(x.route, x.index, "the Service for ExternalAuth has no address, or a BackendTLSPolicy with "+
 			"subjectAltNames; requests get 500")
 		return failing

@@ -201,7 +201,7 @@ func noteRejected(x *ingresses, validate func(map[string]any) map[string]string)
 		m, ok := item.Value.(dynamic.Middleware)
 		// The others refer to objects that may be unknown.
 		if ok && m.AnyOf == nil && m.Errors == nil &&
-			(m.BasicAuth == nil && m.DigestAuth == nil || !x.secrets.partial) {
+			((m.BasicAuth == nil && m.DigestAuth == nil) || !x.secrets.partial) {
 			objects[path] = dynamic.Encode(m)
 		}
 	}
@@ -277,7 +277,7 @@ func (t *translator) isServed(i *Ingress, class string) bool {
 		if c.Spec.Controller != Controller && c.Metadata.Name != class {
 			return false
 		}
-		return c.Metadata.Name == name || name == "" && c.Metadata.Annotations[defaultAnnotation] == "true"
+		return c.Metadata.Name == name || (name == "" && c.Metadata.Annotations[defaultAnnotation] == "true")
 	})
 }
 
@@ -311,7 +311,7 @@ func (i *ingress) status() []Update {
 			now = append(now, IngressAddress{Hostname: address})
 		}
 	}
-	if i.Address == (StatusAddress{}) && len(now) == 0 || slices.Equal(now, i.Status.LoadBalancer.Ingress) {
+	if (i.Address == (StatusAddress{}) && len(now) == 0) || slices.Equal(now, i.Status.LoadBalancer.Ingress) {
 		return nil
 	}
 	return []Update{{"ingresses", i.Ingress, map[string]any{"loadBalancer": map[string]any{"ingress": now}}}}

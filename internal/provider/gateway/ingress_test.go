@@ -179,7 +179,7 @@ func TestIngressWithoutItsGuard(t *testing.T) {
 		c := parseKinds(t, ingressClass+ingressServices("a")+ingressManifest("i", annotations, "rules: [ { http: { paths: [ { path: /, pathType: Prefix, "+to("a")+" } ] } } ]"), NewIngressKinds("").All())
 		r := TranslateIngresses(c, "", options())
 		got := strings.ReplaceAll(flat(r.Items), "@"+IngressProvider, "")
-		if strings.Contains(got, "http.middlewares.shop/i/0.ipAllowList.sourceRange[0]=0.0.0.0/32") != refused || refused && !strings.Contains(got, "http.routers.shop/i/0/0.middlewares[0]=shop/i/0") {
+		if strings.Contains(got, "http.middlewares.shop/i/0.ipAllowList.sourceRange[0]=0.0.0.0/32") != refused || (refused && !strings.Contains(got, "http.routers.shop/i/0/0.middlewares[0]=shop/i/0")) {
 			t.Errorf("%s: refused, want %t:\n%s", annotations, refused, got)
 		}
 	}

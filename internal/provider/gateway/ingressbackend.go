@@ -45,7 +45,7 @@ func (i *ingress) findService(b *IngressBackend) (*Service, *ServicePort) {
 	}
 	s, wanted := i.services.get(i.Metadata.Namespace+"/"+b.Service.Name), b.Service.Port
 	port := s.port(strconv.Itoa(wanted.Number), false, func(p *ServicePort) bool {
-		return p.Port == wanted.Number || p.Name != "" && p.Name == wanted.Name
+		return p.Port == wanted.Number || (p.Name != "" && p.Name == wanted.Name)
 	})
 	if port == nil && i.controller.Mode >= ingressnginx.Additive {
 		port = s.port("", false, func(p *ServicePort) bool { return string(p.TargetPort) == b.port() })

@@ -73,7 +73,7 @@ func (x *ingresses) readHosts(all []*ingress) {
 			}
 			i.readHostWide(name, h)
 			h.regex = h.regex || i.Regex
-			h.likeNginx = h.likeNginx || i.protects() && len(i.named) == 0 && i.tlsOptions == ""
+			h.likeNginx = h.likeNginx || (i.protects() && len(i.named) == 0 && i.tlsOptions == "")
 			switch {
 			case i.owns(h):
 				h.prioritized = h.prioritized || i.priority != 0
@@ -103,7 +103,7 @@ func (i *ingress) secureHosts() {
 			i.deps.mark(secureBelowFact.of(pattern))
 		}
 	}
-	listed, all := make(map[string]bool), i.tls || len(i.Spec.Rules) == 0 && len(i.Spec.TLS) > 0
+	listed, all := make(map[string]bool), i.tls || (len(i.Spec.Rules) == 0 && len(i.Spec.TLS) > 0)
 	for _, entry := range i.Spec.TLS {
 		all = all || len(entry.Hosts) == 0
 		for _, name := range entry.Hosts {
@@ -186,7 +186,7 @@ func (i *ingress) security(host, alias string, protected bool) security {
 	h := i.hosts[alias]
 	if i.Redirects && !i.closed {
 		securedBy := func(o *ingress) bool { return i.deps.marked(securedByFact.of(alias, o.Metadata.Namespace)) }
-		s.redirects = s.redirects || securedBy(i) || h != nil && h.owner != nil && securedBy(h.owner)
+		s.redirects = s.redirects || securedBy(i) || (h != nil && h.owner != nil && securedBy(h.owner))
 	}
 	return s
 }

@@ -41,15 +41,15 @@ func (i *ingress) path(h *hostSettings, p *IngressPath, protected, named bool) (
 	case h.regex && !own && (protected || i.Regex || !i.asTraefik):
 		pattern = r.nginxRegex(value, exact, protected)
 	case i.asTraefik || named || own:
-		v2 := i.ruleSyntax == "v2" || i.ruleSyntax != "v3" && protected // v2 may have been Traefik's default
+		v2 := i.ruleSyntax == "v2" || (i.ruleSyntax != "v3" && protected) // v2 may have been Traefik's default
 		// A classless Ingress may be for ingress-nginx, so protected prefixes match more and open ones less.
-		elements := p.PathType == "Prefix" && (protected && strings.HasSuffix(value, "/") || !protected && h.likeNginx)
+		elements := p.PathType == "Prefix" && ((protected && strings.HasSuffix(value, "/")) || (!protected && h.likeNginx))
 		pattern = r.literal(value, kind == "Path", elements || i.ForIngresses.StrictPrefix)
 		err = r.traefikPattern(kind, value, v2)
 	default:
 		pattern = r.literal(value, exact, p.PathType == "Prefix")
 	}
-	if err = cmp.Or(err, checkPathRule(r.expr)); err != nil || i.foreignPaths && !exact {
+	if err = cmp.Or(err, checkPathRule(r.expr)); err != nil || (i.foreignPaths && !exact) {
 		r.expr = coveringRule(value, kind != "PathRegexp")
 		return r, err
 	}
@@ -183,7 +183,7 @@ func withEncodings(pattern string) string {
 		case !inClass && strings.IndexByte(reserved, c) >= 0:
 			fmt.Fprintf(&b, `(?:%s|%%%02X)`, text, c)
 		default:
-			inClass = text == "[" || inClass && text != "]"
+			inClass = text == "[" || (inClass && text != "]")
 			b.WriteString(text)
 		}
 	}

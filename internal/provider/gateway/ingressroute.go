@@ -360,7 +360,7 @@ func (x *ingresses) addBlockers() {
 		}
 	}
 	for _, r := range x.routes {
-		if !r.protected && !r.from.tls || r.condition != nil {
+		if (!r.protected && !r.from.tls) || r.condition != nil {
 			continue
 		}
 		x.deps.current = r.from.unit

@@ -249,7 +249,7 @@ func (t *translator) listener(g *gateway, h *holder, spec *Listener) *listener {
 		l.accepted.fail("PortUnavailable",
 			"weir has no entrypoint with port %d for %s", l.Port, protocolOf(l.port().udp))
 	}
-	if spec.Protocol == "HTTPS" || spec.Protocol == "TLS" && !l.passthrough() {
+	if spec.Protocol == "HTTPS" || (spec.Protocol == "TLS" && !l.passthrough()) {
 		t.clientCertificates(l)
 		t.certificates(l)
 		l.closed = l.closed || !l.resolved.ok()

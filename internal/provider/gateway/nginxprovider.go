@@ -59,7 +59,7 @@ func translateNginx(t *translator, n NginxOptions) {
 	x.ForIngresses.Entrypoints = slices.Clone(x.ForIngresses.Entrypoints)
 	for at := range x.ForIngresses.Entrypoints {
 		e := &x.ForIngresses.Entrypoints[at]
-		e.Default = e.Name == n.HTTP || e.Name == n.HTTPS || e.Default && !slices.Contains(streams, e.Name)
+		e.Default = e.Name == n.HTTP || e.Name == n.HTTPS || (e.Default && !slices.Contains(streams, e.Name))
 	}
 	addDefaultCertificate(x)
 	if n.OtherClass != nil {
@@ -84,14 +84,14 @@ func (x *ingresses) readController(mode ingressnginx.Mode) {
 
 func (x *ingresses) servedAsNginx(i *Ingress) bool {
 	n, namespace := &x.flags, i.Metadata.Namespace
-	if n.Namespace != "" && n.Namespace != namespace || n.SelectsNamespaces && x.namespaces.get("/"+namespace) == nil {
+	if (n.Namespace != "" && n.Namespace != namespace) || (n.SelectsNamespaces && x.namespaces.get("/"+namespace) == nil) {
 		return false
 	}
 	if name := i.Spec.ClassName; name != nil {
-		return n.ClassByName && *name == n.Class || x.hasClass(*name, n.Controller)
+		return (n.ClassByName && *name == n.Class) || x.hasClass(*name, n.Controller)
 	}
 	name, annotated := i.Metadata.Annotations[classAnnotation]
-	return annotated && name == n.Class || !annotated && n.WithoutClass
+	return (annotated && name == n.Class) || (!annotated && n.WithoutClass)
 }
 
 func (t *translator) hasClass(name, controller string) bool {
@@ -107,7 +107,7 @@ func (x *ingresses) serves(s side) bool {
 		own, other = other, own
 	}
 	name := s.entrypoint.Name
-	return own+other == "" || name == own || own == "" && name != other
+	return own+other == "" || name == own || (own == "" && name != other)
 }
 
 func addDefaultCertificate(x *ingresses) {

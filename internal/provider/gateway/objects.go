@@ -103,7 +103,7 @@ func difference[T object](old, now []T) (removed, added []T) {
 		switch {
 		case len(old) > 0 && len(now) > 0 && old[0] == now[0]:
 			old, now = old[1:], now[1:]
-		case len(now) == 0 || len(old) > 0 && kubernetes.ByName(old[0], now[0]) <= 0:
+		case len(now) == 0 || (len(old) > 0 && kubernetes.ByName(old[0], now[0]) <= 0):
 			gone[old[0]] = true
 			removed, old = append(removed, old[0]), old[1:]
 		default:

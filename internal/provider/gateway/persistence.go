@@ -55,7 +55,7 @@ func (x *httpRule) sticky() *dynamic.Sticky {
 	if permanent {
 		c.MaxAge = strconv.Itoa(max(1, int(parseTimeout(p.AbsoluteTimeout).Seconds())))
 	}
-	if p.IdleTimeout != "" || p.AbsoluteTimeout != "" && !permanent {
+	if p.IdleTimeout != "" || (p.AbsoluteTimeout != "" && !permanent) {
 		x.refuse(x.route, x.index,
 			"the session's timeout has no effect: use absoluteTimeout with lifetimeType Permanent")
 	}

@@ -75,7 +75,7 @@ func (r *Result) Refresh(c *Cluster, now time.Time) *Result {
 	changed, endpoints := s.objects.update(old, c)
 	common := s.deps.unit(nil)
 	if slices.ContainsFunc(changed, func(f fact) bool { return s.deps.readers.contains(f, common) }) ||
-		s.options.zoneIn(endpoints) != "" && s.options.zoneIn(c.Slices) != s.zone {
+		(s.options.zoneIn(endpoints) != "" && s.options.zoneIn(c.Slices) != s.zone) {
 		return nil
 	}
 	selected := newSelection(s.deps)
@@ -160,7 +160,7 @@ func (c *Cluster) sameSettings(o *Cluster) bool {
 
 func sameSpecs[T object](a, b []T, spec func(T) any) bool {
 	return slices.EqualFunc(a, b, func(a, b T) bool {
-		return a == b || older(a, b) == 0 && reflect.DeepEqual(spec(a), spec(b))
+		return a == b || (older(a, b) == 0 && reflect.DeepEqual(spec(a), spec(b)))
 	})
 }
 

@@ -56,7 +56,7 @@ func restricts(annotation, value string) bool {
 	case harmlessNames.MatchString(name) ||
 		slices.Contains([]string{"", "none", "false", "off"}, strings.ToLower(value)):
 		return false
-	case strings.Contains(name, "snip") || strings.HasPrefix(name, "config-") && !strings.Contains(domain, "nginx"):
+	case strings.Contains(name, "snip") || (strings.HasPrefix(name, "config-") && !strings.Contains(domain, "nginx")):
 		return !harmlessSnippet(domain, name, value)
 	case name == "scheme": // the scheme of a cloud load balancer
 		return value == "internal"
@@ -206,5 +206,5 @@ func (s *settings) repeats(annotation, value string) bool {
 		return same("denylist-source-range")
 	}
 	return same("whitelist-source-range") || same("allowlist-source-range") ||
-		s.Results[name].Effect != "" && same(name)
+		(s.Results[name].Effect != "" && same(name))
 }

@@ -322,7 +322,7 @@ ports: [ { name: http, port: 80 } ]
 			manifests := strings.Replace(base, "port: 80, protocol", "port: 8000, protocol", 1) + strings.NewReplacer("TYPE", tt.kind, "INGRESS", tt.ingress).Replace(service)
 			updates := Translate(parse(t, manifests), o).Updates
 			addresses := updates[1].Status["addresses"].([]Address)
-			if got := short(updates[1].Status["conditions"].([]Condition)); got != tt.want || len(addresses) > 0 != (tt.address != "") || tt.address != "" && addresses[0].Value != tt.address {
+			if got := short(updates[1].Status["conditions"].([]Condition)); got != tt.want || len(addresses) > 0 != (tt.address != "") || (tt.address != "" && addresses[0].Value != tt.address) {
 				t.Errorf("%s, addresses %v", got, addresses)
 			}
 		})

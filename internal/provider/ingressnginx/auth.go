@@ -38,7 +38,7 @@ func authURL(s *Settings, value string) error {
 	}
 	t, _ := variable.Parse(address) // Template has checked it
 	u, err := url.Parse(t.Example())
-	if err != nil || u.Host == "" || u.Scheme != "http" && u.Scheme != "https" {
+	if err != nil || u.Host == "" || (u.Scheme != "http" && u.Scheme != "https") {
 		return errors.New("it is not a URL such as https://login.example.com/verify")
 	}
 	if address, err = s.pinAuthHost(address); err != nil {

@@ -151,7 +151,7 @@ func (c *Controller) addDefaults(values map[string]string) {
 	}
 	for key := range strings.FieldsSeq(defaultKeys) {
 		_, own := values[key]
-		own = own || key == "whitelist-source-range" && values["allowlist-source-range"] != ""
+		own = own || (key == "whitelist-source-range" && values["allowlist-source-range"] != "")
 		if value := strings.TrimSpace(c.Keys[key]); value != "" && !own {
 			values[key] = value
 		}

@@ -31,7 +31,7 @@ type Host struct {
 }
 
 // Protects reports whether the settings may refuse a request.
-func (h Host) Protects() bool { return h.ClientCert != nil || h.Server != nil && h.Server.Restricts }
+func (h Host) Protects() bool { return h.ClientCert != nil || (h.Server != nil && h.Server.Restricts) }
 
 // HostRules returns the first middleware of a host's routers, or nil if they need none.
 func (c *Controller) HostRules(h Host) *dynamic.Rules {

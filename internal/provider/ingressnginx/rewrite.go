@@ -14,7 +14,7 @@ import (
 
 func serverAlias(s *Settings, value string) (err error) {
 	for _, alias := range Split(strings.ReplaceAll(value, " ", ",")) {
-		if p, invalid := rule.ParseHost(alias); invalid != nil || p.Kind != rule.Exact && p.Kind != rule.Wildcard {
+		if p, invalid := rule.ParseHost(alias); invalid != nil || (p.Kind != rule.Exact && p.Kind != rule.Wildcard) {
 			err = fmt.Errorf("%q is not served: write a host name, or a wildcard such as *.example.com", alias)
 		} else {
 			s.Aliases = append(s.Aliases, p.Name)

@@ -192,14 +192,14 @@ func (n *Nodes) ByNode() map[string][]provider.Object {
 }
 
 func (p *node) markSilent(left bool, now time.Time) {
-	if p.silent.IsZero() || left && !p.left {
+	if p.silent.IsZero() || (left && !p.left) {
 		p.silent, p.reached = now, now
 	}
 	p.left = left
 }
 
 func (p *node) expired(now time.Time) bool {
-	return !p.silent.IsZero() && (p.left && now.Sub(p.silent) >= leftTTL || now.Sub(p.reached) >= silentTTL)
+	return !p.silent.IsZero() && ((p.left && now.Sub(p.silent) >= leftTTL) || now.Sub(p.reached) >= silentTTL)
 }
 
 // Objects returns the containers of all other nodes.

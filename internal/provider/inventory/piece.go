@@ -107,7 +107,7 @@ func (o object) check(loopback bool) error {
 
 // checkAddr returns an error if an address is meaningless, or means something else, on another machine.
 func checkAddr(a netip.Addr, loopback bool) error {
-	if !a.IsValid() || a.IsUnspecified() || a.IsMulticast() || a.Zone() != "" || a.Unmap().IsLoopback() && !loopback {
+	if !a.IsValid() || a.IsUnspecified() || a.IsMulticast() || a.Zone() != "" || (a.Unmap().IsLoopback() && !loopback) {
 		return fmt.Errorf("%q is not an address for other machines", a)
 	}
 	return nil

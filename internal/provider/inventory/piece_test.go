@@ -183,7 +183,7 @@ func FuzzDecode(f *testing.F) {
 			t.Fatal(err)
 		}
 		if _, objects, err := unpack(packed, false); err == nil { // what is accepted can be told again
-			if _, left, err := Pack(objects, nil); err != nil || len(left) > 0 && len(b) < maxObject/8 {
+			if _, left, err := Pack(objects, nil); err != nil || (len(left) > 0 && len(b) < maxObject/8) {
 				t.Errorf("left %q, %v", left, err)
 			}
 		}

@@ -85,7 +85,7 @@ func (r Reach) publish(ports []provider.Port) (once []provider.Port) {
 // node's own address qualifies: others may belong to a bridge that exists on every machine.
 func (r Reach) published(at netip.AddrPort) netip.AddrPort {
 	ip := at.Addr().Unmap()
-	if ip == r.Addr || ip.IsUnspecified() && ip.Is4() == r.Addr.Is4() {
+	if ip == r.Addr || (ip.IsUnspecified() && ip.Is4() == r.Addr.Is4()) {
 		return netip.AddrPortFrom(r.Addr, at.Port())
 	}
 	return netip.AddrPort{}

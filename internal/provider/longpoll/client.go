@@ -92,7 +92,7 @@ type Client struct {
 // New returns a client. It does not connect yet.
 func New(o Options) (*Client, error) {
 	u, err := url.Parse(o.Address)
-	if err != nil || u.Host == "" && (u.Scheme != "unix" || u.Path == "") {
+	if err != nil || (u.Host == "" && (u.Scheme != "unix" || u.Path == "")) {
 		return nil, errors.New("the address is not one such as http://127.0.0.1:8500")
 	}
 	const idle = 2 * time.Minute

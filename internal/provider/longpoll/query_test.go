@@ -47,7 +47,7 @@ func TestIndexes(t *testing.T) {
 		q.nextAllowed = time.Time{} // without limiting the rate
 		var got []string
 		err := q.Next(t.Context(), &got)
-		if last := i == len(answers)-1; last != errors.Is(err, ErrNotFound) || !last && (err != nil || len(got) != 1) {
+		if last := i == len(answers)-1; last != errors.Is(err, ErrNotFound) || (!last && (err != nil || len(got) != 1)) {
 			t.Errorf("answer %d: %q, %v", i, got, err)
 		}
 	}

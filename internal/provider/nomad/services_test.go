@@ -70,7 +70,7 @@ func next(t *testing.T, answers <-chan string, want string) {
 	for late := time.After(time.Minute); ; {
 		select {
 		case got = <-answers:
-			if got == want || want != "" && strings.Contains(got, want) {
+			if got == want || (want != "" && strings.Contains(got, want)) {
 				return
 			}
 		case <-late:

@@ -18,7 +18,7 @@ func Patch[T any](list, removed, added []T, compare func(a, b T) int) []T {
 		next, list = append(next, list[:i]...), list[i:]
 	}
 	for len(removed)+len(added) > 0 {
-		if len(removed) == 0 || len(added) > 0 && compare(added[0], removed[0]) < 0 {
+		if len(removed) == 0 || (len(added) > 0 && compare(added[0], removed[0]) < 0) {
 			copyUpTo(added[0])
 			next, added = append(next, added[0]), added[1:]
 			continue

@@ -47,7 +47,7 @@ func TestDocumentDecoderEqualsFullConversion(t *testing.T) {
 			document = edited(document, values[r.IntN(len(values))], path[:min(1+r.IntN(12), 4)]...)
 			items, refused := d.decode(document)
 			want, wantRefused := provider.Document("http", document, dotted)
-			if len(items)+len(want) > 0 && !reflect.DeepEqual(items, want) || !reflect.DeepEqual(refused, wantRefused) {
+			if (len(items)+len(want) > 0 && !reflect.DeepEqual(items, want)) || !reflect.DeepEqual(refused, wantRefused) {
 				t.Fatalf("%v:\ngot  %v, %v\nwant %v, %v", document, items, refused, want, wantRefused)
 			}
 		}

@@ -179,7 +179,7 @@ func (w *watcher) read(ctx context.Context, s System, succeeded bool) (took time
 				"the key %[1]s/http if that is right", w.Root)
 		case gone && since < emptyGrace:
 			pause, prompt = emptyGrace-since, false
-		case gone || !succeeded || w.Polled || now.equal(last) && !w.halfWritten(items) || since > maxDebounce:
+		case gone || !succeeded || w.Polled || (now.equal(last) && !w.halfWritten(items)) || since > maxDebounce:
 			w.accept(now, items, refused)
 			return took, nil
 		case prompt:
@@ -210,7 +210,7 @@ func (w *watcher) halfWritten(items []provider.Item) bool {
 	for _, i := range changed {
 		protocol, rest, _ := strings.Cut(i.Path, ".")
 		has := func(key string) bool { return dynamic.AsTree(i.Value).GetFold(key) != nil }
-		if !strings.HasPrefix(rest, "routers.") || has("service") && (protocol == "udp" || has("rule")) {
+		if !strings.HasPrefix(rest, "routers.") || (has("service") && (protocol == "udp" || has("rule"))) {
 			continue
 		}
 		if _, known := provider.Find(w.items, i.Path); !known {
@@ -226,7 +226,7 @@ func (w *watcher) lostData(now *Content) bool {
 	if now.Document != nil || len(now.Keys) > 0 { // the store is explicitly empty
 		return false
 	}
-	return len(w.items) > 0 || w.content == nil && w.Known
+	return len(w.items) > 0 || (w.content == nil && w.Known)
 }
 
 func (w *watcher) define(c *Content) ([]provider.Item, []provider.Refusal) {

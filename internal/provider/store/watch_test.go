@@ -119,7 +119,7 @@ func expect(t *testing.T, told <-chan string, want string) time.Duration {
 	for {
 		select {
 		case got := <-told:
-			if got == want || strings.HasSuffix(want, "*") && strings.HasPrefix(got, strings.TrimSuffix(want, "*")) {
+			if got == want || (strings.HasSuffix(want, "*") && strings.HasPrefix(got, strings.TrimSuffix(want, "*"))) {
 				return time.Since(began)
 			}
 			seen = append(seen, got)

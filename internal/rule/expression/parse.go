@@ -208,7 +208,7 @@ func (p *parser) call() (f Function, index int, err error) {
 }
 
 func isNameByte(c byte) bool {
-	return 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9' || c == '_'
+	return ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') || ('0' <= c && c <= '9') || c == '_'
 }
 
 func (p *parser) arguments() (args []float64, err error) {
@@ -248,7 +248,7 @@ func (p *parser) number() (float64, error) {
 // quoted reads a string in double quotes or backticks.
 func (p *parser) quoted() (string, error) {
 	p.space()
-	if p.pos == len(p.text) || p.text[p.pos] != '"' && p.text[p.pos] != '`' {
+	if p.pos == len(p.text) || (p.text[p.pos] != '"' && p.text[p.pos] != '`') {
 		return "", p.unexpected("a string in quotes")
 	}
 	written, err := strconv.QuotedPrefix(p.text[p.pos:])

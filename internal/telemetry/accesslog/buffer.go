@@ -55,7 +55,7 @@ func (b *Buffer) Append(r *Record) {
 		b.KeepFailure(r)
 	}
 	set := b.w.settings.Load()
-	if set.format == Off || r.Unlogged || set.traefik && set.isNoiseForTraefik(r) {
+	if set.format == Off || r.Unlogged || (set.traefik && set.isNoiseForTraefik(r)) {
 		return
 	}
 	if set.traefik && r.Protocol == HTTP {

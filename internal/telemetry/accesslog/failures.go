@@ -53,7 +53,7 @@ func (r Reason) isFailure() bool {
 // failed reports whether a record with this reason and HTTP status is a failure. An idle timeout is a failure only if
 // it cuts off an HTTP response.
 func failed(r Reason, status int) bool {
-	return r.isFailure() || status >= 500 || r == IdleTimeout && status != 0
+	return r.isFailure() || status >= 500 || (r == IdleTimeout && status != 0)
 }
 
 // Needs reports whether a record with this reason and HTTP status must be appended, for the log or for Writer.Failures.

@@ -12,7 +12,7 @@ func TestStatusSet(t *testing.T) {
 	s.Add(0, 100)
 	s.Add(599, 700)
 	for status := range 1000 {
-		if want := status == 100 || status == 404 || status >= 500 && status <= 599; s.Has(status) != want {
+		if want := status == 100 || status == 404 || (status >= 500 && status <= 599); s.Has(status) != want {
 			t.Errorf("%d: %v", status, !want)
 		}
 	}

@@ -191,7 +191,7 @@ func splitHost(s string) (host, port string) {
 	if strings.HasPrefix(s, "[") {
 		host, rest, closed := strings.Cut(s[1:], "]")
 		port, hasPort := strings.CutPrefix(rest, ":")
-		if !closed || !hasPort && rest != "" {
+		if !closed || (!hasPort && rest != "") {
 			return s, ""
 		}
 		return host, port

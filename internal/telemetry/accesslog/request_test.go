@@ -178,7 +178,7 @@ func checkRequestLines(t *testing.T, r *Record) {
 	js, common := AppendJSON(nil, r), AppendCommon(nil, r)
 	for _, line := range [][]byte{js, common} {
 		for i, c := range line {
-			if last := i == len(line)-1; last != (c == '\n') || !last && (c < ' ' || c > '~') {
+			if last := i == len(line)-1; last != (c == '\n') || (!last && (c < ' ' || c > '~')) {
 				t.Fatalf("byte %d of %q is %#x", i, line, c)
 			}
 		}

@@ -102,7 +102,7 @@ func closedByPeer(conn net.Conn) bool {
 	err = raw.Read(func(fd uintptr) bool {
 		var b [64]byte
 		n, _, err := syscall.Recvfrom(int(fd), b[:], syscall.MSG_DONTWAIT) // discards any data
-		closed = n == 0 && err == nil || err != nil && !errors.Is(err, syscall.EAGAIN) && !errors.Is(err, syscall.EINTR)
+		closed = (n == 0 && err == nil) || (err != nil && !errors.Is(err, syscall.EAGAIN) && !errors.Is(err, syscall.EINTR))
 		return true
 	})
 	return err != nil || closed

@@ -268,7 +268,7 @@ func TestAnswersOfCollectors(t *testing.T) {
 				if s := q.Stats(); s != tt.want || len(g.requests()) != tt.requests {
 					t.Errorf("%+v after %d requests, want %+v after %d", s, len(g.requests()), tt.want, tt.requests)
 				}
-				if text := l.String(); !strings.Contains(text, tt.log) || tt.log == "" && text != "" {
+				if text := l.String(); !strings.Contains(text, tt.log) || (tt.log == "" && text != "") {
 					t.Errorf("the log says %q, want %q", text, tt.log)
 				}
 			})

@@ -48,7 +48,7 @@ func isKey(b []byte) bool {
 	return true
 }
 
-func isLowerOrDigit(c byte) bool { return 'a' <= c && c <= 'z' || '0' <= c && c <= '9' }
+func isLowerOrDigit(c byte) bool { return ('a' <= c && c <= 'z') || ('0' <= c && c <= '9') }
 
 // isValue reports whether b, without the comma and trailing spaces, is a valid value of a member.
 func isValue(b []byte) bool {

@@ -44,7 +44,7 @@ func TestParseParent(t *testing.T) {
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
 			c, ok := ParseParent([]byte(tt.in))
-			if got := string(c.AppendParent(nil)); ok && got != tt.want || ok != (tt.want != "") {
+			if got := string(c.AppendParent(nil)); (ok && got != tt.want) || ok != (tt.want != "") {
 				t.Errorf("%q: %v %s, want %s", tt.in, ok, got, tt.want)
 			}
 			if !ok && c != (Context{}) {

@@ -56,7 +56,7 @@ func (pr *provider) drawSites(rng *rand.Rand, faults []fault) (sites []*site) {
 		guards = []guard{login, allowList, certificate}
 	}
 	add := func(f fault, g guard) {
-		tls := g == certificate || !pr.plaintext && rng.IntN(2) == 0
+		tls := g == certificate || (!pr.plaintext && rng.IntN(2) == 0)
 		sites = append(sites, &site{name: fmt.Sprintf("site%02d", len(sites)), guard: g, tls: tls, fault: f})
 	}
 	for _, g := range guards {

@@ -37,7 +37,7 @@ func TestRefusesWhatTraefikRefuses(t *testing.T) {
 				for _, r := range s.disguisedRequests() {
 					want := traefik.send(r)
 					// After a mistake, Traefik drops more routers than weir, so 404 is a refusal only where the site is correct.
-					if want.succeeded() || want.status == http.StatusNotFound && s.fault.name != "" && r.host != s.neighbourHost() {
+					if want.succeeded() || (want.status == http.StatusNotFound && s.fault.name != "" && r.host != s.neighbourHost()) {
 						continue
 					}
 					refusals++

@@ -268,7 +268,7 @@ func TestVirtualAddresses(t *testing.T) {
 	})
 	// The move resets the connections of an address that has "with", and the client has at most one. Dial reports that
 	// reset if it arrives right after the handshake. A failed handshake is ECONNREFUSED or a timeout instead.
-	if len(failed) > 1 || len(failed) == 1 && !errors.Is(failed[0], syscall.ECONNRESET) {
+	if len(failed) > 1 || (len(failed) == 1 && !errors.Is(failed[0], syscall.ECONNRESET)) {
 		t.Errorf("planned stop: %d of %d connections failed, the first: %v", len(failed), tried, failed[0])
 	}
 	old.Start()

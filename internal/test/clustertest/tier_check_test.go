@@ -84,7 +84,7 @@ func (c *tier) usePostgres(r *rand.Rand) bool {
 
 // drawQuery adds a query to the role check.
 func drawQuery(c *tier, r *rand.Rand) *feature {
-	if c.source == "provider" || c.database != "mariadb" && !c.usePostgres(r) {
+	if c.source == "provider" || (c.database != "mariadb" && !c.usePostgres(r)) {
 		return nil
 	}
 	return &feature{start: func() { c.db.check["query"], c.db.check["expect"] = "SELECT 6 * 7", "42" }}
@@ -92,7 +92,7 @@ func drawQuery(c *tier, r *rand.Rand) *feature {
 
 // drawPostgresRule routes by user and database. The other routers lead to servers that do not speak PostgreSQL.
 func drawPostgresRule(c *tier, r *rand.Rand) *feature {
-	if !c.relays() || c.database != "patroni" && !c.usePostgres(r) {
+	if !c.relays() || (c.database != "patroni" && !c.usePostgres(r)) {
 		return nil
 	}
 	return &feature{configureNode: func(_ *node, cfg object) {

@@ -134,7 +134,7 @@ func (h *history) mayFail(a attempt) bool {
 		}
 	}
 	return slices.ContainsFunc(h.windows, func(w *window) bool {
-		return (w.kind == outageWindow || w.kind == lossWindow && w.server == nil && !w.onlyMoved) && w.covers(a.service, a.start, a.end)
+		return (w.kind == outageWindow || (w.kind == lossWindow && w.server == nil && !w.onlyMoved)) && w.covers(a.service, a.start, a.end)
 	})
 }
 
@@ -144,7 +144,7 @@ func (h *history) excuses(w *window, l loss) bool {
 	switch {
 	case w.doomed && opened.start.Before(w.from) && l.last.end.After(w.from):
 		return true
-	case w.kind != lossWindow || !w.covers(opened.service, l.last.start.Add(-slow), l.last.end) || w.server != nil && w.server != opened.server:
+	case w.kind != lossWindow || !w.covers(opened.service, l.last.start.Add(-slow), l.last.end) || (w.server != nil && w.server != opened.server):
 		return false
 	case w.onlyRelayed && !h.within(waitWindow, opened.service, opened.start, slow) && !h.within(outageWindow, opened.service, opened.start, slow):
 		return false

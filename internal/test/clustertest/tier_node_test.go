@@ -196,7 +196,7 @@ func (c *tier) unsettled() (guarantee, problem string) {
 			return agreement, fmt.Sprintf("%s has the members %v", n.name, s.Members)
 		case s.Version != first.Version || !slices.Contains(c.versions, s.Version):
 			return agreement, fmt.Sprintf("%s has configuration %d and lb-1 has %d; want the same one of %v", n.name, s.Version, first.Version, c.versions)
-		case fmt.Sprint(s.Overrides) != fmt.Sprint(first.Overrides) || len(s.Holds) > 0 || c.weight > 0 && len(s.Overrides) == 0:
+		case fmt.Sprint(s.Overrides) != fmt.Sprint(first.Overrides) || len(s.Holds) > 0 || (c.weight > 0 && len(s.Overrides) == 0):
 			return agreement, fmt.Sprintf("%s has the overrides %v and holds %v; lb-1 has %v", n.name, s.Overrides, s.Holds, first.Overrides)
 		}
 		for _, service := range c.services() {

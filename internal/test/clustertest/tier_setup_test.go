@@ -70,7 +70,7 @@ func (s setup) String() string {
 
 // relays reports whether the configuration chooses the relay. auto does so for the services of a provider.
 func (s setup) relays() bool {
-	return s.forwarding == "relay" || s.forwarding == "auto" && s.source == "provider"
+	return s.forwarding == "relay" || (s.forwarding == "auto" && s.source == "provider")
 }
 
 // inKernel reports whether the kernel forwards connections.

@@ -117,7 +117,7 @@ udp:
 		b := make([]byte, 100)
 		k, err := conn.Read(b)
 		host, port, _ := net.SplitHostPort(string(b[:k]))
-		if _, own, _ := net.SplitHostPort(conn.LocalAddr().String()); host != to.client || to.network == "udp" && port != own {
+		if _, own, _ := net.SplitHostPort(conn.LocalAddr().String()); host != to.client || (to.network == "udp" && port != own) {
 			t.Errorf("%s to %s: the server sees %q, the client is %v: %v\n%s", to.network, to.addr, b[:k], conn.LocalAddr(), err, w.Log())
 		}
 		conn.Close()

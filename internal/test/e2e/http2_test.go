@@ -103,7 +103,7 @@ func TestHTTP2CertificateIsReplacedOnDisk(t *testing.T) {
 	close(release)
 	status, last := old.answer(1)
 	more, err := old.end()
-	if last = append(last, more...); status != "200" || err != io.EOF || len(last) != 2 || last[0] != 1<<31-1 || last[1] != 1 && last[1] != 3 {
+	if last = append(last, more...); status != "200" || err != io.EOF || len(last) != 2 || last[0] != 1<<31-1 || (last[1] != 1 && last[1] != 3) {
 		t.Errorf("status %s, GOAWAYs %d, %v", status, last, err)
 	}
 	undisturbed.ask(3, true, request("other.test", "/")...)

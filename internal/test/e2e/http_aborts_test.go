@@ -96,7 +96,7 @@ func TestEarlyAnswers(t *testing.T) {
 		t.Errorf("status %d, %q, %v", resp.StatusCode, body, err)
 	}
 	// The rest of the body was not read, so the connection must be closed.
-	if _, err := conn.Read(make([]byte, 1)); err == nil || isTimeout(err) && !errors.Is(err, io.EOF) {
+	if _, err := conn.Read(make([]byte, 1)); err == nil || (isTimeout(err) && !errors.Is(err, io.EOF)) {
 		t.Errorf("the connection stays open: %v", err)
 	}
 }

@@ -94,14 +94,14 @@ func TestOwnAnswers(t *testing.T) {
 				first = string(text[:1]) + first
 			}
 			body := "\r\n\r\n" + http.StatusText(tt.status) + "\n"
-			if !strings.HasPrefix(first, head) || tt.status != 200 && !strings.HasSuffix(first, body) {
+			if !strings.HasPrefix(first, head) || (tt.status != 200 && !strings.HasSuffix(first, body)) {
 				t.Errorf("answer %q, want %q ... %q", first, head, body)
 			}
-			if closes := strings.Contains(first, "Connection: close\r\n"); closes != tt.closes || more == tt.closes || more && !strings.Contains(next, "/said?next") {
+			if closes := strings.Contains(first, "Connection: close\r\n"); closes != tt.closes || more == tt.closes || (more && !strings.Contains(next, "/said?next")) {
 				t.Errorf("the connection closes: %v, want %v; then %q", closes, tt.closes, next)
 			}
 			r := awaitRequest(t, log, tt.target)
-			if r.DownstreamStatus != tt.status || r.Reason != tt.reason || tt.detail != "" && r.Detail != tt.detail || r.Entrypoint != entrypoint || r.Protocol != "http" {
+			if r.DownstreamStatus != tt.status || r.Reason != tt.reason || (tt.detail != "" && r.Detail != tt.detail) || r.Entrypoint != entrypoint || r.Protocol != "http" {
 				t.Errorf("the log says %+v, want %d %s %s", r, tt.status, tt.reason, tt.detail)
 			}
 		})

@@ -209,7 +209,7 @@ func (d randomRequest) check(t *testing.T, got, directly reply, errDirectly erro
 		return
 	}
 	want := directly.body
-	if got.body == want || d.method == "HEAD" && got.body == "" {
+	if got.body == want || (d.method == "HEAD" && got.body == "") {
 		return
 	}
 	// weir normalizes paths, which changes only their spelling.

@@ -76,7 +76,7 @@ http:
 		{"/strip/a%2F..%2F..%2Fstrip/b", "400", ""},
 	} {
 		text := rawHTTP(t, addr, "GET "+tt.sent+" HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n")
-		if !strings.HasPrefix(text, "HTTP/1.1 "+tt.status) || tt.got != "" && !strings.HasSuffix(text, "\r\n\r\n"+tt.got) {
+		if !strings.HasPrefix(text, "HTTP/1.1 "+tt.status) || (tt.got != "" && !strings.HasSuffix(text, "\r\n\r\n"+tt.got)) {
 			t.Errorf("%s: %q", tt.sent, text)
 		}
 	}

@@ -61,7 +61,7 @@ http:
 	} {
 		before := len(readRequests(t, log))
 		resp, body := do(t, c, request(t, "GET", addr, "shop.test", tt.target, nil))
-		if resp.StatusCode != tt.status || tt.body != "" && body != tt.body {
+		if resp.StatusCode != tt.status || (tt.body != "" && body != tt.body) {
 			t.Errorf("%s: status %d, %q, want %d, %q", tt.target, resp.StatusCode, body, tt.status, tt.body)
 		}
 		if location := resp.Header.Get("Location"); tt.status == 302 && location != "https://shop.test:8443/secure" {

@@ -102,7 +102,7 @@ func TestHTTPSBackends(t *testing.T) {
 			c := browser(t)
 			for range 2 { // the second request reuses the connection, if there is one
 				resp, body := do(t, c, request(t, "GET", addr, tt.name, "/", nil))
-				if resp.StatusCode != tt.status || tt.body != "" && body != tt.body {
+				if resp.StatusCode != tt.status || (tt.body != "" && body != tt.body) {
 					t.Errorf("status %d, %q, want %d, %q", resp.StatusCode, body, tt.status, tt.body)
 				}
 			}

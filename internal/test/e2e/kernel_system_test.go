@@ -331,7 +331,7 @@ func TestKernelForwards(t *testing.T) {
 		t.Errorf("rules that are left after a stop:\n%s", got)
 	}
 	var failed net.Error
-	if _, err := s.connect("tcp", host+":5432"); err == nil || errors.As(err, &failed) && failed.Timeout() {
+	if _, err := s.connect("tcp", host+":5432"); err == nil || (errors.As(err, &failed) && failed.Timeout()) {
 		t.Errorf("after a stop, connections are not refused: %v", err)
 	}
 }

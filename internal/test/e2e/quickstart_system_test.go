@@ -38,7 +38,7 @@ func TestQuickStart(t *testing.T) {
 	output := ""
 	for i, command := range commands {
 		text, err := os.ReadFile(filepath.Join(dir, fmt.Sprint("output-", i)))
-		if output = string(text); err != nil || shown[i] != "" && output != shown[i] {
+		if output = string(text); err != nil || (shown[i] != "" && output != shown[i]) {
 			t.Errorf("%sprints %q (%v), the page shows %q", command, output, err, shown[i])
 		}
 	}

@@ -21,7 +21,7 @@ func TestConnectionsOfARemovedServerEndEvenly(t *testing.T) {
 		in := addressOf(t, w, "in")
 		h := startHerd(t, s.connect, clients, func() string { return in }, oneByte)
 		moving := leaving.Active()
-		if s.by == "relay" && moving != clients/2 || moving < clients/4 { // the kernel chooses at random
+		if (s.by == "relay" && moving != clients/2) || moving < clients/4 { // the kernel chooses at random
 			t.Fatalf("%d of %d clients have the server that leaves", moving, clients)
 		}
 		begun := time.Now()

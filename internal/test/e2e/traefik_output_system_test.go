@@ -135,7 +135,7 @@ func comparableRecords(t *testing.T, lines []string, keys func(string) bool) (ou
 		for key, value := range record {
 			if !keys(key) {
 				delete(record, key)
-			} else if slices.Contains(varyingKeys, key) || strings.HasSuffix(key, "ContentSize") && record["DownstreamStatus"] != 200.0 {
+			} else if slices.Contains(varyingKeys, key) || (strings.HasSuffix(key, "ContentSize") && record["DownstreamStatus"] != 200.0) {
 				record[key] = fmt.Sprintf("%T", value)
 			}
 		}
@@ -188,7 +188,7 @@ func TestOutputLikeTraefik(t *testing.T) {
 			})
 			known := func(key string) bool {
 				// Traefik writes GzipRatio, always as 0, only for its own 404 page.
-				return key == "RequestScheme" || key != "GzipRatio" && strings.Contains(strings.Join(theirLog, ""), `"`+key+`":`)
+				return key == "RequestScheme" || (key != "GzipRatio" && strings.Contains(strings.Join(theirLog, ""), `"`+key+`":`))
 			}
 			if want, got := comparableRecords(t, theirLog, known), comparableRecords(t, ourLog, known); !slices.Equal(got, want) {
 				t.Errorf("only weir logs\n%s\nonly Traefik logs\n%s", without(got, want), without(want, got))

@@ -271,7 +271,7 @@ func describe(r *http.Response, err error) []string {
 func find(lines []string, pattern string) string {
 	for _, line := range lines {
 		prefix, suffix, open := strings.Cut(pattern, "*")
-		if line == pattern || open && strings.HasPrefix(line, prefix) && strings.HasSuffix(line, suffix) {
+		if line == pattern || (open && strings.HasPrefix(line, prefix) && strings.HasSuffix(line, suffix)) {
 			return line
 		}
 	}

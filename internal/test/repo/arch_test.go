@@ -337,7 +337,7 @@ func lookup(table map[string][]string, path string) ([]string, bool) {
 
 func matches(pattern, path string) bool {
 	tree, isTree := strings.CutSuffix(pattern, "/...")
-	return pattern == path || isTree && (path == tree || strings.HasPrefix(path, tree+"/"))
+	return pattern == path || (isTree && (path == tree || strings.HasPrefix(path, tree+"/")))
 }
 
 func anyMatches(patterns []string, path string) bool {

@@ -54,7 +54,7 @@ func keyPaths(t reflect.Type, tag string) map[string]bool {
 			continue
 		}
 		key, option, _ := strings.Cut(f.Tag.Get(tag), ",")
-		if key != "" || tag == "key" && option != "inline" {
+		if key != "" || (tag == "key" && option != "inline") {
 			key = "." + key
 			paths[key] = true
 		}

@@ -63,7 +63,7 @@ func dashboardQueries(t *testing.T) map[string]string {
 		switch v := v.(type) {
 		case map[string]any:
 			for key, inner := range v {
-				if text, ok := inner.(string); ok && (key == "expr" || key == "query" && strings.Contains(text, "(")) {
+				if text, ok := inner.(string); ok && (key == "expr" || (key == "query" && strings.Contains(text, "("))) {
 					queries[at] = text
 				}
 				visit(at+"."+key, inner)

@@ -78,7 +78,7 @@ func (a *ConsulAgent) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	a.block(r)
 	prefix, known := strings.CutPrefix(r.URL.Path, "/v1/kv/")
 	switch {
-	case !known || !r.Form.Has("recurse") && !r.Form.Has("keys"):
+	case !known || (!r.Form.Has("recurse") && !r.Form.Has("keys")):
 		http.Error(w, "", http.StatusBadRequest)
 	case r.Header.Get("X-Consul-Token") != a.token:
 		http.Error(w, "Permission denied: token with AccessorID '1' lacks permission 'key:read' on \"traefik/\"", http.StatusForbidden)

@@ -284,7 +284,7 @@ func selected(list, object string) bool {
 // hasType applies a field selector that ends with the type of a Secret.
 func hasType(r *http.Request, object map[string]any) bool {
 	_, want, selects := strings.Cut(r.FormValue("fieldSelector"), "type=")
-	return !selects || object["type"] == want || object["type"] == nil && want == "Opaque"
+	return !selects || object["type"] == want || (object["type"] == nil && want == "Opaque")
 }
 
 func (k *Kubernetes) list(w http.ResponseWriter, r *http.Request) {
@@ -327,7 +327,7 @@ func (k *Kubernetes) watch(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		for _, e := range events {
-			if e.revision > from && (e.kind == "BOOKMARK" || selected(r.URL.Path, e.path) && hasType(r, e.object)) {
+			if e.revision > from && (e.kind == "BOOKMARK" || (selected(r.URL.Path, e.path) && hasType(r, e.object))) {
 				if send.Encode(map[string]any{"type": e.kind, "object": e.object}) != nil {
 					return
 				}
@@ -362,7 +362,7 @@ func (k *Kubernetes) write(w http.ResponseWriter, r *http.Request) {
 	case have == nil && r.Method != http.MethodPost:
 		refuse(w, http.StatusNotFound, "not found")
 		return
-	case have != nil && (r.Method == http.MethodPost || revision != "" && revision != metadataOf(have)["resourceVersion"]):
+	case have != nil && (r.Method == http.MethodPost || (revision != "" && revision != metadataOf(have)["resourceVersion"])):
 		refuse(w, http.StatusConflict, "the object has been modified")
 		return
 	}

@@ -186,7 +186,7 @@ func prepareWeir(t testing.TB, client *http.Client, command []string, config str
 	dir := t.TempDir()
 	w := &WeirProcess{Process: &Process{t: t}, File: filepath.Join(dir, "weir.yaml"), Admin: adminAddress(config), client: client}
 	// A port in the configuration is free until weir binds it, so FreeAddr may return it too.
-	for w.Admin == "" || adminAddress(config) == "" && strings.Contains(config, w.Admin) {
+	for w.Admin == "" || (adminAddress(config) == "" && strings.Contains(config, w.Admin)) {
 		w.Admin = loopback(FreePort(t))
 	}
 	writeFile(t, w.File, 0o644, []byte(w.withAdmin(config)))

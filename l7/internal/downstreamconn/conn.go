@@ -190,7 +190,7 @@ func pastEmptyLines(b []byte) (rest []byte, begun bool) {
 	for len(b) > 1 && b[0] == '\r' && b[1] == '\n' {
 		b = b[2:]
 	}
-	return b, len(b) > 1 || len(b) == 1 && b[0] != '\r'
+	return b, len(b) > 1 || (len(b) == 1 && b[0] != '\r')
 }
 
 // clientClosed ends a connection that the client has closed between requests.
@@ -306,7 +306,7 @@ func (c *Conn) Expired(*eventloop.Timer) {
 	case Busy:
 		c.request.Tick()
 	}
-	if c.state == Idle || c.state == Reading || c.state == Busy || c.state == Lingering && c.lastBuffered > 0 {
+	if c.state == Idle || c.state == Reading || c.state == Busy || (c.state == Lingering && c.lastBuffered > 0) {
 		c.conns.Loop.Arm(&c.Stream.Timer, set.Tick, c)
 	}
 }
@@ -328,7 +328,7 @@ func (c *Conn) finish(unread bool) {
 	if c.virtual != nil || c.TLS != nil || unread || c.Stream.Buffered() > 0 {
 		_ = c.Stream.CloseWrite() // the error is reported by the next read
 	}
-	if c.Stream.Buffered() == 0 && !unread || c.Stream.Failed() != nil {
+	if (c.Stream.Buffered() == 0 && !unread) || c.Stream.Failed() != nil {
 		c.Close()
 		return
 	}

@@ -46,7 +46,7 @@ func (i *Info) Scheme() string {
 // ReachedMax reports whether the connection has reached its number of requests or its age.
 func (i *Info) ReachedMax(now time.Time) bool {
 	set := i.Settings
-	return set.KeepAliveRequests > 0 && i.Count >= set.KeepAliveRequests ||
+	return (set.KeepAliveRequests > 0 && i.Count >= set.KeepAliveRequests) ||
 		i.isOlder(set.KeepAliveTime, now) || i.isOlder(set.MaxAge, now)
 }
 

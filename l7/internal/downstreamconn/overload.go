@@ -27,7 +27,7 @@ func (c *Conn) KeepIncompleteHead() {
 
 // BuffersInput implements eventloop.BufferingHandler.
 func (c *Conn) BuffersInput() bool {
-	return c.state == Idle || c.state == Reading || c.state == Busy && c.request.BuffersBody()
+	return c.state == Idle || c.state == Reading || (c.state == Busy && c.request.BuffersBody())
 }
 
 // BuffersInput implements eventloop.BufferingHandler.

@@ -30,7 +30,7 @@ var blocks = sync.Pool{New: func() any { return &block{data: make([]byte, 0, blo
 
 // deliver passes p to s, or queues it.
 func (q *backlog) deliver(s *eventloop.Conn, p []byte) {
-	if !s.IsOpen() || q.first == nil && len(s.Peeked()) < maxDelivered {
+	if !s.IsOpen() || (q.first == nil && len(s.Peeked()) < maxDelivered) {
 		s.Deliver(p)
 		return
 	}

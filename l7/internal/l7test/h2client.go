@@ -184,7 +184,7 @@ func (w *H2Client) WantResponse(id uint32, status, body string) {
 // WantBody waits for the first bytes of a body and checks them.
 func (w *H2Client) WantBody(id uint32, text string) {
 	w.T.Helper()
-	for w.Responses[id] == nil || w.Responses[id].Body.Len() < len(text) && !w.Responses[id].Ended {
+	for w.Responses[id] == nil || (w.Responses[id].Body.Len() < len(text) && !w.Responses[id].Ended) {
 		if err := w.ReadEvent(true); err != nil {
 			w.T.Fatalf("stream %d: %v; %+v", id, err, w.Responses[id])
 		}
@@ -208,7 +208,7 @@ func (w *H2Client) WantGoAway(code xhttp2.ErrCode, word string) {
 	w.T.Helper()
 	err := w.ReadToEnd()
 	var timeout net.Error
-	if errors.As(err, &timeout) && timeout.Timeout() || w.GoAway == nil || w.GoAway.ErrCode != code || w.GoAwayDebug != word {
+	if (errors.As(err, &timeout) && timeout.Timeout()) || w.GoAway == nil || w.GoAway.ErrCode != code || w.GoAwayDebug != word {
 		w.T.Errorf("ended by %v, %v %q, want %v %q", err, w.GoAway, w.GoAwayDebug, code, word)
 	}
 }

@@ -48,7 +48,7 @@ func Send(t testing.TB, c net.Conn, text string) {
 func Rest(t testing.TB, c io.Reader, reset bool) string {
 	t.Helper()
 	all, err := io.ReadAll(c)
-	if reset != (err != nil) || err != nil && !strings.Contains(err.Error(), "reset") {
+	if reset != (err != nil) || (err != nil && !strings.Contains(err.Error(), "reset")) {
 		t.Errorf("read to the end: %v, want a reset: %v; got %q", err, reset, all)
 	}
 	return string(all)

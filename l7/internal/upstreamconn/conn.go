@@ -236,7 +236,7 @@ func (l *Conn) Unserved() bool { return l.H2Stream != nil && l.H2Stream.unserved
 
 // Accountable reports whether a failure is still to be counted against the backend.
 func (l *Conn) Accountable() bool {
-	return l.H2Stream == nil || !l.H2Stream.unserved && (l.H2Stream.conn == nil || l.H2Stream.conn.accountable())
+	return l.H2Stream == nil || (!l.H2Stream.unserved && (l.H2Stream.conn == nil || l.H2Stream.conn.accountable()))
 }
 
 // Version is the version of HTTP, as spans have it.
@@ -287,5 +287,5 @@ func (l *Conn) Look() (extra, ended bool) {
 func (l *Conn) Reusable() bool {
 	t := l.Transport
 	return l.H2Stream == nil && l.Stream.IsOpen() && l.Stream.Failed() == nil && l.Stream.Buffered() == 0 && len(l.Stream.Peeked()) == 0 &&
-		!l.Stream.PeerClosed() && (l.private || t.Greeting == nil && (t.MaxRequests == 0 || l.Served < t.MaxRequests))
+		!l.Stream.PeerClosed() && (l.private || (t.Greeting == nil && (t.MaxRequests == 0 || l.Served < t.MaxRequests)))
 }

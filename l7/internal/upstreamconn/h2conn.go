@@ -210,7 +210,7 @@ func (k *h2Conn) event(e http2.Event) {
 			k.pool.plain, k.pool.plainUntil = k.transport, time.Now().Add(plainTime)
 			b.unserved = !b.heard
 		}
-		b.unserved = b.unserved || e.Kind == http2.StreamReset && e.Code == http2.RefusedStream && !b.heard
+		b.unserved = b.unserved || (e.Kind == http2.StreamReset && e.Code == http2.RefusedStream && !b.heard)
 		b.fail(broken(e))
 	case http2.GoAwayReceived:
 		for s := range k.Core.UnprocessedStreams() {
@@ -251,7 +251,7 @@ func (k *h2Conn) BeforePoll() {
 
 // closeIfUnused closes a connection that will get no more requests.
 func (k *h2Conn) closeIfUnused() {
-	if k.Core.Open() == 0 && (!k.acceptsRequests() || k.transport.MaxIdle == 0 && k.served > 0 || k.pool.conns.Draining.Load() || k.pool.Backend.Draining()) {
+	if k.Core.Open() == 0 && (!k.acceptsRequests() || (k.transport.MaxIdle == 0 && k.served > 0) || k.pool.conns.Draining.Load() || k.pool.Backend.Draining()) {
 		k.closeUnused()
 	}
 }
@@ -259,7 +259,7 @@ func (k *h2Conn) closeIfUnused() {
 // acceptsRequests reports whether more requests may use the connection, now or after others have ended.
 func (k *h2Conn) acceptsRequests() bool {
 	t := k.transport
-	return k.state == h2Connecting || k.state == h2Open && k.Core.AcceptsStreams() && (t.MaxRequests == 0 || k.served < t.MaxRequests)
+	return k.state == h2Connecting || (k.state == h2Open && k.Core.AcceptsStreams() && (t.MaxRequests == 0 || k.served < t.MaxRequests))
 }
 
 // hasFreeStream reports whether a request can use it now. None does while a ping is unanswered: the server's host may be gone, which a
@@ -303,7 +303,7 @@ func (k *h2Conn) tick() {
 	k.Silent++
 	if k.Core.Open() > 0 {
 		k.idle = 0
-	} else if k.idle++; k.transport.IdleTimeout > 0 && time.Duration(k.idle)*H2Tick > k.transport.IdleTimeout || k.idle > 1 && k.pool.conns.Limit.near() {
+	} else if k.idle++; (k.transport.IdleTimeout > 0 && time.Duration(k.idle)*H2Tick > k.transport.IdleTimeout) || (k.idle > 1 && k.pool.conns.Limit.near()) {
 		k.closeUnused()
 		return
 	}

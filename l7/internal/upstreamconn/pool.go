@@ -129,7 +129,7 @@ func (w *Pools) GetIdle(h Handler, b *upstream.Backend, t *Transport, certain, a
 // HTTP/2 requests can end in one loop iteration, and the next ones would have to dial again.
 func (w *Pools) PutIdle(l *Conn, now time.Time) {
 	p := l.Pool
-	if w.Draining.Load() || p.Backend.Draining() || !l.private && l.Transport.MaxIdle <= 0 || l.private && !l.handler.PrivateConns().add(l) {
+	if w.Draining.Load() || p.Backend.Draining() || (!l.private && l.Transport.MaxIdle <= 0) || (l.private && !l.handler.PrivateConns().add(l)) {
 		l.Close()
 		return
 	}
@@ -209,7 +209,7 @@ func (l *Conn) discard() {
 // Spare reports whether l, the oldest idle connection, can be closed.
 func (p *Pool) Spare(l *Conn, now time.Time, crowded bool) bool {
 	t, rested := l.Transport, now.Sub(l.IdleSince)
-	return t.IdleTimeout > 0 && rested > t.IdleTimeout || (crowded || p.Count > t.MaxIdle) && rested > surplusIdle
+	return (t.IdleTimeout > 0 && rested > t.IdleTimeout) || ((crowded || p.Count > t.MaxIdle) && rested > surplusIdle)
 }
 
 // CloseIdle closes the idle connections for which meant is true.

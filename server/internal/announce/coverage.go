@@ -154,7 +154,7 @@ func checkedShare(t *topology.Topology) (share uint16, interval time.Duration) {
 // measureCoverage measures the services behind the addresses if that is due, or if the plan has changed.
 func (a *Announcer) measureCoverage(due bool, now time.Time) {
 	switch changed := a.coverage.setPlan(a.topology.Plan()); {
-	case changed || due && len(a.coverage.groups) > 0 && !a.loop.Phase().Replaced():
+	case changed || (due && len(a.coverage.groups) > 0 && !a.loop.Phase().Replaced()):
 		a.coverage.measure(a.topology, a.probeRequests(), now)
 	case due:
 		a.coverage.next = now.Add(coverageInterval)

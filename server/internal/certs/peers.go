@@ -86,7 +86,7 @@ func (p *peers) Announce(s acme.NodeStatus) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	self := p.node.Current()
-	if self == nil || self == p.announcedBy && s == p.announced {
+	if self == nil || (self == p.announcedBy && s == p.announced) {
 		return
 	}
 	value := binary.BigEndian.AppendUint64([]byte{statusFormat, byte(s.Role)}, s.Checksum)

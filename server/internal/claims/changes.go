@@ -48,7 +48,7 @@ func affected(names []string, old, now *judge) []string {
 		differs := func(c Claim) bool {
 			return !slices.Equal(old.wildcard(text).offers[c.Namespace], now.wildcard(text).offers[c.Namespace])
 		}
-		if all, changed := parents[parentOf(text)]; all || changed && slices.ContainsFunc(claims, differs) {
+		if all, changed := parents[parentOf(text)]; all || (changed && slices.ContainsFunc(claims, differs)) {
 			names = append(names, text)
 		}
 	}

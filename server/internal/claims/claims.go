@@ -128,7 +128,7 @@ func (a Assignment) Refused(c *Certificate) bool {
 	return slices.ContainsFunc(c.Names, func(name string) bool {
 		names := a.results[unserved].Get(wildcardOf(name))
 		_, found := slices.BinarySearch(names, name)
-		return found || isWildcard(name) && len(names) > 0
+		return found || (isWildcard(name) && len(names) > 0)
 	})
 }
 

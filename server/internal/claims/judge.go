@@ -116,7 +116,7 @@ func (j *judge) offersFor(c *Certificate) []offer {
 	var offers []offer
 	for _, claim := range j.using.Get(c.Path) {
 		if n := len(offers); n == 0 || offers[n-1].namespace != claim.Namespace ||
-			claim.Shared && !offers[n-1].shared || slices.ContainsFunc(claim.Hosts, isPattern) {
+			(claim.Shared && !offers[n-1].shared) || slices.ContainsFunc(claim.Hosts, isPattern) {
 			position := slices.Index(claim.Certificates, c.Path)
 			offers = append(offers, offer{rankOf(claim), c, position, claim.Hosts, claim.Shared})
 		}

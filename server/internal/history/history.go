@@ -286,7 +286,7 @@ func (h *History) List() []admin.ConfigRecord {
 func (h *History) Find(number int) (Record, error) {
 	s, _ := h.read()
 	for _, r := range slices.Backward(s.Records) {
-		if number == r.Number || number == 0 && !r.TakenBack && r.Hash != s.last().Hash {
+		if number == r.Number || (number == 0 && !r.TakenBack && r.Hash != s.last().Hash) {
 			return r, nil
 		}
 	}

@@ -105,7 +105,7 @@ type LocalRevision struct {
 
 // IsBehind reports whether the node should fetch a peer's configuration.
 func (own LocalRevision) IsBehind(peer RevisionRecord) bool {
-	return peer.RolledOut && (peer.Time > own.Time || own.guessed && (own.empty || own.Files == peer.Files))
+	return peer.RolledOut && (peer.Time > own.Time || (own.guessed && (own.empty || own.Files == peer.Files)))
 }
 
 // NewestPeer returns the peer whose configuration the node should fetch, or "".

@@ -38,7 +38,7 @@ type offloader struct {
 func (o *offloader) prepare(wanted bool) {
 	first := !o.checked
 	o.checked = true
-	if o.engine.Load() != nil || !wanted && !(first && offload.Exists(o.name)) {
+	if o.engine.Load() != nil || (!wanted && !(first && offload.Exists(o.name))) {
 		return
 	}
 	e := offload.Open(offload.Options{Name: o.name, Loops: o.topology.Engine().EventLoops(), Log: o.loop.Log})
@@ -75,7 +75,7 @@ func (o *offloader) reconcile(now time.Time) (next time.Time) {
 	if !o.searchAt.IsZero() && !now.Before(o.searchAt) {
 		o.search(now)
 	}
-	if len(o.orphans) > 0 && (phase.Serving() && phase.Startup != control.Waiting || phase.Ending()) {
+	if len(o.orphans) > 0 && ((phase.Serving() && phase.Startup != control.Waiting) || phase.Ending()) {
 		o.adopt(now)
 	}
 	return o.searchAt

@@ -38,7 +38,7 @@ type routingNeed struct {
 
 func routingNeedOf(p *plan.Plan) (n routingNeed) {
 	for _, e := range p.Entrypoints {
-		n.wanted = n.wanted || e.Options.KeepClientAddress && (e.Kernel == nil || !e.Kernel.DSR)
+		n.wanted = n.wanted || (e.Options.KeepClientAddress && (e.Kernel == nil || !e.Kernel.DSR))
 		n.forwards = n.forwards || e.Kernel != nil
 	}
 	return n
@@ -75,7 +75,7 @@ func (c *clientRouting) maintain(inUse func() bool, log *slog.Logger) time.Durat
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	switch {
-	case c.need.wanted || c.rules.Installed() && !unused:
+	case c.need.wanted || (c.rules.Installed() && !unused):
 		err := c.rules.Install(c.need.forwards)
 		if err != nil && c.failure == nil {
 			log.Error("cannot restore the routing for keepClientAddress; relayed connections time out", "error", err)

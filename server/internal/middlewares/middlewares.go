@@ -153,7 +153,7 @@ func (p Spec) IgnoresPath() bool {
 		c.Headers != nil || c.RequestID != nil || c.PassTLSClientCert != nil || c.ContentType != nil ||
 		c.Compress != nil || c.Buffering != nil || c.GRPCWeb != nil || c.RedirectScheme != nil ||
 		c.RealIP != nil || c.RewriteHeaders != nil || c.CrowdSec != nil || c.AnyOf != nil ||
-		c.Rules != nil && !slices.ContainsFunc(c.Rules.Request, usesPath) ||
+		(c.Rules != nil && !slices.ContainsFunc(c.Rules.Request, usesPath)) ||
 		c.GeoBlock != nil || // it checks every reading of an excluded path
-		c.Errors != nil && c.Errors.Query != "" // without a query, the path goes to another service
+		(c.Errors != nil && c.Errors.Query != "") // without a query, the path goes to another service
 }

@@ -190,7 +190,7 @@ func ipStrategyOf(s *config.IPStrategy) middleware.IPStrategy {
 // sourceCriterionOf returns what identifies a client, or byDefault if nothing is configured.
 func sourceCriterionOf(s *config.SourceCriterion, byDefault middleware.SourceCriterion) middleware.SourceCriterion {
 	switch {
-	case s == nil || s.IPStrategy == nil && s.RequestHeaderName == "" && !s.RequestHost:
+	case s == nil || (s.IPStrategy == nil && s.RequestHeaderName == "" && !s.RequestHost):
 		return byDefault
 	case s.RequestHost:
 		return middleware.SourceCriterion{Host: true}

@@ -94,7 +94,7 @@ func (n *Node) logMembers() {
 	}
 	for _, m := range members {
 		before, known := s.members[m.Name]
-		if m.Self || known && before == m.State {
+		if m.Self || (known && before == m.State) {
 			continue
 		}
 		s.members[m.Name] = m.State

@@ -70,7 +70,7 @@ func newOverride(req admin.Order) (cluster.OperatorOrder, error) {
 	switch {
 	case req.Drain != nil:
 		o.Aspect, o.On, o.Within = cluster.Drain, *req.Drain, int(math.Ceil(req.Over.Seconds()))
-		if req.Over < 0 || o.Within > cluster.MaxWithin || !o.On && o.Within > 0 {
+		if req.Over < 0 || o.Within > cluster.MaxWithin || (!o.On && o.Within > 0) {
 			return o, fmt.Errorf("%w: connections cannot end over %v: it must be from 0 to %v, and only with a drain",
 				admin.ErrInvalid, req.Over, cluster.MaxWithin*time.Second)
 		}

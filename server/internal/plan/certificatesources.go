@@ -211,9 +211,9 @@ func (c *configuredCertificate) limitTo(names, except []string) limitedCertifica
 func (s *certificateSources) explicitDefault(cfg *config.Config) (index int, ok bool) {
 	own := slices.IndexFunc(s.configured, func(c *configuredCertificate) bool { return !c.kubernetes })
 	first, store, p := s.configured[0].at, cfg.TLS.Stores["default"], cfg.Providers
-	named := p != nil && p.KubernetesCRD != nil && p.KubernetesCRD.DefaultTLSNamespace != "" ||
+	named := (p != nil && p.KubernetesCRD != nil && p.KubernetesCRD.DefaultTLSNamespace != "") ||
 		objectid.ProviderOf(first) == "kubernetesingressnginx" // only defaultSSLCertificate defines this store
-	if strings.HasPrefix(first, "tls.stores.") && (own < 0 || store != nil && store.SelfSigned || named) {
+	if strings.HasPrefix(first, "tls.stores.") && (own < 0 || (store != nil && store.SelfSigned) || named) {
 		return 0, true
 	}
 	return own, own >= 0

@@ -33,7 +33,7 @@ func TestCheckReadsTheClustersKeys(t *testing.T) {
 			if err := Check(nil, cfg); err != nil {
 				got = err.Error()
 			}
-			if tt.want == "" && got != "" || !strings.HasSuffix(got, tt.want) || strings.Contains(got, "hush") {
+			if (tt.want == "" && got != "") || !strings.HasSuffix(got, tt.want) || strings.Contains(got, "hush") {
 				t.Errorf("got %q, want %q", got, tt.want)
 			}
 		})

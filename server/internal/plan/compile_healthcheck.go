@@ -156,7 +156,7 @@ func (c *compiler) httpCheck(at string, h *config.HealthCheck, t Transport) *Hea
 		p.Params.HTTP.HTTP2 = t.HTTP2 == exchange.OnlyHTTP2 && h.Scheme == "" && h.Port == 0
 		p.Params.HTTP.HTTP1 = t.TLS != nil && t.HTTP2 == exchange.NoHTTP2
 	}
-	if h.Scheme == "https" || h.Scheme == "" && t.TLS != nil {
+	if h.Scheme == "https" || (h.Scheme == "" && t.TLS != nil) {
 		p.tls = cmp.Or(p.tls, t.TLS, &ClientTLS{insecure: true})
 		p.Params.TLS = &health.TLS{}
 	}

@@ -123,7 +123,7 @@ func (c *compiler) httpRoute(name, tlsKey string, middlewares []string) HTTPRout
 // It does if it has no routers at all, or with Traefik's defaults. A TCP router without TLS rules out the TLS case,
 // because its clients may wait for the server to speak first.
 func (c *compiler) sendsNotFound(p *Entrypoint, httpRouters int) (plain, secure bool) {
-	if p.UDP != nil || p.Options.StartTLS != 0 || len(p.Routers)+httpRouters > 0 && c.cfg.AlertsTLSClients() {
+	if p.UDP != nil || p.Options.StartTLS != 0 || (len(p.Routers)+httpRouters > 0 && c.cfg.AlertsTLSClients()) {
 		return false, false
 	}
 	plain, secure = true, true

@@ -186,7 +186,7 @@ func NewEndpoint(addr netip.AddrPort, weight, priority, maxConnections, checkPor
 // hostHeader returns the Host header for a server's host name, if it has one. It omits the scheme's default port.
 func hostHeader(scheme, name string, port uint16) string {
 	name = strings.TrimSuffix(name, ".")
-	if name == "" || port == 443 && scheme == "https" || port == 80 && scheme != "https" {
+	if name == "" || (port == 443 && scheme == "https") || (port == 80 && scheme != "https") {
 		return name
 	}
 	return fmt.Sprintf("%s:%d", name, port)

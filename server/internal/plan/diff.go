@@ -240,7 +240,7 @@ func (d *differ) pool(key ServiceKey, old, now *Pool) {
 	}
 	ports := checkPorts(now.Endpoints)
 	if !control.Equal(old.Check, now.Check) ||
-		now.Check != nil && (sources || !maps.Equal(checkPorts(old.Endpoints), ports)) {
+		(now.Check != nil && (sources || !maps.Equal(checkPorts(old.Endpoints), ports))) {
 		d.addKey(SetChecks, key)
 	}
 	for _, e := range old.Endpoints {
@@ -285,10 +285,10 @@ func (d *differ) tcpDiffers(old, now Entrypoint) bool {
 
 // udpDiffers reports whether the options or the routes of a UDP entrypoint have changed. Both are nil, or neither is.
 func (d *differ) udpDiffers(old, now *UDPEntrypoint) bool {
-	return !control.Equal(old, now) || now != nil && slices.ContainsFunc(now.Routers, func(name string) bool {
+	return !control.Equal(old, now) || (now != nil && slices.ContainsFunc(now.Routers, func(name string) bool {
 		return differs(d.from.UDPRouters, d.to.UDPRouters, name) ||
 			d.middlewaresDiffer(UDP, d.to.UDPRouters[name].Middlewares)
-	})
+	}))
 }
 
 func (d *differ) middlewaresDiffer(p Protocol, names []string) bool {

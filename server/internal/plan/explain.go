@@ -66,8 +66,8 @@ func (p *Plan) Explain(q Question, redact func(rule string) string) (routes []Ro
 	hasScheme := func(r HTTPRoute) bool { return (r.TLSKey != "") == (q.URL.Scheme == "https") }
 	for _, name := range control.SortedKeys(p.Entrypoints) {
 		e := p.Entrypoints[name]
-		if q.Entrypoint == "" && slices.ContainsFunc(e.httpRoutes(), hasScheme) ||
-			q.Entrypoint != "" && name == q.Entrypoint {
+		if (q.Entrypoint == "" && slices.ContainsFunc(e.httpRoutes(), hasScheme)) ||
+			(q.Entrypoint != "" && name == q.Entrypoint) {
 			r, err := p.explain(name, e.HTTP, q, redact)
 			if err != nil {
 				return nil, err

@@ -78,7 +78,7 @@ func TestCustomMiddlewareErrors(t *testing.T) {
 			t.Fatal(err)
 		}
 		err = Check(tt.makers, cfg)
-		if tt.want == "" && err != nil || tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want)) {
+		if (tt.want == "" && err != nil) || (tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want))) {
 			t.Errorf("%s\ngives\n%v\nwant %q", tt.text, err, tt.want)
 		}
 	}

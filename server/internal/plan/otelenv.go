@@ -24,7 +24,7 @@ type otelEnvironment struct {
 // Disabled reports whether the variables turn tracing off.
 func (e otelEnvironment) Disabled() bool {
 	return strings.EqualFold(os.Getenv("OTEL_SDK_DISABLED"), "true") || os.Getenv("OTEL_TRACES_EXPORTER") == "none" ||
-		os.Getenv("OTEL_TRACES_SAMPLER") == "always_off" && !e.Written("tracing.sampleRate")
+		(os.Getenv("OTEL_TRACES_SAMPLER") == "always_off" && !e.Written("tracing.sampleRate"))
 }
 
 // Apply updates the exporter's options and the sample rate.
@@ -143,7 +143,7 @@ func (e otelEnvironment) setEndpoint(o *otlp.Options) {
 		address = scheme + "://" + address
 	}
 	switch u, err := url.Parse(address); {
-	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil:
+	case err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" || u.User != nil:
 		e.ignore(variable, "a URL without a user, such as http://collector:4318")
 	case o.GRPC:
 		o.URL = u.Scheme + "://" + u.Host

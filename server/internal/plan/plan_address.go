@@ -27,7 +27,7 @@ func (c *compiler) virtualIPs() []vip.Address {
 	all := VirtualIPs(c.cfg.Cluster)
 	for i := range all {
 		for _, p := range c.plan.Entrypoints {
-			all[i].FlowsFailOver = all[i].FlowsFailOver || p.Kernel != nil && p.ListensOn(all[i].IP)
+			all[i].FlowsFailOver = all[i].FlowsFailOver || (p.Kernel != nil && p.ListensOn(all[i].IP))
 		}
 	}
 	return all
@@ -54,7 +54,7 @@ func parseAddrs(texts ...string) (all []netip.Addr) {
 func (p Entrypoint) ListensOn(addr netip.Addr) bool {
 	return slices.ContainsFunc(p.Addrs, func(a netip.AddrPort) bool {
 		ip := a.Addr().Unmap()
-		return !ip.IsValid() || ip.IsUnspecified() && ip.Is4() == addr.Is4() || ip == addr
+		return !ip.IsValid() || (ip.IsUnspecified() && ip.Is4() == addr.Is4()) || ip == addr
 	})
 }
 

@@ -53,7 +53,7 @@ func (p *Pool) empty() bool { return len(p.Endpoints)+len(p.Sources) == 0 }
 // Replacing objects with as many others is therefore not a loss. The maps lead from unique IDs to names for the error.
 func (r *Removal) checkLoss(noun string, from, to map[string]string) {
 	lost := len(from) - len(to)
-	if lost <= 0 || len(to) > 0 && lost <= max(fewRemoved, len(from)/2) {
+	if lost <= 0 || (len(to) > 0 && lost <= max(fewRemoved, len(from)/2)) {
 		return
 	}
 	var names []string
@@ -114,8 +114,8 @@ func routersOf(p *Plan) map[string]string {
 // that router removes them.
 func (p *Plan) isFurtherBlocker(router ServiceKey) bool {
 	return objectid.Named(router.Name).IsNumbered() &&
-		(router.Protocol == HTTP && p.HTTP.Routers[router.Name].Service == unavailable ||
-			router.Protocol == TCP && p.Routers[router.Name].Service.Name == unavailable)
+		((router.Protocol == HTTP && p.HTTP.Routers[router.Name].Service == unavailable) ||
+			(router.Protocol == TCP && p.Routers[router.Name].Service.Name == unavailable))
 }
 
 // countServers returns the number of entries that serversOf would return.

@@ -147,7 +147,7 @@ func (c Compiler) connCrowdSec(b *config.CrowdSec) (*Middleware, error) {
 	allowed := ipset.New(b.AllowedIPs)
 	m.Conn = &admission{func(client netip.Addr, now time.Time) bool {
 		banned, err := m.stream.Banned(client, now, b.MaxFailures)
-		return !banned && err == nil || allowed.Contains(client)
+		return (!banned && err == nil) || allowed.Contains(client)
 	}}
 	return m, err
 }
@@ -196,6 +196,6 @@ func (c Compiler) connGeoBlock(g *config.GeoBlock) (*Middleware, error) {
 	d, err := c.database(g.DatabaseFile)
 	return &Middleware{Conn: &admission{func(client netip.Addr, _ time.Time) bool {
 		allowed, decided := rules.ByAddress(client)
-		return allowed || !decided && rules.Allows(d.Country(client))
+		return allowed || (!decided && rules.Allows(d.Country(client)))
 	}}}, err
 }

@@ -135,7 +135,7 @@ http: { middlewares: { login: { ipAllowList: { sourceRange: 10.0.0.1 } } } }
 			t.Errorf("%s: routers %v", tt.labels, merged.HTTP.Routers)
 		}
 		for name, r := range merged.HTTP.Routers {
-			if closed := r.Service == "unavailable@internal"; closed == tt.open || tt.open && len(r.Middlewares) != 1 {
+			if closed := r.Service == "unavailable@internal"; closed == tt.open || (tt.open && len(r.Middlewares) != 1) {
 				t.Errorf("%s: router %s: %+v", tt.labels, name, r)
 			}
 		}

@@ -136,10 +136,10 @@ func (c *sharedContainers) watch(
 		synced := c.synced.Load()
 		if self := m.node.Current(); self != nil { // nil during the start, or if another process is the node
 			c.sync(ctx, self, time.Now())
-			synced = synced || self.IsSettled() && (c.nodes.Complete() || time.Since(c.joinedAt) >= initialSyncTimeout)
+			synced = synced || (self.IsSettled() && (c.nodes.Complete() || time.Since(c.joinedAt) >= initialSyncTimeout))
 		}
 		// Waiting for synced makes the initial lists of all nodes a single change.
-		if changes := c.nodes.Changes(); listed || synced && changes != c.emitted {
+		if changes := c.nodes.Changes(); listed || (synced && changes != c.emitted) {
 			c.emitted, c.unsaved = changes, true
 			c.emitAll(emit)
 		}
@@ -189,7 +189,7 @@ func isLocalDocker(endpoint string, objects []provider.Object) bool {
 		return false // not reached: config has validated the endpoint
 	}
 	ip, err := netip.ParseAddr(u.Hostname())
-	return u.Scheme == "unix" || u.Hostname() == "localhost" || err == nil && ip.IsLoopback() ||
+	return u.Scheme == "unix" || u.Hostname() == "localhost" || (err == nil && ip.IsLoopback()) ||
 		slices.ContainsFunc(objects, func(o provider.Object) bool { return o.Self })
 }
 

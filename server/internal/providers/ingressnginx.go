@@ -29,8 +29,8 @@ func addIngressOptions(o *gateway.Options, cfg *config.Config, all []config.Ingr
 		}
 		options := cfg.TLS.Options[name]
 		mutual := objectid.HasProvider(name) || // a provider's options may change at any time
-			options != nil && options.ClientAuth != nil &&
-				strings.HasPrefix(options.ClientAuth.ClientAuthType, "Require")
+			(options != nil && options.ClientAuth != nil &&
+				strings.HasPrefix(options.ClientAuth.ClientAuthType, "Require"))
 		if mutual {
 			own.MutualTLS = append(own.MutualTLS, e.Name)
 		}

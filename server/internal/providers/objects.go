@@ -116,12 +116,12 @@ func sameObjects(a, b []*config.Provided) bool { return slices.EqualFunc(a, b, s
 
 func sameObject(a, b *config.Provided) bool {
 	return a == b ||
-		a != nil && b != nil && a.Path == b.Path && dynamic.Equal(a.Value, b.Value) && sameObject(a.Else, b.Else)
+		(a != nil && b != nil && a.Path == b.Path && dynamic.Equal(a.Value, b.Value) && sameObject(a.Else, b.Else))
 }
 
 func sameItem(a, b *provider.Item) bool {
-	return a == b || a != nil && b != nil && a.Path == b.Path && a.From == b.From && dynamic.Equal(a.Value, b.Value) &&
-		sameItem(a.Else, b.Else)
+	return a == b || (a != nil && b != nil && a.Path == b.Path && a.From == b.From && dynamic.Equal(a.Value, b.Value) &&
+		sameItem(a.Else, b.Else))
 }
 
 // serverExtractor removes the servers that have IP addresses from services. Other servers, such as those with host

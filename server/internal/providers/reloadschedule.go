@@ -85,7 +85,7 @@ func (m *Manager) reloadDue(now time.Time) bool {
 // upgrade, or because their reload has failed.
 func (m *Manager) reloadDelayed(now time.Time) bool {
 	return m.attempted != m.applied || m.loop.Phase().HandingOver() ||
-		m.compiling == nil && now.Before(m.reloads.nextByInterval(m.throttle()))
+		(m.compiling == nil && now.Before(m.reloads.nextByInterval(m.throttle())))
 }
 
 // throttle returns providersThrottleDuration.

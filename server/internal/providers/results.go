@@ -194,7 +194,7 @@ func differing(before, after []*config.Provided) iter.Seq2[*config.Provided, *co
 			switch {
 			case len(a) > 0 && len(b) > 0 && (a[0] == b[0] || a[0].Path == b[0].Path):
 				old, now, a, b = a[0], b[0], a[1:], b[1:]
-			case len(b) == 0 || len(a) > 0 && a[0].Path < b[0].Path:
+			case len(b) == 0 || (len(a) > 0 && a[0].Path < b[0].Path):
 				old, a = a[0], a[1:]
 			default:
 				now, b = b[0], b[1:]

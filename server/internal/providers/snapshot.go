@@ -285,8 +285,8 @@ func (c *sharedContainers) save(m *Manager, file string, interval time.Duration)
 	// In an upgrade, the file passes to the successor together with the cluster node. A process that has left the
 	// cluster to shut down writes it a last time.
 	now, phase := time.Now(), m.loop.Phase()
-	owner := m.node.Current() != nil || phase.Stopping() && phase.Role == control.Active
-	c.unsaved = c.unsaved || c.dockerErr == nil && now.Sub(c.savedAt) >= maxSaveInterval
+	owner := m.node.Current() != nil || (phase.Stopping() && phase.Role == control.Active)
+	c.unsaved = c.unsaved || (c.dockerErr == nil && now.Sub(c.savedAt) >= maxSaveInterval)
 	if file == "" || !c.unsaved || now.Sub(c.savedAt) < interval || !owner {
 		return
 	}

@@ -330,7 +330,7 @@ func (r *Reloader) apply(c *Candidate) error {
 	switch overtaken := c.number < r.newest; {
 	case overtaken && r.reloads.Last.Error != "":
 		return errors.New(r.reloads.Last.Error) // the later load has failed, so the files are not active
-	case overtaken && (c.watched || !r.isActive(c)) || r.loop.Phase().Ending():
+	case (overtaken && (c.watched || !r.isActive(c))) || r.loop.Phase().Ending():
 		return nil
 	}
 	if r.loop.Phase().HandingOver() { // both processes would open the same new entrypoints

@@ -81,7 +81,7 @@ func TestHistory(t *testing.T) {
 		for _, p := range slices.Backward(history) {
 			took := time.Duration(p.Seconds) * time.Second
 			if !p.Time.Equal(end) || p.Requests != 10 || p.P99 == 0 || took > time.Minute ||
-				covered < time.Minute && took != sampleInterval {
+				(covered < time.Minute && took != sampleInterval) {
 				t.Fatalf("after %v, the point that should end at %v is %+v", at, end, p)
 			}
 			end, covered = end.Add(-took), covered+took

@@ -52,7 +52,7 @@ func CheckHost(cfg *config.Config) []HostFinding {
 		needs.listeners += (int(l.Last-l.First) + 1) * cmp.Or(cfg.Engine.Loops, runtime.GOMAXPROCS(0))
 		needs.tcp, needs.udp = needs.tcp || l.Network == "tcp", needs.udp || l.Network == "udp"
 		needs.kernel = needs.kernel || cfg.UsesNftables(name)
-		keepsClient = keepsClient || e.KeepClientAddress && !e.DirectServerReturn
+		keepsClient = keepsClient || (e.KeepClientAddress && !e.DirectServerReturn)
 	}
 	u := findUnit()
 	all := slices.Concat(checkKernelVersion(readSysctl("kernel.osrelease"), needs.kernel),

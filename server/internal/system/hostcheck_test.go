@@ -30,7 +30,7 @@ func TestHostLimits(t *testing.T) {
 		h, needs := good, web
 		tt.change(&h, &needs)
 		got := h.check(needs)
-		if tt.want == "" && len(got) > 0 || tt.want != "" && (len(got) != 1 || !strings.Contains(got[0].Text, tt.want) || got[0].Mend == "") {
+		if (tt.want == "" && len(got) > 0) || (tt.want != "" && (len(got) != 1 || !strings.Contains(got[0].Text, tt.want) || got[0].Mend == "")) {
 			t.Errorf("%s: %+v", tt.name, got)
 		}
 	}

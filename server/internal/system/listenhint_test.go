@@ -39,7 +39,7 @@ func TestExplainListen(t *testing.T) {
 		{syscall.EMFILE, "tcp", used, ""},
 	} {
 		got := ExplainListenError(fmt.Errorf("listen: %w", tt.err), tt.network, tt.addr)
-		if !errors.Is(got, tt.err) || !strings.Contains(got.Error(), tt.want) || tt.want == "" && got.Error() != "listen: "+tt.err.Error() {
+		if !errors.Is(got, tt.err) || !strings.Contains(got.Error(), tt.want) || (tt.want == "" && got.Error() != "listen: "+tt.err.Error()) {
 			t.Errorf("%v at %s: %v", tt.err, tt.addr, got)
 		}
 	}

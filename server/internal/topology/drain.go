@@ -174,7 +174,7 @@ func (d *Drainer) nextRelease(now time.Time) (next time.Time) {
 		if !item.ending && item.until.Add(-forceCloseDelay).After(now) {
 			next = control.Earlier(next, control.Later(now, item.from))
 		}
-		if item.backend != nil || item.entrypoint != nil && item.entrypoint.udp != nil {
+		if item.backend != nil || (item.entrypoint != nil && item.entrypoint.udp != nil) {
 			next = control.Earlier(next, now.Add(drainCheckInterval))
 		}
 	}

@@ -55,7 +55,7 @@ func (s *source) updateKept(p *Pool, now time.Time) {
 		}
 		// A kept server may fail for a while, because the cause may be on this host.
 		since := b.lastStatus().Since
-		return b.live.Health() == upstream.Up || before[a] && (since.IsZero() || now.Sub(since) < retainedHealthTTL)
+		return b.live.Health() == upstream.Up || (before[a] && (since.IsZero() || now.Sub(since) < retainedHealthTTL))
 	})
 	if len(s.kept) == 0 {
 		s.previous = nil

@@ -22,7 +22,7 @@ type starter struct {
 
 // start runs the hook in the background, unless it is running or started less than p.Interval ago.
 func (s *starter) start(p plan.OnDemand, service string, log *slog.Logger, now time.Time) {
-	if p.URL == "" && len(p.Command) == 0 || !s.last.IsZero() && now.Sub(s.last) < p.Interval || s.running.Swap(true) {
+	if (p.URL == "" && len(p.Command) == 0) || (!s.last.IsZero() && now.Sub(s.last) < p.Interval) || s.running.Swap(true) {
 		return
 	}
 	s.last = now

@@ -98,7 +98,7 @@ func (p *Pool) setOptions(o upstream.Options, now time.Time) {
 	p.standby.restrict(&o)
 	wasPanic := p.live.Stats().Panic
 	p.next = p.live.Update(o, backends, now)
-	p.panicEnded = p.panicEnded || wasPanic && !p.live.Stats().Panic
+	p.panicEnded = p.panicEnded || (wasPanic && !p.live.Stats().Panic)
 	p.updates++
 	p.failovers.observe(p, now)
 	if o.Rebalance > 0 || p.rebalancing.moves != nil {

@@ -29,7 +29,7 @@ func applyShares(endpoints []upstream.Endpoint, shares []int) {
 		t := tiers[e.Priority]
 		all := float64(max(t.shares, cluster.MaxShare))
 		switch {
-		case t.shares == 0 || e.Weight <= 0 && shares[i] == 0:
+		case t.shares == 0 || (e.Weight <= 0 && shares[i] == 0):
 		case shares[i] > 0:
 			e.Weight = max(int(math.Round(sharedWeight*float64(shares[i])/all)), 1)
 		case t.shares >= cluster.MaxShare:

@@ -30,7 +30,7 @@ func (i *inheritance) addrsToBind(engine *l4.Server, name string, p plan.Entrypo
 			continue
 		}
 		all = append(all, s.Addr)
-		same := func(a netip.AddrPort) bool { return a == s.Addr || !s.Addr.IsValid() && a.Port() == s.Addr.Port() }
+		same := func(a netip.AddrPort) bool { return a == s.Addr || (!s.Addr.IsValid() && a.Port() == s.Addr.Port()) }
 		if slices.ContainsFunc(i.addrs[name], same) {
 			continue // the engine has the socket from the predecessor
 		}

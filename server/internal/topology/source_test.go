@@ -116,7 +116,7 @@ func TestSourceFailuresAreLogged(t *testing.T) {
 		{discovery.Empty, "", ""},
 	} {
 		got := update(step.outcome, step.wrong)
-		if step.want == "" && got != "" || !strings.Contains(got, step.want) {
+		if (step.want == "" && got != "") || !strings.Contains(got, step.want) {
 			t.Errorf("%v %q: %q is logged, want %q", step.outcome, step.wrong, got, step.want)
 		}
 	}

@@ -111,7 +111,7 @@ func (m *SourceManager) updateSource(p *Pool, s *source, u discovery.Update, now
 		c = m.host.refill(p, s, now)
 		c.before = before
 	}
-	if u.Status.Answered.IsZero() || s.inherited && firstEmpty {
+	if u.Status.Answered.IsZero() || (s.inherited && firstEmpty) {
 		return c
 	}
 	set := s.plan.WithOptions(u.Endpoints)

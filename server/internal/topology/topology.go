@@ -347,7 +347,7 @@ func (t *Topology) Tick(now time.Time) {
 	t.drains.releaseDrained(now)
 	t.tls.RotateTicketKeys(now)
 	t.retained.dropExpired(now)
-	if len(t.drains.draining) != before || t.discovers && now.Sub(t.views.publishedAt) >= viewInterval {
+	if len(t.drains.draining) != before || (t.discovers && now.Sub(t.views.publishedAt) >= viewInterval) {
 		t.Publish()
 	}
 }
@@ -432,7 +432,7 @@ func (t *Topology) Pending() (waiting []string) {
 func (t *Topology) checkHolds(now time.Time) {
 	for _, p := range t.sorted {
 		key, h := p.service, &p.holding
-		if h.due.IsZero() && !h.begun.Load() || now.Before(h.due) {
+		if (h.due.IsZero() && !h.begun.Load()) || now.Before(h.due) {
 			continue
 		}
 		p.checkHold(now)

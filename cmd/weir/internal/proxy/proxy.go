@@ -164,7 +164,7 @@ func (p *Proxy) setFrom() error {
 	if err != nil {
 		return err
 	}
-	if from.Scheme == "" && (from.Port == 80 || from.Host == "" && from.Port != 443) {
+	if from.Scheme == "" && (from.Port == 80 || (from.Host == "" && from.Port != 443)) {
 		from.Scheme = "http"
 	}
 	from.Scheme = cmp.Or(from.Scheme, "https")
@@ -204,8 +204,8 @@ func (p *Proxy) addServer(text string) error {
 	}
 	to.Scheme, to.Host = cmp.Or(to.Scheme, schemes[0]), cmp.Or(to.Host, "127.0.0.1")
 	to.Port = cmp.Or(to.Port, defaultPorts[to.Scheme], p.From.Port)
-	sameHost := to.Host == p.listen.Host || p.listen.Host == "" && to.isLoopback() ||
-		p.listen.Host == "127.0.0.1" && to.Host == "localhost"
+	sameHost := to.Host == p.listen.Host || (p.listen.Host == "" && to.isLoopback()) ||
+		(p.listen.Host == "127.0.0.1" && to.Host == "localhost")
 	switch {
 	case sameHost && (to.Port == p.listen.Port || to.Port == p.options.Database.ReplicaPort):
 		return errors.New("weir itself would listen on this address; use another port in --from")

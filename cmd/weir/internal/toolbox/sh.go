@@ -47,7 +47,7 @@ func parse(script string) ([]command, error) {
 		switch {
 		case found == "":
 			word, rest, err := readWord(script)
-			if err != nil || len(last.words) == 0 && slices.Contains(keywords, word) {
+			if err != nil || (len(last.words) == 0 && slices.Contains(keywords, word)) {
 				return nil, cmp.Or(err, fmt.Errorf("%q is not supported", word))
 			}
 			last.words, script = append(last.words, word), rest
@@ -82,7 +82,7 @@ func readWord(script string) (word, rest string, err error) {
 		case m != nil:
 			text.WriteString(cmp.Or(os.Getenv(m[1]+m[2]), m[3]))
 			length = len(m[0])
-		case c == '`' || c == '$' && len(rest) > 1 && strings.Contains("({?", rest[1:2]):
+		case c == '`' || (c == '$' && len(rest) > 1 && strings.Contains("({?", rest[1:2])):
 			return "", "", fmt.Errorf("%.10q is not supported", rest)
 		case quote == 0 && (c == '"' || c == '\''):
 			quote = c
@@ -113,7 +113,7 @@ func sh(args []string, s Streams) error {
 	code, skip, in := 0, false, s.In
 	for i, c := range commands {
 		if c.after != "|" {
-			skip, in = c.after == "&&" && code != 0 || c.after == "||" && code == 0, s.In
+			skip, in = (c.after == "&&" && code != 0) || (c.after == "||" && code == 0), s.In
 		}
 		if skip {
 			continue

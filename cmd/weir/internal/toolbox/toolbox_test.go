@@ -43,7 +43,7 @@ func TestHealthChecks(t *testing.T) {
 	} {
 		var out strings.Builder
 		code, _ := Run("sh", []string{"-c", tt.script}, Streams{Out: &out, Err: &out})
-		if code != tt.code || !strings.HasPrefix(out.String(), tt.output) || tt.output == "" && out.Len() > 0 {
+		if code != tt.code || !strings.HasPrefix(out.String(), tt.output) || (tt.output == "" && out.Len() > 0) {
 			t.Errorf("%s: exit code %d, output %q", tt.script, code, &out)
 		}
 	}

@@ -132,7 +132,7 @@ func TestProgramMatchesModel(t *testing.T) {
 			}
 		}
 		reached[f.State.Load()]++
-		if slot, ok := queue.Next(); ok != (f.State.Load() >= Closed) || ok && slot != testSlot {
+		if slot, ok := queue.Next(); ok != (f.State.Load() >= Closed) || (ok && slot != testSlot) {
 			t.Fatalf("in state %d, the queue returns %d, %t", f.State.Load(), slot, ok)
 		}
 	}

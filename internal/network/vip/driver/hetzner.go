@@ -52,7 +52,7 @@ func (h *hetzner) assign(ctx context.Context, ip netip.Addr) error {
 		return fmt.Errorf("the server's ID is unknown: set hetzner.server (metadata service: %w)", err)
 	}
 	floating, err := h.find(ctx, ip)
-	if err != nil || floating.Server != nil && *floating.Server == h.server {
+	if err != nil || (floating.Server != nil && *floating.Server == h.server) {
 		return err
 	}
 	var result schema.ActionGetResponse

@@ -164,7 +164,7 @@ func (s *Snippet) translate(b *block, d directive) error {
 		return s.addIf(b, d)
 	case d.name == "location":
 		return s.addLocation(b, d)
-	case known && s.context == Auth && (!h.inAuth || b != s.root && d.name != "set" && d.name != "return"):
+	case known && s.context == Auth && (!h.inAuth || (b != s.root && d.name != "set" && d.name != "return")):
 		return errPlace
 	case known:
 		return h.translate(s, b, d)

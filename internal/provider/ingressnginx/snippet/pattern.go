@@ -88,7 +88,7 @@ func splitLookaheads(text string) (p Pattern, err error) {
 	}
 	prefix := ""
 	for i, item := range sequence(tree) {
-		if i == 0 && item.Op != syntax.OpBeginText || item.Name != marker && !isUnambiguous(item) {
+		if (i == 0 && item.Op != syntax.OpBeginText) || (item.Name != marker && !isUnambiguous(item)) {
 			break
 		}
 		if item.Name == marker {
@@ -125,7 +125,7 @@ func closingParenthesis(text string) int {
 
 // sequence flattens concatenations and groups.
 func sequence(re *syntax.Regexp) (all []*syntax.Regexp) {
-	if re.Name == marker || re.Op != syntax.OpConcat && re.Op != syntax.OpCapture {
+	if re.Name == marker || (re.Op != syntax.OpConcat && re.Op != syntax.OpCapture) {
 		return []*syntax.Regexp{re}
 	}
 	for _, sub := range re.Sub {

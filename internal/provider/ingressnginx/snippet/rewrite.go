@@ -79,7 +79,7 @@ func (s *Snippet) forget(rules ...dynamic.RequestRule) bool {
 
 // isServer reports whether a block is outside all locations.
 func (s *Snippet) isServer(b *block) bool {
-	return s.context == Server && (b == s.root || b.isIf && b.parent == s.root)
+	return s.context == Server && (b == s.root || (b.isIf && b.parent == s.root))
 }
 
 // withoutParentheses returns the words of a condition, or nil.
@@ -133,7 +133,7 @@ func (s *Snippet) condition(args []string) ([]dynamic.Condition, error) {
 		p, err = operatorPattern(operator, args[2])
 		when = p.Conditions(value)
 	}
-	if err != nil || len(when) == 0 || negated && len(when) > 1 {
+	if err != nil || len(when) == 0 || (negated && len(when) > 1) {
 		return nil, cmp.Or(err, errArguments)
 	}
 	when[len(when)-1].Not = negated

@@ -84,7 +84,7 @@ func (t *tree) needsState() bool {
 func (r Route) Phases() (p Phases) {
 	t := &tree{server: r.Server.root, main: r.Location.root}
 	for _, b := range t.server.locations {
-		if m := b.match; m.modifier == "=" || !r.Exact && (m.isRegex() || len(m.path) >= len(r.Prefix)) {
+		if m := b.match; m.modifier == "=" || (!r.Exact && (m.isRegex() || len(m.path) >= len(r.Prefix))) {
 			t.competing = append(t.competing, b)
 		}
 	}

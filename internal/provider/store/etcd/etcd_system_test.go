@@ -80,7 +80,7 @@ func TestRights(t *testing.T) {
 				defer s.Close()
 				_, err = s.Read(t.Context())
 			}
-			if tt.want == "" && err != nil || tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want)) {
+			if (tt.want == "" && err != nil) || (tt.want != "" && (err == nil || !strings.Contains(err.Error(), tt.want))) {
 				t.Errorf("error %v, want %q", err, tt.want)
 			}
 		})

@@ -54,7 +54,7 @@ func (c *client) readChanged(ctx context.Context) (*store.Content, error) {
 	var witness []string
 	for attempts := 0; ; attempts++ {
 		notified, err := c.catchUp(ctx)
-		if err != nil || c.content == nil || notified && attempts == maxAttempts {
+		if err != nil || c.content == nil || (notified && attempts == maxAttempts) {
 			return nil, err
 		}
 		if attempts > 0 && !notified { // otherwise, current could have only a part of a transaction

@@ -100,7 +100,7 @@ func (c *client) notifies(ctx context.Context) bool {
 	reply, _ := c.commands.do(ctx, "CONFIG", "GET", "notify-keyspace-events")
 	pair := fields(reply)
 	has := func(flag string) bool { return len(pair) == 2 && strings.Contains(pair[1], flag) }
-	return has("K") && (has("A") || has("g") && has("$") && has("x") && has("e"))
+	return has("K") && (has("A") || (has("g") && has("$") && has("x") && has("e")))
 }
 
 // pattern returns a glob for all keys below the root.
