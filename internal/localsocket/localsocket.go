@@ -78,7 +78,8 @@ func credentials(conn *net.UnixConn) (peer *syscall.Ucred) {
 }
 
 // Find returns the name of the socket of a process, of its child, or of a process in the session that it leads, as the
-// main process of a systemd service does. The name is empty if there is no such socket.
+// main process of a systemd service does. The name is empty if there is no such socket. The kernel's list can omit
+// a socket while others close, so callers should try more than once.
 func Find(pid int) (name string, owner int) {
 	table, _ := os.ReadFile("/proc/self/net/unix") // empty after an error
 	for name := range strings.FieldsSeq(string(table)) {

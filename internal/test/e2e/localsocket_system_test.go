@@ -23,7 +23,11 @@ func TestLocalSocket(t *testing.T) {
 	config := fmt.Sprintf("admin: {address: %q, login: always, tokens: {ops: {file: %s, role: full}}}\n",
 		weirtest.FreeAddr(t), token)
 	w := weirtest.Weir(t, config)
-	name, _ := localsocket.Find(w.PID())
+	name := strings.TrimSpace(weirtest.Run(t, "curl", "-s", "-X", "POST", "--noproxy", "*", "-o", "/dev/null",
+		"-w", "%header{Weir-Local-Socket}", w.Admin+"/api/v1/reload"))
+	if !localsocket.IsName(name) {
+		t.Fatalf("the refusal names the socket %q, want a local socket", name)
+	}
 	expand := strings.NewReplacer("weir", weirtest.Binary(t), "ADMIN", w.Admin, "PID", fmt.Sprint(w.PID()), "NAME", name,
 		"POST", "curl -s -X POST -w status=%{http_code} --noproxy *",
 		"LOCAL", "--abstract-unix-socket "+strings.TrimPrefix(name, "@")+" localhost")
