@@ -22,6 +22,7 @@ contents:
   - { src: packaging/upgrade-running, dst: /usr/lib/weir/upgrade-running }
   - { src: packaging/addresses.conf, dst: /usr/lib/weir/addresses.conf }
   - { src: packaging/offload.conf, dst: /usr/lib/weir/offload.conf }
+  # Any change of this file makes dpkg prompt users who have edited it, and unattended upgrades then skip the package.
   - { src: packaging/weir.yaml, dst: /etc/weir/weir.yaml, type: config|noreplace }
   - { src: packaging/logrotate, dst: /etc/logrotate.d/weir, type: config|noreplace }
   - { src: prefix/share/man/man1/weir.1.gz, dst: /usr/share/man/man1/weir.1.gz }

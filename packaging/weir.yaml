@@ -1,4 +1,4 @@
-# The configuration of weir. As it is, weir listens only on its admin endpoint.
+# The configuration of weir. As it is, weir listens nowhere but on its admin endpoint.
 #
 # The service reads all .yaml, .yml, .toml and .json files in /etc/weir and its subdirectories. It notices changes; check them first:
 #
@@ -8,7 +8,7 @@
 
 admin: { address: "127.0.0.1:9901" }
 
-# A first web site. Remove the leading "# " and enter your own servers; weir.yaml(5) lists all keys, and
+# A first web site. Remove the leading "# " and put in servers of yours; weir.yaml(5) lists all keys, and
 # /usr/share/doc/weir/examples has more.
 #
 # entryPoints:
