@@ -52,11 +52,11 @@ BASE ?=
 COMPARE_PACKAGES ?=
 
 # TEST_TAGS are the build tags of all tests, so that the linters see every file.
-TEST_TAGS   := system,dist,scale,mysql,switchover
+TEST_TAGS   := system,dist,scale,mysql,switchover,vm
 STATICCHECK := go tool -modfile=tools/go.mod staticcheck
 
 .DEFAULT_GOAL := build
-.PHONY: build slim dist image demo dashboard deps test test-long race test-system test-tier soak dist-test mysql-test conformance lint fuzz clean help
+.PHONY: build slim dist image demo dashboard deps test test-long race test-system test-tier test-vm soak dist-test mysql-test conformance lint fuzz clean help
 .PHONY: bench bench-forwarding bench-wan bench-quick docs-performance bench-cluster bench-switchover microbench bench-compare
 
 build: ## write bin/weir
@@ -110,6 +110,10 @@ endif
 
 test-tier: deps ## check the guarantees of a highly available tier under random faults; needs root
 	$(GOTEST) -tags system -run '^TestTier$$' $(TESTFLAGS) ./internal/test/clustertest
+
+test-vm: ## test the Debian package in a virtual machine on three kernels, and the arm64 binary; needs root
+	./scripts/test-deps.sh vm
+	$(GOTEST) -timeout 2h -v -tags system,vm $(TESTFLAGS) ./internal/test/vm
 
 soak: deps ## run test-long, test-system and test-tier with a new seed or WEIR_SEED, all sizes and exact durations
 	seed=$${WEIR_SEED:-$$(od -An -N4 -tu4 /dev/urandom | tr -d ' ')} && echo "WEIR_SEED=$$seed" && \

@@ -70,6 +70,17 @@ rpm	rpm
 debootstrap	debootstrap
 ca-certificates	/etc/ssl/certs/ca-certificates.crt'
 
+# The argument vm adds what `make test-vm` needs.
+if [ "${1:-}" = vm ]; then
+	needs="$needs
+qemu-system-x86	qemu-system-x86_64
+qemu-user	qemu-aarch64
+mmdebstrap	mmdebstrap
+kmod	depmod
+e2fsprogs	mke2fs
+xz-utils	xz"
+fi
+
 PATH="$PATH:/usr/local/sbin:/usr/sbin:/sbin"
 
 present() {

@@ -1,0 +1,97 @@
+//go:build system && vm
+
+package vm
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
+)
+
+const (
+	root            = "../../.."
+	previousRelease = "50af88c4"
+)
+
+// kernel is the kernel of a Debian release, and the optional features that the manual promises with it.
+type kernel struct {
+	version, release string
+	probes           bool // firewall probes
+	offloads         bool // and uses io_uring
+}
+
+var kernels = []kernel{{"5.10", "bullseye", false, false}, {"6.1", "bookworm", true, false}, {"6.12", "trixie", true, true}}
+
+// TestPackage follows the manual on one machine for each kernel. A step can be selected with -run, together with the
+// required steps before it. WEIR_VM_PACKAGE names a .deb to test instead of a new build.
+func TestPackage(t *testing.T) {
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		t.Fatal(err)
+	}
+	cache = filepath.Join(cache, "weir-vm")
+	previous, current := filepath.Join(cache, previousRelease+".deb"), filepath.Join(t.TempDir(), "weir.deb")
+	for _, k := range kernels {
+		build(t, "scripts/vm-image.sh", cache, k.release)
+	}
+	if _, err := os.Stat(previous); err != nil {
+		source := t.TempDir()
+		build(t, "bash", "-c", `set -o pipefail; git archive "$0" | tar -x -C "$1"`, previousRelease, source)
+		buildPackage(t, source, "v1.0.0", previous)
+	}
+	if built := os.Getenv("WEIR_VM_PACKAGE"); built != "" {
+		build(t, "cp", built, current)
+	} else {
+		buildPackage(t, ".", "v1.1.0", current)
+	}
+	weirtest.Binary(t)
+	weirtest.RaisePriority() // the machine's leases and timeouts run in real time
+	for _, k := range kernels {
+		t.Run(k.version, func(t *testing.T) {
+			m := boot(t, cache, k)
+			m.startServers()
+			weirtest.Run(t, "cp", previous, current, m.share)
+			if !m.step("install", install) {
+				return
+			}
+			m.step("reload", reload)
+			m.step("restart", restart)
+			m.step("check", checkHost)
+			m.step("logrotate", rotateLogs)
+			m.step("memory", limitMemory)
+			m.step("socket", activateSocket)
+			m.step("tutorial", followTutorial)
+			if !m.step("forwarding", forward) {
+				return
+			}
+			m.step("networkd", restartNetworkd)
+			m.step("ufw", useUFW)
+			m.step("firewalld", useFirewalld)
+			m.step("dmesg", func(m *machine) { m.fails(`dmesg | grep -E "netlink: .*weir|comm=.weir|WARNING: CPU"`) })
+			m.step("reboot", reboot)
+		})
+	}
+}
+
+// build runs a command in the repository, without a time limit.
+func build(t *testing.T, program string, args ...string) {
+	t.Helper()
+	cmd := exec.Command(program, args...)
+	cmd.Dir = root
+	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
+	if err := cmd.Run(); err != nil {
+		t.Fatalf("%v: %v", cmd, err)
+	}
+}
+
+func buildPackage(t *testing.T, source, version, path string) {
+	t.Helper()
+	t.Log("building", filepath.Base(path))
+	out := t.TempDir()
+	build(t, "go", "run", "./packaging/dist", "-source", source, "-out", out, "-version", version,
+		"-commit", "0123456789abcdef", "-time", "1700000000", "-formats", "deb", "-arch", "amd64")
+	build(t, "sh", "-c", `mv "$0"/*.deb "$1"`, out, path)
+}
