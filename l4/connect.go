@@ -214,7 +214,8 @@ func (c *downstreamConn) startRelay() {
 	if c.worker.log.Enabled() {
 		c.destinationAddr() // the relay closes the client's socket before the record is written
 	}
-	if _, _, err := peek.Postgres(c.client.Peeked()); c.postgres || err == nil {
+	// With TLS to the servers, this changes how later clients are connected, so a client's bytes are not enough.
+	if _, _, err := peek.Postgres(c.client.Peeked()); c.postgres || (err == nil && c.Pool.Options().TLS == nil) {
 		c.route.Service.hasPostgres()
 	}
 	c.phaseStart = now.Sub(c.start)

@@ -51,3 +51,27 @@ tcp:
 		})
 	}
 }
+
+// A client that speaks PostgreSQL to other servers must not make weir send them an SSLRequest for all later clients.
+func TestPostgresClientOfOtherTLSServers(t *testing.T) {
+	echo := weirtest.ServeTLS(t, weirtest.CA(t).Server("db.test"), weirtest.Echo)
+	r := start(t, fmt.Sprintf(`
+entryPoints: { db: { address: "127.0.0.1:0" } }
+tcp:
+  routers:
+    plain: { rule: 'HostSNI("*")', service: db }
+    named: { rule: 'HostSNI("db.test")', service: db, tls: {} }
+  services: { db: { loadBalancer: { serversTransport: { tls: { insecureSkipVerify: true } }, servers: [ { address: %q } ] } } }
+`, echo.Addr))
+	for _, message := range []string{"\x00\x00\x00\x10\x00\x03\x00\x00user\x00a\x00\x00", "*1\r\n$4\r\nPING\r\n"} {
+		conn, err := net.Dial("tcp", r.addr("db"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		fmt.Fprint(conn, message)
+		if got, err := io.ReadAll(io.LimitReader(conn, int64(len(message)))); string(got) != message {
+			t.Errorf("got %q (%v), want %q", got, err, message)
+		}
+	}
+}
