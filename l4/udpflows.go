@@ -155,7 +155,7 @@ func (f *flowForwarder) close(fl *flow.Flow) {
 	}
 	fl.Socket = nil
 	if w.local.IsValid() && fl.MayGetLateResponse() {
-		f.listener.worker.server.localSockets.quarantine.add(w.local.Port(), time.Now())
+		f.listener.worker.server.localSockets.quarantine.add(w.local.Port(), w.serverPort, time.Now())
 	}
 	w.closeSocket(f.listener.worker)
 	f.listener.worker.recycleUDPSocket(w)
@@ -241,7 +241,8 @@ type flowSocket struct {
 	flow      *flow.Flow
 	id        quicID // of a QUIC connection
 
-	quarantined bool // the port was in quarantine when the socket was opened
+	quarantined bool   // the port was in quarantine when the socket was opened
+	serverPort  uint16 // or anyServerPort
 }
 
 // Received forwards the backend's datagrams to the client.

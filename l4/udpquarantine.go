@@ -15,19 +15,33 @@ const (
 	maxPortDraws, scarcePortDraws = 32, 3
 )
 
-// portQuarantine is safe for concurrent use.
+// anyServerPort stands for an unknown server port, or for several.
+const anyServerPort = 0
+
+// portQuarantine is safe for concurrent use. A quarantine applies only to flows to the same server port, so that a
+// protocol without responses, such as syslog, does not use up the ports of other protocols.
 type portQuarantine struct {
-	epoch time.Time
-	until [1 << 16]atomic.Uint32 // by port, in seconds since epoch
+	epoch   time.Time
+	entries [1 << 16]atomic.Uint64 // by local port: the end in seconds since epoch, above 16 bits of server port
 }
 
-func (q *portQuarantine) add(port uint16, now time.Time) {
-	q.until[port].Store(uint32((now.Sub(q.epoch)+quarantineTime)/time.Second) + 1)
+// add must be called while the caller's socket still has the port.
+func (q *portQuarantine) add(port, serverPort uint16, now time.Time) {
+	if earlier, active := q.lookUp(port, now); active && earlier != serverPort {
+		serverPort = anyServerPort
+	}
+	until := (now.Sub(q.epoch)+quarantineTime)/time.Second + 1
+	q.entries[port].Store(uint64(until)<<16 | uint64(serverPort))
 }
 
-func (q *portQuarantine) has(port uint16, now time.Time) bool {
-	until := q.until[port].Load()
-	return until != 0 && now.Sub(q.epoch) < time.Duration(until)*time.Second
+func (q *portQuarantine) lookUp(port uint16, now time.Time) (serverPort uint16, active bool) {
+	entry := q.entries[port].Load()
+	return uint16(entry), entry != 0 && now.Sub(q.epoch) < time.Duration(entry>>16)*time.Second
+}
+
+func (q *portQuarantine) has(port, serverPort uint16, now time.Time) bool {
+	earlier, active := q.lookUp(port, now)
+	return active && (earlier == serverPort || earlier == anyServerPort || serverPort == anyServerPort)
 }
 
 // dialUnused opens the socket, if possible on a port that is not in quarantine. Otherwise the flow can send, but its
@@ -38,8 +52,12 @@ func (w *flowSocket) dialUnused(to, client netip.AddrPort, now time.Time) error 
 	if f.portsScarce {
 		draws = scarcePortDraws
 	}
+	tftp := w.flow.Pool().Options().TFTP
+	if !tftp {
+		w.serverPort = to.Port()
+	}
 	for n := 1; ; n++ {
-		if err := w.dial(k, to, client, w.flow.Pool().Options().TFTP, w, w); err != nil {
+		if err := w.dial(k, to, client, tftp, w, w); err != nil {
 			return err
 		}
 		f.portsScarce = w.inQuarantine(now)
@@ -52,5 +70,5 @@ func (w *flowSocket) dialUnused(to, client netip.AddrPort, now time.Time) error 
 }
 
 func (w *flowSocket) inQuarantine(now time.Time) bool {
-	return w.forwarder.listener.worker.server.localSockets.quarantine.has(w.local.Port(), now)
+	return w.forwarder.listener.worker.server.localSockets.quarantine.has(w.local.Port(), w.serverPort, now)
 }

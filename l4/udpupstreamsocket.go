@@ -75,6 +75,7 @@ func (k *worker) newUDPSocket() *flowSocket {
 func (k *worker) recycleUDPSocket(w *flowSocket) {
 	w.forwarder, w.flow = nil, nil
 	w.quarantined = false
+	w.serverPort = anyServerPort
 	if len(k.freeSockets) < maxFreeSockets {
 		k.freeSockets = append(k.freeSockets, w)
 	}
