@@ -37,6 +37,7 @@ type interfaces struct {
 
 	mu       sync.Mutex // never held during a slow call
 	links    []link
+	subnets  recentSubnets
 	segments map[int]*segment          // by interface index; opened on first use; nil after close
 	drains   map[netip.Addr]drainState // addresses that support draining
 }
@@ -49,7 +50,7 @@ type link struct {
 func newInterfaces(log *slog.Logger) host {
 	n := &interfaces{
 		log: log, observed: make(chan Observation, maxQueued), segments: make(map[int]*segment),
-		drains: make(map[netip.Addr]drainState), tested: make(map[int]bool),
+		drains: make(map[netip.Addr]drainState), tested: make(map[int]bool), subnets: make(recentSubnets),
 	}
 	n.watched.Store(new(map[netip.Addr]bool))
 	return n
@@ -83,6 +84,7 @@ func (n *interfaces) refresh(vips []Address) {
 	}
 	n.mu.Lock()
 	n.links = links
+	n.subnets.update(links, time.Now())
 	var replaced []*segment
 	for index, s := range n.segments {
 		if l := n.byIndex(index); l == nil || l.HardwareAddr.String() != s.mac.String() {
@@ -121,10 +123,13 @@ func (n *interfaces) linkOf(a Address) *link {
 			}
 		}
 	}
-	if a.Driver != nil && a.Interface == "" { // the network routes the address to this host
+	if a.Interface != "" {
+		return nil
+	}
+	if a.Driver != nil { // the network routes the address to this host
 		return n.byIndex(loopbackIndex)
 	}
-	return nil
+	return n.byIndex(n.subnets.indexOf(a.IP))
 }
 
 func (n *interfaces) usable(a Address) error {

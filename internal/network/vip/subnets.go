@@ -1,0 +1,41 @@
+package vip
+
+import (
+	"maps"
+	"net/netip"
+	"time"
+)
+
+// subnetGrace is how long a virtual IP stays on an interface that has lost its own address. systemd-networkd and DHCP
+// clients remove that address briefly when they restart, and releasing the virtual IP would reset its connections.
+const subnetGrace = 2 * time.Second
+
+// recentSubnets records when each interface last had an address in a subnet.
+type recentSubnets map[linkSubnet]time.Time
+
+type linkSubnet struct {
+	index  int
+	prefix netip.Prefix
+}
+
+func (r recentSubnets) update(links []link, now time.Time) {
+	for _, l := range links {
+		for _, a := range l.addrs {
+			if ones, bits := a.Mask.Size(); ones < bits && !isLeased(a) {
+				ip, _ := netip.AddrFromSlice(a.IP)
+				r[linkSubnet{l.Index, netip.PrefixFrom(ip.Unmap(), ones)}] = now
+			}
+		}
+	}
+	maps.DeleteFunc(r, func(_ linkSubnet, seen time.Time) bool { return now.Sub(seen) > subnetGrace })
+}
+
+// indexOf returns the first interface that was recently in the subnet of an address, or 0.
+func (r recentSubnets) indexOf(ip netip.Addr) (index int) {
+	for s := range r {
+		if s.prefix.Contains(ip) && (index == 0 || s.index < index) {
+			index = s.index
+		}
+	}
+	return index
+}

@@ -1,0 +1,38 @@
+package vip
+
+import (
+	"log/slog"
+	"net"
+	"net/netip"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/vishvananda/netlink"
+)
+
+func TestInterfaceLosesItsAddress(t *testing.T) {
+	_, subnet, _ := net.ParseCIDR("192.0.2.0/24")
+	n := newInterfaces(slog.New(slog.DiscardHandler)).(*interfaces)
+	n.links = []link{{
+		Interface: net.Interface{Index: 2, Flags: net.FlagUp | net.FlagRunning},
+		addrs:     []netlink.Addr{{IPNet: subnet, Flags: syscall.IFA_F_PERMANENT}},
+	}}
+	start := time.Now()
+	n.subnets.update(n.links, start)
+	n.links[0].addrs = nil
+	for _, tt := range []struct {
+		after time.Duration
+		ip    string
+		want  error
+	}{
+		{subnetGrace, "192.0.2.10", nil},
+		{subnetGrace, "198.51.100.10", errNoInterface},
+		{subnetGrace + time.Millisecond, "192.0.2.10", errNoInterface},
+	} {
+		n.subnets.update(n.links, start.Add(tt.after))
+		if got := n.usable(Address{IP: netip.MustParseAddr(tt.ip)}); got != tt.want {
+			t.Errorf("%s after %v: got %v, want %v", tt.ip, tt.after, got, tt.want)
+		}
+	}
+}
