@@ -22,6 +22,18 @@ var cannotProbe = Problem{
 	"run weir on Linux 5.12 or later, with CAP_NET_ADMIN, CAP_NET_RAW and the address family AF_PACKET",
 }
 
+// firewalldReloadTable exists while firewalld reloads. It drops all new connections, including those of the relay.
+const firewalldReloadTable = "firewalld_policy_drop"
+
+func firewalldIsReloading() bool {
+	conn, err := dialNftables()
+	if err != nil {
+		return false
+	}
+	_, err = conn.ListTableOfFamily(firewalldReloadTable, nftables.TableFamilyINet)
+	return err == nil
+}
+
 // forwardChain is a chain of another program that may drop forwarded packets.
 type forwardChain struct {
 	*nftables.Chain
@@ -38,7 +50,7 @@ func forwardChains(conn *nftables.Conn, f family) (all []forwardChain) {
 	tables, _ := conn.ListTables()
 	for _, t := range tables {
 		const dormant = 0x01000000 | 1 // the library does not convert the byte order
-		if t.Flags&dormant != 0 || strings.HasPrefix(t.Name, "weir_") ||
+		if t.Flags&dormant != 0 || strings.HasPrefix(t.Name, "weir_") || t.Name == firewalldReloadTable ||
 			(t.Family != nftables.TableFamilyINet && t.Family != f.table("").Family) {
 			continue
 		}

@@ -90,6 +90,8 @@ func TestFirewallThatChanges(t *testing.T) {
 	}, "the link is up")
 	echoes(t, s.client, "tcp", a.virtual.String(), 10)
 	probe("true", false)
+	probe("nft 'table inet firewalld_policy_drop { chain c { type filter hook forward priority 9; policy drop; }; }'", false)
+	probe("true", false)
 	s.connections(a, 1)
 	onlyClient := hostChain("drop", "ct state established accept; ip saddr 192.0.2.9 accept;")
 	probe(onlyClient, false)

@@ -267,6 +267,9 @@ func (m *firewallMonitor) probe(s Service, f family, subnets []subnet) error {
 	if err != nil || !e.tested {
 		return err
 	}
+	if e.newFlows && !before.newFlows && firewalldIsReloading() {
+		return nil
+	}
 	if e.client.IsValid() {
 		m.clients[path] = e.client
 	}
