@@ -4,26 +4,29 @@ package vm
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
+// forwardingConfig has holdFor, because firewalls drop the connections to servers while they reload.
 const forwardingConfig = `
 listen:
-  kernel: {address: ":701", forwarding: kernel, servers: ["198.51.100.1:7000"]}
+  kernel: {address: ":701", holdFor: 30s, forwarding: kernel, servers: ["198.51.100.1:7000"]}
   kernel-udp: {address: ":701/udp", forwarding: kernel, servers: ["198.51.100.1:7000"]}
   closed: {address: ":704", forwarding: kernel, servers: [198.51.100.1]}
-  transparent: {address: ":702", keepClientAddress: true, servers: ["198.51.100.1:7000"]}
-  both: {address: "10.99.0.200:703", forwarding: kernel, keepClientAddress: true, servers: ["198.51.100.1:7000"]}
+  transparent: {address: ":702", holdFor: 30s, keepClientAddress: true, servers: ["198.51.100.1:7000"]}
+  both: {address: "10.99.0.200:703", holdFor: 30s, forwarding: kernel, keepClientAddress: true, servers: ["198.51.100.1:7000"]}
 entryPoints: {sni: {address: ":443", forwarding: kernel}}
 tcp:
   routers: {sni: {entryPoints: [sni], rule: 'HostSNI("db.test")', tls: {passthrough: true}, service: sni}}
-  services: {sni: {loadBalancer: {servers: [{address: "198.51.100.1:7443"}]}}}
+  services: {sni: {loadBalancer: {holdFor: 30s, servers: [{address: "198.51.100.1:7443"}]}}}
 cluster:
   bind: 10.99.0.100:7946
   keyFile: /etc/weir/cluster.key
@@ -81,10 +84,29 @@ func forward(m *machine) {
 	m.prints("ls -l /proc/$(pgrep -nx weir)/fd", "io_uring")
 }
 
+// restartNetworkd first lets networkd remove and add the machine's addresses, and then applies the manual's advice.
 func restartNetworkd(m *machine) {
-	for _, command := range []string{"systemctl restart systemd-networkd", "networkctl reconfigure eth0 eth1"} {
-		m.Log(m.underTraffic("timeout 6 ip -ts -o monitor address | grep -A1 Deleted & "+command+"; wait", allTCP...))
+	const restart = "systemctl restart systemd-networkd; sleep 5"
+	for _, command := range []string{restart, "networkctl reconfigure eth0 eth1; sleep 5"} {
+		open := make(map[string]net.Conn)
+		for _, target := range allTCP {
+			open[target] = m.open(target)
+		}
+		m.run(command)
+		for target, conn := range open {
+			_, err := request(conn)
+			masqueraded := target == virtualIP+":701" // the kernel deletes these with the address
+			if err != nil && !(masqueraded && errors.Is(err, syscall.ECONNRESET)) {
+				m.Errorf("%s: an open connection failed: %v", command, err)
+			}
+		}
+		m.servesAll()
 	}
+	for _, name := range []string{"clients", "servers"} {
+		m.write("/etc/systemd/network/"+name+".network.d/keep.conf", "[Network]\nKeepConfiguration=yes")
+	}
+	m.forwardsInKernel()
+	m.underTraffic(restart, allTCP...)
 }
 
 func useUFW(m *machine) {
@@ -95,6 +117,9 @@ func useUFW(m *machine) {
 		m.servesAll()
 	}
 	m.openFirewall()
+	m.run(`iptables -S FORWARD | sed -n 's/^-A FORWARD \(.*ACCEPT\)/-A ufw-before-forward \1/p' >/run/rules
+		sed -i '/^# End required lines/r /run/rules' /etc/ufw/before.rules`)
+	defer m.forwardsInKernel()
 	m.underTraffic("ufw reload; sleep 2", allTCP...)
 }
 

@@ -26,7 +26,7 @@ accessLog: {path: /var/log/weir/access.log}
 rollout: {allowRemoval: true}
 tcp:
   routers: {relay: {entryPoints: [relay], rule: 'HostSNI("*")', service: relay}}
-  services: {relay: {loadBalancer: {servers: [{address: "198.51.100.1:7000"}]}}}
+  services: {relay: {loadBalancer: {holdFor: 30s, servers: [{address: "198.51.100.1:7000"}]}}}
 udp:
   routers: {datagrams: {entryPoints: [datagrams], service: datagrams}}
   services: {datagrams: {loadBalancer: {servers: [{address: "198.51.100.1:7000"}]}}}`
