@@ -71,7 +71,7 @@ func conclusions(r *results) string {
 	list("Similar memory", same)
 	list("More memory", larger)
 	if slices.ContainsFunc(r.Scenarios, isDNS) {
-		text += "\n" + wrap("", "DNS-specific balancers, such as dnsdist, were not compared, so this summary and the "+
+		text += "\n" + wrap("", "DNS-specific balancers, such as dnsdist, were not part of this comparison, so this summary and the "+
 			"chart omit the DNS workload.")
 	}
 	return text

@@ -47,7 +47,7 @@ func TestReport(t *testing.T) {
 	for name, wanted := range map[string][]string{
 		readmePath: {
 			"in 1 of 2 workloads", "**Largest leads:** Win (0.80).", "**More CPU time:** Loss (1.50)",
-			"**More memory:** Idle (2.00)", "dnsdist, were not compared",
+			"**More memory:** Idle (2.00)", "dnsdist, were not part of this comparison",
 		},
 		chartPath:  {"0.80 of HAProxy", "1.50 of nginx"},
 		"terminal": {"2.00  worse", "0.75, missed"},
