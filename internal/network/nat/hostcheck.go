@@ -20,7 +20,7 @@ func errorHint(err error) string {
 		return "; weir needs the capability CAP_NET_ADMIN: in the systemd unit, add it to AmbientCapabilities and " +
 			"CapabilityBoundingSet"
 	case errors.Is(err, syscall.EOPNOTSUPP), errors.Is(err, syscall.EPROTONOSUPPORT), errors.Is(err, syscall.ENOENT):
-		return "; the kernel needs nftables with NAT for the family inet, which Linux has from 5.2 on"
+		return "; the kernel needs nftables with NAT, and Linux 5.6 or later"
 	}
 	return ""
 }
@@ -65,6 +65,20 @@ func CheckFailover(all []Service) []Problem {
 	tcpFailover := func(s Service) bool { return s.canFailOver() && s.Network == "tcp" }
 	if slices.ContainsFunc(all, tcpFailover) && sysctlOff("net/netfilter/nf_conntrack_tcp_loose") {
 		return []Problem{noTCPPickup}
+	}
+	return nil
+}
+
+// CheckEarlyDemux takes the servers that the relay reaches over TCP with the clients' addresses. The kernel drops a
+// forwarded packet if its early socket lookup finds such a connection with the same ports, even in TIME-WAIT.
+func CheckEarlyDemux(all []Service, relayed []netip.AddrPort) []Problem {
+	for _, server := range relayed {
+		forwards := func(s Service) bool { return s.KeepClient && s.Network == "tcp" && slices.Contains(s.Inactive, server) }
+		if slices.ContainsFunc(all, forwards) && sysctlOn("net/ipv4/tcp_early_demux") {
+			text := fmt.Sprintf("both the relay and the kernel connect to %v with keepClientAddress, so a forwarded "+
+				"connection hangs if a relayed one has the same source port", server)
+			return []Problem{{text, "sysctl -w net.ipv4.tcp_early_demux=0"}}
+		}
 	}
 	return nil
 }

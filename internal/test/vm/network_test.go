@@ -67,7 +67,8 @@ func forward(m *machine) {
 		echo net.ipv4.ip_forward=1 >/etc/sysctl.d/weir.conf; sysctl -q --system
 		umask 077; openssl rand -base64 32 >/etc/weir/cluster.key; chown weir /etc/weir/cluster.key`)
 	m.write("/etc/weir/weir.yaml", forwardingConfig)
-	m.run("systemctl daemon-reload; systemctl start weir")
+	m.prints("systemctl daemon-reload; weir check --host /etc/weir 2>&1", "net.ipv4.tcp_early_demux=0")
+	m.run("echo net.ipv4.tcp_early_demux=0 >>/etc/sysctl.d/weir.conf; sysctl -q --system; systemctl start weir")
 	m.servesAll()
 	m.forwardsInKernel()
 	if _, err := m.requestOnce(virtualIP + ":704"); err == nil {

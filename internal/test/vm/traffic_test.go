@@ -99,8 +99,9 @@ func (m *machine) underTraffic(script string, targets ...string) string {
 	var clients sync.WaitGroup
 	defer clients.Wait()
 	defer stop()
+	pause := time.Duration(len(targets)) * 200 * time.Millisecond // leaves most of the emulated CPU to the script
 	repeat := func(what string, send func() (string, error)) {
-		for last := false; !last; time.Sleep(200 * time.Millisecond) {
+		for last := false; !last; time.Sleep(pause) {
 			last = ctx.Err() != nil
 			if _, err := send(); err != nil {
 				m.Errorf("%s: %s failed at %s: %v", script, what, time.Now().Format(time.StampMilli), err)

@@ -79,11 +79,15 @@ var unknownServer = netip.MustParseAddr("203.0.113.1")
 func checkKernelForwarding(cfg *config.Config) (all []HostFinding) {
 	var translated, direct []netip.AddrPort
 	var listen []netip.Addr
+	var relayed []netip.AddrPort
 	var services []nat.Service
 	shared := &plan.Plan{VirtualIPs: plan.VirtualIPs(cfg.Cluster), BGP: cfg.BGP}
 	for _, name := range control.SortedKeys(cfg.EntryPoints) {
 		e := cfg.EntryPoints[name]
 		if !cfg.UsesNftables(name) {
+			if e.KeepClientAddress && e.Listen().Network == "tcp" {
+				relayed = append(relayed, serversBehind(cfg, name)...)
+			}
 			continue
 		}
 		servers, addrs := serversBehind(cfg, name), plan.ListenAddrs(e.Listen())
@@ -101,7 +105,8 @@ func checkKernelForwarding(cfg *config.Config) (all []HostFinding) {
 			Floating: shared.SharesAddress(plan.Entrypoint{Addrs: addrs}),
 		})
 	}
-	problems := slices.Concat(nat.CheckForwarding(translated), nat.CheckFirewall(services), nat.CheckFailover(services))
+	problems := slices.Concat(nat.CheckForwarding(translated), nat.CheckFirewall(services), nat.CheckFailover(services),
+		nat.CheckEarlyDemux(services, relayed))
 	if p := nat.CheckDSR(direct); p != (nat.Problem{}) {
 		problems = append(problems, p)
 	}
