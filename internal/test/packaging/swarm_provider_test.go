@@ -67,6 +67,10 @@ func TestExampleSwarm(t *testing.T) {
 		}
 	}
 
+	// Docker refuses a change that coincides with its own last write of the service.
+	weirtest.Eventually(t, soon, func() bool {
+		return h.Run("docker", "service", "inspect", "--format", "{{.UpdateStatus.State}}", "demo_site") == "completed"
+	}, "the update is complete")
 	h.Run("docker", "service", "scale", "--detach", "demo_site=0")
 	weirtest.Eventually(t, soon, func() bool {
 		out, _ := h.TryRun("curl", "-s", "-o", "/dev/null", "-w", "%{http_code}", "--max-time", "30", "http://localhost:8080/")
