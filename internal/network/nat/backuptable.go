@@ -57,8 +57,11 @@ func (t *backupTable) close() {
 // outdated backup table cannot forward a connection that the main table leaves to the process.
 func (b *batch) overrideBackup(chain *nftables.Chain) {
 	for _, f := range families {
-		b.rule(chain, f.match(), []expr.Any{
-			f.loadDest(), &expr.NAT{Type: expr.NATTypeDestNAT, Family: uint32(f.protocol), RegAddrMin: reg0},
-		})
+		b.rule(chain, f.match(), f.keepDestination())
 	}
+}
+
+// keepDestination is a translation that changes nothing, and thereby keeps later chains from translating.
+func (f family) keepDestination() []expr.Any {
+	return []expr.Any{f.loadDest(), &expr.NAT{Type: expr.NATTypeDestNAT, Family: uint32(f.protocol), RegAddrMin: reg0}}
 }

@@ -50,6 +50,9 @@ func (b *batch) addDSRRules(f family, icmp icmpLayout, services []Service) error
 			continue
 		}
 		b.conn.AddTable(b.table)
+		if err := b.addAllowSets(s, f); err != nil {
+			return err
+		}
 		add := b.addDSRDatagrams
 		if s.Network == "tcp" {
 			add = b.addDSRConnections
@@ -68,7 +71,9 @@ type dsrDispatches struct{ packets, icmpErrors, strays, strayErrors dsrDispatch 
 func (b *batch) addDSRDatagrams(f family, icmp icmpLayout, s Service, to *dsrDispatches) error {
 	byClient, byQuote, err := b.dsrSlots(s, f, icmp, f.addr, func(t Target) []byte { return t.Addr.Addr().AsSlice() })
 	count := []expr.Any{&expr.Counter{}}
-	b.rule(b.dsrChain("to_", f, s, &to.packets), count, byClient, sendToServer())
+	packets := b.dsrChain("to_", f, s, &to.packets)
+	b.skipDeniedDSR(packets, s, f)
+	b.rule(packets, count, byClient, sendToServer())
 	b.rule(b.dsrChain("about_", f, s, &to.icmpErrors), count, byQuote, sendToServer())
 	return err
 }

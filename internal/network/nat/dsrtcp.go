@@ -169,12 +169,14 @@ func (b *batch) addDSRConnections(f family, icmp icmpLayout, s Service, to *dsrD
 	byClient, byQuote, err := b.dsrSlots(s, f, icmp, nftables.TypeMark, func(t Target) []byte {
 		return native32(b.marks.of(server{encode(s.Name), t.Addr}))
 	})
+	b.skipDeniedDSR(opening, s, f)
 	b.rule(opening, setPacketMark(byClient), r.store(dsrOpening))
 	b.rule(opening, send)
 
 	const seenReply = 1 << 1 // IPS_SEEN_REPLY; only relayed connections have replies on this host
 	stray, aboutStray := b.dsrChain("stray_", f, s, &to.strays), b.dsrChain("quoted_", f, s, &to.strayErrors)
 	b.rule(stray, local, accept)
+	b.skipDeniedDSR(stray, s, f)
 	b.rule(stray, hasStatus(seenReply), accept)
 	b.rule(stray, setPacketMark(byClient), continues, r.store(dsrOpen))
 	b.rule(stray, send)

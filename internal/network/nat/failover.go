@@ -100,6 +100,11 @@ func (b *batch) addFailoverRules(postrouting *nftables.Chain, services []Service
 			&expr.NAT{Type: expr.NATTypeSourceNAT, Family: uint32(f.protocol), RegAddrMin: reg0, RegProtoMin: port},
 		})
 	}
+	for _, s := range services {
+		for _, f := range families {
+			b.dropToDenied(s, f)
+		}
+	}
 	return nil
 }
 

@@ -136,19 +136,23 @@ func (e *flowEnder) endFlows(servers []server) error {
 	return errors.Join(append(errs, err)...)
 }
 
-// endFlowsToOldAddrs deletes UDP flows to addresses that their services no longer have, which active clients would keep
-// alive forever. The first load checks all services, because the addresses of a previous process are unknown.
-func (e *flowEnder) endFlowsToOldAddrs(services []Service) error {
-	changed := make(map[string]addrSet)
+// endStaleFlows deletes the UDP flows of denied clients, and UDP flows to addresses that their services no longer have.
+// Active clients would keep them alive forever. The first load checks all services, because the rules of a previous
+// process are unknown.
+func (e *flowEnder) endStaleFlows(services []Service) error {
+	changed := make(map[string]func(*flow) bool) // whether a flow may continue
 	for _, s := range services {
 		if s.Network != "udp" || s.Direct || len(s.Addrs) == 0 {
 			continue
 		}
 		addrs := addrSetOf(s)
-		if e.rules.loaded == nil || slices.ContainsFunc(e.rules.loaded, func(b Service) bool {
+		lostAddr := slices.ContainsFunc(e.rules.loaded, func(b Service) bool {
 			return b.Name == s.Name && slices.ContainsFunc(b.Addrs, func(a netip.AddrPort) bool { return !addrs[a] })
-		}) {
-			changed[encode(s.Name)] = addrs
+		})
+		if e.rules.loaded == nil || lostAddr || s.mayDenyMore(e.rules.loaded) {
+			changed[encode(s.Name)] = func(fl *flow) bool {
+				return addrs.has(fl.local) && s.Allowed.admit(fl.client.Addr())
+			}
 		}
 	}
 	if len(changed) == 0 {
@@ -156,8 +160,8 @@ func (e *flowEnder) endFlowsToOldAddrs(services []Service) error {
 	}
 	var stale []tuple
 	err := e.kernel.eachFlow(func(fl *flow) {
-		addrs, ok := changed[e.rules.marks.servers[fl.mark&numberMask].service]
-		if ok && fl.protocol == unix.IPPROTO_UDP && !addrs.has(fl.local) {
+		continues, ok := changed[e.rules.marks.servers[fl.mark&numberMask].service]
+		if ok && fl.protocol == unix.IPPROTO_UDP && !continues(fl) {
 			e.flows.expectDeletion(fl.mark&numberMask, time.Now())
 			stale = append(stale, fl.tuple())
 		}

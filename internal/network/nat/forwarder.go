@@ -328,8 +328,8 @@ func (f *Forwarder) loadRules(want []Service, now, rollbackUntil time.Time) {
 	if err := f.takeover.takeOverUnreplied(want, now); err != nil {
 		f.report.logError(fmt.Errorf("cannot take over flows of UDP: %w", err))
 	}
-	if err := f.ender.endFlowsToOldAddrs(want); err != nil {
-		f.report.logError(fmt.Errorf("cannot end flows to former addresses: %w", err))
+	if err := f.ender.endStaleFlows(want); err != nil {
+		f.report.logError(fmt.Errorf("cannot end flows to former addresses or from denied clients: %w", err))
 	}
 	f.ender.schedule(want, now, rollbackUntil)
 	f.rules.setLoaded(want)

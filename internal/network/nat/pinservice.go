@@ -13,6 +13,7 @@ type pinService struct {
 	addrs    addrSet
 	hash     Hash
 	keepPort bool
+	allowed  AllowLists
 
 	marks   map[netip.AddrPort]uint32 // servers on which flows may continue, by serverKey
 	targets []Target
@@ -45,6 +46,7 @@ func pinServicesOf(all []Service, m *marks,
 		p := &pinService{
 			name: s.Name, protocol: protocolOf(s.Network), addrs: addrSetOf(s), hash: s.Hash, keepPort: s.KeepPort,
 			marks: make(map[netip.AddrPort]uint32), targets: s.Targets, nominal: s.Nominal, aliases: s.HashAddrs,
+			allowed: s.Allowed,
 		}
 		p.fillSlots(before)
 		at := s.Addrs[0]
@@ -113,12 +115,13 @@ func (s pinServer) needsPin(client netip.AddrPort) bool {
 }
 
 func (p *pinService) has(flow tuple) bool {
-	return flow.protocol == p.protocol && p.addrs.has(flow.to)
+	return flow.protocol == p.protocol && p.addrs.has(flow.to) && p.allowed.admit(flow.from.Addr())
 }
 
 // sameRoutes reports whether the same pins apply to two services, with the same marks.
 func (p *pinService) sameRoutes(o *pinService) bool {
-	return p.protocol == o.protocol && maps.Equal(p.addrs, o.addrs) && maps.Equal(p.marks, o.marks)
+	return p.protocol == o.protocol && maps.Equal(p.addrs, o.addrs) && maps.Equal(p.marks, o.marks) &&
+		p.allowed.equal(o.allowed)
 }
 
 // sameChoices reports whether two services choose the same servers.

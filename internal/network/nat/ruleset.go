@@ -27,7 +27,21 @@ func (r *ruleset) replace(want []Service, from sources) bool {
 	err := r.kernel.replaceTable(r.table, want, r.marks, from)
 	r.loadFailed = err != nil
 	r.report.setLoadResult(err)
+	if err != nil && slices.ContainsFunc(want, func(s Service) bool { return s.mayDenyMore(r.loaded) }) {
+		r.removeOutdated()
+	}
 	return err == nil
+}
+
+// removeOutdated deletes a table that may admit clients who are now denied. New clients then reach the process.
+func (r *ruleset) removeOutdated() {
+	r.forget()
+	if !r.kernel.hasTable(r.table) {
+		return
+	}
+	if err := r.kernel.removeTable(r.table); err != nil {
+		r.report.logError(fmt.Errorf("cannot remove the rules with an outdated allow list: %w", err))
+	}
 }
 
 func (r *ruleset) setLoaded(all []Service) { r.loaded = append([]Service{}, all...) }

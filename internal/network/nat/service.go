@@ -24,6 +24,9 @@ type Service struct {
 	// HashAddrs has the address that hashing uses in place of a server's address. It may be nil.
 	HashAddrs map[netip.AddrPort]netip.AddrPort
 
+	// Allowed restricts the clients. The others reach the process's own listener, which must refuse them.
+	Allowed AllowLists
+
 	// KeepPort sends flows to the port that the client used, and ignores the server's port.
 	KeepPort bool
 

@@ -160,6 +160,10 @@ func (b *batch) addServices(services []Service, priority nftables.ChainPriority)
 		}
 		chain := b.conn.AddChain(&nftables.Chain{Name: chainName(s.Name), Table: b.table})
 		for _, f := range families {
+			if err := b.addAllowSets(s, f); err != nil {
+				return err
+			}
+			b.ifDenied(chain, s, f, append(f.match(), f.loadSource()), f.keepDestination())
 			if err := b.balance(chain, s, f); err != nil {
 				return err
 			}

@@ -197,6 +197,7 @@ func (k *Forwarder) services(now time.Time) (all []nat.Service) {
 			HashAddrs: pool.Live().HashAddrs(),
 		}
 		if !p.Kernel.Draining {
+			service.Allowed = k.topology.Plan().AllowLists(p.Kernel)
 			service.Targets = k.shares.targets(pool, now)
 			dynamic = dynamic || isDynamic(pool)
 		}
