@@ -24,7 +24,7 @@ type EntryPoint struct {
 
 	AllowACMEByPass bool `yaml:"allowACMEByPass" provider:"no" doc:"Exempts paths below /.well-known/acme-challenge/ from http.redirections, so that a router can forward them to a server that obtains its own certificates."`
 
-	Forwarding        string `yaml:"forwarding" enum:"relay|kernel|auto" default:"\"relay\"" provider:"no" doc:"How traffic is forwarded. With relay, weir copies the data between client and server. With kernel, the Linux kernel forwards the packets, which uses less CPU time. That allows either TCP routers with TLS passthrough, or one TCP or UDP router that does not inspect the traffic. auto uses the kernel in the second case, if no configured feature needs the relay; weir check prints the choice. HTTP routers without entryPoints do not use a kernel entrypoint."`
+	Forwarding        string `yaml:"forwarding" enum:"relay|kernel|auto|offload" default:"\"relay\"" provider:"no" doc:"How traffic is forwarded. With relay, weir copies the data between client and server. With kernel, the Linux kernel forwards the packets, which uses less CPU time. That allows either TCP routers with TLS passthrough, or one TCP or UDP router that does not inspect the traffic. auto uses the kernel in the second case, if no configured feature needs the relay; weir check prints the choice. With offload, weir routes each TCP connection as with relay, and then leaves its data to the kernel. HTTP routers without entryPoints do not use a kernel or offload entrypoint."`
 	KeepClientAddress bool   `yaml:"keepClientAddress" provider:"no" doc:"Preserves the client's source address on TCP connections and UDP datagrams to servers (transparent proxying). The servers' responses must be routed through this host. weir installs the local routing rules if it has CAP_NET_ADMIN."`
 
 	DirectServerReturn bool `yaml:"directServerReturn" provider:"no" doc:"Lets servers respond directly to clients, bypassing this host. The servers must also have the entrypoint's IP address. Requires forwarding: kernel."`
@@ -69,7 +69,9 @@ type EntryPointHTTP3 struct {
 }
 
 // ForwardsInKernel reports whether the kernel forwards what arrives at the entrypoint.
-func (e *EntryPoint) ForwardsInKernel() bool { return e.Forwarding == "kernel" }
+func (e *EntryPoint) ForwardsInKernel() bool {
+	return e.Forwarding == "kernel" || e.Forwarding == "offload"
+}
 
 // HasConntrackEvents reports whether the kernel reports the connections that it forwards.
 func (e *EntryPoint) HasConntrackEvents() bool { return e.ConntrackEvents == nil || *e.ConntrackEvents }

@@ -97,7 +97,10 @@ func (c *forwardingCheck) run(e *EntryPoint) {
 	if e.Forwarding == "auto" {
 		c.choose(e)
 	}
-	if !e.ForwardsInKernel() {
+	if e.Forwarding != "kernel" {
+		if e.Forwarding == "offload" {
+			c.checkOffload(e)
+		}
 		if e.KeepClientAddress {
 			c.checkClientAddress()
 		}
@@ -198,7 +201,15 @@ func (c *forwardingCheck) relayOnly(at string) {
 // needsRelay words the problem so that it also explains the choice of forwarding: auto.
 func (c *forwardingCheck) needsRelay(at, what, fix string) {
 	c.fail(at, fmt.Sprintf("%s needs the relay, so the kernel cannot forward at entryPoints.%s", what, c.entrypoint),
-		fix+", or write forwarding: relay at the entrypoint")
+		fix+", or write "+c.alternatives()+" at the entrypoint")
+}
+
+// alternatives returns the kinds of forwarding that support more settings than the entrypoint's.
+func (c *forwardingCheck) alternatives() string {
+	if c.cfg.EntryPoints[c.entrypoint].Listen().Network == "tcp" && !c.cfg.Offloads(c.entrypoint) {
+		return "forwarding: relay (or offload, without HTTP and TLS termination)"
+	}
+	return "forwarding: relay"
 }
 
 func (c *forwardingCheck) checkNoHTTP() {
@@ -223,7 +234,7 @@ func (c *forwardingCheck) checkTCP() {
 		}
 		if first != "" {
 			c.fail(at+".entryPoints", fmt.Sprintf("entryPoints.%s has the router %s already, and the kernel knows one only", c.entrypoint, first),
-				"name other entrypoints, or write forwarding: relay there")
+				"name other entrypoints, or write "+c.alternatives()+" there")
 			continue
 		}
 		first = name
@@ -233,10 +244,26 @@ func (c *forwardingCheck) checkTCP() {
 		if r.TLS != nil {
 			c.relayOnly(at + ".tls")
 		}
-		if len(r.Middlewares) > 0 {
-			c.relayOnly(at + ".middlewares")
+		for _, name := range r.Middlewares {
+			m := c.cfg.TCP.Middlewares[name]
+			c.checkMiddleware(at, name, m == nil || m.IPAllowList != nil)
 		}
 		c.blameRouter(at, func() { c.checkTCPService(r.Service, at) })
+	}
+}
+
+// checkMiddleware reports a router's middleware that nftables cannot apply. With forwarding: auto, any middleware
+// selects the relay.
+func (c *forwardingCheck) checkMiddleware(router, name string, supported bool) {
+	switch at := router + ".middlewares"; {
+	case c.cfg.EntryPoints[c.entrypoint].Forwarding == "auto":
+		c.relayOnly(at)
+	case supported:
+	case objectid.HasProvider(name) && !objectid.HasProvider(router): // a provider must not make the files invalid
+		c.warn(at, name+" is not an ipAllowList, so weir relays all clients of entryPoints."+c.entrypoint,
+			"remove it, or write "+c.alternatives()+" at the entrypoint")
+	default:
+		c.needsRelay(at, "a middleware other than ipAllowList", "remove "+name)
 	}
 }
 
@@ -270,8 +297,9 @@ func (c *forwardingCheck) checkUDP() {
 		if r.Rule != "" {
 			c.relayOnly(at + ".rule")
 		}
-		if len(r.Middlewares) > 0 {
-			c.relayOnly(at + ".middlewares")
+		for _, name := range r.Middlewares {
+			m := c.cfg.UDP.Middlewares[name]
+			c.checkMiddleware(at, name, m == nil || m.IPAllowList != nil)
 		}
 		c.blameRouter(at, func() { c.checkUDPService(r.Service, at) })
 	}

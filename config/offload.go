@@ -9,13 +9,16 @@ import (
 // relayKeys are the keys of a TCP entrypoint that apply only to connections that weir accepts itself.
 var relayKeys = []string{"proxyProtocol", "maxConnections", "transport.idleTimeout", "transport.maxConnectionAge"}
 
-// Offloads reports whether weir routes the connections of an entrypoint with forwarding: kernel itself, and then
-// offloads them to the kernel. It does so if the entrypoint has a router with TLS passthrough. Providers' routers count
-// only if the files give the entrypoint no router, so that they cannot change how the files' routers work.
+// Offloads reports whether weir routes the connections of an entrypoint itself, and then offloads them to the kernel.
+// It does so with forwarding: offload, and with forwarding: kernel if a router has TLS passthrough. Providers' routers
+// count only if the files give the entrypoint no router, so that they cannot change how the files' routers work.
 func (c *Config) Offloads(entryPoint string) bool {
 	e := c.EntryPoints[entryPoint]
 	if e == nil || !e.ForwardsInKernel() || e.DirectServerReturn || e.Listen().Network != "tcp" {
 		return false
+	}
+	if e.Forwarding == "offload" {
+		return true
 	}
 	inFiles, provided := false, false
 	for name, r := range c.TCP.Routers {
@@ -41,6 +44,9 @@ func (c *Config) UsesNftables(entryPoint string) bool {
 
 // checkOffload reports settings with which weir must see all bytes of a connection.
 func (c *forwardingCheck) checkOffload(e *EntryPoint) {
+	if e.Listen().Network != "tcp" {
+		c.fail("entryPoints."+c.entrypoint+".forwarding", "offload works only for TCP", "write kernel or relay")
+	}
 	if e.HTTP3 != nil {
 		c.relayOnly("entryPoints." + c.entrypoint + ".http3")
 	}

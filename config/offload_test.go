@@ -18,6 +18,9 @@ tcp:
 `
 	for _, tt := range []struct{ old, new, want string }{
 		{"", "", "offloads true, nftables false"},
+		{"kernel", "offload", "offloads true, nftables false"},
+		{"kernel", "offload, directServerReturn: true", "entryPoints.db.directServerReturn"},
+		{"9 } }", `9 }, dns: { address: ":53/udp", forwarding: offload } }`, "offload works only for TCP"},
 		{"kernel", "auto", "offloads false, nftables false"},
 		{"kernel", "relay", "offloads false, nftables false"},
 		{"service: db }", "service: db, tls: {} }", "tcp.routers.b.tls: TLS termination needs the relay"},
@@ -31,6 +34,33 @@ tcp:
 		}
 		if !strings.Contains(got, tt.want) {
 			t.Errorf("with %q: %s, want %q", tt.new, got, tt.want)
+		}
+	}
+}
+
+func TestForwardingWithMiddlewares(t *testing.T) {
+	const base = `
+entryPoints: { db: { address: ":7000", forwarding: %s } }
+tcp:
+  routers: { db: { rule: "HostSNI(~*~)", service: db, middlewares: [ %s ] } }
+  middlewares: { few: { inFlightConn: { amount: 1 } }, office: { ipAllowList: { sourceRange: 10.0.0.0/8 } } }
+  services: { db: { loadBalancer: { servers: [ { address: "10.0.0.1:7000" } ], healthCheck: { type: tcp } } } }
+`
+	for _, tt := range []struct{ forwarding, middlewares, want string }{
+		{"kernel", "office", "offloads false, nftables true"},
+		{"kernel", "office, few", "a middleware other than ipAllowList needs the relay"},
+		{"auto", "", "offloads false, nftables true"},
+		{"auto", "office", "offloads false, nftables false"},
+		{"offload", "", "offloads true, nftables false"},
+		{"offload", "office, few", "offloads true, nftables false"},
+	} {
+		cfg, err := Parse("weir.yaml", fmt.Appendf(nil, strings.ReplaceAll(base, "~", "`"), tt.forwarding, tt.middlewares))
+		got := fmt.Sprint(err)
+		if err == nil {
+			got = fmt.Sprintf("offloads %t, nftables %t", cfg.Offloads("db"), cfg.UsesNftables("db"))
+		}
+		if !strings.Contains(got, tt.want) {
+			t.Errorf("%s with %q: got %s, want %q", tt.forwarding, tt.middlewares, got, tt.want)
 		}
 	}
 }

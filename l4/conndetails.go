@@ -25,7 +25,8 @@ type details struct {
 
 	hop hop // the connection to the backend, if that is an entrypoint of this process; otherwise zero
 
-	offloaded *offload.Conn // set while the kernel moves the bytes
+	offloaded      *offload.Conn // set while the kernel moves the bytes
+	offloadRetries uint16
 
 	nested []*Service // see nestedServices
 }

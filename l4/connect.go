@@ -238,7 +238,8 @@ func (c *downstreamConn) enterRelaying() {
 // relayAll relays the rest of the connection, or offloads it to the kernel.
 func (c *downstreamConn) relayAll() {
 	c.enterRelaying()
-	if wantsOffload(c) && startOffload(c) {
+	if wantsOffload(c) {
+		startOffload(c)
 		return
 	}
 	if c.firstBytesChecked {

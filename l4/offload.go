@@ -2,6 +2,7 @@ package l4
 
 import (
 	"net/netip"
+	"time"
 
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/network/offload"
@@ -37,12 +38,13 @@ func dialServer(c *downstreamConn, from netip.Addr, to netip.AddrPort) error {
 	return c.server.DialFrom(c.worker.loop, from, to, c)
 }
 
-// startOffload tries to leave a connection to the kernel. It returns false if the caller must start the relay.
-func startOffload(c *downstreamConn) bool {
+// startOffload leaves a connection to the kernel, or else relays it.
+func startOffload(c *downstreamConn) {
 	h := offloadHandler{c}
-	conn, sent := c.worker.offload.Start(&offload.Request{
+	in, out := c.relay.Moved()
+	conn, fallback := c.worker.offload.Start(&offload.Request{
 		Client: &c.client, Server: &c.server, Peer: c.peer(), Idle: c.settings.IdleTimeout,
-		Opaque: c.firstBytesChecked && c.client.Descriptor() >= 0 && c.server.Descriptor() >= 0,
+		Opaque: c.firstBytesChecked, In: in, Out: out,
 		Label: offload.Label{
 			Start: c.start, Entrypoint: offload.NameOf(c.settings.entrypoint.name), Router: offload.NameOf(c.route.Name),
 			Service: offload.NameOf(c.route.Service.name), Pool: offload.NameOf(c.Backend.Key().Service),
@@ -52,10 +54,38 @@ func startOffload(c *downstreamConn) bool {
 		},
 	}, h)
 	c.ownDetails().offloaded = conn
-	if conn == nil && sent > 0 {
-		h.Canceled(sent)
+	if conn == nil {
+		h.Canceled(fallback)
 	}
-	return conn != nil || sent > 0
+}
+
+// maxOffloadRetries bounds the attempts for a connection that always has data in flight. Each attempt waits for one more
+// message than the previous attempt.
+const maxOffloadRetries = 100
+
+// offloadCandidate is the relay's handler while a connection waits for its next attempt.
+type offloadCandidate struct{ *downstreamConn }
+
+// Interrupted implements eventloop.Interrupter.
+func (o offloadCandidate) Interrupted() {
+	c := o.downstreamConn
+	c.details.offloadRetries++
+	if c.details.offloadRetries > maxOffloadRetries || time.Since(c.start) > offload.RetryPeriod {
+		o.countFallback()
+		offloadHandler{c}.Canceled(offload.Fallback{})
+		return
+	}
+	startOffload(c)
+}
+
+func (o offloadCandidate) Relayed(r *eventloop.Relay, end eventloop.End) {
+	o.countFallback()
+	o.downstreamConn.Relayed(r, end)
+}
+
+func (o offloadCandidate) countFallback() {
+	in, _ := o.relay.Moved()
+	o.worker.offload.GiveUp(in)
 }
 
 // offloadHandler implements offload.Handler.
@@ -63,10 +93,15 @@ type offloadHandler struct{ conn *downstreamConn }
 
 func (h offloadHandler) Ended(end eventloop.End) { h.conn.Relayed(nil, end) }
 
-func (h offloadHandler) Canceled(sent int64) {
+func (h offloadHandler) Canceled(f offload.Fallback) {
 	c := h.conn
 	c.details.offloaded = nil
-	c.relay.StartAfter(sent, &c.client, &c.server, c.settings.IdleTimeout, c)
+	var handler eventloop.Screener = c
+	next := eventloop.Continuation{Sent: f.Sent, Screen: !c.firstBytesChecked}
+	if f.Retry {
+		handler, next.InterruptAt = offloadCandidate{c}, 1+c.details.offloadRetries
+	}
+	c.relay.Continue(&c.client, &c.server, c.settings.IdleTimeout, handler, next)
 }
 
 func (h offloadHandler) Released() {

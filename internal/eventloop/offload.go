@@ -2,6 +2,7 @@ package eventloop
 
 import (
 	"cmp"
+	"math"
 	"time"
 )
 
@@ -17,11 +18,54 @@ func (s *Conn) Descriptor() int {
 	return int(s.fd)
 }
 
-// StartAfter is Start for connections between which the caller has already moved some bytes from a to b.
-func (r *Relay) StartAfter(moved int64, a, b *Conn, idle time.Duration, h RelayHandler) {
-	*r = Relay{a: a, b: b, ab: half{moved: moved}, idle: idle, handler: h, running: true}
+// Interrupter is a handler that wants the connections back when the client sends a message.
+type Interrupter interface {
+	Screener
+	// Interrupted is called after the relay has released the connections. The client's Peeked has the message.
+	Interrupted()
+}
+
+// Continuation holds the options of Relay.Continue.
+type Continuation struct {
+	Sent   int64 // bytes that the caller has moved from a to b
+	Screen bool  // as with StartScreened
+	// InterruptAt is the number of the first chunk from a before which the relay may be interrupted; 0 = never. It
+	// requires a handler that is an Interrupter.
+	InterruptAt uint16
+}
+
+// Continue is Start for a relay that is new or was released. It keeps the byte counts.
+func (r *Relay) Continue(a, b *Conn, idle time.Duration, h Screener, c Continuation) {
+	*r = Relay{
+		a: a, b: b, ab: half{moved: r.ab.moved + c.Sent}, ba: half{moved: r.ba.moved}, idle: idle, handler: h,
+		screening: c.Screen, interruptIn: c.InterruptAt, running: true,
+	}
 	r.start()
 }
+
+// moveOrInterrupt is move from a to b while the handler waits for an interruption.
+func (r *Relay) moveOrInterrupt() (int, error) {
+	if r.interruptIn > 1 || !r.ab.restartable() || !r.ba.restartable() {
+		n, err := r.ab.Move(math.MaxInt64)
+		if n > 0 && r.interruptIn > 1 {
+			r.interruptIn--
+		}
+		return n, err
+	}
+	if len(r.a.in) == 0 {
+		message, err := r.a.Receive(readBufferSize)
+		if len(message) == 0 {
+			return 0, err
+		}
+		r.a.Unread(message)
+	}
+	r.Release()
+	r.handler.(Interrupter).Interrupted()
+	return 0, errReleased
+}
+
+// restartable reports whether the direction is open, and has no state that Release would lose.
+func (h *half) restartable() bool { return !h.done && !h.Held() && !h.src.hangup }
 
 type readableFunc func()
 

@@ -76,6 +76,7 @@ type Relay struct {
 	ab, ba      half
 	idle        time.Duration // 0 = no idle timeout
 	idleCount   int16         // idle checks in a row without a byte moved
+	interruptIn uint16        // counts down the chunks from a; see Continue
 	flushPolls  int8          // checks left before the relay ends with pendingEnd; 0 = it is not ending
 	active      bool          // a byte was moved since the last check
 	running     bool
@@ -113,7 +114,7 @@ func (r *Relay) StartScreened(a, b *Conn, idle time.Duration, h Screener) {
 func (r *Relay) start() {
 	a, b := r.a, r.b
 	r.ab = half{Copier: Copier{src: a, dst: b, uncorks: true}, side: SideA, moved: r.ab.moved}
-	r.ba = half{Copier: Copier{src: b, dst: a, uncorks: true}, side: SideB}
+	r.ba = half{Copier: Copier{src: b, dst: a, uncorks: true}, side: SideB, moved: r.ba.moved}
 	a.SetHandler(r)
 	b.SetHandler(r)
 	a.loop.Arm(&r.b.Timer, r.interval(), r)
@@ -239,7 +240,7 @@ func (r *Relay) pump(h *half) bool {
 	return true
 }
 
-// errReleased reports that Screen has ended the relay.
+// errReleased reports that the handler has taken the connections from the relay.
 var errReleased = errors.New("relay was released")
 
 // move moves one chunk. While the handler is screening, it gets the client's bytes first.
@@ -247,6 +248,8 @@ func (r *Relay) move(h *half) (int, error) {
 	switch {
 	case r.observed && h == &r.ba:
 		return r.moveObserved(h)
+	case r.interruptIn > 0 && !r.screening && h == &r.ab:
+		return r.moveOrInterrupt()
 	case !r.screening || h != &r.ab:
 		return h.Move(math.MaxInt64)
 	}
@@ -264,6 +267,10 @@ func (r *Relay) move(h *half) (int, error) {
 		return 0, err
 	}
 	r.screening = false
+	if r.interruptIn > 0 {
+		h.src.Unread(first)
+		return 0, nil
+	}
 	err = h.dst.Write(first)
 	h.src.Unread(nil)
 	return len(first), h.withoutDstError(err)

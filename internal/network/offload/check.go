@@ -62,6 +62,10 @@ func (c *Conn) park() {
 	if c.parked {
 		return
 	}
+	for _, conn := range c.sockets { // the relay may have enabled keep-alive, whose probes would get no response
+		s := socket{fd: conn.Descriptor()}
+		s.setAt(unix.SOL_SOCKET, unix.SO_KEEPALIVE, 0)
+	}
 	s := socket{fd: c.sockets[server].Descriptor()}
 	if info := s.info(); !info.idle() {
 		c.sockets[server].Close()

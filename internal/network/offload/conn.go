@@ -21,8 +21,16 @@ type Handler interface {
 	Ended(eventloop.End)
 	// Released is like Ended, but another process continues the connection.
 	Released()
-	// Canceled returns the sockets for relaying. The server has been sent some of the client's bytes.
-	Canceled(sent int64)
+	// Canceled returns the sockets for relaying.
+	Canceled(Fallback)
+}
+
+// Fallback describes a connection that the caller must relay.
+type Fallback struct {
+	Sent int64 // bytes of the preface that have gone to the server
+	// Retry means that a later message may succeed. The connection is not counted until the caller calls Worker.Start
+	// again, or Worker.GiveUp.
+	Retry bool
 }
 
 // Conn is an offloaded connection. It takes the place of an eventloop.Relay.
@@ -32,8 +40,9 @@ type Conn struct {
 	flow    *translator.Flow
 	slot    uint32
 	sockets [2]*eventloop.Conn
-	counted bool // in Worker.outcomes
-	parked  bool // the server's socket is open and has nothing to retransmit
+	relayed [2]int64 // bytes from each side before the preface; unknown after an adoption
+	counted bool     // in Worker.outcomes
+	parked  bool     // the server's socket is open and has nothing to retransmit
 
 	timer         eventloop.Timer
 	idle          time.Duration
@@ -82,7 +91,8 @@ func payload(p *translator.Peer) int64 {
 
 // Moved returns how many bytes went from the client to the server, and back.
 func (c *Conn) Moved() (in, out int64) {
-	return int64(c.flow.Preface) + payload(&c.flow.Peers[client]), payload(&c.flow.Peers[server])
+	in = c.relayed[client] + int64(c.flow.Preface) + payload(&c.flow.Peers[client])
+	return in, c.relayed[server] + payload(&c.flow.Peers[server])
 }
 
 // Settled reports whether no data is in flight.

@@ -158,7 +158,8 @@ func TestPreface(t *testing.T) {
 			check(t, err)
 			_, _ = p.client.SetDeadline(time.Now().Add(hang)), p.server.SetDeadline(time.Now().Add(hang))
 			check(t, errors.Join(expect(p.server, s.hello), expect(p.server, []byte(early)), send(p.server, p.client)))
-			check(t, p.finish(5000, 5000))
+			check(t, p.converse(10))
+			check(t, p.finish(4990, 5000))
 		}
 		for _, early := range []string{"", "early"} {
 			s.filter(back, "input", "ip length > 100 counter drop")
@@ -178,7 +179,7 @@ func TestPreface(t *testing.T) {
 			s.filter(host, hook, "accept")
 			check(t, p.finish(5000, 5000))
 		}
-		s.awaitOutcomes(map[string]uint64{"offloaded": 3, "early-data": 1})
+		s.awaitOutcomes(map[string]uint64{"offloaded": 4})
 
 		const races = 500 // data arrives at any point of the offload
 		r := random.New(t)

@@ -98,7 +98,7 @@ func (l *leg) describe(p *translator.Peer, other *leg) {
 	}
 	p.ScaleFrom, p.ScaleTo = l.info.scales()
 	p.Interface.Store(l.link.index)
-	p.Window.Store(uint64(l.syn.window))
+	p.Window.Store(uint64(max(l.syn.window, l.info.Snd_wnd)))
 	p.Stamp.Store(uint64(l.syn.stamp))
 	p.StampShift.Store(other.clock - l.syn.stamp)
 }

@@ -51,6 +51,7 @@ type scene struct {
 	server *l4.Server
 	engine *offload.Engine
 	hello  []byte
+	plain  bool // new sites route without TLS, and their servers speak first
 }
 
 // inScene runs a test in its own process and network namespace.
@@ -166,6 +167,11 @@ func (s *scene) siteTo(v6 bool, ln *net.TCPListener, to netip.AddrPort, idle tim
 	expr, err := rule.Parse("HostSNI(`db.test`)")
 	check(s, err)
 	route := &l4.Route{Name: "db", Rule: expr, TLS: l4.Passthrough, Service: s.server.NewService("db", pool)}
+	if s.plain {
+		expr, err = rule.Parse("HostSNI(`*`)")
+		check(s, err)
+		route = &l4.Route{Name: "db", Rule: expr, Service: route.Service}
+	}
 	table, err := l4.NewTable([]*l4.Route{route}, nil, nil)
 	check(s, err)
 	sockets, err := s.server.Bind([]netip.AddrPort{{}})
@@ -188,11 +194,16 @@ func (s *site) dial(from *net.TCPAddr) (p pair, err error) {
 	}
 	deadline := time.Now().Add(hang)
 	_, _, _ = p.client.SetDeadline(deadline), s.listener.SetDeadline(deadline), p.client.SetKeepAlive(false)
-	_, _ = p.client.Write(s.hello)
+	if !s.plain {
+		_, _ = p.client.Write(s.hello)
+	}
 	if p.server, err = s.listener.AcceptTCP(); err != nil {
 		return p, err
 	}
 	_, _ = p.server.SetDeadline(deadline), p.server.SetKeepAlive(false)
+	if s.plain {
+		return p, send(p.server, p.client)
+	}
 	return p, errors.Join(expect(p.server, s.hello), send(p.server, p.client))
 }
 

@@ -44,27 +44,46 @@ type Request struct {
 	Peer           netip.AddrPort  // of the client's socket
 	Opaque         bool            // weir need not see or change any more bytes
 	Idle           time.Duration   // 0 = no idle timeout
+	In, Out        int64           // bytes that were relayed from and to the client
 	Label          Label
 }
 
-// Start offloads a connection. It does not call the handler. If it returns nil, the caller must relay the connection,
-// and sent bytes of the preface have gone to the server.
-func (w *Worker) Start(r *Request, h Handler) (c *Conn, sent int64) {
+// RetryPeriod is how long after its start a connection may be offloaded. The translation of a peer's timestamps is based
+// on its SYN, and timestamps that count microseconds are comparable for only 35 minutes.
+const RetryPeriod = 10 * time.Minute
+
+// Start offloads a connection. It does not call the handler. If it returns nil, the caller must relay the connection.
+func (w *Worker) Start(r *Request, h Handler) (*Conn, Fallback) {
 	slot, why := w.admit(r)
 	if why != offloaded {
+		return nil, w.fallBack(why, 0)
+	}
+	c := w.newConn(slot, r.Client, r.Server, r.Idle, h)
+	c.relayed = [2]int64{client: r.In, server: r.Out}
+	if why := c.prepare(r); why != offloaded {
+		return nil, c.undo(why, 0)
+	}
+	if !c.sendPreface() && cancel(c.flow) {
+		return nil, c.undo(earlyData, c.flow.Preface)
+	}
+	return c, Fallback{}
+}
+
+// fallBack counts a reason that is final.
+func (w *Worker) fallBack(why reason, sent uint32) Fallback {
+	if why != earlyData {
 		w.outcomes[why].Add(1)
-		return nil, 0
 	}
-	c = w.newConn(slot, r.Client, r.Server, r.Idle, h)
-	if why = c.prepare(r); why == offloaded {
-		sent = int64(c.flow.Preface)
-		if c.sendPreface() || !cancel(c.flow) {
-			return c, sent
-		}
-		why = earlyData
+	return Fallback{Sent: int64(sent), Retry: why == earlyData}
+}
+
+// GiveUp counts a connection that gets no further attempt after Fallback.Retry. Its client has sent in bytes.
+func (w *Worker) GiveUp(in int64) {
+	why := earlyData
+	if in == 0 {
+		why = noPreface
 	}
-	c.undo(why)
-	return nil, sent
+	w.outcomes[why].Add(1)
 }
 
 func (w *Worker) admit(r *Request) (slot uint32, why reason) {
@@ -77,9 +96,9 @@ func (w *Worker) admit(r *Request) (slot uint32, why reason) {
 		return 0, onLoopback
 	case from.Is4() != to.Is4():
 		return 0, mixedFamilies
-	case !r.Opaque || len(r.Client.Peeked()) == 0:
+	case r.Client.Descriptor() < 0 || r.Server.Descriptor() < 0: // weir encrypts
 		return 0, noPreface
-	case len(r.Server.Peeked()) > 0 || r.Client.Buffered() > 0:
+	case !r.Opaque, len(r.Client.Peeked()) == 0, len(r.Server.Peeked()) > 0, r.Client.Buffered() > 0:
 		return 0, earlyData
 	}
 	slot, ok := w.allocate()
@@ -138,19 +157,19 @@ func cancel(f *translator.Flow) bool {
 }
 
 // undo makes the sockets of a flow that was never active usable again, and recycles c.
-func (c *Conn) undo(why reason) {
+func (c *Conn) undo(why reason, sent uint32) Fallback {
 	for _, conn := range c.sockets {
 		s := socket{fd: conn.Descriptor()}
 		s.leaveRepair(unix.TCP_REPAIR_OFF_NO_WP)
 		conn.SetHandler(nil)
 	}
-	c.worker.outcomes[why].Add(1)
+	fallback := c.worker.fallBack(why, sent)
 	c.worker.free(c.slot)
 	c.recycle()
+	return fallback
 }
 
 func (c *Conn) returnToRelay(why reason) {
-	h, sent := c.handler, int64(c.flow.Preface)
-	c.undo(why)
-	h.Canceled(sent)
+	h := c.handler
+	h.Canceled(c.undo(why, c.flow.Preface))
 }
