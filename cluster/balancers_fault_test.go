@@ -297,6 +297,7 @@ func TestFlappingBackend(t *testing.T) {
 func TestDrainReachesBalancers(t *testing.T) {
 	runBalancers(t, 1, 6, func(t *testing.T, s *balancerCluster) {
 		s.clientInterval = 50 * time.Millisecond
+		s.polls = true // these balancers learn of a drain from the evaluator, unlike weir's pools
 		names := []string{"lb-00", "lb-01", "lb-02"}
 		for _, name := range names {
 			s.boot(name, 1, s.withStateFile(name))

@@ -28,6 +28,8 @@ const (
 // balancerCluster is a cluster of complete balancers in virtual time: nodes with evaluators that probe backends and
 // have clients. What happens depends on the seed only. Nodes use the network of testCluster, probes and clients do not.
 type balancerCluster struct {
+	polls bool // the backends lack ProbedBackend.Notifies
+
 	*testCluster
 	seed           uint64
 	options        Options
@@ -222,7 +224,9 @@ func (s *balancerCluster) boot(name string, spec uint64, change func(*NodeOption
 		v.timer.Stop()
 		b.views[v.key] = v
 		b.order = append(b.order, v)
-		backends = append(backends, ProbedBackend{ID: k.id, Spec: spec, Look: func() LocalView { return b.localView(v) }})
+		backends = append(backends, ProbedBackend{
+			ID: k.id, Spec: spec, Notifies: !s.polls, Look: func() LocalView { return b.localView(v) },
+		})
 	}
 	o := s.options
 	o.Timeout = probeTimeout

@@ -7,7 +7,7 @@ import (
 
 const (
 	// maxEvaluationInterval and minEvaluationInterval bound how often a backend is evaluated without new reports: four
-	// times per probe interval.
+	// times per probe interval. See also ProbedBackend.Notifies.
 	maxEvaluationInterval = time.Second
 	minEvaluationInterval = 100 * time.Millisecond
 	// selfCheckInterval is how often the evaluator checks whether this node's own reports should count.
@@ -27,11 +27,16 @@ type ProbedBackend struct {
 	ID    BackendID
 	Spec  uint64           // hash of its probe definition; see SpecOf
 	State State            // its state before the first evaluation
-	Look  func() LocalView // returns this node's observations; only Evaluate calls it
+	Look  func() LocalView // returns this node's observations; only Evaluate and Explain call it
 
 	// Alone says that the address means another server at every node, such as that of a container on a private network. This node probes it
 	// alone, and reports of others do not count.
 	Alone bool
+
+	// Notifies says that the caller names the backend in Evaluate when a report on it arrives, and when its probes or
+	// connections begin to fail. While it is healthy, it is then evaluated only once per probe interval, and
+	// Decision.Drained may be that old.
+	Notifies bool
 
 	// Last is the decision of an earlier evaluator, if there was one. If it has the same State, its time and flap damping continue.
 	Last Decision
@@ -81,11 +86,21 @@ type HealthEvaluator struct {
 	pools     map[string]*evaluatedPool
 	backends  map[Key]*backendState
 	withdrawn []ReportChange // reports on removed backends, to withdraw
+	confirmed []string       // members whose reports are current
+	nextDue   time.Time      // no backend is due before this time
 
 	selfCheck   SelfCheck
 	doubt       SelfDoubt
 	massFailure bool // most backends failed from here at once
 	selfChecked time.Time
+	tally       probeTally
+}
+
+// probeTally sums up this node's probes for the self check.
+type probeTally struct {
+	SelfCheckInput
+	interval time.Duration // of the probe that is most late
+	current  bool          // false once an evaluation, or time, may have changed the sums
 }
 
 // evaluatedPool is the backends of one pool.
@@ -154,6 +169,7 @@ func (e *HealthEvaluator) SetPool(pool string, o Options, backends []ProbedBacke
 	for _, s := range known {
 		e.withdraw(s)
 	}
+	e.nextDue, e.tally.current = time.Time{}, false
 	delete(e.pools, pool)
 	if len(p.backends) > 0 {
 		e.pools[pool] = p
@@ -174,11 +190,14 @@ func (e *HealthEvaluator) Evaluate(t *Store, m Members, named []Key, score int, 
 	if names := m.Names(); !slices.Equal(names, e.members) {
 		e.assignProbers(names)
 	}
+	e.followSilence(m, now)
 	result := EvaluationResult{Statements: e.withdrawn}
 	e.withdrawn = nil
 	for _, s := range e.dueBackends(named, now) {
 		s.pool.count(now)
 		result.Rulings = append(result.Rulings, e.evaluateBackend(s, t, m, now))
+		e.expect(s.due)
+		e.tally.current = false
 		if change, changed := s.reportChange(now); changed {
 			result.Statements = append(result.Statements, change)
 		}
@@ -231,14 +250,52 @@ func (e *HealthEvaluator) dueBackends(named []Key, now time.Time) []*backendStat
 			add(s)
 		}
 	}
+	if now.Before(e.nextDue) {
+		return due
+	}
+	e.nextDue = now.Add(time.Hour)
 	for _, p := range e.pools {
 		for _, s := range p.backends {
 			if !now.Before(s.due) {
 				add(s)
 			}
+			e.expect(s.due)
 		}
 	}
 	return due
+}
+
+// expect notes when a backend is due.
+func (e *HealthEvaluator) expect(due time.Time) {
+	if due.Before(e.nextDue) {
+		e.nextDue = due
+	}
+}
+
+// followSilence makes all backends due when a member falls silent or is heard again, because this node probes in place
+// of silent members.
+func (e *HealthEvaluator) followSilence(m Members, now time.Time) {
+	confirmed := slices.DeleteFunc(slices.Clone(e.members), func(name string) bool {
+		return name == e.self || !m[name].confirmed(m[name].Boot, now)
+	})
+	if slices.Equal(confirmed, e.confirmed) {
+		return
+	}
+	e.confirmed, e.nextDue = confirmed, time.Time{}
+	for _, s := range e.backends {
+		s.due = time.Time{}
+	}
+}
+
+// steady reports whether a backend is up, and only a failure or a report can change what this node decides or publishes.
+func (s *backendState) steady(votes []Vote) bool {
+	switch v := &s.view; {
+	case s.decision.State != Up, s.decision.Verify, v.ProbeFailed, v.Failures > 0, v.Drained, v.Out:
+		return false
+	case s.assignment.On && (v.Probe != Up || v.Late > s.pool.options.Interval/2):
+		return false
+	}
+	return !slices.ContainsFunc(votes, func(v Vote) bool { return v.State == Down })
 }
 
 // probersOf returns the members that should probe a backend.
@@ -259,7 +316,7 @@ func (s *backendState) votesOn(t *Store) []Vote {
 
 // assignProbers divides the probes among the members.
 func (e *HealthEvaluator) assignProbers(members []string) {
-	e.members = members
+	e.members, e.nextDue = members, time.Time{}
 	for _, s := range e.backends {
 		s.probers = e.probersOf(s.ProbedBackend)
 		s.due = time.Time{}
@@ -272,7 +329,14 @@ func (p *evaluatedPool) count(now time.Time) {
 		return
 	}
 	p.counted, p.state = now, Pool{Total: len(p.backends)}
+	damps := slices.ContainsFunc(p.backends, func(s *backendState) bool {
+		return s.decision.State == Down && now.Before(s.decision.Until)
+	})
 	for _, s := range p.backends {
+		if damps && p.state.Usable == 0 { // damping needs a usable backend, and a steady one may have been drained
+			v := s.Look()
+			s.view.Drained, s.view.Out = v.Drained, v.Out
+		}
 		if s.usable() {
 			p.state.Usable++
 		}
@@ -301,6 +365,9 @@ func (e *HealthEvaluator) evaluateBackend(s *backendState, t *Store, m Members, 
 	}
 	state := s.decision.State
 	s.decision = Decide(c, s.pool.options, now)
+	if s.Notifies && s.steady(votes) {
+		s.due = now.Add(s.pool.options.Interval)
+	}
 	switch is := s.usable(); {
 	case was && !is:
 		s.pool.state.Usable--
@@ -345,7 +412,16 @@ func (s *backendState) assign(d ProbeAssignment, now time.Time) {
 // checkSelf checks whether this node's own reports should count, by the backends that it is assigned to probe, and
 // whether most backends failed at once.
 func (e *HealthEvaluator) checkSelf(score int, now time.Time) {
-	c, interval := SelfCheckInput{Score: score}, DefaultInterval
+	if !e.tally.current {
+		e.countProbes(now)
+	}
+	e.tally.Score = score
+	e.doubt = e.selfCheck.Assess(e.tally.SelfCheckInput, e.tally.interval, now)
+}
+
+// countProbes updates tally and massFailure.
+func (e *HealthEvaluator) countProbes(now time.Time) {
+	c, interval := SelfCheckInput{}, DefaultInterval
 	working, newlyFailing := 0, 0
 	for _, s := range e.backends {
 		if !s.worked.IsZero() { // a backend that never worked has not failed: few may pass its probe by design
@@ -368,7 +444,7 @@ func (e *HealthEvaluator) checkSelf(score int, now time.Time) {
 			c.Failing++
 		}
 	}
-	e.doubt = e.selfCheck.Assess(c, interval, now)
+	e.tally = probeTally{SelfCheckInput: c, interval: interval, current: newlyFailing == 0}
 	e.massFailure = working >= minMassTargets && newlyFailing > working/2
 }
 
@@ -396,8 +472,10 @@ func (e *HealthEvaluator) Explain(key Key, t *Store, m Members, now time.Time) (
 		return Explanation{}, false
 	}
 	c := DecisionInput{Votes: s.votesOn(t), Members: m, Worked: s.worked}
+	decision := s.decision
+	decision.Drained = s.Look().Drained
 	return Explanation{
-		Verdict: s.decision, Reason: s.decision.Reason(now), Votes: c.Explain(s.pool.options, now), Duty: s.assignment,
+		Verdict: decision, Reason: decision.Reason(now), Votes: c.Explain(s.pool.options, now), Duty: s.assignment,
 		Probers: slices.Clone(s.probers),
 	}, true
 }

@@ -30,7 +30,7 @@ func newTestEvaluator(names ...string) *testEvaluator {
 		view := &LocalView{}
 		id := IDOf("web", netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 1)}), 80))
 		h.views[name], h.keys[name] = view, HealthKey(id, testSpec)
-		backends = append(backends, ProbedBackend{ID: id, Spec: testSpec, Look: func() LocalView { return *view }})
+		backends = append(backends, ProbedBackend{ID: id, Spec: testSpec, Notifies: true, Look: func() LocalView { return *view }})
 	}
 	h.SetPool("web", Options{}, backends)
 	return h
@@ -326,5 +326,39 @@ func TestEvaluateReportsOfUnassignedNode(t *testing.T) {
 	h.probe("a", false)
 	if _, result := h.evaluate("a", members...); len(result.Statements) != 1 || result.Statements[0].State != Down {
 		t.Errorf("published %+v on a new failure", result.Statements)
+	}
+}
+
+func TestSteadyBackendsAreNotEvaluated(t *testing.T) {
+	h := newTestEvaluator("steady", "failing")
+	h.probe("steady", true)
+	h.probe("failing", false)
+	got := make(map[Key]int)
+	for range 20 { // one probe interval
+		for _, r := range h.Evaluate(h.store, live("A"), nil, 0, h.now).Rulings {
+			got[r.Key]++
+		}
+		h.advance(minEvaluationInterval)
+	}
+	if steady, failing := got[h.keys["steady"]], got[h.keys["failing"]]; steady != 1 || failing != 4 {
+		t.Errorf("got %d evaluations of the steady backend and %d of the failing one, want 1 and 4", steady, failing)
+	}
+}
+
+func TestDrainOfSteadyBackendEndsDamping(t *testing.T) {
+	h := newTestEvaluator("steady", "flapping")
+	h.probe("steady", true)
+	var r DecisionChange
+	for _, ok := range []bool{false, false, false, true} {
+		h.probe("flapping", ok)
+		r, _ = h.evaluate("flapping", "A")
+		h.advance(time.Millisecond)
+	}
+	if r.Verdict.Cause != FlapDamped {
+		t.Fatalf("got %+v, want damping", r.Verdict)
+	}
+	h.views["steady"].Drained = true
+	if r, _ := h.evaluate("flapping", "A"); r.Verdict.State != Up {
+		t.Errorf("after the drain: got %v, want up", r.Verdict.State)
 	}
 }

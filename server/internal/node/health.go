@@ -103,6 +103,7 @@ func (n *Node) probedBackends(p *topology.Pool, check *plan.HealthCheck) (probed
 		n.session.backends[cluster.HealthKey(id, spec)] = evaluatedBackend{p, b, local, backups}
 		probed = append(probed, cluster.ProbedBackend{
 			ID: id, Spec: spec, State: clusterHealth[live.Health()], Last: b.Decision(), Reset: live.Status().Unproven,
+			Notifies: true,
 			Look: func() cluster.LocalView {
 				v := localView(p, b, connectOnly && live.Endpoint().CheckPort == 0)
 				if backups && !v.Evidence.ProbeFailed { // only a failed check may move clients to a backup
