@@ -221,3 +221,71 @@ func (s *offloadScene) checkWithoutCapabilities() {
 	s.echo(s.dial("cache.test"))
 	s.awaitMetric(`weir_offload_fallbacks_total{reason="capabilities"}`, 1)
 }
+
+const plainOffloadConfig = `
+entryPoints:
+  mysql: { address: ":3306", forwarding: offload }
+  postgres: { address: ":5432", forwarding: offload }
+  echo: { address: ":7", forwarding: offload, proxyProtocol: { trustedIPs: 192.0.2.1 } }
+tcp:
+  routers:
+    mysql: { entryPoints: mysql, rule: "HostSNI(~*~)", service: mysql }
+    postgres: { entryPoints: postgres, rule: "PostgresUser(~postgres~)", service: postgres }
+    echo: { entryPoints: echo, rule: "HostSNI(~*~)", service: echo, middlewares: few }
+  middlewares: { few: { inFlightConn: { amount: 5 } } }
+  services:
+    mysql: { loadBalancer: { servers: [ { address: %q } ] } }
+    postgres: { loadBalancer: { servers: [ { address: %q } ], holdFor: 10s } }
+    echo: { loadBalancer: { servers: [ { address: %q } ], serversTransport: { proxyProtocol: { version: 1 } } } }
+`
+
+// TestPlainOffload offloads connections without TLS, in which the server speaks first or weir changes the first bytes.
+func TestPlainOffload(t *testing.T) {
+	t.Parallel()
+	weirtest.PrivateBPFFS(t)
+	network := weirtest.NewNetwork(t)
+	s, servers := &offloadScene{T: t, client: network.Host(), balancer: network.Host()}, network.Host()
+	mysql := weirtest.MariaDB(servers.T(t), weirtest.MariaDBOptions{})
+	postgres := weirtest.Postgres(servers.T(t), weirtest.PostgresOptions{})
+	echo := servers.Serve(7, func(conn net.Conn) { _, _ = io.Copy(conn, conn) })
+	config := strings.ReplaceAll(plainOffloadConfig, "~", "`")
+	s.weir = s.balancer.WeirToUpgrade(fmt.Sprintf(config, mysql.Addr, postgres.Addr, echo.Addr))
+	host := s.balancer.Addr.String()
+
+	const query = "SELECT repeat('x', 1000000)"
+	for i, line := range [][]string{
+		{"mariadb", "--no-defaults", "-h", host, "-u", "weir", "-Ne", query},
+		{"psql", postgres.DSN(host+":5432", "sslmode=disable"), "-Atc", query},
+	} {
+		if got := weirtest.Run(s.client.T(t), line[0], line[1:]...); strings.Count(got, "x") != 1e6 {
+			t.Errorf("%s prints %.100q in %d bytes, want a million x", line[0], got, len(got))
+		}
+		s.awaitMetric("weir_offload_connections_total", i+1)
+	}
+
+	conn, err := s.client.Dial(t.Context(), "tcp", host+":7")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	r := bufio.NewReader(conn)
+	exchange := func(request, want string) {
+		t.Helper()
+		_ = conn.SetDeadline(time.Now().Add(soon))
+		_, _ = io.WriteString(conn, request) // after an error, the read fails too
+		if got, err := r.ReadString('\n'); !strings.HasPrefix(got, want) {
+			t.Fatalf("got %q (%v), want %q", got, err, want)
+		}
+	}
+	exchange("", "PROXY TCP4 10.99.0.1 10.99.0.2 ")
+	exchange("PROXY TCP4 192.0.2.7 192.0.2.8 1 2\r\nuntrusted\n", "untrusted\n")
+	for range 10 {
+		exchange("request\n", "request\n")
+	}
+	s.awaitMetric("weir_offload_connections_total", 3)
+	s.run("upgrade")
+	s.awaitMetric("weir_old_processes", 0)
+	exchange("upgraded\n", "upgraded\n")
+	s.run("conns", "--kill", "--service", "echo", "--yes")
+	s.expectEnd(conn)
+}
