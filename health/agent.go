@@ -25,6 +25,7 @@ type Agent struct {
 	Port     uint16
 	Send     []byte
 	Interval time.Duration // default Options.Interval
+	Source   netip.Addr    // as in Params
 }
 
 // AgentState is the sum of an agent's responses: each setting stays until the agent changes it.
@@ -102,7 +103,8 @@ func (a *Agent) ask(ctx context.Context, server netip.AddrPort) (line string, er
 	if _, ok := upstream.UnixPath(server); ok {
 		return "", errors.New("the server has no IP address")
 	}
-	err = target{port: a.Port}.runTCP(ctx, server, func(conn net.Conn) (err error) {
+	agent := target{port: a.Port, local: netip.AddrPortFrom(a.Source, 0)}
+	err = agent.runTCP(ctx, server, func(conn net.Conn) (err error) {
 		if len(a.Send) > 0 {
 			if err := write(conn, "the request", a.Send); err != nil {
 				return err

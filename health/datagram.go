@@ -30,7 +30,7 @@ func newDatagramTarget(t target, proxyProtocol int) (target, error) {
 	if proxyProtocol == 1 {
 		return target{}, errProxyUDP
 	}
-	return target{port: t.port, proxy: t.proxy}, nil
+	return t.plaintext(), nil
 }
 
 // prefixedConn is a connection that puts a header before each datagram.
@@ -51,7 +51,11 @@ func (t target) runUDP(ctx context.Context, addr netip.AddrPort, probe func(conn
 	if _, ok := upstream.UnixPath(addr); ok {
 		return errUnixNoUDP
 	}
-	conn, err := new(net.Dialer).DialContext(ctx, "udp", addr.String())
+	var dialer net.Dialer
+	if upstream.SourceFor(t.local.Addr(), addr).IsValid() {
+		dialer.LocalAddr = net.UDPAddrFromAddrPort(t.local)
+	}
+	conn, err := dialer.DialContext(ctx, "udp", addr.String())
 	if err != nil {
 		return fmt.Errorf("open a socket: %w", reason(err))
 	}

@@ -31,6 +31,9 @@ type Params struct {
 	// and support only version 2.
 	ProxyProtocol int
 
+	// Source is the local address for probes of servers with its IP version. ping and command ignore it.
+	Source netip.Addr
+
 	// TLS enables TLS for tcp, http, patroni, grpc, redis, mongodb, and dns over TCP; nil = plaintext. tls always uses it.
 	// With Role.Want or a Query, postgres and mysql require TLS if this field is set; otherwise they use TLS if the
 	// server has it, without verifying the certificate.

@@ -42,7 +42,7 @@ func newTarget(p Params) (target, error) {
 	if p.ProxyProtocol < 0 || p.ProxyProtocol > 2 {
 		return target{}, fmt.Errorf("PROXY protocol version %d is not 1 or 2", p.ProxyProtocol)
 	}
-	t := target{port: p.Port, proxy: p.ProxyProtocol}
+	t := target{port: p.Port, proxy: p.ProxyProtocol, local: netip.AddrPortFrom(p.Source, 0)}
 	if p.TLS != nil {
 		t.tls = p.TLS.config()
 	}
@@ -114,7 +114,7 @@ func (t target) dial(ctx context.Context, addr netip.AddrPort) (net.Conn, error)
 	if path, ok := upstream.UnixPath(addr); ok {
 		return dialer.DialContext(ctx, "unix", path)
 	}
-	if t.local.IsValid() {
+	if upstream.SourceFor(t.local.Addr(), addr).IsValid() {
 		dialer.LocalAddr = net.TCPAddrFromAddrPort(t.local)
 	}
 	// Not DialTCP: it always binds the socket first, which makes the kernel search for a free port.

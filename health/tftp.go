@@ -37,7 +37,7 @@ func newTFTP(t target, p Params) (Prober, error) {
 func (p tftpProber) Probe(ctx context.Context, addr netip.AddrPort) error {
 	addr = p.target.probeAddr(addr)
 	// The answer comes from another port. The kernel takes port 0 for all.
-	return target{}.runUDP(ctx, netip.AddrPortFrom(addr.Addr(), 0), func(conn net.Conn) error { return p.ask(conn.(*net.UDPConn), addr) })
+	return target{local: p.target.local}.runUDP(ctx, netip.AddrPortFrom(addr.Addr(), 0), func(conn net.Conn) error { return p.ask(conn.(*net.UDPConn), addr) })
 }
 
 // anyPortConn remembers from which port the last datagram has come.

@@ -16,6 +16,7 @@ const (
 	HRW       Strategy = "hrw"       // consistent hashing by highest random weight (rendezvous hashing)
 	Random    Strategy = "random"    // random by weight
 	LeastTime Strategy = "leasttime" // shortest time to the first byte multiplied by connections, relative to weight
+	First     Strategy = "first"     // the first backend, by Endpoint.Position, that is below its connection limit
 )
 
 // strategies has the constructor of each strategy. Constructors get a set that is not empty, with weights above zero,
@@ -28,6 +29,7 @@ var strategies = map[Strategy]func(set []WeightedBackend, cursor *atomic.Uint64)
 	HRW:       newHRW,
 	Random:    newRandom,
 	LeastTime: newLeastTime,
+	First:     newFirst,
 }
 
 // Valid reports whether the strategy exists. The empty string means WRR.

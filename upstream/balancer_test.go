@@ -17,6 +17,9 @@ import (
 // load do so if the connections stay open.
 func TestBalancersHonourWeights(t *testing.T) {
 	for _, s := range allStrategies() {
+		if s == First {
+			continue // it ignores weights
+		}
 		t.Run(string(s), func(t *testing.T) {
 			rapid.Check(t, func(t *rapid.T) {
 				weights := rapid.SliceOfN(rapid.IntRange(1, 10), 1, 8).Draw(t, "weights")

@@ -17,6 +17,9 @@ type Endpoint struct {
 	MaxConnections int    // maximum number of concurrent connections; 0 = no limit
 	CheckPort      uint16 // port for health checks; 0 = that of the check, or of Addr
 
+	// Position orders the backends for the strategy First. It starts at 1; backends with 0 come last.
+	Position uint32 `json:",omitzero"`
+
 	// Host is the host name in requests to the server, with a port unless it is the default one. Without the port, it
 	// is also the server name in TLS handshakes, which the server's certificate must match. Empty = the address.
 	Host string

@@ -102,7 +102,7 @@ func newModel(t *testing.T, protocol string, f features, seed uint64) *model {
 		pool: upstream.NewPool("model", nil), sessions: make(map[uint64]uint64),
 	}
 	m.logf("seed %d, features %09b", seed, f)
-	strategies := []upstream.Strategy{upstream.WRR, upstream.LeastConn, upstream.HRW}
+	strategies := []upstream.Strategy{upstream.WRR, upstream.LeastConn, upstream.HRW, upstream.First}
 	m.options = upstream.Options{
 		Strategy: strategies[m.rand.IntN(len(strategies))], Probed: m.has(activeCheck) && protocol != "udp",
 		HoldFor: time.Duration(m.pick(holdFor, 1)) * time.Hour, ActiveStandby: m.has(standby),

@@ -3,6 +3,7 @@ package upstream
 import (
 	"crypto/rsa"
 	"crypto/tls"
+	"net/netip"
 	"time"
 )
 
@@ -65,6 +66,9 @@ type Options struct {
 	ResponseTimeout time.Duration // UDP: after this time, a response is overdue; 0 = the default of the protocol
 
 	TFTP bool // UDP: backends answer each request for a file from another port, to which the client's further datagrams go
+
+	ProxyTLVs uint8      // TCP: a peek.TLVs, for version 2 of ProxyProtocol
+	Source    netip.Addr // local address for traffic to the backends; see SourceFor
 }
 
 // UsesKey reports whether Pool.Acquire needs the key of a connection.
@@ -93,4 +97,12 @@ type QueueOptions struct {
 	Limit    int           // maximum length; 0 = no queue
 	MaxBytes int           // maximum sum of Waiter.Bytes; 0 = no limit
 	Timeout  time.Duration // maximum waiting time; the caller of Pool.Wait must apply it
+}
+
+// SourceFor returns source if it can be the local address of a socket to a server, and otherwise the zero Addr.
+func SourceFor(source netip.Addr, server netip.AddrPort) netip.Addr {
+	if _, unix := UnixPath(server); unix || source.Is4() != server.Addr().Is4() {
+		return netip.Addr{}
+	}
+	return source
 }

@@ -2,6 +2,7 @@ package upstream
 
 import (
 	"errors"
+	"net/netip"
 	"sync/atomic"
 	"time"
 )
@@ -65,6 +66,11 @@ func (p *Pool) InUse() []WeightedBackend { return p.snapshot.Load().weighted }
 
 // Options returns the options of the last Update.
 func (p *Pool) Options() Options { return *p.snapshot.Load().options }
+
+// Source returns the local address for a socket to a backend. If it is invalid, the kernel chooses one.
+func (p *Pool) Source(b *Backend) netip.Addr {
+	return SourceFor(p.snapshot.Load().options.Source, b.Addr())
+}
 
 // Backends returns all backends as passed to the last Update. The caller must not change the slice.
 func (p *Pool) Backends() []*Backend { return p.snapshot.Load().all }

@@ -106,6 +106,9 @@ func (s *snapshot) newGroup(weighted []WeightedBackend, old *snapshot, previous 
 	if s.options.Strategy.Hashes() {
 		sortByAddr(weighted) // the order matters for the choice among full backends, which must be equal on all nodes
 	}
+	if s.options.Strategy == First {
+		sortByPosition(weighted)
+	}
 	if previous.balancer != nil && old.options.Strategy == s.options.Strategy &&
 		slices.Equal(previous.weighted, weighted) && maps.Equal(old.hashAddrs, s.hashAddrs) {
 		return *previous
@@ -232,14 +235,17 @@ func (s *snapshot) balance(key uint64, tried []*Backend) (*Backend, error) {
 }
 
 // sweep looks at every backend once. It is used if the backends that the strategy picked are full or were tried. The
-// key decides where it starts if the strategy hashes, else chance.
+// key decides where it starts if the strategy hashes. First starts at the beginning, and the others at random.
 func (s *snapshot) sweep(g *group, key uint64, tried []*Backend) (*Backend, error) {
 	n := uint64(len(g.weighted))
 	if n == 0 {
 		return nil, ErrNoBackend
 	}
-	from := key
-	if !s.options.Strategy.Hashes() {
+	var from uint64
+	switch {
+	case s.options.Strategy.Hashes():
+		from = key
+	case s.options.Strategy != First:
 		from = rand.Uint64()
 	}
 	err := ErrNoBackend
