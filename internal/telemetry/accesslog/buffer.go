@@ -77,9 +77,12 @@ func (b *Buffer) Append(r *Record) {
 	if set.fields.dropQuery {
 		r.Target, _, _ = strings.Cut(r.Target, "?")
 	}
-	if set.format == JSON {
+	switch set.format {
+	case JSON:
 		b.current.lines = set.appendJSON(b.current.lines, r)
-	} else {
+	case HAProxy:
+		b.current.lines = appendHAProxy(b.current.lines, r)
+	default:
 		b.current.lines = set.appendCommon(b.current.lines, r)
 	}
 	b.current.records++

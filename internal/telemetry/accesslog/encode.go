@@ -261,10 +261,7 @@ func phase(d time.Duration) time.Duration {
 }
 
 func appendMillis(dst []byte, d time.Duration) []byte {
-	if d < 0 {
-		return append(dst, "-1"...)
-	}
-	return strconv.AppendInt(dst, d.Milliseconds(), 10)
+	return strconv.AppendInt(dst, millis(d), 10)
 }
 
 // VersionName returns the name of a TLS version as in Traefik's log.

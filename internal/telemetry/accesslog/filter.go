@@ -11,6 +11,7 @@ type Filter struct {
 	Retries     bool          // selects records with more than one attempt
 	MinDuration time.Duration // selects records that took longer; zero disables the condition
 	OmitOwn     bool          // excludes requests to weir's internal services
+	OmitEmpty   bool          // excludes connections that were served and had no data from the client
 }
 
 var internalServices = []string{
@@ -38,7 +39,10 @@ func (f *Filter) selects(r *Record) bool {
 	if f.OmitOwn && r.Protocol == HTTP && slices.Contains(internalServices, r.Service) {
 		return false
 	}
-	if *f == (Filter{OmitOwn: f.OmitOwn}) {
+	if f.OmitEmpty && r.Empty && slices.Contains([]Reason{Done, ClientAbort, SniffTimeout, IdleTimeout}, r.Reason) {
+		return false
+	}
+	if *f == (Filter{OmitOwn: f.OmitOwn, OmitEmpty: f.OmitEmpty}) {
 		return true
 	}
 	byStatus := f.Statuses != StatusSet{}

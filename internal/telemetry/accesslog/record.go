@@ -66,6 +66,10 @@ type Record struct {
 	Router     string // empty if none matched
 	Service    string // empty if none was reached
 
+	Empty       bool            // the client of a connection is known to have sent nothing
+	BackendName string          // may be empty; only the HAProxy format uses it
+	Open        OpenConnections // only the HAProxy format uses it
+
 	// TLS, for connections and requests.
 
 	ServerName string // SNI as the client sent it, not validated; up to 255 bytes are written

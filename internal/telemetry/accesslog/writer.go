@@ -18,6 +18,7 @@ const (
 	Off Format = iota
 	JSON
 	Common
+	HAProxy
 )
 
 // Options sets the format, the destination and what is written.
@@ -138,7 +139,7 @@ func (w *Writer) Configure(o Options) error {
 	}
 	_, _ = time.Now().Zone() // reads the local time zone, which a loop must not wait for
 	w.settings.Store(&settings{
-		format: o.Format, filter: o.Filter, headers: rules, withHeaders: o.Format != Off && rules.logsAny(),
+		format: o.Format, filter: o.Filter, headers: rules, withHeaders: (o.Format == JSON || o.Format == Common) && rules.logsAny(),
 		fields: newFieldRules(o.Fields), traefik: o.Traefik, generic: o.Traefik && o.Generic,
 	})
 	return nil
