@@ -183,9 +183,15 @@ func (c *downstreamConn) leaveBackend() {
 
 // sendPreamble sends what precedes the client's bytes: the PROXY header, and a protocol's request for TLS.
 func (c *downstreamConn) sendPreamble() {
-	if version := c.Pool.Options().ProxyProtocol; version != 0 {
-		var room [peek.MaxProxyHeader]byte
-		c.server.Cork(appendProxy(room[:0], version, c.source(), c.destinationAddr()))
+	if o := c.Pool.Options(); o.ProxyProtocol != 0 {
+		var room [peek.MaxProxyHeader + peek.MaxProxyTLVs]byte
+		header := appendProxy(room[:0], o.ProxyProtocol, c.source(), c.destinationAddr())
+		if o.ProxyProtocol == 2 && o.ProxyTLVs != 0 {
+			state, _ := c.client.State() // zero with passthrough
+			state.ServerName = view(c.serverName())
+			header = peek.TLVs(o.ProxyTLVs).Append(header, state)
+		}
+		c.server.Cork(header)
 	}
 	for _, p := range protocols {
 		if p.connected(c) {

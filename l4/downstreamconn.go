@@ -330,6 +330,7 @@ func (c *downstreamConn) record(by accesslog.Side, reason accesslog.Reason, last
 		TLSVersion: c.tlsVersion,
 		Route:      c.routeTime,
 		Total:      time.Since(c.start),
+		Open:       accesslog.OpenConnections{Process: c.worker.server.Active(), Entrypoint: c.settings.entrypoint.Active()},
 	}
 	if d := c.details; d != nil && d.errReason == reason {
 		r.Err = d.err
@@ -346,6 +347,7 @@ func (c *downstreamConn) record(by accesslog.Side, reason accesslog.Reason, last
 	if last != relaying {
 		r.Connect = accesslog.NotReached
 	}
+	r.Empty = r.In == 0 && len(c.client.Peeked()) == 0 && last != handedOver
 	c.worker.record(r)
 }
 

@@ -26,6 +26,7 @@ type EntrypointOptions struct {
 	KeepClientAddress bool // connect to servers from the clients' addresses
 	NoAlerts          bool // close without a TLS alert if there is no server
 	Offload           bool // leave routed connections to the kernel where possible; see Server.SetOffload
+	WaitWhenFull      bool // at a connection limit, leave new connections in the kernel's queue
 }
 
 // ProxyOptions say from which peers a PROXY protocol header is accepted.
@@ -149,6 +150,10 @@ func (e *Entrypoint) Close() {
 type acceptor struct {
 	entrypoint *Entrypoint
 	worker     *worker
+
+	reserved bool   // the next connection has already been admitted
+	listed   bool   // it is in the waitList, whose mutex guards this field
+	wake     func() // passes it an admission on its loop; nil until it first waits
 }
 
 // Accept starts to handle a connection, or refuses it if a limit is reached.
@@ -159,14 +164,17 @@ func (d *acceptor) Accept(ln *eventloop.Listener, fd int, from netip.AddrPort) {
 	case budget.Exhausted():
 		budget.Count(memory.Refused)
 		d.refuse(fd, from, errOverloaded)
-	case d.entrypoint.admit(set):
+	case d.reserved || d.entrypoint.admit(set):
+		d.reserved = false
 		d.worker.newConn().begin(set, ln, fd, from)
-	case set.MaxConnections > 0 && d.entrypoint.Active() >= int64(set.MaxConnections):
+	case atLimit(d.entrypoint.Active(), set.MaxConnections):
 		d.refuse(fd, from, errEntrypointFull)
 	default:
 		d.refuse(fd, from, errServerFull)
 	}
 }
+
+func atLimit(active int64, limit int) bool { return limit > 0 && active >= int64(limit) }
 
 // admit counts a new connection. It returns false if a limit is reached.
 func (e *Entrypoint) admit(set *settings) bool {
@@ -174,7 +182,8 @@ func (e *Entrypoint) admit(set *settings) bool {
 		return false
 	}
 	if n := e.active.Add(1); set.MaxConnections > 0 && n > int64(set.MaxConnections) {
-		e.release()
+		e.active.Add(-1)
+		e.server.active.Add(-1)
 		return false
 	}
 	return true
@@ -182,8 +191,15 @@ func (e *Entrypoint) admit(set *settings) bool {
 
 // release is called at the end of an admitted connection.
 func (e *Entrypoint) release() {
-	e.active.Add(-1)
-	e.server.active.Add(-1)
+	s := e.server
+	own := e.active.Add(-1)
+	all := s.active.Add(-1)
+	if s.waiting.length.Load() == 0 {
+		return
+	}
+	if atLimit(own+1, e.settings.Load().MaxConnections) || atLimit(all+1, s.options.MaxConnections) {
+		s.waiting.serve()
+	}
 }
 
 // refuse closes the descriptor immediately. To keep a flood cheap, the connection gets no access log record: it is only

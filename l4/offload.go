@@ -28,14 +28,20 @@ func (c *downstreamConn) mover() mover {
 	return &c.relay
 }
 
-func isOffloaded(c *downstreamConn) bool  { return c.details != nil && c.details.offloaded != nil }
-func wantsOffload(c *downstreamConn) bool { return c.settings.Offload && c.worker.offload != nil }
+func isOffloaded(c *downstreamConn) bool { return c.details != nil && c.details.offloaded != nil }
+
+func wantsOffload(c *downstreamConn) bool {
+	return c.settings.Offload && c.worker.offload != nil && !c.Pool.Source(c.Backend).IsValid()
+}
 
 func dialServer(c *downstreamConn, from netip.Addr, to netip.AddrPort) error {
 	if wantsOffload(c) {
 		return c.worker.offload.Dial(&c.client, &c.server, from, to, c)
 	}
-	return c.server.DialFrom(c.worker.loop, from, to, c)
+	if from.IsValid() {
+		return c.server.DialFrom(c.worker.loop, from, to, c)
+	}
+	return c.server.DialFromOwn(c.worker.loop, c.Pool.Source(c.Backend), to, c)
 }
 
 // startOffload leaves a connection to the kernel, or else relays it.

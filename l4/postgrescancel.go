@@ -35,7 +35,8 @@ const (
 // cancelTarget is a server that a CancelRequest is sent to.
 type cancelTarget struct {
 	addr  netip.AddrPort
-	proxy int // version of the PROXY header to send; 0 = none
+	proxy int        // version of the PROXY header to send; 0 = none
+	from  netip.Addr // may be invalid
 }
 
 // cancelLimit returns the rate limit of CancelRequests, which is created on first use.
@@ -84,7 +85,7 @@ func cancelTargets(c *downstreamConn) (targets []cancelTarget, denied bool) {
 		for _, pool := range upstream.Pools(*r.Service.chooser.Load()) {
 			for _, b := range slices.Concat(pool.Backends(), pool.Former()) {
 				if !slices.ContainsFunc(targets, func(t cancelTarget) bool { return t.addr == b.Addr() }) {
-					targets = append(targets, cancelTarget{b.Addr(), pool.Options().ProxyProtocol})
+					targets = append(targets, cancelTarget{b.Addr(), pool.Options().ProxyProtocol, pool.Source(b)})
 				}
 			}
 		}
@@ -247,7 +248,7 @@ func (x *cancelConn) next() {
 	for len(x.targets) > 0 {
 		x.target = x.targets[0]
 		x.targets = x.targets[1:]
-		if x.server.Dial(x.worker.loop, x.target.addr, x) == nil {
+		if x.server.DialFromOwn(x.worker.loop, x.target.from, x.target.addr, x) == nil {
 			return
 		}
 	}

@@ -86,7 +86,7 @@ func (r *rdpRequest) startQuestion(c *downstreamConn) bool {
 					continue
 				}
 				q := &rdpQuestion{worker: c.worker, pool: pool, request: r, client: c, since: c.start}
-				if q.server.Dial(c.worker.loop, b.Addr(), q) != nil {
+				if q.server.DialFromOwn(c.worker.loop, pool.Source(b), b.Addr(), q) != nil {
 					continue
 				}
 				c.worker.loop.Arm(&q.timer, rdpQuestionTimeout, q)

@@ -38,7 +38,8 @@ type Options struct {
 type Server struct {
 	options      Options
 	workers      []*worker
-	active       atomic.Int64  // open client connections; written by the loops
+	active       atomic.Int64 // open client connections; written by the loops
+	waiting      waitList
 	flows        *flow.Limit   // UDP flows of all entrypoints
 	localSockets *localSockets // nil until the first UDP entrypoint is bound
 	own          ownEntrypoints

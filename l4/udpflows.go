@@ -203,7 +203,7 @@ func (f *flowForwarder) record(w *worker, fl *flow.Flow, r flow.Record) {
 		DatagramsIn: int64(r.In.Datagrams), DatagramsOut: int64(r.Out.Datagrams), Moves: r.Moves,
 	}
 	if r.Backend != nil {
-		w.logRecord.Backend = r.Backend.Addr()
+		w.logRecord.Backend, w.logRecord.BackendName = r.Backend.Addr(), r.Backend.Endpoint().Name
 	}
 	w.record(&w.logRecord)
 }

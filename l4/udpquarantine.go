@@ -4,6 +4,8 @@ import (
 	"net/netip"
 	"sync/atomic"
 	"time"
+
+	"github.com/weirlb/weir/internal/eventloop"
 )
 
 // The kernel may give the port of a closed socket to the next flow, whose client would then receive a late response to
@@ -56,8 +58,9 @@ func (w *flowSocket) dialUnused(to, client netip.AddrPort, now time.Time) error 
 	if !tftp {
 		w.serverPort = to.Port()
 	}
+	from := eventloop.Origin{Client: client, Own: w.flow.Pool().Source(w.flow.Backend())}
 	for n := 1; ; n++ {
-		if err := w.dial(k, to, client, tftp, w, w); err != nil {
+		if err := w.dial(k, to, from, tftp, w, w); err != nil {
 			return err
 		}
 		f.portsScarce = w.inQuarantine(now)

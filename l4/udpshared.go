@@ -77,7 +77,8 @@ func (s *sharedForwarder) recycleActions(actions []flow.Action) {
 
 func (s *sharedForwarder) open(p *flow.BackendSocket, now time.Time) {
 	w := &sharedSocket{forwarder: s, backend: p}
-	switch err := w.dial(s.listener.worker, p.Backend.Addr(), netip.AddrPort{}, false, w, w); {
+	from := eventloop.Origin{Own: p.Pool().Source(p.Backend)}
+	switch err := w.dial(s.listener.worker, p.Backend.Addr(), from, false, w, w); {
 	case err == nil:
 		w.GrowBuffers()
 		p.Socket = w

@@ -18,18 +18,18 @@ type udpUpstreamSocket struct {
 	local netip.AddrPort // local address; invalid if it is that of a client, whose datagrams are not weir's own
 }
 
-// dial opens the socket, with the address of a client if that is valid. anyPort: the server answers from a port of its choice.
-func (w *udpUpstreamSocket) dial(k *worker, addr, client netip.AddrPort, anyPort bool, r eventloop.Receiver, l eventloop.SendErrorHandler) error {
+// dial opens the socket. anyPort: the server answers from a port of its choice.
+func (w *udpUpstreamSocket) dial(k *worker, addr netip.AddrPort, from eventloop.Origin, anyPort bool, r eventloop.Receiver, l eventloop.SendErrorHandler) error {
 	var err error
 	if anyPort {
-		err = w.DialHost(k.batcher, addr.Addr(), client, r, l)
+		err = w.DialHost(k.batcher, addr.Addr(), from, r, l)
 	} else {
-		err = w.Dial(k.batcher, addr, client, r, l)
+		err = w.Dial(k.batcher, addr, from, r, l)
 	}
 	if err != nil {
 		return err
 	}
-	w.remember(k, client)
+	w.remember(k, from.Client)
 	return nil
 }
 

@@ -49,6 +49,8 @@ func (g *upstreamState) record(r *accesslog.Record) {
 	r.Queue, r.Connect, r.Retries = g.queueTime, g.connectTime, max(len(g.Tried)-1, 0)
 	r.In, r.Out = g.countedIn, g.countedOut
 	if n := len(g.Tried); n > 0 {
-		r.Backend = g.Tried[n-1].Addr()
+		b := g.Tried[n-1]
+		r.Backend, r.BackendName = b.Addr(), b.Endpoint().Name
+		r.Open.Backend = b.Active()
 	}
 }

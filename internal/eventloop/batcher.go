@@ -116,13 +116,11 @@ func (b *Batcher) Close() {
 	b.loop.batcher = nil
 }
 
-// connect connects fd to addr, from the address of a client if it is valid.
-func (b *Batcher) connect(fd int, addr, client netip.AddrPort) error {
+// connect connects fd to addr.
+func (b *Batcher) connect(fd int, addr netip.AddrPort, from Origin) error {
 	raw := &b.loop.addr
-	if client.IsValid() {
-		if err := raw.bindForeign(fd, client, addr); err != nil {
-			return err
-		}
+	if err := from.bind(raw, fd, addr); err != nil {
+		return err
 	}
 	raw.set(addr)
 	if err := raw.connect(fd); err != nil {

@@ -35,6 +35,15 @@ func (s *Conn) DialFrom(l *Loop, client netip.Addr, addr netip.AddrPort, d DialH
 
 // DialWithMSS is DialFrom with a limit on the maximum segment size; 0 = none.
 func (s *Conn) DialWithMSS(l *Loop, client netip.Addr, addr netip.AddrPort, mss uint32, d DialHandler) error {
+	return s.dial(l, Origin{Client: netip.AddrPortFrom(client, 0)}, addr, mss, d)
+}
+
+// DialFromOwn is Dial from an address of this host. If source is invalid, the kernel chooses one.
+func (s *Conn) DialFromOwn(l *Loop, source netip.Addr, addr netip.AddrPort, d DialHandler) error {
+	return s.dial(l, Origin{Own: source}, addr, 0, d)
+}
+
+func (s *Conn) dial(l *Loop, from Origin, addr netip.AddrPort, mss uint32, d DialHandler) error {
 	family := familyOf(addr)
 	fd, err := l.socket(family)
 	if err != nil {
@@ -43,11 +52,9 @@ func (s *Conn) DialWithMSS(l *Loop, client netip.Addr, addr netip.AddrPort, mss 
 	if mss > 0 {
 		_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_MAXSEG, int(mss)) // the kernel refuses more than 32767
 	}
-	if client.IsValid() {
-		if err := l.addr.bindForeign(fd, netip.AddrPortFrom(client, 0), addr); err != nil {
-			_ = unix.Close(fd)
-			return fmt.Errorf("dial %s: %w", addr, err)
-		}
+	if err := from.bind(&l.addr, fd, addr); err != nil {
+		_ = unix.Close(fd)
+		return fmt.Errorf("dial %s: %w", addr, err)
 	}
 	l.addr.set(addr)
 	if err := l.addr.connect(fd); err != nil && err != unix.EINPROGRESS {

@@ -69,7 +69,7 @@ func TestFDReclaimer(t *testing.T) {
 		}
 		var d UDPConn
 		outOfDescriptors(t, l, spare, func() {
-			err := d.Dial(b, to, netip.AddrPort{}, answerAll, nil)
+			err := d.Dial(b, to, Origin{}, answerAll, nil)
 			if (spare > 0) != (err == nil) || (err != nil && !errors.Is(err, unix.EMFILE)) {
 				t.Errorf("%d descriptors to spare: dial of UDP: %v", spare, err)
 			}

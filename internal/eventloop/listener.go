@@ -175,6 +175,7 @@ type Listener struct {
 	loop      *Loop
 	socket    *ListenSocket
 	accepter  Accepter
+	gate      Gate // accepter, if it is a Gate
 	resume    Timer
 	accepting bool // acceptUpTo is running
 	held      bool // see Hold
@@ -185,6 +186,7 @@ type Listener struct {
 // Listen starts accepting connections from socket, which the listener owns from now on.
 func (l *Loop) Listen(socket *ListenSocket, a Accepter) (*Listener, error) {
 	ln := &Listener{loop: l, socket: socket, accepter: a}
+	ln.gate, _ = a.(Gate)
 	if err := l.watchLevel(socket.fd, ln); err != nil {
 		return nil, fmt.Errorf("listen on %s: %w", socket.addr, err)
 	}
@@ -259,8 +261,16 @@ func (ln *Listener) event(uint32) {
 func (ln *Listener) acceptUpTo(limit int) error {
 	ln.accepting = true
 	defer func() { ln.accepting = false }()
+	if ln.gate != nil {
+		defer ln.gate.Unreserve()
+	}
 	for range limit {
 		if ln.closed {
+			return nil
+		}
+		if ln.gate != nil && !ln.gate.Reserve(ln) {
+			ln.loop.unwatch(ln.socket.fd)
+			ln.loop.Arm(&ln.resume, acceptPause, ln)
 			return nil
 		}
 		fd, err := ln.loop.addr.accept(ln.socket.fd)

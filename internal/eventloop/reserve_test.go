@@ -31,7 +31,7 @@ func TestTrafficStaysOutOfTheReserve(t *testing.T) {
 		if _, err := l.socket(unix.AF_INET); !errors.Is(err, unix.EMFILE) {
 			t.Errorf("a connection to a server: %v", err)
 		}
-		if err := new(UDPConn).dial(&Batcher{loop: l}, ln.Addr(), netip.AddrPort{}, nil, nil); !errors.Is(err, unix.EMFILE) {
+		if err := new(UDPConn).dial(&Batcher{loop: l}, ln.Addr(), Origin{}, nil, nil); !errors.Is(err, unix.EMFILE) {
 			t.Errorf("a flow: %v", err)
 		}
 		if new(pipePool).get() != nil {

@@ -78,17 +78,17 @@ func (d *UDPConn) Open(b *Batcher, socket *UDPSocket, r Receiver, sendErrors Sen
 	return nil
 }
 
-// Dial opens d on a new socket connected to addr. If client is valid, the socket has that address, so that the server sees it; see
-// Conn.DialFrom. Nothing is sent: a peer that does not listen causes ECONNREFUSED later. Each socket with an address of this machine takes
+// Dial opens d on a new socket connected to addr.
+// Nothing is sent: a peer that does not listen causes ECONNREFUSED later. Each socket with an address of this machine takes
 // one of about 28,000 local ports (net.ipv4.ip_local_port_range). When none is left, the error is EAGAIN. sendErrors may be nil.
-func (d *UDPConn) Dial(b *Batcher, addr, client netip.AddrPort, r Receiver, sendErrors SendErrorHandler) error {
-	return d.dial(b, addr, client, r, sendErrors)
+func (d *UDPConn) Dial(b *Batcher, addr netip.AddrPort, from Origin, r Receiver, sendErrors SendErrorHandler) error {
+	return d.dial(b, addr, from, r, sendErrors)
 }
 
 // DialHost does the same for a peer whose port is not known yet: d receives from all ports of the host, with the sender in
 // Datagram.From. SendTo says where a datagram goes, until Settle chooses the port.
-func (d *UDPConn) DialHost(b *Batcher, host netip.Addr, client netip.AddrPort, r Receiver, sendErrors SendErrorHandler) error {
-	err := d.dial(b, netip.AddrPortFrom(host, 0), client, r, sendErrors) // the kernel takes port 0 for all
+func (d *UDPConn) DialHost(b *Batcher, host netip.Addr, from Origin, r Receiver, sendErrors SendErrorHandler) error {
+	err := d.dial(b, netip.AddrPortFrom(host, 0), from, r, sendErrors) // the kernel takes port 0 for all
 	d.anyPort = err == nil
 	return err
 }
@@ -112,7 +112,7 @@ func (d *UDPConn) Settle(peer netip.AddrPort) error {
 // Settled reports whether d has a single peer.
 func (d *UDPConn) Settled() bool { return !d.anyPort }
 
-func (d *UDPConn) dial(b *Batcher, addr, client netip.AddrPort, r Receiver, sendErrors SendErrorHandler) error {
+func (d *UDPConn) dial(b *Batcher, addr netip.AddrPort, from Origin, r Receiver, sendErrors SendErrorHandler) error {
 	fd, err := datagramSocket(addr.Addr())
 	for err != nil && b.loop.freedFD(err) {
 		fd, err = datagramSocket(addr.Addr())
@@ -123,7 +123,7 @@ func (d *UDPConn) dial(b *Batcher, addr, client netip.AddrPort, r Receiver, send
 	if err != nil {
 		return fmt.Errorf("dial %s/udp: %w", addr, err)
 	}
-	if err := b.connect(fd, addr, client); err != nil {
+	if err := b.connect(fd, addr, from); err != nil {
 		_ = unix.Close(fd)
 		return fmt.Errorf("dial %s/udp: %w", addr, err)
 	}

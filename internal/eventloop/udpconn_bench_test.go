@@ -73,7 +73,7 @@ func (d *UDPConn) withoutTrains() {
 
 // dialFlow dials the server on the host that runs the test.
 func dialFlow(f *forwarder, way *forwarded) error {
-	return way.Dial(f.front.batcher, f.server, netip.AddrPort{}, way, nil)
+	return way.Dial(f.front.batcher, f.server, Origin{}, way, nil)
 }
 
 // newForwarder returns a forwarder without a client-side socket.

@@ -153,7 +153,7 @@ func TestDialFromAnAddress(t *testing.T) {
 	c := new(UDPConn)
 	before := descriptors(t)
 	on(t, b.loop, func() {
-		if err := c.Dial(b, d.Addr(), from, answerAll, nil); err != nil {
+		if err := c.Dial(b, d.Addr(), Origin{Client: from}, answerAll, nil); err != nil {
 			t.Error(err)
 		}
 		c.Send([]byte("x"))
@@ -163,7 +163,7 @@ func TestDialFromAnAddress(t *testing.T) {
 	}
 	on(t, b.loop, c.Close)
 	on(t, b.loop, func() {
-		if err := c.Dial(b, d.Addr(), netip.MustParseAddrPort("[2001:db8::1]:4242"), answerAll, nil); !errors.Is(err, ErrForeign) {
+		if err := c.Dial(b, d.Addr(), Origin{Client: netip.MustParseAddrPort("[2001:db8::1]:4242")}, answerAll, nil); !errors.Is(err, ErrForeign) {
 			t.Errorf("from an address of IPv6: %v", err)
 		}
 	})

@@ -60,7 +60,7 @@ func dialDatagrams(t testing.TB, b *Batcher, to netip.AddrPort, r Receiver, loss
 	t.Helper()
 	d := new(UDPConn)
 	var err error
-	on(t, b.loop, func() { err = d.Dial(b, to, netip.AddrPort{}, r, losses) })
+	on(t, b.loop, func() { err = d.Dial(b, to, Origin{}, r, losses) })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -123,7 +123,7 @@ func (d *UDPConn) dialOn(h *weirtest.Host, b *Batcher, to netip.AddrPort, r Rece
 	var fd int
 	h.Do(func() {
 		if fd, err = datagramSocket(to.Addr()); err == nil {
-			err = b.connect(fd, to, netip.AddrPort{})
+			err = b.connect(fd, to, Origin{})
 		}
 	})
 	if err != nil {
@@ -840,7 +840,7 @@ func TestSendBeforeTheLoopRuns(t *testing.T) {
 			}
 			server := listenUDP(t)
 			d := new(UDPConn)
-			if err := d.Dial(b, addrOf(server), netip.AddrPort{}, answerAll, nil); err != nil {
+			if err := d.Dial(b, addrOf(server), Origin{}, answerAll, nil); err != nil {
 				t.Fatal(err)
 			}
 			d.Send([]byte("early words"))

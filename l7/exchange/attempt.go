@@ -1,6 +1,7 @@
 package exchange
 
 import (
+	"crypto/tls"
 	"math"
 	"net/netip"
 	"time"
@@ -75,6 +76,12 @@ func (a *attempt) PrivateConns() *upstreamconn.PrivateConns { return a.x.client.
 func (a *attempt) PanicHandler() upstreamconn.PanicHandler  { return a.x.client }
 func (a *attempt) Addresses() (client, local netip.AddrPort) {
 	return a.x.Client(), a.x.client.LocalAddr()
+}
+
+// ClientTLS returns the state for a PROXY header. It is zero without TLS.
+func (a *attempt) ClientTLS() tls.ConnectionState {
+	state, _ := a.x.TLS()
+	return state
 }
 
 func (a *attempt) useSelection(c selection) { a.x.phase, a.selection = choosing, c }

@@ -212,8 +212,10 @@ func (e *logEntry) write(x *Exchange, now time.Time) {
 		r.Origin = now.Sub(x.attempt.sentAt)
 	}
 	if n := len(x.attempt.Tried); n > 0 {
-		r.Backend, r.Queue = x.attempt.Tried[n-1].Addr(), x.attempt.queueTime
-		r.OriginScheme, r.BackendHost = x.attempt.lb.Transport.Scheme(), x.attempt.Tried[n-1].Endpoint().Host
+		b := x.attempt.Tried[n-1]
+		r.Backend, r.Queue = b.Addr(), x.attempt.queueTime
+		r.OriginScheme, r.BackendHost = x.attempt.lb.Transport.Scheme(), b.Endpoint().Host
+		r.BackendName, r.Open.Backend = b.Endpoint().Name, b.Active()
 	}
 	if !x.attempt.sentAt.IsZero() {
 		r.Connect = x.attempt.dialTime

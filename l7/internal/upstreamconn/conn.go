@@ -34,6 +34,10 @@ type Transport struct {
 	// Greeting appends what is sent first on a connection, such as a PROXY header that names the client; nil = nothing. Such a
 	// connection serves one request, as the next one may be another client's.
 	Greeting func(dst []byte, source, destination netip.AddrPort) []byte
+	// GreetingTLS adds details of the client's TLS to the result of Greeting. It may be nil.
+	GreetingTLS func(greeting []byte, client tls.ConnectionState) []byte
+
+	Source netip.Addr // local address of the connections; see upstream.SourceFor
 }
 
 // HTTP2 says where a Transport speaks HTTP/2.
@@ -109,6 +113,9 @@ type Handler interface {
 	PanicHandler() PanicHandler
 }
 
+// clientHandler is a Handler that has a client's connection, unlike a mirrored request.
+type clientHandler interface{ ClientTLS() tls.ConnectionState }
+
 // PanicHandler has Recover deferred around each event of a connection, so that a panic ends one request only.
 type PanicHandler interface{ Recover() }
 
@@ -129,7 +136,12 @@ func (w *Pools) Dial(h Handler, b *upstream.Backend, t *Transport, o upstream.Op
 	if err := w.admit(l); err != nil {
 		return l, err
 	}
-	return l, l.Stream.Dial(w.Loop, b.Addr(), l)
+	return l, l.dial()
+}
+
+func (l *Conn) dial() error {
+	to := l.Pool.Backend.Addr()
+	return l.Stream.DialFromOwn(l.conns.Loop, upstream.SourceFor(l.Transport.Source, to), to, l)
 }
 
 // Timeout is how long to wait for a connection returned by Dial. An HTTP/2 connection has its own timeout for connecting.
@@ -152,6 +164,9 @@ func (l *Conn) Connected(_ *eventloop.Conn, err error) {
 	if err == nil && l.Transport.Greeting != nil {
 		client, local := l.handler.Addresses()
 		l.conns.greeting = l.Transport.Greeting(l.conns.greeting[:0], client, local)
+		if h, ok := l.handler.(clientHandler); ok && l.Transport.GreetingTLS != nil {
+			l.conns.greeting = l.Transport.GreetingTLS(l.conns.greeting, h.ClientTLS())
+		}
 		l.Stream.Cork(l.conns.greeting)
 	}
 	if err == nil && l.Transport.TLS != nil {

@@ -70,7 +70,7 @@ func (p *Pool) h2Conn(t *Transport, timeout time.Duration) error {
 	k.Stream, k.Owner = &k.conn.Stream, k
 	err := w.admit(k.conn)
 	if err == nil {
-		err = k.conn.Stream.Dial(w.Loop, p.Backend.Addr(), k.conn)
+		err = k.conn.dial()
 	}
 	if err != nil {
 		k.conn.Give()
