@@ -9,21 +9,25 @@ import (
 // Address is a configured virtual IP.
 type Address struct {
 	IP            netip.Addr
-	Secondary     []netip.Addr // move with IP, each on the interface whose subnet contains it
-	Interface     string       // for IP; empty means the interface whose subnet contains it
-	Prefer        []string     // node names, most preferred first
-	Preempt       bool         // move back to a preferred node that is ready again, or to a node with fewer addresses
-	FlowsFailOver bool         // the next owner takes over open flows, so the previous owner must not drain them
-	Driver        *Driver      // nil means that ARP or NDP moves the address
+	Secondary     []netip.Addr   // move with IP, each on the interface whose subnet contains it
+	Subnets       []netip.Prefix // the subnets of the addresses that have a prefix length
+	Interface     string         // for IP; empty means the interface whose subnet contains it
+	Prefer        []string       // node names, most preferred first
+	Preempt       bool           // move back to a preferred node that is ready again, or to a node with fewer addresses
+	FlowsFailOver bool           // the next owner takes over open flows, so the previous owner must not drain them
+	Driver        *Driver        // nil means that ARP or NDP moves the address
 
 	// Conditions returns whether this node meets the conditions for the address. It must not block, and may be nil.
 	Conditions func() Conditions
+
+	fallback string // the interface for a secondary address that is in no interface's subnet
 }
 
 // Conditions is the state of the conditions for an address. The zero value means that all are met.
 type Conditions struct {
 	Failure string // why a condition has failed; the owner must give up the address
 	Unknown bool   // a first result is missing; an owner keeps the address, but no other node takes it
+	Penalty uint16 // the sum for the failed conditions that only lower the node's preference
 }
 
 // canDrain reports whether the previous owner can serve its connections after a move.
@@ -36,9 +40,9 @@ func (a *Address) Has(ip netip.Addr) bool { return a.IP == ip || slices.Contains
 
 // group returns the address and its secondary addresses as separate entries.
 func (a *Address) group() []Address {
-	all := []Address{{IP: a.IP, Interface: a.Interface, Driver: a.Driver}}
+	all := []Address{{IP: a.IP, Subnets: a.Subnets, Interface: a.Interface, Driver: a.Driver}}
 	for _, ip := range a.Secondary {
-		all = append(all, Address{IP: ip, Driver: a.Driver})
+		all = append(all, Address{IP: ip, Subnets: a.Subnets, Driver: a.Driver, fallback: a.Interface})
 	}
 	return all
 }
@@ -90,7 +94,7 @@ type address struct {
 }
 
 func (a *address) report() AddressReport {
-	return AddressReport{addressID(a.IP), a.shortfall, a.connectivity}
+	return AddressReport{addressID(a.IP), a.shortfall, a.connectivity, a.conditions.Penalty}
 }
 
 // drainMAC returns the MAC address at which this node can drain connections after a move, or zero.
@@ -103,8 +107,8 @@ func (a *address) drainMAC() macAddr {
 
 // available reports whether this node could take the address.
 func (a *address) available(now time.Time) bool {
-	return a.usable && a.conditions == Conditions{} && !now.Before(a.acquisition.benchedUntil) &&
-		(a.failedAt.IsZero() || now.Sub(a.failedAt) > retryDelay)
+	return a.usable && a.conditions.Failure == "" && !a.conditions.Unknown &&
+		!now.Before(a.acquisition.benchedUntil) && (a.failedAt.IsZero() || now.Sub(a.failedAt) > retryDelay)
 }
 
 // During an upgrade, the addresses and nftables rules stay in the kernel. The new process reads its roles from there,

@@ -35,6 +35,7 @@ func (n *interfaces) setDrain(a Address, state drainState) {
 }
 
 func (n *interfaces) prepare(a Address) (err error) {
+	n.warnIfUnrouted(a)
 	if !a.canDrain() {
 		return nil
 	}

@@ -61,6 +61,7 @@ func (e *Elector) choose(a *address, loads map[string]int, now time.Time, except
 func (e *Elector) compare(a *address, loads map[string]int, x, y string, now time.Time) int {
 	return cmp.Or(
 		cmp.Compare(e.penalty(a, x, now), e.penalty(a, y, now)),
+		e.compareTracks(a, x, y, now),
 		cmp.Compare(rank(a, x), rank(a, y)),
 		cmp.Compare(loads[x], loads[y]),
 		cmp.Compare(tieBreak(a.IP, x), tieBreak(a.IP, y)),
@@ -83,6 +84,24 @@ func (e *Elector) penalty(a *address, name string, now time.Time) int {
 		return 1
 	}
 	return 0
+}
+
+// compareTracks orders two nodes by the penalties of their failed conditions. Penalties count only if all nodes know
+// them, or two nodes could each leave a free address to the other.
+func (e *Elector) compareTracks(a *address, x, y string, now time.Time) int {
+	penalty := func(name string) uint16 {
+		if p := e.peers[name]; p != nil {
+			r, _ := e.reportOn(p, a)
+			return r.TrackPenalty
+		}
+		return a.conditions.Penalty
+	}
+	unaware := func(p *peer) bool { return e.reportOf(p) == nil || !e.reportOf(p).KnowsPenalties }
+	order := cmp.Compare(penalty(x), penalty(y))
+	if order != 0 && slices.ContainsFunc(e.live(now), unaware) {
+		return 0
+	}
+	return order
 }
 
 func rank(a *address, name string) int {

@@ -1,6 +1,7 @@
 package vip
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -51,6 +52,7 @@ func (e *Elector) ineligible(now time.Time) string {
 type comparison struct {
 	better    time.Time // since when the peer can serve more; zero if it cannot
 	connected time.Time // since when the peer reaches a witness and the owner does not; otherwise zero
+	fitter    time.Time // since when the peer has a lower penalty, and can serve as much; otherwise zero
 	worse     time.Time // when the peer last could serve less, or did not meet the conditions
 }
 
@@ -82,7 +84,9 @@ func (e *Elector) compareNodes(a *address, now time.Time) {
 		}
 		c.better = trueSince(c.better, diff < 0, now)
 		c.connected = trueSince(c.connected, a.connectivity == CutOff && theirs.Connectivity == Connected, now)
-		if diff > 0 || (a.Conditions != nil && !p.canTake(a)) {
+		tracks := e.compareTracks(a, p.name, e.self, now)
+		c.fitter = trueSince(c.fitter, diff <= 0 && tracks < 0 && p.canTake(a), now)
+		if cmp.Or(diff, tracks) > 0 || (a.Conditions != nil && !p.canTake(a)) {
 			c.worse = now
 		}
 		leads[p.name] = c
@@ -117,6 +121,9 @@ func (e *Elector) advantage(a *address, p *peer, now time.Time) string {
 	c, missing := a.comparisons[p.name], a.coverage.Missing
 	if heldFor(c.connected, cutOffDelay, now) {
 		return "this node is cut off from the network of the address, and that node is not"
+	}
+	if heldFor(c.fitter, proofDelay, now) {
+		return "a condition has failed on this node, and that node has a lower penalty"
 	}
 	if !heldFor(c.better, proofDelay, now) {
 		return ""

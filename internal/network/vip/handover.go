@@ -48,6 +48,13 @@ func (e *Elector) Move(ip netip.Addr, to string, now time.Time) error {
 			return fmt.Errorf("node %s is not ready", to)
 		}
 	}
+	owner := e.self
+	if p, _ := e.owner(a, now); p != nil {
+		owner = p.name
+	}
+	if e.compareTracks(a, to, owner, now) > 0 {
+		return fmt.Errorf("node %s would not keep %s: its failed conditions have a higher penalty", to, ip)
+	}
 	e.move = MoveRequest{ID: e.move.ID%(1<<31) + 1, IP: a.IP, To: idOf(to)}
 	e.moveUntil = now.Add(2 * time.Second)
 	e.changed = true

@@ -126,6 +126,9 @@ func (n *interfaces) linkOf(a Address) *link {
 	if a.Interface != "" {
 		return nil
 	}
+	if a.fallback != "" && a.subnet().IsValid() && n.subnets.indexOf(a.IP) == 0 {
+		return n.linkOf(Address{Interface: a.fallback})
+	}
 	if a.Driver != nil { // the network routes the address to this host
 		return n.byIndex(loopbackIndex)
 	}
@@ -214,7 +217,10 @@ func (n *interfaces) assign(a Address, lease time.Duration) error {
 	}
 	addr := netlinkAddr(a.IP, lease)
 	addr.LinkIndex = index
-	return explainEPERM(netlink.AddrReplace(nil, addr))
+	if err := netlink.AddrReplace(nil, addr); err != nil {
+		return explainEPERM(err)
+	}
+	return n.routeSubnet(a, lease)
 }
 
 func explainEPERM(err error) error {

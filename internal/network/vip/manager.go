@@ -49,6 +49,8 @@ type Options struct {
 
 	// Flows returns the UDP flows that a node has listed for a planned move. It must not block, and may be nil.
 	Flows func(node string, ip netip.Addr) []Flow
+	// State receives the current state of each address, repeatedly. It must not block, and may be nil.
+	State func(netip.Addr, State)
 }
 
 // host configures addresses on the local machine. It is safe for concurrent use. The Manager's goroutine must not call
@@ -462,6 +464,7 @@ func (m *Manager) apply(now time.Time) {
 	}
 	if changed || now.Sub(m.sent) == 0 {
 		m.publishPresence(now)
+		m.publishStates()
 		assignments := m.elector.Assignments(now)
 		for i, p := range assignments {
 			if m.taking(p.IP) {

@@ -12,6 +12,9 @@ const (
 	// reportFormat is the first byte of a Report. Legacy nodes ignore the message.
 	reportFormat = 2
 
+	flagUpgrading      = 1
+	flagKnowsPenalties = 2
+
 	// Limits that keep a Report within one packet.
 	maxRequested = 48
 	maxReached   = 64
@@ -32,6 +35,8 @@ type Report struct {
 	Hosts      []netip.Addr // automatic witnesses; see witnesses
 	MACs       []macAddr    // for Heartbeat.MoreDrains: one for each of Addresses, or none
 	Exclusive  uint32       // a bit for each of Addresses that the node owns without forwarding packets; needs MACs
+
+	KnowsPenalties bool // the node's release takes AddressReport.TrackPenalty into account
 }
 
 // isExclusive reports whether the sender owns an address, and forwards nothing to the previous owner.
@@ -57,6 +62,7 @@ type AddressReport struct {
 	ID           uint32 // hash of the address
 	Shortfall    uint16 // number of services behind the address without a usable server, or servesNothing
 	Connectivity Connectivity
+	TrackPenalty uint16 // Conditions.Penalty; needs Report.MACs
 }
 
 // Connectivity says whether a node reaches other hosts on the network of an address.
@@ -129,7 +135,7 @@ func (e *Elector) proposals(now time.Time) (all [][]netip.Addr) {
 // Report returns the next report to send, without Hosts and Upgrading.
 func (e *Elector) Report() *Report {
 	e.seq++
-	r := &Report{Epoch: e.epoch, Seq: e.seq, Requested: e.requested}
+	r := &Report{Epoch: e.epoch, Seq: e.seq, Requested: e.requested, KnowsPenalties: true}
 	for i, a := range e.addrs {
 		if a.role == Owner && a.previous == "" {
 			r.Exclusive |= 1 << i
@@ -155,7 +161,10 @@ func (r *Report) Encode() []byte {
 	b := binary.AppendUvarint(binary.AppendUvarint([]byte{reportFormat}, r.Epoch), r.Seq)
 	flags := byte(0)
 	if r.Upgrading {
-		flags = 1
+		flags |= flagUpgrading
+	}
+	if r.KnowsPenalties {
+		flags |= flagKnowsPenalties
 	}
 	b = append(b, flags, byte(len(r.Addresses)))
 	for _, a := range r.Addresses {
@@ -178,6 +187,11 @@ func (r *Report) Encode() []byte {
 	if len(r.MACs) > 0 {
 		b = binary.AppendUvarint(b, uint64(r.Exclusive))
 	}
+	if len(r.MACs) > 0 && r.KnowsPenalties {
+		for _, a := range r.Addresses {
+			b = binary.AppendUvarint(b, uint64(a.TrackPenalty))
+		}
+	}
 	return b
 }
 
@@ -189,10 +203,15 @@ func DecodeReport(b []byte) (*Report, error) {
 	if in.byte() != reportFormat {
 		return nil, errReport
 	}
-	r := &Report{Epoch: in.uvarint(1 << 62), Seq: in.uvarint(1 << 62), Upgrading: in.byte()&1 != 0}
+	r := &Report{Epoch: in.uvarint(1 << 62), Seq: in.uvarint(1 << 62)}
+	flags := in.byte()
+	r.Upgrading = flags&flagUpgrading != 0
+	r.KnowsPenalties = flags&flagKnowsPenalties != 0
 	for range in.count(MaxAddresses) {
-		r.Addresses = append(r.Addresses,
-			AddressReport{uint32(in.id()), uint16(in.uvarint(servesNothing)), Connectivity(in.uvarint(uint64(CutOff)))})
+		r.Addresses = append(r.Addresses, AddressReport{
+			ID: uint32(in.id()), Shortfall: uint16(in.uvarint(servesNothing)),
+			Connectivity: Connectivity(in.uvarint(uint64(CutOff))),
+		})
 	}
 	for range in.count(maxRequested) {
 		r.Requested = append(r.Requested, ServiceID(in.id()))
@@ -208,6 +227,11 @@ func DecodeReport(b []byte) (*Report, error) {
 			r.MACs = append(r.MACs, macAddr(in.take(len(macAddr{}))))
 		}
 		r.Exclusive = uint32(in.uvarint(1<<MaxAddresses - 1))
+	}
+	if len(r.MACs) > 0 && r.KnowsPenalties {
+		for i := range r.Addresses {
+			r.Addresses[i].TrackPenalty = uint16(in.uvarint(1<<16 - 1))
+		}
 	}
 	if in.bad {
 		return nil, errReport

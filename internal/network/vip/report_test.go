@@ -12,9 +12,9 @@ import (
 
 func largestReport() *Report {
 	return &Report{
-		Epoch: 1 << 61, Seq: 1 << 61, Upgrading: true, Addresses: slices.Repeat([]AddressReport{{addressID(ip1), servesNothing, CutOff}}, MaxAddresses),
+		Epoch: 1 << 61, Seq: 1 << 61, Upgrading: true, Addresses: slices.Repeat([]AddressReport{{addressID(ip1), servesNothing, CutOff, 8 * 255}}, MaxAddresses),
 		Requested: make([]ServiceID, maxRequested), Reached: make([]ServiceID, maxReached), Hosts: slices.Repeat([]netip.Addr{ip6}, maxHosts),
-		MACs: slices.Repeat([]macAddr{{1, 2, 3, 4, 5, 6}}, MaxAddresses), Exclusive: 1<<MaxAddresses - 1,
+		MACs: slices.Repeat([]macAddr{{1, 2, 3, 4, 5, 6}}, MaxAddresses), Exclusive: 1<<MaxAddresses - 1, KnowsPenalties: true,
 	}
 }
 

@@ -205,3 +205,33 @@ func TestConditions(t *testing.T) {
 		}
 	}
 }
+
+func TestPenalties(t *testing.T) {
+	for preempt, owners := range map[bool]string{false: "222112", true: "211112"} {
+		s := newSim(t, 1, 2, Address{IP: ip1, Prefer: []string{"lb-1"}, Preempt: preempt})
+		s.run(3*time.Second, nil)
+		for i, penalties := range [][2]uint16{{20, 0}, {20, 20}, {0, 0}, {0, 5}, {5, 20}, {25, 20}} {
+			s.nodes[0].SetConditions(ip1, Conditions{Penalty: penalties[0]})
+			s.nodes[1].SetConditions(ip1, Conditions{Penalty: penalties[1]})
+			want := "lb-" + owners[i:i+1]
+			if none, _ := s.outage(ip1, 2*preemptDelay); s.owners(ip1) != want || none > 0 {
+				t.Errorf("preempt %t, %v: got %q after an outage of %v, want %s", preempt, penalties, s.owners(ip1), none, want)
+			}
+		}
+		if err := s.nodes[0].Move(ip1, "lb-1", s.now); err == nil {
+			t.Error("move to the node with the higher penalty: got no error")
+		}
+	}
+}
+
+// A node that ignores penalties leaves a free address to the preferred node, which therefore has to take it.
+func TestPenaltiesWithEarlierRelease(t *testing.T) {
+	s := newSim(t, 1, 2, Address{IP: ip1, Prefer: []string{"lb-1"}, Preempt: true})
+	s.nodes[1].ignoresPenalties = true
+	s.start(s.nodes[0])
+	s.nodes[0].SetConditions(ip1, Conditions{Penalty: 20})
+	s.run(2*preemptDelay, nil)
+	if got := s.owners(ip1); got != "lb-1" {
+		t.Errorf("got the owner %q, want lb-1", got)
+	}
+}

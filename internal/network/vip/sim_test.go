@@ -47,6 +47,8 @@ type simNode struct {
 	sent   time.Time
 	asks   []simQuery
 
+	ignoresPenalties bool // it runs an earlier release
+
 	apart     bool // its port in the network of the addresses passes no frames
 	contact   Connectivity
 	blind     map[string]bool // services that it alone does not reach
@@ -123,6 +125,7 @@ func (s *sim) deliver() {
 			if err != nil {
 				s.t.Fatal(err)
 			}
+			report.KnowsPenalties = report.KnowsPenalties && !to.ignoresPenalties
 			to.ReceiveReport(d.from, report, s.now)
 		default:
 			standing, err := DecodeHeartbeat(d.standing)
@@ -217,7 +220,9 @@ func (s *sim) apply(n *simNode) {
 	}
 	if news || s.now.Sub(n.sent) >= HeartbeatInterval {
 		n.sent = s.now
-		s.send(n, n.Report().Encode())
+		report := n.Report()
+		report.KnowsPenalties = !n.ignoresPenalties
+		s.send(n, report.Encode())
 		s.send(n, n.Heartbeat(s.now).Encode())
 	}
 }
@@ -579,7 +584,9 @@ func TestAnyFaults(t *testing.T) {
 		s := newSim(t, seed, 2+int(seed%4), Address{IP: ip1, Preempt: seed%2 == 0}, Address{IP: ip2, Prefer: []string{"lb-2"}, Preempt: true}, Address{IP: ip6})
 		for range 12 {
 			n := s.nodes[s.rng.IntN(len(s.nodes))]
-			switch s.rng.IntN(10) {
+			switch s.rng.IntN(12) {
+			case 10, 11:
+				n.SetConditions(ip1, Conditions{Penalty: uint16(s.rng.IntN(3))})
 			case 7:
 				n.blind["db"] = !n.blind["db"]
 			case 8:

@@ -16,7 +16,8 @@ type Condition struct {
 	Name       string // such as "interface eth1"
 	Check      func(context.Context) error
 	Interval   time.Duration
-	Fall, Rise int // consecutive results that change the state
+	Fall, Rise int    // consecutive results that change the state
+	Penalty    uint16 // if not zero, a failure only lowers the node's preference
 
 	state atomic.Pointer[vip.Conditions] // nil until it is known
 }
@@ -61,6 +62,8 @@ func (all All) State() (sum vip.Conditions) {
 		switch s := c.state.Load(); {
 		case s == nil:
 			sum.Unknown = true
+		case s.Failure != "" && c.Penalty > 0:
+			sum.Penalty += c.Penalty
 		case s.Failure != "":
 			return *s
 		}
