@@ -43,6 +43,9 @@ type Options struct {
 	// ConfirmSources removes the servers that the latest discovery results omit, and returns their number.
 	ConfirmSources func(ConfirmSources) (int, error)
 
+	// HAProxyStats serves the routed requests for haproxyStats, after their authorization.
+	HAProxyStats http.HandlerFunc
+
 	Commands       // overrides and cluster keys
 	Configurations // history, apply and rollback
 	Holds

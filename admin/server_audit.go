@@ -6,12 +6,15 @@ import (
 	"encoding/json"
 	"io"
 	"log/slog"
+	"net"
 	"net/http"
 	"net/url"
 	"os"
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/weirlb/weir/admin/internal/peer"
 )
 
 // auditEntry is a command in the audit log.
@@ -48,6 +51,22 @@ func (s *Server) audit(mux *http.ServeMux, next http.Handler) http.Handler {
 		}()
 		next.ServeHTTP(answer, r)
 	})
+}
+
+// Audit records a command that has not come through the endpoint, but over a Unix socket with another protocol. err is
+// the command's result.
+func (s *Server) Audit(conn net.Conn, role Role, protocol, command string, err error) {
+	e := auditEntry{
+		Time: time.Now(), Role: role, Login: "none", Order: protocol, Status: http.StatusOK,
+		Details: map[string]any{"command": clipText(command)},
+	}
+	if cred := peer.Of(conn).Credentials(); cred != nil {
+		e.From = describeProcess(cred)
+	}
+	if err != nil {
+		e.Status, e.Error = http.StatusUnprocessableEntity, clipText(err.Error())
+	}
+	s.record(e)
 }
 
 // orderName returns the name of a command, such as drain for /api/v1/drain.

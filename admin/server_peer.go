@@ -67,9 +67,13 @@ func anonymous(r *http.Request) (user, error) {
 // sourceOf returns where a request came from, for logs.
 func sourceOf(r *http.Request) string {
 	if cred := peerOf(r).Credentials(); cred != nil {
-		return fmt.Sprintf("unix socket, uid %d, pid %d", cred.Uid, cred.Pid)
+		return describeProcess(cred)
 	}
 	return r.RemoteAddr
+}
+
+func describeProcess(cred *syscall.Ucred) string {
+	return fmt.Sprintf("unix socket, uid %d, pid %d", cred.Uid, cred.Pid)
 }
 
 // clientOf returns the address that a request came from, the zero Addr for a Unix socket.

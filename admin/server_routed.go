@@ -10,7 +10,7 @@ import (
 
 // Routed selects the parts of the endpoint that a router exposes.
 type Routed struct {
-	Serves   string // all, api, dashboard or metrics
+	Serves   string // all, api, dashboard, metrics or haproxyStats
 	BasePath string // prefix of all paths; may be empty
 }
 
@@ -25,6 +25,11 @@ const (
 //
 // Such requests are read-only unless they have a token.
 func (s *Server) ServeRouted(w http.ResponseWriter, r *http.Request, o Routed, by string) {
+	r = r.WithContext(context.WithValue(r.Context(), routerUserKey{}, by))
+	if o.Serves == "haproxyStats" {
+		guard(s.contain(http.HandlerFunc(s.haproxyStats))).ServeHTTP(w, r)
+		return
+	}
 	path, below := strings.CutPrefix(r.URL.Path, o.BasePath)
 	if !below || (path != "" && path[0] != '/') {
 		replyError(w, http.StatusNotFound, "weir's pages are below "+o.BasePath+"/")
@@ -52,9 +57,23 @@ func (s *Server) ServeRouted(w http.ResponseWriter, r *http.Request, o Routed, b
 	}
 	u := *r.URL
 	u.Path, u.RawPath = path, ""
-	r = r.WithContext(context.WithValue(r.Context(), routerUserKey{}, by))
 	r.URL = &u
 	s.routed.ServeHTTP(w, r)
+}
+
+// haproxyStats needs the same right as the metrics, which every role has.
+func (s *Server) haproxyStats(w http.ResponseWriter, r *http.Request) {
+	switch _, refused := s.identifyRouted(r, rightMetrics); {
+	case refused != nil:
+		refuseLogin(w, r, refused)
+	case r.Method != http.MethodGet && r.Method != http.MethodHead:
+		w.Header().Set("Allow", "GET, HEAD")
+		replyError(w, http.StatusMethodNotAllowed, "the statistics are read-only")
+	case s.o.HAProxyStats == nil:
+		replyError(w, http.StatusNotImplemented, "the statistics are not available")
+	default:
+		s.lists.pass(s.o.HAProxyStats)(w, r)
+	}
 }
 
 // shows reports whether a path of the endpoint is served.

@@ -12,13 +12,14 @@ import (
 // request. Failures also appear in weir's own log, see log.failures.
 type AccessLog struct {
 	Path    string            `yaml:"path" need:"true" secret:"no" doc:"Destination of the access log: stdout, stderr or the path of a file. SIGUSR1 reopens the file."`
-	Format  string            `yaml:"format" enum:"json|common|genericCLF" also:"clf=common" doc:"Record format. json writes one JSON object per line. common writes Traefik's common log format. genericCLF writes the Combined Log Format in Traefik's dialect, and is otherwise the same as common."`
+	Format  string            `yaml:"format" enum:"json|common|genericCLF|haproxy" also:"clf=common" doc:"Record format. json writes one JSON object per line. common writes Traefik's common log format. genericCLF writes the Combined Log Format in Traefik's dialect, and is otherwise the same as common. haproxy writes HAProxy's tcplog and httplog formats."`
 	Dialect string            `yaml:"dialect" enum:"weir|traefik" doc:"Whose field names and values the records have. traefik is for programs that read Traefik's access log, and also creates a missing directory. Default: the value of defaults."`
 	Syslog  *Syslog           `yaml:"syslog" doc:"Sends the records to a syslog server. Cannot be combined with path."`
 	Filters *AccessLogFilters `yaml:"filters" doc:"Logs a record only if it matches at least one of these filters."`
 	Fields  *AccessLogFields  `yaml:"fields" doc:"Selects the fields and headers of the records."`
 
 	AddInternals bool `yaml:"addInternals" doc:"Also logs requests to built-in services, such as ping@internal. With Traefik's defaults, the default is false."`
+	SkipEmpty    bool `yaml:"skipEmpty" json:",omitzero" doc:"Omits TCP connections that end without any data from the client, such as port probes. Connections that weir refuses or cannot forward are still logged."`
 }
 
 func (a *AccessLog) setDefaults() { *a = AccessLog{Path: "stdout", Format: "json", AddInternals: true} }

@@ -19,6 +19,8 @@ type Admin struct {
 	PublicProbes  bool                   `yaml:"publicProbes" doc:"Serves /livez, /healthz and /readyz without authentication."`
 	PublicMetrics bool                   `yaml:"publicMetrics" doc:"Serves /metrics without authentication."`
 	AuditLog      string                 `yaml:"auditLog" secret:"no" doc:"File for the audit log, with one JSON object per line. Default: audit records go only to weir's log."`
+
+	HAProxySockets []HAProxySocket `yaml:"haproxySockets" json:",omitzero" doc:"Unix sockets that accept common commands of HAProxy's runtime API. The permissions of the socket file control access, instead of tokens."`
 }
 
 func (a *Admin) setDefaults() {
@@ -26,6 +28,7 @@ func (a *Admin) setDefaults() {
 }
 
 func (a *Admin) check(c *checker) {
+	checkHAProxySockets(c, a)
 	if a.checkAddress(c) {
 		a.checkTLS(c)
 		a.checkLogin(c)

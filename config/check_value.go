@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"net"
+	"net/netip"
 	"net/url"
 	"regexp"
 	"slices"
@@ -193,4 +194,15 @@ type valueError struct{ message, hint string }
 
 func containsAny(s string, words []string) bool {
 	return slices.ContainsFunc(words, func(w string) bool { return strings.Contains(strings.ToLower(s), w) })
+}
+
+// parseHostPrefix parses an IP address with an optional prefix length. After an error, the result is invalid.
+func parseHostPrefix(written string) netip.Prefix {
+	if ip, err := netip.ParseAddr(written); err == nil && ip.Zone() == "" {
+		return netip.PrefixFrom(ip.Unmap(), ip.Unmap().BitLen())
+	}
+	if p, err := netip.ParsePrefix(written); err == nil && !p.Addr().Is4In6() {
+		return p
+	}
+	return netip.Prefix{}
 }

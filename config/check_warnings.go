@@ -200,8 +200,8 @@ func ownAddresses(cfg *Config) map[netip.Addr]bool {
 	}
 	own := make(map[netip.Addr]bool)
 	for _, s := range written {
-		if ip, err := netip.ParseAddr(s); err == nil {
-			own[ip.Unmap()] = true
+		if p := parseHostPrefix(s); p.IsValid() {
+			own[p.Addr()] = true
 		}
 	}
 	return own

@@ -98,6 +98,7 @@ func (n *Cluster) checkAddresses(c *checker) {
 		}
 		a.Driver.check(c, at+".driver", a)
 		checkConditions(c, at+".track", a.Track)
+		checkNotifications(c, at+".notify", a.Notify)
 	}
 	if total > MaxClusterAddresses {
 		c.failf("cluster.addresses", "more than %d virtual IPs", MaxClusterAddresses)
@@ -112,14 +113,10 @@ func (n *Cluster) checkWitnesses(c *checker) {
 	for i, written := range n.Witness {
 		at := fmt.Sprintf("cluster.witness[%d]", i)
 		ip, err := netip.ParseAddr(written)
-		same := func(other string) bool {
-			o, err := netip.ParseAddr(other)
-			return err == nil && o.Unmap() == ip.Unmap()
-		}
 		switch {
 		case err != nil || ip.Zone() != "" || ip.IsUnspecified() || ip.IsMulticast() || ip.IsLoopback():
 			c.fail(at, fmt.Sprintf("%q is not the IP address of another host", abbreviated(written)), `write it like "192.0.2.1"`)
-		case slices.ContainsFunc(n.Addresses, func(a ClusterAddress) bool { return same(a.Address) || slices.ContainsFunc(a.With, same) }):
+		case slices.ContainsFunc(n.Addresses, func(a ClusterAddress) bool { return a.has(ip.Unmap()) }):
 			c.fail(at, fmt.Sprintf("%s is one of the cluster's virtual IPs", ip), "use an address that responds even if all nodes fail")
 		}
 	}
@@ -160,14 +157,23 @@ const maxWitnesses = 8
 
 // ClusterAddress is a virtual IP address of the cluster.
 type ClusterAddress struct {
-	Address   string   `yaml:"address" need:"true" secret:"no" doc:"The virtual IP, IPv4 or IPv6. Entrypoints on every node may listen on it."`
+	Address   string   `yaml:"address" need:"true" secret:"no" doc:"The virtual IP, IPv4 or IPv6. With a prefix length, as in 192.0.2.10/24, the owner also gets a route to that subnet. Entrypoints on every node may listen on it."`
 	With      []string `yaml:"with" secret:"no" doc:"Additional virtual IPs that always stay on the same node as address, such as the servers' gateway address."`
 	Interface string   `yaml:"interface" secret:"no" doc:"Network interface for the virtual IP. Default: the interface whose subnet contains the address, or else lo if the address has a driver."`
 	Prefer    []string `yaml:"prefer" secret:"no" doc:"Names of the nodes that should have the virtual IP, in order of preference. Default: the node with the fewest virtual IPs."`
 	Preempt   bool     `yaml:"preempt" doc:"Moves the virtual IP back to a preferred node, or to a node with fewer virtual IPs, ten seconds after that node is ready. By default the virtual IP stays, because the previous node serves open connections for at most a minute after a move."`
 
 	Driver *AddressDriver     `yaml:"driver" doc:"Moves the virtual IP in a network that ignores ARP, such as a public cloud. A node counts as the owner once its driver has succeeded."`
-	Track  []AddressCondition `yaml:"track" doc:"Conditions that a node must all meet to have the virtual IP. If no node meets them, no node has it."`
+	Track  []AddressCondition `yaml:"track" doc:"Conditions that a node must all meet to have the virtual IP. If no node meets them, no node has it. A condition with a penalty only lowers the node's preference."`
+
+	Notify []AddressNotification `yaml:"notify" json:",omitzero" doc:"Commands that run once for each change of this node's state for the virtual IP. Their results do not affect the address."`
+}
+
+// IP returns Address without its prefix length.
+func (a ClusterAddress) IP() netip.Addr { return parseHostPrefix(a.Address).Addr() }
+
+func (a ClusterAddress) has(ip netip.Addr) bool {
+	return a.IP() == ip || slices.ContainsFunc(a.With, func(s string) bool { return parseHostPrefix(s).Addr() == ip })
 }
 
 // checkVirtualAddress checks one address. first has the number of the entry for those before it.
@@ -175,13 +181,13 @@ func checkVirtualAddress(c *checker, at, written string, entry int, first map[ne
 	if written == "" {
 		return // reported as missing
 	}
-	ip, err := netip.ParseAddr(written)
-	ip = ip.Unmap()
+	prefix := parseHostPrefix(written)
+	ip := prefix.Addr()
 	bind, _ := netip.ParseAddrPort(c.cfg.Cluster.Bind)
 	j, twice := first[ip]
 	switch {
-	case err != nil || ip.Zone() != "":
-		c.fail(at, fmt.Sprintf("%q is not an IP address", abbreviated(written)), `write it like "192.0.2.10", without a port or the length of a network`)
+	case prefix.Bits() <= 0:
+		c.fail(at, fmt.Sprintf("%q is not an IP address", abbreviated(written)), `write it like "192.0.2.10" or "192.0.2.10/24", without a port`)
 	case ip.IsUnspecified() || ip.IsLoopback() || ip.IsMulticast() || ip.IsLinkLocalUnicast() || ip == netip.AddrFrom4([4]byte{255, 255, 255, 255}):
 		c.failf(at, "%s cannot move between hosts", ip)
 	case twice:

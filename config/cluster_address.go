@@ -111,6 +111,8 @@ type AddressCondition struct {
 	Timeout   Duration `yaml:"timeout" min:"1ms" doc:"Timeout of one check of host or command."`
 	Fall      int      `yaml:"fall" min:"1" max:"1000" doc:"Number of consecutive failed checks after which the condition has failed."`
 	Rise      int      `yaml:"rise" min:"1" max:"1000" doc:"Number of consecutive successful checks after which the condition is met again."`
+
+	Penalty int `yaml:"penalty" json:",omitzero" min:"1" max:"255" doc:"Keeps the node eligible while the condition fails. The virtual IP moves to the node whose failed conditions have the lowest sum of penalties. Default: a failure excludes the node."`
 }
 
 func (t *AddressCondition) setDefaults() {
@@ -142,4 +144,26 @@ func (t *AddressCondition) check(c *checker, at string) {
 		c.failf(at+".service", "no %q in tcp.services, udp.services or http.services", abbreviated(t.Service))
 	}
 	c.command(at+".command", t.Command)
+}
+
+// AddressNotification is a command that runs when this node's state for a virtual IP changes.
+type AddressNotification struct {
+	Command []string `yaml:"command" need:"true" secret:"all" doc:"Program and arguments to run, without a shell. WEIR_STATE is the new state, WEIR_ADDRESS is the virtual IP, and WEIR_NODE is the node's name."`
+	When    []string `yaml:"when" secret:"no" doc:"States for which the command runs: owner, standby, fault and stopped. Default: all states."`
+	Timeout Duration `yaml:"timeout" min:"1ms" doc:"Time after which the command is killed."`
+}
+
+func (n *AddressNotification) setDefaults() { n.Timeout = Duration(time.Minute) }
+
+const maxNotifications = 8
+
+func checkNotifications(c *checker, at string, all []AddressNotification) {
+	if len(all) > maxNotifications {
+		c.failf(at, "more than %d commands", maxNotifications)
+	}
+	for i, n := range all {
+		here := fmt.Sprintf("%s[%d]", at, i)
+		c.command(here+".command", n.Command)
+		c.listed(here+".when", n.When, []string{"owner", "standby", "fault", "stopped"}, "state")
+	}
 }

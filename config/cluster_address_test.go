@@ -13,6 +13,13 @@ cluster: { name: c, bind: "127.0.0.1:7946", addresses: [ { address: 192.0.2.1, %
 	for keys, want := range map[string]string{
 		`track: [ { service: db }, { service: a@docker }, { host: "::1" }, { host: "a:1" } ]`: "<nil>",
 
+		`with: ["10.0.0.1/8", "2001:db8::1/64"], track: [ { interface: a, penalty: 5 } ]`: "<nil>",
+
+		`with: 192.0.2.1/24`:                                          "duplicates",
+		`with: 192.0.2.2/33`:                                          "not an IP address",
+		`with: 192.0.2.2/0`:                                           "not an IP address",
+		`notify: [ { when: [owner] } ]`:                               "command: missing",
+		`notify: [ { command: [a], when: [master] } ]`:                "unknown state",
 		`driver: {}`:                                                  "exactly one",
 		`driver: { command: [" "] }`:                                  "has no program",
 		`driver: { webhook: { url: "ftp://a" } }`:                     "not an http",

@@ -242,10 +242,10 @@ func TestClusterAddresses(t *testing.T) {
 	for written, want := range map[string]string{
 		`{ address: 192.0.2.10 }, { address: "2001:db8::10", interface: eth1, prefer: [a, b], preempt: true }`: "",
 		`{ address: 192.0.2.10, with: 10.0.0.1 }`:                                                              "",
-		`{ address: 192.0.2.10, with: [10.0.0.1, 10.0.0.0/24] }`:                                               `cluster.addresses[0].with[1]: "10.0.0.0/24" is not an IP address`,
+		`{ address: 192.0.2.10, with: [10.0.0.1, 10.0.0.0/33] }`:                                               `cluster.addresses[0].with[1]: "10.0.0.0/33" is not an IP address`,
 		`{ address: 192.0.2.10, with: 192.0.2.10 }`:                                                            "cluster.addresses[0].with[0]: 192.0.2.10 duplicates addresses[0]",
 		`{ address: "192.0.2.10:80" }`:                                                                         `"192.0.2.10:80" is not an IP address`,
-		`{ address: "192.0.2.10/24" }`:                                                                         "is not an IP address",
+		`{ address: "192.0.2.10/33" }`:                                                                         "is not an IP address",
 		`{ address: "fe80::1%eth0" }`:                                                                          "is not an IP address",
 		`{ address: "fe80::1" }`:                                                                               "cannot move between hosts",
 		`{ address: 127.0.0.1 }`:                                                                               "cannot move between hosts",

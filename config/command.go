@@ -54,6 +54,9 @@ func (c *Config) commands() map[string][]string {
 		if a.Driver != nil {
 			add(a.Driver.Command, "cluster.addresses[%d].driver", i)
 		}
+		for j, n := range a.Notify {
+			add(n.Command, "cluster.addresses[%d].notify[%d]", i, j)
+		}
 		for j, t := range a.Track {
 			add(t.Command, "cluster.addresses[%d].track[%d]", i, j)
 		}

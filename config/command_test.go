@@ -17,7 +17,8 @@ http: { services: { s: { loadBalancer: { servers: [ { url: "http://10.0.0.1" } ]
 udp: { services: { s: { loadBalancer: { servers: [ { address: "10.0.0.1:1" } ],
   healthCheck: { command: [run, ARG] } } } } }
 cluster: { name: c, bind: "127.0.0.1:7946", addresses: [
-  { address: 192.0.2.1, driver: { command: [run, ARG] }, track: [ { command: [run, ARG] } ] } ] }
+  { address: 192.0.2.1, driver: { command: [run, ARG] }, track: [ { command: [run, ARG] } ],
+    notify: [ { command: [run, ARG] } ] } ] }
 `
 
 func TestCheckCommands(t *testing.T) {
@@ -30,7 +31,7 @@ func TestCheckCommands(t *testing.T) {
 		t.Errorf("not every command is refused: %v", got)
 	}
 	eachField(reflect.TypeFor[Config](), make(map[reflect.Type]bool), func(name fieldName, f field) {
-		if f.key == "command" && !strings.Contains("HealthCheck OnDemand AddressDriver AddressCondition", name.owner) {
+		if f.key == "command" && !strings.Contains("HealthCheck OnDemand AddressDriver AddressCondition AddressNotification", name.owner) {
 			t.Errorf("add the command of %s to Config.commands and to this test", name.owner)
 		}
 	})
@@ -41,6 +42,7 @@ func TestProvidersCannotNameCommandsOrQueries(t *testing.T) {
 	for _, document := range []string{
 		fmt.Sprintf(service, "{ COMMAND: [run] }"),
 		fmt.Sprintf(service, "{ type: postgres, query: SELECT 1 }"),
+		fmt.Sprintf(service, "{}, sourceAddress: 10.0.0.2"),
 	} {
 		_, refused := withProvided(t, providedBy(t, "docker", document)...)
 		if len(refused) != 1 || !strings.Contains(refused[0].Message, "cannot set this key") {

@@ -11,6 +11,8 @@ type Engine struct {
 
 	UpgradeConnections  string   `yaml:"upgradeConnections" enum:"move|drain" default:"\"move\"" doc:"What weir upgrade does with relayed TCP connections that are plaintext or use TLS passthrough. move passes them to the new process. drain leaves them in the old process, like all other connections."`
 	UpgradeDrainTimeout Duration `yaml:"upgradeDrainTimeout" min:"0s" doc:"How long connections may stay open in the old process after weir upgrade. 0 means no limit."`
+
+	WhenFull string `yaml:"whenFull" json:",omitzero" enum:"refuse|wait" default:"\"refuse\"" doc:"Default of whenFull for all TCP entrypoints."`
 }
 
 func (e *Engine) setDefaults() { e.UpgradeDrainTimeout = Duration(time.Hour) }

@@ -147,8 +147,7 @@ func (c *forwardingCheck) checkCancels(report func(at, message, hint string)) {
 func (c *forwardingCheck) checkFailover(e *EntryPoint) {
 	at, l := "entryPoints."+c.entrypoint, e.Listen()
 	if l.Network != "tcp" || c.cfg.Cluster == nil || !slices.ContainsFunc(c.cfg.Cluster.Addresses, func(a ClusterAddress) bool {
-		addr, err := netip.ParseAddr(a.Address)
-		return err == nil && (!l.Addr.IsValid() || l.Addr.IsUnspecified() || l.Addr.Unmap() == addr.Unmap())
+		return a.IP().IsValid() && (l.everywhere() || l.Addr.Unmap() == a.IP())
 	}) {
 		return
 	}
@@ -284,6 +283,7 @@ func (c *forwardingCheck) checkTCPService(name, router string) {
 	if l.Rebalance > 0 {
 		c.relayOnly(at + ".loadBalancer.rebalance")
 	}
+	c.checkBalancer(at+".loadBalancer", l.Strategy, l.SourceAddress)
 	c.checkServers(at+".loadBalancer", l.Servers, l.HashKey, l.StickTable)
 	c.checkCounts(at+".loadBalancer", l.Strategy, l.Servers)
 }
@@ -324,12 +324,22 @@ func (c *forwardingCheck) checkUDPService(name, router string) {
 	if c.cfg.UDP.Transport(l).ProxyProtocol != nil {
 		c.relayOnly(at + ".serversTransport")
 	}
+	c.checkBalancer(at, l.Strategy, l.SourceAddress)
 	c.checkServers(at, l.Servers, l.HashKey, l.StickTable)
 	c.checkCounts(at, l.Strategy, l.Servers)
 }
 
 func (c *forwardingCheck) needsServers(router string) {
 	c.needsRelay(router+".service", "a service without a loadBalancer", "name another service")
+}
+
+func (c *forwardingCheck) checkBalancer(at, strategy, sourceAddress string) {
+	if strategy == "first" {
+		c.relayOnly(at + ".strategy")
+	}
+	if sourceAddress != "" {
+		c.relayOnly(at + ".sourceAddress")
+	}
 }
 
 func (c *forwardingCheck) checkServers(at string, servers []Server, hashKey, stickTable string) {

@@ -29,6 +29,7 @@ func (h *HTTP) check(c *checker) {
 	for _, t := range c.cfg.httpTransports() {
 		t.value.MaxIdleConnsPerHost = max(t.value.MaxIdleConnsPerHost, 0)
 		c.serverName(t.at+".serverName", t.value.ServerName)
+		t.value.ProxyProtocol.check(c, t.at)
 	}
 	h.checkServices(c)
 }

@@ -12,7 +12,7 @@ import (
 // HTTPLoadBalancer is an HTTP service that has servers. In a loaded Config Scheme is
 // never empty.
 type HTTPLoadBalancer struct {
-	Strategy           string                  `yaml:"strategy" enum:"wrr|leastconn|p2c|hrw|maglev|leasttime|random" provider:"yes" doc:"Load-balancing algorithm."`
+	Strategy           string                  `yaml:"strategy" enum:"wrr|leastconn|p2c|hrw|maglev|leasttime|random|first" provider:"yes" doc:"Load-balancing algorithm."`
 	HashKey            string                  `yaml:"hashKey" enum:"sourceIP|sourceIPPort" provider:"yes" doc:"Value that identifies a client for stickTable and for the strategies maglev and hrw."`
 	Servers            []HTTPServer            `yaml:"servers" provider:"yes" doc:"Static list of the service's servers."`
 	Discovery          Discovery               `yaml:"discovery" lone:"true" provider:"no" doc:"Source, or list of sources, that discovers servers at run time. Discovered servers are used in addition to servers."`
@@ -37,6 +37,8 @@ type HTTPLoadBalancer struct {
 
 	ActiveStandby bool     `yaml:"activeStandby" json:",omitzero" provider:"yes" doc:"Uses only one server at a time, the same on all nodes, and closes its connections before another server takes over. Implies a health check that connects, and holdFor: 10s."`
 	FailbackAfter Duration `yaml:"failbackAfter" json:",omitzero" min:"0s" max:"24h" provider:"yes" doc:"With activeStandby, returns to a server with a lower priority number once that server has been up for this time. 0 means never."`
+
+	SourceAddress string `yaml:"sourceAddress" json:",omitzero" secret:"no" provider:"no" doc:"Local IP address for traffic and health checks to servers of the same IP version. With a network, such as 10.0.1.0/24, each node uses its own address in that network. Default: the kernel chooses."`
 }
 
 func (l *HTTPLoadBalancer) setDefaults() {
@@ -48,6 +50,8 @@ func (l *HTTPLoadBalancer) setDefaults() {
 
 func (l *HTTPLoadBalancer) check(c *checker, at string) {
 	l.checkActiveStandby(c, at)
+	checkSourceAddress(c, at, l.SourceAddress)
+	checkRebalance(c, at, l.Strategy, l.Rebalance)
 	l.Discovery.check(c, at+".discovery")
 	repeated := l.checkServers(c, at)
 	l.OnDemand.check(c, at, l.HoldFor, l.Queue)

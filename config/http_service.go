@@ -199,7 +199,7 @@ func (s *HTTPService) serviceRefs(at string) []uncheckedRef {
 
 // AdminPages is a service that answers with what the admin endpoint has. Only routers can name it, because middlewares decide who may see it.
 type AdminPages struct {
-	Serves   string `yaml:"serves" enum:"all|api|dashboard|metrics" doc:"Pages that the service serves. all serves the dashboard at /dashboard/ and the API at /api/v1/. api and dashboard serve only that part. metrics serves the content of /metrics at every path."`
+	Serves   string `yaml:"serves" enum:"all|api|dashboard|metrics|haproxyStats" doc:"Pages that the service serves. all serves the dashboard at /dashboard/ and the API at /api/v1/. api and dashboard serve only that part. metrics serves the content of /metrics at every path. haproxyStats serves statistics at every path: as HAProxy's CSV if the URL contains ;csv, and otherwise as a table."`
 	BasePath string `yaml:"basePath" secret:"no" doc:"Path prefix of all pages, such as /weir."`
 }
 
@@ -208,6 +208,9 @@ func (p *AdminPages) setDefaults() { p.Serves = "all" }
 func (p *AdminPages) check(c *checker, at string) {
 	if p.BasePath = strings.TrimRight(p.BasePath, "/"); p.BasePath != "" && (p.BasePath[0] != '/' || strings.ContainsFunc(p.BasePath, notVisible)) {
 		c.fail(at+".basePath", "is not a path", "it starts with /")
+	}
+	if p.BasePath != "" && p.Serves == "haproxyStats" {
+		c.fail(at+".basePath", "has no effect with haproxyStats", "select the path with the router's rule")
 	}
 }
 
@@ -232,7 +235,7 @@ func (c *checker) onlyRouted(at, service string) {
 // checkAdminAccess warns of a router that shows everybody what weir does.
 func (r *HTTPRouter) checkAdminAccess(c *checker, at string) {
 	s := c.cfg.HTTP.Services[r.Service]
-	if s == nil || s.Admin == nil || s.Admin.Serves == "metrics" || s.Admin.Serves == "dashboard" || c.cfg.Admin.Login == "never" || c.cfg.Admin.NeedsRoutedLogin() || len(r.ParentRefs) > 0 {
+	if s == nil || s.Admin == nil || (s.Admin.Serves != "all" && s.Admin.Serves != "api") || c.cfg.Admin.Login == "never" || c.cfg.Admin.NeedsRoutedLogin() || len(r.ParentRefs) > 0 {
 		return
 	}
 	if slices.ContainsFunc(r.EntryPoints, func(name string) bool { return len(c.cfg.RouterMiddlewares(r, name)) == 0 }) {

@@ -22,7 +22,7 @@ type listenerKeys struct{ entryPoint, router, loadBalancer []field }
 
 func listenerKeysOf(network string) listenerKeys {
 	router, loadBalancer := reflect.TypeFor[TCPRouter](), reflect.TypeFor[LoadBalancer]()
-	entryPoint := []string{"maxConnections", "proxyProtocol"}
+	entryPoint := []string{"maxConnections", "whenFull", "proxyProtocol"}
 	if network == "udp" {
 		router, loadBalancer = reflect.TypeFor[UDPRouter](), reflect.TypeFor[UDPLoadBalancer]()
 		entryPoint = []string{"udp"}

@@ -201,11 +201,13 @@ func TestSettingsList(t *testing.T) {
 		"log.level WEIR_LOG_LEVEL", "log.format WEIR_LOG_FORMAT", "log.failures WEIR_LOG_FAILURES", "log.path WEIR_LOG_PATH",
 		"accessLog.path WEIR_ACCESSLOG_PATH", "accessLog.format WEIR_ACCESSLOG_FORMAT", "accessLog.dialect WEIR_ACCESSLOG_DIALECT",
 		"accessLog.addInternals WEIR_ACCESSLOG_ADDINTERNALS",
+		"accessLog.skipEmpty WEIR_ACCESSLOG_SKIPEMPTY",
 		"admin.address WEIR_ADMIN_ADDRESS", "admin.login WEIR_ADMIN_LOGIN", "admin.publicProbes WEIR_ADMIN_PUBLICPROBES",
 		"admin.publicMetrics WEIR_ADMIN_PUBLICMETRICS", "admin.auditLog WEIR_ADMIN_AUDITLOG",
 		"engine.loops WEIR_ENGINE_LOOPS", "engine.maxConnections WEIR_ENGINE_MAXCONNECTIONS",
 		"engine.maxMemoryBytes WEIR_ENGINE_MAXMEMORYBYTES", "engine.upgradeConnections WEIR_ENGINE_UPGRADECONNECTIONS",
 		"engine.upgradeDrainTimeout WEIR_ENGINE_UPGRADEDRAINTIMEOUT",
+		"engine.whenFull WEIR_ENGINE_WHENFULL",
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)

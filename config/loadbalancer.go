@@ -1,13 +1,15 @@
 package config
 
 import (
+	"fmt"
+	"slices"
 	"strings"
 	"time"
 )
 
 // LoadBalancer is a TCP service that has servers.
 type LoadBalancer struct {
-	Strategy           string              `yaml:"strategy" enum:"wrr|leastconn|p2c|maglev|hrw|random" provider:"yes" doc:"Load-balancing algorithm."`
+	Strategy           string              `yaml:"strategy" enum:"wrr|leastconn|p2c|maglev|hrw|random|first" provider:"yes" doc:"Load-balancing algorithm."`
 	HashKey            string              `yaml:"hashKey" enum:"sourceIP|sourceIPPort|sni" provider:"yes" doc:"Value that identifies a client for stickTable and for the strategies maglev and hrw."`
 	HashServerPort     *bool               `yaml:"hashServerPort" provider:"yes" doc:"Whether maglev and hrw identify a server by its port as well as its IP address. With false, services with the same hosts send a client to the same host. Default: true, or false for services that hash sourceIP and list the same IP address with different ports."`
 	StickTable         string              `yaml:"stickTable" secret:"no" provider:"yes" doc:"Name of an entry of stickTables. A known client returns to its server, and the strategy chooses for new clients."`
@@ -28,6 +30,8 @@ type LoadBalancer struct {
 
 	ActiveStandby *bool    `yaml:"activeStandby" json:",omitzero" provider:"yes" doc:"Uses only one server at a time, the same on all nodes, and closes its connections before another server takes over. Implies a health check that connects, and holdFor: 10s. Default: true for Galera with role: primary, otherwise false."`
 	FailbackAfter Duration `yaml:"failbackAfter" json:",omitzero" min:"0s" max:"24h" provider:"yes" doc:"With activeStandby, returns to a server with a lower priority number once that server has been up for this time. 0 means never."`
+
+	SourceAddress string `yaml:"sourceAddress" json:",omitzero" secret:"no" provider:"no" doc:"Local IP address for traffic and health checks to servers of the same IP version. With a network, such as 10.0.1.0/24, each node uses its own address in that network. Default: the kernel chooses."`
 }
 
 func (l *LoadBalancer) setDefaults() {
@@ -39,6 +43,8 @@ func (l *LoadBalancer) setDefaults() {
 
 func (l *LoadBalancer) check(c *checker, at string) {
 	l.checkActiveStandby(c, at)
+	checkSourceAddress(c, at, l.SourceAddress)
+	checkRebalance(c, at, l.Strategy, l.Rebalance)
 	checkServers(c, at, "tcp", l.Servers, l.Discovery, l.HealthCheck != nil)
 	if l.HealthCheck != nil {
 		l.HealthCheck.check(c, at+".healthCheck", "TCP")
@@ -48,6 +54,35 @@ func (l *LoadBalancer) check(c *checker, at string) {
 	l.OnDemand.check(c, at, l.HoldFor, l.Queue)
 	ref := &l.ServersTransport
 	checkReference(c, at+".serversTransport", &ref.Name, "tcp.serversTransports", c.cfg.TCP.ServersTransports)
+	if ref.Inline != nil {
+		ref.Inline.ProxyProtocol.check(c, at+".serversTransport")
+	}
+}
+
+func checkRebalance(c *checker, at, strategy string, rebalance Duration) {
+	if strategy == "first" && rebalance > 0 {
+		c.fail(at+".rebalance", "spreads connections evenly, which contradicts strategy: first", "remove one of them")
+	}
+}
+
+// checkSourceAddress checks the key sourceAddress of a load balancer.
+func checkSourceAddress(c *checker, at, written string) {
+	if written == "" {
+		return
+	}
+	at += ".sourceAddress"
+	source := parseHostPrefix(written)
+	isVirtual := func(a ClusterAddress) bool { return a.has(source.Addr()) }
+	switch {
+	case !source.Addr().IsGlobalUnicast() && !source.Addr().IsLoopback():
+		c.fail(at, fmt.Sprintf("%q is not an IP address or a network to connect from", abbreviated(written)),
+			`write it like "10.0.1.5" or "10.0.1.0/24"`)
+	case source.IsSingleIP() && slices.ContainsFunc(c.cfg.virtualIPs(), isVirtual):
+		c.warn(at, "is a virtual IP, so only its owner can reach and check the servers", "use the nodes' own addresses")
+	case source.IsSingleIP() && c.cfg.Cluster != nil:
+		c.warn(at, "is the address of one node, but all nodes should have the same services",
+			`write the network, such as "10.0.1.0/24"`)
+	}
 }
 
 // Connect has the limits for connecting to a server.
@@ -99,9 +134,23 @@ type TCPServersTransport struct {
 // SendProxyProtocol configures the PROXY protocol header sent to servers.
 type SendProxyProtocol struct {
 	Version int `yaml:"version" min:"1" max:"2" provider:"yes" doc:"Version of the PROXY protocol."`
+
+	TLVs []string `yaml:"tlvs" json:",omitzero" secret:"no" provider:"yes" doc:"Details of the client's TLS to add to the header: serverName, alpn, tls and clientCommonName. Requires version 2, and a TCP or HTTP service."`
 }
 
 func (p *SendProxyProtocol) setDefaults() { p.Version = 2 }
+
+// check checks the key proxyProtocol of a transport.
+func (p *SendProxyProtocol) check(c *checker, at string) {
+	if p == nil || len(p.TLVs) == 0 {
+		return
+	}
+	at += ".proxyProtocol.tlvs"
+	c.listed(at, p.TLVs, []string{"serverName", "alpn", "tls", "clientCommonName"}, "TLV")
+	if p.Version == 1 {
+		c.fail(at, "version 1 has no TLVs", "write version: 2")
+	}
+}
 
 // Transport returns the connection settings for the servers of lb, with references
 // resolved. In a loaded Config it never returns nil.

@@ -7,7 +7,9 @@ import (
 )
 
 // relayKeys are the keys of a TCP entrypoint that apply only to connections that weir accepts itself.
-var relayKeys = []string{"proxyProtocol", "maxConnections", "transport.idleTimeout", "transport.maxConnectionAge"}
+var relayKeys = []string{
+	"proxyProtocol", "maxConnections", "whenFull", "transport.idleTimeout", "transport.maxConnectionAge",
+}
 
 // Offloads reports whether weir routes the connections of an entrypoint itself, and then offloads them to the kernel.
 // It does so with forwarding: offload, and with forwarding: kernel if a router has TLS passthrough. Providers' routers
@@ -52,8 +54,14 @@ func (c *forwardingCheck) checkOffload(e *EntryPoint) {
 	}
 	c.checkNoHTTP()
 	for name, r := range sorted(c.cfg.TCP.Routers) {
-		if slices.Contains(r.EntryPoints, c.entrypoint) && r.TLS != nil && !r.TLS.Passthrough {
+		if !slices.Contains(r.EntryPoints, c.entrypoint) {
+			continue
+		}
+		if r.TLS != nil && !r.TLS.Passthrough {
 			c.needsRelay("tcp.routers."+name+".tls", "TLS termination", "write passthrough: true")
+		}
+		if s := c.cfg.TCP.Services[r.Service]; s != nil && s.LoadBalancer != nil && s.LoadBalancer.SourceAddress != "" {
+			c.needsRelay("tcp.routers."+name+".service", "a service with sourceAddress", "remove that key")
 		}
 	}
 }

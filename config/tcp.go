@@ -20,6 +20,9 @@ func (t *TCP) check(c *checker) {
 	for _, name := range sortedKeys(t.Routers) {
 		t.Routers[name].check(c, "tcp.routers."+name)
 	}
+	for name, transport := range sorted(t.ServersTransports) {
+		transport.ProxyProtocol.check(c, "tcp.serversTransports."+name)
+	}
 	for _, s := range c.cfg.serverTLS() {
 		c.serverName(s.at+".serverName", s.value.ServerName)
 	}

@@ -185,7 +185,13 @@ type UDPServersTransport struct {
 }
 
 func (t *UDPServersTransport) check(c *checker, at string) {
-	if t != nil && t.ProxyProtocol != nil && t.ProxyProtocol.Version == 1 {
+	if t == nil || t.ProxyProtocol == nil {
+		return
+	}
+	if len(t.ProxyProtocol.TLVs) > 0 {
+		c.fail(at+".proxyProtocol.tlvs", "has no effect for UDP", "remove the key")
+	}
+	if t.ProxyProtocol.Version == 1 {
 		c.fail(at+".proxyProtocol.version", "version 1 has no header for datagrams", "write 2, or remove the key")
 	}
 }

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"net/netip"
 	"slices"
 
 	"github.com/weirlb/weir/internal/objectid"
@@ -45,9 +44,8 @@ func warnOfUnpinnedFlows(c *checker) {
 func onVirtualIP(cfg *Config, entryPoint string) bool {
 	e := cfg.EntryPoints[entryPoint]
 	return e != nil && slices.ContainsFunc(cfg.virtualIPs(), func(a ClusterAddress) bool {
-		ip, _ := netip.ParseAddr(a.Address) // an invalid address is reported elsewhere
 		there := e.Listen()
-		there.Addr = ip.Unmap()
+		there.Addr = a.IP()
 		return e.Listen().overlaps(there)
 	})
 }

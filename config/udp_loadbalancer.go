@@ -13,7 +13,7 @@ import (
 // UDPLoadBalancer is a UDP service that has servers. Flows of a server that goes down always move
 // to another one.
 type UDPLoadBalancer struct {
-	Strategy           string                 `yaml:"strategy" enum:"wrr|leastconn|p2c|maglev|hrw|random" provider:"yes" doc:"Load-balancing algorithm."`
+	Strategy           string                 `yaml:"strategy" enum:"wrr|leastconn|p2c|maglev|hrw|random|first" provider:"yes" doc:"Load-balancing algorithm."`
 	HashKey            string                 `yaml:"hashKey" enum:"sourceIP|sourceIPPort|payload" provider:"yes" doc:"Value that identifies a client for stickTable and for the strategies maglev and hrw."`
 	HashPayload        *PayloadRange          `yaml:"hashPayload" provider:"yes" doc:"Bytes of each datagram that form the key for hashKey: payload. Shorter datagrams use sourceIP."`
 	HashServerPort     *bool                  `yaml:"hashServerPort" provider:"yes" doc:"Whether maglev and hrw identify a server by its port as well as its IP address. With false, services with the same hosts send a client to the same host. Default: true, or false for services that hash sourceIP and list the same IP address with different ports."`
@@ -37,6 +37,8 @@ type UDPLoadBalancer struct {
 
 	ActiveStandby bool     `yaml:"activeStandby" json:",omitzero" provider:"yes" doc:"Uses only one server at a time, the same on all nodes, and closes its flows before another server takes over. Without healthCheck, the server changes when it is ejected."`
 	FailbackAfter Duration `yaml:"failbackAfter" json:",omitzero" min:"0s" max:"24h" provider:"yes" doc:"With activeStandby, returns to a server with a lower priority number once that server has been up for this time. 0 means never."`
+
+	SourceAddress string `yaml:"sourceAddress" json:",omitzero" secret:"no" provider:"no" doc:"Local IP address for traffic and health checks to servers of the same IP version. With a network, such as 10.0.1.0/24, each node uses its own address in that network. Default: the kernel chooses."`
 }
 
 func (l *UDPLoadBalancer) setDefaults() {
@@ -48,6 +50,7 @@ func (l *UDPLoadBalancer) setDefaults() {
 
 func (l *UDPLoadBalancer) check(c *checker, at string) {
 	l.checkActiveStandby(c, at)
+	checkSourceAddress(c, at, l.SourceAddress)
 	checkServers(c, at, "udp", l.Servers, l.Discovery, l.HealthCheck != nil)
 	for i := range l.Servers {
 		if l.Servers[i].Socket() != "" {

@@ -136,6 +136,9 @@ crowdsec=/opt/weir-test-deps-crowdsec
 # Installing chrony would replace this machine's time service.
 chrony=/opt/weir-test-deps-chrony
 
+# The tests run one module of Ansible, which needs none of the packages' dependencies.
+haproxy_tools=/opt/weir-test-deps-haproxy-tools
+
 # unpack DIRECTORY PACKAGES extracts packages without running their scripts.
 unpack() {
 	[ ! -e "$1" ] || return 0
@@ -153,12 +156,12 @@ unpack() {
 
 packages=$(missing | tr '\n' ' ')
 packages=${packages% }
-if [ -z "$packages" ] && [ -e "$jars" ] && [ -e "$crowdsec" ] && [ -e "$chrony" ]; then
+if [ -z "$packages" ] && [ -e "$jars" ] && [ -e "$crowdsec" ] && [ -e "$chrony" ] && [ -e "$haproxy_tools" ]; then
 	echo "test-deps: everything is installed"
 	exit 0
 fi
 if [ "$(id -u)" -ne 0 ] || ! command -v apt-get >/dev/null 2>&1; then
-	echo "test-deps: missing: ${packages:-ZooKeeper in $jars, CrowdSec in $crowdsec or chrony in $chrony}" >&2
+	echo "test-deps: missing: ${packages:-ZooKeeper in $jars, CrowdSec in $crowdsec, chrony in $chrony or Ansible in $haproxy_tools}" >&2
 	echo "test-deps: run as root on Debian: apt-get install --no-install-recommends $packages" >&2
 	exit 1
 fi
@@ -167,7 +170,7 @@ fi
 exec 9>/run/lock/weir-test-deps
 flock 9
 
-echo "test-deps: installing: ${packages:-ZooKeeper, CrowdSec, chrony}"
+echo "test-deps: installing: ${packages:-ZooKeeper, CrowdSec, chrony, Ansible}"
 forbid_services
 export DEBIAN_FRONTEND=noninteractive
 apt-get update -qq
@@ -175,6 +178,7 @@ apt-get update -qq
 	unpack "$jars" "$zookeeper"
 	unpack "$crowdsec" crowdsec
 	unpack "$chrony" chrony
+	unpack "$haproxy_tools" 'ansible ansible-core prometheus-haproxy-exporter'
 } &
 # Unquoted: a list of package names.
 # shellcheck disable=SC2086
@@ -186,4 +190,4 @@ if [ -n "$left" ]; then
 	echo "test-deps: still missing after the installation: $left" >&2
 	exit 1
 fi
-echo "test-deps: installed: ${packages:-ZooKeeper, CrowdSec, chrony}"
+echo "test-deps: installed: ${packages:-ZooKeeper, CrowdSec, chrony, Ansible}"

@@ -36,6 +36,7 @@ func (s *Server) adminOptions(access admin.Access) admin.Options {
 		Holds:          admin.Holds{Hold: s.operator.Hold, Held: query(s, s.operator.HeldServices)},
 		Addresses:      admin.Addresses{MoveAddress: s.announce.MoveVirtualIP},
 		ConfirmSources: s.topology.Discovery().Confirm,
+		HAProxyStats:   s.haproxy.ServeHTTP,
 
 		Configurations: admin.Configurations{
 			Records: query(s, s.options.history.List), Rollback: s.rollout.Rollback, Apply: s.rollout.Apply,

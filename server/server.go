@@ -15,6 +15,7 @@ import (
 	"github.com/weirlb/weir/server/internal/certs"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/endpoint"
+	"github.com/weirlb/weir/server/internal/haproxy"
 	"github.com/weirlb/weir/server/internal/history"
 	"github.com/weirlb/weir/server/internal/kernel"
 	"github.com/weirlb/weir/server/internal/node"
@@ -79,6 +80,7 @@ type Server struct {
 	reload    *reload.Reloader
 	rollout   *rollout.Coordinator
 	endpoint  *endpoint.Endpoint
+	haproxy   *haproxy.Adapter
 	stop      *shutdown.Shutdown
 	upgrade   *upgrade.Upgrader
 }
@@ -109,6 +111,10 @@ func New(o Options) *Server {
 	})
 	s.rollout = rollout.New(loop, s.topology, s.node, s.reload, s.status, s.announce)
 	s.endpoint = endpoint.New(loop, s.adminOptions)
+	s.haproxy = haproxy.New(haproxy.API{
+		State: s.StateOf, Override: s.operator.Override, Close: s.status.CloseConnections, View: s.topology.View,
+		Phase: loop.Phase,
+	})
 	s.stop = shutdown.New(loop, s.topology, s.kernel, s.announce, s.endpoint, s.systemd)
 	s.upgrade = upgrade.New(upgrade.Options{
 		Loop: loop, Topology: s.topology, Node: s.node, Endpoint: s.endpoint, Shutdown: s.stop, Systemd: s.systemd,
@@ -119,6 +125,7 @@ func New(o Options) *Server {
 	s.parts = []control.Part{
 		s.readiness, s.topology, s.overload, s.node, s.providers, s.certs, s.operator, standbys, s.announce, s.kernel,
 		s.status, sticks.New(loop, s.topology, s.node), s.reload, s.rollout, s.stop, s.upgrade,
+		haproxy.NewSockets(loop, s.topology, s.endpoint, s.haproxy),
 	}
 	s.status.SetParts(s.parts)
 	s.upgrade.SetParts(s.parts)

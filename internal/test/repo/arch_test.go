@@ -166,6 +166,7 @@ var serverParts = []struct{ name, imports string }{
 	{"reload", "admin config l7/exchange"},
 	{"rollout", "admin cluster config"},
 	{"endpoint", "admin"},
+	{"haproxy", "admin config upstream"},
 	{"shutdown", "admin upstream internal/telemetry/accesslog"},
 	{"upgrade", "admin l4"},
 }

@@ -42,6 +42,7 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, stale func() st
 		loop: loop, log: loop.Log, topology: t, node: n, stale: stale, replicate: replicate, sweeper: sweeper,
 	}
 	a.virtual.attachments = attachments{loop: loop, topology: t}
+	a.virtual.notifier.loop = loop
 	a.flows = &flowLists{loop: loop, topology: t, node: n, received: make(map[string]*receivedFlows)}
 	n.Subscribe(node.Subscriber{Heartbeat: a.receiveHeartbeat, Update: a.flows.handleUpdate, Closing: a.stopManager})
 	return a

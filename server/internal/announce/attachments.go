@@ -64,10 +64,12 @@ func (s *attachments) start(c config.ClusterAddress, a vip.Address, node string)
 	ctx, stop := context.WithCancel(s.loop.Context())
 	out := &attachment{config: c, driver: newDriver(c.Driver, a, node), stop: stop}
 	for _, t := range c.Track {
-		condition := &track.Condition{Interval: time.Duration(t.Interval), Fall: t.Fall, Rise: t.Rise}
+		condition := &track.Condition{
+			Interval: time.Duration(t.Interval), Fall: t.Fall, Rise: t.Rise, Penalty: uint16(t.Penalty),
+		}
 		condition.Name, condition.Check = s.checkOf(t, "WEIR_ADDRESS="+a.IP.String(), "WEIR_NODE="+node)
 		out.conditions = append(out.conditions, condition)
-		s.loop.Go(func() { condition.Run(ctx, func(failure string) { s.logChange(a.IP, condition.Name, failure) }) })
+		s.loop.Go(func() { condition.Run(ctx, func(failure string) { s.logChange(a.IP, condition, failure) }) })
 	}
 	return out
 }
@@ -115,13 +117,17 @@ func (s *attachments) serviceCheck(name string) func(context.Context) error {
 }
 
 // logChange is safe on any goroutine.
-func (s *attachments) logChange(ip netip.Addr, condition, failure string) {
+func (s *attachments) logChange(ip netip.Addr, c *track.Condition, failure string) {
 	log, prefix := s.loop.Log.With("address", ip.String()), "virtual IP "+ip.String()+": "
 	if failure == "" {
-		log.Info("a condition for the virtual IP is met again", "condition", condition)
-		s.loop.Events.Info(admin.Event{Kind: "cluster", Text: prefix + "the condition on " + condition + " is met"})
+		log.Info("a condition for the virtual IP is met again", "condition", c.Name)
+		s.loop.Events.Info(admin.Event{Kind: "cluster", Text: prefix + "the condition on " + c.Name + " is met"})
 		return
 	}
-	log.Warn("this node is not eligible for the virtual IP", "reason", failure)
+	if c.Penalty > 0 {
+		log.Warn("this node is less preferred for the virtual IP", "reason", failure, "penalty", c.Penalty)
+	} else {
+		log.Warn("this node is not eligible for the virtual IP", "reason", failure)
+	}
 	s.loop.Events.Warning(admin.Event{Kind: "cluster", Text: prefix + failure})
 }

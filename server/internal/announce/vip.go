@@ -27,8 +27,8 @@ func moveLimit(p *plan.Plan) time.Duration {
 	return 3 * time.Second
 }
 
-// virtualIPs is the state that outlives a vip.Manager. Only the control goroutine uses it, except for taken and
-// eligibility.
+// virtualIPs is the state that outlives a vip.Manager. Only the control goroutine uses it, except for taken,
+// eligibility and notifier.
 type virtualIPs struct {
 	plan        *plan.Plan      // the plan whose addresses the manager has
 	left        bool            // an earlier process or manager may have left addresses in the kernel
@@ -36,6 +36,7 @@ type virtualIPs struct {
 	taken       atomic.Uint64   // how often this node has taken an address
 	eligibility eligibility
 	attachments attachments
+	notifier    notifier
 }
 
 // addressHandover is the state of the virtual IPs that a process passes to its successor.
@@ -44,10 +45,13 @@ type addressHandover struct {
 	Taken       uint64             `json:"taken,omitempty"`
 	States      []vip.AddressState `json:"memos,omitempty"`
 	Assignments []vip.Assignment   `json:"places,omitempty"`
+
+	Notified map[netip.Addr]vip.State `json:"notified,omitempty"`
 }
 
 func (a *Announcer) addressHandover() addressHandover {
 	h := addressHandover{Reason: a.ineligibleReason(), Taken: a.virtual.taken.Load()}
+	h.Notified = a.virtual.notifier.states()
 	if m := a.manager.Load(); m != nil {
 		h.States, h.Assignments = m.ExportState(), m.Assignments()
 	}
@@ -85,6 +89,8 @@ func (a *Announcer) updateManager() {
 	}
 	if m != nil && v.plan != a.topology.Plan() {
 		v.plan = a.topology.Plan()
+		v.notifier.configure(v.plan.AddressConfigs, self.Name, v.inherited.Notified)
+		v.inherited.Notified = nil
 		m.SetWitnesses(v.plan.Witnesses)
 		m.Set(v.attachments.attach(v.plan, self.Name), v.left, v.inherited.States)
 	}
@@ -96,6 +102,7 @@ func (a *Announcer) newManager(self *node.Member) *vip.Manager {
 	return vip.New(vip.Options{
 		Self: self.Name, Addr: self.Addr().Addr(), Eligibility: a.virtual.eligibility.load, Event: a.logEvent,
 		Log: a.log, Inherited: a.virtual.inherited.Assignments, Sweeper: a.sweeper, Flows: a.flows.flowsOf,
+		State:     a.virtual.notifier.observe,
 		Replicate: func(now time.Time) bool { return a.replicate(now) && a.flows.replicate(now) },
 		LostNodes: func() (all []netip.Addr) {
 			members, _ := self.Members()
@@ -130,6 +137,7 @@ func (a *Announcer) stopManager(leave bool) {
 	switch m := a.manager.Swap(nil); {
 	case m != nil && leave:
 		m.Close()
+		a.virtual.notifier.configure(nil, "", nil)
 		a.sweeper.Flush()
 	case m != nil:
 		m.Detach()

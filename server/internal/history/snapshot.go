@@ -53,10 +53,11 @@ func keepIdentity(c, loaded, own *config.Config) {
 		cluster := *own.Cluster
 		cluster.Addresses = slices.Clone(loaded.Cluster.Addresses)
 		for i, a := range cluster.Addresses {
-			same := func(b config.ClusterAddress) bool { return b.Address == a.Address }
+			same := func(b config.ClusterAddress) bool { return b.IP() == a.IP() }
 			if j := slices.IndexFunc(own.Cluster.Addresses, same); j >= 0 {
 				local, merged := own.Cluster.Addresses[j], &cluster.Addresses[i]
 				merged.Interface, merged.Driver, merged.Track = local.Interface, local.Driver, local.Track
+				merged.Notify = local.Notify
 			}
 		}
 		c.Cluster = &cluster

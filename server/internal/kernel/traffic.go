@@ -167,7 +167,7 @@ func (c *counters) Record(r *nat.Record) {
 	c.record = accesslog.Record{
 		Start: r.Start, By: by, Reason: reason, Client: r.Client, Peer: r.Client, Local: r.Local,
 		Entrypoint: c.entrypoint, Router: c.router, Service: c.service, Backend: c.backend.Addr(),
-		In: r.In.Bytes, Out: r.Out.Bytes, Total: r.End.Sub(r.Start),
+		In: r.In.Bytes, Out: r.Out.Bytes, Total: r.End.Sub(r.Start), BackendName: c.backend.Endpoint().Name,
 	}
 	if c.udp {
 		c.record.Protocol, c.record.DatagramsIn, c.record.DatagramsOut = accesslog.UDP, r.In.Packets, r.Out.Packets

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"log/slog"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"time"
@@ -31,6 +32,8 @@ type compiler struct {
 
 	lastOptions  *upstream.Options // see shareOptions
 	lastBalancer *Balancer
+
+	hostAddrs []netip.Addr // nil until a service has a sourceAddress
 }
 
 // Compile compiles a loaded configuration with the contents of its files. It finds problems that package config
@@ -62,6 +65,7 @@ func Compile(custom *CustomMiddlewares, cfg *config.Config, files Files) (*Plan,
 	c.compileHTTP()
 	c.compileCertificates()
 	p.Access = c.adminAccess()
+	p.HAProxySockets = cfg.Admin.HAProxySockets
 	if cfg.Cluster != nil {
 		p.Start.Cluster = c.cluster(cfg.Cluster)
 		p.VirtualIPs, p.Witnesses = c.virtualIPs(), parseAddrs(cfg.Cluster.Witness...)

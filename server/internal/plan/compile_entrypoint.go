@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"time"
@@ -20,6 +21,7 @@ func (c *compiler) entrypoint(name string, e *config.EntryPoint) Entrypoint {
 			SniffTimeout:      time.Duration(e.Transport.SniffTimeout),
 			IdleTimeout:       time.Duration(e.Transport.IdleTimeout),
 			MaxConnections:    e.MaxConnections,
+			WaitWhenFull:      cmp.Or(e.WhenFull, c.cfg.Engine.WhenFull) == "wait",
 			MaxAge:            time.Duration(e.Transport.MaxConnectionAge),
 			StartTLS:          peek.StartTLSNames[e.Protocol],
 			KeepClientAddress: e.KeepClientAddress,

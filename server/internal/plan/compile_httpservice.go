@@ -3,11 +3,13 @@ package plan
 import (
 	"bytes"
 	"fmt"
+	"net/netip"
 	"slices"
 	"time"
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/l4/peek"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/server/internal/middlewares"
 )
@@ -97,4 +99,6 @@ type Transport struct {
 	MaxHeaders      int // of a response
 	MaxInterim      int // 1xx responses to one request
 	FrameRate       int // HTTP/2 control frames per second
+	ProxyTLVs       peek.TLVs
+	Source          netip.Addr
 }

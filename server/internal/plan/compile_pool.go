@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/variable"
+	"github.com/weirlb/weir/l4/peek"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/upstream"
@@ -22,6 +23,7 @@ func (c *compiler) tcpPool(at string, l *config.LoadBalancer) *Pool {
 		Passive: passiveOf(l.PassiveHealthCheck), Connect: connectOf(l.Connect), Queue: queueOf(l.Queue),
 		CloseOnDown: l.OnUnhealthy == "close", HoldFor: time.Duration(l.HoldFor), Rebalance: time.Duration(l.Rebalance),
 		ProxyProtocol: proxyVersion(t.ProxyProtocol), KeepPort: l.KeepPort, MySQL: l.SpeaksMySQL(),
+		ProxyTLVs: uint8(proxyTLVs(t.ProxyProtocol)), Source: c.sourceAddress(at, l.SourceAddress),
 	}}
 	c.fillPool(p, at, l.Servers, l.Discovery, l.HealthCheck)
 	p.Check.inheritTLS(l.HealthCheck, p.TLS)
@@ -47,6 +49,7 @@ func (c *compiler) udpPool(at string, l *config.UDPLoadBalancer) *Pool {
 		Passive: passiveOf(l.PassiveHealthCheck), Connect: upstream.ConnectOptions{Retries: l.Retries},
 		ProxyProtocol: proxyVersion(c.udp.Transport(l).ProxyProtocol), KeepPort: l.KeepPort,
 		Responses: l.Responses, ResponseTimeout: time.Duration(l.ResponseTimeout), TFTP: l.Protocol == "tftp",
+		Source: c.sourceAddress(at, l.SourceAddress),
 	}}
 	c.fillPool(p, at, l.Servers, l.Discovery, l.HealthCheck)
 	p.setStandby(l.ActiveStandby, l.FailbackAfter)
@@ -65,6 +68,7 @@ func (c *compiler) fillPool(p *Pool, at string, servers []config.Server, d confi
 	c.addSources(p, at, d, "")
 	if h != nil {
 		p.Check = c.check(at+".healthCheck", h, p.Options.ProxyProtocol)
+		p.Check.setSource(p.Options.Source)
 	}
 	p.nameDiscovered("tcp", p.TLS, h)
 	if h != nil && h.Role != "" && h.Type != "patroni" {
@@ -74,6 +78,9 @@ func (c *compiler) fillPool(p *Pool, at string, servers []config.Server, d confi
 
 // addServer adds a listed server to a pool: an address or Unix socket as an endpoint, and a host name as a source.
 func (c *compiler) addServer(p *Pool, e upstream.Endpoint, socket, name string, port uint16) {
+	if p.Options.Strategy == upstream.First {
+		e.Position = uint32(len(p.Endpoints) + len(p.Sources) + 1)
+	}
 	if socket != "" {
 		e.Addr = upstream.UnixAddr(socket)
 	}
@@ -90,6 +97,7 @@ func (c *compiler) httpPool(at string, l *config.HTTPLoadBalancer) (*Pool, *Bala
 		SlowStart: time.Duration(l.SlowStart), PanicThreshold: l.PanicThreshold,
 		Passive: passiveOf(l.PassiveHealthCheck), Connect: connectOf(l.Connect), Queue: queueOf(l.Queue),
 		CloseOnDown: l.OnUnhealthy == "close", HoldFor: time.Duration(l.HoldFor), Rebalance: time.Duration(l.Rebalance),
+		Source: c.sourceAddress(at, l.SourceAddress),
 	})}
 	b := Balancer{RewriteHost: !l.PassHostHeader, CountErrors: c.cfg.Written(at + ".passiveHealthCheck")}
 	b.Sticky, p.StickTable = c.sticky(at, l.Sticky), l.StickTable
@@ -111,6 +119,8 @@ func (c *compiler) httpPool(at string, l *config.HTTPLoadBalancer) (*Pool, *Bala
 		ResponseTimeout: time.Duration(t.ForwardingTimeouts.ResponseHeaderTimeout),
 		MaxRequests:     t.MaxRequestsPerConn,
 		ProxyProtocol:   proxyVersion(t.ProxyProtocol),
+		ProxyTLVs:       proxyTLVs(t.ProxyProtocol),
+		Source:          p.Options.Source,
 		PingAfter:       time.Duration(t.ForwardingTimeouts.ReadIdleTimeout),
 		PingTimeout:     time.Duration(t.ForwardingTimeouts.PingTimeout),
 		MaxWindow:       t.MaxStreamWindow,
@@ -130,6 +140,7 @@ func (c *compiler) httpPool(at string, l *config.HTTPLoadBalancer) (*Pool, *Bala
 	}
 	if l.HealthCheck != nil {
 		p.Check = c.httpCheck(at+".healthCheck", l.HealthCheck, b.Transport)
+		p.Check.setSource(p.Options.Source)
 	}
 	p.nameDiscovered(l.Scheme, b.Transport.TLS, l.HealthCheck)
 	p.setStandby(l.ActiveStandby, l.FailbackAfter)
@@ -155,6 +166,18 @@ func (c *compiler) shareBalancer(b Balancer) *Balancer {
 
 func proxyVersion(p *config.SendProxyProtocol) int {
 	return cmp.Or(p, &config.SendProxyProtocol{}).Version
+}
+
+var tlvNames = map[string]peek.TLVs{
+	"serverName": peek.TLVServerName, "alpn": peek.TLVALPN,
+	"tls": peek.TLVTLS, "clientCommonName": peek.TLVClientCommonName,
+}
+
+func proxyTLVs(p *config.SendProxyProtocol) (set peek.TLVs) {
+	for _, name := range cmp.Or(p, &config.SendProxyProtocol{}).TLVs {
+		set |= tlvNames[name]
+	}
+	return set
 }
 
 func passiveOf(p config.PassiveHealthCheck) upstream.PassiveOptions {

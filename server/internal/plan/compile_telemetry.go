@@ -18,10 +18,15 @@ func accessLogOf(cfg *config.Config) accesslog.Options {
 		return accesslog.Options{}
 	}
 	o := accesslog.Options{Format: accesslog.JSON, Path: a.Path, Filter: accesslog.Filter{OmitOwn: !a.AddInternals}}
-	if a.Format != "json" {
+	o.Traefik, o.Generic, o.Fields = cfg.LogsLikeTraefik(), a.Format == "genericCLF", accessLogFields(a.Fields)
+	o.Filter.OmitEmpty = a.SkipEmpty
+	switch a.Format {
+	case "json":
+	case "haproxy":
+		o.Format, o.Traefik = accesslog.HAProxy, false
+	default:
 		o.Format = accesslog.Common
 	}
-	o.Traefik, o.Generic, o.Fields = cfg.LogsLikeTraefik(), a.Format == "genericCLF", accessLogFields(a.Fields)
 	if s := a.Syslog; s != nil {
 		o.Syslog = accesslog.Syslog{
 			Network: s.Protocol, Address: s.Address, Facility: accesslog.Facility(s.Facility), Tag: s.Tag,

@@ -53,6 +53,7 @@ type Plan struct {
 	Missing      []config.Missing // objects that the files refer to and that no provider has defined yet
 
 	AddressConfigs []config.ClusterAddress // the drivers and conditions of VirtualIPs, in the same order
+	HAProxySockets []config.HAProxySocket
 
 	sources certificateSources
 	origin  patchOrigin // zero unless Patch has made the plan

@@ -3,6 +3,7 @@ package plan
 import (
 	"net/netip"
 	"slices"
+	"strings"
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/network/vip"
@@ -15,9 +16,18 @@ func VirtualIPs(c *config.Cluster) (all []vip.Address) {
 	}
 	for _, a := range c.Addresses {
 		all = append(all, vip.Address{
-			IP: parseAddrs(a.Address)[0], Secondary: parseAddrs(a.With...),
+			IP: a.IP(), Secondary: parseAddrs(a.With...), Subnets: subnetsOf(a),
 			Interface: a.Interface, Prefer: slices.Clone(a.Prefer), Preempt: a.Preempt,
 		})
+	}
+	return all
+}
+
+func subnetsOf(a config.ClusterAddress) (all []netip.Prefix) {
+	for _, text := range append([]string{a.Address}, a.With...) {
+		if p, err := netip.ParsePrefix(text); err == nil && !p.IsSingleIP() {
+			all = append(all, p.Masked())
+		}
 	}
 	return all
 }
@@ -41,9 +51,10 @@ func AnnouncedAddrs(c *config.BGP) []netip.Addr {
 	return parseAddrs(c.Addresses...)
 }
 
-// parseAddrs parses addresses that package config has validated.
+// parseAddrs parses addresses that package config has validated. It ignores prefix lengths.
 func parseAddrs(texts ...string) (all []netip.Addr) {
 	for _, text := range texts {
+		text, _, _ = strings.Cut(text, "/")
 		addr, _ := netip.ParseAddr(text)
 		all = append(all, addr.Unmap())
 	}

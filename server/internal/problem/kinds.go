@@ -50,6 +50,7 @@ var (
 	VIPIneligible      = Kind{"vip-ineligible", Warning, "warning", "check the interface and the track conditions"}
 	BGPDown            = Kind{"bgp-down", Warning, "down", "check the router and the settings of the peer"}
 	KernelFallback     = Kind{"kernel-fallback", Warning, "warning", `run "weir check --host"`}
+	SocketFailed       = Kind{"socket-failed", Warning, "failed", "check the path and its permissions; weir retries"}
 	ServiceHeld        = Kind{"service-held", Notice, "held", ""}
 	ServerDraining     = Kind{"server-draining", Notice, "draining", ""}
 	CertificatePending = Kind{"certificate-pending", Notice, "pending", ""}

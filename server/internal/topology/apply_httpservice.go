@@ -119,6 +119,7 @@ func (a *applier) transport(name string, p plan.Transport) *exchange.Transport {
 		MaxWindow:       p.MaxWindow,
 		MaxInterim:      p.MaxInterim,
 		FrameRate:       p.FrameRate,
+		Source:          p.Source,
 		ResponseLimits:  http1.Limits{Line: p.MaxHeaderBytes, Head: p.MaxHeaderBytes, Fields: p.MaxHeaders},
 	}
 	switch p.ProxyProtocol {
@@ -127,6 +128,9 @@ func (a *applier) transport(name string, p plan.Transport) *exchange.Transport {
 	case 2:
 		t.Greeting = func(dst []byte, source, destination netip.AddrPort) []byte {
 			return peek.AppendProxyV2(dst, source, destination, false)
+		}
+		if p.ProxyTLVs != 0 {
+			t.GreetingTLS = p.ProxyTLVs.Append
 		}
 	}
 	if p.TLS != nil {

@@ -62,6 +62,7 @@ func (t *Topology) fill(p *Pool, want *plan.Pool, endpoints []upstream.Endpoint,
 				b = t.retained.newBackend(p.service, e, t.inherited.addrs != nil, now)
 			}
 		}
+		b.planned = want.Options
 		agent := p.agents.adjust(b, &e, t.overrides)
 		if old := b.live.Endpoint(); old != e {
 			b.live.SetEndpoint(e)

@@ -67,12 +67,13 @@ func (b *Backend) ProbeNow() {
 	if b.connecting.Swap(true) {
 		return
 	}
+	params := health.Params{Source: valueOf(b.planned).Source}
 	go func() {
 		defer b.connecting.Store(false)
 		ctx, cancel := context.WithTimeout(context.Background(), ConnectProbeTimeout)
 		defer cancel()
 		began := time.Now()
-		if p, err := health.New("tcp", health.Params{}); err == nil && p.Probe(ctx, b.live.Addr()) == nil {
+		if p, err := health.New("tcp", params); err == nil && p.Probe(ctx, b.live.Addr()) == nil {
 			b.connectedAt.Store(began.UnixNano())
 		}
 	}()

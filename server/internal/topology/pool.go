@@ -69,8 +69,9 @@ type Backend struct {
 	decision   *cluster.Decision       // the evaluator's last decision; nil if there is none
 	evaluated  bool                    // the cluster decides on health; the checker only reports
 
-	connecting  atomic.Bool  // a connect probe is in flight
-	connectedAt atomic.Int64 // start of the last successful connect probe, in Unix nanoseconds
+	planned     *upstream.Options // of its pool, for connect probes
+	connecting  atomic.Bool       // a connect probe is in flight
+	connectedAt atomic.Int64      // start of the last successful connect probe, in Unix nanoseconds
 }
 
 // waitsForFirstCheck reports whether a new backend gets no connections until its first probe has finished. Datagrams
