@@ -39,6 +39,7 @@ nsd	nsd
 unbound	unbound
 dnsmasq-base	dnsmasq
 bird2	bird
+keepalived	keepalived
 wrk	wrk
 dnsperf	dnsperf
 sip-tester	sipp

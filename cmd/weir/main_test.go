@@ -333,6 +333,9 @@ func TestHelpExamples(t *testing.T) {
 		"/etc/weir", writeFile(t, "weir.yaml", site),
 		"weir.yaml", writeFile(t, "weir.yaml", site),
 		"traefik.yml", writeFile(t, "traefik.yml", site),
+		"haproxy.cfg", "../../internal/migrate/testdata/patroni.cfg",
+		"keepalived.conf", "../../internal/migrate/testdata/pair.keepalived.conf",
+		"nginx.conf", "../../internal/migrate/testdata/sni.nginx.conf",
 		"new.yaml", writeFile(t, "new.yaml", site),
 		"new.key", writeFile(t, "new.key", base64.StdEncoding.EncodeToString(make([]byte, 32))),
 	)

@@ -23,8 +23,9 @@ import (
 )
 
 func newMigrate() *cobra.Command {
-	cmd := &cobra.Command{Use: "migrate", Short: "Migrate from Traefik or ingress-nginx"}
-	return newParent(cmd, newMigrateTraefik(), newMigrateIngress())
+	cmd := &cobra.Command{Use: "migrate", Short: "Migrate from HAProxy, keepalived, nginx, Traefik or ingress-nginx"}
+	return newParent(cmd,
+		newMigrateHAProxy(), newMigrateKeepalived(), newMigrateNginx(), newMigrateTraefik(), newMigrateIngress())
 }
 
 func newMigrateIngress() *cobra.Command {

@@ -20,7 +20,7 @@ const module = "github.com/weirlb/weir"
 // covers a whole tree, whose packages may import each other. A package that is not listed fails the test.
 var mayImport = map[string][]string{
 	".":                                  {},
-	"cmd/weir":                           {"config", "server", "admin", "cmd/weir/internal/demo", "cmd/weir/internal/localca", "cmd/weir/internal/proxy", "cmd/weir/internal/toolbox", "internal/provider/gateway", "internal/provider/kubernetes", "internal/reference", "internal/spelling"},
+	"cmd/weir":                           {"config", "server", "admin", "cmd/weir/internal/demo", "cmd/weir/internal/localca", "cmd/weir/internal/proxy", "cmd/weir/internal/toolbox", "internal/migrate", "internal/migrate/haproxy", "internal/migrate/keepalived", "internal/migrate/nginx", "internal/provider/gateway", "internal/provider/kubernetes", "internal/reference", "internal/spelling"},
 	"cmd/weir/internal/demo":             {"config", "server", "admin", "cmd/weir/internal/localca"},
 	"internal/plugin/crowdsec":           {},
 	"internal/plugin/geoip":              {},
@@ -78,7 +78,9 @@ var mayImport = map[string][]string{
 	"internal/stick":                     {},
 	"internal/limit":                     {},
 	"internal/provider/gateway":          {"internal/provider/ingressnginx", "internal/provider/ingressnginx/snippet", "internal/provider/dynamic", "internal/provider/kubernetes", "internal/provider", "internal/rule", "internal/spelling"},
-	"internal/provider/ingressnginx/...": {"internal/provider/dynamic", "internal/rule"},
+	"internal/migrate/...":               {"internal/nginxconf", "internal/rule"},
+	"internal/nginxconf":                 {},
+	"internal/provider/ingressnginx/...": {"internal/nginxconf", "internal/provider/dynamic", "internal/rule"},
 	"internal/provider/kubernetes":       {},
 	"internal/provider/longpoll":         {},
 	"internal/network/nat":               {"internal/eventloop/freelist", "internal/network/sweep"},
@@ -208,6 +210,7 @@ var testsMayImport = map[string][]string{
 	// Parsers and conversions are tested with the loader that uses them.
 	"config/internal/traefik":          {"config"},
 	"config/internal/tree":             {"config"},
+	"internal/migrate":                 {"config"},
 	"internal/provider/store/document": {"config"},
 	// Routes are tested with the routing that serves them.
 	"internal/provider/gateway": {"l7/route"},

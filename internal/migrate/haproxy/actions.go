@@ -1,0 +1,123 @@
+package haproxy
+
+import (
+	"cmp"
+	"errors"
+	"regexp"
+	"strings"
+
+	"github.com/weirlb/weir/internal/migrate"
+)
+
+// requestActions translate the action of an http-request line to a rule without its condition. A nil rule is needless.
+var requestActions = map[string]func(*ruleSet, line) (*migrate.Map, error){
+	"deny":         respond(403),
+	"tarpit":       respond(500),
+	"return":       respond(200),
+	"reject":       respond(444),
+	"silent-drop":  respond(444),
+	"redirect":     (*ruleSet).redirect,
+	"set-header":   (*ruleSet).requestHeader,
+	"add-header":   (*ruleSet).requestHeader,
+	"del-header":   (*ruleSet).requestHeader,
+	"set-path":     (*ruleSet).setPath,
+	"replace-path": (*ruleSet).replacePath,
+}
+
+func respond(status int) func(*ruleSet, line) (*migrate.Map, error) {
+	return func(r *ruleSet, l line) (*migrate.Map, error) {
+		options := r.options(l, l.from(1), "status= deny_status= content-type= string= lf-string= default-errorfiles")
+		body, err := r.format(options.value("lf-string"))
+		return migrate.Of(
+			"status", max(options.number("status", options.number("deny_status", status, 599), 599), 200),
+			"body", body+literal(options.value("string")),
+			"contentType", options.value("content-type"),
+		), err
+	}
+}
+
+func (r *ruleSet) redirect(l line) (*migrate.Map, error) {
+	options := r.options(l, l.from(1), "location= prefix= scheme= code= drop-query append-slash")
+	kind := options.last("location", "prefix", "scheme")
+	target, err := r.format(kind.arg(0))
+	rest := "{uri}"
+	if options.has("drop-query") {
+		rest = "{path}"
+	}
+	if options.has("append-slash") {
+		rest += "/"
+	}
+	status := options.number("code", 302, 308)
+	switch {
+	case target == "" || status < 301:
+		return nil, cmp.Or(err, errors.New("the redirect lacks a target or a valid code"))
+	case kind.Keyword == "scheme":
+		target += "://{hostPort}" + rest
+	case kind.Keyword == "prefix" && target == "/":
+		target = rest
+	case kind.Keyword == "prefix":
+		target += rest
+	}
+	return migrate.Of("redirect", target).SetUnless("status", status, 302), err
+}
+
+var headerName = regexp.MustCompile(`^[\w.-]+$`)
+
+// header returns the name and value of set-header, add-header or del-header, or nil if weir manages that header.
+func (r *ruleSet) headerEdit(l line) (*migrate.Map, error) {
+	words := map[string]int{"set-header": 3, "add-header": 3, "del-header": 2}[l.arg(0)]
+	if len(l.args) != words || !headerName.MatchString(l.arg(1)) {
+		return nil, errors.New("this form of " + l.arg(0) + " has no translation")
+	}
+	if migrate.IsOneOf(strings.ToLower(l.arg(1)), `connection keep-alive proxy-connection upgrade te trailer
+		transfer-encoding content-length`) {
+		r.note(l, "weir manages the header "+l.arg(1))
+		return nil, nil
+	}
+	value, err := r.format(strings.TrimSpace(l.arg(2)))
+	return migrate.Of().Set(l.arg(1), value), err
+}
+
+func (r *ruleSet) requestHeader(l line) (*migrate.Map, error) {
+	headers, err := r.headerEdit(l)
+	if err != nil || headers == nil {
+		return nil, err
+	}
+	name := strings.ToLower(l.arg(1))
+	if l.arg(0) == "add-header" {
+		r.note(l, "weir replaces a header of this name that the request already has")
+	}
+	if name == "x-forwarded-for" && l.arg(0) == "del-header" && r.has("option forwardfor") {
+		headers.Set(l.arg(1), "{peerIP}") // HAProxy adds the address after the rules, and weir before them
+	}
+	variable := "{header." + name + "}"
+	if name == "host" {
+		variable = "{host}"
+	}
+	return migrate.Of("headers", headers), r.edits(variable)
+}
+
+func (r *ruleSet) setPath(l line) (*migrate.Map, error) {
+	if len(l.args) != 2 {
+		return nil, errors.New("set-path needs one argument")
+	}
+	return r.rewrite(l.arg(1))
+}
+
+func (r *ruleSet) rewrite(format string) (*migrate.Map, error) {
+	path, err := r.format(format)
+	r.testsPath = true
+	return migrate.Of("rewrite", cmp.Or(path, "/")), cmp.Or(err, r.edits("{path}", "{uri}"))
+}
+
+var backReference = regexp.MustCompile(`\\([1-9])`)
+
+func (r *ruleSet) replacePath(l line) (*migrate.Map, error) {
+	if _, err := regexp.Compile(l.arg(1)); err != nil || len(l.args) != 3 {
+		return nil, cmp.Or(err, errors.New("replace-path needs two arguments"))
+	}
+	rule, err := r.rewrite(l.arg(2))
+	rule.Set("rewrite", backReference.ReplaceAllString(rule.Get("rewrite").(string), "{$1}"))
+	rule.Append("when", migrate.Of("value", "{path}", "regex", l.arg(1)))
+	return rule, err
+}

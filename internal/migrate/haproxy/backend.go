@@ -1,0 +1,247 @@
+package haproxy
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/weirlb/weir/internal/migrate"
+)
+
+// backend is a backend or listen section.
+type backend struct {
+	*section
+	servers []server
+	tcp     *migrate.Service // set when a TCP route first uses the backend
+	http    string           // the name of the service, likewise
+	port    string           // of the bind that first used the backend
+}
+
+// tcpService returns nil if the backend has no servers. It may close the backend.
+func (c *converter) tcpService(b *backend, from bind) *migrate.Service {
+	if b == nil || len(b.servers) == 0 {
+		return nil
+	}
+	b.checkClientPort(from, b.keepsPort())
+	if b.tcp == nil {
+		b.tcp = &migrate.Service{Name: b.name, Settings: c.loadBalancer(b, from, false)}
+	}
+	return b.tcp
+}
+
+// httpService writes the service of a backend, and returns its name. It may close the backend.
+func (c *converter) httpService(b *backend, from bind) string {
+	if b == nil || len(b.servers) == 0 {
+		return c.t.Define("http.services", "unavailable", migrate.Of("reply", migrate.Of("status", 503)))
+	}
+	b.checkClientPort(from, false)
+	if b.http == "" {
+		b.http = c.t.Define("http.services", b.name, migrate.Of("loadBalancer", c.loadBalancer(b, from, true)))
+	}
+	return b.http
+}
+
+// loadBalancer translates a backend. It sets the keys in which weir's defaults differ from HAProxy's.
+func (c *converter) loadBalancer(b *backend, from bind, isHTTP bool) *migrate.Map {
+	lb := c.serverList(b, from, isHTTP)
+	b.addStrategy(lb, isHTTP)
+	c.addStickiness(lb, b, isHTTP)
+	if isHTTP {
+		lb.Add("sticky", b.stickyCookie())
+	}
+	c.addHealthCheck(lb, b, isHTTP)
+	b.addFailover(lb)
+	lb.Add("serversTransport", c.serversTransport(b, isHTTP))
+	lb.Add("sourceAddress", b.sourceAddress())
+
+	connectTimeout := b.duration("timeout connect")
+	retries := b.number("retries", 3, migrate.MaxCount)
+	connect := migrate.Of("timeout", connectTimeout)
+	if b.has("retries") {
+		connect.SetUnless("retries", min(retries, 16), 2)
+	}
+	lb.Add("connect", connect)
+	if lb.Get("activeStandby") == nil { // which waits longer by default
+		pause := min(time.Second, cmp.Or(connectTimeout, time.Second))
+		lb.Add("holdFor", min(time.Duration(retries)*pause, time.Hour))
+	}
+	if b.anyServerHas("maxconn") {
+		lb.Set("queue", migrate.Of("timeout", cmp.Or(b.duration("timeout queue"), connectTimeout, time.Hour)))
+	}
+	lb.Set("slowStart", b.common(migrate.Note, "slowstart").duration("slowstart"))
+	failures := 0
+	if s := b.common(migrate.Lost, "observe", "error-limit"); s.has("observe") && s.value("observe") != "none" {
+		failures = s.number("error-limit", 10, migrate.MaxCount)
+	}
+	return lb.Set("passiveHealthCheck", migrate.Of().Set("maxFailedAttempts", failures))
+}
+
+var strategies = map[string]string{
+	"": "wrr", "roundrobin": "wrr", "static-rr": "wrr", "leastconn": "leastconn", "first": "first", "source": "maglev",
+	"random": "p2c", "random(2)": "p2c", "random(1)": "random", "hash src": "maglev",
+}
+
+func (b *backend) addStrategy(lb *migrate.Map, isHTTP bool) {
+	l := b.last("balance")
+	if strategy := strategies[l.text()]; strategy != "" {
+		lb.SetUnless("strategy", strategy, "wrr")
+		return
+	}
+	sample := strings.TrimPrefix(l.text(), "hash ")
+	switch {
+	case sample == "uri" || sample == "uri path-only":
+		sample = "path"
+	case sample == "uri whole":
+		sample = "url"
+	case l.arg(0) == "url_param" && len(l.args) == 2:
+		sample = "url_param(" + l.arg(1) + ")"
+	}
+	if key := hashKey(sample, isHTTP); key != nil {
+		lb.Set("strategy", "maglev").Merge(key)
+	} else {
+		b.lose(l, "has no translation, so weir uses round robin")
+	}
+}
+
+// hashKey returns the keys that identify a client by a sample, or nil.
+func hashKey(sample string, isHTTP bool) *migrate.Map {
+	switch {
+	case sample == "src":
+		return migrate.Of()
+	case isHTTP && variableOf(sample) != "":
+		return migrate.Of("hashBy", variableOf(sample))
+	case !isHTTP && migrate.IsOneOf(sample, "req.ssl_sni req_ssl_sni ssl_fc_sni"):
+		return migrate.Of("hashKey", "sni")
+	}
+	return nil
+}
+
+func (c *converter) addStickiness(lb *migrate.Map, b *backend, isHTTP bool) {
+	rules := b.all("stick on", "stick match", "stick store-request")
+	for _, l := range rules {
+		owner := b
+		if l.arg(1) == "table" {
+			owner = c.backends[l.arg(2)]
+		}
+		key := hashKey(l.arg(0), isHTTP)
+		isPlain := len(l.args) == 1 || (len(l.args) == 3 && l.arg(1) == "table")
+		switch {
+		case !isPlain || owner == nil || l.arg(0) != rules[0].arg(0):
+			b.lose(l, "only one sample without a condition can be translated")
+		case migrate.IsOneOf(l.arg(0), "dst dst_port be_id be_name fe_id always_true int(* str(*"):
+			lb.Set("activeStandby", true)
+		case key == nil:
+			b.lose(l, "affinity by this sample has no translation")
+		default:
+			lb.Set("stickTable", c.t.Define("stickTables", owner.name, owner.stickTable())).Merge(key)
+		}
+	}
+}
+
+func (b *backend) stickTable() *migrate.Map {
+	l := b.last("stick-table")
+	options := b.options(l, l.args, "type= len= size= expire= peers= store= srvkey= nopurge")
+	if !options.has("expire") && l.exists() {
+		b.note(l, "entries expire after 24 hours without use")
+	}
+	table := migrate.Of("expire", cmp.Or(options.duration("expire"), 24*time.Hour))
+	const defaultSize = 100_000
+	digits := strings.NewReplacer("k", "000", "m", "000000").Replace(strings.ToLower(options.value("size")))
+	size, _ := strconv.Atoi(digits)
+	if size > defaultSize {
+		b.note(l, "the table holds 100,000 clients; raise its size if you have more")
+	} else if size > 0 {
+		table.SetUnless("size", max(size, 1000), defaultSize)
+	}
+	return table
+}
+
+func (b *backend) stickyCookie() *migrate.Map {
+	l := b.last("cookie")
+	if !l.exists() || (!b.anyServerHas("cookie") && !slices.Contains(l.args, "dynamic")) {
+		return nil
+	}
+	options := b.options(l, l.from(1), `insert rewrite prefix indirect nocache postonly preserve httponly secure dynamic
+		domain= maxidle= maxlife= attr=`)
+	name := l.arg(0)
+	if !options.has("insert") {
+		name += "-server"
+		b.note(l, "weir leaves the application's cookie unchanged, and adds the cookie "+name)
+	}
+	b.note(l, "weir's cookies have other values, so each session may change its server once")
+	cookie := migrate.Of(
+		"name", name,
+		// All nodes need the same key. It need not be secret, because HAProxy lets clients choose their server too.
+		"key", fmt.Sprintf("%.12x", sha256.Sum256([]byte(b.name+" "+b.servers[0].host))),
+		"domain", strings.TrimPrefix(options.value("domain"), "."),
+		"httpOnly", options.has("httponly"),
+		"secure", options.has("secure"),
+	)
+	for _, option := range options.all("attr", "maxidle", "maxlife") {
+		if value, ok := strings.CutPrefix(strings.ToLower(option.arg(0)), "samesite="); ok {
+			cookie.Set("sameSite", value)
+		} else {
+			b.lose(option, migrate.ErrUnsupported)
+		}
+	}
+	return migrate.Of("cookie", cookie)
+}
+
+// addFailover translates what happens to sessions when a server fails or returns.
+func (b *backend) addFailover(lb *migrate.Map) {
+	// Sessions on a server that is down are rarely wanted, so one server decides for all.
+	if b.common(migrate.Note, "on-marked-down").has("on-marked-down") {
+		lb.Set("onUnhealthy", "close")
+	}
+	if !b.anyServerHas("backup") {
+		return
+	}
+	if !b.anyServerHas("check", "track") {
+		b.lose(b.header(), "without health checks, HAProxy ignores the backups, but weir uses them if a server refuses")
+	}
+	regular := slices.DeleteFunc(slices.Clone(b.servers), func(s server) bool { return s.has("backup") })
+	usesOne := len(regular) <= 1 && !b.has("option allbackups")
+	switch {
+	case b.anyServerHas("on-marked-up") && usesOne:
+		lb.Set("activeStandby", true).Set("failbackAfter", time.Second)
+	case b.anyServerHas("on-marked-up"):
+		b.lose(b.header(), "on-marked-up has no translation with several active servers; see rebalance")
+	case usesOne && lb.Get("activeStandby") == nil:
+		lb.Comment("servers", "If two servers must never have clients at the same time, add activeStandby: true.")
+	}
+}
+
+// source returns the options source and usesrc of the servers, or else of the backend.
+func (b *backend) source() *section {
+	if b.anyServerHas("source") {
+		return b.common(migrate.Lost, "source", "usesrc")
+	}
+	if l := b.last("source"); l.exists() {
+		return b.options(l, slices.Concat([]string{"source"}, l.args), "source= usesrc=")
+	}
+	return &section{t: b.t}
+}
+
+func (b *backend) keepsClientAddress() bool {
+	return migrate.IsOneOf(b.source().value("usesrc"), "client clientip")
+}
+
+func (b *backend) sourceAddress() string {
+	source := b.source()
+	if source.has("usesrc") && (!b.keepsClientAddress() || isHTTP(b.section)) {
+		b.lose(source.last("usesrc"), "only the client's address in TCP mode can be translated")
+	}
+	host, port := migrate.SplitAddress(source.value("source"))
+	switch {
+	case host == "" || host == "*" || host == "0.0.0.0" || host == "::":
+	case migrate.IsIP(host) && cmp.Or(port, "0") == "0":
+		return host
+	default:
+		b.lose(source.last("source"), "only an IP address without a port can be translated")
+	}
+	return ""
+}

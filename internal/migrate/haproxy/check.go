@@ -1,0 +1,387 @@
+package haproxy
+
+import (
+	"cmp"
+	"encoding/hex"
+	"errors"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/weirlb/weir/internal/migrate"
+)
+
+// check builds a health check. A check often selects the only server that may get clients, so a rule without a
+// translation closes the backend.
+type check struct {
+	b       *backend
+	keys    *migrate.Map
+	steps   []*migrate.Map
+	port    int
+	usesTLS bool
+	sni     string
+	started bool // a rule has used the connection
+}
+
+// checkPort returns the port of a server's check, or 0 if it is the port for traffic.
+func (s server) checkPort() int {
+	if s.value("port") == s.port {
+		return 0
+	}
+	return s.number("port", 0, 65535)
+}
+
+// checkPort returns the port of the checks if all servers have the same, and otherwise 0.
+func (b *backend) checkPort() int {
+	port := b.servers[0].checkPort()
+	if slices.ContainsFunc(b.servers, func(s server) bool { return s.checkPort() != port }) {
+		return 0
+	}
+	return port
+}
+
+func (c *converter) addHealthCheck(lb *migrate.Map, b *backend, isHTTP bool) {
+	for _, s := range b.servers {
+		if s.has("track") {
+			b.close(s.last("track"), "has no translation: give the backend its own check")
+		}
+		if s.has("addr") && s.value("addr") != s.host {
+			b.close(s.last("addr"), "weir checks only the server's own address")
+		}
+	}
+	if !b.anyServerHas("check", "agent-check") {
+		return
+	}
+	s := b.common(migrate.Lost, "check", "check-ssl", "check-sni")
+	likeTraffic := !s.has("port", "addr")
+	h := &check{b: b, keys: migrate.Of("type", "tcp"), port: b.checkPort(), sni: s.value("check-sni")}
+	h.usesTLS = s.has("check-ssl") || (s.has("ssl") && likeTraffic && !s.has("no-check-ssl"))
+	if s.has("check") {
+		h.translateProtocol()
+	} else {
+		b.note(s.header(), "weir also checks that the servers accept connections")
+	}
+	h.keys.Add("port", h.port)
+	if s.has("check-send-proxy") && h.port != 0 {
+		b.lose(s.last("check-send-proxy"), "weir sends no PROXY header to a separate port")
+	}
+	switch {
+	case h.keys.Get("type") == "command":
+	case h.usesTLS:
+		h.keys.Set("tls", c.serverTLS(b).Add("serverName", h.sni))
+	case isHTTP && s.has("ssl") && h.keys.Get("type") == "http":
+		h.keys.Set("scheme", "http")
+	}
+	if isHTTP && h.keys.Get("type") == "http" {
+		h.keys.Set("followRedirects", false)
+	}
+	if isHTTP && slices.Contains([]any{"mysql", "postgres"}, h.keys.Get("type")) {
+		b.close(b.header(), "a database check needs mode tcp")
+		return
+	}
+	h.addTiming()
+	h.addAgent()
+	lb.Set("healthCheck", h.keys)
+	if !isHTTP {
+		lb.Comment("healthCheck", h.suggestion())
+	}
+}
+
+func (h *check) addTiming() {
+	s := h.b.common(migrate.Note, "inter", "fastinter", "downinter", "fall", "rise")
+	interval := cmp.Or(s.duration("inter"), 2*time.Second)
+	h.keys.SetUnless("interval", interval, 2*time.Second)
+	h.keys.SetUnless("fastInterval", cmp.Or(s.duration("fastinter"), interval), min(interval, time.Second/2))
+	h.keys.Add("unhealthyInterval", s.duration("downinter"))
+	h.keys.SetUnless("timeout", cmp.Or(h.b.duration("timeout check"), interval), time.Second)
+	h.keys.SetUnless("fall", max(s.number("fall", 3, 1000), 1), 3)
+	h.keys.SetUnless("rise", max(s.number("rise", 2, 1000), 1), 2)
+}
+
+func (h *check) addAgent() {
+	if !h.b.anyServerHas("agent-check") {
+		return
+	}
+	s := h.b.common(migrate.Lost, "agent-check", "agent-port", "agent-send", "agent-inter")
+	h.keys.Set("agent", migrate.Of(
+		"port", s.number("agent-port", 0, 65535),
+		"send", migrate.Payload(s.value("agent-send")),
+		"interval", cmp.Or(s.duration("agent-inter"), 2*time.Second),
+	))
+}
+
+// The messages of option ldap-check: an anonymous bind, and the result code for success.
+const (
+	ldapBind    = "\x30\x0c\x02\x01\x01\x60\x07\x02\x01\x03\x04\x00\x80\x00"
+	ldapSuccess = "\x0a\x01\x00"
+)
+
+func (h *check) translateProtocol() {
+	var options []string
+	for name := range strings.FieldsSeq(checkOptions) {
+		options = append(options, strings.Replace(name, ":", " ", 1))
+	}
+	l := h.b.last(options...)
+	switch l.Keyword {
+	case "option httpchk":
+		h.startHTTP(l)
+	case "option mysql-check":
+		h.keys.Set("type", "mysql").Add("user", h.b.options(l, l.args, "user= post-41 pre-41").value("user"))
+	case "option pgsql-check":
+		h.keys.Set("type", "postgres").Add("user", h.b.options(l, l.args, "user=").value("user"))
+	case "option ssl-hello-chk":
+		h.keys.Set("type", "tls")
+	case "option redis-check":
+		h.send("PING\r\n")
+		h.expect("+PONG")
+	case "option ldap-check":
+		h.send(ldapBind)
+		h.expect(ldapSuccess)
+	case "option smtpchk":
+		h.expect("220")
+		h.send(cmp.Or(l.text(), "HELO localhost") + "\r\n")
+		h.expect("250")
+		h.send("QUIT\r\n")
+	case "option external-check":
+		h.keys.Set("type", "command").Set("command", []string{cmp.Or(h.b.value("external-check command"), "false")})
+		h.b.lose(l, "the command gets no arguments: make sure that it reads HAPROXY_SERVER_ADDR and HAPROXY_SERVER_PORT")
+	}
+	h.applyRules("http-check", l.Keyword == "option httpchk", h.httpRule)
+	h.applyRules("tcp-check", l.Keyword == "option tcp-check", h.tcpRule)
+	if len(h.steps) == 1 {
+		h.keys.Merge(h.steps[0])
+	} else {
+		h.keys.Add("steps", h.steps)
+	}
+}
+
+func (h *check) applyRules(keyword string, enabled bool, translate func(line) error) {
+	rules := h.b.all(keyword)
+	isOwn := func(l line) bool { return l.File == h.b.at.File && l.Line > h.b.at.Line }
+	rules = rules[max(slices.IndexFunc(rules, isOwn), 0):] // own rules replace those of defaults
+	for _, l := range rules {
+		if i := slices.Index(l.args, "comment"); i >= 0 && l.arg(i-1) != "string" {
+			l.args = slices.Concat(l.args[:i], l.from(i+2))
+		}
+		var err error
+		switch {
+		case len(l.args) == 0 || !h.b.t.Spend(len(l.text())):
+		case !enabled:
+			h.b.note(l, "is ignored, as in HAProxy, because its option is not the backend's check")
+		case l.arg(0) == "connect":
+			err = h.connect(l)
+		default:
+			err = translate(l)
+		}
+		if err != nil {
+			h.b.close(l, err)
+		}
+	}
+}
+
+func (h *check) connect(l line) error {
+	if h.started {
+		return errors.New("a check with several connections has no translation")
+	}
+	h.started = true
+	options := h.b.options(l, l.from(1), "default port= ssl sni= alpn= linger send-proxy")
+	h.port = options.number("port", h.port, 65535)
+	h.usesTLS = options.has("ssl") || (h.usesTLS && (options.has("default") || len(l.args) == 1))
+	h.sni = cmp.Or(options.value("sni"), h.sni)
+	return nil
+}
+
+func (h *check) send(data string) {
+	h.steps = append(h.steps, migrate.Of("send", migrate.Payload(data)))
+}
+
+func (h *check) expect(data string) {
+	if len(h.steps) == 0 || h.steps[len(h.steps)-1].Get("expect") != nil {
+		h.steps = append(h.steps, migrate.Of())
+	}
+	h.steps[len(h.steps)-1].Set("expect", migrate.Payload(data))
+}
+
+func (h *check) tcpRule(l line) error {
+	const maxSteps = 32
+	h.started = true
+	add := h.send
+	if l.arg(0) == "expect" {
+		add, l.args = h.expect, l.from(1)
+	}
+	data, err := checkData(l.args)
+	if len(h.steps) == maxSteps {
+		return errors.New("the check has too many steps")
+	}
+	if err == nil {
+		add(data)
+	}
+	return err
+}
+
+// checkData returns the bytes that a notation and a value stand for.
+func checkData(args []string) (string, error) {
+	if len(args) == 2 && args[1] != "" {
+		switch args[0] {
+		case "send", "string":
+			return args[1], nil
+		case "send-binary", "binary":
+			data, err := hex.DecodeString(args[1])
+			return string(data), err
+		case "rstring":
+			if text := strings.TrimSuffix(strings.TrimPrefix(args[1], ".*"), ".*"); text == regexp.QuoteMeta(text) {
+				return text, nil
+			}
+		}
+	}
+	return "", errors.New("only fixed data can be sent and expected")
+}
+
+func (h *check) startHTTP(l line) {
+	h.keys.Set("type", "http")
+	method, path := cmp.Or(l.arg(0), "OPTIONS"), l.arg(1)
+	if len(l.args) == 1 {
+		method, path = "OPTIONS", l.arg(0)
+	}
+	h.setRequest(l, method, path)
+	// Old configurations hide headers behind the version.
+	for _, header := range strings.Split(strings.Join(l.from(2), " "), "\n")[1:] {
+		if name, value, ok := strings.Cut(header, ":"); ok {
+			h.setHeader(strings.TrimSpace(name), strings.TrimSpace(value))
+		}
+	}
+}
+
+var absoluteURL = regexp.MustCompile(`^https?://[^/]*/?`)
+
+func (h *check) setRequest(l line, method, path string) {
+	if method == "GET" {
+		h.keys = migrate.Of().Merge(h.keys, "method")
+	} else {
+		h.keys.Add("method", method)
+	}
+	path = absoluteURL.ReplaceAllString(path, "/")
+	switch {
+	case path == "" || path == "*":
+	case path[0] != '/':
+		h.b.note(l, "has no valid path, so weir requests /")
+	case strings.ContainsAny(path, " \t\r\n"):
+		h.b.close(l, "the path contains white space")
+	default:
+		h.keys.Set("path", path)
+	}
+}
+
+func (h *check) setHeader(name, value string) {
+	switch strings.ToLower(name) {
+	case "connection", "content-length":
+	case "host":
+		host, _ := migrate.SplitAddress(value)
+		h.keys.Add("hostname", host)
+	default:
+		h.keys.At("headers").Set(name, value)
+	}
+}
+
+func (h *check) httpRule(l line) error {
+	switch l.arg(0) {
+	case "send-state", "disable-on-404":
+		h.b.lose(l, migrate.ErrUnsupported)
+		return nil
+	case "send":
+		h.started = true
+		return h.httpSend(l)
+	case "expect":
+		h.started = true
+		return h.httpExpect(l)
+	}
+	return migrate.ErrUnsupported
+}
+
+func (h *check) httpSend(l line) error {
+	for i := 1; i < len(l.args); i += 2 {
+		switch {
+		case l.arg(i) == "ver":
+		case l.arg(i) == "meth":
+			h.setRequest(l, l.arg(i+1), "")
+		case l.arg(i) == "uri":
+			h.setRequest(l, "", l.arg(i+1))
+		case l.arg(i) == "hdr" && !strings.Contains(l.arg(i+2), "%"):
+			h.setHeader(l.arg(i+1), l.arg(i+2))
+			i++
+		default:
+			return errors.New("only a fixed method, path and headers can be translated")
+		}
+	}
+	return nil
+}
+
+func (h *check) httpExpect(l line) error {
+	negated := l.arg(1) == "!" && migrate.IsOneOf(l.arg(2), "status rstatus")
+	if negated {
+		l.args = l.from(1)
+	}
+	if !migrate.IsOneOf(l.arg(1), "status rstatus") {
+		if h.keys.Get("expect") != nil || h.keys.Get("method") == "HEAD" {
+			return errors.New("weir expects only one text, in the body")
+		}
+		data, err := checkData(l.from(1))
+		h.keys.Add("expect", migrate.Payload(data))
+		return err
+	}
+	var codes []int
+	pattern, err := regexp.Compile(l.arg(2))
+	for code := 200; code < 600 && err == nil; code++ {
+		matches := pattern.MatchString(strconv.Itoa(code)) || inRanges(code, strings.Split(l.arg(2), ","), "-")
+		if matches != negated {
+			codes = append(codes, code)
+		}
+	}
+	switch {
+	case len(codes) == 0:
+		return errors.New("matches no status")
+	case len(codes) == 1:
+		h.keys.Set("status", codes[0])
+	case slices.Max(codes) >= 400:
+		h.b.lose(l, "weir accepts only 2xx and 3xx")
+	case len(codes) < 200:
+		h.b.note(l, "weir accepts all of 2xx and 3xx")
+	}
+	return nil
+}
+
+// inRanges reports whether a number is in a list of numbers and ranges. A range may lack a bound.
+func inRanges(n int, ranges []string, separator string) bool {
+	return slices.ContainsFunc(ranges, func(text string) bool {
+		first, last, isRange := strings.Cut(text, separator)
+		if !isRange {
+			return text == strconv.Itoa(n)
+		}
+		low, _ := strconv.Atoi(first)
+		high, _ := strconv.Atoi(last)
+		return low <= n && (n <= high || last == "")
+	})
+}
+
+// suggestion names a check of weir that suits the servers better.
+func (h *check) suggestion() string {
+	path, _ := h.keys.Get("path").(string)
+	port := h.b.servers[0].port
+	switch {
+	case migrate.IsOneOf(path, "/primary /master /leader /read-write") || (h.port == 8008 && len(path) <= 1):
+		return "For Patroni, {type: patroni, role: primary} follows a switchover sooner."
+	case strings.HasPrefix(path, "/replica"):
+		return "For Patroni, consider {type: patroni, role: replica}."
+	case slices.ContainsFunc(h.steps, func(step *migrate.Map) bool { return step.Get("expect") == "role:master" }):
+		return "{type: redis, role: primary} also prevents two masters from getting clients."
+	case h.keys.Get("type") == "http" && h.port == 9200:
+		return "For Galera, {type: mysql, role: primary} needs no script on the servers."
+	case h.keys.Get("type") == "tcp" && port == "3306":
+		return "Consider type: mysql, because MySQL blocks hosts that only connect."
+	case h.keys.Get("type") != "http" && port == "5432":
+		return "{type: postgres, role: primary} finds the writable server."
+	}
+	return ""
+}

@@ -1,0 +1,180 @@
+// Package haproxy translates HAProxy's configuration. keywords.go lists how each directive is treated.
+package haproxy
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/weirlb/weir/internal/migrate"
+)
+
+// converter has the sections of a configuration.
+type converter struct {
+	t         *migrate.Translation
+	global    *section
+	defaults  map[string]*section // by name; "" is the latest
+	userLists map[string]*section
+	resolvers map[string]*section
+	proxies   []*section          // frontend, backend and listen, in order
+	backends  map[string]*backend // by name
+	patterns  map[string][]string // by file
+}
+
+// Translate reads files or directories, like HAProxy's option -f.
+func Translate(t *migrate.Translation, paths ...string) error {
+	p := &parser{t: t, variables: make(map[string]string)}
+	var lines []line
+	for _, path := range paths {
+		files, _ := t.Host.Glob(filepath.Join(path, "[^.]*.cfg"))
+		if len(files) == 0 {
+			files = []string{path}
+		}
+		for _, file := range files {
+			more, err := p.parse(file)
+			if err != nil {
+				return err
+			}
+			lines = append(lines, more...)
+		}
+	}
+	c := &converter{
+		t:         t,
+		global:    &section{t: t},
+		defaults:  map[string]*section{"": {t: t}},
+		userLists: make(map[string]*section),
+		resolvers: make(map[string]*section),
+		backends:  make(map[string]*backend),
+		patterns:  make(map[string][]string),
+	}
+	c.readSections(lines)
+	c.readBackends()
+	c.writeProxies()
+	c.writeEngine()
+	c.writeAccessLog()
+	c.writeSockets()
+	return nil
+}
+
+// otherSections have no translation. The directives that refer to them are reported separately.
+var otherSections = []keywords{
+	{noted, "the nodes of a weir cluster share their stick tables", "peers"},
+	{noted, "weir sends no mail: alert on its metrics", "mailers"},
+	{noted, "the section has no translation", "ring cache http-errors traces log-profile fcgi-app"},
+	{lost, "the section has no translation", "program log-forward crt-store acme"},
+}
+
+var (
+	userListKeywords = []keywords{{translated, "", "user"}, {needless, "", "group"}}
+	resolverKeywords = []keywords{
+		{translated, "", "nameserver"},
+		{needless, "", "parse-resolv-conf accepted_payload_size resolve_retries resolution_pool_size timeout:* hold"},
+		{lost, "has no translation", "*"},
+	}
+)
+
+func (c *converter) readSections(lines []line) {
+	current := c.global
+	table := []keywords{{lost, "is outside a section", "*"}}
+	for _, l := range lines {
+		other, isOther := lookup(otherSections, l.Keyword)
+		switch {
+		case isOther:
+			current, table = &section{t: c.t}, []keywords{{needless, "", "*"}}
+			current.add(l, other)
+		case l.Keyword == "global":
+			current, table = c.global, globalKeywords
+		case l.Keyword == "userlist":
+			current, table = &section{t: c.t}, userListKeywords
+			c.userLists[l.arg(0)] = current
+		case l.Keyword == "resolvers":
+			current, table = &section{t: c.t}, resolverKeywords
+			c.resolvers[l.arg(0)] = current
+		case migrate.IsOneOf(l.Keyword, "defaults frontend backend listen"):
+			current, table = c.startProxy(l), proxyKeywords
+		default:
+			current.addDirective(l, table)
+		}
+	}
+	c.proxies = slices.DeleteFunc(c.proxies, func(p *section) bool {
+		state := p.last("enabled", "disabled")
+		if state.Keyword == "disabled" {
+			p.note(state, p.name+" is left out")
+		}
+		return state.Keyword == "disabled"
+	})
+}
+
+func (c *converter) startProxy(l line) *section {
+	parent := c.defaults[""]
+	if l.Keyword == "defaults" {
+		parent = &section{t: c.t}
+	}
+	if i := len(l.args) - 2; l.arg(i) == "from" {
+		parent = c.defaults[l.arg(i+1)]
+		l.args = l.args[:i]
+	}
+	if parent == nil {
+		parent = &section{t: c.t}
+		parent.close(l, "its defaults section is missing")
+	}
+	p := parent.child(l.Position, l.arg(0))
+	if l.err != nil {
+		p.close(l, l.err)
+	}
+	if l.Keyword == "defaults" {
+		c.defaults[""] = p
+		c.defaults[p.name] = p
+		return p
+	}
+	if len(l.args) > 1 { // before HAProxy 1.6, an address could follow the name
+		l.Keyword, l.args = "bind", l.from(1)
+		p.lines = append(p.lines, l)
+	}
+	c.proxies = append(c.proxies, p)
+	return p
+}
+
+func (c *converter) readBackends() {
+	for _, p := range c.proxies {
+		if mode := p.last("mode"); mode.exists() && !migrate.IsOneOf(mode.arg(0), "tcp http") {
+			p.close(mode, migrate.ErrUnsupported)
+		}
+		misplaced := map[string]string{"frontend": "server server-template", "backend": "bind use_backend"}
+		for _, l := range p.all(strings.Fields(misplaced[p.at.Keyword])...) {
+			p.lose(l, "is not valid in a "+p.at.Keyword)
+		}
+		switch {
+		case p.at.Keyword == "frontend":
+		case c.backends[p.name] != nil:
+			p.close(p.header(), "an earlier section has the same name")
+		default:
+			c.backends[p.name] = c.readBackend(p)
+		}
+	}
+}
+
+func (c *converter) writeProxies() {
+	var frontends []*frontend
+	for _, p := range c.proxies {
+		if p.at.Keyword != "backend" {
+			frontends = append(frontends, c.readFrontend(p))
+		}
+	}
+	separateIPVersions(frontends)
+	showsNames := c.global.has("stats socket") ||
+		slices.ContainsFunc(c.proxies, func(p *section) bool { return hasStats(p) || len(c.logTargets(p)) > 0 })
+	for _, f := range frontends {
+		if f.usesHTTP() {
+			c.writeHTTPFrontend(f)
+		} else {
+			c.writeTCPFrontend(f, showsNames)
+		}
+	}
+	for _, p := range c.proxies {
+		b := c.backends[p.name]
+		if p.at.Keyword == "backend" && b.tcp == nil && b.http == "" && len(b.servers) > 0 {
+			p.note(p.header(), p.name+" is left out, because no translated route leads to it")
+		}
+	}
+}

@@ -1,0 +1,100 @@
+package migrate_test
+
+import "testing"
+
+func TestHAProxyTCP(t *testing.T) {
+	checkExamples(t, readHAProxy, "listen db | bind :5000 | %s | server a 10.0.0.1:5432 check", []example{
+		{"contimeout 1500 | clitimeout 15min | srvtimeout 1h | redispatch", "idleTimeout: 15m", ""},
+		{"timeout client 1m | timeout tunnel 2h", "idleTimeout: 2h", ""},
+		{"timeout client soon", "", "lost timeout client"},
+		{"maxconn 20", "maxConnections: 20 engine: whenFull: wait", ""},
+		{"balance first | source 10.0.0.9", "sourceAddress: 10.0.0.9", ""},
+		{"source 0.0.0.0 usesrc clientip", "keepClientAddress: true", ""},
+		{"balance rdp-cookie", "", "lost balance"},
+		{"stick-table type ip size 20k expire 1h | stick on src", "db: {expire: 1h, size: 20000}", ""},
+		{"default-server backup | server b b:1 check", "5432', priority: 2", ""},
+		{"option allbackups | default-server backup | server b b:1 check", "5432', priority: 1", ""},
+		{"server b b:1 check backup on-marked-up shutdown-backup-sessions", "failbackAfter: 1s", ""},
+		{"default-server backup | default-server no-backup disabled", "5432', weight: 0}", ""},
+		{"server b 10.0.0.1:5432 check", "weight: 2", ""},
+		{"server b b:1 check port 81", "checkPort: 81", ""},
+		{"server b b:1", "", "lost server"},
+		{"server b /run/b.sock check", "unix:///run/b.sock", ""},
+		{"default-server send-proxy-v2-ssl-cn", "tlvs: [alpn, clientCommonName]", ""},
+		{"default-server ssl ca-file ca.pem verifyhost db", "tls: {serverName: db, rootCAs: [ca.pem]}", ""},
+		{"default-server agent-check agent-port 99", "agent: {port: 99", ""},
+		{`server b ${DB}:1 check "${NONE-}" weight "${NONE-7}" # comment`, "'db9:1', weight: 7", ""},
+		{`server b "$NONE:1" check`, "", "lost server"},
+		{".if !defined(DB) | retries 7 | .elif streq(a,a) | retries 8 | .else | retries 9 | .endif", "retries: 8", ""},
+		{"bind :::5000,:::5001", "db-5000: {address: '[::]:5000'} db-5001: {address: ':5001'}", ""},
+		{"bind nowhere:1", "", "lost bind"},
+		{"bind :1 ssl crt certs verify required ca-file ca.pem", "clientAuth: {caFiles: [ca.pem]}", ""},
+		{"bind :1 ssl crt certs ciphers ECDHE-RSA-CHACHA20-POLY1305", "[TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256]", ""},
+		{"option mysql-check user probe post-41", "type: mysql, user: probe", ""},
+		{"option ssl-hello-chk", "type: tls", ""},
+		{`option httpchk HEAD /up HTTP/1.1\r\nHost:\ db`, "method: HEAD, path: /up, hostname: db", ""},
+		{"option httpchk | http-check connect port 80 | http-check send meth GET uri /up", "http, path: /up, port: 80", ""},
+		{"option tcp-check | tcp-check send-binary 00ff | tcp-check expect rstring up", "'hex:00ff', expect: up", ""},
+		{"tcp-request connection reject unless { src -f office.list }", "sourceRange: [10.1.0.0/16]", ""},
+		{"tcp-request content accept if { src 10.0.0.0/255.0.0.0 } | tcp-request content reject", "[10.0.0.0/8]", ""},
+		{"tcp-request connection accept | tcp-request content reject", closed, ""},
+		{"tcp-request content accept if { req.len gt 0 }", "5000 servers", ""},
+	})
+}
+
+func TestHAProxyClosesTCP(t *testing.T) {
+	checkExamples(t, readHAProxy, "listen db | bind :5000 | %s | server a 10.0.0.1:5432 check", []example{
+		{"tcp-request connection reject if { sc0_conn_rate gt 5 }", closed, "closed tcp-request"},
+		{"tcp-request connection reject if { src -f missing }", closed, "closed tcp-request"},
+		{"tcp-request connection reject unless misspelled", closed, "closed tcp-request"},
+		{`tcp-request connection reject if { src "$NONE" }`, closed, "closed tcp-request"},
+		{"tcp-request content accept if { req.len 1 } | tcp-request content reject", closed, "closed tcp-request"},
+		{"tcp-request content lua.guard", closed, "closed tcp-request"},
+		{"tcp-reqest content reject", closed, "closed tcp-reqest"},
+		{"use_backend db if { req.payload(0,1) -m bin 00 }", "has no router", "closed use_backend"},
+		{"bind :1 accept-proxy interface eth1", "[closed, closed-for-proxies]", "closed interface"},
+		{"bind :1 ssl crt a.pem verify required", closed, "closed verify"},
+		{"server b b:1 check ssl", closed, "closed server"},
+		{"option tcp-check | tcp-check expect ! string replica", closed, "closed tcp-check"},
+	})
+}
+
+func TestHAProxyHTTP(t *testing.T) {
+	const frame = "userlist staff | user ada insecure-password x | defaults | mode http | backend api | server b b:80 | " +
+		"listen web | bind :80 | server a a:80 cookie a | %s"
+	const refusesAll = "request: [{status: 503}]"
+	checkExamples(t, readHAProxy, frame, []example{
+		{"use_backend api if { hdr(host) -i a.test:80 } !METH_POST", "Host(`a.test`) && !Method(`POST`)", ""},
+		{"use_backend api if { path_end -i .js .css }", `(?i)(?:\.js|\.css)$`, ""},
+		{"use_backend api if { path_reg a`b }", "PathRegexp(\"a`b\")", ""},
+		{"http-request set-header X-A {host}%[dst_port]%ci", "{lbrace}host}80{peerIP}", ""},
+		{`reqadd X-A:\ b if { hdr_cnt(X-A) eq 0 }`, "not: true}], headers: {X-A: b}", ""},
+		{`reqrep ^([^\ :]*)\ /old/(.*) \1\ /\2`, "rewrite: '/{1}'", ""},
+		{"rspidel ^Server:.*", `response: [{headers: {Server: ""}}]`, ""},
+		{"cookie ID prefix", "name: ID-server", ""},
+		{"balance hdr(X-Tenant)", "hashBy: '{header.X-Tenant}'", ""},
+		{"compression algo gzip", "encodings: [gzip]", ""},
+		{"stats auth a:b", "Path(`/haproxy`), middlewares: [web-login]", ""},
+		{"http-request auth unless { http_auth(staff) }", "middlewares: [web-login]", ""},
+		{"http-request auth unless { http_auth_group(staff) ops }", refusesAll, "closed http-request"},
+		{"http-request deny if { path_beg /a } { sc0_conn_rate gt 1 }", "^/a}], status: 503", "closed http-request"},
+		{"http-request deny if { path_sub .. }", refusesAll, "closed http-request"},
+		{"http-request del-header X- -m beg", refusesAll, "closed http-request"},
+		{"http-request del-header X-A | use_backend api if { hdr(x-a) 1 }", "unavailable", "closed use_backend"},
+		{"reqideny ^X-Bad", closed, "closed reqideny"},
+		{"http-response deny if { status 500 }", closed, "closed http-response"},
+		{"stats scope .", closed, "closed stats scope"},
+	})
+}
+
+func TestHAProxySections(t *testing.T) {
+	checkExamples(t, readHAProxy, "%s", []example{
+		{"listen db :1-9 | server a a", "keepPort: true", ""},
+		{"defaults x | retries 7 | defaults | listen db from x | bind :1 | server a a:1", "retries: 7", ""},
+		{"defaults | retries 7 | defaults | listen db :1 | server a a:1", "holdFor: 3s", ""},
+		{"global | server-state-file x | presetenv P 7 | listen db :1 | server a a:$P", "a:7", ""},
+		{"frontend f :1 | default_backend b | backend b | filter spoe | server a a:1", "has no router", "closed filter"},
+		{"resolvers r | nameserver n 10.0.0.2 | listen db :1 | server-template a 3 _a._tcp.b resolvers r", "dnsSRV", ""},
+		{"listen db :1 | server-template a 3 _a._tcp.b check backup", "dnsSRV", "lost backup"},
+	})
+}

@@ -1,0 +1,94 @@
+package keepalived
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/weirlb/weir/internal/migrate"
+)
+
+var (
+	// noEffect matches the end of a command line that changes neither what runs nor whether it succeeds.
+	noEffect = regexp.MustCompile(`(\s*(\s[12]|&)?>\s*(/dev/null|&[12])|\s*&&\s*exit 0|\s*\|\|\s*exit 1)*\s*$`)
+
+	quotedText  = regexp.MustCompile(`'[^']*'|"[^"]*"`)
+	commandWord = regexp.MustCompile(`(?:'[^']*'|"[^"]*"|[^\s'"])+`)
+)
+
+// commandLine returns the arguments of a directive as one command line, whether it is in quotes or not.
+func commandLine(d migrate.Directive) string {
+	words := slices.Clone(d.Args)
+	for i, word := range words {
+		if i > 0 && strings.Contains(word, " ") {
+			words[i] = `"` + word + `"`
+		}
+	}
+	return strings.Join(words, " ")
+}
+
+// splitCommand returns the program and arguments of a command line. It never adds a shell.
+func splitCommand(line string) (command []string, err error) {
+	line = noEffect.ReplaceAllString(line, "")
+	if strings.ContainsAny(quotedText.ReplaceAllString(line, ""), "|&;<>()$`\\'\"") || strings.HasPrefix(line, "[[") {
+		return nil, errors.New("weir runs no shell: move the command into a script")
+	}
+	for _, word := range commandWord.FindAllString(line, -1) {
+		command = append(command, quotedText.ReplaceAllStringFunc(word, func(q string) string { return q[1 : len(q)-1] }))
+	}
+	if migrate.Arg(command, 0) == "" {
+		return nil, errors.New("the command is empty")
+	}
+	return command, nil
+}
+
+// Common scripts that need a shell or root, and have an equivalent that does not.
+var (
+	connects   = regexp.MustCompile(`^<\s*/dev/tcp/([\w.-]+)/(\d+)$`)
+	fileAbsent = regexp.MustCompile(`^\[\[? (-[ef]) ([\w./-]+) \]\]? *&& *exit 1 *\|\| *exit 0$`)
+	signalZero = regexp.MustCompile(`^(?:[\w/]*/)?(?:killall|pkill) -0 (\w[\w.-]*)$`)
+)
+
+func scriptCondition(line string) (*migrate.Map, error) {
+	if m := connects.FindStringSubmatch(line); m != nil {
+		address, err := migrate.ServerAddress(m[1], m[2])
+		return migrate.Of("host", address), err
+	}
+	if m := fileAbsent.FindStringSubmatch(line); m != nil {
+		return migrate.Of("command", []string{"test", "!", m[1], m[2]}), nil
+	}
+	command, err := splitCommand(line)
+	if m := signalZero.FindStringSubmatch(strings.Join(command, " ")); m != nil {
+		return processCondition(m[1]), nil
+	}
+	return migrate.Of("command", command), err
+}
+
+func processCondition(name string) *migrate.Map {
+	kernelName := fmt.Sprintf("%.15s", name)
+	return migrate.Of("command", []string{"pgrep", "-x", regexp.QuoteMeta(kernelName)})
+}
+
+var processTool = regexp.MustCompile(`\b(killall|pkill|kill|pidof|pgrep|ps|systemctl|service|init\.d)\b`)
+
+// controlsProxy reports whether a command line tests, starts or stops the proxy that weir replaces.
+func (c *converter) controlsProxy(line string) bool {
+	isSingle := !strings.ContainsAny(noEffect.ReplaceAllString(line, ""), "&;")
+	return c.namesProxy(line) && processTool.MatchString(line) && isSingle
+}
+
+// watchesProxy is also true for a script that is named after the proxy, such as check_haproxy.sh.
+func (c *converter) watchesProxy(subject migrate.Directive) bool {
+	words := strings.Fields(subject.Text())
+	if len(words) > 1 && migrate.IsOneOf(filepath.Base(words[0]), "sh bash") {
+		words = words[1:]
+	}
+	return c.controlsProxy(subject.Text()) || c.namesProxy(filepath.Base(migrate.Arg(words, 0)))
+}
+
+func (c *converter) namesProxy(text string) bool {
+	return c.options.Replaced != "" && strings.Contains(strings.ToLower(text), c.options.Replaced)
+}

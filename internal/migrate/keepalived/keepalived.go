@@ -1,0 +1,72 @@
+// Package keepalived translates keepalived's instances, scripts and virtual servers.
+package keepalived
+
+import (
+	"cmp"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/weirlb/weir/internal/migrate"
+)
+
+// Options has what the file does not say.
+type Options struct {
+	Nodes    []Node // by descending priority in the first instance
+	Node     string // the name of this node; default: the host name
+	KeyFile  string
+	Replaced string // the proxy that weir also replaces, such as haproxy
+}
+
+type converter struct {
+	t       *migrate.Translation
+	options Options
+	top     migrate.Block
+	seen    map[string]bool // virtual IPs
+}
+
+// Translate reads the configuration of one node.
+func Translate(t *migrate.Translation, file string, o Options) error {
+	top, err := parse(t, file, cmp.Or(o.Node, t.Host.Name))
+	if err != nil {
+		return err
+	}
+	c := &converter{t: t, options: o, top: top, seen: make(map[string]bool)}
+	for _, d := range top {
+		severity := migrate.Lost
+		if d.Block == nil && !strings.Contains(d.Keyword, "_") { // stray text, which keepalived ignores
+			severity = migrate.Note
+		}
+		t.Account(migrate.Block{d}, topKeywords, severity)
+	}
+	t.Account(top.Within("global_defs"), globalKeywords, migrate.Lost)
+	c.writeCluster()
+	for _, d := range top.All("virtual_server") {
+		c.writeVirtualServer(d)
+	}
+	return nil
+}
+
+// find returns the top-level block with a keyword and a name.
+func (c *converter) find(keyword, name string) migrate.Directive {
+	if c.t.Spend(len(c.top)) {
+		for _, d := range c.top {
+			if d.Keyword == keyword && d.Arg(0) == name && c.t.Spend(32*len(d.Block)) {
+				return d
+			}
+		}
+	}
+	return migrate.Directive{}
+}
+
+// seconds returns the argument of a directive, or a default if it is absent or 0. It reports an invalid argument.
+func (c *converter) seconds(d migrate.Directive, byDefault time.Duration) time.Duration {
+	n, err := strconv.ParseFloat(strings.TrimSuffix(d.Arg(0), "s"), 64)
+	if err == nil && n >= 0 && n < 1e7 {
+		return cmp.Or(time.Duration(n*1000)*time.Millisecond, byDefault)
+	}
+	if d.Exists() {
+		c.t.Report(migrate.Lost, d.Position, "%q is not a number of seconds", d.Arg(0))
+	}
+	return byDefault
+}

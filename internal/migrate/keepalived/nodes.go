@@ -1,0 +1,94 @@
+package keepalived
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirlb/weir/internal/migrate"
+)
+
+// Node is a host that runs keepalived.
+type Node struct{ Name, Address string }
+
+// ParseNode parses NAME or NAME=ADDRESS.
+func ParseNode(text string) (Node, error) {
+	name, address, _ := strings.Cut(text, "=")
+	address = cmp.Or(address, name)
+	if !migrate.IsHostName(name) || (!migrate.IsIP(address) && !migrate.IsHostName(address)) {
+		return Node{}, fmt.Errorf("%q is not a host name with an optional address, such as lb1=192.0.2.2", text)
+	}
+	return Node{name, address}, nil
+}
+
+const askForNodes = "pass all nodes, highest priority first, as in --nodes lb1=192.0.2.2,lb2=192.0.2.3"
+
+func isMaster(instance migrate.Directive) bool {
+	return strings.EqualFold(instance.Block.Value("state"), "MASTER")
+}
+
+// preempts is also true for a master with nopreempt, which keepalived ignores.
+func preempts(instance migrate.Directive) bool {
+	return isMaster(instance) || !instance.Block.Has("nopreempt")
+}
+
+// membership returns the keys that join the nodes, and the nodes' names in the order of the first instance.
+func (c *converter) membership(first migrate.Directive) (keys *migrate.Map, order []string) {
+	if len(c.options.Nodes) == 0 {
+		return c.unicastMembership(first)
+	}
+	var join []string
+	for _, node := range c.options.Nodes {
+		join = append(join, node.Address)
+		order = append(order, node.Name)
+	}
+	if own := cmp.Or(c.options.Node, c.t.Host.Name); !slices.Contains(order, own) {
+		c.t.Report(migrate.Note, first.Position, "--nodes lacks %s: list the host names, or pass --node", own)
+	}
+	return migrate.Of("node", c.options.Node, "join", join), order
+}
+
+// unicastMembership takes the nodes from the file, and names them by their addresses.
+func (c *converter) unicastMembership(first migrate.Directive) (keys *migrate.Map, order []string) {
+	own := first.Block.Value("unicast_src_ip", "mcast_src_ip")
+	for _, d := range first.Block.Within("unicast_peer") {
+		if !migrate.IsIP(d.Keyword) {
+			c.t.Report(migrate.Lost, d.Position, "is not an IP address")
+		} else if d.Keyword != own {
+			order = append(order, d.Keyword)
+		}
+	}
+	order = slices.Compact(slices.Sorted(slices.Values(order)))
+	if len(order) != 1 || !migrate.IsIP(own) {
+		if len(order) == 0 || preempts(first) {
+			c.t.Report(migrate.Lost, first.Position, "the file does not name and rank the nodes: %s", askForNodes)
+		}
+		return migrate.Of("node", c.options.Node, "join", order), nil
+	}
+	order = append(order, own)
+	keys = migrate.Of("node", own, "join", slices.Sorted(slices.Values(order)))
+	if !preempts(first) {
+		return keys, nil
+	}
+	if isMaster(first) {
+		slices.Reverse(order)
+	}
+	c.t.Report(migrate.Note, first.Position, "%s is preferred; if both nodes have one state, %s", order[0], askForNodes)
+	return keys, order
+}
+
+// preference returns the order of the nodes for an instance. In an active-active pair, its state differs from that of
+// the first instance.
+func (c *converter) preference(order []string, first, instance migrate.Directive) []string {
+	order = slices.Clone(order)
+	reversed := isMaster(instance) != isMaster(first)
+	if reversed {
+		slices.Reverse(order)
+	}
+	differs := instance.Block.Value("priority") != first.Block.Value("priority")
+	if len(order) > 0 && differs && (!reversed || len(order) > 2) {
+		c.t.Report(migrate.Note, instance.Position, "check the order in prefer, which must be the same on all nodes")
+	}
+	return order
+}

@@ -1,0 +1,191 @@
+package keepalived
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirlb/weir/internal/migrate"
+)
+
+// virtualServer is a service of IPVS, which becomes a listener with kernel forwarding.
+type virtualServer struct {
+	migrate.Directive
+	c        *converter
+	network  string
+	port     string
+	isDirect bool
+}
+
+func (c *converter) writeVirtualServer(d migrate.Directive) {
+	c.t.Account(d.Block, virtualServerKeywords, migrate.Lost)
+	kind := strings.ToUpper(cmp.Or(d.Block.Value("lb_kind", "lvs_method"), "NAT"))
+	network := strings.ToLower(cmp.Or(d.Block.Value("protocol"), "tcp"))
+	if !migrate.IsOneOf(kind, "NAT DR") || !migrate.IsOneOf(network, "tcp udp") {
+		c.t.Report(migrate.Lost, d.Position, "only TCP and UDP with NAT or DR can be translated")
+		return
+	}
+	addresses := [][]string{d.Args}
+	if group := c.find("virtual_server_group", d.Arg(1)); d.Arg(0) == "group" && group.Exists() {
+		addresses = nil
+		for _, member := range group.Block {
+			addresses = append(addresses, []string{member.Keyword, member.Arg(0)})
+		}
+	}
+	for _, words := range addresses {
+		v := virtualServer{Directive: d, c: c, network: network, port: migrate.Arg(words, 1), isDirect: kind == "DR"}
+		address, err := migrate.ServerAddress(migrate.Arg(words, 0), v.port)
+		if err != nil || !migrate.IsIP(words[0]) {
+			c.t.Report(migrate.Lost, d.Position, "only an IP address with a port can be translated")
+			continue
+		}
+		c.t.AddListener(migrate.Listener{
+			At:       d.Position,
+			Address:  strings.TrimSuffix(address+"/"+network, "/tcp"),
+			Settings: migrate.Of("forwarding", "kernel", "directServerReturn", v.isDirect, "keepClientAddress", !v.isDirect),
+			Routes:   []migrate.Route{{When: migrate.Constant(true), Service: v.service()}},
+		})
+	}
+}
+
+func (v virtualServer) service() *migrate.Service {
+	t := v.c.t
+	var servers []migrate.Server
+	var check *migrate.Map
+	keepPort := false
+	for i, d := range slices.Concat(v.Block.All("real_server"), v.Block.All("sorry_server")) {
+		if !t.Spend(len(v.Block) + 32*len(d.Block)) {
+			return nil
+		}
+		t.Account(d.Block, realServerKeywords, migrate.Lost)
+		port := cmp.Or(d.Arg(1), v.port)
+		address, err := migrate.ServerAddress(d.Arg(0), port)
+		if err != nil {
+			t.Report(migrate.Lost, d.Position, "%v", err)
+			continue
+		}
+		keepPort = keepPort || (v.isDirect && port != v.port)
+		s := migrate.Server{At: d.Position, Address: address, Weight: t.Number(d.Block.Last("weight"), 1, 0, 65535)}
+		if migrate.IsOneOf(v.Block.Value("lb_algo", "lvs_sched"), "rr lc") { // which ignore weights
+			s.Weight = min(s.Weight, 1)
+		}
+		s.MaxConnections = t.Number(d.Block.Last("uthreshold"), 0, 0, migrate.MaxCount)
+		if s.MaxConnections > 0 && v.isDirect {
+			s.MaxConnections = 0
+			t.Report(migrate.Lost, d.Block.Last("uthreshold").Position, "has no translation with DR")
+		}
+		if checkPort := d.Block.Last(checkKinds...).Block.Last("connect_port"); checkPort.Arg(0) != port {
+			s.CheckPort = t.Number(checkPort, 0, 1, 65535)
+		}
+		switch own := v.healthCheck(d); {
+		case d.Keyword == "sorry_server":
+			s.Priority = 1
+			t.Report(migrate.Note, d.Position, "must pass the same health check as the real servers")
+		case i == 0:
+			check = own
+		case !migrate.Equal(own, check):
+			t.Report(migrate.Lost, d.Position, "all servers get the health check of the first")
+		}
+		servers = append(servers, s)
+	}
+	if len(servers) == 0 {
+		return nil
+	}
+	lb := migrate.Of("servers", t.Servers(servers, ""), "keepPort", keepPort).Merge(v.strategy())
+	lb.Add("healthCheck", check)
+	inhibits := v.Block.Has("inhibit_on_failure") || v.Block.Within("real_server").Has("inhibit_on_failure")
+	if check != nil && v.network == "tcp" && !inhibits {
+		lb.Set("onUnhealthy", "close")
+	}
+	lb.Set("slowStart", time.Duration(0))
+	if !v.isDirect {
+		lb.At("passiveHealthCheck").Set("maxFailedAttempts", 0)
+	}
+	return &migrate.Service{Name: v.network + "-" + v.port, Settings: lb}
+}
+
+func (v virtualServer) strategy() *migrate.Map {
+	d := v.Block.Last("lb_algo", "lvs_sched")
+	persistence := v.Block.Last("persistence_timeout")
+	switch algorithm := d.Arg(0); {
+	case persistence.Exists() && persistence.Arg(0) != "0":
+		v.c.t.Report(migrate.Note, persistence.Position, "a hash of the client's address keeps it on its server")
+		return migrate.Of("strategy", "maglev")
+	case v.Block.Has("sh-port", "mh-port"):
+		return migrate.Of("strategy", "maglev", "hashKey", "sourceIPPort")
+	case migrate.IsOneOf(algorithm, "sh mh"):
+		return migrate.Of("strategy", "maglev")
+	case migrate.IsOneOf(algorithm, "lc wlc sed nq") && !v.isDirect:
+		return migrate.Of("strategy", "leastconn")
+	case d.Exists() && !migrate.IsOneOf(algorithm, "rr wrr"):
+		v.c.t.Report(migrate.Lost, d.Position, "has no translation with this lb_kind, so weir distributes by weight")
+	}
+	return nil
+}
+
+// healthCheck translates the check of a real server. It returns nil if there is none.
+func (v virtualServer) healthCheck(server migrate.Directive) *migrate.Map {
+	t := v.c.t
+	d := v.only(server.Block.All(checkKinds...))
+	if !d.Exists() {
+		return nil
+	}
+	own := slices.Concat(d.Block, v.only(d.Block.All("url")).Block)
+	t.Account(own, checkKeywords, migrate.Lost)
+	if ip := own.Last("connect_ip"); ip.Exists() && ip.Arg(0) != server.Arg(0) {
+		t.Report(migrate.Lost, ip.Position, "weir checks only the server's own address")
+	}
+	settings := slices.Concat(v.Block, server.Block, own)
+	check := migrate.Of("type", "tcp")
+	retries, pause := 1, time.Second
+	switch d.Keyword {
+	case "HTTP_GET", "SSL_GET":
+		pause = 3 * time.Second
+		check = migrate.Of("type", "http", "path", own.Value("path"), "hostname", settings.Value("virtualhost"))
+		if d.Keyword == "SSL_GET" {
+			check.Set("scheme", "https")
+		}
+		if status := own.Last("status_code"); strings.ContainsAny(status.Text(), "- ") {
+			t.Report(migrate.Note, status.Position, "weir accepts 2xx and 3xx")
+		} else {
+			check.Add("status", t.Number(status, 0, 100, 599))
+		}
+	case "SMTP_CHECK":
+		hello := migrate.Payload("HELO " + cmp.Or(own.Value("helo_name"), "localhost") + "\r\n")
+		check.Append("steps", migrate.Of("expect", "220"))
+		check.Append("steps", migrate.Of("send", hello, "expect", "250"))
+	case "DNS_CHECK":
+		retries = 3
+		check = migrate.Of("type", "dns", "name", cmp.Or(own.Value("name"), "."))
+		check.Set("recordType", strings.ToUpper(cmp.Or(own.Value("type"), "SOA")))
+	case "PING_CHECK":
+		check = migrate.Of("type", "ping")
+	case "MISC_CHECK":
+		retries = 0
+		command, err := splitCommand(commandLine(own.Last("misc_path")))
+		if err != nil {
+			t.Report(migrate.Closed, d.Position, "%v", err)
+			command = []string{"false"}
+		}
+		check = migrate.Of("command", command)
+	}
+	return check.Merge(migrate.Of(
+		"interval", v.c.seconds(settings.Last("delay_loop"), time.Minute),
+		"fastInterval", v.c.seconds(settings.Last("delay_before_retry"), pause),
+		"timeout", v.c.seconds(settings.Last("connect_timeout", "misc_timeout"), 5*time.Second),
+		"fall", 1+t.Number(settings.Last("retry", "nb_get_retry"), retries, 0, 999),
+		"rise", 1,
+	))
+}
+
+// only returns the last of several checks or URLs, and reports the others.
+func (v virtualServer) only(all migrate.Block) (last migrate.Directive) {
+	for _, d := range all {
+		if last.Exists() {
+			v.c.t.Report(migrate.Lost, last.Position, "is left out, because weir runs one check for each server")
+		}
+		last = d
+	}
+	return last
+}

@@ -1,0 +1,59 @@
+package migrate_test
+
+import (
+	"testing"
+
+	"github.com/weirlb/weir/internal/migrate"
+	"github.com/weirlb/weir/internal/migrate/keepalived"
+)
+
+const instance = "vrrp_instance a | { | interface eth0 ! comment | virtual_ipaddress { 192.0.2.10 } | "
+
+func TestKeepalivedInstance(t *testing.T) {
+	const second = "} | vrrp_instance b { state MASTER | virtual_ipaddress { 192.0.2.11 }"
+	checkExamples(t, readKeepalived, instance+"%s | }", []example{
+		{"nopreempt", "prefer: [lb1, lb2]}", ""},
+		{"include track.conf", "track: [{interface: eth7}]", ""},
+		{"$IF=eth3 | @lb1 interface $IF | @^lb1 interface eth4", "interface: eth3", ""},
+		{"interface ${NONE:-eth5}", "interface: eth5", ""},
+		{second, "192.0.2.11, prefer: [lb2, lb1]", ""},
+		{second + " } | vrrp_sync_group g { group { a b }", "with: [192.0.2.11]", ""},
+		{`notify_master "/bin/n 'a b'" root`, "when: [owner], command: [/bin/n, a b]", ""},
+		{`notify_master "a; b"`, "", "lost notify_master"},
+		{"virtual_routes { 10.0.0.0/8 via 192.0.2.1 }", "", "lost virtual_routes"},
+		{"track_file { f }", `command: ["false"]`, "closed track_file"},
+	})
+}
+
+func TestKeepalivedWithoutNodes(t *testing.T) {
+	read := func(t *migrate.Translation) error {
+		return keepalived.Translate(t, "input", keepalived.Options{KeyFile: "cluster.key"})
+	}
+	checkExamples(t, read, instance+"%s | }", []example{
+		{"", "", "lost vrrp_instance"},
+		{"unicast_src_ip 192.0.2.2 | unicast_peer { 192.0.2.3 }", "prefer: [192.0.2.3, 192.0.2.2]", ""},
+	})
+}
+
+func TestKeepalivedScript(t *testing.T) {
+	checkExamples(t, readKeepalived, instance+"track_script { s } } | vrrp_script s { script %s | }", []example{
+		{`"killall -0 haproxy"`, "preempt: true}", ""},
+		{"/etc/check_haproxy.sh", "preempt: true}", ""},
+		{"'killall -0 mysqld' | weight 2", "[pgrep, -x, mysqld], fall: 1, rise: 1, penalty: 2", ""},
+		{`"check 1 >/dev/null 2>&1" | interval 3`, `[check, "1"], interval: 3s, timeout: 3s`, ""},
+		{`"</dev/tcp/127.0.0.1/80"`, "host: '127.0.0.1:80'", ""},
+		{`"[[ -f /down ]] && exit 1 || exit 0"`, "[test, '!', -f, /down]", ""},
+		{`"check $(id)"`, `command: ["false"]`, "closed script"},
+		{`"a|b" | weight -5`, "preempt: true}", "lost script"},
+	})
+}
+
+func TestKeepalivedVirtualServer(t *testing.T) {
+	checkExamples(t, readKeepalived, "virtual_server 192.0.2.10 80 { real_server 10.0.0.1 81 { %s | }", []example{
+		{"} lb_algo wlc", "strategy: leastconn", ""},
+		{"TCP_CHECK { nb_get_retry 3 } } lb_kind DR | persistence_timeout 50", "fall: 4", ""},
+		{"SSL_GET { url { path /up | status_code 204 } } }", "path: /up, scheme: https, status: 204", ""},
+		{"DNS_CHECK { name a.test } } protocol UDP | sorry_server 10.0.0.2 81", "priority: 1", ""},
+		{"HTTP_GET { url { digest 00 } } }", "", "lost digest"},
+	})
+}

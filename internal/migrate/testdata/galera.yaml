@@ -1,0 +1,15 @@
+listen:
+  galera:
+    address: 127.0.0.1:3306
+    servers:
+      - {name: db1, address: '127.0.1.1:3307'}
+      - {name: db2, address: '127.0.1.2:3307', priority: 1}
+      - {name: db3, address: '127.0.1.3:3307', priority: 2}
+    activeStandby: true
+    # For Galera, {type: mysql, role: primary} needs no script on the servers.
+    healthCheck: {type: http, method: OPTIONS, port: 9200, interval: 1s, fastInterval: 1s}
+    onUnhealthy: close
+    connect: {timeout: 5s}
+    slowStart: 0s
+    passiveHealthCheck: {maxFailedAttempts: 0}
+    transport: {idleTimeout: 1h30m}
