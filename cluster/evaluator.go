@@ -288,11 +288,12 @@ func (e *HealthEvaluator) followSilence(m Members, now time.Time) {
 }
 
 // steady reports whether a backend is up, and only a failure or a report can change what this node decides or publishes.
-func (s *backendState) steady(votes []Vote) bool {
+func (s *backendState) steady(votes []Vote, now time.Time) bool {
+	o := s.pool.options
 	switch v := &s.view; {
 	case s.decision.State != Up, s.decision.Verify, v.ProbeFailed, v.Failures > 0, v.Drained, v.Out:
 		return false
-	case s.assignment.On && (v.Probe != Up || v.Late > s.pool.options.Interval/2):
+	case s.assignment.On && (!o.fresh(v.Probed, now) || v.Late > o.Interval/2):
 		return false
 	}
 	return !slices.ContainsFunc(votes, func(v Vote) bool { return v.State == Down })
@@ -365,7 +366,7 @@ func (e *HealthEvaluator) evaluateBackend(s *backendState, t *Store, m Members, 
 	}
 	state := s.decision.State
 	s.decision = Decide(c, s.pool.options, now)
-	if s.Notifies && s.steady(votes) {
+	if s.Notifies && s.steady(votes, now) {
 		s.due = now.Add(s.pool.options.Interval)
 	}
 	switch is := s.usable(); {

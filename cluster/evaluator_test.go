@@ -333,6 +333,7 @@ func TestSteadyBackendsAreNotEvaluated(t *testing.T) {
 	h := newTestEvaluator("steady", "failing")
 	h.probe("steady", true)
 	h.probe("failing", false)
+	h.advance(time.Millisecond) // at startup, the first probes precede their assignment
 	got := make(map[Key]int)
 	for range 20 { // one probe interval
 		for _, r := range h.Evaluate(h.store, live("A"), nil, 0, h.now).Rulings {
