@@ -16,7 +16,10 @@ import (
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
-func init() { dimensions["offload"] = drawOffload }
+func init() {
+	dimensions["offload"] = drawOffload
+	dimensions["plain-offload"] = drawPlainOffload
+}
 
 // drawOffload routes the stand-ins' connections by SNI and offloads them. They must keep the relay's guarantees.
 func drawOffload(c *tier, _ *rand.Rand) *feature {
@@ -24,10 +27,10 @@ func drawOffload(c *tier, _ *rand.Rand) *feature {
 		return nil
 	}
 	var services []*service
-	used := false
-	return &feature{
+	return expectOffloads(c, &feature{
 		start: func() {
 			weirtest.PrivateBPFFS(c.T)
+			addChecksums(c)
 			services = []*service{c.app}
 			if c.database == "standIn" {
 				services = append(services, c.db)
@@ -43,16 +46,44 @@ func drawOffload(c *tier, _ *rand.Rand) *feature {
 				router["rule"], router["tls"] = "HostSNI(`tier.test`)", object{"passthrough": true}
 			}
 		},
-		unsettled: func() (guarantee, problem string) {
-			used = used || slices.ContainsFunc(c.nodes, hasOffloaded) // a restart resets the counter
-			return "", ""
+	})
+}
+
+// drawPlainOffload offloads all TCP services without TLS, behind a middleware. Real databases add servers that speak
+// first, and logins that weir reads.
+func drawPlainOffload(c *tier, _ *rand.Rand) *feature {
+	if !c.relays() || c.uses("offload") {
+		return nil
+	}
+	return expectOffloads(c, &feature{
+		start: func() {
+			weirtest.PrivateBPFFS(c.T)
+			addChecksums(c)
 		},
-		check: func() {
-			if !used && !slices.ContainsFunc(c.nodes, hasOffloaded) {
-				c.Error("no node has offloaded a connection")
+		configureNode: func(_ *node, cfg object) {
+			for _, s := range c.services() {
+				if s.network == "tcp" {
+					section(cfg, "entryPoints", s.name)["forwarding"] = "offload"
+					addMiddleware(cfg, s, "limit", object{"inFlightConn": object{"amount": 10_000}})
+				}
 			}
 		},
+	})
+}
+
+// expectOffloads adds the check that some node has offloaded a connection.
+func expectOffloads(c *tier, f *feature) *feature {
+	used := false
+	f.unsettled = func() (guarantee, problem string) {
+		used = used || slices.ContainsFunc(c.nodes, hasOffloaded) // a restart resets the counter
+		return "", ""
 	}
+	f.check = func() {
+		if !used && !slices.ContainsFunc(c.nodes, hasOffloaded) {
+			c.Error("no node has offloaded a connection")
+		}
+	}
+	return f
 }
 
 // sendClientHello returns a login that sends a ClientHello, which a stand-in takes for unknown commands.

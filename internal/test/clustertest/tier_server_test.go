@@ -251,6 +251,8 @@ func (s *standIn) reply(command string) string {
 	switch {
 	case command == "PING":
 		return "+PONG\r\n"
+	case strings.HasPrefix(command, checksumCommand):
+		return withChecksum(command)
 	case command == "CLIENT" || command == "SUBSCRIBE":
 		return bulk(fmt.Sprintf("laddr=%s \n", s.addr))
 	case command == "ROLE" && s.primary == nil:
