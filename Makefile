@@ -157,7 +157,7 @@ fuzz: ## run every fuzz target for FUZZTIME
 		done; \
 	done
 
-bench: build deps ## compare CPU time, memory and latency with HAProxy, nginx, Traefik and Caddy; takes ten minutes
+bench: build deps ## compare CPU time, memory and latency with HAProxy, nginx, dnsdist, Traefik and Caddy; takes 13 minutes
 	./scripts/bench-rivals.sh
 	go run ./bench $(BENCHFLAGS)
 
@@ -167,8 +167,8 @@ bench-forwarding: build deps ## compare kernel forwarding with handwritten rules
 bench-wan: build deps ## measure throughput over lines with delay and loss; needs root and about five minutes
 	go run ./bench wan $(WANFLAGS)
 
-bench-quick: ## like bench, with seven rounds and only HAProxy and nginx
-	$(MAKE) bench BENCHFLAGS='-rounds 7 -rivals haproxy,nginx $(BENCHFLAGS)'
+bench-quick: ## like bench, with seven rounds and without Traefik and Caddy
+	$(MAKE) bench BENCHFLAGS='-rounds 7 -rivals haproxy,nginx,dnsdist $(BENCHFLAGS)'
 
 docs-performance: ## write the performance page, its chart and the README's figures from RESULTS, a file of bench/results
 	@[ "$(RESULTS)" -ef $(PERFORMANCE) ] || cp "$(RESULTS)" $(PERFORMANCE)

@@ -33,7 +33,7 @@ func parseAddresses(args []string, errOut io.Writer) (o addressesOptions, err er
 	flags.SetOutput(errOut)
 	weir := flags.String("weir", "bin/weir", "path of weir; empty = do not measure it")
 	keepalived := flags.String("keepalived", "keepalived", "path of keepalived; empty = do not measure it")
-	haproxy := flags.String("haproxy", "haproxy", "path of HAProxy, which serves beside keepalived")
+	haproxy := flags.String("haproxy", pinned("haproxy"), "path of HAProxy, which serves beside keepalived")
 	flags.StringVar(&nodes, "nodes", "3", "numbers of nodes, comma-separated, 2 to 9")
 	flags.StringVar(&faults, "fault", "", "what happens, comma-separated: killed, hung, cable, one-way, split, move, restart; empty = all")
 	flags.StringVar(&keepers, "keeper", "", "what keeps the address, comma-separated: weir, weir-witness, keepalived, keepalived-fast; empty = all")

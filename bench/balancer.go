@@ -45,7 +45,6 @@ type site struct {
 	Admin     string    // address for the balancer's admin endpoint
 	Origins   [2]string // backends; most shapes use only the first
 	Loops     int       // threads, workers or loops
-	Proxied   bool      // clients send a PROXY header
 	Names     [2]string // server names of the backends in the shape sni
 	Hosts     []string  // host names of the HTTP shapes
 	Paths     []string  // path prefixes, the same for each host
@@ -68,7 +67,8 @@ const minIdleConns = 64
 
 // addScenario adds the values that a scenario needs.
 func (at *site) addScenario(sc scenario) (err error) {
-	at.Shape, at.Loops, at.Proxied, at.Bulk = sc.shape, 1, sc.exchange.Proxy, sc.unit() == perGigabyte
+	at.Shape, at.Loops = sc.shape, 1
+	at.Bulk = sc.unit() == perGigabyte
 	if !sc.exchange.HTTP {
 		return nil
 	}

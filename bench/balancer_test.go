@@ -43,11 +43,12 @@ func example(t *testing.T, sh shape) site {
 	return at
 }
 
-// HAProxy does not support UDP, and Caddy supports only HTTP. Each missing shape has a reason.
+// HAProxy supports UDP only for syslog, Caddy only HTTP, and dnsdist only DNS. Each missing shape has a reason.
 func TestEveryBalancerHasEveryShape(t *testing.T) {
 	for _, b := range knownBalancers() {
 		for _, sc := range scenarios() {
-			out := (b.name == "haproxy" && sc.network() == "udp") || (b.name == "caddy" && !sc.exchange.HTTP)
+			out := (b.name == "haproxy" && sc.network() == "udp" && sc.shape != shapeSyslog) ||
+				(b.name == "caddy" && !sc.exchange.HTTP) || (b.name == "dnsdist" && sc.shape != shapeUDPDNS)
 			if (b.configs[sc.shape] == "") != out || (b.without(sc.shape) != "") != out {
 				t.Errorf("%s in %s: configuration %q, out for %q", b.name, sc.name, b.configs[sc.shape], b.without(sc.shape))
 			}

@@ -38,7 +38,7 @@ func parseFailover(args []string, errOut io.Writer) (o failoverOptions, err erro
 	flags := flag.NewFlagSet("bench "+failoverCommand, flag.ContinueOnError)
 	flags.SetOutput(errOut)
 	flags.StringVar(&o.Weir, "weir", "bin/weir", "path of weir; empty = do not measure it")
-	flags.StringVar(&o.HAProxy, "haproxy", "haproxy", "path of HAProxy; empty = do not measure it")
+	flags.StringVar(&o.HAProxy, "haproxy", pinned("haproxy"), "path of HAProxy; empty = do not measure it")
 	flags.StringVar(&o.Keepalived, "keepalived", "keepalived", "path of keepalived, which moves the address of HAProxy")
 	flags.IntVar(&o.Runs, "runs", 30, "failures for each balancer, 1 to 1000")
 	flags.IntVar(&o.Connections, "connections", 5, "downloads, and as many sessions of psql, 1 to 100")

@@ -31,7 +31,9 @@ func parseForwarding(args []string, errOut io.Writer) (o forwardingOptions, err 
 	flags := flag.NewFlagSet("bench "+forwardingCommand, flag.ContinueOnError)
 	flags.SetOutput(errOut)
 	paths := make(map[string]*string)
-	for name, path := range map[string]string{"weir": "bin/weir", "haproxy": "haproxy", "nginx": "nginx", "conntrack": "conntrack"} {
+	for name, path := range map[string]string{
+		"weir": "bin/weir", "haproxy": pinned("haproxy"), "nginx": pinned("nginx"), "conntrack": "conntrack",
+	} {
 		paths[name] = flags.String(name, path, "path of "+name+"; empty = do not measure it")
 	}
 	flags.DurationVar(&o.duration, "duration", 5*time.Second, "time that each way gets for each kind of work, in turns of some milliseconds; 25ms to 1m")

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/weirlb/weir/bench/proc"
@@ -23,6 +24,8 @@ type forwardScene struct {
 	process *proc.Process // nil = none
 	pins    *os.File      // nil = none
 	load    forwardLoad
+
+	latencies []float64 // of the steps of the latest turn, in µs
 }
 
 // clientPorts is how many ports a client has. It soon uses each again, and the kernel forgets the connection before then. So a turn has the whole cost
@@ -101,7 +104,8 @@ func (s *forwardScene) start(ctx context.Context, path string) (err error) {
 	}
 	if s.config != "" {
 		file := filepath.Join(s.dir, "config.yaml")
-		if err := os.WriteFile(file, []byte(s.config), 0o600); err != nil {
+		config := strings.ReplaceAll(s.config, "/usr/lib/", filepath.Dir(path)+"/../lib/") // nginx's modules
+		if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 			return err
 		}
 		line = append(line, file)
@@ -136,14 +140,18 @@ func (s *forwardScene) turn(work forwardWork, clock *proc.Clock) (float64, error
 		return 0, err
 	}
 	clock.Lap()
-	steps := 0
-	for end := time.Now().Add(work.turn); steps == 0 || time.Now().Before(end); steps++ {
+	s.latencies = s.latencies[:0]
+	start := time.Now()
+	for elapsed := time.Duration(0); elapsed < work.turn; {
 		if err := work.step(&s.load); err != nil {
 			return 0, err
 		}
+		took := time.Since(start) - elapsed
+		s.latencies = append(s.latencies, took.Seconds()*1e6)
+		elapsed += took
 	}
 	time.Sleep(work.aftermath)
-	return float64(clock.Lap()) / float64(time.Microsecond) / float64(steps), nil
+	return float64(clock.Lap()) / float64(time.Microsecond) / float64(len(s.latencies)), nil
 }
 
 func (s *forwardScene) close() {

@@ -16,4 +16,4 @@ func haproxy() balancer {
 	}
 }
 
-const haproxyNoUDP = "it does not support UDP"
+const haproxyNoUDP = "it supports UDP only for syslog"

@@ -169,7 +169,7 @@ func parse(args []string, errOut io.Writer) (options, error) {
 	flags.DurationVar(&o.duration, "duration", 100*time.Millisecond, "time measured for each balancer in a round, 20ms to 10m")
 	flags.StringVar(&o.weir, "weir", "bin/weir", "path of weir; empty = measure only the rivals")
 	flags.StringVar(&o.baseline, "baseline", "", "path of an earlier weir to compare with; it does not count as a rival")
-	flags.StringVar(&rivals, "rivals", defaultRivals()+",traefik,caddy", "balancers to compare with, comma-separated")
+	flags.StringVar(&rivals, "rivals", defaultRivals()+",dnsdist,traefik,caddy", "balancers to compare with, comma-separated")
 	flags.Func("rival", "file that describes a further balancer to compare with; may be repeated", func(path string) error {
 		described = append(described, path)
 		return nil
@@ -207,17 +207,23 @@ func defaultRivals() string { return "haproxy,nginx" }
 // pinnedRivals is where scripts/bench-rivals.sh installs the rivals. It takes precedence over PATH.
 const pinnedRivals = "/opt/weir-bench-rivals/bin"
 
+// pinned returns the path of a rival in pinnedRivals, or else its name.
+func pinned(name string) string {
+	if path, err := findProgram(filepath.Join(pinnedRivals, name)); err == nil {
+		return path
+	}
+	return name
+}
+
 // chooseRivals returns the balancers to compare with, by name and by description file.
 func chooseRivals(names, described []string) ([]balancer, error) {
 	var chosen []balancer
 	for _, name := range names {
-		b, ok := findBalancer(append(rivalBalancers(), traefik(), caddy()), name)
+		b, ok := findBalancer(append(rivalBalancers(), traefik(), caddy(), dnsdist()), name)
 		if !ok {
 			return nil, fmt.Errorf("unknown rival %q; -rival takes a file that describes it", name)
 		}
-		if path, err := findProgram(filepath.Join(pinnedRivals, name)); err == nil {
-			b.binary = path
-		}
+		b.binary = pinned(name)
 		chosen = append(chosen, b)
 	}
 	for _, path := range described {

@@ -21,7 +21,8 @@ func markdownPage(r *results) string {
 		wrap("", "The table shows the CPU time for one unit of work, or the memory for an idle connection. *Ratio* is "+
 			"weir's cost divided by the cheapest rival's cost: the median of the rounds, with the quartiles in "+
 			"parentheses. A dash means that the balancer does not support the "+
-			"work, and *overloaded* that it did not sustain the rate. The rivals are general proxies, also for DNS."),
+			"work, and *overloaded* that it did not sustain the rate. Where the kernel carries weir's traffic, "+
+			"each cost is the CPU time that the balancer adds to the whole machine."),
 		markdownTable(costTable(r.Scenarios, r.Entrants)),
 		problems(r.Scenarios),
 		"## Latency",
@@ -48,74 +49,48 @@ func readmeSection(r *results) string {
 	)
 }
 
-// conclusions counts the wins, and names every loss.
+// conclusions shows the layer-4 rows, counts the wins, and names every loss.
 func conclusions(r *results) string {
 	rivals := slices.DeleteFunc(slices.Clone(r.Entrants), func(e *entrant) bool { return !isRival(e.Name) })
-	wins, level, losses := verdicts(ranked(r.Scenarios, false))
+	wins, ties, losses := verdicts(ranked(r.Scenarios, false))
 	smaller, same, larger := verdicts(ranked(r.Scenarios, true))
-	text := wrap("", fmt.Sprintf("weir needs the least CPU time in %d of %d workloads, compared with %s. Each figure is "+
-		"weir's cost divided by the cheapest rival's cost for that workload, so lower is better.",
-		len(wins), len(wins)+len(level)+len(losses), versions(rivals))) + "\n"
+	text := paragraphs(
+		wrap("", "The rivals are "+versions(rivals)+". Each ratio is weir's figure divided by the best rival's, so lower "+
+			"is better. weir counts as ahead only if the quartiles of the rounds, in parentheses, exclude 1."),
+		markdownTable(layer4Table(r.Scenarios)),
+		wrap("", fmt.Sprintf("Including HTTP and TLS, weir needs the least CPU time in %d of %d workloads.",
+			len(wins), len(wins)+len(ties)+len(losses))),
+	) + "\n"
 	list := func(label string, items []string) {
 		if len(items) > 0 {
 			text += wrap("- ", "**"+label+":** "+strings.Join(items, ", ")+".")
 		}
 	}
 	list("Largest leads", wins[:min(len(wins), 4)])
-	if n := uncertainLeads(r.Scenarios); n > 0 {
-		text += wrap("- ", fmt.Sprintf("**Uncertain:** In %d of the leads, the upper quartile is 1.00 or more.", n))
-	}
-	list(fmt.Sprintf("Level within %.0f%%", 100*tolerance), level)
 	list("More CPU time", losses)
 	list("Less memory", smaller)
 	list("Similar memory", same)
 	list("More memory", larger)
-	if slices.ContainsFunc(r.Scenarios, isDNS) {
-		text += "\n" + wrap("", "DNS-specific balancers, such as dnsdist, were not part of this comparison, so this summary and the "+
-			"chart omit the DNS workload.")
-	}
 	return text
 }
 
-// uncertainLeads counts the wins in CPU time whose upper quartile rounds to 1.00 or more.
-func uncertainLeads(all []*outcome) (n int) {
-	for _, o := range ranked(all, false) {
-		if verdict(o) == 0 && o.ratioTo(o.cheapest()).High >= 0.995 {
-			n++
-		}
-	}
-	return n
-}
-
-// isDNS reports whether o is the DNS workload. Its ratio overstates weir's lead, as all rivals are general proxies.
-func isDNS(o *outcome) bool { return o.Name == "udp-dns" }
-
-// ranked returns the comparisons of memory or of CPU time, the best for weir first. It omits the DNS workload.
+// ranked returns the comparisons of memory or of CPU time, the best for weir first.
 func ranked(all []*outcome, ofMemory bool) []*outcome {
 	all = slices.DeleteFunc(slices.Clone(all), func(o *outcome) bool {
-		return o.score() == 0 || isDNS(o) || (o.Unit == perIdle) != ofMemory
+		return o.score() == 0 || (o.Unit == perIdle) != ofMemory
 	})
 	slices.SortStableFunc(all, func(a, b *outcome) int { return cmp.Compare(a.score(), b.score()) })
 	return all
 }
 
-// verdict returns 0 for a win, 1 for a tie, and 2 for a loss.
-func verdict(o *outcome) int {
-	switch score := o.score(); {
-	case score < 1-tolerance:
-		return 0
-	case score > 1+tolerance:
-		return 2
-	}
-	return 1
-}
+func verdict(o *outcome) int { return o.ratioTo(o.cheapest()).verdict() }
 
-func verdicts(all []*outcome) (wins, level, losses []string) {
+func verdicts(all []*outcome) (wins, ties, losses []string) {
 	var lists [3][]string
 	for _, o := range all {
 		lists[verdict(o)] = append(lists[verdict(o)], fmt.Sprintf("%s (%.2f)", o.Title, o.score()))
 	}
-	return lists[0], lists[1], lists[2]
+	return lists[ahead], lists[level], lists[behind]
 }
 
 func versions(entrants []*entrant) string {

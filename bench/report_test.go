@@ -23,12 +23,12 @@ func TestReport(t *testing.T) {
 				rowOf(weirName, sample{Cost: 8}), rowOf(baselineName, sample{Cost: 4}),
 				rowOf("haproxy", sample{Cost: 10}), rowOf("nginx", sample{Cost: 20, Errors: 3}),
 			}},
-			{Title: "Loss", Unit: perExchange, Offered: 100, Rows: []*row{
+			{Name: "tcp-loss", Title: "Loss", Unit: perExchange, Offered: 100, Rows: []*row{
 				rowOf(weirName, sample{Cost: 30, Rate: 100, P99: 70}), rowOf(directName, sample{Rate: 100, P99: 20}),
 				rowOf("haproxy", sample{Cost: 1, Rate: 50}), rowOf("nginx", sample{Cost: 20, Rate: 100, P99: 90}),
 			}},
 			{Name: "udp-dns", Title: "DNS", Unit: perExchange, Rows: []*row{
-				rowOf(weirName, sample{Cost: 1}), rowOf("nginx", sample{Cost: 4}),
+				rowOf(weirName, sample{Cost: 1}, sample{Cost: 5}), rowOf("nginx", sample{Cost: 4}, sample{Cost: 4}),
 			}},
 			{Title: "Idle", Unit: perIdle, Rows: []*row{
 				rowOf(weirName, sample{Cost: 2}), rowOf("haproxy", sample{Cost: 1}), {Balancer: "nginx", Failed: "crash"},
@@ -46,14 +46,15 @@ func TestReport(t *testing.T) {
 	files["terminal"] = summaryText(r)
 	for name, wanted := range map[string][]string{
 		readmePath: {
-			"in 1 of 2 workloads", "**Largest leads:** Win (0.80).", "**More CPU time:** Loss (1.50)",
-			"**More memory:** Idle (2.00)", "dnsdist, were not part of this comparison",
+			"in 1 of 3 workloads", "**Largest leads:** Win (0.80).", "**More CPU time:** Loss (1.50)",
+			"**More memory:** Idle (2.00)", "| DNS | CPU time | nginx | 0.75 (0.25-1.25) | level |",
+			"| Loss | Added p99 latency | nginx | 0.71 | ahead |",
 		},
 		chartPath:  {"0.80 of HAProxy", "1.50 of nginx"},
 		"terminal": {"2.00  worse", "0.75, missed"},
 		pagePath: {
 			"| Win | µs | 8.00 | 10.0 | 20.0 | 0.80 |\n", "| Loss | p99 | 20 | +50 | overloaded | +70 |",
-			"nginx had 3 failed exchanges", "nginx failed: crash", "| DNS | µs | 1.00 | - | 4.00 | 0.25 |",
+			"nginx had 3 failed exchanges", "nginx failed: crash",
 		},
 	} {
 		for _, want := range wanted {

@@ -88,7 +88,7 @@ func balancerFlags(command string, errOut io.Writer) (flags *flag.FlagSet, progr
 	flags, programs = flag.NewFlagSet("bench "+command, flag.ContinueOnError), make(map[string]*string)
 	flags.SetOutput(errOut)
 	for _, h := range holders {
-		path := map[string]string{"weir": "bin/weir", "haproxy": "haproxy"}[h.name]
+		path := map[string]string{"weir": "bin/weir", "haproxy": pinned("haproxy")}[h.name]
 		programs[h.name] = flags.String(h.name, path, "path of "+h.name+"; empty = do not measure it")
 	}
 	return flags, programs

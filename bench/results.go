@@ -134,14 +134,44 @@ func (o *outcome) ratioTo(other *row) ratio {
 // score returns weir's ratio to the cheapest rival, rounded as it is shown, or 0.
 func (o *outcome) score() float64 { return math.Round(100*o.ratioTo(o.cheapest()).Median) / 100 }
 
-// added returns the median of what a balancer adds to a latency of the same round without a balancer.
-func (o *outcome) added(r *row, latency func(sample) int64) float64 {
+// latencyFigure is a percentile that samples have.
+type latencyFigure struct {
+	name string
+	of   func(sample) float64
+}
+
+var percentiles = []latencyFigure{
+	{"p50", func(s sample) float64 { return float64(s.P50) }},
+	{"p99", func(s sample) float64 { return float64(s.P99) }},
+	{"p99.9", func(s sample) float64 { return float64(s.P999) }},
+}
+
+// direct returns a latency without a balancer, or 0 if it was not measured.
+func (o *outcome) direct(p latencyFigure) float64 { return median(o.row(directName).values(p.of)) }
+
+// added returns what a balancer adds to a latency of the same round without a balancer, but at least the resolution, 1 µs.
+func (o *outcome) added(r *row, p latencyFigure) (all []float64) {
 	direct := o.row(directName).Samples
-	var all []float64
 	for i := range min(len(r.Samples), len(direct)) {
-		all = append(all, float64(latency(r.Samples[i])-latency(direct[i])))
+		all = append(all, max(p.of(r.Samples[i])-p.of(direct[i]), 1))
 	}
-	return median(all)
+	return all
+}
+
+// latencyRatio compares the latency that weir adds with the rival that adds the least. It ignores rivals that have
+// stopped early, because a few rounds do not resolve a percentile.
+func (o *outcome) latencyRatio(p latencyFigure) (rival string, _ ratio) {
+	own := o.row(weirName)
+	var best []float64
+	for _, r := range o.Rows {
+		if !isRival(r.Balancer) || len(r.Samples) < len(own.Samples) || o.overloaded(r) {
+			continue
+		}
+		if added := o.added(r, p); best == nil || median(added) < median(best) {
+			rival, best = r.Balancer, added
+		}
+	}
+	return rival, compare(o.added(own, p), best)
 }
 
 // failed reports whether a balancer could not be measured.

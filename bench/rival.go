@@ -117,7 +117,9 @@ func (f rivalFile) checkLike() error {
 }
 
 // knownBalancers returns the balancers that bench can run without a description.
-func knownBalancers() []balancer { return append(rivalBalancers(), weir(""), traefik(), caddy()) }
+func knownBalancers() []balancer {
+	return append(rivalBalancers(), weir(""), traefik(), caddy(), dnsdist())
+}
 
 // shapes returns the shapes of all scenarios, in order.
 func shapes() []shape {

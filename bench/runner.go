@@ -114,12 +114,15 @@ type contestant struct {
 
 // scenario measures all balancers in one scenario. The failure of a balancer is recorded in its row.
 func (r *runner) scenario(ctx context.Context, sc scenario) (*outcome, error) {
+	if sc.forwarding != "" {
+		return measureSession(ctx, r, sc)
+	}
 	s, err := newStage(ctx, sc, r.machine)
 	if err != nil {
 		return nil, err
 	}
 	defer s.close()
-	got := &outcome{Name: sc.name, Title: sc.title, Unit: sc.unit(), Offered: sc.rate, Target: sc.target}
+	got := sc.newOutcome()
 	var field []contestant
 	for _, e := range r.entrants {
 		if e.balancer.without(sc.shape) != "" {
@@ -154,10 +157,7 @@ func (r *runner) scenario(ctx context.Context, sc scenario) (*outcome, error) {
 
 // alternate gives each contestant one turn in every round.
 func (r *runner) alternate(ctx context.Context, s *stage, field []contestant, got *outcome) {
-	rounds, turn := r.rounds, r.duration
-	if s.needsLongTurns() {
-		rounds, turn = (rounds+1)/2, 2*turn
-	}
+	rounds, turn := s.schedule(r.rounds, r.duration)
 	for round := range rounds {
 		if round == distantRounds {
 			field = slices.DeleteFunc(slices.Clone(field), func(c contestant) bool { return got.distant(c.row) })

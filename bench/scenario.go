@@ -3,6 +3,7 @@ package main
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/weirlb/weir/bench/load"
 )
@@ -13,12 +14,11 @@ type shape string
 const (
 	shapeTCP        shape = "tcp"        // one entrypoint with one backend
 	shapeSNI        shape = "sni"        // TLS passthrough to one of two backends by server name
-	shapeTCPProxy   shape = "tcp-proxy"  // TCP with PROXY headers in and out
 	shapeUDP        shape = "udp"        // a flow ends by a timeout
 	shapeUDPDNS     shape = "udp-dns"    // DNS
+	shapeSyslog     shape = "syslog"     // UDP without responses
 	shapeHTTP       shape = "http"       // HTTP with one router and one backend
 	shapeRoute      shape = "route"      // HTTP with a router for each path of each host
-	shapeLog        shape = "log"        // HTTP with a JSON access log
 	shapeHTTPS      shape = "https"      // HTTP/1.1 over TLS
 	shapeProduction shape = "production" // HTTPS with a JSON access log, metrics and five middlewares
 	shapeHTTP2      shape = "http2"      // HTTP/2 over TLS
@@ -43,6 +43,8 @@ const (
 type scenario struct {
 	name, title string
 	shape       shape
+	application application // nil means the tools of package load
+	forwarding  string      // weir's setting, if the kernel carries the traffic; see measureSession
 	exchange    load.Exchange
 	connections int
 	streams     int // concurrent requests per connection, for HTTP/2 and HTTP/3
@@ -67,16 +69,27 @@ func (s scenario) unit() unit {
 
 // network returns the protocol between client and balancer.
 func (s scenario) network() string {
-	if s.flows != nil {
+	if s.called("udp") {
 		return "udp"
 	}
 	return "tcp"
 }
 
-// needsLongTurns reports whether a turn must be longer: percentiles need enough requests, windows need time to grow, and
-// h2load's turns include its handshakes.
-func (s scenario) needsLongTurns() bool {
-	return s.rate > 0 || s.unit() == perGigabyte || s.shape == shapeHTTP2
+// schedule returns the number of rounds and the length of a turn, given the usual ones.
+func (s scenario) schedule(rounds int, turn time.Duration) (int, time.Duration) {
+	switch {
+	case s.rate > 0: // percentiles need many requests
+		return 2 * rounds, 2 * turn
+	case s.application != nil: // a turn includes the logins
+		return rounds, 2 * turn
+	case s.unit() == perGigabyte, s.shape == shapeHTTP2: // windows must grow, and h2load's turns include its handshakes
+		return (rounds + 1) / 2, 2 * turn
+	}
+	return rounds, turn
+}
+
+func (s scenario) newOutcome() *outcome {
+	return &outcome{Name: s.name, Title: s.title, Unit: s.unit(), Offered: s.rate, Target: s.target}
 }
 
 // called reports whether name is the scenario's name or its first word.
@@ -104,15 +117,17 @@ func scenarios() []scenario {
 
 func tcpScenarios() []scenario {
 	ping := load.Exchange{Request: askSize, Answer: answerSize}
-	proxied := load.Exchange{Request: askSize, Answer: answerSize, Close: true, Proxy: true}
 	bulk := load.Exchange{Request: askSize, Answer: 10 * megabyte}
 	return []scenario{
+		{name: "tcp-postgres", title: "PostgreSQL query", shape: shapeTCP, application: postgresApp{}, connections: 16, target: 0.9},
+		{name: "tcp-redis", title: "Redis request", shape: shapeTCP, application: redisApp{}, connections: 50, target: 0.9},
+		{name: "tcp-offload", title: "TCP round trip, offloaded", shape: shapeTCP, forwarding: "offload", target: 0.2},
+		{name: "tcp-kernel", title: "TCP round trip, kernel forwarding", shape: shapeTCP, forwarding: "kernel", target: 0.2},
 		{name: "tcp-keepalive", title: "TCP round trip", shape: shapeTCP, exchange: ping, connections: 64, target: 0.75},
 		{name: "tcp-5000", title: "TCP round trip at 5,000/s", shape: shapeTCP, exchange: ping, connections: 64, rate: 5000},
 		{name: "tcp-20000", title: "TCP round trip at 20,000/s", shape: shapeTCP, exchange: ping, connections: 64, rate: 20_000},
 		{name: "tcp-connect", title: "Short TCP connection", shape: shapeTCP, exchange: closing(ping), connections: 64, target: 0.9},
 		{name: "tcp-sni", title: "Short TCP connection routed by SNI", shape: shapeSNI, exchange: closing(ping), connections: 64},
-		{name: "tcp-proxy", title: "Short TCP connection with PROXY headers", shape: shapeTCPProxy, exchange: proxied, connections: 64},
 		{name: "tcp-download", title: "TCP bulk transfer", shape: shapeTCP, exchange: bulk, connections: 8, target: 0.95},
 		{name: "tcp-idle", title: "Idle TCP connection", shape: shapeTCP, exchange: ping, connections: idleConnections, idle: true},
 	}
@@ -125,10 +140,9 @@ func udpScenarios() []scenario {
 			name: "udp-roundtrip", title: "UDP round trip", shape: shapeUDP, connections: 32,
 			flows: &load.FlowSpec{InFlight: 4, Datagrams: small},
 		},
-		{
-			name: "udp-dns", title: "DNS query over UDP", shape: shapeUDPDNS, connections: 128,
-			flows: &load.FlowSpec{InFlight: 1, Sockets: 32, Renew: 1000, Datagrams: load.Datagrams{DNS: true}},
-		},
+		{name: "udp-dns", title: "DNS query, 16 clients", shape: shapeUDPDNS, application: dnsApp{}, connections: 16, target: 0.6},
+		{name: "udp-dns-256", title: "DNS query, 256 clients", shape: shapeUDPDNS, application: dnsApp{}, connections: 256},
+		{name: "udp-syslog", title: "Syslog message", shape: shapeSyslog, application: syslogApp{}, connections: 64},
 		{
 			name: "udp-idle", title: "Idle UDP flow", shape: shapeUDP, connections: idleConnections, idle: true,
 			flows: &load.FlowSpec{InFlight: 1, Sockets: 32, Datagrams: small},
@@ -141,9 +155,7 @@ func httpScenarios() []scenario {
 	bulk := load.Exchange{Answer: 10 * megabyte, HTTP: true}
 	return []scenario{
 		{name: "http-keepalive", title: "HTTP request", shape: shapeHTTP, exchange: get, connections: 64, target: 0.75},
-		{name: "http-5000", title: "HTTP request at 5,000/s", shape: shapeHTTP, exchange: get, connections: 64, rate: 5000},
 		{name: "http-20000", title: "HTTP request at 20,000/s", shape: shapeHTTP, exchange: get, connections: 64, rate: 20_000},
-		{name: "http-log", title: "HTTP request with JSON access log", shape: shapeLog, exchange: get, connections: 64, target: 0.85},
 		{
 			name: "http-routers", title: "HTTP request with 1,000 routers", shape: shapeRoute, exchange: get, connections: 64,
 			targets: load.Targets{Hosts: 100, Paths: 10},

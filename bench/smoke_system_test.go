@@ -38,7 +38,7 @@ func installedBalancers(t *testing.T) []*entrant {
 func TestSmoke(t *testing.T) {
 	res := &results{Entrants: installedBalancers(t), Rounds: 1}
 	var chosen []scenario
-	for _, name := range []string{"tcp-keepalive", "udp-roundtrip", "http-keepalive", "https-keepalive"} {
+	for _, name := range []string{"tcp-keepalive", "udp-roundtrip", "udp-dns", "http-keepalive", "https-keepalive"} {
 		sc := scenarioNamed(t, name)
 		sc.connections = min(sc.connections, 4)
 		chosen = append(chosen, sc)

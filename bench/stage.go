@@ -19,6 +19,7 @@ type stage struct {
 	scenario
 	dir     string
 	backend *tool
+	server  *proc.Process // of an application
 	origins [2]string
 	hello   []byte // content of the requests; nil means a fixed pattern
 	h2load  string // path
@@ -50,6 +51,14 @@ func newStage(ctx context.Context, sc scenario, m machine) (_ *stage, err error)
 }
 
 func (s *stage) startBackend(ctx context.Context) (err error) {
+	if s.application != nil {
+		s.origins[0], err = freeAddr(s.network(), "127.0.0.2") // no balancer can take the address between turns
+		if err != nil {
+			return err
+		}
+		s.server, err = s.application.serve(ctx, s)
+		return err
+	}
 	j := job{serverTool, load.ServerSpec{Kinds: []load.Exchange{s.exchange, s.exchange}}}
 	if s.flows != nil {
 		j = job{echoTool, load.EchoSpec{Datagrams: s.flows.Datagrams, Addr: netip.MustParseAddr("127.0.0.1")}}
@@ -65,6 +74,9 @@ func (s *stage) startBackend(ctx context.Context) (err error) {
 func (s *stage) close() {
 	if s.backend != nil {
 		s.backend.stop()
+	}
+	if s.server != nil {
+		s.server.Stop(stopGrace)
 	}
 	os.RemoveAll(s.dir)
 }
@@ -138,6 +150,11 @@ func (s *stage) warmUp(ctx context.Context, in *instance, d time.Duration) (err 
 func (s *stage) turn(ctx context.Context, in instance, d time.Duration) (sample, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*d+reportGrace)
 	defer cancel()
+	if s.application != nil {
+		clock := proc.ClockOf(in.pids)
+		res, err := s.application.drive(ctx, s, in.at.Listen, d)
+		return sampleOf(s.unit(), clock.Lap(), res), cmp.Or(err, checkResult(res))
+	}
 	client, err := startTool(s.client(in.at, d), place{dir: s.dir, cpu: s.machine.LoadCPU, metered: in.pids})
 	if err != nil {
 		return sample{}, err

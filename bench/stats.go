@@ -34,3 +34,21 @@ func compare(own, other []float64) ratio {
 	slices.Sort(ratios)
 	return ratio{median(ratios), ratios[n/4], ratios[n-1-n/4]}
 }
+
+// The verdicts on a ratio.
+const (
+	ahead = iota
+	level
+	behind
+)
+
+// verdict counts a ratio as a lead only if its quartiles, as they are shown, exclude 1. A loss needs only the median.
+func (r ratio) verdict() int {
+	switch {
+	case r.Median < 1-tolerance && r.High < 0.995:
+		return ahead
+	case r.Median > 1+tolerance:
+		return behind
+	}
+	return level
+}

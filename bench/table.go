@@ -64,30 +64,45 @@ func costTable(outcomes []*outcome, entrants []*entrant) [][]string {
 }
 
 func latencyTable(outcomes []*outcome, entrants []*entrant) [][]string {
-	t := [][]string{append([]string{"Work", "Percentile", "Without a balancer"}, namesOf(entrants)...)}
-	percentiles := []struct {
-		name string
-		of   func(sample) int64
-	}{
-		{"p50", func(s sample) int64 { return s.P50 }},
-		{"p99", func(s sample) int64 { return s.P99 }},
-		{"p99.9", func(s sample) int64 { return s.P999 }},
-	}
+	t := [][]string{slices.Concat([]string{"Work", "Percentile", "Without a balancer"}, namesOf(entrants), []string{"Ratio"})}
 	for _, o := range outcomes {
-		if o.Offered == 0 {
-			continue
-		}
 		for _, p := range percentiles {
-			direct := median(o.row(directName).values(func(s sample) float64 { return float64(p.of(s)) }))
-			line := []string{o.Title, p.name, fmt.Sprintf("%.0f", direct)}
+			if o.direct(p) == 0 {
+				continue
+			}
+			line := []string{o.Title, p.name, fmt.Sprintf("%.0f", o.direct(p))}
 			for _, e := range entrants {
 				r := o.row(e.Name)
-				line = append(line, cmp.Or(absence(o, r), fmt.Sprintf("%+.0f", o.added(r, p.of))))
+				line = append(line, cmp.Or(absence(o, r), fmt.Sprintf("%+.0f", median(o.added(r, p)))))
 			}
-			t = append(t, line)
+			_, ratio := o.latencyRatio(p)
+			t = append(t, append(line, ratio.String()))
 		}
 	}
 	return t
+}
+
+// layer4Table has the CPU time of the TCP and UDP scenarios, and then their added p50 and p99 latency.
+func layer4Table(outcomes []*outcome) [][]string {
+	costs := [][]string{{"Work", "Measure", "Best rival", "Ratio", "weir is"}}
+	var latencies [][]string
+	for _, o := range outcomes {
+		isLayer4 := strings.HasPrefix(o.Name, "tcp-") || strings.HasPrefix(o.Name, "udp-")
+		if !isLayer4 || o.Unit == perIdle || o.score() == 0 {
+			continue
+		}
+		line := func(measure, rival string, r ratio) []string {
+			words := [...]string{ahead: "ahead", level: "level", behind: "behind"}
+			return []string{o.Title, measure, displayName(rival), r.String(), words[r.verdict()]}
+		}
+		costs = append(costs, line("CPU time", o.cheapest().Balancer, o.ratioTo(o.cheapest())))
+		for _, p := range percentiles[:2] {
+			if rival, r := o.latencyRatio(p); o.direct(p) > 0 && rival != "" {
+				latencies = append(latencies, line("Added "+p.name+" latency", rival, r))
+			}
+		}
+	}
+	return append(costs, latencies...)
 }
 
 // baselineTable compares weir with an earlier weir: all costs, and p99.9 at fixed rates.

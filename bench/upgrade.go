@@ -69,6 +69,7 @@ func benchUpgrade(ctx context.Context, o upgradeOptions, out, progress io.Writer
 	}
 	for _, name := range o.rivals {
 		b, _ := findBalancer(rivalBalancers(), name)
+		b.binary = pinned(name)
 		balancers = append(balancers, b)
 	}
 	fmt.Fprintf(out, "%d upgrades, %d clients\n\n| traffic | balancer | upgrades | steps | refused | reset | timed out | other | longest step |\n|---|---|--:|--:|--:|--:|--:|--:|--:|\n",

@@ -10,12 +10,7 @@ entryPoints:
 {{- if .HTTP3}}
     http3: {}
 {{- end}}
-{{- if .Proxied}}
-    proxyProtocol: { trustedIPs: [127.0.0.0/8] }
-{{- end}}
-{{- if eq .Shape "log" "production"}}
-accessLog: { format: json, filePath: "{{.Dir}}/access.log", bufferingSize: 100 }
-{{- end}}
 {{- if eq .Shape "production"}}
+accessLog: { format: json, filePath: "{{.Dir}}/access.log", bufferingSize: 100 }
 metrics: { prometheus: {} }
 {{- end}}

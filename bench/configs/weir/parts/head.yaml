@@ -4,4 +4,4 @@ log: { level: warn }
 admin: { address: "{{.Admin}}" }
 engine: { loops: {{.Loops}} }
 entryPoints:
-  bench: { address: "{{.Listen}}{{if eq .Network "udp"}}/udp", udp: { timeout: 60s, maxSessions: 65536, maxSessionsPerSource: 65536 }{{else}}"{{end}}{{if .HTTP3}}, http3: {}{{end}}{{if .Proxied}}, proxyProtocol: { trustedIPs: ["127.0.0.0/8"] }{{end}} }
+  bench: { address: "{{.Listen}}{{if eq .Network "udp"}}/udp", udp: { timeout: 60s, maxSessions: 65536, maxSessionsPerSource: 65536 }{{else}}"{{end}}{{if .HTTP3}}, http3: {}{{end}} }

@@ -1,4 +1,0 @@
-http:
-  routers:
-    all: { entryPoints: [bench], rule: "PathPrefix(`/`)", service: origin }
-{{template "origin" .}}

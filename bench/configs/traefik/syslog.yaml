@@ -1,0 +1,5 @@
+udp:
+  routers:
+    all: { entryPoints: [bench], service: origin }
+  services:
+    origin: { loadBalancer: { servers: [ { address: "{{index .Origins 0}}" } ] } }

@@ -1,7 +1,0 @@
-{{template "head" .}}
-
-tcp:
-  routers:
-    all: { entryPoints: [bench], rule: "HostSNI(`*`)", service: origin }
-  services:
-    origin: { loadBalancer: { servers: [ { address: "{{index .Origins 0}}" } ], serversTransport: { proxyProtocol: { version: 2 } } } }
