@@ -148,7 +148,7 @@ func (b *backend) stickTable() *migrate.Map {
 	if !options.has("expire") && l.exists() {
 		b.note(l, "entries expire after 24 hours without use")
 	}
-	table := migrate.Of("expire", cmp.Or(options.duration("expire"), 24*time.Hour))
+	table := migrate.Of("expire", max(cmp.Or(options.duration("expire"), 24*time.Hour), time.Second))
 	const defaultSize = 100_000
 	digits := strings.NewReplacer("k", "000", "m", "000000").Replace(strings.ToLower(options.value("size")))
 	size, _ := strconv.Atoi(digits)

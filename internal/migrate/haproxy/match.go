@@ -87,8 +87,9 @@ func (m match) hostTest(subject migrate.Subject, variable, matcher string) (migr
 }
 
 var (
-	portSuffix = regexp.MustCompile(`:\d+$`)
-	plainPath  = regexp.MustCompile(`^/[\w./~-]*$`)
+	portSuffix   = regexp.MustCompile(`:\d+$`)
+	withoutSlash = regexp.MustCompile(`^\^\w[^|]*$`)
+	plainPath    = regexp.MustCompile(`^/[\w./~-]*$`)
 
 	// abnormal matches the patterns that look for what weir's normalization removes from a path, or encodes.
 	abnormal = regexp.MustCompile(`\.\.|\\\.\\\.|//|/\./|[%"<>]|[^!-~]`)
@@ -113,6 +114,9 @@ func (m match) requestTest() (migrate.Condition, error) {
 	case variable == "{path}" || variable == "{uri}":
 		if slices.ContainsFunc(m.patterns, abnormal.MatchString) {
 			return nil, errors.New("weir tests the normalized path, which this pattern may not match")
+		}
+		if withoutSlash.MatchString(m.regexp()) {
+			return nil, errors.New("it never matches, because a path starts with a slash")
 		}
 		matchers = m.pathMatchers(variable == "{uri}")
 	case variable == "{method}" && m.method == "str":
