@@ -135,18 +135,19 @@ type TCPServersTransport struct {
 type SendProxyProtocol struct {
 	Version int `yaml:"version" min:"1" max:"2" provider:"yes" doc:"Version of the PROXY protocol."`
 
-	TLVs []string `yaml:"tlvs" json:",omitzero" secret:"no" provider:"yes" doc:"Details of the client's TLS to add to the header: serverName, alpn, tls and clientCommonName. Requires version 2, and a TCP or HTTP service."`
+	// TLVs is a pointer so that the type stays comparable.
+	TLVs *[]string `yaml:"tlvs" json:",omitzero" secret:"no" provider:"yes" doc:"Details of the client's TLS to add to the header: serverName, alpn, tls and clientCommonName. Requires version 2, and a TCP or HTTP service."`
 }
 
 func (p *SendProxyProtocol) setDefaults() { p.Version = 2 }
 
 // check checks the key proxyProtocol of a transport.
 func (p *SendProxyProtocol) check(c *checker, at string) {
-	if p == nil || len(p.TLVs) == 0 {
+	if p == nil || p.TLVs == nil {
 		return
 	}
 	at += ".proxyProtocol.tlvs"
-	c.listed(at, p.TLVs, []string{"serverName", "alpn", "tls", "clientCommonName"}, "TLV")
+	c.listed(at, *p.TLVs, []string{"serverName", "alpn", "tls", "clientCommonName"}, "TLV")
 	if p.Version == 1 {
 		c.fail(at, "version 1 has no TLVs", "write version: 2")
 	}

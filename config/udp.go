@@ -188,7 +188,7 @@ func (t *UDPServersTransport) check(c *checker, at string) {
 	if t == nil || t.ProxyProtocol == nil {
 		return
 	}
-	if len(t.ProxyProtocol.TLVs) > 0 {
+	if t.ProxyProtocol.TLVs != nil {
 		c.fail(at+".proxyProtocol.tlvs", "has no effect for UDP", "remove the key")
 	}
 	if t.ProxyProtocol.Version == 1 {

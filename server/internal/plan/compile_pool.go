@@ -174,7 +174,10 @@ var tlvNames = map[string]peek.TLVs{
 }
 
 func proxyTLVs(p *config.SendProxyProtocol) (set peek.TLVs) {
-	for _, name := range cmp.Or(p, &config.SendProxyProtocol{}).TLVs {
+	if p == nil || p.TLVs == nil {
+		return 0
+	}
+	for _, name := range *p.TLVs {
 		set |= tlvNames[name]
 	}
 	return set
