@@ -87,7 +87,7 @@ func (p *parser) children(d Directive, depth int) ([]Directive, error) {
 	p.count++
 	switch {
 	case p.count > p.limits.Directives || depth > p.limits.Depth:
-		return nil, fmt.Errorf("it has more than %d Directives or %d levels", p.limits.Directives, p.limits.Depth)
+		return nil, fmt.Errorf("it has more than %d directives or %d levels", p.limits.Directives, p.limits.Depth)
 	case !d.IsBlock:
 		return nil, nil
 	case strings.HasSuffix(d.Name, "_by_lua_block"):
