@@ -74,7 +74,11 @@ func boot(t *testing.T, cache string, k kernel) *machine {
 
 func (m *machine) awaitBoot() {
 	m.Helper()
-	weirtest.Eventually(m, patience, func() bool { return os.Remove(m.share+"/booted") == nil }, "the machine boots")
+	weirtest.Eventually(m, patience, func() bool {
+		_, err := os.Stat(m.share + "/booted")
+		return err == nil
+	}, "the machine boots")
+	m.run("rm /mnt/booted") // from outside, the file could vanish while the agent still opens it
 }
 
 func (m *machine) must(err error) {
