@@ -21,6 +21,8 @@ func TestKeepalivedInstance(t *testing.T) {
 		{`notify_master "/bin/n 'a b'" root`, "when: [owner], command: [/bin/n, a b]", ""},
 		{`notify_master "a; b"`, "", "lost notify_master"},
 		{"virtual_routes { 10.0.0.0/8 via 192.0.2.1 }", "", "lost virtual_routes"},
+		{"} | global_defs { garp_master_delay 1", "", ""},
+		{"} | local_address_group g { 10.0.0.9", "", ""},
 		{"track_file { f }", `command: ["false"]`, "closed track_file"},
 	})
 }
@@ -54,6 +56,9 @@ func TestKeepalivedVirtualServer(t *testing.T) {
 		{"TCP_CHECK { nb_get_retry 3 } } lb_kind DR | persistence_timeout 50", "fall: 4", ""},
 		{"SSL_GET { url { path /up | status_code 204 } } }", "path: /up, scheme: https, status: 204", ""},
 		{"DNS_CHECK { name a.test } } protocol UDP | sorry_server 10.0.0.2 81", "priority: 1", ""},
+		{"} laddr_group_name g", "", "lost laddr_group_name"},
+		{"HTTP_GET { url { status_code 200-399 } } }", "", ""},
+		{"HTTP_GET { url { status_code 200 401 } } }", "", "lost status_code"},
 		{"HTTP_GET { url { digest 00 } } }", "", "lost digest"},
 	})
 }

@@ -122,6 +122,9 @@ func hashKey(sample string, isHTTP bool) *migrate.Map {
 
 func (c *converter) addStickiness(lb *migrate.Map, b *backend, isHTTP bool) {
 	rules := b.all("stick on", "stick match", "stick store-request")
+	if l := b.last("option persist"); l.exists() && (len(rules) > 0 || b.has("cookie")) {
+		b.lose(l, "weir sends no returning client to a server that is down")
+	}
 	for _, l := range rules {
 		owner := b
 		if l.arg(1) == "table" {

@@ -52,7 +52,7 @@ var proxyKeywords = []keywords{
 		timeout:client timeout:server timeout:connect timeout:check timeout:queue timeout:tunnel timeout:http-request
 		timeout:http-keep-alive option:allbackups option:forwardfor option:httpclose option:tcplog option:httplog
 		option:httpslog option:dontlognull option:dontlog-normal stats:enable stats:uri stats:auth stats:realm
-		stats:http-request stats:scope stats:refresh stats:hide-version stats:show-* stats:admin ` + checkOptions},
+		stats:http-request stats:scope stats:refresh stats:hide-version stats:show-* stats:admin option:persist ` + checkOptions},
 	{needless, "", `description id guid backlog bind-process fullconn hash-type http-reuse max-keep-alive-queue
 		load-server-state-from-file server-state-file-name clitcpka-* srvtcpka-* external-check:path compression:offload
 		timeout:tarpit option:redispatch option:tcpka option:clitcpka option:srvtcpka option:http-server-close

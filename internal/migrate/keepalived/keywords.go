@@ -16,7 +16,7 @@ var (
 var topKeywords = []migrate.Keywords{
 	{Names: `global_defs vrrp_instance vrrp_sync_group vrrp_script vrrp_track_process virtual_server
 		virtual_server_group`},
-	{Names: "linkbeat_* garp_group use_pid_dir child_wait_time instance"},
+	{Names: "linkbeat_* garp_group local_address_group use_pid_dir child_wait_time instance"},
 }
 
 var globalKeywords = []migrate.Keywords{
@@ -27,7 +27,7 @@ var globalKeywords = []migrate.Keywords{
 	{Severity: migrate.Note, Message: "use weir's metrics and admin API", Names: "enable_snmp* enable_traps enable_dbus"},
 	{Names: `router_id lvs_* vrrp_* checker_* bfd_* smtp_* snmp_* notification_email_from no_email_faults
 		enable_script_security script_security max_auto_priority min_auto_priority_delay nftables* process_name*
-		dynamic_interfaces umask log_unknown_vrids disable_local_igmp include_check`},
+		dynamic_interfaces umask log_unknown_vrids disable_local_igmp include_check garp_*`},
 }
 
 const notifyNames = " notify notify_master notify_backup notify_fault notify_stop"

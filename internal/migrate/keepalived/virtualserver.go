@@ -2,6 +2,7 @@ package keepalived
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -124,6 +125,8 @@ func (v virtualServer) strategy() *migrate.Map {
 	return nil
 }
 
+var errorStatus = regexp.MustCompile(`\b[45]\d\d\b`)
+
 // healthCheck translates the check of a real server. It returns nil if there is none.
 func (v virtualServer) healthCheck(server migrate.Directive) *migrate.Map {
 	t := v.c.t
@@ -147,7 +150,11 @@ func (v virtualServer) healthCheck(server migrate.Directive) *migrate.Map {
 			check.Set("scheme", "https")
 		}
 		if status := own.Last("status_code"); strings.ContainsAny(status.Text(), "- ") {
-			t.Report(migrate.Note, status.Position, "weir accepts 2xx and 3xx")
+			severity := migrate.Note
+			if errorStatus.MatchString(status.Text()) {
+				severity = migrate.Lost
+			}
+			t.Report(severity, status.Position, "weir accepts 2xx and 3xx")
 		} else {
 			check.Add("status", t.Number(status, 0, 100, 599))
 		}
