@@ -160,7 +160,7 @@ func (h *check) translateProtocol() {
 func (h *check) applyRules(keyword string, enabled bool, translate func(line) error) {
 	rules := h.b.all(keyword)
 	isOwn := func(l line) bool { return l.File == h.b.at.File && l.Line > h.b.at.Line }
-	rules = rules[max(slices.IndexFunc(rules, isOwn), 0):] // own rules replace those of defaults
+	rules = rules[max(slices.IndexFunc(rules, isOwn), 0):] // a backend's rules replace inherited rules
 	for _, l := range rules {
 		if i := slices.Index(l.args, "comment"); i >= 0 && l.arg(i-1) != "string" {
 			l.args = slices.Concat(l.args[:i], l.from(i+2))

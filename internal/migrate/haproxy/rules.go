@@ -74,7 +74,7 @@ var (
 	prefixChange = regexp.MustCompile(`^\^\(\[\^ :?\][*+]\) (/[\w/.?\[\]-]*)\(\.\*\)\$? \\1 (/[\w/.-]*)\\2$`)
 )
 
-// modernRule rewrites the arguments of an older directive to those of http-request or http-response.
+// modernRule converts an obsolete directive to http-request or http-response syntax.
 func modernRule(l line) line {
 	switch l.Keyword {
 	case "block":

@@ -8,7 +8,7 @@ import (
 	"github.com/weirlb/weir/internal/migrate"
 )
 
-// server is a server line with its options, including those of default-server.
+// server is a server line with its own options and the default-server options.
 type server struct {
 	*section
 	host string // or the path of a Unix socket

@@ -78,8 +78,8 @@ func (c *converter) unicastMembership(first migrate.Directive) (keys *migrate.Ma
 	return keys, order
 }
 
-// preference returns the order of the nodes for an instance. In an active-active pair, its state differs from that of
-// the first instance.
+// preference returns the order of the nodes for an instance. In an active-active pair, the instances have
+// different states.
 func (c *converter) preference(order []string, first, instance migrate.Directive) []string {
 	order = slices.Clone(order)
 	reversed := isMaster(instance) != isMaster(first)

@@ -22,7 +22,7 @@ var cannotProbe = Problem{
 	"run weir on Linux 5.12 or later, with CAP_NET_ADMIN, CAP_NET_RAW and the address family AF_PACKET",
 }
 
-// firewalldReloadTable exists while firewalld reloads. It drops all new connections, including those of the relay.
+// firewalldReloadTable exists while firewalld reloads. It drops all new connections, even relayed ones.
 const firewalldReloadTable = "firewalld_policy_drop"
 
 func firewalldIsReloading() bool {

@@ -17,7 +17,7 @@ import (
 // patience guards against hangs. It is long, because the CPU is emulated.
 const patience = 3 * time.Minute
 
-// The addresses. Those of the machine are also in testdata.
+// The machine's addresses must match the .network files in testdata.
 const (
 	clientIP  = "10.99.0.1"
 	machineIP = "10.99.0.100"
