@@ -4,6 +4,7 @@ package vm
 
 import (
 	"net"
+	"os"
 	"sync"
 	"time"
 
@@ -117,8 +118,11 @@ func limitMemory(m *machine) {
 	for range 400 {
 		if conn, err := m.dial(machineIP + ":81"); err == nil { // weir may refuse it
 			stalled = append(stalled, conn)
+			_ = conn.SetReadDeadline(time.Now().Add(requestTimeout))
+			if _, err := conn.Read(make([]byte, 1)); os.IsTimeout(err) {
+				m.Fatal("weir has neither served nor refused a client")
+			}
 		}
-		time.Sleep(20 * time.Millisecond)
 	}
 	m.await("journalctl -u weir -p warning | grep -i memory")
 	release()
