@@ -68,6 +68,7 @@ func (c *Conn) park() {
 	}
 	s := socket{fd: c.sockets[server].Descriptor()}
 	if info := s.info(); !info.idle() {
+		disconnect(s.fd)
 		c.sockets[server].Close()
 		c.watch(server, restoreSocket(c.flow, server))
 	}

@@ -153,6 +153,9 @@ func (c *Conn) abort(end eventloop.End, reset bool) {
 	w, f := c.worker, c.flow
 	reset = cancel(f) || reset
 	w.engine.translator.Unindex(c.slot)
+	for _, s := range c.sockets {
+		disconnect(s.Descriptor())
+	}
 	c.closeSockets()
 	if reset = reset || !c.Settled(); !reset {
 		w.kernel.untrack(f)

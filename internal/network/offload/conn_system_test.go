@@ -142,6 +142,19 @@ func TestStackedInterfaces(t *testing.T) {
 	})
 }
 
+// copyServerSocket keeps weir's socket to the server open, as a child process does between fork and exec.
+func copyServerSocket(p pair) (release func()) {
+	server := p.server.LocalAddr().(*net.TCPAddr)
+	for fd := range 1000 {
+		peer, _ := unix.Getpeername(fd)
+		if a, ok := peer.(*unix.SockaddrInet4); ok && a.Port == server.Port && server.IP.Equal(a.Addr[:]) {
+			copied, _ := unix.FcntlInt(uintptr(fd), unix.F_DUPFD_CLOEXEC, 0)
+			return func() { _ = unix.Close(copied) }
+		}
+	}
+	return func() {} // weir is just replacing the socket
+}
+
 // TestPreface disturbs the time between the ClientHello and the server's acknowledgment.
 func TestPreface(t *testing.T) {
 	inScene(t, 0, func(s *scene) {
@@ -172,10 +185,10 @@ func TestPreface(t *testing.T) {
 		for host, hook := range map[byte]string{back: "output", front: "input"} { // only data carries the ACK
 			s.filter(host, hook, "tcp flags == ack counter drop")
 			p := to.open(front)
+			release := copyServerSocket(p)
 			s.await("weir's socket stops retransmitting", func() bool { return !strings.Contains(s.sh(0, "ss -ti"), "unacked") })
-			if sockets := s.sh(0, "ss -Htn state established dst 10.0.2.2"); sockets == "" {
-				t.Error("no socket reserves the port")
-			}
+			s.await("a socket reserves the port", func() bool { return s.sh(0, "ss -Htn state established dst 10.0.2.2") != "" })
+			release()
 			s.filter(host, hook, "accept")
 			check(t, p.finish(5000, 5000))
 		}

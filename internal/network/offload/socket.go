@@ -56,6 +56,13 @@ func (s *socket) leaveRepair(how int32) {
 	s.setAt(unix.SOL_SOCKET, unix.SO_REUSEADDR, 1)
 }
 
+// disconnect frees the addresses of a socket in repair mode for a replacement, without sending a packet. Closing is not
+// enough: a child process that is being started has a copy of the descriptor until it calls exec.
+func disconnect(fd int) {
+	none := unix.RawSockaddr{Family: unix.AF_UNSPEC}
+	_, _, _ = unix.RawSyscall(unix.SYS_CONNECT, uintptr(fd), uintptr(unsafe.Pointer(&none)), unsafe.Sizeof(none))
+}
+
 type tcpInfo struct {
 	unix.TCPInfo
 	scaleBits uint8 // two bit fields that TCPInfo omits
