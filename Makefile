@@ -162,6 +162,7 @@ bench: build deps ## compare CPU time, memory and latency with HAProxy, nginx, d
 	go run ./bench $(BENCHFLAGS)
 
 bench-forwarding: build deps ## compare kernel forwarding with handwritten rules and with relays; needs root and seven minutes
+	./scripts/bench-rivals.sh
 	go run ./bench forwarding
 
 bench-wan: build deps ## measure throughput over lines with delay and loss; needs root and about five minutes
@@ -178,6 +179,8 @@ bench-cluster: build ## measure how soon the nodes of a cluster know what has di
 	go run ./bench cluster $(CLUSTERFLAGS)
 
 bench-switchover: deps ## measure a planned switchover of databases behind weir and HAProxy; takes ten minutes
+	./scripts/bench-rivals.sh
+	PATH=/opt/weir-bench-rivals/bin:$$PATH \
 	go test -count=1 -timeout 30m -tags system,switchover -run '^TestSwitchover$$' -v ./internal/test/e2e
 
 microbench: ## run the benchmarks that stand beside the code

@@ -48,8 +48,19 @@ ip route add default via 198.18.%[1]d.1
 sysctl -qw net.ipv4.tcp_max_tw_buckets=0 net.ipv4.ip_local_port_range='20000 %[2]d'`
 )
 
-// open sets the scene up, and returns when requests are answered. path is that of the way's program.
-func (s *forwardScene) open(ctx context.Context, path string) (err error) {
+// open sets the scene up, and returns when requests are answered. path is the way's program.
+func (s *forwardScene) open(ctx context.Context, path string) error {
+	if err := s.openBalancer(ctx, path); err != nil {
+		return err
+	}
+	if err := inNamespace(s.server, s.load.listen); err != nil {
+		return err
+	}
+	return inNamespace(s.client, func() error { return s.load.connect(s.tcpOnly) })
+}
+
+// openBalancer is like open, but starts neither a server nor a client.
+func (s *forwardScene) openBalancer(ctx context.Context, path string) (err error) {
 	if s.dir, err = os.MkdirTemp("", "weir-bench-"); err != nil {
 		return err
 	}
@@ -67,10 +78,7 @@ func (s *forwardScene) open(ctx context.Context, path string) (err error) {
 			return fmt.Errorf("%w\n%s", err, proc.Tail(filepath.Join(s.dir, "log"), 1000))
 		}
 	}
-	if err := inNamespace(s.server, s.load.listen); err != nil {
-		return err
-	}
-	return inNamespace(s.client, func() error { return s.load.connect(s.tcpOnly) })
+	return nil
 }
 
 // link creates the namespaces and the links between them.

@@ -24,6 +24,7 @@ func markdownPage(r *results) string {
 			"work, and *overloaded* that it did not sustain the rate. Where the kernel carries weir's traffic, "+
 			"each cost is the CPU time that the balancer adds to the whole machine."),
 		markdownTable(costTable(r.Scenarios, r.Entrants)),
+		syslogRates(r.Scenarios),
 		problems(r.Scenarios),
 		"## Latency",
 		wrap("", "The table shows how many microseconds each balancer adds to the latency of the same load without a "+
@@ -37,6 +38,23 @@ func markdownPage(r *results) string {
 		wrap("", "The [benchmark's README](../../../bench/README.md) describes the workloads and how the rivals are "+
 			"tuned. See also the [limits of the measurements](README.md#limits-of-the-measurements)."),
 	)
+}
+
+// syslogRates returns a paragraph about the rates at which the cost of a syslog message was measured.
+func syslogRates(all []*outcome) string {
+	i := slices.IndexFunc(all, func(o *outcome) bool { return o.Name == "udp-syslog" })
+	if i < 0 {
+		return ""
+	}
+	var rates []string
+	for _, r := range all[i].Rows {
+		if r.Balancer != baselineName {
+			rate := median(r.values(func(s sample) float64 { return s.Rate }))
+			rates = append(rates, displayName(r.Balancer)+" "+thousands(rate))
+		}
+	}
+	return wrap("", "Syslog runs at the highest rate without loss. In messages per second, that is: "+
+		strings.Join(rates, ", ")+". Sender and collector share one CPU, which can limit the rate.")
 }
 
 // readmeSection returns the text of the README's section Performance.

@@ -121,8 +121,8 @@ func tcpScenarios() []scenario {
 	return []scenario{
 		{name: "tcp-postgres", title: "PostgreSQL query", shape: shapeTCP, application: postgresApp{}, connections: 16, target: 0.9},
 		{name: "tcp-redis", title: "Redis request", shape: shapeTCP, application: redisApp{}, connections: 50, target: 0.9},
-		{name: "tcp-offload", title: "TCP round trip, offloaded", shape: shapeTCP, forwarding: "offload", target: 0.2},
-		{name: "tcp-kernel", title: "TCP round trip, kernel forwarding", shape: shapeTCP, forwarding: "kernel", target: 0.2},
+		{name: "tcp-offload", title: "Redis session, offloaded", shape: shapeTCP, forwarding: "offload", target: 0.2},
+		{name: "tcp-kernel", title: "Redis session, kernel forwarding", shape: shapeTCP, forwarding: "kernel", target: 0.2},
 		{name: "tcp-keepalive", title: "TCP round trip", shape: shapeTCP, exchange: ping, connections: 64, target: 0.75},
 		{name: "tcp-5000", title: "TCP round trip at 5,000/s", shape: shapeTCP, exchange: ping, connections: 64, rate: 5000},
 		{name: "tcp-20000", title: "TCP round trip at 20,000/s", shape: shapeTCP, exchange: ping, connections: 64, rate: 20_000},

@@ -17,7 +17,7 @@ import (
 
 // TestMain lets the test binary act as the load tools, which the runner starts from its own executable.
 func TestMain(m *testing.M) {
-	if len(os.Args) >= 3 && slices.Contains([]string{serverTool, clientTool, echoTool, flowsTool}, os.Args[1]) {
+	if len(os.Args) >= 3 && slices.Contains([]string{serverTool, clientTool, echoTool, flowsTool, holdTool}, os.Args[1]) {
 		main()
 		return
 	}
@@ -38,7 +38,7 @@ func installedBalancers(t *testing.T) []*entrant {
 func TestSmoke(t *testing.T) {
 	res := &results{Entrants: installedBalancers(t), Rounds: 1}
 	var chosen []scenario
-	for _, name := range []string{"tcp-keepalive", "udp-roundtrip", "udp-dns", "http-keepalive", "https-keepalive"} {
+	for _, name := range []string{"tcp-keepalive", "tcp-kernel", "udp-roundtrip", "udp-dns", "http-keepalive", "https-keepalive"} {
 		sc := scenarioNamed(t, name)
 		sc.connections = min(sc.connections, 4)
 		chosen = append(chosen, sc)

@@ -62,7 +62,8 @@ func loseResolver(t testing.TB, balancer, fault string) (lost int, report string
 	case "dnsdist":
 		front.Start("dnsdist", []string{"--supervised", "--disable-syslog", "-C", tempFile(t, dnsdistConfig)}, nil, resolves)
 	case "nginx":
-		front.Start("nginx", []string{"-p", t.TempDir(), "-e", "stderr", "-c", tempFile(t, nginxDNSConfig)}, nil, resolves)
+		config := fmt.Sprintf(nginxDNSConfig, filepath.Dir(weirtest.Tool(t, "nginx")))
+		front.Start("nginx", []string{"-p", t.TempDir(), "-e", "stderr", "-c", tempFile(t, config)}, nil, resolves)
 	}
 	var out bytes.Buffer
 	dnsperf := front.Command("dnsperf", "-s", "127.0.0.1", "-d", tempFile(t, "example.test A\n"),
@@ -129,7 +130,7 @@ for i = 1, 3 do newServer({address = "10.99.0." .. i, checkName = "example.test.
 `
 
 const nginxDNSConfig = `
-load_module /usr/lib/nginx/modules/ngx_stream_module.so;
+load_module %s/../lib/nginx/modules/ngx_stream_module.so;
 daemon off;
 pid nginx.pid;
 events { worker_connections 4096; }
