@@ -100,8 +100,8 @@ func (n *Cluster) checkAddresses(c *checker) {
 		checkConditions(c, at+".track", a.Track)
 		checkNotifications(c, at+".notify", a.Notify)
 	}
-	if total > MaxClusterAddresses {
-		c.failf("cluster.addresses", "more than %d virtual IPs", MaxClusterAddresses)
+	if total > MaxVirtualIPs {
+		c.failf("cluster.addresses", "more than %d virtual IPs", MaxVirtualIPs)
 	}
 }
 
@@ -150,8 +150,8 @@ func parseAdvertise(s string) (netip.Addr, bool) {
 	return addr.Unmap(), err == nil
 }
 
-// MaxClusterAddresses is how many virtual addresses a cluster may have; a test in package server compares it with that of package vip.
-const MaxClusterAddresses = 24
+// MaxVirtualIPs is how many virtual IPs a cluster may have.
+const MaxVirtualIPs = 512
 
 const maxWitnesses = 8
 
@@ -160,8 +160,8 @@ type ClusterAddress struct {
 	Address   string   `yaml:"address" need:"true" secret:"no" doc:"The virtual IP, IPv4 or IPv6. With a prefix length, as in 192.0.2.10/24, the owner also gets a route to that subnet. Entrypoints on every node may listen on it."`
 	With      []string `yaml:"with" secret:"no" doc:"Additional virtual IPs that always stay on the same node as address, such as the servers' gateway address."`
 	Interface string   `yaml:"interface" secret:"no" doc:"Network interface for the virtual IP. Default: the interface whose subnet contains the address, or else lo if the address has a driver."`
-	Prefer    []string `yaml:"prefer" secret:"no" doc:"Names of the nodes that should have the virtual IP, in order of preference. Default: the node with the fewest virtual IPs."`
-	Preempt   bool     `yaml:"preempt" doc:"Moves the virtual IP back to a preferred node, or to a node with fewer virtual IPs, ten seconds after that node is ready. By default the virtual IP stays, because the previous node serves open connections for at most a minute after a move."`
+	Prefer    []string `yaml:"prefer" secret:"no" doc:"Names of the nodes that should have the virtual IP, in order of preference. Default: the virtual IPs are spread over the nodes that are ready."`
+	Preempt   bool     `yaml:"preempt" doc:"Moves the virtual IP back to a preferred node, or to a node that lacks its share of the virtual IPs, ten seconds after that node is ready. By default the virtual IP stays, because the previous node serves open connections for at most a minute after a move."`
 
 	Driver *AddressDriver     `yaml:"driver" doc:"Moves the virtual IP in a network that ignores ARP, such as a public cloud. A node counts as the owner once its driver has succeeded."`
 	Track  []AddressCondition `yaml:"track" doc:"Conditions that a node must all meet to have the virtual IP. If no node meets them, no node has it. A condition with a penalty only lowers the node's preference."`

@@ -253,10 +253,10 @@ func TestClusterAddresses(t *testing.T) {
 		`{ address: 192.0.2.10 }, { address: "::ffff:192.0.2.10" }`:                                            "duplicates addresses[0]",
 		`{ address: 10.0.0.11 }`:                                                                               "is this node's cluster.bind address",
 		`{ prefer: [a] }`:                                                                                      "cluster.addresses[0].address",
-		strings.Repeat("{ address: 192.0.2.10 }, ", MaxClusterAddresses) + "{ address: 192.0.2.11 }": "more than 24",
-		`{ address: 192.0.2.10 } ], witness: [ 192.0.2.1, "2001:db8::1"`:                             "",
-		`{ address: 192.0.2.10 } ], witness: [ gateway`:                                              `cluster.witness[0]: "gateway" is not the IP address`,
-		`{ address: 192.0.2.10, with: 10.0.0.1 } ], witness: [ 10.0.0.2, 10.0.0.1`:                   "cluster.witness[1]: 10.0.0.1 is one of the cluster's virtual IPs",
+		strings.Repeat("{ address: 192.0.2.10 }, ", MaxVirtualIPs) + "{ address: 192.0.2.11 }": "more than 512",
+		`{ address: 192.0.2.10 } ], witness: [ 192.0.2.1, "2001:db8::1"`:                       "",
+		`{ address: 192.0.2.10 } ], witness: [ gateway`:                                        `cluster.witness[0]: "gateway" is not the IP address`,
+		`{ address: 192.0.2.10, with: 10.0.0.1 } ], witness: [ 10.0.0.2, 10.0.0.1`:             "cluster.witness[1]: 10.0.0.1 is one of the cluster's virtual IPs",
 	} {
 		_, err := Parse("x.yaml", []byte(`cluster: { name: c, bind: "10.0.0.11:7946", keyFile: k, addresses: [ `+written+` ] }`))
 		switch {

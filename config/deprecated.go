@@ -4,6 +4,11 @@ import "context"
 
 // These names are kept for programs that were written for former releases.
 
+// MaxClusterAddresses is how many virtual IPs a cluster could have in former releases.
+//
+// Deprecated: use MaxVirtualIPs.
+const MaxClusterAddresses = 24
+
 // Free is the former name of RawOptions.
 //
 // Deprecated: use RawOptions.
