@@ -55,6 +55,7 @@ type Sweeper struct {
 	gained   atomic.Bool // this node may have become the owner of an address
 	returned sync.Map    // the addresses that this node has gained, except in an upgrade
 	absence  absence
+	sockets  Lister
 
 	dialing sync.Map      // the servers for which a goroutine runs
 	dials   chan struct{} // a semaphore
@@ -72,6 +73,7 @@ func New(o Options) *Sweeper {
 		return flows != nil && flows.Failed(server)
 	}
 	s := &Sweeper{options: o, ledger: newLedger(failed), dials: make(chan struct{}, maxDials)}
+	s.sockets.States = Unfinished
 	s.addrs.Store(new(map[netip.Addr]Presence))
 	return s
 }
@@ -102,7 +104,7 @@ func (s *Sweeper) Lost(e End) {
 // the time limit is too short.
 func (s *Sweeper) Disconnect(ip netip.Addr, limit time.Duration) error {
 	deadline := time.Now().Add(limit)
-	all, err := Sockets(Unfinished, func(local netip.Addr) bool { return local == ip })
+	all, err := s.sockets.At(ip)
 	return errors.Join(err, s.drop(all, deadline))
 }
 
