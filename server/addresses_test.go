@@ -8,7 +8,7 @@ import (
 )
 
 func TestAddressLimits(t *testing.T) {
-	if config.MaxClusterAddresses != vip.MaxAddresses {
-		t.Errorf("config allows %d virtual addresses, package vip %d", config.MaxClusterAddresses, vip.MaxAddresses)
+	if config.MaxVirtualIPs != vip.MaxAddresses {
+		t.Errorf("config allows %d virtual addresses, package vip %d", config.MaxVirtualIPs, vip.MaxAddresses)
 	}
 }

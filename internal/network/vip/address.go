@@ -50,6 +50,12 @@ func (a *Address) group() []Address {
 // address is this node's state for a virtual IP.
 type address struct {
 	Address
+	id         uint32  // see addressID
+	counted    bool    // a live node without a table has it; see compareShares
+	advertised entry   // by the last heartbeat
+	slot       int     // in the table
+	holders    []*peer // whose last heartbeat has the role Owner or Leaving, sorted by name
+
 	role     Role    // never Unavailable
 	usable   bool    // the interface is up
 	mac      macAddr // the interface's MAC address; zero if this node cannot drain connections
@@ -70,12 +76,14 @@ type address struct {
 	forwardChecked time.Time // when forwarding was last checked, or first reported by the new owner
 
 	wantedSince   time.Time // when this node decided to take the address; zero if it has not
+	awaited       time.Time // see awaitsPeers
 	inUse         bool      // InUse has been reported
 	querying      bool
 	nextQuery     time.Time
 	announcements int // since the address was taken
 	nextAnnounce  time.Time
-	contested     bool // another node also claims the address
+	contested     bool      // another node also claims the address
+	rivalSince    time.Time // since when another node also owns it; zero if none does
 	preemptions   []time.Time
 
 	acquisition acquisition // only with a driver
@@ -94,8 +102,11 @@ type address struct {
 }
 
 func (a *address) report() AddressReport {
-	return AddressReport{addressID(a.IP), a.shortfall, a.connectivity, a.conditions.Penalty}
+	return AddressReport{a.id, a.shortfall, a.connectivity, a.conditions.Penalty}
 }
+
+// exclusive reports whether this node owns the address, and forwards nothing to the previous owner.
+func (a *address) exclusive() bool { return a.role == Owner && a.previous == "" }
 
 // drainMAC returns the MAC address at which this node can drain connections after a move, or zero.
 func (a *address) drainMAC() macAddr {

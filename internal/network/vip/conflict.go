@@ -17,6 +17,8 @@ const (
 	idleProbeInterval = 5 * time.Second
 	slowProbeInterval = 250 * time.Millisecond
 	fastProbeInterval = 100 * time.Millisecond
+	// probedAddresses is how many addresses an owner probes in each routine interval.
+	probedAddresses = 24
 	// conflictTimeout is how long the other host must be silent for a conflict to end.
 	conflictTimeout = 600 * time.Millisecond
 	// An owner yields to an unmarked host after yieldFirst, or after yieldLast if the owner's MAC address is higher.
@@ -85,6 +87,7 @@ func (e *Elector) Observe(s Observation, now time.Time) {
 	c := &a.conflict
 	if c.first.IsZero() {
 		c.first, a.probed = now, time.Time{}
+		e.lastConflict = now
 	}
 	c.last, c.from, c.higher = now, s.From, s.Higher
 	if markKind(s.Mark) == ownerMark {
@@ -107,14 +110,7 @@ func (e *Elector) detectConflict(a *address, now time.Time) string {
 	}
 	unheard := len(e.live(now)) == 0 || e.HasLostPeers(now)
 	own := newMark(ownerMark, e.view(now), a.term)
-	elapsed := now.Sub(a.probed)
-	due := elapsed >= idleProbeInterval && now.After(a.overlapUntil)
-	if now.Sub(c.first) < duplicateAfter {
-		due = elapsed >= fastProbeInterval
-	} else if unheard || !c.first.IsZero() {
-		due = elapsed >= slowProbeInterval
-	}
-	if due {
+	if e.probeDue(a, unheard, now) {
 		a.probed = now
 		e.actions = append(e.actions, Action{Probe, a.Address, own})
 	}
@@ -140,6 +136,28 @@ func (e *Elector) detectConflict(a *address, now time.Time) string {
 			Event{a.IP, Duplicate, "", "another host, at " + c.from.String() + ", also uses it"})
 	}
 	return ""
+}
+
+// probeDue reports whether to probe for an owned address. unheard means that a node may be missing.
+func (e *Elector) probeDue(a *address, unheard bool, now time.Time) bool {
+	elapsed, interval := now.Sub(a.probed), idleProbeInterval
+	switch {
+	case now.Sub(a.conflict.first) < duplicateAfter:
+		return elapsed >= fastProbeInterval
+	case !a.conflict.first.IsZero(), unheard && a.probed.Before(e.lastConflict): // that node may have more addresses
+		return elapsed >= slowProbeInterval
+	case unheard:
+		interval = slowProbeInterval
+	case !now.After(a.overlapUntil):
+		return false
+	}
+	if e.owned <= probedAddresses {
+		return elapsed >= interval
+	}
+	// Probes are broadcasts, so many addresses take turns.
+	interval *= time.Duration((e.owned-1)/probedAddresses + 1)
+	sinceTurn := time.Duration((uint64(now.UnixNano()) + mix(uint64(a.id))>>1) % uint64(interval))
+	return sinceTurn < min(elapsed, slowProbeInterval)
 }
 
 // outbid reports whether this node serves nothing behind an address, while a node that gets no heartbeats from it

@@ -2,7 +2,6 @@ package vip
 
 import (
 	"net/netip"
-	"slices"
 	"time"
 )
 
@@ -18,9 +17,13 @@ type Diagnosis struct {
 // Diagnose returns the health of each address. Secondary addresses count as part of their first address.
 func (m *Manager) Diagnose() (all []Diagnosis) {
 	m.call(func(now time.Time) {
+		owned := make(map[netip.Addr]bool)
+		for _, p := range m.Assignments() {
+			owned[p.IP] = p.Node != ""
+		}
 		for _, a := range m.elector.addrs {
 			d := m.elector.diagnose(a, now)
-			d.Owned = slices.ContainsFunc(m.Assignments(), func(p Assignment) bool { return p.IP == a.IP && p.Node != "" })
+			d.Owned = owned[a.IP]
 			for _, b := range a.group() {
 				if err := m.host.usable(b); err != nil {
 					d.Fault = err.Error()

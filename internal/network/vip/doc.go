@@ -10,6 +10,9 @@
 // or else the node with the fewest addresses. Before that node takes an address, it checks that no host still answers
 // for it.
 //
+// A node with more addresses than fit into a heartbeat sends their state only when it changes (table.go), and a hash
+// replaces the number of addresses in the choice of an owner.
+//
 // # Health
 //
 // Each node also sends a Report: how many services behind each address it cannot serve, and whether it reaches a

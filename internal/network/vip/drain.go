@@ -50,6 +50,9 @@ func (e *Elector) forwardingEnded(a *address, now time.Time) bool {
 	if p == nil {
 		return false
 	}
+	if found := p.entry(a.IP); found != nil && found.exclusive && p.lastSeen.Sub(a.drainStart) > staleNeighborTime {
+		return true
+	}
 	if r := e.reports[p.name]; r.received.Sub(a.drainStart) > staleNeighborTime && r.isExclusive(a.IP) {
 		return true
 	}

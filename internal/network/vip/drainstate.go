@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/google/nftables"
 	"github.com/vishvananda/netlink"
 
 	"github.com/weirlb/weir/internal/network/sweep"
@@ -34,6 +35,22 @@ func (n *interfaces) setDrain(a Address, state drainState) {
 	n.drains[a.IP] = state
 }
 
+func (n *interfaces) listRules() {
+	n.tables = make(map[nftables.TableFamily][]string)
+	_ = n.rules.use(func(c *nftables.Conn) error { // a process that may not list tables has none
+		all, err := c.ListTables()
+		for _, t := range all {
+			n.tables[t.Family] = append(n.tables[t.Family], t.Name)
+		}
+		return err
+	})
+}
+
+// hadTable reports whether listRules has found a table for an address.
+func (n *interfaces) hadTable(family nftables.TableFamily, ip netip.Addr) bool {
+	return slices.Contains(n.tables[family], tableOf(ip))
+}
+
 func (n *interfaces) prepare(a Address) (err error) {
 	n.warnIfUnrouted(a)
 	if !a.canDrain() {
@@ -43,7 +60,11 @@ func (n *interfaces) prepare(a Address) (err error) {
 		at := net.Interface{Index: loopbackIndex, Name: "lo", HardwareAddr: make(net.HardwareAddr, len(macAddr{}))}
 		err = errors.Join(n.rules.forwardToPrevious(a.IP, at, macAddr{}, nil), n.rules.muteARP(a.IP))
 	}
-	if err := errors.Join(err, n.rules.removeForwarding(a.IP), n.rules.unmuteARP(a.IP)); err != nil {
+	left := n.hadTable(nftables.TableFamilyNetdev, a.IP) || n.hadTable(nftables.TableFamilyARP, a.IP)
+	if left || !n.tested[a.IP.BitLen()] {
+		err = errors.Join(err, n.rules.removeForwarding(a.IP), n.rules.unmuteARP(a.IP))
+	}
+	if err != nil {
 		return explainEPERM(err)
 	}
 	n.tested[a.IP.BitLen()] = true
@@ -57,9 +78,11 @@ func (n *interfaces) resume(a Address) kernelState {
 	if !present || !leased || l == nil {
 		return stateNone
 	}
-	answers := slices.ContainsFunc(l.addrs, func(b netlink.Addr) bool { return b.IP.Equal(a.IP.AsSlice()) })
+	n.mu.Lock()
+	answers := slices.ContainsFunc(n.present[a.IP], func(b netlink.Addr) bool { return b.LinkIndex == l.Index })
+	n.mu.Unlock()
 	switch {
-	case !n.rules.forwards(a.IP):
+	case !n.hadTable(nftables.TableFamilyNetdev, a.IP):
 	case !a.canDrain(): // the new configuration does not need the rules
 		_ = errors.Join(n.rules.removeForwarding(a.IP), n.rules.unmuteARP(a.IP))
 	case answers:
@@ -94,7 +117,7 @@ func (n *interfaces) take(a Address, previous macAddr, flows []Flow) (err error)
 	}
 	var open []sweep.Socket
 	if state.draining {
-		open, err = sweep.Sockets(sweep.Connected, func(local netip.Addr) bool { return local == a.IP })
+		open, err = n.sockets.At(a.IP)
 	}
 	err = errors.Join(err, n.rules.forwardToPrevious(a.IP, l.Interface, previous, open))
 	err = errors.Join(err, n.rules.forwardFlows(a.IP, l.Interface, previous, flows))

@@ -50,6 +50,11 @@ func (e *Elector) claimWithDriver(a *address, now time.Time) {
 			return
 		}
 	}
+	for name, r := range e.replicas {
+		if r.incomplete(now) && !e.censusAt(now).ids[idOf(name)] {
+			return // that node is running, and may own the address
+		}
+	}
 	if heldFor(a.wantedSince, delay, now) {
 		e.takeOver(a, now)
 	}

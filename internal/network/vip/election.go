@@ -18,11 +18,13 @@ func (e *Elector) preemptTarget(a *address, now time.Time) string {
 		}
 	}
 	if !a.Preempt || a.pinned || recent >= maxPreemptions || now.Sub(a.since) < preemptDelay ||
-		slices.ContainsFunc(e.addrs, func(b *address) bool { return b.role == Leaving }) {
+		slices.ContainsFunc(e.inline, func(b *address) bool { return b.role == Leaving }) {
 		return ""
 	}
 	loads := e.loads(now)
-	loads[e.self]--
+	if slices.Contains(e.common, a) {
+		loads[e.self]--
+	}
 	to := e.choose(a, loads, now, "")
 	p := e.peers[to]
 	if p == nil || p.readySince.IsZero() || now.Sub(p.readySince) < preemptDelay ||
@@ -32,7 +34,7 @@ func (e *Elector) preemptTarget(a *address, now time.Time) string {
 	if a.shortfall == servesNothing && len(a.coverage.Missing) > 0 {
 		return "" // an outage on all nodes could hide a fault of the target
 	}
-	if rank(a, to) < rank(a, e.self) || (rank(a, to) == rank(a, e.self) && loads[to] < loads[e.self]) {
+	if cmp.Or(cmp.Compare(rank(a, to), rank(a, e.self)), compareShares(a, loads, to, e.self)) < 0 {
 		return to
 	}
 	return ""
@@ -59,28 +61,44 @@ func (e *Elector) choose(a *address, loads map[string]int, now time.Time, except
 
 // compare orders two nodes as owners of an address, the better one first.
 func (e *Elector) compare(a *address, loads map[string]int, x, y string, now time.Time) int {
-	return cmp.Or(
+	order := cmp.Or(
 		cmp.Compare(e.penalty(a, x, now), e.penalty(a, y, now)),
 		e.compareTracks(a, x, y, now),
 		cmp.Compare(rank(a, x), rank(a, y)),
-		cmp.Compare(loads[x], loads[y]),
-		cmp.Compare(tieBreak(a.IP, x), tieBreak(a.IP, y)),
-		cmp.Compare(x, y),
+		compareShares(a, loads, x, y),
 	)
+	if order != 0 {
+		return order
+	}
+	return cmp.Or(cmp.Compare(tieBreak(a.IP, x), tieBreak(a.IP, y)), cmp.Compare(x, y))
+}
+
+// compareShares orders two nodes so that the addresses are spread. A few addresses need exact counts. Many are spread
+// by rendezvous hashing, on which nodes agree even while their lists differ and other addresses are moving.
+func compareShares(a *address, loads map[string]int, x, y string) int {
+	if a.counted {
+		return cmp.Compare(loads[x], loads[y])
+	}
+	score := func(name string) uint64 { return mix(uint64(a.id)<<32 | uint64(idOf(name))) }
+	return cmp.Compare(score(x), score(y))
 }
 
 // penalty returns how badly a node would serve an address. The legacy rule applies while a legacy node is present, or
 // two nodes could each leave a free address to the other.
 func (e *Elector) penalty(a *address, name string, now time.Time) int {
-	r, health := a.report(), e.legacyHealth(now)
-	if p := e.peers[name]; p != nil {
-		r, _ = e.reportOn(p, a)
+	p := e.peers[name]
+	if !a.counted || !e.hasLegacyPeer(now) {
+		r := a.report()
+		if p != nil {
+			r, _ = e.reportOn(p, a)
+		}
+		return r.penalty()
+	}
+	health := e.legacyHealth(now)
+	if p != nil {
 		health = p.Health
 	}
-	switch {
-	case !e.hasLegacyPeer(now):
-		return r.penalty()
-	case e.legacyUnfit(health, now):
+	if e.legacyUnfit(health, now) {
 		return 1
 	}
 	return 0
@@ -117,10 +135,11 @@ func tieBreak(ip netip.Addr, name string) uint64 {
 	return h.Sum64()
 }
 
-// loads returns how many addresses each node owns.
+// loads returns how many of the common addresses each node owns. If nodes with different lists counted all their
+// addresses, each could leave a free address to the other.
 func (e *Elector) loads(now time.Time) map[string]int {
 	loads := make(map[string]int)
-	for _, a := range e.addrs {
+	for _, a := range e.common {
 		if a.role != Standby {
 			loads[e.self]++
 		} else if p, _ := e.owner(a, now); p != nil {
@@ -138,6 +157,7 @@ func (e *Elector) claim(now time.Time) {
 			continue
 		}
 		owner, c := e.owner(a, now)
+		a.term = max(a.term, c.Term)
 		if owner != nil && c.Role == Leaving && c.Node == e.id && e.status.Ready && a.available(now) {
 			e.takeOver(a, now) // the previous owner keeps serving until it sees this
 			continue
@@ -150,8 +170,10 @@ func (e *Elector) claim(now time.Time) {
 			loads = e.loads(now)
 		}
 		to := e.choose(a, loads, now, "")
-		loads[to]++
-		if to != e.self {
+		if a.counted {
+			loads[to]++
+		}
+		if to != e.self || e.awaitsPeers(a, now) {
 			a.wantedSince = time.Time{}
 			continue
 		}
@@ -171,6 +193,22 @@ func (e *Elector) claim(now time.Time) {
 	}
 }
 
+// awaitsPeers reports whether an address that never had an owner waits for a peer that is starting, or does not have
+// the address yet. Otherwise the first node to start or to reload would take all addresses, and keep them.
+func (e *Elector) awaitsPeers(a *address, now time.Time) bool {
+	behind := func(p *peer) bool { return !p.Ready || a.unknownTo(p) }
+	switch {
+	case a.term > 0:
+		return false
+	case now.Sub(a.since) < newAddressDelay: // a peer without addresses sends no heartbeats
+		return true
+	case !e.hasTable() || !slices.ContainsFunc(e.live(now), behind):
+		return false
+	}
+	a.awaited = trueSince(a.awaited, true, now)
+	return !heldFor(a.awaited, spreadDelay, now)
+}
+
 func (e *Elector) isFree(a *address, now time.Time) bool {
 	owner, _ := e.owner(a, now)
 	return owner == nil && !e.ownerUnreachable(a, now)
@@ -183,7 +221,7 @@ func (e *Elector) QueryDone(ip netip.Addr, answered, known bool, now time.Time) 
 		return
 	}
 	a.querying = false
-	a.nextQuery = now.Add(queryInterval)
+	a.nextQuery = now.Add(max(queryInterval, time.Duration(e.wanted)*requeryGap))
 	if a.wantedSince.IsZero() {
 		return // another node owns the address, or will
 	}
@@ -217,6 +255,7 @@ func (e *Elector) takeOver(a *address, now time.Time) {
 	a.role, a.since, a.renewed, a.wantedSince, a.querying, a.inUse = Owner, now, now, time.Time{}, false, false
 	a.pinned, a.contested = e.moveRequested(a, now), false
 	a.comparisons, a.conflict, a.bid = nil, conflict{}, dispute{}
+	a.rivalSince = time.Time{}
 	a.term++
 	a.announcements, a.nextAnnounce = 0, now
 	e.actions = append(e.actions, Action{Take, a.Address, previous})

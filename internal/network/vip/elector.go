@@ -20,11 +20,16 @@ const (
 	peerTimeout = 700 * time.Millisecond
 	// startupDelay is how long a node listens for heartbeats before it takes an address that seems free.
 	startupDelay = time.Second
+	// A new address waits for newAddressDelay, and up to spreadDelay for nodes that are about to become candidates.
+	newAddressDelay = 500 * time.Millisecond
+	spreadDelay     = 3 * time.Second
 	// While another host answers for a wanted address, queries are repeated every queryInterval, and after
 	// slowQueryAfter every slowQueryInterval.
 	queryInterval     = 50 * time.Millisecond
 	slowQueryAfter    = 5 * time.Second
 	slowQueryInterval = 500 * time.Millisecond
+	// requeryGap, times the number of wanted addresses, replaces a shorter queryInterval.
+	requeryGap = 400 * time.Microsecond
 
 	// overlap is how long an owner keeps an address after its successor's announcement, for packets in flight.
 	overlap = 100 * time.Millisecond
@@ -44,6 +49,8 @@ const (
 	stableAfter = 2 * time.Second
 	// oneWayTimeout is when an owner yields to another owner that does not receive its heartbeats.
 	oneWayTimeout = 500 * time.Millisecond
+	// unlistedTimeout replaces oneWayTimeout if the other owner has too many peers to list them all.
+	unlistedTimeout = 2 * time.Second
 	// retryDelay is how long a node does not take an address again after failing to add it.
 	retryDelay = 10 * time.Second
 
@@ -124,9 +131,18 @@ type Elector struct {
 	calls       map[netip.Addr]*driverCalls
 	move        MoveRequest
 	moveUntil   time.Time
-	replicate   func(time.Time) bool // see SetReplicator; may be nil
-	liveCache   []*peer              // result of live
-	liveCacheAt time.Time
+	replicate   func(time.Time) bool  // see SetReplicator; may be nil
+	taking      func(netip.Addr) bool // reports whether the host has yet to complete a Take
+	census      census
+
+	byIP     map[netip.Addr]*address // includes secondary addresses
+	inline   []*address              // see selectInline
+	common   []*address              // the counted addresses that all live nodes have
+	table    table
+	replicas map[string]*replica // by node
+
+	owned, leaving, wanted int       // numbers of addresses, counted by each Tick
+	lastConflict           time.Time // when Observe last found a new conflict
 
 	reports        map[string]peerReport // by node
 	compared       time.Time             // when compareServices and compareNodes last ran
@@ -145,25 +161,35 @@ func NewElector(self string, epoch uint64, now time.Time) *Elector {
 	return &Elector{
 		self: self, id: idOf(self), epoch: epoch, listenStart: now, peers: make(map[string]*peer),
 		reports: make(map[string]peerReport), calls: make(map[netip.Addr]*driverCalls),
-		move: MoveRequest{ID: uint32(epoch) >> 1}, // peers remember the previous process's last ID
+		replicas: make(map[string]*replica), census: census{ids: make(map[nodeID]bool)},
+		taking: func(netip.Addr) bool { return false },
+		move:   MoveRequest{ID: uint32(epoch) >> 1}, // peers remember the previous process's last ID
 	}
 }
 
-// Set replaces the configured addresses, and releases those that were removed.
+// Set replaces the configured addresses, at most MaxAddresses, and releases those that were removed.
 func (e *Elector) Set(all []Address, now time.Time) {
-	old := e.addrs
-	e.addrs = nil
+	old, known := e.addrs, e.byIP
+	e.addrs, e.byIP = nil, make(map[netip.Addr]*address, len(all))
 	for _, c := range all {
-		i := slices.IndexFunc(old, func(a *address) bool { return a.IP == c.IP && a.Interface == c.Interface })
-		if i < 0 {
-			e.addrs = append(e.addrs, &address{Address: c, role: Standby, since: now})
+		a := known[c.IP]
+		if a == nil || a.IP != c.IP || a.Interface != c.Interface {
+			a = &address{Address: c, id: addressID(c.IP), role: Standby, since: now}
+			for _, p := range e.peers {
+				a.learn(p)
+			}
+		}
+		e.reconfigure(a, c, now)
+		e.addrs = append(e.addrs, a)
+		for _, b := range c.group() {
+			e.byIP[b.IP] = a
+		}
+	}
+	e.selectInline(now)
+	for _, a := range old {
+		if e.find(a.IP) == a {
 			continue
 		}
-		e.reconfigure(old[i], c, now)
-		e.addrs = append(e.addrs, old[i])
-		old = slices.Delete(old, i, i+1)
-	}
-	for _, a := range old {
 		if a.role != Standby {
 			e.release(a, "", "it is no longer configured", now)
 		}
@@ -229,8 +255,12 @@ func (e *Elector) Tick(now time.Time) {
 		e.listenStart = now // this process was paused, so its peers only seem silent
 	}
 	e.ticked = now
-	if now.Sub(e.compared) >= tickInterval/2 { // every heartbeat causes a Tick
+	e.changed = e.changed || (e.hasTable() && e.table.resendDue(now))
+	e.selectInline(now)
+	e.count()
+	if now.Sub(e.compared) >= tickInterval/2 { // news from a peer also causes a Tick
 		e.compared = now
+		e.forgetPeers(now)
 		e.compareServices(now)
 		e.trackStranded(now)
 		for _, a := range e.addrs {
@@ -250,53 +280,25 @@ func (e *Elector) Tick(now time.Time) {
 	e.callDrivers(now)
 }
 
+func (e *Elector) count() {
+	e.owned, e.leaving, e.wanted = 0, 0, 0
+	for _, a := range e.addrs {
+		switch {
+		case a.role == Owner:
+			e.owned++
+		case a.role == Leaving:
+			e.leaving++
+		case !a.wantedSince.IsZero():
+			e.wanted++
+		}
+	}
+}
+
 // Flush returns the actions and events since the last call, and whether a heartbeat is due immediately.
 func (e *Elector) Flush() (actions []Action, events []Event, changed bool) {
 	actions, events, changed = e.actions, e.events, e.changed
 	e.actions, e.events, e.changed = nil, nil, false
 	return actions, events, changed
-}
-
-// Heartbeat returns the next heartbeat to send.
-func (e *Elector) Heartbeat(now time.Time) *Heartbeat {
-	e.seq++
-	hb := &Heartbeat{
-		Epoch: e.epoch, Seq: e.seq, Ready: e.status.Ready, Health: e.legacyHealth(now), View: uint16(e.view(now)),
-	}
-	for _, p := range e.live(now) {
-		if len(hb.Peers) < maxPeers {
-			hb.Peers = append(hb.Peers, p.id)
-		}
-	}
-	for _, a := range e.addrs {
-		c := Claim{IP: a.IP, Role: a.role, Term: a.term}
-		switch {
-		case a.role != Standby:
-			c.Node, c.Age = 0, now.Sub(a.since)
-			if a.role == Leaving {
-				c.Node = idOf(a.successor)
-			}
-		case !a.available(now):
-			c.Role = Unavailable
-		}
-		if a.role == Standby {
-			if p, _ := e.owner(a, now); p != nil {
-				c.Node = p.id
-			}
-		}
-		if a.pending() {
-			hb.Pending |= 1 << len(hb.Claims)
-		}
-		hb.Claims = append(hb.Claims, c)
-		if (a.role == Leaving || !a.drainStart.IsZero() || (a.previous != "" && a.forwarded)) &&
-			a.drainMAC() != (macAddr{}) {
-			hb.addDrain(len(hb.Claims)-1, a.mac)
-		}
-	}
-	if now.Before(e.moveUntil) {
-		hb.Move = e.move
-	}
-	return hb
 }
 
 // Assignments returns the owner of each address.
@@ -308,7 +310,7 @@ func (e *Elector) Assignments(now time.Time) []Assignment {
 		if a.role != Standby && !a.pending() && !lingering {
 			entry.Node, entry.Since = e.self, a.since
 		} else if p, c := e.acquiredBy(a, now); p != nil {
-			entry.Node, entry.Since = p.name, now.Add(-c.Age)
+			entry.Node, entry.Since = p.name, p.ownerSince(c, now)
 		}
 		all = append(all, entry)
 		for _, entry.IP = range a.Secondary {
@@ -379,6 +381,8 @@ func (e *Elector) maintain(a *address, now time.Time) {
 		e.release(a, "", reason, now)
 		return
 	}
+	rival, _ := e.rival(a, now)
+	a.rivalSince = trueSince(a.rivalSince, rival != nil, now)
 	resolve := e.resolveByARP
 	if a.Driver != nil {
 		resolve = e.resolveWithDriver
@@ -443,7 +447,7 @@ func (e *Elector) resolveByARP(a *address, now time.Time) (kept bool) {
 
 // shouldYield reports whether this node yields to another owner, which applies the same rule.
 func (e *Elector) shouldYield(a *address, other *peer, c Claim, now time.Time) bool {
-	if !other.sees(e.id) {
+	if !other.sees(e.id) && (!other.peersFull() || heldFor(a.rivalSince, unlistedTimeout, now)) {
 		// The other owner is unaware of the conflict, so it cannot yield. After an upgrade, it needs time to listen.
 		return now.Sub(other.upSince) > oneWayTimeout && now.Sub(other.epochSince) > oneWayTimeout
 	}
@@ -478,9 +482,4 @@ func (e *Elector) emit(kind ActionKind, a *address) {
 	e.actions = append(e.actions, Action{Kind: kind, Address: a.Address})
 }
 
-func (e *Elector) find(ip netip.Addr) *address {
-	if i := slices.IndexFunc(e.addrs, func(a *address) bool { return a.Has(ip) }); i >= 0 {
-		return e.addrs[i]
-	}
-	return nil
-}
+func (e *Elector) find(ip netip.Addr) *address { return e.byIP[ip] }

@@ -74,7 +74,7 @@ func heldFor(began time.Time, d time.Duration, now time.Time) bool {
 
 // compareNodes updates the comparisons with all peers for an owned address.
 func (e *Elector) compareNodes(a *address, now time.Time) {
-	leads := make(map[string]comparison)
+	var leads map[string]comparison
 	for _, p := range e.live(now) {
 		c := a.comparisons[p.name]
 		theirs, reported := e.reportOn(p, a)
@@ -89,6 +89,12 @@ func (e *Elector) compareNodes(a *address, now time.Time) {
 		if cmp.Or(diff, tracks) > 0 || (a.Conditions != nil && !p.canTake(a)) {
 			c.worse = now
 		}
+		if c == (comparison{}) {
+			continue
+		}
+		if leads == nil {
+			leads = make(map[string]comparison)
+		}
 		leads[p.name] = c
 	}
 	a.comparisons = leads
@@ -97,7 +103,7 @@ func (e *Elector) compareNodes(a *address, now time.Time) {
 // healthierNode returns a peer that should take over because it can serve what this node cannot, and the reason. Both
 // are empty if the address should stay.
 func (e *Elector) healthierNode(a *address, now time.Time) (to, why string) {
-	if e.status.Services == nil {
+	if e.status.Services == nil || len(a.comparisons) == 0 {
 		return "", ""
 	}
 	var loads map[string]int

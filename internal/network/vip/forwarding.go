@@ -98,16 +98,6 @@ func (r *ruleset) replace(family nftables.TableFamily, ip netip.Addr,
 	})
 }
 
-// forwards reports whether an address has the table of forwardToPrevious or recordSenders.
-func (r *ruleset) forwards(ip netip.Addr) (found bool) {
-	_ = r.use(func(c *nftables.Conn) error { // a process that may not list tables has none
-		all, err := c.ListTablesOfFamily(nftables.TableFamilyNetdev)
-		found = slices.ContainsFunc(all, func(t *nftables.Table) bool { return t.Name == tableOf(ip) })
-		return err
-	})
-	return found
-}
-
 func (r *ruleset) unmuteARP(ip netip.Addr) error {
 	if ip.Is6() {
 		return nil

@@ -11,6 +11,10 @@ import (
 // replicationWait is how long a planned move waits at most for the other nodes to learn this node's flows.
 const replicationWait = 1500 * time.Millisecond
 
+// maxLeaving limits the concurrent moves that drain connections. The successors must load rules for each of them within
+// successorTimeout.
+const maxLeaving = 32
+
 // SetReplicator sets a function that reports whether the other nodes know the flows that they would take over. Planned
 // moves wait for it.
 func (e *Elector) SetReplicator(replicate func(now time.Time) bool) { e.replicate = replicate }
@@ -91,10 +95,14 @@ func (e *Elector) considerHandover(a *address, now time.Time) {
 			return
 		}
 		a.role = Owner // the successor has not taken over
+		e.leaving--
 		e.changed = true
 		if a.Driver != nil {
 			e.reacquire(a, now) // the successor's calls may have had an effect
 		}
+	}
+	if e.leaving >= maxLeaving && a.drainMAC() != (macAddr{}) {
+		return
 	}
 	if reason := cmp.Or(e.ineligible(now), a.conditions.Failure); reason != "" {
 		if to := e.choose(a, e.loads(now), now, e.self); to != "" && !e.awaitsReplication(a, now) {
@@ -120,6 +128,7 @@ func (e *Elector) considerHandover(a *address, now time.Time) {
 func (e *Elector) handOver(a *address, to, reason string, now time.Time) {
 	a.role, a.successor, a.replaced, a.giveUpAt = Leaving, to, time.Time{}, now.Add(successorTimeout)
 	a.requested, a.deferred = "", time.Time{}
+	e.leaving++
 	e.changed = true
 	e.events = append(e.events, Event{a.IP, Moving, to, reason})
 }

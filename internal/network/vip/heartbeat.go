@@ -10,10 +10,13 @@ import (
 )
 
 const (
-	// MaxAddresses limits the virtual IPs of a cluster, so that a Heartbeat fits into one packet.
-	MaxAddresses = 24
-	maxPeers     = 24
-	maxDrains    = 12 // in Heartbeat.Drains; earlier releases accept no more
+	// MaxAddresses limits the virtual IPs of a cluster.
+	MaxAddresses = 512
+
+	// Limits that keep a Heartbeat within one packet.
+	maxInline = 24 // in Heartbeat.Claims
+	maxPeers  = 24
+	maxDrains = 12 // in Heartbeat.Drains; earlier releases accept no more
 
 	heartbeatFormat = 1
 )
@@ -49,13 +52,14 @@ type Heartbeat struct {
 	Health uint16      // for legacy nodes; see legacy.go
 	View   uint16      // number of nodes that the sender has seen for stableAfter, including itself
 	Peers  []nodeID    // nodes whose heartbeats the sender receives
-	Claims []Claim     // one for each configured address
+	Claims []Claim     // see selectInline
 	Move   MoveRequest // requested by an operator on this node
 	Drains []DrainInfo
 
 	Pending uint32 // a bit for each claim whose driver has not acquired the address yet
 	// MoreDrains has a bit for each claim whose drain does not fit into Drains. Report.MACs has its MAC address.
 	MoreDrains uint32
+	Digest     uint64 // of the sender's table, which replaces Claims; zero if it has none
 }
 
 // addDrain adds the drain of the claim with an index.
@@ -100,34 +104,13 @@ type MoveRequest struct {
 	To nodeID
 }
 
-// claim returns the sender's claim for an address, or false if the address is not in its configuration.
-func (hb *Heartbeat) claim(ip netip.Addr) (Claim, bool) {
-	for _, c := range hb.Claims {
-		if c.IP == ip {
-			return c, true
-		}
-	}
-	return Claim{}, false
-}
-
-// isPending reports whether the sender has been elected for an address, but has not acquired it yet.
-func (hb *Heartbeat) isPending(ip netip.Addr) bool {
-	i := slices.IndexFunc(hb.Claims, func(c Claim) bool { return c.IP == ip })
-	return i >= 0 && hb.Pending>>i&1 != 0
+// peersFull reports whether Peers has no room for another node. A digest takes the room of two.
+func (hb *Heartbeat) peersFull() bool {
+	return len(hb.Peers) >= maxPeers || (hb.Digest != 0 && len(hb.Peers) >= maxPeers-2)
 }
 
 // sees reports whether the sender receives a node's heartbeats.
 func (hb *Heartbeat) sees(id nodeID) bool { return slices.Contains(hb.Peers, id) }
-
-// drainMAC returns the MAC address in the DrainInfo for an address, or zero.
-func (hb *Heartbeat) drainMAC(ip netip.Addr) macAddr {
-	for _, k := range hb.Drains {
-		if k.IP == ip {
-			return k.MAC
-		}
-	}
-	return macAddr{}
-}
 
 // Encode returns the wire format: a format byte, varints, and length-prefixed lists. A later release may append bytes.
 func (hb *Heartbeat) Encode() []byte {
@@ -145,16 +128,14 @@ func (hb *Heartbeat) Encode() []byte {
 	}
 	b = append(b, byte(len(hb.Claims)))
 	for _, c := range hb.Claims {
-		b = append(appendIP(b, c.IP), byte(c.Role))
-		b = binary.AppendUvarint(b, c.Term)
-		b = binary.BigEndian.AppendUint32(b, uint32(c.Node))
-		b = binary.AppendUvarint(b, uint64(c.Age/time.Second))
+		b = appendClaim(b, c)
 	}
 	b = binary.BigEndian.AppendUint32(b, hb.Move.ID)
 	if hb.Move.ID != 0 {
 		b = binary.BigEndian.AppendUint32(appendIP(b, hb.Move.IP), uint32(hb.Move.To))
 	}
-	if len(hb.Drains) == 0 && hb.Pending == 0 && hb.MoreDrains == 0 {
+	extended := hb.MoreDrains != 0 || hb.Digest != 0
+	if len(hb.Drains) == 0 && hb.Pending == 0 && !extended {
 		return b // the format of releases without drains
 	}
 	b = append(b, byte(len(hb.Drains)))
@@ -163,13 +144,23 @@ func (hb *Heartbeat) Encode() []byte {
 		i := slices.IndexFunc(hb.Claims, func(c Claim) bool { return c.IP == k.IP })
 		b = append(append(b, byte(i)), k.MAC[:]...)
 	}
-	if hb.Pending != 0 || hb.MoreDrains != 0 {
+	if hb.Pending != 0 || extended {
 		b = binary.AppendUvarint(b, uint64(hb.Pending))
 	}
-	if hb.MoreDrains != 0 {
+	if extended {
 		b = binary.AppendUvarint(b, uint64(hb.MoreDrains))
 	}
+	if hb.Digest != 0 {
+		b = binary.BigEndian.AppendUint64(b, hb.Digest)
+	}
 	return b
+}
+
+func appendClaim(b []byte, c Claim) []byte {
+	b = append(appendIP(b, c.IP), byte(c.Role))
+	b = binary.AppendUvarint(b, c.Term)
+	b = binary.BigEndian.AppendUint32(b, uint32(c.Node))
+	return binary.AppendUvarint(b, uint64(c.Age/time.Second))
 }
 
 func appendIP(b []byte, ip netip.Addr) []byte {
@@ -192,15 +183,8 @@ func DecodeHeartbeat(b []byte) (*Heartbeat, error) {
 	for range r.count(maxPeers) {
 		hb.Peers = append(hb.Peers, r.id())
 	}
-	for range r.count(MaxAddresses) {
-		c := Claim{
-			IP: r.ip(), Role: Role(r.byte()), Term: r.uvarint(1 << 62), Node: r.id(),
-			Age: time.Duration(r.uvarint(1<<32)) * time.Second,
-		}
-		if c.Role > Leaving {
-			r.bad = true
-		}
-		hb.Claims = append(hb.Claims, c)
+	for range r.count(maxInline) {
+		hb.Claims = append(hb.Claims, r.claim())
 	}
 	if hb.Move.ID = uint32(r.id()); hb.Move.ID != 0 {
 		hb.Move.IP, hb.Move.To = r.ip(), r.id()
@@ -216,10 +200,13 @@ func DecodeHeartbeat(b []byte) (*Heartbeat, error) {
 		}
 	}
 	if !r.bad && len(r.rest) > 0 {
-		hb.Pending = uint32(r.uvarint(1<<MaxAddresses - 1))
+		hb.Pending = uint32(r.uvarint(1<<maxInline - 1))
 	}
 	if !r.bad && len(r.rest) > 0 {
-		hb.MoreDrains = uint32(r.uvarint(1<<MaxAddresses - 1))
+		hb.MoreDrains = uint32(r.uvarint(1<<maxInline - 1))
+	}
+	if !r.bad && len(r.rest) > 0 {
+		hb.Digest = binary.BigEndian.Uint64(r.take(8))
 	}
 	if r.bad {
 		return nil, errHeartbeat
@@ -274,4 +261,15 @@ func (r *reader) ip() netip.Addr {
 	}
 	ip, _ := netip.AddrFromSlice(r.take(n))
 	return ip
+}
+
+func (r *reader) claim() Claim {
+	c := Claim{
+		IP: r.ip(), Role: Role(r.byte()), Term: r.uvarint(1 << 62), Node: r.id(),
+		Age: time.Duration(r.uvarint(1<<32)) * time.Second,
+	}
+	if c.Role > Leaving {
+		r.bad = true
+	}
+	return c
 }

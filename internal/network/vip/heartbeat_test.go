@@ -14,7 +14,7 @@ func largest() *Heartbeat {
 	for i := range maxPeers {
 		s.Peers = append(s.Peers, nodeID(math.MaxUint32-i))
 	}
-	for i := range MaxAddresses {
+	for i := range maxInline {
 		ip := ip6.As16()
 		ip[15] = byte(i)
 		s.Claims = append(s.Claims, Claim{netip.AddrFrom16(ip), Leaving, 1 << 13, math.MaxUint32, 30 * 24 * time.Hour})
@@ -22,8 +22,8 @@ func largest() *Heartbeat {
 	for _, c := range s.Claims[:maxDrains] {
 		s.Drains = append(s.Drains, DrainInfo{c.IP, macAddr{1, 2, 3, 4, 5, 6}})
 	}
-	s.Pending = 1<<MaxAddresses - 1
-	s.MoreDrains = 1<<MaxAddresses - 1<<maxDrains
+	s.Pending = 1<<maxInline - 1
+	s.MoreDrains = 1<<maxInline - 1<<maxDrains
 	return s
 }
 
@@ -64,6 +64,7 @@ func FuzzDecode(f *testing.F) {
 		e := NewElector("a", 1, time.Unix(1e9, 0))
 		e.Set([]Address{{IP: ip1}, {IP: ip6}}, time.Unix(1e9, 0))
 		e.Receive("b", s, time.Unix(1e9, 0))
+		e.Tick(time.Unix(1e9, 0))
 		e.Heartbeat(time.Unix(1e9, 0)).Encode()
 	})
 }

@@ -14,8 +14,11 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/google/nftables"
 	"github.com/mdlayher/arp"
 	"github.com/vishvananda/netlink"
+
+	"github.com/weirlb/weir/internal/network/sweep"
 )
 
 // Address flags that skip duplicate address detection, which takes a second, and the prefix route.
@@ -30,13 +33,19 @@ type interfaces struct {
 	watched  atomic.Pointer[map[netip.Addr]bool] // the virtual IPs
 	observed chan Observation                    // packets about virtual IPs; dropped when full
 
-	rules  ruleset
-	tested map[int]bool // the address lengths for which prepare's dry run has succeeded
+	rules   ruleset
+	tested  map[int]bool                      // the address lengths for which prepare's dry run has succeeded
+	tables  map[nftables.TableFamily][]string // from listRules
+	sockets sweep.Lister
 
-	assigning sync.Mutex // keeps a renewal from adding an address to an interface that drain has just left
+	removing  sync.Mutex           // keeps hundreds of removals from queuing in the kernel ahead of a renewal
+	assigning sync.Mutex           // keeps a renewal from adding an address to an interface that drain has just left
+	handle    *netlink.Handle      // opened on first use; needs assigning
+	assigned  map[netip.Addr][]int // the interfaces to which this process has added an address; needs assigning
 
 	mu       sync.Mutex // never held during a slow call
 	links    []link
+	present  map[netip.Addr][]netlink.Addr // all addresses of the host
 	subnets  recentSubnets
 	segments map[int]*segment          // by interface index; opened on first use; nil after close
 	drains   map[netip.Addr]drainState // addresses that support draining
@@ -44,13 +53,14 @@ type interfaces struct {
 
 type link struct {
 	net.Interface
-	addrs []netlink.Addr
+	addrs []netlink.Addr // only those with a subnet, which virtual IPs do not have
 }
 
 func newInterfaces(log *slog.Logger) host {
 	n := &interfaces{
 		log: log, observed: make(chan Observation, maxQueued), segments: make(map[int]*segment),
 		drains: make(map[netip.Addr]drainState), tested: make(map[int]bool), subnets: make(recentSubnets),
+		assigned: make(map[netip.Addr][]int), sockets: sweep.Lister{States: sweep.Connected},
 	}
 	n.watched.Store(new(map[netip.Addr]bool))
 	return n
@@ -67,23 +77,25 @@ func (n *interfaces) refresh(vips []Address) {
 		n.log.Warn("cannot list network interfaces", "error", err)
 		return
 	}
-	addrs, err := netlink.AddrList(nil, netlink.FAMILY_ALL)
-	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
+	addrs, err := listAddrs()
+	if err != nil {
 		n.log.Warn("cannot list addresses of network interfaces", "error", err)
 		return
 	}
+	present, withSubnet := make(map[netip.Addr][]netlink.Addr, len(addrs)), make(map[int][]netlink.Addr)
+	for _, a := range addrs {
+		ip, _ := netip.AddrFromSlice(a.IP)
+		present[ip.Unmap()] = append(present[ip.Unmap()], a)
+		if hasSubnet(a) {
+			withSubnet[a.LinkIndex] = append(withSubnet[a.LinkIndex], a)
+		}
+	}
 	links := make([]link, 0, len(all))
 	for _, i := range all {
-		l := link{Interface: i}
-		for _, a := range addrs {
-			if a.LinkIndex == i.Index {
-				l.addrs = append(l.addrs, a)
-			}
-		}
-		links = append(links, l)
+		links = append(links, link{i, withSubnet[i.Index]})
 	}
 	n.mu.Lock()
-	n.links = links
+	n.links, n.present = links, present
 	n.subnets.update(links, time.Now())
 	var replaced []*segment
 	for index, s := range n.segments {
@@ -96,6 +108,22 @@ func (n *interfaces) refresh(vips []Address) {
 	for _, s := range replaced {
 		s.close()
 	}
+}
+
+// listAddrs lists the addresses of this host. If they keep changing, the list may be incomplete.
+func listAddrs() (all []netlink.Addr, err error) {
+	for range 3 {
+		all, err = netlink.AddrList(nil, netlink.FAMILY_ALL)
+		if !errors.Is(err, netlink.ErrDumpInterrupted) {
+			return all, err
+		}
+	}
+	return all, nil
+}
+
+func hasSubnet(a netlink.Addr) bool {
+	ones, bits := a.Mask.Size()
+	return ones < bits
 }
 
 func (n *interfaces) byIndex(index int) *link {
@@ -118,7 +146,7 @@ func (n *interfaces) linkOf(a Address) *link {
 			continue
 		}
 		for _, b := range l.addrs {
-			if ones, bits := b.Mask.Size(); ones < bits && b.Contains(a.IP.AsSlice()) {
+			if b.Contains(a.IP.AsSlice()) {
 				return l
 			}
 		}
@@ -160,14 +188,8 @@ func (n *interfaces) has(ip netip.Addr) (present, leased bool) {
 
 // find is like has, but the caller must hold n.mu.
 func (n *interfaces) find(ip netip.Addr) (present, leased bool) {
-	for _, l := range n.links {
-		for _, a := range l.addrs {
-			if a.IP.Equal(ip.AsSlice()) {
-				return true, isLeased(a)
-			}
-		}
-	}
-	return false, false
+	found := n.present[ip]
+	return len(found) > 0, len(found) > 0 && isLeased(found[0])
 }
 
 // isLeased reports whether weir added an address. Other addresses are permanent or, with DHCP, last for hours.
@@ -178,13 +200,13 @@ func isLeased(a netlink.Addr) bool {
 // RemoveStale removes a dead weir process's addresses, so that other nodes need not wait for the leases to expire.
 // If addresses are given, it removes only those.
 func RemoveStale(only ...Address) error {
-	all, err := netlink.AddrList(nil, netlink.FAMILY_ALL)
-	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
+	all, err := listAddrs()
+	if err != nil {
 		return err
 	}
 	var failed error
 	for _, a := range all {
-		if ones, bits := a.Mask.Size(); ones < bits || !isLeased(a) || a.Flags&noPrefixRoute == 0 {
+		if hasSubnet(a) || !isLeased(a) || a.Flags&noPrefixRoute == 0 {
 			continue
 		}
 		ip, _ := netip.AddrFromSlice(a.IP)
@@ -217,8 +239,17 @@ func (n *interfaces) assign(a Address, lease time.Duration) error {
 	}
 	addr := netlinkAddr(a.IP, lease)
 	addr.LinkIndex = index
-	if err := netlink.AddrReplace(nil, addr); err != nil {
+	if n.handle == nil {
+		n.handle, err = netlink.NewHandle(syscall.NETLINK_ROUTE)
+		if err != nil {
+			return err
+		}
+	}
+	if err := n.handle.AddrReplace(nil, addr); err != nil {
 		return explainEPERM(err)
+	}
+	if !slices.Contains(n.assigned[a.IP], index) {
+		n.assigned[a.IP] = append(n.assigned[a.IP], index)
 	}
 	return n.routeSubnet(a, lease)
 }
@@ -236,22 +267,43 @@ func explainEPERM(err error) error {
 // loopbackIndex is the same in every network namespace.
 const loopbackIndex = 1
 
-// remove removes a leased address from the selected interfaces.
+// remove removes a leased address from the selected interfaces. It needs no new listing, which would skip entries while
+// other addresses are being removed.
 func (n *interfaces) remove(a Address, from func(index int) bool) error {
-	addrs, err := netlink.AddrList(nil, netlink.FAMILY_ALL)
-	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
-		return err
+	n.removing.Lock()
+	defer n.removing.Unlock()
+	n.mu.Lock()
+	addrs := slices.Clone(n.present[a.IP])
+	n.mu.Unlock()
+	for _, index := range n.unassign(a.IP, from) {
+		if !slices.ContainsFunc(addrs, func(b netlink.Addr) bool { return b.LinkIndex == index && !hasSubnet(b) }) {
+			added := netlinkAddr(a.IP, Lease)
+			added.LinkIndex = index
+			addrs = append(addrs, *added)
+		}
 	}
 	for _, b := range addrs {
-		if !b.IP.Equal(a.IP.AsSlice()) || !isLeased(b) || !from(b.LinkIndex) {
+		if !isLeased(b) || !from(b.LinkIndex) {
 			continue
 		}
 		err := netlink.AddrDel(nil, &netlink.Addr{IPNet: b.IPNet, LinkIndex: b.LinkIndex})
-		if err != nil && !errors.Is(err, syscall.EADDRNOTAVAIL) {
+		if err != nil && !errors.Is(err, syscall.EADDRNOTAVAIL) && !errors.Is(err, syscall.ENODEV) {
 			return err
 		}
 	}
 	return nil
+}
+
+// unassign returns the interfaces to which this process has added an address, and forgets the selected ones.
+func (n *interfaces) unassign(ip netip.Addr, from func(index int) bool) []int {
+	n.assigning.Lock()
+	defer n.assigning.Unlock()
+	all := n.assigned[ip]
+	n.assigned[ip] = slices.DeleteFunc(slices.Clone(all), from)
+	if len(n.assigned[ip]) == 0 {
+		delete(n.assigned, ip)
+	}
+	return all
 }
 
 var errNoInterface = errors.New("no interface of this host has a network with this address: set " +
@@ -318,7 +370,7 @@ func (n *interfaces) solicit(node netip.Addr) error {
 func (l *link) localAddrFor(other netip.Addr) netip.Addr {
 	if l != nil {
 		for _, a := range l.addrs {
-			if ones, bits := a.Mask.Size(); ones < bits && a.Contains(other.AsSlice()) {
+			if a.Contains(other.AsSlice()) {
 				own, _ := netip.AddrFromSlice(a.IP)
 				return own.Unmap()
 			}
@@ -400,6 +452,11 @@ func (n *interfaces) neighbors(of network) (found []netip.Addr) {
 
 func (n *interfaces) close() {
 	n.rules.close()
+	n.assigning.Lock()
+	if n.handle != nil {
+		n.handle.Close()
+	}
+	n.assigning.Unlock()
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	for _, s := range n.segments {

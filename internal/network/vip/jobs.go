@@ -37,7 +37,7 @@ func (m *Manager) startJob(ip netip.Addr) {
 	j := m.jobs[ip][0]
 	m.running.Go(func() {
 		err := j.work()
-		m.call(func(now time.Time) {
+		m.deliver(func(now time.Time) {
 			m.jobs[ip] = m.jobs[ip][1:]
 			j.finish(err, now)
 			if len(m.jobs[ip]) == 0 {
@@ -77,7 +77,9 @@ func (m *Manager) take(a Action, decided time.Time) {
 		m.logError("prepare", a.Address, err)
 		if m.elector.prepared(a.IP, now) {
 			m.assign(a, now)
-			m.elector.Tick(now)
+			if state := m.elector.find(a.IP); state.role != Standby {
+				m.elector.maintain(state, now) // announces the address
+			}
 		}
 	}
 	var flows []Flow
@@ -86,23 +88,6 @@ func (m *Manager) take(a Action, decided time.Time) {
 	}
 	work := func() error { return m.host.take(a.Address, a.MAC, flows) }
 	m.enqueue(a.IP, job{work: work, finish: finish, takes: true})
-}
-
-// heartbeat returns the next heartbeat. It repeats the previous claim for an address that this node is still taking, so
-// that the previous owner keeps answering.
-func (m *Manager) heartbeat(now time.Time) *Heartbeat {
-	hb := m.elector.Heartbeat(now)
-	for i, c := range hb.Claims {
-		if before, ok := m.lastHeartbeat.claim(c.IP); ok && m.taking(c.IP) {
-			hb.Claims[i] = before
-			if mac := m.lastHeartbeat.drainMAC(c.IP); mac != (macAddr{}) {
-				hb.addDrain(i, mac)
-			}
-			hb.MoreDrains |= m.lastHeartbeat.MoreDrains & (1 << i)
-		}
-	}
-	m.lastHeartbeat = *hb
-	return hb
 }
 
 func (m *Manager) drain(a Address) {
@@ -150,7 +135,7 @@ func (m *Manager) release(a Address, limit time.Duration) {
 	work := func() error {
 		err := m.options.Sweeper.Disconnect(a.IP, limit)
 		returned := false
-		m.call(func(time.Time) {
+		m.deliver(func(time.Time) {
 			m.logError("end connections through", a, err)
 			returned = m.elector.Has(a.IP)
 		})
@@ -188,16 +173,19 @@ func (m *Manager) readNeighbors(n network) {
 	})
 }
 
-// publishPresence passes the roles to the sweeper. An address that is no longer configured stays vacant.
+// publishPresence passes the roles to the sweeper. An address that is no longer configured stays vacant, unless
+// a provider has removed very many.
 func (m *Manager) publishPresence(now time.Time) {
 	next := make(map[netip.Addr]sweep.Presence, len(m.presence))
-	for ip := range m.presence {
-		next[ip] = sweep.Vacant
+	for ip, before := range m.presence {
+		if before != sweep.Vacant || len(m.presence) <= 4*MaxAddresses {
+			next[ip] = sweep.Vacant
+		}
 	}
 	for _, a := range m.elector.addrs {
 		presence := sweep.Vacant
 		switch {
-		case a.role == Owner && a.previous == "" && !a.contested && !a.pending() && len(m.jobs[a.IP]) == 0:
+		case a.exclusive() && !a.contested && !a.pending() && len(m.jobs[a.IP]) == 0:
 			presence = sweep.Owned
 		case m.elector.Has(a.IP):
 			presence = sweep.Shared

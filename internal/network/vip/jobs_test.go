@@ -35,6 +35,7 @@ func (*slowHost) has(netip.Addr) (_, _ bool)     { return false, false }
 func (*slowHost) mac(Address) macAddr            { return macAddr{1} }
 func (*slowHost) announce(Address) error         { return nil }
 func (*slowHost) probe(Address, macAddr) error   { return nil }
+func (h *slowHost) listRules()                   { _ = h.wait() }
 func (*slowHost) close()                         {}
 
 func (*slowHost) observations() <-chan Observation { return nil }

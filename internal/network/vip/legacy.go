@@ -16,9 +16,7 @@ const (
 	fullHealth    = 1000
 )
 
-func (e *Elector) hasLegacyPeer(now time.Time) bool {
-	return slices.ContainsFunc(e.live(now), func(p *peer) bool { return e.reportOf(p) == nil })
-}
+func (e *Elector) hasLegacyPeer(now time.Time) bool { return e.censusAt(now).legacy }
 
 func (e *Elector) legacyHealth(now time.Time) uint16 {
 	switch {
@@ -32,7 +30,7 @@ func (e *Elector) legacyHealth(now time.Time) uint16 {
 
 // trackStranded records since when a legacy node without servers owns an address that this node could serve.
 func (e *Elector) trackStranded(now time.Time) {
-	e.stranded = trueSince(e.stranded, slices.ContainsFunc(e.addrs, func(a *address) bool {
+	e.stranded = trueSince(e.stranded, slices.ContainsFunc(e.inline, func(a *address) bool {
 		p, _ := e.owner(a, now)
 		return p != nil && e.reportOf(p) == nil && p.Health == 0 && a.coverage.Served > 0 && e.status.Services != nil &&
 			e.status.Services.UpPerMille > 0

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
 	"net/netip"
 	"slices"
 	"sync"
@@ -23,7 +24,11 @@ const (
 	replacementLease = 15 * time.Second
 	refreshInterval  = 500 * time.Millisecond
 	// maxQueued limits the queues of received messages. Further messages are dropped, as they could be on the network.
-	maxQueued = 256
+	maxQueued = 4096
+	// batchDelay, times the number of addresses, is how long changes are collected for one election and one heartbeat.
+	batchDelay = 20 * time.Microsecond
+	// maxLogged is for how many addresses the failure of one operation is logged as an error.
+	maxLogged = 24
 
 	// releaseTimeout is how long Close waits for drivers and jobs.
 	releaseTimeout = 5 * time.Second
@@ -64,6 +69,8 @@ type host interface {
 	has(ip netip.Addr) (present, leased bool)
 	// assign adds the address, or renews its lease.
 	assign(a Address, lease time.Duration) error
+	// listRules finds the addresses that have rules, for the following calls of prepare and resume.
+	listRules()
 	// prepare removes a previous process's rules for an address. After an error, the address cannot be drained.
 	prepare(a Address) error
 	// resume returns what a previous process left in the kernel. In an ongoing drain, it replaces prepare.
@@ -126,29 +133,25 @@ type Manager struct {
 	refreshing bool
 	stopping   bool // Close or Detach waits for the jobs
 	closing    bool
-	detached   bool            // the addresses belong to the next process
-	failing    map[string]bool // operations whose last error has been logged
+	detached   bool                           // the addresses belong to the next process
+	failing    map[string]map[netip.Addr]bool // by operation: the addresses whose last error has been logged
+	changed    bool                           // a heartbeat is due
+	batch      <-chan time.Time               // ends batchDelay; nil if nothing is waiting
 
-	jobs          map[netip.Addr][]job // the first job of each address is running
-	lastHeartbeat Heartbeat
-	presence      map[netip.Addr]sweep.Presence // replaced, never changed
+	jobs     map[netip.Addr][]job          // the first job of each address is running
+	presence map[netip.Addr]sweep.Presence // replaced, never changed
 
 	aborts map[netip.Addr]context.CancelFunc // of the running calls of drivers
 
 	solicited  time.Time   // when solicitLost last ran
 	soliciting atomic.Bool // solicitLost's goroutine is running
 
+	networks        []network               // of the addresses
+	onNetwork       map[string][]netip.Addr // the addresses, by interface
 	witnesses       witnesses
 	witnessesProbed time.Time
 	neighbors       map[string][]netip.Addr // by interface
 	neighborsRead   time.Time
-}
-
-// message is a heartbeat or a report from a peer.
-type message struct {
-	from      string
-	heartbeat *Heartbeat
-	report    *Report
 }
 
 // New starts a Manager without addresses. Close stops it.
@@ -161,12 +164,13 @@ func New(o Options) *Manager {
 	m := &Manager{
 		options: o, started: now, calls: make(chan func(time.Time)), inbox: make(chan message, maxQueued), stop: stop,
 		ctx: ctx, elector: NewElector(o.Self, uint64(now.UnixMicro()), now), host: o.host(o.Log),
-		failing: make(map[string]bool), neighbors: make(map[string][]netip.Addr),
+		failing: make(map[string]map[netip.Addr]bool), neighbors: make(map[string][]netip.Addr),
 		aborts:    make(map[netip.Addr]context.CancelFunc),
 		jobs:      make(map[netip.Addr][]job),
 		witnesses: witnesses{cluster: o.Addr, lastReply: make(map[netip.Addr]time.Time)},
 	}
 	m.elector.SetReplicator(o.Replicate)
+	m.elector.taking = m.taking
 	m.requests.Store(new(ProbeRequests))
 	m.assignments.Store(&o.Inherited)
 	m.running.Go(m.run)
@@ -177,12 +181,22 @@ func New(o Options) *Manager {
 // previous process, along with their exported state. Otherwise they are removed, because another node may own them.
 // Calls of Set must not overlap.
 func (m *Manager) Set(all []Address, adopt bool, states []AddressState) {
-	var before []Address
-	m.call(func(time.Time) { before = m.addrs })
+	if len(all) > MaxAddresses {
+		m.options.Log.Error("too many virtual IPs; ignoring the last ones", "addresses", len(all), "limit", MaxAddresses)
+		all = all[:MaxAddresses]
+	}
+	before := make(map[netip.Addr]netip.Addr) // the first address of each address's group
+	m.call(func(time.Time) {
+		for ip, a := range m.elector.byIP {
+			before[ip] = a.IP
+		}
+	})
 	m.host.refresh(all)
 	added := make(map[netip.Addr]kernelState)
+	listRules := sync.OnceFunc(m.host.listRules)
 	for _, a := range all {
-		if !slices.ContainsFunc(before, func(b Address) bool { return b.IP == a.IP }) {
+		if before[a.IP] != a.IP {
+			listRules()
 			added[a.IP] = m.prepare(a, adopt)
 		}
 	}
@@ -199,9 +213,12 @@ func (m *Manager) Set(all []Address, adopt bool, states []AddressState) {
 				m.elector.adopt(saved, state, now)
 			}
 		}
+		for _, failing := range m.failing {
+			maps.DeleteFunc(failing, func(ip netip.Addr, _ bool) bool { return m.elector.find(ip) == nil })
+		}
 		m.updateUsable()
 		for _, a := range flatten(all) {
-			known := slices.ContainsFunc(before, func(b Address) bool { return b.Has(a.IP) })
+			_, known := before[a.IP]
 			if present, leased := m.host.has(a.IP); present && leased && !known && !m.elector.Has(a.IP) {
 				m.release(a, yieldTimeout)
 			}
@@ -232,12 +249,10 @@ func (m *Manager) SetWitnesses(all []netip.Addr) {
 // probeWitnesses periodically queries the witnesses, and passes the results to the elector.
 func (m *Manager) probeWitnesses(now time.Time) {
 	m.elector.SetWitnessReachable(m.witnesses.reachable(now))
-	var networks []network
-	for _, a := range m.addrs {
-		n, ok := m.host.network(a)
-		m.elector.SetConnectivity(a.IP, m.witnesses.connectivity(n.name, now))
-		if ok && !slices.ContainsFunc(networks, func(o network) bool { return o.name == n.name }) {
-			networks = append(networks, n)
+	for name, addrs := range m.onNetwork {
+		connectivity := m.witnesses.connectivity(name, now)
+		for _, ip := range addrs {
+			m.elector.SetConnectivity(ip, connectivity)
 		}
 	}
 	if now.Sub(m.witnessesProbed) < witnessInterval-tickInterval/2 {
@@ -248,13 +263,13 @@ func (m *Manager) probeWitnesses(now time.Time) {
 	if reread {
 		m.neighborsRead = now
 	}
-	for i, n := range networks {
+	for i, n := range m.networks {
 		if reread && m.witnesses.automatic(n) {
 			m.readNeighbors(n)
 		}
-		networks[i].neighbors = m.neighbors[n.name]
+		m.networks[i].neighbors = m.neighbors[n.name]
 	}
-	for _, ip := range m.witnesses.round(networks, m.elector.proposals(now), now) {
+	for _, ip := range m.witnesses.round(m.networks, m.elector.proposals(now), now) {
 		m.running.Go(func() {
 			answered, err := m.host.query(Address{IP: ip}, macAddr{})
 			m.call(func(now time.Time) {
@@ -293,14 +308,11 @@ func flatten(all []Address) (flat []Address) {
 	return flat
 }
 
-// Receive handles a heartbeat or a report from another node. It does not block.
+// Receive handles a message from another node. It does not block.
 func (m *Manager) Receive(from string, b []byte) {
-	r := message{from: from}
-	var err error
-	if r.heartbeat, err = DecodeHeartbeat(b); err != nil {
-		if r.report, err = DecodeReport(b); err != nil {
-			return // from a later release
-		}
+	r, err := decodeMessage(from, b)
+	if err != nil {
+		return // from a later release
 	}
 	select {
 	case m.inbox <- r:
@@ -364,11 +376,20 @@ func (m *Manager) shutdown() {
 	m.host.close()
 }
 
-// call runs f on the Manager's goroutine, and then applies the resulting actions.
+// call runs f on the Manager's goroutine, and then applies the resulting actions and publishes the state.
 func (m *Manager) call(f func(now time.Time)) {
+	m.deliver(func(now time.Time) {
+		f(now)
+		m.apply(now)
+	})
+}
+
+// deliver is like call, but leaves the heartbeat and the publishing to the end of the batch. It is for the results of
+// single addresses, which arrive by the hundred.
+func (m *Manager) deliver(f func(now time.Time)) {
 	done := make(chan struct{})
 	select {
-	case m.calls <- func(now time.Time) { defer close(done); f(now); m.apply(now) }:
+	case m.calls <- func(now time.Time) { defer close(done); f(now); m.flush(now) }:
 		<-done
 	case <-m.ctx.Done():
 	}
@@ -384,21 +405,46 @@ func (m *Manager) run() {
 		case f := <-m.calls:
 			f(time.Now())
 		case r := <-m.inbox:
-			now := time.Now()
-			if r.report != nil {
-				m.elector.ReceiveReport(r.from, r.report, now)
-				continue
-			}
-			m.elector.Receive(r.from, r.heartbeat, now)
-			m.apply(now)
+			m.receive(r)
+		case <-m.batch:
+			m.elect(m.readInbox())
 		case s := <-m.host.observations():
 			if !m.host.isOwn(s.From) { // Linux replies to ARP from all of its interfaces on a network
 				m.elector.Observe(s, time.Now())
 			}
 		case <-tick.C:
-			m.tick(time.Now())
+			m.tick(m.readInbox())
+		}
+		if m.changed {
+			m.beginBatch()
 		}
 	}
+}
+
+func (m *Manager) beginBatch() {
+	if m.batch == nil && !m.detached {
+		m.batch = time.After(time.Duration(len(m.addrs)) * batchDelay)
+	}
+}
+
+func (m *Manager) receive(r message) {
+	if m.elector.handle(r, time.Now()) || m.elector.changed {
+		m.beginBatch()
+	}
+}
+
+// readInbox handles the queued messages, so that their senders do not seem silent, and returns the time.
+func (m *Manager) readInbox() time.Time {
+	for range len(m.inbox) {
+		m.receive(<-m.inbox)
+	}
+	return time.Now()
+}
+
+func (m *Manager) elect(now time.Time) {
+	m.batch = nil
+	m.elector.Tick(now)
+	m.apply(now)
 }
 
 func (m *Manager) tick(now time.Time) {
@@ -408,8 +454,10 @@ func (m *Manager) tick(now time.Time) {
 		m.solicitLost(now)
 	}
 	m.updateEligibility()
-	m.elector.Tick(now)
-	m.apply(now)
+	m.elect(now)
+	if b := m.elector.requests(now); b != nil && len(m.addrs) > 0 {
+		m.options.Send(b)
+	}
 	m.needsHandover.Store(m.elector.NeedsHandover(now))
 	m.requests.Store(m.elector.ProbeRequests(now))
 }
@@ -428,7 +476,13 @@ func (m *Manager) updateEligibility() {
 }
 
 func (m *Manager) updateUsable() {
+	m.networks, m.onNetwork = nil, make(map[string][]netip.Addr)
 	for _, a := range m.addrs {
+		n, ok := m.host.network(a)
+		if ok && m.onNetwork[n.name] == nil {
+			m.networks = append(m.networks, n)
+		}
+		m.onNetwork[n.name] = append(m.onNetwork[n.name], a.IP)
 		m.elector.SetMAC(a.IP, m.host.mac(a))
 		usable := true
 		for _, b := range a.group() {
@@ -440,48 +494,53 @@ func (m *Manager) updateUsable() {
 	}
 }
 
-// apply executes the elector's actions, and sends a heartbeat if one is due.
-func (m *Manager) apply(now time.Time) {
+// flush executes the elector's actions.
+func (m *Manager) flush(now time.Time) {
 	if m.detached {
 		return // a renewal would shorten the lease
 	}
-	changed := false
 	for {
-		actions, events, more := m.elector.Flush()
-		changed = changed || more
+		actions, events, changed := m.elector.Flush()
+		m.changed = m.changed || changed
 		for _, e := range events {
 			m.options.Event(e)
 		}
 		if len(actions) == 0 {
-			break
+			return
 		}
 		for _, a := range actions {
 			m.execute(a, now)
 		}
 	}
-	if changed || now.Sub(m.sent) >= HeartbeatInterval {
-		m.send(now)
+}
+
+// apply executes the elector's actions. If a heartbeat is due, it sends one and publishes the state.
+func (m *Manager) apply(now time.Time) {
+	m.flush(now)
+	if m.detached || (!m.changed && now.Sub(m.sent) < HeartbeatInterval) {
+		return
 	}
-	if changed || now.Sub(m.sent) == 0 {
-		m.publishPresence(now)
-		m.publishStates()
-		assignments := m.elector.Assignments(now)
-		for i, p := range assignments {
-			if m.taking(p.IP) {
-				assignments[i] = Assignment{IP: p.IP}
-			}
-			j := slices.IndexFunc(m.options.Inherited, func(k Assignment) bool { return k.IP == p.IP })
-			if j >= 0 && p.Node == "" && now.Sub(m.started) < peerTimeout {
-				assignments[i] = m.options.Inherited[j]
-			}
+	m.send(now)
+	m.publishPresence(now)
+	m.publishStates()
+	assignments := m.elector.Assignments(now)
+	for i, p := range assignments {
+		if m.taking(p.IP) {
+			assignments[i] = Assignment{IP: p.IP}
 		}
-		m.assignments.Store(&assignments)
+		if p.Node != "" || now.Sub(m.started) >= peerTimeout {
+			continue
+		}
+		if j := slices.IndexFunc(m.options.Inherited, func(k Assignment) bool { return k.IP == p.IP }); j >= 0 {
+			assignments[i] = m.options.Inherited[j]
+		}
 	}
+	m.assignments.Store(&assignments)
 }
 
 // send sends the report before the heartbeat, so that peers do not mistake this node for a legacy node.
 func (m *Manager) send(now time.Time) {
-	m.sent = now
+	m.sent, m.changed = now, false
 	if s := m.elector.status.Services; len(m.addrs) > 0 || (s != nil && s.Announces) {
 		r := m.elector.Report()
 		r.Upgrading, r.Hosts = m.detached, m.witnesses.proposals(now)
@@ -489,7 +548,10 @@ func (m *Manager) send(now time.Time) {
 		m.options.Send(r.Encode())
 	}
 	if len(m.addrs) > 0 {
-		m.options.Send(m.heartbeat(now).Encode())
+		hb := m.elector.Heartbeat(now)
+		for _, b := range append(m.elector.updates(now), hb.Encode()) {
+			m.options.Send(b)
+		}
 	}
 }
 
@@ -567,7 +629,7 @@ func (m *Manager) callDriver(ip netip.Addr, call func(context.Context) error) {
 	m.running.Go(func() {
 		defer cancel()
 		err := panics.Call("virtual IP driver", ip, func() error { return call(ctx) })
-		m.call(func(now time.Time) {
+		m.deliver(func(now time.Time) {
 			delete(m.aborts, ip)
 			m.elector.DriverDone(ip, err, now)
 		})
@@ -587,7 +649,7 @@ func (m *Manager) query(group []Address, mark macAddr) {
 	}
 	m.running.Go(func() {
 		queries.Wait()
-		m.call(func(now time.Time) {
+		m.deliver(func(now time.Time) {
 			answered, known := false, true
 			for i, r := range results {
 				m.logError("send an ARP or NDP query for", group[i], r.err)
@@ -604,9 +666,20 @@ func (m *Manager) query(group []Address, mark macAddr) {
 
 // logError logs an error once, until the same operation succeeds again.
 func (m *Manager) logError(what string, a Address, err error) {
-	key := what + " " + a.IP.String()
-	if err != nil && !m.failing[key] {
-		m.options.Log.Error("cannot "+what+" virtual IP", "address", a.IP.String(), "error", err)
+	if err == nil {
+		delete(m.failing[what], a.IP)
+		return
 	}
-	m.failing[key] = err != nil
+	if m.failing[what][a.IP] {
+		return
+	}
+	if m.failing[what] == nil {
+		m.failing[what] = make(map[netip.Addr]bool)
+	}
+	m.failing[what][a.IP] = true
+	level := slog.LevelError
+	if len(m.failing[what]) > maxLogged {
+		level = slog.LevelDebug
+	}
+	m.options.Log.Log(m.ctx, level, "cannot "+what+" virtual IP", "address", a.IP.String(), "error", err)
 }

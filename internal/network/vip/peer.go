@@ -2,12 +2,18 @@ package vip
 
 import (
 	"cmp"
+	"maps"
+	"net/netip"
 	"slices"
 	"time"
 )
 
+// forgetAfter is how long a silent peer is remembered.
+const forgetAfter = time.Hour
+
 type peer struct {
 	*Heartbeat
+	table      *replica // nil if the heartbeat lists all addresses
 	name       string
 	id         nodeID
 	lastSeen   time.Time
@@ -24,89 +30,203 @@ func (p *peer) canTake(a *address) bool {
 	return ok && c.Role != Unavailable && p.Ready
 }
 
-// Receive handles a heartbeat from another node.
-func (e *Elector) Receive(from string, hb *Heartbeat, now time.Time) {
-	if from == e.self {
-		return
+// entry returns the row for an address in the peer's table, or nil.
+func (p *peer) entry(ip netip.Addr) *entry {
+	if p.table == nil {
+		return nil
 	}
+	return p.table.entries[ip]
+}
+
+// claim returns the peer's claim for an address, or false if the address is not in its configuration.
+func (p *peer) claim(ip netip.Addr) (Claim, bool) {
+	if found := p.entry(ip); found != nil {
+		return found.Claim, true
+	}
+	for _, c := range p.Claims {
+		if c.IP == ip {
+			return c, true
+		}
+	}
+	return Claim{}, false
+}
+
+// ownerSince returns when the peer has taken the address of a claim.
+func (p *peer) ownerSince(c Claim, now time.Time) time.Time {
+	if p.table != nil {
+		return p.table.created.Add(-c.Age)
+	}
+	return now.Add(-c.Age)
+}
+
+// isPending reports whether the peer has been elected for an address, but has not acquired it yet.
+func (p *peer) isPending(ip netip.Addr) bool {
+	if found := p.entry(ip); found != nil {
+		return found.pending
+	}
+	i := slices.IndexFunc(p.Claims, func(c Claim) bool { return c.IP == ip })
+	return i >= 0 && p.Pending>>i&1 != 0
+}
+
+// drainMAC returns the MAC address in the DrainInfo for an address, or zero.
+func (p *peer) drainMAC(ip netip.Addr) macAddr {
+	if found := p.entry(ip); found != nil {
+		return found.drain
+	}
+	for _, k := range p.Drains {
+		if k.IP == ip {
+			return k.MAC
+		}
+	}
+	return macAddr{}
+}
+
+func byName(a, b *peer) int { return cmp.Compare(a.name, b.name) }
+
+// Receive handles a heartbeat from another node. It reports whether there is news, for which Tick should run soon.
+func (e *Elector) Receive(from string, hb *Heartbeat, now time.Time) (news bool) {
 	p := e.peers[from]
-	switch {
-	case p == nil:
-		p = &peer{name: from, id: idOf(from), upSince: now}
-		e.peers[from] = p
-	case now.Sub(p.lastSeen) > peerTimeout:
-		p.upSince, p.readySince = now, time.Time{}
-	case hb.Epoch < p.Epoch || (hb.Epoch == p.Epoch && hb.Seq <= p.Seq):
-		return // out of order
+	late := p != nil && p.fresh(now) && (hb.Epoch < p.Epoch || (hb.Epoch == p.Epoch && hb.Seq <= p.Seq))
+	if from == e.self || late {
+		return false
 	}
-	if !p.fresh(now) { // it may have acquired addresses while it was unreachable
-		for _, c := range e.calls {
+	var table *replica
+	if hb.Digest != 0 {
+		table = e.replicaOf(from, hb.Epoch, now)
+		if table == nil {
+			return false
+		}
+		if table.digest != hb.Digest {
+			table.await(hb, now)
+			return false
+		}
+		news = table.commit(hb)
+	}
+	if p == nil {
+		p = &peer{name: from, id: idOf(from)}
+		e.peers[from] = p
+	}
+	news = news || !p.fresh(now) || p.table != table || !slices.EqualFunc(p.Claims, hb.Claims, sameClaim)
+	p.table = table
+	e.accept(p, hb, now)
+	if news {
+		for _, a := range e.addrs {
+			a.learn(p)
+		}
+	}
+	return news
+}
+
+func sameClaim(a, b Claim) bool {
+	a.Age = b.Age
+	return a == b
+}
+
+func (a *address) unknownTo(p *peer) bool {
+	_, known := p.claim(a.IP)
+	return !known
+}
+
+// learn updates the holders and the term from a peer's claim.
+func (a *address) learn(p *peer) {
+	c, _ := p.claim(a.IP)
+	if a.role == Standby {
+		a.term = max(a.term, c.Term)
+	}
+	switch i, held := slices.BinarySearchFunc(a.holders, p, byName); {
+	case c.Role >= Owner && !held:
+		a.holders = slices.Insert(a.holders, i, p)
+	case c.Role < Owner && held:
+		a.holders = slices.Delete(a.holders, i, i+1)
+	}
+}
+
+// accept makes a heartbeat the current one of a peer.
+func (e *Elector) accept(p *peer, hb *Heartbeat, now time.Time) {
+	if !p.fresh(now) {
+		p.upSince, p.readySince = now, time.Time{}
+		for _, c := range e.calls { // it may have acquired addresses while it was unreachable
 			c.restart(now)
 		}
 	}
 	if p.Heartbeat == nil || p.Epoch != hb.Epoch {
 		p.epochSince = now
 	}
-	hb.resolveDrains(e.reports[from].Report)
+	hb.resolveDrains(e.reports[p.name].Report)
 	p.Heartbeat, p.lastSeen = hb, now
-	e.liveCacheAt = time.Time{}
+	e.census.at = time.Time{}
 	switch {
 	case !hb.Ready:
 		p.readySince = time.Time{}
 	case p.readySince.IsZero():
 		p.readySince = now
 	}
-	for _, c := range hb.Claims {
-		if a := e.find(c.IP); a != nil && a.role == Standby {
-			a.term = max(a.term, c.Term)
-		}
-	}
 	if hb.Move.ID != 0 && hb.Move.ID != p.lastMove {
 		p.lastMove = hb.Move.ID
 		e.applyMove(hb.Move, now)
 	}
-	e.Tick(now)
+}
+
+// forgetPeers drops the state of the nodes that have been silent for forgetAfter.
+func (e *Elector) forgetPeers(now time.Time) {
+	silent := func(p *peer) bool { return now.Sub(p.lastSeen) > forgetAfter }
+	for name, p := range e.peers {
+		if silent(p) {
+			delete(e.peers, name)
+			for _, a := range e.addrs {
+				a.holders = slices.DeleteFunc(a.holders, silent)
+			}
+		}
+	}
+	maps.DeleteFunc(e.replicas, func(_ string, r *replica) bool { return now.Sub(r.heard) > forgetAfter })
+}
+
+// census caches facts about all peers, which the election needs for each address.
+type census struct {
+	at     time.Time
+	live   []*peer
+	ids    map[nodeID]bool // of live
+	view   int
+	lost   bool // a peer is silent
+	legacy bool // a live peer sends no reports
+}
+
+func (e *Elector) censusAt(now time.Time) *census {
+	c := &e.census
+	if now.Equal(c.at) {
+		return c
+	}
+	clear(c.ids)
+	*c = census{at: now, live: c.live[:0], ids: c.ids, view: 1}
+	for _, p := range e.peers {
+		if !p.fresh(now) {
+			c.lost = true
+			continue
+		}
+		c.live = append(c.live, p)
+		c.ids[p.id] = true
+		c.legacy = c.legacy || e.reportOf(p) == nil
+		if now.Sub(p.upSince) >= stableAfter {
+			c.view++
+		}
+	}
+	slices.SortFunc(c.live, byName)
+	return c
 }
 
 // live returns the peers with a recent heartbeat, sorted by name.
-func (e *Elector) live(now time.Time) []*peer {
-	if !now.Equal(e.liveCacheAt) {
-		e.liveCache, e.liveCacheAt = e.liveCache[:0], now
-		for _, p := range e.peers {
-			if p.fresh(now) {
-				e.liveCache = append(e.liveCache, p)
-			}
-		}
-		slices.SortFunc(e.liveCache, func(a, b *peer) int { return cmp.Compare(a.name, b.name) })
-	}
-	return e.liveCache
-}
+func (e *Elector) live(now time.Time) []*peer { return e.censusAt(now).live }
 
 // view returns the number of nodes that have been up for stableAfter, including this one.
-func (e *Elector) view(now time.Time) int {
-	n := 1
-	for _, p := range e.live(now) {
-		if now.Sub(p.upSince) >= stableAfter {
-			n++
-		}
-	}
-	return n
-}
+func (e *Elector) view(now time.Time) int { return e.censusAt(now).view }
 
-// HasLostPeers reports whether any peer has fallen silent within the last hour.
-func (e *Elector) HasLostPeers(now time.Time) bool {
-	for _, p := range e.peers {
-		if !p.fresh(now) && now.Sub(p.lastSeen) < time.Hour {
-			return true
-		}
-	}
-	return false
-}
+// HasLostPeers reports whether any peer has fallen silent within forgetAfter.
+func (e *Elector) HasLostPeers(now time.Time) bool { return e.censusAt(now).lost }
 
 // owner returns the peer that owns or is leaving the address, or nil.
 func (e *Elector) owner(a *address, now time.Time) (*peer, Claim) {
-	for _, p := range e.live(now) {
-		if c, ok := p.claim(a.IP); ok && c.Role >= Owner {
+	for _, p := range a.holders {
+		if c, ok := p.claim(a.IP); ok && p.fresh(now) {
 			return p, c
 		}
 	}
@@ -115,8 +235,8 @@ func (e *Elector) owner(a *address, now time.Time) (*peer, Claim) {
 
 // rival returns a peer that owns the address and is not leaving it, or nil.
 func (e *Elector) rival(a *address, now time.Time) (*peer, Claim) {
-	for _, p := range e.live(now) {
-		if c, ok := p.claim(a.IP); ok && c.Role == Owner {
+	for _, p := range a.holders {
+		if c, _ := p.claim(a.IP); c.Role == Owner && p.fresh(now) {
 			return p, c
 		}
 	}
@@ -125,11 +245,10 @@ func (e *Elector) rival(a *address, now time.Time) (*peer, Claim) {
 
 // ownerUnreachable reports whether a peer sees an owner whose heartbeats do not reach this node.
 func (e *Elector) ownerUnreachable(a *address, now time.Time) bool {
-	live := e.live(now)
-	return slices.ContainsFunc(live, func(p *peer) bool {
+	peers := e.censusAt(now)
+	return slices.ContainsFunc(peers.live, func(p *peer) bool {
 		c, ok := p.claim(a.IP)
-		return ok && c.Role <= Standby && c.Node != 0 && c.Node != e.id &&
-			!slices.ContainsFunc(live, func(q *peer) bool { return q.id == c.Node })
+		return ok && c.Role <= Standby && c.Node != 0 && c.Node != e.id && !peers.ids[c.Node]
 	})
 }
 

@@ -19,7 +19,6 @@ const (
 	maxRequested = 48
 	maxReached   = 64
 	maxHosts     = 12
-	maxReport    = 914 // bytes, with the longest names in a cluster
 
 	// servesNothing is the shortfall of a node that can serve no service behind an address.
 	servesNothing = 1<<16 - 1
@@ -100,6 +99,7 @@ func (e *Elector) ReceiveReport(from string, r *Report, now time.Time) {
 	late := last.fresh(now) && (r.Epoch < last.Epoch || (r.Epoch == last.Epoch && r.Seq <= last.Seq))
 	if from != e.self && !late {
 		e.reports[from] = peerReport{r, now}
+		e.census.at = time.Time{}
 	}
 }
 
@@ -113,9 +113,11 @@ func (e *Elector) reportOf(p *peer) *Report {
 
 // reportOn returns a peer's report on an address. ok is false if there is none.
 func (e *Elector) reportOn(p *peer, a *address) (_ AddressReport, ok bool) {
+	if found := p.entry(a.IP); found != nil {
+		return found.report, true
+	}
 	if r := e.reportOf(p); r != nil {
-		id := addressID(a.IP)
-		if i := slices.IndexFunc(r.Addresses, func(o AddressReport) bool { return o.ID == id }); i >= 0 {
+		if i := slices.IndexFunc(r.Addresses, func(o AddressReport) bool { return o.ID == a.id }); i >= 0 {
 			return r.Addresses[i], true
 		}
 	}
@@ -136,8 +138,8 @@ func (e *Elector) proposals(now time.Time) (all [][]netip.Addr) {
 func (e *Elector) Report() *Report {
 	e.seq++
 	r := &Report{Epoch: e.epoch, Seq: e.seq, Requested: e.requested, KnowsPenalties: true}
-	for i, a := range e.addrs {
-		if a.role == Owner && a.previous == "" {
+	for i, a := range e.inline {
+		if a.exclusive() {
 			r.Exclusive |= 1 << i
 		}
 		r.Addresses = append(r.Addresses, a.report())
@@ -151,7 +153,7 @@ func (e *Elector) Report() *Report {
 
 // trim removes the hosts that do not fit into the packet, if all other lists are nearly full.
 func (r *Report) trim() {
-	for len(r.Hosts) > 0 && len(r.Encode()) > maxReport {
+	for len(r.Hosts) > 0 && len(r.Encode()) > maxMessage {
 		r.Hosts = r.Hosts[:len(r.Hosts)-1]
 	}
 }
@@ -207,7 +209,7 @@ func DecodeReport(b []byte) (*Report, error) {
 	flags := in.byte()
 	r.Upgrading = flags&flagUpgrading != 0
 	r.KnowsPenalties = flags&flagKnowsPenalties != 0
-	for range in.count(MaxAddresses) {
+	for range in.count(maxInline) {
 		r.Addresses = append(r.Addresses, AddressReport{
 			ID: uint32(in.id()), Shortfall: uint16(in.uvarint(servesNothing)),
 			Connectivity: Connectivity(in.uvarint(uint64(CutOff))),
@@ -226,7 +228,7 @@ func DecodeReport(b []byte) (*Report, error) {
 		for range r.Addresses {
 			r.MACs = append(r.MACs, macAddr(in.take(len(macAddr{}))))
 		}
-		r.Exclusive = uint32(in.uvarint(1<<MaxAddresses - 1))
+		r.Exclusive = uint32(in.uvarint(1<<maxInline - 1))
 	}
 	if len(r.MACs) > 0 && r.KnowsPenalties {
 		for i := range r.Addresses {

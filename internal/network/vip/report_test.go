@@ -12,9 +12,9 @@ import (
 
 func largestReport() *Report {
 	return &Report{
-		Epoch: 1 << 61, Seq: 1 << 61, Upgrading: true, Addresses: slices.Repeat([]AddressReport{{addressID(ip1), servesNothing, CutOff, 8 * 255}}, MaxAddresses),
+		Epoch: 1 << 61, Seq: 1 << 61, Upgrading: true, Addresses: slices.Repeat([]AddressReport{{addressID(ip1), servesNothing, CutOff, 8 * 255}}, maxInline),
 		Requested: make([]ServiceID, maxRequested), Reached: make([]ServiceID, maxReached), Hosts: slices.Repeat([]netip.Addr{ip6}, maxHosts),
-		MACs: slices.Repeat([]macAddr{{1, 2, 3, 4, 5, 6}}, MaxAddresses), Exclusive: 1<<MaxAddresses - 1, KnowsPenalties: true,
+		MACs: slices.Repeat([]macAddr{{1, 2, 3, 4, 5, 6}}, maxInline), Exclusive: 1<<maxInline - 1, KnowsPenalties: true,
 	}
 }
 
@@ -53,6 +53,7 @@ func FuzzDecodeReport(f *testing.F) {
 		e.Set([]Address{{IP: ip1}}, now)
 		e.ReceiveReport("b", r, now)
 		e.Receive("b", &Heartbeat{Epoch: r.Epoch, Ready: true, Claims: []Claim{{IP: ip1, Role: Standby}}}, now)
+		e.Tick(now)
 		candidates(network{own: []netip.Prefix{netip.PrefixFrom(ip2, 24)}}, e.proposals(now))
 		e.ProbeRequests(now)
 	})

@@ -24,6 +24,8 @@ const (
 	queryRetry    = 40 * time.Millisecond
 	queryAttempts = 3
 	queryTimeout  = queryAttempts * queryRetry
+	// queryGap separates the queries for different addresses, so that the replies do not overflow the socket's buffer.
+	queryGap = 200 * time.Microsecond
 
 	protocolARP = 0x0806
 	// markOption is the NDP option that carries a mark. RFC 4727 reserves it for experiments.
@@ -41,6 +43,7 @@ type segment struct {
 	ndp     *ndp.Conn      // nil if not open
 	closed  bool
 	waiting map[netip.Addr]chan struct{}
+	turn    time.Time // when the next query may begin
 	readers sync.WaitGroup
 
 	arpReader, ndpReader readerSync
@@ -92,6 +95,7 @@ func (s *segment) openNDP() (*ndp.Conn, error) {
 
 // query reports whether another host answers for an address.
 func (s *segment) query(ip netip.Addr, mark macAddr) (bool, error) {
+	time.Sleep(s.reserveTurn())
 	answer := make(chan struct{}, 1)
 	s.mu.Lock()
 	s.waiting[ip] = answer
@@ -124,6 +128,16 @@ func (s *segment) query(ip netip.Addr, mark macAddr) (bool, error) {
 		}
 	}
 	return false, nil
+}
+
+// reserveTurn returns how long a new query must wait.
+func (s *segment) reserveTurn() time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	now := time.Now()
+	wait := max(s.turn.Sub(now), 0)
+	s.turn = now.Add(wait + queryGap)
+	return wait
 }
 
 // sendQuery sends an ARP probe or a neighbor solicitation. It names no virtual IP as the sender, which would update

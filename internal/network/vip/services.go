@@ -144,7 +144,12 @@ func (e *Elector) compareServices(now time.Time) {
 // outages returns Outage.Failed for the missing services behind owned or announced addresses.
 func (e *Elector) outages() map[ServiceID]time.Time {
 	all := make(map[ServiceID]time.Time)
+	added := make(map[*Outage]bool) // addresses with the same entrypoints share a list
 	add := func(list []Outage) {
+		if len(list) == 0 || added[&list[0]] {
+			return
+		}
+		added[&list[0]] = true
 		for _, o := range list {
 			all[o.ID] = o.Failed
 		}
@@ -164,13 +169,15 @@ func (e *Elector) outages() map[ServiceID]time.Time {
 func (e *Elector) ProbeRequests(now time.Time) *ProbeRequests {
 	q := &ProbeRequests{
 		Requested: e.requestedSince, Disputed: map[ServiceID]bool{}, Wanted: map[netip.Addr]time.Time{},
-		Owned: map[netip.Addr]bool{},
+		Owned: make(map[netip.Addr]bool, e.owned),
 	}
 	for key, d := range e.disputes {
 		q.Disputed[key.service] = q.Disputed[key.service] || d.proven(now)
 	}
 	for _, a := range e.addrs {
-		q.Owned[a.IP] = a.role != Standby
+		if a.role != Standby {
+			q.Owned[a.IP] = true
+		}
 		if !a.wantedSince.IsZero() {
 			q.Wanted[a.IP] = a.wantedSince
 		}

@@ -49,7 +49,7 @@ func (v *simService) probe(s *sim, n *simNode, urgent bool) {
 
 // measure returns what a node can serve. All services are behind all addresses.
 func (s *sim) measure(n *simNode) *Services {
-	q, out := n.ProbeRequests(s.now), &Services{ByAddress: map[netip.Addr]Coverage{}}
+	q, out := n.ProbeRequests(s.now), &Services{ByAddress: make(map[netip.Addr]Coverage, len(n.addrs))}
 	var c Coverage
 	for _, v := range n.services {
 		id := NewServiceID(v.name)
@@ -67,7 +67,7 @@ func (s *sim) measure(n *simNode) *Services {
 			out.Reached = append(out.Reached, id)
 		}
 	}
-	for _, a := range s.addrs {
+	for _, a := range n.addrs {
 		out.ByAddress[a.IP] = c
 	}
 	return out
@@ -282,25 +282,27 @@ func TestUnannouncedDuplicate(t *testing.T) {
 
 // upgrade replaces the process of a node. The new one starts after a pause, with memos unless the old one is of an earlier release.
 func (s *sim) upgrade(n *simNode, pause time.Duration, withMemos bool) {
-	a, memo, left := n.find(ip1), AddressState{IP: ip1}, stateNone
-	if withMemos {
-		memo = n.ExportState()[0]
-	}
-	switch {
-	case a.previous != "":
-		left = stateForwarding
-	case a.role != Standby:
-		left = stateOwned
-	case !a.drainStart.IsZero():
-		left = stateDraining
+	memos, left := n.ExportState(), make(map[netip.Addr]kernelState)
+	for i, a := range n.addrs {
+		if !withMemos {
+			memos[i] = AddressState{IP: a.IP}
+		}
+		switch {
+		case a.previous != "":
+			left[a.IP] = stateForwarding
+		case a.role != Standby:
+			left[a.IP] = stateOwned
+		case !a.drainStart.IsZero():
+			left[a.IP] = stateDraining
+		}
 	}
 	for range 3 {
 		r := n.Report()
 		r.Upgrading = true
 		s.send(n, r.Encode())
 	}
-	if _, ok := n.leases[ip1]; ok {
-		n.leases[ip1] = s.now.Add(replacementLease)
+	for ip := range n.leases {
+		n.leases[ip] = s.now.Add(replacementLease)
 	}
 	n.dead = true
 	s.run(pause, nil)
@@ -308,9 +310,12 @@ func (s *sim) upgrade(n *simNode, pause time.Duration, withMemos bool) {
 	s.start(n)
 	n.leases = leases
 	n.SetEligibility(Eligibility{Ready: true})
-	n.SetUsable(ip1, true)
-	n.SetMAC(ip1, n.at)
-	n.adopt(memo, left, s.now)
+	n.ignoresPenalties, n.ignoresTables = false, false
+	for _, memo := range memos {
+		n.SetUsable(memo.IP, true)
+		n.SetMAC(memo.IP, n.at)
+		n.adopt(memo, left[memo.IP], s.now)
+	}
 	s.apply(n)
 }
 
@@ -399,6 +404,7 @@ func TestEarlierRelease(t *testing.T) {
 			now = now.Add(HeartbeatInterval)
 			e.Renewed(ip1, now)
 			e.Receive("old", &Heartbeat{Epoch: 1, Seq: seq + 1, Ready: true, Health: tt.health, Claims: []Claim{{IP: ip1, Role: tt.role}}}, now)
+			e.Tick(now)
 			s := e.Heartbeat(now)
 			poor = poor || (tt.health < 500 && s.Health >= 500 && s.Health >= 2*tt.health)
 			leaves = leaves || s.Claims[0].Role == Leaving

@@ -5,6 +5,7 @@ import (
 	"iter"
 	"math/rand/v2"
 	"net/netip"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -32,6 +33,11 @@ type sim struct {
 	check      simCheck
 	events     []Event
 	cloud      simCloud
+
+	step          time.Duration
+	lossOneIn     int  // one in so many messages is lost
+	reorders      bool // messages overtake each other
+	bytes, probes int  // sent by all nodes
 }
 
 type simNode struct {
@@ -48,6 +54,7 @@ type simNode struct {
 	asks   []simQuery
 
 	ignoresPenalties bool // it runs an earlier release
+	ignoresTables    bool // likewise
 
 	apart     bool // its port in the network of the addresses passes no frames
 	contact   Connectivity
@@ -63,7 +70,8 @@ type simQuery struct {
 
 type delivery struct {
 	at       time.Time
-	from, to string
+	from     string
+	to       *simNode
 	standing []byte
 }
 
@@ -72,6 +80,7 @@ const simStep = 10 * time.Millisecond
 func newSim(t *testing.T, seed uint64, nodes int, addrs ...Address) *sim {
 	s := &sim{t: t, rng: rand.New(rand.NewPCG(seed, 1)), now: time.Unix(1e9, 0), cut: make(map[[2]string]bool), addrs: addrs}
 	s.down, s.check = make(map[string]bool), simCheck{interval: 2 * time.Second, fall: 3}
+	s.step, s.lossOneIn = simStep, 50
 	for i := range nodes {
 		n := &simNode{name: fmt.Sprintf("lb-%d", i+1), fit: Eligibility{Ready: true}, usable: true, blind: make(map[string]bool)}
 		if seed%2 == 1 { // else connections end with a move
@@ -98,7 +107,7 @@ func (s *sim) node(name string) *simNode {
 func (s *sim) run(d time.Duration, check func()) {
 	s.t.Helper()
 	for end := s.now.Add(d); s.now.Before(end); {
-		s.now = s.now.Add(simStep)
+		s.now = s.now.Add(s.step)
 		s.deliver()
 		for _, n := range s.nodes {
 			if !n.dead && !n.gone && !n.paused {
@@ -114,32 +123,37 @@ func (s *sim) run(d time.Duration, check func()) {
 func (s *sim) deliver() {
 	due := s.queue
 	s.queue = nil
+	if s.reorders {
+		s.rng.Shuffle(len(due), reflect.Swapper(due))
+	}
 	for _, d := range due {
-		to := s.node(d.to)
+		to := d.to
 		switch {
 		case d.at.After(s.now) || to.paused:
 			s.queue = append(s.queue, d)
 		case to.dead || to.gone:
-		case d.standing[0] == reportFormat:
-			report, err := DecodeReport(d.standing)
-			if err != nil {
-				s.t.Fatal(err)
-			}
-			report.KnowsPenalties = report.KnowsPenalties && !to.ignoresPenalties
-			to.ReceiveReport(d.from, report, s.now)
+		case d.standing[0] == updateFormat && to.ignoresTables:
 		default:
-			standing, err := DecodeHeartbeat(d.standing)
-			if err != nil {
-				s.t.Fatal(err)
+			m, err := decodeMessage(d.from, d.standing)
+			if err != nil || len(d.standing) > maxMessage {
+				s.t.Fatalf("message of %d bytes: %v", len(d.standing), err)
 			}
-			to.Receive(d.from, standing, s.now)
-			s.apply(to)
+			if m.report != nil && to.ignoresPenalties {
+				m.report.KnowsPenalties = false
+			}
+			if m.heartbeat != nil && to.ignoresTables {
+				m.heartbeat.Digest = 0
+			}
+			if to.handle(m, s.now) && !to.hasTable() { // with many addresses, the Manager collects the news
+				to.Tick(s.now)
+				s.apply(to)
+			}
 		}
 	}
 }
 
 func (s *sim) tick(n *simNode) {
-	for _, a := range s.addrs {
+	for _, a := range n.addrs {
 		n.SetUsable(a.IP, n.usable)
 		n.SetMAC(a.IP, n.at)
 		n.SetConnectivity(a.IP, n.contact)
@@ -155,6 +169,9 @@ func (s *sim) tick(n *simNode) {
 	s.finishCalls()
 	n.Tick(s.now)
 	s.apply(n)
+	if b := n.requests(s.now); b != nil {
+		s.send(n, b)
+	}
 }
 
 // answers reports whether another host answers for an address.
@@ -169,6 +186,7 @@ func (s *sim) adjacent(n, o *simNode) bool {
 
 // probe shows a probe to the other nodes, and their kernels' answers to the sender.
 func (s *sim) probe(n *simNode, a Action) {
+	s.probes++
 	for _, o := range s.nodes {
 		if !s.adjacent(n, o) {
 			continue
@@ -190,7 +208,7 @@ func (s *sim) apply(n *simNode) {
 	for _, a := range actions {
 		switch a.Kind {
 		case Take, Renew:
-			if n.find(a.IP).role != Standby { // else it does not answer for it
+			if state := n.find(a.IP); state != nil && state.role != Standby { // else it does not answer for it
 				n.leases[a.IP] = s.now.Add(Lease)
 			}
 			n.Renewed(a.IP, s.now)
@@ -214,7 +232,7 @@ func (s *sim) apply(n *simNode) {
 		if e.Kind == Taken {
 			s.moves++
 		}
-		if testing.Verbose() {
+		if testing.Verbose() && !n.hasTable() {
 			s.t.Logf("%s %s: %s %d %s %s", s.now.Format("05.00"), n.name, e.IP, e.Kind, e.Node, e.Reason)
 		}
 	}
@@ -223,14 +241,18 @@ func (s *sim) apply(n *simNode) {
 		report := n.Report()
 		report.KnowsPenalties = !n.ignoresPenalties
 		s.send(n, report.Encode())
-		s.send(n, n.Heartbeat(s.now).Encode())
+		hb := n.Heartbeat(s.now)
+		for _, b := range append(n.updates(s.now), hb.Encode()) {
+			s.send(n, b)
+		}
 	}
 }
 
 func (s *sim) send(n *simNode, b []byte) {
+	s.bytes += len(b)
 	for _, o := range s.nodes {
-		if o != n && !s.firewalled && !s.cut[[2]string{n.name, o.name}] && s.rng.IntN(50) != 0 { // 2 % are lost
-			s.queue = append(s.queue, delivery{s.now.Add(time.Duration(s.rng.IntN(5)) * time.Millisecond), n.name, o.name, b})
+		if o != n && !s.firewalled && !s.cut[[2]string{n.name, o.name}] && s.rng.IntN(s.lossOneIn) != 0 {
+			s.queue = append(s.queue, delivery{s.now.Add(time.Duration(s.rng.IntN(5)) * time.Millisecond), n.name, o, b})
 		}
 	}
 }
@@ -266,9 +288,9 @@ func (s *sim) outage(ip netip.Addr, d time.Duration) (none, several time.Duratio
 	s.run(d, func() {
 		switch o := s.owners(ip); {
 		case o == "":
-			none += simStep
+			none += s.step
 		case strings.Contains(o, " "):
-			several += simStep
+			several += s.step
 		}
 	})
 	return none, several
@@ -413,7 +435,7 @@ func TestPlannedMoveWaitsForReplication(t *testing.T) {
 
 func TestStopDrainsAllAddresses(t *testing.T) {
 	var addrs []Address
-	for ip := ip6; len(addrs) < MaxAddresses; ip = ip.Next() {
+	for ip := ip6; len(addrs) < maxInline; ip = ip.Next() {
 		addrs = append(addrs, Address{IP: ip, Prefer: []string{"lb-1"}})
 	}
 	s := newSim(t, 1, 2, addrs...)
@@ -581,7 +603,11 @@ func TestOneWayLoss(t *testing.T) {
 // TestAnyFaults disturbs clusters at random. Whatever happens, each address has one owner soon after the last fault.
 func TestAnyFaults(t *testing.T) {
 	for seed := range seeds(t, 8) {
-		s := newSim(t, seed, 2+int(seed%4), Address{IP: ip1, Preempt: seed%2 == 0}, Address{IP: ip2, Prefer: []string{"lb-2"}, Preempt: true}, Address{IP: ip6})
+		addrs := []Address{{IP: ip1, Preempt: seed%2 == 0}, {IP: ip2, Prefer: []string{"lb-2"}, Preempt: true}, {IP: ip6}}
+		if seed%3 == 0 {
+			addrs = append(manyAddresses(2*maxInline), addrs...)
+		}
+		s := newSim(t, seed, 2+int(seed%4), addrs...)
 		for range 12 {
 			n := s.nodes[s.rng.IntN(len(s.nodes))]
 			switch s.rng.IntN(12) {
