@@ -35,14 +35,11 @@ func (f family) allowSetName(s Service, list int) string {
 }
 
 // addAllowSets adds the sets that ifDenied uses.
-func (b *batch) addAllowSets(s Service, f family) error {
+func (b *batch) addAllowSets(s Service, f family) {
 	for i, list := range s.Allowed {
 		set := &nftables.Set{Table: b.table, Name: f.allowSetName(s, i), KeyType: f.addr, Interval: true}
-		if err := b.addSet(set, f.intervals(list)); err != nil {
-			return err
-		}
+		b.addSet(set, f.intervals(list))
 	}
-	return nil
 }
 
 // ifDenied adds rules that run an action if a service denies the address that load puts at reg0.

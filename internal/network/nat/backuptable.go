@@ -1,7 +1,6 @@
 package nat
 
 import (
-	"errors"
 	"slices"
 
 	"github.com/google/nftables"
@@ -11,21 +10,26 @@ import (
 // backupTable is a process-owned table that forwards new connections while the main table is missing, as after "nft
 // flush ruleset". The process would otherwise relay these connections, and they would end at the next failover.
 type backupTable struct {
-	prefix string
-	table  *processTable // nil if not open
-	loaded []Service
+	prefix   string
+	table    *processTable // nil if not open
+	loaded   []Service
+	contents *batch
 }
 
 func needsBackup(s Service) bool { return s.canFailOver() && s.Network == "tcp" }
 
-// load replaces the rules if the services have changed. After an error, there is no backup until the next change.
+// load updates the rules if the services have changed. After an error, there is no backup until the next change.
 func (t *backupTable) load(all []Service, m *marks) error {
 	services := slices.DeleteFunc(slices.Clone(all), func(s Service) bool { return !needsBackup(s) })
 	if slices.EqualFunc(services, t.loaded, Service.equal) {
 		return nil
 	}
+	t.loaded = services
+	if t.table != nil && len(services) > 0 && t.update(m) == nil {
+		return nil
+	}
 	defer t.table.close()
-	t.table, t.loaded = nil, services
+	t.table = nil
 	if len(services) == 0 {
 		return nil
 	}
@@ -34,18 +38,25 @@ func (t *backupTable) load(all []Service, m *marks) error {
 		next.close()
 		return err
 	}
-	err = next.change(func(b *batch) error {
-		b.marks = m
-		postrouting := b.natChain("leaving", nftables.ChainHookPostrouting, beforeSNAT+1)
-		return errors.Join(b.addServices(keepFailover(services), beforeDNAT+1),
-			b.restoreMarks(postrouting, services), b.masqueradeHairpin(postrouting, services))
-	})
-	if err != nil {
+	t.table, t.contents = next, &batch{}
+	if err := t.update(m); err != nil {
 		next.close()
+		t.table = nil
 		return err
 	}
-	t.table = next
 	return nil
+}
+
+// update sends the changes of the services to the open table.
+func (t *backupTable) update(m *marks) error {
+	b := newBatch(t.table.table, m)
+	postrouting := b.natChain("leaving", nftables.ChainHookPostrouting, beforeSNAT+1)
+	b.addServices(keepFailover(t.loaded), beforeDNAT+1)
+	b.restoreMarks(postrouting, t.loaded)
+	b.masqueradeHairpin(postrouting, t.loaded)
+	before := t.contents
+	t.contents = b
+	return t.table.update(b, before)
 }
 
 func (t *backupTable) close() {

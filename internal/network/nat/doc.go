@@ -1,6 +1,6 @@
 // Package nat forwards TCP connections and UDP flows in the kernel, with nftables rules in a table of its own.
 //
-// The table is replaced in one transaction, so each packet sees either the old or the new rules. Conntrack keeps open
+// The table is updated in one transaction, so each packet sees either the old or the new rules. Conntrack keeps open
 // connections on their servers. The table outlives the process: forwarding continues during a restart, and the next
 // process takes the table over.
 //

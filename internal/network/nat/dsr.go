@@ -1,7 +1,6 @@
 package nat
 
 import (
-	"errors"
 	"net"
 	"net/netip"
 	"slices"
@@ -43,39 +42,33 @@ type rangeDispatch struct {
 // addDSRRules implements direct server return. The rules duplicate each packet to a server and drop the original,
 // because dup needs no route for the destination, which is a local address. ICMP errors about replies go to the server
 // that sent the reply. The table must be of the family ip or ip6, because inet does not support dup.
-func (b *batch) addDSRRules(f family, icmp icmpLayout, services []Service) error {
+func (b *batch) addDSRRules(f family, icmp icmpLayout, services []Service) {
 	var to dsrDispatches
 	for _, s := range services {
 		if !s.Direct || len(s.Addrs) == 0 || (len(f.targets(s.Targets)) == 0 && !s.hasDSRMaps(f)) {
 			continue
 		}
-		b.conn.AddTable(b.table)
-		if err := b.addAllowSets(s, f); err != nil {
-			return err
-		}
+		b.addAllowSets(s, f)
 		add := b.addDSRDatagrams
 		if s.Network == "tcp" {
 			add = b.addDSRConnections
 		}
-		if err := add(f, icmp, s, &to); err != nil {
-			return err
-		}
+		add(f, icmp, s, &to)
 	}
-	return errors.Join(b.dispatchDSR("arriving", beforeConntrack, f, to.packets, to.icmpErrors),
-		b.dispatchDSR("tracked", afterConntrack, f, to.strays, to.strayErrors))
+	b.dispatchDSR("arriving", beforeConntrack, f, to.packets, to.icmpErrors)
+	b.dispatchDSR("tracked", afterConntrack, f, to.strays, to.strayErrors)
 }
 
 // dsrDispatches has the chains of all services. Strays are TCP packets whose connection is in no map.
 type dsrDispatches struct{ packets, icmpErrors, strays, strayErrors dsrDispatch }
 
-func (b *batch) addDSRDatagrams(f family, icmp icmpLayout, s Service, to *dsrDispatches) error {
-	byClient, byQuote, err := b.dsrSlots(s, f, icmp, f.addr, func(t Target) []byte { return t.Addr.Addr().AsSlice() })
+func (b *batch) addDSRDatagrams(f family, icmp icmpLayout, s Service, to *dsrDispatches) {
+	byClient, byQuote := b.dsrSlots(s, f, icmp, f.addr, func(t Target) []byte { return t.Addr.Addr().AsSlice() })
 	count := []expr.Any{&expr.Counter{}}
 	packets := b.dsrChain("to_", f, s, &to.packets)
 	b.skipDeniedDSR(packets, s, f)
 	b.rule(packets, count, byClient, sendToServer())
 	b.rule(b.dsrChain("about_", f, s, &to.icmpErrors), count, byQuote, sendToServer())
-	return err
 }
 
 // sendToServer sends a packet to the address in reg0.
@@ -85,23 +78,21 @@ func sendToServer() []expr.Any {
 
 // dsrChain adds a chain for a service, and makes d lead to it.
 func (b *batch) dsrChain(prefix string, f family, s Service, d *dsrDispatch) *nftables.Chain {
-	chain := b.conn.AddChain(&nftables.Chain{Name: prefix + encode(s.Name), Table: b.table})
+	chain := b.chain(prefix + encode(s.Name))
 	d.add(f, s, &expr.Verdict{Kind: expr.VerdictGoto, Chain: chain.Name})
 	return chain
 }
 
-func (b *batch) dispatchDSR(name string, at nftables.ChainPriority, f family, packets, icmpErrors dsrDispatch) error {
+func (b *batch) dispatchDSR(name string, at nftables.ChainPriority, f family, packets, icmpErrors dsrDispatch) {
 	if len(packets.elements)+len(packets.ranges) == 0 {
-		return nil
+		return
 	}
 	hook, load := b.filterChainAt(name, nftables.ChainHookPrerouting, at), []expr.Any{f.loadDest()}
-	if err := b.dispatch(hook, load, f.words(), name+"_services", f.addr, packets.elements); err != nil {
-		return err
-	}
+	b.dispatch(hook, load, f.words(), name+"_services", f.addr, packets.elements)
 	for _, r := range packets.ranges {
 		b.dispatchRanges(hook, f.matchDest(r.addr), [][]expr.Any{append(r.match(r.network, 2), r.to)})
 	}
-	return b.dispatchICMP(hook, f, icmpLayouts[f.index()], icmpErrors)
+	b.dispatchICMP(hook, f, icmpLayouts[f.index()], icmpErrors)
 }
 
 func (d *dsrDispatch) add(f family, s Service, to *expr.Verdict) {
@@ -120,38 +111,36 @@ func (d *dsrDispatch) add(f family, s Service, to *expr.Verdict) {
 
 // dsrSlots returns expressions that hash a packet, or the packet in an ICMP error, and load the value of its target.
 func (b *batch) dsrSlots(s Service, f family, icmp icmpLayout, kind nftables.SetDatatype, value func(Target) []byte) (
-	byClient, byQuote []expr.Any, err error) {
+	byClient, byQuote []expr.Any) {
 	targets := f.targets(s.Targets)
 	set := &nftables.Set{
 		Table: b.table, Name: "slots_" + encode(s.Name), IsMap: true, KeyType: nftables.TypeInteger,
 		KeyByteOrder: binaryutil.NativeEndian, DataType: kind,
 	}
-	chosen := slotsOf(aliased(targets, s.HashAddrs), s.dsrHash())
-	elements := make([]nftables.SetElement, len(chosen))
-	for slot, i := range chosen {
-		elements[slot] = nftables.SetElement{Key: native32(uint32(slot)), Val: value(targets[i])}
+	values := make([][]byte, len(targets))
+	for i, t := range targets {
+		values[i] = value(t)
 	}
-	n, err := uint32(len(chosen)), b.addSet(set, elements)
+	b.addSlots(set, slotValues{aliased(targets, s.HashAddrs), values, s.dsrHash()})
+	n := uint32(slotCount(targets, s.dsrHash()))
 	byClient = loadHashedSlot(s.dsrHash(), f, n, expr.PayloadBaseNetworkHeader, f.source, 0)
 	byQuote = loadHashedSlot(s.dsrHash(), f, n, expr.PayloadBaseTransportHeader, icmp.dest, icmp.port+2)
-	return append(byClient, lookUp(set)...), append(byQuote, lookUp(set)...), err
+	return append(byClient, lookUp(set)...), append(byQuote, lookUp(set)...)
 }
 
 // dispatchICMP adds rules that find the service of the datagram that an ICMP error quotes.
-func (b *batch) dispatchICMP(from *nftables.Chain, f family, icmp icmpLayout, d dsrDispatch) error {
+func (b *batch) dispatchICMP(from *nftables.Chain, f family, icmp icmpLayout, d dsrDispatch) {
 	set := &nftables.Set{
 		Table: b.table, Name: from.Name + "_senders", IsMap: true, Concatenation: true,
 		KeyType: concatType(f.addr, protocolType, portType), DataType: nftables.TypeVerdict,
 	}
-	if err := b.addSet(set, d.elements); err != nil {
-		return err
-	}
+	b.addSet(set, d.elements)
 	for _, kind := range slices.Compact([]byte{icmp.unreachable, icmp.tooBig}) {
 		quotedSource := slices.Concat(isProtocol(icmp.icmp), equals(loadL4(reg0, 0, 1), kind),
 			[]expr.Any{loadL4(reg0, icmp.source, f.addrBytes)})
 		b.rule(from, quotedSource, []expr.Any{
 			loadL4(reg0+f.words(), icmp.protocol, 1), loadL4(reg0+f.words()+1, icmp.port, 2),
-			&expr.Lookup{SourceRegister: reg0, IsDestRegSet: true, SetName: set.Name, SetID: set.ID},
+			&expr.Lookup{SourceRegister: reg0, IsDestRegSet: true, SetName: set.Name},
 		})
 		for _, r := range d.ranges {
 			b.rule(from, quotedSource, []expr.Any{&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: r.addr.AsSlice()}},
@@ -159,7 +148,6 @@ func (b *batch) dispatchICMP(from *nftables.Chain, f family, icmp icmpLayout, d 
 				[]expr.Any{loadL4(reg0, icmp.port, 2), r.contains(), r.to})
 		}
 	}
-	return nil
 }
 
 // dsrHash is never Random: without conntrack, only a hash keeps a client on one server.

@@ -54,39 +54,6 @@ func dsrMaps(t *nftables.Table, f family, s Service) (all []*nftables.Set) {
 	return all
 }
 
-// clearTable deletes the table of a family, or everything in it except the connections of direct server return.
-func (b *batch) clearTable(f family, services []Service) error {
-	keep := make(map[string]bool)
-	for _, s := range services {
-		if s.hasDSRMaps(f) {
-			for _, m := range dsrMaps(b.table, f, s) {
-				keep[m.Name] = true
-			}
-		}
-	}
-	b.conn.AddTable(b.table)
-	if len(keep) == 0 {
-		b.conn.DelTable(b.table)
-		return nil
-	}
-	chains, err := b.conn.ListChainsOfTableFamily(b.table.Family)
-	chains = slices.DeleteFunc(chains, func(c *nftables.Chain) bool { return c.Table.Name != b.table.Name })
-	if len(chains) == 0 {
-		return err
-	}
-	sets, err := b.conn.GetSets(b.table)
-	b.conn.FlushTable(b.table)
-	for _, set := range sets {
-		if !keep[set.Name] {
-			b.conn.DelSet(set)
-		}
-	}
-	for _, chain := range chains {
-		b.conn.DelChain(chain)
-	}
-	return err
-}
-
 // dsrRules builds the parts of a TCP service's rules. The parts pass the server in the packet mark, because nft(8)
 // cannot list a rule that copies a register from one map to another.
 type dsrRules struct {
@@ -111,15 +78,15 @@ func (r dsrRules) remove(stage int) []expr.Any { return r.change(dynsetDelete, r
 func (r dsrRules) change(operation uint32, m *nftables.Set) []expr.Any {
 	const afterKey = reg0 + 8
 	return append(slices.Clone(r.key), &expr.Meta{Key: expr.MetaKeyMARK, Register: afterKey},
-		&expr.Dynset{Operation: operation, SrcRegKey: reg0, SrcRegData: afterKey, SetName: m.Name, SetID: m.ID})
+		&expr.Dynset{Operation: operation, SrcRegKey: reg0, SrcRegData: afterKey, SetName: m.Name})
 }
 
 // dsrServers returns expressions that send a packet to the server in its mark, which may be draining.
-func (b *batch) dsrServers(f family, s Service) ([]expr.Any, error) {
+func (b *batch) dsrServers(f family, s Service) []expr.Any {
 	var elements []nftables.SetElement
 	for known, n := range b.marks.numbers {
 		if ip := known.addr.Addr(); known.service == encode(s.Name) && f.has(ip) {
-			chain := b.conn.AddChain(&nftables.Chain{Name: fmt.Sprint("server_", n), Table: b.table})
+			chain := b.chain(fmt.Sprint("server_", n))
 			b.rule(chain, clearPacketMark(), []expr.Any{&expr.Immediate{Register: reg0, Data: ip.AsSlice()}},
 				sendToServer())
 			to := &expr.Verdict{Kind: expr.VerdictGoto, Chain: chain.Name}
@@ -130,26 +97,26 @@ func (b *batch) dsrServers(f family, s Service) ([]expr.Any, error) {
 		Table: b.table, Name: "servers_" + encode(s.Name), IsMap: true, KeyType: nftables.TypeMark,
 		KeyByteOrder: binaryutil.NativeEndian, DataType: nftables.TypeVerdict,
 	}
-	err := b.addSet(set, elements)
+	b.addSet(set, elements)
 	return []expr.Any{
 		&expr.Meta{Key: expr.MetaKeyMARK, Register: reg0},
-		&expr.Lookup{SourceRegister: reg0, IsDestRegSet: true, SetName: set.Name, SetID: set.ID},
-	}, err
+		&expr.Lookup{SourceRegister: reg0, IsDestRegSet: true, SetName: set.Name},
+	}
 }
 
 // addDSRConnections adds the chains of a TCP service. Without targets, only open connections continue, and new
 // connections reach the relay.
-func (b *batch) addDSRConnections(f family, icmp icmpLayout, s Service, to *dsrDispatches) error {
+func (b *batch) addDSRConnections(f family, icmp icmpLayout, s Service, to *dsrDispatches) {
 	port := reg0 + f.words()
 	r := dsrRules{dsrMaps(b.table, f, s), []expr.Any{f.loadSource(), loadL4(port, 0, 2), loadL4(port+1, 2, 2)}}
 	quoted := dsrRules{r.maps, []expr.Any{
 		loadL4(reg0, icmp.dest, f.addrBytes), loadL4(port, icmp.port+2, 2), loadL4(port+1, icmp.port, 2),
 	}}
-	send, err := b.dsrServers(f, s)
-	opening := b.conn.AddChain(&nftables.Chain{Name: "new_" + encode(s.Name), Table: b.table})
+	send := b.dsrServers(f, s)
+	opening := b.chain("new_" + encode(s.Name))
 	known, about := b.dsrChain("to_", f, s, &to.packets), b.dsrChain("about_", f, s, &to.icmpErrors)
 	for stage, m := range r.maps {
-		err = errors.Join(err, b.addSet(m, nil))
+		b.addSet(m, nil)
 		b.rule(opening, r.in(stage), r.remove(stage), clearPacketMark()) // an earlier connection with the same ports
 		b.rule(about, quoted.in(stage), send)
 	}
@@ -163,10 +130,10 @@ func (b *batch) addDSRConnections(f family, icmp icmpLayout, s Service, to *dsrD
 	b.rule(known, r.in(dsrClosing), r.store(dsrClosing), send)
 	b.rule(known, continues, r.in(dsrOpening), r.store(dsrOpen), r.remove(dsrOpening), send)
 	b.rule(known, r.in(dsrOpening), send)
-	if err != nil || len(f.targets(s.Targets)) == 0 {
-		return err
+	if len(f.targets(s.Targets)) == 0 {
+		return
 	}
-	byClient, byQuote, err := b.dsrSlots(s, f, icmp, nftables.TypeMark, func(t Target) []byte {
+	byClient, byQuote := b.dsrSlots(s, f, icmp, nftables.TypeMark, func(t Target) []byte {
 		return native32(b.marks.of(server{encode(s.Name), t.Addr}))
 	})
 	b.skipDeniedDSR(opening, s, f)
@@ -182,7 +149,6 @@ func (b *batch) addDSRConnections(f family, icmp icmpLayout, s Service, to *dsrD
 	b.rule(stray, send)
 	b.rule(aboutStray, hasStatus(seenReply), accept)
 	b.rule(aboutStray, setPacketMark(byQuote), send)
-	return err
 }
 
 // forgetDSRConnections removes the connections of servers from the maps. Their next packets reach another server or

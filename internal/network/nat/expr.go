@@ -11,10 +11,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-func (b *batch) rule(chain *nftables.Chain, parts ...[]expr.Any) {
-	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: chain, Exprs: slices.Concat(parts...)})
-}
-
 func verdict(kind expr.VerdictKind) []expr.Any { return []expr.Any{&expr.Verdict{Kind: kind}} }
 
 func goTo(chain *nftables.Chain) []expr.Any {
@@ -50,7 +46,7 @@ func hasStatus(bits uint32) []expr.Any {
 
 // lookUp replaces the key at reg0 by its value in a map. The rule does not match if the key is missing.
 func lookUp(set *nftables.Set) []expr.Any {
-	e := &expr.Lookup{SourceRegister: reg0, DestRegister: reg0, IsDestRegSet: true, SetName: set.Name, SetID: set.ID}
+	e := &expr.Lookup{SourceRegister: reg0, DestRegister: reg0, IsDestRegSet: true, SetName: set.Name}
 	return []expr.Any{e}
 }
 
@@ -61,11 +57,11 @@ func setMark() []expr.Any {
 
 // inSet matches if the key at reg0 is in a set.
 func inSet(set *nftables.Set) expr.Any {
-	return &expr.Lookup{SourceRegister: reg0, SetName: set.Name, SetID: set.ID}
+	return &expr.Lookup{SourceRegister: reg0, SetName: set.Name}
 }
 
 func addTo(set *nftables.Set) expr.Any {
-	return &expr.Dynset{SrcRegKey: reg0, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_ADD}
+	return &expr.Dynset{SrcRegKey: reg0, SetName: set.Name, Operation: unix.NFT_DYNSET_OP_ADD}
 }
 
 func native32(n uint32) []byte { return binaryutil.NativeEndian.PutUint32(n) }
@@ -165,7 +161,7 @@ func protocolOf(network string) byte {
 }
 
 // portSet adds an interval set of ports, and merges overlapping ranges.
-func (b *batch) portSet(name string, ranges []portRange) (*nftables.Set, error) {
+func (b *batch) portSet(name string, ranges []portRange) *nftables.Set {
 	slices.SortFunc(ranges, func(a, b portRange) int { return cmp.Compare(a.first, b.first) })
 	var merged []portRange
 	for _, r := range ranges {
@@ -184,5 +180,6 @@ func (b *batch) portSet(name string, ranges []portRange) (*nftables.Set, error) 
 		}
 	}
 	set := &nftables.Set{Table: b.table, Name: name, KeyType: portType, Interval: true}
-	return set, b.addSet(set, elements)
+	b.addSet(set, elements)
+	return set
 }

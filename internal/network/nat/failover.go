@@ -1,7 +1,6 @@
 package nat
 
 import (
-	"errors"
 	"net/netip"
 	"slices"
 	"time"
@@ -50,12 +49,10 @@ func keepFailover(services []Service) []Service {
 // addFailoverRules handles flows taken over from another host in which the server sends first, so that conntrack sees
 // it as the originator. The rules translate the source to the address that the client knows, which requires a service
 // with a single address. They also mark the flow before the firewall sees it, because it has no DNAT status to match.
-func (b *batch) addFailoverRules(postrouting *nftables.Chain, services []Service) error {
+func (b *batch) addFailoverRules(postrouting *nftables.Chain, services []Service) {
 	now := time.Now()
 	for _, f := range families {
-		if err := b.trackBypassed(postrouting, f, services); err != nil {
-			return err
-		}
+		b.trackBypassed(postrouting, f, services)
 		var elements, marked []nftables.SetElement
 		taken := make(map[string]bool)
 		for _, s := range services {
@@ -75,9 +72,7 @@ func (b *batch) addFailoverRules(postrouting *nftables.Chain, services []Service
 					}
 				}
 			}
-			if err := b.addFailoverRanges(postrouting, s, f, long, left); err != nil {
-				return err
-			}
+			b.addFailoverRanges(postrouting, s, f, long, left)
 		}
 		if len(elements) == 0 {
 			continue
@@ -90,9 +85,8 @@ func (b *batch) addFailoverRules(postrouting *nftables.Chain, services []Service
 			Table: b.table, Name: "continued_" + f.name, IsMap: true, Concatenation: true, HasTimeout: true,
 			KeyType: set.KeyType, DataType: nftables.TypeMark,
 		}
-		if err := errors.Join(b.addSet(set, elements), b.addSet(marks, marked)); err != nil {
-			return err
-		}
+		b.addSet(set, elements)
+		b.addSet(marks, marked)
 		port := reg0 + f.words()
 		sender := append(f.match(), f.loadSource(), loadProtocol(port), loadL4(port+1, 0, 2))
 		b.rule(b.midstreamChain(), sender, lookUp(marks), setMark())
@@ -105,17 +99,16 @@ func (b *batch) addFailoverRules(postrouting *nftables.Chain, services []Service
 			b.dropToDenied(s, f)
 		}
 	}
-	return nil
 }
 
 // addFailoverRanges is addFailoverRules for the long port ranges of a service with KeepPort.
 func (b *batch) addFailoverRanges(postrouting *nftables.Chain, s Service, f family, ranges []portRange,
-	left time.Duration) error {
+	left time.Duration) {
 	ranges = slices.DeleteFunc(ranges, func(r portRange) bool { return !f.has(r.addr) || r.addr.IsUnspecified() })
 	sameHost := func(a, b Target) bool { return a.Addr.Addr() == b.Addr.Addr() }
 	servers := slices.CompactFunc(f.targets(s.Targets), sameHost)
 	if len(ranges) == 0 || len(servers) == 0 {
-		return nil
+		return
 	}
 	set := &nftables.Set{
 		Table: b.table, Name: "behind_" + f.name + "_" + encode(s.Name), IsMap: true, KeyType: f.addr,
@@ -126,9 +119,7 @@ func (b *batch) addFailoverRanges(postrouting *nftables.Chain, s Service, f fami
 		key, mark := t.Addr.Addr().AsSlice(), native32(b.markOf(s, t))
 		elements = append(elements, nftables.SetElement{Key: key, Val: mark, Timeout: left})
 	}
-	if err := b.addSet(set, elements); err != nil {
-		return err
-	}
+	b.addSet(set, elements)
 	for _, r := range ranges {
 		sender := slices.Concat(f.match(), r.match(s.Network, 0), []expr.Any{f.loadSource()})
 		b.rule(b.midstreamChain(), sender, lookUp(set), setMark())
@@ -137,31 +128,27 @@ func (b *batch) addFailoverRanges(postrouting *nftables.Chain, s Service, f fami
 			&expr.NAT{Type: expr.NATTypeSourceNAT, Family: uint32(f.protocol), RegAddrMin: reg0},
 		})
 	}
-	return nil
 }
 
 // trackBypassed exempts connections that clients open directly to a server whose replies are routed through this host.
 // Their SYN-ACK distinguishes them from connections that have failed over.
-func (b *batch) trackBypassed(postrouting *nftables.Chain, f family, services []Service) error {
+func (b *batch) trackBypassed(postrouting *nftables.Chain, f family, services []Service) {
 	floating := func(s Service) bool { return s.Floating && s.KeepClient && s.Network == "tcp" && !s.Direct }
 	servers := serverAddrs(f, services, floating)
 	if len(servers) == 0 {
-		return nil
+		return
 	}
 	set := &nftables.Set{
 		Table: b.table, Name: "answered_" + f.name, Concatenation: true, Dynamic: true, HasTimeout: true,
 		Timeout: bypassTimeout, Size: maxBypassed, KeyType: concatType(f.addr, f.addr, portType, portType),
 	}
-	if err := b.addSet(set, nil); err != nil {
-		return err
-	}
+	b.addSet(set, nil)
 	ports := reg0 + 2*f.words()
 	key := []expr.Any{loadL3(reg0, f.source, 2*f.addrBytes), loadL4(ports, 0, 2), loadL4(ports+1, 2, 2)}
 	b.rule(b.invalidChain(), f.match(), hasFlags(tcpSYN|tcpACK, tcpSYN|tcpACK), key, []expr.Any{&expr.Dynset{
-		SrcRegKey: reg0, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_UPDATE, Timeout: bypassTimeout,
+		SrcRegKey: reg0, SetName: set.Name, Operation: unix.NFT_DYNSET_OP_UPDATE, Timeout: bypassTimeout,
 	}})
 	for _, chain := range []*nftables.Chain{b.midstreamChain(), postrouting} {
 		b.rule(chain, f.match(), isProtocol(unix.IPPROTO_TCP), key, []expr.Any{inSet(set)}, verdict(expr.VerdictReturn))
 	}
-	return nil
 }

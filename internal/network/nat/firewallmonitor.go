@@ -379,14 +379,11 @@ func (p *prober) check(all []Service) (problems []Problem, err error) {
 func (f family) clientsName(s Service) string { return "clients_" + f.name + "_" + encode(s.Name) }
 
 // sampleClients records some recent clients of a service, so that probes can use their addresses.
-func (b *batch) sampleClients(chain *nftables.Chain, s Service, f family) error {
+func (b *batch) sampleClients(chain *nftables.Chain, s Service, f family) {
 	set := &nftables.Set{
 		Table: b.table, Name: f.clientsName(s), KeyType: f.addr, Dynamic: true, HasTimeout: true,
 		Timeout: 3 * probeInterval, Size: sampledClients,
 	}
-	if err := b.addSet(set, nil); err != nil {
-		return err
-	}
+	b.addSet(set, nil)
 	b.rule(chain, f.match(), []expr.Any{f.loadSource(), addTo(set)})
-	return nil
 }

@@ -1,8 +1,6 @@
 package nat
 
 import (
-	"errors"
-
 	"github.com/google/nftables"
 	"github.com/google/nftables/expr"
 	"golang.org/x/sys/unix"
@@ -10,7 +8,7 @@ import (
 
 // dropInvalid drops packets that conntrack considers invalid, such as very late retransmissions. They are not
 // translated, so the recipient, this host or a client, would reply with a reset that ends the connection.
-func (b *batch) dropInvalid(services []Service) error {
+func (b *batch) dropInvalid(services []Service) {
 	var ports [2][]portRange // source ports of servers, and destination ports of entrypoints
 	for _, s := range services {
 		if s.Network != "tcp" || s.Direct {
@@ -30,13 +28,11 @@ func (b *batch) dropInvalid(services []Service) error {
 	}
 	input := b.filterChain("strays", nftables.ChainHookInput)
 	for i, name := range []string{"server_ports", "entrypoint_ports"} {
-		set, err := b.portSet(name, ports[i])
-		if err != nil {
-			return err
-		}
+		set := b.portSet(name, ports[i])
 		b.rule(input, isInvalidTCP(), []expr.Any{loadL4(reg0, uint32(2*i), 2), inSet(set)}, verdict(expr.VerdictDrop))
 	}
-	return errors.Join(b.dropForwardedInvalid(families[0], services), b.dropForwardedInvalid(families[1], services))
+	b.dropForwardedInvalid(families[0], services)
+	b.dropForwardedInvalid(families[1], services)
 }
 
 // beforeFirewall is the priority of the forward chain, which sets marks that firewalls may match.
@@ -46,8 +42,8 @@ const beforeFirewall = -140
 // NAT, so there is only one, with one rule, and it is created on demand.
 func (b *batch) invalidChain() *nftables.Chain {
 	if b.invalid == nil {
-		b.invalid = b.conn.AddChain(&nftables.Chain{Name: "passing_strays", Table: b.table})
-		b.midstream = b.conn.AddChain(&nftables.Chain{Name: "passing_firsts", Table: b.table})
+		b.invalid = b.chain("passing_strays")
+		b.midstream = b.chain("passing_firsts")
 		b.rule(b.filterChainAt("passing", nftables.ChainHookForward, beforeFirewall),
 			masked(loadCT(expr.CtKeySTATE), expr.CtStateBitINVALID|expr.CtStateBitNEW, expr.CmpOpNeq, 0),
 			goTo(b.midstream))
@@ -72,19 +68,17 @@ func isInvalidTCP() []expr.Any {
 
 // dropForwardedInvalid drops invalid packets from servers that see client addresses; no other servers send to clients.
 // It passes a SYN-ACK, which may be the first packet seen of a connection whose client bypassed this host.
-func (b *batch) dropForwardedInvalid(f family, services []Service) error {
+func (b *batch) dropForwardedInvalid(f family, services []Service) {
 	addrs := serverAddrs(f, services, func(s Service) bool { return s.KeepClient && s.Network == "tcp" && !s.Direct })
 	if len(addrs) == 0 {
-		return nil
+		return
 	}
 	set := &nftables.Set{Table: b.table, Name: "senders_" + f.name, KeyType: f.addr}
 	var elements []nftables.SetElement
 	for a := range addrs {
 		elements = append(elements, nftables.SetElement{Key: a.AsSlice()})
 	}
-	if err := b.addSet(set, elements); err != nil {
-		return err
-	}
+	b.addSet(set, elements)
 	ports := &nftables.Set{Table: b.table, Name: "server_ports"}
 	b.rule(b.invalidChain(), f.match(), []expr.Any{
 		f.loadSource(), inSet(set), loadL4(reg0, 0, 2), inSet(ports),
@@ -92,5 +86,4 @@ func (b *batch) dropForwardedInvalid(f family, services []Service) error {
 		&expr.Bitwise{SourceRegister: reg0, DestRegister: reg0, Len: 1, Mask: []byte{tcpSYN | tcpACK}, Xor: []byte{0}},
 		&expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: []byte{tcpSYN | tcpACK}},
 	}, verdict(expr.VerdictDrop))
-	return nil
 }

@@ -34,7 +34,7 @@ type kernel struct {
 
 func hostKernel(pins *pinTable, backup *backupTable) kernel {
 	return kernel{
-		tableExists: tableExists, replaceTable: replaceTable, removeTable: removeTable, readMarks: readMarks,
+		tableExists: tableExists, replaceTable: new(loader).load, removeTable: removeTable, readMarks: readMarks,
 		readCounters: readCounters, forgetDSR: forgetDSRConnections, loadPins: pins.load, loadBackup: backup.load,
 		eachMarked: eachMarked, deleteFlows: deleteFlows, deleteServerFlows: deleteServerFlows,
 		localAddrs: localAddrs, forwardable: forwardable, routedSources: routedSources,

@@ -75,7 +75,7 @@ func (m *marks) has(mark uint32) bool {
 // restoreMarks restores the mark of a new flow if another rule has overwritten it, as multi-uplink rules that save
 // every packet's mark do. Otherwise the flow would not be masqueraded, and the forwarder would not recognize it. The
 // server and the original destination port identify the mark.
-func (b *batch) restoreMarks(postrouting *nftables.Chain, services []Service) error {
+func (b *batch) restoreMarks(postrouting *nftables.Chain, services []Service) {
 	for _, f := range families {
 		var elements []nftables.SetElement
 		taken := make(map[string]bool)
@@ -103,9 +103,7 @@ func (b *batch) restoreMarks(postrouting *nftables.Chain, services []Service) er
 			Table: b.table, Name: "marks_" + f.name, IsMap: true, Concatenation: true, DataType: nftables.TypeMark,
 			KeyType: concatType(f.addr, protocolType, portType, portType),
 		}
-		if err := b.addSet(set, elements); err != nil {
-			return err
-		}
+		b.addSet(set, elements)
 		port := reg0 + f.words()
 		key := []expr.Any{
 			f.loadDest(), loadProtocol(port), loadL4(port+1, 2, 2),
@@ -114,7 +112,6 @@ func (b *batch) restoreMarks(postrouting *nftables.Chain, services []Service) er
 		b.rule(postrouting, f.match(), hasStatus(statusDNAT),
 			masked(loadCT(expr.CtKeyMARK), ownerMask, expr.CmpOpNeq, markOwner), key, lookUp(set), setMark())
 	}
-	return nil
 }
 
 func (b *batch) markOf(s Service, t Target) uint32 {
@@ -126,7 +123,7 @@ func (b *batch) markOf(s Service, t Target) uint32 {
 }
 
 // saveInactiveMarks stores the marks of servers that are not targets but may have open flows, for the next process.
-func (b *batch) saveInactiveMarks(services []Service) error {
+func (b *batch) saveInactiveMarks(services []Service) {
 	targets := make(map[server]bool)
 	for _, s := range services {
 		for _, t := range s.Targets {
@@ -141,12 +138,9 @@ func (b *batch) saveInactiveMarks(services []Service) error {
 			}
 		}
 		for service, elements := range inactive {
-			if err := b.addSet(b.serverMap(f, f.inactivePrefix()+service), elements); err != nil {
-				return err
-			}
+			b.addSet(b.serverMap(f, f.inactivePrefix()+service), elements)
 		}
 	}
-	return nil
 }
 
 // readMarks restores the marks from a previous process's table.

@@ -13,6 +13,7 @@ type pinService struct {
 	addrs    addrSet
 	hash     Hash
 	keepPort bool
+	pinsAll  bool // Service.TargetsVary
 	allowed  AllowLists
 
 	marks   map[netip.AddrPort]uint32 // servers on which flows may continue, by serverKey
@@ -46,7 +47,7 @@ func pinServicesOf(all []Service, m *marks,
 		p := &pinService{
 			name: s.Name, protocol: protocolOf(s.Network), addrs: addrSetOf(s), hash: s.Hash, keepPort: s.KeepPort,
 			marks: make(map[netip.AddrPort]uint32), targets: s.Targets, nominal: s.Nominal, aliases: s.HashAddrs,
-			allowed: s.Allowed,
+			allowed: s.Allowed, pinsAll: s.TargetsVary,
 		}
 		p.fillSlots(before)
 		at := s.Addrs[0]
@@ -109,7 +110,7 @@ func serversBySlot(targets []Target, h Hash, aliases map[netip.AddrPort]netip.Ad
 // needsPin reports whether another node might choose a different server for a client.
 func (s pinServer) needsPin(client netip.AddrPort) bool {
 	tables := s.service.slots[familyOf(client.Addr()).index()]
-	return s.ambiguous || slices.ContainsFunc(tables, func(slots []netip.AddrPort) bool {
+	return s.ambiguous || s.service.pinsAll || slices.ContainsFunc(tables, func(slots []netip.AddrPort) bool {
 		return len(slots) == 0 || slots[slotOf(s.service.hash, client, len(slots))] != s.addr
 	})
 }
@@ -127,5 +128,5 @@ func (p *pinService) sameRoutes(o *pinService) bool {
 // sameChoices reports whether two services choose the same servers.
 func (p *pinService) sameChoices(o *pinService) bool {
 	same := func(i int) bool { return slices.EqualFunc(p.slots[i], o.slots[i], slices.Equal) }
-	return p.hash == o.hash && same(0) && same(1)
+	return p.hash == o.hash && p.pinsAll == o.pinsAll && same(0) && same(1)
 }

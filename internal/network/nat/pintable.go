@@ -54,7 +54,7 @@ func (t *pinTable) load(p *pins) error {
 	}
 	routes := p.routes(fresh)
 	if err == nil {
-		err = t.table.change(func(b *batch) error { return t.update(b, routes) })
+		err = t.update(routes)
 	}
 	t.broken = err != nil
 	return err
@@ -72,11 +72,10 @@ func (t *pinTable) open() error {
 	defer t.table.close()
 	t.table, t.maps = next, [2][2]pinMaps{}
 	t.loaded, t.reverse = make(map[tuple]pinRoute), make(map[tuple]tuple)
-	return next.change(func(b *batch) error {
+	return next.add(func(b *batch) {
 		t.chains[0] = b.natChain("arriving", nftables.ChainHookPrerouting, beforeDNAT-1)
 		t.chains[1] = b.natChain("leaving", nftables.ChainHookPostrouting, beforeSNAT-1)
 		b.enableAccounting()
-		return nil
 	})
 }
 
@@ -88,7 +87,7 @@ func (t *pinTable) close() {
 }
 
 // addRules adds the maps and their rules. A SYN starts a new connection, so it is balanced as usual.
-func (t *pinTable) addRules(b *batch) error {
+func (t *pinTable) addRules(b *batch) {
 	prerouting, postrouting := t.chains[0], t.chains[1]
 	for _, chain := range t.chains {
 		b.rule(chain, isProtocol(unix.IPPROTO_TCP), hasFlags(tcpSYN, tcpSYN), verdict(expr.VerdictReturn))
@@ -102,9 +101,8 @@ func (t *pinTable) addRules(b *batch) error {
 				}
 			}
 			m := pinMaps{newMap("marks", nftables.TypeMark), newMap("addresses", concatType(f.addr, portType))}
-			if err := errors.Join(b.addSet(m.marks, nil), b.addSet(m.addrs, nil)); err != nil {
-				return err
-			}
+			b.addSet(m.marks, nil)
+			b.addSet(m.addrs, nil)
 			t.maps[i][direction] = m
 		}
 		protocol := reg0 + 2*f.words()
@@ -122,7 +120,6 @@ func (t *pinTable) addRules(b *batch) error {
 		b.rule(prerouting, f.match(), key, lookUp(server.marks), setMark(), setEventMask(Service{}))
 		b.rule(postrouting, f.match(), key, lookUp(server.addrs), translate(expr.NATTypeSourceNAT))
 	}
-	return nil
 }
 
 // pinWait is how long another node's connection waits for its pin. Then it gets a random server, and probably a reset.
@@ -130,7 +127,7 @@ const pinWait = 500 * time.Millisecond
 
 // awaitPins drops packets of unknown connections for pinWait. If a connection started just before the address moved,
 // its pin may still be in flight.
-func (b *batch) awaitPins(chain *nftables.Chain, s Service, f family) error {
+func (b *batch) awaitPins(chain *nftables.Chain, s Service, f family) {
 	newSet := func(name string, timeout time.Duration) *nftables.Set {
 		return &nftables.Set{
 			Table: b.table, Name: name + f.name + "_" + encode(s.Name), Concatenation: true, Dynamic: true,
@@ -140,15 +137,13 @@ func (b *batch) awaitPins(chain *nftables.Chain, s Service, f family) error {
 	// seen outlasts retransmission gaps
 	seen, waiting := newSet("unpinned_", 5*time.Minute), newSet("waiting_", pinWait)
 	client := slices.Concat(f.match(), hasFlags(tcpSYN, 0), []expr.Any{f.loadSource(), loadL4(reg0+f.words(), 0, 2)})
-	if err := errors.Join(b.addSet(seen, nil), b.addSet(waiting, nil)); err != nil {
-		return err
-	}
+	b.addSet(seen, nil)
+	b.addSet(waiting, nil)
 	b.rule(chain, client, []expr.Any{
-		&expr.Lookup{SourceRegister: reg0, SetName: seen.Name, SetID: seen.ID, Invert: true},
+		&expr.Lookup{SourceRegister: reg0, SetName: seen.Name, Invert: true},
 		addTo(seen), addTo(waiting),
 	})
 	b.rule(chain, client, []expr.Any{inSet(waiting)}, verdict(expr.VerdictDrop))
-	return nil
 }
 
 func (e tuple) pinKey() []byte {
@@ -156,7 +151,7 @@ func (e tuple) pinKey() []byte {
 		portBytes(e.to))
 }
 
-func (t *pinTable) update(b *batch, routes map[tuple]pinRoute) error {
+func (t *pinTable) update(routes map[tuple]pinRoute) error {
 	deleted, added := make(map[*nftables.Set][]nftables.SetElement), make(map[*nftables.Set][]nftables.SetElement)
 	del := func(direction int, packet tuple) {
 		m, e := t.maps[familyOf(packet.from.Addr()).index()][direction], nftables.SetElement{Key: packet.pinKey()}
@@ -184,7 +179,7 @@ func (t *pinTable) update(b *batch, routes map[tuple]pinRoute) error {
 			continue
 		}
 		if t.maps[0][0].marks == nil {
-			if err := t.addRules(b); err != nil {
+			if err := t.table.add(t.addRules); err != nil {
 				return err
 			}
 		}
@@ -198,15 +193,18 @@ func (t *pinTable) update(b *batch, routes map[tuple]pinRoute) error {
 	var errs []error
 	for set, elements := range deleted {
 		for chunk := range slices.Chunk(elements, maxElements) {
-			errs = append(errs, b.conn.SetDeleteElements(set, chunk))
+			errs = append(errs, t.table.conn.SetDeleteElements(set, chunk))
 		}
 	}
 	for set, elements := range added {
 		for chunk := range slices.Chunk(elements, maxElements) {
-			errs = append(errs, b.conn.SetAddElements(set, chunk))
+			errs = append(errs, t.table.conn.SetAddElements(set, chunk))
 		}
 	}
-	return errors.Join(errs...)
+	if err := errors.Join(errs...); err != nil {
+		return err
+	}
+	return t.table.conn.Flush()
 }
 
 // inherit returns the pins in other processes' tables, such as the predecessor's. No node may be left to repeat them.

@@ -66,7 +66,7 @@ func (p *prober) open() (err error) {
 	if !p.table.owned {
 		return errors.New("the kernel has no owned nftables tables")
 	}
-	if err := p.table.change(p.addRules); err != nil {
+	if err := p.table.add(p.addRules); err != nil {
 		return fmt.Errorf("load nftables rules: %w", err)
 	}
 	name := "weir" + strings.TrimPrefix(p.table.table.Name, probeTablePrefix+"_")
@@ -129,7 +129,7 @@ const (
 	passedSet  = "passed"  // probes that the firewall accepted
 )
 
-func (p *prober) addRules(b *batch) error {
+func (p *prober) addRules(b *batch) {
 	hasSecret := func(offset uint32) []expr.Any { return equals(loadL4(reg0, offset, 8), p.secret[:]...) }
 	record := make(map[string][]expr.Any)
 	for _, name := range []string{enteredSet, passedSet} {
@@ -137,14 +137,12 @@ func (p *prober) addRules(b *batch) error {
 			Table: b.table, Name: name, KeyType: nftables.TypeMark, Dynamic: true, HasTimeout: true,
 			Timeout: 2 * time.Second,
 		}
-		if err := b.addSet(set, nil); err != nil {
-			return err
-		}
+		b.addSet(set, nil)
 		record[name] = []expr.Any{loadL4(reg0, probeID, 4), addTo(set)}
 	}
 	drop := verdict(expr.VerdictDrop)
-	arrived := b.conn.AddChain(&nftables.Chain{Name: "arrived", Table: b.table})
-	passed := b.conn.AddChain(&nftables.Chain{Name: "through", Table: b.table})
+	arrived := b.chain("arrived")
+	passed := b.chain("through")
 	b.rule(b.natChain("arriving", nftables.ChainHookPrerouting, beforeDNAT-2), hasSecret(probeSecret), goTo(arrived))
 	b.rule(arrived, []expr.Any{&expr.Immediate{Register: reg0, Data: native32(markOwner | keepClientFlag)}}, setMark())
 	b.rule(arrived, record[enteredSet])
@@ -174,7 +172,6 @@ func (p *prober) addRules(b *batch) error {
 		b.rule(errs, isProtocol(unix.IPPROTO_TCP), hasFlags(tcpRST, tcpRST),
 			equals(loadL4(reg0, offset, 4), binary.BigEndian.AppendUint32(nil, want)...), drop)
 	}
-	return nil
 }
 
 // redirect adds a tc filter that delivers frames from macOf(link) to the ingress of that interface.

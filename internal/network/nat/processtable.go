@@ -72,12 +72,16 @@ func createTable(socket *netlink.Conn, name string, flags uint32) error {
 	return err
 }
 
-// change runs a transaction. After an error the table must be closed.
-func (t *processTable) change(fill func(*batch) error) error {
-	setIDMu.Lock()
-	err := fill(&batch{conn: t.conn, table: t.table})
-	setIDMu.Unlock()
-	if err != nil {
+// add adds chains, rules and sets in one transaction. After an error the table must be closed.
+func (t *processTable) add(fill func(*batch)) error {
+	b := newBatch(t.table, nil)
+	fill(b)
+	return t.update(b, &batch{})
+}
+
+// update changes the contents of before into b in one transaction. After an error the table must be closed.
+func (t *processTable) update(b, before *batch) error {
+	if err := b.write(t.conn, before); err != nil {
 		return err
 	}
 	return t.conn.Flush()

@@ -21,18 +21,15 @@ const fragmentationNeeded = 4
 // countRefusals counts the ICMP errors with which UDP servers refuse datagrams. Errors from clients that have closed
 // their ports do not count. Every packet passes this rule, so it is in the family's own table, at a hook that NAT uses
 // anyway, and begins with a comparison that the kernel inlines.
-func (b *batch) countRefusals(f family, icmp icmpLayout, services []Service) error {
+func (b *batch) countRefusals(f family, icmp icmpLayout, services []Service) {
 	if !f.countsRefusals(services) {
-		return nil
+		return
 	}
-	b.conn.AddTable(b.table)
 	set := &nftables.Set{
 		Table: b.table, Name: refusalsSet, KeyType: nftables.TypeMark, KeyByteOrder: binaryutil.NativeEndian,
 		Dynamic: true,
 	}
-	if err := b.addSet(set, nil); err != nil {
-		return err
-	}
+	b.addSet(set, nil)
 	var code []expr.Any
 	if icmp.tooBig == icmp.unreachable { // only the code distinguishes them
 		code = []expr.Any{
@@ -46,10 +43,9 @@ func (b *batch) countRefusals(f family, icmp icmpLayout, services []Service) err
 		equals(loadCT(expr.CtKeyDIRECTION), 1), // reply direction
 		hasStatus(statusDNAT),                  // excludes flows that the server originated
 		[]expr.Any{loadCT(expr.CtKeyMARK), &expr.Dynset{
-			SrcRegKey: reg0, SetName: set.Name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_ADD,
+			SrcRegKey: reg0, SetName: set.Name, Operation: unix.NFT_DYNSET_OP_ADD,
 			Exprs: []expr.Any{&expr.Counter{}},
 		}})
-	return nil
 }
 
 func (f family) countsRefusals(services []Service) bool {
@@ -69,7 +65,7 @@ type refusalReader struct {
 	next time.Time
 }
 
-// reset forgets the last reading, because a new table counts from zero.
+// reset forgets the last reading, because each load restarts the counters.
 func (r *refusalReader) reset() { r.seen = nil }
 
 // step passes new refusals to the servers' counters, and returns the time until the next call.

@@ -85,7 +85,7 @@ func (r *ReplyRouting) load(want replyRules) error {
 	if err != nil {
 		return err
 	}
-	if err := t.change(func(b *batch) error { b.markReplies(want, t.owned); return nil }); err != nil {
+	if err := t.add(func(b *batch) { b.markReplies(want, t.owned) }); err != nil {
 		t.close()
 		return fmt.Errorf("load the nftables rules that mark replies: %w", err)
 	}
@@ -99,7 +99,7 @@ func (r *ReplyRouting) load(want replyRules) error {
 func (b *batch) markReplies(want replyRules, knowsWildcards bool) {
 	socket := func(key expr.SocketKey) []expr.Any { return equals(&expr.Socket{Key: key, Register: reg0}, 1) }
 	prerouting := b.filterChainAt("arriving", nftables.ChainHookPrerouting, math.MaxInt32-1)
-	replies := b.conn.AddChain(&nftables.Chain{Name: "replies", Table: b.table})
+	replies := b.chain("replies")
 	if want.forwards {
 		b.rule(prerouting, isForwarded(), verdict(expr.VerdictAccept))
 	}

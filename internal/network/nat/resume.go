@@ -1,7 +1,6 @@
 package nat
 
 import (
-	"errors"
 	"maps"
 	"net/netip"
 	"slices"
@@ -69,10 +68,10 @@ func withResumable(services []Service) []Service {
 
 // resume adds the rule that places open connections by the hash over the nominal targets. If that server is not
 // resumable, the next rule chooses another one, which resets the connection.
-func (b *batch) resume(chain *nftables.Chain, s Service, f family) error {
+func (b *batch) resume(chain *nftables.Chain, s Service, f family) {
 	nominal := f.targets(s.Nominal)
 	marks := make([][]byte, len(nominal))
-	var elements, shares []nftables.SetElement
+	var elements []nftables.SetElement
 	for i, t := range nominal {
 		if slices.Contains(s.resumable, t.Addr) {
 			marks[i] = native32(b.markOf(s, t))
@@ -80,19 +79,11 @@ func (b *batch) resume(chain *nftables.Chain, s Service, f family) error {
 		}
 	}
 	if len(elements) == 0 {
-		return nil
-	}
-	chosen := slotsOf(aliased(nominal, s.HashAddrs), s.Hash)
-	for slot, i := range chosen {
-		if marks[i] != nil {
-			shares = append(shares, nftables.SetElement{Key: native32(uint32(slot)), Val: marks[i]})
-		}
+		return
 	}
 	servers := b.serverMap(f, "resumable_"+f.name+"_"+encode(s.Name))
 	slots := b.slotMap("nominal_" + f.name + "_" + encode(s.Name))
-	if err := errors.Join(b.addSet(servers, elements), b.addSet(slots, shares)); err != nil {
-		return err
-	}
-	b.rule(chain, f.match(), hasFlags(tcpSYN, 0), s.translation(f, slots, len(chosen), servers))
-	return nil
+	b.addSet(servers, elements)
+	b.addSlots(slots, slotValues{aliased(nominal, s.HashAddrs), marks, s.Hash})
+	b.rule(chain, f.match(), hasFlags(tcpSYN, 0), s.translation(f, slots, slotCount(nominal, s.Hash), servers))
 }

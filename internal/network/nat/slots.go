@@ -20,11 +20,21 @@ func slotsOf(targets []Target, h Hash) []int {
 	if len(targets) == 0 {
 		return nil
 	}
-	if h == Random || len(targets) == 1 {
-		return weightedSlots(targets)
+	if needsRendezvous(targets, h) {
+		return rendezvousSlots(targets)
 	}
-	return rendezvousSlots(targets)
+	return weightedSlots(targets)
 }
+
+// slotCount returns the length of slotsOf without hashing.
+func slotCount(targets []Target, h Hash) int {
+	if needsRendezvous(targets, h) {
+		return hashSlots
+	}
+	return len(slotsOf(targets, h))
+}
+
+func needsRendezvous(targets []Target, h Hash) bool { return h != Random && len(targets) > 1 }
 
 // aliased returns the targets with their addresses from Service.HashAddrs, in the same order.
 func aliased(targets []Target, aliases map[netip.AddrPort]netip.AddrPort) []Target {

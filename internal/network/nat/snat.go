@@ -100,7 +100,7 @@ func masqueradeAddr(addrs []netlink.Addr, link int, next netip.Addr) (first neti
 }
 
 // masquerade translates the source of flows to a local address, so that replies return to this host.
-func (b *batch) masquerade(postrouting *nftables.Chain, services []Service) error {
+func (b *batch) masquerade(postrouting *nftables.Chain, services []Service) {
 	f := families[0]
 	var elements []nftables.SetElement
 	for addr := range serverAddrs(f, services, usesSNAT) {
@@ -110,19 +110,16 @@ func (b *batch) masquerade(postrouting *nftables.Chain, services []Service) erro
 	}
 	if len(elements) > 0 {
 		set := &nftables.Set{Table: b.table, Name: "sources_" + f.name, IsMap: true, KeyType: f.addr, DataType: f.addr}
-		if err := b.addSet(set, elements); err != nil {
-			return err
-		}
+		b.addSet(set, elements)
 		b.rule(postrouting, f.match(), hasMark(markOwner), []expr.Any{f.loadDest()}, lookUp(set), []expr.Any{
 			&expr.NAT{Type: expr.NATTypeSourceNAT, Family: uint32(f.protocol), RegAddrMin: reg0, FullyRandom: true},
 		})
 	}
 	b.rule(postrouting, hasMark(markOwner), []expr.Any{&expr.Masq{FullyRandom: true}})
-	return nil
 }
 
 // masqueradeHairpin masquerades flows from a server to itself, because a host drops packets from its own address.
-func (b *batch) masqueradeHairpin(postrouting *nftables.Chain, services []Service) error {
+func (b *batch) masqueradeHairpin(postrouting *nftables.Chain, services []Service) {
 	for _, f := range families {
 		var elements []nftables.SetElement
 		for addr := range serverAddrs(f, services, func(s Service) bool { return s.KeepClient }) {
@@ -134,11 +131,8 @@ func (b *batch) masqueradeHairpin(postrouting *nftables.Chain, services []Servic
 		set := &nftables.Set{
 			Table: b.table, Name: "themselves_" + f.name, Concatenation: true, KeyType: concatType(f.addr, f.addr),
 		}
-		if err := b.addSet(set, elements); err != nil {
-			return err
-		}
+		b.addSet(set, elements)
 		b.rule(postrouting, f.match(), hasMark(markOwner|keepClientFlag),
 			[]expr.Any{loadL3(reg0, f.source, 2*f.addrBytes), inSet(set), &expr.Masq{FullyRandom: true}})
 	}
-	return nil
 }

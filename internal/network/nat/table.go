@@ -7,7 +7,6 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/google/nftables"
 	"github.com/google/nftables/binaryutil"
@@ -24,9 +23,6 @@ const (
 
 // hashSeed is fixed, so that all hosts compute the same hash.
 const hashSeed = 0x77656972
-
-// maxElements is how many set elements fit into one message.
-const maxElements = 256
 
 // sendBuffer is large enough for the tables of many services, because a transaction is sent in a single write.
 const sendBuffer = 64 << 20
@@ -73,17 +69,6 @@ func (f family) targets(all []Target) []Target {
 // words returns how many registers an address occupies.
 func (f family) words() uint32 { return f.addrBytes / 4 }
 
-// batch is an nftables transaction on one table.
-type batch struct {
-	conn  *nftables.Conn
-	table *nftables.Table
-	marks *marks
-
-	sources   sources
-	invalid   *nftables.Chain // created by invalidChain
-	midstream *nftables.Chain // created by invalidChain
-}
-
 func dialNftables() (*nftables.Conn, error) {
 	return nftables.New(nftables.WithSockOptions(enlargeBuffers))
 }
@@ -105,68 +90,47 @@ func (f family) table(name string) *nftables.Table {
 	return &nftables.Table{Name: name, Family: nftables.TableFamilyIPv6}
 }
 
-// setIDMu guards the library's set ID counter, which all connections share without a lock.
-var setIDMu sync.Mutex
-
-// replaceTable atomically replaces the rules for all services.
-func replaceTable(name string, services []Service, m *marks, from sources) error {
-	conn, socket, err := dialForRules()
-	if err != nil {
-		return err
-	}
-	defer socket.Close()
-	setIDMu.Lock()
-	defer setIDMu.Unlock()
-	b := &batch{conn: conn, table: tableOf(name), marks: m, sources: from}
-	conn.AddTable(b.table) // so that the delete cannot fail
-	conn.DelTable(b.table)
-	conn.AddTable(b.table)
-	if err := b.fill(keepFailover(services)); err != nil {
-		return err
-	}
+// buildTables returns the contents of the main table, and of each family's table.
+func buildTables(name string, services []Service, m *marks, from sources) []*batch {
+	main := newBatch(tableOf(name), m)
+	main.sources = from
+	main.fill(keepFailover(services))
+	tables := []*batch{main}
 	for i, f := range families {
-		single := &batch{conn: conn, table: f.table(name), marks: m}
-		icmp := icmpLayouts[i]
-		err := errors.Join(single.clearTable(f, services), single.addDSRRules(f, icmp, services),
-			single.countRefusals(f, icmp, services))
-		if err != nil {
-			return err
-		}
+		single := newBatch(f.table(name), m)
+		single.addDSRRules(f, icmpLayouts[i], services)
+		single.countRefusals(f, icmpLayouts[i], services)
+		tables = append(tables, single)
 	}
-	return conn.Flush()
+	return tables
 }
 
 // fill adds the rules of the main table.
-func (b *batch) fill(services []Service) error {
-	if err := b.addServices(services, beforeDNAT); err != nil {
-		return err
-	}
+func (b *batch) fill(services []Service) {
+	b.addServices(services, beforeDNAT)
 	b.enableAccounting()
 	postrouting := b.natChain("leaving", nftables.ChainHookPostrouting, beforeSNAT)
-	if err := errors.Join(b.restoreMarks(postrouting, services), b.masquerade(postrouting, services)); err != nil {
-		return err
-	}
-	return errors.Join(b.masqueradeHairpin(postrouting, services),
-		b.addFailoverRules(postrouting, withResumable(services)), b.saveInactiveMarks(services), b.dropInvalid(services))
+	b.restoreMarks(postrouting, services)
+	b.masquerade(postrouting, services)
+	b.masqueradeHairpin(postrouting, services)
+	b.addFailoverRules(postrouting, withResumable(services))
+	b.saveInactiveMarks(services)
+	b.dropInvalid(services)
 }
 
 // addServices adds a chain for each service, and the verdict maps that dispatch to these chains.
-func (b *batch) addServices(services []Service, priority nftables.ChainPriority) error {
+func (b *batch) addServices(services []Service, priority nftables.ChainPriority) {
 	entries := make(map[string][]nftables.SetElement) // by map name
 	ranges := make(map[string][][]expr.Any)           // rules for long port ranges, by map name
 	for _, s := range services {
 		if s.Direct {
 			continue
 		}
-		chain := b.conn.AddChain(&nftables.Chain{Name: chainName(s.Name), Table: b.table})
+		chain := b.chain(chainName(s.Name))
 		for _, f := range families {
-			if err := b.addAllowSets(s, f); err != nil {
-				return err
-			}
+			b.addAllowSets(s, f)
 			b.ifDenied(chain, s, f, append(f.match(), f.loadSource()), f.keepDestination())
-			if err := b.balance(chain, s, f); err != nil {
-				return err
-			}
+			b.balance(chain, s, f)
 		}
 		if needsBackup(s) {
 			b.overrideBackup(chain)
@@ -193,25 +157,20 @@ func (b *batch) addServices(services []Service, priority nftables.ChainPriority)
 	b.skipLinkLocal(prerouting)
 	for _, f := range families {
 		load := append(f.match(), f.loadDest())
-		if err := b.dispatch(prerouting, load, f.words(), f.name, f.addr, entries[f.name]); err != nil {
-			return err
-		}
+		b.dispatch(prerouting, load, f.words(), f.name, f.addr, entries[f.name])
 		b.dispatchRanges(prerouting, f.match(), ranges[f.name])
 	}
 	for _, f := range families {
 		addrType, name := &expr.Fib{Register: reg0, FlagDADDR: true, ResultADDRTYPE: true}, f.wildcardMap()
 		local := append(f.match(), equals(addrType, native32(unix.RTN_LOCAL)...)...)
-		if err := b.dispatch(prerouting, local, 0, name, nftables.SetDatatype{}, entries[name]); err != nil {
-			return err
-		}
+		b.dispatch(prerouting, local, 0, name, nftables.SetDatatype{}, entries[name])
 		b.dispatchRanges(prerouting, local, ranges[name])
 	}
-	return nil
 }
 
 // enableAccounting adds an unreachable rule. The kernel tracks flows and counts bytes while any rule refers to them.
 func (b *batch) enableAccounting() {
-	b.rule(b.conn.AddChain(&nftables.Chain{Name: "counting", Table: b.table}), []expr.Any{loadCT(expr.CtKeyBYTES)})
+	b.rule(b.chain("counting"), []expr.Any{loadCT(expr.CtKeyBYTES)})
 }
 
 // skipLinkLocal leaves link-local clients to the relay, because the kernel does not forward their packets off the link.
@@ -225,7 +184,7 @@ func (b *batch) skipLinkLocal(prerouting *nftables.Chain) {
 }
 
 func (b *batch) natChain(name string, at *nftables.ChainHook, priority nftables.ChainPriority) *nftables.Chain {
-	return b.conn.AddChain(&nftables.Chain{
+	return b.addChain(&nftables.Chain{
 		Name: name, Table: b.table, Type: nftables.ChainTypeNAT, Hooknum: at, Priority: &priority,
 	})
 }
@@ -261,7 +220,7 @@ func (b *batch) dispatchRanges(from *nftables.Chain, load []expr.Any, ranges [][
 
 // dispatch adds a verdict map, and a rule that looks up the address that load puts at reg0, the protocol and the port.
 func (b *batch) dispatch(from *nftables.Chain, load []expr.Any, words uint32, name string, addr nftables.SetDatatype,
-	entries []nftables.SetElement) error {
+	entries []nftables.SetElement) {
 	types := []nftables.SetDatatype{protocolType, portType}
 	if words > 0 {
 		types = slices.Insert(types, 0, addr)
@@ -270,27 +229,11 @@ func (b *batch) dispatch(from *nftables.Chain, load []expr.Any, words uint32, na
 		Table: b.table, Name: name, IsMap: true, Concatenation: true, KeyType: concatType(types...),
 		DataType: nftables.TypeVerdict,
 	}
-	if err := b.addSet(set, entries); err != nil {
-		return err
-	}
+	b.addSet(set, entries)
 	b.rule(from, load, []expr.Any{
 		loadProtocol(reg0 + words), loadL4(reg0+words+1, 2, 2),
-		&expr.Lookup{SourceRegister: reg0, IsDestRegSet: true, SetName: set.Name, SetID: set.ID},
+		&expr.Lookup{SourceRegister: reg0, IsDestRegSet: true, SetName: set.Name},
 	})
-	return nil
-}
-
-// addSet adds a set with any number of elements.
-func (b *batch) addSet(set *nftables.Set, elements []nftables.SetElement) error {
-	if err := b.conn.AddSet(set, nil); err != nil {
-		return fmt.Errorf("map %s: %w", set.Name, err)
-	}
-	for chunk := range slices.Chunk(elements, maxElements) {
-		if err := b.conn.SetAddElements(set, chunk); err != nil {
-			return fmt.Errorf("map %s: %w", set.Name, err)
-		}
-	}
-	return nil
 }
 
 func (f family) match() []expr.Any {
@@ -299,10 +242,10 @@ func (f family) match() []expr.Any {
 
 // balance adds the rule that chooses a server of one family: a slot maps to a mark, and the mark to a server. If the
 // family has no servers, its clients reach the relay.
-func (b *batch) balance(chain *nftables.Chain, s Service, f family) error {
+func (b *batch) balance(chain *nftables.Chain, s Service, f family) {
 	targets := f.targets(s.Targets)
 	if len(targets) == 0 {
-		return nil
+		return
 	}
 	servers := b.serverMap(f, f.serversPrefix()+encode(s.Name))
 	marked := make([][]byte, len(targets))
@@ -312,32 +255,24 @@ func (b *batch) balance(chain *nftables.Chain, s Service, f family) error {
 		elements[i] = serverElement(marked[i], t.Addr)
 	}
 	slots := b.slotMap("slots_" + f.name + "_" + encode(s.Name))
-	chosen := slotsOf(aliased(targets, s.HashAddrs), s.Hash)
-	shares := make([]nftables.SetElement, len(chosen))
-	for slot, i := range chosen {
-		shares[slot] = nftables.SetElement{Key: native32(uint32(slot)), Val: marked[i]}
-	}
-	err := errors.Join(b.addSet(servers, elements), b.addSet(slots, shares), b.sampleClients(chain, s, f),
-		b.resume(chain, s, f))
-	if err != nil {
-		return err
-	}
-	if s.canFailOver() && s.Network == "tcp" && s.Hash == Random && len(targets) > 1 {
-		if err := b.awaitPins(chain, s, f); err != nil {
-			return err
-		}
+	b.addSet(servers, elements)
+	b.addSlots(slots, slotValues{aliased(targets, s.HashAddrs), marked, s.Hash})
+	b.sampleClients(chain, s, f)
+	b.resume(chain, s, f)
+	needsPins := s.TargetsVary || (s.Hash == Random && len(targets) > 1)
+	if s.canFailOver() && s.Network == "tcp" && needsPins {
+		b.awaitPins(chain, s, f)
 	}
 	rule := f.match()
 	switch blocked := s.blocked[f.index()]; {
 	case blocked && (s.Network != "tcp" || !s.KeepClient):
-		return nil
+		return
 	case blocked: // the process can relay new connections, but cannot take over another node's
 		rule = append(rule, hasFlags(tcpSYN, 0)...)
 	case s.Network == "tcp" && !s.KeepClient: // other segments belong to relayed connections
 		rule = append(rule, isSYN()...)
 	}
-	b.rule(chain, rule, []expr.Any{&expr.Counter{}}, s.translation(f, slots, len(chosen), servers))
-	return nil
+	b.rule(chain, rule, []expr.Any{&expr.Counter{}}, s.translation(f, slots, slotCount(targets, s.Hash), servers))
 }
 
 // translation returns the expressions that choose one of n slots, mark the flow, and send it to the slot's server.
@@ -457,7 +392,7 @@ func (b *batch) filterChain(name string, at *nftables.ChainHook) *nftables.Chain
 
 func (b *batch) filterChainAt(name string, at *nftables.ChainHook, priority nftables.ChainPriority) *nftables.Chain {
 	policy := nftables.ChainPolicyAccept
-	return b.conn.AddChain(&nftables.Chain{
+	return b.addChain(&nftables.Chain{
 		Name: name, Table: b.table, Type: nftables.ChainTypeFilter, Hooknum: at, Priority: &priority, Policy: &policy,
 	})
 }

@@ -36,7 +36,7 @@ func TestTable(t *testing.T) {
 	before, after := newMarks("weir_test"), newMarks("weir_test")
 	var err error
 	for range 2 { // the second time in the place of the first one
-		host.Do(func() { err = replaceTable("weir_test", services, before, nil) })
+		host.Do(func() { err = new(loader).load("weir_test", services, before, nil) })
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -56,7 +56,7 @@ func TestTable(t *testing.T) {
 	}
 	services[0].Targets = services[0].Targets[:1] // the others may have open connections
 	host.Do(func() {
-		err = errors.Join(replaceTable("weir_test", services, before, nil), readMarks("weir_test", after))
+		err = errors.Join(new(loader).load("weir_test", services, before, nil), readMarks("weir_test", after))
 	})
 	if err != nil || len(before.numbers) != 7 {
 		t.Errorf("%v, %v", before.numbers, err)
@@ -85,7 +85,7 @@ func TestManyServices(t *testing.T) {
 		})
 	}
 	weirtest.NewNetwork(t).Host().Do(func() {
-		if err := replaceTable("weir_test", services, newMarks("weir_test"), nil); err != nil {
+		if err := new(loader).load("weir_test", services, newMarks("weir_test"), nil); err != nil {
 			t.Error(err)
 		}
 	})

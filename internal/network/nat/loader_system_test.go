@@ -1,0 +1,141 @@
+//go:build system
+
+package nat
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"net/netip"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	"github.com/weirlb/weir/internal/test/random"
+	"github.com/weirlb/weir/internal/test/weirtest"
+)
+
+// randomService returns a service whose name, protocol and family depend only on its number.
+func randomService(r *rand.Rand, number int) Service {
+	at := func(host int) netip.AddrPort {
+		return addr(fmt.Sprintf([]string{"10.0.0.%d:%d", "[2001:db8::%d]:%d"}[number%2], host, 1000+number))
+	}
+	s := Service{
+		Name: fmt.Sprint("s", number), Network: []string{"tcp", "udp"}[number/2%2], Addrs: []netip.AddrPort{at(100)},
+		Hash: Hash(r.IntN(3)), KeepClient: r.IntN(2) == 0, Floating: r.IntN(2) == 0, Direct: r.IntN(4) == 0,
+	}
+	for host := 1; host <= 3; host++ {
+		s.Nominal = append(s.Nominal, Target{at(host), 1})
+		if r.IntN(2) == 0 {
+			s.Targets = append(s.Targets, Target{at(host), 1 + r.IntN(2)})
+		}
+	}
+	if r.IntN(2) == 0 {
+		s.Allowed = AllowLists{{netip.PrefixFrom(at(0).Addr(), 8+r.IntN(16))}}
+	}
+	return s
+}
+
+var (
+	nftObject  = regexp.MustCompile(`(?ms)^table.*?$|^\t\w.*?^\t}`)
+	nftVersion = regexp.MustCompile(`version_\w+`)
+)
+
+// listObjects returns the chains and sets of a host in a fixed order, with the words of each set sorted.
+func listObjects(t *testing.T, host *weirtest.Host) (all []string) {
+	text := nftVersion.ReplaceAllString(weirtest.Run(host.T(t), "nft", "list", "ruleset"), "version")
+	var table string
+	for _, object := range nftObject.FindAllString(text, -1) {
+		if strings.HasPrefix(object, "table") {
+			table = object
+		}
+		if !strings.HasPrefix(object, "\tchain") {
+			parts := strings.FieldsFunc(object, func(c rune) bool { return strings.ContainsRune("{},\n", c) })
+			for i := range parts {
+				parts[i] = strings.TrimSpace(parts[i])
+			}
+			slices.Sort(parts)
+			object = strings.Join(slices.Compact(parts), "\n")
+		}
+		all = append(all, table+object)
+	}
+	slices.Sort(all)
+	return all
+}
+
+// TestUpdateEqualsReplace requires the same rules from a series of updates as from complete loads, also after another
+// program has flushed the table.
+func TestUpdateEqualsReplace(t *testing.T) {
+	t.Parallel()
+	network, r := weirtest.NewNetwork(t), random.New(t)
+	updated, replaced := network.Host(), network.Host()
+	rules := ruleset{marks: newMarks("weir_test"), loaded: []Service{}}
+	load := func(host *weirtest.Host, l *loader, services []Service) {
+		var err error
+		host.Do(func() { err = l.load("weir_test", services, rules.marks, nil) })
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	var l loader
+	var all []Service
+	for i := range 5 {
+		all = append(all, randomService(r, i))
+	}
+	load(updated, &l, nil)
+	for step := range 40 {
+		i := r.IntN(len(all))
+		all[i] = randomService(r, i)
+		services := all[:len(all)-r.IntN(2)]
+		closingServers{}.setResumable(services)
+		rules.assignMarks(services)
+		if step%10 == 9 {
+			weirtest.Run(updated.T(t), "nft", "flush table inet weir_test")
+			load(updated, &l, services)
+		} else { // a complete load would delete this chain
+			weirtest.Run(updated.T(t), "nft", "add chain inet weir_test witness")
+			load(updated, &l, services)
+			weirtest.Run(updated.T(t), "nft", "delete chain inet weir_test witness")
+		}
+		load(replaced, new(loader), services)
+		if diff := cmp.Diff(listObjects(t, replaced), listObjects(t, updated)); diff != "" {
+			t.Fatalf("step %d (-replaced +updated):\n%s", step, diff)
+		}
+	}
+}
+
+// BenchmarkDrain measures the CPU time to drain or undrain one of three servers of one hashed service.
+func BenchmarkDrain(b *testing.B) {
+	cpu := func() float64 {
+		var u syscall.Rusage
+		_ = syscall.Getrusage(syscall.RUSAGE_SELF, &u) // the arguments are valid
+		return float64(u.Utime.Nano()+u.Stime.Nano()) / 1e6
+	}
+	for _, n := range []int{1, 50} {
+		b.Run(fmt.Sprint(n), func(b *testing.B) {
+			var services []Service
+			for i := range n {
+				services = append(services, Service{
+					Name: fmt.Sprint(i), Network: "tcp", Addrs: addrs(fmt.Sprint("10.99.0.1:", 1000+i)),
+					Targets: targets(1, 1, 1), Hash: Source,
+				})
+			}
+			host, l, m := weirtest.NewNetwork(b).Host(), new(loader), newMarks("weir_test")
+			load := func() {
+				if err := l.load("weir_test", services, m, nil); err != nil {
+					b.Error(err)
+				}
+			}
+			host.Do(load)
+			before := cpu()
+			for i := 0; b.Loop(); i++ {
+				services[0].Targets = targets(1, 1, 1)[:2+i%2]
+				host.Do(load)
+			}
+			b.ReportMetric((cpu()-before)/float64(b.N), "cpu-ms/op")
+		})
+	}
+}
