@@ -11,6 +11,9 @@ import (
 // a longer queue would deliver records long after heartbeats have led members to fetch them.
 const maxGossip = 1 << 10
 
+// maxGossipAge is how long a packet waits to be gossiped. By then, heartbeats have led members to fetch its records.
+const maxGossipAge = 5 * HeartbeatInterval
+
 // gossip is the queue of packets that are sent to random members, each several times. The loop and memberlist use it
 // concurrently. It replaces memberlist's own queue, which loses packets: it numbers them from 1 again whenever it is
 // empty, and of two with one number it keeps only one.
@@ -44,6 +47,13 @@ func (g *gossip) put(packet []byte, now time.Time) {
 		}
 		g.queue = slices.Delete(g.queue, drop, drop+1)
 	}
+}
+
+// expire drops the packets that are older than maxGossipAge.
+func (g *gossip) expire(now time.Time) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.queue = slices.DeleteFunc(g.queue, func(b *broadcast) bool { return now.Sub(b.queued) > maxGossipAge })
 }
 
 // take returns packets to send now, together at most limit bytes with overhead bytes for each: those sent least often

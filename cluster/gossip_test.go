@@ -1,8 +1,11 @@
 package cluster
 
 import (
+	"fmt"
 	"testing"
 	"time"
+
+	"github.com/weirlb/weir/internal/test/random"
 )
 
 func TestGossipIsBounded(t *testing.T) {
@@ -45,4 +48,27 @@ func TestGossipLosesNothing(t *testing.T) {
 	if n, age := g.measure(start); n != 0 {
 		t.Errorf("%d wait for %s after all have been sent", n, age)
 	}
+}
+
+// With three probers for each of 2,000 servers, 25 nodes write far more records at startup than gossip can carry.
+func TestGossipIsEmptyAtRest(t *testing.T) {
+	bubble(t, 1, func(t *testing.T, c *testCluster) {
+		const nodes = 25
+		for i := range nodes {
+			c.start(fmt.Sprintf("lb-%02d", i), func(o *NodeOptions) { o.Profile = WAN }, c.seed()...)
+		}
+		c.eventually(2*time.Minute, c.complete)
+		for server := range random.Scaled(3 * 2000 / nodes) {
+			for _, name := range c.names() {
+				c.set(name, fmt.Sprint("server-", server), "a report of about the usual size, in bytes")
+			}
+		}
+		c.eventually(10*HeartbeatInterval, c.converged)
+		time.Sleep(maxGossipAge + HeartbeatInterval)
+		for _, name := range c.names() {
+			if n := c.stats(name).GossipQueue; n > 0 {
+				t.Errorf("%s has %d packets in its queue, want 0", name, n)
+			}
+		}
+	})
 }

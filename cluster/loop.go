@@ -267,6 +267,7 @@ func (l *loop) tick(now time.Time) {
 	l.checkSettled(now)
 	l.replica.Doubt(l.selfDoubt())
 	l.send(l.replica.Tick(now), now)
+	l.gossip.expire(now)
 	l.dropRetiring(now)
 	l.updatePayloads(now)
 	if alarms := l.members.newAlarms(); len(alarms) > 0 {
