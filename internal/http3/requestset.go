@@ -16,6 +16,7 @@ const streamIDStep = 4
 // what they have read. So weir estimates how long they need.
 const (
 	slowReadRate   = 16 // bytes per millisecond
+	minReadingTime = 2 * time.Second // a busy client may not run for a while
 	maxReadingTime = 2 * time.Minute
 )
 
@@ -46,7 +47,7 @@ func (s *requestSet) remove(q *request) (drained bool) {
 	defer s.mutex.Unlock()
 	if q.written > 0 {
 		reading := time.Duration(q.written/slowReadRate) * time.Millisecond
-		s.readBy = time.Now().Add(min(max(time.Until(s.readBy), 0)+reading, maxReadingTime))
+		s.readBy = time.Now().Add(min(max(time.Until(s.readBy), minReadingTime)+reading, maxReadingTime))
 	}
 	delete(s.open, q.quic.StreamID())
 	if len(s.open) > 0 {
