@@ -106,7 +106,7 @@ func (s *backupService) ask(addr string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	defer conn.Close()
+	s.t.Cleanup(func() { conn.Close() }) // a later client with the same port would continue this flow
 	response := make([]byte, 1)
 	weirtest.Eventually(s.t, soon, func() bool {
 		_ = conn.SetDeadline(time.Now().Add(10 * time.Millisecond))

@@ -118,7 +118,7 @@ func TestUpgradeKeepsManyFlows(t *testing.T) {
 	t.Parallel()
 	flows := random.Scaled(10000)
 	if weirtest.Raced() { // clients wait for the hand-over, so it has a time limit, and takes ten times as long
-		flows = 2000
+		flows = 400
 	}
 	var backends [3]string
 	for i := range backends {

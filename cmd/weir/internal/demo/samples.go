@@ -10,7 +10,6 @@ import (
 	"net/netip"
 	"strings"
 	"sync/atomic"
-	"time"
 
 	"github.com/miekg/dns"
 
@@ -93,7 +92,7 @@ func serveDNS(b *backends, name string, services map[string][]string) (addr stri
 
 // queryDNS is a sampleClient.
 func queryDNS(ctx context.Context, addr string) (string, error) {
-	client := dns.Client{Timeout: time.Second}
+	client := dns.Client{Timeout: requestTimeout}
 	m, _, err := client.ExchangeContext(ctx, new(dns.Msg).SetQuestion("weir.test.", dns.TypeTXT), addr)
 	if err != nil {
 		return "", err
