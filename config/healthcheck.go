@@ -29,6 +29,7 @@ type HealthCheck struct {
 	Path            string            `yaml:"path" secret:"url" provider:"yes" doc:"Request path, for the types http and patroni. The default is / for http, and /primary or /replica for patroni, depending on role. For tftp, it names a file that the server must have."`
 	Method          string            `yaml:"method" secret:"no" provider:"yes" doc:"Request method, for the type http. Default: GET."`
 	Status          int               `yaml:"status" min:"100" max:"599" provider:"yes" doc:"Expected status code, for the type http. Default: any 2xx or 3xx status."`
+	MaxStatus       int               `yaml:"maxStatus" json:",omitzero" min:"200" max:"599" provider:"yes" doc:"Accepts every status code from status to this one, for the type http. Requires status."`
 	Hostname        string            `yaml:"hostname" secret:"no" provider:"yes" doc:"Host header of an HTTP check, and server name (SNI) of a check over TLS."`
 	Headers         map[string]string `yaml:"headers" secret:"all" provider:"yes" doc:"Additional request headers, for the type http."`
 	FollowRedirects *bool             `yaml:"followRedirects" default:"true" provider:"yes" doc:"Follows redirects and checks the final response. Applies only to the type http in HTTP services."`
@@ -204,6 +205,9 @@ func (h *HealthCheck) checkTLS(c *checker, at, family string) {
 
 // checkValues checks the values of keys of one check type.
 func (h *HealthCheck) checkValues(c *checker, at string) {
+	if h.MaxStatus != 0 && (h.Status == 0 || h.Status > h.MaxStatus) {
+		c.fail(at+".maxStatus", "needs a status that is not higher", "set status to the lowest accepted code")
+	}
 	const maxService = 1024
 	switch {
 	case len(h.Send) > maxPayload:
@@ -321,6 +325,7 @@ var healthKeys = map[string][]string{
 	"path":            {"http", "patroni", "tftp"},
 	"method":          {"http"},
 	"status":          {"http"},
+	"maxStatus":       {"http"},
 	"headers":         {"http"},
 	"followRedirects": {"http"},
 	"hostname":        {"http", "tls", "grpc"},

@@ -32,6 +32,7 @@ type httpProber struct {
 	fields2 http.Header // headers for HTTP/2
 	prior   bool        // HTTP/2 with prior knowledge
 	status  int         // 0 = any from 200 to 399
+	highest int         // the end of the range that begins at status
 	expect  []byte
 	follow  bool
 	readers *sync.Pool // of *bufio.Reader: reusing the buffers avoids most garbage
@@ -76,7 +77,7 @@ func newHTTP(t target, params Params) (Prober, error) {
 	}
 	p := httpProber{
 		target: t, scheme: scheme, host: o.Host, first: httpRequest{method: o.Method, path: o.Path}, fields: text.Bytes(),
-		status: o.Status, expect: o.Expect, follow: o.FollowRedirects,
+		status: o.Status, highest: max(o.Status, o.MaxStatus), expect: o.Expect, follow: o.FollowRedirects,
 		readers: &sync.Pool{New: func() any { return bufio.NewReader(nil) }},
 	}
 	fields.Del("Connection")
@@ -162,7 +163,7 @@ func (p httpProber) Probe(ctx context.Context, addr netip.AddrPort) error {
 		if err != nil {
 			return err
 		}
-		if !p.follow || answer.status == p.status {
+		if !p.follow || (p.status != 0 && p.accepts(answer.status)) {
 			return cmp.Or(p.check(answer.status), answer.mismatch)
 		}
 		next, ok, err := at.next(r, answer)
@@ -290,7 +291,7 @@ func (e statusError) Error() string { return fmt.Sprintf("status %d", int(e)) }
 
 func (p httpProber) accepts(status int) bool {
 	if p.status != 0 {
-		return status == p.status
+		return p.status <= status && status <= p.highest
 	}
 	return 200 <= status && status <= 399
 }

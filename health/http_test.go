@@ -42,6 +42,8 @@ func TestHTTPStatus(t *testing.T) {
 		{"404", "HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n", HTTP{}, "status 404"},
 		{"503", "HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n", HTTP{}, "status 503"},
 		{"expected 503", "HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n", HTTP{Status: 503}, ""},
+		{"in a range", "HTTP/1.1 401 Unauthorized\r\nContent-Length: 0\r\n\r\n", HTTP{Status: 200, MaxStatus: 401}, ""},
+		{"above a range", "HTTP/1.1 302 Found\r\nContent-Length: 0\r\n\r\n", HTTP{Status: 200, MaxStatus: 299}, "status 302"},
 		{"expected 200 only", "HTTP/1.1 204 No Content\r\n\r\n", HTTP{Status: 200}, "status 204"},
 		{"interim first", "HTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\nHTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n", HTTP{}, ""},
 		{"interim for ever", strings.Repeat("HTTP/1.1 100 Continue\r\n\r\n", 50), HTTP{}, "interim"},

@@ -101,6 +101,8 @@ type HTTP struct {
 	Status  int         // expected status; 0 = any from 200 to 399
 	Expect  []byte      // must occur in the body, within the first 64 KiB of the response
 
+	MaxStatus int // if above Status, the codes between them are expected too
+
 	// FollowRedirects follows redirects (301, 302, 303, 307, 308), at most 5, each on a new connection. Only redirects
 	// to the same scheme, host and port are followed, because other servers say nothing about this one. Other
 	// redirects, and responses with the expected status, are final.

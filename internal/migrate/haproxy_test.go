@@ -36,6 +36,8 @@ func TestHAProxyTCP(t *testing.T) {
 		{"option mysql-check user probe post-41", "type: mysql, user: probe", ""},
 		{"option ssl-hello-chk", "type: tls", ""},
 		{`option httpchk HEAD /up HTTP/1.1\r\nHost:\ db`, "method: HEAD, path: /up, hostname: db", ""},
+		{"option httpchk | http-check expect ! rstatus ^5", "status: 200, maxStatus: 499", ""},
+		{"option httpchk | http-check expect status 200-204,429", "status: 200, maxStatus: 204", "lost http-check"},
 		{"option httpchk | http-check connect port 80 | http-check send meth GET uri /up", "http, path: /up, port: 80", ""},
 		{"option tcp-check | tcp-check send-binary 00ff | tcp-check expect rstring up", "'hex:00ff', expect: up", ""},
 		{"tcp-request connection reject unless { src -f office.list }", "sourceRange: [10.1.0.0/16]", ""},

@@ -59,6 +59,9 @@ func TestKeepalivedVirtualServer(t *testing.T) {
 		{"} laddr_group_name g", "", "lost laddr_group_name"},
 		{"HTTP_GET { url { status_code 200-399 } } }", "", ""},
 		{"HTTP_GET { url { status_code 200 401 } } }", "", "lost status_code"},
+		{"HTTP_GET { url { path / } } }", "status: 200, maxStatus: 299", ""},
+		{"} quorum 1 | hysteresis 0", "", ""},
+		{"} quorum 2", "", "lost quorum"},
 		{"HTTP_GET { url { digest 00 } } }", "", "lost digest"},
 	})
 }

@@ -68,6 +68,7 @@ func pair(l *lab) {
 		} else {
 			n.startKeepalived()
 		}
+		nodes[0].awaitState("MASTER") // before the other node starts
 	}
 	expectOwner := func(owner, other node, otherState string) {
 		l.Helper()
@@ -117,8 +118,8 @@ func TestLivePair(t *testing.T) {
 		return weir
 	}
 	haproxy1, keepalived1 := startOriginals(first)
-	haproxy2, keepalived2 := startOriginals(second)
 	first.awaitState("MASTER")
+	haproxy2, keepalived2 := startOriginals(second)
 	load := startWriters(l)
 	load.report("before")
 

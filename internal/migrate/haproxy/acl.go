@@ -187,7 +187,7 @@ func (s scope) translateMatch(m match) (migrate.Condition, error) {
 		return s.login.test(m.argument)
 	case fetch == "dst_port" && numbers.MatchString(operands):
 		port, err := strconv.Atoi(s.bind.port())
-		return migrate.Constant(inRanges(port, strings.Fields(operands), ":")), err
+		return migrate.Constant(migrate.InRanges(port, strings.Fields(operands), ":")), err
 	case fetch == "src" && migrate.IsOneOf(m.method, "str ip"):
 		return m.clients()
 	case fetch == "req.ssl_hello_type" && operands == "1" && passes:

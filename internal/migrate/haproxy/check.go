@@ -331,38 +331,15 @@ func (h *check) httpExpect(l line) error {
 		h.keys.Add("expect", migrate.Payload(data))
 		return err
 	}
-	var codes []int
 	pattern, err := regexp.Compile(l.arg(2))
-	for code := 200; code < 600 && err == nil; code++ {
-		matches := pattern.MatchString(strconv.Itoa(code)) || inRanges(code, strings.Split(l.arg(2), ","), "-")
-		if matches != negated {
-			codes = append(codes, code)
-		}
+	ranges := strings.Split(l.arg(2), ",")
+	matches := func(code int) bool {
+		return negated != (pattern.MatchString(strconv.Itoa(code)) || migrate.InRanges(code, ranges, "-"))
 	}
-	switch {
-	case len(codes) == 0:
+	if err != nil || !h.b.t.ExpectStatus(h.keys, l.Position, matches) {
 		return errors.New("matches no status")
-	case len(codes) == 1:
-		h.keys.Set("status", codes[0])
-	case slices.Max(codes) >= 400:
-		h.b.lose(l, "weir accepts only 2xx and 3xx")
-	case len(codes) < 200:
-		h.b.note(l, "weir accepts all of 2xx and 3xx")
 	}
 	return nil
-}
-
-// inRanges reports whether a number is in a list of numbers and ranges. A range may lack a bound.
-func inRanges(n int, ranges []string, separator string) bool {
-	return slices.ContainsFunc(ranges, func(text string) bool {
-		first, last, isRange := strings.Cut(text, separator)
-		if !isRange {
-			return text == strconv.Itoa(n)
-		}
-		low, _ := strconv.Atoi(first)
-		high, _ := strconv.Atoi(last)
-		return low <= n && (n <= high || last == "")
-	})
 }
 
 // suggestion names a check of weir that suits the servers better.

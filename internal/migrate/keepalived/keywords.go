@@ -62,7 +62,7 @@ const checkTiming = " delay_loop connect_timeout retry nb_get_retry delay_before
 
 var virtualServerKeywords = []migrate.Keywords{
 	{Names: "lb_algo lvs_sched lb_kind lvs_method protocol persistence_timeout real_server sorry_server" + checkTiming},
-	{Names: "inhibit_on_failure sh-port mh-port"},
+	{Names: "inhibit_on_failure sh-port mh-port quorum hysteresis"},
 	mail,
 	{Names: "nat_mask alpha omega ha_suspend warmup ip_family sh-fallback mh-fallback sorry_server_inhibit"},
 }

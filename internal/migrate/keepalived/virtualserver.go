@@ -2,7 +2,6 @@ package keepalived
 
 import (
 	"cmp"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -21,6 +20,11 @@ type virtualServer struct {
 
 func (c *converter) writeVirtualServer(d migrate.Directive) {
 	c.t.Account(d.Block, virtualServerKeywords, migrate.Lost)
+	for _, limit := range d.Block.All("quorum", "hysteresis") {
+		if !migrate.IsOneOf(limit.Keyword+limit.Text(), "quorum1 hysteresis0") {
+			c.t.Report(migrate.Lost, limit.Position, "weir uses the service as long as one server works")
+		}
+	}
 	kind := strings.ToUpper(cmp.Or(d.Block.Value("lb_kind", "lvs_method"), "NAT"))
 	network := strings.ToLower(cmp.Or(d.Block.Value("protocol"), "tcp"))
 	if !migrate.IsOneOf(kind, "NAT DR") || !migrate.IsOneOf(network, "tcp udp") {
@@ -125,8 +129,6 @@ func (v virtualServer) strategy() *migrate.Map {
 	return nil
 }
 
-var errorStatus = regexp.MustCompile(`\b[45]\d\d\b`)
-
 // healthCheck translates the check of a real server. It returns nil if there is none.
 func (v virtualServer) healthCheck(server migrate.Directive) *migrate.Map {
 	t := v.c.t
@@ -149,14 +151,11 @@ func (v virtualServer) healthCheck(server migrate.Directive) *migrate.Map {
 		if d.Keyword == "SSL_GET" {
 			check.Set("scheme", "https")
 		}
-		if status := own.Last("status_code"); strings.ContainsAny(status.Text(), "- ") {
-			severity := migrate.Note
-			if errorStatus.MatchString(status.Text()) {
-				severity = migrate.Lost
-			}
-			t.Report(severity, status.Position, "weir accepts 2xx and 3xx")
-		} else {
-			check.Add("status", t.Number(status, 0, 100, 599))
+		status := own.Last("status_code")
+		ranges := strings.Fields(cmp.Or(status.Text(), "200-299"))
+		matches := func(code int) bool { return migrate.InRanges(code, ranges, "-") }
+		if !t.ExpectStatus(check, status.Position, matches) {
+			t.Report(migrate.Lost, status.Position, "matches no status")
 		}
 	case "SMTP_CHECK":
 		hello := migrate.Payload("HELO " + cmp.Or(own.Value("helo_name"), "localhost") + "\r\n")

@@ -97,7 +97,7 @@ func (c *compiler) baseCheck(at string, h *config.HealthCheck, proxyVersion int)
 	case "http", "patroni", "tftp":
 		p.Params.HTTP = health.HTTP{
 			Method: h.Method, Path: h.Path, Host: h.Hostname, Headers: headersOf(h.Headers), Status: h.Status,
-			Expect: c.payload(at+".expect", h.Expect),
+			MaxStatus: h.MaxStatus, Expect: c.payload(at+".expect", h.Expect),
 		}
 	case "grpc":
 		p.Params.GRPC = health.GRPC{Host: h.Hostname, Service: h.Service}
