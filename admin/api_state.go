@@ -181,6 +181,7 @@ type Backend struct {
 	OtherRole       bool      `json:"otherRole,omitempty"`      // it is healthy, and Health is down only because it lacks WantedRole
 	WantedRole      string    `json:"wantedRole,omitempty"`     // primary or replica with a role check; active with activeStandby
 	Host            string    `json:"host,omitempty"`           // the configured host name
+	Zone            string    `json:"zone,omitempty"`
 	Checks          uint64    `json:"checks"`
 	CheckFailures   uint64    `json:"checkFailures"`
 	Weight          int       `json:"weight"`

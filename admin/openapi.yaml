@@ -1058,6 +1058,7 @@ components:
         checkFailures: {type: integer, format: int64, minimum: 0}
         weight: {type: integer}
         priority: {type: integer}
+        zone: {type: string, description: "zones.networks apply only if the service has preferZone"}
         active: {type: integer, format: int64}
         max: {type: integer, format: int64, description: "0 = no limit"}
         connections: {type: integer, format: int64, minimum: 0}

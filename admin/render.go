@@ -233,6 +233,9 @@ func backendState(b *Backend) string {
 	if b.Priority != 0 {
 		words = append(words, fmt.Sprintf("tier %d", b.Priority))
 	}
+	if b.Zone != "" {
+		words = append(words, "zone "+b.Zone)
+	}
 	return strings.Join(words, ",")
 }
 

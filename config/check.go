@@ -60,6 +60,7 @@ func validate(cfg *Config, d *decoder) {
 	cfg.TLS.check(c)
 	checkResolvers(c)
 	checkStickTables(c)
+	checkZones(c)
 	cfg.Cluster.check(c)
 	cfg.BGP.check(c)
 	cfg.Providers.check(c)

@@ -24,6 +24,7 @@ type Config struct {
 	TLS         TLS                    `yaml:"tls" doc:"Certificates and TLS options."`
 	Resolvers   map[string]*Resolver   `yaml:"resolvers" doc:"DNS resolvers for service discovery, by name. Sources that name no resolver use the resolver default. If that is not defined, it uses the servers in /etc/resolv.conf."`
 	StickTables map[string]*StickTable `yaml:"stickTables" doc:"Tables that remember the server of each client, by name. Services that name the same table send a client to the same host. The nodes of a cluster share their tables."`
+	Zones       map[string]*Zone       `yaml:"zones" json:",omitzero" doc:"Locations of nodes and servers, by name, for services with preferZone."`
 	Providers   *Providers             `yaml:"providers" doc:"External systems that define routers and services, such as Docker, Kubernetes and Consul."`
 	Cluster     *Cluster               `yaml:"cluster" doc:"Makes this process a node of a weir cluster."`
 	BGP         *BGP                   `yaml:"bgp" doc:"Announces IP addresses over BGP while this node is ready."`

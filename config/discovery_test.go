@@ -146,7 +146,7 @@ tcp: {services: {s: {loadBalancer: {scheme: http, servers: [{address: "10.0.0.1:
 			`6:93: http.services.c.loadBalancer.servers[2].url: http and https servers in one service are not supported by weir (make two services and combine them with weighted)`,
 			`7:32: http.services.d.loadBalancer.scheme: servers[0] uses https (make two services and combine them with weighted)`,
 			`7:100: http.services.d.loadBalancer.serversTransport: proxyProtocol needs one client per connection, but clients share h2c connections (remove proxyProtocol: servers read X-Forwarded-For; or write http instead of h2c)`,
-			`9:37: tcp.services.s.loadBalancer.scheme: unknown key (known here: strategy, hashKey, hashServerPort, stickTable, servers, keepPort, discovery, healthCheck, passiveHealthCheck, onUnhealthy, slowStart, rebalance, panicThreshold, connect, queue, holdFor, onDemand, serversTransport, activeStandby, failbackAfter, sourceAddress)`,
+			`9:37: tcp.services.s.loadBalancer.scheme: unknown key (known here: strategy, hashKey, hashServerPort, stickTable, servers, keepPort, discovery, healthCheck, passiveHealthCheck, onUnhealthy, slowStart, rebalance, panicThreshold, connect, queue, holdFor, onDemand, serversTransport, activeStandby, failbackAfter, sourceAddress, preferZone)`,
 		}},
 		{"resolvers", `
 resolvers:

@@ -18,6 +18,7 @@ type HTTPServer struct {
 	MaxConnections int    `yaml:"maxConnections" min:"0" provider:"yes" doc:"Maximum number of concurrent requests to this server. Additional requests wait in the queue. 0 means no limit."`
 	CheckPort      int    `yaml:"checkPort" min:"1" max:"65535" provider:"yes" doc:"Port for this server's health checks. Default: healthCheck.port, or else the URL's port."`
 	Name           string `yaml:"name" json:",omitzero" secret:"no" provider:"yes" doc:"Name of the server in commands, tables and the dashboard. Default: its host name, if it has one."`
+	Zone           string `yaml:"zone" json:",omitzero" secret:"no" provider:"yes" doc:"Zone of the server, for preferZone. Default: the entry of zones whose networks have its address."`
 }
 
 func (s *HTTPServer) setDefaults() { s.Weight = 1 }

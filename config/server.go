@@ -17,6 +17,7 @@ type Server struct {
 	MaxConnections int    `yaml:"maxConnections" min:"0" provider:"yes" doc:"Maximum number of TCP connections or UDP flows to this server. Additional connections wait in the queue, and additional flows use other servers. 0 means no limit."`
 	CheckPort      int    `yaml:"checkPort" min:"1" max:"65535" provider:"yes" doc:"Port for this server's health checks. Default: healthCheck.port, or else the port in address."`
 	Name           string `yaml:"name" json:",omitzero" secret:"no" provider:"yes" doc:"Name of the server in commands, tables and the dashboard. Default: its host name, if it has one."`
+	Zone           string `yaml:"zone" json:",omitzero" secret:"no" provider:"yes" doc:"Zone of the server, for preferZone. Default: the entry of zones whose networks have its address."`
 }
 
 func (s *Server) setDefaults() { s.Weight = 1 }

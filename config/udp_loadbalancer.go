@@ -39,6 +39,8 @@ type UDPLoadBalancer struct {
 	FailbackAfter Duration `yaml:"failbackAfter" json:",omitzero" min:"0s" max:"24h" provider:"yes" doc:"With activeStandby, returns to a server with a lower priority number once that server has been up for this time. 0 means never."`
 
 	SourceAddress string `yaml:"sourceAddress" json:",omitzero" secret:"no" provider:"no" doc:"Local IP address for traffic and health checks to servers of the same IP version. With a network, such as 10.0.1.0/24, each node uses its own address in that network. Default: the kernel chooses."`
+
+	PreferZone *PreferZone `yaml:"preferZone" json:",omitzero" toggle:"bool" provider:"yes" doc:"Prefers the servers in this node's zone, and uses the other zones when too few of these servers are usable. Disabled by default."`
 }
 
 func (l *UDPLoadBalancer) setDefaults() {
@@ -51,6 +53,7 @@ func (l *UDPLoadBalancer) setDefaults() {
 func (l *UDPLoadBalancer) check(c *checker, at string) {
 	l.checkActiveStandby(c, at)
 	checkSourceAddress(c, at, l.SourceAddress)
+	l.PreferZone.check(c, at, l.ActiveStandby)
 	checkServers(c, at, "udp", l.Servers, l.Discovery, l.HealthCheck != nil)
 	for i := range l.Servers {
 		if l.Servers[i].Socket() != "" {

@@ -155,9 +155,9 @@ entryPoints: {a: {address: ":53"}, b: {address: ":50-60/udp"}, c: {address: "10.
     e: {loadBalancer: {servers: [{address: "10.0.0.1:1"}], discovery: {dnsSRV: {name: x, resolver: y}}}}
 `, []string{
 			`8:44: udp.services.a.loadBalancer.servers[0].address: "x" is not ip:port or name:port (write ip:port or name:port, such as "10.0.0.1:5432" or "db.internal:5432")`,
-			`8:47: udp.services.a.loadBalancer.servers[0].tls: unknown key (known here: address, weight, priority, maxConnections, checkPort, name)`,
+			`8:47: udp.services.a.loadBalancer.servers[0].tls: unknown key (known here: address, weight, priority, maxConnections, checkPort, name, zone)`,
 			`8:69: udp.services.a.loadBalancer.hashKey: unknown value "sni" (one of sourceIP, sourceIPPort, payload)`,
-			`8:74: udp.services.a.loadBalancer.onUnhealthy: unknown key (known here: strategy, hashKey, hashPayload, hashServerPort, stickTable, affinity, protocol, queryTimeout, servers, keepPort, discovery, quicLB, healthCheck, passiveHealthCheck, slowStart, panicThreshold, responses, retries, serversTransport, responseTimeout, activeStandby, failbackAfter, sourceAddress)`,
+			`8:74: udp.services.a.loadBalancer.onUnhealthy: unknown key (known here: strategy, hashKey, hashPayload, hashServerPort, stickTable, affinity, protocol, queryTimeout, servers, keepPort, discovery, quicLB, healthCheck, passiveHealthCheck, slowStart, panicThreshold, responses, retries, serversTransport, responseTimeout, activeStandby, failbackAfter, sourceAddress, preferZone)`,
 			`8:103: udp.services.a.loadBalancer.retries: 4 is above the maximum of 3`,
 			`9:70: udp.services.b.loadBalancer.strategy: unknown value "leasttime" (one of wrr, leastconn, p2c, maglev, hrw, random, first)`,
 			`9:90: udp.services.b.loadBalancer.retries: -1 is below the minimum of 0`,

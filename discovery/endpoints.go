@@ -37,6 +37,7 @@ const (
 const (
 	labelWeight   = "weir_weight"
 	labelPriority = "weir_priority"
+	labelZone     = "weir_zone"
 )
 
 // ParseEndpoints reads a list of endpoints in JSON or YAML. It returns a sorted set that is never nil. name is the file or
@@ -44,11 +45,11 @@ const (
 // list is the document itself or the value of its key endpoints:
 //
 //   - 10.0.0.1:5432
-//   - { address: "10.0.0.2:5432", weight: 2, priority: 1, name: db-2 }
+//   - { address: "10.0.0.2:5432", weight: 2, priority: 1, name: db-2, zone: east }
 //   - { targets: ["10.0.0.3:5432", "10.0.0.4:5432"], labels: { weir_weight: "2", weir_priority: "1" } }
 //
 // An endpoint has no other keys. A group may have any further keys and labels, which are ignored. The default weight is 1,
-// the default priority 0. Addresses are IP addresses with a port, without a zone, which would depend on the machine.
+// the default priority 0. Addresses are IP addresses with a port, without an IPv6 zone, which depends on the machine.
 //
 // An address that is repeated with the same values counts once; with different values it is an error. A list without items,
 // or with groups that have no targets, is an empty set. An empty document is an error, because a file can be read before it
@@ -214,8 +215,10 @@ func (l *listing) entry(n *yaml.Node) error {
 			e.Priority, err = l.number(key, value, maxPriority)
 		case "name":
 			e.Name, err = l.text(key, value)
+		case "zone":
+			e.Zone, err = l.text(key, value)
 		default:
-			err = l.fault(key, "unknown key %s: an endpoint has address, weight, priority and name", quote(key.Value))
+			err = l.fault(key, "unknown key %s: an endpoint has address, weight, priority, zone and name", quote(key.Value))
 		}
 		if err != nil {
 			return err
@@ -264,6 +267,8 @@ func (l *listing) labels(n *yaml.Node, e *upstream.Endpoint) error {
 		switch key.Value {
 		case labelWeight:
 			e.Weight, err = l.number(key, value, upstream.MaxWeight)
+		case labelZone:
+			e.Zone, err = l.text(key, value)
 		case labelPriority:
 			e.Priority, err = l.number(key, value, maxPriority)
 		}
@@ -282,7 +287,7 @@ func (l *listing) add(address *yaml.Node, e upstream.Endpoint) error {
 	}
 	if i, twice := l.lines[e.Addr]; twice {
 		if l.endpoints[i] != e {
-			return l.fault(address, "%s is repeated with another weight, priority or name: remove one", e.Addr)
+			return l.fault(address, "%s is repeated with another weight, priority, zone or name: remove one", e.Addr)
 		}
 		return nil
 	}

@@ -59,6 +59,7 @@ type ejector struct {
 	preferred       int  // the best rank of a backend that passes its health check
 	usablePreferred int  // usable backends with that rank
 	working         int  // the best rank of a usable backend whose last connection has not failed
+	workingRemote   int  // the same for the backends of other zones
 	stuck           bool // a backend cannot be ejected, although all usable backends fail
 }
 
@@ -79,6 +80,7 @@ const noRank = math.MaxInt
 func (e *ejector) count() {
 	e.preferred = noRank
 	e.working = noRank
+	e.workingRemote = noRank
 	for _, b := range e.backends {
 		s := b.status.Load()
 		if s.Ejected() {
@@ -93,6 +95,9 @@ func (e *ejector) count() {
 		}
 		if s.usable() && b.failures.Load() == 0 {
 			e.working = min(e.working, e.rank(b))
+			if e.options.Zones.isRemote(b) {
+				e.workingRemote = min(e.workingRemote, e.rank(b))
+			}
 		}
 	}
 	for _, b := range e.backends {
@@ -130,6 +135,8 @@ func (e *ejector) mayEject(b *Backend) bool {
 		return false // only the health check may move connections to a backup
 	case b.Health() == Unknown && e.rank(b) < e.working && e.working != noRank:
 		return true // the limit must not keep connections away from a working backup
+	case e.rank(b) == e.workingRemote && !e.options.Zones.isRemote(b):
+		return true // nor from a working zone
 	default:
 		return o.EjectLast || e.ejected < ejectionLimit(e.serving, o.MaxEjectionPercent)
 	}

@@ -24,6 +24,8 @@ type Endpoint struct {
 	// is also the server name in TLS handshakes, which the server's certificate must match. Empty = the address.
 	Host string
 	Path string // prefix of the path of every request: escaped, with a leading slash and no trailing one; may be empty
+
+	Zone string `json:",omitzero"` // may be empty; see Zones
 }
 
 // ServerName returns Host without the port.

@@ -6,15 +6,18 @@ import (
 	"slices"
 )
 
-// addFallbacks lists the backends for connections that all backends in use have refused: first the later priorities,
-// then the ejected backends, which may have recovered. With an active health check, only that check may send
-// connections to a later priority.
+// addFallbacks lists the backends for connections that all backends in use have refused: first other zones, then the
+// later priorities, then the ejected backends, which may have recovered. With an active health check, only that check
+// may send connections to a later priority.
 func (s *snapshot) addFallbacks(old *snapshot) {
 	if len(s.chosen) == 0 || len(s.chosen) == len(s.all) || s.options.ActiveStandby {
 		return
 	}
 	backups := make(map[int][]WeightedBackend)
 	ejected := make(map[int][]WeightedBackend)
+	for _, b := range s.remote {
+		backups[s.tier] = append(backups[s.tier], WeightedBackend{b, b.Endpoint().Weight * fullPercent})
+	}
 	for _, b := range s.all {
 		status := b.status.Load()
 		priority := status.Priority

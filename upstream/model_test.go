@@ -48,6 +48,7 @@ const (
 	retries
 	sticky
 	standby
+	zones
 	allFeatures // the number of combinations
 )
 
@@ -57,6 +58,7 @@ type modelServer struct {
 	priority, limit int
 	works           bool // independent of down, because a check can be late or wrong
 	down, drained   bool
+	remote          bool
 	open            int
 }
 
@@ -101,7 +103,7 @@ func newModel(t *testing.T, protocol string, f features, seed uint64) *model {
 		t: t, rand: rand.New(rand.NewPCG(seed, uint64(f))), protocol: protocol, features: f, now: time.Unix(1e9, 0),
 		pool: upstream.NewPool("model", nil), sessions: make(map[uint64]uint64),
 	}
-	m.logf("seed %d, features %09b", seed, f)
+	m.logf("seed %d, features %010b", seed, f)
 	strategies := []upstream.Strategy{upstream.WRR, upstream.LeastConn, upstream.HRW, upstream.First}
 	m.options = upstream.Options{
 		Strategy: strategies[m.rand.IntN(len(strategies))], Probed: m.has(activeCheck) && protocol != "udp",
@@ -109,13 +111,21 @@ func newModel(t *testing.T, protocol string, f features, seed uint64) *model {
 		Queue: upstream.QueueOptions{Limit: m.pick(queue|holdFor, 10)}, Connect: upstream.ConnectOptions{Retries: m.pick(retries, 3)},
 		Passive: upstream.PassiveOptions{MaxFailedAttempts: m.pick(ejection, 2), EjectionTime: 10 * time.Second, MaxEjectionPercent: 50},
 	}
+	if m.has(zones) {
+		m.options.Zones = &upstream.Zones{Local: "east", MinHealthyPercent: 50 * m.rand.IntN(3)}
+	}
 	if m.has(sticky) && protocol != "http" {
 		m.options.Stick = &stickTable{m.sessions}
 	}
 	for i := range 2 + m.rand.IntN(3) {
 		s := &modelServer{works: true, priority: m.pick(priorities, m.rand.IntN(3)), limit: m.pick(limits, m.rand.IntN(3))}
 		addr := netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 1)}), uint16(i+1))
-		s.Backend = upstream.NewBackend("model", upstream.Endpoint{Addr: addr, Weight: 1, Priority: s.priority, MaxConnections: s.limit})
+		e := upstream.Endpoint{Addr: addr, Weight: 1, Priority: s.priority, MaxConnections: s.limit}
+		s.remote = m.has(zones) && m.rand.IntN(2) == 0
+		if !s.remote {
+			e.Zone = "east"
+		}
+		s.Backend = upstream.NewBackend("model", e)
 		m.check(s, true)
 		m.servers = append(m.servers, s)
 		m.backends = append(m.backends, s.Backend)
@@ -354,11 +364,33 @@ func (m *model) allowed() []*modelServer {
 }
 
 // precedes reports whether a client must try s before o.
-func (s *modelServer) precedes(o *modelServer) bool {
+func (m *model) precedes(s, o *modelServer) bool {
 	if s.Ejected() != o.Ejected() {
 		return o.Ejected()
 	}
-	return s.priority < o.priority
+	if s.priority != o.priority {
+		return s.priority < o.priority
+	}
+	return !s.remote && o.remote && !s.Ejected() && m.staysInZone(s.priority)
+}
+
+// staysInZone reports whether a priority is in use, and enough of its local servers are usable.
+func (m *model) staysInZone(priority int) bool {
+	local, usable := 0, 0
+	for _, s := range m.servers {
+		isUsable := !s.drained && !s.down && !s.Ejected()
+		if isUsable && s.priority < priority {
+			return false
+		}
+		if s.remote || s.priority != priority {
+			continue
+		}
+		local++
+		if isUsable {
+			usable++
+		}
+	}
+	return 100*usable >= m.options.Zones.MinHealthyPercent*local
 }
 
 func (s *modelServer) full() bool { return s.limit > 0 && s.Active() >= int64(s.limit) }
@@ -382,7 +414,7 @@ func (m *model) checkChoice(b, session *upstream.Backend, tried []*upstream.Back
 		m.fatalf("a client uses %s, which is not allowed", b.Addr())
 	}
 	for _, other := range m.remaining(tried) {
-		if other.precedes(s) {
+		if m.precedes(other, s) {
 			m.fatalf("a client uses %s, want %s first", b.Addr(), other.Addr())
 		}
 	}
@@ -396,7 +428,7 @@ func (m *model) checkUnserved(what string, tried []*upstream.Backend) {
 		remaining = m.remaining(nil)
 	}
 	for _, s := range remaining {
-		blocked := slices.ContainsFunc(remaining, func(o *modelServer) bool { return o.full() && o.precedes(s) })
+		blocked := slices.ContainsFunc(remaining, func(o *modelServer) bool { return o.full() && m.precedes(o, s) })
 		if s.works && !s.full() && !blocked {
 			m.fatalf("a client %s, want it to use %s", what, s.Addr())
 		}

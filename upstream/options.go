@@ -69,6 +69,8 @@ type Options struct {
 
 	ProxyTLVs uint8      // TCP: a peek.TLVs, for version 2 of ProxyProtocol
 	Source    netip.Addr // local address for traffic to the backends; see SourceFor
+
+	Zones *Zones // nil = all zones are equal
 }
 
 // UsesKey reports whether Pool.Acquire needs the key of a connection.

@@ -50,7 +50,7 @@ func (r *Rebalance) Plan(open map[*Backend]int) {
 }
 
 // excess returns how many connections each backend has to give away, so that the joined ones get their share by weight. It is rounded down.
-// Backends of a later tier, which had to stand in, give all away.
+// Backends of a later tier or another zone, which had to stand in, give all away.
 func (r *Rebalance) excess(s *snapshot, open map[*Backend]int) map[*Backend]int {
 	all, weights := 0, 0
 	for _, w := range s.weighted {
@@ -59,7 +59,7 @@ func (r *Rebalance) excess(s *snapshot, open map[*Backend]int) map[*Backend]int 
 	excess := make(map[*Backend]int)
 	total, missing := 0, 0
 	for b, has := range open {
-		if status := b.status.Load(); status.usable() && status.Priority > s.tier {
+		if status := b.status.Load(); (status.usable() && status.Priority > s.tier) || slices.Contains(s.remote, b) {
 			excess[b], all, total = has, all+has, total+has
 		}
 	}

@@ -26,7 +26,7 @@ type snapshot struct {
 
 	awaitingSince time.Time // since when connections wait for first health checks or a switchover; zero = they do not
 	held          bool      // all new connections wait, by Options.HeldUntil
-	hasBackups    bool      // fallbacks has usable backends of a later priority
+	hasBackups    bool      // fallbacks has usable backends of another zone or a later priority
 }
 
 // group is a set of backends among which the strategy chooses.
@@ -85,6 +85,7 @@ func buildSnapshot(old *snapshot, o Options, backends []*Backend, now time.Time,
 		s.chosen, s.panicked = nil, false
 		next = earlier(next, o.HeldUntil)
 	}
+	s.preferZone()
 	var weighted []WeightedBackend
 	for _, b := range s.chosen {
 		status := b.status.Load()
@@ -151,9 +152,10 @@ func (s *snapshot) expectsBackends() bool {
 // selection are the backends that get new connections, and the reason.
 type selection struct {
 	chosen   []*Backend
-	tier     int  // priority of the chosen backends
-	usable   int  // usable backends of all tiers
-	panicked bool // health is ignored in the tier
+	remote   []*Backend // usable backends of the tier that are not chosen because of their zone
+	tier     int        // priority of the chosen backends
+	usable   int        // usable backends of all tiers
+	panicked bool       // health is ignored in the tier
 }
 
 // choose selects the backends that get new connections. See Pool for the rules.

@@ -20,6 +20,7 @@ type Instance struct {
 	Private netip.Addr `xml:"privateIpAddress" json:"IPAddress"`
 	Public  netip.Addr `xml:"ipAddress" json:"-"`
 	IPv6    netip.Addr `xml:"ipv6Address" json:"-"`
+	Zone    string     `xml:"placement>availabilityZone" json:"-"`
 }
 
 // Filters are the filters of EC2's DescribeInstances, such as tag:role. An instance must match one value of each.

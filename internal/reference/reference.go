@@ -60,7 +60,7 @@ func Sections(text []byte) ([]Section, error) {
 		return nil, fmt.Errorf("schema: %w", err)
 	}
 	l := lister{root: root, shown: map[string]string{}}
-	for _, name := range []string{"log", "accessLog", "tracing", "admin", "metrics", "engine", "entryPoints", "tcp", "udp", "http", "tls", "certificatesResolvers", "providers", "stickTables", "resolvers", "cluster", "bgp", "rollout", "experimental", "defaults", "onError"} {
+	for _, name := range []string{"log", "accessLog", "tracing", "admin", "metrics", "engine", "entryPoints", "tcp", "udp", "http", "tls", "certificatesResolvers", "providers", "stickTables", "zones", "resolvers", "cluster", "bgp", "rollout", "experimental", "defaults", "onError"} {
 		s := root.Properties[name]
 		if s == nil {
 			return nil, fmt.Errorf("schema: no section %s", name)

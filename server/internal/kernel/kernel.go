@@ -194,14 +194,14 @@ func (k *Forwarder) services(now time.Time) (all []nat.Service) {
 			Name: name, Network: p.Network(), Grace: p.Grace, Hash: hashOf(pool.Options()),
 			KeepClient: p.Kernel.KeepClient, KeepPort: pool.Options().KeepPort, Direct: p.Kernel.DSR,
 			NoEvents: p.Kernel.NoEvents, Floating: k.topology.Plan().SharesAddress(p),
-			HashAddrs: pool.Live().HashAddrs(),
+			HashAddrs: pool.Live().HashAddrs(), TargetsVary: pool.Options().Zones != nil,
 		}
 		if !p.Kernel.Draining {
 			service.Allowed = k.topology.Plan().AllowLists(p.Kernel)
 			service.Targets = k.shares.targets(pool, now)
 			dynamic = dynamic || isDynamic(pool)
 		}
-		if service.Floating && service.KeepClient {
+		if service.Floating && service.KeepClient && !service.TargetsVary {
 			service.Nominal = nominalTargets(pool)
 		}
 		for _, b := range pool.Backends() {

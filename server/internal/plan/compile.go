@@ -34,6 +34,7 @@ type compiler struct {
 	lastBalancer *Balancer
 
 	hostAddrs []netip.Addr // nil until a service has a sourceAddress
+	zones     upstream.Zones
 }
 
 // Compile compiles a loaded configuration with the contents of its files. It finds problems that package config
@@ -58,6 +59,7 @@ func Compile(custom *CustomMiddlewares, cfg *config.Config, files Files) (*Plan,
 	c := &compiler{cfg: cfg, files: files, custom: custom, plan: p, warned: make(map[config.Problem]bool)}
 	c.udp, c.http = cmp.Or(cfg.UDP, &config.UDP{}), cmp.Or(cfg.HTTP, &config.HTTP{})
 	c.checkFlavor()
+	c.compileZones()
 	c.compileTCP()
 	c.compileUDP()
 	c.compileAffinity()

@@ -24,6 +24,7 @@ func (c *compiler) tcpPool(at string, l *config.LoadBalancer) *Pool {
 		CloseOnDown: l.OnUnhealthy == "close", HoldFor: time.Duration(l.HoldFor), Rebalance: time.Duration(l.Rebalance),
 		ProxyProtocol: proxyVersion(t.ProxyProtocol), KeepPort: l.KeepPort, MySQL: l.SpeaksMySQL(),
 		ProxyTLVs: uint8(proxyTLVs(t.ProxyProtocol)), Source: c.sourceAddress(at, l.SourceAddress),
+		Zones: c.preferZone(l.PreferZone),
 	}}
 	c.fillPool(p, at, l.Servers, l.Discovery, l.HealthCheck)
 	p.Check.inheritTLS(l.HealthCheck, p.TLS)
@@ -50,6 +51,7 @@ func (c *compiler) udpPool(at string, l *config.UDPLoadBalancer) *Pool {
 		ProxyProtocol: proxyVersion(c.udp.Transport(l).ProxyProtocol), KeepPort: l.KeepPort,
 		Responses: l.Responses, ResponseTimeout: time.Duration(l.ResponseTimeout), TFTP: l.Protocol == "tftp",
 		Source: c.sourceAddress(at, l.SourceAddress),
+		Zones:  c.preferZone(l.PreferZone),
 	}}
 	c.fillPool(p, at, l.Servers, l.Discovery, l.HealthCheck)
 	p.setStandby(l.ActiveStandby, l.FailbackAfter)
@@ -60,7 +62,7 @@ func (c *compiler) udpPool(at string, l *config.UDPLoadBalancer) *Pool {
 func (c *compiler) fillPool(p *Pool, at string, servers []config.Server, d config.Discovery, h *config.HealthCheck) {
 	for _, s := range servers {
 		e := NewEndpoint(s.AddrPort(), s.Weight, s.Priority, s.MaxConnections, s.CheckPort)
-		e.Name = s.Name
+		e.Name, e.Zone = s.Name, s.Zone
 		name, port := s.HostPort()
 		e.Host = strings.TrimSuffix(name, ".")
 		c.addServer(p, e, s.Socket(), name, port)
@@ -98,6 +100,7 @@ func (c *compiler) httpPool(at string, l *config.HTTPLoadBalancer) (*Pool, *Bala
 		Passive: passiveOf(l.PassiveHealthCheck), Connect: connectOf(l.Connect), Queue: queueOf(l.Queue),
 		CloseOnDown: l.OnUnhealthy == "close", HoldFor: time.Duration(l.HoldFor), Rebalance: time.Duration(l.Rebalance),
 		Source: c.sourceAddress(at, l.SourceAddress),
+		Zones:  c.preferZone(l.PreferZone),
 	})}
 	b := Balancer{RewriteHost: !l.PassHostHeader, CountErrors: c.cfg.Written(at + ".passiveHealthCheck")}
 	b.Sticky, p.StickTable = c.sticky(at, l.Sticky), l.StickTable
@@ -105,7 +108,7 @@ func (c *compiler) httpPool(at string, l *config.HTTPLoadBalancer) (*Pool, *Bala
 		_, addr := s.AddrPort()
 		name, port := s.HostPort()
 		e := NewEndpoint(addr, s.Weight, s.Priority, s.MaxConnections, s.CheckPort)
-		e.Name = s.Name
+		e.Name, e.Zone = s.Name, s.Zone
 		e.Path, e.Host = s.BasePath(), hostHeader(l.Scheme, name, port)
 		c.addServer(p, e, s.Socket(), name, port)
 	}

@@ -47,14 +47,14 @@ func (c *compiler) source(at string, s *config.Source) Source {
 	switch {
 	case s.DNSSRV != nil:
 		r := c.cfg.Resolver(s.DNSSRV.Resolver)
-		return Source{Resolver: c.resolver(s.DNSSRV.Resolver), srv: &discovery.SRVOptions{
+		return Source{Resolver: c.resolver(s.DNSSRV.Resolver), srvZone: s.DNSSRV.Zone, srv: &discovery.SRVOptions{
 			Name: s.DNSSRV.Name, Family: families[s.DNSSRV.Family], AllowLoopback: s.DNSSRV.AllowLoopback,
 			HoldObsolete: time.Duration(r.HoldObsolete), MaxStale: time.Duration(r.MaxStale),
 		}}
 	case s.DNS != nil:
 		d, r := s.DNS, c.cfg.Resolver(s.DNS.Resolver)
 		return Source{Resolver: c.resolver(d.Resolver), Host: &HostSource{
-			template: upstream.Endpoint{Weight: d.Weight, Priority: d.Priority},
+			template: upstream.Endpoint{Weight: d.Weight, Priority: d.Priority, Zone: d.Zone},
 			Options: discovery.HostOptions{
 				Name: d.Name, Port: uint16(d.Port), Family: families[d.Family], AllowLoopback: d.AllowLoopback,
 				HoldObsolete: time.Duration(r.HoldObsolete), MaxStale: time.Duration(r.MaxStale),

@@ -25,7 +25,7 @@ func (s *ec2Source) NewProvider() (discovery.Provider, error) {
 		for _, i := range instances {
 			ip := map[string]netip.Addr{"private": i.Private, "public": i.Public, "ipv6": i.IPv6}[s.Address]
 			if ip.IsValid() {
-				all = append(all, upstream.Endpoint{Addr: netip.AddrPortFrom(ip, s.Port), Weight: 1})
+				all = append(all, upstream.Endpoint{Addr: netip.AddrPortFrom(ip, s.Port), Weight: 1, Zone: i.Zone})
 			}
 		}
 		return all, err

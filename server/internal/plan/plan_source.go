@@ -27,6 +27,7 @@ type Source struct {
 	Resolver string // key in Plan.Resolvers; only for srv and Host
 
 	hostScheme string // if set, the names from DNS become Endpoint.Host; see Pool.nameDiscovered
+	srvZone    string // the zone of the servers from srv
 	oneFamily  bool   // see Pool.useOneFamily
 }
 
@@ -73,7 +74,7 @@ func (p Source) SameQuery(other Source) bool {
 	if p.Host != nil && other.Host != nil {
 		p.Host = &HostSource{p.Host.Options, other.Host.template, p.Host.Listed}
 	}
-	p.hostScheme = other.hostScheme
+	p.hostScheme, p.srvZone = other.hostScheme, other.srvZone
 	return control.Equal(p, other)
 }
 
@@ -108,7 +109,7 @@ func (p Source) WithOptions(endpoints []upstream.Endpoint) []upstream.Endpoint {
 	}
 	out := make([]upstream.Endpoint, len(endpoints))
 	for i, e := range endpoints {
-		out[i] = upstream.Endpoint{Weight: e.Weight, Priority: e.Priority}
+		out[i] = upstream.Endpoint{Weight: e.Weight, Priority: e.Priority, Zone: p.srvZone}
 		if p.Host != nil {
 			out[i] = p.Host.template
 		}

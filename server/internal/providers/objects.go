@@ -202,13 +202,13 @@ func (x *serverExtractor) endpoint(protocol string, server any) (e upstream.Endp
 	if protocol != "http" {
 		s, ok := x.reader.Stream(server)
 		e = plan.NewEndpoint(s.AddrPort(), s.Weight, s.Priority, s.MaxConnections, s.CheckPort)
-		e.Name = s.Name
+		e.Name, e.Zone = s.Name, s.Zone
 		return e, "", ok
 	}
 	s, ok := x.reader.HTTP(server)
 	scheme, addr := s.AddrPort()
 	e = plan.NewEndpoint(addr, s.Weight, s.Priority, s.MaxConnections, s.CheckPort)
-	e.Name, e.Path = s.Name, s.BasePath()
+	e.Name, e.Zone, e.Path = s.Name, s.Zone, s.BasePath()
 	return e, scheme, ok
 }
 

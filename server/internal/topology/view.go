@@ -72,6 +72,14 @@ type BackendView struct {
 // IsStandby reports whether the backend's service uses one server at a time, and that is another server.
 func (b BackendView) IsStandby() bool { return b.pool != nil && b.pool.IsStandby(b.Backend) }
 
+// Zone returns the backend's zone, or "" if it has none.
+func (b BackendView) Zone() string {
+	if b.pool == nil {
+		return b.Backend.Endpoint().Zone
+	}
+	return b.pool.Options().Zones.Of(b.Backend.Endpoint())
+}
+
 // Check returns the status of the health check, which is zero without a check.
 func (b BackendView) Check() health.Status {
 	if b.Checker == nil {
