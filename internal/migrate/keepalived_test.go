@@ -13,6 +13,10 @@ func TestKeepalivedInstance(t *testing.T) {
 	const second = "} | vrrp_instance b { state MASTER | virtual_ipaddress { 192.0.2.11 }"
 	checkExamples(t, readKeepalived, instance+"%s | }", []example{
 		{"nopreempt", "prefer: [lb1, lb2]}", ""},
+		{"nopreempt | priority 255", "preempt: true", ""},
+		{"notify_master /a | notify_master /b", "command: [/a]", ""},
+		{"track_process { p } } | vrrp_track_process p { process app | terminate_delay 9", "fall: 10, rise: 1", ""},
+		{"} | ~SEQ(N,1,2) include $N.conf | global_defs {", "", "lost ~SEQ(N,1,2)"},
 		{"include track.conf", "track: [{interface: eth7}]", ""},
 		{"$IF=eth3 | @lb1 interface $IF | @^lb1 interface eth4", "interface: eth3", ""},
 		{"interface ${NONE:-eth5}", "interface: eth5", ""},
@@ -45,6 +49,10 @@ func TestKeepalivedScript(t *testing.T) {
 		{`"check 1 >/dev/null 2>&1" | interval 3`, `[check, "1"], interval: 3s, timeout: 3s`, ""},
 		{`"</dev/tcp/127.0.0.1/80"`, "host: '127.0.0.1:80'", ""},
 		{`"[[ -f /down ]] && exit 1 || exit 0"`, "[test, '!', -f, /down]", ""},
+		{`"pkill -0 mysql"`, "[pgrep, mysql]", ""},
+		{`"/bin/check" interval 5`, "[/bin/check]", ""},
+		{"/root/check", "hides home directories", ""},
+		{`"exit 0"`, `command: ["false"]`, "closed script"},
 		{`"check $(id)"`, `command: ["false"]`, "closed script"},
 		{`"a|b" | weight -5`, "preempt: true}", "lost script"},
 	})
@@ -61,6 +69,12 @@ func TestKeepalivedVirtualServer(t *testing.T) {
 		{"HTTP_GET { url { status_code 200 401 } } }", "", "lost status_code"},
 		{"HTTP_GET { url { path / } } }", "status: 200, maxStatus: 299", ""},
 		{"} quorum 1 | hysteresis 0", "", ""},
+		{"} sh-port", "strategy: leastconn", ""},
+		{"} lb_algo fo | persistence_timeout 50", "", "lost lb_algo"},
+		{"} real_server 10.0.0.1 81 { }", "servers: ['10.0.0.1:81']", ""},
+		{"MISC_CHECK { misc_path /bin/check } } delay_loop 20", "timeout: 20s", ""},
+		{"TCP_CHECK { } } inhibit_on_failure off", "onUnhealthy: close", ""},
+		{"HTTP_GET { url { status_code 200 | status_code 201 } } }", "status: 200, maxStatus: 201", ""},
 		{"} quorum 2", "", "lost quorum"},
 		{"HTTP_GET { url { digest 00 } } }", "", "lost digest"},
 	})

@@ -19,6 +19,8 @@ var (
 	commandWord = regexp.MustCompile(`(?:'[^']*'|"[^"]*"|[^\s'"])+`)
 )
 
+var errNeedsShell = errors.New("weir runs no shell: move the command into a script")
+
 // commandLine returns the arguments of a directive as one command line, whether it is in quotes or not.
 func commandLine(d migrate.Directive) string {
 	words := slices.Clone(d.Args)
@@ -34,7 +36,7 @@ func commandLine(d migrate.Directive) string {
 func splitCommand(line string) (command []string, err error) {
 	line = noEffect.ReplaceAllString(line, "")
 	if strings.ContainsAny(quotedText.ReplaceAllString(line, ""), "|&;<>()$`\\'\"") || strings.HasPrefix(line, "[[") {
-		return nil, errors.New("weir runs no shell: move the command into a script")
+		return nil, errNeedsShell
 	}
 	for _, word := range commandWord.FindAllString(line, -1) {
 		command = append(command, quotedText.ReplaceAllStringFunc(word, func(q string) string { return q[1 : len(q)-1] }))
@@ -49,7 +51,7 @@ func splitCommand(line string) (command []string, err error) {
 var (
 	connects   = regexp.MustCompile(`^<\s*/dev/tcp/([\w.-]+)/(\d+)$`)
 	fileAbsent = regexp.MustCompile(`^\[\[? (-[ef]) ([\w./-]+) \]\]? *&& *exit 1 *\|\| *exit 0$`)
-	signalZero = regexp.MustCompile(`^(?:[\w/]*/)?(?:killall|pkill) -0 (\w[\w.-]*)$`)
+	signalZero = regexp.MustCompile(`^(?:[\w/]*/)?(killall|pkill) (?:-q )?-0 (?:-q )?(\w[\w.-]*)$`)
 )
 
 func scriptCondition(line string) (*migrate.Map, error) {
@@ -61,10 +63,27 @@ func scriptCondition(line string) (*migrate.Map, error) {
 		return migrate.Of("command", []string{"test", "!", m[1], m[2]}), nil
 	}
 	command, err := splitCommand(line)
-	if m := signalZero.FindStringSubmatch(strings.Join(command, " ")); m != nil {
-		return processCondition(m[1]), nil
+	switch m := signalZero.FindStringSubmatch(strings.Join(command, " ")); {
+	case m != nil && m[1] == "killall":
+		return processCondition(m[2]), nil
+	case m != nil:
+		command = []string{"pgrep", m[2]}
+	case migrate.IsOneOf(migrate.Arg(command, 0), "exit if cd source ."):
+		err = errNeedsShell
 	}
 	return migrate.Of("command", command), err
+}
+
+// privileged matches what the packaged service cannot do: use home directories, gain privileges, or signal others.
+var privileged = regexp.MustCompile(`(^|\s)/(root|home)/|^([\w/]*/)?(sudo|su|kill|killall|pkill)\s`)
+
+// notePrivileges reports the key command of a condition or check if it fails under weir's systemd unit.
+func (c *converter) notePrivileges(at migrate.Position, keys *migrate.Map) {
+	const advice = "weir's systemd unit has no root privileges and hides home directories"
+	if command, _ := keys.Get("command").([]string); privileged.MatchString(strings.Join(command, " ")) {
+		c.t.Report(migrate.Note, at, "always fails as a service, because %s: move or change the command", advice)
+		keys.Comment("command", "Move or change this command: "+advice+".")
+	}
 }
 
 func processCondition(name string) *migrate.Map {

@@ -164,9 +164,11 @@ func (c *converter) notifications(group migrate.Block) (entries []*migrate.Map) 
 		if d.Keyword == "vrrp_sync_group" {
 			kind, priority = "GROUP", "0"
 		}
+		reversed := slices.Clone(d.Block) // keepalived uses the first of repeated commands
+		slices.Reverse(reversed)
 		for _, state := range states {
-			add(d.Block.Last("notify_"+strings.ToLower(state.theirs)), state.ours)
-			add(d.Block.Last("notify"), state.ours, kind, d.Arg(0), state.theirs, priority)
+			add(reversed.Last("notify_"+strings.ToLower(state.theirs)), state.ours)
+			add(reversed.Last("notify"), state.ours, kind, d.Arg(0), state.theirs, priority)
 		}
 	}
 	return entries

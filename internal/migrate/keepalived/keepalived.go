@@ -34,7 +34,7 @@ func Translate(t *migrate.Translation, file string, o Options) error {
 	c := &converter{t: t, options: o, top: top, seen: make(map[string]bool)}
 	for _, d := range top {
 		severity := migrate.Lost
-		if d.Block == nil && !strings.Contains(d.Keyword, "_") { // stray text, which keepalived ignores
+		if d.Block == nil && !strings.ContainsAny(d.Keyword, "_~") { // stray text, which keepalived ignores
 			severity = migrate.Note
 		}
 		t.Account(migrate.Block{d}, topKeywords, severity)

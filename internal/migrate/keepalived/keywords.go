@@ -8,6 +8,9 @@ var (
 	mail = migrate.Keywords{
 		Severity: migrate.Note, Message: "weir sends no mail: alert on its metrics", Names: "notification_email smtp_alert*",
 	}
+	strict = migrate.Keywords{
+		Severity: migrate.Note, Message: "weir does not block traffic to the virtual IPs", Names: "vrrp_strict strict_mode",
+	}
 	scriptUser = migrate.Keywords{
 		Severity: migrate.Note, Message: "commands run as weir's user", Names: "user script_user",
 	}
@@ -17,10 +20,12 @@ var topKeywords = []migrate.Keywords{
 	{Names: `global_defs vrrp_instance vrrp_sync_group vrrp_script vrrp_track_process virtual_server
 		virtual_server_group`},
 	{Names: "linkbeat_* garp_group local_address_group use_pid_dir child_wait_time instance"},
+	{Severity: migrate.Note, Message: "has no effect outside global_defs", Names: "enable_script_security script_user router_id"},
 }
 
 var globalKeywords = []migrate.Keywords{
 	{Names: "default_interface"},
+	strict,
 	mail,
 	scriptUser,
 	{Severity: migrate.Lost, Message: "has no translation", Names: "vrrp_notify_fifo* lvs_notify_fifo* lvs_timeouts"},
@@ -36,7 +41,8 @@ var instanceKeywords = []migrate.Keywords{
 	{Names: `state interface priority nopreempt preempt virtual_ipaddress virtual_ipaddress_excluded unicast_peer
 		unicast_src_ip mcast_src_ip track_script track_interface track_process` + notifyNames},
 	mail,
-	{Names: `virtual_router_id advert_int authentication garp_* gna_* version native_ipv6 debug accept strict_mode
+	strict,
+	{Names: `virtual_router_id advert_int authentication garp_* gna_* version native_ipv6 debug accept
 		lvs_sync_daemon_inte* skip_check_adv_addr unicast_fault_no_peer unicast_ttl check_unicast_src promote_secondaries
 		lower_prio_no_advert higher_prio_send_advert mcast_dst_ip vmac_xmit_base kernel_rx_buf_size down_timer_adverts`},
 	{Severity: migrate.Note, Message: "weir preempts after ten seconds", Names: "preempt_delay"},
@@ -53,9 +59,9 @@ var groupKeywords = []migrate.Keywords{
 }
 
 var scriptKeywords = []migrate.Keywords{
-	{Names: "script interval timeout weight rise fall process quorum full_command"},
+	{Names: "script interval timeout weight rise fall process quorum full_command delay fork_delay terminate_delay"},
 	scriptUser,
-	{Names: "init_fail delay fork_delay terminate_delay"},
+	{Names: "init_fail"},
 }
 
 const checkTiming = " delay_loop connect_timeout retry nb_get_retry delay_before_retry virtualhost"

@@ -28,9 +28,12 @@ func isMaster(instance migrate.Directive) bool {
 	return strings.EqualFold(instance.Block.Value("state"), "MASTER")
 }
 
+func ownsAddress(instance migrate.Directive) bool { return instance.Block.Value("priority") == "255" }
+
 // preempts is also true for a master with nopreempt, which keepalived ignores.
 func preempts(instance migrate.Directive) bool {
-	return isMaster(instance) || !instance.Block.Has("nopreempt")
+	return isMaster(instance) || ownsAddress(instance) ||
+		instance.Block.Last("preempt", "nopreempt").Keyword != "nopreempt"
 }
 
 // membership returns the keys that join the nodes, and the nodes' names in the order of the first instance.
@@ -87,7 +90,7 @@ func (c *converter) preference(order []string, first, instance migrate.Directive
 		slices.Reverse(order)
 	}
 	differs := instance.Block.Value("priority") != first.Block.Value("priority")
-	if len(order) > 0 && differs && (!reversed || len(order) > 2) {
+	if len(order) > 0 && (differs != reversed || (differs && len(order) > 2)) {
 		c.t.Report(migrate.Note, instance.Position, "check the order in prefer, which must be the same on all nodes")
 	}
 	return order

@@ -73,6 +73,9 @@ func (p *parser) scanLine(at migrate.Position, line string, depth int) error {
 	}
 	words := word.FindAllString(p.t.ExpandEnv(p.expand(line, 0)), -1)
 	if len(words) > 1 && migrate.IsOneOf(words[0], "include includer includem includew includeb includea") {
+		if strings.Contains(words[1], "{") || migrate.Arg(words, 2) == "{" {
+			return at.Errorf("a pattern with braces cannot be translated: write one include for each alternative")
+		}
 		return p.include(at, strings.Trim(words[1], `"`), depth+1)
 	}
 	for _, text := range append(words, "\n") {

@@ -36,11 +36,21 @@ func (c *converter) conditions(group migrate.Block, device any) (conditions []*m
 				c.t.Report(migrate.Lost, list.Position, "needs a block")
 			}
 			for _, entry := range list.Block {
-				add(c.condition(list.Keyword, entry))
+				condition := c.condition(list.Keyword, entry)
+				if condition != nil && condition.Get("penalty") != nil && ignoresWeights(group, d) {
+					c.t.Report(migrate.Note, entry.Position, "keepalived ignores this weight: remove the condition to do the same")
+				}
+				add(condition)
 			}
 		}
 	}
 	return conditions
+}
+
+// ignoresWeights reports whether keepalived never changes the priority of a member of a group.
+func ignoresWeights(group migrate.Block, member migrate.Directive) bool {
+	isSynced := len(group) > 2 && !group.Within("vrrp_sync_group").Has("global_tracking", "sync_group_tracking_weight")
+	return isSynced || ownsAddress(member)
 }
 
 func neverMet() *migrate.Map {
@@ -95,17 +105,21 @@ func (c *converter) condition(list string, entry migrate.Directive) *migrate.Map
 func (c *converter) probe(subject migrate.Directive, definition migrate.Block) (condition *migrate.Map, err error) {
 	switch {
 	case subject.Keyword == "script":
-		condition, err = scriptCondition(commandLine(subject))
+		if len(subject.Args) > 1 {
+			c.t.Report(migrate.Note, subject.Position, "only its first argument runs, as in keepalived: quote the command")
+		}
+		condition, err = scriptCondition(subject.Arg(0))
 	case len(subject.Args) != 1 || c.t.Number(definition.Last("quorum"), 1, 0, migrate.MaxCount) != 1:
 		err = errors.New("only one process without parameters can be translated")
 	case definition.Has("full_command"):
-		condition = migrate.Of("command", []string{"pgrep", "-f", "^" + regexp.QuoteMeta(subject.Arg(0))})
+		condition = migrate.Of("command", []string{"pgrep", "-f", "^" + regexp.QuoteMeta(subject.Arg(0)) + "( |$)"})
 	default:
 		condition = processCondition(subject.Arg(0))
 	}
 	if err != nil {
 		return nil, err
 	}
+	c.notePrivileges(subject.Position, condition)
 	for _, proxy := range []string{"haproxy", "nginx"} {
 		if strings.Contains(subject.Text(), proxy) {
 			c.t.Report(migrate.Note, subject.Position, "remove this condition if weir also replaces %s", proxy)
@@ -114,7 +128,9 @@ func (c *converter) probe(subject migrate.Directive, definition migrate.Block) (
 	interval := c.seconds(definition.Last("interval"), time.Second)
 	condition.SetUnless("interval", interval, time.Second)
 	condition.SetUnless("timeout", c.seconds(definition.Last("timeout"), interval), time.Second)
-	condition.SetUnless("fall", c.t.Number(definition.Last("fall"), 1, 1, 100), 2)
-	condition.SetUnless("rise", c.t.Number(definition.Last("rise"), 1, 1, 100), 2)
+	for _, keys := range [][2]string{{"fall", "terminate_delay"}, {"rise", "fork_delay"}} {
+		delayed := int(c.seconds(definition.Last("delay", keys[1]), 0) / interval)
+		condition.SetUnless(keys[0], min(c.t.Number(definition.Last(keys[0]), 1, 1, 100)+delayed, 100), 2)
+	}
 	return condition, nil
 }

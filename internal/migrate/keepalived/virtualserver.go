@@ -27,6 +27,9 @@ func (c *converter) writeVirtualServer(d migrate.Directive) {
 	}
 	kind := strings.ToUpper(cmp.Or(d.Block.Value("lb_kind", "lvs_method"), "NAT"))
 	network := strings.ToLower(cmp.Or(d.Block.Value("protocol"), "tcp"))
+	if !d.Block.Has("protocol") {
+		c.t.Report(migrate.Note, d.Position, "has no protocol, so weir uses TCP; the default depends on keepalived's version")
+	}
 	if !migrate.IsOneOf(kind, "NAT DR") || !migrate.IsOneOf(network, "tcp udp") {
 		c.t.Report(migrate.Lost, d.Position, "only TCP and UDP with NAT or DR can be translated")
 		return
@@ -70,6 +73,10 @@ func (v virtualServer) service() *migrate.Service {
 			t.Report(migrate.Lost, d.Position, "%v", err)
 			continue
 		}
+		if d.Keyword == "real_server" && slices.ContainsFunc(servers, func(s migrate.Server) bool { return s.Address == address }) {
+			t.Report(migrate.Note, d.Position, "is listed twice, so keepalived ignores it too")
+			continue
+		}
 		keepPort = keepPort || (v.isDirect && port != v.port)
 		s := migrate.Server{At: d.Position, Address: address, Weight: t.Number(d.Block.Last("weight"), 1, 0, 65535)}
 		if migrate.IsOneOf(v.Block.Value("lb_algo", "lvs_sched"), "rr lc") { // which ignore weights
@@ -99,7 +106,8 @@ func (v virtualServer) service() *migrate.Service {
 	}
 	lb := migrate.Of("servers", t.Servers(servers, ""), "keepPort", keepPort).Merge(v.strategy())
 	lb.Add("healthCheck", check)
-	inhibits := v.Block.Has("inhibit_on_failure") || v.Block.Within("real_server").Has("inhibit_on_failure")
+	inhibit := slices.Concat(v.Block, v.Block.Within("real_server")).Last("inhibit_on_failure")
+	inhibits := inhibit.Exists() && !migrate.IsOneOf(inhibit.Arg(0), "off false no")
 	if check != nil && v.network == "tcp" && !inhibits {
 		lb.Set("onUnhealthy", "close")
 	}
@@ -113,11 +121,13 @@ func (v virtualServer) service() *migrate.Service {
 func (v virtualServer) strategy() *migrate.Map {
 	d := v.Block.Last("lb_algo", "lvs_sched")
 	persistence := v.Block.Last("persistence_timeout")
-	switch algorithm := d.Arg(0); {
+	switch algorithm := cmp.Or(d.Arg(0), "wlc"); {
+	case algorithm == "fo":
+		v.c.t.Report(migrate.Lost, d.Position, "weir uses all servers: replace their weights with priorities")
 	case persistence.Exists() && persistence.Arg(0) != "0":
 		v.c.t.Report(migrate.Note, persistence.Position, "a hash of the client's address keeps it on its server")
 		return migrate.Of("strategy", "maglev")
-	case v.Block.Has("sh-port", "mh-port"):
+	case migrate.IsOneOf(algorithm, "sh mh") && v.Block.Has("sh-port", "mh-port"):
 		return migrate.Of("strategy", "maglev", "hashKey", "sourceIPPort")
 	case migrate.IsOneOf(algorithm, "sh mh"):
 		return migrate.Of("strategy", "maglev")
@@ -143,7 +153,8 @@ func (v virtualServer) healthCheck(server migrate.Directive) *migrate.Map {
 	}
 	settings := slices.Concat(v.Block, server.Block, own)
 	check := migrate.Of("type", "tcp")
-	retries, pause := 1, time.Second
+	interval := v.c.seconds(settings.Last("delay_loop"), time.Minute)
+	retries, pause, timeout := 1, time.Second, 5*time.Second
 	switch d.Keyword {
 	case "HTTP_GET", "SSL_GET":
 		pause = 3 * time.Second
@@ -152,7 +163,13 @@ func (v virtualServer) healthCheck(server migrate.Directive) *migrate.Map {
 			check.Set("scheme", "https")
 		}
 		status := own.Last("status_code")
-		ranges := strings.Fields(cmp.Or(status.Text(), "200-299"))
+		var ranges []string
+		for _, line := range own.All("status_code") {
+			ranges = append(ranges, line.Args...)
+		}
+		if ranges == nil {
+			ranges = []string{"200-299"}
+		}
 		matches := func(code int) bool { return migrate.InRanges(code, ranges, "-") }
 		if !t.ExpectStatus(check, status.Position, matches) {
 			t.Report(migrate.Lost, status.Position, "matches no status")
@@ -162,24 +179,25 @@ func (v virtualServer) healthCheck(server migrate.Directive) *migrate.Map {
 		check.Append("steps", migrate.Of("expect", "220"))
 		check.Append("steps", migrate.Of("send", hello, "expect", "250"))
 	case "DNS_CHECK":
-		retries = 3
+		retries, pause = 3, interval
 		check = migrate.Of("type", "dns", "name", cmp.Or(own.Value("name"), "."))
 		check.Set("recordType", strings.ToUpper(cmp.Or(own.Value("type"), "SOA")))
 	case "PING_CHECK":
 		check = migrate.Of("type", "ping")
 	case "MISC_CHECK":
-		retries = 0
+		retries, timeout = 0, interval
 		command, err := splitCommand(commandLine(own.Last("misc_path")))
 		if err != nil {
 			t.Report(migrate.Closed, d.Position, "%v", err)
 			command = []string{"false"}
 		}
 		check = migrate.Of("command", command)
+		v.c.notePrivileges(d.Position, check)
 	}
 	return check.Merge(migrate.Of(
-		"interval", v.c.seconds(settings.Last("delay_loop"), time.Minute),
+		"interval", interval,
 		"fastInterval", v.c.seconds(settings.Last("delay_before_retry"), pause),
-		"timeout", v.c.seconds(settings.Last("connect_timeout", "misc_timeout"), 5*time.Second),
+		"timeout", v.c.seconds(settings.Last("connect_timeout", "misc_timeout"), timeout),
 		"fall", 1+t.Number(settings.Last("retry", "nb_get_retry"), retries, 0, 999),
 		"rise", 1,
 	))
