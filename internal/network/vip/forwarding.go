@@ -8,7 +8,6 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 
@@ -16,6 +15,7 @@ import (
 	"github.com/google/nftables/binaryutil"
 	"github.com/google/nftables/expr"
 
+	"github.com/weirlb/weir/internal/network/nft"
 	"github.com/weirlb/weir/internal/network/sweep"
 )
 
@@ -29,8 +29,8 @@ const (
 	maxSenders = 1 << 10
 	// muteTimeout unmutes ARP on a node whose process was killed.
 	muteTimeout = drainTimeout + time.Minute
-	// reg0 is the first 32-bit register, NFT_REG32_00.
-	reg0 = 8
+
+	reg0 = nft.Reg0
 )
 
 // macAddr is an Ethernet address. Zero means none.
@@ -49,37 +49,11 @@ func tableOf(ip netip.Addr) string {
 	return "weir_address_" + strings.ReplaceAll(ip.String(), ":", "-")
 }
 
-// ruleset changes the tables through one netlink socket, because closing a socket after a transaction takes tens of
-// milliseconds. It is safe for concurrent use.
-type ruleset struct {
-	mu   sync.Mutex
-	conn *nftables.Conn // nil if not open
-}
+// ruleset changes the tables. It is safe for concurrent use.
+type ruleset struct{ conn nft.Conn }
 
-// use calls f with the socket. After an error, it discards the socket, which may have unread responses.
-func (r *ruleset) use(f func(*nftables.Conn) error) (err error) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.conn == nil {
-		if r.conn, err = nftables.New(nftables.AsLasting()); err != nil {
-			return err
-		}
-	}
-	if err = f(r.conn); err != nil {
-		_ = r.conn.CloseLasting()
-		r.conn = nil
-	}
-	return err
-}
-
-func (r *ruleset) close() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.conn != nil {
-		_ = r.conn.CloseLasting()
-		r.conn = nil
-	}
-}
+func (r *ruleset) use(f func(*nftables.Conn) error) error { return r.conn.Use(f) }
+func (r *ruleset) close()                                 { r.conn.Close() }
 
 // replace deletes the table of an address, and creates a new one unless fill is nil.
 func (r *ruleset) replace(family nftables.TableFamily, ip netip.Addr,
@@ -135,7 +109,7 @@ func (r *ruleset) muteARP(ip netip.Addr) error {
 			}, then)})
 		}
 		on("in", 0, target, &expr.Verdict{Kind: expr.VerdictDrop})
-		on("out", 1, sender, write(expr.PayloadBaseNetworkHeader, sender, make([]byte, 4))...)
+		on("out", 1, sender, nft.Write(expr.PayloadBaseNetworkHeader, sender, make([]byte, 4))...)
 		return nil
 	})
 }
@@ -179,8 +153,8 @@ func (r *ruleset) recordSenders(ip netip.Addr, at net.Interface) error {
 		chain := ingressChain(c, t, at)
 		for _, protocol := range []byte{syscall.IPPROTO_TCP, syscall.IPPROTO_UDP} {
 			c.AddRule(&nftables.Rule{Table: t, Chain: chain, Exprs: slices.Concat(
-				headerOf(ip).isTo(ip), isProtocol(protocol), []expr.Any{
-					&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseLLHeader, Offset: 6, Len: 6},
+				headerOf(ip).isTo(ip), nft.IsProtocol(protocol), []expr.Any{
+					nft.LoadSender(),
 					&expr.Dynset{SrcRegKey: reg0, SetName: senders.Name, SetID: senders.ID},
 				})})
 		}
@@ -201,29 +175,10 @@ func ingressChain(c *nftables.Conn, t *nftables.Table, at net.Interface) *nftabl
 	})
 }
 
-// write overwrites bytes of a packet.
-func write(base expr.PayloadBase, offset uint32, data []byte) []expr.Any {
-	return []expr.Any{
-		&expr.Immediate{Register: reg0, Data: data},
-		&expr.Payload{
-			OperationType: expr.PayloadWrite, SourceRegister: reg0, Base: base, Offset: offset, Len: uint32(len(data)),
-		},
-	}
-}
+// header builds the expressions that depend on the IP version.
+type header struct{ nft.Family }
 
-// header holds the EtherType and header layout of an IP version.
-type header struct {
-	protocol              uint16
-	source, dest, addrLen uint32
-	addr                  nftables.SetDatatype
-}
-
-func headerOf(ip netip.Addr) header {
-	if ip.Is4() {
-		return header{syscall.ETH_P_IP, 12, 16, 4, nftables.TypeIPAddr}
-	}
-	return header{syscall.ETH_P_IPV6, 8, 24, 16, nftables.TypeIP6Addr}
-}
+func headerOf(ip netip.Addr) header { return header{nft.FamilyOf(ip)} }
 
 // forwardToPrevious forwards TCP packets for an address to its previous owner, unless their connection started here.
 func (r *ruleset) forwardToPrevious(ip netip.Addr, at net.Interface, previous macAddr, open []sweep.Socket) error {
@@ -255,10 +210,10 @@ func (r *ruleset) forwardToPrevious(ip netip.Addr, at net.Interface, previous ma
 		drop := []expr.Any{&expr.Verdict{Kind: expr.VerdictDrop}}
 		send := sendCopy(at)
 		protocol := &expr.Meta{Key: expr.MetaKeyL4PROTO, Register: reg0}
-		rule(isSYN(), h.loadClient(), []expr.Any{&expr.Dynset{SrcRegKey: reg0, SetName: known.Name, SetID: known.ID}},
+		rule(nft.IsSYN(), h.loadClient(), []expr.Any{&expr.Dynset{SrcRegKey: reg0, SetName: known.Name, SetID: known.ID}},
 			accept)
 		// A SYN reaches this rule only if the set is full.
-		rule(isSYN(), []expr.Any{protocol, &expr.Dynset{SrcRegKey: reg0, SetName: full.Name, SetID: full.ID}}, accept)
+		rule(nft.IsSYN(), []expr.Any{protocol, &expr.Dynset{SrcRegKey: reg0, SetName: full.Name, SetID: full.ID}}, accept)
 		rule([]expr.Any{
 			protocol, &expr.Lookup{SourceRegister: reg0, SetName: full.Name, SetID: full.ID, Invert: true},
 		}, isNotFrom(previous), h.loadClient(),
@@ -269,7 +224,7 @@ func (r *ruleset) forwardToPrevious(ip netip.Addr, at net.Interface, previous ma
 			}, send,
 			// The rule of recordSenders does not see offloaded connections, so it gets a few copies from port 0.
 			[]expr.Any{&expr.Limit{Type: expr.LimitTypePkts, Rate: 10, Unit: expr.LimitTimeSecond}},
-			write(expr.PayloadBaseTransportHeader, 0, []byte{0, 0}), send)
+			nft.Write(expr.PayloadBaseTransportHeader, 0, []byte{0, 0}), send)
 		rule([]expr.Any{
 			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseLLHeader, Len: 6},
 			&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: previous[:]}, // the packet was forwarded
@@ -281,14 +236,14 @@ func (r *ruleset) forwardToPrevious(ip netip.Addr, at net.Interface, previous ma
 // isNotFrom keeps a packet from bouncing back to the node that has forwarded it.
 func isNotFrom(node macAddr) []expr.Any {
 	return []expr.Any{
-		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseLLHeader, Offset: 6, Len: 6},
+		nft.LoadSender(),
 		&expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: node[:]},
 	}
 }
 
 // readdress sets the MAC addresses of a packet, and leaves the destination in reg0.
 func readdress(from net.Interface, to macAddr) []expr.Any {
-	return write(expr.PayloadBaseLLHeader, 0, slices.Concat(to[:], from.HardwareAddr))
+	return nft.Write(expr.PayloadBaseLLHeader, 0, slices.Concat(to[:], from.HardwareAddr))
 }
 
 func sendCopy(at net.Interface) []expr.Any {
@@ -299,40 +254,19 @@ func sendCopy(at net.Interface) []expr.Any {
 }
 
 func (h header) isTCPTo(ip netip.Addr) []expr.Any {
-	return append(h.isTo(ip), isProtocol(syscall.IPPROTO_TCP)...)
+	return append(h.isTo(ip), nft.IsProtocol(syscall.IPPROTO_TCP)...)
 }
 
 func (h header) isTo(ip netip.Addr) []expr.Any {
-	return []expr.Any{
-		&expr.Meta{Key: expr.MetaKeyPROTOCOL, Register: reg0},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: binary.BigEndian.AppendUint16(nil, h.protocol)},
-		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: h.dest, Len: h.addrLen},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: ip.AsSlice()},
-	}
-}
-
-func isProtocol(protocol byte) []expr.Any {
-	return []expr.Any{
-		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: reg0},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{protocol}},
-	}
-}
-
-func isSYN() []expr.Any {
-	const fin, syn, rst, ack = 1, 2, 4, 16
-	mask := []byte{fin | syn | rst | ack}
-	return []expr.Any{
-		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseTransportHeader, Offset: 13, Len: 1},
-		&expr.Bitwise{SourceRegister: reg0, DestRegister: reg0, Len: 1, Mask: mask, Xor: []byte{0}},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{syn}},
-	}
+	isFamily := nft.Equals(nft.Meta(expr.MetaKeyPROTOCOL), binary.BigEndian.AppendUint16(nil, h.EtherType)...)
+	return append(isFamily, nft.Equals(h.LoadDest(), ip.AsSlice()...)...)
 }
 
 // loadClient loads the source address, the source port and the destination port.
 func (h header) loadClient() []expr.Any {
-	next := reg0 + h.addrLen/4
+	next := reg0 + h.Addr.Bytes/4
 	return []expr.Any{
-		&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: h.source, Len: h.addrLen},
+		h.LoadSource(),
 		&expr.Payload{DestRegister: next, Base: expr.PayloadBaseTransportHeader, Offset: 0, Len: 2},
 		&expr.Payload{DestRegister: next + 1, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2},
 	}
@@ -340,7 +274,7 @@ func (h header) loadClient() []expr.Any {
 
 // clientType is the type of the value that loadClient loads.
 func (h header) clientType() nftables.SetDatatype {
-	return nftables.MustConcatSetType(h.addr, nftables.TypeInetService, nftables.TypeInetService)
+	return nftables.MustConcatSetType(h.Addr, nftables.TypeInetService, nftables.TypeInetService)
 }
 
 // clientKey returns the value that loadClient loads. Each port is padded to a register.

@@ -8,6 +8,8 @@ import (
 
 	"github.com/google/nftables"
 	"github.com/google/nftables/expr"
+
+	"github.com/weirlb/weir/internal/network/nft"
 )
 
 // Flow is a UDP flow to a virtual IP.
@@ -28,7 +30,7 @@ func (r *ruleset) forwardFlows(ip netip.Addr, at net.Interface, previous macAddr
 		}
 		chain := &nftables.Chain{Name: ingressChainName, Table: t}
 		c.AddRule(&nftables.Rule{Table: t, Chain: chain, Exprs: slices.Concat(
-			h.isTo(ip), isProtocol(syscall.IPPROTO_UDP), isNotFrom(previous), h.loadClient(),
+			h.isTo(ip), nft.IsProtocol(syscall.IPPROTO_UDP), isNotFrom(previous), h.loadClient(),
 			[]expr.Any{&expr.Lookup{SourceRegister: reg0, SetName: known.Name, SetID: known.ID}},
 			readdress(at, previous), []expr.Any{&expr.Dynset{SrcRegKey: reg0, SetName: sent.Name}}, sendCopy(at),
 			[]expr.Any{&expr.Verdict{Kind: expr.VerdictDrop}})})
@@ -59,9 +61,5 @@ func isLaterFragment(ip netip.Addr) []expr.Any {
 		load = &expr.Exthdr{DestRegister: reg0, Op: expr.ExthdrOpIpv6, Type: syscall.IPPROTO_FRAGMENT, Offset: 2, Len: 2}
 		mask = []byte{0xff, 0xf8}
 	}
-	return []expr.Any{
-		load,
-		&expr.Bitwise{SourceRegister: reg0, DestRegister: reg0, Len: 2, Mask: mask, Xor: []byte{0, 0}},
-		&expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: []byte{0, 0}},
-	}
+	return nft.Masked(load, mask, expr.CmpOpNeq, []byte{0, 0})
 }
