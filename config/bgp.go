@@ -16,6 +16,8 @@ type BGP struct {
 	Communities []string  `yaml:"communities" secret:"no" doc:"BGP communities to attach to the routes, such as 64512:100."`
 	Addresses   []string  `yaml:"addresses" need:"true" secret:"no" doc:"IP addresses to announce. Each host must have these addresses on an interface, such as lo."`
 	Peers       []BGPPeer `yaml:"peers" need:"true" doc:"BGP peers. Each peer receives the addresses of its own address family."`
+
+	KeepConnections *bool `yaml:"keepConnections" default:"true" doc:"Keeps connections when routers change their paths: the nodes of a cluster forward packets to the node that has the connection. Needs CAP_NET_ADMIN and a shared network segment, and enables connection tracking."`
 }
 
 // BGPPeer is a router.
@@ -114,7 +116,7 @@ func (b *BFD) setDefaults() { *b = BFD{Interval: Duration(300 * time.Millisecond
 
 const (
 	maxBGPPeers     = 32
-	maxBGPAddresses = 256
+	maxBGPAddresses = 1024
 	bgpPort         = 179
 	// bgpGrace is how long entrypoints accept connections after a stop has begun, unless their configuration says otherwise: until the
 	// routers send them elsewhere.

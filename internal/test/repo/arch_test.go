@@ -65,6 +65,7 @@ var mayImport = map[string][]string{
 	"internal/provider/ecs":              {"internal/aws", "internal/provider"},
 	"internal/provider/consul/agent":     {"internal/provider/longpoll"},
 	"internal/network/offload/...":       {"internal/eventloop", "internal/eventloop/freelist"},
+	"internal/network/ecmp":              {"internal/network/sweep"},
 	"internal/network/bgp":               {},
 	"internal/telemetry/connlist":        {},
 	"internal/attempt":                   {"internal/telemetry/accesslog", "internal/eventloop", "upstream"},
@@ -160,7 +161,7 @@ var serverParts = []struct{ name, imports string }{
 	{"certs", "admin cluster config internal/acme"},
 	{"kernel", "admin config l4 l4/flow upstream internal/network/nat internal/network/offload internal/network/sweep internal/telemetry/accesslog internal/telemetry/connlist"},
 	{"announce", `admin cluster config upstream internal/aws internal/eventloop internal/network/bgp internal/network/vip
-		internal/network/vip/driver internal/network/vip/track internal/network/sweep l4 l4/flow`},
+		internal/network/vip/driver internal/network/vip/track internal/network/sweep internal/network/ecmp l4 l4/flow`},
 	{"status", `admin config discovery health l4 l4/flow l7/exchange upstream internal/rule internal/telemetry/accesslog
 		internal/telemetry/connlist`},
 	{"operator", "admin cluster health upstream"},
@@ -186,7 +187,7 @@ func init() {
 }
 
 // utilities are packages that import nothing of weir, and that every package may import.
-var utilities = []string{"internal/backoff", "internal/command", "internal/file/statefile", "internal/file/textfile", "internal/flavor", "internal/httpclient", "internal/localsocket", "internal/memory", "internal/multimap", "internal/network/ipset", "internal/objectid", "internal/panics", "internal/provider/sorted", "internal/telemetry/journal", "internal/variable"}
+var utilities = []string{"internal/backoff", "internal/command", "internal/file/statefile", "internal/file/textfile", "internal/flavor", "internal/httpclient", "internal/localsocket", "internal/memory", "internal/multimap", "internal/network/ipset", "internal/network/nft", "internal/objectid", "internal/panics", "internal/provider/sorted", "internal/telemetry/journal", "internal/variable"}
 
 // testsMayImport lists further packages that tests may import: those of all packages ("*") and of some.
 var testsMayImport = map[string][]string{
@@ -228,8 +229,8 @@ var owners = map[string][]string{
 	"github.com/Masterminds/sprig/v3":   {"config/internal/tree"},
 	"github.com/panjf2000/gnet/v2/...":  {"internal/eventloop"},
 	"github.com/panjf2000/gnet/v2":      {"internal/eventloop"},
-	"golang.org/x/sys/...":              {"server/internal/system", "internal/eventloop", "internal/network/nat", "internal/network/offload/...", "internal/network/sweep", "internal/network/transparent", "internal/test/weirtest", "bench/..."},
-	"github.com/vishvananda/netlink":    {"internal/network/nat", "internal/network/offload", "internal/network/transparent", "internal/network/vip", "cmd/weir/internal/demo"},
+	"golang.org/x/sys/...":              {"server/internal/system", "internal/eventloop", "internal/network/ecmp", "internal/network/nft", "internal/network/nat", "internal/network/offload/...", "internal/network/sweep", "internal/network/transparent", "internal/test/weirtest", "bench/..."},
+	"github.com/vishvananda/netlink":    {"internal/network/ecmp", "internal/network/nat", "internal/network/offload", "internal/network/transparent", "internal/network/vip", "cmd/weir/internal/demo"},
 	"github.com/cilium/ebpf/...":        {"internal/network/offload/translator"},
 	"github.com/mdlayher/...":           {"internal/network/vip"},
 	"github.com/tetratelabs/wazero/...": {"internal/plugin/wasm"},
@@ -237,10 +238,10 @@ var owners = map[string][]string{
 	"github.com/xdg-go/stringprep":      {"health"},
 	"github.com/oschwald/...":           {"internal/plugin/geoip"},
 	"github.com/miekg/dns":              {"discovery", "internal/acme/dns", "cmd/weir/internal/demo"},
-	"github.com/google/nftables/...":    {"internal/network/nat", "internal/network/vip"},
-	"github.com/google/nftables":        {"internal/network/nat", "internal/network/vip"},
-	"github.com/ti-mo/conntrack":        {"internal/network/nat"},
-	"github.com/mdlayher/netlink":       {"internal/network/nat", "internal/network/transparent"},
+	"github.com/google/nftables/...":    {"internal/network/ecmp", "internal/network/nft", "internal/network/nat", "internal/network/vip"},
+	"github.com/google/nftables":        {"internal/network/ecmp", "internal/network/nft", "internal/network/nat", "internal/network/vip"},
+	"github.com/ti-mo/conntrack":        {"internal/network/ecmp", "internal/network/nat"},
+	"github.com/mdlayher/netlink":       {"internal/network/nft", "internal/network/nat", "internal/network/transparent"},
 	"github.com/go-acme/lego/v5/...":    {"internal/acme", "internal/acme/dns"},
 	"github.com/hashicorp/memberlist":   {"cluster"},
 	"github.com/moby/moby/...":          {"internal/provider/docker", "internal/test/weirtest"},
@@ -461,7 +462,7 @@ func TestForbidden(t *testing.T) {
 		{"gnet outside the engine", listed{ImportPath: module + "/l4", Imports: in("github.com/panjf2000/gnet/v2/pkg/netpoll")},
 			[]string{"l4 imports github.com/panjf2000/gnet/v2/pkg/netpoll, which only these may import: internal/eventloop"}},
 		{"raw sockets outside the engine", listed{ImportPath: module + "/health", TestImports: in("golang.org/x/sys/unix")},
-			[]string{"health (test) imports golang.org/x/sys/unix, which only these may import: server/internal/system, internal/eventloop, internal/network/nat, internal/network/offload/..., internal/network/sweep, internal/network/transparent, internal/test/weirtest, bench/..."}},
+			[]string{"health (test) imports golang.org/x/sys/unix, which only these may import: server/internal/system, internal/eventloop, internal/network/ecmp, internal/network/nft, internal/network/nat, internal/network/offload/..., internal/network/sweep, internal/network/transparent, internal/test/weirtest, bench/..."}},
 		{"dns outside discovery", listed{ImportPath: module + "/health", Imports: in("github.com/miekg/dns")},
 			[]string{"health imports github.com/miekg/dns, which only these may import: discovery, internal/acme/dns, cmd/weir/internal/demo"}},
 		{"memberlist outside cluster", listed{ImportPath: module + "/server", Imports: in("github.com/hashicorp/memberlist")},

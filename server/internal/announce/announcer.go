@@ -31,6 +31,7 @@ type Announcer struct {
 	manager  atomic.Pointer[vip.Manager] // nil unless the node is running and has virtual IPs or BGP routes
 	coverage coverage
 	routes   routes
+	rings    *rings
 	speaker  atomic.Pointer[bgp.Speaker] // routes.speaker, for other goroutines
 }
 
@@ -43,6 +44,7 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, stale func() st
 	}
 	a.virtual.attachments = attachments{loop: loop, topology: t}
 	a.virtual.notifier.loop = loop
+	a.rings = newRings(loop, t, n)
 	a.flows = &flowLists{loop: loop, topology: t, node: n, received: make(map[string]*receivedFlows)}
 	n.Subscribe(node.Subscriber{Heartbeat: a.receiveHeartbeat, Update: a.flows.handleUpdate, Closing: a.stopManager})
 	return a
@@ -53,6 +55,7 @@ func (a *Announcer) Reconcile(now time.Time) (next time.Time) {
 	a.measureCoverage(!now.Before(a.coverage.next), now)
 	a.updateEligibility()
 	a.updateManager()
+	a.rings.update(a.routes.sent)
 	a.announceRoutes(now)
 	if len(a.coverage.groups) == 0 {
 		return next
@@ -67,6 +70,7 @@ func (a *Announcer) Export(p *control.Parcel) {
 		p.Put("addresses", a.addressHandover())
 	case control.Transfer:
 		a.exportSessions(p)
+		p.Put("rings", a.rings.members())
 	}
 }
 
@@ -79,6 +83,7 @@ func (a *Announcer) Import(p *control.Parcel) {
 		a.virtual.inherit(h)
 	case control.Transfer:
 		a.importSessions(p)
+		p.Get("rings", &a.rings.inherited)
 	}
 }
 

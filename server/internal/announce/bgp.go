@@ -57,6 +57,9 @@ func (a *Announcer) announceRoutes(now time.Time) {
 				r.preferences[addr] = &routePreference{firstDue: now.Add(firstProbeWait)}
 			}
 			p := r.preferences[addr]
+			if !p.firstDue.IsZero() && a.rings.entering(addr) {
+				continue
+			}
 			if !p.start(g.coverage, g.probing, now) {
 				continue
 			}
@@ -177,8 +180,11 @@ func (a *Announcer) bgpSessions() (all []admin.BGPSession) {
 	return all
 }
 
-// Close ends the BGP sessions.
-func (a *Announcer) Close() { a.configureBGP(nil) }
+// Close ends the BGP sessions, and waits until the other nodes no longer forward packets to this node.
+func (a *Announcer) Close() {
+	a.configureBGP(nil)
+	a.rings.leave()
+}
 
 func speakerOptions(c *config.BGP) (bgp.Options, error) {
 	o := bgp.Options{AS: uint32(c.AS), HoldTime: time.Duration(c.HoldTime)}

@@ -14,6 +14,7 @@ func (a *Announcer) Diagnose(l *problem.List) {
 		return
 	}
 	diagnoseBGP(l, a.bgpSessions())
+	a.rings.diagnose(l)
 	m := a.manager.Load()
 	if m == nil {
 		return

@@ -51,6 +51,11 @@ func AnnouncedAddrs(c *config.BGP) []netip.Addr {
 	return parseAddrs(c.Addresses...)
 }
 
+// KeepsBGPConnections reports whether the nodes forward packets to each other after routers change their paths.
+func (p *Plan) KeepsBGPConnections() bool {
+	return p.BGP != nil && p.Start.Cluster != nil && (p.BGP.KeepConnections == nil || *p.BGP.KeepConnections)
+}
+
 // parseAddrs parses addresses that package config has validated. It ignores prefix lengths.
 func parseAddrs(texts ...string) (all []netip.Addr) {
 	for _, text := range texts {

@@ -72,7 +72,7 @@ func (s *Shutdown) Begin(cause string) {
 		g.forceCloseAt = g.closeAt.Add(p.Grace)
 		s.stages = append(s.stages, g)
 	}
-	if len(s.topology.Plan().VirtualIPs) > 0 {
+	if p := s.topology.Plan(); len(p.VirtualIPs) > 0 || p.KeepsBGPConnections() {
 		s.closeUDPLast()
 	}
 	s.topology.HTTPServer().Terminate()
@@ -82,8 +82,8 @@ func (s *Shutdown) Begin(cause string) {
 	s.Tick(now)
 }
 
-// closeUDPLast keeps UDP flows open as long as any connection. The new owner of a virtual IP forwards their datagrams
-// to this node until it has stopped, so their clients could not start new flows earlier.
+// closeUDPLast keeps UDP flows open as long as any connection. Other nodes forward their datagrams to this node
+// until it has stopped, so their clients could not start new flows earlier.
 func (s *Shutdown) closeUDPLast() {
 	var last time.Time
 	for _, g := range s.stages {

@@ -1,0 +1,12 @@
+// Package ecmp keeps connections when routers change which node receives their packets.
+//
+// The nodes on a network segment form a ring. If conntrack does not know a packet's connection, nftables rules pass the
+// packet to the next node (rules.go). The TTL counts the remaining hops. A packet that no node knows returns to the
+// first node, which handles it as usual: it resets the connection, or starts a UDP flow.
+//
+// Nodes find each other through records in the cluster (members.go). A node uses only the nodes that return its probes,
+// which have a foreign source address like the clients' packets. The rules return the probes, so neither an upgrade nor
+// blocked cluster traffic changes the ring.
+//
+// The rules exist twice (tables.go). One table outlives the process, and the other survives "nft flush ruleset".
+package ecmp

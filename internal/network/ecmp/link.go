@@ -1,0 +1,115 @@
+package ecmp
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/netip"
+	"strconv"
+	"syscall"
+	"time"
+
+	"github.com/vishvananda/netlink"
+	"golang.org/x/sys/unix"
+)
+
+const (
+	probePort = 61958
+	// probeTTL proves that a probe has not crossed a router.
+	probeTTL = 255
+)
+
+// probeSource returns the dummy address of a family, which no host has (RFC 7600 and RFC 9780).
+func probeSource(like netip.Addr) netip.Addr {
+	if like.Is4() {
+		return netip.MustParseAddr("192.0.0.8")
+	}
+	return netip.MustParseAddr("100:0:0:1::8")
+}
+
+// neighbor is a node's place on the segment.
+type neighbor struct {
+	addr netip.Addr
+	mac  []byte
+}
+
+// link is the interface on which the clients' packets arrive.
+type link struct {
+	neighbor
+	index  int
+	onLink map[netip.Addr]bool // cached results of reaches
+}
+
+// linkTo returns the interface of the route to a router.
+func linkTo(router netip.Addr) (link, error) {
+	options := &netlink.RouteGetOptions{Oif: router.Zone()}
+	if index, err := strconv.Atoi(router.Zone()); err == nil {
+		options = &netlink.RouteGetOptions{OifIndex: index}
+	}
+	routes, err := netlink.RouteGetWithOptions(router.AsSlice(), options)
+	if err != nil || len(routes) == 0 {
+		return link{}, fmt.Errorf("this node has no route to %s", router)
+	}
+	device, err := netlink.LinkByIndex(routes[0].LinkIndex)
+	if err != nil {
+		return link{}, fmt.Errorf("find the interface toward %s: %w", router, err)
+	}
+	a := device.Attrs()
+	addr, ok := netip.AddrFromSlice(routes[0].Src)
+	if !ok || a.EncapType != "ether" {
+		return link{}, fmt.Errorf("%s, which leads to %s, is not an Ethernet interface with an address", a.Name, router)
+	}
+	return link{neighbor{addr.Unmap(), a.HardwareAddr}, a.Index, make(map[netip.Addr]bool)}, nil
+}
+
+// reaches reports whether an address is on the interface's segment. For link-local addresses, only probes can tell.
+func (l link) reaches(addr netip.Addr) bool {
+	if _, cached := l.onLink[addr]; !cached {
+		routes, _ := netlink.RouteGet(addr.AsSlice()) // fails if there is no route
+		direct := len(routes) > 0 && routes[0].LinkIndex == l.index && routes[0].Gw == nil && routes[0].Via == nil
+		l.onLink[addr] = direct || addr.IsLinkLocalUnicast()
+	}
+	return l.onLink[addr]
+}
+
+// prober sends probes. The rules count the ones that return.
+type prober struct{ *net.UDPConn }
+
+func openProber(like netip.Addr) (*prober, error) {
+	level, transparent, ttl := unix.SOL_IP, unix.IP_TRANSPARENT, unix.IP_TTL
+	if like.Is6() {
+		level, transparent, ttl = unix.SOL_IPV6, unix.IPV6_TRANSPARENT, unix.IPV6_UNICAST_HOPS
+	}
+	config := net.ListenConfig{Control: func(_, _ string, c syscall.RawConn) error {
+		var failed error
+		err := c.Control(func(fd uintptr) {
+			failed = errors.Join(unix.SetsockoptInt(int(fd), level, transparent, 1),
+				unix.SetsockoptInt(int(fd), level, ttl, probeTTL))
+		})
+		return errors.Join(err, failed)
+	}}
+	conn, err := config.ListenPacket(context.Background(), "udp", netip.AddrPortFrom(probeSource(like), 0).String())
+	if err != nil {
+		return nil, fmt.Errorf("open the socket for probes: %w", err)
+	}
+	return &prober{conn.(*net.UDPConn)}, nil
+}
+
+// send probes the neighbors. It also probes this host, which renews the leases of the rules.
+func (p *prober) send(l link, neighbors []neighbor) {
+	to := []netip.Addr{netip.IPv6Loopback()}
+	if l.addr.Is4() {
+		to[0] = netip.AddrFrom4([4]byte{127, 0, 0, 1})
+	}
+	for _, n := range neighbors {
+		to = append(to, n.addr)
+	}
+	for _, addr := range to {
+		if addr.IsLinkLocalUnicast() {
+			addr = addr.WithZone(strconv.Itoa(l.index))
+		}
+		_ = p.SetWriteDeadline(time.Now().Add(roundInterval))
+		_, _ = p.WriteToUDPAddrPort([]byte("weir"), netip.AddrPortFrom(addr, probePort)) // an error counts as a miss
+	}
+}

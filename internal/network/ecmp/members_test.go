@@ -1,0 +1,119 @@
+package ecmp
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"math"
+	"net/netip"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func nodeAddr(i int) netip.Addr { return netip.AddrFrom4([4]byte{10, 0, 0, byte(i + 1)}) }
+
+var onSegment = netip.MustParsePrefix("10.0.0.0/24").Contains
+
+func activeRecord(addr netip.Addr) []byte {
+	return record{Addr: addr, MAC: make([]byte, 6), Active: true}.encode()
+}
+
+// viewOf returns the view of one of several nodes that all respond.
+func viewOf(self, size int) *Members {
+	records, responded := make(map[string][]byte), make(map[netip.Addr]bool)
+	for i := range size {
+		if i != self {
+			records[fmt.Sprint(i)] = activeRecord(nodeAddr(i))
+			responded[nodeAddr(i)] = true
+		}
+	}
+	m := &Members{Active: true, Peers: make(map[string]peer)}
+	m.update(records, nodeAddr(self), onSegment)
+	m.count(responded)
+	return m
+}
+
+func TestRouteVisitsEveryNode(t *testing.T) {
+	for size := 2; size <= MaxNodes; size++ {
+		for i := range size {
+			if next, hops := viewOf(i, size).route(nodeAddr(i)); next != nodeAddr((i+1)%size) || hops != size {
+				t.Errorf("node %d of %d: got %s and %d hops", i, size, next, hops)
+			}
+		}
+	}
+	m := viewOf(0, MaxNodes+1)
+	if next, _ := m.route(nodeAddr(0)); next.IsValid() || !strings.Contains(m.fault, "more than 32") {
+		t.Errorf("too many nodes: got %s and the fault %q", next, m.fault)
+	}
+}
+
+func TestEnteringNodeOnlyCountsAsHop(t *testing.T) {
+	m := viewOf(0, 3)
+	m.update(map[string][]byte{"1": record{Addr: nodeAddr(1), MAC: make([]byte, 6)}.encode()}, nodeAddr(0), onSegment)
+	if next, hops := m.route(nodeAddr(0)); next != nodeAddr(2) || hops != 3 {
+		t.Errorf("got %s and %d hops, want %s and 3", next, hops, nodeAddr(2))
+	}
+}
+
+func TestNodeWithoutRecordStaysWhileItResponds(t *testing.T) {
+	m := viewOf(0, 3)
+	for misses := 1; misses <= maxMisses; misses++ {
+		m.count(map[netip.Addr]bool{nodeAddr(2): true})
+		m.update(nil, nodeAddr(0), onSegment)
+		if _, kept := m.Peers["1"]; kept != (misses < maxMisses) || !m.Peers["2"].usable() {
+			t.Errorf("after %d misses: got %v", misses, m.Peers)
+		}
+	}
+}
+
+func TestFaults(t *testing.T) {
+	for want, published := range map[string][]byte{
+		"does not take part":            nil,
+		"is not on the network segment": activeRecord(netip.MustParseAddr("10.0.1.1")),
+		"does not return probes":        activeRecord(nodeAddr(1)),
+	} {
+		m := viewOf(0, 1)
+		m.update(map[string][]byte{"other": published}, nodeAddr(0), onSegment)
+		if next, _ := m.route(nodeAddr(0)); next.IsValid() || !strings.Contains(m.fault, want) {
+			t.Errorf("got %s and the fault %q, want no node and %q", next, m.fault, want)
+		}
+	}
+}
+
+func TestMembersSurviveHandover(t *testing.T) {
+	want := viewOf(0, 3)
+	text, _ := json.Marshal(want)
+	var got Members
+	if err := json.Unmarshal(text, &got); err != nil || !got.Active || !reflect.DeepEqual(got.Peers, want.Peers) {
+		t.Errorf("got %+v (%v), want %+v", got, err, want)
+	}
+}
+
+func TestLargestRecordFits(t *testing.T) {
+	const limit = 512 // cluster.MaxValue
+	r := record{
+		Addr: netip.MustParseAddr("2001:db8:ffff:ffff:ffff:ffff:ffff:ffff"), MAC: make([]byte, 6),
+		Uses: slices.Repeat([]uint32{math.MaxUint32}, MaxNodes),
+	}
+	if size := len(r.encode()); size > limit {
+		t.Errorf("got %d bytes, want at most %d", size, limit)
+	}
+}
+
+func FuzzParseRecord(f *testing.F) {
+	for _, addr := range []string{"10.0.0.2", "224.0.0.1", "::ffff:10.0.0.2", "fe80::1%eth0"} {
+		f.Add(activeRecord(netip.MustParseAddr(addr)))
+	}
+	f.Fuzz(func(t *testing.T, b []byte) {
+		r, ok := parseRecord(b, nodeAddr(0))
+		if !ok {
+			return
+		}
+		again, ok := parseRecord(r.encode(), nodeAddr(0))
+		if !ok || !bytes.Equal(again.encode(), r.encode()) || !r.Addr.Is4() || r.Addr.IsMulticast() {
+			t.Errorf("accepted %+v, which is read back as %+v", r, again)
+		}
+	})
+}

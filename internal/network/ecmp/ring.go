@@ -1,0 +1,233 @@
+package ecmp
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net/netip"
+	"os"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirlb/weir/internal/network/nft"
+)
+
+const (
+	roundInterval = 200 * time.Millisecond
+	// refreshRounds is how often routes are looked up, and how often loading the rules is retried.
+	refreshRounds = 10
+	// faultRounds is how long a fault must last before it is reported.
+	faultRounds = 25
+	// backupLinger is how long a replaced process keeps its backup table, while the successor loads its own.
+	backupLinger = 2 * time.Second
+)
+
+// Cluster exchanges the records of one address family with the other nodes.
+type Cluster interface {
+	// Publish sets this node's record, or deletes it if record is nil.
+	Publish(record []byte)
+	// Records has an entry for each other live node, which is empty if that node has no record.
+	Records() (records map[string][]byte, ok bool)
+}
+
+// Options are the fixed settings of a Ring.
+type Options struct {
+	Node      string
+	Cluster   Cluster
+	Flows     func() []Flow // lists the relayed UDP flows
+	Inherited Members       // from the previous process, or zero
+	Log       *slog.Logger
+}
+
+// Settings can change while a Ring runs. All addresses have the same family, which must not change.
+type Settings struct {
+	Router    netip.Addr    // the clients' packets arrive on the interface toward it
+	Addrs     []netip.Addr  // the announced addresses
+	Unserved  []netip.Addr  // addresses whose UDP flows should move to other nodes
+	Stateless []Ports       // UDP ports whose datagrams any node can serve
+	Patience  time.Duration // how long this process may hang before the ring skips this node
+}
+
+// Ports is a range of ports. An invalid or unspecified address stands for all addresses.
+type Ports struct {
+	Addr        netip.Addr
+	First, Last uint16
+}
+
+// Status is a snapshot of a Ring.
+type Status struct {
+	Settled bool   // this node may attract clients: it is in the ring, or has given up waiting
+	Fault   string // why a change of paths would lose connections, or ""
+	Members Members
+}
+
+// Ring is this node's part of the ring of one address family. Its exported methods are safe for concurrent use.
+type Ring struct {
+	options  Options
+	settings atomic.Pointer[Settings]
+	status   atomic.Pointer[Status]
+	stop     chan bool // receives whether to leave the ring
+	done     chan struct{}
+
+	// Only the ring's goroutine uses the remaining fields.
+	members Members
+	link    link
+	tables  *tables
+	prober  *prober // nil until the rules have been loaded
+	err     error   // why this node cannot take part
+	leaving bool
+	rounds  int
+	faulty  int // rounds since the last one without a fault
+}
+
+// Start enters the ring. The caller must call either Leave or Detach, once.
+func Start(o Options, s Settings) *Ring {
+	r := newRing(o, s)
+	go r.run()
+	return r
+}
+
+func newRing(o Options, s Settings) *Ring {
+	r := &Ring{
+		options: o, stop: make(chan bool, 1), done: make(chan struct{}), tables: newTables(o.Node, nft.FamilyOf(s.Router)),
+		members: Members{Active: o.Inherited.Active, Peers: make(map[string]peer)},
+	}
+	maps.Copy(r.members.Peers, o.Inherited.Peers)
+	r.Set(s)
+	r.status.Store(&Status{Settled: o.Inherited.Active, Members: o.Inherited})
+	return r
+}
+
+// Set changes the settings from the next round on. The caller must not change their slices afterward.
+func (r *Ring) Set(s Settings) { r.settings.Store(&s) }
+
+// Status returns the result of the last round.
+func (r *Ring) Status() Status { return *r.status.Load() }
+
+// Leave removes the rules once the other nodes have stopped sending packets to this node. It then closes the channel.
+func (r *Ring) Leave() <-chan struct{} {
+	r.stop <- true
+	return r.done
+}
+
+// Detach leaves the rules to the next process.
+func (r *Ring) Detach() { r.stop <- false }
+
+func (r *Ring) run() {
+	defer close(r.done)
+	defer r.close()
+	for {
+		r.round()
+		select {
+		case <-time.After(roundInterval):
+		case leave := <-r.stop:
+			if leave {
+				r.leave()
+			} else {
+				time.Sleep(backupLinger)
+			}
+			return
+		}
+	}
+}
+
+func (r *Ring) leave() {
+	r.leaving, r.members.Active = true, false
+	for range agreeRounds {
+		r.round()
+		if r.err != nil || r.members.agree(r.options.Node) {
+			break
+		}
+		time.Sleep(roundInterval)
+	}
+	r.options.Cluster.Publish(nil)
+	if err := r.tables.removeMain(); err != nil && r.err == nil {
+		r.options.Log.Warn("BGP: cannot delete the nftables table", "table", r.tables.main.Name, "error", err)
+	}
+}
+
+func (r *Ring) close() {
+	r.tables.close()
+	if r.prober != nil {
+		_ = r.prober.Close()
+	}
+}
+
+// round evaluates the last probes and the records, updates the rules, and sends the next probes.
+func (r *Ring) round() {
+	s, m := *r.settings.Load(), &r.members
+	if responded, ok := r.tables.responses(); ok {
+		m.count(responded)
+	}
+	if r.rounds%refreshRounds == 0 {
+		r.link, r.err = linkTo(s.Router)
+	}
+	r.rounds++
+	records, ok := r.options.Cluster.Records()
+	if r.err == nil && ok {
+		m.update(records, r.link.addr, r.link.reaches)
+	}
+	if r.err == nil {
+		r.err = r.load(s)
+	}
+	var own []byte
+	if r.err == nil {
+		r.prober.send(r.link, m.neighbors())
+		// A node that responds already counts this node as a hop.
+		m.Active = !r.leaving && (m.Active || !m.pending || r.rounds > joinRounds)
+		own = record{Addr: r.link.addr, MAC: r.link.mac, Active: m.Active, Uses: m.uses()}.encode()
+	}
+	r.options.Cluster.Publish(own)
+	r.report(len(records) > 0)
+}
+
+func (r *Ring) load(s Settings) (err error) {
+	want := rules{Settings: s, link: r.link.index, neighbors: r.members.neighbors(), loose: conntrackIsLoose()}
+	want.next, want.hops = r.members.route(r.link.addr)
+	if r.leaving {
+		want.Unserved = s.Addrs
+	}
+	switch err := r.tables.load(want); {
+	case errors.Is(err, os.ErrPermission):
+		return errors.New("weir lacks the capability CAP_NET_ADMIN")
+	case err != nil:
+		return fmt.Errorf("cannot load the nftables rules: %w", err)
+	case r.prober != nil:
+		return nil
+	}
+	if !r.members.Active {
+		if err := syncConntrack(s.Addrs, r.options.Flows()); err != nil {
+			r.options.Log.Warn("BGP: cannot track the open connections; a change of paths can reset them", "error", err)
+		}
+	}
+	r.prober, err = openProber(s.Router)
+	return err
+}
+
+// report publishes the status. A node that is alone has no fault.
+func (r *Ring) report(hasOthers bool) {
+	before, m := r.Status(), &r.members
+	s := Status{Members: Members{Active: m.Active, Peers: maps.Clone(m.Peers)}}
+	entered := m.Active && m.agree(r.options.Node)
+	s.Settled = before.Settled || entered || r.err != nil || r.rounds > joinRounds+agreeRounds
+	fault := m.fault
+	if r.err != nil {
+		fault = r.err.Error()
+	}
+	r.faulty++
+	if fault == "" || !hasOthers {
+		r.faulty = 0
+	}
+	if r.faulty > faultRounds {
+		s.Fault = fault
+	}
+	if s.Fault != "" && s.Fault != before.Fault {
+		r.options.Log.Warn("BGP: a change of the routers' paths can reset connections", "reason", s.Fault)
+	}
+	if others := len(m.uses()); others != len(before.Members.uses()) {
+		r.options.Log.Info("BGP: the nodes that forward packets to each other have changed",
+			"local", r.link.addr.String(), "nodes", others+1)
+	}
+	r.status.Store(&s)
+}
