@@ -91,11 +91,12 @@ func (e *Elector) maintainForwarding(a *address, now time.Time) {
 		}
 	}
 	at := e.drainMACOf(a, a.previous, now)
+	interval := max(forwardCheckInterval, time.Duration(len(e.addrs))*forwardCheckGap)
 	switch {
 	case at == (macAddr{}):
 		a.previous = ""
 		e.emit(StopForwarding, a)
-	case !a.forwarded && now.Sub(a.forwardChecked) >= forwardCheckInterval:
+	case !a.forwarded && now.Sub(a.forwardChecked) >= interval:
 		a.forwardChecked = now
 		e.actions = append(e.actions, Action{CheckForwarding, a.Address, at})
 	}

@@ -42,6 +42,8 @@ const (
 	// forwardCheckInterval is how often the new owner checks whether it has forwarded packets. The previous owner
 	// expects them to arrive within this time.
 	forwardCheckInterval = 500 * time.Millisecond
+	// forwardCheckGap, times the number of addresses, replaces a shorter interval between these checks.
+	forwardCheckGap = 10 * time.Millisecond
 	// findPreviousTimeout is how long a new process waits for a heartbeat from the node that it is forwarding to.
 	findPreviousTimeout = 5 * time.Second
 	successorTimeout    = time.Second
@@ -68,6 +70,9 @@ var announceSchedule = [...]time.Duration{
 }
 
 const announceInterval = time.Minute
+
+// maxAnnouncements is how many announcements one Tick repeats, so that they do not delay renewals and heartbeats.
+const maxAnnouncements = 64
 
 // ActionKind is what an Action does.
 type ActionKind byte
@@ -142,6 +147,8 @@ type Elector struct {
 	replicas map[string]*replica // by node
 
 	owned, leaving, wanted int       // numbers of addresses, counted by each Tick
+	repeated               int       // announcements since the start of the last Tick
+	backlog                int       // addresses for which the host has work in progress
 	lastConflict           time.Time // when Observe last found a new conflict
 
 	reports        map[string]peerReport // by node
@@ -258,6 +265,7 @@ func (e *Elector) Tick(now time.Time) {
 	e.changed = e.changed || (e.hasTable() && e.table.resendDue(now))
 	e.selectInline(now)
 	e.count()
+	e.repeated = 0
 	if now.Sub(e.compared) >= tickInterval/2 { // news from a peer also causes a Tick
 		e.compared = now
 		e.forgetPeers(now)
@@ -395,6 +403,12 @@ func (e *Elector) maintain(a *address, now time.Time) {
 		e.emit(Renew, a)
 	}
 	if !now.Before(a.nextAnnounce) && a.role == Owner && !a.pending() {
+		if a.announcements > 0 {
+			if e.repeated == maxAnnouncements {
+				return
+			}
+			e.repeated++
+		}
 		e.emit(Announce, a)
 		a.announcements++
 		a.nextAnnounce = now.Add(announceInterval)

@@ -150,7 +150,7 @@ func (r *ruleset) recordSenders(ip netip.Addr, at net.Interface) error {
 		if err := c.AddSet(senders, nil); err != nil {
 			return err
 		}
-		chain := ingressChain(c, t, at)
+		chain := ingressChain(c, t, at, ip)
 		for _, protocol := range []byte{syscall.IPPROTO_TCP, syscall.IPPROTO_UDP} {
 			c.AddRule(&nftables.Rule{Table: t, Chain: chain, Exprs: slices.Concat(
 				headerOf(ip).isTo(ip), nft.IsProtocol(protocol), []expr.Any{
@@ -168,11 +168,18 @@ func (r *ruleset) recordSenders(ip netip.Addr, at net.Interface) error {
 
 const ingressChainName = "arriving"
 
-func ingressChain(c *nftables.Conn, t *nftables.Table, at net.Interface) *nftables.Chain {
-	return c.AddChain(&nftables.Chain{
+// ingressChain adds the chain of an address. Every packet passes the chains of all addresses that have just moved, so
+// the first rule ends the chain for other destinations.
+func ingressChain(c *nftables.Conn, t *nftables.Table, at net.Interface, ip netip.Addr) *nftables.Chain {
+	chain := c.AddChain(&nftables.Chain{
 		Name: ingressChainName, Table: t, Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookIngress,
 		Device: at.Name, Priority: nftables.ChainPriorityFilter,
 	})
+	c.AddRule(&nftables.Rule{Table: t, Chain: chain, Exprs: []expr.Any{
+		headerOf(ip).LoadDest(), &expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: ip.AsSlice()},
+		&expr.Verdict{Kind: expr.VerdictAccept},
+	}})
+	return chain
 }
 
 // header builds the expressions that depend on the IP version.
@@ -202,7 +209,7 @@ func (r *ruleset) forwardToPrevious(ip netip.Addr, at net.Interface, previous ma
 				return err
 			}
 		}
-		chain := ingressChain(c, t, at)
+		chain := ingressChain(c, t, at, ip)
 		rule := func(parts ...[]expr.Any) {
 			c.AddRule(&nftables.Rule{Table: t, Chain: chain, Exprs: append(h.isTCPTo(ip), slices.Concat(parts...)...)})
 		}

@@ -11,9 +11,12 @@ import (
 // replicationWait is how long a planned move waits at most for the other nodes to learn this node's flows.
 const replicationWait = 1500 * time.Millisecond
 
-// maxLeaving limits the concurrent moves that drain connections. The successors must load rules for each of them within
-// successorTimeout.
-const maxLeaving = 32
+const (
+	// maxLeaving limits the concurrent moves that drain connections, because both nodes load rules for each of them.
+	maxLeaving = 32
+	// busySuccessorTimeout replaces successorTimeout with many addresses.
+	busySuccessorTimeout = 3 * time.Second
+)
 
 // SetReplicator sets a function that reports whether the other nodes know the flows that they would take over. Planned
 // moves wait for it.
@@ -100,8 +103,7 @@ func (e *Elector) considerHandover(a *address, now time.Time) {
 		if a.Driver != nil {
 			e.reacquire(a, now) // the successor's calls may have had an effect
 		}
-	}
-	if e.leaving >= maxLeaving && a.drainMAC() != (macAddr{}) {
+	} else if e.leaving+e.backlog >= maxLeaving && a.drainMAC() != (macAddr{}) {
 		return
 	}
 	if reason := cmp.Or(e.ineligible(now), a.conditions.Failure); reason != "" {
@@ -128,6 +130,9 @@ func (e *Elector) considerHandover(a *address, now time.Time) {
 func (e *Elector) handOver(a *address, to, reason string, now time.Time) {
 	a.role, a.successor, a.replaced, a.giveUpAt = Leaving, to, time.Time{}, now.Add(successorTimeout)
 	a.requested, a.deferred = "", time.Time{}
+	if e.hasTable() {
+		a.giveUpAt = now.Add(busySuccessorTimeout)
+	}
 	e.leaving++
 	e.changed = true
 	e.events = append(e.events, Event{a.IP, Moving, to, reason})

@@ -43,7 +43,8 @@ func (*slowHost) network(Address) (network, bool)  { return network{}, false }
 
 func (h *slowHost) take(Address, macAddr, []Flow) error {
 	defer h.loaded.Store(true)
-	return h.wait()
+	time.Sleep(Lease)
+	return nil
 }
 
 func (h *slowHost) assign(Address, time.Duration) error {

@@ -138,8 +138,9 @@ type Manager struct {
 	changed    bool                           // a heartbeat is due
 	batch      <-chan time.Time               // ends batchDelay; nil if nothing is waiting
 
-	jobs     map[netip.Addr][]job          // the first job of each address is running
-	presence map[netip.Addr]sweep.Presence // replaced, never changed
+	jobs         map[netip.Addr][]job          // the first job of each address is running
+	rulesChecked time.Time                     // when a renewal last caused checkRules
+	presence     map[netip.Addr]sweep.Presence // replaced, never changed
 
 	aborts map[netip.Addr]context.CancelFunc // of the running calls of drivers
 
@@ -443,6 +444,7 @@ func (m *Manager) readInbox() time.Time {
 
 func (m *Manager) elect(now time.Time) {
 	m.batch = nil
+	m.elector.backlog = len(m.jobs)
 	m.elector.Tick(now)
 	m.apply(now)
 }
@@ -562,7 +564,9 @@ func (m *Manager) execute(a Action, decided time.Time) {
 		m.take(a, decided)
 	case Renew:
 		m.assign(a, decided)
-		if m.elector.drains(a.IP) {
+		// A firewall reload deletes the rules of all addresses, so one of them is enough.
+		if m.elector.drains(a.IP) && !m.rulesChecked.Equal(decided) {
+			m.rulesChecked = decided
 			m.checkRules(a.Address, macAddr{})
 		}
 	case Drain:
@@ -606,6 +610,7 @@ func (m *Manager) assign(a Action, decided time.Time) {
 		return // the process was paused, so the elector must decide again
 	}
 	if m.taking(a.IP) {
+		m.elector.Renewed(a.IP, began) // a slow job is not a pause, and this host does not answer yet
 		return
 	}
 	failed := false

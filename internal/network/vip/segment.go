@@ -87,6 +87,7 @@ func (s *segment) openNDP() (*ndp.Conn, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open a socket for neighbour discovery: %w", explainEPERM(err))
 	}
+	at.Name = "" // the socket is bound; with a numeric zone, conn would list all interfaces for each packet
 	s.ndp = conn
 	s.ndpReader.start(conn)
 	s.readers.Go(func() { s.readNDP(conn) })

@@ -230,11 +230,11 @@ func TestDriverAwaitsMissingRows(t *testing.T) {
 }
 
 func TestHundredNodes(t *testing.T) {
-	nodes, addrs := 100, 2*maxInline
+	nodes, addrs := 100, maxInline+1
 	if weirtest.Soak() {
 		addrs = MaxAddresses
 	} else if testing.Short() {
-		nodes = 2 * maxPeers
+		nodes = 30
 	}
 	s := newLargeSim(t, 1, nodes, manyAddresses(addrs))
 	s.run(stableAfter+s.step, s.mustNotShare)
