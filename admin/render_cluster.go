@@ -3,6 +3,8 @@ package admin
 import (
 	"cmp"
 	"fmt"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -24,9 +26,7 @@ func clusterStatusRows(c *ClusterStatus) [][]string {
 		text += ", not settled yet"
 	}
 	rows := [][]string{{"cluster", text}}
-	for _, a := range c.VirtualAddresses {
-		rows = append(rows, []string{"virtual IP", a.Address + " on " + cmp.Or(a.Node, "no node")})
-	}
+	rows = append(rows, virtualIPRows(c.VirtualAddresses)...)
 	for _, warning := range []struct {
 		title string
 		names []string
@@ -34,6 +34,25 @@ func clusterStatusRows(c *ClusterStatus) [][]string {
 		if len(warning.names) > 0 {
 			rows = append(rows, []string{warning.title, strings.Join(warning.names, ", ")})
 		}
+	}
+	return rows
+}
+
+// maxShownAddresses is how many virtual IPs a table lists. The JSON has all of them.
+const maxShownAddresses = 24
+
+// virtualIPRows returns a row for each virtual IP, or for each owner if there are many.
+func virtualIPRows(all []VirtualAddress) (rows [][]string) {
+	counts := make(map[string]int)
+	for _, a := range all {
+		if len(all) > maxShownAddresses {
+			counts[a.Node]++
+		} else {
+			rows = append(rows, []string{"virtual IP", a.Address + " on " + cmp.Or(a.Node, "no node")})
+		}
+	}
+	for _, node := range slices.Sorted(maps.Keys(counts)) {
+		rows = append(rows, []string{"virtual IPs", fmt.Sprintf("%d on %s", counts[node], cmp.Or(node, "no node"))})
 	}
 	return rows
 }
@@ -60,6 +79,9 @@ func memberRow(m *Member, now time.Time) []string {
 
 // virtual returns the cell for the virtual addresses of a member, nil if it has none.
 func (m *Member) virtual(now time.Time) []string {
+	if len(m.Addresses) > maxShownAddresses {
+		return []string{fmt.Sprintf("%d addresses", len(m.Addresses))}
+	}
 	var all []string
 	for _, a := range m.Addresses {
 		all = append(all, a.Address+" "+since(a.Since, now))

@@ -45,6 +45,7 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, stale func() st
 	a.virtual.attachments = attachments{loop: loop, topology: t}
 	a.virtual.notifier.loop = loop
 	a.rings = newRings(loop, t, n)
+	a.virtual.bursts = newBursts(loop)
 	a.flows = &flowLists{loop: loop, topology: t, node: n, received: make(map[string]*receivedFlows)}
 	n.Subscribe(node.Subscriber{Heartbeat: a.receiveHeartbeat, Update: a.flows.handleUpdate, Closing: a.stopManager})
 	return a

@@ -47,8 +47,9 @@ func (c *coverage) setPlan(p *plan.Plan) bool {
 	before := c.services
 	c.plan, c.groups, c.services = p, nil, make(map[plan.ServiceKey]*service)
 	byEntrypoints := make(map[string]*addressGroup)
+	sorted := control.SortedKeys(p.Entrypoints)
 	groupOf := func(addrs ...netip.Addr) *addressGroup {
-		names := slices.DeleteFunc(control.SortedKeys(p.Entrypoints), func(name string) bool {
+		names := slices.DeleteFunc(slices.Clone(sorted), func(name string) bool {
 			return !slices.ContainsFunc(addrs, p.Entrypoints[name].ListensOn)
 		})
 		id := strings.Join(names, "\n")

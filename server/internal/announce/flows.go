@@ -60,8 +60,12 @@ func (l *flowLists) replicate(now time.Time) bool {
 
 // listFlows returns the most recently used flows to virtual IPs.
 func listFlows(view *topology.View) (flows []listedFlow) {
+	virtual := make(map[netip.Addr]bool)
+	for _, a := range view.Plan.VirtualIPs {
+		virtual[a.IP] = true
+	}
 	for key, idle := range l4.UDPSessions(view.Engine) {
-		if slices.ContainsFunc(view.Plan.VirtualIPs, func(a vip.Address) bool { return a.IP == key.Local.Addr() }) {
+		if virtual[key.Local.Addr()] {
 			flows = append(flows, listedFlow{key, idle})
 		}
 	}

@@ -24,11 +24,11 @@ func moveLimit(p *plan.Plan) time.Duration {
 	if slices.ContainsFunc(p.AddressConfigs, func(a config.ClusterAddress) bool { return a.Driver != nil }) {
 		return 20 * time.Second
 	}
-	return 3 * time.Second
+	return time.Duration(3+len(p.VirtualIPs)/30) * time.Second // many addresses move in turns
 }
 
 // virtualIPs is the state that outlives a vip.Manager. Only the control goroutine uses it, except for taken,
-// eligibility and notifier.
+// eligibility, notifier and bursts.
 type virtualIPs struct {
 	plan        *plan.Plan      // the plan whose addresses the manager has
 	left        bool            // an earlier process or manager may have left addresses in the kernel
@@ -37,6 +37,7 @@ type virtualIPs struct {
 	eligibility eligibility
 	attachments attachments
 	notifier    notifier
+	bursts      *bursts
 }
 
 // addressHandover is the state of the virtual IPs that a process passes to its successor.
@@ -143,6 +144,7 @@ func (a *Announcer) stopManager(leave bool) {
 		m.Detach()
 		a.sweeper.SetAddresses(nil)
 	}
+	a.virtual.bursts.end()
 	a.virtual.attachments.stop()
 }
 
@@ -160,39 +162,45 @@ func (a *Announcer) logEvent(e vip.Event) {
 	if e.Reason != "" {
 		log = log.With("reason", e.Reason)
 	}
+	info, warn, fail := log.Info, log.Warn, log.Error
+	show := a.loop.Events.Info
+	if e.Kind != vip.DriverFailed && !a.virtual.bursts.admit(e) {
+		info, warn, fail = log.Debug, log.Debug, log.Debug
+		show = func(admin.Event) {}
+	}
 	switch e.Kind {
 	case vip.Taken:
 		a.virtual.taken.Add(1)
-		log.Info("virtual IP is on this node now")
+		info("virtual IP is on this node now")
 		text += " is on this node now"
 	case vip.Moving:
-		log.Info("virtual IP is moving to another node")
+		info("virtual IP is moving to another node")
 		text += " is moving to " + e.Node
 	case vip.Released:
-		log.Info("virtual IP is no longer on this node")
+		info("virtual IP is no longer on this node")
 		text += " is no longer on this node"
 	case vip.Yielded:
-		log.Warn("virtual IP is no longer on this node")
+		warn("virtual IP is no longer on this node")
 		text += " is no longer on this node"
 	case vip.Duplicate:
-		log.Error("virtual IP is in use by a host outside the cluster; remove it there")
+		fail("virtual IP is in use by a host outside the cluster; remove it there")
 		text += " is also in use by another host"
 	case vip.InUse:
-		log.Warn("virtual IP is not on any node")
+		warn("virtual IP is not on any node")
 		text += " is not on any node"
 	case vip.DriverFailed:
-		log.Error("the driver of the virtual IP has failed; retrying")
+		fail("the driver of the virtual IP has failed; retrying")
 		a.loop.Events.Warning(admin.Event{Kind: "cluster", Text: text + ": its driver has failed: " + e.Reason})
 		return
 	case vip.Blocked:
-		log.Warn("connections to the virtual IP have ended, because the network drops the packets that its new owner " +
+		warn("connections to the virtual IP have ended, because the network drops the packets that its new owner " +
 			"forwards; allow all source addresses on that node's network port")
 		text += ": connections ended when it moved"
 	}
 	if e.Reason != "" {
 		text += ": " + e.Reason
 	}
-	a.loop.Events.Info(admin.Event{Kind: "cluster", Text: text})
+	show(admin.Event{Kind: "cluster", Text: text})
 }
 
 // addAddresses adds the virtual IPs to the state of the cluster.
