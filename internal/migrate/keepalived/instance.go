@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/migrate"
 )
 
@@ -96,7 +97,6 @@ func (c *converter) addresses(group migrate.Block) *migrate.Map {
 }
 
 func (c *converter) claimAddress(d migrate.Directive) bool {
-	const maxAddresses = 24
 	ip, _ := netip.ParseAddr(d.Keyword)
 	if prefix, err := netip.ParsePrefix(d.Keyword); err == nil {
 		ip = prefix.Addr()
@@ -106,8 +106,8 @@ func (c *converter) claimAddress(d migrate.Directive) bool {
 		c.t.Report(migrate.Lost, d.Position, "is not an IP address that can move between hosts")
 	case c.seen[ip.String()]:
 		c.t.Report(migrate.Lost, d.Position, "is listed twice")
-	case len(c.seen) == maxAddresses:
-		c.t.Report(migrate.Lost, d.Position, "a cluster has at most %d virtual IPs", maxAddresses)
+	case len(c.seen) == config.MaxVirtualIPs:
+		c.t.Report(migrate.Lost, d.Position, "a cluster has at most %d virtual IPs", config.MaxVirtualIPs)
 	default:
 		c.seen[ip.String()] = true
 		return true

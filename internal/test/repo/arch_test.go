@@ -79,7 +79,7 @@ var mayImport = map[string][]string{
 	"internal/stick":                     {},
 	"internal/limit":                     {},
 	"internal/provider/gateway":          {"internal/provider/ingressnginx", "internal/provider/ingressnginx/snippet", "internal/provider/dynamic", "internal/provider/kubernetes", "internal/provider", "internal/rule", "internal/spelling"},
-	"internal/migrate/...":               {"internal/nginxconf", "internal/rule"},
+	"internal/migrate/...":               {"config", "internal/nginxconf", "internal/rule"},
 	"internal/nginxconf":                 {},
 	"internal/provider/ingressnginx/...": {"internal/nginxconf", "internal/provider/dynamic", "internal/rule"},
 	"internal/provider/kubernetes":       {},
@@ -211,7 +211,6 @@ var testsMayImport = map[string][]string{
 	// Parsers and conversions are tested with the loader that uses them.
 	"config/internal/traefik":          {"config"},
 	"config/internal/tree":             {"config"},
-	"internal/migrate":                 {"config"},
 	"internal/provider/store/document": {"config"},
 	// Routes are tested with the routing that serves them.
 	"internal/provider/gateway": {"l7/route"},
