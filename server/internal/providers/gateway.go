@@ -13,6 +13,7 @@ import (
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/provider/gateway"
 	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/plan"
 )
 
 // gatewaySettings holds everything that the Gateway API provider depends on. Its JSON is part of a saved checksum.
@@ -20,6 +21,8 @@ type gatewaySettings struct {
 	*config.KubernetesGatewayProvider
 	Entrypoints []gateway.Entrypoint
 	TLS         map[string]any
+
+	virtual []netip.Addr // the virtual IPs among the provider's addresses
 }
 
 func gatewayPlan(cfg *config.Config, isOwn func(netip.AddrPort) bool) providerPlan {
@@ -28,11 +31,12 @@ func gatewayPlan(cfg *config.Config, isOwn func(netip.AddrPort) bool) providerPl
 		c.CrossProviderNamespaces = []string{} // an empty list allows no namespace, but an absent list allows all
 	}
 	entrypoints, tls := gatewayEntrypoints(cfg), gatewayTLS(cfg.TLS.Options["default"])
-	ports := &portChecker{isOwn: isOwn}
+	virtual := virtualIPsIn(c.Addresses, cfg.Cluster)
+	ports := &portChecker{isOwn: isOwn, isVirtual: func(ip netip.Addr) bool { return slices.Contains(virtual, ip) }}
 	k := kubernetesProvider{
-		name: gateway.Provider, config: gatewaySettings{&c, entrypoints, tls}, api: c.API(), lease: "weir-gateway",
+		name: gateway.Provider, config: gatewaySettings{&c, entrypoints, tls, virtual}, api: c.API(),
 		kinds: func() *gateway.Kinds { return gateway.NewKinds(c.LabelSelector) }, translate: gateway.Translate,
-		afterSnapshot: ports.endRound,
+		afterSnapshot: ports.endRound, lease: "weir-gateway",
 		options: gateway.Options{
 			Entrypoints: entrypoints, TLS: tls, Pool: c.Addresses, Usable: ports.check,
 			CrossProvider: c.CrossProviderNamespaces,
@@ -42,6 +46,17 @@ func gatewayPlan(cfg *config.Config, isOwn func(netip.AddrPort) bool) providerPl
 		k.options.Address, k.service = gateway.StatusAddress{IP: a.IP, Hostname: a.Hostname}, a.Service
 	}
 	return k.plan()
+}
+
+func virtualIPsIn(networks []netip.Prefix, c *config.Cluster) (all []netip.Addr) {
+	for _, a := range plan.VirtualIPs(c) {
+		for _, ip := range append(a.Secondary, a.IP) {
+			if slices.ContainsFunc(networks, func(p netip.Prefix) bool { return p.Contains(ip) }) {
+				all = append(all, ip)
+			}
+		}
+	}
+	return all
 }
 
 // gatewayEntrypoints returns the entrypoints that listeners can use: those that have a single port and are not dedicated.
@@ -80,9 +95,10 @@ func gatewayTLS(o *config.TLSOptions) map[string]any {
 	return all
 }
 
-// portChecker tests whether weir can listen on the ports that Gateways request, before such a port makes a reload fail.
+// portChecker tests whether weir can listen on the ports that a provider requests, before one makes a reload fail.
 type portChecker struct {
 	isOwn            func(netip.AddrPort) bool
+	isVirtual        func(netip.Addr) bool // weir listens on the address even while another node has it
 	usable, previous map[string]bool
 	taken            bool // another program has one of the ports
 	retry            *time.Timer
@@ -126,7 +142,7 @@ func (c *portChecker) check(a netip.AddrPort, udp bool) error {
 		c.usable[key] = true
 		return nil
 	}
-	switch err := tryBind(a, udp, c.isOwn(a)); {
+	switch err := tryBind(a, udp, c.isOwn(a), c.isVirtual(a.Addr())); {
 	case errors.Is(err, syscall.EADDRNOTAVAIL):
 		return fmt.Errorf("this machine does not have the address %s", a.Addr())
 	case errors.Is(err, syscall.EADDRINUSE):
@@ -146,7 +162,7 @@ func (c *portChecker) check(a netip.AddrPort, udp bool) error {
 
 // tryBind binds a socket and closes it. It does not listen, so it takes no connection from a running weir process.
 // With shared, it succeeds next to sockets that have SO_REUSEPORT, as weir's have.
-func tryBind(a netip.AddrPort, udp, shared bool) error {
+func tryBind(a netip.AddrPort, udp, shared, nonLocal bool) error {
 	const soReusePort = 15
 	family, kind := syscall.AF_INET6, syscall.SOCK_STREAM
 	var address syscall.Sockaddr = &syscall.SockaddrInet6{Port: int(a.Port()), Addr: a.Addr().As16()}
@@ -167,6 +183,9 @@ func tryBind(a netip.AddrPort, udp, shared bool) error {
 	}
 	if shared || !udp {
 		err = cmp.Or(err, enable(syscall.SO_REUSEADDR))
+	}
+	if nonLocal {
+		err = cmp.Or(err, syscall.SetsockoptInt(fd, syscall.SOL_IP, syscall.IP_FREEBIND, 1))
 	}
 	return cmp.Or(err, syscall.Bind(fd, address))
 }

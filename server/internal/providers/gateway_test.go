@@ -15,7 +15,7 @@ func TestPortChecker(t *testing.T) {
 		t.Fatal(err)
 	}
 	taken := netip.MustParseAddrPort(l.Addr().String())
-	c := &portChecker{isOwn: func(netip.AddrPort) bool { return false }}
+	c := &portChecker{isOwn: func(netip.AddrPort) bool { return false }, isVirtual: func(netip.Addr) bool { return false }}
 	if err := c.check(taken, false); err == nil || !strings.Contains(err.Error(), "another program") {
 		t.Errorf("a port of another program: %v", err)
 	}
