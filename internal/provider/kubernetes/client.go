@@ -169,3 +169,8 @@ func (c *Client) call(ctx context.Context, method, path, contentType string, sen
 func (c *Client) Patch(ctx context.Context, path string, patch any) error {
 	return c.call(ctx, http.MethodPatch, path, "application/merge-patch+json", patch, nil)
 }
+
+// Create adds an object to the collection at path.
+func (c *Client) Create(ctx context.Context, path string, object any) error {
+	return c.call(ctx, http.MethodPost, path, "application/json", object, nil)
+}

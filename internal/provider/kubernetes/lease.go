@@ -1,8 +1,11 @@
 package kubernetes
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"net/http"
+	"os"
 	"time"
 
 	"github.com/weirlb/weir/internal/backoff"
@@ -46,19 +49,50 @@ type candidate struct {
 	seenAt time.Time
 }
 
+// newHolder returns a unique identity.
+func newHolder() string {
+	host, _ := os.Hostname()
+	return cmp.Or(host, "weir") + " " + rand.Text()
+}
+
+// Lease is this process's part in the election of a leader. It is not safe for concurrent use.
+type Lease struct {
+	candidate
+	mayHold bool
+}
+
+// NewLease returns the named lease in the client's namespace. It sends no request.
+func (c *Client) NewLease(name string) *Lease {
+	path := "/apis/coordination.k8s.io/v1/namespaces/" + c.config.Namespace + "/leases"
+	return &Lease{candidate: candidate{client: c, path: path, name: name, holder: newHolder()}}
+}
+
+// Renew reports whether this process is the leader for the next 30 seconds.
+func (l *Lease) Renew(ctx context.Context) (leads bool, err error) {
+	leads, err = l.renew(ctx, time.Now())
+	l.mayHold = leads || err != nil // a renewal that got no response may have succeeded
+	return leads, err
+}
+
+// Release gives up the lease if this process holds it.
+func (l *Lease) Release() {
+	if l.mayHold {
+		l.mayHold = false
+		l.release()
+	}
+}
+
 // Lead periodically reports whether this process holds the lease, until ctx ends. holder must be unique.
 func (c *Client) Lead(ctx context.Context, name, holder string, report func(leads bool, err error)) {
-	path := "/apis/coordination.k8s.io/v1/namespaces/" + c.config.Namespace + "/leases"
-	l := &candidate{client: c, path: path, name: name, holder: holder}
+	l := c.NewLease(name)
+	l.holder = holder
+	defer l.Release()
 	for {
-		leads, err := l.renew(ctx, time.Now())
+		leads, err := l.Renew(ctx)
 		if ctx.Err() == nil {
 			report(leads, err)
 		}
 		if backoff.Sleep(ctx, leaseRenew) != nil {
-			if leads || err != nil { // a renewal that got no response may have succeeded
-				l.release()
-			}
 			return
 		}
 	}

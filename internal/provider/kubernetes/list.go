@@ -52,6 +52,19 @@ func (w *watcher) list(ctx context.Context, f *follower) error {
 	return err
 }
 
+// List returns the current objects of a kind in its first version, in no particular order. Unlike a snapshot, the result
+// includes all completed writes.
+func List[T Object](ctx context.Context, c *Client, k *Kind) (all []T, _ error) {
+	w, objects := &watcher{client: c}, make(map[string]Object)
+	if _, err := w.pages(ctx, &follower{kind: k}, k.Versions[0], objects); err != nil {
+		return nil, err
+	}
+	for _, o := range objects {
+		all = append(all, o.(T))
+	}
+	return all, nil
+}
+
 // pages reads all pages into objects and returns the revision of the list.
 func (w *watcher) pages(ctx context.Context, f *follower, version string,
 	objects map[string]Object) (revision string, err error) {

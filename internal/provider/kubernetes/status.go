@@ -3,9 +3,7 @@ package kubernetes
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"net/http"
-	"os"
 	"reflect"
 	"slices"
 	"sync"
@@ -32,6 +30,21 @@ type Status struct {
 func (s *Status) path() string {
 	m := s.object.Meta()
 	return s.kind.path(s.version, m.Namespace) + "/" + m.Name + "/status"
+}
+
+// WriteStatus sets the status of an object from [List]. applied is false if the object has changed or is deleted.
+func (c *Client) WriteStatus(ctx context.Context, k *Kind, o Object, value any) (applied bool, _ error) {
+	s := Status{k, k.Versions[0], o, value}
+	return s.write(ctx, c)
+}
+
+func (s *Status) write(ctx context.Context, c *Client) (applied bool, _ error) {
+	metadata := map[string]any{"resourceVersion": s.object.Meta().ResourceVersion}
+	err := c.Patch(ctx, s.path(), map[string]any{"metadata": metadata, "status": s.value})
+	if code := codeOf(err); code == http.StatusConflict || code == http.StatusNotFound {
+		return false, nil
+	}
+	return err == nil, err
 }
 
 // NewStatus returns an update of an object's status. It has no effect if the object has changed since the snapshot.
@@ -126,9 +139,8 @@ func (w *StatusWriter) Run(ctx context.Context) {
 	defer leading.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // ends the goroutine after a panic
-	host, _ := os.Hostname()
 	leading.Go(panics.Guard(ctx, func() {
-		w.client.Lead(ctx, w.lease, cmp.Or(host, "weir")+" "+rand.Text(), func(leads bool, err error) {
+		w.client.Lead(ctx, w.lease, newHolder(), func(leads bool, err error) {
 			w.update(func() { w.leads, w.leaseErr = leads, err })
 		})
 	}))
@@ -167,10 +179,9 @@ func (w *StatusWriter) write(ctx context.Context, now time.Time) error {
 		if !ok {
 			return nil
 		}
-		metadata := map[string]any{"resourceVersion": s.object.Meta().ResourceVersion}
-		err := w.client.Patch(ctx, s.path(), map[string]any{"metadata": metadata, "status": s.value})
+		_, err := s.write(ctx, w.client)
 		switch code := codeOf(err); {
-		case err == nil, code == http.StatusConflict, code == http.StatusNotFound: // a new snapshot follows
+		case err == nil: // a new snapshot follows
 			w.done(s)
 		case ctx.Err() != nil: // the writer is stopping
 			return nil
