@@ -43,6 +43,10 @@ func checkStickTable(c *checker, at string, name *string, rebalance Duration) {
 	if *name == "" || c.brokenAt("stickTables") {
 		return
 	}
+	if objectid.FromLoadBalancer(at) {
+		defineAffinityTable(c, at+".stickTable", *name)
+		return
+	}
 	// Only files define tables, so a provider's service needs no suffix.
 	if *name = objectid.Named(*name).Key(); c.cfg.StickTables[*name] == nil {
 		c.fail(at+".stickTable", fmt.Sprintf("no %q in stickTables", abbreviated(*name)),

@@ -14,7 +14,7 @@ type BGP struct {
 	RouterID    string    `yaml:"routerID" secret:"no" doc:"IPv4 address that identifies this node to its BGP peers. Default: the local address of the connection to the peer."`
 	HoldTime    Duration  `yaml:"holdTime" min:"3s" doc:"Time without a message after which a BGP session fails. The shorter hold time of the two sides applies."`
 	Communities []string  `yaml:"communities" secret:"no" doc:"BGP communities to attach to the routes, such as 64512:100."`
-	Addresses   []string  `yaml:"addresses" need:"true" secret:"no" doc:"IP addresses to announce. Each host must have these addresses on an interface, such as lo."`
+	Addresses   []string  `yaml:"addresses" secret:"no" doc:"IP addresses to announce. Each host must have these addresses on an interface, such as lo. Required without providers.kubernetesService."`
 	Peers       []BGPPeer `yaml:"peers" need:"true" doc:"BGP peers. Each peer receives the addresses of its own address family."`
 
 	KeepConnections *bool `yaml:"keepConnections" default:"true" doc:"Keeps connections when routers change their paths: the nodes of a cluster forward packets to the node that has the connection. Needs CAP_NET_ADMIN and a shared network segment, and enables connection tracking."`
@@ -88,6 +88,9 @@ func (b *BGP) checkPeers(c *checker) map[int]bool {
 }
 
 func (b *BGP) checkAddresses(c *checker, families map[int]bool) {
+	if len(b.Addresses) == 0 && !c.cfg.HasServicePools() {
+		c.fail("bgp.addresses", "missing", "")
+	}
 	first := map[netip.Addr]int{}
 	for i, written := range b.Addresses {
 		at := fmt.Sprintf("bgp.addresses[%d]", i)

@@ -78,6 +78,7 @@ func (c *Config) merge(objects map[string]Provided, leftOut map[string]omission)
 	}
 	whole := *c // its other sections may be those of this node, and not of the files
 	whole.TCP, whole.UDP, whole.HTTP, whole.TLS, whole.certificates = merged.TCP, merged.UDP, merged.HTTP, merged.TLS, merged.certificates
+	whole.StickTables = merged.StickTables
 	whole.EntryPoints = maps.Clone(c.EntryPoints)
 	for name, e := range merged.EntryPoints {
 		if objectid.HasProvider(name) {
@@ -120,6 +121,9 @@ const (
 // of every provider, after all conversions of Traefik's forms.
 func (d *decoder) admit(p tree.Path, f field, e tree.Entry) bool {
 	const instead = "define the object in a file, and refer to it as NAME@file"
+	if (f.key == "holdFor" || f.key == "passwordFile") && objectid.FromLoadBalancer(p.Text) {
+		return true // that provider confines the file to the Service's namespace in passwordDirectory
+	}
 	switch f.provider {
 	case allowedKey:
 		return true

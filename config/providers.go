@@ -40,6 +40,7 @@ type Providers struct {
 	ThrottleDuration Duration `yaml:"providersThrottleDuration" doc:"Minimum average time between reloads that providers cause. After a quiet period, four reloads may happen in immediate succession. With 0, changes take effect at once, unless reloads take more than half of the time. Adding or removing servers needs no reload."`
 
 	KubernetesIngressNGINX *KubernetesIngressNGINXProvider `yaml:"kubernetesIngressNGINX" doc:"Serves Kubernetes Ingress objects with the defaults and the ConfigMaps of ingress-nginx."`
+	KubernetesService      *KubernetesServiceProvider      `yaml:"kubernetesService" json:",omitzero" doc:"Assigns addresses to Kubernetes Services of type LoadBalancer, and announces or proxies them."`
 }
 
 func (p *Providers) setDefaults() { p.SnapshotMaxAge = Duration(24 * time.Hour) }

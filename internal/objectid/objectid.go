@@ -111,3 +111,11 @@ func ProviderOf(path string) string {
 
 // FromKubernetes reports whether a name or a path belongs to one of the Kubernetes providers.
 func FromKubernetes(path string) bool { return strings.Contains(path, "@kubernetes") }
+
+// LoadBalancer is the provider for Kubernetes Services of type LoadBalancer.
+const LoadBalancer = "kubernetesservice"
+
+// FromLoadBalancer reports whether a name or a path belongs to that provider, and cannot belong to another.
+func FromLoadBalancer(path string) bool {
+	return ProviderOf(path) == LoadBalancer && strings.Count(path, "@") == 1
+}

@@ -68,9 +68,10 @@ func (c *converter) dropRedundant() {
 	})
 }
 
-// addDefaultEntryPoint adds Traefik's default entrypoint if none is configured.
+// addDefaultEntryPoint adds Traefik's default entrypoint if none is configured. It would take port 80 away from
+// Kubernetes Services, which bring their own entrypoints.
 func (c *converter) addDefaultEntryPoint() {
-	if c.root.Get("entryPoints") != nil {
+	if c.root.Get("entryPoints") != nil || c.root.At("providers", "kubernetesService") != nil {
 		return
 	}
 	pos := tree.Position{File: c.root.Pos.File, Line: 1, Col: 1}

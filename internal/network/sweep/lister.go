@@ -8,7 +8,8 @@ import (
 // Lister lists the sockets of single addresses. A listing visits every socket of the host, so concurrent calls share
 // one.
 type Lister struct {
-	States uint32 // as for Sockets
+	States     uint32 // as for Sockets
+	Translated bool   // also list the connections of Translated
 
 	running sync.Mutex // held during a listing
 	mu      sync.Mutex
@@ -40,12 +41,16 @@ func (l *Lister) run(shared *listing) {
 	l.mu.Lock()
 	l.next = nil
 	l.mu.Unlock()
-	var all []Socket
-	all, shared.err = Sockets(l.States, func(local netip.Addr) bool {
+	isWanted := func(local netip.Addr) bool {
 		_, wanted := shared.found[local]
 		return wanted
-	})
-	for _, s := range all {
+	}
+	var all, translated []Socket
+	all, shared.err = Sockets(l.States, isWanted)
+	if l.Translated && shared.err == nil {
+		translated, shared.err = Translated(isWanted)
+	}
+	for _, s := range append(all, translated...) {
 		shared.found[s.Via] = append(shared.found[s.Via], s)
 	}
 }

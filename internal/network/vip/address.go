@@ -15,6 +15,7 @@ type Address struct {
 	Prefer        []string       // node names, most preferred first
 	Preempt       bool           // move back to a preferred node that is ready again, or to a node with fewer addresses
 	FlowsFailOver bool           // the next owner takes over open flows, so the previous owner must not drain them
+	Translated    bool           // another program's destination NAT carries connections to the address
 	Driver        *Driver        // nil means that ARP or NDP moves the address
 
 	// Conditions returns whether this node meets the conditions for the address. It must not block, and may be nil.

@@ -116,7 +116,9 @@ func (n *interfaces) take(a Address, previous macAddr, flows []Flow) (err error)
 		return n.stopForwarding(a)
 	}
 	var open []sweep.Socket
-	if state.draining {
+	if state.draining && a.Translated {
+		open, err = n.translated.At(a.IP)
+	} else if state.draining {
 		open, err = n.sockets.At(a.IP)
 	}
 	err = errors.Join(err, n.rules.forwardToPrevious(a.IP, l.Interface, previous, open))

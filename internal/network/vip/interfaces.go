@@ -33,10 +33,11 @@ type interfaces struct {
 	watched  atomic.Pointer[map[netip.Addr]bool] // the virtual IPs
 	observed chan Observation                    // packets about virtual IPs; dropped when full
 
-	rules   ruleset
-	tested  map[int]bool                      // the address lengths for which prepare's dry run has succeeded
-	tables  map[nftables.TableFamily][]string // from listRules
-	sockets sweep.Lister
+	rules      ruleset
+	tested     map[int]bool                      // the address lengths for which prepare's dry run has succeeded
+	tables     map[nftables.TableFamily][]string // from listRules
+	sockets    sweep.Lister
+	translated sweep.Lister // replaces sockets for an address with Translated
 
 	removing  sync.Mutex           // keeps hundreds of removals from queuing in the kernel ahead of a renewal
 	assigning sync.Mutex           // keeps a renewal from adding an address to an interface that drain has just left
@@ -62,6 +63,7 @@ func newInterfaces(log *slog.Logger) host {
 		drains: make(map[netip.Addr]drainState), tested: make(map[int]bool), subnets: make(recentSubnets),
 		assigned: make(map[netip.Addr][]int), sockets: sweep.Lister{States: sweep.Connected},
 	}
+	n.translated.States, n.translated.Translated = sweep.Connected, true
 	n.watched.Store(new(map[netip.Addr]bool))
 	return n
 }

@@ -63,6 +63,8 @@ func testSlimRefusals(t *testing.T, slim string) {
 		"providers: { kubernetesCRD: {} }",
 		"providers: { kubernetesGateway: {} }",
 		"providers: { kubernetesIngress: {} }",
+		"bgp: { as: 1, peers: [ { address: 127.0.0.1, as: 2 } ] }\n" +
+			"providers: { kubernetesService: { pools: { a: { protocol: bgp, addresses: [ 192.0.2.1 ] } } } }",
 		"providers: { kubernetesIngressNGINX: {} }",
 		fmt.Sprintf(discovery, "http"),
 		fmt.Sprintf(discovery, "tcp"),

@@ -83,6 +83,9 @@ var mayImport = map[string][]string{
 	"internal/nginxconf":                 {},
 	"internal/provider/ingressnginx/...": {"internal/nginxconf", "internal/provider/dynamic", "internal/rule"},
 	"internal/provider/kubernetes":       {},
+	"internal/provider/loadbalancer":     {"internal/provider", "internal/provider/dynamic", "internal/provider/kubernetes"},
+	"internal/network/portfilter":        {"internal/network/nft"},
+	"internal/test/kubetest":             {},
 	"internal/provider/longpoll":         {},
 	"internal/network/nat":               {"internal/eventloop/freelist", "internal/network/sweep"},
 	"internal/network/sweep":             {},
@@ -142,7 +145,7 @@ var serverParts = []struct{ name, imports string }{
 	{"claims", "config"},
 	{"certindex", ""},
 	{"plan", `admin cluster config discovery health upstream l4 l4/flow l4/peek l7/exchange l7/http1 l7/middleware l7/route
-		internal/acme internal/aws internal/limit internal/network/vip internal/rule internal/stick internal/telemetry/accesslog internal/telemetry/otlp`},
+		internal/acme internal/aws internal/limit internal/network/portfilter internal/network/vip internal/rule internal/stick internal/telemetry/accesslog internal/telemetry/otlp`},
 	{"system", "config internal/eventloop internal/network/nat internal/network/offload internal/network/transparent internal/network/vip"},
 	{"primaries", "health upstream"},
 	{"tlsstore", "admin internal/acme"},
@@ -157,11 +160,12 @@ var serverParts = []struct{ name, imports string }{
 		internal/provider/docker internal/provider/dynamic internal/provider/gateway internal/provider/inventory internal/provider/kubernetes
 		internal/provider/longpoll internal/provider/nomad internal/provider/store internal/provider/store/consulkv
 		internal/provider/store/document internal/provider/store/etcd internal/provider/store/redis
-		internal/provider/store/zookeeper internal/aws internal/provider/consul/agent internal/provider/ecs`},
+		internal/provider/store/zookeeper internal/aws internal/provider/consul/agent internal/provider/ecs
+		internal/provider/loadbalancer internal/network/portfilter`},
 	{"certs", "admin cluster config internal/acme"},
 	{"kernel", "admin config l4 l4/flow upstream internal/network/nat internal/network/offload internal/network/sweep internal/telemetry/accesslog internal/telemetry/connlist"},
 	{"announce", `admin cluster config upstream internal/aws internal/eventloop internal/network/bgp internal/network/vip
-		internal/network/vip/driver internal/network/vip/track internal/network/sweep internal/network/ecmp l4 l4/flow`},
+		internal/network/vip/driver internal/network/vip/track internal/network/sweep internal/network/portfilter internal/network/ecmp l4 l4/flow`},
 	{"status", `admin config discovery health l4 l4/flow l7/exchange upstream internal/rule internal/telemetry/accesslog
 		internal/telemetry/connlist`},
 	{"operator", "admin cluster health upstream"},
@@ -229,7 +233,7 @@ var owners = map[string][]string{
 	"github.com/panjf2000/gnet/v2/...":  {"internal/eventloop"},
 	"github.com/panjf2000/gnet/v2":      {"internal/eventloop"},
 	"golang.org/x/sys/...":              {"server/internal/system", "internal/eventloop", "internal/network/ecmp", "internal/network/nft", "internal/network/nat", "internal/network/offload/...", "internal/network/sweep", "internal/network/transparent", "internal/test/weirtest", "bench/..."},
-	"github.com/vishvananda/netlink":    {"internal/network/ecmp", "internal/network/nat", "internal/network/offload", "internal/network/transparent", "internal/network/vip", "cmd/weir/internal/demo"},
+	"github.com/vishvananda/netlink":    {"internal/network/ecmp", "internal/network/nat", "internal/network/portfilter", "internal/network/offload", "internal/network/transparent", "internal/network/vip", "cmd/weir/internal/demo"},
 	"github.com/cilium/ebpf/...":        {"internal/network/offload/translator"},
 	"github.com/mdlayher/...":           {"internal/network/vip"},
 	"github.com/tetratelabs/wazero/...": {"internal/plugin/wasm"},
@@ -237,9 +241,9 @@ var owners = map[string][]string{
 	"github.com/xdg-go/stringprep":      {"health"},
 	"github.com/oschwald/...":           {"internal/plugin/geoip"},
 	"github.com/miekg/dns":              {"discovery", "internal/acme/dns", "cmd/weir/internal/demo"},
-	"github.com/google/nftables/...":    {"internal/network/ecmp", "internal/network/nft", "internal/network/nat", "internal/network/vip"},
-	"github.com/google/nftables":        {"internal/network/ecmp", "internal/network/nft", "internal/network/nat", "internal/network/vip"},
-	"github.com/ti-mo/conntrack":        {"internal/network/ecmp", "internal/network/nat"},
+	"github.com/google/nftables/...":    {"internal/network/ecmp", "internal/network/nft", "internal/network/nat", "internal/network/portfilter", "internal/network/vip"},
+	"github.com/google/nftables":        {"internal/network/ecmp", "internal/network/nft", "internal/network/nat", "internal/network/portfilter", "internal/network/vip"},
+	"github.com/ti-mo/conntrack":        {"internal/network/ecmp", "internal/network/nat", "internal/network/sweep"},
 	"github.com/mdlayher/netlink":       {"internal/network/nft", "internal/network/nat", "internal/network/transparent"},
 	"github.com/go-acme/lego/v5/...":    {"internal/acme", "internal/acme/dns"},
 	"github.com/hashicorp/memberlist":   {"cluster"},

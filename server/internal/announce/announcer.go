@@ -29,6 +29,7 @@ type Announcer struct {
 
 	virtual  virtualIPs
 	manager  atomic.Pointer[vip.Manager] // nil unless the node is running and has virtual IPs or BGP routes
+	provided providedAddresses
 	coverage coverage
 	routes   routes
 	rings    *rings
@@ -46,6 +47,7 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, stale func() st
 	a.virtual.notifier.loop = loop
 	a.rings = newRings(loop, t, n)
 	a.virtual.bursts = newBursts(loop)
+	a.provided.loop, a.provided.sweeper = loop, sweeper
 	a.flows = &flowLists{loop: loop, topology: t, node: n, received: make(map[string]*receivedFlows)}
 	n.Subscribe(node.Subscriber{Heartbeat: a.receiveHeartbeat, Update: a.flows.handleUpdate, Closing: a.stopManager})
 	return a
@@ -53,6 +55,7 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, stale func() st
 
 // Reconcile implements control.Reconciler.
 func (a *Announcer) Reconcile(now time.Time) (next time.Time) {
+	a.provided.setPlan(&a.topology.Plan().Provided)
 	a.measureCoverage(!now.Before(a.coverage.next), now)
 	a.updateEligibility()
 	a.updateManager()

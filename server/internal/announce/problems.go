@@ -15,11 +15,13 @@ func (a *Announcer) Diagnose(l *problem.List) {
 	}
 	diagnoseBGP(l, a.bgpSessions())
 	a.rings.diagnose(l)
+	a.provided.diagnose(l)
 	m := a.manager.Load()
 	if m == nil {
 		return
 	}
 	for _, d := range m.Diagnose() {
+		d = a.provided.explain(d)
 		switch object := "virtual IP " + d.IP.String(); {
 		case !d.Owned:
 			l.Add(problem.VIPUnowned, object, "no node has it: "+cmp.Or(d.Fault, d.Delay))

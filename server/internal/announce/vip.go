@@ -93,9 +93,9 @@ func (a *Announcer) updateManager() {
 		v.notifier.configure(v.plan.AddressConfigs, self.Name, v.inherited.Notified)
 		v.inherited.Notified = nil
 		m.SetWitnesses(v.plan.Witnesses)
-		m.Set(v.attachments.attach(v.plan, self.Name), v.left, v.inherited.States)
+		m.Set(a.provided.attach(v.attachments.attach(v.plan, self.Name)), v.left, v.inherited.States)
 	}
-	v.left = false
+	v.left = v.left && !a.loop.Phase().Ready() // a provider's addresses may still arrive
 }
 
 func (a *Announcer) newManager(self *node.Member) *vip.Manager {

@@ -27,6 +27,7 @@ func (c *compiler) checkFlavor() {
 		needs(p.KubernetesGateway != nil, "providers.kubernetesGateway", "the Kubernetes client")
 		needs(p.KubernetesIngress != nil, "providers.kubernetesIngress", "the Kubernetes client")
 		needs(p.KubernetesIngressNGINX != nil, "providers.kubernetesIngressNGINX", "the Kubernetes client")
+		needs(p.KubernetesService != nil, "providers.kubernetesService", "the Kubernetes client")
 	}
 	if c.cfg.Cluster == nil {
 		return

@@ -54,6 +54,7 @@ type Plan struct {
 
 	AddressConfigs []config.ClusterAddress // the drivers and conditions of VirtualIPs, in the same order
 	HAProxySockets []config.HAProxySocket
+	Provided       ProvidedAddresses // they are also at the end of VirtualIPs and BGP.Addresses
 
 	sources certificateSources
 	origin  patchOrigin // zero unless Patch has made the plan

@@ -52,6 +52,7 @@ var (
 	BGPNoForwarding    = Kind{"bgp-no-forwarding", Warning, "warning", "fix the cause, or disable bgp.keepConnections"}
 	KernelFallback     = Kind{"kernel-fallback", Warning, "warning", `run "weir check --host"`}
 	SocketFailed       = Kind{"socket-failed", Warning, "failed", "check the path and its permissions; weir retries"}
+	AddressUnusable    = Kind{"service-address-unusable", Warning, "failed", "fix the cause; weir retries"}
 	ServiceHeld        = Kind{"service-held", Notice, "held", ""}
 	ServerDraining     = Kind{"server-draining", Notice, "draining", ""}
 	CertificatePending = Kind{"certificate-pending", Notice, "pending", ""}

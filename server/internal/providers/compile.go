@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/objectid"
+	"github.com/weirlb/weir/internal/provider/loadbalancer"
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
@@ -37,9 +38,11 @@ type CompileFunc = func(*config.Config) (*plan.Plan, error)
 func Compile(cfg *config.Config, objects []*config.Provided, compile CompileFunc) (_ *Compilation, err error) {
 	c := &Compilation{cfg: cfg, reconciled: newReconciled(objects), obstacles: make(map[string]error)}
 	c.references = newIndex(c.objects, referencesOf)
-	all := make([]config.Provided, len(objects))
-	for i, o := range c.objects {
-		all[i] = *o
+	all := make([]config.Provided, 0, len(objects))
+	for _, o := range c.objects {
+		if !loadbalancer.IsAddress(o.Path) {
+			all = append(all, *o)
+		}
 	}
 	merged, problems := cfg.WithChecked(all, func(merged *config.Config) (err error) {
 		c.Plan, err = compile(merged)
@@ -49,8 +52,11 @@ func Compile(cfg *config.Config, objects []*config.Provided, compile CompileFunc
 	if merged == cfg {
 		c.Plan, err = compile(cfg)
 	}
+	if err == nil {
+		provideAddresses(c.Plan, cfg, c.objects)
+	}
 	for _, protocol := range []string{"http", "tcp", "udp", "tls"} {
-		if merged == cfg && len(objects) > 0 {
+		if merged == cfg && len(all) > 0 {
 			c.obstacles[protocol] = errors.New("none of the previous objects could be used")
 		} else {
 			c.obstacles[protocol] = checkIndependent(merged, protocol)

@@ -161,6 +161,9 @@ func (u *updater) checkReplaceable(id objectid.ID) error {
 	if id.Provider() == "" {
 		return fmt.Errorf("the change affects %s in the files", id.Path())
 	}
+	if id.Provider() == objectid.LoadBalancer {
+		return fmt.Errorf("%s may affect addresses or stick tables", id.Path())
+	}
 	if u.now.cfg.MayReferTo(id.Name) {
 		return fmt.Errorf("the files refer to %s", id.Name)
 	}

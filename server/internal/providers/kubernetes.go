@@ -32,11 +32,17 @@ type kubernetesProvider struct {
 }
 
 func (k *kubernetesProvider) plan() providerPlan {
-	p := providerPlan{name: k.name, endpoint: k.api.Endpoint, exact: true, config: k.config}
-	if api, err := kubernetesConfig(k.api); err != nil {
+	return kubernetesPlan(k.name, k.config, k.api, k.watch)
+}
+
+// kubernetesPlan returns the plan of a provider that reads from an API server.
+func kubernetesPlan(name string, settings any, server config.KubernetesAPI,
+	watch func(context.Context, *kubernetes.Config, emitFunc)) providerPlan {
+	p := providerPlan{name: name, endpoint: server.Endpoint, exact: true, config: settings}
+	if api, err := kubernetesConfig(server); err != nil {
 		p.watch = func(_ context.Context, emit emitFunc) { emit(nil, nil, err) }
 	} else {
-		p.endpoint, p.watch = api.Server, func(ctx context.Context, emit emitFunc) { k.watch(ctx, api, emit) }
+		p.endpoint, p.watch = api.Server, func(ctx context.Context, emit emitFunc) { watch(ctx, api, emit) }
 	}
 	return p
 }

@@ -52,6 +52,7 @@ func (m *Manager) plans(cfg *config.Config) []providerPlan {
 	gateway := func(*config.KubernetesGatewayProvider) providerPlan { return gatewayPlan(cfg, m.mayListenOn) }
 	ingress := func(*config.KubernetesIngressProvider) providerPlan { return kubernetesIngressPlan(cfg) }
 	nginx := func(*config.KubernetesIngressNGINXProvider) providerPlan { return ingressNginxPlan(cfg) }
+	services := func(*config.KubernetesServiceProvider) providerPlan { return m.loadBalancerPlan(cfg) }
 	return slices.Concat(
 		planIfSet(c.Docker, m.dockerPlan),
 		planIfSet(c.Swarm, swarmPlan),
@@ -67,6 +68,7 @@ func (m *Manager) plans(cfg *config.Config) []providerPlan {
 		planIfSet(c.KubernetesIngress, ingress),
 		planIfSet(c.KubernetesIngressNGINX, nginx),
 		planIfSet(c.KubernetesCRD, kubernetesCRDPlan),
+		planIfSet(c.KubernetesService, services),
 	)
 }
 

@@ -164,6 +164,9 @@ func (s *Shutdown) Tick(now time.Time) {
 			s.loop.Log.Info("listeners closed; waiting for open connections", "connections", n)
 		}
 	}
+	if s.announce.AwaitsServices(now) {
+		return
+	}
 	// Connections of removed entrypoints have their own deadlines.
 	idle := s.topology.OpenConnections()+s.kernel.Flows() == 0 && !s.owesResets(now)
 	if idle || (forced && !s.topology.Drains().InProgress()) {

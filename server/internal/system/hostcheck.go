@@ -66,7 +66,7 @@ func CheckHost(cfg *config.Config) []HostFinding {
 	if keepsClient && len(checkCapabilities(false)) > 0 { // with CAP_NET_ADMIN, weir installs the routing itself
 		all = append(all, ManualRoutingFindings()...)
 	}
-	if vips := cfg.Cluster != nil && len(cfg.Cluster.Addresses) > 0; vips || needs.kernel {
+	if vips := cfg.HasServicePools() || (cfg.Cluster != nil && len(cfg.Cluster.Addresses) > 0); vips || needs.kernel {
 		all = append(all, checkCapabilities(vips)...)
 	}
 	return all

@@ -1,0 +1,113 @@
+// Package portfilter prepares a host for addresses that belong to others, such as Kubernetes Services. Only declared
+// ports are reachable at such an address, although the host's own servers and node ports listen on all addresses.
+package portfilter
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+	"reflect"
+	"slices"
+	"syscall"
+	"time"
+)
+
+// linger is how long an address stays filtered after its removal, because an interface may still have it.
+const linger = 5 * time.Second
+
+// Address is an address with its reachable ports.
+type Address struct {
+	IP         netip.Addr
+	Local      []Port // served by sockets on this host
+	Translated []Port // served by another program's destination NAT
+	Routed     bool   // no interface gets the address, so it needs a local route
+}
+
+// Port is a port of an IP protocol.
+type Port struct {
+	Protocol uint8
+	Number   uint16
+}
+
+// Filter maintains an nftables table and local routes. It is not safe for concurrent use.
+type Filter struct {
+	table   table
+	current bool      // the kernel has loaded, unless another program has deleted the table
+	loaded  []Address // sorted by address
+	removed map[netip.Addr]time.Time
+}
+
+// New returns a Filter that replaces the table and the routes of an earlier Filter with the same name.
+func New(name string) *Filter { return &Filter{table: table{name: name}} }
+
+// Invalidate makes the next call of Set load everything again.
+func (f *Filter) Invalidate() { f.current = false }
+
+// Set filters the addresses, and returns for each of them nil or why this host must not attract its traffic. It is
+// cheap if nothing has changed. Call it regularly, because a firewall's reload may delete the table. After an error,
+// the previous ports stay in effect.
+func (f *Filter) Set(all []Address, now time.Time) (map[netip.Addr]error, error) {
+	faults, err := findConflicts(all)
+	if f.table.isMissing() {
+		f.current, f.loaded = false, nil
+	}
+	if err == nil {
+		usable := slices.DeleteFunc(slices.Clone(all), func(a Address) bool { return faults[a.IP] != nil })
+		err = f.load(append(usable, f.lingering(faults, now)...))
+	}
+	if errors.Is(err, syscall.EPERM) {
+		err = errors.New("weir needs CAP_NET_ADMIN")
+	}
+	for _, a := range all {
+		if _, filtered := slices.BinarySearchFunc(f.loaded, a, byIP); !filtered && faults[a.IP] == nil {
+			faults[a.IP] = fmt.Errorf("cannot filter the ports of the address: %w", err)
+		}
+	}
+	return faults, err
+}
+
+func byIP(a, b Address) int { return a.IP.Compare(b.IP) }
+
+// lingering returns the recently removed addresses, without ports. The keys of wanted are the current addresses.
+func (f *Filter) lingering(wanted map[netip.Addr]error, now time.Time) (all []Address) {
+	before := f.removed
+	f.removed = make(map[netip.Addr]time.Time)
+	for _, a := range f.loaded {
+		since, known := before[a.IP]
+		if !known {
+			since = now
+		}
+		if _, stays := wanted[a.IP]; !stays && now.Sub(since) < linger {
+			f.removed[a.IP] = since
+			all = append(all, Address{IP: a.IP})
+		}
+	}
+	return all
+}
+
+func (f *Filter) load(all []Address) error {
+	slices.SortFunc(all, byIP)
+	if f.current && reflect.DeepEqual(all, f.loaded) {
+		return nil
+	}
+	f.current = false
+	if err := f.table.replace(all); err != nil {
+		return err
+	}
+	if err := replaceRoutes(f.table.name, all); err != nil {
+		return err
+	}
+	f.current, f.loaded = true, all
+	return nil
+}
+
+// Remove deletes the routes and the table.
+func (f *Filter) Remove() error {
+	if err := replaceRoutes(f.table.name, nil); err != nil {
+		return err
+	}
+	return f.table.delete()
+}
+
+// Close leaves the routes and the table in the kernel.
+func (f *Filter) Close() { f.table.conn.Close() }

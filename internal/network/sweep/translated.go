@@ -1,0 +1,34 @@
+package sweep
+
+import (
+	"fmt"
+	"net/netip"
+
+	"github.com/ti-mo/conntrack"
+)
+
+// timeWait is TCP_CONNTRACK_TIME_WAIT. Lower states belong to connections that have not ended.
+const timeWait = 7
+
+// Translated lists the open TCP connections to matching addresses that destination NAT has sent elsewhere, as
+// kube-proxy's rules do. Such connections have no socket on this host, so only End is set.
+func Translated(match func(local netip.Addr) bool) (found []Socket, _ error) {
+	conn, err := conntrack.Dial(nil)
+	if err != nil {
+		return nil, fmt.Errorf("list conntrack entries: %w", err)
+	}
+	defer conn.Close()
+	flows, err := conn.DumpFilter(conntrack.NewFilter().Status(conntrack.StatusDstNAT), nil)
+	if err != nil {
+		return nil, fmt.Errorf("list conntrack entries: %w", err)
+	}
+	for _, f := range flows {
+		ip, ports, tcp := f.TupleOrig.IP, f.TupleOrig.Proto, f.ProtoInfo.TCP
+		if tcp != nil && tcp.State < timeWait && f.Status.DstNAT() && f.Status.SeenReply() && match(ip.DestinationAddress) {
+			local := netip.AddrPortFrom(ip.DestinationAddress, ports.DestinationPort)
+			client := netip.AddrPortFrom(ip.SourceAddress, ports.SourcePort)
+			found = append(found, Socket{End: ClientEnd(local, client)})
+		}
+	}
+	return found, nil
+}

@@ -1,0 +1,129 @@
+package loadbalancer
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+)
+
+const (
+	prefix           = "weirlb.github.io/"
+	rangesAnnotation = "service.beta.kubernetes.io/load-balancer-source-ranges"
+)
+
+// The annotations for one setting, in order of precedence.
+var (
+	addressAnnotations = []string{
+		prefix + "addresses", "metallb.io/loadBalancerIPs", "metallb.universe.tf/loadBalancerIPs",
+		"kube-vip.io/loadbalancerIPs",
+	}
+	poolAnnotations    = []string{prefix + "pool", "metallb.io/address-pool", "metallb.universe.tf/address-pool"}
+	sharingAnnotations = []string{
+		prefix + "sharing-key", "metallb.io/allow-shared-ip", "metallb.universe.tf/allow-shared-ip",
+	}
+)
+
+// balancerKeys maps the annotations of proxy mode to the keys of a load balancer. Package config lets this provider set
+// holdFor and passwordFile, so annotations must not be able to name keys freely.
+var balancerKeys = map[string]string{
+	"strategy":              "strategy",
+	"hold-for":              "holdFor",
+	"proxy-protocol":        "serversTransport.proxyProtocol.version",
+	"health-check":          "healthCheck.type",
+	"health-check-database": "healthCheck.database",
+	"health-check-expect":   "healthCheck.expect",
+	"health-check-interval": "healthCheck.interval",
+	"health-check-max-lag":  "healthCheck.maxLag",
+	"health-check-name":     "healthCheck.name",
+	"health-check-password": "healthCheck.passwordFile",
+	"health-check-path":     "healthCheck.path",
+	"health-check-port":     "healthCheck.port",
+	"health-check-role":     "healthCheck.role",
+	"health-check-send":     "healthCheck.send",
+	"health-check-timeout":  "healthCheck.timeout",
+	"health-check-user":     "healthCheck.user",
+}
+
+// annotation returns the first value that one of the keys has.
+func (s *service) annotation(keys ...string) string {
+	for _, key := range keys {
+		if value := strings.TrimSpace(s.Metadata.Annotations[key]); value != "" {
+			return value
+		}
+	}
+	return ""
+}
+
+// portAnnotation returns a setting of proxy mode. NAME.PORT takes precedence over NAME, even if it is empty.
+func (s *service) portAnnotation(name string, p servicePort) string {
+	if value, ok := s.Metadata.Annotations[prefix+name+"."+p.Name]; ok {
+		return value
+	}
+	return s.Metadata.Annotations[prefix+name]
+}
+
+// proxies reports whether weir carries the traffic of a Service.
+func (o *Options) proxies(s *service) bool {
+	return o.Node == "" || s.annotation(prefix+"mode") == "proxy"
+}
+
+// checkAnnotations returns an error for the first of weir's annotations that would have no effect.
+func (o *Options) checkAnnotations(s *service) error {
+	for _, key := range slices.Sorted(maps.Keys(s.Metadata.Annotations)) {
+		name, own := strings.CutPrefix(key, prefix)
+		setting, port, forPort := strings.Cut(name, ".")
+		switch value := s.annotation(key); {
+		case !own, name == "addresses", name == "pool", name == "sharing-key":
+		case name == "mode" && (value == "proxy" || (value == "announce" && o.Node != "")):
+		case name == "mode":
+			return fmt.Errorf("the annotation %s must be proxy, or announce if weir runs on the Nodes", key)
+		case balancerKeys[setting] == "":
+			return fmt.Errorf("the annotation %s is unknown; check its spelling", key)
+		case forPort && !slices.ContainsFunc(s.Spec.Ports, func(p servicePort) bool { return p.Name == port }):
+			return fmt.Errorf("the annotation %s names no port of the Service", key)
+		case !o.proxies(s):
+			return fmt.Errorf("the annotation %s has no effect without %smode: proxy", key, prefix)
+		}
+	}
+	return nil
+}
+
+// requested returns the addresses that a Service asks for, at most one for each family.
+func (s *service) requested() (all []netip.Addr, _ error) {
+	list := cmp.Or(s.annotation(addressAnnotations...), s.Spec.LoadBalancerIP)
+	if list == "" {
+		return nil, nil
+	}
+	for text := range strings.SplitSeq(list, ",") {
+		switch ip, err := parseAddr(text); {
+		case err != nil:
+			return nil, fmt.Errorf("the requested address %.64q is not an IP address", text)
+		case !slices.Contains(s.Spec.IPFamilies, familyOf(ip)):
+			return nil, fmt.Errorf("%s is requested, but spec.ipFamilies lacks %s", ip, familyOf(ip))
+		case inFamily(all, familyOf(ip)).IsValid():
+			return nil, fmt.Errorf("more than one %s address is requested", familyOf(ip))
+		default:
+			all = append(all, ip)
+		}
+	}
+	return all, nil
+}
+
+// sourceRanges returns the networks of the allowed clients, or nil if all clients are allowed.
+func (s *service) sourceRanges() (all []netip.Prefix, _ error) {
+	list := s.Spec.LoadBalancerSourceRanges
+	if text := s.annotation(rangesAnnotation); len(list) == 0 && text != "" {
+		list = strings.Split(text, ",")
+	}
+	for _, text := range list {
+		network, err := netip.ParsePrefix(strings.TrimSpace(text))
+		if err != nil || network.Addr().Is4In6() {
+			return nil, fmt.Errorf("the source range %.64q is not a network such as 192.0.2.0/24", text)
+		}
+		all = append(all, network.Masked())
+	}
+	return all, nil
+}

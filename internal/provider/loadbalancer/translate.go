@@ -1,0 +1,121 @@
+package loadbalancer
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/netip"
+	"slices"
+
+	"github.com/weirlb/weir/internal/provider"
+)
+
+// The paths of refusals, which name the part of a Service that is at fault.
+const (
+	allocationPath  = "status.loadBalancer"
+	annotationsPath = "metadata.annotations"
+	portsPath       = "spec.ports"
+	rangesPath      = "spec.loadBalancerSourceRanges"
+)
+
+// translator holds the state of one call of translate.
+type translator struct {
+	*Options
+	*cluster
+	addrs   map[netip.Addr]*sharedAddress
+	items   []provider.Item
+	refused []provider.Refusal
+}
+
+type sharedAddress struct {
+	Address
+	holders []*service
+}
+
+// translate returns this node's objects for the addresses that are already in the statuses.
+func translate(o *Options, c *cluster, assignments []*assignment) ([]provider.Item, []provider.Refusal) {
+	t := &translator{Options: o, cluster: c, addrs: make(map[netip.Addr]*sharedAddress), items: []provider.Item{}}
+	excluded := t.exclusion()
+	for _, x := range assignments {
+		for _, ip := range x.active {
+			if t.addrs[ip] == nil {
+				t.addrs[ip] = &sharedAddress{Address: Address{IP: ip, Ineligible: excluded}}
+			}
+			t.addrs[ip].holders = append(t.addrs[ip].holders, x.service)
+		}
+	}
+	for _, x := range assignments {
+		t.refuse(x.service, allocationPath, x.err)
+		t.refuse(x.service, annotationsPath, o.checkAnnotations(x.service))
+		t.serve(x)
+	}
+	for _, a := range t.addrs {
+		t.items = append(t.items, a.item(a.holders[0].String()))
+	}
+	slices.SortFunc(t.items, provider.ByPath)
+	return t.items, t.refused
+}
+
+// refuse records a problem, unless err is nil.
+func (t *translator) refuse(s *service, path string, err error) {
+	if err != nil {
+		t.refused = append(t.refused, provider.Refusal{Path: path, From: s.String(), Reason: err.Error()})
+	}
+}
+
+// exclusion returns why this node must announce no address, or "".
+func (t *translator) exclusion() string {
+	switch i := slices.IndexFunc(t.nodes, func(n *node) bool { return n.Metadata.Name == t.Node }); {
+	case t.Node == "":
+	case i < 0:
+		reason := "the Kubernetes cluster has no Node " + t.Node
+		t.refused = append(t.refused, provider.Refusal{Path: "cluster.node", From: "the configuration", Reason: reason})
+		return reason
+	case t.nodes[i].excluded:
+		return "the Node " + t.Node + " has the label " + excludeLabel
+	}
+	return ""
+}
+
+// serve opens the ports of a Service, unless its source ranges cannot be enforced.
+func (t *translator) serve(x *assignment) {
+	allowed, err := x.sourceRanges()
+	proxied := t.proxies(x.service)
+	if len(allowed) > 0 && len(x.Spec.LoadBalancerSourceRanges) == 0 && !proxied {
+		err = errors.New("kube-proxy ignores the annotation " + rangesAnnotation + "; move the ranges to this field")
+	}
+	switch {
+	case err != nil:
+		t.refuse(x.service, rangesPath, fmt.Errorf("all clients are refused, because %w", err))
+	case len(x.active) == 0:
+	case proxied:
+		t.proxy(x, allowed)
+	default:
+		for _, ip := range x.active {
+			t.announce(x.service, t.addrs[ip], allowed)
+		}
+	}
+}
+
+// announce leaves the traffic for one address of a Service to kube-proxy.
+func (t *translator) announce(s *service, a *sharedAddress, allowed []netip.Prefix) {
+	// kube-proxy admits all clients of a family that has no range.
+	if len(allowed) == 0 || slices.ContainsFunc(allowed, func(p netip.Prefix) bool { return p.Addr().Is4() == a.IP.Is4() }) {
+		for _, p := range s.Spec.Ports {
+			a.Translated = append(a.Translated, portOf(p.Protocol, p.Port))
+		}
+	}
+	if !s.isLocal() {
+		return
+	}
+	all := t.endpoints(s, familyOf(a.IP))
+	if len(all) == 0 && len(a.holders) > 1 {
+		return // a stopped Service must not take down the others
+	}
+	switch local := slices.DeleteFunc(all, func(e endpoint) bool { return e.node != t.Node }); {
+	case len(local) == 0:
+		a.Ineligible = cmp.Or(a.Ineligible, "the "+s.String()+" has no ready endpoint on this node")
+	case !slices.ContainsFunc(local, isReady):
+		a.Reluctant = true
+	}
+}

@@ -1,0 +1,245 @@
+package announce
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirlb/weir/internal/backoff"
+	"github.com/weirlb/weir/internal/network/bgp"
+	"github.com/weirlb/weir/internal/network/portfilter"
+	"github.com/weirlb/weir/internal/network/sweep"
+	"github.com/weirlb/weir/internal/network/vip"
+	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/problem"
+)
+
+const (
+	// filterCheckInterval is how often the port filter is checked, because other programs can delete it.
+	filterCheckInterval = time.Second
+	// translatedPoll is how often a shutdown counts kube-proxy's connections.
+	translatedPoll = 250 * time.Millisecond
+)
+
+// providedAddresses decides whether this node may announce the addresses of Kubernetes Services. It announces none
+// before its ports are filtered. Only the control goroutine may call setPlan and awaitsConnections.
+type providedAddresses struct {
+	loop    *control.Loop
+	sweeper *sweep.Sweeper
+	changed chan struct{} // nil until run has started
+
+	plan   atomic.Pointer[plan.ProvidedAddresses] // nil until a plan has the provider
+	faults atomic.Pointer[map[netip.Addr]error]   // the last result of the filter
+
+	counting bool        // count has started
+	drained  atomic.Bool // count has found no connection
+}
+
+func (p *providedAddresses) setPlan(next *plan.ProvidedAddresses) {
+	if p.plan.Load() == next || (p.changed == nil && next.Filter == "") {
+		return
+	}
+	p.plan.Store(next)
+	if p.changed == nil {
+		p.changed = make(chan struct{}, 1)
+		p.loop.Go(p.run)
+	}
+	select {
+	case p.changed <- struct{}{}:
+	default:
+	}
+}
+
+func (p *providedAddresses) all() map[netip.Addr]plan.ProvidedAddress {
+	if current := p.plan.Load(); current != nil {
+		return current.Addresses
+	}
+	return nil
+}
+
+// run maintains the port filter until the server ends.
+func (p *providedAddresses) run() {
+	for p.loop.Context().Err() == nil {
+		name := p.plan.Load().Filter
+		if name == "" {
+			p.wait()
+			continue
+		}
+		filter := portfilter.New(name)
+		p.maintain(filter, name)
+		if p.loop.Phase().Serving() { // otherwise the filter belongs to the other process of an upgrade
+			if err := filter.Remove(); err != nil {
+				p.loop.Log.Warn("cannot remove the port filter of the Kubernetes Services", "table", name, "error", err)
+			}
+		}
+		filter.Close()
+	}
+}
+
+// maintain updates a filter for as long as the plan has its name.
+func (p *providedAddresses) maintain(filter *portfilter.Filter, name string) {
+	defer p.faults.Store(nil)
+	role, failing := p.loop.Phase().Role, false
+	for ; p.loop.Context().Err() == nil && p.plan.Load().Filter == name; p.wait() {
+		if current := p.loop.Phase().Role; current != role {
+			role = current
+			filter.Invalidate() // the other process may have changed it
+		}
+		if role == control.Replaced || (role == control.Standby && len(p.all()) == 0) { // it may lack a result yet
+			continue
+		}
+		var addrs []portfilter.Address
+		for _, a := range p.all() {
+			addrs = append(addrs, a.Address)
+		}
+		faults, err := filter.Set(addrs, time.Now())
+		if err != nil && !failing {
+			p.loop.Log.Error("cannot update the port filter of the Kubernetes Services; retrying", "error", err)
+		}
+		failing = err != nil
+		p.faults.Store(&faults)
+		p.loop.Wake()
+	}
+}
+
+func (p *providedAddresses) wait() {
+	select {
+	case <-p.changed:
+	case <-time.After(filterCheckInterval):
+	case <-p.loop.Context().Done():
+	}
+}
+
+// fault returns the filter's result for an address.
+func (p *providedAddresses) fault(ip netip.Addr) (known bool, err error) {
+	if faults := p.faults.Load(); faults != nil {
+		err, known = (*faults)[ip]
+	}
+	return known, err
+}
+
+// conditions returns whether this node may announce an address.
+func (p *providedAddresses) conditions(ip netip.Addr) vip.Conditions {
+	a := p.all()[ip]
+	known, err := p.fault(ip)
+	c := vip.Conditions{Failure: a.Ineligible, Unknown: !known}
+	if err != nil {
+		c.Failure = err.Error()
+	}
+	if a.Reluctant {
+		c.Penalty = 1
+	}
+	return c
+}
+
+// attach sets the conditions of the provided virtual IPs, and returns its argument.
+func (p *providedAddresses) attach(addrs []vip.Address) []vip.Address {
+	for i := range addrs {
+		ip := addrs[i].IP
+		if _, provided := p.all()[ip]; provided {
+			addrs[i].Conditions = func() vip.Conditions { return p.conditions(ip) }
+		}
+	}
+	return addrs
+}
+
+// restrict returns the BGP routes that the conditions allow.
+func (p *providedAddresses) restrict(routes map[netip.Addr]bgp.Preference) map[netip.Addr]bgp.Preference {
+	if len(p.all()) > 0 {
+		routes = maps.Clone(routes)
+	}
+	for ip := range p.all() {
+		preference, announced := routes[ip]
+		if !announced {
+			continue
+		}
+		switch c := p.conditions(ip); {
+		case c.Failure != "" || c.Unknown:
+			delete(routes, ip)
+		case c.Penalty > 0 && preference != bgp.Draining:
+			routes[ip] = bgp.Backup
+		}
+	}
+	return routes
+}
+
+// Pending implements control.Waiter. A successor that took over earlier would withdraw the BGP routes for a moment.
+func (a *Announcer) Pending() []string {
+	for ip := range a.topology.Plan().Provided.Addresses {
+		if known, _ := a.provided.fault(ip); !known {
+			return []string{"loading the port filter of the Kubernetes Services"}
+		}
+	}
+	return nil
+}
+
+// diagnose reports the addresses that this host cannot serve.
+func (p *providedAddresses) diagnose(l *problem.List) {
+	for ip := range p.all() {
+		if _, err := p.fault(ip); err != nil {
+			l.Add(problem.AddressUnusable, "address "+ip.String(), err.Error())
+		}
+	}
+}
+
+// explain corrects the diagnosis of a virtual IP. It is normal that only some nodes are eligible for a Service.
+func (p *providedAddresses) explain(d vip.Diagnosis) vip.Diagnosis {
+	if _, provided := p.all()[d.IP]; !provided {
+		return d
+	}
+	switch failure := p.conditions(d.IP).Failure; {
+	case failure != "" && d.Owned:
+		d.Fault = ""
+	case failure != "":
+		d.Fault = failure
+	}
+	return d
+}
+
+// AwaitsServices reports whether a shutdown must still wait for the traffic that kube-proxy carries.
+func (a *Announcer) AwaitsServices(now time.Time) bool {
+	phase, p := a.loop.Phase(), &a.provided
+	switch waited := now.Sub(phase.StopAt); {
+	case len(p.all()) == 0 || !phase.Serving():
+		return false
+	case a.AwaitsMove(now), a.routes.speaker != nil && waited < 2*routeWithdrawal:
+		return true
+	case waited >= p.plan.Load().Grace:
+		return false
+	}
+	return a.OwnsVirtualIP() || p.awaitsConnections()
+}
+
+// awaitsConnections must not be called while new clients are still being redirected to other nodes.
+func (p *providedAddresses) awaitsConnections() bool {
+	if !p.counting {
+		p.counting = true
+		p.loop.Go(p.count)
+	}
+	return !p.drained.Load()
+}
+
+// count returns when kube-proxy carries no connection that depends on this process.
+func (p *providedAddresses) count() {
+	defer p.drained.Store(true)
+	isHere := func(ip netip.Addr) bool {
+		a := p.all()[ip]
+		return len(a.Translated) > 0 && (a.Routed || p.sweeper.Presence(ip) >= sweep.Shared)
+	}
+	for first := true; slices.ContainsFunc(slices.Collect(maps.Keys(p.all())), isHere); first = false {
+		began := time.Now()
+		open, err := sweep.Translated(isHere)
+		switch {
+		case err != nil:
+			p.loop.Log.Warn("cannot wait for the connections that kube-proxy carries", "error", err)
+		case first && len(open) > 0:
+			p.loop.Log.Info("waiting for the connections that kube-proxy carries", "connections", len(open))
+		}
+		if len(open) == 0 || backoff.Sleep(p.loop.Context(), max(translatedPoll, 4*time.Since(began))) != nil {
+			return
+		}
+	}
+}

@@ -1,0 +1,65 @@
+package plan
+
+import (
+	"net/netip"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/weirlb/weir/internal/network/portfilter"
+	"github.com/weirlb/weir/internal/network/vip"
+	"github.com/weirlb/weir/internal/objectid"
+	"github.com/weirlb/weir/server/internal/control"
+)
+
+// ProvidedAddresses are the addresses of Kubernetes Services.
+type ProvidedAddresses struct {
+	Filter    string        // the name of their port filter; empty without the provider
+	Grace     time.Duration // how long a shutdown waits for kube-proxy's connections
+	Addresses map[netip.Addr]ProvidedAddress
+}
+
+// ProvidedAddress is a virtual IP, or a BGP address if it is routed.
+type ProvidedAddress struct {
+	portfilter.Address
+	Interface  string
+	Ineligible string // why this node must not announce the address
+	Reluctant  bool   // other nodes should be preferred
+}
+
+// Provide adds addresses to a plan that has just been compiled. It takes their local ports from the entrypoints, so the
+// port of a rejected entrypoint stays closed.
+func (p *Plan) Provide(filter string, grace time.Duration, all []ProvidedAddress) {
+	p.Provided = ProvidedAddresses{filter, grace, make(map[netip.Addr]ProvidedAddress, len(all))}
+	if p.BGP != nil {
+		p.BGP = new(*p.BGP)
+		p.BGP.Addresses = slices.Clone(p.BGP.Addresses)
+	}
+	local := p.providedPorts()
+	for _, a := range all {
+		a.Local = local[a.IP]
+		p.Provided.Addresses[a.IP] = a
+		if a.Routed {
+			p.BGP.Addresses = append(p.BGP.Addresses, a.IP.String())
+		} else {
+			virtual := vip.Address{IP: a.IP, Interface: a.Interface, Translated: len(a.Translated) > 0}
+			p.VirtualIPs = append(p.VirtualIPs, virtual)
+		}
+	}
+}
+
+func (p *Plan) providedPorts() map[netip.Addr][]portfilter.Port {
+	ports := make(map[netip.Addr][]portfilter.Port)
+	for _, name := range control.SortedKeys(p.Entrypoints) {
+		if !objectid.FromLoadBalancer(name) {
+			continue
+		}
+		e := p.Entrypoints[name]
+		ip, port := e.Addrs[0].Addr(), portfilter.Port{Protocol: syscall.IPPROTO_TCP, Number: e.Addrs[0].Port()}
+		if e.UDP != nil {
+			port.Protocol = syscall.IPPROTO_UDP
+		}
+		ports[ip] = append(ports[ip], port)
+	}
+	return ports
+}

@@ -1,0 +1,110 @@
+package providers
+
+import (
+	"context"
+	"net/netip"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/network/portfilter"
+	"github.com/weirlb/weir/internal/objectid"
+	"github.com/weirlb/weir/internal/provider"
+	"github.com/weirlb/weir/internal/provider/kubernetes"
+	"github.com/weirlb/weir/internal/provider/loadbalancer"
+	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/plan"
+)
+
+// loadBalancerSettings holds everything that the provider for Services depends on. Only its JSON decides whether a saved
+// result is used, so a node whose pools were edited still starts without the API server.
+type loadBalancerSettings struct {
+	Endpoint, Class, Node string
+
+	all               *config.KubernetesServiceProvider
+	maxLayer2, maxBGP int
+}
+
+func (m *Manager) loadBalancerPlan(cfg *config.Config) providerPlan {
+	c, o := cfg.Providers.KubernetesService, loadBalancerOptions(cfg)
+	if c.OnNode {
+		o.Node = nodeName(cfg)
+	}
+	ports := &portChecker{isOwn: m.mayListenOn, isVirtual: func(netip.Addr) bool { return true }}
+	o.Usable, o.Translated = ports.check, ports.endRound
+	o.Retired = func() bool { return m.loop.Phase().Ending() }
+	o.Problems = func() (all []provider.Refusal) {
+		if r := m.Latest().of(objectid.LoadBalancer); r != nil {
+			for _, p := range m.rejections(r) {
+				all = append(all, provider.Refusal{Path: p.Path, From: p.File, Reason: p.Message})
+			}
+		}
+		return all
+	}
+	settings := loadBalancerSettings{c.Endpoint, o.Class, o.Node, c, o.MaxLayer2, o.MaxBGP}
+	return kubernetesPlan(objectid.LoadBalancer, settings, c.API(),
+		func(ctx context.Context, api *kubernetes.Config, emit emitFunc) {
+			loadbalancer.Run(ctx, kubernetes.New(api), o, emit)
+		})
+}
+
+func nodeName(cfg *config.Config) string {
+	if c := cfg.Cluster; c != nil && c.Node != "" {
+		return c.Node
+	}
+	host, _ := os.Hostname()
+	return strings.ToLower(host) // as the kubelet does
+}
+
+func loadBalancerOptions(cfg *config.Config) *loadbalancer.Options {
+	c := cfg.Providers.KubernetesService
+	o := &loadbalancer.Options{
+		Class: c.LoadBalancerClass, DefaultClass: c.DefaultClass, NodePorts: c.Targets == "nodePorts",
+		PasswordDirectory: c.PasswordDirectory,
+	}
+	o.MaxLayer2, o.MaxBGP = cfg.SpareAddresses()
+	for _, name := range control.SortedKeys(c.Pools) {
+		p := c.Pools[name]
+		pool := &loadbalancer.Pool{
+			Name: name, BGP: p.Protocol == "bgp", Interface: p.Interface, Namespaces: p.Namespaces,
+			AutoAssign: p.AutoAssign, ShareAcrossNamespaces: p.ShareAcrossNamespaces,
+		}
+		for _, r := range p.Ranges() {
+			pool.Ranges = append(pool.Ranges, loadbalancer.Range(r))
+		}
+		o.Pools = append(o.Pools, pool)
+	}
+	return o
+}
+
+// provideAddresses adds the addresses among some objects to a plan. The objects may be older than the configuration, so
+// its pools decide whether and how an address is announced.
+func provideAddresses(p *plan.Plan, cfg *config.Config, objects []*config.Provided) {
+	if !cfg.HasServicePools() {
+		return
+	}
+	options := loadBalancerOptions(cfg)
+	var all []plan.ProvidedAddress
+	for _, o := range objects {
+		if !loadbalancer.IsAddress(o.Path) {
+			continue
+		}
+		a, ok := loadbalancer.DecodeAddress(o.Value)
+		pool := options.PoolOf(a.IP)
+		if !ok || pool == nil || (pool.BGP && p.BGP == nil) {
+			continue
+		}
+		filtered := portfilter.Address{IP: a.IP, Routed: pool.BGP}
+		for _, port := range a.Translated {
+			filtered.Translated = append(filtered.Translated, portfilter.Port(port))
+		}
+		all = append(all, plan.ProvidedAddress{
+			Address: filtered, Interface: pool.Interface, Ineligible: a.Ineligible, Reluctant: a.Reluctant,
+		})
+	}
+	slices.SortFunc(all, func(a, b plan.ProvidedAddress) int { return a.IP.Compare(b.IP) })
+	grace := time.Duration(cfg.Providers.KubernetesService.GraceTimeOut)
+	p.Provide("weir_services_"+provider.Normalized(options.Class), grace, all)
+}
