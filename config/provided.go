@@ -79,7 +79,8 @@ func (c *Config) merge(objects map[string]Provided, leftOut map[string]omission)
 	whole := *c // its other sections may be those of this node, and not of the files
 	whole.TCP, whole.UDP, whole.HTTP, whole.TLS, whole.certificates = merged.TCP, merged.UDP, merged.HTTP, merged.TLS, merged.certificates
 	whole.StickTables = merged.StickTables
-	whole.EntryPoints = maps.Clone(c.EntryPoints)
+	whole.EntryPoints = make(map[string]*EntryPoint) // the files may have none
+	maps.Copy(whole.EntryPoints, c.EntryPoints)
 	for name, e := range merged.EntryPoints {
 		if objectid.HasProvider(name) {
 			whole.EntryPoints[name] = e

@@ -52,7 +52,10 @@ func TestKeysOnlyForKubernetesServices(t *testing.T) {
 }
 
 func TestKubernetesServicesNeedNoEntryPoint(t *testing.T) {
-	if cfg := mustParse(t, "weir.yaml", fmt.Sprintf(poolsConfig, "")); len(cfg.EntryPoints) > 0 {
-		t.Errorf("entrypoints: %v", cfg.EntryPoints)
+	cfg, problems := mustParse(t, "weir.yaml", fmt.Sprintf(poolsConfig, "")).With([]Provided{
+		{Path: "entryPoints.web@kubernetesservice", Value: map[string]any{"address": "192.0.2.17:80"}},
+	})
+	if len(cfg.EntryPoints) != 1 || len(problems) > 0 {
+		t.Errorf("entrypoints %v, problems %v", cfg.EntryPoints, problems)
 	}
 }
