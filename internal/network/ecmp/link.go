@@ -100,7 +100,7 @@ func openProber(like netip.Addr) (*prober, error) {
 func (p *prober) send(l link, neighbors []neighbor) {
 	to := []netip.Addr{netip.IPv6Loopback()}
 	if l.addr.Is4() {
-		to[0] = netip.AddrFrom4([4]byte{127, 0, 0, 1})
+		to[0] = l.addr // kube-proxy and other firewalls drop packets from a foreign address to 127.0.0.1
 	}
 	for _, n := range neighbors {
 		to = append(to, n.addr)
