@@ -27,7 +27,7 @@ func (e *Elector) maintainDrain(a *address, now time.Time) {
 		now.Sub(a.renewed) > lateRenewal || e.forwardingEnded(a, now):
 		e.endDrain(a)
 		return
-	case now.Sub(a.renewed) >= renewInterval:
+	case a.renewed.Before(e.renewals):
 		e.emit(Renew, a)
 	}
 	if owner == nil {

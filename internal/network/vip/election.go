@@ -158,6 +158,9 @@ func (e *Elector) claim(now time.Time) {
 		}
 		owner, c := e.owner(a, now)
 		a.term = max(a.term, c.Term)
+		if owner == nil && a.advertised.Node != 0 {
+			e.changed = true // peers take the address only when no node sees an owner
+		}
 		if owner != nil && c.Role == Leaving && c.Node == e.id && e.status.Ready && a.available(now) {
 			e.takeOver(a, now) // the previous owner keeps serving until it sees this
 			continue

@@ -71,9 +71,6 @@ var announceSchedule = [...]time.Duration{
 
 const announceInterval = time.Minute
 
-// maxAnnouncements is how many announcements one Tick repeats, so that they do not delay renewals and heartbeats.
-const maxAnnouncements = 64
-
 // ActionKind is what an Action does.
 type ActionKind byte
 
@@ -130,6 +127,7 @@ type Elector struct {
 	status      Eligibility
 	listenStart time.Time // when this node began to listen for heartbeats
 	ticked      time.Time // last Tick
+	renewals    time.Time // when the current round of renewals began
 	noWitness   bool      // witnesses are configured, and none replies
 	addrs       []*address
 	peers       map[string]*peer
@@ -147,7 +145,6 @@ type Elector struct {
 	replicas map[string]*replica // by node
 
 	owned, leaving, wanted int       // numbers of addresses, counted by each Tick
-	repeated               int       // announcements since the start of the last Tick
 	backlog                int       // addresses for which the host has work in progress
 	lastConflict           time.Time // when Observe last found a new conflict
 
@@ -262,10 +259,13 @@ func (e *Elector) Tick(now time.Time) {
 		e.listenStart = now // this process was paused, so its peers only seem silent
 	}
 	e.ticked = now
+	// All leases are renewed together: after IPv6 renewals, Linux reports all multicast groups of the interface again.
+	if now.Sub(e.renewals) >= renewInterval {
+		e.renewals = now
+	}
 	e.changed = e.changed || (e.hasTable() && e.table.resendDue(now))
 	e.selectInline(now)
 	e.count()
-	e.repeated = 0
 	if now.Sub(e.compared) >= tickInterval/2 { // news from a peer also causes a Tick
 		e.compared = now
 		e.forgetPeers(now)
@@ -399,16 +399,10 @@ func (e *Elector) maintain(a *address, now time.Time) {
 		return
 	}
 	e.considerHandover(a, now)
-	if now.Sub(a.renewed) >= renewInterval {
+	if a.renewed.Before(e.renewals) {
 		e.emit(Renew, a)
 	}
 	if !now.Before(a.nextAnnounce) && a.role == Owner && !a.pending() {
-		if a.announcements > 0 {
-			if e.repeated == maxAnnouncements {
-				return
-			}
-			e.repeated++
-		}
 		e.emit(Announce, a)
 		a.announcements++
 		a.nextAnnounce = now.Add(announceInterval)

@@ -138,7 +138,8 @@ type Manager struct {
 	changed    bool                           // a heartbeat is due
 	batch      <-chan time.Time               // ends batchDelay; nil if nothing is waiting
 
-	jobs         map[netip.Addr][]job          // the first job of each address is running
+	jobs         map[netip.Addr][]job // the first job of each address is running
+	chores       chores
 	rulesChecked time.Time                     // when a renewal last caused checkRules
 	presence     map[netip.Addr]sweep.Presence // replaced, never changed
 
@@ -168,6 +169,7 @@ func New(o Options) *Manager {
 		failing: make(map[string]map[netip.Addr]bool), neighbors: make(map[string][]netip.Addr),
 		aborts:    make(map[netip.Addr]context.CancelFunc),
 		jobs:      make(map[netip.Addr][]job),
+		chores:    chores{queued: make(map[chore]bool)},
 		witnesses: witnesses{cluster: o.Addr, lastReply: make(map[netip.Addr]time.Time)},
 	}
 	m.elector.SetReplicator(o.Replicate)
@@ -407,6 +409,9 @@ func (m *Manager) run() {
 			f(time.Now())
 		case r := <-m.inbox:
 			m.receive(r)
+		case <-m.chores.ready():
+			m.doChores(time.Now())
+			m.apply(m.readInbox())
 		case <-m.batch:
 			m.elect(m.readInbox())
 		case s := <-m.host.observations():
@@ -511,7 +516,9 @@ func (m *Manager) flush(now time.Time) {
 			return
 		}
 		for _, a := range actions {
-			m.execute(a, now)
+			if !m.chores.postpone(a, now) {
+				m.execute(a, now)
+			}
 		}
 	}
 }

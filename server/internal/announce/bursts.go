@@ -23,9 +23,15 @@ type bursts struct {
 	summarize func(omitted int)
 
 	mu      sync.Mutex
-	shown   map[vip.EventKind]map[netip.Addr]bool // nil between bursts
+	shown   map[burstKind]map[netip.Addr]bool // nil between bursts
 	omitted int
 	timer   *time.Timer
+}
+
+// burstKind keeps planned moves, whose completion has no reason, from hiding a failure.
+type burstKind struct {
+	event     vip.EventKind
+	hasReason bool
 }
 
 func newBursts(loop *control.Loop) *bursts {
@@ -41,17 +47,18 @@ func (b *bursts) admit(e vip.Event) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.shown == nil {
-		b.shown = make(map[vip.EventKind]map[netip.Addr]bool)
+		b.shown = make(map[burstKind]map[netip.Addr]bool)
 		b.timer = time.AfterFunc(burstTime, b.end)
 	}
-	if b.shown[e.Kind] == nil {
-		b.shown[e.Kind] = make(map[netip.Addr]bool)
+	kind := burstKind{e.Kind, e.Reason != ""}
+	if b.shown[kind] == nil {
+		b.shown[kind] = make(map[netip.Addr]bool)
 	}
-	if len(b.shown[e.Kind]) == maxBurst && !b.shown[e.Kind][e.IP] {
+	if len(b.shown[kind]) == maxBurst && !b.shown[kind][e.IP] {
 		b.omitted++
 		return false
 	}
-	b.shown[e.Kind][e.IP] = true
+	b.shown[kind][e.IP] = true
 	return true
 }
 
