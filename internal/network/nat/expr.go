@@ -9,7 +9,17 @@ import (
 	"github.com/google/nftables/binaryutil"
 	"github.com/google/nftables/expr"
 	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/network/nft"
 )
+
+// Short names for the building blocks of package nft.
+const (
+	reg0, ownerFlag                = nft.Reg0, nft.OwnerFlag
+	tcpFIN, tcpSYN, tcpRST, tcpACK = nft.FIN, nft.SYN, nft.RST, nft.ACK
+)
+
+var equals, isProtocol, hasFlags, isSYN = nft.Equals, nft.IsProtocol, nft.HasFlags, nft.IsSYN
 
 func verdict(kind expr.VerdictKind) []expr.Any { return []expr.Any{&expr.Verdict{Kind: kind}} }
 
@@ -17,22 +27,9 @@ func goTo(chain *nftables.Chain) []expr.Any {
 	return []expr.Any{&expr.Verdict{Kind: expr.VerdictGoto, Chain: chain.Name}}
 }
 
-// equals matches if load, which writes reg0, yields want.
-func equals(load expr.Any, want ...byte) []expr.Any {
-	return []expr.Any{load, &expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: want}}
-}
-
 // masked compares the masked 32-bit value that load writes to reg0.
 func masked(load expr.Any, mask uint32, op expr.CmpOp, want uint32) []expr.Any {
-	return []expr.Any{
-		load,
-		&expr.Bitwise{SourceRegister: reg0, DestRegister: reg0, Len: 4, Mask: native32(mask), Xor: make([]byte, 4)},
-		&expr.Cmp{Op: op, Register: reg0, Data: native32(want)},
-	}
-}
-
-func isProtocol(protocol byte) []expr.Any {
-	return equals(loadProtocol(reg0), protocol)
+	return nft.Masked(load, native32(mask), op, native32(want))
 }
 
 // isForwarded matches the packets of flows that have a mark of this package.
@@ -84,32 +81,10 @@ func loadL4(register, offset, size uint32) expr.Any {
 	return &expr.Payload{DestRegister: register, Base: expr.PayloadBaseTransportHeader, Offset: offset, Len: size}
 }
 
-// TCP flags.
-const (
-	tcpFIN = 1
-	tcpSYN = 2
-	tcpRST = 4
-	tcpACK = 16
-)
-
-func isSYN() []expr.Any { return hasFlags(tcpFIN|tcpSYN|tcpRST|tcpACK, tcpSYN) }
-
-// hasFlags matches TCP segments whose masked flags equal want.
-func hasFlags(of, want byte) []expr.Any {
-	return []expr.Any{
-		loadL4(reg0, 13, 1),
-		&expr.Bitwise{SourceRegister: reg0, DestRegister: reg0, Len: 1, Mask: []byte{of}, Xor: []byte{0}},
-		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{want}},
-	}
-}
-
 // hasMark matches flows whose mark has the given owner and keepClientFlag.
 func hasMark(want uint32) []expr.Any {
 	return masked(loadCT(expr.CtKeyMARK), ownerMask|keepClientFlag, expr.CmpOpEq, want)
 }
-
-// reg0 is the first 32-bit register, NFT_REG32_00. The others follow consecutively.
-const reg0 = 8
 
 // portBytes returns a port as a register holds it.
 func portBytes(a netip.AddrPort) []byte { return []byte{byte(a.Port() >> 8), byte(a.Port()), 0, 0} }

@@ -9,13 +9,11 @@ import (
 	"strings"
 
 	"github.com/google/nftables"
-	"github.com/google/nftables/binaryutil"
 	"github.com/mdlayher/netlink"
 	"golang.org/x/sys/unix"
-)
 
-// ownerFlag is NFT_TABLE_F_OWNER, available since Linux 5.12.
-const ownerFlag = 2
+	"github.com/weirlb/weir/internal/network/nft"
+)
 
 // processTable is an nftables table owned by one process. The kernel protects it from other processes, even from "nft
 // flush ruleset", and deletes it when the process exits. Older kernels do neither, so there the name includes the
@@ -35,7 +33,7 @@ func openProcessTable(prefix string, flag uint32) (*processTable, error) {
 	}
 	name := fmt.Sprintf("%s_%08x", prefix, rand.Uint32())
 	t := &processTable{conn: conn, socket: socket, table: tableOf(name), owned: true}
-	err = createTable(socket, t.table.Name, flag)
+	err = nft.CreateTable(socket, t.table, flag)
 	if errors.Is(err, unix.EINVAL) || errors.Is(err, unix.EOPNOTSUPP) {
 		t.table, t.owned = tableOf(fmt.Sprintf("%s_pid%d", prefix, os.Getpid())), false
 		conn.AddTable(t.table) // so that the delete cannot fail
@@ -48,28 +46,6 @@ func openProcessTable(prefix string, flag uint32) (*processTable, error) {
 		return nil, fmt.Errorf("create the nftables table %s: %w", t.table.Name, err)
 	}
 	return t, nil
-}
-
-// createTable creates a table with flags, which package nftables does not send.
-func createTable(socket *netlink.Conn, name string, flags uint32) error {
-	boundary := func(kind netlink.HeaderType) netlink.Message {
-		header := netlink.Header{Type: kind, Flags: netlink.Request}
-		return netlink.Message{Header: header, Data: []byte{0, 0, 0, unix.NFNL_SUBSYS_NFTABLES}}
-	}
-	data := appendAttribute([]byte{unix.NFPROTO_INET, 0, 0, 0}, unix.NFTA_TABLE_NAME, []byte(name+"\x00"))
-	create := netlink.Message{
-		Header: netlink.Header{
-			Type:  unix.NFNL_SUBSYS_NFTABLES<<8 | unix.NFT_MSG_NEWTABLE,
-			Flags: netlink.Request | netlink.Acknowledge | netlink.Create,
-		},
-		Data: appendAttribute(data, unix.NFTA_TABLE_FLAGS, binaryutil.BigEndian.PutUint32(flags)),
-	}
-	messages := []netlink.Message{boundary(unix.NFNL_MSG_BATCH_BEGIN), create, boundary(unix.NFNL_MSG_BATCH_END)}
-	if _, err := socket.SendMessages(messages); err != nil {
-		return err
-	}
-	_, err := socket.Receive()
-	return err
 }
 
 // add adds chains, rules and sets in one transaction. After an error the table must be closed.
