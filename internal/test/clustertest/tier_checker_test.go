@@ -146,6 +146,8 @@ func (h *history) excuses(w *window, l loss) bool {
 		return true
 	case w.kind != lossWindow || !w.covers(opened.service, l.last.start.Add(-slow), l.last.end) || (w.server != nil && w.server != opened.server):
 		return false
+	case w.spares != nil && w.spares(opened):
+		return false
 	case w.onlyRelayed && !h.within(waitWindow, opened.service, opened.start, slow) && !h.within(outageWindow, opened.service, opened.start, slow):
 		return false
 	case w.onlyMoved:

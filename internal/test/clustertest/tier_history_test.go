@@ -81,6 +81,8 @@ type window struct {
 	alsoMoving  bool   // with onlyMoved, a move during the window counts too
 	doomed      bool   // connections from before it may also end later, when a node removes what is left of them
 	guarantee   string // that a forbidden request violates
+
+	spares func(opened attempt) bool // connections that must not end
 }
 
 var forever = time.Now().AddDate(1, 0, 0)

@@ -96,7 +96,7 @@ func (a *action) failNode(what string, failover time.Duration, connectionsSurviv
 		a.open(window{kind: moveWindow})
 	case a.bgp:
 		a.allow(window{kind: outageWindow}, failover)
-		a.open(window{kind: lossWindow})
+		a.allowVictimsLosses()
 		a.open(window{kind: moveWindow})
 	case a.victimServes():
 		a.allow(window{kind: outageWindow}, failover)
@@ -183,7 +183,7 @@ func isolate(a *action) {
 // partition blocks only the cluster's own traffic. The address must stay, and clients must notice nothing.
 func partition(a *action) {
 	a.note("%s cannot reach the other nodes", a.victim.name)
-	if a.has(addressChange) { // a move may be interrupted
+	if a.has(addressChange) && !a.bgp { // a move may be interrupted
 		a.open(window{kind: outageWindow})
 		a.open(window{kind: lossWindow})
 		a.open(window{kind: moveWindow})
@@ -207,7 +207,11 @@ func restart(a *action) {
 	a.note("%s stops", a.victim.name)
 	a.open(window{kind: lossWindow, node: a.victim.name, onlyRelayed: a.outlivesNode()})
 	if a.bgp {
+		a.allowVictimsLosses()
 		a.open(window{kind: moveWindow})
+		if a.udp { // the victim's flows end when it exits
+			a.open(window{kind: outageWindow, service: a.echo})
+		}
 	} else if a.victimServes() {
 		a.allowMove()
 	}

@@ -215,7 +215,7 @@ protocol bfd { interface "*" { interval 300 ms; multiplier 3; }; }
 	if err := os.WriteFile(file, []byte(config), 0o600); err != nil {
 		c.Fatal(err)
 	}
-	c.subscribe(c.site.client, group(syscall.RTNLGRP_IPV4_ROUTE)|group(syscall.RTNLGRP_IPV6_ROUTE), syscall.RTA_DST, func(syscall.NetlinkMessage) { c.routeChanged() })
+	c.subscribe(c.site.client, group(syscall.RTNLGRP_IPV4_ROUTE)|group(syscall.RTNLGRP_IPV6_ROUTE), syscall.RTA_DST, func(syscall.NetlinkMessage) { c.pathsChanged() })
 	c.site.client.Start("bird", []string{"-f", "-c", file, "-s", socket}, nil, func(*weirtest.Process) bool {
 		_, err := os.Stat(socket)
 		return err == nil

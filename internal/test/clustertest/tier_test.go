@@ -92,6 +92,7 @@ type tier struct {
 
 	waiters         waiters
 	keepConnections atomic.Bool // clients do not replace their long-lived connections
+	ringBroken      atomic.Bool // see step.breaksRing
 
 	// Events of one class write these fields, and such events do not overlap.
 	lastVersion  int   // of the configuration
@@ -130,6 +131,7 @@ func runTier(t *testing.T, binary string, seed uint64) {
 	time.Sleep(time.Second)
 	for range stepsOfSeed {
 		s := c.drawStep(r)
+		c.ringBroken.Store(s.breaksRing())
 		c.withWaiters(s, func() { c.runStep(s) })
 		if !c.settle() {
 			return

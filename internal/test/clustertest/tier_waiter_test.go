@@ -226,7 +226,7 @@ func (c *tier) withWaiters(s *step, run func()) {
 }
 
 func (c *tier) keepsConnections(s *step) bool {
-	if s.has(addressChange) {
+	if s.has(addressChange) && !c.bgp {
 		return c.handsOn() && !s.overlaps()
 	}
 	return !s.has(nodeFault) && !s.has(serverFault) && !s.has(databaseFault) && !s.has(exclusive)
@@ -237,7 +237,7 @@ func (c *tier) checkWaiters() bool {
 	limit := timeLimit(closeTime, 2*closeTime) // shorter than weir's own keepalive
 	deadline := time.Now().Add(limit)
 	all := c.waiters.list()
-	if c.bgp { // no node learns which connections the router has sent elsewhere
+	if c.bgp { // no node learns which connections a failed node has lost
 		c.record(func() {
 			all = slices.DeleteFunc(all, func(w *waiter) bool { return slices.ContainsFunc(c.reroutes, w.opened.Before) })
 		})
