@@ -186,7 +186,7 @@ func (r *Ring) load(s Settings) (err error) {
 	want := rules{Settings: s, link: r.link.index, neighbors: r.members.neighbors(), loose: conntrackIsLoose()}
 	want.next, want.hops = r.members.route(r.link.addr)
 	if r.leaving {
-		want.Unserved = s.Addrs
+		want.leaving, want.Unserved = true, s.Addrs
 	}
 	switch err := r.tables.load(want); {
 	case errors.Is(err, os.ErrPermission):

@@ -211,6 +211,44 @@ func TestPacketsReachTheirNode(t *testing.T) {
 	})
 }
 
+// b still tracks a closed connection whose ports the client has reused. Depending on how far its sequence numbers have
+// advanced, conntrack considers the new packets invalid or ignores them.
+func TestReusedPortsReachTheirNode(t *testing.T) {
+	inLab(t, func(l *lab, a, b, c *labNode) {
+		l.form(a, b, c)
+		for i, size := range []int{1, 16 << 20} {
+			to, data := l.at(uint16(90+i)), make([]byte, size)
+			c.serve(to, c.Name)
+			weirtest.ServeAt(b.T(l.T), to, func(conn net.Conn) {
+				_, _ = io.CopyN(io.Discard, conn, int64(size))
+				_, _ = conn.Write(data)
+			})
+			dialVia := func(n *labNode) (conn net.Conn) {
+				l.routeTo(n)
+				d := net.Dialer{LocalAddr: &net.TCPAddr{Port: 2000 + i}}
+				weirtest.Eventually(l, time.Minute, func() bool {
+					l.client.Do(func() { conn, _ = d.Dial("tcp", to) })
+					return conn != nil
+				}, "the client's port is free")
+				_ = conn.SetDeadline(time.Now().Add(time.Minute))
+				return conn
+			}
+			conn := dialVia(b)
+			_, _ = conn.Write(data)
+			if _, err := io.Copy(io.Discard, conn); err != nil {
+				l.Fatal(err)
+			}
+			_ = conn.Close()
+			conn = dialVia(c)
+			for _, via := range []*labNode{c, a, b} {
+				l.routeTo(via)
+				l.expect(c, conn)
+			}
+			_ = conn.Close()
+		}
+	})
+}
+
 // The router sends "packet too big" to another node than the sender. The download stalls unless it is passed on.
 func TestICMPErrorsReachTheirNode(t *testing.T) {
 	inLab(t, func(l *lab, a, b, c *labNode) {
@@ -274,7 +312,8 @@ func TestPacketsDoNotLoop(t *testing.T) {
 			level, option = syscall.IPPROTO_IPV6, syscall.IPV6_UNICAST_HOPS
 		}
 		for ttl, want := range map[int]int{
-			1: most, 63: most, spentTTL - 1: most, spentTTL: 0, lastTTL: 0, lastTTL + 1: 1, firstTTL: most, 254: most,
+			1: most, 63: most, minTTL - 1: most, minTTL: 0, secondLapEnd + 1: 1, secondLapEnd + MaxNodes: most,
+			firstLapEnd: 0, firstLapEnd + 1: 1, maxTTL: most, 254: most,
 		} {
 			before, conn := l.hops(), l.dial("udp", 80)
 			raw, _ := conn.(*net.UDPConn).SyscallConn()
@@ -332,6 +371,17 @@ func TestSourceFilterIsDetected(t *testing.T) {
 		for _, n := range l.nodes {
 			l.open(n)
 		}
+	})
+}
+
+func TestLeavingNeedsNoClusterTraffic(t *testing.T) {
+	inLab(t, func(l *lab, a, b, c *labNode) {
+		l.form(a, b, c)
+		published := l.records[c.Name]
+		c.ring.leaving = true
+		c.Do(c.ring.round)
+		l.records[c.Name] = published
+		l.form(a, b)
 	})
 }
 

@@ -14,13 +14,18 @@ import (
 	"github.com/weirlb/weir/internal/network/nft"
 )
 
-// A packet in the ring has a TTL of lastTTL plus its remaining hops, and a node keeps any packet from spentTTL to
-// lastTTL. Clients' packets do not arrive with such values, because they start at 64, 128 or 255. No node raises a TTL
-// in this range, so a packet cannot loop even if the nodes disagree about the ring.
+// The TTL of a packet in the ring is the end of its lap plus its remaining hops. Clients' packets do not arrive with
+// such values, because they start at 64, 128 or 255. No node raises a TTL from minTTL to maxTTL, so a packet cannot loop
+// even if the nodes disagree about the ring.
+//
+// The first lap ends at the node that has received the packet from the router. The second lap begins and ends at a node
+// whose conntrack entry does not fit the packet. That entry may be from an earlier connection with the same ports.
 const (
-	spentTTL = 129
-	lastTTL  = 150
-	firstTTL = lastTTL + MaxNodes
+	minTTL       = 129
+	ttlMargin    = 4 // a lap has also ended for a packet that was routed a few more times
+	secondLapEnd = minTTL + ttlMargin
+	firstLapEnd  = secondLapEnd + MaxNodes + 1 + ttlMargin
+	maxTTL       = firstLapEnd + MaxNodes
 )
 
 // passLease is how long the rules of a dead process pass packets after they have stopped returning probes. The other
@@ -53,17 +58,7 @@ type rules struct {
 	next      netip.Addr
 	hops      int
 	loose     bool // conntrack picks up TCP connections without their handshake
-}
-
-// builder fills one table. Its chains and sets are always the same, so that a change keeps the hook and the leases.
-type builder struct {
-	rules
-	nft.Family
-	conn   *nftables.Conn
-	table  *nftables.Table
-	leased bool // the table outlives the process
-	sets   uint32
-	err    error
+	leaving   bool
 }
 
 // fill adds the rules to an empty or flushed table.
@@ -76,8 +71,8 @@ func (b *builder) fill(priority nftables.ChainPriority) error {
 	running := b.lease(probes, "running", b.Patience)
 	passing := b.lease(probes, "passing", b.Patience+passLease)
 	b.addProbeRules(probes, running)
-	pass := b.passChain(passing)
-	b.rule(arriving, arrivesOn(b.link), b.isTo("addresses", b.Addrs), goTo(b.clientChain(pass, running)))
+	pass, unsure := b.passChains(passing)
+	b.rule(arriving, arrivesOn(b.link), b.isTo("addresses", b.Addrs), goTo(b.clientChain(pass, unsure, running)))
 	b.rule(arriving, nft.Equals(b.LoadSource(), probeSource(b.Router).AsSlice()...), isUDPTo(probePort, probePort),
 		goTo(probes))
 	b.rule(arriving, arrivesOn(b.link), b.inRing(), goTo(others))
@@ -89,7 +84,7 @@ func (b *builder) fill(priority nftables.ChainPriority) error {
 }
 
 // clientChain decides whether a packet to an announced address stays on this node.
-func (b *builder) clientChain(pass *nftables.Chain, running []expr.Any) *nftables.Chain {
+func (b *builder) clientChain(pass, unsure *nftables.Chain, running []expr.Any) *nftables.Chain {
 	tcp, udp := nft.IsProtocol(unix.IPPROTO_TCP), nft.IsProtocol(unix.IPPROTO_UDP)
 	invalid := hasBit(expr.CtKeySTATE, expr.CtStateBitINVALID)
 
@@ -106,11 +101,12 @@ func (b *builder) clientChain(pass *nftables.Chain, running []expr.Any) *nftable
 
 	c := b.chain("clients")
 	b.rule(c, udp, b.inRing(), known, goTo(flows))
+	b.rule(c, tcp, nft.IsSYN(), accept)
+	b.rule(c, tcp, known, ignoredByClosedEntry(), goTo(unsure))
 	b.rule(c, known, accept)
 	b.rule(c, hasBit(expr.CtKeySTATE, expr.CtStateBitUNTRACKED), accept)
-	b.rule(c, tcp, nft.IsSYN(), accept)
 	if b.loose { // the ACK of an unknown connection would be new, so this one is outside the window of a known one
-		b.rule(c, tcp, invalid, nft.HasFlags(nft.FIN|nft.SYN|nft.RST, 0), accept)
+		b.rule(c, tcp, invalid, nft.HasFlags(nft.FIN|nft.SYN|nft.RST, 0), goTo(unsure))
 	}
 	b.rule(c, tcp, goTo(pass))
 	b.rule(c, nft.IsProtocol(b.ICMP), invalid, goTo(pass))
@@ -125,27 +121,53 @@ func (b *builder) clientChain(pass *nftables.Chain, running []expr.Any) *nftable
 	return c
 }
 
-// passChain sends a packet to the next node, unless the packet has no hops left.
-func (b *builder) passChain(passing []expr.Any) *nftables.Chain {
-	c, send := b.chain("unknown"), b.chain("to_next_node")
-	b.rule(c, b.hasTTL(expr.CmpOpNeq, spentTTL, lastTTL), passing, goTo(send))
+// ignoredByClosedEntry matches if conntrack has the entry of a closing connection, but the packet has not renewed it.
+// With other timeouts than the defaults, it matches more packets, which only costs them a lap.
+func ignoredByClosedEntry() []expr.Any {
+	const tolerance = 20 // milliseconds; more than a tick of the kernel's clock
+	ms := binaryutil.BigEndian.PutUint32
+	load := []expr.Any{
+		&expr.Ct{Key: expr.CtKeyEXPIRATION, Register: nft.Reg0},
+		&expr.Byteorder{SourceRegister: nft.Reg0, DestRegister: nft.Reg0, Op: expr.ByteorderHton, Len: 4, Size: 4},
+	}
+	match := append(slices.Clone(load), &expr.Cmp{Op: expr.CmpOpLt, Register: nft.Reg0, Data: ms(120_000 - tolerance)})
+	for _, timeout := range []uint32{60_000, 30_000, 10_000} {
+		match = append(match, load...)
+		match = append(match,
+			&expr.Range{Op: expr.CmpOpNeq, Register: nft.Reg0, FromData: ms(timeout - tolerance), ToData: ms(timeout)})
+	}
+	return match
+}
+
+// passChains returns chains that send a packet to the next node, unless its lap has ended. unsure begins the second lap.
+func (b *builder) passChains(passing []expr.Any) (pass, unsure *nftables.Chain) {
+	pass, unsure = b.chain("unknown"), b.chain("unsure")
+	send := b.chain("to_next_node")
+	b.rule(pass, b.hasTTL(expr.CmpOpNeq, minTTL, secondLapEnd),
+		b.hasTTL(expr.CmpOpNeq, firstLapEnd-ttlMargin, firstLapEnd), passing, goTo(send))
 	if !b.next.IsValid() {
 		for _, n := range b.neighbors { // a reset could end a connection of a node that has not responded yet
 			b.rule(send, b.inRing(), isFrom(n), drop)
 		}
-		return c
+		return pass, unsure
 	}
-	ttl := byte(lastTTL + b.hops)
-	b.rule(send, b.hasTTL(expr.CmpOpNeq, lastTTL, ttl), nft.Write(expr.PayloadBaseNetworkHeader, b.TTL, []byte{ttl}))
+	first, second := byte(firstLapEnd+b.hops), byte(secondLapEnd+b.hops)
+	setTTL := func(ttl byte) []expr.Any { return nft.Write(expr.PayloadBaseNetworkHeader, b.TTL, []byte{ttl}) }
+	b.rule(unsure, b.hasTTL(expr.CmpOpNeq, minTTL, firstLapEnd), passing, setTTL(second), goTo(send))
+	b.rule(unsure, goTo(pass))
+	b.rule(send, b.hasTTL(expr.CmpOpEq, second, firstLapEnd), setTTL(second))
+	b.rule(send, b.hasTTL(expr.CmpOpNeq, minTTL, first), setTTL(first))
 	b.rule(send, count, b.sendTo(b.next))
-	return c
+	return pass, unsure
 }
 
 // addProbeRules returns the neighbors' probes unchanged, and counts this node's own by their destination.
 func (b *builder) addProbeRules(probes *nftables.Chain, running []expr.Any) {
 	responses := b.chain(responseChain)
 	for _, n := range b.neighbors {
-		b.rule(probes, isFrom(n), b.hasTTL(expr.CmpOpEq, probeTTL, probeTTL), running, b.sendTo(n.addr))
+		if !b.leaving { // the neighbors then skip this node even if its record does not reach them
+			b.rule(probes, isFrom(n), b.hasTTL(expr.CmpOpEq, probeTTL, probeTTL), running, b.sendTo(n.addr))
+		}
 		b.rule(responses, nft.Equals(b.LoadDest(), n.addr.AsSlice()...), isFrom(n), count)
 	}
 	b.rule(probes, b.hasTTL(expr.CmpOpEq, probeTTL-1, probeTTL-1), goTo(responses))
@@ -166,76 +188,4 @@ func (b *builder) lease(probes *nftables.Chain, name string, d time.Duration) []
 		SrcRegKey: nft.Reg0, SetName: name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_UPDATE, Timeout: d,
 	}})
 	return []expr.Any{key, &expr.Lookup{SourceRegister: nft.Reg0, SetName: name, SetID: set.ID}}
-}
-
-// isTo fills a set with addresses, and returns expressions that match packets to them.
-func (b *builder) isTo(name string, addrs []netip.Addr) []expr.Any {
-	set := b.addSet(&nftables.Set{Name: name, KeyType: b.Addr})
-	b.conn.FlushSet(set)
-	for chunk := range slices.Chunk(addrs, 256) { // as many as fit into one message
-		elements := make([]nftables.SetElement, len(chunk))
-		for i, addr := range chunk {
-			elements[i].Key = addr.AsSlice()
-		}
-		b.err = errors.Join(b.err, b.conn.SetAddElements(set, elements))
-	}
-	return []expr.Any{b.LoadDest(), &expr.Lookup{SourceRegister: nft.Reg0, SetName: name, SetID: set.ID}}
-}
-
-func (b *builder) addSet(set *nftables.Set) *nftables.Set {
-	b.sets++ // the library's own counter is not safe for concurrent use
-	set.Table, set.ID = b.table, b.sets
-	b.err = errors.Join(b.err, b.conn.AddSet(set, nil))
-	return set
-}
-
-func (b *builder) chain(name string) *nftables.Chain {
-	return b.conn.AddChain(&nftables.Chain{Name: name, Table: b.table})
-}
-
-func (b *builder) rule(c *nftables.Chain, parts ...[]expr.Any) {
-	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: c, Exprs: slices.Concat(parts...)})
-}
-
-// sendTo sends a packet to a neighbor. The kernel decrements the TTL and updates the checksum.
-func (b *builder) sendTo(addr netip.Addr) []expr.Any {
-	const device = nft.Reg0 + 4
-	return append([]expr.Any{
-		&expr.Immediate{Register: nft.Reg0, Data: addr.AsSlice()},
-		&expr.Immediate{Register: device, Data: binaryutil.NativeEndian.PutUint32(uint32(b.link))},
-		&expr.Dup{RegAddr: nft.Reg0, RegDev: device, IsRegDevSet: true},
-	}, drop...)
-}
-
-func (b *builder) inRing() []expr.Any { return b.hasTTL(expr.CmpOpEq, lastTTL+1, firstTTL) }
-
-func (b *builder) hasTTL(op expr.CmpOp, from, to byte) []expr.Any {
-	return []expr.Any{
-		nft.Load(expr.PayloadBaseNetworkHeader, b.TTL, 1),
-		&expr.Range{Op: op, Register: nft.Reg0, FromData: []byte{from}, ToData: []byte{to}},
-	}
-}
-
-func isUDPTo(first, last uint16) []expr.Any {
-	from, to := binaryutil.BigEndian.PutUint16(first), binaryutil.BigEndian.PutUint16(last)
-	return append(nft.IsProtocol(unix.IPPROTO_UDP), nft.Load(expr.PayloadBaseTransportHeader, 2, 2),
-		&expr.Range{Op: expr.CmpOpEq, Register: nft.Reg0, FromData: from, ToData: to})
-}
-
-func isFrom(n neighbor) []expr.Any {
-	isEthernet := nft.Equals(nft.Meta(expr.MetaKeyIIFTYPE), binaryutil.NativeEndian.PutUint16(unix.ARPHRD_ETHER)...)
-	return append(isEthernet, nft.Equals(nft.LoadSender(), n.mac...)...)
-}
-
-func arrivesOn(index int) []expr.Any {
-	return nft.Equals(nft.Meta(expr.MetaKeyIIF), binaryutil.NativeEndian.PutUint32(uint32(index))...)
-}
-
-func hasBit(key expr.CtKey, bit uint32) []expr.Any {
-	load := &expr.Ct{Key: key, Register: nft.Reg0}
-	return nft.Masked(load, binaryutil.NativeEndian.PutUint32(bit), expr.CmpOpNeq, make([]byte, 4))
-}
-
-func goTo(c *nftables.Chain) []expr.Any {
-	return []expr.Any{&expr.Verdict{Kind: expr.VerdictGoto, Chain: c.Name}}
 }

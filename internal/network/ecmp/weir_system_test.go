@@ -151,9 +151,11 @@ func (s *session) isThrough(h *weirtest.Host) bool {
 func (c *tier) add(tcp int) {
 	for i := range tcp / 4 {
 		for port, kind := range kinds {
-			if addr := announced[i%2]; kind != "direct" || (addr.Is4() && i < 50) {
-				c.sessions = append(c.sessions, &session{kind: kind, to: netip.AddrPortFrom(addr, uint16(5000+port)).String()})
+			to := netip.AddrPortFrom(announced[i%2], uint16(5000+port))
+			if (kind == "udp" && i >= 500) || (kind == "direct" && (i >= 50 || to.Addr().Is6())) {
+				continue // the test must stay below 20,000 open files
 			}
+			c.sessions = append(c.sessions, &session{kind: kind, to: to.String()})
 		}
 	}
 }
@@ -267,6 +269,9 @@ func TestConnectionsSurvivePathChanges(t *testing.T) {
 			nodes[i].RaisePriority()
 		}
 		c.awaitPaths(size)
+		for _, h := range c.hosts[:size] {
+			c.sh(h, "sysctl -w %[1]s=3600 %[1]s_stream=3600", "net.netfilter.nf_conntrack_udp_timeout")
+		}
 	}
 	grow(2)
 	c.add(total)

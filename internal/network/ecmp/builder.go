@@ -1,0 +1,97 @@
+package ecmp
+
+import (
+	"errors"
+	"net/netip"
+	"slices"
+
+	"github.com/google/nftables"
+	"github.com/google/nftables/binaryutil"
+	"github.com/google/nftables/expr"
+	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/network/nft"
+)
+
+// builder fills one table. Its chains and sets are always the same, so that a change keeps the hook and the leases.
+type builder struct {
+	rules
+	nft.Family
+	conn   *nftables.Conn
+	table  *nftables.Table
+	leased bool // the table outlives the process
+	sets   uint32
+	err    error
+}
+
+// isTo fills a set with addresses, and returns expressions that match packets to them.
+func (b *builder) isTo(name string, addrs []netip.Addr) []expr.Any {
+	set := b.addSet(&nftables.Set{Name: name, KeyType: b.Addr})
+	b.conn.FlushSet(set)
+	for chunk := range slices.Chunk(addrs, 256) { // as many as fit into one message
+		elements := make([]nftables.SetElement, len(chunk))
+		for i, addr := range chunk {
+			elements[i].Key = addr.AsSlice()
+		}
+		b.err = errors.Join(b.err, b.conn.SetAddElements(set, elements))
+	}
+	return []expr.Any{b.LoadDest(), &expr.Lookup{SourceRegister: nft.Reg0, SetName: name, SetID: set.ID}}
+}
+
+func (b *builder) addSet(set *nftables.Set) *nftables.Set {
+	b.sets++ // the library's own counter is not safe for concurrent use
+	set.Table, set.ID = b.table, b.sets
+	b.err = errors.Join(b.err, b.conn.AddSet(set, nil))
+	return set
+}
+
+func (b *builder) chain(name string) *nftables.Chain {
+	return b.conn.AddChain(&nftables.Chain{Name: name, Table: b.table})
+}
+
+func (b *builder) rule(c *nftables.Chain, parts ...[]expr.Any) {
+	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: c, Exprs: slices.Concat(parts...)})
+}
+
+// sendTo sends a packet to a neighbor. The kernel decrements the TTL and updates the checksum.
+func (b *builder) sendTo(addr netip.Addr) []expr.Any {
+	const device = nft.Reg0 + 4
+	return append([]expr.Any{
+		&expr.Immediate{Register: nft.Reg0, Data: addr.AsSlice()},
+		&expr.Immediate{Register: device, Data: binaryutil.NativeEndian.PutUint32(uint32(b.link))},
+		&expr.Dup{RegAddr: nft.Reg0, RegDev: device, IsRegDevSet: true},
+	}, drop...)
+}
+
+func (b *builder) inRing() []expr.Any { return b.hasTTL(expr.CmpOpEq, minTTL, maxTTL) }
+
+func (b *builder) hasTTL(op expr.CmpOp, from, to byte) []expr.Any {
+	return []expr.Any{
+		nft.Load(expr.PayloadBaseNetworkHeader, b.TTL, 1),
+		&expr.Range{Op: op, Register: nft.Reg0, FromData: []byte{from}, ToData: []byte{to}},
+	}
+}
+
+func isUDPTo(first, last uint16) []expr.Any {
+	from, to := binaryutil.BigEndian.PutUint16(first), binaryutil.BigEndian.PutUint16(last)
+	return append(nft.IsProtocol(unix.IPPROTO_UDP), nft.Load(expr.PayloadBaseTransportHeader, 2, 2),
+		&expr.Range{Op: expr.CmpOpEq, Register: nft.Reg0, FromData: from, ToData: to})
+}
+
+func isFrom(n neighbor) []expr.Any {
+	isEthernet := nft.Equals(nft.Meta(expr.MetaKeyIIFTYPE), binaryutil.NativeEndian.PutUint16(unix.ARPHRD_ETHER)...)
+	return append(isEthernet, nft.Equals(nft.LoadSender(), n.mac...)...)
+}
+
+func arrivesOn(index int) []expr.Any {
+	return nft.Equals(nft.Meta(expr.MetaKeyIIF), binaryutil.NativeEndian.PutUint32(uint32(index))...)
+}
+
+func hasBit(key expr.CtKey, bit uint32) []expr.Any {
+	load := &expr.Ct{Key: key, Register: nft.Reg0}
+	return nft.Masked(load, binaryutil.NativeEndian.PutUint32(bit), expr.CmpOpNeq, make([]byte, 4))
+}
+
+func goTo(c *nftables.Chain) []expr.Any {
+	return []expr.Any{&expr.Verdict{Kind: expr.VerdictGoto, Chain: c.Name}}
+}
