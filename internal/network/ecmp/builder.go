@@ -78,9 +78,15 @@ func isUDPTo(first, last uint16) []expr.Any {
 		&expr.Range{Op: expr.CmpOpEq, Register: nft.Reg0, FromData: from, ToData: to})
 }
 
-func isFrom(n neighbor) []expr.Any {
+func isFrom(n neighbor) []expr.Any { return hasMAC(nft.LoadSender(), n.mac) }
+
+func isFirewallProbe() []expr.Any {
+	return hasMAC(nft.Load(expr.PayloadBaseLLHeader, 0, 6), []byte(nft.FirewallProbeMAC))
+}
+
+func hasMAC(load expr.Any, mac []byte) []expr.Any {
 	isEthernet := nft.Equals(nft.Meta(expr.MetaKeyIIFTYPE), binaryutil.NativeEndian.PutUint16(unix.ARPHRD_ETHER)...)
-	return append(isEthernet, nft.Equals(nft.LoadSender(), n.mac...)...)
+	return append(isEthernet, nft.Equals(load, mac...)...)
 }
 
 func arrivesOn(index int) []expr.Any {

@@ -105,6 +105,7 @@ func (b *builder) clientChain(pass, unsure *nftables.Chain, running []expr.Any) 
 	b.rule(c, tcp, known, ignoredByClosedEntry(), goTo(unsure))
 	b.rule(c, known, accept)
 	b.rule(c, hasBit(expr.CtKeySTATE, expr.CtStateBitUNTRACKED), accept)
+	b.rule(c, isFirewallProbe(), accept)
 	if b.loose { // the ACK of an unknown connection would be new, so this one is outside the window of a known one
 		b.rule(c, tcp, invalid, nft.HasFlags(nft.FIN|nft.SYN|nft.RST, 0), goTo(unsure))
 	}

@@ -266,7 +266,6 @@ func TestConnectionsSurvivePathChanges(t *testing.T) {
 	grow := func(size int) {
 		for i := len(nodes); i < size; i++ {
 			nodes = append(nodes, c.hosts[i].WeirToUpgrade(c.config(i)))
-			nodes[i].RaisePriority()
 		}
 		c.awaitPaths(size)
 		for _, h := range c.hosts[:size] {

@@ -17,6 +17,8 @@ import (
 	"github.com/vishvananda/netlink"
 	"github.com/vishvananda/netlink/nl"
 	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/network/nft"
 )
 
 const probeTablePrefix = "weir_probe"
@@ -25,7 +27,7 @@ const probeTablePrefix = "weir_probe"
 var probeLinkName = regexp.MustCompile(`^weir([0-9a-f]{8})a$`)
 
 // probeMAC is the address of the receiving end.
-var probeMAC = net.HardwareAddr{2, 'w', 'e', 'i', 'r', 0}
+var probeMAC = net.HardwareAddr(nft.FirewallProbeMAC)
 
 // prober tests whether the host's firewall forwards a packet. It sends the packet into a veth pair, where a tc filter
 // redirects it to the ingress of the interface that real traffic uses. The prober's table translates and marks the

@@ -11,6 +11,9 @@ import (
 // Reg0 is the first 32-bit register, NFT_REG32_00. The others follow consecutively.
 const Reg0 = 8
 
+// FirewallProbeMAC is the destination of the packets that weir injects to test the firewall. They must stay on the host.
+const FirewallProbeMAC = "\x02weir\x00"
+
 // TCP flags.
 const (
 	FIN = 1
