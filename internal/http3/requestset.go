@@ -15,7 +15,7 @@ const streamIDStep = 4
 // Clients discard the data that they have received but not read when a connection is closed, and QUIC does not report
 // what they have read. So weir estimates how long they need.
 const (
-	slowReadRate   = 16 // bytes per millisecond
+	slowReadRate   = 16              // bytes per millisecond
 	minReadingTime = 2 * time.Second // a busy client may not run for a while
 	maxReadingTime = 2 * time.Minute
 )

@@ -268,3 +268,16 @@ func FuzzPinMessage(f *testing.F) {
 		}
 	})
 }
+
+func TestAllFlowsAreReplicatedIfTargetsVary(t *testing.T) {
+	t.Parallel()
+	east, west := movableService(Source, three[:2]...), movableService(Source, three[2])
+	east.TargetsVary, west.TargetsVary = true, true
+	c := newPinCluster(t, 1, east)
+	standby := c.join(west)
+	flows := c.open(c.nodes[0], 100, east.Targets)
+	c.run(time.Second)
+	if n := standby.wrong(flows); n > 0 {
+		t.Errorf("the standby misroutes %d flows, want 0", n)
+	}
+}
