@@ -16,6 +16,8 @@ import (
 const (
 	// passTimeout ends the writes long before the lease that was renewed for them expires.
 	passTimeout = 10 * time.Second
+	// writeGrace is how long a write in flight may outlast its pass.
+	writeGrace = time.Second
 	// The pause between two passes grows from minPause to maxPause while statuses stay outdated.
 	minPause = 200 * time.Millisecond
 	maxPause = 5 * time.Second
@@ -28,6 +30,7 @@ type writer struct {
 	lease        *kubernetes.Lease
 	reservations reservations
 	events       events
+	unanswered   time.Time // when a write was last abandoned; it may still take effect
 
 	cluster  atomic.Pointer[cluster] // the last snapshot
 	outdated atomic.Bool             // a status in that snapshot needs an update
@@ -58,7 +61,7 @@ func (w *writer) notify(c *cluster, outdated bool) {
 
 // run writes until ctx ends.
 func (w *writer) run(ctx context.Context) {
-	defer w.lease.Release()
+	defer w.resign()
 	for stalled := 0; ctx.Err() == nil; {
 		written, err := w.pass(ctx)
 		w.err.Store(&err)
@@ -83,7 +86,7 @@ func (w *writer) run(ctx context.Context) {
 func (w *writer) pass(ctx context.Context) (written int, err error) {
 	c := w.cluster.Load()
 	if c == nil || w.options.Retired() {
-		w.lease.Release()
+		w.resign()
 		return 0, nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, passTimeout)
@@ -115,7 +118,7 @@ func (w *writer) writeStatuses(ctx context.Context, nodes []*node) (written int,
 			return written, cmp.Or(failed, ctx.Err())
 		}
 		w.reservations.reserve(u.service, u.addrs, now)
-		switch applied, err := w.client.WriteStatus(ctx, serviceKind, u.service, u.status); {
+		switch applied, err := w.write(ctx, u); {
 		case err != nil: // it may concern only this Service, as with an admission webhook
 			failed = cmp.Or(failed, err)
 		case applied:
@@ -123,4 +126,23 @@ func (w *writer) writeStatuses(ctx context.Context, nodes []*node) (written int,
 		}
 	}
 	return written, failed
+}
+
+func (w *writer) write(pass context.Context, u update) (applied bool, err error) {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(pass))
+	defer cancel()
+	stop := context.AfterFunc(pass, func() { time.AfterFunc(writeGrace, cancel) })
+	defer stop()
+	applied, err = w.client.WriteStatus(ctx, serviceKind, u.service, u.status)
+	if ctx.Err() != nil {
+		w.unanswered = time.Now()
+	}
+	return applied, err
+}
+
+// resign releases the lease, unless the next leader could miss a write. The lease then expires.
+func (w *writer) resign() {
+	if time.Since(w.unanswered) > reuseDelay {
+		w.lease.Release()
+	}
 }
