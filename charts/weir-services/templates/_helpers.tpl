@@ -32,7 +32,7 @@ cluster:
   name: {{ $name }}
   node: '{{ `{{ env "NODE_NAME" }}` }}'
   bind: '{{ `{{ regexReplaceAll ".*:.*" (env "POD_IP") "[${0}]" }}` }}:{{ int .Values.clusterPort }}'
-  join: ["{{ $name }}-members.{{ .Release.Namespace }}.svc:{{ int .Values.clusterPort }}"]
+  join: ["srv+_weir._tcp.{{ $name }}-members.{{ .Release.Namespace }}.svc"]
   keyFile: /etc/weir-secrets/key
 resolvers:
   default: { search: true } # the cluster's domain is only in the search list

@@ -22,7 +22,11 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: { name: {{ $name }} }
 rules:
-  - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [get, create, update] }
+  - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create] }
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [weir-services-{{ regexReplaceAll "[^a-z0-9]+" (lower .Values.loadBalancerClass) "-" | trimSuffix "-" }}]
+    verbs: [get, update]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
