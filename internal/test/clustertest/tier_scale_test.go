@@ -11,10 +11,13 @@ import (
 	"time"
 )
 
-// maxAddresses is the limit of docs/reference/limits.md.
-const maxAddresses = 24
+const (
+	maxAddresses = 512 // the limit of docs/reference/limits.md
+	fewAddresses = 24  // fit into a heartbeat
+)
 
 func init() {
+	dimensions["hundreds"] = drawHundreds
 	dimensions["many"] = drawMany
 	dimensions["priorities"] = drawPriorities
 }
@@ -24,7 +27,7 @@ func drawMany(c *tier, r *rand.Rand) *feature {
 	if c.bgp {
 		return nil
 	}
-	total := []int{maxAddresses, maxAddresses, 3 + r.IntN(maxAddresses-3)}[r.IntN(3)]
+	total := []int{fewAddresses, fewAddresses, 3 + r.IntN(fewAddresses-3)}[r.IntN(3)]
 	services := 1 + r.IntN(6)
 	dualStack, together := r.IntN(2) == 0, r.IntN(3) > 0
 	other := setup{ipv6: !c.ipv6}
@@ -73,13 +76,7 @@ func drawMany(c *tier, r *rand.Rand) *feature {
 			if !c.relays() && i%2 == 0 {
 				forwarding = "kernel"
 			}
-			section(cfg, "entryPoints")[name] = object{
-				"address": fmt.Sprint(":", firstPort+i), "forwarding": forwarding, "keepClientAddress": false,
-				"transport": object{"lifeCycle": object{"graceTimeOut": "1s"}},
-			}
-			section(cfg, "tcp", "routers")[name] = object{"entryPoints": []string{name}, "rule": "HostSNI(`*`)", "service": name}
-			check := object{"type": "redis", "interval": checkInterval.String(), "timeout": checkTimeout.String(), "fall": checkFall}
-			section(cfg, "tcp", "services", name)["loadBalancer"] = object{"servers": servers, "healthCheck": check}
+			addService(cfg, name, firstPort+i, forwarding, servers)
 		}
 	}
 	moveAll := func(a *action) {
@@ -97,6 +94,50 @@ func drawMany(c *tier, r *rand.Rand) *feature {
 		events:    []*event{{"move of many addresses", addressChange, 15, several, moveAll}},
 		unsettled: func() (guarantee, problem string) { return c.haveOneOwner(addrs) },
 	}
+}
+
+// drawHundreds adds more virtual IPs than fit into a heartbeat. Waiters use some of them.
+func drawHundreds(c *tier, r *rand.Rand) *feature {
+	if c.bgp {
+		return nil
+	}
+	const room, port, withWaiters = maxAddresses - fewAddresses, 9200, 16
+	addrs := wideAddresses([]int{room, fewAddresses + r.IntN(room/2)}[r.IntN(2)])
+	c.featureNames = append(c.featureNames, fmt.Sprintf("%d more addresses", len(addrs)))
+	var servers []object
+	start := func() {
+		for _, s := range c.standIns(&service{name: "wide", network: "tcp", port: port + 10}).servers[:2] {
+			servers = append(servers, object{"address": s.addr})
+		}
+		joinWideSubnets(c.T, c.site.client, "eth0", 100)
+		for i, n := range c.nodes {
+			joinWideSubnets(c.T, n.host, "eth1", i+1)
+		}
+		for _, i := range r.Perm(len(addrs))[:withWaiters] {
+			c.waiters.extra = append(c.waiters.extra, target{netip.AddrPortFrom(addrs[i], port), redisProtocol.login})
+		}
+	}
+	configure := func(_ *node, cfg object) {
+		all := section(cfg, "cluster")["addresses"].([]object)
+		for _, ip := range addrs {
+			all = append(all, object{"address": ip})
+		}
+		section(cfg, "cluster")["addresses"] = all
+		addService(cfg, "wide", port, "relay", servers)
+	}
+	unsettled := func() (guarantee, problem string) { return c.haveOneOwner(addrs) }
+	return &feature{start: start, configureNode: configure, unsettled: unsettled}
+}
+
+// addService adds a service of stand-ins, with an entrypoint on all addresses.
+func addService(cfg object, name string, port int, forwarding string, servers []object) {
+	section(cfg, "entryPoints")[name] = object{
+		"address": fmt.Sprint(":", port), "forwarding": forwarding, "keepClientAddress": false,
+		"transport": object{"lifeCycle": object{"graceTimeOut": "1s"}},
+	}
+	section(cfg, "tcp", "routers")[name] = object{"entryPoints": []string{name}, "rule": "HostSNI(`*`)", "service": name}
+	check := object{"type": "redis", "interval": checkInterval.String(), "timeout": checkTimeout.String(), "fall": checkFall}
+	section(cfg, "tcp", "services", name)["loadBalancer"] = object{"servers": servers, "healthCheck": check}
 }
 
 func (c *tier) haveOneOwner(addrs []netip.Addr) (guarantee, problem string) {

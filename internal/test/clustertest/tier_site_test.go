@@ -163,6 +163,10 @@ func (c *tier) subscribe(h *weirtest.Host, groups uint32, attribute uint16, hand
 	if err != nil {
 		c.Fatal(err)
 	}
+	// Each renewal of each virtual IP is a message.
+	if err := syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_RCVBUFFORCE, 32<<20); err != nil {
+		c.Fatal(err)
+	}
 	socket := os.NewFile(uintptr(fd), "netlink")
 	var reading sync.WaitGroup
 	c.Cleanup(func() { _ = socket.Close(); reading.Wait() })
