@@ -176,7 +176,7 @@ func (e *Elector) claim(now time.Time) {
 		if a.counted {
 			loads[to]++
 		}
-		if to != e.self || e.awaitsPeers(a, now) {
+		if e.awaitsPeers(a, now) || to != e.self {
 			a.wantedSince = time.Time{}
 			continue
 		}
