@@ -62,7 +62,7 @@ func Run(ctx context.Context, client *kubernetes.Client, o *Options,
 		w.reservations.observe(c.services, now)
 		items, refused := translate(o, c, assignments)
 		o.Translated(s.Repeat)
-		if err := w.lastError(); err != nil {
+		if err := w.lastError(); err != nil && s.Err == nil {
 			refused = append(refused, provider.Refusal{Path: "status", From: "the API server", Reason: err.Error()})
 		}
 		emit(items, refused, s.Err)
