@@ -36,6 +36,10 @@ RACETEST := CGO_ENABLED=1 $(GOTEST) -race -exec 'env CGO_ENABLED=0 GORACE=atexit
 # RACED_SYSTEM_TESTS reach concurrent code that no other test reaches, so they run a second time with the race detector.
 RACED_SYSTEM_TESTS := internal/network/bgp internal/network/nat internal/provider/store internal/network/vip server \
 	internal/test/clustertest internal/test/e2e/kernel_system_test.go
+# LONE_TESTS require that no connection is lost, which needs CPU time for heartbeats, or they take that time from others.
+# No other package runs next to them.
+LONE_TESTS := TestManyAddresses.*|TestConnectionsSurvivePathChanges|TestServicesFailOver.*|TestPlannedChangesKeepServiceConnections
+LONE_PACKAGES := ./internal/test/clustertest ./internal/test/kubetest ./internal/network/ecmp
 # FUZZTIME is the time of each fuzz target. Targets behind sockets hardly cover the same twice, so little is tried to make inputs small.
 FUZZTIME ?= 10s
 FUZZMINIMIZE ?= 20x
@@ -103,7 +107,12 @@ race: ## run the tests of make test, and the weir processes that they start, und
 
 test-system: deps ## test with real databases, proxies, namespaces, containers and a browser; needs root, installs them
 	./scripts/container-deps.sh
+ifneq ($(PACKAGES)$(TESTFLAGS),$(ALL_PACKAGES))
 	$(GOTEST) -tags system -skip '^TestTier$$' $$(./scripts/system-tests.sh $(PACKAGES:/...=)) $(TESTFLAGS)
+else
+	$(GOTEST) -tags system -skip '^(TestTier|$(LONE_TESTS))$$' $$(./scripts/system-tests.sh .)
+	$(GOTEST) -tags system -p 1 -run '^($(LONE_TESTS))$$' $(LONE_PACKAGES)
+endif
 ifeq ($(PACKAGES),$(ALL_PACKAGES))
 	$(RACETEST) -tags system $$(./scripts/system-tests.sh $(RACED_SYSTEM_TESTS)) $(TESTFLAGS)
 endif
