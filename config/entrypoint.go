@@ -29,7 +29,7 @@ type EntryPoint struct {
 
 	DirectServerReturn bool `yaml:"directServerReturn" provider:"no" doc:"Lets servers respond directly to clients, bypassing this host. The servers must also have the entrypoint's IP address. Requires forwarding: kernel."`
 
-	ConntrackEvents *bool `yaml:"conntrackEvents" default:"true" provider:"no" doc:"Makes the kernel report when connections start and end. With false, connections cost no more than plain NAT, but the access log omits them and metrics miss short connections. Applies only with forwarding: kernel."`
+	ConntrackEvents *bool `yaml:"conntrackEvents" default:"true" provider:"no" doc:"Makes the kernel report when connections start and end. With false, connections cost little more than plain NAT, but the access log omits them and metrics miss short connections. Applies only with forwarding: kernel."`
 
 	WhenFull string `yaml:"whenFull" json:",omitzero" enum:"refuse|wait" provider:"no" doc:"Handling of new TCP connections at maxConnections of the entrypoint or the engine. refuse closes them. wait leaves them in the kernel's listen queue until another connection ends. Default: engine.whenFull."`
 }
