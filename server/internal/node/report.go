@@ -28,7 +28,7 @@ func (n *Node) Report(out *admin.State, v *topology.View, parts admin.Part) {
 	_ = self.Read(func(store *cluster.Store, live cluster.Members, _ *cluster.OperatorOrders) {
 		traffic = sharedTraffic(store, live)
 		for _, key := range plan.SortedKeys(v.Pools) {
-			if v.Pools[key].Options().Strategy == upstream.Maglev {
+			if o := v.Pools[key].Options(); o.Strategy == upstream.Maglev && o.Zones == nil { // each zone has its own table
 				tables = append(tables, tableState(key, store.Groups(cluster.TableKey(key.String()), live)))
 			}
 		}
