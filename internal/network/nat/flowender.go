@@ -88,7 +88,7 @@ func (e *flowEnder) endDueFlows(servers []server, now time.Time) (wait time.Dura
 		}
 	}
 	collect(e.expiring)
-	if !e.rules.loadFailed {
+	if !e.rules.loadFailed && e.rules.loaded != nil {
 		collect(e.unended)
 	}
 	if err := e.endFlows(servers); err != nil {
@@ -128,6 +128,8 @@ func (e *flowEnder) endFlows(servers []server) error {
 			e.rules.marks.remove(s)
 		case err != nil || e.rules.loadFailed: // outdated rules may send the server new flows
 			e.unended[s] = time.Now().Add(retryDelay)
+		case e.rules.loaded == nil: // the first load adopts the marks of a previous process
+			e.unended[s] = time.Time{}
 		}
 	}
 	if expired {

@@ -481,3 +481,22 @@ func TestKernelForwardsIPv6(t *testing.T) {
 	s.connectTo("[fd99::3]:5432", "six")
 	s.connectTo(balancer.Addr.String()+":7101", "port")
 }
+
+// TestRestartClosesConnectionsToDownServer has a server that fails while only the kernel forwards.
+func TestRestartClosesConnectionsToDownServer(t *testing.T) {
+	t.Parallel()
+	s := newKernelScene(t, 1, "ADDRESS", "", "KEEP", "false", "STRATEGY", "wrr")
+	weir, addr := s.weirs[0], s.balancers[0].Addr.String()+":5432"
+	defer weir.Kill()
+	weir.Kill()
+	toA, toB := s.connectTo(addr, "a"), s.connectTo(addr, "b")
+	s.backends[0].Refuse()
+	weir.Start()
+	weirtest.Eventually(t, time.Minute, func() bool {
+		_, err := toA.ask()
+		return err != nil
+	}, "the connection to the server that is down ends")
+	if got, err := toB.ask(); got != "b" {
+		t.Errorf("got %q, %v on the other connection, want b", got, err)
+	}
+}

@@ -42,6 +42,7 @@ type Forwarder struct {
 	applied    ruleInputs
 	lastChange atomic.Pointer[nat.Change] // nil before the first change
 	ending     []func()                   // end flows in the next Reconcile, once new clients get other servers
+	early      []func()                   // repeat the calls of EndFlows from before the first rules
 	counters   map[route]*counters
 	records    *accesslog.Buffer // shared by all counters
 	shares     shares
@@ -145,7 +146,7 @@ func (k *Forwarder) updateRules(inputs ruleInputs) {
 	f := k.nat.Load()
 	if f == nil {
 		if len(services) == 0 && (!first || !nat.TableExists(k.table)) {
-			k.applied = inputs
+			k.applied, k.early = inputs, nil
 			return
 		}
 		f, k.records = nat.New(k.table, k.log), k.topology.AccessLog().NewBuffer()
@@ -168,6 +169,10 @@ func (k *Forwarder) updateRules(inputs ruleInputs) {
 	f.SetRollbackDeadline(k.topology.TrialEnd())
 	f.Set(services)
 	k.countUnseen()
+	for _, repeat := range k.early {
+		repeat()
+	}
+	k.early = nil
 }
 
 // knowsServers reports whether this process serves, and has discovered and probed the servers of the kernel's services.
@@ -281,6 +286,14 @@ func hashOf(o upstream.Options) nat.Hash {
 
 // EndFlows implements topology.Offload.
 func (k *Forwarder) EndFlows(match topology.FlowFilter, reason accesslog.Reason, deadline time.Time) (cancel func()) {
+	if k.applied == (ruleInputs{}) && deadline.IsZero() {
+		// The rules of a previous process may still send clients to the backend.
+		stillMatches := func(entrypoint string, b *upstream.Backend) bool {
+			return match(entrypoint, b) && (b.Health() == upstream.Down || b.Status().Draining)
+		}
+		k.early = append(k.early, func() { k.EndFlows(stillMatches, reason, deadline) })
+		return func() {}
+	}
 	schedule := func(end func(route)) {
 		for r, c := range k.counters {
 			if match(r.entrypoint, r.backend) && (deadline.IsZero() || !r.udp) {
