@@ -209,12 +209,12 @@ func TestNoAllocationPerDatagram(t *testing.T) {
 	on(t, near.loop, func() { f.begin(front) })
 	p := &players{done: make(chan struct{}, 1)}
 	p.sockets = append(p.sockets, dialDatagrams(t, far, netip.AddrPortFrom(anyPort.Addr(), front.Addr().Port()), p, nil))
-	const datagrams = 20000
-	p.play(t, far, datagrams, 8, 64)
+	const datagrams, window = 20000, 32 // on a busy machine, each round trip waits for the scheduler four times
+	p.play(t, far, datagrams, window, 64)
 	// testing.AllocsPerRun is not used, because it leaves one processor to two loops that occupy it while they wait.
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	p.play(t, far, datagrams, 8, 64)
+	p.play(t, far, datagrams, window, 64)
 	runtime.ReadMemStats(&after)
 	if n := after.Mallocs - before.Mallocs; n > datagrams/100 { // some are the test's own
 		t.Errorf("%d allocations for %d datagrams there and back", n, datagrams)
