@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"fmt"
+	"log"
 	"net"
 	"net/netip"
 	"slices"
@@ -246,4 +247,18 @@ func TestJoinByName(t *testing.T) {
 		o.Resolve = resolver(t, map[string][]netip.AddrPort{"srv+_weir._tcp.example.com": {a.Addr()}})
 	}, "srv+_weir._tcp.example.com", "gone.example.com:7946")
 	awaitMembers(t, "a b", a, b)
+}
+
+func TestListenWaitsForItsPort(t *testing.T) {
+	addr := weirtest.FreeAddr(t)
+	holder, err := net.Listen("tcp", addr)
+	if err != nil {
+		t.Fatal(err)
+	}
+	time.AfterFunc(50*time.Millisecond, func() { _ = holder.Close() })
+	transport, err := listen(netip.MustParseAddrPort(addr), log.Default())
+	if err != nil {
+		t.Fatal(err)
+	}
+	_ = transport.Shutdown()
 }

@@ -6,8 +6,10 @@ import (
 	"log"
 	"net"
 	"net/netip"
+	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -50,19 +52,19 @@ func listen(bind netip.AddrPort, logger *log.Logger) (*memberlist.NetTransport, 
 	config := &memberlist.NetTransportConfig{
 		BindAddrs: []string{bind.Addr().Unmap().String()}, BindPort: int(bind.Port()), Logger: logger,
 	}
-	// A port that is free for TCP may be in use for UDP, so try several random ones.
-	tries := 1
-	if bind.Port() == 0 {
-		tries = 10
-	}
-	var err error
-	for range tries {
-		var t *memberlist.NetTransport
-		if t, err = memberlist.NewNetTransport(config); err == nil {
+	// A random port that is free for TCP may be in use for UDP. A port that the previous process has closed stays in use
+	// while one of its children, such as a command check, is between fork and exec.
+	const tries, pause = 150, 20 * time.Millisecond
+	for try := 1; ; try++ {
+		t, err := memberlist.NewNetTransport(config)
+		if err == nil {
 			return t, nil
 		}
+		if try == tries || !strings.Contains(err.Error(), syscall.EADDRINUSE.Error()) { // memberlist does not wrap it
+			return nil, fmt.Errorf("cluster: %w", err)
+		}
+		time.Sleep(pause)
 	}
-	return nil, fmt.Errorf("cluster: %w", err)
 }
 
 func newMeteredTransport(inner memberlist.NodeAwareTransport, timeout time.Duration) *meteredTransport {
