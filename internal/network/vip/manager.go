@@ -251,6 +251,9 @@ func (m *Manager) SetWitnesses(all []netip.Addr) {
 
 // probeWitnesses periodically queries the witnesses, and passes the results to the elector.
 func (m *Manager) probeWitnesses(now time.Time) {
+	if m.witnesses.delayed(now.Sub(m.witnessesProbed)) {
+		return
+	}
 	m.elector.SetWitnessReachable(m.witnesses.reachable(now))
 	for name, addrs := range m.onNetwork {
 		connectivity := m.witnesses.connectivity(name, now)
@@ -273,9 +276,11 @@ func (m *Manager) probeWitnesses(now time.Time) {
 		m.networks[i].neighbors = m.neighbors[n.name]
 	}
 	for _, ip := range m.witnesses.round(m.networks, m.elector.proposals(now), now) {
+		m.witnesses.inFlight++
 		m.running.Go(func() {
 			answered, err := m.host.query(Address{IP: ip}, macAddr{})
 			m.call(func(now time.Time) {
+				m.witnesses.inFlight--
 				configured := slices.Contains(m.witnesses.configured, ip)
 				if configured {
 					m.logError("send an ARP or NDP query for", Address{IP: ip}, err)

@@ -12,6 +12,8 @@ const (
 	witnessTimeout = 700 * time.Millisecond
 	// witnessFallback is how long an automatic witness may be silent before others are tried.
 	witnessFallback = witnessInterval + witnessInterval/2
+	// witnessPatience is how long a busy node waits for the results of its own queries.
+	witnessPatience = 2 * time.Second
 	// Per network, a node proposes hostsPerNetwork automatic witnesses, and tries at most maxCandidates.
 	hostsPerNetwork = 4
 	maxCandidates   = 16
@@ -42,6 +44,7 @@ type witnesses struct {
 	cluster    netip.Addr // this node's cluster address
 	lastReply  map[netip.Addr]time.Time
 	networks   map[string]*networkState
+	inFlight   int // queries without a result
 }
 
 type networkState struct {
@@ -59,6 +62,12 @@ func (w *witnesses) configure(all []netip.Addr, now time.Time) {
 		}
 	}
 	w.configured = all
+}
+
+// delayed reports whether the queries of a round of some age are overdue, as they can be behind the queries for hundreds
+// of addresses. Their silence then says nothing about the network.
+func (w *witnesses) delayed(age time.Duration) bool {
+	return w.inFlight > 0 && age > queryTimeout && age < witnessPatience
 }
 
 func (w *witnesses) automatic(n network) bool {

@@ -45,3 +45,12 @@ func TestWitnesses(t *testing.T) {
 		}
 	}
 }
+
+func TestOverdueQueriesDelayTheVerdictForALimitedTime(t *testing.T) {
+	busy, idle := witnesses{inFlight: 1}, witnesses{}
+	for age, want := range map[time.Duration]bool{0: false, witnessTimeout: true, witnessPatience: false} {
+		if busy.delayed(age) != want || idle.delayed(age) {
+			t.Errorf("after %v: got %v with a query and %v without, want %v and false", age, busy.delayed(age), idle.delayed(age), want)
+		}
+	}
+}
