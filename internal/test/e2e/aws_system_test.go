@@ -138,8 +138,9 @@ udp:
 	w := weirtest.Weir(t, config)
 	defer w.Kill() // a graceful stop would wait for the UDP flow
 	awaitResponders(t, 8081, "web", firstIP)
-	if _, backends := w.Get("/api/v1/backends"); !strings.Contains(backends, `"us-east-1a"`) {
-		t.Errorf("got the servers %s, want them in the zone us-east-1a", backends)
+	zone := m.field(m.ec2("DescribeInstances&InstanceId.1="+member), "availabilityZone")
+	if _, backends := w.Get("/api/v1/backends"); !strings.Contains(backends, fmt.Sprintf(`"zone": %q`, zone)) {
+		t.Errorf("got the servers %s, want them in the zone %s", backends, zone)
 	}
 	awaitResponders(t, 8082, "db", m.field(m.ec2("DescribeInstances&InstanceId.1="+member), "privateIpAddress"))
 	weirtest.Eventually(t, time.Minute, func() bool { return roundTripOnce("udp", "127.0.0.1:8083", time.Second) == "pong" }, "UDP is forwarded")
