@@ -25,7 +25,7 @@ type table struct {
 }
 
 func (t *table) isMissing() (missing bool) {
-	_ = t.conn.Use(func(c *nftables.Conn) error { // replace reports lasting errors
+	_ = t.conn.Use(func(c *nftables.Conn) error { // replace reports persistent errors
 		all, err := c.ListTablesOfFamily(nftables.TableFamilyINet)
 		missing = err == nil && !slices.ContainsFunc(all, func(other *nftables.Table) bool { return other.Name == t.name })
 		return err

@@ -8,8 +8,8 @@ import (
 // hasTable reports whether this node has more addresses than fit into a heartbeat.
 func (e *Elector) hasTable() bool { return len(e.addrs) > maxInline }
 
-// selectInline selects the addresses that heartbeats and reports list. A node with a table lists those of the peers
-// without one, which may run a release that knows no tables. While it starts, it assumes that they have the first ones.
+// selectInline selects the addresses that heartbeats and reports list. A node with a table lists the addresses of peers
+// without a table, which may run an older release. During startup, it assumes that such peers have its first addresses.
 func (e *Elector) selectInline(now time.Time) {
 	small := slices.DeleteFunc(slices.Clone(e.live(now)), func(p *peer) bool { return p.table != nil })
 	starting := len(small) == 0 && now.Sub(e.listenStart) < startupDelay

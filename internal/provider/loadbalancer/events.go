@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// repeatInterval is how often a lasting problem is reported. The API server deletes Events after an hour.
+	// repeatInterval is how often a persistent problem is reported. The API server deletes Events after an hour.
 	repeatInterval = 30 * time.Minute
 	// retryInterval is the delay after an Event could not be created.
 	retryInterval = time.Minute

@@ -75,7 +75,7 @@ func TestServicesFailOverWithoutAPIServer(t *testing.T) {
 	if n := len(slices.Compact(slices.Sorted(slices.Values(addrs)))); n != len(addrs) {
 		t.Fatalf("%d Services have %d addresses", len(addrs), n)
 	}
-	// Whoever has seen the last status has seen all.
+	// A watcher that has received the last status has also received all earlier statuses.
 	last := s.expose("shop/last", "", "", s.pod.endpoint())
 	s.awaitKubeProxies(last)
 	for _, n := range s.nodes {
