@@ -52,7 +52,7 @@ func setMark() []expr.Any {
 	return []expr.Any{&expr.Ct{Key: expr.CtKeyMARK, Register: reg0, SourceRegister: true}}
 }
 
-// inSet matches if the key at reg0 is in a set.
+// inSet matches if the key at reg0 is in a set. Linux 6.1 and earlier refuse the rule if the set is a map.
 func inSet(set *nftables.Set) expr.Any {
 	return &expr.Lookup{SourceRegister: reg0, SetName: set.Name}
 }

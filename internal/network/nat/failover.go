@@ -114,17 +114,20 @@ func (b *batch) addFailoverRanges(postrouting *nftables.Chain, s Service, f fami
 		Table: b.table, Name: "behind_" + f.name + "_" + encode(s.Name), IsMap: true, KeyType: f.addr,
 		DataType: nftables.TypeMark, HasTimeout: true,
 	}
-	var elements []nftables.SetElement
+	hosts := &nftables.Set{Table: b.table, Name: "hosts_" + set.Name, KeyType: f.addr, HasTimeout: true}
+	var elements, keys []nftables.SetElement
 	for _, t := range servers {
 		key, mark := t.Addr.Addr().AsSlice(), native32(b.markOf(s, t))
 		elements = append(elements, nftables.SetElement{Key: key, Val: mark, Timeout: left})
+		keys = append(keys, nftables.SetElement{Key: key, Timeout: left})
 	}
 	b.addSet(set, elements)
+	b.addSet(hosts, keys)
 	for _, r := range ranges {
 		sender := slices.Concat(f.match(), r.match(s.Network, 0), []expr.Any{f.loadSource()})
 		b.rule(b.midstreamChain(), sender, lookUp(set), setMark())
 		b.rule(postrouting, sender, []expr.Any{
-			inSet(set), &expr.Immediate{Register: reg0, Data: r.addr.AsSlice()},
+			inSet(hosts), &expr.Immediate{Register: reg0, Data: r.addr.AsSlice()},
 			&expr.NAT{Type: expr.NATTypeSourceNAT, Family: uint32(f.protocol), RegAddrMin: reg0},
 		})
 	}

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/nftables/expr"
 
 	"github.com/weirlb/weir/internal/test/random"
 	"github.com/weirlb/weir/internal/test/weirtest"
@@ -21,7 +22,7 @@ import (
 // randomService returns a service whose name, protocol and family depend only on its number.
 func randomService(r *rand.Rand, number int) Service {
 	at := func(host int) netip.AddrPort {
-		return addr(fmt.Sprintf([]string{"10.0.0.%d:%d", "[2001:db8::%d]:%d"}[number%2], host, 1000+number))
+		return addr(fmt.Sprintf([]string{"10.0.0.%d:%d", "[2001:db8::%d]:%d"}[number%2], host, 1000+100*number))
 	}
 	s := Service{
 		Name: fmt.Sprint("s", number), Network: []string{"tcp", "udp"}[number/2%2], Addrs: []netip.AddrPort{at(100)},
@@ -36,7 +37,28 @@ func randomService(r *rand.Rand, number int) Service {
 	if r.IntN(2) == 0 {
 		s.Allowed = AllowLists{{netip.PrefixFrom(at(0).Addr(), 8+r.IntN(16))}}
 	}
+	if first := int(s.Addrs[0].Port()); r.IntN(3) == 0 {
+		s.Addrs, s.KeepPort = portsOf(s.Addrs[0].Addr(), first, first+1+r.IntN(2*maxMapPorts)), true
+	}
 	return s
+}
+
+// Linux 6.1 refuses a rule that only tests whether a map has a key. Newer kernels, on which CI runs, accept it.
+func TestMapsAreNotUsedAsSets(t *testing.T) {
+	r := random.New(t)
+	for number := range 500 {
+		services := []Service{randomService(r, number)}
+		closingServers{}.setResumable(services)
+		for _, b := range buildTables("weir_test", services, newMarks("weir_test"), nil) {
+			for chain, rules := range b.rules {
+				for _, e := range slices.Concat(rules...) {
+					if lookup, ok := e.(*expr.Lookup); ok && b.sets[lookup.SetName].IsMap && !lookup.IsDestRegSet {
+						t.Fatalf("chain %s uses the map %s as a set", chain, lookup.SetName)
+					}
+				}
+			}
+		}
+	}
 }
 
 var (
@@ -86,7 +108,7 @@ func TestUpdateEqualsReplace(t *testing.T) {
 		all = append(all, randomService(r, i))
 	}
 	load(updated, &l, nil)
-	for step := range 40 {
+	for step := range random.Scaled(50) {
 		i := r.IntN(len(all))
 		all[i] = randomService(r, i)
 		services := all[:len(all)-r.IntN(2)]
