@@ -18,6 +18,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
@@ -193,13 +195,6 @@ func TestPacketsReachTheirNode(t *testing.T) {
 		l.form(a, b, c)
 		l.expect(a, all...)
 
-		l.Log("the firewalls are reloaded")
-		for _, n := range l.nodes {
-			l.sh(n.Host, "nft flush ruleset")
-		}
-		l.expect(a, tcp, udp)
-		l.form(a, b, c)
-
 		l.Log("the process of a node on the way dies")
 		c.ring.close()
 		l.expect(a, tcp, udp)
@@ -207,6 +202,22 @@ func TestPacketsReachTheirNode(t *testing.T) {
 		l.Log("its host dies")
 		l.segment.SetPort(c.Port, false)
 		l.form(a, b)
+		l.expect(a, tcp, udp)
+	})
+}
+
+func TestForwardingSurvivesFlushRuleset(t *testing.T) {
+	inLab(t, func(l *lab, a, b, c *labNode) {
+		l.form(a, b, c)
+		tcp, udp := l.open(a)
+		l.routeTo(b)
+		for _, n := range l.nodes {
+			l.sh(n.Host, "nft flush ruleset")
+		}
+		l.expect(a, tcp, udp)
+
+		l.form(a, b, c)
+		c.ring.close() // leaves only the restored table
 		l.expect(a, tcp, udp)
 	})
 }
@@ -225,7 +236,7 @@ func TestReusedPortsReachTheirNode(t *testing.T) {
 			})
 			dialVia := func(n *labNode) (conn net.Conn) {
 				l.routeTo(n)
-				d := net.Dialer{LocalAddr: &net.TCPAddr{Port: 2000 + i}}
+				d := net.Dialer{LocalAddr: &net.TCPAddr{Port: 2000 + i}, Control: fixSequenceNumber}
 				weirtest.Eventually(l, time.Minute, func() bool {
 					l.client.Do(func() { conn, _ = d.Dial("tcp", to) })
 					return conn != nil
@@ -246,6 +257,30 @@ func TestReusedPortsReachTheirNode(t *testing.T) {
 			}
 			_ = conn.Close()
 		}
+	})
+}
+
+// fixSequenceNumber sets a socket's initial sequence number. All namespaces derive theirs from one secret and a clock,
+// so a connection that begins a second after a transfer of 16 MiB would look like its continuation.
+func fixSequenceNumber(_, _ string, c syscall.RawConn) error {
+	const sendQueue = 2 // TCP_SEND_QUEUE
+	var failed error
+	err := c.Control(func(fd uintptr) {
+		set := func(option, value int) error { return unix.SetsockoptInt(int(fd), unix.SOL_TCP, option, value) }
+		failed = errors.Join(set(unix.TCP_REPAIR, unix.TCP_REPAIR_ON), set(unix.TCP_REPAIR_QUEUE, sendQueue),
+			set(unix.TCP_QUEUE_SEQ, 1000), set(unix.TCP_REPAIR, unix.TCP_REPAIR_OFF))
+	})
+	return errors.Join(err, failed)
+}
+
+// Conntrack on a misses the responses, so it considers their acknowledgments invalid. b must not reset the connection.
+func TestInvalidPacketsReachTheirNode(t *testing.T) {
+	inLab(t, func(l *lab, a, b, c *labNode) {
+		l.form(a, b, c)
+		tcp, _ := l.open(a)
+		l.sh(a.Host, "nft 'table inet test { chain out { type filter hook output priority raw; tcp sport 80 notrack; }; }'")
+		l.routeTo(b)
+		l.expect(a, tcp)
 	})
 }
 

@@ -28,9 +28,7 @@ func newSite(t *testing.T) *site {
 	outside.Connect(s.router, "eth1")
 	s.sh(s.router, `ip address add 10.98.0.1/24 dev eth1; ip address add 2001:db8:98::1/64 dev eth1 nodad
 		ip address add fe80::1/64 dev eth1 nodad
-		ip route add 10.98.0.2 dev eth1 mtu lock 1300; ip route add 2001:db8:98::2 dev eth1 mtu lock 1300
-		sysctl -w net.ipv4.fib_multipath_hash_fields=0x37 net.ipv4.fib_multipath_hash_policy=3
-		sysctl -w net.ipv6.fib_multipath_hash_fields=0x37 net.ipv6.fib_multipath_hash_policy=3`)
+		ip route add 10.98.0.2 dev eth1 mtu lock 1300; ip route add 2001:db8:98::2 dev eth1 mtu lock 1300`)
 	s.sh(s.client, `ip -4 address flush dev eth0
 		ip address add 10.98.0.2/24 dev eth0; ip address add 2001:db8:98::2/64 dev eth0 nodad
 		ip route add default via 10.98.0.1; ip route add default via 2001:db8:98::1`)

@@ -71,6 +71,8 @@ type tier struct {
 
 func newTier(t *testing.T, size int) *tier {
 	c := &tier{site: newSite(t)}
+	c.sh(c.router, `sysctl -w net.ipv4.fib_multipath_hash_fields=0x37 net.ipv4.fib_multipath_hash_policy=3
+		sysctl -w net.ipv6.fib_multipath_hash_fields=0x37 net.ipv6.fib_multipath_hash_policy=3`)
 	server := c.node()
 	c.serve(server)
 	bird := `router id 10.99.0.1; protocol device {}
