@@ -1,0 +1,76 @@
+//go:build system
+
+package portfilter
+
+import (
+	"fmt"
+	"net/netip"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
+)
+
+func TestOnlyDeclaredPortsAreReachable(t *testing.T) {
+	t.Parallel()
+	t.Run("IPv4", func(t *testing.T) { testPorts(t, netip.MustParseAddr("192.0.2.10"), "10.99.0.1") })
+	t.Run("IPv6", func(t *testing.T) { testPorts(t, netip.MustParseAddr("2001:db8::10"), "fd99::1") })
+}
+
+func testPorts(t *testing.T, ip netip.Addr, nodeIP string) {
+	network := weirtest.NewNetwork(t)
+	node, client := network.Host(), network.Host()
+	sh := func(h *weirtest.Host, script string) string { return weirtest.Run(h.T(t), "sh", "-ec", script) }
+	sh(node, "ip address add fd99::1/64 dev eth0 nodad")
+	sh(client, fmt.Sprintf("ip address add fd99::2/64 dev eth0 nodad; ip route add %s via %s", ip, nodeIP))
+	weirtest.ServeAt(node.T(t), ":80", weirtest.Echo)
+
+	f := New("weir_test")
+	defer f.Close()
+	set := func(a Address) {
+		a.IP, a.Routed = ip, true
+		node.Do(func() {
+			if faults, err := f.Set([]Address{a}, time.Now()); err != nil || faults[ip] != nil {
+				t.Errorf("Set(%+v) = %v, %v", a, faults, err)
+			}
+		})
+	}
+	send := func(network string, port uint16) {
+		t.Helper()
+		conn, err := client.Dial(t.Context(), network, netip.AddrPortFrom(ip, port).String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		if _, err := conn.Write([]byte("x")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	awaitDrops := func(chain string, want int) {
+		t.Helper()
+		weirtest.Eventually(t, time.Minute, func() bool {
+			return strings.Contains(sh(node, "nft list chain inet weir_test "+chain), fmt.Sprintf("packets %d ", want))
+		}, fmt.Sprintf("chain %s has dropped %d packets", chain, want))
+	}
+
+	declared := Address{Local: []Port{{syscall.IPPROTO_TCP, 80}}, Translated: []Port{{syscall.IPPROTO_UDP, 53}}}
+	for range 2 { // the second round restores the table
+		set(declared)
+		send("udp", 80) // the wrong protocol
+		send("udp", 54)
+		awaitDrops("declared", 2)
+		send("udp", 53) // no program translates it
+		awaitDrops("local", 1)
+		send("tcp", 80)
+		sh(node, "nft flush ruleset")
+	}
+
+	set(declared)
+	var err error
+	node.Do(func() { err = f.Remove() })
+	if left := sh(node, "nft list ruleset; ip route show table all"); err != nil || strings.Contains(left, ip.String()) {
+		t.Errorf("Remove returned %v and left:\n%s", err, left)
+	}
+}
