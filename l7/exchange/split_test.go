@@ -13,6 +13,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/weirlb/weir/internal/test/random"
 	"github.com/weirlb/weir/internal/test/weirtest"
 	. "github.com/weirlb/weir/l7/internal/l7test"
 )
@@ -44,6 +45,11 @@ func each(n int, text string) (p pieces) {
 		p, text = append(p, text[:n]), text[n:]
 	}
 	return append(p, text)
+}
+
+// splitPositions returns all offsets in text, or a sample of them with -short.
+func splitPositions(t *testing.T, text string) []int {
+	return random.New(t).Perm(len(text))[:random.Scaled(len(text))]
 }
 
 // splitBed has a server that answers each request, when all of it is there, with splitResponse in pieces.
@@ -105,10 +111,10 @@ func TestEverySplit(t *testing.T) {
 		}
 	}
 	check(t, each(1, splitRequests), each(1, splitResponse))
-	for i := range splitRequests {
+	for _, i := range splitPositions(t, splitRequests) {
 		check(t, pieces{splitRequests[:i], splitRequests[i:]}, pieces{splitResponse})
 	}
-	for i := range splitResponse {
+	for _, i := range splitPositions(t, splitResponse) {
 		check(t, pieces{splitRequests}, pieces{splitResponse[:i], splitResponse[i:]})
 	}
 	rapid.Check(t, func(t *rapid.T) { check(t, cuts(t, splitRequests), cuts(t, splitResponse)) })

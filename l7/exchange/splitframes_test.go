@@ -234,7 +234,7 @@ func TestHTTP2EverySplit(t *testing.T) {
 		}
 	}
 	check(t, each(1, inOrder), each(1, splitResponse))
-	for i := 1; i < len(inOrder); i++ {
+	for _, i := range splitPositions(t, inOrder) {
 		check(t, pieces{inOrder[:i], inOrder[i:]}, pieces{splitResponse})
 	}
 	rapid.Check(t, func(t *rapid.T) {
