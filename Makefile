@@ -120,9 +120,9 @@ endif
 test-tier: deps ## check the guarantees of a highly available tier under random faults; needs root
 	$(GOTEST) -tags system -run '^TestTier$$' $(TESTFLAGS) ./internal/test/clustertest
 
-test-vm: ## test the Debian package in a virtual machine on three kernels, and the arm64 binary; needs root
+test-vm: ## test the Debian package and the nftables rules on three kernels, and the arm64 binary; needs root
 	./scripts/test-deps.sh vm
-	$(GOTEST) -timeout 2h -v -tags system,vm $(TESTFLAGS) ./internal/test/vm
+	$(GOTEST) -timeout 4h -v -tags system,vm $(TESTFLAGS) ./internal/test/vm
 
 soak: deps ## run test-long, test-system and test-tier with a new seed or WEIR_SEED, all sizes and exact durations
 	seed=$${WEIR_SEED:-$$(od -An -N4 -tu4 /dev/urandom | tr -d ' ')} && echo "WEIR_SEED=$$seed" && \

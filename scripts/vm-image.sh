@@ -6,6 +6,7 @@
 set -euo pipefail
 
 files=$(realpath "$(dirname "$0")/../internal/test/vm/testdata")
+checksum=$(sha256sum <"$0")
 mkdir -p "$1"
 cd "$1"
 shift
@@ -19,6 +20,7 @@ build_disk() {
 	local root=$work/root
 	unshare --mount mmdebstrap --quiet --variant=apt --dpkgopt=force-unsafe-io \
 		--include=systemd-sysv,udev,dbus,kmod,iproute2,procps,nftables,logrotate,curl,sudo,openssl,ufw,firewalld \
+		--include=conntrack,iputils-ping,socat \
 		bookworm "$root" "$mirror"
 	mkdir -p "$root/usr/lib/modules"
 	rm -f "$root/etc/resolv.conf"
@@ -43,7 +45,8 @@ fetch_kernel() (
 	cd tree
 	ln -s usr/lib lib
 	dpkg-deb --fsys-tarfile ../linux-image-*.deb | tar -x --keep-directory-symlink
-	find lib/modules/*/kernel/{drivers,sound} -type f ! -name 'virtio*' ! -name 'net_failover*' ! -name 'veth*' -delete
+	find lib/modules/*/kernel/{drivers,sound} -type f ! -name 'virtio*' ! -name 'net_failover*' ! -name 'veth*' \
+		! -name 'macvlan*' -delete
 	depmod -b . "${package#linux-image-}"
 	mv boot/vmlinuz-* kernel
 	mv "$PWD" "$target"
@@ -63,14 +66,20 @@ build_initrd() {
 	(cd "$dir" && find . | busybox cpio -o -H newc) >"$1/initrd"
 }
 
-if [ ! -e disk ]; then
+# What another version of this script has built is replaced.
+is_current() { [ -e "$1" ] && grep -qsxF "$checksum" "$1.built"; }
+
+if ! is_current disk; then
 	echo "vm-image: building the disk in $PWD"
 	build_disk
+	echo "$checksum" >disk.built
 fi
 for release; do
-	if [ ! -e "$release" ]; then
+	if ! is_current "$release"; then
 		echo "vm-image: fetching the kernel of $release"
+		rm -rf "./${release:?}"
 		fetch_kernel "$release"
+		echo "$checksum" >"$release.built"
 	fi
 	build_initrd "$release"
 done

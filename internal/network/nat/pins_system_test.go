@@ -163,6 +163,7 @@ func TestFlowsContinueBehindAFirewall(t *testing.T) {
 		service.Targets = a.servers[:1]
 		var lacks []Problem
 		s.balancer.Do(func() { lacks = CheckFirewall([]Service{service}) })
+		lacks = slices.DeleteFunc(lacks, func(p Problem) bool { return p.Fix == cannotProbe.Fix }) // before Linux 5.12
 		if len(lacks) != 1 {
 			t.Fatalf("findings: %v", lacks)
 		}

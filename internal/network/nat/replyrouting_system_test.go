@@ -66,9 +66,12 @@ func TestReplyRouting(t *testing.T) {
 				}
 			}
 			old, next := &ReplyRouting{flag: tt.flag}, &ReplyRouting{flag: tt.flag}
-			if tt.flag == 0 {
-				do(func() error { return errors.Join(old.Install(false), next.Install(true), old.Remove()) })
+			do(func() error { return old.Install(false) })
+			if old.table.owned {
+				do(func() error { return errors.Join(next.Install(true), old.Remove()) })
 			} else {
+				do(old.Remove) // both tables would be named after this process
+
 				s.sh(s.balancer, "nft add table inet weir_replies_pid99999999") // of a killed process
 				do(func() error { return next.Install(true) })
 			}

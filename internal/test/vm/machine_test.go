@@ -150,17 +150,24 @@ func (m *machine) write(path, text string) {
 	m.run(fmt.Sprintf("mkdir -p %s; cat >%[2]s~ <<'END'\n%[3]s\nEND\nmv %[2]s~ %[2]s", filepath.Dir(path), path, text))
 }
 
-// step runs a subtest, and prints weir's journal of that time if it fails.
-func (m *machine) step(name string, f func(*machine)) bool {
+// subtest runs f with the machine in a subtest.
+func (m *machine) subtest(name string, f func()) bool {
 	parent := m.T
 	defer func() { m.T = parent }()
 	return parent.Run(name, func(t *testing.T) {
 		m.T = t
+		f()
+	})
+}
+
+// step runs a subtest, and prints weir's journal of that time if it fails.
+func (m *machine) step(name string, f func(*machine)) bool {
+	return m.subtest(name, func() {
 		defer func() {
 			log := m.run("journalctl -u weir -o cat --cursor-file /var/tmp/cursor")
-			weirtest.CheckPanics(t, log)
-			if t.Failed() {
-				t.Log("journal:\n" + log)
+			weirtest.CheckPanics(m.T, log)
+			if m.Failed() {
+				m.Log("journal:\n" + log)
 			}
 		}()
 		f(m)

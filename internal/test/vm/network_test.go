@@ -113,7 +113,7 @@ func restartNetworkd(m *machine) {
 func useUFW(m *machine) {
 	defer m.run("ufw disable")
 	m.run("ufw allow 443,700:703/tcp; ufw allow 700:701/udp; ufw --force enable")
-	if m.kernel.probes {
+	if m.kernel.ownsTables {
 		m.await("weir status | grep 'firewall blocks'")
 		m.servesAll()
 	}

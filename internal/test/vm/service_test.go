@@ -3,8 +3,10 @@
 package vm
 
 import (
+	"fmt"
 	"net"
 	"os"
+	"regexp"
 	"sync"
 	"time"
 
@@ -141,6 +143,25 @@ func activateSocket(m *machine) {
 	m.serves(gatewayIP, relayTCP)
 	m.await("systemctl is-active weir")
 	m.underTraffic("systemctl restart weir", relayTCP)
+}
+
+// serveHAProxySocket uses the manual's drop-in to keep HAProxy's path and group.
+func serveHAProxySocket(m *machine) {
+	const (
+		dropIn = "/etc/systemd/system/weir.service.d/haproxy.conf"
+		apply  = "systemctl daemon-reload; systemctl stop weir; systemctl start weir"
+		query  = "echo show backend | runuser -u nobody -g %s -- socat -t 60 stdio /run/haproxy/admin.sock"
+	)
+	page, err := os.ReadFile(root + "/docs/reference/haproxy-compatibility.md")
+	m.must(err)
+	m.write(dropIn, string(regexp.MustCompile("\\[Service][^`]+").Find(page)))
+	m.write("/etc/weir/weir.yaml", `admin: {haproxySockets: [{path: /run/haproxy/admin.sock, group: haproxy, mode: "660"}]}`)
+	defer m.run("echo 'admin: {}' >/etc/weir/weir.yaml; rm " + dropIn + "; " + apply)
+	m.run("groupadd haproxy; " + apply)
+	m.prints(fmt.Sprintf(query, "haproxy"), "relay")
+	m.underTraffic("systemctl restart weir", relayTCP)
+	m.prints(fmt.Sprintf(query, "haproxy"), "relay")
+	m.fails(fmt.Sprintf(query, "nogroup"))
 }
 
 func reboot(m *machine) {

@@ -19,7 +19,7 @@ const (
 // kernel is the kernel of a Debian release, and the optional features that the manual promises with it.
 type kernel struct {
 	version, release string
-	probes           bool // firewall probes
+	ownsTables       bool // for firewall probes, and for tables that survive a flush
 	offloads         bool // and uses io_uring
 }
 
@@ -28,15 +28,8 @@ var kernels = []kernel{{"5.10", "bullseye", false, false}, {"6.1", "bookworm", t
 // TestPackage follows the manual on one machine for each kernel. A step can be selected with -run, together with the
 // required steps before it. WEIR_VM_PACKAGE names a .deb to test instead of a new build.
 func TestPackage(t *testing.T) {
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		t.Fatal(err)
-	}
-	cache = filepath.Join(cache, "weir-vm")
+	cache := buildImages(t)
 	previous, current := filepath.Join(cache, previousRelease+".deb"), filepath.Join(t.TempDir(), "weir.deb")
-	for _, k := range kernels {
-		build(t, "scripts/vm-image.sh", cache, k.release)
-	}
 	if _, err := os.Stat(previous); err != nil {
 		source := t.TempDir()
 		build(t, "bash", "-c", `set -o pipefail; git archive "$0" | tar -x -C "$1"`, previousRelease, source)
@@ -63,6 +56,7 @@ func TestPackage(t *testing.T) {
 			m.step("logrotate", rotateLogs)
 			m.step("memory", limitMemory)
 			m.step("socket", activateSocket)
+			m.step("haproxy", serveHAProxySocket)
 			m.step("tutorial", followTutorial)
 			if !m.step("forwarding", forward) {
 				return
@@ -74,6 +68,19 @@ func TestPackage(t *testing.T) {
 			m.step("reboot", reboot)
 		})
 	}
+}
+
+// buildImages returns the directory with the disk and the kernels.
+func buildImages(t *testing.T) string {
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		t.Fatal(err)
+	}
+	cache = filepath.Join(cache, "weir-vm")
+	for _, k := range kernels {
+		build(t, "scripts/vm-image.sh", cache, k.release)
+	}
+	return cache
 }
 
 // build runs a command in the repository, without a time limit.
