@@ -37,7 +37,8 @@ func randomService(r *rand.Rand, number int) Service {
 	if r.IntN(2) == 0 {
 		s.Allowed = AllowLists{{netip.PrefixFrom(at(0).Addr(), 8+r.IntN(16))}}
 	}
-	if first := int(s.Addrs[0].Port()); r.IntN(3) == 0 {
+	if r.IntN(3) == 0 {
+		first := int(s.Addrs[0].Port())
 		s.Addrs, s.KeepPort = portsOf(s.Addrs[0].Addr(), first, first+1+r.IntN(2*maxMapPorts)), true
 	}
 	return s
