@@ -15,7 +15,7 @@ import (
 )
 
 // patience guards against hangs. It is long, because the CPU is emulated.
-const patience = 3 * time.Minute
+const patience = 10 * time.Minute
 
 // The machine's addresses must match the .network files in testdata.
 const (
