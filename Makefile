@@ -49,6 +49,8 @@ RESULTS ?= $(PERFORMANCE)
 # BENCHFLAGS go to the scenario runner, CLUSTERFLAGS to that of the cluster, MICROFLAGS to go test -bench.
 BENCHFLAGS ?=
 CLUSTERFLAGS ?=
+# FAULTFLAGS select the trials of bench-faults, such as FAULTFLAGS='-target owner -duration 2s'.
+FAULTFLAGS ?=
 MICROFLAGS ?= -benchtime 300ms
 # BASE is the commit that bench-compare compares with, COMPARE_PACKAGES the directories whose benchmarks it runs; none are those
 # of the hot pieces.
@@ -61,7 +63,7 @@ STATICCHECK := go tool -modfile=tools/go.mod staticcheck
 
 .DEFAULT_GOAL := build
 .PHONY: build slim dist image demo dashboard deps test test-long race test-system test-tier test-vm soak dist-test mysql-test conformance lint fuzz clean help
-.PHONY: bench bench-forwarding bench-wan bench-quick docs-performance bench-cluster bench-switchover microbench bench-compare
+.PHONY: bench bench-faults bench-forwarding bench-wan bench-quick docs-performance bench-cluster bench-switchover microbench bench-compare
 
 build: ## write bin/weir
 	@./scripts/build.sh bin/weir -ldflags '$(LDFLAGS)'
@@ -169,6 +171,10 @@ fuzz: ## run every fuzz target for FUZZTIME
 bench: build deps ## compare CPU time, memory and latency with HAProxy, nginx, dnsdist, Traefik and Caddy; takes 13 minutes
 	./scripts/bench-rivals.sh
 	go run ./bench $(BENCHFLAGS)
+
+bench-faults: build deps ## count the sessions that faults cost, beside HAProxy with keepalived; needs root and ten minutes
+	./scripts/bench-rivals.sh
+	go run ./bench faults $(FAULTFLAGS)
 
 bench-forwarding: build deps ## compare kernel forwarding with handwritten rules and with relays; needs root and seven minutes
 	./scripts/bench-rivals.sh

@@ -1,96 +1,87 @@
 package main
 
 import (
-	"encoding/json"
-	"io"
-	"net"
-	"sync"
+	"context"
+	"log"
 	"time"
 )
 
-// addressClient is the job of the client's process, which is in its namespace.
-type addressClient struct {
-	Target            string
-	Interval, Timeout time.Duration
-}
+const (
+	// A login costs PostgreSQL milliseconds of CPU time, so new clients are frequent only during an outage.
+	usualInterval  = 500 * time.Millisecond
+	outageInterval = 100 * time.Millisecond
+	clientTimeout  = time.Second
+)
 
-// addressRequest is a connection with one request.
-type addressRequest struct {
-	At     time.Time
-	Took   time.Duration
-	Failed bool
-}
-
-// askAddress makes requests at a steady pace until the input ends, and writes them all.
-func askAddress(text string, in io.Reader, out io.Writer) error {
-	var c addressClient
-	if err := json.Unmarshal([]byte(text), &c); err != nil {
-		return err
-	}
-	ended := make(chan struct{})
-	go func() {
-		defer close(ended)
-		_, _ = io.Copy(io.Discard, in)
-	}()
-	var mu sync.Mutex
-	var all []addressRequest
-	var running sync.WaitGroup
-	tick := time.NewTicker(c.Interval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-			running.Go(func() {
-				r := addressRequest{At: time.Now()}
-				r.Failed = c.request() != nil
-				r.Took = time.Since(r.At)
-				mu.Lock()
-				defer mu.Unlock()
-				all = append(all, r)
-			})
-		case <-ended:
-			running.Wait()
-			return json.NewEncoder(out).Encode(all)
-		}
-	}
-}
-
-func (c addressClient) request() error {
-	deadline := time.Now().Add(c.Timeout)
-	conn, err := net.DialTimeout("tcp", c.Target, c.Timeout)
+// reachPrimary is a new client: it logs in, checks that the server is a primary, and leaves.
+func reachPrimary(from *sceneHost, addr string) error {
+	s, err := login(from, addr, clientTimeout)
 	if err != nil {
 		return err
 	}
-	defer conn.Close()
-	if tcp, ok := conn.(*net.TCPConn); ok {
-		_ = tcp.SetLinger(0) // leaves no port in TIME_WAIT
+	defer s.conn.Close()
+	_, _ = s.conn.Write([]byte("X\x00\x00\x00\x04")) // Terminate only keeps the server's log clean
+	if s.standby {
+		return errStandby
 	}
-	if err := conn.SetDeadline(deadline); err != nil {
-		return err
-	}
-	if _, err := conn.Write([]byte("x\n")); err != nil {
-		return err
-	}
-	_, err = io.ReadFull(conn, make([]byte, 2))
-	return err
+	return nil
 }
 
-// outageOf returns the longest time from a failed request to the next one that succeeded. all is sorted by time.
-func outageOf(all []addressRequest) (o addressOutage) {
-	var since time.Time
-	for _, r := range all {
-		o.requests++
-		switch {
-		case r.Failed:
-			o.failed++
-			if since.IsZero() {
-				since = r.At
-			}
-			o.took = max(o.took, r.At.Sub(since))
-		case !since.IsZero():
-			o.took = max(o.took, r.At.Sub(since))
-			since = time.Time{}
-		}
+// outageMeter measures the longest time from the start of a client to the next success of any client. A client that waits
+// therefore counts like a client that fails.
+type outageMeter struct {
+	since   time.Time // start of the first client after the last success; zero if there is none
+	longest time.Duration
+}
+
+func (m *outageMeter) started(at time.Time) {
+	if m.since.IsZero() {
+		m.since = at
 	}
-	return o
+}
+
+func (m *outageMeter) succeeded(at time.Time) {
+	m.longest, _ = m.result(at)
+	m.since = time.Time{}
+}
+
+func (m *outageMeter) result(now time.Time) (longest time.Duration, ongoing bool) {
+	if m.since.IsZero() {
+		return m.longest, false
+	}
+	return max(m.longest, now.Sub(m.since)), now.Sub(m.since) > clientTimeout
+}
+
+// measureOutage starts new clients until ctx ends, and returns their longest outage. Each value of changes starts a client
+// at once.
+func measureOutage(ctx context.Context, from *sceneHost, changes <-chan struct{}) (longest time.Duration, ongoing bool) {
+	var meter outageMeter
+	successes := make(chan struct{})
+	next := time.NewTimer(0)
+	defer next.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return meter.result(time.Now())
+		case <-successes:
+			meter.succeeded(time.Now())
+			next.Reset(usualInterval)
+			continue
+		case <-changes:
+		case <-next.C:
+		}
+		began := time.Now()
+		meter.started(began)
+		next.Reset(outageInterval)
+		go func() {
+			if err := reachPrimary(from, sceneVirtual); err != nil {
+				log.Printf("the new client of %s has failed: %v", began.Format("15:04:05.000"), err)
+				return
+			}
+			select {
+			case successes <- struct{}{}:
+			case <-ctx.Done():
+			}
+		}()
+	}
 }

@@ -3,70 +3,68 @@ package main
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"os"
-	"runtime"
+	"os/exec"
+	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
+	"sync"
+	"syscall"
 	"time"
 )
 
-// addressesCommand is the command that takes nodes with a virtual address away and measures how long clients notice.
-const addressesCommand = "addresses"
+// faultsCommand is the command that injects faults into a tier, and measures what its clients lose.
+const faultsCommand = "faults"
 
-// addressesOptions has the flags of that command.
-type addressesOptions struct {
-	Programs map[string]string // by name; empty = its keepers are not measured
-	Nodes    []int
-	Faults   []string // names; empty = all
-	Keepers  []string // names; empty = all
-	Rounds   int
-	Interval time.Duration
+const (
+	trialSpacing = 1500 * time.Millisecond // between the starts of two trials; it limits the CPU load
+	trialLimit   = 3 * time.Minute
+)
+
+// faultsOptions has the flags of that command.
+type faultsOptions struct {
+	programs map[string]string // paths by name
+	root     string            // of the repository
+	logs     string            // directory; empty = discard the logs
+	parallel int
+	rows     []faultRow
+	keepers  []addressKeeper
 }
 
-func parseAddresses(args []string, errOut io.Writer) (o addressesOptions, err error) {
-	var nodes, faults, keepers string
-	flags := flag.NewFlagSet("bench "+addressesCommand, flag.ContinueOnError)
+func parseFaults(args []string, errOut io.Writer) (o faultsOptions, err error) {
+	flags := flag.NewFlagSet("bench "+faultsCommand, flag.ContinueOnError)
 	flags.SetOutput(errOut)
-	weir := flags.String("weir", "bin/weir", "path of weir; empty = do not measure it")
-	keepalived := flags.String("keepalived", "keepalived", "path of keepalived; empty = do not measure it")
-	haproxy := flags.String("haproxy", pinned("haproxy"), "path of HAProxy, which serves beside keepalived")
-	flags.StringVar(&nodes, "nodes", "3", "numbers of nodes, comma-separated, 2 to 9")
-	flags.StringVar(&faults, "fault", "", "what happens, comma-separated: killed, hung, cable, one-way, split, move, restart; empty = all")
-	flags.StringVar(&keepers, "keeper", "", "what keeps the address, comma-separated: weir, weir-witness, keepalived, keepalived-fast; empty = all")
-	flags.IntVar(&o.Rounds, "rounds", 30, "how often each happens, 1 to 1000")
-	flags.DurationVar(&o.Interval, "interval", time.Millisecond, "time between two requests, 100us to 1s")
+	weir := flags.String("weir", "bin/weir", "path of weir")
+	keepalived := flags.String("keepalived", "keepalived", "path of keepalived")
+	haproxy := flags.String("haproxy", pinned("haproxy"), "path of HAProxy")
+	flags.StringVar(&o.root, "root", ".", "directory of the repository")
+	flags.StringVar(&o.logs, "logs", "", "directory in which to keep the logs of each trial")
+	flags.IntVar(&o.parallel, "parallel", 24, "most trials that run at once, 1 to 100")
+	all := faultRows()
+	keepers := newFilter(flags, "contestant", addressKeepers, func(k addressKeeper) string { return k.name })
+	targets := newFilter(flags, "target", all, func(r faultRow) string { return r.Target })
+	faults := newFilter(flags, "fault", all, func(r faultRow) string { return r.Fault })
+	durations := newFilter(flags, "duration", all, faultRow.durationName)
 	if err := readFlags(flags, args); err != nil {
 		return o, err
 	}
-	if o.Rounds < 1 || o.Rounds > 1000 || o.Interval < 100*time.Microsecond || o.Interval > time.Second {
-		return o, misused(flags, "-rounds %d -interval %v: use 1 to 1000, 100us to 1s", o.Rounds, o.Interval)
+	if o.parallel < 1 || o.parallel > 100 {
+		return o, misused(flags, "-parallel %d: use 1 to 100", o.parallel)
 	}
-	for _, n := range split(nodes) {
-		number, err := strconv.Atoi(n)
-		if err != nil || number < 2 || number > 9 {
-			return o, misused(flags, "-nodes %q: use numbers from 2 to 9", n)
-		}
-		o.Nodes = append(o.Nodes, number)
+	o.keepers = keepers(addressKeepers)
+	o.rows = targets(faults(durations(all)))
+	if len(o.rows) == 0 {
+		return o, misused(flags, "no row has that combination of -target, -fault and -duration")
 	}
-	o.Faults, o.Keepers = split(faults), split(keepers)
-	for _, name := range o.Faults {
-		if !slices.ContainsFunc(addressFaults, func(f addressFault) bool { return f.name == name }) {
-			return o, misused(flags, "unknown fault %q", name)
-		}
-	}
-	for _, name := range o.Keepers {
-		if !slices.ContainsFunc(addressKeepers, func(k addressKeeper) bool { return k.name == name }) {
-			return o, misused(flags, "unknown keeper %q", name)
-		}
-	}
-	o.Programs = map[string]string{"weir": *weir, "keepalived": *keepalived, "haproxy": *haproxy}
-	for name, path := range o.Programs {
-		if path != "" && o.wants(name) {
-			if o.Programs[name], err = findProgram(path); err != nil {
+	o.programs = map[string]string{}
+	paths := map[string]string{"weir": *weir, "keepalived": *keepalived, "haproxy": *haproxy}
+	for _, k := range o.keepers {
+		for _, p := range k.programs {
+			if o.programs[p.name], err = findProgram(paths[p.name]); err != nil {
 				return o, err
 			}
 		}
@@ -74,94 +72,127 @@ func parseAddresses(args []string, errOut io.Writer) (o addressesOptions, err er
 	return o, nil
 }
 
-// wants reports whether a program is needed.
-func (o addressesOptions) wants(program string) bool {
-	return slices.ContainsFunc(addressKeepers, func(k addressKeeper) bool {
-		return (len(o.Keepers) == 0 || slices.Contains(o.Keepers, k.name)) &&
-			slices.ContainsFunc(k.programs, func(p keeperProgram) bool { return p.name == program })
+// newFilter defines a flag that lists names of items. The result removes the items that the flag does not list.
+func newFilter[T any](flags *flag.FlagSet, name string, all []T, nameOf func(T) string) func([]T) []T {
+	var known []string
+	for _, item := range all {
+		if !slices.Contains(known, nameOf(item)) {
+			known = append(known, nameOf(item))
+		}
+	}
+	wanted := known
+	flags.Func(name, "comma-separated list of "+strings.Join(known, ", ")+" (default all)", func(list string) error {
+		wanted = split(list)
+		if len(wanted) == 0 || slices.ContainsFunc(wanted, func(w string) bool { return !slices.Contains(known, w) }) {
+			return fmt.Errorf("use %s", strings.Join(known, ", "))
+		}
+		return nil
 	})
+	return func(items []T) []T {
+		return slices.DeleteFunc(slices.Clone(items), func(item T) bool { return !slices.Contains(wanted, nameOf(item)) })
+	}
 }
 
-// benchAddresses runs the measurement in a network namespace of its own. It needs root.
-func benchAddresses(ctx context.Context, o addressesOptions, out, progress io.Writer) error {
-	return inOwnNetwork(ctx, addressesTool, o, out, progress)
-}
-
-// measureAddresses is benchAddresses in the namespace.
-func measureAddresses(text string, out, progress io.Writer) error {
-	var o addressesOptions
-	if err := json.Unmarshal([]byte(text), &o); err != nil {
+// benchFaults runs the trials and prints their results. A run of all trials also writes them to the manual. It needs root.
+func benchFaults(ctx context.Context, o faultsOptions, out, progress io.Writer) error {
+	command, err := tierCommand(filepath.Join(o.root, readmePath))
+	if err != nil {
 		return err
 	}
-	runtime.LockOSThread() // the kernel ends programs with the thread that has started them
-	defer runtime.UnlockOSThread()
-	for _, line := range []string{"ip link set lo up", "ip address add " + sceneServer + "/32 dev lo"} {
-		if err := runLine(context.Background(), "", strings.Fields(line)...); err != nil {
-			return err
-		}
-	}
-	if err := serveEchoes(sceneServerPort); err != nil { // this thread is in the namespace
-		return err
-	}
-	fmt.Fprintf(out, "Without an answer, in ms, %d rounds each; a request every %v\n\n", o.Rounds, o.Interval)
-	fmt.Fprintln(out, "| event | nodes | | p50 | p99 | longest | failed requests | two owners afterwards |\n|---|--:|---|--:|--:|--:|--:|--:|")
-	for _, nodes := range o.Nodes {
-		for _, k := range addressKeepers {
-			if (len(o.Keepers) > 0 && !slices.Contains(o.Keepers, k.name)) ||
-				slices.ContainsFunc(k.programs, func(p keeperProgram) bool { return o.Programs[p.name] == "" }) {
-				continue
-			}
-			if err := measureKeeper(o, k, nodes, out, progress); err != nil {
-				return fmt.Errorf("%s with %d nodes: %w", k.name, nodes, err)
-			}
-		}
-	}
-	return nil
-}
-
-func measureKeeper(o addressesOptions, k addressKeeper, nodes int, out, progress io.Writer) error {
 	dir, err := os.MkdirTemp("", "weir-bench-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	s, err := newAddressScene(context.Background(), dir, o, k, nodes) // the caller ends this process
-	if err != nil {
+	common := trial{Command: command, Programs: o.programs, Dir: dir, Logs: filepath.Join(dir, "logs")}
+	if o.logs != "" {
+		if common.Logs, err = filepath.Abs(o.logs); err != nil {
+			return err
+		}
+	}
+	if err := createDatabase(ctx, dir); err != nil {
 		return err
 	}
-	defer s.close()
-	for _, f := range addressFaults {
-		if len(o.Faults) > 0 && !slices.Contains(o.Faults, f.name) {
-			continue
+	results := runTrials(ctx, o, common, progress)
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	fmt.Fprint(out, results.tables())
+	if len(o.rows) == len(faultRows()) && len(o.keepers) == len(addressKeepers) {
+		err = writeFaultsPage(ctx, o, results)
+	}
+	return errors.Join(err, results.check())
+}
+
+// tierCommand returns the command that the README prints for a highly available tier.
+func tierCommand(readme string) (string, error) {
+	text, err := os.ReadFile(readme)
+	if err != nil {
+		return "", err
+	}
+	for line := range strings.Lines(string(text)) {
+		if strings.HasPrefix(line, "$ bin/weir proxy ") && strings.Contains(line, " --vip "+sceneVirtual+" ") {
+			return strings.TrimSpace(line[1:]), nil
 		}
-		var all []addressOutage
-		for i := range o.Rounds {
-			got, err := s.suffer(f)
-			if err != nil {
-				return fmt.Errorf("%s, round %d: %w\n%s", f.name, i+1, err, s.logs())
+	}
+	return "", fmt.Errorf("%s has no command bin/weir proxy with --vip %s; adapt bench/addressscene.go", readme, sceneVirtual)
+}
+
+// runTrials runs each row with each contestant. The contestants of a row run side by side, under the same load.
+func runTrials(ctx context.Context, o faultsOptions, common trial, progress io.Writer) faultResults {
+	results := faultResults{rows: o.rows, keepers: o.keepers, trials: map[trialKey]trialResult{}}
+	slots := make(chan struct{}, o.parallel)
+	var mu sync.Mutex
+	var running sync.WaitGroup
+	defer running.Wait()
+	for _, row := range o.rows {
+		for _, k := range o.keepers {
+			t := common
+			t.trialKey = trialKey{row, k.name}
+			slots <- struct{}{}
+			running.Go(func() {
+				result := t.runIsolated(ctx)
+				<-slots
+				mu.Lock()
+				defer mu.Unlock()
+				results.trials[t.trialKey] = result
+				fmt.Fprintf(progress, "[%d/%d] %s, %s: %s\n", len(results.trials), len(o.rows)*len(o.keepers), t.Row, t.Keeper, result)
+			})
+			if pause(ctx, trialSpacing) != nil {
+				return results
 			}
-			fmt.Fprintf(progress, "%s, %d nodes, %s: %v, %d of %d requests failed, two owners for %v\n", k.name, nodes, f.name, got.took, got.failed, got.requests, got.twice)
-			all = append(all, got)
 		}
-		fmt.Fprint(out, addressRow(f.title, nodes, k.title, all))
 	}
-	return nil
+	return results
 }
 
-// addressOutage is what one event has cost.
-type addressOutage struct {
-	took             time.Duration // from the first failed request to the next that succeeded, the longest
-	failed, requests int
-	twice            time.Duration // for how long two nodes had the address after the end of the fault
-}
-
-func addressRow(event string, nodes int, keeper string, all []addressOutage) string {
-	var took []time.Duration
-	failed, requests, twice := 0, 0, time.Duration(0)
-	for _, o := range all {
-		took = append(took, o.took)
-		failed, requests, twice = failed+o.failed, requests+o.requests, max(twice, o.twice)
+// runIsolated runs the trial as the first process of new namespaces, so that its processes, networks and files end with it.
+func (t trial) runIsolated(ctx context.Context) (result trialResult) {
+	t.Logs = filepath.Join(t.Logs, strings.ReplaceAll(t.Row.String(), " ", "-")+"-"+t.Keeper)
+	spec, err := json.Marshal(t)
+	if err != nil {
+		return trialResult{Error: err.Error()}
 	}
-	return fmt.Sprintf("| %s | %d | %s | %d | %d | %d | %d of %d | %d |\n", event, nodes, keeper, percentile(took, 50).Milliseconds(),
-		percentile(took, 99).Milliseconds(), slices.Max(took).Milliseconds(), failed, requests, twice.Milliseconds())
+	self, err := os.Executable()
+	if err != nil {
+		return trialResult{Error: err.Error()}
+	}
+	ctx, cancel := context.WithTimeout(ctx, trialLimit)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, self, trialTool, string(spec))
+	cmd.SysProcAttr = &syscall.SysProcAttr{
+		Cloneflags:   syscall.CLONE_NEWNET | syscall.CLONE_NEWPID | syscall.CLONE_NEWIPC,
+		Unshareflags: syscall.CLONE_NEWNS, // this way, Go also makes the mounts private
+		Pdeathsig:    syscall.SIGKILL,
+	}
+	var stderr strings.Builder
+	cmd.Stderr = &stderr
+	output, err := cmd.Output()
+	if err == nil {
+		err = json.Unmarshal(output, &result)
+	}
+	if err != nil {
+		return trialResult{Error: fmt.Sprintf("%v: %s", err, stderr.String())}
+	}
+	return result
 }

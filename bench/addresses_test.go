@@ -1,16 +1,82 @@
 package main
 
 import (
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 )
 
 func TestOutage(t *testing.T) {
-	var all []addressRequest
-	for i, c := range "..x..xxxx.xx" { // x has failed
-		all = append(all, addressRequest{At: time.Unix(0, int64(i)), Failed: c == 'x'})
+	for _, tt := range []struct {
+		clients string // one every 100 ms; x has failed
+		want    string
+	}{
+		{"......", "0"},
+		{"..x..xxxx.xx.", "0.4"},
+		{"..xxxxxxxxxxxxxxx", ">1"},
+	} {
+		var meter outageMeter
+		at := time.Unix(0, 0)
+		for _, c := range tt.clients {
+			meter.started(at)
+			if c == '.' {
+				meter.succeeded(at)
+			}
+			at = at.Add(outageInterval)
+		}
+		var r trialResult
+		r.Outage, r.Ongoing = meter.result(at)
+		if got := r.outageText(); got != tt.want {
+			t.Errorf("%s: outage %s, want %s", tt.clients, got, tt.want)
+		}
 	}
-	if got, want := outageOf(all), (addressOutage{took: 4, failed: 7, requests: 12}); got != want {
-		t.Errorf("%+v, want %+v", got, want)
+}
+
+func TestFaultResults(t *testing.T) {
+	r := faultResults{keepers: addressKeepers, trials: map[trialKey]trialResult{}}
+	add := func(row faultRow, results ...trialResult) {
+		r.rows = append(r.rows, row)
+		for i, result := range results {
+			r.trials[trialKey{row, addressKeepers[i].name}] = result
+		}
+	}
+	add(faultRow{ownerTarget, "pause", time.Second}, trialResult{Lost: 20}, trialResult{Lost: 3}, trialResult{Lost: 20})
+	add(faultRow{ownerTarget, "pause", forGood}, trialResult{Lost: 5}, trialResult{Lost: 5}, trialResult{Outage: time.Second})
+	add(faultRow{serverTarget, "loss", forGood}, trialResult{Lost: 1}, trialResult{Error: "no owner\nlogs"}, trialResult{Lost: 1})
+
+	const wantErr = "server loss forever: usual was not measured: no owner\n" +
+		"owner pause 1s: weir lost 20 sessions, the rivals with their usual timers 3"
+	if err := r.check(); err == nil || err.Error() != wantErr {
+		t.Errorf("check: %v, want %s", err, wantErr)
+	}
+	page, err := os.ReadFile(filepath.Join("..", faultsPagePath))
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := withFaultResults(string(page), r.summary()+r.tables())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{
+		"| Owner | Paused | - | **20 / 3 / 20** | - | - | **5 / 5 / 0** |\n| Server | 5% loss | - | - | - | - | 1 / not measured / 1 |\n",
+		"| Owner | Paused | - | 0 / 0 / 0 | - | - | 0 / 0 / 1 |\n",
+		"| rivals with their usual timers | Lost sessions | 0 | 1 |\n",
+		"| rivals with weir's timers | Outage | 1 | 0 |\n",
+		"\n## Kubernetes\n",
+	} {
+		if !strings.Contains(text, want) {
+			t.Errorf("the page lacks %q:\n%s", want, text)
+		}
+	}
+}
+
+func TestFaultFilters(t *testing.T) {
+	const args = "-weir sh -contestant weir -target switch,server -fault pause -duration 0.3s,forever"
+	o, err := parseFaults(strings.Fields(args), io.Discard)
+	if err != nil || len(o.keepers) != 1 || len(o.rows) != 2 || o.rows[1].String() != "server pause forever" {
+		t.Errorf("rows %v, %d contestants, error %v; want two pauses of the server with weir", o.rows, len(o.keepers), err)
 	}
 }

@@ -2,111 +2,203 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 )
 
-// addressFault is something that happens to the node with the address.
+// The targets of faults.
+const (
+	ownerTarget   = "owner"
+	standbyTarget = "standby"
+	switchTarget  = "switch"
+	serverTarget  = "server" // the primary
+)
+
+// forGood is the duration of a fault that does not end.
+const forGood time.Duration = 0
+
+var (
+	allTargets     = []string{ownerTarget, standbyTarget, switchTarget, serverTarget}
+	hostTargets    = []string{ownerTarget, standbyTarget, serverTarget}
+	faultDurations = []time.Duration{300 * time.Millisecond, time.Second, 2 * time.Second, 6 * time.Second, forGood}
+)
+
+// addressFault is a kind of fault.
 type addressFault struct {
 	name, title string
-	planned     bool          // no request may fail
-	moves       bool          // another node has to take the address before the fault ends
-	lasts       time.Duration // longer than that
-	begin, end  func(s *addressScene, owner *addressNode) error
+	targets     []string
+	mild        bool // the target remains usable
+	final       bool // it has no end, and so no duration
+	begin       injector
 }
 
-func nothing(*addressScene, *addressNode) error { return nil }
+// injector begins a fault of some hosts, and returns the function that ends it.
+type injector func(s *addressScene, hosts []*sceneHost) (end func() error, err error)
 
 var addressFaults = []addressFault{
-	{name: "killed", title: "balancer killed", moves: true, lasts: 500 * time.Millisecond, begin: func(_ *addressScene, n *addressNode) error {
-		n.programs[0].Kill()
-		return nil
-	}, end: func(_ *addressScene, n *addressNode) error { return n.start(0) }},
-	{name: "hung", title: "balancer hangs, and goes on", moves: true, lasts: 500 * time.Millisecond, begin: func(_ *addressScene, n *addressNode) error {
-		return syscall.Kill(n.programs[0].PID, syscall.SIGSTOP)
-	}, end: func(_ *addressScene, n *addressNode) error { return syscall.Kill(n.programs[0].PID, syscall.SIGCONT) }},
-	{name: "cable", title: "host dead, or its cable pulled", moves: true, lasts: 500 * time.Millisecond, begin: func(s *addressScene, n *addressNode) error {
-		return s.run("ip", "link", "set", n.port, "down")
-	}, end: func(s *addressScene, n *addressNode) error { return s.run("ip", "link", "set", n.port, "up") }},
-	{name: "one-way", title: "other nodes do not hear it", lasts: 3 * time.Second, begin: func(s *addressScene, n *addressNode) error {
-		rules := "add table ip bench\nadd chain ip bench out { type filter hook output priority 0; }\n" +
-			fmt.Sprintf("add rule ip bench out ip daddr != { %s, %s } drop\n", sceneClient, sceneServer)
-		return runLine(s.ctx, rules, append(slices.Clone(n.via), "nft", "-f", "-")...)
-	}, end: func(s *addressScene, n *addressNode) error {
-		return s.run(append(slices.Clone(n.via), "nft", "delete", "table", "ip", "bench")...)
-	}},
-	{name: "split", title: "network split, and whole again", moves: true, lasts: 2 * time.Second, begin: func(s *addressScene, n *addressNode) error {
-		return s.run("ip", "link", "set", n.port, "master", "br1")
-	}, end: func(s *addressScene, n *addressNode) error {
-		return s.run("ip", "link", "set", n.port, "master", "br0")
-	}},
-	{name: "move", title: "address moved away", planned: true, moves: true, begin: moveAddress, end: func(_ *addressScene, n *addressNode) error {
-		if len(n.programs) > 1 {
-			return n.start(1)
-		}
-		return nil
-	}},
-	{name: "restart", title: "all nodes stopped and started in turn", planned: true, begin: restartAll, end: nothing},
+	{name: "pause", title: "Paused", targets: hostTargets, begin: pauseHost},
+	{name: "carrier", title: "No carrier", targets: allTargets, begin: cutCarrier},
+	{name: "drop", title: "Frames dropped", targets: allTargets, begin: dropFrames},
+	{name: "drop-in", title: "Inbound dropped", targets: allTargets, begin: filterFrames("", "drop")},
+	{name: "drop-out", title: "Outbound dropped", targets: allTargets, begin: filterFrames("drop", "")},
+	{name: "loss", title: "5% loss", targets: allTargets, mild: true, begin: filterFrames(randomDrop, randomDrop)},
+	{name: "refuse", title: "Connections refused", targets: []string{serverTarget}, begin: refuseConnections},
+	{name: "kill", title: "Balancer killed", targets: []string{ownerTarget}, final: true, begin: signalBalancer(syscall.SIGKILL)},
+	{name: "hang", title: "Balancer hangs", targets: []string{ownerTarget}, final: true, begin: signalBalancer(syscall.SIGSTOP)},
+	{name: "move", title: "Planned move", targets: []string{ownerTarget}, final: true, begin: moveAddress},
+	{name: "restart", title: "Rolling restart", targets: []string{ownerTarget}, final: true, begin: restartNodes},
 }
 
-// moveAddress moves the address by order, or by the end of the program that holds it.
-func moveAddress(s *addressScene, n *addressNode) error {
-	if len(s.keeper.move) == 0 {
-		return n.programs[1].Stop(stopGrace)
-	}
-	line := append(slices.Clone(n.via), s.options.Programs[s.keeper.programs[0].name])
-	for _, a := range s.keeper.move {
-		filled, err := fillTemplate(a, n)
-		if err != nil {
-			return err
-		}
-		line = append(line, filled)
-	}
-	return s.run(line...)
+const randomDrop = "numgen random mod 100 < 5 drop"
+
+const filteringChains = `chain pre {
+  type filter hook prerouting priority 0
+  %s}
+chain post {
+  type filter hook postrouting priority 0
+  %s}
+`
+
+const refusingChain = `chain ports {
+  type filter hook ingress devices = { %s } priority 0
+  ip daddr %s tcp flags & (syn | ack) == syn reject with tcp reset
+}
+`
+
+var dropFrames = filterFrames("drop", "drop")
+
+// faultRow is a fault with its target and duration.
+type faultRow struct {
+	Target, Fault string
+	Duration      time.Duration
 }
 
-// restartAll stops each node and starts it again. What holds the address stops first, and clients have a second to go elsewhere.
-func restartAll(s *addressScene, _ *addressNode) error {
-	for _, n := range s.Nodes {
-		for i, p := range slices.Backward(n.programs) {
-			if err := p.Stop(stopGrace); err != nil {
-				return err
+// faultRows returns all combinations that make sense.
+func faultRows() (rows []faultRow) {
+	for _, target := range allTargets {
+		for _, f := range addressFaults {
+			for _, d := range faultDurations {
+				switch {
+				case !slices.Contains(f.targets, target):
+				case f.final && d != forGood:
+				case target == switchTarget && d == forGood && !f.mild: // leaves no path to any node
+				default:
+					rows = append(rows, faultRow{target, f.name, d})
+				}
+			}
+		}
+	}
+	return rows
+}
+
+func (r faultRow) String() string { return r.Target + " " + r.Fault + " " + r.durationName() }
+
+func (r faultRow) durationName() string {
+	if r.Duration == forGood {
+		return "forever"
+	}
+	return fmt.Sprintf("%gs", r.Duration.Seconds())
+}
+
+func (r faultRow) fault() addressFault {
+	return addressFaults[slices.IndexFunc(addressFaults, func(f addressFault) bool { return f.name == r.Fault })]
+}
+
+// target returns the hosts that the fault hits. The switch is the one to which both nodes are connected.
+func (s *addressScene) target() []*sceneHost {
+	return map[string][]*sceneHost{
+		ownerTarget: {s.owner}, standbyTarget: {s.standby}, switchTarget: s.nodes, serverTarget: {s.primary},
+	}[s.Row.Target]
+}
+
+// filterFrames applies nftables statements to the frames from and to the hosts. The bridge does so, which also hits ARP
+// and raw sockets, and gives the sender no error.
+func filterFrames(outbound, inbound string) injector {
+	return func(_ *addressScene, hosts []*sceneHost) (func() error, error) {
+		var from, to string
+		for _, h := range hosts {
+			from += fmt.Sprintf("iifname %s %s\n", h.Name, outbound)
+			to += fmt.Sprintf("oifname %s %s\n", h.Name, inbound)
+		}
+		return loadTable("bridge", fmt.Sprintf(filteringChains, from, to))
+	}
+}
+
+// refuseConnections resets new TCP connections to a host. Open connections continue.
+func refuseConnections(s *addressScene, hosts []*sceneHost) (func() error, error) {
+	var ports []string
+	for _, h := range s.hosts {
+		ports = append(ports, h.Name)
+	}
+	return loadTable("netdev", fmt.Sprintf(refusingChain, strings.Join(ports, ", "), hosts[0].Addr))
+}
+
+// loadTable loads nftables chains in the bridge's namespace.
+func loadTable(family, chains string) (remove func() error, err error) {
+	nft := func(input string) error {
+		return runLine(context.Background(), input, strings.Fields(urgently+"nft -f -")...)
+	}
+	err = nft("table " + family + " fault {\n" + chains + "}\n")
+	return func() error { return nft("delete table " + family + " fault\n") }, err
+}
+
+// pauseHost imitates a paused virtual machine.
+func pauseHost(s *addressScene, hosts []*sceneHost) (func() error, error) {
+	if err := hosts[0].signal(syscall.SIGSTOP); err != nil {
+		return nil, err
+	}
+	reconnect, err := dropFrames(s, hosts)
+	return func() error { return errors.Join(reconnect(), hosts[0].signal(syscall.SIGCONT)) }, err
+}
+
+// cutCarrier disables the hosts' ports of the bridge.
+func cutCarrier(_ *addressScene, hosts []*sceneHost) (func() error, error) {
+	set := func(state string) error {
+		var batch strings.Builder
+		for _, h := range hosts {
+			fmt.Fprintf(&batch, "link set %s %s\n", h.Name, state)
+		}
+		return runLine(context.Background(), batch.String(), strings.Fields(urgently+"ip -batch -")...)
+	}
+	return func() error { return set("up") }, set("down")
+}
+
+func signalBalancer(sig syscall.Signal) injector {
+	return func(s *addressScene, hosts []*sceneHost) (func() error, error) {
+		return nil, syscall.Kill(hosts[0].programs[s.keeper().programs[0].name].PID, sig)
+	}
+}
+
+// moveAddress moves the address with weir's command, or by stopping keepalived.
+func moveAddress(s *addressScene, _ []*sceneHost) (func() error, error) {
+	if s.Keeper == weirName {
+		return nil, s.owner.run("bin/weir cluster move " + sceneVirtual + " " + s.standby.Name)
+	}
+	return nil, s.owner.programs["keepalived"].Stop(stopGrace)
+}
+
+// restartNodes restarts the standby and then the owner. keepalived stops a second before HAProxy, so that clients can move.
+func restartNodes(s *addressScene, _ []*sceneHost) (func() error, error) {
+	for _, n := range []*sceneHost{s.standby, s.owner} {
+		for i, p := range slices.Backward(s.keeper().programs) {
+			if err := n.programs[p.name].Stop(stopGrace); err != nil {
+				return nil, err
 			}
 			if i > 0 {
 				time.Sleep(time.Second)
 			}
 		}
-		for i := range n.programs {
-			if err := n.start(i); err != nil {
-				return err
-			}
+		if err := s.startNode(n); err != nil {
+			return nil, err
 		}
-		if err := s.serves(n); err != nil {
-			return err
+		if err := s.awaitReady(n); err != nil {
+			return nil, err
 		}
 		time.Sleep(settledFor)
 	}
-	return nil
-}
-
-// serves waits until a node could serve the address.
-func (s *addressScene) serves(n *addressNode) error {
-	ctx, cancel := context.WithTimeout(s.ctx, startLimit)
-	defer cancel()
-	for {
-		err := inNamespace(n.via, func() error {
-			if s.keeper.ready != nil {
-				return s.keeper.ready()
-			}
-			return addressClient{Target: fmt.Sprintf("127.0.0.1:%d", s.Port), Timeout: time.Second}.request()
-		})
-		if err == nil {
-			return nil
-		}
-		if pause(ctx, 50*time.Millisecond) != nil {
-			return fmt.Errorf("%s does not serve: %w", n.Name, err)
-		}
-	}
+	return nil, nil
 }

@@ -2,320 +2,234 @@ package main
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net"
-	"net/netip"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
-	"sync"
-	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/weirlb/weir/bench/proc"
 )
 
-// The network of the nodes. Server and client are behind its bridge, too.
 const (
-	sceneNetwork = "10.98.0."
-	sceneServer  = sceneNetwork + "100" // on the loopback interface of the bridge's namespace
-	sceneBridge  = sceneNetwork + "102"
-	sceneClient  = sceneNetwork + "101"
-	sceneVirtual = sceneNetwork + "200"
+	sceneVirtual = "192.0.2.10" // as in the README
+	sceneHosts   = "127.0.0.1 localhost\n192.0.2.1 client\n192.0.2.21 lb1\n192.0.2.22 lb2\n192.0.2.31 db1\n192.0.2.32 db2\n"
 
-	lookAtAddresses = 20 * time.Millisecond
-	// settledFor is how long one node has to have the address before the next event: nodes that have returned need that to take part.
+	// urgently runs balancers and fault injection ahead of the other trials' set-up and databases.
+	urgently = "nice -n -10 "
+
+	// settledFor is how long one node must have the address before a fault, so that the other node takes part too.
 	settledFor = 2500 * time.Millisecond
-	// takeOverLimit is how long clients may wait for another node.
-	takeOverLimit = 10 * time.Second
+	// readyLimit is how long a scene may take to serve.
+	readyLimit = time.Minute
 )
 
-// sceneServerPort is where the nodes find the server.
-var sceneServerPort = net.JoinHostPort(sceneServer, strconv.Itoa(serverPort))
-
-// addressScene is a network with nodes, in namespaces. This process is in the one of the bridge.
+// addressScene is a client, two nodes and two database servers on a bridge. This process is in the bridge's namespace.
 type addressScene struct {
-	ctx     context.Context
-	keeper  addressKeeper
-	options addressesOptions
-	holders []*tool  // keep the namespaces alive
-	client  []string // command that enters its namespace
-	watched sync.WaitGroup
-	end     context.CancelFunc
-
-	Dir, Virtual, Server string // for templates
-	Port                 int
-	Nodes                []*addressNode
+	trial
+	hosts            []*sceneHost
+	client           *sceneHost
+	nodes            []*sceneHost
+	owner, standby   *sceneHost // the nodes, by their roles before the fault
+	primary, replica *sceneHost
 }
 
-// addressNode is a node of it.
-type addressNode struct {
-	Scene      *addressScene
+// sceneHost is a network namespace. Its port of the bridge has the same name.
+type sceneHost struct {
 	Name, Addr string
-	Priority   int
+	Dir        string // working directory of its programs
 
-	port     string   // of the bridge
-	via      []string // command that enters its namespace
-	programs []*proc.Process
-	has      atomic.Bool // the virtual address, as last seen
+	holder   *tool    // keeps the namespace alive
+	via      []string // command that enters the namespace
+	logs     string   // directory
+	starts   int      // numbers the logs
+	programs map[string]*proc.Process
 }
 
-// Next returns the name of another node.
-func (n *addressNode) Next() string {
-	return n.Scene.Nodes[(slices.Index(n.Scene.Nodes, n)+1)%len(n.Scene.Nodes)].Name
-}
+func (h *sceneHost) String() string { return h.Name }
 
-func newAddressScene(ctx context.Context, dir string, o addressesOptions, k addressKeeper, nodes int) (*addressScene, error) {
-	ctx, end := context.WithCancel(ctx)
-	s := &addressScene{
-		ctx: ctx, end: end, keeper: k, options: o, Dir: dir, Virtual: sceneVirtual, Port: forwardingPort, Server: sceneServerPort,
-	}
-	if err := s.begin(nodes); err != nil {
-		s.close()
-		return nil, fmt.Errorf("%w\n%s", err, s.logs())
-	}
-	return s, nil
-}
-
-func (s *addressScene) begin(nodes int) error {
-	for _, line := range []string{
-		"ip link add br0 address 02:00:00:00:00:01 type bridge", // by default, it has that of a port, and changes it with the ports
-		"ip link set br0 up", "ip link add br1 type bridge", "ip link set br1 up", "ip address add " + sceneBridge + "/24 dev br0",
-	} {
-		if err := s.run(strings.Fields(line)...); err != nil {
-			return err
-		}
-	}
-	var err error
-	if s.client, err = s.host("client", sceneClient); err != nil {
+// start creates the scene, and waits until it serves.
+func (s *addressScene) start() error {
+	dir := filepath.Join(s.Dir, "scene")
+	if err := mountScene(dir); err != nil {
 		return err
 	}
-	if err := s.run(slices.Concat(s.client, []string{"sysctl", "-q", "-w", "net.ipv4.ip_local_port_range=1024 65000"})...); err != nil {
-		return err
-	}
-	if err := os.WriteFile(filepath.Join(s.Dir, "key"), []byte("YmVuY2gta2V5LW9mLTMyLWJ5dGVzLWV4YWN0bHktLi4="), 0o600); err != nil {
-		return err
-	}
-	for i := range nodes {
-		n := &addressNode{Scene: s, Name: fmt.Sprintf("lb%d", i+1), Addr: sceneNetwork + strconv.Itoa(i+1), Priority: 100 + i, port: fmt.Sprintf("lb%d", i+1)}
-		if n.via, err = s.host(n.port, n.Addr); err != nil {
-			return err
-		}
-		s.Nodes = append(s.Nodes, n)
-		if err := s.watch(n); err != nil {
+	for _, line := range []string{"ip link add br0 type bridge", "ip link set br0 up"} {
+		if err := runLine(context.Background(), "", strings.Fields(line)...); err != nil {
 			return err
 		}
 	}
-	for _, n := range s.Nodes {
-		n.programs = make([]*proc.Process, len(s.keeper.programs))
-		for i := range s.keeper.programs {
-			if err := n.start(i); err != nil {
-				return err
-			}
-		}
-	}
-	_, err = s.settle()
-	return err
-}
-
-// host adds a host to the bridge and returns the command that enters its namespace.
-func (s *addressScene) host(port, addr string) ([]string, error) {
-	holder, via, err := addToBridge(s.ctx, s.Dir, port, addr)
-	if holder != nil {
-		s.holders = append(s.holders, holder)
-	}
-	return via, err
-}
-
-func (s *addressScene) run(line ...string) error { return runLine(s.ctx, "", line...) }
-
-// watch follows whether a node has the virtual address. On the loopback interface it is for old connections.
-func (s *addressScene) watch(n *addressNode) error {
-	began := make(chan error, 2)
-	s.watched.Go(func() {
-		began <- inNamespace(n.via, func() error {
-			began <- nil
-			for ; s.ctx.Err() == nil; time.Sleep(lookAtAddresses) {
-				var addrs []net.Addr
-				if i, err := net.InterfaceByName("eth0"); err == nil {
-					addrs, _ = i.Addrs()
-				}
-				n.has.Store(slices.ContainsFunc(addrs, func(a net.Addr) bool {
-					p, err := netip.ParsePrefix(a.String())
-					return err == nil && p.Addr().String() == s.Virtual
-				}))
-			}
-			return nil
-		})
-	})
-	return <-began
-}
-
-// start starts a program of a node.
-func (n *addressNode) start(i int) error {
-	program := n.Scene.keeper.programs[i]
-	for ending, text := range program.files {
-		filled, err := fillTemplate(text, n)
-		if err != nil {
-			return err
-		}
-		if err := os.WriteFile(filepath.Join(n.Scene.Dir, n.Name+ending), []byte(filled), 0o600); err != nil {
-			return err
-		}
-	}
-	line := append(slices.Clone(n.via), n.Scene.options.Programs[program.name])
-	for _, a := range program.args {
-		filled, err := fillTemplate(a, n)
-		if err != nil {
-			return err
-		}
-		line = append(line, filled)
-	}
-	var err error
-	n.programs[i], err = proc.Start(proc.Command{Path: line[0], Args: line[1:], CPU: proc.Anywhere, Log: filepath.Join(n.Scene.Dir, n.Name+"."+program.name+".log")})
-	return err
-}
-
-// owners returns the nodes that have the address.
-func (s *addressScene) owners() (all []*addressNode) {
-	for _, n := range s.Nodes {
-		if n.has.Load() {
-			all = append(all, n)
-		}
-	}
-	return all
-}
-
-// settle waits until one node has the address for a while, and clients reach it.
-func (s *addressScene) settle() (*addressNode, error) {
-	var owner *addressNode
-	since := time.Now()
-	for end := time.Now().Add(startLimit); time.Now().Before(end); time.Sleep(lookAtAddresses) {
-		now := s.owners()
-		if len(now) != 1 || now[0] != owner {
-			owner, since = nil, time.Now()
-			if len(now) == 1 {
-				owner = now[0]
-			}
-		}
-		if time.Since(since) < settledFor {
+	for line := range strings.Lines(sceneHosts) {
+		addr, name, _ := strings.Cut(strings.TrimSpace(line), " ")
+		if name == "localhost" {
 			continue
 		}
-		err := inNamespace(s.client, func() error { return addressClient{Target: s.target(), Timeout: time.Second}.request() })
-		if err == nil {
-			return owner, nil
+		if err := s.addHost(filepath.Join(dir, name), name, addr); err != nil {
+			return err
 		}
 	}
-	return nil, fmt.Errorf("not one node has the address and answers, but %d have it", len(s.owners()))
+	s.client = s.hosts[0]
+	s.nodes = s.hosts[1:3]
+	s.primary = s.hosts[3]
+	s.replica = s.hosts[4]
+	if err := s.startDatabases(); err != nil {
+		return err
+	}
+	for _, n := range s.nodes {
+		if err := s.startNode(n); err != nil {
+			return err
+		}
+	}
+	return s.settle()
 }
 
-func (s *addressScene) target() string { return net.JoinHostPort(s.Virtual, strconv.Itoa(s.Port)) }
+// mountScene gives the trial a private directory, its own hosts file, and a /proc with its own process IDs.
+func mountScene(dir string) error {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	if err := syscall.Mount("scene", dir, "tmpfs", 0, "mode=755"); err != nil {
+		return fmt.Errorf("mount %s: %w", dir, err)
+	}
+	hosts := filepath.Join(dir, "hosts")
+	if err := os.WriteFile(hosts, []byte(sceneHosts), 0o644); err != nil {
+		return err
+	}
+	if err := syscall.Mount(hosts, "/etc/hosts", "", syscall.MS_BIND, ""); err != nil {
+		return fmt.Errorf("mount /etc/hosts: %w", err)
+	}
+	return os.NewSyscallError("mount /proc", syscall.Mount("proc", "/proc", "proc", 0, ""))
+}
 
-// suffer lets something happen to the owner of the address while a client works.
-func (s *addressScene) suffer(f addressFault) (o addressOutage, err error) {
-	owner, err := s.settle()
-	if err != nil {
-		return o, err
+func (s *addressScene) addHost(dir, name, addr string) error {
+	h := &sceneHost{Name: name, Addr: addr, Dir: dir, logs: s.Logs, programs: map[string]*proc.Process{}}
+	s.hosts = append(s.hosts, h)
+	err := os.Mkdir(dir, 0o755)
+	if err == nil {
+		h.holder, h.via, err = addToBridge(context.Background(), dir, name, addr)
 	}
-	c := addressClient{Target: s.target(), Interval: s.options.Interval, Timeout: 300 * time.Millisecond}
-	if f.planned {
-		c.Timeout = 5 * time.Second // a connection may be slow, but not lost
-	}
-	requests, err := s.during(c, func() error {
-		time.Sleep(200 * time.Millisecond)
-		if err := f.begin(s, owner); err != nil {
-			return err
-		}
-		if f.moves {
-			for end := time.Now().Add(takeOverLimit); time.Now().Before(end); time.Sleep(lookAtAddresses) {
-				if now := s.owners(); slices.ContainsFunc(now, func(n *addressNode) bool { return n != owner }) {
-					break
-				}
-			}
-		}
-		time.Sleep(f.lasts)
-		if err := f.end(s, owner); err != nil {
-			return err
-		}
-		healed := time.Now()
-		for time.Since(healed) < 1500*time.Millisecond {
-			time.Sleep(lookAtAddresses)
-			if len(s.owners()) > 1 {
-				o.twice = time.Since(healed)
-			}
-		}
-		return nil
+	return err
+}
+
+// shell returns the arguments that run a shell command on the host, with the host's name and a clean environment.
+func (h *sceneHost) shell(command string) []string {
+	return slices.Concat(h.via, []string{
+		"unshare", "--uts", "env", "-i", "-C", h.Dir, "PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=" + h.Dir, "STATE_DIRECTORY=" + h.Dir,
+		"PGUSER=" + checkUser, "PGPASSWORD=" + checkPassword,
+		"sh", "-c", "echo " + h.Name + " >/proc/sys/kernel/hostname && exec " + command,
 	})
-	twice := o.twice
-	o = outageOf(requests)
-	o.twice = twice
-	return o, err
 }
 
-// during runs f while a client makes requests, and returns those in the order of their begin.
-func (s *addressScene) during(c addressClient, f func() error) ([]addressRequest, error) {
-	self, err := os.Executable()
-	if err != nil {
-		return nil, err
-	}
-	spec, err := json.Marshal(c)
-	if err != nil {
-		return nil, err
-	}
-	cmd := exec.CommandContext(s.ctx, s.client[0], append(s.client[1:], self, askTool, string(spec))...)
-	input, err := cmd.StdinPipe()
-	if err != nil {
-		return nil, err
-	}
-	var out, said strings.Builder
-	cmd.Stdout, cmd.Stderr = &out, &said
-	if err := cmd.Start(); err != nil {
-		return nil, err
-	}
-	err = f()
-	_ = input.Close()
-	if ended := cmd.Wait(); ended != nil {
-		return nil, errors.Join(err, fmt.Errorf("the client: %w: %s", ended, said.String()))
-	}
-	var all []addressRequest
-	if err := errors.Join(err, json.Unmarshal([]byte(out.String()), &all)); err != nil {
-		return nil, err
-	}
-	slices.SortFunc(all, func(a, b addressRequest) int { return a.At.Compare(b.At) })
-	return all, nil
+func (h *sceneHost) run(command string) error {
+	return runLine(context.Background(), "", h.shell(command)...)
 }
 
-// logs returns the ends of all logs.
-func (s *addressScene) logs() string {
-	var b strings.Builder
-	for _, n := range s.Nodes {
-		for _, p := range s.keeper.programs {
-			fmt.Fprintf(&b, "%s, %s:\n%s\n", n.Name, p.name, proc.Tail(filepath.Join(s.Dir, n.Name+"."+p.name+".log"), 1500))
+// start starts a program in the background.
+func (h *sceneHost) start(name, command string) (err error) {
+	h.starts++
+	line := h.shell(command)
+	log := filepath.Join(h.logs, fmt.Sprintf("%s.%d.%s.log", h.Name, h.starts, name))
+	h.programs[name], err = proc.Start(proc.Command{Path: line[0], Args: line[1:], CPU: proc.Anywhere, Log: log})
+	return err
+}
+
+// signal sends a signal to all processes of the host.
+func (h *sceneHost) signal(sig syscall.Signal) error {
+	for _, p := range h.programs {
+		if err := syscall.Kill(p.PID, sig); err != nil { // first, so that a stopped program starts no further process
+			return fmt.Errorf("signal a program of %s: %w", h, err)
 		}
+		members, err := proc.Members(p.PID)
+		if err != nil {
+			return err
+		}
+		for _, pid := range members {
+			_ = syscall.Kill(pid, sig) // may have exited
+		}
+	}
+	return nil
+}
+
+// dial connects from the host. The connection sends no keepalives, so that an idle session is silent.
+func (h *sceneHost) dial(address string, timeout time.Duration) (conn net.Conn, err error) {
+	err = inNamespace(h.via, func() (err error) {
+		dialer := net.Dialer{Timeout: timeout, KeepAlive: -1}
+		conn, err = dialer.Dial("tcp", address)
+		return err
+	})
+	return conn, err
+}
+
+// owners returns the nodes that have the virtual IP on their network interface.
+func (s *addressScene) owners() (owners []*sceneHost) {
+	for _, n := range s.nodes {
+		var addrs []net.Addr
+		err := inNamespace(n.via, func() error {
+			link, err := net.InterfaceByName("eth0")
+			if err == nil {
+				addrs, err = link.Addrs()
+			}
+			return err
+		})
+		isVirtual := func(a net.Addr) bool { return strings.HasPrefix(a.String(), sceneVirtual+"/") }
+		if err == nil && slices.ContainsFunc(addrs, isVirtual) {
+			owners = append(owners, n)
+		}
+	}
+	return owners
+}
+
+// settle waits until both nodes are ready, and one of them has had the address for a while.
+func (s *addressScene) settle() error {
+	for _, n := range s.nodes {
+		if err := s.awaitReady(n); err != nil {
+			return err
+		}
+	}
+	var since time.Time
+	return eventually("the tier does not serve", func() error {
+		owners := s.owners()
+		if len(owners) != 1 {
+			s.owner = nil
+			return fmt.Errorf("%d nodes have the address", len(owners))
+		}
+		if owners[0] != s.owner {
+			s.owner = owners[0]
+			s.standby = s.nodes[1-slices.Index(s.nodes, s.owner)]
+			since = time.Now()
+		}
+		if time.Since(since) < settledFor {
+			return errors.New("the address keeps moving")
+		}
+		return reachPrimary(s.client, sceneVirtual)
+	})
+}
+
+// eventually polls until f succeeds.
+func eventually(failure string, f func() error) error {
+	deadline := time.Now().Add(readyLimit)
+	for {
+		err := f()
+		if err == nil {
+			return nil
+		}
+		if time.Now().After(deadline) {
+			return fmt.Errorf("%s after %v: %w", failure, readyLimit, err)
+		}
+		time.Sleep(250 * time.Millisecond)
+	}
+}
+
+// logTails returns the ends of all logs.
+func (s *addressScene) logTails() string {
+	var b strings.Builder
+	paths, _ := filepath.Glob(filepath.Join(s.Logs, "*.log")) // fails only for a malformed pattern
+	for _, path := range paths {
+		fmt.Fprintf(&b, "%s:\n%s\n", filepath.Base(path), proc.Tail(path, 800))
 	}
 	return b.String()
-}
-
-func (s *addressScene) close() {
-	for _, n := range s.Nodes {
-		for _, p := range n.programs {
-			if p != nil {
-				p.Kill()
-			}
-		}
-	}
-	s.end()
-	s.watched.Wait()
-	for _, h := range s.holders {
-		h.stop()
-	}
-	s.holders = nil
-	for _, bridge := range []string{"br0", "br1"} {
-		_ = runLine(context.Background(), "", "ip", "link", "delete", bridge) // may not exist
-	}
 }

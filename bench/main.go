@@ -27,10 +27,9 @@ const (
 	flowsTool    = "load-flows"
 	holdTool     = "hold-namespace"
 
-	addressesTool = "measure-addresses"
-	askTool       = "ask-address"
-	failoverTool  = "measure-failover"
-	crowdTool     = "measure-failover-load"
+	trialTool    = "measure-fault"
+	failoverTool = "measure-failover"
+	crowdTool    = "measure-failover-load"
 
 	holdConnectionsTool = "hold-connections"
 )
@@ -85,10 +84,8 @@ func run(args []string, in io.Reader, out, errOut io.Writer) error {
 			return load.EchoTool(args[1], in, out)
 		case flowsTool:
 			return load.FlowsTool(args[1], in, out)
-		case addressesTool:
-			return measureAddresses(args[1], out, errOut)
-		case askTool:
-			return askAddress(args[1], in, out)
+		case trialTool:
+			return runTrial(args[1], out)
 		case failoverTool:
 			return measureFailover(args[1], out, errOut)
 		case crowdTool:
@@ -123,7 +120,7 @@ var commands = map[string]benchCommand{
 	providersCommand:  commandOf(parseProviders, benchProviders),
 	forwardingCommand: commandOf(parseForwarding, benchForwarding),
 	wanCommand:        commandOf(parseWAN, benchWAN),
-	addressesCommand:  commandOf(parseAddresses, benchAddresses),
+	faultsCommand:     commandOf(parseFaults, benchFaults),
 	failoverCommand:   commandOf(parseFailover, benchFailover),
 	crowdCommand:      commandOf(parseCrowd, benchCrowd),
 }

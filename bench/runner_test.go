@@ -89,7 +89,7 @@ func TestParse(t *testing.T) {
 }
 
 func TestSubcommandsRejectInvalidFlags(t *testing.T) {
-	checkRejected(t, parseAddresses, "-rounds 0", "-nodes 1", "-fault fire", "-keeper me")
+	checkRejected(t, parseFaults, "-parallel 0", "-duration 3s", "-fault pause,fire", "-contestant me", "-target switch -fault kill")
 	checkRejected(t, parseFailover, "-runs 0")
 	checkRejected(t, parseForwarding, "-duration 1ms")
 	checkRejected(t, parseMistake, "-over 1h")

@@ -17,7 +17,7 @@ import (
 
 // TestMain lets the test binary act as the load tools, which the runner starts from its own executable.
 func TestMain(m *testing.M) {
-	if len(os.Args) >= 3 && slices.Contains([]string{serverTool, clientTool, echoTool, flowsTool, holdTool}, os.Args[1]) {
+	if len(os.Args) >= 3 && slices.Contains([]string{serverTool, clientTool, echoTool, flowsTool, holdTool, trialTool}, os.Args[1]) {
 		main()
 		return
 	}
