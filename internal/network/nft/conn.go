@@ -1,4 +1,3 @@
-// Package nft has the nftables building blocks with which nodes pass packets to each other.
 package nft
 
 import (

@@ -13,7 +13,7 @@ import (
 )
 
 // rulePackages are the packages in internal/network that program nftables.
-var rulePackages = []string{"portfilter", "ecmp", "vip", "nat"}
+var rulePackages = []string{"nft", "portfilter", "ecmp", "vip", "nat"}
 
 var (
 	// needWeir are the tests that build and start weir, which the machine cannot do.
