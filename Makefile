@@ -99,9 +99,11 @@ test: ## run the unit, property, in-process and loopback tests; needs only Go
 	@./scripts/build.sh bin/test/weir -ldflags=-w
 	WEIRTEST_BUILT=test $(GOTEST) -short $(OVERLAP) $(KEPT) $(TESTFLAGS)
 
-test-long: ## run the same tests with more seeds and larger sizes
+# Another seed, or a soak, can change any test. Otherwise, the tests that do not scale would only repeat `make test`.
+test-long: ## run the tests of make test that scale, with more seeds and larger sizes
 	@./scripts/build.sh bin/test/weir -ldflags=-w
-	WEIRTEST_BUILT=test $(GOTEST) $(OVERLAP) $(KEPT) $(TESTFLAGS)
+	tests=$(if $(WEIR_SEED)$(WEIR_SOAK),.,$$(go run ./internal/test/scaled)) && \
+	WEIRTEST_BUILT=test $(GOTEST) $(OVERLAP) -run "$$tests" $(KEPT) $(TESTFLAGS)
 
 race: ## run the tests of make test, and the weir processes that they start, under the race detector; needs a C compiler
 	@CGO_ENABLED=1 ./scripts/build.sh bin/race/weir -race -ldflags=-w

@@ -125,6 +125,7 @@ var mayImport = map[string][]string{
 	"internal/test/packaging":            {},
 	"internal/test/random":               {},
 	"internal/test/repo":                 {},
+	"internal/test/scaled":               {},
 	"internal/test/vm":                   {},
 	"internal/localsocket":               {},
 	"internal/telemetry/journal":         {},
