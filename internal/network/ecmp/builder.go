@@ -1,9 +1,7 @@
 package ecmp
 
 import (
-	"errors"
 	"net/netip"
-	"slices"
 
 	"github.com/google/nftables"
 	"github.com/google/nftables/binaryutil"
@@ -13,45 +11,32 @@ import (
 	"github.com/weirlb/weir/internal/network/nft"
 )
 
-// builder fills one table. Its chains and sets are always the same, so that a change keeps the hook and the leases.
+// builder fills the table or its backup.
 type builder struct {
 	rules
 	nft.Family
-	conn   *nftables.Conn
-	table  *nftables.Table
-	leased bool // the table outlives the process
-	sets   uint32
-	err    error
+	contents *nft.Contents
 }
 
 // isTo fills a set with addresses, and returns expressions that match packets to them.
 func (b *builder) isTo(name string, addrs []netip.Addr) []expr.Any {
-	set := b.addSet(&nftables.Set{Name: name, KeyType: b.Addr})
-	b.conn.FlushSet(set)
-	for chunk := range slices.Chunk(addrs, 256) { // as many as fit into one message
-		elements := make([]nftables.SetElement, len(chunk))
-		for i, addr := range chunk {
-			elements[i].Key = addr.AsSlice()
-		}
-		b.err = errors.Join(b.err, b.conn.SetAddElements(set, elements))
+	elements := make([]nftables.SetElement, len(addrs))
+	for i, addr := range addrs {
+		elements[i].Key = addr.AsSlice()
 	}
-	return []expr.Any{b.LoadDest(), &expr.Lookup{SourceRegister: nft.Reg0, SetName: name, SetID: set.ID}}
+	b.contents.AddSet(&nftables.Set{Name: name, KeyType: b.Addr}, elements)
+	return []expr.Any{b.LoadDest(), &expr.Lookup{SourceRegister: nft.Reg0, SetName: name}}
 }
 
-func (b *builder) addSet(set *nftables.Set) *nftables.Set {
-	b.sets++ // the library's own counter is not safe for concurrent use
-	set.Table, set.ID = b.table, b.sets
-	b.err = errors.Join(b.err, b.conn.AddSet(set, nil))
-	return set
+func (b *builder) chain(name string) *nftables.Chain { return b.contents.Chain(name) }
+
+func (b *builder) baseChain(name string, hook *nftables.ChainHook) *nftables.Chain {
+	return b.contents.AddChain(&nftables.Chain{
+		Name: name, Type: nftables.ChainTypeFilter, Hooknum: hook, Priority: nftables.ChainPriorityRef(priority),
+	})
 }
 
-func (b *builder) chain(name string) *nftables.Chain {
-	return b.conn.AddChain(&nftables.Chain{Name: name, Table: b.table})
-}
-
-func (b *builder) rule(c *nftables.Chain, parts ...[]expr.Any) {
-	b.conn.AddRule(&nftables.Rule{Table: b.table, Chain: c, Exprs: slices.Concat(parts...)})
-}
+func (b *builder) rule(c *nftables.Chain, parts ...[]expr.Any) { b.contents.Rule(c, parts...) }
 
 // sendTo sends a packet to a neighbor. The kernel decrements the TTL and updates the checksum.
 func (b *builder) sendTo(addr netip.Addr) []expr.Any {

@@ -7,6 +7,4 @@
 // Nodes find each other through records in the cluster (members.go). A node uses only the nodes that return its probes,
 // which have a foreign source address like the clients' packets. The rules return the probes, so neither an upgrade nor
 // blocked cluster traffic changes the ring.
-//
-// The rules exist twice (tables.go). One table outlives the process, and the other survives "nft flush ruleset".
 package ecmp

@@ -90,7 +90,8 @@ func Start(o Options, s Settings) *Ring {
 
 func newRing(o Options, s Settings) *Ring {
 	r := &Ring{
-		options: o, stop: make(chan bool, 1), done: make(chan struct{}), tables: newTables(o.Node, nft.FamilyOf(s.Router)),
+		options: o, stop: make(chan bool, 1), done: make(chan struct{}),
+		tables:  newTables(o.Node, nft.FamilyOf(s.Router), o.Log),
 		members: Members{Active: o.Inherited.Active, Peers: make(map[string]peer)},
 	}
 	maps.Copy(r.members.Peers, o.Inherited.Peers)
@@ -142,13 +143,13 @@ func (r *Ring) leave() {
 		time.Sleep(roundInterval)
 	}
 	r.options.Cluster.Publish(nil)
-	if err := r.tables.removeMain(); err != nil && r.err == nil {
-		r.options.Log.Warn("BGP: cannot delete the nftables table", "table", r.tables.main.Name, "error", err)
+	if err := r.tables.main.Remove(); err != nil && r.err == nil {
+		r.options.Log.Warn("BGP: cannot delete the nftables table", "table", r.tables.main.Name(), "error", err)
 	}
 }
 
 func (r *Ring) close() {
-	r.tables.close()
+	r.tables.host.Close()
 	if r.prober != nil {
 		_ = r.prober.Close()
 	}

@@ -54,6 +54,16 @@ func (n *labNode) change(f func(*Settings)) {
 	n.Do(n.ring.round)
 }
 
+// replaceAddrs gives the node as many addresses as possible, none of which the client uses.
+func (n *labNode) replaceAddrs() {
+	n.change(func(s *Settings) {
+		s.Addrs = nil
+		for addr := n.lab.addr.Next(); len(s.Addrs) < 1024; addr = addr.Next() {
+			s.Addrs = append(s.Addrs, addr)
+		}
+	})
+}
+
 func (n *labNode) start() {
 	n.ring = newRing(Options{
 		Node: n.Name, Cluster: n, Flows: func() []Flow { return n.flows },
@@ -186,12 +196,7 @@ func TestPacketsReachTheirNode(t *testing.T) {
 		}
 
 		l.Log("a node on the way has 1,024 other addresses")
-		c.change(func(s *Settings) {
-			s.Addrs = nil
-			for addr := l.addr.Next(); len(s.Addrs) < 1024; addr = addr.Next() {
-				s.Addrs = append(s.Addrs, addr)
-			}
-		})
+		c.replaceAddrs()
 		l.form(a, b, c)
 		l.expect(a, all...)
 
@@ -208,15 +213,21 @@ func TestPacketsReachTheirNode(t *testing.T) {
 
 func TestForwardingSurvivesFlushRuleset(t *testing.T) {
 	inLab(t, func(l *lab, a, b, c *labNode) {
+		c.replaceAddrs()
 		l.form(a, b, c)
 		tcp, udp := l.open(a)
 		l.routeTo(b)
+		// The table of a successor is not replaced, so only the backups can pass the packets.
 		for _, n := range l.nodes {
-			l.sh(n.Host, "nft flush ruleset")
+			l.sh(n.Host, `nft 'flush ruleset; table %s %s { chain version { return comment "%d"; }; }'`,
+				l.family(), n.ring.tables.main.Name(), time.Now().UnixNano())
 		}
 		l.expect(a, tcp, udp)
 
-		l.form(a, b, c)
+		for _, n := range l.nodes {
+			l.sh(n.Host, "nft flush ruleset")
+			weirtest.Eventually(l, time.Minute, n.ring.tables.main.Current, "the table is restored")
+		}
 		c.ring.close() // leaves only the restored table
 		l.expect(a, tcp, udp)
 	})
@@ -369,7 +380,7 @@ func TestFlowsLeaveNodeThatCannotServe(t *testing.T) {
 			"hung process": func() {
 				a.change(func(s *Settings) { s.Patience = 20 * time.Millisecond })
 				weirtest.Eventually(l, time.Minute, func() bool {
-					set := l.sh(a.Host, "nft list set %s %s running", l.family(), a.ring.tables.main.Name)
+					set := l.sh(a.Host, "nft list set %s %s running", l.family(), a.ring.tables.main.Name())
 					return !strings.Contains(set, "elements")
 				}, "the lease expires")
 			},

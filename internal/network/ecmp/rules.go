@@ -1,7 +1,6 @@
 package ecmp
 
 import (
-	"errors"
 	"net/netip"
 	"slices"
 	"time"
@@ -61,12 +60,8 @@ type rules struct {
 	leaving   bool
 }
 
-// fill adds the rules to an empty or flushed table.
-func (b *builder) fill(priority nftables.ChainPriority) error {
-	arriving := b.conn.AddChain(&nftables.Chain{
-		Name: "arriving", Table: b.table, Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookPrerouting,
-		Priority: &priority,
-	})
+func (b *builder) fill() {
+	arriving := b.baseChain("arriving", nftables.ChainHookPrerouting)
 	probes, others := b.chain("probes"), b.chain("other_addresses")
 	running := b.lease(probes, "running", b.Patience)
 	passing := b.lease(probes, "passing", b.Patience+passLease)
@@ -80,7 +75,6 @@ func (b *builder) fill(priority nftables.ChainPriority) error {
 	for _, n := range b.neighbors { // they may have addresses that this node lacks
 		b.rule(others, isFrom(n), goTo(pass))
 	}
-	return b.err
 }
 
 // clientChain decides whether a packet to an announced address stays on this node.
@@ -178,15 +172,15 @@ func (b *builder) addProbeRules(probes *nftables.Chain, running []expr.Any) {
 
 // lease returns expressions that match for a time after each probe from this host to itself.
 func (b *builder) lease(probes *nftables.Chain, name string, d time.Duration) []expr.Any {
-	if !b.leased {
+	if b.contents.Backup { // it ends with the process
 		return nil
 	}
-	set := b.addSet(&nftables.Set{Name: name, KeyType: nftables.TypeEtherType, Dynamic: true, HasTimeout: true})
+	set := &nftables.Set{Name: name, KeyType: nftables.TypeEtherType, Dynamic: true, HasTimeout: true}
 	first := nftables.SetElement{Key: binaryutil.BigEndian.PutUint16(b.EtherType), Timeout: d}
-	b.err = errors.Join(b.err, b.conn.SetAddElements(set, []nftables.SetElement{first}))
+	b.contents.AddSet(set, []nftables.SetElement{first})
 	key := nft.Meta(expr.MetaKeyPROTOCOL) // any constant would do
 	b.rule(probes, arrivesOn(loopbackIndex), []expr.Any{key, &expr.Dynset{
-		SrcRegKey: nft.Reg0, SetName: name, SetID: set.ID, Operation: unix.NFT_DYNSET_OP_UPDATE, Timeout: d,
+		SrcRegKey: nft.Reg0, SetName: name, Operation: unix.NFT_DYNSET_OP_UPDATE, Timeout: d,
 	}})
-	return []expr.Any{key, &expr.Lookup{SourceRegister: nft.Reg0, SetName: name, SetID: set.ID}}
+	return []expr.Any{key, &expr.Lookup{SourceRegister: nft.Reg0, SetName: name}}
 }

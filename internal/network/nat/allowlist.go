@@ -37,8 +37,8 @@ func (f family) allowSetName(s Service, list int) string {
 // addAllowSets adds the sets that ifDenied uses.
 func (b *batch) addAllowSets(s Service, f family) {
 	for i, list := range s.Allowed {
-		set := &nftables.Set{Table: b.table, Name: f.allowSetName(s, i), KeyType: f.addr, Interval: true}
-		b.addSet(set, f.intervals(list))
+		set := &nftables.Set{Table: b.Table, Name: f.allowSetName(s, i), KeyType: f.addr, Interval: true}
+		b.AddSet(set, f.intervals(list))
 	}
 }
 
@@ -46,7 +46,7 @@ func (b *batch) addAllowSets(s Service, f family) {
 func (b *batch) ifDenied(chain *nftables.Chain, s Service, f family, load, action []expr.Any) {
 	for i := range s.Allowed {
 		missing := &expr.Lookup{SourceRegister: reg0, SetName: f.allowSetName(s, i), Invert: true}
-		b.rule(chain, load, []expr.Any{missing}, action)
+		b.Rule(chain, load, []expr.Any{missing}, action)
 	}
 }
 

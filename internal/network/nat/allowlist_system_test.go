@@ -112,7 +112,7 @@ func testAllowLists(t *testing.T, prefix string, direct bool) {
 	expect(udp, viaProcess, "no longer allowed")
 
 	allow(own)
-	f.kernel.replaceTable = func(string, []Service, *marks, sources) error { return errors.New("out of memory") }
+	f.kernel.replaceTable = func([]Service, *marks, sources) error { return errors.New("out of memory") }
 	allow(neighbors)
 	connect("tcp", viaProcess, "after a failed load")
 }

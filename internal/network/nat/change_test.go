@@ -14,9 +14,9 @@ func TestChangeWaitsForItsRules(t *testing.T) {
 		s := newSimulation(t, 0)
 		s.f.done = make(chan struct{})
 		load := s.f.kernel.replaceTable
-		s.f.kernel.replaceTable = func(table string, all []Service, m *marks, from sources) error {
+		s.f.kernel.replaceTable = func(all []Service, m *marks, from sources) error {
 			time.Sleep(loadTime)
-			return load(table, all, m, from)
+			return load(all, m, from)
 		}
 		began := time.Now()
 		go func() {

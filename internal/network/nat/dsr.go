@@ -67,8 +67,8 @@ func (b *batch) addDSRDatagrams(f family, icmp icmpLayout, s Service, to *dsrDis
 	count := []expr.Any{&expr.Counter{}}
 	packets := b.dsrChain("to_", f, s, &to.packets)
 	b.skipDeniedDSR(packets, s, f)
-	b.rule(packets, count, byClient, sendToServer())
-	b.rule(b.dsrChain("about_", f, s, &to.icmpErrors), count, byQuote, sendToServer())
+	b.Rule(packets, count, byClient, sendToServer())
+	b.Rule(b.dsrChain("about_", f, s, &to.icmpErrors), count, byQuote, sendToServer())
 }
 
 // sendToServer sends a packet to the address in reg0.
@@ -78,7 +78,7 @@ func sendToServer() []expr.Any {
 
 // dsrChain adds a chain for a service, and makes d lead to it.
 func (b *batch) dsrChain(prefix string, f family, s Service, d *dsrDispatch) *nftables.Chain {
-	chain := b.chain(prefix + encode(s.Name))
+	chain := b.Chain(prefix + encode(s.Name))
 	d.add(f, s, &expr.Verdict{Kind: expr.VerdictGoto, Chain: chain.Name})
 	return chain
 }
@@ -114,14 +114,14 @@ func (b *batch) dsrSlots(s Service, f family, icmp icmpLayout, kind nftables.Set
 	byClient, byQuote []expr.Any) {
 	targets := f.targets(s.Targets)
 	set := &nftables.Set{
-		Table: b.table, Name: "slots_" + encode(s.Name), IsMap: true, KeyType: nftables.TypeInteger,
+		Table: b.Table, Name: "slots_" + encode(s.Name), IsMap: true, KeyType: nftables.TypeInteger,
 		KeyByteOrder: binaryutil.NativeEndian, DataType: kind,
 	}
 	values := make([][]byte, len(targets))
 	for i, t := range targets {
 		values[i] = value(t)
 	}
-	b.addSlots(set, slotValues{aliased(targets, s.HashAddrs), values, s.dsrHash()})
+	b.AddComputedSet(set, slotValues{aliased(targets, s.HashAddrs), values, s.dsrHash()})
 	n := uint32(slotCount(targets, s.dsrHash()))
 	byClient = loadHashedSlot(s.dsrHash(), f, n, expr.PayloadBaseNetworkHeader, f.source, 0)
 	byQuote = loadHashedSlot(s.dsrHash(), f, n, expr.PayloadBaseTransportHeader, icmp.dest, icmp.port+2)
@@ -131,19 +131,19 @@ func (b *batch) dsrSlots(s Service, f family, icmp icmpLayout, kind nftables.Set
 // dispatchICMP adds rules that find the service of the datagram that an ICMP error quotes.
 func (b *batch) dispatchICMP(from *nftables.Chain, f family, icmp icmpLayout, d dsrDispatch) {
 	set := &nftables.Set{
-		Table: b.table, Name: from.Name + "_senders", IsMap: true, Concatenation: true,
+		Table: b.Table, Name: from.Name + "_senders", IsMap: true, Concatenation: true,
 		KeyType: concatType(f.addr, protocolType, portType), DataType: nftables.TypeVerdict,
 	}
-	b.addSet(set, d.elements)
+	b.AddSet(set, d.elements)
 	for _, kind := range slices.Compact([]byte{icmp.unreachable, icmp.tooBig}) {
 		quotedSource := slices.Concat(isProtocol(icmp.icmp), equals(loadL4(reg0, 0, 1), kind),
 			[]expr.Any{loadL4(reg0, icmp.source, f.addrBytes)})
-		b.rule(from, quotedSource, []expr.Any{
+		b.Rule(from, quotedSource, []expr.Any{
 			loadL4(reg0+f.words(), icmp.protocol, 1), loadL4(reg0+f.words()+1, icmp.port, 2),
 			&expr.Lookup{SourceRegister: reg0, IsDestRegSet: true, SetName: set.Name},
 		})
 		for _, r := range d.ranges {
-			b.rule(from, quotedSource, []expr.Any{&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: r.addr.AsSlice()}},
+			b.Rule(from, quotedSource, []expr.Any{&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: r.addr.AsSlice()}},
 				equals(loadL4(reg0, icmp.protocol, 1), protocolOf(r.network)),
 				[]expr.Any{loadL4(reg0, icmp.port, 2), r.contains(), r.to})
 		}

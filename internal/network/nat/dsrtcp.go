@@ -11,6 +11,8 @@ import (
 	"github.com/google/nftables/binaryutil"
 	"github.com/google/nftables/expr"
 	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/network/nft"
 )
 
 // Conntrack cannot follow a TCP connection whose replies bypass this host. Instead, the rules of direct server return
@@ -86,18 +88,18 @@ func (b *batch) dsrServers(f family, s Service) []expr.Any {
 	var elements []nftables.SetElement
 	for known, n := range b.marks.numbers {
 		if ip := known.addr.Addr(); known.service == encode(s.Name) && f.has(ip) {
-			chain := b.chain(fmt.Sprint("server_", n))
-			b.rule(chain, clearPacketMark(), []expr.Any{&expr.Immediate{Register: reg0, Data: ip.AsSlice()}},
+			chain := b.Chain(fmt.Sprint("server_", n))
+			b.Rule(chain, clearPacketMark(), []expr.Any{&expr.Immediate{Register: reg0, Data: ip.AsSlice()}},
 				sendToServer())
 			to := &expr.Verdict{Kind: expr.VerdictGoto, Chain: chain.Name}
 			elements = append(elements, nftables.SetElement{Key: native32(markOwner | n), VerdictData: to})
 		}
 	}
 	set := &nftables.Set{
-		Table: b.table, Name: "servers_" + encode(s.Name), IsMap: true, KeyType: nftables.TypeMark,
+		Table: b.Table, Name: "servers_" + encode(s.Name), IsMap: true, KeyType: nftables.TypeMark,
 		KeyByteOrder: binaryutil.NativeEndian, DataType: nftables.TypeVerdict,
 	}
-	b.addSet(set, elements)
+	b.AddSet(set, elements)
 	return []expr.Any{
 		&expr.Meta{Key: expr.MetaKeyMARK, Register: reg0},
 		&expr.Lookup{SourceRegister: reg0, IsDestRegSet: true, SetName: set.Name},
@@ -108,28 +110,28 @@ func (b *batch) dsrServers(f family, s Service) []expr.Any {
 // connections reach the relay.
 func (b *batch) addDSRConnections(f family, icmp icmpLayout, s Service, to *dsrDispatches) {
 	port := reg0 + f.words()
-	r := dsrRules{dsrMaps(b.table, f, s), []expr.Any{f.loadSource(), loadL4(port, 0, 2), loadL4(port+1, 2, 2)}}
+	r := dsrRules{dsrMaps(b.Table, f, s), []expr.Any{f.loadSource(), loadL4(port, 0, 2), loadL4(port+1, 2, 2)}}
 	quoted := dsrRules{r.maps, []expr.Any{
 		loadL4(reg0, icmp.dest, f.addrBytes), loadL4(port, icmp.port+2, 2), loadL4(port+1, icmp.port, 2),
 	}}
 	send := b.dsrServers(f, s)
-	opening := b.chain("new_" + encode(s.Name))
+	opening := b.Chain("new_" + encode(s.Name))
 	known, about := b.dsrChain("to_", f, s, &to.packets), b.dsrChain("about_", f, s, &to.icmpErrors)
 	for stage, m := range r.maps {
-		b.addSet(m, nil)
-		b.rule(opening, r.in(stage), r.remove(stage), clearPacketMark()) // an earlier connection with the same ports
-		b.rule(about, quoted.in(stage), send)
+		b.KeepSet(m, nil)
+		b.Rule(opening, r.in(stage), r.remove(stage), clearPacketMark()) // an earlier connection with the same ports
+		b.Rule(about, quoted.in(stage), send)
 	}
 	local := equals(&expr.Meta{Key: expr.MetaKeyIIF, Register: reg0}, native32(loopbackIndex)...)
 	continues, accept := hasFlags(tcpFIN|tcpRST, 0), verdict(expr.VerdictAccept)
-	b.rule(known, local, accept)
-	b.rule(known, isSYN(), goTo(opening))
-	b.rule(known, continues, r.in(dsrOpen), r.store(dsrOpen), send)
-	b.rule(known, r.in(dsrOpen), r.store(dsrClosing), r.remove(dsrOpen), send)
-	b.rule(known, r.in(dsrOpen), r.remove(dsrOpen), send) // the other map is full
-	b.rule(known, r.in(dsrClosing), r.store(dsrClosing), send)
-	b.rule(known, continues, r.in(dsrOpening), r.store(dsrOpen), r.remove(dsrOpening), send)
-	b.rule(known, r.in(dsrOpening), send)
+	b.Rule(known, local, accept)
+	b.Rule(known, isSYN(), goTo(opening))
+	b.Rule(known, continues, r.in(dsrOpen), r.store(dsrOpen), send)
+	b.Rule(known, r.in(dsrOpen), r.store(dsrClosing), r.remove(dsrOpen), send)
+	b.Rule(known, r.in(dsrOpen), r.remove(dsrOpen), send) // the other map is full
+	b.Rule(known, r.in(dsrClosing), r.store(dsrClosing), send)
+	b.Rule(known, continues, r.in(dsrOpening), r.store(dsrOpen), r.remove(dsrOpening), send)
+	b.Rule(known, r.in(dsrOpening), send)
 	if len(f.targets(s.Targets)) == 0 {
 		return
 	}
@@ -137,18 +139,18 @@ func (b *batch) addDSRConnections(f family, icmp icmpLayout, s Service, to *dsrD
 		return native32(b.marks.of(server{encode(s.Name), t.Addr}))
 	})
 	b.skipDeniedDSR(opening, s, f)
-	b.rule(opening, setPacketMark(byClient), r.store(dsrOpening))
-	b.rule(opening, send)
+	b.Rule(opening, setPacketMark(byClient), r.store(dsrOpening))
+	b.Rule(opening, send)
 
 	const seenReply = 1 << 1 // IPS_SEEN_REPLY; only relayed connections have replies on this host
 	stray, aboutStray := b.dsrChain("stray_", f, s, &to.strays), b.dsrChain("quoted_", f, s, &to.strayErrors)
-	b.rule(stray, local, accept)
+	b.Rule(stray, local, accept)
 	b.skipDeniedDSR(stray, s, f)
-	b.rule(stray, hasStatus(seenReply), accept)
-	b.rule(stray, setPacketMark(byClient), continues, r.store(dsrOpen))
-	b.rule(stray, send)
-	b.rule(aboutStray, hasStatus(seenReply), accept)
-	b.rule(aboutStray, setPacketMark(byQuote), send)
+	b.Rule(stray, hasStatus(seenReply), accept)
+	b.Rule(stray, setPacketMark(byClient), continues, r.store(dsrOpen))
+	b.Rule(stray, send)
+	b.Rule(aboutStray, hasStatus(seenReply), accept)
+	b.Rule(aboutStray, setPacketMark(byQuote), send)
 }
 
 // forgetDSRConnections removes the connections of servers from the maps. Their next packets reach another server or
@@ -174,7 +176,7 @@ func deleteByValue(m *nftables.Set, value []byte) error {
 	}
 	all, err := conn.GetSetElements(m)
 	all = slices.DeleteFunc(all, func(e nftables.SetElement) bool { return !bytes.Equal(e.Val, value) })
-	for chunk := range slices.Chunk(all, maxElements) {
+	for chunk := range slices.Chunk(all, nft.MaxElements) {
 		// Adding them first keeps the transaction from failing if a connection has just ended.
 		err = errors.Join(err, conn.SetAddElements(m, chunk), conn.SetDeleteElements(m, chunk), conn.Flush())
 	}

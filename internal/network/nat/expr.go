@@ -15,7 +15,7 @@ import (
 
 // Short names for the building blocks of package nft.
 const (
-	reg0, ownerFlag                = nft.Reg0, nft.OwnerFlag
+	reg0                           = nft.Reg0
 	tcpFIN, tcpSYN, tcpRST, tcpACK = nft.FIN, nft.SYN, nft.RST, nft.ACK
 )
 
@@ -154,7 +154,7 @@ func (b *batch) portSet(name string, ranges []portRange) *nftables.Set {
 			elements = append(elements, nftables.SetElement{Key: end, IntervalEnd: true})
 		}
 	}
-	set := &nftables.Set{Table: b.table, Name: name, KeyType: portType, Interval: true}
-	b.addSet(set, elements)
+	set := &nftables.Set{Table: b.Table, Name: name, KeyType: portType, Interval: true}
+	b.AddSet(set, elements)
 	return set
 }

@@ -78,19 +78,19 @@ func (b *batch) addFailoverRules(postrouting *nftables.Chain, services []Service
 			continue
 		}
 		set := &nftables.Set{
-			Table: b.table, Name: "addresses_" + f.name, IsMap: true, Concatenation: true, HasTimeout: true,
+			Table: b.Table, Name: "addresses_" + f.name, IsMap: true, Concatenation: true, HasTimeout: true,
 			KeyType: concatType(f.addr, protocolType, portType), DataType: concatType(f.addr, portType),
 		}
 		marks := &nftables.Set{
-			Table: b.table, Name: "continued_" + f.name, IsMap: true, Concatenation: true, HasTimeout: true,
+			Table: b.Table, Name: "continued_" + f.name, IsMap: true, Concatenation: true, HasTimeout: true,
 			KeyType: set.KeyType, DataType: nftables.TypeMark,
 		}
-		b.addSet(set, elements)
-		b.addSet(marks, marked)
+		b.AddSet(set, elements)
+		b.AddSet(marks, marked)
 		port := reg0 + f.words()
 		sender := append(f.match(), f.loadSource(), loadProtocol(port), loadL4(port+1, 0, 2))
-		b.rule(b.midstreamChain(), sender, lookUp(marks), setMark())
-		b.rule(postrouting, sender, lookUp(set), []expr.Any{
+		b.Rule(b.midstreamChain(), sender, lookUp(marks), setMark())
+		b.Rule(postrouting, sender, lookUp(set), []expr.Any{
 			&expr.NAT{Type: expr.NATTypeSourceNAT, Family: uint32(f.protocol), RegAddrMin: reg0, RegProtoMin: port},
 		})
 	}
@@ -111,22 +111,22 @@ func (b *batch) addFailoverRanges(postrouting *nftables.Chain, s Service, f fami
 		return
 	}
 	set := &nftables.Set{
-		Table: b.table, Name: "behind_" + f.name + "_" + encode(s.Name), IsMap: true, KeyType: f.addr,
+		Table: b.Table, Name: "behind_" + f.name + "_" + encode(s.Name), IsMap: true, KeyType: f.addr,
 		DataType: nftables.TypeMark, HasTimeout: true,
 	}
-	hosts := &nftables.Set{Table: b.table, Name: "hosts_" + set.Name, KeyType: f.addr, HasTimeout: true}
+	hosts := &nftables.Set{Table: b.Table, Name: "hosts_" + set.Name, KeyType: f.addr, HasTimeout: true}
 	var elements, keys []nftables.SetElement
 	for _, t := range servers {
 		key, mark := t.Addr.Addr().AsSlice(), native32(b.markOf(s, t))
 		elements = append(elements, nftables.SetElement{Key: key, Val: mark, Timeout: left})
 		keys = append(keys, nftables.SetElement{Key: key, Timeout: left})
 	}
-	b.addSet(set, elements)
-	b.addSet(hosts, keys)
+	b.AddSet(set, elements)
+	b.AddSet(hosts, keys)
 	for _, r := range ranges {
 		sender := slices.Concat(f.match(), r.match(s.Network, 0), []expr.Any{f.loadSource()})
-		b.rule(b.midstreamChain(), sender, lookUp(set), setMark())
-		b.rule(postrouting, sender, []expr.Any{
+		b.Rule(b.midstreamChain(), sender, lookUp(set), setMark())
+		b.Rule(postrouting, sender, []expr.Any{
 			inSet(hosts), &expr.Immediate{Register: reg0, Data: r.addr.AsSlice()},
 			&expr.NAT{Type: expr.NATTypeSourceNAT, Family: uint32(f.protocol), RegAddrMin: reg0},
 		})
@@ -142,16 +142,16 @@ func (b *batch) trackBypassed(postrouting *nftables.Chain, f family, services []
 		return
 	}
 	set := &nftables.Set{
-		Table: b.table, Name: "answered_" + f.name, Concatenation: true, Dynamic: true, HasTimeout: true,
+		Table: b.Table, Name: "answered_" + f.name, Concatenation: true, Dynamic: true, HasTimeout: true,
 		Timeout: bypassTimeout, Size: maxBypassed, KeyType: concatType(f.addr, f.addr, portType, portType),
 	}
-	b.addSet(set, nil)
+	b.AddSet(set, nil)
 	ports := reg0 + 2*f.words()
 	key := []expr.Any{loadL3(reg0, f.source, 2*f.addrBytes), loadL4(ports, 0, 2), loadL4(ports+1, 2, 2)}
-	b.rule(b.invalidChain(), f.match(), hasFlags(tcpSYN|tcpACK, tcpSYN|tcpACK), key, []expr.Any{&expr.Dynset{
+	b.Rule(b.invalidChain(), f.match(), hasFlags(tcpSYN|tcpACK, tcpSYN|tcpACK), key, []expr.Any{&expr.Dynset{
 		SrcRegKey: reg0, SetName: set.Name, Operation: unix.NFT_DYNSET_OP_UPDATE, Timeout: bypassTimeout,
 	}})
 	for _, chain := range []*nftables.Chain{b.midstreamChain(), postrouting} {
-		b.rule(chain, f.match(), isProtocol(unix.IPPROTO_TCP), key, []expr.Any{inSet(set)}, verdict(expr.VerdictReturn))
+		b.Rule(chain, f.match(), isProtocol(unix.IPPROTO_TCP), key, []expr.Any{inSet(set)}, verdict(expr.VerdictReturn))
 	}
 }

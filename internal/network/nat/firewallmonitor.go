@@ -381,9 +381,9 @@ func (f family) clientsName(s Service) string { return "clients_" + f.name + "_"
 // sampleClients records some recent clients of a service, so that probes can use their addresses.
 func (b *batch) sampleClients(chain *nftables.Chain, s Service, f family) {
 	set := &nftables.Set{
-		Table: b.table, Name: f.clientsName(s), KeyType: f.addr, Dynamic: true, HasTimeout: true,
+		Table: b.Table, Name: f.clientsName(s), KeyType: f.addr, Dynamic: true, HasTimeout: true,
 		Timeout: 3 * probeInterval, Size: sampledClients,
 	}
-	b.addSet(set, nil)
-	b.rule(chain, f.match(), []expr.Any{f.loadSource(), addTo(set)})
+	b.AddSet(set, nil)
+	b.Rule(chain, f.match(), []expr.Any{f.loadSource(), addTo(set)})
 }

@@ -66,7 +66,6 @@ type Forwarder struct {
 	refusals    *refusalReader
 	takeover    *udpTakeover
 	snat        *sourceCache
-	backup      backupTable
 	closing     closingServers
 	addrAdded   map[netip.Addr]time.Time // when each address was last added to this host
 	suspendedAt time.Time                // zero unless suspended
@@ -83,11 +82,12 @@ func New(table string, log *slog.Logger) *Forwarder {
 		addrRemoved: make(chan struct{}, 1),
 		removed:     make(chan struct{}),
 		done:        make(chan struct{}),
-		backup:      backupTable{prefix: table + "_backup"},
 		closing:     make(closingServers),
 		addrAdded:   make(map[netip.Addr]time.Time),
 	}
-	f.kernel = hostKernel(&f.pinTable, &f.backup)
+	f.kernel = hostKernel(&f.pinTable, newLoader(table, func() {
+		f.inbox.post(func(r *requests) { r.lost = true })
+	}))
 	f.firewall = firewallMonitor{
 		table: table, log: log, wake: make(chan struct{}, 1), changed: f.inbox.signal,
 		blocked: make(map[probedPath]blockage), clients: make(map[probedPath]netip.Addr),
@@ -208,7 +208,7 @@ func (f *Forwarder) Run(ctx context.Context) {
 	defer close(f.done)
 	defer f.finishReader()
 	defer f.pinTable.close()
-	defer f.backup.close()
+	defer f.kernel.releaseTable()
 	f.pins.receive(f.pinTable.inherit(), time.Now())
 	f.firewall.running = true
 	ctx, cancel := context.WithCancel(ctx)
@@ -218,7 +218,6 @@ func (f *Forwarder) Run(ctx context.Context) {
 	helpers.Go(func() { f.firewall.run(ctx) })
 	helpers.Go(func() { f.runPins(ctx) })
 	f.events.start()
-	defer watchTables(f.inbox.signal)()
 	defer watchAddresses(func() { wake(f.addrRemoved) }, f.onAddressAdded)()
 	f.purger.schedule(time.Now()) // addresses may have been removed while weir was not running
 	for {
@@ -253,7 +252,7 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 		pending.change.finish()
 		f.flows.handOver()
 		f.reconciler.runCallbacks()
-		f.backup.close()
+		f.kernel.releaseTable()
 		if f.suspendedAt = cmp.Or(f.suspendedAt, now); now.Sub(f.suspendedAt) >= pinHandoverTime {
 			f.pins.setServices(nil, f.rules.marks, now)
 		}
@@ -261,7 +260,8 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 	}
 	f.suspendedAt = time.Time{}
 	wait = min(wait, f.purger.purgeIfDue(now, pending.newAddrs)) // first, because clients are waiting
-	if exists, err := f.kernel.tableExists(f.rules.table); err == nil && !exists && f.rules.loaded != nil {
+	exists, err := f.kernel.tableExists(f.rules.table)
+	if lost := pending.lost || (err == nil && !exists); lost && f.rules.loaded != nil {
 		f.log.Warn("another program has removed the nftables rules; loading them again", "table", f.rules.table)
 		f.rules.forget()
 	}
@@ -297,10 +297,6 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 	wait = min(wait, f.resetter.send(resetTimeSlice))
 	wait = min(wait, f.takeover.repeatRelease(now))
 	f.inbox.setUnpinned(f.reconciler.needsDump)
-	if err := f.kernel.loadBackup(f.rules.loaded, f.rules.marks); err != nil {
-		f.log.Warn("cannot load the backup nftables rules; weir will relay new connections during a ruleset reload",
-			"error", err)
-	}
 	if goal.counting {
 		wait = min(wait, time.Second)
 		f.connections.Store(int64(f.countEstablished(f.rules.marks.servers)))
@@ -367,7 +363,7 @@ func (f *Forwarder) Remove() error {
 	}
 	f.rules.adoptMarks()
 	f.rules.forget()
-	err := f.kernel.removeTable(f.rules.table)
+	err := f.kernel.removeTable()
 	err = errors.Join(err, f.ender.endFlows(slices.Collect(maps.Keys(f.rules.marks.numbers))))
 	f.resetter.send(shutdownResetTime)
 	for end := time.Now().Add(time.Second); f.flows.hasFlows() && time.Now().Before(end); { // wait for final events

@@ -33,6 +33,7 @@ type requests struct {
 	change    *Change                  // nil unless Forwarder.Change has been called
 	newAddrs  map[netip.Addr]time.Time // when each address was added to this host
 	foreign   bool                     // another process may have changed the table
+	lost      bool                     // another program has removed or replaced the rules
 	changed   bool                     // the services have been set
 	moving    bool                     // Forwarder.Replicate has asked for a dump
 }

@@ -29,7 +29,7 @@ func (b *batch) dropInvalid(services []Service) {
 	input := b.filterChain("strays", nftables.ChainHookInput)
 	for i, name := range []string{"server_ports", "entrypoint_ports"} {
 		set := b.portSet(name, ports[i])
-		b.rule(input, isInvalidTCP(), []expr.Any{loadL4(reg0, uint32(2*i), 2), inSet(set)}, verdict(expr.VerdictDrop))
+		b.Rule(input, isInvalidTCP(), []expr.Any{loadL4(reg0, uint32(2*i), 2), inSet(set)}, verdict(expr.VerdictDrop))
 	}
 	b.dropForwardedInvalid(families[0], services)
 	b.dropForwardedInvalid(families[1], services)
@@ -42,15 +42,15 @@ const beforeFirewall = -140
 // NAT, so there is only one, with one rule, and it is created on demand.
 func (b *batch) invalidChain() *nftables.Chain {
 	if b.invalid == nil {
-		b.invalid = b.chain("passing_strays")
-		b.midstream = b.chain("passing_firsts")
-		b.rule(b.filterChainAt("passing", nftables.ChainHookForward, beforeFirewall),
+		b.invalid = b.Chain("passing_strays")
+		b.midstream = b.Chain("passing_firsts")
+		b.Rule(b.filterChainAt("passing", nftables.ChainHookForward, beforeFirewall),
 			masked(loadCT(expr.CtKeySTATE), expr.CtStateBitINVALID|expr.CtStateBitNEW, expr.CmpOpNeq, 0),
 			goTo(b.midstream))
-		b.rule(b.midstream, isInvalidTCP(), goTo(b.invalid))
-		b.rule(b.midstream, hasStatus(statusConfirmed|statusDNAT), verdict(expr.VerdictReturn))
-		b.rule(b.midstream, isForwarded(), verdict(expr.VerdictReturn))
-		b.rule(b.midstream, isProtocol(unix.IPPROTO_TCP), hasFlags(tcpSYN, tcpSYN), verdict(expr.VerdictReturn))
+		b.Rule(b.midstream, isInvalidTCP(), goTo(b.invalid))
+		b.Rule(b.midstream, hasStatus(statusConfirmed|statusDNAT), verdict(expr.VerdictReturn))
+		b.Rule(b.midstream, isForwarded(), verdict(expr.VerdictReturn))
+		b.Rule(b.midstream, isProtocol(unix.IPPROTO_TCP), hasFlags(tcpSYN, tcpSYN), verdict(expr.VerdictReturn))
 	}
 	return b.invalid
 }
@@ -73,14 +73,14 @@ func (b *batch) dropForwardedInvalid(f family, services []Service) {
 	if len(addrs) == 0 {
 		return
 	}
-	set := &nftables.Set{Table: b.table, Name: "senders_" + f.name, KeyType: f.addr}
+	set := &nftables.Set{Table: b.Table, Name: "senders_" + f.name, KeyType: f.addr}
 	var elements []nftables.SetElement
 	for a := range addrs {
 		elements = append(elements, nftables.SetElement{Key: a.AsSlice()})
 	}
-	b.addSet(set, elements)
-	ports := &nftables.Set{Table: b.table, Name: "server_ports"}
-	b.rule(b.invalidChain(), f.match(), []expr.Any{
+	b.AddSet(set, elements)
+	ports := &nftables.Set{Table: b.Table, Name: "server_ports"}
+	b.Rule(b.invalidChain(), f.match(), []expr.Any{
 		f.loadSource(), inSet(set), loadL4(reg0, 0, 2), inSet(ports),
 		loadL4(reg0, 13, 1),
 		&expr.Bitwise{SourceRegister: reg0, DestRegister: reg0, Len: 1, Mask: []byte{tcpSYN | tcpACK}, Xor: []byte{0}},

@@ -11,13 +11,13 @@ import (
 type kernel struct {
 	// nftables
 	tableExists  func(table string) (bool, error)
-	replaceTable func(table string, all []Service, m *marks, from sources) error
-	removeTable  func(table string) error
+	replaceTable func(all []Service, m *marks, from sources) error
+	removeTable  func() error
+	releaseTable func() // leaves the main table to another process
 	readMarks    func(table string, to *marks) error
 	readCounters func(table *nftables.Table, to map[uint32]uint64) error
 	forgetDSR    func(table string, all []Service, servers []server, m *marks) error
 	loadPins     func(*pins) error
-	loadBackup   func([]Service, *marks) error
 
 	// conntrack
 	eachMarked        func(owner uint32, fn func(*flow)) error
@@ -32,10 +32,10 @@ type kernel struct {
 	sendReset          func(reset)
 }
 
-func hostKernel(pins *pinTable, backup *backupTable) kernel {
+func hostKernel(pins *pinTable, l *loader) kernel {
 	return kernel{
-		tableExists: tableExists, replaceTable: new(loader).load, removeTable: removeTable, readMarks: readMarks,
-		readCounters: readCounters, forgetDSR: forgetDSRConnections, loadPins: pins.load, loadBackup: backup.load,
+		tableExists: tableExists, replaceTable: l.load, removeTable: l.remove, releaseTable: l.host.Close,
+		readMarks: readMarks, readCounters: readCounters, forgetDSR: forgetDSRConnections, loadPins: pins.load,
 		eachMarked: eachMarked, deleteFlows: deleteFlows, deleteServerFlows: deleteServerFlows,
 		localAddrs: localAddrs, forwardable: forwardable, routedSources: routedSources,
 		checkSourceRouting: CheckSourceRouting, sendReset: reset.send,

@@ -1,113 +1,51 @@
 package nat
 
 import (
-	"fmt"
-	"math/rand/v2"
-	"slices"
-
 	"github.com/google/nftables"
-	"github.com/google/nftables/expr"
+
+	"github.com/weirlb/weir/internal/network/nft"
 )
 
-// loader loads the main table and the tables of both families in one transaction. It sends only what differs from its
-// previous load, so that a change to one service does not reload the others.
+// loader loads the main table, its backup and the tables of both families in one transaction.
 type loader struct {
-	loaded []*batch // nil if the contents of the tables are unknown
-	// version names a chain that is unique to the previous load. Its rule is missing if another program has flushed the
-	// table, or restored a saved copy.
-	version string
+	host  nft.Host
+	table *nft.Table
+}
+
+// newLoader returns a loader that calls onLoss when another program has removed or replaced the rules.
+func newLoader(name string, onLoss func()) *loader {
+	l := new(loader)
+	l.table = l.host.Table(nft.Options{
+		Name: name, Backup: name + "_backup", OnLoss: onLoss,
+		Families: []nftables.TableFamily{nftables.TableFamilyINet, nftables.TableFamilyIPv4, nftables.TableFamilyIPv6},
+	})
+	return l
 }
 
 // load atomically activates the rules for all services.
-func (l *loader) load(name string, services []Service, m *marks, from sources) error {
-	tables := buildTables(name, services, m, from)
-	version := fmt.Sprintf("version_%016x", rand.Uint64())
-	for _, b := range tables {
-		if !b.empty() {
-			b.rule(b.chain(version), verdict(expr.VerdictReturn))
-		}
-	}
-	updated := l.canUpdate(tables) && commit(tables, l.loaded) == nil
-	if !updated {
-		l.loaded = nil
-		if err := commit(tables, nil); err != nil {
-			return err
-		}
-	}
-	l.loaded, l.version = tables, version
-	return nil
+func (l *loader) load(services []Service, m *marks, from sources) error {
+	return l.table.Load(func(c *nft.Contents) { fillTable(c, services, m, from) })
 }
 
-// canUpdate reports whether the kernel still has the previous load, and the tables can be derived from it.
-func (l *loader) canUpdate(tables []*batch) bool {
-	conn, err := dialNftables()
-	return err == nil && slices.EqualFunc(tables, l.loaded, func(b, before *batch) bool {
-		if before.empty() {
-			return true
-		}
-		rules, err := conn.GetRules(before.table, before.chains[l.version])
-		return err == nil && len(rules) == 1 && b.canFollow(before)
-	})
+func (l *loader) remove() error {
+	defer l.host.Close()
+	return l.table.Remove()
 }
 
-// commit runs the transaction that changes the loaded tables into the new tables. loaded is nil if they are unknown.
-func commit(tables, loaded []*batch) error {
-	conn, socket, err := dialForRules()
-	if err != nil {
-		return err
+// fillTable adds the rules of the main table, of its backup, or of a family's table.
+func fillTable(c *nft.Contents, services []Service, m *marks, from sources) {
+	b := &batch{Contents: c, marks: m}
+	switch main := c.Table.Family == nftables.TableFamilyINet; {
+	case main && c.Backup:
+		b.fillBackup(services)
+	case main:
+		b.sources = from
+		b.fill(keepFailover(services))
 	}
-	defer socket.Close()
-	for i, b := range tables {
-		if loaded != nil && loaded[i].empty() == b.empty() {
-			err = b.write(conn, loaded[i])
-		} else {
-			err = b.replace(conn)
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return conn.Flush()
-}
-
-// replace queues the messages that replace a table with unknown contents. Only the connections of direct server return
-// are kept. An empty batch deletes the table.
-func (b *batch) replace(conn *nftables.Conn) error {
-	keep := make(map[string]bool)
-	for name, set := range b.sets {
-		if set.Dynamic && set.IsMap {
-			keep[name] = true
+	for i, f := range families {
+		if !c.Backup && c.Table.Family == nftables.TableFamily(f.protocol) {
+			b.addDSRRules(f, icmpLayouts[i], services)
+			b.countRefusals(f, icmpLayouts[i], services)
 		}
 	}
-	conn.AddTable(b.table) // so that a delete cannot fail
-	if len(keep) == 0 {
-		conn.DelTable(b.table)
-	} else if err := clearTable(conn, b.table, keep); err != nil {
-		return err
-	}
-	if b.empty() {
-		return nil
-	}
-	conn.AddTable(b.table)
-	return b.write(conn, &batch{})
-}
-
-// clearTable queues the deletion of everything in a table except some sets.
-func clearTable(conn *nftables.Conn, table *nftables.Table, keep map[string]bool) error {
-	chains, err := conn.ListChainsOfTableFamily(table.Family)
-	chains = slices.DeleteFunc(chains, func(c *nftables.Chain) bool { return c.Table.Name != table.Name })
-	if len(chains) == 0 {
-		return err
-	}
-	sets, err := conn.GetSets(table)
-	conn.FlushTable(table)
-	for _, set := range sets {
-		if !keep[set.Name] {
-			conn.DelSet(set)
-		}
-	}
-	for _, chain := range chains {
-		conn.DelChain(chain)
-	}
-	return err
 }

@@ -13,8 +13,10 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/nftables"
 	"github.com/google/nftables/expr"
 
+	"github.com/weirlb/weir/internal/network/nft"
 	"github.com/weirlb/weir/internal/test/random"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
@@ -50,10 +52,12 @@ func TestMapsAreNotUsedAsSets(t *testing.T) {
 	for number := range 500 {
 		services := []Service{randomService(r, number)}
 		closingServers{}.setResumable(services)
-		for _, b := range buildTables("weir_test", services, newMarks("weir_test"), nil) {
-			for chain, rules := range b.rules {
+		for _, table := range []*nftables.Table{tableOf("t"), families[0].table("t"), families[1].table("t")} {
+			c := nft.NewContents(table)
+			fillTable(c, services, newMarks("weir_test"), nil)
+			for chain, rules := range c.Rules() {
 				for _, e := range slices.Concat(rules...) {
-					if lookup, ok := e.(*expr.Lookup); ok && b.sets[lookup.SetName].IsMap && !lookup.IsDestRegSet {
+					if lookup, ok := e.(*expr.Lookup); ok && c.IsMap(lookup.SetName) && !lookup.IsDestRegSet {
 						t.Fatalf("chain %s uses the map %s as a set", chain, lookup.SetName)
 					}
 				}
@@ -64,7 +68,7 @@ func TestMapsAreNotUsedAsSets(t *testing.T) {
 
 var (
 	nftObject  = regexp.MustCompile(`(?ms)^table.*?$|^\t\w.*?^\t}`)
-	nftVersion = regexp.MustCompile(`version_\w+`)
+	nftVersion = regexp.MustCompile(`comment "\d+"|backup_\w+`)
 )
 
 // listObjects returns the chains and sets of a host in a fixed order, with the words of each set sorted.
@@ -98,17 +102,18 @@ func TestUpdateEqualsReplace(t *testing.T) {
 	rules := ruleset{marks: newMarks("weir_test"), loaded: []Service{}}
 	load := func(host *weirtest.Host, l *loader, services []Service) {
 		var err error
-		host.Do(func() { err = l.load("weir_test", services, rules.marks, nil) })
+		host.Do(func() { err = l.load(services, rules.marks, nil) })
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	var l loader
+	l := newLoader("weir_test", func() {})
+	defer l.host.Close()
 	var all []Service
 	for i := range 5 {
 		all = append(all, randomService(r, i))
 	}
-	load(updated, &l, nil)
+	load(updated, l, nil)
 	for step := range random.Scaled(50) {
 		i := r.IntN(len(all))
 		all[i] = randomService(r, i)
@@ -117,16 +122,18 @@ func TestUpdateEqualsReplace(t *testing.T) {
 		rules.assignMarks(services)
 		if step%10 == 9 {
 			weirtest.Run(updated.T(t), "nft", "flush table inet weir_test")
-			load(updated, &l, services)
+			load(updated, l, services)
 		} else { // a complete load would delete this chain
 			weirtest.Run(updated.T(t), "nft", "add chain inet weir_test witness")
-			load(updated, &l, services)
+			load(updated, l, services)
 			weirtest.Run(updated.T(t), "nft", "delete chain inet weir_test witness")
 		}
-		load(replaced, new(loader), services)
+		fresh := newLoader("weir_test", nil)
+		load(replaced, fresh, services)
 		if diff := cmp.Diff(listObjects(t, replaced), listObjects(t, updated)); diff != "" {
 			t.Fatalf("step %d (-replaced +updated):\n%s", step, diff)
 		}
+		fresh.host.Close()
 	}
 }
 
@@ -146,9 +153,10 @@ func BenchmarkDrain(b *testing.B) {
 					Targets: targets(1, 1, 1), Hash: Source,
 				})
 			}
-			host, l, m := weirtest.NewNetwork(b).Host(), new(loader), newMarks("weir_test")
+			host, l, m := weirtest.NewNetwork(b).Host(), newLoader("weir_test", nil), newMarks("weir_test")
+			defer l.host.Close()
 			load := func() {
-				if err := l.load("weir_test", services, m, nil); err != nil {
+				if err := l.load(services, m, nil); err != nil {
 					b.Error(err)
 				}
 			}

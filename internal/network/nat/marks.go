@@ -100,16 +100,16 @@ func (b *batch) restoreMarks(postrouting *nftables.Chain, services []Service) {
 			continue
 		}
 		set := &nftables.Set{
-			Table: b.table, Name: "marks_" + f.name, IsMap: true, Concatenation: true, DataType: nftables.TypeMark,
+			Table: b.Table, Name: "marks_" + f.name, IsMap: true, Concatenation: true, DataType: nftables.TypeMark,
 			KeyType: concatType(f.addr, protocolType, portType, portType),
 		}
-		b.addSet(set, elements)
+		b.AddSet(set, elements)
 		port := reg0 + f.words()
 		key := []expr.Any{
 			f.loadDest(), loadProtocol(port), loadL4(port+1, 2, 2),
 			&expr.Ct{Key: expr.CtKeyPROTODST, Register: port + 2},
 		}
-		b.rule(postrouting, f.match(), hasStatus(statusDNAT),
+		b.Rule(postrouting, f.match(), hasStatus(statusDNAT),
 			masked(loadCT(expr.CtKeyMARK), ownerMask, expr.CmpOpNeq, markOwner), key, lookUp(set), setMark())
 	}
 }
@@ -138,7 +138,7 @@ func (b *batch) saveInactiveMarks(services []Service) {
 			}
 		}
 		for service, elements := range inactive {
-			b.addSet(b.serverMap(f, f.inactivePrefix()+service), elements)
+			b.AddSet(b.serverMap(f, f.inactivePrefix()+service), elements)
 		}
 	}
 }

@@ -70,7 +70,7 @@ func (a tierAddrs) service(h Hash) Service {
 func (s *tier) load(services ...Service) *Forwarder {
 	f := New("weir_test", slog.New(slog.NewTextHandler(s.t.Output(), nil)))
 	s.t.Cleanup(f.pinTable.close)
-	s.t.Cleanup(f.backup.close)
+	s.t.Cleanup(f.kernel.releaseTable)
 	f.Set(services)
 	s.balancer.Do(func() { f.step(time.Now()) })
 	return f
@@ -163,7 +163,9 @@ func TestFlowsContinueBehindAFirewall(t *testing.T) {
 		service.Targets = a.servers[:1]
 		var lacks []Problem
 		s.balancer.Do(func() { lacks = CheckFirewall([]Service{service}) })
-		lacks = slices.DeleteFunc(lacks, func(p Problem) bool { return p.Fix == cannotProbe.Fix }) // before Linux 5.12
+		if !weirtest.KernelAtLeast(t, 5, 12) {
+			lacks = slices.DeleteFunc(lacks, func(p Problem) bool { return p.Fix == cannotProbe.Fix })
+		}
 		if len(lacks) != 1 {
 			t.Fatalf("findings: %v", lacks)
 		}

@@ -11,6 +11,8 @@ import (
 	"github.com/google/nftables"
 	"github.com/google/nftables/expr"
 	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/network/nft"
 )
 
 // pinTable is a process-owned table with two purposes. It holds the pins of other nodes, which change too often for the
@@ -22,9 +24,9 @@ type pinTable struct {
 	prefix string
 
 	mu      sync.Mutex
-	table   *processTable // nil if not open
+	host    nft.Host
+	table   *nft.Table    // nil if not open
 	broken  bool          // a transaction has failed
-	chains  [2]*nftables.Chain
 	maps    [2][2]pinMaps // by family and direction; the rules are added with the first pin
 	loaded  map[tuple]pinRoute
 	reverse map[tuple]tuple // from the tuple of a server's packets to their flow
@@ -47,10 +49,10 @@ func pinMapName(kind string, f family, direction int) string {
 func (t *pinTable) load(p *pins) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	fresh := t.broken || !t.table.present()
+	fresh := t.broken || t.table == nil || !t.table.Current()
 	var err error
 	if fresh {
-		err = t.open()
+		err = t.reset(p)
 	}
 	routes := p.routes(fresh)
 	if err == nil {
@@ -60,49 +62,52 @@ func (t *pinTable) load(p *pins) error {
 	return err
 }
 
-func (t *pinTable) open() error {
-	if t.table != nil && !t.table.owned { // the new table has the same name
-		t.table.close()
-		t.table = nil
+// reset loads the table without pins.
+func (t *pinTable) reset(p *pins) (err error) {
+	if t.table == nil {
+		if t.table, err = t.host.ProcessTable(t.prefix, func() { wake(p.wake) }); err != nil {
+			return err
+		}
 	}
-	next, err := openProcessTable(t.prefix, ownerFlag)
-	if err != nil {
-		return err
-	}
-	defer t.table.close()
-	t.table, t.maps = next, [2][2]pinMaps{}
+	t.maps = [2][2]pinMaps{}
 	t.loaded, t.reverse = make(map[tuple]pinRoute), make(map[tuple]tuple)
-	return next.add(func(b *batch) {
-		t.chains[0] = b.natChain("arriving", nftables.ChainHookPrerouting, beforeDNAT-1)
-		t.chains[1] = b.natChain("leaving", nftables.ChainHookPostrouting, beforeSNAT-1)
-		b.enableAccounting()
-	})
+	return t.table.Load(func(c *nft.Contents) { addPinChains(&batch{Contents: c}) })
+}
+
+func addPinChains(b *batch) (prerouting, postrouting *nftables.Chain) {
+	b.enableAccounting()
+	return b.natChain("arriving", nftables.ChainHookPrerouting, beforeDNAT-1),
+		b.natChain("leaving", nftables.ChainHookPostrouting, beforeSNAT-1)
 }
 
 func (t *pinTable) close() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.table.close()
+	if t.table != nil {
+		_ = t.table.Remove() // otherwise the kernel or nft.ProcessTables deletes it
+	}
+	t.host.Close()
 	t.table = nil
 }
 
 // addRules adds the maps and their rules. A SYN starts a new connection, so it is balanced as usual.
-func (t *pinTable) addRules(b *batch) {
-	prerouting, postrouting := t.chains[0], t.chains[1]
-	for _, chain := range t.chains {
-		b.rule(chain, isProtocol(unix.IPPROTO_TCP), hasFlags(tcpSYN, tcpSYN), verdict(expr.VerdictReturn))
+func (t *pinTable) addRules(c *nft.Contents) {
+	b := &batch{Contents: c}
+	prerouting, postrouting := addPinChains(b)
+	for _, chain := range []*nftables.Chain{prerouting, postrouting} {
+		b.Rule(chain, isProtocol(unix.IPPROTO_TCP), hasFlags(tcpSYN, tcpSYN), verdict(expr.VerdictReturn))
 	}
 	for i, f := range families {
 		for direction := range t.maps[i] {
 			newMap := func(kind string, data nftables.SetDatatype) *nftables.Set {
 				return &nftables.Set{
-					Table: b.table, Name: pinMapName(kind, f, direction), IsMap: true, Concatenation: true,
+					Table: b.Table, Name: pinMapName(kind, f, direction), IsMap: true, Concatenation: true,
 					DataType: data, KeyType: concatType(f.addr, f.addr, protocolType, portType, portType),
 				}
 			}
 			m := pinMaps{newMap("marks", nftables.TypeMark), newMap("addresses", concatType(f.addr, portType))}
-			b.addSet(m.marks, nil)
-			b.addSet(m.addrs, nil)
+			b.AddSet(m.marks, nil)
+			b.AddSet(m.addrs, nil)
 			t.maps[i][direction] = m
 		}
 		protocol := reg0 + 2*f.words()
@@ -115,10 +120,10 @@ func (t *pinTable) addRules(b *batch) {
 			return []expr.Any{nat}
 		}
 		client, server := t.maps[i][fromClient], t.maps[i][fromServer]
-		b.rule(prerouting, f.match(), key, lookUp(client.marks), setMark(), setEventMask(Service{}),
+		b.Rule(prerouting, f.match(), key, lookUp(client.marks), setMark(), setEventMask(Service{}),
 			key, lookUp(client.addrs), translate(expr.NATTypeDestNAT))
-		b.rule(prerouting, f.match(), key, lookUp(server.marks), setMark(), setEventMask(Service{}))
-		b.rule(postrouting, f.match(), key, lookUp(server.addrs), translate(expr.NATTypeSourceNAT))
+		b.Rule(prerouting, f.match(), key, lookUp(server.marks), setMark(), setEventMask(Service{}))
+		b.Rule(postrouting, f.match(), key, lookUp(server.addrs), translate(expr.NATTypeSourceNAT))
 	}
 }
 
@@ -130,20 +135,20 @@ const pinWait = 500 * time.Millisecond
 func (b *batch) awaitPins(chain *nftables.Chain, s Service, f family) {
 	newSet := func(name string, timeout time.Duration) *nftables.Set {
 		return &nftables.Set{
-			Table: b.table, Name: name + f.name + "_" + encode(s.Name), Concatenation: true, Dynamic: true,
+			Table: b.Table, Name: name + f.name + "_" + encode(s.Name), Concatenation: true, Dynamic: true,
 			HasTimeout: true, Timeout: timeout, Size: maxPins, KeyType: concatType(f.addr, portType),
 		}
 	}
 	// seen outlasts retransmission gaps
 	seen, waiting := newSet("unpinned_", 5*time.Minute), newSet("waiting_", pinWait)
 	client := slices.Concat(f.match(), hasFlags(tcpSYN, 0), []expr.Any{f.loadSource(), loadL4(reg0+f.words(), 0, 2)})
-	b.addSet(seen, nil)
-	b.addSet(waiting, nil)
-	b.rule(chain, client, []expr.Any{
+	b.AddSet(seen, nil)
+	b.AddSet(waiting, nil)
+	b.Rule(chain, client, []expr.Any{
 		&expr.Lookup{SourceRegister: reg0, SetName: seen.Name, Invert: true},
 		addTo(seen), addTo(waiting),
 	})
-	b.rule(chain, client, []expr.Any{inSet(waiting)}, verdict(expr.VerdictDrop))
+	b.Rule(chain, client, []expr.Any{inSet(waiting)}, verdict(expr.VerdictDrop))
 }
 
 func (e tuple) pinKey() []byte {
@@ -179,7 +184,7 @@ func (t *pinTable) update(routes map[tuple]pinRoute) error {
 			continue
 		}
 		if t.maps[0][0].marks == nil {
-			if err := t.table.add(t.addRules); err != nil {
+			if err := t.table.Load(t.addRules); err != nil {
 				return err
 			}
 		}
@@ -190,26 +195,25 @@ func (t *pinTable) update(routes map[tuple]pinRoute) error {
 			add(fromServer, back, route.mark, flow.to)
 		}
 	}
-	var errs []error
-	for set, elements := range deleted {
-		for chunk := range slices.Chunk(elements, maxElements) {
-			errs = append(errs, t.table.conn.SetDeleteElements(set, chunk))
+	return t.table.Edit(func(conn *nftables.Conn, _ *nftables.Table) error {
+		var errs []error
+		for set, elements := range deleted {
+			for chunk := range slices.Chunk(elements, nft.MaxElements) {
+				errs = append(errs, conn.SetDeleteElements(set, chunk))
+			}
 		}
-	}
-	for set, elements := range added {
-		for chunk := range slices.Chunk(elements, maxElements) {
-			errs = append(errs, t.table.conn.SetAddElements(set, chunk))
+		for set, elements := range added {
+			for chunk := range slices.Chunk(elements, nft.MaxElements) {
+				errs = append(errs, conn.SetAddElements(set, chunk))
+			}
 		}
-	}
-	if err := errors.Join(errs...); err != nil {
-		return err
-	}
-	return t.table.conn.Flush()
+		return errors.Join(errs...)
+	})
 }
 
 // inherit returns the pins in other processes' tables, such as the predecessor's. No node may be left to repeat them.
 func (t *pinTable) inherit() (records []pinRecord) {
-	names, _ := processTables(t.prefix) // load reports errors
+	names, _ := nft.ProcessTables(t.prefix) // load reports errors
 	conn, err := dialNftables()
 	if err != nil {
 		return nil

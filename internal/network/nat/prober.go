@@ -35,7 +35,8 @@ var probeMAC = net.HardwareAddr(nft.FirewallProbeMAC)
 // process-owned, so it exists for as long as any probe does.
 type prober struct {
 	routes     *netlink.Handle
-	table      *processTable
+	host       nft.Host
+	table      *nft.Table
 	in, out    netlink.Link // the receiving and the sending end; nil until created
 	socket     int          // -1 if not open
 	secret     [8]byte      // identifies probes
@@ -62,16 +63,16 @@ func (p *prober) open() (err error) {
 	if p.routes, err = netlink.NewHandle(unix.NETLINK_ROUTE); err != nil {
 		return err
 	}
-	if p.table, err = openProcessTable(probeTablePrefix, ownerFlag); err != nil {
+	if p.table, err = p.host.ProcessTable(probeTablePrefix, nil); err != nil {
 		return err
 	}
-	if !p.table.owned {
+	if !p.table.Owned() {
 		return errors.New("the kernel has no owned nftables tables")
 	}
-	if err := p.table.add(p.addRules); err != nil {
+	if err := p.table.Load(p.addRules); err != nil {
 		return fmt.Errorf("load nftables rules: %w", err)
 	}
-	name := "weir" + strings.TrimPrefix(p.table.table.Name, probeTablePrefix+"_")
+	name := "weir" + strings.TrimPrefix(p.table.Name(), probeTablePrefix+"_")
 	pair := netlink.NewVeth(netlink.NewLinkAttrs())
 	pair.Name, pair.PeerName, pair.PeerHardwareAddr = name+"a", name+"b", probeMAC
 	if err := p.routes.LinkAdd(pair); err != nil {
@@ -105,7 +106,7 @@ func (p *prober) close() {
 	if p.routes != nil {
 		p.routes.Close()
 	}
-	p.table.close()
+	p.host.Close()
 }
 
 // removeProbeLinks deletes the veth pairs of killed processes, on a best-effort basis.
@@ -116,7 +117,7 @@ func removeProbeLinks() {
 	}
 	defer h.Close()
 	links, _ := h.LinkList() // first, because a prober creates its table before its links
-	tables, err := processTables(probeTablePrefix)
+	tables, err := nft.ProcessTables(probeTablePrefix)
 	for _, link := range links {
 		m := probeLinkName.FindStringSubmatch(link.Attrs().Name)
 		if err == nil && m != nil && link.Type() == "veth" && !slices.Contains(tables, probeTablePrefix+"_"+m[1]) {
@@ -131,25 +132,34 @@ const (
 	passedSet  = "passed"  // probes that the firewall accepted
 )
 
-func (p *prober) addRules(b *batch) {
+func (p *prober) readSet(name string) (elements []nftables.SetElement, err error) {
+	err = p.host.Read(func(conn *nftables.Conn) error {
+		elements, err = conn.GetSetElements(&nftables.Set{Table: tableOf(p.table.Name()), Name: name})
+		return err
+	})
+	return elements, err
+}
+
+func (p *prober) addRules(c *nft.Contents) {
+	b := &batch{Contents: c}
 	hasSecret := func(offset uint32) []expr.Any { return equals(loadL4(reg0, offset, 8), p.secret[:]...) }
 	record := make(map[string][]expr.Any)
 	for _, name := range []string{enteredSet, passedSet} {
 		set := &nftables.Set{
-			Table: b.table, Name: name, KeyType: nftables.TypeMark, Dynamic: true, HasTimeout: true,
+			Table: b.Table, Name: name, KeyType: nftables.TypeMark, Dynamic: true, HasTimeout: true,
 			Timeout: 2 * time.Second,
 		}
-		b.addSet(set, nil)
+		b.AddSet(set, nil)
 		record[name] = []expr.Any{loadL4(reg0, probeID, 4), addTo(set)}
 	}
 	drop := verdict(expr.VerdictDrop)
-	arrived := b.chain("arrived")
-	passed := b.chain("through")
-	b.rule(b.natChain("arriving", nftables.ChainHookPrerouting, beforeDNAT-2), hasSecret(probeSecret), goTo(arrived))
-	b.rule(arrived, []expr.Any{&expr.Immediate{Register: reg0, Data: native32(markOwner | keepClientFlag)}}, setMark())
-	b.rule(arrived, record[enteredSet])
+	arrived := b.Chain("arrived")
+	passed := b.Chain("through")
+	b.Rule(b.natChain("arriving", nftables.ChainHookPrerouting, beforeDNAT-2), hasSecret(probeSecret), goTo(arrived))
+	b.Rule(arrived, []expr.Any{&expr.Immediate{Register: reg0, Data: native32(markOwner | keepClientFlag)}}, setMark())
+	b.Rule(arrived, record[enteredSet])
 	for _, f := range families {
-		b.rule(arrived, f.match(), equals(loadL4(reg0, probeTranslate, 1), 1), []expr.Any{
+		b.Rule(arrived, f.match(), equals(loadL4(reg0, probeTranslate, 1), 1), []expr.Any{
 			loadL4(reg0, probeServer, f.addrBytes), loadL4(reg0+f.words(), probeServerPort, 2),
 			&expr.NAT{
 				Type: expr.NATTypeDestNAT, Family: uint32(f.protocol), RegAddrMin: reg0, RegProtoMin: reg0 + f.words(),
@@ -157,21 +167,21 @@ func (p *prober) addRules(b *batch) {
 		})
 	}
 	postrouting := b.filterChainAt("leaving", nftables.ChainHookPostrouting, beforeSNAT-2)
-	b.rule(postrouting, hasSecret(probeSecret), goTo(passed))
-	b.rule(passed, record[passedSet])
-	b.rule(passed, drop)
-	b.rule(b.filterChainAt("local", nftables.ChainHookInput, beforeConntrack), hasSecret(probeSecret), drop)
+	b.Rule(postrouting, hasSecret(probeSecret), goTo(passed))
+	b.Rule(passed, record[passedSet])
+	b.Rule(passed, drop)
+	b.Rule(b.filterChainAt("local", nftables.ChainHookInput, beforeConntrack), hasSecret(probeSecret), drop)
 
 	// ICMP messages quote the probe. IPv6 redirects have two addresses and one or two options before the quote.
 	errs := b.filterChainAt("errors", nftables.ChainHookOutput, beforeConntrack)
-	b.rule(errs, isProtocol(unix.IPPROTO_ICMP), hasSecret(icmpLayouts[0].port+probeSecret), drop)
+	b.Rule(errs, isProtocol(unix.IPPROTO_ICMP), hasSecret(icmpLayouts[0].port+probeSecret), drop)
 	for _, options := range []uint32{0, 40, 48} {
-		b.rule(errs, isProtocol(unix.IPPROTO_ICMPV6), hasSecret(icmpLayouts[1].port+options+probeSecret), drop)
+		b.Rule(errs, isProtocol(unix.IPPROTO_ICMPV6), hasSecret(icmpLayouts[1].port+options+probeSecret), drop)
 	}
 	// A reset acknowledges a SYN, and has the acknowledgment number of any other segment as its sequence number.
 	number := binary.BigEndian.Uint32(p.secret[:])
 	for offset, want := range map[uint32]uint32{4: number, 8: number + 1 + probeSize - tcpHeader} {
-		b.rule(errs, isProtocol(unix.IPPROTO_TCP), hasFlags(tcpRST, tcpRST),
+		b.Rule(errs, isProtocol(unix.IPPROTO_TCP), hasFlags(tcpRST, tcpRST),
 			equals(loadL4(reg0, offset, 4), binary.BigEndian.AppendUint32(nil, want)...), drop)
 	}
 }
@@ -231,7 +241,7 @@ func (p *prober) sendGroups(groups [][]probe, timeout time.Duration) ([]outcome,
 		for _, wait := range []time.Duration{0, timeout / 2} {
 			time.Sleep(wait)
 			for _, name := range []string{enteredSet, passedSet} {
-				elements, err := p.table.conn.GetSetElements(&nftables.Set{Table: p.table.table, Name: name})
+				elements, err := p.readSet(name)
 				if err != nil {
 					return nil, fmt.Errorf("read the results of probes: %w", err)
 				}

@@ -26,17 +26,17 @@ func (b *batch) countRefusals(f family, icmp icmpLayout, services []Service) {
 		return
 	}
 	set := &nftables.Set{
-		Table: b.table, Name: refusalsSet, KeyType: nftables.TypeMark, KeyByteOrder: binaryutil.NativeEndian,
+		Table: b.Table, Name: refusalsSet, KeyType: nftables.TypeMark, KeyByteOrder: binaryutil.NativeEndian,
 		Dynamic: true,
 	}
-	b.addSet(set, nil)
+	b.AddSet(set, nil)
 	var code []expr.Any
 	if icmp.tooBig == icmp.unreachable { // only the code distinguishes them
 		code = []expr.Any{
 			loadL4(reg0, 1, 1), &expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: []byte{fragmentationNeeded}},
 		}
 	}
-	b.rule(b.filterChain("refusals", nftables.ChainHookPostrouting),
+	b.Rule(b.filterChain("refusals", nftables.ChainHookPostrouting),
 		equals(loadL3(reg0, f.nextProto, 1), icmp.icmp),
 		equals(loadL4(reg0, 0, 1), icmp.unreachable), code,
 		equals(loadL4(reg0, icmp.protocol, 1), unix.IPPROTO_UDP),

@@ -11,6 +11,8 @@ import (
 	"github.com/google/nftables/expr"
 	"github.com/vishvananda/netlink"
 	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/network/nft"
 )
 
 const (
@@ -26,9 +28,9 @@ const (
 // packets, and routing rules, shared by all weir processes on the host, send them to a local default route. The zero
 // value has installed nothing. It is not safe for concurrent use.
 type ReplyRouting struct {
-	table *processTable
+	host  nft.Host
+	table *nft.Table // nil unless installed
 	rules replyRules // currently loaded in table
-	flag  uint32     // for tests; zero means ownerFlag
 }
 
 // replyRules holds the inputs of the table's rules.
@@ -60,7 +62,7 @@ func (r *ReplyRouting) Install(forwards bool) error {
 		want.foreign = append(want.foreign, foreignMarks(h, f, existing[i])...)
 	}
 	// The table comes first, because a stopping process keeps the routing rules only if it sees the table.
-	if !r.table.present() || want.forwards != r.rules.forwards || !slices.Equal(want.foreign, r.rules.foreign) {
+	if r.table == nil || want.forwards != r.rules.forwards || !slices.Equal(want.foreign, r.rules.foreign) {
 		if err := r.load(want); err != nil {
 			return fmt.Errorf("%w%s", err, errorHint(err))
 		}
@@ -75,21 +77,16 @@ func (r *ReplyRouting) Install(forwards bool) error {
 	return nil
 }
 
-// load replaces the table, without a gap if it is owned.
-func (r *ReplyRouting) load(want replyRules) error {
-	if r.table != nil && !r.table.owned { // the new table has the same name
-		r.table.close()
-		r.table = nil
+func (r *ReplyRouting) load(want replyRules) (err error) {
+	t := r.table
+	if t == nil {
+		if t, err = r.host.ProcessTable(replyTablePrefix, nil); err != nil {
+			return err
+		}
 	}
-	t, err := openProcessTable(replyTablePrefix, max(r.flag, ownerFlag))
-	if err != nil {
-		return err
+	if err := t.Load(func(c *nft.Contents) { (&batch{Contents: c}).markReplies(want, t.Owned()) }); err != nil {
+		return fmt.Errorf("mark replies: %w", err)
 	}
-	if err := t.add(func(b *batch) { b.markReplies(want, t.owned) }); err != nil {
-		t.close()
-		return fmt.Errorf("load the nftables rules that mark replies: %w", err)
-	}
-	r.table.close()
 	r.table, r.rules = t, want
 	return nil
 }
@@ -99,19 +96,19 @@ func (r *ReplyRouting) load(want replyRules) error {
 func (b *batch) markReplies(want replyRules, knowsWildcards bool) {
 	socket := func(key expr.SocketKey) []expr.Any { return equals(&expr.Socket{Key: key, Register: reg0}, 1) }
 	prerouting := b.filterChainAt("arriving", nftables.ChainHookPrerouting, math.MaxInt32-1)
-	replies := b.chain("replies")
+	replies := b.Chain("replies")
 	if want.forwards {
-		b.rule(prerouting, isForwarded(), verdict(expr.VerdictAccept))
+		b.Rule(prerouting, isForwarded(), verdict(expr.VerdictAccept))
 	}
-	b.rule(prerouting, socket(expr.SocketKeyTransparent), goTo(replies))
+	b.Rule(prerouting, socket(expr.SocketKeyTransparent), goTo(replies))
 	if knowsWildcards {
-		b.rule(replies, socket(expr.SocketKeyWildcard), verdict(expr.VerdictAccept))
+		b.Rule(replies, socket(expr.SocketKeyWildcard), verdict(expr.VerdictAccept))
 	}
 	for _, m := range want.foreign {
 		marked := masked(&expr.Meta{Key: expr.MetaKeyMARK, Register: reg0}, m.mask, expr.CmpOpEq, m.mark&m.mask)
-		b.rule(replies, m.family.match(), marked, verdict(expr.VerdictAccept))
+		b.Rule(replies, m.family.match(), marked, verdict(expr.VerdictAccept))
 	}
-	b.rule(replies, []expr.Any{
+	b.Rule(replies, []expr.Any{
 		&expr.Immediate{Register: reg0, Data: native32(replyMark)},
 		&expr.Meta{Key: expr.MetaKeyMARK, Register: reg0, SourceRegister: true},
 	})
@@ -187,13 +184,10 @@ func hasRule(all []netlink.Rule, r *netlink.Rule) bool {
 
 // Remove deletes this process's table, and the routing rules, even a killed process's, unless another needs them.
 func (r *ReplyRouting) Remove() error {
-	if r.table != nil && r.table.owned {
-		// Closing the socket is not enough: a child process has a copy of it between fork and exec, and the table would
-		// then count as another process's.
-		r.table.conn.DelTable(r.table.table)
-		_ = r.table.conn.Flush() // if this fails, close deletes the table
+	if r.table != nil {
+		_ = r.table.Remove() // otherwise the kernel or nft.ProcessTables deletes it
 	}
-	r.table.close()
+	r.host.Close()
 	r.table = nil
 	h, err := netlink.NewHandle(unix.NETLINK_ROUTE)
 	if err != nil {
@@ -208,7 +202,7 @@ func (r *ReplyRouting) Remove() error {
 		if len(rules) == 0 {
 			continue
 		}
-		if users, err := processTables(replyTablePrefix); err != nil || len(users) > 0 {
+		if users, err := nft.ProcessTables(replyTablePrefix); err != nil || len(users) > 0 {
 			return err
 		}
 		for _, r := range rules {

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // dialAsClient connects from the balancer with the address of the client, as the relay does.
@@ -37,17 +39,16 @@ func (s *tier) dialAsClient(network string, from, to netip.AddrPort) (conn net.C
 // TestReplyRouting checks that replies arrive as long as some process needs them, and that the last one restores the host.
 func TestReplyRouting(t *testing.T) {
 	t.Parallel()
-	const unknownFlag = 1 << 20
 	for name, tt := range map[string]struct {
-		host string
-		flag uint32
+		host      string
+		oldKernel bool
 	}{
-		"plain":          {"true", 0},
-		"old kernel":     {"true", unknownFlag},
-		"src_valid_mark": {"sysctl -qw net.ipv4.conf.all.src_valid_mark=1 net.ipv4.conf.all.rp_filter=1", 0},
+		"plain":          {"true", false},
+		"old kernel":     {"true", true},
+		"src_valid_mark": {"sysctl -qw net.ipv4.conf.all.src_valid_mark=1 net.ipv4.conf.all.rp_filter=1", false},
 		"operator's rules": {`ip rule add fwmark 1 lookup 100; ip route add local default dev lo table 100
 			nft 'table inet clients { chain answers { type filter hook prerouting priority mangle; socket transparent 1 meta mark set 1; };
-			chain in { type filter hook input priority 0; ip saddr 10.0.0.2 meta mark != 1 drop; }; }'`, 0},
+			chain in { type filter hook input priority 0; ip saddr 10.0.0.2 meta mark != 1 drop; }; }'`, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -65,9 +66,15 @@ func TestReplyRouting(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			old, next := &ReplyRouting{flag: tt.flag}, &ReplyRouting{flag: tt.flag}
+			old, next := new(ReplyRouting), new(ReplyRouting)
+			old.host.OldKernel = tt.oldKernel
+			next.host.OldKernel = tt.oldKernel
 			do(func() error { return old.Install(false) })
-			if old.table.owned {
+			owned := !tt.oldKernel && weirtest.KernelAtLeast(t, 5, 12)
+			if old.table.Owned() != owned {
+				t.Fatalf("the table %s is owned: %v, want %v", old.table.Name(), !owned, owned)
+			}
+			if owned {
 				do(func() error { return errors.Join(next.Install(true), old.Remove()) })
 			} else {
 				do(old.Remove) // both tables would be named after this process

@@ -83,7 +83,7 @@ func (b *batch) resume(chain *nftables.Chain, s Service, f family) {
 	}
 	servers := b.serverMap(f, "resumable_"+f.name+"_"+encode(s.Name))
 	slots := b.slotMap("nominal_" + f.name + "_" + encode(s.Name))
-	b.addSet(servers, elements)
-	b.addSlots(slots, slotValues{aliased(nominal, s.HashAddrs), marks, s.Hash})
-	b.rule(chain, f.match(), hasFlags(tcpSYN, 0), s.translation(f, slots, slotCount(nominal, s.Hash), servers))
+	b.AddSet(servers, elements)
+	b.AddComputedSet(slots, slotValues{aliased(nominal, s.HashAddrs), marks, s.Hash})
+	b.Rule(chain, f.match(), hasFlags(tcpSYN, 0), s.translation(f, slots, slotCount(nominal, s.Hash), servers))
 }

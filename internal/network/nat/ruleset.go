@@ -24,7 +24,7 @@ func (r *ruleset) needsLoad(want []Service) bool {
 // replace replaces the table, and reports whether that succeeded. The loaded services stay until setLoaded, so that they
 // can be compared with the new ones.
 func (r *ruleset) replace(want []Service, from sources) bool {
-	err := r.kernel.replaceTable(r.table, want, r.marks, from)
+	err := r.kernel.replaceTable(want, r.marks, from)
 	r.loadFailed = err != nil
 	r.report.setLoadResult(err)
 	if err != nil && slices.ContainsFunc(want, func(s Service) bool { return s.mayDenyMore(r.loaded) }) {
@@ -36,10 +36,11 @@ func (r *ruleset) replace(want []Service, from sources) bool {
 // removeOutdated deletes a table that may admit clients who are now denied. New clients then reach the process.
 func (r *ruleset) removeOutdated() {
 	r.forget()
+	r.kernel.releaseTable()
 	if !r.kernel.hasTable(r.table) {
 		return
 	}
-	if err := r.kernel.removeTable(r.table); err != nil {
+	if err := r.kernel.removeTable(); err != nil {
 		r.report.logError(fmt.Errorf("cannot remove the rules with an outdated allow list: %w", err))
 	}
 }

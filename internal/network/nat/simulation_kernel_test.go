@@ -47,13 +47,13 @@ type simKernel struct {
 func (s *simulation) kernel() kernel {
 	return kernel{
 		tableExists: func(string) (bool, error) { return s.rules != nil, s.call("tableExists", func() {}) },
-		replaceTable: func(_ string, all []Service, m *marks, _ sources) error {
+		replaceTable: func(all []Service, m *marks, _ sources) error {
 			return s.call("replaceTable", func() {
 				s.rules, s.numbers = slices.Clone(all), maps.Clone(m.numbers)
 				s.loaded()
 			})
 		},
-		removeTable: func(string) error { return s.call("removeTable", func() { s.rules = nil }) },
+		removeTable: func() error { return s.call("removeTable", func() { s.rules = nil }) },
 		eachMarked: func(owner uint32, fn func(*flow)) error {
 			var dump []flow // outdated by the time it is read
 			err := s.call("dump", func() {
@@ -85,7 +85,7 @@ func (s *simulation) kernel() kernel {
 		readCounters:       func(*nftables.Table, map[uint32]uint64) error { return nil },
 		forgetDSR:          func(string, []Service, []server, *marks) error { return nil },
 		loadPins:           func(*pins) error { return nil },
-		loadBackup:         func([]Service, *marks) error { return nil },
+		releaseTable:       func() {},
 		forwardable:        func(all []Service) ([]Service, []Problem) { return slices.Clone(all), nil },
 		routedSources:      func([]netip.Addr) sources { return nil },
 		checkSourceRouting: func([]netip.Addr) []Problem { return nil },

@@ -109,13 +109,13 @@ func (b *batch) masquerade(postrouting *nftables.Chain, services []Service) {
 		}
 	}
 	if len(elements) > 0 {
-		set := &nftables.Set{Table: b.table, Name: "sources_" + f.name, IsMap: true, KeyType: f.addr, DataType: f.addr}
-		b.addSet(set, elements)
-		b.rule(postrouting, f.match(), hasMark(markOwner), []expr.Any{f.loadDest()}, lookUp(set), []expr.Any{
+		set := &nftables.Set{Table: b.Table, Name: "sources_" + f.name, IsMap: true, KeyType: f.addr, DataType: f.addr}
+		b.AddSet(set, elements)
+		b.Rule(postrouting, f.match(), hasMark(markOwner), []expr.Any{f.loadDest()}, lookUp(set), []expr.Any{
 			&expr.NAT{Type: expr.NATTypeSourceNAT, Family: uint32(f.protocol), RegAddrMin: reg0, FullyRandom: true},
 		})
 	}
-	b.rule(postrouting, hasMark(markOwner), []expr.Any{&expr.Masq{FullyRandom: true}})
+	b.Rule(postrouting, hasMark(markOwner), []expr.Any{&expr.Masq{FullyRandom: true}})
 }
 
 // masqueradeHairpin masquerades flows from a server to itself, because a host drops packets from its own address.
@@ -129,10 +129,10 @@ func (b *batch) masqueradeHairpin(postrouting *nftables.Chain, services []Servic
 			continue
 		}
 		set := &nftables.Set{
-			Table: b.table, Name: "themselves_" + f.name, Concatenation: true, KeyType: concatType(f.addr, f.addr),
+			Table: b.Table, Name: "themselves_" + f.name, Concatenation: true, KeyType: concatType(f.addr, f.addr),
 		}
-		b.addSet(set, elements)
-		b.rule(postrouting, f.match(), hasMark(markOwner|keepClientFlag),
+		b.AddSet(set, elements)
+		b.Rule(postrouting, f.match(), hasMark(markOwner|keepClientFlag),
 			[]expr.Any{loadL3(reg0, f.source, 2*f.addrBytes), inSet(set), &expr.Masq{FullyRandom: true}})
 	}
 }

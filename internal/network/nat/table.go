@@ -90,24 +90,9 @@ func (f family) table(name string) *nftables.Table {
 	return &nftables.Table{Name: name, Family: nftables.TableFamilyIPv6}
 }
 
-// buildTables returns the contents of the main table, and of each family's table.
-func buildTables(name string, services []Service, m *marks, from sources) []*batch {
-	main := newBatch(tableOf(name), m)
-	main.sources = from
-	main.fill(keepFailover(services))
-	tables := []*batch{main}
-	for i, f := range families {
-		single := newBatch(f.table(name), m)
-		single.addDSRRules(f, icmpLayouts[i], services)
-		single.countRefusals(f, icmpLayouts[i], services)
-		tables = append(tables, single)
-	}
-	return tables
-}
-
 // fill adds the rules of the main table.
 func (b *batch) fill(services []Service) {
-	b.addServices(services, beforeDNAT)
+	b.addServices(services)
 	b.enableAccounting()
 	postrouting := b.natChain("leaving", nftables.ChainHookPostrouting, beforeSNAT)
 	b.restoreMarks(postrouting, services)
@@ -119,14 +104,14 @@ func (b *batch) fill(services []Service) {
 }
 
 // addServices adds a chain for each service, and the verdict maps that dispatch to these chains.
-func (b *batch) addServices(services []Service, priority nftables.ChainPriority) {
+func (b *batch) addServices(services []Service) {
 	entries := make(map[string][]nftables.SetElement) // by map name
 	ranges := make(map[string][][]expr.Any)           // rules for long port ranges, by map name
 	for _, s := range services {
 		if s.Direct {
 			continue
 		}
-		chain := b.chain(chainName(s.Name))
+		chain := b.Chain(chainName(s.Name))
 		for _, f := range families {
 			b.addAllowSets(s, f)
 			b.ifDenied(chain, s, f, append(f.match(), f.loadSource()), f.keepDestination())
@@ -153,7 +138,7 @@ func (b *batch) addServices(services []Service, priority nftables.ChainPriority)
 			}
 		}
 	}
-	prerouting := b.natChain("arriving", nftables.ChainHookPrerouting, priority)
+	prerouting := b.natChain("arriving", nftables.ChainHookPrerouting, beforeDNAT)
 	b.skipLinkLocal(prerouting)
 	for _, f := range families {
 		load := append(f.match(), f.loadDest())
@@ -170,13 +155,13 @@ func (b *batch) addServices(services []Service, priority nftables.ChainPriority)
 
 // enableAccounting adds an unreachable rule. The kernel tracks flows and counts bytes while any rule refers to them.
 func (b *batch) enableAccounting() {
-	b.rule(b.chain("counting"), []expr.Any{loadCT(expr.CtKeyBYTES)})
+	b.Rule(b.Chain("counting"), []expr.Any{loadCT(expr.CtKeyBYTES)})
 }
 
 // skipLinkLocal leaves link-local clients to the relay, because the kernel does not forward their packets off the link.
 func (b *batch) skipLinkLocal(prerouting *nftables.Chain) {
 	f := families[1]
-	b.rule(prerouting, f.match(), []expr.Any{
+	b.Rule(prerouting, f.match(), []expr.Any{
 		loadL3(reg0, f.source, 2),
 		&expr.Bitwise{SourceRegister: reg0, DestRegister: reg0, Len: 2, Mask: []byte{0xff, 0xc0}, Xor: make([]byte, 2)},
 		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{0xfe, 0x80}},
@@ -184,8 +169,8 @@ func (b *batch) skipLinkLocal(prerouting *nftables.Chain) {
 }
 
 func (b *batch) natChain(name string, at *nftables.ChainHook, priority nftables.ChainPriority) *nftables.Chain {
-	return b.addChain(&nftables.Chain{
-		Name: name, Table: b.table, Type: nftables.ChainTypeNAT, Hooknum: at, Priority: &priority,
+	return b.AddChain(&nftables.Chain{
+		Name: name, Table: b.Table, Type: nftables.ChainTypeNAT, Hooknum: at, Priority: &priority,
 	})
 }
 
@@ -214,7 +199,7 @@ func (f family) matchDest(a netip.Addr) []expr.Any {
 
 func (b *batch) dispatchRanges(from *nftables.Chain, load []expr.Any, ranges [][]expr.Any) {
 	for _, r := range ranges {
-		b.rule(from, load, r)
+		b.Rule(from, load, r)
 	}
 }
 
@@ -226,11 +211,11 @@ func (b *batch) dispatch(from *nftables.Chain, load []expr.Any, words uint32, na
 		types = slices.Insert(types, 0, addr)
 	}
 	set := &nftables.Set{
-		Table: b.table, Name: name, IsMap: true, Concatenation: true, KeyType: concatType(types...),
+		Table: b.Table, Name: name, IsMap: true, Concatenation: true, KeyType: concatType(types...),
 		DataType: nftables.TypeVerdict,
 	}
-	b.addSet(set, entries)
-	b.rule(from, load, []expr.Any{
+	b.AddSet(set, entries)
+	b.Rule(from, load, []expr.Any{
 		loadProtocol(reg0 + words), loadL4(reg0+words+1, 2, 2),
 		&expr.Lookup{SourceRegister: reg0, IsDestRegSet: true, SetName: set.Name},
 	})
@@ -255,8 +240,8 @@ func (b *batch) balance(chain *nftables.Chain, s Service, f family) {
 		elements[i] = serverElement(marked[i], t.Addr)
 	}
 	slots := b.slotMap("slots_" + f.name + "_" + encode(s.Name))
-	b.addSet(servers, elements)
-	b.addSlots(slots, slotValues{aliased(targets, s.HashAddrs), marked, s.Hash})
+	b.AddSet(servers, elements)
+	b.AddComputedSet(slots, slotValues{aliased(targets, s.HashAddrs), marked, s.Hash})
 	b.sampleClients(chain, s, f)
 	b.resume(chain, s, f)
 	needsPins := s.TargetsVary || (s.Hash == Random && len(targets) > 1)
@@ -272,7 +257,7 @@ func (b *batch) balance(chain *nftables.Chain, s Service, f family) {
 	case s.Network == "tcp" && !s.KeepClient: // other segments belong to relayed connections
 		rule = append(rule, isSYN()...)
 	}
-	b.rule(chain, rule, []expr.Any{&expr.Counter{}}, s.translation(f, slots, slotCount(targets, s.Hash), servers))
+	b.Rule(chain, rule, []expr.Any{&expr.Counter{}}, s.translation(f, slots, slotCount(targets, s.Hash), servers))
 }
 
 // translation returns the expressions that choose one of n slots, mark the flow, and send it to the slot's server.
@@ -288,7 +273,7 @@ func (s Service) translation(f family, slots *nftables.Set, n int, servers *nfta
 // slotMap returns a map from slots to marks.
 func (b *batch) slotMap(name string) *nftables.Set {
 	return &nftables.Set{
-		Table: b.table, Name: name, IsMap: true, KeyType: nftables.TypeInteger, KeyByteOrder: binaryutil.NativeEndian,
+		Table: b.Table, Name: name, IsMap: true, KeyType: nftables.TypeInteger, KeyByteOrder: binaryutil.NativeEndian,
 		DataType: nftables.TypeMark,
 	}
 }
@@ -296,7 +281,7 @@ func (b *batch) slotMap(name string) *nftables.Set {
 // serverMap returns a map from marks to servers.
 func (b *batch) serverMap(f family, name string) *nftables.Set {
 	return &nftables.Set{
-		Table: b.table, Name: name, IsMap: true, KeyType: nftables.TypeMark, KeyByteOrder: binaryutil.NativeEndian,
+		Table: b.Table, Name: name, IsMap: true, KeyType: nftables.TypeMark, KeyByteOrder: binaryutil.NativeEndian,
 		DataType: concatType(f.addr, portType),
 	}
 }
@@ -340,18 +325,6 @@ func serverAddrs(f family, services []Service, of func(Service) bool) map[netip.
 	return all
 }
 
-func removeTable(name string) error {
-	conn, err := dialNftables()
-	if err != nil {
-		return err
-	}
-	for _, t := range []*nftables.Table{tableOf(name), families[0].table(name), families[1].table(name)} {
-		conn.AddTable(t) // so that the delete cannot fail
-		conn.DelTable(t)
-	}
-	return conn.Flush()
-}
-
 func tableExists(name string) (bool, error) {
 	conn, err := dialNftables()
 	if err != nil {
@@ -392,33 +365,7 @@ func (b *batch) filterChain(name string, at *nftables.ChainHook) *nftables.Chain
 
 func (b *batch) filterChainAt(name string, at *nftables.ChainHook, priority nftables.ChainPriority) *nftables.Chain {
 	policy := nftables.ChainPolicyAccept
-	return b.addChain(&nftables.Chain{
-		Name: name, Table: b.table, Type: nftables.ChainTypeFilter, Hooknum: at, Priority: &priority, Policy: &policy,
+	return b.AddChain(&nftables.Chain{
+		Name: name, Table: b.Table, Type: nftables.ChainTypeFilter, Hooknum: at, Priority: &priority, Policy: &policy,
 	})
-}
-
-// watchTables calls changed whenever an nftables table is created or deleted, until stop is called. Restarting the
-// nftables service, for example, deletes all tables, and connections survive only if the rules are restored promptly.
-func watchTables(changed func()) (stop func()) {
-	conn, err := dialNftables()
-	if err != nil {
-		return func() {}
-	}
-	m := nftables.NewMonitor(nftables.WithMonitorAction(nftables.MonitorActionAny),
-		nftables.WithMonitorObject(nftables.MonitorObjectTables))
-	events, err := conn.AddMonitor(m)
-	if err != nil {
-		return func() {}
-	}
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		for range events {
-			changed()
-		}
-	}()
-	return func() {
-		_ = m.Close() // the channel is closed in any case
-		<-done
-	}
 }

@@ -19,6 +19,13 @@ func addrs(all ...string) (list []netip.AddrPort) {
 	return list
 }
 
+// loadOnce loads the rules like a process that then exits.
+func loadOnce(services []Service, m *marks, from sources) error {
+	l := newLoader("weir_test", nil)
+	defer l.host.Close()
+	return l.load(services, m, from)
+}
+
 // TestTable checks the rules as nftables shows them, and that the next process knows the marks.
 func TestTable(t *testing.T) {
 	t.Parallel()
@@ -36,7 +43,7 @@ func TestTable(t *testing.T) {
 	before, after := newMarks("weir_test"), newMarks("weir_test")
 	var err error
 	for range 2 { // the second time in the place of the first one
-		host.Do(func() { err = new(loader).load("weir_test", services, before, nil) })
+		host.Do(func() { err = loadOnce(services, before, nil) })
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -56,7 +63,7 @@ func TestTable(t *testing.T) {
 	}
 	services[0].Targets = services[0].Targets[:1] // the others may have open connections
 	host.Do(func() {
-		err = errors.Join(new(loader).load("weir_test", services, before, nil), readMarks("weir_test", after))
+		err = errors.Join(loadOnce(services, before, nil), readMarks("weir_test", after))
 	})
 	if err != nil || len(before.numbers) != 7 {
 		t.Errorf("%v, %v", before.numbers, err)
@@ -66,7 +73,7 @@ func TestTable(t *testing.T) {
 			t.Errorf("%v has the mark %d after a restart, and had %d", s, after.numbers[s], mark)
 		}
 	}
-	host.Do(func() { err = removeTable("weir_test") })
+	host.Do(func() { err = newLoader("weir_test", nil).remove() })
 	if out, _ := host.Command("nft", "list", "ruleset").CombinedOutput(); err != nil || len(out) > 0 {
 		t.Errorf("left after remove: %s, %v", out, err)
 	}
@@ -85,7 +92,7 @@ func TestManyServices(t *testing.T) {
 		})
 	}
 	weirtest.NewNetwork(t).Host().Do(func() {
-		if err := new(loader).load("weir_test", services, newMarks("weir_test"), nil); err != nil {
+		if err := loadOnce(services, newMarks("weir_test"), nil); err != nil {
 			t.Error(err)
 		}
 	})

@@ -190,6 +190,13 @@ func (t *Table) Current() bool {
 	return h.loaded[t] && !slices.ContainsFunc(t.parts, func(p *part) bool { return !p.loaded.empty() && !h.isCurrent(p) })
 }
 
+// Lost reports whether another program has removed or replaced the table, and it has not been restored yet.
+func (t *Table) Lost() bool {
+	t.host.mu.Lock()
+	defer t.host.mu.Unlock()
+	return slices.ContainsFunc(t.parts, t.host.isLost)
+}
+
 // Edit calls f for each table that the last load has created, including backups, and commits the changes that f has
 // queued. It is for set elements that change too often for Load. A restore does not repeat the changes. f cannot read
 // from the connection, and must not call the Host or its tables.

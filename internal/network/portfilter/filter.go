@@ -5,11 +5,16 @@ package portfilter
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/netip"
 	"reflect"
 	"slices"
 	"syscall"
 	"time"
+
+	"github.com/google/nftables"
+
+	"github.com/weirlb/weir/internal/network/nft"
 )
 
 // linger is how long an address stays filtered after its removal, because an interface may still have it.
@@ -31,24 +36,31 @@ type Port struct {
 
 // Filter maintains an nftables table and local routes. It is not safe for concurrent use.
 type Filter struct {
-	table   table
-	current bool      // the kernel has loaded, unless another program has deleted the table
+	host    nft.Host
+	table   *nft.Table
+	current bool      // loaded is what this process has last sent to the kernel
 	loaded  []Address // sorted by address
 	removed map[netip.Addr]time.Time
 }
 
 // New returns a Filter that replaces the table and the routes of an earlier Filter with the same name.
-func New(name string) *Filter { return &Filter{table: table{name: name}} }
+func New(name string, log *slog.Logger) *Filter {
+	f := &Filter{host: nft.Host{Log: log}}
+	f.table = f.host.Table(nft.Options{
+		Name: name, Backup: name + "_backup", Families: []nftables.TableFamily{nftables.TableFamilyINet},
+	})
+	return f
+}
 
 // Invalidate makes the next call of Set load everything again.
 func (f *Filter) Invalidate() { f.current = false }
 
 // Set filters the addresses, and returns for each of them nil or why this host must not attract its traffic. It is
-// cheap if nothing has changed. Call it regularly, because a firewall's reload may delete the table. After an error,
-// the previous ports stay in effect.
+// cheap if nothing has changed. Call it regularly, because other programs may delete routes or add addresses. After an
+// error, the previous ports stay in effect.
 func (f *Filter) Set(all []Address, now time.Time) (map[netip.Addr]error, error) {
 	faults, err := findConflicts(all)
-	if f.table.isMissing() {
+	if f.table.Lost() {
 		f.current, f.loaded = false, nil
 	}
 	if err == nil {
@@ -87,14 +99,15 @@ func (f *Filter) lingering(wanted map[netip.Addr]error, now time.Time) (all []Ad
 
 func (f *Filter) load(all []Address) error {
 	slices.SortFunc(all, byIP)
-	if f.current && reflect.DeepEqual(all, f.loaded) {
-		return nil
+	if !f.current || !reflect.DeepEqual(all, f.loaded) {
+		f.current = false
+		if err := f.table.Load(func(c *nft.Contents) { builder{c}.fill(all) }); err != nil {
+			return err
+		}
 	}
-	f.current = false
-	if err := f.table.replace(all); err != nil {
-		return err
-	}
-	if err := replaceRoutes(f.table.name, all); err != nil {
+	if err := replaceRoutes(f.table.Name(), all); err != nil {
+		f.current = false
+		f.loaded = slices.DeleteFunc(all, func(a Address) bool { return a.Routed })
 		return err
 	}
 	f.current, f.loaded = true, all
@@ -103,11 +116,14 @@ func (f *Filter) load(all []Address) error {
 
 // Remove deletes the routes and the table.
 func (f *Filter) Remove() error {
-	if err := replaceRoutes(f.table.name, nil); err != nil {
+	if err := replaceRoutes(f.table.Name(), nil); err != nil {
 		return err
 	}
-	return f.table.delete()
+	return f.table.Remove()
 }
 
-// Close leaves the routes and the table in the kernel.
-func (f *Filter) Close() { f.table.conn.Close() }
+// Close leaves the routes and the table to another process, until the next call of Set.
+func (f *Filter) Close() {
+	f.host.Close()
+	f.current = false
+}

@@ -27,7 +27,7 @@ func testPorts(t *testing.T, ip netip.Addr, nodeIP string) {
 	sh(client, fmt.Sprintf("ip address add fd99::2/64 dev eth0 nodad; ip route add %s via %s", ip, nodeIP))
 	weirtest.ServeAt(node.T(t), ":80", weirtest.Echo)
 
-	f := New("weir_test")
+	f := New("weir_test", nil)
 	defer f.Close()
 	set := func(a Address) {
 		a.IP, a.Routed = ip, true
@@ -56,8 +56,8 @@ func testPorts(t *testing.T, ip netip.Addr, nodeIP string) {
 	}
 
 	declared := Address{Local: []Port{{syscall.IPPROTO_TCP, 80}}, Translated: []Port{{syscall.IPPROTO_UDP, 53}}}
-	for range 2 { // the second round restores the table
-		set(declared)
+	set(declared)
+	for range 2 { // the second round uses the restored table
 		send("udp", 80) // the wrong protocol
 		send("udp", 54)
 		awaitDrops("declared", 2)
@@ -65,9 +65,22 @@ func testPorts(t *testing.T, ip netip.Addr, nodeIP string) {
 		awaitDrops("local", 1)
 		send("tcp", 80)
 		sh(node, "nft flush ruleset")
+		weirtest.Eventually(t, time.Minute, f.table.Current, "the table is restored")
 	}
 
+	if weirtest.KernelAtLeast(t, 5, 12) {
+		// The table of a successor is not replaced, so only the backup can drop the datagram.
+		sh(node, fmt.Sprintf(`nft 'flush ruleset; table inet weir_test { chain version { return comment "%d"; }; }'`,
+			time.Now().UnixNano()))
+		send("udp", 54)
+		weirtest.Eventually(t, time.Minute, func() bool { return strings.Contains(sh(node, "nft list ruleset"), "packets 1 ") },
+			"the backup has dropped the datagram")
+	}
+
+	sh(node, fmt.Sprintf("ip route del local %s dev lo table local", ip))
 	set(declared)
+	send("tcp", 80)
+
 	var err error
 	node.Do(func() { err = f.Remove() })
 	if left := sh(node, "nft list ruleset; ip route show table all"); err != nil || strings.Contains(left, ip.String()) {

@@ -2,7 +2,6 @@ package portfilter
 
 import (
 	"encoding/binary"
-	"errors"
 	"net/netip"
 	"slices"
 
@@ -15,56 +14,17 @@ import (
 // The table has two chains. Before destination NAT, only the declared ports pass, which excludes node ports. After it,
 // only the local ports pass, so that a port without a NAT rule does not lead to a server of the host.
 
-// chunkSize is how many elements fit into one netlink attribute.
-const chunkSize = 1024
+// builder fills the table or its backup.
+type builder struct{ *nft.Contents }
 
-// table is the nftables table of a Filter.
-type table struct {
-	name string
-	conn nft.Conn
-}
-
-func (t *table) isMissing() (missing bool) {
-	_ = t.conn.Use(func(c *nftables.Conn) error { // replace reports persistent errors
-		all, err := c.ListTablesOfFamily(nftables.TableFamilyINet)
-		missing = err == nil && !slices.ContainsFunc(all, func(other *nftables.Table) bool { return other.Name == t.name })
-		return err
-	})
-	return missing
-}
-
-func (t *table) delete() error {
-	return t.conn.Use(func(c *nftables.Conn) error { return t.begin(c).Flush() })
-}
-
-func (t *table) replace(all []Address) error {
-	return t.conn.Use(func(c *nftables.Conn) error { return t.begin(c).create(all) })
-}
-
-// begin starts a transaction that deletes the table.
-func (t *table) begin(c *nftables.Conn) *transaction {
-	old := c.AddTable(&nftables.Table{Name: t.name, Family: nftables.TableFamilyINet}) // so that the delete cannot fail
-	c.DelTable(old)
-	return &transaction{Conn: c, table: old}
-}
-
-type transaction struct {
-	*nftables.Conn
-	table *nftables.Table
-	sets  uint32
-	err   error
-}
-
-// create adds the table, and commits the transaction.
-func (t *transaction) create(all []Address) error {
-	t.AddTable(t.table)
-	declared, local := t.chain("declared", nftables.ChainHookPrerouting), t.chain("local", nftables.ChainHookInput)
+func (b builder) fill(all []Address) {
+	declared, local := b.chain("declared", nftables.ChainHookPrerouting), b.chain("local", nftables.ChainHookInput)
 	// The host's own connections to a local address also come from that address.
 	if slices.ContainsFunc(all, func(a Address) bool { return len(a.Translated) > 0 }) { // otherwise conntrack stays off
 		const reply = 1
 		isReply := nft.Equals(&expr.Ct{Key: expr.CtKeyDIRECTION, Register: nft.Reg0}, reply)
-		t.rule(declared, expr.VerdictAccept, isReply)
-		t.rule(local, expr.VerdictAccept, isReply)
+		b.rule(declared, expr.VerdictAccept, isReply)
+		b.rule(local, expr.VerdictAccept, isReply)
 	}
 	for _, f := range []nft.Family{nft.FamilyOf(netip.IPv4Unspecified()), nft.FamilyOf(netip.IPv6Unspecified())} {
 		var addrs, declaredPorts, localPorts []nftables.SetElement
@@ -75,14 +35,10 @@ func (t *transaction) create(all []Address) error {
 				localPorts = append(localPorts, a.elements(a.Local)...)
 			}
 		}
-		filtered := t.set("filtered_"+f.Addr.Name, f.Addr, addrs)
-		t.dropOthers(declared, f, filtered, declaredPorts)
-		t.dropOthers(local, f, filtered, localPorts)
+		filtered := b.set("filtered_"+f.Addr.Name, f.Addr, addrs)
+		b.dropOthers(declared, f, filtered, declaredPorts)
+		b.dropOthers(local, f, filtered, localPorts)
 	}
-	if t.err != nil {
-		return t.err
-	}
-	return t.Flush()
 }
 
 // elements returns the keys for some ports of the address. Each field is padded to a register.
@@ -95,43 +51,38 @@ func (a Address) elements(ports []Port) (all []nftables.SetElement) {
 }
 
 // chain adds a chain that accepts the host's own packets.
-func (t *transaction) chain(name string, hook *nftables.ChainHook) *nftables.Chain {
-	c := t.AddChain(&nftables.Chain{
-		Name: name, Table: t.table, Type: nftables.ChainTypeFilter, Hooknum: hook, Priority: nftables.ChainPriorityMangle,
+func (b builder) chain(name string, hook *nftables.ChainHook) *nftables.Chain {
+	c := b.AddChain(&nftables.Chain{
+		Name: name, Type: nftables.ChainTypeFilter, Hooknum: hook, Priority: nftables.ChainPriorityMangle,
 	})
 	loopback := binary.NativeEndian.AppendUint32(nil, loopbackIndex)
-	t.rule(c, expr.VerdictAccept, nft.Equals(nft.Meta(expr.MetaKeyIIF), loopback...))
+	b.rule(c, expr.VerdictAccept, nft.Equals(nft.Meta(expr.MetaKeyIIF), loopback...))
 	return c
 }
 
-func (t *transaction) set(name string, key nftables.SetDatatype, elements []nftables.SetElement) *nftables.Set {
-	t.sets++
-	s := &nftables.Set{Table: t.table, ID: t.sets, Name: name, KeyType: key}
-	t.err = errors.Join(t.err, t.AddSet(s, nil))
-	for chunk := range slices.Chunk(elements, chunkSize) {
-		t.err = errors.Join(t.err, t.SetAddElements(s, chunk))
-	}
-	return s
+func (b builder) set(name string, key nftables.SetDatatype, elements []nftables.SetElement) string {
+	b.AddSet(&nftables.Set{Name: name, KeyType: key}, elements)
+	return name
 }
 
 // dropOthers drops the packets to filtered addresses, except for ICMP and some ports. The rule does not match later
 // fragments, which have no port.
-func (t *transaction) dropOthers(c *nftables.Chain, f nft.Family, filtered *nftables.Set, ports []nftables.SetElement) {
+func (b builder) dropOthers(c *nftables.Chain, f nft.Family, filtered string, ports []nftables.SetElement) {
 	key := nftables.MustConcatSetType(f.Addr, nftables.TypeInetProto, nftables.TypeInetService)
-	open := t.set(c.Name+"_"+f.Addr.Name, key, ports)
+	open := b.set(c.Name+"_"+f.Addr.Name, key, ports)
 	next := nft.Reg0 + f.Addr.Bytes/4
-	t.rule(c, expr.VerdictDrop, append(nft.Equals(nft.Meta(expr.MetaKeyNFPROTO), byte(f.Table)),
+	b.rule(c, expr.VerdictDrop, append(nft.Equals(nft.Meta(expr.MetaKeyNFPROTO), byte(f.Table)),
 		f.LoadDest(),
-		&expr.Lookup{SourceRegister: nft.Reg0, SetName: filtered.Name, SetID: filtered.ID},
+		&expr.Lookup{SourceRegister: nft.Reg0, SetName: filtered},
 		nft.Meta(expr.MetaKeyL4PROTO),
 		&expr.Cmp{Op: expr.CmpOpNeq, Register: nft.Reg0, Data: []byte{f.ICMP}},
 		f.LoadDest(),
 		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: next},
 		&expr.Payload{DestRegister: next + 1, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2},
-		&expr.Lookup{SourceRegister: nft.Reg0, SetName: open.Name, SetID: open.ID, Invert: true},
+		&expr.Lookup{SourceRegister: nft.Reg0, SetName: open, Invert: true},
 		&expr.Counter{}))
 }
 
-func (t *transaction) rule(c *nftables.Chain, verdict expr.VerdictKind, match []expr.Any) {
-	t.AddRule(&nftables.Rule{Table: t.table, Chain: c, Exprs: append(slices.Clip(match), &expr.Verdict{Kind: verdict})})
+func (b builder) rule(c *nftables.Chain, verdict expr.VerdictKind, match []expr.Any) {
+	b.Rule(c, match, []expr.Any{&expr.Verdict{Kind: verdict}})
 }

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// filterCheckInterval is how often the port filter is checked, because other programs can delete it.
+	// filterCheckInterval is how often the routes and addresses are checked, because other programs can change them.
 	filterCheckInterval = time.Second
 	// translatedPoll is how often a shutdown counts kube-proxy's connections.
 	translatedPoll = 250 * time.Millisecond
@@ -68,7 +68,7 @@ func (p *providedAddresses) run() {
 			p.wait()
 			continue
 		}
-		filter := portfilter.New(name)
+		filter := portfilter.New(name, p.loop.Log)
 		p.maintain(filter, name)
 		if p.loop.Phase().Serving() { // otherwise the filter belongs to the other process of an upgrade
 			if err := filter.Remove(); err != nil {
@@ -87,6 +87,9 @@ func (p *providedAddresses) maintain(filter *portfilter.Filter, name string) {
 		if current := p.loop.Phase().Role; current != role {
 			role = current
 			filter.Invalidate() // the other process may have changed it
+		}
+		if role == control.Replaced {
+			filter.Close() // its backup would drop the ports that the successor adds
 		}
 		if role == control.Replaced || (role == control.Standby && len(p.all()) == 0) { // it may lack a result yet
 			continue
