@@ -58,9 +58,9 @@ func table(v any, now time.Time) ([][]string, error) {
 	case []Backend:
 		rows := rowsOf("SERVICE\tPROTOCOL\tBACKEND\tSTATE\tWEIGHT\tACTIVE\tCONNECTIONS\tFAILURES\tIN\tOUT\tLAST CHECK", v, backendRow)
 		insertColumns(rows, "IN", httpHeading, v, func(b *Backend) []string { return httpRow(b.HTTP) })
-		insertColumns(rows, "WEIGHT", "ROLE\tLAG", v, func(b *Backend) []string { return roleCells(b.Role, b.LagSeconds) })
 		insertColumns(rows, "LAST CHECK", "SOURCES", v, backendSources)
 		insertColumns(rows, "LAST CHECK", "REASON", v, backendReason)
+		appendColumns(rows, roleHeading, v, func(b *Backend) []string { return roleCells(b.Role, b.LagSeconds) })
 		return rows, nil
 	case []Source:
 		return rowsOf(sourceHeading, v, func(s *Source) []string { return sourceRow(s, now) }), nil
@@ -94,12 +94,21 @@ func rowsOf[T any](heading string, list []T, row func(*T) []string) [][]string {
 	return rows
 }
 
-// insertColumns inserts columns before another one, if any item of the list has cells for them. Other items get dashes.
-// rows must have a heading and a row for each item.
+// appendColumns adds columns at the end, where they move no column that scripts read.
+func appendColumns[T any](rows [][]string, heading string, list []T, cells func(*T) []string) {
+	addColumns(rows, len(rows[0]), heading, list, cells)
+}
+
+// insertColumns adds columns before another one. It is only for columns that were released in that position.
 func insertColumns[T any](rows [][]string, before, heading string, list []T, cells func(*T) []string) {
+	addColumns(rows, slices.Index(rows[0], before), heading, list, cells)
+}
+
+// addColumns adds columns at an index, if any item of the list has cells for them. Other items get dashes.
+// rows must have a heading and a row for each item.
+func addColumns[T any](rows [][]string, at int, heading string, list []T, cells func(*T) []string) {
 	names := strings.Split(heading, "\t")
-	at, has := slices.Index(rows[0], before), func(v T) bool { return cells(&v) != nil }
-	if at < 0 || !slices.ContainsFunc(list, has) {
+	if !slices.ContainsFunc(list, func(v T) bool { return cells(&v) != nil }) {
 		return
 	}
 	rows[0] = slices.Insert(rows[0], at, names...)
@@ -112,11 +121,16 @@ func insertColumns[T any](rows [][]string, before, heading string, list []T, cel
 	}
 }
 
+// writeRows aligns the cells. Only the last cell of a row can be empty or have adjacent spaces, so that scripts can split
+// a line at two or more spaces.
 func writeRows(w io.Writer, rows [][]string) error {
 	tw := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	for _, row := range rows {
 		for i, cell := range row {
 			row[i] = printable(cell)
+			if i < len(row)-1 {
+				row[i] = orDash(strings.Join(strings.Fields(row[i]), " "))
+			}
 		}
 		if _, err := fmt.Fprintln(tw, strings.TrimRight(strings.Join(row, "\t"), "\t")); err != nil {
 			return err
@@ -234,7 +248,7 @@ func backendState(b *Backend) string {
 		words = append(words, fmt.Sprintf("tier %d", b.Priority))
 	}
 	if b.Zone != "" {
-		words = append(words, "zone "+b.Zone)
+		words = append(words, "zone="+b.Zone)
 	}
 	return strings.Join(words, ",")
 }

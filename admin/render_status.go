@@ -118,6 +118,9 @@ func primaryRows(all []Primary) (rows [][]string) {
 	return rows
 }
 
+// roleHeading has the column names for roleCells.
+const roleHeading = "ROLE\tLAG"
+
 // roleCells returns the role and the lag of a server, or nil if it has no role.
 func roleCells(role string, lagSeconds float64) []string {
 	if role == "" {

@@ -99,7 +99,7 @@ func backendTrafficRows(title string, list []BackendTraffic, now time.Time) [][]
 		return append(append(cells, trafficCells(&b.Recent)...), reasonSince(b.Reason, b.Since, now))
 	})
 	role := func(b *BackendTraffic) []string { return roleCells(b.Role, b.LagSeconds) }
-	insertColumns(rows, "REASON", "ROLE\tLAG", list, role)
+	appendColumns(rows, roleHeading, list, role)
 	return rows
 }
 

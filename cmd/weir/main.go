@@ -81,7 +81,7 @@ func newRoot() *cobra.Command {
 
 With -o json, commands print JSON. In a terminal, tables omit columns that do not fit, and use color
 unless NO_COLOR is set. In a pipe, tables have all columns, and call servers backends, like the JSON
-and the metrics.
+and the metrics. Cells are at least two spaces apart, and new columns are added at the end.
 
 ` + traefikHelp + `
 

@@ -138,7 +138,7 @@ func reportAnnotations(cmd *cobra.Command, c *gateway.Cluster, configMap string,
 		return err
 	}
 	total, items := map[gateway.Effect]int{}, []map[string]string{}
-	t := table{{"INGRESS", "ANNOTATION", "RESULT", "REASON"}}
+	t := table{annotationHeadings}
 	for _, n := range gateway.Notes(c, configMap, validator(base)) {
 		total[n.Effect]++
 		if all || n.Effect == gateway.Unsupported || n.Effect == gateway.Invalid {

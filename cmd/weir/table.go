@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"regexp"
@@ -86,6 +87,9 @@ var headings = map[string]string{
 	"OUTCOME": "RESULT", "VIRTUAL": "VIRTUAL IP",
 }
 
+// annotationHeadings are the columns of weir migrate ingress.
+var annotationHeadings = []string{"INGRESS", "ANNOTATION", "RESULT", "REASON"}
+
 // essentialColumns identify a row or explain its state. They are never omitted, and neither is the first column.
 var essentialColumns = []string{
 	"SERVICE", "SERVER", "ADDRESS", "SOURCE", "RULE", "ROUTERS", "OVERRIDE", "VIRTUAL IP", "EXPIRES", "STATE", "STATUS",
@@ -101,6 +105,11 @@ const (
 // format returns the table as text. For a terminal, it omits inessential columns from the right and wraps long cells
 // until the table fits. It never truncates a cell.
 func (t table) format(s screen) (text string, omitted []string) {
+	if s.width > 0 {
+		t = t.withRolesBeforeWeight()
+	} else {
+		t = t.splittable()
+	}
 	titles := slices.Clone(t[0])
 	widths := make([]int, len(titles)) // zero means that the column is omitted
 	for i, title := range titles {
@@ -143,6 +152,32 @@ func (t table) format(s screen) (text string, omitted []string) {
 		})
 	}
 	return b.String(), omitted
+}
+
+// withRolesBeforeWeight moves ROLE and LAG next to the state. A pipe has them last, where a terminal would omit them first.
+func (t table) withRolesBeforeWeight() table {
+	role := slices.Index(t[0], "ROLE")
+	weight := slices.Index(t[0], "WEIGHT")
+	if weight < 0 || role < weight {
+		return t
+	}
+	moved := make(table, len(t))
+	for i, row := range t {
+		moved[i] = slices.Concat(row[:weight], row[role:role+2], row[weight:role], row[role+2:])
+	}
+	return moved
+}
+
+// splittable returns a copy in which only the last cell of a row can be empty or have adjacent spaces, as in admin.Render.
+func (t table) splittable() table {
+	result := make(table, len(t))
+	for i, row := range t {
+		result[i] = slices.Clone(row)
+		for j, cell := range row[:len(row)-1] {
+			result[i][j] = cmp.Or(strings.Join(strings.Fields(printable(cell)), " "), "-")
+		}
+	}
+	return result
 }
 
 // writeRow writes a row on as many lines as its longest cell needs.

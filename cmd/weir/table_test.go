@@ -35,7 +35,7 @@ func TestTablesFitAndKeepTheReason(t *testing.T) {
 		{Service: "shöp", Protocol: "http", Address: "10.0.0.1:8080", Health: "down", LastCheckError: longReason, HTTP: new(admin.HTTPStats)},
 		{Service: "orders", Address: "10.0.0.2:5432", Health: "up"},
 	}, time.Now())[0]
-	if got := servers[2][:4]; !cmp.Equal(got, []string{"orders", "", "10.0.0.2:5432", "up"}) {
+	if got := servers[2][:4]; !cmp.Equal(got, []string{"orders", "-", "10.0.0.2:5432", "up"}) {
 		t.Errorf("cells %q", got)
 	}
 	for width := 60; width <= 250; width += 10 {
