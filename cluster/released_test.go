@@ -15,7 +15,7 @@ import (
 // releasedState has a directory for each release, with the files that the release wrote.
 const releasedState = "../internal/released/testdata"
 
-var releases = []string{"2cc9f569", "50af88c4"}
+var releases = []string{"2cc9f569", "50af88c4", "57d7eaf5"}
 
 // The secrets of the cluster that wrote them: the one in its key file, and the one that replaced it by weir keys use.
 const (
@@ -60,6 +60,10 @@ func testReleasedStateFile(t *testing.T, release string) {
 		"50af88c4": {
 			boot: 117867952008952942, drain: 1798522238658, weight: 1798522239028, share: 1798522239378,
 			beforeUndrain: 1798522239378, undrain: 1798522240100, keys: 1798522240847, seen: 1798522245,
+		},
+		"57d7eaf5": {
+			boot: 117877597595237862, drain: 1798669421633, weight: 1798669421881, share: 1798669422122,
+			beforeUndrain: 1798669422363, undrain: 1798669422623, keys: 1798669423059, seen: 1798669427,
 		},
 	}[release]
 	want := Saved{

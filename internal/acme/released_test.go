@@ -86,6 +86,22 @@ var releasedOrders = map[string]struct {
 		accountURL:   "https://127.0.0.1:14000/my-account/2ad82169e64d0b9a",
 		registered:   "2026-12-29T05:30:11.41769557Z",
 	},
+	"57d7eaf5": {
+		issued:       "2026-12-30T22:23:10.017690265Z",
+		expires:      "2027-03-30T22:23:08Z",
+		renewalID:    "RDSJYZvY7pk78KXZwbvlLaInzcc.ZqzV6FY4O60",
+		nextCheck:    "2026-12-31T04:23:10.017677059Z",
+		renewAt:      "2027-02-28T02:07:56.399788709Z",
+		renewFrom:    "2027-02-27T22:23:08Z",
+		renewUntil:   "2027-03-01T22:23:08Z",
+		orderURL:     "https://127.0.0.1:14000/my-order/13M6kNlVUUM7JPgLjlH5fwRPZ1byMCKhUUEOod2sZ7w",
+		settings:     "4fb8b27a648659e0",
+		failed:       "2026-12-30T22:23:08.932488834Z",
+		failureSaved: "2026-12-30T22:23:08.932677221Z",
+		failure:      "respond to the challenge",
+		accountURL:   "https://127.0.0.1:14000/my-account/1ec98145721bee06",
+		registered:   "2026-12-30T22:23:08.911508946Z",
+	},
 }
 
 func TestReleasedCertificates(t *testing.T) {
@@ -170,7 +186,13 @@ func testReleasedCertificates(t *testing.T, release string) {
 
 // The resolver of this acme.json has changed its CA, so the file has all members that weir adds to Traefik's format.
 func TestReleasedTraefikFile(t *testing.T) {
-	dir := filepath.Join(releasedState, "50af88c4")
+	for release, account := range map[string]string{"50af88c4": "33ace5b5044706fb", "57d7eaf5": "5b86782e828c4c43"} {
+		t.Run(release, func(t *testing.T) { testReleasedTraefikFile(t, release, account) })
+	}
+}
+
+func testReleasedTraefikFile(t *testing.T, release, account string) {
+	dir := filepath.Join(releasedState, release)
 	data := []byte(readFile(t, filepath.Join(dir, "acme.json")))
 	s := newStore(filepath.Join(dir, "acme"), slog.New(slog.NewTextHandler(t.Output(), nil)))
 	s.keys = func() Keys { return nil }
@@ -194,7 +216,7 @@ func TestReleasedTraefikFile(t *testing.T) {
 	blog := certificate{Names: []string{"blog.example.com"}, OnDemand: true}
 	for ca, want := range map[string]content{
 		"https://127.0.0.1:14000/dir": {"", []certificate{shop, blog}},
-		"https://127.0.0.1:14001/dir": {"https://127.0.0.1:14001/my-account/33ace5b5044706fb", []certificate{shop}},
+		"https://127.0.0.1:14001/dir": {"https://127.0.0.1:14001/my-account/" + account, []certificate{shop}},
 	} {
 		var got content
 		r := &Resolver{Name: "le", CA: ca}

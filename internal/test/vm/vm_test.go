@@ -13,7 +13,7 @@ import (
 
 const (
 	root            = "../../.."
-	previousRelease = "50af88c4"
+	previousRelease = "57d7eaf5"
 )
 
 // kernel is the kernel of a Debian release, and the optional features that the manual promises with it.

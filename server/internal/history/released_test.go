@@ -45,6 +45,19 @@ func testReleasedHistory(t *testing.T, r parttest.Release) {
 			revision: Revision{Time: 1798522238253, RolledOut: true},
 			marker:   true,
 		},
+		"57d7eaf5": {
+			times: [4]time.Time{
+				r.Time(16, 920977850), r.Time(20, 310503842), r.Time(41, 64178142), r.Time(41, 368567216),
+			},
+			hashes: [3]string{
+				"6bf1a4d60799d9a75c741a46f34b9579a32da7880cca01692517a39e2a703380",
+				"06b5aebd9a4bc05a6b86aa9ff97def3edd8676145849a1df8928ae62ebd9a42a",
+				"bb6b97052ae0622c931b4a01bf5af2c40392a08b27cc64645d45d34b416f58af",
+			},
+			files:    "4c9d9537571f5a048014c3a360693d5840a81052b9fcd66af8405ebdcc35f5ab",
+			revision: Revision{Time: 1798669421367, RolledOut: true},
+			marker:   true,
+		},
 	}[r.Name]
 	files := parttest.ReleasedConfig(t)
 	h := Open("config-history.json.gz", slog.New(slog.NewTextHandler(t.Output(), nil)))

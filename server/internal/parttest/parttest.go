@@ -95,6 +95,7 @@ func EachRelease(t *testing.T, test func(*testing.T, Release)) {
 	for _, r := range []Release{
 		{"2cc9f569", time.Date(2026, 12, 26, 7, 53, 0, 0, time.UTC)},
 		{"50af88c4", time.Date(2026, 12, 29, 5, 30, 0, 0, time.UTC)},
+		{"57d7eaf5", time.Date(2026, 12, 30, 22, 23, 0, 0, time.UTC)},
 	} {
 		t.Run(r.Name, func(t *testing.T) {
 			dir := t.TempDir()

@@ -63,6 +63,7 @@ func testReleasedProviders(t *testing.T, r parttest.Release) {
 	answered := map[string]struct{ http, docker time.Time }{
 		"2cc9f569": {r.Time(29, 859885162), r.Time(29, 859889060)},
 		"50af88c4": {r.Time(45, 641789251), r.Time(45, 641790684)},
+		"57d7eaf5": {r.Time(47, 410863404), r.Time(47, 410864712)},
 	}[r.Name]
 	type object = map[string]any
 	for _, tt := range []struct {

@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
+	"io/fs"
 	"log/slog"
 	"net/netip"
 	"testing"
@@ -23,14 +24,25 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// releasedPrimaries returns the record of a Redis service whose replica was promoted at a time in Unix milliseconds.
-func releasedPrimaries(promoted int64) primaries.Entries {
+// releasedRedis has the checksums of the Redis servers that a release has seen.
+type releasedRedis struct {
+	history uint64
+	claim   uint32
+}
+
+var (
+	redisOf50af88c4 = releasedRedis{11840841288898380801, 3901051893}
+	redisOf57d7eaf5 = releasedRedis{7923975475036057537, 1000607305}
+)
+
+// primaries returns the record of a Redis service whose replica was promoted at a time in Unix milliseconds.
+func (r releasedRedis) primaries(promoted int64) primaries.Entries {
 	addr := netip.MustParseAddrPort
 	return primaries.Entries{plan.TCP.Key("db"): {Listed: "10.0.1.2:6379", Record: health.PrimaryRecord{
 		Addr: addr("10.0.1.2:6379"), Term: promoted, Since: promoted,
-		Lineage: health.Lineage{History: 11840841288898380801},
+		Lineage: health.Lineage{History: r.history},
 		Fences: []health.Fence{
-			{Addr: addr("10.0.1.1:6379"), Kind: health.Replaced, Claim: 3901051893, Version: promoted},
+			{Addr: addr("10.0.1.1:6379"), Kind: health.Replaced, Claim: r.claim, Version: promoted},
 		},
 	}}}
 }
@@ -39,7 +51,8 @@ func TestReleasedPrimaries(t *testing.T) {
 	parttest.EachRelease(t, func(t *testing.T, r parttest.Release) {
 		want := map[string]struct{ alone, clustered primaries.Entries }{
 			"2cc9f569": {}, // stored no primaries
-			"50af88c4": {releasedPrimaries(1798522222252), releasedPrimaries(1798522222284)},
+			"50af88c4": {redisOf50af88c4.primaries(1798522222252), redisOf50af88c4.primaries(1798522222284)},
+			"57d7eaf5": {redisOf57d7eaf5.primaries(1798669402127), redisOf57d7eaf5.primaries(1798669402029)},
 		}[r.Name]
 		check := func(path string, want primaries.Entries) {
 			got := primaries.Read(path, slog.New(slog.NewTextHandler(t.Output(), nil)))
@@ -48,6 +61,39 @@ func TestReleasedPrimaries(t *testing.T) {
 		check(primaries.Path(nil, "."), want.alone)
 		check(primaries.Path(&plan.Cluster{StateFile: "cluster-prod-lb-1.json"}, "."), want.clustered)
 	})
+}
+
+// The sources of a released configuration must find their results, so the keys in the file must not change.
+func TestReleasedDNSResults(t *testing.T) { parttest.EachRelease(t, testReleasedDNSResults) }
+
+func testReleasedDNSResults(t *testing.T, r parttest.Release) {
+	addr := netip.MustParseAddrPort
+	used := r.Time(47, 438999904)
+	want, stored := map[string]map[string]dnsResult{"57d7eaf5": {
+		"orders": {Answered: r.Time(16, 859967462), Used: used, Servers: []dnsServer{
+			{addr("10.0.1.1:5432"), "db1.example.com", 5, 10}, {addr("10.0.1.2:5433"), "db2.example.com", 1, 20},
+		}},
+		"cache": {Answered: r.Time(43, 696149217), Used: used, Servers: []dnsServer{
+			{addr("10.0.1.3:6379"), "cache.example.com", 1, 0},
+		}},
+	}}[r.Name]
+	saved, err := readDNSResults(dnsResultsFile)
+	if !stored && errors.Is(err, fs.ErrNotExist) {
+		return
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	active := mustCompile(t, string(parttest.Read(t, "standalone.yaml")))
+	results := newDNSResults(nil, nil)
+	results.latest.Store(saved)
+	got := map[string]dnsResult{}
+	for service := range want {
+		for _, p := range active.Services[plan.TCP.Key(service)].Pool.Sources {
+			got[service], _ = results.find(active, &source{plan: p}, r.Time(50, 0))
+		}
+	}
+	parttest.CheckReleased(t, dnsResultsFile, want, got)
 }
 
 // releasedOffer has the values in which the samples of upgrade-offer.json differ.
@@ -124,7 +170,7 @@ func releasedOfferOf(r parttest.Release) releasedOffer {
 					},
 				},
 			},
-			primaries: releasedPrimaries(1798522222284),
+			primaries: redisOf50af88c4.primaries(1798522222284),
 			stickID:   0x50964c8002,
 
 			drain: 1798522238658, weight: 1798522239028, share: 1798522239378,
@@ -134,6 +180,55 @@ func releasedOfferOf(r parttest.Release) releasedOffer {
 			cookieKey: "AFL0P/LZ+96N51Vn7CpwP4ENTmtf/C0HK91OzJQemhw=",
 			ticketKey: "6oRdbDInpZHCm1zrn/+f6MFfo5xWLZfmWV7onS/kgac=",
 			resetKey:  "u2UXtfBEiuXXODOAd53AK5DCJlZKiZ9ykWimq5dSYZk=",
+		},
+		"57d7eaf5": {
+			backends: []backendState{
+				{
+					Key: upstream.Key{Service: "db", Addr: addr("10.0.1.1:6379")}, Health: upstream.Down,
+					Since: r.Time(22, 27822814), At: r.Time(45, 979006041), Duration: 393241, Streak: 18,
+					Error: "connect: connection refused", CheckedRole: "redis primary",
+					Decision: cluster.Decision{
+						State: cluster.Down, Cause: cluster.OwnFailure, Falls: 1,
+						Since: r.Time(22, 27936938), Until: r.Time(24, 27936938),
+					},
+				},
+				{
+					Key: upstream.Key{Service: "db", Addr: addr("10.0.1.2:6379")}, Health: upstream.Up,
+					Since: r.Time(22, 29372631), At: r.Time(46, 427551999), Duration: 1837789, Streak: 14,
+					CheckedRole: "redis primary", Role: "primary", InService: r.Time(22, 29629091),
+					Decision: cluster.Decision{
+						State: cluster.Up, Cause: cluster.OwnSuccess, Falls: 1,
+						Since: r.Time(22, 29634252), Until: r.Time(18, 939423571),
+					},
+				},
+				{
+					Key: upstream.Key{Service: "files@http", Addr: addr("10.0.0.12:81")}, Health: upstream.Down,
+					Since: r.Time(16, 935723487), At: r.Time(44, 525675695), Duration: 369861, Streak: 15,
+					Error: "connect: connection refused", InService: r.Time(42, 624078058),
+					Decision: cluster.Decision{
+						State: cluster.Down, Cause: cluster.OwnFailure, Down: 1, Falls: 1,
+						Since: r.Time(16, 948293175), Until: r.Time(18, 948293175),
+					},
+				},
+				{
+					Key: upstream.Key{Service: "files@http", Addr: addr("10.0.0.12:32770")}, Health: upstream.Up,
+					Since: r.Time(16, 939187216), At: r.Time(45, 350119830), Duration: 5821885, Streak: 15,
+					InService: r.Time(42, 624078058),
+					Decision: cluster.Decision{
+						State: cluster.Up, Cause: cluster.OwnSuccess, Up: 1, Since: r.Time(16, 939423571),
+					},
+				},
+			},
+			primaries: redisOf57d7eaf5.primaries(1798669402029),
+			stickID:   0x50964c8002,
+
+			drain: 1798669421633, weight: 1798669421881, share: 1798669422122,
+			beforeUndrain: 1798669422363, undrain: 1798669422623, hold: 1798669426276,
+			heldUntil: r.Time(76, 276611917), ticketCreated: r.Time(16, 778870258),
+
+			cookieKey: "adka+5Nc3bAs/t5D8OU2gqBR8NaW/lzJZEi9ZTMCvkQ=",
+			ticketKey: "LiUG3ao/+fU2qTPQxvNYXyJfY3d9PeYdlCE+1llsTw0=",
+			resetKey:  "ZlmlYumeksxE5glqk8nmOAOSNa24bmEAudNfZ2lbUBI=",
 		},
 	}[r.Name]
 }

@@ -11,12 +11,17 @@ import (
 
 // Clients trust the root that a release has created, so weir must keep it and renew certificates with it.
 func TestReleasedCA(t *testing.T) {
-	const sample = "../../../../internal/released/testdata/50af88c4/local-ca"
+	for _, release := range []string{"50af88c4", "57d7eaf5"} {
+		t.Run(release, func(t *testing.T) { testReleasedCA(t, "../../../../internal/released/testdata/"+release+"/local-ca") })
+	}
+}
+
+func testReleasedCA(t *testing.T, sample string) {
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS(sample)); err != nil {
 		t.Fatal(err)
 	}
-	now := time.Date(2026, 12, 30, 0, 0, 0, 0, time.UTC)
+	now := time.Date(2026, 12, 31, 0, 0, 0, 0, time.UTC)
 	ca := must(Open(dir, now))
 	file := must(ca.Certificate("app.localhost", now))
 	for name, path := range map[string]string{"/root.crt": ca.RootFile(), "/certificates/app.localhost.pem": file} {

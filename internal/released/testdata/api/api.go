@@ -1,4 +1,4 @@
-// Code generated from the exported API of 50af88c4. DO NOT EDIT.
+// Code generated from the exported API of 57d7eaf5. DO NOT EDIT.
 
 package api
 
@@ -80,6 +80,11 @@ func _(x *github_com_weirlb_weir_admin.Addresses) {
 	var _ func(context.Context, github_com_weirlb_weir_admin.Move) error = x.MoveAddress
 }
 
+type _ = github_com_weirlb_weir_admin.AffectedService
+
+func _(x *github_com_weirlb_weir_admin.AffectedService) { var _ string = x.Service }
+func _(x *github_com_weirlb_weir_admin.AffectedService) { var _ string = x.Protocol }
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_admin.AllParts)-(31)]
 
 type _ = github_com_weirlb_weir_admin.Applied
@@ -139,6 +144,11 @@ func _(x *github_com_weirlb_weir_admin.Backend) { var _ string = x.LastCheckErro
 func _(x *github_com_weirlb_weir_admin.Backend) { var _ string = x.Role }
 func _(x *github_com_weirlb_weir_admin.Backend) { var _ float64 = x.LagSeconds }
 func _(x *github_com_weirlb_weir_admin.Backend) { var _ bool = x.RoleConflict }
+func _(x *github_com_weirlb_weir_admin.Backend) { var _ bool = x.Standby }
+func _(x *github_com_weirlb_weir_admin.Backend) { var _ bool = x.OtherRole }
+func _(x *github_com_weirlb_weir_admin.Backend) { var _ string = x.WantedRole }
+func _(x *github_com_weirlb_weir_admin.Backend) { var _ string = x.Host }
+func _(x *github_com_weirlb_weir_admin.Backend) { var _ string = x.Zone }
 func _(x *github_com_weirlb_weir_admin.Backend) { var _ uint64 = x.Checks }
 func _(x *github_com_weirlb_weir_admin.Backend) { var _ uint64 = x.CheckFailures }
 func _(x *github_com_weirlb_weir_admin.Backend) { var _ int = x.Weight }
@@ -171,6 +181,7 @@ func _(x *github_com_weirlb_weir_admin.BackendCount) { var _ int = x.Down }
 func _(x *github_com_weirlb_weir_admin.BackendCount) { var _ int = x.Unknown }
 func _(x *github_com_weirlb_weir_admin.BackendCount) { var _ int = x.Ejected }
 func _(x *github_com_weirlb_weir_admin.BackendCount) { var _ int = x.Draining }
+func _(x *github_com_weirlb_weir_admin.BackendCount) { var _ int = x.OtherRole }
 
 type _ = github_com_weirlb_weir_admin.BackendTraffic
 
@@ -182,6 +193,8 @@ func _(x *github_com_weirlb_weir_admin.BackendTraffic) { var _ string = x.State 
 func _(x *github_com_weirlb_weir_admin.BackendTraffic) { var _ string = x.Reason }
 func _(x *github_com_weirlb_weir_admin.BackendTraffic) { var _ time.Time = x.Since }
 func _(x *github_com_weirlb_weir_admin.BackendTraffic) { var _ string = x.Health }
+func _(x *github_com_weirlb_weir_admin.BackendTraffic) { var _ string = x.Role }
+func _(x *github_com_weirlb_weir_admin.BackendTraffic) { var _ float64 = x.LagSeconds }
 func _(x *github_com_weirlb_weir_admin.BackendTraffic) { var _ bool = x.Ejected }
 func _(x *github_com_weirlb_weir_admin.BackendTraffic) { var _ bool = x.Draining }
 func _(x *github_com_weirlb_weir_admin.BackendTraffic) { var _ int = x.Weight }
@@ -397,6 +410,9 @@ func _(x *github_com_weirlb_weir_admin.Cluster) { var _ map[string]uint64 = x.Dr
 func _(x *github_com_weirlb_weir_admin.Cluster) { var _ map[string]uint64 = x.Refused }
 func _(x *github_com_weirlb_weir_admin.Cluster) { var _ uint64 = x.Saves }
 func _(x *github_com_weirlb_weir_admin.Cluster) { var _ uint64 = x.SavesFailed }
+func _(x *github_com_weirlb_weir_admin.Cluster) {
+	var _ func() *github_com_weirlb_weir_admin.ClusterStatus = x.Status
+}
 
 type _ = github_com_weirlb_weir_admin.ClusterReceived
 
@@ -429,6 +445,9 @@ func _(x *github_com_weirlb_weir_admin.ClusterStatus) { var _ map[string]int = x
 func _(x *github_com_weirlb_weir_admin.ClusterStatus) { var _ []string = x.ConfigDrift }
 func _(x *github_com_weirlb_weir_admin.ClusterStatus) { var _ []string = x.TableDrift }
 func _(x *github_com_weirlb_weir_admin.ClusterStatus) { var _ []string = x.Contested }
+func _(x *github_com_weirlb_weir_admin.ClusterStatus) {
+	var _ []github_com_weirlb_weir_admin.VirtualAddress = x.VirtualAddresses
+}
 
 type _ = github_com_weirlb_weir_admin.Commands
 
@@ -661,6 +680,7 @@ func _(x *github_com_weirlb_weir_admin.ExplainedService) {
 
 type _ = github_com_weirlb_weir_admin.Explanation
 
+func _(x *github_com_weirlb_weir_admin.Explanation) { var _ string = x.Protocol }
 func _(x *github_com_weirlb_weir_admin.Explanation) { var _ string = x.Entrypoint }
 func _(x *github_com_weirlb_weir_admin.Explanation) { var _ string = x.Host }
 func _(x *github_com_weirlb_weir_admin.Explanation) { var _ string = x.Path }
@@ -717,6 +737,30 @@ func _(x interface {
 }) {
 	var _ github_com_weirlb_weir_admin.Filterable = x
 }
+
+type _ = github_com_weirlb_weir_admin.Finding
+
+func _(x *github_com_weirlb_weir_admin.Finding) { var _ string = x.Code }
+func _(x *github_com_weirlb_weir_admin.Finding) { var _ string = x.Severity }
+func _(x *github_com_weirlb_weir_admin.Finding) { var _ string = x.State }
+func _(x *github_com_weirlb_weir_admin.Finding) { var _ string = x.Object }
+func _(x *github_com_weirlb_weir_admin.Finding) { var _ string = x.Subject }
+func _(x *github_com_weirlb_weir_admin.Finding) {
+	var _ []github_com_weirlb_weir_admin.AffectedService = x.Services
+}
+func _(x *github_com_weirlb_weir_admin.Finding) { var _ time.Time = x.Since }
+func _(x *github_com_weirlb_weir_admin.Finding) { var _ string = x.Reason }
+func _(x *github_com_weirlb_weir_admin.Finding) { var _ string = x.Hint }
+
+type _ = github_com_weirlb_weir_admin.Findings
+
+func _(x *github_com_weirlb_weir_admin.Findings) {
+	var _ []github_com_weirlb_weir_admin.Finding = x.Problems
+}
+func _(x *github_com_weirlb_weir_admin.Findings) {
+	var _ []github_com_weirlb_weir_admin.Finding = x.Notices
+}
+func _(x *github_com_weirlb_weir_admin.Findings) { var _ int = x.Omitted }
 
 type _ = github_com_weirlb_weir_admin.Flows
 
@@ -839,6 +883,9 @@ func _()                                           { var _ func(address string) 
 
 type _ = github_com_weirlb_weir_admin.Live
 
+func _(x *github_com_weirlb_weir_admin.Live) {
+	var _ func() github_com_weirlb_weir_admin.Findings = x.Findings
+}
 func _(x *github_com_weirlb_weir_admin.Live) {
 	var _ func() *github_com_weirlb_weir_admin.TrafficReport = x.Traffic
 }
@@ -999,6 +1046,7 @@ func _(x *github_com_weirlb_weir_admin.Options) {
 func _(x *github_com_weirlb_weir_admin.Options) {
 	var _ func(github_com_weirlb_weir_admin.ConfirmSources) (int, error) = x.ConfirmSources
 }
+func _(x *github_com_weirlb_weir_admin.Options) { var _ net_http.HandlerFunc = x.HAProxyStats }
 func _(x *github_com_weirlb_weir_admin.Options) {
 	var _ github_com_weirlb_weir_admin.Commands = x.Commands
 }
@@ -1051,6 +1099,15 @@ func _(x interface {
 	var _ github_com_weirlb_weir_admin.Partial = x
 }
 
+type _ = github_com_weirlb_weir_admin.Primary
+
+func _(x *github_com_weirlb_weir_admin.Primary) { var _ string = x.Service }
+func _(x *github_com_weirlb_weir_admin.Primary) { var _ string = x.Protocol }
+func _(x *github_com_weirlb_weir_admin.Primary) { var _ string = x.Address }
+func _(x *github_com_weirlb_weir_admin.Primary) { var _ string = x.Name }
+func _(x *github_com_weirlb_weir_admin.Primary) { var _ int = x.Standbys }
+func _(x *github_com_weirlb_weir_admin.Primary) { var _ float64 = x.LagSeconds }
+
 type _ = github_com_weirlb_weir_admin.PrimarySetter
 
 func _(x github_com_weirlb_weir_admin.PrimarySetter) {
@@ -1080,6 +1137,9 @@ func _(x *github_com_weirlb_weir_admin.Rates) { var _ float64 = x.Errors }
 func _(x *github_com_weirlb_weir_admin.Rates) { var _ float64 = x.ErrorShare }
 func _(x *github_com_weirlb_weir_admin.Rates) { var _ float64 = x.BytesIn }
 func _(x *github_com_weirlb_weir_admin.Rates) { var _ float64 = x.BytesOut }
+func _(x *github_com_weirlb_weir_admin.Rates) { var _ float64 = x.Datagrams }
+func _(x *github_com_weirlb_weir_admin.Rates) { var _ int64 = x.Open }
+func _(x *github_com_weirlb_weir_admin.Rates) { var _ float64 = x.QueueSeconds }
 func _(x *github_com_weirlb_weir_admin.Rates) { var _ float64 = x.P50 }
 func _(x *github_com_weirlb_weir_admin.Rates) { var _ float64 = x.P90 }
 func _(x *github_com_weirlb_weir_admin.Rates) { var _ float64 = x.P99 }
@@ -1170,6 +1230,9 @@ func _(x *github_com_weirlb_weir_admin.Secret) { var _ func() string = x.String 
 
 type _ = github_com_weirlb_weir_admin.Server
 
+func _(x *github_com_weirlb_weir_admin.Server) {
+	var _ func(conn net.Conn, role github_com_weirlb_weir_admin.Role, protocol string, command string, err error) = x.Audit
+}
 func _(x *github_com_weirlb_weir_admin.Server) { var _ func() error = x.Close }
 func _(x *github_com_weirlb_weir_admin.Server) { var _ func() net_http.Handler = x.Handler }
 func _(x *github_com_weirlb_weir_admin.Server) { var _ func() = x.Release }
@@ -1201,6 +1264,7 @@ func _(x *github_com_weirlb_weir_admin.Service) { var _ uint64 = x.RetriesRefuse
 func _(x *github_com_weirlb_weir_admin.Service) { var _ int64 = x.Waiting }
 func _(x *github_com_weirlb_weir_admin.Service) { var _ int64 = x.Idle }
 func _(x *github_com_weirlb_weir_admin.Service) { var _ uint64 = x.QueueOverflows }
+func _(x *github_com_weirlb_weir_admin.Service) { var _ float64 = x.QueueSeconds }
 func _(x *github_com_weirlb_weir_admin.Service) { var _ int = x.Backends }
 func _(x *github_com_weirlb_weir_admin.Service) { var _ int = x.InUse }
 func _(x *github_com_weirlb_weir_admin.Service) { var _ int = x.Tier }
@@ -1234,6 +1298,7 @@ type _ = github_com_weirlb_weir_admin.SetPrimary
 func _(x *github_com_weirlb_weir_admin.SetPrimary) { var _ string = x.Service }
 func _(x *github_com_weirlb_weir_admin.SetPrimary) { var _ string = x.Backend }
 func _(x *github_com_weirlb_weir_admin.SetPrimary) { var _ string = x.By }
+func _(x *github_com_weirlb_weir_admin.SetPrimary) { var _ string = x.Protocol }
 
 type _ = github_com_weirlb_weir_admin.Source
 
@@ -1365,6 +1430,12 @@ func _(x interface {
 
 type _ = github_com_weirlb_weir_admin.Status
 
+func _(x *github_com_weirlb_weir_admin.Status) {
+	var _ github_com_weirlb_weir_admin.Findings = x.Findings
+}
+func _(x *github_com_weirlb_weir_admin.Status) {
+	var _ []github_com_weirlb_weir_admin.Primary = x.Primaries
+}
 func _(x *github_com_weirlb_weir_admin.Status) { var _ string = x.Version }
 func _(x *github_com_weirlb_weir_admin.Status) { var _ string = x.Commit }
 func _(x *github_com_weirlb_weir_admin.Status) { var _ string = x.GoVersion }
@@ -1567,6 +1638,7 @@ type _ = github_com_weirlb_weir_admin.UDPStats
 func _(x *github_com_weirlb_weir_admin.UDPStats) { var _ uint64 = x.DatagramsIn }
 func _(x *github_com_weirlb_weir_admin.UDPStats) { var _ uint64 = x.DatagramsOut }
 func _(x *github_com_weirlb_weir_admin.UDPStats) { var _ map[string]uint64 = x.Dropped }
+func _(x *github_com_weirlb_weir_admin.UDPStats) { var _ uint64 = x.Failed }
 func _(x *github_com_weirlb_weir_admin.UDPStats) { var _ uint64 = x.Moved }
 func _(x *github_com_weirlb_weir_admin.UDPStats) { var _ map[string]uint64 = x.Ended }
 
@@ -1594,6 +1666,7 @@ type _ = github_com_weirlb_weir_admin.Version
 func _(x *github_com_weirlb_weir_admin.Version) { var _ string = x.Version }
 func _(x *github_com_weirlb_weir_admin.Version) { var _ string = x.Commit }
 func _(x *github_com_weirlb_weir_admin.Version) { var _ string = x.GoVersion }
+func _(x *github_com_weirlb_weir_admin.Version) { var _ string = x.Flavor }
 
 type _ = github_com_weirlb_weir_admin.VirtualAddress
 
@@ -2622,6 +2695,7 @@ var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.KindLeave)-(108)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.KindOrder)-(111)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.KindPrimary)-(112)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.KindRing)-(107)]
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.KindStandby)-(98)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.KindTable)-(116)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.KindTickets)-(115)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.KindTraffic)-(114)]
@@ -2793,6 +2867,9 @@ var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.NoMajority)-(0)]
 type _ = github_com_weirlb_weir_cluster.Node
 
 func _(x *github_com_weirlb_weir_cluster.Node) {
+	var _ func(orders []github_com_weirlb_weir_cluster.OperatorOrder) error = x.Acknowledge
+}
+func _(x *github_com_weirlb_weir_cluster.Node) {
 	var _ func(c github_com_weirlb_weir_cluster.OperatorOrder) (github_com_weirlb_weir_cluster.Acks, error) = x.Acks
 }
 func _(x *github_com_weirlb_weir_cluster.Node) { var _ func() net_netip.AddrPort = x.Addr }
@@ -2846,6 +2923,7 @@ func _(x *github_com_weirlb_weir_cluster.Node) {
 	var _ func() (github_com_weirlb_weir_cluster.StorageKeys, error) = x.StorageKeys
 }
 func _(x *github_com_weirlb_weir_cluster.Node) { var _ func(version byte) error = x.Understand }
+func _(x *github_com_weirlb_weir_cluster.Node) { var _ func() map[string]string = x.Unjoined }
 func _(x *github_com_weirlb_weir_cluster.Node) { var _ func(fingerprint string) error = x.UseKey }
 
 type _ = github_com_weirlb_weir_cluster.NodeOptions
@@ -2867,6 +2945,7 @@ func _(x *github_com_weirlb_weir_cluster.NodeOptions) { var _ string = x.StateFi
 func _(x *github_com_weirlb_weir_cluster.NodeOptions) {
 	var _ func(github_com_weirlb_weir_cluster.Update) = x.Watch
 }
+func _(x *github_com_weirlb_weir_cluster.NodeOptions) { var _ bool = x.ManualAcks }
 func _(x *github_com_weirlb_weir_cluster.NodeOptions) {
 	var _ func(from string, signal []byte) = x.Receive
 }
@@ -3055,6 +3134,7 @@ func _(x *github_com_weirlb_weir_cluster.ProbedBackend) {
 	var _ func() github_com_weirlb_weir_cluster.LocalView = x.Look
 }
 func _(x *github_com_weirlb_weir_cluster.ProbedBackend) { var _ bool = x.Alone }
+func _(x *github_com_weirlb_weir_cluster.ProbedBackend) { var _ bool = x.Notifies }
 func _(x *github_com_weirlb_weir_cluster.ProbedBackend) {
 	var _ github_com_weirlb_weir_cluster.Decision = x.Last
 }
@@ -3386,6 +3466,7 @@ func _(x *github_com_weirlb_weir_cluster.Subject) {
 	var _ func() github_com_weirlb_weir_cluster.LocalView = x.Look
 }
 func _(x *github_com_weirlb_weir_cluster.Subject) { var _ bool = x.Alone }
+func _(x *github_com_weirlb_weir_cluster.Subject) { var _ bool = x.Notifies }
 func _(x *github_com_weirlb_weir_cluster.Subject) {
 	var _ github_com_weirlb_weir_cluster.Decision = x.Last
 }
@@ -3622,6 +3703,7 @@ func _(x *github_com_weirlb_weir_config.AccessLog) {
 	var _ *github_com_weirlb_weir_config.AccessLogFields = x.Fields
 }
 func _(x *github_com_weirlb_weir_config.AccessLog) { var _ bool = x.AddInternals }
+func _(x *github_com_weirlb_weir_config.AccessLog) { var _ bool = x.SkipEmpty }
 
 type _ = github_com_weirlb_weir_config.AccessLogFields
 
@@ -3672,6 +3754,7 @@ func _(x *github_com_weirlb_weir_config.AddressCondition) {
 }
 func _(x *github_com_weirlb_weir_config.AddressCondition) { var _ int = x.Fall }
 func _(x *github_com_weirlb_weir_config.AddressCondition) { var _ int = x.Rise }
+func _(x *github_com_weirlb_weir_config.AddressCondition) { var _ int = x.Penalty }
 
 type _ = github_com_weirlb_weir_config.AddressDriver
 
@@ -3692,6 +3775,31 @@ func _(x *github_com_weirlb_weir_config.AddressDriver) {
 	var _ github_com_weirlb_weir_config.Duration = x.Interval
 }
 
+type _ = github_com_weirlb_weir_config.AddressNotification
+
+func _(x *github_com_weirlb_weir_config.AddressNotification) { var _ []string = x.Command }
+func _(x *github_com_weirlb_weir_config.AddressNotification) { var _ []string = x.When }
+func _(x *github_com_weirlb_weir_config.AddressNotification) {
+	var _ github_com_weirlb_weir_config.Duration = x.Timeout
+}
+
+type _ = github_com_weirlb_weir_config.AddressPool
+
+func _(x *github_com_weirlb_weir_config.AddressPool) { var _ []string = x.Addresses }
+func _(x *github_com_weirlb_weir_config.AddressPool) { var _ string = x.Protocol }
+func _(x *github_com_weirlb_weir_config.AddressPool) { var _ string = x.Interface }
+func _(x *github_com_weirlb_weir_config.AddressPool) { var _ []string = x.Namespaces }
+func _(x *github_com_weirlb_weir_config.AddressPool) { var _ bool = x.AutoAssign }
+func _(x *github_com_weirlb_weir_config.AddressPool) { var _ bool = x.ShareAcrossNamespaces }
+func _(x *github_com_weirlb_weir_config.AddressPool) {
+	var _ func() []github_com_weirlb_weir_config.AddressRange = x.Ranges
+}
+
+type _ = github_com_weirlb_weir_config.AddressRange
+
+func _(x *github_com_weirlb_weir_config.AddressRange) { var _ net_netip.Addr = x.First }
+func _(x *github_com_weirlb_weir_config.AddressRange) { var _ net_netip.Addr = x.Last }
+
 type _ = github_com_weirlb_weir_config.Admin
 
 func _(x *github_com_weirlb_weir_config.Admin) { var _ string = x.Address }
@@ -3703,6 +3811,9 @@ func _(x *github_com_weirlb_weir_config.Admin) { var _ *github_com_weirlb_weir_c
 func _(x *github_com_weirlb_weir_config.Admin) { var _ bool = x.PublicProbes }
 func _(x *github_com_weirlb_weir_config.Admin) { var _ bool = x.PublicMetrics }
 func _(x *github_com_weirlb_weir_config.Admin) { var _ string = x.AuditLog }
+func _(x *github_com_weirlb_weir_config.Admin) {
+	var _ []github_com_weirlb_weir_config.HAProxySocket = x.HAProxySockets
+}
 func _(x *github_com_weirlb_weir_config.Admin) { var _ func() bool = x.NeedsLogin }
 func _(x *github_com_weirlb_weir_config.Admin) { var _ func() bool = x.NeedsRoutedLogin }
 
@@ -3765,6 +3876,7 @@ func _(x *github_com_weirlb_weir_config.BGP) {
 func _(x *github_com_weirlb_weir_config.BGP) { var _ []string = x.Communities }
 func _(x *github_com_weirlb_weir_config.BGP) { var _ []string = x.Addresses }
 func _(x *github_com_weirlb_weir_config.BGP) { var _ []github_com_weirlb_weir_config.BGPPeer = x.Peers }
+func _(x *github_com_weirlb_weir_config.BGP) { var _ *bool = x.KeepConnections }
 
 type _ = github_com_weirlb_weir_config.BGPPeer
 
@@ -3825,6 +3937,20 @@ type _ = github_com_weirlb_weir_config.Chain
 
 func _(x *github_com_weirlb_weir_config.Chain) { var _ []string = x.Middlewares }
 
+type _ = github_com_weirlb_weir_config.CheckStep
+
+func _(x *github_com_weirlb_weir_config.CheckStep) { var _ string = x.Send }
+func _(x *github_com_weirlb_weir_config.CheckStep) { var _ string = x.Expect }
+
+type _ = github_com_weirlb_weir_config.CheckTLS
+
+func _(x *github_com_weirlb_weir_config.CheckTLS) { var _ string = x.ServerName }
+func _(x *github_com_weirlb_weir_config.CheckTLS) { var _ bool = x.InsecureSkipVerify }
+func _(x *github_com_weirlb_weir_config.CheckTLS) { var _ []string = x.RootCAs }
+func _(x *github_com_weirlb_weir_config.CheckTLS) {
+	var _ []github_com_weirlb_weir_config.KeyPair = x.Certificates
+}
+
 type _ = github_com_weirlb_weir_config.CircuitBreaker
 
 func _(x *github_com_weirlb_weir_config.CircuitBreaker) { var _ string = x.Expression }
@@ -3873,6 +3999,10 @@ func _(x *github_com_weirlb_weir_config.ClusterAddress) {
 func _(x *github_com_weirlb_weir_config.ClusterAddress) {
 	var _ []github_com_weirlb_weir_config.AddressCondition = x.Track
 }
+func _(x *github_com_weirlb_weir_config.ClusterAddress) {
+	var _ []github_com_weirlb_weir_config.AddressNotification = x.Notify
+}
+func _(x *github_com_weirlb_weir_config.ClusterAddress) { var _ func() net_netip.Addr = x.IP }
 
 type _ = github_com_weirlb_weir_config.Compress
 
@@ -3910,6 +4040,9 @@ func _(x *github_com_weirlb_weir_config.Config) {
 }
 func _(x *github_com_weirlb_weir_config.Config) {
 	var _ map[string]*github_com_weirlb_weir_config.StickTable = x.StickTables
+}
+func _(x *github_com_weirlb_weir_config.Config) {
+	var _ map[string]*github_com_weirlb_weir_config.Zone = x.Zones
 }
 func _(x *github_com_weirlb_weir_config.Config) {
 	var _ *github_com_weirlb_weir_config.Providers = x.Providers
@@ -3950,6 +4083,7 @@ func _(x *github_com_weirlb_weir_config.Config) { var _ func() []string = x.File
 func _(x *github_com_weirlb_weir_config.Config) {
 	var _ func() []github_com_weirlb_weir_config.ForwardingChoice = x.ForwardingChoices
 }
+func _(x *github_com_weirlb_weir_config.Config) { var _ func() bool = x.HasServicePools }
 func _(x *github_com_weirlb_weir_config.Config) { var _ func() bool = x.HasTraefikDefaults }
 func _(x *github_com_weirlb_weir_config.Config) {
 	var _ func() github_com_weirlb_weir_config.Hidden = x.Hidden
@@ -3980,6 +4114,9 @@ func _(x *github_com_weirlb_weir_config.Config) {
 	var _ func(r *github_com_weirlb_weir_config.HTTPRouter, entryPoint string) *github_com_weirlb_weir_config.HTTPRouterTLS = x.RouterTLS
 }
 func _(x *github_com_weirlb_weir_config.Config) { var _ func(protocol string) bool = x.RoutersInteract }
+func _(x *github_com_weirlb_weir_config.Config) {
+	var _ func() (virtual int, bgp int) = x.SpareAddresses
+}
 func _(x *github_com_weirlb_weir_config.Config) { var _ func() (sum [32]byte) = x.Sum }
 func _(x *github_com_weirlb_weir_config.Config) { var _ func() bool = x.TakenForTraefiks }
 func _(x *github_com_weirlb_weir_config.Config) {
@@ -4180,6 +4317,7 @@ func _(x *github_com_weirlb_weir_config.DNSHost) { var _ string = x.Family }
 func _(x *github_com_weirlb_weir_config.DNSHost) { var _ int = x.Weight }
 func _(x *github_com_weirlb_weir_config.DNSHost) { var _ int = x.Priority }
 func _(x *github_com_weirlb_weir_config.DNSHost) { var _ bool = x.AllowLoopback }
+func _(x *github_com_weirlb_weir_config.DNSHost) { var _ string = x.Zone }
 
 type _ = github_com_weirlb_weir_config.DNSPropagation
 
@@ -4196,6 +4334,7 @@ func _(x *github_com_weirlb_weir_config.DNSSRV) { var _ string = x.Name }
 func _(x *github_com_weirlb_weir_config.DNSSRV) { var _ string = x.Resolver }
 func _(x *github_com_weirlb_weir_config.DNSSRV) { var _ string = x.Family }
 func _(x *github_com_weirlb_weir_config.DNSSRV) { var _ bool = x.AllowLoopback }
+func _(x *github_com_weirlb_weir_config.DNSSRV) { var _ string = x.Zone }
 
 type _ = github_com_weirlb_weir_config.DigestAuth
 
@@ -4297,12 +4436,14 @@ func _(x *github_com_weirlb_weir_config.Engine) { var _ string = x.UpgradeConnec
 func _(x *github_com_weirlb_weir_config.Engine) {
 	var _ github_com_weirlb_weir_config.Duration = x.UpgradeDrainTimeout
 }
+func _(x *github_com_weirlb_weir_config.Engine) { var _ string = x.WhenFull }
 
 type _ = github_com_weirlb_weir_config.EntryPoint
 
 func _(x *github_com_weirlb_weir_config.EntryPoint) { var _ string = x.Address }
 func _(x *github_com_weirlb_weir_config.EntryPoint) { var _ string = x.Protocol }
 func _(x *github_com_weirlb_weir_config.EntryPoint) { var _ bool = x.AsDefault }
+func _(x *github_com_weirlb_weir_config.EntryPoint) { var _ bool = x.Dedicated }
 func _(x *github_com_weirlb_weir_config.EntryPoint) {
 	var _ *github_com_weirlb_weir_config.ProxyProtocol = x.ProxyProtocol
 }
@@ -4333,6 +4474,7 @@ func _(x *github_com_weirlb_weir_config.EntryPoint) { var _ string = x.Forwardin
 func _(x *github_com_weirlb_weir_config.EntryPoint) { var _ bool = x.KeepClientAddress }
 func _(x *github_com_weirlb_weir_config.EntryPoint) { var _ bool = x.DirectServerReturn }
 func _(x *github_com_weirlb_weir_config.EntryPoint) { var _ *bool = x.ConntrackEvents }
+func _(x *github_com_weirlb_weir_config.EntryPoint) { var _ string = x.WhenFull }
 func _(x *github_com_weirlb_weir_config.EntryPoint) { var _ func() bool = x.ForwardsInKernel }
 func _(x *github_com_weirlb_weir_config.EntryPoint) { var _ func() bool = x.HasConntrackEvents }
 func _(x *github_com_weirlb_weir_config.EntryPoint) {
@@ -4539,6 +4681,14 @@ func _(x *github_com_weirlb_weir_config.GeoBlock) { var _ []string = x.ExcludedP
 func _(x *github_com_weirlb_weir_config.GeoBlock) { var _ int = x.RejectStatusCode }
 func _(x *github_com_weirlb_weir_config.GeoBlock) { var _ string = x.RedirectURL }
 
+type _ = github_com_weirlb_weir_config.HAProxySocket
+
+func _(x *github_com_weirlb_weir_config.HAProxySocket) { var _ string = x.Path }
+func _(x *github_com_weirlb_weir_config.HAProxySocket) { var _ string = x.Level }
+func _(x *github_com_weirlb_weir_config.HAProxySocket) { var _ string = x.Mode }
+func _(x *github_com_weirlb_weir_config.HAProxySocket) { var _ string = x.User }
+func _(x *github_com_weirlb_weir_config.HAProxySocket) { var _ string = x.Group }
+
 type _ = github_com_weirlb_weir_config.HTTP
 
 func _(x *github_com_weirlb_weir_config.HTTP) {
@@ -4641,6 +4791,14 @@ func _(x *github_com_weirlb_weir_config.HTTPLoadBalancer) {
 }
 func _(x *github_com_weirlb_weir_config.HTTPLoadBalancer) { var _ string = x.StickTable }
 func _(x *github_com_weirlb_weir_config.HTTPLoadBalancer) { var _ string = x.HashBy }
+func _(x *github_com_weirlb_weir_config.HTTPLoadBalancer) { var _ bool = x.ActiveStandby }
+func _(x *github_com_weirlb_weir_config.HTTPLoadBalancer) {
+	var _ github_com_weirlb_weir_config.Duration = x.FailbackAfter
+}
+func _(x *github_com_weirlb_weir_config.HTTPLoadBalancer) { var _ string = x.SourceAddress }
+func _(x *github_com_weirlb_weir_config.HTTPLoadBalancer) {
+	var _ *github_com_weirlb_weir_config.PreferZone = x.PreferZone
+}
 
 type _ = github_com_weirlb_weir_config.HTTPMiddleware
 
@@ -4819,6 +4977,8 @@ func _(x *github_com_weirlb_weir_config.HTTPServer) { var _ bool = x.PreservePat
 func _(x *github_com_weirlb_weir_config.HTTPServer) { var _ int = x.Priority }
 func _(x *github_com_weirlb_weir_config.HTTPServer) { var _ int = x.MaxConnections }
 func _(x *github_com_weirlb_weir_config.HTTPServer) { var _ int = x.CheckPort }
+func _(x *github_com_weirlb_weir_config.HTTPServer) { var _ string = x.Name }
+func _(x *github_com_weirlb_weir_config.HTTPServer) { var _ string = x.Zone }
 func _(x *github_com_weirlb_weir_config.HTTPServer) {
 	var _ func() (scheme string, addr net_netip.AddrPort) = x.AddrPort
 }
@@ -4984,6 +5144,7 @@ func _(x *github_com_weirlb_weir_config.HealthCheck) { var _ string = x.Service 
 func _(x *github_com_weirlb_weir_config.HealthCheck) { var _ string = x.Path }
 func _(x *github_com_weirlb_weir_config.HealthCheck) { var _ string = x.Method }
 func _(x *github_com_weirlb_weir_config.HealthCheck) { var _ int = x.Status }
+func _(x *github_com_weirlb_weir_config.HealthCheck) { var _ int = x.MaxStatus }
 func _(x *github_com_weirlb_weir_config.HealthCheck) { var _ string = x.Hostname }
 func _(x *github_com_weirlb_weir_config.HealthCheck) { var _ map[string]string = x.Headers }
 func _(x *github_com_weirlb_weir_config.HealthCheck) { var _ *bool = x.FollowRedirects }
@@ -5004,6 +5165,13 @@ func _(x *github_com_weirlb_weir_config.HealthCheck) { var _ string = x.Query }
 func _(x *github_com_weirlb_weir_config.HealthCheck) {
 	var _ *github_com_weirlb_weir_config.AgentCheck = x.Agent
 }
+func _(x *github_com_weirlb_weir_config.HealthCheck) {
+	var _ []github_com_weirlb_weir_config.CheckStep = x.Steps
+}
+func _(x *github_com_weirlb_weir_config.HealthCheck) {
+	var _ *github_com_weirlb_weir_config.CheckTLS = x.TLS
+}
+func _(x *github_com_weirlb_weir_config.HealthCheck) { var _ string = x.PasswordEnv }
 
 type _ = github_com_weirlb_weir_config.HetznerDriver
 
@@ -5335,6 +5503,30 @@ type _ = github_com_weirlb_weir_config.KubernetesService
 func _(x *github_com_weirlb_weir_config.KubernetesService) { var _ string = x.Name }
 func _(x *github_com_weirlb_weir_config.KubernetesService) { var _ string = x.Namespace }
 
+type _ = github_com_weirlb_weir_config.KubernetesServiceProvider
+
+func _(x *github_com_weirlb_weir_config.KubernetesServiceProvider) { var _ string = x.Endpoint }
+func _(x *github_com_weirlb_weir_config.KubernetesServiceProvider) { var _ string = x.Token }
+func _(x *github_com_weirlb_weir_config.KubernetesServiceProvider) { var _ string = x.CertAuthFilePath }
+func _(x *github_com_weirlb_weir_config.KubernetesServiceProvider) {
+	var _ map[string]*github_com_weirlb_weir_config.AddressPool = x.Pools
+}
+func _(x *github_com_weirlb_weir_config.KubernetesServiceProvider) {
+	var _ string = x.LoadBalancerClass
+}
+func _(x *github_com_weirlb_weir_config.KubernetesServiceProvider) { var _ bool = x.DefaultClass }
+func _(x *github_com_weirlb_weir_config.KubernetesServiceProvider) { var _ bool = x.OnNode }
+func _(x *github_com_weirlb_weir_config.KubernetesServiceProvider) { var _ string = x.Targets }
+func _(x *github_com_weirlb_weir_config.KubernetesServiceProvider) {
+	var _ string = x.PasswordDirectory
+}
+func _(x *github_com_weirlb_weir_config.KubernetesServiceProvider) {
+	var _ github_com_weirlb_weir_config.Duration = x.GraceTimeOut
+}
+func _(x *github_com_weirlb_weir_config.KubernetesServiceProvider) {
+	var _ func() github_com_weirlb_weir_config.KubernetesAPI = x.API
+}
+
 type _ = github_com_weirlb_weir_config.KubernetesStatusAddress
 
 func _(x *github_com_weirlb_weir_config.KubernetesStatusAddress) { var _ string = x.IP }
@@ -5404,6 +5596,14 @@ func _(x *github_com_weirlb_weir_config.LoadBalancer) {
 func _(x *github_com_weirlb_weir_config.LoadBalancer) {
 	var _ github_com_weirlb_weir_config.ServersTransportRef = x.ServersTransport
 }
+func _(x *github_com_weirlb_weir_config.LoadBalancer) { var _ *bool = x.ActiveStandby }
+func _(x *github_com_weirlb_weir_config.LoadBalancer) {
+	var _ github_com_weirlb_weir_config.Duration = x.FailbackAfter
+}
+func _(x *github_com_weirlb_weir_config.LoadBalancer) { var _ string = x.SourceAddress }
+func _(x *github_com_weirlb_weir_config.LoadBalancer) {
+	var _ *github_com_weirlb_weir_config.PreferZone = x.PreferZone
+}
 func _(x *github_com_weirlb_weir_config.LoadBalancer) { var _ func() bool = x.SpeaksMySQL }
 func _() {
 	var _ func(texts []github_com_weirlb_weir_config.Text) (*github_com_weirlb_weir_config.Config, error) = github_com_weirlb_weir_config.LoadTexts
@@ -5442,6 +5642,8 @@ var _ = [1]struct{}{}[int64(github_com_weirlb_weir_config.MaxNodeName)-(255)]
 type _ = github_com_weirlb_weir_config.MaxSessionsPerSource
 
 func _(x *github_com_weirlb_weir_config.MaxSessionsPerSource) { var _ int = x.Amount }
+
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_config.MaxVirtualIPs)-(512)]
 
 type _ = github_com_weirlb_weir_config.Metrics
 
@@ -5659,6 +5861,10 @@ func _(x *github_com_weirlb_weir_config.PluginSettings) {
 	var _ github_com_weirlb_weir_config.Duration = x.Timeout
 }
 
+type _ = github_com_weirlb_weir_config.PreferZone
+
+func _(x *github_com_weirlb_weir_config.PreferZone) { var _ int = x.MinHealthyPercent }
+
 type _ = github_com_weirlb_weir_config.Problem
 
 func _(x *github_com_weirlb_weir_config.Problem)                                        { var _ string = x.File }
@@ -5762,6 +5968,7 @@ func _(x *github_com_weirlb_weir_config.Providers) { var _ []string = x.Preceden
 func _(x *github_com_weirlb_weir_config.Providers) {
 	var _ map[string]*github_com_weirlb_weir_config.Confinement = x.Confinement
 }
+func _(x *github_com_weirlb_weir_config.Providers) { var _ []string = x.UsersFileDirectories }
 func _(x *github_com_weirlb_weir_config.Providers) {
 	var _ github_com_weirlb_weir_config.Duration = x.SnapshotMaxAge
 }
@@ -5770,6 +5977,9 @@ func _(x *github_com_weirlb_weir_config.Providers) {
 }
 func _(x *github_com_weirlb_weir_config.Providers) {
 	var _ *github_com_weirlb_weir_config.KubernetesIngressNGINXProvider = x.KubernetesIngressNGINX
+}
+func _(x *github_com_weirlb_weir_config.Providers) {
+	var _ *github_com_weirlb_weir_config.KubernetesServiceProvider = x.KubernetesService
 }
 func _(x *github_com_weirlb_weir_config.Providers) { var _ func(router string) int = x.Rank }
 
@@ -6051,6 +6261,7 @@ const _ = github_com_weirlb_weir_config.ScopeNode
 type _ = github_com_weirlb_weir_config.SendProxyProtocol
 
 func _(x *github_com_weirlb_weir_config.SendProxyProtocol) { var _ int = x.Version }
+func _(x *github_com_weirlb_weir_config.SendProxyProtocol) { var _ *[]string = x.TLVs }
 
 type _ = github_com_weirlb_weir_config.Sentinel
 
@@ -6067,6 +6278,8 @@ func _(x *github_com_weirlb_weir_config.Server) { var _ int = x.Weight }
 func _(x *github_com_weirlb_weir_config.Server) { var _ int = x.Priority }
 func _(x *github_com_weirlb_weir_config.Server) { var _ int = x.MaxConnections }
 func _(x *github_com_weirlb_weir_config.Server) { var _ int = x.CheckPort }
+func _(x *github_com_weirlb_weir_config.Server) { var _ string = x.Name }
+func _(x *github_com_weirlb_weir_config.Server) { var _ string = x.Zone }
 func _(x *github_com_weirlb_weir_config.Server) { var _ func() net_netip.AddrPort = x.AddrPort }
 func _(x *github_com_weirlb_weir_config.Server) { var _ func() (name string, port uint16) = x.HostPort }
 func _(x *github_com_weirlb_weir_config.Server) { var _ func() string = x.Socket }
@@ -6488,6 +6701,17 @@ func _(x *github_com_weirlb_weir_config.UDPLoadBalancer) { var _ int = x.Retries
 func _(x *github_com_weirlb_weir_config.UDPLoadBalancer) {
 	var _ github_com_weirlb_weir_config.UDPServersTransportRef = x.ServersTransport
 }
+func _(x *github_com_weirlb_weir_config.UDPLoadBalancer) {
+	var _ github_com_weirlb_weir_config.Duration = x.ResponseTimeout
+}
+func _(x *github_com_weirlb_weir_config.UDPLoadBalancer) { var _ bool = x.ActiveStandby }
+func _(x *github_com_weirlb_weir_config.UDPLoadBalancer) {
+	var _ github_com_weirlb_weir_config.Duration = x.FailbackAfter
+}
+func _(x *github_com_weirlb_weir_config.UDPLoadBalancer) { var _ string = x.SourceAddress }
+func _(x *github_com_weirlb_weir_config.UDPLoadBalancer) {
+	var _ *github_com_weirlb_weir_config.PreferZone = x.PreferZone
+}
 
 type _ = github_com_weirlb_weir_config.UDPMiddleware
 
@@ -6576,6 +6800,11 @@ type _ = github_com_weirlb_weir_config.WeightedService
 
 func _(x *github_com_weirlb_weir_config.WeightedService) { var _ string = x.Name }
 func _(x *github_com_weirlb_weir_config.WeightedService) { var _ int = x.Weight }
+
+type _ = github_com_weirlb_weir_config.Zone
+
+func _(x *github_com_weirlb_weir_config.Zone) { var _ []string = x.Nodes }
+func _(x *github_com_weirlb_weir_config.Zone) { var _ []net_netip.Prefix = x.Networks }
 
 type _ = github_com_weirlb_weir_config.ZooKeeperProvider
 
@@ -6829,6 +7058,7 @@ type _ = github_com_weirlb_weir_health.Agent
 func _(x *github_com_weirlb_weir_health.Agent) { var _ uint16 = x.Port }
 func _(x *github_com_weirlb_weir_health.Agent) { var _ []byte = x.Send }
 func _(x *github_com_weirlb_weir_health.Agent) { var _ time.Duration = x.Interval }
+func _(x *github_com_weirlb_weir_health.Agent) { var _ net_netip.Addr = x.Source }
 
 type _ = github_com_weirlb_weir_health.AgentState
 
@@ -6837,6 +7067,8 @@ func _(x *github_com_weirlb_weir_health.AgentState) { var _ bool = x.Drain }
 func _(x *github_com_weirlb_weir_health.AgentState) { var _ bool = x.Maintenance }
 func _(x *github_com_weirlb_weir_health.AgentState) { var _ bool = x.HasPercent }
 func _(x *github_com_weirlb_weir_health.AgentState) { var _ int = x.Percent }
+func _(x *github_com_weirlb_weir_health.AgentState) { var _ bool = x.HasWeight }
+func _(x *github_com_weirlb_weir_health.AgentState) { var _ int = x.Weight }
 func _(x *github_com_weirlb_weir_health.AgentState) { var _ bool = x.HasLimit }
 func _(x *github_com_weirlb_weir_health.AgentState) { var _ int = x.MaxConnections }
 
@@ -6847,6 +7079,9 @@ func _(x *github_com_weirlb_weir_health.Checker) {
 }
 func _(x *github_com_weirlb_weir_health.Checker) { var _ func(within time.Duration) = x.Look }
 func _(x *github_com_weirlb_weir_health.Checker) { var _ func(f func()) = x.OnAgent }
+func _(x *github_com_weirlb_weir_health.Checker) {
+	var _ func(f func(before github_com_weirlb_weir_health.Status, after github_com_weirlb_weir_health.Status)) = x.OnCause
+}
 func _(x *github_com_weirlb_weir_health.Checker) { var _ func(f func()) = x.OnChange }
 func _(x *github_com_weirlb_weir_health.Checker) {
 	var _ func(f func(github_com_weirlb_weir_health.Status)) = x.OnWarning
@@ -6871,6 +7106,8 @@ type _ = github_com_weirlb_weir_health.DNS
 
 func _(x *github_com_weirlb_weir_health.DNS) { var _ string = x.Name }
 func _(x *github_com_weirlb_weir_health.DNS) { var _ string = x.RecordType }
+func _(x *github_com_weirlb_weir_health.DNS) { var _ bool = x.TCP }
+func _(x *github_com_weirlb_weir_health.DNS) { var _ string = x.Expect }
 func _() {
 	var _ func(b []byte) (github_com_weirlb_weir_health.PrimaryRecord, error) = github_com_weirlb_weir_health.DecodePrimaryRecord
 }
@@ -6910,6 +7147,8 @@ func _(x *github_com_weirlb_weir_health.HTTP) { var _ string = x.Path }
 func _(x *github_com_weirlb_weir_health.HTTP) { var _ string = x.Host }
 func _(x *github_com_weirlb_weir_health.HTTP) { var _ net_http.Header = x.Headers }
 func _(x *github_com_weirlb_weir_health.HTTP) { var _ int = x.Status }
+func _(x *github_com_weirlb_weir_health.HTTP) { var _ []byte = x.Expect }
+func _(x *github_com_weirlb_weir_health.HTTP) { var _ int = x.MaxStatus }
 func _(x *github_com_weirlb_weir_health.HTTP) { var _ bool = x.FollowRedirects }
 func _(x *github_com_weirlb_weir_health.HTTP) { var _ bool = x.HTTP2 }
 func _(x *github_com_weirlb_weir_health.HTTP) { var _ bool = x.HTTP1 }
@@ -6963,9 +7202,14 @@ type _ = github_com_weirlb_weir_health.Params
 
 func _(x *github_com_weirlb_weir_health.Params) { var _ uint16 = x.Port }
 func _(x *github_com_weirlb_weir_health.Params) { var _ int = x.ProxyProtocol }
+func _(x *github_com_weirlb_weir_health.Params) { var _ net_netip.Addr = x.Source }
 func _(x *github_com_weirlb_weir_health.Params) { var _ *github_com_weirlb_weir_health.TLS = x.TLS }
+func _(x *github_com_weirlb_weir_health.Params) { var _ bool = x.StartTLS }
 func _(x *github_com_weirlb_weir_health.Params) {
 	var _ github_com_weirlb_weir_health.SendExpect = x.Exchange
+}
+func _(x *github_com_weirlb_weir_health.Params) {
+	var _ []github_com_weirlb_weir_health.SendExpect = x.Steps
 }
 func _(x *github_com_weirlb_weir_health.Params) { var _ github_com_weirlb_weir_health.DNS = x.DNS }
 func _(x *github_com_weirlb_weir_health.Params) { var _ github_com_weirlb_weir_health.HTTP = x.HTTP }
@@ -6984,7 +7228,9 @@ func _(x *github_com_weirlb_weir_health.Peers) {
 	var _ func(r github_com_weirlb_weir_health.PrimaryRecord) = x.Adopt
 }
 func _(x *github_com_weirlb_weir_health.Peers) { var _ func(addr net_netip.AddrPort) error = x.Appoint }
+func _(x *github_com_weirlb_weir_health.Peers) { var _ func() = x.AssumeMultiWriter }
 func _(x *github_com_weirlb_weir_health.Peers) { var _ func(addr net_netip.AddrPort) = x.Keep }
+func _(x *github_com_weirlb_weir_health.Peers) { var _ func() bool = x.MultiWriter }
 func _(x *github_com_weirlb_weir_health.Peers) { var _ func(f func()) = x.OnChange }
 func _(x *github_com_weirlb_weir_health.Peers) {
 	var _ func() github_com_weirlb_weir_health.PrimaryRecord = x.Primary
@@ -7007,6 +7253,9 @@ func _(x *github_com_weirlb_weir_health.PrimaryRecord) {
 func _(x *github_com_weirlb_weir_health.PrimaryRecord) { var _ bool = x.Replicates }
 func _(x *github_com_weirlb_weir_health.PrimaryRecord) {
 	var _ []github_com_weirlb_weir_health.Fence = x.Fences
+}
+func _(x *github_com_weirlb_weir_health.PrimaryRecord) {
+	var _ func(addr net_netip.AddrPort, now time.Time) github_com_weirlb_weir_health.PrimaryRecord = x.Choose
 }
 func _(x *github_com_weirlb_weir_health.PrimaryRecord) { var _ func() []byte = x.Encode }
 func _(x *github_com_weirlb_weir_health.PrimaryRecord) {
@@ -7099,6 +7348,8 @@ func _(x *github_com_weirlb_weir_health.Status) { var _ github_com_weirlb_weir_h
 func _(x *github_com_weirlb_weir_health.Status) { var _ time.Duration = x.Lag }
 func _(x *github_com_weirlb_weir_health.Status) { var _ bool = x.Conflict }
 func _(x *github_com_weirlb_weir_health.Status) { var _ string = x.Warning }
+func _(x *github_com_weirlb_weir_health.Status) { var _ bool = x.Standby }
+func _(x *github_com_weirlb_weir_health.Status) { var _ bool = x.Rejected }
 func _(x *github_com_weirlb_weir_health.Status) {
 	var _ github_com_weirlb_weir_health.AgentState = x.Agent
 }
@@ -7129,6 +7380,14 @@ func _(x *github_com_weirlb_weir_health.Turn) {
 	var _ func(now time.Time, interval time.Duration) time.Time = x.Next
 }
 func _(x *github_com_weirlb_weir_health.Turn) *github_com_weirlb_weir_health.ProbeSchedule { return x }
+
+type _ = github_com_weirlb_weir_l4.Client
+
+func _(x *github_com_weirlb_weir_l4.Client) { var _ net_netip.Addr = x.Addr }
+func _(x *github_com_weirlb_weir_l4.Client) { var _ bool = x.TLS }
+func _(x *github_com_weirlb_weir_l4.Client) { var _ github_com_weirlb_weir_sni.Hello = x.Hello }
+func _(x *github_com_weirlb_weir_l4.Client) { var _ string = x.User }
+func _(x *github_com_weirlb_weir_l4.Client) { var _ string = x.Database }
 
 type _ = github_com_weirlb_weir_l4.CloseObserver
 
@@ -7211,6 +7470,7 @@ func _(x *github_com_weirlb_weir_l4.EntrypointOptions) {
 func _(x *github_com_weirlb_weir_l4.EntrypointOptions) { var _ bool = x.KeepClientAddress }
 func _(x *github_com_weirlb_weir_l4.EntrypointOptions) { var _ bool = x.NoAlerts }
 func _(x *github_com_weirlb_weir_l4.EntrypointOptions) { var _ bool = x.Offload }
+func _(x *github_com_weirlb_weir_l4.EntrypointOptions) { var _ bool = x.WaitWhenFull }
 
 type _ = github_com_weirlb_weir_l4.Handler
 
@@ -7467,6 +7727,7 @@ func _(x *github_com_weirlb_weir_l4.Server) {
 func _(x *github_com_weirlb_weir_l4.Server) { var _ func() int64 = x.Panics }
 func _(x *github_com_weirlb_weir_l4.Server) { var _ func() int64 = x.Relayed }
 func _(x *github_com_weirlb_weir_l4.Server) { var _ = x.SetOffload }
+func _(x *github_com_weirlb_weir_l4.Server) { var _ = x.SetSweeper }
 func _(x *github_com_weirlb_weir_l4.Server) { var _ = x.Stalled }
 func _(x *github_com_weirlb_weir_l4.Server) { var _ func() = x.Sync }
 func _(x *github_com_weirlb_weir_l4.Server) { var _ func() bool = x.UsesClientAddresses }
@@ -7476,6 +7737,9 @@ type _ = github_com_weirlb_weir_l4.Service
 func _(x *github_com_weirlb_weir_l4.Service) { var _ func() string = x.Name }
 func _(x *github_com_weirlb_weir_l4.Service) {
 	var _ func(c github_com_weirlb_weir_upstream.Chooser) = x.SetChooser
+}
+func _(x *github_com_weirlb_weir_l4.Service) {
+	var _ func(paths map[*github_com_weirlb_weir_upstream.Pool][]*github_com_weirlb_weir_l4.Service) = x.SetNested
 }
 func _(x *github_com_weirlb_weir_l4.Service) { var _ func() github_com_weirlb_weir_l4.Stats = x.Stats }
 func _(x *github_com_weirlb_weir_l4.Service) { var _ func() github_com_weirlb_weir_l4.Tally = x.Tally }
@@ -7499,12 +7763,16 @@ func _(x *github_com_weirlb_weir_l4.Stats) { var _ int64 = x.Active }
 func _(x *github_com_weirlb_weir_l4.Stats) { var _ int64 = x.BytesIn }
 func _(x *github_com_weirlb_weir_l4.Stats) { var _ int64 = x.BytesOut }
 func _(x *github_com_weirlb_weir_l4.Stats) { var _ int64 = x.Retries }
+func _(x *github_com_weirlb_weir_l4.Stats) { var _ time.Duration = x.Queued }
 func _(x *github_com_weirlb_weir_l4.Stats) { var _ [32]int64 = x.Ended }
 
 type _ = github_com_weirlb_weir_l4.TLSMode
 type _ = github_com_weirlb_weir_l4.Table
 
 func _(x *github_com_weirlb_weir_l4.Table) { var _ func() func(serverName []byte) bool = x.Claims }
+func _(x *github_com_weirlb_weir_l4.Table) {
+	var _ func(c github_com_weirlb_weir_l4.Client) (route string, http bool) = x.Lookup
+}
 func _(x *github_com_weirlb_weir_l4.Table) {
 	var _ func(routes []*github_com_weirlb_weir_l4.Route, http github_com_weirlb_weir_l4.Handler, https github_com_weirlb_weir_l4.HostHandler) (*github_com_weirlb_weir_l4.Table, error) = x.Update
 }
@@ -7578,6 +7846,9 @@ func _(x *github_com_weirlb_weir_l4.UDPRoute) {
 func _(x *github_com_weirlb_weir_l4.UDPRoute) {
 	var _ github_com_weirlb_weir_upstream.PayloadRange = x.Payload
 }
+func _(x *github_com_weirlb_weir_l4.UDPRoute) {
+	var _ func(c github_com_weirlb_weir_l4.Client) string = x.Lookup
+}
 
 type _ = github_com_weirlb_weir_l4.UDPRule
 
@@ -7592,10 +7863,16 @@ func _(x *github_com_weirlb_weir_l4.UDPService) {
 	var _ func(c github_com_weirlb_weir_upstream.Chooser) = x.SetChooser
 }
 func _(x *github_com_weirlb_weir_l4.UDPService) {
+	var _ func(paths map[*github_com_weirlb_weir_upstream.Pool][]*github_com_weirlb_weir_l4.UDPService) = x.SetNested
+}
+func _(x *github_com_weirlb_weir_l4.UDPService) {
 	var _ func() github_com_weirlb_weir_l4_flow.Stats = x.Stats
 }
 func _(x *github_com_weirlb_weir_l4.UDPService) {
 	var _ func() github_com_weirlb_weir_l4.Tally = x.Tally
+}
+func _() {
+	var _ func(s *github_com_weirlb_weir_l4.Server) map[github_com_weirlb_weir_l4_flow.Key]time.Duration = github_com_weirlb_weir_l4.UDPSessions
 }
 
 type _ = github_com_weirlb_weir_l4.UDPSockets
@@ -7649,6 +7926,7 @@ func _(x *github_com_weirlb_weir_l4_flow.Assignment) {
 	var _ *github_com_weirlb_weir_upstream.Pool = x.Pool
 }
 func _(x *github_com_weirlb_weir_l4_flow.Assignment) { var _ int = x.Responses }
+func _(x *github_com_weirlb_weir_l4_flow.Assignment) { var _ time.Duration = x.ResponseTimeout }
 func _(x *github_com_weirlb_weir_l4_flow.Assignment) {
 	var _ *github_com_weirlb_weir_l4_flow.Counters = x.Counters
 }
@@ -7698,6 +7976,7 @@ func _(x *github_com_weirlb_weir_l4_flow.Choice) {
 	var _ *github_com_weirlb_weir_upstream.Pool = x.Pool
 }
 func _(x *github_com_weirlb_weir_l4_flow.Choice) { var _ int = x.Responses }
+func _(x *github_com_weirlb_weir_l4_flow.Choice) { var _ time.Duration = x.ResponseTimeout }
 func _(x *github_com_weirlb_weir_l4_flow.Choice) {
 	var _ *github_com_weirlb_weir_l4_flow.Counters = x.Counters
 }
@@ -7722,6 +8001,7 @@ func _(x *github_com_weirlb_weir_l4_flow.Counters) {
 func _(x *github_com_weirlb_weir_l4_flow.Counters) {
 	var _ func(why github_com_weirlb_weir_l4_flow.EndReason) = x.End
 }
+func _(x *github_com_weirlb_weir_l4_flow.Counters) { var _ func() = x.Fail }
 func _(x *github_com_weirlb_weir_l4_flow.Counters) { var _ func(n int64) = x.Open }
 func _(x *github_com_weirlb_weir_l4_flow.Counters) {
 	var _ func(in github_com_weirlb_weir_l4_flow.Traffic, out github_com_weirlb_weir_l4_flow.Traffic) = x.Pass
@@ -7744,6 +8024,17 @@ func _(x *github_com_weirlb_weir_l4_flow.EndReason) { var _ func() string = x.St
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.Excluded)-(9)]
 
+type _ = github_com_weirlb_weir_l4_flow.Failure
+
+func _(x *github_com_weirlb_weir_l4_flow.Failure) { var _ github_com_weirlb_weir_l4_flow.Key = x.Key }
+func _(x *github_com_weirlb_weir_l4_flow.Failure) {
+	var _ *github_com_weirlb_weir_l4_flow.Route = x.Route
+}
+func _(x *github_com_weirlb_weir_l4_flow.Failure) {
+	var _ *github_com_weirlb_weir_upstream.Backend = x.Backend
+}
+func _(x *github_com_weirlb_weir_l4_flow.Failure) { var _ bool = x.Refused }
+
 type _ = github_com_weirlb_weir_l4_flow.Flow
 
 func _(x *github_com_weirlb_weir_l4_flow.Flow) { var _ github_com_weirlb_weir_l4_flow.Key = x.Key }
@@ -7752,6 +8043,7 @@ func _(x *github_com_weirlb_weir_l4_flow.Flow) { var _ any = x.Socket }
 func _(x *github_com_weirlb_weir_l4_flow.Flow) {
 	var _ func() *github_com_weirlb_weir_upstream.Backend = x.Backend
 }
+func _(x *github_com_weirlb_weir_l4_flow.Flow) { var _ func() bool = x.MayGetLateResponse }
 func _(x *github_com_weirlb_weir_l4_flow.Flow) {
 	var _ func() *github_com_weirlb_weir_upstream.Pool = x.Pool
 }
@@ -7781,6 +8073,11 @@ func _(x interface {
 func _(x *github_com_weirlb_weir_l4_flow.Gate) *github_com_weirlb_weir_l4_flow.Admission { return x }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.Idle)-(2)]
+
+func _() {
+	var _ func(all ...*github_com_weirlb_weir_l4_flow.Counters) *github_com_weirlb_weir_l4_flow.Counters = github_com_weirlb_weir_l4_flow.Join
+}
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.Kept)-(0)]
 
 type _ = github_com_weirlb_weir_l4_flow.Key
@@ -7859,6 +8156,9 @@ func _(x *github_com_weirlb_weir_l4_flow.Options) { var _ int = x.Amplification 
 func _(x *github_com_weirlb_weir_l4_flow.Options) { var _ func() bool = x.Overloaded }
 func _(x *github_com_weirlb_weir_l4_flow.Options) {
 	var _ *github_com_weirlb_weir_l4_flow.Counters = x.Counters
+}
+func _(x *github_com_weirlb_weir_l4_flow.Options) {
+	var _ func(github_com_weirlb_weir_l4_flow.Failure, time.Time) = x.OnFailure
 }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.Overflow)-(19)]
@@ -7966,6 +8266,9 @@ func _(x *github_com_weirlb_weir_l4_flow.Shared) {
 	var _ func(p *github_com_weirlb_weir_l4_flow.BackendSocket, now time.Time) = x.NoSocket
 }
 func _(x *github_com_weirlb_weir_l4_flow.Shared) {
+	var _ func(now time.Time, dst []github_com_weirlb_weir_l4_flow.Action) (actions []github_com_weirlb_weir_l4_flow.Action, client github_com_weirlb_weir_l4_flow.Key, msg []byte) = x.Retry
+}
+func _(x *github_com_weirlb_weir_l4_flow.Shared) {
 	var _ func(o github_com_weirlb_weir_l4_flow.SharedOptions) = x.SetOptions
 }
 func _(x *github_com_weirlb_weir_l4_flow.Shared) { var _ func() = x.Stop }
@@ -8009,6 +8312,9 @@ func _(x *github_com_weirlb_weir_l4_flow.SharedForwarder) {
 	var _ func(p *github_com_weirlb_weir_l4_flow.BackendSocket, now time.Time) = x.NoSocket
 }
 func _(x *github_com_weirlb_weir_l4_flow.SharedForwarder) {
+	var _ func(now time.Time, dst []github_com_weirlb_weir_l4_flow.Action) (actions []github_com_weirlb_weir_l4_flow.Action, client github_com_weirlb_weir_l4_flow.Key, msg []byte) = x.Retry
+}
+func _(x *github_com_weirlb_weir_l4_flow.SharedForwarder) {
 	var _ func(o github_com_weirlb_weir_l4_flow.SharedOptions) = x.SetOptions
 }
 func _(x *github_com_weirlb_weir_l4_flow.SharedForwarder) { var _ func() = x.Stop }
@@ -8028,6 +8334,7 @@ func _(x *github_com_weirlb_weir_l4_flow.SharedOptions) {
 func _(x *github_com_weirlb_weir_l4_flow.SharedOptions) { var _ time.Duration = x.QueryTimeout }
 func _(x *github_com_weirlb_weir_l4_flow.SharedOptions) { var _ int = x.MaxQueries }
 func _(x *github_com_weirlb_weir_l4_flow.SharedOptions) { var _ func() uint32 = x.Draw }
+func _(x *github_com_weirlb_weir_l4_flow.SharedOptions) { var _ func(n int) (granted bool) = x.Charge }
 
 type _ = github_com_weirlb_weir_l4_flow.Snapshot
 
@@ -8059,6 +8366,7 @@ func _(x *github_com_weirlb_weir_l4_flow.Stats) { var _ github_com_weirlb_weir_l
 func _(x *github_com_weirlb_weir_l4_flow.Stats) { var _ github_com_weirlb_weir_l4_flow.Traffic = x.Out }
 func _(x *github_com_weirlb_weir_l4_flow.Stats) { var _ [11]uint64 = x.Ended }
 func _(x *github_com_weirlb_weir_l4_flow.Stats) { var _ [20]uint64 = x.Dropped }
+func _(x *github_com_weirlb_weir_l4_flow.Stats) { var _ uint64 = x.Failed }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.Stopped)-(7)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.Stopping)-(4)]
@@ -8107,6 +8415,9 @@ func _(x *github_com_weirlb_weir_l4_flow.Table) {
 }
 func _(x *github_com_weirlb_weir_l4_flow.Table) {
 	var _ func(key github_com_weirlb_weir_l4_flow.Key, payloadKey uint64, n int, now time.Time, dst []github_com_weirlb_weir_l4_flow.Action) []github_com_weirlb_weir_l4_flow.Action = x.FromClientWithPayloadKey
+}
+func _(x *github_com_weirlb_weir_l4_flow.Table) {
+	var _ func(f *github_com_weirlb_weir_l4_flow.Flow, now time.Time) time.Duration = x.Idle
 }
 func _(x *github_com_weirlb_weir_l4_flow.Table) { var _ func() int = x.Len }
 func _(x *github_com_weirlb_weir_l4_flow.Table) { var _ func(on bool) = x.Lend }
@@ -8202,6 +8513,7 @@ var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_peek.LDAP)-(4)]
 func _() { var _ func(b []byte) (yes bool, err error) = github_com_weirlb_weir_l4_peek.LooksHTTP }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_peek.MaxProxyHeader)-(107)]
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_peek.MaxProxyTLVs)-(797)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_peek.MySQL)-(5)]
 
 func _() { var _ func(p []byte) bool = github_com_weirlb_weir_l4_peek.MySQLAsksTLS }
@@ -8310,6 +8622,17 @@ func _(x *github_com_weirlb_weir_l4_peek.Step) { var _ func(b []byte) error = x.
 func _()                                       { var _ func(b []byte) []byte = github_com_weirlb_weir_l4_peek.StreamDomain }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_peek.TLS)-(1)]
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_peek.TLVALPN)-(2)]
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_peek.TLVClientCommonName)-(8)]
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_peek.TLVServerName)-(1)]
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_peek.TLVTLS)-(4)]
+
+type _ = github_com_weirlb_weir_l4_peek.TLVs
+
+func _(x *github_com_weirlb_weir_l4_peek.TLVs) {
+	var _ func(header []byte, state crypto_tls.ConnectionState) []byte = x.Append
+}
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_peek.Unknown)-(0)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_peek.XMPP)-(7)]
 
@@ -9377,6 +9700,10 @@ func _(x *github_com_weirlb_weir_l7.Transport) { var _ int = x.FrameRate }
 func _(x *github_com_weirlb_weir_l7.Transport) {
 	var _ func(dst []byte, source net_netip.AddrPort, destination net_netip.AddrPort) []byte = x.Greeting
 }
+func _(x *github_com_weirlb_weir_l7.Transport) {
+	var _ func(greeting []byte, client crypto_tls.ConnectionState) []byte = x.GreetingTLS
+}
+func _(x *github_com_weirlb_weir_l7.Transport) { var _ net_netip.Addr = x.Source }
 func _(x *github_com_weirlb_weir_l7.Transport) { var _ func() string = x.Scheme }
 func _(x *github_com_weirlb_weir_l7.Transport) *github_com_weirlb_weir_l7_exchange.Transport {
 	return x
@@ -9395,6 +9722,9 @@ var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_exchange.Answered)-(1)]
 
 func _() {
 	var _ func(name string, n int) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_exchange.AnyOf
+}
+func _() {
+	var _ func(dst []byte, x *github_com_weirlb_weir_l7_exchange.Exchange) []byte = github_com_weirlb_weir_l7_exchange.AppendConnectedPort
 }
 
 type _ = github_com_weirlb_weir_l7_exchange.BlockingPool
@@ -10007,6 +10337,10 @@ func _(x *github_com_weirlb_weir_l7_exchange.Options) {
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_exchange.Pause)-(1)]
 
+func _() {
+	var _ func(x *github_com_weirlb_weir_l7_exchange.Exchange) (forwardedFor []byte, realIP []byte) = github_com_weirlb_weir_l7_exchange.ProxyClaims
+}
+
 type _ = github_com_weirlb_weir_l7_exchange.RecentRequest
 
 func _(x *github_com_weirlb_weir_l7_exchange.RecentRequest) { var _ string = x.Entrypoint }
@@ -10245,6 +10579,10 @@ func _(x *github_com_weirlb_weir_l7_exchange.Transport) { var _ int = x.FrameRat
 func _(x *github_com_weirlb_weir_l7_exchange.Transport) {
 	var _ func(dst []byte, source net_netip.AddrPort, destination net_netip.AddrPort) []byte = x.Greeting
 }
+func _(x *github_com_weirlb_weir_l7_exchange.Transport) {
+	var _ func(greeting []byte, client crypto_tls.ConnectionState) []byte = x.GreetingTLS
+}
+func _(x *github_com_weirlb_weir_l7_exchange.Transport) { var _ net_netip.Addr = x.Source }
 func _(x *github_com_weirlb_weir_l7_exchange.Transport) { var _ func() string = x.Scheme }
 func _(x *github_com_weirlb_weir_l7_exchange.Transport) *github_com_weirlb_weir_l7_exchange.Transport {
 	return x
@@ -11660,6 +11998,9 @@ func _() {
 	var _ func(cfg *github_com_weirlb_weir_config.Config) []github_com_weirlb_weir_server.HostFinding = github_com_weirlb_weir_server.CheckHost
 }
 func _() {
+	var _ func(cfg *github_com_weirlb_weir_config.Config, from github_com_weirlb_weir_config.Loader) []github_com_weirlb_weir_server.HostFinding = github_com_weirlb_weir_server.CheckServiceFiles
+}
+func _() {
 	var _ func(middlewares map[string]github_com_weirlb_weir_server.MiddlewareFactory, cfg *github_com_weirlb_weir_config.Config) error = github_com_weirlb_weir_server.CheckWith
 }
 func _() {
@@ -11849,6 +12190,9 @@ func _(x *github_com_weirlb_weir_sni.Hello) { var _ func() iter.Seq[[]byte] = x.
 func _(x *github_com_weirlb_weir_sni.Hello) { var _ func(protocol string) bool = x.HasALPN }
 func _(x *github_com_weirlb_weir_sni.Hello) { var _ func() (highest uint16) = x.MaxVersion }
 func _(x *github_com_weirlb_weir_sni.Hello) { var _ func() iter.Seq[uint16] = x.Versions }
+func _(x *github_com_weirlb_weir_sni.Hello) {
+	var _ func(protocols ...string) github_com_weirlb_weir_sni.Hello = x.WithALPN
+}
 
 type _ = github_com_weirlb_weir_sni.Kind
 
@@ -11958,6 +12302,9 @@ func _(x *github_com_weirlb_weir_upstream.Child) {
 }
 func _(x *github_com_weirlb_weir_upstream.Child) { var _ int = x.Weight }
 func _(x *github_com_weirlb_weir_upstream.Child) { var _ string = x.Name }
+func _() {
+	var _ func(c github_com_weirlb_weir_upstream.Chooser, key uint64, tried []*github_com_weirlb_weir_upstream.Backend) *github_com_weirlb_weir_upstream.Pool = github_com_weirlb_weir_upstream.ChooseUntried
+}
 
 type _ = github_com_weirlb_weir_upstream.Chooser
 
@@ -11991,8 +12338,10 @@ func _(x *github_com_weirlb_weir_upstream.Endpoint) { var _ int = x.Priority }
 func _(x *github_com_weirlb_weir_upstream.Endpoint) { var _ string = x.Name }
 func _(x *github_com_weirlb_weir_upstream.Endpoint) { var _ int = x.MaxConnections }
 func _(x *github_com_weirlb_weir_upstream.Endpoint) { var _ uint16 = x.CheckPort }
+func _(x *github_com_weirlb_weir_upstream.Endpoint) { var _ uint32 = x.Position }
 func _(x *github_com_weirlb_weir_upstream.Endpoint) { var _ string = x.Host }
 func _(x *github_com_weirlb_weir_upstream.Endpoint) { var _ string = x.Path }
+func _(x *github_com_weirlb_weir_upstream.Endpoint) { var _ string = x.Zone }
 func _(x *github_com_weirlb_weir_upstream.Endpoint) { var _ func() string = x.ServerName }
 
 var _ = &github_com_weirlb_weir_upstream.ErrFull
@@ -12020,6 +12369,7 @@ func _(x *github_com_weirlb_weir_upstream.Failover) {
 	var _ func(key uint64) (*github_com_weirlb_weir_upstream.Pool, bool) = x.Choose
 }
 
+const _ = github_com_weirlb_weir_upstream.First
 const _ = github_com_weirlb_weir_upstream.HRW
 
 type _ = github_com_weirlb_weir_upstream.HashKey
@@ -12114,6 +12464,11 @@ func _(x *github_com_weirlb_weir_upstream.Options) { var _ bool = x.Probed }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ time.Duration = x.HoldFor }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ time.Time = x.HeldUntil }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ bool = x.Discovering }
+func _(x *github_com_weirlb_weir_upstream.Options) { var _ bool = x.ActiveStandby }
+func _(x *github_com_weirlb_weir_upstream.Options) { var _ bool = x.Switching }
+func _(x *github_com_weirlb_weir_upstream.Options) {
+	var _ *github_com_weirlb_weir_upstream.Backend = x.Active
+}
 func _(x *github_com_weirlb_weir_upstream.Options) {
 	var _ github_com_weirlb_weir_upstream.ConnectOptions = x.Connect
 }
@@ -12128,7 +12483,13 @@ func _(x *github_com_weirlb_weir_upstream.Options) { var _ int = x.Responses }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ bool = x.CloseOnDown }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ bool = x.KeepPort }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ time.Duration = x.Rebalance }
+func _(x *github_com_weirlb_weir_upstream.Options) { var _ time.Duration = x.ResponseTimeout }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ bool = x.TFTP }
+func _(x *github_com_weirlb_weir_upstream.Options) { var _ uint8 = x.ProxyTLVs }
+func _(x *github_com_weirlb_weir_upstream.Options) { var _ net_netip.Addr = x.Source }
+func _(x *github_com_weirlb_weir_upstream.Options) {
+	var _ *github_com_weirlb_weir_upstream.Zones = x.Zones
+}
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ func() bool = x.UsesKey }
 
 const _ = github_com_weirlb_weir_upstream.P2C
@@ -12170,9 +12531,16 @@ func _(x *github_com_weirlb_weir_upstream.Pool) {
 func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func(b *github_com_weirlb_weir_upstream.Backend, now time.Time) error = x.AcquireThis
 }
+func _(x *github_com_weirlb_weir_upstream.Pool) { var _ func(now time.Time) bool = x.AllowReconnect }
 func _(x *github_com_weirlb_weir_upstream.Pool) { var _ func(now time.Time) bool = x.AllowRetry }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func(now time.Time) bool = x.AllowRetryAfterRefusal
+}
+func _(x *github_com_weirlb_weir_upstream.Pool) {
+	var _ func(b *github_com_weirlb_weir_upstream.Backend, client net_netip.AddrPort, now time.Time) = x.Avoid
+}
+func _(x *github_com_weirlb_weir_upstream.Pool) {
+	var _ func(b *github_com_weirlb_weir_upstream.Backend, client net_netip.AddrPort, now time.Time) (since time.Time, avoided bool) = x.Avoided
 }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func() []*github_com_weirlb_weir_upstream.Backend = x.Backends
@@ -12206,6 +12574,9 @@ func _(x *github_com_weirlb_weir_upstream.Pool) { var _ func() bool = x.Held }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func() []github_com_weirlb_weir_upstream.WeightedBackend = x.InUse
 }
+func _(x *github_com_weirlb_weir_upstream.Pool) {
+	var _ func(b *github_com_weirlb_weir_upstream.Backend) bool = x.IsStandby
+}
 func _(x *github_com_weirlb_weir_upstream.Pool) { var _ func() bool = x.Moving }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func(b *github_com_weirlb_weir_upstream.Backend) = x.Occupy
@@ -12219,6 +12590,9 @@ func _(x *github_com_weirlb_weir_upstream.Pool) {
 }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func(began time.Time, queued time.Time, now time.Time) time.Duration = x.Patience
+}
+func _(x *github_com_weirlb_weir_upstream.Pool) {
+	var _ func(b *github_com_weirlb_weir_upstream.Backend, since time.Time) bool = x.Quiet
 }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func(to []*github_com_weirlb_weir_upstream.Backend) *github_com_weirlb_weir_upstream.Rebalance = x.Rebalance
@@ -12235,6 +12609,9 @@ func _(x *github_com_weirlb_weir_upstream.Pool) {
 }
 func _(x *github_com_weirlb_weir_upstream.Pool) { var _ func() bool = x.Sound }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
+	var _ func(b *github_com_weirlb_weir_upstream.Backend) net_netip.Addr = x.Source
+}
+func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func() github_com_weirlb_weir_upstream.PoolStats = x.Stats
 }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
@@ -12244,6 +12621,9 @@ func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func(refused []*github_com_weirlb_weir_upstream.Backend, now time.Time) bool = x.Suspend
 }
 func _(x *github_com_weirlb_weir_upstream.Pool) { var _ func() (sum uint64, ok bool) = x.TableSum }
+func _(x *github_com_weirlb_weir_upstream.Pool) {
+	var _ func(b *github_com_weirlb_weir_upstream.Backend, since time.Time, now time.Time) = x.Unanswered
+}
 func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func(o github_com_weirlb_weir_upstream.Options, backends []*github_com_weirlb_weir_upstream.Backend, now time.Time) (next time.Time) = x.Update
 }
@@ -12268,6 +12648,7 @@ func _(x *github_com_weirlb_weir_upstream.PoolStats) { var _ int64 = x.Waiting }
 func _(x *github_com_weirlb_weir_upstream.PoolStats) { var _ uint64 = x.QueueOverflows }
 func _(x *github_com_weirlb_weir_upstream.PoolStats) { var _ uint64 = x.Retries }
 func _(x *github_com_weirlb_weir_upstream.PoolStats) { var _ uint64 = x.RetriesRefused }
+func _(x *github_com_weirlb_weir_upstream.PoolStats) { var _ bool = x.Switching }
 func _() {
 	var _ func(c github_com_weirlb_weir_upstream.Chooser) []*github_com_weirlb_weir_upstream.Pool = github_com_weirlb_weir_upstream.Pools
 }
@@ -12333,6 +12714,9 @@ func _(x *github_com_weirlb_weir_upstream.Skip) {
 }
 func _(x *github_com_weirlb_weir_upstream.Skip) *github_com_weirlb_weir_upstream.ExcludedBackends {
 	return x
+}
+func _() {
+	var _ func(source net_netip.Addr, server net_netip.AddrPort) net_netip.Addr = github_com_weirlb_weir_upstream.SourceFor
 }
 
 const _ = github_com_weirlb_weir_upstream.SourceIP
@@ -12412,3 +12796,19 @@ func _(x *github_com_weirlb_weir_upstream.WeightedBackend) {
 	var _ *github_com_weirlb_weir_upstream.Backend = x.Backend
 }
 func _(x *github_com_weirlb_weir_upstream.WeightedBackend) { var _ int = x.Weight }
+
+type _ = github_com_weirlb_weir_upstream.ZoneNetwork
+
+func _(x *github_com_weirlb_weir_upstream.ZoneNetwork) { var _ net_netip.Prefix = x.Prefix }
+func _(x *github_com_weirlb_weir_upstream.ZoneNetwork) { var _ string = x.Zone }
+
+type _ = github_com_weirlb_weir_upstream.Zones
+
+func _(x *github_com_weirlb_weir_upstream.Zones) { var _ string = x.Local }
+func _(x *github_com_weirlb_weir_upstream.Zones) {
+	var _ []github_com_weirlb_weir_upstream.ZoneNetwork = x.Networks
+}
+func _(x *github_com_weirlb_weir_upstream.Zones) { var _ int = x.MinHealthyPercent }
+func _(x *github_com_weirlb_weir_upstream.Zones) {
+	var _ func(e github_com_weirlb_weir_upstream.Endpoint) string = x.Of
+}
