@@ -28,6 +28,7 @@ func clusterSizes(all ...int) []int {
 // A failed backend is down on all balancers within the sum of
 //
 //	the time until the first probe has failed: interval/min(3,N), as probers are evenly spaced, plus the timeout if it hangs;
+//	the time until that prober has failed two more probes, at fastInterval;
 //	the time until all others have probed: one network delay (above 16 members some rounds of gossip), verifyDelay and
 //	the timeout; then one network delay more.
 //
@@ -65,8 +66,9 @@ func detectionBound(how condition, n int) time.Duration {
 		timeout = probeTimeout
 	}
 	bound := DefaultInterval/time.Duration(min(n, DefaultProbers)) + timeout
-	if n == 1 { // no other node can report the failure, so the regular probes have to prove it, at fastInterval
-		return bound + 2*max(fastInterval, timeout) + 10*time.Millisecond
+	bound += 2*max(fastInterval, timeout) + 10*time.Millisecond
+	if n == 1 {
+		return bound
 	}
 	way := 2 * time.Millisecond
 	if n > directMembers {
@@ -135,9 +137,8 @@ func TestProbesPerBackend(t *testing.T) {
 	}
 }
 
-// Clients notice a failure before any probe does: after the first refused connection the backend is down everywhere
-// within the time of an extra probe.
-func TestClientsFindOut(t *testing.T) {
+// Failed connections of clients do not delay the detection, and do not flood the queues.
+func TestBackendFailsUnderLoad(t *testing.T) {
 	for _, n := range clusterSizes(2, 3, 5, 10) {
 		t.Run(fmt.Sprint(n, " balancers"), func(t *testing.T) {
 			runBalancers(t, uint64(n), 20, func(t *testing.T, s *balancerCluster) {

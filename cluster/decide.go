@@ -99,7 +99,7 @@ func (v Decision) Serves() bool { return v.State != Down && !v.Drained }
 // decides:
 //
 //  1. This node has proof of a failure: down.
-//  2. The latest observation of this node is a failure, and another node reports the backend down: down.
+//  2. The latest observation of this node is a failure, and another node has proof of a failure: down.
 //  3. The latest observation of this node is a success: up, whatever others report.
 //  4. Otherwise the state stays as it was.
 //

@@ -98,13 +98,13 @@ func TestEvaluateAlone(t *testing.T) {
 	}
 }
 
-// The first failure is reported at once, and makes the other nodes probe.
+// Another node's proof makes this node probe, and one failure then suffices. That failure is no proof for a third node.
 func TestEvaluateCorroboratedFailure(t *testing.T) {
 	h := newTestEvaluator("a", "b", "c")
 	h.probe("a", true)
 	h.evaluate("a", "A", "B")
 	h.advance(1500 * time.Millisecond)
-	h.receive("B", "a", Report{State: Down, Streak: 1})
+	h.receive("B", "a", Report{State: Down, Streak: 3})
 	r, _ := h.evaluate("a", "A", "B")
 	if r.Verdict.State == Down || !r.Look {
 		t.Fatalf("after a report only: %+v", r)
@@ -115,7 +115,7 @@ func TestEvaluateCorroboratedFailure(t *testing.T) {
 	if r.Verdict.State != Down || r.Verdict.Cause != Corroborated {
 		t.Errorf("after an extra probe: %+v", r)
 	}
-	if len(result.Statements) != 1 || result.Statements[0].State != Down {
+	if len(result.Statements) != 0 {
 		t.Errorf("published %+v", result.Statements)
 	}
 }
@@ -296,12 +296,14 @@ func TestEvaluateMemberWithWrongReports(t *testing.T) {
 	}
 }
 
-// A node that is not assigned to probe reports a failure only if it is the first to see it, and withdraws the report
+// A node that is not assigned to probe reports a failure only if it is the first to prove it, and withdraws the report
 // when the failure is over.
 func TestEvaluateReportsOfUnassignedNode(t *testing.T) {
 	h, members, probers := unassignedEvaluator()
 	h.receive(probers[0], "a", Report{State: Up})
-	h.probe("a", false)
+	for range DefaultLooks {
+		h.probe("a", false)
+	}
 	_, result := h.evaluate("a", members...)
 	if len(result.Statements) != 1 || result.Statements[0].State != Down {
 		t.Fatalf("published %+v on a failure that no other node saw", result.Statements)
@@ -313,8 +315,8 @@ func TestEvaluateReportsOfUnassignedNode(t *testing.T) {
 	}
 	h.advance(time.Second)
 	h.receive(probers[0], "a", Report{State: Down})
-	h.probe("a", false)
-	for range 2 {
+	for range DefaultLooks {
+		h.probe("a", false)
 		if r, result := h.evaluate("a", members...); r.Verdict.State != Down || len(result.Statements) != 0 {
 			t.Errorf("%+v; published %+v, which is known", r, result.Statements)
 		}
@@ -323,7 +325,9 @@ func TestEvaluateReportsOfUnassignedNode(t *testing.T) {
 	h.probe("a", true)
 	h.evaluate("a", members...)
 	h.advance(time.Second)
-	h.probe("a", false)
+	for range DefaultLooks {
+		h.probe("a", false)
+	}
 	if _, result := h.evaluate("a", members...); len(result.Statements) != 1 || result.Statements[0].State != Down {
 		t.Errorf("published %+v on a new failure", result.Statements)
 	}

@@ -81,9 +81,9 @@ func (e Observations) lastSucceeded(o Options, now time.Time) bool {
 }
 
 // Report returns the report for the other members. It contains only what this node observed itself, so no report is
-// ever counted twice by way of another node. A single failure is reported at once, so that others probe too: a backend
-// is down when two nodes saw one failure, or one node saw several. A success is reported only if the regular probes
-// have no result yet.
+// ever counted twice by way of another node. A failure is reported only with proof, so that reports never take a
+// backend out of service sooner than its health check allows. A success is reported only if the regular probes have no
+// result yet.
 func (e Observations) Report(d SelfDoubt, o Options, now time.Time) Report {
 	o = o.withDefaults()
 	r := Report{State: e.Probe, Streak: e.Streak, Failures: e.Failures, Doubt: d, Age: -1}
@@ -94,7 +94,7 @@ func (e Observations) Report(d SelfDoubt, o Options, now time.Time) Report {
 		r.For = max(0, now.Sub(e.Since))
 	}
 	switch {
-	case e.provesDown(o, now), e.lastFailed(o, now):
+	case e.provesDown(o, now):
 		r.State = Down
 	case e.Probe == Unknown && e.lastSucceeded(o, now):
 		r.State = Up

@@ -83,10 +83,14 @@ type Status struct {
 	At       time.Time     // start of the last probe; zero = none yet
 	Duration time.Duration // of the last probe
 	Err      error         // of the last probe; nil = success
-	Streak   int           // consecutive probes with the same result, including the last
+	Extra    bool          // the last probe was an extra probe whose failure does not count; see ProbeSoon
+	Streak   int           // consecutive probes with the result of the last, except failed extra probes
 	Late     time.Duration // delay of the last probe after its scheduled time
 	Probes   uint64        // total
 	Failures uint64        // total
+
+	// FailingSince is the start of the first failed probe since the backend last passed a probe and was up; zero = none.
+	FailingSince time.Time
 
 	Role     Role          // that the server has reported to a role check; empty = unknown
 	Lag      time.Duration // of a replica
@@ -143,6 +147,7 @@ type Checker struct {
 
 	// Only Run uses these fields.
 	first   time.Time // earliest start of the first probe
+	counted time.Time // start of the last probe that counted toward Rise or Fall
 	starved bool      // the last probe lacked a descriptor or memory
 	cause   string    // as last reported, without digits
 	causeAt time.Time // when onCause was last called
@@ -151,7 +156,8 @@ type Checker struct {
 // ProbeSchedule lets checkers on several nodes share the probes of one backend. The zero value is for a checker that
 // works alone.
 type ProbeSchedule struct {
-	// Off: other nodes probe. This checker probes only when ProbeSoon is called.
+	// Off: other nodes probe. This checker probes only when ProbeSoon is called, and then until its health state
+	// agrees with the results.
 	Off bool
 	// Next returns the next time, not before now, at which it is this checker's turn. nil: the next probe is due an
 	// interval after the last one, with jitter.
@@ -197,7 +203,8 @@ func (c *Checker) SetSchedule(t ProbeSchedule) {
 }
 
 // ProbeSoon requests one additional probe at a random time within the given duration, regardless of the schedule.
-// Requests until the probe starts are combined. It is safe for concurrent use.
+// Requests until the probe starts are combined. The probe counts toward Rise, but not toward Fall, unless the server
+// itself says that it must not be used. ProbeSoon is safe for concurrent use.
 func (c *Checker) ProbeSoon(within time.Duration) {
 	if !c.requested.CompareAndSwap(false, true) {
 		return
@@ -216,6 +223,7 @@ func (c *Checker) Resume(s Status) {
 		c.agent.state.Store(new(s.Agent))
 	}
 	s.Agent = AgentState{}
+	c.counted = s.At
 	c.status.Store(&s)
 }
 
@@ -262,14 +270,17 @@ func (c *Checker) Run(ctx context.Context) {
 			if ctx.Err() != nil {
 				return
 			}
-			counted := false // a probe that panics is not counted
-			contain(c.backend.Addr(), func() { counted = c.probe(ctx, max(0, time.Since(next))) })
+			recorded := false // the result of a probe that panics is ignored
+			contain(c.backend.Addr(), func() { recorded = c.probe(ctx, max(0, time.Since(next)), c.turn(due)) })
 			if ctx.Err() != nil {
 				return
 			}
-			extra, due = time.Time{}, c.nextProbe()
-			if !counted {
+			extra = time.Time{}
+			switch {
+			case !recorded:
 				due = time.Now().Add(min(c.options.FastInterval, c.options.Interval))
+			case !c.status.Load().Extra:
+				due = c.nextProbe()
 			}
 		}
 	}
@@ -310,15 +321,15 @@ func (c *Checker) nextProbe() time.Time {
 func (c *Checker) due(now time.Time) time.Time {
 	s, t := c.status.Load(), c.schedule.Load()
 	switch interval := c.options.interval(s.streak()); {
-	case t.Off:
+	case t.Off && !s.streak().inTransition():
 		return time.Time{}
 	case s.At.IsZero():
 		return latest(now, c.first)
 	case t.Next == nil || s.streak().inTransition():
-		return c.options.Pace.align(latest(now, s.At.Add(jitter(interval, c.options.Jitter, rand.Float64()))), interval)
+		return c.options.Pace.align(latest(now, c.counted.Add(jitter(interval, c.options.Jitter, rand.Float64()))), interval)
 	default:
 		// At least a quarter of an interval after the last probe: skip a turn right after a requested probe.
-		return c.options.Pace.align(t.Next(latest(now, s.At.Add(interval/4)), interval), interval)
+		return c.options.Pace.align(t.Next(latest(now, c.counted.Add(interval/4)), interval), interval)
 	}
 }
 
@@ -348,12 +359,12 @@ func jitter(d time.Duration, percent int, r float64) time.Duration {
 
 // probe probes once and updates the status. It returns false if the result is ignored: because ctx has ended, because
 // the primary is not decided yet, because the probe was inconclusive, or because of a timeout that this process may
-// have caused by being late.
-func (c *Checker) probe(ctx context.Context, late time.Duration) bool {
+// have caused by being late. A failure before turn does not count toward Fall.
+func (c *Checker) probe(ctx context.Context, late time.Duration, turn time.Time) bool {
 	defer awaitSlot(ctx, c.options.Prober)()
 	start, pace := time.Now(), c.options.Pace
 	pace.noteDelay(start, late)
-	err := c.agent.override(c.runProber(ctx))
+	err := c.agent.override(c.runProber(withTurn(ctx, turn)))
 	if ctx.Err() != nil {
 		return false
 	}
@@ -368,12 +379,28 @@ func (c *Checker) probe(ctx context.Context, late time.Duration) bool {
 		err = nil
 	}
 	next, changed := c.observe(old.streak(), err)
+	extra := false
+	switch {
+	case err == nil || isDefinite(err) || errors.Is(err, errRoleUnknown) || old.Health == upstream.Unknown:
+		c.counted = start
+	case end.Before(turn):
+		extra = true
+		next, changed = old.streak().interrupt(), false
+	default:
+		c.counted = latest(start, turn)
+	}
 	s := &Status{
 		Health: next.health, Since: old.Since, At: start, Duration: end.Sub(start), Err: err, Streak: next.run,
-		Late: late, Probes: old.Probes + 1, Failures: old.Failures,
+		Late: late, Probes: old.Probes + 1, Failures: old.Failures, Extra: extra,
 	}
 	if err != nil {
 		s.Failures++
+	}
+	if err != nil || next.health != upstream.Up {
+		s.FailingSince = old.FailingSince
+	}
+	if err != nil && s.FailingSince.IsZero() {
+		s.FailingSince = start
 	}
 	if changed {
 		s.Since = end
@@ -444,17 +471,19 @@ func (c *Checker) observe(s streak, err error) (next streak, changed bool) {
 	switch c.options.Prober.(type) {
 	case roleProber, patroniProber:
 		rise = 1
-		if errors.As(err, new(*RoleError)) {
-			fall = 1
-		}
 		if errors.Is(err, errRoleUnknown) && s.health != upstream.Unknown {
 			return streak{health: s.health}, false
 		}
 	}
-	if errors.Is(err, errAgentDown) {
+	if isDefinite(err) {
 		fall = 1
 	}
 	return s.observe(err == nil, rise, fall)
+}
+
+// isDefinite reports whether a server has said itself that it must not be used.
+func isDefinite(err error) bool {
+	return errors.As(err, new(*RoleError)) || errors.Is(err, errAgentDown)
 }
 
 // isShortage reports whether err means that this process or host has run out of descriptors, memory or processes.

@@ -187,6 +187,47 @@ func TestCheckerSetSchedule(t *testing.T) {
 	})
 }
 
+// Extra probes speed up a recovery, but the schedule alone decides when a server is down.
+func TestExtraProbesCountOnlyTowardRecovery(t *testing.T) {
+	const interval, timeout = 3 * time.Second, 700 * time.Millisecond
+	for _, tt := range []struct {
+		name string
+		fail func(context.Context) error
+		down time.Duration // after the last success
+	}{
+		{"refusal", func(context.Context) error { return errSick }, 3 * interval},
+		{"silence", func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }, 3 * interval},
+		{"demotion", func(context.Context) error { return &RoleError{reason: "is a replica"} }, 0},
+	} {
+		weirtest.Bubble(t, func(t *testing.T) {
+			start := time.Now()
+			recovery := start.Add(4 * interval)
+			var c *Checker
+			prober := &scripted{probe: func(ctx context.Context, n int) error {
+				time.AfterFunc(50*time.Millisecond, func() { c.ProbeSoon(0) })
+				if n == 0 || time.Now().After(recovery) {
+					return nil
+				}
+				return tt.fail(ctx)
+			}}
+			_, got := watch(t, 5*interval, func(emit func(Transition)) *Checker {
+				o := Options{Prober: prober, Interval: interval, FastInterval: interval, Timeout: timeout, Jitter: -1}
+				c = NewChecker(backend(), o, emit)
+				return c
+			})
+			if len(got) != 3 {
+				t.Fatalf("%s: got transitions %v, want up, down and up", tt.name, got)
+			}
+			if after := got[1].At.Sub(start); after < tt.down || after > tt.down+timeout {
+				t.Errorf("%s: down after %v, want %v", tt.name, after, tt.down)
+			}
+			if after := got[2].At.Sub(recovery); after > 2*timeout {
+				t.Errorf("%s: up %v after the recovery, want it before the next scheduled probe", tt.name, after)
+			}
+		})
+	}
+}
+
 // The function is called for every failure and every change, not for repeated successes.
 func TestCheckerOnChange(t *testing.T) {
 	weirtest.Bubble(t, func(t *testing.T) {
@@ -358,7 +399,7 @@ func BenchmarkCheckerProbe(b *testing.B) {
 	c := NewChecker(backend(), Options{Prober: proberFunc(func(context.Context, netip.AddrPort) error { return nil })}, func(Transition) {})
 	b.ReportAllocs()
 	for b.Loop() {
-		c.probe(b.Context(), 0)
+		c.probe(b.Context(), 0, time.Time{})
 	}
 }
 

@@ -32,7 +32,7 @@ func BenchmarkProbe(b *testing.B) {
 			b.ReportAllocs()
 			before := processorTime(b)
 			for b.Loop() {
-				c.probe(b.Context(), 0)
+				c.probe(b.Context(), 0, time.Time{})
 			}
 			b.ReportMetric(float64((processorTime(b)-before).Microseconds())/float64(b.N), "cpu-us/op")
 			if s := c.Status(); s.Failures > 0 {

@@ -477,3 +477,19 @@ func TestLag(t *testing.T) {
 		})
 	}
 }
+
+func TestExtraProbesReplaceNoPrimary(t *testing.T) {
+	s := newTestService(t, writable(), readOnly())
+	n := s.start(PrimaryRecord{})
+	n.expect("a")
+	s.servers["a"] = nil
+	s.servers["b"] = writable()
+	for range 10 {
+		_ = n.peers.observe(serverAddr("a"), observation{start: n.tick(), end: n.tick(), err: errSick, extra: true}, n.check)
+	}
+	n.probe("b")
+	if got := n.peers.Primary().Addr; got != serverAddr("a") {
+		t.Errorf("the primary is %v after extra probes alone, want a", got)
+	}
+	n.expect("b")
+}

@@ -50,7 +50,7 @@ func TestSQLServersWithTLSAndConnectionLimit(t *testing.T) {
 		} {
 			c := NewChecker(b, Options{Prober: p, Timeout: time.Minute, Rise: 1, Fall: 1}, func(Transition) {})
 			c.Resume(Status{Health: before})
-			c.probe(t.Context(), 0)
+			c.probe(t.Context(), 0, time.Time{})
 			if s := c.Status(); s.Health != want {
 				t.Errorf("a full %s server that was %v: got %v (%v), want %v", kind, before, s.Health, s.Err, want)
 			}

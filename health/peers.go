@@ -57,6 +57,7 @@ type peer struct {
 	probed   time.Time // start of the last finished probe; zero = none
 	heard    time.Time // start of the last probe that returned its role
 	missed   int       // consecutive probes without a response
+	counted  int       // missed, without extra probes
 	gone     bool      // so many that another server may take its place
 
 	claims     bool      // it claims to be the primary
@@ -254,6 +255,7 @@ type observation struct {
 	start, end time.Time
 	standing   standing
 	err        error // nil = standing is set
+	extra      bool  // a failure does not count toward RoleCheck.Fall
 }
 
 // observe records the outcome of a probe, and returns the result of the check.
@@ -299,7 +301,10 @@ func (p *Peers) noteFailure(addr netip.AddrPort, o observation, fall int) {
 		return
 	}
 	s.missed++
-	if s.gone = s.gone || s.missed >= fall || !s.answered || errors.As(o.err, new(*RoleError)); s.gone {
+	if !o.extra {
+		s.counted++
+	}
+	if s.gone = s.gone || s.counted >= fall || !s.answered || errors.As(o.err, new(*RoleError)); s.gone {
 		s.absent = o.start
 	}
 	if addr == p.record.Addr {
@@ -332,6 +337,7 @@ func (p *Peers) noteResponse(addr netip.AddrPort, o observation) {
 		s.linked = o.end
 	}
 	s.standing, s.answered, s.probed, s.heard, s.missed, s.gone = st, true, o.start, o.start, 0, false
+	s.counted = 0
 
 	switch f := p.record.fence(addr); {
 	case f.Kind == Lifted:

@@ -126,6 +126,7 @@ func (p roleProber) probeRole(ctx context.Context, addr netip.AddrPort) error {
 		p.peers.awaitMaster(ctx)
 	}
 	o.end = time.Now()
+	o.extra = o.end.Before(turnOf(ctx))
 	return p.peers.observe(addr, o, p.check)
 }
 

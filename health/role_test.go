@@ -19,7 +19,7 @@ import (
 func TestPeersKeep(t *testing.T) {
 	addr, p, before, after := serverAddr("a"), new(Peers), &follower{func() {}}, &follower{func() {}}
 	p.join(addr, before)
-	check(t, p.observe(addr, observation{time.Now(), time.Now(), *writable(), nil}, RoleCheck{Want: Primary}), "")
+	check(t, p.observe(addr, observation{start: time.Now(), end: time.Now(), standing: *writable()}, RoleCheck{Want: Primary}), "")
 	p.Keep(addr)
 	p.leave(addr, before)
 	kept := p.details(addr).role
@@ -67,7 +67,7 @@ func TestSentinelsChange(t *testing.T) {
 		for addr, want := range map[netip.AddrPort]string{here: tt.here, there: tt.there} {
 			var err error
 			weirtest.Eventually(t, time.Minute, func() bool {
-				err = p.observe(addr, observation{time.Now(), time.Now(), *writable(), nil}, RoleCheck{Want: Primary})
+				err = p.observe(addr, observation{start: time.Now(), end: time.Now(), standing: *writable()}, RoleCheck{Want: Primary})
 				return (err == nil) == (want == "") && strings.Contains(fmt.Sprint(err), want)
 			}, "the Sentinels' answer counts")
 		}

@@ -30,6 +30,14 @@ func (s streak) observe(ok bool, rise, fall int) (next streak, changed bool) {
 	return next, false
 }
 
+// interrupt adds a failure that ends a run of successes, but does not count toward fall.
+func (s streak) interrupt() streak {
+	if s.ok {
+		return streak{health: s.health}
+	}
+	return s
+}
+
 // inTransition reports whether the last result contradicts the health state.
 func (s streak) inTransition() bool {
 	return s.run > 0 && s.ok != (s.health == upstream.Up)

@@ -139,20 +139,29 @@ func TestClusterSharesHealth(t *testing.T) {
 	}
 }
 
-// After a refused connection on one node, all nodes check the backend at once.
-func TestClusterSharesFailedConnections(t *testing.T) {
+// Neither refused clients, nor the probes for them, nor the reports of other nodes take the place of fall.
+func TestBriefRefusalMarksNoServerDown(t *testing.T) {
 	t.Parallel()
-	a, b := weirtest.Serve(t, weirtest.WhoWhenAsked("a")), weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
-	slow := strings.Replace(clusterConfig("", a.Addr, b.Addr), "interval: 300ms", "interval: 1h", 1)
-	c := startCluster(t, 3, slow)
-	c.eventually("b is up", func(r *running) bool { return r.backend(b.Addr).Health == "up" })
-	b.Refuse()
-	for range 2 { // one of them tries b first, then a
-		if got := dial(t, c.nodes[0].addr("web")).say("x"); got != "a" {
-			t.Errorf("answer %q", got)
+	a := weirtest.Serve(t, weirtest.WhoWhenAsked("a"))
+	slow := clusterConfig("holdFor: 1m, onUnhealthy: close, ", a.Addr)
+	c := startCluster(t, 3, strings.Replace(slow, "interval: 300ms", "interval: 1h", 1))
+	c.eventually("a is up", func(r *running) bool { return r.backend(a.Addr).Health == "up" })
+	a.Refuse()
+	for _, r := range c.nodes {
+		waiting := dial(t, r.addr("web"))
+		defer func() {
+			if got := waiting.say("x"); got != "a" {
+				t.Errorf("a waiting client got %q, want a", got)
+			}
+		}()
+	}
+	c.eventually("ten probes have failed", func(r *running) bool { return r.backend(a.Addr).CheckFailures >= 10 })
+	a.Accept()
+	for _, r := range c.nodes {
+		if strings.Contains(r.log.String(), `msg="backend is down"`) {
+			t.Errorf("a node has marked the server as down:\n%s", r.log.String())
 		}
 	}
-	c.eventually("b is down", func(r *running) bool { return r.backend(b.Addr).Health == "down" })
 }
 
 // All nodes apply an order that one of them receives, and still do after a restart of all.

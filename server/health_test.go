@@ -158,13 +158,32 @@ func TestNewServersWaitForFirstCheck(t *testing.T) {
 
 func TestOnUnhealthyCloseEndsConnections(t *testing.T) {
 	a := weirtest.Serve(t, weirtest.WhoWhenAsked("a"))
-	r := start(t, checkedConfig("onUnhealthy: close, ", a.Addr))
+	r := start(t, strings.Replace(checkedConfig("onUnhealthy: close, ", a.Addr), "timeout: 1m", "timeout: 500ms", 1))
 	r.eventually(func() bool { return r.backend(a.Addr).Health == "up" }, "a is up")
 	c := dial(t, r.addr("web"))
 	c.say("x")
 	a.Refuse()
 	c.waitClosed()
 	r.eventually(func() bool { return r.State().Ended["backend-down"] == 1 }, "the connection ended because its backend is down")
+}
+
+// The detection time of the check is two minutes.
+func TestSessionsOutlastBriefRefusal(t *testing.T) {
+	for _, keys := range []string{"onUnhealthy: close, ", "activeStandby: true, "} {
+		a, b := weirtest.Serve(t, weirtest.WhoWhenAsked("a")), weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
+		r := start(t, checkedConfig(keys, a.Addr, b.Addr))
+		r.eventually(func() bool { return r.backend(a.Addr).Health == "up" && r.backend(b.Addr).Health == "up" }, "both are up")
+		c := dial(t, r.addr("web"))
+		name := c.say("x")
+		used := map[string]*weirtest.Backend{"a": a, "b": b}[name]
+		used.Refuse()
+		r.eventually(func() bool { return r.backend(used.Addr).CheckFailures >= 20 }, "the server has been down for a while")
+		used.Accept()
+		r.eventually(func() bool { return r.backend(used.Addr).Health == "up" }, "the server is up again")
+		if got := c.say("x"); got != name {
+			t.Errorf("with %sthe session got %q, want %q", keys, got, name)
+		}
+	}
 }
 
 // With onUnhealthy: close, connections made in panic mode are closed when a server is healthy again.

@@ -22,8 +22,6 @@ import (
 const (
 	// evaluationInterval is the time between two evaluations when nothing has changed.
 	evaluationInterval = 100 * time.Millisecond
-	// failureInterval is the minimum time between evaluations for failed connections, which may be thousands a second.
-	failureInterval = 10 * time.Millisecond
 	// minProbeInterval is the shortest probe interval that the evaluator gets. With a shorter interval, results would
 	// be stale before they are evaluated.
 	minProbeInterval = 2 * evaluationInterval
@@ -34,7 +32,6 @@ type evaluatedBackend struct {
 	pool    *topology.Pool
 	backend *topology.Backend
 	local   bool // only this node can reach the backend
-	backups bool // see hasBackups
 }
 
 // Reevaluate evaluates the changed pools now, including pools with a backend that has become reachable or unreachable
@@ -92,7 +89,6 @@ func (n *Node) probedBackends(p *topology.Pool, check *plan.HealthCheck) (probed
 	// If a check only connects, an accepted client connection proves as much as a probe.
 	connectOnly := check.Kind == "tcp" && len(check.Params.Exchange.Expect) == 0 && check.Params.Port == 0 &&
 		!check.HasAgent()
-	backups := n.hasBackups(p)
 	for _, b := range p.Backends() {
 		if b.Checker() == nil {
 			continue
@@ -100,30 +96,18 @@ func (n *Node) probedBackends(p *topology.Pool, check *plan.HealthCheck) (probed
 		live := b.Live()
 		id, spec := cluster.IDOf(p.Live().Service(), live.Addr()), check.SpecFor(live.Endpoint())
 		local := n.localOnly(p.Service(), live.Addr())
-		n.session.backends[cluster.HealthKey(id, spec)] = evaluatedBackend{p, b, local, backups}
+		n.session.backends[cluster.HealthKey(id, spec)] = evaluatedBackend{p, b, local}
 		probed = append(probed, cluster.ProbedBackend{
 			ID: id, Spec: spec, State: clusterHealth[live.Health()], Last: b.Decision(), Reset: live.Status().Unproven,
 			Notifies: true,
 			Look: func() cluster.LocalView {
-				v := localView(p, b, connectOnly && live.Endpoint().CheckPort == 0)
-				if backups && !v.Evidence.ProbeFailed { // only a failed check may move clients to a backup
-					v.Evidence.Failures, v.Evidence.Failed = 0, time.Time{}
-				}
-				return v
+				return localView(p, b, connectOnly && live.Endpoint().CheckPort == 0)
 			},
 			// Roles and agents need no votes, because each node asks the server itself.
 			Alone: local || check.Params.Role.Want != "" || check.HasAgent(),
 		})
 	}
 	return probed
-}
-
-// hasBackups reports whether a pool has servers that get clients only when others are down.
-func (n *Node) hasBackups(p *topology.Pool) bool {
-	all := p.Live().Backends()
-	return n.topology.Plan().Pool(p.Service()).Standby != nil || slices.ContainsFunc(all, func(b *upstream.Backend) bool {
-		return b.Endpoint().Priority != all[0].Endpoint().Priority
-	})
 }
 
 var (
@@ -136,10 +120,7 @@ var (
 )
 
 func evaluatorOptions(p *topology.Pool) cluster.Options {
-	o := cluster.Options{Failures: p.Options().Passive.MaxFailedAttempts}
-	if o.Failures <= 0 {
-		o.Failures = math.MaxInt // passive checks are off: ignore failed connections
-	}
+	o := cluster.Options{Failures: math.MaxInt} // failed connections eject a server, but only probes mark it as down
 	for _, b := range p.Backends() {
 		if b.Check() != nil {
 			c := b.Check().Options
@@ -211,35 +192,6 @@ func (s *session) dampedBy(changes []topology.HealthChange) (keys []cluster.Key)
 		}
 	}
 	return keys
-}
-
-// ConnectsFailed implements topology.ClusterDelegate. It evaluates the backends whose connections have begun to fail.
-// If the last such evaluation was less than failureInterval ago, Tick calls it again.
-func (n *Node) ConnectsFailed(now time.Time) {
-	s := n.session
-	if s.failuresPending = now.Sub(s.failuresEvaluatedAt) < failureInterval; s.failuresPending {
-		return
-	}
-	pools := make(map[*topology.Pool]bool)
-	for _, p := range n.topology.Pools() {
-		if p.TakeConnectFailure() {
-			pools[p] = true
-		}
-	}
-	if len(pools) == 0 {
-		return
-	}
-	s.failuresEvaluatedAt = now
-	var named []cluster.Key
-	for key, e := range s.backends {
-		if pools[e.pool] && e.pool.Live().ConnResults(e.backend.Live()).Failures > 0 {
-			named = append(named, key)
-			if c := e.backend.Checker(); e.backups && c != nil {
-				c.ProbeSoon(minProbeInterval) // the failures count only if a probe fails too
-			}
-		}
-	}
-	n.evaluateHealth(named)
 }
 
 // pendingBackends collects the backends whose health is to be evaluated.

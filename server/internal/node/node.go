@@ -124,14 +124,12 @@ type session struct {
 	pools     map[plan.ServiceKey][]cluster.Key // the keys in backends, by service
 	primaries map[plan.ServiceKey][]byte        // as last published, by pool
 
-	synced              bool // the evaluator has received all pools once
-	evaluatedAt         time.Time
-	failuresEvaluatedAt time.Time                          // when ConnectsFailed last evaluated
-	failuresPending     bool                               // ConnectsFailed must run again
-	driftCheckedAt      time.Time                          // when checkDrift last ran
-	tables              map[plan.ServiceKey]publishedTable // as last published, by pool
-	members             map[string]cluster.MemberState     // as last logged
-	drift               drift
+	synced         bool // the evaluator has received all pools once
+	evaluatedAt    time.Time
+	driftCheckedAt time.Time                          // when checkDrift last ran
+	tables         map[plan.ServiceKey]publishedTable // as last published, by pool
+	members        map[string]cluster.MemberState     // as last logged
+	drift          drift
 }
 
 // Join starts the node, unless p is nil. The first call must come before the first plan is applied.

@@ -7,7 +7,6 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
-	"github.com/weirlb/weir/server/internal/control"
 )
 
 // handleUpdate passes an update to the subscribers, and handles its health reports and membership changes.
@@ -40,9 +39,6 @@ func (n *Node) handleUpdate(u cluster.Update) {
 func (n *Node) Reconcile(time.Time) (next time.Time) {
 	if s := n.session; s != nil {
 		next = s.evaluatedAt.Add(evaluationInterval)
-		if s.failuresPending {
-			next = control.Earlier(next, s.failuresEvaluatedAt.Add(failureInterval))
-		}
 	}
 	return next
 }
@@ -64,9 +60,6 @@ func (n *Node) Tick(now time.Time) {
 	s := n.session
 	if s == nil {
 		return
-	}
-	if s.failuresPending {
-		n.ConnectsFailed(now)
 	}
 	if now.Sub(s.evaluatedAt) >= evaluationInterval {
 		n.evaluateHealth(nil)

@@ -133,7 +133,9 @@ func (s *symptoms) diagnoseServers(l *problem.List) causes {
 }
 
 // roleUnknown reports whether the last probe failed without counting against the server, because it returned no role.
-func roleUnknown(check *health.Status) bool { return check.Err != nil && check.Streak == 0 }
+func roleUnknown(check *health.Status) bool {
+	return check.Err != nil && check.Streak == 0 && !check.Extra
+}
 
 func serviceObject(key plan.ServiceKey) string {
 	return fmt.Sprintf("service %s (%s)", key.Name, key.Protocol)

@@ -25,11 +25,8 @@ func (t *Topology) newPool(service plan.ServiceKey) *Pool {
 			p.wake()
 		}
 	})
-	// A cluster evaluates each backend that begins to fail. Discovery needs only the first failure after each result.
-	clustered := t.health.onProbe != nil
 	p.live.OnFirstFailure(func(*upstream.Backend) {
-		p.connectFailed.Store(true)
-		if first := !p.outdated.Swap(true); first || clustered {
+		if !p.outdated.Swap(true) { // discovery needs only the first failure after each result
 			p.wake()
 		}
 	})

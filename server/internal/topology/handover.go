@@ -40,6 +40,10 @@ type backendState struct {
 	Error    string          `json:"error,omitempty"`
 	Streak   int             `json:"streak"`
 
+	Extra        bool      `json:"extra,omitempty"`
+	FailingSince time.Time `json:"failingSince,omitzero"`
+	NetworkError bool      `json:"networkError,omitempty"` // see isNetworkError
+
 	CheckedRole string           `json:"checkedRole,omitempty"` // see Backend.checkedRole
 	Role        health.Role      `json:"role,omitempty"`
 	Lag         time.Duration    `json:"lag,omitempty"`
@@ -76,7 +80,8 @@ func (t *Topology) inheritedState() inheritedState {
 				Key: b.live.Key(), Health: b.live.Health(), Since: s.Since, At: s.At, Duration: s.Duration,
 				Streak: s.Streak, CheckedRole: b.checkedRole(), Role: s.Role, Lag: s.Lag, Conflict: s.Conflict,
 				Warning: s.Warning, InService: b.live.Status().Since, Decision: b.Decision(), Agent: s.Agent,
-				Standby: s.Standby, Rejected: s.Rejected,
+				Standby: s.Standby, Rejected: s.Rejected, Extra: s.Extra, FailingSince: s.FailingSince,
+				NetworkError: isNetworkError(s.Err),
 			}
 			if s.Err != nil {
 				saved.Error = s.Err.Error()
@@ -104,10 +109,13 @@ func (t *Topology) inherit(state inheritedState, now time.Time) {
 		status := health.Status{
 			Health: b.Health, Since: b.Since, At: b.At, Duration: b.Duration, Streak: b.Streak,
 			Role: b.Role, Lag: b.Lag, Conflict: b.Conflict, Warning: b.Warning, Agent: b.Agent,
-			Standby: b.Standby, Rejected: b.Rejected,
+			Standby: b.Standby, Rejected: b.Rejected, Extra: b.Extra, FailingSince: b.FailingSince,
 		}
 		if b.Error != "" {
 			status.Err = errors.New(b.Error)
+		}
+		if b.NetworkError {
+			status.Err = inheritedNetworkError(b.Error)
 		}
 		t.retained[b.Key] = retainedHealth{status: status, until: now.Add(retainedHealthTTL), inherited: &b}
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/health"
-	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/primaries"
@@ -83,26 +82,14 @@ func (m *HealthMonitor) Apply(changes []HealthChange, now time.Time) {
 	}
 }
 
-// closeDown closes the connections to a backend that went down, if the pool's options say so. HTTP requests always
-// leave an unresponsive backend.
+// closeDown makes reviewGrace close the connections to a backend that went down, if the pool's options say so. HTTP
+// requests always leave an unresponsive backend.
 func (m *HealthMonitor) closeDown(p *Pool, b *Backend, now time.Time) {
 	if b.service.Protocol == plan.HTTP && p.unresponsive(b) {
 		b.live.SetSilent()
 		m.closer.http.LeaveSilent(b.live)
 	}
-	switch {
-	case !p.Options().CloseOnDown || b.stillReplica():
-	case p.keepsSessions(b):
-		p.inGrace, b.graceEnd = append(p.inGrace, b), now.Add(sessionGrace)
-	default:
-		m.closer.closeBackend(b, accesslog.BackendDown)
-	}
-}
-
-// stillReplica reports whether a backend that is down can still serve its sessions: it was promoted, or it lags.
-func (b *Backend) stillReplica() bool {
-	var role *health.RoleError
-	return b.checker != nil && errors.As(b.checker.Status().Err, &role) && role.Serves
+	p.beginGrace(b, now)
 }
 
 // unresponsive reports whether a backend's last probe timed out and no request has succeeded since the probe began. In
@@ -112,8 +99,11 @@ func (p *Pool) unresponsive(b *Backend) bool {
 		return false
 	}
 	s := b.checker.Status()
-	timedOut := slices.ContainsFunc(noResponse, func(err error) bool { return errors.Is(s.Err, err) })
-	return timedOut && !p.live.ConnResults(b.live).Served.After(s.At)
+	return isNoResponse(s.Err) && !p.live.ConnResults(b.live).Served.After(s.At)
+}
+
+func isNoResponse(err error) bool {
+	return slices.ContainsFunc(noResponse, func(target error) bool { return errors.Is(err, target) })
 }
 
 // noResponse lists the errors of a probe that got no response at all, not even a refusal.
@@ -146,51 +136,6 @@ func (m *HealthMonitor) EndDelegation() {
 	m.Apply(changes, time.Now())
 }
 
-// A server that stops responding to its role check may still serve its sessions: Patroni restarts, or Redis runs a slow
-// command. Closing the sessions helps only if the clients can go elsewhere, so they stay open for a grace period as
-// long as no other server has the role.
-
-const (
-	// sessionGrace limits the grace period. It is the default TTL of Patroni's leader lock.
-	sessionGrace = 30 * time.Second
-	// GraceInterval is how often servers are checked during the grace period.
-	GraceInterval = 50 * time.Millisecond
-)
-
-// keepsSessions reports whether the sessions of a backend that is down may stay open.
-func (p *Pool) keepsSessions(b *Backend) bool {
-	if b.check == nil || b.check.Params.Role.Want == "" || errors.As(b.checker.Status().Err, new(*health.RoleError)) {
-		return false
-	}
-	primary := p.peers.Primary().Addr
-	if b.check.Params.Role.Want == health.Primary && primary.IsValid() && primary != b.live.Addr() {
-		return false
-	}
-	return !slices.ContainsFunc(p.backends, func(other *Backend) bool { return other.live.Health() == upstream.Up })
-}
-
-// reviewGrace closes the sessions of backends whose grace period has ended, and repeats while any backend is left.
-func (m *HealthMonitor) reviewGrace(p *Pool, now time.Time) {
-	p.inGrace = slices.DeleteFunc(p.inGrace, func(b *Backend) bool {
-		switch {
-		case b.live.Health() != upstream.Down || b.stillReplica():
-		case now.Before(b.graceEnd) && p.keepsSessions(b):
-			return false
-		default:
-			m.closer.closeBackend(b, accesslog.BackendDown)
-		}
-		return true
-	})
-	if len(p.inGrace) > 0 && p.graceTimer == nil {
-		p.graceTimer = time.AfterFunc(GraceInterval, func() {
-			m.loop.Call(func() {
-				p.graceTimer = nil
-				m.reviewGrace(p, time.Now())
-			})
-		})
-	}
-}
-
 // handleFailures reacts to the failed connections that event loops have flagged in the pools.
 func (m *HealthMonitor) handleFailures() {
 	for _, p := range m.pools {
@@ -199,14 +144,11 @@ func (m *HealthMonitor) handleFailures() {
 		}
 		if p.panicEnded {
 			p.panicEnded = false
-			m.closeAfterPanic(p)
+			m.closeAfterPanic(p, time.Now())
 		}
 		if p.ejectionDue.Load() {
 			m.eject(p, time.Now())
 		}
-	}
-	if m.cluster != nil {
-		m.cluster.ConnectsFailed(time.Now())
 	}
 }
 
@@ -230,12 +172,13 @@ func (m *HealthMonitor) eject(p *Pool, now time.Time) {
 }
 
 // closeAfterPanic applies CloseOnDown to the connections that panic mode has sent to backends that are down.
-func (m *HealthMonitor) closeAfterPanic(p *Pool) {
+func (m *HealthMonitor) closeAfterPanic(p *Pool, now time.Time) {
 	for _, b := range p.backends {
-		if p.Options().CloseOnDown && b.live.Health() == upstream.Down {
-			m.closer.closeBackend(b, accesslog.BackendDown)
+		if b.live.Health() == upstream.Down {
+			p.beginGrace(b, now)
 		}
 	}
+	m.reviewGrace(p, now)
 }
 
 // logPanics logs the pools that have entered or left panic mode.
@@ -261,8 +204,6 @@ func (m *HealthMonitor) logPanics() {
 type ClusterDelegate interface {
 	// ProbeChanged is called on a checker's goroutine after a failed or changed probe. It must not block.
 	ProbeChanged(cluster.Key)
-	// ConnectsFailed is called when connections to backends may have begun to fail; see Pool.TakeConnectFailure.
-	ConnectsFailed(now time.Time)
 	// PublishPrimaries shares this node's records of primaries.
 	PublishPrimaries(primaries.Entries)
 }

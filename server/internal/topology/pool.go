@@ -26,11 +26,10 @@ type Pool struct {
 
 	work *poolWork // shared by all pools
 
-	wake          func()
-	inPanic       bool        // panic mode has been logged
-	panicEnded    bool        // panic mode has ended; connections to backends that are down may remain from it
-	updates       uint64      // number of calls of update
-	connectFailed atomic.Bool // a connection failed to a backend that worked before
+	wake       func()
+	inPanic    bool   // panic mode has been logged
+	panicEnded bool   // panic mode has ended; connections to backends that are down may remain from it
+	updates    uint64 // number of calls of update
 
 	peers    *health.Peers // shared by the pool's role checks; nil until the pool has a health check
 	standby  *StandbyPool  // nil if the pool may use several servers at a time
@@ -45,7 +44,7 @@ type Pool struct {
 	inGrace    []*Backend  // backends that are down but keep their sessions; see reviewGrace
 	graceTimer *time.Timer // nil unless reviewGrace is scheduled
 
-	outdated  atomic.Bool // like connectFailed, but cleared by each discovery result
+	outdated  atomic.Bool // a backend that worked has failed a connection since the last discovery result
 	refreshed bool        // a new lookup has been requested since the last result
 }
 
@@ -141,9 +140,6 @@ func (p *Pool) Backends() []*Backend { return p.backends }
 
 // Updates returns a number that changes whenever the live pool is updated, for example with a backend's health.
 func (p *Pool) Updates() uint64 { return p.updates }
-
-// TakeConnectFailure reports whether, since the last call, a connection has failed to a backend that worked before.
-func (p *Pool) TakeConnectFailure() bool { return p.connectFailed.Swap(false) }
 
 // Live returns the backend that event loops use.
 func (b *Backend) Live() *upstream.Backend { return b.live }
