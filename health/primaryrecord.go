@@ -25,6 +25,9 @@ type PrimaryRecord struct {
 	Lineage    Lineage `json:"lineage,omitzero"`
 	Replicates bool    `json:"replicates,omitempty"` // the primary is also a replica, in circular replication or by an operator's choice
 	Fences     []Fence `json:"fences,omitempty"`     // sorted by address
+
+	// Failover means that a node has chosen this active server because the previous one failed its checks there.
+	Failover bool `json:"failover,omitempty"`
 }
 
 // Lineage identifies the data of a primary, as far as its database does. Fields are 0 if they are unknown.
@@ -56,6 +59,7 @@ const (
 	maxFences        = 12
 	maxPrimaryRecord = 512 // bytes; the size limit of a record in a cluster
 	primaryFormat    = 1   // first byte of the binary form
+	failoverFlag     = 1   // in the optional byte after the fences
 )
 
 // fingerprint hashes an identifier. The result is 0 only for an empty one.
@@ -99,6 +103,7 @@ func (r PrimaryRecord) compare(o PrimaryRecord) int {
 		compareBool(r.Addr.IsValid(), o.Addr.IsValid()), cmp.Compare(r.Term, o.Term), cmp.Compare(o.Since, r.Since), r.Addr.Compare(o.Addr),
 		cmp.Compare(r.Revision, o.Revision), cmp.Compare(r.Lineage.Timeline, o.Lineage.Timeline), cmp.Compare(r.Lineage.System, o.Lineage.System),
 		cmp.Compare(r.Lineage.History, o.Lineage.History), compareBool(r.Replicates, o.Replicates),
+		compareBool(r.Failover, o.Failover),
 	)
 }
 
@@ -186,6 +191,9 @@ func (r PrimaryRecord) Encode() []byte {
 		for _, f := range fences {
 			b = appendPart(b, f.Addr, wireFence{f.Kind, f.Claim, f.Version})
 		}
+		if r.Failover {
+			b = append(b, failoverFlag)
+		}
 		if len(b) <= maxPrimaryRecord || limit == 0 {
 			return b
 		}
@@ -217,6 +225,7 @@ func DecodePrimaryRecord(b []byte) (PrimaryRecord, error) {
 		return PrimaryRecord{}, fmt.Errorf("decode primary record: %w", err)
 	}
 	r.Fences = fences
+	r.Failover = len(b) > 0 && b[0]&failoverFlag != 0
 	return r.Merge(r), nil // sorts the fences and removes duplicates
 }
 

@@ -17,6 +17,7 @@ func TestMergeInAnyOrder(t *testing.T) {
 		r := PrimaryRecord{
 			Addr: addr.Draw(t, "addr"), Term: small.Draw(t, "term"), Since: small.Draw(t, "since"), Revision: small.Draw(t, "revision"),
 			Lineage: Lineage{Timeline: uint32(small.Draw(t, "timeline"))}, Replicates: rapid.Bool().Draw(t, "replicates"),
+			Failover: rapid.Bool().Draw(t, "failover"),
 		}
 		for range small.Draw(t, "fences") {
 			r.Fences = append(r.Fences, Fence{addr.Draw(t, "fenced"), FenceKind(small.Draw(t, "kind")), 1, small.Draw(t, "version")})

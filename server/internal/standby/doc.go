@@ -8,5 +8,6 @@
 //  3. It lets clients reach the server, once all live nodes have reported the same choice.
 //
 // The reports also list the servers that each node can use. So a node that has lost its own path to the active server
-// cannot end the sessions of the other nodes.
+// cannot end the sessions of the other nodes. If it has lost those nodes too, they contest its choice when it returns;
+// see contest.go.
 package standby

@@ -36,9 +36,16 @@ type server struct {
 	failures int64     // 1 if the last probe has failed; without a health check, the number of ejections
 	probed   time.Time // start of the last probe
 	since    time.Time // last change of its health
+	unproven bool      // it is down, but the fault may be brief
+
+	sessions    uint64 // open connections
+	connections uint64 // total
 }
 
 func (s server) usable() bool { return s.state >= pending }
+
+// needed reports whether an active server must stay: it is usable, or its sessions may outlast a brief fault.
+func (s server) needed() bool { return s.usable() || (s.unproven && s.sessions > 0) }
 
 // election holds what the choice of the next active server depends on.
 type election struct {
@@ -59,7 +66,7 @@ type decision struct {
 // candidates returns the servers that should replace the active server, as far as this node knows.
 func (e *election) candidates(now time.Time) []server {
 	failback := e.active.state == up && e.failbackAfter > 0 && now.Sub(e.activeSince) >= e.failbackAfter
-	if e.active.usable() && !failback {
+	if e.active.needed() && !failback {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(e.servers), func(s server) bool {
@@ -124,7 +131,7 @@ func (e *election) unconfirmed(next server) (probe []netip.AddrPort) {
 
 // usable returns the servers for this node's report: the active server first, then by priority.
 func (e *election) usable() (ids []serverID) {
-	if e.active.usable() {
+	if e.active.needed() {
 		ids = append(ids, idOf(e.active.addr))
 	}
 	byPriority := func(a, b server) int { return cmp.Compare(a.priority, b.priority) }

@@ -43,6 +43,10 @@ func (p *pool) servers() []server {
 	for i, b := range p.Backends() {
 		status := b.Live().Status()
 		s := server{addr: status.Addr, state: stateOf(&status, b.Checker() != nil), priority: status.Priority}
+		stats := b.Live().Stats()
+		s.sessions = uint64(max(stats.Active, 0))
+		s.connections = stats.Connections
+		s.unproven = s.state == down && s.addr == p.service.Chosen.Addr && b.AwaitsProof(time.Now())
 		if b.Checker() == nil {
 			s.failures = status.Ejections
 		} else {
@@ -79,12 +83,14 @@ func (p *pool) probe(addr netip.AddrPort) {
 
 func (p *pool) recorded() choice {
 	r := p.manager.topology.Primaries().Record(p.Service())
-	return choice{r.Addr, r.Term}
+	return choice{r.Addr, r.Term, r.Failover}
 }
 
-func (p *pool) record(next netip.AddrPort, cause string) {
+func (p *pool) record(next netip.AddrPort, cause string, failover bool) {
 	primaries := p.manager.topology.Primaries()
-	primaries.Adopt(p.Service(), primaries.Record(p.Service()).Choose(next, time.Now()))
+	r := primaries.Record(p.Service()).Choose(next, time.Now())
+	r.Failover = failover
+	primaries.Adopt(p.Service(), r)
 	p.manager.loop.Log.Info("active server chosen", "service", p.Service().Name, "backend", upstream.Show(next),
 		"cause", cause)
 }

@@ -20,7 +20,8 @@ type environment interface {
 	probe(netip.AddrPort)
 	// recorded returns the latest choice of any node.
 	recorded() choice
-	record(next netip.AddrPort, cause string)
+	// record makes a new choice. See health.PrimaryRecord for failover.
+	record(next netip.AddrPort, cause string, failover bool)
 	// peers returns the reports of the other live nodes.
 	peers() []report
 	publish(report)
@@ -34,6 +35,9 @@ type service struct {
 	downSince   time.Time // since when the active server is down, or zero
 	vetoedSince time.Time // since when other nodes have kept this node without a server, or zero
 	warned      bool      // about that veto
+
+	clients        clientCount
+	contestedSince time.Time // since when this node has kept its server against the record, or zero
 }
 
 func newService(env environment) *service {
@@ -45,12 +49,19 @@ func (s *service) step(now time.Time) (waiting bool) {
 	if !s.Open && !s.env.Complete() {
 		return true
 	}
+	s.countClients(now)
+	if s.contests(s.env.recorded(), now) {
+		s.publish()
+		return true
+	}
+	s.contestedSince = time.Time{}
 	s.followRecord(now)
 	if s.env.Complete() {
 		waiting = s.elect(now)
 		s.followRecord(now)
 	}
 	s.closeStrays(now)
+	s.countClients(now)
 	s.publish()
 	switch {
 	case s.Open || !s.Chosen.Addr.IsValid():
@@ -74,8 +85,14 @@ func (s *service) followRecord(now time.Time) {
 	s.follow(c, now)
 }
 
+func (s *service) countClients(now time.Time) {
+	s.clients.update(find(s.env.servers(), s.Closed.Addr), len(s.env.peers()), now)
+}
+
 func (s *service) publish() {
-	s.env.publish(report{server: idOf(s.Closed.Addr), term: s.Closed.Term, usable: s.election().usable()})
+	s.env.publish(report{
+		server: idOf(s.Closed.Addr), term: s.Closed.Term, usable: s.election().usable(), clients: s.clients.value,
+	})
 }
 
 func (s *service) election() *election {
@@ -108,11 +125,11 @@ func (s *service) elect(now time.Time) bool {
 	switch {
 	case !d.next.IsValid():
 	case e.active.addr.IsValid():
-		s.env.record(d.next, causes[e.active.state])
+		s.env.record(d.next, causes[e.active.state], e.active.state == down)
 	default:
-		s.env.record(d.next, "the service had no active server")
+		s.env.record(d.next, "the service had no active server", false)
 	}
-	s.noteVeto(d.veto && !e.active.usable(), now)
+	s.noteVeto(d.veto && !e.active.usable() && !e.active.unproven, now)
 	return len(candidates) > 0
 }
 
@@ -150,6 +167,6 @@ func (s *service) appoint(addr netip.AddrPort) error {
 			return fmt.Errorf("failbackAfter would return to %s: drain that server instead", upstream.Show(other.addr))
 		}
 	}
-	s.env.record(addr, "an operator has chosen it")
+	s.env.record(addr, "an operator has chosen it", false)
 	return nil
 }

@@ -26,6 +26,7 @@ type simulation struct {
 	dead     [simServers]bool
 	drained  [simServers]bool
 	choices  int
+	split    bool // two servers may have sessions
 }
 
 // simNode implements environment.
@@ -34,6 +35,9 @@ type simNode struct {
 	service *service
 	cut     [simServers]bool // this node cannot reach the server
 	offline bool             // it reaches no server and no node
+	alone   bool             // it receives nothing from other nodes
+	mute    bool             // other nodes receive nothing from it
+	idle    bool             // it has no clients
 	known   [simServers]server
 	probing [simServers]bool
 	latest  health.PrimaryRecord
@@ -43,6 +47,7 @@ type simNode struct {
 	active   netip.AddrPort
 	open     bool
 	sessions map[netip.AddrPort]bool
+	closes   int // how often sessions were closed
 }
 
 func newSimulation(t *testing.T, seed uint64, nodes int, failback time.Duration) *simulation {
@@ -63,7 +68,7 @@ func (n *simNode) Use(active netip.AddrPort, open bool) { n.active, n.open = act
 func (n *simNode) FailbackAfter() time.Duration         { return n.failback }
 func (n *simNode) Complete() bool                       { return true }
 func (n *simNode) probe(addr netip.AddrPort)            { n.probing[addr.Port()] = true }
-func (n *simNode) recorded() choice                     { return choice{n.latest.Addr, n.latest.Term} }
+func (n *simNode) recorded() choice                     { return choice{n.latest.Addr, n.latest.Term, n.latest.Failover} }
 func (n *simNode) publish(r report)                     { n.report, _ = decodeReport(r.encode()) }
 func (n *simNode) warn(string)                          {}
 
@@ -78,8 +83,9 @@ func (n *simNode) StandbysInUse() bool {
 
 func (n *simNode) CloseStandbys() {
 	for i := range simServers {
-		if simAddr(i) != n.active && n.rand.IntN(3) > 0 {
+		if simAddr(i) != n.active && n.rand.IntN(3) > 0 && n.sessions[simAddr(i)] {
 			delete(n.sessions, simAddr(i))
+			n.closes++
 		}
 	}
 }
@@ -90,12 +96,16 @@ func (n *simNode) servers() []server {
 		if n.drained[i] {
 			all[i].state = drained
 		}
+		if n.sessions[simAddr(i)] {
+			all[i].sessions = 1
+		}
 	}
 	return all
 }
 
-func (n *simNode) record(next netip.AddrPort, _ string) {
+func (n *simNode) record(next netip.AddrPort, _ string, failover bool) {
 	n.latest = n.latest.Choose(next, n.now)
+	n.latest.Failover = failover
 	n.choices++
 }
 
@@ -133,7 +143,7 @@ func (n *simNode) receive() {
 	for _, other := range n.nodes {
 		switch chance := n.rand.IntN(6); {
 		case other == n:
-		case n.offline || other.offline:
+		case n.offline || other.offline || n.alone || other.mute:
 			delete(n.heard, other)
 		case chance == 0:
 			n.latest = n.latest.Merge(other.latest)
@@ -152,11 +162,11 @@ func (s *simulation) run(d time.Duration) {
 			n.runProbes()
 			n.receive()
 			n.service.step(s.now.Add(time.Millisecond))
-			if n.open {
+			if n.open && !n.idle {
 				n.sessions[n.active] = true
 			}
 			for addr := range n.sessions {
-				if used.IsValid() && used != addr {
+				if used.IsValid() && used != addr && !s.split {
 					s.t.Fatalf("seed %d: servers %d and %d have sessions, want one", s.seed, used.Port(), addr.Port())
 				}
 				used = addr
@@ -228,6 +238,63 @@ func TestActiveServerStays(t *testing.T) {
 	}
 }
 
+// isolate cuts the last node off from the active server and from the messages of the other nodes.
+func (s *simulation) isolate(cut, mute bool) *simNode {
+	n := s.nodes[len(s.nodes)-1]
+	s.split = true
+	n.cut[0] = cut
+	n.alone = cut
+	n.mute = mute
+	return n
+}
+
+func TestIsolatedNodeWithoutClientsChangesNothing(t *testing.T) {
+	for seed := range random.Seeds(t, 40) {
+		s := newSimulation(t, seed, 2+int(seed%2), 0)
+		for _, n := range s.nodes[1:] {
+			n.idle = true
+			clear(n.sessions)
+		}
+		isolated := s.isolate(true, seed%4 < 2)
+		s.run(10 * time.Second)
+		if isolated.active != simAddr(1) {
+			t.Fatalf("seed %d: the isolated node uses server %d, want 1", seed, isolated.active.Port())
+		}
+		s.isolate(false, false)
+		s.expect(0)
+		if got := s.nodes[0].closes; got > 0 {
+			t.Fatalf("seed %d: the node with the clients has closed sessions %d times", seed, got)
+		}
+	}
+}
+
+// The sessions of the node that has kept its server are stale: the clients have reconnected through the other node.
+func TestSideThatServedClientsWins(t *testing.T) {
+	for seed := range random.Seeds(t, 20) {
+		s := newSimulation(t, seed, 2, 0)
+		serving := s.isolate(true, true)
+		s.run(10 * time.Second)
+		serving.known[1].connections++
+		closes := serving.closes
+		s.isolate(false, false)
+		s.expect(1)
+		if serving.closes != closes {
+			t.Fatalf("seed %d: the node with the clients has closed sessions", seed)
+		}
+	}
+}
+
+func TestSessionsDelayFailoverUntilProof(t *testing.T) {
+	s := newSimulation(t, 1, 2, 0)
+	s.nodes[1].idle = true
+	clear(s.nodes[1].sessions)
+	s.dead[0] = true
+	s.nodes[0].known[0].unproven = true
+	s.expect(0)
+	s.nodes[0].known[0].unproven = false
+	s.expect(1)
+}
+
 func TestFailback(t *testing.T) {
 	s := newSimulation(t, 1, 2, 10*time.Second)
 	s.dead[0] = true
@@ -249,7 +316,7 @@ func TestFailback(t *testing.T) {
 }
 
 func FuzzReport(f *testing.F) {
-	f.Add(report{server: 1, term: 2, usable: []serverID{3, 4}}.encode())
+	f.Add(report{server: 1, term: 2, usable: []serverID{3, 4}, clients: 5}.encode())
 	f.Add([]byte{reportFormat})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if r, ok := decodeReport(b); ok && !slices.Equal(r.encode(), b) {
