@@ -59,7 +59,7 @@ func newMigrateKeepalived() *cobra.Command {
 		Use:   "keepalived FILE",
 		Short: "Convert keepalived's configuration",
 		Long: `Convert the instances, scripts and virtual servers of one keepalived node, and print the result.
-Most files do not name the other nodes, so pass the same --nodes on every node.` + conversionHelp,
+A file with instances needs --nodes, which must be the same on every node.` + conversionHelp,
 		Example: "  weir migrate keepalived keepalived.conf --nodes lb1=192.0.2.2,lb2=192.0.2.3 > weir.yaml",
 		Args:    argCount(1, 1),
 	}

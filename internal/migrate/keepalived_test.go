@@ -37,7 +37,7 @@ func TestKeepalivedWithoutNodes(t *testing.T) {
 	}
 	checkExamples(t, read, instance+"%s | }", []example{
 		{"", "", "lost vrrp_instance"},
-		{"unicast_src_ip 192.0.2.2 | unicast_peer { 192.0.2.3 }", "prefer: [192.0.2.3, 192.0.2.2]", ""},
+		{"unicast_src_ip 192.0.2.2 | unicast_peer { 192.0.2.3 }", "", "lost vrrp_instance"},
 	})
 }
 

@@ -39,7 +39,8 @@ func preempts(instance migrate.Directive) bool {
 // membership returns the keys that join the nodes, and the nodes' names in the order of the first instance.
 func (c *converter) membership(first migrate.Directive) (keys *migrate.Map, order []string) {
 	if len(c.options.Nodes) == 0 {
-		return c.unicastMembership(first)
+		c.t.Report(migrate.Lost, first.Position, "one node's file does not rank the nodes: %s", askForNodes)
+		return migrate.Of("node", c.options.Node), nil
 	}
 	var join []string
 	for _, node := range c.options.Nodes {
@@ -50,35 +51,6 @@ func (c *converter) membership(first migrate.Directive) (keys *migrate.Map, orde
 		c.t.Report(migrate.Note, first.Position, "--nodes lacks %s: list the host names, or pass --node", own)
 	}
 	return migrate.Of("node", c.options.Node, "join", join), order
-}
-
-// unicastMembership takes the nodes from the file, and names them by their addresses.
-func (c *converter) unicastMembership(first migrate.Directive) (keys *migrate.Map, order []string) {
-	own := first.Block.Value("unicast_src_ip", "mcast_src_ip")
-	for _, d := range first.Block.Within("unicast_peer") {
-		if !migrate.IsIP(d.Keyword) {
-			c.t.Report(migrate.Lost, d.Position, "is not an IP address")
-		} else if d.Keyword != own {
-			order = append(order, d.Keyword)
-		}
-	}
-	order = slices.Compact(slices.Sorted(slices.Values(order)))
-	if len(order) != 1 || !migrate.IsIP(own) {
-		if len(order) == 0 || preempts(first) {
-			c.t.Report(migrate.Lost, first.Position, "the file does not name and rank the nodes: %s", askForNodes)
-		}
-		return migrate.Of("node", c.options.Node, "join", order), nil
-	}
-	order = append(order, own)
-	keys = migrate.Of("node", own, "join", slices.Sorted(slices.Values(order)))
-	if !preempts(first) {
-		return keys, nil
-	}
-	if isMaster(first) {
-		slices.Reverse(order)
-	}
-	c.t.Report(migrate.Note, first.Position, "%s is preferred; if both nodes have one state, %s", order[0], askForNodes)
-	return keys, order
 }
 
 // preference returns the order of the nodes for an instance. In an active-active pair, the instances have
