@@ -45,6 +45,10 @@ type Options struct {
 	// Middlewares are the custom HTTP middlewares, keyed by the KIND in http.middlewares.NAME.plugin.KIND.
 	Middlewares map[string]MiddlewareFactory
 
+	// Instance identifies this server among the servers of one user. Unless $STATE_DIRECTORY is set, Serve derives the
+	// directory for primaries and DNS results from it. Default: the configuration's paths and the admin address.
+	Instance string
+
 	// dialCA, if set, connects to ACME CAs and DNS servers instead of the system's dialer and proxy.
 	dialCA func(ctx context.Context, network, address string) (net.Conn, error)
 
@@ -53,6 +57,7 @@ type Options struct {
 	sockets     system.Sockets       // from socket activation
 	supervisor  *system.Supervisor   // nil if this process is the main process of its service
 	historyFile string               // stores previous configurations; if empty, they are kept only in memory
+	instanceDir string               // stores primaries and DNS results; if empty, they are next to historyFile
 	history     *history.History     // if nil, New opens historyFile
 	paths       []string             // configuration files and directories from the command line
 	baseline    time.Duration        // how long outcomes are counted before a trial; zero means the default

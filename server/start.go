@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -55,12 +56,13 @@ func (s *Server) start() error {
 
 // open starts the event loops, takes over the predecessor's state, joins the cluster and applies the first plan.
 func (s *Server) open(p *plan.Plan, limits system.Limits) error {
+	dir := cmp.Or(s.options.instanceDir, s.options.stateDir())
 	err := s.topology.Open(topology.Options{
 		Limits: limits, Version: s.options.Build.Version, ACME: s.certs.ACME(), Admin: &s.endpoint.Routed,
 		Offload: s.kernel, Provided: s.providers.Servers, SetLog: s.options.Log.set,
 		SetAdminAccess: s.endpoint.Configure,
-		StateDir:       s.options.stateDir(),
-		PrimariesFile:  primaries.Path(p.Start.Cluster, s.options.stateDir()),
+		StateDir:       dir,
+		PrimariesFile:  primaries.Path(p.Start.Cluster, dir),
 	})
 	if err != nil {
 		return err

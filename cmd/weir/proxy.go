@@ -94,7 +94,7 @@ The local CA serves IP addresses, names without a dot, and names that end in .lo
 		if !wantsJSON(cmd) {
 			fmt.Fprint(cmd.ErrOrStderr(), p.Describe())
 		}
-		return explainProxyError(serveText(cmd, text), p)
+		return explainProxyError(serveText(cmd, text, p.Instance()), p)
 	}
 	return cmd
 }
@@ -137,7 +137,7 @@ func proxyConfig(p *proxy.Proxy, printed bool) ([]byte, error) {
 }
 
 // serveText runs weir with a configuration in a temporary file, so that it behaves exactly like "weir run".
-func serveText(cmd *cobra.Command, text []byte) error {
+func serveText(cmd *cobra.Command, text []byte, instance string) error {
 	dir, err := os.MkdirTemp("", "weir-proxy-")
 	if err != nil { // for example in a container with a read-only root file system
 		dir, err = os.MkdirTemp(stateDir(), "proxy-")
@@ -150,7 +150,7 @@ func serveText(cmd *cobra.Command, text []byte) error {
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		return err
 	}
-	return serveConfig(cmd, config.Loader{Paths: []string{file}, Flags: cmd.Flags()})
+	return serveConfig(cmd, config.Loader{Paths: []string{file}, Flags: cmd.Flags()}, instance)
 }
 
 // explainProxyError adds the flags that avoid a port which weir cannot listen on.

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/weirlb/weir/cmd/weir/internal/localca"
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/file/statefile"
 	"github.com/weirlb/weir/server"
 )
 
@@ -48,7 +48,7 @@ Exit codes: 0 stopped by a signal, 1 failure, 2 usage error.`,
 		} else if err != nil {
 			return err
 		}
-		return serveConfig(cmd, l)
+		return serveConfig(cmd, l, "")
 	}
 	return cmd
 }
@@ -57,14 +57,14 @@ Exit codes: 0 stopped by a signal, 1 failure, 2 usage error.`,
 const renewalInterval = time.Hour
 
 // serveConfig runs weir until a signal stops it.
-func serveConfig(cmd *cobra.Command, l config.Loader) error {
+func serveConfig(cmd *cobra.Command, l config.Loader, instance string) error {
 	if wantsJSON(cmd) {
 		_ = cmd.Flags().Set("log.format", "json") // accepts any text
 	}
 	log := server.NewLog(cmd.ErrOrStderr())
 	linkOldImageState(log.Logger)
 	defer renewLocalCertificates(log.Logger, renewalInterval)()
-	return server.Serve(l, server.Options{Log: log, Build: build()})
+	return server.Serve(l, server.Options{Log: log, Build: build(), Instance: instance})
 }
 
 // renewLocalCertificates renews the certificates of the local CA now, and then periodically until stop is called. The
@@ -93,15 +93,7 @@ func renewLocalCertificates(log *slog.Logger, interval time.Duration) (stop func
 
 // stateDir returns the directory in which the server also stores ACME certificates by default.
 func stateDir() string {
-	dir, _, _ := strings.Cut(os.Getenv("STATE_DIRECTORY"), ":")
-	switch {
-	case dir != "":
-	case os.Geteuid() == 0:
-		dir = "/var/lib/weir"
-	default:
-		dir = filepath.Join(cmp.Or(os.Getenv("XDG_STATE_HOME"), filepath.Join(os.Getenv("HOME"), ".local/state")),
-			"weir")
-	}
+	dir := statefile.Dir(os.Getenv)
 	if absolute, err := filepath.Abs(dir); err == nil {
 		return absolute
 	}

@@ -9,7 +9,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -98,7 +97,7 @@ func (i *IgnoredFiles) String() string {
 
 // Path returns the path of the history in $STATE_DIRECTORY, which systemd sets, or "" if the variable is not set.
 func Path(env func(string) string) string {
-	dir, _, _ := strings.Cut(env("STATE_DIRECTORY"), ":")
+	dir := statefile.NamedDir(env)
 	if dir == "" {
 		return ""
 	}

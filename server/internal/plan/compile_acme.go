@@ -12,6 +12,7 @@ import (
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/acme"
+	"github.com/weirlb/weir/internal/file/statefile"
 	"github.com/weirlb/weir/internal/file/textfile"
 	"github.com/weirlb/weir/internal/flavor"
 	"github.com/weirlb/weir/internal/objectid"
@@ -66,7 +67,7 @@ func (c *compiler) certificatesResolver(name string, a *config.ACME) acme.Resolv
 	}
 	r.Storage, r.TraefikFile = a.Directory()
 	if r.Storage == "" {
-		r.Storage = filepath.Join(stateDirectory(os.Getenv), "certificates")
+		r.Storage = filepath.Join(statefile.Dir(os.Getenv), "certificates")
 	}
 	if info, err := os.Stat(r.Storage); err == nil && !info.IsDir() {
 		c.fail(at+".storage", r.Storage+" is not a directory",

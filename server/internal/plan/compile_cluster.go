@@ -15,6 +15,7 @@ import (
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/discovery"
+	"github.com/weirlb/weir/internal/file/statefile"
 )
 
 // Cluster holds the settings of this process as a node of a cluster.
@@ -62,18 +63,7 @@ func (c *compiler) cluster(n *config.Cluster) *Cluster {
 
 // defaultStateFile is the default of cluster.stateFile. It escapes the names, which may have any printable character.
 func defaultStateFile(name, node string, env func(string) string) string {
-	return filepath.Join(stateDirectory(env), "cluster-"+url.PathEscape(name)+"-"+url.PathEscape(node)+".json")
-}
-
-// stateDirectory returns the directory for state that must survive a restart.
-func stateDirectory(env func(string) string) string {
-	if dir, _, _ := strings.Cut(env("STATE_DIRECTORY"), ":"); dir != "" { // systemd sets it for this service
-		return dir
-	}
-	if os.Geteuid() == 0 {
-		return "/var/lib/weir"
-	}
-	return filepath.Join(cmp.Or(env("XDG_STATE_HOME"), filepath.Join(env("HOME"), ".local", "state")), "weir")
+	return filepath.Join(statefile.Dir(env), "cluster-"+url.PathEscape(name)+"-"+url.PathEscape(node)+".json")
 }
 
 // resolver adds a DNS resolver to the plan on its first use, and returns its key in Plan.Resolvers.

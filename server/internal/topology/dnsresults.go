@@ -147,7 +147,7 @@ func (r *dnsResults) saveLoop() {
 		if (!unsaved && !aged) || !loop.Phase().Serving() {
 			continue
 		}
-		err := packed.WriteFile(r.path, current)
+		err := r.write(current)
 		if err == nil {
 			written, writtenAt = current, time.Now()
 			unsaved = false
@@ -157,6 +157,13 @@ func (r *dnsResults) saveLoop() {
 		}
 		failing = err != nil
 	}
+}
+
+func (r *dnsResults) write(saved *savedDNS) error {
+	if err := os.MkdirAll(filepath.Dir(r.path), 0o700); err != nil {
+		return err
+	}
+	return packed.WriteFile(r.path, saved)
 }
 
 // updated returns a copy with the results in a view. A source that has had no response keeps its saved result.

@@ -218,6 +218,9 @@ func (p *Proxy) addServer(text string) error {
 	return nil
 }
 
+// Instance identifies the proxy across restarts, by the address that it listens on.
+func (p *Proxy) Instance() string { return "proxy " + p.From.Scheme + " " + p.listen.hostPort() }
+
 // UsesLocalCA reports whether the proxy needs a certificate of the local CA for From.Host.
 func (p *Proxy) UsesLocalCA() bool { return p.From.Scheme == "https" && p.From.isPrivate() }
 
