@@ -41,6 +41,7 @@ func Serve(from config.Loader, o Options) (err error) {
 		return err
 	}
 	o.restartable = true
+	o.checkHost = system.RequireCapabilities
 	err = serve(from, o)
 	o.predecessor.Fail(err)
 	return err

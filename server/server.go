@@ -52,6 +52,8 @@ type Options struct {
 	// dialCA, if set, connects to ACME CAs and DNS servers instead of the system's dialer and proxy.
 	dialCA func(ctx context.Context, network, address string) (net.Conn, error)
 
+	checkHost func(*config.Config) error // refuses a configuration that this process cannot run; may be nil
+
 	restartable bool                 // the command line starts another server like this one
 	predecessor *upgrade.Predecessor // nil unless an upgrade started this process
 	sockets     system.Sockets       // from socket activation
@@ -113,6 +115,7 @@ func New(o Options) *Server {
 	s.reload = reload.New(reload.Options{
 		Loop: loop, Topology: s.topology, Node: s.node, Providers: s.providers, Status: s.status, Systemd: s.systemd,
 		History: o.history, Load: o.Load, Watch: o.Watch, Middlewares: o.Middlewares, Baseline: o.baseline,
+		CheckHost: o.checkHost,
 	})
 	s.rollout = rollout.New(loop, s.topology, s.node, s.reload, s.status, s.announce)
 	s.endpoint = endpoint.New(loop, s.adminOptions)

@@ -19,6 +19,11 @@ func (s *Server) start() error {
 	if err != nil {
 		return err
 	}
+	if replaced := s.options.predecessor; replaced != nil {
+		if err := system.KeepCapabilities(first.Config, first.Plan, replaced.PID()); err != nil {
+			return err
+		}
+	}
 	p, log := first.Plan, s.loop.Log
 	s.options.Log.set(p.Log)
 	s.overload.Open(int64(p.Start.MaxMemory), log)

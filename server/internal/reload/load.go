@@ -94,6 +94,11 @@ func (r *Reloader) compileFiles(c *Candidate) (err error) {
 // where possible. It retries without the invalid parts if the configuration allows that. A panic becomes an error.
 func (r *Reloader) compile(c *Candidate) error {
 	return panics.Catch(func() (err error) {
+		if check := r.options.CheckHost; check != nil && c.compiled == nil {
+			if err := check(c.Config); err != nil {
+				return err
+			}
+		}
 		if c.Hash == "" {
 			c.Hash = history.Hash(c.Config)
 		}

@@ -42,6 +42,7 @@ type Options struct {
 	History   *history.History
 
 	Load        func() (*config.Config, error) // reads the files; nil if reloads are not available
+	CheckHost   func(*config.Config) error     // refuses a configuration that this process cannot run; may be nil
 	Watch       bool                           // reload when the files change
 	Middlewares map[string]plan.MiddlewareFactory
 	Baseline    time.Duration // how long outcomes are counted before a trial; zero means the default

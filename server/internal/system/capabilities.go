@@ -2,14 +2,7 @@ package system
 
 import (
 	"os"
-	"strconv"
 	"strings"
-)
-
-// Bits of CapEff in /proc/self/status. Virtual IPs need both capabilities, and kernel forwarding needs the first.
-const (
-	capNetAdmin = 1 << 12
-	capNetRaw   = 1 << 13
 )
 
 // What fails without these capabilities. The subject of the sentence is the service or the process.
@@ -51,18 +44,14 @@ func missingInUnit(u unit, vips bool) []HostFinding {
 
 // missingInProcess is checkCapabilities for the content of /proc/self/status.
 func missingInProcess(status string, vips bool) []HostFinding {
-	needed, problem := uint64(capNetAdmin), cannotForward
+	needed, problem := capNetAdmin, cannotForward
 	fix := "run weir with CAP_NET_ADMIN; in a container, use --cap-add NET_ADMIN"
 	if vips {
 		needed, problem = capNetAdmin|capNetRaw, cannotOwnVIPs
 		fix = "run weir with CAP_NET_ADMIN and CAP_NET_RAW; in a container, use --cap-add NET_ADMIN --cap-add NET_RAW"
 	}
-	for line := range strings.Lines(status) {
-		if mask, ok := strings.CutPrefix(line, "CapEff:"); ok {
-			if have, err := strconv.ParseUint(strings.TrimSpace(mask), 16, 64); err != nil || have&needed == needed {
-				return nil
-			}
-		}
+	if have, known := parseCapabilities(status); !known || have&needed == needed {
+		return nil
 	}
 	return []HostFinding{{"this process" + problem, fix}}
 }

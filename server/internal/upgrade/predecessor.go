@@ -75,6 +75,9 @@ func (p *Predecessor) decodeOffer(m *handover.Message) error {
 	return p.offer.Err()
 }
 
+// PID returns the predecessor's process ID.
+func (p *Predecessor) PID() int { return p.pid }
+
 // Fail sends the predecessor the reason why this process gives up. It does nothing if p or err is nil.
 func (p *Predecessor) Fail(err error) {
 	if p != nil && err != nil {

@@ -73,21 +73,5 @@ func (o ClusterOptions) checkHost() error {
 	if _, err := os.Stat(o.KeyFile); o.KeyFile != "" && err != nil {
 		return fmt.Errorf("--key-file: %w\n%s", err, keyHint)
 	}
-	if len(o.VIPs) > 0 && lacksNetworkCapabilities() {
-		program, _ := os.Executable()
-		return fmt.Errorf("--vip needs the capabilities CAP_NET_ADMIN and CAP_NET_RAW\n"+
-			"run it with sudo, or grant them once: sudo setcap cap_net_admin,cap_net_raw,cap_net_bind_service=+ep %s\n"+
-			"in a container, use --user root --cap-add NET_ADMIN --cap-add NET_RAW", program)
-	}
 	return nil
-}
-
-// lacksNetworkCapabilities reports false if the capabilities are unknown.
-func lacksNetworkCapabilities() bool {
-	const needed = 1<<12 | 1<<13
-	status, _ := os.ReadFile("/proc/self/status")
-	_, mask, _ := strings.Cut(string(status), "CapEff:")
-	var effective uint64
-	_, err := fmt.Sscanf(mask, "%x", &effective)
-	return err == nil && effective&needed != needed
 }
