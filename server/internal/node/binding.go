@@ -15,7 +15,7 @@ import (
 )
 
 // binding chooses the node's address if cluster.bind has none. The choice lasts through upgrades, so that they do not
-// depend on DNS.
+// depend on DNS. If it was a guess, it can be revised; see rebind.go.
 type binding struct {
 	virtual []netip.Addr
 	chosen  netip.AddrPort
@@ -33,6 +33,7 @@ func (b *binding) Import(p *control.Parcel) { p.Get("clusterBind", &b.chosen) }
 
 // AvoidVirtualIPs keeps the node from choosing one of a plan's virtual IPs as its own address. Call it before Join.
 func (b *binding) AvoidVirtualIPs(p *plan.Plan) {
+	b.virtual = nil
 	for _, a := range p.VirtualIPs {
 		b.virtual = slices.Concat(b.virtual, []netip.Addr{a.IP}, a.Secondary)
 	}
@@ -43,9 +44,37 @@ func (b *binding) bind(ctx context.Context, p *plan.Cluster, names peers) (netip
 	if p.Bind.IsValid() {
 		return p.Bind, nil
 	}
+	h, err := b.hostAddrs()
+	if err != nil {
+		return netip.AddrPort{}, err
+	}
+	if !h.has(b.chosen.Addr()) {
+		b.chosen = h.choose(nodesOf(ctx, p, names), b.virtual)
+	}
+	if !b.chosen.IsValid() {
+		return netip.AddrPort{}, errors.New("cluster: apart from virtual IPs, this host has no address that reaches " +
+			"the nodes in cluster.join; check their names and the network, or set cluster.bind")
+	}
+	return withBindPort(b.chosen, p), nil
+}
+
+func withBindPort(chosen netip.AddrPort, p *plan.Cluster) netip.AddrPort {
+	return netip.AddrPortFrom(chosen.Addr(), cmp.Or(p.Bind.Port(), chosen.Port(), cluster.DefaultPort))
+}
+
+// nodesOf returns the addresses of all nodes that the configuration names, which may include this node.
+func nodesOf(ctx context.Context, p *plan.Cluster, names peers) []netip.AddrPort {
+	nodes := names.resolveAll(ctx, p.Join)
+	if p.Advertise.IsValid() {
+		nodes = slices.Insert(nodes, 0, p.Advertise)
+	}
+	return nodes
+}
+
+func (b *binding) hostAddrs() (hostAddrs, error) {
 	assigned, err := net.InterfaceAddrs()
 	if err != nil {
-		return netip.AddrPort{}, fmt.Errorf("cluster: cannot list this host's addresses: %w; set cluster.bind", err)
+		return hostAddrs{}, fmt.Errorf("cluster: cannot list this host's addresses: %w; set cluster.bind", err)
 	}
 	h := hostAddrs{sourceFor: routeSource}
 	for _, a := range assigned {
@@ -54,18 +83,7 @@ func (b *binding) bind(ctx context.Context, p *plan.Cluster, names peers) (netip
 			h.own = append(h.own, prefix)
 		}
 	}
-	if !h.has(b.chosen.Addr()) {
-		nodes := names.resolveAll(ctx, p.Join)
-		if p.Advertise.IsValid() {
-			nodes = slices.Insert(nodes, 0, p.Advertise)
-		}
-		b.chosen = h.choose(nodes, b.virtual)
-	}
-	if !b.chosen.IsValid() {
-		return netip.AddrPort{}, errors.New("cluster: apart from virtual IPs, this host has no address that reaches " +
-			"the nodes in cluster.join; check their names and the network, or set cluster.bind")
-	}
-	return netip.AddrPortFrom(b.chosen.Addr(), cmp.Or(p.Bind.Port(), b.chosen.Port(), cluster.DefaultPort)), nil
+	return h, nil
 }
 
 // hostAddrs are the addresses that a node can choose from.
@@ -84,6 +102,14 @@ var beyondGateway = []netip.Addr{netip.MustParseAddr("203.0.113.1"), netip.MustP
 // choose returns this host's entry in nodes. Otherwise, it returns port 0 at the address that faces the nodes, the
 // virtual IPs or the default gateway. The result is zero if there is no such address.
 func (h hostAddrs) choose(nodes []netip.AddrPort, virtual []netip.Addr) netip.AddrPort {
+	if chosen := h.forNodes(nodes); chosen.IsValid() {
+		return chosen
+	}
+	return h.facing(slices.Concat(virtual, beyondGateway))
+}
+
+// forNodes returns this host's entry in nodes, or else port 0 at the address that faces the nodes, or else zero.
+func (h hostAddrs) forNodes(nodes []netip.AddrPort) netip.AddrPort {
 	var others []netip.Addr
 	for _, node := range nodes {
 		if h.has(node.Addr()) {
@@ -91,7 +117,12 @@ func (h hostAddrs) choose(nodes []netip.AddrPort, virtual []netip.Addr) netip.Ad
 		}
 		others = append(others, node.Addr())
 	}
-	for _, destination := range slices.Concat(others, virtual, beyondGateway) {
+	return h.facing(others)
+}
+
+// facing returns port 0 at the address that faces the first reachable destination, or zero.
+func (h hostAddrs) facing(destinations []netip.Addr) netip.AddrPort {
+	for _, destination := range destinations {
 		if source := h.sourceFor(destination); h.has(source) {
 			return netip.AddrPortFrom(source, 0)
 		}

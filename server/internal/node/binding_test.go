@@ -45,3 +45,27 @@ func TestChooseAddress(t *testing.T) {
 		t.Errorf("without addresses: got %v, want none", got)
 	}
 }
+
+func TestBetterAddress(t *testing.T) {
+	ip, prefix := netip.MustParseAddr, netip.MustParsePrefix
+	management, service := prefix("198.51.100.5/24"), prefix("10.0.0.11/24")
+	early, both := []netip.Prefix{management}, []netip.Prefix{management, service}
+	for _, tt := range []struct {
+		name, node, source string // source is that of the route to the node
+		before             []netip.Prefix
+		want               netip.Addr
+	}{
+		{"a late address in the node's subnet", "10.0.0.12", "10.0.0.11", early, service.Addr()},
+		{"a late address with a route to the node", "10.9.0.12", "10.0.0.11", early, service.Addr()},
+		{"a late name, or an inherited guess", "10.0.0.12", "10.0.0.11", both, service.Addr()},
+		{"only the route has changed", "10.9.0.12", "10.0.0.11", both, netip.Addr{}},
+		{"the guess was right", "10.9.0.12", "198.51.100.5", early, netip.Addr{}},
+		{"only the host's own name resolves", "127.0.1.1", "127.0.0.1", early, netip.Addr{}},
+	} {
+		h := hostAddrs{own: both, sourceFor: func(netip.Addr) netip.Addr { return ip(tt.source) }}
+		nodes := []netip.AddrPort{netip.AddrPortFrom(ip(tt.node), 7946)}
+		if got := h.better(management.Addr(), nodes, hostAddrs{own: tt.before}).Addr(); got != tt.want {
+			t.Errorf("%s: got %v, want %v", tt.name, got, tt.want)
+		}
+	}
+}

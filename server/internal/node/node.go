@@ -142,6 +142,7 @@ func (n *Node) Join(p *plan.Cluster) error {
 		return fmt.Errorf("cluster.join: %w", err)
 	}
 	names := peers{Resolver: resolver}
+	before, _ := n.hostAddrs() // bind reports the error
 	names.self, err = n.bind(n.loop.Context(), p, names)
 	if err != nil {
 		return err
@@ -179,6 +180,9 @@ func (n *Node) Join(p *plan.Cluster) error {
 		case <-ctx.Done():
 		}
 	})
+	if !p.Bind.IsValid() && len(p.Join) > 0 {
+		n.loop.Go(func() { n.reviseAddress(ctx, s, peers{Resolver: resolver}, before) })
+	}
 	if n.suspended == nil && !n.loop.Inherited {
 		n.topology.Primaries().AwaitPeers()
 	}
