@@ -122,6 +122,9 @@ func (l *loop) receive(now time.Time) {
 			l.send(l.replica.Join(c.name, c.boot), now)
 		}
 	}
+	if len(changes) > 0 {
+		l.acceptMembers()
+	}
 	update := l.applyMessages(now)
 	for _, c := range changes {
 		if c.alive {
@@ -136,6 +139,13 @@ func (l *loop) receive(now time.Time) {
 	l.saver.peers = l.saver.peers || update.Members
 	l.watcher.notify(update)
 	l.saveIfDue(now)
+}
+
+// acceptMembers ends the refusal of former peers that have become members through other nodes.
+func (l *loop) acceptMembers() {
+	for _, m := range l.members.snapshot() {
+		l.former.accept(func(p Peer) bool { return p.Addr.Addr() == addrOf(&m.node).Addr() })
+	}
 }
 
 // applyMessages handles the messages in the inbox, and returns what they have changed.
@@ -339,6 +349,7 @@ func (l *loop) sweep(now time.Time) {
 		l.saver.dirty = true
 	}
 	l.savedPeers = slices.DeleteFunc(l.savedPeers, func(p Peer) bool { return p.expired(now) })
+	l.former.accept(func(p Peer) bool { return p.expired(now) })
 }
 
 // saveIfDue starts a write of the state file if one is due.
@@ -402,7 +413,7 @@ func (l *loop) reportSaveResult(err error, now time.Time) {
 func (l *loop) stateToSave(now time.Time) Saved {
 	s := Saved{
 		Boot: l.replica.Store().Boot(), Commands: l.orders.All(), Ring: l.keys.keyRing, RingFrom: l.keys.settingsHash,
-		Peers: slices.Clone(l.savedPeers),
+		Peers: slices.Clone(l.savedPeers), PeersFrom: joinHash(l.options.Join), FormerPeers: l.former.list(),
 	}
 	for _, p := range l.members.snapshot() {
 		seen := now

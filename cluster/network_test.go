@@ -199,12 +199,20 @@ func (e *testTransport) DialAddressTimeout(to memberlist.Address, timeout time.D
 	here, there := net.Pipe()
 	select {
 	case <-other.closed:
-	case other.streams <- there:
+	case other.streams <- acceptedConn{there, e.addr}:
 		return here, nil
 	default:
 	}
 	return nil, errors.Join(fmt.Errorf("%s refuses connections", to.Addr), here.Close(), there.Close())
 }
+
+// acceptedConn is a pipe that knows who has opened it.
+type acceptedConn struct {
+	net.Conn
+	from netip.AddrPort
+}
+
+func (c acceptedConn) RemoteAddr() net.Addr { return net.TCPAddrFromAddrPort(c.from) }
 
 func (e *testTransport) Shutdown() error {
 	e.once.Do(func() {

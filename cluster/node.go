@@ -56,6 +56,7 @@ type Node struct {
 	watcher   *watcher
 	delegate  *delegate
 	rejoiner  *rejoiner
+	former    formerPeers
 
 	ops     chan func(*loop, time.Time)
 	settled chan struct{} // closed by the loop
@@ -80,11 +81,13 @@ func New(options NodeOptions) (*Node, error) {
 	saved := k.read(o.Log, now)
 	saved.Boot = FirstBoot(now, saved.Boot, uint16(rand.Uint32()))
 	saved.Peers = slices.DeleteFunc(saved.Peers, func(p Peer) bool { return p.Name == o.Node || p.expired(now) })
+	saved.retirePeers(o.Join)
 	r, err := newKeyState(o, saved)
 	if err != nil {
 		return nil, err
 	}
 	n := &Node{options: o, ops: make(chan func(*loop, time.Time)), settled: make(chan struct{})}
+	n.former.peers = saved.FormerPeers
 	n.timing, _ = o.Profile.timing()
 	n.room = packetSize - packetOverhead - len(o.label())
 	n.ctx, n.stop = context.WithCancel(context.Background())
@@ -158,7 +161,7 @@ func (n *Node) connect(keyring *memberlist.Keyring) error {
 		n.addr = n.options.Advertise
 	}
 	n.addr = netip.AddrPortFrom(n.addr.Addr().Unmap(), n.addr.Port())
-	n.transport = newMeteredTransport(inner, n.timing.stream)
+	n.transport = newMeteredTransport(inner, n.timing.stream, &n.former)
 	c := n.timing.config()
 	c.Name, c.Label, c.Logger, c.Transport, c.Keyring = n.options.Node, n.options.label(), logger, n.transport, keyring
 	c.BindAddr, c.BindPort = n.options.Bind.Addr().String(), int(n.addr.Port())
@@ -195,7 +198,7 @@ func newLoop(n *Node, saved Saved, r keyState, k stateSaver) *loop {
 func (n *Node) start(l *loop, known []Peer) {
 	n.rejoiner = &rejoiner{
 		self: n.addr, members: n.members, seeds: n.options.Join, resolve: n.options.Resolve, savedPeers: addresses(known),
-		found:  map[string][]netip.AddrPort{},
+		found: map[string][]netip.AddrPort{}, former: &n.former,
 		report: func(err error) { n.options.Log.Warn("cluster: cannot resolve peer", slog.Any("error", err)) },
 		join: func(addr netip.AddrPort) error {
 			_, err := n.list.Join([]string{addr.String()})

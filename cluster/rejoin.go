@@ -31,7 +31,8 @@ type rejoiner struct {
 	seeds      []string
 	resolve    func(ctx context.Context, name string) ([]netip.AddrPort, error)
 	savedPeers []netip.AddrPort // addresses in the state file
-	report     func(error)      // reports names that cannot be resolved
+	former     *formerPeers
+	report     func(error) // reports names that cannot be resolved
 
 	mu    sync.Mutex
 	found map[string][]netip.AddrPort // the last result for each name, used when a resolution fails
@@ -109,6 +110,9 @@ func (s *rejoiner) round(ctx context.Context, wanted func(netip.AddrPort) bool) 
 			}
 			for _, addr := range addrs {
 				seeds = append(seeds, addr.String())
+				if addr != s.self {
+					s.former.noteSeed(addr)
+				}
 			}
 			return addrs
 		})
@@ -117,6 +121,9 @@ func (s *rejoiner) round(ctx context.Context, wanted func(netip.AddrPort) bool) 
 		try(func() []netip.AddrPort { return []netip.AddrPort{addr} })
 	}
 	all.Wait()
+	if !slices.ContainsFunc(seeds, func(seed string) bool { return seed != s.self.String() }) {
+		s.former.accept(func(Peer) bool { return true }) // other nodes must be able to join this one
+	}
 	maps.DeleteFunc(failures, func(node, _ string) bool { return !slices.Contains(seeds, node) })
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -128,7 +135,7 @@ func joinFailure(err error) string {
 	parts := strings.Split(strings.TrimSpace(err.Error()), ": ")
 	cause := parts[len(parts)-1]
 	if cause == "EOF" || strings.Contains(cause, "reset") || strings.Contains(cause, "crypt") {
-		return "it rejects this node, probably because the cluster's name or key differs"
+		return "it rejects this node, probably because the cluster's name or key differs, or its cluster.join has changed"
 	}
 	return cause
 }

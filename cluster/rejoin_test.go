@@ -61,7 +61,7 @@ func TestFirstNodeFindsTheOthersInTime(t *testing.T) {
 			timing, _ := profile.timing()
 			began, members := time.Now(), newMemberList("self", time.Minute)
 			ctx, cancel := context.WithCancel(t.Context())
-			s := &rejoiner{members: members, seeds: []string{"10.0.0.1:7"}, join: func(netip.AddrPort) error {
+			s := &rejoiner{members: members, former: new(formerPeers), seeds: []string{"10.0.0.1:7"}, join: func(netip.AddrPort) error {
 				if time.Since(began) < timing.settle/10 {
 					return errors.New("connection refused")
 				}

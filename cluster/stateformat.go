@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 )
 
 // savedFormat is the format of the state file that this release writes.
@@ -24,6 +25,9 @@ type Saved struct {
 	Peers    []Peer  // other nodes that had not left
 	Ring     KeyRing // the encryption keys, if an operator has changed them
 	RingFrom string  // hash of the keys in the settings at that time
+
+	PeersFrom   string // hash of NodeOptions.Join when Peers was written; empty: unknown
+	FormerPeers []Peer // peers from before a change of NodeOptions.Join
 }
 
 // Peer is another node in the state file.
@@ -40,6 +44,9 @@ type savedFile struct {
 	Commands []savedOrder `json:"commands"`
 	Peers    []Peer       `json:"peers,omitempty"`
 	Ring     *savedRing   `json:"ring,omitempty"`
+
+	PeersFrom   string `json:"peersFrom,omitempty"`
+	FormerPeers []Peer `json:"formerPeers,omitempty"`
 }
 
 type savedRing struct {
@@ -76,6 +83,8 @@ func (a OrderKind) String() string {
 // Encode returns the content of the file.
 func (s Saved) Encode() ([]byte, error) {
 	file := savedFile{Format: savedFormat, Boot: s.Boot, Commands: make([]savedOrder, 0, len(s.Commands)), Peers: s.Peers}
+	file.PeersFrom = s.PeersFrom
+	file.FormerPeers = s.FormerPeers
 	for _, c := range s.Commands {
 		saved := savedOrder{What: c.Aspect.String(), Service: c.Service, On: c.On, Weight: c.Value, By: c.By, Stamp: c.Stamp, Share: c.Share, Within: c.Within, Over: c.Over}
 		if c.Backend.IsValid() {
@@ -110,11 +119,13 @@ func DecodeSaved(b []byte) (Saved, error) {
 		return Saved{}, fmt.Errorf("%w: %d commands, at most %d", ErrSaved, len(file.Commands), MaxOrders)
 	case len(file.Peers) > maxPeers:
 		return Saved{}, fmt.Errorf("%w: %d peers, at most %d", ErrSaved, len(file.Peers), maxPeers)
+	case len(file.FormerPeers) > maxPeers:
+		return Saved{}, fmt.Errorf("%w: %d former peers, at most %d", ErrSaved, len(file.FormerPeers), maxPeers)
 	case file.Boot > MaxBoot:
 		return Saved{}, fmt.Errorf("%w: boot %d, at most %d", ErrSaved, file.Boot, uint64(MaxBoot))
 	}
-	s := Saved{Boot: file.Boot, Peers: file.Peers}
-	for i, peer := range file.Peers {
+	s := Saved{Boot: file.Boot, Peers: file.Peers, PeersFrom: file.PeersFrom, FormerPeers: file.FormerPeers}
+	for i, peer := range slices.Concat(file.Peers, file.FormerPeers) {
 		if !peer.Addr.IsValid() {
 			return Saved{}, fmt.Errorf("%w: peers[%d]: no address", ErrSaved, i)
 		}

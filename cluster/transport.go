@@ -30,6 +30,7 @@ var errUnread = errors.New("too many unauthenticated bytes on all cluster connec
 type meteredTransport struct {
 	memberlist.NodeAwareTransport
 	timeout time.Duration
+	former  *formerPeers // their traffic is dropped
 	packets chan *memberlist.Packet
 	streams chan net.Conn
 	closing chan struct{} // closed first: incoming packets and connections are dropped from then on
@@ -67,10 +68,11 @@ func listen(bind netip.AddrPort, logger *log.Logger) (*memberlist.NetTransport, 
 	}
 }
 
-func newMeteredTransport(inner memberlist.NodeAwareTransport, timeout time.Duration) *meteredTransport {
+func newMeteredTransport(inner memberlist.NodeAwareTransport, timeout time.Duration, former *formerPeers) *meteredTransport {
 	t := &meteredTransport{
 		NodeAwareTransport: inner,
 		timeout:            timeout,
+		former:             former,
 		packets:            make(chan *memberlist.Packet),
 		streams:            make(chan net.Conn),
 		closing:            make(chan struct{}),
@@ -86,6 +88,9 @@ func (t *meteredTransport) run() {
 	for {
 		select {
 		case p := <-t.NodeAwareTransport.PacketCh():
+			if t.former.refuses(p.From) {
+				continue
+			}
 			t.received.packets.Add(1)
 			t.received.packetBytes.Add(uint64(len(p.Buf)))
 			select {
@@ -100,8 +105,12 @@ func (t *meteredTransport) run() {
 	}
 }
 
-// accept forwards a connection, or closes it if too many are open.
+// accept forwards a connection, or closes it if too many are open or it comes from a former peer.
 func (t *meteredTransport) accept(conn net.Conn) {
+	if t.former.refuses(conn.RemoteAddr()) {
+		_ = conn.Close()
+		return
+	}
 	if t.inbound.Load() >= maxInbound {
 		t.rejected.Add(1)
 		_ = conn.Close()

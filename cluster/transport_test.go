@@ -15,7 +15,7 @@ func TestMeteredTransport(t *testing.T) {
 	weirtest.Bubble(t, func(t *testing.T) {
 		network := newNetwork(t, 1)
 		here, there := network.attach(network.address()), network.attach(network.address())
-		transport := newMeteredTransport(here, 2*time.Second)
+		transport := newMeteredTransport(here, 2*time.Second, new(formerPeers))
 		defer transport.Shutdown()
 		conn, err := transport.DialTimeout(there.addr.String(), time.Second)
 		if err != nil {
