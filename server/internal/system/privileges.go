@@ -54,27 +54,31 @@ func parseCapabilities(status string) (c capabilities, known bool) {
 type feature struct {
 	name     string
 	uses     capabilities
-	required bool // it has no fallback
+	required capabilities // it has no fallback without these
 }
 
-// featuresOf returns the features of a configuration that use capabilities.
-func featuresOf(cfg *config.Config) (all []feature) {
+// featuresOf returns the features of a configuration that use capabilities, for a process that has some.
+func featuresOf(cfg *config.Config, have capabilities) (all []feature) {
 	add := func(used bool, f feature) {
 		if used && !slices.Contains(all, f) {
 			all = append(all, f)
 		}
 	}
 	const network = capNetAdmin | capNetRaw
-	add(cfg.Cluster != nil && len(cfg.Cluster.Addresses) > 0, feature{"virtual IPs", network, true})
+	add(cfg.Cluster != nil && len(cfg.Cluster.Addresses) > 0, feature{"virtual IPs", network, network})
 	add(cfg.HasServicePools(), feature{name: "Kubernetes Services", uses: network})
 	add(cfg.BGP != nil, feature{name: "BGP", uses: network})
+	transparent := feature{name: "keepClientAddress", uses: network}
+	if have&network == 0 { // either is enough
+		transparent.required = capNetAdmin
+	}
 	firstUnprivileged := Sysctl("net.ipv4.ip_unprivileged_port_start")
 	for _, name := range control.SortedKeys(cfg.EntryPoints) {
 		e := cfg.EntryPoints[name]
 		port := int(e.Listen().First)
 		add(cfg.UsesNftables(name), feature{name: "kernel forwarding", uses: network})
 		add(cfg.Offloads(name), feature{name: "offloading", uses: network | capBPF})
-		add(e.KeepClientAddress, feature{name: "keepClientAddress", uses: network})
+		add(e.KeepClientAddress, transparent)
 		add(port > 0 && port < firstUnprivileged, feature{name: "privileged ports", uses: capNetBindService})
 	}
 	return all
@@ -101,7 +105,7 @@ func RequireCapabilities(cfg *config.Config) error {
 	if !known || have&(capNetAdmin|capNetRaw) == capNetAdmin|capNetRaw {
 		return nil
 	}
-	return checkFeatures(featuresOf(cfg), have, 0)
+	return checkFeatures(featuresOf(cfg, have), have, 0)
 }
 
 // KeepCapabilities is RequireCapabilities for a process that replaces another. It also returns an error if only the
@@ -112,7 +116,7 @@ func KeepCapabilities(cfg *config.Config, p *plan.Plan, replaced int) error {
 	if !known {
 		return nil
 	}
-	features := featuresOf(cfg)
+	features := featuresOf(cfg, have)
 	if needsRawPings(p) {
 		features = append(features, feature{name: "ping checks", uses: capNetRaw})
 	}
@@ -125,10 +129,7 @@ func checkFeatures(features []feature, have, had capabilities) error {
 	var missing, grant capabilities
 	var affected []string
 	for _, f := range features {
-		needed := f.uses & had
-		if f.required {
-			needed = f.uses
-		}
+		needed := f.required | (f.uses & had)
 		if needed&^have != 0 {
 			affected = append(affected, f.name)
 		}

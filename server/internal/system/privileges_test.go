@@ -22,6 +22,8 @@ func TestCheckFeatures(t *testing.T) {
 		{"virtual IP with both", "", virtualIP, network, network | capBPF, ""},
 		{"a fallback at the start", "forwarding: kernel", "", 0, 0, ""},
 		{"a fallback after an upgrade", "forwarding: kernel", "", 0, capNetAdmin, "setcap cap_net_admin=+ep"},
+		{"client addresses", "keepClientAddress: true", "", 0, 0, "needs for keepClientAddress"},
+		{"client addresses with manual routing", "keepClientAddress: true", "", capNetRaw, 0, ""},
 		{"offloading", "forwarding: offload", "", network, network | capBPF, "--cap-add BPF"},
 	} {
 		text := fmt.Sprintf("listen: {db: {address: ':7000', servers: [10.0.0.1], %s}}\n%s", tt.keys, tt.sections)
@@ -29,7 +31,7 @@ func TestCheckFeatures(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", tt.name, err)
 		}
-		err = checkFeatures(featuresOf(cfg), tt.have, tt.had)
+		err = checkFeatures(featuresOf(cfg, tt.have), tt.have, tt.had)
 		if (err == nil) != (tt.want == "") || !strings.Contains(fmt.Sprint(err), tt.want) {
 			t.Errorf("%s: got %v, want %q", tt.name, err, tt.want)
 		}
