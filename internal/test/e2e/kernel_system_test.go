@@ -49,7 +49,7 @@ tcp:
         strategy: STRATEGY
         onUnhealthy: close
         slowStart: 0s
-        healthCheck: { type: tcp, interval: 100ms, timeout: 1m, fall: 1, rise: 1 }
+        healthCheck: { type: tcp, interval: 100ms, timeout: 2s, fall: 1, rise: 1 }
 udp:
   routers: { echo: { service: echo } }
   services: { echo: { loadBalancer: { servers: [ { address: "SERVER-0:5433" } ] } } }

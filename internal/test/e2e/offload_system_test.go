@@ -35,7 +35,7 @@ tcp:
       loadBalancer:
         servers: [ { address: %q } ]
         serversTransport: { proxyProtocol: { version: 1 } }
-        healthCheck: { type: tcp, interval: 100ms, timeout: 1m, fall: 1, rise: 1 }
+        healthCheck: { type: tcp, interval: 100ms, timeout: 2s, fall: 1, rise: 1 }
         onUnhealthy: close
 `
 

@@ -186,7 +186,7 @@ func TestActiveStandbyInCluster(t *testing.T) {
 	t.Parallel()
 	first, second := weirtest.Serve(t, weirtest.Who("0")), weirtest.Serve(t, weirtest.Who("1"))
 	s := &backupService{t: t, protocol: "tcp", addrs: []string{first.Addr, second.Addr}}
-	config := s.config("activeStandby: true, holdFor: 1m, healthCheck: { interval: 100ms, timeout: 1m }", 0, 1)
+	config := s.config("activeStandby: true, holdFor: 1m, healthCheck: { interval: 100ms, timeout: 1s }", 0, 1)
 	config = strings.Replace(config, "1ms", "1m", 1)
 	seed := weirtest.FreeAddr(t)
 	a := weirtest.Weir(t, config+standbyNodeConfig(t, "a", seed, seed))

@@ -54,7 +54,7 @@ func TestSilentConnectionsEndWithTheirServer(t *testing.T) {
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, s *path) {
 		server := s.serve(t, weirtest.Echo)
-		w := s.start(t, service("", "servers: [ { address: %q } ], onUnhealthy: close, healthCheck: { type: tcp, interval: 100ms, timeout: 1m, fall: 1 }", server.Addr))
+		w := s.start(t, service("", "servers: [ { address: %q } ], onUnhealthy: close, healthCheck: { type: tcp, interval: 100ms, timeout: 2s, fall: 1 }", server.Addr))
 		conn := s.dial(t, addressOf(t, w, "in"))
 		if err := conn.SetKeepAlive(false); err != nil {
 			t.Fatal(err)
