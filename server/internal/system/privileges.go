@@ -144,7 +144,7 @@ func checkFeatures(features []feature, have, had capabilities) error {
 	return fmt.Errorf("weir lacks %s, which it needs for %s\n"+
 		"run it as root, or after each installation of the program: sudo setcap %s=+ep %s\n"+
 		"with systemd, weir check --host prints the drop-in to install; in a container, use --user root%s",
-		strings.ToUpper(strings.Join(names, " and ")), strings.Join(affected, " and "),
+		strings.ToUpper(strings.Join(names, ", ")), strings.Join(affected, " and "),
 		strings.Join(grant.names(), ","), program,
 		strings.ReplaceAll(strings.ToUpper(strings.Join(names, "")), "CAP_", " --cap-add "))
 }
