@@ -92,6 +92,7 @@ type Backend struct {
 	suspendedAt     atomic.Int64  // nanoseconds since the Unix epoch; 0 = not suspended; see hold.go
 	avoidedBy       atomic.Uint64 // set of clientBit; see silence.go
 	avoidedAt       atomic.Int64  // nanoseconds since the pool's epoch
+	unansweredAt    atomic.Int64  // nanoseconds since the pool's epoch; see silentFor
 
 	bytesIn  atomic.Uint64
 	bytesOut atomic.Uint64

@@ -22,11 +22,26 @@ func (p *Pool) Unanswered(b *Backend, since, now time.Time) {
 	if s.usable < 2 || !p.Quiet(b, since) {
 		return
 	}
-	othersRespond := p.succeededAt.Load() > int64(s.sinceEpoch(since))
-	if othersRespond || s.options.ActiveStandby { // a standby gets no request that it could respond to
+	sent := s.sinceEpoch(since)
+	othersRespond := p.succeededAt.Load() > int64(sent)
+	// A standby gets no request that it could respond to.
+	if othersRespond || (s.options.ActiveStandby && b.silentFor(sent) > briefSilence) {
 		b.AddConnectFailure(true)
 		p.Failed(b, now)
 	}
+}
+
+// briefSilence is how long the active server may ignore requests, because this node's own network may have a fault.
+const briefSilence = 2 * time.Second
+
+// silentFor records when an unanswered request was sent, and returns the time from the first one since the last success.
+func (b *Backend) silentFor(sent time.Duration) time.Duration {
+	first := b.unansweredAt.Load()
+	if first > b.succeededAt.Load() {
+		return sent - time.Duration(first)
+	}
+	b.unansweredAt.CompareAndSwap(first, int64(sent))
+	return 0
 }
 
 // Avoid records that a quiet backend has ignored a client. The client should use other backends until this one responds
