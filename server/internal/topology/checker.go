@@ -58,6 +58,7 @@ func (m *HealthMonitor) updateChecks(p *Pool, want *plan.Pool, now time.Time) {
 			b.status = nil // it belongs to a server with another name, or says nothing about the role
 		}
 		b.target = target
+		m.inheritGrace(p, b, now)
 		m.startCheck(p, b, c, probers[target])
 	}
 }

@@ -39,7 +39,7 @@ func (p *Pool) beginGrace(b *Backend, now time.Time) {
 func (m *HealthMonitor) reviewGrace(p *Pool, now time.Time) {
 	p.inGrace = slices.DeleteFunc(p.inGrace, func(b *Backend) bool {
 		switch {
-		case b.live.Health() != upstream.Down || b.stillReplica():
+		case b.live.Health() != upstream.Down || !p.Options().CloseOnDown || b.stillReplica():
 		case p.keepsSessions(b, now):
 			return false
 		default:
@@ -47,6 +47,19 @@ func (m *HealthMonitor) reviewGrace(p *Pool, now time.Time) {
 		}
 		return true
 	})
+	m.scheduleGrace(p)
+}
+
+// inheritGrace continues a grace period that may have begun in the previous process, whose connections in the kernel
+// this process takes over.
+func (m *HealthMonitor) inheritGrace(p *Pool, b *Backend, now time.Time) {
+	if b.live.Health() == upstream.Down && errors.As(b.lastStatus().Err, new(inheritedNetworkError)) {
+		p.beginGrace(b, now)
+		m.scheduleGrace(p)
+	}
+}
+
+func (m *HealthMonitor) scheduleGrace(p *Pool) {
 	if len(p.inGrace) > 0 && p.graceTimer == nil {
 		p.graceTimer = time.AfterFunc(GraceInterval, func() {
 			m.loop.Call(func() {
