@@ -81,19 +81,20 @@ func quickPlan() clusterPlan {
 
 // works returns all measurements.
 func (p clusterPlan) works() []clusterWork {
-	const news, collision = 1500 * time.Millisecond, 100 * time.Millisecond
+	const news = 1500 * time.Millisecond
+	down := p.interval + news // the first prober must count fall failures
 	return []clusterWork{
 		{
 			name: "refused", title: "a backend fails and refuses connections: time until the last balancer marks it down, without traffic",
-			aim: news, rhythm: true, sizes: p.refused, do: refusals,
+			aim: down, rhythm: true, sizes: p.refused, do: refusals,
 		},
 		{
 			name: "silent", title: "a backend fails and does not respond: time until the last balancer marks it down, without traffic",
-			aim: news, rhythm: true, sizes: p.silent, do: silences,
+			aim: down, rhythm: true, sizes: p.silent, do: silences,
 		},
 		{
 			name: "traffic", title: "a client of one balancer reaches a failed backend: time until the last balancer marks it down",
-			aim: collision, rhythm: true, sizes: p.traffic, do: collisions,
+			aim: down, rhythm: true, sizes: p.traffic, do: collisions,
 		},
 		{
 			name: "balancers", title: "a balancer is killed: time until the last of the others knows",
