@@ -71,26 +71,42 @@ var (
 	nftVersion = regexp.MustCompile(`comment "\d+"|backup_\w+`)
 )
 
-// listObjects returns the chains and sets of a host in a fixed order, with the words of each set sorted.
-func listObjects(t *testing.T, host *weirtest.Host) (all []string) {
-	text := nftVersion.ReplaceAllString(weirtest.Run(host.T(t), "nft", "list", "ruleset"), "version")
+// listObjects returns the chains and sets of a loader's host in a fixed order. It reads the elements itself, because nft
+// takes much longer to print them.
+func listObjects(t *testing.T, host *weirtest.Host, l *loader) (all []string) {
 	var table string
-	for _, object := range nftObject.FindAllString(text, -1) {
-		if strings.HasPrefix(object, "table") {
+	for _, object := range nftObject.FindAllString(weirtest.Run(host.T(t), "nft", "--terse", "list", "ruleset"), -1) {
+		words := strings.Fields(object)
+		switch words[0] {
+		case "table":
 			table = object
+		case "set", "map":
+			object += listElements(t, l, strings.Fields(table), words[1])
 		}
-		if !strings.HasPrefix(object, "\tchain") {
-			parts := strings.FieldsFunc(object, func(c rune) bool { return strings.ContainsRune("{},\n", c) })
-			for i := range parts {
-				parts[i] = strings.TrimSpace(parts[i])
-			}
-			slices.Sort(parts)
-			object = strings.Join(slices.Compact(parts), "\n")
-		}
-		all = append(all, table+object)
+		all = append(all, nftVersion.ReplaceAllString(table+object, "version"))
 	}
 	slices.Sort(all)
 	return all
+}
+
+// listElements returns the sorted elements of a set. table has the words of the table's first line.
+func listElements(t *testing.T, l *loader, table []string, name string) string {
+	in := map[string]*nftables.Table{
+		"inet": tableOf(table[2]), "ip": families[0].table(table[2]), "ip6": families[1].table(table[2]),
+	}
+	var lines []string
+	err := l.host.Read(func(conn *nftables.Conn) error {
+		elements, err := conn.GetSetElements(&nftables.Set{Table: in[table[1]], Name: name})
+		for _, e := range elements {
+			lines = append(lines, fmt.Sprintf("\n%x %x %x %v", e.Key, e.KeyEnd, e.Val, e.IntervalEnd))
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	slices.Sort(lines)
+	return strings.Join(lines, "")
 }
 
 // TestUpdateEqualsReplace requires the same rules from a series of updates as from complete loads, also after another
@@ -130,7 +146,7 @@ func TestUpdateEqualsReplace(t *testing.T) {
 		}
 		fresh := newLoader("weir_test", nil)
 		load(replaced, fresh, services)
-		if diff := cmp.Diff(listObjects(t, replaced), listObjects(t, updated)); diff != "" {
+		if diff := cmp.Diff(listObjects(t, replaced, fresh), listObjects(t, updated, l)); diff != "" {
 			t.Fatalf("step %d (-replaced +updated):\n%s", step, diff)
 		}
 		fresh.host.Close()
