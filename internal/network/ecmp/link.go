@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"syscall"
 	"time"
@@ -38,6 +39,7 @@ type neighbor struct {
 type link struct {
 	neighbor
 	index  int
+	router netip.Addr          // the next hop toward the router
 	onLink map[netip.Addr]bool // cached results of reaches
 }
 
@@ -60,7 +62,38 @@ func linkTo(router netip.Addr) (link, error) {
 	if !ok || a.EncapType != "ether" {
 		return link{}, fmt.Errorf("%s, which leads to %s, is not an Ethernet interface with an address", a.Name, router)
 	}
-	return link{neighbor{addr.Unmap(), a.HardwareAddr}, a.Index, make(map[netip.Addr]bool)}, nil
+	if gateway, indirect := netip.AddrFromSlice(routes[0].Gw); indirect {
+		router = gateway.Unmap()
+	} else if via, indirect := routes[0].Via.(*netlink.Via); indirect {
+		router, _ = netip.AddrFromSlice(via.Addr)
+	}
+	return link{neighbor{addr.Unmap(), a.HardwareAddr}, a.Index, router.WithZone(""), make(map[netip.Addr]bool)}, nil
+}
+
+// routerResponds makes the kernel send the router an ARP or NDP request, and reports whether the previous request was
+// answered. Unlike pings, routers cannot refuse these. It returns true if the kernel cannot tell.
+func (l link) routerResponds() bool {
+	if l.index == 0 {
+		return false
+	}
+	all, err := netlink.NeighList(l.index, netlink.FAMILY_ALL)
+	if err != nil {
+		return true
+	}
+	i := slices.IndexFunc(all, func(n netlink.Neigh) bool { return n.IP.Equal(l.router.AsSlice()) })
+	request := netlink.Neigh{LinkIndex: l.index, IP: l.router.AsSlice()}
+	switch {
+	case i < 0 || all[i].State == netlink.NUD_NONE || all[i].State == netlink.NUD_FAILED:
+		request.Flags = netlink.NTF_USE
+	case all[i].State&(netlink.NUD_PERMANENT|netlink.NUD_NOARP) != 0 || all[i].Flags&netlink.NTF_EXT_LEARNED != 0:
+		return true
+	case all[i].State&(netlink.NUD_INCOMPLETE|netlink.NUD_PROBE) != 0:
+		return false
+	default:
+		request.State = netlink.NUD_PROBE
+		request.Flags = all[i].Flags & netlink.NTF_ROUTER
+	}
+	return netlink.NeighSet(&request) != nil || (i >= 0 && all[i].State == netlink.NUD_REACHABLE)
 }
 
 // reaches reports whether an address is on the interface's segment. For link-local addresses, only probes can tell.

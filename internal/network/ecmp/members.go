@@ -17,6 +17,9 @@ const (
 	maxMisses   = 4  // after this many unanswered probes in a row, the ring skips a node
 	joinRounds  = 25 // how long a node waits for responses before it enters the ring anyway
 	agreeRounds = 10 // how long it then waits for the others to use it, or to stop using it
+	// forgetRounds is how long a silent node is probed after it has left the cluster, about an hour. If its network
+	// returns, the routers may use it long before the cluster has noticed.
+	forgetRounds = 18_000
 )
 
 // record is what a node publishes. Its JSON form is a protocol between releases.
@@ -48,6 +51,9 @@ func parseRecord(b []byte, like netip.Addr) (r record, ok bool) {
 type peer struct {
 	record
 	Misses int `json:"misses"` // unanswered probes in a row
+	// Silence counts the rounds since the last response, except those in which this node was cut off itself.
+	Silence   int  `json:"silence"`
+	Responded bool `json:"responded"` // at any time
 }
 
 func (p peer) responds() bool { return p.Misses < maxMisses }
@@ -62,21 +68,32 @@ type Members struct {
 	fault   string // why some live node is not in the ring
 }
 
-// count takes the addresses of the nodes that have returned the last probe.
-func (m *Members) count(responded map[netip.Addr]bool) {
+// count takes the addresses of the nodes that have returned the last probe. If none has, connected must tell whether
+// this node still reaches its router.
+func (m *Members) count(responded map[netip.Addr]bool, connected func() bool) {
+	heard, inDoubt := false, false
+	for _, p := range m.Peers {
+		heard = heard || responded[p.Addr]
+		inDoubt = inDoubt || (p.Active && p.Misses > 0 && p.Silence < connectionRounds)
+	}
+	cutOff := !heard && inDoubt && !connected()
 	for name, p := range m.Peers {
 		p.Misses = min(p.Misses+1, maxMisses)
 		if responded[p.Addr] {
-			p.Misses = 0
+			p = peer{record: p.record, Responded: true}
+		} else if !cutOff {
+			p.Silence = min(p.Silence+1, forgetRounds)
 		}
 		m.Peers[name] = p
 	}
 }
 
-// update takes the records of the other live nodes. A node without a record stays for as long as it responds.
+// update takes the records of the other live nodes. An active node without a record stays until forgetRounds.
 func (m *Members) update(records map[string][]byte, self netip.Addr, onLink func(netip.Addr) bool) {
 	m.pending, m.fault = false, ""
-	maps.DeleteFunc(m.Peers, func(name string, p peer) bool { return len(records[name]) == 0 && !p.usable() })
+	maps.DeleteFunc(m.Peers, func(name string, p peer) bool {
+		return len(records[name]) == 0 && (!p.Active || p.Silence >= forgetRounds)
+	})
 	for _, name := range slices.Sorted(maps.Keys(records)) {
 		r, valid := parseRecord(records[name], self)
 		p, known := m.Peers[name]
@@ -90,7 +107,10 @@ func (m *Members) update(records map[string][]byte, self netip.Addr, onLink func
 			m.fault = fmt.Sprintf("node %s (%s) is not on the network segment of %s", name, r.Addr, self)
 		default:
 			if !known || p.Addr != r.Addr {
-				p.Misses = maxMisses
+				p = peer{Misses: maxMisses}
+				maps.DeleteFunc(m.Peers, func(other string, replaced peer) bool {
+					return replaced.Addr == r.Addr && len(records[other]) == 0
+				})
 			}
 			p.record = r
 			m.Peers[name] = p
@@ -100,6 +120,9 @@ func (m *Members) update(records map[string][]byte, self netip.Addr, onLink func
 					"allow packets with any source address between the nodes", name, r.Addr)
 			}
 		}
+	}
+	if len(m.Peers) >= MaxNodes {
+		maps.DeleteFunc(m.Peers, func(name string, p peer) bool { return len(records[name]) == 0 && !p.responds() })
 	}
 	if len(m.Peers) >= MaxNodes {
 		clear(m.Peers)

@@ -31,7 +31,7 @@ func viewOf(self, size int) *Members {
 	}
 	m := &Members{Active: true, Peers: make(map[string]peer)}
 	m.update(records, nodeAddr(self), onSegment)
-	m.count(responded)
+	m.count(responded, nil)
 	return m
 }
 
@@ -57,13 +57,45 @@ func TestEnteringNodeOnlyCountsAsHop(t *testing.T) {
 	}
 }
 
-func TestNodeWithoutRecordStaysWhileItResponds(t *testing.T) {
+func TestNodeWithoutRecordIsProbedUntilForgotten(t *testing.T) {
 	m := viewOf(0, 3)
-	for misses := 1; misses <= maxMisses; misses++ {
-		m.count(map[netip.Addr]bool{nodeAddr(2): true})
+	for misses := 1; misses <= forgetRounds; misses++ {
+		m.count(map[netip.Addr]bool{nodeAddr(2): true}, nil)
 		m.update(nil, nodeAddr(0), onSegment)
-		if _, kept := m.Peers["1"]; kept != (misses < maxMisses) || !m.Peers["2"].usable() {
-			t.Errorf("after %d misses: got %v", misses, m.Peers)
+		if _, kept := m.Peers["1"]; kept != (misses < forgetRounds) || !m.Peers["2"].usable() {
+			t.Fatalf("after %d misses: got %v", misses, m.Peers)
+		}
+	}
+}
+
+func TestFormerNodesMakeRoom(t *testing.T) {
+	m := viewOf(0, MaxNodes)
+	for range maxMisses {
+		m.count(nil, func() bool { return true })
+	}
+	m.update(map[string][]byte{"successor": activeRecord(nodeAddr(1))}, nodeAddr(0), onSegment)
+	if _, kept := m.Peers["1"]; kept || len(m.Peers) != MaxNodes-1 {
+		t.Errorf("a new node with a former node's address: got %v", m.Peers)
+	}
+	m.update(map[string][]byte{"new": activeRecord(nodeAddr(MaxNodes))}, nodeAddr(0), onSegment)
+	if _, added := m.Peers["new"]; !added {
+		t.Errorf("a new node in a full ring: got %v and the fault %q", m.Peers, m.fault)
+	}
+}
+
+func TestHoldLastsWhileSilenceIsBrief(t *testing.T) {
+	for _, cutOff := range []int{0, 1000} {
+		m, h := viewOf(0, 2), hold{}
+		var got hold
+		for round := range 2000 {
+			m.count(nil, func() bool { return round >= cutOff })
+			h.update(m.Peers, false)
+			got.connections += min(h.connections, 1)
+			got.flows += min(h.flows, 1)
+		}
+		extra := max(0, cutOff-1)
+		if want := (hold{connectionRounds - 1 + extra, flowRounds - 2 + extra}); got != want {
+			t.Errorf("cut off for %d rounds: held for %+v rounds, want %+v", cutOff, got, want)
 		}
 	}
 }

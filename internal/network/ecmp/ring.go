@@ -72,6 +72,7 @@ type Ring struct {
 
 	// Only the ring's goroutine uses the remaining fields.
 	members Members
+	hold    hold
 	link    link
 	tables  *tables
 	prober  *prober // nil until the rules have been loaded
@@ -159,9 +160,9 @@ func (r *Ring) close() {
 func (r *Ring) round() {
 	s, m := *r.settings.Load(), &r.members
 	if responded, ok := r.tables.responses(); ok {
-		m.count(responded)
+		m.count(responded, r.link.routerResponds)
 	}
-	if r.rounds%refreshRounds == 0 {
+	if r.rounds%refreshRounds == 0 || r.link.index == 0 {
 		r.link, r.err = linkTo(s.Router)
 	}
 	r.rounds++
@@ -169,6 +170,8 @@ func (r *Ring) round() {
 	if r.err == nil && ok {
 		m.update(records, r.link.addr, r.link.reaches)
 	}
+	fresh := !r.options.Inherited.Active && r.rounds <= connectionRounds-lingerRounds
+	r.hold.update(m.Peers, fresh && (len(m.Peers) == 0 || m.pending))
 	if r.err == nil {
 		r.err = r.load(s)
 	}
@@ -186,6 +189,8 @@ func (r *Ring) round() {
 func (r *Ring) load(s Settings) (err error) {
 	want := rules{Settings: s, link: r.link.index, neighbors: r.members.neighbors(), loose: conntrackIsLoose()}
 	want.next, want.hops = r.members.route(r.link.addr)
+	want.holdsConnections = r.hold.connections > 0
+	want.holdsFlows = r.hold.flows > 0
 	if r.leaving {
 		want.leaving, want.Unserved = true, s.Addrs
 	}

@@ -29,6 +29,8 @@ type lab struct {
 	addr    netip.Addr
 	nodes   []*labNode
 	records map[string][]byte
+
+	gossipFails bool // each node is alone in its cluster
 }
 
 type labNode struct {
@@ -42,6 +44,9 @@ type labNode struct {
 func (n *labNode) Publish(record []byte) { n.lab.records[n.Name] = record }
 
 func (n *labNode) Records() (map[string][]byte, bool) {
+	if n.lab.gossipFails {
+		return nil, true
+	}
 	others := maps.Clone(n.lab.records)
 	delete(others, n.Name)
 	return others, true
@@ -101,7 +106,7 @@ func (l *lab) family() string { return map[bool]string{true: "ip", false: "ip6"}
 
 func (l *lab) at(port uint16) string { return netip.AddrPortFrom(l.addr, port).String() }
 
-// form runs the rounds of some nodes until exactly these are in the ring.
+// form runs the rounds of some nodes until exactly these are in the ring, and none waits for a silent node.
 func (l *lab) form(nodes ...*labNode) {
 	l.Helper()
 	weirtest.Await(l, time.Minute, func() (lacks string) {
@@ -110,7 +115,7 @@ func (l *lab) form(nodes ...*labNode) {
 			if n.ring.err != nil {
 				l.Fatal(n.ring.err)
 			}
-			if m := n.ring.members; !n.ring.Status().Settled || len(m.uses()) != len(nodes)-1 {
+			if m := n.ring.members; !n.ring.Status().Settled || len(m.uses()) != len(nodes)-1 || n.ring.hold != (hold{}) {
 				lacks = fmt.Sprintf("%s has %+v", n.Name, m)
 			}
 		}

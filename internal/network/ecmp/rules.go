@@ -58,6 +58,8 @@ type rules struct {
 	hops      int
 	loose     bool // conntrack picks up TCP connections without their handshake
 	leaving   bool
+
+	holdsConnections, holdsFlows bool // see hold
 }
 
 func (b *builder) fill() {
@@ -66,8 +68,9 @@ func (b *builder) fill() {
 	running := b.lease(probes, "running", b.Patience)
 	passing := b.lease(probes, "passing", b.Patience+passLease)
 	b.addProbeRules(probes, running)
-	pass, unsure := b.passChains(passing)
-	b.rule(arriving, arrivesOn(b.link), b.isTo("addresses", b.Addrs), goTo(b.clientChain(pass, unsure, running)))
+	announced := b.isTo("addresses", b.Addrs)
+	pass, unsure := b.passChains(passing, b.holdChain(announced, passing))
+	b.rule(arriving, arrivesOn(b.link), announced, goTo(b.clientChain(pass, unsure, running)))
 	b.rule(arriving, nft.Equals(b.LoadSource(), probeSource(b.Router).AsSlice()...), isUDPTo(probePort, probePort),
 		goTo(probes))
 	b.rule(arriving, arrivesOn(b.link), b.inRing(), goTo(others))
@@ -135,15 +138,17 @@ func ignoredByClosedEntry() []expr.Any {
 }
 
 // passChains returns chains that send a packet to the next node, unless its lap has ended. unsure begins the second lap.
-func (b *builder) passChains(passing []expr.Any) (pass, unsure *nftables.Chain) {
+func (b *builder) passChains(passing []expr.Any, unclaimed *nftables.Chain) (pass, unsure *nftables.Chain) {
 	pass, unsure = b.chain("unknown"), b.chain("unsure")
 	send := b.chain("to_next_node")
 	b.rule(pass, b.hasTTL(expr.CmpOpNeq, minTTL, secondLapEnd),
 		b.hasTTL(expr.CmpOpNeq, firstLapEnd-ttlMargin, firstLapEnd), passing, goTo(send))
+	b.rule(pass, goTo(unclaimed))
 	if !b.next.IsValid() {
 		for _, n := range b.neighbors { // a reset could end a connection of a node that has not responded yet
 			b.rule(send, b.inRing(), isFrom(n), drop)
 		}
+		b.rule(send, goTo(unclaimed))
 		return pass, unsure
 	}
 	first, second := byte(firstLapEnd+b.hops), byte(secondLapEnd+b.hops)

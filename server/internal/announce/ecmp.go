@@ -19,8 +19,8 @@ import (
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
-// minPatience is the least value of ecmp.Settings.Patience, which must span several rounds of the ring.
-const minPatience = 1500 * time.Millisecond
+// minPatience is the least value of ecmp.Settings.Patience, so that a pause of 2 s moves no UDP flow.
+const minPatience = 3 * time.Second
 
 // ringKey, followed by the IP version, is the key of a node's record.
 const ringKey = cluster.Key("e")

@@ -1,0 +1,84 @@
+package ecmp
+
+import (
+	"github.com/google/nftables"
+	"github.com/google/nftables/binaryutil"
+	"github.com/google/nftables/expr"
+	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/network/nft"
+)
+
+// A packet that no node knows may belong to a node that is briefly silent. Resetting its connection, or starting its
+// UDP flow again, cannot be undone. So the nodes drop such packets for a while, and the clients repeat them.
+
+const (
+	// connectionRounds is how long a silent node's TCP connections are protected.
+	connectionRounds = 35
+	// flowRounds is how long its UDP flows are protected. It covers a fault of 2 s and the next ARP request. It is
+	// shorter, because new flows look the same, and have to wait too.
+	flowRounds = 16
+	// lingerRounds is how much later than this node another node may notice that a node is back.
+	lingerRounds = 4
+)
+
+// heldMark is the conntrack mark of a packet to drop. Its entry is never confirmed.
+const heldMark = 0x59000000
+
+// hold counts the remaining rounds in which unknown packets are dropped.
+type hold struct{ connections, flows int }
+
+// update begins a round. A hold starts before the ring skips a node, because another node may skip it first. starting
+// means that this node may not know all other nodes yet.
+func (h *hold) update(peers map[string]peer, starting bool) {
+	h.connections = max(0, h.connections-1)
+	h.flows = max(0, h.flows-1)
+	if starting {
+		h.connections = lingerRounds
+	}
+	for _, p := range peers {
+		if !p.Active || p.Misses == 0 {
+			continue
+		}
+		if p.Silence <= connectionRounds-lingerRounds {
+			h.connections = lingerRounds
+		}
+		switch {
+		case !p.Responded || p.Silence > flowRounds-lingerRounds:
+		case !p.responds():
+			h.flows = lingerRounds
+		case p.Misses > 1: // a single lost probe must not delay new flows
+			h.flows = max(h.flows, 1)
+		}
+	}
+}
+
+// holdChain returns the chain for packets that no node knows. It only marks them, and they are dropped after
+// destination NAT. Kernel forwarding replaces the mark of a connection that it can take over without harm.
+func (b *builder) holdChain(announced, passing []expr.Any) *nftables.Chain {
+	unclaimed := b.chain("unclaimed")
+	if !b.holdsConnections && !b.holdsFlows {
+		return unclaimed
+	}
+	mark := binaryutil.NativeEndian.PutUint32(heldMark)
+	isNew := nft.Masked(&expr.Ct{Key: expr.CtKeySTATUS, Register: nft.Reg0},
+		binaryutil.NativeEndian.PutUint32(statusConfirmed), expr.CmpOpEq, make([]byte, 4))
+	setMark := []expr.Any{
+		&expr.Immediate{Register: nft.Reg0, Data: mark},
+		&expr.Ct{Key: expr.CtKeyMARK, Register: nft.Reg0, SourceRegister: true},
+	}
+	tcp := nft.IsProtocol(unix.IPPROTO_TCP)
+	input := b.baseChain("held_local", nftables.ChainHookInput)
+	for _, c := range []*nftables.Chain{input, b.baseChain("held_forwarded", nftables.ChainHookForward)} {
+		b.rule(c, nft.Equals(&expr.Ct{Key: expr.CtKeyMARK, Register: nft.Reg0}, mark...), count, drop)
+	}
+	if b.holdsConnections {
+		b.rule(unclaimed, tcp, isNew, passing, setMark)
+		b.rule(input, tcp, hasBit(expr.CtKeySTATE, expr.CtStateBitINVALID), arrivesOn(b.link), announced, passing,
+			count, drop)
+	}
+	if b.holdsFlows {
+		b.rule(unclaimed, nft.IsProtocol(unix.IPPROTO_UDP), isNew, passing, setMark)
+	}
+	return unclaimed
+}
