@@ -14,7 +14,7 @@ type BGP struct {
 	RouterID    string    `yaml:"routerID" secret:"no" doc:"IPv4 address that identifies this node to its BGP peers. Default: the local address of the connection to the peer."`
 	HoldTime    Duration  `yaml:"holdTime" min:"3s" doc:"Time without a message after which a BGP session fails. The shorter hold time of the two sides applies."`
 	Communities []string  `yaml:"communities" secret:"no" doc:"BGP communities to attach to the routes, such as 64512:100."`
-	Addresses   []string  `yaml:"addresses" secret:"no" doc:"IP addresses to announce. Each host must have these addresses on an interface, such as lo. Required without providers.kubernetesService."`
+	Addresses   []string  `yaml:"addresses" secret:"no" doc:"IP addresses to announce. weir adds each address that the host lacks to lo, which needs CAP_NET_ADMIN. Required without providers.kubernetesService."`
 	Peers       []BGPPeer `yaml:"peers" need:"true" doc:"BGP peers. Each peer receives the addresses of its own address family."`
 
 	KeepConnections *bool `yaml:"keepConnections" default:"true" doc:"Keeps connections when routers change their paths: the nodes of a cluster forward packets to the node that has the connection. Needs CAP_NET_ADMIN and a shared network segment, and enables connection tracking."`

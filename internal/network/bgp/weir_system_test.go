@@ -144,9 +144,6 @@ bgp:
   addresses: [ %s ]
   peers: [ { address: %s, as: 64500, passwordFile: %s, bfd: {} } ]
 `, "`*`", backend.Addr, addr, r.Addr, password)
-	for _, h := range hosts {
-		weirtest.Run(t, "nsenter", "--net=/run/netns/"+h.Name, "ip", "addr", "add", addr+"/32", "dev", "lo")
-	}
 	upgraded := hosts[2].WeirToUpgrade(config)
 	nodes := []*weirtest.WeirProcess{hosts[0].Weir(config), hosts[1].Weir(config), upgraded.WeirProcess}
 	for _, node := range nodes {

@@ -335,3 +335,42 @@ func TestStatusNamesNodeThatDoesNotForward(t *testing.T) {
 	second.Reload(c.config(1))
 	weirtest.Eventually(t, time.Minute, func() bool { return !lists("bgp-no-forwarding") }, "the problem ends")
 }
+
+func TestNodeAnnouncesOnlyAddressesThatItHas(t *testing.T) {
+	t.Parallel()
+	c := newTier(t, 1)
+	defer c.closeIf(func(*session) bool { return true })
+	h := c.hosts[0]
+	flush := func() {
+		c.sh(h, "ip address flush dev lo to %s; ip address flush dev lo to %s", announced[0], announced[1])
+	}
+	has := func(want int) func() bool {
+		return func() bool { return strings.Count(c.sh(h, "ip address show dev lo"), "deprecated") == want }
+	}
+	flush()
+	node := h.WeirToUpgrade(c.config(0))
+	c.awaitPaths(1)
+	flush()
+	weirtest.Eventually(t, time.Minute, has(2), "the addresses are restored")
+
+	c.sh(h, "sysctl -w net.ipv6.conf.lo.disable_ipv6=1")
+	weirtest.Eventually(t, time.Minute, func() bool {
+		_, status := node.Get("/api/v1/status")
+		return strings.Contains(status, "bgp-address-missing") && c.sh(c.router, "ip -6 route show %s", announced[1]) == ""
+	}, "the node withdraws the route, and lists the problem")
+	c.sh(h, "sysctl -w net.ipv6.conf.lo.disable_ipv6=0")
+	c.awaitPaths(1)
+
+	c.add(8)
+	c.during("the node is upgraded", func() {
+		process := node.Serving()
+		node.Signal(syscall.SIGUSR2)
+		node.AwaitServing(process)
+	})
+	c.closeIf(func(*session) bool { return true })
+	stopping := node.Serving()
+	_ = syscall.Kill(stopping, syscall.SIGTERM)
+	c.awaitPaths(0)
+	_ = syscall.Kill(stopping, syscall.SIGTERM)
+	weirtest.Eventually(t, time.Minute, has(0), "the node removes the addresses")
+}

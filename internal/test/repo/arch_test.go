@@ -66,6 +66,7 @@ var mayImport = map[string][]string{
 	"internal/provider/consul/agent":     {"internal/provider/longpoll"},
 	"internal/network/offload/...":       {"internal/eventloop", "internal/eventloop/freelist"},
 	"internal/network/ecmp":              {"internal/network/sweep"},
+	"internal/network/loopback":          {"internal/network/sweep"},
 	"internal/network/bgp":               {},
 	"internal/telemetry/connlist":        {},
 	"internal/attempt":                   {"internal/telemetry/accesslog", "internal/eventloop", "upstream"},
@@ -166,7 +167,7 @@ var serverParts = []struct{ name, imports string }{
 	{"certs", "admin cluster config internal/acme"},
 	{"kernel", "admin config l4 l4/flow upstream internal/network/nat internal/network/offload internal/network/sweep internal/telemetry/accesslog internal/telemetry/connlist"},
 	{"announce", `admin cluster config upstream internal/aws internal/eventloop internal/network/bgp internal/network/vip
-		internal/network/vip/driver internal/network/vip/track internal/network/sweep internal/network/portfilter internal/network/ecmp l4 l4/flow`},
+		internal/network/vip/driver internal/network/vip/track internal/network/sweep internal/network/portfilter internal/network/ecmp internal/network/loopback l4 l4/flow`},
 	{"status", `admin config discovery health l4 l4/flow l7/exchange upstream internal/rule internal/telemetry/accesslog
 		internal/telemetry/connlist`},
 	{"operator", "admin cluster health upstream"},
@@ -234,7 +235,7 @@ var owners = map[string][]string{
 	"github.com/panjf2000/gnet/v2/...":  {"internal/eventloop"},
 	"github.com/panjf2000/gnet/v2":      {"internal/eventloop"},
 	"golang.org/x/sys/...":              {"server/internal/system", "internal/eventloop", "internal/network/ecmp", "internal/network/nft", "internal/network/nat", "internal/network/offload/...", "internal/network/sweep", "internal/network/transparent", "internal/test/weirtest", "bench/..."},
-	"github.com/vishvananda/netlink":    {"internal/network/ecmp", "internal/network/nat", "internal/network/portfilter", "internal/network/offload", "internal/network/transparent", "internal/network/vip", "cmd/weir/internal/demo"},
+	"github.com/vishvananda/netlink":    {"internal/network/ecmp", "internal/network/loopback", "internal/network/nat", "internal/network/portfilter", "internal/network/offload", "internal/network/transparent", "internal/network/vip", "cmd/weir/internal/demo"},
 	"github.com/cilium/ebpf/...":        {"internal/network/offload/translator"},
 	"github.com/mdlayher/...":           {"internal/network/vip"},
 	"github.com/tetratelabs/wazero/...": {"internal/plugin/wasm"},

@@ -17,7 +17,10 @@ var rulePackages = []string{"nft", "portfilter", "ecmp", "vip", "nat"}
 
 var (
 	// needWeir are the tests that build and start weir, which the machine cannot do.
-	needWeir = []string{"TestConnectionsSurvivePathChanges", "TestStatusNamesNodeThatDoesNotForward"}
+	needWeir = []string{
+		"TestConnectionsSurvivePathChanges", "TestStatusNamesNodeThatDoesNotForward",
+		"TestNodeAnnouncesOnlyAddressesThatItHas",
+	}
 	// needOwnedTables are the tests of what the manual promises only for Linux 5.12 or later.
 	needOwnedTables = []string{
 		"TestProbes", "TestFirewallThatChanges", "TestLateServersAreProbedFirst", "TestFlushRuleset",

@@ -32,6 +32,7 @@ type Announcer struct {
 	provided providedAddresses
 	coverage coverage
 	routes   routes
+	local    bgpAddresses
 	rings    *rings
 	speaker  atomic.Pointer[bgp.Speaker] // routes.speaker, for other goroutines
 }
@@ -45,6 +46,7 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, stale func() st
 	}
 	a.virtual.attachments = attachments{loop: loop, topology: t}
 	a.virtual.notifier.loop = loop
+	a.local.loop = loop
 	a.rings = newRings(loop, t, n)
 	a.virtual.bursts = newBursts(loop)
 	a.provided.loop, a.provided.sweeper = loop, sweeper
@@ -56,6 +58,7 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, stale func() st
 // Reconcile implements control.Reconciler.
 func (a *Announcer) Reconcile(now time.Time) (next time.Time) {
 	a.provided.setPlan(&a.topology.Plan().Provided)
+	a.local.setPlan(a.topology.Plan())
 	a.measureCoverage(!now.Before(a.coverage.next), now)
 	a.updateEligibility()
 	a.updateManager()

@@ -76,7 +76,7 @@ func (a *Announcer) announceRoutes(now time.Time) {
 		}
 	}
 	r.sent = routes
-	r.speaker.Announce(a.provided.restrict(routes))
+	r.speaker.Announce(a.provided.restrict(a.local.restrict(routes)))
 }
 
 func (a *Announcer) logPreference(addr netip.Addr, before, after bgp.Preference, c vip.Coverage) {

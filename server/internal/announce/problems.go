@@ -14,6 +14,7 @@ func (a *Announcer) Diagnose(l *problem.List) {
 		return
 	}
 	diagnoseBGP(l, a.bgpSessions())
+	a.local.diagnose(l)
 	a.rings.diagnose(l)
 	a.provided.diagnose(l)
 	m := a.manager.Load()

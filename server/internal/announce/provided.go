@@ -171,6 +171,9 @@ func (p *providedAddresses) restrict(routes map[netip.Addr]bgp.Preference) map[n
 
 // Pending implements control.Waiter. A successor that took over earlier would withdraw the BGP routes for a moment.
 func (a *Announcer) Pending() []string {
+	if a.local.unchecked(a.topology.Plan()) {
+		return []string{"adding the BGP addresses"}
+	}
 	for ip := range a.topology.Plan().Provided.Addresses {
 		if known, _ := a.provided.fault(ip); !known {
 			return []string{"loading the port filter of the Kubernetes Services"}

@@ -35,6 +35,7 @@ func (c *compiler) entrypoint(name string, e *config.EntryPoint) Entrypoint {
 	p.NonLocal = slices.ContainsFunc(VirtualIPs(c.cfg.Cluster), func(a vip.Address) bool {
 		return a.Has(listen.Addr.Unmap())
 	})
+	p.NonLocal = p.NonLocal || slices.Contains(AnnouncedAddrs(c.cfg.BGP), listen.Addr.Unmap())
 	p.NonLocal = p.NonLocal || objectid.FromLoadBalancer(name)
 	if proxy := e.ProxyProtocol; proxy != nil {
 		p.Options.Proxy = l4.ProxyOptions{Trusted: trusted(proxy.TrustedIPs, proxy.Insecure), Require: proxy.Require}

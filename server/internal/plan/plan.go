@@ -81,7 +81,7 @@ type Start struct {
 // Entrypoint is a TCP or UDP entrypoint.
 type Entrypoint struct {
 	Addrs       []netip.AddrPort // an invalid IP with a port means all IPv4 and IPv6 addresses
-	NonLocal    bool             // the address is a virtual IP, which this host may not have
+	NonLocal    bool             // the address is a virtual IP or a BGP address, which this host may not have
 	Options     l4.EntrypointOptions
 	AcceptGrace time.Duration   // how long the entrypoint keeps accepting during a shutdown
 	Grace       time.Duration   // how long open connections may drain after the entrypoint closes
