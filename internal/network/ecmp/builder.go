@@ -38,14 +38,17 @@ func (b *builder) baseChain(name string, hook *nftables.ChainHook) *nftables.Cha
 
 func (b *builder) rule(c *nftables.Chain, parts ...[]expr.Any) { b.contents.Rule(c, parts...) }
 
-// sendTo sends a packet to a neighbor. The kernel decrements the TTL and updates the checksum.
-func (b *builder) sendTo(addr netip.Addr) []expr.Any {
+// sendTo sends a packet to a neighbor.
+func (b *builder) sendTo(addr netip.Addr) []expr.Any { return append(b.sendCopyTo(addr), drop...) }
+
+// sendCopyTo sends a copy of a packet to a neighbor. The kernel decrements the copy's TTL and updates its checksum.
+func (b *builder) sendCopyTo(addr netip.Addr) []expr.Any {
 	const device = nft.Reg0 + 4
-	return append([]expr.Any{
+	return []expr.Any{
 		&expr.Immediate{Register: nft.Reg0, Data: addr.AsSlice()},
 		&expr.Immediate{Register: device, Data: binaryutil.NativeEndian.PutUint32(uint32(b.link))},
 		&expr.Dup{RegAddr: nft.Reg0, RegDev: device, IsRegDevSet: true},
-	}, drop...)
+	}
 }
 
 func (b *builder) inRing() []expr.Any { return b.hasTTL(expr.CmpOpEq, minTTL, maxTTL) }
@@ -55,6 +58,10 @@ func (b *builder) hasTTL(op expr.CmpOp, from, to byte) []expr.Any {
 		nft.Load(expr.PayloadBaseNetworkHeader, b.TTL, 1),
 		&expr.Range{Op: op, Register: nft.Reg0, FromData: []byte{from}, ToData: []byte{to}},
 	}
+}
+
+func (b *builder) setTTL(ttl byte) []expr.Any {
+	return nft.Write(expr.PayloadBaseNetworkHeader, b.TTL, []byte{ttl})
 }
 
 func isUDPTo(first, last uint16) []expr.Any {

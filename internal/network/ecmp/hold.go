@@ -44,7 +44,7 @@ func (h *hold) update(peers map[string]peer, starting bool) {
 			h.connections = lingerRounds
 		}
 		switch {
-		case !p.Responded || p.Silence > flowRounds-lingerRounds:
+		case !p.HasFlows || p.Silence > flowRounds-lingerRounds:
 		case !p.responds():
 			h.flows = lingerRounds
 		case p.Misses > 1: // a single lost probe must not delay new flows

@@ -120,3 +120,38 @@ func TestStartingNodeWaitsForTheCluster(t *testing.T) {
 		l.awaitResponse(a, tcp)
 	})
 }
+
+// The host of a dead process says so, and new UDP flows need not wait for it.
+func TestDeadProcessDelaysNoFlow(t *testing.T) {
+	inLab(t, func(l *lab, a, b, c *labNode) {
+		l.form(a, b, c)
+		c.change(func(s *Settings) { s.Patience = 20 * time.Millisecond })
+		c.ring.close()
+		weirtest.Eventually(l, time.Minute, func() bool {
+			l.run(1, a, b)
+			return len(a.ring.members.uses()) == 1 && len(b.ring.members.uses()) == 1
+		}, "the ring skips the node")
+		l.open(a)
+	})
+}
+
+// The other nodes still have the record of the previous process, and must not pass packets to the new one too early.
+func TestRestartedNodeIsUsedOnceItIsReady(t *testing.T) {
+	inLab(t, func(l *lab, a, b, c *labNode) {
+		l.form(a, b, c)
+		outdated := l.records[c.Name]
+		c.ring.close()
+		c.start()
+		l.run(1, c)
+		l.records[c.Name] = outdated
+		weirtest.Eventually(l, time.Minute, func() bool {
+			l.run(1, a, b)
+			return len(a.ring.members.uses()) == 1 && len(b.ring.members.uses()) == 1
+		}, "the ring skips the node")
+		l.routeTo(b) // its next node was c
+		if _, err := ask(l.dial("udp", 80), 1); err != nil {
+			l.Fatal(err)
+		}
+		l.form(a, b, c)
+	})
+}

@@ -47,17 +47,29 @@ func parseRecord(b []byte, like netip.Addr) (r record, ok bool) {
 	return r, err == nil && unicast && plain && r.Addr.Is4() == like.Is4() && len(r.MAC) == 6
 }
 
+// response is the result of a probe.
+type response int
+
+const (
+	silent         response = iota
+	processRunning          // the node takes part
+	processStopped          // its process has died, or has hung for longer than its patience
+	// processEntering means that the node cannot pass packets on yet, even if an outdated record says that it is active.
+	processEntering = processRunning | processStopped
+)
+
 // peer is another node on this node's segment.
 type peer struct {
 	record
 	Misses int `json:"misses"` // unanswered probes in a row
 	// Silence counts the rounds since the last response, except those in which this node was cut off itself.
-	Silence   int  `json:"silence"`
-	Responded bool `json:"responded"` // at any time
+	Silence  int  `json:"silence"`
+	HasFlows bool `json:"hasFlows"` // the last response came from a running process
+	Entering bool `json:"entering"` // the last response was processEntering
 }
 
 func (p peer) responds() bool { return p.Misses < maxMisses }
-func (p peer) usable() bool   { return p.Active && p.responds() }
+func (p peer) usable() bool   { return p.Active && !p.Entering && p.responds() }
 
 // Members is a node's view of the ring. A process passes it to its successor as JSON.
 type Members struct {
@@ -68,19 +80,20 @@ type Members struct {
 	fault   string // why some live node is not in the ring
 }
 
-// count takes the addresses of the nodes that have returned the last probe. If none has, connected must tell whether
+// count takes the responses to the last probe. If there is none, connected must tell whether
 // this node still reaches its router.
-func (m *Members) count(responded map[netip.Addr]bool, connected func() bool) {
+func (m *Members) count(responded map[netip.Addr]response, connected func() bool) {
 	heard, inDoubt := false, false
 	for _, p := range m.Peers {
-		heard = heard || responded[p.Addr]
+		heard = heard || responded[p.Addr] != silent
 		inDoubt = inDoubt || (p.Active && p.Misses > 0 && p.Silence < connectionRounds)
 	}
 	cutOff := !heard && inDoubt && !connected()
 	for name, p := range m.Peers {
 		p.Misses = min(p.Misses+1, maxMisses)
-		if responded[p.Addr] {
-			p = peer{record: p.record, Responded: true}
+		p.HasFlows = p.HasFlows && responded[p.Addr] != processStopped
+		if got := responded[p.Addr]; got&processRunning != 0 {
+			p = peer{record: p.record, HasFlows: got == processRunning, Entering: got == processEntering}
 		} else if !cutOff {
 			p.Silence = min(p.Silence+1, forgetRounds)
 		}
@@ -138,7 +151,7 @@ func (m *Members) route(self netip.Addr) (next netip.Addr, hops int) {
 		if p.usable() {
 			ring = append(ring, p.Addr)
 		}
-		if p.usable() || !p.Active {
+		if p.usable() || !p.Active || (p.Entering && p.responds()) {
 			hops++
 		}
 	}

@@ -22,11 +22,11 @@ func activeRecord(addr netip.Addr) []byte {
 
 // viewOf returns the view of one of several nodes that all respond.
 func viewOf(self, size int) *Members {
-	records, responded := make(map[string][]byte), make(map[netip.Addr]bool)
+	records, responded := make(map[string][]byte), make(map[netip.Addr]response)
 	for i := range size {
 		if i != self {
 			records[fmt.Sprint(i)] = activeRecord(nodeAddr(i))
-			responded[nodeAddr(i)] = true
+			responded[nodeAddr(i)] = processRunning
 		}
 	}
 	m := &Members{Active: true, Peers: make(map[string]peer)}
@@ -60,7 +60,7 @@ func TestEnteringNodeOnlyCountsAsHop(t *testing.T) {
 func TestNodeWithoutRecordIsProbedUntilForgotten(t *testing.T) {
 	m := viewOf(0, 3)
 	for misses := 1; misses <= forgetRounds; misses++ {
-		m.count(map[netip.Addr]bool{nodeAddr(2): true}, nil)
+		m.count(map[netip.Addr]response{nodeAddr(2): processRunning}, nil)
 		m.update(nil, nodeAddr(0), onSegment)
 		if _, kept := m.Peers["1"]; kept != (misses < forgetRounds) || !m.Peers["2"].usable() {
 			t.Fatalf("after %d misses: got %v", misses, m.Peers)

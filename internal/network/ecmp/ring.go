@@ -189,6 +189,7 @@ func (r *Ring) round() {
 func (r *Ring) load(s Settings) (err error) {
 	want := rules{Settings: s, link: r.link.index, neighbors: r.members.neighbors(), loose: conntrackIsLoose()}
 	want.next, want.hops = r.members.route(r.link.addr)
+	want.entering = !r.members.Active
 	want.holdsConnections = r.hold.connections > 0
 	want.holdsFlows = r.hold.flows > 0
 	if r.leaving {

@@ -57,6 +57,7 @@ type rules struct {
 	next      netip.Addr
 	hops      int
 	loose     bool // conntrack picks up TCP connections without their handshake
+	entering  bool
 	leaving   bool
 
 	holdsConnections, holdsFlows bool // see hold
@@ -67,7 +68,7 @@ func (b *builder) fill() {
 	probes, others := b.chain("probes"), b.chain("other_addresses")
 	running := b.lease(probes, "running", b.Patience)
 	passing := b.lease(probes, "passing", b.Patience+passLease)
-	b.addProbeRules(probes, running)
+	b.addProbeRules(probes, running, passing)
 	announced := b.isTo("addresses", b.Addrs)
 	pass, unsure := b.passChains(passing, b.holdChain(announced, passing))
 	b.rule(arriving, arrivesOn(b.link), announced, goTo(b.clientChain(pass, unsure, running)))
@@ -152,26 +153,33 @@ func (b *builder) passChains(passing []expr.Any, unclaimed *nftables.Chain) (pas
 		return pass, unsure
 	}
 	first, second := byte(firstLapEnd+b.hops), byte(secondLapEnd+b.hops)
-	setTTL := func(ttl byte) []expr.Any { return nft.Write(expr.PayloadBaseNetworkHeader, b.TTL, []byte{ttl}) }
-	b.rule(unsure, b.hasTTL(expr.CmpOpNeq, minTTL, firstLapEnd), passing, setTTL(second), goTo(send))
+	b.rule(unsure, b.hasTTL(expr.CmpOpNeq, minTTL, firstLapEnd), passing, b.setTTL(second), goTo(send))
 	b.rule(unsure, goTo(pass))
-	b.rule(send, b.hasTTL(expr.CmpOpEq, second, firstLapEnd), setTTL(second))
-	b.rule(send, b.hasTTL(expr.CmpOpNeq, minTTL, first), setTTL(first))
+	b.rule(send, b.hasTTL(expr.CmpOpEq, second, firstLapEnd), b.setTTL(second))
+	b.rule(send, b.hasTTL(expr.CmpOpNeq, minTTL, first), b.setTTL(first))
 	b.rule(send, count, b.sendTo(b.next))
 	return pass, unsure
 }
 
-// addProbeRules returns the neighbors' probes unchanged, and counts this node's own by their destination.
-func (b *builder) addProbeRules(probes *nftables.Chain, running []expr.Any) {
+// addProbeRules returns the neighbors' probes, and counts this node's own by their destination and their TTL. A lower
+// TTL says that the host works, but its process does not. An entering node returns a probe with both values.
+func (b *builder) addProbeRules(probes *nftables.Chain, running, passing []expr.Any) {
 	responses := b.chain(responseChain)
 	for _, n := range b.neighbors {
 		if !b.leaving { // the neighbors then skip this node even if its record does not reach them
-			b.rule(probes, isFrom(n), b.hasTTL(expr.CmpOpEq, probeTTL, probeTTL), running, b.sendTo(n.addr))
+			isProbe := append(isFrom(n), b.hasTTL(expr.CmpOpEq, probeTTL, probeTTL)...)
+			if b.entering {
+				b.rule(probes, isProbe, running, b.sendCopyTo(n.addr))
+			} else {
+				b.rule(probes, isProbe, running, b.sendTo(n.addr))
+			}
+			b.rule(probes, isProbe, passing, b.setTTL(probeTTL-1), b.sendTo(n.addr))
 		}
-		b.rule(responses, nft.Equals(b.LoadDest(), n.addr.AsSlice()...), isFrom(n), count)
+		for _, ttl := range []byte{probeTTL - 1, probeTTL - 2} {
+			b.rule(responses, nft.Equals(b.LoadDest(), n.addr.AsSlice()...), isFrom(n), b.hasTTL(expr.CmpOpEq, ttl, ttl), count)
+		}
 	}
-	b.rule(probes, b.hasTTL(expr.CmpOpEq, probeTTL-1, probeTTL-1), goTo(responses))
-	b.rule(probes, drop)
+	b.rule(probes, goTo(responses))
 	b.rule(responses, drop)
 }
 

@@ -22,12 +22,9 @@ type tables struct {
 	host   nft.Host
 	main   *nft.Table
 
-	loaded *rules                 // nil if the table may have other rules
-	counts map[netip.Addr]reading // of returned probes
+	loaded *rules            // nil if the table may have other rules
+	counts map[uint64]uint64 // returned probes, by the handle of the rule
 }
-
-// reading is the value of a rule's counter.
-type reading struct{ rule, packets uint64 }
 
 func newTables(node string, f nft.Family, log *slog.Logger) *tables {
 	name := fmt.Sprintf("weir_ecmp_%08x", idOf(node))
@@ -49,9 +46,9 @@ func (t *tables) load(r rules) error {
 	return nil
 }
 
-// responses returns the neighbors that have returned a probe since the last call. If the table is not as it was loaded,
+// responses returns how the neighbors have returned a probe since the last call. If the table is not as it was loaded,
 // ok is false, and the next load replaces the table.
-func (t *tables) responses() (responded map[netip.Addr]bool, ok bool) {
+func (t *tables) responses() (responded map[netip.Addr]response, ok bool) {
 	if t.loaded == nil {
 		return nil, false
 	}
@@ -61,19 +58,22 @@ func (t *tables) responses() (responded map[netip.Addr]bool, ok bool) {
 		all, err = c.GetRules(table, &nftables.Chain{Name: responseChain})
 		return err
 	})
-	if err != nil || len(all) <= len(t.loaded.neighbors) || !t.main.Current() {
+	if err != nil || len(all) <= 2*len(t.loaded.neighbors) || !t.main.Current() {
 		t.loaded = nil
 		return nil, false
 	}
-	responded = make(map[netip.Addr]bool)
+	responded = make(map[netip.Addr]response)
 	before := t.counts
-	t.counts = make(map[netip.Addr]reading)
-	for i, n := range t.loaded.neighbors {
-		for _, e := range all[i].Exprs {
+	t.counts = make(map[uint64]uint64)
+	for i, rule := range all[:2*len(t.loaded.neighbors)] {
+		for _, e := range rule.Exprs {
 			if counter, ok := e.(*expr.Counter); ok {
-				t.counts[n.addr] = reading{all[i].Handle, counter.Packets}
-				responded[n.addr] = counter.Packets > 0 && t.counts[n.addr] != before[n.addr]
+				t.counts[rule.Handle] = counter.Packets
 			}
+		}
+		addr := t.loaded.neighbors[i/2].addr
+		if now := t.counts[rule.Handle]; now > 0 && now != before[rule.Handle] {
+			responded[addr] |= []response{processRunning, processStopped}[i%2]
 		}
 	}
 	return responded, true

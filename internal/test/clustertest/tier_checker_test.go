@@ -24,7 +24,8 @@ const (
 const (
 	deadHostTime    = 1500 * time.Millisecond
 	deadProcessTime = 2500 * time.Millisecond
-	cutOffTime      = 3 * time.Second // the owner cannot reach the clients' network
+	cutOffTime      = 3 * time.Second         // the owner cannot reach the clients' network
+	silentNodeTime  = 3500 * time.Millisecond // for which new UDP flows wait behind BGP
 	detectionTime   = checkFall * (checkInterval + checkTimeout)
 	unfitTime       = detectionTime + 4*time.Second // the owner cannot reach the servers
 	healTime        = time.Second

@@ -96,6 +96,9 @@ func (a *action) failNode(what string, failover time.Duration, connectionsSurviv
 		a.open(window{kind: moveWindow})
 	case a.bgp:
 		a.allow(window{kind: outageWindow}, failover)
+		if a.echo != nil && (failover == deadHostTime || failover == cutOffTime) {
+			a.allow(window{kind: outageWindow, service: a.echo}, silentNodeTime)
+		}
 		a.allowVictimsLosses()
 		a.open(window{kind: moveWindow})
 	case a.victimServes():
