@@ -22,7 +22,9 @@ type Cluster struct {
 	StateFile string   `yaml:"stateFile" secret:"no" doc:"File that stores the known nodes, overrides and rotated cluster keys across restarts. Default: cluster-NAME-NODE.json in $STATE_DIRECTORY, or else in /var/lib/weir for root, or else in $XDG_STATE_HOME/weir or ~/.local/state/weir. A change requires a restart."`
 
 	Addresses []ClusterAddress `yaml:"addresses" doc:"Virtual IPs. Each is on one node at a time, and moves to another node when that node fails or stops. All nodes need the same list."`
-	Witness   []string         `yaml:"witness" secret:"no" doc:"IP addresses in the clients' network, such as the gateway. A node that cannot reach them passes its virtual IPs to a node that can. If it cannot reach another node either, it releases its virtual IPs."`
+	Witness   []string         `yaml:"witness" secret:"no" doc:"IP addresses in the clients' network, such as the gateway. A node that cannot reach them passes its virtual IPs to a node that can. If it cannot reach another node either, it releases its virtual IPs. Witnesses that all nodes have lost are ignored."`
+
+	NodeTimeout Duration `yaml:"nodeTimeout" min:"700ms" max:"30s" doc:"How long a node may be silent before its virtual IPs move. Raise it for hosts that pause, for example for snapshots. Every failover then takes that much longer. All nodes need the same value. Default: 700ms."`
 }
 
 func (c *Cluster) setDefaults() { c.Name, c.Profile = "weir", "lan" }
@@ -161,7 +163,7 @@ type ClusterAddress struct {
 	With      []string `yaml:"with" secret:"no" doc:"Additional virtual IPs that always stay on the same node as address, such as the servers' gateway address."`
 	Interface string   `yaml:"interface" secret:"no" doc:"Network interface for the virtual IP. Default: the interface whose subnet contains the address, or else lo if the address has a driver."`
 	Prefer    []string `yaml:"prefer" secret:"no" doc:"Names of the nodes that should have the virtual IP, in order of preference. Default: the virtual IPs are spread over the nodes that are ready."`
-	Preempt   bool     `yaml:"preempt" doc:"Moves the virtual IP back to a preferred node, or to a node that lacks its share of the virtual IPs, ten seconds after that node is ready. By default the virtual IP stays, because the previous node serves open connections for at most a minute after a move."`
+	Preempt   bool     `yaml:"preempt" doc:"Moves the virtual IP back to a preferred node, or to a node that lacks its share of the virtual IPs, ten seconds after that node is ready. By default the virtual IP stays, because sessions that outlast a move depend on both nodes."`
 
 	Driver *AddressDriver     `yaml:"driver" doc:"Moves the virtual IP in a network that ignores ARP, such as a public cloud. A node counts as the owner once its driver has succeeded."`
 	Track  []AddressCondition `yaml:"track" doc:"Conditions that a node must all meet to have the virtual IP. If no node meets them, no node has it. A condition with a penalty only lowers the node's preference."`

@@ -29,8 +29,8 @@ func newMove() *cobra.Command {
 		Use:   "move ADDRESS NODE",
 		Short: "Move a virtual IP to another node",
 		Long: `Move a virtual IP to another node, and wait until that node owns it. No new connection is refused
-during the move. The previous owner serves open connections for up to a minute, and then resets
-them. "weir cluster nodes" shows the owners.`,
+during the move. The previous owner serves its open connections until they end or it stops.
+"weir cluster nodes" shows the owners.`,
 		Example: "  weir cluster move 192.0.2.10 lb-2",
 		Args:    argCount(2, 2),
 	}

@@ -9,13 +9,15 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/weirlb/weir/internal/backoff"
 )
 
 const (
-	// vacancyGrace is how long forwarded and offloaded connections outlive a virtual IP that no node has. They continue
-	// if it returns, as after a crash of the only node.
-	vacancyGrace = 5 * time.Second
+	// VacancyGrace is how long connections outlive a virtual IP that no node has. They continue if it returns, as after a
+	// pause or a lost link.
+	VacancyGrace = 10 * time.Second
 	// abandonRounds is how often the flows to a lost address are abandoned, because neighbors may still send new ones.
 	// Later flows stay: they are from clients that reach the owner through this host.
 	abandonRounds = 3
@@ -48,6 +50,7 @@ func (s *Sweeper) inspectHost(now time.Time) (err error) {
 			}
 		}
 		s.census.update(clients)
+		s.hasClients.Store(len(clients) > 0)
 		s.census.due = now.Add(min(pauseFactor*s.census.cost.Observe(time.Since(now)), maxPause))
 	}
 	return errors.Join(err, s.dropStranded(sockets, now))
@@ -94,6 +97,24 @@ func (s *Sweeper) verifyReturned() error {
 	servers, err := flows.Masqueraded(func(ip netip.Addr) bool { return returned[ip] })
 	for _, e := range servers {
 		s.Lost(End{Local: e.Local, Peer: e.Peer})
+	}
+	return err
+}
+
+// verifySockets tests the connections for which Verify was called. The sockets are probed like clients: a socket responds
+// with an ACK, and a client without the connection responds to that with a reset.
+func (s *Sweeper) verifySockets() error {
+	wanted := make(map[netip.Addr]bool)
+	for ip := range s.unverified.Range {
+		s.unverified.Delete(ip)
+		wanted[ip.(netip.Addr)] = true
+	}
+	if len(wanted) == 0 {
+		return nil
+	}
+	sockets, err := Sockets(1<<unix.BPF_TCP_ESTABLISHED, func(ip netip.Addr) bool { return wanted[ip] })
+	for _, socket := range sockets {
+		s.Lost(End{Local: socket.Peer, Peer: socket.Local})
 	}
 	return err
 }
@@ -150,7 +171,7 @@ func (a *absence) update(addrs map[netip.Addr]Presence, now time.Time) (gone, re
 		if !known {
 			state.since = now
 		}
-		if presence == Elsewhere || now.Sub(state.since) >= vacancyGrace {
+		if presence == Elsewhere || now.Sub(state.since) >= VacancyGrace {
 			gone[ip] = true
 			if state.rounds < abandonRounds {
 				recent[ip] = true

@@ -42,14 +42,15 @@ type Presence byte
 
 // The values of Presence. Zero means that an address is not a virtual IP.
 const (
-	Vacant    Presence = iota + 1 // no owner is known
-	Elsewhere                     // only another node has it
-	Shared                        // this node has it, but another node may serve some of its connections
-	Owned                         // only this node has it
+	Vacant     Presence = iota + 1 // no owner is known
+	Elsewhere                      // only another node has it
+	Shared                         // this node has it, but another node may serve some of its connections
+	Forwarding                     // this node owns it, and forwards the connections of other nodes to them
+	Owned                          // only this node has it
 )
 
 // responsible reports whether this node gets the packets for an address.
-func (p Presence) responsible() bool { return p == 0 || p == Owned }
+func (p Presence) responsible() bool { return p == 0 || p >= Forwarding }
 
 // lostEnd is the progress of closing an end.
 type lostEnd struct {
@@ -108,7 +109,7 @@ func (l *ledger) receive(records []record, addrs map[netip.Addr]Presence, now ti
 		case r.state == stateSwept:
 			delete(l.lost, r.End)
 		case l.confirmed[r.End]: // the report has crossed its confirmation
-		case presence == Owned:
+		case presence == Owned, presence == Forwarding && r.state == stateLost:
 			l.add(r.End, r.state == stateLost, now)
 		default:
 			if len(l.remote[0]) >= maxEnds {
@@ -125,13 +126,14 @@ func (l *ledger) rotate(now time.Time) {
 	l.rotated = now
 }
 
-// inherit treats other nodes' connections to the addresses that this node owns as lost.
+// inherit treats other nodes' connections to the addresses that this node owns as lost. Probing a forwarded
+// connection does no harm.
 func (l *ledger) inherit(addrs map[netip.Addr]Presence, now time.Time) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, generation := range l.remote {
 		for e := range generation {
-			if addrs[e.Via] == Owned {
+			if addrs[e.Via] >= Forwarding {
 				delete(generation, e)
 				l.add(e, false, now)
 			}

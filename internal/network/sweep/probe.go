@@ -39,6 +39,9 @@ func probeClients(ends []End) error {
 			sockets[family] = fd
 			// Packets to unreachable neighbors occupy the buffer for seconds.
 			_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_SNDBUFFORCE, 16<<20)
+			// verifySockets sends probes with the addresses of clients.
+			_ = unix.SetsockoptInt(fd, unix.SOL_IP, unix.IP_TRANSPARENT, 1)
+			_ = unix.SetsockoptInt(fd, unix.SOL_IPV6, unix.IPV6_TRANSPARENT, 1)
 		}
 		_ = unix.Sendmsg(fd, synAck(e), source, to, 0) // a failure is like a lost packet
 	}

@@ -49,13 +49,15 @@ type Flows interface {
 
 // Sweeper closes lost ends. Its methods are safe for concurrent use.
 type Sweeper struct {
-	options  Options
-	ledger   *ledger
-	addrs    atomic.Pointer[map[netip.Addr]Presence]
-	gained   atomic.Bool // this node may have become the owner of an address
-	returned sync.Map    // the addresses that this node has gained, except in an upgrade
-	absence  absence
-	sockets  Lister
+	options    Options
+	ledger     *ledger
+	addrs      atomic.Pointer[map[netip.Addr]Presence]
+	gained     atomic.Bool // this node may have become the owner of an address
+	returned   sync.Map    // the addresses that this node has gained, except in an upgrade
+	unverified sync.Map    // see Verify
+	hasClients atomic.Bool
+	absence    absence
+	sockets    Lister
 
 	dialing sync.Map      // the servers for which a goroutine runs
 	dials   chan struct{} // a semaphore
@@ -81,7 +83,7 @@ func New(o Options) *Sweeper {
 // SetAddresses sets where the virtual IPs are. The map must not change afterward. It does not block.
 func (s *Sweeper) SetAddresses(addrs map[netip.Addr]Presence) {
 	for ip, before := range *s.addrs.Swap(&addrs) {
-		if before != Owned && addrs[ip] == Owned {
+		if before < Forwarding && addrs[ip] >= Forwarding {
 			s.returned.Store(ip, true)
 		}
 	}
@@ -92,6 +94,17 @@ func (s *Sweeper) addresses() map[netip.Addr]Presence { return *s.addrs.Load() }
 
 // Presence returns where a virtual IP is, or zero for another address.
 func (s *Sweeper) Presence(ip netip.Addr) Presence { return s.addresses()[ip] }
+
+// Verify closes the connections to virtual IPs whose clients another node has reset. It does not block.
+func (s *Sweeper) Verify(ips ...netip.Addr) {
+	for _, ip := range ips {
+		s.returned.Store(ip, true)
+		s.unverified.Store(ip, true)
+	}
+}
+
+// HasClients reports whether the last round has found a TCP connection to a virtual IP that this node has.
+func (s *Sweeper) HasClients() bool { return s.hasClients.Load() }
 
 // Lost records that this host has dropped a connection, and that a peer may not have noticed.
 func (s *Sweeper) Lost(e End) {
@@ -171,7 +184,7 @@ func (s *Sweeper) Flush() {
 func (s *Sweeper) round(ctx context.Context, running *sync.WaitGroup) {
 	s.rounds.Lock()
 	defer s.rounds.Unlock()
-	err := errors.Join(s.inspectHost(time.Now()), s.verifyReturned())
+	err := errors.Join(s.inspectHost(time.Now()), s.verifyReturned(), s.verifySockets())
 	if s.gained.Swap(false) {
 		s.ledger.inherit(s.addresses(), time.Now())
 	}

@@ -1,6 +1,7 @@
 package vip
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"time"
@@ -14,8 +15,8 @@ type Address struct {
 	Interface     string         // for IP; empty means the interface whose subnet contains it
 	Prefer        []string       // node names, most preferred first
 	Preempt       bool           // move back to a preferred node that is ready again, or to a node with fewer addresses
-	FlowsFailOver bool           // the next owner takes over open flows, so the previous owner must not drain them
-	Translated    bool           // another program's destination NAT carries connections to the address
+	FlowsFailOver bool           // connections depend on the packets of their servers reaching the owner, so they cannot drain
+	Translated    bool           // destination NAT carries connections to the address
 	Driver        *Driver        // nil means that ARP or NDP moves the address
 
 	// Conditions returns whether this node meets the conditions for the address. It must not block, and may be nil.
@@ -33,11 +34,14 @@ type Conditions struct {
 
 // canDrain reports whether the previous owner can serve its connections after a move.
 func (a *Address) canDrain() bool {
-	return !a.FlowsFailOver && len(a.Secondary) == 0 && a.Driver == nil
+	return !a.FlowsFailOver && a.Driver == nil
 }
 
 // Has reports whether ip is the address or one of its secondary addresses.
 func (a *Address) Has(ip netip.Addr) bool { return a.IP == ip || slices.Contains(a.Secondary, ip) }
+
+// ips returns the address and its secondary addresses.
+func (a *Address) ips() []netip.Addr { return append([]netip.Addr{a.IP}, a.Secondary...) }
 
 // group returns the address and its secondary addresses as separate entries.
 func (a *Address) group() []Address {
@@ -56,6 +60,7 @@ type address struct {
 	advertised entry   // by the last heartbeat
 	slot       int     // in the table
 	holders    []*peer // whose last heartbeat has the role Owner or Leaving, sorted by name
+	drainers   []*peer // whose last heartbeat reports a drain, sorted by name
 
 	role     Role    // never Unavailable
 	usable   bool    // the interface is up
@@ -65,17 +70,22 @@ type address struct {
 	since    time.Time
 	renewed  time.Time
 
-	requested      string    // the node to which an operator moves the address, while the move waits
-	deferred       time.Time // since when a planned move waits for replication; zero if none does
-	successor      string    // the next owner, while Leaving or draining
-	giveUpAt       time.Time // when to choose another successor
-	replaced       time.Time // when the successor was first seen as owner; zero if not yet
-	pinned         bool      // an operator has moved the address here, which disables preemption
-	drainStart     time.Time // when this node began to drain its connections; zero if it is not draining
-	previous       string    // the previous owner, while it drains; otherwise empty
-	forwarded      bool      // packets have been forwarded from the new to the previous owner
-	forwardChecked time.Time // when forwarding was last checked, or first reported by the new owner
+	requested string    // the node to which an operator moves the address, while the move waits
+	deferred  time.Time // since when a planned move waits for replication; zero if none does
+	successor string    // the next owner, while Leaving
+	giveUpAt  time.Time // when to choose another successor
+	replaced  time.Time // when the successor was first seen as owner; zero if not yet
+	pinned    bool      // an operator has moved the address here, which disables preemption
 
+	drain      drain
+	former     formerOwners
+	superseded time.Time // when another owner returned from a silence in which it may have reset this node's clients
+
+	contact             Contact
+	cutOffSince         time.Time // since when this node hears neither a peer nor a host on the network, or zero
+	absentSince, absent time.Time // the last period in which this node was cut off or paused
+
+	freeSince     time.Time // since when this node leaves the free address to another node, or zero
 	wantedSince   time.Time // when this node decided to take the address; zero if it has not
 	awaited       time.Time // see awaitsPeers
 	inUse         bool      // InUse has been reported
@@ -106,20 +116,18 @@ func (a *address) report() AddressReport {
 	return AddressReport{a.id, a.shortfall, a.connectivity, a.conditions.Penalty}
 }
 
-// exclusive reports whether this node owns the address, and forwards nothing to the previous owner.
-func (a *address) exclusive() bool { return a.role == Owner && a.previous == "" }
+// exclusive reports whether this node owns the address, and does nothing for its former owners.
+func (a *address) exclusive() bool { return a.role == Owner && a.former.exclusive() }
 
-// drainMAC returns the MAC address at which this node can drain connections after a move, or zero.
-func (a *address) drainMAC() macAddr {
-	if a.connectivity == CutOff {
-		return macAddr{}
-	}
-	return a.mac
+// restartAnnouncements repeats announceSchedule from a time.
+func (a *address) restartAnnouncements(at time.Time) {
+	a.announcements = 0
+	a.nextAnnounce = at
 }
 
 // available reports whether this node could take the address.
 func (a *address) available(now time.Time) bool {
-	return a.usable && a.conditions.Failure == "" && !a.conditions.Unknown &&
+	return a.usable && a.cutOffSince.IsZero() && a.conditions.Failure == "" && !a.conditions.Unknown &&
 		!now.Before(a.acquisition.benchedUntil) && (a.failedAt.IsZero() || now.Sub(a.failedAt) > retryDelay)
 }
 
@@ -139,6 +147,8 @@ type AddressState struct {
 	Successor   string      `json:"successor,omitempty"`  // the next owner, if a move is in progress
 	Pending     bool        `json:"pending,omitempty"`    // the driver has not acquired the address yet
 	Unreleased  bool        `json:"unreleased,omitempty"` // the driver has not released the address yet
+	Withholds   bool        `json:"withholds,omitempty"`  // resets are withheld
+	FlowsMoved  bool        `json:"flowsMoved,omitempty"` // see drain.flowsMoved
 }
 
 // kernelState is what a previous process has left in the kernel for an address.
@@ -151,16 +161,14 @@ const (
 	stateDraining               // another host answers for the address, and this host drains older connections
 )
 
-// unknownNode stands for the other node in an adopted drain, until a heartbeat identifies it.
-const unknownNode = "\x00"
-
 // ExportState returns the state for the next process.
 func (e *Elector) ExportState() (all []AddressState) {
 	for _, a := range e.addrs {
 		state := AddressState{
 			IP: a.IP, Owner: a.role != Standby, Since: a.since, Term: a.term, Pinned: a.pinned,
-			Preemptions: slices.Clone(a.preemptions), DrainStart: a.drainStart, Shortfall: a.shortfall,
+			Preemptions: slices.Clone(a.preemptions), DrainStart: a.drain.began, Shortfall: a.shortfall,
 			Pending: a.pending(), Unreleased: e.calls[a.IP] != nil && e.calls[a.IP].unreleased,
+			Withholds: a.former.withholds, FlowsMoved: a.drain.flowsMoved,
 		}
 		if a.role == Leaving {
 			state.Successor = a.successor
@@ -186,12 +194,13 @@ func (e *Elector) adopt(m AddressState, state kernelState, now time.Time) {
 	}
 	switch state {
 	case stateNone:
+		if m.Owner || !m.DrainStart.IsZero() {
+			a.drain = drain{began: now, suspended: true}
+		}
 		return
 	case stateDraining:
-		a.drainStart, a.successor = m.DrainStart, unknownNode
-		if a.drainStart.IsZero() {
-			a.drainStart = now
-		}
+		a.drain = drain{began: cmp.Or(m.DrainStart, now), flowsMoved: m.FlowsMoved}
+		e.serveDrain(a, now)
 	case stateOwned, stateForwarding:
 		a.role, a.nextAnnounce, a.overlapUntil = Owner, now, now.Add(releaseGrace)
 		if m.Owner {
@@ -203,7 +212,11 @@ func (e *Elector) adopt(m AddressState, state kernelState, now time.Time) {
 			a.role, a.successor, a.giveUpAt = Leaving, m.Successor, now.Add(successorTimeout)
 		}
 		if state == stateForwarding {
-			a.previous, a.forwardChecked = unknownNode, now
+			a.former.adopted = now
+		}
+		if m.Withholds || !m.Owner || state == stateForwarding { // this process does not know the silent nodes
+			a.former.withholdUntil = now.Add(e.timers.grace)
+			e.withholdResets(a, true)
 		}
 	}
 	a.renewed = now

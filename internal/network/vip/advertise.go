@@ -70,6 +70,12 @@ func (e *Elector) Heartbeat(now time.Time) *Heartbeat {
 	return hb
 }
 
+// nextVersion returns a version that follows all heartbeats so far.
+func (e *Elector) nextVersion() version {
+	e.seq++
+	return version{e.epoch, e.seq}
+}
+
 // entryOf returns this node's state for an address.
 func (e *Elector) entryOf(a *address, now time.Time) entry {
 	out := entry{
@@ -89,8 +95,8 @@ func (e *Elector) entryOf(a *address, now time.Time) entry {
 	if a.role == Leaving {
 		out.Node = idOf(a.successor)
 	}
-	if a.role == Leaving || !a.drainStart.IsZero() || (a.previous != "" && a.forwarded) {
-		out.drain = a.drainMAC()
+	if a.role == Leaving || a.drain.active() || a.former.hasForwarded(a.IP) {
+		out.drain = a.mac
 	}
 	return out
 }

@@ -68,8 +68,9 @@ func (m *Manager) doChores(now time.Time) {
 			continue
 		}
 		a := m.elector.find(c.ip)
-		if now.Sub(a.renewed) <= lateRenewal && (c.kind == Renew || a.role == Owner) {
-			m.execute(Action{c.kind, a.Address, c.mark}, now)
+		valid := now.Sub(a.renewed) <= m.elector.timers.lateRenewal || a.drain.serving()
+		if valid && (c.kind == Renew || a.role == Owner) {
+			m.execute(Action{Kind: c.kind, Address: a.Address, MAC: c.mark}, now)
 		}
 	}
 }

@@ -42,7 +42,8 @@ func TestAnnouncementsDelayNoHeartbeatOrRenewal(t *testing.T) {
 			Self: "lb-1", Log: log, Sweeper: sweep.New(sweep.Options{Log: log}),
 			Event:       func(e Event) { events = append(events, e) },
 			Eligibility: func() Eligibility { return Eligibility{Ready: true} },
-			host:        func(*slog.Logger) host { return h },
+			HasClients:  func() bool { return false },
+			host:        func(Options) host { return h },
 			Send: func([]byte) {
 				if !sent.IsZero() {
 					longest = max(longest, time.Since(sent))

@@ -40,7 +40,8 @@ const (
 )
 
 func newMark(kind byte, view int, term uint64) macAddr {
-	m := macAddr{markPrefix[0], markPrefix[1], kind, byte(min(view, 255))}
+	short := byte((view&^viewNodes)>>7 | min(view&viewNodes, viewNodes>>7)) // keeps the order of views
+	m := macAddr{markPrefix[0], markPrefix[1], kind, short}
 	binary.BigEndian.PutUint16(m[4:], uint16(term))
 	return m
 }
@@ -65,23 +66,23 @@ type conflict struct {
 	first, last time.Time // first and last observation; zero if there is no conflict
 	lastReply   time.Time // when the host last answered for the address
 	from        macAddr
-	mark        macAddr // from the host's probes; zero if none was seen
-	higher      bool    // as in Observation
-	defended    bool    // the address has been announced since the conflict began
+	mark        macAddr   // from the host's probes; zero if none was seen
+	higher      bool      // as in Observation
+	defended    time.Time // when the address was last announced because of the conflict
 	reported    bool
 }
 
 // Observe handles a packet from another host.
 func (e *Elector) Observe(s Observation, now time.Time) {
 	a := e.find(s.IP)
-	if a == nil || a.role != Owner {
+	if a == nil || a.role == Standby {
 		return
 	}
 	if markKind(s.Mark) == bidMark {
 		a.lastBid = now
 		return
 	}
-	if now.Before(a.overlapUntil) {
+	if a.role != Owner || (now.Before(a.overlapUntil) && !a.hasDeafHolder(now)) {
 		return
 	}
 	c := &a.conflict
@@ -92,6 +93,9 @@ func (e *Elector) Observe(s Observation, now time.Time) {
 	c.last, c.from, c.higher = now, s.From, s.Higher
 	if markKind(s.Mark) == ownerMark {
 		c.mark = s.Mark
+		if !a.hasDeafHolder(now) { // that node's heartbeats may be about to return
+			a.former.withholdUntil = now.Add(listSettleTime)
+		}
 	} else {
 		c.lastReply = now
 	}
@@ -106,13 +110,13 @@ func (e *Elector) detectConflict(a *address, now time.Time) string {
 	}
 	if !c.first.IsZero() && now.Sub(c.last) > conflictTimeout {
 		*c = conflict{}
-		a.announcements, a.nextAnnounce = 0, now // neighbors may have cached the other host's MAC address
+		a.restartAnnouncements(now) // neighbors may have cached the other host's MAC address
 	}
 	unheard := len(e.live(now)) == 0 || e.HasLostPeers(now)
 	own := newMark(ownerMark, e.view(now), a.term)
 	if e.probeDue(a, unheard, now) {
 		a.probed = now
-		e.actions = append(e.actions, Action{Probe, a.Address, own})
+		e.actions = append(e.actions, Action{Kind: Probe, Address: a.Address, MAC: own})
 	}
 	delay := yieldFirst
 	if c.higher {
@@ -120,9 +124,10 @@ func (e *Elector) detectConflict(a *address, now time.Time) string {
 	}
 	order, marked := bytes.Compare(own[:], c.mark[:]), c.mark != (macAddr{})
 	switch wins := order > 0 || (order == 0 && c.higher); {
-	case marked && wins && !c.defended:
-		c.defended = true
-		a.announcements, a.nextAnnounce = 0, now
+	case marked && wins && c.defended.IsZero(), a.hasDeafHolder(now) && c.lastReply.After(c.defended):
+		c.defended = now // a deaf node cannot yield, and its announcements attract clients
+		e.withholdResets(a, forwarder{e, a, now}.waits())
+		a.restartAnnouncements(now)
 	case c.lastReply.IsZero():
 	case marked && !wins:
 		a.term = max(a.term, uint64(binary.BigEndian.Uint16(c.mark[4:]))) // as if from a heartbeat
@@ -131,11 +136,16 @@ func (e *Elector) detectConflict(a *address, now time.Time) string {
 		return "another host, at " + c.from.String() + ", also uses it"
 	case !c.reported && c.lastReply.Sub(c.first) >= duplicateAfter:
 		c.reported = true
-		a.announcements, a.nextAnnounce = 0, now
+		a.restartAnnouncements(now)
 		e.events = append(e.events,
 			Event{a.IP, Duplicate, "", "another host, at " + c.from.String() + ", also uses it"})
 	}
 	return ""
+}
+
+// hasDeafHolder reports whether a peer that receives nothing claims an address.
+func (a *address) hasDeafHolder(now time.Time) bool {
+	return slices.ContainsFunc(a.holders, func(p *peer) bool { return p.fresh(now) && p.deaf() })
 }
 
 // probeDue reports whether to probe for an owned address. unheard means that a node may be missing.

@@ -35,6 +35,16 @@ func (m *Manager) Diagnose() (all []Diagnosis) {
 	return all
 }
 
+// FailedWitnesses returns the configured witnesses that do not respond.
+func (m *Manager) FailedWitnesses() (all []FailedWitness) {
+	m.call(func(now time.Time) {
+		if len(m.addrs) > 0 {
+			all = m.surroundings.witnesses.failed(now)
+		}
+	})
+	return all
+}
+
 func (e *Elector) diagnose(a *address, now time.Time) Diagnosis {
 	d := Diagnosis{IP: a.IP, Fault: a.conditions.Failure, Delay: "the nodes have not elected an owner yet"}
 	if a.role == Standby && now.Sub(a.failedAt) < 2*retryDelay {
@@ -43,6 +53,10 @@ func (e *Elector) diagnose(a *address, now time.Time) Diagnosis {
 	switch {
 	case e.status.Reason != "":
 		d.Delay = e.status.Reason
+	case e.isolated(now):
+		d.Delay = isolatedReason
+	case !a.cutOffSince.IsZero():
+		d.Delay = "this node receives nothing from other nodes, or from other hosts on the network of the address"
 	case a.pending(), now.Before(a.acquisition.benchedUntil):
 		d.Delay = `its driver has not acquired it; see "weir events"`
 	case a.inUse:

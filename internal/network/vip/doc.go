@@ -21,15 +21,17 @@
 //
 // # Split brain
 //
-// The kernel removes an address after Lease unless the node renews it, so a killed or paused process cannot keep it. If
-// a partition has produced two owners, they see each other's heartbeats as soon as it heals. The owner that saw fewer
-// nodes, or else has owned the address longer, yields, and the other announces the address again. Owners that cannot
-// exchange heartbeats detect each other by ARP or NDP (conflict.go).
+// The kernel removes an address after its lease unless the node renews it, so a killed or paused process cannot keep it.
+// A node that receives nothing from any host takes nothing (contact.go). If a partition has produced two owners, they see
+// each other's heartbeats as soon as it heals. The owner with the lower Heartbeat.View, or else the earlier owner, yields,
+// and the other announces the address again. Owners that cannot exchange heartbeats detect each other by ARP or NDP
+// (conflict.go).
 //
-// # Planned moves
+// # Sessions
 //
-// The owner names a successor, and keeps serving until the successor has announced the address. It then drains its open
-// connections, whose packets the successor forwards to it (drain.go, forwarding.go).
+// In a planned move, the owner names a successor, and keeps serving until the successor has announced the address. A node
+// that loses an address, as planned or not, keeps its sessions (drain.go). The new owner forwards their packets, and
+// resets nothing while a former owner may still return (formerowners.go).
 //
 // # Drivers
 //

@@ -2,131 +2,164 @@ package vip
 
 import (
 	"net/netip"
-	"slices"
 	"time"
+
+	"github.com/weirlb/weir/internal/network/sweep"
 )
 
-// startDrain leaves an address to the node that has announced it, and keeps serving open connections.
-func (e *Elector) startDrain(a *address, to string, now time.Time) {
-	a.role, a.since, a.wantedSince, a.successor, a.drainStart, a.previous = Standby, now, time.Time{}, to, now, ""
-	a.forwarded, a.forwardChecked = false, time.Time{}
-	e.emit(Drain, a)
-	e.changed = true
-	e.events = append(e.events, Event{a.IP, Released, to, ""})
+// A node keeps its sessions when it loses an address. After a planned move, it drains them at once: it serves them
+// without answering ARP or NDP, and the new owner forwards their packets. After a fault, it first suspends them: it only
+// removes the address. It then either takes the address back, or drains the sessions once another node owns it.
+
+const (
+	// staleNeighborTime is how long neighbors may still send new connections to the previous owner.
+	staleNeighborTime = 3 * overlap
+	// emptyDrainTime is how long a drain outlasts its sessions. An upgrade hides UDP flows for a moment.
+	emptyDrainTime = 2 * time.Second
+	// exclusiveTimeout is how long an owner has to begin forwarding, after this node has received its heartbeat.
+	exclusiveTimeout = 2 * time.Second
+	// drainRefresh is how often the rules of a drain are loaded again, because some of them expire.
+	drainRefresh = 30 * time.Second
+)
+
+// drain is the state of the sessions that this node keeps for an address that it does not own.
+type drain struct {
+	began     time.Time // zero if there is no drain
+	suspended bool      // this host does not have the address, so the sessions get no packets
+	loaded    time.Time // of the last Drain action
+	owner     string    // empty while no owner is known
+
+	vacant   time.Time // since when no owner is known, or zero
+	cutOff   time.Time // since when this node cannot receive what the owner forwards, or zero
+	ignored  time.Time // since when the owner forwards nothing, or zero
+	empty    time.Time // since when there are no sessions, or zero
+	expected time.Time // since when the owner reports that it has forwarded packets, or zero
+	checked  time.Time // of the last CheckForwarding action
+	arrived  bool      // forwarded packets have arrived
+
+	// This node can have UDP flows whose clients use another node's flows. It must not list these.
+	foreign    []*sessionList // the lists by which this node forwarded packets as the owner
+	flowsMoved bool           // another owner has served all flows for longer than the grace period
 }
 
-// maintainDrain renews or ends a drain, and checks that forwarded packets arrive.
+func (d *drain) active() bool { return !d.began.IsZero() }
+
+// serving reports whether the sessions get packets.
+func (d *drain) serving() bool { return d.active() && !d.suspended }
+
+// suspend removes an address after a fault, but keeps its sessions.
+func (e *Elector) suspend(a *address, event Event, now time.Time) {
+	a.beginDrain(now)
+	a.drain.suspended = true
+	e.stepDown(a, event, now)
+	e.emit(Suspend, a)
+}
+
+// startDrain leaves an address to the node that has announced it, and keeps serving its sessions.
+func (e *Elector) startDrain(a *address, to string, now time.Time) {
+	a.beginDrain(now)
+	e.stepDown(a, Event{Kind: Released, Node: to}, now)
+	e.serveDrain(a, now)
+}
+
+func (a *address) beginDrain(now time.Time) {
+	a.drain = drain{began: now, foreign: a.former.loaded.lists, flowsMoved: now.Sub(a.superseded) < stableAfter}
+}
+
+func (e *Elector) serveDrain(a *address, now time.Time) {
+	a.drain.suspended = false
+	a.drain.loaded = now
+	e.withholdResets(a, true) // the owner may forward the packets of other nodes' sessions
+	e.emit(Drain, a)
+}
+
+// maintainDrain renews a drain, or ends it when its sessions cannot continue.
 func (e *Elector) maintainDrain(a *address, now time.Time) {
+	d := &a.drain
 	owner, _ := e.owner(a, now)
-	if owner != nil && a.successor == unknownNode {
-		a.successor = owner.name
+	name := ""
+	unreachable, exclusive := false, false
+	if owner != nil {
+		name = owner.name
+		theirs, _ := e.reportOn(owner, a)
+		unreachable = !a.usable || (a.connectivity == CutOff && theirs.Connectivity == Connected)
+		exclusive = owner.isExclusive(a.IP, e.reportOf(owner))
 	}
-	// A silent successor may be upgrading. If it has failed, another node takes the address.
-	switch {
-	case (owner != nil && owner.name != a.successor) || !a.usable || now.Sub(a.drainStart) > drainTimeout ||
-		now.Sub(a.renewed) > lateRenewal || e.forwardingEnded(a, now):
+	d.owner = name
+	d.vacant = trueSince(d.vacant, owner == nil, now)
+	d.cutOff = trueSince(d.cutOff, unreachable, now)
+	d.ignored = trueSince(d.ignored, exclusive, now)
+	if heldFor(d.vacant, sweep.VacancyGrace, now) || heldFor(d.cutOff, e.timers.grace, now) ||
+		heldFor(d.ignored, exclusiveTimeout, now) || (owner != nil && a.mac == macAddr{}) {
 		e.endDrain(a)
 		return
+	}
+	switch {
+	case d.suspended:
+		return
+	case now.Sub(d.loaded) >= drainRefresh:
+		e.serveDrain(a, now)
 	case a.renewed.Before(e.renewals):
 		e.emit(Renew, a)
 	}
-	if owner == nil {
-		return
+	// The owner includes its MAC address in heartbeats once it has forwarded packets.
+	var from macAddr
+	if owner != nil && owner.owns(a.IP) {
+		from = owner.drainMAC(a.IP)
 	}
-	// The new owner includes its MAC address in heartbeats once it has forwarded packets.
-	if from := owner.drainMAC(a.IP); from == (macAddr{}) || a.forwarded {
-		return
-	} else if a.forwardChecked.IsZero() {
-		a.forwardChecked = now
-	} else if now.Sub(a.forwardChecked) >= forwardCheckInterval {
-		e.actions = append(e.actions, Action{CheckForwarding, a.Address, from})
+	d.expected = trueSince(d.expected, from != macAddr{} && !d.arrived, now)
+	if heldFor(d.expected, forwardCheckInterval, now) && now.Sub(d.checked) >= forwardCheckInterval {
+		d.checked = now
+		e.actions = append(e.actions, Action{Kind: CheckForwarding, Address: a.Address, MAC: from})
 	}
 }
 
-// forwardingEnded reports whether the successor has stopped forwarding packets, as it does when it loses this node's
-// heartbeats. It then resets the clients, and their servers must not wait for the end of the drain.
-func (e *Elector) forwardingEnded(a *address, now time.Time) bool {
-	p := e.peers[a.successor]
-	if p == nil {
-		return false
-	}
-	if found := p.entry(a.IP); found != nil && found.exclusive && p.lastSeen.Sub(a.drainStart) > staleNeighborTime {
-		return true
-	}
-	if r := e.reports[p.name]; r.received.Sub(a.drainStart) > staleNeighborTime && r.isExclusive(a.IP) {
-		return true
-	}
-	return now.Sub(p.lastSeen) > silentSuccessorTime && !e.upgrading(p, now)
-}
-
-// drains reports whether this node serves the open connections of an address that another node owns.
-func (e *Elector) drains(ip netip.Addr) bool {
+// SessionsListed receives the number of sessions in a drain.
+func (e *Elector) SessionsListed(ip netip.Addr, sessions int, now time.Time) {
 	a := e.find(ip)
-	return a != nil && a.role == Standby && !a.drainStart.IsZero()
-}
-
-// EndDrains ends all drains and resets their connections.
-func (e *Elector) EndDrains() {
-	for _, a := range e.addrs {
+	if a == nil || !a.drain.active() || a.drain.owner == "" {
+		return
+	}
+	d := &a.drain
+	d.empty = trueSince(d.empty, sessions == 0, now)
+	switch {
+	case heldFor(d.empty, emptyDrainTime, now), d.suspended && sessions == 0:
 		e.endDrain(a)
+	case d.suspended:
+		a.renewed = now
+		e.serveDrain(a, now)
 	}
 }
 
+// endDrain ends a drain and resets its sessions. The sweeper resets suspended sessions.
 func (e *Elector) endDrain(a *address) {
-	if !a.drainStart.IsZero() {
-		a.drainStart, e.changed = time.Time{}, true
+	if !a.drain.active() {
+		return
+	}
+	if a.drain.serving() {
 		e.emit(Release, a)
 	}
+	a.drain = drain{}
+	e.withholdResets(a, false)
+	e.changed = true
 }
 
-// maintainForwarding checks or stops the forwarding of packets to the previous owner.
-func (e *Elector) maintainForwarding(a *address, now time.Time) {
-	if a.previous == unknownNode {
-		live := e.live(now)
-		draining := func(p *peer) bool { return e.drainMACOf(a, p.name, now) != macAddr{} }
-		if i := slices.IndexFunc(live, draining); i >= 0 {
-			a.previous = live[i].name
-		} else if now.Sub(a.forwardChecked) < findPreviousTimeout {
-			return
-		}
+// ForwardingChecked receives the result of CheckForwarding.
+func (e *Elector) ForwardingChecked(ip netip.Addr, other macAddr, seen bool, now time.Time) {
+	switch a := e.find(ip); {
+	case a == nil:
+	case a.role != Standby:
+		a.former.recordForwarded(other, seen)
+	case seen:
+		a.drain.arrived = true
+	case heldFor(a.drain.expected, sessionGrace, now):
+		e.events = append(e.events, Event{a.IP, Blocked, a.drain.owner, ""})
+		e.endDrain(a)
 	}
-	at := e.drainMACOf(a, a.previous, now)
-	interval := max(forwardCheckInterval, time.Duration(len(e.addrs))*forwardCheckGap)
-	switch {
-	case at == (macAddr{}):
-		a.previous = ""
-		e.emit(StopForwarding, a)
-	case !a.forwarded && now.Sub(a.forwardChecked) >= interval:
-		a.forwardChecked = now
-		e.actions = append(e.actions, Action{CheckForwarding, a.Address, at})
-	}
-}
-
-// drainMACOf returns the MAC address at which a peer drains an address, or zero.
-func (e *Elector) drainMACOf(a *address, name string, now time.Time) macAddr {
-	if p := e.peers[name]; p != nil && (p.fresh(now) || e.upgrading(p, now)) {
-		if c, _ := p.claim(a.IP); c.Role != Owner {
-			return p.drainMAC(a.IP)
-		}
-	}
-	return macAddr{}
 }
 
 // upgrading reports whether a node is silent because its process is being replaced.
 func (e *Elector) upgrading(p *peer, now time.Time) bool {
 	r := e.reportOf(p)
 	return r != nil && (r.Upgrading || r.Epoch > p.Epoch) && now.Sub(p.lastSeen) < replacementLease
-}
-
-// ForwardingChecked receives the result of CheckForwarding.
-func (e *Elector) ForwardingChecked(ip netip.Addr, seen bool, now time.Time) {
-	a := e.find(ip)
-	switch {
-	case a == nil:
-	case seen:
-		a.forwarded = true
-	case !a.drainStart.IsZero():
-		e.events = append(e.events, Event{a.IP, Blocked, a.successor, ""})
-		e.endDrain(a)
-	}
 }

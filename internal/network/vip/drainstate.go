@@ -1,24 +1,27 @@
 package vip
 
 import (
+	"bytes"
 	"errors"
+	"maps"
 	"net"
 	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/google/nftables"
 	"github.com/vishvananda/netlink"
 
+	"github.com/weirlb/weir/internal/network/nft"
 	"github.com/weirlb/weir/internal/network/sweep"
 )
 
-// drainState is this host's part in draining the connections that predate the last move of an address. The calls that
+// drainState is this host's part in serving the sessions that predate the last move of an IP address. The calls that
 // change it do not overlap for one address.
 type drainState struct {
-	supported bool
-	draining  bool // this host serves the connections, and another host answers for the address
-	hasRules  bool // the address has a forwarding table
-	unchecked bool // this host forwards packets, and sawForwarded has not been called yet
+	table     *nft.Table // nil if the address has no rules
+	draining  bool       // this host serves the sessions, and another host answers for the address
+	unchecked bool       // this host forwards packets, and sawForwarded has not been called yet
 }
 
 // drainOf returns the state of an address, and its interface or nil.
@@ -31,45 +34,77 @@ func (n *interfaces) drainOf(a Address) (drainState, *link) {
 func (n *interfaces) setDrain(a Address, state drainState) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	state.supported = true
 	n.drains[a.IP] = state
+	if state.table == nil {
+		delete(n.drains, a.IP)
+	}
 }
 
-func (n *interfaces) listRules() {
-	n.tables = make(map[nftables.TableFamily][]string)
-	_ = n.rules.use(func(c *nftables.Conn) error { // a process that may not list tables has none
-		all, err := c.ListTables()
-		for _, t := range all {
-			n.tables[t.Family] = append(n.tables[t.Family], t.Name)
-		}
-		return err
+// tableFor returns the table of an address, whether or not the kernel has it.
+func (n *interfaces) tableFor(a Address) *nft.Table {
+	if state, _ := n.drainOf(a); state.table != nil {
+		return state.table
+	}
+	return n.rules.Table(nft.Options{
+		Name: tableOf(a.IP), Backup: tableOf(a.IP),
+		Families: []nftables.TableFamily{nftables.TableFamilyNetdev, nftables.TableFamilyARP},
 	})
 }
 
-// hadTable reports whether listRules has found a table for an address.
-func (n *interfaces) hadTable(family nftables.TableFamily, ip netip.Addr) bool {
-	return slices.Contains(n.tables[family], tableOf(ip))
+func (n *interfaces) listRules() {
+	n.tables = make(map[string]bool)
+	_ = n.rules.Read(func(c *nftables.Conn) error { // a process that may not list tables has none
+		all, err := c.ListTables()
+		for _, t := range all {
+			n.tables[t.Name] = true
+		}
+		return err
+	})
+	if n.tables[n.resets.Name()] {
+		n.filtering.Store(true)
+	}
+}
+
+func (n *interfaces) testRules(a Address) (err error) {
+	for _, ip := range a.ips() {
+		n.mu.Lock()
+		_, tested := n.supported[ip.BitLen()]
+		n.mu.Unlock()
+		if tested || !a.canDrain() {
+			continue
+		}
+		failure := n.dryRun(netip.PrefixFrom(ip, 0).Masked().Addr())
+		n.mu.Lock()
+		n.supported[ip.BitLen()] = failure == nil
+		n.mu.Unlock()
+		err = errors.Join(err, failure)
+	}
+	return explainEPERM(err)
+}
+
+// dryRun shows whether the kernel has all features of the rules.
+func (n *interfaces) dryRun(ip netip.Addr) error {
+	at := net.Interface{Index: loopbackIndex, Name: "lo", HardwareAddr: make(net.HardwareAddr, len(macAddr{}))}
+	table := n.tableFor(Address{IP: ip})
+	err := table.Load(func(c *nft.Contents) {
+		r := rules{c, nft.FamilyOf(ip), ip, at}
+		if c.Table.Family == nftables.TableFamilyNetdev {
+			r.forward(forwarding{previous: macAddr{1}}, nil)
+		} else {
+			r.drain()
+		}
+	})
+	return errors.Join(err, table.Remove())
 }
 
 func (n *interfaces) prepare(a Address) (err error) {
 	n.warnIfUnrouted(a)
-	if !a.canDrain() {
-		return nil
+	for _, b := range a.group() {
+		if n.tables[tableOf(b.IP)] {
+			err = errors.Join(err, n.tableFor(b).Remove())
+		}
 	}
-	if !n.tested[a.IP.BitLen()] { // a dry run shows whether the kernel has all required features
-		at := net.Interface{Index: loopbackIndex, Name: "lo", HardwareAddr: make(net.HardwareAddr, len(macAddr{}))}
-		err = errors.Join(n.rules.forwardToPrevious(a.IP, at, macAddr{}, nil), n.rules.muteARP(a.IP))
-	}
-	left := n.hadTable(nftables.TableFamilyNetdev, a.IP) || n.hadTable(nftables.TableFamilyARP, a.IP)
-	if left || !n.tested[a.IP.BitLen()] {
-		err = errors.Join(err, n.rules.removeForwarding(a.IP), n.rules.unmuteARP(a.IP))
-	}
-	if err != nil {
-		return explainEPERM(err)
-	}
-	n.tested[a.IP.BitLen()] = true
-	n.setDrain(a, drainState{})
-	return nil
+	return explainEPERM(err)
 }
 
 func (n *interfaces) resume(a Address) kernelState {
@@ -79,95 +114,168 @@ func (n *interfaces) resume(a Address) kernelState {
 		return stateNone
 	}
 	n.mu.Lock()
-	answers := slices.ContainsFunc(n.present[a.IP], func(b netlink.Addr) bool { return b.LinkIndex == l.Index })
+	answers := slices.ContainsFunc(n.present[a.IP], func(b netlink.Addr) bool {
+		return b.LinkIndex == l.Index || b.LinkIndex != loopbackIndex
+	})
 	n.mu.Unlock()
-	switch {
-	case !n.hadTable(nftables.TableFamilyNetdev, a.IP):
-	case !a.canDrain(): // the new configuration does not need the rules
-		_ = errors.Join(n.rules.removeForwarding(a.IP), n.rules.unmuteARP(a.IP))
-	case answers:
-		n.setDrain(a, drainState{hasRules: true})
-		return stateForwarding
-	default:
-		n.setDrain(a, drainState{draining: true, hasRules: true})
-		return stateDraining
+	hasRules := false
+	for _, b := range a.group() {
+		if n.tables[tableOf(b.IP)] && a.canDrain() {
+			n.setDrain(b, drainState{table: n.tableFor(b), draining: !answers})
+			hasRules = true
+		}
 	}
-	if answers {
+	switch {
+	case hasRules && answers:
+		return stateForwarding
+	case hasRules:
+		return stateDraining
+	case answers:
 		return stateOwned
 	}
 	return stateNone
 }
 
 func (n *interfaces) mac(a Address) macAddr {
-	if state, l := n.drainOf(a); l != nil && state.supported && a.canDrain() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	unsupported := func(ip netip.Addr) bool { return !n.supported[ip.BitLen()] }
+	if l := n.linkOf(a); l != nil && a.canDrain() && !slices.ContainsFunc(a.ips(), unsupported) {
 		return macOf(l.HardwareAddr)
 	}
 	return macAddr{}
 }
 
 func (n *interfaces) hasRules(a Address) bool {
-	state, _ := n.drainOf(a)
-	return state.hasRules
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return slices.ContainsFunc(a.ips(), func(ip netip.Addr) bool { return n.drains[ip].table != nil })
 }
 
-func (n *interfaces) take(a Address, previous macAddr, flows []Flow) (err error) {
-	state, l := n.drainOf(a)
-	if !state.supported || l == nil || previous == (macAddr{}) {
-		return n.stopForwarding(a)
+func (n *interfaces) forward(a Address, f forwarding) (err error) {
+	_, first := n.drainOf(a)
+	for _, b := range a.group() {
+		_, l := n.drainOf(b)
+		part := f.part(b.IP, l != nil && first != nil && l.Index == first.Index)
+		if l == nil || part.empty() {
+			err = errors.Join(err, n.removeRules(b))
+			continue
+		}
+		own, failure := n.ownConnections(b.IP, a.Translated, part)
+		table := n.tableFor(b)
+		n.setDrain(b, drainState{table: table, unchecked: true})
+		err = errors.Join(err, failure, table.Load(func(c *nft.Contents) {
+			rules{c, nft.FamilyOf(b.IP), b.IP, l.Interface}.forward(part, own)
+		}))
 	}
-	var open []sweep.Socket
-	if state.draining && a.Translated {
-		open, err = n.translated.At(a.IP)
-	} else if state.draining {
-		open, err = n.sockets.At(a.IP)
-	}
-	err = errors.Join(err, n.rules.forwardToPrevious(a.IP, l.Interface, previous, open))
-	err = errors.Join(err, n.rules.forwardFlows(a.IP, l.Interface, previous, flows))
-	if state.draining {
-		err = errors.Join(err, n.rules.unmuteARP(a.IP))
-	}
-	n.setDrain(a, drainState{hasRules: true, unchecked: true})
 	return err
 }
 
-// stopForwarding removes all rules of an address.
-func (n *interfaces) stopForwarding(a Address) error {
+// ownConnections returns the TCP connections of this host that f would otherwise forward.
+func (n *interfaces) ownConnections(ip netip.Addr, translated bool, f forwarding) (own []Flow, err error) {
+	lister := &n.sockets
+	if translated {
+		lister = &n.translated
+	}
+	sockets, err := lister.At(ip)
+	for _, s := range sockets {
+		flow := Flow{s.Peer, s.Local}
+		isListed := func(l *sessionList) bool { return containsFlow(l.tcp, flow) }
+		if f.previous != (macAddr{}) || slices.ContainsFunc(f.lists, isListed) {
+			own = append(own, flow)
+		}
+	}
+	return own[:min(len(own), maxNewConns)], err
+}
+
+func (n *interfaces) removeRules(a Address) error {
 	state, _ := n.drainOf(a)
-	if !state.hasRules {
+	if state.table == nil {
 		return nil
 	}
 	n.setDrain(a, drainState{})
-	err := n.rules.removeForwarding(a.IP)
+	return state.table.Remove()
+}
+
+// drain moves the addresses to the loopback interface. That stops NDP replies for them, but not ARP replies.
+func (n *interfaces) drain(a Address, lease time.Duration) error {
+	for _, b := range a.group() {
+		_, l := n.drainOf(b)
+		if l == nil {
+			return errNoInterface
+		}
+		table := n.tableFor(b)
+		n.setDrain(b, drainState{table: table, draining: true})
+		if err := table.Load(func(c *nft.Contents) { rules{c, nft.FamilyOf(b.IP), b.IP, l.Interface}.drain() }); err != nil {
+			return err
+		}
+		if err := n.assign(b, lease); err != nil {
+			return err
+		}
+		if err := n.remove(b, func(index int) bool { return index != loopbackIndex }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (n *interfaces) sessions(addrs []Address) (map[netip.Addr]*sessionList, error) {
+	lists := make(map[netip.Addr]*sessionList)
+	translated := make(map[netip.Addr]bool)
+	for _, a := range addrs {
+		for _, b := range a.group() {
+			lists[b.IP] = &sessionList{ip: b.IP, mac: n.mac(b)}
+			translated[b.IP] = a.Translated
+		}
+	}
+	open, err := sweep.Sockets(sweep.Unfinished, func(ip netip.Addr) bool { return lists[ip] != nil })
+	if err == nil && slices.Contains(slices.Collect(maps.Values(translated)), true) {
+		var more []sweep.Socket
+		more, err = sweep.Translated(func(ip netip.Addr) bool { return translated[ip] })
+		open = append(open, more...)
+	}
+	for _, s := range open {
+		lists[s.Via].tcp = append(lists[s.Via].tcp, Flow{s.Peer, s.Local})
+	}
+	return lists, err
+}
+
+func (n *interfaces) sawForwarded(a Address, other macAddr) (found bool, err error) {
+	state, _ := n.drainOf(a)
+	switch {
+	case state.table == nil:
+		return false, nil
+	case state.unchecked: // the first packets can arrive before the former owner records any
+		n.setDrain(a, drainState{table: state.table})
+		return false, state.table.Edit(func(c *nftables.Conn, t *nftables.Table) error {
+			c.FlushSet(&nftables.Set{Table: t, Name: targetsSet})
+			return nil
+		})
+	}
+	set := macSet(targetsSet)
 	if state.draining {
-		err = errors.Join(err, n.rules.unmuteARP(a.IP))
+		set = macSet(sendersSet)
 	}
-	return err
+	set.Table = &nftables.Table{Name: state.table.Name(), Family: nftables.TableFamilyNetdev}
+	err = n.rules.Read(func(c *nftables.Conn) error {
+		all, err := c.GetSetElements(set)
+		found = slices.ContainsFunc(all, func(e nftables.SetElement) bool { return bytes.HasPrefix(e.Key, other[:]) })
+		return err
+	})
+	return found, err
 }
 
-// drain moves the address to the loopback interface. That stops NDP replies for it, but not ARP replies.
-func (n *interfaces) drain(a Address) error {
-	state, l := n.drainOf(a)
-	if !state.supported || l == nil {
-		return errNoInterface
+func (n *interfaces) withholdResets(ips []netip.Addr) error {
+	if len(ips) > 0 {
+		n.filtering.Store(true)
+		return n.resets.Load(func(c *nft.Contents) { dropResets(c, ips) })
 	}
-	n.setDrain(a, drainState{draining: true, hasRules: true})
-	if err := errors.Join(n.rules.recordSenders(a.IP, l.Interface), n.rules.muteARP(a.IP)); err != nil {
-		return err
+	if n.filtering.Swap(false) {
+		return n.resets.Remove()
 	}
-	if err := n.assign(a, Lease); err != nil {
-		return err
-	}
-	return n.remove(a, func(index int) bool { return index != loopbackIndex })
-}
-
-func (n *interfaces) sawForwarded(a Address, other macAddr) (bool, error) {
-	if state, _ := n.drainOf(a); state.unchecked { // the first packets arrived before the previous owner recorded any
-		n.setDrain(a, drainState{hasRules: true})
-		return false, n.rules.clearRecorded(a.IP)
-	}
-	return n.rules.hasRecorded(a.IP, other)
+	return nil
 }
 
 func (n *interfaces) release(a Address) error {
-	return errors.Join(n.remove(a, func(int) bool { return true }), n.stopForwarding(a))
+	return errors.Join(n.remove(a, func(int) bool { return true }), n.removeRules(a))
 }

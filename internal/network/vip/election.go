@@ -52,7 +52,7 @@ func (e *Elector) choose(a *address, loads map[string]int, now time.Time, except
 		consider(e.self)
 	}
 	for _, p := range e.live(now) {
-		if p.canTake(a) && (e.reportOf(p) != nil || !e.legacyUnfit(p.Health, now)) {
+		if p.canTake(a) && p.counts(a, now) && (e.reportOf(p) != nil || !e.legacyUnfit(p.Health, now)) {
 			consider(p.name)
 		}
 	}
@@ -165,8 +165,9 @@ func (e *Elector) claim(now time.Time) {
 			e.takeOver(a, now) // the previous owner keeps serving until it sees this
 			continue
 		}
-		if owner != nil || !e.status.Ready || now.Sub(e.listenStart) < startupDelay || e.ownerUnreachable(a, now) {
-			a.wantedSince = time.Time{}
+		if owner != nil || !e.status.Ready || e.listening(a, now) || e.ownerUnreachable(a, now) {
+			a.freeSince = time.Time{}
+			e.want(a, false, now)
 			continue
 		}
 		if loads == nil {
@@ -176,23 +177,50 @@ func (e *Elector) claim(now time.Time) {
 		if a.counted {
 			loads[to]++
 		}
-		if e.awaitsPeers(a, now) || to != e.self {
-			a.wantedSince = time.Time{}
-			continue
+		open := !e.awaitsPeers(a, now) && e.ineligible(now) == "" && a.available(now)
+		a.freeSince = trueSince(a.freeSince, open && to != e.self, now)
+		e.want(a, open && (to == e.self || a.reclaims() || heldFor(a.freeSince, e.patience(now), now)), now)
+	}
+}
+
+// listening reports whether this node has to wait for heartbeats before it considers an address free.
+func (e *Elector) listening(a *address, now time.Time) bool {
+	return !a.reclaims() && (now.Sub(e.listenStart) < startupDelay || now.Sub(a.absent) < startupDelay)
+}
+
+// reclaims reports whether this node takes an address back as soon as no other host answers for it.
+func (a *address) reclaims() bool { return a.drain.suspended && a.Driver == nil }
+
+// patience returns how long this node leaves a free address to a better owner. Nodes whose configurations differ can
+// each leave it to the other, so they then take turns in the order of their names.
+func (e *Elector) patience(now time.Time) time.Duration {
+	turn, _ := slices.BinarySearchFunc(e.live(now), e.self, func(p *peer, name string) int { return cmp.Compare(p.name, name) })
+	delay := claimPatience + time.Duration(turn)*claimTurn
+	if e.hasTable() {
+		delay += busySuccessorTimeout
+	}
+	return delay
+}
+
+// want begins, continues or ends the attempt to take a free address.
+func (e *Elector) want(a *address, wanted bool, now time.Time) {
+	e.withholdResets(a, a.drain.serving() || (wanted && forwarder{e, a, now}.waits())) // while the query runs
+	if !wanted {
+		a.wantedSince = time.Time{}
+		return
+	}
+	if a.wantedSince.IsZero() {
+		a.wantedSince, a.nextQuery = now, now
+	}
+	if a.Driver != nil {
+		e.claimWithDriver(a, now)
+	} else if !a.querying && !now.Before(a.nextQuery) {
+		a.querying = true
+		ask := Action{Kind: Query, Address: a.Address}
+		if a.coverage.Confirmed {
+			ask.MAC = newMark(bidMark, 0, 0)
 		}
-		if a.wantedSince.IsZero() {
-			a.wantedSince, a.nextQuery = now, now
-		}
-		if a.Driver != nil {
-			e.claimWithDriver(a, now)
-		} else if !a.querying && !now.Before(a.nextQuery) {
-			a.querying = true
-			ask := Action{Kind: Query, Address: a.Address}
-			if a.coverage.Confirmed {
-				ask.MAC = newMark(bidMark, 0, 0)
-			}
-			e.actions = append(e.actions, ask)
-		}
+		e.actions = append(e.actions, ask)
 	}
 }
 
@@ -235,8 +263,11 @@ func (e *Elector) QueryDone(ip netip.Addr, answered, known bool, now time.Time) 
 			e.events = append(e.events, Event{a.IP, InUse, "", "another host uses it"})
 		}
 	}
+	if answered {
+		a.freeSince = time.Time{} // the better owner is waiting too
+	}
 	// Without a result, wait until the previous owner's lease has expired.
-	if answered || (!known && now.Sub(a.wantedSince) <= Lease) {
+	if answered || (!known && now.Sub(a.wantedSince) <= e.timers.lease) {
 		return
 	}
 	if !a.wantedSince.IsZero() && a.role == Standby && e.isFree(a, now) {
@@ -249,19 +280,16 @@ func (e *Elector) takeOver(a *address, now time.Time) {
 	if p, c := e.owner(a, now); p != nil && c.Role == Leaving {
 		reason, from = "", p.name
 	}
-	previous := e.drainMACOf(a, from, now)
-	a.forwarded, a.forwardChecked = false, now
-	a.drainStart, a.previous = (time.Time{}), ""
-	if previous != (macAddr{}) {
-		a.previous = from
-	}
+	a.drain = drain{}
+	a.freeSince = time.Time{}
+	forwarder{e, a, now}.begin(from)
 	a.role, a.since, a.renewed, a.wantedSince, a.querying, a.inUse = Owner, now, now, time.Time{}, false, false
 	a.pinned, a.contested = e.moveRequested(a, now), false
 	a.comparisons, a.conflict, a.bid = nil, conflict{}, dispute{}
 	a.rivalSince = time.Time{}
 	a.term++
-	a.announcements, a.nextAnnounce = 0, now
-	e.actions = append(e.actions, Action{Take, a.Address, previous})
+	a.restartAnnouncements(now)
+	e.actions = append(e.actions, Action{Kind: Take, Address: a.Address, forwarding: a.former.loaded})
 	e.changed = true
 	a.acquisition = (acquisition{})
 	if a.Driver != nil {

@@ -7,22 +7,19 @@ import (
 )
 
 const (
-	// Lease is how long the kernel keeps an address that is not renewed.
-	Lease = 2 * time.Second
-	// renewInterval is how often the owner renews the lease. After lateRenewal it has probably been paused, so it
-	// releases the address and queries before taking it again.
+	// renewInterval is how often the owner renews the lease.
 	renewInterval = 500 * time.Millisecond
-	lateRenewal   = Lease - 300*time.Millisecond
 
 	// HeartbeatInterval is how often a node sends heartbeats.
 	HeartbeatInterval = 150 * time.Millisecond
-	// peerTimeout is how long a peer may send no heartbeat before it is considered down.
-	peerTimeout = 700 * time.Millisecond
 	// startupDelay is how long a node listens for heartbeats before it takes an address that seems free.
 	startupDelay = time.Second
 	// A new address waits for newAddressDelay, and up to spreadDelay for nodes that are about to become candidates.
 	newAddressDelay = 500 * time.Millisecond
 	spreadDelay     = 3 * time.Second
+	// A node leaves a free address to a better owner for claimPatience, plus claimTurn for each node with a lower name.
+	claimPatience = 2 * time.Second
+	claimTurn     = 500 * time.Millisecond
 	// While another host answers for a wanted address, queries are repeated every queryInterval, and after
 	// slowQueryAfter every slowQueryInterval.
 	queryInterval     = 50 * time.Millisecond
@@ -32,21 +29,8 @@ const (
 	requeryGap = 400 * time.Microsecond
 
 	// overlap is how long an owner keeps an address after its successor's announcement, for packets in flight.
-	overlap = 100 * time.Millisecond
-	// drainTimeout is how long the previous owner then drains its connections, if it can.
-	drainTimeout = time.Minute
-	// silentSuccessorTime ends a drain. It leaves time to take the address back from a successor that has died.
-	silentSuccessorTime = 5 * time.Second
-	// staleNeighborTime is how long neighbors may still send new connections to the previous owner.
-	staleNeighborTime = 3 * overlap
-	// forwardCheckInterval is how often the new owner checks whether it has forwarded packets. The previous owner
-	// expects them to arrive within this time.
-	forwardCheckInterval = 500 * time.Millisecond
-	// forwardCheckGap, times the number of addresses, replaces a shorter interval between these checks.
-	forwardCheckGap = 10 * time.Millisecond
-	// findPreviousTimeout is how long a new process waits for a heartbeat from the node that it is forwarding to.
-	findPreviousTimeout = 5 * time.Second
-	successorTimeout    = time.Second
+	overlap          = 100 * time.Millisecond
+	successorTimeout = time.Second
 	// stableAfter is how long a peer must be up without interruption to count in a view.
 	stableAfter = 2 * time.Second
 	// oneWayTimeout is when an owner yields to another owner that does not receive its heartbeats.
@@ -75,13 +59,16 @@ const announceInterval = time.Minute
 type ActionKind byte
 
 const (
-	Take            ActionKind = iota // add the address to the interface
+	Take            ActionKind = iota // add the address to the interface, and forward as for Forward
 	Renew                             // extend the lease, also while draining
-	Drain                             // stop answering for the address, but keep serving open connections
-	CheckForwarding                   // check for packets forwarded to the previous owner; see ForwardingChecked
-	StopForwarding                    // stop forwarding packets to the previous owner
+	Drain                             // stop answering for the address, but keep serving its sessions
+	Suspend                           // remove the address, but keep its sessions
 	Release                           // reset the connections and remove the address
-	Yield                             // like Release, but faster, because another node also answers
+	Forward                           // replace the rules that forward packets to former owners
+	CheckForwarding                   // check for packets forwarded to or from a node; see ForwardingChecked
+	WithholdResets                    // do not reset connections that this host does not have
+	AllowResets                       // end WithholdResets
+	Verify                            // close the connections whose clients another owner has reset
 	Announce                          // send gratuitous ARP or an unsolicited neighbor advertisement
 	Query                             // check whether any host answers for the address; see QueryDone
 	Probe                             // send one probe for an owned address; see Observe
@@ -94,7 +81,8 @@ const (
 type Action struct {
 	Kind ActionKind
 	Address
-	MAC macAddr // Take, CheckForwarding: the other node in a drain, if any; Query, Probe: the mark
+	MAC        macAddr    // CheckForwarding: the other node; Query, Probe: the mark
+	forwarding forwarding // Take, Forward
 }
 
 // Event is a change that is of interest to operators.
@@ -128,15 +116,22 @@ type Elector struct {
 	listenStart time.Time // when this node began to listen for heartbeats
 	ticked      time.Time // last Tick
 	renewals    time.Time // when the current round of renewals began
-	noWitness   bool      // witnesses are configured, and none replies
+	timers      timers
 	addrs       []*address
 	peers       map[string]*peer
 	calls       map[netip.Addr]*driverCalls
 	move        MoveRequest
 	moveUntil   time.Time
-	replicate   func(time.Time) bool  // see SetReplicator; may be nil
-	taking      func(netip.Addr) bool // reports whether the host has yet to complete a Take
+	replicate   func(time.Time) bool                    // see SetReplicator; may be nil
+	taking      func(netip.Addr) bool                   // reports whether the host has yet to complete a Take
+	flows       func(node string, ip netip.Addr) []Flow // see Options.Flows; may be nil
 	census      census
+
+	isolation     isolation
+	lastHeartbeat time.Time // from any peer; at first, the start of this Elector
+	lastDeaf      time.Time // when this node last received nothing from any host
+	hasClients    bool      // see viewClients
+	arrivals      int       // how often a peer has appeared, returned or restarted
 
 	byIP     map[netip.Addr]*address // includes secondary addresses
 	inline   []*address              // see selectInline
@@ -166,8 +161,8 @@ func NewElector(self string, epoch uint64, now time.Time) *Elector {
 		self: self, id: idOf(self), epoch: epoch, listenStart: now, peers: make(map[string]*peer),
 		reports: make(map[string]peerReport), calls: make(map[netip.Addr]*driverCalls),
 		replicas: make(map[string]*replica), census: census{ids: make(map[nodeID]bool)},
-		taking: func(netip.Addr) bool { return false },
-		move:   MoveRequest{ID: uint32(epoch) >> 1}, // peers remember the previous process's last ID
+		taking: func(netip.Addr) bool { return false }, timers: newTimers(0), lastHeartbeat: now,
+		move: MoveRequest{ID: uint32(epoch) >> 1}, // peers remember the previous process's last ID
 	}
 }
 
@@ -177,17 +172,17 @@ func (e *Elector) Set(all []Address, now time.Time) {
 	e.addrs, e.byIP = nil, make(map[netip.Addr]*address, len(all))
 	for _, c := range all {
 		a := known[c.IP]
-		if a == nil || a.IP != c.IP || a.Interface != c.Interface {
+		if a == nil || a.IP != c.IP {
 			a = &address{Address: c, id: addressID(c.IP), role: Standby, since: now}
 			for _, p := range e.peers {
 				a.learn(p)
 			}
 		}
-		e.reconfigure(a, c, now)
 		e.addrs = append(e.addrs, a)
-		for _, b := range c.group() {
-			e.byIP[b.IP] = a
+		for _, ip := range c.ips() {
+			e.byIP[ip] = a
 		}
+		e.reconfigure(a, c, now)
 	}
 	e.selectInline(now)
 	for _, a := range old {
@@ -198,14 +193,22 @@ func (e *Elector) Set(all []Address, now time.Time) {
 			e.release(a, "", "it is no longer configured", now)
 		}
 		e.endDrain(a)
+		e.withholdResets(a, false)
 	}
 	e.changed = true
 }
 
 func (e *Elector) reconfigure(a *address, c Address, now time.Time) {
 	before := a.Secondary
+	if slices.Equal(before, c.Secondary) {
+		a.Address = c
+		return
+	}
+	withholds := a.former.withholds
+	e.withholdResets(a, false)
 	a.Address = c
-	if a.role == Standby || slices.Equal(before, c.Secondary) {
+	e.withholdResets(a, withholds)
+	if !e.Has(a.IP) {
 		return
 	}
 	for _, ip := range before {
@@ -213,17 +216,24 @@ func (e *Elector) reconfigure(a *address, c Address, now time.Time) {
 			e.actions = append(e.actions, Action{Kind: Release, Address: Address{IP: ip}})
 		}
 	}
-	e.emit(Renew, a) // adds the new secondary addresses
-	a.announcements, a.nextAnnounce = 0, now
+	e.Relinked(a.IP, now) // adds the new secondary addresses
 }
 
-// SetWitnessReachable sets whether a configured witness replies. Pass true if there are none.
-func (e *Elector) SetWitnessReachable(answers bool) { e.noWitness = !answers }
+// Relinked records that the interfaces of an address or their MAC addresses have changed.
+func (e *Elector) Relinked(ip netip.Addr, now time.Time) {
+	switch a := e.find(ip); {
+	case a == nil || !a.usable:
+	case a.role != Standby:
+		e.emit(Renew, a)
+		a.restartAnnouncements(now)
+		a.former.outdated = !a.former.loaded.empty()
+	case a.drain.serving():
+		e.serveDrain(a, now)
+	}
+}
 
-// isolated reports whether this node reaches neither a peer nor a witness.
-func (e *Elector) isolated(now time.Time) bool { return e.noWitness && len(e.live(now)) == 0 }
-
-const isolatedReason = "this node can reach neither another node nor a witness"
+// SetNodeTimeout sets how long a peer may be silent before it is considered down. Zero selects the default.
+func (e *Elector) SetNodeTimeout(d time.Duration) { e.timers = newTimers(d) }
 
 // SetConnectivity sets whether a witness replies on the network of an address.
 func (e *Elector) SetConnectivity(ip netip.Addr, c Connectivity) {
@@ -255,8 +265,8 @@ func (e *Elector) SetMAC(ip netip.Addr, at macAddr) {
 
 // Tick does the work that is due.
 func (e *Elector) Tick(now time.Time) {
-	if !e.ticked.IsZero() && now.Sub(e.ticked) > peerTimeout {
-		e.listenStart = now // this process was paused, so its peers only seem silent
+	if !e.ticked.IsZero() {
+		e.noticePause(now)
 	}
 	e.ticked = now
 	// All leases are renewed together: after IPv6 renewals, Linux reports all multicast groups of the interface again.
@@ -266,12 +276,15 @@ func (e *Elector) Tick(now time.Time) {
 	e.changed = e.changed || (e.hasTable() && e.table.resendDue(now))
 	e.selectInline(now)
 	e.count()
+	e.trackContact(now)
+	e.trackIsolation(now)
 	if now.Sub(e.compared) >= tickInterval/2 { // news from a peer also causes a Tick
 		e.compared = now
 		e.forgetPeers(now)
 		e.compareServices(now)
 		e.trackStranded(now)
 		for _, a := range e.addrs {
+			a.former.lists.prune(a, e.peers)
 			if a.role != Standby {
 				e.compareNodes(a, now)
 			}
@@ -280,12 +293,27 @@ func (e *Elector) Tick(now time.Time) {
 	for _, a := range e.addrs {
 		if a.role != Standby {
 			e.maintain(a, now)
-		} else if !a.drainStart.IsZero() {
+		} else if a.drain.active() {
 			e.maintainDrain(a, now)
 		}
 	}
 	e.claim(now)
 	e.callDrivers(now)
+}
+
+// noticePause handles a gap between two calls of Tick. The peers may have taken this node for dead, and they only seem
+// silent themselves.
+func (e *Elector) noticePause(now time.Time) {
+	gap := now.Sub(e.ticked)
+	if gap > peerTimeout {
+		e.listenStart = now
+	}
+	if gap > e.timers.timeout {
+		e.lastDeaf = now
+		for _, a := range e.addrs {
+			a.recordAbsence(e.ticked, now)
+		}
+	}
 }
 
 func (e *Elector) count() {
@@ -338,11 +366,11 @@ func (e *Elector) Renewed(ip netip.Addr, now time.Time) {
 // prepared records that a delayed Take can complete, and reports whether it still should. The announcements restart.
 func (e *Elector) prepared(ip netip.Addr, now time.Time) bool {
 	a := e.find(ip)
-	if a == nil || a.role == Standby || now.Sub(a.renewed) > lateRenewal {
+	if a == nil || a.role == Standby || now.Sub(a.renewed) > e.timers.lateRenewal {
 		return false
 	}
-	a.announcements, a.nextAnnounce = 0, now
-	a.forwardChecked = now
+	a.restartAnnouncements(now)
+	a.former.checked = now
 	e.changed = true
 	return true
 }
@@ -350,15 +378,15 @@ func (e *Elector) prepared(ip netip.Addr, now time.Time) bool {
 // NeedsHandover reports whether this node owns an address that a peer could take, or that neighbors still send here.
 func (e *Elector) NeedsHandover(now time.Time) bool {
 	return slices.ContainsFunc(e.addrs, func(a *address) bool {
-		return a.role == Leaving || (!a.drainStart.IsZero() && now.Sub(a.drainStart) < staleNeighborTime) ||
+		return a.role == Leaving || (a.drain.serving() && now.Sub(a.drain.began) < staleNeighborTime) ||
 			(a.role == Owner && e.choose(a, e.loads(now), now, e.self) != "")
 	})
 }
 
-// Has reports whether this node owns or is draining an address.
+// Has reports whether this host has an address, as its owner or in a drain.
 func (e *Elector) Has(ip netip.Addr) bool {
 	a := e.find(ip)
-	return a != nil && (a.role != Standby || !a.drainStart.IsZero())
+	return a != nil && (a.role != Standby || a.drain.serving())
 }
 
 // ReleaseAll releases all addresses, for a process that is stopping.
@@ -367,26 +395,18 @@ func (e *Elector) ReleaseAll(reason string, now time.Time) {
 		if a.role != Standby {
 			e.release(a, "", reason, now)
 		}
+		if a.drain.suspended {
+			e.emit(Release, a)
+		}
+		e.endDrain(a)
+		e.withholdResets(a, false)
 	}
-	e.EndDrains()
 }
 
 // maintain releases, hands over, renews or announces an owned address as necessary.
 func (e *Elector) maintain(a *address, now time.Time) {
-	if now.Sub(a.renewed) > lateRenewal {
-		e.release(a, "", "this process has been paused for too long", now)
-		return
-	}
-	if !a.usable {
-		e.release(a, "", "its interface is down", now)
-		return
-	}
-	if e.isolated(now) {
-		e.release(a, "", isolatedReason, now)
-		return
-	}
-	if reason := a.conditions.Failure; reason != "" && e.choose(a, e.loads(now), now, e.self) == "" {
-		e.release(a, "", reason, now)
+	if reason := e.fault(a, now); reason != "" {
+		e.suspend(a, Event{Kind: Released, Reason: reason}, now)
 		return
 	}
 	rival, _ := e.rival(a, now)
@@ -412,15 +432,28 @@ func (e *Elector) maintain(a *address, now time.Time) {
 	}
 }
 
+// fault returns why this node must give up an owned address without a successor, or the empty string.
+func (e *Elector) fault(a *address, now time.Time) string {
+	switch {
+	case now.Sub(a.renewed) > e.timers.lateRenewal:
+		return "this process has been paused for too long"
+	case !a.usable:
+		return "its interface is down"
+	case e.isolated(now) && now.Sub(e.listenStart) > witnessTimeout:
+		return isolatedReason
+	case a.conditions.Failure != "" && e.choose(a, e.loads(now), now, e.self) == "":
+		return a.conditions.Failure
+	}
+	return ""
+}
+
 // resolveByARP completes a move, and resolves conflicts with other owners. It reports whether this node still has the
 // address.
 func (e *Elector) resolveByARP(a *address, now time.Time) (kept bool) {
-	if a.previous != "" {
-		e.maintainForwarding(a, now)
-	}
+	forwarder{e, a, now}.maintain()
 	other, claim := e.rival(a, now)
 	switch {
-	case other != nil && a.role == Leaving && a.drainMAC() != (macAddr{}):
+	case other != nil && a.role == Leaving && a.mac != (macAddr{}):
 		e.startDrain(a, other.name, now)
 		return false
 	case other != nil && a.role == Leaving:
@@ -432,21 +465,25 @@ func (e *Elector) resolveByARP(a *address, now time.Time) (kept bool) {
 			return false
 		}
 	case other != nil && e.shouldYield(a, other, claim, now):
-		e.release(a, other.name, "another node also owns it", now)
-		e.actions[len(e.actions)-1].Kind = Yield
+		e.suspend(a, Event{Kind: Released, Node: other.name, Reason: "another node also owns it"}, now)
 		return false
 	case e.hasOtherOwner(a, now):
 		a.contested = true
 	case a.contested: // neighbors may have cached the other owner's MAC address
 		a.contested = false
-		a.announcements, a.nextAnnounce = 0, now
+		a.restartAnnouncements(now)
 	}
 	if reason := e.detectConflict(a, now); reason != "" {
-		e.yieldToUnknown(a, reason, now)
+		e.suspend(a, Event{Kind: Yielded, Reason: reason}, now)
+		return false
+	}
+	if !e.status.Ready && now.Sub(a.lastBid) <= bidTimeout { // no handover can reach that node
+		e.suspend(a, Event{Kind: Yielded, Reason: e.ineligible(now) + ", and a node that cannot reach this node wants it"}, now)
 		return false
 	}
 	if e.outbid(a, now) {
-		e.yieldToUnknown(a, "only a node that cannot reach this node has a usable server for it", now)
+		const reason = "only a node that cannot reach this node has a usable server for it"
+		e.suspend(a, Event{Kind: Yielded, Reason: reason}, now)
 		a.failedAt = now // gives the other node time to take the address
 		return false
 	}
@@ -471,19 +508,24 @@ func (e *Elector) shouldYield(a *address, other *peer, c Claim, now time.Time) b
 	return other.name < e.self
 }
 
-// yieldToUnknown releases an address immediately, in favor of a host that sends this node no heartbeats.
-func (e *Elector) yieldToUnknown(a *address, reason string, now time.Time) {
-	e.release(a, "", reason, now)
-	e.actions[len(e.actions)-1].Kind = Yield
-	e.events[len(e.events)-1].Kind = Yielded
+// release gives up an address for good, and resets its connections.
+func (e *Elector) release(a *address, to, reason string, now time.Time) {
+	e.stepDown(a, Event{Kind: Released, Node: to, Reason: reason}, now)
+	e.emit(Release, a)
 }
 
-func (e *Elector) release(a *address, to, reason string, now time.Time) {
-	a.role, a.since, a.wantedSince, a.successor, a.previous = Standby, now, time.Time{}, "", ""
-	a.requested, a.deferred = "", time.Time{}
-	e.emit(Release, a)
+// stepDown ends this node's ownership of an address.
+func (e *Elector) stepDown(a *address, event Event, now time.Time) {
+	a.role = Standby
+	a.since = now
+	a.wantedSince = time.Time{}
+	a.successor = ""
+	a.requested = ""
+	a.deferred = time.Time{}
+	a.former.resign()
 	e.changed = true
-	e.events = append(e.events, Event{a.IP, Released, to, reason})
+	event.IP = a.IP
+	e.events = append(e.events, event)
 }
 
 func (e *Elector) emit(kind ActionKind, a *address) {

@@ -125,7 +125,7 @@ func (e *Elector) healthierNode(a *address, now time.Time) (to, why string) {
 // advantage returns why a peer would serve an address better, or the empty string.
 func (e *Elector) advantage(a *address, p *peer, now time.Time) string {
 	c, missing := a.comparisons[p.name], a.coverage.Missing
-	if heldFor(c.connected, cutOffDelay, now) {
+	if heldFor(c.connected, cutOffDelay+e.timers.timeout-peerTimeout, now) {
 		return "this node is cut off from the network of the address, and that node is not"
 	}
 	if heldFor(c.fitter, proofDelay, now) {

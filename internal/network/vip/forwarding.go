@@ -1,36 +1,43 @@
 package vip
 
 import (
-	"bytes"
 	"encoding/binary"
-	"errors"
+	"fmt"
 	"net"
 	"net/netip"
 	"slices"
 	"strings"
 	"syscall"
-	"time"
 
 	"github.com/google/nftables"
 	"github.com/google/nftables/binaryutil"
 	"github.com/google/nftables/expr"
 
 	"github.com/weirlb/weir/internal/network/nft"
-	"github.com/weirlb/weir/internal/network/sweep"
 )
 
-// After a planned move, the previous owner drains its open connections. Their packets reach the new owner, which
-// forwards them with these rules, while the previous owner mutes ARP. Both nodes have a table for each such address.
+// The packets of a former owner's sessions reach the new owner, which forwards them with these rules, while the former
+// owner mutes ARP. Both nodes have a table for each such address.
 
 const (
-	// maxNewConns is how many new connections the new owner tracks while forwarding. Beyond that, it stops forwarding.
+	// maxNewConns is how many new connections the new owner tracks until the previous owner's list arrives. Beyond that,
+	// it stops forwarding unlisted connections.
 	maxNewConns = 1 << 18
-	// maxSenders is how many source MAC addresses the previous owner records.
+	// maxSenders is how many MAC addresses a node records.
 	maxSenders = 1 << 10
-	// muteTimeout unmutes ARP on a node whose process was killed.
-	muteTimeout = drainTimeout + time.Minute
+	// muteExpiry unmutes ARP on a node whose process was killed.
+	muteExpiry = 4 * drainRefresh
+
+	// The sets of the MAC addresses that a former owner has received packets from, and that the owner has forwarded to.
+	sendersSet = "noted"
+	targetsSet = "forwarded_to"
 
 	reg0 = nft.Reg0
+)
+
+var (
+	accept = []expr.Any{&expr.Verdict{Kind: expr.VerdictAccept}}
+	drop   = []expr.Any{&expr.Verdict{Kind: expr.VerdictDrop}}
 )
 
 // macAddr is an Ethernet address. Zero means none.
@@ -49,203 +56,165 @@ func tableOf(ip netip.Addr) string {
 	return "weir_address_" + strings.ReplaceAll(ip.String(), ":", "-")
 }
 
-// ruleset changes the tables. It is safe for concurrent use.
-type ruleset struct{ conn nft.Conn }
-
-func (r *ruleset) use(f func(*nftables.Conn) error) error { return r.conn.Use(f) }
-func (r *ruleset) close()                                 { r.conn.Close() }
-
-// replace deletes the table of an address, and creates a new one unless fill is nil.
-func (r *ruleset) replace(family nftables.TableFamily, ip netip.Addr,
-	fill func(*nftables.Conn, *nftables.Table) error) error {
-	return r.use(func(c *nftables.Conn) error {
-		t := &nftables.Table{Name: tableOf(ip), Family: family}
-		c.AddTable(t) // so that the delete cannot fail
-		c.DelTable(t)
-		if fill != nil {
-			c.AddTable(t)
-			if err := fill(c, t); err != nil {
-				return err
-			}
-		}
-		return c.Flush()
-	})
+// rules builds the table of one address in one family.
+type rules struct {
+	*nft.Contents
+	nft.Family
+	ip netip.Addr
+	at net.Interface
 }
 
-func (r *ruleset) unmuteARP(ip netip.Addr) error {
-	if ip.Is6() {
-		return nil
-	}
-	return r.replace(nftables.TableFamilyARP, ip, nil)
-}
-
-// removeForwarding undoes forwardToPrevious and recordSenders.
-func (r *ruleset) removeForwarding(ip netip.Addr) error {
-	return r.replace(nftables.TableFamilyNetdev, ip, nil)
-}
-
-// muteARP stops this host from answering ARP requests for an address, and from using it as the sender of its own. IPv6
-// needs no rules; see interfaces.drain.
-func (r *ruleset) muteARP(ip netip.Addr) error {
-	if ip.Is6() {
-		return nil
-	}
-	return r.replace(nftables.TableFamilyARP, ip, func(c *nftables.Conn, t *nftables.Table) error {
-		silent := &nftables.Set{
-			Table: t, ID: 1, Name: "silent", KeyType: nftables.TypeIPAddr, HasTimeout: true, Timeout: muteTimeout,
-		}
-		if err := c.AddSet(silent, []nftables.SetElement{{Key: ip.AsSlice()}}); err != nil {
-			return err
-		}
-		const sender, target = 14, 24 // offsets of the IP addresses
-		on := func(name string, hook nftables.ChainHook, offset uint32, then ...expr.Any) {
-			chain := c.AddChain(&nftables.Chain{
-				Name: name, Table: t, Type: nftables.ChainTypeFilter, Hooknum: &hook,
-				Priority: nftables.ChainPriorityFilter,
-			})
-			c.AddRule(&nftables.Rule{Table: t, Chain: chain, Exprs: slices.Concat([]expr.Any{
-				&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseNetworkHeader, Offset: offset, Len: 4},
-				&expr.Lookup{SourceRegister: reg0, SetName: silent.Name, SetID: silent.ID},
-			}, then)})
-		}
-		on("in", 0, target, &expr.Verdict{Kind: expr.VerdictDrop})
-		on("out", 1, sender, nft.Write(expr.PayloadBaseNetworkHeader, sender, make([]byte, 4))...)
-		return nil
-	})
-}
-
-// macSetName names the set of MAC addresses that packets were forwarded to, or on the previous owner received from.
-const macSetName = "noted"
-
-func macSet(t *nftables.Table) *nftables.Set {
-	return &nftables.Set{
-		Table: t, ID: 3, Name: macSetName, Dynamic: true, Size: maxSenders, KeyType: nftables.TypeEtherAddr,
+// drain adds the rules of a former owner.
+func (r rules) drain() {
+	switch {
+	case r.Contents.Table.Family == nftables.TableFamilyNetdev:
+		r.recordSenders()
+	case r.ip.Is4(): // IPv6 needs no rules; see interfaces.drain
+		r.muteARP()
 	}
 }
 
-func macSetOf(ip netip.Addr) *nftables.Set {
-	return macSet(&nftables.Table{Name: tableOf(ip), Family: nftables.TableFamilyNetdev})
+// muteARP stops this host from answering ARP requests for the address, and from using it as the sender of its own.
+func (r rules) muteARP() {
+	silent := addExpiringSet(r.Contents, "silent", r.Family, muteExpiry, []netip.Addr{r.ip})
+	const sender, target = 14, 24 // offsets of the IP addresses
+	on := func(name string, hook nftables.ChainHook, offset uint32, then []expr.Any) {
+		chain := r.AddChain(&nftables.Chain{
+			Name: name, Type: nftables.ChainTypeFilter, Hooknum: &hook, Priority: nftables.ChainPriorityFilter,
+		})
+		r.Rule(chain, []expr.Any{nft.Load(expr.PayloadBaseNetworkHeader, offset, 4)}, isIn(silent), then)
+	}
+	on("in", 0, target, drop)
+	on("out", 1, sender, nft.Write(expr.PayloadBaseNetworkHeader, sender, make([]byte, 4)))
 }
 
-func (r *ruleset) hasRecorded(ip netip.Addr, h macAddr) (found bool, err error) {
-	err = r.use(func(c *nftables.Conn) error {
-		all, err := c.GetSetElements(macSetOf(ip))
-		found = slices.ContainsFunc(all, func(e nftables.SetElement) bool { return bytes.HasPrefix(e.Key, h[:]) })
-		return err
-	})
-	return found, err
+func macSet(name string) *nftables.Set {
+	return &nftables.Set{Name: name, Dynamic: true, Size: maxSenders, KeyType: nftables.TypeEtherAddr}
 }
 
-func (r *ruleset) clearRecorded(ip netip.Addr) error {
-	return r.use(func(c *nftables.Conn) error {
-		c.FlushSet(macSetOf(ip))
-		return c.Flush()
-	})
+// recordSenders records the source MAC addresses of the packets for the address.
+func (r rules) recordSenders() {
+	senders := macSet(sendersSet)
+	r.KeepSet(senders, nil)
+	chain := r.ingressChain()
+	for _, protocol := range []byte{syscall.IPPROTO_TCP, syscall.IPPROTO_UDP} {
+		r.Rule(chain, nft.IsProtocol(protocol), []expr.Any{nft.LoadSender()}, addTo(senders))
+	}
+	fromPortZero := nft.Equals(nft.Load(expr.PayloadBaseTransportHeader, 0, 2), 0, 0) // see sendChain
+	r.Rule(chain, nft.IsProtocol(syscall.IPPROTO_TCP), fromPortZero, drop)
 }
 
-// recordSenders makes the previous owner record the source MAC addresses of packets for an address.
-func (r *ruleset) recordSenders(ip netip.Addr, at net.Interface) error {
-	return r.replace(nftables.TableFamilyNetdev, ip, func(c *nftables.Conn, t *nftables.Table) error {
-		senders := macSet(t)
-		if err := c.AddSet(senders, nil); err != nil {
-			return err
-		}
-		chain := ingressChain(c, t, at, ip)
-		for _, protocol := range []byte{syscall.IPPROTO_TCP, syscall.IPPROTO_UDP} {
-			c.AddRule(&nftables.Rule{Table: t, Chain: chain, Exprs: slices.Concat(
-				headerOf(ip).isTo(ip), nft.IsProtocol(protocol), []expr.Any{
-					nft.LoadSender(),
-					&expr.Dynset{SrcRegKey: reg0, SetName: senders.Name, SetID: senders.ID},
-				})})
-		}
-		c.AddRule(&nftables.Rule{Table: t, Chain: chain, Exprs: append(headerOf(ip).isTCPTo(ip),
-			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseTransportHeader, Offset: 0, Len: 2},
-			&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{0, 0}}, // a copy from forwardToPrevious
-			&expr.Verdict{Kind: expr.VerdictDrop})})
-		return nil
+// ingressChain adds the chain for the packets to the address. Every packet passes the base chains of all addresses that
+// have moved, so these have only one rule.
+func (r rules) ingressChain() *nftables.Chain {
+	base := r.AddChain(&nftables.Chain{
+		Name: "arriving", Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookIngress, Device: r.at.Name,
+		Priority: nftables.ChainPriorityFilter,
 	})
-}
-
-const ingressChainName = "arriving"
-
-// ingressChain adds the chain of an address. Every packet passes the chains of all addresses that have just moved, so
-// the first rule ends the chain for other destinations.
-func ingressChain(c *nftables.Conn, t *nftables.Table, at net.Interface, ip netip.Addr) *nftables.Chain {
-	chain := c.AddChain(&nftables.Chain{
-		Name: ingressChainName, Table: t, Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookIngress,
-		Device: at.Name, Priority: nftables.ChainPriorityFilter,
-	})
-	c.AddRule(&nftables.Rule{Table: t, Chain: chain, Exprs: []expr.Any{
-		headerOf(ip).LoadDest(), &expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: ip.AsSlice()},
-		&expr.Verdict{Kind: expr.VerdictAccept},
-	}})
+	chain := r.Chain("to_address")
+	isFamily := nft.Equals(nft.Meta(expr.MetaKeyPROTOCOL), binary.BigEndian.AppendUint16(nil, r.EtherType)...)
+	r.Rule(base, nft.Equals(r.LoadDest(), r.ip.AsSlice()...), isFamily, goTo(chain))
 	return chain
 }
 
-// header builds the expressions that depend on the IP version.
-type header struct{ nft.Family }
-
-func headerOf(ip netip.Addr) header { return header{nft.FamilyOf(ip)} }
-
-// forwardToPrevious forwards TCP packets for an address to its previous owner, unless their connection started here.
-func (r *ruleset) forwardToPrevious(ip netip.Addr, at net.Interface, previous macAddr, open []sweep.Socket) error {
-	return r.replace(nftables.TableFamilyNetdev, ip, func(c *nftables.Conn, t *nftables.Table) error {
-		h := headerOf(ip)
-		known := &nftables.Set{
-			Table: t, ID: 1, Name: "begun_here", Dynamic: true, Size: maxNewConns,
-			KeyType: h.clientType(),
+// forward adds the rules of the owner. own lists TCP connections of this host that could be taken for another node's.
+func (r rules) forward(f forwarding, own []Flow) {
+	if f.empty() || r.Contents.Table.Family != nftables.TableFamilyNetdev {
+		return
+	}
+	r.AddSet(macSet(targetsSet), nil)
+	chain := r.ingressChain()
+	tcp, udp := nft.IsProtocol(syscall.IPPROTO_TCP), nft.IsProtocol(syscall.IPPROTO_UDP)
+	here := &nftables.Set{Name: "reused_ports", Dynamic: true, Size: maxNewConns, KeyType: r.clientType()}
+	if f.previous != (macAddr{}) {
+		here.Name = "begun_here"
+	}
+	r.KeepSet(here, flowElements(own).Elements())
+	r.Rule(chain, tcp, r.loadClient(), isIn(here), accept)
+	for i, l := range f.lists {
+		send := r.sendChain(l.mac)
+		if len(l.tcp) > 0 {
+			listed := slices.Concat(tcp, r.loadClient(), isIn(r.flowSet("tcp", i, l.tcp)))
+			r.Rule(chain, listed, nft.IsSYN(), r.loadClient(), addTo(here), accept)
+			r.Rule(chain, listed, goTo(send))
 		}
-		full := &nftables.Set{Table: t, ID: 2, Name: "full", Dynamic: true, Size: 1, KeyType: nftables.TypeInetProto}
-		sent := macSet(t)
-		if err := errors.Join(c.AddSet(known, nil), c.AddSet(full, nil), c.AddSet(sent, nil)); err != nil {
-			return err
+		if len(l.udp) > 0 {
+			r.Rule(chain, udp, r.loadClient(), isIn(r.flowSet("udp", i, l.udp)), goTo(send))
+			r.copyFragments(chain, l.mac)
 		}
-		for chunk := range slices.Chunk(open, 256) { // as many as fit into one message
-			elements := make([]nftables.SetElement, len(chunk))
-			for i, b := range chunk {
-				elements[i].Key = clientKey(b.Peer, b.Local)
-			}
-			if err := c.SetAddElements(known, elements); err != nil {
-				return err
-			}
-		}
-		chain := ingressChain(c, t, at, ip)
-		rule := func(parts ...[]expr.Any) {
-			c.AddRule(&nftables.Rule{Table: t, Chain: chain, Exprs: append(h.isTCPTo(ip), slices.Concat(parts...)...)})
-		}
-		accept := []expr.Any{&expr.Verdict{Kind: expr.VerdictAccept}}
-		drop := []expr.Any{&expr.Verdict{Kind: expr.VerdictDrop}}
-		send := sendCopy(at)
-		protocol := &expr.Meta{Key: expr.MetaKeyL4PROTO, Register: reg0}
-		rule(nft.IsSYN(), h.loadClient(), []expr.Any{&expr.Dynset{SrcRegKey: reg0, SetName: known.Name, SetID: known.ID}},
-			accept)
-		// A SYN reaches this rule only if the set is full.
-		rule(nft.IsSYN(), []expr.Any{protocol, &expr.Dynset{SrcRegKey: reg0, SetName: full.Name, SetID: full.ID}}, accept)
-		rule([]expr.Any{
-			protocol, &expr.Lookup{SourceRegister: reg0, SetName: full.Name, SetID: full.ID, Invert: true},
-		}, isNotFrom(previous), h.loadClient(),
-			[]expr.Any{&expr.Lookup{SourceRegister: reg0, SetName: known.Name, SetID: known.ID, Invert: true}},
-			readdress(at, previous),
-			[]expr.Any{
-				&expr.Dynset{SrcRegKey: reg0, SetName: sent.Name, SetID: sent.ID}, // reg0 still holds previous
-			}, send,
-			// The rule of recordSenders does not see offloaded connections, so it gets a few copies from port 0.
-			[]expr.Any{&expr.Limit{Type: expr.LimitTypePkts, Rate: 10, Unit: expr.LimitTimeSecond}},
-			nft.Write(expr.PayloadBaseTransportHeader, 0, []byte{0, 0}), send)
-		rule([]expr.Any{
-			&expr.Payload{DestRegister: reg0, Base: expr.PayloadBaseLLHeader, Len: 6},
-			&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: previous[:]}, // the packet was forwarded
-		}, drop)
-		return nil
-	})
+	}
+	if f.previous == (macAddr{}) {
+		return
+	}
+	full := &nftables.Set{Name: "full", Dynamic: true, Size: 1, KeyType: nftables.TypeInetProto}
+	r.KeepSet(full, nil)
+	protocol := []expr.Any{nft.Meta(expr.MetaKeyL4PROTO)}
+	r.Rule(chain, tcp, nft.IsSYN(), r.loadClient(), addTo(here), accept)
+	r.Rule(chain, tcp, nft.IsSYN(), protocol, addTo(full)) // only if the other set is full
+	r.Rule(chain, protocol, isIn(full), accept)
+	r.Rule(chain, tcp, goTo(r.sendChain(f.previous)))
 }
 
-// isNotFrom keeps a packet from bouncing back to the node that has forwarded it.
-func isNotFrom(node macAddr) []expr.Any {
-	return []expr.Any{
-		nft.LoadSender(),
-		&expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: node[:]},
+// sendChain returns the chain that forwards a packet to a node.
+func (r rules) sendChain(to macAddr) *nftables.Chain {
+	chain := r.Chain(fmt.Sprintf("to_%x", to[:]))
+	if len(r.Rules()[chain.Name]) > 0 {
+		return chain
 	}
+	r.Rule(chain, nft.Equals(nft.LoadSender(), to[:]...), accept) // it must not bounce back
+	r.Rule(chain, readdress(r.at, to), addTo(macSet(targetsSet))) // reg0 still holds the destination
+	r.Rule(chain, sendCopy(r.at))
+	// The rules of recordSenders do not see offloaded connections, so they get a few copies from port 0.
+	r.Rule(chain, nft.IsProtocol(syscall.IPPROTO_TCP),
+		[]expr.Any{&expr.Limit{Type: expr.LimitTypePkts, Rate: 10, Unit: expr.LimitTimeSecond}},
+		nft.Write(expr.PayloadBaseTransportHeader, 0, []byte{0, 0}), sendCopy(r.at))
+	r.Rule(chain, drop)
+	return chain
+}
+
+// copyFragments sends a node a copy of each fragment but the first, because only the first has the ports.
+func (r rules) copyFragments(chain *nftables.Chain, to macAddr) {
+	var offset expr.Any = nft.Load(expr.PayloadBaseNetworkHeader, 6, 2)
+	mask := []byte{0x1f, 0xff}
+	if r.ip.Is6() {
+		offset = &expr.Exthdr{DestRegister: reg0, Op: expr.ExthdrOpIpv6, Type: syscall.IPPROTO_FRAGMENT, Offset: 2, Len: 2}
+		mask = []byte{0xff, 0xf8}
+	}
+	isNotFromNode := []expr.Any{nft.LoadSender(), &expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: to[:]}}
+	r.Rule(chain, nft.Masked(offset, mask, expr.CmpOpNeq, []byte{0, 0}), isNotFromNode, readdress(r.at, to), sendCopy(r.at))
+}
+
+func (r rules) flowSet(protocol string, index int, flows []Flow) *nftables.Set {
+	set := &nftables.Set{Name: fmt.Sprintf("listed_%s_%d", protocol, index), KeyType: r.clientType()}
+	r.AddComputedSet(set, flowElements(flows))
+	return set
+}
+
+// flowElements has the values that loadClient loads. Each port is padded to a register.
+type flowElements []Flow
+
+func (flows flowElements) Elements() []nftables.SetElement {
+	all := make([]nftables.SetElement, len(flows))
+	for i, f := range flows {
+		key := binary.BigEndian.AppendUint32(f.Client.Addr().AsSlice(), uint32(f.Client.Port())<<16)
+		all[i].Key = binary.BigEndian.AppendUint32(key, uint32(f.Local.Port())<<16)
+	}
+	return all
+}
+
+// loadClient loads the source address, the source port and the destination port.
+func (r rules) loadClient() []expr.Any {
+	next := reg0 + r.Addr.Bytes/4
+	return []expr.Any{
+		r.LoadSource(),
+		&expr.Payload{DestRegister: next, Base: expr.PayloadBaseTransportHeader, Offset: 0, Len: 2},
+		&expr.Payload{DestRegister: next + 1, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2},
+	}
+}
+
+// clientType is the type of the value that loadClient loads.
+func (r rules) clientType() nftables.SetDatatype {
+	return nftables.MustConcatSetType(r.Addr, nftables.TypeInetService, nftables.TypeInetService)
 }
 
 // readdress sets the MAC addresses of a packet, and leaves the destination in reg0.
@@ -260,32 +229,14 @@ func sendCopy(at net.Interface) []expr.Any {
 	}
 }
 
-func (h header) isTCPTo(ip netip.Addr) []expr.Any {
-	return append(h.isTo(ip), nft.IsProtocol(syscall.IPPROTO_TCP)...)
+func isIn(set *nftables.Set) []expr.Any {
+	return []expr.Any{&expr.Lookup{SourceRegister: reg0, SetName: set.Name}}
 }
 
-func (h header) isTo(ip netip.Addr) []expr.Any {
-	isFamily := nft.Equals(nft.Meta(expr.MetaKeyPROTOCOL), binary.BigEndian.AppendUint16(nil, h.EtherType)...)
-	return append(isFamily, nft.Equals(h.LoadDest(), ip.AsSlice()...)...)
+func addTo(set *nftables.Set) []expr.Any {
+	return []expr.Any{&expr.Dynset{SrcRegKey: reg0, SetName: set.Name}}
 }
 
-// loadClient loads the source address, the source port and the destination port.
-func (h header) loadClient() []expr.Any {
-	next := reg0 + h.Addr.Bytes/4
-	return []expr.Any{
-		h.LoadSource(),
-		&expr.Payload{DestRegister: next, Base: expr.PayloadBaseTransportHeader, Offset: 0, Len: 2},
-		&expr.Payload{DestRegister: next + 1, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2},
-	}
-}
-
-// clientType is the type of the value that loadClient loads.
-func (h header) clientType() nftables.SetDatatype {
-	return nftables.MustConcatSetType(h.Addr, nftables.TypeInetService, nftables.TypeInetService)
-}
-
-// clientKey returns the value that loadClient loads. Each port is padded to a register.
-func clientKey(client, local netip.AddrPort) []byte {
-	key := binary.BigEndian.AppendUint32(client.Addr().AsSlice(), uint32(client.Port())<<16)
-	return binary.BigEndian.AppendUint32(key, uint32(local.Port())<<16)
+func goTo(chain *nftables.Chain) []expr.Any {
+	return []expr.Any{&expr.Verdict{Kind: expr.VerdictGoto, Chain: chain.Name}}
 }

@@ -27,7 +27,7 @@ func TestDrainForwarding(t *testing.T) {
 					t.Fatalf("%v: %s", err, out)
 				}
 			}
-			hosts[h] = newInterfaces(slog.New(slog.DiscardHandler)).(*interfaces)
+			hosts[h] = newInterfaces(Options{Log: slog.New(slog.DiscardHandler)}).(*interfaces)
 		}
 		on := func(h *weirtest.Host, do func(n *interfaces) error) {
 			t.Helper()
@@ -42,7 +42,7 @@ func TestDrainForwarding(t *testing.T) {
 		for _, h := range []*weirtest.Host{former, next} {
 			on(h, func(n *interfaces) error {
 				n.refresh(nil)
-				err := n.prepare(address)
+				err := n.testRules(address)
 				at[h] = n.mac(address)
 				return err
 			})
@@ -95,14 +95,15 @@ func TestDrainForwarding(t *testing.T) {
 		flows = append(flows, Flow{netip.MustParseAddrPort(udpClients[former].LocalAddr().String()), service})
 
 		network.Filter("ether saddr " + net.HardwareAddr(ptr(at[next])[:]).String() + " tcp dport 80 drop")
-		on(next, func(n *interfaces) error { return n.take(address, at[former], flows) })
+		lists := []*sessionList{{ip: address.IP, udp: flows}}
+		on(next, func(n *interfaces) error { return n.forward(address, forwarding{at[former], lists}) })
 		on(next, hold)
 		serveUDP(next)
 		weirtest.Eventually(t, time.Minute, func() (sent bool) { // for IPv6, the kernel first checks the address that it comes from
 			next.Do(func() { sent = hosts[next].announce(address) == nil })
 			return sent
 		}, "the next node announces the address")
-		on(former, func(n *interfaces) error { return n.drain(address) })
+		on(former, func(n *interfaces) error { return n.drain(address, replacementLease) })
 		on(former, hold)
 		seen := func(h, other *weirtest.Host) (yes bool) {
 			on(h, func(n *interfaces) (err error) {
@@ -121,6 +122,28 @@ func TestDrainForwarding(t *testing.T) {
 		if err := <-answered; err != nil {
 			t.Errorf("%s: an open connection after the move: %v", address.IP, err)
 		}
+		if !seen(former, next) {
+			t.Errorf("%s: the former node has not noted where packets come from", address.IP)
+		}
+
+		// From here on, the former node's list decides, and both nodes have lost their firewall.
+		var listed map[netip.Addr]*sessionList
+		on(former, func(n *interfaces) (err error) {
+			listed, err = n.sessions([]Address{address})
+			return err
+		})
+		addFlows(listed, flows)
+		on(next, func(n *interfaces) error {
+			return n.forward(address, forwarding{lists: []*sessionList{listed[address.IP]}})
+		})
+		for _, h := range []*weirtest.Host{former, next} {
+			if out, err := h.Command("nft", "flush", "ruleset").CombinedOutput(); err != nil {
+				t.Fatalf("nft flush ruleset: %v: %s", err, out)
+			}
+		}
+		if err := echo(); err != nil {
+			t.Errorf("%s: a listed connection after a firewall reload: %v", address.IP, err)
+		}
 		for want, conn := range udpClients {
 			for _, size := range []int{100, 4000} { // the second datagram has three fragments
 				buf := make([]byte, size)
@@ -130,9 +153,6 @@ func TestDrainForwarding(t *testing.T) {
 					t.Fatalf("%s: %d bytes got a response from %q (%v), want %s", address.IP, size, buf[:n], err, want.Name)
 				}
 			}
-		}
-		if !seen(former, next) {
-			t.Errorf("%s: the former node has not noted where packets come from", address.IP)
 		}
 		for _, h := range []*weirtest.Host{former, next} {
 			on(h, func(n *interfaces) error { return n.release(address) })

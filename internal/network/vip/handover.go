@@ -103,7 +103,7 @@ func (e *Elector) considerHandover(a *address, now time.Time) {
 		if a.Driver != nil {
 			e.reacquire(a, now) // the successor's calls may have had an effect
 		}
-	} else if e.leaving+e.backlog >= maxLeaving && a.drainMAC() != (macAddr{}) {
+	} else if e.leaving+e.backlog >= maxLeaving && a.mac != (macAddr{}) {
 		return
 	}
 	if reason := cmp.Or(e.ineligible(now), a.conditions.Failure); reason != "" {

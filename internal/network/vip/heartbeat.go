@@ -50,7 +50,7 @@ type Heartbeat struct {
 	Seq    uint64      // sequence number within the epoch
 	Ready  bool        // the node may own addresses
 	Health uint16      // for legacy nodes; see legacy.go
-	View   uint16      // number of nodes that the sender has seen for stableAfter, including itself
+	View   uint16      // decides between two owners; see viewHears
 	Peers  []nodeID    // nodes whose heartbeats the sender receives
 	Claims []Claim     // see selectInline
 	Move   MoveRequest // requested by an operator on this node
@@ -80,7 +80,7 @@ func (hb *Heartbeat) resolveDrains(r *Report) {
 	}
 }
 
-// DrainInfo describes a drain. From the previous or leaving owner, it says where to forward packets. From the new
+// DrainInfo describes a drain. From a former or leaving owner, it says where to forward packets. From the new
 // owner, it says where forwarded packets have come from.
 type DrainInfo struct {
 	IP  netip.Addr

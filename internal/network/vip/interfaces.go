@@ -18,6 +18,7 @@ import (
 	"github.com/mdlayher/arp"
 	"github.com/vishvananda/netlink"
 
+	"github.com/weirlb/weir/internal/network/nft"
 	"github.com/weirlb/weir/internal/network/sweep"
 )
 
@@ -33,9 +34,10 @@ type interfaces struct {
 	watched  atomic.Pointer[map[netip.Addr]bool] // the virtual IPs
 	observed chan Observation                    // packets about virtual IPs; dropped when full
 
-	rules      ruleset
-	tested     map[int]bool                      // the address lengths for which prepare's dry run has succeeded
-	tables     map[nftables.TableFamily][]string // from listRules
+	rules      nft.Host
+	resets     *nft.Table      // see resetFilter
+	filtering  atomic.Bool     // the kernel may have that table
+	tables     map[string]bool // from listRules
 	sockets    sweep.Lister
 	translated sweep.Lister // replaces sockets for an address with Translated
 
@@ -44,12 +46,13 @@ type interfaces struct {
 	handle    *netlink.Handle      // opened on first use; needs assigning
 	assigned  map[netip.Addr][]int // the interfaces to which this process has added an address; needs assigning
 
-	mu       sync.Mutex // never held during a slow call
-	links    []link
-	present  map[netip.Addr][]netlink.Addr // all addresses of the host
-	subnets  recentSubnets
-	segments map[int]*segment          // by interface index; opened on first use; nil after close
-	drains   map[netip.Addr]drainState // addresses that support draining
+	mu        sync.Mutex // never held during a slow call
+	links     []link
+	present   map[netip.Addr][]netlink.Addr // all addresses of the host
+	subnets   recentSubnets
+	segments  map[int]*segment          // by interface index; opened on first use; nil after close
+	drains    map[netip.Addr]drainState // addresses that have rules
+	supported map[int]bool              // by address length: the result of the dry run
 }
 
 type link struct {
@@ -57,12 +60,15 @@ type link struct {
 	addrs []netlink.Addr // only those with a subnet, which virtual IPs do not have
 }
 
-func newInterfaces(log *slog.Logger) host {
+func newInterfaces(o Options) host {
 	n := &interfaces{
-		log: log, observed: make(chan Observation, maxQueued), segments: make(map[int]*segment),
-		drains: make(map[netip.Addr]drainState), tested: make(map[int]bool), subnets: make(recentSubnets),
+		log: o.Log, observed: make(chan Observation, maxQueued), segments: make(map[int]*segment),
+		drains: make(map[netip.Addr]drainState), supported: make(map[int]bool), subnets: make(recentSubnets),
 		assigned: make(map[netip.Addr][]int), sockets: sweep.Lister{States: sweep.Connected},
 	}
+	n.rules.Log = o.Log
+	name := fmt.Sprintf("weir_resets_%08x", idOf(o.Instance))
+	n.resets = n.rules.Table(nft.Options{Name: name, Backup: name, Families: []nftables.TableFamily{nftables.TableFamilyINet}})
 	n.translated.States, n.translated.Translated = sweep.Connected, true
 	n.watched.Store(new(map[netip.Addr]bool))
 	return n
@@ -137,32 +143,69 @@ func (n *interfaces) byIndex(index int) *link {
 	return nil
 }
 
-// linkOf returns the interface for an address, or nil. The caller must hold n.mu.
+// linkOf returns the interface for an address, or nil. Like the kernel's routing, it prefers the longest prefix. The
+// caller must hold n.mu.
 func (n *interfaces) linkOf(a Address) *link {
+	if a.Interface != "" {
+		return n.byName(a.Interface)
+	}
+	recent, recentBits := n.subnets.find(a.IP)
+	var best *link
+	bestBits := recentBits - 1
 	for i := range n.links {
 		l := &n.links[i]
-		if a.Interface != "" {
-			if l.Name == a.Interface {
-				return l
-			}
-			continue
-		}
-		for _, b := range l.addrs {
-			if b.Contains(a.IP.AsSlice()) {
-				return l
-			}
+		bits := l.prefixLength(a.IP)
+		if bits > bestBits || (best != nil && bits == bestBits && l.running() && !best.running()) {
+			best, bestBits = l, bits
 		}
 	}
-	if a.Interface != "" {
-		return nil
+	if best != nil {
+		return best
 	}
-	if a.fallback != "" && a.subnet().IsValid() && n.subnets.indexOf(a.IP) == 0 {
-		return n.linkOf(Address{Interface: a.fallback})
+	if recent != 0 && a.Driver == nil {
+		return n.byIndex(recent)
+	}
+	if a.fallback != "" && a.subnet().IsValid() {
+		return n.byName(a.fallback)
 	}
 	if a.Driver != nil { // the network routes the address to this host
 		return n.byIndex(loopbackIndex)
 	}
-	return n.byIndex(n.subnets.indexOf(a.IP))
+	return nil
+}
+
+func (n *interfaces) byName(name string) *link {
+	for i := range n.links {
+		if n.links[i].Name == name {
+			return &n.links[i]
+		}
+	}
+	return nil
+}
+
+// prefixLength returns the longest prefix of the interface that contains an address, or -1.
+func (l *link) prefixLength(ip netip.Addr) int {
+	longest := -1
+	for _, a := range l.addrs {
+		if a.Contains(ip.AsSlice()) {
+			ones, _ := a.Mask.Size()
+			longest = max(longest, ones)
+		}
+	}
+	return longest
+}
+
+func (l *link) running() bool { return l.Flags&net.FlagUp != 0 && l.Flags&net.FlagRunning != 0 }
+
+func (n *interfaces) linkID(a Address) (id string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	for _, b := range a.group() {
+		if l := n.linkOf(b); l != nil {
+			id += fmt.Sprintf("%d %s %s ", l.Index, l.Name, l.HardwareAddr)
+		}
+	}
+	return id
 }
 
 func (n *interfaces) usable(a Address) error {
@@ -173,7 +216,7 @@ func (n *interfaces) usable(a Address) error {
 	switch {
 	case l == nil:
 		return errNoInterface
-	case l.Flags&net.FlagUp == 0 || l.Flags&net.FlagRunning == 0:
+	case !l.running():
 		return fmt.Errorf("the interface %s is down", l.Name)
 	case present && !leased:
 		return errors.New("this host has it from its network settings or by DHCP: delete it there, or from " +
@@ -196,7 +239,7 @@ func (n *interfaces) find(ip netip.Addr) (present, leased bool) {
 
 // isLeased reports whether weir added an address. Other addresses are permanent or, with DHCP, last for hours.
 func isLeased(a netlink.Addr) bool {
-	return a.Flags&syscall.IFA_F_PERMANENT == 0 && a.ValidLft <= int(replacementLease/time.Second)
+	return a.Flags&syscall.IFA_F_PERMANENT == 0 && a.ValidLft <= int(maxLease/time.Second)
 }
 
 // RemoveStale removes a dead weir process's addresses, so that other nodes need not wait for the leases to expire.
@@ -452,8 +495,17 @@ func (n *interfaces) neighbors(of network) (found []netip.Addr) {
 	return found
 }
 
+func (n *interfaces) lastHeard(name string) time.Time {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if l := n.byName(name); l != nil && n.segments[l.Index] != nil {
+		return n.segments[l.Index].lastHeard()
+	}
+	return time.Time{}
+}
+
 func (n *interfaces) close() {
-	n.rules.close()
+	n.rules.Close()
 	n.assigning.Lock()
 	if n.handle != nil {
 		n.handle.Close()

@@ -32,7 +32,7 @@ func TestAddressOfTheHost(t *testing.T) {
 		var leased, left bool
 		var err error
 		h.Do(func() {
-			n := newInterfaces(slog.New(slog.DiscardHandler))
+			n := newInterfaces(Options{Log: slog.New(slog.DiscardHandler)})
 			n.refresh(nil)
 			_, leased = n.has(a.IP)
 			err = n.release(a)
@@ -49,7 +49,7 @@ func TestAddressOfTheHost(t *testing.T) {
 func TestReplacedInterface(t *testing.T) {
 	t.Parallel()
 	host := weirtest.NewNetwork(t).Host()
-	n := newInterfaces(slog.New(slog.DiscardHandler))
+	n := newInterfaces(Options{Log: slog.New(slog.DiscardHandler)})
 	for i := range 2 {
 		for _, line := range []string{
 			"link add test0 type veth peer name test1", "link set test0 up", "link set test1 up",
@@ -80,7 +80,7 @@ func TestRemoveStale(t *testing.T) {
 		t.Fatalf("%v: %s", err, out)
 	}
 	h.Do(func() {
-		n := newInterfaces(slog.New(slog.DiscardHandler))
+		n := newInterfaces(Options{Log: slog.New(slog.DiscardHandler)})
 		n.refresh(nil)
 		err := n.assign(Address{IP: netip.MustParseAddr("10.99.0.200")}, Lease)
 		if err = errors.Join(err, RemoveStale()); err != nil {

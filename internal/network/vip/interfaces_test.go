@@ -14,7 +14,7 @@ import (
 // Queries run on their own goroutines, and may begin after the Manager has stopped.
 func TestQueryAfterClose(t *testing.T) {
 	_, subnet, _ := net.ParseCIDR("192.0.2.0/24")
-	n := newInterfaces(slog.New(slog.DiscardHandler)).(*interfaces)
+	n := newInterfaces(Options{Log: slog.New(slog.DiscardHandler)}).(*interfaces)
 	n.links = []link{{
 		Interface: net.Interface{Index: math.MaxInt32, Name: "absent", Flags: net.FlagUp},
 		addrs:     []netlink.Addr{{IPNet: subnet}},

@@ -1,6 +1,7 @@
 package vip
 
 import (
+	"errors"
 	"maps"
 	"net/netip"
 	"slices"
@@ -12,10 +13,10 @@ import (
 // The Manager's goroutine must renew leases and send heartbeats on time. An nftables transaction can wait for seconds
 // behind another program's, and listings grow with the host, so such work runs in jobs.
 
-// How long resetting connections may delay the removal of an address: normally, and when yielding to another node.
+// How long resetting connections may delay the removal of an address: normally, and if a dead process has left it.
 const (
 	disconnectTimeout = time.Second
-	yieldTimeout      = 100 * time.Millisecond
+	staleTimeout      = 100 * time.Millisecond
 )
 
 // job is slow work for one address.
@@ -69,9 +70,14 @@ func (m *Manager) taking(ip netip.Addr) bool {
 
 // take adds an address. If it needs other rules, they are loaded first, or this host would reset older connections.
 func (m *Manager) take(a Action, decided time.Time) {
-	if len(m.jobs[a.IP]) == 0 && a.MAC == (macAddr{}) && !m.host.hasRules(a.Address) {
+	filter := m.resets.pending(a.IP)
+	if len(m.jobs[a.IP]) == 0 && filter == nil && a.forwarding.empty() && !m.host.hasRules(a.Address) {
 		m.assign(a, decided)
 		return
+	}
+	work := func() error {
+		await(filter)
+		return m.host.forward(a.Address, a.forwarding)
 	}
 	finish := func(err error, now time.Time) {
 		m.logError("prepare", a.Address, err)
@@ -82,33 +88,57 @@ func (m *Manager) take(a Action, decided time.Time) {
 			}
 		}
 	}
-	var flows []Flow
-	if state := m.elector.find(a.IP); state != nil && m.options.Flows != nil {
-		flows = m.options.Flows(state.previous, a.IP)
-	}
-	work := func() error { return m.host.take(a.Address, a.MAC, flows) }
 	m.enqueue(a.IP, job{work: work, finish: finish, takes: true})
 }
 
+// announce attracts the clients of an address, once this host would not reset another node's connections.
+func (m *Manager) announce(a Address) {
+	send := func(error, time.Time) {
+		if state := m.elector.find(a.IP); state == nil || state.role == Standby || m.taking(a.IP) {
+			return
+		}
+		for _, b := range a.group() {
+			m.logError("announce", b, m.host.announce(b))
+		}
+	}
+	filter := m.resets.pending(a.IP)
+	if filter == nil || len(m.jobs[a.IP]) > 0 {
+		send(nil, time.Time{})
+		return
+	}
+	m.enqueue(a.IP, job{work: func() error { await(filter); return nil }, finish: send})
+}
+
 func (m *Manager) drain(a Address) {
-	m.enqueue(a.IP, job{work: func() error { return m.host.drain(a) }, finish: func(err error, _ time.Time) {
+	lease := m.elector.timers.lease
+	m.enqueue(a.IP, job{work: func() error { return m.host.drain(a, lease) }, finish: func(err error, _ time.Time) {
 		m.logError("drain", a, err)
-		if err != nil {
-			m.elector.EndDrains()
+		if state := m.elector.find(a.IP); err != nil && state != nil {
+			m.elector.endDrain(state)
 		}
 	}})
 }
 
-func (m *Manager) stopForwarding(a Address) {
+// suspend removes an address from this host, and leaves its connections open.
+func (m *Manager) suspend(a Address) {
+	work := func() (err error) {
+		for _, b := range a.group() {
+			err = errors.Join(err, m.host.release(b))
+		}
+		return err
+	}
+	m.enqueue(a.IP, job{work: work, finish: func(err error, _ time.Time) { m.logError("release", a, err) }})
+}
+
+func (m *Manager) forward(a Action) {
 	m.enqueue(a.IP, job{
-		work:   func() error { return m.host.stopForwarding(a) },
-		finish: func(err error, _ time.Time) { m.logError("finish the move of", a, err) },
+		work:   func() error { return m.host.forward(a.Address, a.forwarding) },
+		finish: func(err error, _ time.Time) { m.logError("forward the packets of former owners of", a.Address, err) },
 	})
 }
 
-// checkRules looks for packets that were forwarded to or from another node, unless other is zero. It also ends a drain
-// whose rules a firewall reload has deleted, because the host would answer ARP again.
-func (m *Manager) checkRules(a Address, other macAddr) {
+// checkForwarding looks for packets that were forwarded to or from another node.
+func (m *Manager) checkForwarding(a Address, other macAddr) {
 	if len(m.jobs[a.IP]) > 0 || m.stopping {
 		return // the elector repeats the check
 	}
@@ -118,14 +148,8 @@ func (m *Manager) checkRules(a Address, other macAddr) {
 		return err
 	}
 	m.enqueue(a.IP, job{work: work, finish: func(err error, now time.Time) {
-		switch {
-		case len(m.jobs[a.IP]) > 0: // the role has changed
-		case err != nil && m.elector.drains(a.IP):
-			m.logError("keep serving connections through", a, err)
-			m.elector.EndDrains()
-		case other != macAddr{}:
-			m.logError("look for packets of connections through", a, err)
-			m.elector.ForwardingChecked(a.IP, seen || err != nil, now)
+		if err == nil && len(m.jobs[a.IP]) == 0 { // otherwise the rules are being restored or replaced
+			m.elector.ForwardingChecked(a.IP, other, seen, now)
 		}
 	}})
 }
@@ -156,20 +180,10 @@ func (m *Manager) refresh(now time.Time) {
 	addrs := m.addrs
 	m.running.Go(func() {
 		m.host.refresh(addrs)
-		m.call(func(time.Time) {
+		m.call(func(now time.Time) {
 			m.refreshing = false
-			m.updateUsable()
+			m.updateUsable(now)
 		})
-	})
-}
-
-// readNeighbors updates the automatic witnesses of a network in the background.
-func (m *Manager) readNeighbors(n network) {
-	m.running.Go(func() {
-		// Keep the old list: a cut-off host soon loses its neighbor entries, just when they are needed.
-		if found := m.host.neighbors(n); len(found) > 0 {
-			m.call(func(time.Time) { m.neighbors[n.name] = found })
-		}
 	})
 }
 
@@ -184,10 +198,13 @@ func (m *Manager) publishPresence(now time.Time) {
 	}
 	for _, a := range m.elector.addrs {
 		presence := sweep.Vacant
+		settled := a.role == Owner && a.former.settled() && !a.contested && !a.pending() && !m.taking(a.IP)
 		switch {
-		case a.exclusive() && !a.contested && !a.pending() && len(m.jobs[a.IP]) == 0:
+		case settled && a.former.exclusive():
 			presence = sweep.Owned
-		case m.elector.Has(a.IP):
+		case settled:
+			presence = sweep.Forwarding
+		case m.elector.Has(a.IP), a.drain.suspended && a.mac != macAddr{} && m.elector.hasOtherOwner(a, now):
 			presence = sweep.Shared
 		case m.elector.hasOtherOwner(a, now):
 			presence = sweep.Elsewhere

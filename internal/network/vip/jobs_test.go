@@ -4,7 +4,6 @@ import (
 	"log/slog"
 	"net/netip"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -15,9 +14,9 @@ import (
 // slowHost is a host on which nftables and listings take longer than peerTimeout.
 type slowHost struct {
 	host
-	loaded   atomic.Bool // take has returned
+	loaded   atomic.Bool // forward has returned
 	assigned atomic.Bool
-	flushed  atomic.Bool // a firewall reload has deleted the rules
+	idle     atomic.Bool // the last session has ended
 }
 
 func (*slowHost) wait() error {
@@ -25,26 +24,39 @@ func (*slowHost) wait() error {
 	return nil
 }
 
-func (h *slowHost) refresh([]Address)            { _ = h.wait() }
-func (h *slowHost) prepare(Address) error        { return h.wait() }
-func (h *slowHost) stopForwarding(Address) error { return h.wait() }
-func (h *slowHost) drain(Address) error          { return h.wait() }
-func (h *slowHost) release(Address) error        { return h.wait() }
-func (*slowHost) usable(Address) error           { return nil }
-func (*slowHost) has(netip.Addr) (_, _ bool)     { return false, false }
-func (*slowHost) mac(Address) macAddr            { return macAddr{1} }
-func (*slowHost) announce(Address) error         { return nil }
-func (*slowHost) probe(Address, macAddr) error   { return nil }
-func (h *slowHost) listRules()                   { _ = h.wait() }
-func (*slowHost) close()                         {}
+func (h *slowHost) refresh([]Address)                  { _ = h.wait() }
+func (h *slowHost) prepare(Address) error              { return h.wait() }
+func (h *slowHost) testRules(Address) error            { return h.wait() }
+func (h *slowHost) drain(Address, time.Duration) error { return h.wait() }
+func (h *slowHost) release(Address) error              { return h.wait() }
+func (h *slowHost) withholdResets([]netip.Addr) error  { return h.wait() }
+func (*slowHost) usable(Address) error                 { return nil }
+func (*slowHost) has(netip.Addr) (_, _ bool)           { return false, false }
+func (*slowHost) hasRules(Address) bool                { return false }
+func (*slowHost) mac(Address) macAddr                  { return macAddr{1} }
+func (*slowHost) linkID(Address) string                { return "" }
+func (*slowHost) announce(Address) error               { return nil }
+func (*slowHost) probe(Address, macAddr) error         { return nil }
+func (h *slowHost) listRules()                         { _ = h.wait() }
+func (*slowHost) close()                               {}
 
 func (*slowHost) observations() <-chan Observation { return nil }
 func (*slowHost) network(Address) (network, bool)  { return network{}, false }
+func (*slowHost) lastHeard(string) time.Time       { return time.Time{} }
 
-func (h *slowHost) take(Address, macAddr, []Flow) error {
+func (h *slowHost) forward(Address, forwarding) error {
 	defer h.loaded.Store(true)
 	time.Sleep(Lease)
 	return nil
+}
+
+func (h *slowHost) sessions([]Address) (map[netip.Addr]*sessionList, error) {
+	list := &sessionList{ip: ip1, mac: macAddr{1}}
+	if !h.idle.Load() {
+		list.tcp = []Flow{{netip.AddrPortFrom(ip2, 1024), netip.AddrPortFrom(ip1, 80)}}
+	}
+	time.Sleep(listInterval / listPauseFactor)
+	return map[netip.Addr]*sessionList{ip1: list}, nil
 }
 
 func (h *slowHost) assign(Address, time.Duration) error {
@@ -53,13 +65,10 @@ func (h *slowHost) assign(Address, time.Duration) error {
 }
 
 func (h *slowHost) sawForwarded(Address, macAddr) (bool, error) {
-	if h.flushed.Load() {
-		return false, syscall.ENOENT
-	}
 	return true, h.wait()
 }
 
-// The address moves here and back, and then a firewall reload ends the drain.
+// The address moves here and back, and then the drain ends with its last session.
 func TestElectionDoesNotWaitForTheHost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, log := new(slowHost), slog.New(slog.DiscardHandler)
@@ -82,7 +91,8 @@ func TestElectionDoesNotWaitForTheHost(t *testing.T) {
 		m := New(Options{
 			Self: "lb-1", Send: send, Log: log, Sweeper: sweeper, Event: func(Event) {},
 			Eligibility: func() Eligibility { return Eligibility{Ready: true} },
-			LostNodes:   func() []netip.Addr { return nil }, host: func(*slog.Logger) host { return h },
+			LostNodes:   func() []netip.Addr { return nil }, host: func(Options) host { return h },
+			LocalFlows: func() []Flow { return nil }, HasClients: func() bool { return false },
 		})
 		defer m.Close()
 		m.Set([]Address{{IP: ip1}}, false, nil)
@@ -90,7 +100,7 @@ func TestElectionDoesNotWaitForTheHost(t *testing.T) {
 		expect := func(peerRole, role Role, presence sweep.Presence) {
 			t.Helper()
 			peer.Claims = []Claim{{IP: ip1, Role: peerRole, Node: idOf("lb-1")}}
-			for range 20 {
+			for range 30 {
 				peer.Seq++
 				m.Receive("lb-2", peer.Encode())
 				time.Sleep(HeartbeatInterval)
@@ -106,7 +116,7 @@ func TestElectionDoesNotWaitForTheHost(t *testing.T) {
 			t.Fatal(err)
 		}
 		expect(Owner, Standby, sweep.Shared)
-		h.flushed.Store(true)
+		h.idle.Store(true)
 		expect(Owner, Standby, sweep.Elsewhere)
 	})
 }

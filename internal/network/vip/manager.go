@@ -34,26 +34,29 @@ const (
 	releaseTimeout = 5 * time.Second
 
 	solicitInterval = 250 * time.Millisecond
-	// neighborInterval is how often the kernel's neighbor table is read for automatic witnesses.
-	neighborInterval = time.Second
 )
 
 // Options configure a Manager.
 type Options struct {
-	Self        string                  // name of this node
-	Addr        netip.Addr              // this node's cluster address
-	Send        func(message []byte)    // sends to all other nodes, unreliably
-	Eligibility func() Eligibility      // must not block
-	Replicate   func(time.Time) bool    // see Elector.SetReplicator; must not block
-	Event       func(Event)             // must not block
-	LostNodes   func() []netip.Addr     // addresses of nodes that have failed or are partitioned
-	Sweeper     *sweep.Sweeper          // closes the connections of lost addresses
-	Log         *slog.Logger            // for errors
-	Inherited   []Assignment            // from the previous process; shown until heartbeats arrive
-	host        func(*slog.Logger) host // for tests; nil means this host's interfaces
+	Self        string               // name of this node
+	Instance    string               // distinguishes the nodes on one host, and survives an upgrade
+	Addr        netip.Addr           // this node's cluster address
+	Send        func(message []byte) // sends to all other nodes, unreliably
+	Eligibility func() Eligibility   // must not block
+	Replicate   func(time.Time) bool // see Elector.SetReplicator; must not block
+	Event       func(Event)          // must not block
+	LostNodes   func() []netip.Addr  // addresses of nodes that have failed or are partitioned
+	Sweeper     *sweep.Sweeper       // closes the connections of lost addresses
+	Log         *slog.Logger         // for errors
+	Inherited   []Assignment         // from the previous process; shown until heartbeats arrive
+	host        func(Options) host   // for tests; nil means this host's interfaces
 
 	// Flows returns the UDP flows that a node has listed for a planned move. It must not block, and may be nil.
 	Flows func(node string, ip netip.Addr) []Flow
+	// LocalFlows returns this node's UDP flows. It may block.
+	LocalFlows func() []Flow
+	// HasClients reports whether this node has sessions. It must not block.
+	HasClients func() bool
 	// State receives the current state of each address, repeatedly. It must not block, and may be nil.
 	State func(netip.Addr, State)
 }
@@ -71,22 +74,27 @@ type host interface {
 	assign(a Address, lease time.Duration) error
 	// listRules finds the addresses that have rules, for the following calls of prepare and resume.
 	listRules()
-	// prepare removes a previous process's rules for an address. After an error, the address cannot be drained.
+	// testRules finds out whether this host can drain an address. It reports each error once.
+	testRules(a Address) error
+	// prepare removes a previous process's rules for an address.
 	prepare(a Address) error
 	// resume returns what a previous process left in the kernel. In an ongoing drain, it replaces prepare.
 	resume(a Address) kernelState
 	// mac returns the MAC address at which this host can drain an address, or zero.
 	mac(a Address) macAddr
-	// take makes this host answer for an address that it is about to assign. Packets of older connections are forwarded
-	// to previous, unless that is zero. So are the datagrams of flows.
-	take(a Address, previous macAddr, flows []Flow) error
-	// hasRules reports whether take has rules to remove.
+	// linkID returns a value that changes with the interfaces of an address, and with their MAC addresses.
+	linkID(a Address) string
+	// forward loads the rules of an owner, or removes all rules of the address if f is empty.
+	forward(a Address, f forwarding) error
 	hasRules(a Address) bool
-	stopForwarding(a Address) error
-	// drain stops answering for an address, but keeps serving its open connections while the lease lasts.
-	drain(a Address) error
-	// sawForwarded reports whether a packet was forwarded to the previous owner, or received from the new owner.
+	// drain stops answering for an address, but keeps serving its sessions while the lease lasts.
+	drain(a Address, lease time.Duration) error
+	// sessions lists the TCP connections to addresses, by IP address.
+	sessions(addrs []Address) (map[netip.Addr]*sessionList, error)
+	// sawForwarded reports whether a packet was forwarded to a former owner, or received from the new owner.
 	sawForwarded(a Address, other macAddr) (bool, error)
+	// withholdResets replaces the addresses of the resetFilter's table.
+	withholdResets(ips []netip.Addr) error
 	release(a Address) error
 	announce(a Address) error
 	// solicit sends an ARP or NDP request, so that a node and this host resolve each other immediately.
@@ -101,6 +109,8 @@ type host interface {
 	// network returns the network of an address, without neighbors. ok is false if the address has no interface.
 	network(a Address) (n network, ok bool)
 	neighbors(n network) []netip.Addr
+	// lastHeard returns when an interface last received an ARP or NDP packet from another host.
+	lastHeard(name string) time.Time
 	close()
 }
 
@@ -138,22 +148,19 @@ type Manager struct {
 	changed    bool                           // a heartbeat is due
 	batch      <-chan time.Time               // ends batchDelay; nil if nothing is waiting
 
-	jobs         map[netip.Addr][]job // the first job of each address is running
-	chores       chores
-	rulesChecked time.Time                     // when a renewal last caused checkRules
-	presence     map[netip.Addr]sweep.Presence // replaced, never changed
+	jobs     map[netip.Addr][]job // the first job of each address is running
+	chores   chores
+	presence map[netip.Addr]sweep.Presence // replaced, never changed
 
 	aborts map[netip.Addr]context.CancelFunc // of the running calls of drivers
 
 	solicited  time.Time   // when solicitLost last ran
 	soliciting atomic.Bool // solicitLost's goroutine is running
 
-	networks        []network               // of the addresses
-	onNetwork       map[string][]netip.Addr // the addresses, by interface
-	witnesses       witnesses
-	witnessesProbed time.Time
-	neighbors       map[string][]netip.Addr // by interface
-	neighborsRead   time.Time
+	links        map[netip.Addr]string // by address; see host.linkID
+	surroundings surroundings
+	sessions     sessionSender
+	resets       *resetFilter
 }
 
 // New starts a Manager without addresses. Close stops it.
@@ -165,19 +172,29 @@ func New(o Options) *Manager {
 	ctx, stop := context.WithCancel(context.Background())
 	m := &Manager{
 		options: o, started: now, calls: make(chan func(time.Time)), inbox: make(chan message, maxQueued), stop: stop,
-		ctx: ctx, elector: NewElector(o.Self, uint64(now.UnixMicro()), now), host: o.host(o.Log),
-		failing: make(map[string]map[netip.Addr]bool), neighbors: make(map[string][]netip.Addr),
-		aborts:    make(map[netip.Addr]context.CancelFunc),
-		jobs:      make(map[netip.Addr][]job),
-		chores:    chores{queued: make(map[chore]bool)},
-		witnesses: witnesses{cluster: o.Addr, lastReply: make(map[netip.Addr]time.Time)},
+		ctx: ctx, elector: NewElector(o.Self, uint64(now.UnixMicro()), now), host: o.host(o),
+		failing: make(map[string]map[netip.Addr]bool),
+		aborts:  make(map[netip.Addr]context.CancelFunc),
+		jobs:    make(map[netip.Addr][]job),
+		chores:  chores{queued: make(map[chore]bool)},
 	}
+	m.surroundings = newSurroundings(m)
+	m.sessions = sessionSender{m: m, lists: make(map[netip.Addr]*sentList)}
+	m.resets = newResetFilter(m.loadResetFilter)
+	m.elector.flows = o.Flows
 	m.elector.SetReplicator(o.Replicate)
 	m.elector.taking = m.taking
 	m.requests.Store(new(ProbeRequests))
 	m.assignments.Store(&o.Inherited)
 	m.running.Go(m.run)
+	m.running.Go(func() { m.resets.run(ctx) })
 	return m
+}
+
+func (m *Manager) loadResetFilter(ips []netip.Addr) {
+	if err := m.host.withholdResets(ips); err != nil {
+		m.options.Log.Error("cannot withhold resets, so a failover ends the connections of a node that returns", "error", err)
+	}
 }
 
 // Set replaces the addresses. If adopt is set, addresses that are already on an interface are taken over from the
@@ -202,6 +219,10 @@ func (m *Manager) Set(all []Address, adopt bool, states []AddressState) {
 			listRules()
 			added[a.IP] = m.prepare(a, adopt)
 		}
+		if err := m.host.testRules(a); err != nil {
+			m.options.Log.Warn("open connections through a virtual IP will end when it moves: this host cannot "+
+				"pass them on by nftables", "address", a.IP.String(), "error", err)
+		}
 	}
 	m.call(func(now time.Time) {
 		m.addrs = all
@@ -219,14 +240,15 @@ func (m *Manager) Set(all []Address, adopt bool, states []AddressState) {
 		for _, failing := range m.failing {
 			maps.DeleteFunc(failing, func(ip netip.Addr, _ bool) bool { return m.elector.find(ip) == nil })
 		}
-		m.updateUsable()
+		m.updateUsable(now)
 		for _, a := range flatten(all) {
 			_, known := before[a.IP]
 			if present, leased := m.host.has(a.IP); present && leased && !known && !m.elector.Has(a.IP) {
-				m.release(a, yieldTimeout)
+				m.release(a, staleTimeout)
 			}
 		}
 	})
+	m.resets.set(nil, false) // replaces the filter of the previous process
 }
 
 // prepare sets up a new address on the caller's goroutine, and returns what there is to adopt.
@@ -238,59 +260,19 @@ func (m *Manager) prepare(a Address, adopt bool) (state kernelState) {
 		return state
 	}
 	if err := m.host.prepare(a); err != nil {
-		m.options.Log.Warn("open connections through a virtual IP will end when it moves: this host cannot "+
-			"pass them on by nftables", "address", a.IP.String(), "error", err)
+		m.options.Log.Warn("cannot remove the nftables rules of the previous process", "address", a.IP.String(), "error", err)
 	}
 	return state
 }
 
 // SetWitnesses replaces the configured witnesses: hosts that reply regardless of the state of the nodes.
 func (m *Manager) SetWitnesses(all []netip.Addr) {
-	m.call(func(now time.Time) { m.witnesses.configure(all, now) })
+	m.call(func(now time.Time) { m.surroundings.witnesses.configure(all, now) })
 }
 
-// probeWitnesses periodically queries the witnesses, and passes the results to the elector.
-func (m *Manager) probeWitnesses(now time.Time) {
-	if m.witnesses.delayed(now.Sub(m.witnessesProbed)) {
-		return
-	}
-	m.elector.SetWitnessReachable(m.witnesses.reachable(now))
-	for name, addrs := range m.onNetwork {
-		connectivity := m.witnesses.connectivity(name, now)
-		for _, ip := range addrs {
-			m.elector.SetConnectivity(ip, connectivity)
-		}
-	}
-	if now.Sub(m.witnessesProbed) < witnessInterval-tickInterval/2 {
-		return
-	}
-	m.witnessesProbed = now
-	reread := now.Sub(m.neighborsRead) >= neighborInterval
-	if reread {
-		m.neighborsRead = now
-	}
-	for i, n := range m.networks {
-		if reread && m.witnesses.automatic(n) {
-			m.readNeighbors(n)
-		}
-		m.networks[i].neighbors = m.neighbors[n.name]
-	}
-	for _, ip := range m.witnesses.round(m.networks, m.elector.proposals(now), now) {
-		m.witnesses.inFlight++
-		m.running.Go(func() {
-			answered, err := m.host.query(Address{IP: ip}, macAddr{})
-			m.call(func(now time.Time) {
-				m.witnesses.inFlight--
-				configured := slices.Contains(m.witnesses.configured, ip)
-				if configured {
-					m.logError("send an ARP or NDP query for", Address{IP: ip}, err)
-				}
-				if answered || (configured && err != nil) { // a failure to query does not mean that the node is cut off
-					m.witnesses.recordReply(ip, now)
-				}
-			})
-		})
-	}
+// SetNodeTimeout sets how long a node may be silent before its addresses move. Zero selects the default.
+func (m *Manager) SetNodeTimeout(d time.Duration) {
+	m.call(func(time.Time) { m.elector.SetNodeTimeout(d) })
 }
 
 // solicitLost resolves lost peers. The kernel retries an unresponsive neighbor only once a second, which would keep two
@@ -368,7 +350,7 @@ func (m *Manager) Detach() {
 		for _, a := range m.addrs {
 			if m.elector.Has(a.IP) {
 				for _, b := range a.group() {
-					m.logError("assign", b, m.host.assign(b, replacementLease))
+					m.logError("assign", b, m.host.assign(b, max(replacementLease, m.elector.timers.lease)))
 				}
 			}
 		}
@@ -381,6 +363,7 @@ func (m *Manager) Detach() {
 func (m *Manager) shutdown() {
 	m.stop()
 	m.running.Wait()
+	m.resets.update() // the next process needs the latest filter, and a stop removes it
 	m.host.close()
 }
 
@@ -457,12 +440,15 @@ func (m *Manager) elect(now time.Time) {
 	m.elector.backlog = len(m.jobs)
 	m.elector.Tick(now)
 	m.apply(now)
+	if !m.stopping {
+		m.sessions.update(now)
+	}
 }
 
 func (m *Manager) tick(now time.Time) {
 	if len(m.addrs) > 0 {
 		m.refresh(now)
-		m.probeWitnesses(now)
+		m.surroundings.update(now)
 		m.solicitLost(now)
 	}
 	m.updateEligibility()
@@ -478,6 +464,7 @@ func (m *Manager) updateEligibility() {
 	e := m.options.Eligibility()
 	e.Ready = e.Ready && (!m.closing || m.detached)
 	m.elector.SetEligibility(e)
+	m.elector.hasClients = m.options.HasClients()
 	for _, a := range m.addrs {
 		var c Conditions
 		if a.Conditions != nil {
@@ -487,14 +474,10 @@ func (m *Manager) updateEligibility() {
 	}
 }
 
-func (m *Manager) updateUsable() {
-	m.networks, m.onNetwork = nil, make(map[string][]netip.Addr)
+func (m *Manager) updateUsable(now time.Time) {
+	m.surroundings.setNetworks(m.addrs)
+	links := make(map[netip.Addr]string, len(m.addrs))
 	for _, a := range m.addrs {
-		n, ok := m.host.network(a)
-		if ok && m.onNetwork[n.name] == nil {
-			m.networks = append(m.networks, n)
-		}
-		m.onNetwork[n.name] = append(m.onNetwork[n.name], a.IP)
 		m.elector.SetMAC(a.IP, m.host.mac(a))
 		usable := true
 		for _, b := range a.group() {
@@ -503,7 +486,12 @@ func (m *Manager) updateUsable() {
 			usable = usable && err == nil
 		}
 		m.elector.SetUsable(a.IP, usable)
+		links[a.IP] = m.host.linkID(a)
+		if before, known := m.links[a.IP]; known && before != links[a.IP] {
+			m.elector.Relinked(a.IP, now)
+		}
 	}
+	m.links = links
 }
 
 // flush executes the elector's actions.
@@ -557,7 +545,7 @@ func (m *Manager) send(now time.Time) {
 	m.sent, m.changed = now, false
 	if s := m.elector.status.Services; len(m.addrs) > 0 || (s != nil && s.Announces) {
 		r := m.elector.Report()
-		r.Upgrading, r.Hosts = m.detached, m.witnesses.proposals(now)
+		r.Upgrading, r.Hosts = m.detached, m.surroundings.witnesses.proposals(now)
 		r.trim()
 		m.options.Send(r.Encode())
 	}
@@ -576,32 +564,24 @@ func (m *Manager) execute(a Action, decided time.Time) {
 		m.take(a, decided)
 	case Renew:
 		m.assign(a, decided)
-		// A firewall reload deletes the rules of all addresses, so one of them is enough.
-		if m.elector.drains(a.IP) && !m.rulesChecked.Equal(decided) {
-			m.rulesChecked = decided
-			m.checkRules(a.Address, macAddr{})
-		}
 	case Drain:
 		m.drain(a.Address)
+	case Suspend:
+		m.suspend(a.Address)
+	case Release:
+		for _, b := range a.group() {
+			m.release(b, disconnectTimeout)
+		}
+	case Forward:
+		m.forward(a)
 	case CheckForwarding:
-		m.checkRules(a.Address, a.MAC)
-	case StopForwarding:
-		m.stopForwarding(a.Address)
-	case Release, Yield:
-		limit := disconnectTimeout
-		if a.Kind == Yield {
-			limit = yieldTimeout
-		}
-		for _, b := range a.group() {
-			m.release(b, limit)
-		}
+		m.checkForwarding(a.Address, a.MAC)
+	case WithholdResets, AllowResets:
+		m.resets.set(a.ips(), a.Kind == WithholdResets)
+	case Verify:
+		m.options.Sweeper.Verify(a.ips()...)
 	case Announce:
-		if m.taking(a.IP) {
-			return
-		}
-		for _, b := range a.group() {
-			m.logError("announce", b, m.host.announce(b))
-		}
+		m.announce(a.Address)
 	case Query:
 		m.query(a.group(), a.MAC)
 	case Probe:
@@ -627,7 +607,7 @@ func (m *Manager) assign(a Action, decided time.Time) {
 	}
 	failed := false
 	for _, b := range a.group() {
-		err := m.host.assign(b, Lease)
+		err := m.host.assign(b, m.elector.timers.lease)
 		m.logError("assign", b, err)
 		failed = failed || err != nil
 	}

@@ -5,12 +5,13 @@ import "time"
 // maxMessage is how many bytes fit into a packet, with the longest names in a cluster.
 const maxMessage = 914
 
-// message is a heartbeat, a report or an update from a peer.
+// message is a heartbeat, a report, an update or a chunk from a peer.
 type message struct {
 	from      string
 	heartbeat *Heartbeat
 	report    *Report
 	update    *update
+	chunk     *chunk
 }
 
 func decodeMessage(from string, b []byte) (m message, err error) {
@@ -21,6 +22,8 @@ func decodeMessage(from string, b []byte) (m message, err error) {
 		m.report, err = DecodeReport(b)
 	case updateFormat:
 		m.update, err = decodeUpdate(b)
+	case chunkFormat:
+		m.chunk, err = decodeChunk(b)
 	default:
 		m.heartbeat, err = DecodeHeartbeat(b)
 	}
@@ -34,6 +37,9 @@ func (e *Elector) handle(m message, now time.Time) (news bool) {
 		return e.Receive(m.from, m.heartbeat, now)
 	case m.update != nil:
 		return e.receiveUpdate(m.from, m.update, now)
+	case m.chunk != nil:
+		a := e.find(m.chunk.ip)
+		return a != nil && e.peers[m.from] != nil && a.former.lists.receive(m.from, m.chunk, now)
 	}
 	e.ReceiveReport(m.from, m.report, now)
 	return false

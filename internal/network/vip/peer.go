@@ -13,17 +13,31 @@ const forgetAfter = time.Hour
 
 type peer struct {
 	*Heartbeat
-	table      *replica // nil if the heartbeat lists all addresses
-	name       string
-	id         nodeID
-	lastSeen   time.Time
-	upSince    time.Time // start of its uninterrupted heartbeats
-	epochSince time.Time // first heartbeat of its current process
-	readySince time.Time // zero if it is not ready
-	lastMove   uint32    // ID of its last move request
+	table       *replica // nil if the heartbeat lists all addresses
+	name        string
+	id          nodeID
+	lastSeen    time.Time
+	freshUntil  time.Time // lastSeen plus the node timeout
+	lastWorking time.Time // its last heartbeat that does not report it as deaf
+	upSince     time.Time // start of its uninterrupted heartbeats
+	epochSince  time.Time // first heartbeat of its current process
+	readySince  time.Time // zero if it is not ready
+	lastMove    uint32    // ID of its last move request
 }
 
-func (p *peer) fresh(now time.Time) bool { return now.Sub(p.lastSeen) <= peerTimeout }
+func (p *peer) fresh(now time.Time) bool { return !now.After(p.freshUntil) }
+
+// counts reports whether the peer takes part in the election for an address. A deaf node serves no client, and a query
+// shows whether it still answers for the address.
+func (p *peer) counts(a *address, now time.Time) bool {
+	return p.fresh(now) && (!p.deaf() || a.Driver != nil)
+}
+
+// owns reports whether the peer's last heartbeat has the role Owner.
+func (p *peer) owns(ip netip.Addr) bool {
+	c, _ := p.claim(ip)
+	return c.Role == Owner
+}
 
 func (p *peer) canTake(a *address) bool {
 	c, ok := p.claim(a.IP)
@@ -68,6 +82,14 @@ func (p *peer) isPending(ip netip.Addr) bool {
 	return i >= 0 && p.Pending>>i&1 != 0
 }
 
+// isExclusive reports whether the peer owns an address, and does nothing for its former owners. r may be nil.
+func (p *peer) isExclusive(ip netip.Addr, r *Report) bool {
+	if found := p.entry(ip); found != nil {
+		return found.exclusive
+	}
+	return r != nil && r.isExclusive(ip)
+}
+
 // drainMAC returns the MAC address in the DrainInfo for an address, or zero.
 func (p *peer) drainMAC(ip netip.Addr) macAddr {
 	if found := p.entry(ip); found != nil {
@@ -106,15 +128,30 @@ func (e *Elector) Receive(from string, hb *Heartbeat, now time.Time) (news bool)
 		p = &peer{name: from, id: idOf(from)}
 		e.peers[from] = p
 	}
-	news = news || !p.fresh(now) || p.table != table || !slices.EqualFunc(p.Claims, hb.Claims, sameClaim)
+	hb.resolveDrains(e.reports[from].Report)
+	news = news || !p.fresh(now) || p.table != table || !slices.EqualFunc(p.Claims, hb.Claims, sameClaim) ||
+		!slices.Equal(p.Drains, hb.Drains)
+	returned := !p.lastSeen.IsZero() && now.Sub(p.lastSeen) > sessionGrace
 	p.table = table
 	e.accept(p, hb, now)
 	if news {
 		for _, a := range e.addrs {
 			a.learn(p)
+			if returned && p.owns(a.IP) {
+				e.supersede(a, now)
+			}
 		}
 	}
 	return news
+}
+
+// supersede handles an owner that has been out of reach for so long that it may have reset this node's clients.
+func (e *Elector) supersede(a *address, now time.Time) {
+	if a.role != Standby || a.drain.active() {
+		a.superseded = now
+		a.drain.flowsMoved = a.drain.active()
+		e.emit(Verify, a)
+	}
 }
 
 func sameClaim(a, b Claim) bool {
@@ -127,18 +164,25 @@ func (a *address) unknownTo(p *peer) bool {
 	return !known
 }
 
-// learn updates the holders and the term from a peer's claim.
+// learn updates the holders, the drainers and the term from a peer's claim.
 func (a *address) learn(p *peer) {
 	c, _ := p.claim(a.IP)
 	if a.role == Standby {
 		a.term = max(a.term, c.Term)
 	}
-	switch i, held := slices.BinarySearchFunc(a.holders, p, byName); {
-	case c.Role >= Owner && !held:
-		a.holders = slices.Insert(a.holders, i, p)
-	case c.Role < Owner && held:
-		a.holders = slices.Delete(a.holders, i, i+1)
+	a.holders = setMember(a.holders, p, c.Role >= Owner)
+	a.drainers = setMember(a.drainers, p, c.Role < Owner && p.drainMAC(a.IP) != macAddr{})
+}
+
+// setMember adds a peer to a list that is sorted by name, or removes it.
+func setMember(sorted []*peer, p *peer, member bool) []*peer {
+	switch i, found := slices.BinarySearchFunc(sorted, p, byName); {
+	case member && !found:
+		return slices.Insert(sorted, i, p)
+	case !member && found:
+		return slices.Delete(sorted, i, i+1)
 	}
+	return sorted
 }
 
 // accept makes a heartbeat the current one of a peer.
@@ -152,8 +196,15 @@ func (e *Elector) accept(p *peer, hb *Heartbeat, now time.Time) {
 	if p.Heartbeat == nil || p.Epoch != hb.Epoch {
 		p.epochSince = now
 	}
-	hb.resolveDrains(e.reports[p.name].Report)
+	if p.upSince.Equal(now) || p.epochSince.Equal(now) {
+		e.arrivals++
+	}
 	p.Heartbeat, p.lastSeen = hb, now
+	p.freshUntil = now.Add(e.timers.timeout)
+	if !hb.deaf() {
+		p.lastWorking = now
+	}
+	e.lastHeartbeat = now
 	e.census.at = time.Time{}
 	switch {
 	case !hb.Ready:
@@ -175,6 +226,7 @@ func (e *Elector) forgetPeers(now time.Time) {
 			delete(e.peers, name)
 			for _, a := range e.addrs {
 				a.holders = slices.DeleteFunc(a.holders, silent)
+				a.drainers = slices.DeleteFunc(a.drainers, silent)
 			}
 		}
 	}
@@ -186,9 +238,9 @@ type census struct {
 	at     time.Time
 	live   []*peer
 	ids    map[nodeID]bool // of live
-	view   int
-	lost   bool // a peer is silent
-	legacy bool // a live peer sends no reports
+	stable int             // nodes that have been up for stableAfter, including this one
+	lost   bool            // a peer is silent
+	legacy bool            // a live peer sends no reports
 }
 
 func (e *Elector) censusAt(now time.Time) *census {
@@ -197,7 +249,7 @@ func (e *Elector) censusAt(now time.Time) *census {
 		return c
 	}
 	clear(c.ids)
-	*c = census{at: now, live: c.live[:0], ids: c.ids, view: 1}
+	*c = census{at: now, live: c.live[:0], ids: c.ids, stable: 1}
 	for _, p := range e.peers {
 		if !p.fresh(now) {
 			c.lost = true
@@ -207,7 +259,7 @@ func (e *Elector) censusAt(now time.Time) *census {
 		c.ids[p.id] = true
 		c.legacy = c.legacy || e.reportOf(p) == nil
 		if now.Sub(p.upSince) >= stableAfter {
-			c.view++
+			c.stable++
 		}
 	}
 	slices.SortFunc(c.live, byName)
@@ -217,16 +269,13 @@ func (e *Elector) censusAt(now time.Time) *census {
 // live returns the peers with a recent heartbeat, sorted by name.
 func (e *Elector) live(now time.Time) []*peer { return e.censusAt(now).live }
 
-// view returns the number of nodes that have been up for stableAfter, including this one.
-func (e *Elector) view(now time.Time) int { return e.censusAt(now).view }
-
 // HasLostPeers reports whether any peer has fallen silent within forgetAfter.
 func (e *Elector) HasLostPeers(now time.Time) bool { return e.censusAt(now).lost }
 
 // owner returns the peer that owns or is leaving the address, or nil.
 func (e *Elector) owner(a *address, now time.Time) (*peer, Claim) {
 	for _, p := range a.holders {
-		if c, ok := p.claim(a.IP); ok && p.fresh(now) {
+		if c, ok := p.claim(a.IP); ok && p.counts(a, now) {
 			return p, c
 		}
 	}
@@ -236,7 +285,7 @@ func (e *Elector) owner(a *address, now time.Time) (*peer, Claim) {
 // rival returns a peer that owns the address and is not leaving it, or nil.
 func (e *Elector) rival(a *address, now time.Time) (*peer, Claim) {
 	for _, p := range a.holders {
-		if c, _ := p.claim(a.IP); c.Role == Owner && p.fresh(now) {
+		if c, _ := p.claim(a.IP); c.Role == Owner && p.counts(a, now) {
 			return p, c
 		}
 	}

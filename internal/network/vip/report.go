@@ -14,6 +14,8 @@ const (
 
 	flagUpgrading      = 1
 	flagKnowsPenalties = 2
+	flagListsSessions  = 4
+	flagWitnessSilent  = 8
 
 	// Limits that keep a Report within one packet.
 	maxRequested = 48
@@ -33,12 +35,17 @@ type Report struct {
 	Reached    []ServiceID  // requested services that have passed a probe since the request
 	Hosts      []netip.Addr // automatic witnesses; see witnesses
 	MACs       []macAddr    // for Heartbeat.MoreDrains: one for each of Addresses, or none
-	Exclusive  uint32       // a bit for each of Addresses that the node owns without forwarding packets; needs MACs
+	Exclusive  uint32       // a bit for each of Addresses for which address.exclusive is true; needs MACs
 
 	KnowsPenalties bool // the node's release takes AddressReport.TrackPenalty into account
+	ListsSessions  bool // the node's release lists the sessions of its drains, and sets WitnessSilent
+	WitnessSilent  bool // see WitnessState.Silent
 }
 
-// isExclusive reports whether the sender owns an address, and forwards nothing to the previous owner.
+// listsSessions is false for a legacy node, whose report is nil.
+func (r *Report) listsSessions() bool { return r != nil && r.ListsSessions }
+
+// isExclusive reports whether the sender owns an address, and does nothing for its former owners.
 func (r *Report) isExclusive(ip netip.Addr) bool {
 	id := addressID(ip)
 	i := slices.IndexFunc(r.Addresses, func(a AddressReport) bool { return a.ID == id })
@@ -88,17 +95,17 @@ func (r AddressReport) penalty() int {
 
 type peerReport struct {
 	*Report
-	received time.Time
+	freshUntil time.Time
 }
 
-func (r peerReport) fresh(now time.Time) bool { return now.Sub(r.received) <= peerTimeout }
+func (r peerReport) fresh(now time.Time) bool { return !now.After(r.freshUntil) }
 
 // ReceiveReport handles a report from another node.
 func (e *Elector) ReceiveReport(from string, r *Report, now time.Time) {
 	last := e.reports[from]
 	late := last.fresh(now) && (r.Epoch < last.Epoch || (r.Epoch == last.Epoch && r.Seq <= last.Seq))
 	if from != e.self && !late {
-		e.reports[from] = peerReport{r, now}
+		e.reports[from] = peerReport{r, now.Add(e.timers.timeout)}
 		e.census.at = time.Time{}
 	}
 }
@@ -137,7 +144,10 @@ func (e *Elector) proposals(now time.Time) (all [][]netip.Addr) {
 // Report returns the next report to send, without Hosts and Upgrading.
 func (e *Elector) Report() *Report {
 	e.seq++
-	r := &Report{Epoch: e.epoch, Seq: e.seq, Requested: e.requested, KnowsPenalties: true}
+	r := &Report{
+		Epoch: e.epoch, Seq: e.seq, Requested: e.requested, KnowsPenalties: true, ListsSessions: true,
+		WitnessSilent: e.isolation.Silent,
+	}
 	for i, a := range e.inline {
 		if a.exclusive() {
 			r.Exclusive |= 1 << i
@@ -167,6 +177,12 @@ func (r *Report) Encode() []byte {
 	}
 	if r.KnowsPenalties {
 		flags |= flagKnowsPenalties
+	}
+	if r.ListsSessions {
+		flags |= flagListsSessions
+	}
+	if r.WitnessSilent {
+		flags |= flagWitnessSilent
 	}
 	b = append(b, flags, byte(len(r.Addresses)))
 	for _, a := range r.Addresses {
@@ -209,6 +225,8 @@ func DecodeReport(b []byte) (*Report, error) {
 	flags := in.byte()
 	r.Upgrading = flags&flagUpgrading != 0
 	r.KnowsPenalties = flags&flagKnowsPenalties != 0
+	r.ListsSessions = flags&flagListsSessions != 0
+	r.WitnessSilent = flags&flagWitnessSilent != 0
 	for range in.count(maxInline) {
 		r.Addresses = append(r.Addresses, AddressReport{
 			ID: uint32(in.id()), Shortfall: uint16(in.uvarint(servesNothing)),

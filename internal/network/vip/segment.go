@@ -44,6 +44,7 @@ type segment struct {
 	closed  bool
 	waiting map[netip.Addr]chan struct{}
 	turn    time.Time // when the next query may begin
+	heard   time.Time // the last packet from another host
 	readers sync.WaitGroup
 
 	arpReader, ndpReader readerSync
@@ -315,15 +316,22 @@ func (s *segment) handle(obs Observation) {
 	}
 	obs.Higher = order > 0
 	s.observe(obs)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.heard = time.Now()
 	if obs.Mark != (macAddr{}) {
 		return
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	select {
 	case s.waiting[obs.IP] <- struct{}{}:
 	default:
 	}
+}
+
+func (s *segment) lastHeard() time.Time {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.heard
 }
 
 func (s *segment) close() {

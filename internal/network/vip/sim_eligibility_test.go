@@ -216,9 +216,14 @@ func TestCutOffOwner(t *testing.T) {
 			t.Errorf("seed %d: a restart of the witness has moved the address", seed)
 		}
 		owner.contact, owner.apart = CutOff, true
+		owner.sessions = true
 		s.run(1500*time.Millisecond, nil)
-		if s.settled()[0] == owner.name || owner.Has(ip1) {
-			t.Errorf("seed %d: the node that is cut off still has the address, or its connections", seed)
+		if s.settled()[0] == owner.name {
+			t.Errorf("seed %d: the node that is cut off still has the address", seed)
+		}
+		s.run(owner.timers.grace, nil)
+		if owner.Has(ip1) {
+			t.Errorf("seed %d: the node that is cut off still has its connections after the grace period", seed)
 		}
 		owner.contact, owner.apart = Connected, false
 		s.run(5*time.Second, nil)
@@ -288,11 +293,11 @@ func (s *sim) upgrade(n *simNode, pause time.Duration, withMemos bool) {
 			memos[i] = AddressState{IP: a.IP}
 		}
 		switch {
-		case a.previous != "":
+		case !a.former.loaded.empty():
 			left[a.IP] = stateForwarding
 		case a.role != Standby:
 			left[a.IP] = stateOwned
-		case !a.drainStart.IsZero():
+		case a.drain.serving():
 			left[a.IP] = stateDraining
 		}
 	}
@@ -306,9 +311,9 @@ func (s *sim) upgrade(n *simNode, pause time.Duration, withMemos bool) {
 	}
 	n.dead = true
 	s.run(pause, nil)
-	leases := n.leases
+	leases, forwards := n.leases, n.forwards
 	s.start(n)
-	n.leases = leases
+	n.leases, n.forwards = leases, forwards
 	n.SetEligibility(Eligibility{Ready: true})
 	n.ignoresPenalties, n.ignoresTables = false, false
 	for _, memo := range memos {
@@ -325,6 +330,7 @@ func TestUpgradeChangesNothing(t *testing.T) {
 		s := newSim(t, seed|1, 2+int(seed%4), Address{IP: ip1, Prefer: []string{"lb-1"}, Preempt: true})
 		s.run(4*time.Second, nil)
 		former, next := s.node("lb-1"), s.node("lb-2")
+		former.sessions = true
 		if err := former.Move(ip1, next.name, s.now); err != nil {
 			t.Fatal(err)
 		}
@@ -333,12 +339,13 @@ func TestUpgradeChangesNothing(t *testing.T) {
 		s.events = nil
 		for _, n := range s.nodes {
 			s.upgrade(n, time.Duration(s.rng.IntN(3000))*time.Millisecond, n == next || seed%2 == 0)
-			s.run(2*time.Second, nil)
+			s.protect(2*time.Second, former)
 		}
-		if !former.Has(ip1) || next.find(ip1).previous != former.name {
+		if !s.serves(former, ip1) {
 			t.Errorf("seed %d: the connections at the former node have ended after %s", seed, s.now.Sub(moved))
 		}
-		s.run(drainTimeout+preemptDelay, nil)
+		former.sessions = false
+		s.run(2*preemptDelay, nil)
 		if got := next.Assignments(s.now)[0]; got != place || len(s.events) > 0 || former.Has(ip1) {
 			t.Errorf("seed %d: %+v, want %+v; events %+v", seed, got, place, s.events)
 		}
@@ -403,7 +410,9 @@ func TestEarlierRelease(t *testing.T) {
 		for seq := range uint64(tt.lasts / HeartbeatInterval) {
 			now = now.Add(HeartbeatInterval)
 			e.Renewed(ip1, now)
-			e.Receive("old", &Heartbeat{Epoch: 1, Seq: seq + 1, Ready: true, Health: tt.health, Claims: []Claim{{IP: ip1, Role: tt.role}}}, now)
+			e.Receive("old", &Heartbeat{
+				Epoch: 1, Seq: seq + 1, Ready: true, Health: tt.health, Peers: []nodeID{e.id}, Claims: []Claim{{IP: ip1, Role: tt.role}},
+			}, now)
 			e.Tick(now)
 			s := e.Heartbeat(now)
 			poor = poor || (tt.health < 500 && s.Health >= 500 && s.Health >= 2*tt.health)

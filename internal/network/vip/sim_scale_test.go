@@ -108,6 +108,7 @@ func TestManyAddressesDrainThroughUpgrades(t *testing.T) {
 	s := newLargeSim(t, 1, 3, manyAddresses(MaxAddresses))
 	s.run(3*time.Second, nil)
 	before, former := s.settled(), s.nodes[0]
+	former.sessions = true
 	former.fit = Eligibility{Reason: "stopping"}
 	s.run(3*time.Second, s.mustBeOwned)
 	s.wantSpread(s.nodes[1:]...)
@@ -118,8 +119,8 @@ func TestManyAddressesDrainThroughUpgrades(t *testing.T) {
 	seen := former.Assignments(s.now)
 	for i, owner := range s.settled() {
 		a := s.node(owner).addrs[i]
-		if owner != before[i] && (a.previous != former.name || !former.drains(a.IP)) {
-			t.Fatalf("%v: forwarded to %q, drained %t", a.IP, a.previous, former.drains(a.IP))
+		if owner != before[i] && !s.serves(former, a.IP) {
+			t.Fatalf("%v: the sessions of the former owner get no packets", a.IP)
 		}
 		between(t, "error of a peer's Since", seen[i].Since.Sub(a.since), 0, time.Second+s.step)
 	}

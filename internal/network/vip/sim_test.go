@@ -34,6 +34,7 @@ type sim struct {
 	events     []Event
 	cloud      simCloud
 
+	nodeTimeout   time.Duration
 	step          time.Duration
 	lossOneIn     int  // one in so many messages is lost
 	reorders      bool // messages overtake each other
@@ -61,6 +62,13 @@ type simNode struct {
 	blind     map[string]bool // services that it alone does not reach
 	services  []*simService
 	announced time.Time
+
+	deaf      bool // it receives nothing
+	mute      bool // its packets are lost
+	sessions  bool // clients are connected to it
+	withholds map[netip.Addr]bool
+	forwards  map[netip.Addr]forwarding
+	listed    time.Time
 }
 
 type simQuery struct {
@@ -95,6 +103,8 @@ func newSim(t *testing.T, seed uint64, nodes int, addrs ...Address) *sim {
 func (s *sim) start(n *simNode) {
 	n.Elector = NewElector(n.name, uint64(s.now.UnixMicro()), s.now)
 	n.dead, n.gone, n.paused, n.leases, n.asks = false, false, false, make(map[netip.Addr]time.Time), nil
+	n.withholds, n.forwards = make(map[netip.Addr]bool), make(map[netip.Addr]forwarding)
+	n.SetNodeTimeout(s.nodeTimeout)
 	n.Set(s.addrs, s.now)
 	n.services = []*simService{{name: "db", up: true}, {name: "web", up: true}}
 }
@@ -157,7 +167,13 @@ func (s *sim) tick(n *simNode) {
 		n.SetUsable(a.IP, n.usable)
 		n.SetMAC(a.IP, n.at)
 		n.SetConnectivity(a.IP, n.contact)
+		a.contact.Expected = true
+		if n.usable && !n.apart && !n.deaf && !n.mute {
+			a.contact.Heard = s.now
+		}
 	}
+	n.hasClients = n.sessions
+	s.listSessions(n)
 	n.fit.Services = s.measure(n)
 	n.SetEligibility(n.fit)
 	for _, a := range slices.Clone(n.asks) {
@@ -179,9 +195,34 @@ func (s *sim) answers(n *simNode, ip netip.Addr) bool {
 	return s.foreign || slices.ContainsFunc(s.nodes, func(o *simNode) bool { return s.adjacent(n, o) && o.leases[ip].After(s.now) })
 }
 
+// listSessions does the work of sessionSender.
+func (s *sim) listSessions(n *simNode) {
+	if s.now.Sub(n.listed) < minResendDelay {
+		return
+	}
+	n.listed = s.now
+	for _, a := range n.addrs {
+		if a.drain.owner == "" {
+			continue
+		}
+		list := sessionList{ip: a.IP, mac: n.at}
+		if n.sessions {
+			list.tcp = []Flow{{netip.AddrPortFrom(a.IP.Next(), uint16(n.at[0])), netip.AddrPortFrom(a.IP, 80)}}
+		}
+		n.SessionsListed(a.IP, list.size(), s.now)
+		for _, b := range list.encode(n.nextVersion()) {
+			s.send(n, b)
+		}
+	}
+}
+
+// reaches reports whether one node's packets can arrive at another.
+func reaches(from, to *simNode) bool { return !from.mute && !to.deaf }
+
 // adjacent reports whether ARP passes between two nodes.
 func (s *sim) adjacent(n, o *simNode) bool {
-	return o != n && !o.gone && o.usable && !o.apart && !n.apart && !s.cut[[2]string{n.name, o.name}] && !s.cut[[2]string{o.name, n.name}]
+	return o != n && !o.gone && o.usable && !o.apart && !n.apart && reaches(n, o) && reaches(o, n) &&
+		!s.cut[[2]string{n.name, o.name}] && !s.cut[[2]string{o.name, n.name}]
 }
 
 // probe shows a probe to the other nodes, and their kernels' answers to the sender.
@@ -207,15 +248,23 @@ func (s *sim) apply(n *simNode) {
 	actions, events, news := n.Elector.Flush()
 	for _, a := range actions {
 		switch a.Kind {
+		case Forward:
+			n.forwards[a.IP] = a.forwarding
+		case WithholdResets, AllowResets:
+			n.withholds[a.IP] = a.Kind == WithholdResets
 		case Take, Renew:
+			if a.Kind == Take {
+				n.forwards[a.IP] = a.forwarding
+			}
 			if state := n.find(a.IP); state != nil && state.role != Standby { // else it does not answer for it
-				n.leases[a.IP] = s.now.Add(Lease)
+				n.leases[a.IP] = s.now.Add(n.timers.lease)
 			}
 			n.Renewed(a.IP, s.now)
-		case Release, Yield, Drain:
+		case Release, Suspend, Drain:
 			delete(n.leases, a.IP)
+			delete(n.forwards, a.IP)
 		case CheckForwarding:
-			n.ForwardingChecked(a.IP, !s.blocked, s.now)
+			n.ForwardingChecked(a.IP, a.MAC, !s.blocked || n.find(a.IP).role != Standby, s.now)
 		case Query:
 			n.asks = append(n.asks, simQuery{a.IP, s.now.Add(queryTimeout)})
 			s.probe(n, a)
@@ -251,7 +300,7 @@ func (s *sim) apply(n *simNode) {
 func (s *sim) send(n *simNode, b []byte) {
 	s.bytes += len(b)
 	for _, o := range s.nodes {
-		if o != n && !s.firewalled && !s.cut[[2]string{n.name, o.name}] && s.rng.IntN(s.lossOneIn) != 0 {
+		if o != n && reaches(n, o) && !s.firewalled && !s.cut[[2]string{n.name, o.name}] && s.rng.IntN(s.lossOneIn) != 0 {
 			s.queue = append(s.queue, delivery{s.now.Add(time.Duration(s.rng.IntN(5)) * time.Millisecond), n.name, o, b})
 		}
 	}
@@ -440,51 +489,13 @@ func TestStopDrainsAllAddresses(t *testing.T) {
 	}
 	s := newSim(t, 1, 2, addrs...)
 	s.run(3*time.Second, nil)
-	s.node("lb-1").fit = Eligibility{Reason: "stopping"}
+	former := s.node("lb-1")
+	former.sessions = true
+	former.fit = Eligibility{Reason: "stopping"}
 	s.run(3*time.Second, nil)
 	for _, a := range addrs {
-		if to, drains := s.node("lb-2").find(a.IP).previous, s.node("lb-1").drains(a.IP); to != "lb-1" || !drains {
-			t.Errorf("%v: forwarded to %q, drained %t; want lb-1, true", a.IP, to, drains)
-		}
-	}
-}
-
-// TestConnectionsOutlastMove follows how long the former node serves the connections that it has.
-func TestConnectionsOutlastMove(t *testing.T) {
-	for _, tt := range []struct {
-		name        string
-		change      func(s *sim, former, next *simNode)
-		least, most time.Duration
-	}{
-		{"all is well", func(*sim, *simNode, *simNode) {}, drainTimeout, drainTimeout + time.Second},
-		{"the network drops packets", func(s *sim, _, _ *simNode) { s.blocked = true }, 0, 3 * time.Second},
-		{"the next node is off", func(_ *sim, _, next *simNode) { next.gone = true }, 0, 2 * time.Second},
-		{"the next node does not hear it", func(s *sim, former, next *simNode) { s.cut[[2]string{former.name, next.name}] = true }, 0, 2 * time.Second},
-		{"cluster traffic is blocked", func(s *sim, _, _ *simNode) { s.firewalled = true }, Lease, silentSuccessorTime + time.Second},
-		{"it stops", func(s *sim, former, _ *simNode) { former.ReleaseAll("stop", s.now); s.apply(former) }, 0, time.Second},
-	} {
-		s := newSim(t, 1, 3, Address{IP: ip1})
-		s.run(3*time.Second, nil)
-		former, next := s.node(s.settled()[0]), s.nodes[0]
-		if next == former {
-			next = s.nodes[1]
-		}
-		if err := former.Move(ip1, next.name, s.now); err != nil {
-			t.Fatal(err)
-		}
-		s.run(time.Second, nil)
-		if !former.Has(ip1) || next.find(ip1).previous != former.name {
-			t.Fatalf("%s: connections have not outlasted the move", tt.name)
-		}
-		began := s.now
-		tt.change(s, former, next)
-		for !former.find(ip1).drainStart.IsZero() && s.now.Sub(began) < 2*drainTimeout {
-			s.run(simStep, nil)
-		}
-		between(t, tt.name, s.now.Sub(began)+time.Second, tt.least, tt.most+time.Second)
-		s.run(time.Second, nil)
-		if next.find(ip1).previous != "" && !next.gone {
-			t.Errorf("%s: packets still go to the former node", tt.name)
+		if !s.serves(former, a.IP) {
+			t.Errorf("%v: the sessions of the stopping node get no packets", a.IP)
 		}
 	}
 }
@@ -527,7 +538,7 @@ func TestAddressesTogether(t *testing.T) {
 	if err := old.Move(ip2, other.name, s.now); err != nil {
 		t.Fatal(err)
 	}
-	s.run(time.Second, nil)
+	s.run(5*time.Second, nil)
 	if got := s.settled()[0]; got != other.name {
 		t.Errorf("%s has the address, want %s", got, other.name)
 	}
@@ -568,13 +579,13 @@ func TestWitness(t *testing.T) {
 		s.run(3*time.Second, nil)
 		alone, other := s.nodes[seed%2], s.nodes[1-seed%2]
 		s.split(alone.name)
-		alone.SetWitnessReachable(false)
+		alone.isolation.WitnessState = WitnessState{Silent: true, LastReply: s.now}
 		s.run(3*time.Second, nil)
 		if got := s.settled()[0]; got != other.name {
 			t.Errorf("seed %d: %s has the address, want %s", seed, got, other.name)
 		}
 		clear(s.cut)
-		alone.SetWitnessReachable(true)
+		alone.isolation.WitnessState = WitnessState{LastReply: s.now}
 		if none, several := s.outage(ip1, 3*time.Second); none > 0 || several > 0 {
 			t.Errorf("seed %d: after the heal no owner for %s, several for %s", seed, none, several)
 		}

@@ -30,12 +30,14 @@ func (r recentSubnets) update(links []link, now time.Time) {
 	maps.DeleteFunc(r, func(_ linkSubnet, seen time.Time) bool { return now.Sub(seen) > subnetGrace })
 }
 
-// indexOf returns the first interface that was recently in the subnet of an address, or 0.
-func (r recentSubnets) indexOf(ip netip.Addr) (index int) {
+// find returns the interface that recently had the longest prefix with an address, and that length. The index is 0 if
+// there is none.
+func (r recentSubnets) find(ip netip.Addr) (index, bits int) {
 	for s := range r {
-		if s.prefix.Contains(ip) && (index == 0 || s.index < index) {
-			index = s.index
+		longer := s.prefix.Bits() > bits || (s.prefix.Bits() == bits && s.index < index)
+		if s.prefix.Contains(ip) && (index == 0 || longer) {
+			index, bits = s.index, s.prefix.Bits()
 		}
 	}
-	return index
+	return index, bits
 }

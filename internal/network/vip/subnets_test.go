@@ -13,7 +13,7 @@ import (
 
 func TestInterfaceLosesItsAddress(t *testing.T) {
 	_, subnet, _ := net.ParseCIDR("192.0.2.0/24")
-	n := newInterfaces(slog.New(slog.DiscardHandler)).(*interfaces)
+	n := newInterfaces(Options{Log: slog.New(slog.DiscardHandler)}).(*interfaces)
 	n.links = []link{{
 		Interface: net.Interface{Index: 2, Flags: net.FlagUp | net.FlagRunning},
 		addrs:     []netlink.Addr{{IPNet: subnet, Flags: syscall.IFA_F_PERMANENT}},

@@ -1,6 +1,7 @@
 package vip
 
 import (
+	"errors"
 	"net/netip"
 	"slices"
 	"time"
@@ -14,6 +15,8 @@ const (
 	witnessFallback = witnessInterval + witnessInterval/2
 	// witnessPatience is how long a busy node waits for the results of its own queries.
 	witnessPatience = 2 * time.Second
+	// witnessReportDelay is how long a configured witness must be silent before that is a problem.
+	witnessReportDelay = 3 * time.Second
 	// Per network, a node proposes hostsPerNetwork automatic witnesses, and tries at most maxCandidates.
 	hostsPerNetwork = 4
 	maxCandidates   = 16
@@ -45,6 +48,10 @@ type witnesses struct {
 	lastReply  map[netip.Addr]time.Time
 	networks   map[string]*networkState
 	inFlight   int // queries without a result
+
+	ignored  bool                 // all nodes have lost the configured witnesses, so automatic ones replace them
+	failures map[netip.Addr]error // by configured witness: why it cannot be queried
+	replied  time.Time            // when a configured witness last replied
 }
 
 type networkState struct {
@@ -62,6 +69,7 @@ func (w *witnesses) configure(all []netip.Addr, now time.Time) {
 		}
 	}
 	w.configured = all
+	w.failures = make(map[netip.Addr]error)
 }
 
 // delayed reports whether the queries of a round of some age are overdue, as they can be behind the queries for hundreds
@@ -71,7 +79,7 @@ func (w *witnesses) delayed(age time.Duration) bool {
 }
 
 func (w *witnesses) automatic(n network) bool {
-	return !n.isOwn(w.cluster) && !slices.ContainsFunc(w.configured, n.contains)
+	return !n.isOwn(w.cluster) && (w.ignored || !slices.ContainsFunc(w.configured, n.contains))
 }
 
 // round returns the hosts to query now. proposed holds Report.Hosts of all peers.
@@ -128,6 +136,9 @@ func candidates(n network, proposed [][]netip.Addr) (all []netip.Addr) {
 
 func (w *witnesses) recordReply(ip netip.Addr, now time.Time) {
 	w.lastReply[ip] = now
+	if slices.Contains(w.configured, ip) {
+		w.replied = now
+	}
 	for _, n := range w.networks {
 		if slices.Contains(n.witnesses, ip) {
 			n.lastReply = now
@@ -135,9 +146,40 @@ func (w *witnesses) recordReply(ip netip.Addr, now time.Time) {
 	}
 }
 
-// reachable reports whether a configured witness replies, or none is configured.
-func (w *witnesses) reachable(now time.Time) bool {
-	return len(w.configured) == 0 || w.firstReplying(w.configured, witnessTimeout, now) >= 0
+// recordError records whether a configured witness could be queried. A failure does not mean that the node is cut off.
+func (w *witnesses) recordError(ip netip.Addr, err error, now time.Time) {
+	w.failures[ip] = err
+	if err != nil {
+		w.recordReply(ip, now)
+	}
+}
+
+func (w *witnesses) state(now time.Time) WitnessState {
+	silent := len(w.configured) > 0 && w.firstReplying(w.configured, witnessTimeout, now) < 0
+	return WitnessState{Silent: silent, LastReply: w.replied}
+}
+
+// FailedWitness is a configured witness that does not respond.
+type FailedWitness struct {
+	IP     netip.Addr
+	Reason string
+}
+
+func (w *witnesses) failed(now time.Time) (all []FailedWitness) {
+	for _, ip := range w.configured {
+		switch err := w.failures[ip]; {
+		case errors.Is(err, errNoInterface):
+			all = append(all, FailedWitness{ip, "it is not in a directly connected network"})
+		case err != nil:
+			all = append(all, FailedWitness{ip, "this node cannot query it: " + err.Error()})
+		case now.Sub(w.lastReply[ip]) < witnessReportDelay:
+		case w.ignored:
+			all = append(all, FailedWitness{ip, "it responds to no node, so the election ignores it"})
+		default:
+			all = append(all, FailedWitness{ip, "it does not respond to this node's ARP or NDP queries"})
+		}
+	}
+	return all
 }
 
 // firstReplying returns the index of the first host that has replied within d, or -1.
@@ -160,7 +202,7 @@ func (w *witnesses) connectivity(name string, now time.Time) Connectivity {
 // proposals returns Report.Hosts: for each network, this node, the witness that replies, and neighbors.
 func (w *witnesses) proposals(now time.Time) (all []netip.Addr) {
 	for _, n := range w.networks {
-		if !w.automatic(n.network) || len(n.own) == 0 {
+		if len(n.own) == 0 {
 			continue
 		}
 		hosts := []netip.Addr{n.own[0].Addr()}

@@ -43,8 +43,7 @@ type receivedFlows struct{ byAddress map[netip.Addr][]vip.Flow }
 
 // replicate reports whether a planned move may begin. It sends a list if there is no recent one, and does not block.
 func (l *flowLists) replicate(now time.Time) bool {
-	view := l.topology.View()
-	if view == nil || view.Engine.Flows() == 0 {
+	if !l.exist() {
 		return true
 	}
 	l.mu.Lock()
@@ -53,9 +52,26 @@ func (l *flowLists) replicate(now time.Time) bool {
 		l.listing = true
 		l.id++
 		l.waitUntil = now.Add(confirmTimeout)
-		l.loop.Go(func() { l.send(listFlows(view)) })
+		l.loop.Go(func() { l.send(listFlows(l.topology.View())) })
 	}
 	return !now.Before(l.waitUntil)
+}
+
+// exist reports whether this node has UDP flows.
+func (l *flowLists) exist() bool {
+	view := l.topology.View()
+	return view != nil && view.Engine.Flows() > 0
+}
+
+// local implements vip.Options.LocalFlows.
+func (l *flowLists) local() (flows []vip.Flow) {
+	if !l.exist() {
+		return nil
+	}
+	for key := range l4.UDPSessions(l.topology.View().Engine) {
+		flows = append(flows, vip.Flow(key))
+	}
+	return flows
 }
 
 // listFlows returns the most recently used flows to virtual IPs.
@@ -63,6 +79,9 @@ func listFlows(view *topology.View) (flows []listedFlow) {
 	virtual := make(map[netip.Addr]bool)
 	for _, a := range view.Plan.VirtualIPs {
 		virtual[a.IP] = true
+		for _, ip := range a.Secondary {
+			virtual[ip] = true
+		}
 	}
 	for key, idle := range l4.UDPSessions(view.Engine) {
 		if virtual[key.Local.Addr()] {

@@ -21,6 +21,9 @@ func (a *Announcer) Diagnose(l *problem.List) {
 	if m == nil {
 		return
 	}
+	for _, w := range m.FailedWitnesses() {
+		l.Add(problem.WitnessDown, "witness "+w.IP.String(), w.Reason)
+	}
 	for _, d := range m.Diagnose() {
 		d = a.provided.explain(d)
 		switch object := "virtual IP " + d.IP.String(); {

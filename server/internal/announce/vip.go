@@ -92,6 +92,8 @@ func (a *Announcer) updateManager() {
 		v.plan = a.topology.Plan()
 		v.notifier.configure(v.plan.AddressConfigs, self.Name, v.inherited.Notified)
 		v.inherited.Notified = nil
+		v.eligibility.stall.Store(int64(max(loopStall, v.plan.NodeTimeout)))
+		m.SetNodeTimeout(v.plan.NodeTimeout)
 		m.SetWitnesses(v.plan.Witnesses)
 		m.Set(a.provided.attach(v.attachments.attach(v.plan, self.Name)), v.left, v.inherited.States)
 	}
@@ -99,12 +101,15 @@ func (a *Announcer) updateManager() {
 }
 
 func (a *Announcer) newManager(self *node.Member) *vip.Manager {
+	a.virtual.eligibility.stall.Store(int64(loopStall))
 	a.virtual.eligibility.watchLoops(a.loop, a.topology.Engine().EventLoops())
 	return vip.New(vip.Options{
 		Self: self.Name, Addr: self.Addr().Addr(), Eligibility: a.virtual.eligibility.load, Event: a.logEvent,
 		Log: a.log, Inherited: a.virtual.inherited.Assignments, Sweeper: a.sweeper, Flows: a.flows.flowsOf,
-		State:     a.virtual.notifier.observe,
-		Replicate: func(now time.Time) bool { return a.replicate(now) && a.flows.replicate(now) },
+		Instance: self.Name + " " + self.Addr().String(), LocalFlows: a.flows.local,
+		HasClients: func() bool { return a.sweeper.HasClients() || a.flows.exist() },
+		State:      a.virtual.notifier.observe,
+		Replicate:  func(now time.Time) bool { return a.replicate(now) && a.flows.replicate(now) },
 		LostNodes: func() (all []netip.Addr) {
 			members, _ := self.Members()
 			for _, m := range members {
@@ -288,13 +293,14 @@ func (a *Announcer) updateEligibility() {
 type eligibility struct {
 	published atomic.Pointer[vip.Eligibility]
 	pinged    []atomic.Int64 // by event loop: Unix nanoseconds of the unanswered ping, or 0
+	stall     atomic.Int64   // loopStall, or a longer node timeout
 }
 
 // load returns the published eligibility, unless an event loop is stalled. It is safe on any goroutine.
 func (e *eligibility) load() vip.Eligibility {
 	current := *e.published.Load()
 	for i := range e.pinged {
-		if since := e.pinged[i].Load(); since != 0 && time.Now().UnixNano()-since > int64(loopStall) {
+		if since := e.pinged[i].Load(); since != 0 && time.Now().UnixNano()-since > e.stall.Load() {
 			current.Ready, current.Reason = false, "an event loop does not respond"
 		}
 	}

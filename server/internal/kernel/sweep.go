@@ -45,7 +45,7 @@ func (k *Forwarder) flowLost(e sweep.End) {
 	switch presence := k.sweeper.Presence(e.Via); {
 	case k.loop.Phase().Replaced(): // the successor gets the same events
 	case !e.Server && presence == 0: // without a virtual IP, the forwarder's own reset suffices
-	case e.Server && presence != 0 && presence != sweep.Owned: // the connection may continue on the owner
+	case e.Server && presence != 0 && presence < sweep.Forwarding: // the connection may continue on the owner
 		e.Movable = true
 		k.sweeper.Lost(e)
 	default:

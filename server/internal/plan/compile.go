@@ -71,6 +71,7 @@ func Compile(custom *CustomMiddlewares, cfg *config.Config, files Files) (*Plan,
 	if cfg.Cluster != nil {
 		p.Start.Cluster = c.cluster(cfg.Cluster)
 		p.VirtualIPs, p.Witnesses = c.virtualIPs(), parseAddrs(cfg.Cluster.Witness...)
+		p.NodeTimeout = time.Duration(cfg.Cluster.NodeTimeout)
 		p.AddressConfigs = cfg.Cluster.Addresses
 	}
 	p.Tracing = c.tracing()

@@ -49,6 +49,7 @@ type Plan struct {
 	VirtualIPs   []vip.Address    // virtual IPs
 	BGP          *config.BGP      // nil if no address is announced
 	Witnesses    []netip.Addr     // hosts that decide whether an isolated node may own virtual IPs
+	NodeTimeout  time.Duration    // of the election of virtual IPs; zero selects the default
 	Warnings     config.Problems  // valid settings that are probably mistakes
 	Missing      []config.Missing // objects that the files refer to and that no provider has defined yet
 

@@ -36,8 +36,16 @@ func subnetsOf(a config.ClusterAddress) (all []netip.Prefix) {
 func (c *compiler) virtualIPs() []vip.Address {
 	all := VirtualIPs(c.cfg.Cluster)
 	for i := range all {
+		a := &all[i]
 		for _, p := range c.plan.Entrypoints {
-			all[i].FlowsFailOver = all[i].FlowsFailOver || (p.Kernel != nil && p.ListensOn(all[i].IP))
+			if !p.ListensOn(a.IP) && !slices.ContainsFunc(a.Secondary, p.ListensOn) {
+				continue
+			}
+			inKernel := p.Kernel != nil && (p.Kernel.KeepClient || p.Kernel.DSR)
+			transparent := p.Options.KeepClientAddress || (p.UDP != nil && p.UDP.Options.KeepClientAddress)
+			hasGateway := transparent && len(a.Secondary) > 0
+			a.FlowsFailOver = a.FlowsFailOver || inKernel || hasGateway
+			a.Translated = a.Translated || p.Kernel != nil
 		}
 	}
 	return all

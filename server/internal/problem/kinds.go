@@ -48,6 +48,7 @@ var (
 	}
 	VIPDuplicate       = Kind{"vip-duplicate", Critical, "conflict", "remove the address from the other host"}
 	VIPIneligible      = Kind{"vip-ineligible", Warning, "warning", "check the interface and the track conditions"}
+	WitnessDown        = Kind{"witness-down", Warning, "down", "check the host, or correct cluster.witness"}
 	BGPDown            = Kind{"bgp-down", Warning, "down", "check the router and the settings of the peer"}
 	BGPAddressMissing  = Kind{"bgp-address-missing", Warning, "failed", "fix the cause; weir retries"}
 	BGPNoForwarding    = Kind{"bgp-no-forwarding", Warning, "warning", "fix the cause, or disable bgp.keepConnections"}
