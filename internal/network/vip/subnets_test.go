@@ -36,3 +36,19 @@ func TestInterfaceLosesItsAddress(t *testing.T) {
 		}
 	}
 }
+
+func TestInterfaceWithTheLongestPrefix(t *testing.T) {
+	on := func(index int, name, prefix string) link {
+		addr, err := netlink.ParseAddr(prefix)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return link{net.Interface{Index: index, Name: name}, []netlink.Addr{*addr}}
+	}
+	n := &interfaces{links: []link{on(2, "docker0", "172.17.0.1/16"), on(3, "br0", "172.17.5.2/24"), on(4, "eth0", "172.0.0.2/8")}}
+	for ip, want := range map[string]string{"172.17.5.10": "br0", "172.17.6.10": "docker0", "172.18.0.10": "eth0"} {
+		if got := n.linkOf(Address{IP: netip.MustParseAddr(ip)}); got == nil || got.Name != want {
+			t.Errorf("interface for %s: %+v, want %s", ip, got, want)
+		}
+	}
+}

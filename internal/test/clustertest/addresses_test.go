@@ -24,7 +24,7 @@ const (
 	virtual6 = "2001:db8:99::200"
 	// gateway moves with virtual4.
 	gateway = "10.99.0.201"
-	// alone moves without another one, so connections through it can go on.
+	// alone moves without another address.
 	alone = "10.99.0.202"
 )
 
@@ -257,29 +257,25 @@ func TestVirtualAddresses(t *testing.T) {
 	}
 
 	old := c.owner(virtual4, c.nodes...)
-	idle, err := c.client.Dial(t.Context(), "tcp", fmt.Sprintf("%s:%d", virtual4, frontPort))
+	session, err := c.open(virtual4, soon)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer idle.Close()
 	failed, tried := c.during(func() error { return c.connect(virtual4) }, func() {
-		old.Stop()
+		old.Signal(syscall.SIGTERM)
 		c.owner(virtual4, c.without(old)...)
+		if err := request(session, soon); err != nil {
+			t.Errorf("a session of the stopping node: %v", err)
+		}
+		_ = session.Close()
+		old.ExitCode(soon)
 	})
-	// The move resets the connections of an address that has "with", and the client has at most one. Dial reports that
-	// reset if it arrives right after the handshake. A failed handshake is ECONNREFUSED or a timeout instead.
-	if len(failed) > 1 || (len(failed) == 1 && !errors.Is(failed[0], syscall.ECONNRESET)) {
+	if len(failed) > 0 {
 		t.Errorf("planned stop: %d of %d connections failed, the first: %v", len(failed), tried, failed[0])
 	}
 	old.Start()
-	if err := idle.SetDeadline(time.Now().Add(soon)); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := idle.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
-		t.Errorf("an idle client of the stopped node got %v, want a reset", err)
-	}
 
-	c.moveThereAndBack(alone)
+	c.moveThereAndBack(virtual4)
 	c.moveThereAndBack(virtual6)
 
 	for _, fault := range []struct {
@@ -349,6 +345,9 @@ func newAddressPair(t *testing.T) (*addressCluster, *weirtest.Network, []*weirte
 	network, dir := weirtest.NewNetwork(t), t.TempDir()
 	c := &addressCluster{t: t, client: network.Host()}
 	backend := c.client.Serve(backendPort, weirtest.WhoWhenAsked("b1"))
+	if out, err := c.client.Command("ip", "address", "add", "2001:db8:99::3/64", "dev", "eth0", "nodad").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
 	var processes []*weirtest.UpgradableWeir
 	for i := range 2 {
 		b, join := &balancer{t: t, name: fmt.Sprintf("lb-%d", i+1), host: network.Host()}, ""
@@ -419,7 +418,7 @@ func TestAddressFaults(t *testing.T) {
 	end()
 
 	network.Among(weirtest.Fault{Port: gossipPort}, hosts(c.nodes)...)
-	network.Filter("drop")
+	network.Filter(fmt.Sprintf("iifname { %[1]q, %[2]q } oifname { %[1]q, %[2]q } drop", c.nodes[0].host.Port, c.nodes[1].host.Port))
 	c.awaitHolders(2)
 	network.Filter("")
 	c.awaitHolders(1)
