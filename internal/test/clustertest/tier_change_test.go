@@ -46,11 +46,8 @@ func upgradeAll(a *action) {
 	a.awaitOneProcess(a.nodes...)
 }
 
-// reloadFirewalls flushes the rule sets. That ends the connections that a former owner still serves after a move.
+// reloadFirewalls flushes the rule sets.
 func reloadFirewalls(a *action) {
-	if a.handsOn() {
-		a.open(window{kind: lossWindow, onlyMoved: true, alsoMoving: true})
-	}
 	for range 3 {
 		a.note("the firewalls are reloaded")
 		for _, n := range a.nodes {
@@ -67,7 +64,10 @@ func (a *action) allowMove() { a.allowMoveWithin(0) }
 func (a *action) allowMoveWithin(d time.Duration) {
 	a.allow(window{kind: moveWindow}, d+healTime)
 	if a.handsOn() {
-		a.allow(window{kind: lossWindow, onlyMoved: true}, d+healTime)
+		if a.udp && !a.handsOnFlows() {
+			a.open(window{kind: lossWindow, service: a.echo})
+			a.allow(window{kind: outageWindow, service: a.echo}, d)
+		}
 		return
 	}
 	a.open(window{kind: lossWindow, onlyRelayed: a.outlivesNode()})
@@ -85,7 +85,9 @@ func move(a *action) {
 	end := time.Now().Add(time.Second)
 	if a.has(nodeFault) { // the fault may move the address on
 		a.open(window{kind: moveWindow})
-		a.open(window{kind: lossWindow})
+		if !a.isBrief() {
+			a.open(window{kind: lossWindow})
+		}
 		a.allow(window{kind: outageWindow}, unfitTime)
 	} else {
 		a.await(a.serves(a.app))

@@ -16,12 +16,14 @@ const (
 	health       = "health"
 	oneOwner     = "one owner"
 	invisible    = "planned changes are invisible"
+	sessionsKept = "brief faults lose no session"
 	nothingLeft  = "nothing is left behind"
 	agreement    = "agreement"
 )
 
 // The times of that page.
 const (
+	briefTime       = 2 * time.Second // of a fault that loses no session
 	deadHostTime    = 1500 * time.Millisecond
 	deadProcessTime = 2500 * time.Millisecond
 	cutOffTime      = 3 * time.Second         // the owner cannot reach the clients' network
@@ -66,8 +68,8 @@ func (h *history) check(t *testing.T) []violation {
 		}
 	}
 	for _, l := range h.losses {
-		if !slices.ContainsFunc(h.windows, func(w *window) bool { return h.excuses(w, l) }) {
-			add(invisible, l.last.start, "the connection of %s to %s, opened %v before, was lost after %v: %v", l.opened.client, l.opened.server.name,
+		if guarantee, excused := h.judge(l); !excused {
+			add(guarantee, l.last.start, "the connection of %s to %s, opened %v before, was lost after %v: %v", l.opened.client, l.opened.server.name,
 				l.last.start.Sub(l.opened.start).Round(time.Millisecond), l.last.end.Sub(l.last.start).Round(time.Millisecond), l.last.err)
 		}
 	}
@@ -139,13 +141,36 @@ func (h *history) mayFail(a attempt) bool {
 	})
 }
 
-// excuses reports whether a window allows the loss of a connection.
+// judge returns the guarantee that covers a lost session, and whether a window excuses the loss. If the session has
+// worked until a fault that must lose none, the windows that closed before that fault do not count.
+func (h *history) judge(l loss) (guarantee string, excused bool) {
+	guarantee = invisible
+	var since time.Time
+	for _, w := range h.windows {
+		if w.kind == keepWindow && l.last.start.After(w.from.Add(-slack)) && l.last.start.Before(w.to) {
+			guarantee = sessionsKept
+			since = w.from
+		}
+	}
+	excuses := func(w *window) bool { return w.to.After(since) && h.excuses(w, l) }
+	return guarantee, slices.ContainsFunc(h.windows, excuses)
+}
+
+// isExcused is judge for a caller that does not hold the lock.
+func (h *history) isExcused(l loss) (excused bool) {
+	h.record(func() { _, excused = h.judge(l) })
+	return excused
+}
+
+// excuses reports whether a window allows the loss of a connection. The server of a waiter is unknown.
 func (h *history) excuses(w *window, l loss) bool {
 	opened := l.opened
 	switch {
 	case w.doomed && opened.start.Before(w.from) && l.last.end.After(w.from):
 		return true
-	case w.kind != lossWindow || !w.covers(opened.service, l.last.start.Add(-slow), l.last.end) || (w.server != nil && w.server != opened.server):
+	case w.kind != lossWindow || !w.covers(opened.service, l.last.start.Add(-slow), l.last.end):
+		return false
+	case w.server != nil && opened.server != nil && w.server != opened.server:
 		return false
 	case w.spares != nil && w.spares(opened):
 		return false
@@ -158,7 +183,7 @@ func (h *history) excuses(w *window, l loss) bool {
 		}
 		return slices.ContainsFunc(h.tenures, func(t *tenure) bool { return t.from.After(opened.start) && t.from.Before(latest) })
 	case w.node != "":
-		return slices.ContainsFunc(h.tenures, func(t *tenure) bool { return t.node == w.node && t.to.After(opened.start) && t.from.Before(l.last.end) })
+		return slices.ContainsFunc(h.tenures, func(t *tenure) bool { return t.node == w.node && t.to.After(opened.start) && t.from.Before(w.from) })
 	}
 	return true
 }

@@ -17,6 +17,8 @@ type history struct {
 	created time.Time
 	linger  time.Duration // how much longer than usual two nodes have the address in a handover
 
+	harmlessStall time.Duration // the longest stall of the machine that excuses no lost session
+
 	mu         sync.Mutex
 	began      time.Time // when the tier had first settled
 	entries    []entry
@@ -63,6 +65,7 @@ const (
 	outageWindow    windowKind = "requests may fail"
 	waitWindow      windowKind = "requests may wait"
 	lossWindow      windowKind = "connections may end"
+	keepWindow      windowKind = "earlier events excuse no lost session"
 	moveWindow      windowKind = "the address may move"
 	splitWindow     windowKind = "the address may have two owners"
 	forbiddenWindow windowKind = "no requests allowed"
@@ -75,7 +78,7 @@ type window struct {
 	service  *service
 	server   *server
 
-	node        string // only connections that this node may have accepted
+	node        string // only connections that this node may have accepted before the window
 	onlyRelayed bool   // only connections that were opened during another window, when weir may have relayed them
 	onlyMoved   bool   // only connections that an earlier move has left behind
 	alsoMoving  bool   // with onlyMoved, a move during the window counts too
@@ -200,16 +203,23 @@ func (h *history) watchStalls() (stop func()) {
 			}
 			if late := time.Since(last) - tick; late > stallTime {
 				h.note("the machine has stalled for %v", late.Round(time.Millisecond))
-				end := time.Now().Add(deadProcessTime + slack)
-				limits := h.relax(last, end, outageWindow, lossWindow, moveWindow, splitWindow)
-				h.record(func() {
-					h.lastStall = time.Now()
-					h.provisional = append(h.provisional, limits...)
-				})
+				h.stalled(last, late)
 			}
 		}
 	})
 	return func() { close(done); running.Wait() }
+}
+
+func (h *history) stalled(from time.Time, d time.Duration) {
+	kinds := []windowKind{outageWindow, moveWindow, splitWindow}
+	if d > h.harmlessStall {
+		kinds = append(kinds, lossWindow)
+	}
+	limits := h.relax(from, from.Add(d+deadProcessTime+slack), kinds...)
+	h.record(func() {
+		h.lastStall = time.Now()
+		h.provisional = append(h.provisional, limits...)
+	})
 }
 
 func (h *history) stalledSince(t time.Time) (stalled bool) {

@@ -44,7 +44,11 @@ func (c *tier) startNodes() {
 		n.write("json", c.config(n, 1))
 		// The log is a file, because a pipe would end with the first process.
 		args := []string{"-c", `exec "$@" >>"$0" 2>&1`, n.path("log"), c.binary, "run", "-c", n.path("json")}
-		n.process = n.host.Start("sh", args, []string{"STATE_DIRECTORY=" + n.stateDirectory()}, func(*weirtest.Process) bool { return true })
+		env := []string{"STATE_DIRECTORY=" + n.stateDirectory()}
+		if c.readme {
+			env = append(env, "PGUSER=postgres")
+		}
+		n.process = n.host.Start("sh", args, env, func(*weirtest.Process) bool { return true })
 		c.Cleanup(func() { n.signal(syscall.SIGKILL) })
 	}
 }

@@ -107,7 +107,7 @@ func (a *action) failNode(what string, failover time.Duration, connectionsSurviv
 		a.open(window{kind: lossWindow, onlyRelayed: connectionsSurvive, doomed: !connectionsSurvive})
 		untilHealed = append(untilHealed, a.open(window{kind: splitWindow}))
 	default:
-		a.open(window{kind: lossWindow, node: a.victim.name, onlyRelayed: connectionsSurvive})
+		a.failStandby(connectionsSurvive)
 	}
 	fail()
 	if a.victimServes() && a.size > 1 {
@@ -120,6 +120,13 @@ func (a *action) failNode(what string, failover time.Duration, connectionsSurviv
 	a.expire(healTime, untilHealed...)
 }
 
+// failStandby begins the fault of a node that does not own the address. Only the sessions that it has from its time as
+// the owner may end.
+func (a *action) failStandby(connectionsSurvive bool) {
+	a.keepSessions()
+	a.open(window{kind: lossWindow, node: a.victim.name, onlyRelayed: connectionsSurvive})
+}
+
 // crashAndRestart starts the next process while the addresses are still on the interface.
 func crashAndRestart(a *action) {
 	a.note("%s crashes and restarts", a.victim.name)
@@ -128,7 +135,7 @@ func crashAndRestart(a *action) {
 		a.open(window{kind: moveWindow})
 		a.open(window{kind: lossWindow, onlyRelayed: a.outlivesNode(), doomed: !a.outlivesNode()})
 	} else {
-		a.open(window{kind: lossWindow, node: a.victim.name, onlyRelayed: a.outlivesNode()})
+		a.failStandby(a.outlivesNode())
 	}
 	if a.size == 1 {
 		a.open(window{kind: outageWindow})
@@ -141,6 +148,10 @@ func crashAndRestart(a *action) {
 // flapLinks takes all links of a node down, so that the resets of its connections are lost.
 func flapLinks(a *action) {
 	down := time.Duration(300+a.rand.IntN(3700)) * time.Millisecond
+	if down <= briefTime {
+		a.interruptNode(lostCarrier, down)
+		return
+	}
 	a.note("%s loses its links for %v", a.victim.name, down)
 	if a.victimServes() || a.uses(addressDriver) {
 		for _, kind := range []windowKind{outageWindow, moveWindow, splitWindow} {
@@ -148,7 +159,7 @@ func flapLinks(a *action) {
 		}
 		a.open(window{kind: lossWindow, doomed: true})
 	} else {
-		a.open(window{kind: lossWindow, node: a.victim.name})
+		a.failStandby(false)
 	}
 	a.setPorts(false)
 	time.Sleep(down)
@@ -167,18 +178,21 @@ func restartWithoutDiscovery(a *action) {
 	})
 }
 
-// isolate splits both networks. Each side may then have the address, and either one may give way afterwards.
+// isolate splits both networks. A standby must take nothing, unless it has a driver. If the victim has traffic,
+// each side may have the address.
 func isolate(a *action) {
+	fail := func() { droppedFrames.set(a.victim.links(), true) }
+	heal := func() { droppedFrames.set(a.victim.links(), false) }
+	if !a.victimServes() && !a.uses(addressDriver) {
+		a.failNode("is isolated", deadHostTime, false, fail, heal)
+		return
+	}
 	split := a.open(window{kind: splitWindow})
 	move := a.open(window{kind: moveWindow})
-	a.failNode("is isolated", deadHostTime, false, func() {
-		a.site.front.Filter(drop(a.victim.frontPort, ""))
-		a.site.back.Filter(drop(a.victim.host.Port, ""))
-	}, func() {
+	a.failNode("is isolated", deadHostTime, false, fail, func() {
 		a.allow(window{kind: outageWindow}, healTime)
 		a.allow(window{kind: lossWindow}, healTime)
-		a.site.back.Filter("")
-		a.site.front.Filter("")
+		heal()
 	})
 	a.expire(healTime, split, move)
 }
@@ -190,8 +204,8 @@ func partition(a *action) {
 		a.open(window{kind: outageWindow})
 		a.open(window{kind: lossWindow})
 		a.open(window{kind: moveWindow})
-	} else if a.handsOn() { // the new owner cannot tell a silent former owner from a dead one
-		a.open(window{kind: lossWindow, onlyMoved: true})
+	} else {
+		a.keepSessions()
 	}
 	if a.uses(addressDriver) { // without ARP, each side elects an owner
 		a.open(window{kind: splitWindow})
@@ -208,6 +222,9 @@ func partition(a *action) {
 // restart stops a node as planned. No new connection may fail.
 func restart(a *action) {
 	a.note("%s stops", a.victim.name)
+	if !a.victimServes() {
+		a.keepSessions()
+	}
 	a.open(window{kind: lossWindow, node: a.victim.name, onlyRelayed: a.outlivesNode()})
 	if a.bgp {
 		a.allowVictimsLosses()

@@ -27,6 +27,7 @@ type setup struct {
 	wildcard   bool   // entrypoints listen on all addresses
 	witness    bool   // the clients' gateway is a witness
 	firewall   string // none, allows or blocks forwarding
+	readme     bool   // see readmeSetup
 
 	featureNames []string
 }
@@ -35,6 +36,9 @@ type setup struct {
 var realDatabases = []string{"postgres", "mariadb", "redis", "pgbouncer", "patroni"}
 
 func drawSetup(seed uint64, r *rand.Rand) setup {
+	if seed%8 == 1 {
+		return readmeSetup
+	}
 	one := func(choices ...string) string { return choices[r.IntN(len(choices))] }
 	s := setup{
 		size: []int{1, 2, 2, 2, 3, 3, 3, 4, 5}[r.IntN(9)], forwarding: one("relay", "relay", "kernel", "kernel", "auto"), keepClient: r.IntN(2) == 0,
@@ -58,7 +62,7 @@ func (s setup) String() string {
 		set  bool
 		name string
 	}{
-		{!s.clustered, "no cluster"}, {s.keepClient, "keepClientAddress"}, {s.database != "", s.database}, {s.udp, "UDP"}, {s.bgp, "BGP"},
+		{s.readme, "README"}, {!s.clustered, "no cluster"}, {s.keepClient, "keepClientAddress"}, {s.database != "", s.database}, {s.udp, "UDP"}, {s.bgp, "BGP"},
 		{s.ipv6, "IPv6"}, {s.wildcard, "wildcard"}, {s.witness && !s.bgp, "witness"},
 	} {
 		if option.set {
@@ -81,8 +85,20 @@ func (s setup) outlivesNode() bool {
 	return s.inKernel() && s.keepClient && s.size > 1
 }
 
-// handsOn reports whether a node keeps serving its connections after a planned move of the address.
-func (s setup) handsOn() bool { return s.relays() && !s.keepClient && !s.uses(addressDriver) }
+// handsOn reports whether a node keeps serving its TCP connections after the address has moved.
+func (s setup) handsOn() bool { return !s.keepClient && !s.uses(addressDriver) }
+
+// handsOnFlows is handsOn for UDP flows.
+func (s setup) handsOnFlows() bool { return s.handsOn() && s.relays() }
+
+// toleratedStall returns the longest stall that must lose no session. It is less than briefTime, because a stall can
+// add to a fault, and weir's processes can stall for longer than the test's.
+func (s setup) toleratedStall() time.Duration {
+	if s.handsOn() {
+		return briefTime / 2
+	}
+	return 0
+}
 
 // The health checks of all services.
 const (
@@ -134,6 +150,9 @@ func (c *tier) config(n *node, version int) object {
 			"peers": []object{{"address": c.site.router, "as": 64500, "bfd": object{}}},
 		}
 	}
+	if c.readme {
+		c.configureAsReadme(n, cfg)
+	}
 	c.features.configureNode(n, cfg)
 	return cfg
 }
@@ -161,6 +180,9 @@ func (c *tier) nameOf(s *service) string {
 
 func (c *tier) loadBalancer(s *service, version int) object {
 	check := object{"interval": checkInterval.String(), "timeout": (checkTimeout - time.Duration(version)*time.Millisecond).String(), "fall": checkFall, "rise": 2}
+	if c.readme {
+		clear(check)
+	}
 	maps.Copy(check, s.check)
 	lb := object{"strategy": c.strategy, "healthCheck": check}
 	if c.source == "dns" {

@@ -23,6 +23,7 @@ import (
 
 // site is the network of a tier. Clients are on the front network. Servers, discovery and the cluster's own traffic are on the back
 // network. Nodes have eth1 in front and eth0 at the back. With BGP, the clients' host is also the router.
+// In the README's setup, front and back are one network, and nodes have only eth0.
 type site struct {
 	front, back *weirtest.Network
 	client      *weirtest.Host
@@ -39,6 +40,9 @@ type site struct {
 
 // frontPrefix and backPrefix return an address of a network in the setup's IP version.
 func (s setup) frontPrefix(host int) netip.Prefix {
+	if s.readme {
+		return s.backPrefix(host)
+	}
 	if s.ipv6 {
 		return netip.MustParsePrefix(fmt.Sprintf("2001:db8:1::%d/64", host))
 	}
@@ -58,7 +62,11 @@ func (s setup) backAddr(h *weirtest.Host) netip.Addr {
 }
 
 func (c *tier) buildSite() {
-	s := &site{front: weirtest.NewNetwork(c.T), back: weirtest.NewNetwork(c.T)}
+	s := &site{front: weirtest.NewNetwork(c.T)}
+	s.back = s.front
+	if !c.readme {
+		s.back = weirtest.NewNetwork(c.T)
+	}
 	c.site = s
 	s.address, s.gateway, s.router = c.frontPrefix(200).Addr(), c.backPrefix(200).Addr(), c.frontPrefix(1).Addr()
 	if c.bgp {
@@ -80,14 +88,13 @@ func (c *tier) buildSite() {
 	}
 	key := keyFile(c.T, c.dir, rightKey)
 	for i := range c.size {
-		n := &node{tier: c, name: fmt.Sprintf("lb-%d", i+1), host: c.backHost(), front: c.frontPrefix(11 + i).Addr(), keyFile: key}
-		n.frontPort = s.front.Connect(n.host, "eth1")
-		script := addAddress(c.frontPrefix(11+i), "eth1")
-		if c.bgp {
-			script += addAddress(netip.PrefixFrom(s.address, s.address.BitLen()), "lo")
+		n := &node{tier: c, name: fmt.Sprintf("lb-%d", i+1), host: c.backHost(), keyFile: key}
+		if c.readme {
+			n.front = n.host.Addr
+			n.frontPort = n.host.Port
+		} else {
+			c.connectFront(n, c.frontPrefix(11+i))
 		}
-		c.on(n.host, script, "ip", "-batch", "-")
-		c.on(n.host, "", "sysctl", "-qw", "net.ipv4.ip_forward=1", "net.ipv6.conf.all.forwarding=1")
 		n.loadFirewall()
 		c.nodes = append(c.nodes, n)
 		if !c.bgp {
@@ -97,6 +104,18 @@ func (c *tier) buildSite() {
 	if c.bgp {
 		c.startRouter()
 	}
+}
+
+// connectFront makes a node a router between both networks.
+func (c *tier) connectFront(n *node, address netip.Prefix) {
+	n.front = address.Addr()
+	n.frontPort = c.site.front.Connect(n.host, "eth1")
+	script := addAddress(address, "eth1")
+	if c.bgp {
+		script += addAddress(netip.PrefixFrom(c.site.address, c.site.address.BitLen()), "lo")
+	}
+	c.on(n.host, script, "ip", "-batch", "-")
+	c.on(n.host, "", "sysctl", "-qw", "net.ipv4.ip_forward=1", "net.ipv6.conf.all.forwarding=1")
 }
 
 func (c *tier) backHost() *weirtest.Host {

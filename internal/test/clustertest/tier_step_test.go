@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -40,6 +41,8 @@ type step struct {
 	victim *node         // of a node fault
 	admin  *node         // that receives commands; not the victim of a fault, if there is another node
 	owner  *node         // at the start; nil with BGP
+
+	keepsSessions atomic.Bool // see action.keepSessions
 }
 
 // action is an event in progress.
@@ -53,21 +56,13 @@ type action struct {
 
 func (c *tier) drawStep(r *rand.Rand) *step {
 	s := &step{seeds: []uint64{r.Uint64(), r.Uint64()}, delay: time.Duration(r.IntN(2500)) * time.Millisecond}
-	draw := func(allowed func(*event) bool) {
-		var pool []*event
-		for _, e := range slices.Concat(nodeFaults, serverFaults, plannedChanges, c.features.events()) {
-			if allowed(e) && (e.possible == nil || e.possible(c)) {
-				pool = append(pool, slices.Repeat([]*event{e}, e.weight)...)
-			}
-		}
-		s.events = append(s.events, pool[r.IntN(len(pool))])
-	}
-	draw(func(*event) bool { return true })
+	all := slices.Concat(nodeFaults, serverFaults, plannedChanges, c.features.events())
+	s.events = []*event{c.drawEvent(r, all)}
 	if first := s.events[0]; r.IntN(2) == 0 && first.class != exclusive {
-		draw(func(e *event) bool { return e.class != first.class && e.class != exclusive })
+		conflicts := func(e *event) bool { return e.class == first.class || e.class == exclusive }
+		s.events = append(s.events, c.drawEvent(r, slices.DeleteFunc(all, conflicts)))
 	}
-	owners := c.owners()
-	owner := max(0, slices.IndexFunc(c.nodes, func(n *node) bool { return slices.Contains(owners, n.name) }))
+	owner := c.ownerIndex()
 	if !c.bgp {
 		s.owner = c.nodes[owner]
 	}
@@ -78,6 +73,23 @@ func (c *tier) drawStep(r *rand.Rand) *step {
 	}
 	s.victim, s.admin = c.nodes[victim], c.nodes[admin]
 	return s
+}
+
+// drawEvent draws one of the events that are possible now.
+func (c *tier) drawEvent(r *rand.Rand, from []*event) *event {
+	var pool []*event
+	for _, e := range from {
+		if e.possible == nil || e.possible(c) {
+			pool = append(pool, slices.Repeat([]*event{e}, e.weight)...)
+		}
+	}
+	return pool[r.IntN(len(pool))]
+}
+
+// ownerIndex returns the index of the node that has the virtual IP, or 0.
+func (c *tier) ownerIndex() int {
+	owners := c.owners()
+	return max(0, slices.IndexFunc(c.nodes, func(n *node) bool { return slices.Contains(owners, n.name) }))
 }
 
 func (s *step) has(c class) bool {

@@ -71,7 +71,7 @@ func reasonsToMove(c *tier, entries []entry) (reasons []*window) {
 		}
 	}
 	slices.SortStableFunc(entries, func(a, b entry) int { return a.at.Compare(b.at) })
-	causes := []string{down, "server crash", "server hang", "drain", "cut off from the servers", "has stalled"}
+	causes := []string{down, "server crash", "server hang", "drain", "cut off from the servers", "has stalled", "at the machine of"}
 	for _, e := range c.features.events() {
 		if e.class == serverFault {
 			causes = append(causes, e.name)

@@ -22,12 +22,13 @@ import (
 const (
 	seedsInSoak = 300
 	tiersInSoak = 3 // at once; more large clusters can saturate two cores, and then their health checks time out
-	stepsOfSeed = 4
+	stepsOfSeed = 4 // besides one brief fault
 )
 
 // seedsInCI together draw nearly every option, feature and event. If you add one, check in the output of -v that a seed
-// has it. They run one at a time, because several tiers can starve each other on a slow machine.
-var seedsInCI = []uint64{13, 22, 30, 43, 48, 59, 64, 68, 72, 80, 91}
+// has it. Seed 73 is the README's pair. They run one at a time by default, because tiers can starve each other on a
+// slow machine; .ci/run runs two at once.
+var seedsInCI = []uint64{13, 22, 30, 43, 48, 59, 64, 68, 72, 73, 80, 91}
 
 // TestTier checks the guarantees of a highly available tier while features and events are combined. Each seed draws a setup and a
 // sequence of events. Clients run throughout, and the checker reads their history.
@@ -109,7 +110,10 @@ func runTier(t *testing.T, binary string, seed uint64) {
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	c := &tier{T: t, setup: drawSetup(seed, r), history: newHistory(), binary: binary, dir: dir, lastVersion: 1, versions: []int{1}}
-	c.drawFeatures(seed)
+	if !c.readme {
+		c.drawFeatures(seed)
+	}
+	c.harmlessStall = c.toleratedStall()
 	c.buildSite()
 	c.startServers()
 	c.features.start()
@@ -129,8 +133,8 @@ func runTier(t *testing.T, binary string, seed uint64) {
 	defer c.waiters.close()
 	c.openWaiters()
 	time.Sleep(time.Second)
-	for range stepsOfSeed {
-		s := c.drawStep(r)
+	for _, draw := range c.steps(seed, r) {
+		s := draw()
 		c.ringBroken.Store(s.breaksRing())
 		c.withWaiters(s, func() { c.runStep(s) })
 		if !c.settle() {
@@ -146,6 +150,16 @@ func runTier(t *testing.T, binary string, seed uint64) {
 			return
 		}
 	}
+}
+
+// steps returns a function for each step. It draws the step when that is due, because the possible events change.
+func (c *tier) steps(seed uint64, r *rand.Rand) []func() *step {
+	if c.readme {
+		return c.readmeSteps(r)
+	}
+	steps := slices.Repeat([]func() *step{func() *step { return c.drawStep(r) }}, stepsOfSeed)
+	own := rand.New(rand.NewPCG(seed, 1)) // so that a new brief fault does not change the other steps
+	return slices.Insert(steps, own.IntN(stepsOfSeed+1), func() *step { return c.drawBriefStep(own) })
 }
 
 // services returns the services of this setup.

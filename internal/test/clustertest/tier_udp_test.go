@@ -8,11 +8,7 @@ import (
 	"time"
 )
 
-const (
-	udpSessions = "UDP sessions"
-
-	drainTime = time.Minute // how long a former owner serves its flows
-)
+const udpSessions = "UDP sessions"
 
 // checkUDPSessions checks what happens to relayed flows when the virtual IP moves. It also allows the datagrams to be
 // lost that a former owner receives while its connections may end.
@@ -68,10 +64,9 @@ func (h *history) movedBetween(from, to time.Time) bool {
 	return slices.ContainsFunc(h.tenures, func(t *tenure) bool { return t.from.After(from) && t.from.Before(to) })
 }
 
-// flowMayEnd reports whether a flow may end at a request: if a TCP connection may, if its drain is over, or if the flow
-// began during the move.
+// flowMayEnd reports whether a flow may end at a request: if a TCP connection may, or if the flow began during the
+// move.
 func (h *history) flowMayEnd(opened, last attempt) bool {
 	return slices.ContainsFunc(h.windows, func(w *window) bool { return h.excuses(w, loss{opened, last}) }) ||
-		h.movedBetween(opened.start, last.end.Add(slack-drainTime)) ||
 		h.movedBetween(opened.start, opened.end.Add(slack))
 }

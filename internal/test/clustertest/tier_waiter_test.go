@@ -194,6 +194,7 @@ func (c *tier) openWaiters() (opened []*waiter) {
 func (c *tier) withWaiters(s *step, run func()) {
 	began := time.Now()
 	before := c.openWaiters()
+	started := time.Now()
 	ctx, cancel := context.WithCancel(c.Context())
 	var dialing sync.WaitGroup
 	dialing.Go(func() {
@@ -221,6 +222,23 @@ func (c *tier) withWaiters(s *step, run func()) {
 			if !w.works() && !c.stalledSince(began.Add(-deadProcessTime)) {
 				c.violate(invisible, "%v was lost", w)
 			}
+		}
+	} else if s.keepsSessions.Load() {
+		c.checkKept(s, before, started)
+	}
+}
+
+// checkKept requires waiters to survive a fault that must lose no session. The history has only the owners of the
+// common address, so the waiters of other addresses count only in a brief fault.
+func (c *tier) checkKept(s *step, before []*waiter, started time.Time) {
+	if !s.isBrief() || !c.handsOn() {
+		before = before[:max(0, len(before)-len(c.waiters.extra))]
+	}
+	for _, w := range before {
+		opened := attempt{client: w.LocalAddr().String(), start: w.opened, end: started}
+		excused := func() bool { return c.isExcused(loss{opened, attempt{start: started, end: time.Now()}}) }
+		if !excused() && !w.works() && !excused() { // the machine can stall during the request
+			c.violate(sessionsKept, "%v was lost", w)
 		}
 	}
 }
