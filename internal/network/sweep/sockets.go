@@ -22,6 +22,8 @@ const (
 // Socket is a TCP socket of any process on this host.
 type Socket struct {
 	End
+	Opening bool // the client has not completed the handshake
+
 	family byte
 	id     [48]byte // struct inet_diag_sockid
 }
@@ -32,7 +34,7 @@ func Sockets(states uint32, match func(local netip.Addr) bool) (found []Socket, 
 		r := nl.NewNetlinkRequest(nl.SOCK_DIAG_BY_FAMILY, unix.NLM_F_DUMP)
 		r.AddRawData(Socket{family: family}.request(states))
 		err := r.ExecuteIter(unix.NETLINK_INET_DIAG, nl.SOCK_DIAG_BY_FAMILY, func(message []byte) bool {
-			s := Socket{family: family}
+			s := Socket{family: family, Opening: message[1] == unix.BPF_TCP_SYN_RECV}
 			copy(s.id[:], message[4:])
 			s.End = ClientEnd(s.addr(4, 0), s.addr(20, 2))
 			if match(s.Via) {

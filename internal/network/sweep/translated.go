@@ -7,11 +7,14 @@ import (
 	"github.com/ti-mo/conntrack"
 )
 
-// timeWait is TCP_CONNTRACK_TIME_WAIT. Lower states belong to connections that have not ended.
-const timeWait = 7
+// The states of enum tcp_conntrack. Those below timeWait belong to connections that have not ended.
+const (
+	established = 3
+	timeWait    = 7
+)
 
 // Translated lists the open TCP connections to matching addresses that destination NAT has sent elsewhere, as
-// kube-proxy's rules do. Such connections have no socket on this host, so only End is set.
+// kube-proxy's rules do. Such connections have no socket on this host, so they cannot be destroyed.
 func Translated(match func(local netip.Addr) bool) (found []Socket, _ error) {
 	conn, err := conntrack.Dial(nil)
 	if err != nil {
@@ -27,7 +30,7 @@ func Translated(match func(local netip.Addr) bool) (found []Socket, _ error) {
 		if tcp != nil && tcp.State < timeWait && f.Status.DstNAT() && f.Status.SeenReply() && match(ip.DestinationAddress) {
 			local := netip.AddrPortFrom(ip.DestinationAddress, ports.DestinationPort)
 			client := netip.AddrPortFrom(ip.SourceAddress, ports.SourcePort)
-			found = append(found, Socket{End: ClientEnd(local, client)})
+			found = append(found, Socket{End: ClientEnd(local, client), Opening: tcp.State < established})
 		}
 	}
 	return found, nil

@@ -171,7 +171,8 @@ func (n *interfaces) forward(a Address, f forwarding) (err error) {
 	return err
 }
 
-// ownConnections returns the TCP connections of this host that f would otherwise forward.
+// ownConnections returns the TCP connections of this host that f would otherwise forward. An incomplete handshake
+// does not count against a list: its client has repeated the SYN during a fault, and has reached the other node.
 func (n *interfaces) ownConnections(ip netip.Addr, translated bool, f forwarding) (own []Flow, err error) {
 	lister := &n.sockets
 	if translated {
@@ -181,7 +182,8 @@ func (n *interfaces) ownConnections(ip netip.Addr, translated bool, f forwarding
 	for _, s := range sockets {
 		flow := Flow{s.Peer, s.Local}
 		isListed := func(l *sessionList) bool { return containsFlow(l.tcp, flow) }
-		if f.previous != (macAddr{}) || slices.ContainsFunc(f.lists, isListed) {
+		listed := slices.ContainsFunc(f.lists, isListed)
+		if (listed && !s.Opening) || (!listed && f.previous != macAddr{}) {
 			own = append(own, flow)
 		}
 	}
@@ -224,7 +226,7 @@ func (n *interfaces) sessions(addrs []Address) (map[netip.Addr]*sessionList, err
 	translated := make(map[netip.Addr]bool)
 	for _, a := range addrs {
 		for _, b := range a.group() {
-			lists[b.IP] = &sessionList{ip: b.IP, mac: n.mac(b)}
+			lists[b.IP] = &sessionList{ip: b.IP, mac: n.mac(b), opening: make(map[Flow]bool)}
 			translated[b.IP] = a.Translated
 		}
 	}
@@ -235,7 +237,11 @@ func (n *interfaces) sessions(addrs []Address) (map[netip.Addr]*sessionList, err
 		open = append(open, more...)
 	}
 	for _, s := range open {
-		lists[s.Via].tcp = append(lists[s.Via].tcp, Flow{s.Peer, s.Local})
+		l, flow := lists[s.Via], Flow{s.Peer, s.Local}
+		l.tcp = append(l.tcp, flow)
+		if s.Opening {
+			l.opening[flow] = true
+		}
 	}
 	return lists, err
 }

@@ -166,4 +166,35 @@ func TestDrainForwarding(t *testing.T) {
 	}
 }
 
+// TestIncompleteHandshakeIsForwarded gives a node the handshake of a connection that another node lists.
+func TestIncompleteHandshakeIsForwarded(t *testing.T) {
+	t.Parallel()
+	network := weirtest.NewNetwork(t)
+	node, client := network.Host(), network.Host()
+	n := newInterfaces(Options{Log: slog.New(slog.DiscardHandler)}).(*interfaces)
+	defer n.close()
+	var ln net.Listener
+	var err error
+	node.Do(func() { ln, err = net.Listen("tcp", netip.AddrPortFrom(node.Addr, 80).String()) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer ln.Close()
+	network.Filter("tcp sport 80 drop")
+	go func() { _, _ = client.Dial(t.Context(), "tcp", ln.Addr().String()) }()
+
+	var lists map[netip.Addr]*sessionList
+	weirtest.Eventually(t, time.Minute, func() bool {
+		node.Do(func() { lists, err = n.sessions([]Address{{IP: node.Addr}}) })
+		return err == nil && len(lists[node.Addr].opening) == 1
+	}, "the node lists the handshake")
+	var own []Flow
+	node.Do(func() {
+		own, err = n.ownConnections(node.Addr, false, forwarding{lists: []*sessionList{lists[node.Addr]}})
+	})
+	if err != nil || len(own) > 0 {
+		t.Errorf("the node keeps %v (%v), want it to forward the listed connection", own, err)
+	}
+}
+
 func ptr(h macAddr) *macAddr { return &h }

@@ -38,6 +38,8 @@ type sessionList struct {
 	ip       netip.Addr
 	mac      macAddr // where the node receives the packets
 	tcp, udp []Flow
+
+	opening map[Flow]bool // the connections in tcp whose handshake is incomplete; not sent
 }
 
 func (l *sessionList) size() int { return len(l.tcp) + len(l.udp) }

@@ -123,6 +123,9 @@ func (s *sessionSender) accept(a *address, lists map[netip.Addr]*sessionList, no
 			return
 		}
 		l.udp = slices.DeleteFunc(l.udp, a.drain.isForeign)
+		if now.Sub(a.drain.began) >= sessionGrace { // these clients have connected to another node instead
+			l.tcp = slices.DeleteFunc(l.tcp, func(f Flow) bool { return l.opening[f] })
+		}
 		sessions += l.size()
 		s.replace(l, a.drain.began, now)
 	}
