@@ -214,6 +214,9 @@ func (c *tier) unsettled() (guarantee, problem string) {
 	if c.bgp && c.paths() != c.size {
 		return liveness, fmt.Sprintf("the router has %d paths", c.paths())
 	}
+	if c.bgp && c.hasPrependedPath() {
+		return liveness, "a node still asks the router to prefer other nodes"
+	}
 	c.site.drainMessages()
 	if owners := c.owners(); !c.bgp && len(owners) != 1 {
 		return oneOwner, fmt.Sprintf("the owners are %v", owners)

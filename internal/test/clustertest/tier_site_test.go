@@ -251,6 +251,12 @@ func (c *tier) paths() int {
 	return strings.Count(c.on(c.site.client, "", "ip", family, "route", "show", c.site.address.String()), "via ")
 }
 
+// hasPrependedPath reports whether a node announces a longer AS path, as it does for 5 s after its servers have recovered.
+func (c *tier) hasPrependedPath() bool {
+	routes := c.on(c.site.client, "", "birdc", "-s", filepath.Join(c.dir, "bird.sock"), "show", "route", "all")
+	return strings.Contains(routes, "64512 64512")
+}
+
 // startDiscovery serves the addresses of the servers by DNS, or their services to the HTTP provider.
 func (c *tier) startDiscovery() {
 	h := c.site.discovery
