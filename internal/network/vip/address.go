@@ -81,6 +81,8 @@ type address struct {
 	former     formerOwners
 	superseded time.Time // when another owner returned from a silence in which it may have reset this node's clients
 
+	answeredBy macAddr // the last other host that has answered for the address, or probed as its owner
+
 	contact             Contact
 	cutOffSince         time.Time // since when this node hears neither a peer nor a host on the network, or zero
 	absentSince, absent time.Time // the last period in which this node was cut off or paused

@@ -69,7 +69,7 @@ func (m *Manager) doChores(now time.Time) {
 		}
 		a := m.elector.find(c.ip)
 		valid := now.Sub(a.renewed) <= m.elector.timers.lateRenewal || a.drain.serving()
-		if valid && (c.kind == Renew || a.role == Owner) {
+		if valid && (c.kind == Renew || a.role == Owner || markKind(c.mark) == drainMark) {
 			m.execute(Action{Kind: c.kind, Address: a.Address, MAC: c.mark}, now)
 		}
 	}

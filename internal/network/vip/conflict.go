@@ -37,6 +37,9 @@ const (
 	markPrefix = "vi"
 	ownerMark  = 1 // the sender owns the address
 	bidMark    = 2 // the sender wants the address, and has just reached a server behind it
+	// Without heartbeats, a former owner and the owner exchange these marks to keep a drain alive.
+	drainMark   = 3
+	forwardMark = 4
 )
 
 func newMark(kind byte, view int, term uint64) macAddr {
@@ -75,13 +78,21 @@ type conflict struct {
 // Observe handles a packet from another host.
 func (e *Elector) Observe(s Observation, now time.Time) {
 	a := e.find(s.IP)
-	if a == nil || a.role == Standby {
+	if a == nil {
 		return
 	}
-	if markKind(s.Mark) == bidMark {
+	switch markKind(s.Mark) {
+	case bidMark:
 		a.lastBid = now
 		return
+	case drainMark:
+		forwarder{e, a, now}.confirm(s.From)
+		return
+	case forwardMark:
+		a.drain.confirmed = now
+		return
 	}
+	a.answeredBy = s.From
 	if a.role != Owner || (now.Before(a.overlapUntil) && !a.hasDeafHolder(now)) {
 		return
 	}
@@ -124,7 +135,7 @@ func (e *Elector) detectConflict(a *address, now time.Time) string {
 	}
 	order, marked := bytes.Compare(own[:], c.mark[:]), c.mark != (macAddr{})
 	switch wins := order > 0 || (order == 0 && c.higher); {
-	case marked && wins && c.defended.IsZero(), a.hasDeafHolder(now) && c.lastReply.After(c.defended):
+	case marked && wins && c.defended.IsZero(), ((marked && wins) || a.hasDeafHolder(now)) && c.lastReply.After(c.defended):
 		c.defended = now // a deaf node cannot yield, and its announcements attract clients
 		e.withholdResets(a, forwarder{e, a, now}.waits())
 		a.restartAnnouncements(now)
@@ -134,7 +145,7 @@ func (e *Elector) detectConflict(a *address, now time.Time) string {
 		return "another node, at " + c.from.String() + ", also owns it, and its heartbeats do not arrive"
 	case !marked && unheard && c.lastReply.Sub(c.first) >= delay:
 		return "another host, at " + c.from.String() + ", also uses it"
-	case !c.reported && c.lastReply.Sub(c.first) >= duplicateAfter:
+	case !marked && !c.reported && c.lastReply.Sub(c.first) >= duplicateAfter:
 		c.reported = true
 		a.restartAnnouncements(now)
 		e.events = append(e.events,

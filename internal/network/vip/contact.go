@@ -35,7 +35,10 @@ func (e *Elector) trackContact(now time.Time) {
 	for _, a := range e.addrs {
 		heard := now.Sub(a.contact.Heard) <= witnessTimeout && a.contact.Heard.Sub(e.lastHeartbeat) > heartbeatMargin
 		hears = hears || heard
-		cutOff := alone && a.Driver == nil && (!a.usable || (a.contact.Expected && !heard))
+		// A new process knows no host that should respond, but without a usable server it has no reason to guess.
+		useless := e.joins && len(e.peers) == 0 && a.coverage.Served == 0 && len(a.coverage.Missing) > 0
+		silent := !heard && (a.contact.Expected || (useless && a.role == Standby))
+		cutOff := alone && a.Driver == nil && (!a.usable || silent)
 		e.changed = e.changed || cutOff == a.cutOffSince.IsZero()
 		a.cutOffSince = trueSince(a.cutOffSince, cutOff, now)
 		if heldFor(a.cutOffSince, absenceDelay, now) {

@@ -2,6 +2,7 @@ package vip
 
 import (
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/weirlb/weir/internal/network/sweep"
@@ -22,12 +23,18 @@ const (
 	drainRefresh = 30 * time.Second
 )
 
+// unheardOwner stands for an owner that forwards packets, although its heartbeats do not arrive.
+const unheardOwner = "an unreachable node"
+
 // drain is the state of the sessions that this node keeps for an address that it does not own.
 type drain struct {
 	began     time.Time // zero if there is no drain
 	suspended bool      // this host does not have the address, so the sessions get no packets
 	loaded    time.Time // of the last Drain action
+	ownerMAC  macAddr   // in that action
 	owner     string    // empty while no owner is known
+	probed    time.Time // of the last probe with drainMark
+	confirmed time.Time // of the last probe with forwardMark
 
 	vacant   time.Time // since when no owner is known, or zero
 	cutOff   time.Time // since when this node cannot receive what the owner forwards, or zero
@@ -70,7 +77,8 @@ func (e *Elector) serveDrain(a *address, now time.Time) {
 	a.drain.suspended = false
 	a.drain.loaded = now
 	e.withholdResets(a, true) // the owner may forward the packets of other nodes' sessions
-	e.emit(Drain, a)
+	a.drain.ownerMAC = a.answeredBy
+	e.actions = append(e.actions, Action{Kind: Drain, Address: a.Address, forwarding: forwarding{previous: a.answeredBy}})
 }
 
 // maintainDrain renews a drain, or ends it when its sessions cannot continue.
@@ -85,8 +93,11 @@ func (e *Elector) maintainDrain(a *address, now time.Time) {
 		unreachable = !a.usable || (a.connectivity == CutOff && theirs.Connectivity == Connected)
 		exclusive = owner.isExclusive(a.IP, e.reportOf(owner))
 	}
+	if owner == nil && now.Sub(d.confirmed) <= exclusiveTimeout {
+		name = unheardOwner
+	}
 	d.owner = name
-	d.vacant = trueSince(d.vacant, owner == nil, now)
+	d.vacant = trueSince(d.vacant, d.owner == "", now)
 	d.cutOff = trueSince(d.cutOff, unreachable, now)
 	d.ignored = trueSince(d.ignored, exclusive, now)
 	if heldFor(d.vacant, sweep.VacancyGrace, now) || heldFor(d.cutOff, e.timers.grace, now) ||
@@ -97,10 +108,16 @@ func (e *Elector) maintainDrain(a *address, now time.Time) {
 	switch {
 	case d.suspended:
 		return
-	case now.Sub(d.loaded) >= drainRefresh:
+	case now.Sub(d.loaded) >= drainRefresh, d.ownerMAC != a.answeredBy && now.Sub(d.loaded) >= forwardCheckInterval:
 		e.serveDrain(a, now)
 	case a.renewed.Before(e.renewals):
 		e.emit(Renew, a)
+	}
+	heard := owner != nil && (owner.sees(e.id) || owner.peersFull())
+	knowsMarks := func(p *peer) bool { return e.reportOf(p).listsSessions() }
+	if !heard && now.Sub(d.probed) >= forwardCheckInterval && slices.ContainsFunc(a.holders, knowsMarks) {
+		d.probed = now
+		e.actions = append(e.actions, Action{Kind: Probe, Address: a.Address, MAC: newMark(drainMark, 0, 0)})
 	}
 	// The owner includes its MAC address in heartbeats once it has forwarded packets.
 	var from macAddr

@@ -91,7 +91,7 @@ func (n *interfaces) dryRun(ip netip.Addr) error {
 		if c.Table.Family == nftables.TableFamilyNetdev {
 			r.forward(forwarding{previous: macAddr{1}}, nil)
 		} else {
-			r.drain()
+			r.drain(forwarding{}, nil)
 		}
 	})
 	return errors.Join(err, table.Remove())
@@ -164,7 +164,7 @@ func (n *interfaces) forward(a Address, f forwarding) (err error) {
 		own, failure := n.ownConnections(b.IP, a.Translated, part)
 		table := n.tableFor(b)
 		n.setDrain(b, drainState{table: table, unchecked: true})
-		err = errors.Join(err, failure, table.Load(func(c *nft.Contents) {
+		err = errors.Join(err, failure, n.acceptLocal(), table.Load(func(c *nft.Contents) {
 			rules{c, nft.FamilyOf(b.IP), b.IP, l.Interface}.forward(part, own)
 		}))
 	}
@@ -200,15 +200,23 @@ func (n *interfaces) removeRules(a Address) error {
 }
 
 // drain moves the addresses to the loopback interface. That stops NDP replies for them, but not ARP replies.
-func (n *interfaces) drain(a Address, lease time.Duration) error {
+func (n *interfaces) drain(a Address, owner forwarding, lease time.Duration) error {
+	_, first := n.drainOf(a)
 	for _, b := range a.group() {
 		_, l := n.drainOf(b)
-		if l == nil {
+		if l == nil || first == nil {
 			return errNoInterface
+		}
+		part := owner.part(b.IP, l.Index == first.Index)
+		var own []Flow
+		if !part.empty() { // only clients on this host depend on these calls, so their errors do not end the drain
+			own, _ = n.ownConnections(b.IP, false, part)
+			_ = n.acceptLocal()
 		}
 		table := n.tableFor(b)
 		n.setDrain(b, drainState{table: table, draining: true})
-		if err := table.Load(func(c *nft.Contents) { rules{c, nft.FamilyOf(b.IP), b.IP, l.Interface}.drain() }); err != nil {
+		fill := func(c *nft.Contents) { rules{c, nft.FamilyOf(b.IP), b.IP, l.Interface}.drain(part, own) }
+		if err := table.Load(fill); err != nil {
 			return err
 		}
 		if err := n.assign(b, lease); err != nil {

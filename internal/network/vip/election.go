@@ -281,6 +281,7 @@ func (e *Elector) takeOver(a *address, now time.Time) {
 		reason, from = "", p.name
 	}
 	a.drain = drain{}
+	a.answeredBy = macAddr{}
 	a.freeSince = time.Time{}
 	forwarder{e, a, now}.begin(from)
 	a.role, a.since, a.renewed, a.wantedSince, a.querying, a.inUse = Owner, now, now, time.Time{}, false, false

@@ -82,7 +82,7 @@ type Action struct {
 	Kind ActionKind
 	Address
 	MAC        macAddr    // CheckForwarding: the other node; Query, Probe: the mark
-	forwarding forwarding // Take, Forward
+	forwarding forwarding // Take, Forward, Drain
 }
 
 // Event is a change that is of interest to operators.
@@ -130,6 +130,7 @@ type Elector struct {
 	isolation     isolation
 	lastHeartbeat time.Time // from any peer; at first, the start of this Elector
 	lastDeaf      time.Time // when this node last received nothing from any host
+	joins         bool      // see Options.Joins
 	hasClients    bool      // see viewClients
 	arrivals      int       // how often a peer has appeared, returned or restarted
 
@@ -450,7 +451,6 @@ func (e *Elector) fault(a *address, now time.Time) string {
 // resolveByARP completes a move, and resolves conflicts with other owners. It reports whether this node still has the
 // address.
 func (e *Elector) resolveByARP(a *address, now time.Time) (kept bool) {
-	forwarder{e, a, now}.maintain()
 	other, claim := e.rival(a, now)
 	switch {
 	case other != nil && a.role == Leaving && a.mac != (macAddr{}):
@@ -473,6 +473,7 @@ func (e *Elector) resolveByARP(a *address, now time.Time) (kept bool) {
 		a.contested = false
 		a.restartAnnouncements(now)
 	}
+	forwarder{e, a, now}.maintain()
 	if reason := e.detectConflict(a, now); reason != "" {
 		e.suspend(a, Event{Kind: Yielded, Reason: reason}, now)
 		return false

@@ -211,6 +211,17 @@ func (w forwarder) mayReturn(p *peer) bool {
 		(w.now.Sub(a.absent) < grace && a.absentSince.Sub(p.lastWorking) < grace)
 }
 
+// confirm handles a probe by which a former owner shows that it is running.
+func (w forwarder) confirm(from macAddr) {
+	a := w.addr
+	for _, p := range a.drainers {
+		if a.role != Standby && p.drainMAC(a.IP) == from && w.mayReturn(p) {
+			p.lastWorking = w.now
+			w.elector.actions = append(w.elector.actions, Action{Kind: Probe, Address: a.Address, MAC: newMark(forwardMark, 0, 0)})
+		}
+	}
+}
+
 // waits reports whether another node may have sessions whose packets this node would not forward.
 func (w forwarder) waits() bool {
 	a, f := w.addr, &w.addr.former

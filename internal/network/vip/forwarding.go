@@ -64,11 +64,15 @@ type rules struct {
 	at net.Interface
 }
 
-// drain adds the rules of a former owner.
-func (r rules) drain() {
+// drain adds the rules of a former owner. f and own are as for forward, but apply only to the clients on this host.
+func (r rules) drain(f forwarding, own []Flow) {
 	switch {
 	case r.Contents.Table.Family == nftables.TableFamilyNetdev:
-		r.recordSenders()
+		base := r.ingressChain("arriving", r.at.Name)
+		r.Rule(base, r.isTo(), goTo(r.sendersChain()))
+		if !f.empty() {
+			r.serveLocalClients(base, r.forwardChain(f, own))
+		}
 	case r.ip.Is4(): // IPv6 needs no rules; see interfaces.drain
 		r.muteARP()
 	}
@@ -92,38 +96,49 @@ func macSet(name string) *nftables.Set {
 	return &nftables.Set{Name: name, Dynamic: true, Size: maxSenders, KeyType: nftables.TypeEtherAddr}
 }
 
-// recordSenders records the source MAC addresses of the packets for the address.
-func (r rules) recordSenders() {
+// sendersChain returns a chain that records the source MAC addresses of packets.
+func (r rules) sendersChain() *nftables.Chain {
 	senders := macSet(sendersSet)
 	r.KeepSet(senders, nil)
-	chain := r.ingressChain()
+	chain := r.Chain("senders")
 	for _, protocol := range []byte{syscall.IPPROTO_TCP, syscall.IPPROTO_UDP} {
 		r.Rule(chain, nft.IsProtocol(protocol), []expr.Any{nft.LoadSender()}, addTo(senders))
 	}
 	fromPortZero := nft.Equals(nft.Load(expr.PayloadBaseTransportHeader, 0, 2), 0, 0) // see sendChain
 	r.Rule(chain, nft.IsProtocol(syscall.IPPROTO_TCP), fromPortZero, drop)
+	return chain
 }
 
-// ingressChain adds the chain for the packets to the address. Every packet passes the base chains of all addresses that
-// have moved, so these have only one rule.
-func (r rules) ingressChain() *nftables.Chain {
-	base := r.AddChain(&nftables.Chain{
-		Name: "arriving", Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookIngress, Device: r.at.Name,
+// ingressChain adds a base chain. Every packet passes the base chains of all addresses that have moved, so their rules
+// begin with the address.
+func (r rules) ingressChain(name, device string) *nftables.Chain {
+	return r.AddChain(&nftables.Chain{
+		Name: name, Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookIngress, Device: device,
 		Priority: nftables.ChainPriorityFilter,
 	})
-	chain := r.Chain("to_address")
-	isFamily := nft.Equals(nft.Meta(expr.MetaKeyPROTOCOL), binary.BigEndian.AppendUint16(nil, r.EtherType)...)
-	r.Rule(base, nft.Equals(r.LoadDest(), r.ip.AsSlice()...), isFamily, goTo(chain))
-	return chain
+}
+
+func (r rules) isTo() []expr.Any {
+	return append(nft.Equals(r.LoadDest(), r.ip.AsSlice()...), r.isFamily()...)
+}
+
+func (r rules) isFamily() []expr.Any {
+	return nft.Equals(nft.Meta(expr.MetaKeyPROTOCOL), binary.BigEndian.AppendUint16(nil, r.EtherType)...)
 }
 
 // forward adds the rules of the owner. own lists TCP connections of this host that could be taken for another node's.
 func (r rules) forward(f forwarding, own []Flow) {
-	if f.empty() || r.Contents.Table.Family != nftables.TableFamilyNetdev {
-		return
+	if r.Contents.Table.Family == nftables.TableFamilyNetdev {
+		base, chain := r.ingressChain("arriving", r.at.Name), r.forwardChain(f, own)
+		r.Rule(base, r.isTo(), goTo(chain))
+		r.serveLocalClients(base, chain)
 	}
+}
+
+// forwardChain returns a chain that forwards the packets of other nodes' sessions.
+func (r rules) forwardChain(f forwarding, own []Flow) *nftables.Chain {
 	r.AddSet(macSet(targetsSet), nil)
-	chain := r.ingressChain()
+	chain := r.Chain("to_address")
 	tcp, udp := nft.IsProtocol(syscall.IPPROTO_TCP), nft.IsProtocol(syscall.IPPROTO_UDP)
 	here := &nftables.Set{Name: "reused_ports", Dynamic: true, Size: maxNewConns, KeyType: r.clientType()}
 	if f.previous != (macAddr{}) {
@@ -143,8 +158,11 @@ func (r rules) forward(f forwarding, own []Flow) {
 			r.copyFragments(chain, l.mac)
 		}
 	}
+	for _, to := range f.targets(r.ip) {
+		r.copyPathMTU(chain, to)
+	}
 	if f.previous == (macAddr{}) {
-		return
+		return chain
 	}
 	full := &nftables.Set{Name: "full", Dynamic: true, Size: 1, KeyType: nftables.TypeInetProto}
 	r.KeepSet(full, nil)
@@ -153,6 +171,7 @@ func (r rules) forward(f forwarding, own []Flow) {
 	r.Rule(chain, tcp, nft.IsSYN(), protocol, addTo(full)) // only if the other set is full
 	r.Rule(chain, protocol, isIn(full), accept)
 	r.Rule(chain, tcp, goTo(r.sendChain(f.previous)))
+	return chain
 }
 
 // sendChain returns the chain that forwards a packet to a node.
@@ -163,11 +182,11 @@ func (r rules) sendChain(to macAddr) *nftables.Chain {
 	}
 	r.Rule(chain, nft.Equals(nft.LoadSender(), to[:]...), accept) // it must not bounce back
 	r.Rule(chain, readdress(r.at, to), addTo(macSet(targetsSet))) // reg0 still holds the destination
-	r.Rule(chain, sendCopy(r.at))
-	// The rules of recordSenders do not see offloaded connections, so they get a few copies from port 0.
+	r.Rule(chain, sendCopy(r.at.Index))
+	// The rules of sendersChain do not see offloaded connections, so they get a few copies from port 0.
 	r.Rule(chain, nft.IsProtocol(syscall.IPPROTO_TCP),
 		[]expr.Any{&expr.Limit{Type: expr.LimitTypePkts, Rate: 10, Unit: expr.LimitTimeSecond}},
-		nft.Write(expr.PayloadBaseTransportHeader, 0, []byte{0, 0}), sendCopy(r.at))
+		nft.Write(expr.PayloadBaseTransportHeader, 0, []byte{0, 0}), sendCopy(r.at.Index))
 	r.Rule(chain, drop)
 	return chain
 }
@@ -180,8 +199,22 @@ func (r rules) copyFragments(chain *nftables.Chain, to macAddr) {
 		offset = &expr.Exthdr{DestRegister: reg0, Op: expr.ExthdrOpIpv6, Type: syscall.IPPROTO_FRAGMENT, Offset: 2, Len: 2}
 		mask = []byte{0xff, 0xf8}
 	}
-	isNotFromNode := []expr.Any{nft.LoadSender(), &expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: to[:]}}
-	r.Rule(chain, nft.Masked(offset, mask, expr.CmpOpNeq, []byte{0, 0}), isNotFromNode, readdress(r.at, to), sendCopy(r.at))
+	r.Rule(chain, nft.Masked(offset, mask, expr.CmpOpNeq, []byte{0, 0}), r.copyTo(to))
+}
+
+// copyPathMTU sends a node a copy of each ICMP message that reports a smaller path MTU.
+func (r rules) copyPathMTU(chain *nftables.Chain, to macAddr) {
+	tooBig := []byte{3, 4} // type and code
+	if r.ip.Is6() {
+		tooBig = []byte{2, 0}
+	}
+	r.Rule(chain, nft.IsProtocol(r.ICMP), nft.Equals(nft.Load(expr.PayloadBaseTransportHeader, 0, 2), tooBig...), r.copyTo(to))
+}
+
+// copyTo sends a node a copy of a packet, unless the packet comes from that node.
+func (r rules) copyTo(node macAddr) []expr.Any {
+	isNotFromNode := []expr.Any{nft.LoadSender(), &expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: node[:]}}
+	return slices.Concat(isNotFromNode, readdress(r.at, node), sendCopy(r.at.Index))
 }
 
 func (r rules) flowSet(protocol string, index int, flows []Flow) *nftables.Set {
@@ -222,9 +255,9 @@ func readdress(from net.Interface, to macAddr) []expr.Any {
 	return nft.Write(expr.PayloadBaseLLHeader, 0, slices.Concat(to[:], from.HardwareAddr))
 }
 
-func sendCopy(at net.Interface) []expr.Any {
+func sendCopy(index int) []expr.Any {
 	return []expr.Any{
-		&expr.Immediate{Register: reg0, Data: binaryutil.NativeEndian.PutUint32(uint32(at.Index))},
+		&expr.Immediate{Register: reg0, Data: binaryutil.NativeEndian.PutUint32(uint32(index))},
 		&expr.Dup{RegDev: reg0, IsRegDevSet: true},
 	}
 }

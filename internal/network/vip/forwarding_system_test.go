@@ -103,7 +103,7 @@ func TestDrainForwarding(t *testing.T) {
 			next.Do(func() { sent = hosts[next].announce(address) == nil })
 			return sent
 		}, "the next node announces the address")
-		on(former, func(n *interfaces) error { return n.drain(address, replacementLease) })
+		on(former, func(n *interfaces) error { return n.drain(address, forwarding{previous: at[next]}, replacementLease) })
 		on(former, hold)
 		seen := func(h, other *weirtest.Host) (yes bool) {
 			on(h, func(n *interfaces) (err error) {
@@ -144,6 +144,7 @@ func TestDrainForwarding(t *testing.T) {
 		if err := echo(); err != nil {
 			t.Errorf("%s: a listed connection after a firewall reload: %v", address.IP, err)
 		}
+		passPathMTU(t, address.IP, client, former)
 		for want, conn := range udpClients {
 			for _, size := range []int{100, 4000} { // the second datagram has three fragments
 				buf := make([]byte, size)
@@ -194,6 +195,35 @@ func TestIncompleteHandshakeIsForwarded(t *testing.T) {
 	})
 	if err != nil || len(own) > 0 {
 		t.Errorf("the node keeps %v (%v), want it to forward the listed connection", own, err)
+	}
+}
+
+// passPathMTU sends an ICMP message about a smaller path MTU to an address, and waits until it arrives at a host.
+func passPathMTU(t *testing.T, ip netip.Addr, from, to *weirtest.Host) {
+	t.Helper()
+	network, message := "ip4:icmp", []byte{3, 4, 0xf7, 0xfb, 0, 0, 5, 0}
+	if ip.Is6() {
+		network, message = "ip6:ipv6-icmp", []byte{2, 0, 0, 0, 0, 0, 5, 0} // the kernel adds the checksum
+	}
+	var receiver net.PacketConn
+	var err error
+	to.Do(func() { receiver, err = net.ListenPacket(network, ip.String()) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer receiver.Close()
+	sender, err := from.Dial(t.Context(), network, ip.String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer sender.Close()
+	_, err = sender.Write(append(message, make([]byte, 48)...))
+	_ = receiver.SetDeadline(time.Now().Add(time.Minute))
+	for got := make([]byte, 1500); err == nil && got[0] != message[0]; {
+		_, _, err = receiver.ReadFrom(got)
+	}
+	if err != nil {
+		t.Errorf("%s: a message about the path MTU: %v", ip, err)
 	}
 }
 

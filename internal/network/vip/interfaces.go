@@ -34,12 +34,13 @@ type interfaces struct {
 	watched  atomic.Pointer[map[netip.Addr]bool] // the virtual IPs
 	observed chan Observation                    // packets about virtual IPs; dropped when full
 
-	rules      nft.Host
-	resets     *nft.Table      // see resetFilter
-	filtering  atomic.Bool     // the kernel may have that table
-	tables     map[string]bool // from listRules
-	sockets    sweep.Lister
-	translated sweep.Lister // replaces sockets for an address with Translated
+	rules       nft.Host
+	resets      *nft.Table      // see resetFilter
+	filtering   atomic.Bool     // the kernel may have that table
+	acceptLocal func() error    // see acceptLocalOnLoopback
+	tables      map[string]bool // from listRules
+	sockets     sweep.Lister
+	translated  sweep.Lister // replaces sockets for an address with Translated
 
 	removing  sync.Mutex           // keeps hundreds of removals from queuing in the kernel ahead of a renewal
 	assigning sync.Mutex           // keeps a renewal from adding an address to an interface that drain has just left
@@ -67,6 +68,7 @@ func newInterfaces(o Options) host {
 		assigned: make(map[netip.Addr][]int), sockets: sweep.Lister{States: sweep.Connected},
 	}
 	n.rules.Log = o.Log
+	n.acceptLocal = sync.OnceValue(acceptLocalOnLoopback)
 	name := fmt.Sprintf("weir_resets_%08x", idOf(o.Instance))
 	n.resets = n.rules.Table(nft.Options{Name: name, Backup: name, Families: []nftables.TableFamily{nftables.TableFamilyINet}})
 	n.translated.States, n.translated.Translated = sweep.Connected, true

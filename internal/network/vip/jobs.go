@@ -109,9 +109,9 @@ func (m *Manager) announce(a Address) {
 	m.enqueue(a.IP, job{work: func() error { await(filter); return nil }, finish: send})
 }
 
-func (m *Manager) drain(a Address) {
+func (m *Manager) drain(a Address, owner forwarding) {
 	lease := m.elector.timers.lease
-	m.enqueue(a.IP, job{work: func() error { return m.host.drain(a, lease) }, finish: func(err error, _ time.Time) {
+	m.enqueue(a.IP, job{work: func() error { return m.host.drain(a, owner, lease) }, finish: func(err error, _ time.Time) {
 		m.logError("drain", a, err)
 		if state := m.elector.find(a.IP); err != nil && state != nil {
 			m.elector.endDrain(state)

@@ -24,21 +24,21 @@ func (*slowHost) wait() error {
 	return nil
 }
 
-func (h *slowHost) refresh([]Address)                  { _ = h.wait() }
-func (h *slowHost) prepare(Address) error              { return h.wait() }
-func (h *slowHost) testRules(Address) error            { return h.wait() }
-func (h *slowHost) drain(Address, time.Duration) error { return h.wait() }
-func (h *slowHost) release(Address) error              { return h.wait() }
-func (h *slowHost) withholdResets([]netip.Addr) error  { return h.wait() }
-func (*slowHost) usable(Address) error                 { return nil }
-func (*slowHost) has(netip.Addr) (_, _ bool)           { return false, false }
-func (*slowHost) hasRules(Address) bool                { return false }
-func (*slowHost) mac(Address) macAddr                  { return macAddr{1} }
-func (*slowHost) linkID(Address) string                { return "" }
-func (*slowHost) announce(Address) error               { return nil }
-func (*slowHost) probe(Address, macAddr) error         { return nil }
-func (h *slowHost) listRules()                         { _ = h.wait() }
-func (*slowHost) close()                               {}
+func (h *slowHost) refresh([]Address)                              { _ = h.wait() }
+func (h *slowHost) prepare(Address) error                          { return h.wait() }
+func (h *slowHost) testRules(Address) error                        { return h.wait() }
+func (h *slowHost) drain(Address, forwarding, time.Duration) error { return h.wait() }
+func (h *slowHost) release(Address) error                          { return h.wait() }
+func (h *slowHost) withholdResets([]netip.Addr) error              { return h.wait() }
+func (*slowHost) usable(Address) error                             { return nil }
+func (*slowHost) has(netip.Addr) (_, _ bool)                       { return false, false }
+func (*slowHost) hasRules(Address) bool                            { return false }
+func (*slowHost) mac(Address) macAddr                              { return macAddr{1} }
+func (*slowHost) linkID(Address) string                            { return "" }
+func (*slowHost) announce(Address) error                           { return nil }
+func (*slowHost) probe(Address, macAddr) error                     { return nil }
+func (h *slowHost) listRules()                                     { _ = h.wait() }
+func (*slowHost) close()                                           {}
 
 func (*slowHost) observations() <-chan Observation { return nil }
 func (*slowHost) network(Address) (network, bool)  { return network{}, false }

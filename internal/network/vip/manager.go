@@ -40,6 +40,7 @@ const (
 type Options struct {
 	Self        string               // name of this node
 	Instance    string               // distinguishes the nodes on one host, and survives an upgrade
+	Joins       bool                 // the configuration names other nodes
 	Addr        netip.Addr           // this node's cluster address
 	Send        func(message []byte) // sends to all other nodes, unreliably
 	Eligibility func() Eligibility   // must not block
@@ -88,7 +89,8 @@ type host interface {
 	forward(a Address, f forwarding) error
 	hasRules(a Address) bool
 	// drain stops answering for an address, but keeps serving its sessions while the lease lasts.
-	drain(a Address, lease time.Duration) error
+	// The clients on this host reach their sessions on other nodes through owner.
+	drain(a Address, owner forwarding, lease time.Duration) error
 	// sessions lists the TCP connections to addresses, by IP address.
 	sessions(addrs []Address) (map[netip.Addr]*sessionList, error)
 	// sawForwarded reports whether a packet was forwarded to a former owner, or received from the new owner.
@@ -182,6 +184,7 @@ func New(o Options) *Manager {
 	m.sessions = sessionSender{m: m, lists: make(map[netip.Addr]*sentList)}
 	m.resets = newResetFilter(m.loadResetFilter)
 	m.elector.flows = o.Flows
+	m.elector.joins = o.Joins
 	m.elector.SetReplicator(o.Replicate)
 	m.elector.taking = m.taking
 	m.requests.Store(new(ProbeRequests))
@@ -565,7 +568,7 @@ func (m *Manager) execute(a Action, decided time.Time) {
 	case Renew:
 		m.assign(a, decided)
 	case Drain:
-		m.drain(a.Address)
+		m.drain(a.Address, a.forwarding)
 	case Suspend:
 		m.suspend(a.Address)
 	case Release:

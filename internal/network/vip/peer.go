@@ -18,7 +18,7 @@ type peer struct {
 	id          nodeID
 	lastSeen    time.Time
 	freshUntil  time.Time // lastSeen plus the node timeout
-	lastWorking time.Time // its last heartbeat that does not report it as deaf
+	lastWorking time.Time // its last heartbeat that does not report it as deaf, or its last drainMark
 	upSince     time.Time // start of its uninterrupted heartbeats
 	epochSince  time.Time // first heartbeat of its current process
 	readySince  time.Time // zero if it is not ready

@@ -159,6 +159,50 @@ func TestSessionsOutlastSeveralMoves(t *testing.T) {
 	}
 }
 
+func TestDrainOutlastsBlockedClusterTraffic(t *testing.T) {
+	s, former := newServingSim(t, 1, 2)
+	next := s.others(former)[0]
+	if err := former.Move(ip1, next.name, s.now); err != nil {
+		t.Fatal(err)
+	}
+	s.protect(time.Second, former)
+	s.firewalled = true
+	s.protect(time.Minute, former)
+	if !s.serves(former, ip1) {
+		t.Error("the sessions get no packets")
+	}
+}
+
+func TestFormerOwnerDoesNotListForwardedFlows(t *testing.T) {
+	s, first := newServingSim(t, 1, 2)
+	second := s.others(first)[0]
+	for _, next := range []*simNode{second, first} {
+		if err := first.Move(ip1, next.name, s.now); err != nil {
+			t.Fatal(err)
+		}
+		s.run(time.Second, nil)
+	}
+	if foreign := second.find(ip1).drain.foreign; len(foreign) != 1 || foreign[0].mac != first.at {
+		t.Errorf("the lists that the former owner excludes are %v, want the list of %s", foreign, first.name)
+	}
+}
+
+func TestRestartedDeafNodeTakesNothing(t *testing.T) {
+	s, owner := newServingSim(t, 1, 2)
+	standby := s.others(owner)[0]
+	s.start(standby)
+	standby.joins = true
+	standby.deaf = true
+	standby.forgetful = true
+	standby.blind["db"], standby.blind["web"] = true, true
+	for _, service := range standby.services {
+		service.up = false
+	}
+	if _, several := s.outage(ip1, 20*time.Second); several > 0 {
+		t.Errorf("both nodes had the address for %s", several)
+	}
+}
+
 func TestDrainEnds(t *testing.T) {
 	const grace = peerTimeout + sessionGrace
 	for _, tt := range []struct {
@@ -170,7 +214,6 @@ func TestDrainEnds(t *testing.T) {
 		{"the network drops packets", func(s *sim, _, _ *simNode) { s.blocked = true }, sessionGrace, 10 * time.Second},
 		{"the next node does not hear it", func(s *sim, former, next *simNode) { s.cut[[2]string{former.name, next.name}] = true },
 			grace, 11 * time.Second},
-		{"cluster traffic is blocked", func(s *sim, _, _ *simNode) { s.firewalled = true }, grace, 11 * time.Second},
 		{"its link is down", func(_ *sim, former, _ *simNode) { former.usable = false }, grace, 9 * time.Second},
 		{"it stops", func(s *sim, former, _ *simNode) { former.ReleaseAll("stop", s.now); s.apply(former) }, 0, 0},
 	} {

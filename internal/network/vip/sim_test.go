@@ -65,6 +65,7 @@ type simNode struct {
 
 	deaf      bool // it receives nothing
 	mute      bool // its packets are lost
+	forgetful bool // it knows no host that responds to queries
 	sessions  bool // clients are connected to it
 	withholds map[netip.Addr]bool
 	forwards  map[netip.Addr]forwarding
@@ -167,7 +168,7 @@ func (s *sim) tick(n *simNode) {
 		n.SetUsable(a.IP, n.usable)
 		n.SetMAC(a.IP, n.at)
 		n.SetConnectivity(a.IP, n.contact)
-		a.contact.Expected = true
+		a.contact.Expected = !n.forgetful
 		if n.usable && !n.apart && !n.deaf && !n.mute {
 			a.contact.Heard = s.now
 		}
@@ -233,7 +234,7 @@ func (s *sim) probe(n *simNode, a Action) {
 			continue
 		}
 		if !o.dead && !o.paused && a.MAC != (macAddr{}) {
-			o.Observe(Observation{IP: a.IP, Mark: a.MAC, Higher: o.name > n.name}, s.now)
+			o.Observe(Observation{IP: a.IP, From: n.at, Mark: a.MAC, Higher: o.name > n.name}, s.now)
 		}
 		if o.leases[a.IP].After(s.now) {
 			n.Observe(Observation{IP: a.IP, Higher: n.name > o.name}, s.now)

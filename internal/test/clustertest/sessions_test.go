@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"strings"
 	"syscall"
 	"testing"
@@ -54,7 +55,8 @@ func TestSessionsOutlastAFailover(t *testing.T) {
 	c, network, _ := newAddressPair(t)
 	former := c.owner(alone, c.nodes...)
 	next := c.without(former)[0]
-	open := c.openSessions()
+	local := &addressCluster{t: t, client: next.host}
+	open := append(c.openSessions(), local.openSessions()...)
 
 	cutOff(network, former)
 	c.awaitOwner(next)
@@ -74,10 +76,23 @@ func TestSessionsOutlastAFailover(t *testing.T) {
 	for _, b := range c.nodes {
 		output(t, b, "nft", "flush", "ruleset")
 	}
-	for _, conn := range open {
-		if err := request(conn, soon); err != nil {
-			t.Fatalf("session %v after a firewall reload: %v", conn.LocalAddr(), err)
+	check := func(after string) {
+		t.Helper()
+		for _, conn := range open {
+			if err := request(conn, soon); err != nil {
+				t.Fatalf("session %v after %s: %v", conn.LocalAddr(), after, err)
+			}
 		}
+	}
+	check("a firewall reload")
+	for _, address := range []string{alone, virtual6} {
+		weirtest.Eventually(t, soon, func() bool {
+			status, _ := next.Post("/api/v1/move", fmt.Sprintf(`{"address": %q, "node": %q}`, address, former.name))
+			return status == http.StatusOK
+		}, "the address has moved back")
+	}
+	check("a move")
+	for _, conn := range open {
 		_ = conn.Close()
 	}
 	for _, b := range c.nodes {

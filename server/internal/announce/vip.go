@@ -106,6 +106,7 @@ func (a *Announcer) newManager(self *node.Member) *vip.Manager {
 	return vip.New(vip.Options{
 		Self: self.Name, Addr: self.Addr().Addr(), Eligibility: a.virtual.eligibility.load, Event: a.logEvent,
 		Log: a.log, Inherited: a.virtual.inherited.Assignments, Sweeper: a.sweeper, Flows: a.flows.flowsOf,
+		Joins:    len(a.topology.Plan().Start.Cluster.Join) > 0,
 		Instance: self.Name + " " + self.Addr().String(), LocalFlows: a.flows.local,
 		HasClients: func() bool { return a.sweeper.HasClients() || a.flows.exist() },
 		State:      a.virtual.notifier.observe,
