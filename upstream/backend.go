@@ -39,6 +39,7 @@ type Status struct {
 	Endpoint
 	Health   Health
 	Silent   bool // down without any response: no answer to pending requests can be expected
+	Suspect  bool // down, but perhaps only briefly: UDP sessions stay
 	Unproven bool // new, and its first health check is pending; see Options.Probed
 	Draining bool // removed, or drained by an operator: no new connections, not even in panic mode
 
@@ -175,11 +176,18 @@ func (b *Backend) SetHealth(h Health, now time.Time) {
 			b.avoidedBy.Store(0)
 		}
 		s.Health, s.Silent, s.Unproven = h, false, false
+		s.Suspect = s.Suspect && h == Down
 	})
 	if h == Up {
 		b.resume()
 	}
 }
+
+// SetSuspect sets Status.Suspect. Call it before SetHealth, so that no session leaves in between.
+func (b *Backend) SetSuspect(suspect bool) { b.change(func(s *Status) { s.Suspect = suspect }) }
+
+// Suspect returns Status.Suspect.
+func (b *Backend) Suspect() bool { return b.status.Load().Suspect }
 
 // SetInService sets Status.Since of a backend that another process has used, so that joining a pool starts no new slow
 // start. Call it before the backend is in a pool, and after SetHealth with a known health.

@@ -73,7 +73,8 @@ type Record struct {
 
 // stale reports whether the flow must pick a backend again: it has none, the routing has changed, or its backend is
 // draining or went down after it was assigned. It also must if passive checks have ejected the backend and the client waits for a response: hosts limit
-// how many ICMP errors they send, so most flows never hear that nobody listens.
+// how many ICMP errors they send, so most flows never hear that nobody listens. A flow that has had a response stays while
+// its backend is only suspect.
 func (f *Flow) stale(generation uint32) bool {
 	b := f.assignment.Backend
 	if !f.hasSlot || f.generation != generation || f.rerouted || b.Draining() {
@@ -84,7 +85,7 @@ func (f *Flow) stale(generation uint32) bool {
 	}
 	down := b.Health() == upstream.Down
 	f.assignedDown = f.assignedDown && down
-	return down && !f.assignedDown
+	return down && !f.assignedDown && (!f.backendReplied || !b.Suspect())
 }
 
 // headers is the size of the IPv4 and UDP headers. They count in the amplification limit, so that a response to an

@@ -29,10 +29,18 @@ func (s *service) replicas() []*server {
 	return slices.DeleteFunc(slices.Clone(s.servers), func(one *server) bool { return one == s.primary || one == s.replaced })
 }
 
+// leaveTime returns when the clients of a service have left a failed server.
+func (c *tier) leaveTime(s *service) time.Duration {
+	if s == c.echo { // UDP sessions wait for proof
+		return detectionTime + checkInterval + checkTimeout
+	}
+	return detectionTime
+}
+
 // stopServer makes a server crash or hang.
 func (a *action) stopServer(s *service, one *server, hang bool) {
 	if one == s.primary || s.primary == nil {
-		a.allow(window{kind: outageWindow, service: s}, detectionTime)
+		a.allow(window{kind: outageWindow, service: s}, a.leaveTime(s))
 	}
 	a.open(window{kind: lossWindow, server: one})
 	if hang {
@@ -54,7 +62,7 @@ func (a *action) failServer(hang bool) {
 	s := pick(a, slices.DeleteFunc(a.services(), func(s *service) bool { return s == a.db }))
 	one := pick(a, s.servers)
 	a.stopServer(s, one, hang)
-	a.outlast(detectionTime, a.reportsDown(s, one))
+	a.outlast(a.leaveTime(s), a.reportsDown(s, one))
 	a.expect(0, a.reportsDown(s, one))
 	a.expect(reactionTimeout, a.lists("server-down", "server "+one.addr.String()))
 	a.restoreServer(one)

@@ -257,9 +257,9 @@ func (k *Forwarder) reviewShares() {
 }
 
 // keepsFlows reports whether clients stay with a backend that gets no new clients. As in the relay, UDP clients leave a
-// backend that is down, drained or ejected, because they would keep sending to it without noticing.
+// backend that is proven down, drained or ejected, because they would keep sending to it without noticing.
 func keepsFlows(udp bool, b upstream.Status) bool {
-	return !udp || (b.Health != upstream.Down && !b.Draining && !b.Ejected())
+	return !udp || ((b.Health != upstream.Down || b.Suspect) && !b.Draining && !b.Ejected())
 }
 
 // matchAddrs returns the addresses that the rules match: the configured IPs with the bound ports. A configured port may

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirlb/weir/health"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -29,7 +30,7 @@ const (
 
 // beginGrace makes reviewGrace close the sessions of a backend that is down, if the pool's options say so.
 func (p *Pool) beginGrace(b *Backend, now time.Time) {
-	if p.Options().CloseOnDown && !slices.Contains(p.inGrace, b) {
+	if (p.Options().CloseOnDown || b.live.Suspect()) && !slices.Contains(p.inGrace, b) {
 		b.graceEnd = now.Add(sessionGrace)
 		p.inGrace = append(p.inGrace, b)
 	}
@@ -38,7 +39,14 @@ func (p *Pool) beginGrace(b *Backend, now time.Time) {
 // reviewGrace closes the sessions of backends whose grace period has ended, and repeats while any backend is left.
 func (m *HealthMonitor) reviewGrace(p *Pool, now time.Time) {
 	p.inGrace = slices.DeleteFunc(p.inGrace, func(b *Backend) bool {
+		if b.live.Suspect() && !p.keepsFlows(b, now) {
+			b.live.SetSuspect(false)
+			p.update(now)
+			m.loop.Wake()
+		}
 		switch {
+		case b.live.Suspect():
+			return false
 		case b.live.Health() != upstream.Down || !p.Options().CloseOnDown || b.stillReplica():
 		case p.keepsSessions(b, now):
 			return false
@@ -76,6 +84,13 @@ func (b *Backend) stillReplica() bool {
 	return b.checker != nil && errors.As(b.checker.Status().Err, &role) && role.Serves
 }
 
+// keepsFlows reports whether the UDP sessions of a backend that is down may stay with it. A closed port is proof, and
+// independent requests are no sessions.
+func (p *Pool) keepsFlows(b *Backend, now time.Time) bool {
+	return b.service.Protocol == plan.UDP && p.Options().Responses == 0 && b.AwaitsProof(now) &&
+		!errors.Is(b.checker.Status().Err, syscall.ECONNREFUSED)
+}
+
 // keepsSessions reports whether the sessions of a backend that is down may stay open.
 func (p *Pool) keepsSessions(b *Backend, now time.Time) bool {
 	if b.check == nil || errors.As(b.checker.Status().Err, new(*health.RoleError)) {
@@ -98,10 +113,14 @@ func (b *Backend) AwaitsProof(now time.Time) bool {
 		return false
 	}
 	s, o := b.checker.Status(), b.check.Options
+	detection := time.Duration(o.Fall) * (o.Interval + o.Timeout)
+	if now.Sub(s.At) > 2*detection { // the backend was removed, or its probes cannot be sent
+		return false
+	}
 	if s.Err == nil {
 		return true
 	}
-	end := s.FailingSince.Add(time.Duration(o.Fall) * (o.Interval + o.Timeout))
+	end := s.FailingSince.Add(detection)
 	if !s.At.Before(end) || !isNetworkError(s.Err) {
 		return false
 	}

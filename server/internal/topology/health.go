@@ -64,6 +64,9 @@ func (m *HealthMonitor) Apply(changes []HealthChange, now time.Time) {
 			c.Pool.failovers.observe(c.Pool, now) // the primary may be inherited
 		}
 		before[i] = c.Backend.live.Health()
+		if before[i] == upstream.Up && c.Health == upstream.Down && c.Pool.keepsFlows(c.Backend, now) {
+			c.Backend.live.SetSuspect(true)
+		}
 		c.Backend.live.SetHealth(c.Health, now)
 		pools[c.Pool] = true
 	}
