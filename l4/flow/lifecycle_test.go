@@ -79,6 +79,8 @@ func (l *flowTest) change(kind string, n int) {
 	switch kind {
 	case "down":
 		l.backends[n-1].SetHealth(upstream.Down, l.now)
+	case "suspect", "proven":
+		l.backends[n-1].SetSuspect(kind == "suspect")
 	case "up":
 		l.backends[n-1].SetHealth(upstream.Up, l.now)
 	case "eject":

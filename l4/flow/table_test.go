@@ -120,6 +120,21 @@ func TestLife(t *testing.T) {
 			{"client", []string{"close", "open 2", "backend"}},
 			{"client", []string{"backend"}},
 		}},
+		{"a session stays while its backend is suspect", 0, 0, retries, []step{
+			{"client", []string{"open 1", "backend"}},
+			{"backend", []string{"client"}},
+			{"suspect 1", nil},
+			{"down 1", nil},
+			{"client", []string{"backend"}},
+			{"proven 1", nil},
+			{"client", []string{"close", "open 2", "backend"}},
+		}},
+		{"a flow without a response leaves a suspect backend", 0, 0, retries, []step{
+			{"client", []string{"open 1", "backend"}},
+			{"suspect 1", nil},
+			{"down 1", nil},
+			{"client", []string{"close", "open 2", "backend"}},
+		}},
 		{"its backend drains", 0, 0, retries, []step{
 			{"client", []string{"open 1", "backend"}},
 			{"drain 1", nil},
