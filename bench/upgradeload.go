@@ -214,21 +214,6 @@ func newUpgradeOrigin(w upgradeWork) (addr string, end func(), err error) {
 	return ln.Addr().String(), func() { ln.Close() }, nil
 }
 
-// serveEchoes sends back what TCP and UDP clients send, as long as the process runs.
-func serveEchoes(addr string) error {
-	tcp, err := net.Listen("tcp", addr)
-	if err != nil {
-		return err
-	}
-	udp, err := net.ListenPacket("udp", addr)
-	if err != nil {
-		return err
-	}
-	go echoConnections(tcp)
-	go echoDatagrams(udp)
-	return nil
-}
-
 func echoDatagrams(conn net.PacketConn) {
 	buf := make([]byte, 2048)
 	for {
