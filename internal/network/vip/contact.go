@@ -45,7 +45,7 @@ func (e *Elector) trackContact(now time.Time) {
 			a.recordAbsence(a.cutOffSince, now)
 		}
 	}
-	if !hears {
+	if !hears && now.Sub(e.lastHeartbeat) > e.timers.timeout { // a new process has not had the time
 		e.lastDeaf = now
 	}
 }

@@ -128,6 +128,18 @@ func TestDeafOwnerIsReplaced(t *testing.T) {
 	}
 }
 
+func TestUpgradedOwnerDoesNotSeemDeaf(t *testing.T) {
+	s, owner := newServingSim(t, 1, 2)
+	standby := s.others(owner)[0]
+	s.cut[[2]string{standby.name, owner.name}] = true
+	s.upgrade(owner, 0, true)
+	s.run(2*HeartbeatInterval, func() {
+		if got := standby.Assignments(s.now)[0].Node; got != owner.name {
+			t.Fatalf("the standby sees the owner %q, want %s", got, owner.name)
+		}
+	})
+}
+
 func TestDeadOwnersClientsAreResetAfterTheGracePeriod(t *testing.T) {
 	s, owner := newServingSim(t, 1, 2)
 	next, began := s.others(owner)[0], s.now
