@@ -102,6 +102,9 @@ type tier struct {
 	weight       int   // the override of the first app server; 0 = none
 }
 
+// largeTier lets a tier with hundreds of addresses run alone. Its nodes need most of two cores for their heartbeats.
+var largeTier sync.RWMutex
+
 func runTier(t *testing.T, binary string, seed uint64) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	dir, err := os.MkdirTemp("", "weir-tier-") // t.TempDir is too long for Unix sockets
@@ -112,6 +115,13 @@ func runTier(t *testing.T, binary string, seed uint64) {
 	c := &tier{T: t, setup: drawSetup(seed, r), history: newHistory(), binary: binary, dir: dir, lastVersion: 1, versions: []int{1}}
 	if !c.readme {
 		c.drawFeatures(seed)
+	}
+	if c.uses("hundreds") {
+		largeTier.Lock()
+		t.Cleanup(largeTier.Unlock)
+	} else {
+		largeTier.RLock()
+		t.Cleanup(largeTier.RUnlock)
 	}
 	c.harmlessStall = c.toleratedStall()
 	c.buildSite()
