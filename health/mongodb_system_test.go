@@ -81,7 +81,8 @@ func TestMongoDBReplicaSet(t *testing.T) {
 			var causes []error
 			for i, c := range checkers[role] {
 				causes = append(causes, c.Status().Err)
-				if c.Status().Health == upstream.Up {
+				// A lost session causes a probe at once, but only scheduled probes mark a dead server as down.
+				if status := c.Status(); status.Health == upstream.Up && status.Err == nil {
 					got += fmt.Sprint(i)
 				}
 			}
