@@ -78,7 +78,7 @@ func (c *Contents) AddComputedSet(set *nftables.Set, source Elements) {
 
 // KeepSet adds a dynamic set that keeps its elements for as long as the table has a set of this name and type, even if
 // another process has loaded it. The given elements are added to them. A restored table gets the elements of its
-// backup's set, and a new backup those of the table's.
+// backup's set, and a new backup gets the elements of the table's set.
 func (c *Contents) KeepSet(set *nftables.Set, elements []nftables.SetElement) {
 	c.AddSet(set, elements)
 	own := c.sets[set.Name]

@@ -17,7 +17,7 @@ type Options struct {
 	Families []nftables.TableFamily
 	// Backup begins the name of the backup, which ends with random digits. If it is empty, the table has no backup.
 	Backup string
-	// OnLoss, if not nil, replaces the automatic restore, for callers that have fresher contents than those of the last
+	// OnLoss, if not nil, replaces the automatic restore, for callers that have fresher contents than the last
 	// load. It is called on the Host's goroutine without any lock, and again every second until the caller has called
 	// Load, Release or Remove. One call may still begin after these have returned.
 	OnLoss func()
