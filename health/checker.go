@@ -99,6 +99,8 @@ type Status struct {
 	Standby  bool          // the server is healthy, and fails the check only because it has the other role
 	Rejected bool          // the server has rejected the last login; Warning says why
 
+	Replication Replication // of a replica
+
 	Agent AgentState // as of the last poll, which is independent of the probes
 }
 
@@ -127,18 +129,20 @@ type details struct {
 	lag       time.Duration
 	warning   string
 	rejection string // of the last login
+	replica   replicaState
 }
 
 // A Checker probes one backend periodically and reports changes of its health state.
 type Checker struct {
-	backend  *upstream.Backend
-	options  Options
-	emit     func(Transition)
-	onChange func()                     // may be nil; see OnChange
-	onWarn   func(Status)               // may be nil; see OnWarning
-	onCause  func(before, after Status) // may be nil; see OnCause
-	status   atomic.Pointer[Status]     // written by Run, and by Resume before it
-	agent    *agentPoller               // nil without Options.Agent
+	backend       *upstream.Backend
+	options       Options
+	emit          func(Transition)
+	onChange      func()                     // may be nil; see OnChange
+	onWarn        func(Status)               // may be nil; see OnWarning
+	onCause       func(before, after Status) // may be nil; see OnCause
+	onReplication func(Status)               // may be nil; see OnReplication
+	status        atomic.Pointer[Status]     // written by Run, and by Resume before it
+	agent         *agentPoller               // nil without Options.Agent
 
 	schedule    atomic.Pointer[ProbeSchedule] // written by SetSchedule
 	rescheduled chan struct{}                 // capacity 1: the schedule has changed
@@ -192,6 +196,10 @@ func (c *Checker) OnWarning(f func(Status)) { c.onWarn = f }
 // OnCause sets a function that Run calls when a backend stays down, but for another cause. It must not block. Call
 // OnCause before Run.
 func (c *Checker) OnCause(f func(before, after Status)) { c.onCause = f }
+
+// OnReplication sets a function that Run calls when replication breaks or recovers, before it reports a change of
+// health. It must return when the context of Run ends. Call OnReplication before Run.
+func (c *Checker) OnReplication(f func(Status)) { c.onReplication = f }
 
 // SetSchedule sets the schedule. It is safe for concurrent use.
 func (c *Checker) SetSchedule(t ProbeSchedule) {
@@ -414,6 +422,9 @@ func (c *Checker) probe(ctx context.Context, late time.Duration, turn time.Time)
 		c.onWarn(*s)
 	}
 	c.noteCause(s, old)
+	if c.onReplication != nil && (s.Replication.Fault == "") != (old.Replication.Fault == "") {
+		c.onReplication(*s)
+	}
 	if c.onChange != nil && (err != nil || next.run == 1) {
 		c.onChange()
 	}
@@ -425,17 +436,16 @@ func (c *Checker) probe(ctx context.Context, late time.Duration, turn time.Time)
 
 // addDetails completes the status after a probe.
 func (c *Checker) addDetails(s, old *Status) {
-	switch p := c.options.Prober.(type) {
-	case statefulProber:
+	if p, ok := c.options.Prober.(statefulProber); ok {
 		d := p.details(c.backend.Addr())
 		s.Role, s.Lag, s.Warning = d.role, d.lag, d.warning
+		s.Replication = old.Replication.after(d.replica, s.At)
 		if d.rejection != "" {
 			s.Rejected, s.Warning = true, "the server rejects the login of the health check: "+d.rejection
 		}
-	case patroniProber:
-		if s.Err == nil {
-			s.Role = p.want
-		}
+	}
+	if p, ok := c.options.Prober.(patroniProber); ok && s.Err == nil {
+		s.Role = p.want
 	}
 	switch role, ok := errors.AsType[*RoleError](s.Err); {
 	case !ok: // a standby keeps its role until it has missed Fall probes

@@ -38,6 +38,8 @@ type httpProber struct {
 	readers *sync.Pool // of *bufio.Reader: reusing the buffers avoids most garbage
 
 	explain func(status int, body io.Reader) error // replaces the error for a wrong status; may be nil
+	// inspect gets the part of each body that was read; it may be nil.
+	inspect func(body []byte)
 }
 
 func newHTTP(t target, params Params) (Prober, error) {
@@ -196,6 +198,11 @@ func (p httpProber) ask(ctx context.Context, addr netip.AddrPort, r httpRequest,
 		resp, err := p.send(ctx, conn, in, r, host)
 		if err != nil {
 			return err
+		}
+		if p.inspect != nil {
+			var body bytes.Buffer
+			resp.Body = io.NopCloser(io.TeeReader(resp.Body, &body))
+			defer func() { p.inspect(body.Bytes()) }()
 		}
 		a = httpResponse{status: resp.StatusCode, location: resp.Header.Get("Location")}
 		if err := p.check(a.status); err != nil && !redirects(a.status) {

@@ -63,6 +63,12 @@ func (p mysqlAccount) standing(d dialog) (standing, error) {
 		st.warning = fmt.Sprintf("user %s cannot see the replication status, so a replica with read_only off looks like a primary: "+
 			"grant it REPLICATION CLIENT", p.user)
 	}
+	// Galera, Group Replication and shared storage, as in Aurora, need no channels.
+	needsChannel := variables["wsrep_on"] != "ON" && variables["group_replication_single_primary_mode"] == "" &&
+		variables["innodb_read_only"] != "ON"
+	if needsChannel && st.role == Replica && !st.replicates && (mariaDB || a.refusal == nil) {
+		st.broken = cmp.Or(st.broken, "its replication is stopped or not configured")
+	}
 	return st, nil
 }
 
@@ -100,6 +106,10 @@ func (st *standing) addChannels(a answer) {
 			if receiver == "Yes" {
 				st.link = linkUp
 			}
+		}
+		if channel["Replica_IO_Running"] != "Yes" || channel["Replica_SQL_Running"] != "Yes" {
+			st.broken = mysqlChannelFault(channel)
+			st.connecting = st.connecting || channel["Replica_IO_Running"] == "Connecting"
 		}
 		seconds, err := strconv.ParseInt(channel["Seconds_Behind_Source"], 10, 32)
 		if err != nil {

@@ -6,12 +6,15 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"sync"
 )
 
 // patroniProber asks Patroni for the role of its PostgreSQL. Unlike the database, it knows who holds the leader lock.
 type patroniProber struct {
 	httpProber
-	want Role
+	want     Role
+	peers    *Peers
+	replicas *sync.Map // netip.AddrPort to *replicaState, which only the server's checker uses
 }
 
 func newPatroni(t target, p Params) (Prober, error) {
@@ -26,7 +29,7 @@ func newPatroni(t target, p Params) (Prober, error) {
 	if err != nil {
 		return nil, err
 	}
-	patroni := patroniProber{prober.(httpProber), p.Role.Want}
+	patroni := patroniProber{prober.(httpProber), p.Role.Want, cmp.Or(p.Role.Peers, new(Peers)), new(sync.Map)}
 	patroni.explain = patroni.refusal
 	return patroni, nil
 }

@@ -35,7 +35,7 @@ type Peers struct {
 	sentinel Sentinel               // whose Sentinels are watched; zero = there are none
 	named    map[string]appointment // by Sentinel, with its address
 	first    chan struct{}          // closed when enough Sentinels have responded
-	trouble  string                 // why a Sentinel has not, after a colon
+	failed   map[string]error       // by Sentinel, until it responds again
 	unwatch  func()                 // ends the watch
 }
 
@@ -389,7 +389,7 @@ func (p *Peers) judgeClaim(addr netip.AddrPort, c RoleCheck, now time.Time) erro
 func (p *Peers) sentinelVerdict(addr netip.AddrPort) error {
 	switch master := p.master(); {
 	case master == nil:
-		return fmt.Errorf("%w: no Sentinel has named the master of %s%s", errRoleUnknown, p.sentinel.Master, p.trouble)
+		return fmt.Errorf("%w: no Sentinel has named the master of %s%s", errRoleUnknown, p.sentinel.Master, p.sentinelTrouble())
 	case !slices.Contains(master, addr):
 		return &RoleError{reason: fmt.Sprintf("says that it is the master, but Sentinel has named %s", master[0])}
 	}

@@ -64,8 +64,10 @@ type standing struct {
 	age     time.Duration  // of the last transaction that it replayed; 0 = unknown
 	silence time.Duration  // for how long a message from its source has been overdue
 	stalled *RoleError     // why it fails any maxLag
+	broken  string         // why its replication does not work, apart from link; see Replication.Fault
 
 	replicates   bool // MySQL: replication runs, whatever role says
+	connecting   bool // MySQL: it tries to reach a source
 	feeds        bool // MariaDB: replicas are connected to it
 	multiPrimary bool // MySQL: member of a group in multi-primary mode
 	everywhere   bool // Galera: every node accepts writes, so it has both roles
@@ -132,6 +134,8 @@ func (p roleProber) probeRole(ctx context.Context, addr netip.AddrPort) error {
 
 func (p roleProber) details(addr netip.AddrPort) details {
 	d := p.peers.details(addr)
+	d.replica = p.peers.replicaState(addr, time.Now())
+	d.replica.maxLag = p.check.MaxLag
 	d.rejection = p.sessions.rejection(addr, p.login)
 	return d
 }

@@ -57,6 +57,7 @@ func speaksPlaintext(ctx context.Context, addr string) bool {
 const (
 	sentinelTimeout = 3 * time.Second // for each step
 	sentinelRetry   = time.Second
+	sentinelPoll    = 5 * time.Second
 )
 
 // appointment is the master that a Sentinel has named.
@@ -109,14 +110,19 @@ func (s Sentinel) listen(ctx context.Context, addr string, appoint func(appointm
 		return err
 	}
 	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	if err := conn.SetDeadline(time.Time{}); err != nil { // keepalive notices a dead Sentinel
+	if err := conn.SetDeadline(time.Time{}); err != nil {
 		return err
 	}
+	var polling sync.WaitGroup
+	defer polling.Wait()
+	ctx, fail := context.WithCancelCause(ctx)
+	defer fail(nil)
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
+	polling.Go(func() { fail(containProbe(addr, func() error { return s.poll(ctx, addr) })) })
 	for epoch := uint64(0); ; {
 		var news []string
 		if err := readRedisValue(r, &news, 0); err != nil {
-			return err
+			return cmp.Or(context.Cause(ctx), err)
 		}
 		if len(news) == 3 && news[1] == nextMaster && news[0] == "message" {
 			if host, port, ok := s.parseNext(news[2]); ok {
@@ -134,6 +140,17 @@ func (s Sentinel) listen(ctx context.Context, addr string, appoint func(appointm
 		epoch = master.epoch
 		appoint(master)
 	}
+}
+
+// poll returns when a Sentinel hangs or has forgotten the master, which a subscription does not show. It discards the
+// responses, because they name the former master while the next one is being promoted.
+func (s Sentinel) poll(ctx context.Context, addr string) error {
+	for backoff.Sleep(ctx, sentinelPoll) == nil {
+		if _, err := s.ask(ctx, addr); err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
 }
 
 // parseNext returns the address of the replica in a message of nextMaster, such as "slave NAME 10.0.0.2 6379 @ MASTER 10.0.0.1 6379".

@@ -3,6 +3,7 @@ package health
 import (
 	"context"
 	"fmt"
+	"maps"
 	"net/netip"
 	"slices"
 	"sync"
@@ -24,7 +25,7 @@ func (p *Peers) replaceSentinels(s Sentinel) func() {
 		return nil
 	}
 	before := p.unwatch
-	p.sentinel, p.unwatch, p.named, p.first, p.trouble = s, nil, nil, nil, ""
+	p.sentinel, p.unwatch, p.named, p.first, p.failed = s, nil, nil, nil, nil
 	if len(s.Servers) > 0 {
 		p.watchSentinels(s)
 	}
@@ -34,7 +35,8 @@ func (p *Peers) replaceSentinels(s Sentinel) func() {
 // watchSentinels begins to watch. The lock is held.
 func (p *Peers) watchSentinels(s Sentinel) {
 	named, first := make(map[string]appointment), make(chan struct{})
-	p.named, p.first = named, first
+	failed := make(map[string]error)
+	p.named, p.first, p.failed = named, first, failed
 	tried, enough := make(map[string]bool), sync.OnceFunc(func() { close(first) })
 	p.unwatch = s.watch(func(sentinel string, a appointment, err error) {
 		p.mu.Lock()
@@ -46,11 +48,13 @@ func (p *Peers) watchSentinels(s Sentinel) {
 			}
 		}()
 		if err != nil {
-			p.trouble = fmt.Sprintf(": %s: %v", sentinel, err)
+			failed[sentinel] = err
 			return
 		}
+		delete(failed, sentinel)
 		if last := named[sentinel]; last.epoch != a.epoch || !slices.Equal(last.addrs, a.addrs) {
 			named[sentinel] = a
+			p.written = nil // a new master may be behind the former one
 			p.probeOthers(netip.AddrPort{}, time.Now())
 			if a.coming {
 				p.awaitPromotion(a, promotionSteps)
@@ -106,4 +110,26 @@ func (p *Peers) master() []netip.AddrPort {
 		}
 	}
 	return latest.addrs
+}
+
+// sentinelTrouble returns why the first of the failed Sentinels has failed, after a colon, or "". The lock is held.
+func (p *Peers) sentinelTrouble() string {
+	for _, addr := range p.sentinel.Servers {
+		if err := p.failed[addr]; err != nil {
+			return fmt.Sprintf(": %s: %v", addr, err)
+		}
+	}
+	return ""
+}
+
+// FailedSentinels returns the errors of the check's Sentinels that do not name a master now, by address. It is safe for
+// concurrent use.
+func (c *Checker) FailedSentinels() map[string]error {
+	p, ok := c.options.Prober.(roleProber)
+	if !ok {
+		return nil
+	}
+	p.peers.mu.Lock()
+	defer p.peers.mu.Unlock()
+	return maps.Clone(p.peers.failed)
 }

@@ -54,7 +54,8 @@ type backendState struct {
 	InService   time.Time        `json:"inService,omitzero"` // when its slow start began
 	Decision    cluster.Decision `json:"decision,omitzero"`  // only in a cluster
 
-	Agent health.AgentState `json:"agent,omitzero"`
+	Agent       health.AgentState  `json:"agent,omitzero"`
+	Replication health.Replication `json:"replication,omitzero"`
 }
 
 func (t *Topology) inheritedState() inheritedState {
@@ -81,7 +82,7 @@ func (t *Topology) inheritedState() inheritedState {
 				Streak: s.Streak, CheckedRole: b.checkedRole(), Role: s.Role, Lag: s.Lag, Conflict: s.Conflict,
 				Warning: s.Warning, InService: b.live.Status().Since, Decision: b.Decision(), Agent: s.Agent,
 				Standby: s.Standby, Rejected: s.Rejected, Extra: s.Extra, FailingSince: s.FailingSince,
-				NetworkError: isNetworkError(s.Err),
+				NetworkError: isNetworkError(s.Err), Replication: s.Replication,
 			}
 			if s.Err != nil {
 				saved.Error = s.Err.Error()
@@ -110,6 +111,7 @@ func (t *Topology) inherit(state inheritedState, now time.Time) {
 			Health: b.Health, Since: b.Since, At: b.At, Duration: b.Duration, Streak: b.Streak,
 			Role: b.Role, Lag: b.Lag, Conflict: b.Conflict, Warning: b.Warning, Agent: b.Agent,
 			Standby: b.Standby, Rejected: b.Rejected, Extra: b.Extra, FailingSince: b.FailingSince,
+			Replication: b.Replication,
 		}
 		if b.Error != "" {
 			status.Err = errors.New(b.Error)

@@ -1,0 +1,148 @@
+package health
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"strconv"
+	"time"
+
+	"github.com/weirlb/weir/upstream"
+)
+
+// stuckAfter is how long a replica may apply nothing although the primary is ahead. It is also how long PostgreSQL lets
+// a query block the replay by default.
+const stuckAfter = 30 * time.Second
+
+const faultDisconnected = "it is not connected to a primary"
+
+// Replication is what a role check knows about the replication of a replica. The zero value means nothing is known.
+type Replication struct {
+	Fault string    `json:"fault,omitempty"` // why it does not get the primary's changes; empty = no known fault
+	Since time.Time `json:"since,omitzero"`  // when the fault was first seen
+
+	// Connected and Disconnected are its link to its source in the last probe. Both are false if that is unknown.
+	Connected     bool      `json:"connected,omitempty"`
+	Disconnected  bool      `json:"disconnected,omitempty"`
+	LastConnected time.Time `json:"lastConnected,omitzero"`
+
+	Position   uint64    `json:"position,omitempty"`  // in the log of changes; 0 = unknown
+	StuckSince time.Time `json:"stuckSince,omitzero"` // since when the primary has been ahead of this position
+}
+
+// replicaState is what one probe has found out about replication.
+type replicaState struct {
+	fault    string
+	link     link
+	position uint64        // 0 = unknown
+	written  uint64        // position of the primary; 0 = unknown
+	maxLag   time.Duration // of the check
+}
+
+// after returns the state after a probe that started at now.
+func (r Replication) after(found replicaState, now time.Time) Replication {
+	next := Replication{
+		Fault: found.fault, Position: found.position, LastConnected: r.LastConnected,
+		Connected: found.link == linkUp, Disconnected: found.link == linkDown,
+	}
+	if next.Connected {
+		next.LastConnected = now
+	}
+	switch {
+	case found.position == 0 || found.position != r.Position:
+	case found.written == 0:
+		next.StuckSince = r.StuckSince
+	case found.written > found.position:
+		next.StuckSince = cmp.Or(r.StuckSince, now)
+	}
+	limit := max(stuckAfter, found.maxLag)
+	switch {
+	case next.Fault != "":
+		next.Since = cmp.Or(r.Since, now)
+	case !next.StuckSince.IsZero() && now.Sub(next.StuckSince) > limit:
+		next.Fault = fmt.Sprintf("it has applied none of the primary's changes for more than %v", limit)
+		next.Since = next.StuckSince
+	}
+	return next
+}
+
+// replicaState returns the last findings about a server, or the zero value if it is not meant to replicate.
+func (p *Peers) replicaState(addr netip.AddrPort, now time.Time) replicaState {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	s := p.servers[addr]
+	if s == nil || !s.answered || s.gone || s.everywhere || (s.claims && (!s.circular || addr == p.record.Addr)) {
+		return replicaState{}
+	}
+	found := replicaState{fault: cmp.Or(s.replicationFault(), p.sourceFault(s, now))}
+	if !s.responds() {
+		return found
+	}
+	found.link, found.position, found.written = s.link, s.position, p.lastWritten()
+	if s.reconnects() {
+		found.link = linkDown
+	}
+	return found
+}
+
+// lastWritten returns the primary's last known position, or 0. The lock is held.
+func (p *Peers) lastWritten() uint64 {
+	if len(p.written) == 0 {
+		return 0
+	}
+	return p.written[len(p.written)-1].position
+}
+
+// replicationFault returns what a replica itself reports about broken replication, or "".
+func (s *peer) replicationFault() string {
+	if s.link == linkDown || s.reconnects() {
+		return cmp.Or(s.broken, faultDisconnected)
+	}
+	return s.broken
+}
+
+// reconnects reports whether a MySQL replica has lost its link. Without a grant, MariaDB shows only a link that works.
+func (s *peer) reconnects() bool {
+	hadLink := s.replicates && !s.multiPrimary && s.broken == "" && !s.linked.IsZero()
+	return s.link != linkUp && (s.connecting || hadLink)
+}
+
+// sourceFault returns why the source of a replica does not have the primary's changes, or "". The lock is held.
+func (p *Peers) sourceFault(s *peer, now time.Time) (fault string) {
+	for addr, source := range p.servers {
+		if !source.responds() || !p.replicatesFrom(s, addr) {
+			continue
+		}
+		// A PostgreSQL standby names its former source until its next restartpoint.
+		mayHaveMoved := source.lineage.Timeline != 0 && p.lag(s.standing) <= 0
+		switch {
+		case source.claims && !source.circular && !mayHaveMoved && p.isRejected(addr, now):
+			fault = max(fault, "it follows "+upstream.Show(addr)+", which is not the primary")
+		case !source.claims && !source.everywhere && source.replicationFault() != "":
+			fault = max(fault, "it follows "+upstream.Show(addr)+", whose replication is broken")
+		default:
+			return ""
+		}
+	}
+	return fault
+}
+
+// isRejected reports whether a server that claims to be the primary has lost to another server. The lock is held.
+func (p *Peers) isRejected(addr netip.AddrPort, now time.Time) bool {
+	return len(p.contested) == 0 && isDefinite(p.verdict(addr, now))
+}
+
+// mysqlChannelFault returns why a channel does not replicate. It omits the server's message, which can contain rows.
+func mysqlChannelFault(channel map[string]string) string {
+	fault, code := faultDisconnected, channel["Last_IO_Errno"]
+	switch {
+	case channel["Replica_SQL_Running"] != "Yes":
+		fault, code = "its SQL thread has stopped", channel["Last_SQL_Errno"]
+	case channel["Replica_IO_Running"] == "No":
+		fault = "its I/O thread has stopped"
+	}
+	if number, err := strconv.ParseUint(code, 10, 32); err == nil && number != 0 {
+		return fmt.Sprintf("%s (error %d in SHOW REPLICA STATUS)", fault, number)
+	}
+	return fault
+}
