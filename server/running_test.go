@@ -80,7 +80,7 @@ func launchAs(t testing.TB, text string, own map[string]MiddlewareFactory, prepa
 	r.cancel = cancel
 	r.Server = New(Options{
 		Config: cfg, Load: r.load, Signals: r.signals, Log: NewLog(r.log), Build: Build{"test", "none"}, Middlewares: own,
-		dialCA: weirtest.DialLocalCA, baseline: 200 * time.Millisecond,
+		dialCA: weirtest.DialLocalCA, baseline: 200 * time.Millisecond, StateDir: t.TempDir(),
 	})
 	for _, f := range prepare {
 		f(r)

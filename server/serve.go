@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"syscall"
 
 	"github.com/weirlb/weir/config"
@@ -54,6 +53,7 @@ func serve(from config.Loader, o Options) error {
 	defer signal.Stop(signals)
 	panics.SetLog(o.Log.Logger)
 	o.historyFile = history.Path(os.Getenv)
+	statefile.RemoveLeftovers(o.stateDir())
 	o.history = history.Open(o.historyFile, o.Log.Logger)
 	from.Previous = o.history.PreviousContent
 	first := from
@@ -65,26 +65,9 @@ func serve(from config.Loader, o Options) error {
 	case err != nil:
 		return err
 	}
-	o.instanceDir = statefile.InstanceDir(os.Getenv, identity(o.Instance, from.Paths, cfg)...)
-	statefile.RemoveLeftovers(o.instanceDir)
 	o.Config, o.Load, o.Watch, o.Signals, o.paths = cfg, from.Load, true, signals, from.Paths
 	if err := New(o).Run(context.Background()); err != nil {
 		return fmt.Errorf("run: %w", err)
 	}
 	return nil
-}
-
-// identity returns what distinguishes this server from the other servers of its user; see Options.Instance.
-func identity(instance string, paths []string, cfg *config.Config) []string {
-	if instance != "" {
-		return []string{instance}
-	}
-	parts := []string{cfg.Admin.Address}
-	for _, path := range paths {
-		if absolute, err := filepath.Abs(path); err == nil {
-			path = absolute
-		}
-		parts = append(parts, path)
-	}
-	return parts
 }

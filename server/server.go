@@ -17,6 +17,7 @@ import (
 	"github.com/weirlb/weir/server/internal/endpoint"
 	"github.com/weirlb/weir/server/internal/haproxy"
 	"github.com/weirlb/weir/server/internal/history"
+	"github.com/weirlb/weir/server/internal/instance"
 	"github.com/weirlb/weir/server/internal/kernel"
 	"github.com/weirlb/weir/server/internal/node"
 	"github.com/weirlb/weir/server/internal/operator"
@@ -45,8 +46,11 @@ type Options struct {
 	// Middlewares are the custom HTTP middlewares, keyed by the KIND in http.middlewares.NAME.plugin.KIND.
 	Middlewares map[string]MiddlewareFactory
 
-	// Instance identifies this server among the servers of one user. Unless $STATE_DIRECTORY is set, Serve derives the
-	// directory for primaries and DNS results from it. Default: the configuration's paths and the admin address.
+	// StateDir is where the server stores primaries, fences, active servers, DNS results and the state of its cluster.
+	// Servers may share it. Default: $STATE_DIRECTORY, or else the default state directory of the user.
+	StateDir string
+	// Instance is a name by which the server finds its files in StateDir, even if all its addresses and servers have
+	// changed. Serve uses the configuration's paths by default.
 	Instance string
 
 	// dialCA, if set, connects to ACME CAs and DNS servers instead of the system's dialer and proxy.
@@ -59,7 +63,6 @@ type Options struct {
 	sockets     system.Sockets       // from socket activation
 	supervisor  *system.Supervisor   // nil if this process is the main process of its service
 	historyFile string               // stores previous configurations; if empty, they are kept only in memory
-	instanceDir string               // stores primaries and DNS results; if empty, they are next to historyFile
 	history     *history.History     // if nil, New opens historyFile
 	paths       []string             // configuration files and directories from the command line
 	baseline    time.Duration        // how long outcomes are counted before a trial; zero means the default
@@ -133,7 +136,7 @@ func New(o Options) *Server {
 	s.parts = []control.Part{
 		s.readiness, s.topology, s.overload, s.node, s.providers, s.certs, s.operator, standbys, s.announce, s.kernel,
 		s.status, sticks.New(loop, s.topology, s.node), s.reload, s.rollout, s.stop, s.upgrade,
-		haproxy.NewSockets(loop, s.topology, s.endpoint, s.haproxy),
+		haproxy.NewSockets(loop, s.topology, s.endpoint, s.haproxy), s.topology.Primaries().Problems(),
 	}
 	s.status.SetParts(s.parts)
 	s.upgrade.SetParts(s.parts)
@@ -141,7 +144,7 @@ func New(o Options) *Server {
 	return s
 }
 
-// stateDir returns the directory for state files, or "" if there is none.
+// stateDir returns the directory for the results of providers, or "" if there is none.
 func (o *Options) stateDir() string {
 	if o.historyFile == "" {
 		return ""
@@ -158,15 +161,17 @@ func (s *Server) Ready() <-chan struct{} { return s.readiness.ready }
 // lifeCycle options, and returns nil. Run may be called only once.
 func (s *Server) Run(ctx context.Context) error {
 	defer admin.MarkProcess(s.loop.Log)()
+	store := instance.New(s.loop.Phase)
+	defer store.Close()
 	defer s.loop.Close()
 	defer crashOnPanic()
-	if err := s.start(); err != nil {
+	if err := s.start(store); err != nil {
 		return err
 	}
 	defer s.close()
 	defer crashOnPanic()
 	s.loop.Go(func() { s.forwardSignals(ctx) })
-	s.loop.Run(s.parts)
+	s.loop.Run(append(s.parts, store))
 	return nil
 }
 

@@ -1,20 +1,19 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"time"
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/instance"
 	"github.com/weirlb/weir/server/internal/plan"
-	"github.com/weirlb/weir/server/internal/primaries"
 	"github.com/weirlb/weir/server/internal/system"
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
 // start opens the admin endpoint first, so that it can report what startup is waiting for, and then everything else.
-func (s *Server) start() error {
+func (s *Server) start(store *instance.Store) error {
 	first, err := s.reload.LoadFirst(s.options.Config)
 	if err != nil {
 		return err
@@ -34,7 +33,8 @@ func (s *Server) start() error {
 		return err
 	}
 	s.endpoint.Serve(ln, p, s.upgrade.AdminGate())
-	if err := s.open(p, limits); err != nil {
+	files := store.Open(s.options.instanceOptions(first.Config, p), log)
+	if err := s.open(p, limits, files); err != nil {
 		s.endpoint.Close()
 		return err
 	}
@@ -54,20 +54,19 @@ func (s *Server) start() error {
 	version := s.options.Build.Version
 	log.Info("serving", "version", version, "entrypoints", len(p.Entrypoints),
 		"services", len(p.Services)+len(p.HTTP.Services), "loops", limits.Loops, "max_connections", limits.Connections,
-		"admin", ln.Addr().String(), "config", first.Hash[:12], "generation", 1)
+		"admin", ln.Addr().String(), "config", first.Hash[:12], "generation", 1, "state_directory", files.Dir)
 	s.loop.Events.Info(admin.Event{Kind: "start", Text: "weir " + version + " started"})
 	return nil
 }
 
 // open starts the event loops, takes over the predecessor's state, joins the cluster and applies the first plan.
-func (s *Server) open(p *plan.Plan, limits system.Limits) error {
-	dir := cmp.Or(s.options.instanceDir, s.options.stateDir())
+func (s *Server) open(p *plan.Plan, limits system.Limits, files instance.Files) error {
 	err := s.topology.Open(topology.Options{
 		Limits: limits, Version: s.options.Build.Version, ACME: s.certs.ACME(), Admin: &s.endpoint.Routed,
 		Offload: s.kernel, Provided: s.providers.Servers, SetLog: s.options.Log.set,
 		SetAdminAccess: s.endpoint.Configure,
-		StateDir:       dir,
-		PrimariesFile:  primaries.Path(p.Start.Cluster, dir),
+		StateDir:       files.Dir,
+		PrimariesFile:  files.Primaries,
 	})
 	if err != nil {
 		return err
@@ -76,7 +75,7 @@ func (s *Server) open(p *plan.Plan, limits system.Limits) error {
 	err = s.upgrade.Inherit()
 	if err == nil {
 		s.node.AvoidVirtualIPs(p)
-		err = s.node.Join(p.Start.Cluster)
+		err = s.node.Join(files.Cluster)
 	}
 	if err == nil {
 		s.announce.RemoveStale(p)

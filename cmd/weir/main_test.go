@@ -31,7 +31,7 @@ func serve(t *testing.T, text string) (adminAddress string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := server.New(server.Options{Config: cfg, Log: server.NewLog(io.MultiWriter(t.Output(), weirtest.WatchPanics(t)))})
+	s := server.New(server.Options{Config: cfg, StateDir: t.TempDir(), Log: server.NewLog(io.MultiWriter(t.Output(), weirtest.WatchPanics(t)))})
 	done := make(chan struct{})
 	go func() {
 		defer close(done)

@@ -154,6 +154,7 @@ var serverParts = []struct{ name, imports string }{
 	{"topology", `admin cluster discovery health sni upstream l4 l4/flow l4/peek l7/exchange l7/http1 l7/middleware l7/route
 		internal/acme internal/http3 internal/limit internal/quic internal/rule internal/stick
 		internal/telemetry/accesslog internal/telemetry/otlp internal/telemetry/span`},
+	{"instance", "upstream"},
 	{"overload", "admin internal/eventloop"},
 	{"node", "admin cluster discovery health upstream internal/limit"},
 	{"standby", "admin cluster health upstream"},

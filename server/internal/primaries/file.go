@@ -87,7 +87,7 @@ func (f primariesFile) write(entries Entries) error {
 }
 
 // writeLoop writes what arrives on unsaved, and retries failed writes, until ctx ends.
-func (f primariesFile) writeLoop(ctx context.Context, unsaved <-chan Entries) {
+func (f primariesFile) writeLoop(ctx context.Context, unsaved <-chan Entries, status *writeStatus) {
 	var entries Entries
 	var retry <-chan time.Time // nil once entries are saved
 	for {
@@ -101,6 +101,7 @@ func (f primariesFile) writeLoop(ctx context.Context, unsaved <-chan Entries) {
 			continue
 		}
 		err := f.write(entries)
+		status.last.Store(&writeResult{f.path, err})
 		switch {
 		case err == nil && retry != nil:
 			f.log.Info("the primaries are stored again", "file", f.path)

@@ -57,6 +57,7 @@ type Registry struct {
 	signal  func()       // schedules Sync; safe on any goroutine
 	unsaved chan Entries // capacity 1: the next content of the file
 	synced  Entries      // as last saved and sent
+	written writeStatus
 }
 
 // Entries holds an entry for each service.
@@ -88,7 +89,7 @@ func (r *Registry) Open(path string) {
 // Start begins to keep the file current.
 func (r *Registry) Start() {
 	r.Sync()
-	r.loop.Go(func() { r.file.writeLoop(r.loop.Context(), r.unsaved) })
+	r.loop.Go(func() { r.file.writeLoop(r.loop.Context(), r.unsaved, &r.written) })
 }
 
 // SyncSoon schedules Sync. It is safe on any goroutine.

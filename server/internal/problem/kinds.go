@@ -42,6 +42,7 @@ var (
 	NodeNotJoined    = Kind{"node-not-joined", Warning, "failed", "check the node, its cluster port, name and key"}
 	NodeNameConflict = Kind{"node-name-conflict", Warning, "warning", "give each node its own cluster.node"}
 	NodeStateUnsaved = Kind{"node-state-unsaved", Warning, "warning", "check its disk and the file's permissions"}
+	PrimariesUnsaved = Kind{"primaries-unsaved", Warning, "warning", "free disk space, or set a writable STATE_DIRECTORY"}
 	NodesDiffer      = Kind{"nodes-differ", Warning, "warning", "compare their configurations and servers"}
 	VIPUnowned       = Kind{
 		"vip-no-owner", Critical, "down", `run "weir status" and "weir check --host" on each node`,

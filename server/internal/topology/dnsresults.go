@@ -20,8 +20,10 @@ import (
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
+// DNSResultsFile is the name of the file with the DNS results.
+const DNSResultsFile = "discovery.json.gz"
+
 const (
-	dnsResultsFile    = "discovery.json.gz"
 	dnsResultsFormat  = 1
 	maxDNSResultsJSON = 64 << 20 // bytes before compression
 
@@ -80,7 +82,7 @@ func (r *dnsResults) start(stateDir string, stopWaiting func()) {
 	if stateDir == "" {
 		return
 	}
-	r.path = filepath.Join(stateDir, dnsResultsFile)
+	r.path = filepath.Join(stateDir, DNSResultsFile)
 	switch saved, err := readDNSResults(r.path); {
 	case err == nil:
 		r.latest.Store(saved)

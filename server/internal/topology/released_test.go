@@ -77,7 +77,7 @@ func testReleasedDNSResults(t *testing.T, r parttest.Release) {
 			{addr("10.0.1.3:6379"), "cache.example.com", 1, 0},
 		}},
 	}}[r.Name]
-	saved, err := readDNSResults(dnsResultsFile)
+	saved, err := readDNSResults(DNSResultsFile)
 	if !stored && errors.Is(err, fs.ErrNotExist) {
 		return
 	}
@@ -93,7 +93,7 @@ func testReleasedDNSResults(t *testing.T, r parttest.Release) {
 			got[service], _ = results.find(active, &source{plan: p}, r.Time(50, 0))
 		}
 	}
-	parttest.CheckReleased(t, dnsResultsFile, want, got)
+	parttest.CheckReleased(t, DNSResultsFile, want, got)
 }
 
 // releasedOffer has the values in which the samples of upgrade-offer.json differ.

@@ -74,7 +74,9 @@ func newNode(file string, o Options, named bool) (*server.Server, error) {
 	if named {
 		log.Logger = log.With("at", strings.TrimSuffix(filepath.Base(file), ".yaml"))
 	}
-	return server.New(server.Options{Config: cfg, Load: load, Watch: true, Log: log, Build: o.Build}), nil
+	return server.New(server.Options{
+		Config: cfg, Load: load, Watch: true, Log: log, Build: o.Build, StateDir: file + ".state",
+	}), nil
 }
 
 // The ports lie below Linux's ephemeral range, so that no outgoing connection takes one before a node binds it.
