@@ -491,9 +491,9 @@ func (c *Checker) observe(s streak, err error) (next streak, changed bool) {
 	return s.observe(err == nil, rise, fall)
 }
 
-// isDefinite reports whether a server has said itself that it must not be used.
+// isDefinite reports whether a server has said itself that it must not be used, or has stopped.
 func isDefinite(err error) bool {
-	return errors.As(err, new(*RoleError)) || errors.Is(err, errAgentDown)
+	return errors.As(err, new(*RoleError)) || errors.Is(err, errAgentDown) || errors.As(err, new(stoppedError))
 }
 
 // isShortage reports whether err means that this process or host has run out of descriptors, memory or processes.

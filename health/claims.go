@@ -4,6 +4,8 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/weirlb/weir/health/internal/eligibility"
 )
 
 // updateClaims determines which servers claim to be the primary. A server that accepts writes does, unless it replicates from another one.
@@ -17,13 +19,14 @@ func (p *Peers) updateClaims(now time.Time) {
 		// A ring with a failed member cannot always be recognized, so the last finding stays.
 		s.circular = s.replicates && (s.multiPrimary || (s.circular && !allRespond) || p.inRing(s))
 		exempt := s.circular || (addr == p.record.Addr && p.record.Replicates && !p.hasWritableSource(s))
-		claims := s.answered && !s.gone && s.role == Primary && !s.everywhere && (!s.replicates || exempt)
+		claims := s.answered && !s.gone && s.eligible() && s.role == Primary && !s.everywhere && (!s.replicates || exempt)
 		if claims != s.claims {
 			s.claims, s.since = claims, now
 			p.probeOthers(netip.AddrPort{}, now)
 		}
-		if !claims && s.responds() {
-			s.absent, s.wasReplica = s.heard, true
+		if !claims && s.responds() && s.screening.verdict != eligibility.Pending {
+			s.absent = s.heard
+			s.wasReplica = s.eligible()
 			p.confirmed = p.confirmed && addr != p.record.Addr
 		}
 	}

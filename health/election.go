@@ -12,7 +12,7 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// Several servers can claim to be the primary. These rules choose one, and the first that applies decides:
+// Several eligible servers (screening.go) can claim to be the primary. These rules choose one, and the first that applies decides:
 //
 //  1. A server whose data prove that it was promoted from the primary takes over (successor).
 //  2. The primary stays while it claims the role. A server that started its claim in the meantime is fenced. If it is unknown which of the
@@ -40,6 +40,9 @@ func (p *Peers) resolve(now time.Time) {
 
 // update applies the rules.
 func (p *Peers) update(now time.Time) {
+	if len(p.sentinel.Servers) == 0 {
+		p.screen(now)
+	}
 	p.updateClaims(now)
 	p.updateMultiWriter()
 	if p.members.Incomplete || len(p.sentinel.Servers) > 0 {
@@ -94,15 +97,18 @@ func (p *Peers) probedSince(t time.Time, skip *peer) bool {
 // successor returns a claimant that was promoted from the primary, or zero.
 func (p *Peers) successor(claimants []netip.AddrPort) (next netip.AddrPort) {
 	for _, addr := range claimants {
-		s, f := p.servers[addr], p.record.fence(addr)
-		if addr == p.record.Addr || s.missed > 0 || (f.Kind != Lifted && (f.Claim == 0 || f.Claim == s.lineage.claim())) {
-			continue
-		}
-		if p.descends(s) && (!next.IsValid() || s.lineage.follows(p.servers[next].lineage)) {
+		if p.succeeds(addr) && (!next.IsValid() || p.servers[addr].lineage.follows(p.servers[next].lineage)) {
 			next = addr
 		}
 	}
 	return next
+}
+
+// succeeds reports whether a server was promoted from the primary, and has not been fenced since.
+func (p *Peers) succeeds(addr netip.AddrPort) bool {
+	s, f := p.servers[addr], p.record.fence(addr)
+	fenced := f.Kind != Lifted && (f.Claim == 0 || f.Claim == s.lineage.claim())
+	return addr != p.record.Addr && s.missed == 0 && !fenced && p.descends(s)
 }
 
 // descends reports whether the data of a server show that it was promoted from the primary. A Redis replica that restarts as a master
@@ -126,6 +132,12 @@ func (s *peer) provesPromotion() bool { return s.promotedLive || !s.promoted.IsZ
 // supersedes reports whether the data of two claimants show that s was promoted later.
 func (s *peer) supersedes(o *peer) bool {
 	return s.lineage.follows(o.lineage) || (s.parent != 0 && s.parent == o.lineage.History && s.provesPromotion())
+}
+
+// outranks reports whether s wins against o if neither is the recorded primary. A promotion with far older data does not
+// count against the only server that has standbys.
+func (s *peer) outranks(o *peer) bool {
+	return s.supersedes(o) && (s.feeds || !o.feeds || !s.farBehind(o))
 }
 
 // defend handles the other claimants while the primary claims the role.
@@ -166,7 +178,7 @@ func (p *Peers) fillVacancy(claimants []netip.AddrPort, now time.Time) {
 	}
 	eligible := slices.DeleteFunc(slices.Clone(claimants), func(addr netip.AddrPort) bool { return p.objection(addr, now) != "" })
 	best := slices.DeleteFunc(slices.Clone(eligible), func(addr netip.AddrPort) bool {
-		return slices.ContainsFunc(eligible, func(other netip.AddrPort) bool { return p.servers[other].supersedes(p.servers[addr]) })
+		return slices.ContainsFunc(eligible, func(other netip.AddrPort) bool { return p.servers[other].outranks(p.servers[addr]) })
 	})
 	if len(best) == 0 {
 		return
@@ -198,6 +210,10 @@ func (p *Peers) objection(addr netip.AddrPort, now time.Time) string {
 	switch kind := r.fence(addr).Kind; {
 	case r.Addr.IsValid() && r.Addr == p.members.Removed && !listed, demoted && p.replicatesFrom(current, addr):
 		return ""
+	case s.members > 1 && (current == nil || !current.claims): // a majority of its group has elected it
+		return ""
+	case kind == Rival && s.screening.outdated:
+		return "it was promoted with far older data while " + last + " was working and had a standby"
 	case kind == Replaced, r.Lineage.follows(s.lineage):
 		return "it was replaced by " + last + ", which was promoted later"
 	case kind == Rival && demoted && !s.promoted.IsZero() && now.Sub(s.promoted) < switchoverWindow:
@@ -214,6 +230,8 @@ func (p *Peers) objection(addr netip.AddrPort, now time.Time) string {
 func (p *Peers) elect(addr netip.AddrPort, now time.Time) {
 	old, s := p.record, p.servers[addr]
 	r := PrimaryRecord{Addr: addr, Since: now.UnixMilli(), Lineage: s.lineage, Replicates: s.replicates, Fences: old.Fences}
+	r.Data = old.Data
+	r.Directory = DataDirectory{}.after(s.evidence)
 	if old.Addr.IsValid() {
 		r.Term = nextVersion(old.Term, now)
 		former := p.servers[old.Addr]
@@ -226,7 +244,8 @@ func (p *Peers) elect(addr netip.AddrPort, now time.Time) {
 	p.confirmed = true
 }
 
-// Appoint makes a server the primary by an operator's choice, and fences all others that claim the role. The server must accept writes.
+// Appoint makes a server the primary by an operator's choice, accepts its data, and fences all others that claim the
+// role. The server must accept writes.
 func (p *Peers) Appoint(addr netip.AddrPort) error { return p.appoint(addr, time.Now()) }
 
 func (p *Peers) appoint(addr netip.AddrPort, now time.Time) error {
@@ -240,8 +259,11 @@ func (p *Peers) appoint(addr netip.AddrPort, now time.Time) error {
 		return errors.New("the service writes to all Galera servers: remove activeStandby: false")
 	case s.role != Primary || p.hasWritableSource(s):
 		return errors.New("it is a replica: promote it in the database first")
+	case s.minority || s.screening.split:
+		return errors.New("it is not in the majority of its group: repair the group first")
 	}
 	others := p.claimants()
+	p.recordDataOf(s, now)
 	p.elect(addr, now)
 	r := p.record
 	r.Term = max(r.Term, now.UnixMilli())

@@ -70,7 +70,11 @@ func (l mongoLogin) connect(ctx context.Context, addr netip.AddrPort) (*conversa
 }
 
 func (mongoLogin) standing(d dialog) (standing, error) {
-	a, err := d.ask(mongoCommand(bsonIntField("hello", 1)))
+	// $replData adds the ID of the replica set, which otherwise needs an account. Compatible servers may reject it.
+	a, err := d.try(mongoCommand(bsonIntField("hello", 1), bsonIntField("$replData", 1)))
+	if err == nil && a.refusal != nil {
+		a, err = d.ask(mongoCommand(bsonIntField("hello", 1)))
+	}
 	if err != nil {
 		return standing{}, err
 	}
@@ -81,6 +85,9 @@ func (mongoLogin) standing(d dialog) (standing, error) {
 func mongoStanding(hello bsonDocument) standing {
 	lastWrite := hello.object("lastWrite")
 	st := standing{role: Replica, lag: -1, position: lastWrite.object("opTime").number("ts", bsonTimestamp)}
+	if id := hello.object("$replData").raw("replicaSetId", bsonObjectID); len(bytes.Trim(id, "\x00")) > 0 {
+		st.identity = fingerprint(string(id))
+	}
 	switch writable := hello.flag("isWritablePrimary"); {
 	case !writable && !hello.flag("secondary"):
 		st.fault = &RoleError{reason: "is neither a primary nor a secondary"}

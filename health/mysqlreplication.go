@@ -12,8 +12,10 @@ import (
 // The first two queries need no privilege, and succeed where a variable does not exist.
 var (
 	mysqlVariables = mysqlQuery("SHOW GLOBAL VARIABLES WHERE Variable_name IN ('read_only', 'innodb_read_only', 'server_id', " +
+		"'server_uuid', 'gtid_mode', 'gtid_binlog_pos', 'gtid_current_pos', 'group_replication_group_name', 'wsrep_desync', " +
 		"'group_replication_single_primary_mode', 'wsrep_on', 'wsrep_sst_donor_rejects_queries', 'wsrep_reject_queries')")
 	mysqlStatus = mysqlQuery("SHOW GLOBAL STATUS WHERE Variable_name IN ('Slave_running', 'Slaves_running', 'Slaves_connected', " +
+		"'wsrep_cluster_state_uuid', 'wsrep_gcomm_uuid', 'wsrep_cluster_size', 'wsrep_last_committed', 'wsrep_desync_count', " +
 		"'wsrep_local_state', 'wsrep_local_state_comment', 'wsrep_cluster_status')")
 	mysqlReplica   = mysqlQuery("SHOW REPLICA STATUS")
 	mysqlSlave     = mysqlQuery("SHOW SLAVE STATUS")      // before MySQL 8.0.22
@@ -35,6 +37,7 @@ func (p mysqlAccount) standing(d dialog) (standing, error) {
 		st.role = Replica
 	}
 	if variables["wsrep_on"] == "ON" {
+		st.evidence = galeraEvidence(status, variables)
 		st.everywhere, st.fault = st.role == Primary, galeraFault(status, variables)
 		if st.everywhere || st.fault != nil || a.refusal != nil {
 			return st, a.refusal
@@ -69,7 +72,10 @@ func (p mysqlAccount) standing(d dialog) (standing, error) {
 	if needsChannel && st.role == Replica && !st.replicates && (mariaDB || a.refusal == nil) {
 		st.broken = cmp.Or(st.broken, "its replication is stopped or not configured")
 	}
-	return st, nil
+	if variables["wsrep_on"] != "ON" {
+		err = p.addEvidence(&st, d, variables, a)
+	}
+	return st, err
 }
 
 // mysqlChannels returns a row for each source of a replica.
@@ -123,17 +129,19 @@ func (st *standing) addChannels(a answer) {
 // mysqlTerms translates the column names of MariaDB and older MySQL versions.
 var mysqlTerms = strings.NewReplacer("Slave", "Replica", "Master", "Source")
 
+// Values of wsrep_local_state.
+const galeraDonor, galeraSynced = "2", "4"
+
 // galeraFault returns why a node of a Galera cluster must not be used; nil = it may.
 func galeraFault(status, variables map[string]string) *RoleError {
-	const donor, synced = "2", "4"
 	donorRejects, rejects := variables["wsrep_sst_donor_rejects_queries"] == "ON", variables["wsrep_reject_queries"]
 	switch state := status["wsrep_local_state"]; {
 	case rejects != "" && rejects != "NONE":
 		return &RoleError{reason: "is in maintenance: wsrep_reject_queries is " + quoted(rejects)}
 	case status["wsrep_cluster_status"] != "Primary":
 		return &RoleError{reason: "has lost the Galera cluster: its part is " + quoted(status["wsrep_cluster_status"])}
-	case state != synced && (state != donor || donorRejects):
-		return &RoleError{reason: "is not synced with the Galera cluster: " + quoted(status["wsrep_local_state_comment"]), Serves: state == donor}
+	case state != galeraSynced && (state != galeraDonor || donorRejects):
+		return &RoleError{reason: "is not synced with the Galera cluster: " + quoted(status["wsrep_local_state_comment"]), Serves: state == galeraDonor}
 	}
 	return nil
 }

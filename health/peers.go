@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/weirlb/weir/health/internal/eligibility"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -23,6 +24,7 @@ type Peers struct {
 	adopted  time.Time // when another node last changed the primary; probes that began earlier are discarded
 
 	record        PrimaryRecord
+	writer        PrimaryRecord    // see FollowWriter
 	formerHistory uint64           // Lineage.History of the primary before it last changed
 	confirmed     bool             // all other servers have been probed since the primary came back
 	contested     []netip.AddrPort // servers that claim the role while nothing decides between them
@@ -59,6 +61,8 @@ type peer struct {
 	missed   int       // consecutive probes without a response
 	counted  int       // missed, without extra probes
 	gone     bool      // so many that another server may take its place
+
+	screening screening
 
 	claims     bool      // it claims to be the primary
 	since      time.Time // since when it has done so without interruption
@@ -191,6 +195,13 @@ func (p *Peers) adopt(r PrimaryRecord, now time.Time) {
 		p.probeOthers(netip.AddrPort{}, now)
 		return
 	}
+	if p.record.Data.ID != old.Data.ID && old.Data.ID != 0 {
+		for _, s := range p.servers {
+			s.forget()
+		}
+		p.adopted = now
+		p.probeOthers(netip.AddrPort{}, now)
+	}
 	for addr, s := range p.servers {
 		if s.claims && addr != old.Addr && old.fence(addr).Kind != Lifted && p.record.fence(addr).Kind == Lifted {
 			s.forget()
@@ -203,7 +214,10 @@ func (p *Peers) adopt(r PrimaryRecord, now time.Time) {
 
 // forget drops the results of all probes.
 func (s *peer) forget() {
-	*s = peer{linked: s.linked, deposed: s.deposed, interrupt: s.interrupt, follower: s.follower, kept: s.kept}
+	*s = peer{
+		linked: s.linked, deposed: s.deposed, interrupt: s.interrupt, follower: s.follower, kept: s.kept,
+		screening: screening{split: s.screening.split},
+	}
 }
 
 // setRecord replaces the record. A server that is no longer the primary fails its check at once, even if it hangs.
@@ -213,6 +227,9 @@ func (p *Peers) setRecord(r PrimaryRecord) {
 		return
 	}
 	p.record = r
+	if r.Lineage.System != old.Lineage.System {
+		p.written = nil // positions in other data
+	}
 	if r.primary() != old.primary() {
 		p.written, p.formerHistory = nil, 0 // the former primary may have written what this one never received
 		if s := p.servers[old.primary()]; s != nil && s.follower != nil && (!s.answered || (s.role == Primary && !s.everywhere)) {
@@ -280,7 +297,7 @@ func (p *Peers) observe(addr netip.AddrPort, o observation, c RoleCheck) error {
 	case o.err != nil:
 		p.noteFailure(addr, o, c.Fall)
 		p.resolve(o.end)
-		return o.err
+		return s.markStopped(o.err)
 	}
 	p.noteResponse(addr, o)
 	s.verdict = ""
@@ -318,6 +335,7 @@ func (p *Peers) noteFailure(addr netip.AddrPort, o observation, fall int) {
 // noteResponse records the role that a server has reported.
 func (p *Peers) noteResponse(addr netip.AddrPort, o observation) {
 	s, st := p.servers[addr], o.standing
+	s.screening.note(s.standing, o)
 	switch {
 	case st.role != Primary || st.replicates:
 		s.promoted = time.Time{}
@@ -355,6 +373,8 @@ func (p *Peers) judge(addr netip.AddrPort, c RoleCheck, now time.Time) error {
 	switch {
 	case s.fault != nil:
 		return s.fault
+	case !s.eligible():
+		return p.refusal(s, c.Want)
 	case s.everywhere:
 		return nil
 	case s.claims:
@@ -377,6 +397,7 @@ func (p *Peers) judgeClaim(addr netip.AddrPort, c RoleCheck, now time.Time) erro
 	err := p.verdict(addr, now)
 	if err == nil {
 		p.noteProgress(p.servers[addr].position, c.MaxLag, now)
+		p.recordDirectory(p.servers[addr], now)
 	}
 	if c.Want == Primary {
 		return err
@@ -404,6 +425,10 @@ func (p *Peers) details(addr netip.AddrPort) details {
 	switch {
 	case s == nil || !s.answered || s.gone:
 		return details{}
+	case s.eligible() && s.paused() >= eligibility.BlockedAfter:
+		return details{role: s.role, warning: "a state transfer or a backup lock may block writes, but no other server is synced"}
+	case !s.eligible():
+		return details{role: s.role, warning: s.warning}
 	case s.claims || s.everywhere:
 		return details{role: Primary, warning: s.warning}
 	}

@@ -222,6 +222,10 @@ FROM pg_catalog.pg_is_in_recovery() r`+"\x00"))
 var (
 	postgresSystem = postgresPacket('Q', []byte(`SELECT s.system_identifier, c.timeline_id
 FROM pg_catalog.pg_control_system() s, pg_catalog.pg_control_checkpoint() c`+"\x00"))
+	// A promoted server shows where its replay has ended, until it restarts. Logical subscribers are no standbys.
+	postgresStandbys = postgresPacket('Q', []byte(`SELECT pg_catalog.pg_last_wal_replay_lsn(),
+EXISTS (SELECT FROM pg_catalog.pg_stat_replication r WHERE NOT EXISTS
+(SELECT FROM pg_catalog.pg_replication_slots s WHERE s.active_pid = r.pid AND s.slot_type = 'logical'))`+"\x00"))
 	postgresLink = postgresPacket('Q', []byte(`SELECT EXISTS (SELECT FROM pg_catalog.pg_stat_wal_receiver),
 EXTRACT(epoch FROM pg_catalog.now() - pg_catalog.pg_last_xact_replay_timestamp())`+"\x00"))
 )
@@ -243,17 +247,46 @@ func (p postgresLogin) standing(d dialog) (standing, error) {
 		timeline, _ := strconv.ParseUint(row[1][:8], 16, 32) // 0 if it is none
 		st.lineage.Timeline = uint32(timeline)
 	}
-	if high, low, ok := strings.Cut(row[2], "/"); ok {
-		h, _ := strconv.ParseUint(high, 16, 32)
-		l, _ := strconv.ParseUint(low, 16, 32)
-		st.position = h<<32 | l
-	}
+	st.position = postgresPosition(row[2])
 	st.lag = postgresSeconds(row[3])
-	return st, addPostgresOrigin(&st, d)
+	if st.role == Primary {
+		if err := p.addStandbys(&st, d); err != nil {
+			return st, err
+		}
+	}
+	err = p.addOrigin(&st, d)
+	return st, err
 }
 
-// addPostgresOrigin adds the system of a server, and for a standby its link and the timeline that it follows.
-func addPostgresOrigin(st *standing, d dialog) error {
+// postgresPosition parses a position in the log; 0 = NULL.
+func postgresPosition(text string) uint64 {
+	high, low, _ := strings.Cut(text, "/")
+	h, _ := strconv.ParseUint(high, 16, 32)
+	l, _ := strconv.ParseUint(low, 16, 32)
+	return h<<32 | l
+}
+
+// postgresDenied reports whether a query has failed for lack of a privilege.
+func postgresDenied(a answer) bool {
+	return a.refusal != nil && strings.Contains(a.refusal.Error(), "PostgreSQL error 42501")
+}
+
+// addStandbys adds where a primary was promoted, and whether it has standbys.
+func (p postgresLogin) addStandbys(st *standing, d dialog) error {
+	a, err := d.try(postgresStandbys)
+	if postgresDenied(a) {
+		st.warning = fmt.Sprintf("user %s cannot see the standbys, so a promoted server with far older data would take over: "+
+			"grant it SELECT ON pg_stat_replication, pg_replication_slots", p.user)
+	}
+	if len(a.rows) == 1 && len(a.rows[0]) == 2 {
+		st.forkedAt = cmp.Or(postgresPosition(a.rows[0][0]), st.position)
+		st.feeds = a.rows[0][1] == "t"
+	}
+	return err
+}
+
+// addOrigin adds the system of a server, and for a standby its link and the timeline that it follows.
+func (p postgresLogin) addOrigin(st *standing, d dialog) error {
 	if st.role == Replica {
 		a, err := d.try(postgresLink)
 		if err != nil {
@@ -267,15 +300,21 @@ func addPostgresOrigin(st *standing, d dialog) error {
 		}
 	}
 	a, err := d.try(postgresSystem)
+	if postgresDenied(a) {
+		st.warning = fmt.Sprintf("user %s cannot read the system identifier, so a server with other data would get clients: "+
+			"grant it EXECUTE ON FUNCTION pg_control_system(), pg_control_checkpoint()", p.user)
+	}
 	if err != nil || len(a.rows) != 1 || len(a.rows[0]) != 2 {
 		return err
 	}
 	system, checkpointTimeline := a.rows[0][0], a.rows[0][1]
+	st.identity = fingerprint(system)
+	st.lineage.System = st.identity
 	if st.role == Replica {
 		st.sources = []uint64{fingerprint(system + "/" + checkpointTimeline)}
 		return nil
 	}
-	st.lineage.System, st.id = fingerprint(system), fingerprint(fmt.Sprint(system, "/", st.lineage.Timeline))
+	st.id = fingerprint(fmt.Sprint(system, "/", st.lineage.Timeline))
 	return nil
 }
 

@@ -20,7 +20,7 @@ type PrimaryRecord struct {
 	// always above the term before. So a node that has lost its state cannot overrule the others.
 	Term     int64 `json:"term,omitempty"`
 	Since    int64 `json:"since,omitempty"`    // time of the election in Unix milliseconds; of two records with one term, the earlier wins
-	Revision int64 `json:"revision,omitempty"` // orders changes of Lineage and Replicates within a term
+	Revision int64 `json:"revision,omitempty"` // orders changes of Lineage, Directory and Replicates within a term
 
 	Lineage    Lineage `json:"lineage,omitzero"`
 	Replicates bool    `json:"replicates,omitempty"` // the primary is also a replica, in circular replication or by an operator's choice
@@ -28,6 +28,9 @@ type PrimaryRecord struct {
 
 	// Failover means that a node has chosen this active server because the previous one failed its checks there.
 	Failover bool `json:"failover,omitempty"`
+
+	Data      DataIdentity  `json:"data,omitzero"`
+	Directory DataDirectory `json:"directory,omitzero"`
 }
 
 // Lineage identifies the data of a primary, as far as its database does. Fields are 0 if they are unknown.
@@ -60,6 +63,7 @@ const (
 	maxPrimaryRecord = 512 // bytes; the size limit of a record in a cluster
 	primaryFormat    = 1   // first byte of the binary form
 	failoverFlag     = 1   // in the optional byte after the fences
+	dataFlag         = 2   // in the same byte: wireData follows
 )
 
 // fingerprint hashes an identifier. The result is 0 only for an empty one.
@@ -85,7 +89,7 @@ func nextVersion(last int64, now time.Time) int64 { return max(last+1, now.UnixM
 
 // Choose returns the record after a choice that does not depend on the roles of the servers.
 func (r PrimaryRecord) Choose(addr netip.AddrPort, now time.Time) PrimaryRecord {
-	next := PrimaryRecord{Addr: addr, Since: now.UnixMilli(), Fences: r.Fences}
+	next := PrimaryRecord{Addr: addr, Since: now.UnixMilli(), Fences: r.Fences, Data: r.Data}
 	if r.Addr.IsValid() {
 		next.Term = nextVersion(r.Term, now)
 	}
@@ -94,16 +98,18 @@ func (r PrimaryRecord) Choose(addr netip.AddrPort, now time.Time) PrimaryRecord 
 
 // Equal reports whether two records are the same.
 func (r PrimaryRecord) Equal(o PrimaryRecord) bool {
-	return r.compare(o) == 0 && slices.Equal(r.Fences, o.Fences)
+	return r.compare(o) == 0 && r.Data == o.Data && slices.Equal(r.Fences, o.Fences)
 }
 
-// compare orders records by everything but their fences. The higher one wins.
+// compare orders records by everything but their fences and Data. The higher one wins.
 func (r PrimaryRecord) compare(o PrimaryRecord) int {
 	return cmp.Or(
 		compareBool(r.Addr.IsValid(), o.Addr.IsValid()), cmp.Compare(r.Term, o.Term), cmp.Compare(o.Since, r.Since), r.Addr.Compare(o.Addr),
 		cmp.Compare(r.Revision, o.Revision), cmp.Compare(r.Lineage.Timeline, o.Lineage.Timeline), cmp.Compare(r.Lineage.System, o.Lineage.System),
 		cmp.Compare(r.Lineage.History, o.Lineage.History), compareBool(r.Replicates, o.Replicates),
 		compareBool(r.Failover, o.Failover),
+		cmp.Compare(r.Directory.Instance, o.Directory.Instance),
+		cmp.Compare(r.Directory.MinTransactions, o.Directory.MinTransactions),
 	)
 }
 
@@ -117,12 +123,14 @@ func compareBool(a, b bool) int {
 	return -1
 }
 
-// Merge returns the primary of the later election, and the latest fence of each server.
+// Merge returns the primary of the later election, the later identity, and the latest fence of each server.
 func (r PrimaryRecord) Merge(o PrimaryRecord) PrimaryRecord {
 	fences := slices.Concat(r.Fences, o.Fences)
+	data := r.Data.merge(o.Data)
 	if o.compare(r) > 0 {
 		r = o
 	}
+	r.Data = data
 	slices.SortFunc(fences, func(a, b Fence) int {
 		return cmp.Or(a.Addr.Compare(b.Addr), cmp.Compare(b.Version, a.Version), cmp.Compare(b.Kind, a.Kind), cmp.Compare(b.Claim, a.Claim))
 	})
@@ -183,6 +191,11 @@ type wireFence struct {
 	Version int64
 }
 
+type wireData struct {
+	Data      DataIdentity
+	Directory DataDirectory
+}
+
 // Encode returns the form for other nodes, of at most 512 bytes. If long addresses make it larger, the oldest fences are left out.
 func (r PrimaryRecord) Encode() []byte {
 	for limit := min(len(r.Fences), maxFences); ; limit-- {
@@ -191,13 +204,26 @@ func (r PrimaryRecord) Encode() []byte {
 		for _, f := range fences {
 			b = appendPart(b, f.Addr, wireFence{f.Kind, f.Claim, f.Version})
 		}
-		if r.Failover {
-			b = append(b, failoverFlag)
-		}
+		b = r.appendOptional(b)
 		if len(b) <= maxPrimaryRecord || limit == 0 {
 			return b
 		}
 	}
+}
+
+// appendOptional appends the fields that earlier releases ignore.
+func (r PrimaryRecord) appendOptional(b []byte) []byte {
+	var flags byte
+	if r.Failover {
+		flags = failoverFlag
+	}
+	switch data := (wireData{r.Data, r.Directory}); {
+	case data != wireData{}:
+		b, _ = binary.Append(append(b, flags|dataFlag), binary.BigEndian, data) // its size is fixed
+	case flags != 0:
+		b = append(b, flags)
+	}
+	return b
 }
 
 func appendPart(b []byte, addr netip.AddrPort, fixed any) []byte {
@@ -221,10 +247,16 @@ func DecodePrimaryRecord(b []byte) (PrimaryRecord, error) {
 		addr, b, err = cutPart(b, &f)
 		fences = append(fences, Fence{Addr: addr, Kind: f.Kind, Claim: f.Claim, Version: f.Version})
 	}
+	var data wireData
+	if err == nil && len(b) > 0 && b[0]&dataFlag != 0 {
+		_, err = binary.Decode(b[1:], binary.BigEndian, &data)
+	}
 	if err != nil {
 		return PrimaryRecord{}, fmt.Errorf("decode primary record: %w", err)
 	}
 	r.Fences = fences
+	r.Data = data.Data
+	r.Directory = data.Directory
 	r.Failover = len(b) > 0 && b[0]&failoverFlag != 0
 	return r.Merge(r), nil // sorts the fences and removes duplicates
 }

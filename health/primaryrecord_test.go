@@ -17,7 +17,9 @@ func TestMergeInAnyOrder(t *testing.T) {
 		r := PrimaryRecord{
 			Addr: addr.Draw(t, "addr"), Term: small.Draw(t, "term"), Since: small.Draw(t, "since"), Revision: small.Draw(t, "revision"),
 			Lineage: Lineage{Timeline: uint32(small.Draw(t, "timeline"))}, Replicates: rapid.Bool().Draw(t, "replicates"),
-			Failover: rapid.Bool().Draw(t, "failover"),
+			Failover:  rapid.Bool().Draw(t, "failover"),
+			Data:      DataIdentity{uint64(small.Draw(t, "data")), small.Draw(t, "data term"), small.Draw(t, "data since")},
+			Directory: DataDirectory{uint64(small.Draw(t, "instance")), uint64(small.Draw(t, "transactions"))},
 		}
 		for range small.Draw(t, "fences") {
 			r.Fences = append(r.Fences, Fence{addr.Draw(t, "fenced"), FenceKind(small.Draw(t, "kind")), 1, small.Draw(t, "version")})
@@ -49,6 +51,7 @@ func TestRecordIsBounded(t *testing.T) {
 
 func FuzzDecodePrimaryRecord(f *testing.F) {
 	f.Add(PrimaryRecord{Addr: serverAddr("a"), Term: 1, Fences: []Fence{{serverAddr("b"), Replaced, 1, 1}}}.Encode())
+	f.Add(PrimaryRecord{Data: DataIdentity{ID: 1}, Failover: true}.Encode())
 	f.Add([]byte{primaryFormat, 0xff})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		r, err := DecodePrimaryRecord(b)

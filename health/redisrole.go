@@ -134,9 +134,11 @@ func addRedisInfo(st *standing, role, info string) error {
 		return nil
 	}
 	st.id, st.lineage.History = history, history
+	st.feeds = number("connected_slaves") > 0
 	if parent := fields["master_replid2"]; strings.Trim(parent, "0") != "" {
 		// A server that loads a snapshot starts its backlog where the former history ends.
 		st.parent, st.promotedLive = fingerprint(parent), number("repl_backlog_first_byte_offset") < number("second_repl_offset")
+		st.forkedAt = parseCount(fields["second_repl_offset"])
 	}
 	return nil
 }

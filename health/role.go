@@ -35,6 +35,8 @@ type RoleError struct {
 	reason string
 	// Serves says that the server goes on serving the sessions that it has: a replica that was promoted or is behind.
 	Serves bool
+	// OtherData says that the server does not have the data of its service.
+	OtherData bool
 
 	conflict bool // the server claims to be the primary, and an operator has to correct that
 	standby  Role // the role of a healthy server that only lacks the wanted role
@@ -53,6 +55,8 @@ type standing struct {
 	id       uint64 // by which its replicas know it
 	session  uint64 // changes when the session with the server was lost, as in a restart
 
+	evidence
+
 	lineage      Lineage // of a primary
 	parent       uint64  // Redis: the Lineage.History that it had before it became a master
 	promotedLive bool    // Redis: it received that history as a running replica, not from a snapshot
@@ -68,7 +72,7 @@ type standing struct {
 
 	replicates   bool // MySQL: replication runs, whatever role says
 	connecting   bool // MySQL: it tries to reach a source
-	feeds        bool // MariaDB: replicas are connected to it
+	feeds        bool // MariaDB, PostgreSQL, Redis: replicas are connected to it
 	multiPrimary bool // MySQL: member of a group in multi-primary mode
 	everywhere   bool // Galera: every node accepts writes, so it has both roles
 

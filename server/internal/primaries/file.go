@@ -19,18 +19,9 @@ import (
 )
 
 const (
-	// primariesFormat is the version of the file. Other versions are not read.
-	primariesFormat     = 1
 	maxPrimariesFile    = 16 << 20 // bytes
 	primariesRetryDelay = time.Second
 )
-
-// savedPrimaries is the content of the file. The file is separate from the cluster's state file, because a single node
-// needs it too, and because earlier releases drop unknown keys when they rewrite the state file.
-type savedPrimaries struct {
-	Format   int     `json:"format"`
-	Services Entries `json:"services"`
-}
 
 // primariesFile stores the records of primaries. Without a path it stores nothing.
 type primariesFile struct {
@@ -55,13 +46,13 @@ func Read(path string, log *slog.Logger) Entries {
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 		return nil
 	}
-	var saved savedPrimaries
+	var saved document
 	if err == nil {
 		defer file.Close()
 		err = json.NewDecoder(io.LimitReader(file, maxPrimariesFile)).Decode(&saved)
 	}
-	if err == nil && saved.Format != primariesFormat {
-		err = fmt.Errorf("its format is %d, not %d", saved.Format, primariesFormat)
+	if err == nil && saved.Format != baseFormat {
+		err = fmt.Errorf("its format is %d, not %d", saved.Format, baseFormat)
 	}
 	if err != nil {
 		aside, renameErr := statefile.SetAside(path, time.Now())
@@ -69,14 +60,18 @@ func Read(path string, log *slog.Logger) Entries {
 			"file", path, "renamed", aside, "error", errors.Join(err, renameErr))
 		return nil
 	}
-	return saved.Services
+	entries, err := saved.latest()
+	if err != nil {
+		log.Warn("cannot read the stored identities of the databases; the checks learn them again", "file", path, "error", err)
+	}
+	return entries
 }
 
 func (f primariesFile) write(entries Entries) error {
 	if f.path == "" {
 		return nil
 	}
-	text, err := json.MarshalIndent(savedPrimaries{primariesFormat, entries}, "", "  ")
+	text, err := encode(entries)
 	if err != nil {
 		return err
 	}

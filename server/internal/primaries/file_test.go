@@ -1,8 +1,10 @@
 package primaries
 
 import (
+	"encoding/json"
 	"log/slog"
 	"net/netip"
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -23,6 +25,31 @@ func TestPrimariesFile(t *testing.T) {
 	}}}
 	if got := Read(f.path, f.log); !control.Equal(got, want) || f.write(got) != nil || !control.Equal(Read(f.path, f.log), want) {
 		t.Errorf("read %+v", got)
+	}
+	stored := func() (d document) {
+		text, err := os.ReadFile(f.path)
+		if err != nil || json.Unmarshal(text, &d) != nil {
+			t.Fatalf("read %q, %v", text, err)
+		}
+		return d
+	}
+	if d := stored(); d.Next != nil {
+		t.Errorf("format 1 holds the records, but the file also has %s", d.Next)
+	}
+	learned := want[plan.TCP.Key("db")]
+	learned.Record.Failover = true
+	learned.Record.Data = health.DataIdentity{ID: 1<<64 - 1, Since: 6}
+	learned.Record.Directory = health.DataDirectory{Instance: 7, MinTransactions: 8}
+	migrated := Entries{plan.TCP.Key("db"): learned, plan.TCP.Key("reads"): {Record: health.PrimaryRecord{Data: learned.Record.Data}}}
+	if err := f.write(migrated); err != nil || !control.Equal(Read(f.path, f.log), migrated) {
+		t.Errorf("format 2: read %+v, %v", Read(f.path, f.log), err)
+	}
+	if d := stored(); d.Format != 1 || !control.Equal(d.Services, want) {
+		t.Errorf("an earlier release reads %+v, want %+v in format 1", d, want)
+	}
+	parttest.Write(t, f.path, `{"next": {"format": 3}, `+format1[1:])
+	if got := Read(f.path, f.log); !control.Equal(got, want) {
+		t.Errorf("with an unknown next format: read %+v", got)
 	}
 	parttest.Write(t, f.path, `{"format": 2}`)
 	got := Read(f.path, f.log)

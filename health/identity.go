@@ -1,0 +1,123 @@
+package health
+
+import (
+	"cmp"
+	"errors"
+	"net/netip"
+	"time"
+
+	"github.com/weirlb/weir/health/internal/eligibility"
+)
+
+// DataIdentity identifies the data of a service. It is merged independently of the primary, so that the records of
+// releases that lack it do not erase it.
+type DataIdentity struct {
+	// ID is a hash of PostgreSQL's system identifier, the UUID of a Galera cluster or a MySQL group, or the ID of a
+	// MongoDB replica set; 0 = none.
+	ID    uint64 `json:"id,omitempty"`
+	Term  int64  `json:"term,omitempty"`  // like PrimaryRecord.Term
+	Since int64  `json:"since,omitempty"` // like PrimaryRecord.Since
+}
+
+// merge returns the identity that was accepted last, or else learned first.
+func (d DataIdentity) merge(o DataIdentity) DataIdentity {
+	known := compareBool(d != DataIdentity{}, o != DataIdentity{})
+	if cmp.Or(known, cmp.Compare(d.Term, o.Term), cmp.Compare(o.Since, d.Since), cmp.Compare(d.ID, o.ID)) < 0 {
+		return o
+	}
+	return d
+}
+
+// replace returns an identity that overrules d.
+func (d DataIdentity) replace(id uint64, now time.Time) DataIdentity {
+	return DataIdentity{ID: id, Term: nextVersion(d.Term, now), Since: now.UnixMilli()}
+}
+
+// DataDirectory describes the data of a MySQL or MariaDB primary, which shares no identifier with its replicas.
+type DataDirectory struct {
+	Instance        uint64 `json:"instance,omitempty"`        // MySQL: hash of server_uuid
+	MinTransactions uint64 `json:"minTransactions,omitempty"` // somewhat fewer than it has GTIDs
+}
+
+// after returns the description after a response of the primary. The margin allows for a binary log that loses its end
+// in a power failure, and the steps keep the record from changing with each probe.
+func (d DataDirectory) after(e evidence) DataDirectory {
+	least := e.transactions - e.transactions/8
+	if e.transactions < d.MinTransactions || least > d.MinTransactions+d.MinTransactions/16 {
+		d.MinTransactions = least
+	}
+	d.Instance = e.instance
+	return d
+}
+
+// FollowWriter makes a service of replicas require the data in the record of the service that writes to them. The zero
+// record makes it decide alone.
+func (p *Peers) FollowWriter(r PrimaryRecord) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.writer.Equal(r) {
+		p.writer = r
+		p.resolve(time.Now())
+	}
+}
+
+// AcceptData makes a server's data the data of the service, by an operator's choice. It is for services in which several
+// servers pass the check; otherwise use Appoint. It reports whether the server was refused because of its data.
+func (p *Peers) AcceptData(addr netip.AddrPort) (changed bool, err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	s := p.servers[addr]
+	if s == nil || !s.responds() || (!s.hasOtherData() && s.screening.verdict != eligibility.Outside) {
+		return false, nil
+	}
+	if p.writer.Data.ID != 0 {
+		return false, errors.New("the service with role: primary decides which data is right: run the command for it")
+	}
+	now := time.Now()
+	p.recordDataOf(s, now)
+	p.resolve(now)
+	return true, nil
+}
+
+func (s *peer) hasOtherData() bool {
+	return s.screening.verdict == eligibility.OtherData || s.screening.verdict == eligibility.Disputed
+}
+
+// recordDataOf records the identity of a server that an operator has chosen. The lock is held.
+func (p *Peers) recordDataOf(s *peer, now time.Time) {
+	r := p.record
+	switch {
+	case s.outside && r.Data.ID != 0:
+		r.Data = r.Data.replace(0, now)
+	case !s.outside && s.identity != 0:
+		r.Data = r.Data.replace(s.identity, now)
+	}
+	p.setRecord(r)
+}
+
+// recordIdentity records an identity that the rule has chosen. The lock is held.
+func (p *Peers) recordIdentity(id uint64, now time.Time) {
+	r := p.record
+	switch {
+	case id == r.Data.ID:
+		return
+	case p.writer.Data.ID != 0:
+		r.Data = r.Data.merge(p.writer.Data)
+	case r.Data == DataIdentity{}:
+		r.Data = DataIdentity{ID: id, Since: now.UnixMilli()}
+	default:
+		r.Data = r.Data.replace(id, now)
+	}
+	p.setRecord(r)
+}
+
+// recordDirectory records what the primary has just reported. The lock is held.
+func (p *Peers) recordDirectory(s *peer, now time.Time) {
+	s.screening.verified = true
+	r := p.record
+	r.Directory = r.Directory.after(s.evidence)
+	if r.Directory != p.record.Directory {
+		r.Revision = nextVersion(r.Revision, now)
+		p.setRecord(r)
+	}
+}

@@ -1,0 +1,90 @@
+package eligibility
+
+import "slices"
+
+// chooseIdentity returns the identity of the service's data, or 0.
+func (in Service) chooseIdentity() (identity uint64, disputed bool) {
+	switch {
+	case in.Fixed:
+		return in.Identity, false
+	case in.Identity == 0:
+		return in.learnIdentity()
+	}
+	if next, ok := in.commonIdentity(); ok && !in.onlyUnlisted() {
+		return next, false
+	}
+	return in.Identity, false
+}
+
+// learnIdentity returns the identity of the recorded primary, or else the identity that most servers have.
+func (in Service) learnIdentity() (identity uint64, disputed bool) {
+	votes := make(map[uint64]int)
+	for _, s := range in.Servers {
+		switch {
+		case !s.Responds:
+		case s.Recorded && s.Outside:
+			return 0, false
+		case s.Identity == 0 || s.Outside:
+		case s.Recorded:
+			return s.Identity, false
+		case !s.Fenced:
+			votes[s.Identity]++
+		}
+	}
+	most := 0
+	for id, n := range votes {
+		switch {
+		case n > most:
+			identity, most, disputed = id, n, false
+		case n == most:
+			disputed = true
+		}
+	}
+	if disputed || !in.Complete {
+		return 0, disputed
+	}
+	return identity, false
+}
+
+// commonIdentity returns the identity that all listed servers have. It is 0 if they have dissolved their group. A server
+// that does not respond may have the recorded data, and fenced servers alone prove nothing.
+func (in Service) commonIdentity() (identity uint64, ok bool) {
+	found := make(map[uint64]bool)
+	for _, s := range in.Servers {
+		switch {
+		case !s.Listed:
+		case !s.Responds:
+			return 0, false
+		case s.Identity == 0 && s.Transactions > 0 && s.Follows: // an asynchronous replica of a group
+		default:
+			identity = s.Identity
+			found[identity] = true
+			ok = ok || (!s.Fenced && s.Outside == (identity == 0))
+		}
+	}
+	return identity, ok && in.Complete && len(found) == 1
+}
+
+// onlyUnlisted reports whether discovery has dropped a server with the recorded data, although the service has not moved.
+func (in Service) onlyUnlisted() bool {
+	stays := slices.ContainsFunc(in.Servers, func(s Server) bool { return s.Recorded && s.Listed })
+	return stays && slices.ContainsFunc(in.Servers, func(s Server) bool { return s.Responds && s.Identity == in.Identity })
+}
+
+// lostData reports whether a MySQL server lacks the data that the primary had.
+func (in Service) lostData(s Server) bool {
+	replaced := s.Recorded && in.Instance != 0 && s.Instance != 0 && s.Instance != in.Instance
+	return s.Unverified && !s.Fenced && (replaced || s.Transactions < in.MinTransactions)
+}
+
+// allFollow reports whether all other listed servers replicate, and have nothing that a writable server lacks.
+func (in Service) allFollow(index int) bool {
+	source := in.Servers[index]
+	for i, s := range in.Servers {
+		follows := s.Responds && s.Follows && !s.Probed.Before(source.Since) && s.Transactions <= source.Transactions
+		if i != index && s.Listed && !follows {
+			return false
+		}
+	}
+	return in.Complete && source.Writable
+}

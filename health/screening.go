@@ -1,0 +1,207 @@
+package health
+
+import (
+	"errors"
+	"io"
+	"maps"
+	"net/netip"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/weirlb/weir/health/internal/eligibility"
+)
+
+// Before each election, package eligibility screens the servers. This file passes it the evidence and applies its
+// verdicts. All functions here require the lock.
+
+// farOlder is how much of the primary's work a promoted server must lack to count as outdated.
+const farOlder = 5 * time.Second
+
+// evidence is what a server reports about its data and its group. Zero values mean unknown.
+type evidence struct {
+	identity uint64 // see DataIdentity.ID
+	forkedAt uint64 // PostgreSQL, Redis: the position at which it was promoted
+
+	instance     uint64 // MySQL, Galera: identifies the server
+	transactions uint64 // MySQL: number of GTIDs; Galera: number of the last commit
+	standalone   bool   // MySQL: it has no source
+
+	outside  bool // see eligibility.Server
+	minority bool // see eligibility.Server
+	members  int  // see eligibility.Server
+	donor    bool // Galera: a state transfer or a backup lock may block it
+}
+
+// screening is what the screening remembers about a server.
+type screening struct {
+	verdict  eligibility.Verdict
+	since    time.Time  // see eligibility.Server.Since
+	advanced time.Time  // when it became a donor, or last committed as a donor
+	verified bool       // it has been a replica or the primary in this session
+	split    bool       // its last response had the verdict eligibility.Split
+	outdated bool       // it was fenced because of eligibility.Outdated
+	trail    []progress // its latest positions, one a second
+}
+
+// note records a response. last is the previous response.
+func (c *screening) note(last standing, o observation) {
+	st := o.standing
+	if c.since.IsZero() || st.session != last.session || st.role != last.role || st.lineage != last.lineage {
+		c.since = o.end
+	}
+	if st.role != last.role || st.lineage != last.lineage || st.position < last.position {
+		c.outdated = false
+		c.trail = nil
+	}
+	if !last.donor || st.transactions != last.transactions {
+		c.advanced = o.start
+	}
+	c.verified = st.follows() || (c.verified && st.session == last.session)
+	if n := len(c.trail); n == 0 || o.end.Sub(c.trail[n-1].at) >= time.Second {
+		c.trail = append(c.trail, progress{o.end, st.position})
+	}
+	for len(c.trail) > 1 && o.end.Sub(c.trail[1].at) > 2*farOlder {
+		c.trail = slices.Delete(c.trail, 0, 1)
+	}
+}
+
+// follows reports whether a server receives the changes of another server.
+func (st *standing) follows() bool { return st.link == linkUp || st.members > 1 }
+
+func (s *peer) eligible() bool { return s.screening.verdict == eligibility.Eligible }
+
+// paused returns for how long a donor has committed nothing.
+func (s *peer) paused() time.Duration {
+	if !s.donor {
+		return 0
+	}
+	return s.heard.Sub(s.screening.advanced)
+}
+
+// farBehind reports whether a promoted server lacks what a primary had written farOlder before the promotion was seen.
+// If the primary has not been watched for that long, its first known position counts.
+func (s *peer) farBehind(primary *peer) bool {
+	var written uint64
+	for i, w := range primary.screening.trail {
+		if i == 0 || s.screening.since.Sub(w.at) >= farOlder {
+			written = w.position
+		}
+	}
+	return s.forkedAt != 0 && s.forkedAt < written
+}
+
+// screen updates the identity of the data and the verdicts.
+func (p *Peers) screen(now time.Time) {
+	addrs := slices.Collect(maps.Keys(p.servers))
+	in := p.describe(addrs)
+	identity, verdicts := eligibility.Decide(in)
+	p.recordIdentity(identity, now)
+	for i, verdict := range verdicts {
+		s := p.servers[addrs[i]]
+		if verdict == eligibility.Outdated { // a fence outlasts the primary and this process
+			p.setRecord(p.record.withFence(addrs[i], Rival, s.lineage.claim(), now))
+			s.screening.outdated = true
+			verdict = eligibility.Eligible
+		}
+		if s.responds() && in.Complete {
+			s.screening.split = verdict == eligibility.Split
+		}
+		if verdict == s.screening.verdict {
+			continue
+		}
+		s.screening.verdict = verdict
+		if verdict != eligibility.Pending || in.Complete { // otherwise the first probes are still running
+			p.probeOthers(netip.AddrPort{}, now)
+		}
+	}
+}
+
+// describe returns the input of the rule.
+func (p *Peers) describe(addrs []netip.AddrPort) eligibility.Service {
+	r := p.record
+	if p.writer.Addr.IsValid() || p.writer.Data.ID != 0 {
+		r = p.writer
+	}
+	in := eligibility.Service{
+		Complete: !p.members.Incomplete && p.probedSince(time.Time{}, nil),
+		Identity: r.Data.ID, Fixed: p.writer.Data.ID != 0,
+		Instance: r.Directory.Instance, MinTransactions: r.Directory.MinTransactions,
+	}
+	removed := r.Addr.IsValid() && r.Addr == p.members.Removed && !p.listed(r.Addr)
+	for _, addr := range addrs {
+		s := p.servers[addr]
+		if in.Identity == 0 && s.identity != 0 && s.identity == s.lineage.System {
+			in.Identity = r.Lineage.System // earlier releases recorded PostgreSQL's identity only there
+		}
+		server := eligibility.Server{
+			Listed: p.listed(addr), Responds: s.responds(), Gone: s.gone, Recorded: addr == r.primary(),
+			Fenced: r.fence(addr).Kind != Lifted && !removed, WasSplit: s.screening.split, Since: s.screening.since,
+			Identity: s.identity, Writable: s.role == Primary, Follows: s.follows(),
+			Instance: s.instance, Transactions: s.transactions,
+			Unverified: s.standalone && !s.screening.verified && !removed,
+			Outside:    s.outside, Minority: s.minority, Members: s.members,
+			Synced: s.everywhere && s.fault == nil && !s.donor, Paused: s.paused(),
+			Feeds: s.feeds, Behind: p.mayBeOutdated(addr),
+		}
+		if s.missed == 0 {
+			server.Probed = s.probed
+		}
+		in.Servers = append(in.Servers, server)
+	}
+	return in
+}
+
+// mayBeOutdated reports whether a server would take over, and is far behind the primary or cannot be compared yet.
+func (p *Peers) mayBeOutdated(addr netip.AddrPort) bool {
+	s, primary := p.servers[addr], p.servers[p.record.primary()]
+	if primary == nil || s.forkedAt == 0 || p.members.Incomplete || !p.succeeds(addr) {
+		return false
+	}
+	return primary.probed.IsZero() || s.farBehind(primary)
+}
+
+// refusals explains the verdicts.
+var refusals = map[eligibility.Verdict]string{
+	eligibility.OtherData: "has other data than the service: it was initialized again, or belongs to another cluster",
+	eligibility.Disputed:  "has other data than another server, and nothing shows which data belongs to the service",
+	eligibility.LostData:  "has other data than the service: its data directory was emptied or replaced",
+	eligibility.Outside:   "accepts writes, but is not a member of the service's cluster",
+	eligibility.Minority:  "cannot commit, because it cannot reach a majority of its group",
+	eligibility.Split:     "is in one of two separate clusters with the same UUID; restart the wrong servers without bootstrapping",
+	eligibility.Blocked:   "is blocked by a state transfer or a backup lock, so a synced server is used",
+}
+
+// refusal returns the result of the check for a server that is not eligible. It is a conflict if weir primary applies.
+func (p *Peers) refusal(s *peer, want Role) error {
+	verdict := s.screening.verdict
+	err := &RoleError{reason: refusals[verdict]}
+	switch verdict {
+	case eligibility.Pending:
+		return errUndecided
+	case eligibility.Blocked:
+		err.Serves = want == Replica
+	case eligibility.OtherData, eligibility.Disputed, eligibility.LostData, eligibility.Outside:
+		err.OtherData = true
+		hasRole := s.role == want || s.everywhere
+		err.conflict = hasRole && (want == Primary || (s.hasOtherData() && p.writer.Data.ID == 0))
+	}
+	return err
+}
+
+// stoppedError is the failure of a server whose process has ended. It may return with other data before it has failed
+// enough probes, so it gets no new clients until a probe has succeeded.
+type stoppedError struct{ error }
+
+func (e stoppedError) Unwrap() error { return e.error }
+
+// markStopped returns a stoppedError if a server whose data can be identified has refused or reset a new connection.
+func (s *peer) markStopped(err error) error {
+	identified := s.identity != 0 || s.instance != 0 || s.transactions != 0
+	stopped := errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.ENOENT)
+	closed := errors.Is(err, syscall.ECONNRESET) || errors.Is(err, io.EOF)
+	if identified && (stopped || closed) {
+		return stoppedError{err}
+	}
+	return err
+}

@@ -1,0 +1,330 @@
+package health
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"pgregory.net/rapid"
+)
+
+func postgresServer(role Role, system uint64, timeline uint32) *standing {
+	return &standing{
+		role: role, lineage: Lineage{System: system, Timeline: timeline}, session: system, evidence: evidence{identity: system},
+	}
+}
+
+func groupMember(role Role, group, instance uint64, members int) *standing {
+	return &standing{role: role, evidence: evidence{identity: group, instance: instance, members: members}}
+}
+
+func galeraMember(cluster, instance uint64, members int) *standing {
+	st := groupMember(Primary, cluster, instance, members)
+	st.everywhere = true
+	return st
+}
+
+func mysqlStanding(role Role, instance, transactions, session uint64) *standing {
+	return &standing{role: role, session: session, replicates: role == Replica, evidence: evidence{
+		instance: instance, transactions: transactions, standalone: role == Primary, outside: role == Primary,
+	}}
+}
+
+// startReader returns the checks of a service of replicas.
+func (s *testService) startReader(record PrimaryRecord) *testNode {
+	n := s.start(record)
+	n.check.Want = Replica
+	return n
+}
+
+func TestNewIdentity(t *testing.T) {
+	start := func(t *testing.T) (*testService, *testNode) {
+		s := newTestService(t, postgresServer(Primary, 1, 3), postgresServer(Replica, 1, 0))
+		n := s.start(PrimaryRecord{})
+		n.expect("a")
+		s.servers["a"] = postgresServer(Primary, 2, 1)
+		n.expect("")
+		n.expectConflict("a", "has other data")
+		return s, n
+	}
+	t.Run("all servers have it", func(t *testing.T) {
+		s, n := start(t)
+		s.servers["b"] = nil
+		n.expect("")
+		s.servers["b"] = postgresServer(Replica, 2, 0)
+		n.expect("a")
+	})
+	t.Run("an operator chooses it", func(t *testing.T) {
+		s, n := start(t)
+		other, reader := s.start(n.peers.Primary()), s.startReader(PrimaryRecord{})
+		reader.peers.FollowWriter(n.peers.Primary())
+		other.expect("")
+		reader.expect("b")
+		check(t, n.peers.appoint(serverAddr("a"), s.tick()), "")
+		n.expect("a")
+		other.peers.adopt(n.peers.Primary(), s.tick())
+		other.expect("a")
+		reader.peers.FollowWriter(n.peers.Primary())
+		reader.expect("")
+		_, err := reader.peers.AcceptData(serverAddr("b"))
+		check(t, err, "role: primary decides")
+	})
+	t.Run("discovery drops the standby", func(t *testing.T) {
+		_, n := start(t)
+		n.peers.SetMembers(Members{Listed: []netip.AddrPort{serverAddr("a")}})
+		n.expect("")
+	})
+	t.Run("discovery lists only a fenced server", func(t *testing.T) {
+		s, n := start(t)
+		promoted := postgresServer(Primary, 1, 4)
+		s.servers["b"] = promoted
+		n.expect("b")
+		s.servers["b"] = nil
+		n.peers.SetMembers(Members{Listed: []netip.AddrPort{serverAddr("a")}})
+		n.expect("")
+		s.servers["b"] = promoted
+		n.peers.SetMembers(Members{})
+		n.expect("b")
+	})
+	t.Run("an earlier release has stored the record", func(t *testing.T) {
+		s, n := start(t)
+		r := n.peers.Primary()
+		r.Data = DataIdentity{}
+		s.start(r).expect("")
+		s.start(PrimaryRecord{Addr: r.Addr}).expect("a")
+	})
+	t.Run("nothing is recorded", func(t *testing.T) {
+		s, _ := start(t)
+		n := s.start(PrimaryRecord{})
+		n.expect("")
+		n.expectConflict("a", "nothing shows which")
+		s.servers["c"] = postgresServer(Replica, 2, 0)
+		s.start(PrimaryRecord{}).expect("a")
+	})
+}
+
+func TestStoppedServerMustPassAProbe(t *testing.T) {
+	n := newTestService(t, postgresServer(Primary, 1, 1)).start(PrimaryRecord{})
+	n.expect("a")
+	for cause, want := range map[error]bool{syscall.ECONNREFUSED: true, syscall.ETIMEDOUT: false} {
+		err := n.peers.observe(serverAddr("a"), observation{start: n.tick(), end: n.tick(), err: cause, extra: true}, n.check)
+		if isDefinite(err) != want {
+			t.Errorf("%v counts at once: got %v, want %v", cause, !want, want)
+		}
+	}
+}
+
+func TestFarOlderClaimant(t *testing.T) {
+	for _, tt := range []struct {
+		name           string
+		forkedAt       uint64
+		feeds, crashes bool
+		want           string
+	}{
+		{"far older", 100, true, false, "a"},
+		{"slightly older", 300, true, false, "b"},
+		{"no standby", 100, false, false, "b"},
+		{"the primary fails", 100, true, true, "b"},
+	} {
+		for db, servers := range map[string][2]*standing{
+			"postgres": {onTimeline(1), onTimeline(2)}, "redis": {redisMaster(1, 0, false), redisMaster(2, 1, true)},
+		} {
+			t.Run(db+", "+tt.name, func(t *testing.T) {
+				primary, promoted := servers[0], servers[1]
+				primary.feeds = tt.feeds
+				promoted.forkedAt = tt.forkedAt
+				s := newTestService(t, primary, readOnly())
+				n := s.start(PrimaryRecord{})
+				for range 4 {
+					primary.position += 100
+					n.expect("a")
+				}
+				before := n.peers.Primary()
+				s.servers["b"] = promoted
+				if tt.crashes {
+					s.servers["a"] = nil
+				}
+				n.probe("b")
+				n.expect(tt.want)
+				if tt.want == "b" {
+					return
+				}
+				n.expectConflict("b", "far older data")
+				restarted := s.start(before)
+				restarted.probe("b")
+				restarted.expect("a")
+				s.start(PrimaryRecord{}).expect("")
+				s.servers["a"] = nil
+				n.expect("")
+				s.start(n.peers.Primary()).expect("")
+				s.servers["a"] = primary
+				check(t, n.peers.appoint(serverAddr("b"), s.tick()), "")
+				n.expect("b")
+			})
+		}
+	}
+}
+
+func TestGroupQuorum(t *testing.T) {
+	s := newTestService(t, groupMember(Primary, 1, 1, 3), groupMember(Replica, 1, 2, 3), groupMember(Replica, 1, 3, 3))
+	n := s.start(PrimaryRecord{})
+	n.expect("a")
+	s.servers["b"], s.servers["c"] = groupMember(Primary, 1, 2, 2), groupMember(Replica, 1, 3, 2)
+	s.servers["b"].session++
+	n.expect("a") // it has not noticed the partition yet
+	s.servers["a"].members = 0
+	s.servers["a"].addGroup(map[string]string{"a": "ONLINE", "b": "UNREACHABLE", "c": "UNREACHABLE"}, "a")
+	n.expect("b")
+	check(t, n.peers.appoint(serverAddr("a"), s.tick()), "not in the majority")
+
+	for _, st := range s.servers { // all restart without joining
+		*st = *mysqlStanding(Primary, st.instance, 0, 2)
+		st.identity = 1
+	}
+	n.expect("")
+	n.expectConflict("b", "not a member")
+	s.servers["c"] = groupMember(Primary, 1, 3, 1)
+	n.expect("c")
+}
+
+func TestGaleraMembers(t *testing.T) {
+	s := newTestService(t, galeraMember(2, 1, 1), galeraMember(1, 2, 2), galeraMember(1, 3, 2))
+	n := s.startReader(PrimaryRecord{})
+	n.probe("a")
+	if n.up() != "" {
+		t.Error("a server is up before the identity is known")
+	}
+	n.expect("bc")
+	s.servers["a"].identity = 1 // bootstrapped with the cluster's data
+	n.expect("bc")
+	s.servers["b"], s.servers["c"] = galeraMember(1, 2, 1), nil
+	n.expect("b")
+
+	s.servers["a"], s.servers["b"] = galeraMember(1, 1, 2), galeraMember(1, 2, 2)
+	n.expect("ab")
+	s.servers["a"].donor = true
+	n.expect("b")
+	s.servers["a"].transactions++ // its transfer does not block it
+	n.probe("a")
+	check(t, n.results["a"], "")
+	s.servers["b"] = nil
+	n.expect("a")
+	s.servers["b"] = galeraMember(2, 2, 1)
+	n.expect("a")
+}
+
+func TestMySQLDataDirectory(t *testing.T) {
+	s := newTestService(t, mysqlStanding(Primary, 0, 1000, 1), mysqlStanding(Replica, 0, 1000, 1))
+	s.servers["b"].link = linkUp
+	n := s.start(PrimaryRecord{})
+	n.expect("a")
+	s.servers["a"] = mysqlStanding(Primary, 0, 990, 2) // a power failure
+	n.expect("a")
+	s.servers["a"] = mysqlStanding(Primary, 0, 500, 3) // an old backup
+	n.expect("")
+	s.servers["b"].transactions = 500
+	n.expect("a")
+	s.servers["a"].transactions = 0 // RESET MASTER
+	n.expect("a")
+	s.start(n.peers.Primary()).expect("a")
+}
+
+// Servers stop, lose and regain their data, and fail over, while weir restarts. After each probe, no server with other
+// data is in use. Once the probes have settled, the real primary is in use if it runs.
+func TestNoClientReachesOtherData(t *testing.T) {
+	type database struct {
+		real  func(role Role, instance uint64, promotions uint32) *standing
+		empty *standing
+	}
+	databases := []database{
+		{func(r Role, _ uint64, n uint32) *standing { return postgresServer(r, 1, n) }, postgresServer(Primary, 2, 99)},
+		{func(r Role, _ uint64, n uint32) *standing { return postgresServer(r, 1, n) }, postgresServer(Replica, 2, 0)},
+		{func(r Role, i uint64, _ uint32) *standing { return groupMember(r, 1, i, 3) }, groupMember(Primary, 2, 9, 1)},
+		{func(r Role, _ uint64, _ uint32) *standing { return mysqlStanding(r, 0, 50, 1) }, mysqlStanding(Primary, 0, 3, 2)},
+	}
+	rapid.Check(t, func(t *rapid.T) {
+		db := databases[rapid.IntRange(0, len(databases)-1).Draw(t, "database")]
+		primary, timeline := "a", uint32(1)
+		disk := func(name string) *standing {
+			if name == primary {
+				return db.real(Primary, uint64(name[0]), timeline)
+			}
+			return db.real(Replica, uint64(name[0]), 0)
+		}
+		s := newTestService(t, disk("a"), disk("b"), disk("c"))
+		names := slices.Sorted(maps.Keys(s.servers))
+		server := rapid.SampledFrom(names)
+		isReal := func(name string) bool { return s.servers[name] != nil && s.servers[name] != db.empty }
+		writer, reader := s.start(PrimaryRecord{}), s.startReader(PrimaryRecord{})
+		writer.expect("a")
+		t.Repeat(map[string]func(*rapid.T){
+			"stop": func(t *rapid.T) { s.servers[server.Draw(t, "server")] = nil },
+			"start with its data": func(t *rapid.T) {
+				name := server.Draw(t, "server")
+				s.servers[name] = disk(name)
+			},
+			"start empty": func(t *rapid.T) {
+				name := server.Draw(t, "server")
+				if slices.ContainsFunc(names, func(o string) bool { return o != name && s.servers[o] != db.empty }) {
+					s.servers[name] = db.empty
+				}
+			},
+			"promote": func(t *rapid.T) {
+				if name := server.Draw(t, "server"); isReal(name) && !isReal(primary) {
+					primary = name
+					timeline++
+					s.servers[name] = disk(name)
+				}
+			},
+			"restart weir": func(t *rapid.T) {
+				var stored PrimaryRecord
+				text, _ := json.Marshal(writer.peers.Primary())
+				if err := json.Unmarshal(text, &stored); err != nil {
+					t.Fatal(err)
+				}
+				writer, reader = s.start(stored), s.startReader(PrimaryRecord{})
+			},
+			"an earlier release returns the record": func(*rapid.T) {
+				r := writer.peers.Primary()
+				r.Data, r.Directory = DataIdentity{}, DataDirectory{}
+				writer.peers.adopt(r, s.tick())
+			},
+			"": func(t *rapid.T) {
+				reader.peers.FollowWriter(writer.peers.Primary())
+				want := make(map[bool]string)
+				for _, name := range rapid.Permutation(names).Draw(t, "order") {
+					writer.probe(name)
+					reader.probe(name)
+					if s.servers[name] == db.empty && strings.Contains(writer.up()+reader.up(), name) {
+						t.Fatalf("%s is up with other data", name)
+					}
+				}
+				for _, name := range names {
+					if isReal(name) {
+						want[name == primary] += name
+					}
+				}
+				writer.expect(want[true])
+				reader.expect(want[false])
+			},
+		})
+	})
+}
+
+func FuzzCountGTIDs(f *testing.F) {
+	f.Add("a:1-70:72,\nb:tag:3-5", uint32(7))
+	f.Add("0-1-70,-,:-", uint32(0))
+	f.Fuzz(func(t *testing.T, text string, n uint32) {
+		if got := countMySQLGTIDs(fmt.Sprintf("%s,\n1-2:tag:1:3-%d", text, 3+uint64(n))) - countMySQLGTIDs(text); got != uint64(n)+2 {
+			t.Errorf("MySQL: got %d more, want %d + 2", got, n)
+		}
+		if got := countMariaDBGTIDs(fmt.Sprintf("%s,1-2-%d", text, n)) - countMariaDBGTIDs(text); got != uint64(n) {
+			t.Errorf("MariaDB: got %d more, want %d", got, n)
+		}
+	})
+}
