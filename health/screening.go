@@ -47,10 +47,11 @@ type screening struct {
 // note records a response. last is the previous response.
 func (c *screening) note(last standing, o observation) {
 	st := o.standing
-	if c.since.IsZero() || st.session != last.session || st.role != last.role || st.lineage != last.lineage {
+	changed := st.role != last.role || st.lineage != last.lineage
+	if changed || st.session != last.session || st.members != last.members {
 		c.since = o.end
 	}
-	if st.role != last.role || st.lineage != last.lineage || st.position < last.position {
+	if changed || st.position < last.position {
 		c.outdated = false
 		c.trail = nil
 	}

@@ -34,7 +34,7 @@ type Server struct {
 	Fenced   bool
 	WasSplit bool // its previous verdict was Split
 
-	Since  time.Time // when it was first seen in its current session and role
+	Since  time.Time // when it was first seen in its current session, role and group
 	Probed time.Time // start of the last probe, if the server was reachable
 
 	Identity uint64
@@ -142,7 +142,22 @@ func judgeGroup(s Server, eligible []Server) Verdict {
 	if largest >= len(members) || (s.Members == largest && (tied <= largest || s.Recorded)) {
 		return Eligible
 	}
+	if !s.WasSplit && !simultaneous(members) {
+		return Pending
+	}
 	return Split
+}
+
+// simultaneous reports whether each server has been probed since any of them last changed.
+func simultaneous(servers map[uint64]Server) bool {
+	for _, a := range servers {
+		for _, b := range servers {
+			if a.Probed.Before(b.Since) {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // judgeDonor makes a blocked donor the last resort.
