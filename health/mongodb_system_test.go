@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -122,9 +124,24 @@ func TestMongoDBReplicaSet(t *testing.T) {
 	if st := standingOf(t, "mongodb", Login{}, second.addr.String()); st.lineage.Timeline < 2 || st.position == 0 {
 		t.Errorf("got %+v, want a position, and a term of at least 2", st)
 	}
+	ours := standingOf(t, "mongodb", Login{}, servers[0].addr.String()).identity
 	second.Kill()
 	expect(Primary, "")
 	elect(secondaries)
+	second.Start()
+	awaitStanding(t, "mongodb", Login{}, second.addr.String(), "the identity survives a restart",
+		func(st standing) bool { return ours != 0 && st.identity == ours })
+
+	// A new set has another identity despite its name, and shows it without a login.
+	key := filepath.Join(t.TempDir(), "key")
+	check(t, os.WriteFile(key, []byte("sharedsecret"), 0o600), "")
+	other := startMongod(t, target{}, "--replSet", "orders", "--oplogSize", "16", "--keyFile", key)
+	check(t, other.run(bsonField(bsonObject, "replSetInitiate", encodeBSON())), "")
+	awaitStanding(t, "mongodb", Login{}, other.addr.String(), "it is the primary", func(st standing) bool { return st.role == Primary })
+	check(t, other.run(bsonTextField("createUser", "admin"), bsonTextField("pwd", "secret"), bsonField(bsonArray, "roles", encodeBSON())), "")
+	if got := standingOf(t, "mongodb", Login{}, other.addr.String()).identity; got == 0 || got == ours {
+		t.Errorf("a new replica set has the identity %d, and the first has %d", got, ours)
+	}
 }
 
 // The check needs no account, and its session keeps a server up that admits no further connection.

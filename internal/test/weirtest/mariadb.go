@@ -16,6 +16,7 @@ type MariaDBOptions struct {
 	Settings map[string]string // further settings for my.cnf
 	Flags    []string          // further command line flags
 	Bind     string            // default 127.0.0.1
+	Port     int               // default: a free port
 	Joins    bool              // it gets its data from the Galera cluster that Settings name, and none of its own
 }
 
@@ -45,7 +46,10 @@ func MariaDB(t testing.TB, o MariaDBOptions) *MariaDBServer {
 	if bind == "" {
 		bind = ownIP(t)
 	}
-	port := FreePort(t)
+	port := o.Port
+	if port == 0 {
+		port = FreePort(t)
+	}
 	m := &MariaDBServer{Addr: fmt.Sprintf("%s:%d", bind, port), socket: filepath.Join(dir, "sock")}
 	users := filepath.Join(dir, "users.sql")
 	writeFile(t, users, 0o644, []byte("CREATE USER IF NOT EXISTS weir@'%';\nGRANT ALL ON *.* TO weir@'%';\nCREATE USER IF NOT EXISTS root@'%';\nGRANT ALL ON *.* TO root@'%' WITH GRANT OPTION;\n"))

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"strconv"
 	"testing"
+
+	"golang.org/x/sys/unix"
 )
 
 // PostgresOptions configures a PostgreSQL server. The zero value is a server without TLS on 127.0.0.1 that accepts all
@@ -103,6 +105,49 @@ func (p *PostgresServer) StartStandby() {
 	writeFile(p.t, signal, 0o600, nil)
 	give(p.t, signal, p.spec.credential)
 	p.launch()
+}
+
+// Backup copies the running server's data, and returns the directory for SwapData.
+func (p *PostgresServer) Backup() string {
+	p.t.Helper()
+	dir := p.spareDir()
+	_, port, _ := net.SplitHostPort(p.Addr)
+	p.runTool("pg_basebackup", "-D", dir, "-h", p.spec.dir, "-p", port, "-U", "postgres", "--checkpoint=fast", "--no-sync")
+	return dir
+}
+
+// EmptyData initializes a new database, and returns the directory for SwapData.
+func (p *PostgresServer) EmptyData() string {
+	p.t.Helper()
+	dir := p.spareDir()
+	p.runTool("initdb", "-D", dir, "-U", "postgres", "-A", "trust", "-E", "UTF8", "--locale=C", "--no-sync")
+	writeFile(p.t, filepath.Join(dir, "pg_hba.conf"), 0o600, []byte("local all,replication all trust\nhost all all all trust\n"))
+	return dir
+}
+
+// SwapData exchanges the data of the stopped server with the data in a directory.
+func (p *PostgresServer) SwapData(dir string) {
+	p.t.Helper()
+	if err := unix.Renameat2(unix.AT_FDCWD, dir, unix.AT_FDCWD, p.data, unix.RENAME_EXCHANGE); err != nil {
+		p.t.Fatal(err)
+	}
+}
+
+// Upgrade runs pg_upgrade on the stopped server. The version stays the same, but the system identifier changes.
+func (p *PostgresServer) Upgrade() {
+	p.t.Helper()
+	dir, bin := p.EmptyData(), filepath.Dir(p.spec.path)
+	p.runTool("pg_upgrade", "-b", bin, "-B", bin, "-d", p.data, "-D", dir, "-U", "postgres", "--no-sync")
+	p.SwapData(dir)
+}
+
+func (p *PostgresServer) spareDir() string {
+	return filepath.Join(serverDir(p.t, "postgres", p.spec.credential), "data")
+}
+
+func (p *PostgresServer) runTool(name string, args ...string) {
+	p.t.Helper()
+	runAs(p.t, p.spec.credential, p.spec.dir, Tool(p.t, name), args...)
 }
 
 // DSN returns a libpq connection string for the server with the address addr, with further settings such as
