@@ -17,6 +17,9 @@ const maxProgress = 128
 // noteProgress records how far the primary has written, often enough to measure maxLag.
 func (p *Peers) noteProgress(position uint64, maxLag time.Duration, now time.Time) {
 	p.asked = now
+	if position != 0 && position < p.lastWritten() {
+		p.written = nil // another or a restored primary
+	}
 	n := len(p.written)
 	if position == 0 || (n > 0 && (position <= p.written[n-1].position || now.Sub(p.written[n-1].at) < maxLag*2/maxProgress)) {
 		return

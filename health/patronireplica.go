@@ -62,9 +62,9 @@ func patroniReplicaState(body []byte) (found replicaState) {
 		return found
 	}
 	if member.Role != "replica" {
-		return replicaState{written: member.Xlog.Location}
+		return replicaState{role: patroniRoles[member.Role], written: member.Xlog.Location}
 	}
-	found.position = member.Xlog.Replayed
+	found.role, found.position = Replica, member.Xlog.Replayed
 	version := make([]int, 3)
 	_, _ = fmt.Sscanf(member.Patroni.Version, "%d.%d.%d", &version[0], &version[1], &version[2]) // 0 = unknown
 	switch {

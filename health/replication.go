@@ -16,15 +16,17 @@ const stuckAfter = 30 * time.Second
 
 const faultDisconnected = "it is not connected to a primary"
 
-// Replication is what a role check knows about the replication of a replica. The zero value means nothing is known.
+// Replication is what a role check knows about a server's part in replication. The zero value means nothing is known.
 type Replication struct {
 	Fault string    `json:"fault,omitempty"` // why it does not get the primary's changes; empty = no known fault
 	Since time.Time `json:"since,omitzero"`  // when the fault was first seen
 
 	// Connected and Disconnected are its link to its source in the last probe. Both are false if that is unknown.
-	Connected     bool      `json:"connected,omitempty"`
-	Disconnected  bool      `json:"disconnected,omitempty"`
-	LastConnected time.Time `json:"lastConnected,omitzero"`
+	Connected    bool `json:"connected,omitempty"`
+	Disconnected bool `json:"disconnected,omitempty"`
+
+	LastRole    Role      `json:"lastRole,omitempty"`   // unlike Status.Role, it stays while the server is down
+	RoleChanged time.Time `json:"roleChanged,omitzero"` // when it was last promoted or demoted
 
 	Position   uint64    `json:"position,omitempty"`  // in the log of changes; 0 = unknown
 	StuckSince time.Time `json:"stuckSince,omitzero"` // since when the primary has been ahead of this position
@@ -32,6 +34,7 @@ type Replication struct {
 
 // replicaState is what one probe has found out about replication.
 type replicaState struct {
+	role     Role
 	fault    string
 	link     link
 	position uint64        // 0 = unknown
@@ -42,11 +45,11 @@ type replicaState struct {
 // after returns the state after a probe that started at now.
 func (r Replication) after(found replicaState, now time.Time) Replication {
 	next := Replication{
-		Fault: found.fault, Position: found.position, LastConnected: r.LastConnected,
+		Fault: found.fault, Position: found.position, LastRole: cmp.Or(found.role, r.LastRole), RoleChanged: r.RoleChanged,
 		Connected: found.link == linkUp, Disconnected: found.link == linkDown,
 	}
-	if next.Connected {
-		next.LastConnected = now
+	if r.LastRole != "" && next.LastRole != r.LastRole {
+		next.RoleChanged = now
 	}
 	switch {
 	case found.position == 0 || found.position != r.Position:
@@ -66,15 +69,18 @@ func (r Replication) after(found replicaState, now time.Time) Replication {
 	return next
 }
 
-// replicaState returns the last findings about a server, or the zero value if it is not meant to replicate.
+// replicaState returns the last findings about a server.
 func (p *Peers) replicaState(addr netip.AddrPort, now time.Time) replicaState {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := p.servers[addr]
-	if s == nil || !s.answered || s.gone || s.everywhere || (s.claims && (!s.circular || addr == p.record.Addr)) {
+	if s == nil || !s.answered || s.gone {
 		return replicaState{}
 	}
-	found := replicaState{fault: cmp.Or(s.replicationFault(), p.sourceFault(s, now))}
+	if s.everywhere || (s.claims && (!s.circular || addr == p.record.Addr)) {
+		return replicaState{role: Primary}
+	}
+	found := replicaState{role: Replica, fault: cmp.Or(s.replicationFault(), p.sourceFault(s, now))}
 	if !s.responds() {
 		return found
 	}

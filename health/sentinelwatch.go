@@ -54,7 +54,6 @@ func (p *Peers) watchSentinels(s Sentinel) {
 		delete(failed, sentinel)
 		if last := named[sentinel]; last.epoch != a.epoch || !slices.Equal(last.addrs, a.addrs) {
 			named[sentinel] = a
-			p.written = nil // a new master may be behind the former one
 			p.probeOthers(netip.AddrPort{}, time.Now())
 			if a.coming {
 				p.awaitPromotion(a, promotionSteps)

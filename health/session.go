@@ -279,7 +279,7 @@ func (s *session) begin(ctx context.Context) error {
 	if errors.As(err, &says) || errors.Is(err, errRoleUnknown) || ctx.Err() != nil || !errors.As(s.bye, &says) {
 		return err
 	}
-	return says
+	return afterShutdown(says, err)
 }
 
 // A conversation is a connection on which a server answers one question after the other. It is read all the time, so

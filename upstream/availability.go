@@ -4,10 +4,11 @@ package upstream
 type availability int
 
 const (
-	unavailable availability = iota // no backend
-	waiting                         // no backend, but connections wait for one
-	panicOnly                       // only backends of a pool in panic mode, all of which are down
-	available                       // at least one usable backend
+	unavailable    availability = iota // no backend
+	waiting                            // no backend, but connections wait for one
+	panicOnly                          // only backends of a pool in panic mode, all of which are down
+	lastResortOnly                     // only backends with Status.LastResort
+	available                          // at least one usable backend
 )
 
 // Usable reports whether a chooser has a backend for a new connection. Unlike Choose it does not advance a round robin,
@@ -57,6 +58,8 @@ func (p *Pool) availability() availability {
 		return unavailable
 	case s.usable == 0:
 		return panicOnly
+	case s.lastResort:
+		return lastResortOnly
 	}
 	return available
 }
@@ -70,4 +73,4 @@ func (f Failover) availability() availability {
 func (h *HighestRandomWeight) availability() availability { return bestAvailability(h.children) }
 
 // HasUsable reports whether the pool has at least one usable backend.
-func (p *Pool) HasUsable() bool { return p.availability() == available }
+func (p *Pool) HasUsable() bool { return p.availability() >= lastResortOnly }

@@ -60,7 +60,7 @@ func (s *snapshot) sinceEpoch(now time.Time) time.Duration { return max(0, now.S
 // buildSnapshot selects the backends in use and creates their balancer. It also returns when a slow start or the wait
 // for health checks needs another update; zero = never.
 func buildSnapshot(old *snapshot, o Options, backends []*Backend, now time.Time, cursor *atomic.Uint64) (*snapshot, time.Time) {
-	s := &snapshot{options: shareOptions(o, old.options), epoch: old.epoch, all: slices.Clone(backends), selection: choose(backends, o.PanicThreshold)}
+	s := &snapshot{options: shareOptions(o, old.options), epoch: old.epoch, all: slices.Clone(backends), selection: choosePreferred(backends, o.PanicThreshold)}
 	if s.epoch.IsZero() {
 		s.epoch = now
 	}
@@ -156,6 +156,8 @@ type selection struct {
 	tier     int        // priority of the chosen backends
 	usable   int        // usable backends of all tiers
 	panicked bool       // health is ignored in the tier
+
+	lastResort bool // all usable backends have Status.LastResort
 }
 
 // choose selects the backends that get new connections. See Pool for the rules.

@@ -14,7 +14,7 @@ func (s *snapshot) chooseActive(now time.Time) {
 	if b := s.options.Active; b != nil && !s.options.Switching {
 		if status := b.status.Load(); status.usable() && !status.Unproven {
 			s.chosen = []*Backend{b}
-			s.tier = status.Priority
+			s.tier, s.lastResort = status.Priority, status.LastResort
 			return
 		}
 	}

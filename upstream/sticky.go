@@ -45,7 +45,7 @@ func (s *snapshot) keepsSticky(b *Backend) bool {
 		return s.uses(b)
 	}
 	status := b.status.Load()
-	return !status.Draining && status.Health != Down && !status.Ejected()
+	return !status.Draining && status.Health != Down && !status.Ejected() && !s.passesOver(status)
 }
 
 // find returns the backend with the given hash, or nil.

@@ -53,7 +53,7 @@ func (s *snapshot) preferZone() {
 			continue
 		}
 		total += status.Weight
-		if status.usable() {
+		if status.usable() && !s.passesOver(status) {
 			usable += status.Weight
 		}
 	}

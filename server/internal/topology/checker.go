@@ -109,6 +109,9 @@ func (m *HealthMonitor) startCheck(p *Pool, b *Backend, c *plan.HealthCheck, pro
 		checker.OnChange(func() { onProbe(key) })
 	}
 	checker.Resume(valueOf(b.status))
+	if c.Params.Role.Want != "" {
+		followReplication(ctx, m, p, b, checker)
+	}
 	if c.HasAgent() {
 		m.followAgent(ctx, p, b, checker)
 	}

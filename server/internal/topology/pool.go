@@ -93,6 +93,7 @@ func (p *Pool) setOptions(o upstream.Options, now time.Time) {
 	p.ejectionDue.Store(false)
 	backends := make([]*upstream.Backend, len(p.backends))
 	for i, b := range p.backends {
+		b.live.SetLastResort(b.lastStatus().Replication.Fault != "")
 		backends[i] = b.live
 	}
 	p.standby.restrict(&o)
