@@ -162,6 +162,11 @@ func (l *LoadBalancer) checkRole(c *checker, at string) {
 	if l.PanicThreshold > 0 {
 		c.fail(at+".panicThreshold", "sends connections to servers that do not have the role of the health check", "remove it")
 	}
+	splits := l.HealthCheck.Role == "replica" && l.spreads() && !l.sticks()
+	if splits && !c.cfg.Written(at+".strategy") && !l.SpeaksMySQL() { // MySQL has its own warning
+		c.warn(at, "spreads the connections of one client over several replicas, which breaks cursors, parallel dumps and cancel requests",
+			"write strategy: hrw, which always uses the same server for a client address, or strategy: wrr to accept that")
+	}
 	if !c.cfg.Written(at + ".onUnhealthy") {
 		l.OnUnhealthy = "close"
 	}

@@ -41,6 +41,7 @@ func (a assembly) assemble() (*Config, error) {
 	cfg, err := a.decode()
 	if problems, ok := errors.AsType[Problems](err); ok {
 		short.shortenPaths(problems)
+		return cfg, byPosition(problems) // without the repetitions in the objects of a read port
 	}
 	return cfg, err
 }

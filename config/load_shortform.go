@@ -18,12 +18,14 @@ import (
 const listenSection = "listen"
 
 // listenerKeys are the keys of an entry of listen, by the object that they belong to.
-type listenerKeys struct{ entryPoint, router, loadBalancer []field }
+type listenerKeys struct{ entryPoint, router, loadBalancer, readPort []field }
 
 func listenerKeysOf(network string) listenerKeys {
 	router, loadBalancer := reflect.TypeFor[TCPRouter](), reflect.TypeFor[LoadBalancer]()
 	entryPoint := []string{"maxConnections", "whenFull", "proxyProtocol"}
+	readPort := keysOf(reflect.TypeFor[readPortKeys]())
 	if network == "udp" {
+		readPort = nil
 		router, loadBalancer = reflect.TypeFor[UDPRouter](), reflect.TypeFor[UDPLoadBalancer]()
 		entryPoint = []string{"udp"}
 	}
@@ -34,10 +36,13 @@ func listenerKeysOf(network string) listenerKeys {
 	}
 	return listenerKeys{
 		only(reflect.TypeFor[EntryPoint](), entryPoint...), only(router, "middlewares", "tls"), keysOf(loadBalancer),
+		readPort,
 	}
 }
 
-func (k listenerKeys) all() []field { return slices.Concat(k.entryPoint, k.router, k.loadBalancer) }
+func (k listenerKeys) all() []field {
+	return slices.Concat(k.entryPoint, k.router, k.loadBalancer, k.readPort)
+}
 
 // shortForm expands the section listen.
 type shortForm struct {
@@ -91,7 +96,7 @@ func (s *shortForm) checkMap(at string, n *tree.Node) bool {
 // expand returns a document with the three objects of an entry.
 func (s *shortForm) expand(at string, entry tree.Entry) *tree.Node {
 	written := entry.Value.Clone() // YAML aliases share nodes
-	written.FixCase("address")
+	written.FixCase("address", "readPort")
 	listen := listenAddress(written.Get("address"))
 	long := &tree.Node{Kind: tree.Mapping, Pos: entry.Pos}
 	object := func(path ...string) *tree.Node {
@@ -122,11 +127,15 @@ func (s *shortForm) expand(at string, entry tree.Entry) *tree.Node {
 			router.Put(e)
 		case fieldByKey(keys.loadBalancer, e.Key) != nil:
 			loadBalancer.Put(e)
+		case e.Key == "readPort" && keys.readPort != nil:
 		default: // never tolerated, because it may be a misspelling of middlewares
 			s.fail(at+"."+abbreviated(e.Key), e.Pos, "unknown key", unknownListenerKeyHint(written, e.Key, keys.all()))
 		}
 	}
 	s.completeServers(at, loadBalancer, listen)
+	if e, ok := written.Lookup("readPort"); ok && keys.readPort != nil {
+		s.addReadPort(at, entry.Key, e, long)
+	}
 	return long
 }
 

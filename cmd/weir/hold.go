@@ -24,8 +24,12 @@ func newHold() *cobra.Command {
 		Use:   "hold SERVICE",
 		Short: "Make new clients of a service wait, for example during a restart",
 		Long: `Queue the new connections and requests of a service, and wait until those in flight have finished.
-You can then restart its servers and run "weir release". Clients see a delay instead of an error.
+You can then restart its servers and run "weir release". New clients wait, up to their own timeout.
 New UDP flows get no response during a hold.
+
+A hold neither pauses nor moves open TCP connections. Those of a connection pool stay in flight even
+when idle, and fail when their server stops. For a PostgreSQL switchover without errors, run
+PgBouncer in front of weir and pause it instead.
 
 The hold ends automatically after --for. If anything is still in flight then, the command fails. In
 a cluster, the hold applies to all nodes.`,

@@ -47,7 +47,7 @@ nodes need root, or CAP_NET_ADMIN and CAP_NET_RAW, and reach each other on TCP a
 
 The local CA serves IP addresses, names without a dot, and names that end in .localhost, .local,
 .internal, .home.arpa or .test.`,
-		Example: `  weir proxy --from postgres://:5432 --to db1 --to db2 --replica-port 5433
+		Example: `  weir proxy --from postgres://:5432 --to db1 --to db2 --read-port 5433
   weir proxy --from dns://:53 --to srv://_dns._udp.example.com
   weir proxy --from redis://:6379 --to db1 --to db2 --vip 192.0.2.10 --join lb1,lb2 --key-file cluster.key
   weir proxy --from app.localhost --to :3000 --to :3001
@@ -102,6 +102,8 @@ The local CA serves IP addresses, names without a dot, and names that end in .lo
 func addLayer4Flags(cmd *cobra.Command, o *proxy.Options) {
 	flags := cmd.Flags()
 	flags.StringSliceVar(&o.Resolvers, "resolver", nil, "`addresses` of DNS servers (default: /etc/resolv.conf)")
+	flags.IntVar(&o.Database.ReadPort, "read-port", 0,
+		"additional `port` that leads to the replicas, or to the primary if no replica is usable")
 	flags.IntVar(&o.Database.ReplicaPort, "replica-port", 0, "additional `port` that leads only to the replicas")
 	flags.StringVar(&o.Database.User, "user", "", "database `user` for health checks (default: weir; for Redis, default)")
 	flags.StringVar(&o.Database.PasswordFile, "password-file", "", "`file` with that user's password")

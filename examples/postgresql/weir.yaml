@@ -17,6 +17,6 @@ tcp:
         healthCheck: { type: postgres, role: primary, passwordFile: postgres.password }
     replicas:
       loadBalancer:
-        strategy: leastconn
+        strategy: hrw
         servers: [ { address: "10.0.0.1:5432" }, { address: "10.0.0.2:5432" }, { address: "10.0.0.3:5432" } ]
         healthCheck: { type: postgres, role: replica, maxLag: 5s, passwordFile: postgres.password }

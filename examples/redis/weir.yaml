@@ -19,5 +19,6 @@ tcp:
           sentinel: { master: mymaster, servers: [ "10.0.0.1:26379", "10.0.0.2:26379", "10.0.0.3:26379" ] }
     replicas:
       loadBalancer:
+        strategy: hrw
         servers: [ { address: "10.0.0.1:6379" }, { address: "10.0.0.2:6379" } ]
         healthCheck: { type: redis, role: replica }

@@ -17,15 +17,16 @@ import (
 // DatabaseOptions are the flags for the schemes that follow a primary.
 type DatabaseOptions struct {
 	ReplicaPort        int // zero means none
+	ReadPort           int // zero means none
 	User, PasswordFile string
 }
 
 // databases describes these schemes. MongoDB reports its role without a login.
-var databases = map[string]struct{ defaultUser, userVariable, passwordVariable, replicaStrategy string }{
-	"postgres": {"weir", "PGUSER", "PGPASSWORD", "leastconn"},
-	"mysql":    {"weir", "MYSQL_USER", "MYSQL_PWD", "hrw"}, // a client cancels a query over a second connection
-	"redis":    {"default", "", "REDISCLI_AUTH", "leastconn"},
-	"mongodb":  {replicaStrategy: "hrw"}, // a cursor outlives its connection
+var databases = map[string]struct{ defaultUser, userVariable, passwordVariable string }{
+	"postgres": {"weir", "PGUSER", "PGPASSWORD"},
+	"mysql":    {"weir", "MYSQL_USER", "MYSQL_PWD"},
+	"redis":    {"default", "", "REDISCLI_AUTH"},
+	"mongodb":  {},
 }
 
 func (o DatabaseOptions) check(from Address) error {
@@ -35,6 +36,10 @@ func (o DatabaseOptions) check(from Address) error {
 		return errors.New("--replica-port needs the scheme postgres, mysql, redis or mongodb")
 	case o.ReplicaPort < 0 || o.ReplicaPort > 65535 || o.ReplicaPort == from.Port:
 		return errors.New("--replica-port must be a port from 1 to 65535 that --from does not use")
+	case o.ReadPort != 0 && !isDatabase:
+		return errors.New("--read-port needs the scheme postgres, mysql, redis or mongodb")
+	case o.ReadPort < 0 || o.ReadPort > 65535 || o.ReadPort == from.Port || (o.ReadPort != 0 && o.ReadPort == o.ReplicaPort):
+		return errors.New("--read-port must be a port from 1 to 65535 that --from and --replica-port do not use")
 	case o.User+o.PasswordFile != "" && db.passwordVariable == "":
 		return errors.New("--user and --password-file apply only to the schemes postgres, mysql and redis")
 	}

@@ -207,7 +207,7 @@ func (p *Proxy) addServer(text string) error {
 	sameHost := to.Host == p.listen.Host || (p.listen.Host == "" && to.isLoopback()) ||
 		(p.listen.Host == "127.0.0.1" && to.Host == "localhost")
 	switch {
-	case sameHost && (to.Port == p.listen.Port || to.Port == p.options.Database.ReplicaPort):
+	case sameHost && slices.Contains([]int{p.listen.Port, p.options.Database.ReplicaPort, p.options.Database.ReadPort}, to.Port):
 		return errors.New("weir itself would listen on this address; use another port in --from")
 	case slices.Contains(p.To, to):
 		return errors.New("this server is listed twice")

@@ -20,10 +20,14 @@ func (p *Proxy) shortForm() string {
 		text += p.listener("dns", port, "/udp", anyDNSResponse, "affinity: none", "protocol: dns")
 		text += p.listener("dns-tcp", port, "", []string{"type: tcp"})
 	default:
-		text += p.listener(scheme, port, "", p.login.roleCheck("primary"))
+		var more []string
+		if port := p.options.Database.ReadPort; port != 0 {
+			more = append(more, "readPort: "+strconv.Itoa(port))
+		}
+		text += p.listener(scheme, port, "", p.login.roleCheck("primary"), more...)
 		if port := p.options.Database.ReplicaPort; port != 0 {
-			strategy := "strategy: " + databases[scheme].replicaStrategy
-			text += p.listener(scheme+"-replicas", port, "", p.login.roleCheck("replica"), strategy)
+			// Cursors, snapshots and cancel requests need all connections of a client on one server.
+			text += p.listener(scheme+"-replicas", port, "", p.login.roleCheck("replica"), "strategy: hrw")
 		}
 	}
 	return text + p.otherSections()
