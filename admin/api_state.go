@@ -204,6 +204,8 @@ type Backend struct {
 	Probers         []string  `json:"probers,omitempty"` // nodes that probe it
 
 	HTTP *HTTPStats `json:"http,omitempty"` // nil = no HTTP
+
+	ReplicationError string `json:"replicationError,omitempty"` // why a replica does not get the primary's changes
 }
 
 // Memory is the state of the memory budget. Its Limit is zero if there is no budget.

@@ -171,7 +171,9 @@ func primaries(backends []Backend) (all []Primary) {
 			p = &all[len(all)-1]
 		}
 		if b.onStandby() {
-			p.Standbys++
+			if b.ReplicationError == "" {
+				p.Standbys++
+			}
 			p.LagSeconds = max(p.LagSeconds, b.LagSeconds)
 		} else if b.Health == "up" || (b.WantedRole == "active" && b.Health != "down") {
 			p.Address, p.Name = b.Address, b.Name

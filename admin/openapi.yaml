@@ -1077,6 +1077,7 @@ components:
         probers: {type: array, items: {type: string}, description: "nodes that probe it"}
         http: {$ref: "#/components/schemas/HTTPStats", description: "missing = no HTTP"}
         otherRole: {type: boolean, description: "it is healthy, and health is down only because it lacks wantedRole"}
+        replicationError: {type: string, description: "why a replica does not get the primary's changes"}
         wantedRole: {type: string, description: "primary or replica with a role check; active with activeStandby"}
         host: {type: string, description: "the configured host name"}
     Traffic:

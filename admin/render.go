@@ -207,6 +207,9 @@ func backendRow(b *Backend) []string {
 	if b.LastCheckError == "" && !b.LastCheck.IsZero() {
 		check = "ok"
 	}
+	if b.ReplicationError != "" && (b.OtherRole || b.LastCheckError == "") {
+		check = "replication is broken: " + b.ReplicationError
+	}
 	return []string{
 		b.Service, b.Protocol, address, backendState(b), strconv.Itoa(b.Weight), ofMax(b.Active, b.Max),
 		strconv.FormatUint(b.Connections, 10), strconv.FormatUint(b.ConnectFailures, 10), size(b.BytesIn), size(b.BytesOut), check,

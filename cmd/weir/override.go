@@ -82,7 +82,27 @@ func applyOverride(cmd *cobra.Command, t target, o admin.Order, done string) err
 	if err != nil {
 		return err
 	}
-	return printOverrideResult(cmd, result, done)
+	if err := printOverrideResult(cmd, result, done); err != nil {
+		return err
+	}
+	if t.server != "" && ((o.Drain != nil && *o.Drain) || (o.Weight != nil && *o.Weight == 0)) {
+		warnIfLastServer(cmd, t)
+	}
+	return nil
+}
+
+// warnIfLastServer warns if an override has taken the last usable server out of a service.
+func warnIfLastServer(cmd *cobra.Command, t target) {
+	servers, _ := fetch(cmd, func(c *admin.Client, ctx context.Context) ([]admin.Backend, error) {
+		return c.Backends(ctx, t.service, t.protocol)
+	}) // the override is in effect, so an error here must not fail the command
+	servers = slices.DeleteFunc(servers, func(s admin.Backend) bool { return s.Health == "down" })
+	isTarget := func(s admin.Backend) bool { return t.matches(s.Service, s.Protocol, s.Address) }
+	isUsable := func(s admin.Backend) bool { return !s.Draining && s.Weight > 0 }
+	if slices.ContainsFunc(servers, isTarget) && !slices.ContainsFunc(servers, isUsable) {
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s was the last usable server of %s, which now serves no new clients\n",
+			t.server, t.service)
+	}
 }
 
 func printOverrideResult(cmd *cobra.Command, r *admin.Ordered, done string) error {

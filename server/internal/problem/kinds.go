@@ -22,17 +22,19 @@ var (
 	ServiceQueueing = Kind{"service-queueing", Warning, "queueing", "add servers, or raise their maxConnections"}
 	ServiceFailing  = Kind{"service-failing", Warning, "failing", `see "weir errors"`}
 	DatagramsLost   = Kind{"datagrams-lost", Warning, "failing", `see "weir errors"`}
-	NoPrimary       = Kind{"no-primary", Critical, "down", "restore the primary, or promote a replica"}
+	NoPrimary       = Kind{"no-primary", Critical, "down", `see "weir servers" for the state of each server`}
 	PrimaryConflict = Kind{"primary-conflict", Critical, "conflict", "check which server has the latest data"}
 	NoActiveServer  = Kind{"no-active-server", Critical, "down", `check this node's network, or run "weir primary"`}
 	ServerDown      = Kind{"server-down", Warning, "down", "check the server and the network path to it"}
 	ServerFailing   = Kind{"server-failing", Warning, "failing", `see "weir errors" and the server's log`}
 	LoginRejected   = Kind{"check-login-rejected", Warning, "warning", "correct the account or the check's password"}
 	CheckIncomplete = Kind{"check-incomplete", Warning, "warning", "check the health check's account and settings"}
+	SentinelDown    = Kind{"sentinel-down", Warning, "down", "check the Sentinel, its password and the master's name"}
 	DiscoveryFailed = Kind{"discovery-failed", Warning, "failed", `check the source; see "weir discovery"`}
 	DiscoveryEmpty  = Kind{
 		"discovery-empty", Warning, "empty", `check the name and its records; see "weir discovery"`,
 	}
+	ReplicationBroken   = Kind{"replication-broken", Warning, "failed", "see its log, and make it follow the primary"}
 	CertificateFailed   = Kind{"certificate-failed", Warning, "failed", "fix the cause; weir retries automatically"}
 	CertificateExpiring = Kind{"certificate-expiring", Warning, "expiring", "replace or renew the certificate"}
 	CertificateExpired  = Kind{"certificate-expired", Critical, "expired", "replace or renew the certificate"}

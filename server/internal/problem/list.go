@@ -67,9 +67,20 @@ func (l *List) Finish(previous *List, now time.Time) (out admin.Findings) {
 
 func worst(all []admin.Finding) []admin.Finding {
 	slices.SortFunc(all, func(a, b admin.Finding) int { // Critical sorts before Warning
-		return cmp.Or(cmp.Compare(a.Severity, b.Severity), cmp.Compare(a.Code, b.Code), cmp.Compare(a.Object, b.Object))
+		return cmp.Or(cmp.Compare(a.Severity, b.Severity), cmp.Compare(rank(a.Code), rank(b.Code)),
+			cmp.Compare(a.Code, b.Code), cmp.Compare(a.Object, b.Object))
 	})
 	return all[:min(len(all), maxListed)]
+}
+
+// rank sorts causes before the symptoms that they produce.
+func rank(code string) int {
+	switch code {
+	case NoPrimary.Code, NoActiveServer.Code, ServiceDown.Code, ServicePanic.Code, ServiceQueueing.Code,
+		ServiceFailing.Code, DatagramsLost.Code:
+		return 1
+	}
+	return 0
 }
 
 // subject names the object of a problem and the first few of its services.

@@ -34,6 +34,7 @@ func backendState(v *topology.View, b topology.BackendView, now time.Time) admin
 		out.Since, out.LastCheck, out.Checks, out.CheckFailures = check.Since, check.At, check.Probes, check.Failures
 		out.Role, out.LagSeconds, out.RoleConflict = string(check.Role), check.Lag.Seconds(), check.Conflict
 		out.OtherRole = check.Standby && status.Health == upstream.Down
+		out.ReplicationError = check.Replication.Fault
 		if check.Err != nil {
 			out.LastCheckError = check.Err.Error()
 		}
@@ -120,6 +121,9 @@ func backendCondition(b topology.BackendView, status *upstream.Status, minute *T
 	otherRole := status.Health == upstream.Down && b.Check().Standby
 	switch failures := failing(minute); {
 	case otherRole && !status.Draining:
+		if fault := b.Check().Replication.Fault; fault != "" {
+			return "standby", "replication is broken: " + fault
+		}
 		return "standby", "healthy; its role is " + string(b.Check().Role)
 	case status.Health == upstream.Down && !otherRole:
 		if b.Checker != nil {
@@ -152,6 +156,8 @@ func backendCondition(b topology.BackendView, status *upstream.Status, minute *T
 		return "unknown", "not checked yet"
 	case b.IsStandby():
 		return "standby", "another server is active"
+	case status.LastResort:
+		return "up", "used only as a last resort, because its replication is broken"
 	}
 	return "up", ""
 }

@@ -25,6 +25,9 @@ type symptoms struct {
 	servers  []serverSymptom
 	services []symptom
 	dropping map[string]uint64 // by UDP entrypoint: datagrams of the last minute that weir had no capacity for
+
+	at          time.Time
+	switchovers map[plan.ServiceKey]time.Time // see switchoverEnds
 }
 
 type symptom struct {
@@ -38,6 +41,8 @@ type serverSymptom struct {
 	symptom
 	addr  netip.AddrPort
 	check health.Status
+
+	drained, removed bool
 }
 
 // causes holds a problem of each service's sources or servers.
@@ -106,6 +111,7 @@ func (s *symptoms) diagnoseServers(l *problem.List) causes {
 			found[b.service] = l.Add(problem.PrimaryConflict, serviceObject(b.service), cause, affected(b.service))
 		case b.check.Rejected:
 			found[b.service] = add(b, problem.LoginRejected, b.check.Warning)
+		case b.state == "down" && s.staysBroken(&b): // see diagnoseReplicas
 		case b.state == "down":
 			found[b.service] = add(b, problem.ServerDown, b.reason)
 			if b.check.Health == upstream.Down && wantedRole(s.view, b.service) == "" { // a healthy standby is down too
@@ -129,6 +135,7 @@ func (s *symptoms) diagnoseServers(l *problem.List) causes {
 		}
 		found[b.service] = add(b, kind, b.reason)
 	}
+	s.diagnoseReplicas(l, found)
 	return found
 }
 
@@ -144,10 +151,11 @@ func serviceObject(key plan.ServiceKey) string {
 func (s *symptoms) diagnoseServices(l *problem.List, sources, servers causes) {
 	first := make(map[string]plan.ServiceKey) // services with the same problem and servers are listed together
 	covered := sync.OnceValue(s.withFallback)
+	sentinels, outages := diagnoseSentinels(l, s.view), s.outages()
 	for _, v := range s.services {
-		pool := s.view.Pools[v.service]
+		pool, outage := s.view.Pools[v.service], outages[v.service]
 		add := func(kind problem.Kind, cause string) *admin.Finding {
-			id := kind.Code + serverSet(pool)
+			id := kind.Code + kind.Hint + serverSet(pool)
 			if _, ok := first[id]; !ok || kind == problem.ServiceHeld {
 				first[id] = v.service
 			}
@@ -162,13 +170,28 @@ func (s *symptoms) diagnoseServices(l *problem.List, sources, servers causes) {
 			sources[v.service].Severity = problem.Critical
 		case stats.Switching:
 			add(problem.NoActiveServer, switchReason(pool))
+		case v.state == "down" && outage.onlyBarred():
+			for _, b := range outage.servers {
+				if isBarred(b) && !b.check.Conflict && !covered()[v.service] {
+					l.Add(problem.LoginRejected, b.name(), b.check.Warning).Severity = problem.Critical
+				}
+			}
 		case v.state == "down" && wantedRole(s.view, v.service) == "primary":
-			add(problem.NoPrimary, "it has no usable primary")
+			kind, found := problem.NoPrimary, outage.missingPrimary()
+			if f := sentinels[v.service]; f != nil {
+				found = advice{"no Sentinel names a master", f.Hint}
+			}
+			kind.Hint = found.hint
+			add(kind, "it has no usable primary: "+found.cause)
 		case v.state == "down":
 			f := servers[v.service]
 			if f == nil || stats.Backends > 1 {
 				kind := problem.ServiceDown
 				kind.Severity = problem.Warning
+				if found := outage.localCause(); found.cause != "" {
+					kind.Hint = found.hint
+					v.reason += ": " + found.cause
+				}
 				f = add(kind, v.reason)
 			}
 			if !covered()[v.service] {
@@ -184,6 +207,27 @@ func (s *symptoms) diagnoseServices(l *problem.List, sources, servers causes) {
 			add(problem.ServiceFailing, v.reason)
 		}
 	}
+}
+
+// outages returns the services that are down, with their servers.
+func (s *symptoms) outages() map[plan.ServiceKey]*outage {
+	all := make(map[plan.ServiceKey]*outage)
+	lostLinks := sync.OnceValue(findLostLinks)
+	for _, v := range s.services {
+		if v.state == "down" {
+			size := s.view.Pools[v.service].Stats().Backends
+			all[v.service] = &outage{size: size, lostLinks: lostLinks}
+			if p := s.view.Plan.Pool(v.service); p != nil {
+				all[v.service].check = p.Check
+			}
+		}
+	}
+	for _, b := range s.servers {
+		if o := all[b.service]; o != nil && !b.removed {
+			o.servers = append(o.servers, b)
+		}
+	}
+	return all
 }
 
 // serverSet returns a text that is equal for pools with the same servers, unless they have none.

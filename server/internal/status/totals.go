@@ -21,6 +21,7 @@ type Totals struct {
 	Errors      uint64 // 5xx responses, and connections and flows that weir or a backend has failed
 	Latency     upstream.Latencies
 	aborted     uint64 // requests without a complete response
+	interrupted uint64 // the errors that are sessions lost with their server, or failed connection attempts
 	in, out     uint64 // bytes
 	datagrams   uint64 // from clients
 	oneWay      uint64 // datagrams of an object that has no flows
@@ -37,6 +38,7 @@ func (t *Totals) Since(earlier *Totals) Totals {
 		in: Increase(t.in, earlier.in), out: Increase(t.out, earlier.out), Latency: t.Latency.Since(&earlier.Latency),
 		datagrams: Increase(t.datagrams, earlier.datagrams), oneWay: Increase(t.oneWay, earlier.oneWay),
 		dropped: Increase(t.dropped, earlier.dropped), queued: Increase(t.queued, earlier.queued), open: t.open,
+		interrupted: Increase(t.interrupted, earlier.interrupted),
 	}
 }
 
@@ -50,6 +52,7 @@ func (t *Totals) Add(other *Totals) {
 	t.Requests += other.Requests
 	t.aborted += other.aborted
 	t.Errors += other.Errors
+	t.interrupted += other.interrupted
 	t.in += other.in
 	t.out += other.out
 	t.datagrams += other.datagrams
@@ -94,6 +97,7 @@ var tcpFailures = []accesslog.Reason{
 func tcpTotals(s l4.Stats) Totals {
 	t := Totals{Connections: uint64(s.Opened), in: uint64(s.BytesIn), out: uint64(s.BytesOut)}
 	t.queued, t.open = uint64(s.Queued), s.Active
+	t.interrupted = uint64(s.Ended[accesslog.BackendAbort] + s.Ended[accesslog.BackendDown])
 	for _, reason := range tcpFailures {
 		t.Errors += uint64(s.Ended[reason])
 	}
@@ -141,7 +145,7 @@ func entrypointTotals(v *topology.View, name string) (t Totals, active int64) {
 func BackendTotals(b topology.BackendView, v *topology.View) Totals {
 	stats := b.Backend.Stats()
 	t := Totals{Connections: stats.Connections, Errors: stats.ConnectFailures, in: stats.BytesIn, out: stats.BytesOut}
-	t.open = stats.Active
+	t.open, t.interrupted = stats.Active, stats.ConnectFailures
 	if b.Service.Protocol == plan.TCP {
 		t.Latency = b.Backend.ConnectLatencies()
 	} else {

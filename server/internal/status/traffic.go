@@ -218,7 +218,7 @@ func (t *traffic) build(v *topology.View, now time.Time, details bool) *reportBu
 		b.from[w] = t.times.atLeastAgo(now, length)
 	}
 	b.otherRole = make(map[plan.ServiceKey]int)
-	b.symptoms = &symptoms{view: v, dropping: make(map[string]uint64)}
+	b.symptoms = &symptoms{view: v, at: now, switchovers: switchoverEnds(v), dropping: make(map[string]uint64)}
 	b.addBackends()
 	b.addEntrypoints()
 	b.addServices()
@@ -281,15 +281,16 @@ func (b *reportBuilder) addBackends() {
 	for _, v := range b.view.Backends {
 		status := v.Backend.Status()
 		s, counted := b.observe(v.Backend, BackendTotals(v, b.view))
-		state, reason := backendCondition(v, &status, &counted[oneMinute])
+		judged := withoutSwitchover(counted, s, &b.traffic.times, b.symptoms.switchovers[v.Service])
+		state, reason := backendCondition(v, &status, &judged[oneMinute])
 		since := s.setState(state, "up", b.Time)
 		check := v.Check()
 		if check.Standby {
 			b.otherRole[v.Service]++
 		}
-		if (state != "up" && state != "unknown") || check.Warning != "" || roleUnknown(&check) {
-			found := symptom{v.Service, state, reason, since, stillFailing(&counted)}
-			b.symptoms.servers = append(b.symptoms.servers, serverSymptom{found, status.Addr, check})
+		if (state != "up" && state != "unknown") || check.Warning != "" || check.Replication.Fault != "" || roleUnknown(&check) {
+			found := symptom{v.Service, state, reason, since, stillFailing(&judged)}
+			b.symptoms.servers = append(b.symptoms.servers, serverSymptom{found, status.Addr, check, status.Draining, v.Removed})
 		}
 		s.inTotal = len(b.view.HTTP.Entrypoints) == 0
 		if s.inTotal && s.latest != &noTotals {
@@ -349,17 +350,18 @@ func (b *reportBuilder) addService(key plan.ServiceKey, object any, current Tota
 			counted[w].Latency.Add(&latencies[w])
 		}
 	}
+	judged := withoutSwitchover(counted, s, &b.traffic.times, b.symptoms.switchovers[key])
 	if pool := b.view.Pools[key]; pool != nil {
 		stats := pool.Stats()
 		out.Backends, out.InUse, out.Waiting = stats.Backends, stats.InUse, stats.Waiting
 		stats.Usable += b.otherRole[key] // they do not degrade the service
-		out.State, out.Reason = poolCondition(&stats, &counted[oneMinute])
+		out.State, out.Reason = poolCondition(&stats, &judged[oneMinute])
 	} else if len(b.view.Plan.ChildKeys(key)) > 0 {
 		out.State, out.Reason = parentCondition(b.view, key)
 	}
 	out.Since = s.setState(out.State, "ok", b.Time)
 	if out.State != "ok" && out.State != "degraded" && b.view.Pools[key] != nil {
-		found := symptom{key, out.State, out.Reason, out.Since, stillFailing(&counted)}
+		found := symptom{key, out.State, out.Reason, out.Since, stillFailing(&judged)}
 		b.symptoms.services = append(b.symptoms.services, found)
 	}
 	if b.details {
