@@ -28,6 +28,7 @@ listen_addr = %s
 listen_port = %d
 unix_socket_dir =
 auth_type = any
+admin_users = postgres
 pool_mode = transaction
 max_client_conn = 1000
 server_login_retry = 1
