@@ -198,6 +198,9 @@ The server must already accept writes: weir does not promote it. Other servers t
 lose their sessions, and receive no connections until weir has seen them as replicas. Later
 failovers proceed as usual.
 
+The command also accepts the server's data, for example after pg_upgrade. Servers with other data
+then receive neither writes nor reads. For a service with role: replica, it does only that.
+
 With activeStandby, and with Galera, it chooses the active server. weir closes the sessions of the
 previous server first.`,
 		Example: `  weir primary orders 10.0.0.1:5432`,

@@ -142,24 +142,30 @@ func commandResult(acks cluster.Acks, members []cluster.MemberView, backends int
 // SetPrimary makes a server the primary of its service on all nodes.
 func (op *Operator) SetPrimary(ctx context.Context, req admin.SetPrimary) (admin.Ordered, error) {
 	var self *node.Member
-	var service plan.ServiceKey
 	var appointed health.PrimaryRecord
-	err := op.do(ctx, func() (err error) {
+	choice, err := op.acceptData(ctx, req)
+	if err != nil {
+		return admin.Ordered{}, err
+	}
+	service := choice.service
+	err = op.do(ctx, func() (err error) {
 		self = op.node.Current()
-		service, appointed, err = op.appointPrimary(req)
+		err = op.appointPrimary(req, &choice)
+		appointed = op.topology.Primaries().Record(service)
 		return err
 	})
 	if err != nil {
 		return admin.Ordered{}, err
 	}
-	poll(ctx, func() bool { return op.usesOnly(service, appointed.Addr) })
+	poll(ctx, func() bool { return choice.onlyData || op.usesOnly(service, appointed.Addr) })
 	op.loop.Settle(ctx)
 	// A node has acknowledged the command when its published record is at least as recent.
 	return awaitAcks(ctx, self, 1, func() (acks cluster.Acks, err error) {
 		err = self.Read(func(store *cluster.Store, members cluster.Members, _ *cluster.OperatorOrders) {
 			for _, name := range members.Names() {
 				stored, _ := store.Get(name, cluster.PrimaryKey(service.String()))
-				if r, err := health.DecodePrimaryRecord(stored.Value); err == nil && r.Term >= appointed.Term {
+				r, err := health.DecodePrimaryRecord(stored.Value)
+				if err == nil && r.Term >= appointed.Term && (!choice.onlyData || r.Data.Term >= appointed.Data.Term) {
 					acks.Holders = append(acks.Holders, name)
 				} else {
 					acks.Missing = append(acks.Missing, name)
@@ -182,35 +188,69 @@ func (op *Operator) usesOnly(service plan.ServiceKey, addr netip.AddrPort) bool 
 	})
 }
 
-// appointPrimary applies an operator's choice of a primary on this node.
-func (op *Operator) appointPrimary(req admin.SetPrimary) (service plan.ServiceKey, r health.PrimaryRecord, err error) {
-	if op.loop.Phase().HandingOver() {
-		return service, r, control.ErrSuspended
-	}
-	if req.Protocol == "" && op.topology.Pool(plan.TCP.Key(req.Service)) != nil {
-		req.Protocol = "tcp"
-	}
-	t, err := op.resolve(admin.Order{Service: req.Service, Protocol: req.Protocol, Backend: req.Backend})
+// primaryChoice is the progress of SetPrimary.
+type primaryChoice struct {
+	service  plan.ServiceKey
+	server   netip.AddrPort
+	newData  bool // the server's data has been accepted
+	onlyData bool // nothing else was needed, because the service uses several servers
+}
+
+// acceptData finds the chosen server. If a Galera service or a service of replicas has refused the server because of its
+// data, acceptData accepts the data and waits until the server is up.
+func (op *Operator) acceptData(ctx context.Context, req admin.SetPrimary) (primaryChoice, error) {
+	var c primaryChoice
+	err := op.do(ctx, func() error {
+		if op.loop.Phase().HandingOver() {
+			return control.ErrSuspended
+		}
+		if req.Protocol == "" && op.topology.Pool(plan.TCP.Key(req.Service)) != nil {
+			req.Protocol = "tcp"
+		}
+		t, err := op.resolve(admin.Order{Service: req.Service, Protocol: req.Protocol, Backend: req.Backend})
+		if err != nil {
+			return err
+		}
+		c = primaryChoice{service: t.key, server: t.Backend}
+		if c.newData, err = op.topology.Primaries().AcceptData(t.key, t.Backend); err != nil {
+			return fmt.Errorf("%w: cannot accept the data of %s: %w", admin.ErrInvalid, req.Backend, err)
+		}
+		return nil
+	})
 	if err != nil {
-		return service, r, err
+		return primaryChoice{}, err
 	}
+	isUp := func(b *upstream.Backend) bool { return b.Addr() == c.server && b.Health() == upstream.Up }
+	poll(ctx, func() bool {
+		pool := op.topology.View().Pools[c.service]
+		return !c.newData || pool == nil || slices.ContainsFunc(pool.Backends(), isUp)
+	})
+	return c, nil
+}
+
+// appointPrimary applies an operator's choice of a primary on this node.
+func (op *Operator) appointPrimary(req admin.SetPrimary, c *primaryChoice) (err error) {
+	backend := upstream.Show(c.server)
+	text := fmt.Sprintf("%s is the primary of service %s", backend, req.Service)
 	switch {
-	case op.standby.Manages(t.key):
-		err = op.standby.Appoint(t.key, t.Backend)
-		r = op.topology.Primaries().Record(t.key)
-	case op.topology.Plan().Pool(t.key).ElectsPrimary():
-		r, err = op.topology.Primaries().Appoint(t.key, t.Backend)
+	case op.loop.Phase().HandingOver():
+		return control.ErrSuspended
+	case op.standby.Manages(c.service):
+		err = op.standby.Appoint(c.service, c.server)
+	case c.newData:
+		c.onlyData = true
+		text = fmt.Sprintf("%s has the data of service %s", backend, req.Service)
+	case op.topology.Plan().Pool(c.service).ElectsPrimary():
+		err = op.topology.Primaries().Appoint(c.service, c.server)
 	default:
-		return service, r, fmt.Errorf("%w: weir does not elect the primary of service %s: that requires activeStandby, "+
+		return fmt.Errorf("%w: weir does not elect the primary of service %s: that requires activeStandby, "+
 			"or a database check with role: primary and without Patroni or Sentinel", admin.ErrInvalid, req.Service)
 	}
 	if err != nil {
-		return service, r, fmt.Errorf("%w: cannot make %s the primary: %w", admin.ErrInvalid, req.Backend, err)
+		return fmt.Errorf("%w: cannot make %s the primary: %w", admin.ErrInvalid, req.Backend, err)
 	}
-	backend := upstream.Show(t.Backend)
-	text := fmt.Sprintf("%s is the primary of service %s", backend, req.Service)
 	op.logCommand(admin.Event{
-		Service: req.Service, Protocol: string(t.key.Protocol), Backend: backend, Text: text, By: req.By,
+		Service: req.Service, Protocol: string(c.service.Protocol), Backend: backend, Text: text, By: req.By,
 	})
-	return t.key, r, nil
+	return nil
 }

@@ -115,12 +115,17 @@ func (p *Plan) ServicesOf(entrypoints []string) (keys []ServiceKey) {
 }
 
 // ElectsPrimary reports whether weir, rather than Patroni or Sentinel, decides which server is the primary.
-func (p *Pool) ElectsPrimary() bool {
+func (p *Pool) ElectsPrimary() bool { return p.decidesRole(health.Primary) }
+
+// ScreensReplicas reports whether weir, rather than Patroni or Sentinel, decides which replicas have the right data.
+func (p *Pool) ScreensReplicas() bool { return p.decidesRole(health.Replica) }
+
+func (p *Pool) decidesRole(want health.Role) bool {
 	if p == nil || p.Check == nil {
 		return false
 	}
 	role := p.Check.Params.Role
-	return role.Want == health.Primary && p.Check.Kind != "patroni" && len(role.Sentinel.Servers) == 0
+	return role.Want == want && p.Check.Kind != "patroni" && len(role.Sentinel.Servers) == 0
 }
 
 // HasServer reports whether the pool lists a server. item is an address, or the Source.Name of a host name.

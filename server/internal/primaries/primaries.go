@@ -6,6 +6,7 @@ package primaries
 
 import (
 	"cmp"
+	"iter"
 	"maps"
 	"net/netip"
 	"time"
@@ -43,13 +44,17 @@ type Host interface {
 type Pool struct {
 	Peers   *health.Peers // nil without a health check
 	Elects  bool          // the role checks elect a primary
+	Reads   bool          // the role checks look for replicas, without Patroni or Sentinel
 	Standby bool          // the pool uses one server at a time
+
+	Servers iter.Seq[netip.AddrPort]
 }
 
 // Registry holds the records of all services' primaries. Only the control goroutine may call its methods.
 type Registry struct {
 	entries   Entries
-	unsettled bool // the records of the other nodes have not arrived yet
+	unsettled bool                   // the records of the other nodes have not arrived yet
+	readers   map[*health.Peers]bool // the pools that updateReaders has seen
 
 	loop    *control.Loop
 	host    Host
@@ -106,6 +111,7 @@ func (r *Registry) PrepareElection(service plan.ServiceKey, want *plan.Pool, pee
 	}
 	m.Incomplete = m.Incomplete || r.unsettled
 	peers.Adopt(e.Record)
+	peers.FollowWriter(health.PrimaryRecord{}) // a reload may have changed the role
 	r.signal()
 }
 
@@ -120,14 +126,14 @@ func (r *Registry) PeersArrived() {
 	}
 }
 
-// Appoint makes a server the primary of a service that elects one, and returns the new record.
-func (r *Registry) Appoint(service plan.ServiceKey, server netip.AddrPort) (health.PrimaryRecord, error) {
+// Appoint makes a server the primary of a service that elects one.
+func (r *Registry) Appoint(service plan.ServiceKey, server netip.AddrPort) error {
 	p, _ := r.host.Pool(service)
 	if err := p.Peers.Appoint(server); err != nil {
-		return health.PrimaryRecord{}, err
+		return err
 	}
 	r.Sync()
-	return p.Peers.Primary(), nil
+	return nil
 }
 
 // Record returns the record of a service.
@@ -161,6 +167,9 @@ func (r *Registry) Adopt(service plan.ServiceKey, record health.PrimaryRecord) {
 	if p.Elects {
 		p.Peers.Adopt(record)
 	}
+	if p.Reads {
+		p.Peers.Adopt(onlyData(record))
+	}
 	if p.Standby {
 		r.signal()
 	}
@@ -180,6 +189,7 @@ func (r *Registry) receive(decode func(any) error) {
 // Sync collects the records of the pools, and saves and sends them if they have changed.
 func (r *Registry) Sync() {
 	entries := r.Collect(time.Now())
+	r.updateReaders()
 	r.host.Collected(entries)
 	if control.Equal(entries, r.synced) || len(entries)+len(r.synced) == 0 || r.loop.Phase().Replaced() {
 		return
@@ -216,6 +226,8 @@ func (r *Registry) Collect(now time.Time) Entries {
 			e.Unused = time.Time{}
 			e.foreign = false
 			r.entries[service] = e
+		} else if p.Reads {
+			r.entries[service] = Entry{Record: r.Record(service).Merge(onlyData(p.Peers.Primary()))}
 		} else if p.Standby {
 			r.entries[service] = Entry{Record: r.Record(service)}
 		}

@@ -24,6 +24,7 @@ var (
 	DatagramsLost   = Kind{"datagrams-lost", Warning, "failing", `see "weir errors"`}
 	NoPrimary       = Kind{"no-primary", Critical, "down", `see "weir servers" for the state of each server`}
 	PrimaryConflict = Kind{"primary-conflict", Critical, "conflict", "check which server has the latest data"}
+	OtherData       = Kind{"other-data", Critical, "conflict", "restore the server's data, or remove it from the service"}
 	NoActiveServer  = Kind{"no-active-server", Critical, "down", `check this node's network, or run "weir primary"`}
 	ServerDown      = Kind{"server-down", Warning, "down", "check the server and the network path to it"}
 	ServerFailing   = Kind{"server-failing", Warning, "failing", `see "weir errors" and the server's log`}

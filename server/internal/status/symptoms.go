@@ -106,9 +106,8 @@ func (s *symptoms) diagnoseServers(l *problem.List) causes {
 	}
 	for _, b := range s.servers {
 		switch {
-		case b.check.Conflict:
-			cause := "server " + upstream.Show(b.addr) + ": " + b.check.Warning
-			found[b.service] = l.Add(problem.PrimaryConflict, serviceObject(b.service), cause, affected(b.service))
+		case b.check.Conflict, hasOtherData(&b.check):
+			found[b.service] = addConflict(l, &b)
 		case b.check.Rejected:
 			found[b.service] = add(b, problem.LoginRejected, b.check.Warning)
 		case b.state == "down" && s.staysBroken(&b): // see diagnoseReplicas

@@ -209,5 +209,8 @@ func (p *Pool) updateRoles(r *primaries.Registry, want *plan.Pool) {
 	if want.ElectsPrimary() {
 		r.PrepareElection(p.service, want, p.peers, &m)
 	}
+	if want.ScreensReplicas() {
+		r.PrepareReader(p.service, p.peers, &m)
+	}
 	p.peers.SetMembers(m)
 }

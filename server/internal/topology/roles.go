@@ -73,8 +73,19 @@ func (h primariesHost) Pools(yield func(plan.ServiceKey, primaries.Pool) bool) {
 }
 
 func (h primariesHost) describe(p *Pool) primaries.Pool {
-	elects := h.topology.plan.Pool(p.service).ElectsPrimary()
-	return primaries.Pool{Peers: p.peers, Elects: elects, Standby: p.standby != nil}
+	want := h.topology.plan.Pool(p.service)
+	return primaries.Pool{
+		Peers: p.peers, Elects: want.ElectsPrimary(), Reads: want.ScreensReplicas(), Standby: p.standby != nil,
+		Servers: p.addresses,
+	}
+}
+
+func (p *Pool) addresses(yield func(netip.AddrPort) bool) {
+	for _, b := range p.backends {
+		if !yield(b.live.Addr()) {
+			return
+		}
+	}
 }
 
 func (h primariesHost) ListedAs(service plan.ServiceKey, addr netip.AddrPort) string {
