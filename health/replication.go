@@ -119,10 +119,8 @@ func (p *Peers) sourceFault(s *peer, now time.Time) (fault string) {
 		if !source.responds() || !p.replicatesFrom(s, addr) {
 			continue
 		}
-		// A PostgreSQL standby names its former source until its next restartpoint.
-		mayHaveMoved := source.lineage.Timeline != 0 && p.lag(s.standing) <= 0
 		switch {
-		case source.claims && !source.circular && !mayHaveMoved && p.isRejected(addr, now):
+		case source.claims && !source.circular && !p.hasMovedOn(s, source) && p.isRejected(addr, now):
 			fault = max(fault, "it follows "+upstream.Show(addr)+", which is not the primary")
 		case !source.claims && !source.everywhere && source.replicationFault() != "":
 			fault = max(fault, "it follows "+upstream.Show(addr)+", whose replication is broken")
@@ -133,8 +131,19 @@ func (p *Peers) sourceFault(s *peer, now time.Time) (fault string) {
 	return fault
 }
 
+// hasMovedOn reports whether a PostgreSQL standby keeps pace with the primary rather than with the source that it names.
+// It names its former source until its next restartpoint. The lock is held.
+func (p *Peers) hasMovedOn(s, source *peer) bool {
+	primary := p.servers[cmp.Or(p.writer.primary(), p.record.primary())]
+	distance := func(to *peer) uint64 { return max(s.position, to.position) - min(s.position, to.position) }
+	return source.lineage.Timeline != 0 && primary != nil && distance(primary) <= distance(source)
+}
+
 // isRejected reports whether a server that claims to be the primary has lost to another server. The lock is held.
 func (p *Peers) isRejected(addr netip.AddrPort, now time.Time) bool {
+	if writer := p.writer.primary(); writer.IsValid() {
+		return addr != writer
+	}
 	return len(p.contested) == 0 && isDefinite(p.verdict(addr, now))
 }
 

@@ -56,6 +56,21 @@ func TestReplicaOfWrongSource(t *testing.T) {
 	}
 }
 
+// After a restart, only the record of the service for writes shows which of two primaries was replaced.
+func TestStandbyOfReplacedPrimary(t *testing.T) {
+	addr := func(port uint16) netip.AddrPort { return netip.AddrPortFrom(netip.IPv6Loopback(), port) }
+	for position, broken := range map[uint64]bool{900: true, 500: false} {
+		p := Peers{writer: PrimaryRecord{Addr: addr(2)}, servers: map[netip.AddrPort]*peer{
+			addr(1): {answered: true, claims: true, standing: standing{id: 1, position: 900, lineage: Lineage{Timeline: 1}}},
+			addr(2): {answered: true, claims: true, standing: standing{id: 2, position: 490, lineage: Lineage{Timeline: 2}}},
+			addr(3): {answered: true, standing: standing{link: linkUp, sources: []uint64{1}, position: position}},
+		}}
+		if got := p.replicaState(addr(3), time.Now()).fault; (got != "") != broken {
+			t.Errorf("at position %d: got the fault %q, want one: %t", position, got, broken)
+		}
+	}
+}
+
 func FuzzPatroniReplicaState(f *testing.F) {
 	const replica = `{"state": "running", "role": "replica", `
 	faults := map[string]string{

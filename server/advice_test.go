@@ -2,8 +2,22 @@ package server
 
 import (
 	"io"
+	"strings"
 	"testing"
 )
+
+func TestActiveReplicaWithBrokenReplicationIsReplaced(t *testing.T) {
+	t.Parallel()
+	a, b := startRoleServer(t, "a", redisReplica), startRoleServer(t, "b", redisReplica)
+	config := checkedBy("type: redis, role: replica, interval: 20ms, timeout: 1m", a, b)
+	r := start(t, strings.Replace(config, "slowStart: 0s", "activeStandby: true", 1))
+	if dial(t, r.addr("web")).say("who") == "b" {
+		a, b = b, a
+	}
+	a.role.Store(strings.Replace(redisReplica, "connected", "handshake", 1))
+	r.awaitEvent("active server changed from " + a.addr + " to " + b.addr)
+	r.awaitProblems("warning replication-broken server " + a.addr + " of app")
+}
 
 func TestSwitchoverIsNoProblem(t *testing.T) {
 	t.Parallel()

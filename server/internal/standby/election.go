@@ -13,6 +13,7 @@ type state int
 const (
 	removed state = iota // the service does not list it
 	drained              // or its weight is 0
+	stale                // its replication is broken, and another replica is usable
 	down                 // by its health check
 	ejected              // it has no health check, and has refused clients
 	pending              // its first health check is running
@@ -23,6 +24,7 @@ const (
 var causes = map[state]string{
 	removed: "the active server was removed",
 	drained: "the active server is drained",
+	stale:   "the replication of the active server is broken",
 	down:    "the active server is down",
 	ejected: "the active server is ejected",
 	up:      "a preferred server has been up for failbackAfter",

@@ -3,6 +3,7 @@ package standby
 import (
 	"bytes"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/weirlb/weir/admin"
@@ -56,9 +57,30 @@ func (p *pool) servers() []server {
 				s.failures = 1
 			}
 		}
+		if s.state == up && status.LastResort && p.hasBetterReplica(b) {
+			s.state = stale
+		}
 		all[i] = s
 	}
 	return all
+}
+
+// staleAfter is how long a replica may have broken replication before another one replaces it, which closes sessions.
+const staleAfter = 10 * time.Second
+
+// hasBetterReplica reports whether a usable server has still replicated staleAfter after the replication of b broke.
+func (p *pool) hasBetterReplica(b *topology.Backend) bool {
+	if b.Checker() == nil {
+		return false
+	}
+	broken := b.Checker().Status().Replication
+	return broken.Fault != "" && slices.ContainsFunc(p.Backends(), func(other *topology.Backend) bool {
+		if other.Checker() == nil {
+			return false
+		}
+		status, check := other.Live().Status(), other.Checker().Status()
+		return stateOf(&status, true) == up && check.Replication.Fault == "" && check.At.Sub(broken.Since) > staleAfter
+	})
 }
 
 func stateOf(s *upstream.Status, checked bool) state {

@@ -97,7 +97,7 @@ func (o *outage) missingPrimary() advice {
 	case failed != nil && o.primaryIsGone():
 		return advice{
 			failed.name() + " refuses connections, and the replicas have lost their source",
-			"restore the primary, or promote a replica and keep the former primary stopped",
+			"restore the primary, or promote a replica with the latest data and keep the former primary stopped",
 		}
 	case failed != nil:
 		return advice{failed.name() + " fails its check", "find out on the primary's host whether it still runs, and restore it"}
