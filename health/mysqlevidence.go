@@ -61,6 +61,7 @@ func (p mysqlAccount) addEvidence(st *standing, d dialog, variables map[string]s
 		return nil
 	}
 	st.identity = fingerprint(name)
+	st.standalone = st.standalone && st.role == Primary // a member needs no channel to catch up
 	st.addGroup(a.pairs(), variables["server_uuid"])
 	return nil
 }

@@ -166,7 +166,7 @@ func (p *Peers) mayBeOutdated(addr netip.AddrPort) bool {
 var refusals = map[eligibility.Verdict]string{
 	eligibility.OtherData: "has other data than the service: it was initialized again, or belongs to another cluster",
 	eligibility.Disputed:  "has other data than another server, and nothing shows which data belongs to the service",
-	eligibility.LostData:  "has other data than the service: its data directory was emptied or replaced",
+	eligibility.LostData:  "has other data than the service: its data directory is empty, replaced or far older",
 	eligibility.Outside:   "accepts writes, but is not a member of the service's cluster",
 	eligibility.Minority:  "cannot commit, because it cannot reach a majority of its group",
 	eligibility.Split:     "is in one of two separate clusters with the same UUID; restart the wrong servers without bootstrapping",
@@ -180,6 +180,8 @@ func (p *Peers) refusal(s *peer, want Role) error {
 	switch verdict {
 	case eligibility.Pending:
 		return errUndecided
+	case eligibility.Split:
+		err.OtherData = true
 	case eligibility.Blocked:
 		err.Serves = want == Replica
 	case eligibility.OtherData, eligibility.Disputed, eligibility.LostData, eligibility.Outside:

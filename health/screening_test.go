@@ -232,6 +232,13 @@ func TestMySQLDataDirectory(t *testing.T) {
 	s.servers["a"].transactions = 0 // RESET MASTER
 	n.expect("a")
 	s.start(n.peers.Primary()).expect("a")
+
+	s.servers["a"].instance = 1 // without GTIDs, only server_uuid shows a new data directory
+	n.expect("a")
+	s.servers["a"] = mysqlStanding(Primary, 2, 0, 4)
+	n.expect("")
+	check(t, n.peers.appoint(serverAddr("a"), s.tick()), "")
+	n.expect("a")
 }
 
 // Servers stop, lose and regain their data, and fail over, while weir restarts. After each probe, no server with other
