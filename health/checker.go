@@ -333,6 +333,8 @@ func (c *Checker) due(now time.Time) time.Time {
 		return time.Time{}
 	case s.At.IsZero():
 		return latest(now, c.first)
+	case errors.As(s.Err, new(stoppedError)) && s.Streak <= c.options.Fall: // down, but it cannot be replaced yet
+		return latest(now, c.counted.Add(min(interval, c.options.FastInterval)))
 	case t.Next == nil || s.streak().inTransition():
 		return c.options.Pace.align(latest(now, c.counted.Add(jitter(interval, c.options.Jitter, rand.Float64()))), interval)
 	default:
@@ -388,8 +390,10 @@ func (c *Checker) probe(ctx context.Context, late time.Duration, turn time.Time)
 	}
 	next, changed := c.observe(old.streak(), err)
 	extra := false
+	// The election counts the scheduled probes of a stopped server, so extra probes must not postpone them.
+	definite := isDefinite(err) && (changed || !errors.As(err, new(stoppedError)))
 	switch {
-	case err == nil || isDefinite(err) || errors.Is(err, errRoleUnknown) || old.Health == upstream.Unknown:
+	case err == nil || definite || errors.Is(err, errRoleUnknown) || old.Health == upstream.Unknown:
 		c.counted = start
 	case end.Before(turn):
 		extra = true

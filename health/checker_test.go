@@ -228,6 +228,31 @@ func TestExtraProbesCountOnlyTowardRecovery(t *testing.T) {
 	}
 }
 
+// Waiting clients must not keep a stopped primary from failing enough scheduled probes to be replaced.
+func TestExtraProbesDoNotDelayFailover(t *testing.T) {
+	weirtest.Bubble(t, func(t *testing.T) {
+		var c *Checker
+		counted := 0
+		prober := &scripted{probe: func(ctx context.Context, n int) error {
+			time.AfterFunc(50*time.Millisecond, func() { c.ProbeSoon(0) })
+			if n == 0 {
+				return nil
+			}
+			if !time.Now().Before(turnOf(ctx)) {
+				counted++
+			}
+			return stoppedError{errSick}
+		}}
+		watch(t, DefaultInterval, func(emit func(Transition)) *Checker {
+			c = NewChecker(backend(), Options{Prober: prober}, emit)
+			return c
+		})
+		if counted != DefaultFall {
+			t.Errorf("%d failures were counted within an interval, want %d", counted, DefaultFall)
+		}
+	})
+}
+
 // The function is called for every failure and every change, not for repeated successes.
 func TestCheckerOnChange(t *testing.T) {
 	weirtest.Bubble(t, func(t *testing.T) {
