@@ -181,7 +181,7 @@ func (s Sentinel) dial(ctx context.Context, addr string, command []byte) (net.Co
 		_, err = conn.Write(append(auth, command...))
 	}
 	if err == nil && len(auth) > 0 {
-		err = readRedisValue(r, new([]string), 0)
+		err = secretOf(s.User, s.Password).hide(readRedisValue(r, new([]string), 0))
 	}
 	if err != nil {
 		conn.Close()

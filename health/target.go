@@ -2,6 +2,7 @@ package health
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
@@ -26,6 +27,8 @@ type target struct {
 	proxy int            // version of the PROXY header; 0 = none
 	tls   *tls.Config    // nil = plain
 	local netip.AddrPort // source address; zero = chosen by the kernel
+
+	secret secret // hidden in the errors of conversations
 }
 
 // same reports whether connections to both are the same.
@@ -43,6 +46,7 @@ func newTarget(p Params) (target, error) {
 		return target{}, fmt.Errorf("PROXY protocol version %d is not 1 or 2", p.ProxyProtocol)
 	}
 	t := target{port: p.Port, proxy: p.ProxyProtocol, local: netip.AddrPortFrom(p.Source, 0)}
+	t.secret = secretOf(cmp.Or(p.Login.User, defaultUser), p.Login.Password)
 	if p.TLS != nil {
 		t.tls = p.TLS.config()
 	}
@@ -156,8 +160,9 @@ func (t target) converse(ctx context.Context, addr netip.AddrPort, begin func(co
 	}
 	if err != nil {
 		raw.Close()
-		return nil, err
+		return nil, t.secret.hide(err)
 	}
+	t.secret.guard(c)
 	return c, nil
 }
 
@@ -254,8 +259,9 @@ func write(conn net.Conn, what string, b []byte) error {
 // quoted returns data from a server for use in an error: escaped, and limited in length.
 func quoted[T string | []byte](data T) string {
 	const maxLen = 128
-	if len(data) > maxLen {
-		return fmt.Sprintf("%q...", data[:maxLen])
+	text := withoutArguments(string(data))
+	if len(text) > maxLen {
+		return fmt.Sprintf("%q...", text[:maxLen])
 	}
-	return fmt.Sprintf("%q", data)
+	return fmt.Sprintf("%q", text)
 }
