@@ -106,7 +106,11 @@ func (c *downstreamConn) Granted(b *upstream.Backend) {
 
 // dial connects to b, on which this connection holds a slot.
 func (c *downstreamConn) dial(b *upstream.Backend, timeout time.Duration) {
-	c.phase, c.Backend = connecting, b
+	c.Backend = b
+	if hasWaited(c) && dropIfAbandoned(c) {
+		return
+	}
+	c.phase = connecting
 	if c.Tried = append(c.Tried, b); len(c.Tried) > 1 {
 		countInServices(c, func(s *counters) { s.retries.Add(1) })
 		c.entrypointCounters().retries.Add(1)

@@ -115,7 +115,7 @@ func (c *downstreamConn) Ready(s *eventloop.Conn) {
 	case queueing, connecting:
 		if s.FullyClosed() {
 			c.end(accesslog.Client, accesslog.ClientAbort)
-		} else if c.phase == queueing && !c.firstBytesChecked {
+		} else if c.phase == queueing && !dropIfAbandoned(c) {
 			c.readWhileQueued()
 		}
 	case negotiating:

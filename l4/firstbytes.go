@@ -45,11 +45,15 @@ func (c *downstreamConn) Screen(first []byte) (drop int, enough bool) {
 }
 
 // readWhileQueued inspects the first bytes of a client that waits for a slot. A PostgreSQL CancelRequest needs no slot.
-func (c *downstreamConn) readWhileQueued() {
-	if len(c.client.Peeked()) > 0 || c.client.Fill(peekLimit) != nil {
-		return // errors are handled when the connection gets a slot
+// It reports whether it has found one, after which the caller must not use c.
+func (c *downstreamConn) readWhileQueued() bool {
+	if c.firstBytesChecked || len(c.client.Peeked()) > 0 || c.client.Fill(peekLimit) != nil {
+		return false // errors are handled when the connection gets a slot
 	}
-	if kind, n, err := peek.Postgres(c.client.Peeked()); err == nil && kind == peek.PostgresCancel {
-		switchToCancel(c, append([]byte(nil), c.client.Peeked()[:n]...))
+	kind, n, err := peek.Postgres(c.client.Peeked())
+	if err != nil || kind != peek.PostgresCancel {
+		return false
 	}
+	switchToCancel(c, append([]byte(nil), c.client.Peeked()[:n]...))
+	return true
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,6 +29,9 @@ func (c *compiler) tcpPool(at string, l *config.LoadBalancer) *Pool {
 	}}
 	c.fillPool(p, at, l.Servers, l.Discovery, l.HealthCheck)
 	p.Check.inheritTLS(l.HealthCheck, p.TLS)
+	if p.Check != nil {
+		p.Options.Database = slices.Contains([]string{"postgres", "patroni", "mysql", "redis", "mongodb"}, p.Check.Kind)
+	}
 	standby := p.ElectsPrimary() && p.Check.Kind == "mysql"
 	if l.ActiveStandby != nil {
 		standby = *l.ActiveStandby

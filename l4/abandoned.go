@@ -1,0 +1,42 @@
+package l4
+
+import (
+	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/l4/peek"
+)
+
+// dropIfAbandoned ends the connection of a database client that has closed its side while it waited. Otherwise, Redis
+// would execute commands that the client considers failed, and MySQL would count an aborted login against weir's
+// address. Clients of other services may close their side and still expect a response.
+//
+// If it returns true, the caller must not use c any more.
+func dropIfAbandoned(c *downstreamConn) bool {
+	if !c.client.PeerClosed() || !isDatabaseClient(c) {
+		return false
+	}
+	if !c.readWhileQueued() { // the sender of a CancelRequest need not wait
+		c.end(accesslog.Client, accesslog.ClientAbort)
+	}
+	return true
+}
+
+// hasWaited reports whether a client has been in the queue, or has waited for a server that did not respond.
+func hasWaited(c *downstreamConn) bool {
+	return c.phase == queueing || (c.lastFailure != accesslog.Unknown && c.lastFailure != accesslog.Refused)
+}
+
+func isDatabaseClient(c *downstreamConn) bool {
+	if o := c.Pool.Options(); o.Database || o.MySQL || c.postgres || c.settings.StartTLS == peek.MySQL {
+		return true
+	}
+	return isDatabasePort(c.destinationAddr().Port()) || (c.Backend != nil && isDatabasePort(c.Backend.Addr().Port()))
+}
+
+// isDatabasePort reports whether port is the default of MySQL, PostgreSQL, Redis, PgBouncer or MongoDB.
+func isDatabasePort(port uint16) bool {
+	switch port {
+	case 3306, 5432, 6379, 6432, 27017:
+		return true
+	}
+	return false
+}
