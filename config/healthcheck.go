@@ -51,6 +51,7 @@ type HealthCheck struct {
 	TLS     *CheckTLS   `yaml:"tls" json:",omitzero" provider:"yes" doc:"Runs the check over TLS and verifies the server's certificate. These settings replace the TLS settings of serversTransport for the check, and do not apply to traffic."`
 
 	PasswordEnv string `yaml:"passwordEnv" json:",omitzero" secret:"no" provider:"no" doc:"Environment variable that contains the user's password, instead of passwordFile."`
+	PgpassFile  string `yaml:"pgpassFile" json:",omitzero" secret:"no" provider:"no" doc:"File in the format of PostgreSQL's .pgpass with the password for each server, instead of passwordFile. For the type postgres. weir reads the file again when it changes."`
 }
 
 // CheckStep is one exchange of a health check.
@@ -240,6 +241,10 @@ func (h *HealthCheck) checkValues(c *checker, at string) {
 		c.fail(at+".sentinel", "has no effect without role", "add role: primary")
 	case h.PasswordEnv != "" && h.PasswordFile != "":
 		c.fail(at+".passwordEnv", "cannot be combined with passwordFile", "remove one of them")
+	case h.PgpassFile != "" && h.PasswordFile+h.PasswordEnv != "":
+		c.fail(at+".pgpassFile", "cannot be combined with passwordFile or passwordEnv", "remove one of them")
+	case h.PgpassFile != "" && h.Role == "" && h.Query == "":
+		c.fail(at+".pgpassFile", "has no effect without role or query", "remove it")
 	case h.Type == "radius":
 		if h.PasswordFile == "" && h.PasswordEnv == "" {
 			c.fail(at+".passwordFile", "missing", "name a file that contains the RADIUS shared secret")
@@ -333,6 +338,7 @@ var healthKeys = map[string][]string{
 	"passwordEnv":     {"postgres", "mysql", "redis", "radius"},
 	"sentinel":        {"redis"},
 	"user":            {"postgres", "mysql"}, // and redis, with role
+	"pgpassFile":      {"postgres"},
 	"database":        {"postgres"},
 	"query":           {"postgres", "mysql"},
 	"command":         {"command"},

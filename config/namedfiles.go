@@ -210,6 +210,7 @@ func (c *Config) accessFiles() []NamedFile {
 	for _, name := range sortedKeys(c.TCP.Services) {
 		if l := c.TCP.Services[name].LoadBalancer; l != nil && l.HealthCheck != nil {
 			add("tcp.services."+name+".loadBalancer.healthCheck.passwordFile", l.HealthCheck.PasswordFile)
+			add("tcp.services."+name+".loadBalancer.healthCheck.pgpassFile", l.HealthCheck.PgpassFile)
 			if s := l.HealthCheck.Sentinel; s != nil {
 				add("tcp.services."+name+".loadBalancer.healthCheck.sentinel.passwordFile", s.PasswordFile)
 			}

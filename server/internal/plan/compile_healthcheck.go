@@ -31,6 +31,14 @@ func (c *compiler) check(at string, h *config.HealthCheck, proxyVersion int) *He
 			c.fail(at+".passwordEnv", "this variable is not set", "set it in weir's environment, or use passwordFile")
 		}
 	}
+	if h.PgpassFile != "" {
+		p.pgpass = &pgpass{
+			text: string(c.files[h.PgpassFile]), database: cmp.Or(h.Database, "postgres"), user: cmp.Or(h.User, "weir"),
+		}
+		// The path may differ between nodes, and earlier releases passed its password in this variable.
+		h = new(*h)
+		h.PgpassFile, h.PasswordEnv = "", "PGPASSWORD"
+	}
 	p.Params.Role = health.RoleCheck{Want: health.Role(h.Role), MaxLag: time.Duration(h.MaxLag), Fall: h.Fall}
 	if s := h.Sentinel; s != nil {
 		p.Params.Role.Sentinel = health.Sentinel{
@@ -214,6 +222,9 @@ func (c *HealthCheck) NewProber(e upstream.Endpoint, shared health.RoleCheck) (h
 	params.Role.Sessions, params.Role.Peers = shared.Sessions, shared.Peers
 	if e.CheckPort != 0 { // like healthCheck.port, this is another service on the server
 		params.Port, params.ProxyProtocol, params.HTTP.HTTP2 = e.CheckPort, 0, false
+	}
+	if c.pgpass != nil {
+		params.Login.Password = c.pgpass.password(e, params.Port)
 	}
 	if host := e.Host; host != "" {
 		if params.Port != 0 {

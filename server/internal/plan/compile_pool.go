@@ -31,6 +31,7 @@ func (c *compiler) tcpPool(at string, l *config.LoadBalancer) *Pool {
 	p.Check.inheritTLS(l.HealthCheck, p.TLS)
 	if p.Check != nil {
 		p.Options.Database = slices.Contains([]string{"postgres", "patroni", "mysql", "redis", "mongodb"}, p.Check.Kind)
+		p.Check.pgpass.addAliases(p.Sources)
 	}
 	standby := p.ElectsPrimary() && p.Check.Kind == "mysql"
 	if l.ActiveStandby != nil {

@@ -151,6 +151,7 @@ type HealthCheck struct {
 	tls     *ClientTLS     // TLS settings that Params.TLS cannot express; may be nil
 
 	trafficTLS *ClientTLS // like tls on the service's port; on other ports, only its client certificates apply
+	pgpass     *pgpass    // has the password of each server; may be nil
 }
 
 // Pool returns the pool of a service, or nil if the service has none.

@@ -6,10 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/weirlb/weir/internal/file/textfile"
 )
@@ -49,10 +46,8 @@ func (o DatabaseOptions) check(from Address) error {
 // login is how the health check logs in. The configuration says only where the password is.
 type login struct {
 	scheme, user, database string
-	file, variable         string // with the password; at most one is set
+	file, variable, pgpass string // with the password; at most one is set
 	tls                    string // the value of that key
-
-	pgpass, password string // set if Prepare must copy the password from PostgreSQL's password file to the variable
 }
 
 // findLogin reads the flags, and then the variables of the database's own client.
@@ -71,14 +66,12 @@ func findLogin(p *Proxy) (login, error) {
 	}
 	named := os.Getenv("PGPASSFILE")
 	path := cmp.Or(named, filepath.Join(os.Getenv("HOME"), ".pgpass"))
-	text, err := textfile.Read(path, textfile.MaxSize)
+	_, err := textfile.Read(path, textfile.MaxSize)
 	if err != nil && named != "" {
 		return l, fmt.Errorf("PGPASSFILE: %w", err)
 	}
-	l.password = sharedPassword(string(text), slices.Concat(p.To, p.SRV), cmp.Or(l.database, "postgres"),
-		cmp.Or(l.user, db.defaultUser))
-	if l.password != "" {
-		l.pgpass, l.variable = path, db.passwordVariable
+	if err == nil {
+		l.pgpass = path
 	}
 	return l, nil
 }
@@ -98,37 +91,6 @@ func postgresTLS() string {
 	return "{rootCAs: [" + scalar(filepath.Join(os.Getenv("HOME"), ".postgresql/root.crt")) + "]}"
 }
 
-// sharedPassword returns the password that PostgreSQL's password file has for all servers, or "".
-func sharedPassword(text string, servers []Address, database, user string) (password string) {
-	for i, s := range servers {
-		own := lookUpPassword(text, s.Host, strconv.Itoa(s.Port), database, user)
-		if i > 0 && own != password {
-			return ""
-		}
-		password = own
-	}
-	return password
-}
-
-const pgpassField = `((?:[^:\\\r\n]|\\.)*)`
-
-var (
-	pgpassLine   = regexp.MustCompile(`(?m)^` + strings.Repeat(pgpassField+":", 4) + pgpassField)
-	pgpassEscape = regexp.MustCompile(`\\(.)`)
-)
-
-// lookUpPassword returns the password in the first line whose four other fields match.
-func lookUpPassword(text string, wanted ...string) string {
-	unescape := func(field string) string { return pgpassEscape.ReplaceAllString(field, "$1") }
-	matches := func(field, value string) bool { return field == "*" || unescape(field) == value }
-	for _, fields := range pgpassLine.FindAllStringSubmatch(text, -1) {
-		if slices.EqualFunc(fields[1:5], wanted, matches) {
-			return unescape(fields[5])
-		}
-	}
-	return ""
-}
-
 // roleCheck returns the lines of the health check.
 func (l login) roleCheck(role string) []string {
 	lines := []string{"type: " + l.scheme, "role: " + role}
@@ -136,6 +98,7 @@ func (l login) roleCheck(role string) []string {
 	lines = appendKey(lines, "database", l.database)
 	lines = appendKey(lines, "passwordFile", l.file)
 	lines = appendKey(lines, "passwordEnv", l.variable)
+	lines = appendKey(lines, "pgpassFile", l.pgpass)
 	if l.tls != "" {
 		lines = append(lines, "tls: "+l.tls)
 	}

@@ -226,18 +226,12 @@ func (p *Proxy) UsesLocalCA() bool { return p.From.Scheme == "https" && p.From.i
 
 func (p *Proxy) usesACME() bool { return p.From.Scheme == "https" && !p.From.isPrivate() }
 
-// Prepare checks that this process can run the proxy, and sets the variable that its configuration may need.
+// Prepare checks that this process can run the proxy.
 func (p *Proxy) Prepare() error {
 	if _, err := os.Stat(p.login.file); p.login.file != "" && err != nil {
 		return fmt.Errorf("--password-file: %w", err)
 	}
-	if err := p.options.Cluster.checkHost(); err != nil {
-		return err
-	}
-	if p.login.password != "" {
-		return os.Setenv(p.login.variable, p.login.password)
-	}
-	return nil
+	return p.options.Cluster.checkHost()
 }
 
 // Describe returns the lines that a starting proxy prints.

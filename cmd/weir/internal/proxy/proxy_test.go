@@ -145,8 +145,8 @@ func TestCredentials(t *testing.T) {
 	for _, tt := range []struct{ scheme, environment, want, variable string }{
 		{"postgres", "", "role: primary}", ""},
 		{"postgres", "PGUSER=ada PGDATABASE=shop PGPASSWORD=" + secret, "user: ada, database: shop, passwordEnv", "PGPASSWORD"},
-		{"postgres", "PGPASSFILE=" + pgpass, "passwordEnv: PGPASSWORD", "PGPASSWORD"},
-		{"postgres", "PGUSER=bob PGPASSFILE=" + pgpass, "user: bob}", ""},
+		{"postgres", "PGPASSFILE=" + pgpass, "pgpassFile: ", ""},
+		{"postgres", "PGUSER=bob PGPASSFILE=" + pgpass, "user: bob, pgpassFile: ", ""},
 		{"postgres", "PGSSLMODE=verify-full PGSSLROOTCERT=ca.pem", "tls: {rootCAs: [ca.pem]}", ""},
 		{"mysql", "MYSQL_PWD=" + secret, "passwordEnv: MYSQL_PWD", "MYSQL_PWD"},
 		{"redis", "PGUSER=ada REDISCLI_AUTH=" + secret, "primary, passwordEnv: REDISCLI_AUTH", "REDISCLI_AUTH"},
