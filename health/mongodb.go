@@ -196,7 +196,7 @@ func readMongoAnswer(r *bufio.Reader) (answer, error) {
 	a := answer{document: d}
 	switch {
 	case d.text("codeName") == "ShutdownInProgress":
-		a.refusal = &RoleError{reason: "is shutting down"}
+		a.refusal = stoppingError("is shutting down")
 	case d.text("errmsg") != "":
 		a.refusal = fmt.Errorf("MongoDB error: %s", quoted(d.text("errmsg")))
 	}

@@ -196,7 +196,7 @@ func (p mysqlAccount) proof(method string, nonce []byte) []byte {
 // meaning returns what an error says about the server: that it stops, or nothing about its role.
 func (e *mysqlServerError) meaning() error {
 	if slices.Contains([]uint16{1053, 1077, 1079, 1927}, e.code) { // shutdown, or connection killed
-		return &RoleError{reason: e.Error()}
+		return stoppingError(e.Error())
 	}
 	if slices.Contains([]uint16{1040, 1203, 1226}, e.code) { // limits of the server or of the account
 		return fmt.Errorf("%w: %w: %w", errRoleUnknown, errFull, e)

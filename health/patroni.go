@@ -48,5 +48,11 @@ func (p patroniProber) refusal(status int, body io.Reader) error {
 	if role := patroniRoles[member.Role]; member.State == "running" && role != cmp.Or(p.want, Primary) {
 		err.standby = role
 	}
+	switch member.State {
+	case "stopping", "restarting", "starting": // "starting" also means that PostgreSQL rejects logins during a shutdown
+		err.stopping, err.responds = true, true
+	case "unknown", "stopped": // Patroni cannot query PostgreSQL
+		err.stopping = true
+	}
 	return err
 }

@@ -210,7 +210,7 @@ func (e postgresServerError) outage(loggedIn bool) error {
 	if !failed || strings.Contains(e.message, "authentication failed") {
 		return nil
 	}
-	return fmt.Errorf("PostgreSQL error %s: %s", e.code, quoted(e.message))
+	return respondingError{fmt.Errorf("PostgreSQL error %s: %s", e.code, quoted(e.message))}
 }
 
 // poolerOutages are parts of PgBouncer's messages for an unreachable database.

@@ -53,11 +53,13 @@ func (p postgresLogin) same(other login) bool {
 }
 
 func (p postgresLogin) connect(ctx context.Context, addr netip.AddrPort) (*conversation, error) {
-	return p.target.converse(ctx, addr, func(conn net.Conn) (*conversation, error) {
+	greeted := false
+	c, err := p.target.converse(ctx, addr, func(conn net.Conn) (*conversation, error) {
 		conn, err := startPostgresTLS(conn, p.target.tls, p.target.probeAddr(addr))
 		if err != nil {
 			return nil, err
 		}
+		greeted = true
 		if err := write(conn, "the startup message", p.startup); err != nil {
 			return nil, err
 		}
@@ -67,6 +69,10 @@ func (p postgresLogin) connect(ctx context.Context, addr netip.AddrPort) (*conve
 		}
 		return &conversation{conn: conn, r: r, read: readPostgresAnswer, farewell: []byte{'X', 0, 0, 0, 4}}, nil
 	})
+	if greeted && isTimeout(err) { // PgBouncer may need a connection from its full pool to verify the password
+		return nil, respondingError{err}
+	}
+	return c, err
 }
 
 // startPostgresTLS begins TLS if the server has it. If config is nil, the certificate is not verified, and a server
@@ -138,7 +144,7 @@ func (p postgresLogin) logIn(conn net.Conn, r *bufio.Reader) error {
 // refused returns why a login has failed: because of the state of the server, or for a reason that says nothing about it.
 func (p postgresLogin) refused(e postgresServerError) error {
 	if err := e.failure(); err != nil {
-		return &RoleError{reason: err.Error()}
+		return stoppingError(err.Error())
 	}
 	if e.full() {
 		return fmt.Errorf("%w: %w: %s", errRoleUnknown, errFull, quoted(e.message))
@@ -352,7 +358,7 @@ func readPostgresAnswer(r *bufio.Reader) (answer, error) {
 			e := parsePostgresError(body)
 			a.refusal = cmp.Or(e.outage(true), fmt.Errorf("%w: PostgreSQL error %s: %s", errRoleUnknown, e.code, quoted(e.message)))
 			if e.failure() != nil {
-				a.refusal = &RoleError{reason: e.failure().Error()}
+				a.refusal = stoppingError(e.failure().Error())
 			}
 		}
 	}

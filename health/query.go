@@ -55,7 +55,7 @@ func (p *queryProber) Probe(ctx context.Context, addr netip.AddrPort) error {
 		return errQueryNotRun
 	}
 	if errors.Is(err, errRoleUnknown) { // unlike a role check, this check fails if the login or the query is refused
-		return errors.New(strings.TrimPrefix(err.Error(), errRoleUnknown.Error()+": "))
+		return respondingError{errors.New(strings.TrimPrefix(err.Error(), errRoleUnknown.Error()+": "))}
 	}
 	return cmp.Or(err, st.mismatch)
 }

@@ -38,6 +38,8 @@ type RoleError struct {
 	// OtherData says that the server does not have the data of its service.
 	OtherData bool
 
+	stopping bool // the reason is a shutdown or a start, and says nothing against the role
+	responds bool // the stopping server has given the reason just now
 	conflict bool // the server claims to be the primary, and an operator has to correct that
 	standby  Role // the role of a healthy server that only lacks the wanted role
 }

@@ -65,6 +65,9 @@ type session struct {
 	renewAt time.Time          // when conv is to be replaced
 	denied  bool               // the last login to replace it was refused
 	refused map[string]refusal // by question
+
+	loginErr error     // with which the server has rejected the last login
+	retryAt  time.Time // until then, loginErr is the result of every login
 }
 
 // refusal is the answer to an optional query that the server has refused.
@@ -78,6 +81,8 @@ const (
 	sessionLifetime = 5 * time.Second
 	// refusalPause is the time after which a refused query or a refused second login is repeated.
 	refusalPause = time.Minute
+	// rejectionPause is the minimum time between rejected logins. Waiting clients cause many more probes than that.
+	rejectionPause = time.Second
 )
 
 // errRoleChanged says that two queries of one probe returned different roles.
@@ -188,6 +193,9 @@ func (s *session) ask(ctx context.Context) (standing, error) {
 			return st, err
 		}
 		s.conv.end(0) // a silent server must not delay the result
+		if !begun && isTimeout(err) {
+			return st, respondingError{err} // the login has succeeded, as with a pooler whose connections are all busy
+		}
 		if !begun || ctx.Err() != nil {
 			return st, err
 		}
@@ -237,7 +245,13 @@ func (s *session) renew(ctx context.Context) error {
 
 // connect logs in, and records whether the server rejects the account.
 func (s *session) connect(ctx context.Context) (*conversation, error) {
+	if time.Now().Before(s.retryAt) {
+		return nil, s.loginErr
+	}
 	conv, err := s.login.connect(ctx, s.addr)
+	if isRejection(err) {
+		s.loginErr, s.retryAt = err, time.Now().Add(rejectionPause)
+	}
 	s.all.mu.Lock()
 	defer s.all.mu.Unlock()
 	if errors.Is(err, errRoleUnknown) && !errors.Is(err, errFull) {
@@ -279,7 +293,7 @@ func (s *session) begin(ctx context.Context) error {
 	if errors.As(err, &says) || errors.Is(err, errRoleUnknown) || ctx.Err() != nil || !errors.As(s.bye, &says) {
 		return err
 	}
-	return afterShutdown(says, err)
+	return afterShutdown(&RoleError{reason: says.reason, stopping: says.stopping}, err)
 }
 
 // A conversation is a connection on which a server answers one question after the other. It is read all the time, so

@@ -91,7 +91,7 @@ func (a adoption) resume(c *downstreamConn, now time.Time) {
 func (a adoption) mustClose() bool {
 	closes := func(p *upstream.Pool) bool { return p.Options().CloseOnDown }
 	if b := a.target.Backend; b != nil {
-		return b.Health() == upstream.Down && closes(a.target.Pool)
+		return b.Health() == upstream.Down && !b.Suspect() && closes(a.target.Pool)
 	}
 	chooser := *a.target.Service.chooser.Load()
 	return chooser != nil && slices.ContainsFunc(upstream.Pools(chooser), closes)

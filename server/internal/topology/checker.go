@@ -3,6 +3,7 @@ package topology
 import (
 	"cmp"
 	"context"
+	"net/netip"
 	"time"
 
 	"github.com/weirlb/weir/cluster"
@@ -35,7 +36,10 @@ func (m *HealthMonitor) updateChecks(p *Pool, want *plan.Pool, now time.Time) {
 	p.awaitRoles(c, now)
 	probers := make(map[probeTarget]health.Prober)
 	for _, b := range p.backends {
-		target := probeTarget{b.live.Endpoint().Host, b.live.Endpoint().CheckPort}
+		target := probeTarget{host: b.live.Endpoint().Host, port: b.live.Endpoint().CheckPort}
+		if c.HasServerPasswords() {
+			target.addr = b.live.Addr()
+		}
 		if b.checker != nil && b.target == target && control.Equal(b.check, c) {
 			continue
 		}
@@ -65,8 +69,9 @@ func (m *HealthMonitor) updateChecks(p *Pool, want *plan.Pool, now time.Time) {
 
 // probeTarget is the part of an endpoint that a prober depends on.
 type probeTarget struct {
-	host string // empty means the address
-	port uint16 // Endpoint.CheckPort
+	host string         // empty means the address
+	port uint16         // Endpoint.CheckPort
+	addr netip.AddrPort // zero unless the password depends on it
 }
 
 // awaitRoles takes all backends whose role has not been checked yet out of service until their first probe.
@@ -104,10 +109,16 @@ func (m *HealthMonitor) startCheck(p *Pool, b *Backend, c *plan.HealthCheck, pro
 	checker.OnWarning(func(s health.Status) { m.log.logCheckWarning(b, c.Kind, s) })
 	checker.OnCause(func(before, after health.Status) { m.log.logCause(b, before, after) })
 	onProbe := m.onProbe
+	var key cluster.Key
 	if b.evaluated = onProbe != nil; b.evaluated {
-		key := cluster.HealthKey(cluster.IDOf(b.live.Key().Service, b.live.Addr()), c.SpecFor(b.live.Endpoint()))
-		checker.OnChange(func() { onProbe(key) })
+		key = cluster.HealthKey(cluster.IDOf(b.live.Key().Service, b.live.Addr()), c.SpecFor(b.live.Endpoint()))
 	}
+	checker.OnChange(func() {
+		if onProbe != nil {
+			onProbe(key)
+		}
+		m.resumeGrace(p, b, checker.Status())
+	})
 	checker.Resume(valueOf(b.status))
 	if c.Params.Role.Want != "" {
 		followReplication(ctx, m, p, b, checker)

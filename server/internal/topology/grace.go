@@ -3,6 +3,7 @@ package topology
 import (
 	"errors"
 	"slices"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -18,6 +19,8 @@ import (
 //     be brief, or in this node's network.
 //   - A server that fails its role check keeps them for sessionGrace, while no other server has the role. Patroni may
 //     be restarting, or Redis may be running a slow command, and the clients could not go elsewhere.
+//   - The grace period of a server with a role check is paused while the server responds. It may be shutting down or
+//     busy, and it ends its sessions itself.
 //
 // The grace period ends at once if the server reports another role, or another server becomes the primary.
 
@@ -28,10 +31,17 @@ const (
 	GraceInterval = 50 * time.Millisecond
 )
 
+// grace is the state of a backend's grace period.
+type grace struct {
+	start     time.Time   // when the backend went down, or when the last pause ended
+	responded bool        // there has been a pause
+	paused    atomic.Bool // no timer reviews the backend; its checker calls resumeGrace
+}
+
 // beginGrace makes reviewGrace close the sessions of a backend that is down, if the pool's options say so.
 func (p *Pool) beginGrace(b *Backend, now time.Time) {
 	if (p.Options().CloseOnDown || b.live.Suspect()) && !slices.Contains(p.inGrace, b) {
-		b.graceEnd = now.Add(sessionGrace)
+		b.grace.start, b.grace.responded = now, false
 		p.inGrace = append(p.inGrace, b)
 	}
 }
@@ -39,36 +49,68 @@ func (p *Pool) beginGrace(b *Backend, now time.Time) {
 // reviewGrace closes the sessions of backends whose grace period has ended, and repeats while any backend is left.
 func (m *HealthMonitor) reviewGrace(p *Pool, now time.Time) {
 	p.inGrace = slices.DeleteFunc(p.inGrace, func(b *Backend) bool {
-		if b.live.Suspect() && !p.keepsFlows(b, now) {
+		udp := b.service.Protocol == plan.UDP
+		if udp && b.live.Suspect() && !p.keepsFlows(b, now) {
 			b.live.SetSuspect(false)
 			p.update(now)
 			m.loop.Wake()
 		}
+		if b.grace.paused.Load() {
+			b.grace.start, b.grace.responded = now, true
+		}
 		switch {
-		case b.live.Suspect():
+		case udp && b.live.Suspect():
 			return false
-		case b.live.Health() != upstream.Down || !p.Options().CloseOnDown || b.stillReplica():
-		case p.keepsSessions(b, now):
+		case b.live.Health() != upstream.Down || !p.Options().CloseOnDown:
+		case b.checker == nil && b.grace.responded && !p.hasReplaced(b):
+			if slices.Contains(p.live.Former(), b.live) { // it was removed, and drains unless it is replaced first
+				return false
+			}
+		case p.pauseGrace(b), p.keepsSessions(b, now):
 			return false
 		default:
+			b.live.SetSuspect(false)
 			m.closer.closeBackend(b, accesslog.BackendDown)
 		}
+		b.grace.paused.Store(false)
 		return true
 	})
 	m.scheduleGrace(p)
 }
 
-// inheritGrace continues a grace period that may have begun in the previous process, whose connections in the kernel
-// this process takes over.
-func (m *HealthMonitor) inheritGrace(p *Pool, b *Backend, now time.Time) {
-	if b.live.Health() == upstream.Down && errors.As(b.lastStatus().Err, new(inheritedNetworkError)) {
-		p.beginGrace(b, now)
-		m.scheduleGrace(p)
+// pauseGrace pauses or continues the grace period of a backend, and reports whether it is paused.
+func (p *Pool) pauseGrace(b *Backend) bool {
+	b.grace.paused.Store(true) // first, so that resumeGrace does not miss a probe that ends now
+	paused := b.stillReplica() || (b.check.Role() != "" && responds(b.checker.Status()) && !p.hasReplaced(b))
+	b.grace.paused.Store(paused)
+	return paused
+}
+
+// resumeGrace reviews a paused grace period if a probe gives a reason. It is called on the checker's goroutine.
+func (m *HealthMonitor) resumeGrace(p *Pool, b *Backend, s health.Status) {
+	if b.grace.paused.Load() && !s.Responds() {
+		go m.loop.Call(func() { m.reviewGrace(p, time.Now()) })
 	}
 }
 
+// inheritGrace continues a grace period that may have begun in the previous process, whose connections in the kernel
+// this process takes over.
+func (m *HealthMonitor) inheritGrace(p *Pool, b *Backend, now time.Time) {
+	err := b.lastStatus().Err
+	inherited := errors.As(err, new(inheritedNetworkError)) || errors.As(err, new(inheritedResponse))
+	if b.live.Health() != upstream.Down || !inherited {
+		return
+	}
+	if b.service.Protocol == plan.TCP && p.Options().CloseOnDown {
+		b.live.SetSuspect(true) // offloaded connections are adopted
+	}
+	p.beginGrace(b, now)
+	m.scheduleGrace(p)
+}
+
 func (m *HealthMonitor) scheduleGrace(p *Pool) {
-	if len(p.inGrace) > 0 && p.graceTimer == nil {
+	running := slices.ContainsFunc(p.inGrace, func(b *Backend) bool { return !b.grace.paused.Load() })
+	if running && p.graceTimer == nil {
 		p.graceTimer = time.AfterFunc(GraceInterval, func() {
 			m.loop.Call(func() {
 				p.graceTimer = nil
@@ -93,17 +135,37 @@ func (p *Pool) keepsFlows(b *Backend, now time.Time) bool {
 
 // keepsSessions reports whether the sessions of a backend that is down may stay open.
 func (p *Pool) keepsSessions(b *Backend, now time.Time) bool {
-	if b.check == nil || errors.As(b.checker.Status().Err, new(*health.RoleError)) {
+	if b.check == nil || p.hasReplaced(b) {
 		return false
 	}
-	role := b.check.Params.Role.Want
-	otherIsUp := slices.ContainsFunc(p.backends, func(other *Backend) bool { return other.live.Health() == upstream.Up })
-	if role == health.Primary && !p.peers.MultiWriter() {
-		if primary := p.peers.Primary().Addr; otherIsUp || (primary.IsValid() && primary != b.live.Addr()) {
-			return false
-		}
+	s, elapsed := b.checker.Status(), now.Sub(b.grace.start)
+	switch {
+	case s.Demoted():
+		return false
+	case b.check.Role() != "" && (s.Stopping() || !p.hasServerUp()) && elapsed < sessionGrace:
+		return true
+	case b.grace.responded && isNetworkError(s.Err) && elapsed < b.detectionTime():
+		return true
 	}
-	return (role != "" && !otherIsUp && now.Before(b.graceEnd)) || b.AwaitsProof(now)
+	return b.AwaitsProof(now)
+}
+
+// hasReplaced reports whether another server is the primary instead of a backend that is down.
+func (p *Pool) hasReplaced(b *Backend) bool {
+	if !p.wantsPrimary || p.peers.MultiWriter() {
+		return false
+	}
+	primary := p.peers.Primary().Addr
+	return p.hasServerUp() || (primary.IsValid() && primary != b.live.Addr())
+}
+
+func (p *Pool) hasServerUp() bool {
+	return slices.ContainsFunc(p.backends, func(b *Backend) bool { return b.live.Health() == upstream.Up })
+}
+
+func (b *Backend) detectionTime() time.Duration {
+	o := b.check.Options
+	return time.Duration(o.Fall) * (o.Interval + o.Timeout)
 }
 
 // AwaitsProof reports whether a backend that is down may have only a brief fault: it is recovering, or it has been
@@ -112,8 +174,7 @@ func (b *Backend) AwaitsProof(now time.Time) bool {
 	if b.checker == nil {
 		return false
 	}
-	s, o := b.checker.Status(), b.check.Options
-	detection := time.Duration(o.Fall) * (o.Interval + o.Timeout)
+	s, detection := b.checker.Status(), b.detectionTime()
 	if now.Sub(s.At) > 2*detection { // the backend was removed, or its probes cannot be sent
 		return false
 	}
@@ -139,3 +200,11 @@ func isNetworkError(err error) bool {
 type inheritedNetworkError string
 
 func (e inheritedNetworkError) Error() string { return string(e) }
+
+// responds is Status.Responds for a status that may come from the previous process.
+func responds(s health.Status) bool { return s.Responds() || errors.As(s.Err, new(inheritedResponse)) }
+
+// inheritedResponse is the text of an error of a responding server that the previous process has passed on.
+type inheritedResponse string
+
+func (e inheritedResponse) Error() string { return string(e) }

@@ -43,6 +43,7 @@ type backendState struct {
 	Extra        bool      `json:"extra,omitempty"`
 	FailingSince time.Time `json:"failingSince,omitzero"`
 	NetworkError bool      `json:"networkError,omitempty"` // see isNetworkError
+	Responds     bool      `json:"responds,omitempty"`     // see responds
 
 	CheckedRole string           `json:"checkedRole,omitempty"` // see Backend.checkedRole
 	Role        health.Role      `json:"role,omitempty"`
@@ -82,7 +83,7 @@ func (t *Topology) inheritedState() inheritedState {
 				Streak: s.Streak, CheckedRole: b.checkedRole(), Role: s.Role, Lag: s.Lag, Conflict: s.Conflict,
 				Warning: s.Warning, InService: b.live.Status().Since, Decision: b.Decision(), Agent: s.Agent,
 				Standby: s.Standby, Rejected: s.Rejected, Extra: s.Extra, FailingSince: s.FailingSince,
-				NetworkError: isNetworkError(s.Err), Replication: s.Replication,
+				NetworkError: isNetworkError(s.Err) || s.Stopping(), Responds: responds(s), Replication: s.Replication,
 			}
 			if s.Err != nil {
 				saved.Error = s.Err.Error()
@@ -118,6 +119,9 @@ func (t *Topology) inherit(state inheritedState, now time.Time) {
 		}
 		if b.NetworkError {
 			status.Err = inheritedNetworkError(b.Error)
+		}
+		if b.Responds {
+			status.Err = inheritedResponse(b.Error)
 		}
 		t.retained[b.Key] = retainedHealth{status: status, until: now.Add(retainedHealthTTL), inherited: &b}
 	}

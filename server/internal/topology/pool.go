@@ -59,8 +59,8 @@ type Backend struct {
 	status  *health.Status // final status of the previous checker; nil if there is none
 	target  probeTarget    // what the checker probes
 
-	inheritedRole string    // the predecessor's checkedRole, until the first checker starts
-	graceEnd      time.Time // deadline for its sessions while it is in Pool.inGrace
+	inheritedRole string // the predecessor's checkedRole, until the first checker starts
+	grace         grace  // applies while it is in Pool.inGrace
 
 	balanced time.Time // Status.Since when it last got its share of the long-lived connections
 

@@ -1,0 +1,52 @@
+package server
+
+import (
+	"io"
+	"net"
+	"strings"
+	"testing"
+	"time"
+)
+
+// A client that closes its side while it waits is connected later, unless it is a database client.
+func TestHalfClosedClientInTheQueue(t *testing.T) {
+	t.Parallel()
+	for check, want := range map[string]string{primaryCheck: "", "type: tcp, timeout: 1m": "a\n"} {
+		a := startRoleServer(t, "a", redisMaster)
+		text := withBalancer(tcpConfig("127.0.0.1:0", a.addr), "healthCheck: {"+check+"}")
+		r := start(t, strings.Replace(text, a.addr+`"`, a.addr+`", maxConnections: 1`, 1))
+		r.eventually(func() bool { return r.backend(a.addr).Health == "up" }, "the server is up")
+		first := dial(t, r.addr("web"))
+		first.say("who")
+		second := dial(t, r.addr("web")).Conn.(*net.TCPConn)
+		r.eventually(func() bool { return r.State().Services[0].Waiting == 1 }, "the second client waits")
+		_, _ = io.WriteString(second, "who\n")
+		_ = second.CloseWrite()
+		if want == "" {
+			r.eventually(func() bool { return r.State().Services[0].Waiting == 0 }, "the database client leaves the queue")
+		}
+		_ = first.Close()
+		_ = second.SetDeadline(time.Now().Add(time.Minute))
+		if got, _ := io.ReadAll(second); string(got) != want {
+			t.Errorf("%s: the client received %q, want %q", check, got, want)
+		}
+	}
+}
+
+// A promoted replica keeps its sessions only while it is reachable.
+func TestSparedSessionsEndWhenTheServerHangs(t *testing.T) {
+	t.Parallel()
+	a, b := startRoleServer(t, "a", redisReplica), startRoleServer(t, "b", redisLoading)
+	const check = "type: redis, role: replica, interval: 20ms, timeout: "
+	r := start(t, checkedBy(check+"1m", a, b))
+	r.eventually(func() bool { return r.backend(a.addr).Health == "up" }, "a is up")
+	client := dial(t, r.addr("web"))
+	client.say("who")
+	a.role.Store(redisMaster)
+	b.role.Store(redisReplica)
+	r.eventually(func() bool { return r.backend(a.addr).Health == "down" && r.backend(b.addr).Health == "up" }, "a is promoted")
+	client.say("who")
+	r.mustReload(checkedBy(check+"300ms", a, b))
+	a.role.Store("")
+	client.waitClosed()
+}
