@@ -138,7 +138,7 @@ dist-test: deps ## test the release further: rpm, many containers, a minimal Deb
 
 mysql-test: deps ## test with MySQL 9 what test-system tests with MariaDB
 	./scripts/container-deps.sh mysql
-	$(GOTEST) -tags system,mysql -run '^TestMySQL$$' $(TESTFLAGS) ./server
+	$(GOTEST) -tags system,mysql -run '^TestMySQL(Group)?$$' $(TESTFLAGS) ./server ./internal/test/e2e
 
 conformance: deps ## run only the conformance tests of the Gateway API and write their report; CONFORMANCE has further flags
 	./scripts/container-deps.sh

@@ -136,7 +136,7 @@ func (p *PostgresServer) SwapData(dir string) {
 // Upgrade runs pg_upgrade on the stopped server. The version stays the same, but the system identifier changes.
 func (p *PostgresServer) Upgrade() {
 	p.t.Helper()
-	dir, bin := p.EmptyData(), filepath.Dir(p.spec.path)
+	dir, bin := p.EmptyData(), filepath.Dir(Tool(p.t, "pg_controldata"))
 	p.runTool("pg_upgrade", "-b", bin, "-B", bin, "-d", p.data, "-D", dir, "-U", "postgres", "--no-sync")
 	p.SwapData(dir)
 }
