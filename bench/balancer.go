@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"maps"
@@ -18,6 +17,8 @@ import (
 	"strings"
 	"text/template"
 	"time"
+
+	"github.com/vishvananda/netlink"
 
 	"github.com/weirlb/weir/bench/proc"
 )
@@ -283,7 +284,8 @@ func (b balancer) await(ctx context.Context, p *proc.Process, at site) error {
 		case <-p.Done():
 			return fmt.Errorf("exited before it was ready (%v)", p.Err())
 		case <-ctx.Done():
-			return fmt.Errorf("not ready: %w", notYet)
+			wait, _ := os.ReadFile(fmt.Sprintf("/proc/%d/wchan", p.PID)) // only a hint
+			return fmt.Errorf("not ready: %w; the process waits in %q", notYet, wait)
 		case <-again.C:
 		}
 	}
@@ -305,13 +307,15 @@ func bound(addr string) error {
 	if err != nil {
 		return err
 	}
-	list, err := os.ReadFile("/proc/net/udp")
+	sockets, err := netlink.SocketDiagUDP(netlink.FAMILY_V4)
 	if err != nil {
-		return fmt.Errorf("list of UDP sockets: %w", err)
+		return fmt.Errorf("list UDP sockets: %w", err)
 	}
-	ip := a.Addr().As4()
-	if !strings.Contains(string(list), fmt.Sprintf(": %08X:%04X ", binary.NativeEndian.Uint32(ip[:]), a.Port())) {
-		return fmt.Errorf("no socket at %s/udp", addr)
+	matches := func(s *netlink.Socket) bool {
+		return s.ID.SourcePort == a.Port() && s.ID.Source.Equal(a.Addr().AsSlice())
+	}
+	if !slices.ContainsFunc(sockets, matches) {
+		return fmt.Errorf("none of %d UDP sockets is bound to %s", len(sockets), addr)
 	}
 	return nil
 }

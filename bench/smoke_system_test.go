@@ -36,6 +36,10 @@ func installedBalancers(t *testing.T) []*entrant {
 
 // TestSmoke runs a few scenarios with weir, HAProxy and nginx. It does not check the measured values.
 func TestSmoke(t *testing.T) {
+	weirtest.Binary(t)         // the build may need the network
+	if !weirtest.Isolated(t) { // from the sockets and packet filters of other packages' tests
+		return
+	}
 	res := &results{Entrants: installedBalancers(t), Rounds: 1}
 	var chosen []scenario
 	for _, name := range []string{"tcp-keepalive", "tcp-kernel", "udp-roundtrip", "udp-dns", "http-keepalive", "https-keepalive"} {
