@@ -68,7 +68,7 @@ type address struct {
 	failedAt time.Time
 	term     uint64 // the highest known term
 	since    time.Time
-	renewed  time.Time
+	lease    lease
 
 	requested string    // the node to which an operator moves the address, while the move waits
 	deferred  time.Time // since when a planned move waits for replication; zero if none does
@@ -80,6 +80,7 @@ type address struct {
 	drain      drain
 	former     formerOwners
 	superseded time.Time // when another owner returned from a silence in which it may have reset this node's clients
+	unverified bool      // another owner may have reset the clients of sessions that this host still has
 
 	answeredBy macAddr // the last other host that has answered for the address, or probed as its owner
 
@@ -221,7 +222,7 @@ func (e *Elector) adopt(m AddressState, state kernelState, now time.Time) {
 			e.withholdResets(a, true)
 		}
 	}
-	a.renewed = now
+	a.lease = lease{renewed: now}
 	e.emit(Renew, a)
 	e.changed = true
 }

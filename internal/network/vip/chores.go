@@ -13,6 +13,7 @@ const sliceTime = 20 * time.Millisecond
 type chores struct {
 	renewals, packets []chore
 	queued            map[chore]bool
+	load              renewalLoad
 }
 
 type chore struct {
@@ -68,7 +69,7 @@ func (m *Manager) doChores(now time.Time) {
 			continue
 		}
 		a := m.elector.find(c.ip)
-		valid := now.Sub(a.renewed) <= m.elector.timers.lateRenewal || a.drain.serving()
+		valid := !a.lease.expired(m.elector.timers, now) || a.drain.serving()
 		if valid && (c.kind == Renew || a.role == Owner || markKind(c.mark) == drainMark) {
 			m.execute(Action{Kind: c.kind, Address: a.Address, MAC: c.mark}, now)
 		}

@@ -76,6 +76,7 @@ func (a *address) beginDrain(now time.Time) {
 func (e *Elector) serveDrain(a *address, now time.Time) {
 	a.drain.suspended = false
 	a.drain.loaded = now
+	a.lease.extension = 0     // loading the rules replaces the lease
 	e.withholdResets(a, true) // the owner may forward the packets of other nodes' sessions
 	a.drain.ownerMAC = a.answeredBy
 	e.actions = append(e.actions, Action{Kind: Drain, Address: a.Address, forwarding: forwarding{previous: a.answeredBy}})
@@ -100,17 +101,22 @@ func (e *Elector) maintainDrain(a *address, now time.Time) {
 	d.vacant = trueSince(d.vacant, d.owner == "", now)
 	d.cutOff = trueSince(d.cutOff, unreachable, now)
 	d.ignored = trueSince(d.ignored, exclusive, now)
+	a.unverified = a.unverified || exclusive
 	if heldFor(d.vacant, sweep.VacancyGrace, now) || heldFor(d.cutOff, e.timers.grace, now) ||
 		heldFor(d.ignored, exclusiveTimeout, now) || (owner != nil && a.mac == macAddr{}) {
 		e.endDrain(a)
 		return
+	}
+	if a.unverified && !exclusive && !d.suspended {
+		a.unverified = false
+		e.emit(Verify, a)
 	}
 	switch {
 	case d.suspended:
 		return
 	case now.Sub(d.loaded) >= drainRefresh, d.ownerMAC != a.answeredBy && now.Sub(d.loaded) >= forwardCheckInterval:
 		e.serveDrain(a, now)
-	case a.renewed.Before(e.renewals):
+	case a.lease.due(e.renewals):
 		e.emit(Renew, a)
 	}
 	heard := owner != nil && (owner.sees(e.id) || owner.peersFull())
@@ -143,7 +149,7 @@ func (e *Elector) SessionsListed(ip netip.Addr, sessions int, now time.Time) {
 	case heldFor(d.empty, emptyDrainTime, now), d.suspended && sessions == 0:
 		e.endDrain(a)
 	case d.suspended:
-		a.renewed = now
+		a.lease.renewed = now
 		e.serveDrain(a, now)
 	}
 }
@@ -156,6 +162,7 @@ func (e *Elector) endDrain(a *address) {
 	if a.drain.serving() {
 		e.emit(Release, a)
 	}
+	a.unverified = a.drain.suspended // the address can return before the sweeper's next round
 	a.drain = drain{}
 	e.withholdResets(a, false)
 	e.changed = true

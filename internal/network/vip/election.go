@@ -284,13 +284,18 @@ func (e *Elector) takeOver(a *address, now time.Time) {
 	a.answeredBy = macAddr{}
 	a.freeSince = time.Time{}
 	forwarder{e, a, now}.begin(from)
-	a.role, a.since, a.renewed, a.wantedSince, a.querying, a.inUse = Owner, now, now, time.Time{}, false, false
+	a.role, a.since, a.wantedSince, a.querying, a.inUse = Owner, now, time.Time{}, false, false
+	a.lease = lease{renewed: now}
 	a.pinned, a.contested = e.moveRequested(a, now), false
 	a.comparisons, a.conflict, a.bid = nil, conflict{}, dispute{}
 	a.rivalSince = time.Time{}
 	a.term++
 	a.restartAnnouncements(now)
 	e.actions = append(e.actions, Action{Kind: Take, Address: a.Address, forwarding: a.former.loaded})
+	if a.unverified {
+		a.unverified = false
+		e.emit(Verify, a)
+	}
 	e.changed = true
 	a.acquisition = (acquisition{})
 	if a.Driver != nil {

@@ -358,16 +358,16 @@ func (e *Elector) Assignments(now time.Time) []Assignment {
 }
 
 // Renewed records that the lease of an address restarts at now.
-func (e *Elector) Renewed(ip netip.Addr, now time.Time) {
+func (e *Elector) Renewed(ip netip.Addr, extension time.Duration, now time.Time) {
 	if a := e.find(ip); a != nil {
-		a.renewed = now
+		a.lease = lease{now, extension}
 	}
 }
 
 // prepared records that a delayed Take can complete, and reports whether it still should. The announcements restart.
 func (e *Elector) prepared(ip netip.Addr, now time.Time) bool {
 	a := e.find(ip)
-	if a == nil || a.role == Standby || now.Sub(a.renewed) > e.timers.lateRenewal {
+	if a == nil || a.role == Standby || a.lease.expired(e.timers, now) {
 		return false
 	}
 	a.restartAnnouncements(now)
@@ -420,7 +420,7 @@ func (e *Elector) maintain(a *address, now time.Time) {
 		return
 	}
 	e.considerHandover(a, now)
-	if a.renewed.Before(e.renewals) {
+	if a.lease.due(e.renewals) {
 		e.emit(Renew, a)
 	}
 	if !now.Before(a.nextAnnounce) && a.role == Owner && !a.pending() {
@@ -436,7 +436,7 @@ func (e *Elector) maintain(a *address, now time.Time) {
 // fault returns why this node must give up an owned address without a successor, or the empty string.
 func (e *Elector) fault(a *address, now time.Time) string {
 	switch {
-	case now.Sub(a.renewed) > e.timers.lateRenewal:
+	case a.lease.expired(e.timers, now):
 		return "this process has been paused for too long"
 	case !a.usable:
 		return "its interface is down"

@@ -110,7 +110,7 @@ func (m *Manager) announce(a Address) {
 }
 
 func (m *Manager) drain(a Address, owner forwarding) {
-	lease := m.elector.timers.lease
+	lease := m.elector.timers.lease + m.chores.load.extension
 	m.enqueue(a.IP, job{work: func() error { return m.host.drain(a, owner, lease) }, finish: func(err error, _ time.Time) {
 		m.logError("drain", a, err)
 		if state := m.elector.find(a.IP); err != nil && state != nil {

@@ -604,19 +604,21 @@ func (m *Manager) assign(a Action, decided time.Time) {
 	if began.Sub(decided) > decisionTimeout {
 		return // the process was paused, so the elector must decide again
 	}
+	extension := m.chores.load.extension
 	if m.taking(a.IP) {
-		m.elector.Renewed(a.IP, began) // a slow job is not a pause, and this host does not answer yet
+		m.elector.Renewed(a.IP, extension, began) // a slow job is not a pause, and this host does not answer yet
 		return
 	}
 	failed := false
 	for _, b := range a.group() {
-		err := m.host.assign(b, m.elector.timers.lease)
+		err := m.host.assign(b, m.elector.timers.lease+extension)
 		m.logError("assign", b, err)
 		failed = failed || err != nil
 	}
+	m.chores.load.record(began, time.Now(), len(m.chores.renewals) == 0)
 	switch {
 	case !failed:
-		m.elector.Renewed(a.IP, began)
+		m.elector.Renewed(a.IP, extension, began)
 	case a.Kind == Take:
 		m.elector.Failed(a.IP, began)
 	}

@@ -409,7 +409,7 @@ func TestEarlierRelease(t *testing.T) {
 		poor, leaves := false, false
 		for seq := range uint64(tt.lasts / HeartbeatInterval) {
 			now = now.Add(HeartbeatInterval)
-			e.Renewed(ip1, now)
+			e.Renewed(ip1, 0, now)
 			e.Receive("old", &Heartbeat{
 				Epoch: 1, Seq: seq + 1, Ready: true, Health: tt.health, Peers: []nodeID{e.id}, Claims: []Claim{{IP: ip1, Role: tt.role}},
 			}, now)

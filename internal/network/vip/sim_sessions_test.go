@@ -311,3 +311,19 @@ func TestNamingTheInterfaceKeepsTheAddress(t *testing.T) {
 		t.Errorf("no owner for %s, then %q; want %s throughout", none, s.owners(ip1), owner.name)
 	}
 }
+
+// The address can return before this node has closed the sessions whose clients the other owner has reset.
+func TestReturningAddressVerifiesAbandonedSessions(t *testing.T) {
+	for fault, want := range map[time.Duration]bool{2 * time.Second: false, 8500 * time.Millisecond: true} {
+		s, owner := newServingSim(t, 1, 2)
+		owner.mute = true
+		s.run(fault, nil)
+		owner.mute = false
+		s.others(owner)[0].gone = true
+		s.run(3*time.Second, nil)
+		if !owner.Has(ip1) || owner.verified != want {
+			t.Errorf("after a fault of %v: has the address %t, verified %t; want true, %t",
+				fault, owner.Has(ip1), owner.verified, want)
+		}
+	}
+}

@@ -67,6 +67,7 @@ type simNode struct {
 	mute      bool // its packets are lost
 	forgetful bool // it knows no host that responds to queries
 	sessions  bool // clients are connected to it
+	verified  bool // it has tested its sessions
 	withholds map[netip.Addr]bool
 	forwards  map[netip.Addr]forwarding
 	listed    time.Time
@@ -260,7 +261,7 @@ func (s *sim) apply(n *simNode) {
 			if state := n.find(a.IP); state != nil && state.role != Standby { // else it does not answer for it
 				n.leases[a.IP] = s.now.Add(n.timers.lease)
 			}
-			n.Renewed(a.IP, s.now)
+			n.Renewed(a.IP, 0, s.now)
 		case Release, Suspend, Drain:
 			delete(n.leases, a.IP)
 			delete(n.forwards, a.IP)
@@ -273,6 +274,8 @@ func (s *sim) apply(n *simNode) {
 			s.probe(n, a)
 		case CallAcquire, CallRelease, AbortDriver:
 			s.startCall(n, a.Kind)
+		case Verify:
+			n.verified = true
 		case Announce:
 			n.announced = s.now
 		}

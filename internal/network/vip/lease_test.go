@@ -1,0 +1,66 @@
+package vip
+
+import (
+	"log/slog"
+	"net/netip"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/weirlb/weir/internal/network/sweep"
+)
+
+// contendedHost takes a variable time for each renewal, and counts the leases that expire.
+type contendedHost struct {
+	busyHost
+	delay     atomic.Int64
+	expiries  map[netip.Addr]time.Time
+	expired   int
+	lastLease time.Duration
+}
+
+func (*contendedHost) announce(Address) error { return nil }
+
+func (h *contendedHost) assign(a Address, lease time.Duration) error {
+	time.Sleep(time.Duration(h.delay.Load()))
+	if expiry, known := h.expiries[a.IP]; known && time.Now().After(expiry) {
+		h.expired++
+	}
+	h.expiries[a.IP] = time.Now().Add(lease)
+	h.lastLease = lease
+	return nil
+}
+
+func TestSlowRenewalsLoseNoAddress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := &contendedHost{expiries: make(map[netip.Addr]time.Time)}
+		log := slog.New(slog.DiscardHandler)
+		events := 0
+		m := New(Options{
+			Self: "lb-1", Log: log, Sweeper: sweep.New(sweep.Options{Log: log}), Send: func([]byte) {},
+			Event:       func(Event) { events++ },
+			Eligibility: func() Eligibility { return Eligibility{Ready: true} },
+			HasClients:  func() bool { return false },
+			host:        func(Options) host { return h },
+		})
+		m.Set(manyAddresses(MaxAddresses), true, nil)
+		for _, round := range []time.Duration{time.Second, 3 * time.Second, 2 * time.Second, 0} {
+			h.delay.Store(int64(round / MaxAddresses))
+			time.Sleep(2 * extensionMemory)
+		}
+		m.shutdown()
+		if events > 0 || h.expired > 0 || h.lastLease != Lease {
+			t.Errorf("%d events, %d expired leases, then a lease of %v; want 0, 0, %v", events, h.expired, h.lastLease, Lease)
+		}
+	})
+}
+
+func TestPauseExtendsNoLease(t *testing.T) {
+	var load renewalLoad
+	now := time.Now()
+	load.record(now.Add(-time.Minute), now, false)
+	if load.extension != 0 {
+		t.Errorf("extension %v after one slow renewal, want none", load.extension)
+	}
+}
