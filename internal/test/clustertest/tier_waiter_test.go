@@ -285,9 +285,21 @@ func (c *tier) checkWaiters() bool {
 		}
 		closed := func() bool { return !w.serverOpen() || w.serverExcused.Load() }
 		if !weirtest.Poll(time.Until(deadline), closed) {
-			c.violate(nothingLeft, "%v is closed, but its server still waits", w)
+			c.violate(nothingLeft, "%v is closed, but its server still waits%s", w, c.remainsOf(w))
 			return false
 		}
 	}
 	return true
+}
+
+// remainsOf lists the nodes' sockets and conntrack entries that have a source port of a waiter.
+func (c *tier) remainsOf(w *waiter) string {
+	source := w.server.Load().RemoteAddr().(*net.TCPAddr)
+	list := fmt.Sprintf("(ss -Htan; cat /proc/net/nf_conntrack) | grep -w -e %d -e %d; true",
+		w.LocalAddr().(*net.TCPAddr).Port, source.Port)
+	text := fmt.Sprintf(" for %v", source)
+	for _, n := range c.nodes {
+		text += fmt.Sprintf("\n%s has: %s", n.name, c.on(n.host, "", "sh", "-c", list))
+	}
+	return text
 }
