@@ -152,9 +152,12 @@ func TestExampleRedis(t *testing.T) {
 	first := weirtest.Redis(on, weirtest.RedisOptions{})
 	second := weirtest.Redis(on, weirtest.RedisOptions{Args: []string{"--replicaof", strings.Replace(first.Addr, ":", " ", 1)}})
 	sentinel := weirtest.RedisSentinel(on, "mymaster", first.Addr)
+	lost1, lost2 := weirtest.RedisSentinel(on, "mymaster", first.Addr), weirtest.RedisSentinel(on, "mymaster", first.Addr)
 	w := s.startExample(t, "redis", `master:   { address: ":6379" }`, s.listenBothWays("master", 0), `replicas: { address: ":6380" }`, s.listenBothWays("replicas", 0),
 		"[master]", "[master, master-kernel]", "[replicas]", "[replicas, replicas-kernel]", "10.0.0.1:6379", first.Addr, "10.0.0.2:6379", second.Addr,
-		"10.0.0.1:26379", sentinel.Addr, "10.0.0.2:26379", weirtest.Refused(t), "10.0.0.3:26379", weirtest.Refused(t))
+		"10.0.0.1:26379", sentinel.Addr, "10.0.0.2:26379", lost1.Addr, "10.0.0.3:26379", lost2.Addr)
+	lost1.Kill()
+	lost2.Kill()
 	ask := func(addr string, command ...string) []string {
 		host, port, _ := net.SplitHostPort(addr)
 		return append([]string{"-h", host, "-p", port}, command...)

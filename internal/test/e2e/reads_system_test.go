@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -34,7 +35,7 @@ func awaitAdvice(t *testing.T, w *weirtest.WeirProcess, want string) {
 // readPortNode starts a weir with the entrypoints db and db-read.
 func readPortNode(t *testing.T, kind string, servers ...string) *weirtest.WeirProcess {
 	t.Helper()
-	return weirtest.Weir(t, fmt.Sprintf(`
+	return weirtest.WeirToUpgrade(t, fmt.Sprintf(`
 listen:
   db:
     address: %q
@@ -42,7 +43,7 @@ listen:
     servers: ["%s"]
     holdFor: 1m
     healthCheck: {type: %s, role: primary, interval: 100ms, timeout: 1m}
-`, weirtest.FreeAddr(t), weirtest.FreePort(t), strings.Join(servers, `", "`), kind))
+`, weirtest.FreeAddr(t), weirtest.FreePort(t), strings.Join(servers, `", "`), kind)).WeirProcess
 }
 
 func TestPostgresReadPort(t *testing.T) {
@@ -113,10 +114,38 @@ func TestMariaDBBrokenReplica(t *testing.T) {
 	awaitAdvice(t, w, "")
 }
 
+func TestPatroniDetachedReplica(t *testing.T) {
+	t.Parallel()
+	s := newLAN(t, 2)
+	on := s.balancer.T(t)
+	etcd := s.balancer.Addr.String() + ":2379"
+	args := []string{
+		"--data-dir", t.TempDir(), "--unsafe-no-fsync", "--listen-client-urls", "http://" + etcd,
+		"--advertise-client-urls", "http://" + etcd,
+	}
+	s.balancer.Start("etcd", args, nil, func(p *weirtest.Process) bool { return strings.Contains(p.Log(), "ready to serve") })
+	leader, replica := weirtest.Patroni(s.servers[0].T(t), "a", etcd), weirtest.Patroni(s.servers[1].T(t), "b", etcd)
+	s.balancer.Weir(fmt.Sprintf(`listen: {db: {address: ":5432", readPort: 5433, servers: [%q, %q], healthCheck: {type: patroni}}}`,
+		leader.Addr, replica.Addr))
+	const readPort = "postgres://postgres@127.0.0.1:5433"
+	eventuallyRun(on, "t", "psql", "-XAtc", "SELECT pg_is_in_recovery()", readPort)
+	eventuallyRun(on, "streaming", "psql", "-XAtc", "SELECT status FROM pg_stat_wal_receiver", "postgres://postgres@"+replica.Addr)
+	// The leader stops accepting replication, and then writes.
+	hba := strings.TrimSpace(weirtest.Run(on, "psql", "-XAtc", "SHOW hba_file", "postgres://postgres@"+leader.Addr))
+	if err := os.WriteFile(hba, []byte("host all all all trust\nlocal all all trust\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	weirtest.Run(on, "psql", "-Xc", "SELECT pg_reload_conf()",
+		"-c", "SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE backend_type = 'walsender'",
+		"-c", "CREATE TABLE t ()", "postgres://postgres@"+leader.Addr)
+	eventuallyRun(on, "f", "psql", "-XAtc", "SELECT pg_is_in_recovery()", readPort)
+}
+
 func TestSentinelProblems(t *testing.T) {
 	t.Parallel()
 	master := weirtest.Redis(t, weirtest.RedisOptions{})
 	a, b := weirtest.RedisSentinel(t, "m", master.Addr), weirtest.RedisSentinel(t, "m", master.Addr)
+	a.Kill()
 	w := weirtest.Weir(t, fmt.Sprintf(`
 listen:
   db:
@@ -125,7 +154,6 @@ listen:
     healthCheck: {type: redis, role: primary, timeout: 1m, sentinel: {master: m, servers: [%q, %q]}}
 `, master.Addr, a.Addr, b.Addr))
 	awaitHealth(t, w, master.Addr, "up")
-	a.Kill()
 	awaitAdvice(t, w, "sentinel-down warning")
 	b.Pause()
 	awaitAdvice(t, w, "sentinel-down critical")
