@@ -110,6 +110,7 @@ func (st *standing) addChannels(a answer) {
 				st.sources = append(st.sources, fingerprint(id))
 			}
 			if receiver == "Yes" {
+				st.sourceInstance = fingerprint(channel["Source_UUID"])
 				st.link = linkUp
 			}
 		}

@@ -23,9 +23,10 @@ type evidence struct {
 	identity uint64 // see DataIdentity.ID
 	forkedAt uint64 // PostgreSQL, Redis: the position at which it was promoted
 
-	instance     uint64 // MySQL, Galera: identifies the server
-	transactions uint64 // MySQL: number of GTIDs; Galera: number of the last commit
-	standalone   bool   // MySQL: it has no source
+	instance       uint64 // MySQL, Galera: identifies the server
+	transactions   uint64 // MySQL: number of GTIDs; Galera: number of the last commit
+	sourceInstance uint64 // MySQL: the instance that it replicates from
+	standalone     bool   // MySQL: it has no source
 
 	outside  bool // see eligibility.Server
 	minority bool // see eligibility.Server
@@ -35,13 +36,14 @@ type evidence struct {
 
 // screening is what the screening remembers about a server.
 type screening struct {
-	verdict  eligibility.Verdict
-	since    time.Time  // see eligibility.Server.Since
-	advanced time.Time  // when it became a donor, or last committed as a donor
-	verified bool       // it has been a replica or the primary in this session
-	split    bool       // its last response had the verdict eligibility.Split
-	outdated bool       // it was fenced because of eligibility.Outdated
-	trail    []progress // its latest positions, one a second
+	verdict   eligibility.Verdict
+	since     time.Time  // see eligibility.Server.Since
+	following time.Time  // see eligibility.Server.Following
+	advanced  time.Time  // when it became a donor, or last committed as a donor
+	verified  bool       // it has been a replica or the primary in this session
+	split     bool       // its last response had the verdict eligibility.Split
+	outdated  bool       // it was fenced because of eligibility.Outdated
+	trail     []progress // its latest positions, one a second
 }
 
 // note records a response. last is the previous response.
@@ -57,6 +59,12 @@ func (c *screening) note(last standing, o observation) {
 	}
 	if !last.donor || st.transactions != last.transactions {
 		c.advanced = o.start
+	}
+	switch {
+	case !st.follows() || st.broken != "":
+		c.following = time.Time{}
+	case c.following.IsZero():
+		c.following = o.end
 	}
 	c.verified = st.follows() || (c.verified && st.session == last.session)
 	if n := len(c.trail); n == 0 || o.end.Sub(c.trail[n-1].at) >= time.Second {
@@ -138,7 +146,7 @@ func (p *Peers) describe(addrs []netip.AddrPort) eligibility.Service {
 		server := eligibility.Server{
 			Listed: p.listed(addr), Responds: s.responds(), Gone: s.gone, Recorded: addr == r.primary(),
 			Fenced: r.fence(addr).Kind != Lifted && !removed, WasSplit: s.screening.split, Since: s.screening.since,
-			Identity: s.identity, Writable: s.role == Primary, Follows: s.follows(),
+			Identity: s.identity, Writable: s.role == Primary, Following: s.screening.following, Source: s.sourceInstance,
 			Instance: s.instance, Transactions: s.transactions,
 			Unverified: s.standalone && !s.screening.verified && !removed,
 			Outside:    s.outside, Minority: s.minority, Members: s.members,

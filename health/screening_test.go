@@ -228,6 +228,10 @@ func TestMySQLDataDirectory(t *testing.T) {
 	s.servers["a"] = mysqlStanding(Primary, 0, 500, 3) // an old backup
 	n.expect("")
 	s.servers["b"].transactions = 500
+	s.servers["b"].broken = "its SQL thread has stopped"
+	n.expect("")
+	s.servers["b"].broken = ""
+	n.expect("") // it may still fail
 	n.expect("a")
 	s.servers["a"].transactions = 0 // RESET MASTER
 	n.expect("a")
@@ -236,6 +240,8 @@ func TestMySQLDataDirectory(t *testing.T) {
 	s.servers["a"].instance = 1 // without GTIDs, only server_uuid shows a new data directory
 	n.expect("a")
 	s.servers["a"] = mysqlStanding(Primary, 2, 0, 4)
+	s.servers["b"].evidence = evidence{sourceInstance: 1} // it has not noticed that its source is gone
+	n.settle()
 	n.expect("")
 	check(t, n.peers.appoint(serverAddr("a"), s.tick()), "")
 	n.expect("a")

@@ -39,7 +39,9 @@ type Server struct {
 
 	Identity uint64
 	Writable bool
-	Follows  bool // it receives the changes of another server
+
+	Following time.Time // since when it has applied the changes of another server; zero = it does not
+	Source    uint64    // MySQL: the Instance of that server
 
 	Instance     uint64
 	Transactions uint64

@@ -1,6 +1,12 @@
 package eligibility
 
-import "slices"
+import (
+	"slices"
+	"time"
+)
+
+// steadyAfter is how long replication must work to count as proof. It also seems to work just before it fails.
+const steadyAfter = 5 * time.Second
 
 // chooseIdentity returns the identity of the service's data, or 0.
 func (in Service) chooseIdentity() (identity uint64, disputed bool) {
@@ -55,7 +61,7 @@ func (in Service) commonIdentity() (identity uint64, ok bool) {
 		case !s.Listed:
 		case !s.Responds:
 			return 0, false
-		case s.Identity == 0 && s.Transactions > 0 && s.Follows: // an asynchronous replica of a group
+		case s.Identity == 0 && s.Transactions > 0 && !s.Following.IsZero(): // an asynchronous replica of a group
 		default:
 			identity = s.Identity
 			found[identity] = true
@@ -77,12 +83,20 @@ func (in Service) lostData(s Server) bool {
 	return s.Unverified && !s.Fenced && (replaced || s.Transactions < in.MinTransactions)
 }
 
-// allFollow reports whether all other listed servers replicate, and have nothing that a writable server lacks.
+// follows reports whether a server has replicated steadily since a source has returned, and is not ahead of it.
+func (s Server) follows(source Server) bool {
+	if !s.Responds || s.Following.IsZero() || (s.Source != 0 && s.Source != source.Instance) {
+		return false
+	}
+	steady := min(s.Probed.Sub(s.Following), s.Probed.Sub(source.Since))
+	return steady >= steadyAfter && s.Transactions <= source.Transactions
+}
+
+// allFollow reports whether all other listed servers follow a writable server.
 func (in Service) allFollow(index int) bool {
 	source := in.Servers[index]
 	for i, s := range in.Servers {
-		follows := s.Responds && s.Follows && !s.Probed.Before(source.Since) && s.Transactions <= source.Transactions
-		if i != index && s.Listed && !follows {
+		if i != index && s.Listed && !s.follows(source) {
 			return false
 		}
 	}
