@@ -80,11 +80,14 @@ func synAck(e End) []byte {
 }
 
 // resetServer connects to a server from the address and port of a lost connection. The kernel resets the old connection
-// in the process, so a nil result proves that the server no longer has it. The handshake is aborted before its last
+// in the process, so a nil result means that the server no longer has it. The handshake is aborted before its last
 // ACK, and the server's program sees no new connection.
 func resetServer(ctx context.Context, e End) error {
 	err := dial(ctx, e, e.Local.Port())
-	if errors.Is(err, unix.EADDRINUSE) { // a connection to another server has the port, which only connect can share
+	if errors.Is(err, unix.EADDRINUSE) {
+		// Another socket has the port, which only connect can share. Connect cannot use a port that is not ephemeral or
+		// has a listener, but masquerading assigns such ports too. The probe covers them.
+		_ = probeClients([]End{e}) // a failure is like a lost packet
 		err = dial(ctx, e, 0)
 	}
 	if errors.Is(err, unix.ECONNREFUSED) {

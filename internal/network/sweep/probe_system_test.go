@@ -83,3 +83,39 @@ func TestProbes(t *testing.T) {
 		}
 	}
 }
+
+// Masquerading can give a connection the port of one of this host's listeners.
+func TestResetFromThePortOfAListener(t *testing.T) {
+	t.Parallel()
+	network := weirtest.NewNetwork(t)
+	self, peer := network.Host(), network.Host()
+	e := End{Local: netip.AddrPortFrom(self.Addr, 7946), Peer: netip.AddrPortFrom(peer.Addr, 80), Server: true}
+	var err error
+	on := func(h *weirtest.Host, f func()) {
+		t.Helper()
+		h.Do(f)
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	var server, own net.Listener
+	var near, far net.Conn
+	on(peer, func() { server, err = (&net.ListenConfig{KeepAlive: -1}).Listen(t.Context(), "tcp", ":80") })
+	defer server.Close()
+	dialer := net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(e.Local)}
+	on(self, func() { near, err = dialer.Dial("tcp", e.Peer.String()) })
+	on(peer, func() { far, err = server.Accept() })
+	defer far.Close()
+
+	network.Filter("tcp flags & rst == rst drop")
+	on(self, func() { err = errors.Join(near.(*net.TCPConn).SetLinger(0), near.Close()) })
+	network.Filter("")
+	on(self, func() { own, err = net.Listen("tcp", e.Local.String()) })
+	defer own.Close()
+
+	self.Do(func() { _ = resetServer(t.Context(), e) }) // the result depends on the kernel's version
+	on(peer, func() { err = far.SetDeadline(time.Now().Add(time.Minute)) })
+	if _, err := far.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
+		t.Errorf("the server got %v, want a reset", err)
+	}
+}
