@@ -3,9 +3,12 @@ package server
 import (
 	"io"
 	"net"
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/weirlb/weir/server/internal/plan"
 )
 
 // A client that closes its side while it waits is connected later, unless it is a database client.
@@ -48,5 +51,26 @@ func TestSparedSessionsEndWhenTheServerHangs(t *testing.T) {
 	client.say("who")
 	r.mustReload(checkedBy(check+"300ms", a, b))
 	a.role.Store("")
+	client.waitClosed()
+}
+
+// A primary that still responds loses its sessions when another node has replaced it, even if no server is up here.
+func TestSparedSessionsEndWhenARecordArrives(t *testing.T) {
+	t.Parallel()
+	a, b := startRoleServer(t, "a", redisMaster), startRoleServer(t, "b", redisLoading)
+	r := start(t, checkedBy(primaryCheck, a, b))
+	r.eventually(func() bool { return r.backend(a.addr).Health == "up" }, "a is up")
+	client := dial(t, r.addr("web"))
+	client.say("who")
+	a.role.Store("malformed\r\n")
+	r.eventually(func() bool { return r.backend(a.addr).Health == "down" }, "a is down")
+	a.role.Store(redisSilent)
+	checks := r.backend(a.addr).Checks
+	r.eventually(func() bool { return r.backend(a.addr).Checks > checks+5 }, "a rejects several probes")
+	client.say("who")
+	r.loop.Call(func() {
+		records, service := r.topology.Primaries(), plan.TCP.Key("app")
+		records.Adopt(service, records.Record(service).Choose(netip.MustParseAddrPort(b.addr), time.Now()))
+	})
 	client.waitClosed()
 }
