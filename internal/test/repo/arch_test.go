@@ -237,7 +237,7 @@ var owners = map[string][]string{
 	"github.com/panjf2000/gnet/v2/...":  {"internal/eventloop"},
 	"github.com/panjf2000/gnet/v2":      {"internal/eventloop"},
 	"golang.org/x/sys/...":              {"server/internal/system", "internal/eventloop", "internal/network/ecmp", "internal/network/nft", "internal/network/nat", "internal/network/offload/...", "internal/network/sweep", "internal/network/transparent", "internal/test/weirtest", "bench/..."},
-	"github.com/vishvananda/netlink":    {"internal/network/ecmp", "internal/network/loopback", "internal/network/nat", "internal/network/portfilter", "internal/network/offload", "internal/network/transparent", "internal/network/vip", "cmd/weir/internal/demo"},
+	"github.com/vishvananda/netlink":    {"internal/network/ecmp", "internal/network/loopback", "internal/network/nat", "internal/network/portfilter", "internal/network/offload", "internal/network/transparent", "internal/network/vip", "cmd/weir/internal/demo", "bench"},
 	"github.com/cilium/ebpf/...":        {"internal/network/offload/translator"},
 	"github.com/mdlayher/...":           {"internal/network/vip"},
 	"github.com/tetratelabs/wazero/...": {"internal/plugin/wasm"},
