@@ -41,6 +41,7 @@ type RoleError struct {
 	stopping bool // the reason is a shutdown or a start, and says nothing against the role
 	responds bool // the stopping server has given the reason just now
 	conflict bool // the server claims to be the primary, and an operator has to correct that
+	refused  bool // the server has closed its port since it gave the reason
 	standby  Role // the role of a healthy server that only lacks the wanted role
 }
 

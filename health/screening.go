@@ -1,12 +1,9 @@
 package health
 
 import (
-	"errors"
-	"io"
 	"maps"
 	"net/netip"
 	"slices"
-	"syscall"
 	"time"
 
 	"github.com/weirlb/weir/health/internal/eligibility"
@@ -196,23 +193,6 @@ func (p *Peers) refusal(s *peer, want Role) error {
 		err.OtherData = true
 		hasRole := s.role == want || s.everywhere
 		err.conflict = hasRole && (want == Primary || (s.hasOtherData() && p.writer.Data.ID == 0))
-	}
-	return err
-}
-
-// stoppedError is the failure of a server whose process has ended. It may return with other data before it has failed
-// enough probes, so it gets no new clients until a probe has succeeded.
-type stoppedError struct{ error }
-
-func (e stoppedError) Unwrap() error { return e.error }
-
-// markStopped returns a stoppedError if a server whose data can be identified has refused or reset a new connection.
-func (s *peer) markStopped(err error) error {
-	identified := s.identity != 0 || s.instance != 0 || s.transactions != 0
-	stopped := errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.ENOENT)
-	closed := errors.Is(err, syscall.ECONNRESET) || errors.Is(err, io.EOF)
-	if identified && (stopped || closed) {
-		return stoppedError{err}
 	}
 	return err
 }

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 )
 
@@ -293,7 +294,7 @@ func (s *session) begin(ctx context.Context) error {
 	if errors.As(err, &says) || errors.Is(err, errRoleUnknown) || ctx.Err() != nil || !errors.As(s.bye, &says) {
 		return err
 	}
-	return afterShutdown(&RoleError{reason: says.reason, stopping: says.stopping}, err)
+	return &RoleError{reason: says.reason, stopping: says.stopping, refused: errors.Is(err, syscall.ECONNREFUSED)}
 }
 
 // A conversation is a connection on which a server answers one question after the other. It is read all the time, so

@@ -2,23 +2,29 @@ package health
 
 import (
 	"errors"
+	"io"
 	"syscall"
 )
 
-// closedPortError is the last message of a server that has since closed its port.
-type closedPortError struct{ error }
+// stoppedError is the failure of a server whose process has ended. It may return with other data before it has failed
+// enough probes, so it gets no new clients until a probe has succeeded.
+type stoppedError struct{ error }
 
-func (e closedPortError) Unwrap() error { return e.error }
+func (e stoppedError) Unwrap() error { return e.error }
 
-// afterShutdown returns a server's announcement of its shutdown, given the error of the next connection attempt.
-func afterShutdown(announcement, attempt error) error {
-	if errors.Is(attempt, syscall.ECONNREFUSED) {
-		return closedPortError{announcement}
+// markStopped returns a stoppedError if a server whose data can be identified has refused or reset a new connection.
+func (s *peer) markStopped(err error) error {
+	identified := s.identity != 0 || s.instance != 0 || s.transactions != 0
+	stopped := errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, syscall.ENOENT)
+	closed := errors.Is(err, syscall.ECONNRESET) || errors.Is(err, io.EOF)
+	if identified && (stopped || closed) {
+		return stoppedError{err}
 	}
-	return announcement
+	return err
 }
 
 // Refused reports whether the server's host has refused the connection of the last probe.
 func (s Status) Refused() bool {
-	return errors.Is(s.Err, syscall.ECONNREFUSED) || errors.As(s.Err, new(closedPortError))
+	role, ok := errors.AsType[*RoleError](s.Err)
+	return errors.Is(s.Err, syscall.ECONNREFUSED) || (ok && role.refused)
 }
