@@ -254,6 +254,7 @@ func (c *Checker) Run(ctx context.Context) {
 	stop := func() {}
 	contain(c.backend.Addr(), func() { stop = c.begin() })
 	defer contain(c.backend.Addr(), stop)
+	ctx = withDetectionTime(ctx, c.options)
 	if c.agent != nil {
 		defer c.agent.start(ctx)()
 	}

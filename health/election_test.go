@@ -67,7 +67,7 @@ func (n *testNode) probe(names ...string) {
 		}
 		for _, name := range names {
 			delete(n.due, name)
-			o := observation{start: n.tick(), end: n.tick(), err: errSick}
+			o := observation{start: n.tick(), end: n.tick(), err: errSick, detection: 6 * time.Second}
 			if st := n.servers[name]; st != nil && !strings.Contains(n.blind, name) {
 				o.standing, o.err = *st, nil
 			}

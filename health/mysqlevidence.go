@@ -26,6 +26,7 @@ func galeraEvidence(status, variables map[string]string) (e evidence) {
 	// wsrep_desync alone only turns flow control off.
 	onlyDesynced := variables["wsrep_desync"] == "ON" && status["wsrep_desync_count"] == "1"
 	e.donor = status["wsrep_local_state"] == galeraDonor && !onlyDesynced
+	e.waiting = parseCount(status["Threads_running"]) > 1 || parseCount(status["wsrep_local_recv_queue"]) > 0
 	return e
 }
 

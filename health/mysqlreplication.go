@@ -16,7 +16,7 @@ var (
 		"'group_replication_single_primary_mode', 'wsrep_on', 'wsrep_sst_donor_rejects_queries', 'wsrep_reject_queries')")
 	mysqlStatus = mysqlQuery("SHOW GLOBAL STATUS WHERE Variable_name IN ('Slave_running', 'Slaves_running', 'Slaves_connected', " +
 		"'wsrep_cluster_state_uuid', 'wsrep_gcomm_uuid', 'wsrep_cluster_size', 'wsrep_last_committed', 'wsrep_desync_count', " +
-		"'wsrep_local_state', 'wsrep_local_state_comment', 'wsrep_cluster_status')")
+		"'Threads_running', 'wsrep_local_recv_queue', 'wsrep_local_state', 'wsrep_local_state_comment', 'wsrep_cluster_status')")
 	mysqlReplica   = mysqlQuery("SHOW REPLICA STATUS")
 	mysqlSlave     = mysqlQuery("SHOW SLAVE STATUS")      // before MySQL 8.0.22
 	mysqlAllSlaves = mysqlQuery("SHOW ALL SLAVES STATUS") // MariaDB, whose other statements omit named connections

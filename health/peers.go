@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/weirlb/weir/health/internal/eligibility"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -216,7 +215,7 @@ func (p *Peers) adopt(r PrimaryRecord, now time.Time) {
 func (s *peer) forget() {
 	*s = peer{
 		linked: s.linked, deposed: s.deposed, interrupt: s.interrupt, follower: s.follower, kept: s.kept,
-		screening: screening{split: s.screening.split},
+		screening: s.screening.retained(),
 	}
 }
 
@@ -271,8 +270,9 @@ func (p *Peers) begin(addr netip.AddrPort, interrupt context.CancelFunc) (notBef
 type observation struct {
 	start, end time.Time
 	standing   standing
-	err        error // nil = standing is set
-	extra      bool  // a failure does not count toward RoleCheck.Fall
+	err        error         // nil = standing is set
+	extra      bool          // a failure does not count toward RoleCheck.Fall
+	detection  time.Duration // see withDetectionTime
 }
 
 // observe records the outcome of a probe, and returns the result of the check.
@@ -425,7 +425,7 @@ func (p *Peers) details(addr netip.AddrPort) details {
 	switch {
 	case s == nil || !s.answered || s.gone:
 		return details{}
-	case s.eligible() && s.paused() >= eligibility.BlockedAfter:
+	case s.eligible() && s.screening.blocked:
 		return details{role: s.role, warning: "a state transfer or a backup lock may block writes, but no other server is synced"}
 	case !s.eligible():
 		return details{role: s.role, warning: s.warning}

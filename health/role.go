@@ -130,7 +130,7 @@ func (p roleProber) probeRole(ctx context.Context, addr netip.AddrPort) error {
 	defer p.sessions.leave(s, nil)
 	ctx, interrupt := context.WithCancel(ctx)
 	defer interrupt()
-	o := observation{start: time.Now()}
+	o := observation{start: time.Now(), detection: detectionTimeOf(ctx)}
 	if o.standing, o.err = s.standing(ctx, p.peers.begin(addr, interrupt)); o.err == nil {
 		p.peers.awaitMaster(ctx)
 	}

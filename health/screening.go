@@ -29,18 +29,27 @@ type evidence struct {
 	minority bool // see eligibility.Server
 	members  int  // see eligibility.Server
 	donor    bool // Galera: a state transfer or a backup lock may block it
+	waiting  bool // Galera: statements, or the commits of other members, are pending
 }
 
 // screening is what the screening remembers about a server.
 type screening struct {
 	verdict   eligibility.Verdict
-	since     time.Time  // see eligibility.Server.Since
-	following time.Time  // see eligibility.Server.Following
-	advanced  time.Time  // when it became a donor, or last committed as a donor
+	since     time.Time // see eligibility.Server.Since
+	following time.Time // see eligibility.Server.Following
+	pause     pause
+	blocked   bool       // see eligibility.Server.Blocked
 	verified  bool       // it has been a replica or the primary in this session
 	split     bool       // its last response had the verdict eligibility.Split
 	outdated  bool       // it was fenced because of eligibility.Outdated
 	trail     []progress // its latest positions, one a second
+}
+
+// pause is a period in which a Galera donor commits nothing.
+type pause struct {
+	since        time.Time // zero = the server is no donor
+	transactions uint64
+	waited       bool // work has been pending
 }
 
 // note records a response. last is the previous response.
@@ -54,9 +63,7 @@ func (c *screening) note(last standing, o observation) {
 		c.outdated = false
 		c.trail = nil
 	}
-	if !last.donor || st.transactions != last.transactions {
-		c.advanced = o.start
-	}
+	c.noteDonor(o)
 	switch {
 	case !st.follows() || st.broken != "":
 		c.following = time.Time{}
@@ -72,18 +79,29 @@ func (c *screening) note(last standing, o observation) {
 	}
 }
 
+// noteDonor finds out whether a server is a blocked donor.
+func (c *screening) noteDonor(o observation) {
+	st := o.standing
+	switch {
+	case !st.donor:
+		c.pause = pause{}
+	case c.pause.since.IsZero() || st.transactions != c.pause.transactions:
+		c.pause = pause{since: o.start, transactions: st.transactions, waited: st.waiting}
+	case st.waiting:
+		c.pause.waited = true
+	}
+	c.blocked = c.pause.waited && o.start.Sub(c.pause.since) > o.detection
+}
+
+// retained returns the findings that stay valid when another server becomes the primary or the active server.
+func (c *screening) retained() screening {
+	return screening{split: c.split, pause: c.pause}
+}
+
 // follows reports whether a server receives the changes of another server.
 func (st *standing) follows() bool { return st.link == linkUp || st.members > 1 }
 
 func (s *peer) eligible() bool { return s.screening.verdict == eligibility.Eligible }
-
-// paused returns for how long a donor has committed nothing.
-func (s *peer) paused() time.Duration {
-	if !s.donor {
-		return 0
-	}
-	return s.heard.Sub(s.screening.advanced)
-}
 
 // farBehind reports whether a promoted server lacks what a primary had written farOlder before the promotion was seen.
 // If the primary has not been watched for that long, its first known position counts.
@@ -147,7 +165,7 @@ func (p *Peers) describe(addrs []netip.AddrPort) eligibility.Service {
 			Instance: s.instance, Transactions: s.transactions,
 			Unverified: s.standalone && !s.screening.verified && !removed,
 			Outside:    s.outside, Minority: s.minority, Members: s.members,
-			Synced: s.everywhere && s.fault == nil && !s.donor, Paused: s.paused(),
+			Synced: s.everywhere && s.fault == nil && !s.donor, Blocked: s.screening.blocked,
 			Feeds: s.feeds, Behind: p.mayBeOutdated(addr),
 		}
 		if s.missed == 0 {

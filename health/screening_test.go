@@ -111,7 +111,7 @@ func TestNewIdentity(t *testing.T) {
 func TestStoppedServerMustPassAProbe(t *testing.T) {
 	n := newTestService(t, postgresServer(Primary, 1, 1)).start(PrimaryRecord{})
 	n.expect("a")
-	for cause, want := range map[error]bool{syscall.ECONNREFUSED: true, syscall.ETIMEDOUT: false} {
+	for cause, want := range map[error]bool{hangUpError{syscall.ECONNREFUSED}: true, syscall.ECONNREFUSED: false} {
 		err := n.peers.observe(serverAddr("a"), observation{start: n.tick(), end: n.tick(), err: cause, extra: true}, n.check)
 		if isDefinite(err) != want {
 			t.Errorf("%v counts at once: got %v, want %v", cause, !want, want)
@@ -208,11 +208,19 @@ func TestGaleraMembers(t *testing.T) {
 	s.servers["a"], s.servers["b"] = galeraMember(1, 1, 2), galeraMember(1, 2, 2)
 	n.expect("ab")
 	s.servers["a"].donor = true
+	n.settle()
+	n.expect("ab") // it is idle
+	s.servers["a"].transactions++
+	s.servers["a"].waiting = true
+	n.expect("ab") // the lock may be brief
+	n.expect("b")
+	n.peers.adopt(n.peers.Primary().Choose(serverAddr("b"), s.tick()), s.tick())
 	n.expect("b")
 	s.servers["a"].transactions++ // its transfer does not block it
 	n.probe("a")
 	check(t, n.results["a"], "")
 	s.servers["b"] = nil
+	n.settle()
 	n.expect("a")
 	s.servers["b"] = galeraMember(2, 2, 1)
 	n.expect("a")

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/netip"
 	"slices"
@@ -62,6 +63,7 @@ type session struct {
 	at   time.Time // when last and err were requested
 	bye  error     // with which the server has ended the conversation; nil once it has answered again
 
+	hungUp  bool               // conversation.hungUp of the last conversation that has ended
 	lost    uint64             // counts conversations that ended unplanned
 	renewAt time.Time          // when conv is to be replaced
 	denied  bool               // the last login to replace it was refused
@@ -282,6 +284,7 @@ func (s *session) start(conv *conversation) {
 func (s *session) begin(ctx context.Context) error {
 	if s.conv != nil {
 		s.conv.close()
+		s.hungUp = s.conv.hungUp
 		s.bye, s.conv = s.conv.err, nil
 	}
 	conv, err := s.connect(ctx)
@@ -289,6 +292,9 @@ func (s *session) begin(ctx context.Context) error {
 		s.lost++
 		s.start(conv)
 		return nil
+	}
+	if s.hungUp {
+		err = hangUpError{err}
 	}
 	var says *RoleError
 	if errors.As(err, &says) || errors.Is(err, errRoleUnknown) || ctx.Err() != nil || !errors.As(s.bye, &says) {
@@ -309,6 +315,7 @@ type conversation struct {
 	closed  chan struct{} // by close
 	over    chan struct{} // closed when the reader has ended; err is set before
 	err     error
+	hungUp  bool // the server has closed the connection first; a firewall would reset it. It is set like err.
 }
 
 // start begins to read. ended is called if the server ends the conversation.
@@ -316,10 +323,12 @@ func (c *conversation) start(ended func()) {
 	c.answers, c.closed, c.over = make(chan answer, 1), make(chan struct{}), make(chan struct{})
 	go func() {
 		c.err = containProbe(c.conn.RemoteAddr(), c.readAnswers)
-		close(c.over)
 		select {
 		case <-c.closed:
+			close(c.over)
 		default:
+			c.hungUp = errors.Is(c.err, io.EOF) || errors.Is(c.err, io.ErrUnexpectedEOF)
+			close(c.over)
 			contain(c.conn.RemoteAddr(), ended)
 		}
 	}()

@@ -29,3 +29,16 @@ func turnOf(ctx context.Context) time.Time {
 	turn, _ := ctx.Value(turnKey{}).(time.Time)
 	return turn
 }
+
+type detectionKey struct{}
+
+// withDetectionTime passes to role checks how long a fault must last until it may cost sessions.
+func withDetectionTime(ctx context.Context, o Options) context.Context {
+	return context.WithValue(ctx, detectionKey{}, time.Duration(o.Fall)*(o.Interval+o.Timeout))
+}
+
+// detectionTimeOf returns the value of withDetectionTime, or zero.
+func detectionTimeOf(ctx context.Context) time.Duration {
+	d, _ := ctx.Value(detectionKey{}).(time.Duration)
+	return d
+}

@@ -9,9 +9,6 @@ import (
 	"time"
 )
 
-// BlockedAfter is how long a donor must have committed nothing to count as blocked.
-const BlockedAfter = time.Second
-
 // Service is the input of Decide. Identifiers are hashes, and 0 means unknown.
 type Service struct {
 	Servers  []Server
@@ -51,8 +48,8 @@ type Server struct {
 	Minority bool // it cannot reach a majority of its group
 	Members  int  // size of its group, if it has the quorum
 
-	Synced bool          // Galera: it can commit
-	Paused time.Duration // Galera: for how long it has been a donor without committing
+	Synced  bool // Galera: it can commit
+	Blocked bool // Galera: it is a donor with pending work, and has committed nothing for the detection time
 
 	Feeds  bool // a standby is connected to it
 	Behind bool // it was promoted from the recorded primary, but with far older data
@@ -164,7 +161,7 @@ func simultaneous(servers map[uint64]Server) bool {
 
 // judgeDonor makes a blocked donor the last resort.
 func judgeDonor(s Server, eligible []Server) Verdict {
-	if s.Paused >= BlockedAfter && slices.ContainsFunc(eligible, func(o Server) bool { return o.Responds && o.Synced }) {
+	if s.Blocked && slices.ContainsFunc(eligible, func(o Server) bool { return o.Responds && o.Synced }) {
 		return Blocked
 	}
 	return Eligible

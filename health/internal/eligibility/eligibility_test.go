@@ -23,9 +23,7 @@ func randomService(r *rand.Rand) (in Service, groups []int) {
 			Listed: true, Responds: true, Writable: true, Recorded: i == recorded, Synced: r.IntN(3) > 0,
 			Identity: uint64(max(group, 1)), Instance: uint64(i + 1), Members: sizes[group],
 		}
-		if !s.Synced {
-			s.Paused = BlockedAfter
-		}
+		s.Blocked = !s.Synced
 		in.Servers = append(in.Servers, s)
 	}
 	return in, groups

@@ -22,6 +22,9 @@ type replicated struct {
 }
 
 func replicatedConfig(check string, servers ...string) string {
+	if !strings.Contains(check, "timeout") {
+		check += ", timeout: 1m"
+	}
 	return fmt.Sprintf(`
 entryPoints:
   writes: { address: "127.0.0.1:0" }
@@ -33,7 +36,7 @@ tcp:
   services:
     writes: { loadBalancer: { servers: [{ address: "%[2]s" }], healthCheck: { %[3]s, role: primary } } }
     reads: { loadBalancer: { servers: [{ address: "%[2]s" }], healthCheck: { %[3]s, role: replica } } }
-`, "`*`", strings.Join(servers, `" }, { address: "`), check+", interval: 200ms, timeout: 1m")
+`, "`*`", strings.Join(servers, `" }, { address: "`), check+", interval: 200ms")
 }
 
 func startReplicated(t testing.TB, check string, servers ...string) replicated {
@@ -205,8 +208,9 @@ func TestGaleraWithOtherCluster(t *testing.T) {
 	}
 	other, _ := start(0, "")
 	a, member := start(1, "")
+	a.Query("CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY, n INT); INSERT INTO d.t VALUES (1, 0)")
 	b, _ := start(2, member)
-	w := startReplicated(s.balancer.T(t), "type: mysql", other.Addr, a.Addr, b.Addr)
+	w := startReplicated(s.balancer.T(t), "type: mysql, fall: 100", other.Addr, a.Addr, b.Addr)
 	reaches := func(want *weirtest.MariaDBServer) {
 		t.Helper()
 		got := weirtest.Run(w.t, "mariadb", "--no-defaults", "-h", "127.0.0.1", "-P", portOf(addressOf(t, w.WeirProcess, "writes")),
@@ -218,14 +222,29 @@ func TestGaleraWithOtherCluster(t *testing.T) {
 	w.expect("writes", a.Addr, b.Addr)
 	w.expect("reads", a.Addr, b.Addr)
 
+	t.Log("a firewall that rejects probes does not make a server fail sooner")
+	firewall := s.servers[1].T(t)
+	weirtest.Run(firewall, "nft", "add table ip fault; add chain ip fault arriving { type filter hook input priority 0; }; "+
+		"add rule ip fault arriving tcp dport "+portOf(a.Addr)+" reject with tcp reset")
+	weirtest.Eventually(t, soon, func() bool { return !lastCheckPassed(w.WeirProcess, a.Addr) }, "the probes fail")
+	w.expect("writes", a.Addr, b.Addr)
+	weirtest.Run(firewall, "nft", "delete table ip fault")
+	weirtest.Eventually(t, soon, func() bool { return lastCheckPassed(w.WeirProcess, a.Addr) }, "the probes succeed")
+
 	t.Log("a backup lock makes a server the last resort")
-	lock := s.client.Command("mariadb", "--no-defaults", "-h", s.servers[1].Addr.String(), "-P", portOf(a.Addr), "-u", "weir")
+	w.Reload(replicatedConfig("type: mysql, fall: 1, timeout: 5s", other.Addr, a.Addr, b.Addr))
+	lock := s.client.Command("mariadb", "--no-defaults", "-h", s.servers[1].Addr.String(), "-P", portOf(a.Addr), "-u", "weir", "-NBn")
 	statements, _ := lock.StdinPipe() // Start reports a lack of descriptors too
+	results, _ := lock.StdoutPipe()
 	if err := lock.Start(); err != nil {
 		t.Fatal(err)
 	}
 	defer statements.Close()
-	fmt.Fprintln(statements, "FLUSH TABLES WITH READ LOCK;")
+	fmt.Fprintln(statements, "FLUSH TABLES WITH READ LOCK; SELECT 'locked';")
+	if _, err := fmt.Fscanln(results, new(string)); err != nil {
+		t.Fatal(err)
+	}
+	b.Query(strings.Repeat("UPDATE d.t SET n = n + 1;", 5))
 	w.expect("writes", b.Addr)
 	reaches(b)
 	b.Query("SET GLOBAL wsrep_reject_queries = ALL")
