@@ -263,9 +263,11 @@ func (p *Peers) appoint(addr netip.AddrPort, now time.Time) error {
 		return errors.New("it is not in the majority of its group: repair the group first")
 	}
 	others := p.claimants()
+	accepted := p.acceptedPosition(s)
 	p.recordDataOf(s, now)
 	p.elect(addr, now)
 	r := p.record
+	r.Directory.StandbyPosition = accepted
 	r.Term = max(r.Term, now.UnixMilli())
 	for _, other := range others {
 		if o := p.servers[other]; other != addr && !o.circular {

@@ -33,10 +33,15 @@ func (d DataIdentity) replace(id uint64, now time.Time) DataIdentity {
 	return DataIdentity{ID: id, Term: nextVersion(d.Term, now), Since: now.UnixMilli()}
 }
 
-// DataDirectory describes the data of a MySQL or MariaDB primary, which shares no identifier with its replicas.
+// DataDirectory describes the data of a primary, for losses that DataIdentity does not show.
 type DataDirectory struct {
 	Instance        uint64 `json:"instance,omitempty"`        // MySQL: hash of server_uuid
-	MinTransactions uint64 `json:"minTransactions,omitempty"` // somewhat fewer than it has GTIDs
+	MinTransactions uint64 `json:"minTransactions,omitempty"` // MySQL, MariaDB: somewhat fewer than it has GTIDs
+
+	// StandbyPosition is the position of a PostgreSQL standby that was ahead of the primary. Rewound says that the loss
+	// has not been accepted yet.
+	StandbyPosition uint64 `json:"standbyPosition,omitempty"`
+	Rewound         bool   `json:"rewound,omitempty"`
 }
 
 // after returns the description after a response of the primary. The margin allows for a binary log that loses its end
@@ -116,6 +121,10 @@ func (p *Peers) recordDirectory(s *peer, now time.Time) {
 	s.screening.verified = true
 	r := p.record
 	r.Directory = r.Directory.after(s.evidence)
+	r.Directory.Rewound = false
+	if s.position >= r.Directory.StandbyPosition {
+		r.Directory.StandbyPosition = 0
+	}
 	if r.Directory != p.record.Directory {
 		r.Revision = nextVersion(r.Revision, now)
 		p.setRecord(r)

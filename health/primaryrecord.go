@@ -110,6 +110,8 @@ func (r PrimaryRecord) compare(o PrimaryRecord) int {
 		compareBool(r.Failover, o.Failover),
 		cmp.Compare(r.Directory.Instance, o.Directory.Instance),
 		cmp.Compare(r.Directory.MinTransactions, o.Directory.MinTransactions),
+		cmp.Compare(r.Directory.StandbyPosition, o.Directory.StandbyPosition),
+		compareBool(r.Directory.Rewound, o.Directory.Rewound),
 	)
 }
 

@@ -17,9 +17,12 @@ func TestMergeInAnyOrder(t *testing.T) {
 		r := PrimaryRecord{
 			Addr: addr.Draw(t, "addr"), Term: small.Draw(t, "term"), Since: small.Draw(t, "since"), Revision: small.Draw(t, "revision"),
 			Lineage: Lineage{Timeline: uint32(small.Draw(t, "timeline"))}, Replicates: rapid.Bool().Draw(t, "replicates"),
-			Failover:  rapid.Bool().Draw(t, "failover"),
-			Data:      DataIdentity{uint64(small.Draw(t, "data")), small.Draw(t, "data term"), small.Draw(t, "data since")},
-			Directory: DataDirectory{uint64(small.Draw(t, "instance")), uint64(small.Draw(t, "transactions"))},
+			Failover: rapid.Bool().Draw(t, "failover"),
+			Data:     DataIdentity{uint64(small.Draw(t, "data")), small.Draw(t, "data term"), small.Draw(t, "data since")},
+			Directory: DataDirectory{
+				uint64(small.Draw(t, "instance")), uint64(small.Draw(t, "transactions")),
+				uint64(small.Draw(t, "standby")), rapid.Bool().Draw(t, "rewound"),
+			},
 		}
 		for range small.Draw(t, "fences") {
 			r.Fences = append(r.Fences, Fence{addr.Draw(t, "fenced"), FenceKind(small.Draw(t, "kind")), 1, small.Draw(t, "version")})

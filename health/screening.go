@@ -36,6 +36,7 @@ type evidence struct {
 type screening struct {
 	verdict   eligibility.Verdict
 	since     time.Time // see eligibility.Server.Since
+	moved     time.Time // when it was first seen at its position
 	following time.Time // see eligibility.Server.Following
 	pause     pause
 	blocked   bool       // see eligibility.Server.Blocked
@@ -62,6 +63,9 @@ func (c *screening) note(last standing, o observation) {
 	if changed || st.position < last.position {
 		c.outdated = false
 		c.trail = nil
+	}
+	if st.position != last.position {
+		c.moved = o.end
 	}
 	c.noteDonor(o)
 	switch {
@@ -117,6 +121,7 @@ func (s *peer) farBehind(primary *peer) bool {
 
 // screen updates the identity of the data and the verdicts.
 func (p *Peers) screen(now time.Time) {
+	p.recordRewind(now)
 	addrs := slices.Collect(maps.Keys(p.servers))
 	in := p.describe(addrs)
 	identity, verdicts := eligibility.Decide(in)
@@ -168,6 +173,9 @@ func (p *Peers) describe(addrs []netip.AddrPort) eligibility.Service {
 			Synced: s.everywhere && s.fault == nil && !s.donor, Blocked: s.screening.blocked,
 			Feeds: s.feeds, Behind: p.mayBeOutdated(addr),
 		}
+		ahead, proven := p.standbyAhead(s)
+		server.MayBeRewound = ahead != 0
+		server.Rewound = proven || (server.Recorded && r.Directory.Rewound)
 		if s.missed == 0 {
 			server.Probed = s.probed
 		}
@@ -189,7 +197,7 @@ func (p *Peers) mayBeOutdated(addr netip.AddrPort) bool {
 var refusals = map[eligibility.Verdict]string{
 	eligibility.OtherData: "has other data than the service: it was initialized again, or belongs to another cluster",
 	eligibility.Disputed:  "has other data than another server, and nothing shows which data belongs to the service",
-	eligibility.LostData:  "has other data than the service: its data directory is empty, replaced or far older",
+	eligibility.LostData:  "has other data than the service: its data directory is empty, replaced or from an older backup",
 	eligibility.Outside:   "accepts writes, but is not a member of the service's cluster",
 	eligibility.Minority:  "cannot commit, because it cannot reach a majority of its group",
 	eligibility.Split:     "is in one of two separate clusters with the same UUID; restart the wrong servers without bootstrapping",

@@ -108,6 +108,43 @@ func TestNewIdentity(t *testing.T) {
 	})
 }
 
+func TestPrimaryReturnsFromSnapshot(t *testing.T) {
+	for _, remedy := range []string{"promote", "accept", "rebuild"} {
+		t.Run(remedy, func(t *testing.T) {
+			primary, standby := postgresServer(Primary, 1, 1), postgresServer(Replica, 1, 0)
+			primary.id, standby.sources = 7, []uint64{7}
+			primary.position = 100
+			s := newTestService(t, primary, standby)
+			n := s.start(PrimaryRecord{})
+			n.probe("a")
+			primary.position, standby.position = 200, 200
+			n.probe("b") // ahead only of the last response
+			n.expect("a")
+
+			primary.session++
+			primary.position = 150
+			n.probe("a")
+			n.expectConflict("a", "older backup")
+			primary.position = 250
+			n = s.start(n.peers.Primary())
+			n.expect("")
+			want := "a"
+			switch remedy {
+			case "promote":
+				s.servers["b"], want = postgresServer(Primary, 1, 2), "b"
+			case "accept":
+				primary.position = 150
+				check(t, n.peers.appoint(serverAddr("a"), s.tick()), "")
+			case "rebuild":
+				standby.link = linkUp
+				n.settle()
+			}
+			n.expect(want)
+			s.start(n.peers.Primary()).expect(want)
+		})
+	}
+}
+
 func TestStoppedServerMustPassAProbe(t *testing.T) {
 	n := newTestService(t, postgresServer(Primary, 1, 1)).start(PrimaryRecord{})
 	n.expect("a")

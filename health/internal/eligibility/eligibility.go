@@ -44,6 +44,9 @@ type Server struct {
 	Transactions uint64
 	Unverified   bool // MySQL: it has no source, and was neither a replica nor the primary in its current session
 
+	Rewound      bool // PostgreSQL: a standby has, or had, more of its timeline
+	MayBeRewound bool // it seems so, but its position may be outdated
+
 	Outside  bool // it accepts writes without being in a group
 	Minority bool // it cannot reach a majority of its group
 	Members  int  // size of its group, if it has the quorum
@@ -64,7 +67,7 @@ const (
 	Pending           // other servers must be probed first
 	OtherData         // its identity is not the recorded identity
 	Disputed          // no identity is recorded, and the servers disagree
-	LostData          // its data directory was emptied or replaced
+	LostData          // its data directory was emptied, replaced or rewound
 	Outside           // it accepts writes outside of the recorded group
 	Minority          // it accepts writes, but cannot commit them
 	Split             // it is in a second group with the same identity
@@ -90,6 +93,8 @@ func Decide(in Service) (identity uint64, verdicts []Verdict) {
 			verdicts[i] = Minority
 		case in.lostData(s) && !in.allFollow(i):
 			verdicts[i] = LostData
+		case s.MayBeRewound:
+			verdicts[i] = Pending
 		}
 	}
 	// Each rule compares a server with the servers that have passed the earlier rules.

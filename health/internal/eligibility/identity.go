@@ -77,8 +77,11 @@ func (in Service) onlyUnlisted() bool {
 	return stays && slices.ContainsFunc(in.Servers, func(s Server) bool { return s.Responds && s.Identity == in.Identity })
 }
 
-// lostData reports whether a MySQL server lacks the data that the primary had.
+// lostData reports whether a server lacks the data that the primary had.
 func (in Service) lostData(s Server) bool {
+	if s.Rewound && s.Writable {
+		return true
+	}
 	replaced := s.Recorded && in.Instance != 0 && s.Instance != 0 && s.Instance != in.Instance
 	return s.Unverified && !s.Fenced && (replaced || s.Transactions < in.MinTransactions)
 }

@@ -150,6 +150,31 @@ func TestPostgresWithOtherData(t *testing.T) {
 	w.expect("writes", a.Addr)
 }
 
+func TestPostgresReturnsFromSnapshot(t *testing.T) {
+	t.Parallel()
+	a := weirtest.Postgres(t, weirtest.PostgresOptions{})
+	snapshot := a.Backup()
+	write := func(tables ...string) {
+		for _, name := range tables {
+			a.Query("CREATE TABLE " + name + " (); SELECT pg_switch_wal()")
+		}
+	}
+	write("lost")
+	b := weirtest.Postgres(t, weirtest.PostgresOptions{ReplicaOf: a})
+	w := startReplicated(t, postgresCheck, a.Addr, b.Addr)
+	w.expect("writes", a.Addr)
+	a.Stop()
+	a.SwapData(snapshot)
+	a.Start()
+	w.problem("weir primary writes " + a.Addr)
+	b.Stop()
+	write("t1", "t2", "t3", "t4")
+	w.restart()
+	w.expect("writes")
+	w.followHint(a.Addr)
+	w.expect("writes", a.Addr)
+}
+
 func TestStalePostgresStandbyIsPromoted(t *testing.T) {
 	t.Parallel()
 	a := weirtest.Postgres(t, weirtest.PostgresOptions{})
