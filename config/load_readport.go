@@ -37,6 +37,10 @@ func (s *shortForm) addReadPort(at, name string, key tree.Entry, long *tree.Node
 	host := address.Value[:max(strings.LastIndexByte(address.Value, ':'), 0)]
 	entryPoint.Drop("address")
 	entryPoint.PutText("address", host+":"+key.Value.Value, key.Value.Pos)
+	if forwarding := entryPoint.Get("forwarding"); forwarding != nil && strings.EqualFold(forwarding.Value, "kernel") {
+		forwarding.Value = "auto" // nftables rules cannot express a failover service
+		entryPoint.Drop("conntrackEvents")
+	}
 	put(entryPoint, entryPoints, read)
 
 	router := long.At("tcp", "routers", name).Clone()
@@ -54,7 +58,7 @@ func (s *shortForm) addReadPort(at, name string, key tree.Entry, long *tree.Node
 
 // readPortError returns why an entry cannot have a read port, or "".
 func readPortError(port, entryPoint, loadBalancer *tree.Node) (message, hint string) {
-	entryPoint.FixCase("directServerReturn")
+	entryPoint.FixCase("directServerReturn", "forwarding", "conntrackEvents")
 	loadBalancer.FixCase("healthCheck", "strategy", "activeStandby", "failbackAfter")
 	check := loadBalancer.Get("healthCheck")
 	if check != nil {

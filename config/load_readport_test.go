@@ -32,6 +32,14 @@ tcp: {middlewares: {office: {ipAllowList: {sourceRange: [10.0.0.0/8]}}}}`
 	}
 }
 
+func TestReadPortWithKernelForwarding(t *testing.T) {
+	cfg := mustParse(t, "x.yaml", `listen: {db: {address: ":5432", readPort: 5433, servers: [10.0.0.1, 10.0.0.2],
+  forwarding: kernel, conntrackEvents: false, healthCheck: {type: postgres, role: primary}}}`)
+	if writes, reads := cfg.EntryPoints["db"].Forwarding, cfg.EntryPoints["db-read"].Forwarding; writes != "kernel" || reads == "kernel" {
+		t.Errorf("got %s for writes and %s for reads, want kernel only for writes", writes, reads)
+	}
+}
+
 func TestReadPortErrors(t *testing.T) {
 	const patroni = "address: ':9', healthCheck: {type: patroni}, "
 	for keys, want := range map[string]string{
