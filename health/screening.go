@@ -110,6 +110,9 @@ func (s *peer) eligible() bool { return s.screening.verdict == eligibility.Eligi
 // farBehind reports whether a promoted server lacks what a primary had written farOlder before the promotion was seen.
 // If the primary has not been watched for that long, its first known position counts.
 func (s *peer) farBehind(primary *peer) bool {
+	if s.parent != 0 && s.parent != primary.lineage.History {
+		return false // a Redis master has restarted, so the positions belong to different histories
+	}
 	var written uint64
 	for i, w := range primary.screening.trail {
 		if i == 0 || s.screening.since.Sub(w.at) >= farOlder {

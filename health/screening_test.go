@@ -207,6 +207,20 @@ func TestFarOlderClaimant(t *testing.T) {
 	}
 }
 
+// The offsets of a Redis master that has restarted empty say nothing about the replicas of its former data.
+func TestRedisReplicaReplacesRestartedMaster(t *testing.T) {
+	s := newTestService(t, redisMaster(1, 0, false), readOnly())
+	n := s.start(PrimaryRecord{})
+	n.expect("a")
+	s.servers["a"] = redisMaster(3, 0, false)
+	s.servers["a"].feeds = true
+	s.servers["a"].position = 1000
+	n.expect("a")
+	s.servers["b"] = redisMaster(2, 1, true)
+	s.servers["b"].forkedAt = 100
+	n.expect("b")
+}
+
 func TestGroupQuorum(t *testing.T) {
 	s := newTestService(t, groupMember(Primary, 1, 1, 3), groupMember(Replica, 1, 2, 3), groupMember(Replica, 1, 3, 3))
 	n := s.start(PrimaryRecord{})
