@@ -48,7 +48,15 @@ func isWithdrawn(b serverSymptom) bool {
 
 // onlyBarred reports whether rejected logins and role conflicts explain the whole outage.
 func (o *outage) onlyBarred() bool {
-	return o.first(isBarred) != nil && o.first(isFailed) == nil && o.first(isWithdrawn) == nil
+	return o.first(isBarred) != nil && o.first(isFailed) == nil && o.first(isWithdrawn) == nil && o.survivor() == nil
+}
+
+// survivor returns a standby that has the service's data while another server has other data, or nil.
+func (o *outage) survivor() *serverSymptom {
+	if o.first(func(b serverSymptom) bool { return hasOtherData(&b.check) }) == nil {
+		return nil
+	}
+	return o.first(func(b serverSymptom) bool { return b.check.Standby })
 }
 
 // localCause returns a cause that lies in weir or its host.
@@ -72,6 +80,12 @@ func (o *outage) localCause() advice {
 func (o *outage) missingPrimary() advice {
 	if local := o.localCause(); local.cause != "" {
 		return local
+	}
+	if b := o.survivor(); b != nil {
+		return advice{
+			b.name() + " has the service's data, but is a replica",
+			`keep its data until the conflict is resolved; if the primary's data is lost, recover from this server`,
+		}
 	}
 	if b := o.first(isBarred); b != nil {
 		if b.check.Conflict {

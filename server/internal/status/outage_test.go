@@ -46,6 +46,7 @@ func TestPromotionNeedsEvidence(t *testing.T) {
 		{servers{stopped, orphan, server("down", health.Status{Conflict: true})}, "", "conflict"},
 		{servers{stopped, orphan, server("draining", health.Status{})}, "", "undrain"},
 		{servers{server("unused", health.Status{}), orphan}, "", "weight"},
+		{servers{orphan, server("down", health.Status{Conflict: true, Err: &health.RoleError{OtherData: true}})}, "", "keep its data"},
 		{servers{silent, silent}, "", "check this node's network link"},
 		{servers{unplugged, orphan}, "", "restore this node's network link"},
 		{servers{orphan, orphan}, "", "switchover"},
