@@ -427,7 +427,7 @@ func (c *Checker) probe(ctx context.Context, late time.Duration, turn time.Time)
 		c.onWarn(*s)
 	}
 	c.noteCause(s, old)
-	if c.onReplication != nil && (s.Replication.Fault == "") != (old.Replication.Fault == "") {
+	if c.onReplication != nil && s.Replication.changedFrom(old.Replication) {
 		c.onReplication(*s)
 	}
 	if c.onChange != nil && (err != nil || next.run == 1) {

@@ -130,6 +130,7 @@ func addRedisInfo(st *standing, role, info string) error {
 		if history != 0 {
 			st.sources = []uint64{history}
 		}
+		st.unsynced = number("master_link_down_since_seconds") == -1 && number("slave_repl_offset") <= 1
 		st.silence = max(time.Duration(min(max(number("master_last_io_seconds_ago"), 0), math.MaxInt32))*time.Second-redisPingPeriod, 0)
 		return nil
 	}

@@ -24,6 +24,8 @@ type Replication struct {
 	// Connected and Disconnected are its link to its source in the last probe. Both are false if that is unknown.
 	Connected    bool `json:"connected,omitempty"`
 	Disconnected bool `json:"disconnected,omitempty"`
+	// NeverSynced means that a Redis replica knows no position in its master's history, so it is probably empty.
+	NeverSynced bool `json:"neverSynced,omitempty"`
 
 	LastRole    Role      `json:"lastRole,omitempty"`   // unlike Status.Role, it stays while the server is down
 	RoleChanged time.Time `json:"roleChanged,omitzero"` // when it was last promoted or demoted
@@ -32,11 +34,17 @@ type Replication struct {
 	StuckSince time.Time `json:"stuckSince,omitzero"` // since when the primary has been ahead of this position
 }
 
+// changedFrom reports whether the replica has become a better or worse choice for reads.
+func (r Replication) changedFrom(old Replication) bool {
+	return (r.Fault == "") != (old.Fault == "") || r.NeverSynced != old.NeverSynced
+}
+
 // replicaState is what one probe has found out about replication.
 type replicaState struct {
 	role     Role
 	fault    string
 	link     link
+	unsynced bool
 	position uint64        // 0 = unknown
 	written  uint64        // position of the primary; 0 = unknown
 	maxLag   time.Duration // of the check
@@ -46,7 +54,7 @@ type replicaState struct {
 func (r Replication) after(found replicaState, now time.Time) Replication {
 	next := Replication{
 		Fault: found.fault, Position: found.position, LastRole: cmp.Or(found.role, r.LastRole), RoleChanged: r.RoleChanged,
-		Connected: found.link == linkUp, Disconnected: found.link == linkDown,
+		Connected: found.link == linkUp, Disconnected: found.link == linkDown, NeverSynced: found.unsynced,
 	}
 	if r.LastRole != "" && next.LastRole != r.LastRole {
 		next.RoleChanged = now
@@ -80,7 +88,7 @@ func (p *Peers) replicaState(addr netip.AddrPort, now time.Time) replicaState {
 	if s.everywhere || (s.claims && (!s.circular || addr == p.record.Addr)) {
 		return replicaState{role: Primary}
 	}
-	found := replicaState{role: Replica, fault: cmp.Or(s.replicationFault(), p.sourceFault(s, now))}
+	found := replicaState{role: Replica, fault: cmp.Or(s.replicationFault(), p.sourceFault(s, now)), unsynced: s.unsynced}
 	if !s.responds() {
 		return found
 	}
@@ -116,10 +124,14 @@ func (s *peer) reconnects() bool {
 // sourceFault returns why the source of a replica does not have the primary's changes, or "". The lock is held.
 func (p *Peers) sourceFault(s *peer, now time.Time) (fault string) {
 	for addr, source := range p.servers {
-		if !source.responds() || !p.replicatesFrom(s, addr) {
+		if !p.replicatesFrom(s, addr) {
 			continue
 		}
 		switch {
+		case !source.responds(): // a replaced primary that is shutting down still feeds its standbys
+			if p.primaryFeedsNothing() {
+				fault = max(fault, "it is connected to another server than the primary")
+			}
 		case source.claims && !source.circular && !p.hasMovedOn(s, source) && p.isRejected(addr, now):
 			fault = max(fault, "it follows "+upstream.Show(addr)+", which is not the primary")
 		case !source.claims && !source.everywhere && source.replicationFault() != "":
@@ -129,6 +141,12 @@ func (p *Peers) sourceFault(s *peer, now time.Time) (fault string) {
 		}
 	}
 	return fault
+}
+
+// primaryFeedsNothing reports whether the primary is known to have no replica. The lock is held.
+func (p *Peers) primaryFeedsNothing() bool {
+	primary := p.servers[cmp.Or(p.writer.primary(), p.record.primary())]
+	return primary != nil && primary.responds() && primary.forkedAt != 0 && !primary.feeds // one query returns both
 }
 
 // hasMovedOn reports whether a PostgreSQL standby keeps pace with the primary rather than with the source that it names.

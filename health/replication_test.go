@@ -90,3 +90,16 @@ func FuzzPatroniReplicaState(f *testing.F) {
 		}
 	})
 }
+
+func TestStandbyOfStoppingPrimary(t *testing.T) {
+	for _, feeds := range []bool{false, true} {
+		p := Peers{record: PrimaryRecord{Addr: serverAddr("b")}, servers: map[netip.AddrPort]*peer{
+			serverAddr("a"): {answered: true, probed: time.Now(), gone: true, standing: standing{id: 1}},
+			serverAddr("b"): {answered: true, claims: true, standing: standing{id: 2, feeds: feeds, evidence: evidence{forkedAt: 9}}},
+			serverAddr("c"): {answered: true, standing: standing{link: linkUp, sources: []uint64{1}}},
+		}}
+		if got := p.replicaState(serverAddr("c"), time.Now()).fault; (got == "") != feeds {
+			t.Errorf("the primary has a standby: %t; got the fault %q", feeds, got)
+		}
+	}
+}

@@ -74,6 +74,7 @@ type standing struct {
 	broken  string         // why its replication does not work, apart from link; see Replication.Fault
 
 	replicates   bool // MySQL: replication runs, whatever role says
+	unsynced     bool // see Replication.NeverSynced
 	connecting   bool // MySQL: it tries to reach a source
 	feeds        bool // MariaDB, PostgreSQL, Redis: replicas are connected to it
 	multiPrimary bool // MySQL: member of a group in multi-primary mode

@@ -58,7 +58,7 @@ func (p *Pool) availability() availability {
 		return unavailable
 	case s.usable == 0:
 		return panicOnly
-	case s.lastResort:
+	case s.lastResort > 0:
 		return lastResortOnly
 	}
 	return available

@@ -43,9 +43,9 @@ type Status struct {
 	Unproven bool // new, and its first health check is pending; see Options.Probed
 	Draining bool // removed, or drained by an operator: no new connections, not even in panic mode
 
-	// LastResort means that the backend gets new connections only if no other backend is usable, in its pool or in
-	// another pool of a Chooser.
-	LastResort bool
+	// A positive LastResort means that the backend gets new connections only if no other backend is usable, in its pool
+	// or in another pool of a Chooser. Among the last resorts of a pool, the lowest number is used first.
+	LastResort int
 
 	// Since is when the backend was added to a running pool, or came back into service; slow start begins then. Zero:
 	// it was in the pool's first set.

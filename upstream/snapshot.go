@@ -157,7 +157,7 @@ type selection struct {
 	usable   int        // usable backends of all tiers
 	panicked bool       // health is ignored in the tier
 
-	lastResort bool // all usable backends have Status.LastResort
+	lastResort int // the lowest Status.LastResort of a usable backend
 }
 
 // choose selects the backends that get new connections. See Pool for the rules.

@@ -57,7 +57,7 @@ func (p *pool) servers() []server {
 				s.failures = 1
 			}
 		}
-		if s.state == up && status.LastResort && p.hasBetterReplica(b) {
+		if s.state == up && status.LastResort > 0 && p.hasBetterReplica(b) {
 			s.state = stale
 		}
 		all[i] = s

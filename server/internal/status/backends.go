@@ -156,7 +156,7 @@ func backendCondition(b topology.BackendView, status *upstream.Status, minute *T
 		return "unknown", "not checked yet"
 	case b.IsStandby():
 		return "standby", "another server is active"
-	case status.LastResort:
+	case status.LastResort > 0:
 		return "up", "used only as a last resort, because its replication is broken"
 	}
 	return "up", ""

@@ -93,9 +93,9 @@ func (p *Pool) setOptions(o upstream.Options, now time.Time) {
 	p.ejectionDue.Store(false)
 	backends := make([]*upstream.Backend, len(p.backends))
 	for i, b := range p.backends {
-		b.live.SetLastResort(b.lastStatus().Replication.Fault != "")
 		backends[i] = b.live
 	}
+	rankReplicas(p.backends)
 	p.standby.restrict(&o)
 	wasPanic := p.live.Stats().Panic
 	p.next = p.live.Update(o, backends, now)

@@ -22,3 +22,41 @@ func followReplication(ctx context.Context, m *HealthMonitor, p *Pool, b *Backen
 		}
 	})
 }
+
+// The values of upstream.Status.LastResort, from the best replica to the worst. When the primary fails, the replication of
+// all replicas is broken, but their data still differ.
+const (
+	replicating = iota
+	brokenLast
+	brokenEarlier
+	neverSynced
+)
+
+// sameEvent is how far apart the checks may notice that replicas have lost the same primary.
+const sameEvent = 10 * time.Second
+
+// rankReplicas makes last resorts of the backends whose replication is broken.
+func rankReplicas(backends []*Backend) {
+	var latest time.Time
+	for _, b := range backends {
+		if r := b.lastStatus().Replication; !r.NeverSynced && r.Since.After(latest) {
+			latest = r.Since
+		}
+	}
+	for _, b := range backends {
+		b.live.SetLastResort(replicaRank(b.lastStatus().Replication, latest))
+	}
+}
+
+// replicaRank ranks a replica. latest is when the replication of any replica last broke.
+func replicaRank(r health.Replication, latest time.Time) int {
+	switch {
+	case r.Fault == "":
+		return replicating
+	case r.NeverSynced:
+		return neverSynced
+	case latest.Sub(r.Since) > sameEvent:
+		return brokenEarlier
+	}
+	return brokenLast
+}
