@@ -87,9 +87,13 @@ func (f *Forwarder) Masqueraded(to func(netip.Addr) bool) (ends []sweep.End, err
 // interceptTimeout is how long a client may take to respond to a probe.
 const interceptTimeout = 2 * time.Second
 
-// Intercept makes this host receive the next packets of clients that another node has relayed. The rules for KeepClient
-// would send them to a server, which cannot reset the clients if the firewall blocks forwarding.
+// Intercept makes this host receive the next packets of clients whose connections were on another node.
 func (f *Forwarder) Intercept(clients []sweep.End) error {
+	if err := deleteHandshakes(&f.kernel, clients); err != nil {
+		return err
+	}
+	// The rules for KeepClient would send relayed clients to a server, which cannot reset them if the firewall blocks
+	// forwarding.
 	services := f.inbox.services()
 	if !slices.ContainsFunc(services, func(s Service) bool { return s.KeepClient && f.FirewallProblem(s.Name) != "" }) {
 		return nil
@@ -109,6 +113,25 @@ func (f *Forwarder) Intercept(clients []sweep.End) error {
 		}
 	}
 	return nil
+}
+
+// deleteHandshakes deletes the entries of clients that began their handshake here during a fault, and completed it on
+// another node. Conntrack would consider their packets invalid for up to two minutes, and dropInvalid would drop them.
+func deleteHandshakes(k *kernel, clients []sweep.End) error {
+	lost := make(map[tuple]bool, len(clients))
+	for _, e := range clients {
+		lost[tuple{unix.IPPROTO_TCP, e.Peer, e.Local}] = true
+	}
+	var stale []tuple
+	err := k.eachFlow(func(fl *flow) {
+		if (fl.state == synSent || fl.state == synReceived) && lost[fl.tuple()] {
+			stale = append(stale, fl.tuple())
+		}
+	})
+	if err != nil {
+		return err
+	}
+	return k.deleteFlows(stale)
 }
 
 // failureMemory is how long a server that is up again still counts as failed.
