@@ -312,7 +312,7 @@ func TestResolver(t *testing.T) {
 	resolver := func(change func(*Resolver)) *Resolver {
 		r := &Resolver{
 			Transport: "udp", Timeout: Duration(2 * time.Second), Attempts: 3,
-			MinTTL: Duration(time.Second), MaxTTL: Duration(time.Minute), HoldObsolete: Duration(30 * time.Second),
+			MinTTL: Duration(time.Second), MaxTTL: Duration(time.Minute),
 		}
 		if change != nil {
 			change(r)

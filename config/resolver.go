@@ -12,7 +12,7 @@ type Resolver struct {
 	Nameservers  []string `yaml:"nameservers" secret:"no" doc:"Up to 8 DNS servers, as ip:port or ip. The default port is 53, or 853 with transport tls. Default: the servers in /etc/resolv.conf, which weir reads again when it changes."`
 	Transport    string   `yaml:"transport" enum:"udp|tcp|tls" doc:"Transport protocol of the DNS queries."`
 	ServerName   string   `yaml:"serverName" secret:"no" doc:"Name to verify in the DNS servers' certificates. Requires transport tls. Default: each server's address."`
-	Search       bool     `yaml:"search" doc:"Also tries the search domains of resolv.conf for names without a trailing dot."`
+	Search       bool     `yaml:"search" doc:"Also tries the search domains of resolv.conf for names without a trailing dot. If neither this key nor nameservers is set, weir tries them for an SRV name that has no records."`
 	Timeout      Duration `yaml:"timeout" min:"10ms" doc:"Timeout of one query to one DNS server."`
 	Attempts     int      `yaml:"attempts" min:"1" max:"10" doc:"Maximum number of queries to each DNS server before a lookup fails."`
 	MinTTL       Duration `yaml:"minTTL" min:"1ms" doc:"Minimum time for which a DNS response is cached."`
@@ -24,7 +24,7 @@ type Resolver struct {
 func (r *Resolver) setDefaults() {
 	*r = Resolver{
 		Transport: "udp", Timeout: Duration(2 * time.Second), Attempts: 3,
-		MinTTL: Duration(time.Second), MaxTTL: Duration(time.Minute), HoldObsolete: Duration(30 * time.Second),
+		MinTTL: Duration(time.Second), MaxTTL: Duration(time.Minute),
 	}
 }
 

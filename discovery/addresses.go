@@ -1,7 +1,6 @@
 package discovery
 
 import (
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
@@ -71,10 +70,11 @@ func (k addressKey) question() question { return question{name: k.target, kind: 
 
 // cachedAddresses is the cached result for one family of one target.
 type cachedAddresses struct {
-	addrs []netip.Addr  // from the last answer; may be empty
-	ttl   time.Duration // TTL of that answer, within the limits
-	good  time.Time     // time of that answer; zero = none yet
-	err   error         // error of the last query; nil = it was answered
+	addrs  []netip.Addr  // from the last answer; may be empty
+	ttl    time.Duration // TTL of that answer, within the limits
+	good   time.Time     // time of that answer; zero = none yet
+	err    error         // error of the last query; nil = it was answered
+	shrunk bool          // an address was removed, and no reliable answer has followed
 }
 
 // addressCache caches the addresses of the targets of one name. Each family of each target has a TTL of its own, and a
@@ -91,14 +91,14 @@ func newAddressCache(f Family, limits ttlLimits, maxStale time.Duration) *addres
 	return &addressCache{known: make(map[addressKey]cachedAddresses), family: f, limits: limits, maxStale: maxStale}
 }
 
-// retain removes all other targets.
-func (b *addressCache) retain(targets []string) {
+// retain removes all other targets, unless they were answered after the given time.
+func (b *addressCache) retain(targets []string, after time.Time) {
 	wanted := make(map[string]bool, len(targets))
 	for _, t := range targets {
 		wanted[t] = true
 	}
-	for key := range b.known {
-		if !wanted[key.target] {
+	for key, k := range b.known {
+		if !wanted[key.target] && !k.good.After(after) {
 			delete(b.known, key)
 		}
 	}
@@ -130,15 +130,31 @@ func (b *addressCache) due(targets []string, all bool, now time.Time) []addressK
 }
 
 // store stores an answer, which may be that there is no address.
-func (b *addressCache) store(key addressKey, l addressList, now time.Time) {
-	b.known[key] = cachedAddresses{addrs: l.addrs, ttl: b.limits.clamp(l.ttl), good: now}
+func (b *addressCache) store(key addressKey, l addressList, reliable bool, now time.Time) {
+	old := b.known[key]
+	removed := func(a netip.Addr) bool { return !slices.Contains(l.addrs, a) }
+	shrunk := !reliable && (old.shrunk || slices.ContainsFunc(old.addrs, removed))
+	b.known[key] = cachedAddresses{addrs: l.addrs, ttl: b.limits.clamp(l.ttl), good: now, shrunk: shrunk}
+}
+
+// shrunk returns the queries whose answers have lost an address without confirmation.
+func (b *addressCache) shrunk(targets []string) []addressKey {
+	var keys []addressKey
+	for _, f := range b.family.families() {
+		for _, target := range targets {
+			if key := (addressKey{target, f}); b.known[key].shrunk {
+				keys = append(keys, key)
+			}
+		}
+	}
+	return keys
 }
 
 // storeLocal stores addresses of both families that come from this machine, not from DNS.
 func (b *addressCache) storeLocal(target string, addrs []netip.Addr, now time.Time) {
 	for _, f := range b.family.families() {
 		of := slices.DeleteFunc(slices.Clone(addrs), func(a netip.Addr) bool { return a.Is4() != (f == v4) })
-		b.store(addressKey{target, f}, addressList{of, hostsTTL}, now)
+		b.store(addressKey{target, f}, addressList{of, hostsTTL}, true, now)
 	}
 }
 
@@ -197,6 +213,15 @@ func (b *addressCache) denied(target string) bool {
 	})
 }
 
+func (b *addressCache) hasAddress(target string, now time.Time) bool {
+	return len(b.addresses(target, now)) > 0
+}
+
+// unresolved reports whether the target is known to have no address.
+func (b *addressCache) unresolved(target string, now time.Time) bool {
+	return b.denied(target) && !b.hasAddress(target, now)
+}
+
 // unanswered reports whether all of the last queries for the target have failed.
 func (b *addressCache) unanswered(target string) bool {
 	return !slices.ContainsFunc(b.family.families(), func(f family) bool { return b.known[addressKey{target, f}].err == nil })
@@ -206,17 +231,16 @@ func (b *addressCache) unanswered(target string) bool {
 func (b *addressCache) refused(target string) bool {
 	return !slices.ContainsFunc(b.family.families(), func(f family) bool {
 		err := b.known[addressKey{target, f}].err
-		var code rcodeError
-		return err != nil && !errors.As(err, &code)
+		return err != nil && !isRcode(err)
 	})
 }
 
-// ttl returns how long the addresses of the targets are valid, at most ttl. Missing addresses do not shorten it: they are
-// queried again with the next lookup of the name.
+// ttl returns how long the addresses of the targets are valid, at most ttl. A missing family shortens it only if the
+// target has no address at all.
 func (b *addressCache) ttl(targets []string, ttl time.Duration, now time.Time) time.Duration {
 	for _, target := range targets {
 		for _, f := range b.family.families() {
-			if k := b.known[addressKey{target, f}]; k.err == nil && len(k.addrs) > 0 {
+			if k := b.known[addressKey{target, f}]; k.err == nil && (len(k.addrs) > 0 || b.unresolved(target, now)) {
 				ttl = min(ttl, k.good.Add(k.ttl).Sub(now))
 			}
 		}

@@ -24,8 +24,9 @@ type addressResult struct {
 	err    error
 }
 
-// queryAddresses makes the queries in due in parallel and stores their answers in the cache.
-func queryAddresses(ctx context.Context, b *addressCache, targets []string, due []addressKey, ask func(context.Context, addressKey) (answer, error)) {
+// queryAddresses makes the queries in due, up to parallel at a time, and stores their answers in the cache.
+func queryAddresses(ctx context.Context, b *addressCache, targets []string, due []addressKey, parallel int,
+	ask func(context.Context, addressKey) (answer, error)) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	keys, results := make(chan addressKey, len(due)), make(chan addressResult, len(due))
@@ -35,7 +36,7 @@ func queryAddresses(ctx context.Context, b *addressCache, targets []string, due 
 		left[key] = true
 	}
 	close(keys)
-	for range min(maxParallel, len(due)) {
+	for range min(parallel, len(due)) {
 		go func() {
 			for key := range keys {
 				if ctx.Err() != nil {
@@ -60,7 +61,7 @@ func (b *addressCache) collect(ctx context.Context, results <-chan addressResult
 			if r.err != nil {
 				b.fail(r.key, r.err)
 			} else {
-				b.store(r.key, addressList{r.answer.addrs, r.answer.ttl}, time.Now())
+				b.store(r.key, addressList{r.answer.addrs, r.answer.ttl}, r.answer.reliable, time.Now())
 			}
 			if limit.IsZero() && b.covered(targets, time.Now()) {
 				limit = time.Now().Add(lastFamilyLimit)

@@ -20,12 +20,11 @@ func TestAddressQueriesEndWithTheContext(t *testing.T) {
 		for i := range 3 * maxParallel {
 			targets = append(targets, fmt.Sprintf("host%d.example.test.", i))
 		}
-		b.retain(targets)
 		due := b.due(targets, false, time.Now())
 		done := make(chan struct{})
 		go func() {
 			defer close(done)
-			queryAddresses(ctx, b, targets, due, func(ctx context.Context, _ addressKey) (answer, error) {
+			queryAddresses(ctx, b, targets, due, maxParallel, func(ctx context.Context, _ addressKey) (answer, error) {
 				<-ctx.Done()
 				return answer{}, ctx.Err()
 			})
@@ -57,7 +56,7 @@ func TestAllAddressesAreAskedFor(t *testing.T) {
 		var silent family = 99
 		look := func() time.Duration {
 			began := time.Now()
-			queryAddresses(t.Context(), b, targets, b.due(targets, true, began), func(ctx context.Context, key addressKey) (answer, error) {
+			queryAddresses(t.Context(), b, targets, b.due(targets, true, began), maxParallel, func(ctx context.Context, key addressKey) (answer, error) {
 				if key.family == silent {
 					<-ctx.Done()
 					return answer{}, ctx.Err()

@@ -39,8 +39,9 @@ type answer struct {
 	// means nothing else.
 	alias string
 
-	ttl    time.Duration  // lowest TTL of the records used; without records, how long to cache that (RFC 2308)
-	server netip.AddrPort // the server that answered
+	ttl      time.Duration  // lowest TTL of the records used; without records, how long to cache that (RFC 2308)
+	server   netip.AddrPort // the server that answered
+	reliable bool           // received over TCP or TLS
 }
 
 // outcome is OK or Empty.
@@ -59,6 +60,12 @@ func (e rcodeError) Error() string {
 		return "server returned " + name
 	}
 	return fmt.Sprintf("server returned code %d", int(e))
+}
+
+// isRcode reports whether a server has replied with an error code.
+func isRcode(err error) bool {
+	_, ok := errors.AsType[rcodeError](err)
+	return ok
 }
 
 var (

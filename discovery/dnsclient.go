@@ -15,11 +15,12 @@ import (
 // guess the reply: the query is then repeated over TCP.
 const maxStrays = 64
 
-// dnsClient sends single queries to name servers. Each has a socket of its own, so that the port is random too. Only TLS
-// sessions are kept between queries.
+// dnsClient sends single queries to name servers. Over UDP, each has a socket of its own, so that the port is random
+// too. Consecutive queries over TCP or TLS share a connection.
 type dnsClient struct {
 	transport Transport
 	timeout   time.Duration // for a query with its reply, connecting included
+	idle      time.Duration // how long a connection stays open for another query
 	tls       *tls.Config   // used with TLS
 }
 
@@ -34,12 +35,15 @@ func (x *dnsClient) exchange(ctx context.Context, s *nameserver, q question, rel
 			last = err
 			continue
 		}
+		if isRcode(err) {
+			return answer{server: s.addr}, err
+		}
 		if err != nil {
 			return answer{}, err
 		}
 		s.recordTraits(r)
 		a, err := readAnswer(r.msg, q)
-		a.server = s.addr
+		a.server, a.reliable = s.addr, r.stream
 		return a, err
 	}
 	return answer{server: s.addr}, last
@@ -124,24 +128,47 @@ func (q query) awaitDatagram(conn net.Conn) (reply, error) {
 	return reply{}, fmt.Errorf("%w: %d other messages were received", errSuspect, maxStrays)
 }
 
-// overStream queries over a new connection, whose first message has to be the reply.
+// overStream queries over an idle connection, or else over a new one.
 func (x *dnsClient) overStream(ctx context.Context, s *nameserver, q query) (reply, error) {
 	ctx, cancel := context.WithTimeout(ctx, x.timeout)
 	defer cancel()
-	packed, err := q.pack()
-	if err != nil {
-		return reply{}, err
+	if conn := s.idle.take(); conn != nil {
+		r, err := x.overConn(ctx, s, conn, q)
+		if err == nil || isTimeout(err) {
+			return r, err
+		}
+		// The server may have closed the connection.
 	}
 	conn, err := x.dial(ctx, s)
 	if err != nil {
 		return reply{}, err
 	}
-	defer conn.Close()
+	return x.overConn(ctx, s, conn, q)
+}
+
+// overConn queries over conn. It keeps conn for another query after a valid reply, and closes it otherwise.
+func (x *dnsClient) overConn(ctx context.Context, s *nameserver, conn net.Conn, q query) (reply, error) {
 	stop, err := deadline(ctx, conn)
+	if err != nil {
+		conn.Close()
+		return reply{}, err
+	}
+	r, err := q.roundTrip(conn)
+	interrupted := !stop()
+	if err != nil || interrupted {
+		conn.Close()
+		return r, err
+	}
+	s.idle.put(conn, x.idle)
+	return r, nil
+}
+
+// roundTrip sends the query over a connection, whose next message has to be the reply.
+func (q query) roundTrip(conn net.Conn) (reply, error) {
+	packed, err := q.pack()
 	if err != nil {
 		return reply{}, err
 	}
-	defer stop()
 	// Length and message are sent with one write, because some servers expect them in the same segment.
 	framed := binary.BigEndian.AppendUint16(make([]byte, 0, 2+len(packed)), uint16(len(packed)))
 	if _, err := conn.Write(append(framed, packed...)); err != nil {

@@ -8,8 +8,9 @@
 //   - dnsclient.go sends a query to one server and validates the reply;
 //   - resolver.go selects servers, hedges, follows CNAME records and merges equal queries;
 //   - answer.go reads a reply: records, authoritatively none, or an error;
-//   - addresses.go caches the addresses of each target by family;
+//   - addresses.go caches the addresses of each target by family, and targets.go selects which to query;
 //   - srvset.go turns records and addresses into endpoints with weights and priorities;
+//   - confirm.go confirms a changed result;
 //   - endpointhold.go decides which endpoints stay in use after an answer or a failure, and when to query again;
 //   - refresh.go repeats the lookup.
 //

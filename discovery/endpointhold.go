@@ -18,8 +18,10 @@ type lookupResult struct {
 	unknown  map[string]bool // targets, by the Name of their endpoints, whose addresses are not completely known
 	ttl      time.Duration
 	server   netip.AddrPort // the server that answered
-	reliable bool           // received over TCP or TLS, where an attacker who cannot intercept traffic can neither forge nor truncate it
+	reliable bool           // neither forged nor shortened: received over TCP or TLS, or repeatedly over UDP
 	err      error          // Failed: the reason; OK: what is missing
+
+	unresolved error // names the SRV targets without an address; unlike err, it causes no retry
 }
 
 // failed returns the result of a failed lookup.
@@ -32,7 +34,7 @@ func (f lookupResult) isUnknown(e upstream.Endpoint) bool { return f.unknown[e.N
 type holdOptions struct {
 	limits   ttlLimits
 	obsolete time.Duration // for an endpoint that is missing in an answer
-	empty    time.Duration // until a single server is believed that all, or more than half, of the endpoints are gone
+	empty    time.Duration // until unconfirmed answers are believed that endpoints are gone
 	maxStale time.Duration // for all endpoints while lookups fail; 0 = no limit
 }
 
@@ -46,9 +48,8 @@ type member struct {
 
 // endpointHold decides which endpoints are in use. It does no I/O; the caller passes the time and random numbers.
 //
-//   - New endpoints are used at once. Those missing in an answer stay for holdOptions.obsolete. If more than half are
-//     missing, this period starts only when a reliable answer confirms it, or when all answers have agreed for
-//     holdOptions.empty.
+//   - New endpoints are used at once. Those missing in an answer stay for holdOptions.obsolete. This period starts
+//     only when a reliable answer confirms it, or when all answers have agreed for holdOptions.empty.
 //   - An answer without endpoints empties the set if a second server confirms it directly afterwards, or if there was no
 //     other answer for holdOptions.empty.
 //   - Failed lookups change nothing, until holdOptions.maxStale has passed.
@@ -82,11 +83,18 @@ func (h *endpointHold) update() Update {
 	return u
 }
 
-// needsConfirmation reports whether more than half of the endpoints are missing in a result that may be forged or
-// truncated.
+// needsConfirmation reports whether endpoints are missing in a result that may be forged or shortened.
 func (h *endpointHold) needsConfirmation(f lookupResult) bool {
-	lost, live := h.countMissing(f)
-	return f.outcome == OK && !f.reliable && 2*lost > live
+	lost, _ := h.countMissing(f)
+	return f.outcome == OK && !f.reliable && lost > 0
+}
+
+// hasNew reports whether a result has an endpoint that is not in use, or is about to be removed.
+func (h *endpointHold) hasNew(f lookupResult) bool {
+	return slices.ContainsFunc(f.set, func(e upstream.Endpoint) bool {
+		m := h.members[e.Addr]
+		return m == nil || !m.gone.IsZero()
+	})
 }
 
 // countMissing returns how many endpoints are missing in the result, and how many were in use.
@@ -116,8 +124,9 @@ func (h *endpointHold) apply(f lookupResult, now time.Time, r float64) {
 	}
 	h.status.Outcome, h.status.Asked, h.status.Error = f.outcome, now, ""
 	h.status.Counters.Count(f.outcome)
-	if f.err != nil {
-		h.status.Error = f.err.Error()
+	h.status.Unresolved = f.unresolved != nil
+	if err := joinErrors(f.unresolved, f.err); err != nil {
+		h.status.Error = err.Error()
 	}
 	if f.outcome != Failed {
 		h.lastAnswer = now
@@ -164,8 +173,8 @@ func (h *endpointHold) applyOK(f lookupResult, now time.Time, r float64) time.Du
 	if doubted {
 		h.status.Error = fmt.Sprintf("%d of %d endpoints are left out, and no answer over TCP confirms it: they are kept; "+
 			"check that the name servers can be reached on their TCP port", lost, live)
-		if f.err != nil {
-			h.status.Error += ": " + f.err.Error()
+		if err := joinErrors(f.err, f.unresolved); err != nil {
+			h.status.Error += ": " + err.Error()
 		}
 	}
 	if f.err == nil && !doubted {

@@ -47,7 +47,7 @@ func empty(by netip.AddrPort) lookupResult {
 
 // unsure returns an answer in which the addresses of some targets are not completely known.
 func unsure(text string, unknown ...string) lookupResult {
-	f := ok(text)
+	f := confirmed(text)
 	f.err, f.unknown = errAsked, map[string]bool{}
 	for _, u := range unknown {
 		f.unknown[u] = true
@@ -78,12 +78,12 @@ func TestEndpointHold(t *testing.T) {
 		steps  []step
 	}{
 		{name: "additions at once", steps: []step{do(0, ok("1 2"), "1 2"), do(1, ok("1 2 3"), "1 2 3")}},
-		{name: "what vanished is kept, then goes", steps: []step{do(0, ok("1 2 3"), "1 2 3"), do(5, ok("1 2"), "1 2 3 H"), look(34, "1 2 3 H"), look(35, "1 2")}},
-		{name: "not kept", change: func(o *holdOptions) { o.obsolete = 0 }, steps: []step{do(0, ok("1 2 3"), "1 2 3"), do(5, ok("1 2"), "1 2")}},
-		{name: "what comes back is as before", steps: []step{do(0, ok("1 2 3"), "1 2 3"), do(5, ok("1 2"), "1 2 3 H"), do(9, ok("1 2 3"), "1 2 3"), look(60, "1 2 3")}},
-		{name: "the time of one that vanishes again begins again", steps: []step{do(0, ok("1 2 3"), "1 2 3"), do(5, ok("1 2"), "1 2 3 H"), do(9, ok("1 2 3"), "1 2 3"),
-			do(20, ok("1 2"), "1 2 3 H"), look(49, "1 2 3 H"), look(50, "1 2")}},
-		{name: "half may go", steps: []step{do(0, ok("1 2"), "1 2"), do(5, ok("1"), "1 2 H"), look(35, "1")}},
+		{name: "what vanished is kept, then goes", steps: []step{do(0, ok("1 2 3"), "1 2 3"), do(5, confirmed("1 2"), "1 2 3 H"), look(34, "1 2 3 H"), look(35, "1 2")}},
+		{name: "not kept", change: func(o *holdOptions) { o.obsolete = 0 }, steps: []step{do(0, ok("1 2 3"), "1 2 3"), do(5, confirmed("1 2"), "1 2")}},
+		{name: "what comes back is as before", steps: []step{do(0, ok("1 2 3"), "1 2 3"), do(5, confirmed("1 2"), "1 2 3 H"), do(9, ok("1 2 3"), "1 2 3"), look(60, "1 2 3")}},
+		{name: "the time of one that vanishes again begins again", steps: []step{do(0, ok("1 2 3"), "1 2 3"), do(5, confirmed("1 2"), "1 2 3 H"), do(9, ok("1 2 3"), "1 2 3"),
+			do(20, confirmed("1 2"), "1 2 3 H"), look(49, "1 2 3 H"), look(50, "1 2")}},
+		{name: "no endpoint goes unconfirmed", steps: []step{do(0, ok("1 2"), "1 2"), do(5, ok("1"), "1 2 H"), look(100, "1 2 H")}},
 		{name: "more than half may not", steps: []step{do(0, ok("1 2 3"), "1 2 3"), do(5, ok("1"), "1 2 3 H"), look(100, "1 2 3 H")}},
 		{name: "more than half may, confirmed", steps: []step{do(0, ok("1 2 3"), "1 2 3"), do(5, confirmed("1"), "1 2 3 H"), look(35, "1")}},
 		{name: "doubted additions come at once", steps: []step{do(0, ok("1 2 3"), "1 2 3"), do(5, ok("4"), "1 2 3 4 H"), look(100, "1 2 3 4 H")}},
@@ -92,10 +92,10 @@ func TestEndpointHold(t *testing.T) {
 		{name: "what an answer names again is not given up", steps: []step{do(0, ok("1 2 3"), "1 2 3"), do(5, ok("4"), "1 2 3 4 H"),
 			do(20, ok("3"), "1 2 3 4 H"), do(35, ok("4"), "1 2 3 4 H"), look(65, "3 4 H")}},
 		{name: "what a doubted answer left out goes when confirmed", steps: []step{do(0, ok("1 2 3"), "1 2 3"), do(5, ok("1"), "1 2 3 H"), do(50, confirmed("1"), "1 2 3 H"), look(80, "1")}},
-		{name: "half, and then half of the rest", steps: []step{do(0, ok("1 2 3 4"), "1 2 3 4"), do(5, ok("1 2"), "1 2 3 4 H"), do(6, ok("1"), "1 2 3 4 H"), look(35, "1 2 H"), look(36, "1")}},
+		{name: "half, and then half of the rest", steps: []step{do(0, ok("1 2 3 4"), "1 2 3 4"), do(5, confirmed("1 2"), "1 2 3 4 H"), do(6, confirmed("1"), "1 2 3 4 H"), look(35, "1 2 H"), look(36, "1")}},
 
 		{name: "a failure changes nothing", steps: []step{do(0, ok("1 2"), "1 2"), do(5, failed(errAsked), "1 2 HS"), do(5000, failed(errAsked), "1 2 HS"), do(5001, ok("1 2"), "1 2")}},
-		{name: "what vanished goes during a failure", steps: []step{do(0, ok("1 2 3"), "1 2 3"), do(5, ok("1 2"), "1 2 3 H"), do(9, failed(errAsked), "1 2 3 HS"), look(35, "1 2 HS")}},
+		{name: "what vanished goes during a failure", steps: []step{do(0, ok("1 2 3"), "1 2 3"), do(5, confirmed("1 2"), "1 2 3 H"), do(9, failed(errAsked), "1 2 3 HS"), look(35, "1 2 HS")}},
 		{name: "stale without limit ends with one", change: func(o *holdOptions) { o.maxStale = time.Minute },
 			steps: []step{do(0, ok("1 2"), "1 2"), do(5, failed(errAsked), "1 2 HS"), look(59, "1 2 HS"), look(60, ""), do(61, ok("1"), "1")}},
 		{name: "stale counts from the last answer", change: func(o *holdOptions) { o.maxStale = time.Minute },

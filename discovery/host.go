@@ -127,7 +127,8 @@ func (r *Resolver) addressesOfCandidate(ctx context.Context, name string, b *add
 	c := candidate{name: name, cache: newAddressCache(b.family, b.limits, 0)}
 	targets := []string{name}
 	denials := make(chan netip.AddrPort, len(b.family.families()))
-	queryAddresses(ctx, c.cache, targets, c.cache.due(targets, true, time.Now()), func(ctx context.Context, key addressKey) (answer, error) {
+	due := c.cache.due(targets, true, time.Now())
+	queryAddresses(ctx, c.cache, targets, due, how.parallel(), func(ctx context.Context, key addressKey) (answer, error) {
 		a, err := r.ask(ctx, key.question(), how)
 		if err == nil && a.outcome() == Empty {
 			denials <- a.server
@@ -146,10 +147,7 @@ func (l *hostLookup) conclude(by hostAnswer, how lookupOptions, now time.Time) l
 	p := l.policy
 	p.loopback = p.loopback || by.local
 	allowed, refused := p.allow(l.cache.addresses(targets[0], now), l.port)
-	if l.resolver.options.System {
-		allowed = reachable(allowed, hasRoute)
-	}
-	for _, addr := range allowed {
+	for _, addr := range reachable(allowed, l.resolver.hasRoute) {
 		set = append(set, upstream.Endpoint{Addr: netip.AddrPortFrom(addr, l.port), Weight: 1, Name: shown(targets[0])})
 	}
 	unknown, problem := l.cache.problem(targets)

@@ -37,7 +37,7 @@ func (r *Resolver) LookupSRV(ctx context.Context, name string) ([]SRVRecord, err
 		return nil, fmt.Errorf("SRV %s: %w", name, ErrNotFound)
 	}
 	cache := newAddressCache(Both, r.limits(), 0)
-	r.addressesOf(ctx, cache, a, lookupOptions{})
+	r.resolveTargets(ctx, cache, a, a.targets(), lookupOptions{})
 	services := make([]SRVRecord, len(a.services))
 	for i, s := range a.services {
 		services[i] = SRVRecord{shown(s.target), s.port, s.priority, s.weight, cache.addresses(s.target, time.Now())}

@@ -21,6 +21,7 @@ const (
 type nameserver struct {
 	addr   netip.AddrPort
 	cookie string // client cookie for this server, in hexadecimal (RFC 7873)
+	idle   idleConns
 
 	mu       sync.Mutex
 	known    traits
@@ -33,8 +34,9 @@ type nameserver struct {
 // traits are observed properties of a server.
 type traits struct {
 	serverCookie   string
-	returnsCookies bool // it returns cookies
-	changesCase    bool // it does not preserve the case of names
+	returnsCookies bool      // it returns cookies
+	changesCase    bool      // it does not preserve the case of names
+	tcpTimeout     time.Time // when a confirmation over TCP last timed out
 }
 
 // ServerStatus is the status of a name server, for operators.
@@ -69,6 +71,13 @@ func (s *nameserver) recordTraits(r reply) {
 		s.known.serverCookie, s.known.returnsCookies = r.cookie, true
 	}
 	s.known.changesCase = s.known.changesCase || r.folded
+}
+
+// recordTCPTimeout records that a confirmation over TCP has timed out.
+func (s *nameserver) recordTCPTimeout(now time.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.known.tcpTimeout = now
 }
 
 // recordReply records a reply that took d. helpful is false for SERVFAIL and other errors.

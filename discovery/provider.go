@@ -94,6 +94,9 @@ type Status struct {
 	// if the last attempt failed, so that the whole set is an earlier one.
 	Held  bool
 	Stale bool
+
+	// Unresolved is true if the last answer has SRV targets without an address. Error names them.
+	Unresolved bool
 }
 
 // Compare orders endpoints by priority, name in lower case, port and address. All nodes with the same endpoints therefore

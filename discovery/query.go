@@ -86,6 +86,7 @@ type reply struct {
 	msg    *dns.Msg
 	cookie string // server cookie; empty = none
 	folded bool   // the name was returned in another case, which is accepted on a connection only
+	stream bool   // received over TCP or TLS
 }
 
 // read decodes and validates a message. stream means that it came over a connection, where id and question are sufficient.
@@ -98,6 +99,9 @@ func (q query) read(b []byte, stream bool) (reply, error) {
 	err := m.Unpack(b)
 	if len(m.Question) == 0 && q.edns && len(b) == headerSize && refusesEDNS(m.Rcode) {
 		return reply{}, errOldServer // old servers may return nothing but the header
+	}
+	if len(m.Question) == 0 && (m.Rcode == dns.RcodeRefused || m.Rcode == dns.RcodeServerFailure) {
+		return reply{}, rcodeError(m.Rcode) // Unbound, for example, refuses a client without reading its question
 	}
 	folded, asked := q.matches(m)
 	switch {
@@ -122,7 +126,7 @@ func (q query) read(b []byte, stream bool) (reply, error) {
 	case m.Rcode == dns.RcodeBadCookie && !stream:
 		return reply{}, fmt.Errorf("%w: the server rejects its own cookie", errSuspect)
 	}
-	return reply{msg: m, cookie: cookie, folded: folded}, nil
+	return reply{msg: m, cookie: cookie, folded: folded, stream: stream}, nil
 }
 
 // isResponse reports whether the header b is that of a response to a standard query.

@@ -9,19 +9,32 @@ import (
 
 // lookupOptions says how to look up a name.
 type lookupOptions struct {
-	reliable bool           // use TCP or TLS only, and no cached addresses
+	reliable bool           // confirm the preceding lookup over TCP
+	repeat   bool           // confirm the preceding lookup over UDP
 	avoid    netip.AddrPort // prefer other servers, to check the answer of this one
 }
+
+// parallel returns how many address queries may run at a time. A confirmation over TCP uses one connection.
+func (o lookupOptions) parallel() int {
+	if o.reliable {
+		return 1
+	}
+	return maxParallel
+}
+
+// lookupFunc looks up the name of a source once.
+type lookupFunc func(context.Context, lookupOptions) lookupResult
 
 // refresher repeats the lookup of a name and emits the endpoints that its endpointHold keeps. It is the Provider for all
 // DNS sources.
 type refresher struct {
-	hold  *endpointHold
-	look  func(ctx context.Context, how lookupOptions) lookupResult
-	early chan struct{} // capacity 1; requests an early lookup
+	hold      *endpointHold
+	look      lookupFunc
+	confirmer confirmer
+	early     chan struct{} // capacity 1; requests an early lookup
 }
 
-func newRefresher(h *endpointHold, look func(context.Context, lookupOptions) lookupResult) *refresher {
+func newRefresher(h *endpointHold, look lookupFunc) *refresher {
 	return &refresher{hold: h, look: look, early: make(chan struct{}, 1)}
 }
 
@@ -67,14 +80,7 @@ func (r *refresher) run(ctx context.Context, out func(Update)) {
 
 // ask makes one lookup. It returns false if ctx has ended; the result is then ignored.
 func (r *refresher) ask(ctx context.Context) bool {
-	f := r.look(ctx, lookupOptions{avoid: r.hold.emptyServer()})
-	if r.hold.needsConfirmation(f) {
-		if confirmed := r.look(ctx, lookupOptions{reliable: true}); confirmed.outcome != Failed {
-			f = confirmed
-		} else {
-			f.err = joinErrors(f.err, confirmed.err)
-		}
-	}
+	f := r.confirmer.lookup(ctx, r.hold, r.look)
 	if ctx.Err() != nil {
 		return false
 	}

@@ -38,7 +38,7 @@ func runScript(t *testing.T, d time.Duration, hold holdOptions, script ...lookup
 }
 
 func TestRefreshFollowsTheTTL(t *testing.T) {
-	lookups, emitted := runScript(t, 10*time.Minute, testHold, ok("1 2")) // TTL 10 s
+	lookups, emitted := runScript(t, 10*time.Minute, testHold, confirmed("1 2")) // TTL 10 s
 	if n := len(lookups); n < 60 || n > 76 {
 		t.Errorf("%d lookups in 10 minutes, want one each 8 to 10 s", n)
 	}
@@ -53,7 +53,7 @@ func TestRefreshFollowsTheTTL(t *testing.T) {
 }
 
 func TestRefreshBacksOff(t *testing.T) {
-	lookups, _ := runScript(t, time.Hour, testHold, ok("1"), failed(errAsked))
+	lookups, _ := runScript(t, time.Hour, testHold, confirmed("1"), failed(errAsked))
 	if n := len(lookups); n < 60 || n > 90 {
 		t.Errorf("%d lookups in an hour without answers, want about one a minute", n)
 	}
@@ -65,9 +65,12 @@ func TestRefreshConfirms(t *testing.T) {
 		script []lookupResult
 		want   []string // emitted within 12 s, without times
 	}{
-		{"a loss that is confirmed", []lookupResult{ok("1 2 3"), ok("1"), confirmed("1")}, []string{"1 2 3", "1"}},
-		{"a loss that is not", []lookupResult{ok("1 2 3"), ok("1"), confirmed("1 2 3")}, []string{"1 2 3", "1 2 3"}},
-		{"no confirmation", []lookupResult{ok("1 2 3"), ok("1 4"), failed(errAsked)}, []string{"1 2 3", "1 2 3 4"}},
+		{"a loss that is confirmed", []lookupResult{confirmed("1 2 3"), ok("1"), confirmed("1")}, []string{"1 2 3", "1"}},
+		{"a loss that is not", []lookupResult{confirmed("1 2 3"), ok("1"), confirmed("1 2 3")}, []string{"1 2 3", "1 2 3"}},
+		{"an addition", []lookupResult{confirmed("1"), ok("1 2"), confirmed("1 2 3")}, []string{"1", "1 2 3"}},
+		{"no TCP, and UDP agrees", []lookupResult{confirmed("1 2"), ok("3"), failed(errAsked), ok("3")}, []string{"1 2", "3"}},
+		{"no TCP, and UDP varies", []lookupResult{confirmed("1 2"), ok("1"), failed(errAsked), ok("1"), ok("2")}, []string{"1 2", "1 2"}},
+		{"no confirmation", []lookupResult{confirmed("1 2 3"), ok("1 4"), failed(errAsked)}, []string{"1 2 3", "1 2 3 4"}},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -92,7 +95,7 @@ func TestRefreshConfirms(t *testing.T) {
 }
 
 func TestRefreshAsksAnotherServerWhenEmpty(t *testing.T) {
-	lookups, emitted := runScript(t, 25*time.Second, testHold, ok("1"), empty(first), empty(second))
+	lookups, emitted := runScript(t, 25*time.Second, testHold, confirmed("1"), empty(first), empty(second))
 	if len(lookups) < 3 || lookups[2].How != (lookupOptions{avoid: first}) {
 		t.Fatalf("lookups %+v", lookups)
 	}
@@ -113,9 +116,9 @@ func shownTail(emitted string) string {
 func TestRefreshExpiresBetweenLookups(t *testing.T) {
 	hold := testHold
 	hold.obsolete = 3 * time.Second
-	gone := ok("1 2")
+	gone := confirmed("1 2")
 	gone.ttl = time.Minute
-	_, emitted := runScript(t, 40*time.Second, hold, ok("1 2 3"), gone)
+	_, emitted := runScript(t, 40*time.Second, hold, confirmed("1 2 3"), gone)
 	if len(emitted) != 3 || emitted[2][len(emitted[2])-4:] != " 1 2" {
 		t.Fatalf("emitted %q", emitted)
 	}
@@ -148,8 +151,8 @@ func TestRefreshBeforeTime(t *testing.T) {
 		script []lookupResult
 		want   float64 // seconds until the next lookup after calls of Refresh at 0.5 s and 0.6 s; the answer is valid for 8 s or more
 	}{
-		{"an answer", []lookupResult{ok("1")}, 1},
-		{"a failure", []lookupResult{ok("1"), failed(errAsked), failed(errAsked), ok("1")}, 1},
+		{"an answer", []lookupResult{confirmed("1")}, 1},
+		{"a failure", []lookupResult{confirmed("1"), failed(errAsked), failed(errAsked), ok("1")}, 1},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			weirtest.Bubble(t, func(t *testing.T) {

@@ -19,7 +19,7 @@ type Transport uint8
 
 const (
 	UDP Transport = iota // with TCP for replies that are truncated, may be forged, or need confirmation
-	TCP                  // only TCP, for servers that omit records over UDP without setting the truncation bit, such as Consul
+	TCP                  // only TCP
 	TLS                  // DNS over TLS (RFC 7858)
 )
 
@@ -63,8 +63,7 @@ type ResolverOptions struct {
 	Search bool
 
 	// System resolves host names as other programs on this machine do. Names in HostsFile and localhost need no DNS. For
-	// other names the search list is used, if there is one; suffixes for which the servers return an error are skipped. If
-	// a name has addresses of both families, those without a route are ignored.
+	// other names the search list is used, if there is one; suffixes for which the servers return an error are skipped.
 	System    bool
 	HostsFile string // default /etc/hosts; read again when it changes
 }
@@ -96,14 +95,15 @@ func (o ResolverOptions) withDefaults() ResolverOptions {
 
 // Resolver makes DNS queries. It can be shared by all providers, is safe from any goroutine, and needs no Close.
 type Resolver struct {
-	options ResolverOptions
-	client  *dnsClient
-	queries *queryGroup
-	private bool // see allowsLoopback
+	options  ResolverOptions
+	client   *dnsClient
+	queries  *queryGroup
+	private  bool // see allowsLoopback
+	hasRoute func(netip.Addr) bool
 
 	mu      sync.Mutex
 	conf    *resolvConf   // nil if it is not needed
-	local   localNames    // used only with ResolverOptions.System
+	local   localNames    // used with ResolverOptions.System and SRVOptions.UseHosts
 	servers []*nameserver // replaced as a whole
 }
 
@@ -121,10 +121,11 @@ func NewResolver(o ResolverOptions) (*Resolver, error) {
 		config.ServerName = o.ServerName
 	}
 	r := &Resolver{
-		options: o,
-		client:  &dnsClient{transport: o.Transport, timeout: o.Timeout, tls: config},
-		queries: newQueryGroup(),
-		local:   localNames{file: rereadFile{path: o.HostsFile}},
+		options:  o,
+		client:   &dnsClient{transport: o.Transport, timeout: o.Timeout, idle: idleTimeout, tls: config},
+		queries:  newQueryGroup(),
+		hasRoute: hasRoute,
+		local:    localNames{file: rereadFile{path: o.HostsFile}},
 	}
 	var servers []netip.AddrPort
 	for _, text := range o.Nameservers {
@@ -242,6 +243,11 @@ func (r *Resolver) ownAddresses(name string) []netip.Addr {
 	if !r.options.System {
 		return nil
 	}
+	return r.localAddresses(name)
+}
+
+// localAddresses returns the addresses of localhost or of a name in the hosts file. The caller must not change them.
+func (r *Resolver) localAddresses(name string) []netip.Addr {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return r.local.lookup(name, time.Now())
@@ -297,12 +303,16 @@ func (r *Resolver) race(ctx context.Context, q question, how lookupOptions) (ans
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
+	try, attempts := r.try, r.options.Attempts
+	if how.reliable {
+		try, attempts = r.tryTCP, 1
+	}
 	c := hedgedQuery{
 		order:   byPreference(servers, how.avoid, time.Now()),
-		left:    min(maxQueries, r.options.Attempts*len(servers)),
+		left:    min(maxQueries, attempts*len(servers)),
 		results: make(chan result, maxQueries),
 		query: func(s *nameserver) result {
-			a, err := containQuery(q, func() (answer, error) { return r.try(ctx, s, q, how) })
+			a, err := containQuery(q, func() (answer, error) { return try(ctx, s, q) })
 			return result{s, a, err}
 		},
 	}
@@ -310,9 +320,9 @@ func (r *Resolver) race(ctx context.Context, q question, how lookupOptions) (ans
 }
 
 // try queries one server and updates its statistics.
-func (r *Resolver) try(ctx context.Context, s *nameserver, q question, how lookupOptions) (answer, error) {
+func (r *Resolver) try(ctx context.Context, s *nameserver, q question) (answer, error) {
 	began := time.Now()
-	a, err := r.client.exchange(ctx, s, q, how.reliable)
+	a, err := r.client.exchange(ctx, s, q, false)
 	now := time.Now()
 	took := now.Sub(began)
 	switch {
@@ -325,6 +335,30 @@ func (r *Resolver) try(ctx context.Context, s *nameserver, q question, how looku
 		s.recordReply(took, false)
 	default:
 		s.recordFailure(err, took, now)
+	}
+	return a, fmt.Errorf("%v from %v: %w", q, s.addr, err)
+}
+
+// tcpPause is how long a server gets no confirmations after one has timed out. Otherwise, every name would wait for a
+// firewall that drops TCP.
+const tcpPause = 5 * time.Second
+
+// tryTCP queries one server for a confirmation. It waits for half the timeout, because it delays a usable result. A
+// failure does not count against the server, which may support only UDP.
+func (r *Resolver) tryTCP(ctx context.Context, s *nameserver, q question) (answer, error) {
+	began := time.Now()
+	if began.Sub(s.traits().tcpTimeout) < tcpPause {
+		return answer{}, fmt.Errorf("%v from %v: a recent query over TCP timed out", q, s.addr)
+	}
+	limited, cancel := context.WithTimeout(ctx, r.options.Timeout/2)
+	defer cancel()
+	a, err := r.client.exchange(limited, s, q, true)
+	if err == nil {
+		s.recordReply(time.Since(began), true)
+		return a, nil
+	}
+	if isTimeout(err) && ctx.Err() == nil {
+		s.recordTCPTimeout(time.Now())
 	}
 	return a, fmt.Errorf("%v from %v: %w", q, s.addr, err)
 }

@@ -43,7 +43,7 @@ func TestLookupThatPanicsKeepsTheEndpoints(t *testing.T) {
 				panic("broken lookup")
 			}
 			set := []upstream.Endpoint{{Addr: netip.MustParseAddrPort("127.0.0.1:80"), Weight: 1}}
-			return lookupResult{outcome: OK, set: set, ttl: time.Minute}
+			return lookupResult{outcome: OK, reliable: true, set: set, ttl: time.Minute}
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		defer cancel()

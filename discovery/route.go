@@ -21,6 +21,26 @@ func reachable(addrs []netip.Addr, hasRoute func(netip.Addr) bool) []netip.Addr 
 	return with
 }
 
+// keepReachable applies reachable to each target. It also removes the targets of a family without any route, if the
+// other family has one. A target whose own route is missing stays, because that is usually temporary.
+func keepReachable(targets map[string][]netip.Addr, hasRoute func(netip.Addr) bool) {
+	routed := make(map[int]bool) // by address length
+	for _, addrs := range targets {
+		for _, a := range addrs {
+			if !routed[a.BitLen()] && hasRoute(a) {
+				routed[a.BitLen()] = true
+			}
+		}
+	}
+	if len(routed) == 0 {
+		return
+	}
+	for target, addrs := range targets {
+		addrs = slices.DeleteFunc(addrs, func(a netip.Addr) bool { return !routed[a.BitLen()] })
+		targets[target] = reachable(addrs, hasRoute)
+	}
+}
+
 // hasRoute reports whether the kernel has a route to addr. It connects a UDP socket, which sends nothing.
 func hasRoute(addr netip.Addr) bool {
 	const discard = 9 // any port will do

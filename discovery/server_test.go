@@ -250,6 +250,9 @@ func resolver(t *testing.T, change func(*ResolverOptions), addrs ...string) *Res
 	if err != nil {
 		t.Fatal(err)
 	}
+	if !o.System {
+		r.hasRoute = func(netip.Addr) bool { return true } // whatever routes this machine has
+	}
 	return r
 }
 

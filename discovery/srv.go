@@ -4,13 +4,13 @@ import (
 	"context"
 	"errors"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/miekg/dns"
 )
 
-// DefaultHold is the default time for which missing endpoints stay in use, and after which a single server is believed that
-// there are none.
+// DefaultHold is the default time after which unconfirmed answers are believed that endpoints are gone.
 const DefaultHold = 30 * time.Second
 
 // SRVOptions says which service to look up.
@@ -25,6 +25,12 @@ type SRVOptions struct {
 	// AllowLoopback accepts loopback addresses. They are always accepted if the resolver's name servers are all configured
 	// explicitly, on loopback, and not on port 53 or 853: a private zone for development.
 	AllowLoopback bool
+
+	// UseHosts takes the addresses of targets from the resolver's hosts file, except for loopback addresses.
+	UseHosts bool
+	// TrySearch tries the search list of resolv.conf if Name has no records, and then keeps the first name that has any.
+	// It has no effect if the resolver has its own name servers, or always uses the search list.
+	TrySearch bool
 }
 
 // NewSRV returns a provider for the targets of SRV records (RFC 2782). The record's priority is the endpoint's priority;
@@ -34,10 +40,12 @@ func NewSRV(r *Resolver, o SRVOptions) (Provider, error) {
 		return nil, err
 	}
 	l := &srvLookup{
-		resolver: r,
-		name:     o.Name,
-		cache:    newAddressCache(o.Family, r.limits(), o.MaxStale),
-		policy:   policy{loopback: o.AllowLoopback || r.allowsLoopback()},
+		resolver:  r,
+		name:      o.Name,
+		cache:     newAddressCache(o.Family, r.limits(), o.MaxStale),
+		policy:    policy{loopback: o.AllowLoopback || r.allowsLoopback()},
+		useHosts:  o.UseHosts,
+		trySearch: o.TrySearch && len(r.options.Nameservers) == 0 && !r.options.Search && !r.options.System,
 	}
 	hold := newHold(r, o.HoldObsolete, o.HoldEmpty, o.MaxStale)
 	return newRefresher(newEndpointHold("dnsSRV "+o.Name, hold), l.look), nil
@@ -52,75 +60,111 @@ func newHold(r *Resolver, obsolete, empty, maxStale time.Duration) holdOptions {
 
 // srvLookup looks up the SRV records of one name and the addresses of their targets.
 type srvLookup struct {
-	resolver *Resolver
-	name     string
-	cache    *addressCache
-	policy   policy
+	resolver  *Resolver
+	name      string
+	cache     *addressCache
+	policy    policy
+	useHosts  bool
+	trySearch bool // until records are found
 }
 
 func (l *srvLookup) look(ctx context.Context, how lookupOptions) lookupResult {
-	a, err := l.resolver.search(ctx, l.name, dns.TypeSRV, how)
+	a, err := l.records(ctx, how)
 	if err != nil {
 		return failed(err)
 	}
 	if a.outcome() == Empty {
 		return lookupResult{outcome: Empty, ttl: a.ttl, server: a.server}
 	}
-	targets := l.resolver.addressesOf(ctx, l.cache, a, how)
+	targets := a.targets()
+	keepAfter := time.Now()
+	if !a.reliable { // the other targets may still exist
+		keepAfter = keepAfter.Add(-2 * maxAbsentAge)
+	}
+	l.cache.retain(targets, keepAfter)
+	local := l.localTargets(targets)
+	remote := slices.DeleteFunc(slices.Clone(targets), func(target string) bool { return local[target] != nil })
+	l.resolver.resolveTargets(ctx, l.cache, a, remote, how)
+	for target, addrs := range local {
+		l.cache.storeLocal(target, addrs, time.Now())
+	}
 	return l.conclude(a, targets, how, time.Now())
 }
 
-// addressesOf stores the addresses of an answer's targets in the cache and returns the targets. It uses those in the
-// additional section of the answer. With reliable it ignores cached ones.
-func (r *Resolver) addressesOf(ctx context.Context, b *addressCache, a answer, how lookupOptions) []string {
-	targets := make([]string, 0, len(a.services))
-	seen := make(map[string]bool, len(a.services))
-	for _, s := range a.services {
-		if !seen[s.target] {
-			seen[s.target] = true
-			targets = append(targets, s.target)
+// records looks up the SRV records. Once a name has had records, a name in another domain cannot replace it.
+func (l *srvLookup) records(ctx context.Context, how lookupOptions) (answer, error) {
+	a, err := l.resolver.search(ctx, l.name, dns.TypeSRV, how)
+	if a.outcome() == OK {
+		l.trySearch = false
+	}
+	if !l.trySearch || (err != nil && !isRcode(err)) {
+		return a, err
+	}
+	conf, confErr := l.resolver.searchList()
+	if confErr != nil {
+		return a, err
+	}
+	for _, name := range conf.NameList(l.name) {
+		if name == dns.Fqdn(l.name) || checkName(name) != nil {
+			continue
+		}
+		found, failure := l.resolver.ask(ctx, question{dns.CanonicalName(name), dns.TypeSRV}, how)
+		switch {
+		case found.outcome() == OK:
+			l.name, l.trySearch = name, false
+			return found, nil
+		case failure == nil:
+			a.ttl = min(a.ttl, found.ttl)
+		case !errors.Is(failure, rcodeError(dns.RcodeRefused)): // this name may exist
+			return answer{}, joinErrors(err, failure)
 		}
 	}
-	b.retain(targets)
-	now := time.Now()
-	due := b.due(targets, how != lookupOptions{}, now)
-	for key, list := range a.glue {
-		b.store(key, list, now)
-	}
-	due = withoutGlue(due, a.glue)
-	queryAddresses(ctx, b, targets, due, func(ctx context.Context, key addressKey) (answer, error) {
-		return r.ask(ctx, key.question(), how)
-	})
-	return targets
+	return a, err
 }
 
-func withoutGlue(due []addressKey, glue map[addressKey]addressList) []addressKey {
-	ask := due[:0]
-	for _, key := range due {
-		if _, given := glue[key]; !given {
-			ask = append(ask, key)
+// localTargets returns the addresses of the targets in the hosts file. It ignores loopback addresses: Debian maps the
+// host's own name to one, and a foreign zone must not select one.
+func (l *srvLookup) localTargets(targets []string) map[string][]netip.Addr {
+	if !l.useHosts {
+		return nil
+	}
+	local := make(map[string][]netip.Addr)
+	for _, target := range targets {
+		for _, addr := range l.resolver.localAddresses(target) {
+			if !addr.IsLoopback() {
+				local[target] = append(local[target], addr)
+			}
 		}
 	}
-	return ask
+	return local
 }
 
 var errNoTarget = errors.New("no usable target")
 
 // conclude combines the records and the cached addresses to a result.
 func (l *srvLookup) conclude(a answer, targets []string, how lookupOptions, now time.Time) lookupResult {
-	addrs := func(target string) []netip.Addr { return l.cache.addresses(target, now) }
-	set, refused := srvSet(a.services, addrs, l.policy)
-	unknown, problem := l.cache.problem(targets)
-	err := joinErrors(refused, problem)
-	switch {
-	case len(set) > 0:
-		return lookupResult{
-			outcome: OK, set: set, unknown: unknown, ttl: l.cache.ttl(targets, a.ttl, now), server: a.server,
-			reliable: how.reliable || l.resolver.options.Transport != UDP, err: err,
+	addrs := make(map[string][]netip.Addr, len(targets))
+	var unresolved []string
+	for _, target := range targets {
+		addrs[target] = l.cache.addresses(target, now)
+		if l.cache.unresolved(target, now) {
+			unresolved = append(unresolved, target)
 		}
-	case err != nil:
-		return failed(joinErrors(errNoTarget, err))
-	default: // the servers answered that no target has an address
-		return lookupResult{outcome: Empty, ttl: a.ttl, server: a.server}
 	}
+	keepReachable(addrs, l.resolver.hasRoute)
+	set, refused := srvSet(a.services, func(target string) []netip.Addr { return addrs[target] }, l.policy)
+	unknown, problem := l.cache.problem(targets)
+	f := lookupResult{
+		outcome: OK, set: set, unknown: unknown, ttl: l.cache.ttl(targets, a.ttl, now), server: a.server,
+		reliable: how.reliable || (a.reliable && len(l.cache.shrunk(targets)) == 0),
+		err:      joinErrors(refused, problem), unresolved: describeUnresolved(unresolved, l.cache.family),
+	}
+	if len(set) > 0 {
+		return f
+	}
+	if f.err != nil {
+		return failed(joinErrors(errNoTarget, f.err, f.unresolved))
+	}
+	f.outcome = Empty // no target has an address
+	return f
 }

@@ -191,7 +191,7 @@ func TestSRVMassRemoval(t *testing.T) {
 	}{
 		{"TCP knows better", whole, all, ""},
 		{"TCP confirms", part, all[:1], ""},
-		{"TCP fails", refuse(dns.RcodeServerFailure), all, "2 of 3 endpoints are left out"},
+		{"TCP fails, and UDP confirms", refuse(dns.RcodeServerFailure), all[:1], ""},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
@@ -199,7 +199,7 @@ func TestSRVMassRemoval(t *testing.T) {
 			f := followSRV(t, resolver(t, patient, s.Addr), nil)
 			f.awaitSet(all...)
 			s.handle(split(part, tt.tcp))
-			weirtest.Eventually(t, testTimeout, func() bool { return s.count(dns.TypeSRV, true) >= 2 || len(tt.want) < 3 }, "asked over TCP")
+			weirtest.Eventually(t, testTimeout, func() bool { return s.count(dns.TypeSRV, true) >= 3 || len(tt.want) < 3 }, "asked over TCP")
 			u := f.awaitSet(tt.want...)
 			if !strings.Contains(u.Status.Error, tt.says) {
 				t.Errorf("status says %q", u.Status.Error)
@@ -337,33 +337,6 @@ func TestSRVCachesAddresses(t *testing.T) {
 	f.await("five attempts", func(u Update) bool { return attempts(u) >= 5 })
 	if a, aaaa := s.count(dns.TypeA, false), s.count(dns.TypeAAAA, false); a != 1 || aaaa != 1 {
 		t.Errorf("asked %d times for A and %d times for AAAA", a, aaaa)
-	}
-}
-
-// TestSRVConfirmsWithoutCache checks that a reliable lookup uses no cached addresses and only TCP.
-func TestSRVConfirmsWithoutCache(t *testing.T) {
-	services := rrs(testName + " 3600 IN SRV 0 1 1 a.example.test.")
-	answer := zone("a.example.test. 30 IN A 10.0.0.1")
-	s := serve(t, func(w dns.ResponseWriter, m *dns.Msg) {
-		if m.Question[0].Qtype == dns.TypeSRV {
-			send(w, respond(m, dns.RcodeSuccess, services...))
-			return
-		}
-		answer(w, m)
-	})
-	r := resolver(t, func(o *ResolverOptions) { patient(o); o.MinTTL = time.Minute / 2 }, s.Addr)
-	l := &srvLookup{resolver: r, name: testName, cache: newAddressCache(IPv4Only, r.limits(), 0)}
-	for range 2 {
-		// Queried once: the second lookup uses the cache.
-		if f := l.look(t.Context(), lookupOptions{}); f.outcome != OK || f.reliable || f.ttl <= 0 || f.ttl > 30*time.Second {
-			t.Fatalf("found %+v", f)
-		}
-	}
-	if f := l.look(t.Context(), lookupOptions{reliable: true}); f.outcome != OK || !f.reliable {
-		t.Fatalf("found %+v", f)
-	}
-	if udp, tcp := s.count(dns.TypeA, false), s.count(dns.TypeA, true); udp != 1 || tcp != 1 {
-		t.Errorf("addresses were asked for %d times over UDP and %d times over TCP", udp, tcp)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"golang.org/x/net/dns/dnsmessage"
 
@@ -20,10 +21,11 @@ import (
 
 // zone is a name server. Each name has the address 127.0.0.1, and an SRV record for db.test.
 type zone struct {
-	addr   string
-	port   uint16
-	code   atomic.Int32 // of all responses
-	silent atomic.Bool
+	addr     string
+	port     uint16
+	code     atomic.Int32 // of all responses
+	silent   atomic.Bool
+	mistyped atomic.Bool // adds the SRV target typo.test, which has no address
 }
 
 func serveZone(t *testing.T, server string) *zone {
@@ -41,6 +43,13 @@ func serveZone(t *testing.T, server string) *zone {
 		if q := m.Questions[0]; m.RCode == dnsmessage.RCodeSuccess && records[q.Type] != nil {
 			header := dnsmessage.ResourceHeader{Name: q.Name, Class: q.Class, TTL: 60}
 			m.Answers = []dnsmessage.Resource{{Header: header, Body: records[q.Type]}}
+			if q.Type == dnsmessage.TypeSRV && z.mistyped.Load() {
+				typo := &dnsmessage.SRVResource{Port: z.port, Target: dnsmessage.MustNewName("typo.test.")}
+				m.Answers = append(m.Answers, dnsmessage.Resource{Header: header, Body: typo})
+			}
+			if strings.EqualFold(q.Name.String(), "typo.test.") {
+				m.Answers = nil
+			}
 		}
 		response, _ := m.Pack()
 		return [][]byte{response}
@@ -90,6 +99,20 @@ http:
 			served(r)
 		})
 	}
+}
+
+func TestTargetWithoutAddressIsAProblem(t *testing.T) {
+	t.Parallel()
+	z := serveZone(t, weirtest.Serve(t, weirtest.Echo).Addr)
+	z.mistyped.Store(true)
+	r := start(t, discoveryConfig(z.sources()["dnsSRV"])+z.resolver(""))
+	reported := func() bool {
+		text := fmt.Sprint(r.status.Findings().Problems)
+		return strings.Contains(text, "srv-target-unresolved") && strings.Contains(text, "typo.test")
+	}
+	weirtest.Eventually(t, time.Minute, reported, "a problem names the target")
+	z.mistyped.Store(false)
+	weirtest.Eventually(t, time.Minute, func() bool { return !reported() }, "the problem ends")
 }
 
 func TestRestartDuringDNSOutage(t *testing.T) {

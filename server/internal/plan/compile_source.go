@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"strings"
@@ -47,9 +48,12 @@ func (c *compiler) source(at string, s *config.Source) Source {
 	switch {
 	case s.DNSSRV != nil:
 		r := c.cfg.Resolver(s.DNSSRV.Resolver)
+		system := len(r.Nameservers) == 0
+		searchSet := c.cfg.Written("resolvers." + cmp.Or(s.DNSSRV.Resolver, "default") + ".search")
 		return Source{Resolver: c.resolver(s.DNSSRV.Resolver), srvZone: s.DNSSRV.Zone, srv: &discovery.SRVOptions{
 			Name: s.DNSSRV.Name, Family: families[s.DNSSRV.Family], AllowLoopback: s.DNSSRV.AllowLoopback,
 			HoldObsolete: time.Duration(r.HoldObsolete), MaxStale: time.Duration(r.MaxStale),
+			UseHosts: system, TrySearch: system && !searchSet,
 		}}
 	case s.DNS != nil:
 		d, r := s.DNS, c.cfg.Resolver(s.DNS.Resolver)
@@ -92,9 +96,8 @@ func (c *compiler) namedServer(name string, port uint16, template upstream.Endpo
 		c.plan.Resolvers[key] = o
 	}
 	r := c.cfg.Resolver("")
-	o := discovery.HostOptions{Name: name, Port: port, MaxStale: time.Duration(r.MaxStale)}
-	if c.cfg.Written(at + ".holdObsolete") {
-		o.HoldObsolete = time.Duration(r.HoldObsolete)
+	o := discovery.HostOptions{
+		Name: name, Port: port, HoldObsolete: time.Duration(r.HoldObsolete), MaxStale: time.Duration(r.MaxStale),
 	}
 	return Source{Resolver: key, Host: &HostSource{Options: o, template: template, Listed: true}}
 }

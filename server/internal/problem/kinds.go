@@ -35,6 +35,7 @@ var (
 	DiscoveryEmpty  = Kind{
 		"discovery-empty", Warning, "empty", `check the name and its records; see "weir discovery"`,
 	}
+	TargetUnresolved    = Kind{"srv-target-unresolved", Warning, "warning", "correct the SRV record, or add an address"}
 	ReplicationBroken   = Kind{"replication-broken", Warning, "failed", "see its log, and make it follow the primary"}
 	CertificateFailed   = Kind{"certificate-failed", Warning, "failed", "fix the cause; weir retries automatically"}
 	CertificateExpiring = Kind{"certificate-expiring", Warning, "expiring", "replace or renew the certificate"}

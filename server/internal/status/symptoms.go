@@ -79,8 +79,13 @@ func (s *symptoms) diagnoseSources(l *problem.List) causes {
 			kind, cause = problem.DiscoveryFailed, "its last result is stale: "+status.Error
 		case status.Outcome == discovery.Failed:
 			kind, cause = problem.DiscoveryFailed, status.Error
+		case status.Outcome == discovery.OK && status.Unresolved: // this does not explain an outage of the other targets
+			l.Add(problem.TargetUnresolved, "discovery "+source.Name, status.Error, affected(source.Key))
+			continue
 		case status.Outcome != discovery.Empty:
 			continue
+		case status.Unresolved:
+			cause = status.Error
 		case source.Resolver != "":
 			cause = "the name does not exist (NXDOMAIN), or has no usable records"
 		}

@@ -134,7 +134,7 @@ func (m *SourceManager) updateSource(p *Pool, s *source, u discovery.Update, now
 }
 
 // logSourceChange logs changed backends, and a source that starts or stops failing. A result that is held back because
-// it omits more than half of the backends counts as a partial failure.
+// it omits backends without confirmation counts as a partial failure.
 func (m *SourceManager) logSourceChange(c sourceChange) {
 	status := c.source.status
 	log := m.loop.Log.With("service", c.key.Name, "source", c.source.plan.Name())
