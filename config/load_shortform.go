@@ -41,7 +41,7 @@ func listenerKeysOf(network string) listenerKeys {
 }
 
 func (k listenerKeys) all() []field {
-	return slices.Concat(k.entryPoint, k.router, k.loadBalancer, k.readPort)
+	return slices.Concat(k.entryPoint, k.router, k.loadBalancer, k.readPort, keysOf(reflect.TypeFor[allowKeys]()))
 }
 
 // shortForm expands the section listen.
@@ -96,7 +96,7 @@ func (s *shortForm) checkMap(at string, n *tree.Node) bool {
 // expand returns a document with the three objects of an entry.
 func (s *shortForm) expand(at string, entry tree.Entry) *tree.Node {
 	written := entry.Value.Clone() // YAML aliases share nodes
-	written.FixCase("address", "readPort")
+	written.FixCase("address", "readPort", "allow")
 	listen := listenAddress(written.Get("address"))
 	long := &tree.Node{Kind: tree.Mapping, Pos: entry.Pos}
 	object := func(path ...string) *tree.Node {
@@ -127,12 +127,16 @@ func (s *shortForm) expand(at string, entry tree.Entry) *tree.Node {
 			router.Put(e)
 		case fieldByKey(keys.loadBalancer, e.Key) != nil:
 			loadBalancer.Put(e)
+		case e.Key == "allow":
 		case e.Key == "readPort" && keys.readPort != nil:
 		default: // never tolerated, because it may be a misspelling of middlewares
 			s.fail(at+"."+abbreviated(e.Key), e.Pos, "unknown key", unknownListenerKeyHint(written, e.Key, keys.all()))
 		}
 	}
 	s.completeServers(at, loadBalancer, listen)
+	if e, ok := written.Lookup("allow"); ok {
+		s.addAllowList(at, listen.Network, entry.Key, e, long)
+	}
 	if e, ok := written.Lookup("readPort"); ok && keys.readPort != nil {
 		s.addReadPort(at, entry.Key, e, long)
 	}

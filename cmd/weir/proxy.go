@@ -48,7 +48,7 @@ nodes need root, or CAP_NET_ADMIN and CAP_NET_RAW, and reach each other on TCP a
 The local CA serves IP addresses, names without a dot, and names that end in .localhost, .local,
 .internal, .home.arpa or .test.`,
 		Example: `  weir proxy --from postgres://:5432 --to db1 --to db2 --read-port 5433
-  weir proxy --from dns://:53 --to srv://_dns._udp.example.com
+  weir proxy --from dns://:53 --to srv://_dns._udp.example.com --allow 192.0.2.0/24,127.0.0.1
   weir proxy --from redis://:6379 --to db1 --to db2 --vip 192.0.2.10 --join lb1,lb2 --key-file cluster.key
   weir proxy --from app.localhost --to :3000 --to :3001
   weir proxy --from shop.example.com --to :3000 --print > weir.yaml`,
@@ -60,6 +60,7 @@ The local CA serves IP addresses, names without a dot, and names that end in .lo
 	flags.StringArrayVar(&o.To, "to", nil, "`address` of a server: [SCHEME://][HOST][:PORT], by default on 127.0.0.1; "+
 		"may be repeated")
 	flags.StringVar(&o.Bind, "bind", "", "`IP` address to listen on (default: loopback for localhost, otherwise all)")
+	flags.StringSliceVar(&o.Allow, "allow", nil, "`networks` or addresses of clients, separated by commas (default: all)")
 	httpPort := flags.Int("http-port", 0, "`port` that redirects to HTTPS, or 0 for none "+
 		"(default: 80 for port 443 and for public names)")
 	flags.StringVar(&o.HealthPath, "health-path", "", "`path` for HTTP health checks (default: check by connecting)")

@@ -14,7 +14,8 @@ type Counters struct {
 	ended              [NumEndReasons]atomic.Uint64
 	dropped            [NumDropReasons]atomic.Uint64
 	failed             atomic.Uint64
-	joined             []*Counters // see Join
+	publicRecursion    atomic.Int64 // see Stats.LastPublicRecursion
+	joined             []*Counters  // see Join
 	_                  [64]byte
 }
 
@@ -140,6 +141,10 @@ type Stats struct {
 	// Failed counts datagrams that found no backend, were refused, or got no expected response. It excludes the flows
 	// that ended as Unreachable.
 	Failed uint64
+
+	// LastPublicRecursion is the Unix time at which an entrypoint last forwarded a recursive DNS response to a public
+	// address, or zero.
+	LastPublicRecursion int64
 }
 
 // Sum adds up the counters of several loops.
@@ -157,6 +162,7 @@ func Sum(shares ...*Counters) Stats {
 		}
 		s.Opened += c.opened.Load() // after ended: Active is never negative
 		s.Failed += c.failed.Load()
+		s.LastPublicRecursion = max(s.LastPublicRecursion, c.publicRecursion.Load())
 		s.Moved += c.moved.Load()
 		s.In.Datagrams += c.inCount.Load()
 		s.In.Bytes += c.inBytes.Load()

@@ -226,6 +226,9 @@ func (s *SharedForwarder) FromBackend(p *BackendSocket, msg []byte, now time.Tim
 	binary.BigEndian.PutUint16(msg, e.original)
 	s.options.Counters.out(len(msg))
 	e.counters.out(len(msg))
+	if isPublicRecursion(msg, e.key.Client.Addr()) {
+		s.options.Counters.publicRecursion.Store(now.Unix())
+	}
 	e.pool.Succeeded(p.Backend, now)
 	p.Backend.AddFirstByte(at - e.sent)
 	if e.sibling != nil {

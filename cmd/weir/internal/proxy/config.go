@@ -43,6 +43,14 @@ entryPoints:
       tls:
         certResolver: acme
       {{- end}}
+  {{- with .Allow}}
+      middlewares:
+        - app-allow
+  middlewares:
+    app-allow:
+      ipAllowList:
+        sourceRange: {{.}}
+  {{- end}}
   services:
     app:
       loadBalancer:
@@ -99,12 +107,12 @@ func (p *Proxy) Config(certificate string) (string, error) {
 	v := struct {
 		Protocol, Entrypoint, Address, HTTPAddress, Rule string
 		Servers, HealthCheck                             []string
-		Certificate, Email, CAServer, Discovery          string
+		Certificate, Email, CAServer, Discovery, Allow   string
 		ACME, TLSChallenge, RedirectsItself              bool
 	}{
 		Protocol: p.From.Scheme, Entrypoint: p.From.Scheme, Address: p.listen.hostPort(), HealthCheck: p.healthCheck(),
 		Certificate: certificate, Email: p.options.Email, CAServer: p.options.CAServer, ACME: p.usesACME(),
-		Discovery: p.discovery(),
+		Discovery: p.discovery(), Allow: p.allowList(),
 		// A public CA connects to port 443 for this challenge. Without an HTTP port, it is the only one possible.
 		TLSChallenge: p.From.Port == 443 || p.httpPort == 0,
 		// http://host:8443 reaches the HTTPS port.

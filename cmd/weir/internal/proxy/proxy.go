@@ -25,6 +25,7 @@ type Options struct {
 	Email      string   // contact address for the ACME account
 	CAServer   string   // ACME directory; empty means Let's Encrypt
 	Resolvers  []string // DNS servers; empty means those of the system
+	Allow      []string // addresses and networks of clients; nil means all
 
 	Database DatabaseOptions
 	Cluster  ClusterOptions
@@ -132,7 +133,7 @@ func New(o Options) (*Proxy, error) {
 			return nil, fmt.Errorf("--to %s: %w", withoutCredentials(to), err)
 		}
 	}
-	if err := cmp.Or(o.Cluster.check(), o.Database.check(p.From)); err != nil {
+	if err := cmp.Or(o.Cluster.check(), o.Database.check(p.From), checkAllow(o.Allow)); err != nil {
 		return nil, err
 	}
 	var err error
@@ -244,5 +245,5 @@ func (p *Proxy) Describe() string {
 	if p.UsesLocalCA() {
 		text += "The certificate is from weir's local CA. Run \"weir trust\" once so that clients accept it.\n"
 	}
-	return text + p.login.describe()
+	return text + p.login.describe() + p.openResolverWarning()
 }

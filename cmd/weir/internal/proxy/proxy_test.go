@@ -35,6 +35,10 @@ func TestConfig(t *testing.T) {
 		{Options{From: "mongodb://:1", Cluster: ClusterOptions{VIPs: []string{"2001:db8::1"}, Join: []string{"a", "srv://_w._tcp.test"}, KeyFile: "k"}},
 			[]string{"type: mongodb", `"2001:db8::1"`, "srv+_w"}, []string{"bind"}},
 		{Options{From: "dns://:53", Resolvers: []string{"127.0.0.1:8600"}}, []string{`":53/udp"`, `":53"`, "protocol: dns", "8600"}, nil},
+		{Options{From: "dns://:53", Allow: []string{"10.0.0.0/8", "::1"}}, []string{`allow: ["10.0.0.0/8", "::1"]`}, nil},
+		{Options{From: "udp://:1", Allow: []string{"10.0.0.1"}}, []string{"- app-allow", "sourceRange: [10.0.0.1]"}, nil},
+		{Options{From: "tcp://:1", Allow: []string{"10.0.0.1"}}, []string{"- app-allow", "sourceRange: [10.0.0.1]"}, nil},
+		{Options{From: "example.com", Allow: []string{"10.0.0.1"}}, []string{"- app-allow", "sourceRange: [10.0.0.1]"}, nil},
 		{Options{From: "udp://:514", To: []string{"10.0.0.1"}}, []string{`"10.0.0.1:514"`}, []string{"healthCheck"}},
 	} {
 		t.Run(tt.From, func(t *testing.T) {
@@ -92,6 +96,8 @@ func TestErrors(t *testing.T) {
 		"--from a:x: not an address":               {From: "a:x"},
 		"--from a:70000: the port must be":         {From: "a:70000"},
 		"--from :443: HTTPS needs a host name":     {From: ":443"},
+		"--allow is empty":                         {From: "dns://:53", Allow: []string{}},
+		`--allow "office": not an IP`:              {From: "dns://:53", Allow: []string{"office"}},
 		"a port is required":                       {From: "tcp://10.0.0.1"},
 		"the host must be an IP address":           {From: "tcp://db.example.com:5432"},
 		"--to :8080: weir itself":                  {From: ":8080", To: []string{":8080"}},
@@ -165,6 +171,24 @@ func TestCredentials(t *testing.T) {
 		}
 		if err := p.Prepare(); err != nil || (tt.variable != "" && os.Getenv(tt.variable) != secret) {
 			t.Errorf("%s: got the password %q, %v; want %q", tt.environment, os.Getenv(tt.variable), err, secret)
+		}
+	}
+}
+
+func TestOpenResolverWarning(t *testing.T) {
+	for o, want := range map[*Options]bool{
+		{From: "dns://:5353"}:                        true,
+		{From: "udp://:53"}:                          true,
+		{From: "udp://:514"}:                         false,
+		{From: "dns://localhost"}:                    false,
+		{From: "dns://:53", Allow: []string{"::/0"}}: false,
+	} {
+		p, err := New(*o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := p.Describe(); strings.Contains(got, "open resolver") != want {
+			t.Errorf("%+v: got %q, want a warning: %v", *o, got, want)
 		}
 	}
 }

@@ -50,6 +50,9 @@ func (p *Proxy) listener(name string, port int, suffix string, check []string, m
 	if len(p.SRV) > 0 {
 		lines = append(lines, "discovery: "+p.discovery())
 	}
+	if allow := p.allowList(); allow != "" {
+		lines = append(lines, "allow: "+allow)
+	}
 	lines = append(lines, more...)
 	if slices.Equal(check, anyDNSResponse) { // it has a comment
 		lines = append(lines, "healthCheck:\n      "+strings.Join(check, "\n      "))
