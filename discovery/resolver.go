@@ -66,6 +66,10 @@ type ResolverOptions struct {
 	// other names the search list is used, if there is one; suffixes for which the servers return an error are skipped.
 	System    bool
 	HostsFile string // default /etc/hosts; read again when it changes
+
+	// IsOwn reports whether this process listens on an address. Such a name server is queried only if there is no other.
+	// It may be nil, and must be safe from any goroutine.
+	IsOwn func(netip.AddrPort) bool
 }
 
 func (o ResolverOptions) withDefaults() ResolverOptions {
@@ -105,6 +109,7 @@ type Resolver struct {
 	conf    *resolvConf   // nil if it is not needed
 	local   localNames    // used with ResolverOptions.System and SRVOptions.UseHosts
 	servers []*nameserver // replaced as a whole
+	uplinks uplinks
 }
 
 // NewResolver returns a resolver. It makes no queries. A missing resolv.conf is no error, because the file may be created
@@ -126,6 +131,7 @@ func NewResolver(o ResolverOptions) (*Resolver, error) {
 		queries:  newQueryGroup(),
 		hasRoute: hasRoute,
 		local:    localNames{file: rereadFile{path: o.HostsFile}},
+		uplinks:  uplinks{conf: resolvConf{file: rereadFile{path: resolvedConf}, port: o.Transport.port()}},
 	}
 	var servers []netip.AddrPort
 	for _, text := range o.Nameservers {
@@ -189,7 +195,7 @@ func (r *Resolver) current(now time.Time) ([]*nameserver, error) {
 	if len(r.servers) == 0 {
 		return nil, fmt.Errorf("no name servers: %w", r.conf.file.err)
 	}
-	return r.servers, nil
+	return r.otherServers(now), nil
 }
 
 // Servers returns the status of the name servers in their configured order.
@@ -316,7 +322,11 @@ func (r *Resolver) race(ctx context.Context, q question, how lookupOptions) (ans
 			return result{s, a, err}
 		},
 	}
-	return c.run(ctx, r.options.Hedge)
+	a, err := c.run(ctx, r.options.Hedge)
+	if err != nil && r.isOwn(servers[0]) {
+		err = joinErrors(errOwnServer, err)
+	}
+	return a, err
 }
 
 // try queries one server and updates its statistics.

@@ -21,6 +21,7 @@ type ownEntrypoints struct {
 	addrs atomic.Pointer[map[uint32][]netip.Addr] // the bound addresses, by port; nil before the first entrypoint
 	host  hostAddrs                               // empty until an entrypoint listens on all addresses
 	hops  atomic.Pointer[hopTable]                // nil until the first hop
+	udp   atomic.Pointer[localSockets]            // Server.localSockets, for other goroutines
 }
 
 func (s *Server) addOwn(e *Entrypoint) {

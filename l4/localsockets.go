@@ -42,7 +42,14 @@ func (s *Server) trackLocalSockets() {
 		return
 	}
 	s.localSockets = newLocalSockets()
+	s.own.udp.Store(s.localSockets)
 	s.keepRefreshing(&s.localSockets.hostAddrs)
+}
+
+// IsUDPEntrypoint reports whether a UDP entrypoint of this server listens on the address. It is safe on any goroutine.
+func (s *Server) IsUDPEntrypoint(addr netip.AddrPort) bool {
+	sockets := s.own.udp.Load()
+	return sockets != nil && sockets.receives(addr)
 }
 
 // keepRefreshing refreshes the addresses periodically, until the server is closed.

@@ -168,6 +168,9 @@ func explainProxyError(err error, p *proxy.Proxy) error {
 		return fmt.Errorf("%w\nrun it with sudo, or allow low ports once: sudo setcap cap_net_bind_service=+ep %s\n"+
 			"or use only ports from 1024, as in --from %s", err, program, unprivileged)
 	case errors.Is(err, syscall.EADDRINUSE):
+		if command := p.BesideLocalResolver(os.Args); command != "" {
+			return fmt.Errorf("%w\nthis host may need that resolver, so listen on one address:\n  %s", err, command)
+		}
 		return fmt.Errorf("%w\nstop that program, or choose another port with --from, --http-port or "+
 			"--admin.address, or another address with --bind", err)
 	}

@@ -3,6 +3,7 @@
 package clustertest
 
 import (
+	"regexp"
 	"testing"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
@@ -30,4 +31,22 @@ func TestDNSProxyAndPublicClients(t *testing.T) {
 	o.expect("client", dig+"@192.0.2.23", "192.0.2.21")
 	o.expect("lb1", "bin/weir status; true", "open resolver")
 	o.expect("lb2", "bin/weir status", "No problems.")
+}
+
+func TestDNSProxyBesideLocalResolver(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t, "ns1", "lb1", "lb2")
+	o.serveUDP("ns1", 53, dnsZone)
+	o.serveUDP("lb1", 53, dnsZone+" --bind-interfaces --listen-address=127.0.0.53")
+	o.write("resolv.conf", "nameserver 127.0.0.53\n")
+	out, err := weirtest.TryRun(o.on("lb1"), "sh", "-c", `cd "$0"; STATE_DIRECTORY="$1" `+o.readme("dns://"), o.dir, t.TempDir())
+	advice := regexp.MustCompile(`bin/weir proxy .* --bind \S+`).FindString(out)
+	if err == nil || advice == "" {
+		t.Fatalf("got %v, want an error with another command:\n%s", err, out)
+	}
+	o.start("lb1", advice)
+	o.expect("client", "dig +short +tries=1 +time=1 @192.0.2.22 ns1.example.com", "192.0.2.21")
+
+	o.start("lb2", o.readme("dns://")+" --resolver 127.0.0.1")
+	o.expect("lb2", "bin/weir discovery", "weir itself")
 }

@@ -18,7 +18,10 @@ func ExplainListenError(err error, network string, addrs ...netip.AddrPort) erro
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
 		if users := portUsers(network, addrs); len(users) > 0 {
-			return fmt.Errorf("%w: by %s", err, strings.Join(users, " and "))
+			err = fmt.Errorf("%w: by %s", err, strings.Join(users, " and "))
+		}
+		if blockedByStub(network, addrs) {
+			return fmt.Errorf("%w; %s", err, stubAdvice)
 		}
 	case errors.Is(err, syscall.EACCES) && slices.ContainsFunc(addrs, privileged):
 		return fmt.Errorf("%w: ports below 1024 need root, or CAP_NET_BIND_SERVICE: AmbientCapabilities="+

@@ -23,7 +23,7 @@ func checkPorts(cfg *config.Config, u unit) (all []HostFinding) {
 			if others := slices.DeleteFunc(portUsers(l.Network, taken), listensForWeir); len(others) > 0 {
 				all = append(all, HostFinding{
 					fmt.Sprintf("the port of the entrypoint %s is in use by %s", name, strings.Join(others, " and ")),
-					"stop that program, or change the address",
+					conflictAdvice(l.Network, taken),
 				})
 			}
 		} else if u != nil && l.First > 0 && int(l.First) < unprivileged && !u.grants("cap_net_bind_service") {
@@ -34,6 +34,25 @@ func checkPorts(cfg *config.Config, u unit) (all []HostFinding) {
 		}
 	}
 	return all
+}
+
+// conflictAdvice says what to do about addresses that another program uses.
+func conflictAdvice(network string, addrs []netip.AddrPort) string {
+	if blockedByStub(network, addrs) {
+		return stubAdvice
+	}
+	return "stop that program, or change the address"
+}
+
+const stubAdvice = "to keep systemd-resolved on 127.0.0.53, listen on one of this host's other addresses"
+
+// blockedByStub reports whether one of addrs is a wildcard that overlaps with the stub listener of systemd-resolved.
+func blockedByStub(network string, addrs []netip.AddrPort) bool {
+	wildcard := func(a netip.AddrPort) bool {
+		return a.Port() == 53 && (!a.Addr().IsValid() || a.Addr().IsUnspecified())
+	}
+	return slices.ContainsFunc(addrs, wildcard) && inUse(network, netip.MustParseAddrPort("127.0.0.53:53")) &&
+		!inUse(network, netip.MustParseAddrPort("127.0.0.1:53"))
 }
 
 // listensForWeir reports whether a result of portUsers is weir, or systemd with socket activation.

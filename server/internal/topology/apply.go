@@ -96,7 +96,12 @@ func (a *applier) create(s plan.Step) (undo func(), err error) {
 	case plan.MakeTLS:
 		return a.t.tls.MakeConfig(s.Name, a.to.TLS[s.Name]), nil
 	case plan.MakeResolver:
-		r, err := discovery.NewResolver(a.to.Resolvers[s.Name])
+		o := a.to.Resolvers[s.Name]
+		o.IsOwn = a.t.engine.IsEntrypoint
+		if o.Transport == discovery.UDP {
+			o.IsOwn = a.t.engine.IsUDPEntrypoint
+		}
+		r, err := discovery.NewResolver(o)
 		if err != nil {
 			return nil, err
 		}
