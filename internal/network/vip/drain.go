@@ -101,13 +101,13 @@ func (e *Elector) maintainDrain(a *address, now time.Time) {
 	d.vacant = trueSince(d.vacant, d.owner == "", now)
 	d.cutOff = trueSince(d.cutOff, unreachable, now)
 	d.ignored = trueSince(d.ignored, exclusive, now)
-	a.unverified = a.unverified || exclusive
+	a.unverified = a.unverified || exclusive || (d.owner == "" && !d.suspended) // the next owner has no list yet
 	if heldFor(d.vacant, sweep.VacancyGrace, now) || heldFor(d.cutOff, e.timers.grace, now) ||
 		heldFor(d.ignored, exclusiveTimeout, now) || (owner != nil && a.mac == macAddr{}) {
 		e.endDrain(a)
 		return
 	}
-	if a.unverified && !exclusive && !d.suspended {
+	if a.unverified && !exclusive && !d.suspended && d.owner != "" {
 		a.unverified = false
 		e.emit(Verify, a)
 	}
@@ -150,6 +150,7 @@ func (e *Elector) SessionsListed(ip netip.Addr, sessions int, now time.Time) {
 		e.endDrain(a)
 	case d.suspended:
 		a.lease.renewed = now
+		a.unverified = true // a busy owner can be late to withhold its resets
 		e.serveDrain(a, now)
 	}
 }

@@ -327,3 +327,14 @@ func TestReturningAddressVerifiesAbandonedSessions(t *testing.T) {
 		}
 	}
 }
+
+func TestResumedSessionsAreVerified(t *testing.T) {
+	s, owner := newServingSim(t, 1, 2)
+	owner.paused = true
+	s.run(4*time.Second, nil)
+	owner.paused = false
+	s.run(3*time.Second, nil)
+	if serving := owner.find(ip1).drain.serving(); !serving || !owner.verified {
+		t.Errorf("the former owner serves its sessions: %t, and has verified them: %t; want both", serving, owner.verified)
+	}
+}
