@@ -88,7 +88,8 @@ func (p *Peers) replicaState(addr netip.AddrPort, now time.Time) replicaState {
 	if s.everywhere || (s.claims && (!s.circular || addr == p.record.Addr)) {
 		return replicaState{role: Primary}
 	}
-	found := replicaState{role: Replica, fault: cmp.Or(s.replicationFault(), p.sourceFault(s, now)), unsynced: s.unsynced}
+	fault := cmp.Or(p.divergenceFault(s), s.replicationFault(), p.sourceFault(s, now))
+	found := replicaState{role: Replica, fault: fault, unsynced: s.unsynced}
 	if !s.responds() {
 		return found
 	}

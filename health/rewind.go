@@ -9,21 +9,58 @@ import (
 // replayed more of that timeline shows the loss, and only until the primary has written as much again. So the finding is
 // recorded. All functions here require the lock.
 
+// rewindWatch is how long after the start of its session a primary in use is still compared with its standbys.
+const rewindWatch = time.Minute
+
 // standbyAhead returns the highest position of a standby that is ahead of a server, or 0. It is proof only if the server
-// has reported its position later than the standby. A primary is not compared again until its session ends.
+// has reported its position later than the standby. Without proof, neither a connected standby nor a primary in use is
+// suspect, because a healthy standby is often ahead of the primary's last response.
 func (p *Peers) standbyAhead(s *peer) (position uint64, proven bool) {
-	if s.role != Primary || s.identity == 0 || s.position == 0 || s.screening.verified || !s.responds() {
+	settled := s.screening.verified && s.heard.Sub(s.screening.since) > rewindWatch
+	if s.role != Primary || s.identity == 0 || s.position == 0 || settled || !s.responds() {
 		return 0, false
 	}
+	known := max(s.position, p.record.Directory.StandbyPosition, p.writer.Directory.StandbyPosition)
 	for _, o := range p.servers {
-		streams := s.feeds && o.link == linkUp
-		ahead := o.position > max(s.position, p.record.Directory.StandbyPosition)
-		if ahead && !streams && o.responds() && slices.Contains(o.sources, s.id) {
+		if o.position <= known || !o.responds() || !slices.Contains(o.sources, s.id) {
+			continue
+		}
+		certain := s.heard.Sub(o.screening.moved) > sharedFor
+		needsProof := s.screening.verified || (s.feeds && o.link == linkUp)
+		if !needsProof || (certain && !p.mayHaveLeft(o, s)) {
 			position = max(position, o.position)
-			proven = proven || s.heard.Sub(o.screening.moved) > sharedFor
+			proven = proven || certain
 		}
 	}
 	return position, proven
+}
+
+// mayHaveLeft reports whether a standby may be on a later timeline than the primary that it still names.
+func (p *Peers) mayHaveLeft(standby, primary *peer) bool {
+	for _, o := range p.servers {
+		if o.lineage.follows(primary.lineage) {
+			return true
+		}
+	}
+	return standby.link == linkUp && !primary.feeds
+}
+
+// replays reports whether a standby is level with a primary, or has advanced within its log since they are connected.
+// A connection proves nothing: a diverged standby requests the start of its last segment, and then replays none of it.
+func (s *peer) replays(primary *peer) bool {
+	return s.position == primary.position || slices.ContainsFunc(s.screening.trail, func(w progress) bool {
+		connected := !w.at.Before(s.screening.following) && !w.at.Before(primary.screening.since)
+		return connected && w.position < min(s.position, primary.position)
+	})
+}
+
+// divergenceFault returns a fault for a standby that still has the changes whose loss an operator has accepted.
+func (p *Peers) divergenceFault(s *peer) string {
+	d := p.decidingRecord().Directory
+	if d.Rewound || d.StandbyPosition == 0 || s.position != d.StandbyPosition {
+		return ""
+	}
+	return "it has changes that the primary has lost, and must be rebuilt"
 }
 
 // recordRewind records the proof that the primary has lost changes.

@@ -149,12 +149,17 @@ func (p *Peers) screen(now time.Time) {
 	}
 }
 
+// decidingRecord returns the record of the service that writes to the servers, or else the service's own record.
+func (p *Peers) decidingRecord() PrimaryRecord {
+	if p.writer.Addr.IsValid() || p.writer.Data.ID != 0 {
+		return p.writer
+	}
+	return p.record
+}
+
 // describe returns the input of the rule.
 func (p *Peers) describe(addrs []netip.AddrPort) eligibility.Service {
-	r := p.record
-	if p.writer.Addr.IsValid() || p.writer.Data.ID != 0 {
-		r = p.writer
-	}
+	r := p.decidingRecord()
 	in := eligibility.Service{
 		Complete: !p.members.Incomplete && p.probedSince(time.Time{}, nil),
 		Identity: r.Data.ID, Fixed: p.writer.Data.ID != 0,
@@ -179,6 +184,9 @@ func (p *Peers) describe(addrs []netip.AddrPort) eligibility.Service {
 		ahead, proven := p.standbyAhead(s)
 		server.MayBeRewound = ahead != 0
 		server.Rewound = proven || (server.Recorded && r.Directory.Rewound)
+		if primary := p.servers[r.primary()]; primary != nil {
+			server.Replays = s.replays(primary)
+		}
 		if s.missed == 0 {
 			server.Probed = s.probed
 		}

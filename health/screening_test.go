@@ -109,7 +109,7 @@ func TestNewIdentity(t *testing.T) {
 }
 
 func TestPrimaryReturnsFromSnapshot(t *testing.T) {
-	for _, remedy := range []string{"promote", "accept", "rebuild"} {
+	for _, remedy := range []string{"promote", "accept", "rebuild", "rebuild under load"} {
 		t.Run(remedy, func(t *testing.T) {
 			primary, standby := postgresServer(Primary, 1, 1), postgresServer(Replica, 1, 0)
 			primary.id, standby.sources = 7, []uint64{7}
@@ -125,8 +125,12 @@ func TestPrimaryReturnsFromSnapshot(t *testing.T) {
 			primary.position = 150
 			n.probe("a")
 			n.expectConflict("a", "older backup")
+			primary.feeds, standby.link = true, linkUp // it connects, but replays nothing
+			n.settle()
+			n.expect("")
 			primary.position = 250
 			n = s.start(n.peers.Primary())
+			n.settle()
 			n.expect("")
 			want := "a"
 			switch remedy {
@@ -135,13 +139,35 @@ func TestPrimaryReturnsFromSnapshot(t *testing.T) {
 			case "accept":
 				primary.position = 150
 				check(t, n.peers.appoint(serverAddr("a"), s.tick()), "")
+				if fault := n.peers.replicaState(serverAddr("b"), s.tick()).fault; !strings.Contains(fault, "rebuilt") {
+					t.Errorf("the diverged standby has the fault %q, want advice to rebuild it", fault)
+				}
 			case "rebuild":
-				standby.link = linkUp
-				n.settle()
+				standby.position = primary.position
+			case "rebuild under load":
+				for range 2 {
+					primary.position += 100
+					standby.position = primary.position - 10
+					n.settle()
+				}
 			}
 			n.expect(want)
 			s.start(n.peers.Primary()).expect(want)
 		})
+	}
+}
+
+func TestDivergedStandbyConnectsBeforeTheFirstProbe(t *testing.T) {
+	for position, want := range map[uint64]string{150: "", 200: "a"} {
+		primary, standby := postgresServer(Primary, 1, 1), postgresServer(Replica, 1, 0)
+		primary.id, standby.sources = 7, []uint64{7}
+		primary.feeds, standby.link = true, linkUp
+		primary.position, standby.position = 150, 200
+		n := newTestService(t, primary, standby).start(PrimaryRecord{})
+		n.probe("a", "b")
+		primary.position = position
+		n.settle()
+		n.expect(want)
 	}
 }
 

@@ -46,6 +46,7 @@ type Server struct {
 
 	Rewound      bool // PostgreSQL: a standby has, or had, more of its timeline
 	MayBeRewound bool // it seems so, but its position may be outdated
+	Replays      bool // PostgreSQL: its position shows that it applies the log of the recorded primary
 
 	Outside  bool // it accepts writes without being in a group
 	Minority bool // it cannot reach a majority of its group

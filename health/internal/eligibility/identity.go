@@ -91,6 +91,9 @@ func (s Server) follows(source Server) bool {
 	if !s.Responds || s.Following.IsZero() || (s.Source != 0 && s.Source != source.Instance) {
 		return false
 	}
+	if source.Rewound && !s.Replays {
+		return false
+	}
 	steady := min(s.Probed.Sub(s.Following), s.Probed.Sub(source.Since))
 	return steady >= steadyAfter && s.Transactions <= source.Transactions
 }
