@@ -17,13 +17,21 @@ type DataIdentity struct {
 	ID    uint64 `json:"id,omitempty"`
 	Term  int64  `json:"term,omitempty"`  // like PrimaryRecord.Term
 	Since int64  `json:"since,omitempty"` // like PrimaryRecord.Since
+
+	Copies DataCopies `json:"copies,omitzero"`
 }
+
+// known reports whether an identity, or its absence, has been recorded.
+func (d DataIdentity) known() bool { return d.ID != 0 || d.Term != 0 || d.Since != 0 }
 
 // merge returns the identity that was accepted last, or else learned first.
 func (d DataIdentity) merge(o DataIdentity) DataIdentity {
-	known := compareBool(d != DataIdentity{}, o != DataIdentity{})
-	if cmp.Or(known, cmp.Compare(d.Term, o.Term), cmp.Compare(o.Since, d.Since), cmp.Compare(d.ID, o.ID)) < 0 {
+	known := compareBool(d.known(), o.known())
+	switch cmp.Or(known, cmp.Compare(d.Term, o.Term), cmp.Compare(o.Since, d.Since), cmp.Compare(d.ID, o.ID)) {
+	case -1:
 		return o
+	case 0:
+		d.Copies = d.Copies.merge(o.Copies)
 	}
 	return d
 }
@@ -108,7 +116,7 @@ func (p *Peers) recordIdentity(id uint64, now time.Time) {
 		return
 	case p.writer.Data.ID != 0:
 		r.Data = r.Data.merge(p.writer.Data)
-	case r.Data == DataIdentity{}:
+	case !r.Data.known():
 		r.Data = DataIdentity{ID: id, Since: now.UnixMilli()}
 	default:
 		r.Data = r.Data.replace(id, now)

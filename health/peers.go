@@ -49,6 +49,8 @@ type Members struct {
 	Removed netip.AddrPort
 	// Incomplete suspends elections, because servers or the records of other nodes may still be missing.
 	Incomplete bool
+	// Discovered means that servers can leave Listed without an operator's decision.
+	Discovered bool
 }
 
 // peer is what is known about one server.

@@ -18,7 +18,10 @@ func TestMergeInAnyOrder(t *testing.T) {
 			Addr: addr.Draw(t, "addr"), Term: small.Draw(t, "term"), Since: small.Draw(t, "since"), Revision: small.Draw(t, "revision"),
 			Lineage: Lineage{Timeline: uint32(small.Draw(t, "timeline"))}, Replicates: rapid.Bool().Draw(t, "replicates"),
 			Failover: rapid.Bool().Draw(t, "failover"),
-			Data:     DataIdentity{uint64(small.Draw(t, "data")), small.Draw(t, "data term"), small.Draw(t, "data since")},
+			Data: DataIdentity{
+				uint64(small.Draw(t, "data")), small.Draw(t, "data term"), small.Draw(t, "data since"),
+				DataCopies{uint8(small.Draw(t, "copies")), [8]uint32{uint32(small.Draw(t, "copy"))}},
+			},
 			Directory: DataDirectory{
 				uint64(small.Draw(t, "instance")), uint64(small.Draw(t, "transactions")),
 				uint64(small.Draw(t, "standby")), rapid.Bool().Draw(t, "rewound"),

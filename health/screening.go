@@ -147,6 +147,7 @@ func (p *Peers) screen(now time.Time) {
 			p.probeOthers(netip.AddrPort{}, now)
 		}
 	}
+	p.recordCopies()
 }
 
 // decidingRecord returns the record of the service that writes to the servers, or else the service's own record.
@@ -162,7 +163,7 @@ func (p *Peers) describe(addrs []netip.AddrPort) eligibility.Service {
 	r := p.decidingRecord()
 	in := eligibility.Service{
 		Complete: !p.members.Incomplete && p.probedSince(time.Time{}, nil),
-		Identity: r.Data.ID, Fixed: p.writer.Data.ID != 0,
+		Identity: r.Data.ID, Fixed: p.writer.Data.ID != 0, Dropped: p.copiesDropped(r),
 		Instance: r.Directory.Instance, MinTransactions: r.Directory.MinTransactions,
 	}
 	removed := r.Addr.IsValid() && r.Addr == p.members.Removed && !p.listed(r.Addr)

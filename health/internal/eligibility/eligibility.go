@@ -13,6 +13,7 @@ import (
 type Service struct {
 	Servers  []Server
 	Complete bool // no server or record is missing, and each server has been probed
+	Dropped  bool // discovery no longer lists some servers with the recorded data, and the service has not moved
 
 	Identity uint64 // of the data, as recorded
 	Fixed    bool   // another service decides on Identity

@@ -16,7 +16,7 @@ func (in Service) chooseIdentity() (identity uint64, disputed bool) {
 	case in.Identity == 0:
 		return in.learnIdentity()
 	}
-	if next, ok := in.commonIdentity(); ok && !in.onlyUnlisted() {
+	if next, ok := in.commonIdentity(); ok && !in.Dropped && !in.onlyUnlisted() {
 		return next, false
 	}
 	return in.Identity, false
@@ -106,5 +106,5 @@ func (in Service) allFollow(index int) bool {
 			return false
 		}
 	}
-	return in.Complete && source.Writable
+	return in.Complete && !in.Dropped && source.Writable
 }

@@ -194,7 +194,7 @@ func (p *Pool) updateRoles(r *primaries.Registry, want *plan.Pool) {
 		return
 	}
 	listed := plan.AddrSet(want.Endpoints)
-	m := health.Members{Listed: []netip.AddrPort{}}
+	m := health.Members{Listed: []netip.AddrPort{}, Discovered: len(p.sources) > 0}
 	for _, s := range p.sources {
 		for _, e := range s.result {
 			listed[e.Addr] = true
