@@ -121,7 +121,7 @@ func (p *Peers) descends(s *peer) bool {
 	case s.parent == 0:
 		return false
 	case s.provesPromotion():
-		return s.parent == last.History || s.parent == p.formerHistory
+		return s.parent == last.History || p.ended.recent(s.parent, s.heard)
 	}
 	return s.parent == last.History && current != nil && (current.gone || (current.answered && current.lineage.History != last.History))
 }
@@ -164,7 +164,7 @@ func (p *Peers) defend(current *peer, claimants []netip.AddrPort, now time.Time)
 		return
 	}
 	if r.Lineage.History != current.lineage.History {
-		p.formerHistory, p.written = r.Lineage.History, nil // offsets start again
+		p.written = nil // offsets start again
 	}
 	r.Lineage, r.Replicates, r.Revision = current.lineage, current.replicates, nextVersion(r.Revision, now)
 	p.setRecord(r)

@@ -22,11 +22,11 @@ type Peers struct {
 	changed  time.Time // of the last request to probe again; older responses must not be reused
 	adopted  time.Time // when another node last changed the primary; probes that began earlier are discarded
 
-	record        PrimaryRecord
-	writer        PrimaryRecord    // see FollowWriter
-	formerHistory uint64           // Lineage.History of the primary before it last changed
-	confirmed     bool             // all other servers have been probed since the primary came back
-	contested     []netip.AddrPort // servers that claim the role while nothing decides between them
+	record    PrimaryRecord
+	writer    PrimaryRecord    // see FollowWriter
+	ended     endedHistories   // of the primary
+	confirmed bool             // all other servers have been probed since the primary came back
+	contested []netip.AddrPort // servers that claim the role while nothing decides between them
 
 	multiWriter bool // see MultiWriter
 
@@ -228,11 +228,12 @@ func (p *Peers) setRecord(r PrimaryRecord) {
 		return
 	}
 	p.record = r
+	p.ended = p.ended.after(old, r)
 	if r.Lineage.System != old.Lineage.System {
 		p.written = nil // positions in other data
 	}
 	if r.primary() != old.primary() {
-		p.written, p.formerHistory = nil, 0 // the former primary may have written what this one never received
+		p.written = nil // the former primary may have written what this one never received
 		if s := p.servers[old.primary()]; s != nil && s.follower != nil && (!s.answered || (s.role == Primary && !s.everywhere)) {
 			s.deposed = true
 			if s.interrupt != nil {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 )
@@ -245,6 +246,34 @@ func TestRedisReplicaReplacesRestartedMaster(t *testing.T) {
 	s.servers["b"] = redisMaster(2, 1, true)
 	s.servers["b"].forkedAt = 100
 	n.expect("b")
+}
+
+func TestRedisMasterChangesItsHistoryTwice(t *testing.T) {
+	for name, tt := range map[string]struct {
+		claimant *standing
+		delay    time.Duration
+		want     string
+	}{
+		"promoted at once":        {redisMaster(2, 1, true), 0, "b"},
+		"promoted much later":     {redisMaster(2, 1, true), time.Hour, "a"},
+		"started from a snapshot": {redisMaster(2, 1, false), 0, "a"},
+		"of another master":       {redisMaster(2, 9, true), 0, "a"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newTestService(t, nil, readOnly())
+			n, other := s.start(PrimaryRecord{}), s.start(PrimaryRecord{})
+			for _, history := range []uint64{1, 3, 4} {
+				s.servers["a"] = redisMaster(history, 0, false)
+				n.expect("a")
+				other.peers.adopt(n.peers.Primary(), s.tick())
+				other.expect("a")
+			}
+			s.now = s.now.Add(tt.delay)
+			s.servers["b"] = tt.claimant
+			n.expect(tt.want)
+			other.expect(tt.want)
+		})
+	}
 }
 
 func TestGroupQuorum(t *testing.T) {
