@@ -81,27 +81,49 @@ func (c *downstreamConn) queue(key uint64, now time.Time) {
 		c.end(accesslog.Weir, accesslog.QueueFull)
 		return
 	}
-	c.setDeadline(max(c.Patience(now), 0))
+	c.setDeadline(nextQueueCheck(c, max(c.Patience(now), 0)))
 }
 
-// queueExpired ends the wait for a slot, unless its deadline has been extended.
-func (c *downstreamConn) queueExpired() {
-	if more := c.Patience(time.Now()); more > 0 {
-		c.setDeadline(more)
-		return
+// alternativeInterval is how often a waiting connection looks for a backend in the other pools of its service.
+const alternativeInterval = 100 * time.Millisecond
+
+// nextQueueCheck returns the time until queueExpired is due.
+func nextQueueCheck(c *downstreamConn, patience time.Duration) time.Duration {
+	if _, single := (*c.route.Service.chooser.Load()).(*upstream.Pool); single {
+		return patience
 	}
-	c.end(accesslog.Weir, accesslog.QueueTimeout)
+	return min(patience, alternativeInterval)
+}
+
+// queueExpired ends the wait for a slot, extends it, or moves the connection to another pool.
+func (c *downstreamConn) queueExpired() {
+	now := time.Now()
+	switch more := c.Patience(now); {
+	case more <= 0:
+		c.end(accesslog.Weir, accesslog.QueueTimeout)
+	case upstream.HasAlternative(*c.route.Service.chooser.Load(), c.Pool):
+		c.LeaveQueue()
+		countQueueTime(c, now)
+		c.Reset()
+		c.pick(now)
+	default:
+		c.setDeadline(nextQueueCheck(c, more))
+	}
 }
 
 // Granted implements attempt.Grantee.
 func (c *downstreamConn) Granted(b *upstream.Backend) {
 	c.worker.loop.Disarm(&c.client.Timer)
-	now := time.Now()
+	countQueueTime(c, time.Now())
+	c.dial(b, c.Pool.Options().Connect.Timeout)
+}
+
+// countQueueTime counts a wait that has ended.
+func countQueueTime(c *downstreamConn, now time.Time) {
 	waited := c.phaseTime(now)
 	c.queueTime += waited
 	countInServices(c, func(s *counters) { s.queued.Add(int64(waited)) })
 	c.phaseStart = now.Sub(c.start)
-	c.dial(b, c.Pool.Options().Connect.Timeout)
 }
 
 // dial connects to b, on which this connection holds a slot.

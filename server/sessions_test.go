@@ -4,10 +4,12 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
@@ -73,4 +75,31 @@ func TestSparedSessionsEndWhenARecordArrives(t *testing.T) {
 		records.Adopt(service, records.Record(service).Choose(netip.MustParseAddrPort(b.addr), time.Now()))
 	})
 	client.waitClosed()
+}
+
+// A client of a read port waits for whichever server returns first.
+func TestWaitingReaderTakesAnyServer(t *testing.T) {
+	t.Parallel()
+	for _, role := range []string{redisMaster, redisReplica} {
+		a := startRoleServer(t, "a", redisLoading)
+		balancer := func(role string) string {
+			check := strings.Replace(primaryCheck, "primary", role, 1)
+			return `{loadBalancer: {servers: [{address: "` + a.addr + `"}], holdFor: 10m, healthCheck: {` + check + `}}}`
+		}
+		r := start(t, withRules(`entryPoints: {web: {address: "127.0.0.1:0"}}
+tcp:
+  routers: {all: {rule: "HostSNI('*')", service: read}}
+  services: {read: {failover: {service: replicas, fallback: app}}, replicas: %s, app: %s}
+`, balancer("replica"), balancer("primary")))
+		r.eventually(func() bool {
+			backends := r.State().Backends
+			return backends[0].Health == "down" && backends[1].Health == "down"
+		}, "the server is down in both services")
+		client := dial(t, r.addr("web"))
+		r.eventually(func() bool {
+			return slices.ContainsFunc(r.State().Services, func(s admin.Service) bool { return s.Waiting == 1 })
+		}, "the client waits")
+		a.role.Store(role)
+		client.say("who")
+	}
 }

@@ -74,3 +74,9 @@ func (h *HighestRandomWeight) availability() availability { return bestAvailabil
 
 // HasUsable reports whether the pool has at least one usable backend.
 func (p *Pool) HasUsable() bool { return p.availability() >= lastResortOnly }
+
+// HasAlternative reports whether p has no backend while another pool of c has one. A connection that waits in p should
+// then choose again. Like Usable, it takes no lock and changes nothing.
+func HasAlternative(c Chooser, p *Pool) bool {
+	return p.availability() <= waiting && availabilityOf(c) > waiting
+}
