@@ -60,3 +60,21 @@ func TestPatroniStandby(t *testing.T) {
 		}
 	}
 }
+
+func TestPatroniLeaderIsStillPromoting(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct{ path, role, want string }{
+		{"", "replica", "promotion has not finished"},
+		{"/read-write?tag_zone=a", "replica", "promotion has not finished"},
+		{"", "master", ""},
+		{"/leader", "standby_leader", ""},
+		{"/read-only", "replica", ""},
+	} {
+		api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			_, _ = io.WriteString(w, `{"state": "running", "role": "`+tt.role+`"}`)
+		}))
+		t.Cleanup(api.Close)
+		prober := newProber(t, "patroni", Params{HTTP: HTTP{Path: tt.path}, Role: RoleCheck{Want: Primary}})
+		check(t, probe(t, prober, api.Listener.Addr().String()), tt.want)
+	}
+}

@@ -6,21 +6,34 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"time"
 )
 
 // Probe also records what Patroni says about replication, because /replica succeeds even if that is broken.
 func (p patroniProber) Probe(ctx context.Context, addr netip.AddrPort) error {
 	prober := p.httpProber
+	found := new(replicaState)
 	if value, ok := p.replicas.Load(addr); ok {
-		found := value.(*replicaState)
-		found.link = linkUnknown
-		prober.inspect = func(body []byte) {
-			*found = patroniReplicaState(body)
-			found.written = p.peers.leaderPosition(found.written)
-		}
+		found = value.(*replicaState)
 	}
-	return prober.Probe(ctx, addr)
+	found.link = linkUnknown
+	prober.inspect = func(body []byte) {
+		*found = patroniReplicaState(body)
+		found.written = p.peers.leaderPosition(found.written)
+	}
+	err := prober.Probe(ctx, addr)
+	if err == nil && found.role == Replica && p.asksForWriter() {
+		return &RoleError{reason: "holds Patroni's leader lock, but its promotion has not finished", standby: Replica}
+	}
+	return err
+}
+
+// asksForWriter reports whether the path promises writes. Patroni decides that by the leader lock alone. /leader does not
+// count, because it also selects the leader of a standby cluster.
+func (p patroniProber) asksForWriter() bool {
+	path, _, _ := strings.Cut(p.first.path, "?")
+	return slices.Contains([]string{"/", "/primary", "/master", "/read-write"}, path)
 }
 
 func (p patroniProber) follow(addr netip.AddrPort, _ func()) (stop func()) {
