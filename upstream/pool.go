@@ -249,6 +249,7 @@ type PoolStats struct {
 	Retries        uint64 // total number of retries allowed by the retry budget
 	RetriesRefused uint64 // total number of retries refused by the retry budget
 	Switching      bool   // connections wait for an active backend; see Options.ActiveStandby
+	Refusing       bool   // all backends in use are suspended; see Suspend
 }
 
 // Stats returns the pool's state and counters.
@@ -264,6 +265,7 @@ func (p *Pool) Stats() PoolStats {
 		QueueOverflows: p.queue.overflows.Load(),
 		Retries:        p.budget.granted.Load(),
 		RetriesRefused: p.budget.refused.Load(),
+		Refusing:       len(s.weighted) > 0 && !s.accepts(nil),
 		Switching:      s.options.ActiveStandby && !s.awaitingSince.IsZero(),
 	}
 }

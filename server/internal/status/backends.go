@@ -185,6 +185,8 @@ func poolCondition(s *topology.PoolStats, minute *Totals) (state, reason string)
 		return "down", fmt.Sprintf("none of its %d servers is usable", s.Backends)
 	case s.Panic:
 		return "panic", fmt.Sprintf("only %d of %d servers are healthy, so health is ignored", s.Usable, s.Backends)
+	case s.Waiting > 0 && s.Refusing:
+		return "queueing", fmt.Sprintf("%d waiting, because no server accepts connections", s.Waiting)
 	case s.Waiting > 0:
 		return "queueing", fmt.Sprintf("%d waiting, because all servers are at their limit", s.Waiting)
 	case failures != "":

@@ -53,3 +53,12 @@ func TestBackendCondition(t *testing.T) {
 		}
 	}
 }
+
+func TestQueueingNamesItsCause(t *testing.T) {
+	for refusing, want := range map[bool]string{true: "no server accepts connections", false: "all servers are at their limit"} {
+		stats := upstream.PoolStats{Backends: 1, Usable: 1, InUse: 1, Waiting: 1, Refusing: refusing}
+		if _, got := poolCondition(&topology.PoolStats{PoolStats: stats}, new(Totals)); got != "1 waiting, because "+want {
+			t.Errorf("got %q, want the cause %q", got, want)
+		}
+	}
+}

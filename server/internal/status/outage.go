@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"syscall"
+	"time"
 
 	"github.com/weirlb/weir/health"
 	"github.com/weirlb/weir/server/internal/plan"
@@ -20,6 +21,8 @@ type outage struct {
 	size      int               // number of servers, including any that have not been checked
 	check     *plan.HealthCheck // may be nil
 	lostLinks func() []lostLink
+	at        time.Time
+	holdFor   time.Duration
 }
 
 // advice is the cause of an outage and the next step. The zero value means that the cause is unknown.
@@ -104,6 +107,8 @@ func (o *outage) missingPrimary() advice {
 			failed.name() + " fails its check, but " + connected.name() + " still replicates",
 			"the primary may be running; check it and this node's network path to it",
 		}
+	case o.inSwitchover():
+		return advice{"a switchover or restart may be in progress", "wait a few seconds; new clients wait too"}
 	case manager != "":
 		return advice{"no server passes the check", "see which primary " + manager + " has chosen, and why it fails the check"}
 	case o.first(func(b serverSymptom) bool { return !b.check.Standby }) == nil:
@@ -119,6 +124,19 @@ func (o *outage) missingPrimary() advice {
 	return advice{"no server passes the check", problem.NoPrimary.Hint}
 }
 
+// inSwitchover reports whether the primary has left so recently that no client has timed out, and a standby is likely
+// to take over: the primary was shut down, or the service has a failover manager.
+func (o *outage) inSwitchover() bool {
+	justLeft := func(b serverSymptom) bool {
+		r := b.check.Replication
+		wasPrimary := r.LastRole == health.Primary || !r.RoleChanged.Before(b.check.FailingSince)
+		recent := o.at.Sub(b.check.FailingSince) < min(switchoverTime, o.holdFor)
+		return wasPrimary && recent && (b.check.Stopping() || failoverManager(o.check) != "")
+	}
+	hasStandby := o.first(func(b serverSymptom) bool { return b.check.Standby }) != nil
+	return hasStandby && o.first(justLeft) != nil && o.first(isBarred) == nil && o.first(isWithdrawn) == nil
+}
+
 // primaryIsGone reports whether all servers but the replicas refuse connections, and a replica has lost its source in
 // the same event. A replica that was detached earlier is no witness, and lacks data.
 func (o *outage) primaryIsGone() bool {
@@ -131,6 +149,9 @@ func (o *outage) primaryIsGone() bool {
 		case b.check.FailingSince.After(lost.FailingSince):
 			lost = b.check
 		}
+	}
+	if o.at.Sub(lost.FailingSince) < switchoverTime {
+		return false // a failover manager that weir does not know may be at work
 	}
 	return slices.ContainsFunc(o.servers, func(b serverSymptom) bool {
 		r := b.check.Replication

@@ -53,7 +53,7 @@ func TestPromotionNeedsEvidence(t *testing.T) {
 	} {
 		o := outage{tt.servers, len(tt.servers), &plan.HealthCheck{Kind: tt.kind}, func() []lostLink {
 			return []lostLink{{"eth0", netip.MustParsePrefix("192.0.2.9/24")}}
-		}}
+		}, now.Add(switchoverTime), time.Minute}
 		got := o.missingPrimary().hint
 		if !strings.Contains(got, tt.want) || strings.Contains(got, "promot") != (tt.want == "promote") {
 			t.Errorf("case %d: got the hint %q, want %q", i, got, tt.want)
@@ -75,6 +75,39 @@ func TestSwitchoverExcusesOnlyItsOwnErrors(t *testing.T) {
 		got := withoutSwitchover(windowTotals{oneMinute: *s.latest}, s, &times, end)[oneMinute].Errors
 		if got != want {
 			t.Errorf("switchover until %v: got %d errors, want %d", end, got, want)
+		}
+	}
+}
+
+func TestFirstSecondsWithoutPrimary(t *testing.T) {
+	now := time.Now()
+	servers := []serverSymptom{
+		{symptom: symptom{state: "down"}, check: health.Status{
+			Err: syscall.ECONNREFUSED, FailingSince: now, Replication: health.Replication{LastRole: health.Primary},
+		}},
+		{symptom: symptom{state: "standby"}, check: health.Status{
+			Standby: true, Err: new(health.RoleError), Replication: health.Replication{Disconnected: true, Since: now},
+		}},
+	}
+	for _, tt := range []struct {
+		kind         string
+		servers      int
+		age, holdFor time.Duration
+		want         string
+	}{
+		{"patroni", 2, time.Second, time.Minute, "wait"},
+		{"patroni", 2, switchoverTime, time.Minute, "Patroni"},
+		{"patroni", 2, time.Second, 0, "Patroni"},
+		{"patroni", 1, time.Second, time.Minute, "Patroni"},
+		{"postgres", 2, time.Second, time.Minute, "whether it still runs"},
+		{"postgres", 2, switchoverTime, time.Minute, "promote"},
+	} {
+		o := outage{
+			servers: servers[:tt.servers], size: tt.servers, check: &plan.HealthCheck{Kind: tt.kind},
+			lostLinks: func() []lostLink { return nil }, at: now.Add(tt.age), holdFor: tt.holdFor,
+		}
+		if got := o.missingPrimary().hint; !strings.Contains(got, tt.want) || o.inSwitchover() != (tt.want == "wait") {
+			t.Errorf("%+v: got the hint %q and switchover %v", tt, got, o.inSwitchover())
 		}
 	}
 }

@@ -155,8 +155,8 @@ func serviceObject(key plan.ServiceKey) string {
 
 func (s *symptoms) diagnoseServices(l *problem.List, sources, servers causes) {
 	first := make(map[string]plan.ServiceKey) // services with the same problem and servers are listed together
-	covered := sync.OnceValue(s.withFallback)
 	sentinels, outages := diagnoseSentinels(l, s.view), s.outages()
+	covered := sync.OnceValue(func() map[plan.ServiceKey]bool { return s.withFallback(outages) })
 	for _, v := range s.services {
 		pool, outage := s.view.Pools[v.service], outages[v.service]
 		add := func(kind problem.Kind, cause string) *admin.Finding {
@@ -185,6 +185,8 @@ func (s *symptoms) diagnoseServices(l *problem.List, sources, servers causes) {
 			kind, found := problem.NoPrimary, outage.missingPrimary()
 			if f := sentinels[v.service]; f != nil {
 				found = advice{"no Sentinel names a master", f.Hint}
+			} else if outage.inSwitchover() {
+				kind.Severity = problem.Warning
 			}
 			kind.Hint = found.hint
 			add(kind, "it has no usable primary: "+found.cause)
@@ -205,7 +207,11 @@ func (s *symptoms) diagnoseServices(l *problem.List, sources, servers causes) {
 		case v.state == "panic":
 			add(problem.ServicePanic, v.reason)
 		case v.state == "queueing":
-			add(problem.ServiceQueueing, v.reason)
+			kind := problem.ServiceQueueing
+			if stats.Refusing {
+				kind.Hint = `wait for the restart or switchover, or see "weir servers"`
+			}
+			add(kind, v.reason)
 		case v.failing && v.service.Protocol == plan.UDP:
 			add(problem.DatagramsLost, "its servers refuse datagrams or do not respond: "+v.reason)
 		case v.failing && servers[v.service] == nil:
@@ -220,8 +226,8 @@ func (s *symptoms) outages() map[plan.ServiceKey]*outage {
 	lostLinks := sync.OnceValue(findLostLinks)
 	for _, v := range s.services {
 		if v.state == "down" {
-			size := s.view.Pools[v.service].Stats().Backends
-			all[v.service] = &outage{size: size, lostLinks: lostLinks}
+			pool := s.view.Pools[v.service]
+			all[v.service] = &outage{size: pool.Stats().Backends, lostLinks: lostLinks, at: s.at, holdFor: pool.Options().HoldFor}
 			if p := s.view.Plan.Pool(v.service); p != nil {
 				all[v.service].check = p.Check
 			}
@@ -245,12 +251,15 @@ func serverSet(pool *topology.PoolView) string {
 	return cmp.Or(strings.Join(addrs, " "), pool.Service())
 }
 
-// withFallback returns the TCP and UDP services for which a failover service has a usable fallback.
-func (s *symptoms) withFallback() map[plan.ServiceKey]bool {
+// withFallback returns the TCP and UDP services for which a failover service has a fallback that is usable, or in a
+// switchover.
+func (s *symptoms) withFallback(outages map[plan.ServiceKey]*outage) map[plan.ServiceKey]bool {
 	covered := make(map[plan.ServiceKey]bool)
 	for key, service := range s.view.Plan.Services {
 		if f := service.Failover; f != nil {
-			if pool := s.view.Pools[key.Protocol.Key(f.Fallback)]; pool != nil && pool.Stats().InUse > 0 {
+			fallback := key.Protocol.Key(f.Fallback)
+			pool, outage := s.view.Pools[fallback], outages[fallback]
+			if (pool != nil && pool.Stats().InUse > 0) || (outage != nil && outage.inSwitchover()) {
 				covered[key.Protocol.Key(f.Service)] = true
 			}
 		}
