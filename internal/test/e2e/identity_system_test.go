@@ -133,6 +133,7 @@ func TestPostgresWithOtherData(t *testing.T) {
 	w.expect("reads")
 	w.Reload(replicatedConfig(postgresCheck, a.Addr, c.Addr))
 	w.expect("writes", a.Addr)
+	weirtest.Eventually(t, soon, func() bool { return strings.Contains(w.Log(), "data identity changed") }, "the change is logged")
 	w.expect("reads", c.Addr)
 
 	t.Log("pg_upgrade leaves the standby behind")

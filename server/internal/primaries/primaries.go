@@ -198,6 +198,9 @@ func (r *Registry) Sync() {
 		if addr := e.Record.Addr; addr.IsValid() && addr != r.synced[service].Record.Addr {
 			r.loop.Log.Info("primary recorded", "service", service.Name, "backend", upstream.Show(addr))
 		}
+		if old := r.synced[service].Record.Data.ID; old != 0 && old != e.Record.Data.ID {
+			r.loop.Log.Warn("data identity changed", "service", service.Name)
+		}
 	}
 	r.synced = entries
 	select {
