@@ -88,7 +88,24 @@ func applyOverride(cmd *cobra.Command, t target, o admin.Order, done string) err
 	if t.server != "" && ((o.Drain != nil && *o.Drain) || (o.Weight != nil && *o.Weight == 0)) {
 		warnIfLastServer(cmd, t)
 	}
+	if namesService := cmd.Flags().NArg() > 1; namesService && o.Drain != nil && *o.Drain {
+		warnIfStillRead(cmd, t)
+	}
 	return nil
+}
+
+// warnIfStillRead warns if a drained server still gets clients from its service's read port.
+func warnIfStillRead(cmd *cobra.Command, t target) {
+	t.service += "-read-replicas"
+	servers, _ := fetch(cmd, func(c *admin.Client, ctx context.Context) ([]admin.Backend, error) {
+		return c.Backends(ctx, t.service, t.protocol)
+	}) // most services have no read port
+	for _, s := range servers {
+		if t.matches(s.Service, s.Protocol, s.Address) && s.Health == "up" && !s.Draining {
+			fmt.Fprintf(cmd.ErrOrStderr(), "warning: %[1]s still gets reads; to stop them, run \"weir drain %[2]s %[1]s\"\n",
+				s.Address, t.service)
+		}
+	}
 }
 
 // warnIfLastServer warns if an override has taken the last usable server out of a service.

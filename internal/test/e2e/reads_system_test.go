@@ -75,6 +75,10 @@ func TestPostgresReadPort(t *testing.T) {
 	if got := status.Primaries[0].Standbys; got != 1 || !reaches(b) {
 		t.Errorf("got %d healthy standbys, want 1, which gets the reads", got)
 	}
+	if got := weir(t, "drain", "db", b.Addr, "--admin", w.Admin); !strings.Contains(got.stderr, "drain db-read-replicas "+b.Addr) {
+		t.Errorf("got %+v, want the command that stops the reads", got)
+	}
+	command(t, w, "undrain", "db", b.Addr)
 	command(t, w, "drain", "db-read-replicas", b.Addr)
 	if !reaches(primary) {
 		t.Error("with only a broken replica, reads do not reach the primary")
