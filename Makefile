@@ -195,7 +195,8 @@ docs-performance: ## write the performance page, its chart and the README's figu
 bench-cluster: build ## measure how soon the nodes of a cluster know what has died, and what that costs
 	go run ./bench cluster $(CLUSTERFLAGS)
 
-bench-switchover: deps ## measure a planned switchover of databases behind weir and HAProxy; takes ten minutes
+bench-switchover: deps ## count the writes that switchovers and accidents of databases cost behind weir and HAProxy; takes ten minutes
+	./scripts/container-deps.sh mysql
 	./scripts/bench-rivals.sh
 	PATH=/opt/weir-bench-rivals/bin:$$PATH \
 	go test -count=1 -timeout 30m -tags system,switchover -run '^TestSwitchover$$' -v ./internal/test/e2e

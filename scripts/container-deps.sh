@@ -23,7 +23,7 @@ install() {
 	echo "container-deps: installed: $*"
 }
 
-# MySQL is only for `make mysql-test`: Debian has MariaDB.
+# MySQL is only for `make mysql-test` and `make bench-switchover`: Debian has MariaDB.
 if [ "${1:-}" = mysql ]; then
 	install /opt/weir-test-deps-mysql mysql-server=9.6.0
 	exit
