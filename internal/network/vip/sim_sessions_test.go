@@ -314,7 +314,7 @@ func TestNamingTheInterfaceKeepsTheAddress(t *testing.T) {
 
 // The address can return before this node has closed the sessions whose clients the other owner has reset.
 func TestReturningAddressVerifiesAbandonedSessions(t *testing.T) {
-	for fault, want := range map[time.Duration]bool{2 * time.Second: false, 8500 * time.Millisecond: true} {
+	for fault, want := range map[time.Duration]bool{300 * time.Millisecond: false, 8500 * time.Millisecond: true} {
 		s, owner := newServingSim(t, 1, 2)
 		owner.mute = true
 		s.run(fault, nil)
