@@ -171,6 +171,8 @@ func wasReached(b serverSymptom) bool {
 // failoverManager returns what promotes the servers of a service, or "" if that may be the operator's job.
 func failoverManager(c *plan.HealthCheck) string {
 	switch {
+	case c == nil:
+		return ""
 	case c.Kind == "patroni":
 		return "Patroni"
 	case c.Kind == "mongodb":
