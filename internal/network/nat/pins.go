@@ -100,6 +100,9 @@ func (p *pins) setServices(all []Service, m *marks, now time.Time) (needsDump bo
 	return len(services) > 0 && (!sameRoutes || !slices.EqualFunc(before, services, (*pinService).sameChoices))
 }
 
+// knowsServices reports whether setServices has been called. Only the goroutine that calls setServices may call it.
+func (p *pins) knowsServices() bool { return p.servers != nil }
+
 // observe handles a flow from an event or a dump.
 func (p *pins) observe(f *flow, destroyed bool, now time.Time) {
 	if f.mark&(ownerMask|keepClientFlag) != markOwner|keepClientFlag {

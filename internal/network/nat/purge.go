@@ -32,6 +32,9 @@ func (p *purger) schedule(now time.Time) { p.purgeAt = now.Add(purgeDelay) }
 // purgeIfDue purges flows to addresses just added, or removed purgeDelay ago. It returns the time until the next call.
 func (p *purger) purgeIfDue(now time.Time, added map[netip.Addr]time.Time) (wait time.Duration) {
 	wait = checkInterval
+	if !p.purgeAt.IsZero() && !p.pins.knowsServices() { // the flows of a previous process would get no pins
+		p.schedule(now)
+	}
 	removed := !p.purgeAt.IsZero() && !now.Before(p.purgeAt)
 	if removed {
 		p.purgeAt = time.Time{}
