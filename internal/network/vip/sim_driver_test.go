@@ -137,6 +137,9 @@ func TestDriverRunsAgainAfterAPartition(t *testing.T) {
 	clear(s.cut)
 	s.run(4*time.Second, s.mustServe)
 	s.wantServedBy("lb-1")
+	if !s.nodes[0].verified {
+		t.Error("lb-1 has not verified the sessions whose clients lb-3 may have reset")
+	}
 }
 
 func TestRemovedAddressIsReleased(t *testing.T) {
