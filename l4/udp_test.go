@@ -59,6 +59,23 @@ func TestUDPBackendDown(t *testing.T) {
 	expectUDP(t, conn, "two:c")
 }
 
+// A node that returns from isolation must not attract datagrams for which it has no backend yet.
+func TestUDPSessionsOmitFailedBackends(t *testing.T) {
+	b := newUDPTestServer(t, Options{})
+	v, pool := b.service(upstream.Options{}, namedServer(t, "one:").Addr)
+	_, bound := b.open("127.0.0.1:0", UDPOptions{}, &UDPRoute{Name: "r", Service: v})
+	conn := dialUDP(t, bound)
+	sendUDP(t, conn, "a")
+	expectUDP(t, conn, "one:a")
+	pool.Backends()[0].SetHealth(upstream.Down, time.Now())
+	for suspect, want := range map[bool]int{true: 1, false: 0} {
+		pool.Backends()[0].SetSuspect(suspect)
+		if got := len(UDPSessions(b.Server)); got != want {
+			t.Errorf("suspect %t: got %d sessions, want %d", suspect, got, want)
+		}
+	}
+}
+
 // TestUDPRefused: ICMP port unreachable counts against the backend, and the client's next datagram goes to another one.
 func TestUDPRefused(t *testing.T) {
 	b := newUDPTestServer(t, Options{})

@@ -7,7 +7,8 @@ import (
 	"github.com/weirlb/weir/l4/flow"
 )
 
-// UDPSessions returns the approximate idle times of the flows that only a timeout ends. It is safe on any goroutine.
+// UDPSessions returns the approximate idle times of the flows that only a timeout ends. It omits flows whose backend
+// has failed. It is safe on any goroutine.
 func UDPSessions(s *Server) map[flow.Key]time.Duration {
 	now := time.Now()
 	var byLoop []map[flow.Key]time.Duration
@@ -17,7 +18,7 @@ func UDPSessions(s *Server) map[flow.Key]time.Duration {
 		return visitor{
 			conn: func(*downstreamConn) {},
 			flow: func(f *flowForwarder, fl *flow.Flow) {
-				if fl.Backend() != nil && fl.Pool().Options().Responses == 0 {
+				if fl.Backend() != nil && !fl.BackendFailed() && fl.Pool().Options().Responses == 0 {
 					idle[fl.Key] = f.table.Idle(fl, now)
 				}
 			},

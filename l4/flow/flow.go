@@ -85,7 +85,13 @@ func (f *Flow) stale(generation uint32) bool {
 	}
 	down := b.Health() == upstream.Down
 	f.assignedDown = f.assignedDown && down
-	return down && !f.assignedDown && (!f.backendReplied || !b.Suspect())
+	return down && f.BackendFailed()
+}
+
+// BackendFailed reports whether the next datagram makes the flow leave its backend, because the backend went down.
+func (f *Flow) BackendFailed() bool {
+	b := f.assignment.Backend
+	return b != nil && b.Health() == upstream.Down && !f.assignedDown && (!f.backendReplied || !b.Suspect())
 }
 
 // headers is the size of the IPv4 and UDP headers. They count in the amplification limit, so that a response to an
