@@ -13,7 +13,7 @@ const udpSessions = "UDP sessions"
 // checkUDPSessions checks what happens to relayed flows when the virtual IP moves. It also allows the datagrams to be
 // lost that a former owner receives while its connections may end.
 func checkUDPSessions(c *tier) {
-	if !c.udp || c.bgp || !c.relays() {
+	if !c.udp || c.bgp || c.inKernel() {
 		return
 	}
 	var entries []entry
@@ -43,7 +43,7 @@ func checkUDPSessions(c *tier) {
 				continue
 			}
 			first[a.client] = a
-			if !known || !c.movedBetween(before.start.Add(-healTime), a.end) {
+			if !known || !c.relays() || !c.movedBetween(before.start.Add(-healTime), a.end) {
 				continue
 			}
 			a.start = before.start
