@@ -26,13 +26,17 @@ func checkUDPSessions(c *tier) {
 	c.record(func() {
 		first := make(map[string]attempt) // of each client's current flow
 		latest := make(map[string]attempt)
+		openings := make(map[string][]attempt) // a client resumes an earlier flow when a former owner returns
 		for _, a := range c.attempts {
 			if a.service != c.echo {
 				continue
 			}
 			opened, known := first[a.client]
 			if a.err != nil {
-				if known && c.handsOn() && c.movedBetween(opened.start, a.end) && c.flowMayEnd(opened, a) {
+				onFormerOwner := func(o attempt) bool {
+					return o.source == opened.source && c.movedBetween(o.start, a.end) && c.flowMayEnd(o, a)
+				}
+				if c.handsOn() && slices.ContainsFunc(openings[a.client], onFormerOwner) {
 					c.windows = append(c.windows, &window{kind: outageWindow, service: c.echo, from: a.start, to: a.start})
 				}
 				continue
@@ -43,6 +47,7 @@ func checkUDPSessions(c *tier) {
 				continue
 			}
 			first[a.client] = a
+			openings[a.client] = append(openings[a.client], a)
 			if !known || !c.relays() || !c.movedBetween(before.start.Add(-healTime), a.end) {
 				continue
 			}
