@@ -23,14 +23,20 @@ func galeraNode(t testing.TB, host, members string) (node *weirtest.MariaDBServe
 func galeraNodeAt(t testing.TB, host string, ports int, members string) (node *weirtest.MariaDBServer, member string) {
 	t.Helper()
 	member = fmt.Sprintf("%s:%d", host, ports)
-	return weirtest.MariaDB(t, weirtest.MariaDBOptions{Bind: host, Joins: members != "", Settings: map[string]string{
+	node = weirtest.MariaDB(t, weirtest.MariaDBOptions{Bind: host, Joins: members != "", Settings: map[string]string{
 		"wsrep-on": "ON", "wsrep-provider": "/usr/lib/galera/libgalera_smm.so", "wsrep-cluster-name": "weir",
 		"wsrep-cluster-address": "gcomm://" + members, "wsrep-node-address": host, "wsrep-sst-method": "rsync",
 		"wsrep-sst-receive-address": fmt.Sprintf("%s:%d", host, ports+1),
 		"wsrep-provider-options": fmt.Sprintf("gmcast.listen_addr=tcp://%s;ist.recv_addr=%s:%d;gcache.size=8M;evs.keepalive_period=PT0.3S;evs.suspect_timeout=PT4S;evs.inactive_timeout=PT12S",
 			member, host, ports+2),
 		"binlog-format": "ROW", "innodb-autoinc-lock-mode": "2",
-	}}), member
+	}})
+	// A node accepts connections before it has joined, and aborts if its donor stops in between.
+	synced := func() bool {
+		return strings.Contains(node.Query("SHOW STATUS LIKE 'wsrep_local_state_comment'"), "Synced")
+	}
+	weirtest.Eventually(t, soon, synced, "the Galera node is synced")
+	return node, member
 }
 
 // TestExampleGalera writes through weir to a cluster that loses one node after the other. What is left after a crash is no cluster, until it
