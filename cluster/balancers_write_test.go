@@ -47,6 +47,8 @@ func TestOnlyPrimaryServes(t *testing.T) {
 					s.expectNoneDown(3 * time.Second)
 					s.setCondition(next, works)
 					s.eventually(DefaultInterval+2*fastInterval+verifyDelay, s.onlyUsed(next))
+					// An extra probe replaces a scheduled probe that is due within half an interval.
+					time.Sleep(DefaultInterval/2 + 2*verifyDelay)
 				}
 				if err := s.onlyUsed(s.backends[0])(); err != nil {
 					t.Error(err)
