@@ -27,7 +27,7 @@ func newHold() *cobra.Command {
 You can then restart its servers and run "weir release". New clients wait, up to their own timeout.
 New UDP flows get no response during a hold.
 
-A hold neither pauses nor moves open TCP connections. Those of a connection pool stay in flight even
+A hold neither pauses nor moves open TCP connections. Pooled connections count as in flight even
 when idle, and fail when their server stops. For a PostgreSQL switchover without errors, run
 PgBouncer in front of weir and pause it instead.
 
