@@ -10,6 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/miekg/dns"
+
+	"github.com/weirlb/weir/internal/dnswire"
 )
 
 const testName = "_db._tcp.example.test."
@@ -195,7 +197,7 @@ func TestQueryRead(t *testing.T) {
 		return func(m *dns.Msg) { change(&m.Question[0]) }
 	}
 	spell := question(func(q *dns.Question) { q.Name = testName })
-	header := good(rcode(dns.RcodeSuccess))[:headerSize]
+	header := good(rcode(dns.RcodeSuccess))[:dnswire.HeaderSize]
 	header[5] = 0 // no question
 	oldHeader := slices.Clone(header)
 	oldHeader[3] = dns.RcodeFormatError
@@ -226,12 +228,12 @@ func TestQueryRead(t *testing.T) {
 		{name: "another spelling on a connection", q: q, b: good(spell), stream: true},
 		{name: "a header alone", q: q, b: header, want: errNotOurs},
 		{name: "a header alone that refuses EDNS", q: q, b: oldHeader, want: errOldServer},
-		{name: "a header alone that refuses EDNS not asked for", q: plain, b: oldHeader, want: errNotOurs},
+		{name: "a header alone that refuses EDNS not asked for", q: plain, b: oldHeader, want: rcodeError(dns.RcodeFormatError)},
 		{name: "truncated", q: q, b: cut, want: errTruncated},
 		{name: "truncated within a record", q: q, b: cut[:len(cut)-5], want: errTruncated},
 		{name: "cut off within a record", q: q, b: whole[:len(whole)-5], want: errSuspect},
 		{name: "cut off between records", q: q, b: whole[:lastRecord], want: errSuspect},
-		{name: "garbage after the question", q: q, b: append(slices.Clone(whole[:headerSize+len(testName)+5]), 0xff, 0xff, 0xff, 0xff), want: errSuspect},
+		{name: "garbage after the question", q: q, b: append(slices.Clone(whole[:dnswire.HeaderSize+len(testName)+5]), 0xff, 0xff, 0xff, 0xff), want: errSuspect},
 		{name: "refuses EDNS", q: q, b: good(rcode(dns.RcodeFormatError)), want: errOldServer},
 		{name: "implements no EDNS", q: q, b: good(rcode(dns.RcodeNotImplemented)), want: errOldServer},
 		{name: "a version of EDNS", q: q, b: good(func(m *dns.Msg) {
@@ -301,7 +303,7 @@ func FuzzReadReply(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Add(packed)
-	f.Add(packed[:headerSize])
+	f.Add(packed[:dnswire.HeaderSize])
 	f.Add(packed[:60])
 	f.Fuzz(func(t *testing.T, b []byte) {
 		for _, stream := range []bool{false, true} {

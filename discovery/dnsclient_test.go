@@ -18,6 +18,8 @@ import (
 	"unicode"
 
 	"github.com/miekg/dns"
+
+	"github.com/weirlb/weir/internal/dnswire"
 )
 
 const good = testName + " 60 IN SRV 1 2 5432 a.example.test."
@@ -75,13 +77,13 @@ func TestLies(t *testing.T) {
 		{"another type", lie(func(r *dns.Msg) { r.Question[0].Qtype = dns.TypeA }), true},
 		{"no response", lie(func(r *dns.Msg) { r.Response = false }), true},
 		{"a header alone", raw(func(m *dns.Msg) []byte {
-			b := packed(respond(m, dns.RcodeSuccess))[:headerSize]
+			b := packed(respond(m, dns.RcodeSuccess))[:dnswire.HeaderSize]
 			clear(b[4:])
 			return b
 		}), true},
 		{"garbage", raw(func(*dns.Msg) []byte { return []byte("GET / HTTP/1.1\r\n\r\n") }), true},
 		{"garbage behind the question", raw(func(m *dns.Msg) []byte {
-			b := packed(respond(m, dns.RcodeSuccess))[:headerSize+len(testName)+5]
+			b := packed(respond(m, dns.RcodeSuccess))[:dnswire.HeaderSize+len(testName)+5]
 			binary.BigEndian.PutUint16(b[6:], 5000)
 			return append(b, 0xc0, 0xff, 0x00)
 		}), true},

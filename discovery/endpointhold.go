@@ -218,7 +218,8 @@ func (h *endpointHold) applyEmpty(f lookupResult, now time.Time, r float64) time
 	again := h.hold.limits.refreshIn(f.ttl, r)
 	before := h.emptyBy
 	h.emptyBy = f.server
-	if h.emptyFrom.IsZero() {
+	first := h.emptyFrom.IsZero()
+	if first {
 		h.emptyFrom, before = now, f.server
 	}
 	if len(h.members) == 0 || f.server != before || now.Sub(h.emptyFrom) >= h.hold.empty {
@@ -226,6 +227,9 @@ func (h *endpointHold) applyEmpty(f lookupResult, now time.Time, r float64) time
 		h.emptyFrom = time.Time{}
 		h.status.Answered, h.status.TTL = now, f.ttl
 		return again
+	}
+	if first { // a second server need not wait for the TTL
+		again = h.hold.limits.min
 	}
 	return min(again, h.emptyFrom.Add(h.hold.empty).Sub(now))
 }

@@ -170,7 +170,8 @@ func TestEndpointHoldNextLookup(t *testing.T) {
 		{"something is missing for long", repeat(with(unsure("1", "h2"), 30*time.Second), 50), 1, 30 * time.Second},
 		{"doubted", []lookupResult{ok("1 2 3"), with(ok("1"), 30*time.Second)}, 1, time.Second},
 		{"nothing there", []lookupResult{with(empty(first), 20*time.Second)}, 1, 20 * time.Second},
-		{"to confirm that nothing is there", []lookupResult{ok("1"), with(empty(first), time.Hour)}, 1, 30 * time.Second},
+		{"to confirm that nothing is there", []lookupResult{ok("1"), with(empty(first), time.Hour)}, 1, time.Second},
+		{"after the same server has repeated that", []lookupResult{ok("1"), empty(first), with(empty(first), time.Hour)}, 1, 30 * time.Second},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {

@@ -20,36 +20,41 @@ func (r *Resolver) isOwn(s *nameserver) bool {
 	return r.options.IsOwn != nil && r.options.IsOwn(s.addr)
 }
 
-// otherServers returns the name servers without this process, whose forwarding may depend on the lookup. If it has
-// replaced the stub of systemd-resolved, they are the servers behind the stub. If there are no others, it returns all,
-// which works for an entrypoint with static servers. The caller holds mu.
-func (r *Resolver) otherServers(now time.Time) []*nameserver {
+// otherServers returns the name servers without this process, whose forwarding may depend on the lookup. If there are
+// no others, it returns the servers behind this process. The caller holds mu.
+func (r *Resolver) otherServers(now time.Time) ([]*nameserver, error) {
 	if !slices.ContainsFunc(r.servers, r.isOwn) {
-		return r.servers
+		return r.servers, nil
 	}
 	others := slices.DeleteFunc(slices.Clone(r.servers), r.isOwn)
-	if len(others) == 0 && r.servers[0].addr.Addr() == resolvedStub {
-		others = slices.DeleteFunc(r.uplinks.current(now), r.isOwn)
+	if len(others) > 0 {
+		return others, nil
 	}
-	if len(others) == 0 {
-		return r.servers
+	r.uplinks.servers = slices.DeleteFunc(nameserversAt(r.behind(r.servers[0].addr, now), r.uplinks.servers), r.isOwn)
+	if len(r.uplinks.servers) == 0 {
+		return nil, errOwnServer
 	}
-	return others
+	return r.uplinks.servers, nil
 }
 
-// uplinks are the name servers behind systemd-resolved.
-type uplinks struct {
-	conf    resolvConf
-	servers []*nameserver
-}
-
-// current returns a copy of the list.
-func (u *uplinks) current(now time.Time) []*nameserver {
-	if u.conf.refresh(now) {
-		u.servers = nil
-		for _, addr := range u.conf.system.servers {
-			u.servers = append(u.servers, newNameserver(addr))
+// behind returns the servers of systemd-resolved if this process has replaced its stub, and otherwise the servers that
+// this process forwards to.
+func (r *Resolver) behind(own netip.AddrPort, now time.Time) []netip.AddrPort {
+	if own.Addr() == resolvedStub {
+		r.uplinks.conf.refresh(now)
+		if servers := r.uplinks.conf.system.servers; len(servers) > 0 {
+			return servers
 		}
 	}
-	return slices.Clone(u.servers)
+	if r.options.ForwardsTo == nil {
+		return nil
+	}
+	servers := r.options.ForwardsTo(own)
+	return servers[:min(len(servers), maxQueries)]
+}
+
+// uplinks are the name servers that replace this process.
+type uplinks struct {
+	conf    resolvConf // of systemd-resolved
+	servers []*nameserver
 }

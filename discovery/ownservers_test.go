@@ -13,7 +13,7 @@ func ownAddress(addr string) func(*ResolverOptions) {
 	return func(o *ResolverOptions) { o.IsOwn = func(a netip.AddrPort) bool { return a.String() == addr } }
 }
 
-func TestOwnServerIsTheLastResort(t *testing.T) {
+func TestOwnServerIsNeverQueried(t *testing.T) {
 	own, other := serve(t, refuse(dns.RcodeServerFailure)), serve(t, zone(address("a", "10.0.0.1")))
 	_, err := resolver(t, ownAddress(own.Addr), own.Addr, other.Addr).LookupHost(t.Context(), "a.example.test")
 	if err != nil || len(own.queries()) > 0 {
@@ -23,9 +23,11 @@ func TestOwnServerIsTheLastResort(t *testing.T) {
 	if _, err := alone.LookupHost(t.Context(), "a.example.test"); !errors.Is(err, errOwnServer) {
 		t.Errorf("got %v, want %v", err, errOwnServer)
 	}
-	own.handle(zone(address("a", "10.0.0.1")))
-	if _, err := alone.LookupHost(t.Context(), "a.example.test"); err != nil {
-		t.Error(err)
+	alone.options.ForwardsTo = func(addr netip.AddrPort) []netip.AddrPort {
+		return []netip.AddrPort{addr, netip.MustParseAddrPort(other.Addr)}
+	}
+	if _, err := alone.LookupHost(t.Context(), "a.example.test"); err != nil || len(own.queries()) > 0 {
+		t.Errorf("got %v after %d queries to weir itself", err, len(own.queries()))
 	}
 }
 

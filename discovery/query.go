@@ -9,13 +9,12 @@ import (
 	"strings"
 
 	"github.com/miekg/dns"
+
+	"github.com/weirlb/weir/internal/dnswire"
 )
 
-const (
-	headerSize = 12
-	// ednsSize is the largest reply requested over UDP. It avoids IP fragments, which are easy to forge.
-	ednsSize = 1232
-)
+// ednsSize is the largest reply requested over UDP. It avoids IP fragments, which are easy to forge.
+const ednsSize = 1232
 
 // query is a question with the random values that a valid reply has to repeat.
 type query struct {
@@ -92,21 +91,20 @@ type reply struct {
 // read decodes and validates a message. stream means that it came over a connection, where id and question are sufficient.
 // It accepts arbitrary bytes.
 func (q query) read(b []byte, stream bool) (reply, error) {
-	if len(b) < headerSize || binary.BigEndian.Uint16(b) != q.id || !isResponse(b) {
+	packed, err := q.pack()
+	if err != nil || !dnswire.Matches(packed, b) {
 		return reply{}, errNotOurs
 	}
 	m := new(dns.Msg)
-	err := m.Unpack(b)
-	if len(m.Question) == 0 && q.edns && len(b) == headerSize && refusesEDNS(m.Rcode) {
+	err = m.Unpack(b)
+	if len(m.Question) == 0 && q.edns && refusesEDNS(m.Rcode) {
 		return reply{}, errOldServer // old servers may return nothing but the header
 	}
-	if len(m.Question) == 0 && (m.Rcode == dns.RcodeRefused || m.Rcode == dns.RcodeServerFailure) {
+	if len(m.Question) == 0 {
 		return reply{}, rcodeError(m.Rcode) // Unbound, for example, refuses a client without reading its question
 	}
-	folded, asked := q.matches(m)
+	folded := m.Question[0].Name != q.name
 	switch {
-	case !asked:
-		return reply{}, errNotOurs
 	case folded && !stream:
 		return reply{}, fmt.Errorf("%w: the name was returned in another case", errSuspect)
 	case m.Truncated:
@@ -129,23 +127,8 @@ func (q query) read(b []byte, stream bool) (reply, error) {
 	return reply{msg: m, cookie: cookie, folded: folded, stream: stream}, nil
 }
 
-// isResponse reports whether the header b is that of a response to a standard query.
-func isResponse(b []byte) bool { return b[2]&0x80 != 0 && b[2]>>3&0xf == dns.OpcodeQuery }
-
 func refusesEDNS(rcode int) bool {
 	return rcode == dns.RcodeFormatError || rcode == dns.RcodeNotImplemented || rcode == dns.RcodeBadVers
-}
-
-// matches reports whether m repeats the question, and whether it does so in another case.
-func (q query) matches(m *dns.Msg) (folded, asked bool) {
-	if len(m.Question) != 1 {
-		return false, false
-	}
-	got := m.Question[0]
-	if got.Qtype != q.question.kind || got.Qclass != dns.ClassINET || !strings.EqualFold(got.Name, q.name) {
-		return false, false
-	}
-	return got.Name != q.name, true
 }
 
 // complete reports whether m has as many records as the header in b says. The decoder accepts a message that ends early

@@ -67,9 +67,12 @@ type ResolverOptions struct {
 	System    bool
 	HostsFile string // default /etc/hosts; read again when it changes
 
-	// IsOwn reports whether this process listens on an address. Such a name server is queried only if there is no other.
+	// IsOwn reports whether this process listens on an address. Such a name server is never queried.
 	// It may be nil, and must be safe from any goroutine.
 	IsOwn func(netip.AddrPort) bool
+	// ForwardsTo returns the servers behind an address of this process, which are queried if there is no other name
+	// server. It may be nil, and must be safe from any goroutine.
+	ForwardsTo func(netip.AddrPort) []netip.AddrPort
 }
 
 func (o ResolverOptions) withDefaults() ResolverOptions {
@@ -164,20 +167,23 @@ func (r *Resolver) limits() ttlLimits {
 }
 
 // use replaces the name servers. Servers that stay keep their statistics.
-func (r *Resolver) use(addrs []netip.AddrPort) {
+func (r *Resolver) use(addrs []netip.AddrPort) { r.servers = nameserversAt(addrs, r.servers) }
+
+// nameserversAt returns a name server for each distinct address. It reuses the known ones.
+func nameserversAt(addrs []netip.AddrPort, known []*nameserver) []*nameserver {
 	servers := make([]*nameserver, 0, len(addrs))
 	for _, addr := range addrs {
 		same := func(s *nameserver) bool { return s.addr == addr }
 		if slices.ContainsFunc(servers, same) {
 			continue
 		}
-		if i := slices.IndexFunc(r.servers, same); i >= 0 {
-			servers = append(servers, r.servers[i])
+		if i := slices.IndexFunc(known, same); i >= 0 {
+			servers = append(servers, known[i])
 			continue
 		}
 		servers = append(servers, newNameserver(addr))
 	}
-	r.servers = servers
+	return servers
 }
 
 // reread reads resolv.conf again if needed. The caller holds mu.
@@ -195,7 +201,7 @@ func (r *Resolver) current(now time.Time) ([]*nameserver, error) {
 	if len(r.servers) == 0 {
 		return nil, fmt.Errorf("no name servers: %w", r.conf.file.err)
 	}
-	return r.otherServers(now), nil
+	return r.otherServers(now)
 }
 
 // Servers returns the status of the name servers in their configured order.
@@ -322,11 +328,7 @@ func (r *Resolver) race(ctx context.Context, q question, how lookupOptions) (ans
 			return result{s, a, err}
 		},
 	}
-	a, err := c.run(ctx, r.options.Hedge)
-	if err != nil && r.isOwn(servers[0]) {
-		err = joinErrors(errOwnServer, err)
-	}
-	return a, err
+	return c.run(ctx, r.options.Hedge)
 }
 
 // try queries one server and updates its statistics.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/miekg/dns"
 
+	"github.com/weirlb/weir/internal/dnswire"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
@@ -79,7 +80,7 @@ func TestSRVHolds(t *testing.T) {
 		{"REFUSED", refuse(dns.RcodeRefused), "REFUSED"},
 		{"silence", mute, "timeout"},
 		{"a header alone", raw(func(m *dns.Msg) []byte {
-			b := make([]byte, headerSize)
+			b := make([]byte, dnswire.HeaderSize)
 			b[0], b[1], b[2] = byte(m.Id>>8), byte(m.Id), 0x84
 			return b
 		}), "SRV"},

@@ -195,7 +195,7 @@ func init() {
 }
 
 // utilities are packages that import nothing of weir, and that every package may import.
-var utilities = []string{"internal/backoff", "internal/command", "internal/file/statefile", "internal/file/textfile", "internal/flavor", "internal/httpclient", "internal/localsocket", "internal/memory", "internal/multimap", "internal/network/ipset", "internal/network/nft", "internal/objectid", "internal/panics", "internal/provider/sorted", "internal/telemetry/journal", "internal/variable"}
+var utilities = []string{"internal/backoff", "internal/command", "internal/dnswire", "internal/file/statefile", "internal/file/textfile", "internal/flavor", "internal/httpclient", "internal/localsocket", "internal/memory", "internal/multimap", "internal/network/ipset", "internal/network/nft", "internal/objectid", "internal/panics", "internal/provider/sorted", "internal/telemetry/journal", "internal/variable"}
 
 // testsMayImport lists further packages that tests may import: those of all packages ("*") and of some.
 var testsMayImport = map[string][]string{
@@ -244,7 +244,7 @@ var owners = map[string][]string{
 	"github.com/gaissmai/bart":          {"internal/network/ipset"},
 	"github.com/xdg-go/stringprep":      {"health"},
 	"github.com/oschwald/...":           {"internal/plugin/geoip"},
-	"github.com/miekg/dns":              {"discovery", "internal/acme/dns", "cmd/weir/internal/demo"},
+	"github.com/miekg/dns":              {"discovery", "health", "internal/acme/dns", "cmd/weir/internal/demo"},
 	"github.com/google/nftables/...":    {"internal/network/ecmp", "internal/network/nft", "internal/network/nat", "internal/network/portfilter", "internal/network/vip"},
 	"github.com/google/nftables":        {"internal/network/ecmp", "internal/network/nft", "internal/network/nat", "internal/network/portfilter", "internal/network/vip"},
 	"github.com/ti-mo/conntrack":        {"internal/network/ecmp", "internal/network/nat", "internal/network/sweep"},
@@ -470,8 +470,8 @@ func TestForbidden(t *testing.T) {
 			[]string{"l4 imports github.com/panjf2000/gnet/v2/pkg/netpoll, which only these may import: internal/eventloop"}},
 		{"raw sockets outside the engine", listed{ImportPath: module + "/health", TestImports: in("golang.org/x/sys/unix")},
 			[]string{"health (test) imports golang.org/x/sys/unix, which only these may import: server/internal/system, internal/eventloop, internal/network/ecmp, internal/network/nft, internal/network/nat, internal/network/offload/..., internal/network/sweep, internal/network/transparent, internal/test/weirtest, bench/..."}},
-		{"dns outside discovery", listed{ImportPath: module + "/health", Imports: in("github.com/miekg/dns")},
-			[]string{"health imports github.com/miekg/dns, which only these may import: discovery, internal/acme/dns, cmd/weir/internal/demo"}},
+		{"dns outside discovery", listed{ImportPath: module + "/sni", Imports: in("github.com/miekg/dns")},
+			[]string{"sni imports github.com/miekg/dns, which only these may import: discovery, health, internal/acme/dns, cmd/weir/internal/demo"}},
 		{"memberlist outside cluster", listed{ImportPath: module + "/server", Imports: in("github.com/hashicorp/memberlist")},
 			[]string{"server imports github.com/hashicorp/memberlist, which only these may import: cluster"}},
 		{"memberlist in cluster", listed{ImportPath: module + "/cluster", Imports: in("github.com/hashicorp/memberlist", "net/http.x")}, nil},

@@ -3,6 +3,7 @@ package topology
 import (
 	"fmt"
 	"slices"
+	"sort"
 	"time"
 
 	"github.com/weirlb/weir/discovery"
@@ -54,11 +55,8 @@ func newApplier(t *Topology, to *plan.Plan, steps []plan.Step, now time.Time) *a
 // run runs the steps. If a step fails, run rolls back the earlier steps in reverse order.
 func (a *applier) run(steps []plan.Step) error {
 	undo := make([]func(), 0, len(steps))
-	for _, s := range steps {
-		if s.Kind > plan.OpenEntrypoint {
-			a.commit(s)
-			continue
-		}
+	commits := sort.Search(len(steps), func(i int) bool { return steps[i].Kind > plan.OpenEntrypoint })
+	for _, s := range steps[:commits] {
 		var undoStep func()
 		err := panics.Catch(func() (err error) {
 			undoStep, err = a.create(s)
@@ -77,6 +75,10 @@ func (a *applier) run(steps []plan.Step) error {
 		if undoStep != nil {
 			undo = append(undo, undoStep)
 		}
+	}
+	a.t.discovery.forwarded.update(a.to, a.t.pools)
+	for _, s := range steps[commits:] {
+		a.commit(s)
 	}
 	a.t.plugins.Activate(a.t.loop, a.to.Plugins())
 	for _, b := range a.removed { // left by removed discovery sources
@@ -97,6 +99,7 @@ func (a *applier) create(s plan.Step) (undo func(), err error) {
 		return a.t.tls.MakeConfig(s.Name, a.to.TLS[s.Name]), nil
 	case plan.MakeResolver:
 		o := a.to.Resolvers[s.Name]
+		o.ForwardsTo = a.t.discovery.forwarded.servers
 		o.IsOwn = a.t.engine.IsEntrypoint
 		if o.Transport == discovery.UDP {
 			o.IsOwn = a.t.engine.IsUDPEntrypoint

@@ -24,6 +24,7 @@ type SourceManager struct {
 	resolvers  map[string]*discovery.Resolver
 	files      *discovery.Watcher // shared by all file sources
 	dnsResults *dnsResults
+	forwarded  forwardedPorts
 	keptTimer  *time.Timer // nil unless a review of kept servers is scheduled
 }
 
