@@ -14,12 +14,12 @@ import (
 type HealthCheck struct {
 	Type            string            `yaml:"type" enum:"tcp|tls|http|grpc|postgres|mysql|redis|mongodb|patroni|dns|udp|tftp|radius|ntp|stun|sip|ping|command" provider:"yes" doc:"Protocol of the health check. Default: tcp for a TCP service, udp for a UDP service, and http for an HTTP service."`
 	Mode            string            `yaml:"mode" enum:"http|grpc" provider:"yes" doc:"Traefik's name for type, only for HTTP services. Cannot be combined with type."`
-	Interval        Duration          `yaml:"interval" min:"1ms" provider:"yes" doc:"Time between checks of one server."`
+	Interval        Duration          `yaml:"interval" min:"1ms" provider:"yes" doc:"Time between checks of one server. For the type ntp, the default is 16s."`
 	Timeout         Duration          `yaml:"timeout" min:"1ms" provider:"yes" doc:"Timeout of one check."`
 	Fall            int               `yaml:"fall" min:"1" max:"1000" provider:"yes" doc:"Number of consecutive failed checks that mark a server as down."`
 	Rise            int               `yaml:"rise" min:"1" max:"1000" provider:"yes" doc:"Number of consecutive successful checks that mark a server as up again."`
 	Jitter          int               `yaml:"jitter" min:"0" max:"100" provider:"yes" doc:"Random variation of each interval, in percent."`
-	FastInterval    Duration          `yaml:"fastInterval" min:"1ms" provider:"yes" doc:"Time between checks while a server is changing between up and down. Default: 500ms, or interval if that is shorter."`
+	FastInterval    Duration          `yaml:"fastInterval" min:"1ms" provider:"yes" doc:"Time between checks while a server is changing between up and down. Default: 500ms (for the type ntp, 4s), or interval if that is shorter."`
 	Unhealthy       Duration          `yaml:"unhealthyInterval" min:"1ms" provider:"yes" doc:"Time between checks while a server is down. Default: interval."`
 	Port            int               `yaml:"port" min:"1" max:"65535" provider:"yes" doc:"Port to check instead of the server's own port. For the type patroni, the default is 8008."`
 	Send            string            `yaml:"send" secret:"all" provider:"yes" doc:"Data to send, for the types tcp, tls and udp. Required for udp."`
@@ -39,7 +39,7 @@ type HealthCheck struct {
 	User            string            `yaml:"user" secret:"no" provider:"yes" doc:"User name for the types postgres and mysql, where the default is weir and no password is sent unless role or query is set. For redis it requires role, and the default is Redis's default user."`
 	PasswordFile    string            `yaml:"passwordFile" secret:"no" provider:"no" doc:"File that contains the user's password. Requires role or query. For the type radius, it contains the shared secret. weir reads the file again when it changes."`
 	Database        string            `yaml:"database" secret:"no" provider:"yes" doc:"Database name, for the type postgres. Default: the user name, or postgres if role or query is set."`
-	Name            string            `yaml:"name" secret:"no" provider:"yes" doc:"Name to query, for the type dns. NOERROR and NXDOMAIN pass the check. SERVFAIL, REFUSED and other response codes fail it."`
+	Name            string            `yaml:"name" secret:"no" provider:"yes" doc:"Name to query, for the type dns. NOERROR and NXDOMAIN pass the check. SERVFAIL, REFUSED and other response codes fail it. Without a name, the check queries the root zone's NS records, and a server that responds fails only if another server resolves them."`
 	RecordType      string            `yaml:"recordType" enum:"A|AAAA|SOA|NS|SRV|TXT|MX|PTR|CNAME" default:"\"A\"" provider:"yes" doc:"Record type to query, for the type dns."`
 
 	// Nodes of different releases compare the JSON of this type, so further fields must be omitted if they are unset.
@@ -111,6 +111,13 @@ type Sentinel struct {
 	TLS          *bool    `yaml:"tls" provider:"yes" doc:"Connects to the Sentinels over TLS, with the settings of healthCheck.tls or serversTransport.tls. Default: if the service has these settings, weir uses TLS for each Sentinel that does not respond in plaintext."`
 }
 
+// The default intervals of the type ntp. The default rate limits of chrony and ntpd allow one request in 8 seconds on
+// average, and ntpd requires 2 seconds between any two requests.
+const (
+	ntpInterval     = Duration(16 * time.Second)
+	ntpFastInterval = Duration(4 * time.Second)
+)
+
 func (h *HealthCheck) setDefaults() {
 	*h = HealthCheck{
 		Interval: Duration(2 * time.Second), Timeout: Duration(time.Second),
@@ -146,6 +153,9 @@ func (h *HealthCheck) check(c *checker, at, family string) {
 	h.checkValues(c, at)
 	h.checkSteps(c, at)
 	h.checkTLS(c, at, family)
+	if h.Type == "ntp" && !c.cfg.Written(at+".interval") {
+		h.Interval = ntpInterval
+	}
 	h.normalize(family)
 	if family == "TCP" {
 		h.warnIfDatabase(c, at)
@@ -221,9 +231,9 @@ func (h *HealthCheck) checkValues(c *checker, at string) {
 		c.failf(at+".agent.send", "longer than %d bytes", maxPayload)
 	case h.Type == "command" && len(h.Command) == 0:
 		c.fail(at+".command", "missing", "list the program and its arguments")
-	case h.Type == "dns" && h.Name == "":
+	case h.Type == "dns" && h.Name == "" && h.Expect != "":
 		c.fail(at+".name", "missing", "the name to ask for")
-	case h.Type == "dns" && !isDomainName(h.Name):
+	case h.Type == "dns" && h.Name != "" && !isDomainName(h.Name):
 		c.failf(at+".name", "%q is not a domain name", abbreviated(h.Name))
 	case len(h.Service) > maxService:
 		c.failf(at+".service", "longer than %d bytes", maxService)
@@ -283,12 +293,18 @@ func (h *HealthCheck) checkValues(c *checker, at string) {
 // normalize sets the defaults that depend on other keys. family is TCP, UDP or HTTP;
 // for HTTP, the scheme stays empty because the servers determine it.
 func (h *HealthCheck) normalize(family string) {
-	h.FastInterval = cmp.Or(h.FastInterval, min(h.Interval, Duration(500*time.Millisecond)))
+	fast := Duration(500 * time.Millisecond)
+	if h.Type == "ntp" {
+		fast = ntpFastInterval
+	}
+	h.FastInterval = cmp.Or(h.FastInterval, min(h.Interval, fast))
 	h.Unhealthy = cmp.Or(h.Unhealthy, h.Interval)
 	if h.TLS != nil && slices.Contains(healthKeys["scheme"], h.Type) {
 		h.Scheme = "https"
 	}
-	if h.Type == "dns" {
+	if h.Type == "dns" && h.Name == "" {
+		h.RecordType = cmp.Or(h.RecordType, "NS")
+	} else if h.Type == "dns" {
 		h.RecordType = cmp.Or(h.RecordType, "A")
 	}
 	if h.Type == "patroni" {

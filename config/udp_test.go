@@ -247,7 +247,7 @@ udp:
 		}},
 		{"health checks", soundUDP + `
     a: {loadBalancer: &l {servers: [{address: "10.0.0.1:1"}], healthCheck: {}}}
-    b: {loadBalancer: {<<: *l, healthCheck: {type: dns}}}
+    b: {loadBalancer: {<<: *l, healthCheck: {type: dns, expect: 10.0.0.1}}}
     c: {loadBalancer: {<<: *l, healthCheck: {type: dns, name: "a b", recordType: ANY, send: x}}}
     d: {loadBalancer: {<<: *l, healthCheck: {send: x, name: a, recordType: A, path: /}}}
     e: {loadBalancer: {<<: *l, healthCheck: {type: redis}}}
@@ -333,6 +333,7 @@ udp:
 	checks := []struct{ name, keys, typ, recordType string }{
 		{"udp", "send: x", "udp", ""},
 		{"dns", "type: dns, name: example.com.", "dns", "A"},
+		{"dns without a name", "type: dns", "dns", "NS"},
 		{"the root", "type: dns, name: ., recordType: SOA", "dns", "SOA"},
 	}
 	for _, tt := range checks {

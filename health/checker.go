@@ -9,7 +9,6 @@ import (
 	"os"
 	"regexp"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/weirlb/weir/internal/panics"
@@ -152,7 +151,6 @@ type Checker struct {
 	// Only Run uses these fields.
 	first   time.Time // earliest start of the first probe
 	counted time.Time // start of the last probe that counted toward Rise or Fall
-	starved bool      // the last probe lacked a descriptor or memory
 	cause   string    // as last reported, without digits
 	causeAt time.Time // when onCause was last called
 }
@@ -380,14 +378,14 @@ func (c *Checker) probe(ctx context.Context, late time.Duration, turn time.Time)
 		return false
 	}
 	end := time.Now()
-	c.noteShortage(err)
-	if errors.Is(err, errUndecided) || isInconclusive(err) || (isTimeout(err) && pace.lateSince(start)) {
-		return false
-	}
 	old := c.status.Load()
-	excused := errors.Is(err, errQueryNotRun) && old.Health != upstream.Down
-	if excused {
+	excuse := excuseOf(err, old.Health)
+	if excuse != "" {
 		err = nil
+	}
+	if errors.Is(err, errUndecided) || isInconclusive(err) || (isTimeout(err) && pace.lateSince(start)) {
+		c.noteInconclusive(err)
+		return false
 	}
 	next, changed := c.observe(old.streak(), err)
 	extra := false
@@ -419,8 +417,8 @@ func (c *Checker) probe(ctx context.Context, late time.Duration, turn time.Time)
 		s.Since = end
 	}
 	c.addDetails(s, old)
-	if excused {
-		s.Warning = errQueryNotRun.Error()
+	if excuse != "" {
+		s.Warning = excuse
 	}
 	c.status.Store(s) // before the callbacks, which may read it
 	if c.onWarn != nil && s.Warning != "" && s.Warning != old.Warning {
@@ -499,29 +497,6 @@ func (c *Checker) observe(s streak, err error) (next streak, changed bool) {
 // isDefinite reports whether a server has said itself that it must not be used, or has stopped.
 func isDefinite(err error) bool {
 	return errors.As(err, new(*RoleError)) || errors.Is(err, errAgentDown) || errors.As(err, new(stoppedError))
-}
-
-// isShortage reports whether err means that this process or host has run out of descriptors, memory or processes.
-func isShortage(err error) bool {
-	errno, _ := errors.AsType[syscall.Errno](err)
-	if start, ok := errors.AsType[*os.PathError](err); ok && start.Op == "fork/exec" && errno == syscall.EAGAIN {
-		return true
-	}
-	return errno == syscall.EMFILE || errno == syscall.ENFILE || errno == syscall.ENOMEM || errno == syscall.ENOBUFS
-}
-
-// isInconclusive reports whether a probe has failed for a local reason, which says nothing about the server.
-func isInconclusive(err error) bool { return isShortage(err) || errors.Is(err, panics.Err) }
-
-// noteShortage warns about the first of consecutive probes that lack a descriptor or memory.
-func (c *Checker) noteShortage(err error) {
-	before := c.starved
-	if c.starved = isShortage(err); c.starved && !before && c.onWarn != nil {
-		s := c.Status()
-		s.Conflict = false
-		s.Warning = fmt.Sprintf("weir lacks the resources for the check, so the server keeps its state: %v", err)
-		c.onWarn(s)
-	}
 }
 
 // containProbe calls f, which is a part of a health check. It logs a panic and returns it as an inconclusive error.

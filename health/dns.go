@@ -2,16 +2,15 @@ package health
 
 import (
 	"context"
-	"crypto/rand"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/netip"
-	"strings"
+	"time"
 
-	"golang.org/x/net/dns/dnsmessage"
+	"github.com/miekg/dns"
+
+	"github.com/weirlb/weir/internal/dnswire"
 )
 
 const (
@@ -20,19 +19,18 @@ const (
 
 	// dnsReadLimit is the size of the read buffer for UDP. Longer responses are truncated and therefore invalid.
 	dnsReadLimit = 4096
+
+	// dnsTransmissions is how often a query is sent over UDP within the timeout. Probes share the server's rate limit
+	// with all clients, and a server at that limit drops about half of its responses.
+	dnsTransmissions = 4
 )
 
-// dnsProber sends a query over UDP or TCP. NOERROR and NXDOMAIN are successes, as is a truncated response (TC).
-//
-// A response is accepted if it comes from the address of the server and has the ID and question of the query. Letter
-// case is ignored: queries use random case, but some servers do not preserve it. Other datagrams may be forged, late or
-// invalid, and are ignored.
+// dnsProber sends a query over UDP or TCP. NOERROR and NXDOMAIN are successes.
 type dnsProber struct {
-	target target
-	name   dnsmessage.Name
-	kind   dnsmessage.Type
-	tcp    bool
-	expect string // see expectedRecord
+	target   target
+	question dns.Question
+	tcp      bool
+	expect   string // see expectedRecord
 }
 
 func newDNS(t target, p Params) (Prober, error) {
@@ -51,242 +49,105 @@ func newDNS(t target, p Params) (Prober, error) {
 	if !p.DNS.TCP {
 		t, err = newDatagramTarget(t, p.ProxyProtocol)
 	}
-	return dnsProber{target: t, name: name, kind: kind, tcp: p.DNS.TCP, expect: expect}, err
+	question := dns.Question{Name: name, Qtype: kind, Qclass: dns.ClassINET}
+	prober := dnsProber{target: t, question: question, tcp: p.DNS.TCP, expect: expect}
+	if p.DNS.Name == "" && p.Role.Peers != nil {
+		return comparingDNSProber{prober, &p.Role.Peers.dns}, err
+	}
+	return prober, err
 }
 
 func (p dnsProber) Probe(ctx context.Context, addr netip.AddrPort) error {
-	if p.tcp {
-		return p.target.runTCP(ctx, addr, func(conn net.Conn) error { return p.probeConn(dnsStream{conn}) })
-	}
-	return p.target.runUDP(ctx, addr, p.probeConn)
-}
-
-// dnsStream reads and writes whole DNS messages, each preceded by its length (RFC 1035, section 4.2.2).
-type dnsStream struct{ net.Conn }
-
-func (s dnsStream) Write(message []byte) (int, error) {
-	return prefixedConn{s.Conn, binary.BigEndian.AppendUint16(nil, uint16(len(message)))}.Write(message)
-}
-
-func (s dnsStream) Read(buf []byte) (int, error) {
-	var size uint16
-	if err := binary.Read(s.Conn, binary.BigEndian, &size); err != nil {
-		return 0, err
-	}
-	if int(size) > len(buf) {
-		return 0, io.ErrShortBuffer
-	}
-	return io.ReadFull(s.Conn, buf[:size])
-}
-
-// probeConn queries with EDNS0, and again without it if the server does not support it (RFC 6891, section 7).
-func (p dnsProber) probeConn(conn net.Conn) error {
-	code, err := p.ask(conn, true)
-	if err == nil && (code == dnsmessage.RCodeFormatError || code == dnsmessage.RCodeNotImplemented) {
-		code, err = p.ask(conn, false)
-	}
-	if err != nil {
+	err := p.connect(ctx, addr, func(conn net.Conn) error { return p.resolve(ctx, conn) })
+	if p.tcp || !errors.Is(err, errDNSTruncated) {
 		return err
 	}
-	if code != dnsmessage.RCodeSuccess && code != dnsmessage.RCodeNameError {
-		return fmt.Errorf("%s %s: the server answers %s", p.name, dnsTypeName(p.kind), dnsCodeName(code))
+	p.tcp = true
+	if overTCP := p.Probe(ctx, addr); overTCP != nil {
+		return fmt.Errorf("%v; over TCP: %w", err, overTCP)
 	}
 	return nil
 }
 
-// ask sends one query and returns the response code. A missing expected record is an error.
-func (p dnsProber) ask(conn net.Conn, edns bool) (dnsmessage.RCode, error) {
-	var random [34]byte // rand.Read never fails
-	_, _ = rand.Read(random[:])
-	q := dnsQuery{
-		id:   binary.BigEndian.Uint16(random[:2]),
-		name: mixCase(p.name, [32]byte(random[2:])),
-		kind: p.kind,
-		edns: edns,
+// connect calls probe with a connection that reads and writes whole messages.
+func (p dnsProber) connect(ctx context.Context, addr netip.AddrPort, probe func(net.Conn) error) error {
+	if !p.tcp {
+		return p.target.runUDP(ctx, addr, probe)
 	}
-	packed, err := q.pack()
-	if err != nil {
-		return 0, fmt.Errorf("create the query: %w", err)
-	}
-	if err := write(conn, "the query", packed); err != nil {
-		return 0, err
-	}
-	limit := dnsReadLimit
-	if p.tcp {
-		limit = readLimit
-	}
-	var code dnsmessage.RCode
-	var missing error
-	err = awaitDatagram(conn, limit, func(datagram []byte) (err error) {
-		code, err = q.read(datagram)
-		if err == nil && p.expect != "" && (code == dnsmessage.RCodeSuccess || code == dnsmessage.RCodeNameError) {
-			missing = findRecord(datagram, p.kind, p.expect)
-		}
-		return err
-	})
-	if missing != nil {
-		return code, fmt.Errorf("%s %s: %w", p.name, dnsTypeName(p.kind), missing)
-	}
-	return code, err
+	return p.target.runTCP(ctx, addr, func(conn net.Conn) error { return probe(&dns.Conn{Conn: conn}) })
 }
 
-// A dnsQuery is a query as sent.
-type dnsQuery struct {
-	id   uint16
-	name dnsmessage.Name
-	kind dnsmessage.Type
-	edns bool
+// query returns a query with a random ID.
+func (p dnsProber) query(recursive bool) *dns.Msg {
+	return &dns.Msg{MsgHdr: dns.MsgHdr{Id: dns.Id(), RecursionDesired: recursive}, Question: []dns.Question{p.question}}
 }
 
-// pack returns the query in wire format.
-func (q dnsQuery) pack() ([]byte, error) {
-	m := dnsmessage.Message{
-		Header:    dnsmessage.Header{ID: q.id, RecursionDesired: true},
-		Questions: []dnsmessage.Question{{Name: q.name, Type: q.kind, Class: dnsmessage.ClassINET}},
+// resolve queries with EDNS0, and again without it if the server does not support it (RFC 6891, section 7).
+func (p dnsProber) resolve(ctx context.Context, conn net.Conn) error {
+	response, err := p.exchange(ctx, conn, p.query(true).SetEdns0(dnsPayload, false))
+	if err == nil && (response.Rcode == dns.RcodeFormatError || response.Rcode == dns.RcodeNotImplemented) {
+		response, err = p.exchange(ctx, conn, p.query(true))
 	}
-	if q.edns {
-		opt := dnsmessage.Resource{
-			Header: dnsmessage.ResourceHeader{Name: dnsmessage.MustNewName(".")},
-			Body:   &dnsmessage.OPTResource{},
-		}
-		if err := opt.Header.SetEDNS0(dnsPayload, 0, false); err != nil {
-			return nil, err
-		}
-		m.Additionals = []dnsmessage.Resource{opt}
-	}
-	return m.Pack()
-}
-
-var (
-	errNotResponse = errors.New("a query, not a response")
-	errNoQuestion  = errors.New("response without a question")
-	errQuestions   = errors.New("response with more than one question")
-)
-
-// read returns the response code if the datagram is a response to q, or why it is not.
-func (q dnsQuery) read(datagram []byte) (dnsmessage.RCode, error) {
-	var p dnsmessage.Parser
-	h, err := p.Start(datagram)
 	switch {
 	case err != nil:
-		return 0, fmt.Errorf("not a DNS message: %w", err)
-	case !h.Response || h.OpCode != 0:
-		return 0, errNotResponse
-	case h.ID != q.id:
-		return 0, fmt.Errorf("response with id %d, not %d", h.ID, q.id)
-	}
-	if err := q.matchQuestion(&p, h.RCode); err != nil {
-		return 0, err
-	}
-	code, err := extendedCode(&p, h.RCode)
-	if err != nil && !h.Truncated { // some servers truncate at any byte
-		return 0, fmt.Errorf("malformed after the question: %w", err)
-	}
-	return code, nil
-}
-
-// matchQuestion checks that the response has the question of the query. If the server cannot parse the query or does
-// not support EDNS0, the response may consist of the header alone.
-func (q dnsQuery) matchQuestion(p *dnsmessage.Parser, code dnsmessage.RCode) error {
-	got, err := p.Question()
-	if errors.Is(err, dnsmessage.ErrSectionDone) {
-		if code == dnsmessage.RCodeFormatError || code == dnsmessage.RCodeNotImplemented {
-			return nil
-		}
-		return errNoQuestion
+		return err
+	case response.Rcode != dns.RcodeSuccess && response.Rcode != dns.RcodeNameError:
+		err = errors.New("the server answers " + dnsCodeName(response.Rcode))
+	case p.expect != "":
+		err = findRecord(response, p.question.Qtype, p.expect)
 	}
 	if err != nil {
-		return fmt.Errorf("malformed question: %w", err)
-	}
-	if got.Type != q.kind || got.Class != dnsmessage.ClassINET || !equalFold(got.Name, q.name) {
-		return fmt.Errorf("response to %s %s", quoted(got.Name.String()), dnsTypeName(got.Type))
-	}
-	if err := p.SkipQuestion(); !errors.Is(err, dnsmessage.ErrSectionDone) {
-		return errQuestions
+		return fmt.Errorf("%s %s: %w", p.question.Name, dns.Type(p.question.Qtype), err)
 	}
 	return nil
 }
 
-// extendedCode adds the upper eight bits of the response code, which are in the OPT record if there is one (RFC 6891,
-// section 6.1.3). On an error it returns code unchanged.
-func extendedCode(p *dnsmessage.Parser, code dnsmessage.RCode) (dnsmessage.RCode, error) {
-	if err := p.SkipAllAnswers(); err != nil {
-		return code, err
-	}
-	if err := p.SkipAllAuthorities(); err != nil {
-		return code, err
-	}
-	for {
-		h, err := p.AdditionalHeader()
-		if errors.Is(err, dnsmessage.ErrSectionDone) {
-			return code, nil
-		}
-		if err != nil {
-			return code, err
-		}
-		if h.Type == dnsmessage.TypeOPT {
-			return h.ExtendedRCode(code), nil
-		}
-		if err := p.SkipAdditional(); err != nil {
-			return code, err
-		}
-	}
-}
-
-// mixCase sets the letter case of a name according to bits.
-func mixCase(name dnsmessage.Name, bits [32]byte) dnsmessage.Name {
-	for i := range int(name.Length) {
-		if c := lower(name.Data[i]); 'a' <= c && c <= 'z' {
-			name.Data[i] = c &^ (bits[i/8] >> (i % 8) & 1 << 5)
-		}
-	}
-	return name
-}
-
-// equalFold compares names, ignoring the case of ASCII letters (RFC 4343).
-func equalFold(a, b dnsmessage.Name) bool {
-	if a.Length != b.Length {
-		return false
-	}
-	for i := range int(a.Length) {
-		if lower(a.Data[i]) != lower(b.Data[i]) {
-			return false
-		}
-	}
-	return true
-}
-
-func lower(c byte) byte {
-	if 'A' <= c && c <= 'Z' {
-		return c | 0x20
-	}
-	return c
-}
-
-// dnsNameLimit is the maximum length of a name with its final dot. In wire format it has one byte more, 255 (RFC 1035,
-// section 3.1).
-const dnsNameLimit = 254
-
-// dnsName parses a configured name: ASCII, with or without the final dot, without escapes. Empty means the root.
-func dnsName(s string) (dnsmessage.Name, error) {
-	for i := range len(s) {
-		if c := s[i]; c <= ' ' || c > '~' || c == '\\' {
-			return dnsmessage.Name{}, fmt.Errorf("name %s: byte %d is not allowed in a name; write international names in their xn-- form",
-				quoted(s), i)
-		}
-	}
-	if !strings.HasSuffix(s, ".") {
-		s += "."
-	}
-	if len(s) > dnsNameLimit {
-		return dnsmessage.Name{}, fmt.Errorf("name %s is longer than %d bytes", quoted(s), dnsNameLimit)
-	}
-	name, err := dnsmessage.NewName(s)
+// exchange sends a query and returns its response. Other messages may be forged or late, and are ignored.
+func (p dnsProber) exchange(ctx context.Context, conn net.Conn, query *dns.Msg) (response *dns.Msg, err error) {
+	packed, err := query.Pack()
 	if err != nil {
-		return dnsmessage.Name{}, fmt.Errorf("name %s: %w", quoted(s), err)
+		return nil, fmt.Errorf("create the query: %w", err)
 	}
-	if _, err := (dnsQuery{name: name}).pack(); err != nil { // rejects empty labels and labels longer than 63 bytes
-		return dnsmessage.Name{}, fmt.Errorf("name %s: %w", quoted(s), err)
+	if err := write(conn, "the query", packed); err != nil {
+		return nil, err
 	}
-	return name, nil
+	limit := readLimit
+	if !p.tcp {
+		limit = dnsReadLimit
+		stop := retransmit(ctx, conn, packed)
+		defer stop()
+	}
+	err = awaitDatagram(conn, limit, func(message []byte) (err error) {
+		response, err = readDNSResponse(packed, message)
+		return err
+	})
+	return response, err
+}
+
+// retransmit repeats a datagram at equal intervals before the deadline of ctx, until stop is called.
+func retransmit(ctx context.Context, conn net.Conn, datagram []byte) (stop func()) {
+	var timers []*time.Timer
+	deadline, limited := ctx.Deadline()
+	for i := time.Duration(1); limited && i < dnsTransmissions; i++ {
+		timers = append(timers, time.AfterFunc(time.Until(deadline)/dnsTransmissions*i, func() {
+			_, _ = conn.Write(datagram) // the reader reports the failure
+		}))
+	}
+	return func() {
+		for _, timer := range timers {
+			timer.Stop()
+		}
+	}
+}
+
+// readDNSResponse decodes a message, or returns why it is not the response to query.
+func readDNSResponse(query, message []byte) (*dns.Msg, error) {
+	if !dnswire.Matches(query, message) {
+		return nil, fmt.Errorf("%s is not the DNS response", quoted(message))
+	}
+	response := new(dns.Msg)
+	if err := response.Unpack(message); err != nil && !response.Truncated { // some servers truncate at any byte
+		return nil, fmt.Errorf("malformed response: %w", err)
+	}
+	return response, nil
 }

@@ -31,6 +31,7 @@ func TestDNSServers(t *testing.T) {
 		{"no such record", DNS{Name: "a.example.test", RecordType: "MX"}, ""},
 		{"no such name", DNS{Name: "nothing.example.test"}, ""},
 		{"truncated", DNS{Name: "big.example.test", RecordType: "TXT"}, ""},
+		{"expected text after truncation", DNS{Name: "big.example.test", RecordType: "TXT", Expect: "5" + strings.Repeat("x", 200)}, ""},
 		{"over TCP", DNS{Name: "big.example.test", RecordType: "TXT", TCP: true}, ""},
 		{"refused over TCP", DNS{Name: "example.org", TCP: true}, "REFUSED"},
 		{"not its zone", DNS{Name: "example.org"}, "example.org. A: the server answers REFUSED"},

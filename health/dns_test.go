@@ -2,11 +2,15 @@ package health
 
 import (
 	"bytes"
+	"context"
+	"net"
 	"net/netip"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
+	"github.com/miekg/dns"
 	"golang.org/x/net/dns/dnsmessage"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
@@ -112,7 +116,8 @@ func TestDNSAnswers(t *testing.T) {
 		{"garbage first", garbageFirst, ""},
 		{"SERVFAIL", edits(failing(2)), "example.test. A: the server answers SERVFAIL"},
 		{"REFUSED", edits(failing(5)), "REFUSED"},
-		{"a code without a name", edits(failing(11)), "RCODE11"},
+		{"REFUSED without the question", edits(bare(5)), "REFUSED"},
+		{"a code without a name", edits(failing(15)), "RCODE15"},
 		{"a code of more than four bits", edits(failing(16)), "BADVERS"},
 		{"EDNS malformed to it", withoutEDNS(failing(1)), ""},
 		{"EDNS malformed to it, header alone", withoutEDNS(bare(1)), ""},
@@ -155,7 +160,7 @@ func TestDNSQuery(t *testing.T) {
 		return [][]byte{answerTo(query, nil)}
 	})
 	p := newProber(t, "dns", Params{DNS: DNS{Name: "_db._tcp.example.test", RecordType: "srv"}})
-	ids, names := map[uint16]bool{}, map[string]bool{}
+	ids := map[uint16]bool{}
 	for range 20 {
 		check(t, probe(t, p, s.Addr), "")
 		query := <-queries
@@ -168,39 +173,78 @@ func TestDNSQuery(t *testing.T) {
 			!strings.EqualFold(q.Name.String(), "_db._tcp.example.test.") {
 			t.Errorf("query %s", m.GoString())
 		}
-		ids[m.ID], names[q.Name.String()] = true, true
+		ids[m.ID] = true
 	}
-	if len(ids) < 15 || len(names) < 15 {
-		t.Errorf("20 queries have %d ids and write the name in %d ways", len(ids), len(names))
-	}
-}
-
-func TestMixCase(t *testing.T) {
-	name := dnsmessage.MustNewName("aZ-09_@[`{.Test.")
-	for _, tt := range []struct {
-		name string
-		bits byte
-		want string
-	}{
-		{"small", 0x00, "az-09_@[`{.test."},
-		{"capital", 0xFF, "AZ-09_@[`{.TEST."},
-		{"every other", 0xAA, "aZ-09_@[`{.TeSt."},
-	} {
-		t.Run(tt.name, func(t *testing.T) {
-			got := mixCase(name, [32]byte(bytes.Repeat([]byte{tt.bits}, 32)))
-			if got.String() != tt.want || !equalFold(got, name) {
-				t.Errorf("got %q, want %q", got, tt.want)
-			}
-		})
+	if len(ids) < 15 {
+		t.Errorf("20 queries have %d ids", len(ids))
 	}
 }
 
-func TestDNSUnexpectedResponses(t *testing.T) {
-	q := dnsQuery{id: 7, name: dnsmessage.MustNewName("eXample.test."), kind: dnsmessage.TypeA, edns: true}
-	query, err := q.pack()
+func packedQuery(t testing.TB) []byte {
+	m := new(dns.Msg).SetQuestion("eXample.test.", dns.TypeA).SetEdns0(dnsPayload, false)
+	m.Id = 0x1234
+	query, err := m.Pack()
 	if err != nil {
 		t.Fatal(err)
 	}
+	return query
+}
+
+func TestDNSRetransmits(t *testing.T) {
+	weirtest.Bubble(t, func(t *testing.T) {
+		conn, server := net.Pipe()
+		go func() {
+			query := make([]byte, 512)
+			n := 0
+			for range dnsTransmissions {
+				n, _ = server.Read(query)
+			}
+			_, _ = server.Write(answerTo(query[:n], nil))
+		}()
+		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		check(t, newProber(t, "dns", Params{}).(dnsProber).resolve(ctx, conn), "")
+		check(t, ctx.Err(), "")
+	})
+}
+
+func TestDNSTextIsComparedWithoutEscapes(t *testing.T) {
+	const text = `"größe" \123`
+	s := weirtest.ServeUDP(t, func(_ netip.AddrPort, query []byte) [][]byte {
+		return [][]byte{answerTo(query, func(m *dnsmessage.Message) { m.Answers[0].Body = &dnsmessage.TXTResource{TXT: []string{text}} })}
+	})
+	check(t, probe(t, newProber(t, "dns", Params{DNS: DNS{Name: "a.test", RecordType: "TXT", Expect: text}}), s.Addr), "")
+}
+
+func TestDNSWithoutNameComparesServers(t *testing.T) {
+	p := newProber(t, "dns", Params{Role: RoleCheck{Peers: new(Peers)}})
+	var code atomic.Uint32
+	resolver := weirtest.ServeUDP(t, func(_ netip.AddrPort, query []byte) [][]byte {
+		return [][]byte{answerTo(query, failing(dnsmessage.RCode(code.Load())))}
+	})
+	refuser := weirtest.ServeUDP(t, func(_ netip.AddrPort, query []byte) [][]byte { return [][]byte{answerTo(query, bare(5))} })
+	requests := 0
+	remove := p.(statefulProber).follow(netip.MustParseAddrPort(resolver.Addr), func() { requests++ })
+
+	check(t, probe(t, p, refuser.Addr), "")
+	check(t, probe(t, p, resolver.Addr), "")
+	check(t, probe(t, p, refuser.Addr), "REFUSED, but "+resolver.Addr+" resolves")
+	code.Store(dns.RcodeServerFailure)
+	check(t, probe(t, p, resolver.Addr), "")
+	check(t, probe(t, p, refuser.Addr), "")
+	if requests != 2 {
+		t.Errorf("%d extra probes, want one before the resolver's first result and one to confirm it", requests)
+	}
+	code.Store(dns.RcodeSuccess)
+	check(t, probe(t, p, resolver.Addr), "")
+	remove()
+	check(t, probe(t, p, refuser.Addr), "")
+	check(t, probe(t, p, weirtest.FreeAddr(t)), "refused")
+}
+
+func TestDNSUnexpectedResponses(t *testing.T) {
+	const other = "is not the DNS response"
+	query := packedQuery(t)
 	edited := func(edit func(*dnsmessage.Message)) []byte { return answerTo(query, edit) }
 	whole := edited(nil)
 	tests := []struct {
@@ -209,25 +253,25 @@ func TestDNSUnexpectedResponses(t *testing.T) {
 		want   string
 	}{
 		{"the answer", whole, ""},
-		{"nothing", nil, "not a DNS message"},
-		{"half a header", whole[:7], "not a DNS message"},
-		{"the query", query, "a query"},
-		{"another operation", edited(func(m *dnsmessage.Message) { m.OpCode = 5 }), "not a response"},
-		{"another id", edited(otherID), "id 8, not 7"},
-		{"another name", edited(otherName), `"other.test." A`},
-		{"another type", edited(func(m *dnsmessage.Message) { m.Questions[0].Type = dnsmessage.TypeAAAA }), `"eXample.test." AAAA`},
-		{"a type without a name", edited(func(m *dnsmessage.Message) { m.Questions[0].Type = 65280 }), "TYPE65280"},
-		{"another class", edited(func(m *dnsmessage.Message) { m.Questions[0].Class = dnsmessage.ClassCHAOS }), `"eXample.test." A`},
-		{"a header alone", edited(bare(0)), "without a question"},
-		{"a failure that is a header alone", edited(bare(2)), "without a question"},
-		{"two questions", edited(func(m *dnsmessage.Message) { m.Questions = append(m.Questions, m.Questions[0]) }), "more than one"},
-		{"half a question", whole[:20], "malformed question"},
-		{"a name that points at itself", append(bytes.Clone(whole[:12]), 0xC0, 12, 0, 1, 0, 1), "malformed question"},
-		{"half an answer", whole[:len(whole)-13], "malformed after"},
+		{"nothing", nil, other},
+		{"half a header", whole[:7], other},
+		{"the query", query, other},
+		{"another operation", edited(func(m *dnsmessage.Message) { m.OpCode = 5 }), other},
+		{"another id", edited(otherID), other},
+		{"another name", edited(otherName), other},
+		{"another type", edited(func(m *dnsmessage.Message) { m.Questions[0].Type = dnsmessage.TypeAAAA }), other},
+		{"a type without a name", edited(func(m *dnsmessage.Message) { m.Questions[0].Type = 65280 }), other},
+		{"another class", edited(func(m *dnsmessage.Message) { m.Questions[0].Class = dnsmessage.ClassCHAOS }), other},
+		{"a header alone", edited(bare(0)), other},
+		{"a failure that is a header alone", edited(bare(2)), ""},
+		{"two questions", edited(func(m *dnsmessage.Message) { m.Questions = append(m.Questions, m.Questions[0]) }), other},
+		{"half a question", whole[:20], other},
+		{"a name that points at itself", append(bytes.Clone(whole[:12]), 0xC0, 12, 0, 1, 0, 1), other},
+		{"half an answer", whole[:len(whole)-13], "malformed response"},
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			_, err := q.read(tt.answer)
+			_, err := readDNSResponse(query, tt.answer)
 			check(t, err, tt.want)
 		})
 	}
@@ -246,11 +290,11 @@ func TestDNSName(t *testing.T) {
 		{"with the dot", "Example.test.", "Example.test.", ""},
 		{"service", "_sip._udp.example.test", "_sip._udp.example.test.", ""},
 		{"longest label", strings.Repeat("a", 63), strings.Repeat("a", 63) + ".", ""},
-		{"label too long", strings.Repeat("a", 64), "", "segment"},
+		{"label too long", strings.Repeat("a", 64), "", "label"},
 		{"longest", long + "a23", long + "a23.", ""},
 		{"too long", long + "a234", "", "longer than 254"},
-		{"empty label", "a..b", "", "segment"},
-		{"dot first", ".a", "", "segment"},
+		{"empty label", "a..b", "", "label"},
+		{"dot first", ".a", "", "label"},
 		{"blank", "a b", "", "byte 1"},
 		{"escape", `a\.b`, "", "byte 1"},
 		{"not ASCII", "münchen.test", "", "xn--"},
@@ -259,7 +303,7 @@ func TestDNSName(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			got, err := dnsName(tt.text)
 			check(t, err, tt.wantErr)
-			if got.String() != tt.want {
+			if got != tt.want {
 				t.Errorf("got %q, want %q", got, tt.want)
 			}
 		})
@@ -267,27 +311,25 @@ func TestDNSName(t *testing.T) {
 }
 
 func FuzzDNSAnswer(f *testing.F) {
-	q := dnsQuery{id: 0x1234, name: dnsmessage.MustNewName("eXample.test."), kind: dnsmessage.TypeA, edns: true}
-	query, err := q.pack()
-	if err != nil {
-		f.Fatal(err)
-	}
+	query := packedQuery(f)
 	f.Add(query)
 	for _, edit := range []func(*dnsmessage.Message){nil, otherID, otherName, truncated, inCapitals, failing(16), bare(1), bare(0)} {
 		f.Add(answerTo(query, edit))
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		code, err := q.read(b)
+		response, err := readDNSResponse(query, b)
 		if err != nil {
 			if len(err.Error()) > 1000 {
 				t.Fatalf("an error of %d bytes", len(err.Error()))
 			}
 			return
 		}
+		_ = findRecord(response, dns.TypeTXT, "text")
+		code := response.Rcode
 		if len(b) < 12 || b[0] != 0x12 || b[1] != 0x34 || b[2]&0xF8 != 0x80 || b[3]&0xF != byte(code&0xF) {
 			t.Fatalf("%x counts as an answer with code %d", b, code)
 		}
-		if questions := int(b[4])<<8 | int(b[5]); questions != 1 && (questions != 0 || (code&0xF != 1 && code&0xF != 4)) {
+		if questions := int(b[4])<<8 | int(b[5]); questions != 1 && (questions != 0 || code == 0) {
 			t.Fatalf("an answer to %d questions counts, with code %d", questions, code)
 		}
 	})

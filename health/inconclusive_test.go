@@ -44,6 +44,7 @@ func TestInconclusiveProbesChangeNothing(t *testing.T) {
 		{"no descriptors in the system", func() error { return socketError(syscall.ENFILE) }, 1, ""},
 		{"no memory", func() error { return socketError(syscall.ENOMEM) }, 1, ""},
 		{"no buffers", func() error { return socketError(syscall.ENOBUFS) }, 1, ""},
+		{"no permission", func() error { return errNoProbe }, 1, ""},
 		{"a panic", func() error { panic("broken prober") }, 0, "inconclusive_test.go"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

@@ -2,9 +2,16 @@ package health
 
 import (
 	"bytes"
+	"context"
 	"crypto/rand"
+	"errors"
 	"fmt"
 	"net"
+	"net/netip"
+	"sync"
+	"time"
+
+	"github.com/weirlb/weir/internal/backoff"
 )
 
 // The size of an NTP message, and the offsets of its fields (RFC 5905, section 7.3).
@@ -15,9 +22,50 @@ const (
 	ntpTransmit  = 40
 )
 
+// The range of the pause after a kiss code. It ends at the longest default poll interval of NTP clients.
+const (
+	minKissPause = 32 * time.Second
+	maxKissPause = 1024 * time.Second
+)
+
+// ntpProber sends no requests for a while after a server has asked for that with a kiss code (RFC 5905, section 7.4).
+type ntpProber struct {
+	requests Prober
+	pauses   sync.Map // of kissPause, by the server's address
+}
+
+type kissPause struct {
+	kisses int // consecutive
+	until  time.Time
+	result error
+}
+
 func newNTP(t target, p Params) (Prober, error) {
 	t, err := newDatagramTarget(t, p.ProxyProtocol)
-	return requestProber{t, ntpRequest, judgeNTP}, err
+	return &ntpProber{requests: requestProber{t, ntpRequest, judgeNTP}}, err
+}
+
+func (p *ntpProber) Probe(ctx context.Context, addr netip.AddrPort) error {
+	stored, _ := p.pauses.Load(addr)
+	pause, _ := stored.(kissPause)
+	if time.Now().Before(pause.until) {
+		return pause.result
+	}
+	err := p.requests.Probe(ctx, addr)
+	switch {
+	case errors.Is(err, kissError("RATE")): // the clients share weir's address, so any of them can cause this
+		err = fmt.Errorf("%w: %w; exempt weir's address from the server's rate limit", errNoProbe, err)
+	case !errors.Is(err, kissError("DENY")) && !errors.Is(err, kissError("RSTR")):
+		p.pauses.Delete(addr)
+		return err
+	}
+	kisses := pause.kisses + 1
+	p.pauses.Store(addr, kissPause{kisses, time.Now().Add(backoff.Delay(kisses, minKissPause, maxKissPause)), err})
+	return err
+}
+
+func kissError(code string) error {
+	return unhealthy("the server responds with the kiss code " + quoted(code))
 }
 
 func ntpRequest(net.Conn) []byte {
@@ -36,7 +84,7 @@ func judgeNTP(request, response []byte) error {
 	leap, stratum := response[0]>>6, response[1]
 	switch {
 	case stratum == 0 && response[ntpReference] != 0:
-		return unhealthy("the server responds with the kiss code " + quoted(response[ntpReference:ntpReference+4]))
+		return kissError(string(response[ntpReference : ntpReference+4]))
 	case leap == unsynchronized || stratum == 0 || stratum > maxStratum:
 		return unhealthy("the server's clock is not synchronized")
 	}

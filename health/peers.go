@@ -30,6 +30,8 @@ type Peers struct {
 
 	multiWriter bool // see MultiWriter
 
+	dns dnsPeers // for checks of name servers; it has its own lock
+
 	written []progress // of the primary, in order of time and position
 	asked   time.Time  // when the primary last responded
 

@@ -31,7 +31,7 @@ type Params struct {
 	// and support only version 2.
 	ProxyProtocol int
 
-	// Source is the local address for probes of servers with its IP version. ping and command ignore it.
+	// Source is the local address for probes of servers with its IP version. command ignores it.
 	Source netip.Addr
 
 	// TLS enables TLS for tcp, http, patroni, grpc, redis, mongodb, and dns over TCP; nil = plaintext. tls always uses it.
@@ -83,6 +83,7 @@ type SendExpect struct {
 type DNS struct {
 	// Name is the name to query, in ASCII, with or without the final dot; empty = the root. If a resolver must forward
 	// the query, the result depends on other servers too. Authoritative servers reject names outside of their zones.
+	// If Name is empty and Params.Role has Peers, a server that responds fails only if another one resolves the query.
 	Name string
 
 	RecordType string // A, AAAA, SRV, SOA and so on; empty = A

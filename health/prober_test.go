@@ -66,7 +66,7 @@ func TestNewRefuses(t *testing.T) {
 		{"more to send than a datagram", "udp", Params{Exchange: SendExpect{Send: make([]byte, datagramLimit+1)}}, "send is longer"},
 		{"more to expect than a datagram", "udp", Params{Exchange: SendExpect{Expect: make([]byte, datagramLimit+1)}}, "expect is longer"},
 		{"name of dns", "dns", Params{DNS: DNS{Name: "a..b"}}, "a..b"},
-		{"record type of dns", "dns", Params{DNS: DNS{RecordType: "ANY"}}, "A, AAAA, CAA"},
+		{"record type of dns", "dns", Params{DNS: DNS{RecordType: "ANY"}}, "not a record type"},
 		{"method", "http", Params{HTTP: HTTP{Method: "GET /"}}, "token"},
 		{"path without slash", "http", Params{HTTP: HTTP{Path: "healthz"}}, "path"},
 		{"path with a line end", "http", Params{HTTP: HTTP{Path: "/\r\nX: y"}}, "path"},

@@ -1,11 +1,34 @@
 package health
 
 import (
+	"context"
 	"slices"
 	"testing"
+	"time"
 
-	"golang.org/x/net/dns/dnsmessage"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
+
+func TestNTPPausesAfterKissCodes(t *testing.T) {
+	for code, want := range map[string]int{"RATE": 3, "DENY": 3, "RSTR": 3, "INIT": 100} {
+		weirtest.Bubble(t, func(t *testing.T) {
+			requests := 0
+			p := &ntpProber{requests: &scripted{probe: func(context.Context, int) error {
+				requests++
+				return kissError(code)
+			}}}
+			for range 100 {
+				if err := p.Probe(t.Context(), backend().Addr()); err == nil || isInconclusive(err) != (code == "RATE") {
+					t.Fatalf("%s: got the result %v", code, err)
+				}
+				time.Sleep(time.Second) // virtual time
+			}
+			if requests != want {
+				t.Errorf("%s: %d requests, want %d", code, requests, want)
+			}
+		})
+	}
+}
 
 func TestJudgeResponses(t *testing.T) {
 	secret := radiusSecret("secret")
@@ -43,7 +66,6 @@ func FuzzJudgeResponses(f *testing.F) {
 		_ = judgeNTP(make([]byte, ntpSize), response)
 		_ = judgeSTUN(make([]byte, stunHeader), response)
 		_ = judgeSIP([]byte("Call-ID: abc\r\n"), response)
-		_ = findRecord(response, dnsmessage.TypeA, "192.0.2.1")
 		if radiusSecret("secret").judge(make([]byte, radiusHeader), response) == nil {
 			t.Errorf("got no error for the forged response %x", response)
 		}

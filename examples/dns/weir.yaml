@@ -15,6 +15,7 @@ udp:
         protocol: dns
         servers: [ { address: "10.0.0.1:53" }, { address: "10.0.0.2:53" } ]
         healthCheck: { type: dns, name: "example.com" }
+        panicThreshold: 1 # forwards even if all servers fail the check
 
 tcp:
   routers:
@@ -23,4 +24,5 @@ tcp:
     resolvers:
       loadBalancer:
         servers: [ { address: "10.0.0.1:53" }, { address: "10.0.0.2:53" } ]
-        healthCheck: {}
+        healthCheck: { type: dns, name: "example.com" }
+        panicThreshold: 1 # forwards even if all servers fail the check

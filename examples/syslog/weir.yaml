@@ -13,6 +13,7 @@ udp:
         protocol: oneWay # nothing comes back
         servers: [ { address: "10.0.0.1:514" }, { address: "10.0.0.2:514" } ]
         healthCheck: { type: tcp } # the collectors listen on TCP, too
+        panicThreshold: 1 # forwards even if all servers fail the check
 
 tcp:
   routers:

@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"text/template"
@@ -69,6 +70,9 @@ entryPoints:
           {{.}}
           {{- end}}
         {{- end}}
+        {{- with .PanicThreshold}}
+        {{.}}
+        {{- end}}
 {{- with .Certificate}}
 
 tls:
@@ -108,6 +112,7 @@ func (p *Proxy) Config(certificate string) (string, error) {
 		Protocol, Entrypoint, Address, HTTPAddress, Rule string
 		Servers, HealthCheck                             []string
 		Certificate, Email, CAServer, Discovery, Allow   string
+		PanicThreshold                                   string
 		ACME, TLSChallenge, RedirectsItself              bool
 	}{
 		Protocol: p.From.Scheme, Entrypoint: p.From.Scheme, Address: p.listen.hostPort(), HealthCheck: p.healthCheck(),
@@ -134,6 +139,9 @@ func (p *Proxy) Config(certificate string) (string, error) {
 			v.Rule = "PathPrefix(`/`)"
 		}
 	}
+	if slices.Equal(v.HealthCheck, dnsCheck) {
+		v.PanicThreshold = ignoreFailedChecks
+	}
 	if p.httpPort != 0 {
 		v.HTTPAddress = Address{Host: p.listen.Host, Port: p.httpPort}.hostPort()
 	}
@@ -158,11 +166,11 @@ func (p *Proxy) Printed(certificate string) (string, error) {
 	return p.shortForm(), nil
 }
 
-// anyDNSResponse is the check of name servers. The type dns would fail an authoritative server, which refuses names
-// outside its zones.
-var anyDNSResponse = []string{
-	"type: udp", `send: "hex: 0001 0000 0001 0000 0000 0000 00 0002 0001" # any DNS response passes`,
-}
+// dnsCheck is the check of name servers. Without a name, it suits both resolvers and authoritative servers.
+var dnsCheck = []string{"type: dns"}
+
+// ignoreFailedChecks goes with dnsCheck. If all servers fail it, forwarding a query is no worse than dropping it.
+const ignoreFailedChecks = "panicThreshold: 1 # forwards even if all servers fail the check"
 
 // healthCheck returns the lines of a health check that a working server passes, whichever application it runs.
 func (p *Proxy) healthCheck() []string {
@@ -174,7 +182,7 @@ func (p *Proxy) healthCheck() []string {
 	case p.options.HealthPath != "":
 		return []string{"path: " + strconv.Quote(p.options.HealthPath)}
 	case udp && (p.From.Port == 53 || port == 53):
-		return anyDNSResponse
+		return dnsCheck
 	case udp:
 		return nil // no probe suits every protocol; weir ejects a server after ICMP errors
 	case p.From.Scheme == "tcp" && port == 3306:

@@ -28,7 +28,7 @@ func TestConfig(t *testing.T) {
 		{Options{From: ":8080", To: []string{"https://[2001:db8::1]"}}, []string{`":8080"`, "PathPrefix", "url: https://[2001:db8::1]\n"}, []string{"tls"}},
 		{Options{From: "tcp://:5432", To: []string{"10.0.0.1"}}, []string{"HostSNI", `"10.0.0.1:5432"`, "type: postgres"}, nil},
 		{Options{From: "tcp://10.0.0.9:3306", To: []string{"10.0.0.1"}}, []string{`"10.0.0.9:3306"`, "type: mysql"}, nil},
-		{Options{From: "udp://:53", To: []string{"10.0.0.1"}}, []string{`":53/udp"`, "type: udp"}, []string{"rule"}},
+		{Options{From: "udp://:53", To: []string{"10.0.0.1"}}, []string{`":53/udp"`, "type: dns"}, []string{"rule"}},
 		{Options{From: "postgresql://:6432", To: []string{"db1", "null:6432"}}, []string{`["db1:5432", "null"]`, "role: primary"}, []string{"replica"}},
 		{Options{From: "mysql://:3306", To: []string{"a", "b"}, Database: DatabaseOptions{3307, 3308, `{{ env "X" }}`, "p"}},
 			[]string{"[a, b]", `":3307"`, "role: replica", "strategy: hrw", "readPort: 3308", "passwordFile: p"}, []string{"{{"}},

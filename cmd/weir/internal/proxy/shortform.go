@@ -17,8 +17,8 @@ func (p *Proxy) shortForm() string {
 	case "udp":
 		text += p.listener("app", port, "/udp", p.healthCheck())
 	case "dns":
-		text += p.listener("dns", port, "/udp", anyDNSResponse, "affinity: none", "protocol: dns")
-		text += p.listener("dns-tcp", port, "", []string{"type: tcp"})
+		text += p.listener("dns", port, "/udp", dnsCheck, "affinity: none", "protocol: dns")
+		text += p.listener("dns-tcp", port, "", dnsCheck)
 	default:
 		var more []string
 		if port := p.options.Database.ReadPort; port != 0 {
@@ -54,10 +54,11 @@ func (p *Proxy) listener(name string, port int, suffix string, check []string, m
 		lines = append(lines, "allow: "+allow)
 	}
 	lines = append(lines, more...)
-	if slices.Equal(check, anyDNSResponse) { // it has a comment
-		lines = append(lines, "healthCheck:\n      "+strings.Join(check, "\n      "))
-	} else if len(check) > 0 {
+	if len(check) > 0 {
 		lines = append(lines, "healthCheck: {"+strings.Join(check, ", ")+"}")
+	}
+	if slices.Equal(check, dnsCheck) {
+		lines = append(lines, ignoreFailedChecks)
 	}
 	return "  " + name + ":\n    " + strings.Join(lines, "\n    ") + "\n"
 }

@@ -25,7 +25,7 @@ func Interface(name string) error {
 // Host returns an error unless an IP address responds to ping, or host:port accepts a TCP connection, before ctx ends.
 func Host(ctx context.Context, address string) error {
 	if ip, err := netip.ParseAddr(address); err == nil {
-		return ping.Host(ctx, ip.Unmap())
+		return ping.Host(ctx, netip.Addr{}, ip.Unmap())
 	}
 	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 	if err != nil {
