@@ -1,10 +1,6 @@
 package eventloop
 
-import (
-	"io"
-
-	"golang.org/x/sys/unix"
-)
+import "golang.org/x/sys/unix"
 
 const (
 	bulkReads    = 3                  // large reads in a row before a copier uses splice
@@ -127,14 +123,14 @@ func (f *Copier) fillPipe(limit int64) (int, error) {
 	}
 	f.src.loop.pipes.put(p)
 	switch {
+	case err == nil, err == unix.EAGAIN && f.src.hangup:
+		// splice stops at a TCP urgent byte as if the socket were empty or closed. Only a read gets past it.
+		return f.copyChunk(limit)
 	case err == unix.EAGAIN:
 		f.src.readable = false
 		return 0, f.src.noData()
-	case err != nil:
-		return 0, err
 	}
-	f.src.markEOF()
-	return 0, io.EOF
+	return 0, err
 }
 
 // drainPipe splices the pipe's content into the destination, and returns the pipe to the pool when it is empty.
