@@ -640,3 +640,14 @@ func BenchmarkParse(b *testing.B) {
 		})
 	}
 }
+
+func TestWithALPNOmitsLongNames(t *testing.T) {
+	longest := strings.Repeat("a", 255)
+	var got []string
+	for name := range (Hello{}).WithALPN(longest, longest+"a", "h2").ALPN() {
+		got = append(got, string(name))
+	}
+	if want := []string{longest, "h2"}; !slices.Equal(got, want) {
+		t.Errorf("got the protocols %q, want %q", got, want)
+	}
+}

@@ -136,3 +136,23 @@ func TestHoldCostsNothing(t *testing.T) {
 		t.Errorf("%v allocations", n)
 	}
 }
+
+func TestWaitingWithoutBackendsCallsOnHold(t *testing.T) {
+	for _, tt := range []struct {
+		name      string
+		backends  []*Backend
+		heldUntil time.Time
+		want      bool
+	}{
+		{"no backend", nil, time.Time{}, true},
+		{"a usable backend", backendsOf(1), time.Time{}, false},
+		{"held by an operator", nil, time.Now().Add(time.Hour), false},
+	} {
+		p, called := NewPool("shop", nil), false
+		p.OnHold(func() { called = true })
+		p.Update(Options{HoldFor: time.Minute, HeldUntil: tt.heldUntil, Queue: QueueOptions{Limit: 1}}, tt.backends, time.Now())
+		if err := p.Wait(&Waiter{Grant: func(*Backend) {}}); err != nil || called != tt.want {
+			t.Errorf("%s: OnHold called = %t, want %t; error: %v", tt.name, called, tt.want, err)
+		}
+	}
+}
