@@ -124,10 +124,12 @@ func (s *shortForm) expand(at string, entry tree.Entry) *tree.Node {
 		case fieldByKey(keys.entryPoint, e.Key) != nil:
 			entryPoint.Put(e)
 		case fieldByKey(keys.router, e.Key) != nil:
+			s.refuseEmpty(at, e)
 			router.Put(e)
 		case fieldByKey(keys.loadBalancer, e.Key) != nil:
 			loadBalancer.Put(e)
 		case e.Key == "allow":
+			s.refuseEmpty(at, e)
 		case e.Key == "readPort" && keys.readPort != nil:
 		default: // never tolerated, because it may be a misspelling of middlewares
 			s.fail(at+"."+abbreviated(e.Key), e.Pos, "unknown key", unknownListenerKeyHint(written, e.Key, keys.all()))
@@ -141,6 +143,31 @@ func (s *shortForm) expand(at string, entry tree.Entry) *tree.Node {
 		s.addReadPort(at, entry.Key, e, long)
 	}
 	return long
+}
+
+// refuseEmpty reports an empty value of allow, middlewares, tls or tls.options, as left by an unset variable. The
+// decoder tolerates some of these for the sake of Traefik's files.
+func (s *shortForm) refuseEmpty(at string, e tree.Entry) {
+	at += "." + e.Key
+	if isBlank(e.Value) {
+		s.fail(at, e.Pos, "must not be empty", "check for an unset variable, or remove the key")
+	}
+	for _, inner := range e.Value.Entries() {
+		if strings.EqualFold(inner.Key, "options") {
+			s.refuseEmpty(at, inner)
+		}
+	}
+}
+
+// isBlank reports whether a value, or an item of it, names nothing.
+func isBlank(n *tree.Node) bool {
+	switch n.Kind {
+	case tree.Text:
+		return strings.Trim(n.Value, ", \t\n") == ""
+	case tree.List:
+		return len(n.Items) == 0 || slices.ContainsFunc(n.Items, isBlank)
+	}
+	return n.Kind == tree.Null
 }
 
 // listenAddress parses the address of an entry. For an invalid address, which the checker reports, it returns a

@@ -100,7 +100,7 @@ func TestShortFormErrors(t *testing.T) {
 		valid + "    servers: [db2]":                         "5:5: listen.a.servers: duplicate key",
 		valid + "    middleware: [m]\ndefaults: traefik":     `5:5: listen.a.middleware: unknown key (did you mean "middlewares"?)`,
 		valid + "    middlewares: [m]":                       `5:19: listen.a.middlewares[0]: no "m" in tcp.middlewares`,
-		valid + "    middlewares:":                           "listen.a.middlewares: expected a list",
+		valid + "    middlewares:":                           "listen.a.middlewares: must not be empty",
 		valid + "    affinity: none":                         "5:5: listen.a.affinity: unknown key (only for an address that ends in /udp)",
 		valid + "    healthCheck: {type: redis, role: main}": `5:38: listen.a.healthCheck.role: unknown value "main"`,
 		valid + "    healthCheck: {send: 1234}":              "listen.a.healthCheck.send: expected text, found the number (hidden)",
@@ -109,6 +109,20 @@ func TestShortFormErrors(t *testing.T) {
 		_, err := Parse("x.yaml", []byte(document))
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "\n") {
 			t.Errorf("%s\ngot %v\nwant only %s", document, err, want)
+		}
+	}
+}
+
+func TestListenRefusesEmptyRestrictions(t *testing.T) {
+	for _, mode := range []string{"defaults: weir", "defaults: traefik", "defaults: traefik\nonError: skip"} {
+		for _, key := range []string{
+			"middlewares:", `middlewares: ""`, "middlewares: []", "middlewares: [~]", "Middlewares:",
+			"tls:", `tls: ""`, "tls: { options: }", "allow:", "allow: []",
+		} {
+			_, err := Parse("weir.yaml", []byte(mode+"\nlisten:\n  a:\n    address: ':1'\n    servers: [db]\n    "+key+"\n"))
+			if err == nil || !strings.Contains(err.Error(), "listen.a.") {
+				t.Errorf("%q with %q: got the error %v, want one about the key", key, mode, err)
+			}
 		}
 	}
 }
