@@ -71,7 +71,7 @@ func (l *UDPLoadBalancer) checkPayloadKey(c *checker, at string) {
 	case l.HashKey != "payload" || c.brokenAt(at+".hashPayload"):
 	case l.HashPayload == nil:
 		c.fail(at+".hashKey", "needs the position of the key in a datagram", "add hashPayload: { offset: 0, length: 8 }")
-	case l.Strategy != "maglev" && l.Strategy != "hrw" && l.StickTable == "":
+	case !hashes(l.Strategy) && l.StickTable == "":
 		c.fail(at+".hashKey", "has no effect with the strategy "+l.Strategy, "use maglev or hrw, or add a stickTable")
 	case len(l.QUICLB) > 0 || l.Protocol == "tftp":
 		c.fail(at+".hashKey", "cannot be used with quicLB or the protocol tftp", "remove one of the keys")

@@ -1,23 +1,12 @@
 package config
 
 import (
-	"fmt"
-	"net"
+	"cmp"
 	"slices"
 	"strings"
 	"time"
-)
 
-// database describes how to recognize services with servers of a database.
-type database struct {
-	check string   // type of health check
-	port  int      // default port
-	names []string // parts of a service's name that identify it
-}
-
-var (
-	postgres = database{check: "postgres", port: 5432}
-	mysql    = database{check: "mysql", port: 3306, names: []string{"mysql", "mariadb", "galera"}}
+	"github.com/weirlb/weir/internal/appproto"
 )
 
 // HasPostgres reports whether a service, or one that it refers to, has PostgreSQL
@@ -28,59 +17,63 @@ func (t *TCP) HasPostgres(service string) bool {
 	case s == nil:
 		return false
 	case s.LoadBalancer != nil:
-		return s.LoadBalancer.runs(service, postgres)
+		return s.LoadBalancer.protocol() == appproto.Postgres
 	case s.Failover != nil:
 		return t.HasPostgres(s.Failover.Service) || t.HasPostgres(s.Failover.Fallback)
 	}
 	return s.Weighted != nil && slices.ContainsFunc(s.Weighted.Services, func(w WeightedService) bool { return t.HasPostgres(w.Name) })
 }
 
-// runs reports whether the servers of a load balancer are recognized as those of a
-// database. An explicit health check type decides alone.
-func (l *LoadBalancer) runs(name string, d database) bool {
-	switch h := l.HealthCheck; {
-	case h == nil:
-	case h.Type == "patroni":
-		return d.check == postgres.check
-	case slices.Contains([]string{postgres.check, mysql.check, "redis", "mongodb"}, h.Type):
-		return h.Type == d.check
+// writtenProtocol returns the protocol of a service as far as the configuration shows it. Discovered servers may reveal
+// it later. h may be nil.
+func writtenProtocol(network string, h *HealthCheck, servers []Server, discovery Discovery) *appproto.Protocol {
+	var ports []uint16
+	for _, s := range servers {
+		ports = append(ports, s.port())
 	}
-	port := fmt.Sprint(":", d.port)
-	return slices.ContainsFunc(l.Servers, func(s Server) bool { return strings.HasSuffix(s.Address, port) }) ||
-		slices.ContainsFunc(l.Discovery, func(s *Source) bool { return s.DNS != nil && s.DNS.Port == d.port }) ||
-		slices.ContainsFunc(d.names, func(part string) bool { return strings.Contains(strings.ToLower(name), part) })
+	for _, s := range discovery {
+		if s.DNS != nil {
+			ports = append(ports, uint16(s.DNS.Port))
+		}
+	}
+	return appproto.Recognize(network, cmp.Or(h, &HealthCheck{}).Type, ports)
+}
+
+func (l *LoadBalancer) protocol() *appproto.Protocol {
+	return writtenProtocol("tcp", l.HealthCheck, l.Servers, l.Discovery)
+}
+
+// suggestsMySQL is like SpeaksMySQL, but also considers the name of the service.
+func (l *LoadBalancer) suggestsMySQL(name string) bool {
+	p := l.protocol()
+	return p == appproto.MySQL || (p == appproto.Unknown && containsAny(name, appproto.MySQL.Names))
 }
 
 // checkMySQL warns of services that distribute the connections of one client
 // over several MySQL servers. A client cancels a query on a new connection, by a
 // connection number that each server assigns by itself.
 func (s *TCPService) checkMySQL(c *checker, at, name string) {
-	const (
-		danger = "MySQL clients cancel a query on a new connection, by a number that is not unique: " +
-			"on another server, it can end a query of another client"
-		cure = "write strategy: hrw, which always uses the same server for a client address"
-	)
 	switch l := s.LoadBalancer; {
 	case l != nil:
-		if !l.sticks() && l.spreads() && l.runs(name, mysql) {
-			c.warn(at+".loadBalancer", danger, cure)
+		if !l.sticks() && l.spreads() && l.suggestsMySQL(name) {
+			c.warn(at+".loadBalancer", appproto.MySQLCancels, appproto.UseHash)
 		}
 	case s.Weighted != nil:
 		n := 0
 		for _, w := range s.Weighted.Services {
-			if of := c.cfg.TCP.Services[w.Name]; w.Weight > 0 && of != nil && of.LoadBalancer != nil && of.LoadBalancer.runs(w.Name, mysql) {
+			if of := c.cfg.TCP.Services[w.Name]; w.Weight > 0 && of != nil && of.LoadBalancer != nil && of.LoadBalancer.suggestsMySQL(w.Name) {
 				n++
 			}
 		}
 		if n > 1 {
-			c.warn(at+".weighted", danger, "use one service with all servers and strategy: hrw")
+			c.warn(at+".weighted", appproto.MySQLCancels, "use one service with all servers and strategy: hrw")
 		}
 	}
 }
 
 // sticks reports whether a client's address decides which server it gets.
 func (l *LoadBalancer) sticks() bool {
-	return (l.Strategy == "hrw" || l.Strategy == "maglev" || l.StickTable != "") && l.HashKey == "sourceIP"
+	return (hashes(l.Strategy) || l.StickTable != "") && l.HashKey == "sourceIP"
 }
 
 // spreads reports whether several servers of a load balancer can get connections at
@@ -105,21 +98,7 @@ func (l *LoadBalancer) spreads() bool {
 
 // SpeaksMySQL reports whether the servers are MySQL or MariaDB, as far as health check
 // type or port 3306 show.
-func (l *LoadBalancer) SpeaksMySQL() bool { return l.runs("", mysql) }
-
-// databases log or punish connections without a login. Each entry has what identifies the database, what it does, and
-// the check type to use.
-var databases = []struct {
-	ports, names []string
-	kind, effect string
-	always       bool // even if the check sends something
-}{
-	{
-		[]string{"3306", "33060"}, []string{"mysql", "mariadb"}, "mysql",
-		"MySQL and MariaDB block weir's address after max_connect_errors connections without a login", true,
-	},
-	{[]string{"5432"}, []string{"postgres"}, "postgres", "PostgreSQL writes a line to its log for every connection without a login", false},
-}
+func (l *LoadBalancer) SpeaksMySQL() bool { return l.protocol() == appproto.MySQL }
 
 // warnIfDatabase warns if a check only connects and the ports or names suggest that the server is a database.
 func (h *HealthCheck) warnIfDatabase(c *checker, at string) {
@@ -131,17 +110,19 @@ func (h *HealthCheck) warnIfDatabase(c *checker, at string) {
 	if slices.ContainsFunc(s.LoadBalancer.Servers, func(s Server) bool { return s.CheckPort != 0 }) {
 		return
 	}
-	for _, d := range databases {
-		if !d.always && (h.Send != "" || len(h.Steps) > 0) {
+	sends := h.Send != "" || len(h.Steps) > 0
+	for _, p := range appproto.All {
+		if p.WithoutLogin == "" || (sends && !p.NeedsLogin) {
 			continue
 		}
-		is := containsAny(name, d.names)
-		for i := range s.LoadBalancer.Servers {
-			host, port, _ := net.SplitHostPort(s.LoadBalancer.Servers[i].Address)
-			is = is || slices.Contains(d.ports, port) || containsAny(host, d.names)
+		suggests := func(s Server) bool {
+			host, _ := s.HostPort()
+			related := p.NeedsLogin && slices.Contains(p.RelatedPorts, s.port())
+			return related || containsAny(host, p.Names)
 		}
-		if is {
-			c.warn(at, d.effect, "write type: "+d.kind)
+		l := s.LoadBalancer
+		if l.protocol() == p || containsAny(name, p.Names) || slices.ContainsFunc(l.Servers, suggests) {
+			c.warn(at, p.WithoutLogin, "write type: "+p.DefaultCheck)
 			return
 		}
 	}

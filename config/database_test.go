@@ -126,3 +126,13 @@ func TestRoleProblems(t *testing.T) {
 		}
 	}
 }
+
+func TestDumpLeavesRecognitionOpen(t *testing.T) {
+	dump, err := mustParse(t, "weir.yaml", `listen:
+  a: { address: ":1", discovery: { dnsSRV: { name: _a._tcp.test } }, activeStandby: true }
+  b: { address: ":1/udp", discovery: { dnsSRV: { name: _b._udp.test } }, responses: 0 }
+`).Dump()
+	if err != nil || strings.Contains(string(dump), "healthCheck:") || !strings.Contains(string(dump), "responses: 0") {
+		t.Errorf("want no healthCheck, and responses: 0; got %v:\n%s", err, dump)
+	}
+}

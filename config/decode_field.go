@@ -25,6 +25,7 @@ type field struct {
 	toggle      string
 	provider    string
 	restricts   string
+	kernel      string
 	index       int
 	typ         reflect.Type
 }
@@ -61,10 +62,13 @@ func fieldOf(f reflect.StructField, key string, index int) field {
 		lone:        f.Tag.Get("lone") == "true",
 		secret:      secrecy(f.Tag.Get("secret")),
 		toggle:      f.Tag.Get("toggle"), provider: f.Tag.Get("provider"), restricts: f.Tag.Get("restricts"),
-		index: index, typ: f.Type,
+		kernel: f.Tag.Get("kernel"), index: index, typ: f.Type,
 	}
 	if words := f.Tag.Get("enum"); words != "" {
 		out.enum = strings.Split(words, "|")
+	}
+	if layer := f.Tag.Get("strategies"); layer != "" {
+		out.enum = allowedStrategies(layer == "http")
 	}
 	out.also = furtherNames(f.Tag.Get("also"))
 	out.min, out.max = bound(f, "min"), bound(f, "max")

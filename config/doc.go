@@ -9,6 +9,8 @@
 //	yaml:"key"     the key; ",scalar" and ",object" mark the two members of a name-or-object type
 //	doc:"..."      description, one or two sentences
 //	enum:"a|b"     allowed words
+//	strategies:"l4" the allowed words are the strategies of package upstream for "l4" or "http"
+//	kernel:"..."   the data paths that support a layer-4 key. See forwarding_keys.go
 //	also:"a=b"     further names of values
 //	min, max       inclusive limits of numbers and durations
 //	need:"true"    the key is required and must not be empty

@@ -39,6 +39,7 @@ func encode(root *yaml.Node) ([]byte, error) {
 type dumper struct {
 	config *Config
 	hides  bool // replace secrets
+	sums   bool // the result is for a checksum, which nodes of different releases compare
 
 	// deferred maps the empty nodes that outline leaves for routing objects to the maps of these objects.
 	deferred map[*yaml.Node]reflect.Value
@@ -122,6 +123,9 @@ func (d *dumper) member(m reflect.Value, name string) *yaml.Node {
 		return nil
 	}
 	n := d.yamlOf(v)
+	if !d.sums {
+		d.keepRecognition(n, name, v.Interface())
+	}
 	switch o := v.Interface().(type) {
 	case *EntryPoint:
 		if o.Listen().Network == "udp" {
@@ -144,6 +148,23 @@ func (d *dumper) member(m reflect.Value, name string) *yaml.Node {
 		}
 	}
 	return n
+}
+
+// keepRecognition corrects the keys of a service whose defaults depend on the servers that discovery will find.
+func (d *dumper) keepRecognition(n *yaml.Node, name string, object any) {
+	switch s := object.(type) {
+	case *TCPService:
+		written := d.config.Written("tcp.services." + name + ".loadBalancer.healthCheck")
+		if l := s.LoadBalancer; l != nil && len(l.Discovery) > 0 && !written {
+			without(n, []string{"loadBalancer", "healthCheck"})
+		}
+	case *UDPService:
+		written := d.config.Written("udp.services." + name + ".loadBalancer.responses")
+		if l := s.LoadBalancer; l != nil && l.Responses == 0 && written {
+			l := inside(n, "loadBalancer")
+			l.Content = append(l.Content, d.text("responses"), d.node(yaml.ScalarNode, "!!int", "0"))
+		}
+	}
 }
 
 func (d *dumper) writeFalse(section *yaml.Node, key string) {

@@ -11,7 +11,7 @@ import (
 // Sum returns a checksum of the effective configuration, which is equal if Dump is equal. It hashes the nodes, because
 // writing the text for ten thousand services takes seconds and a gigabyte.
 func (c *Config) Sum() (sum [sha256.Size]byte) {
-	h, d := sha256.New(), newDumper(c)
+	h, d := sha256.New(), &dumper{config: c, sums: true}
 	d.hashNode(h, d.outline())
 	h.Sum(sum[:0])
 	return sum

@@ -7,31 +7,31 @@ import (
 
 // EntryPoint is an address range that weir listens on.
 type EntryPoint struct {
-	Address          string           `yaml:"address" need:"true" secret:"no" provider:"yes" doc:"Address to listen on: [ip]:port or [ip]:first-last, optionally followed by /tcp or /udp. Without an IP address, weir listens on all IPv4 and IPv6 addresses."`
-	Protocol         string           `yaml:"protocol" enum:"smtp|imap|pop3|ldap|mysql|ftp|xmpp|rdp" provider:"no" doc:"Protocol in which clients negotiate TLS before the handshake, as with STARTTLS. weir performs the negotiation, and then routes by the TLS server name. Clients that do not start TLS are refused."`
-	AsDefault        bool             `yaml:"asDefault" provider:"no" doc:"Makes this a default entrypoint for TCP and HTTP routers without entryPoints. If no entrypoint has this key, such routers use all TCP entrypoints."`
-	Dedicated        bool             `yaml:"dedicated" json:",omitzero" provider:"no" doc:"Reserves the entrypoint for routers that name it in entryPoints. The entries of listen set this key."`
-	ProxyProtocol    *ProxyProtocol   `yaml:"proxyProtocol" toggle:"bool" provider:"no" doc:"Accepts PROXY protocol v1 and v2 headers from trusted peers."`
-	Transport        Transport        `yaml:"transport" provider:"no" doc:"Connection timeouts and graceful shutdown."`
-	ForwardedHeaders ForwardedHeaders `yaml:"forwardedHeaders" provider:"no" doc:"Peers whose X-Forwarded-* headers are trusted. weir removes these headers from the requests of other peers."`
-	HTTP             EntryPointHTTP   `yaml:"http" provider:"no" doc:"Settings for all HTTP requests on this entrypoint."`
-	MaxConnections   int              `yaml:"maxConnections" min:"0" provider:"no" doc:"Maximum number of client connections on this entrypoint. 0 means no limit."`
-	HTTP2            EntryPointHTTP2  `yaml:"http2" provider:"no" doc:"HTTP/2 settings. Clients negotiate HTTP/2 over TLS (see alpnProtocols), or use it with prior knowledge over plaintext."`
-	HTTP3            *EntryPointHTTP3 `yaml:"http3" provider:"no" doc:"Also serves HTTP/3, on the UDP port with the same number. {} uses the defaults."`
-	UDP              *UDPSessions     `yaml:"udp" provider:"no" doc:"Limits of a UDP entrypoint. The only other keys that apply to a UDP entrypoint are address, dedicated, forwarding, keepClientAddress, directServerReturn, conntrackEvents and transport.lifeCycle."`
+	Address          string           `yaml:"address" need:"true" secret:"no" provider:"yes" kernel:"yes" doc:"Address to listen on: [ip]:port or [ip]:first-last, optionally followed by /tcp or /udp. Without an IP address, weir listens on all IPv4 and IPv6 addresses."`
+	Protocol         string           `yaml:"protocol" enum:"smtp|imap|pop3|ldap|mysql|ftp|xmpp|rdp" provider:"no" kernel:"ignored" doc:"Protocol in which clients negotiate TLS before the handshake, as with STARTTLS. weir performs the negotiation, and then routes by the TLS server name. Clients that do not start TLS are refused."`
+	AsDefault        bool             `yaml:"asDefault" provider:"no" kernel:"yes" doc:"Makes this a default entrypoint for TCP and HTTP routers without entryPoints. If no entrypoint has this key, such routers use all TCP entrypoints."`
+	Dedicated        bool             `yaml:"dedicated" json:",omitzero" provider:"no" kernel:"yes" doc:"Reserves the entrypoint for routers that name it in entryPoints. The entries of listen set this key."`
+	ProxyProtocol    *ProxyProtocol   `yaml:"proxyProtocol" toggle:"bool" provider:"no" kernel:"offload" doc:"Accepts PROXY protocol v1 and v2 headers from trusted peers."`
+	Transport        Transport        `yaml:"transport" provider:"no" kernel:"keys" doc:"Connection timeouts and graceful shutdown."`
+	ForwardedHeaders ForwardedHeaders `yaml:"forwardedHeaders" provider:"no" kernel:"yes" doc:"Peers whose X-Forwarded-* headers are trusted. weir removes these headers from the requests of other peers."`
+	HTTP             EntryPointHTTP   `yaml:"http" provider:"no" kernel:"yes" doc:"Settings for all HTTP requests on this entrypoint."`
+	MaxConnections   int              `yaml:"maxConnections" min:"0" provider:"no" kernel:"offload" doc:"Maximum number of client connections on this entrypoint. 0 means no limit."`
+	HTTP2            EntryPointHTTP2  `yaml:"http2" provider:"no" kernel:"yes" doc:"HTTP/2 settings. Clients negotiate HTTP/2 over TLS (see alpnProtocols), or use it with prior knowledge over plaintext."`
+	HTTP3            *EntryPointHTTP3 `yaml:"http3" provider:"no" kernel:"no" doc:"Also serves HTTP/3, on the UDP port with the same number. {} uses the defaults."`
+	UDP              *UDPSessions     `yaml:"udp" provider:"no" kernel:"no" doc:"Limits of a UDP entrypoint. The only other keys that apply to a UDP entrypoint are address, dedicated, forwarding, keepClientAddress, directServerReturn, conntrackEvents and transport.lifeCycle."`
 
-	Observability *Observability `yaml:"observability" provider:"no" doc:"Excludes HTTP requests from the access log or from metrics, unless their router includes them."`
+	Observability *Observability `yaml:"observability" provider:"no" kernel:"yes" doc:"Excludes HTTP requests from the access log or from metrics, unless their router includes them."`
 
-	AllowACMEByPass bool `yaml:"allowACMEByPass" provider:"no" doc:"Exempts paths below /.well-known/acme-challenge/ from http.redirections, so that a router can forward them to a server that obtains its own certificates."`
+	AllowACMEByPass bool `yaml:"allowACMEByPass" provider:"no" kernel:"yes" doc:"Exempts paths below /.well-known/acme-challenge/ from http.redirections, so that a router can forward them to a server that obtains its own certificates."`
 
-	Forwarding        string `yaml:"forwarding" enum:"relay|kernel|auto|offload" default:"\"relay\"" provider:"no" doc:"How traffic is forwarded. With relay, weir copies the data between client and server. With kernel, the Linux kernel forwards the packets, which uses less CPU time. That allows either TCP routers with TLS passthrough, or one TCP or UDP router that does not inspect the traffic. auto uses the kernel in the second case, if no configured feature needs the relay; weir check prints the choice. With offload, weir routes each TCP connection as with relay, and then leaves its data to the kernel. HTTP routers without entryPoints do not use a kernel or offload entrypoint."`
-	KeepClientAddress bool   `yaml:"keepClientAddress" provider:"no" doc:"Preserves the client's source address on TCP connections and UDP datagrams to servers (transparent proxying). The servers' responses must be routed through this host. weir installs the local routing rules if it has CAP_NET_ADMIN."`
+	Forwarding        string `yaml:"forwarding" enum:"relay|kernel|auto|offload" default:"\"relay\"" provider:"no" kernel:"yes" doc:"How traffic is forwarded. With relay, weir copies the data between client and server. With kernel, the Linux kernel forwards the packets, which uses less CPU time. That allows either TCP routers with TLS passthrough, or one TCP or UDP router that does not inspect the traffic. auto uses the kernel in the second case, if no configured feature needs the relay; weir check prints the choice. With offload, weir routes each TCP connection as with relay, and then leaves its data to the kernel. HTTP routers without entryPoints do not use a kernel or offload entrypoint."`
+	KeepClientAddress bool   `yaml:"keepClientAddress" provider:"no" kernel:"yes" doc:"Preserves the client's source address on TCP connections and UDP datagrams to servers (transparent proxying). The servers' responses must be routed through this host. weir installs the local routing rules if it has CAP_NET_ADMIN."`
 
-	DirectServerReturn bool `yaml:"directServerReturn" provider:"no" doc:"Lets servers respond directly to clients, bypassing this host. The servers must also have the entrypoint's IP address. Requires forwarding: kernel."`
+	DirectServerReturn bool `yaml:"directServerReturn" provider:"no" kernel:"yes" doc:"Lets servers respond directly to clients, bypassing this host. The servers must also have the entrypoint's IP address. Requires forwarding: kernel."`
 
-	ConntrackEvents *bool `yaml:"conntrackEvents" default:"true" provider:"no" doc:"Makes the kernel report when connections start and end. With false, connections cost little more than plain NAT, but the access log omits them and metrics miss short connections. Applies only with forwarding: kernel."`
+	ConntrackEvents *bool `yaml:"conntrackEvents" default:"true" provider:"no" kernel:"yes" doc:"Makes the kernel report when connections start and end. With false, connections cost little more than plain NAT, but the access log omits them and metrics miss short connections. Applies only with forwarding: kernel."`
 
-	WhenFull string `yaml:"whenFull" json:",omitzero" enum:"refuse|wait" provider:"no" doc:"Handling of new TCP connections at maxConnections of the entrypoint or the engine. refuse closes them. wait leaves them in the kernel's listen queue until another connection ends. Default: engine.whenFull."`
+	WhenFull string `yaml:"whenFull" json:",omitzero" enum:"refuse|wait" provider:"no" kernel:"offload" doc:"Handling of new TCP connections at maxConnections of the entrypoint or the engine. refuse closes them. wait leaves them in the kernel's listen queue until another connection ends. Default: engine.whenFull."`
 }
 
 // checkNetwork checks that the keys of an entrypoint fit its network, and sets the
@@ -111,13 +111,13 @@ type ForwardedHeaders struct {
 
 // Transport has the timeouts of an entrypoint's connections.
 type Transport struct {
-	SniffTimeout         Duration           `yaml:"sniffTimeout" min:"1ms" doc:"Maximum time from accepting a connection to choosing its router. The default is capped at respondingTimeouts.readTimeout."`
-	IdleTimeout          Duration           `yaml:"idleTimeout" min:"0s" doc:"Closes a TCP connection after this time without data in either direction. 0 means never. TCP keep-alive detects unreachable peers regardless of this setting."`
-	RespondingTimeouts   RespondingTimeouts `yaml:"respondingTimeouts" doc:"Timeouts of HTTP requests on the client side."`
-	KeepAliveMaxRequests int                `yaml:"keepAliveMaxRequests" min:"0" doc:"Number of HTTP requests after which weir closes a client connection. 0 means no limit."`
-	KeepAliveMaxTime     Duration           `yaml:"keepAliveMaxTime" min:"0s" doc:"Age after which weir closes a client's HTTP connection with the next request. Each connection gets a random 80 to 100% of this value. 0 means no limit."`
-	MaxConnectionAge     Duration           `yaml:"maxConnectionAge" min:"0s" doc:"Age at which weir closes a client's TCP, HTTP or WebSocket connection, even if it is busy. Requests in flight may finish. Each connection gets a random 80 to 100% of this value, so that clients do not all reconnect together. 0 means no limit."`
-	LifeCycle            LifeCycle          `yaml:"lifeCycle" doc:"Timing of a graceful shutdown."`
+	SniffTimeout         Duration           `yaml:"sniffTimeout" min:"1ms" kernel:"yes" doc:"Maximum time from accepting a connection to choosing its router. The default is capped at respondingTimeouts.readTimeout."`
+	IdleTimeout          Duration           `yaml:"idleTimeout" min:"0s" kernel:"offload" doc:"Closes a TCP connection after this time without data in either direction. 0 means never. TCP keep-alive detects unreachable peers regardless of this setting."`
+	RespondingTimeouts   RespondingTimeouts `yaml:"respondingTimeouts" kernel:"yes" doc:"Timeouts of HTTP requests on the client side."`
+	KeepAliveMaxRequests int                `yaml:"keepAliveMaxRequests" min:"0" kernel:"yes" doc:"Number of HTTP requests after which weir closes a client connection. 0 means no limit."`
+	KeepAliveMaxTime     Duration           `yaml:"keepAliveMaxTime" min:"0s" kernel:"yes" doc:"Age after which weir closes a client's HTTP connection with the next request. Each connection gets a random 80 to 100% of this value. 0 means no limit."`
+	MaxConnectionAge     Duration           `yaml:"maxConnectionAge" min:"0s" kernel:"offload" doc:"Age at which weir closes a client's TCP, HTTP or WebSocket connection, even if it is busy. Requests in flight may finish. Each connection gets a random 80 to 100% of this value, so that clients do not all reconnect together. 0 means no limit."`
+	LifeCycle            LifeCycle          `yaml:"lifeCycle" kernel:"yes" doc:"Timing of a graceful shutdown."`
 }
 
 func (t *Transport) setDefaults() {

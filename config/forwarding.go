@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirlb/weir/internal/appproto"
 	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/rule"
 )
@@ -135,10 +136,9 @@ func (c *forwardingCheck) checkCancels(report func(at, message, hint string)) {
 		}
 		l := s.LoadBalancer
 		onePrimary := l.HealthCheck != nil && l.HealthCheck.Role == "primary"
-		if l.runs(r.Service, postgres) && l.spreads() && !l.sticks() && !onePrimary {
+		if l.protocol() == appproto.Postgres && l.spreads() && !l.sticks() && !onePrimary {
 			report("tcp.services."+r.Service+".loadBalancer",
-				fmt.Sprintf("PostgreSQL clients cancel a query on a new connection, which the kernel at entryPoints.%s may send to another server", c.entrypoint),
-				"write strategy: hrw, which always uses the same server for a client address, or forwarding: relay at the entrypoint")
+				fmt.Sprintf(appproto.PostgresCancels, c.entrypoint), appproto.UseHash+", or forwarding: relay at the entrypoint")
 		}
 	}
 }
@@ -169,7 +169,7 @@ func (c *forwardingCheck) choosesRandomly() bool {
 		if s := c.cfg.TCP.Services[r.Service]; s != nil && s.LoadBalancer != nil && slices.Contains(r.EntryPoints, c.entrypoint) {
 			l := s.LoadBalancer
 			onePrimary := l.HealthCheck != nil && l.HealthCheck.Role == "primary"
-			return l.Strategy != "maglev" && l.Strategy != "hrw" && l.spreads() && !onePrimary
+			return !hashes(l.Strategy) && l.spreads() && !onePrimary
 		}
 	}
 	return false
@@ -177,11 +177,7 @@ func (c *forwardingCheck) choosesRandomly() bool {
 
 func (c *forwardingCheck) checkEntryPoint(e *EntryPoint) {
 	at := "entryPoints." + c.entrypoint
-	for _, key := range slices.Concat(relayKeys, []string{"udp", "http3"}) {
-		if c.cfg.Written(at + "." + key) {
-			c.relayOnly(at + "." + key)
-		}
-	}
+	c.checkKeys(at, e)
 	if e.DirectServerReturn {
 		c.checkDirectReturn(e)
 	}
@@ -240,9 +236,7 @@ func (c *forwardingCheck) checkTCP() {
 		if expr, err := rule.Parse(r.Rule); err == nil && rule.Priority(r.Rule, expr) >= 0 {
 			c.needsRelay(at+".rule", "a rule other than HostSNI(`*`)", "write that rule")
 		}
-		if r.TLS != nil {
-			c.relayOnly(at + ".tls")
-		}
+		c.checkKeys(at, r)
 		for _, name := range r.Middlewares {
 			m := c.cfg.TCP.Middlewares[name]
 			c.checkMiddleware(at, name, m == nil || m.IPAllowList != nil)
@@ -271,21 +265,18 @@ func (c *forwardingCheck) checkTCPService(name, router string) {
 	if s == nil {
 		return
 	}
-	at := "tcp.services." + name
 	if s.LoadBalancer == nil {
 		c.needsServers(router)
 		return
 	}
-	l := s.LoadBalancer
-	if t := c.cfg.TCP.Transport(l); t.TLS != nil || t.ProxyProtocol != nil {
-		c.relayOnly(at + ".loadBalancer.serversTransport")
+	l, at := s.LoadBalancer, "tcp.services."+name+".loadBalancer"
+	c.checkKeys(at, l)
+	c.checkTransport(at, c.cfg.TCP.Transport(l))
+	for i, s := range l.Servers {
+		if s.Socket() != "" {
+			c.relayOnly(fmt.Sprintf("%s.servers[%d].address", at, i))
+		}
 	}
-	if l.Rebalance > 0 {
-		c.relayOnly(at + ".loadBalancer.rebalance")
-	}
-	c.checkBalancer(at+".loadBalancer", l.Strategy, l.SourceAddress)
-	c.checkServers(at+".loadBalancer", l.Servers, l.HashKey, l.StickTable)
-	c.checkCounts(at+".loadBalancer", l.Strategy, l.Servers)
 }
 
 func (c *forwardingCheck) checkUDP() {
@@ -294,9 +285,7 @@ func (c *forwardingCheck) checkUDP() {
 		if !slices.Contains(r.EntryPoints, c.entrypoint) {
 			continue
 		}
-		if r.Rule != "" {
-			c.relayOnly(at + ".rule")
-		}
+		c.checkKeys(at, r)
 		for _, name := range r.Middlewares {
 			m := c.cfg.UDP.Middlewares[name]
 			c.checkMiddleware(at, name, m == nil || m.IPAllowList != nil)
@@ -315,72 +304,12 @@ func (c *forwardingCheck) checkUDPService(name, router string) {
 		return
 	}
 	l, at := s.LoadBalancer, "udp.services."+name+".loadBalancer"
-	if l.Affinity == "none" {
-		c.relayOnly(at + ".affinity")
-	}
-	if l.Protocol == "tftp" {
-		c.relayOnly(at + ".protocol")
-	}
-	if c.cfg.UDP.Transport(l).ProxyProtocol != nil {
-		c.relayOnly(at + ".serversTransport")
-	}
-	c.checkBalancer(at, l.Strategy, l.SourceAddress)
-	c.checkServers(at, l.Servers, l.HashKey, l.StickTable)
-	c.checkCounts(at, l.Strategy, l.Servers)
+	c.checkKeys(at, l)
+	c.checkTransport(at, c.cfg.UDP.Transport(l))
 }
 
 func (c *forwardingCheck) needsServers(router string) {
 	c.needsRelay(router+".service", "a service without a loadBalancer", "name another service")
-}
-
-func (c *forwardingCheck) checkBalancer(at, strategy, sourceAddress string) {
-	if strategy == "first" {
-		c.relayOnly(at + ".strategy")
-	}
-	if sourceAddress != "" {
-		c.relayOnly(at + ".sourceAddress")
-	}
-}
-
-func (c *forwardingCheck) checkServers(at string, servers []Server, hashKey, stickTable string) {
-	if stickTable != "" {
-		c.relayOnly(at + ".stickTable")
-	}
-	if strings.EqualFold(hashKey, "sni") || strings.EqualFold(hashKey, "payload") {
-		c.relayOnly(at + ".hashKey")
-	}
-	for i, s := range servers {
-		if s.Socket() != "" {
-			c.relayOnly(fmt.Sprintf("%s.servers[%d].address", at, i))
-		}
-	}
-}
-
-// checkCounts reports what needs to know when connections begin and end, at entrypoints where weir does not.
-func (c *forwardingCheck) checkCounts(at, strategy string, servers []Server) {
-	var setting, lacks string
-	switch e := c.cfg.EntryPoints[c.entrypoint]; {
-	case e.DirectServerReturn:
-		setting, lacks = "directServerReturn", "neither responses nor the end of a flow"
-	case !e.HasConntrackEvents():
-		setting, lacks = "conntrackEvents: false", "neither the start nor the end of a connection"
-	default:
-		return
-	}
-	unseen := func(key string) {
-		c.fail(at+key, fmt.Sprintf("cannot be used at entryPoints.%s: with %s, weir sees %s", c.entrypoint, setting, lacks), "remove it, or "+setting)
-	}
-	if strategy == "leastconn" || strategy == "p2c" {
-		unseen(".strategy")
-	}
-	if c.cfg.Written(at + ".passiveHealthCheck") {
-		unseen(".passiveHealthCheck")
-	}
-	for i, s := range servers {
-		if s.MaxConnections > 0 {
-			unseen(fmt.Sprintf(".servers[%d].maxConnections", i))
-		}
-	}
 }
 
 // checkDirectReturn reports what cannot be had if servers answer clients themselves: packets reach them unchanged, and this machine sees no answers.

@@ -12,7 +12,7 @@ import (
 // HTTPLoadBalancer is an HTTP service that has servers. In a loaded Config Scheme is
 // never empty.
 type HTTPLoadBalancer struct {
-	Strategy           string                  `yaml:"strategy" enum:"wrr|leastconn|p2c|hrw|maglev|leasttime|random|first" provider:"yes" doc:"Load-balancing algorithm."`
+	Strategy           string                  `yaml:"strategy" strategies:"http" provider:"yes" doc:"Load-balancing algorithm."`
 	HashKey            string                  `yaml:"hashKey" enum:"sourceIP|sourceIPPort" provider:"yes" doc:"Value that identifies a client for stickTable and for the strategies maglev and hrw."`
 	Servers            []HTTPServer            `yaml:"servers" provider:"yes" doc:"Static list of the service's servers."`
 	Discovery          Discovery               `yaml:"discovery" lone:"true" provider:"no" doc:"Source, or list of sources, that discovers servers at run time. Discovered servers are used in addition to servers."`
@@ -82,7 +82,7 @@ func (l *HTTPLoadBalancer) check(c *checker, at string) {
 func (l *HTTPLoadBalancer) checkHashBy(c *checker, at string) {
 	switch {
 	case l.HashBy == "":
-	case l.Strategy != "maglev" && l.Strategy != "hrw" && l.StickTable == "":
+	case !hashes(l.Strategy) && l.StickTable == "":
 		c.fail(at, "has no effect with the strategy "+l.Strategy, "use maglev or hrw, or add a stickTable")
 	case checkTemplate(c, at, l.HashBy) == l.HashBy:
 		c.warn(at, "has no variable, so one server gets all requests", `write it like "{header.X-Tenant}"`)

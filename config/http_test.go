@@ -124,7 +124,7 @@ http:
     e: {loadBalancer: {servers: [{url: "http://10.0.0.1"}], sticky: {}, responseForwarding: {flushInterval: -9000h}}}
     f: {failover: {service: s, fallback: s, errors: {}}}
 `, []string{
-			`7:71: http.services.a.loadBalancer.strategy: unknown value "sni" (one of wrr, leastconn, p2c, hrw, maglev, leasttime, random, first)`,
+			`7:71: http.services.a.loadBalancer.strategy: unknown value "sni" (one of wrr, leastconn, p2c, maglev, hrw, leasttime, random, first)`,
 			`7:85: http.services.a.loadBalancer.hashKey: unknown value "sni" (one of sourceIP, sourceIPPort)`,
 			`7:114: http.services.a.loadBalancer.sticky.cookie.name: "a b" is not the name of a cookie`,
 			`7:127: http.services.a.loadBalancer.sticky.cookie.path: "x" is not the path of a cookie (it starts with /)`,

@@ -5,35 +5,37 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/weirlb/weir/upstream"
 )
 
 // LoadBalancer is a TCP service that has servers.
 type LoadBalancer struct {
-	Strategy           string              `yaml:"strategy" enum:"wrr|leastconn|p2c|maglev|hrw|random|first" provider:"yes" doc:"Load-balancing algorithm."`
-	HashKey            string              `yaml:"hashKey" enum:"sourceIP|sourceIPPort|sni" provider:"yes" doc:"Value that identifies a client for stickTable and for the strategies maglev and hrw."`
-	HashServerPort     *bool               `yaml:"hashServerPort" provider:"yes" doc:"Whether maglev and hrw identify a server by its port as well as its IP address. With false, services with the same hosts send a client to the same host. Default: true, or false for services that hash sourceIP and list the same IP address with different ports."`
-	StickTable         string              `yaml:"stickTable" secret:"no" provider:"yes" doc:"Name of an entry of stickTables. A known client returns to its server, and the strategy chooses for new clients."`
-	Servers            []Server            `yaml:"servers" provider:"yes" doc:"Static list of the service's servers."`
-	KeepPort           bool                `yaml:"keepPort" provider:"no" doc:"Connects to the port that the client connected to, which suits entrypoints with a port range. The port in the server's address is then used only for health checks."`
-	Discovery          Discovery           `yaml:"discovery" lone:"true" provider:"no" doc:"Source, or list of sources, that discovers servers at run time. Discovered servers are used in addition to servers."`
-	HealthCheck        *HealthCheck        `yaml:"healthCheck" toggle:"null" provider:"yes" doc:"Active health check that weir runs against each server."`
-	PassiveHealthCheck PassiveHealthCheck  `yaml:"passiveHealthCheck" provider:"yes" doc:"Ejects a server after failed connection attempts."`
-	OnUnhealthy        string              `yaml:"onUnhealthy" enum:"keep|close" provider:"yes" doc:"Whether to keep or close the open connections of a server that goes down. If the health check has a role, the default is close."`
-	SlowStart          Duration            `yaml:"slowStart" min:"0s" provider:"yes" doc:"Time over which a new or recovered server gradually reaches its full weight. 0 means immediately."`
-	Rebalance          Duration            `yaml:"rebalance" min:"0s" max:"24h" provider:"yes" doc:"Time over which connections move to a new or recovered server. weir gradually closes the excess connections on the other servers, so set this key only if clients reconnect automatically. 0 disables rebalancing."`
-	PanicThreshold     int                 `yaml:"panicThreshold" min:"0" max:"100" provider:"yes" doc:"Ignores server health if less than this percentage of the servers is usable. 0 means never."`
-	Connect            Connect             `yaml:"connect" provider:"yes" doc:"Timeout and retries for connecting to servers."`
-	Queue              Queue               `yaml:"queue" provider:"no" doc:"Queue for connections that wait while all servers are at maxConnections."`
-	HoldFor            Duration            `yaml:"holdFor" min:"0s" max:"1h" provider:"no" doc:"How long new connections wait in the queue while no server is usable, for example during a restart. 0 means that they fail immediately. If the health check has a role, the default is 10s."`
-	OnDemand           *OnDemand           `yaml:"onDemand" provider:"no" doc:"Starts a stopped server when connections are waiting and no server is usable. Requires holdFor."`
-	ServersTransport   ServersTransportRef `yaml:"serversTransport" provider:"yes" doc:"Settings for connections to the servers: the name of an entry of tcp.serversTransports, or inline settings."`
+	Strategy           string              `yaml:"strategy" strategies:"l4" provider:"yes" kernel:"strategy" doc:"Load-balancing algorithm."`
+	HashKey            string              `yaml:"hashKey" enum:"sourceIP|sourceIPPort|sni" provider:"yes" kernel:"sourceIP|sourceIPPort" doc:"Value that identifies a client for stickTable and for the strategies maglev and hrw."`
+	HashServerPort     *bool               `yaml:"hashServerPort" provider:"yes" kernel:"yes" doc:"Whether maglev and hrw identify a server by its port as well as its IP address. With false, services with the same hosts send a client to the same host. Default: true, or false for services that hash sourceIP and list the same IP address with different ports."`
+	StickTable         string              `yaml:"stickTable" secret:"no" provider:"yes" kernel:"offload" doc:"Name of an entry of stickTables. A known client returns to its server, and the strategy chooses for new clients."`
+	Servers            []Server            `yaml:"servers" provider:"yes" kernel:"keys" doc:"Static list of the service's servers."`
+	KeepPort           bool                `yaml:"keepPort" provider:"no" kernel:"yes" doc:"Connects to the port that the client connected to, which suits entrypoints with a port range. The port in the server's address is then used only for health checks."`
+	Discovery          Discovery           `yaml:"discovery" lone:"true" provider:"no" kernel:"yes" doc:"Source, or list of sources, that discovers servers at run time. Discovered servers are used in addition to servers."`
+	HealthCheck        *HealthCheck        `yaml:"healthCheck" toggle:"null" provider:"yes" kernel:"yes" doc:"Active health check that weir runs against each server."`
+	PassiveHealthCheck PassiveHealthCheck  `yaml:"passiveHealthCheck" provider:"yes" kernel:"counts" doc:"Ejects a server after failed connection attempts."`
+	OnUnhealthy        string              `yaml:"onUnhealthy" enum:"keep|close" provider:"yes" kernel:"yes" doc:"Whether to keep or close the open connections of a server that goes down. If the health check has a role, the default is close."`
+	SlowStart          Duration            `yaml:"slowStart" min:"0s" provider:"yes" kernel:"yes" doc:"Time over which a new or recovered server gradually reaches its full weight. 0 means immediately."`
+	Rebalance          Duration            `yaml:"rebalance" min:"0s" max:"24h" provider:"yes" kernel:"offload" doc:"Time over which connections move to a new or recovered server. weir gradually closes the excess connections on the other servers, so set this key only if clients reconnect automatically. 0 disables rebalancing."`
+	PanicThreshold     int                 `yaml:"panicThreshold" min:"0" max:"100" provider:"yes" kernel:"yes" doc:"Ignores server health if less than this percentage of the servers is usable. 0 means never."`
+	Connect            Connect             `yaml:"connect" provider:"yes" kernel:"keys" doc:"Timeout and retries for connecting to servers."`
+	Queue              Queue               `yaml:"queue" provider:"no" kernel:"yes" doc:"Queue for connections that wait while all servers are at maxConnections."`
+	HoldFor            Duration            `yaml:"holdFor" min:"0s" max:"1h" provider:"no" kernel:"yes" doc:"How long new connections wait in the queue while no server is usable, for example during a restart. 0 means that they fail immediately. If the health check has a role, the default is 10s."`
+	OnDemand           *OnDemand           `yaml:"onDemand" provider:"no" kernel:"yes" doc:"Starts a stopped server when connections are waiting and no server is usable. Requires holdFor."`
+	ServersTransport   ServersTransportRef `yaml:"serversTransport" provider:"yes" kernel:"checked" doc:"Settings for connections to the servers: the name of an entry of tcp.serversTransports, or inline settings."`
 
-	ActiveStandby *bool    `yaml:"activeStandby" json:",omitzero" provider:"yes" doc:"Uses only one server at a time, the same on all nodes, and closes its connections before another server takes over. Implies a health check that connects, and holdFor: 10s. Default: true for Galera with role: primary, otherwise false."`
-	FailbackAfter Duration `yaml:"failbackAfter" json:",omitzero" min:"0s" max:"24h" provider:"yes" doc:"With activeStandby, returns to a server with a lower priority number once that server has been up for this time. 0 means never."`
+	ActiveStandby *bool    `yaml:"activeStandby" json:",omitzero" provider:"yes" kernel:"yes" doc:"Uses only one server at a time, the same on all nodes, and closes its connections before another server takes over. Implies a health check that connects, and holdFor: 10s. Default: true for Galera with role: primary, otherwise false."`
+	FailbackAfter Duration `yaml:"failbackAfter" json:",omitzero" min:"0s" max:"24h" provider:"yes" kernel:"yes" doc:"With activeStandby, returns to a server with a lower priority number once that server has been up for this time. 0 means never."`
 
-	SourceAddress string `yaml:"sourceAddress" json:",omitzero" secret:"no" provider:"no" doc:"Local IP address for traffic and health checks to servers of the same IP version. With a network, such as 10.0.1.0/24, each node uses its own address in that network. Default: the kernel chooses."`
+	SourceAddress string `yaml:"sourceAddress" json:",omitzero" secret:"no" provider:"no" kernel:"no" doc:"Local IP address for traffic and health checks to servers of the same IP version. With a network, such as 10.0.1.0/24, each node uses its own address in that network. Default: the kernel chooses."`
 
-	PreferZone *PreferZone `yaml:"preferZone" json:",omitzero" toggle:"bool" provider:"yes" doc:"Prefers the servers in this node's zone, and uses the other zones when too few of these servers are usable. Disabled by default."`
+	PreferZone *PreferZone `yaml:"preferZone" json:",omitzero" toggle:"bool" provider:"yes" kernel:"yes" doc:"Prefers the servers in this node's zone, and uses the other zones when too few of these servers are usable. Disabled by default."`
 }
 
 func (l *LoadBalancer) setDefaults() {
@@ -62,9 +64,21 @@ func (l *LoadBalancer) check(c *checker, at string) {
 	}
 }
 
+// allowedStrategies returns the strategies of HTTP services, or of TCP and UDP services.
+func allowedStrategies(http bool) (names []string) {
+	for _, s := range upstream.Strategies() {
+		if http || !s.Traits().HTTPOnly {
+			names = append(names, string(s))
+		}
+	}
+	return names
+}
+
+func hashes(strategy string) bool { return upstream.Strategy(strategy).Hashes() }
+
 func checkRebalance(c *checker, at, strategy string, rebalance Duration) {
-	if strategy == "first" && rebalance > 0 {
-		c.fail(at+".rebalance", "spreads connections evenly, which contradicts strategy: first", "remove one of them")
+	if upstream.Strategy(strategy).Traits().Ordered && rebalance > 0 {
+		c.fail(at+".rebalance", "spreads connections evenly, which contradicts strategy: "+strategy, "remove one of them")
 	}
 }
 
@@ -90,8 +104,8 @@ func checkSourceAddress(c *checker, at, written string) {
 
 // Connect has the limits for connecting to a server.
 type Connect struct {
-	Timeout Duration `yaml:"timeout" min:"1ms" provider:"yes" doc:"Timeout of one connection attempt."`
-	Retries int      `yaml:"retries" min:"0" max:"16" provider:"yes" doc:"Number of additional connection attempts, each to a different server."`
+	Timeout Duration `yaml:"timeout" min:"1ms" provider:"yes" kernel:"ignored" doc:"Timeout of one connection attempt."`
+	Retries int      `yaml:"retries" min:"0" max:"16" provider:"yes" kernel:"ignored" doc:"Number of additional connection attempts, each to a different server."`
 }
 
 func (c *Connect) setDefaults() { *c = Connect{Timeout: Duration(3 * time.Second), Retries: 2} }
@@ -130,8 +144,8 @@ type ServersTransportRef struct {
 
 // TCPServersTransport has the connection settings for TCP servers.
 type TCPServersTransport struct {
-	ProxyProtocol *SendProxyProtocol `yaml:"proxyProtocol" toggle:"bool" provider:"yes" doc:"Sends a PROXY protocol header with the client address."`
-	TLS           *ServerTLS         `yaml:"tls" provider:"yes" doc:"Connects to the servers over TLS."`
+	ProxyProtocol *SendProxyProtocol `yaml:"proxyProtocol" toggle:"bool" provider:"yes" kernel:"offload" doc:"Sends a PROXY protocol header with the client address."`
+	TLS           *ServerTLS         `yaml:"tls" provider:"yes" kernel:"no" doc:"Connects to the servers over TLS."`
 }
 
 // SendProxyProtocol configures the PROXY protocol header sent to servers.

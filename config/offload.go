@@ -1,15 +1,11 @@
 package config
 
 import (
+	"reflect"
 	"slices"
 
 	"github.com/weirlb/weir/internal/objectid"
 )
-
-// relayKeys are the keys of a TCP entrypoint that apply only to connections that weir accepts itself.
-var relayKeys = []string{
-	"proxyProtocol", "maxConnections", "whenFull", "transport.idleTimeout", "transport.maxConnectionAge",
-}
 
 // Offloads reports whether weir routes the connections of an entrypoint itself, and then offloads them to the kernel.
 // It does so with forwarding: offload, and with forwarding: kernel if a router has TLS passthrough. Providers' routers
@@ -34,8 +30,9 @@ func (c *Config) Offloads(entryPoint string) bool {
 			inFiles = true
 		}
 	}
-	written := func(key string) bool { return c.Written("entryPoints." + entryPoint + "." + key) }
-	return !inFiles && (provided || slices.ContainsFunc(relayKeys, written))
+	keys := c.limitedKeys("entryPoints."+entryPoint, reflect.ValueOf(e))
+	needsOffload := func(k limitedKey) bool { return k.support == kernelOffload }
+	return !inFiles && (provided || slices.ContainsFunc(keys, needsOffload))
 }
 
 // UsesNftables reports whether nftables rules forward an entrypoint's traffic from the first packet.
@@ -49,9 +46,7 @@ func (c *forwardingCheck) checkOffload(e *EntryPoint) {
 	if e.Listen().Network != "tcp" {
 		c.fail("entryPoints."+c.entrypoint+".forwarding", "offload works only for TCP", "write kernel or relay")
 	}
-	if e.HTTP3 != nil {
-		c.relayOnly("entryPoints." + c.entrypoint + ".http3")
-	}
+	c.checkOffloadKeys("entryPoints."+c.entrypoint, e)
 	c.checkNoHTTP()
 	for name, r := range sorted(c.cfg.TCP.Routers) {
 		if !slices.Contains(r.EntryPoints, c.entrypoint) {
@@ -60,8 +55,10 @@ func (c *forwardingCheck) checkOffload(e *EntryPoint) {
 		if r.TLS != nil && !r.TLS.Passthrough {
 			c.needsRelay("tcp.routers."+name+".tls", "TLS termination", "write passthrough: true")
 		}
-		if s := c.cfg.TCP.Services[r.Service]; s != nil && s.LoadBalancer != nil && s.LoadBalancer.SourceAddress != "" {
-			c.needsRelay("tcp.routers."+name+".service", "a service with sourceAddress", "remove that key")
+		c.checkOffloadKeys("tcp.routers."+name, r)
+		if s := c.cfg.TCP.Services[r.Service]; s != nil && s.LoadBalancer != nil {
+			at := "tcp.services." + r.Service + ".loadBalancer"
+			c.blameRouter("tcp.routers."+name, func() { c.checkOffloadKeys(at, s.LoadBalancer) })
 		}
 	}
 }

@@ -5,7 +5,7 @@ func (l *LoadBalancer) usesOneServer() bool {
 	if l.ActiveStandby != nil {
 		return *l.ActiveStandby
 	}
-	return l.hasRole() && l.HealthCheck.Type == mysql.check && l.HealthCheck.Role == "primary"
+	return l.hasRole() && l.HealthCheck.Type == "mysql" && l.HealthCheck.Role == "primary"
 }
 
 // checkActiveStandby checks activeStandby, and sets the defaults that depend on it.
@@ -20,11 +20,7 @@ func (l *LoadBalancer) checkActiveStandby(c *checker, at string) {
 		return
 	}
 	l.HealthCheck = withDefaults[HealthCheck]()
-	for _, d := range []database{postgres, mysql} {
-		if l.runs("", d) { // databases log or block clients that only connect
-			l.HealthCheck.Type = d.check
-		}
-	}
+	l.HealthCheck.Type = l.protocol().DefaultCheck
 }
 
 func (l *HTTPLoadBalancer) checkActiveStandby(c *checker, at string) {

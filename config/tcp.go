@@ -46,13 +46,13 @@ func (t *TCP) check(c *checker) {
 // TCPRouter routes the connections that its rule matches to a service. In a loaded Config
 // EntryPoints is never empty, and names have no "@file" suffix.
 type TCPRouter struct {
-	EntryPoints []string   `yaml:"entryPoints" secret:"no" provider:"yes" doc:"Entrypoints that the router uses. Default: the entrypoints with asDefault, or else all TCP entrypoints."`
-	Rule        string     `yaml:"rule" need:"true" secret:"rule" provider:"yes" doc:"Rule that selects the router's connections. It combines the matchers HostSNI, HostSNIRegexp, ClientIP, ALPN, PostgresDatabase and PostgresUser with &&, ||, ! and parentheses."`
-	RuleSyntax  string     `yaml:"ruleSyntax" enum:"v3" provider:"yes" doc:"Version of the rule syntax. v2 is also accepted, and weir converts such rules to v3."`
-	Priority    int        `yaml:"priority" provider:"yes" doc:"Routers with a higher priority are tried first. 0 means that the priority is the length of the rule."`
-	Middlewares []string   `yaml:"middlewares" secret:"no" provider:"yes" doc:"Names of TCP middlewares, in the order in which they run."`
-	Service     string     `yaml:"service" need:"true" secret:"no" provider:"yes" doc:"Name of the TCP service for the matching connections."`
-	TLS         *RouterTLS `yaml:"tls" toggle:"bool" provider:"yes" doc:"Makes the router accept only TLS connections. weir terminates TLS unless passthrough is set."`
+	EntryPoints []string   `yaml:"entryPoints" secret:"no" provider:"yes" kernel:"yes" doc:"Entrypoints that the router uses. Default: the entrypoints with asDefault, or else all TCP entrypoints."`
+	Rule        string     `yaml:"rule" need:"true" secret:"rule" provider:"yes" kernel:"checked" doc:"Rule that selects the router's connections. It combines the matchers HostSNI, HostSNIRegexp, ClientIP, ALPN, PostgresDatabase and PostgresUser with &&, ||, ! and parentheses."`
+	RuleSyntax  string     `yaml:"ruleSyntax" enum:"v3" provider:"yes" kernel:"yes" doc:"Version of the rule syntax. v2 is also accepted, and weir converts such rules to v3."`
+	Priority    int        `yaml:"priority" provider:"yes" kernel:"yes" doc:"Routers with a higher priority are tried first. 0 means that the priority is the length of the rule."`
+	Middlewares []string   `yaml:"middlewares" secret:"no" provider:"yes" kernel:"checked" doc:"Names of TCP middlewares, in the order in which they run."`
+	Service     string     `yaml:"service" need:"true" secret:"no" provider:"yes" kernel:"checked" doc:"Name of the TCP service for the matching connections."`
+	TLS         *RouterTLS `yaml:"tls" toggle:"bool" provider:"yes" kernel:"offload" doc:"Makes the router accept only TLS connections. weir terminates TLS unless passthrough is set."`
 }
 
 func (r *TCPRouter) check(c *checker, at string) {

@@ -127,11 +127,11 @@ func (u *UDP) checkFlowLimits(c *checker, leaders map[string]string) {
 // UDPRouter routes datagrams of its entrypoints to a service. In a loaded Config EntryPoints is never
 // empty, and an entrypoint has at most one router without a rule.
 type UDPRouter struct {
-	EntryPoints []string `yaml:"entryPoints" secret:"no" provider:"yes" doc:"UDP entrypoints that the router uses. An entrypoint may have only one router without a rule. Default: all UDP entrypoints."`
-	Rule        string   `yaml:"rule" secret:"rule" provider:"yes" doc:"Rule that selects the router's QUIC connections. It combines the matchers HostSNI, HostSNIRegexp, ClientIP and ALPN with &&, ||, ! and parentheses. A router without a rule gets the traffic that no other router on the entrypoint matches."`
-	Priority    int      `yaml:"priority" provider:"yes" doc:"Routers with a higher priority are tried first. 0 means that the priority is the length of the rule."`
-	Middlewares []string `yaml:"middlewares" secret:"no" provider:"yes" doc:"Names of UDP middlewares, in the order in which they run."`
-	Service     string   `yaml:"service" need:"true" secret:"no" provider:"yes" doc:"Name of the UDP service for the datagrams."`
+	EntryPoints []string `yaml:"entryPoints" secret:"no" provider:"yes" kernel:"yes" doc:"UDP entrypoints that the router uses. An entrypoint may have only one router without a rule. Default: all UDP entrypoints."`
+	Rule        string   `yaml:"rule" secret:"rule" provider:"yes" kernel:"no" doc:"Rule that selects the router's QUIC connections. It combines the matchers HostSNI, HostSNIRegexp, ClientIP and ALPN with &&, ||, ! and parentheses. A router without a rule gets the traffic that no other router on the entrypoint matches."`
+	Priority    int      `yaml:"priority" provider:"yes" kernel:"yes" doc:"Routers with a higher priority are tried first. 0 means that the priority is the length of the rule."`
+	Middlewares []string `yaml:"middlewares" secret:"no" provider:"yes" kernel:"checked" doc:"Names of UDP middlewares, in the order in which they run."`
+	Service     string   `yaml:"service" need:"true" secret:"no" provider:"yes" kernel:"checked" doc:"Name of the UDP service for the datagrams."`
 }
 
 func (r *UDPRouter) check(c *checker, at string) {
@@ -181,7 +181,7 @@ type UDPServersTransportRef struct {
 
 // UDPServersTransport has the settings for datagrams to servers.
 type UDPServersTransport struct {
-	ProxyProtocol *SendProxyProtocol `yaml:"proxyProtocol" toggle:"bool" provider:"yes" doc:"Prepends a PROXY protocol header with the client address to each datagram. Requires version 2."`
+	ProxyProtocol *SendProxyProtocol `yaml:"proxyProtocol" toggle:"bool" provider:"yes" kernel:"no" doc:"Prepends a PROXY protocol header with the client address to each datagram. Requires version 2."`
 }
 
 func (t *UDPServersTransport) check(c *checker, at string) {

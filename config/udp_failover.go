@@ -53,6 +53,5 @@ func onVirtualIP(cfg *Config, entryPoint string) bool {
 // pinsClients reports whether all nodes choose the same server for a client.
 func (l *UDPLoadBalancer) pinsClients() bool {
 	single := len(l.Discovery) == 0 && len(l.Servers) == 1 && l.Servers[0].AddrPort().IsValid()
-	hashes := l.Strategy == "maglev" || l.Strategy == "hrw"
-	return single || hashes || l.StickTable != "" || l.ActiveStandby || len(l.QUICLB) > 0
+	return single || hashes(l.Strategy) || l.StickTable != "" || l.ActiveStandby || len(l.QUICLB) > 0
 }

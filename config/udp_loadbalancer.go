@@ -8,39 +8,41 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/weirlb/weir/internal/appproto"
 )
 
 // UDPLoadBalancer is a UDP service that has servers. Flows of a server that goes down always move
 // to another one.
 type UDPLoadBalancer struct {
-	Strategy           string                 `yaml:"strategy" enum:"wrr|leastconn|p2c|maglev|hrw|random|first" provider:"yes" doc:"Load-balancing algorithm."`
-	HashKey            string                 `yaml:"hashKey" enum:"sourceIP|sourceIPPort|payload" provider:"yes" doc:"Value that identifies a client for stickTable and for the strategies maglev and hrw."`
-	HashPayload        *PayloadRange          `yaml:"hashPayload" provider:"yes" doc:"Bytes of each datagram that form the key for hashKey: payload. Shorter datagrams use sourceIP."`
-	HashServerPort     *bool                  `yaml:"hashServerPort" provider:"yes" doc:"Whether maglev and hrw identify a server by its port as well as its IP address. With false, services with the same hosts send a client to the same host. Default: true, or false for services that hash sourceIP and list the same IP address with different ports."`
-	StickTable         string                 `yaml:"stickTable" secret:"no" provider:"yes" doc:"Name of an entry of stickTables. A known client returns to its server, and the strategy chooses for new clients."`
-	Affinity           string                 `yaml:"affinity" enum:"source|none" provider:"no" doc:"With source, all datagrams of a client form one flow, which stays on its server. With none, each datagram is balanced separately, over sockets that all clients share."`
-	Protocol           string                 `yaml:"protocol" enum:"auto|dns|oneWay|tftp" default:"\"auto\"" provider:"no" doc:"Application protocol. With tftp, weir follows servers that respond from a different port. The other values require affinity none: dns expects a response to each query, oneWay expects none (syslog, statsd), and auto treats DNS queries like dns and everything else like oneWay."`
-	QueryTimeout       Duration               `yaml:"queryTimeout" min:"1ms" default:"\"5s\"" provider:"no" doc:"How long a query waits for its response. Requires affinity none, and cannot be used with protocol oneWay."`
-	Servers            []Server               `yaml:"servers" provider:"yes" doc:"Static list of the service's servers."`
-	KeepPort           bool                   `yaml:"keepPort" provider:"no" doc:"Sends to the port that the client sent to, which suits entrypoints with a port range. The port in the server's address is then used only for health checks."`
-	Discovery          Discovery              `yaml:"discovery" lone:"true" provider:"no" doc:"Source, or list of sources, that discovers servers at run time. Discovered servers are used in addition to servers."`
-	QUICLB             []*QUICLB              `yaml:"quicLB" lone:"true" provider:"no" doc:"Routes by the server IDs that QUIC servers encode in their connection IDs (QUIC-LB). A client whose address changes then keeps its server, on every node. Use a list while you rotate the key. Cannot be used with affinity none."`
-	HealthCheck        *HealthCheck           `yaml:"healthCheck" toggle:"null" provider:"yes" doc:"Active health check that weir runs against each server."`
-	PassiveHealthCheck PassiveHealthCheck     `yaml:"passiveHealthCheck" provider:"yes" doc:"Ejects a server that refuses datagrams, is unreachable, or stops responding."`
-	SlowStart          Duration               `yaml:"slowStart" min:"0s" provider:"yes" doc:"Time over which a new or recovered server gradually reaches its full weight. 0 means immediately."`
-	PanicThreshold     int                    `yaml:"panicThreshold" min:"0" max:"100" provider:"yes" doc:"Ignores server health if less than this percentage of the servers is usable. 0 means never."`
-	Responses          int                    `yaml:"responses" min:"0" provider:"no" doc:"Number of responses per client datagram after which a flow ends. 0 means that only the idle timeout ends a flow. Cannot be used with affinity none. Default: 1 for DNS, otherwise 0."`
-	Retries            int                    `yaml:"retries" min:"0" max:"3" provider:"yes" doc:"Number of other servers to try for a flow or a DNS query whose server is unreachable or silent."`
-	ServersTransport   UDPServersTransportRef `yaml:"serversTransport" provider:"yes" doc:"Settings for datagrams to the servers: the name of an entry of udp.serversTransports, or inline settings."`
+	Strategy           string                 `yaml:"strategy" strategies:"l4" provider:"yes" kernel:"strategy" doc:"Load-balancing algorithm."`
+	HashKey            string                 `yaml:"hashKey" enum:"sourceIP|sourceIPPort|payload" provider:"yes" kernel:"sourceIP|sourceIPPort" doc:"Value that identifies a client for stickTable and for the strategies maglev and hrw."`
+	HashPayload        *PayloadRange          `yaml:"hashPayload" provider:"yes" kernel:"no" doc:"Bytes of each datagram that form the key for hashKey: payload. Shorter datagrams use sourceIP."`
+	HashServerPort     *bool                  `yaml:"hashServerPort" provider:"yes" kernel:"yes" doc:"Whether maglev and hrw identify a server by its port as well as its IP address. With false, services with the same hosts send a client to the same host. Default: true, or false for services that hash sourceIP and list the same IP address with different ports."`
+	StickTable         string                 `yaml:"stickTable" secret:"no" provider:"yes" kernel:"no" doc:"Name of an entry of stickTables. A known client returns to its server, and the strategy chooses for new clients."`
+	Affinity           string                 `yaml:"affinity" enum:"source|none" provider:"no" kernel:"source" doc:"With source, all datagrams of a client form one flow, which stays on its server. With none, each datagram is balanced separately, over sockets that all clients share."`
+	Protocol           string                 `yaml:"protocol" enum:"auto|dns|oneWay|tftp" default:"\"auto\"" provider:"no" kernel:"no" doc:"Application protocol. With tftp, weir follows servers that respond from a different port. The other values require affinity none: dns expects a response to each query, oneWay expects none (syslog, statsd), and auto treats DNS queries like dns and everything else like oneWay."`
+	QueryTimeout       Duration               `yaml:"queryTimeout" min:"1ms" default:"\"5s\"" provider:"no" kernel:"no" doc:"How long a query waits for its response. Requires affinity none, and cannot be used with protocol oneWay."`
+	Servers            []Server               `yaml:"servers" provider:"yes" kernel:"keys" doc:"Static list of the service's servers."`
+	KeepPort           bool                   `yaml:"keepPort" provider:"no" kernel:"yes" doc:"Sends to the port that the client sent to, which suits entrypoints with a port range. The port in the server's address is then used only for health checks."`
+	Discovery          Discovery              `yaml:"discovery" lone:"true" provider:"no" kernel:"yes" doc:"Source, or list of sources, that discovers servers at run time. Discovered servers are used in addition to servers."`
+	QUICLB             []*QUICLB              `yaml:"quicLB" lone:"true" provider:"no" kernel:"ignored" doc:"Routes by the server IDs that QUIC servers encode in their connection IDs (QUIC-LB). A client whose address changes then keeps its server, on every node. Use a list while you rotate the key. Cannot be used with affinity none."`
+	HealthCheck        *HealthCheck           `yaml:"healthCheck" toggle:"null" provider:"yes" kernel:"yes" doc:"Active health check that weir runs against each server."`
+	PassiveHealthCheck PassiveHealthCheck     `yaml:"passiveHealthCheck" provider:"yes" kernel:"counts" doc:"Ejects a server that refuses datagrams, is unreachable, or stops responding."`
+	SlowStart          Duration               `yaml:"slowStart" min:"0s" provider:"yes" kernel:"yes" doc:"Time over which a new or recovered server gradually reaches its full weight. 0 means immediately."`
+	PanicThreshold     int                    `yaml:"panicThreshold" min:"0" max:"100" provider:"yes" kernel:"yes" doc:"Ignores server health if less than this percentage of the servers is usable. 0 means never."`
+	Responses          int                    `yaml:"responses" min:"0" provider:"no" kernel:"ignored" doc:"Number of responses per client datagram after which a flow ends. 0 means that only the idle timeout ends a flow. Cannot be used with affinity none. Default: 1 for DNS, otherwise 0."`
+	Retries            int                    `yaml:"retries" min:"0" max:"3" provider:"yes" kernel:"ignored" doc:"Number of other servers to try for a flow or a DNS query whose server is unreachable or silent."`
+	ServersTransport   UDPServersTransportRef `yaml:"serversTransport" provider:"yes" kernel:"checked" doc:"Settings for datagrams to the servers: the name of an entry of udp.serversTransports, or inline settings."`
 
-	ResponseTimeout Duration `yaml:"responseTimeout" json:",omitzero" min:"500ms" provider:"yes" doc:"A server is silent if a request has waited this long and no client has received a response from the server meanwhile. Default: 500ms for DNS with affinity none, 2s on the ports of RADIUS and NTP, and 1s with responses. Other services expect no response by default."`
+	ResponseTimeout Duration `yaml:"responseTimeout" json:",omitzero" min:"500ms" provider:"yes" kernel:"ignored" doc:"A server is silent if a request has waited this long and no client has received a response from the server meanwhile. Default: 500ms for DNS with affinity none, 2s on the ports of RADIUS and NTP, and 1s with responses. Other services expect no response by default."`
 
-	ActiveStandby bool     `yaml:"activeStandby" json:",omitzero" provider:"yes" doc:"Uses only one server at a time, the same on all nodes, and closes its flows before another server takes over. Without healthCheck, the server changes when it is ejected."`
-	FailbackAfter Duration `yaml:"failbackAfter" json:",omitzero" min:"0s" max:"24h" provider:"yes" doc:"With activeStandby, returns to a server with a lower priority number once that server has been up for this time. 0 means never."`
+	ActiveStandby bool     `yaml:"activeStandby" json:",omitzero" provider:"yes" kernel:"yes" doc:"Uses only one server at a time, the same on all nodes, and closes its flows before another server takes over. Without healthCheck, the server changes when it is ejected."`
+	FailbackAfter Duration `yaml:"failbackAfter" json:",omitzero" min:"0s" max:"24h" provider:"yes" kernel:"yes" doc:"With activeStandby, returns to a server with a lower priority number once that server has been up for this time. 0 means never."`
 
-	SourceAddress string `yaml:"sourceAddress" json:",omitzero" secret:"no" provider:"no" doc:"Local IP address for traffic and health checks to servers of the same IP version. With a network, such as 10.0.1.0/24, each node uses its own address in that network. Default: the kernel chooses."`
+	SourceAddress string `yaml:"sourceAddress" json:",omitzero" secret:"no" provider:"no" kernel:"no" doc:"Local IP address for traffic and health checks to servers of the same IP version. With a network, such as 10.0.1.0/24, each node uses its own address in that network. Default: the kernel chooses."`
 
-	PreferZone *PreferZone `yaml:"preferZone" json:",omitzero" toggle:"bool" provider:"yes" doc:"Prefers the servers in this node's zone, and uses the other zones when too few of these servers are usable. Disabled by default."`
+	PreferZone *PreferZone `yaml:"preferZone" json:",omitzero" toggle:"bool" provider:"yes" kernel:"yes" doc:"Prefers the servers in this node's zone, and uses the other zones when too few of these servers are usable. Disabled by default."`
 }
 
 func (l *UDPLoadBalancer) setDefaults() {
@@ -107,15 +109,6 @@ func (l *UDPLoadBalancer) checkAffinity(c *checker, at string) {
 			c.fail(at+".queryTimeout", "has no effect with affinity source", hint)
 		}
 	}
-}
-
-// servesDNS reports whether the servers are DNS servers, by their ports or health check.
-func (l *UDPLoadBalancer) servesDNS() bool {
-	if l.HealthCheck != nil && l.HealthCheck.Type == "dns" {
-		return true
-	}
-	other := func(s Server) bool { return !strings.HasSuffix(s.Address, ":53") }
-	return len(l.Servers) > 0 && !slices.ContainsFunc(l.Servers, other)
 }
 
 func (l *UDPLoadBalancer) mode() udpMode {
@@ -246,16 +239,12 @@ func modeKnown(c *checker, service string) bool {
 	return !c.brokenAt(at+".affinity") && !c.brokenAt(at+".protocol") && !c.brokenAt(at+".queryTimeout")
 }
 
-const dnsPort = 53
-
-// setDefaultResponses sets the default of responses to 1 for DNS. Resolvers use a new
-// source port for each query; if flows stayed open after the response, a resolver
-// would soon reach the limit of flows per source.
+// setDefaultResponses sets the default of responses where the configuration shows that a service has DNS servers.
 func (u *UDP) setDefaultResponses(c *checker, next map[string][]checkedRef) {
 	dns, others := map[string]bool{}, map[string]bool{} // services reached through port 53, and through other ports
 	for _, r := range u.Routers {
 		for _, name := range r.EntryPoints {
-			if e := c.cfg.EntryPoints[name]; e != nil && e.Listen().First == dnsPort && e.Listen().Last == dnsPort {
+			if e := c.cfg.EntryPoints[name]; e != nil && e.Listen().First == e.Listen().Last && appproto.DNS.HasPort(e.Listen().First) {
 				addReachable(dns, r.Service, next)
 			} else {
 				addReachable(others, r.Service, next)
@@ -264,11 +253,15 @@ func (u *UDP) setDefaultResponses(c *checker, next map[string][]checkedRef) {
 	}
 	for name, s := range u.Services {
 		l, at := s.LoadBalancer, "udp.services."+name+".loadBalancer.responses"
-		if l == nil || l.Affinity == "none" || !((dns[name] && !others[name]) || l.servesDNS()) {
+		if l == nil || l.Affinity == "none" {
+			continue
+		}
+		onlyDNSPort := dns[name] && !others[name]
+		if !onlyDNSPort && writtenProtocol("udp", l.HealthCheck, l.Servers, nil) != appproto.DNS {
 			continue
 		}
 		if !c.cfg.Written(at) {
-			l.Responses = 1
+			l.Responses = appproto.DNS.Responses
 		} else if l.Responses == 0 {
 			c.warn(at, "keeps a flow for each query until udp.timeout: resolvers use a new port for each query and soon reach udp.maxSessionsPerSource",
 				"set 1, or use affinity: none instead")

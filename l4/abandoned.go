@@ -1,6 +1,7 @@
 package l4
 
 import (
+	"github.com/weirlb/weir/internal/appproto"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4/peek"
 )
@@ -32,11 +33,4 @@ func isDatabaseClient(c *downstreamConn) bool {
 	return isDatabasePort(c.destinationAddr().Port()) || (c.Backend != nil && isDatabasePort(c.Backend.Addr().Port()))
 }
 
-// isDatabasePort reports whether port is the default of MySQL, PostgreSQL, Redis, PgBouncer or MongoDB.
-func isDatabasePort(port uint16) bool {
-	switch port {
-	case 3306, 5432, 6379, 6432, 27017:
-		return true
-	}
-	return false
-}
+func isDatabasePort(port uint16) bool { return appproto.OnPort("tcp", port).Database }

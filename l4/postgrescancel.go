@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirlb/weir/internal/appproto"
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/limit"
 	"github.com/weirlb/weir/internal/rule"
@@ -27,10 +28,7 @@ const (
 	cancelBurst = 100
 )
 
-const (
-	postgresPort = 5432
-	postgresALPN = "postgresql" // the ALPN protocol
-)
+const postgresALPN = "postgresql" // the ALPN protocol
 
 // cancelTarget is a server that a CancelRequest is sent to.
 type cancelTarget struct {
@@ -115,11 +113,11 @@ func (t *Table) cancelRoutes(client netip.Addr) []*Route {
 
 // speaksPostgres reports whether the route is known to have PostgreSQL servers.
 func (r *Route) speaksPostgres() bool {
-	if r.Postgres || r.Service.postgres.Load() || matchesPostgresALPN(r.Rule) {
+	if r.Postgres || r.Service.hasPostgresPool() || r.Service.postgres.Load() || matchesPostgresALPN(r.Rule) {
 		return true
 	}
 	for _, pool := range upstream.Pools(*r.Service.chooser.Load()) {
-		if slices.ContainsFunc(pool.Backends(), func(b *upstream.Backend) bool { return b.Addr().Port() == postgresPort }) {
+		if slices.ContainsFunc(pool.Backends(), func(b *upstream.Backend) bool { return appproto.Postgres.HasPort(b.Addr().Port()) }) {
 			return true
 		}
 	}

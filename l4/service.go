@@ -1,6 +1,7 @@
 package l4
 
 import (
+	"slices"
 	"sync/atomic"
 
 	"github.com/weirlb/weir/upstream"
@@ -11,6 +12,7 @@ type Service struct {
 	name         string
 	chooser      atomic.Pointer[upstream.Chooser] // writer: the owner of the topology
 	loopCounters []counters                       // one for each loop, and a last one for the kernel
+	pools        atomic.Pointer[[]*upstream.Pool] // of the chooser
 	nested       byPool[[]*Service]
 
 	postgres atomic.Bool // a client has started a PostgreSQL session
@@ -27,7 +29,15 @@ func (s *Server) NewService(name string, c upstream.Chooser) *Service {
 func (v *Service) Name() string { return v.name }
 
 // SetChooser replaces the backends for new connections.
-func (v *Service) SetChooser(c upstream.Chooser) { v.chooser.Store(&c) }
+func (v *Service) SetChooser(c upstream.Chooser) {
+	v.pools.Store(new(upstream.Pools(c)))
+	v.chooser.Store(&c)
+}
+
+// hasPostgresPool reports whether some of the service's backends are recognized as PostgreSQL.
+func (v *Service) hasPostgresPool() bool {
+	return slices.ContainsFunc(*v.pools.Load(), func(p *upstream.Pool) bool { return p.Options().Postgres })
+}
 
 // hasPostgres remembers that a client has started a PostgreSQL session.
 func (v *Service) hasPostgres() {

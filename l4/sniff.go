@@ -186,7 +186,7 @@ func (c *downstreamConn) needsFirstBytes() bool {
 		return true
 	}
 	if r := table.plainRoute(c.source().Addr()); r != nil {
-		return r.Postgres || table.postgres.needsStartup(r)
+		return r.Postgres || r.Service.hasPostgresPool() || table.postgres.needsStartup(r)
 	}
 	return table.http != nil
 }

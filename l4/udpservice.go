@@ -1,9 +1,11 @@
 package l4
 
 import (
+	"cmp"
 	"sync/atomic"
 	"time"
 
+	"github.com/weirlb/weir/internal/appproto"
 	"github.com/weirlb/weir/l4/flow"
 	"github.com/weirlb/weir/upstream"
 )
@@ -63,21 +65,10 @@ func (v *UDPService) assignment(loop int, key flow.Key, pool *upstream.Pool, b *
 	a := flow.Assignment{
 		Backend: b, Pool: pool, Responses: o.Responses, ResponseTimeout: o.ResponseTimeout, Counters: counters[loop],
 	}
-	switch {
-	case a.ResponseTimeout > 0:
-	case expectsResponses(key.Local.Port()) || expectsResponses(b.Addr().Port()):
-		a.ResponseTimeout = 2 * time.Second // RADIUS servers delay rejections by a second
-	case a.Responses > 0:
+	a.ResponseTimeout = cmp.Or(a.ResponseTimeout, appproto.OnPort("udp", key.Local.Port()).ResponseTimeout,
+		appproto.OnPort("udp", b.Addr().Port()).ResponseTimeout)
+	if a.ResponseTimeout == 0 && a.Responses > 0 {
 		a.ResponseTimeout = time.Second
 	}
 	return a
-}
-
-// expectsResponses reports whether a port belongs to NTP or RADIUS, whose servers respond to every valid request.
-func expectsResponses(port uint16) bool {
-	switch port {
-	case 123, 1645, 1646, 1812, 1813:
-		return true
-	}
-	return false
 }

@@ -5,39 +5,6 @@ import (
 	"sync/atomic"
 )
 
-// Strategy is the name of a load balancing strategy.
-type Strategy string
-
-const (
-	WRR       Strategy = "wrr"       // smooth weighted round robin
-	LeastConn Strategy = "leastconn" // fewest connections relative to weight
-	P2C       Strategy = "p2c"       // power of two choices: the less loaded of two random backends
-	Maglev    Strategy = "maglev"    // consistent hashing with a lookup table
-	HRW       Strategy = "hrw"       // consistent hashing by highest random weight (rendezvous hashing)
-	Random    Strategy = "random"    // random by weight
-	LeastTime Strategy = "leasttime" // shortest time to the first byte multiplied by connections, relative to weight
-	First     Strategy = "first"     // the first backend, by Endpoint.Position, that is below its connection limit
-)
-
-// strategies has the constructor of each strategy. Constructors get a set that is not empty, with weights above zero,
-// and keep it.
-var strategies = map[Strategy]func(set []WeightedBackend, cursor *atomic.Uint64) Balancer{
-	WRR:       newWRR,
-	LeastConn: newLeastConn,
-	P2C:       newP2C,
-	Maglev:    newMaglev,
-	HRW:       newHRW,
-	Random:    newRandom,
-	LeastTime: newLeastTime,
-	First:     newFirst,
-}
-
-// Valid reports whether the strategy exists. The empty string means WRR.
-func (s Strategy) Valid() bool { return s == "" || strategies[s] != nil }
-
-// Hashes reports whether the strategy uses the key. Callers need not compute one otherwise.
-func (s Strategy) Hashes() bool { return s == Maglev || s == HRW }
-
 // WeightedBackend is a backend with its effective weight, which is above zero. Weights are relative to each other.
 type WeightedBackend struct {
 	Backend *Backend
@@ -66,11 +33,7 @@ func NewBalancer(s Strategy, set []WeightedBackend, cursor *atomic.Uint64) Balan
 	if cursor == nil {
 		cursor = new(atomic.Uint64)
 	}
-	build := strategies[s]
-	if build == nil {
-		build = newWRR
-	}
-	return build(set, cursor)
+	return s.declaration().build(set, cursor)
 }
 
 // sortByAddr sorts by address, so that all nodes have the same order.

@@ -17,7 +17,7 @@ import (
 // load do so if the connections stay open.
 func TestBalancersHonourWeights(t *testing.T) {
 	for _, s := range allStrategies() {
-		if s == First {
+		if s.Traits().Ordered {
 			continue // it ignores weights
 		}
 		t.Run(string(s), func(t *testing.T) {

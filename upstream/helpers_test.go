@@ -78,7 +78,7 @@ func inUse(p *Pool, backends []*Backend) []int {
 // allStrategies returns the strategies in a fixed order.
 func allStrategies() []Strategy {
 	var all []Strategy
-	for s := range strategies {
+	for _, s := range Strategies() {
 		all = append(all, s)
 	}
 	slices.Sort(all)

@@ -36,11 +36,12 @@ func (s *snapshot) newBalancer(weighted []WeightedBackend, cursor *atomic.Uint64
 		aliases[i].Backend = NewBackend("", Endpoint{Addr: s.hashAddrs[w.Backend.Addr()]})
 	}
 	b := NewBalancer(s.options.Strategy, aliases, cursor)
-	switch b := b.(type) { // both sets have the same order
-	case *maglev:
-		b.set = weighted
-	case *hrw:
-		b.set = weighted
-	}
+	b.(hashingBalancer).replaceSet(weighted) // both sets have the same order
 	return b
+}
+
+// hashingBalancer is the Balancer of a strategy that hashes.
+type hashingBalancer interface {
+	// replaceSet replaces each backend by the one with the same index, without hashing again.
+	replaceSet([]WeightedBackend)
 }

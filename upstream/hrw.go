@@ -77,3 +77,5 @@ func negLog2(u uint64) float64 {
 	series := 1 + float64(y*(1.0/3+float64(y*(1.0/5+float64(y*(1.0/7+float64(y*(1.0/9))))))))
 	return 64 - exponent - float64(float64(x*series)*(2*math.Log2E))
 }
+
+func (h *hrw) replaceSet(set []WeightedBackend) { h.set = set }

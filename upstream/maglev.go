@@ -93,3 +93,5 @@ func (p *Pool) TableSum() (sum uint64, ok bool) {
 	_, _ = h.Write(b)
 	return h.Sum64(), true
 }
+
+func (m *maglev) replaceSet(set []WeightedBackend) { m.set = set }

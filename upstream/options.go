@@ -72,6 +72,8 @@ type Options struct {
 	Source    netip.Addr // local address for traffic to the backends; see SourceFor
 
 	Zones *Zones // nil = all zones are equal
+
+	Postgres bool // TCP: the backends are PostgreSQL
 }
 
 // UsesKey reports whether Pool.Acquire needs the key of a connection.

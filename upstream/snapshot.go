@@ -107,7 +107,7 @@ func (s *snapshot) newGroup(weighted []WeightedBackend, old *snapshot, previous 
 	if s.options.Strategy.Hashes() {
 		sortByAddr(weighted) // the order matters for the choice among full backends, which must be equal on all nodes
 	}
-	if s.options.Strategy == First {
+	if s.options.Strategy.Traits().Ordered {
 		sortByPosition(weighted)
 	}
 	if previous.balancer != nil && old.options.Strategy == s.options.Strategy &&
@@ -249,7 +249,7 @@ func (s *snapshot) sweep(g *group, key uint64, tried []*Backend) (*Backend, erro
 	switch {
 	case s.options.Strategy.Hashes():
 		from = key
-	case s.options.Strategy != First:
+	case !s.options.Strategy.Traits().Ordered:
 		from = rand.Uint64()
 	}
 	err := ErrNoBackend

@@ -75,7 +75,10 @@ func TestStickTableRespectsHoldsAndRetries(t *testing.T) {
 }
 
 func TestIgnorePort(t *testing.T) {
-	for _, strategy := range []Strategy{Maglev, HRW} {
+	for _, strategy := range Strategies() {
+		if !strategy.Hashes() {
+			continue
+		}
 		pool := func(addrs ...string) *Pool {
 			var backends []*Backend
 			for _, a := range addrs {

@@ -41,11 +41,7 @@ func (k *shares) prune(t *topology.Topology) {
 // isDynamic reports whether a pool's shares depend on its open connections.
 func isDynamic(p *topology.Pool) bool {
 	limited := func(b *topology.Backend) bool { return b.Live().Endpoint().MaxConnections > 0 }
-	return followsConnections(p.Options().Strategy) || slices.ContainsFunc(p.Backends(), limited)
-}
-
-func followsConnections(s upstream.Strategy) bool {
-	return s == upstream.LeastConn || s == upstream.P2C
+	return p.Options().Strategy.Traits().CountsConnections || slices.ContainsFunc(p.Backends(), limited)
 }
 
 // targets returns the servers that get new connections from the kernel. If there are none, the process relays.
@@ -57,7 +53,7 @@ func (k *shares) targets(p *topology.Pool, now time.Time) (all []nat.Target) {
 			active = append(active, b.Backend.Active())
 		}
 	}
-	if !followsConnections(p.Options().Strategy) || len(all) < 2 {
+	if !p.Options().Strategy.Traits().CountsConnections || len(all) < 2 {
 		return all
 	}
 	s := k.pools[p]

@@ -77,7 +77,7 @@ func (n *Node) syncPool(service plan.ServiceKey) {
 		s.evaluator.SetPool(service.String(), cluster.Options{}, nil)
 		return
 	}
-	probed := n.probedBackends(p, want.Check)
+	probed := n.probedBackends(p, want.CheckFor(p.Protocol()))
 	for _, b := range probed {
 		s.pools[service] = append(s.pools[service], cluster.HealthKey(b.ID, b.Spec))
 	}

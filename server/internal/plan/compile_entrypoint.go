@@ -52,14 +52,15 @@ func (c *compiler) entrypoint(name string, e *config.EntryPoint) Entrypoint {
 		}
 	}
 	if c.cfg.UsesNftables(name) {
-		p.Kernel = c.kernel(p, e)
+		p.Kernel = c.kernel(name, p, e)
 	}
 	return p
 }
 
 // kernel compiles kernel forwarding. It returns nil if the entrypoint has no router; package config allows at most one.
-func (c *compiler) kernel(p Entrypoint, e *config.EntryPoint) *Kernel {
+func (c *compiler) kernel(name string, p Entrypoint, e *config.EntryPoint) *Kernel {
 	k := &Kernel{KeepClient: e.KeepClientAddress, DSR: e.DirectServerReturn, NoEvents: !e.HasConntrackEvents()}
+	k.Auto = IsAuto(c.cfg, name)
 	switch {
 	case p.UDP != nil && len(p.UDP.Routers) > 0:
 		k.Router, k.Service = p.UDP.Routers[0], c.plan.UDPRouters[p.UDP.Routers[0]].Service
@@ -69,6 +70,13 @@ func (c *compiler) kernel(p Entrypoint, e *config.EntryPoint) *Kernel {
 		return nil
 	}
 	return k
+}
+
+// IsAuto reports whether an entrypoint has forwarding: auto.
+func IsAuto(cfg *config.Config, entrypoint string) bool {
+	return slices.ContainsFunc(cfg.ForwardingChoices(), func(c config.ForwardingChoice) bool {
+		return c.EntryPoint == entrypoint
+	})
 }
 
 // ListenAddrs returns one address for each port of a listen address.

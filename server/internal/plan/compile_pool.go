@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
-	"slices"
 	"strings"
 	"time"
 
@@ -16,22 +15,60 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
+// commonKeys are the keys that TCP, UDP and HTTP load balancers share. Its literals have no field names, so that none
+// can omit a key.
+type commonKeys struct {
+	strategy, hashKey string
+	slowStart         config.Duration
+	panicThreshold    int
+	passive           config.PassiveHealthCheck
+	sourceAddress     string
+	preferZone        *config.PreferZone
+}
+
+func (c *compiler) commonOptions(at string, k commonKeys) upstream.Options {
+	return upstream.Options{
+		Strategy: upstream.Strategy(k.strategy), HashKey: upstream.HashKey(k.hashKey),
+		SlowStart: time.Duration(k.slowStart), PanicThreshold: k.panicThreshold, Passive: passiveOf(k.passive),
+		Source: c.sourceAddress(at, k.sourceAddress), Zones: c.preferZone(k.preferZone),
+	}
+}
+
+// connectionKeys are the further keys that TCP and HTTP load balancers share.
+type connectionKeys struct {
+	connect            config.Connect
+	queue              config.Queue
+	onUnhealthy        string
+	holdFor, rebalance config.Duration
+}
+
+func (k connectionKeys) addTo(o *upstream.Options) {
+	o.Connect = connectOf(k.connect)
+	o.Queue = queueOf(k.queue)
+	o.CloseOnDown = k.onUnhealthy == "close"
+	o.HoldFor = time.Duration(k.holdFor)
+	o.Rebalance = time.Duration(k.rebalance)
+}
+
 func (c *compiler) tcpPool(at string, l *config.LoadBalancer) *Pool {
 	t := c.cfg.TCP.Transport(l)
-	p := &Pool{TLS: c.tcpTLS(at, t.TLS), OnDemand: onDemandOf(l.OnDemand), Options: &upstream.Options{
-		Strategy: upstream.Strategy(l.Strategy), HashKey: upstream.HashKey(l.HashKey),
-		SlowStart: time.Duration(l.SlowStart), PanicThreshold: l.PanicThreshold,
-		Passive: passiveOf(l.PassiveHealthCheck), Connect: connectOf(l.Connect), Queue: queueOf(l.Queue),
-		CloseOnDown: l.OnUnhealthy == "close", HoldFor: time.Duration(l.HoldFor), Rebalance: time.Duration(l.Rebalance),
-		ProxyProtocol: proxyVersion(t.ProxyProtocol), KeepPort: l.KeepPort, MySQL: l.SpeaksMySQL(),
-		ProxyTLVs: uint8(proxyTLVs(t.ProxyProtocol)), Source: c.sourceAddress(at, l.SourceAddress),
-		Zones: c.preferZone(l.PreferZone),
-	}}
+	o := c.commonOptions(at, commonKeys{
+		l.Strategy, l.HashKey, l.SlowStart, l.PanicThreshold, l.PassiveHealthCheck, l.SourceAddress, l.PreferZone,
+	})
+	connectionKeys{l.Connect, l.Queue, l.OnUnhealthy, l.HoldFor, l.Rebalance}.addTo(&o)
+	o.ProxyProtocol = proxyVersion(t.ProxyProtocol)
+	o.ProxyTLVs = uint8(proxyTLVs(t.ProxyProtocol))
+	o.KeepPort = l.KeepPort
+	p := &Pool{
+		Options: &o, TLS: c.tcpTLS(at, t.TLS), OnDemand: onDemandOf(l.OnDemand), recognition: recognition{network: "tcp"},
+	}
 	c.fillPool(p, at, l.Servers, l.Discovery, l.HealthCheck)
 	p.Check.inheritTLS(l.HealthCheck, p.TLS)
 	if p.Check != nil {
-		p.Options.Database = slices.Contains([]string{"postgres", "patroni", "mysql", "redis", "mongodb"}, p.Check.Kind)
 		p.Check.pgpass.addAliases(p.Sources)
+		if !c.cfg.Written(at + ".healthCheck") {
+			p.Check.variants = c.checkVariants(at+".healthCheck", *l.HealthCheck, &o)
+		}
 	}
 	standby := p.ElectsPrimary() && p.Check.Kind == "mysql"
 	if l.ActiveStandby != nil {
@@ -49,14 +86,17 @@ func (p *Pool) setStandby(on bool, failbackAfter config.Duration) {
 }
 
 func (c *compiler) udpPool(at string, l *config.UDPLoadBalancer) *Pool {
-	p := &Pool{Options: &upstream.Options{
-		Strategy: upstream.Strategy(l.Strategy), HashKey: upstream.HashKey(l.HashKey),
-		SlowStart: time.Duration(l.SlowStart), PanicThreshold: l.PanicThreshold,
-		Passive: passiveOf(l.PassiveHealthCheck), Connect: upstream.ConnectOptions{Retries: l.Retries},
-		ProxyProtocol: proxyVersion(c.udp.Transport(l).ProxyProtocol), KeepPort: l.KeepPort,
-		Responses: l.Responses, ResponseTimeout: time.Duration(l.ResponseTimeout), TFTP: l.Protocol == "tftp",
-		Source: c.sourceAddress(at, l.SourceAddress),
-		Zones:  c.preferZone(l.PreferZone),
+	o := c.commonOptions(at, commonKeys{
+		l.Strategy, l.HashKey, l.SlowStart, l.PanicThreshold, l.PassiveHealthCheck, l.SourceAddress, l.PreferZone,
+	})
+	o.Connect.Retries = l.Retries
+	o.ProxyProtocol = proxyVersion(c.udp.Transport(l).ProxyProtocol)
+	o.KeepPort = l.KeepPort
+	o.Responses = l.Responses
+	o.ResponseTimeout = time.Duration(l.ResponseTimeout)
+	o.TFTP = l.Protocol == "tftp"
+	p := &Pool{Options: &o, recognition: recognition{
+		network: "udp", defaultResponses: l.Affinity != "none" && !c.cfg.Written(at+".responses"),
 	}}
 	c.fillPool(p, at, l.Servers, l.Discovery, l.HealthCheck)
 	p.setStandby(l.ActiveStandby, l.FailbackAfter)
@@ -66,14 +106,14 @@ func (c *compiler) udpPool(at string, l *config.UDPLoadBalancer) *Pool {
 // fillPool adds the servers, the discovery sources and the health check to a TCP or UDP pool.
 func (c *compiler) fillPool(p *Pool, at string, servers []config.Server, d config.Discovery, h *config.HealthCheck) {
 	for _, s := range servers {
-		e := NewEndpoint(s.AddrPort(), s.Weight, s.Priority, s.MaxConnections, s.CheckPort)
-		e.Name, e.Zone = s.Name, s.Zone
+		e := ServerEndpoint(s)
 		name, port := s.HostPort()
 		e.Host = strings.TrimSuffix(name, ".")
 		c.addServer(p, e, s.Socket(), name, port)
 	}
 	c.addSources(p, at, d, "")
 	if h != nil {
+		p.recognition.check = h.Type
 		p.Check = c.check(at+".healthCheck", h, p.Options.ProxyProtocol)
 		p.Check.setSource(p.Options.Source)
 	}
@@ -85,7 +125,7 @@ func (c *compiler) fillPool(p *Pool, at string, servers []config.Server, d confi
 
 // addServer adds a listed server to a pool: an address or Unix socket as an endpoint, and a host name as a source.
 func (c *compiler) addServer(p *Pool, e upstream.Endpoint, socket, name string, port uint16) {
-	if p.Options.Strategy == upstream.First {
+	if p.Options.Strategy.Traits().Ordered {
 		e.Position = uint32(len(p.Endpoints) + len(p.Sources) + 1)
 	}
 	if socket != "" {
@@ -99,22 +139,17 @@ func (c *compiler) addServer(p *Pool, e upstream.Endpoint, socket, name string, 
 }
 
 func (c *compiler) httpPool(at string, l *config.HTTPLoadBalancer) (*Pool, *Balancer) {
-	p := &Pool{OnDemand: onDemandOf(l.OnDemand), Options: c.shareOptions(upstream.Options{
-		Strategy: upstream.Strategy(l.Strategy), HashKey: upstream.HashKey(l.HashKey),
-		SlowStart: time.Duration(l.SlowStart), PanicThreshold: l.PanicThreshold,
-		Passive: passiveOf(l.PassiveHealthCheck), Connect: connectOf(l.Connect), Queue: queueOf(l.Queue),
-		CloseOnDown: l.OnUnhealthy == "close", HoldFor: time.Duration(l.HoldFor), Rebalance: time.Duration(l.Rebalance),
-		Source: c.sourceAddress(at, l.SourceAddress),
-		Zones:  c.preferZone(l.PreferZone),
-	})}
+	o := c.commonOptions(at, commonKeys{
+		l.Strategy, l.HashKey, l.SlowStart, l.PanicThreshold, l.PassiveHealthCheck, l.SourceAddress, l.PreferZone,
+	})
+	connectionKeys{l.Connect, l.Queue, l.OnUnhealthy, l.HoldFor, l.Rebalance}.addTo(&o)
+	p := &Pool{OnDemand: onDemandOf(l.OnDemand), Options: c.shareOptions(o)}
 	b := Balancer{RewriteHost: !l.PassHostHeader, CountErrors: c.cfg.Written(at + ".passiveHealthCheck")}
 	b.Sticky, p.StickTable = c.sticky(at, l.Sticky), l.StickTable
 	for _, s := range l.Servers {
-		_, addr := s.AddrPort()
+		e := HTTPServerEndpoint(s)
 		name, port := s.HostPort()
-		e := NewEndpoint(addr, s.Weight, s.Priority, s.MaxConnections, s.CheckPort)
-		e.Name, e.Zone = s.Name, s.Zone
-		e.Path, e.Host = s.BasePath(), hostHeader(l.Scheme, name, port)
+		e.Host = hostHeader(l.Scheme, name, port)
 		c.addServer(p, e, s.Socket(), name, port)
 	}
 	c.addSources(p, at, l.Discovery, l.Scheme)
@@ -209,11 +244,25 @@ func queueOf(q config.Queue) upstream.QueueOptions {
 	return upstream.QueueOptions{Limit: q.Limit, MaxBytes: maxBytes, Timeout: time.Duration(q.Timeout)}
 }
 
-// NewEndpoint returns the endpoint for a server. An IPv4-mapped address is converted to IPv4.
-func NewEndpoint(addr netip.AddrPort, weight, priority, maxConnections, checkPort int) upstream.Endpoint {
+// ServerEndpoint converts a server of a file or a provider. The address is invalid unless the server has an IP address.
+func ServerEndpoint(s config.Server) upstream.Endpoint { return endpointAt(s.AddrPort(), s) }
+
+// HTTPServerEndpoint is ServerEndpoint for an HTTP server.
+func HTTPServerEndpoint(s config.HTTPServer) upstream.Endpoint {
+	_, addr := s.AddrPort()
+	e := endpointAt(addr, config.Server{
+		Weight: s.Weight, Priority: s.Priority, MaxConnections: s.MaxConnections, CheckPort: s.CheckPort,
+		Name: s.Name, Zone: s.Zone,
+	})
+	e.Path = s.BasePath()
+	return e
+}
+
+func endpointAt(addr netip.AddrPort, s config.Server) upstream.Endpoint {
 	return upstream.Endpoint{
 		Addr:   netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port()),
-		Weight: weight, Priority: priority, MaxConnections: maxConnections, CheckPort: uint16(checkPort),
+		Weight: s.Weight, Priority: s.Priority, MaxConnections: s.MaxConnections, CheckPort: uint16(s.CheckPort),
+		Name: s.Name, Zone: s.Zone,
 	}
 }
 

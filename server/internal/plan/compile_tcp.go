@@ -31,7 +31,7 @@ func (c *compiler) compileTCP() {
 func (c *compiler) tcpRouter(name string, r *config.TCPRouter) Router {
 	p := Router{
 		Text: r.Rule, Rank: c.cfg.Providers.Rank(name), Middlewares: slices.Clone(r.Middlewares),
-		Service: TCP.Key(r.Service), Postgres: c.cfg.TCP.HasPostgres(r.Service), ruleHash: hashRule(r.Rule),
+		Service: TCP.Key(r.Service), ruleHash: hashRule(r.Rule),
 	}
 	p.Rule, p.Priority = c.rule("tcp.routers."+name, r.Rule, r.Priority)
 	switch {

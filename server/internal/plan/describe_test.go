@@ -89,7 +89,7 @@ func describeService(say func(string, ...any), key ServiceKey, s Service) {
 }
 
 func describePool(say func(string, ...any), whose string, p *Pool) {
-	say("%s pool %+v", whose, *p.Options)
+	say("%s pool %+v", whose, p.OptionsFor(p.Recognize(p.Endpoints)))
 	for _, e := range p.Endpoints {
 		say("  %s", endpointText(e))
 	}

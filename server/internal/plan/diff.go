@@ -232,7 +232,8 @@ func (d *differ) pool(key ServiceKey, old, now *Pool) {
 	if now.empty() && !old.empty() {
 		d.addKey(EmptyPool, key)
 	} else if sources || !control.Equal(&old.Options, &now.Options) || !control.Equal(old.TLS, now.TLS) ||
-		old.StickTable != now.StickTable || !control.Equal(old.Standby, now.Standby) || !sameEndpoints {
+		old.StickTable != now.StickTable || !control.Equal(old.Standby, now.Standby) || !sameEndpoints ||
+		old.recognition != now.recognition {
 		d.addKey(UpdatePool, key)
 	}
 	if sameEndpoints && old.Check == nil && now.Check == nil {

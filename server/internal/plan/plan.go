@@ -103,7 +103,6 @@ type Router struct {
 	TLSKey      string // key in Plan.TLS; empty unless the router terminates TLS
 	Middlewares []string
 	Service     ServiceKey
-	Postgres    bool // the service has PostgreSQL servers
 	ruleHash    uint64
 }
 
@@ -125,7 +124,7 @@ type Failover struct{ Service, Fallback string }
 
 // Pool is a load balancer's pool of backends.
 type Pool struct {
-	Options   *upstream.Options   // not nil; HTTP services may share it
+	Options   *upstream.Options   // not nil; HTTP services may share it; see OptionsFor
 	Endpoints []upstream.Endpoint // servers that are listed by address
 	Sources   []Source            // discovery of further servers
 	Check     *HealthCheck        // nil if there is no active health check
@@ -134,6 +133,8 @@ type Pool struct {
 
 	StickTable string   // a key of Plan.StickTables, or empty
 	Standby    *Standby // nil if the service may use several servers at a time
+
+	recognition recognition
 }
 
 // Standby makes a service use one server at a time.
@@ -152,6 +153,8 @@ type HealthCheck struct {
 
 	trafficTLS *ClientTLS // like tls on the service's port; on other ports, only its client certificates apply
 	pgpass     *pgpass    // has the password of each server; may be nil
+
+	variants map[string]*HealthCheck // of an implied check, by type; see Pool.CheckFor
 }
 
 // Pool returns the pool of a service, or nil if the service has none.

@@ -93,6 +93,7 @@ func (p *Plan) SharesAddress(e Entrypoint) bool {
 type Kernel struct {
 	Router     string
 	Service    ServiceKey
+	Auto       bool // weir relays wherever the kernel would behave differently
 	KeepClient bool // servers see the client's address
 	DSR        bool // direct server return
 	NoEvents   bool // conntrack events are off

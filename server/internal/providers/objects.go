@@ -181,6 +181,15 @@ func (x *serverExtractor) fromService(protocol string, value any) (_ any, list s
 			remaining = append(remaining, s)
 		}
 	}
+	strategy, _ := balancer[foldKey(balancer, "strategy")].(string)
+	if upstream.Strategy(strings.ToLower(strategy)).Traits().Ordered {
+		if len(remaining) > 0 { // two lists would lose the order
+			list.endpoints, remaining = nil, servers
+		}
+		for i := range list.endpoints {
+			list.endpoints[i].Position = uint32(i + 1)
+		}
+	}
 	list.endpoints, balancer[serversKey] = discovery.Union(list.endpoints), remaining
 	return service, list
 }
@@ -201,15 +210,11 @@ func cloneBalancer(value any) (service, balancer map[string]any) {
 func (x *serverExtractor) endpoint(protocol string, server any) (e upstream.Endpoint, scheme string, ok bool) {
 	if protocol != "http" {
 		s, ok := x.reader.Stream(server)
-		e = plan.NewEndpoint(s.AddrPort(), s.Weight, s.Priority, s.MaxConnections, s.CheckPort)
-		e.Name, e.Zone = s.Name, s.Zone
-		return e, "", ok
+		return plan.ServerEndpoint(s), "", ok
 	}
 	s, ok := x.reader.HTTP(server)
-	scheme, addr := s.AddrPort()
-	e = plan.NewEndpoint(addr, s.Weight, s.Priority, s.MaxConnections, s.CheckPort)
-	e.Name, e.Zone, e.Path = s.Name, s.Zone, s.BasePath()
-	return e, scheme, ok
+	scheme, _ = s.AddrPort()
+	return plan.HTTPServerEndpoint(s), scheme, ok
 }
 
 // firstScheme returns the scheme of the first server that has one.

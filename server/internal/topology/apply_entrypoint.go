@@ -66,7 +66,7 @@ func (a *applier) tcpRoute(router string) *l4.Route {
 	p := a.to.Routers[router]
 	r := &l4.Route{
 		Name: router, Rule: p.Rule, Priority: p.Priority, Rank: p.Rank, TLS: p.TLS,
-		Config: a.t.tls.Configs()[p.TLSKey], Service: a.t.services[p.Service], Postgres: p.Postgres,
+		Config: a.t.tls.Configs()[p.TLSKey], Service: a.t.services[p.Service],
 	}
 	for _, m := range p.Middlewares {
 		r.Middlewares = append(r.Middlewares, a.t.middlewares[plan.TCP.Key(m)])

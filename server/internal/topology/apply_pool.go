@@ -57,7 +57,7 @@ func (a *applier) fill(p *Pool) (reclaimed []*draining) {
 	if len(p.sources) == 0 && len(want.Sources) > 0 { // sources start once all entrypoints are open
 		endpoints = discovery.Union(endpoints, a.t.discovery.knownEndpoints(want.Sources))
 	}
-	reclaimed, removed := a.t.fill(p, want, endpoints, a.now)
+	reclaimed, removed := a.t.fill(p, a.to, endpoints, a.now)
 	for _, b := range removed {
 		a.removed[b.live.Key()] = b
 	}

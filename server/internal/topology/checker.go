@@ -17,7 +17,7 @@ import (
 // check, it stops all checkers, and the health of the backends becomes unknown.
 func (m *HealthMonitor) updateChecks(p *Pool, want *plan.Pool, now time.Time) {
 	p.updateRoles(m.primaries, want)
-	c := want.Check
+	c := want.CheckFor(p.Protocol())
 	p.wantsPrimary = c != nil && c.Params.Role.Want == health.Primary
 	p.markChanged()
 	if o, probed := p.Options(), waitsForFirstCheck(p.service, c); o.Probed != probed {

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/weirlb/weir/internal/appproto"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/upstream"
 )
@@ -35,8 +36,10 @@ func (t *Topology) newPool(service plan.ServiceKey) *Pool {
 
 // fill sets the options and backends of a pool, with the operators' overrides. Existing backends are reused. It returns
 // the draining backends that it reclaimed, and the backends that the pool no longer has.
-func (t *Topology) fill(p *Pool, want *plan.Pool, endpoints []upstream.Endpoint, now time.Time) (
+func (t *Topology) fill(p *Pool, planned *plan.Plan, endpoints []upstream.Endpoint, now time.Time) (
 	reclaimed []*draining, removed []*Backend) {
+	want := planned.Pool(p.service)
+	p.recognition.update(planned, p.service, endpoints, t.loop.Log)
 	known := make(map[netip.AddrPort]*Backend, len(p.backends))
 	for _, b := range p.backends {
 		known[b.live.Addr()] = b
@@ -76,7 +79,7 @@ func (t *Topology) fill(p *Pool, want *plan.Pool, endpoints []upstream.Endpoint,
 			removed = append(removed, b)
 		}
 	}
-	o := upstreamOptions(want, p.service)
+	o := upstreamOptions(want, p.service, p.Protocol())
 	if table := t.sticks.Get(want.StickTable); table != nil {
 		o.Stick = table
 	}
@@ -90,8 +93,8 @@ func (t *Topology) fill(p *Pool, want *plan.Pool, endpoints []upstream.Endpoint,
 }
 
 // upstreamOptions returns the options of the live pool.
-func upstreamOptions(p *plan.Pool, service plan.ServiceKey) upstream.Options {
-	o := *p.Options
+func upstreamOptions(p *plan.Pool, service plan.ServiceKey, protocol *appproto.Protocol) upstream.Options {
+	o := p.OptionsFor(protocol)
 	o.Probed = waitsForFirstCheck(service, p.Check)
 	if p.TLS != nil {
 		o.TLS = plan.NewClientTLS(p.TLS)
@@ -117,7 +120,7 @@ func (t *Topology) refill(p *Pool, s *source, now time.Time) sourceChange {
 	c := sourceChange{key: p.service, source: s, before: s.status, changed: true}
 	want := t.plan.Pool(p.service)
 	before := plan.AddrSet(endpointsOf(p.backends))
-	_, removed := t.fill(p, want, p.endpoints(want.Endpoints), now)
+	_, removed := t.fill(p, t.plan, p.endpoints(want.Endpoints), now)
 	for _, b := range p.backends {
 		if !before[b.live.Addr()] {
 			c.added = append(c.added, upstream.Show(b.live.Addr()))

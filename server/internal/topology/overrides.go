@@ -46,7 +46,7 @@ func (t *Topology) ApplyOverrides(target string) {
 
 func (t *Topology) applyPoolOverrides(p *Pool, now time.Time) {
 	want := t.plan.Pool(p.service)
-	t.fill(p, want, p.endpoints(want.Endpoints), now) // backends are neither added nor removed
+	t.fill(p, t.plan, p.endpoints(want.Endpoints), now) // backends are neither added nor removed
 	t.drains.startTimedDrains(p.service, now)
 }
 

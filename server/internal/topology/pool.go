@@ -36,6 +36,7 @@ type Pool struct {
 	holding  holding
 	lastHold *Hold // immutable; &noHold if no command has held the service
 
+	recognition  recognition
 	rebalancing  rebalancing
 	agents       agents
 	failovers    failoverLog

@@ -44,7 +44,7 @@ func TestFirstEmptyAnswerOfNewSource(t *testing.T) {
 	p.sources = []*source{s}
 	topo.plan = &plan.Plan{Services: map[plan.ServiceKey]plan.Service{p.service: {Pool: emptyPool()}}}
 	topo.pools[p.service] = p
-	topo.fill(p, emptyPool(), p.endpoints(nil), time.Now())
+	topo.fill(p, topo.plan, p.endpoints(nil), time.Now())
 	update := func(o discovery.Outcome, want int) {
 		t.Helper()
 		u := discovery.Update{Status: s.status}
