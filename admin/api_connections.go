@@ -3,6 +3,7 @@ package admin
 import (
 	"errors"
 	"fmt"
+	"math"
 	"net/netip"
 	"slices"
 	"strings"
@@ -27,6 +28,9 @@ type Connection struct {
 	Method     string    `json:"method,omitempty"` // requests only; Method, Host and Path are untrusted text
 	Host       string    `json:"host,omitempty"`
 	Path       string    `json:"path,omitempty"` // a query is shown as ?(hidden)
+
+	SourcePort int    `json:"sourcePort,omitempty"` // the port that the backend sees
+	Node       string `json:"node,omitempty"`       // only in a ConnectionReport
 }
 
 // connectionKinds lists the values of Connection.Kind. An HTTP connection and its requests are listed separately.
@@ -42,6 +46,7 @@ type ConnectionFilter struct {
 	Backend    string   `json:"backend,omitempty"` // address
 	Entrypoint string   `json:"entrypoint,omitempty"`
 	MinAge     float64  `json:"minAge,omitempty"` // seconds since the start
+	SourcePort int      `json:"sourcePort,omitempty"`
 }
 
 // CloseConnections is the body of a request to close connections. It must have a condition, or All.
@@ -49,6 +54,31 @@ type CloseConnections struct {
 	ConnectionFilter
 	All bool   `json:"all,omitempty"`
 	By  string `json:"by,omitempty"` // name of the operator, up to 64 bytes
+
+	AllNodes bool `json:"allNodes,omitempty"` // closes the matches on all nodes of the cluster
+}
+
+// ConnectionQuery requests a ConnectionReport.
+type ConnectionQuery struct {
+	ConnectionFilter
+	ByAge    bool // lists the oldest first, instead of those with the most bytes
+	Limit    int
+	AllNodes bool // also lists the connections of the other nodes, instead of only counting them
+}
+
+// ConnectionReport has the first matching connections, and their number on each node.
+type ConnectionReport struct {
+	Connections []Connection      `json:"connections"`
+	Nodes       []NodeConnections `json:"nodes"`
+}
+
+// NodeConnections is the number of matching connections in all processes of a node.
+type NodeConnections struct {
+	Node     string `json:"node"`
+	Self     bool   `json:"self,omitempty"` // the node that was asked
+	Count    int    `json:"count"`
+	Error    string `json:"error,omitempty"`    // why Count may be too low
+	Outdated bool   `json:"outdated,omitempty"` // the node's release does not report connections
 }
 
 // ClosedConnections is the response to CloseConnections.
@@ -65,6 +95,8 @@ func (f *ConnectionFilter) check() error {
 		return errors.New(unknownProtocol(f.Protocol))
 	case f.Kind != "" && !slices.Contains(connectionKinds, f.Kind):
 		return fmt.Errorf("kind %q is none of %s", f.Kind, strings.Join(connectionKinds, ", "))
+	case f.SourcePort < 0 || f.SourcePort > math.MaxUint16:
+		return fmt.Errorf("source port %d is not from 1 to %d", f.SourcePort, math.MaxUint16)
 	case !(f.MinAge >= 0 && f.MinAge <= maxAge):
 		return fmt.Errorf("age %v is not a number of seconds from 0 to %.0f", f.MinAge, maxAge)
 	}
@@ -99,6 +131,9 @@ func (f *ConnectionFilter) String() string {
 			parts = append(parts, p.name+" "+p.value)
 		}
 	}
+	if f.SourcePort > 0 {
+		parts = append(parts, fmt.Sprint("source port ", f.SourcePort))
+	}
 	if f.MinAge > 0 {
 		parts = append(parts, "open for "+duration(f.MinAge))
 	}
@@ -110,5 +145,6 @@ func (f *ConnectionFilter) String() string {
 
 // IsEmpty reports whether the filter selects everything.
 func (f *ConnectionFilter) IsEmpty() bool {
-	return len(f.IDs) == 0 && f.Kind == "" && f.Client == "" && f.Service == "" && f.Protocol == "" && f.Backend == "" && f.Entrypoint == "" && f.MinAge == 0
+	return len(f.IDs) == 0 && f.Kind == "" && f.Client == "" && f.Service == "" && f.Protocol == "" && f.Backend == "" && f.Entrypoint == "" && f.MinAge == 0 &&
+		f.SourcePort == 0
 }

@@ -33,6 +33,15 @@ func (c *Client) Top(ctx context.Context, rows int) (*TrafficReport, error) {
 
 // Connections fetches up to limit open connections and flows that match, by "bytes" or "age", and how many match.
 func (c *Client) Connections(ctx context.Context, f ConnectionFilter, sort string, limit int) (list []Connection, matching int, err error) {
+	header, err := c.exchange(ctx, http.MethodGet, "/api/v1/connections?"+f.query(sort, limit), nil, &list)
+	if err != nil {
+		return nil, 0, err
+	}
+	matching, err = strconv.Atoi(header.Get("X-Total-Count"))
+	return list, matching, err
+}
+
+func (f *ConnectionFilter) query(sort string, limit int) string {
 	query := queryOf("kind", f.Kind, "client", f.Client, "service", f.Service, "protocol", f.Protocol, "backend", f.Backend, "entrypoint", f.Entrypoint,
 		"sort", sort, "per_page", strconv.Itoa(limit))
 	if f.MinAge > 0 {
@@ -41,12 +50,29 @@ func (c *Client) Connections(ctx context.Context, f ConnectionFilter, sort strin
 	for _, id := range f.IDs {
 		query += "&id=" + url.QueryEscape(id)
 	}
-	header, err := c.exchange(ctx, http.MethodGet, "/api/v1/connections?"+query, nil, &list)
-	if err != nil {
-		return nil, 0, err
+	if f.SourcePort != 0 {
+		query += "&source_port=" + strconv.Itoa(f.SourcePort)
 	}
-	matching, err = strconv.Atoi(header.Get("X-Total-Count"))
-	return list, matching, err
+	return query
+}
+
+// ConnectionsByNode fetches the first matching connections, and their number on each node.
+func (c *Client) ConnectionsByNode(ctx context.Context, q ConnectionQuery) (ConnectionReport, error) {
+	sort, list := "bytes", "self"
+	if q.ByAge {
+		sort = "age"
+	}
+	if q.AllNodes {
+		list = "all"
+	}
+	return get[ConnectionReport](ctx, c, "/api/v1/connections/nodes?"+q.query(sort, q.Limit)+"&list="+list)
+}
+
+// ActiveByNode fetches the number of connections, flows and requests that each node has to some backends. An empty
+// argument selects all.
+func (c *Client) ActiveByNode(ctx context.Context, service, protocol, backend string) ([]NodeConnections, error) {
+	query := queryOf("service", service, "protocol", protocol, "backend", backend)
+	return get[[]NodeConnections](ctx, c, "/api/v1/connections/active?"+query)
 }
 
 // CloseConnections ends all connections and flows that match.

@@ -206,6 +206,7 @@ paths:
         - {name: protocol, in: query, required: false, schema: {type: string, enum: [tcp, udp, http]}, description: Only this protocol.}
         - {name: backend, in: query, required: false, schema: {type: string}, description: "Only this backend, by address."}
         - {name: entrypoint, in: query, required: false, schema: {type: string}, description: Only this entrypoint.}
+        - {name: source_port, in: query, required: false, schema: {type: integer, minimum: 1}, description: Only what the backend sees with this source port.}
         - {name: min_age, in: query, required: false, schema: {type: number, minimum: 0}, description: Only what has been open for this many seconds.}
         - {name: sort, in: query, required: false, schema: {type: string, enum: [bytes, age], default: bytes}, description: "What comes first: the most bytes, or the oldest."}
         - {name: page, in: query, required: false, schema: {type: integer, minimum: 1, default: 1}, description: "Page of the list. Only the first 1,000 connections have pages."}
@@ -214,6 +215,45 @@ paths:
         "200":
           description: Success.
           content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Connection"}}}}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "422": {$ref: "#/components/responses/Problem"}
+        "501": {$ref: "#/components/responses/Problem"}
+  /api/v1/connections/nodes:
+    get:
+      summary: The first matching connections, and their number on each node. A node whose number may be too low has an error.
+      parameters:
+        - {name: id, in: query, required: false, schema: {type: array, items: {type: string}}, description: Only these.}
+        - {name: kind, in: query, required: false, schema: {type: string, enum: [connection, flow, request]}, description: "Only this kind. Without it, an HTTP connection is listed as well as its requests."}
+        - {name: client, in: query, required: false, schema: {type: string}, description: "Only this client: an address, or a network such as 10.0.0.0/8."}
+        - {name: service, in: query, required: false, schema: {type: string}, description: Only this service.}
+        - {name: protocol, in: query, required: false, schema: {type: string, enum: [tcp, udp, http]}, description: Only this protocol.}
+        - {name: backend, in: query, required: false, schema: {type: string}, description: "Only this backend, by address."}
+        - {name: entrypoint, in: query, required: false, schema: {type: string}, description: Only this entrypoint.}
+        - {name: source_port, in: query, required: false, schema: {type: integer, minimum: 1}, description: Only what the backend sees with this source port.}
+        - {name: min_age, in: query, required: false, schema: {type: number, minimum: 0}, description: Only what has been open for this many seconds.}
+        - {name: sort, in: query, required: false, schema: {type: string, enum: [bytes, age], default: bytes}, description: "What comes first: the most bytes, or the oldest."}
+        - {name: per_page, in: query, required: false, schema: {type: integer, minimum: 1, default: 100}, description: "How many connections to list, up to 1,000."}
+        - {name: list, in: query, required: false, schema: {type: string, enum: [self, all], default: self}, description: The nodes whose connections are listed.}
+      responses:
+        "200":
+          description: Success.
+          content: {application/json: {schema: {$ref: "#/components/schemas/ConnectionReport"}}}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "422": {$ref: "#/components/responses/Problem"}
+        "501": {$ref: "#/components/responses/Problem"}
+  /api/v1/connections/active:
+    get:
+      summary: The number of connections, flows and requests that each node has to some backends. It visits no connection, so it can be polled.
+      parameters:
+        - {name: service, in: query, required: false, schema: {type: string}, description: Only this service.}
+        - {name: protocol, in: query, required: false, schema: {type: string, enum: [tcp, udp, http]}, description: Only this protocol.}
+        - {name: backend, in: query, required: false, schema: {type: string}, description: "Only this backend, by address."}
+      responses:
+        "200":
+          description: Success.
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/NodeConnections"}}}}
         "400": {$ref: "#/components/responses/Problem"}
         "404": {$ref: "#/components/responses/Problem"}
         "422": {$ref: "#/components/responses/Problem"}
@@ -1224,6 +1264,25 @@ components:
         method: {type: string, description: "of a request; this, Host and Path may be any text"}
         host: {type: string}
         path: {type: string, description: "a query is shown as ?(hidden)"}
+        sourcePort: {type: integer, description: "the port that the backend sees"}
+        node: {type: string, description: "only in a ConnectionReport"}
+    ConnectionReport:
+      description: "The first matching connections, and their number on each node."
+      type: object
+      required: [connections, nodes]
+      properties:
+        connections: {type: array, items: {$ref: "#/components/schemas/Connection"}}
+        nodes: {type: array, items: {$ref: "#/components/schemas/NodeConnections"}}
+    NodeConnections:
+      description: "The number of matching connections in all processes of a node."
+      type: object
+      required: [node, count]
+      properties:
+        node: {type: string}
+        self: {type: boolean, description: "the node that was asked"}
+        count: {type: integer}
+        error: {type: string, description: "why count may be too low"}
+        outdated: {type: boolean, description: "the node's release does not report connections"}
     CloseConnections:
       description: "The body of a request to close connections. It must have a condition, or All."
       type: object
@@ -1236,8 +1295,10 @@ components:
         backend: {type: string, description: "address"}
         entrypoint: {type: string}
         minAge: {type: number, description: "seconds since the start"}
+        sourcePort: {type: integer}
         all: {type: boolean}
         by: {type: string, description: "name to record for the command, up to 64 bytes"}
+        allNodes: {type: boolean, description: "closes the matches on all nodes of the cluster"}
     ClosedConnections:
       description: "The response to such a request."
       type: object

@@ -60,16 +60,20 @@ func orderRow(o *StandingOrder, now time.Time) []string {
 }
 
 // connectionHeading has the column names for connectionRow.
-const connectionHeading = "ID\tPROTOCOL\tCLIENT\tENTRYPOINT\tSERVICE\tBACKEND\tSTATE\tAGE\tIN\tOUT\tSERVER NAME OR REQUEST"
+const connectionHeading = "ID\tPROTOCOL\tCLIENT\tENTRYPOINT\tSERVICE\tBACKEND\tSTATE\tAGE\tIN\tOUT\tSERVER NAME OR REQUEST\tSOURCE PORT\tNODE"
 
 func connectionRow(c *Connection) []string {
 	name := c.ServerName
 	if c.Kind == "request" {
 		name = c.Method + " " + c.Host + c.Path
 	}
+	port := "-"
+	if c.SourcePort != 0 {
+		port = strconv.Itoa(c.SourcePort)
+	}
 	return []string{
 		c.ID, c.Protocol, c.Client, c.Entrypoint, orDash(c.Service), orDash(c.Backend), c.State, duration(c.Seconds),
-		size(uint64(c.BytesIn)), size(uint64(c.BytesOut)), orDash(shorten(name)),
+		size(uint64(c.BytesIn)), size(uint64(c.BytesOut)), orDash(shorten(name)), port, orDash(c.Node),
 	}
 }
 

@@ -100,7 +100,7 @@ func TestClientOfConnections(t *testing.T) {
 	if err != nil || len(list) != 5 || matching != 12 {
 		t.Fatalf("%d of %d, %v", len(list), matching, err)
 	}
-	if want := "{IDs:[a b c] Kind: Client:10.0.0.0/8 Service: Protocol: Backend: Entrypoint: MinAge:0.5} true 5"; source.asked != want {
+	if want := "{IDs:[a b c] Kind: Client:10.0.0.0/8 Service: Protocol: Backend: Entrypoint: MinAge:0.5 SourcePort:0} true 5"; source.asked != want {
 		t.Errorf("asked for %s, want %s", source.asked, want)
 	}
 	if done, err := c.CloseConnections(t.Context(), CloseConnections{All: true}); err != nil || done.Closed != 3 {

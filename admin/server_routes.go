@@ -42,6 +42,8 @@ func (s *Server) routes() []route {
 		{"GET", "/api/v1/traffic/backends", rightRead, s.lists.passLists(s.trafficBackends)},
 		{"GET", "/api/v1/traffic/clients", rightRead, s.trafficClients},
 		{"GET", "/api/v1/connections", rightRead, s.connections},
+		{"GET", "/api/v1/connections/nodes", rightRead, s.connectionsByNode},
+		{"GET", "/api/v1/connections/active", rightRead, s.activeByNode},
 		{"POST", "/api/v1/connections/close", rightOperate, s.closeConnections},
 		{"GET", "/api/v1/events", rightRead, s.events},
 		{"GET", "/api/v1/errors", rightRead, s.recentErrors},

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -33,6 +34,10 @@ type Live struct {
 	// matches. CloseConnections ends all matches and returns their number. Errors are as in Commands.
 	Connections      func(f ConnectionFilter, byAge bool, limit int) (list []Connection, matching int, err error)
 	CloseConnections func(CloseConnections) (closed int, err error)
+	// ConnectionsByNode is like Connections, but asks all nodes, and reports the nodes whose result is incomplete.
+	ConnectionsByNode func(context.Context, ConnectionQuery) (ConnectionReport, error)
+	// ActiveByNode returns the sum of Backend.Active on each node. The filter has only Service, Protocol and Backend.
+	ActiveByNode func(context.Context, ConnectionFilter) ([]NodeConnections, error)
 }
 
 // traffic responds with the total and the entrypoints.

@@ -200,6 +200,7 @@ func (c *downstreamConn) leaveBackend() {
 	c.LeaveQueue()
 	c.removeHop()
 	c.server.Close()
+	c.sourcePort = 0
 	c.endNegotiation()
 	if b := c.Backend; b != nil {
 		c.Backend = nil
@@ -245,6 +246,7 @@ func (c *downstreamConn) startRelay() {
 	c.worker.loop.Disarm(&c.client.Timer)
 	if c.worker.log.Enabled() {
 		c.destinationAddr() // the relay closes the client's socket before the record is written
+		c.findSourcePort()
 	}
 	// With TLS to the servers, this changes how later clients are connected, so a client's bytes are not enough.
 	if _, _, err := peek.Postgres(c.client.Peeked()); c.postgres || (err == nil && c.Pool.Options().TLS == nil) {

@@ -28,7 +28,8 @@ func (c *downstreamConn) live() connlist.Conn {
 		l.Service = c.route.Service.name
 	}
 	if c.upstreamState != nil && c.Backend != nil {
-		l.Backend = c.Backend.Addr()
+		c.findSourcePort()
+		l.Backend, l.Pool, l.SourcePort = c.Backend.Addr(), c.Backend.Key().Service, c.sourcePort
 		l.In, l.Out = c.mover().Moved()
 	}
 	return l

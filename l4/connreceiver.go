@@ -1,6 +1,7 @@
 package l4
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -16,6 +17,7 @@ type ConnTarget struct {
 	Service    *Service
 	Pool       *upstream.Pool
 	Backend    *upstream.Backend
+	Router     string // the router's name in this process; empty if it is unchanged
 }
 
 // usable reports whether connections may continue at the target.
@@ -27,6 +29,9 @@ func (t ConnTarget) usable() bool {
 // ConnReceiver continues the connections from a ConnSender in another process. Only the owner of the topology may use
 // it.
 type ConnReceiver struct {
+	// From has counted the connections so far. If it is not nil, the limit of the process declines no connection.
+	From *Ledger
+
 	server *Server
 	find   func(*PassedConn) ConnTarget
 	routes map[*Table]map[string]*Route // by router
@@ -55,7 +60,7 @@ func (r *ConnReceiver) Receive(conns []PassedConn, confirm func(taken []bool) er
 	for i := range conns {
 		p := &conns[i]
 		t := r.find(p)
-		if taken[i] = t.usable() && !overloaded && !p.Relay.UsesReserve() && s.admit(); !taken[i] {
+		if taken[i] = t.usable() && !overloaded && !p.Relay.UsesReserve() && r.admit(); !taken[i] {
 			p.close()
 			continue
 		}
@@ -74,7 +79,18 @@ func (r *ConnReceiver) Receive(conns []PassedConn, confirm func(taken []bool) er
 			a.resume(w.newConn(), time.Now())
 		}
 	})
+	for _, a := range slices.Concat(byLoop...) {
+		r.From.remove(a.target, a.route, a.Relay.A.Remote.Addr())
+	}
 	return nil
+}
+
+func (r *ConnReceiver) admit() bool {
+	if r.From == nil {
+		return r.server.admit()
+	}
+	r.server.active.Add(1)
+	return true
 }
 
 func (p *PassedConn) close() {
@@ -84,6 +100,7 @@ func (p *PassedConn) close() {
 
 // route returns the route of a connection. As in a reload, a connection outlives a change of its router.
 func (r *ConnReceiver) route(router string, t ConnTarget) *Route {
+	router = cmp.Or(t.Router, router)
 	table := t.Entrypoint.settings.Load().table
 	byName := r.routes[table]
 	if byName == nil {
@@ -122,6 +139,7 @@ func (a arrival) resume(c *downstreamConn, now time.Time) {
 	}
 	c.relay.Restore(c.worker.loop, &c.client, &c.server, &a.Relay, c.settings.IdleTimeout, c)
 	c.client.SetCloseHandler(c)
+	c.findSourcePort()
 	c.countedIn, c.countedOut = c.relay.Moved() // the sender has counted these bytes
 
 	e.active.Add(1)
@@ -133,10 +151,12 @@ func (a arrival) resume(c *downstreamConn, now time.Time) {
 	c.relay.Resume()
 }
 
-// countInMiddlewares registers a connection with the middlewares that count open connections, as far as they have room.
+// countInMiddlewares registers a connection with the middlewares that count open connections.
 func countInMiddlewares(c *downstreamConn, now time.Time) {
 	for _, m := range c.route.Middlewares {
-		if _, counts := m.(CloseObserver); counts {
+		if f, ok := m.(*InFlightConn); ok {
+			f.limit.Occupy(c.source().Addr())
+		} else if _, counts := m.(CloseObserver); counts {
 			reason := accesslog.Internal // if Admit panics
 			c.worker.guard(func() { reason = m.Admit(c.source().Addr(), now) })
 			if reason != accesslog.Unknown {

@@ -22,6 +22,7 @@ const (
 type PassedConn struct {
 	Relay      eventloop.RelayState `json:"relay"`
 	Entrypoint string               `json:"entrypoint"`
+	Local      netip.AddrPort       `json:"local,omitzero"` // an address of the entrypoint
 	Router     string               `json:"router"`
 	Service    string               `json:"service"`
 	Backend    upstream.Key         `json:"backend"`
@@ -126,7 +127,7 @@ func (b *ConnBatch) fill(candidates []lastingConn) []lastingConn {
 func describe(c *downstreamConn, state eventloop.RelayState) PassedConn {
 	return PassedConn{
 		Relay: state, Entrypoint: c.settings.entrypoint.name, Router: c.route.Name, Service: c.route.Service.name,
-		Backend: c.Backend.Key(), Peer: c.peer(), Destination: c.destinationAddr(),
+		Backend: c.Backend.Key(), Local: c.listener.Addr(), Peer: c.peer(), Destination: c.destinationAddr(),
 		ServerName: c.serverName(), ALPN: c.alpn(), Passthrough: c.tls == accesslog.Passthrough,
 		Postgres: c.route.Service.postgres.Load(), ProxyChecked: c.proxyChecked,
 		Start: c.start, RouteTime: c.routeTime, QueueTime: c.queueTime, ConnectTime: c.connectTime,
@@ -137,11 +138,9 @@ func describe(c *downstreamConn, state eventloop.RelayState) PassedConn {
 func (b *ConnBatch) finish() {
 	for i, c := range b.paused {
 		if i < len(b.Taken) && b.Taken[i] {
-			c.entrypointCounters().adopted.Add(-1)
-			countInServices(c, func(s *counters) { s.adopted.Add(-1) })
 			c.removeHop()
 			c.relay.Detach()
-			c.release()
+			c.handOver()
 			continue
 		}
 		c.ownDetails().declined = true

@@ -51,6 +51,7 @@ type downstreamConn struct {
 	stopReason         accesslog.Reason // the reason given to stop, while the relay ends
 	tlsVersion         uint16           // TLS version, if weir terminates TLS
 	admitted           uint16           // how many of the route's middlewares have admitted the connection
+	sourcePort         uint16           // the port that the backend sees; zero until findSourcePort is called
 
 	client         eventloop.Conn
 	details        *details // nil = none
@@ -245,6 +246,23 @@ func (c *downstreamConn) release() {
 	c.worker.recycleConn(c)
 }
 
+// handOver releases a connection that continues in another process, where it still uses its backend's slot.
+func (c *downstreamConn) handOver() {
+	c.entrypointCounters().adopted.Add(-1)
+	countInServices(c, func(s *counters) { s.adopted.Add(-1) })
+	if c.Backend != nil {
+		c.Pool.Reserve(c.Backend, 1)
+	}
+	c.release()
+}
+
+// findSourcePort sets sourcePort while the backend's socket is open. That takes a system call, so it is done on demand.
+func (c *downstreamConn) findSourcePort() {
+	if c.sourcePort == 0 {
+		c.sourcePort = c.server.Local().Port()
+	}
+}
+
 // closeConns closes the client's connection, with a reset if the client could take an incomplete response for a
 // complete one. A client that waits for a TLS ServerHello gets an alert instead, which its TLS library can report.
 func (c *downstreamConn) closeConns(reason accesslog.Reason, last phase) {
@@ -323,6 +341,7 @@ func (c *downstreamConn) record(by accesslog.Side, reason accesslog.Reason, last
 		Client:     c.source(),
 		Peer:       c.peer(),
 		Local:      c.destinationAddr(),
+		SourcePort: c.sourcePort,
 		Entrypoint: c.settings.entrypoint.name,
 		ServerName: view(c.serverName()),
 		ALPN:       view(c.alpn()),

@@ -48,7 +48,7 @@ type Entrypoint struct {
 	server       *Server
 	name         string
 	settings     atomic.Pointer[settings] // writer: the owner of the topology
-	active       atomic.Int64             // open connections; written by the loops
+	active       atomic.Int64             // open connections, including those in a Ledger
 	lastIdleLog  atomic.Int64             // time of the last log message about the idle timeout, in Unix nanoseconds; written by the loops
 	rdp          rdpLastChoice            // written by the loops
 	loopCounters []counters               // one for each loop, and a last one for the kernel
@@ -197,7 +197,7 @@ func (e *Entrypoint) release() {
 	if s.waiting.length.Load() == 0 {
 		return
 	}
-	if atLimit(own+1, e.settings.Load().MaxConnections) || atLimit(all+1, s.options.MaxConnections) {
+	if atLimit(own+1, e.settings.Load().MaxConnections) || atLimit(all+1+s.elsewhere.Load(), s.options.MaxConnections) {
 		s.waiting.serve()
 	}
 }

@@ -46,6 +46,7 @@ func dialServer(c *downstreamConn, from netip.Addr, to netip.AddrPort) error {
 
 // startOffload leaves a connection to the kernel, or else relays it.
 func startOffload(c *downstreamConn) {
+	c.findSourcePort()
 	h := offloadHandler{c}
 	in, out := c.relay.Moved()
 	conn, fallback := c.worker.offload.Start(&offload.Request{
@@ -114,7 +115,5 @@ func (h offloadHandler) Released() {
 	c := h.conn
 	c.worker.loop.Disarm(&c.client.Timer)
 	c.countBytes()
-	c.entrypointCounters().adopted.Add(-1)
-	countInServices(c, func(s *counters) { s.adopted.Add(-1) })
-	c.release()
+	c.handOver()
 }

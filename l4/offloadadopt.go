@@ -20,8 +20,8 @@ func (r *ConnReceiver) Adopt(orphans []offload.Orphan, names map[offload.Name]st
 	for i := range orphans {
 		o := &orphans[i]
 		t := r.find(&PassedConn{
-			Entrypoint: names[o.Entrypoint], Service: names[o.Service],
-			Backend: upstream.Key{Service: names[o.Pool], Addr: o.Backend},
+			Entrypoint: names[o.Entrypoint], Router: names[o.Router], Service: names[o.Service],
+			Backend: upstream.Key{Service: names[o.Pool], Addr: o.Backend}, Local: o.Local,
 		})
 		removed := t.Entrypoint == nil || t.Service == nil || t.Backend == nil
 		if t.Entrypoint == nil {
@@ -39,6 +39,9 @@ func (r *ConnReceiver) Adopt(orphans []offload.Orphan, names map[offload.Name]st
 			a.resume(w.newConn(), time.Now())
 		}
 	})
+	for _, a := range slices.Concat(byLoop...) {
+		r.From.remove(a.target, a.route, a.Client.Addr())
+	}
 }
 
 type adoption struct {
@@ -69,6 +72,7 @@ func (a adoption) resume(c *downstreamConn, now time.Time) {
 	d := c.ownDetails()
 	d.peer, d.destination, d.serverName, d.alpn = a.Peer, a.Destination, a.ServerName, a.ALPN
 	d.offloaded = c.worker.offload.Adopt(a.Orphan, &c.client, &c.server, c.settings.IdleTimeout, offloadHandler{c})
+	c.sourcePort = a.SourcePort
 	c.client.SetRemote(a.Client)
 	c.client.SetCloseHandler(c)
 	c.countedIn, c.countedOut = d.offloaded.Moved()

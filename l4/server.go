@@ -39,6 +39,7 @@ type Server struct {
 	options      Options
 	workers      []*worker
 	active       atomic.Int64 // open client connections; written by the loops
+	elsewhere    atomic.Int64 // open client connections of other processes; see Ledger
 	waiting      waitList
 	flows        *flow.Limit   // UDP flows of all entrypoints
 	localSockets *localSockets // nil until the first UDP entrypoint is bound
@@ -152,6 +153,18 @@ func (s *Server) CloseBackend(b *upstream.Backend, reason accesslog.Reason) {
 	})
 }
 
+// CloseBackends is like CloseBackend for the backends with the given keys, even if no pool has them anymore.
+func (s *Server) CloseBackends(reasons map[upstream.Key]accesslog.Reason) {
+	s.eachConn(func(c *downstreamConn) {
+		if c.upstreamState == nil || c.Backend == nil {
+			return
+		}
+		if reason, ok := reasons[c.Backend.Key()]; ok {
+			c.backendRemoved(reason)
+		}
+	})
+}
+
 // CloseEntrypoint ends the connections that an entrypoint accepted.
 func (s *Server) CloseEntrypoint(e *Entrypoint, reason accesslog.Reason) {
 	s.eachConn(func(c *downstreamConn) {
@@ -202,7 +215,7 @@ func (s *Server) flushLogs() {
 
 // admit counts a new connection. It returns false if the limit of the whole server is reached.
 func (s *Server) admit() bool {
-	if n := s.active.Add(1); s.options.MaxConnections > 0 && n > int64(s.options.MaxConnections) {
+	if n := s.active.Add(1); s.options.MaxConnections > 0 && n+s.elsewhere.Load() > int64(s.options.MaxConnections) {
 		s.active.Add(-1)
 		return false
 	}

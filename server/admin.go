@@ -51,7 +51,8 @@ func (s *Server) adminOptions(access admin.Access) admin.Options {
 		Live: admin.Live{
 			Traffic: query(s, s.status.Traffic), Clients: s.status.Clients, Events: query(s, s.loop.Events.List),
 			Failures:    s.status.Failures,
-			Connections: s.status.Connections, CloseConnections: s.status.CloseConnections,
+			Connections: s.account.Connections, CloseConnections: s.account.CloseConnections,
+			ConnectionsByNode: s.account.ConnectionsByNode, ActiveByNode: s.account.ActiveByNode,
 			Findings:       s.status.Findings,
 			TrafficHistory: s.status.History,
 			ServiceTraffic: func(service string) *admin.TrafficReport {

@@ -38,7 +38,7 @@ udp:
 	defer flow.Close()
 	newLineClient(t, flow).say("hello")
 
-	list, matching, err := r.status.Connections(admin.ConnectionFilter{Protocol: "tcp"}, false, 3)
+	list, matching, err := r.account.Connections(admin.ConnectionFilter{Protocol: "tcp"}, false, 3)
 	if err != nil || matching != 5 || len(list) != 3 {
 		t.Fatalf("%d of %d connections, %v", len(list), matching, err)
 	}
@@ -47,14 +47,14 @@ udp:
 		biggest.Backend != a.Addr || biggest.Entrypoint != "web" || biggest.State != "relaying" || biggest.Kind != "connection" {
 		t.Errorf("the biggest connection is %+v", biggest)
 	}
-	list, _, err = r.status.Connections(admin.ConnectionFilter{Entrypoint: "dgram"}, true, 10)
+	list, _, err = r.account.Connections(admin.ConnectionFilter{Entrypoint: "dgram"}, true, 10)
 	if err != nil || len(list) != 1 || list[0].Kind != "flow" || list[0].Client != flow.LocalAddr().String() || list[0].BytesIn != 6 || list[0].Service != "app" {
 		t.Errorf("flows: %+v, %v", list, err)
 	}
 
 	closeWhere := func(f admin.ConnectionFilter, want int) {
 		t.Helper()
-		if n, err := r.status.CloseConnections(admin.CloseConnections{ConnectionFilter: f, By: "alice"}); err != nil || n != want {
+		if n, err := r.account.CloseConnections(admin.CloseConnections{ConnectionFilter: f, By: "alice"}); err != nil || n != want {
 			t.Fatalf("%+v: closed %d, %v; want %d", f, n, err, want)
 		}
 	}
@@ -84,7 +84,7 @@ func TestConnectionFiltersThatMatchNothing(t *testing.T) {
 		{admin.ConnectionFilter{IDs: []string{"1"}}, admin.ErrInvalid},
 		{admin.ConnectionFilter{Service: "app", MinAge: 1}, nil},
 	} {
-		if _, n, err := r.status.Connections(tt.filter, false, 10); !errors.Is(err, tt.want) || n != 0 {
+		if _, n, err := r.account.Connections(tt.filter, false, 10); !errors.Is(err, tt.want) || n != 0 {
 			t.Errorf("%+v: %d, %v; want %v", tt.filter, n, err, tt.want)
 		}
 	}
@@ -109,7 +109,7 @@ http:
 		}
 		clients = append(clients, c)
 	}
-	list, matching, err := r.status.Connections(admin.ConnectionFilter{Kind: "request", Backend: slow.Addr}, true, 10)
+	list, matching, err := r.account.Connections(admin.ConnectionFilter{Kind: "request", Backend: slow.Addr}, true, 10)
 	if err != nil || matching != 3 {
 		t.Fatalf("%d requests, %v", matching, err)
 	}
@@ -118,14 +118,14 @@ http:
 		first.Service != "app" || first.State != "responding" || first.Entrypoint != "web" || first.Protocol != "http" {
 		t.Errorf("the oldest request is %+v", first)
 	}
-	if _, n, _ := r.status.Connections(admin.ConnectionFilter{Protocol: "http"}, true, 10); n != 6 {
+	if _, n, _ := r.account.Connections(admin.ConnectionFilter{Protocol: "http"}, true, 10); n != 6 {
 		t.Errorf("%d HTTP connections and requests, want 6", n)
 	}
 	for _, tt := range []struct {
 		filter admin.ConnectionFilter
 		want   int
 	}{{admin.ConnectionFilter{IDs: []string{first.ID}}, 1}, {admin.ConnectionFilter{Service: "app"}, 2}, {admin.ConnectionFilter{Kind: "request"}, 0}} {
-		if n, err := r.status.CloseConnections(admin.CloseConnections{ConnectionFilter: tt.filter}); err != nil || n != tt.want {
+		if n, err := r.account.CloseConnections(admin.CloseConnections{ConnectionFilter: tt.filter}); err != nil || n != tt.want {
 			t.Errorf("%+v: closed %d, %v; want %d", tt.filter, n, err, tt.want)
 		}
 	}
@@ -154,7 +154,7 @@ providers: { http: { endpoint: "`+site.URL+`" } }
 `)
 	dial(t, r.addr("web")).say("hello")
 
-	list, _, err := r.status.Connections(admin.ConnectionFilter{Service: "shop@http"}, false, 10)
+	list, _, err := r.account.Connections(admin.ConnectionFilter{Service: "shop@http"}, false, 10)
 	if err != nil || len(list) != 1 || list[0].Service != "shop@http" || list[0].Protocol != "tcp" {
 		t.Errorf("connections: %+v, %v", list, err)
 	}

@@ -374,11 +374,11 @@ func TestHTTP3IsCounted(t *testing.T) {
 		t.Errorf("counted %+v", h)
 	}
 
-	list, _, err := r.status.Connections(admin.ConnectionFilter{Entrypoint: "web", Kind: "connection"}, false, 10)
+	list, _, err := r.account.Connections(admin.ConnectionFilter{Entrypoint: "web", Kind: "connection"}, false, 10)
 	if err != nil || len(list) != 1 || list[0].State != "http3" || list[0].ServerName != "a.example" || list[0].BytesIn < 1200 {
 		t.Fatalf("connections %+v, %v", list, err)
 	}
-	if n, err := r.status.CloseConnections(admin.CloseConnections{ConnectionFilter: admin.ConnectionFilter{IDs: []string{list[0].ID}}}); n != 1 || err != nil {
+	if n, err := r.account.CloseConnections(admin.CloseConnections{ConnectionFilter: admin.ConnectionFilter{IDs: []string{list[0].ID}}}); n != 1 || err != nil {
 		t.Errorf("%d connections are closed, %v", n, err)
 	}
 	waitClosed(t, conn())

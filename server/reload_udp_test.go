@@ -159,7 +159,7 @@ func TestStopWaitsForFlows(t *testing.T) {
 	}
 	r.eventually(func() bool { return r.entrypoint("e").UDP.Dropped["stopping"] == 1 }, "a new flow is refused")
 	old.ask()
-	if n, err := r.status.CloseConnections(admin.CloseConnections{ConnectionFilter: admin.ConnectionFilter{Protocol: "udp"}}); n != 1 || err != nil {
+	if n, err := r.account.CloseConnections(admin.CloseConnections{ConnectionFilter: admin.ConnectionFilter{Protocol: "udp"}}); n != 1 || err != nil {
 		t.Errorf("%d flows are closed, %v", n, err)
 	}
 	select {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/server/internal/account"
 	"github.com/weirlb/weir/server/internal/announce"
 	"github.com/weirlb/weir/server/internal/certs"
 	"github.com/weirlb/weir/server/internal/control"
@@ -84,6 +85,7 @@ type Server struct {
 	providers *providers.Manager
 	certs     *certs.Manager
 	kernel    *kernel.Forwarder
+	account   *account.Account
 	announce  *announce.Announcer
 	status    *status.Reader
 	operator  *operator.Operator
@@ -110,9 +112,10 @@ func New(o Options) *Server {
 	s.providers = providers.New(loop, s.topology, s.node, o.Config, o.stateDir())
 	s.certs = certs.New(loop, s.topology, s.node, o.dialCA)
 	s.kernel = kernel.New(loop, s.topology, s.node, kernel.TableName(o.paths, o.Config))
+	s.account = account.New(loop, s.topology, s.node, s.kernel)
 	s.announce = announce.New(loop, s.topology, s.node, func() string { return s.rollout.StaleConfiguration() },
 		s.kernel.Replicate, s.kernel.Sweeper())
-	s.status = status.New(loop, s.topology, s.kernel)
+	s.status = status.New(loop, s.topology)
 	standbys := standby.New(loop, s.topology, s.node)
 	s.operator = operator.New(loop, s.topology, s.node, s.kernel, standbys)
 	s.reload = reload.New(reload.Options{
@@ -123,19 +126,19 @@ func New(o Options) *Server {
 	s.rollout = rollout.New(loop, s.topology, s.node, s.reload, s.status, s.announce)
 	s.endpoint = endpoint.New(loop, s.adminOptions)
 	s.haproxy = haproxy.New(haproxy.API{
-		State: s.StateOf, Override: s.operator.Override, Close: s.status.CloseConnections, View: s.topology.View,
+		State: s.StateOf, Override: s.operator.Override, Close: s.account.CloseConnections, View: s.topology.View,
 		Phase: loop.Phase,
 	})
 	s.stop = shutdown.New(loop, s.topology, s.kernel, s.announce, s.endpoint, s.systemd)
 	s.upgrade = upgrade.New(upgrade.Options{
 		Loop: loop, Topology: s.topology, Node: s.node, Endpoint: s.endpoint, Shutdown: s.stop, Systemd: s.systemd,
 		Predecessor: o.predecessor, Restartable: o.restartable, Version: o.Build.Version,
-		Providers: s.providers, Reload: s.reload, Rollout: s.rollout, Overload: s.overload,
+		Providers: s.providers, Reload: s.reload, Rollout: s.rollout, Overload: s.overload, Account: s.account,
 		State: func() *admin.State { return s.readState(admin.AllParts, admin.Filter{}) },
 	})
 	s.parts = []control.Part{
 		s.readiness, s.topology, s.overload, s.node, s.providers, s.certs, s.operator, standbys, s.announce, s.kernel,
-		s.status, sticks.New(loop, s.topology, s.node), s.reload, s.rollout, s.stop, s.upgrade,
+		s.account, s.status, sticks.New(loop, s.topology, s.node), s.reload, s.rollout, s.stop, s.upgrade,
 		haproxy.NewSockets(loop, s.topology, s.endpoint, s.haproxy), s.topology.Primaries().Problems(),
 	}
 	s.status.SetParts(s.parts)

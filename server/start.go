@@ -63,7 +63,7 @@ func (s *Server) start(store *instance.Store) error {
 func (s *Server) open(p *plan.Plan, limits system.Limits, files instance.Files) error {
 	err := s.topology.Open(topology.Options{
 		Limits: limits, Version: s.options.Build.Version, ACME: s.certs.ACME(), Admin: &s.endpoint.Routed,
-		Offload: s.kernel, Provided: s.providers.Servers, SetLog: s.options.Log.set,
+		Offload: s.account, Provided: s.providers.Servers, SetLog: s.options.Log.set,
 		SetAdminAccess: s.endpoint.Configure,
 		StateDir:       files.Dir,
 		PrimariesFile:  files.Primaries,

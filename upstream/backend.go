@@ -84,7 +84,8 @@ type Backend struct {
 	// Next to active, because LeastTime reads all three of every backend.
 	firstByte average       // time to the first byte
 	pickedAt  atomic.Uint64 // value of the cursor when LeastTime last picked the backend
-	_         [cacheLine - 40]byte
+	reserved  atomic.Int64  // see Pool.Reserve
+	_         [cacheLine - 48]byte
 
 	streak          atomic.Uint64 // consecutive failures; see streak.go
 	ejectionDue     atomic.Bool   // the streak has reached its limit; the next Update ejects the backend
@@ -241,7 +242,7 @@ func (b *Backend) acquire() bool {
 	}
 	for {
 		n := b.active.Load()
-		if n >= limit {
+		if limit == fullForNow || n+b.reserved.Load() >= limit {
 			return false
 		}
 		if b.active.CompareAndSwap(n, n+1) {

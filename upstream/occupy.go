@@ -9,3 +9,15 @@ func (p *Pool) Connected(b *Backend) {
 	b.active.Add(1)
 	b.total.Add(1)
 }
+
+// Reserve keeps n more slots of a backend free for other processes, or fewer if n is negative. Reserved slots count
+// toward MaxConnections, but are not connections.
+func (p *Pool) Reserve(b *Backend, n int64) {
+	b.reserved.Add(n)
+	if n < 0 {
+		p.serveQueue()
+	}
+}
+
+// Reserved returns the sum of all calls of Pool.Reserve.
+func (b *Backend) Reserved() int64 { return b.reserved.Load() }

@@ -49,21 +49,29 @@ func newConnectionList() *cobra.Command {
 		Long: `List the open connections, UDP flows and HTTP requests that match all filters. weir keeps serving
 traffic while it collects the list, so anything that starts or ends during that time may be missing.`,
 		Example: `  weir connections --service orders --sort age
-  weir connections --client 10.0.0.0/8 --older-than 1h`,
+  weir connections --client 10.0.0.0/8 --older-than 1h
+  weir connections --all-nodes --source-port 41234`,
 		Args: cobra.ArbitraryArgs,
 	}
 	addConnectionFilters(cmd)
 	sort := cmd.Flags().String("sort", "bytes", "sort `order`: bytes (most first) or age (oldest first)")
 	limit := cmd.Flags().Int("limit", 100, "maximum `number` of rows, up to 1000")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		list, matching, err := findConnections(cmd, args, *sort, *limit)
-		if err == nil {
-			err = printTable(cmd, list)
+		found, err := findConnections(cmd, args, *sort, *limit)
+		if err != nil {
+			return err
 		}
-		if err == nil && matching > len(list) && !wantsJSON(cmd) {
-			fmt.Fprintf(cmd.OutOrStdout(), "%d of %d; see --limit and the filters\n", len(list), matching)
+		if err := printTable(cmd, found.list); err != nil {
+			return err
 		}
-		return err
+		if matching := found.covered.total(); matching > len(found.list) && !wantsJSON(cmd) {
+			fmt.Fprintf(cmd.OutOrStdout(), "%d of %d; see --limit and the filters\n", len(found.list), matching)
+		}
+		found.mentionOthers(cmd)
+		if err := found.covered.err(); err != nil {
+			return fmt.Errorf("the list may be incomplete: %w", err)
+		}
+		return nil
 	}
 	return cmd
 }
@@ -74,6 +82,8 @@ func addConnectionFilters(cmd *cobra.Command) {
 	cmd.Flags().String("kind", "", "only this `kind`: connection, flow or request")
 	cmd.Flags().String("client", "", "only clients with this IP `address`, or in a network such as 10.0.0.0/8")
 	cmd.Flags().Duration("older-than", 0, "only those open for at least this `time`, such as 10m")
+	cmd.Flags().Int("source-port", 0, "only those that the server sees with this client `port`")
+	cmd.Flags().Bool("all-nodes", false, "include the other nodes of the cluster")
 }
 
 func addCloseFlags(cmd *cobra.Command) {
@@ -83,27 +93,61 @@ func addCloseFlags(cmd *cobra.Command) {
 
 func connectionFilter(cmd *cobra.Command, ids []string) admin.ConnectionFilter {
 	age, _ := cmd.Flags().GetDuration("older-than") // fails only for an unknown flag
+	port, _ := cmd.Flags().GetInt("source-port")
 	t := filterOf(cmd)
 	return admin.ConnectionFilter{
-		IDs: ids, Service: t.service, Protocol: t.protocol, Backend: t.server, MinAge: age.Seconds(),
+		IDs: ids, Service: t.service, Protocol: t.protocol, Backend: t.server, MinAge: age.Seconds(), SourcePort: port,
 		Kind: flagValue(cmd, "kind"), Client: flagValue(cmd, "client"), Entrypoint: flagValue(cmd, "entrypoint"),
 	}
 }
 
-// findConnections returns up to limit connections that match the filters, and how many match in total.
-func findConnections(cmd *cobra.Command, ids []string, sort string,
-	limit int) (list []admin.Connection, total int, err error) {
-	if connectionFilter(cmd, ids).MinAge < 0 {
-		return nil, 0, usage(cmd, errors.New("--older-than must not be negative"))
+type foundConnections struct {
+	list            []admin.Connection
+	covered, others nodeCounts // the nodes to which the command applies, and the rest
+}
+
+func (f foundConnections) mentionOthers(cmd *cobra.Command) {
+	if f.others.total() > 0 {
+		fmt.Fprintf(cmd.ErrOrStderr(), "other nodes have matching connections: %s; add --all-nodes to include them\n", f.others)
+	}
+	if err := f.others.err(); err != nil {
+		fmt.Fprintf(cmd.ErrOrStderr(), "warning: other nodes may have matching connections: %v\n", err)
+	}
+}
+
+func onAllNodes(cmd *cobra.Command) bool { return flagValue(cmd, "all-nodes") == "true" }
+
+// findConnections returns up to limit connections that match the filters, and how many match on each node.
+func findConnections(cmd *cobra.Command, ids []string, sort string, limit int) (found foundConnections, err error) {
+	q := admin.ConnectionQuery{
+		ConnectionFilter: connectionFilter(cmd, ids), ByAge: sort == "age", Limit: limit, AllNodes: onAllNodes(cmd),
+	}
+	if q.MinAge < 0 {
+		return found, usage(cmd, errors.New("--older-than must not be negative"))
+	}
+	if sort != "bytes" && sort != "age" {
+		return found, fmt.Errorf("sort %q is none of bytes, age", sort)
 	}
 	err = call(cmd, func(ctx context.Context, c *admin.Client) error {
-		list, total, err = c.Connections(ctx, connectionFilter(cmd, ids), sort, limit)
-		if err == nil && total == 0 {
+		report, err := c.ConnectionsByNode(ctx, q)
+		if lacksRoute(err) && !q.AllNodes && q.SourcePort == 0 {
+			report.Nodes = nodeCounts{{Self: true}}
+			report.Connections, report.Nodes[0].Count, err = c.Connections(ctx, q.ConnectionFilter, sort, limit)
+		}
+		found.list = report.Connections
+		for _, n := range report.Nodes {
+			if n.Self || q.AllNodes {
+				found.covered = append(found.covered, n)
+			} else {
+				found.others = append(found.others, n)
+			}
+		}
+		if err == nil && nodeCounts(report.Nodes).total() == 0 {
 			return checkNames(ctx, c, cmd)
 		}
 		return err
 	})
-	return list, total, err
+	return found, err
 }
 
 func closeConnections(cmd *cobra.Command, ids []string) error {
@@ -111,19 +155,22 @@ func closeConnections(cmd *cobra.Command, ids []string) error {
 	if filter := connectionFilter(cmd, ids); filter.IsEmpty() && !all {
 		return usage(cmd, errors.New("name IDs or a filter, or use --all to close every connection"))
 	}
-	_, matching, err := findConnections(cmd, ids, "bytes", 1)
+	found, err := findConnections(cmd, ids, "bytes", 1)
 	if err != nil {
 		return err
 	}
+	found.mentionOthers(cmd)
 	if flagValue(cmd, "yes") != "true" {
-		fmt.Fprintf(cmd.ErrOrStderr(), "close %s? [y/N] ", count(matching, "connection"))
+		fmt.Fprintf(cmd.ErrOrStderr(), "close %s? [y/N] ", count(found.covered.total(), "connection"))
 		reply, _ := bufio.NewReader(cmd.InOrStdin()).ReadString('\n') // no reply means no
 		if reply = strings.ToLower(strings.TrimSpace(reply)); reply != "y" && reply != "yes" {
 			return errors.New("nothing was closed; enter y, or use --yes")
 		}
 	}
 	return call(cmd, func(ctx context.Context, c *admin.Client) error {
-		request := admin.CloseConnections{ConnectionFilter: connectionFilter(cmd, ids), All: all, By: operator()}
+		request := admin.CloseConnections{
+			ConnectionFilter: connectionFilter(cmd, ids), All: all, By: operator(), AllNodes: onAllNodes(cmd),
+		}
 		result, err := c.CloseConnections(ctx, request)
 		if err != nil {
 			return err

@@ -22,7 +22,7 @@ continue. SERVER alone drains it in all services.
 
 With --over, weir closes open connections gradually over that time, so that their clients do not all
 reconnect at once. Requests in flight may finish. With --wait, the command returns when no
-connections are left and you can stop the server.
+connections are left on any node and you can stop the server. It fails if it cannot ask a node.
 
 ` + overrideHelp,
 		Example: `  weir drain orders 10.0.0.1:5432
@@ -41,14 +41,6 @@ connections are left and you can stop the server.
 		targets, err := findTargets(cmd, args)
 		if err != nil {
 			return err
-		}
-		if *wait && *over == 0 {
-			if alone, err := isOnlyProcess(cmd); err != nil {
-				return err
-			} else if !alone {
-				return usage(cmd, errors.New("--wait needs --over here, because other nodes or the old process of an "+
-					"upgrade may also have connections to the server"))
-			}
 		}
 		drain := admin.Order{Drain: new(true), Over: *over}
 		for _, t := range targets {
@@ -89,64 +81,72 @@ drain is active. SERVER alone ends its drain in all services.
 	return cmd
 }
 
-// isOnlyProcess reports whether the running weir has all connections: there are no other nodes and no old processes.
-func isOnlyProcess(cmd *cobra.Command) (bool, error) {
-	status, err := fetch(cmd, (*admin.Client).Status)
-	if err != nil {
-		return false, err
-	}
-	c := status.Cluster
-	return len(status.OldProcesses) == 0 && (c == nil || c.Members["alive"]+c.Members["failed"] <= 1), nil
-}
-
 const (
 	drainPoll     = 250 * time.Millisecond
 	drainProgress = 10 * time.Second // time between progress messages
+	drainPatience = 5 * time.Second  // how long a node may be unreachable, as during its upgrade
 	drainSkew     = 2 * time.Second  // how much later than this node another one may close its last connections
 )
 
-// waitUntilDrained waits until no target has connections. Other nodes and old processes do not report their
-// connections, so it also waits for the time within which the drain makes them close all.
+// waitUntilDrained waits until no node has connections to the targets. A node of an earlier release does not report
+// its connections, but has closed them at the end of a timed drain.
 func waitUntilDrained(cmd *cobra.Command, targets []target, drain admin.Order) error {
 	end := time.Now().Add(drain.Over + drainSkew)
-	alone, err := isOnlyProcess(cmd)
-	if err != nil {
-		return err
-	}
+	confirmed, completeAt := false, time.Now()
 	for reported := time.Now(); ; time.Sleep(drainPoll) {
-		left, err := countActive(cmd, targets)
+		nodes, err := countActive(cmd, targets)
 		if err == nil {
 			err = checkStillDrained(cmd, targets)
 		}
-		switch {
-		case err != nil:
+		if err != nil {
 			return err
-		case left == 0 && (alone || time.Now().After(end)):
+		}
+		closing := slices.ContainsFunc(nodes, isOutdated) && time.Now().Before(end)
+		if drain.Over > 0 {
+			nodes = slices.DeleteFunc(nodes, isOutdated)
+		}
+		incomplete := nodes.err()
+		if incomplete == nil {
+			completeAt = time.Now()
+		}
+		switch {
+		case nodes.total() > 0 || closing:
+			if time.Since(reported) >= drainProgress {
+				reported = time.Now()
+				fmt.Fprintln(cmd.ErrOrStderr(), count(nodes.total(), "connection"), "left")
+			}
+		case incomplete != nil:
+			if time.Since(completeAt) >= drainPatience {
+				return fmt.Errorf("the drain is active, but connections may be left: %w", incomplete)
+			}
+		case confirmed:
+			fmt.Fprintln(cmd.ErrOrStderr(), "no connections are left")
+			return nil
+		default: // count again, because a node may open connections until it has the drain
 			if err := checkConfirmed(cmd, targets, drain); err != nil {
 				return err
 			}
-			fmt.Fprintln(cmd.ErrOrStderr(), "no connections are left")
-			return nil
-		case time.Since(reported) >= drainProgress:
-			reported = time.Now()
-			fmt.Fprintln(cmd.ErrOrStderr(), count(left, "connection"), "left")
+			confirmed = true
 		}
 	}
 }
 
-// countActive returns the number of connections, requests and flows that the targets have on this node.
-func countActive(cmd *cobra.Command, targets []target) (active int64, err error) {
-	err = call(cmd, func(ctx context.Context, c *admin.Client) error {
-		servers, err := c.Backends(ctx, "", "")
-		for _, s := range servers {
-			if slices.ContainsFunc(targets,
-				func(t target) bool { return t.matches(s.Service, s.Protocol, s.Address) }) {
-				active += s.Active
-			}
+// countActive returns the number of connections, requests and flows that each target has on each node.
+func countActive(cmd *cobra.Command, targets []target) (all nodeCounts, err error) {
+	for _, t := range targets {
+		nodes, err := fetch(cmd, func(c *admin.Client, ctx context.Context) ([]admin.NodeConnections, error) {
+			return c.ActiveByNode(ctx, t.service, t.protocol, t.server)
+		})
+		if lacksRoute(err) {
+			return nil, fmt.Errorf("the drain is active, but cannot be awaited; if weir is older than this command, "+
+				`run "weir upgrade": %w`, err)
 		}
-		return err
-	})
-	return active, err
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, nodes...)
+	}
+	return all, nil
 }
 
 // checkStillDrained returns an error if someone has ended the drain of a target.

@@ -32,7 +32,7 @@ when idle, and fail when their server stops. For a PostgreSQL switchover without
 PgBouncer in front of weir and pause it instead.
 
 The hold ends automatically after --for. If anything is still in flight then, the command fails. In
-a cluster, the hold applies to all nodes.`,
+a cluster, the hold applies to all nodes, and the command fails if it cannot ask one of them.`,
 		Example: `  weir hold shop
   weir hold orders --for 2m`,
 		Args: argCount(1, 1),
@@ -87,16 +87,33 @@ func holdConfirmations(h *admin.Held) string {
 	return confirmations(len(h.Nodes), h.Missing, "runs a version that supports holds")
 }
 
-// waitUntilIdle waits until a held service has nothing in flight on the nodes that have confirmed the hold.
+// countInFlight returns what a held service has in flight. The nodes publish their numbers with a delay, so it asks
+// them before it returns zero.
+func countInFlight(ctx context.Context, c *admin.Client, held *admin.Held) (published nodeCounts, err error) {
+	for _, n := range held.Nodes {
+		published = append(published, admin.NodeConnections{Node: n.Name, Count: n.Open})
+	}
+	if published.total() > 0 {
+		return published, nil
+	}
+	nodes, err := c.ActiveByNode(ctx, held.Service, held.Protocol, "")
+	if lacksRoute(err) {
+		return published, nil
+	}
+	return slices.DeleteFunc(nodes, isOutdated), err
+}
+
+// waitUntilIdle waits until all nodes have confirmed a hold, and have nothing in flight.
 func waitUntilIdle(ctx context.Context, c *admin.Client, held *admin.Held) (*admin.Held, error) {
 	for {
-		var inFlight []string
-		for _, n := range held.Nodes {
-			if n.Open > 0 {
-				inFlight = append(inFlight, fmt.Sprintf("%d on %s", n.Open, n.Name))
-			}
-		}
-		if len(inFlight) == 0 {
+		inFlight, err := countInFlight(ctx, c, held)
+		switch {
+		case err != nil:
+			return nil, err
+		case inFlight.total() > 0:
+		case inFlight.err() != nil:
+			return nil, fmt.Errorf("the hold has begun, but connections may be in flight: %w", inFlight.err())
+		case len(held.Missing) == 0:
 			return held, nil
 		}
 		if err := backoff.Sleep(ctx, holdPoll); err != nil {
@@ -109,9 +126,11 @@ func waitUntilIdle(ctx context.Context, c *admin.Client, held *admin.Held) (*adm
 		i := slices.IndexFunc(holds, func(h admin.Held) bool {
 			return h.Service == held.Service && h.Protocol == held.Protocol
 		})
+		if i < 0 && inFlight.total() == 0 {
+			return nil, errors.New("the hold has ended without a confirmation from " + strings.Join(held.Missing, ", "))
+		}
 		if i < 0 {
-			return nil, errors.New("the hold has ended with connections or requests still in flight: " +
-				strings.Join(inFlight, ", "))
+			return nil, errors.New("the hold has ended with connections or requests still in flight: " + inFlight.String())
 		}
 		held = &holds[i]
 	}

@@ -315,6 +315,10 @@ func TestHelpExamples(t *testing.T) {
 			Failures:         func() []admin.Failure { return nil },
 			Connections:      func(admin.ConnectionFilter, bool, int) ([]admin.Connection, int, error) { return nil, 0, nil },
 			CloseConnections: func(admin.CloseConnections) (int, error) { return 0, nil },
+			ConnectionsByNode: func(context.Context, admin.ConnectionQuery) (admin.ConnectionReport, error) {
+				return admin.ConnectionReport{}, nil
+			},
+			ActiveByNode: func(context.Context, admin.ConnectionFilter) ([]admin.NodeConnections, error) { return nil, nil },
 		},
 		Upgrade: func(context.Context, time.Duration, time.Duration) (admin.Upgraded, error) {
 			return admin.Upgraded{}, nil

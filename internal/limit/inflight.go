@@ -40,6 +40,17 @@ func (f *InFlight) AcquireKey(k Key) (admitted, counted bool) {
 		_, _, others := f.elsewhere.look(first, tag)
 		amount -= min(others, amount)
 	}
+	return f.acquire(k, first, tag, amount)
+}
+
+// Occupy takes a slot for a connection that is already open, even beyond the limit.
+func (f *InFlight) Occupy(client netip.Addr) {
+	k := f.table.client(client)
+	first, tag := f.table.place(k)
+	f.acquire(k, first, tag, countMask)
+}
+
+func (f *InFlight) acquire(k Key, first int, tag, amount uint64) (admitted, counted bool) {
 	for {
 		at, seen, open := f.table.look(first, tag)
 		switch {

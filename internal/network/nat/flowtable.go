@@ -1,6 +1,7 @@
 package nat
 
 import (
+	"cmp"
 	"net/netip"
 	"sync"
 	"time"
@@ -38,6 +39,7 @@ type Server struct {
 // Record describes a flow that has ended.
 type Record struct {
 	Client, Local netip.AddrPort // the two ends as the client sees them
+	SourcePort    uint16         // the port that the server sees
 	Start, End    time.Time
 	In, Out       Traffic
 	Reason        EndReason
@@ -88,7 +90,8 @@ type flowEntry struct {
 	end           int64          // Unix nanoseconds; zero while the flow is open
 	in, out       Traffic
 	reason        EndReason
-	generation    int  // the last dump that included the flow
+	generation    int // the last dump that included the flow
+	sourcePort    uint16
 	timedOut      bool // Unanswered has been called
 	tcp           bool
 	established   bool // when it was first seen, as is a connection that has moved here
@@ -166,7 +169,7 @@ func (t *flowTable) remove(key flowKey, e *flowEntry) {
 	delete(t.entries, key)
 	t.record = Record{
 		Client: e.client, Local: e.local, Start: time.Unix(0, e.start), End: time.Unix(0, e.end),
-		In: e.in, Out: e.out, Reason: e.reason,
+		In: e.in, Out: e.out, Reason: e.reason, SourcePort: e.sourcePort,
 	}
 	e.counters.Record(&t.record)
 	freelist.Push(&t.free, e)
@@ -180,6 +183,7 @@ func (t *flowTable) add(key flowKey, f *flow, now time.Time, adopted bool) *flow
 	}
 	e := freelist.Pop(&t.free)
 	*e = flowEntry{counters: a, client: f.client, local: f.local, start: f.start, generation: t.generation}
+	e.sourcePort = f.source.Port()
 	e.tcp = f.protocol == unix.IPPROTO_TCP
 	e.established = f.state > synReceived && f.state < timeWait
 	if !f.masqueraded() {
@@ -358,19 +362,23 @@ func (t *flowTable) hasFlows() bool {
 	return len(t.entries) > 0
 }
 
-// describe returns the public view of an open flow. ok is false if the flow is unknown or has ended.
+// describe returns the public view of an open flow, even if it has not been counted yet. ok is false if its server is
+// unknown, or the flow has ended.
 func (t *flowTable) describe(f *flow) (out Flow, ok bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	e := t.entries[flowKey{f.id, f.client.Port()}]
-	if e == nil || e.end != 0 {
+	counters, start := t.countersOf(f), cmp.Or(f.start, time.Now().UnixNano())
+	if e := t.entries[flowKey{f.id, f.client.Port()}]; e != nil && e.end == 0 {
+		counters, start = cmp.Or(counters, e.counters), e.start
+	}
+	if counters == nil || (f.protocol == unix.IPPROTO_TCP && f.state >= timeWait) {
 		return out, false
 	}
 	out = Flow{
-		ID: uint64(f.id)<<16 | uint64(f.client.Port()), Counters: e.counters, Client: f.client, Local: f.local,
-		Start: time.Unix(0, e.start), UDP: f.protocol == unix.IPPROTO_UDP, number: f.mark & numberMask,
+		ID: uint64(f.id)<<16 | uint64(f.client.Port()), Counters: counters, Client: f.client, Local: f.local,
+		Start: time.Unix(0, start), UDP: f.protocol == unix.IPPROTO_UDP, number: f.mark & numberMask,
 		Connected: f.state != synSent && f.state != synReceived, keepClient: f.mark&keepClientFlag != 0,
-		resets: f.resets(nil),
+		resets: f.resets(nil), SourcePort: f.source.Port(),
 	}
 	out.In, out.Out = f.payload()
 	return out, true
@@ -381,6 +389,7 @@ type Flow struct {
 	ID            uint64 // unique among open flows
 	Counters      Counters
 	Client, Local netip.AddrPort // the two ends as the client sees them
+	SourcePort    uint16         // the port that the server sees
 	Start         time.Time
 	In, Out       Traffic
 	UDP           bool

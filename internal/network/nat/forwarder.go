@@ -291,7 +291,9 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 	wait = min(wait, f.ender.endDueFlows(pending.toEnd, now))
 	pending.change.finish()
 	wait = min(wait, f.drainer.step(now))
-	wait = min(wait, f.reconciler.step(now))
+	if !probing { // otherwise its callbacks would run before the flows are counted
+		wait = min(wait, f.reconciler.step(now))
+	}
 	wait = min(wait, f.halfOpen.step(now))
 	wait = min(wait, f.refusals.step(now))
 	wait = min(wait, f.resetter.send(resetTimeSlice))

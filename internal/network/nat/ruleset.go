@@ -53,6 +53,7 @@ func (r *ruleset) forget() { r.loaded = nil }
 // assignMarks gives each server a mark.
 func (r *ruleset) assignMarks(want []Service) {
 	r.adoptMarks()
+	r.marks.rename(want)
 	for _, s := range want {
 		for _, t := range s.Targets {
 			r.marks.of(server{encode(s.Name), t.Addr})

@@ -24,6 +24,9 @@ type Service struct {
 	// HashAddrs has the address that hashing uses in place of a server's address. It may be nil.
 	HashAddrs map[netip.AddrPort]netip.AddrPort
 
+	// RenamedTo is the service that takes over the flows to the Inactive servers. It may be empty.
+	RenamedTo string
+
 	// TargetsVary means that other hosts have other targets, so no hash can replace a flow's pin.
 	TargetsVary bool
 

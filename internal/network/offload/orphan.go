@@ -32,7 +32,8 @@ func (e *Engine) locked(start, length int64) bool {
 // Orphan is a flow that another process has left. It must be passed to Worker.Adopt.
 type Orphan struct {
 	Label
-	Peer netip.AddrPort // of the client's socket
+	Peer, Local netip.AddrPort // of the client's socket
+	SourcePort  uint16         // the port that the server sees
 
 	slot    uint32
 	sockets [2]int // -1 = none
@@ -78,6 +79,7 @@ func (e *Engine) claim(slot uint32) (o Orphan, ok bool) {
 		return o, false
 	}
 	o = Orphan{Label: labelOf(f), Peer: f.Peers[client].Key.Remote(), slot: slot, sockets: [2]int{-1, -1}}
+	o.Local, o.SourcePort = f.Peers[client].Key.Local(), f.Peers[server].Key.Local().Port()
 	if f.State.Load() == translator.Active {
 		if o.sockets[server] = restoreSocket(f, server); o.sockets[server] < e.scarceFrom {
 			o.sockets[client] = restoreSocket(f, client)

@@ -66,6 +66,10 @@ func appendMembers(dst []byte, r *Record, qualify bool) []byte {
 	dst = appendName(dst, `,"RouterName":`, r.Router)
 	dst = appendName(dst, `,"ServiceName":`, r.Service)
 	dst = appendJSONAddr(dst, `,"ServiceAddr":`, r.Backend)
+	if r.SourcePort != 0 {
+		dst = append(dst, `,"SourcePort":`...)
+		dst = strconv.AppendUint(dst, uint64(r.SourcePort), 10)
+	}
 	switch r.Protocol {
 	case UDP:
 		dst = appendJSONFlow(dst, r)

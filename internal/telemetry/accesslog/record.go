@@ -62,6 +62,8 @@ type Record struct {
 	Local   netip.AddrPort // the address to which the client connected
 	Backend netip.AddrPort // the backend that served it or was tried last; invalid if none
 
+	SourcePort uint16 // the port that the backend sees; zero if unknown; in JSON only
+
 	Entrypoint string
 	Router     string // empty if none matched
 	Service    string // empty if none was reached

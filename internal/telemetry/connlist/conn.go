@@ -69,6 +69,8 @@ type Conn struct {
 	Backend    netip.AddrPort // invalid if none
 	Entrypoint string
 	Service    string
+	Pool       string // the service that has the backend, which may be a child of Service; may be empty
+	SourcePort uint16 // the port that the backend sees; zero if unknown
 	ServerName string // SNI
 	Phase      string
 	Start      time.Time
@@ -86,6 +88,8 @@ type Filter struct {
 	Protocol   string // as in Conn
 	Backend    netip.AddrPort
 	Entrypoint string
+	SourcePort uint16
+	NoFlows    bool      // excludes UDP flows
 	Before     time.Time // selects only what started before this time
 }
 
@@ -94,7 +98,9 @@ func (f *Filter) Matches(c *Conn) bool {
 	switch {
 	case f.Kind != 0 && f.Kind != c.ID.Kind,
 		f.Client.IsValid() && !f.Client.Contains(c.Client.Addr()),
-		f.Service != "" && f.Service != c.Service,
+		f.Service != "" && f.Service != c.Service && f.Service != c.Pool,
+		f.SourcePort != 0 && f.SourcePort != c.SourcePort,
+		f.NoFlows && c.ID.Kind == Flow,
 		f.Protocol != "" && f.Protocol != c.Protocol,
 		f.Backend.IsValid() && f.Backend != c.Backend,
 		f.Entrypoint != "" && f.Entrypoint != c.Entrypoint,

@@ -99,6 +99,7 @@ type record struct {
 	Protocol                             string
 	Entrypoint                           string `json:"entryPointName"`
 	ClientAddr, ClientHost, ClientPort   string
+	SourcePort                           int
 	PeerAddr, LocalAddr                  string
 	RouterName, ServiceName, ServiceAddr string
 	TLSMode, TLSVersion, SNI, ALPN       string

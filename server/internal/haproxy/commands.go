@@ -134,7 +134,11 @@ func (s *session) showInfo([]string) error {
 	fmt.Fprintf(s.out, "Name: weir\nVersion: 2.0.0-weir-%s\n", state.Version)
 	fmt.Fprintf(s.out, "Nbthread: %d\nNbproc: 1\nProcess_num: 1\nPid: %d\n", len(state.Loops), state.PID)
 	fmt.Fprintf(s.out, "Uptime: %dd %dh%02dm%02ds\nUptime_sec: %d\n", up/86400, up/3600%24, up/60%60, up%60, up)
-	fmt.Fprintf(s.out, "Maxconn: %d\nCurrConns: %d\n", state.Connections.Max, state.Connections.Active)
+	open := state.Connections.Active
+	for _, p := range state.OldProcesses {
+		open += p.Connections
+	}
+	fmt.Fprintf(s.out, "Maxconn: %d\nCurrConns: %d\n", state.Connections.Max, open)
 	fmt.Fprintf(s.out, "CumConns: %d\nnode: %s\n", total, control.Hostname())
 	return nil
 }

@@ -39,17 +39,21 @@ type Forwarder struct {
 	nat      atomic.Pointer[nat.Forwarder] // nil until it is needed
 	sweeper  *sweep.Sweeper
 
-	applied    ruleInputs
-	lastChange atomic.Pointer[nat.Change] // nil before the first change
-	ending     []func()                   // end flows in the next Reconcile, once new clients get other servers
-	early      []func()                   // repeat the calls of EndFlows from before the first rules
-	counters   map[route]*counters
-	records    *accesslog.Buffer // shared by all counters
-	shares     shares
-	routing    clientRouting
-	offload    offloader
-	changed    atomic.Bool // the servers' shares may need to change
-	adjust     *time.Timer // sets changed; nil until it is needed
+	applied     ruleInputs
+	lastChange  atomic.Pointer[nat.Change] // nil before the first change
+	ending      []func()                   // end flows in the next Reconcile, once new clients get other servers
+	early       []func()                   // repeat the calls of EndFlows from before the first rules
+	origins     map[nat.Server]*origin
+	formerPools []*topology.Pool    // the pools of former origins
+	counters    map[route]*counters // of the origins
+	flows       map[*upstream.Backend]*backendFlows
+	adopted     chan struct{}     // closed when the flows of earlier processes have been counted
+	records     *accesslog.Buffer // shared by all counters
+	shares      shares
+	routing     clientRouting
+	offload     offloader
+	changed     atomic.Bool // the servers' shares may need to change
+	adjust      *time.Timer // sets changed; nil until it is needed
 }
 
 // ruleInputs changes whenever the rules may have to change.
@@ -79,6 +83,7 @@ func TableName(paths []string, cfg *config.Config) string {
 // New returns a forwarder that creates its nftables table only when an entrypoint needs it.
 func New(loop *control.Loop, t *topology.Topology, n *node.Node, table string) *Forwarder {
 	k := &Forwarder{loop: loop, log: loop.Log, topology: t, node: n, table: table}
+	k.flows, k.adopted = make(map[*upstream.Backend]*backendFlows), make(chan struct{})
 	k.offload = offloader{loop: loop, topology: t, name: table}
 	k.shares = shares{full: make(map[*upstream.Backend]bool), pools: make(map[*topology.Pool]*poolShares)}
 	n.Subscribe(node.Subscriber{Datagram: k.receivePins})
@@ -120,6 +125,9 @@ func (k *Forwarder) Reconcile(now time.Time) (next time.Time) {
 			inputs.updates += pool.Updates()
 		}
 	}
+	for _, pool := range k.formerPools {
+		inputs.updates += pool.Updates()
+	}
 	before := k.applied
 	if k.changed.Swap(false) || inputs != k.applied {
 		k.updateRules(inputs)
@@ -147,6 +155,9 @@ func (k *Forwarder) updateRules(inputs ruleInputs) {
 	if f == nil {
 		if len(services) == 0 && (!first || !nat.TableExists(k.table)) {
 			k.applied, k.early = inputs, nil
+			if first {
+				close(k.adopted)
+			}
 			return
 		}
 		f, k.records = nat.New(k.table, k.log), k.topology.AccessLog().NewBuffer()
@@ -160,6 +171,9 @@ func (k *Forwarder) updateRules(inputs ruleInputs) {
 		f.StartProbing(services)
 		return // keep the previous process's rules, which are based on more knowledge
 	}
+	if !inputs.replaced && (first || k.applied.replaced) {
+		k.inheritOrigins()
+	}
 	k.applied = inputs
 	if inputs.replaced {
 		f.Suspend()
@@ -167,8 +181,14 @@ func (k *Forwarder) updateRules(inputs ruleInputs) {
 	}
 	f.SetCounters(k.updateCounters(), k.nearsLimit())
 	f.SetRollbackDeadline(k.topology.TrialEnd())
-	f.Set(services)
+	former, pools := k.formerServices()
+	k.formerPools = pools
+	f.Set(append(services, former...))
 	k.countUnseen()
+	k.countFormer()
+	if first {
+		k.finishAdoption()
+	}
 	for _, repeat := range k.early {
 		repeat()
 	}
@@ -201,23 +221,16 @@ func (k *Forwarder) services(now time.Time) (all []nat.Service) {
 			NoEvents: p.Kernel.NoEvents, Floating: k.topology.Plan().SharesAddress(p),
 			HashAddrs: pool.Live().HashAddrs(), TargetsVary: pool.Options().Zones != nil,
 		}
-		if !p.Kernel.Draining {
-			service.Allowed = k.topology.Plan().AllowLists(p.Kernel)
-			service.Targets = k.shares.targets(pool, now)
-			dynamic = dynamic || isDynamic(pool)
-		}
+		service.Allowed = k.topology.Plan().AllowLists(p.Kernel)
+		service.Targets = k.shares.targets(pool, now)
+		dynamic = dynamic || isDynamic(pool)
 		if service.Floating && service.KeepClient && !service.TargetsVary {
 			service.Nominal = nominalTargets(pool)
 		}
 		for _, b := range pool.Backends() {
-			if status := b.Live().Status(); keepsFlows(p.UDP != nil, status) {
-				service.Inactive = append(service.Inactive, b.Live().Addr())
-				if status.Health == upstream.Down || status.Ejected() {
-					service.Down = append(service.Down, b.Live().Addr())
-				}
-			}
+			addInactive(&service, b.Live())
 		}
-		if !e.Closed() && !p.Kernel.Draining {
+		if !e.Closed() {
 			service.Addrs = matchAddrs(e.Addrs(), p.Addrs)
 		}
 		all = append(all, service)
@@ -229,6 +242,18 @@ func (k *Forwarder) services(now time.Time) (all []nat.Service) {
 		k.adjust.Reset(adjustInterval)
 	}
 	return all
+}
+
+// addInactive lists a backend as one that keeps its flows, if it does.
+func addInactive(s *nat.Service, b *upstream.Backend) {
+	status := b.Status()
+	if !keepsFlows(s.Network == "udp", status) {
+		return
+	}
+	s.Inactive = append(s.Inactive, b.Addr())
+	if status.Health == upstream.Down || status.Ejected() {
+		s.Down = append(s.Down, b.Addr())
+	}
 }
 
 // nominalTargets returns the servers that get new connections when all are healthy and none is drained, with their
@@ -303,11 +328,11 @@ func (k *Forwarder) EndFlows(match topology.FlowFilter, reason accesslog.Reason,
 		}
 	}
 	if deadline.IsZero() {
-		schedule(func(r route) { k.nat.Load().EndFlows(r.entrypoint, r.backend.Addr()) })
+		schedule(func(r route) { k.nat.Load().EndFlows(r.server.Service, r.server.Addr) })
 		return func() {}
 	}
 	drain := func(until time.Time) {
-		schedule(func(r route) { k.nat.Load().Drain(r.entrypoint, r.backend.Addr(), until) })
+		schedule(func(r route) { k.nat.Load().Drain(r.server.Service, r.server.Addr, until) })
 	}
 	drain(deadline)
 	return func() { drain(time.Time{}) }

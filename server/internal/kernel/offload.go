@@ -29,6 +29,7 @@ type offloader struct {
 	checked  bool                           // whether a previous process has left connections
 
 	orphans  []offload.Orphan // claimed, and waiting until the servers are known
+	from     *l4.Ledger       // counts the orphans until they are adopted; may be nil
 	role     control.Role
 	interval time.Duration
 	searchAt time.Time // zero if no other process exists
@@ -95,6 +96,7 @@ func (o *offloader) adopt(now time.Time) {
 		add(key.String())
 	}
 	receiver := l4.NewConnReceiver(o.topology.Engine(), topology.ConnTargets(o.topology))
+	receiver.From = o.from
 	for batch := range slices.Chunk(o.orphans, adoptionBatch) {
 		receiver.Adopt(batch, names)
 	}

@@ -28,6 +28,7 @@ func (k *Forwarder) Start() {
 func (k *Forwarder) Export(p *control.Parcel) {
 	if p.Stage == control.Transfer {
 		p.Put("sweep", k.sweeper.Export())
+		p.Put("kernelFlows", k.exportCounts())
 	}
 }
 
@@ -37,6 +38,9 @@ func (k *Forwarder) Import(p *control.Parcel) {
 		var state sweep.State
 		p.Get("sweep", &state)
 		k.sweeper.Import(state)
+		var counts []flowCount
+		p.Get("kernelFlows", &counts)
+		k.importCounts(counts)
 	}
 }
 

@@ -16,6 +16,7 @@ import (
 // counters counts and logs the flows that the kernel forwards on a route, in the same places as the relay would.
 type counters struct {
 	route
+	flows  *backendFlows
 	log    *accesslog.Buffer
 	record accesslog.Record
 	ended  atomic.Uint32 // the accesslog.Reason for flows that weir has ended
@@ -25,40 +26,12 @@ type counters struct {
 
 // route is the path of a flow. A reload that changes it creates new counters.
 type route struct {
+	server                      nat.Server // has the name of the entrypoint that opened the flow
 	entrypoint, router, service string
 	udp, noEvents               bool
 	tallies                     [2]l4.Tally // the entrypoint's and the service's counters
 	pool                        *upstream.Pool
 	backend                     *upstream.Backend
-}
-
-// updateCounters returns the counters of all backends that may have flows in the kernel. It keeps existing counters.
-func (k *Forwarder) updateCounters() map[nat.Server]nat.Counters {
-	all, before := make(map[nat.Server]nat.Counters), k.counters
-	k.counters = make(map[route]*counters)
-	for name, e := range k.topology.Entrypoints() {
-		p, pool := k.topology.Plan().Entrypoints[name].Kernel, k.poolOf(name)
-		if pool == nil {
-			continue
-		}
-		r := route{
-			entrypoint: name, router: p.Router, service: p.Service.Name, udp: e.UDP() != nil, noEvents: p.NoEvents,
-			tallies: k.topology.Tallies(name, p.Service), pool: pool.Live(),
-		}
-		backends := k.topology.Drains().Backends(p.Service)
-		for _, b := range pool.Backends() {
-			backends = append(backends, b.Live())
-		}
-		for _, b := range backends {
-			r.backend = b
-			c := before[r]
-			if c == nil {
-				c = &counters{route: r, log: k.records, full: k.reviewShares}
-			}
-			k.counters[r], all[nat.Server{Service: name, Addr: b.Addr()}] = c, c
-		}
-	}
-	return all
 }
 
 // countUnseen adds one connection to each backend that has just been drained, removed or held, until the real count is
@@ -76,10 +49,12 @@ func (k *Forwarder) countUnseen() {
 
 // Begin implements nat.Counters.
 func (c *counters) Begin(adopted bool) {
-	if adopted {
-		c.pool.Occupy(c.backend)
-	} else {
+	c.flows.open.Add(1)
+	switch {
+	case !adopted:
 		c.pool.Connected(c.backend)
+	case c.flows.inherited.Add(-1) < 0:
+		c.pool.Occupy(c.backend)
 	}
 	for _, t := range c.tallies {
 		t.Open(1)
@@ -125,6 +100,7 @@ func (c *counters) End(why nat.EndReason) {
 	for _, t := range c.tallies {
 		t.End(reason)
 	}
+	c.flows.open.Add(-1)
 	c.pool.Release(c.backend)
 }
 
@@ -133,6 +109,8 @@ func (c *counters) HandOver() {
 	for _, t := range c.tallies {
 		t.Open(-1)
 	}
+	c.flows.open.Add(-1)
+	c.pool.Reserve(c.backend, 1)
 	c.pool.Release(c.backend)
 }
 
@@ -165,7 +143,7 @@ func (c *counters) Record(r *nat.Record) {
 		return
 	}
 	c.record = accesslog.Record{
-		Start: r.Start, By: by, Reason: reason, Client: r.Client, Peer: r.Client, Local: r.Local,
+		Start: r.Start, By: by, Reason: reason, Client: r.Client, Peer: r.Client, Local: r.Local, SourcePort: r.SourcePort,
 		Entrypoint: c.entrypoint, Router: c.router, Service: c.service, Backend: c.backend.Addr(),
 		In: r.In.Bytes, Out: r.Out.Bytes, Total: r.End.Sub(r.Start), BackendName: c.backend.Endpoint().Name,
 	}
@@ -182,7 +160,7 @@ func (c *counters) describe(f *nat.Flow, loop int) connlist.Conn {
 	conn := connlist.Conn{
 		ID: connlist.ID{Kind: connlist.Connection, Loop: loop, Key: f.ID}, Protocol: "tcp", Client: f.Client,
 		Entrypoint: c.entrypoint, Service: c.service, Backend: c.backend.Addr(), Phase: "connecting",
-		Start: f.Start, In: f.In.Bytes, Out: f.Out.Bytes,
+		Start: f.Start, In: f.In.Bytes, Out: f.Out.Bytes, SourcePort: f.SourcePort,
 	}
 	if c.udp {
 		conn.ID.Kind, conn.Protocol = connlist.Flow, "udp"
@@ -196,8 +174,11 @@ func (c *counters) describe(f *nat.Flow, loop int) connlist.Conn {
 // eachFlow calls do for each matching open flow in the kernel.
 func (k *Forwarder) eachFlow(want *connlist.Filter, do func(connlist.Conn, *nat.Flow)) error {
 	forwarder := k.nat.Load()
-	if forwarder == nil || want.Kind == connlist.Request {
+	if forwarder == nil || want.Kind == connlist.Request || k.loop.Phase().Replaced() {
 		return nil
+	}
+	if err := k.AwaitAdoption(); err != nil {
+		return err
 	}
 	loop := k.topology.View().Engine.Loops() // the kernel gets the number after the last event loop
 	return forwarder.EachFlow(func(f nat.Flow) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/weirlb/weir/admin"
@@ -86,8 +87,8 @@ func (op *Operator) Reconcile(time.Time) (next time.Time) {
 // is kept, so that an older hold is not mistaken for a new one.
 func (op *Operator) countOpen(pool *topology.Pool, now time.Time) {
 	h, open := pool.Hold(), 0
-	for _, b := range pool.Backends() {
-		open += int(b.Live().Active())
+	for _, b := range slices.Concat(pool.Live().Backends(), pool.Live().Former()) {
+		open += int(b.Active())
 	}
 	if !h.Until.IsZero() && !now.Before(h.Until) {
 		h.Until, h.For, h.Published = time.Time{}, 0, false // a node that joins now must not hold the service again

@@ -97,16 +97,4 @@ type Kernel struct {
 	KeepClient bool // servers see the client's address
 	DSR        bool // direct server return
 	NoEvents   bool // conntrack events are off
-	Draining   bool // weir relays new connections, while open connections continue in the kernel
-}
-
-// KeepKernelFlows lets open connections continue in the kernel at entrypoints that switch to relaying.
-func (p *Plan) KeepKernelFlows(before *Plan) {
-	for name, e := range p.Entrypoints {
-		if was := before.Entrypoints[name].Kernel; e.Kernel == nil && was != nil && !was.DSR {
-			e.Kernel = new(*was)
-			e.Kernel.Draining = true
-			p.Entrypoints[name] = e
-		}
-	}
 }

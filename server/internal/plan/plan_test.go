@@ -17,9 +17,7 @@ func TestWildcardEntrypointsHaveAFamily(t *testing.T) {
 	}
 }
 
-// TestKernelFlowsOutliveAChange checks that connections go on in the kernel when a reload makes the process relay new ones, and until the service
-// is removed.
-func TestKernelFlowsOutliveAChange(t *testing.T) {
+func TestAutoForwardsOnlyWithoutServerNames(t *testing.T) {
 	with := func(forwarding, router string) *Plan {
 		return mustCompile(t, `
 entryPoints: { db: { address: "127.0.0.1:0", forwarding: `+forwarding+` } }
@@ -32,20 +30,6 @@ tcp:
 	named := with("auto", ", named: { rule: \"HostSNI(`a.test`)\", service: db, tls: { passthrough: true } }")
 	if before.Entrypoints["db"].Kernel == nil || named.Entrypoints["db"].Kernel != nil {
 		t.Fatal("the kernel does not forward where it can, and only there")
-	}
-	named.KeepKernelFlows(before)
-	if k := named.Entrypoints["db"].Kernel; k == nil || !k.Draining {
-		t.Errorf("after a router with a name was added, the plan for the kernel is %+v", k)
-	}
-	relay := with("relay", "")
-	relay.KeepKernelFlows(named)
-	if k := relay.Entrypoints["db"].Kernel; k == nil || !k.Draining {
-		t.Errorf("after a further reload, it is %+v", k)
-	}
-	again := with("kernel", "")
-	again.KeepKernelFlows(relay)
-	if again.Entrypoints["db"].Kernel.Draining {
-		t.Error("the kernel does not get new connections again")
 	}
 }
 

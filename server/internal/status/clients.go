@@ -19,7 +19,7 @@ type clients struct {
 	mu       sync.Mutex
 	samples  [samplesPerMinute]clientSample // a ring
 	next     int
-	cached   []admin.ClientTraffic // reused for connectionsTTL
+	cached   []admin.ClientTraffic // reused for time.Second
 	cachedAt time.Time
 }
 
@@ -63,7 +63,7 @@ func (r *Reader) Clients() []admin.ClientTraffic {
 	v, c := r.topology.View(), &r.clients
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if v.Engine == nil || time.Since(c.cachedAt) < connectionsTTL {
+	if v.Engine == nil || time.Since(c.cachedAt) < time.Second {
 		return c.cached
 	}
 	sums, period := make(clientCounts), time.Duration(0)

@@ -10,6 +10,7 @@ import (
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
+	"github.com/weirlb/weir/server/internal/account"
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
@@ -69,7 +70,7 @@ type loggedFailure struct {
 func parseFailure(failure *accesslog.Failure) *loggedFailure {
 	f := &loggedFailure{Failure: failure}
 	_ = json.Unmarshal(failure.Line, f) // this process has written the line
-	f.RequestPath = redactQuery(f.RequestPath)
+	f.RequestPath = account.RedactQuery(f.RequestPath)
 	if f.MiddlewareName != "" {
 		f.Cause = "middleware " + f.MiddlewareName + ": " + f.Cause
 	}
@@ -130,7 +131,7 @@ func (r *Reader) Failures() (all []admin.Failure) {
 		f := parseFailure(&failure)
 		out := admin.Failure{
 			ID: f.ID, Time: f.Time, Protocol: f.Protocol.String(), Reason: f.Reason.String(), By: f.By.String(),
-			Entrypoint: f.Entrypoint, Service: f.Service, Backend: showBackend(f.Backend), Status: f.Status,
+			Entrypoint: f.Entrypoint, Service: f.Service, Backend: account.ShowBackend(f.Backend), Status: f.Status,
 			Method: f.RequestMethod, Host: f.RequestAddr, Path: f.RequestPath, Cause: f.Cause, Hint: f.Hint,
 			Skipped: f.Skipped, Record: redactRecord(f.Line),
 		}

@@ -5,7 +5,6 @@ import (
 	"log/slog"
 	"regexp"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -14,7 +13,6 @@ import (
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/rule"
 	"github.com/weirlb/weir/server/internal/control"
-	"github.com/weirlb/weir/server/internal/kernel"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/problem"
 	"github.com/weirlb/weir/server/internal/system"
@@ -33,19 +31,17 @@ type Reader struct {
 	loop              *control.Loop
 	log               *slog.Logger
 	topology          *topology.Topology
-	kernel            *kernel.Forwarder
 	reporters         []Reporter
 	counters          counterSyncer
 	traffic           traffic
 	clients           clients
 	problems          problems
-	connections       connectionCache
 	reloadedAt        atomic.Pointer[time.Time] // the last successful load that a scrape has seen
 }
 
 // New returns a reader that takes no samples until Start is called.
-func New(loop *control.Loop, t *topology.Topology, k *kernel.Forwarder) *Reader {
-	return &Reader{loop: loop, log: loop.Log, topology: t, kernel: k, traffic: traffic{series: make(map[any]*series)}}
+func New(loop *control.Loop, t *topology.Topology) *Reader {
+	return &Reader{loop: loop, log: loop.Log, topology: t, traffic: traffic{series: make(map[any]*series)}}
 }
 
 // SetParts sets the parts that add to the state and to the problems, in order. Call it before Start and Fill.
@@ -192,14 +188,6 @@ func redactState(s *admin.State) {
 	for i, source := range s.Sources {
 		s.Sources[i].Source, s.Sources[i].Error = config.HideURLs(source.Source), config.HideURLs(source.Error)
 	}
-}
-
-// redactQuery hides the query in a request target.
-func redactQuery(target string) string {
-	if path, query, _ := strings.Cut(target, "?"); query != "" {
-		return path + "?(hidden)"
-	}
-	return target
 }
 
 // recordSecret matches the query or a header's value in an access log record. Its group is the text before the secret.

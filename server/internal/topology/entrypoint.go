@@ -72,19 +72,13 @@ func (e *Entrypoint) ShareSockets() []l4.PassedSocket {
 	return e.live.Share()
 }
 
-// HoldDatagrams stops receiving and returns the UDP flows for the successor. A TCP entrypoint has none.
-func (e *Entrypoint) HoldDatagrams() []l4.PassedFlow {
+// Hold stops accepting and receiving, and returns the UDP flows for the successor. A TCP entrypoint has none.
+func (e *Entrypoint) Hold() []l4.PassedFlow {
 	if e.udp == nil {
+		e.live.Hold()
 		return nil
 	}
 	return e.udp.Hold()
-}
-
-// ResumeDatagrams undoes HoldDatagrams.
-func (e *Entrypoint) ResumeDatagrams() {
-	if e.udp != nil {
-		e.udp.Resume()
-	}
 }
 
 // StopAccepting stops accepting, because another process serves the entrypoint.
@@ -96,7 +90,7 @@ func (e *Entrypoint) StopAccepting() {
 	e.live.Hold()
 }
 
-// Resume accepts again after HoldDatagrams or StopAccepting, or for the first time after Topology.EndStandby.
+// Resume accepts again after Hold or StopAccepting, or for the first time after Topology.EndStandby.
 func (e *Entrypoint) Resume() {
 	if e.udp != nil {
 		e.udp.Resume()

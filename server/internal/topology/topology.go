@@ -180,7 +180,6 @@ func (t *Topology) Apply(to *plan.Plan, now time.Time) ([]plan.Step, error) {
 		return nil, err
 	}
 	warnings, missing := to.WarningsSince(t.plan), setOf(t.plan.Missing)
-	to.KeepKernelFlows(t.plan)
 	t.plan = to
 	t.sortPools(steps)
 	linkNested(t, steps)

@@ -2,10 +2,9 @@ package upgrade
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
-	"os"
+	"sync"
 	"time"
 
 	"github.com/weirlb/weir/internal/backoff"
@@ -43,11 +42,12 @@ type connMover struct {
 	log    *slog.Logger
 	link   *handover.Link
 	sender *l4.ConnSender
+	moving *sync.Mutex // held during a round
 }
 
 // moveConnections starts to move connections to the successor. Call it before the gradual shutdown begins.
-func moveConnections(loop *control.Loop, engine *l4.Server, s *successor) {
-	m := connMover{loop.Log, s.link, l4.NewConnSender(engine)}
+func moveConnections(loop *control.Loop, engine *l4.Server, s *successor, moving *sync.Mutex) {
+	m := connMover{loop.Log, s.link, l4.NewConnSender(engine), moving}
 	m.sender.Protect(true)
 	loop.Go(func() { m.run(loop.Context()) })
 }
@@ -79,7 +79,9 @@ func (m connMover) run(ctx context.Context) {
 
 // round offers the connections that the sender has found.
 func (m connMover) round() error {
-	link, err := m.openLink()
+	m.moving.Lock()
+	defer m.moving.Unlock()
+	link, err := m.link.Branch(messageConnections, nil)
 	if err != nil {
 		return err
 	}
@@ -108,22 +110,6 @@ func (m connMover) round() error {
 			"slowestBatch", longest.Round(time.Microsecond).String())
 	}
 	return nil
-}
-
-func (m connMover) openLink() (*handover.Link, error) {
-	link, otherEnd, err := handover.Pair()
-	if err != nil {
-		return nil, err
-	}
-	defer otherEnd.Close()
-	fd, err := control.DescriptorOf(otherEnd)
-	if err == nil {
-		err = m.link.Send(messageConnections, nil, fd)
-	}
-	if err != nil {
-		return nil, errors.Join(err, link.Close())
-	}
-	return link, nil
 }
 
 func sendBatch(link *handover.Link, b *l4.ConnBatch) error {
@@ -156,17 +142,17 @@ func awaitReply(link *handover.Link, kind string, into any, timeout time.Duratio
 
 // acceptConnections serves the round that a replaced process has begun with m. A process on probation takes no
 // connections, because they would end if the upgrade is rolled back.
-func acceptConnections(loop *control.Loop, t *topology.Topology, m *handover.Message, onProbation bool) {
+func acceptConnections(loop *control.Loop, t *topology.Topology, from *l4.Ledger, m *handover.Message, onProbation bool) {
 	defer m.CloseFiles()
-	if len(m.Files) != 1 || loop.Phase().Stopping() {
+	if loop.Phase().Stopping() {
 		return
 	}
-	link, err := handover.Attach(os.NewFile(uintptr(m.Files[0]), "handover"))
-	m.Files = nil
+	link, err := m.Branch()
 	if err != nil {
 		return // the sender reads EOF, and logs that
 	}
 	receiver := l4.NewConnReceiver(t.Engine(), topology.ConnTargets(t))
+	receiver.From = from
 	loop.Go(func() {
 		defer link.Close()
 		defer context.AfterFunc(loop.Context(), link.Interrupt)()

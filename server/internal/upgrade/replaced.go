@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/internal/backoff"
+	"github.com/weirlb/weir/server/internal/account"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/handover"
 	"github.com/weirlb/weir/server/internal/topology"
@@ -50,12 +51,15 @@ func (u *Upgrader) Report(out *admin.State, _ *topology.View, _ admin.Part) {
 
 func (u *Upgrader) publishReplaced() {
 	v := &replacedView{counters: slices.Clone(u.endedCounters)}
+	running := make(map[int]account.Replaced)
 	for _, r := range u.replaced {
+		running[r.last.Process.PID] = account.Replaced{Link: r.link, State: r.last.Counters}
 		v.processes = append(v.processes, r.last.Process)
 		if r.last.Counters != nil {
 			v.counters = append(v.counters, r.last.Counters)
 		}
 	}
+	u.options.Account.SetReplaced(running)
 	u.replacedView.Store(v)
 	u.shareMemory()
 }
@@ -87,10 +91,11 @@ func (u *Upgrader) handleReport(r *replacedProcess, m *handover.Message, err err
 		return
 	}
 	if m.Kind == messageConnections {
-		acceptConnections(u.loop, u.topology, m, u.predecessor.probation != nil)
+		acceptConnections(u.loop, u.topology, u.options.Account.Ledger(r.last.Process.PID), m, u.predecessor.probation != nil)
 		return
 	}
 	defer m.CloseFiles()
+	u.options.Account.Receive(r.last.Process.PID, m)
 	var latest report
 	if m.Kind != messageReport || m.Decode(&latest) != nil {
 		return
@@ -137,7 +142,8 @@ func (u *Upgrader) firstReport(links *control.Parcel) report {
 }
 
 // reportTo sends reports to the successor until this process exits. It spends at most about 1% of the time on them.
-func (u *Upgrader) reportTo(s *successor) {
+// ctx ends if the upgrade is rolled back.
+func (u *Upgrader) reportTo(ctx context.Context, s *successor) {
 	var first report
 	var links control.Parcel
 	if !u.loop.Call(func() { first = u.firstReport(&links) }) {
@@ -145,6 +151,7 @@ func (u *Upgrader) reportTo(s *successor) {
 	}
 	err := s.link.Send(messageReport, first, links.Files...)
 	links.Close()
+	u.loop.Go(func() { u.options.Account.Reporter().Run(ctx, s.link) })
 	var cost backoff.Cost
 	for err == nil {
 		began := time.Now()

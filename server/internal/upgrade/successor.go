@@ -27,9 +27,10 @@ type successor struct {
 	state   func() string // describes how the process has exited; call it only afterward
 
 	// Only the control goroutine uses the remaining fields.
-	pid         int             // as the successor reports it; process may be a script that has started the successor
-	entrypoints map[string]bool // whether the successor uses any socket of an offered entrypoint
-	admin       *os.File        // a copy of the admin endpoint's socket
+	pid         int                // as the successor reports it; process may be a script that has started the successor
+	entrypoints map[string]bool    // whether the successor uses any socket of an offered entrypoint
+	admin       *os.File           // a copy of the admin endpoint's socket
+	stopReports context.CancelFunc // nil until the successor serves
 }
 
 // offeredSocket describes a listening socket in the offer.

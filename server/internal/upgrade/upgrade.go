@@ -13,6 +13,7 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/l4"
+	"github.com/weirlb/weir/server/internal/account"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/endpoint"
 	"github.com/weirlb/weir/server/internal/handover"
@@ -30,8 +31,8 @@ import (
 //
 //  1. The old process starts the program again, and sends its state and copies of its listening sockets (offer).
 //  2. The new process opens its entrypoints on these sockets without serving, and reports when it could serve (ready).
-//  3. The old process stops receiving datagrams, and sends its UDP flows and latest state (take over). The new process
-//     begins to serve (serving), and the old process stops accepting.
+//  3. The old process stops accepting and receiving, and sends its UDP flows, connection counts and latest state (take
+//     over). The new process begins to serve (serving).
 //  4. During the probation, the old process keeps its sockets. If the new process dies, the old process serves again.
 //  5. The new process ends the probation (settled). The old process closes its sockets, moves its relayed
 //     connections to the new process (see connections.go), and exits when it has no connection left.
@@ -56,6 +57,7 @@ type Options struct {
 	Loop      *control.Loop
 	Topology  *topology.Topology
 	Node      *node.Node
+	Account   *account.Account
 	Providers *providers.Manager
 	Reload    *reload.Reloader
 	Rollout   *rollout.Coordinator
@@ -218,7 +220,7 @@ func (u *Upgrader) handOver(s *successor, ready readyMessage, probation time.Dur
 	}
 	p, flows := &control.Parcel{Stage: control.Transfer}, make(map[string][]l4.PassedFlow)
 	for name, e := range u.handedOver(s) {
-		flows[name] = e.HoldDatagrams()
+		flows[name] = e.Hold()
 		for _, f := range flows[name] {
 			p.Files = append(p.Files, f.FD) // in the order of the sorted names, before the descriptors of the parts
 		}
@@ -232,7 +234,7 @@ func (u *Upgrader) handOver(s *successor, ready readyMessage, probation time.Dur
 	if err != nil {
 		s.kill() // first, so that it receives no more datagrams
 		for _, e := range u.handedOver(s) {
-			e.ResumeDatagrams()
+			e.Resume()
 		}
 		return fmt.Errorf("the new process was ready, and then failed to take over: %w", err)
 	}
@@ -245,7 +247,9 @@ func (u *Upgrader) handOver(s *successor, ready readyMessage, probation time.Dur
 	admin.OwnPath(u.options.Endpoint.Listener(), false)
 	u.options.Endpoint.Release()
 	u.follow(s.link, u.handleSuccessor)
-	u.loop.Go(func() { u.reportTo(s) })
+	ctx, cancel := context.WithCancel(u.loop.Context())
+	s.stopReports = cancel
+	u.loop.Go(func() { u.reportTo(ctx, s) })
 	return nil
 }
 
@@ -267,6 +271,7 @@ func (u *Upgrader) handleSuccessor(m *handover.Message, err error) {
 		u.rollBack(err)
 		return
 	}
+	u.options.Account.Reporter().Receive(m)
 	m.CloseFiles()
 	if m.Kind == messageSettled {
 		u.BeginDrain()
@@ -288,7 +293,7 @@ func (u *Upgrader) BeginDrain() {
 		e.Release()
 	}
 	if u.topology.Plan().UpgradeMoves {
-		moveConnections(u.loop, u.topology.Engine(), s)
+		moveConnections(u.loop, u.topology.Engine(), s, &u.options.Account.Reporter().Moving)
 	}
 	u.options.Shutdown.BeginReplaced()
 	u.log.Info("replaced; waiting for open connections", "pid", s.pid, "connections", u.topology.OpenConnections())
@@ -302,6 +307,7 @@ func (u *Upgrader) rollBack(cause error) {
 	}
 	_ = s.process.Kill() // two processes must not serve
 	<-s.exited
+	s.stopReports()
 	for _, e := range u.handedOver(s) {
 		e.Resume()
 	}

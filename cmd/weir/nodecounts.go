@@ -1,0 +1,56 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/weirlb/weir/admin"
+)
+
+// nodeCounts are numbers of connections on some nodes.
+type nodeCounts []admin.NodeConnections
+
+func (nodes nodeCounts) total() (sum int) {
+	for _, n := range nodes {
+		sum += n.Count
+	}
+	return sum
+}
+
+// String names the nodes that have connections, such as "3 on lb1, 1 on lb2".
+func (nodes nodeCounts) String() string {
+	var parts []string
+	for _, n := range nodes {
+		if n.Count > 0 {
+			parts = append(parts, fmt.Sprintf("%d on %s", n.Count, printable(n.Node)))
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+// err returns an error if a number may be too low.
+func (nodes nodeCounts) err() error {
+	var parts []string
+	for _, n := range nodes {
+		if n.Error != "" {
+			parts = append(parts, printable("node "+n.Node+": "+n.Error))
+		}
+	}
+	if len(parts) == 0 {
+		return nil
+	}
+	slices.Sort(parts)
+	return errors.New(strings.Join(slices.Compact(parts), "; "))
+}
+
+func isOutdated(n admin.NodeConnections) bool { return n.Outdated }
+
+// lacksRoute reports whether a request may have failed because weir is of an earlier release.
+func lacksRoute(err error) bool {
+	var refusal *admin.APIError
+	return errors.As(err, &refusal) &&
+		(refusal.Status == http.StatusNotFound || refusal.Status == http.StatusNotImplemented)
+}

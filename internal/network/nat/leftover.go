@@ -1,0 +1,61 @@
+package nat
+
+import (
+	"net/netip"
+	"net/url"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+// Leftover describes the open flows that an earlier process has forwarded to a server.
+type Leftover struct {
+	Local           netip.AddrPort // where one of the clients has connected
+	UDP, KeepClient bool
+}
+
+// Leftovers returns the servers of a table that have open flows, except those of known services. It lists the flows only
+// if the table has other services.
+func Leftovers(table string, known func(service string) bool) (map[Server]Leftover, error) {
+	m := newMarks(table)
+	if err := readMarks(table, m); err != nil {
+		return nil, err
+	}
+	unknown := make(map[uint32]Server)
+	for n, s := range m.servers {
+		if name, ok := decode(s.service); ok && !known(name) {
+			unknown[n] = Server{name, s.addr}
+		}
+	}
+	if len(unknown) == 0 {
+		return nil, nil
+	}
+	all := make(map[Server]Leftover)
+	err := eachFlow(func(f *flow) {
+		if s, ok := unknown[f.mark&numberMask]; ok && f.state < timeWait {
+			all[s] = Leftover{f.local, f.protocol == unix.IPPROTO_UDP, f.mark&keepClientFlag != 0}
+		}
+	})
+	return all, err
+}
+
+// decode is the inverse of encode. It may fail for a name that encode has shortened.
+func decode(encoded string) (name string, ok bool) {
+	name, err := url.PathUnescape(strings.ReplaceAll(encoded, "_", "%"))
+	return name, err == nil && encode(name) == encoded
+}
+
+// rename moves the numbers of renamed services to their new names, so that their flows can still fail over.
+func (m *marks) rename(services []Service) {
+	for _, s := range services {
+		if s.RenamedTo == "" {
+			continue
+		}
+		for _, addr := range s.Inactive {
+			from, to := server{encode(s.Name), addr}, server{encode(s.RenamedTo), addr}
+			if m.numbers[from] != 0 && m.numbers[to] == 0 {
+				m.restore(to, markOwner|m.numbers[from])
+			}
+		}
+	}
+}
