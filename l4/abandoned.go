@@ -11,8 +11,8 @@ import (
 // address. Clients of other services may close their side and still expect a response.
 //
 // If it returns true, the caller must not use c any more.
-func dropIfAbandoned(c *downstreamConn) bool {
-	if !c.client.PeerClosed() || !isDatabaseClient(c) {
+func (c *downstreamConn) dropIfAbandoned() bool {
+	if !c.client.PeerClosed() || !c.isDatabaseClient() {
 		return false
 	}
 	if !c.readWhileQueued() { // the sender of a CancelRequest need not wait
@@ -22,11 +22,11 @@ func dropIfAbandoned(c *downstreamConn) bool {
 }
 
 // hasWaited reports whether a client has been in the queue, or has waited for a server that did not respond.
-func hasWaited(c *downstreamConn) bool {
+func (c *downstreamConn) hasWaited() bool {
 	return c.phase == queueing || (c.lastFailure != accesslog.Unknown && c.lastFailure != accesslog.Refused)
 }
 
-func isDatabaseClient(c *downstreamConn) bool {
+func (c *downstreamConn) isDatabaseClient() bool {
 	if o := c.Pool.Options(); o.Database || o.MySQL || c.postgres || c.settings.StartTLS == peek.MySQL {
 		return true
 	}

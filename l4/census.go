@@ -69,7 +69,7 @@ func (s *Census) add(c *downstreamConn) {
 		}
 	}
 	s.Groups[g]++
-	s.Offloaded = s.Offloaded || isOffloaded(c)
+	s.Offloaded = s.Offloaded || c.isOffloaded()
 }
 
 func limitsClients(m Middleware) bool {

@@ -25,7 +25,7 @@ func (c *downstreamConn) pick(now time.Time) {
 		return
 	}
 	c.Pool = pool
-	enterNested(c)
+	c.enterNested()
 	o := pool.Options()
 	key := c.key(o)
 	b, err := c.acquire(key, now)
@@ -81,14 +81,14 @@ func (c *downstreamConn) queue(key uint64, now time.Time) {
 		c.end(accesslog.Weir, accesslog.QueueFull)
 		return
 	}
-	c.setDeadline(nextQueueCheck(c, max(c.Patience(now), 0)))
+	c.setDeadline(c.nextQueueCheck(max(c.Patience(now), 0)))
 }
 
 // alternativeInterval is how often a waiting connection looks for a backend in the other pools of its service.
 const alternativeInterval = 100 * time.Millisecond
 
 // nextQueueCheck returns the time until queueExpired is due.
-func nextQueueCheck(c *downstreamConn, patience time.Duration) time.Duration {
+func (c *downstreamConn) nextQueueCheck(patience time.Duration) time.Duration {
 	if _, single := (*c.route.Service.chooser.Load()).(*upstream.Pool); single {
 		return patience
 	}
@@ -103,38 +103,38 @@ func (c *downstreamConn) queueExpired() {
 		c.end(accesslog.Weir, accesslog.QueueTimeout)
 	case upstream.HasAlternative(*c.route.Service.chooser.Load(), c.Pool):
 		c.LeaveQueue()
-		countQueueTime(c, now)
+		c.countQueueTime(now)
 		c.Reset()
 		c.pick(now)
 	default:
-		c.setDeadline(nextQueueCheck(c, more))
+		c.setDeadline(c.nextQueueCheck(more))
 	}
 }
 
 // Granted implements attempt.Grantee.
 func (c *downstreamConn) Granted(b *upstream.Backend) {
 	c.worker.loop.Disarm(&c.client.Timer)
-	countQueueTime(c, time.Now())
+	c.countQueueTime(time.Now())
 	c.dial(b, c.Pool.Options().Connect.Timeout)
 }
 
 // countQueueTime counts a wait that has ended.
-func countQueueTime(c *downstreamConn, now time.Time) {
+func (c *downstreamConn) countQueueTime(now time.Time) {
 	waited := c.phaseTime(now)
 	c.queueTime += waited
-	countInServices(c, func(s *counters) { s.queued.Add(int64(waited)) })
+	c.countInServices(func(s *counters) { s.queued.Add(int64(waited)) })
 	c.phaseStart = now.Sub(c.start)
 }
 
 // dial connects to b, on which this connection holds a slot.
 func (c *downstreamConn) dial(b *upstream.Backend, timeout time.Duration) {
 	c.Backend = b
-	if hasWaited(c) && dropIfAbandoned(c) {
+	if c.hasWaited() && c.dropIfAbandoned() {
 		return
 	}
 	c.phase = connecting
 	if c.Tried = append(c.Tried, b); len(c.Tried) > 1 {
-		countInServices(c, func(s *counters) { s.retries.Add(1) })
+		c.countInServices(func(s *counters) { s.retries.Add(1) })
 		c.entrypointCounters().retries.Add(1)
 	}
 	c.setDeadline(timeout)
@@ -148,7 +148,7 @@ func (c *downstreamConn) dial(b *upstream.Backend, timeout time.Duration) {
 		c.fail(accesslog.Weir, accesslog.ConnectFailed, attempt.ErrLoop)
 		return
 	}
-	if err := dialServer(c, from.Addr(), to); err != nil {
+	if err := c.dialServer(from.Addr(), to); err != nil {
 		c.Connected(&c.server, err)
 	} else if own {
 		c.addHop(to)
@@ -272,8 +272,8 @@ func (c *downstreamConn) enterRelaying() {
 // relayAll relays the rest of the connection, or offloads it to the kernel.
 func (c *downstreamConn) relayAll() {
 	c.enterRelaying()
-	if wantsOffload(c) {
-		startOffload(c)
+	if c.wantsOffload() {
+		c.startOffload()
 		return
 	}
 	if c.firstBytesChecked {

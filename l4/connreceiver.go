@@ -144,15 +144,15 @@ func (a arrival) resume(c *downstreamConn, now time.Time) {
 
 	e.active.Add(1)
 	c.entrypointCounters().adopted.Add(1)
-	adoptInServices(c)
+	c.adoptInServices()
 	c.Pool.Occupy(c.Backend)
-	countInMiddlewares(c, now)
+	c.countInMiddlewares(now)
 	c.enterRelaying()
 	c.relay.Resume()
 }
 
 // countInMiddlewares registers a connection with the middlewares that count open connections.
-func countInMiddlewares(c *downstreamConn, now time.Time) {
+func (c *downstreamConn) countInMiddlewares(now time.Time) {
 	for _, m := range c.route.Middlewares {
 		if f, ok := m.(*InFlightConn); ok {
 			f.limit.Occupy(c.source().Addr())

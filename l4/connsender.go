@@ -64,7 +64,7 @@ func (s *ConnSender) Find(all bool) bool {
 	s.server.walk(func(w *worker) visitor {
 		mine := &s.found[w.loop.ID()]
 		return visitor{conn: func(c *downstreamConn) {
-			if isPortable(c) && (all || !wasDeclined(c)) {
+			if c.isPortable() && (all || !c.wasDeclined()) {
 				*mine = append(*mine, lastingConn{conn: c, start: c.start})
 			}
 		}}
@@ -72,11 +72,11 @@ func (s *ConnSender) Find(all bool) bool {
 	return slices.ContainsFunc(s.found, func(mine []lastingConn) bool { return len(mine) > 0 })
 }
 
-func isPortable(c *downstreamConn) bool  { return c.phase == relaying && c.relay.Portable() }
-func wasDeclined(c *downstreamConn) bool { return c.details != nil && c.details.declined }
+func (c *downstreamConn) isPortable() bool  { return c.phase == relaying && c.relay.Portable() }
+func (c *downstreamConn) wasDeclined() bool { return c.details != nil && c.details.declined }
 
-func isProtected(c *downstreamConn) bool {
-	return c.worker.server.protectsPortable.Load() && isPortable(c) && !wasDeclined(c)
+func (c *downstreamConn) isProtected() bool {
+	return c.worker.server.protectsPortable.Load() && c.isPortable() && !c.wasDeclined()
 }
 
 // ConnBatch is a group of paused connections.
@@ -110,21 +110,21 @@ func (s *ConnSender) Batches() iter.Seq[*ConnBatch] {
 func (b *ConnBatch) fill(candidates []lastingConn) []lastingConn {
 	for size := 0; len(candidates) > 0 && len(b.Conns) < batchConns && size < batchBytes; candidates = candidates[1:] {
 		c := candidates[0].conn
-		if candidates[0].gone() || !isPortable(c) {
+		if candidates[0].gone() || !c.isPortable() {
 			continue
 		}
 		if state, err := c.relay.Pause(); err == nil {
 			c.phase = moving
 			c.worker.loop.Disarm(&c.client.Timer)
 			c.countBytes()
-			b.Conns, b.paused = append(b.Conns, describe(c, state)), append(b.paused, c)
+			b.Conns, b.paused = append(b.Conns, c.describe(state)), append(b.paused, c)
 			size += state.Pending()
 		}
 	}
 	return candidates
 }
 
-func describe(c *downstreamConn, state eventloop.RelayState) PassedConn {
+func (c *downstreamConn) describe(state eventloop.RelayState) PassedConn {
 	return PassedConn{
 		Relay: state, Entrypoint: c.settings.entrypoint.name, Router: c.route.Name, Service: c.route.Service.name,
 		Backend: c.Backend.Key(), Local: c.listener.Addr(), Peer: c.peer(), Destination: c.destinationAddr(),

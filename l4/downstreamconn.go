@@ -116,7 +116,7 @@ func (c *downstreamConn) Ready(s *eventloop.Conn) {
 	case queueing, connecting:
 		if s.FullyClosed() {
 			c.end(accesslog.Client, accesslog.ClientAbort)
-		} else if c.phase == queueing && !dropIfAbandoned(c) {
+		} else if c.phase == queueing && !c.dropIfAbandoned() {
 			c.readWhileQueued()
 		}
 	case negotiating:
@@ -163,7 +163,7 @@ func (c *downstreamConn) Closed(s *eventloop.Conn) {
 		c.end(accesslog.Weir, accesslog.Done)
 	case c.phase != relaying:
 		c.end(accesslog.Weir, accesslog.Internal)
-	case c.relay.Running(), isOffloaded(c):
+	case c.relay.Running(), c.isOffloaded():
 		c.stop(accesslog.Internal)
 	}
 }
@@ -225,7 +225,7 @@ func (c *downstreamConn) end(by accesslog.Side, reason accesslog.Reason) {
 	// Count first, so that the metrics include the connection by the time that its end is visible.
 	c.entrypointCounters().ended[reason].Add(1)
 	if c.route != nil {
-		countInServices(c, func(s *counters) { s.ended[reason].Add(1) })
+		c.countInServices(func(s *counters) { s.ended[reason].Add(1) })
 	}
 	if c.worker.log.Needs(reason, 0) && !c.handlerLogs {
 		c.record(by, reason, last)
@@ -249,7 +249,7 @@ func (c *downstreamConn) release() {
 // handOver releases a connection that continues in another process, where it still uses its backend's slot.
 func (c *downstreamConn) handOver() {
 	c.entrypointCounters().adopted.Add(-1)
-	countInServices(c, func(s *counters) { s.adopted.Add(-1) })
+	c.countInServices(func(s *counters) { s.adopted.Add(-1) })
 	if c.Backend != nil {
 		c.Pool.Reserve(c.Backend, 1)
 	}
@@ -281,7 +281,7 @@ func (c *downstreamConn) closeConns(reason accesslog.Reason, last phase) {
 		c.client.Close()
 		return
 	}
-	if message := refusalFor(c, reason, last); message != nil {
+	if message := c.refusalFor(reason, last); message != nil {
 		_ = c.client.Write(message) // best effort
 		c.client.Close()
 		return
@@ -324,7 +324,7 @@ func (c *downstreamConn) countBytes() {
 		share.out.Add(dOut)
 	}
 	add(c.entrypointCounters())
-	countInServices(c, add)
+	c.countInServices(add)
 }
 
 func (c *downstreamConn) serviceCounters() *counters {

@@ -122,7 +122,7 @@ func (l *lastingConn) endConn(reason accesslog.Reason, late bool) (done bool) {
 	if c.phase != relaying {
 		return false // still connecting, perhaps to another backend soon
 	}
-	if reason == accesslog.Shutdown && !late && isProtected(c) {
+	if reason == accesslog.Shutdown && !late && c.isProtected() {
 		return false
 	}
 	moved := c.moved()

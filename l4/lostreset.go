@@ -18,25 +18,25 @@ func (s *Server) SetSweeper(sweeper *sweep.Sweeper) {
 
 // Resetting implements eventloop.ResetObserver.
 func (c *downstreamConn) Resetting(end eventloop.End) {
-	if mayMissReset(c, end) {
-		reportServer(c, c.client.Local().Addr(), c.server.Local(), c.server.Remote())
+	if c.mayMissReset(end) {
+		c.reportServer(c.client.Local().Addr(), c.server.Local(), c.server.Remote())
 	}
 }
 
 func (h offloadHandler) Reset(end eventloop.End, entrypoint netip.Addr, source, server netip.AddrPort) {
-	if mayMissReset(h.conn, end) {
-		reportServer(h.conn, entrypoint, source, server)
+	if h.conn.mayMissReset(end) {
+		h.conn.reportServer(entrypoint, source, server)
 	}
 }
 
 // mayMissReset reports whether a connection ends because of a fault that may also have made its server unreachable.
 // ECONNABORTED means that this host has lost the virtual IP.
-func mayMissReset(c *downstreamConn, end eventloop.End) bool {
+func (c *downstreamConn) mayMissReset(end eventloop.End) bool {
 	return errors.Is(end.Err, syscall.ECONNABORTED) || errors.Is(end.Err, syscall.ETIMEDOUT) ||
 		c.stopReason == accesslog.BackendDown || (c.Backend != nil && c.Backend.Health() == upstream.Down)
 }
 
-func reportServer(c *downstreamConn, entrypoint netip.Addr, source, server netip.AddrPort) {
+func (c *downstreamConn) reportServer(entrypoint netip.Addr, source, server netip.AddrPort) {
 	if c.worker.sweeper == nil {
 		return
 	}

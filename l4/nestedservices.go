@@ -43,7 +43,7 @@ func (v *UDPService) SetNested(paths map[*upstream.Pool][]*UDPService) {
 }
 
 // nestedServices returns the services below the router's service that count a connection.
-func nestedServices(c *downstreamConn) []*Service {
+func (c *downstreamConn) nestedServices() []*Service {
 	if c.details == nil {
 		return nil
 	}
@@ -51,17 +51,17 @@ func nestedServices(c *downstreamConn) []*Service {
 }
 
 // countInServices calls count with the counters of each service that a routed connection passes.
-func countInServices(c *downstreamConn, count func(*counters)) {
+func (c *downstreamConn) countInServices(count func(*counters)) {
 	count(c.serviceCounters())
-	for _, service := range nestedServices(c) {
+	for _, service := range c.nestedServices() {
 		count(&service.loopCounters[c.worker.loop.ID()])
 	}
 }
 
 // enterNested counts a connection in the services that lead to its pool. If a retry has chosen another pool, the
 // connection ends in the services that it leaves.
-func enterNested(c *downstreamConn) {
-	old, path := nestedServices(c), c.route.Service.nested.get(c.Pool)
+func (c *downstreamConn) enterNested() {
+	old, path := c.nestedServices(), c.route.Service.nested.get(c.Pool)
 	if len(old)+len(path) == 0 {
 		return
 	}
@@ -79,7 +79,7 @@ func enterNested(c *downstreamConn) {
 }
 
 // adoptInServices counts a connection from another process as open.
-func adoptInServices(c *downstreamConn) {
+func (c *downstreamConn) adoptInServices() {
 	c.ownDetails().nested = c.route.Service.nested.get(c.Pool)
-	countInServices(c, func(s *counters) { s.adopted.Add(1) })
+	c.countInServices(func(s *counters) { s.adopted.Add(1) })
 }

@@ -22,20 +22,20 @@ type mover interface {
 }
 
 func (c *downstreamConn) mover() mover {
-	if isOffloaded(c) {
+	if c.isOffloaded() {
 		return c.details.offloaded
 	}
 	return &c.relay
 }
 
-func isOffloaded(c *downstreamConn) bool { return c.details != nil && c.details.offloaded != nil }
+func (c *downstreamConn) isOffloaded() bool { return c.details != nil && c.details.offloaded != nil }
 
-func wantsOffload(c *downstreamConn) bool {
+func (c *downstreamConn) wantsOffload() bool {
 	return c.settings.Offload && c.worker.offload != nil && !c.Pool.Source(c.Backend).IsValid()
 }
 
-func dialServer(c *downstreamConn, from netip.Addr, to netip.AddrPort) error {
-	if wantsOffload(c) {
+func (c *downstreamConn) dialServer(from netip.Addr, to netip.AddrPort) error {
+	if c.wantsOffload() {
 		return c.worker.offload.Dial(&c.client, &c.server, from, to, c)
 	}
 	if from.IsValid() {
@@ -45,7 +45,7 @@ func dialServer(c *downstreamConn, from netip.Addr, to netip.AddrPort) error {
 }
 
 // startOffload leaves a connection to the kernel, or else relays it.
-func startOffload(c *downstreamConn) {
+func (c *downstreamConn) startOffload() {
 	c.findSourcePort()
 	h := offloadHandler{c}
 	in, out := c.relay.Moved()
@@ -82,7 +82,7 @@ func (o offloadCandidate) Interrupted() {
 		offloadHandler{c}.Canceled(offload.Fallback{})
 		return
 	}
-	startOffload(c)
+	c.startOffload()
 }
 
 func (o offloadCandidate) Relayed(r *eventloop.Relay, end eventloop.End) {

@@ -80,8 +80,8 @@ func (a adoption) resume(c *downstreamConn, now time.Time) {
 	e.active.Add(1)
 	e.server.active.Add(1)
 	c.entrypointCounters().adopted.Add(1)
-	adoptInServices(c)
-	countInMiddlewares(c, now)
+	c.adoptInServices()
+	c.countInMiddlewares(now)
 	c.enterRelaying()
 	switch {
 	case a.mustClose():

@@ -49,7 +49,7 @@ var lacksServer = map[accesslog.Reason]bool{
 }
 
 // refusalFor returns the message that tells a client in its own protocol that there is no server, or nil.
-func refusalFor(c *downstreamConn, reason accesslog.Reason, last phase) []byte {
+func (c *downstreamConn) refusalFor(reason accesslog.Reason, last phase) []byte {
 	if last >= relaying || c.tls == accesslog.Passthrough || !lacksServer[reason] {
 		return nil
 	}
