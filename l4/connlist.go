@@ -18,14 +18,14 @@ var phaseNames = [...]string{
 func (c *downstreamConn) live() connlist.Conn {
 	l := connlist.Conn{
 		ID:       connlist.ID{Kind: connlist.Connection, Loop: c.worker.loop.ID(), Key: uint64(c.start.UnixNano())},
-		Protocol: "tcp", Client: c.source(), Entrypoint: c.settings.entrypoint.name, ServerName: view(c.serverName()),
+		Protocol: "tcp", Client: c.source(), Entrypoint: c.settings.entrypoint.Name(), ServerName: view(c.serverName()),
 		Phase: phaseNames[c.phase], Start: c.start,
 	}
 	if c.phase == handedOver {
 		l.Protocol = "http"
 	}
 	if c.route != nil {
-		l.Service = c.route.Service.name
+		l.Service = c.route.Service.Name()
 	}
 	if c.upstreamState != nil && c.Backend != nil {
 		c.findSourcePort()
@@ -39,7 +39,7 @@ func (f *flowForwarder) live(fl *flow.Flow) connlist.Conn {
 	r, key := f.table.Live(fl)
 	l := connlist.Conn{
 		ID:       connlist.ID{Kind: connlist.Flow, Loop: f.listener.worker.loop.ID(), Key: key},
-		Protocol: "udp", Client: r.Key.Client, Entrypoint: f.listener.entrypoint.name, Service: udpRouteOf(fl).Service.name,
+		Protocol: "udp", Client: r.Key.Client, Entrypoint: f.listener.entrypoint.Name(), Service: udpRouteOf(fl).Service.Name(),
 		Phase: "relaying", Start: r.Start, In: int64(r.In.Bytes), Out: int64(r.Out.Bytes),
 	}
 	if r.Backend != nil {

@@ -126,7 +126,7 @@ func (b *ConnBatch) fill(candidates []lastingConn) []lastingConn {
 
 func (c *downstreamConn) describe(state eventloop.RelayState) PassedConn {
 	return PassedConn{
-		Relay: state, Entrypoint: c.settings.entrypoint.name, Router: c.route.Name, Service: c.route.Service.name,
+		Relay: state, Entrypoint: c.settings.entrypoint.Name(), Router: c.route.Name, Service: c.route.Service.Name(),
 		Backend: c.Backend.Key(), Local: c.listener.Addr(), Peer: c.peer(), Destination: c.destinationAddr(),
 		ServerName: c.serverName(), ALPN: c.alpn(), Passthrough: c.tls == accesslog.Passthrough,
 		Postgres: c.route.Service.postgres.Load(), ProxyChecked: c.proxyChecked,

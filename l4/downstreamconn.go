@@ -342,7 +342,7 @@ func (c *downstreamConn) record(by accesslog.Side, reason accesslog.Reason, last
 		Peer:       c.peer(),
 		Local:      c.destinationAddr(),
 		SourcePort: c.sourcePort,
-		Entrypoint: c.settings.entrypoint.name,
+		Entrypoint: c.settings.entrypoint.Name(),
 		ServerName: view(c.serverName()),
 		ALPN:       view(c.alpn()),
 		TLS:        c.tls,
@@ -358,7 +358,7 @@ func (c *downstreamConn) record(by accesslog.Side, reason accesslog.Reason, last
 		c.upstreamState.record(r)
 	}
 	if c.route != nil {
-		r.Router, r.Service = c.route.Name, c.route.Service.name
+		r.Router, r.Service = c.route.Name, c.route.Service.Name()
 	}
 	if last == queueing {
 		r.Queue = accesslog.NotReached

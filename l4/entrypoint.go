@@ -46,7 +46,7 @@ type settings struct {
 // Entrypoint accepts connections on one address, or on the ports of a range.
 type Entrypoint struct {
 	server       *Server
-	name         string
+	name         atomic.Pointer[string]
 	settings     atomic.Pointer[settings] // writer: the owner of the topology
 	active       atomic.Int64             // open connections, including those in a Ledger
 	lastIdleLog  atomic.Int64             // time of the last log message about the idle timeout, in Unix nanoseconds; written by the loops
@@ -58,7 +58,8 @@ type Entrypoint struct {
 
 // Open starts accepting from sockets, which belong to the entrypoint from now on.
 func (s *Server) Open(name string, sockets *Sockets, o EntrypointOptions, t *Table) (*Entrypoint, error) {
-	e := &Entrypoint{server: s, name: name, loopCounters: make([]counters, len(s.workers)+1), sockets: sockets}
+	e := &Entrypoint{server: s, loopCounters: make([]counters, len(s.workers)+1), sockets: sockets}
+	e.SetName(name)
 	e.Set(o, t)
 	s.addOwn(e)
 	for i, w := range s.workers {
@@ -92,7 +93,10 @@ func (e *Entrypoint) listen(w *worker, sockets []*eventloop.ListenSocket) error 
 }
 
 // Name returns the entrypoint's name in the configuration.
-func (e *Entrypoint) Name() string { return e.name }
+func (e *Entrypoint) Name() string { return *e.name.Load() }
+
+// SetName renames the entrypoint, also for its open connections.
+func (e *Entrypoint) SetName(name string) { e.name.Store(&name) }
 
 // Set replaces options and table for connections accepted from now on.
 func (e *Entrypoint) Set(o EntrypointOptions, t *Table) {
@@ -136,7 +140,7 @@ func (e *Entrypoint) logIdleClose(c *downstreamConn) {
 		return
 	}
 	e.server.options.Log.Info("idle connection closed by transport.idleTimeout of the entrypoint; logged at most once a minute",
-		"entrypoint", e.name, "timeout", c.settings.IdleTimeout, "client", c.source(), "backend", upstream.Show(c.Backend.Addr()))
+		"entrypoint", e.Name(), "timeout", c.settings.IdleTimeout, "client", c.source(), "backend", upstream.Show(c.Backend.Addr()))
 }
 
 // Close stops accepting and closes the listening sockets. Open connections continue. It may be called twice.
@@ -208,7 +212,7 @@ func (d *acceptor) refuse(fd int, from netip.AddrPort, cause error) {
 	d.entrypoint.loopCounters[d.worker.loop.ID()].ended[accesslog.Limit].Add(1)
 	r := &d.worker.logRecord
 	*r = accesslog.Record{
-		Start: time.Now(), Reason: accesslog.Limit, Err: cause, Client: from, Entrypoint: d.entrypoint.name,
+		Start: time.Now(), Reason: accesslog.Limit, Err: cause, Client: from, Entrypoint: d.entrypoint.Name(),
 		Route: accesslog.NotReached, Queue: accesslog.NotReached, Connect: accesslog.NotReached,
 	}
 	d.worker.log.KeepFailure(r)

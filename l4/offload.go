@@ -53,8 +53,8 @@ func (c *downstreamConn) startOffload() {
 		Client: &c.client, Server: &c.server, Peer: c.peer(), Idle: c.settings.IdleTimeout,
 		Opaque: c.firstBytesChecked, In: in, Out: out,
 		Label: offload.Label{
-			Start: c.start, Entrypoint: offload.NameOf(c.settings.entrypoint.name), Router: offload.NameOf(c.route.Name),
-			Service: offload.NameOf(c.route.Service.name), Pool: offload.NameOf(c.Backend.Key().Service),
+			Start: c.start, Entrypoint: offload.NameOf(c.settings.entrypoint.Name()), Router: offload.NameOf(c.route.Name),
+			Service: offload.NameOf(c.route.Service.Name()), Pool: offload.NameOf(c.Backend.Key().Service),
 			Client: c.source(), Destination: c.destinationAddr(), Backend: c.Backend.Addr(),
 			ServerName: c.serverName(), ALPN: c.alpn(), TLS: c.tls == accesslog.Passthrough,
 			Postgres: c.route.Service.postgres.Load(),

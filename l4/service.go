@@ -9,7 +9,7 @@ import (
 
 // Service sends connections to backends. It survives reloads; SetChooser replaces the backends.
 type Service struct {
-	name         string
+	name         atomic.Pointer[string]
 	chooser      atomic.Pointer[upstream.Chooser] // writer: the owner of the topology
 	loopCounters []counters                       // one for each loop, and a last one for the kernel
 	pools        atomic.Pointer[[]*upstream.Pool] // of the chooser
@@ -20,13 +20,17 @@ type Service struct {
 
 // NewService returns a service for the server's loops.
 func (s *Server) NewService(name string, c upstream.Chooser) *Service {
-	v := &Service{name: name, loopCounters: make([]counters, len(s.workers)+1)}
+	v := &Service{loopCounters: make([]counters, len(s.workers)+1)}
+	v.SetName(name)
 	v.SetChooser(c)
 	return v
 }
 
 // Name returns the service's name in the configuration.
-func (v *Service) Name() string { return v.name }
+func (v *Service) Name() string { return *v.name.Load() }
+
+// SetName renames the service, also for its open connections.
+func (v *Service) SetName(name string) { v.name.Store(&name) }
 
 // SetChooser replaces the backends for new connections.
 func (v *Service) SetChooser(c upstream.Chooser) {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirlb/weir/internal/eventloop"
@@ -24,7 +25,7 @@ type UDPOptions struct {
 // its methods, except for Flows and Stats.
 type UDPEntrypoint struct {
 	server       *Server
-	name         string
+	name         atomic.Pointer[string]
 	flows        *flow.Limit      // of all loops
 	loopCounters []*flow.Counters // by loop, and then those of the kernel
 	sockets      *UDPSockets      // passed to OpenUDP
@@ -81,10 +82,11 @@ func newUDPSettings(old *udpSettings, o UDPOptions, r *UDPRoute) *udpSettings {
 // dropped.
 func (s *Server) OpenUDP(name string, sockets *UDPSockets, o UDPOptions, r *UDPRoute) (*UDPEntrypoint, error) {
 	e := &UDPEntrypoint{
-		server: s, name: name, sockets: sockets, ports: slices.Clone(sockets.ports),
+		server: s, sockets: sockets, ports: slices.Clone(sockets.ports),
 		flows: flow.NewLimit(o.MaxFlows), loopCounters: newFlowCounters(len(s.workers) + 1), listeners: make([]*udpListener, len(s.workers)),
 		settings: newUDPSettings(nil, o, r),
 	}
+	e.SetName(name)
 	s.localSockets.bind(sockets.addrs)
 	for i, w := range s.workers {
 		var err error
@@ -101,7 +103,10 @@ func (s *Server) OpenUDP(name string, sockets *UDPSockets, o UDPOptions, r *UDPR
 }
 
 // Name returns the entrypoint's name in the configuration.
-func (e *UDPEntrypoint) Name() string { return e.name }
+func (e *UDPEntrypoint) Name() string { return *e.name.Load() }
+
+// SetName renames the entrypoint, also for its open connections.
+func (e *UDPEntrypoint) SetName(name string) { e.name.Store(&name) }
 
 // Set replaces options and route. Existing flows adopt them with the next datagram from the client: they move if the
 // service has changed, and must be admitted again if the middlewares have. Without a route all flows end. After Close

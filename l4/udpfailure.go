@@ -44,7 +44,7 @@ func (d *udpListener) failPick(service *UDPService, key flow.Key, err error, now
 func (d *udpListener) failureRecord(service *UDPService, key flow.Key, now time.Time) *accesslog.Record {
 	d.worker.logRecord = accesslog.Record{
 		Protocol: accesslog.UDP, Start: now, Client: key.Client, Local: key.Local,
-		Entrypoint: d.entrypoint.name, Service: service.name,
+		Entrypoint: d.entrypoint.Name(), Service: service.Name(),
 	}
 	return &d.worker.logRecord
 }

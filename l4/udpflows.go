@@ -198,7 +198,7 @@ func (f *flowForwarder) record(w *worker, fl *flow.Flow, r flow.Record) {
 	how, route := logResults[r.Reason], udpRouteOf(fl)
 	w.logRecord = accesslog.Record{
 		Protocol: accesslog.UDP, Start: r.Start, Total: r.Total, By: how.by, Reason: how.reason,
-		Client: r.Key.Client, Local: r.Key.Local, Entrypoint: f.listener.entrypoint.name, Router: route.Name, Service: route.Service.name,
+		Client: r.Key.Client, Local: r.Key.Local, Entrypoint: f.listener.entrypoint.Name(), Router: route.Name, Service: route.Service.Name(),
 		In: int64(r.In.Bytes), Out: int64(r.Out.Bytes),
 		DatagramsIn: int64(r.In.Datagrams), DatagramsOut: int64(r.Out.Datagrams), Moves: r.Moves,
 	}

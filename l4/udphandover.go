@@ -78,7 +78,7 @@ func (e *UDPEntrypoint) Resume() {
 		}
 		for i := range d.sockets {
 			if err := d.sockets[i].Resume(); err != nil {
-				e.server.options.Log.Error("cannot receive datagrams again", "entrypoint", e.name, "error", err)
+				e.server.options.Log.Error("cannot receive datagrams again", "entrypoint", e.Name(), "error", err)
 			}
 		}
 		d.arm(time.Now())

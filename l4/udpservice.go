@@ -12,7 +12,7 @@ import (
 
 // UDPService sends flows and datagrams to backends. It survives reloads; SetChooser replaces the backends.
 type UDPService struct {
-	name         string
+	name         atomic.Pointer[string]
 	chooser      atomic.Pointer[upstream.Chooser] // writer: the owner of the topology
 	loopCounters []*flow.Counters                 // by loop, and then those of the kernel
 
@@ -21,7 +21,8 @@ type UDPService struct {
 
 // NewUDPService returns a service for the server's loops.
 func (s *Server) NewUDPService(name string, c upstream.Chooser) *UDPService {
-	v := &UDPService{name: name, loopCounters: newFlowCounters(len(s.workers) + 1)}
+	v := &UDPService{loopCounters: newFlowCounters(len(s.workers) + 1)}
+	v.SetName(name)
 	v.SetChooser(c)
 	return v
 }
@@ -35,7 +36,10 @@ func newFlowCounters(n int) []*flow.Counters {
 }
 
 // Name returns the service's name in the configuration.
-func (v *UDPService) Name() string { return v.name }
+func (v *UDPService) Name() string { return *v.name.Load() }
+
+// SetName renames the service, also for its open connections.
+func (v *UDPService) SetName(name string) { v.name.Store(&name) }
 
 // SetChooser replaces the backends for new flows. Existing flows stay while their backend is usable.
 func (v *UDPService) SetChooser(c upstream.Chooser) { v.chooser.Store(&c) }

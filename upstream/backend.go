@@ -71,11 +71,12 @@ func (s *Status) usable() bool { return s.inRotation() && s.Health != Down && !s
 // Backend is one server of a service. The owner of the topology writes its state, and the users of its connections
 // write its counters. Any goroutine may read both.
 type Backend struct {
-	key    Key
-	hash   uint64                 // hash of the address, equal on all nodes
-	status atomic.Pointer[Status] // writer: the owner of the topology
-	seen   bool                   // was in a pool before; used only by Pool.Update
-	_      [cacheLine]byte
+	service atomic.Pointer[string]
+	addr    netip.AddrPort
+	hash    uint64                 // hash of the address, equal on all nodes
+	status  atomic.Pointer[Status] // writer: the owner of the topology
+	seen    bool                   // was in a pool before; used only by Pool.Update
+	_       [cacheLine]byte
 
 	active atomic.Int64  // open connections
 	limit  atomic.Int64  // copy of MaxConnections in the cache line that acquire uses, or fullForNow; see storeLimit
@@ -131,19 +132,23 @@ func (b *Backend) usedLatencies() *backendLatencies {
 func NewBackend(service string, e Endpoint) *Backend {
 	e = e.canonical()
 	b := &Backend{
-		key:  Key{Service: service, Addr: e.Addr},
+		addr: e.Addr,
 		hash: xxhash.Sum64String(e.Addr.String()),
 	}
+	b.SetService(service)
 	b.status.Store(&Status{Endpoint: e})
 	b.limit.Store(int64(e.MaxConnections))
 	return b
 }
 
 // Key returns the backend's identity.
-func (b *Backend) Key() Key { return b.key }
+func (b *Backend) Key() Key { return Key{Service: *b.service.Load(), Addr: b.addr} }
+
+// SetService changes Key.Service, after the service has been renamed.
+func (b *Backend) SetService(service string) { b.service.Store(&service) }
 
 // Addr returns the address to connect to.
-func (b *Backend) Addr() netip.AddrPort { return b.key.Addr }
+func (b *Backend) Addr() netip.AddrPort { return b.addr }
 
 // Endpoint returns the endpoint as last set by discovery or the configuration.
 func (b *Backend) Endpoint() Endpoint { return b.status.Load().Endpoint }
@@ -164,7 +169,7 @@ func (b *Backend) Status() Status { return *b.status.Load() }
 // effect with the next Pool.Update. Only the owner of the topology may call it.
 func (b *Backend) SetEndpoint(e Endpoint) {
 	e = e.canonical()
-	e.Addr = b.key.Addr
+	e.Addr = b.addr
 	b.change(func(s *Status) { s.Endpoint = e })
 	b.storeLimit()
 }

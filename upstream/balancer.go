@@ -38,7 +38,7 @@ func NewBalancer(s Strategy, set []WeightedBackend, cursor *atomic.Uint64) Balan
 
 // sortByAddr sorts by address, so that all nodes have the same order.
 func sortByAddr(set []WeightedBackend) {
-	slices.SortFunc(set, func(a, b WeightedBackend) int { return a.Backend.key.Addr.Compare(b.Backend.key.Addr) })
+	slices.SortFunc(set, func(a, b WeightedBackend) int { return a.Backend.addr.Compare(b.Backend.addr) })
 }
 
 // emptyBalancer is the balancer of an empty set.

@@ -32,7 +32,7 @@ func maglevTable(set []WeightedBackend) []uint16 {
 	walkers := make([]walker, len(set))
 	most := 0
 	for i, s := range set {
-		second := xxhash.Sum64String(s.Backend.key.Addr.String() + " step")
+		second := xxhash.Sum64String(s.Backend.addr.String() + " step")
 		walkers[i] = walker{
 			at:   uint32(s.Backend.hash % maglevSize),
 			step: uint32(second%(maglevSize-1)) + 1,
@@ -84,7 +84,7 @@ func (p *Pool) TableSum() (sum uint64, ok bool) {
 	}
 	h := xxhash.New()
 	for _, s := range m.set {
-		_, _ = h.WriteString(s.Backend.key.Addr.String() + "\n")
+		_, _ = h.WriteString(s.Backend.addr.String() + "\n")
 	}
 	b := make([]byte, 0, 2*len(m.table))
 	for _, i := range m.table {

@@ -30,7 +30,7 @@ var (
 //
 // Only the owner of the topology may call Update. Everything else may be called from any goroutine.
 type Pool struct {
-	service        string
+	service        atomic.Pointer[string]
 	onEjectionDue  func(*Backend)
 	onFirstFailure func(*Backend) // set by OnFirstFailure; may be nil
 	onHold         func()         // set by OnHold; may be nil
@@ -53,13 +53,17 @@ type Pool struct {
 // when a backend has so many consecutive failures that it should be ejected, once until the next Update. It must not
 // block, and should cause a call of Update. It may be nil.
 func NewPool(service string, notify func(*Backend)) *Pool {
-	p := &Pool{service: service, onEjectionDue: notify}
+	p := &Pool{onEjectionDue: notify}
+	p.SetService(service)
 	p.snapshot.Store(emptySnapshot)
 	return p
 }
 
 // Service returns the name of the service.
-func (p *Pool) Service() string { return p.service }
+func (p *Pool) Service() string { return *p.service.Load() }
+
+// SetService changes the result of Service, after the service has been renamed.
+func (p *Pool) SetService(service string) { p.service.Store(&service) }
 
 // InUse returns the backends that get new connections, with their shares. The caller must not change the slice.
 func (p *Pool) InUse() []WeightedBackend { return p.snapshot.Load().weighted }

@@ -60,19 +60,19 @@ func (f *connHandler) NewRequest(c *downstreamconn.Conn, now time.Time) (downstr
 
 func (f *connHandler) Refused(c *downstreamconn.Conn, reason accesslog.Reason, err error) {
 	w := f.server.workers[c.Stream.Loop().ID()]
-	w.recordRefused(f.name, c.Stream.Remote(), c.LocalAddr(), c.Began, reason, err)
+	w.recordRefused((*Entrypoint)(f).Name(), c.Stream.Remote(), c.LocalAddr(), c.Began, reason, err)
 }
 
 func (f *connHandler) Broken(s *downstreamconn.H2Conn, detail string) {
 	w := f.server.workers[s.Stream.Loop().ID()]
 	took := time.Since(s.Began)
 	f.counters.share(w.Loop.ID()).add(0, took, 0, 0) // like a request without a response
-	w.recordBroken(f.name, s, detail, took)
+	w.recordBroken((*Entrypoint)(f).Name(), s, detail, took)
 }
 
 func (f *connHandler) Throttled(s *downstreamconn.H2Conn) {
 	w := f.server.workers[s.Stream.Loop().ID()]
-	r := w.describeH2(f.name, s, time.Since(s.Began))
+	r := w.describeH2((*Entrypoint)(f).Name(), s, time.Since(s.Began))
 	r.By, r.Reason, r.Detail = accesslog.Weir, accesslog.Limit, accesslog.Throttled
 	w.log.KeepFailure(r) // not for the access log, because nothing has ended
 }

@@ -80,7 +80,7 @@ type settings struct {
 // Entrypoint is the HTTP side of an entrypoint, and the handler of its plaintext connections.
 type Entrypoint struct {
 	server    *Server
-	name      string
+	name      atomic.Pointer[string]
 	settings  atomic.Pointer[settings] // written by the owner of the topology
 	counters  *Counters
 	latencies []entrypointLatency // by loop
@@ -91,8 +91,9 @@ type Entrypoint struct {
 // NewEntrypoint returns the HTTP side of an entrypoint.
 func (s *Server) NewEntrypoint(name string, set EntrypointSettings) *Entrypoint {
 	f := &Entrypoint{
-		server: s, name: name, counters: s.NewCounters(), latencies: make([]entrypointLatency, len(s.workers)),
+		server: s, counters: s.NewCounters(), latencies: make([]entrypointLatency, len(s.workers)),
 	}
+	f.SetName(name)
 	f.conns = downstreamconn.NewEntrypoint((*connHandler)(f), len(s.workers))
 	f.Set(set)
 	return f
@@ -148,7 +149,10 @@ func tickOf(o *EntrypointOptions) time.Duration {
 }
 
 // Name is the entrypoint's name in the configuration.
-func (f *Entrypoint) Name() string { return f.name }
+func (f *Entrypoint) Name() string { return *f.name.Load() }
+
+// SetName renames the entrypoint, also for its open connections.
+func (f *Entrypoint) SetName(name string) { f.name.Store(&name) }
 
 // Stats are the counters of all requests of the entrypoint. It may be called from any goroutine.
 func (f *Entrypoint) Stats() Stats { return f.counters.Stats() }

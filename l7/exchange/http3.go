@@ -95,7 +95,7 @@ func (f *Entrypoint) logRefusedHTTP3(client, called netip.AddrPort, began time.T
 	err error) {
 	w := f.server.workers[int(f.http3.next.Load())%len(f.server.workers)]
 	// fails only when the loop has ended
-	_ = w.Loop.Post(func() { w.recordRefused(f.name, client, called, began, reason, err) })
+	_ = w.Loop.Post(func() { w.recordRefused(f.Name(), client, called, began, reason, err) })
 }
 
 // HTTP3Stream is a request with its response.

@@ -45,7 +45,7 @@ var phaseNames = [...]string{
 func (x *Exchange) live() connlist.Conn {
 	c := x.client
 	l := connlist.Conn{
-		Protocol: "http", Entrypoint: x.entrypoint.name, ServerName: c.ServerName(), Phase: phaseNames[x.phase],
+		Protocol: "http", Entrypoint: x.entrypoint.Name(), ServerName: c.ServerName(), Phase: phaseNames[x.phase],
 		Method: view(x.request.head.OriginalMethod()), Host: view(x.request.head.Host()),
 		Path: view(x.request.head.OriginalTarget()), Start: x.log.began,
 	}
@@ -54,7 +54,7 @@ func (x *Exchange) live() connlist.Conn {
 		l.Client = c.Stream.Remote()
 	}
 	if x.attempt.service != nil {
-		l.Service = x.attempt.service.name
+		l.Service = x.attempt.service.Name()
 	}
 	if b := x.attempt.Backend; b != nil {
 		l.Backend = b.Addr()

@@ -256,13 +256,13 @@ func (m *mirrorCall) recordSpan(status int) {
 	b := m.worker.spans
 	method := addMethod(b, view(m.req.Method()))
 	m.worker.addServerAttributes(b, m.traced.tracing, m.lb.Transport, m.backend.Addr(), m.req.Target())
-	b.Text("weir.service", m.leaf.name)
-	b.Text("weir.mirror", m.service.name)
+	b.Text("weir.service", m.leaf.Name())
+	b.Text("weir.mirror", m.service.Name())
 	if m.answered {
 		b.Int("http.response.status_code", m.res.Status())
 	}
 	failed := addError(b, status, 400, accesslog.Weir, accesslog.Unknown)
-	m.worker.recordClientSpan(&m.traced, &m.traced.attempt, method, m.leaf.name, failed)
+	m.worker.recordClientSpan(&m.traced, &m.traced.attempt, method, m.leaf.Name(), failed)
 }
 
 func (m *mirrorCall) count(status int) {

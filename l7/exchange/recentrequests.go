@@ -54,11 +54,11 @@ func (r *recentRequests) add(x *Exchange, now time.Time) {
 	sum := maphash.Bytes(r.seed, host) ^ 3*maphash.Bytes(r.seed, target) ^ 5*maphash.Bytes(r.seed, method)
 	s := &r.slots[sum%recentSlots]
 	s.at = now
-	if s.sum == sum && s.entrypoint == x.entrypoint.name {
+	if s.sum == sum && s.entrypoint == x.entrypoint.Name() {
 		s.count++
 		return
 	}
-	s.sum, s.entrypoint, s.count = sum, x.entrypoint.name, 1
+	s.sum, s.entrypoint, s.count = sum, x.entrypoint.Name(), 1
 	s.tls, s.client = x.client.TLS != nil, x.client.Stream.Remote().Addr()
 	s.method, s.host, s.length = len(method), len(host), length
 	n := copy(s.text[:], method)

@@ -171,7 +171,7 @@ func (e *logEntry) write(x *Exchange, now time.Time) {
 		Protocol: accesslog.HTTP,
 		Start:    e.began, By: e.by, Reason: e.reason, Detail: e.detail, Err: e.cause(), Middleware: e.middleware,
 		Local:      c.LocalAddr(),
-		Entrypoint: x.entrypoint.name,
+		Entrypoint: x.entrypoint.Name(),
 		Method:     view(x.request.head.OriginalMethod()), Host: view(x.request.head.Host()),
 		Target: view(x.request.head.OriginalTarget()), Proto: x.request.head.Version().String(), Scheme: c.Scheme(),
 		Status: x.response.status, OriginStatus: x.response.upstreamStatus, GRPC: x.rpc.status,
@@ -224,7 +224,7 @@ func (e *logEntry) write(x *Exchange, now time.Time) {
 		r.Router = x.router.Name
 	}
 	if x.attempt.service != nil {
-		r.Service = x.attempt.service.name
+		r.Service = x.attempt.service.Name()
 	}
 	e.addHeaders(x.worker.log, accesslog.RequestHeader, &x.request.head)
 	if log := x.worker.log; log.WantsHeaders() {

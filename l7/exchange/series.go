@@ -42,7 +42,7 @@ func isInternal(x *Exchange) bool {
 	case r.Service == nil:
 		return r.Below == nil
 	}
-	switch x.router.Service.name {
+	switch x.router.Service.Name() {
 	case "api@internal", "dashboard@internal", "ping@internal", "prometheus@internal", "noop@internal":
 		return true
 	}

@@ -14,7 +14,7 @@ const (
 // Service is a named target of requests. It outlives reloads, which replace its Target. Services refer to each other by
 // this type, so that a change of one does not rebuild those above it.
 type Service struct {
-	name     string
+	name     atomic.Pointer[string]
 	target   atomic.Pointer[Target] // written by the owner of the topology
 	counters *Counters
 }
@@ -69,13 +69,17 @@ func (f *inlineList[T]) add(v T) {
 
 // NewService returns a service.
 func (s *Server) NewService(name string, t Target) *Service {
-	v := &Service{name: name, counters: s.NewCounters()}
+	v := &Service{counters: s.NewCounters()}
+	v.SetName(name)
 	v.Set(t)
 	return v
 }
 
 // Name is the service's name in the configuration.
-func (v *Service) Name() string { return v.name }
+func (v *Service) Name() string { return *v.name.Load() }
+
+// SetName renames the service, also for its open connections.
+func (v *Service) SetName(name string) { v.name.Store(&name) }
 
 // Set replaces the target; nil has no backend.
 func (v *Service) Set(t Target) { v.target.Store(&t) }

@@ -43,9 +43,9 @@ func (t *requestTrace) recordSpan(x *Exchange, now time.Time) {
 		b.Text("weir.router", x.router.Name)
 	}
 	if x.attempt.service != nil {
-		b.Text("weir.service", x.attempt.service.name)
+		b.Text("weir.service", x.attempt.service.Name())
 	}
-	b.Text("weir.entrypoint", x.entrypoint.name)
+	b.Text("weir.entrypoint", x.entrypoint.Name())
 	b.Text("weir.reason", x.log.reason.String())
 	if x.response.status != 0 && x.response.status != 499 {
 		b.Int("http.response.status_code", x.response.status)
@@ -92,7 +92,7 @@ func (t *requestTrace) recordAttemptSpan(x *Exchange, backend *upstream.Backend)
 	b := x.worker.spans
 	method := addMethod(b, view(x.request.head.Method()))
 	x.worker.addServerAttributes(b, t.tracing, x.attempt.lb.Transport, backend.Addr(), x.request.head.Target())
-	b.Text("weir.service", x.attempt.service.name)
+	b.Text("weir.service", x.attempt.service.Name())
 	if t.attempt.version != "" {
 		b.Text("network.protocol.version", t.attempt.version)
 	}
@@ -111,7 +111,7 @@ func (t *requestTrace) recordAttemptSpan(x *Exchange, backend *upstream.Backend)
 		call = x.rpc.status
 	}
 	failed := x.rpc.addResultAttributes(b, call, addError(b, x.response.upstreamStatus, 400, x.log.by, reason))
-	x.worker.recordClientSpan(t, &t.attempt, method, x.attempt.service.name, failed)
+	x.worker.recordClientSpan(t, &t.attempt, method, x.attempt.service.Name(), failed)
 }
 
 // addResultAttributes adds the gRPC attributes. It reports whether the HTTP request (failed) or the call has failed.

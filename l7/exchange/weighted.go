@@ -14,7 +14,7 @@ type Child struct {
 }
 
 // id is the child's ID in a sticky cookie.
-func (c Child) id() uint64 { return upstream.NameID(c.Service.name) }
+func (c Child) id() uint64 { return upstream.NameID(c.Service.Name()) }
 
 // Weighted gives each child requests in proportion to its weight, evenly spread on every loop. Children without a
 // usable backend are skipped, unless KeepShares is set.

@@ -17,8 +17,9 @@ type feature struct {
 	configureNode    func(n *node, cfg object)   // edits the complete configuration
 	configureService func(s *service, lb object) // edits a loadBalancer, also one that the provider serves
 	events           []*event
-	unsettled        func() (guarantee, problem string) // see tier.settle
-	check            func()                             // reads the history after the clients have stopped
+	addSteps         func(steps []func() *step) []func() *step // for events that every run with the feature has
+	unsettled        func() (guarantee, problem string)        // see tier.settle
+	check            func()                                    // reads the history after the clients have stopped
 }
 
 // dimension draws a feature. It runs before the site is built and may change the setup. It returns nil if the feature

@@ -154,6 +154,7 @@ func (c *tier) config(n *node, version int) object {
 		c.configureAsReadme(n, cfg)
 	}
 	c.features.configureNode(n, cfg)
+	c.applyRenames(cfg)
 	return cfg
 }
 
@@ -174,6 +175,9 @@ func section(o object, path ...string) object {
 func (c *tier) nameOf(s *service) string {
 	if c.source == "provider" {
 		return s.name + "@http"
+	}
+	if c.renamed.Load() {
+		return s.name + renameSuffix
 	}
 	return s.name
 }

@@ -93,6 +93,7 @@ type tier struct {
 
 	waiters         waiters
 	keepConnections atomic.Bool // clients do not replace their long-lived connections
+	renamed         atomic.Bool // see applyRenames
 	ringBroken      atomic.Bool // see step.breaksRing
 
 	// Events of one class write these fields, and such events do not overlap.
@@ -169,7 +170,13 @@ func (c *tier) steps(seed uint64, r *rand.Rand) []func() *step {
 	}
 	steps := slices.Repeat([]func() *step{func() *step { return c.drawStep(r) }}, stepsOfSeed)
 	own := rand.New(rand.NewPCG(seed, 1)) // so that a new brief fault does not change the other steps
-	return slices.Insert(steps, own.IntN(stepsOfSeed+1), func() *step { return c.drawBriefStep(own) })
+	steps = slices.Insert(steps, own.IntN(stepsOfSeed+1), func() *step { return c.drawBriefStep(own) })
+	for _, f := range c.features {
+		if f.addSteps != nil {
+			steps = f.addSteps(steps)
+		}
+	}
+	return steps
 }
 
 // services returns the services of this setup.

@@ -82,6 +82,14 @@ func (n *Node) PublishPrimaries(entries primaries.Entries) {
 	}
 }
 
+// PublishOverride implements topology.ClusterDelegate.
+func (n *Node) PublishOverride(o cluster.OperatorOrder) {
+	if _, err := n.session.node.Issue(o); err != nil {
+		n.log.Error("cluster: cannot move an override to the service's new name; repeat the command",
+			"service", o.Service, "error", err)
+	}
+}
+
 // handlePrimaries applies the records in an update, and starts the elections once the other nodes' state has arrived.
 func (n *Node) handlePrimaries(u cluster.Update) {
 	records := u.Cells

@@ -53,6 +53,7 @@ type Pool struct {
 // Registry holds the records of all services' primaries. Only the control goroutine may call its methods.
 type Registry struct {
 	entries   Entries
+	aliases   aliases
 	unsettled bool                   // the records of the other nodes have not arrived yet
 	readers   map[*health.Peers]bool // the pools that updateReaders has seen
 
@@ -79,7 +80,7 @@ type Entry struct {
 
 // New returns an empty registry.
 func New(loop *control.Loop, host Host) *Registry {
-	r := &Registry{loop: loop, host: host, entries: make(Entries), unsaved: make(chan Entries, 1)}
+	r := &Registry{loop: loop, host: host, entries: make(Entries), aliases: newAliases(), unsaved: make(chan Entries, 1)}
 	r.signal = loop.NewSignal(r.Sync)
 	loop.Relay.Handle(messagePrimaries, r.receive)
 	return r
@@ -93,6 +94,7 @@ func (r *Registry) Open(path string) {
 
 // Start begins to keep the file current.
 func (r *Registry) Start() {
+	r.restoreAliases()
 	r.Sync()
 	r.loop.Go(func() { r.file.writeLoop(r.loop.Context(), r.unsaved, &r.written) })
 }
@@ -105,6 +107,7 @@ func (r *Registry) Settled() bool { return !r.unsettled }
 
 // PrepareElection gives a pool's role checks the record of their service, and completes their members.
 func (r *Registry) PrepareElection(service plan.ServiceKey, want *plan.Pool, peers *health.Peers, m *health.Members) {
+	r.Inherit(service)
 	e := r.entries[service]
 	if e.Listed != "" && !want.HasServer(e.Listed) {
 		m.Removed = e.Record.Addr
@@ -160,6 +163,10 @@ func (r *Registry) Restore(entries Entries) {
 // Adopt applies a record from another node or process, or the choice of an active server.
 func (r *Registry) Adopt(service plan.ServiceKey, record health.PrimaryRecord) {
 	p, exists := r.host.Pool(service)
+	if current, isAlias := r.aliases.current[service]; isAlias && !exists {
+		service = current
+		p, exists = r.host.Pool(service)
+	}
 	if e, known := r.entries[service]; known || exists || len(r.entries) < maxPrimaries {
 		e.foreign = e.foreign || !known
 		r.entries[service] = e.Merge(record)
@@ -195,6 +202,9 @@ func (r *Registry) Sync() {
 		return
 	}
 	for service, e := range entries {
+		if !e.Unused.IsZero() {
+			continue
+		}
 		if addr := e.Record.Addr; addr.IsValid() && addr != r.synced[service].Record.Addr {
 			r.loop.Log.Info("primary recorded", "service", service.Name, "backend", upstream.Show(addr))
 		}
@@ -235,6 +245,7 @@ func (r *Registry) Collect(now time.Time) Entries {
 			r.entries[service] = Entry{Record: r.Record(service)}
 		}
 	}
+	r.updateAliases()
 	own := maps.Clone(r.entries)
 	maps.DeleteFunc(own, func(_ plan.ServiceKey, e Entry) bool {
 		return e.foreign || e.Record.Equal(health.PrimaryRecord{})

@@ -41,10 +41,12 @@ func (m *Manager) relay() {
 		return
 	}
 	changed := make(progressByService)
-	for service, p := range m.pools {
+	for _, p := range m.pools {
 		if p.relayed != p.service.progress {
 			p.relayed = p.service.progress
-			changed[service] = p.relayed
+			for _, service := range p.currentNames() {
+				changed[service] = p.relayed
+			}
 		}
 	}
 	if len(changed) > 0 {

@@ -54,6 +54,7 @@ func (m *Manager) add(from *topology.StandbyPool) *pool {
 // Reconcile implements control.Reconciler.
 func (m *Manager) Reconcile(now time.Time) (next time.Time) {
 	m.round++
+	m.followRenames()
 	for from := range topology.StandbyPools(m.topology) {
 		p := m.pools[from.Service()]
 		if p == nil || p.StandbyPool != from {
@@ -70,9 +71,19 @@ func (m *Manager) Reconcile(now time.Time) (next time.Time) {
 	return next
 }
 
+// followRenames keeps the state of the services that a reload has renamed.
+func (m *Manager) followRenames() {
+	for service, p := range m.pools {
+		if service != p.Service() {
+			plan.Move(m.pools, service, p.Service())
+		}
+	}
+}
+
 // step runs a service. During an upgrade, neither process changes the active server until the new process serves.
 func (m *Manager) step(p *pool, now time.Time) {
 	interval := idleInterval
+	m.topology.Primaries().Inherit(p.Service())
 	if m.loop.Phase().Role != control.Active {
 		p.service.closeStrays(now)
 		p.service.publish()
@@ -90,9 +101,7 @@ func (m *Manager) dropRemoved() {
 			continue
 		}
 		delete(m.pools, service)
-		if self := m.node.Current(); self != nil {
-			_ = self.Delete(reportKey(service)) // fails only if the node has stopped
-		}
+		p.withdraw(nil)
 	}
 }
 

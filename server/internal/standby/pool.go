@@ -20,11 +20,12 @@ type pool struct {
 	manager *Manager
 	service *service
 
-	due       time.Time // when the next step is due although nothing has changed
-	updates   uint64    // Pool.Updates after the last step
-	round     uint64    // the last Reconcile that has found the pool
-	published []byte    // the last report
-	relayed   progress  // as last sent to the replaced processes
+	names     []plan.ServiceKey // under which the last report was published
+	due       time.Time         // when the next step is due although nothing has changed
+	updates   uint64            // Pool.Updates after the last step
+	round     uint64            // the last Reconcile that has found the pool
+	published []byte            // the last report
+	relayed   progress          // as last sent to the replaced processes
 }
 
 func reportKey(service plan.ServiceKey) cluster.Key {
@@ -123,12 +124,12 @@ func (p *pool) peers() (all []report) {
 	if self == nil {
 		return nil
 	}
+	names := p.currentNames()
 	// Read fails only if the node has stopped.
 	_ = self.Read(func(store *cluster.Store, members cluster.Members, _ *cluster.OperatorOrders) {
 		for name, m := range members {
 			silent := !m.Heard.IsZero() && time.Since(m.Heard) > cluster.MaxSilence
-			stored, _ := store.Get(name, reportKey(p.Service()))
-			if r, ok := decodeReport(stored.Value); ok && name != self.Name && !silent {
+			if r, ok := findReport(store, name, names); ok && name != self.Name && !silent {
 				all = append(all, r)
 			}
 		}
@@ -136,14 +137,44 @@ func (p *pool) peers() (all []report) {
 	return all
 }
 
+// currentNames returns the names by which other nodes and processes may know the service.
+func (p *pool) currentNames() []plan.ServiceKey {
+	return p.manager.topology.Primaries().Names(p.Service())
+}
+
+// findReport returns a node's report about a service, under any of the service's names.
+func findReport(store *cluster.Store, node string, names []plan.ServiceKey) (report, bool) {
+	for _, service := range names {
+		stored, _ := store.Get(node, reportKey(service))
+		if r, ok := decodeReport(stored.Value); ok {
+			return r, true
+		}
+	}
+	return report{}, false
+}
+
 func (p *pool) publish(r report) {
 	self, value := p.manager.node.Current(), r.encode()
-	if self == nil || bytes.Equal(value, p.published) {
+	names := p.currentNames()
+	if self == nil || (bytes.Equal(value, p.published) && slices.Equal(names, p.names)) {
 		return
 	}
-	p.published = value
-	if err := self.Set(reportKey(p.Service()), value); err != nil {
-		p.warn("cannot report the active server to the other nodes: " + err.Error())
+	p.withdraw(names)
+	p.published, p.names = value, names
+	for _, service := range names {
+		if err := self.Set(reportKey(service), value); err != nil {
+			p.warn("cannot report the active server to the other nodes: " + err.Error())
+		}
+	}
+}
+
+// withdraw deletes the published reports, except under some names, and under the names that other services now have.
+func (p *pool) withdraw(except []plan.ServiceKey) {
+	self := p.manager.node.Current()
+	for _, service := range p.names {
+		if self != nil && !slices.Contains(except, service) && p.manager.pools[service] == nil {
+			_ = self.Delete(reportKey(service)) // fails only if the node has stopped
+		}
 	}
 }
 

@@ -102,3 +102,16 @@ func ConnTargets(t *Topology) func(*l4.PassedConn) l4.ConnTarget {
 		return target
 	}
 }
+
+// FlowTargets returns the entrypoint for the UDP flows of a replaced process's entrypoint, or nil, and a function that
+// finds their backends.
+func FlowTargets(t *Topology, entrypoint string, local netip.AddrPort) (
+	*Entrypoint, func(upstream.Key) (*upstream.Pool, *upstream.Backend)) {
+	name := Locate(t, Path{Entrypoint: entrypoint, Local: local, Pool: plan.UDP.Key("")}).Entrypoint
+	return t.entrypoints[name], func(k upstream.Key) (*upstream.Pool, *upstream.Backend) {
+		if pool := plan.ParseServiceKey(k.Service); t.pools[pool] == nil {
+			k.Service = Locate(t, Path{Entrypoint: name, Server: k.Addr, Pool: pool}).Pool.String()
+		}
+		return t.LiveBackend(k)
+	}
+}

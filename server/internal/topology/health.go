@@ -209,4 +209,6 @@ type ClusterDelegate interface {
 	ProbeChanged(cluster.Key)
 	// PublishPrimaries shares this node's records of primaries.
 	PublishPrimaries(primaries.Entries)
+	// PublishOverride shares an override that has followed its service to a new name.
+	PublishOverride(cluster.OperatorOrder)
 }

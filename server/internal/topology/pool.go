@@ -51,7 +51,7 @@ type Pool struct {
 
 // Backend is a backend of a pool with its health check.
 type Backend struct {
-	service plan.ServiceKey // never changes, so checkers may read it
+	service plan.ServiceKey // changes only while it has no checker
 	live    *upstream.Backend
 	check   *plan.HealthCheck // nil without a health check
 	checker *health.Checker   // nil without a health check

@@ -3,7 +3,8 @@
 // Apply runs the steps between two plans in this order: create what is new, which may fail; replace what has changed;
 // remove what is obsolete. If a step fails, the earlier steps are rolled back and the old plan stays active. Whatever a
 // reload does not change keeps its object, and with it its connections, health and counters. Backends are identified by
-// service and address, entrypoints by name and address, and everything else by name.
+// service and address, entrypoints by name and address, and everything else by name. A renamed entrypoint or service
+// keeps its object too; see renamer.
 //
 // Topology holds the objects of the active plan. Between reloads, HealthMonitor, SourceManager and Drainer change the
 // pools, and end connections through ConnCloser. Their fields list all that they depend on.
@@ -173,10 +174,10 @@ func (t *Topology) Start() {
 
 // Apply activates a plan and returns the steps that it ran. On error the topology is unchanged.
 func (t *Topology) Apply(to *plan.Plan, now time.Time) ([]plan.Step, error) {
-	steps := plan.Diff(t.plan, to)
 	t.sticks.Add(to.StickTables, now)
 	defer func() { t.sticks.Set(t.plan.StickTables) }() // after a failure, that is still the old plan
-	if err := newApplier(t, to, steps, now).run(steps); err != nil {
+	steps, err := applySteps(t, to, now)
+	if err != nil {
 		return nil, err
 	}
 	warnings, missing := to.WarningsSince(t.plan), setOf(t.plan.Missing)

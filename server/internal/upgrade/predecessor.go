@@ -15,6 +15,7 @@ import (
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/handover"
 	"github.com/weirlb/weir/server/internal/system"
+	"github.com/weirlb/weir/server/internal/topology"
 )
 
 const (
@@ -257,8 +258,11 @@ func (u *Upgrader) takeOver(m *handover.Message) error {
 
 // continueFlows takes over the UDP flows of an entrypoint. files has the descriptor of each flow.
 func (u *Upgrader) continueFlows(name string, flows []l4.PassedFlow, files []int) {
-	e := u.topology.Entrypoint(name)
-	if len(files) == 0 || e == nil || e.UDP() == nil {
+	if len(files) == 0 {
+		return
+	}
+	e, find := topology.FlowTargets(u.topology, name, flows[0].Key.Local)
+	if e == nil || e.UDP() == nil {
 		closeDescriptors(files...)
 		return
 	}
@@ -267,7 +271,7 @@ func (u *Upgrader) continueFlows(name string, flows []l4.PassedFlow, files []int
 	}
 	n := 0
 	for batch := range slices.Chunk(flows, flowBatch) {
-		n += e.UDP().Continue(batch, u.topology.LiveBackend)
+		n += e.UDP().Continue(batch, find)
 		_ = u.predecessor.link.Send(messageProgress, nil) // sending messageServing returns the same error
 	}
 	u.log.Debug("UDP flows taken over", "entrypoint", name, "flows", n, "of", len(flows))

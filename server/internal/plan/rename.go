@@ -1,0 +1,192 @@
+package plan
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// Renames maps the former names of entrypoints and services to their new names.
+type Renames struct {
+	Entrypoints map[string]string
+	Services    map[ServiceKey]ServiceKey
+}
+
+// Empty reports whether nothing is renamed.
+func (r Renames) Empty() bool { return len(r.Entrypoints)+len(r.Services) == 0 }
+
+// Inverse returns the renames that undo r.
+func (r Renames) Inverse() Renames { return Renames{invert(r.Entrypoints), invert(r.Services)} }
+
+func invert[K comparable](m map[K]K) map[K]K {
+	inverse := make(map[K]K, len(m))
+	for from, to := range m {
+		inverse[to] = from
+	}
+	return inverse
+}
+
+// ServerLister returns the addresses and discovery sources of a pool in a plan, as text.
+type ServerLister func(*Plan, ServiceKey) []string
+
+// FindRenames pairs the objects that some steps remove with the objects that they add. A renamed entrypoint has the
+// same address. A renamed service has the same protocol and role, and either the same servers, or the same entrypoint
+// address and a server in common.
+func FindRenames(from, to *Plan, steps []Step, servers ServerLister) Renames {
+	var closed, opened []string
+	var dropped, made []ServiceKey
+	_, patched := to.PatchScope(from) // a rename would make a provider's small change cost as much as a full reload
+	for _, s := range steps {
+		switch http := HTTP.Key(s.Name); {
+		case s.Kind == CloseEntrypoint && to.Entrypoints[s.Name].Addrs == nil:
+			closed = append(closed, s.Name)
+		case s.Kind == OpenEntrypoint && from.Entrypoints[s.Name].Addrs == nil:
+			opened = append(opened, s.Name)
+		case s.Kind == DropService:
+			dropped = append(dropped, s.Key)
+		case s.Kind == MakeService:
+			made = append(made, s.Key)
+		case s.Kind == DropHTTPService && !patched && from.Pool(http) != nil:
+			dropped = append(dropped, http)
+		case s.Kind == MakeHTTPService && len(from.HTTP.Services) > 0 && to.Pool(http) != nil:
+			made = append(made, http)
+		}
+	}
+	r := Renames{make(map[string]string), make(map[ServiceKey]ServiceKey)}
+	pair(r.Entrypoints, closed, opened, func(name string) []string {
+		return slices.Concat(from.Entrypoints[name].signatures(), to.Entrypoints[name].signatures())
+	})
+	if len(dropped) == 0 || len(made) == 0 {
+		return r
+	}
+	all := from.profiles(dropped, servers)
+	maps.Copy(all, to.profiles(made, servers))
+	for _, signatures := range []func(*profile) []string{(*profile).exact, (*profile).overlap, (*profile).onlyServers} {
+		pair(r.Services, dropped, made, func(key ServiceKey) []string { return signatures(all[key]) })
+	}
+	return r
+}
+
+// pair adds to pairs the removed and added objects that have a signature in common, and are not paired yet.
+func pair[K comparable](pairs map[K]K, removed, added []K, signatures func(K) []string) {
+	waiting := make(map[string][]K)
+	for _, old := range removed {
+		for _, s := range signatures(old) {
+			waiting[s] = append(waiting[s], old)
+		}
+	}
+	taken := make(map[K]bool)
+	for old, now := range pairs {
+		taken[old], taken[now] = true, true
+	}
+	for _, now := range added {
+		for _, s := range signatures(now) {
+			for len(waiting[s]) > 0 && !taken[now] {
+				old := waiting[s][0]
+				waiting[s] = waiting[s][1:]
+				if !taken[old] {
+					pairs[old] = now
+					taken[old], taken[now] = true, true
+				}
+			}
+		}
+	}
+}
+
+// signatures returns the entrypoint's address, unless the kernel chooses its port.
+func (e Entrypoint) signatures() []string {
+	if len(e.Addrs) == 0 || e.Addrs[0].Port() == 0 {
+		return nil
+	}
+	first := e.Addrs[0]
+	last := e.Addrs[len(e.Addrs)-1]
+	return []string{fmt.Sprintln(e.Network(), first.Addr(), first.Port(), last.Addr(), last.Port(), len(e.Addrs))}
+}
+
+// profile is what identifies a service apart from its name.
+type profile struct {
+	kind        string
+	servers     []string // sorted
+	entrypoints []string // their signatures
+}
+
+func (p *Plan) profiles(keys []ServiceKey, servers ServerLister) map[ServiceKey]*profile {
+	all := make(map[ServiceKey]*profile, len(keys))
+	for _, key := range keys {
+		s := &profile{kind: string(key.Protocol)}
+		if pool := p.Pool(key); pool != nil {
+			s.kind += " pool " + pool.Check.Role()
+		}
+		for child := range p.Reachable(key) {
+			if p.Pool(child) != nil {
+				s.servers = append(s.servers, servers(p, child)...)
+			}
+		}
+		slices.Sort(s.servers)
+		all[key] = s
+	}
+	for name, e := range p.Entrypoints {
+		signatures, seen := e.signatures(), make(map[ServiceKey]bool)
+		for _, routed := range p.ServicesOf([]string{name}) {
+			for _, key := range p.walk(routed, seen) {
+				if s := all[key]; s != nil {
+					s.entrypoints = append(s.entrypoints, signatures...)
+				}
+			}
+		}
+	}
+	return all
+}
+
+func (s *profile) onlyServers() []string {
+	if len(s.servers) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintln(s.kind, s.servers)}
+}
+
+func (s *profile) exact() []string   { return s.atEntrypoints(s.onlyServers()) }
+func (s *profile) overlap() []string { return s.atEntrypoints(s.servers) }
+
+func (s *profile) atEntrypoints(servers []string) (signatures []string) {
+	for _, entrypoint := range slices.Sorted(slices.Values(s.entrypoints)) {
+		for _, server := range servers {
+			signatures = append(signatures, s.kind+entrypoint+server)
+		}
+	}
+	return signatures
+}
+
+// Apply returns a copy of a plan with the new names, as the starting point for Diff. Its routers are blank, so that
+// all routing tables are built again.
+func (r Renames) Apply(p *Plan) *Plan {
+	renamed := *p
+	renamed.Entrypoints = maps.Clone(p.Entrypoints)
+	renamed.Services = maps.Clone(p.Services)
+	renamed.HTTP.Services = maps.Clone(p.HTTP.Services)
+	for old, now := range r.Entrypoints {
+		Move(renamed.Entrypoints, old, now)
+	}
+	for old, now := range r.Services {
+		Move(renamed.Services, old, now)
+		if old.Protocol == HTTP {
+			Move(renamed.HTTP.Services, old.Name, now.Name)
+		}
+	}
+	renamed.Routers, renamed.UDPRouters = nil, nil
+	renamed.HTTP.Routers = make(map[string]HTTPRouter, len(p.HTTP.Routers))
+	for name := range p.HTTP.Routers {
+		renamed.HTTP.Routers[name] = HTTPRouter{}
+	}
+	return &renamed
+}
+
+// Move gives the entry of a map another key, and returns its value. It does nothing if there is no such entry.
+func Move[K comparable, V any](m map[K]V, from, to K) V {
+	v, ok := m[from]
+	if ok {
+		delete(m, from)
+		m[to] = v
+	}
+	return v
+}

@@ -1,0 +1,137 @@
+package primaries
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+
+	"github.com/weirlb/weir/server/internal/plan"
+)
+
+// A renamed service keeps its record. Its former name stays an alias with a copy of the record, because other nodes and
+// replaced processes may still use that name, and must agree on the primary.
+
+// aliases relates services to their former names.
+type aliases struct {
+	current map[plan.ServiceKey]plan.ServiceKey   // by former name
+	former  map[plan.ServiceKey][]plan.ServiceKey // by current name
+}
+
+func newAliases() aliases {
+	return aliases{make(map[plan.ServiceKey]plan.ServiceKey), make(map[plan.ServiceKey][]plan.ServiceKey)}
+}
+
+func (a aliases) add(old, service plan.ServiceKey) {
+	a.remove(service)
+	for _, name := range append(a.former[old], old) {
+		a.current[name] = service
+		a.former[service] = append(a.former[service], name)
+	}
+	delete(a.former, old)
+}
+
+func (a aliases) remove(name plan.ServiceKey) {
+	service, isAlias := a.current[name]
+	if !isAlias {
+		return
+	}
+	delete(a.current, name)
+	a.former[service] = slices.DeleteFunc(a.former[service], func(k plan.ServiceKey) bool { return k == name })
+	if len(a.former[service]) == 0 {
+		delete(a.former, service)
+	}
+}
+
+// Names returns the name of a service, followed by its aliases.
+func (r *Registry) Names(service plan.ServiceKey) []plan.ServiceKey {
+	return append([]plan.ServiceKey{service}, r.aliases.former[service]...)
+}
+
+// Rename gives the record of a service to its new name. A record that the new name has from an earlier service with
+// other servers is overruled.
+func (r *Registry) Rename(old, service plan.ServiceKey) {
+	e, known := r.entries[old]
+	if !known {
+		return
+	}
+	p, _ := r.host.Pool(service)
+	if other := r.Record(service); hasServer(p, other.Addr) { // another node may have been renamed first
+		e = e.Merge(other)
+	} else if other.Addr.IsValid() && e.Record.Addr.IsValid() {
+		e.Record.Term = max(e.Record.Term, other.Term+1)
+	}
+	r.entries[service] = e
+	r.aliases.add(old, service)
+	r.signal()
+}
+
+func hasServer(p Pool, addr netip.AddrPort) bool {
+	return p.Servers != nil && slices.Contains(slices.Collect(p.Servers), addr)
+}
+
+// Inherit recognizes a rename that this process has not seen, as after a restart. A service without a primary takes the
+// latest record that names one of its servers, from a service that this node does not have.
+func (r *Registry) Inherit(service plan.ServiceKey) {
+	if r.Record(service).Addr.IsValid() {
+		return
+	}
+	p, _ := r.host.Pool(service)
+	var candidates []plan.ServiceKey
+	for old, e := range r.entries {
+		if old.Protocol == service.Protocol && e.Record.Addr.IsValid() && r.isOrphan(old) && hasServer(p, e.Record.Addr) {
+			candidates = append(candidates, old)
+		}
+	}
+	if len(candidates) == 0 {
+		return
+	}
+	old := slices.MaxFunc(candidates, func(a, b plan.ServiceKey) int {
+		return cmp.Or(cmp.Compare(r.Record(a).Since, r.Record(b).Since), b.Compare(a))
+	})
+	r.loop.Log.Info("service continues with the primary of another name", "service", service.Name, "from", old.Name)
+	r.Rename(old, service)
+}
+
+// isOrphan reports whether a name is neither a service of this node nor an alias of one.
+func (r *Registry) isOrphan(name plan.ServiceKey) bool {
+	_, exists := r.host.Pool(name)
+	_, isAlias := r.aliases.current[name]
+	return !exists && !isAlias
+}
+
+// restoreAliases finds the aliases of an earlier process: they have the same election as their service.
+func (r *Registry) restoreAliases() {
+	type election struct {
+		protocol    plan.Protocol
+		addr        netip.AddrPort
+		term, since int64
+	}
+	electionOf := func(name plan.ServiceKey) election {
+		record := r.Record(name)
+		return election{name.Protocol, record.Addr, record.Term, record.Since}
+	}
+	services := make(map[election]plan.ServiceKey)
+	for name, e := range r.entries {
+		if _, exists := r.host.Pool(name); exists && e.Record.Addr.IsValid() {
+			services[electionOf(name)] = name
+		}
+	}
+	for name := range r.entries {
+		if service, found := services[electionOf(name)]; found && r.isOrphan(name) {
+			r.aliases.add(name, service)
+		}
+	}
+}
+
+// updateAliases copies each record to its aliases. An alias ends when its entry expires, or its name is used again.
+func (r *Registry) updateAliases() {
+	for name, service := range r.aliases.current {
+		e, known := r.entries[name]
+		if _, exists := r.host.Pool(name); exists || !known {
+			r.aliases.remove(name)
+			continue
+		}
+		e.foreign = false
+		r.entries[name] = e.Merge(r.Record(service))
+	}
+}

@@ -1,0 +1,173 @@
+package topology
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/server/internal/plan"
+)
+
+// renamer gives running objects their new names before a plan is applied. The plan then changes them in place, so they
+// keep their connections, health, counters and overrides.
+type renamer struct {
+	t *Topology
+	plan.Renames
+	before    *plan.Plan
+	overrides *cluster.OperatorOrders // before the renames
+}
+
+// applySteps runs the steps from the active plan to another one, and returns them.
+func applySteps(t *Topology, to *plan.Plan, now time.Time) ([]plan.Step, error) {
+	steps := plan.Diff(t.plan, to)
+	r := renamer{t: t, before: t.plan, overrides: t.overrides}
+	r.Renames = plan.FindRenames(t.plan, to, steps, r.servers)
+	if r.Empty() {
+		return steps, newApplier(t, to, steps, now).run(steps)
+	}
+	t.overrides = cluster.NewOperatorOrders("", r.renamedOverrides())
+	r.rename(r.Renames, r.Apply(r.before), now)
+	steps = plan.Diff(t.plan, to)
+	if err := newApplier(t, to, steps, now).run(steps); err != nil {
+		t.overrides = r.overrides
+		r.rename(r.Inverse(), r.before, now)
+		t.Publish() // the checkers are new
+		return nil, err
+	}
+	r.commit()
+	return steps, nil
+}
+
+// servers implements plan.ServerLister.
+func (r renamer) servers(p *plan.Plan, key plan.ServiceKey) (all []string) {
+	want := p.Pool(key)
+	endpoints := want.Endpoints
+	for _, s := range want.Sources {
+		switch {
+		case s.Provided == nil:
+			all = append(all, s.Name())
+		case p == r.before: // the provider may have forgotten the service
+			endpoints = endpointsOf(r.t.pools[key].backends)
+		default:
+			endpoints = slices.Concat(endpoints, r.t.discovery.knownEndpoints([]plan.Source{s}))
+		}
+	}
+	for _, e := range endpoints {
+		all = append(all, e.Addr.String())
+	}
+	return all
+}
+
+// rename renames the objects, and activates a plan that has their new names.
+func (r renamer) rename(names plan.Renames, renamed *plan.Plan, now time.Time) {
+	t := r.t
+	t.plan = renamed
+	for old, name := range names.Entrypoints {
+		r.renameEntrypoint(old, name)
+	}
+	for old, key := range names.Services {
+		r.renameService(old, key)
+		if p := plan.Move(t.pools, old, key); p != nil {
+			p.rename(key)
+			t.primaries.Rename(old, key)
+			if want := renamed.Pool(key); want.Check != nil {
+				t.health.updateChecks(p, want, now)
+			}
+		}
+		plan.Move(t.drains.timedDrains, old, key)
+	}
+	for _, item := range t.drains.draining {
+		if b := item.backend; b != nil {
+			b.rename(cmp.Or(names.Services[b.service], b.service))
+			t.drains.index(item)
+		}
+	}
+	slices.SortFunc(t.sorted, func(a, b *Pool) int { return a.service.Compare(b.service) })
+}
+
+func (r renamer) renameEntrypoint(old, name string) {
+	if e := plan.Move(r.t.entrypoints, old, name); e.udp != nil {
+		e.udp.SetName(name)
+	} else {
+		e.live.SetName(name)
+	}
+	if e := plan.Move(r.t.http.entrypoints, old, name); e != nil {
+		e.SetName(name)
+	}
+	plan.Move(r.t.http3.listeners, old, name)
+}
+
+func (r renamer) renameService(old, key plan.ServiceKey) {
+	plan.Move(r.t.choosers, old, key)
+	switch key.Protocol {
+	case plan.TCP:
+		plan.Move(r.t.services, old, key).SetName(key.Name)
+	case plan.UDP:
+		plan.Move(r.t.udpServices, old, key).SetName(key.Name)
+	case plan.HTTP:
+		plan.Move(r.t.http.services, old.Name, key.Name).SetName(key.Name)
+		plan.Move(r.t.http.transports, old.Name, key.Name)
+	}
+}
+
+// rename also stops the pool's checkers, which read the name.
+func (p *Pool) rename(key plan.ServiceKey) {
+	former := &Pool{service: p.service, work: p.work}
+	former.markChanged() // removes the former name from the view and the cluster
+	for _, b := range p.backends {
+		b.inheritedRole = b.checkedRole()
+		if b.inheritedRole != "" {
+			p.peers.Keep(b.live.Addr())
+		}
+		b.stopCheck()
+		b.rename(key)
+	}
+	for _, s := range p.sources {
+		s.shown = nil
+	}
+	if hold := *p.lastHold; hold.Service != "" {
+		hold.Service, hold.Published = key.String(), false
+		p.lastHold = &hold
+	}
+	p.service = key
+	p.live.SetService(key.String())
+	p.markChanged()
+}
+
+func (b *Backend) rename(key plan.ServiceKey) {
+	b.service = key
+	b.live.SetService(key.String())
+}
+
+// renamedOverrides returns all overrides with the new names.
+func (r renamer) renamedOverrides() []cluster.OperatorOrder {
+	all := r.overrides.All()
+	for i, o := range all {
+		service, child, isChild := cluster.CutPart(o.Service)
+		key := plan.ParseServiceKey(service)
+		all[i].Service = cmp.Or(r.Services[key], key).String()
+		if isChild {
+			all[i].Service = cluster.PartOf(all[i].Service, cmp.Or(r.Services[key.Protocol.Key(child)].Name, child))
+		}
+	}
+	return all
+}
+
+// commit reports the renames once the plan cannot fail any more.
+func (r renamer) commit() {
+	t := r.t
+	t.copyForViews([]plan.Step{{Kind: plan.MakeService}, {Kind: plan.MakeHTTPService}})
+	for old, name := range r.Entrypoints {
+		t.log.Info("entrypoint renamed", "entrypoint", name, "from", old)
+	}
+	for old, key := range r.Services {
+		t.log.Info("service renamed", "service", key.Name, "from", old.Name)
+	}
+	known := setOf(r.overrides.All())
+	for _, o := range t.overrides.All() {
+		if !known[o] && t.health.cluster != nil {
+			t.health.cluster.PublishOverride(o)
+		}
+	}
+}
