@@ -110,7 +110,7 @@ func waitUntilDrained(cmd *cobra.Command, targets []target, drain admin.Order) e
 			completeAt = time.Now()
 		}
 		switch {
-		case nodes.total() > 0 || closing:
+		case closing || slices.ContainsFunc(nodes, isKnownBusy):
 			if time.Since(reported) >= drainProgress {
 				reported = time.Now()
 				fmt.Fprintln(cmd.ErrOrStderr(), count(nodes.total(), "connection"), "left")

@@ -46,6 +46,9 @@ func (nodes nodeCounts) err() error {
 	return errors.New(strings.Join(slices.Compact(parts), "; "))
 }
 
+// isKnownBusy excludes a node with a hung process, whose count would never change.
+func isKnownBusy(n admin.NodeConnections) bool { return n.Count > 0 && n.Error == "" }
+
 func isOutdated(n admin.NodeConnections) bool { return n.Outdated }
 
 // lacksRoute reports whether a request may have failed because weir is of an earlier release.

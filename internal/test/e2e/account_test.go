@@ -151,6 +151,7 @@ tcp:
 
 	_ = syscall.Kill(old, syscall.SIGSTOP)
 	expectOutput(t, w, "connections close --yes --client 192.0.2.1", 1, fmt.Sprintf("old process %d does not respond", old))
+	expectOutput(t, w, "drain db --wait", 1, fmt.Sprintf("old process %d does not respond", old))
 	_ = syscall.Kill(old, syscall.SIGCONT)
 
 	ask(t, second, "before the removal")
