@@ -59,3 +59,14 @@ func (m *marks) rename(services []Service) {
 		}
 	}
 }
+
+// ReplaceCounters calls replace for each open flow, and continues the flow with the result.
+func (f *Forwarder) ReplaceCounters(replace func(Counters) Counters) {
+	f.flows.mu.Lock()
+	defer f.flows.mu.Unlock()
+	for _, e := range f.flows.entries {
+		if e.end == 0 {
+			e.counters = replace(e.counters)
+		}
+	}
+}

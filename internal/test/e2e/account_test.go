@@ -117,7 +117,7 @@ func TestRollbackReturnsSlots(t *testing.T) {
 	}
 }
 
-// The sessions are two upgrades old, and their entrypoint and service have been renamed.
+// The sessions outlast two upgrades and a rollback, and their entrypoint and service have been renamed.
 func TestOldProcessIsAccountedFor(t *testing.T) {
 	t.Parallel()
 	server, other, addr := weirtest.Serve(t, tellPort), weirtest.Serve(t, tellPort), weirtest.FreeAddr(t)
@@ -137,6 +137,8 @@ tcp:
 	upgradeWeir(t, u, "--probation", "0s")
 	w.Reload(fmt.Sprintf(config, "db", addr, server.Addr))
 	upgradeWeir(t, u, "--probation", "0s")
+	_ = syscall.Kill(upgradeWeir(t, u, "--probation", "1h"), syscall.SIGKILL)
+	awaitLogged(t, u.Log, "this one serves again")
 
 	if conn, err := net.Dial("tcp", addr); err == nil {
 		defer conn.Close()

@@ -38,8 +38,10 @@ type Account struct {
 	peers    *peers
 	cache    listCache
 
-	processes []*process // the replaced processes, the oldest first
-	contacts  atomic.Pointer[[]contact]
+	processes  []*process // the replaced processes, the oldest first
+	handedOver []*process // the successor counts them, unless the upgrade is rolled back
+	recounting bool       // the counters are incomplete after a rollback
+	contacts   atomic.Pointer[[]contact]
 }
 
 // New returns an account that responds to other nodes, and to a successor.
@@ -107,12 +109,19 @@ type Replaced struct {
 
 // SetReplaced sets the replaced processes, by process ID.
 func (a *Account) SetReplaced(all map[int]Replaced) {
+	if !a.loop.Phase().Replaced() {
+		for _, p := range a.handedOver {
+			p.setUsage(p.usage, a.topology)
+		}
+		a.processes, a.handedOver = append(a.handedOver, a.processes...), nil
+	}
 	a.processes = slices.DeleteFunc(a.processes, func(p *process) bool {
 		if _, running := all[p.pid]; running {
 			return false
 		}
 		if a.loop.Phase().Replaced() {
 			p.ledger.HandOver()
+			a.handedOver = append(a.handedOver, p)
 		} else {
 			a.update(p, usage{})
 			close(p.exited)
@@ -142,6 +151,9 @@ func (a *Account) Receive(pid int, m *handover.Message) {
 	var u usage
 	p := a.find(pid)
 	if m.Kind != messageUsage || p == nil || p.link == nil || m.Decode(&u) != nil {
+		return
+	}
+	if a.loop.Phase().Replaced() || a.recounting { // connections in the kernel may be missing from the counters
 		return
 	}
 	a.update(p, u)

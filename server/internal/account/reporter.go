@@ -36,9 +36,8 @@ func newReporter(own ownConnections) *Reporter {
 	return &Reporter{own: own, replies: make(chan room, 1), fenced: make(chan struct{}, 1)}
 }
 
-// Run reports the usage until ctx ends. That must happen if the upgrade is rolled back.
-func (r *Reporter) Run(ctx context.Context, link *handover.Link) {
-	defer r.dropReservations()
+// run reports the usage until ctx ends.
+func (r *Reporter) run(ctx context.Context, link *handover.Link) {
 	var cost backoff.Cost
 	var last usage
 	var sentAt time.Time
@@ -100,20 +99,6 @@ func (r *Reporter) awaitRoom(ctx context.Context, u usage) {
 	for i, c := range u.Claims {
 		c.pool.Reserve(c.backend, c.Limit-reply.Slots[i]-c.reserved)
 	}
-}
-
-// dropReservations gives all slots back to this process after a rollback.
-func (r *Reporter) dropReservations() {
-	loop := r.own.loop
-	loop.Settle(loop.Context()) // nothing is being handed over anymore
-	loop.Call(func() {
-		v := r.own.topology.View()
-		for _, b := range v.Backends {
-			if pool := v.Pools[b.Service]; pool != nil {
-				pool.Reserve(b.Backend, -b.Backend.Reserved())
-			}
-		}
-	})
 }
 
 // Receive handles a message from the successor on the control goroutine. It ignores the messages of other parts.

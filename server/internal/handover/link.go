@@ -61,6 +61,11 @@ func (m *Message) CloseFiles() {
 // Attach turns a file from Pair or Detach into a Link, and closes the file.
 func Attach(file *os.File) (*Link, error) {
 	defer file.Close()
+	return AttachCopy(file)
+}
+
+// AttachCopy is like Attach, but leaves the file open.
+func AttachCopy(file *os.File) (*Link, error) {
 	conn, err := net.FileConn(file)
 	if err != nil {
 		return nil, fmt.Errorf("handover: %w", err)

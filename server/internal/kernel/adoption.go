@@ -1,6 +1,7 @@
 package kernel
 
 import (
+	"context"
 	"errors"
 	"maps"
 	"sync/atomic"
@@ -103,6 +104,15 @@ func (k *Forwarder) AwaitAdoption() error {
 		return nil
 	case <-time.After(adoptionTimeout):
 		return errors.New("the connections in the kernel are not known yet, because weir is starting: try again")
+	}
+}
+
+// Recount waits until the counters include all flows, or ctx ends. It is safe on any goroutine.
+func (k *Forwarder) Recount(ctx context.Context) {
+	if f := k.nat.Load(); f != nil {
+		ctx, done := context.WithCancel(ctx)
+		f.AfterReconcile(done)
+		<-ctx.Done()
 	}
 }
 

@@ -179,7 +179,9 @@ func (k *Forwarder) updateRules(inputs ruleInputs) {
 		f.Suspend()
 		return
 	}
+	before := k.counters
 	f.SetCounters(k.updateCounters(), k.nearsLimit())
+	k.moveCounts(before)
 	f.SetRollbackDeadline(k.topology.TrialEnd())
 	former, pools := k.formerServices()
 	k.formerPools = pools

@@ -105,6 +105,32 @@ func (k *Forwarder) countersOf(server nat.Server, o *origin, pool *upstream.Pool
 	return &counters{route: r, flows: k.flowsOf(pool, b), log: k.records, full: k.reviewShares}
 }
 
+// moveCounts counts the flows of removed services toward the services that have taken over their origins.
+func (k *Forwarder) moveCounts(before map[route]*counters) {
+	heir := func(c *counters) *counters {
+		o := k.origins[c.server]
+		if o == nil || o.counters == nil || o.counters.backend == c.backend {
+			return c
+		}
+		if k.topology.Pool(o.path.Pool.Protocol.Key(c.service)) != nil {
+			return c
+		}
+		return o.counters
+	}
+	if !slices.ContainsFunc(slices.Collect(maps.Values(before)), func(c *counters) bool { return heir(c) != c }) {
+		return
+	}
+	k.nat.Load().ReplaceCounters(func(old nat.Counters) nat.Counters {
+		from := old.(*counters)
+		to := heir(from)
+		if to != from {
+			to.Begin(true)
+			from.forget()
+		}
+		return to
+	})
+}
+
 // formerServices returns services without addresses, which let the flows of former origins continue, and their pools.
 func (k *Forwarder) formerServices() (all []nat.Service, pools []*topology.Pool) {
 	var kept []nat.Server

@@ -116,7 +116,7 @@ func (k *shares) isFull(b *upstream.Backend) bool {
 	if k.full[b] {
 		needed *= 2
 	}
-	if limit == 0 || limit-b.Active() > needed {
+	if limit == 0 || limit-b.Active()-b.Reserved() > needed {
 		delete(k.full, b)
 		return false
 	}

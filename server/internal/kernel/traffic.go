@@ -106,11 +106,16 @@ func (c *counters) End(why nat.EndReason) {
 
 // HandOver implements nat.Counters.
 func (c *counters) HandOver() {
+	c.pool.Reserve(c.backend, 1)
+	c.forget()
+}
+
+// forget reverts Begin.
+func (c *counters) forget() {
 	for _, t := range c.tallies {
 		t.Open(-1)
 	}
 	c.flows.open.Add(-1)
-	c.pool.Reserve(c.backend, 1)
 	c.pool.Release(c.backend)
 }
 

@@ -21,6 +21,7 @@ import (
 const (
 	offerTimeout          = 30 * time.Second // how long a new process waits for the sockets
 	clusterAddressTimeout = 10 * time.Second // how long it waits until the cluster node's address is free
+	firstReportTimeout    = time.Second      // how long clients wait for the counts of an earlier release
 	flowBatch             = 100              // how many UDP flows it takes over between two progress messages
 )
 
@@ -238,9 +239,7 @@ func (u *Upgrader) takeOver(m *handover.Message) error {
 	for _, name := range names {
 		u.continueFlows(name, flows[name], files[name])
 	}
-	for _, e := range u.topology.Entrypoints() {
-		e.Resume()
-	}
+	u.beginAccepting()
 	u.loop.SetRole(control.Active)
 	u.topology.Drains().Reschedule(time.Now())
 	p := u.predecessor
@@ -254,6 +253,33 @@ func (u *Upgrader) takeOver(m *handover.Message) error {
 	u.awaitRestart()
 	u.options.Systemd.NotifyReady()
 	return p.link.Send(messageServing, nil)
+}
+
+// beginAccepting resumes the entrypoints. An earlier release sends no connection counts before its first report, so TCP
+// clients wait briefly for that.
+func (u *Upgrader) beginAccepting() {
+	counted := u.options.Account.Ledger(u.predecessor.pid) != nil
+	for _, e := range u.topology.Entrypoints() {
+		if counted || e.UDP() != nil {
+			e.Resume()
+		}
+	}
+	if counted {
+		return
+	}
+	u.loop.Go(func() {
+		select {
+		case <-u.predecessor.reported:
+		case <-time.After(firstReportTimeout):
+		}
+		u.loop.Call(func() {
+			for _, e := range u.topology.Entrypoints() {
+				if e.TCP() != nil && !e.Closed() && u.loop.Phase().Serving() {
+					e.Resume()
+				}
+			}
+		})
+	})
 }
 
 // continueFlows takes over the UDP flows of an entrypoint. files has the descriptor of each flow.

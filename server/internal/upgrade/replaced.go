@@ -107,13 +107,16 @@ func (u *Upgrader) handleReport(r *replacedProcess, m *handover.Message, err err
 			u.log.Warn("cannot follow a replaced process", "pid", last.Process.PID, "error", err)
 			continue
 		}
-		older := &replacedProcess{link, last}
-		u.replaced = append(u.replaced, older)
-		u.follow(link, func(m *handover.Message, err error) { u.handleReport(older, m, err) })
+		u.followReplaced(&replacedProcess{link, last})
 	}
 	latest.Replaced = nil
 	r.last = latest
 	u.publishReplaced()
+}
+
+func (u *Upgrader) followReplaced(r *replacedProcess) {
+	u.replaced = append(u.replaced, r)
+	u.follow(r.link, func(m *handover.Message, err error) { u.handleReport(r, m, err) })
 }
 
 // ownReport describes this process to its successor.
@@ -127,11 +130,22 @@ func (u *Upgrader) ownReport() report {
 }
 
 // firstReport detaches the processes that this one has replaced, and attaches their links to the parcel.
-func (u *Upgrader) firstReport(links *control.Parcel) report {
+func (u *Upgrader) firstReport(s *successor, links *control.Parcel) report {
+	if u.successor != s { // it has died already
+		return report{}
+	}
 	var replaced []report
 	for _, r := range u.replaced {
-		if file, err := r.link.Detach(); err == nil && links.Attach(file) {
-			replaced = append(replaced, r.last)
+		file, err := r.link.Detach()
+		if err != nil || !links.Attach(file) {
+			continue
+		}
+		replaced = append(replaced, r.last)
+		if u.loop.Phase().Stopping() { // the probation is over
+			continue
+		}
+		if spare, err := handover.AttachCopy(file); err == nil {
+			s.passed = append(s.passed, &replacedProcess{spare, r.last})
 		}
 	}
 	u.replaced = nil
@@ -146,12 +160,12 @@ func (u *Upgrader) firstReport(links *control.Parcel) report {
 func (u *Upgrader) reportTo(ctx context.Context, s *successor) {
 	var first report
 	var links control.Parcel
-	if !u.loop.Call(func() { first = u.firstReport(&links) }) {
+	if !u.loop.Call(func() { first = u.firstReport(s, &links) }) {
 		return
 	}
 	err := s.link.Send(messageReport, first, links.Files...)
 	links.Close()
-	u.loop.Go(func() { u.options.Account.Reporter().Run(ctx, s.link) })
+	u.loop.Go(func() { u.options.Account.ReportTo(ctx, s.link) })
 	var cost backoff.Cost
 	for err == nil {
 		began := time.Now()

@@ -30,6 +30,7 @@ type successor struct {
 	pid         int                // as the successor reports it; process may be a script that has started the successor
 	entrypoints map[string]bool    // whether the successor uses any socket of an offered entrypoint
 	admin       *os.File           // a copy of the admin endpoint's socket
+	passed      []*replacedProcess // the older processes, whose links are unused unless the upgrade is rolled back
 	stopReports context.CancelFunc // nil until the successor serves
 }
 

@@ -289,6 +289,9 @@ func (u *Upgrader) BeginDrain() {
 	u.options.Node.Leave() // the node still runs only if the successor is in no cluster
 	u.options.Systemd.PassMainPID(s.pid)
 	_ = s.admin.Close()
+	for _, r := range s.passed {
+		_ = r.link.Close()
+	}
 	for _, e := range u.handedOver(s) {
 		e.Release()
 	}
@@ -308,6 +311,12 @@ func (u *Upgrader) rollBack(cause error) {
 	_ = s.process.Kill() // two processes must not serve
 	<-s.exited
 	s.stopReports()
+	u.loop.SetRole(control.Active)
+	for _, r := range s.passed {
+		u.followReplaced(r)
+	}
+	u.publishReplaced()
+	u.options.Account.RollBack()
 	for _, e := range u.handedOver(s) {
 		e.Resume()
 	}
