@@ -26,6 +26,7 @@ func (r *ConnReceiver) Adopt(orphans []offload.Orphan, names map[offload.Name]st
 		removed := t.Entrypoint == nil || t.Service == nil || t.Backend == nil
 		if t.Entrypoint == nil {
 			t.Entrypoint = &Entrypoint{server: s, loopCounters: make([]counters, len(s.workers))}
+			t.Entrypoint.SetName("")
 			t.Entrypoint.Set(EntrypointOptions{}, new(Table))
 		}
 		if t.Service == nil {
