@@ -22,7 +22,7 @@ type UDPLoadBalancer struct {
 	StickTable         string                 `yaml:"stickTable" secret:"no" provider:"yes" kernel:"no" doc:"Name of an entry of stickTables. A known client returns to its server, and the strategy chooses for new clients."`
 	Affinity           string                 `yaml:"affinity" enum:"source|none" provider:"no" kernel:"source" doc:"With source, all datagrams of a client form one flow, which stays on its server. With none, each datagram is balanced separately, over sockets that all clients share."`
 	Protocol           string                 `yaml:"protocol" enum:"auto|dns|oneWay|tftp" default:"\"auto\"" provider:"no" kernel:"no" doc:"Application protocol. With tftp, weir follows servers that respond from a different port. The other values require affinity none: dns expects a response to each query, oneWay expects none (syslog, statsd), and auto treats DNS queries like dns and everything else like oneWay."`
-	QueryTimeout       Duration               `yaml:"queryTimeout" min:"1ms" default:"\"5s\"" provider:"no" kernel:"no" doc:"How long a query waits for its response. Requires affinity none, and cannot be used with protocol oneWay."`
+	QueryTimeout       Duration               `yaml:"queryTimeout" min:"1ms" default:"\"10s\"" provider:"no" kernel:"no" doc:"How long a query waits for its response. Requires affinity none, and cannot be used with protocol oneWay."`
 	Servers            []Server               `yaml:"servers" provider:"yes" kernel:"keys" doc:"Static list of the service's servers."`
 	KeepPort           bool                   `yaml:"keepPort" provider:"no" kernel:"yes" doc:"Sends to the port that the client sent to, which suits entrypoints with a port range. The port in the server's address is then used only for health checks."`
 	Discovery          Discovery              `yaml:"discovery" lone:"true" provider:"no" kernel:"yes" doc:"Source, or list of sources, that discovers servers at run time. Discovered servers are used in addition to servers."`
@@ -32,12 +32,12 @@ type UDPLoadBalancer struct {
 	SlowStart          Duration               `yaml:"slowStart" min:"0s" provider:"yes" kernel:"yes" doc:"Time over which a new or recovered server gradually reaches its full weight. 0 means immediately."`
 	PanicThreshold     int                    `yaml:"panicThreshold" min:"0" max:"100" provider:"yes" kernel:"yes" doc:"Ignores server health if less than this percentage of the servers is usable. 0 means never."`
 	Responses          int                    `yaml:"responses" min:"0" provider:"no" kernel:"ignored" doc:"Number of responses per client datagram after which a flow ends. 0 means that only the idle timeout ends a flow. Cannot be used with affinity none. Default: 1 for DNS, otherwise 0."`
-	Retries            int                    `yaml:"retries" min:"0" max:"3" provider:"yes" kernel:"ignored" doc:"Number of other servers to try for a flow or a DNS query whose server is unreachable or silent."`
+	Retries            int                    `yaml:"retries" min:"0" max:"3" provider:"yes" kernel:"ignored" doc:"Number of other servers to try for a flow whose server is unreachable or silent, or for a DNS query that is overdue or gets an error response."`
 	ServersTransport   UDPServersTransportRef `yaml:"serversTransport" provider:"yes" kernel:"checked" doc:"Settings for datagrams to the servers: the name of an entry of udp.serversTransports, or inline settings."`
 
-	ResponseTimeout Duration `yaml:"responseTimeout" json:",omitzero" min:"500ms" provider:"yes" kernel:"ignored" doc:"A server is silent if a request has waited this long and no client has received a response from the server meanwhile. Default: 500ms for DNS with affinity none, 2s on the ports of RADIUS and NTP, and 1s with responses. Other services expect no response by default."`
+	ResponseTimeout Duration `yaml:"responseTimeout" json:",omitzero" min:"500ms" provider:"yes" kernel:"ignored" doc:"A server is silent if a request has waited this long and no client has received a response from the server meanwhile. A DNS query is retried after this time. Default: 500ms for DNS with affinity none, 2s on the ports of RADIUS and NTP, and 1s with responses. Other services expect no response by default."`
 
-	ActiveStandby bool     `yaml:"activeStandby" json:",omitzero" provider:"yes" kernel:"yes" doc:"Uses only one server at a time, the same on all nodes, and closes its flows before another server takes over. Without healthCheck, the server changes when it is ejected."`
+	ActiveStandby bool     `yaml:"activeStandby" json:",omitzero" provider:"yes" kernel:"yes" doc:"Uses only one server at a time, the same on all nodes, and closes its flows before another server takes over. The server also changes when it is ejected."`
 	FailbackAfter Duration `yaml:"failbackAfter" json:",omitzero" min:"0s" max:"24h" provider:"yes" kernel:"yes" doc:"With activeStandby, returns to a server with a lower priority number once that server has been up for this time. 0 means never."`
 
 	SourceAddress string `yaml:"sourceAddress" json:",omitzero" secret:"no" provider:"no" kernel:"no" doc:"Local IP address for traffic and health checks to servers of the same IP version. With a network, such as 10.0.1.0/24, each node uses its own address in that network. Default: the kernel chooses."`
@@ -73,7 +73,7 @@ func (l *UDPLoadBalancer) check(c *checker, at string) {
 	checkStickTable(c, at, &l.StickTable, 0)
 	if l.Affinity == "none" { // otherwise Protocol and QueryTimeout have no default
 		if l.Protocol = cmp.Or(l.Protocol, "auto"); l.Protocol != "oneWay" {
-			l.QueryTimeout = cmp.Or(l.QueryTimeout, Duration(5*time.Second))
+			l.QueryTimeout = cmp.Or(l.QueryTimeout, Duration(10*time.Second))
 		}
 	}
 }

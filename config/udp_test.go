@@ -225,10 +225,10 @@ udp:
     i: {weighted: {services: [{name: f}, {name: n}]}}
 `, []string{
 			`11:36: udp.services.odd.loadBalancer.affinity: unknown value "nome" (did you mean "none"?)`,
-			`12:62: udp.services.w.weighted.services[2].name: udp.services.n has affinity none, protocol auto, queryTimeout 5s, but udp.services.s has affinity source (these settings must be the same for all servers behind a service)`,
-			`13:42: udp.services.f.failover.fallback: udp.services.dns has affinity none, protocol dns, queryTimeout 5s, but udp.services.n has affinity none, protocol auto, queryTimeout 5s (these settings must be the same for all servers behind a service)`,
-			`14:44: udp.services.g.failover.fallback: udp.services.slow has affinity none, protocol dns, queryTimeout 9s, but udp.services.dns has affinity none, protocol dns, queryTimeout 5s (these settings must be the same for all servers behind a service)`,
-			`15:44: udp.services.h.failover.fallback: udp.services.n has affinity none, protocol auto, queryTimeout 5s, but udp.services.log has affinity none, protocol oneWay (these settings must be the same for all servers behind a service)`,
+			`12:62: udp.services.w.weighted.services[2].name: udp.services.n has affinity none, protocol auto, queryTimeout 10s, but udp.services.s has affinity source (these settings must be the same for all servers behind a service)`,
+			`13:42: udp.services.f.failover.fallback: udp.services.dns has affinity none, protocol dns, queryTimeout 10s, but udp.services.n has affinity none, protocol auto, queryTimeout 10s (these settings must be the same for all servers behind a service)`,
+			`14:44: udp.services.g.failover.fallback: udp.services.slow has affinity none, protocol dns, queryTimeout 9s, but udp.services.dns has affinity none, protocol dns, queryTimeout 10s (these settings must be the same for all servers behind a service)`,
+			`15:44: udp.services.h.failover.fallback: udp.services.n has affinity none, protocol auto, queryTimeout 10s, but udp.services.log has affinity none, protocol oneWay (these settings must be the same for all servers behind a service)`,
 		}},
 		{"bounds of flows where there are none", `
 entryPoints: {dns: {address: ":53/udp", udp: {maxAmplification: 3}}, games: {address: ":1/udp", udp: {maxAmplification: 3}}}
@@ -317,7 +317,7 @@ udp:
 	}{
 		{"defaults", "", UDPLoadBalancer{Affinity: "source", Retries: 2}},
 		{"flows", "affinity: source, responses: 1, retries: 0", UDPLoadBalancer{Affinity: "source", Responses: 1}},
-		{"datagrams", "affinity: none", UDPLoadBalancer{Affinity: "none", Protocol: "auto", QueryTimeout: seconds(5), Retries: 2}},
+		{"datagrams", "affinity: none", UDPLoadBalancer{Affinity: "none", Protocol: "auto", QueryTimeout: seconds(10), Retries: 2}},
 		{"dns", "affinity: none, protocol: dns, queryTimeout: 1s", UDPLoadBalancer{Affinity: "none", Protocol: "dns", QueryTimeout: seconds(1), Retries: 2}},
 		{"one way", "affinity: none, protocol: oneWay", UDPLoadBalancer{Affinity: "none", Protocol: "oneWay", Retries: 2}},
 	}

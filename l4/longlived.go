@@ -55,7 +55,7 @@ func (s *Server) EndLasting(which Lasting) (stop func()) {
 			},
 			flow: func(f *flowForwarder, fl *flow.Flow) {
 				if r, id := f.table.Live(fl); which.Backends[r.Backend] {
-					*mine = append(*mine, lastingConn{forwarder: f, flow: fl, id: id})
+					*mine = append(*mine, lastingConn{forwarder: f, flow: fl, id: id, placed: upstream.Placed{Backend: r.Backend}})
 				}
 			},
 		}
@@ -68,10 +68,12 @@ func (s *Server) EndLasting(which Lasting) (stop func()) {
 	}
 	return eventloop.StartSpreads(s.EventLoops(), found, which.From, which.Until, func(l *lastingConn, late bool) bool {
 		switch {
+		case which.Spared != nil && which.Spared(l.placed.Backend):
+			return true
 		case l.flow != nil:
 			l.endFlow()
 			return true
-		case l.gone(), which.Backends != nil && l.conn.Backend != l.placed.Backend, which.Spared != nil && which.Spared(l.placed.Backend):
+		case l.gone(), which.Backends != nil && l.conn.Backend != l.placed.Backend:
 			return true
 		case which.Rebalance != nil:
 			return l.move(which.Rebalance, which.Reason, late)
@@ -138,7 +140,7 @@ func (l *lastingConn) endConn(reason accesslog.Reason, late bool) (done bool) {
 
 func (l *lastingConn) endFlow() {
 	f, now := l.forwarder, time.Now()
-	if _, id := f.table.Live(l.flow); id == l.id {
+	if r, id := f.table.Live(l.flow); id == l.id && r.Backend == l.placed.Backend {
 		f.execute(f.table.End(l.flow, flow.Lost, now, f.actions), nil, now)
 	}
 }

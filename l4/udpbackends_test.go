@@ -24,7 +24,7 @@ func answeredBy(t *testing.T, conns []*net.UDPConn) map[string]int {
 	return who
 }
 
-// TestUDPBackendDrains: flows of a draining backend move with the client's next datagram, those of other backends stay.
+// TestUDPBackendDrains: sessions stay with a draining backend until it is down.
 func TestUDPBackendDrains(t *testing.T) {
 	b := newUDPTestServer(t, Options{})
 	v, pool := b.service(upstream.Options{}, namedServer(t, "one").Addr, namedServer(t, "two").Addr)
@@ -36,6 +36,10 @@ func TestUDPBackendDrains(t *testing.T) {
 	one, two := pool.Backends()[0], pool.Backends()[1]
 	one.SetDraining(true, time.Now())
 	pool.Update(upstream.Options{}, []*upstream.Backend{two}, time.Now())
+	if who := answeredBy(t, conns); who["one"] != 4 {
+		t.Errorf("during the drain, answers came from %v", who)
+	}
+	one.SetHealth(upstream.Down, time.Now())
 	if who := answeredBy(t, conns); who["two"] != 8 {
 		t.Errorf("answers came from %v", who)
 	}
@@ -74,7 +78,7 @@ func TestUDPEverybodyIsGone(t *testing.T) {
 	conn := dialUDP(t, bound)
 	answeredBy(t, []*net.UDPConn{conn})
 	all := pool.Backends()
-	all[0].SetDraining(true, time.Now())
+	all[0].SetHealth(upstream.Down, time.Now())
 	pool.Update(upstream.Options{}, nil, time.Now())
 	sendUDP(t, conn, "lost")
 	awaitDrops(t, e, flow.WithoutBackend, 1)
@@ -83,7 +87,7 @@ func TestUDPEverybodyIsGone(t *testing.T) {
 	if s := e.Stats(); s.Ended[flow.NoBackend] != 1 || s.Active != 0 {
 		t.Errorf("the entrypoint counts %+v", s)
 	}
-	all[0].SetDraining(false, time.Now())
+	all[0].SetHealth(upstream.Up, time.Now())
 	pool.Update(upstream.Options{}, all, time.Now())
 	if who := answeredBy(t, []*net.UDPConn{conn}); who["one"] != 1 {
 		t.Errorf("answers came from %v", who)
@@ -117,7 +121,7 @@ func TestUDPChooserIsReplaced(t *testing.T) {
 	if who := answeredBy(t, conns); who["one"] != 4 || who["two"] != 4 {
 		t.Errorf("answers came from %v", who)
 	}
-	pool.Backends()[0].SetDraining(true, time.Now())
+	pool.Backends()[0].SetHealth(upstream.Down, time.Now())
 	if who := answeredBy(t, conns); who["two"] != 8 {
 		t.Errorf("answers came from %v", who)
 	}

@@ -23,6 +23,7 @@ func (d *udpListener) sampleFailure(f flow.Failure, now time.Time) {
 	r := d.failureRecord(route.Service, f.Key, now)
 	r.Router, r.Backend = route.Name, f.Backend.Addr()
 	r.By, r.Reason = accesslog.Backend, accesslog.ResponseTimeout
+	r.Err = f.Query
 	if f.Refused {
 		r.Reason = accesslog.Refused
 	}

@@ -131,7 +131,7 @@ func (f *flowForwarder) open(fl *flow.Flow, now time.Time, actions []flow.Action
 	if err := w.dialUnused(to, kept(keep, fl.Key.Client, to), now); err != nil {
 		f.listener.worker.recycleUDPSocket(w)
 		if isUnreachable(err) {
-			return f.table.Unreachable(fl, now, actions)
+			return f.table.NoRoute(fl, now, actions)
 		}
 		return f.table.NoSocket(fl, now, actions)
 	}
@@ -269,8 +269,13 @@ func (w *flowSocket) Lost(_ *eventloop.UDPConn, _ netip.AddrPort, n int, err err
 	f, now := w.forwarder, time.Now()
 	f.listener.counters.DroppedMany(flow.Unsent, uint64(n))
 	w.flow.Service().DroppedMany(flow.Unsent, uint64(n))
-	if isBackendError(n, err) && !(w.flow.Pool().Options().TFTP && w.Settled()) { // the port of a transfer is closed at its end
+	switch {
+	case !isBackendError(n, err):
+	case w.flow.Pool().Options().TFTP && w.Settled(): // the port of a transfer is closed at its end
+	case errors.Is(err, syscall.ECONNREFUSED):
 		f.execute(f.table.Unreachable(w.flow, now, f.actions), nil, now)
+	default:
+		f.execute(f.table.NoRoute(w.flow, now, f.actions), nil, now)
 	}
 }
 

@@ -1,7 +1,9 @@
 package l4
 
 import (
+	"errors"
 	"net/netip"
+	"syscall"
 	"time"
 
 	"github.com/weirlb/weir/internal/eventloop"
@@ -18,14 +20,18 @@ type sharedForwarder struct {
 }
 
 func newSharedForwarder(d *udpListener, set *udpSettings) *sharedForwarder {
-	return &sharedForwarder{listener: d, shared: flow.NewSharedForwarder(sharedOptions(d, set), time.Now())}
+	s := &sharedForwarder{listener: d}
+	s.shared = flow.NewSharedForwarder(s.options(set), time.Now())
+	return s
 }
 
-func sharedOptions(d *udpListener, set *udpSettings) flow.SharedOptions {
+func (s *sharedForwarder) options(set *udpSettings) flow.SharedOptions {
+	d := s.listener
 	o := flow.SharedOptions{
 		Options: d.flowOptions(set), Protocol: set.route.Shared.Protocol, QueryTimeout: set.route.Shared.QueryTimeout,
+		Resend: s.resend, Reply: d.reply, Ports: max(portsPerBackend/len(d.worker.server.workers), minPortsPerLoop),
 	}
-	o.Sockets = nil // no limit needed: there is one for each backend
+	o.Sockets = nil // queries have no sockets of their own
 	o.Charge = func(n int) bool {
 		budget := d.worker.loop.Memory()
 		if n > 0 && budget.Level() != memory.Normal {
@@ -53,6 +59,12 @@ func (s *sharedForwarder) send(actions []flow.Action, key flow.Key, p []byte, no
 	s.recycleActions(actions)
 }
 
+// resend is like send for the retry after an error response, which may need an earlier timer.
+func (s *sharedForwarder) resend(actions []flow.Action, key flow.Key, p []byte, now time.Time) {
+	s.send(append(s.actions, actions...), key, p, now)
+	s.listener.arm(now)
+}
+
 // unopened stands for a socket that the next datagram opens. It stays while there is no route to the backend.
 type unopened struct{}
 
@@ -64,7 +76,7 @@ func (s *sharedForwarder) execute(a *flow.Action) {
 	case flow.Close:
 		if w, ok := a.Peer.Socket.(*sharedSocket); ok {
 			a.Peer.Socket = nil
-			w.closeSocket(s.listener.worker)
+			w.closePorts()
 		}
 	}
 }
@@ -77,13 +89,11 @@ func (s *sharedForwarder) recycleActions(actions []flow.Action) {
 
 func (s *sharedForwarder) open(p *flow.BackendSocket, now time.Time) {
 	w := &sharedSocket{forwarder: s, backend: p}
-	from := eventloop.Origin{Own: p.Pool().Source(p.Backend)}
-	switch err := w.dial(s.listener.worker, p.Backend.Addr(), from, false, w, w); {
+	switch err := w.open(); {
 	case err == nil:
-		w.GrowBuffers()
 		p.Socket = w
 	case isUnreachable(err):
-		s.shared.Unreachable(p, now)
+		s.shared.NoRoute(p, now)
 	default:
 		p.Socket = nil
 		s.shared.NoSocket(p, now)
@@ -99,11 +109,11 @@ func (s *sharedForwarder) toBackend(p *flow.BackendSocket, key flow.Key, msg []b
 		s.listener.counters.Dropped(flow.WithoutSocket)
 		return
 	}
-	w.send(s.listener.worker, p.Pool(), key, msg)
+	w.socketOf(p.Port()).send(s.listener.worker, p.Pool(), key, msg)
 }
 
 func (s *sharedForwarder) applySettings(set *udpSettings, _ bool) {
-	s.shared.SetOptions(sharedOptions(s.listener, set))
+	s.shared.SetOptions(s.options(set))
 }
 func (s *sharedForwarder) nextExpiry() (time.Time, bool) { return s.shared.Next() }
 func (s *sharedForwarder) stop()                         { s.shared.Stop() }
@@ -146,17 +156,29 @@ type sharedSocket struct {
 	udpUpstreamSocket
 	forwarder *sharedForwarder
 	backend   *flow.BackendSocket
+	port      int             // see flow.BackendSocket.Port
+	extra     []*sharedSocket // in port 0: the sockets of the following ports
+}
+
+func (w *sharedSocket) open() error {
+	b := w.backend.Backend
+	err := w.dial(w.forwarder.listener.worker, b.Addr(), eventloop.Origin{Own: w.backend.Pool().Source(b)}, false, w, w)
+	if err == nil {
+		w.GrowBuffers()
+	}
+	return err
 }
 
 // Received forwards the backend's responses to the clients that sent the queries.
 func (w *sharedSocket) Received(_ *eventloop.UDPConn, batch []eventloop.Datagram) {
 	s, now := w.forwarder, time.Now()
+	s.listener.payloadKey = 0 // it belongs to another datagram
 	for i := range batch {
 		if batch[i].Truncated {
 			s.listener.counters.Dropped(flow.Truncated)
 			continue
 		}
-		if to, why := s.shared.FromBackend(w.backend, batch[i].Bytes, now); why == flow.NotDropped {
+		if to, why := s.shared.FromPort(w.backend, w.port, batch[i].Bytes, now); why == flow.NotDropped {
 			s.listener.reply(to, batch[i].Bytes)
 		}
 	}
@@ -165,9 +187,14 @@ func (w *sharedSocket) Received(_ *eventloop.UDPConn, batch []eventloop.Datagram
 // Lost is called when the backend has refused datagrams, or when some could not be sent.
 func (w *sharedSocket) Lost(_ *eventloop.UDPConn, _ netip.AddrPort, n int, err error) {
 	w.forwarder.listener.counters.DroppedMany(flow.Unsent, uint64(n))
-	if isBackendError(n, err) {
-		now := time.Now()
-		w.forwarder.shared.Unreachable(w.backend, now)
-		w.forwarder.listener.arm(now)
+	if !isBackendError(n, err) {
+		return
 	}
+	now := time.Now()
+	if errors.Is(err, syscall.ECONNREFUSED) {
+		w.forwarder.shared.Unreachable(w.backend, now)
+	} else {
+		w.forwarder.shared.NoRoute(w.backend, now)
+	}
+	w.forwarder.listener.arm(now)
 }

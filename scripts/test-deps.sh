@@ -47,6 +47,9 @@ kamailio	kamailio
 coturn	turnserver
 freeradius	freeradius
 freeradius-utils	radclient
+eapoltest	eapol_test
+wireguard-go	wireguard-go
+wireguard-tools	wg
 dnsdist	dnsdist
 iperf3	iperf3
 curl	curl

@@ -151,6 +151,9 @@ udp:
 		if got := r.status.Failures()[0]; got.Reason != tt.reason || got.Backend != tt.server {
 			t.Errorf("got the sample %+v, want %s at %s", got, tt.reason, tt.server)
 		}
+		if got := r.status.Failures()[0].Cause; tt.server == silent && !strings.Contains(got, `query for "a." A`) {
+			t.Errorf("got the cause %q, want it to name the query", got)
+		}
 		for _, s := range r.status.Sample().Services {
 			if s.Last1m.Datagrams == 0 || s.Last1m.Errors == 0 {
 				t.Errorf("service %s: got %+v, want datagrams and errors", s.Service, s.Last1m)

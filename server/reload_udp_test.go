@@ -80,9 +80,12 @@ func TestReloadMovesFlows(t *testing.T) {
 		t.Errorf("the next flow goes to %q", got)
 	}
 
-	r.mustReload(udpConfig("", "", b))
-	if got := c.ask(); got != "b" {
-		t.Errorf("a flow stays with %q, which was removed", got)
+	r.mustReload(udpConfig("", ", transport: { lifeCycle: { graceTimeOut: 1h } }", b))
+	if got := c.ask(); got != "a" {
+		t.Errorf("got %q, want the session to stay with the removed server for the grace period", got)
+	}
+	if got := r.dialUDP("e").ask(); got != "b" {
+		t.Errorf("a new flow goes to %q, which was removed", got)
 	}
 	if r.topology.Entrypoint("e").UDP() != live {
 		t.Error("the entrypoint was opened anew")

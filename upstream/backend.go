@@ -100,6 +100,8 @@ type Backend struct {
 	avoidedBy       atomic.Uint64 // set of clientBit; see silence.go
 	avoidedAt       atomic.Int64  // nanoseconds since the pool's epoch
 	unansweredAt    atomic.Int64  // nanoseconds since the pool's epoch; see silentFor
+	respondedAt     atomic.Int64  // like succeededAt, for Pool.Responded
+	closedAt        atomic.Int64  // like failedAt, for Pool.Refused
 
 	bytesIn  atomic.Uint64
 	bytesOut atomic.Uint64

@@ -56,7 +56,7 @@ type ejector struct {
 	usable  int
 	ejected int // includes draining backends, which may come back before the ejection ends
 
-	preferred       int  // the best rank of a backend that passes its health check
+	preferred       int  // the best rank of a backend that passes its health check; noRank for UDP
 	usablePreferred int  // usable backends with that rank
 	working         int  // the best rank of a usable backend whose last connection has not failed
 	workingRemote   int  // the same for the backends of other zones
@@ -90,7 +90,7 @@ func (e *ejector) count() {
 			continue
 		}
 		e.serving++
-		if s.Health == Up {
+		if s.Health == Up && !e.options.Datagrams {
 			e.preferred = min(e.preferred, e.rank(b))
 		}
 		if s.usable() && b.failures.Load() == 0 {
@@ -131,9 +131,11 @@ func (e *ejector) mayEject(b *Backend) bool {
 	switch o := e.options.Passive; {
 	case e.usable <= 1:
 		return o.EjectLast
+	case b.PortClosed():
+		return true // it loses every datagram
 	case e.rank(b) == e.preferred && e.usablePreferred == 1:
 		return false // only the health check may move connections to a backup
-	case b.Health() == Unknown && e.rank(b) < e.working && e.working != noRank:
+	case (b.Health() == Unknown || e.options.Datagrams) && e.rank(b) < e.working && e.working != noRank:
 		return true // the limit must not keep connections away from a working backup
 	case e.rank(b) == e.workingRemote && !e.options.Zones.isRemote(b):
 		return true // nor from a working zone

@@ -8,7 +8,7 @@ import (
 
 // addFallbacks lists the backends for connections that all backends in use have refused: first other zones, then the
 // later priorities, then the ejected backends, which may have recovered. With an active health check, only that check
-// may send connections to a later priority.
+// may send TCP connections to a later priority.
 func (s *snapshot) addFallbacks(old *snapshot) {
 	if len(s.chosen) == 0 || len(s.chosen) == len(s.all) || s.options.ActiveStandby {
 		return
@@ -52,8 +52,10 @@ func (s *snapshot) addGroups(byPriority map[int][]WeightedBackend, old *snapshot
 	}
 }
 
-// checked reports whether the backends in use have an active health check. There must be such a backend.
-func (s *snapshot) checked() bool { return s.options.Probed || s.chosen[0].Health() != Unknown }
+// checked reports whether the backends in use keep their clients until a health check fails. There must be such a backend.
+func (s *snapshot) checked() bool {
+	return !s.options.Datagrams && (s.options.Probed || s.chosen[0].Health() != Unknown)
+}
 
 // groupFor returns the first group with a backend that has not refused the connection and is not suspended. If there is
 // none, it returns the backends in use.

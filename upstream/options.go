@@ -71,6 +71,12 @@ type Options struct {
 	ProxyTLVs uint8      // TCP: a peek.TLVs, for version 2 of ProxyProtocol
 	Source    netip.Addr // local address for traffic to the backends; see SourceFor
 
+	// Datagrams means that clients can neither wait nor reconnect. A passing health check therefore does not keep them
+	// from backups.
+	Datagrams bool
+	// ProbedByRequest means that the health check needs a response from the UDP port, unlike a ping.
+	ProbedByRequest bool
+
 	Zones *Zones // nil = all zones are equal
 
 	Postgres bool // TCP: the backends are PostgreSQL

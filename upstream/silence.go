@@ -9,35 +9,69 @@ import (
 // A missing response is therefore a failure only if the backend responds to nobody while another backend responds.
 // All methods in this file are lock-free.
 
-// Quiet reports whether Succeeded has not been called for a backend since a time. It may overlook calls in the first
-// 250 ms.
+// Responded records a datagram that shows that a backend is alive, but not that it can serve new requests.
+func (p *Pool) Responded(b *Backend, now time.Time) {
+	advance(&b.respondedAt, p.snapshot.Load().sinceEpoch(now))
+}
+
+// lastResponse returns the time of the last call of Succeeded or Responded, up to successResolution too early.
+func (b *Backend) lastResponse() int64 { return max(b.succeededAt.Load(), b.respondedAt.Load()) }
+
+// Quiet reports whether neither Succeeded nor Responded has been called for a backend since a time. It may overlook
+// calls in the first 250 ms.
 func (p *Pool) Quiet(b *Backend, since time.Time) bool {
-	return b.succeededAt.Load() <= int64(p.snapshot.Load().sinceEpoch(since))
+	return b.lastResponse() <= int64(p.snapshot.Load().sinceEpoch(since))
+}
+
+// QuietAlone reports whether a backend is Quiet, and another backend has succeeded since the same time.
+func (p *Pool) QuietAlone(b *Backend, since time.Time) bool {
+	return p.Quiet(b, since) && p.succeededAt.Load() > int64(p.snapshot.Load().sinceEpoch(since))
+}
+
+// AnswersProbes reports whether the health check shows that a UDP backend responds to requests.
+func (p *Pool) AnswersProbes(b *Backend) bool {
+	return p.snapshot.Load().options.ProbedByRequest && b.Health() == Up
 }
 
 // Unanswered records that a request has been waiting for a response since a time. It counts as a failure under the
 // conditions above, and never for the last usable backend.
 func (p *Pool) Unanswered(b *Backend, since, now time.Time) {
 	s := p.snapshot.Load()
-	if s.usable < 2 || !p.Quiet(b, since) {
+	if s.usable < 2 || !p.Quiet(b, since.Add(-successResolution)) {
 		return
 	}
-	sent := s.sinceEpoch(since)
-	othersRespond := p.succeededAt.Load() > int64(sent)
-	// A standby gets no request that it could respond to.
-	if othersRespond || (s.options.ActiveStandby && b.silentFor(sent) > briefSilence) {
+	othersIdle := s.options.ActiveStandby && !p.AnswersProbes(b) // a standby gets no request that it could respond to
+	if p.QuietAlone(b, since) || (othersIdle && b.silentFor(s.sinceEpoch(since)) > BriefSilence) {
 		b.AddConnectFailure(true)
 		p.Failed(b, now)
 	}
 }
 
-// briefSilence is how long the active server may ignore requests, because this node's own network may have a fault.
-const briefSilence = 2 * time.Second
+// Refused is like Failed for a backend whose UDP port is closed. MaxEjectionPercent does not protect such a backend.
+func (p *Pool) Refused(b *Backend, now time.Time) {
+	b.closedAt.Store(max(int64(p.snapshot.Load().sinceEpoch(now)), 1))
+	p.Failed(b, now)
+}
 
-// silentFor records when an unanswered request was sent, and returns the time from the first one since the last success.
+// PortClosed reports whether Pool.Refused has been called since the last success, and is among the latest failures.
+func (b *Backend) PortClosed() bool {
+	at := b.closedAt.Load()
+	return at > b.succeededAt.Load() && b.failedAt.Load()-at < int64(BriefSilence)
+}
+
+// NoRoute records that the network cannot reach a backend, and reports whether that has lasted beyond BriefSilence.
+func (p *Pool) NoRoute(b *Backend, now time.Time) bool {
+	return b.silentFor(p.snapshot.Load().sinceEpoch(now)) > BriefSilence
+}
+
+// BriefSilence is how long a backend may be silent or unreachable without losing its UDP sessions, because the network
+// may have a brief fault.
+const BriefSilence = 2 * time.Second
+
+// silentFor records when an unanswered request was sent, and returns the time from the first one since the last response.
 func (b *Backend) silentFor(sent time.Duration) time.Duration {
 	first := b.unansweredAt.Load()
-	if first > b.succeededAt.Load() {
+	if first > b.lastResponse() {
 		return sent - time.Duration(first)
 	}
 	b.unansweredAt.CompareAndSwap(first, int64(sent))

@@ -39,8 +39,7 @@ func ChooseFor(c upstream.Chooser, client netip.AddrPort, payloadKey uint64, tri
 	if err != nil || len(tried) > 0 {
 		return pool, b, err
 	}
-	since, avoided := pool.Avoided(b, client, now)
-	if !avoided {
+	if _, avoided := pool.Avoided(b, client, now); !avoided {
 		return pool, b, nil
 	}
 	skip := append(make([]*upstream.Backend, 0, maxTried+1), b)
@@ -51,7 +50,6 @@ func ChooseFor(c upstream.Chooser, client netip.AddrPort, payloadKey uint64, tri
 		}
 		if _, avoided := otherPool.Avoided(other, client, now); !avoided && !other.Ejected() {
 			pool.Release(b)
-			pool.Unanswered(b, since, now)
 			return otherPool, other, nil
 		}
 		otherPool.Release(other)

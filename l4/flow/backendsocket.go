@@ -11,12 +11,19 @@ type BackendSocket struct {
 	Backend *upstream.Backend // read only
 	Socket  any               // set and used by the caller only
 
-	pool    *upstream.Pool // the pool that picked the backend last
-	used    time.Duration  // time of the last datagram in either direction
-	queries queries        // pending DNS queries
-	pending pendingBytes
-	service *Counters // of the last datagram
-	refused bool      // the backend has refused a datagram since its last response
+	pool     *upstream.Pool // the pool that picked the backend last
+	used     time.Duration  // time of the last datagram in either direction
+	queries  queries        // pending DNS queries
+	pending  pendingBytes
+	service  *Counters // of the last datagram
+	refused  bool      // the backend has refused a datagram since its last response
+	timedOut bool      // a query has timed out since the backend's last response
+	faulty   bool      // another backend has answered the last query that this one has failed
+
+	port        uint8         // see Port
+	portQueries int           // queries since port has changed
+	portSince   time.Duration // when it has changed
+	picked      time.Duration // time of the last query
 
 	responseTimeout time.Duration // of the last Assignment
 	retryAfter      time.Duration // no query is retried before this time
@@ -24,6 +31,26 @@ type BackendSocket struct {
 
 // Pool returns the pool that picked the backend last.
 func (p *BackendSocket) Pool() *upstream.Pool { return p.pool }
+
+// Port returns which source port the action ToBackend must use. It is below SharedOptions.Ports.
+func (p *BackendSocket) Port() int { return int(p.port) }
+
+// A source port is used for a run of queries, so that they and their responses share system calls.
+const (
+	minPortRun, maxPortRun = 8, 256 // queries
+	portRunTime            = 10 * time.Millisecond
+)
+
+// choosePort chooses the source port for a query. Queries that have arrived together get the same port.
+func (p *BackendSocket) choosePort(ports int, at time.Duration) {
+	over := p.portQueries >= maxPortRun || (p.portQueries >= minPortRun && at-p.portSince >= portRunTime)
+	if over && at != p.picked {
+		p.port = uint8((p.Port() + 1) % ports)
+		p.portQueries, p.portSince = 0, at
+	}
+	p.portQueries++
+	p.picked = at
+}
 
 // due returns when the oldest query or the idle socket expires, or a retry is due, since the epoch.
 func (p *BackendSocket) due(o *SharedOptions) time.Duration {

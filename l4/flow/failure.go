@@ -12,12 +12,18 @@ type Failure struct {
 	Route   *Route // nil with shared sockets
 	Backend *upstream.Backend
 	Refused bool
+	Query   error // names the DNS query; nil = unknown; valid only during the call
 }
 
 // fail counts and reports a failure.
 func (o *Options) fail(f Failure, service *Counters, now time.Time) {
 	o.Counters.Fail()
 	service.Fail()
+	o.report(f, now)
+}
+
+// report reports a failure without counting it.
+func (o *Options) report(f Failure, now time.Time) {
 	if o.OnFailure != nil {
 		o.OnFailure(f, now)
 	}

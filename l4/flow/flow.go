@@ -1,6 +1,7 @@
 package flow
 
 import (
+	"slices"
 	"time"
 
 	"github.com/weirlb/weir/upstream"
@@ -25,6 +26,7 @@ type Flow struct {
 
 	start, lastActive time.Duration // since the table's epoch; lastActive may be too early by up to activityStep
 	assignedAt        time.Duration // when the backend was assigned
+	unansweredSince   time.Duration // the client's first datagram since the last response
 	in, out           Traffic
 	expectedReplies   int64 // responses still expected, if Responses is set
 	tried             [maxTried]*upstream.Backend
@@ -33,7 +35,8 @@ type Flow struct {
 	optionsSet        uint32 // the table's optionsSet when the route was chosen
 	walk              uint32 // the last Walk that has visited it
 	moves             uint32
-	tries             uint8 // length of tried
+	tries             uint8  // length of tried
+	missed            uint16 // consecutive responses that a session has missed while its backend was quiet
 	reason            EndReason
 	hasSlot           bool // it has a slot on its backend; if not, it gets one with the client's next datagram
 	rerouted          bool // the route leads to another service than that of the backend
@@ -41,6 +44,7 @@ type Flow struct {
 	assignedDown      bool // the backend was already down when assigned, in panic mode, so that is no reason to leave it
 	backendReplied    bool // the current backend has responded
 	unanswered        bool // the current backend has not responded since the client's last datagram
+	ignored           bool // the unanswered datagrams span more than upstream.BriefSilence
 	clientSentTo      bool // a response was sent to the client
 	validated         bool // the client's address is validated: it has sent a datagram after a response
 }
@@ -71,21 +75,45 @@ type Record struct {
 	Reason  EndReason
 }
 
-// stale reports whether the flow must pick a backend again: it has none, the routing has changed, or its backend is
-// draining or went down after it was assigned. It also must if passive checks have ejected the backend and the client waits for a response: hosts limit
-// how many ICMP errors they send, so most flows never hear that nobody listens. A flow that has had a response stays while
-// its backend is only suspect.
-func (f *Flow) stale(generation uint32) bool {
+// isSession reports whether the backend may have state for the flow, which a move would destroy. Flows that end with
+// their responses are independent requests.
+func (f *Flow) isSession() bool { return f.backendReplied && f.assignment.Responses == 0 }
+
+// stale reports whether the flow must pick a backend again.
+func (t *Table) stale(f *Flow) bool {
 	b := f.assignment.Backend
-	if !f.hasSlot || f.generation != generation || f.rerouted || b.Draining() {
+	if !f.hasSlot || f.generation != t.generation || f.rerouted || (b.Draining() && !f.isSession()) {
 		return true
 	}
-	if f.unanswered && b.Ejected() {
+	if b.Ejected() && t.waitsInVain(f) {
 		return true
 	}
-	down := b.Health() == upstream.Down
-	f.assignedDown = f.assignedDown && down
-	return down && f.BackendFailed()
+	if b.Draining() && t.waitsInVain(f) && !slices.Contains(f.assignment.Pool.Backends(), b) {
+		return true // a removed backend is neither checked nor ejected
+	}
+	if b.Health() != upstream.Down {
+		f.assignedDown = false
+		return false
+	}
+	return f.BackendFailed() || (f.assignedDown && t.waitsInVain(f) && !f.assignment.Pool.Stats().Panic)
+}
+
+// waitsInVain reports whether a flow should leave a backend that gets no new flows because of its failures. Hosts limit
+// their ICMP errors, so most flows get none. A session needs proof, because a brief fault can eject a backend.
+func (t *Table) waitsInVain(f *Flow) bool {
+	a := &f.assignment
+	if !f.isSession() {
+		return f.unanswered
+	}
+	return f.unanswered && (f.ignored || a.Backend.PortClosed()) && a.Pool.Quiet(a.Backend, t.epoch.Add(f.unansweredSince))
+}
+
+// sent records a datagram from the client.
+func (f *Flow) sent(at time.Duration) {
+	if !f.unanswered {
+		f.unanswered, f.unansweredSince = true, at
+	}
+	f.ignored = at-f.unansweredSince > upstream.BriefSilence
 }
 
 // BackendFailed reports whether the next datagram makes the flow leave its backend, because the backend went down.
@@ -122,6 +150,7 @@ func (f *Flow) addFailed(b *upstream.Backend, retries int) bool {
 func (f *Flow) assign(c Assignment, at time.Duration) {
 	f.assignment, f.assignedAt, f.hasSlot = c, at, true
 	f.backendReplied, f.unanswered, f.expectedReplies = false, false, 0
+	f.ignored, f.missed = false, 0
 	f.socketOpen = true
 }
 
@@ -133,17 +162,21 @@ func (t *Table) leaveBackend(f *Flow) {
 	f.hasSlot = false
 }
 
-// succeed records the first response of a backend. It counts as healthy, and the backends that failed this flow earlier
-// may be tried again.
-func (f *Flow) succeed(at time.Duration, now time.Time) {
+// succeed records a response. After the first one, the backend counts as healthy, and the backends that failed this flow
+// earlier may be tried again.
+func (t *Table) succeed(f *Flow, now time.Time) {
+	f.unanswered, f.missed = false, 0
 	if f.backendReplied {
-		if f.assignment.ResponseTimeout > 0 { // other flows must know that the backend is not quiet
+		if f.assignment.ResponseTimeout > 0 {
 			f.assignment.Pool.Succeeded(f.assignment.Backend, now)
+		} else {
+			f.assignment.Pool.Responded(f.assignment.Backend, now)
 		}
 		return
 	}
 	f.backendReplied = true
 	f.tries, f.tried = 0, [maxTried]*upstream.Backend{}
 	f.assignment.Pool.Succeeded(f.assignment.Backend, now)
-	f.assignment.Backend.AddFirstByte(at - f.assignedAt)
+	f.assignment.Backend.AddFirstByte(t.latest - f.assignedAt)
+	t.ignored.confirm(f, now)
 }

@@ -64,7 +64,7 @@ func (t *Table) recheck(f *Flow, now time.Time, dst []Action) []Action {
 			return dst
 		}
 	}
-	if f.stale(t.generation) {
+	if t.stale(f) {
 		return t.move(f, now, dst)
 	}
 	if f.wait.overdue {
@@ -103,6 +103,11 @@ func (t *Table) move(f *Flow, now time.Time, dst []Action) []Action {
 			why = Unreachable // the failed backend is the reason for picking again
 		}
 		return t.end(f, why, t.drop(dropReasonOf(err), old.Counters, dst))
+	}
+	if placed && f.isSession() && c.Pool == old.Pool && c.Backend.Health() == upstream.Down && old.Backend.Health() == upstream.Down {
+		c.Pool.Release(c.Backend) // in panic mode, no backend is better than the session's own
+		c.Pool.Occupy(old.Backend)
+		c.Backend = old.Backend
 	}
 	old.Counters.transfer(c.Counters)
 	if placed && c.Backend == old.Backend {

@@ -84,7 +84,8 @@ func (l *flowTest) change(kind string, n int) {
 	case "up":
 		l.backends[n-1].SetHealth(upstream.Up, l.now)
 	case "eject":
-		l.pool.Failed(l.backends[n-1], l.now)
+		l.now = l.now.Add(time.Second)
+		l.pool.Refused(l.backends[n-1], l.now)
 	case "drain":
 		l.backends[n-1].SetDraining(true, l.now)
 	case "reroute":

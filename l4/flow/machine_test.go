@@ -18,6 +18,8 @@ type modelFlow struct {
 	route      int
 	backend    *upstream.Backend
 	pickedDown bool
+	session    bool // the backend has responded
+	unanswered bool
 	tried      []*upstream.Backend
 	in, out    Traffic
 	owed       int
@@ -114,13 +116,16 @@ func (m *machine) fromClient(n, size int) {
 	}
 	down := f.backend != nil && f.backend.Health() == upstream.Down
 	f.pickedDown = f.pickedDown && down
-	stays := f.backend != nil && f.route == m.route && !f.backend.Draining() && (!down || f.pickedDown)
+	stays := f.backend != nil && f.route == m.route && (f.session || !f.backend.Draining()) && (!down || f.pickedDown)
+	if stays && down && f.unanswered && !m.pool.Stats().Panic {
+		stays = f.session && !m.table.waitsInVain(m.flow(n)) // TestSessionModel covers the proof
+	}
 	if stays {
 		expect(m.t, "a flow that is well", m.client(n, size), "backend")
 	} else if !m.repick(f, size, fresh) {
 		return
 	}
-	f.active = m.now
+	f.active, f.unanswered = m.now, true
 	f.in.add(size)
 	f.owed += m.responses
 }
@@ -141,7 +146,9 @@ func (m *machine) repick(f *modelFlow, size int, fresh bool) bool {
 	}
 	m.client(f.client, size)
 	got := m.flow(f.client).Backend()
-	if !slices.Contains(offered, got) {
+	kept := got == had && f.session && m.pool.Stats().Panic
+	f.session = f.session && got == had
+	if !kept && !slices.Contains(offered, got) {
 		m.fail("client %d is led to %v, which is not offered", f.client, got.Addr())
 	}
 	f.backend, f.route, f.pickedDown = got, m.route, got.Health() == upstream.Down
@@ -165,6 +172,7 @@ func (m *machine) fromBackend(n, size int) {
 		return
 	}
 	f.active, f.tried = m.now, nil
+	f.session, f.unanswered = m.responses == 0, false
 	f.out.add(size)
 	f.owed--
 	if said := m.backend(n, size); said[0] != "client" {

@@ -1,7 +1,9 @@
 package flow
 
 import (
+	"cmp"
 	"encoding/binary"
+	"fmt"
 	"hash/maphash"
 )
 
@@ -150,4 +152,21 @@ func isRepeatable(msg []byte) bool {
 	end, _ := skipName(msg, dnsHeader)
 	kind := binary.BigEndian.Uint16(msg[end:])
 	return kind != tkey && kind != ixfr && kind != axfr
+}
+
+var typeNames = map[uint16]string{
+	1: "A", 2: "NS", 5: "CNAME", 6: "SOA", 12: "PTR", 15: "MX", 16: "TXT", 28: "AAAA", 33: "SRV", 65: "HTTPS",
+}
+
+// describeQuery returns the name and type of a query that parseMessage has accepted.
+func describeQuery(msg []byte) string {
+	if binary.BigEndian.Uint16(msg[4:]) == 0 {
+		return "query without a question"
+	}
+	name, rest := "", msg[dnsHeader:]
+	for ; rest[0] != 0; rest = rest[1+rest[0]:] {
+		name += string(rest[1:1+rest[0]]) + "."
+	}
+	kind := binary.BigEndian.Uint16(rest[1:])
+	return fmt.Sprintf("query for %+q %s", cmp.Or(name, "."), cmp.Or(typeNames[kind], fmt.Sprint("TYPE", kind)))
 }

@@ -7,7 +7,7 @@ type responseWait struct {
 	prev, next *Flow
 	since      time.Duration
 	listed     bool
-	overdue    bool // the backend was quiet when the wait ended
+	overdue    bool // the flow leaves its backend with the next datagram, if the backend is still quiet
 }
 
 // waitList has the flows that wait for a response, the oldest request first. If the services of one entrypoint have
@@ -63,12 +63,27 @@ func (t *Table) reportOverdue(now time.Time) {
 		t.waits.remove(f)
 		pool, b := f.assignment.Pool, f.assignment.Backend
 		since := t.epoch.Add(f.wait.since)
-		if pool.Options().Passive.MaxFailedAttempts > 0 && pool.Quiet(b, since) {
-			f.wait.overdue = true
+		if pool.Options().Passive.MaxFailedAttempts <= 0 || !pool.Quiet(b, since) {
+			f.missed = 0
+			continue
+		}
+		f.wait.overdue = !f.isSession() || f.miss()
+		if pool.Options().ActiveStandby || f.missed == 2 { // a session counts once, and not for one lost datagram
 			pool.Unanswered(b, since, now)
+		}
+		if f.wait.overdue {
 			pool.Avoid(b, f.Key.Client, now)
+			t.ignored.add(f, since)
 		}
 	}
+}
+
+// miss counts a failure of a session, and reports whether it has had as many as eject a backend. One client cannot eject
+// a backend for the others, but it must be able to leave a dead one.
+func (f *Flow) miss() bool {
+	limit := f.assignment.Pool.Options().Passive.MaxFailedAttempts
+	f.missed++
+	return limit > 0 && int(f.missed) >= limit
 }
 
 // leaveQuiet moves a flow with an overdue response to another backend, if its own backend is still quiet. A flow that
@@ -79,7 +94,7 @@ func (t *Table) leaveQuiet(f *Flow, now time.Time, dst []Action) []Action {
 	if t.latest-f.assignedAt >= t.options.IdleTimeout {
 		f.tries = 0
 	}
-	if !old.Pool.Quiet(old.Backend, t.epoch.Add(f.wait.since)) {
+	if !old.Pool.Quiet(old.Backend, t.epoch.Add(max(f.wait.since, f.unansweredSince))) {
 		return dst
 	}
 	if !f.addFailed(old.Backend, old.Pool.Options().Connect.Retries) {
@@ -90,7 +105,7 @@ func (t *Table) leaveQuiet(f *Flow, now time.Time, dst []Action) []Action {
 		f.tries--
 		return dst
 	}
-	t.options.fail(Failure{f.Key, f.route, old.Backend, false}, old.Counters, now)
+	t.options.fail(Failure{Key: f.Key, Route: f.route, Backend: old.Backend}, old.Counters, now)
 	t.leaveBackend(f)
 	old.Counters.transfer(c.Counters)
 	return t.reassign(f, c, dst)

@@ -20,9 +20,10 @@ func TestQuietBackends(t *testing.T) {
 		wantLost, wantEjected int
 	}{
 		"retransmissions":      {upstream.HRW, samePort, 1, false, 1, 0},
-		"new ports":            {upstream.WRR, newPort, 1, false, 1, 1},
-		"new ports and a hash": {upstream.HRW, newPort, 1, false, 1, 1},
-		"two are dead":         {upstream.HRW, newPort, 2, false, 2, 2},
+		"new ports":            {upstream.WRR, newPort, 1, false, 1, 0},
+		"new ports and a hash": {upstream.HRW, newPort, 1, false, 1, 0},
+		"many clients":         {upstream.First, func(n int) Key { return keyOf(n / 2) }, 1, false, 5, 1},
+		"two are dead":         {upstream.HRW, newPort, 2, false, 2, 0},
 		"all ignore a client":  {upstream.WRR, newPort, 3, false, 20, 0},
 		"all ignore a flow":    {upstream.WRR, samePort, 3, false, 20, 0},
 		"others get responses": {upstream.HRW, newPort, 1, true, 20, 0},

@@ -13,7 +13,7 @@ type query struct {
 	pool       *upstream.Pool // counts the query's slot on the backend
 	counters   *Counters      // of the service
 	admission  Admission      // that admitted the query; nil = none
-	saved      *savedQuery    // nil unless this is the latest attempt and may be retried
+	saved      *savedQuery    // shared by all attempts; nil = cannot be retried
 	sibling    *BackendSocket // has the next attempt in the ring; nil = not retried
 	sent       time.Duration
 	question   uint64
@@ -21,6 +21,9 @@ type query struct {
 	original   uint16 // identifier that the client sent
 	id         uint16 // identifier that weir sends to the backend
 	siblingID  uint16 // identifier of the next attempt
+	port       uint8  // see BackendSocket.Port
+	retried    bool   // Retry has nothing to do for this attempt
+	failed     bool   // the backend has sent an error response
 	waiting    bool   // the slot is in use
 }
 

@@ -61,6 +61,10 @@ const (
 	dropReasonEnd
 )
 
+// Withheld is what SharedForwarder.FromBackend returns for an error response while another backend may still answer the
+// query. It is not counted.
+const Withheld DropReason = 255
+
 // NumDropReasons is the length of an array indexed by DropReason.
 const NumDropReasons = int(dropReasonEnd)
 

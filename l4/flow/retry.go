@@ -12,11 +12,11 @@ import (
 const (
 	// defaultRetryDelay is below one second, after which the first DNS clients give up or repeat a query.
 	defaultRetryDelay = 500 * time.Millisecond
-	// retryPoll is how often a retry is considered again while the backend responds to others, or the budget is empty.
+	// retryPoll is how often a retry is considered again while there is no other backend, or the budget is empty.
 	retryPoll = 50 * time.Millisecond
 )
 
-// retryDelay returns how long a query must wait, and its backend must be quiet, before a retry.
+// retryDelay returns how long a query must wait before a retry.
 func (p *BackendSocket) retryDelay(o *SharedOptions) time.Duration {
 	return cmp.Or(p.responseTimeout, min(defaultRetryDelay, o.QueryTimeout/2))
 }
@@ -33,7 +33,7 @@ func (p *BackendSocket) retryDue(o *SharedOptions) time.Duration {
 	return max(due, p.retryAfter)
 }
 
-// Retry finds one DNS query whose backend refuses datagrams or is quiet, and appends the actions that send msg to
+// Retry finds one DNS query that is overdue or whose backend refuses datagrams, and appends the actions that send msg to
 // another backend. The earlier attempts stay pending, and the client gets the first response. msg is valid until the
 // next call of FromClient or Retry, and nil if no retry is due.
 func (s *SharedForwarder) Retry(now time.Time, dst []Action) (actions []Action, client Key, msg []byte) {
@@ -42,12 +42,16 @@ func (s *SharedForwarder) Retry(now time.Time, dst []Action) (actions []Action, 
 		for p.retryDue(&s.options) <= at {
 			e := &p.queries.slots[p.queries.unretried]
 			c, later := s.pickRetry(p, e, now)
+			if c.Backend == nil && p.refused && !e.awaitsOthers() && s.deliverWithheld(p, e) {
+				continue
+			}
 			if later {
 				p.retryAfter = at + retryPoll
 				break
 			}
 			p.queries.unretried = e.next
 			if c.Backend == nil {
+				e.retried = true
 				continue
 			}
 			dst, msg = s.addAttempt(p, e, c, dst)
@@ -61,7 +65,7 @@ func (s *SharedForwarder) Retry(now time.Time, dst []Action) (actions []Action, 
 
 // pickRetry takes a slot for another attempt of a query. Without one, later reports whether to ask again.
 func (s *SharedForwarder) pickRetry(p *BackendSocket, e *query, now time.Time) (c Assignment, later bool) {
-	if e.saved == nil || !isRepeatable(e.saved.message()) {
+	if e.retried || !e.repeatable() {
 		return Assignment{}, false
 	}
 	tried := append(s.tried[:0], p.Backend)
@@ -71,26 +75,37 @@ func (s *SharedForwarder) pickRetry(p *BackendSocket, e *query, now time.Time) (
 	if len(tried) > min(e.pool.Options().Connect.Retries, maxTried) {
 		return Assignment{}, false
 	}
-	if !p.refused && !e.pool.Quiet(p.Backend, now.Add(-p.retryDelay(&s.options))) {
-		return Assignment{}, true // a slow lookup, unless the backend becomes quiet
-	}
 	c, err := s.options.Pick(e.key, tried, now)
 	if err != nil {
 		return Assignment{}, len(tried) == 1 // the following queries would find no backend either
 	}
-	if !p.allowRetry(e.pool, now) {
+	since := now.Add(-p.retryDelay(&s.options))
+	// An attempt on a dead backend would delay the error response of a working one.
+	futile := !p.refused && !e.pool.Quiet(p.Backend, since) && s.seemsDead(c.Backend)
+	if futile || !p.allowRetry(e, since, now) {
 		c.Pool.Release(c.Backend)
 		return Assignment{}, true
 	}
 	return c, false
 }
 
-// allowRetry takes a retry from the budget, which is larger if the backend is known to have failed.
-func (p *BackendSocket) allowRetry(pool *upstream.Pool, now time.Time) bool {
-	if p.refused || p.Backend.Ejected() || p.Backend.Health() == upstream.Down {
-		return pool.AllowRetryAfterRefusal(now)
+func (s *SharedForwarder) seemsDead(b *upstream.Backend) bool {
+	p := s.sockets[b]
+	return b.Ejected() || (p != nil && p.timedOut && !p.pool.AnswersProbes(b))
+}
+
+// allowRetry takes a retry from the budget, which is larger if the fault is known to be the backend's. Slow and
+// unresolvable names can therefore neither multiply the load nor use up the retries of a failover.
+func (p *BackendSocket) allowRetry(e *query, quietSince, now time.Time) bool {
+	switch b := p.Backend; {
+	case p.refused, b.Ejected(), e.failed && p.faulty, e.pool.QuietAlone(b, quietSince):
+		return e.pool.AllowRetryAfterRefusal(now)
+	case !e.pool.Quiet(b, quietSince):
+		return e.pool.AllowRetry(now)
+	case b.Health() == upstream.Down:
+		return e.pool.AllowRetryAfterRefusal(now)
 	}
-	return pool.AllowReconnect(now)
+	return e.pool.AllowReconnect(now)
 }
 
 // addAttempt adds an attempt on the assigned backend to the ring of e. It returns the message to send, or nil.
@@ -102,13 +117,14 @@ func (s *SharedForwarder) addAttempt(p *BackendSocket, e *query, c Assignment, d
 		next.sibling, next.siblingID = p, e.id
 	}
 	to, dst := s.socketFor(c, dst)
+	next.port, next.failed = to.port, false
 	id, added := to.queries.add(next)
 	if !added {
 		c.Pool.Release(c.Backend)
 		return dst, nil
 	}
 	e.sibling, e.siblingID = to, id
-	e.saved = nil
+	e.retried = true
 	msg := next.saved.message()
 	binary.BigEndian.PutUint16(msg, id)
 	to.pending.add(to.Backend, len(msg), 0)
@@ -116,6 +132,9 @@ func (s *SharedForwarder) addAttempt(p *BackendSocket, e *query, c Assignment, d
 	e.counters.move()
 	return append(dst, Action{Kind: ToBackend, Peer: to}), msg
 }
+
+// repeatable reports whether another backend may receive the query.
+func (e *query) repeatable() bool { return e.saved != nil && isRepeatable(e.saved.message()) }
 
 // nextAttempt returns the next attempt in the ring of a retried query.
 func (e *query) nextAttempt() (*BackendSocket, *query) {
@@ -134,15 +153,6 @@ func (e *query) otherAttempts(yield func(*BackendSocket, *query) bool) {
 	}
 }
 
-// reportOvertaken reports the backends that received a query earlier than the backend that has responded to it.
-func (s *SharedForwarder) reportOvertaken(answered *query, now time.Time) {
-	for p, e := range answered.otherAttempts {
-		if e.sent < answered.sent {
-			e.pool.Unanswered(p.Backend, now.Add(-p.retryDelay(&s.options)), now)
-		}
-	}
-}
-
 // endAttempt removes an attempt from its socket and from its ring.
 func (s *SharedForwarder) endAttempt(p *BackendSocket, e *query) {
 	if e.sibling != nil {
@@ -150,7 +160,6 @@ func (s *SharedForwarder) endAttempt(p *BackendSocket, e *query) {
 	}
 	p.queries.remove(e)
 	e.pool.Release(p.Backend)
-	s.saved.release(e.saved)
 	e.saved = nil
 }
 

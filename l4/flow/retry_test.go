@@ -37,6 +37,10 @@ func newRetrier(t tester) *retrier {
 		r.charged += n
 		return true
 	}}, 3)
+	r.shared.options.Resend = func(actions []Action, _ Key, msg []byte, _ time.Time) {
+		_, to := r.run(actions)
+		r.sent = append(r.sent, sentQuery{to, slices.Clone(msg)})
+	}
 	r.pool.Update(passive, r.backends, start)
 	return r
 }
@@ -112,17 +116,35 @@ func TestRetryOnlyOrdinaryQueries(t *testing.T) {
 	}
 }
 
-func TestSlowLookupIsRetriedOnlyWhenItsBackendGoesQuiet(t *testing.T) {
+func TestRefusalEndsTheWaitForTheBudget(t *testing.T) {
 	r := newRetrier(t)
-	r.query(1, queryOf(7, "slow.test"))
-	for range 60 {
-		r.respond(r.query(2, queryOf(8, "fast.test")))
-		if got := len(r.wait(retryPoll)); got != 0 {
-			t.Fatalf("got %d retries while the backend responds, want 0", got)
+	for n := range 1000 {
+		r.query(n, queryOf(7, "a.test"))
+	}
+	r.wait(defaultRetryDelay)
+	r.shared.Unreachable(r.sent[0].to, r.now)
+	if got := len(r.wait(0)); got == 0 {
+		t.Error("got no retries, want them at once")
+	}
+}
+
+func TestResponseMustArriveAtThePortOfItsQuery(t *testing.T) {
+	r := newRetrier(t)
+	r.shared.options.Ports = 4
+	used := map[int]bool{}
+	for range 200 {
+		r.wait(time.Millisecond)
+		q := r.query(1, queryOf(7, "a.test"))
+		port := q.to.Port()
+		used[port] = true
+		_, wrong := r.shared.FromPort(q.to, port+1, answerTo(q.msg), r.now)
+		_, right := r.shared.FromPort(q.to, port, answerTo(q.msg), r.now)
+		if wrong != Unsolicited || right != NotDropped {
+			t.Fatalf("got %v at another port and %v at port %d, want unasked and kept", wrong, right, port)
 		}
 	}
-	if got := len(r.wait(defaultRetryDelay)); got != 1 {
-		t.Errorf("got %d retries, want 1", got)
+	if len(used) != 4 {
+		t.Errorf("got the ports %v, want 4", used)
 	}
 }
 
@@ -145,9 +167,16 @@ func TestRetryProperty(t *testing.T) {
 		r := newRetrier(t)
 		r.query(0, queryOf(7, "a.test"))
 		answered := map[Key]bool{}
+		deliver := func(to Key, _ []byte) {
+			if answered[to] {
+				t.Fatalf("%v got two responses, want one", to)
+			}
+			answered[to] = true
+		}
+		r.shared.options.Reply = deliver
 		for range 60 {
 			q := r.sent[rapid.IntRange(0, len(r.sent)-1).Draw(t, "query")]
-			switch rapid.IntRange(0, 5).Draw(t, "event") {
+			switch rapid.IntRange(0, 7).Draw(t, "event") {
 			case 0:
 				for range rapid.IntRange(1, 100).Draw(t, "queries") {
 					r.query(len(r.sent), queryOf(7, "a.test"))
@@ -159,11 +188,11 @@ func TestRetryProperty(t *testing.T) {
 			case 3:
 				r.wait(defaultRetryDelay)
 			default:
-				to, why := r.respond(q)
-				if why == NotDropped && answered[to] {
-					t.Fatalf("%v got two responses, want one", to)
+				response := answerTo(q.msg)
+				response[3] = rapid.SampledFrom([]byte{0, 2}).Draw(t, "code")
+				if to, why := r.shared.FromBackend(q.to, response, r.now); why == NotDropped {
+					deliver(to, response)
 				}
-				answered[to] = true
 			}
 		}
 		r.close()

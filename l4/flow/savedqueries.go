@@ -6,13 +6,17 @@ const (
 	maxFreeQueries  = 1024
 )
 
-// savedQuery is a copy of a DNS query for retries.
+// savedQuery is a copy of a DNS query for retries, or of an error response.
 type savedQuery struct {
-	size  int
-	bytes [maxSavedQuery]byte
+	withheld *savedQuery // the first error response to the query; may be nil
+	size     int
+	bytes    [maxSavedQuery]byte
 }
 
 func (q *savedQuery) message() []byte { return q.bytes[:q.size] }
+
+// Error names the question. It is called only for the failures that are kept as samples.
+func (q *savedQuery) Error() string { return describeQuery(q.message()) }
 
 // savedQueries reuses the memory of copies, and keeps it within the budget.
 type savedQueries struct {
@@ -40,11 +44,16 @@ func (s *savedQueries) save(msg []byte) *savedQuery {
 
 // release takes back a result of save.
 func (s *savedQueries) release(q *savedQuery) {
-	switch {
-	case q == nil:
-	case len(s.free) < maxFreeQueries:
+	if q == nil {
+		return
+	}
+	if q.withheld != nil {
+		s.release(q.withheld)
+		q.withheld = nil
+	}
+	if len(s.free) < maxFreeQueries {
 		s.free = append(s.free, q)
-	default:
+	} else {
 		s.charge(-savedQueryBytes)
 	}
 }

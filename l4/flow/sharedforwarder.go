@@ -27,17 +27,26 @@ type SharedOptions struct {
 	Protocol Protocol
 
 	// For DNS only.
-	QueryTimeout time.Duration // how long to wait for a response; 0 = 5 s
+	QueryTimeout time.Duration // how long to wait for a response; 0 = 10 s
 	MaxQueries   int           // pending for each backend, up to 65,536, rounded up to a power of two; 0 = 16,384
 	Draw         func() uint32 // random numbers for identifiers; nil = the runtime's ChaCha8
 
 	// Charge enables retries, for which the caller must call Retry before each Expire. It asks for n bytes for copies of
 	// queries, or returns them if n is negative.
 	Charge func(n int) (granted bool)
+
+	// Resend and Reply, together with Charge, enable retries after error responses. Resend executes actions like those
+	// of Retry. Reply sends a response that was Withheld to its client, and must not call the forwarder.
+	Resend func(actions []Action, client Key, msg []byte, now time.Time)
+	Reply  func(client Key, msg []byte)
+
+	// Ports is the number of source ports for each backend, up to 256; 0 = 1. Servers assign queries to their threads by
+	// source port. With several, the caller must use BackendSocket.Port and FromPort.
+	Ports int
 }
 
 const (
-	defaultQueryTimeout = 5 * time.Second
+	defaultQueryTimeout = 10 * time.Second
 	defaultMaxQueries   = 1 << 14
 	maxQueries          = 1 << 16
 )
@@ -51,6 +60,7 @@ func (o SharedOptions) withDefaults(old SharedOptions) SharedOptions {
 		o.MaxQueries = defaultMaxQueries
 	}
 	o.MaxQueries = 1 << bits.Len(uint(min(o.MaxQueries, maxQueries)-1))
+	o.Ports = min(max(o.Ports, 1), 1<<8)
 	if o.Draw == nil {
 		o.Draw = rand.Uint32
 	}
@@ -61,8 +71,8 @@ func (o SharedOptions) withDefaults(old SharedOptions) SharedOptions {
 //
 // DNS identifiers are replaced on the way to the backend and restored on the way to the client. Signatures stay valid:
 // TSIG covers the original identifier, which it contains (RFC 8945, section 4.2). A response must come from the backend
-// that got the query, and have its identifier and question. Each loop sends all queries to a backend from one port, so
-// an attacker who can forge the backend's address must guess 16 bits instead of 32: the network to the backends should
+// that got the query, and have its identifier and question. The source ports stay open, so
+// an attacker who can forge the backend's address may have to guess only 16 bits: the network to the backends should
 // be private.
 type SharedForwarder struct {
 	options  SharedOptions
@@ -74,6 +84,7 @@ type SharedForwarder struct {
 	waiting  int
 	saved    savedQueries
 	tried    [maxTried + 1]*upstream.Backend // memory for Retry
+	actions  [2]Action                       // memory for Resend
 	stopping bool
 }
 
@@ -151,9 +162,27 @@ func (s *SharedForwarder) forwardOneWay(key Key, size int, now time.Time, dst []
 		return dst, nil, dropReasonOf(err)
 	}
 	c.Pool.Release(c.Backend)
+	if c.Backend.PortClosed() {
+		c = s.leavePool(key, c, now)
+	}
 	p, dst := s.socketFor(c, dst)
 	p.pending.add(p.Backend, size, 0)
 	return append(dst, Action{Kind: ToBackend, Peer: p}), c.Counters, NotDropped
+}
+
+// leavePool returns a backend of another pool in place of one that has recently refused a datagram, or else c. A pool
+// does not eject its last backend, even if the service has a fallback.
+func (s *SharedForwarder) leavePool(key Key, c Assignment, now time.Time) Assignment {
+	o, results := c.Pool.Options().Passive, c.Pool.ConnResults(c.Backend)
+	if o.MaxFailedAttempts <= 0 || now.Sub(results.Failed) >= o.EjectionTime || c.Pool.Stats().Usable > 1 {
+		return c
+	}
+	other, err := s.options.Pick(key, c.Pool.Backends(), now)
+	if err != nil {
+		return c
+	}
+	other.Pool.Release(other.Backend)
+	return other
 }
 
 // forwardQuery forwards a DNS query. A message that is marked as a response is dropped, because forwarding it could
@@ -175,8 +204,10 @@ func (s *SharedForwarder) forwardQuery(key Key, msg []byte, now time.Time, dst [
 		return dst, nil, dropReasonOf(err)
 	}
 	p, dst := s.socketFor(c, dst)
+	p.choosePort(s.options.Ports, s.latest)
 	id, added := p.queries.add(query{
 		key: key, pool: c.Pool, counters: c.Counters, admission: s.options.Gate, sent: s.latest, question: m.question, original: m.id,
+		port: p.port,
 	})
 	if !added {
 		s.options.release(key.Client.Addr(), s.options.Gate)
@@ -215,47 +246,53 @@ func (s *SharedForwarder) socketFor(c Assignment, dst []Action) (*BackendSocket,
 // FromBackend handles a datagram from a backend. If why is NotDropped, the caller must send msg, in which the client's
 // identifier is restored, to to.Client from to.Local.
 func (s *SharedForwarder) FromBackend(p *BackendSocket, msg []byte, now time.Time) (to Key, why DropReason) {
+	return s.FromPort(p, 0, msg, now)
+}
+
+// FromPort is like FromBackend for one of several source ports. Port 0 accepts the responses for all ports, so that the
+// caller can use it in place of a port that it cannot open.
+func (s *SharedForwarder) FromPort(p *BackendSocket, port int, msg []byte, now time.Time) (to Key, why DropReason) {
 	at := s.tick(now)
-	e := s.match(p, msg)
-	if e == nil {
+	m, sound := parseMessage(msg, s.seed)
+	if !sound || !m.response || s.options.Protocol == OneWay || s.sockets[p.Backend] != p {
 		s.options.Counters.Dropped(Unsolicited)
 		return Key{}, Unsolicited
 	}
-	p.used, p.refused = at, false
+	// Even a response that another backend has overtaken shows that this one works.
+	p.refused, p.timedOut = false, false
+	failed := isServerError(msg)
+	if failed {
+		p.pool.Responded(p.Backend, now)
+	} else {
+		p.pool.Succeeded(p.Backend, now)
+	}
+	e := p.queries.find(m.id)
+	if e == nil || e.failed || !m.answers(e.question) || (port != 0 && port != int(e.port)) {
+		s.options.Counters.Dropped(Unsolicited)
+		return Key{}, Unsolicited
+	}
+	p.used = at
 	p.pending.add(p.Backend, 0, len(msg))
+	p.Backend.AddFirstByte(at - e.sent)
 	binary.BigEndian.PutUint16(msg, e.original)
+	if failed && s.withhold(p, e, msg, now) {
+		return Key{}, Withheld
+	}
 	s.options.Counters.out(len(msg))
 	e.counters.out(len(msg))
 	if isPublicRecursion(msg, e.key.Client.Addr()) {
 		s.options.Counters.publicRecursion.Store(now.Unix())
 	}
-	e.pool.Succeeded(p.Backend, now)
-	p.Backend.AddFirstByte(at - e.sent)
 	if e.sibling != nil {
-		s.reportOvertaken(e, now)
+		s.judgeAttempts(p, e, now)
 	}
 	s.end(p, e, Done)
 	return e.key, NotDropped
 }
 
-// match returns the query that msg answers, or nil.
-func (s *SharedForwarder) match(p *BackendSocket, msg []byte) *query {
-	if s.options.Protocol == OneWay || s.sockets[p.Backend] != p {
-		return nil
-	}
-	m, sound := parseMessage(msg, s.seed)
-	if !sound {
-		return nil
-	}
-	e := p.queries.find(m.id)
-	if e == nil || !m.answers(e.question) {
-		return nil
-	}
-	return e
-}
-
 // end removes a pending query and releases what it holds.
 func (s *SharedForwarder) end(p *BackendSocket, e *query, why EndReason) {
+	s.saved.release(e.saved)
 	for e.sibling != nil {
 		s.endAttempt(e.nextAttempt())
 	}
@@ -266,12 +303,22 @@ func (s *SharedForwarder) end(p *BackendSocket, e *query, why EndReason) {
 	e.counters.end(why)
 }
 
-// Unreachable reports that the backend refuses datagrams or cannot be reached. It counts against the backend. The error
+// Unreachable reports that the backend refuses datagrams. It counts against the backend. The error
 // does not say which datagram was lost, so all queries stay pending, and are due for Retry.
 func (s *SharedForwarder) Unreachable(p *BackendSocket, now time.Time) {
+	p.pool.Refused(p.Backend, now)
+	s.markRefused(p, now)
+}
+
+// NoRoute is like Unreachable if the backend's host or network cannot be reached.
+func (s *SharedForwarder) NoRoute(p *BackendSocket, now time.Time) {
+	p.pool.Failed(p.Backend, now)
+	s.markRefused(p, now)
+}
+
+func (s *SharedForwarder) markRefused(p *BackendSocket, now time.Time) {
 	s.tick(now)
 	p.Backend.AddConnectFailure(false)
-	p.pool.Failed(p.Backend, now)
 	if !p.refused {
 		p.retryAfter = 0
 	}
@@ -292,9 +339,9 @@ func (s *SharedForwarder) NoSocket(p *BackendSocket, now time.Time) {
 // remove removes a socket and ends its pending queries, unless other backends have them too.
 func (s *SharedForwarder) remove(p *BackendSocket, why EndReason) {
 	for e := p.queries.oldest(); e != nil; e = p.queries.oldest() {
-		if e.sibling != nil {
+		if e.awaitsOthers() {
 			s.endAttempt(p, e)
-		} else {
+		} else if !s.deliverWithheld(p, e) {
 			s.end(p, e, why)
 		}
 	}
@@ -326,11 +373,7 @@ func (s *SharedForwarder) Expire(now time.Time, dst []Action) []Action {
 		p := s.order[i]
 		e := p.queries.oldest()
 		for ; e != nil && at-e.sent >= s.options.QueryTimeout && budget > 0; budget-- {
-			s.options.fail(Failure{Key: e.key, Backend: p.Backend, Refused: p.refused}, e.counters, now)
-			if e.sibling == nil { // otherwise other backends have ignored the query too
-				e.pool.Unanswered(p.Backend, s.epoch.Add(e.sent), now)
-			}
-			s.end(p, e, Idle)
+			s.timeOut(p, e, now)
 			e = p.queries.oldest()
 		}
 		if e == nil && at-p.used >= s.options.IdleTimeout {

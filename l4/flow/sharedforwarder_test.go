@@ -372,6 +372,9 @@ func FuzzParseMessage(f *testing.F) {
 		if !sound {
 			return
 		}
+		if text := describeQuery(msg); strings.ContainsAny(text, "\n\x1b") {
+			t.Fatalf("got control characters in %q", text)
+		}
 		if longer, ok := parseMessage(append(msg[:len(msg):len(msg)], 0xff), seed); !ok || longer != m {
 			t.Fatalf("what follows changes %+v to %+v", m, longer)
 		}

@@ -20,6 +20,7 @@ type Table struct {
 	index      index
 	order      queue
 	waits      waitList
+	ignored    ignoredRequests
 	epoch      time.Time
 	latest     time.Duration // latest time seen, since epoch; never goes back
 	sole       *Route        // of all flows, if the options have no Routes
@@ -106,7 +107,7 @@ func (t *Table) FromClientWithPayloadKey(key Key, payloadKey uint64, n int, now 
 	}
 	t.touch(f, at)
 	f.validated = f.validated || f.clientSentTo
-	f.unanswered = true
+	f.sent(at)
 	t.waits.add(f, at)
 	f.expectedReplies += int64(f.assignment.Responses)
 	f.in.add(n)
@@ -124,10 +125,9 @@ func (t *Table) FromBackend(f *Flow, n int, now time.Time, dst []Action) []Actio
 		return t.drop(FlowEnded, nil, dst)
 	}
 	t.touch(f, at)
-	f.unanswered = false
 	t.waits.remove(f)
 	f.expectedReplies--
-	f.succeed(at, now)
+	t.succeed(f, now)
 	if f.withinAmplification(n, t.options.Amplification) {
 		f.clientSentTo = true
 		f.out.add(n)
@@ -163,7 +163,7 @@ func (t *Table) drop(why DropReason, service *Counters, dst []Action) []Action {
 	return append(dst, Action{Kind: Drop, Cause: why})
 }
 
-// Unreachable reports that the flow's backend refuses datagrams (ICMP port unreachable) or cannot be reached. It counts
+// Unreachable reports that the flow's backend refuses datagrams (ICMP port unreachable). It counts
 // against the backend. The datagram is lost, and the client's next one goes to another backend. The flow ends instead
 // if it has used the retries in the pool's options, at most three in a row, or if the retry budget is exhausted.
 func (t *Table) Unreachable(f *Flow, now time.Time, dst []Action) []Action {
@@ -172,12 +172,42 @@ func (t *Table) Unreachable(f *Flow, now time.Time, dst []Action) []Action {
 	if f.reason != Live || !f.hasSlot {
 		return dst
 	}
-	b.AddConnectFailure(false)
-	pool.Failed(b, now)
+	if !pool.Options().KeepPort || f.Key.Local.Port() == b.Addr().Port() { // otherwise the client has chosen the port
+		b.AddConnectFailure(false)
+		pool.Refused(b, now)
+	}
+	return t.leaveUnreachable(f, now, dst)
+}
+
+// NoRoute is like Unreachable if the backend's host or network cannot be reached. That may be brief, so a session stays
+// (RFC 8085, section 5.2), and its errors count against the backend only if they persist.
+func (t *Table) NoRoute(f *Flow, now time.Time, dst []Action) []Action {
+	t.tick(now)
+	b, pool := f.assignment.Backend, f.assignment.Pool
+	if f.reason != Live || !f.hasSlot {
+		return dst
+	}
+	persists := pool.NoRoute(b, now)
+	if persists || (!f.isSession() && !pool.Options().ActiveStandby) { // a switchover would end all sessions
+		b.AddConnectFailure(false)
+		pool.Failed(b, now)
+	}
+	if !f.isSession() || f.Socket == nil {
+		return t.leaveUnreachable(f, now, dst)
+	}
+	if persists && f.miss() { // the pool may be unable to eject the backend
+		f.wait.overdue = true
+	}
+	return dst
+}
+
+// leaveUnreachable closes the flow's socket, and ends the flow unless it may try another backend.
+func (t *Table) leaveUnreachable(f *Flow, now time.Time, dst []Action) []Action {
+	b, pool := f.assignment.Backend, f.assignment.Pool
 	if !f.addFailed(b, pool.Options().Connect.Retries) || !pool.AllowReconnect(now) {
 		return t.end(f, Unreachable, dst)
 	}
-	t.options.fail(Failure{f.Key, f.route, b, true}, f.assignment.Counters, now)
+	t.options.fail(Failure{Key: f.Key, Route: f.route, Backend: b, Refused: true}, f.assignment.Counters, now)
 	t.leaveBackend(f)
 	f.socketOpen = false
 	return append(dst, Action{Kind: Close, Flow: f})
@@ -218,7 +248,7 @@ func (t *Table) Expire(now time.Time, dst []Action) []Action {
 			break
 		}
 		if a := &f.assignment; a.Responses > 0 && f.hasSlot && f.unanswered {
-			t.options.fail(Failure{f.Key, f.route, a.Backend, false}, a.Counters, now)
+			t.options.fail(Failure{Key: f.Key, Route: f.route, Backend: a.Backend}, a.Counters, now)
 		}
 		dst = t.end(f, Idle, dst)
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/weirlb/weir/internal/backoff"
 )
 
-// drain closes a server's TCP connections gradually, so that their clients do not all reconnect at once.
+// drain closes a server's TCP connections or UDP sessions gradually, so that their clients do not all reconnect at once.
 type drain struct {
 	last   time.Time // when connections were last closed; initially the start of the drain
 	until  time.Time
@@ -70,7 +70,9 @@ func (dr *drainer) step(now time.Time) (wait time.Duration) {
 				dr.flows.expectDeletion(dr.rules.marks.numbers[s], time.Now())
 				for _, fl := range d.open[:n] {
 					ended = append(ended, fl.tuple())
-					dr.resetter.queueFlow(&fl)
+					if fl.protocol == unix.IPPROTO_TCP {
+						dr.resetter.queueFlow(&fl)
+					}
 				}
 				d.last, d.open = now, d.open[n:]
 				dr.drains[s] = d
@@ -98,7 +100,7 @@ func (dr *drainer) dumpDraining(now time.Time) error {
 	began := time.Now()
 	err := dr.kernel.eachFlow(func(fl *flow) {
 		n := fl.mark & numberMask
-		if open, ok := due[n]; ok && fl.protocol == unix.IPPROTO_TCP && fl.state == established {
+		if open, ok := due[n]; ok && (fl.protocol == unix.IPPROTO_UDP || fl.state == established) {
 			due[n] = append(open, *fl)
 		}
 	})

@@ -138,7 +138,8 @@ func (e *flowEnder) endFlows(servers []server) error {
 	return errors.Join(append(errs, err)...)
 }
 
-// endStaleFlows deletes the UDP flows of denied clients, and UDP flows to addresses that their services no longer have.
+// endStaleFlows deletes the UDP flows of denied clients, those to addresses that their services no longer have, and
+// those without a response from a draining server.
 // Active clients would keep them alive forever. The first load checks all services, because the rules of a previous
 // process are unknown.
 func (e *flowEnder) endStaleFlows(services []Service) error {
@@ -151,8 +152,14 @@ func (e *flowEnder) endStaleFlows(services []Service) error {
 		lostAddr := slices.ContainsFunc(e.rules.loaded, func(b Service) bool {
 			return b.Name == s.Name && slices.ContainsFunc(b.Addrs, func(a netip.AddrPort) bool { return !addrs[a] })
 		})
-		if e.rules.loaded == nil || lostAddr || s.mayDenyMore(e.rules.loaded) {
+		drains := len(s.Draining) > 0 && !slices.ContainsFunc(e.rules.loaded, func(b Service) bool {
+			return b.Name == s.Name && slices.Equal(b.Draining, s.Draining)
+		})
+		if e.rules.loaded == nil || lostAddr || drains || s.mayDenyMore(e.rules.loaded) {
 			changed[encode(s.Name)] = func(fl *flow) bool {
+				if fl.status&statusSeenReply == 0 && slices.Contains(s.Draining, e.rules.marks.servers[fl.mark&numberMask].addr) {
+					return false
+				}
 				return addrs.has(fl.local) && s.Allowed.admit(fl.client.Addr())
 			}
 		}

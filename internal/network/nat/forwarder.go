@@ -406,7 +406,7 @@ func (f *Forwarder) Replicate(now time.Time) (done bool) {
 	return f.pins.backlogDelivered(now)
 }
 
-// Drain gradually closes the TCP connections from a service to a server until a deadline. A zero deadline cancels the
+// Drain gradually closes the flows from a service to a server until a deadline. A zero deadline cancels the
 // drain, as does making the server a target again.
 func (f *Forwarder) Drain(service string, addr netip.AddrPort, until time.Time) {
 	request := drainRequest{server{encode(service), addr}, until}

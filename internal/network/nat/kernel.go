@@ -15,7 +15,7 @@ type kernel struct {
 	removeTable  func() error
 	releaseTable func() // leaves the main table to another process
 	readMarks    func(table string, to *marks) error
-	readCounters func(table *nftables.Table, to map[uint32]uint64) error
+	readCounters func(table *nftables.Table, to map[refusalKey]uint64) error
 	forgetDSR    func(table string, all []Service, servers []server, m *marks) error
 	loadPins     func(*pins) error
 

@@ -17,6 +17,7 @@ type Service struct {
 	Targets  []Target         // get new flows; if empty, new flows reach the process's own listener
 	Inactive []netip.AddrPort // servers that keep their flows but get no new ones
 	Down     []netip.AddrPort // the Inactive servers that may not respond; half-open connections are deleted
+	Draining []netip.AddrPort // the Inactive UDP servers that keep only the flows that have had a response
 	// Nominal is the targets with all servers at full weight, as another node may already see them; empty if unknown.
 	Nominal []Target
 	Grace   time.Duration // how long TCP connections to removed servers may continue; UDP flows end at once

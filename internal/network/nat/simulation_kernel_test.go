@@ -82,7 +82,7 @@ func (s *simulation) kernel() kernel {
 		},
 
 		// Only the system tests cover the effects of these calls.
-		readCounters:       func(*nftables.Table, map[uint32]uint64) error { return nil },
+		readCounters:       func(*nftables.Table, map[refusalKey]uint64) error { return nil },
 		forgetDSR:          func(string, []Service, []server, *marks) error { return nil },
 		loadPins:           func(*pins) error { return nil },
 		releaseTable:       func() {},

@@ -5,12 +5,16 @@ package clustertest
 import (
 	"bytes"
 	"fmt"
+	"net"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
@@ -29,8 +33,8 @@ func TestNoLostDNSQuery(t *testing.T) {
 
 // BenchmarkLostDNSQueries produces the table in docs/reference/performance/failover.md.
 func BenchmarkLostDNSQueries(b *testing.B) {
-	for _, balancer := range []string{"weir", "dnsdist", "nginx"} {
-		for _, fault := range resolverFaults {
+	for _, balancer := range []string{"command", "dnsdist", "nginx"} {
+		for _, fault := range append(resolverFaults, "SERVFAIL", "loss", "slow", "backups") {
 			b.Run(balancer+"/"+fault, func(b *testing.B) {
 				total := 0
 				for b.Loop() {
@@ -43,31 +47,43 @@ func BenchmarkLostDNSQueries(b *testing.B) {
 	}
 }
 
-// loseResolver sends 100,000 queries through a balancer to three resolvers, one of which fails after 2,000 responses.
+// loseResolver sends queries through a balancer to three resolvers, one of which fails after 2,000 responses.
 func loseResolver(t testing.TB, balancer, fault string) (lost int, report string) {
 	network := weirtest.NewNetwork(t)
 	var victim *weirtest.Host
 	var resolver *weirtest.Process
+	var file string
 	for range 3 {
+		file = tempFile(t, unboundConfig+unboundData)
 		victim = network.Host()
-		resolver = victim.Start("unbound", []string{"-d", "-c", tempFile(t, unboundConfig)}, nil, logs("start of service"))
+		resolver = victim.Start("unbound", []string{"-d", "-c", file}, nil, logs("start of service"))
 	}
 	front := network.Host()
 	resolves := func(*weirtest.Process) bool {
 		return front.Command("dig", "+tries=1", "+time=1", "@127.0.0.1", "example.test").Run() == nil
 	}
+	priority, nginxOption := 0, "" // of the resolvers that do not fail
+	if fault == "backups" {
+		priority, nginxOption = 1, "backup"
+	}
+	serveZone(t, network.Host(), priority)
 	switch balancer {
+	case "command":
+		args := strings.Fields("proxy --from dns://:53 --to srv://_dns._udp.example.com --allow 127.0.0.1 --resolver 10.99.0.5")
+		front.Start(weirtest.Binary(t), args, []string{"STATE_DIRECTORY=" + t.TempDir()}, resolves)
 	case "weir":
-		front.Weir(weirDNSConfig)
+		front.Weir(fmt.Sprintf(weirDNSConfig, priority))
 	case "dnsdist":
-		front.Start("dnsdist", []string{"--supervised", "--disable-syslog", "-C", tempFile(t, dnsdistConfig)}, nil, resolves)
+		config := fmt.Sprintf(dnsdistConfig, priority)
+		front.Start("dnsdist", []string{"--supervised", "--disable-syslog", "-C", tempFile(t, config)}, nil, resolves)
 	case "nginx":
-		config := fmt.Sprintf(nginxDNSConfig, filepath.Dir(weirtest.Tool(t, "nginx")))
+		config := fmt.Sprintf(nginxDNSConfig, filepath.Dir(weirtest.Tool(t, "nginx")), nginxOption)
 		front.Start("nginx", []string{"-p", t.TempDir(), "-e", "stderr", "-c", tempFile(t, config)}, nil, resolves)
 	}
+	queries := queriesFor(fault)
 	var out bytes.Buffer
-	dnsperf := front.Command("dnsperf", "-s", "127.0.0.1", "-d", tempFile(t, "example.test A\n"),
-		"-n", "100000", "-Q", "20000", "-c", "100", "-l", "120")
+	dnsperf := front.Command("dnsperf", "-s", "127.0.0.1", "-d", tempFile(t, strings.Join(queries, "\n")),
+		"-n", "1", "-Q", "20000", "-c", "100", "-l", "120")
 	dnsperf.Stdout, dnsperf.Stderr = &out, &out
 	if err := dnsperf.Start(); err != nil {
 		t.Fatal(err)
@@ -77,18 +93,75 @@ func loseResolver(t testing.TB, balancer, fault string) (lost int, report string
 	switch fault {
 	case "killed":
 		resolver.Kill()
-	case "frozen":
+	case "SERVFAIL": // Unbound does not send queries to loopback
+		weirtest.Run(t, "cp", tempFile(t, unboundConfig+"forward-zone:\nname: .\nforward-addr: 127.0.0.1"), file)
+		resolver.Signal(syscall.SIGHUP)
+		weirtest.Eventually(t, soon, func() bool {
+			out, _ := front.Command("dig", "@10.99.0.3", "example.test").Output()
+			return bytes.Contains(out, []byte("SERVFAIL"))
+		}, "the resolver fails")
+	case "loss":
+		weirtest.Run(victim.T(t), "nft", "add table ip loss; add chain ip loss in { type filter hook input priority 0; };"+
+			"add rule ip loss in udp dport 53 numgen inc mod 5 == 0 drop")
+	case "frozen", "backups":
 		resolver.Pause()
 	case "cut off":
 		network.SetPort(victim.Port, false)
 	}
 	err := dnsperf.Wait()
-	m := regexp.MustCompile(`(?s)Queries sent: +100000\n.*Queries lost: +(\d+)`).FindStringSubmatch(out.String())
-	if err != nil || m == nil {
-		t.Fatalf("dnsperf: got %v, want 100000 sent queries:\n%s", err, &out)
+	m := regexp.MustCompile(`(?s)Queries sent: +(\d+)\n.*NOERROR (\d+)`).FindStringSubmatch(out.String())
+	if err != nil || m == nil || m[1] != strconv.Itoa(len(queries)) {
+		t.Fatalf("dnsperf: got %v, want %d sent queries:\n%s", err, len(queries), &out)
 	}
-	lost, _ = strconv.Atoi(m[1])
-	return lost, out.String()
+	answered, _ := strconv.Atoi(m[2])
+	return len(queries) - answered, out.String()
+}
+
+// queriesFor returns the input of dnsperf.
+func queriesFor(fault string) []string {
+	queries := slices.Repeat([]string{"example.test A"}, 100_000)
+	switch fault {
+	case "loss": // each lost query delays dnsperf
+		return queries[:10_000]
+	case "slow":
+		for i := 0; i < len(queries); i += 1000 {
+			queries[i] = fmt.Sprintf("q%d.slow.test A", i)
+		}
+	}
+	return queries
+}
+
+// serveZone serves the resolvers' SRV records, and on port 5300 any name after 700 ms.
+func serveZone(t testing.TB, h *weirtest.Host, priority int) {
+	config := unboundConfig + "local-zone: example.com static\n"
+	for i, p := range []int{priority, priority, 0} {
+		config += fmt.Sprintf("local-data: 'ns%[1]d.example.com A 10.99.0.%[1]d'\n"+
+			"local-data: '_dns._udp.example.com SRV %[2]d 1 53 ns%[1]d.example.com'\n", i+1, p)
+	}
+	h.Start("unbound", []string{"-d", "-c", tempFile(t, config)}, nil, logs("start of service"))
+	var conn net.PacketConn
+	var err error
+	h.Do(func() { conn, err = net.ListenPacket("udp4", ":5300") })
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { conn.Close() })
+	go respondSlowly(conn)
+}
+
+func respondSlowly(conn net.PacketConn) {
+	const flagsAndCounts = "\x81\x80\x00\x01\x00\x01\x00\x00\x00\x00"
+	const record = "\xc0\x0c\x00\x01\x00\x01\x00\x00\x00\x00\x00\x04\xc0\x00\x02\x01" // A 192.0.2.1
+	for {
+		msg := make([]byte, 512)
+		_, from, err := conn.ReadFrom(msg)
+		if err != nil {
+			return
+		}
+		copy(msg[2:], flagsAndCounts)
+		questionEnd := 12 + bytes.IndexByte(msg[12:], 0) + 5
+		time.AfterFunc(700*time.Millisecond, func() { _, _ = conn.WriteTo(append(msg[:questionEnd], record...), from) })
+	}
 }
 
 func tempFile(t testing.TB, content string) string {
@@ -113,20 +186,34 @@ server:
 	chroot: ""
 	pidfile: ""
 	module-config: "iterator"
-	local-zone: "." refuse
+	local-zone: "test." nodefault
+`
+
+const unboundData = `
+	local-zone: "." static
+	local-zone: "slow.test" transparent
 	local-zone: "example.test" static
 	local-data: "example.test A 192.0.2.1"
+forward-zone:
+	name: "slow.test"
+	forward-addr: 10.99.0.5@5300
 `
 
 const weirDNSConfig = `
 listen:
-  dns: {address: "127.0.0.1:53/udp", affinity: none, protocol: dns, servers: [10.99.0.1, 10.99.0.2, 10.99.0.3]}
+  dns:
+    address: 127.0.0.1:53/udp
+    affinity: none
+    protocol: dns
+    servers: [{address: "10.99.0.1:53", priority: %[1]d}, {address: "10.99.0.2:53", priority: %[1]d}, 10.99.0.3]
 `
 
 const dnsdistConfig = `
 setSecurityPollSuffix("")
 setLocal("127.0.0.1:53")
-for i = 1, 3 do newServer({address = "10.99.0." .. i, checkName = "example.test."}) end
+local orders = {%[1]d, %[1]d, 0}
+if orders[1] > 0 then setServerPolicy(firstAvailable) end
+for i = 1, 3 do newServer({address = "10.99.0." .. i, checkName = "example.test.", order = orders[i]}) end
 `
 
 const nginxDNSConfig = `
@@ -135,7 +222,7 @@ daemon off;
 pid nginx.pid;
 events { worker_connections 4096; }
 stream {
-    upstream dns { server 10.99.0.1:53; server 10.99.0.2:53; server 10.99.0.3:53; }
+    upstream dns { server 10.99.0.1:53 %[2]s; server 10.99.0.2:53 %[2]s; server 10.99.0.3:53; }
     server { listen 127.0.0.1:53 udp; proxy_pass dns; proxy_requests 1; proxy_responses 1; proxy_timeout 1s; }
 }
 `

@@ -351,7 +351,7 @@ udp:
 	}
 }
 
-// A flow stays with its server while that is in use, and gets another one when it is drained.
+// A session stays with a drained server until --over ends it.
 func TestFlowsLeaveADrainedServer(t *testing.T) {
 	t.Parallel()
 	onBothPaths(t, func(t *testing.T, s *path) {
@@ -380,14 +380,43 @@ udp:
 			return int(answer[0])
 		}
 		first := who(soon)
+		if r := s.command(t, "drain", servers[max(first, 0)], "--admin", w.Admin); r.code != 0 {
+			t.Fatal(r.stderr)
+		}
 		for range 20 {
 			if got := who(soon); got != first || got < 0 {
 				t.Fatalf("server %d answers after server %d", got, first)
 			}
 		}
-		if r := s.command(t, "drain", servers[first], "--admin", w.Admin); r.code != 0 {
+		if r := s.command(t, "drain", servers[first], "--over", "1s", "--wait", "--admin", w.Admin); r.code != 0 {
 			t.Fatal(r.stderr)
 		}
 		weirtest.Eventually(t, soon, func() bool { return who(time.Second) == 1-first }, "the other server answers")
+	})
+}
+
+func TestOneWayFlowLeavesADrainedServer(t *testing.T) {
+	t.Parallel()
+	onBothPaths(t, func(t *testing.T, s *path) {
+		collect := func(netip.AddrPort, []byte) [][]byte { return nil }
+		first, backup := weirtest.ServeUDP(s.servers[0].T(t), collect), weirtest.ServeUDP(s.servers[0].T(t), collect)
+		w := s.start(t, fmt.Sprintf(`
+entryPoints: { in: { address: "127.0.0.1:0/udp", transport: { lifeCycle: { graceTimeOut: 10ms } } } }
+udp:
+  routers: { in: { service: in } }
+  services: { in: { loadBalancer: { servers: [ { address: %q }, { address: %q, priority: 1 } ] } } }
+`, first.Addr, backup.Addr))
+		conn, err := s.client.Dial(t.Context(), "udp", strings.TrimSuffix(addressOf(t, w, "in"), "/udp"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		send(t, conn, "before")
+		weirtest.Eventually(t, soon, func() bool { return first.Received() == 1 }, "the first server gets a message")
+		if r := s.command(t, "drain", first.Addr, "--admin", w.Admin); r.code != 0 {
+			t.Fatal(r.stderr)
+		}
+		send(t, conn, "after")
+		weirtest.Eventually(t, soon, func() bool { return backup.Received() == 1 }, "the backup gets the next message")
 	})
 }

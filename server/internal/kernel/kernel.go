@@ -232,6 +232,10 @@ func (k *Forwarder) services(now time.Time) (all []nat.Service) {
 		for _, b := range pool.Backends() {
 			addInactive(&service, b.Live())
 		}
+		if p.UDP != nil && !p.Kernel.DSR && pool.Options().Responses == 0 {
+			service.Draining = k.drainingSessions(pool)
+			service.Inactive = append(service.Inactive, service.Draining...)
+		}
 		if !e.Closed() {
 			service.Addrs = matchAddrs(e.Addrs(), p.Addrs)
 		}
@@ -283,10 +287,20 @@ func (k *Forwarder) reviewShares() {
 	k.loop.Wake()
 }
 
-// keepsFlows reports whether clients stay with a backend that gets no new clients. As in the relay, UDP clients leave a
+// keepsFlows reports whether all clients stay with a backend that gets no new clients. As in the relay, UDP clients leave a
 // backend that is proven down, drained or ejected, because they would keep sending to it without noticing.
 func keepsFlows(udp bool, b upstream.Status) bool {
 	return !udp || ((b.Health != upstream.Down || b.Suspect) && !b.Draining && !b.Ejected())
+}
+
+// drainingSessions returns the drained and removed servers that keep their UDP sessions, unlike their other flows.
+func (k *Forwarder) drainingSessions(p *topology.Pool) (all []netip.AddrPort) {
+	for _, b := range append(k.topology.Drains().Backends(p.Service()), p.Live().Backends()...) {
+		if s := b.Status(); s.Draining && (s.Health != upstream.Down || s.Suspect) {
+			all = append(all, b.Addr())
+		}
+	}
+	return all
 }
 
 // matchAddrs returns the addresses that the rules match: the configured IPs with the bound ports. A configured port may
@@ -323,7 +337,7 @@ func (k *Forwarder) EndFlows(match topology.FlowFilter, reason accesslog.Reason,
 	}
 	schedule := func(end func(route)) {
 		for r, c := range k.counters {
-			if match(r.entrypoint, r.backend) && (deadline.IsZero() || !r.udp) {
+			if match(r.entrypoint, r.backend) {
 				c.ended.Store(uint32(reason))
 				k.ending = append(k.ending, func() { end(r) })
 			}

@@ -79,7 +79,8 @@ func (c *counters) Unanswered() { c.failed(true) }
 // RefusedDatagrams implements nat.Counters.
 func (c *counters) RefusedDatagrams(n int) {
 	for range min(n, 100) { // enough for any passive check
-		c.failed(false)
+		c.backend.AddConnectFailure(false)
+		c.pool.Refused(c.backend, time.Now())
 	}
 }
 

@@ -24,10 +24,17 @@ func (c *compiler) compileUDP() {
 		p := compositeService(s.Weighted, s.Failover)
 		if s.LoadBalancer != nil {
 			p = Service{Pool: c.udpPool("udp.services."+name+".loadBalancer", s.LoadBalancer)}
+			p.Pool.Options.Datagrams = true
+			p.Pool.Options.ProbedByRequest = probesByRequest(s.LoadBalancer.HealthCheck)
 		}
 		c.plan.Services[UDP.Key(name)] = p
 	}
 	c.plan.UDPRouters = compileEach(c.udp.Routers, c.udpRouter)
+}
+
+// probesByRequest reports whether a check needs a response from the UDP server itself. h may be nil.
+func probesByRequest(h *config.HealthCheck) bool {
+	return h != nil && slices.Contains([]string{"udp", "dns", "radius", "ntp", "stun", "sip", "tftp"}, h.Type)
 }
 
 func (c *compiler) udpRouter(name string, r *config.UDPRouter) UDPRouter {

@@ -58,6 +58,9 @@ func (p *pool) servers() []server {
 				s.failures = 1
 			}
 		}
+		if s.state == up && status.Ejected() && p.Options().Datagrams {
+			s.state = ejected
+		}
 		if s.state == up && status.LastResort > 0 && p.hasBetterReplica(b) {
 			s.state = stale
 		}

@@ -98,8 +98,8 @@ const forceCloseDelay = 250 * time.Millisecond
 type Offload interface {
 	// Prepare is called before an entrypoint begins to accept connections under a plan.
 	Prepare(to *plan.Plan, entrypoint string)
-	// EndFlows ends the matching connections. With a zero deadline it ends them at once, UDP flows included. Otherwise
-	// it ends TCP connections gradually until the deadline, and cancel keeps the remaining ones open.
+	// EndFlows ends the matching connections. With a zero deadline it ends them at once. Otherwise
+	// it ends them gradually until the deadline, and cancel keeps the remaining ones open.
 	EndFlows(match FlowFilter, reason accesslog.Reason, deadline time.Time) (cancel func())
 }
 

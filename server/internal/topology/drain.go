@@ -88,7 +88,7 @@ func (d *Drainer) drain(b *Backend, now time.Time) {
 }
 
 // endRemoved gradually ends the long-lived connections of removed objects, so that their clients do not all reconnect
-// at the end of the grace period. UDP flows continue.
+// at the end of the grace period. The UDP flows of a removed entrypoint or pool continue.
 func (d *Drainer) endRemoved(now time.Time) {
 	type group struct {
 		protocol plan.Protocol
@@ -105,7 +105,7 @@ func (d *Drainer) endRemoved(now time.Time) {
 			d.closer.EndLongLived(item.entrypoint, item.http, accesslog.Drain, now, until)
 		}
 		for _, b := range item.backends() {
-			if b.service.Protocol == plan.UDP {
+			if b.service.Protocol == plan.UDP && item.pool != nil {
 				continue
 			}
 			g := group{b.service.Protocol, until}

@@ -1,0 +1,57 @@
+package flow
+
+import "time"
+
+// Response codes (RFC 1035, section 4.1.1).
+const serverFailure, notImplemented, queryRefused = 2, 4, 5
+
+// isServerError reports whether a response is an error that another server may not have. It must have a complete header.
+func isServerError(response []byte) bool {
+	code := response[3] & 0x0f
+	return code == serverFailure || code == notImplemented || code == queryRefused
+}
+
+// withhold retries a query after an error response. It reports whether the client must wait for another attempt.
+func (s *SharedForwarder) withhold(p *BackendSocket, e *query, response []byte, now time.Time) bool {
+	e.failed = true
+	if s.options.Resend == nil || s.options.Reply == nil || e.saved == nil {
+		return false
+	}
+	if e.saved.withheld == nil {
+		e.saved.withheld = s.saved.save(response)
+	}
+	var actions []Action
+	var msg []byte
+	if c, _ := s.pickRetry(p, e, now); c.Backend != nil {
+		actions, msg = s.addAttempt(p, e, c, s.actions[:0])
+	}
+	e.retried = true
+	if msg == nil {
+		return e.awaitsOthers()
+	}
+	s.options.Resend(actions, e.key, msg, now) // last, because it may end the query
+	return true
+}
+
+// awaitsOthers reports whether another attempt of the query may still get a response or be retried.
+func (e *query) awaitsOthers() bool {
+	for p, other := range e.otherAttempts {
+		if !other.failed && (!p.refused || !other.retried) {
+			return true
+		}
+	}
+	return false
+}
+
+// deliverWithheld ends a query with its error response, and reports whether it has one.
+func (s *SharedForwarder) deliverWithheld(p *BackendSocket, e *query) bool {
+	if e.saved == nil || e.saved.withheld == nil {
+		return false
+	}
+	response := e.saved.withheld.message()
+	s.options.Counters.out(len(response))
+	e.counters.out(len(response))
+	s.options.Reply(e.key, response)
+	s.end(p, e, Done)
+	return true
+}
