@@ -139,7 +139,15 @@ const deleteBatchSize = 32 << 10
 
 // deleteFlows deletes conntrack entries, some of which may be gone already. It does not wait for acknowledgments,
 // because that would delay thousands of other clients.
-func deleteFlows(all []tuple) error {
+func deleteFlows(all []tuple) error { return sendRequests(all, tuple.appendDelete) }
+
+// prolongFlows sets the time until conntrack entries expire, unless a packet passes. It creates no entries.
+func prolongFlows(all []tuple, timeout time.Duration) error {
+	value := appendAttribute(nil, attrTimeout, binary.BigEndian.AppendUint32(nil, uint32(timeout/time.Second)))
+	return sendRequests(all, func(e tuple, b []byte) []byte { return e.appendRequest(b, flowNew, value) })
+}
+
+func sendRequests(all []tuple, appendRequest func(tuple, []byte) []byte) error {
 	if len(all) == 0 {
 		return nil
 	}
@@ -150,7 +158,7 @@ func deleteFlows(all []tuple) error {
 	defer file.Close()
 	messages := make([]byte, 0, deleteBatchSize+256)
 	for i, e := range all {
-		messages = e.appendDelete(messages)
+		messages = appendRequest(e, messages)
 		if len(messages) < deleteBatchSize && i < len(all)-1 {
 			continue
 		}
@@ -177,14 +185,16 @@ func deleteServerFlows(numbers map[uint32]bool) error {
 	return errors.Join(errs...)
 }
 
-func (e tuple) appendDelete(b []byte) []byte {
+func (e tuple) appendDelete(b []byte) []byte { return e.appendRequest(b, flowDelete, nil) }
+
+func (e tuple) appendRequest(b []byte, kind uint16, attributes []byte) []byte {
 	family, first := byte(unix.AF_INET), uint16(1) // CTA_IP_V4_SRC; the destination follows
 	if e.from.Addr().Is6() {
 		family, first = unix.AF_INET6, 3
 	}
 	start := len(b)
 	b = append(b, 0, 0, 0, 0)
-	b = binary.NativeEndian.AppendUint16(b, flowDelete)
+	b = binary.NativeEndian.AppendUint16(b, kind)
 	b = binary.NativeEndian.AppendUint16(b, unix.NLM_F_REQUEST)
 	b = append(b, 0, 0, 0, 0, 0, 0, 0, 0, family, 0, 0, 0)
 	b = appendNested(b, attrOriginal, func(b []byte) []byte {
@@ -197,6 +207,7 @@ func (e tuple) appendDelete(b []byte) []byte {
 			return appendAttribute(b, 3, binary.BigEndian.AppendUint16(nil, e.to.Port()))
 		})
 	})
+	b = append(b, attributes...)
 	binary.NativeEndian.PutUint32(b[start:], uint32(len(b)-start))
 	return b
 }

@@ -48,6 +48,9 @@ func (b *batch) addDSRRules(f family, icmp icmpLayout, services []Service) {
 		if !s.Direct || len(s.Addrs) == 0 || (len(f.targets(s.Targets)) == 0 && !s.hasDSRMaps(f)) {
 			continue
 		}
+		if s.Addrs[0].Addr().IsLoopback() { // see skipLoopback
+			continue
+		}
 		b.addAllowSets(s, f)
 		add := b.addDSRDatagrams
 		if s.Network == "tcp" {

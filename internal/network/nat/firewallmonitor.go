@@ -34,6 +34,7 @@ type firewallMonitor struct {
 	wake    chan struct{}                   // capacity 1
 	changed func()                          // called when the result of apply or pending has changed
 	notify  func(problem bool, text string) // called when a problem begins or ends
+	input   inputMonitor
 
 	mu       sync.Mutex
 	running  bool
@@ -76,7 +77,9 @@ func pathsOf(all []Service) (paths []probedPath) {
 func (m *firewallMonitor) set(all []Service, now time.Time) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if !slices.EqualFunc(all, m.services, func(a, b Service) bool { return a.Name == b.Name }) {
+	if !slices.EqualFunc(all, m.services, func(a, b Service) bool {
+		return a.Name == b.Name && inputResult{service: a}.covers(b)
+	}) {
 		wake(m.wake)
 	}
 	if slices.ContainsFunc(pathsOf(all), m.unprobed) {
@@ -105,7 +108,7 @@ func (m *firewallMonitor) apply(all, loaded []Service) {
 	defer m.mu.Unlock()
 	for i := range all {
 		for k := range families {
-			all[i].blocked[k] = m.blocked[probedPath{all[i].Name, k}].newFlows
+			all[i].blocked[k] = m.blocked[probedPath{all[i].Name, k}].newFlows || m.input.blocks(all[i], k)
 		}
 		for _, path := range pathsOf(all[i : i+1]) {
 			forwards := func(s Service) bool {
@@ -161,7 +164,8 @@ func (m *firewallMonitor) closeProber() {
 
 func (m *firewallMonitor) round(now time.Time) {
 	m.mu.Lock()
-	all := slices.DeleteFunc(slices.Clone(m.services), func(s Service) bool { return s.Direct || len(s.Addrs) == 0 })
+	services := m.services
+	all := slices.DeleteFunc(slices.Clone(services), func(s Service) bool { return s.Direct || len(s.Addrs) == 0 })
 	gone := func(path probedPath) bool {
 		return !slices.ContainsFunc(all, func(s Service) bool { return s.Name == path.service })
 	}
@@ -171,6 +175,9 @@ func (m *firewallMonitor) round(now time.Time) {
 	paths := pathsOf(all)
 	first := slices.ContainsFunc(paths, m.unprobed)
 	m.mu.Unlock()
+	if m.input.update(services, m.log) {
+		m.changed()
+	}
 	switch {
 	case len(all) == 0:
 		m.closeProber()

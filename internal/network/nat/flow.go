@@ -17,7 +17,8 @@ func (t Traffic) sub(before Traffic) Traffic {
 // flow is a conntrack entry.
 type flow struct {
 	id, mark, status      uint32
-	protocol, state       byte // state is the TCP state
+	timeout               uint32 // seconds until the entry expires
+	protocol, state       byte   // state is the TCP state
 	client, local, server netip.AddrPort
 	source                netip.AddrPort // the client as the server sees it
 	in, out               Traffic        // including IP and transport headers
@@ -38,6 +39,7 @@ const (
 	synSent     = 1
 	synReceived = 2
 	established = 3
+	closeWait   = 5 // the first FIN has been acknowledged
 	timeWait    = 7
 	closed      = 8
 )
@@ -48,6 +50,7 @@ const (
 	attrReply         = 2
 	attrStatus        = 3
 	attrProtocolInfo  = 4
+	attrTimeout       = 7
 	attrMark          = 8
 	attrOriginalCount = 9
 	attrReplyCount    = 10
@@ -83,6 +86,8 @@ func (f *flow) parse(b []byte) {
 					}
 				}
 			}
+		case attrTimeout:
+			f.timeout = uint32(parseUint(value))
 		case attrMark:
 			f.mark = uint32(parseUint(value))
 		case attrOriginalCount:

@@ -2,6 +2,7 @@ package nat
 
 import (
 	"net/netip"
+	"time"
 
 	"github.com/google/nftables"
 )
@@ -23,6 +24,8 @@ type kernel struct {
 	eachMarked        func(owner uint32, fn func(*flow)) error
 	deleteFlows       func([]tuple) error
 	deleteServerFlows func(numbers map[uint32]bool) error
+	prolongFlows      func([]tuple, time.Duration) error
+	tcpTimeouts       func() tcpTimeouts
 
 	// addresses, routes and sockets
 	localAddrs         func() (map[netip.Addr]bool, error)
@@ -39,6 +42,7 @@ func hostKernel(pins *pinTable, l *loader) kernel {
 		eachMarked: eachMarked, deleteFlows: deleteFlows, deleteServerFlows: deleteServerFlows,
 		localAddrs: localAddrs, forwardable: forwardable, routedSources: routedSources,
 		checkSourceRouting: CheckSourceRouting, sendReset: reset.send,
+		prolongFlows: prolongFlows, tcpTimeouts: readTCPTimeouts,
 	}
 }
 

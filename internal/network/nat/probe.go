@@ -160,10 +160,10 @@ func (p *prober) firstPacket(s Service, client netip.Addr, server netip.AddrPort
 	}, true
 }
 
-// addressFor returns the first address of the service that clients of a family can use.
+// addressFor returns the first address of the service that other hosts can use in a family.
 func (s Service) addressFor(f family) (netip.AddrPort, bool) {
 	for _, a := range s.Addrs {
-		if !a.Addr().IsValid() || f.has(a.Addr()) {
+		if !a.Addr().IsValid() || (f.has(a.Addr()) && !a.Addr().IsLoopback()) {
 			return a, true
 		}
 	}

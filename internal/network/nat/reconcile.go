@@ -3,6 +3,7 @@ package nat
 import (
 	"log/slog"
 	"net/netip"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -14,7 +15,8 @@ import (
 // grows if dumps are slow: conntrack keeps connections for two minutes after they close.
 const reconcileInterval = 10 * time.Second
 
-// reconcileCPUShare is the largest fraction of a CPU that regular reconciliation may use.
+// reconcileCPUShare is the largest fraction of a CPU that regular reconciliation may use, unless half-closed
+// connections would expire between two dumps.
 const reconcileCPUShare = 1. / 400
 
 // reconciler corrects the flow table and the pins from conntrack dumps, because events can be lost or disabled.
@@ -33,6 +35,7 @@ type reconciler struct {
 	needsDump     bool             // open flows may need pins
 	lossWarned    time.Time        // when lost events were last logged
 	portsWarned   map[portKey]bool // servers that warnPortExhaustion has logged
+	halfClosed    halfClosedKeeper
 }
 
 // requestPins requests an early dump, which finds the open flows that need pins.
@@ -68,12 +71,17 @@ func (r *reconciler) step(now time.Time) (wait time.Duration) {
 		return r.next.Sub(now)
 	}
 	r.flows.beginDump()
+	r.halfClosed.beginDump(r.kernel.tcpTimeouts())
 	start, ports := time.Now(), make(portCount)
 	err := r.kernel.eachFlow(func(fl *flow) {
 		r.flows.dumped(fl, now)
 		r.pins.observe(fl, false, start)
+		r.halfClosed.observe(fl, now)
 		ports.add(fl)
 	})
+	if due := r.halfClosed.endDump(); len(due) > 0 {
+		_ = r.kernel.prolongFlows(due, r.halfClosed.timeouts.established) // the next dump finds them again
+	}
 	if err == nil {
 		r.events.catchUp() // otherwise a late event would count a flow again that endDump has ended
 		r.pins.endUnseen(start)
@@ -99,6 +107,9 @@ func (r *reconciler) step(now time.Time) (wait time.Duration) {
 		r.nextEarlyDump = now.Add(dumpPauseFactor * took)
 	}
 	wait = max(reconcileInterval, time.Duration(float64(took)/reconcileCPUShare))
+	if slices.ContainsFunc(r.rules.loaded, func(s Service) bool { return s.Network == "tcp" && !s.Direct }) {
+		wait = min(wait, r.halfClosed.maxDumpInterval())
+	}
 	r.next = now.Add(wait)
 	return wait
 }

@@ -34,6 +34,9 @@ type Service struct {
 	// Allowed restricts the clients. The others reach the process's own listener, which must refuse them.
 	Allowed AllowLists
 
+	// ObeysInput leaves new flows to the process while the host's input rules restrict Addrs. It excludes Direct.
+	ObeysInput bool
+
 	// KeepPort sends flows to the port that the client used, and ignores the server's port.
 	KeepPort bool
 

@@ -46,6 +46,7 @@ type simKernel struct {
 // can come from a map.
 func (s *simulation) kernel() kernel {
 	return kernel{
+		tcpTimeouts: func() tcpTimeouts { return tcpTimeouts{} },
 		tableExists: func(string) (bool, error) { return s.rules != nil, s.call("tableExists", func() {}) },
 		replaceTable: func(all []Service, m *marks, _ sources) error {
 			return s.call("replaceTable", func() {

@@ -140,6 +140,7 @@ func (b *batch) addServices(services []Service) {
 	}
 	prerouting := b.natChain("arriving", nftables.ChainHookPrerouting, beforeDNAT)
 	b.skipLinkLocal(prerouting)
+	b.skipLoopback(prerouting)
 	for _, f := range families {
 		load := append(f.match(), f.loadDest())
 		b.dispatch(prerouting, load, f.words(), f.name, f.addr, entries[f.name])
@@ -166,6 +167,13 @@ func (b *batch) skipLinkLocal(prerouting *nftables.Chain) {
 		&expr.Bitwise{SourceRegister: reg0, DestRegister: reg0, Len: 2, Mask: []byte{0xff, 0xc0}, Xor: make([]byte, 2)},
 		&expr.Cmp{Op: expr.CmpOpEq, Register: reg0, Data: []byte{0xfe, 0x80}},
 	}, verdict(expr.VerdictReturn))
+}
+
+// skipLoopback keeps neighbors from reaching a service through 127.0.0.0/8. The kernel drops their packets only when it
+// routes them, which is after DNAT. It drops packets to ::1 before.
+func (b *batch) skipLoopback(prerouting *nftables.Chain) {
+	f := families[0]
+	b.Rule(prerouting, f.match(), equals(loadL3(reg0, f.dest, 1), 127), verdict(expr.VerdictReturn))
 }
 
 func (b *batch) natChain(name string, at *nftables.ChainHook, priority nftables.ChainPriority) *nftables.Chain {

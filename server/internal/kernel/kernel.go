@@ -226,6 +226,10 @@ func (k *Forwarder) services(now time.Time) (all []nat.Service) {
 		service.Allowed = k.topology.Plan().AllowLists(p.Kernel)
 		service.Targets = k.shares.targets(pool, now)
 		dynamic = dynamic || isDynamic(pool)
+		service.ObeysInput = p.Kernel.Auto
+		if p.Kernel.Auto && pool.CancelsNeedRelay() {
+			service.Targets = nil
+		}
 		if service.Floating && service.KeepClient && !service.TargetsVary {
 			service.Nominal = nominalTargets(pool)
 		}

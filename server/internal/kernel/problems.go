@@ -14,6 +14,9 @@ func (k *Forwarder) Diagnose(l *problem.List) {
 	causes := state.Forwarding
 	if f := k.nat.Load(); f != nil {
 		causes = append(causes, f.Fallbacks()...)
+		for name, cause := range f.BypassedRules() {
+			l.Add(problem.FirewallBypassed, "entrypoint "+name, cause)
+		}
 	}
 	if len(causes) > 0 {
 		l.Add(problem.KernelFallback, "kernel forwarding", strings.Join(causes, "; "))

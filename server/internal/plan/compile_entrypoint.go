@@ -60,7 +60,7 @@ func (c *compiler) entrypoint(name string, e *config.EntryPoint) Entrypoint {
 // kernel compiles kernel forwarding. It returns nil if the entrypoint has no router; package config allows at most one.
 func (c *compiler) kernel(name string, p Entrypoint, e *config.EntryPoint) *Kernel {
 	k := &Kernel{KeepClient: e.KeepClientAddress, DSR: e.DirectServerReturn, NoEvents: !e.HasConntrackEvents()}
-	k.Auto = IsAuto(c.cfg, name)
+	k.Auto = IsAuto(c.cfg, name) && !k.DSR
 	switch {
 	case p.UDP != nil && len(p.UDP.Routers) > 0:
 		k.Router, k.Service = p.UDP.Routers[0], c.plan.UDPRouters[p.UDP.Routers[0]].Service

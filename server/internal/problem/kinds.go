@@ -59,6 +59,7 @@ var (
 	BGPAddressMissing  = Kind{"bgp-address-missing", Warning, "failed", "fix the cause; weir retries"}
 	BGPNoForwarding    = Kind{"bgp-no-forwarding", Warning, "warning", "fix the cause, or disable bgp.keepConnections"}
 	KernelFallback     = Kind{"kernel-fallback", Warning, "warning", `run "weir check --host"`}
+	FirewallBypassed   = Kind{"firewall-bypassed", Warning, "warning", "add an ipAllowList, or set forwarding: auto"}
 	SocketFailed       = Kind{"socket-failed", Warning, "failed", "check the path and its permissions; weir retries"}
 	AddressUnusable    = Kind{"service-address-unusable", Warning, "failed", "fix the cause; weir retries"}
 	ServiceHeld        = Kind{"service-held", Notice, "held", ""}

@@ -80,7 +80,7 @@ func checkKernelForwarding(cfg *config.Config) (all []HostFinding) {
 	var translated, direct []netip.AddrPort
 	var listen []netip.Addr
 	var relayed []netip.AddrPort
-	var services []nat.Service
+	var services, directServices []nat.Service
 	shared := &plan.Plan{VirtualIPs: plan.VirtualIPs(cfg.Cluster), BGP: cfg.BGP}
 	for _, name := range control.SortedKeys(cfg.EntryPoints) {
 		e := cfg.EntryPoints[name]
@@ -93,6 +93,9 @@ func checkKernelForwarding(cfg *config.Config) (all []HostFinding) {
 		servers, addrs := serversBehind(cfg, name), plan.ListenAddrs(e.Listen())
 		if e.DirectServerReturn {
 			direct = append(direct, servers...)
+			directServices = append(directServices, nat.Service{
+				Name: name, Network: e.Listen().Network, Addrs: addrs, Inactive: addrs, Allowed: allowListsAt(cfg, name),
+			})
 			continue
 		}
 		translated, listen = append(translated, servers...), append(listen, e.Listen().Addr)
@@ -103,15 +106,36 @@ func checkKernelForwarding(cfg *config.Config) (all []HostFinding) {
 		services = append(services, nat.Service{
 			Name: name, Network: e.Listen().Network, Addrs: addrs, KeepClient: e.KeepClientAddress, Inactive: servers,
 			Floating: shared.SharesAddress(plan.Entrypoint{Addrs: addrs}),
+			Allowed:  allowListsAt(cfg, name), ObeysInput: plan.IsAuto(cfg, name),
 		})
 	}
 	problems := slices.Concat(nat.CheckForwarding(translated), nat.CheckFirewall(services), nat.CheckFailover(services),
-		nat.CheckEarlyDemux(services, relayed))
+		nat.CheckEarlyDemux(services, relayed), nat.CheckInputRules(slices.Concat(services, directServices)))
 	if p := nat.CheckDSR(direct); p != (nat.Problem{}) {
 		problems = append(problems, p)
 	}
 	for _, p := range append(problems, nat.CheckSourceRouting(listen)...) {
 		all = append(all, HostFinding{p.Text, p.Fix})
+	}
+	return all
+}
+
+// allowListsAt returns the allow lists that the files define for the router of a kernel entrypoint.
+func allowListsAt(cfg *config.Config, entrypoint string) (all nat.AllowLists) {
+	add := func(entrypoints []string, list *config.IPAllowList) {
+		if list != nil && slices.Contains(entrypoints, entrypoint) {
+			all = append(all, list.SourceRange)
+		}
+	}
+	for _, r := range cfg.TCP.Routers {
+		for _, name := range r.Middlewares {
+			add(r.EntryPoints, cmp.Or(cfg.TCP.Middlewares[name], &config.TCPMiddleware{}).IPAllowList)
+		}
+	}
+	for _, r := range cmp.Or(cfg.UDP, &config.UDP{}).Routers {
+		for _, name := range r.Middlewares {
+			add(r.EntryPoints, cmp.Or(cfg.UDP.Middlewares[name], &config.UDPMiddleware{}).IPAllowList)
+		}
 	}
 	return all
 }
