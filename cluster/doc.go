@@ -31,13 +31,17 @@
 // Each backend is probed by three members (Probers), at evenly spaced times (Phase). The first report of a failure, or of a
 // recovery, makes every other node probe the backend once (Decision.Verify).
 //
+// The program adds records of its own, such as the primary of each service and the keys of TLS session tickets. With
+// Node.Send and Node.Broadcast, it also exchanges configurations, certificates, the counts of limits, stick tables, and
+// the servers of flows. Package internal/clustertag lists the tags of all records and messages.
+//
 // # What is not replicated
 //
-// Decisions are not. Each node decides from its own observations and from what others observed themselves, so a wrong
+// Health is not. Each node decides on it from its own observations and from what others observed themselves, so a wrong
 // report cannot confirm itself by way of other nodes. Clocks are not compared either: a member measures durations itself,
 // the receiver notes when a record came, and versions order the records of one member. Only orders have a time, that of a
 // hybrid logical clock; see Timestamp. Reports by different probe definitions have different keys and are not mixed
-// (SpecOf, OtherProbes). Connections, flows and session tables stay on their node.
+// (SpecOf, OtherProbes).
 //
 // # Why a node cannot take backends away from others
 //

@@ -6,10 +6,12 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"github.com/weirlb/weir/internal/clustertag"
 )
 
 // KindHold is the member's copy of an order to hold a service: a Hold.
-const KindHold Kind = 'H'
+const KindHold Kind = clustertag.HoldRecord
 
 const (
 	// MaxHold is the longest time for which a service is held.

@@ -5,6 +5,8 @@ import (
 	"net/netip"
 
 	"github.com/cespare/xxhash/v2"
+
+	"github.com/weirlb/weir/internal/clustertag"
 )
 
 // Kind is the type of a record: the first byte of its key. Records of a kind that a node does not know are kept and
@@ -12,23 +14,23 @@ import (
 type Kind byte
 
 const (
-	KindHealth  Kind = 'h' // what the member observed of a backend: a Report
-	KindOrder   Kind = 'o' // the member's copy of an operator's order: an OperatorOrder
-	KindConfig  Kind = 'c' // checksum of the configuration that the member runs
-	KindTable   Kind = 't' // checksum of the Maglev table that the member computed for a service
-	KindKeyRing Kind = 'k' // the member's copy of the encryption keys: a KeyRing
-	KindLeave   Kind = 'l' // the member is about to leave; no value
-	KindFile    Kind = 'f' // the member's state file has a problem: a byte of fileState
-	KindData    Kind = 'd' // the member understands the data of Node.Send: a byte with the version, which the program chooses
+	KindHealth  Kind = clustertag.HealthRecord  // what the member observed of a backend: a Report
+	KindOrder   Kind = clustertag.OrderRecord   // the member's copy of an operator's order: an OperatorOrder
+	KindConfig  Kind = clustertag.ConfigRecord  // checksum of the configuration that the member runs
+	KindTable   Kind = clustertag.TableRecord   // checksum of the Maglev table that the member computed for a service
+	KindKeyRing Kind = clustertag.KeyRingRecord // the member's copy of the encryption keys: a KeyRing
+	KindLeave   Kind = clustertag.LeaveRecord   // the member is about to leave; no value
+	KindFile    Kind = clustertag.FileRecord    // the member's state file has a problem: a byte of fileState
+	KindData    Kind = clustertag.DataRecord    // the member understands the data of Node.Send: a byte with the version, which the program chooses
 
 	// KindInventory describes what runs on the member's machine, in bytes that only the program understands.
-	KindInventory Kind = 'i'
+	KindInventory Kind = clustertag.InventoryRecord
 )
 
 const (
-	KindCertificates Kind = 'a' // what the member does about the certificates of the cluster, and a checksum of those it has
-	KindTickets      Kind = 's' // secrets of the member's TLS session tickets
-	KindTraffic      Kind = 'r' // the member's total rates, in bytes that only the program understands
+	KindCertificates Kind = clustertag.CertificatesRecord // what the member does about the certificates of the cluster, and a checksum of those it has
+	KindTickets      Kind = clustertag.TicketsRecord      // secrets of the member's TLS session tickets
+	KindTraffic      Kind = clustertag.TrafficRecord      // the member's total rates, in bytes that only the program understands
 )
 
 // Key identifies a record among those of one member. All members use the same key for the same thing. It is binary: a

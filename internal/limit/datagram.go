@@ -3,12 +3,14 @@ package limit
 import (
 	"encoding/binary"
 	"errors"
+
+	"github.com/weirlb/weir/internal/clustertag"
 )
 
 // A datagram is the version, the run of its sender, a sequence number, and sections until its end. A section is the ID of a limit, the
 // length of its entries in bytes, and the entries. Nodes skip the sections of limits that they do not have.
 const (
-	datagramVersion = 1
+	datagramVersion = clustertag.Limits
 	datagramHead    = 1 + 8 + 8
 	sectionHead     = 8 + 2
 	maxEntry        = 3 * binary.MaxVarintLen64

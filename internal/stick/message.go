@@ -3,6 +3,8 @@ package stick
 import (
 	"encoding/binary"
 	"errors"
+
+	"github.com/weirlb/weir/internal/clustertag"
 )
 
 // A message has this layout, with big-endian numbers. It is a protocol between releases.
@@ -10,7 +12,7 @@ import (
 //	tag, kind, length of the name (1 byte each); id, maxAge, position (4 bytes each); the table's name
 //	for each entry: value (8 bytes), version (4 bytes), age (4 bytes)
 const (
-	messageTag = 's'
+	messageTag = clustertag.Sticks
 	headerSize = 15
 	entrySize  = 16
 )

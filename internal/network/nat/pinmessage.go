@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/clustertag"
 )
 
 // A pin message is a header followed by records. The header is pinMessageKind, the version, and zeros. Releases without
@@ -15,7 +17,7 @@ import (
 // A record is a flags byte, the lifetime in seconds (4 bytes; zero if the flow has ended), and the address and port of
 // the client, the entrypoint and the server. Integers are big-endian.
 const (
-	pinMessageKind    = 'f'
+	pinMessageKind    = clustertag.Pins
 	pinMessageVersion = 1
 	pinMessageHeader  = 17
 

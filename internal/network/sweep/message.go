@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"net/netip"
+
+	"github.com/weirlb/weir/internal/clustertag"
 )
 
 // A message is a header followed by records. The header is messageKind, the version, and zeros. Earlier releases parse
@@ -11,7 +13,7 @@ import (
 //
 // A record is a byte with its state and flags, End.Local, End.Peer and, for a server, End.Via in 16 bytes.
 const (
-	messageKind    = 'e'
+	messageKind    = clustertag.Sweep
 	messageVersion = 1
 	messageHeader  = 17
 	maxMessage     = 1100 // the limit of a cluster's datagram

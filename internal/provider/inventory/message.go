@@ -4,13 +4,15 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+
+	"github.com/weirlb/weir/internal/clustertag"
 )
 
 // Format is the version of the messages and records. Nodes ignore other versions.
 const Format = 1
 
 // messageKind is the first byte of a message. Messages about configurations start with gzip's magic number instead.
-const messageKind = 'i'
+const messageKind = clustertag.Inventory
 
 // maxResponse limits the bytes of pieces in one message. The receiver requests the rest again.
 const maxResponse = 4 << 20

@@ -12,12 +12,13 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/internal/clustertag"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/node"
 )
 
 const (
-	messageTag = "connections/1"
+	messageTag = clustertag.Connections
 	// supportKey is the record by which a node says that it responds to queries.
 	supportKey = cluster.Key(cluster.KindData) + messageTag
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/clustertag"
 	"github.com/weirlb/weir/internal/network/bgp"
 	"github.com/weirlb/weir/internal/network/ecmp"
 	"github.com/weirlb/weir/l4"
@@ -23,7 +24,7 @@ import (
 const minPatience = 3 * time.Second
 
 // ringKey, followed by the IP version, is the key of a node's record.
-const ringKey = cluster.Key("e")
+const ringKey = cluster.Key(clustertag.RingRecord)
 
 // rings keeps the connections to BGP addresses when routers change their paths. Its maps are keyed by the results of
 // ipVersion. Only the control goroutine uses it, except for diagnose and flows.

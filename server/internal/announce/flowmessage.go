@@ -7,11 +7,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirlb/weir/internal/clustertag"
 	"github.com/weirlb/weir/l4/flow"
 )
 
 const (
-	flowMessageTag = "udp-flows/1"
+	flowMessageTag = clustertag.UDPFlows
 	listedFlowSize = 2*addrPortSize + 4 // client, virtual IP, and idle milliseconds
 	addrPortSize   = 16 + 2
 	maxListedFlows = 1 << 15

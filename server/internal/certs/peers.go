@@ -10,13 +10,14 @@ import (
 
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/internal/acme"
+	"github.com/weirlb/weir/internal/clustertag"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/node"
 )
 
 // A message between nodes consists of messageTag, kindRequest or kindResponse, an 8-byte request ID, and the body.
 const (
-	messageTag   = 'a'
+	messageTag   = clustertag.Certificates
 	kindRequest  = 'q'
 	kindResponse = 'r'
 	headerSize   = 2 + 8

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/clustertag"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/node"
 )
@@ -21,7 +22,7 @@ type Revision struct {
 }
 
 // revisionKey is the key of a node's RevisionRecord in the cluster's store.
-const revisionKey = cluster.Key("v")
+const revisionKey = cluster.Key(clustertag.RevisionRecord)
 
 // RevisionRecord is what a node publishes about its configuration.
 type RevisionRecord struct {

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/weirlb/weir/internal/clustertag"
 	"github.com/weirlb/weir/internal/file/statefile"
 )
 
@@ -53,4 +54,4 @@ func WriteFile(file string, v any) error {
 }
 
 // Detect reports whether data begins like the output of Marshal.
-func Detect(data []byte) bool { return bytes.HasPrefix(data, []byte{0x1f, 0x8b}) }
+func Detect(data []byte) bool { return bytes.HasPrefix(data, []byte(clustertag.Rollout)) }

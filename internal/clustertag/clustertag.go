@@ -1,0 +1,38 @@
+// Package clustertag lists the tags with which everything that nodes exchange begins.
+//
+// The first bytes of the tags in each group must differ. Released tags never change, and a node ignores unknown tags.
+package clustertag
+
+// The keys of replicated records. See cluster.Kind for those without a comment.
+const (
+	CertificatesRecord = 'a'
+	StandbyRecord      = 'b'
+	ConfigRecord       = 'c'
+	DataRecord         = 'd'
+	RingRecord         = 'e' // server/internal/announce
+	FileRecord         = 'f'
+	HealthRecord       = 'h'
+	HoldRecord         = 'H'
+	InventoryRecord    = 'i'
+	KeyRingRecord      = 'k'
+	LeaveRecord        = 'l'
+	OrderRecord        = 'o'
+	PrimaryRecord      = 'p'
+	TrafficRecord      = 'r'
+	TicketsRecord      = 's'
+	TableRecord        = 't'
+	RevisionRecord     = 'v' // server/internal/history
+)
+
+// The messages of Node.Broadcast and Node.Send. Node.Signal has no tags; it only carries the election of virtual IPs.
+const (
+	Limits       = '\x01'          // internal/limit
+	Rollout      = "\x1f\x8b"      // server/internal/rollout; the header of gzip
+	Certificates = 'a'             // server/internal/certs
+	Connections  = "connections/1" // server/internal/account
+	Sweep        = 'e'             // internal/network/sweep
+	Pins         = 'f'             // internal/network/nat
+	Inventory    = 'i'             // internal/provider/inventory
+	Sticks       = 's'             // internal/stick
+	UDPFlows     = "udp-flows/1"   // server/internal/announce
+)
