@@ -257,7 +257,8 @@ func (d *differ) entrypoints() {
 		old, was := d.from.Entrypoints[name]
 		now, is := d.to.Entrypoints[name]
 		if was && is && slices.Equal(old.Addrs, now.Addrs) && old.Network() == now.Network() {
-			if d.tcpDiffers(old, now) || d.httpDiffers(old.HTTP, now.HTTP) || d.udpDiffers(old.UDP, now.UDP) {
+			if d.tcpDiffers(old, now) || d.httpDiffers(old.HTTP, now.HTTP) || d.udpDiffers(old.UDP, now.UDP) ||
+				!control.Equal(old.Kernel, now.Kernel) {
 				d.add(MakeTable, name)
 				d.add(SetEntrypoint, name)
 			}

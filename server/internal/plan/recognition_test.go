@@ -6,7 +6,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -34,15 +33,7 @@ func TestDiscoveredEqualsListed(t *testing.T) {
 			{Addr: netip.AddrPortFrom(netip.MustParseAddr("10.0.0.2"), tt.port), Weight: 1},
 		}
 		describe := func(source string) string {
-			text := fmt.Appendf(nil, `listen: { a: { address: ":1/%s", %s, %s } }`, tt.protocol, source, tt.keys)
-			cfg, err := config.Parse("weir.yaml", text)
-			if err != nil {
-				t.Fatal(err)
-			}
-			p, err := Compile(new(CustomMiddlewares), cfg, nil)
-			if err != nil {
-				t.Fatal(err)
-			}
+			p := planOf(t, fmt.Sprintf(`listen: { a: { address: ":1/%s", %s, %s } }`, tt.protocol, source, tt.keys))
 			pool := p.Pool(tt.protocol.Key("a"))
 			o := pool.OptionsFor(pool.Recognize(servers))
 			out := fmt.Sprintf("mysql=%t postgres=%t responses=%d ", o.MySQL, o.Postgres, o.Responses)
@@ -62,5 +53,13 @@ func TestDiscoveredEqualsListed(t *testing.T) {
 		if discovered != listed || !strings.Contains(listed, tt.want) {
 			t.Errorf("port %d, %s: want %q in both:\nlisted:     %s\ndiscovered: %s", tt.port, tt.keys, tt.want, listed, discovered)
 		}
+	}
+}
+
+// The two configurations have the same checksum, so only a step keeps a watched reload from being skipped.
+func TestAutoDiffersFromKernel(t *testing.T) {
+	const text = `listen: { a: { address: ":1", servers: [10.0.0.1], healthCheck: {}, forwarding: %s } }`
+	if len(Diff(planOf(t, fmt.Sprintf(text, "kernel")), planOf(t, fmt.Sprintf(text, "auto")))) == 0 {
+		t.Error("a change from kernel to auto has no step")
 	}
 }
