@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirlb/weir/internal/dnswire"
 	"github.com/weirlb/weir/internal/test/random"
 	"github.com/weirlb/weir/upstream"
 )
@@ -103,7 +104,7 @@ func (w *world) expectEjected(n int) {
 
 // resolve is a server's reaction to a query.
 func (w *world) resolve(r *retrier, q sentQuery) {
-	fault, name, response := w.faultOf(q.to.Backend), string(q.msg[dnsHeader:]), answerTo(q.msg)
+	fault, name, response := w.faultOf(q.to.Backend), string(q.msg[dnswire.HeaderSize:]), answerTo(q.msg)
 	var delay time.Duration
 	switch {
 	case fault == "closed":

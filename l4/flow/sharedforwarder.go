@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirlb/weir/internal/dnswire"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -191,8 +192,8 @@ func (s *SharedForwarder) forwardQuery(key Key, msg []byte, now time.Time, dst [
 	if !key.answerable() {
 		return dst, nil, Unanswerable
 	}
-	m, sound := parseMessage(msg, s.seed)
-	if !sound || m.response {
+	m, sound := dnswire.Parse(msg, s.seed)
+	if !sound || m.Response {
 		return dst, nil, Malformed
 	}
 	if why := s.options.admit(key.Client.Addr(), s.options.Gate, now); why != NotDropped {
@@ -206,7 +207,7 @@ func (s *SharedForwarder) forwardQuery(key Key, msg []byte, now time.Time, dst [
 	p, dst := s.socketFor(c, dst)
 	p.choosePort(s.options.Ports, s.latest)
 	id, added := p.queries.add(query{
-		key: key, pool: c.Pool, counters: c.Counters, admission: s.options.Gate, sent: s.latest, question: m.question, original: m.id,
+		key: key, pool: c.Pool, counters: c.Counters, admission: s.options.Gate, sent: s.latest, question: m.Question, original: m.ID,
 		port: p.port,
 	})
 	if !added {
@@ -253,8 +254,8 @@ func (s *SharedForwarder) FromBackend(p *BackendSocket, msg []byte, now time.Tim
 // caller can use it in place of a port that it cannot open.
 func (s *SharedForwarder) FromPort(p *BackendSocket, port int, msg []byte, now time.Time) (to Key, why DropReason) {
 	at := s.tick(now)
-	m, sound := parseMessage(msg, s.seed)
-	if !sound || !m.response || s.options.Protocol == OneWay || s.sockets[p.Backend] != p {
+	m, sound := dnswire.Parse(msg, s.seed)
+	if !sound || !m.Response || s.options.Protocol == OneWay || s.sockets[p.Backend] != p {
 		s.options.Counters.Dropped(Unsolicited)
 		return Key{}, Unsolicited
 	}
@@ -266,8 +267,8 @@ func (s *SharedForwarder) FromPort(p *BackendSocket, port int, msg []byte, now t
 	} else {
 		p.pool.Succeeded(p.Backend, now)
 	}
-	e := p.queries.find(m.id)
-	if e == nil || e.failed || !m.answers(e.question) || (port != 0 && port != int(e.port)) {
+	e := p.queries.find(m.ID)
+	if e == nil || e.failed || !m.Answers(e.question) || (port != 0 && port != int(e.port)) {
 		s.options.Counters.Dropped(Unsolicited)
 		return Key{}, Unsolicited
 	}

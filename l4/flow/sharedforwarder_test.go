@@ -12,6 +12,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/weirlb/weir/internal/dnswire"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -184,7 +185,7 @@ func TestForgedAnswers(t *testing.T) {
 	edit := func(change func([]byte) []byte) func([]byte) []byte {
 		return func(q []byte) []byte { return change(answerTo(q)) }
 	}
-	none := func(m []byte) []byte { m[5] = 0; return m[:dnsHeader] }
+	none := func(m []byte) []byte { m[5] = 0; return m[:dnswire.HeaderSize] }
 	for _, tt := range []struct {
 		name string
 		make func(query []byte) []byte
@@ -225,14 +226,14 @@ func TestMalformedQueries(t *testing.T) {
 		want string
 	}{
 		{"a query", queryOf(1, "a.test"), "open 1"},
-		{"no question but a cookie", queryOf(1, "a")[:dnsHeader:dnsHeader], "drop malformed"}, // the header says that there is one
+		{"no question but a cookie", queryOf(1, "a")[:dnswire.HeaderSize:dnswire.HeaderSize], "drop malformed"}, // the header says that there is one
 		{"really none", []byte{0, 1, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1}, "open 1"},
 		{"a response", answerTo(queryOf(1, "a.test")), "drop malformed"},
 		{"nothing", nil, "drop malformed"},
 		{"half a header", queryOf(1, "a")[:11], "drop malformed"},
-		{"a name without end", queryOf(1, "a.test")[:dnsHeader+7], "drop malformed"},
-		{"no class", queryOf(1, "a.test")[:dnsHeader+12-1], "drop malformed"},
-		{"a pointer", append(queryOf(1, "a.test")[:dnsHeader], 0xc0, 12, 0, 1, 0, 1), "drop malformed"},
+		{"a name without end", queryOf(1, "a.test")[:dnswire.HeaderSize+7], "drop malformed"},
+		{"no class", queryOf(1, "a.test")[:dnswire.HeaderSize+12-1], "drop malformed"},
+		{"a pointer", append(queryOf(1, "a.test")[:dnswire.HeaderSize], 0xc0, 12, 0, 1, 0, 1), "drop malformed"},
 		{"a name of 253 characters", queryOf(1, long[:253]), "open 1"},
 		{"a name of 254", queryOf(1, long[:254]), "drop malformed"},
 	} {
@@ -368,20 +369,20 @@ func FuzzParseMessage(f *testing.F) {
 	f.Add([]byte{0, 1, 0x84, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0xc0, 12})
 	seed := maphash.MakeSeed()
 	f.Fuzz(func(t *testing.T, msg []byte) {
-		m, sound := parseMessage(msg, seed)
+		m, sound := dnswire.Parse(msg, seed)
 		if !sound {
 			return
 		}
 		if text := describeQuery(msg); strings.ContainsAny(text, "\n\x1b") {
 			t.Fatalf("got control characters in %q", text)
 		}
-		if longer, ok := parseMessage(append(msg[:len(msg):len(msg)], 0xff), seed); !ok || longer != m {
+		if longer, ok := dnswire.Parse(append(msg[:len(msg):len(msg)], 0xff), seed); !ok || longer != m {
 			t.Fatalf("what follows changes %+v to %+v", m, longer)
 		}
-		if m.answers(m.question) != m.response {
+		if m.Answers(m.Question) != m.Response {
 			t.Fatalf("%+v does not answer its own question", m)
 		}
-		if m.hasQuestion && m.answers(m.question^1) {
+		if m.HasQuestion && m.Answers(m.Question^1) {
 			t.Fatalf("%+v answers another question", m)
 		}
 	})
@@ -484,8 +485,8 @@ func FuzzIsQuery(f *testing.F) {
 		if !isRepeatable(msg) && !isQuery(msg) {
 			return
 		}
-		if m, sound := parseMessage(msg, seed); !sound || m.response {
-			t.Errorf("a query that parseMessage refuses: %x", msg)
+		if m, sound := dnswire.Parse(msg, seed); !sound || m.Response {
+			t.Errorf("a query that dnswire.Parse refuses: %x", msg)
 		}
 	})
 }
