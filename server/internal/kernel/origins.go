@@ -147,7 +147,12 @@ func (k *Forwarder) formerServices() (all []nat.Service, pools []*topology.Pool)
 		if i == 0 || kept[i-1].Service != server.Service {
 			all = append(all, k.formerService(server.Service, o))
 		}
-		addInactive(&all[len(all)-1], o.counters.backend)
+		s := &all[len(all)-1]
+		addInactive(s, o.counters.backend)
+		if s.Network == "udp" && slices.Contains(k.drainingSessions(o.pool), server.Addr) {
+			s.Inactive = append(s.Inactive, server.Addr)
+			s.Draining = append(s.Draining, server.Addr)
+		}
 		pools = append(pools, o.pool)
 	}
 	return all, slices.Compact(pools)
