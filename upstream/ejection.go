@@ -21,7 +21,7 @@ func ejectionLimit(n, percent int) int {
 // returns when the next ejection ends; zero = none. If the limits prevent an ejection, it is not postponed: the backend
 // must fail as often again.
 func updateEjections(o *Options, backends []*Backend, now time.Time) (next time.Time) {
-	e := ejector{options: o, backends: backends, now: now}
+	e := ejector{options: o, backends: backends, now: now, checkIgnored: ignoresCheck(o, backends)}
 	for _, b := range backends {
 		if s := b.status.Load(); s.Ejected() && (o.Passive.MaxFailedAttempts <= 0 || !now.Before(s.EjectedUntil)) {
 			b.readmit(now)
@@ -51,6 +51,7 @@ type ejector struct {
 	options  *Options
 	backends []*Backend
 	now      time.Time
+	checkIgnored
 
 	serving int // backends in rotation
 	usable  int
@@ -82,7 +83,7 @@ func (e *ejector) count() {
 	e.working = noRank
 	e.workingRemote = noRank
 	for _, b := range e.backends {
-		s := b.status.Load()
+		s := e.status(b)
 		if s.Ejected() {
 			e.ejected++
 		}
@@ -101,7 +102,7 @@ func (e *ejector) count() {
 		}
 	}
 	for _, b := range e.backends {
-		if s := b.status.Load(); s.usable() && !s.Unproven {
+		if s := e.status(b); s.usable() && !s.Unproven {
 			e.addUsable(b, 1)
 		}
 	}
@@ -117,7 +118,7 @@ func (e *ejector) addUsable(b *Backend, n int) {
 // consider ejects a backend that has failed too often, if the limits allow it.
 func (e *ejector) consider(b *Backend) {
 	switch {
-	case e.options.Passive.MaxFailedAttempts <= 0 || !b.status.Load().usable():
+	case e.options.Passive.MaxFailedAttempts <= 0 || !e.status(b).usable():
 	case e.mayEject(b):
 		b.eject(e.options.Passive.EjectionTime, e.now)
 		e.ejected++
@@ -146,7 +147,7 @@ func (e *ejector) mayEject(b *Backend) bool {
 
 // needs reports whether an ejected backend must return early, because the other backends have become unusable.
 func (e *ejector) needs(b *Backend) bool {
-	switch s := b.status.Load(); {
+	switch s := e.status(b); {
 	case s.Health == Down:
 		return false
 	case e.usable == 0:

@@ -19,7 +19,7 @@ func (s *snapshot) addFallbacks(old *snapshot) {
 		backups[s.tier] = append(backups[s.tier], WeightedBackend{b, b.Endpoint().Weight * fullPercent})
 	}
 	for _, b := range s.all {
-		status := b.status.Load()
+		status := s.checkIgnored.status(b)
 		priority := status.Priority
 		switch {
 		case !status.inRotation() || status.Unproven || status.Health == Down:

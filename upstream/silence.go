@@ -37,7 +37,7 @@ func (p *Pool) AnswersProbes(b *Backend) bool {
 // conditions above, and never for the last usable backend.
 func (p *Pool) Unanswered(b *Backend, since, now time.Time) {
 	s := p.snapshot.Load()
-	if s.usable < 2 || !p.Quiet(b, since.Add(-successResolution)) {
+	if (s.usable < 2 && !bool(s.checkIgnored)) || !p.Quiet(b, since.Add(-successResolution)) {
 		return
 	}
 	othersIdle := s.options.ActiveStandby && !p.AnswersProbes(b) // a standby gets no request that it could respond to

@@ -60,7 +60,7 @@ func (s *snapshot) sinceEpoch(now time.Time) time.Duration { return max(0, now.S
 // buildSnapshot selects the backends in use and creates their balancer. It also returns when a slow start or the wait
 // for health checks needs another update; zero = never.
 func buildSnapshot(old *snapshot, o Options, backends []*Backend, now time.Time, cursor *atomic.Uint64) (*snapshot, time.Time) {
-	s := &snapshot{options: shareOptions(o, old.options), epoch: old.epoch, all: slices.Clone(backends), selection: choosePreferred(backends, o.PanicThreshold)}
+	s := &snapshot{options: shareOptions(o, old.options), epoch: old.epoch, all: slices.Clone(backends), selection: selectBackends(&o, backends)}
 	if s.epoch.IsZero() {
 		s.epoch = now
 	}
@@ -157,7 +157,8 @@ type selection struct {
 	usable   int        // usable backends of all tiers
 	panicked bool       // health is ignored in the tier
 
-	lastResort int // the lowest Status.LastResort of a usable backend
+	checkIgnored checkIgnored
+	lastResort   int // the lowest Status.LastResort of a usable backend
 }
 
 // choose selects the backends that get new connections. See Pool for the rules.
