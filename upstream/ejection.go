@@ -154,6 +154,8 @@ func (e *ejector) needs(b *Backend) bool {
 		return !e.options.Passive.EjectLast
 	case e.rank(b) == e.preferred && e.usablePreferred == 0:
 		return true
+	case e.stuck && e.options.Datagrams: // a datagram gets no retry on an ejected backend
+		return s.ejectionTime-s.EjectedUntil.Sub(e.now) >= time.Second
 	default: // a repeated ejection is shortened to the length of a first one
 		return e.stuck && s.ejectionTime-s.EjectedUntil.Sub(e.now) >= e.options.Passive.EjectionTime
 	}

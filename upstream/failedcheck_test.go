@@ -26,3 +26,22 @@ func TestDatagramsFailOverWhileAllChecksFail(t *testing.T) {
 		}
 	}
 }
+
+// The last usable backend closes its port. The other one has been ejected, or fails only its check.
+func TestDatagramsLeaveTheLastClosedPort(t *testing.T) {
+	for _, health := range []Health{Up, Down} {
+		backends := backendsOf(1, 1)
+		backends[0].SetHealth(health, start)
+		o := Options{Datagrams: true, PanicThreshold: 1}
+		o.Passive = PassiveOptions{MaxFailedAttempts: 1, FailureWindow: time.Minute, EjectionTime: time.Minute}
+		p := poolOf(o, backends...)
+		for second, closed := range []int{0, 1, 1} {
+			now := start.Add(time.Duration(second+1) * time.Second)
+			p.Refused(backends[closed], now)
+			p.Update(o, backends, now)
+		}
+		if got := inUse(p, backends); !slices.Equal(got, []int{0}) {
+			t.Errorf("first backend %v: %v in use, want only the first", health, got)
+		}
+	}
+}

@@ -25,7 +25,12 @@ func (p *Pool) Quiet(b *Backend, since time.Time) bool {
 
 // QuietAlone reports whether a backend is Quiet, and another backend has succeeded since the same time.
 func (p *Pool) QuietAlone(b *Backend, since time.Time) bool {
-	return p.Quiet(b, since) && p.succeededAt.Load() > int64(p.snapshot.Load().sinceEpoch(since))
+	return p.Quiet(b, since) && p.SucceededSince(since)
+}
+
+// SucceededSince reports whether Succeeded has been called for any backend since a time.
+func (p *Pool) SucceededSince(since time.Time) bool {
+	return p.succeededAt.Load() > int64(p.snapshot.Load().sinceEpoch(since))
 }
 
 // AnswersProbes reports whether the health check shows that a UDP backend responds to requests.

@@ -1,6 +1,7 @@
 package flow
 
 import (
+	"net/netip"
 	"time"
 
 	"github.com/weirlb/weir/upstream"
@@ -15,10 +16,11 @@ type BackendSocket struct {
 	used     time.Duration  // time of the last datagram in either direction
 	queries  queries        // pending DNS queries
 	pending  pendingBytes
-	service  *Counters // of the last datagram
-	refused  bool      // the backend has refused a datagram since its last response
-	timedOut bool      // a query has timed out since the backend's last response
-	faulty   bool      // another backend has answered the last query that this one has failed
+	service  *Counters  // of the last datagram
+	refused  bool       // the backend has refused a datagram since its last response
+	timedOut bool       // a query has timed out since the backend's last response
+	faulty   bool       // another backend has answered the last query that this one has failed
+	blamedBy netip.Addr // the client whose query has last counted against the backend
 
 	port        uint8         // see Port
 	portQueries int           // queries since port has changed

@@ -95,6 +95,9 @@ func (t *Table) stale(f *Flow) bool {
 		f.assignedDown = false
 		return false
 	}
+	if f.missed > 0 && f.assignment.ResponseTimeout > 0 && !f.assignedDown {
+		return true // its client would give up before the detection time has passed
+	}
 	return f.BackendFailed() || (f.assignedDown && t.waitsInVain(f) && !f.assignment.Pool.Stats().Panic)
 }
 

@@ -49,6 +49,9 @@ func newWorld(t *testing.T, fault string, seed uint64) *world {
 		MaxFailedAttempts: 5, FailureWindow: 10 * time.Second, EjectionTime: 10 * time.Second, MaxEjectionPercent: 50,
 	}
 	backups := w.IntN(2)
+	if fault == "broken" { // see TestErrorsDoNotReachBackups
+		backups = 0
+	}
 	for i, b := range w.backends {
 		b.SetEndpoint(upstream.Endpoint{Weight: 1, Priority: min(i, backups)})
 		if w.options.Probed {
@@ -164,9 +167,9 @@ func TestQueryModel(t *testing.T) {
 }
 
 func TestUnresolvableNameIsNoFailure(t *testing.T) {
-	for _, evidence := range []string{"none", "response", "probe"} {
+	for _, evidence := range []string{"none", "response", "probe", "only the probe"} {
 		w := newWorld(t, "", 0)
-		w.options.ProbedByRequest = evidence == "probe"
+		w.options.ProbedByRequest = evidence == "probe" || evidence == "only the probe"
 		w.backends[0].SetHealth(upstream.Up, start)
 		w.update()
 		r := newRetrier(t)
@@ -178,9 +181,68 @@ func TestUnresolvableNameIsNoFailure(t *testing.T) {
 		if evidence == "response" {
 			w.pool.Succeeded(q.to.Backend, r.now)
 		}
+		if evidence != "only the probe" {
+			w.pool.Succeeded(w.backends[2], r.now)
+		}
 		r.wait(defaultQueryTimeout - time.Second)
-		if failed := Sum(r.shared.Counters()).Failed; (failed > 0) != (evidence == "none") || sample != `query for "a\n.test." A` {
+		want := evidence == "none" || evidence == "only the probe"
+		if failed := Sum(r.shared.Counters()).Failed; (failed > 0) != want || sample != `query for "a\n.test." A` {
 			t.Errorf("%s: got %d failures and the sample %q", evidence, failed, sample)
+		}
+	}
+}
+
+// refuseAtFirstServer has one client ask for a name that only the first server refuses, although that server passes its
+// check. It returns the number of answers.
+func (w *world) refuseAtFirstServer(priorityOfOthers int) (answers int) {
+	w.options.ProbedByRequest = true
+	for i, b := range w.backends {
+		b.SetEndpoint(upstream.Endpoint{Weight: 1, Priority: min(i, priorityOfOthers)})
+		b.SetHealth(upstream.Up, start)
+	}
+	w.update()
+	r := newRetrier(w)
+	r.backends, r.shared.options.Pick = w.backends, through(w.pool, 0, nil)
+	r.shared.options.Reply = func(Key, []byte) {}
+	for range 40 {
+		w.run(200*time.Millisecond, func() { r.wait(worldStep) })
+		for r.query(1, queryOf(7, "blocked")); len(r.sent) > 0; r.sent = r.sent[1:] {
+			response := answerTo(r.sent[0].msg)
+			if r.sent[0].to.Backend == w.backends[0] {
+				response[3] |= 5 // REFUSED
+			} else {
+				answers++
+			}
+			r.shared.FromBackend(r.sent[0].to, response, r.now)
+		}
+	}
+	return answers
+}
+
+func TestErrorsDoNotReachBackups(t *testing.T) {
+	for priority, want := range []int{40, 0} {
+		w := newWorld(t, "", 0)
+		if got := w.refuseAtFirstServer(priority); got != want {
+			t.Errorf("servers of priority %d have answered %d queries, want %d", priority, got, want)
+		}
+		w.expectEjected(0)
+	}
+}
+
+func TestOverdueSessionLeavesServerThatIsDown(t *testing.T) {
+	w := newWorld(t, "", 0)
+	s := w.newTable()
+	s.client(1, 10)
+	s.backend(1, 10)
+	first := s.flow(1).Backend()
+	first.SetSuspect(true)
+	first.SetHealth(upstream.Down, start)
+	w.update()
+	for _, stays := range []bool{true, false} {
+		s.after(3 * time.Second)
+		s.client(1, 10)
+		if got := s.flow(1).Backend() == first; got != stays {
+			t.Errorf("the session stays: %t, want %t", got, stays)
 		}
 	}
 }

@@ -79,6 +79,10 @@ func (s *SharedForwarder) pickRetry(p *BackendSocket, e *query, now time.Time) (
 	if err != nil {
 		return Assignment{}, len(tried) == 1 // the following queries would find no backend either
 	}
+	if e.hasError() && isBackup(c, p) { // it may lack the DNSSEC validation or the blocklist that has caused the error
+		c.Pool.Release(c.Backend)
+		return Assignment{}, false
+	}
 	since := now.Add(-p.retryDelay(&s.options))
 	// An attempt on a dead backend would delay the error response of a working one.
 	futile := !p.refused && !e.pool.Quiet(p.Backend, since) && s.seemsDead(c.Backend)
@@ -89,6 +93,14 @@ func (s *SharedForwarder) pickRetry(p *BackendSocket, e *query, now time.Time) (
 	return c, false
 }
 
+// isBackup reports whether a backend is in another pool, or has a later priority, than the backend of a socket.
+func isBackup(c Assignment, of *BackendSocket) bool {
+	return c.Pool != of.pool || c.Backend.Endpoint().Priority > of.Backend.Endpoint().Priority
+}
+
+// hasError reports whether any attempt of a repeatable query has had an error response.
+func (e *query) hasError() bool { return e.failed || e.saved.withheld != nil }
+
 func (s *SharedForwarder) seemsDead(b *upstream.Backend) bool {
 	p := s.sockets[b]
 	return b.Ejected() || (p != nil && p.timedOut && !p.pool.AnswersProbes(b))
@@ -98,7 +110,7 @@ func (s *SharedForwarder) seemsDead(b *upstream.Backend) bool {
 // unresolvable names can therefore neither multiply the load nor use up the retries of a failover.
 func (p *BackendSocket) allowRetry(e *query, quietSince, now time.Time) bool {
 	switch b := p.Backend; {
-	case p.refused, b.Ejected(), e.failed && p.faulty, e.pool.QuietAlone(b, quietSince):
+	case p.refused, b.Ejected(), p.faulty, e.pool.QuietAlone(b, quietSince):
 		return e.pool.AllowRetryAfterRefusal(now)
 	case !e.pool.Quiet(b, quietSince):
 		return e.pool.AllowRetry(now)

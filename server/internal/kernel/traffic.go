@@ -78,6 +78,9 @@ func (c *counters) Unanswered() { c.failed(true) }
 
 // RefusedDatagrams implements nat.Counters.
 func (c *counters) RefusedDatagrams(n int) {
+	if c.pool.Options().KeepPort && c.backend.Health() == upstream.Up {
+		return // the client may have chosen a closed port
+	}
 	for range min(n, 100) { // enough for any passive check
 		c.backend.AddConnectFailure(false)
 		c.pool.Refused(c.backend, time.Now())
