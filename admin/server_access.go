@@ -25,6 +25,8 @@ type Access struct {
 	PublicProbes  bool             // /livez, /healthz and /readyz need no login
 	PublicMetrics bool             // /metrics needs no login
 	AuditLog      string           // path of a file for the audit log; empty = only Options.Log
+
+	OthersReadOnly bool // without a login, only root and the process's own user can change anything
 }
 
 // Token gives a role to everybody who knows the secret.
@@ -123,6 +125,9 @@ func (s *Server) identify(r *http.Request, needed right) (user, *refusal) {
 		return u, refused
 	}
 	u, err := anonymous(r)
+	if a.OthersReadOnly && err == nil && !u.privileged {
+		u.role = RoleReadOnly
+	}
 	switch {
 	case u.check(needed) != nil && a.offersLogin(r):
 		return s.login(a, r, time.Now())

@@ -12,13 +12,14 @@ import (
 
 // Admin is the endpoint for operators and monitoring.
 type Admin struct {
-	Address       string                 `yaml:"address" need:"true" secret:"no" doc:"Address of the admin endpoint: ip:port, or unix:/path for a socket that its owner and group can use. A change requires a restart."`
-	Login         string                 `yaml:"login" enum:"remote|always|never" doc:"Which clients need a token or a client certificate. remote requires one unless address is a loopback address or a Unix socket. always requires one from every client. never requires none, even on a public address. Default: remote, except that an endpoint without tokens and client certificates stays open, with a warning."`
-	Tokens        map[string]*AdminToken `yaml:"tokens" doc:"Access tokens, by the name that appears in the audit log."`
-	TLS           *AdminTLS              `yaml:"tls" doc:"Serves the admin endpoint over TLS, optionally with client certificates (mTLS)."`
-	PublicProbes  bool                   `yaml:"publicProbes" doc:"Serves /livez, /healthz and /readyz without authentication."`
-	PublicMetrics bool                   `yaml:"publicMetrics" doc:"Serves /metrics without authentication."`
-	AuditLog      string                 `yaml:"auditLog" secret:"no" doc:"File for the audit log, with one JSON object per line. Default: audit records go only to weir's log."`
+	Address        string                 `yaml:"address" need:"true" secret:"no" doc:"Address of the admin endpoint: ip:port, or unix:/path for a socket that its owner and group can use. A change requires a restart."`
+	Login          string                 `yaml:"login" enum:"remote|always|never" doc:"Which clients need a token or a client certificate. remote requires one unless address is a loopback address or a Unix socket. always requires one from every client. never requires none, even on a public address. Default: remote, except that an endpoint without tokens and client certificates stays open, with a warning."`
+	OthersReadOnly bool                   `yaml:"othersReadOnly" json:",omitzero" doc:"Without a login, only root and weir's own user can drain servers or change anything else. Other clients can only read."`
+	Tokens         map[string]*AdminToken `yaml:"tokens" doc:"Access tokens, by the name that appears in the audit log."`
+	TLS            *AdminTLS              `yaml:"tls" doc:"Serves the admin endpoint over TLS, optionally with client certificates (mTLS)."`
+	PublicProbes   bool                   `yaml:"publicProbes" doc:"Serves /livez, /healthz and /readyz without authentication."`
+	PublicMetrics  bool                   `yaml:"publicMetrics" doc:"Serves /metrics without authentication."`
+	AuditLog       string                 `yaml:"auditLog" secret:"no" doc:"File for the audit log, with one JSON object per line. Default: audit records go only to weir's log."`
 
 	HAProxySockets []HAProxySocket `yaml:"haproxySockets" json:",omitzero" doc:"Unix sockets that accept common commands of HAProxy's runtime API. The permissions of the socket file control access, instead of tokens."`
 }

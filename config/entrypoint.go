@@ -107,6 +107,7 @@ type ForwardedHeaders struct {
 	Insecure   bool           `yaml:"insecure" doc:"Trusts the X-Forwarded-* headers of every peer. Use it only for tests."`
 
 	NotAppendXForwardedFor bool `yaml:"notAppendXForwardedFor" doc:"Does not append the peer's address to X-Forwarded-For. Servers get the header as a trusted peer sent it, or not at all."`
+	AddNone                bool `yaml:"addNone" json:",omitzero" doc:"Adds neither X-Real-Ip nor any X-Forwarded-* header. Servers get only those from a trusted peer or a middleware."`
 }
 
 // Transport has the timeouts of an entrypoint's connections.
@@ -132,6 +133,7 @@ type RespondingTimeouts struct {
 	IdleTimeout  Duration `yaml:"idleTimeout" min:"0s" doc:"Closes a client's idle HTTP keep-alive connection after this time. 0 means never."`
 
 	StreamIdleTimeout Duration `yaml:"streamIdleTimeout" min:"0s" doc:"Ends a WebSocket, or a request that is waiting for its server, after this time without data in either direction. 0 means never. If transport.idleTimeout is set, its value is the default."`
+	ReadHeaderTimeout Duration `yaml:"readHeaderTimeout" json:",omitzero" min:"1ms" doc:"Maximum time from the first byte of a request to the end of its headers. Default: readTimeout."`
 }
 
 func (r *RespondingTimeouts) setDefaults() {

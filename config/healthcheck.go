@@ -52,12 +52,15 @@ type HealthCheck struct {
 
 	PasswordEnv string `yaml:"passwordEnv" json:",omitzero" secret:"no" provider:"no" doc:"Environment variable that contains the user's password, instead of passwordFile."`
 	PgpassFile  string `yaml:"pgpassFile" json:",omitzero" secret:"no" provider:"no" doc:"File in the format of PostgreSQL's .pgpass with the password for each server, instead of passwordFile. For the type postgres. weir reads the file again when it changes."`
+
+	Strict bool `yaml:"strict" json:",omitzero" provider:"yes" doc:"Fails a postgres or mysql check without role and query if the server is full or rejects the user. For mysql, a rejected login counts only if user is set."`
 }
 
 // CheckStep is one exchange of a health check.
 type CheckStep struct {
 	Send   string `yaml:"send" secret:"all" provider:"yes" doc:"Data to send, in the same notation as the health check's send. Required for udp."`
 	Expect string `yaml:"expect" secret:"all" provider:"yes" doc:"Data that the response to the latest send must contain."`
+	Regex  string `yaml:"regex" json:",omitzero" secret:"all" provider:"yes" doc:"Regular expression that the response to the latest send must match. Not for udp."`
 }
 
 // CheckTLS has the TLS settings of a health check.
@@ -193,9 +196,12 @@ func (h *HealthCheck) checkSteps(c *checker, at string) {
 		c.fail(at+".steps", "cannot be combined with send and expect", "move them into a step")
 	}
 	for i, step := range h.Steps {
+		c.regexp(fmt.Sprintf("%s.steps[%d].regex", at, i), step.Regex)
 		switch here := fmt.Sprintf("%s.steps[%d]", at, i); {
 		case len(step.Send) > maxPayload || len(step.Expect) > maxPayload:
 			c.failf(here, "send or expect is longer than %d bytes", maxPayload)
+		case h.Type == "udp" && step.Regex != "":
+			c.fail(here+".regex", "has no effect for type udp", "use expect")
 		case step == CheckStep{}:
 			c.fail(here, "is empty", "set send, expect or both")
 		case h.Type == "udp" && step.Send == "":
@@ -347,6 +353,7 @@ var healthKeys = map[string][]string{
 	"method":          {"http"},
 	"status":          {"http"},
 	"maxStatus":       {"http"},
+	"strict":          {"postgres", "mysql"},
 	"headers":         {"http"},
 	"followRedirects": {"http"},
 	"hostname":        {"http", "tls", "grpc"},

@@ -20,6 +20,7 @@ type RequestRule struct {
 	When        []RuleCondition   `yaml:"when" provider:"yes" doc:"Conditions, all of which must hold. Default: the rule always applies."`
 	Set         map[string]string `yaml:"set" secret:"all" provider:"yes" doc:"Custom variables to set, in alphabetical order. Later rules and middlewares read them as {var.NAME}."`
 	Headers     map[string]string `yaml:"headers" secret:"all" provider:"yes" doc:"Request headers to set. An empty value removes the header."`
+	AddHeaders  map[string]string `yaml:"addHeaders" json:",omitempty" secret:"all" provider:"yes" doc:"Request headers to add. Existing headers of the same name are kept."`
 	Rewrite     string            `yaml:"rewrite" secret:"url" provider:"yes" doc:"New request path. If it contains a question mark, it also replaces the query."`
 	Redirect    string            `yaml:"redirect" secret:"url" provider:"yes" doc:"URL or path to redirect the client to."`
 	Status      int               `yaml:"status" min:"200" max:"599" provider:"yes" doc:"Responds with this status code. 444 closes the connection without a response. Default: 302 with redirect, and 200 with body."`
@@ -48,6 +49,7 @@ type RuleCondition struct {
 	Regex       string         `yaml:"regex" secret:"all" provider:"yes" doc:"Tests whether the value matches this regular expression. Its groups become {1} to {9}."`
 	SourceRange []netip.Prefix `yaml:"sourceRange" provider:"yes" doc:"Tests whether the value is an address in one of these networks."`
 	Not         bool           `yaml:"not" provider:"yes" doc:"Negates the condition."`
+	Any         string         `yaml:"any" json:",omitzero" enum:"line|item" provider:"yes" doc:"Applies regex to each line, or each comma-separated item, of the header in value, which must be {header.NAME}. One match suffices. Groups are not captured."`
 }
 
 // Replacement replaces text in a response header. It has either From or Regex.
@@ -91,6 +93,7 @@ func (r *RequestRule) check(c *checker, at string) {
 		c.notEmpty(at+".body", len(r.Body))
 	}
 	checkHeaderTemplates(c, at+".headers", r.Headers)
+	checkHeaderTemplates(c, at+".addHeaders", r.AddHeaders)
 	checkTemplate(c, at+".rewrite", r.Rewrite)
 	checkTemplate(c, at+".redirect", r.Redirect)
 	checkTemplate(c, at+".body", r.Body)
@@ -102,7 +105,7 @@ func (r *RequestRule) check(c *checker, at string) {
 		}
 	case r.Body != "":
 		r.Status = cmp.Or(r.Status, 200)
-	case r.Status == 0 && r.Rewrite == "" && len(r.Set)+len(r.Headers) == 0 && !r.Reroute && !r.Last &&
+	case r.Status == 0 && r.Rewrite == "" && len(r.Set)+len(r.Headers)+len(r.AddHeaders) == 0 && !r.Reroute && !r.Last &&
 		!c.brokenWithin(at):
 		c.fail(at, "has no action", "add headers, rewrite, redirect or status")
 	}
@@ -129,7 +132,11 @@ func checkRuleConditions(c *checker, at string, all []RuleCondition) {
 			checkTemplate(c, fmt.Sprintf("%s.equals[%d]", here, n), text)
 		}
 		c.regexp(here+".regex", w.Regex)
-		c.variables.defineGroups(here, w.Regex)
+		if w.Any == "" {
+			c.variables.defineGroups(here, w.Regex)
+		} else if t, _ := variable.Parse(w.Value); t.HeaderName() == "" || w.Regex == "" {
+			c.fail(here+".any", "needs one header and a regex", `write value like "{header.Accept}", and set regex`)
+		}
 		w.checkCanMatch(c, here)
 		tests := min(len(w.Equals), 1) + min(len(w.Prefix), 1) + min(len(w.Regex), 1) + min(len(w.SourceRange), 1)
 		if tests > 1 {

@@ -202,7 +202,7 @@ func TestSettingsList(t *testing.T) {
 		"accessLog.path WEIR_ACCESSLOG_PATH", "accessLog.format WEIR_ACCESSLOG_FORMAT", "accessLog.dialect WEIR_ACCESSLOG_DIALECT",
 		"accessLog.addInternals WEIR_ACCESSLOG_ADDINTERNALS",
 		"accessLog.skipEmpty WEIR_ACCESSLOG_SKIPEMPTY",
-		"admin.address WEIR_ADMIN_ADDRESS", "admin.login WEIR_ADMIN_LOGIN", "admin.publicProbes WEIR_ADMIN_PUBLICPROBES",
+		"admin.address WEIR_ADMIN_ADDRESS", "admin.login WEIR_ADMIN_LOGIN", "admin.othersReadOnly WEIR_ADMIN_OTHERSREADONLY", "admin.publicProbes WEIR_ADMIN_PUBLICPROBES",
 		"admin.publicMetrics WEIR_ADMIN_PUBLICMETRICS", "admin.auditLog WEIR_ADMIN_AUDITLOG",
 		"engine.loops WEIR_ENGINE_LOOPS", "engine.maxConnections WEIR_ENGINE_MAXCONNECTIONS",
 		"engine.maxMemoryBytes WEIR_ENGINE_MAXMEMORYBYTES", "engine.upgradeConnections WEIR_ENGINE_UPGRADECONNECTIONS",

@@ -16,6 +16,7 @@ func Schema() ([]byte, error) {
 	root["$schema"] = "https://json-schema.org/draft/2020-12/schema"
 	root["title"] = "weir configuration"
 	root["minProperties"] = 1
+	root["patternProperties"] = map[string]any{"^x-": map[string]any{}}
 	root["$defs"] = s.defs
 	out, err := json.MarshalIndent(root, "", "  ")
 	if err != nil {

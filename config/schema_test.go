@@ -105,6 +105,15 @@ func (v *validator) keyword(at, keyword string, schema map[string]any, n *tree.N
 			}
 		}
 		return true
+	case "patternProperties":
+		for pattern, s := range want.(map[string]any) {
+			for _, e := range n.Entries() {
+				if regexp.MustCompile(pattern).MatchString(e.Key) {
+					v.check(tree.JoinPath(at, e.Key), s.(map[string]any), e.Value)
+				}
+			}
+		}
+		return true
 	case "additionalProperties":
 		known, _ := schema["properties"].(map[string]any)
 		for _, e := range n.Entries() {

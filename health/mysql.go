@@ -30,6 +30,8 @@ type mysqlProber struct {
 	target target
 	user   string
 	logins *mysqlLogins
+
+	needsGreeting, needsLogin bool // any error in its place is a failure
 }
 
 // defaultUser is the default user name for database probes.
@@ -71,11 +73,14 @@ func newMySQL(t target, p Params) (Prober, error) {
 	if !p.StartTLS {
 		t.tls = nil
 	}
-	return mysqlProber{target: t, user: user, logins: new(mysqlLogins)}, nil
+	return mysqlProber{
+		target: t, user: user, logins: new(mysqlLogins),
+		needsGreeting: p.Login.Strict, needsLogin: p.Login.Strict && p.Login.User != "",
+	}, nil
 }
 
 func (p mysqlProber) Probe(ctx context.Context, addr netip.AddrPort) error {
-	if h := p.logins.of(addr); h != nil {
+	if h := p.logins.of(addr); h != nil && !p.needsLogin {
 		return h.probe(ctx, func() *mysqlAttempt { return p.startLogin(addr) })
 	}
 	return p.logIn(ctx, addr, new(mysqlAttempt))
@@ -93,7 +98,7 @@ func (p mysqlProber) probeConn(conn net.Conn, addr netip.AddrPort, a *mysqlAttem
 		return fmt.Errorf("read the greeting: %w", reason(err))
 	}
 	greeting, err := parseMySQLGreeting(payload)
-	if serverError := (*mysqlServerError)(nil); errors.As(err, &serverError) && serverError.healthy() {
+	if serverError := (*mysqlServerError)(nil); errors.As(err, &serverError) && serverError.healthy() && !p.needsGreeting {
 		limitDrain(conn)
 		drain(conn) // the server closes after the error
 		return nil
@@ -161,7 +166,7 @@ func (p mysqlProber) checkLoginError(conn net.Conn, payload []byte, a *mysqlAtte
 	if err != nil {
 		return err
 	}
-	if !e.healthy() {
+	if !e.healthy() || p.needsLogin {
 		return e
 	}
 	const tooManyConnections = 1040

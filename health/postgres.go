@@ -25,6 +25,7 @@ import (
 type postgresProber struct {
 	target  target
 	startup []byte
+	strict  bool
 }
 
 // Message types of the PostgreSQL protocol.
@@ -63,7 +64,7 @@ func newPostgres(t target, p Params) (Prober, error) {
 	if !p.StartTLS {
 		t.tls = nil
 	}
-	return postgresProber{target: t, startup: postgresStartup(user, database)}, nil
+	return postgresProber{target: t, startup: postgresStartup(user, database), strict: p.Login.Strict}, nil
 }
 
 // postgresStartup returns a StartupMessage of protocol 3.0.
@@ -114,6 +115,9 @@ func (p postgresProber) probeConn(conn net.Conn) error {
 				return err
 			}
 			drain(conn) // the server closes after an error
+			if p.strict {
+				return fmt.Errorf("PostgreSQL error %s: %s", e.code, quoted(e.message))
+			}
 			return nil
 		default:
 			return fmt.Errorf("message of type %q instead of a response to the startup message", kind)

@@ -77,6 +77,7 @@ type SendExpect struct {
 	// Expect must occur in the first 64 KiB of the response; empty = no response is read. udp: it must occur in one
 	// datagram, and others are ignored; empty = any datagram.
 	Expect []byte
+	Regexp string // tcp and tls: must match the response too
 }
 
 // DNS is the query of a dns probe. NOERROR and NXDOMAIN are successes.
@@ -125,6 +126,7 @@ type Login struct {
 	User     string // default: weir; redis: default. If an account without password and privileges exists, the database logs nothing
 	Password string
 	Database string // postgres; default: the user name, and with RoleCheck.Want: postgres
+	Strict   bool   // a full server fails the probe, as does a rejected login; for mysql, only that of a given User
 }
 
 // kinds has the constructor for each kind of prober.

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"regexp"
 )
 
 // tcpProber connects, and optionally sends data and waits for a response.
@@ -15,17 +16,26 @@ import (
 // Without data it resets the connection immediately. MySQL and MariaDB count that as an error and block the client
 // after max_connect_errors; use the mysql prober for them.
 type tcpProber struct {
-	target target
-	steps  steps
+	target   target
+	steps    steps
+	patterns map[string]*regexp.Regexp // of the steps
 }
 
 func newTCP(t target, p Params) (Prober, error) {
+	patterns := make(map[string]*regexp.Regexp)
 	for _, step := range stepsOf(p) {
+		if step.Regexp != "" {
+			pattern, err := regexp.Compile(step.Regexp)
+			if err != nil {
+				return nil, err
+			}
+			patterns[step.Regexp] = pattern
+		}
 		if len(step.Expect) > readLimit {
 			return nil, fmt.Errorf("expect is longer than the %d bytes that are read", readLimit)
 		}
 	}
-	return tcpProber{target: t, steps: stepsOf(p)}, nil
+	return tcpProber{target: t, steps: stepsOf(p), patterns: patterns}, nil
 }
 
 // newTLS returns a tcp prober with TLS: a failed handshake is a failure.
@@ -49,7 +59,10 @@ func (p tcpProber) probeConn(conn net.Conn) error {
 				return err
 			}
 		}
-		return response.expect(step.Expect)
+		if err := response.expect(step.Expect); err != nil || step.Regexp == "" {
+			return err
+		}
+		return response.match(p.patterns[step.Regexp])
 	})
 	if err != nil {
 		return err
@@ -69,6 +82,19 @@ type responseReader struct {
 	r        io.Reader
 	hidden   steps // errors must not repeat their payloads
 	received []byte
+}
+
+// match reads until the response matches a pattern, or has 64 KiB.
+func (r *responseReader) match(pattern *regexp.Regexp) error {
+	chunk := make([]byte, 4096)
+	for len(r.received) == 0 || !pattern.Match(r.received) {
+		n, err := io.LimitReader(r.r, int64(readLimit-len(r.received))).Read(chunk)
+		if n == 0 && err != nil {
+			return fmt.Errorf("wait for a response that matches regex after %s: %w", r.quote(), reason(err))
+		}
+		r.received = append(r.received, chunk[:n]...)
+	}
+	return nil
 }
 
 // expect reads until the response contains want, or has 64 KiB.

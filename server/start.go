@@ -47,7 +47,8 @@ func (s *Server) start(store *instance.Store) error {
 		log.Info("using Traefik's defaults, because the configuration has providers",
 			"remedy", "set defaults: traefik to keep them, or defaults: weir")
 	}
-	if len(p.Entrypoints) == 0 && first.Config.Providers == nil {
+	hasVirtualIPs := first.Config.Cluster != nil && len(first.Config.Cluster.Addresses) > 0
+	if len(p.Entrypoints) == 0 && first.Config.Providers == nil && !hasVirtualIPs {
 		log.Warn("weir serves nothing, because the configuration has no entryPoints", "remedy", "add entryPoints; "+
 			"for traefik.yml or TRAEFIK_ variables, use the image weir-traefik or start weir without arguments")
 	}

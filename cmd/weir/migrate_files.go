@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"maps"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"go.yaml.in/yaml/v3"
@@ -33,7 +35,7 @@ func newMigrateHAProxy() *cobra.Command {
 		Long: `Convert HAProxy's configuration, and print the result. Environment variables in the files are
 replaced by their current values.` + conversionHelp,
 		Example: `  weir migrate haproxy haproxy.cfg > weir.yaml
-  weir migrate haproxy haproxy.cfg --keepalived keepalived.conf --nodes lb1,lb2 > weir.yaml`,
+  weir migrate haproxy haproxy.cfg --keepalived keepalived.conf --nodes lb1,lb2 --priorities 110,100 > weir.yaml`,
 		Args: argCount(1, migrate.MaxFiles),
 	}
 	return withConversion(cmd, haproxy.Translate)
@@ -60,7 +62,7 @@ func newMigrateKeepalived() *cobra.Command {
 		Short: "Convert keepalived's configuration",
 		Long: `Convert the instances, scripts and virtual servers of one keepalived node, and print the result.
 A file with instances needs --nodes, which must be the same on every node.` + conversionHelp,
-		Example: "  weir migrate keepalived keepalived.conf --nodes lb1=192.0.2.2,lb2=192.0.2.3 > weir.yaml",
+		Example: "  weir migrate keepalived keepalived.conf --nodes lb1=192.0.2.2,lb2=192.0.2.3 --priorities 110,100 > weir.yaml",
 		Args:    argCount(1, 1),
 	}
 	return withConversion(cmd, nil)
@@ -77,6 +79,7 @@ func withConversion(cmd *cobra.Command, translateProxy func(*migrate.Translation
 		flags.StringVar(&keepalivedFile, "keepalived", "", "also convert this `file` of keepalived")
 	}
 	nodes := flags.StringSlice("nodes", nil, "all keepalived nodes as `host[=address],...`, highest priority first")
+	flags.IntSliceVar(&options.Priorities, "priorities", nil, "keepalived's `priority,...` of each node in --nodes, for weighted scripts")
 	flags.StringVar(&options.Node, "node", "", "`name` of this node (default: the host name)")
 	flags.StringVar(&options.KeyFile, "key-file", "/etc/weir/cluster.key", "`file` that will contain the cluster key")
 	addOutputFlag(cmd)
@@ -87,6 +90,13 @@ func withConversion(cmd *cobra.Command, translateProxy func(*migrate.Translation
 				return usage(cmd, fmt.Errorf("--nodes: %w", err))
 			}
 			options.Nodes = append(options.Nodes, node)
+		}
+		if err := options.Validate(); err != nil {
+			return usage(cmd, err)
+		}
+		options.Command = cmd.CommandPath() + " " + strings.Join(files, " ")
+		if keepalivedFile != "" {
+			options.Command += " --keepalived " + keepalivedFile
 		}
 		t := migrate.New(hostWithInput(cmd.InOrStdin()))
 		if translateProxy == nil {
@@ -147,6 +157,7 @@ func jsonWithoutActions(text []byte) ([]byte, error) {
 	if err := yaml.Unmarshal(text, &document); err != nil {
 		return nil, err
 	}
+	maps.DeleteFunc(document, func(key string, _ any) bool { return strings.HasPrefix(key, "x-") }) // YAML anchors
 	text, err := json.MarshalIndent(document, "", "  ")
 	return append(bytes.ReplaceAll(text, []byte("{{"), []byte(`{\u007b`)), '\n'), err
 }

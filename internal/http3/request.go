@@ -2,6 +2,7 @@ package http3
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -93,7 +94,8 @@ func (q *request) start() {
 func (q *request) readHead(h *requestHead) (hasBody bool, err error) {
 	c := q.conn
 	if !q.body.frames.ended {
-		_ = q.quic.SetReadDeadline(deadline(c.listener.options.Entrypoint.Settings().ReadTimeout))
+		set := c.listener.options.Entrypoint.Settings()
+		_ = q.quic.SetReadDeadline(deadline(cmp.Or(set.ReadHeaderTimeout, set.ReadTimeout)))
 	}
 	if err := h.read(&q.body.frames, q.conn.headerBytes); err != nil {
 		return false, err

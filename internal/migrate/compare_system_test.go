@@ -3,10 +3,14 @@
 package migrate_test
 
 import (
+	"bufio"
+	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"net/http/cookiejar"
+	"os"
 	"regexp"
 	"strings"
 	"sync/atomic"
@@ -24,7 +28,7 @@ func TestLikeOriginal(t *testing.T) {
 	t.Parallel()
 	for name, scenario := range map[string]func(*lab){
 		"patroni": patroni, "kubernetes": kubernetes, "redis": redis, "galera": galera, "web": web, "sni": sni,
-		"udp": udp, "pair": pair, "restrictions": restrictions,
+		"udp": udp, "pair": pair, "restrictions": restrictions, "control": control,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -222,4 +226,46 @@ func restrictions(l *lab) {
 			record(request{url: "http://lb", from: from, header: http.Header{"X-Role": roles, "X-Forwarded-For": {"127.0.0.10"}}})
 		}
 	}
+}
+
+func control(l *lab) {
+	l.servers(8080)
+	l.start("control.cfg")
+	l.expect("s1", l.get("http://lb:5000"))
+	open := func(network, address, text string) net.Conn {
+		conn, err := l.host.Dial(l.Context(), network, address)
+		l.must(err)
+		l.Cleanup(func() { conn.Close() })
+		conn.SetDeadline(time.Now().Add(time.Minute))
+		fmt.Fprint(conn, text)
+		return conn
+	}
+	awaitEnd := func(what string, conn net.Conn) {
+		if _, err := io.ReadAll(conn); errors.Is(err, os.ErrDeadlineExceeded) {
+			l.Errorf("%s stays open", what)
+		}
+	}
+	expectOK := func(what string, conn net.Conn) {
+		if line, err := bufio.NewReader(conn).ReadString('\n'); !strings.Contains(line, " 200 ") {
+			l.Errorf("%s: got %q and %v, want 200", what, line, err)
+		}
+	}
+	upload := open("tcp", "127.0.0.1:80", "PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 2\r\n\r\n1")
+	for range 2 {
+		awaitEnd("a connection with incomplete headers", open("tcp", "127.0.0.1:80", "GET / HTTP/1.1\r\n"))
+	}
+	fmt.Fprint(upload, "2")
+	expectOK("paused upload", upload)
+
+	if l.translated {
+		const asNobody = "--reuid 65534 curl -s -X POST http://127.0.0.1:9901/api/v1/drain"
+		output, err := l.host.Command("setpriv", strings.Fields(asNobody)...).Output()
+		if !strings.Contains(string(output), "has the role readOnly") {
+			l.Errorf("command of another user: got %q and %v, want a refusal", output, err)
+		}
+	}
+	session := open("tcp", "127.0.0.1:5000", "GET / HTTP/1.1\r\nHost: a\r\n\r\n")
+	expectOK("session", session)
+	open("unix", l.path("haproxy.sock"), "disable server db/s1\n")
+	awaitEnd("the session of a disabled server", session)
 }

@@ -29,6 +29,7 @@ type Test struct {
 	Networks []netip.Prefix // for Client
 	Variable string         // for Request: the value in a rules middleware,
 	Regexp   string         // and what it must match
+	Any      string         // for a header: line or item
 	Reason   string         // for Unknown
 }
 

@@ -25,7 +25,9 @@ func readNginx(t *migrate.Translation) error   { return nginx.Translate(t, "inpu
 
 func readKeepalived(t *migrate.Translation) error {
 	nodes := []keepalived.Node{{Name: "lb1", Address: "192.0.2.2"}, {Name: "lb2", Address: "192.0.2.3"}}
-	return keepalived.Translate(t, "input", keepalived.Options{Nodes: nodes, KeyFile: "cluster.key", Replaced: "haproxy"})
+	return keepalived.Translate(t, "input", keepalived.Options{
+		Nodes: nodes, Priorities: []int{110, 100}, KeyFile: "cluster.key", Replaced: "haproxy",
+	})
 }
 
 var readers = map[string]reader{"haproxy": readHAProxy, "nginx": readNginx, "keepalived": readKeepalived}

@@ -26,6 +26,7 @@ const (
 // Host gives access to the machine for which the input was written.
 type Host struct {
 	Name      string
+	Addresses []string // of its interfaces
 	ReadFile  func(name string) ([]byte, error)
 	Glob      func(pattern string) ([]string, error)
 	LookupEnv func(name string) (string, bool)
@@ -35,7 +36,13 @@ type Host struct {
 // LocalHost returns the machine on which the process runs.
 func LocalHost() Host {
 	name, _ := os.Hostname()
-	return Host{Name: name, ReadFile: readRegularFile, Glob: filepath.Glob, LookupEnv: os.LookupEnv, LookupIP: lookupIP}
+	host := Host{Name: name, ReadFile: readRegularFile, Glob: filepath.Glob, LookupEnv: os.LookupEnv, LookupIP: lookupIP}
+	networks, _ := net.InterfaceAddrs() // without them, only --nodes identifies the host
+	for _, network := range networks {
+		address, _, _ := strings.Cut(network.String(), "/")
+		host.Addresses = append(host.Addresses, address)
+	}
+	return host
 }
 
 // readRegularFile refuses pipes and devices, which may block forever.

@@ -10,9 +10,12 @@ import (
 const instance = "vrrp_instance a | { | interface eth0 ! comment | virtual_ipaddress { 192.0.2.10 } | "
 
 func TestKeepalivedInstance(t *testing.T) {
-	const second = "} | vrrp_instance b { state MASTER | virtual_ipaddress { 192.0.2.11 }"
+	const second = "} | vrrp_instance b { state MASTER | priority 110 | virtual_ipaddress { 192.0.2.11 }"
 	checkExamples(t, readKeepalived, instance+"%s | }", []example{
 		{"nopreempt", "prefer: [lb1, lb2]}", ""},
+		{"nopreempt | track_interface { eth1 weight -50 }", "prefer: [lb1, lb2]}", ""},
+		{"priority 7 | track_interface { eth1 weight -50 }", "penalty: 50", "lost vrrp_instance"},
+		{"preempt_delay 300", "", "lost preempt_delay"},
 		{"nopreempt | priority 255", "preempt: true", ""},
 		{"notify_master /a | notify_master /b", "command: [/a]", ""},
 		{"track_process { p } } | vrrp_track_process p { process app | terminate_delay 9", "fall: 10, rise: 1", ""},
@@ -45,13 +48,16 @@ func TestKeepalivedScript(t *testing.T) {
 	checkExamples(t, readKeepalived, instance+"track_script { s } } | vrrp_script s { script %s | }", []example{
 		{`"killall -0 haproxy"`, "preempt: true}", ""},
 		{"/etc/check_haproxy.sh", "preempt: true}", ""},
-		{"'killall -0 mysqld' | weight 2", "[pgrep, -x, mysqld], fall: 1, rise: 1, penalty: 2", ""},
+		{"'killall -0 mysqld' | weight 20", "[pgrep, -x, mysqld], fall: 1, rise: 1, penalty: 20", ""},
+		{"/bin/check | weight -9", "preempt: true}", ""},
+		{"/bin/check | weight -10", "penalty: 10", "lost vrrp_instance"},
+		{"/bin/check | weight -11", "penalty: 11", ""},
 		{`"check 1 >/dev/null 2>&1" | interval 3`, `[check, "1"], interval: 3s, timeout: 3s`, ""},
 		{`"</dev/tcp/127.0.0.1/80"`, "host: '127.0.0.1:80'", ""},
 		{`"[[ -f /down ]] && exit 1 || exit 0"`, "[test, '!', -f, /down]", ""},
 		{`"pkill -0 mysql"`, "[pgrep, mysql]", ""},
 		{`"/bin/check" interval 5`, "[/bin/check]", ""},
-		{"/root/check", "hides home directories", ""},
+		{"/root/check", "hides home directories", "lost script"},
 		{`"exit 0"`, `command: ["false"]`, "closed script"},
 		{`"check $(id)"`, `command: ["false"]`, "closed script"},
 		{`"a|b" | weight -5`, "preempt: true}", "lost script"},
@@ -63,7 +69,7 @@ func TestKeepalivedVirtualServer(t *testing.T) {
 		{"} lb_algo wlc", "strategy: leastconn", ""},
 		{"TCP_CHECK { nb_get_retry 3 } } lb_kind DR | persistence_timeout 50", "fall: 4", ""},
 		{"SSL_GET { url { path /up | status_code 204 } } }", "path: /up, scheme: https, status: 204", ""},
-		{"DNS_CHECK { name a.test } } protocol UDP | sorry_server 10.0.0.2 81", "priority: 1", ""},
+		{"DNS_CHECK { name a.test } } protocol UDP | sorry_server 10.0.0.2 81", "priority: 1", "lost sorry_server"},
 		{"} laddr_group_name g", "", "lost laddr_group_name"},
 		{"HTTP_GET { url { status_code 200-399 } } }", "", ""},
 		{"HTTP_GET { url { status_code 200 401 } } }", "", "lost status_code"},
@@ -76,6 +82,8 @@ func TestKeepalivedVirtualServer(t *testing.T) {
 		{"TCP_CHECK { } } inhibit_on_failure off", "onUnhealthy: close", ""},
 		{"HTTP_GET { url { status_code 200 | status_code 201 } } }", "status: 200, maxStatus: 201", ""},
 		{"} quorum 2", "", "lost quorum"},
+		{"} lb_kind DR | real_server 192.0.2.3 80 { }", "", "lost real_server"},
+		{"} persistence_timeout 50 | real_server 10.0.0.2 81 { }", "maglev", "lost persistence_timeout"},
 		{"HTTP_GET { url { digest 00 } } }", "", "lost digest"},
 	})
 }

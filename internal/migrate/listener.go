@@ -250,7 +250,7 @@ func (t *Translation) rulesOf(l *Listener, routes []Route) [][]string {
 			}
 			rules[i] = append(rules[i], rule)
 			named, _ := hostsOf(rule)
-			if !named && namesFollow {
+			if !named && namesFollow && !strings.Contains(rule, "!HostSNIRegexp(`.`)") {
 				rules[i] = append(rules[i], "HostSNIRegexp(`.`) && ("+rule+")")
 			}
 			namesFollow = namesFollow || named

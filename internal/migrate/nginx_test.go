@@ -34,6 +34,7 @@ func TestNginxVariables(t *testing.T) {
 		{"map $server_port $to { 2 b:1; 1 a:1; }", "listen: a:", ""},
 		{"map $time_local $to { x a:1; default b:1; }", "has no router", "closed x"},
 		{"set $to $to;", "has no router", "closed set"},
+		{"upstream u { server a:1 max_conns=1; server b:1 backup; } geo $to { default u; }", "", "lost max_conns"},
 	})
 }
 

@@ -50,6 +50,7 @@ func (n node) startKeepalived() *weirtest.Process {
 
 func (n node) startWeir(command ...string) *weirtest.Process {
 	flags := []string{n.file, "--node", n.name, "--nodes", "lb1=10.99.0.2,lb2=10.99.0.3", "--key-file", n.l.path("cluster.key")}
+	flags = append(flags, "--priorities", "110,100")
 	return n.Weir(n.l.migrate(append(command, flags...)...)).Process
 }
 

@@ -18,11 +18,7 @@ func (t *Translation) ExpectStatus(check *Map, at Position, matches func(code in
 		return false
 	}
 	first, last := codes[0], codes[len(codes)-1]
-	switch {
-	case len(codes) == last-first+1:
-	case last < 400:
-		t.Report(Note, at, "weir accepts all codes from %d to %d", first, last)
-	default: // a code in a gap may mean that the server must not get clients
+	if len(codes) != last-first+1 { // a code in a gap may mean that the server must not get clients
 		last = first
 		for slices.Contains(codes, last+1) {
 			last++

@@ -65,7 +65,8 @@ type Translation struct {
 	Host Host
 	Root *Map // the configuration
 
-	findings     map[Finding]bool
+	findings     map[Finding]Finding // by what makes them distinct
+	reported     map[Severity]int
 	names        map[[2]string]int // how often a kind and name was requested
 	addresses    map[string]bool
 	certificates map[string]bool
@@ -79,21 +80,40 @@ func New(host Host) *Translation {
 	return &Translation{
 		Host:         host,
 		Root:         new(Map),
-		findings:     make(map[Finding]bool),
+		findings:     make(map[Finding]Finding),
+		reported:     make(map[Severity]int),
 		names:        make(map[[2]string]int),
 		addresses:    make(map[string]bool),
 		certificates: make(map[string]bool),
 	}
 }
 
-// Report records a finding. Repetitions are ignored.
+// maxFindings limits the findings of each severity.
+const maxFindings = 200
+
+// Report records a finding. Repetitions are ignored, and for notes also those in other lines.
 func (t *Translation) Report(severity Severity, at Position, format string, args ...any) {
-	t.findings[Finding{at, severity, fmt.Sprintf(format, args...)}] = true
+	if t.reported[severity] > maxFindings {
+		return
+	}
+	f := Finding{at, severity, fmt.Sprintf(format, args...)}
+	key := f
+	if severity == Note {
+		key.Position = Position{Keyword: at.Keyword}
+	}
+	if _, repeated := t.findings[key]; repeated {
+		return
+	}
+	t.reported[severity]++
+	if t.reported[severity] > maxFindings {
+		f.Message += "; further findings of this kind are not listed"
+	}
+	t.findings[key] = f
 }
 
 // Findings returns the findings, sorted by position.
 func (t *Translation) Findings() []Finding {
-	return slices.SortedFunc(maps.Keys(t.findings), func(a, b Finding) int {
+	return slices.SortedFunc(maps.Values(t.findings), func(a, b Finding) int {
 		if order := cmp.Or(cmp.Compare(a.File, b.File), a.Line-b.Line); order != 0 {
 			return order
 		}
@@ -145,12 +165,11 @@ func (t *Translation) Define(section, wish string, object *Map) string {
 
 // YAML returns the configuration. Comments at its top list the losses.
 func (t *Translation) YAML() ([]byte, error) {
-	document := &Map{block: true}
+	admin := t.Root.At("admin").Set("othersReadOnly", true)
+	admin.Comment("othersReadOnly", "As with the original, ordinary users of this host cannot drain servers.")
+	document := shareSettings(t.Root)
 	for _, key := range slices.Concat([]string{"listen", "entryPoints", "tcp", "udp", "http"}, t.Root.keys) {
 		document.Add(key, t.Root.Get(key))
-	}
-	if listen, ok := document.Get("listen").(*Map); ok {
-		document.Set("listen", withSharedSettings(listen))
 	}
 	var header []string
 	for _, f := range t.Losses() {

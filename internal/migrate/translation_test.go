@@ -95,6 +95,35 @@ func TestLimits(t *testing.T) {
 	}
 }
 
+func TestOutputIsLinear(t *testing.T) {
+	const count = 30
+	for _, tt := range []struct{ start, repeated, end string }{
+		{"mode http\n", "http-request allow if { path /%d } { src 10.0.0.1 }\n", "http-request deny"},
+		{"mode http\nhttp-request deny unless ", "{ path /%d } { src 10.0.0.1 } || ", "FALSE"},
+		{"", "tcp-request content accept if { req.ssl_sni a%d } { src 10.0.0.1 }\n", "tcp-request content reject"},
+	} {
+		input := "listen a :1\nserver a a:1\n" + tt.start
+		for i := range count {
+			input += fmt.Sprintf(tt.repeated, i)
+		}
+		output, losses, err := translate(readHAProxy, input+tt.end)
+		if lines := strings.Count(output, "\n"); err != nil || len(losses) > 0 || lines > 8*count {
+			t.Errorf("%q: got %d lines, %v and %v, want at most %d lines", tt.repeated, lines, losses, err, 8*count)
+		}
+	}
+}
+
+func TestFindingsAreBounded(t *testing.T) {
+	translation := migrate.New(migrate.Host{})
+	for line := range 1000 {
+		translation.Report(migrate.Note, migrate.Position{Line: line}, "same")
+		translation.Report(migrate.Lost, migrate.Position{Line: line}, "same")
+	}
+	if all, losses := len(translation.Findings()), len(translation.Losses()); all != 202 || losses != 201 {
+		t.Errorf("got %d findings with %d losses, want 202 with 201", all, losses)
+	}
+}
+
 func FuzzHAProxy(f *testing.F)    { fuzz(f, "haproxy") }
 func FuzzKeepalived(f *testing.F) { fuzz(f, "keepalived") }
 func FuzzNginx(f *testing.F)      { fuzz(f, "nginx") }

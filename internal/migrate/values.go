@@ -61,8 +61,14 @@ func IsHostName(text string) bool { return len(text) <= 253 && hostName.MatchStr
 // IsIP reports whether text is an IP address without a zone.
 func IsIP(text string) bool { return net.ParseIP(text) != nil }
 
+var shortIPv4 = regexp.MustCompile(`^(\d+\.\d+)\.(?:0([0-7])|([1-9]\d*))$`)
+
+// completeIPv4 returns the usual form of an address with three parts, such as 127.0.1, which the C library accepts.
+func completeIPv4(host string) string { return shortIPv4.ReplaceAllString(host, "$1.0.$2$3") }
+
 // ServerAddress validates and joins the host and port of a server.
 func ServerAddress(host, port string) (string, error) {
+	host = completeIPv4(host)
 	if !IsIP(host) && !IsHostName(host) {
 		return "", fmt.Errorf("%q is neither an IP address nor a host name", host)
 	}
@@ -83,6 +89,7 @@ func (t *Translation) ListenAddress(at Position, host, ports string) (string, er
 		}
 	}
 	const lookupCost = maxWork / 256
+	host = completeIPv4(host)
 	switch {
 	case host == "" || host == "*" || host == "0":
 		host = "0.0.0.0"

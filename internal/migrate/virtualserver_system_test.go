@@ -4,6 +4,7 @@ package migrate_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
@@ -25,7 +26,11 @@ func TestVirtualServer(t *testing.T) {
 		servers = append(servers, l.serve(host, fmt.Sprint("s", i+1), ":8080"))
 		text += fmt.Sprintf(entry, host.Addr)
 	}
-	director.Weir(l.migrate("keepalived", l.write("keepalived.conf", text+"}\n")))
+	output, losses, err := translate(readKeepalived, text+"}\n")
+	if err != nil || len(losses) != 1 || losses[0].Keyword != "sorry_server" {
+		t.Fatalf("got %v and the losses %v, want only the check of the sorry server", err, losses)
+	}
+	director.Weir(strings.Replace(output, "\nadmin:\n", "\nadmin:\n  address: 127.0.0.1:9901\n", 1))
 	client := l.get("http://" + director.Addr.String())
 	l.expect("s1,s2", client)
 	servers[0].failing.Store("/up")

@@ -17,7 +17,8 @@ type Map struct {
 	keys     []string
 	values   map[string]any
 	comments map[string]string
-	block    bool // is never written in one line
+	block    bool   // is never written in one line
+	anchor   string // if set, later occurrences are written as aliases
 }
 
 // Of returns a map of alternating keys and values, without the empty values.
@@ -112,37 +113,12 @@ func (m *Map) Merge(other *Map, except ...string) *Map {
 // Equal reports whether two values are written in the same way.
 func Equal(a, b any) bool { return reflect.DeepEqual(a, b) }
 
-// shared is the value of a merge key. Its first occurrence is written with an anchor, and the others as aliases.
-type shared struct{ settings *Map }
-
-// withSharedSettings writes the settings that all entries of listen have in common only once.
-func withSharedSettings(listen *Map) *Map {
-	common := &Map{block: true}
-	first := listen.At(listen.keys[0])
-	for _, key := range first.keys {
-		differs := func(name string) bool { return !Equal(listen.At(name).Get(key), first.Get(key)) }
-		if !IsOneOf(key, "address servers healthCheck middlewares tls") && !slices.ContainsFunc(listen.keys, differs) {
-			common.Set(key, first.Get(key))
-			common.Comment(key, first.comments[key])
-		}
-	}
-	if listen.Len() < 2 || common.Len() < 4 {
-		return listen
-	}
-	result := (&Map{block: true}).Merge(listen)
-	for _, name := range listen.keys {
-		entry := (&Map{block: true}).Merge(listen.At(name), common.keys...)
-		result.Set(name, entry.Set("<<", shared{common}))
-	}
-	return result
-}
-
 // maxFlowWidth is the length up to which a map or list is written in one line.
 const maxFlowWidth = 116
 
 type encoder struct {
-	spend  func(int) bool
-	anchor *yaml.Node
+	spend   func(int) bool
+	anchors map[string]*yaml.Node
 }
 
 func encode(document *Map, header []string, spend func(int) bool) ([]byte, error) {
@@ -150,7 +126,7 @@ func encode(document *Map, header []string, spend func(int) bool) ([]byte, error
 	for _, line := range header {
 		fmt.Fprintln(&text, comment(line))
 	}
-	root, _ := (&encoder{spend: spend}).node(document)
+	root, _ := (&encoder{spend: spend, anchors: make(map[string]*yaml.Node)}).node(document)
 	for _, section := range root.Content {
 		section.Style = 0
 	}
@@ -179,15 +155,16 @@ func (e *encoder) node(value any) (n *yaml.Node, width int) {
 		n.Value = fmt.Sprint(v)
 	case time.Duration:
 		n.Value = strings.NewReplacer("h0m0s", "h", "m0s", "m").Replace(v.String())
-	case shared:
-		if e.anchor != nil {
-			return &yaml.Node{Kind: yaml.AliasNode, Alias: e.anchor, Value: e.anchor.Anchor}, 0
-		}
-		e.anchor, width = e.mapping(v.settings)
-		e.anchor.Anchor = "defaults"
-		return e.anchor, width
 	case *Map:
-		return e.mapping(v)
+		if first := e.anchors[v.anchor]; first != nil {
+			return &yaml.Node{Kind: yaml.AliasNode, Alias: first, Value: v.anchor}, maxFlowWidth
+		}
+		n, width = e.mapping(v)
+		if v.anchor != "" {
+			n.Anchor = v.anchor
+			e.anchors[v.anchor] = n
+		}
+		return n, width
 	default:
 		return e.sequence(reflect.ValueOf(v))
 	}
@@ -204,7 +181,7 @@ func (e *encoder) mapping(m *Map) (n *yaml.Node, width int) {
 	}
 	for _, key := range m.keys {
 		keyNode, _ := e.node(key)
-		if _, merges := m.values[key].(shared); merges {
+		if value, ok := m.values[key].(*Map); ok && value.anchor != "" && key == "<<" {
 			keyNode = &yaml.Node{Kind: yaml.ScalarNode, Value: key}
 		}
 		if text := m.comments[key]; text != "" {

@@ -9,7 +9,7 @@ const literalPattern = "`[^`]*`" + `|"(?:\\.|[^"\\])*"`
 
 var (
 	// secretMatcher matches a header or query matcher with its arguments. It also matches strings, to skip what is inside them.
-	secretMatcher = regexp.MustCompile(`(?is)` + literalPattern + `|\b((?:header|query)\w*\s*\()((?:` + literalPattern + `|\(hidden\)|[^)])*)\)?`)
+	secretMatcher = regexp.MustCompile(`(?is)` + literalPattern + `|\b((?:header|query|rawquery)\w*\s*\()((?:` + literalPattern + `|\(hidden\)|[^)])*)\)?`)
 	firstArgument = regexp.MustCompile(`(?s)^\s*(?:` + literalPattern + `)`)
 )
 
@@ -26,7 +26,7 @@ func Hide(text string) string {
 		switch name := firstArgument.FindString(args); {
 		case call == "":
 			return match
-		case name == "" || strings.ContainsAny(name, "=:"): // name and value in one argument
+		case strings.EqualFold(call[:3], "raw"), name == "" || strings.ContainsAny(name, "=:"): // name and value in one argument
 			return call + "(hidden))"
 		case name == strings.TrimRight(args, " \t\r\n"):
 			return match

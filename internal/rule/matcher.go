@@ -48,8 +48,10 @@ var matchers = []matcher{
 	{"Method", HTTP, 1, 1, "Method(`GET`)", checkMethod},
 	{"Header", HTTP, 2, 2, "Header(`Content-Type`, `application/json`)", checkHeader},
 	{"HeaderRegexp", HTTP, 2, 2, "HeaderRegexp(`User-Agent`, `^curl/`)", checkHeaderRegexp},
+	{"HeaderItemRegexp", HTTP, 2, 2, "HeaderItemRegexp(`X-Roles`, `^admin$`)", checkHeaderRegexp},
 	{"Query", HTTP, 1, 2, "Query(`page`, `2`)", checkQuery},
 	{"QueryRegexp", HTTP, 1, 2, "QueryRegexp(`page`, `^[0-9]+$`)", checkQueryRegexp},
+	{"RawQueryRegexp", HTTP, 1, 1, "RawQueryRegexp(`^stats`)", checkSecretRegexp},
 	{"Random", HTTP, 1, 2, "Random(`5`)", checkRandom},
 }
 

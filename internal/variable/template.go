@@ -33,6 +33,7 @@ const (
 	Header
 	Cookie
 	RawCookie
+	LastItem
 	ProxyForwardedFor
 	ProxyRealIP
 	UnverifiedUser
@@ -74,7 +75,7 @@ var ids = map[string]ID{
 	"cert.fingerprint": CertFingerprint, "cert.notBefore": CertNotBefore, "cert.notAfter": CertNotAfter,
 	"cert.pem": CertPEM, "cert.caFingerprint": CertCA, "cert.intermediates": CertIntermediates,
 	"rawCookie.": RawCookie, "proxy.forwardedFor": ProxyForwardedFor, "proxy.realIP": ProxyRealIP,
-	"unverifiedUser": UnverifiedUser,
+	"unverifiedUser": UnverifiedUser, "lastItem.": LastItem,
 }
 
 // kind says which delimiters and escapes of a value are meaningful.
@@ -187,6 +188,14 @@ func (t Template) Custom() (names []string) {
 		}
 	}
 	return names
+}
+
+// HeaderName returns NAME if the template is just {header.NAME}, and otherwise "".
+func (t Template) HeaderName() string {
+	if len(t.parts) != 1 || t.parts[0].id != Header {
+		return ""
+	}
+	return t.parts[0].name
 }
 
 // UsesPath reports whether the template has a variable that contains the request path.

@@ -43,6 +43,10 @@ type EntrypointOptions struct {
 	Trusted []netip.Prefix // peers whose X-Forwarded-* and Forwarded fields are trusted
 
 	KeepForwardedFor bool // do not append the peer to X-Forwarded-For
+	NoForwarded      bool // add neither X-Real-Ip nor X-Forwarded-* headers
+	RawPaths         bool // match and forward paths as they were sent
+
+	ReadHeaderTimeout time.Duration // replaces ReadTimeout for a request head, unless it is 0
 
 	Observability Observability  // for requests whose router does not set it
 	Series        *SeriesOptions // nil if requests are not counted by status, method and protocol
@@ -120,10 +124,10 @@ func (o EntrypointOptions) ReaderTimeout() time.Duration {
 // connSettings are the options that concern connections.
 func connSettings(o *EntrypointOptions) downstreamconn.Settings {
 	return downstreamconn.Settings{
-		Limits: o.Limits, Underscores: o.Underscores, TargetHost: o.TargetHost, Backslashes: o.KeepPaths,
+		Limits: o.Limits, Underscores: o.Underscores, TargetHost: o.TargetHost, Backslashes: o.KeepPaths || o.RawPaths,
 		MaxStreams: o.MaxStreams, ResetRate: o.ResetRate, FrameRate: o.FrameRate, MaxWindow: o.MaxWindow,
-		SendTimeout:      o.ReaderTimeout(),
-		HandshakeTimeout: o.HandshakeTimeout, ReadTimeout: o.ReadTimeout, KeepAliveTimeout: o.KeepAliveTimeout,
+		SendTimeout: o.ReaderTimeout(), ReadTimeout: cmp.Or(o.ReadHeaderTimeout, o.ReadTimeout),
+		HandshakeTimeout: o.HandshakeTimeout, KeepAliveTimeout: o.KeepAliveTimeout,
 		KeepAliveRequests: o.KeepAliveRequests, KeepAliveTime: o.KeepAliveTime, MaxAge: o.MaxAge, Tick: tickOf(o),
 	}
 }
@@ -140,6 +144,7 @@ func tickOf(o *EntrypointOptions) time.Duration {
 	tick := maxTick
 	for _, d := range [...]time.Duration{
 		o.ReadTimeout, o.SendTimeout, o.WriteTimeout, o.KeepAliveTimeout, o.IdleTimeout, o.AnswerTimeout, o.MaxAge / 5,
+		o.ReadHeaderTimeout,
 	} {
 		if d > 0 {
 			tick = min(tick, d/ticks)

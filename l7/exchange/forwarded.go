@@ -19,6 +19,9 @@ func (r *request) setForwardedHeaders(set *settings) {
 	} else {
 		h.DiscardClaims()
 	}
+	if set.NoForwarded {
+		return
+	}
 	w.short = peer.AppendTo(w.short[:0])
 	r.setForwarded(head.XRealIP, w.short)
 	if !set.KeepForwardedFor {

@@ -63,7 +63,12 @@ func (r *request) normalize(set *settings) (sent sentPath, err error) {
 		return sent, nil
 	}
 	path, changed, err := set.Paths.Path(raw)
-	if set.KeepPaths && (changed || err != nil) {
+	switch {
+	case !changed && err == nil:
+	case set.RawPaths:
+		_, _, err = set.Paths.Lenient(raw)
+		path, changed = raw, false
+	case set.KeepPaths:
 		path, sent.hidesDots, err = set.Paths.Lenient(raw)
 		sent.path, changed = raw, true
 	}
@@ -80,6 +85,9 @@ func (r *request) normalize(set *settings) (sent sentPath, err error) {
 	}
 	return sent, r.head.SetTargetBytes(path)
 }
+
+// HasRawPath reports whether the entrypoint leaves paths as they are. For built-in middlewares.
+func HasRawPath(x *Exchange) bool { return x.set.RawPaths }
 
 // restorePath replaces the normalized path, which has matched router, with the path that the client sent, and reports
 // whether it did. Servers read such a path in different ways, so every reading must lead to an equivalent router.

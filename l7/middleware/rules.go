@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirlb/weir/internal/rule"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/internal/variable"
 	"github.com/weirlb/weir/l7/exchange"
@@ -31,14 +32,18 @@ type Condition struct {
 	Pattern  *regexp.Regexp
 	Networks []netip.Prefix
 	Not      bool
+
+	// With one of these, Value is a header, and Pattern must match one of its lines or comma-separated items.
+	AnyLine, AnyItem bool
 }
 
 // RequestRule applies its actions, in the order of the fields, to a request that meets all conditions.
 type RequestRule struct {
-	When    []Condition
-	Set     []NamedTemplate
-	Headers []NamedTemplate
-	Rewrite variable.Template // a path; with a question mark, it also replaces the query
+	When       []Condition
+	Set        []NamedTemplate
+	Headers    []NamedTemplate
+	AddHeaders []NamedTemplate
+	Rewrite    variable.Template // a path; with a question mark, it also replaces the query
 
 	Status      int // of the response; zero means that the request continues
 	Redirect    variable.Template
@@ -83,7 +88,7 @@ func allHold(x *exchange.Exchange, s *variable.Scope, all []Condition) bool {
 	s.Source = testedValues{x}
 	defer func() { s.Source = requestValues{x} }()
 	for i := range all {
-		if all[i].test(s) == all[i].Not {
+		if all[i].test(s, x.Head()) == all[i].Not {
 			return false
 		}
 	}
@@ -92,7 +97,19 @@ func allHold(x *exchange.Exchange, s *variable.Scope, all []Condition) bool {
 
 var errNotAddress = errors.New("the value for sourceRange is not an IP address")
 
-func (c *Condition) test(s *variable.Scope) bool {
+func (c *Condition) testHeader(h *head.Head) bool {
+	for line := range h.Values(c.Value.HeaderName()) {
+		if (c.AnyLine && c.Pattern.Match(line)) || (c.AnyItem && rule.AnyItem(line, c.Pattern.Match)) {
+			return true
+		}
+	}
+	return false
+}
+
+func (c *Condition) test(s *variable.Scope, h *head.Head) bool {
+	if c.AnyLine || c.AnyItem {
+		return c.testHeader(h)
+	}
 	if c.Pattern != nil {
 		return s.Match(c.Value, c.Pattern)
 	}
@@ -119,8 +136,13 @@ func (r *RequestRule) apply(x *exchange.Exchange, s *variable.Scope) exchange.Ac
 	}
 	s.Source = requestValues{x}
 	err := setHeaders(s, x.Head(), r.Headers)
+	for _, t := range r.AddHeaders {
+		value := head.Trim(s.Expand(t.Value, variable.HeaderValue))
+		dropLookalikes(x.Head(), t.Name)
+		err = cmp.Or(err, s.Err, x.Head().AddBytes(t.Name, value))
+	}
 	if err == nil && !r.Rewrite.IsEmpty() {
-		err = rewriteTarget(s, x.Head(), r.Rewrite)
+		err = rewriteTarget(s, x.Head(), r.Rewrite, exchange.HasRawPath(x))
 	}
 	switch {
 	case err != nil:
@@ -136,7 +158,7 @@ func (r *RequestRule) apply(x *exchange.Exchange, s *variable.Scope) exchange.Ac
 	return exchange.Next
 }
 
-func rewriteTarget(s *variable.Scope, h *head.Head, t variable.Template) error {
+func rewriteTarget(s *variable.Scope, h *head.Head, t variable.Template, raw bool) (err error) {
 	path, query, replaced := bytes.Cut(s.Expand(t, variable.URL), []byte("?"))
 	if !replaced {
 		query, _ = h.Query()
@@ -145,7 +167,9 @@ func rewriteTarget(s *variable.Scope, h *head.Head, t variable.Template) error {
 	if !bytes.HasPrefix(path, []byte("/")) {
 		path = append([]byte("/"), path...)
 	}
-	path, _, err := route.NormalizePath(path) // later rules and routers expect a normalized path
+	if !raw {
+		path, _, err = route.NormalizePath(path) // later rules and routers expect a normalized path
+	}
 	if err = cmp.Or(s.Err, err); err != nil {
 		return err
 	}

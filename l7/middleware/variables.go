@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirlb/weir/internal/rule"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/internal/variable"
 	"github.com/weirlb/weir/l7/exchange"
@@ -93,6 +94,8 @@ func (v requestValues) Append(dst []byte, id variable.ID, name string) []byte {
 	case variable.Cookie:
 		head.Cookies(h, name, func(value []byte) bool { dst = append(dst, value...); return true })
 		return dst
+	case variable.LastItem:
+		return append(dst, lastItem(h, name)...)
 	case variable.RawCookie:
 		return append(dst, rawCookie(h, name)...)
 	case variable.ProxyForwardedFor:
@@ -138,6 +141,16 @@ func (v testedValues) Append(dst []byte, id variable.ID, name string) []byte {
 		return exchange.AppendConnectedPort(dst, v.x)
 	}
 	return requestValues(v).Append(dst, id, name)
+}
+
+func lastItem(h *head.Head, name string) (last []byte) {
+	for line := range h.Values(name) {
+		rule.AnyItem(line, func(item []byte) bool {
+			last = item
+			return false
+		})
+	}
+	return last
 }
 
 // rawCookie returns the first cookie with a name in any letter case, even if the cookie is malformed.

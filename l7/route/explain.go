@@ -145,8 +145,10 @@ func observed(m rule.Match, req *Request) string {
 		return fmt.Sprintf("method is %q", req.Method)
 	case "ClientIP":
 		return fmt.Sprintf("client is %s", req.Client)
-	case "Header", "HeaderRegexp":
+	case "Header", "HeaderRegexp", "HeaderItemRegexp":
 		return describeValues("header", m.Args[0], headerValues(req.Headers, m.Args[0]))
+	case "RawQueryRegexp":
+		return fmt.Sprintf("query is %q", req.RawQuery)
 	case "Random":
 		return "by chance"
 	}

@@ -104,6 +104,12 @@ func (c *compiler) match(m rule.Match) predicate {
 		return matchHeader(arg, func(value []byte) bool { return string(value) == want })
 	case "HeaderRegexp":
 		return matchHeader(arg, c.regexp(m.Args[1]).Match)
+	case "HeaderItemRegexp":
+		match := c.regexp(m.Args[1]).Match
+		return matchHeader(arg, func(line []byte) bool { return rule.AnyItem(line, match) })
+	case "RawQueryRegexp":
+		re := c.regexp(arg)
+		return func(r *Request) bool { return re.Match(r.RawQuery) }
 	case "Query", "QueryRegexp":
 		return c.matchQuery(m)
 	case "Random":

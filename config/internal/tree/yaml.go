@@ -114,6 +114,7 @@ func (p *parser) yamlEntries(n *Node, y *yaml.Node, depth int, shared bool) {
 			merges = append(merges, value)
 		case key.Kind != yaml.ScalarNode || key.ShortTag() == "!!null":
 			p.report(pos, "expected a key")
+		case depth == 0 && value.Anchor != "" && strings.HasPrefix(key.Value, "x-"): // it only defines the anchor
 		default:
 			n.add(Entry{Key: key.Value, Pos: pos, Value: p.yamlNode(value, depth+1, shared)})
 		}

@@ -2,6 +2,7 @@ package haproxy
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/netip"
 	"regexp"
@@ -118,7 +119,7 @@ func (s scope) expression(words []string) migrate.Condition {
 
 func (s scope) parseMatch(words []string) (m match, err error) {
 	sample := migrate.Arg(words, 0)
-	sample, m.ignoreCase = strings.CutSuffix(sample, ",lower")
+	sample, lowers := strings.CutSuffix(sample, ",lower")
 	m.fetch, m.argument = splitCall(sample)
 	if i := strings.LastIndex(m.fetch, "_"); i > 0 && migrate.IsOneOf(m.fetch[i+1:], "beg end sub dir dom reg") {
 		m.fetch, m.method = m.fetch[:i], m.fetch[i+1:]
@@ -148,6 +149,10 @@ func (s scope) parseMatch(words []string) (m match, err error) {
 	if !s.t.Spend(len(strings.Join(m.patterns, " "))) {
 		return m, migrate.ErrUnsupported
 	}
+	if lowers && !m.ignoreCase && !m.every(func(p string) bool { return p == strings.ToLower(p) }) {
+		return m, errors.New("a pattern has capitals, but the sample has none")
+	}
+	m.ignoreCase = m.ignoreCase || lowers
 	return m, nil
 }
 
@@ -185,6 +190,8 @@ func (s scope) translateMatch(m match) (migrate.Condition, error) {
 		return migrate.Constant(true), nil
 	case isBoolean && fetch == "http_auth" && s.login != nil:
 		return s.login.test(m.argument)
+	case fetch == "dst_port" && s.bind.has("accept-proxy"):
+		return nil, errors.New("weir cannot test the port in a PROXY header")
 	case fetch == "dst_port" && numbers.MatchString(operands):
 		port, err := strconv.Atoi(s.bind.port())
 		return migrate.Constant(migrate.InRanges(port, strings.Fields(operands), ":")), err
@@ -197,7 +204,7 @@ func (s scope) translateMatch(m match) (migrate.Condition, error) {
 	case fetch == "ssl_fc_sni" && !terminates:
 		return nil, nil
 	case fetch == "req.ssl_sni" && passes, fetch == "ssl_fc_sni" && !s.isHTTP:
-		return m.hostTest(migrate.Handshake, "", "HostSNI")
+		return m.serverNameTest()
 	case s.isHTTP && migrate.IsOneOf(fetch, "hdr_cnt req.hdr_cnt") && (operands == "0" || operands == "gt 0"):
 		found, err := match{fetch: "hdr", argument: m.argument, method: "found"}.requestTest()
 		if operands == "0" {

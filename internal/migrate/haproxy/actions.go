@@ -44,7 +44,8 @@ func (r *ruleSet) redirect(l line) (*migrate.Map, error) {
 	if options.has("drop-query") {
 		rest = "{path}"
 	}
-	if options.has("append-slash") {
+	if options.has("append-slash") && kind.Keyword != "location" {
+		r.lose(l, "weir also appends a slash to a path that ends with one")
 		rest += "/"
 	}
 	status := options.number("code", 302, 308)
@@ -75,6 +76,9 @@ func (r *ruleSet) headerEdit(l line) (*migrate.Map, error) {
 		return nil, nil
 	}
 	value, err := r.format(strings.TrimSpace(l.arg(2)))
+	if value == "" && err == nil && l.arg(0) == "set-header" {
+		r.lose(l, "weir removes the header instead of sending an empty one")
+	}
 	return migrate.Of().Set(l.arg(1), value), err
 }
 
@@ -83,18 +87,14 @@ func (r *ruleSet) requestHeader(l line) (*migrate.Map, error) {
 	if err != nil || headers == nil {
 		return nil, err
 	}
-	name := strings.ToLower(l.arg(1))
+	r.edited = append(r.edited, "{header."+strings.ToLower(l.arg(1))+"}")
+	if l.arg(0) != "set-header" && strings.EqualFold(l.arg(1), "host") {
+		return nil, errors.New("weir sends exactly one Host header")
+	}
 	if l.arg(0) == "add-header" {
-		r.note(l, "weir replaces a header of this name that the request already has")
+		return migrate.Of("addHeaders", headers), nil
 	}
-	if name == "x-forwarded-for" && l.arg(0) == "del-header" && r.has("option forwardfor") {
-		headers.Set(l.arg(1), "{peerIP}") // HAProxy adds the address after the rules, and weir before them
-	}
-	variable := "{header." + name + "}"
-	if name == "host" {
-		variable = "{host}"
-	}
-	return migrate.Of("headers", headers), r.edits(variable)
+	return migrate.Of("headers", headers), nil
 }
 
 func (r *ruleSet) setPath(l line) (*migrate.Map, error) {
@@ -106,8 +106,8 @@ func (r *ruleSet) setPath(l line) (*migrate.Map, error) {
 
 func (r *ruleSet) rewrite(format string) (*migrate.Map, error) {
 	path, err := r.format(format)
-	r.testsPath = true
-	return migrate.Of("rewrite", cmp.Or(path, "/")), cmp.Or(err, r.edits("{path}", "{uri}"))
+	r.edited = append(r.edited, "{path}", "{uri}")
+	return migrate.Of("rewrite", cmp.Or(path, "/")), err
 }
 
 var backReference = regexp.MustCompile(`\\([1-9])`)

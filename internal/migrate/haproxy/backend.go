@@ -51,13 +51,16 @@ func (c *converter) loadBalancer(b *backend, from bind, isHTTP bool) *migrate.Ma
 	b.addStrategy(lb, isHTTP)
 	c.addStickiness(lb, b, isHTTP)
 	if isHTTP {
-		lb.Add("sticky", b.stickyCookie())
+		lb.Add("sticky", c.stickyCookie(b))
 	}
 	c.addHealthCheck(lb, b, isHTTP)
 	b.addFailover(lb)
 	lb.Add("serversTransport", c.serversTransport(b, isHTTP))
 	lb.Add("sourceAddress", b.sourceAddress())
 
+	if l := b.last("retry-on"); isHTTP && l.exists() && l.text() != "conn-failure" {
+		b.lose(l, "weir retries only what cannot repeat a side effect; see the retry middleware")
+	}
 	connectTimeout := b.duration("timeout connect")
 	retries := b.number("retries", 3, migrate.MaxCount)
 	connect := migrate.Of("timeout", connectTimeout)
@@ -72,7 +75,7 @@ func (c *converter) loadBalancer(b *backend, from bind, isHTTP bool) *migrate.Ma
 	if b.anyServerHas("maxconn") {
 		lb.Set("queue", migrate.Of("timeout", cmp.Or(b.duration("timeout queue"), connectTimeout, time.Hour)))
 	}
-	lb.Set("slowStart", b.common(migrate.Note, "slowstart").duration("slowstart"))
+	lb.Set("slowStart", b.common(migrate.Lost, "slowstart").duration("slowstart"))
 	failures := 0
 	if s := b.common(migrate.Lost, "observe", "error-limit"); s.has("observe") && s.value("observe") != "none" {
 		failures = s.number("error-limit", 10, migrate.MaxCount)
@@ -101,6 +104,9 @@ func (b *backend) addStrategy(lb *migrate.Map, isHTTP bool) {
 		sample = "url_param(" + l.arg(1) + ")"
 	}
 	if key := hashKey(sample, isHTTP); key != nil {
+		if fetch, name := splitCall(l.arg(0)); fetch == "hdr" { // unlike the sample, it does not mean the last item
+			key.Set("hashBy", "{header."+name+"}")
+		}
 		lb.Set("strategy", "maglev").Merge(key)
 	} else {
 		b.lose(l, "has no translation, so weir uses round robin")
@@ -122,8 +128,8 @@ func hashKey(sample string, isHTTP bool) *migrate.Map {
 
 func (c *converter) addStickiness(lb *migrate.Map, b *backend, isHTTP bool) {
 	rules := b.all("stick on", "stick match", "stick store-request")
-	if l := b.last("option persist"); l.exists() && (len(rules) > 0 || b.has("cookie")) {
-		b.lose(l, "weir sends no returning client to a server that is down")
+	if l := b.last("option persist", "force-persist", "ignore-persist"); l.exists() && (len(rules) > 0 || b.has("cookie")) {
+		b.lose(l, "weir keeps a client on its server exactly as long as that server is up")
 	}
 	for _, l := range rules {
 		owner := b
@@ -163,14 +169,14 @@ func (b *backend) stickTable() *migrate.Map {
 	return table
 }
 
-func (b *backend) stickyCookie() *migrate.Map {
+func (c *converter) stickyCookie(b *backend) *migrate.Map {
 	l := b.last("cookie")
 	if !l.exists() || (!b.anyServerHas("cookie") && !slices.Contains(l.args, "dynamic")) {
 		return nil
 	}
 	options := b.options(l, l.from(1), `insert rewrite prefix indirect nocache postonly preserve httponly secure dynamic
 		domain= maxidle= maxlife= attr=`)
-	name := l.arg(0)
+	name := c.cookieName(b, l)
 	if !options.has("insert") {
 		name += "-server"
 		b.note(l, "weir leaves the application's cookie unchanged, and adds the cookie "+name)
@@ -194,10 +200,29 @@ func (b *backend) stickyCookie() *migrate.Map {
 	return migrate.Of("cookie", cookie)
 }
 
+// cookieName returns a name that no other backend uses, because weir's cookies are valid for only one service.
+func (c *converter) cookieName(b *backend, l line) string {
+	name := l.arg(0)
+	others := c.cookies[name]
+	c.cookies[name] = append(others, b)
+	if len(others) == 0 {
+		return name
+	}
+	values := make(map[string]bool)
+	for _, s := range b.servers {
+		values[s.value("cookie")] = true
+	}
+	isShared := func(s server) bool { return c.t.Spend(0) && values[s.value("cookie")] }
+	hasShared := func(other *backend) bool { return slices.ContainsFunc(other.servers, isShared) }
+	if len(b.servers) > 1 && slices.ContainsFunc(others, hasShared) {
+		b.lose(l, "each backend gets its own cookie, so a session may use a different server in each")
+	}
+	return fmt.Sprint(name, "-", len(others)+1)
+}
+
 // addFailover translates what happens to sessions when a server fails or returns.
 func (b *backend) addFailover(lb *migrate.Map) {
-	// Sessions on a server that is down are rarely wanted, so one server decides for all.
-	if b.common(migrate.Note, "on-marked-down").has("on-marked-down") {
+	if b.common(migrate.Lost, "on-marked-down").has("on-marked-down") {
 		lb.Set("onUnhealthy", "close")
 	}
 	if !b.anyServerHas("backup") {

@@ -3,6 +3,7 @@ package haproxy
 import (
 	"cmp"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/weirlb/weir/internal/migrate"
@@ -31,6 +32,12 @@ func (c *converter) readBinds(p *section) (binds []bind) {
 		options.addOptions(l.Position, l.from(1), bindOptions)
 		for written := range strings.SplitSeq(strings.TrimSuffix(l.arg(0), ","), ",") {
 			host, ports := migrate.SplitAddress(withoutFamily(written))
+			if migrate.IsOneOf(written, "quic4@* quic6@*") && slices.ContainsFunc(binds, func(b bind) bool {
+				return b.port() == ports && b.has("ssl")
+			}) {
+				p.note(l, "clients use TCP instead of QUIC, unless you add http3: {} to the entrypoint")
+				continue
+			}
 			if strings.ContainsAny(host, "/@") {
 				p.lose(l, "only TCP addresses can be translated")
 				continue

@@ -23,6 +23,10 @@ type check struct {
 	usesTLS bool
 	sni     string
 	started bool // a rule has used the connection
+	proxies bool // HAProxy sends a PROXY header
+	asked   bool // a rule has sent the HTTP request, or tested the response
+
+	statuses []func(code int) bool // all must accept the response
 }
 
 // checkPort returns the port of a server's check, or 0 if it is the port for traffic.
@@ -54,19 +58,21 @@ func (c *converter) addHealthCheck(lb *migrate.Map, b *backend, isHTTP bool) {
 	if !b.anyServerHas("check", "agent-check") {
 		return
 	}
-	s := b.common(migrate.Lost, "check", "check-ssl", "check-sni")
+	s := b.common(migrate.Lost, "check", "check-ssl", "check-sni", "check-send-proxy")
 	likeTraffic := !s.has("port", "addr")
 	h := &check{b: b, keys: migrate.Of("type", "tcp"), port: b.checkPort(), sni: s.value("check-sni")}
 	h.usesTLS = s.has("check-ssl") || (s.has("ssl") && likeTraffic && !s.has("no-check-ssl"))
+	h.proxies = s.has("check-send-proxy") || (s.has(proxyOptions...) && likeTraffic)
+	differs := func(other server) bool { return other.has("port", "addr") == likeTraffic }
+	if (s.has("ssl") || s.has(proxyOptions...)) && slices.ContainsFunc(b.servers, differs) {
+		b.lose(s.header(), "weir uses TLS or the PROXY protocol in the checks of all servers, or of none")
+	}
 	if s.has("check") {
 		h.translateProtocol()
 	} else {
-		b.note(s.header(), "weir also checks that the servers accept connections")
+		b.lose(s.header(), "weir also checks that the servers accept connections")
 	}
-	h.keys.Add("port", h.port)
-	if s.has("check-send-proxy") && h.port != 0 {
-		b.lose(s.last("check-send-proxy"), "weir sends no PROXY header to a separate port")
-	}
+	h.addPort(s)
 	switch {
 	case h.keys.Get("type") == "command":
 	case h.usesTLS:
@@ -89,8 +95,31 @@ func (c *converter) addHealthCheck(lb *migrate.Map, b *backend, isHTTP bool) {
 	}
 }
 
+// addPort sets the port, which in weir also decides on the PROXY header: a check sends it only without a port.
+func (h *check) addPort(model *section) {
+	b := h.b
+	own, _ := strconv.Atoi(b.servers[0].port)
+	if slices.ContainsFunc(b.servers, func(s server) bool { return s.port != b.servers[0].port }) {
+		own = 0
+	}
+	perServer := b.checkPort() == 0 && slices.ContainsFunc(b.servers, func(s server) bool { return s.checkPort() != 0 })
+	switch hasHeader := model.has(proxyOptions...); {
+	case perServer && h.port != 0:
+		b.close(model.header(), "weir prefers each server's port to the port of connect")
+	case h.proxies && (!hasHeader || perServer || (h.port != 0 && h.port != own)):
+		b.lose(model.header(), "weir's checks send a PROXY header only where its traffic does")
+	case h.proxies:
+		h.port = 0
+	case hasHeader && h.port == 0 && own == 0:
+		b.lose(model.header(), "weir's checks send a PROXY header where its traffic does")
+	case hasHeader && h.port == 0:
+		h.port = own
+	}
+	h.keys.Add("port", h.port)
+}
+
 func (h *check) addTiming() {
-	s := h.b.common(migrate.Note, "inter", "fastinter", "downinter", "fall", "rise")
+	s := h.b.common(migrate.Lost, "inter", "fastinter", "downinter", "fall", "rise")
 	interval := cmp.Or(s.duration("inter"), 2*time.Second)
 	h.keys.SetUnless("interval", interval, 2*time.Second)
 	h.keys.SetUnless("fastInterval", cmp.Or(s.duration("fastinter"), interval), min(interval, time.Second/2))
@@ -128,21 +157,23 @@ func (h *check) translateProtocol() {
 	case "option httpchk":
 		h.startHTTP(l)
 	case "option mysql-check":
-		h.keys.Set("type", "mysql").Add("user", h.b.options(l, l.args, "user= post-41 pre-41").value("user"))
+		h.keys.Set("type", "mysql").Set("strict", true)
+		h.keys.Add("user", h.b.options(l, l.args, "user= post-41 pre-41").value("user"))
 	case "option pgsql-check":
-		h.keys.Set("type", "postgres").Add("user", h.b.options(l, l.args, "user=").value("user"))
+		h.keys.Set("type", "postgres").Set("strict", true)
+		h.keys.Add("user", h.b.options(l, l.args, "user=").value("user"))
 	case "option ssl-hello-chk":
 		h.keys.Set("type", "tls")
 	case "option redis-check":
 		h.send("PING\r\n")
-		h.expect("+PONG")
+		h.expect("+PONG\r\n")
 	case "option ldap-check":
 		h.send(ldapBind)
 		h.expect(ldapSuccess)
 	case "option smtpchk":
-		h.expect("220")
+		h.match(`^2\d\d[ \r]`)
 		h.send(cmp.Or(l.text(), "HELO localhost") + "\r\n")
-		h.expect("250")
+		h.match(`^2\d\d[- \r]`)
 		h.send("QUIT\r\n")
 	case "option external-check":
 		h.keys.Set("type", "command").Set("command", []string{cmp.Or(h.b.value("external-check command"), "false")})
@@ -150,7 +181,12 @@ func (h *check) translateProtocol() {
 	}
 	h.applyRules("http-check", l.Keyword == "option httpchk", h.httpRule)
 	h.applyRules("tcp-check", l.Keyword == "option tcp-check", h.tcpRule)
-	if len(h.steps) == 1 {
+	if len(h.statuses) > 0 || h.keys.Get("expect") != nil { // any expect rule replaces the default of 2xx and 3xx
+		if !h.b.t.ExpectStatus(h.keys, h.b.last("http-check").Position, h.accepts) {
+			h.b.close(h.b.last("http-check"), "matches no status")
+		}
+	}
+	if len(h.steps) == 1 && h.steps[0].Get("regex") == nil {
 		h.keys.Merge(h.steps[0])
 	} else {
 		h.keys.Add("steps", h.steps)
@@ -159,8 +195,7 @@ func (h *check) translateProtocol() {
 
 func (h *check) applyRules(keyword string, enabled bool, translate func(line) error) {
 	rules := h.b.all(keyword)
-	isOwn := func(l line) bool { return l.File == h.b.at.File && l.Line > h.b.at.Line }
-	rules = rules[max(slices.IndexFunc(rules, isOwn), 0):] // a backend's rules replace inherited rules
+	rules = rules[max(slices.IndexFunc(rules, h.b.isOwn), 0):] // a backend's rules replace inherited rules
 	for _, l := range rules {
 		if i := slices.Index(l.args, "comment"); i >= 0 && l.arg(i-1) != "string" {
 			l.args = slices.Concat(l.args[:i], l.from(i+2))
@@ -188,7 +223,8 @@ func (h *check) connect(l line) error {
 	h.started = true
 	options := h.b.options(l, l.from(1), "default port= ssl sni= alpn= linger send-proxy")
 	h.port = options.number("port", h.port, 65535)
-	h.usesTLS = options.has("ssl") || (h.usesTLS && (options.has("default") || len(l.args) == 1))
+	h.usesTLS = options.has("ssl") || (h.usesTLS && options.has("default"))
+	h.proxies = options.has("send-proxy") || (h.proxies && options.has("default"))
 	h.sni = cmp.Or(options.value("sni"), h.sni)
 	return nil
 }
@@ -204,6 +240,12 @@ func (h *check) expect(data string) {
 	h.steps[len(h.steps)-1].Set("expect", migrate.Payload(data))
 }
 
+func (h *check) match(pattern string) { h.steps = append(h.steps, migrate.Of("regex", pattern)) }
+
+func (h *check) accepts(code int) bool {
+	return !slices.ContainsFunc(h.statuses, func(accepts func(int) bool) bool { return !accepts(code) })
+}
+
 func (h *check) tcpRule(l line) error {
 	const maxSteps = 32
 	h.started = true
@@ -212,6 +254,10 @@ func (h *check) tcpRule(l line) error {
 		add, l.args = h.expect, l.from(1)
 	}
 	data, err := checkData(l.args)
+	if err != nil && l.arg(0) == "rstring" && len(l.args) == 2 {
+		add, data = h.match, l.arg(1)
+		_, err = regexp.Compile(data)
+	}
 	if len(h.steps) == maxSteps {
 		return errors.New("the check has too many steps")
 	}
@@ -264,9 +310,9 @@ func (h *check) setRequest(l line, method, path string) {
 	}
 	path = absoluteURL.ReplaceAllString(path, "/")
 	switch {
-	case path == "" || path == "*":
+	case path == "":
 	case path[0] != '/':
-		h.b.note(l, "has no valid path, so weir requests /")
+		h.b.close(l, "weir can request only a path that starts with /: write it like GET /health")
 	case strings.ContainsAny(path, " \t\r\n"):
 		h.b.close(l, "the path contains white space")
 	default:
@@ -278,8 +324,11 @@ func (h *check) setHeader(name, value string) {
 	switch strings.ToLower(name) {
 	case "connection", "content-length":
 	case "host":
-		host, _ := migrate.SplitAddress(value)
-		h.keys.Add("hostname", host)
+		if strings.Contains(value, ":") {
+			h.keys.At("headers").Set("Host", value)
+		} else {
+			h.keys.Add("hostname", value)
+		}
 	default:
 		h.keys.At("headers").Set(name, value)
 	}
@@ -291,10 +340,13 @@ func (h *check) httpRule(l line) error {
 		h.b.lose(l, migrate.ErrUnsupported)
 		return nil
 	case "send":
-		h.started = true
+		if h.asked {
+			return errors.New("only one request, before all expect rules, can be translated")
+		}
+		h.started, h.asked = true, true
 		return h.httpSend(l)
 	case "expect":
-		h.started = true
+		h.started, h.asked = true, true
 		return h.httpExpect(l)
 	}
 	return migrate.ErrUnsupported
@@ -332,13 +384,15 @@ func (h *check) httpExpect(l line) error {
 		return err
 	}
 	pattern, err := regexp.Compile(l.arg(2))
-	ranges := strings.Split(l.arg(2), ",")
-	matches := func(code int) bool {
-		return negated != (pattern.MatchString(strconv.Itoa(code)) || migrate.InRanges(code, ranges, "-"))
+	if err != nil || len(l.args) != 3 || !h.b.t.Spend(400*len(l.arg(2))) {
+		return cmp.Or(err, migrate.ErrUnsupported)
 	}
-	if err != nil || !h.b.t.ExpectStatus(h.keys, l.Position, matches) {
-		return errors.New("matches no status")
-	}
+	h.statuses = append(h.statuses, func(code int) bool {
+		if l.arg(1) == "rstatus" {
+			return negated != pattern.MatchString(strconv.Itoa(code))
+		}
+		return negated != migrate.InRanges(code, strings.Split(l.arg(2), ","), "-")
+	})
 	return nil
 }
 

@@ -23,6 +23,15 @@ type choice struct {
 	backend *backend
 }
 
+// aclNames returns the condition if it consists of names, which cannot be secret.
+func (c choice) aclNames() string {
+	_, words := splitCondition(c.line.args)
+	if slices.Contains(words, "}") {
+		return ""
+	}
+	return strings.Join(words, " ")
+}
+
 func isHTTP(p *section) bool { return p.value("mode") == "http" }
 
 // usesHTTP is also true for a TCP frontend that has only HTTP backends.
@@ -58,6 +67,7 @@ func (c *converter) readFrontend(p *section) *frontend {
 type route struct {
 	when    migrate.Condition
 	backend *backend
+	comment string
 }
 
 // routes translates the choices of a frontend. Clients that might meet a condition without a translation get no
@@ -74,7 +84,7 @@ func (s scope) routes(f *frontend, editedVariables []string) (routes []route) {
 			}
 		}
 		if certain := when.Certainly(); certain != nil {
-			routes = append(routes, route{certain, choice.backend})
+			routes = append(routes, route{certain, choice.backend, choice.aclNames()})
 		}
 		if when.Doubt() != "" {
 			routes = append(routes, route{when: s.widen(choice.line, when)})
@@ -120,6 +130,25 @@ func (s scope) rejected() (rejected migrate.Condition) {
 		}
 	}
 	return rejected
+}
+
+// acceptList returns the admitted clients if the tcp-request rules accept some combinations of tests, and reject the
+// rest. The negation of such a list would grow exponentially. For other rules, it returns nil.
+func (s scope) acceptList() (admitted migrate.Condition) {
+	rules := slices.DeleteFunc(s.all("tcp-request"), func(l line) bool { return l.arg(0) == "inspect-delay" })
+	if len(rules) < 3 || rules[len(rules)-1].text() != "content reject" {
+		return nil
+	}
+	for _, l := range rules[:len(rules)-1] {
+		if !strings.HasPrefix(l.text(), "content accept if ") {
+			return nil
+		}
+		admitted = admitted.Or(s.condition(l))
+	}
+	if admitted.Doubt() != "" || len(admitted.Tests()) == len(admitted) {
+		return nil
+	}
+	return admitted
 }
 
 // entryPoint returns the name and the settings that do not depend on the mode.
@@ -169,9 +198,18 @@ func (c *converter) writeTCPFrontend(f *frontend, showsNames bool) {
 			return
 		}
 		s := scope{section: f.section, c: c, bind: b}
-		l := migrate.Listener{At: b.at, Address: b.address, TLS: c.routerTLS(f, b), Refused: s.rejected()}
+		l := migrate.Listener{At: b.at, Address: b.address, TLS: c.routerTLS(f, b)}
+		admitted := s.acceptList()
+		if admitted == nil {
+			admitted, l.Refused = migrate.Constant(true), s.rejected()
+		}
 		l.Name, l.Settings = f.entryPoint(b)
 		for _, r := range s.routes(f, nil) {
+			r.when = r.when.And(admitted)
+			if doubt := r.when.Doubt(); doubt != "" {
+				f.close(f.header(), doubt)
+				break
+			}
 			l.Routes = append(l.Routes, s.tcpRoutes(r)...)
 		}
 		if f.closed || b.closed {

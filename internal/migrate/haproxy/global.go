@@ -133,6 +133,9 @@ func (c *converter) writeSockets() {
 // writeResolver makes the name servers that a server uses weir's default.
 func (c *converter) writeResolver(reference line) {
 	resolvers := c.resolvers[reference.arg(0)]
+	if resolvers == nil && reference.arg(0) == "default" { // built in: the system's name servers
+		return
+	}
 	if resolvers == nil {
 		c.global.lose(reference, "the section is missing")
 		return
@@ -151,4 +154,8 @@ func (c *converter) writeResolver(reference line) {
 	if len(addresses) > 0 && c.t.Define("resolvers", "default", migrate.Of("nameservers", addresses)) != "default" {
 		resolvers.lose(reference, "weir resolves the names of all servers with the first resolver")
 	}
+}
+
+func (c *converter) hasAdminSocket() bool {
+	return slices.ContainsFunc(c.global.all("stats socket"), func(l line) bool { return slices.Contains(l.args, "admin") })
 }

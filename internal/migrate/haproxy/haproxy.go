@@ -16,9 +16,10 @@ type converter struct {
 	defaults  map[string]*section // by name; "" is the latest
 	userLists map[string]*section
 	resolvers map[string]*section
-	proxies   []*section          // frontend, backend and listen, in order
-	backends  map[string]*backend // by name
-	patterns  map[string][]string // by file
+	proxies   []*section            // frontend, backend and listen, in order
+	backends  map[string]*backend   // by name
+	patterns  map[string][]string   // by file
+	cookies   map[string][]*backend // by the name of their cookie
 }
 
 // Translate reads files or directories, like HAProxy's option -f.
@@ -46,6 +47,7 @@ func Translate(t *migrate.Translation, paths ...string) error {
 		resolvers: make(map[string]*section),
 		backends:  make(map[string]*backend),
 		patterns:  make(map[string][]string),
+		cookies:   make(map[string][]*backend),
 	}
 	c.readSections(lines)
 	c.readBackends()
@@ -140,6 +142,7 @@ func (c *converter) readBackends() {
 		if mode := p.last("mode"); mode.exists() && !migrate.IsOneOf(mode.arg(0), "tcp http") {
 			p.close(mode, migrate.ErrUnsupported)
 		}
+		dropReplacedStats(p)
 		misplaced := map[string]string{"frontend": "server server-template", "backend": "bind use_backend"}
 		for _, l := range p.all(strings.Fields(misplaced[p.at.Keyword])...) {
 			p.lose(l, "is not valid in a "+p.at.Keyword)

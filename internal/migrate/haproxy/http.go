@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/weirlb/weir/internal/migrate"
@@ -14,6 +15,7 @@ type httpRoute struct {
 	when        migrate.Condition
 	middlewares []string
 	service     string
+	comment     string
 }
 
 func (c *converter) writeHTTPFrontend(f *frontend) {
@@ -22,10 +24,12 @@ func (c *converter) writeHTTPFrontend(f *frontend) {
 			continue
 		}
 		tls := c.routerTLS(f, b)
-		routes, testsPath := scope{section: f.section, c: c, bind: b, isHTTP: true}.httpRoutes(f)
+		routes := scope{section: f.section, c: c, bind: b, isHTTP: true}.httpRoutes(f)
 		name, settings := f.entryPoint(b)
 		if slices.ContainsFunc(f.backends, func(b *backend) bool { return len(b.servers) > 0 }) {
-			settings.Merge(f.httpSettings(testsPath))
+			settings.Merge(f.httpSettings())
+		} else {
+			settings.At("http").Set("rawPath", true)
 		}
 		name = c.t.Define("entryPoints", name, migrate.Of("address", b.address).Merge(settings))
 		for i, r := range routes {
@@ -48,7 +52,7 @@ func (c *converter) writeHTTPFrontend(f *frontend) {
 				if tls != nil {
 					router.Set("tls", tls)
 				}
-				c.t.Define("http.routers", routerName, router)
+				c.t.Root.At("http", "routers").Comment(c.t.Define("http.routers", routerName, router), r.comment)
 			}
 		}
 	}
@@ -60,12 +64,12 @@ func (c *converter) closing(others []string) []string {
 	return slices.Compact(slices.Concat([]string{c.t.Define("http.middlewares", "closed", refuse)}, others))
 }
 
-func (f *frontend) httpSettings(testsPath bool) *migrate.Map {
+func (f *frontend) httpSettings() *migrate.Map {
 	client := f.duration("timeout client")
 	request := cmp.Or(f.duration("timeout http-request"), client)
-	timeouts := migrate.Of().SetUnless("readTimeout", cmp.Or(request, time.Minute), time.Minute)
-	if request != client {
-		timeouts.Set("sendTimeout", client)
+	timeouts := migrate.Of().SetUnless("readTimeout", client, time.Minute)
+	if request != client || client == 0 {
+		timeouts.Set("readHeaderTimeout", cmp.Or(request, time.Minute))
 	}
 	timeouts.Add("idleTimeout", cmp.Or(f.duration("timeout http-keep-alive"), request))
 	timeouts.Set("streamIdleTimeout", f.idleTimeout(0))
@@ -73,20 +77,20 @@ func (f *frontend) httpSettings(testsPath bool) *migrate.Map {
 	if f.has("option httpclose") {
 		transport.Set("keepAliveMaxRequests", 1)
 	}
-	settings := migrate.Of("transport", transport, "forwardedHeaders", migrate.Of("insecure", true))
-	settings.Comment("forwardedHeaders", "HAProxy passes on any client's X-Forwarded-* headers. Consider trustedIPs.")
-	if !testsPath { // otherwise, servers must get the path that the rules have seen
-		settings.At("http").Set("sanitizePath", false)
-	}
-	return settings
+	return migrate.Of(
+		"transport", transport,
+		"forwardedHeaders", migrate.Of("insecure", true, "addNone", true),
+		"http", migrate.Of("rawPath", true),
+	)
 }
 
-// httpRoutes returns the routes of a frontend in order, and whether a middleware depends on the path.
-func (s scope) httpRoutes(f *frontend) (routes []httpRoute, testsPath bool) {
-	front := s.translateRules()
-	testsPath = front.testsPath
+// httpRoutes returns the routes of a frontend in order.
+func (s scope) httpRoutes(f *frontend) (routes []httpRoute) {
+	front := s.translateRules("frontend", nil)
 	if l := s.last("monitor-uri"); l.exists() {
-		when := s.expression([]string{"path", l.arg(0)}).And(s.rejected().Not())
+		path, query, _ := strings.Cut(l.arg(0), "?")
+		hasQuery := matching(migrate.Matcher("RawQueryRegexp", "^"+regexp.QuoteMeta(query)+"$"))
+		when := matching(migrate.Matcher("Path", path)).And(hasQuery).And(s.rejected().Not())
 		if when.Doubt() != "" {
 			s.lose(l, when.Doubt())
 		}
@@ -103,12 +107,12 @@ func (s scope) httpRoutes(f *frontend) (routes []httpRoute, testsPath bool) {
 		if isEmpty && len(choices) == 1 && len(front.pages) > 0 && len(front.middlewares) == 0 {
 			break // only statistics
 		}
-		forward := httpRoute{when: migrate.Constant(true), service: s.c.httpService(r.backend, s.bind)}
+		forward := httpRoute{when: migrate.Constant(true), service: s.c.httpService(r.backend, s.bind), comment: r.comment}
+		forward.middlewares = s.forwarded(r.backend)
 		targets := []httpRoute{forward}
 		if r.backend != nil && r.backend.section != s.section {
-			back := scope{section: r.backend.section, c: s.c, bind: s.bind, isHTTP: true}.translateRules()
-			testsPath = testsPath || back.testsPath
-			forward.middlewares = back.middlewares
+			back := scope{section: r.backend.section, c: s.c, bind: s.bind, isHTTP: true}.translateRules("backend", front.edited)
+			forward.middlewares = slices.Concat(back.middlewares, forward.middlewares)
 			targets = append(back.pages, forward)
 		}
 		for _, target := range targets {
@@ -120,18 +124,5 @@ func (s scope) httpRoutes(f *frontend) (routes []httpRoute, testsPath bool) {
 			routes = append(routes, target)
 		}
 	}
-	return routes, testsPath
-}
-
-// stockErrorFile matches the pages that HAProxy's packages install.
-var stockErrorFile = regexp.MustCompile(`haproxy/(errors|errorfiles)/\d{3}\.http$|^/dev/null$`)
-
-func (s scope) reportErrorFiles() {
-	for _, l := range s.all("errorfile") {
-		if stockErrorFile.MatchString(l.arg(1)) {
-			s.note(l, "weir sends its own error page")
-		} else {
-			s.lose(l, "weir sends its own error page; see the errors middleware")
-		}
-	}
+	return routes
 }

@@ -41,6 +41,7 @@ var globalKeywords = []keywords{
 	{noted, "weir uses TLS 1.2 or later with its own cipher suites", "ssl-default-server-*"},
 	{noted, "weir offers all cipher suites of TLS 1.3", "ssl-default-bind-ciphersuites"},
 	{noted, "see engine.upgradeDrainTimeout and transport.lifeCycle", "hard-stop-after grace close-spread-time"},
+	{noted, "weir accepts connections without this delay", "maxconnrate maxsessrate maxsslrate"},
 	{lost, "has no translation", "*"},
 }
 
@@ -48,14 +49,15 @@ var proxyKeywords = []keywords{
 	{translated, "", `mode bind maxconn disabled enabled default_backend use_backend acl balance server server-template
 		default-server source retries cookie stick-table stick:on stick:match stick:store-request log
 		tcp-request http-request http-response http-after-response redirect block reqadd rspadd reqdel reqidel rspdel
-		rspidel reqrep monitor-uri errorfile compression:algo compression:type http-check tcp-check external-check:command
+		rspidel reqrep monitor-uri compression:algo compression:type http-check tcp-check external-check:command
 		timeout:client timeout:server timeout:connect timeout:check timeout:queue timeout:tunnel timeout:http-request
 		timeout:http-keep-alive option:allbackups option:forwardfor option:httpclose option:tcplog option:httplog
 		option:httpslog option:dontlognull option:dontlog-normal stats:enable stats:uri stats:auth stats:realm
-		stats:http-request stats:scope stats:refresh stats:hide-version stats:show-* stats:admin option:persist ` + checkOptions},
+		stats:http-request stats:scope stats:refresh stats:hide-version stats:show-* stats:admin option:persist
+		force-persist ignore-persist option:forwarded retry-on ` + checkOptions},
 	{needless, "", `description id guid backlog bind-process fullconn hash-type http-reuse max-keep-alive-queue
 		load-server-state-from-file server-state-file-name clitcpka-* srvtcpka-* external-check:path compression:offload
-		timeout:tarpit option:redispatch option:tcpka option:clitcpka option:srvtcpka option:http-server-close
+		dynamic-cookie-key timeout:tarpit option:redispatch option:tcpka option:clitcpka option:srvtcpka option:http-server-close
 		option:http-keep-alive option:http-pretend-keepalive option:http-use-htx option:http-no-delay option:splice-*
 		option:tcp-smart-* option:contstats option:socket-stats option:abortonclose option:nolinger
 		option:log-health-checks option:independent-streams option:independant-streams option:http-ignore-probes
@@ -63,14 +65,14 @@ var proxyKeywords = []keywords{
 	{noted, "weir writes only the formats tcplog and httplog, at the end of a connection or request", `log-format*
 		error-log-format log-tag capture declare unique-id-format option:logasap option:log-separate-errors`},
 	{noted, "weir sends no mail: alert on its metrics", "email-alert"},
+	{noted, "weir sends its own error pages; see the errors middleware", "errorfile errorfiles"},
 	{noted, "the idle timeout also applies to half-closed connections", "timeout:client-fin timeout:server-fin"},
-	{noted, "weir balances each request separately", "option:prefer-last-server"},
-	{noted, "weir retries only what cannot repeat a side effect; see the retry middleware", "retry-on"},
+	{lost, "weir balances each request separately", "option:prefer-last-server"},
 	{noted, "see transport.lifeCycle", "grace"},
 	{closes, "has no translation", "option:checkcache option:http-restrict-req-hdr-names"},
-	{lost, "has no translation", `option:* timeout:* stick:* compression:* appsession persist force-persist
-		ignore-persist hash-* errorloc* errorfiles http-error monitor monitor-net unique-id-header http-send-name-header
-		rsprep rspirep dynamic-cookie-key dispatch transparent`},
+	{lost, "has no translation", `option:* timeout:* stick:* compression:* appsession persist
+		hash-* errorloc* http-error monitor monitor-net unique-id-header http-send-name-header
+		rsprep rspirep dispatch transparent`},
 }
 
 const checkOptions = `option:httpchk option:tcp-check option:mysql-check option:pgsql-check option:redis-check
@@ -101,9 +103,9 @@ var serverOptions = []keywords{
 		tls-tickets allow-0rtt npn= ws= stick check-alpn=`},
 	{noted, "weir uses TLS 1.2 or later with its own cipher suites", `ciphers= ciphersuites= ssl-max-ver=
 		force-tlsv12`},
-	{noted, "weir has one queue for all servers; see queue.limit", "maxqueue="},
-	{noted, "weir always allows maxconn connections", "minconn="},
-	{noted, "weir ejects the server for passiveHealthCheck.ejectionTime", "on-error="},
+	{lost, "weir has one queue for all servers; see queue.limit", "maxqueue="},
+	{lost, "weir always allows maxconn connections", "minconn="},
+	{lost, "weir ejects the server for passiveHealthCheck.ejectionTime", "on-error="},
 	{lost, "has no translation", "agent-addr= redir= non-stick resolve-net= check-proto= hash-key= force-tlsv10 force-tlsv11"},
 	{closes, "has no translation", "crl-file= namespace= socks4= interface="},
 }

@@ -5,6 +5,7 @@ import (
 	"crypto/sha1"
 	"encoding/base64"
 	"errors"
+	"regexp"
 	"strings"
 
 	"github.com/weirlb/weir/internal/migrate"
@@ -28,7 +29,7 @@ func (t *loginTest) test(userList string) (migrate.Condition, error) {
 func (r *ruleSet) addLogin(l line, realm string) error {
 	r.login = &loginTest{passes: true}
 	defer func() { r.login = nil }()
-	if r.pending(l) != nil {
+	if r.condition(l) != nil {
 		return errors.New("only a condition that a successful http_auth ends can be translated")
 	}
 	r.login.passes = false
@@ -44,8 +45,12 @@ func (r *ruleSet) addLogin(l line, realm string) error {
 	return nil
 }
 
+// unquotable matches what weir does not allow in a realm, which is only a label.
+var unquotable = regexp.MustCompile(`["\\]|[^ -~]`)
+
 func (r *ruleSet) requireLogin(when migrate.Condition, users []string, realm string) {
 	r.flush()
+	realm = unquotable.ReplaceAllString(realm, " ")
 	name := r.define("login", migrate.Of("basicAuth", migrate.Of("users", users, "realm", realm)))
 	if !when.Always() {
 		rules := migrate.Of("request", r.conditional(when, migrate.Of("status", 401)))

@@ -16,14 +16,19 @@ var methodForms = map[string]string{
 	"dir": "(?:^|[/?])%s(?:[/?]|$)", "dom": "(?:^|[/?.:])%s(?:[/?.:]|$)",
 }
 
-// inList makes a form match each value of a comma-separated header.
-var inList = strings.NewReplacer("^", `(?:^|,\s*)`, "$", `(?:\s*,|$)`)
-
 // regexp returns an expression that matches what any of the patterns matches.
 func (m match) regexp() string {
 	if m.method == "found" {
-		return "."
+		return "^"
 	}
+	form := methodForms[m.method]
+	if m.ignoreCase {
+		form = "(?i)" + form
+	}
+	return fmt.Sprintf(form, m.alternatives())
+}
+
+func (m match) alternatives() string {
 	var alternatives []string
 	for _, pattern := range m.patterns {
 		if m.method != "reg" {
@@ -35,20 +40,7 @@ func (m match) regexp() string {
 	if len(alternatives) > 1 {
 		text = "(?:" + text + ")"
 	}
-	form := methodForms[m.method]
-	if migrate.IsOneOf(m.fetch, "hdr req.hdr") && !strings.EqualFold(m.argument, "host") {
-		form = inList.Replace(form)
-		if rest, anchored := strings.CutPrefix(text, "^"); anchored {
-			text = inList.Replace("^") + rest
-		}
-		if rest, anchored := strings.CutSuffix(text, "$"); anchored && !strings.HasSuffix(rest, `\`) {
-			text = rest + inList.Replace("$")
-		}
-	}
-	if m.ignoreCase {
-		form = "(?i)" + form
-	}
-	return fmt.Sprintf(form, text)
+	return text
 }
 
 // each returns one matcher for each pattern.
@@ -78,21 +70,36 @@ func (m match) test(subject migrate.Subject, variable string, matchers []string)
 	return migrate.If(migrate.Test{Subject: subject, Matchers: matchers, Variable: variable, Regexp: m.regexp()}), nil
 }
 
-func (m match) hostTest(subject migrate.Subject, variable, matcher string) (migrate.Condition, error) {
-	m.ignoreCase = true
-	if m.method == "str" && m.every(migrate.IsHostName) {
-		return m.test(subject, variable, m.each(matcher))
+// inText changes a test for a variable that is empty where HAProxy has no sample, which no pattern matches.
+func (m match) inText() (match, error) {
+	if m.method == "found" {
+		return match{method: "reg", patterns: []string{"."}}, nil
 	}
-	return m.test(subject, variable, m.byRegexp(matcher))
+	if empty, _ := regexp.MatchString(m.regexp(), ""); empty {
+		return m, errors.New("weir cannot tell an empty value from a missing one")
+	}
+	return m, nil
+}
+
+func (m match) serverNameTest() (migrate.Condition, error) {
+	m.ignoreCase = true
+	m, err := m.inText()
+	switch {
+	case err != nil:
+		return nil, err
+	case m.method == "str" && m.every(migrate.IsHostName):
+		return m.test(migrate.Handshake, "", m.each("HostSNI"))
+	}
+	return m.test(migrate.Handshake, "", m.byRegexp("HostSNI"))
 }
 
 var (
-	portSuffix   = regexp.MustCompile(`:\d+$`)
 	withoutSlash = regexp.MustCompile(`^\^\w[^|]*$`)
-	plainPath    = regexp.MustCompile(`^/[\w./~-]*$`)
+	plainPath    = regexp.MustCompile(`^/(\.?[\w~-][\w.~-]*/?)*$`)
+	plainValue   = regexp.MustCompile(`^[\w.~%+/:@-]+$`)
 
-	// abnormal matches the patterns that look for what weir's normalization removes from a path, or encodes.
-	abnormal = regexp.MustCompile(`\.\.|\\\.\\\.|//|/\./|[%"<>]|[^!-~]`)
+	// decoded matches the patterns with characters that routers may decode in a path.
+	decoded = regexp.MustCompile(`[%"<>]|[^!-~]`)
 )
 
 // requestTest translates a test of an HTTP request. The test has no matchers if only a middleware can apply it.
@@ -101,41 +108,77 @@ func (m match) requestTest() (migrate.Condition, error) {
 	if m.argument != "" {
 		sample += "(" + m.argument + ")"
 	}
-	variable := variableOf(sample)
-	var matchers []string
-	switch {
-	case variable == "{hostPort}":
-		for i, pattern := range m.patterns {
-			m.patterns[i] = portSuffix.ReplaceAllString(pattern, "")
-		}
-		return m.hostTest(migrate.Request, "{host}", "Host")
-	case variable == "{tls.serverName}": // routers know only the Host header, which browsers set to the same name
-		return m.hostTest(migrate.Request, variable, "Host")
+	switch variable := variableOf(sample); {
+	case m.argument != "" && migrate.IsOneOf(m.fetch, "hdr req.hdr"):
+		return m.headerTest("item", "HeaderItem")
+	case m.argument != "" && m.fetch == "req.fhdr":
+		return m.headerTest("line", "Header")
+	case migrate.IsOneOf(variable, "{cookie.* {query.*"):
+		return m.pairTest()
 	case variable == "{path}" || variable == "{uri}":
-		if slices.ContainsFunc(m.patterns, abnormal.MatchString) {
-			return nil, errors.New("weir tests the normalized path, which this pattern may not match")
-		}
 		if withoutSlash.MatchString(m.regexp()) {
 			return nil, errors.New("it never matches, because a path starts with a slash")
 		}
-		matchers = m.pathMatchers(variable == "{uri}")
+		return m.test(migrate.Request, variable, m.pathMatchers(variable == "{uri}"))
 	case variable == "{method}" && m.method == "str":
-		m.patterns = strings.Fields(strings.ToUpper(strings.Join(m.patterns, " ")))
-		matchers = m.each("Method")
-	case strings.HasPrefix(variable, "{header."):
-		matchers = m.byRegexp("Header", m.argument)
-	case strings.HasPrefix(variable, "{query."):
-		matchers = m.byRegexp("Query", m.argument)
-	case !strings.HasPrefix(variable, "{cookie.") && variable != "{cert.commonName}" && variable != "{query}":
+		if !m.ignoreCase && !m.every(func(p string) bool { return p == strings.ToUpper(p) }) {
+			return nil, errors.New("write the method in capitals")
+		}
+		return m.test(migrate.Request, variable, m.each("Method"))
+	case migrate.IsOneOf(variable, "{tls.serverName} {cert.commonName}"), variable == "{query}" && m.method != "found":
+		m, err := m.inText()
+		if err != nil {
+			return nil, err
+		}
+		return m.test(migrate.Request, variable, nil)
+	}
+	return nil, migrate.ErrUnsupported
+}
+
+func (m match) headerTest(part, matcher string) (migrate.Condition, error) {
+	when, err := m.test(migrate.Request, "{header."+m.argument+"}", m.byRegexp(matcher, m.argument))
+	if err == nil {
+		when[0][0].Any = part
+	}
+	return when, err
+}
+
+// earlierCookies matches the start of a Cookie header up to a name. Values may contain quoted separators.
+const earlierCookies = `^(?:[^=;,]*(?:=(?:[^";,]|"(?:[^"\\]|\\.)*")*)?[;,])*\s*`
+
+// pairTest tests all parameters or cookies with a name, without decoding them.
+func (m match) pairTest() (migrate.Condition, error) {
+	hasPatterns := len(m.patterns) > 0 && m.every(plainValue.MatchString)
+	if m.method != "found" && (!hasPatterns || !migrate.IsOneOf(m.method, "str beg")) {
 		return nil, migrate.ErrUnsupported
 	}
-	return m.test(migrate.Request, variable, matchers)
+	value := m.alternatives()
+	if m.ignoreCase {
+		value = "(?i:" + value + ")"
+	}
+	isCookie := families[m.fetch] == "cookie"
+	start, equals, end := "(?:^|[&;])", "=", "(?:[&;]|$)"
+	if isCookie {
+		start, equals, end = earlierCookies, `\s*=\s*`, `\s*(?:[;,]|$)`
+	}
+	if m.method != "str" {
+		end = ""
+	}
+	if isCookie && m.method == "found" {
+		end = "." // HAProxy overlooks an empty cookie at the end of a line
+	}
+	whole := match{method: "reg", patterns: []string{start + regexp.QuoteMeta(m.argument) + equals + value + end}}
+	if isCookie {
+		whole.argument = "Cookie"
+		return whole.headerTest("line", "Header")
+	}
+	return whole.test(migrate.Request, "{query}", whole.byRegexp("RawQuery"))
 }
 
 func (m match) pathMatchers(withQuery bool) []string {
 	isPlain := m.every(plainPath.MatchString)
 	switch {
-	case withQuery && (!isPlain || m.method != "beg"):
+	case withQuery && (!isPlain || m.method != "beg"), slices.ContainsFunc(m.patterns, decoded.MatchString):
 		return nil
 	case isPlain && !m.ignoreCase && m.method == "str":
 		return m.each("Path")

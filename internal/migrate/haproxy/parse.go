@@ -48,6 +48,8 @@ func (p *parser) parse(file string) (lines []line, err error) {
 		words, err := p.split(strings.TrimRight(raw, "\r\n"))
 		switch {
 		case err != nil || len(words) == 0:
+		case !p.t.Spend(len(words)):
+			return nil, at.Errorf("the input is too complex: convert it in several parts")
 		case migrate.IsOneOf(words[0], ".if .elif .else .endif"):
 			err = p.branch(words[0], strings.Join(words[1:], ""))
 		case slices.ContainsFunc(p.blocks, func(b conditionalBlock) bool { return !b.active }):

@@ -23,16 +23,16 @@ type ruleSet struct {
 	middlewares []string
 	pages       []httpRoute // statistics and metrics
 	edited      []string    // the variables that rules change, in lowercase
-	testsPath   bool
-	answersAll  bool // no request reaches a backend
+	role        string      // frontend, backend or stats; it starts the names of variables
+	flags       int         // variables so far
+	answersAll  bool        // no request reaches a backend
 
 	request, response []*migrate.Map    // not yet in a middleware
 	allowed           migrate.Condition // requests that skip the remaining rules of the current keyword
 }
 
-func (s scope) translateRules() *ruleSet {
-	r := &ruleSet{scope: s}
-	s.reportErrorFiles()
+func (s scope) translateRules(role string, edited []string) *ruleSet {
+	r := &ruleSet{scope: s, role: role, edited: slices.Clone(edited)}
 	const closeConnection = 444
 	r.addRequestRule(s.rejected(), migrate.Of("status", closeConnection))
 	for _, keyword := range requestKeywords {
@@ -40,8 +40,8 @@ func (s scope) translateRules() *ruleSet {
 			r.addStats()
 		}
 		r.addRequestRules(s.all(keyword))
+		r.allowed = nil
 	}
-	r.addForwardFor()
 	for _, keyword := range responseKeywords {
 		for _, l := range s.all(keyword) {
 			r.addResponseRule(modernRule(l))
@@ -101,11 +101,52 @@ func (r *ruleSet) addRequestRules(lines []line) {
 			r.addRequestRule(r.widen(l, when), migrate.Of("status", 503))
 		}
 	}
-	r.allowed = nil
 }
 
 // pending returns the condition of a rule, without the requests that an earlier rule has allowed.
 func (r *ruleSet) pending(l line) migrate.Condition { return r.condition(l).And(r.allowed.Not()) }
+
+// setFlag adds rules that record in a variable that a condition holds. It returns the test of that variable, whose size
+// is constant, and whose result later edits do not change.
+func (r *ruleSet) setFlag(name string, when migrate.Condition) migrate.Condition {
+	r.addRequestRule(when, migrate.Of("set", migrate.Of(r.role+name, "true")))
+	return migrate.If(migrate.Test{Subject: migrate.Request, Variable: "{var." + r.role + name + "}"})
+}
+
+func (r *ruleSet) allow(l line) {
+	when := r.condition(l)
+	if doubt := when.Doubt(); doubt != "" {
+		r.t.Report(migrate.Closed, l.Position, "%s; weir applies the later rules to requests that might match", doubt)
+	}
+	when = when.Certainly()
+	switch {
+	case when.Always():
+		r.allowed = when
+	case when != nil && !r.allowed.Always() && !r.answersAll:
+		r.allowed = r.setFlag("Allowed", when)
+	}
+}
+
+// once is like pending, but evaluates alternatives beforehand where their negation would multiply the rules, or where
+// an edit would be applied for each.
+func (r *ruleSet) once(l line, edits bool) migrate.Condition {
+	_, words := splitCondition(l.args)
+	if len(words) == 0 {
+		return r.pending(l)
+	}
+	negated := words[0] == "unless"
+	when := r.condition(line{args: slices.Concat([]string{"if"}, words[1:])})
+	multiplies := negated && len(when.Tests()) > len(when)
+	if when.Doubt() != "" || (!multiplies && (negated || !edits || len(when) < 2)) {
+		return r.pending(l)
+	}
+	r.flags++
+	when = r.setFlag(fmt.Sprint("Match", r.flags), when)
+	if negated {
+		when = when.Not()
+	}
+	return when.And(r.allowed.Not())
+}
 
 func (r *ruleSet) addAction(l line) error {
 	words, _ := splitCondition(l.args)
@@ -118,7 +159,7 @@ func (r *ruleSet) addAction(l line) error {
 	case migrate.IsOneOf(verb, "cache-use set-timeout set-priority-* set-tos early-hint disable-l7-retry"):
 		r.lose(l, verb+" has no translation")
 	case action.text() == "allow":
-		r.allowed = r.allowed.Or(r.condition(l))
+		r.allow(l)
 	case verb == "auth":
 		return r.addLogin(l, r.options(l, action.from(1), "realm=").value("realm"))
 	case action.text() == "use-service prometheus-exporter":
@@ -132,11 +173,9 @@ func (r *ruleSet) addAction(l line) error {
 		if err != nil || rule == nil {
 			return err
 		}
+		when = r.once(l, rule.Get("status") == nil && rule.Get("redirect") == nil)
 		if doubt := when.Doubt(); doubt != "" {
 			return errors.New(doubt)
-		}
-		if len(when) > 1 && rule.Get("rewrite") != nil {
-			return errors.New("a rewrite with alternative conditions has no translation")
 		}
 		r.addRequestRule(when, rule)
 	}
@@ -158,39 +197,14 @@ func (r *ruleSet) conditional(when migrate.Condition, rule *migrate.Map) (rules 
 			if !r.t.Spend(len(test.Regexp) + 16*len(test.Networks)) {
 				return nil
 			}
-			r.testsPath = r.testsPath || test.Variable == "{path}" || test.Variable == "{uri}"
 			// {clientIP} would believe X-Forwarded-For.
-			entry := migrate.Of("value", cmp.Or(test.Variable, "{peerIP}"), "regex", test.Regexp)
+			entry := migrate.Of("value", cmp.Or(test.Variable, "{peerIP}"), "any", test.Any, "regex", test.Regexp)
 			tests = append(tests, entry.Add("sourceRange", migrate.NetworkList(test.Networks)).Add("not", test.Not))
 		}
 		own, _ := rule.Get("when").([]*migrate.Map)
 		rules = append(rules, migrate.Of("when", append(tests, own...)).Merge(rule, "when"))
 	}
 	return rules
-}
-
-// edits records that a rule changes variables. It fails if an earlier allow rule has tested one, because the later rules
-// repeat that test.
-func (r *ruleSet) edits(variables ...string) error {
-	r.edited = append(r.edited, variables...)
-	for _, test := range r.allowed.Tests() {
-		if slices.Contains(variables, strings.ToLower(test.Variable)) {
-			return errors.New("it changes what an earlier allow rule tests")
-		}
-	}
-	return nil
-}
-
-// addForwardFor translates a header other than X-Forwarded-For, which weir always sends.
-func (r *ruleSet) addForwardFor() {
-	l := r.last("option forwardfor")
-	options := r.options(l, l.args, "except= header= if-none")
-	if options.has("except", "if-none") {
-		r.note(l, "weir adds the address of every client")
-	}
-	if name := options.value("header"); name != "" && !strings.EqualFold(name, "X-Forwarded-For") {
-		r.addRequestRule(migrate.Constant(true), migrate.Of("headers", migrate.Of(name, "{peerIP}")))
-	}
 }
 
 func (r *ruleSet) addResponseRule(l line) {
@@ -206,7 +220,7 @@ func (r *ruleSet) addResponseRule(l line) {
 		r.close(l, verb+" has no translation")
 	case err != nil:
 		r.lose(l, err)
-	case testsRequest:
+	case testsRequest, verb == "add-header" && len(when) > 1:
 		r.lose(l, "its condition has no translation")
 	case headers == nil:
 	case verb == "add-header":

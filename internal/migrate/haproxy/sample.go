@@ -3,7 +3,10 @@ package haproxy
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
+
+	"github.com/weirlb/weir/internal/migrate"
 )
 
 var call = regexp.MustCompile(`^([\w.]+)\(([\w.-]+)\)$`)
@@ -22,13 +25,12 @@ var (
 		"src": "{peerIP}", "%ci": "{peerIP}", "src_port": "{peerPort}", "%cp": "{peerPort}", "method": "{method}",
 		"%HM": "{method}", "path": "{path}", "%HP": "{path}", "url": "{uri}", "pathq": "{uri}", "query": "{query}",
 		"capture.req.uri": "{originalURI}", "%HU": "{originalURI}", "ssl_fc_sni": "{tls.serverName}",
-		"ssl_c_s_dn(cn)": "{cert.commonName}", "ssl_c_s_dn(CN)": "{cert.commonName}", "unique-id": "{requestID}",
-		"%ID": "{requestID}", "uuid()": "{requestID}",
+		"ssl_c_s_dn(cn)": "{cert.commonName}", "ssl_c_s_dn(CN)": "{cert.commonName}",
 	}
 
 	// families maps the fetches that take a name.
 	families = map[string]string{
-		"hdr": "header", "req.hdr": "header", "req.fhdr": "header", "cook": "cookie", "req.cook": "cookie",
+		"hdr": "lastItem", "req.hdr": "lastItem", "cook": "cookie", "req.cook": "cookie",
 		"urlp": "query", "url_param": "query",
 	}
 )
@@ -37,7 +39,7 @@ var (
 func variableOf(sample string) string {
 	fetch, name := splitCall(sample)
 	switch family := families[fetch]; {
-	case family == "header" && strings.EqualFold(name, "host"):
+	case family == "lastItem" && strings.EqualFold(name, "host"):
 		return "{hostPort}"
 	case family != "" && name != "":
 		return "{" + family + "." + name + "}"
@@ -51,20 +53,22 @@ func literal(text string) string { return strings.ReplaceAll(text, "{", "{lbrace
 var formatTag = regexp.MustCompile(`\{|%%|%\[[^\]]*\]|%[A-Za-z{]+`)
 
 // format translates text in HAProxy's log format.
-func (s scope) format(text string) (result string, err error) {
+func (r *ruleSet) format(text string) (result string, err error) {
 	constants := map[string]string{"{": literal("{"), "%%": "%", "ssl_fc": "0", "ssl_fc,iif(https,http)": "http"}
-	if s.bind.has("ssl") {
+	if r.bind.has("ssl") {
 		constants["ssl_fc"] = "1"
 		constants["ssl_fc,iif(https,http)"] = "https"
 	}
-	if port := s.bind.port(); !strings.Contains(port, "-") {
+	if port := r.bind.port(); !strings.Contains(port, "-") && !r.bind.has("accept-proxy") {
 		constants["dst_port"] = port
 		constants["%fp"] = port
 	}
 	result = formatTag.ReplaceAllStringFunc(text, func(tag string) string {
 		sample := strings.TrimSuffix(strings.TrimPrefix(tag, "%["), "]")
 		value := constants[sample] + variableOf(sample)
-		if value == "" {
+		// Of repeated or malformed cookies and parameters, weir reads another one than HAProxy.
+		isStale := value == "{hostPort}" && slices.Contains(r.edited, "{header.host}")
+		if value == "" || isStale || migrate.IsOneOf(value, "{cookie.* {query.*") {
 			err = fmt.Errorf("%s has no translation", tag)
 		}
 		return value

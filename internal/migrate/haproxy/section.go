@@ -129,6 +129,9 @@ func (s *section) all(keywords ...string) (found []line) {
 	return found
 }
 
+// isOwn reports whether a line is not inherited.
+func (s *section) isOwn(l line) bool { return l.File == s.at.File && l.Line > s.at.Line }
+
 // last returns the line that takes effect among those with the keywords.
 func (s *section) last(keywords ...string) line {
 	if found := s.all(keywords...); len(found) > 0 {

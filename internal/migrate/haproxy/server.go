@@ -79,7 +79,7 @@ func (b *backend) keepsPort() bool {
 // checkClientPort reports servers without a port if clients come from several ports, and weir cannot keep these.
 func (b *backend) checkClientPort(from bind, keepsPort bool) {
 	b.port = cmp.Or(b.port, from.port())
-	varies := b.port != from.port() || strings.Contains(b.port, "-")
+	varies := b.port != from.port() || strings.Contains(b.port, "-") || from.has("accept-proxy")
 	if i := slices.IndexFunc(b.servers, server.usesClientPort); i >= 0 && varies && !keepsPort {
 		b.lose(b.servers[i].header(), "has no port, and weir always uses the first port that clients connect to")
 	}
@@ -119,7 +119,11 @@ func (c *converter) serverList(b *backend, from bind, isHTTP bool) *migrate.Map 
 		}
 		if s.has("disabled") {
 			entry.Weight = 0
-			s.note(s.last("disabled"), "the server has weight 0: enable it with weir weight")
+			report := s.note
+			if c.hasAdminSocket() {
+				report = s.lose
+			}
+			report(s.last("disabled"), "the server has weight 0: enable it with weir weight or set weight, not enable server")
 		}
 		if s.has("backup") {
 			backups++
@@ -208,8 +212,8 @@ func (c *converter) serverTLS(b *backend) *migrate.Map {
 		settings.Set("insecureSkipVerify", true)
 	} else {
 		settings.Add("rootCAs", c.caFiles(s.last("ca-file")))
-		if name == "" {
-			b.note(s.header(), "weir also requires the server's name or address in its certificate, or else a serverName")
+		if !s.has("verifyhost", "sni") {
+			b.lose(s.header(), "weir also verifies the name in the certificate: add verifyhost with that name")
 		}
 	}
 	if l := s.last("ssl-min-ver"); l.arg(0) == "TLSv1.3" {
@@ -227,6 +231,9 @@ func (b *backend) serverName() string {
 		if s.has("sni") && fetch != "str" {
 			name = ""
 			b.lose(s.last("sni"), "only a fixed name can be translated")
+		}
+		if name != "" && s.has("verifyhost") && s.value("verifyhost") != name {
+			b.note(s.last("verifyhost"), "is ignored, as in HAProxy, because sni names the server")
 		}
 		name = cmp.Or(name, s.value("verifyhost"), s.host)
 		ownHosts = ownHosts && name == s.host

@@ -11,7 +11,16 @@ import (
 
 // hasStats reports whether a section serves the statistics page, which any of its settings enables.
 func hasStats(p *section) bool {
-	return slices.ContainsFunc(p.lines, func(l line) bool { return strings.HasPrefix(l.Keyword, "stats ") })
+	return slices.ContainsFunc(p.lines, isStats)
+}
+
+func isStats(l line) bool { return strings.HasPrefix(l.Keyword, "stats ") }
+
+// dropReplacedStats removes the inherited settings of the page if a section has any of its own.
+func dropReplacedStats(p *section) {
+	if slices.ContainsFunc(p.lines, func(l line) bool { return isStats(l) && p.isOwn(l) }) {
+		p.lines = slices.DeleteFunc(p.lines, func(l line) bool { return isStats(l) && !p.isOwn(l) })
+	}
 }
 
 // addStats adds the statistics page, behind the rules so far and its own.
@@ -20,7 +29,7 @@ func (r *ruleSet) addStats() {
 		return
 	}
 	r.flush()
-	page := &ruleSet{scope: r.scope, middlewares: slices.Clone(r.middlewares)}
+	page := &ruleSet{scope: r.scope, role: "stats", middlewares: slices.Clone(r.middlewares)}
 	page.addRequestRules(r.all("stats http-request"))
 	var users []string
 	for _, l := range r.all("stats auth") {
@@ -28,9 +37,6 @@ func (r *ruleSet) addStats() {
 		users = append(users, htpasswd(user, password))
 	}
 	if len(users) > 0 {
-		if l := r.last("stats http-request"); l.exists() {
-			r.note(l, "weir also requires the login from clients that a rule allows")
-		}
 		page.requireLogin(migrate.Constant(true), users, cmp.Or(r.value("stats realm"), "HAProxy Statistics"))
 	}
 	page.flush()
@@ -44,26 +50,19 @@ func (r *ruleSet) addStats() {
 	r.addPage(r.header(), statsRequests(r.value("stats uri")), "stats", "haproxyStats", page.middlewares)
 }
 
+// matching returns a condition that only routers can apply.
+func matching(matcher string) migrate.Condition {
+	return migrate.If(migrate.Test{Subject: migrate.Request, Matchers: []string{matcher}})
+}
+
 // statsRequests returns the condition that a request starts with the page's URI.
 func statsRequests(uri string) migrate.Condition {
 	path, query, _ := strings.Cut(cmp.Or(uri, "/haproxy?stats"), "?")
 	path = "/" + strings.TrimPrefix(path, "/")
-	matching := func(matchers ...string) migrate.Condition {
-		return migrate.If(migrate.Test{Subject: migrate.Request, Matchers: matchers})
-	}
 	if query == "" {
 		return matching(migrate.Matcher("PathPrefix", path))
 	}
-	if strings.Contains(path, "haproxy") {
-		return matching(migrate.Matcher("Path", path))
-	}
-	// Any other path may belong to the application.
-	name, value, _ := strings.Cut(query, "=")
-	var queries []string
-	for _, suffix := range []string{"", ";csv", ";csv;norefresh"} {
-		queries = append(queries, migrate.Matcher("QueryRegexp", name+suffix, "^"+regexp.QuoteMeta(value)))
-	}
-	return matching(migrate.Matcher("Path", path)).And(matching(queries...))
+	return matching(migrate.Matcher("Path", path)).And(matching(migrate.Matcher("RawQueryRegexp", "^"+regexp.QuoteMeta(query))))
 }
 
 func (r *ruleSet) addPage(l line, when migrate.Condition, name, serves string, middlewares []string) {
@@ -71,9 +70,12 @@ func (r *ruleSet) addPage(l line, when migrate.Condition, name, serves string, m
 		r.lose(l, "the page is left out, because routers cannot apply its condition")
 		return
 	}
+	if slices.Contains(r.edited, "{path}") {
+		r.lose(l, "weir selects the page by the path before it is rewritten")
+	}
 	if b := r.c.backends[name]; b != nil && len(b.servers) > 0 {
 		name += "-page"
 	}
 	service := r.t.Define("http.services", name, migrate.Of("admin", migrate.Of("serves", serves)))
-	r.pages = append(r.pages, httpRoute{when, slices.Clone(middlewares), service})
+	r.pages = append(r.pages, httpRoute{when: when, middlewares: slices.Clone(middlewares), service: service})
 }

@@ -77,11 +77,11 @@ func scriptCondition(line string) (*migrate.Map, error) {
 // privileged matches what the packaged service cannot do: use home directories, gain privileges, or signal others.
 var privileged = regexp.MustCompile(`(^|\s)/(root|home)/|^([\w/]*/)?(sudo|su|kill|killall|pkill)\s`)
 
-// notePrivileges reports the key command of a condition or check if it fails under weir's systemd unit.
-func (c *converter) notePrivileges(at migrate.Position, keys *migrate.Map) {
+// reportPrivileges reports the key command of a condition or check if it fails under weir's systemd unit.
+func (c *converter) reportPrivileges(at migrate.Position, keys *migrate.Map) {
 	const advice = "weir's systemd unit has no root privileges and hides home directories"
 	if command, _ := keys.Get("command").([]string); privileged.MatchString(strings.Join(command, " ")) {
-		c.t.Report(migrate.Note, at, "always fails as a service, because %s: move or change the command", advice)
+		c.t.Report(migrate.Lost, at, "always fails as a service, because %s: move or change the command", advice)
 		keys.Comment("command", "Move or change this command: "+advice+".")
 	}
 }

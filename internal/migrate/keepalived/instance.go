@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/migrate"
@@ -26,7 +27,10 @@ func (c *converter) writeCluster() {
 		}
 		entry.Add("prefer", c.preference(order, first, group[0]))
 		entry.Add("preempt", len(order) > 0 && preempts(group[0]))
-		entry.Add("track", c.conditions(group, entry.Get("interface")))
+		if delay := group[0].Block.Last("preempt_delay"); preempts(group[0]) && c.seconds(delay, 0) > 10*time.Second {
+			c.t.Report(migrate.Lost, delay.Position, "weir preempts after ten seconds")
+		}
+		entry.Add("track", c.weigh(group, c.conditions(group, entry.Get("interface"))))
 		entry.Add("notify", c.notifications(group))
 		cluster.Append("addresses", entry)
 	}
@@ -156,7 +160,9 @@ func (c *converter) notifications(group migrate.Block) (entries []*migrate.Map) 
 			c.t.Report(migrate.Lost, d.Position, "a virtual IP has at most %d commands", maxEntries)
 		default:
 			c.t.Report(migrate.Note, d.Position, "the command runs as weir's user")
-			entries = append(entries, migrate.Of("when", []string{state}, "command", append(command, args...)))
+			entry := migrate.Of("when", []string{state}, "command", append(command, args...))
+			c.reportPrivileges(d.Position, entry)
+			entries = append(entries, entry)
 		}
 	}
 	for _, d := range group {

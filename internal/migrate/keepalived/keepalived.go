@@ -3,6 +3,8 @@ package keepalived
 
 import (
 	"cmp"
+	"errors"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -12,10 +14,22 @@ import (
 
 // Options has what the file does not say.
 type Options struct {
-	Nodes    []Node // by descending priority in the first instance
-	Node     string // the name of this node; default: the host name
-	KeyFile  string
-	Replaced string // the proxy that weir also replaces, such as haproxy
+	Nodes      []Node // by descending priority in the first instance
+	Priorities []int  // of Nodes; may be empty
+	Command    string // that the user has run, for advice
+	Node       string // the name of this node; default: the host name
+	KeyFile    string
+	Replaced   string // the proxy that weir also replaces, such as haproxy
+}
+
+// Validate checks that the priorities fit the nodes.
+func (o Options) Validate() error {
+	p := o.Priorities
+	descends := slices.IsSortedFunc(p, func(a, b int) int { return cmp.Compare(b, a) })
+	if len(p) > 0 && (len(p) != len(o.Nodes) || !descends || p[0] > 255 || p[len(p)-1] < 1) {
+		return errors.New("--priorities needs a number from 1 to 255 for each node in --nodes, highest first")
+	}
+	return nil
 }
 
 type converter struct {

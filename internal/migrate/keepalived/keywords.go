@@ -39,14 +39,13 @@ const notifyNames = " notify notify_master notify_backup notify_fault notify_sto
 
 var instanceKeywords = []migrate.Keywords{
 	{Names: `state interface priority nopreempt preempt virtual_ipaddress virtual_ipaddress_excluded unicast_peer
-		unicast_src_ip mcast_src_ip track_script track_interface track_process` + notifyNames},
+		preempt_delay unicast_src_ip mcast_src_ip track_script track_interface track_process` + notifyNames},
 	mail,
 	strict,
 	{Names: `virtual_router_id advert_int authentication garp_* gna_* version native_ipv6 debug accept
 		lvs_sync_daemon_inte* skip_check_adv_addr unicast_fault_no_peer unicast_ttl check_unicast_src promote_secondaries
 		lower_prio_no_advert higher_prio_send_advert mcast_dst_ip vmac_xmit_base kernel_rx_buf_size down_timer_adverts`},
-	{Severity: migrate.Note, Message: "weir preempts after ten seconds", Names: "preempt_delay"},
-	{Severity: migrate.Note, Message: "weir always tracks the address's interface", Names: "dont_track_primary"},
+	{Severity: migrate.Lost, Message: "weir always tracks the address's interface", Names: "dont_track_primary"},
 	{Severity: migrate.Lost, Message: "weir announces each node's own MAC address", Names: "use_vmac use_ipvlan"},
 	{Severity: migrate.Closed, Message: "has no translation", Names: "no_accept track_*"},
 }

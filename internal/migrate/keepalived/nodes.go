@@ -22,8 +22,6 @@ func ParseNode(text string) (Node, error) {
 	return Node{name, address}, nil
 }
 
-const askForNodes = "pass all nodes, highest priority first, as in --nodes lb1=192.0.2.2,lb2=192.0.2.3"
-
 func isMaster(instance migrate.Directive) bool {
 	return strings.EqualFold(instance.Block.Value("state"), "MASTER")
 }
@@ -39,7 +37,8 @@ func preempts(instance migrate.Directive) bool {
 // membership returns the keys that join the nodes, and the nodes' names in the order of the first instance.
 func (c *converter) membership(first migrate.Directive) (keys *migrate.Map, order []string) {
 	if len(c.options.Nodes) == 0 {
-		c.t.Report(migrate.Lost, first.Position, "one node's file does not rank the nodes: %s", askForNodes)
+		c.t.Report(migrate.Lost, first.Position, "one node's file does not rank the nodes; list them, highest priority "+
+			"first: %s --nodes NAME=ADDRESS,NAME=ADDRESS", c.options.Command)
 		return migrate.Of("node", c.options.Node), nil
 	}
 	var join []string
@@ -62,8 +61,18 @@ func (c *converter) preference(order []string, first, instance migrate.Directive
 		slices.Reverse(order)
 	}
 	differs := instance.Block.Value("priority") != first.Block.Value("priority")
-	if len(order) > 0 && (differs != reversed || (differs && len(order) > 2)) {
-		c.t.Report(migrate.Note, instance.Position, "check the order in prefer, which must be the same on all nodes")
+	if len(order) > 1 && (differs != reversed || (differs && len(order) > 2)) {
+		c.t.Report(migrate.Lost, instance.Position, "the order of its nodes is unknown: correct prefer, alike on all nodes")
 	}
 	return order
+}
+
+// isDirector reports whether an address is known to belong to one of the nodes.
+func (c *converter) isDirector(address string) bool {
+	instances := c.top.Within("vrrp_instance")
+	isSource := func(d migrate.Directive) bool { return d.Arg(0) == address }
+	return !c.t.Spend(len(c.top)+len(instances)) || slices.Contains(c.t.Host.Addresses, address) ||
+		slices.ContainsFunc(c.options.Nodes, func(n Node) bool { return n.Address == address }) ||
+		slices.ContainsFunc(instances.All("unicast_src_ip", "mcast_src_ip"), isSource) ||
+		instances.Within("unicast_peer").Has(address)
 }

@@ -38,7 +38,8 @@ func (c *converter) conditions(group migrate.Block, device any) (conditions []*m
 			for _, entry := range list.Block {
 				condition := c.condition(list.Keyword, entry)
 				if condition != nil && condition.Get("penalty") != nil && ignoresWeights(group, d) {
-					c.t.Report(migrate.Note, entry.Position, "keepalived ignores this weight: remove the condition to do the same")
+					c.t.Report(migrate.Note, entry.Position, "is left out, because keepalived ignores its weight")
+					continue
 				}
 				add(condition)
 			}
@@ -95,10 +96,8 @@ func (c *converter) condition(list string, entry migrate.Directive) *migrate.Map
 	case err != nil:
 		c.t.Report(migrate.Lost, subject.Position, "%v", err)
 		return nil
-	case penalty != 0:
-		c.t.Report(migrate.Note, weight.Position, "a failure moves the address, regardless of priorities and nopreempt")
 	}
-	return condition.Add("penalty", max(penalty, -penalty))
+	return condition.Add("penalty", penalty) // weigh removes the sign
 }
 
 // probe translates a script or a tracked process.
@@ -119,7 +118,7 @@ func (c *converter) probe(subject migrate.Directive, definition migrate.Block) (
 	if err != nil {
 		return nil, err
 	}
-	c.notePrivileges(subject.Position, condition)
+	c.reportPrivileges(subject.Position, condition)
 	for _, proxy := range []string{"haproxy", "nginx"} {
 		if strings.Contains(subject.Text(), proxy) {
 			c.t.Report(migrate.Note, subject.Position, "remove this condition if weir also replaces %s", proxy)

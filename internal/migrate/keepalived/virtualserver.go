@@ -77,6 +77,9 @@ func (v virtualServer) service() *migrate.Service {
 			t.Report(migrate.Note, d.Position, "is listed twice, so keepalived ignores it too")
 			continue
 		}
+		if (v.isDirect || port == v.port) && v.c.isDirector(d.Arg(0)) {
+			t.Report(migrate.Lost, d.Position, "is also a director, where weir needs the port %s: move the server", v.port)
+		}
 		keepPort = keepPort || (v.isDirect && port != v.port)
 		s := migrate.Server{At: d.Position, Address: address, Weight: t.Number(d.Block.Last("weight"), 1, 0, 65535)}
 		if migrate.IsOneOf(v.Block.Value("lb_algo", "lvs_sched"), "rr lc") { // which ignore weights
@@ -93,7 +96,9 @@ func (v virtualServer) service() *migrate.Service {
 		switch own := v.healthCheck(d); {
 		case d.Keyword == "sorry_server":
 			s.Priority = 1
-			t.Report(migrate.Note, d.Position, "must pass the same health check as the real servers")
+			if check != nil {
+				t.Report(migrate.Lost, d.Position, "gets clients only if it passes the health check of the real servers")
+			}
 		case i == 0:
 			check = own
 		case !migrate.Equal(own, check):
@@ -125,7 +130,9 @@ func (v virtualServer) strategy() *migrate.Map {
 	case algorithm == "fo":
 		v.c.t.Report(migrate.Lost, d.Position, "weir uses all servers: replace their weights with priorities")
 	case persistence.Exists() && persistence.Arg(0) != "0":
-		v.c.t.Report(migrate.Note, persistence.Position, "a hash of the client's address keeps it on its server")
+		if len(v.Block.All("real_server")) > 1 {
+			v.c.t.Report(migrate.Lost, persistence.Position, "weir hashes the client's address, so clients move when a server returns")
+		}
 		return migrate.Of("strategy", "maglev")
 	case migrate.IsOneOf(algorithm, "sh mh") && v.Block.Has("sh-port", "mh-port"):
 		return migrate.Of("strategy", "maglev", "hashKey", "sourceIPPort")
@@ -176,8 +183,8 @@ func (v virtualServer) healthCheck(server migrate.Directive) *migrate.Map {
 		}
 	case "SMTP_CHECK":
 		hello := migrate.Payload("HELO " + cmp.Or(own.Value("helo_name"), "localhost") + "\r\n")
-		check.Append("steps", migrate.Of("expect", "220"))
-		check.Append("steps", migrate.Of("send", hello, "expect", "250"))
+		check.Append("steps", migrate.Of("regex", "^220"))
+		check.Append("steps", migrate.Of("send", hello, "regex", "^250"))
 	case "DNS_CHECK":
 		retries, pause = 3, interval
 		check = migrate.Of("type", "dns", "name", cmp.Or(own.Value("name"), "."))
@@ -192,7 +199,7 @@ func (v virtualServer) healthCheck(server migrate.Directive) *migrate.Map {
 			command = []string{"false"}
 		}
 		check = migrate.Of("command", command)
-		v.c.notePrivileges(d.Position, check)
+		v.c.reportPrivileges(d.Position, check)
 	}
 	return check.Merge(migrate.Of(
 		"interval", interval,

@@ -27,7 +27,7 @@ var serverKeywords = []migrate.Keywords{
 		server_names_hash_* limit_conn_log_level status_zone ssl_session_cache ssl_session_timeout ssl_session_ticket_key
 		ssl_prefer_server_ciphers ssl_dhparam proxy_ssl_session_reuse proxy_ssl_server_name`},
 	{Severity: migrate.Note, Message: "weir's access log is JSON", Names: "log_format"},
-	{Severity: migrate.Note, Message: "weir accepts any valid chain", Names: "ssl_verify_depth proxy_ssl_verify_depth"},
+	{Severity: migrate.Lost, Message: "weir accepts any valid chain", Names: "ssl_verify_depth proxy_ssl_verify_depth"},
 	{
 		Severity: migrate.Note, Message: "weir uses TLS 1.2 or later with its own cipher suites",
 		Names: "proxy_ssl_protocols proxy_ssl_ciphers",

@@ -130,8 +130,12 @@ func handshake(matcher string, values ...string) migrate.Condition {
 func matchServerName(key string, hostnames bool) (when migrate.Condition, rank int) {
 	if pattern, ok := strings.CutPrefix(key, "~"); ok {
 		pattern = "(?i)" + strings.TrimPrefix(pattern, "*")
-		if _, err := regexp.Compile(pattern); err != nil {
+		compiled, err := regexp.Compile(pattern)
+		if err != nil {
 			return migrate.Untranslated(err.Error()), regexpRank
+		}
+		if compiled.MatchString("") { // nginx tries no expression on an empty value
+			return handshake("HostSNIRegexp", ".").And(handshake("HostSNIRegexp", pattern)), regexpRank
 		}
 		return handshake("HostSNIRegexp", pattern), regexpRank
 	}

@@ -70,6 +70,7 @@ func (c *converter) sharedService(network, name string, lb *migrate.Map) *migrat
 func (l listener) servers(upstream migrate.Block) []*migrate.Map {
 	t := l.c.t
 	var servers []migrate.Server
+	hasBackup := slices.ContainsFunc(upstream, func(d migrate.Directive) bool { return parameters(d).Has("backup") })
 	for _, d := range upstream.All("server") {
 		p := parameters(d)
 		t.Account(p, serverParameters, migrate.Lost)
@@ -91,8 +92,11 @@ func (l listener) servers(upstream migrate.Block) []*migrate.Map {
 		if p.Has("backup") {
 			s.Priority = 1
 		}
-		if s.MaxConnections > 0 {
-			l.report(migrate.Note, p.Last("max_conns"), "if all servers are full, clients wait 1 s and get no backup")
+		switch {
+		case s.MaxConnections > 0 && s.Priority == 0 && hasBackup:
+			l.report(migrate.Lost, p.Last("max_conns"), "if all servers are full, clients wait instead of using a backup")
+		case s.MaxConnections > 0:
+			l.report(migrate.Note, p.Last("max_conns"), "if all servers are full, clients wait 1 s before they are refused")
 		}
 		servers = append(servers, s)
 	}
@@ -127,10 +131,15 @@ func (l listener) failureSettings(upstream migrate.Block) *migrate.Map {
 	const byDefault = 10 * time.Second
 	servers := upstream.All("server")
 	first := parameters(servers[0])
+	backups := 0
 	for _, d := range servers {
+		backups += len(parameters(d).All("backup"))
+	}
+	for _, d := range servers {
+		isLastResort := backups == 1 && parameters(d).Has("backup")
 		differs := func(name string) bool { return parameters(d).Value(name) != first.Value(name) }
-		if slices.ContainsFunc([]string{"max_fails", "fail_timeout", "slow_start"}, differs) {
-			l.report(migrate.Note, d, "all servers get max_fails, fail_timeout and slow_start of the first")
+		if slices.ContainsFunc([]string{"max_fails", "fail_timeout", "slow_start"}, differs) && !isLastResort {
+			l.report(migrate.Lost, d, "all servers get max_fails, fail_timeout and slow_start of the first")
 		}
 	}
 	failures := l.c.t.Number(first.Last("max_fails"), 1, 0, migrate.MaxCount)
@@ -158,7 +167,7 @@ func (l listener) tcpSettings(host string, servers int) *migrate.Map {
 	}
 	if tries < servers {
 		d := l.Last("proxy_next_upstream", "proxy_next_upstream_tries")
-		l.report(migrate.Note, d, "limits the retries after timeouts; after a refusal, weir always tries another server")
+		l.report(migrate.Lost, d, "limits the retries after timeouts; after a refusal, weir always tries another server")
 	}
 	connect.SetUnless("retries", min(tries-1, 16), 2)
 	transport := migrate.Of()
@@ -182,7 +191,7 @@ func (l listener) udpSettings() *migrate.Map {
 	}
 	switch {
 	case responses == 0 && (l.isTransparent() || l.Has("limit_conn")):
-		l.report(migrate.Note, l.Last("proxy_responses"), "all datagrams from one client port reach the same server")
+		l.report(migrate.Lost, l.Last("proxy_responses"), "all datagrams from one client port reach the same server")
 	case responses == 0:
 		return migrate.Of("affinity", "none", "protocol", "oneWay")
 	case responses > 0:

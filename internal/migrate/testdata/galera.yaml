@@ -10,6 +10,11 @@ listen:
     healthCheck: {type: http, method: OPTIONS, port: 9200, interval: 1s, fastInterval: 1s}
     onUnhealthy: close
     connect: {timeout: 5s}
+    # With 0s, a server that returns gets its full share at once.
     slowStart: 0s
+    # With 0 attempts, failed connections of clients never take a server out of use.
     passiveHealthCheck: {maxFailedAttempts: 0}
     transport: {idleTimeout: 1h30m}
+admin:
+  # As with the original, ordinary users of this host cannot drain servers.
+  othersReadOnly: true

@@ -14,3 +14,6 @@ cluster:
         - {when: [standby], command: [/run/lab/notify, lb1, INSTANCE, front, BACKUP, "110"]}
         - {when: [fault], command: [/run/lab/notify, lb1, INSTANCE, front, FAULT, "110"]}
         - {when: [stopped], command: [/run/lab/notify, lb1, INSTANCE, front, STOP, "110"]}
+admin:
+  # As with the original, ordinary users of this host cannot drain servers.
+  othersReadOnly: true

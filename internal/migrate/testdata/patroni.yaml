@@ -1,5 +1,18 @@
+# Shared settings that keep the original's behavior where weir's defaults differ.
+x-service: &service
+  onUnhealthy: close
+  connect: {timeout: 4s}
+  # Clients wait this long for a server, as during HAProxy's retries.
+  holdFor: 2s
+  queue: {timeout: 4s}
+  # With 0s, a server that returns gets its full share at once.
+  slowStart: 0s
+  # With 0 attempts, failed connections of clients never take a server out of use.
+  passiveHealthCheck: {maxFailedAttempts: 0}
+  transport: {idleTimeout: 20m}
 listen:
   writer:
+    <<: *service
     address: 0.0.0.0:5000
     servers:
       - {name: pg1, address: '127.0.1.1:5432', maxConnections: 20}
@@ -7,15 +20,8 @@ listen:
       - {name: pg3, address: '127.0.1.3:5432', maxConnections: 20}
     # For Patroni, {type: patroni, role: primary} follows a switchover sooner.
     healthCheck: {type: http, method: OPTIONS, path: /primary, status: 200, port: 8008, interval: 3s, fastInterval: 3s, timeout: 5s}
-    <<: &defaults
-      onUnhealthy: close
-      connect: {timeout: 4s}
-      holdFor: 2s
-      queue: {timeout: 4s}
-      slowStart: 0s
-      passiveHealthCheck: {maxFailedAttempts: 0}
-      transport: {idleTimeout: 20m}
   readers:
+    <<: *service
     address: 0.0.0.0:5001
     servers:
       - {name: pg1, address: '127.0.1.1:5432', maxConnections: 20}
@@ -23,9 +29,8 @@ listen:
       - {name: pg3, address: '127.0.1.3:5432', maxConnections: 20}
     # For Patroni, consider {type: patroni, role: replica}.
     healthCheck: {type: http, path: '/replica?lag=4MB', port: 8008, interval: 3s, fastInterval: 3s, timeout: 5s}
-    <<: *defaults
 entryPoints:
-  status: {address: '0.0.0.0:7000'}
+  status: {address: '0.0.0.0:7000', http: {rawPath: true}}
 http:
   services:
     stats: {admin: {serves: haproxyStats}}
@@ -37,3 +42,5 @@ engine:
 admin:
   # The systemd service needs a drop-in to create a socket outside /run/weir.
   haproxySockets: [{path: /run/lab/haproxy.sock, level: admin}]
+  # As with the original, ordinary users of this host cannot drain servers.
+  othersReadOnly: true

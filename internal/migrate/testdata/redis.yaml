@@ -1,5 +1,16 @@
+# Shared settings that keep the original's behavior where weir's defaults differ.
+x-service: &service
+  connect: {timeout: 3s, retries: 3}
+  # Clients wait this long for a server, as during HAProxy's retries.
+  holdFor: 3s
+  # With 0s, a server that returns gets its full share at once.
+  slowStart: 0s
+  # With 0 attempts, failed connections of clients never take a server out of use.
+  passiveHealthCheck: {maxFailedAttempts: 0}
+  transport: {idleTimeout: 2h}
 listen:
   cache:
+    <<: *service
     address: 0.0.0.0:6380
     servers:
       - {name: r1, address: '127.0.1.1:6379'}
@@ -13,14 +24,11 @@ listen:
         - {send: QUIT\r\n, expect: +OK}
       interval: 1s
       fastInterval: 1s
-    <<: &defaults
-      connect: {timeout: 3s, retries: 3}
-      holdFor: 3s
-      slowStart: 0s
-      passiveHealthCheck: {maxFailedAttempts: 0}
-      transport: {idleTimeout: 2h}
   amqp:
+    <<: *service
     address: 0.0.0.0:5673
     servers: [{name: mq, address: '127.0.1.1:5672'}]
     healthCheck: {type: tcp, interval: 5s, fastInterval: 5s, timeout: 5s}
-    <<: *defaults
+admin:
+  # As with the original, ordinary users of this host cannot drain servers.
+  othersReadOnly: true

@@ -1,33 +1,35 @@
+# Shared settings that keep the original's behavior where weir's defaults differ.
+x-service: &service
+  connect: {timeout: 5s}
+  # Clients wait this long for a server, as during HAProxy's retries.
+  holdFor: 3s
+  # With 0s, a server that returns gets its full share at once.
+  slowStart: 0s
+  # With 0 attempts, failed connections of clients never take a server out of use.
+  passiveHealthCheck: {maxFailedAttempts: 0}
 entryPoints:
   tls: {address: '0.0.0.0:443', transport: {idleTimeout: 1m, sniffTimeout: 30s}}
   web:
     address: 0.0.0.0:80
     transport: {respondingTimeouts: {idleTimeout: 1m, streamIdleTimeout: 1m}}
-    # HAProxy passes on any client's X-Forwarded-* headers. Consider trustedIPs.
-    forwardedHeaders: {insecure: true}
+    # HAProxy passes on any client's X-Forwarded-* headers, and adds none by itself.
+    forwardedHeaders: {insecure: true, addNone: true}
+    # HAProxy does not normalize paths. Remove rawPath to make rules for /a cover //a too.
+    http: {rawPath: true}
 tcp:
   services:
     one:
       loadBalancer:
+        <<: *service
         servers: [{name: s1, address: '127.0.1.1:8443'}]
-        connect: {timeout: 5s}
-        holdFor: 3s
-        slowStart: 0s
-        passiveHealthCheck: {maxFailedAttempts: 0}
     two:
       loadBalancer:
+        <<: *service
         servers: [{name: s2, address: '127.0.1.2:8443'}]
-        connect: {timeout: 5s}
-        holdFor: 3s
-        slowStart: 0s
-        passiveHealthCheck: {maxFailedAttempts: 0}
     three:
       loadBalancer:
+        <<: *service
         servers: [{name: s3, address: '127.0.1.3:8443'}]
-        connect: {timeout: 5s}
-        holdFor: 3s
-        slowStart: 0s
-        passiveHealthCheck: {maxFailedAttempts: 0}
   middlewares:
     # Refuses all clients: no client has this address.
     closed: {ipAllowList: {sourceRange: [255.255.255.255/32]}}
@@ -83,13 +85,14 @@ http:
         request:
           - {when: [{value: '{peerIP}', sourceRange: [127.0.0.66/32]}], status: 444}
           - {headers: {X-Forwarded-Proto: https}}
+          - {when: [{value: '{peerIP}', sourceRange: [127.0.0.10/32]}], set: {frontendAllowed: "true"}}
           - when:
               - {value: '{path}', regex: '(?i)^/private'}
-              - {value: '{peerIP}', sourceRange: [127.0.0.10/32], not: true}
+              - {value: '{var.frontendAllowed}', not: true}
             status: 403
           - when:
-              - {value: '{header.X-Role}', regex: '(?:^|,\s*)admin(?:\s*,|$)'}
-              - {value: '{peerIP}', sourceRange: [127.0.0.10/32], not: true}
+              - {value: '{header.X-Role}', any: item, regex: ^admin$}
+              - {value: '{var.frontendAllowed}', not: true}
             status: 403
     web-login: {basicAuth: {users: ['ada:{SHA}5en6G6MezRroT3XKqkdPOmY/BfQ='], realm: web}}
     web-public:
@@ -97,11 +100,12 @@ http:
         request:
           - when:
               - {value: '{path}', regex: '(?:^|[/?])staff(?:[/?]|$)'}
-              - {value: '{peerIP}', sourceRange: [127.0.0.10/32], not: true}
+              - {value: '{var.frontendAllowed}', not: true}
             status: 401
     web-public-or-login: {anyOf: {middlewares: [web-public, web-login]}}
     web-login-2: {basicAuth: {users: ['ada:{SHA}5en6G6MezRroT3XKqkdPOmY/BfQ='], realm: HAProxy Statistics}}
     web-rules-2: {rules: {request: [{when: [{value: '{path}', regex: ^/old$}], redirect: 'https://new.example.com{uri}'}]}}
+    forwarded: {rules: {request: [{addHeaders: {X-Forwarded-For: '{peerIP}'}}]}}
     api-rules:
       rules:
         request:
@@ -112,35 +116,36 @@ http:
     monitor: {reply: {status: 200}}
     api:
       loadBalancer:
+        <<: *service
         servers: [{name: s2, url: 'http://127.0.1.2:8080'}]
-        connect: {timeout: 5s}
-        holdFor: 3s
-        slowStart: 0s
-        passiveHealthCheck: {maxFailedAttempts: 0}
     site:
       loadBalancer:
+        <<: *service
         servers: [{name: s1, url: 'http://127.0.1.1:8080'}]
-        connect: {timeout: 5s}
-        holdFor: 3s
-        slowStart: 0s
-        passiveHealthCheck: {maxFailedAttempts: 0}
   routers:
-    web-monitor: {entryPoints: [web], rule: Path(`/up`) && !ClientIP(`127.0.0.66/32`), service: monitor, priority: 4}
+    web-monitor:
+      entryPoints: [web]
+      rule: Path(`/up`) && RawQueryRegexp(`^$`) && !ClientIP(`127.0.0.66/32`)
+      service: monitor
+      priority: 4
     web-stats:
       entryPoints: [web]
-      rule: Path(`/admin`) && (QueryRegexp(`stats`, `^`) || QueryRegexp(`stats;csv`, `^`) || QueryRegexp(`stats;csv;norefresh`, `^`))
+      rule: Path(`/admin`) && RawQueryRegexp(`^stats`)
       middlewares: [web-rules, web-public-or-login, web-login-2]
       service: stats
       priority: 3
     web-api:
       entryPoints: [web]
-      rule: PathPrefix(`/api/`) || Host(`api.test`)
-      middlewares: [web-rules, web-public-or-login, web-rules-2, api-rules]
+      rule: PathPrefix(`/api/`) || HeaderItemRegexp(`host`, `(?i)^api\.test$`)
+      middlewares: [web-rules, web-public-or-login, web-rules-2, api-rules, forwarded]
       service: api
       priority: 2
     web-site:
       entryPoints: [web]
       rule: PathPrefix(`/`)
-      middlewares: [web-rules, web-public-or-login, web-rules-2]
+      middlewares: [web-rules, web-public-or-login, web-rules-2, forwarded]
       service: site
       priority: 1
+admin:
+  # As with the original, ordinary users of this host cannot drain servers.
+  othersReadOnly: true

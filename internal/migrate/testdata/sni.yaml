@@ -10,6 +10,7 @@ tcp:
         strategy: leastconn
         # A healthCheck would find a failed server before a client does.
         passiveHealthCheck: {maxFailedAttempts: 1}
+        # With 0s, a server that returns gets its full share at once.
         slowStart: 0s
         connect: {timeout: 1s}
         serversTransport: {proxyProtocol: {version: 1}}
@@ -18,3 +19,6 @@ tcp:
   routers:
     apps: {entryPoints: [tcp-443], rule: HostSNI(`**.apps.example.com`), service: apps, tls: {passthrough: true}}
     other: {entryPoints: [tcp-443], rule: HostSNI(`*`), service: other}
+admin:
+  # As with the original, ordinary users of this host cannot drain servers.
+  othersReadOnly: true

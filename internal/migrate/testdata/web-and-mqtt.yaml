@@ -1,54 +1,60 @@
+# Shared settings that keep the original's behavior where weir's defaults differ.
+x-service: &service
+  connect: {timeout: 5s}
+  # Clients wait this long for a server, as during HAProxy's retries.
+  holdFor: 3s
+  # With 0s, a server that returns gets its full share at once.
+  slowStart: 0s
+  # With 0 attempts, failed connections of clients never take a server out of use.
+  passiveHealthCheck: {maxFailedAttempts: 0}
+# Shared settings that keep the original's behavior where weir's defaults differ.
+x-http: &http
+  transport: {respondingTimeouts: {idleTimeout: 1m, streamIdleTimeout: 1m}}
+  # HAProxy passes on any client's X-Forwarded-* headers, and adds none by itself.
+  forwardedHeaders: {insecure: true, addNone: true}
+  # HAProxy does not normalize paths. Remove rawPath to make rules for /a cover //a too.
+  http: {rawPath: true}
 listen:
   mqtt:
+    <<: *service
     address: 0.0.0.0:8883
     tls: {}
     servers: [{name: broker, address: '127.0.1.1:1883'}]
     healthCheck: {type: tcp, fastInterval: 2s, timeout: 2s}
-    connect: {timeout: 5s}
-    holdFor: 3s
-    slowStart: 0s
-    passiveHealthCheck: {maxFailedAttempts: 0}
     transport: {idleTimeout: 1m}
 entryPoints:
   web:
+    <<: *http
     address: 0.0.0.0:80
-    transport: {respondingTimeouts: {idleTimeout: 1m, streamIdleTimeout: 1m}}
-    # HAProxy passes on any client's X-Forwarded-* headers. Consider trustedIPs.
-    forwardedHeaders: {insecure: true}
-    http: {sanitizePath: false}
   web-443:
+    <<: *http
     address: 0.0.0.0:443
-    transport: {respondingTimeouts: {idleTimeout: 1m, streamIdleTimeout: 1m}}
-    # HAProxy passes on any client's X-Forwarded-* headers. Consider trustedIPs.
-    forwardedHeaders: {insecure: true}
-    http: {sanitizePath: false}
 http:
   middlewares:
     web-rules: {rules: {request: [{redirect: 'https://{hostPort}{uri}', status: 301}]}}
+    forwarded: {rules: {request: [{addHeaders: {X-Forwarded-For: '{peerIP}'}}]}}
   services:
     unavailable: {reply: {status: 503}}
     assets:
       loadBalancer:
+        <<: *service
         servers: [{name: files, url: 'http://127.0.1.3:8080'}]
         healthCheck: {type: tcp, fastInterval: 2s, timeout: 2s}
-        connect: {timeout: 5s}
-        holdFor: 3s
-        slowStart: 0s
-        passiveHealthCheck: {maxFailedAttempts: 0}
     app:
       loadBalancer:
+        <<: *service
         servers:
           - {name: app1, url: 'http://127.0.1.1:8080'}
           - {name: app2, url: 'http://127.0.1.2:8080'}
         sticky: {cookie: {name: NODE, key: 3aa47b8c46e18ac7fbb1fdd1}}
         healthCheck: {type: http, path: /, followRedirects: false, fastInterval: 2s, timeout: 2s}
-        connect: {timeout: 5s}
-        holdFor: 3s
-        slowStart: 0s
-        passiveHealthCheck: {maxFailedAttempts: 0}
   routers:
     web: {entryPoints: [web], rule: PathPrefix(`/`), middlewares: [web-rules], service: unavailable}
-    web-443-assets: {entryPoints: [web-443], rule: PathPrefix(`/assets`), service: assets, priority: 2, tls: {}}
-    web-443-app: {entryPoints: [web-443], rule: PathPrefix(`/`), service: app, priority: 1, tls: {}}
+    # if assets
+    web-443-assets: {entryPoints: [web-443], rule: PathPrefix(`/assets`), middlewares: [forwarded], service: assets, priority: 2, tls: {}}
+    web-443-app: {entryPoints: [web-443], rule: PathPrefix(`/`), middlewares: [forwarded], service: app, priority: 1, tls: {}}
 tls:
   certificates: [{certFile: /run/lab/site.pem, keyFile: /run/lab/site.pem}]
+admin:
+  # As with the original, ordinary users of this host cannot drain servers.
+  othersReadOnly: true

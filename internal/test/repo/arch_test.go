@@ -42,7 +42,7 @@ var mayImport = map[string][]string{
 	"l7/internal/h2io":                   {"internal/eventloop", "l7/http2"},
 	"l7/internal/l7test":                 {"internal/eventloop", "internal/telemetry/span", "internal/telemetry/trace", "internal/test/weirtest", "l7/http2", "upstream"},
 	"l7/internal/upstreamconn":           {"internal/eventloop", "internal/eventloop/freelist", "l7/head", "l7/http1", "l7/http2", "l7/internal/h2io", "upstream"},
-	"l7/middleware":                      {"internal/telemetry/accesslog", "internal/rule/expression", "internal/limit", "internal/plugin/crowdsec", "internal/plugin/geoip", "l7/exchange", "l7/grpcweb", "l7/head", "l7/route"},
+	"l7/middleware":                      {"internal/telemetry/accesslog", "internal/rule/expression", "internal/limit", "internal/plugin/crowdsec", "internal/plugin/geoip", "l7/exchange", "l7/grpcweb", "l7/head", "l7/route", "internal/rule"},
 	"l7/grpcweb":                         {"l7/head"},
 	"l7/head":                            {},
 	"l7/http1":                           {"l7/head"},
@@ -212,7 +212,7 @@ var testsMayImport = map[string][]string{
 	"upstream": {"internal/attempt", "internal/telemetry/accesslog", "l4/flow"},
 	// Tests of requests use real connections.
 	"l7/exchange":                       {"internal/rule", "l7/internal/l7test", "l7/middleware"},
-	"l7/middleware":                     {"internal/eventloop", "internal/rule", "internal/telemetry/span", "l7/http1", "l7/internal/l7test", "sni", "upstream"},
+	"l7/middleware":                     {"internal/eventloop", "internal/telemetry/span", "l7/http1", "l7/internal/l7test", "sni", "upstream"},
 	"internal/provider/store/consulkv":  {"internal/provider/store/storetest"},
 	"internal/provider/store/etcd":      {"internal/provider/store/storetest"},
 	"internal/provider/store/redis":     {"internal/provider/store/storetest"},

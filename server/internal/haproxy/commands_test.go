@@ -44,6 +44,7 @@ func TestCommands(t *testing.T) {
 	for _, tt := range []struct{ input, response, changed string }{
 		{"disable server db/a\r\n", "\n", "a4a6"},
 		{"disable server db@udp/x_y__", "\n", "x4"},
+		{"enable server db@udp/x_y__", "configured weight is 0", "x4"},
 		{"disable health db/a; shutdown sessions server db/a", "Unknown command", "a4a6"},
 		{"disable server db/", "No such server.", ""},
 		{"disable server db", "Require 'backend/server'.", ""},

@@ -10,7 +10,8 @@ import (
 const pageStart = `<!DOCTYPE html>
 <html lang="en">
 <title>weir statistics</title>
-<style>body { font-family: sans-serif } th, td { padding: .2em .8em; text-align: left }</style>
+<style>body { font-family: sans-serif } th, td { padding: .2em .8em; text-align: left }
+.UP { background: #cfc } .DOWN { background: #fcc } .DRAIN, .MAINT { background: #fec }</style>
 <h1>weir statistics</h1>
 <table>
 <tr><th>Name<th>Server<th>Status<th>Weight<th>Queued<th>Open<th>Limit<th>Total<th>Bytes in<th>Bytes out
@@ -29,7 +30,7 @@ func (a *Adapter) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	fmt.Fprint(w, pageStart)
 	for row := range rows {
-		fmt.Fprint(w, "<tr>")
+		fmt.Fprintf(w, "<tr class=%q>", row.field("status"))
 		for _, column := range pageColumns {
 			fmt.Fprint(w, "<td>", html.EscapeString(row.field(column)))
 		}

@@ -59,6 +59,14 @@ func setState(state string) func(*session, []string) error {
 			return err
 		}
 		s.setMaintenance(target.path, state == "maint")
+		b, view := target.addresses[0], s.api.View()
+		pool := view.Plan.Pool(plan.Protocol(b.Protocol).Key(b.Service))
+		switch {
+		case state == "maint" && pool != nil && pool.Options.CloseOnDown:
+			return s.closeConnections(target, nil)
+		case state == "ready" && b.Weight == 0 && configuredWeight(view, b) == 0:
+			return refusal("The server gets no clients, because its configured weight is 0. Use 'set weight'.")
+		}
 		return nil
 	})
 }

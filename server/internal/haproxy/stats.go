@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/server/internal/plan"
 )
 
 // columns are the first fields of HAProxy's CSV. Tools rely on their positions.
@@ -84,7 +85,7 @@ func (a *Adapter) rows(withAddresses bool) iter.Seq[row] {
 		for _, b := range backends {
 			total := backendRow(b)
 			for i, s := range b.servers {
-				r := serverRow(state, b, s)
+				r := serverRow(state, b, s, a.checkKind(b))
 				r.numbers["sid"] = uint64(i + 1)
 				if withAddresses {
 					r.texts["addr"] = plainName(s.addresses[0].Address)
@@ -143,7 +144,7 @@ func (r row) addServer(s row) {
 	}
 }
 
-func serverRow(state *admin.State, b *backend, s *server) row {
+func serverRow(state *admin.State, b *backend, s *server, kind string) row {
 	r := newRow(typeServer, b.name, s.name, s.status())
 	for _, address := range s.addresses {
 		r.addTraffic(address.Active, address.Connections, address.BytesIn, address.BytesOut, address.HTTP)
@@ -155,6 +156,7 @@ func serverRow(state *admin.State, b *backend, s *server) row {
 		}
 	}
 	first := s.addresses[0]
+	r.texts["check_status"] = checkStatus(first, kind)
 	r.numbers["qcur"] = 0 // only the service has a queue
 	r.numbers["weight"] = uint64(first.Weight)
 	r.numbers["lastchg"] = secondsSince(cmp.Or(first.Since, state.Started), state.Now)
@@ -163,6 +165,30 @@ func serverRow(state *admin.State, b *backend, s *server) row {
 		r.numbers["act"], r.numbers["bck"] = 0, 1
 	}
 	return r
+}
+
+// checkKind returns the type of a backend's health check, or "".
+func (a *Adapter) checkKind(b *backend) string {
+	pool := a.api.View().Plan.Pool(plan.Protocol(b.service.Protocol).Key(b.service.Name))
+	if pool == nil || pool.Check == nil {
+		return ""
+	}
+	return pool.Check.Kind
+}
+
+// checkStatus returns HAProxy's code for the result of the last check.
+func checkStatus(b *admin.Backend, kind string) string {
+	switch {
+	case b.LastCheck.IsZero():
+		return ""
+	case b.LastCheckError == "" && kind == "tcp":
+		return "L4OK"
+	case b.LastCheckError == "":
+		return "L7OK"
+	case kind == "tcp":
+		return "L4CON"
+	}
+	return "L7RSP"
 }
 
 func secondsSince(t, now time.Time) uint64 { return uint64(max(now.Sub(t), 0) / time.Second) }

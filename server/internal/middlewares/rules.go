@@ -42,7 +42,7 @@ func (c *templates) conditions(when []config.RuleCondition) (all []middleware.Co
 	for _, w := range when {
 		one := middleware.Condition{
 			Value: c.parse(w.Value), Prefix: []byte(w.Prefix), Pattern: c.pattern(w.Regex), Networks: w.SourceRange,
-			Not: w.Not,
+			Not: w.Not, AnyLine: w.Any == "line", AnyItem: w.Any == "item",
 		}
 		for _, text := range w.Equals {
 			one.Equals = append(one.Equals, c.parse(text))
@@ -64,7 +64,8 @@ func rules(name string, from *config.Rules) (*exchange.Middleware, error) {
 	o := middleware.RulesOptions{ReroutePoint: from.ReroutePoint}
 	for _, r := range from.Request {
 		o.Request = append(o.Request, middleware.RequestRule{
-			When: c.conditions(r.When), Set: c.named(r.Set), Headers: c.named(r.Headers), Rewrite: c.parse(r.Rewrite),
+			When: c.conditions(r.When), Set: c.named(r.Set), Headers: c.named(r.Headers),
+			AddHeaders: c.named(r.AddHeaders), Rewrite: c.parse(r.Rewrite),
 			Status: r.Status, Redirect: c.parse(r.Redirect), Body: c.parse(r.Body), ContentType: r.ContentType,
 			Reroute: r.Reroute, Last: r.Last,
 		})
@@ -84,6 +85,7 @@ func rules(name string, from *config.Rules) (*exchange.Middleware, error) {
 func usesPath(r config.RequestRule) bool {
 	var c templates
 	texts := slices.AppendSeq(slices.Collect(maps.Values(r.Set)), maps.Values(r.Headers))
+	texts = slices.AppendSeq(texts, maps.Values(r.AddHeaders))
 	for _, w := range r.When {
 		texts = append(append(texts, w.Value), w.Equals...)
 	}

@@ -26,7 +26,8 @@ type AdminAccess struct {
 func (c *compiler) adminAccess() AdminAccess {
 	a := &c.cfg.Admin
 	p := AdminAccess{privateProbes: !a.PublicProbes, options: admin.Access{
-		Login: a.NeedsLogin(), RoutedLogin: a.NeedsRoutedLogin(), Tokens: c.adminTokens(),
+		OthersReadOnly: a.OthersReadOnly,
+		Login:          a.NeedsLogin(), RoutedLogin: a.NeedsRoutedLogin(), Tokens: c.adminTokens(),
 		PublicMetrics: a.PublicMetrics, AuditLog: a.AuditLog,
 	}}
 	if t := a.TLS; t != nil {

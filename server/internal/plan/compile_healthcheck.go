@@ -24,7 +24,7 @@ import (
 // check compiles the health check of a TCP or UDP service.
 func (c *compiler) check(at string, h *config.HealthCheck, proxyVersion int) *HealthCheck {
 	p := c.baseCheck(at, h, proxyVersion)
-	p.Params.Login = health.Login{User: h.User, Password: c.password(h.PasswordFile), Database: h.Database}
+	p.Params.Login = health.Login{User: h.User, Password: c.password(h.PasswordFile), Database: h.Database, Strict: h.Strict}
 	if h.PasswordEnv != "" {
 		p.Params.Login.Password = os.Getenv(h.PasswordEnv)
 		if p.Params.Login.Password == "" {
@@ -122,7 +122,9 @@ func (c *compiler) baseCheck(at string, h *config.HealthCheck, proxyVersion int)
 }
 
 func (c *compiler) checkStep(at string, s config.CheckStep) health.SendExpect {
-	return health.SendExpect{Send: c.payload(at+".send", s.Send), Expect: c.payload(at+".expect", s.Expect)}
+	return health.SendExpect{
+		Send: c.payload(at+".send", s.Send), Expect: c.payload(at+".expect", s.Expect), Regexp: s.Regex,
+	}
 }
 
 // checkTLS compiles a check's own TLS settings.

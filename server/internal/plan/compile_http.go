@@ -146,6 +146,7 @@ func httpEntrypointOptions(e *config.EntryPoint) exchange.EntrypointOptions {
 		Underscores:       cmp.Or(aliases[h.AliasHeaders], underscores[h.UnderscoreHeaders]),
 		Paths:             route.Normalizer{Refuse: middlewares.RefusedCharacters(h.EncodedCharacters)},
 		KeepPaths:         !h.SanitizePath,
+		RawPaths:          h.RawPath,
 		TargetHost:        h.OtherHost == "ignore",
 		MaxBody:           int64(h.MaxRequestBodyBytes),
 		MaxStreams:        e.HTTP2.MaxConcurrentStreams,
@@ -154,6 +155,7 @@ func httpEntrypointOptions(e *config.EntryPoint) exchange.EntrypointOptions {
 		MaxWindow:         e.HTTP2.MaxStreamWindow,
 		HandshakeTimeout:  time.Duration(t.SniffTimeout),
 		ReadTimeout:       time.Duration(t.RespondingTimeouts.ReadTimeout),
+		ReadHeaderTimeout: time.Duration(t.RespondingTimeouts.ReadHeaderTimeout),
 		SendTimeout:       cmp.Or(time.Duration(t.RespondingTimeouts.SendTimeout), -1),
 		WriteTimeout:      time.Duration(t.RespondingTimeouts.WriteTimeout),
 		KeepAliveTimeout:  time.Duration(t.RespondingTimeouts.IdleTimeout),
@@ -163,6 +165,7 @@ func httpEntrypointOptions(e *config.EntryPoint) exchange.EntrypointOptions {
 		MaxAge:            time.Duration(t.MaxConnectionAge),
 		Trusted:           trusted(e.ForwardedHeaders.TrustedIPs, e.ForwardedHeaders.Insecure),
 		KeepForwardedFor:  e.ForwardedHeaders.NotAppendXForwardedFor,
+		NoForwarded:       e.ForwardedHeaders.AddNone,
 	}
 	o.Paths.Semicolon = semicolons[h.QuerySemicolons]
 	return o
