@@ -202,6 +202,32 @@ func TestGeneratedHTTP(t *testing.T) {
 	g.compareRequests(30)
 }
 
+// TestHostOverHTTP2 covers requests that have an authority instead of a Host header.
+func TestHostOverHTTP2(t *testing.T) {
+	t.Parallel()
+	g := newGenerator(t, "haproxy", haproxyStart, nil)
+	g.must(g.try("backend two\nhttp-request return status 202\nfrontend f\nbind @:% ssl alpn h2 crt " + g.path("site.pem") +
+		"\nhttp-request deny if { hdr(host) a.test }\nuse_backend two if { hdr(host) b.test }"))
+	g.run()
+	transport := &http.Transport{
+		DialContext: g.host.Dial, ForceAttemptHTTP2: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true},
+	}
+	defer transport.CloseIdleConnections()
+	for host, want := range map[string]int{"a.test": 403, "a.test:443": 403, "a.test:80": 503, "b.test": 202} {
+		for _, ip := range []string{originalIP, translationIP} {
+			r, err := http.NewRequest("GET", fmt.Sprint("https://", ip, ":", firstPort), nil)
+			g.must(err)
+			r.Host = host
+			response, err := transport.RoundTrip(r)
+			g.must(err)
+			response.Body.Close()
+			if response.StatusCode != want || response.ProtoMajor != 2 {
+				t.Errorf("%s at %s: got %s %d, want HTTP/2.0 %d", host, ip, response.Proto, response.StatusCode, want)
+			}
+		}
+	}
+}
+
 func TestGeneratedTCP(t *testing.T) {
 	t.Parallel()
 	g := newGenerator(t, "haproxy", haproxyStart, grammar.HAProxy())

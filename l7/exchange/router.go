@@ -36,12 +36,28 @@ type fields struct{ head *head.Head }
 
 // Any implements route.Headers.
 func (f *fields) Any(name string, match func(value []byte) bool) bool {
+	if head.EqualFold(name, "Host") {
+		host := HostHeader(f.head)
+		return len(host) > 0 && match(host)
+	}
 	for value := range f.head.Values(name) {
 		if match(value) {
 			return true
 		}
 	}
 	return false
+}
+
+// HostHeader returns what tests of the Host header see, which HTTP/2 does not send. The host of a URL counts without
+// its default port (RFC 9110 section 4.2.3). For built-in middlewares.
+func HostHeader(h *head.Head) []byte {
+	switch {
+	case head.EqualFold(h.Scheme(), "https"):
+		return bytes.TrimSuffix(h.Host(), []byte(":443"))
+	case head.EqualFold(h.Scheme(), "http"):
+		return bytes.TrimSuffix(h.Host(), []byte(":80"))
+	}
+	return h.Host()
 }
 
 // sentPath is the path that the client sent, if the server is to get it instead of the normalized path.

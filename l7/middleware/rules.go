@@ -98,6 +98,10 @@ func allHold(x *exchange.Exchange, s *variable.Scope, all []Condition) bool {
 var errNotAddress = errors.New("the value for sourceRange is not an IP address")
 
 func (c *Condition) testHeader(h *head.Head) bool {
+	if head.EqualFold(c.Value.HeaderName(), "Host") {
+		host := exchange.HostHeader(h)
+		return len(host) > 0 && c.Pattern.Match(host)
+	}
 	for line := range h.Values(c.Value.HeaderName()) {
 		if (c.AnyLine && c.Pattern.Match(line)) || (c.AnyItem && rule.AnyItem(line, c.Pattern.Match)) {
 			return true
