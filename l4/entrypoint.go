@@ -93,7 +93,12 @@ func (e *Entrypoint) listen(w *worker, sockets []*eventloop.ListenSocket) error 
 }
 
 // Name returns the entrypoint's name in the configuration.
-func (e *Entrypoint) Name() string { return *e.name.Load() }
+func (e *Entrypoint) Name() string {
+	if name := e.name.Load(); name != nil {
+		return *name
+	}
+	return ""
+}
 
 // SetName renames the entrypoint, also for its open connections.
 func (e *Entrypoint) SetName(name string) { e.name.Store(&name) }

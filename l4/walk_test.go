@@ -18,7 +18,9 @@ func newCrowd(t testing.TB, n int) *Server {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w, set, now := s.workers[0], &settings{entrypoint: &Entrypoint{name: "web"}}, time.Now()
+	entrypoint := new(Entrypoint)
+	entrypoint.SetName("web")
+	w, set, now := s.workers[0], &settings{entrypoint: entrypoint}, time.Now()
 	s.eachWorker(func(*worker) {
 		for i := range n {
 			c := w.newConn()
