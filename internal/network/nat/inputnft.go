@@ -106,7 +106,11 @@ func (r *nftReader) inputChains(f family) (all []inputChain) {
 			active[t.text(unix.NFTA_TABLE_NAME)] = t.number(unix.NFTA_TABLE_FLAGS)&unix.NFT_TABLE_F_DORMANT == 0
 		}
 		for _, c := range r.read(nftQuery{kind: unix.NFT_MSG_GETCHAIN, family: id}) {
-			if c.number(unix.NFTA_CHAIN_HOOK, unix.NFTA_HOOK_HOOKNUM) != unix.NF_INET_LOCAL_IN {
+			hook := c.get(unix.NFTA_CHAIN_HOOK)
+			afterDNAT := hook != nil && hook.number(unix.NFTA_HOOK_HOOKNUM) == unix.NF_INET_PRE_ROUTING &&
+				nftables.ChainPriority(hook.number(unix.NFTA_HOOK_PRIORITY)) >= *nftables.ChainPriorityNATDest &&
+				c.text(unix.NFTA_CHAIN_TYPE) == "filter"
+			if hook.number(unix.NFTA_HOOK_HOOKNUM) != unix.NF_INET_LOCAL_IN && !afterDNAT {
 				continue
 			}
 			table, chain := c.text(unix.NFTA_CHAIN_TABLE), c.text(unix.NFTA_CHAIN_NAME)
@@ -118,13 +122,31 @@ func (r *nftReader) inputChains(f family) (all []inputChain) {
 				policy = dropped
 			}
 			name := fmt.Sprintf("chain %s of the table %s %s", chain, familyNames[nftables.TableFamily(id)], table)
-			all = append(all, inputChain{name, func(p packetClass) fates {
+			chainFates := func(p packetClass) fates {
 				run := nftRun{r, id, table, p, make(map[string]fates)}
 				return run.chain(chain).replace(returned, policy)
-			}})
+			}
+			if afterDNAT {
+				chainFates = onlyByDestination(chainFates)
+			}
+			all = append(all, inputChain{name, chainFates})
 		}
 	}
 	return all
+}
+
+// onlyByDestination wraps a chain that forwarded packets pass too, but with their server as the destination. It ignores
+// a chain that may drop the clients' packets whatever their destination.
+func onlyByDestination(run func(packetClass) fates) func(packetClass) fates {
+	return func(p packetClass) fates {
+		elsewhere := p
+		elsewhere.dest = exactly(make([]byte, p.family.addrBytes)...)
+		elsewhere.port = portSpan(0, 0)
+		if run(elsewhere)&dropped != 0 {
+			return accepted
+		}
+		return run(p)
+	}
 }
 
 // elements returns the elements of a set by key. The end of an interval precedes the start of the next one, and an

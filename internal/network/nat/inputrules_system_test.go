@@ -41,6 +41,9 @@ func TestInputRules(t *testing.T) {
 		inputRules("drop", "tcp dport 80 socket transparent 1 accept"):                                    true,
 		inputRules("drop", "counter") + "; nft 'add table inet host { flags dormant; }'":                  false,
 	}
+	for rule, want := range map[string]bool{"ip saddr 192.0.2.9 tcp dport 80 drop": true, "ip saddr 192.0.2.9 drop": false} {
+		restricts[strings.Replace(inputRules("accept", rule), "hook input", "hook prerouting", 1)] = want
+	}
 	for _, program := range []string{"iptables-nft", "iptables-legacy", "ip6tables-nft", "ip6tables-legacy"} {
 		client := "192.0.2.9"
 		if strings.HasPrefix(program, "ip6") {
