@@ -13,7 +13,7 @@ type Tally interface {
 }
 
 // Tally returns the kernel's counters for the entrypoint's connections.
-func (e *Entrypoint) Tally() Tally { return &e.loopCounters[len(e.loopCounters)-1] }
+func (e *Entrypoint) Tally() Tally { return entrypointTally{&e.loopCounters[len(e.loopCounters)-1], e} }
 
 // Tally returns the kernel's counters for the service's connections.
 func (v *Service) Tally() Tally { return &v.loopCounters[len(v.loopCounters)-1] }
@@ -35,6 +35,24 @@ func (c *counters) Pass(in, out flow.Traffic) {
 
 // End implements Tally.
 func (c *counters) End(why accesslog.Reason) { c.ended[why].Add(1) }
+
+// entrypointTally also counts toward the limit, which an entrypoint can get when it stops forwarding in the kernel.
+type entrypointTally struct {
+	*counters
+	entrypoint *Entrypoint
+}
+
+// Open implements Tally.
+func (t entrypointTally) Open(n int64) {
+	t.counters.Open(n)
+	t.entrypoint.active.Add(n)
+}
+
+// End implements Tally.
+func (t entrypointTally) End(why accesslog.Reason) {
+	t.counters.End(why)
+	t.entrypoint.active.Add(-1)
+}
 
 type flowTally struct{ *flow.Counters }
 

@@ -62,6 +62,27 @@ func TestRenameKeepsSessionsAndActiveServer(t *testing.T) {
 	session.waitClosed()
 }
 
+func TestRenameWithOtherChanges(t *testing.T) {
+	t.Parallel()
+	a := startRoleServer(t, "a", redisMaster)
+	for _, leavesService := range []bool{false, true} {
+		addr := weirtest.FreeAddr(t)
+		r := start(t, tcpConfig(addr, a.addr))
+		session := dial(t, addr).expectServer(t, "a")
+		text := listenAs("db", addr, "strategy: wrr", strings.Replace(a.addr, "127.0.0.1", "localhost", 1))
+		if leavesService {
+			text = listenAs("db", addr, "strategy: wrr", a.addr) +
+				fmt.Sprintf("tcp: { services: { app: { loadBalancer: { servers: [ { address: %q } ] } } } }\n", a.addr)
+		}
+		r.mustReload(text)
+		r.endDraining()
+		session.expectServer(t, "a")
+		if got := r.service("db", "tcp").Active; got != 1 {
+			t.Errorf("db has %d connections, want 1, after a reload of\n%s", got, text)
+		}
+	}
+}
+
 func TestRenameKeepsFlowsAndRequests(t *testing.T) {
 	t.Parallel()
 	text := fmt.Sprintf(`
@@ -108,6 +129,10 @@ func TestRenameOneNodeAtATime(t *testing.T) {
 		for i, next := range []*roleServer{b, a} {
 			other := c.nodes[1-i].addr(names[1-i])
 			session := dial(t, other).expectServer(t, []string{"a", "b"}[i])
+			c.nodes[i].eventually(func() bool {
+				nodes, _ := c.nodes[i].account.ActiveByNode(t.Context(), admin.ConnectionFilter{Service: names[i]})
+				return len(nodes) == 2 && strings.Contains(nodes[1].Error, "its service "+names[1-i])
+			}, "a command learns of the session under the other name")
 			c.nodes[i].choosePrimary(t, names[i], next.addr)
 			session.waitClosed()
 			dial(t, other).expectServer(t, []string{"b", "a"}[i]).Close()

@@ -156,7 +156,7 @@ func checkStillDrained(cmd *cobra.Command, targets []target) error {
 		if err == nil && !slices.ContainsFunc(overrides, func(o admin.StandingOrder) bool {
 			return o.Drained && t.matches(o.Service, o.Protocol, o.Backend) && sameAddress(o.Backend, t.server)
 		}) {
-			err = fmt.Errorf("the drain of %s was ended by weir undrain", t)
+			err = fmt.Errorf("the drain of %s was ended by weir undrain, or its service was renamed", t)
 		}
 	}
 	return err

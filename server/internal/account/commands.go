@@ -52,6 +52,7 @@ func (a *Account) ActiveByNode(ctx context.Context, f admin.ConnectionFilter) (a
 	q := query{Action: countAction, Filter: f}
 	if addr, err := netip.ParseAddrPort(f.Backend); err == nil { // only other nodes may still have the server
 		q.Backend = netip.AddrPortFrom(addr.Addr().Unmap(), addr.Port())
+		q.addServers(a.topology.View())
 	} else if err := a.resolve(&q); err != nil {
 		return nil, err
 	}
@@ -106,6 +107,7 @@ func (a *Account) resolve(q *query) error {
 			hasEntrypoint = hasEntrypoint || g.Entrypoint == f.Entrypoint
 		}
 	}
+	q.addServers(v)
 	switch {
 	case !hasEntrypoint:
 		return fmt.Errorf("%w: no entrypoint is named %s", admin.ErrNoSuch, f.Entrypoint)

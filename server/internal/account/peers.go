@@ -56,7 +56,7 @@ func decodeMessage(data []byte) (m message, ok bool) {
 	}
 	if q := m.Query; q != nil {
 		resolved := (q.Filter.Backend != "") == q.Backend.IsValid()
-		return m, m.Result == nil && q.Limit >= 0 && q.Limit <= maxListed && resolved
+		return m, m.Result == nil && q.Limit >= 0 && q.Limit <= maxListed && resolved && len(q.Servers) <= maxServers
 	}
 	return m, m.Result != nil && m.Result.Count >= 0 && len(m.Result.Connections) <= maxListed
 }

@@ -48,6 +48,9 @@ func (p *process) count(t *topology.Topology) {
 		})
 		// A removed backend keeps its connections until it has drained.
 		s := cmp.Or(server{target.Pool, target.Backend}, p.servers[g.Backend], before[g.Backend])
+		if s.backend == nil && g.Entrypoint == "" { // without an entrypoint, only the address is left to go by
+			s = renamedServer(t, g.Backend)
+		}
 		p.servers[g.Backend] = s
 		target.Pool, target.Backend = s.pool, s.backend
 		return target
@@ -68,6 +71,24 @@ func (p *process) count(t *topology.Topology) {
 	}
 	p.ledger.Set(entries)
 	p.plan = t.Plan()
+}
+
+// renamedServer returns the only server with the address and protocol of a key whose service is gone, or zero.
+func renamedServer(t *topology.Topology, k upstream.Key) (found server) {
+	old := plan.ParseServiceKey(k.Service)
+	if !k.Addr.IsValid() || t.Pool(old) != nil {
+		return server{}
+	}
+	for service := range t.Pools() {
+		switch pool, b := t.LiveBackend(upstream.Key{Service: service.String(), Addr: k.Addr}); {
+		case b == nil || service.Protocol != old.Protocol:
+		case found.backend != nil:
+			return server{}
+		default:
+			found = server{pool, b}
+		}
+	}
+	return found
 }
 
 // expireClaims frees the slots that a hung process would block. It returns when that is due, or zero.

@@ -25,7 +25,8 @@ const (
 type query struct {
 	Action  string                 `json:"action"`
 	Filter  admin.ConnectionFilter `json:"filter"`
-	Backend netip.AddrPort         `json:"backend,omitzero"` // the address in Filter
+	Backend netip.AddrPort         `json:"backend,omitzero"`  // the address in Filter
+	Servers []netip.AddrPort       `json:"servers,omitempty"` // some that Filter selects on the node of the command
 	ByAge   bool                   `json:"byAge,omitzero"`
 	Limit   int                    `json:"limit,omitzero"`
 	By      string                 `json:"by,omitzero"`
@@ -120,6 +121,7 @@ func (a *Account) askProcesses(q query) (all result) {
 		own.Count = max(own.Count-all.Count, 0)
 	}
 	all.add(own)
+	all.add(failure(q.checkService(a.topology.View())))
 	if a.loop.Phase().Replaced() {
 		all.add(failure(control.ErrSuspended))
 	}

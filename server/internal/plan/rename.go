@@ -30,8 +30,7 @@ func invert[K comparable](m map[K]K) map[K]K {
 type ServerLister func(*Plan, ServiceKey) []string
 
 // FindRenames pairs the objects that some steps remove with the objects that they add. A renamed entrypoint has the
-// same address. A renamed service has the same protocol and role, and either the same servers, or the same entrypoint
-// address and a server in common.
+// same address. A renamed service has the same protocol and role, and one of the signatures of profile.
 func FindRenames(from, to *Plan, steps []Step, servers ServerLister) Renames {
 	var closed, opened []string
 	var dropped, made []ServiceKey
@@ -56,15 +55,47 @@ func FindRenames(from, to *Plan, steps []Step, servers ServerLister) Renames {
 	pair(r.Entrypoints, closed, opened, func(name string) []string {
 		return slices.Concat(from.Entrypoints[name].signatures(), to.Entrypoints[name].signatures())
 	})
-	if len(dropped) == 0 || len(made) == 0 {
+	if len(made) == 0 {
 		return r
 	}
-	all := from.profiles(dropped, servers)
-	maps.Copy(all, to.profiles(made, servers))
-	for _, signatures := range []func(*profile) []string{(*profile).exact, (*profile).overlap, (*profile).onlyServers} {
-		pair(r.Services, dropped, made, func(key ServiceKey) []string { return signatures(all[key]) })
+	replaced := dropped
+	if !patched {
+		replaced = slices.Concat(dropped, unrouted(from, to))
 	}
+	if len(replaced) == 0 {
+		return r
+	}
+	all := from.profiles(replaced, servers)
+	maps.Copy(all, to.profiles(made, servers))
+	pair(r.Services, replaced, made, func(key ServiceKey) []string { return all[key].exact() })
+	pair(r.Services, dropped, made, func(key ServiceKey) []string { return all[key].overlap() })
+	pair(r.Services, dropped, made, func(key ServiceKey) []string { return all[key].onlyServers() })
+	pair(r.Services, dropped, made, func(key ServiceKey) []string {
+		_, isNew := to.Services[key]
+		return all[key].onlyPlace(isNew)
+	})
 	return r
+}
+
+// unrouted returns the TCP and UDP services that are still defined, but have lost their last router.
+func unrouted(from, to *Plan) []ServiceKey {
+	routed := func(p *Plan) map[ServiceKey]bool {
+		seen := make(map[ServiceKey]bool)
+		for _, r := range p.Routers {
+			p.walk(r.Service, seen)
+		}
+		for _, r := range p.UDPRouters {
+			p.walk(r.Service, seen)
+		}
+		return seen
+	}
+	lost, still := routed(from), routed(to)
+	maps.DeleteFunc(lost, func(key ServiceKey, _ bool) bool {
+		_, was := from.Services[key]
+		_, is := to.Services[key]
+		return still[key] || !was || !is
+	})
+	return SortedKeys(lost)
 }
 
 // pair adds to pairs the removed and added objects that have a signature in common, and are not paired yet.
@@ -108,6 +139,8 @@ type profile struct {
 	kind        string
 	servers     []string // sorted
 	entrypoints []string // their signatures
+	places      []string // like entrypoints, with the rule, for those whose only router has the service
+	discovers   bool
 }
 
 func (p *Plan) profiles(keys []ServiceKey, servers ServerLister) map[ServiceKey]*profile {
@@ -120,6 +153,7 @@ func (p *Plan) profiles(keys []ServiceKey, servers ServerLister) map[ServiceKey]
 		for child := range p.Reachable(key) {
 			if p.Pool(child) != nil {
 				s.servers = append(s.servers, servers(p, child)...)
+				s.discovers = s.discovers || slices.ContainsFunc(p.Pool(child).Sources, func(s Source) bool { return s.Provided == nil })
 			}
 		}
 		slices.Sort(s.servers)
@@ -127,6 +161,9 @@ func (p *Plan) profiles(keys []ServiceKey, servers ServerLister) map[ServiceKey]
 	}
 	for name, e := range p.Entrypoints {
 		signatures, seen := e.signatures(), make(map[ServiceKey]bool)
+		if key, rule := p.onlyRoute(e); all[key] != nil && signatures != nil {
+			all[key].places = append(all[key].places, signatures[0]+rule)
+		}
 		for _, routed := range p.ServicesOf([]string{name}) {
 			for _, key := range p.walk(routed, seen) {
 				if s := all[key]; s != nil {
@@ -136,6 +173,30 @@ func (p *Plan) profiles(keys []ServiceKey, servers ServerLister) map[ServiceKey]
 		}
 	}
 	return all
+}
+
+// onlyRoute returns the service and the rule of an entrypoint with one TCP or UDP router, and otherwise zero values.
+func (p *Plan) onlyRoute(e Entrypoint) (service ServiceKey, rule string) {
+	if len(e.Routers) == 1 {
+		return p.Routers[e.Routers[0]].Service, p.Routers[e.Routers[0]].Text
+	}
+	if names := e.udpRouters(); len(names) == 1 {
+		return p.UDPRouters[names[0]].Service, p.UDPRouters[names[0]].Text
+	}
+	return service, ""
+}
+
+// onlyPlace matches services that get the same clients, if their servers cannot be compared because either of them
+// looks its servers up.
+func (s *profile) onlyPlace(isNew bool) (signatures []string) {
+	for _, place := range slices.Sorted(slices.Values(s.places)) {
+		signature := func(newOneDiscovers bool) string { return fmt.Sprint(s.kind, place, newOneDiscovers) }
+		signatures = append(signatures, signature(!isNew))
+		if s.discovers {
+			signatures = append(signatures, signature(isNew))
+		}
+	}
+	return signatures
 }
 
 func (s *profile) onlyServers() []string {
