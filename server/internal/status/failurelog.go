@@ -95,7 +95,7 @@ func (f *loggedFailure) isServerSide() bool {
 }
 
 func (f *loggedFailure) logTo(log *slog.Logger, level slog.Level) {
-	attrs := []slog.Attr{slog.String("entrypoint", f.Entrypoint), slog.String("client", f.Client.String())}
+	attrs := []slog.Attr{slog.String("entrypoint", f.Entrypoint), slog.String("client", f.client())}
 	empty := []slog.Value{slog.StringValue(""), slog.IntValue(0), slog.Uint64Value(0)}
 	for _, a := range []slog.Attr{
 		slog.String("sni", f.SNI), slog.String("method", f.RequestMethod), slog.String("host", f.RequestAddr),
@@ -121,6 +121,14 @@ func (f *loggedFailure) logTo(log *slog.Logger, level slog.Level) {
 	log.LogAttrs(context.Background(), level, message, attrs...)
 }
 
+// client returns the client's address, or "" if the failure is on a socket that several clients share.
+func (f *loggedFailure) client() string {
+	if !f.Client.IsValid() {
+		return ""
+	}
+	return f.Client.String()
+}
+
 // Failures returns the latest failed connections, flows and requests, the newest first.
 func (r *Reader) Failures() (all []admin.Failure) {
 	v := r.topology.View()
@@ -133,10 +141,7 @@ func (r *Reader) Failures() (all []admin.Failure) {
 			ID: f.ID, Time: f.Time, Protocol: f.Protocol.String(), Reason: f.Reason.String(), By: f.By.String(),
 			Entrypoint: f.Entrypoint, Service: f.Service, Backend: account.ShowBackend(f.Backend), Status: f.Status,
 			Method: f.RequestMethod, Host: f.RequestAddr, Path: f.RequestPath, Cause: f.Cause, Hint: f.Hint,
-			Skipped: f.Skipped, Record: redactRecord(f.Line),
-		}
-		if f.Client.IsValid() {
-			out.Client = f.Client.String()
+			Skipped: f.Skipped, Record: redactRecord(f.Line), Client: f.client(),
 		}
 		all = append(all, out)
 	}
