@@ -24,6 +24,7 @@ type State struct {
 	Flows       Flows
 	Conntrack   Conntrack
 	Offload     Offload
+	Kept        *KeptConnections // nil unless an entrypoint has keepConnections
 	Memory      Memory
 	Ended       map[string]uint64 // ended connections, by reason
 	AccessLog   AccessLog

@@ -25,6 +25,7 @@ type Status struct {
 	LogLevel      string            `json:"logLevel"`
 	Loops         []Loop            `json:"loops"`
 	Connections   Connections       `json:"connections"`
+	Kept          *KeptConnections  `json:"keptConnections,omitempty"`
 	Flows         Flows             `json:"flows"`
 	Memory        Memory            `json:"memory,omitzero"` // zero if there is no memory budget
 	Ended         map[string]uint64 `json:"ended"`
@@ -65,7 +66,7 @@ func (s *State) status() *Status {
 		Ready: len(s.NotReady) == 0, NotReady: s.NotReady, Forwarding: s.Forwarding,
 		Generation: s.Generation, ConfigHash: s.ConfigHash, Reloads: s.Reloads, LogLevel: s.LogLevel,
 		Loops: notNil(s.Loops), Connections: s.Connections, Flows: s.Flows, Ended: s.Ended, AccessLog: s.AccessLog, Spans: s.Spans,
-		Memory:      s.Memory,
+		Memory: s.Memory, Kept: s.Kept,
 		Entrypoints: len(s.Entrypoints), Routers: max(len(s.Routers), s.TotalRouters), Services: max(len(s.Services), s.TotalServices),
 	}
 	if out.Ended == nil {

@@ -777,6 +777,7 @@ components:
         uptimeSeconds: {type: number}
         ready: {type: boolean}
         notReady: {type: array, items: {type: string}}
+        keptConnections: {$ref: "#/components/schemas/KeptConnections"}
         forwarding: {type: array, items: {type: string}, description: "what the host's firewall blocks of kernel forwarding"}
         roleConflicts: {type: array, items: {type: string}, description: "servers that claim to be the primary and are not accepted"}
         generation: {type: integer, format: int64, minimum: 0}
@@ -1003,6 +1004,16 @@ components:
         exported: {type: integer, format: int64, minimum: 0}
         failed: {type: integer, format: int64, minimum: 0, description: "rejected by the collector, or not delivered"}
         dropped: {type: integer, format: int64, minimum: 0, description: "not sent, because the queue was full or weir stopped"}
+    KeptConnections:
+      type: object
+      description: "The connections at entrypoints with keepConnections."
+      required: [protected, unconfirmed, local, copies]
+      properties:
+        protected: {type: integer, description: "connections that continue if this node fails"}
+        unconfirmed: {type: integer, description: "connections whose copy the other nodes have not confirmed"}
+        local: {type: integer, description: "connections that are relayed, or do not use a virtual IP"}
+        copies: {type: integer, description: "copies of other nodes' connections"}
+        fallbacks: {type: array, items: {type: string}, description: "why this process has relayed connections"}
     BackendCount:
       description: "Counts backends by state."
       type: object

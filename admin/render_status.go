@@ -65,6 +65,7 @@ func statusRows(s *Status) [][]string {
 	rows = append(rows, oldProcessRows(s)...)
 	rows = append(rows, sourceStatusRows(s.Sources)...)
 	rows = append(rows, clusterStatusRows(s.Cluster)...)
+	rows = append(rows, keptStatusRows(s.Kept)...)
 	rows = append(rows, bgpStatusRows(s.BGP)...)
 	rows = append(rows, []string{"log level", orDash(s.LogLevel)})
 	if s.Requests != nil {

@@ -402,7 +402,7 @@ func TestOpenAPISchemasAreTheTypes(t *testing.T) {
 		ConfigRecord{}, Rollback{}, Apply{}, ConfigText{}, Applied{}, NodeResult{}, ConfigChanges{}, Drain{}, Weight{}, Steps{}, Ordered{}, StandingOrder{}, Held{}, HeldNode{}, HoldRequest{}, ReleaseRequest{}, Keys{}, KeyChange{}, Certificate{}, CertificateUse{},
 		Finding{}, AffectedService{}, Primary{}, SetPrimary{}, Explanation{}, Verdict{}, ExplainedService{}, ExplainedServer{},
 		Traffic{}, TotalTraffic{}, EntrypointTraffic{}, TrafficPoint{}, Rates{}, ServiceTraffic{}, BackendTraffic{}, Event{}, Failure{}, ClientTraffic{}, Connection{}, CloseConnections{}, ClosedConnections{},
-		ConnectionReport{}, NodeConnections{},
+		ConnectionReport{}, NodeConnections{}, KeptConnections{},
 	}
 	doc := readOpenAPI(t)
 	if len(doc.Components.Schemas) != len(types) {

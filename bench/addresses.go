@@ -31,6 +31,7 @@ type faultsOptions struct {
 	root     string            // of the repository
 	logs     string            // directory; empty = discard the logs
 	parallel int
+	series   failureSeries
 	rows     []faultRow
 	keepers  []addressKeeper
 }
@@ -44,6 +45,9 @@ func parseFaults(args []string, errOut io.Writer) (o faultsOptions, err error) {
 	flags.StringVar(&o.root, "root", ".", "directory of the repository")
 	flags.StringVar(&o.logs, "logs", "", "directory in which to keep the logs of each trial")
 	flags.IntVar(&o.parallel, "parallel", 24, "most trials that run at once, 1 to 100")
+	flags.IntVar(&o.series.Failures, "series", 0, "instead of the rows, fail the owner this often, with"+keepFlag)
+	flags.IntVar(&o.series.Sessions, "sessions", 10_000, "sessions of -series")
+	flags.IntVar(&o.series.MiB, "mib", 4200, "MiB that one session of -series carries")
 	all := faultRows()
 	keepers := newFilter(flags, "contestant", addressKeepers, func(k addressKeeper) string { return k.name })
 	targets := newFilter(flags, "target", all, func(r faultRow) string { return r.Target })
@@ -55,7 +59,13 @@ func parseFaults(args []string, errOut io.Writer) (o faultsOptions, err error) {
 	if o.parallel < 1 || o.parallel > 100 {
 		return o, misused(flags, "-parallel %d: use 1 to 100", o.parallel)
 	}
+	if o.series.Sessions < 1 {
+		return o, misused(flags, "-sessions must be positive")
+	}
 	o.keepers = keepers(addressKeepers)
+	if o.series.Failures > 0 {
+		o.keepers = addressKeepers[:1]
+	}
 	o.rows = targets(faults(durations(all)))
 	if len(o.rows) == 0 {
 		return o, misused(flags, "no row has that combination of -target, -fault and -duration")
@@ -110,6 +120,10 @@ func benchFaults(ctx context.Context, o faultsOptions, out, progress io.Writer) 
 			return err
 		}
 	}
+	if o.series.Failures > 0 {
+		common.Series = o.series
+		return benchSeries(ctx, common, out)
+	}
 	if err := createDatabase(ctx, dir); err != nil {
 		return err
 	}
@@ -124,7 +138,7 @@ func benchFaults(ctx context.Context, o faultsOptions, out, progress io.Writer) 
 	return errors.Join(err, results.check())
 }
 
-// tierCommand returns the command that the README prints for a highly available tier.
+// tierCommand returns the command that the README prints for a highly available tier, but relaying like the rivals.
 func tierCommand(readme string) (string, error) {
 	text, err := os.ReadFile(readme)
 	if err != nil {
@@ -132,7 +146,7 @@ func tierCommand(readme string) (string, error) {
 	}
 	for line := range strings.Lines(string(text)) {
 		if strings.HasPrefix(line, "$ bin/weir proxy ") && strings.Contains(line, " --vip "+sceneVirtual+" ") {
-			return strings.TrimSpace(line[1:]), nil
+			return strings.TrimSpace(strings.Replace(line[1:], keepFlag, "", 1)), nil
 		}
 	}
 	return "", fmt.Errorf("%s has no command bin/weir proxy with --vip %s; adapt bench/addressscene.go", readme, sceneVirtual)
@@ -177,7 +191,7 @@ func (t trial) runIsolated(ctx context.Context) (result trialResult) {
 	if err != nil {
 		return trialResult{Error: err.Error()}
 	}
-	ctx, cancel := context.WithTimeout(ctx, trialLimit)
+	ctx, cancel := context.WithTimeout(ctx, trialLimit+time.Duration(t.Series.Failures)*failureLimit)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, self, trialTool, string(spec))
 	cmd.SysProcAttr = &syscall.SysProcAttr{

@@ -52,8 +52,7 @@ type sceneHost struct {
 
 func (h *sceneHost) String() string { return h.Name }
 
-// start creates the scene, and waits until it serves.
-func (s *addressScene) start() error {
+func (s *addressScene) startHosts() error {
 	dir := filepath.Join(s.Dir, "scene")
 	if err := mountScene(dir); err != nil {
 		return err
@@ -76,6 +75,14 @@ func (s *addressScene) start() error {
 	s.nodes = s.hosts[1:3]
 	s.primary = s.hosts[3]
 	s.replica = s.hosts[4]
+	return nil
+}
+
+// start creates the scene, and waits until it serves.
+func (s *addressScene) start() error {
+	if err := s.startHosts(); err != nil {
+		return err
+	}
 	if err := s.startDatabases(); err != nil {
 		return err
 	}
@@ -204,6 +211,9 @@ func (s *addressScene) settle() error {
 		}
 		if time.Since(since) < settledFor {
 			return errors.New("the address keeps moving")
+		}
+		if s.Series.Failures > 0 { // it has no PostgreSQL
+			return nil
 		}
 		return reachPrimary(s.client, sceneVirtual)
 	})

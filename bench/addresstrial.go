@@ -33,6 +33,7 @@ type trialKey struct {
 // trial is one fault of one contestant, in a new scene.
 type trial struct {
 	trialKey
+	Series    failureSeries     // replaces the row if it has failures
 	Command   string            // the README's command for a tier
 	Programs  map[string]string // paths by name
 	Dir, Logs string            // Dir contains the database that createDatabase wrote
@@ -82,6 +83,9 @@ func runTrial(spec string, out io.Writer) error {
 }
 
 func (s *addressScene) measure() (trialResult, error) {
+	if s.Series.Failures > 0 {
+		return s.measureSeries()
+	}
 	if err := s.start(); err != nil {
 		return trialResult{}, err
 	}

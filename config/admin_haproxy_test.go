@@ -22,7 +22,7 @@ func TestKeysForHAProxyUsers(t *testing.T) {
 		{tcp, `strategy: first, forwarding: kernel`, "needs the relay"},
 		{tcp, `strategy: first, rebalance: 1s`, "contradicts"},
 		{tcp, `sourceAddress: 10.0.0.2, forwarding: kernel`, "needs the relay"},
-		{tcp, `sourceAddress: 10.0.0.2, forwarding: kernel, tls: { passthrough: true }`, "needs the relay"},
+		{tcp, `sourceAddress: 10.0.0.2, forwarding: kernel, tls: { passthrough: true }`, "<nil>"},
 		{udp, `sourceAddress: 10.0.0.2, forwarding: kernel`, "needs the relay"},
 		{tcp, `sourceAddress: 0.0.0.0`, "to connect from"},
 		{tcp, `sourceAddress: "10.0.0.2:80"`, "to connect from"},

@@ -27,6 +27,8 @@ type EntryPoint struct {
 	Forwarding        string `yaml:"forwarding" enum:"relay|kernel|auto|offload" default:"\"relay\"" provider:"no" kernel:"yes" doc:"How traffic is forwarded. With relay, weir copies the data between client and server. With kernel, the Linux kernel forwards the packets, which uses less CPU time. That allows either TCP routers with TLS passthrough, or one TCP or UDP router that does not inspect the traffic. auto uses the kernel in the second case, if no configured feature needs the relay; weir check prints the choice. With offload, weir routes each TCP connection as with relay, and then leaves its data to the kernel. HTTP routers without entryPoints do not use a kernel or offload entrypoint."`
 	KeepClientAddress bool   `yaml:"keepClientAddress" provider:"no" kernel:"yes" doc:"Preserves the client's source address on TCP connections and UDP datagrams to servers (transparent proxying). The servers' responses must be routed through this host. weir installs the local routing rules if it has CAP_NET_ADMIN."`
 
+	KeepConnections bool `yaml:"keepConnections" json:",omitzero" provider:"no" kernel:"offload" doc:"Lets open TCP connections continue on the next owner of their virtual IP, even if this node dies. Implies forwarding: offload. Servers see the virtual IP as the source address."`
+
 	DirectServerReturn bool `yaml:"directServerReturn" provider:"no" kernel:"yes" doc:"Lets servers respond directly to clients, bypassing this host. The servers must also have the entrypoint's IP address. Requires forwarding: kernel."`
 
 	ConntrackEvents *bool `yaml:"conntrackEvents" default:"true" provider:"no" kernel:"yes" doc:"Makes the kernel report when connections start and end. With false, connections cost little more than plain NAT, but the access log omits them and metrics miss short connections. Applies only with forwarding: kernel."`
@@ -252,6 +254,7 @@ var tcpKeys = map[string]string{
 	"http":                           "",
 	"http2":                          "",
 	"maxConnections":                 "write udp.maxSessions",
+	"keepConnections":                "",
 	"whenFull":                       "",
 	"transport.sniffTimeout":         "",
 	"transport.idleTimeout":          "write udp.timeout",

@@ -95,6 +95,9 @@ type forwardingCheck struct {
 }
 
 func (c *forwardingCheck) run(e *EntryPoint) {
+	if e.KeepConnections {
+		c.checkKeepConnections(e)
+	}
 	if e.Forwarding == "auto" {
 		c.choose(e)
 	}
@@ -195,6 +198,11 @@ func (c *forwardingCheck) relayOnly(at string) {
 
 // needsRelay words the problem so that it also explains the choice of forwarding: auto.
 func (c *forwardingCheck) needsRelay(at, what, fix string) {
+	if c.cfg.EntryPoints[c.entrypoint].KeepConnections {
+		c.fail(at, fmt.Sprintf("%s needs the relay, so entryPoints.%s cannot keep connections", what, c.entrypoint),
+			fix+", or remove keepConnections")
+		return
+	}
 	c.fail(at, fmt.Sprintf("%s needs the relay, so the kernel cannot forward at entryPoints.%s", what, c.entrypoint),
 		fix+", or write "+c.alternatives()+" at the entrypoint")
 }

@@ -22,7 +22,7 @@ type listenerKeys struct{ entryPoint, router, loadBalancer, readPort []field }
 
 func listenerKeysOf(network string) listenerKeys {
 	router, loadBalancer := reflect.TypeFor[TCPRouter](), reflect.TypeFor[LoadBalancer]()
-	entryPoint := []string{"maxConnections", "whenFull", "proxyProtocol"}
+	entryPoint := []string{"maxConnections", "whenFull", "proxyProtocol", "keepConnections"}
 	readPort := keysOf(reflect.TypeFor[readPortKeys]())
 	if network == "udp" {
 		readPort = nil

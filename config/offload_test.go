@@ -64,3 +64,32 @@ tcp:
 		}
 	}
 }
+
+func TestKeepConnections(t *testing.T) {
+	const base = `
+listen: { db: { address: ":7000", servers: [10.0.0.1], keepConnections: true } }
+cluster: { keyFile: key, addresses: [ { address: 192.0.2.10 } ] }
+`
+	for _, tt := range []struct{ old, new, want string }{
+		{"", "", "offloads true"},
+		{"true", "false", "offloads false"},
+		{"true", "true, forwarding: auto", "offloads true"},
+		{"true", "true, forwarding: relay", "cannot be used with forwarding: relay"},
+		{"true", "true, keepClientAddress: true", "cannot be used with keepClientAddress"},
+		{"true", "true, tls: {}", "TLS termination needs the relay"},
+		{"cluster:", "http: { routers: { a: { entryPoints: [db], rule: 'Path(`/`)', service: a } },\n" +
+			" services: { a: { loadBalancer: { servers: [ { url: 'http://10.0.0.1' } ] } } } }\ncluster:", "http.routers.a"},
+		{":7000", ":7000/udp", "keepConnections"},
+		{":7000", "192.0.2.1:7000", "needs a virtual IP"},
+		{".10 }", ".10, driver: { webhook: { url: 'http://192.0.2.9' } } }", "cloud drivers are not supported"},
+	} {
+		cfg, err := Parse("weir.yaml", []byte(strings.Replace(base, tt.old, tt.new, 1)))
+		got := fmt.Sprint(err)
+		if err == nil {
+			got = fmt.Sprint("offloads ", cfg.Offloads("db"))
+		}
+		if !strings.Contains(got, tt.want) {
+			t.Errorf("with %q: %s, want %q", tt.new, got, tt.want)
+		}
+	}
+}

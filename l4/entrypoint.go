@@ -26,6 +26,7 @@ type EntrypointOptions struct {
 	KeepClientAddress bool // connect to servers from the clients' addresses
 	NoAlerts          bool // close without a TLS alert if there is no server
 	Offload           bool // leave routed connections to the kernel where possible; see Server.SetOffload
+	KeepConnections   bool // with Offload, connect to servers from the virtual IP, so that connections can move with it
 	WaitWhenFull      bool // at a connection limit, leave new connections in the kernel's queue
 }
 

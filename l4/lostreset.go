@@ -29,6 +29,13 @@ func (h offloadHandler) Reset(end eventloop.End, entrypoint netip.Addr, source, 
 	}
 }
 
+// Abandoned lets the owner of the virtual IP probe the peer, which resets it only if no node has the connection.
+func (h offloadHandler) Abandoned(local, peer netip.AddrPort) {
+	if s := h.conn.worker.sweeper; s != nil {
+		s.Lost(sweep.ClientEnd(local, peer))
+	}
+}
+
 // mayMissReset reports whether a connection ends because of a fault that may also have made its server unreachable.
 // ECONNABORTED means that this host has lost the virtual IP.
 func (c *downstreamConn) mayMissReset(end eventloop.End) bool {

@@ -31,17 +31,29 @@ func (c *downstreamConn) mover() mover {
 func (c *downstreamConn) isOffloaded() bool { return c.details != nil && c.details.offloaded != nil }
 
 func (c *downstreamConn) wantsOffload() bool {
-	return c.settings.Offload && c.worker.offload != nil && !c.Pool.Source(c.Backend).IsValid()
+	return c.settings.Offload && c.worker.offload != nil
 }
 
 func (c *downstreamConn) dialServer(from netip.Addr, to netip.AddrPort) error {
 	if c.wantsOffload() {
-		return c.worker.offload.Dial(&c.client, &c.server, from, to, c)
+		return c.dialForOffload(eventloop.Origin{Client: netip.AddrPortFrom(from, 0), Own: c.Pool.Source(c.Backend)}, to)
 	}
 	if from.IsValid() {
 		return c.server.DialFrom(c.worker.loop, from, to, c)
 	}
 	return c.server.DialFromOwn(c.worker.loop, c.Pool.Source(c.Backend), to, c)
+}
+
+func (c *downstreamConn) dialForOffload(from eventloop.Origin, to netip.AddrPort) error {
+	w := c.worker.offload
+	if c.settings.KeepConnections && !from.Own.IsValid() {
+		source := w.MovableSource(c.client.Local().Addr().Unmap(), to)
+		// This fails if the address has just left, or has no free port.
+		if source.IsValid() && w.Dial(&c.client, &c.server, eventloop.Origin{Own: source}, to, c) == nil {
+			return nil
+		}
+	}
+	return w.Dial(&c.client, &c.server, from, to, c)
 }
 
 // startOffload leaves a connection to the kernel, or else relays it.
@@ -116,4 +128,13 @@ func (h offloadHandler) Released() {
 	c.worker.loop.Disarm(&c.client.Timer)
 	c.countBytes()
 	c.handOver()
+}
+
+func (h offloadHandler) Yielded() {
+	c := h.conn
+	c.worker.loop.Disarm(&c.client.Timer)
+	c.countBytes()
+	c.entrypointCounters().adopted.Add(-1)
+	c.countInServices(func(s *counters) { s.adopted.Add(-1) })
+	c.release()
 }

@@ -85,8 +85,10 @@ func (a adoption) resume(c *downstreamConn, now time.Time) {
 	c.countInMiddlewares(now)
 	c.enterRelaying()
 	switch {
-	case a.mustClose():
+	case a.mustClose(), a.Imported && a.usesStandby():
 		c.stop(accesslog.BackendDown)
+	case !d.offloaded.Activate():
+		c.stop(accesslog.Internal)
 	case a.removed:
 		c.setDeadline(orphanGrace - agePoll)
 	}
@@ -100,4 +102,13 @@ func (a adoption) mustClose() bool {
 	}
 	chooser := *a.target.Service.chooser.Load()
 	return chooser != nil && slices.ContainsFunc(upstream.Pools(chooser), closes)
+}
+
+// usesStandby reports whether the pool allows only one server, and has chosen another one.
+func (a adoption) usesStandby() bool {
+	if a.target.Pool == nil {
+		return false
+	}
+	o := a.target.Pool.Options()
+	return o.ActiveStandby && o.Active != nil && o.Active != a.target.Backend
 }

@@ -21,6 +21,8 @@ chromium	chromium
 nodejs	node
 varnish	varnishtest
 postfix	postfix
+dropbear-bin	dropbear
+openssh-client	ssh
 dovecot-imapd	/usr/lib/dovecot/imap
 slapd	slapd
 ldap-utils	ldapsearch

@@ -114,7 +114,7 @@ func New(o Options) *Server {
 	s.kernel = kernel.New(loop, s.topology, s.node, kernel.TableName(o.paths, o.Config))
 	s.account = account.New(loop, s.topology, s.node, s.kernel)
 	s.announce = announce.New(loop, s.topology, s.node, func() string { return s.rollout.StaleConfiguration() },
-		s.kernel.Replicate, s.kernel.Sweeper())
+		s.kernel.Replicate, s.kernel.Sweeper(), s.kernel.Keeper())
 	s.status = status.New(loop, s.topology)
 	standbys := standby.New(loop, s.topology, s.node)
 	s.operator = operator.New(loop, s.topology, s.node, s.kernel, standbys)

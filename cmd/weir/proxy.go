@@ -108,6 +108,7 @@ func addLayer4Flags(cmd *cobra.Command, o *proxy.Options) {
 	flags.IntVar(&o.Database.ReplicaPort, "replica-port", 0, "additional `port` that leads only to the replicas")
 	flags.StringVar(&o.Database.User, "user", "", "database `user` for health checks (default: weir; for Redis, default)")
 	flags.StringVar(&o.Database.PasswordFile, "password-file", "", "`file` with that user's password")
+	flags.BoolVar(&o.Cluster.KeepConnections, "keep-connections", false, "let open TCP connections move with the virtual IP")
 	flags.StringSliceVar(&o.Cluster.VIPs, "vip", nil, "virtual `IPs` that move to another node if this node fails")
 	flags.StringSliceVar(&o.Cluster.Join, "join", nil, "`nodes` of the cluster, separated by commas")
 	flags.StringVar(&o.Cluster.KeyFile, "key-file", "", "`file` with the cluster key")

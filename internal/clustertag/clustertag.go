@@ -33,6 +33,7 @@ const (
 	Sweep        = 'e'             // internal/network/sweep
 	Pins         = 'f'             // internal/network/nat
 	Inventory    = 'i'             // internal/provider/inventory
+	Mirror       = "mirror/1"      // internal/network/mirror
 	Sticks       = 's'             // internal/stick
 	UDPFlows     = "udp-flows/1"   // server/internal/announce
 )

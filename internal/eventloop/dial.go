@@ -30,20 +30,16 @@ func (s *Conn) Dial(l *Loop, addr netip.AddrPort, d DialHandler) error {
 // DialFrom is Dial from the address of a client, so that the server sees that; invalid = an own one. Responses come back only if this machine
 // is on their way and delivers them. If the address cannot be used, the error is ErrForeign.
 func (s *Conn) DialFrom(l *Loop, client netip.Addr, addr netip.AddrPort, d DialHandler) error {
-	return s.DialWithMSS(l, client, addr, 0, d)
-}
-
-// DialWithMSS is DialFrom with a limit on the maximum segment size; 0 = none.
-func (s *Conn) DialWithMSS(l *Loop, client netip.Addr, addr netip.AddrPort, mss uint32, d DialHandler) error {
-	return s.dial(l, Origin{Client: netip.AddrPortFrom(client, 0)}, addr, mss, d)
+	return s.DialWithMSS(l, Origin{Client: netip.AddrPortFrom(client, 0)}, addr, 0, d)
 }
 
 // DialFromOwn is Dial from an address of this host. If source is invalid, the kernel chooses one.
 func (s *Conn) DialFromOwn(l *Loop, source netip.Addr, addr netip.AddrPort, d DialHandler) error {
-	return s.dial(l, Origin{Own: source}, addr, 0, d)
+	return s.DialWithMSS(l, Origin{Own: source}, addr, 0, d)
 }
 
-func (s *Conn) dial(l *Loop, from Origin, addr netip.AddrPort, mss uint32, d DialHandler) error {
+// DialWithMSS is Dial with a source, and a limit on the maximum segment size; 0 = none.
+func (s *Conn) DialWithMSS(l *Loop, from Origin, addr netip.AddrPort, mss uint32, d DialHandler) error {
 	family := familyOf(addr)
 	fd, err := l.socket(family)
 	if err != nil {

@@ -127,6 +127,7 @@ export interface Status {
   backends: { total: number; up: number; down: number; unknown: number; ejected: number; draining: number; otherRole?: number };
   sources?: { total: number; outcomes: Record<string, number>; held: Record<string, number> };
   /** Processes that an upgrade has replaced, and that still have connections. */
+  keptConnections?: { protected: number; unconfirmed: number; local: number; copies: number; fallbacks?: string[] };
   oldProcesses?: { pid: number; version: string; connections: number }[];
   cluster?: {
     name: string;

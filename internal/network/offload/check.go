@@ -44,11 +44,15 @@ func (c *Conn) Expired(*eventloop.Timer) {
 			c.abort(end, end.Err != eventloop.ErrIdle)
 			return
 		}
+		c.probeStale()
 		c.worker.loop.Arm(&c.timer, c.interval(), c)
 	}
 }
 
 func (c *Conn) interval() time.Duration {
+	if c.stale() {
+		return resyncInterval
+	}
 	if c.idle <= 0 {
 		return checkInterval
 	}
@@ -75,7 +79,12 @@ func (c *Conn) park() {
 	c.parked = c.sockets[server].IsOpen()
 	if c.sockets[server].Descriptor() >= c.worker.engine.scarceFrom {
 		c.sockets[client].CloseIdle()
+	} else if c.imported {
+		source := c.sockets[client].Remote() // may be from a PROXY header
+		c.watch(client, restoreSocket(c.flow, client))
+		c.sockets[client].SetRemote(source)
 	}
+	c.imported = false
 }
 
 // check sends keep-alive probes and follows routes. It returns an error if the connection must end.

@@ -12,7 +12,7 @@ import (
 	"github.com/weirlb/weir/internal/network/offload/translator"
 )
 
-// Handler gets one call of Ended, Released or Canceled for a connection, on its event loop. The Conn must not be used
+// Handler gets one call of Ended, Released, Yielded or Canceled for a connection, on its event loop. The Conn must not be used
 // after that call.
 type Handler interface {
 	// Reset precedes Ended if the peers were sent a reset. The server's connection was from source.
@@ -21,6 +21,11 @@ type Handler interface {
 	Ended(eventloop.End)
 	// Released is like Ended, but another process continues the connection.
 	Released()
+	// Yielded is like Ended, but another node continues the connection.
+	Yielded()
+	// Abandoned precedes Ended for each peer that was sent nothing, because another node may continue the connection,
+	// or that may ignore its reset, because its progress is unknown.
+	Abandoned(local, peer netip.AddrPort)
 	// Canceled returns the sockets for relaying.
 	Canceled(Fallback)
 }
@@ -35,14 +40,15 @@ type Fallback struct {
 
 // Conn is an offloaded connection. It takes the place of an eventloop.Relay.
 type Conn struct {
-	worker  *Worker
-	handler Handler
-	flow    *translator.Flow
-	slot    uint32
-	sockets [2]*eventloop.Conn
-	relayed [2]int64 // bytes from each side before the preface; unknown after an adoption
-	counted bool     // in Worker.outcomes
-	parked  bool     // the server's socket is open and has nothing to retransmit
+	worker   *Worker
+	handler  Handler
+	flow     *translator.Flow
+	slot     uint32
+	sockets  [2]*eventloop.Conn
+	relayed  [2]int64 // bytes from each side before the preface; unknown after an adoption
+	counted  bool     // in Worker.outcomes
+	parked   bool     // the server's socket is open and has nothing to retransmit
+	imported bool     // from another node, and not checked yet
 
 	timer         eventloop.Timer
 	idle          time.Duration
@@ -98,7 +104,8 @@ func (c *Conn) Moved() (in, out int64) {
 // Settled reports whether no data is in flight.
 func (c *Conn) Settled() bool {
 	a, b := &c.flow.Peers[client], &c.flow.Peers[server]
-	return c.flow.State.Load() >= translator.Active && a.Acked.Load() >= b.Sent.Load() && b.Acked.Load() >= a.Sent.Load()
+	return c.flow.State.Load() >= translator.Active && !c.stale() &&
+		a.Acked.Load() >= b.Sent.Load() && b.Acked.Load() >= a.Sent.Load()
 }
 
 // Stop ends the connection. Both peers get a reset if reset is set or data is in flight, and otherwise a FIN.
@@ -152,11 +159,36 @@ func (c *Conn) endIfOver() bool {
 func (c *Conn) abort(end eventloop.End, reset bool) {
 	w, f := c.worker, c.flow
 	reset = cancel(f) || reset
-	w.engine.translator.Unindex(c.slot)
+	refused := c.imported && f.Peers[server].Indexed.Load() == 0 // its former node may still serve it
+	silent := f.State.Load() == translator.Active && (refused || c.mayHaveMoved())
+	c.detach()
+	if silent {
+		w.kernel.untrack(f)
+	} else {
+		c.closePeers(end, reset)
+	}
+	if silent || c.stale() {
+		for side := range f.Peers {
+			c.handler.Abandoned(f.Peers[side].Key.Local(), f.Peers[side].Key.Remote())
+		}
+	}
+	c.count()
+	c.handler.Ended(end)
+	w.free(c.slot)
+	c.recycle()
+}
+
+// detach ends the translation, and frees the addresses of the sockets.
+func (c *Conn) detach() {
+	c.worker.engine.translator.Unindex(c.slot)
 	for _, s := range c.sockets {
 		disconnect(s.Descriptor())
 	}
 	c.closeSockets()
+}
+
+func (c *Conn) closePeers(end eventloop.End, reset bool) {
+	w, f := c.worker, c.flow
 	if reset = reset || !c.Settled(); !reset {
 		w.kernel.untrack(f)
 		reset = !closeGracefully(f, client) || !closeGracefully(f, server)
@@ -168,10 +200,6 @@ func (c *Conn) abort(end eventloop.End, reset bool) {
 		key := &f.Peers[server].Key
 		c.handler.Reset(end, f.Peers[client].Key.Local().Addr(), key.Local(), key.Remote())
 	}
-	c.count()
-	c.handler.Ended(end)
-	w.free(c.slot)
-	c.recycle()
 }
 
 // closeSockets sends nothing, because the sockets are in repair mode.

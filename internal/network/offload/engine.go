@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"math/rand/v2"
+	"net/netip"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -15,7 +16,8 @@ import (
 	"github.com/weirlb/weir/internal/network/offload/translator"
 )
 
-const defaultCapacity = 1 << 16
+// DefaultCapacity is the number of slots in the table of flows.
+const DefaultCapacity = 1 << 16
 
 // Options configure an Engine.
 type Options struct {
@@ -34,6 +36,7 @@ type Engine struct {
 	scarceFrom int // half of the limit of open files
 	links      links
 	workers    []*Worker
+	virtual    atomic.Pointer[map[netip.Addr]*VirtualIP]
 
 	suspended   atomic.Bool
 	hasReleased atomic.Bool // the engine adopts its own flows again if the upgrade fails
@@ -77,7 +80,7 @@ func (e *Engine) open(o Options) (err error) {
 	if err := unix.FcntlFlock(e.dir.Fd(), unix.F_OFD_SETLK, &lock); err != nil {
 		return err
 	}
-	if e.translator, err = translator.Open(dir, cmp.Or(o.Capacity, defaultCapacity)); err != nil {
+	if e.translator, err = translator.Open(dir, cmp.Or(o.Capacity, DefaultCapacity)); err != nil {
 		return err
 	}
 	e.translator.PruneQueues(e.alive)

@@ -140,9 +140,9 @@ func (w *Worker) linkTo(k *translator.Key) (link, reason) {
 	if l, ok := w.routes[ends]; ok {
 		return l, offloaded
 	}
-	kind, index := w.kernel.route(k.Local().Addr(), k.Remote().Addr())
+	kind, index := w.kernel.route(k.Local().Addr(), k.Remote().Addr(), 0)
 	if kind == 0 { // the kernel refuses a client's address as the source
-		kind, index = w.kernel.route(netip.Addr{}, k.Remote().Addr())
+		kind, index = w.kernel.route(netip.Addr{}, k.Remote().Addr(), 0)
 	}
 	switch l, ok := (*w.engine.links.attached.Load())[index]; {
 	case kind == unix.RTN_LOCAL:

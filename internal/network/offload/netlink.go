@@ -71,8 +71,8 @@ func appendAddr(b []byte, a netip.Addr) []byte {
 }
 
 // route returns the type and the interface of a route. The type is 0 if there is no route, and the interface is 0 if
-// the route encapsulates packets. from may be invalid.
-func (k *kernelSockets) route(from, to netip.Addr) (kind uint8, ifindex uint32) {
+// the route encapsulates packets. from may be invalid. via is the wanted interface, or 0.
+func (k *kernelSockets) route(from, to netip.Addr, via uint32) (kind uint8, ifindex uint32) {
 	const typeAt, attributesAt = unix.SizeofNlMsghdr + 7, unix.SizeofNlMsghdr + unix.SizeofRtMsg
 	b := k.buffer[:attributesAt]
 	clear(b)
@@ -80,6 +80,10 @@ func (k *kernelSockets) route(from, to netip.Addr) (kind uint8, ifindex uint32) 
 	b = appendAddr(appendAttribute(b, unix.RTA_DST, to.BitLen()/8), to)
 	if from.IsValid() {
 		b = appendAddr(appendAttribute(b, unix.RTA_SRC, from.BitLen()/8), from)
+	}
+	if via != 0 {
+		native.PutUint32(b[typeAt+1:], unix.RTM_F_FIB_MATCH) // or the interface of a local address would be lo
+		b = native.AppendUint32(appendAttribute(b, unix.RTA_OIF, 4), via)
 	}
 	request(k.routes, unix.RTM_GETROUTE, b)
 	b = transfer(unix.SYS_READ, k.routes, k.buffer[:])

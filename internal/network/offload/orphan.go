@@ -37,6 +37,9 @@ type Orphan struct {
 
 	slot    uint32
 	sockets [2]int // -1 = none
+
+	Imported bool          // from another node
+	delay    time.Duration // of the first check
 }
 
 // Orphans claims the flows that other processes have released or left behind, and reserves their ports. more reports
@@ -94,6 +97,11 @@ func (w *Worker) Adopt(o *Orphan, a, b *eventloop.Conn, idle time.Duration, h Ha
 	c := w.newConn(o.slot, a, b, idle, h)
 	c.counted, c.routesVersion = true, 0
 	c.flow.Owner.Store(w.owner)
+	if o.Imported {
+		c.imported = true
+		c.flow.State.Store(translator.Active)
+		w.loop.Arm(&c.timer, firstCheck+o.delay, c)
+	}
 	for side, fd := range o.sockets {
 		c.watch(side, fd)
 	}

@@ -48,7 +48,7 @@ func (k *kernelSockets) inject(f *translator.Flow, side int, offset uint64, flag
 	start := len(b) // the pseudo-header ends here
 	b = be.AppendUint16(be.AppendUint16(b, from.Port()), to.Port())
 	b = be.AppendUint32(be.AppendUint32(b, p.AckBase+uint32(offset)), p.SeqBase+uint32(other.Acked.Load()))
-	b = be.AppendUint16(append(b, size<<2, flags), uint16(min(other.Window.Load()>>p.ScaleTo, 0xffff)))
+	b = be.AppendUint16(append(b, size<<2, flags), uint16(min(uint32(other.Window.Load())>>p.ScaleTo, 0xffff)))
 	b = append(b, 0, 0, 0, 0)
 	if p.Timestamps {
 		b = append(b, translator.OptionNOP, translator.OptionNOP, translator.OptionTimestamp, 10)

@@ -15,10 +15,10 @@ import (
 const minMSS = 536
 
 // Dial is like b.DialFrom, for the server of the client a. It asks the server for segments that fit the client's
-// connection, and avoids the ports of flows that have no socket because they are moving between processes.
-func (w *Worker) Dial(a, b *eventloop.Conn, from netip.Addr, to netip.AddrPort, h eventloop.DialHandler) error {
+// connection, and avoids the ports of flows that have no socket because they are moving between processes or nodes.
+func (w *Worker) Dial(a, b *eventloop.Conn, from eventloop.Origin, to netip.AddrPort, h eventloop.DialHandler) error {
 	if !w.engine.usable() || !mayBeRemote(to.Addr()) {
-		return b.DialFrom(w.loop, from, to, h)
+		return b.DialWithMSS(w.loop, from, to, 0, h)
 	}
 	s := socket{fd: a.Descriptor()}
 	info := s.info()
@@ -27,7 +27,7 @@ func (w *Worker) Dial(a, b *eventloop.Conn, from netip.Addr, to netip.AddrPort, 
 			return err
 		}
 		key := translator.KeyOf(to, b.Local())
-		if f := w.engine.translator.Find(&key); f == nil || f.State.Load() != translator.Active {
+		if !w.engine.inUse(&key) {
 			return nil
 		}
 		b.Close()
@@ -101,10 +101,11 @@ func (w *Worker) admit(r *Request) (slot uint32, why reason) {
 	case !r.Opaque, len(r.Client.Peeked()) == 0, len(r.Server.Peeked()) > 0, r.Client.Buffered() > 0:
 		return 0, earlyData
 	}
-	slot, ok := w.allocate()
+	slot, ok := w.engine.allocate(w.owner)
 	if !ok {
 		return 0, tableFull
 	}
+	w.entries.Add(1)
 	return slot, offloaded
 }
 

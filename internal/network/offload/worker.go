@@ -80,12 +80,11 @@ func (w *Worker) readQueue() {
 
 // allocate returns a free slot. Random probes need no list that processes would have to share, and rarely return a
 // slot that was just freed. They begin to fail when the table is about 95% full.
-func (w *Worker) allocate() (slot uint32, ok bool) {
-	flows := w.engine.translator.Flows
+func (e *Engine) allocate(by uint32) (slot uint32, ok bool) {
+	flows := e.translator.Flows
 	for range 128 {
 		slot = rand.Uint32N(uint32(len(flows)))
-		if owner := &flows[slot].Owner; owner.Load() == 0 && owner.CompareAndSwap(0, w.owner) {
-			w.entries.Add(1)
+		if owner := &flows[slot].Owner; owner.Load() == 0 && owner.CompareAndSwap(0, by) {
 			return slot, true
 		}
 	}

@@ -69,6 +69,7 @@ type address struct {
 	term     uint64 // the highest known term
 	since    time.Time
 	lease    lease
+	claims   int // see Tenure.Claims
 
 	requested string    // the node to which an operator moves the address, while the move waits
 	deferred  time.Time // since when a planned move waits for replication; zero if none does
@@ -124,6 +125,7 @@ func (a *address) exclusive() bool { return a.role == Owner && a.former.exclusiv
 
 // restartAnnouncements repeats announceSchedule from a time.
 func (a *address) restartAnnouncements(at time.Time) {
+	a.claims++
 	a.announcements = 0
 	a.nextAnnounce = at
 }

@@ -167,7 +167,8 @@ func (r rules) forwardChain(f forwarding, own []Flow) *nftables.Chain {
 	full := &nftables.Set{Name: "full", Dynamic: true, Size: 1, KeyType: nftables.TypeInetProto}
 	r.KeepSet(full, nil)
 	protocol := []expr.Any{nft.Meta(expr.MetaKeyL4PROTO)}
-	r.Rule(chain, tcp, nft.IsSYN(), r.loadClient(), addTo(here), accept)
+	// A SYN-ACK belongs to a connection from the address to a server; see Keeper.
+	r.Rule(chain, tcp, nft.HasFlags(nft.SYN, nft.SYN), r.loadClient(), addTo(here), accept)
 	r.Rule(chain, tcp, nft.IsSYN(), protocol, addTo(full)) // only if the other set is full
 	r.Rule(chain, protocol, isIn(full), accept)
 	r.Rule(chain, tcp, goTo(r.sendChain(f.previous)))

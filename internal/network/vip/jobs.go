@@ -71,17 +71,23 @@ func (m *Manager) taking(ip netip.Addr) bool {
 // take adds an address. If it needs other rules, they are loaded first, or this host would reset older connections.
 func (m *Manager) take(a Action, decided time.Time) {
 	filter := m.resets.pending(a.IP)
-	if len(m.jobs[a.IP]) == 0 && filter == nil && a.forwarding.empty() && !m.host.hasRules(a.Address) {
+	keeps := m.keeps(a.IP)
+	m.publishTenure(m.elector.find(a.IP), true, decided)
+	if !keeps && len(m.jobs[a.IP]) == 0 && filter == nil && a.forwarding.empty() && !m.host.hasRules(a.Address) {
 		m.assign(a, decided)
 		return
 	}
 	work := func() error {
+		if keeps {
+			m.options.Keeper.Await()
+		}
 		await(filter)
 		return m.host.forward(a.Address, a.forwarding)
 	}
 	finish := func(err error, now time.Time) {
 		m.logError("prepare", a.Address, err)
 		if m.elector.prepared(a.IP, now) {
+			m.publishTenure(m.elector.find(a.IP), m.taking(a.IP), now)
 			m.assign(a, now)
 			if state := m.elector.find(a.IP); state.role != Standby {
 				m.elector.maintain(state, now) // announces the address

@@ -48,6 +48,7 @@ type Options struct {
 	Event       func(Event)          // must not block
 	LostNodes   func() []netip.Addr  // addresses of nodes that have failed or are partitioned
 	Sweeper     *sweep.Sweeper       // closes the connections of lost addresses
+	Keeper      Keeper               // may be nil
 	Log         *slog.Logger         // for errors
 	Inherited   []Assignment         // from the previous process; shown until heartbeats arrive
 	host        func(Options) host   // for tests; nil means this host's interfaces
@@ -528,6 +529,9 @@ func (m *Manager) apply(now time.Time) {
 	m.send(now)
 	m.publishPresence(now)
 	m.publishStates()
+	for _, a := range m.elector.addrs {
+		m.publishTenure(a, m.taking(a.IP), now)
+	}
 	assignments := m.elector.Assignments(now)
 	for i, p := range assignments {
 		if m.taking(p.IP) {

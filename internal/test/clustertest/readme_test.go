@@ -67,9 +67,13 @@ func (o *office) example(name string) string {
 func (o *office) start(host, command string) *weirtest.Process {
 	const script = `cd "$0"; hostname "$1"; sed "s/.* $1$/127.0.1.1 $1/" hosts > "hosts-$1"
 mount --bind "hosts-$1" /etc/hosts; mount --bind resolv.conf /etc/resolv.conf
-exec setpriv --bounding-set -all,+net_admin,+net_raw,+net_bind_service `
+exec setpriv --bounding-set -all,+net_admin,+net_raw,+net_bind_service`
+	line := script + " " + command
+	if strings.Contains(command, "--keep-connections") { // root also has CAP_BPF and the BPF file system
+		line = "mount -t bpf bpf /sys/fs/bpf; unset WEIR_BPF_DIR; " + script + ",+bpf " + command
+	}
 	env := append([]string{"STATE_DIRECTORY=" + o.t.TempDir(), "TMPDIR=" + o.dir, "PATH=" + os.Getenv("PATH")}, o.env...)
-	args := []string{"--mount", "--uts", "sh", "-ec", script + command, o.dir, host}
+	args := []string{"--mount", "--uts", "sh", "-ec", line, o.dir, host}
 	return o.hosts[host].Start("unshare", args, env, func(p *weirtest.Process) bool {
 		return strings.Contains(p.Log(), "msg=serving")
 	})

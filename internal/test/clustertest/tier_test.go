@@ -28,7 +28,7 @@ const (
 // seedsInCI together draw nearly every option, feature and event. If you add one, check in the output of -v that a seed
 // has it. Seed 73 is the README's pair. They run one at a time by default, because tiers can starve each other on a
 // slow machine; .ci/run runs two at once.
-var seedsInCI = []uint64{13, 22, 30, 43, 48, 59, 64, 68, 72, 73, 80, 91}
+var seedsInCI = []uint64{13, 22, 30, 43, 48, 59, 64, 68, 72, 73, 80, 91, 228}
 
 // TestTier checks the guarantees of a highly available tier while features and events are combined. Each seed draws a setup and a
 // sequence of events. Clients run throughout, and the checker reads their history.

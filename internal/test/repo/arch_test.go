@@ -66,6 +66,7 @@ var mayImport = map[string][]string{
 	"internal/provider/ecs":              {"internal/aws", "internal/provider"},
 	"internal/provider/consul/agent":     {"internal/provider/longpoll"},
 	"internal/network/offload/...":       {"internal/eventloop", "internal/eventloop/freelist"},
+	"internal/network/mirror":            {"internal/network/offload", "internal/network/vip"},
 	"internal/network/ecmp":              {"internal/network/sweep"},
 	"internal/network/loopback":          {"internal/network/sweep"},
 	"internal/network/bgp":               {},
@@ -167,7 +168,7 @@ var serverParts = []struct{ name, imports string }{
 		internal/provider/store/zookeeper internal/aws internal/provider/consul/agent internal/provider/ecs
 		internal/provider/loadbalancer internal/network/portfilter`},
 	{"certs", "admin cluster config internal/acme"},
-	{"kernel", "admin config l4 l4/flow upstream internal/network/nat internal/network/offload internal/network/sweep internal/telemetry/accesslog internal/telemetry/connlist"},
+	{"kernel", "admin cluster config internal/network/mirror internal/network/vip l4 l4/flow upstream internal/network/nat internal/network/offload internal/network/sweep internal/telemetry/accesslog internal/telemetry/connlist"},
 	{"account", "admin cluster l4 upstream internal/telemetry/accesslog internal/telemetry/connlist"},
 	{"announce", `admin cluster config upstream internal/aws internal/eventloop internal/network/bgp internal/network/vip
 		internal/network/vip/driver internal/network/vip/track internal/network/sweep internal/network/portfilter internal/network/ecmp internal/network/loopback l4 l4/flow`},

@@ -25,6 +25,7 @@ type Announcer struct {
 	stale     func() string
 	replicate func(time.Time) bool
 	sweeper   *sweep.Sweeper
+	keeper    vip.Keeper
 	flows     *flowLists
 
 	virtual  virtualIPs
@@ -40,9 +41,10 @@ type Announcer struct {
 // New returns an announcer. stale returns why this node's configuration is too old to attract clients, or "". replicate
 // reports whether the other nodes know the flows that they would take over, and must be safe on any goroutine.
 func New(loop *control.Loop, t *topology.Topology, n *node.Node, stale func() string,
-	replicate func(time.Time) bool, sweeper *sweep.Sweeper) *Announcer {
+	replicate func(time.Time) bool, sweeper *sweep.Sweeper, keeper vip.Keeper) *Announcer {
 	a := &Announcer{
 		loop: loop, log: loop.Log, topology: t, node: n, stale: stale, replicate: replicate, sweeper: sweeper,
+		keeper: keeper,
 	}
 	a.virtual.attachments = attachments{loop: loop, topology: t}
 	a.virtual.notifier.loop = loop

@@ -107,7 +107,7 @@ func (a *Announcer) newManager(self *node.Member) *vip.Manager {
 		Self: self.Name, Addr: self.Addr().Addr(), Eligibility: a.virtual.eligibility.load, Event: a.logEvent,
 		Log: a.log, Inherited: a.virtual.inherited.Assignments, Sweeper: a.sweeper, Flows: a.flows.flowsOf,
 		Joins:    len(a.topology.Plan().Start.Cluster.Join) > 0,
-		Instance: self.Name + " " + self.Addr().String(), LocalFlows: a.flows.local,
+		Instance: self.Name + " " + self.Addr().String(), LocalFlows: a.flows.local, Keeper: a.keeper,
 		HasClients: func() bool { return a.sweeper.HasClients() || a.flows.exist() },
 		State:      a.virtual.notifier.observe,
 		Replicate:  func(now time.Time) bool { return a.replicate(now) && a.flows.replicate(now) },

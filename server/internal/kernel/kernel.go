@@ -52,6 +52,7 @@ type Forwarder struct {
 	shares      shares
 	routing     clientRouting
 	offload     offloader
+	keeper      keeper
 	changed     atomic.Bool // the servers' shares may need to change
 	adjust      *time.Timer // sets changed; nil until it is needed
 }
@@ -85,6 +86,8 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, table string) *
 	k := &Forwarder{loop: loop, log: loop.Log, topology: t, node: n, table: table}
 	k.flows, k.adopted = make(map[*upstream.Backend]*backendFlows), make(chan struct{})
 	k.offload = offloader{loop: loop, topology: t, name: table}
+	k.keeper = keeper{offload: &k.offload, node: n}
+	n.Subscribe(node.Subscriber{Update: k.keeper.receive})
 	k.shares = shares{full: make(map[*upstream.Backend]bool), pools: make(map[*topology.Pool]*poolShares)}
 	n.Subscribe(node.Subscriber{Datagram: k.receivePins})
 	k.sweeper = newSweeper(k)
@@ -95,6 +98,7 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, table string) *
 // Report implements status.Reporter.
 func (k *Forwarder) Report(out *admin.State, v *topology.View, _ admin.Part) {
 	k.offload.report(out)
+	k.keeper.report(out, v)
 	if f := k.nat.Load(); f != nil {
 		for _, name := range control.SortedKeys(v.Entrypoints) {
 			if problem := f.FirewallProblem(name); problem != "" {
@@ -115,6 +119,7 @@ func (k *Forwarder) poolOf(entrypoint string) *topology.Pool {
 // Reconcile implements control.Reconciler. It updates the kernel's rules if something has changed.
 func (k *Forwarder) Reconcile(now time.Time) (next time.Time) {
 	k.updateRouting()
+	k.keeper.reconcile()
 	inputs := ruleInputs{plan: k.topology.Plan(), replaced: k.loop.Phase().Replaced()}
 	for name := range inputs.plan.Entrypoints {
 		e := k.topology.Entrypoint(name)
@@ -362,7 +367,7 @@ func (k *Forwarder) EndFlows(match topology.FlowFilter, reason accesslog.Reason,
 // they do not. It is safe on any goroutine.
 func (k *Forwarder) Replicate(now time.Time) bool {
 	f := k.nat.Load()
-	return f == nil || f.Replicate(now)
+	return (f == nil || f.Replicate(now)) && k.keeper.replicate(now)
 }
 
 // Flows returns the number of forwarded connections that a shutdown has to wait for.
@@ -384,6 +389,7 @@ func (k *Forwarder) AllConnections() int64 {
 
 // Close removes the rules, unless another process serves the clients.
 func (k *Forwarder) Close() {
+	k.keeper.close()
 	k.offload.close()
 	k.routing.close(k.log)
 	if f := k.nat.Load(); f != nil && k.loop.Phase().Serving() {

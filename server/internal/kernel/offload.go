@@ -17,6 +17,8 @@ const (
 	minOrphanInterval, maxOrphanInterval = 20 * time.Millisecond, time.Second
 	// adoptionBatch is how many connections the event loops adopt at a time.
 	adoptionBatch = 256
+	// importBatch applies to the connections of another node, which have no sockets yet and stall meanwhile.
+	importBatch = 4096
 )
 
 // offloader runs the offload engine, and adopts the offloaded connections of other processes. Only the control
@@ -77,12 +79,13 @@ func (o *offloader) reconcile(now time.Time) (next time.Time) {
 		o.search(now)
 	}
 	if len(o.orphans) > 0 && ((phase.Serving() && phase.Startup != control.Waiting) || phase.Ending()) {
-		o.adopt(now)
+		o.adopt(o.orphans, o.from, now)
+		o.orphans = nil
 	}
 	return o.searchAt
 }
 
-func (o *offloader) adopt(now time.Time) {
+func (o *offloader) adopt(orphans []offload.Orphan, from *l4.Ledger, now time.Time) {
 	names, p := make(map[offload.Name]string), o.topology.Plan()
 	add := func(name string) { names[offload.NameOf(name)] = name }
 	for name := range p.Entrypoints {
@@ -96,12 +99,15 @@ func (o *offloader) adopt(now time.Time) {
 		add(key.String())
 	}
 	receiver := l4.NewConnReceiver(o.topology.Engine(), topology.ConnTargets(o.topology))
-	receiver.From = o.from
-	for batch := range slices.Chunk(o.orphans, adoptionBatch) {
+	receiver.From = from
+	size := adoptionBatch
+	if orphans[0].Imported {
+		size = importBatch
+	}
+	for batch := range slices.Chunk(orphans, size) {
 		receiver.Adopt(batch, names)
 	}
-	o.loop.Log.Info("adopted offloaded connections", "connections", len(o.orphans))
-	o.orphans = nil
+	o.loop.Log.Info("adopted offloaded connections", "connections", len(orphans))
 	o.topology.Drains().Reschedule(now)
 }
 

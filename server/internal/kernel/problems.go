@@ -9,6 +9,7 @@ import (
 
 // Diagnose implements problem.Source.
 func (k *Forwarder) Diagnose(l *problem.List) {
+	k.keeper.sources.diagnose(l)
 	var state admin.State
 	k.Report(&state, k.topology.View(), 0)
 	causes := state.Forwarding

@@ -21,12 +21,14 @@ func (k *Forwarder) Sweeper() *sweep.Sweeper { return k.sweeper }
 // Start implements control.Starter.
 func (k *Forwarder) Start() {
 	k.topology.Engine().SetSweeper(k.sweeper)
+	k.keeper.reconcile()
 	k.loop.Go(func() { k.sweeper.Run(k.loop.Context()) })
 }
 
 // Export implements control.Part. The rules and the connections stay in the kernel.
 func (k *Forwarder) Export(p *control.Parcel) {
 	if p.Stage == control.Transfer {
+		k.keeper.export(p)
 		p.Put("sweep", k.sweeper.Export())
 		p.Put("kernelFlows", k.exportCounts())
 	}
@@ -35,6 +37,7 @@ func (k *Forwarder) Export(p *control.Parcel) {
 // Import implements control.Part.
 func (k *Forwarder) Import(p *control.Parcel) {
 	if p.Stage == control.Transfer {
+		k.keeper.inherit(p)
 		var state sweep.State
 		p.Get("sweep", &state)
 		k.sweeper.Import(state)

@@ -27,6 +27,7 @@ func (c *compiler) entrypoint(name string, e *config.EntryPoint) Entrypoint {
 			StartTLS:          peek.StartTLSNames[e.Protocol],
 			KeepClientAddress: e.KeepClientAddress,
 			Offload:           c.cfg.Offloads(name),
+			KeepConnections:   e.KeepConnections,
 			NoAlerts:          !c.cfg.AlertsTLSClients(),
 		},
 		AcceptGrace: time.Duration(e.Transport.LifeCycle.RequestAcceptGraceTimeout),

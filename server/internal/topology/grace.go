@@ -108,6 +108,17 @@ func (m *HealthMonitor) inheritGrace(p *Pool, b *Backend, now time.Time) {
 	m.scheduleGrace(p)
 }
 
+// MarkSuspects lets the TCP backends that are in their grace period keep the connections that are adopted next.
+func MarkSuspects(t *Topology) {
+	for key := range t.Plan().Services {
+		if p := t.Pool(key); p != nil && key.Protocol == plan.TCP {
+			for _, b := range p.inGrace {
+				b.live.SetSuspect(b.live.Health() == upstream.Down)
+			}
+		}
+	}
+}
+
 func (m *HealthMonitor) scheduleGrace(p *Pool) {
 	running := slices.ContainsFunc(p.inGrace, func(b *Backend) bool { return !b.grace.paused.Load() })
 	if running && p.graceTimer == nil {

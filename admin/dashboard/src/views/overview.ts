@@ -131,6 +131,7 @@ export const overview: View = async (place) => {
         ['Servers', count(s.backends.total), serverStates(s)],
       ]),
       trafficCharts(history, '', !!s.requests),
+      s.keptConnections && keptConnections(s.keptConnections),
       s.oldProcesses?.map((p) => h('p', { class: 'note' }, `The previous process ${p.pid} (version ${plain(p.version)}) still serves ${amount(p.connections, 'connection')}.`)),
       members && nodeTraffic(members.data),
       section(
@@ -177,3 +178,10 @@ export const overview: View = async (place) => {
     ];
   };
 };
+
+function keptConnections(k: NonNullable<Status['keptConnections']>) {
+  const sentences = [`Protected against a node failure: ${amount(k.protected, 'connection')} on this node, and ${count(k.copies)} copied from other nodes.`];
+  if (k.unconfirmed) sentences.push(`Not confirmed by other nodes: ${count(k.unconfirmed)}.`);
+  if (k.local) sentences.push(`Relayed or without a virtual IP: ${count(k.local)}${k.fallbacks ? ` (fallbacks: ${k.fallbacks.join(', ')})` : ''}.`);
+  return h('p', { class: 'note' }, sentences.join(' '));
+}

@@ -14,6 +14,7 @@ import (
 type ClusterOptions struct {
 	VIPs, Join          []string
 	KeyFile, Node, Bind string
+	KeepConnections     bool
 }
 
 const keyHint = "create the key once with: (umask 077; openssl rand -base64 32 > cluster.key), " +
@@ -29,6 +30,9 @@ func (o ClusterOptions) check() error {
 		if _, err := config.ParsePeer(peer(node)); err != nil {
 			return fmt.Errorf("--join %s: %w", node, err)
 		}
+	}
+	if o.KeepConnections && len(o.VIPs) == 0 {
+		return errors.New("--keep-connections needs --vip")
 	}
 	if o.KeyFile == "" && (len(o.VIPs)+len(o.Join) > 0 || o.Node+o.Bind != "") {
 		return errors.New("a cluster needs --key-file; " + keyHint)

@@ -143,6 +143,8 @@ func New(o Options) (*Proxy, error) {
 	switch {
 	case o.Bind != "" && net.ParseIP(o.Bind) == nil:
 		return nil, fmt.Errorf("--bind %s: not an IP address", o.Bind)
+	case o.Cluster.KeepConnections && (p.From.isHTTP() || p.From.Scheme == "udp"):
+		return nil, errors.New("--keep-connections works for TCP and databases, not for HTTP or UDP")
 	case o.HealthPath != "" && (!p.From.isHTTP() || !strings.HasPrefix(o.HealthPath, "/")):
 		return nil, errors.New("--health-path needs an HTTP or HTTPS proxy, and a path that begins with /")
 	case o.Email+o.CAServer != "" && !p.usesACME():

@@ -36,6 +36,9 @@ func (p *Proxy) shortForm() string {
 // listener returns an entry of listen. check and more are lines of YAML.
 func (p *Proxy) listener(name string, port int, suffix string, check []string, more ...string) string {
 	lines := []string{"address: " + scalar(Address{Host: p.listen.Host, Port: port}.hostPort()+suffix)}
+	if p.options.Cluster.KeepConnections && suffix == "" {
+		lines = append(lines, "keepConnections: true")
+	}
 	var servers []string
 	for _, to := range p.To {
 		server := to.hostPort()

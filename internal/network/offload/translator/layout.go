@@ -99,7 +99,7 @@ type Peer struct {
 	Sent   atomic.Uint64 // highest offset that the peer has sent
 	Acked  atomic.Uint64 // highest offset that the peer has acknowledged
 	Fin    atomic.Uint64 // offset after the peer's FIN, or 0
-	Window atomic.Uint64 // largest window that the peer has advertised
+	Window atomic.Uint64 // largest window that the peer has advertised, and the flag Stale
 	Stamp  atomic.Uint64 // the low half is the peer's latest timestamp
 
 	MTU        uint32 // size of the largest packet that the other peer may send
@@ -108,6 +108,16 @@ type Peer struct {
 	StripECN   bool   // only this peer uses ECN
 	Timestamps bool
 }
+
+// Stale is a flag in Peer.Window. It means that another host may have translated the peer's packets, so its progress is
+// unknown. The program clears it. Programs without the flag use only the low half, so Version is the same.
+const (
+	Stale      = 1 << staleShift
+	staleShift = 32
+)
+
+// IsStale reports whether the peer has the flag Stale.
+func (p *Peer) IsStale() bool { return p.Window.Load()&Stale != 0 }
 
 // Flow is a pair of joined connections.
 type Flow struct {

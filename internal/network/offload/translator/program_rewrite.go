@@ -102,12 +102,14 @@ func (p program) translateAck(f field) {
 func (p program) translateTimestamps(value, echo field) {
 	p.block(func(end string) {
 		p.jumpIf(p.flag(RST), asm.JNE, 0, end)
+		p.jumpIf(p.staleBit(sender), asm.JNE, 0, end)
 		p.load(r3, value)
 		p.advance(sender.stamp)
 		// An echo from the future stems from a retransmission by weir's socket. The receiver's timestamps must continue
 		// from there, or the sender discards its segments as old (RFC 7323, section 5).
 		p.jumpIf(ackOffset, asm.JNE, 0, end)
 		p.jumpIf(echo, asm.JEq, 0, end)
+		p.jumpIf(p.staleBit(receiver), asm.JNE, 0, end)
 		p.compute(r1, echo, asm.Sub, receiver.stamp)
 		p.jumpIf(p.compute(r2, r1, asm.Sub, receiver.stampShift), asm.JSLE, 0, end)
 		p.store(receiver.stampShift, r1)

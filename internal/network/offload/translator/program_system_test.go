@@ -176,3 +176,36 @@ func TestOtherConnections(t *testing.T) {
 		}
 	}
 }
+
+// TestResync checks that a stale flow learns any progress, only beginning with the server, and only once.
+func TestResync(t *testing.T) {
+	tr, r := open(t), random.New(t)
+	for range 1000 {
+		f := randomFlow(r, tr, Active)
+		var sent [2]uint64
+		for side := range f.Peers {
+			f.Peers[side].Window.Store(Stale)
+			sent[side] = f.Peers[side].Sent.Load() + oneOf(r, 0, r.Uint64N(1<<32-windowSlack))
+		}
+		expect := func(side int, flags byte, offBy uint32, want int32) {
+			t.Helper()
+			p := &f.Peers[side]
+			s := segment{key: p.Key, flags: flags, seq: p.SeqBase + uint32(sent[side]) + offBy, ack: p.AckBase + uint32(sent[1-side])}
+			if verdict, _ := run(t, tr, s.encode()); verdict != want {
+				t.Fatalf("verdict %d, want %d, for %+v in %+v", verdict, want, s, f)
+			}
+		}
+		const far = 2 * windowSlack
+		expect(Client, ACK, far, verdictRedirect)
+		expect(Client, ACK|FIN, 0, verdictDrop)
+		expect(Server, ACK, 0, verdictRedirect)
+		expect(Client, ACK, far, verdictDrop)
+		expect(Client, ACK, 0, verdictRedirect)
+		for side := range f.Peers {
+			expect(side, ACK, far, verdictDrop)
+			if p := &f.Peers[side]; p.IsStale() || p.Sent.Load() != sent[side] || p.Acked.Load() != sent[1-side] {
+				t.Fatalf("side %d is %+v after %v bytes", side, p, sent)
+			}
+		}
+	}
+}

@@ -10,7 +10,8 @@ func (p program) track() {
 			p.jump(end)
 		})
 		p.jumpIf(p.flag(ACK), asm.JEq, 0, drop)
-		p.requireInWindow(seqOffset, receiver)
+		p.unless(p.staleBit(sender), asm.JEq, 0, func() { p.resync(end) })
+		p.unless(p.staleBit(receiver), asm.JNE, 0, func() { p.requireInWindow(seqOffset, receiver) })
 		p.requireInWindow(ackOffset, sender)
 		p.unless(state, asm.JEq, Active, func() {
 			// A server that uses SYN cookies could take data for a new connection, with a forged PROXY header.
@@ -44,6 +45,7 @@ func (p program) requireInWindow(offset field, of peerFields) {
 // trackFIN records the lowest FIN that the receiver can accept. R3 is the offset after the segment.
 func (p program) trackFIN(end string) {
 	p.jumpIf(p.flag(FIN), asm.JEq, 0, end)
+	p.jumpIf(p.staleBit(receiver), asm.JNE, 0, drop) // it can be tracked when it is retransmitted
 	p.load(r1, receiver.acked)
 	p.jumpIf(p.compute(r2, r3, asm.Sub, r1), asm.JSLE, 0, end)
 	p.emit(asm.Add.Reg(r2, r1))

@@ -1,0 +1,82 @@
+package mirror
+
+import (
+	"math/rand/v2"
+	"time"
+
+	"github.com/weirlb/weir/internal/network/offload"
+)
+
+const (
+	recordsPerMessage = 8192
+	// resendInterval is how long a feed waits for a confirmation, and the longest time between its messages.
+	resendInterval = time.Second
+	// silenceTimeout is when a node no longer counts as responding.
+	silenceTimeout = 3 * resendInterval
+	// unknown differs from the version of every slot.
+	unknown = 2
+)
+
+// feed keeps another node's replica equal to this node's table. It has one message in flight.
+type feed struct {
+	last      header
+	sent      time.Time
+	inFlight  map[uint32]uint64 // versions by slot; nil once the last message is confirmed
+	partial   bool              // the last message left changes for the next one
+	replica   uint64
+	confirmed []uint64  // versions by slot; nil until the node has responded, which earlier releases never do
+	heard     time.Time // of the last confirmation
+	current   time.Time // the replica has all flows from before this time
+}
+
+func newFeed() *feed { return &feed{last: header{Stream: rand.Uint64()}} }
+
+func (f *feed) responds(now time.Time) bool { return now.Sub(f.heard) < silenceTimeout }
+
+// next returns the message that is due, or nil. Even without changes, one is due if none was sent since wanted.
+func (f *feed) next(versions []uint64, read func(uint32) (*offload.Record, uint64), wanted, now time.Time) []byte {
+	overdue := now.Sub(f.sent) >= resendInterval
+	if f.inFlight != nil && !overdue {
+		return nil
+	}
+	var changes []change
+	inFlight, records := make(map[uint32]uint64), 0
+	for slot := uint32(0); int(slot) < len(f.confirmed) && records < recordsPerMessage; slot++ {
+		if f.confirmed[slot] == versions[slot] {
+			continue
+		}
+		r, version := read(slot)
+		changes = append(changes, change{slot, r})
+		inFlight[slot], f.confirmed[slot] = version, unknown
+		if r != nil {
+			records++
+		}
+	}
+	if len(changes) == 0 && !overdue && !f.sent.Before(wanted) {
+		return nil
+	}
+	f.last.Seq++
+	f.sent, f.inFlight, f.partial = now, inFlight, records == recordsPerMessage
+	return message{f.last, changes}.encode()
+}
+
+// confirm handles a confirmation.
+func (f *feed) confirm(h header, now time.Time) {
+	if h.Stream != f.last.Stream || h.Seq != f.last.Seq {
+		return
+	}
+	if h.Replica != f.replica {
+		f.replica, f.partial = h.Replica, true
+		f.confirmed = make([]uint64, offload.DefaultCapacity)
+		for slot := range f.confirmed {
+			f.confirmed[slot] = unknown
+		}
+	}
+	for slot, version := range f.inFlight {
+		f.confirmed[slot] = version
+	}
+	f.inFlight, f.heard = nil, now
+	if !f.partial {
+		f.current = f.sent
+	}
+}

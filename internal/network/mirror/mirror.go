@@ -1,0 +1,204 @@
+// Package mirror lets offloaded connections continue on the next owner of their virtual IP. It follows three rules:
+//
+//   - Every node copies the records of its movable flows to all other nodes (feed.go, replica.go).
+//   - The owner of an address adopts each record for that address, at first before it announces the address.
+//   - Another node drops its own flow once the owner has sent a record of it.
+//
+// A flow that the owner lacks therefore stays where it is, and drains like a relayed connection. After a split, the
+// same rules merge the flows of both owners.
+package mirror
+
+import (
+	"context"
+	"maps"
+	"net/netip"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirlb/weir/internal/network/offload"
+	"github.com/weirlb/weir/internal/network/vip"
+)
+
+// roundInterval is how often the table is searched for changes. Most shorter connections are never copied.
+const roundInterval = 200 * time.Millisecond
+
+// Options connect a Mirror to the rest of the process. Run calls the functions.
+type Options struct {
+	Engine *offload.Engine
+	Peers  func() []string             // the other live nodes
+	Send   func(node string, b []byte) // authenticated, but unreliable
+	// Adopt continues other nodes' flows. It returns false if this process cannot do that now.
+	Adopt func([]*offload.Record) bool
+}
+
+// Mirror copies and moves the flows of an engine. Its methods are safe for concurrent use.
+type Mirror struct {
+	options Options
+	inbox   chan received
+	wake    chan struct{}
+	stats   atomic.Pointer[Stats]
+	tenures tenures
+
+	mu       sync.Mutex // guards replicas and their contents against Export; only Run changes them
+	replicas map[string]*replica
+
+	feeds    map[string]*feed
+	versions []uint64 // by slot
+	claims   map[netip.Addr]int
+}
+
+type received struct {
+	from string
+	data []byte
+}
+
+// Stats counts flows.
+type Stats struct {
+	Movable   int // on this node
+	Protected int // of those, the flows that every responding node has, if there is such a node
+	Copies    int // of responding nodes' flows
+
+	current time.Time // the responding nodes have all flows from before this time
+}
+
+// New returns a Mirror that does nothing until Run is called.
+func New(o Options) *Mirror {
+	m := &Mirror{
+		options: o, inbox: make(chan received, 64), wake: make(chan struct{}, 1), replicas: make(map[string]*replica),
+		feeds: make(map[string]*feed), versions: make([]uint64, offload.DefaultCapacity), claims: make(map[netip.Addr]int),
+		tenures: tenures{byAddr: make(map[netip.Addr]vip.Tenure), applied: make(chan struct{})},
+	}
+	m.stats.Store(new(Stats))
+	return m
+}
+
+// Stats returns the counts of the last round.
+func (m *Mirror) Stats() Stats { return *m.stats.Load() }
+
+// Receive handles a message from another node. It does not block.
+func (m *Mirror) Receive(from string, b []byte) {
+	select {
+	case m.inbox <- received{from, b}:
+	default: // the node repeats it
+	}
+}
+
+// Export returns a message for each node, which the next process passes to Receive.
+func (m *Mirror) Export() map[string][]byte {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	all := make(map[string][]byte)
+	for node, r := range m.replicas {
+		all[node] = r.export()
+	}
+	return all
+}
+
+// Run works until the context ends. The engine must stay open until Run has returned.
+func (m *Mirror) Run(ctx context.Context) {
+	tick := time.NewTicker(roundInterval)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case r := <-m.inbox:
+			m.handle(r, time.Now())
+		case <-m.wake:
+			m.round()
+		case <-tick.C:
+			m.round()
+		}
+	}
+}
+
+// hurry requests a round.
+func (m *Mirror) hurry() {
+	select {
+	case m.wake <- struct{}{}:
+	default:
+	}
+}
+
+func (m *Mirror) handle(r received, now time.Time) {
+	msg, err := decode(r.data)
+	if err != nil {
+		return // without a confirmation, the sender reports its flows as unprotected
+	}
+	if msg.Replica != 0 {
+		if f := m.feeds[r.from]; f != nil {
+			f.confirm(msg.header, now)
+		}
+		return
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.replicas[r.from] == nil {
+		m.replicas[r.from] = newReplica()
+	}
+	if confirmation := m.replicas[r.from].apply(msg, now); confirmation != nil {
+		m.options.Send(r.from, confirmation)
+	}
+}
+
+func (m *Mirror) round() {
+	for range len(m.inbox) {
+		m.handle(<-m.inbox, time.Now())
+	}
+	tenures, wanted, applied := m.tenures.snapshot()
+	m.resync(tenures)
+	m.adopt(tenures)
+	close(applied)
+	m.yield(tenures)
+	m.publish(wanted, time.Now())
+
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	maps.DeleteFunc(m.replicas, func(_ string, r *replica) bool { return time.Since(r.heard) > replicaLifetime })
+}
+
+// publish sends the changes of the table, and updates the counts.
+func (m *Mirror) publish(wanted, now time.Time) {
+	for slot := range m.versions {
+		m.versions[slot] = m.options.Engine.Version(uint32(slot))
+	}
+	peers := m.options.Peers()
+	maps.DeleteFunc(m.feeds, func(node string, _ *feed) bool { return !slices.Contains(peers, node) })
+	for _, node := range peers {
+		if m.feeds[node] == nil {
+			m.feeds[node] = newFeed()
+		}
+		if b := m.feeds[node].next(m.versions, m.options.Engine.Record, wanted, now); b != nil {
+			m.options.Send(node, b)
+		}
+	}
+	m.stats.Store(m.count(now))
+}
+
+func (m *Mirror) count(now time.Time) *Stats {
+	s := &Stats{current: now}
+	responding := slices.DeleteFunc(slices.Collect(maps.Values(m.feeds)), func(f *feed) bool { return !f.responds(now) })
+	for _, f := range responding {
+		if f.current.Before(s.current) {
+			s.current = f.current
+		}
+	}
+	for slot, version := range m.versions {
+		if version == 0 {
+			continue
+		}
+		s.Movable++
+		lacks := func(f *feed) bool { return f.confirmed[slot] != version }
+		if len(responding) > 0 && !slices.ContainsFunc(responding, lacks) {
+			s.Protected++
+		}
+	}
+	for _, r := range m.replicas {
+		if now.Sub(r.heard) < silenceTimeout {
+			s.Copies += len(r.entries)
+		}
+	}
+	return s
+}

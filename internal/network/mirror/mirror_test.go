@@ -1,0 +1,117 @@
+package mirror
+
+import (
+	"bytes"
+	"net/netip"
+	"reflect"
+	"testing"
+	"time"
+
+	"github.com/weirlb/weir/internal/network/offload"
+	"github.com/weirlb/weir/internal/test/random"
+)
+
+func sampleRecord(ip string, n uint32) *offload.Record {
+	at := func(port uint16) netip.AddrPort { return netip.AddrPortFrom(netip.MustParseAddr(ip), port) }
+	return &offload.Record{
+		Preface: 8,
+		Label: offload.Label{
+			Start: time.Unix(0, 1e18), Entrypoint: 1, Router: 2, Service: 3, Pool: 4, Client: at(5), Destination: at(6),
+			Backend: at(7), ServerName: []byte("db.test"), ALPN: []byte("postgresql"), TLS: true,
+		},
+		Peers: [2]offload.PeerRecord{
+			{Remote: at(1), Local: at(2), PeerState: offload.PeerState{Acked: 1 << 40, ScaleFrom: 7, Timestamps: true}},
+			{Remote: at(3), Local: at(4), PeerState: offload.PeerState{SeqBase: n, Fin: 9}},
+		},
+	}
+}
+
+var sample = message{header{1, 2, 0}, []change{{0, sampleRecord("192.0.2.1", 1)}, {7, nil}, {9, sampleRecord("2001:db8::1", 2)}}}
+
+func TestDecode(t *testing.T) {
+	b := sample.encode()
+	if got, err := decode(b); err != nil || !reflect.DeepEqual(got, sample) {
+		t.Errorf("got %+v, %v", got, err)
+	}
+	mixed, scaled := sampleRecord("192.0.2.1", 1), sampleRecord("192.0.2.1", 1)
+	mixed.Peers[1].Remote = netip.MustParseAddrPort("[2001:db8::1]:1")
+	scaled.Peers[0].ScaleTo = 15
+	for name, bad := range map[string][]byte{
+		"truncated":     b[:len(b)-1],
+		"large slot":    message{changes: []change{{offload.DefaultCapacity, nil}}}.encode(),
+		"repeated slot": message{changes: []change{{1, nil}, {1, nil}}}.encode(),
+		"IP versions":   message{changes: []change{{1, mixed}}}.encode(),
+		"window scale":  message{changes: []change{{1, scaled}}}.encode(),
+	} {
+		if _, err := decode(bad); err == nil {
+			t.Errorf("%s: no error", name)
+		}
+	}
+}
+
+func FuzzDecode(f *testing.F) {
+	f.Add(sample.encode())
+	f.Fuzz(func(t *testing.T, b []byte) {
+		m, err := decode(b)
+		if err != nil {
+			return
+		}
+		r := newReplica()
+		r.apply(m, time.Time{})
+		r.apply(m, time.Time{}) // compares the IDs
+		if again, err := decode(m.encode()); err != nil || !bytes.Equal(again.encode(), m.encode()) {
+			t.Fatalf("%+v became %+v, %v", m, again, err)
+		}
+	})
+}
+
+// TestReplicaConverges loses, repeats and reorders messages, and restarts both nodes.
+func TestReplicaConverges(t *testing.T) {
+	const slots = 20
+	rand, now := random.New(t), time.Now()
+	f, r, versions := newFeed(), newReplica(), make([]uint64, offload.DefaultCapacity)
+	read := func(slot uint32) (*offload.Record, uint64) {
+		if versions[slot] == 0 {
+			return nil, 0
+		}
+		return sampleRecord("192.0.2.1", uint32(versions[slot])), versions[slot]
+	}
+	var sent [][]byte
+	send := func() []byte {
+		now = now.Add(resendInterval)
+		sent = append(sent, f.next(versions, read, time.Time{}, now))
+		return sent[len(sent)-1]
+	}
+	deliver := func(b []byte, confirm bool) {
+		m, err := decode(b)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if response, err := decode(r.apply(m, now)); err == nil && confirm {
+			f.confirm(response.header, now)
+		}
+	}
+	for round := range 20 {
+		for range 8 {
+			versions[rand.IntN(slots)] = uint64((rand.Uint32() | 1) * rand.Uint32N(2))
+			switch b := send(); rand.IntN(16) {
+			case 0:
+				f = newFeed()
+			case 1:
+				r = newReplica()
+			case 2, 3, 4:
+				deliver(sent[rand.IntN(len(sent))], true)
+			default:
+				deliver(b, rand.IntN(2) == 0)
+			}
+		}
+		deliver(send(), true)
+		deliver(send(), true)
+		for slot := range uint32(slots) {
+			want, _ := read(slot)
+			if got := r.entries[slot]; (got == nil) != (want == nil) || (got != nil && got.ID() != want.ID()) {
+				t.Fatalf("round %d, slot %d: got %+v, want %+v", round, slot, got, want)
+			}
+		}
+	}
+}

@@ -1,0 +1,162 @@
+package mirror
+
+import (
+	"maps"
+	"net/netip"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/weirlb/weir/internal/network/offload"
+	"github.com/weirlb/weir/internal/network/vip"
+)
+
+const (
+	// adoptionTimeout is how long the adoption of flows may delay the announcement of their address.
+	adoptionTimeout = time.Second
+	// moveWindow is how long one confirmation by the other nodes serves for planned moves.
+	moveWindow = 2 * time.Second
+)
+
+// tenures passes the state of the election to Mirror.Run. Its lock is held only briefly, because the election must
+// not wait.
+type tenures struct {
+	mu      sync.Mutex
+	byAddr  map[netip.Addr]vip.Tenure
+	wanted  time.Time     // when a planned move began to wait
+	applied chan struct{} // closed when the next snapshot is in effect
+}
+
+func (t *tenures) snapshot() (byAddr map[netip.Addr]vip.Tenure, wanted time.Time, applied chan struct{}) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	now := time.Now()
+	maps.DeleteFunc(t.byAddr, func(_ netip.Addr, t vip.Tenure) bool { return now.After(t.Until) })
+	applied, t.applied = t.applied, make(chan struct{})
+	return maps.Clone(t.byAddr), t.wanted, applied
+}
+
+// SetAddresses sets the virtual IPs with which flows move.
+func (m *Mirror) SetAddresses(addrs []vip.Address) {
+	all := make(map[netip.Addr]*offload.VirtualIP)
+	for _, a := range addrs {
+		group := append([]netip.Addr{a.IP}, a.Secondary...)
+		v := m.options.Engine.VirtualIP(a.IP)
+		if v == nil || !slices.Equal(v.Addrs, group) {
+			v = &offload.VirtualIP{Addrs: group}
+		}
+		for _, ip := range group {
+			all[ip] = v
+		}
+	}
+	m.options.Engine.SetVirtualIPs(all)
+}
+
+// Keeps implements vip.Keeper.
+func (m *Mirror) Keeps(ip netip.Addr) bool { return m.options.Engine.VirtualIP(ip) != nil }
+
+// Observe implements vip.Keeper.
+func (m *Mirror) Observe(ip netip.Addr, t vip.Tenure) {
+	v := m.options.Engine.VirtualIP(ip)
+	if v == nil {
+		return
+	}
+	if t.Role == vip.Standby || t.Taking {
+		v.Lease.Store(nil)
+	} else {
+		v.Lease.Store(&offload.Lease{Until: t.Until, Leaving: t.Role == vip.Leaving, Draining: t.Draining})
+	}
+	m.tenures.mu.Lock()
+	defer m.tenures.mu.Unlock()
+	if before := m.tenures.byAddr[ip]; before.Claims != t.Claims || before.Other != t.Other {
+		m.hurry()
+	}
+	for _, each := range v.Addrs {
+		m.tenures.byAddr[each] = t
+	}
+}
+
+// Await implements vip.Keeper.
+func (m *Mirror) Await() {
+	m.tenures.mu.Lock()
+	applied := m.tenures.applied
+	m.tenures.mu.Unlock()
+	m.hurry()
+	select {
+	case <-applied:
+	case <-time.After(adoptionTimeout):
+	}
+}
+
+// Replicate reports whether the other nodes have the flows for a planned move. It does not block.
+func (m *Mirror) Replicate(now time.Time) bool {
+	m.tenures.mu.Lock()
+	defer m.tenures.mu.Unlock()
+	if now.Sub(m.tenures.wanted) > moveWindow {
+		m.tenures.wanted = now
+	}
+	m.hurry()
+	return !m.Stats().current.Before(m.tenures.wanted)
+}
+
+// resync handles the addresses that this node has claimed since the last round.
+func (m *Mirror) resync(tenures map[netip.Addr]vip.Tenure) {
+	claimed := make(map[netip.Addr]bool)
+	for ip, t := range tenures {
+		if t.Role == vip.Owner && t.Claims != m.claims[ip] {
+			claimed[ip] = true
+			m.claims[ip] = t.Claims
+		}
+	}
+	if len(claimed) > 0 {
+		m.options.Engine.Resync(func(ip netip.Addr) bool { return claimed[ip] })
+	}
+}
+
+// adopt continues the other nodes' flows to this node's addresses. The latest records come first, and win conflicts.
+func (m *Mirror) adopt(tenures map[netip.Addr]vip.Tenure) {
+	var entries []*entry
+	var records []*offload.Record
+	m.mu.Lock()
+	for _, r := range slices.SortedFunc(maps.Values(m.replicas), func(a, b *replica) int { return b.heard.Compare(a.heard) }) {
+		for _, e := range r.entries {
+			switch t, known := tenures[e.Called()]; {
+			case !known:
+			case t.Role == vip.Standby:
+				e.adopted = false
+			case t.Role == vip.Owner && !e.adopted:
+				entries = append(entries, e)
+				records = append(records, e.Record)
+			}
+		}
+	}
+	m.mu.Unlock()
+	if len(records) == 0 || !m.options.Adopt(records) {
+		return
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, e := range entries {
+		e.adopted = true
+	}
+}
+
+// yield drops this node's flows that the owners of their addresses have.
+func (m *Mirror) yield(tenures map[netip.Addr]vip.Tenure) {
+	stranded := func(ip netip.Addr) bool { return tenures[ip].Other != "" }
+	if m.Stats().Movable == 0 || !m.options.Engine.HasMovable(stranded) {
+		return
+	}
+	taken := make(map[offload.ID]bool)
+	for node, r := range m.replicas {
+		if time.Since(r.heard) >= silenceTimeout {
+			continue
+		}
+		for _, e := range r.entries {
+			if tenures[e.Called()].Other == node {
+				taken[e.ID()] = true
+			}
+		}
+	}
+	m.options.Engine.Yield(taken)
+}

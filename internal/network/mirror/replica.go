@@ -1,0 +1,63 @@
+package mirror
+
+import (
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/weirlb/weir/internal/network/offload"
+)
+
+// replicaLifetime is how long the records of a silent node are kept. It exceeds the longest failover.
+const replicaLifetime = 2 * time.Minute
+
+// replica has the movable flows of another node.
+type replica struct {
+	id      uint64 // a new ID makes that node send everything again
+	last    header
+	heard   time.Time
+	entries map[uint32]*entry // by that node's slot
+}
+
+type entry struct {
+	*offload.Record
+	adopted bool // by this node as the current owner, so it must not be revived after its end
+}
+
+func newReplicaID() uint64 { return rand.Uint64() | 1 }
+
+func newReplica() *replica { return &replica{id: newReplicaID(), entries: make(map[uint32]*entry)} }
+
+// apply returns the confirmation of a message, or nil if the message was overtaken.
+func (r *replica) apply(m message, now time.Time) []byte {
+	if m.Stream == r.last.Stream && m.Seq < r.last.Seq {
+		return nil
+	}
+	if m.Stream != r.last.Stream { // it may be a late message of a replaced process
+		r.id = newReplicaID()
+	}
+	r.last, r.heard = m.header, now
+	for _, c := range m.changes {
+		switch known := r.entries[c.slot]; {
+		case c.record == nil:
+			delete(r.entries, c.slot)
+		case known != nil && known.ID() == c.record.ID():
+			known.Record = c.record
+		default:
+			r.entries[c.slot] = &entry{Record: c.record}
+		}
+	}
+	return message{header: header{m.Stream, m.Seq, r.id}}.encode()
+}
+
+// export returns a message with the records that this node has not adopted.
+func (r *replica) export() []byte {
+	var m message
+	for _, slot := range slices.Sorted(maps.Keys(r.entries)) {
+		if e := r.entries[slot]; !e.adopted {
+			m.changes = append(m.changes, change{slot, e.Record})
+		}
+	}
+	return m.encode()
+}

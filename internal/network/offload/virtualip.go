@@ -1,0 +1,104 @@
+package offload
+
+import (
+	"net/netip"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/network/offload/translator"
+)
+
+// VirtualIP is a group of addresses that move between nodes together. A flow is movable if both of its peers send to
+// the same group, because their packets then reach the next owner.
+type VirtualIP struct {
+	Addrs []netip.Addr
+	Lease atomic.Pointer[Lease] // nil unless this node is the owner
+}
+
+// Lease describes this node's ownership of a VirtualIP.
+type Lease struct {
+	Until   time.Time // afterward, another node may have taken over
+	Leaving bool
+	// Draining reports whether a former owner still has a connection. It must not block.
+	Draining func(remote, local netip.AddrPort) bool
+}
+
+func (v *VirtualIP) owned() bool {
+	l := v.Lease.Load()
+	return l != nil && time.Now().Before(l.Until)
+}
+
+// SetVirtualIPs sets the group of each address. The map must not change afterward.
+func (e *Engine) SetVirtualIPs(all map[netip.Addr]*VirtualIP) { e.virtual.Store(&all) }
+
+// VirtualIP returns the group of an address, or nil. It is safe on any goroutine.
+func (e *Engine) VirtualIP(ip netip.Addr) *VirtualIP {
+	if all := e.virtual.Load(); all != nil {
+		return (*all)[ip]
+	}
+	return nil
+}
+
+// movesWith returns the group of a movable flow, and otherwise nil.
+func (e *Engine) movesWith(f *translator.Flow) *VirtualIP {
+	if v := e.VirtualIP(f.Peers[server].Key.Local().Addr()); v == e.VirtualIP(f.Peers[client].Key.Local().Addr()) {
+		return v
+	}
+	return nil
+}
+
+// mayHaveMoved reports whether another node may be serving the connection.
+func (c *Conn) mayHaveMoved() bool {
+	v := c.worker.engine.movesWith(c.flow)
+	return v != nil && !v.owned()
+}
+
+// MovableSource returns the source address that makes a connection movable, or the zero value if there is none. It
+// prefers an address on the interface that leads to the server, and then the address that the client has called.
+func (w *Worker) MovableSource(called netip.Addr, to netip.AddrPort) netip.Addr {
+	v := w.engine.VirtualIP(called)
+	if v == nil || called.Is4() != to.Addr().Is4() || !mayBeRemote(to.Addr()) {
+		return netip.Addr{}
+	}
+	key := translator.KeyOf(to, netip.AddrPortFrom(called, 0))
+	out, why := w.linkTo(&key)
+	if l := v.Lease.Load(); l == nil || l.Leaving || why != offloaded {
+		return netip.Addr{}
+	}
+	if len(v.Addrs) == 1 || w.kernel.hasAddr(out, called) {
+		return called
+	}
+	for _, ip := range v.Addrs {
+		if ip == called || ip.Is4() != called.Is4() {
+			continue
+		}
+		if kind, _ := w.kernel.route(netip.Addr{}, ip, 0); kind != unix.RTN_LOCAL {
+			return netip.Addr{} // the group is being added or removed
+		}
+		if w.kernel.hasAddr(out, ip) {
+			return ip
+		}
+	}
+	return called
+}
+
+// hasAddr reports whether an interface has an address. After a drain, lo has it too for a while.
+func (k *kernelSockets) hasAddr(l link, ip netip.Addr) bool {
+	kind, index := k.route(netip.Addr{}, ip, l.index)
+	return kind == unix.RTN_LOCAL && index == l.index
+}
+
+// inUse reports whether a connection that may have no socket on this host has a key.
+func (e *Engine) inUse(k *translator.Key) bool {
+	if f := e.translator.Find(k); f != nil && f.State.Load() == translator.Active {
+		return true
+	}
+	v := e.VirtualIP(k.Local().Addr())
+	if v == nil {
+		return false
+	}
+	l := v.Lease.Load()
+	return l != nil && l.Draining(k.Remote(), k.Local())
+}

@@ -1,0 +1,230 @@
+//go:build system && !race
+
+package clustertest
+
+import (
+	"bufio"
+	"context"
+	"crypto/sha1"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
+)
+
+// keepingPair is two nodes with keepConnections, whose addresses alone and virtual6 move together.
+type keepingPair struct {
+	*addressCluster
+	network   *weirtest.Network
+	server    *weirtest.Host
+	processes map[*balancer]*weirtest.UpgradableWeir
+}
+
+const keptServer6 = "2001:db8:99::1"
+
+func newKeepingPair(t *testing.T) *keepingPair {
+	weirtest.PrivateBPFFS(t)
+	network := weirtest.NewNetwork(t)
+	c := &keepingPair{&addressCluster{t: t, client: network.Host()}, network, network.Host(), map[*balancer]*weirtest.UpgradableWeir{}}
+	c.nodes = []*balancer{{t: t, name: "lb-1", host: network.Host()}, {t: t, name: "lb-2", host: network.Host()}}
+	for i, h := range append([]*weirtest.Host{c.server, c.client}, hosts(c.nodes)...) {
+		weirtest.Run(h.T(t), "ip", "address", "add", fmt.Sprintf("2001:db8:99::%d/64", i+1), "dev", "eth0", "nodad")
+	}
+	return c
+}
+
+// start forwards some ports to the server, over both IP versions. keys are added to each entry of listen.
+func (c *keepingPair) start(keys string, ports ...string) (owner, standby *balancer) {
+	listen, dir := "", c.t.TempDir()
+	for _, port := range ports {
+		for i, path := range [][2]string{{alone, c.server.Addr.String()}, {virtual6, keptServer6}} {
+			listen += fmt.Sprintf("  s%s-%d: {address: %q, servers: [%q], keepConnections: true, %s}\n",
+				port, i, net.JoinHostPort(path[0], port), net.JoinHostPort(path[1], port), keys)
+		}
+	}
+	for _, b := range c.nodes {
+		c.processes[b] = b.host.WeirToUpgrade(fmt.Sprintf(`
+engine: { loops: 2 }
+cluster: { node: %s, bind: %q, join: [%q], keyFile: %q, addresses: [{address: %q, with: %q}] }
+listen:
+%s`, b.name, b.gossipAddr(), c.nodes[0].gossipAddr(), keyFile(c.t, dir, rightKey), alone, virtual6, listen))
+		b.WeirProcess = c.processes[b].WeirProcess
+	}
+	owner = c.owner(alone, c.nodes...)
+	return owner, c.without(owner)[0]
+}
+
+// awaitKept waits until the owner has all connections, and the standby has only their copies.
+func (c *keepingPair) awaitKept(n int, meanwhile func()) (owner, standby *balancer) {
+	c.t.Helper()
+	weirtest.Await(c.t, soon, func() string {
+		meanwhile()
+		owner = c.owner(alone, c.nodes...)
+		standby = c.without(owner)[0]
+		var a, b struct {
+			Kept struct{ Protected, Unconfirmed, Local, Copies int } `json:"keptConnections"`
+		}
+		owner.JSON("/api/v1/status", &a)
+		standby.JSON("/api/v1/status", &b)
+		if a.Kept.Protected == n && b.Kept.Copies == n && b.Kept.Protected+b.Kept.Unconfirmed == 0 {
+			return ""
+		}
+		return fmt.Sprintf("want %d connections; the owner has %+v, and the standby %+v", n, a.Kept, b.Kept)
+	})
+	return owner, standby
+}
+
+func (c *keepingPair) moveTo(b *balancer) {
+	weirtest.Eventually(c.t, soon, func() bool {
+		status, _ := b.Post("/api/v1/move", fmt.Sprintf(`{"address": %q, "node": %q}`, alone, b.name))
+		return status == http.StatusOK
+	}, "the address has moved")
+}
+
+// converse starts a client program, and returns a function that sends it a line and returns the line of its response.
+func (c *keepingPair) converse(command string) (ask func(string) string) {
+	cmd := c.client.Command("sh", "-c", "exec "+command+" 2>&1")
+	in, _ := cmd.StdinPipe() // these fail only after Start
+	out, _ := cmd.StdoutPipe()
+	if err := cmd.Start(); err != nil {
+		c.t.Fatal(err)
+	}
+	kill, lines := func() { _ = cmd.Process.Kill() }, bufio.NewReader(out)
+	c.t.Cleanup(func() { kill(); _ = cmd.Wait() })
+	return func(line string) string {
+		defer time.AfterFunc(soon, kill).Stop()
+		_, _ = io.WriteString(in, line+"\n") // after an error, the read fails too
+		response, _ := lines.ReadString('\n')
+		return strings.TrimSpace(response)
+	}
+}
+
+// TestKeptSessions has real servers compute checksums of uploads, in sessions whose state a reconnection would lose.
+func TestKeptSessions(t *testing.T) {
+	t.Parallel()
+	c, dir := newKeepingPair(t), t.TempDir()
+	logs := func(text string) func(*weirtest.Process) bool {
+		return func(p *weirtest.Process) bool { return strings.Contains(p.Log(), text) }
+	}
+	weirtest.MariaDB(c.server.T(t), weirtest.MariaDBOptions{Port: 3306, Flags: []string{"--bind-address=*"}})
+	c.server.Start("redis-server", []string{"--protected-mode", "no", "--save", ""}, nil, logs("Ready to accept"))
+	const sshServer = `cd "$0"; dropbearkey -t ed25519 -f host; ssh-keygen -q -t ed25519 -N '' -f id
+mount -t tmpfs -o mode=700 home ~root; install -D -m 600 id.pub ~root/.ssh/authorized_keys
+exec dropbear -F -E -s -r host -P pid`
+	c.server.Start("unshare", []string{"--mount", "sh", "-ec", sshServer, dir}, nil, logs("Not backgrounding"))
+	c.start("healthCheck: false", "22", "3306", "6379")
+
+	var sums []func(data string) string
+	for _, address := range []string{alone, virtual6} {
+		maria := c.converse("mariadb --no-defaults --skip-reconnect --skip-ssl -nN -u root -h " + address)
+		redis := c.converse("redis-cli -h " + address)
+		ssh := c.converse("ssh -q -F none -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null -i " + dir + "/id root@" +
+			address + ` 'while :; do head -n 1 | tr -d "\n" | sha1sum | cut -c -40 || exit; done'`)
+		maria("BEGIN; SELECT 1;")
+		id := redis("CLIENT ID")
+		sums = append(sums, ssh,
+			func(data string) string {
+				return maria("SELECT SHA1('" + data + "') FROM DUAL WHERE @@in_transaction;")
+			},
+			func(data string) string {
+				if redis("CLIENT ID") != id {
+					return "another connection"
+				}
+				return redis("EVAL 'return redis.sha1hex(ARGV[1])' 0 " + data)
+			})
+	}
+	check := func(data string) {
+		t.Helper()
+		for i, sum := range sums {
+			if got, want := sum(data), fmt.Sprintf("%x", sha1.Sum([]byte(data))); got != want {
+				t.Fatalf("session %d: got %.200q, want %s", i, got, want)
+			}
+		}
+	}
+	ping, bulk := func() { check("ping") }, strings.Repeat("0123456789", 100_000)
+
+	owner, standby := c.awaitKept(len(sums), ping)
+	check(bulk)
+	cutOff(c.network, owner)
+	check(bulk)
+	c.owner(alone, standby)
+	c.network.Filter("")
+
+	_, standby = c.awaitKept(len(sums), ping)
+	c.moveTo(standby)
+	check(bulk)
+	for _, p := range c.processes {
+		before := p.Serving()
+		p.Signal(syscall.SIGUSR2)
+		p.AwaitServing(before)
+	}
+
+	owner, standby = c.awaitKept(len(sums), ping)
+	pid := c.processes[owner].Serving()
+	owner.host.SetLink(false)
+	if err := syscall.Kill(pid, syscall.SIGKILL); err != nil {
+		t.Fatal(err)
+	}
+	check(bulk)
+	if _, list := standby.Get("/api/v1/connections"); !strings.Contains(list, "s3306-1") {
+		t.Errorf("the new owner lists %s", list)
+	}
+}
+
+// TestKeptAndRelayedConnections moves an address with both kinds, and then closes them.
+func TestKeptAndRelayedConnections(t *testing.T) {
+	t.Parallel()
+	c := newKeepingPair(t)
+	c.server.Serve(frontPort, weirtest.WhoWhenAsked("b1"))
+	c.start("healthCheck: false", fmt.Sprint(frontPort))
+	var open []net.Conn
+	connect := func() {
+		for _, timestamps := range []string{"1", "0"} {
+			weirtest.Run(c.client.T(t), "sysctl", "-qw", "net.ipv4.tcp_timestamps="+timestamps)
+			conn, err := c.open(alone, soon)
+			if err != nil {
+				t.Fatal(err)
+			}
+			context.AfterFunc(t.Context(), func() { _ = conn.Close() })
+			open = append(open, conn)
+		}
+	}
+	check := func() {
+		for i, conn := range open {
+			if err := request(conn, soon); err != nil {
+				t.Fatalf("connection %d: %v", i, err)
+			}
+		}
+	}
+	for kept := 1; kept <= 2; kept++ {
+		connect()
+		_, standby := c.awaitKept(kept, check)
+		c.moveTo(standby)
+	}
+	c.awaitKept(2, check)
+	for _, conn := range open {
+		_ = conn.Close()
+	}
+	c.awaitKept(0, func() {})
+}
+
+func TestServerRejectsVirtualIP(t *testing.T) {
+	t.Parallel()
+	c := newKeepingPair(t)
+	db := weirtest.Postgres(c.server.T(t), weirtest.PostgresOptions{Host: "0.0.0.0", Port: 5432})
+	weirtest.Run(t, "sed", "-i", "1i host all all "+alone+"/32 reject", strings.TrimSpace(db.Query("SHOW hba_file")))
+	db.Query("SELECT pg_reload_conf()")
+	owner, _ := c.start("healthCheck: {type: postgres, role: primary, user: postgres}", "5432")
+	weirtest.Await(t, soon, func() string {
+		if _, status := owner.Get("/api/v1/status"); !strings.Contains(status, "vip-rejected") {
+			return status
+		}
+		return ""
+	})
+}

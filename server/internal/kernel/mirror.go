@@ -1,0 +1,175 @@
+package kernel
+
+import (
+	"context"
+	"maps"
+	"net/netip"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/internal/network/mirror"
+	"github.com/weirlb/weir/internal/network/offload"
+	"github.com/weirlb/weir/internal/network/vip"
+	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/node"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/topology"
+)
+
+// keeper runs the mirror from the first configuration with keepConnections on. It implements vip.Keeper.
+type keeper struct {
+	offload *offloader
+	node    *node.Node
+	mirror  atomic.Pointer[mirror.Mirror] // nil until it is needed
+	plan    *plan.Plan
+	sources sourceCheck
+	stop    context.CancelFunc
+	running sync.WaitGroup
+}
+
+// Keeper returns what moves connections with their virtual IPs.
+func (k *Forwarder) Keeper() vip.Keeper { return &k.keeper }
+
+func (k *keeper) Keeps(ip netip.Addr) bool {
+	m := k.mirror.Load()
+	return m != nil && m.Keeps(ip)
+}
+
+func (k *keeper) Observe(ip netip.Addr, t vip.Tenure) { k.mirror.Load().Observe(ip, t) }
+func (k *keeper) Await()                              { k.mirror.Load().Await() }
+
+func (k *keeper) replicate(now time.Time) bool {
+	m := k.mirror.Load()
+	return m == nil || m.Replicate(now)
+}
+
+func (k *keeper) reconcile() {
+	p, e := k.offload.topology.Plan(), k.offload.engine.Load()
+	if p == k.plan || e == nil || len(e.Problems()) > 0 {
+		return
+	}
+	k.plan = p
+	for _, entrypoint := range p.Entrypoints {
+		if entrypoint.Options.KeepConnections && k.mirror.Load() == nil {
+			k.start(e)
+		}
+	}
+	if m := k.mirror.Load(); m != nil {
+		var addrs []vip.Address
+		for i, c := range p.AddressConfigs {
+			if c.Driver == nil {
+				addrs = append(addrs, p.VirtualIPs[i])
+			}
+		}
+		m.SetAddresses(addrs)
+	}
+}
+
+func (k *keeper) start(e *offload.Engine) {
+	ctx, stop := context.WithCancel(k.offload.loop.Context())
+	m := mirror.New(mirror.Options{
+		Engine: e, Peers: k.peers, Send: k.send,
+		Adopt: func(records []*offload.Record) bool {
+			var adopted atomic.Bool
+			k.offload.loop.Do(ctx, func() { adopted.Store(k.adopt(records)) })
+			return adopted.Load()
+		},
+	})
+	k.stop = stop
+	k.mirror.Store(m)
+	k.running.Go(func() { m.Run(ctx) })
+	k.sources.offload = k.offload
+	k.running.Go(func() { k.sources.run(ctx) })
+}
+
+func (k *keeper) close() {
+	if k.stop != nil {
+		k.stop()
+		k.running.Wait()
+	}
+}
+
+func (k *keeper) peers() []string {
+	self := k.node.Current()
+	if self == nil {
+		return nil
+	}
+	all, _ := self.Partners() // fails only if the node has stopped
+	return slices.Collect(maps.Keys(all))
+}
+
+func (k *keeper) send(to string, b []byte) {
+	if self := k.node.Current(); self != nil {
+		_ = self.Send(to, b) // like a lost message
+	}
+}
+
+func (k *keeper) receive(u cluster.Update) {
+	for _, d := range u.Data {
+		if m := k.mirror.Load(); m != nil && mirror.IsMessage(d.Bytes) {
+			m.Receive(d.From, d.Bytes)
+		}
+	}
+}
+
+func (k *keeper) adopt(records []*offload.Record) bool {
+	o := k.offload
+	if phase := o.loop.Phase(); !phase.Serving() || phase.Startup == control.Waiting {
+		return false
+	}
+	orphans, dropped := o.engine.Load().Import(records)
+	if dropped > 0 {
+		o.loop.Log.Warn("cannot continue another node's connections: the offload table is full", "connections", dropped)
+	}
+	if len(orphans) > 0 {
+		topology.MarkSuspects(o.topology)
+		o.adopt(orphans, nil, time.Now())
+	}
+	return true
+}
+
+func (k *keeper) export(p *control.Parcel) {
+	if m := k.mirror.Load(); m != nil {
+		p.Put("mirror", m.Export())
+	}
+}
+
+func (k *keeper) inherit(p *control.Parcel) {
+	if m := k.mirror.Load(); m != nil {
+		var messages map[string][]byte
+		p.Get("mirror", &messages)
+		for from, b := range messages {
+			m.Receive(from, b)
+		}
+	}
+}
+
+// report must follow the offloader's report. It is safe on any goroutine.
+func (k *keeper) report(out *admin.State, v *topology.View) {
+	open, wanted := 0, false
+	for name, e := range v.Entrypoints {
+		if v.Plan.Entrypoints[name].Options.KeepConnections {
+			wanted = true
+			open += int(e.TCP().Active())
+		}
+	}
+	if !wanted {
+		return
+	}
+	var s mirror.Stats
+	if m := k.mirror.Load(); m != nil {
+		s = m.Stats()
+	}
+	out.Kept = &admin.KeptConnections{
+		Protected: s.Protected, Unconfirmed: s.Movable - s.Protected, Local: max(open-s.Movable, 0), Copies: s.Copies,
+	}
+	for _, reason := range control.SortedKeys(out.Offload.Relayed) {
+		if out.Offload.Relayed[reason] > 0 {
+			out.Kept.Fallbacks = append(out.Kept.Fallbacks, reason)
+		}
+	}
+}

@@ -1,0 +1,105 @@
+package kernel
+
+import (
+	"context"
+	"fmt"
+	"net/netip"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirlb/weir/internal/backoff"
+	"github.com/weirlb/weir/server/internal/problem"
+	"github.com/weirlb/weir/server/internal/topology"
+)
+
+const sourceCheckInterval = 3 * time.Second
+
+// sourceCheck finds servers that accept this node's own address, which health checks use, but not the virtual IP from
+// which kept connections come. A server is probed until it has accepted the address once.
+type sourceCheck struct {
+	offload  *offloader
+	accepted map[sourcePath]bool
+	rejected atomic.Pointer[map[netip.AddrPort]string] // causes by server
+}
+
+type sourcePath struct {
+	called netip.Addr
+	server netip.AddrPort
+}
+
+func (s *sourceCheck) run(ctx context.Context) {
+	for backoff.Sleep(ctx, sourceCheckInterval) == nil {
+		var probes map[sourcePath]topology.SourceProbe
+		if s.offload.loop.Do(ctx, func() { probes = s.list() }) {
+			s.round(ctx, probes)
+		}
+	}
+}
+
+// list must run on the control goroutine.
+func (s *sourceCheck) list() map[sourcePath]topology.SourceProbe {
+	t, all := s.offload.topology, make(map[sourcePath]topology.SourceProbe)
+	for _, e := range t.Plan().Entrypoints {
+		if !e.Options.KeepConnections {
+			continue
+		}
+		called := s.ownedAddrs(e.Addrs[0].Addr())
+		for _, router := range e.Routers {
+			for _, probe := range topology.SourceProbes(t, t.Plan().Routers[router].Service) {
+				for _, ip := range called {
+					all[sourcePath{ip, probe.Server.Addr}] = probe
+				}
+			}
+		}
+	}
+	return all
+}
+
+// ownedAddrs returns this node's virtual IPs that lead to a listener.
+func (s *sourceCheck) ownedAddrs(listen netip.Addr) (all []netip.Addr) {
+	for _, a := range s.offload.topology.Plan().VirtualIPs {
+		if v := s.offload.engine.Load().VirtualIP(a.IP); v != nil && v.Lease.Load() != nil {
+			all = append(all, v.Addrs...)
+		}
+	}
+	return slices.DeleteFunc(all, func(ip netip.Addr) bool { return listen.IsValid() && !listen.IsUnspecified() && ip != listen })
+}
+
+func (s *sourceCheck) round(ctx context.Context, probes map[sourcePath]topology.SourceProbe) {
+	accepted, rejected := make(map[sourcePath]bool), make(map[netip.AddrPort]string)
+	for path, probe := range probes {
+		accepted[path] = s.accepted[path]
+		if accepted[path] || rejected[path.server] != "" {
+			continue
+		}
+		source := s.sourceOf(path)
+		if !source.IsValid() {
+			continue
+		}
+		accepted[path] = probe.Run(ctx, source) == nil
+		if accepted[path] || probe.Run(ctx, netip.Addr{}) != nil {
+			continue
+		}
+		if err := probe.Run(ctx, source); err != nil && s.sourceOf(path) == source { // so it was no brief fault or move
+			rejected[path.server] = fmt.Sprintf("its health check fails from the virtual IP %s: %v", source, err)
+		}
+	}
+	s.accepted = accepted
+	s.rejected.Store(&rejected)
+}
+
+func (s *sourceCheck) sourceOf(path sourcePath) (source netip.Addr) {
+	loop := s.offload.topology.Engine().EventLoops()[0]
+	worker := s.offload.engine.Load().Worker(loop)
+	_ = loop.Call(func() { source = worker.MovableSource(path.called, path.server) }) // fails only if the loop has ended
+	return source
+}
+
+func (s *sourceCheck) diagnose(l *problem.List) {
+	if rejected := s.rejected.Load(); rejected != nil {
+		for server, cause := range *rejected {
+			l.Add(problem.VIPRejected, "server "+server.String(), cause)
+		}
+	}
+}

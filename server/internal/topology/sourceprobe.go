@@ -1,0 +1,45 @@
+package topology
+
+import (
+	"context"
+	"errors"
+	"net/netip"
+
+	"github.com/weirlb/weir/health"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/upstream"
+)
+
+// SourceProbe runs a server's health check from another source address, without affecting the server's health.
+type SourceProbe struct {
+	Server upstream.Endpoint
+	check  *plan.HealthCheck
+}
+
+// SourceProbes returns a probe for each checked, healthy server of a service, unless it has a sourceAddress.
+func SourceProbes(t *Topology, service plan.ServiceKey) (all []SourceProbe) {
+	for _, p := range t.ServingPools(nil, service) {
+		for _, b := range p.backends {
+			if b.check != nil && b.check.Kind != "command" && !b.check.Params.Source.IsValid() && b.live.Health() == upstream.Up {
+				all = append(all, SourceProbe{b.live.Endpoint(), b.check})
+			}
+		}
+	}
+	return all
+}
+
+// Run returns nil if the server accepts a source, whatever its role. The zero address stands for the usual source.
+func (p SourceProbe) Run(ctx context.Context, source netip.Addr) error {
+	check := *p.check
+	check.Params.Source = source
+	prober, err := check.NewProber(p.Server, health.RoleCheck{})
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, check.Options.Timeout)
+	defer cancel()
+	if err := prober.Probe(ctx, p.Server.Addr); !errors.As(err, new(*health.RoleError)) {
+		return err
+	}
+	return nil
+}
