@@ -43,8 +43,8 @@ func TestProtectedRoutesStayClosedInStores(t *testing.T) {
 		},
 		"zooKeeper": func(t *testing.T) (string, func(map[string]string)) {
 			server := weirtest.ZooKeeper(t)
-			client := server.Client("writer:secret")
 			return server.Addr, func(keys map[string]string) {
+				client := server.Client("writer:secret") // an idle session can expire between batches
 				for key, value := range keys {
 					client.Set("/"+key, value)
 				}
