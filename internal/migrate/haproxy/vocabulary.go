@@ -4,12 +4,10 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"testing"
-
-	"github.com/weirlb/weir/internal/migrate/internal/grammar"
 )
 
-func TestGrammarHasAllKeywords(t *testing.T) {
+// Vocabulary returns the translated keywords, actions, predefined ACLs and fetches, separated by spaces.
+func Vocabulary() string {
 	names := slices.Collect(maps.Keys(requestActions))
 	for _, table := range []map[string]string{predefinedACLs, variables, families} {
 		names = slices.AppendSeq(names, maps.Keys(table))
@@ -19,7 +17,5 @@ func TestGrammarHasAllKeywords(t *testing.T) {
 			names = append(names, k.names)
 		}
 	}
-	if missing := grammar.HAProxy().Missing(strings.Join(names, " ")); missing != nil {
-		t.Errorf("haproxy.txt lacks %q", missing)
-	}
+	return strings.Join(names, " ")
 }
