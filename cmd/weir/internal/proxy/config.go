@@ -105,7 +105,7 @@ certificatesResolvers:
 // Config returns the configuration in YAML. If UsesLocalCA is true, certificate is the path of a file with the
 // certificate and its key; otherwise it must be empty.
 func (p *Proxy) Config(certificate string) (string, error) {
-	if !p.From.isHTTP() && p.From.Scheme != "tcp" && p.From.Scheme != "udp" {
+	if p.options.Cluster.KeepConnections || (!p.From.isHTTP() && p.From.Scheme != "tcp" && p.From.Scheme != "udp") {
 		return p.shortForm(), nil
 	}
 	v := struct {

@@ -34,6 +34,8 @@ func TestConfig(t *testing.T) {
 			[]string{"[a, b]", `":3307"`, "role: replica", "strategy: hrw", "readPort: 3308", "passwordFile: p"}, []string{"{{"}},
 		{Options{From: "mongodb://:1", Cluster: ClusterOptions{VIPs: []string{"2001:db8::1"}, Join: []string{"a", "srv://_w._tcp.test"}, KeyFile: "k"}},
 			[]string{"type: mongodb", `"2001:db8::1"`, "srv+_w"}, []string{"bind"}},
+		{Options{From: "tcp://:1", Cluster: ClusterOptions{VIPs: []string{"192.0.2.10"}, Join: []string{"a"}, KeyFile: "k", KeepConnections: true}},
+			[]string{"keepConnections: true"}, nil},
 		{Options{From: "dns://:53", Resolvers: []string{"127.0.0.1:8600"}}, []string{`":53/udp"`, `":53"`, "protocol: dns", "8600"}, nil},
 		{Options{From: "dns://:53", Allow: []string{"10.0.0.0/8", "::1"}}, []string{`allow: ["10.0.0.0/8", "::1"]`}, nil},
 		{Options{From: "udp://:1", Allow: []string{"10.0.0.1"}}, []string{"- app-allow", "sourceRange: [10.0.0.1]"}, nil},
