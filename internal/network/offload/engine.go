@@ -37,6 +37,7 @@ type Engine struct {
 	links      links
 	workers    []*Worker
 	virtual    atomic.Pointer[map[netip.Addr]*VirtualIP]
+	nodes      atomic.Pointer[map[netip.Addr]bool]
 
 	suspended   atomic.Bool
 	hasReleased atomic.Bool // the engine adopts its own flows again if the upgrade fails

@@ -41,6 +41,14 @@ func (e *Engine) VirtualIP(ip netip.Addr) *VirtualIP {
 	return nil
 }
 
+// SetNodes sets the addresses of the cluster's nodes. The map must not change afterward.
+func (e *Engine) SetNodes(all map[netip.Addr]bool) { e.nodes.Store(&all) }
+
+func (e *Engine) isNode(ip netip.Addr) bool {
+	all := e.nodes.Load()
+	return all != nil && (*all)[ip]
+}
+
 // movesWith returns the group of a movable flow, and otherwise nil.
 func (e *Engine) movesWith(f *translator.Flow) *VirtualIP {
 	if v := e.VirtualIP(f.Peers[server].Key.Local().Addr()); v == e.VirtualIP(f.Peers[client].Key.Local().Addr()) {
@@ -55,33 +63,30 @@ func (c *Conn) mayHaveMoved() bool {
 	return v != nil && !v.owned()
 }
 
-// MovableSource returns the source address that makes a connection movable, or the zero value if there is none. It
-// prefers an address on the interface that leads to the server, and then the address that the client has called.
+// MovableSource returns the source address that makes a connection movable, or the zero value if there is none. The
+// address must be on the interface that leads to the server, because responses to another one may have no route.
 func (w *Worker) MovableSource(called netip.Addr, to netip.AddrPort) netip.Addr {
 	v := w.engine.VirtualIP(called)
 	if v == nil || called.Is4() != to.Addr().Is4() || !mayBeRemote(to.Addr()) {
 		return netip.Addr{}
+	}
+	if w.engine.isNode(to.Addr()) {
+		return netip.Addr{} // that host cannot adopt the flow, and while it drains it delivers responses to itself
 	}
 	key := translator.KeyOf(to, netip.AddrPortFrom(called, 0))
 	out, why := w.linkTo(&key)
 	if l := v.Lease.Load(); l == nil || l.Leaving || why != offloaded {
 		return netip.Addr{}
 	}
-	if len(v.Addrs) == 1 || w.kernel.hasAddr(out, called) {
+	if w.kernel.hasAddr(out, called) {
 		return called
 	}
 	for _, ip := range v.Addrs {
-		if ip == called || ip.Is4() != called.Is4() {
-			continue
-		}
-		if kind, _ := w.kernel.route(netip.Addr{}, ip, 0); kind != unix.RTN_LOCAL {
-			return netip.Addr{} // the group is being added or removed
-		}
-		if w.kernel.hasAddr(out, ip) {
+		if ip != called && ip.Is4() == called.Is4() && w.kernel.hasAddr(out, ip) {
 			return ip
 		}
 	}
-	return called
+	return netip.Addr{}
 }
 
 // hasAddr reports whether an interface has an address. After a drain, lo has it too for a while.

@@ -10,6 +10,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/netip"
 	"strings"
 	"syscall"
 	"testing"
@@ -212,6 +213,46 @@ func TestKeptAndRelayedConnections(t *testing.T) {
 		_ = conn.Close()
 	}
 	c.awaitKept(0, func() {})
+}
+
+// A draining node still has the virtual IP, so a server on it cannot respond to that address.
+func TestKeepConnectionsWithServerOnNode(t *testing.T) {
+	t.Parallel()
+	c := newKeepingPair(t)
+	c.server = c.nodes[0].host
+	c.serveUnprotected()
+}
+
+func TestKeepConnectionsWithServerOnOtherInterface(t *testing.T) {
+	t.Parallel()
+	c := newKeepingPair(t)
+	for i, h := range append([]*weirtest.Host{c.server}, hosts(c.nodes)...) {
+		c.network.Connect(h, "eth1")
+		weirtest.Run(h.T(t), "ip", "address", "add", fmt.Sprintf("198.51.100.%d/24", i+1), "dev", "eth1")
+		weirtest.Run(h.T(t), "ip", "link", "set", "eth1", "up")
+		weirtest.Run(h.T(t), "sysctl", "-qw", "net.ipv4.conf.eth1.arp_ignore=1", "net.ipv4.conf.eth0.arp_ignore=1")
+	}
+	c.server.SetLink(false)
+	c.server.Addr = netip.MustParseAddr("198.51.100.1")
+	c.serveUnprotected()
+}
+
+// serveUnprotected checks that each owner serves new clients, and does not count them as protected.
+func (c *keepingPair) serveUnprotected() {
+	c.server.Serve(frontPort, weirtest.WhoWhenAsked("b1"))
+	c.start("healthCheck: false", fmt.Sprint(frontPort))
+	for range 3 {
+		conn, err := c.open(alone, soon)
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		c.t.Cleanup(func() { _ = conn.Close() })
+		if err := request(conn, soon); err != nil {
+			c.t.Fatal(err)
+		}
+		_, standby := c.awaitKept(0, func() {})
+		c.moveTo(standby)
+	}
 }
 
 func TestServerRejectsVirtualIP(t *testing.T) {

@@ -81,6 +81,7 @@ func (k *keeper) start(e *offload.Engine) {
 	})
 	k.stop = stop
 	k.mirror.Store(m)
+	k.updateNodes()
 	k.running.Go(func() { m.Run(ctx) })
 	k.sources.offload = k.offload
 	k.running.Go(func() { k.sources.run(ctx) })
@@ -108,7 +109,27 @@ func (k *keeper) send(to string, b []byte) {
 	}
 }
 
+// updateNodes passes the addresses of all current and former members to the engine.
+func (k *keeper) updateNodes() {
+	self, e := k.node.Current(), k.offload.engine.Load()
+	if self == nil || e == nil {
+		return
+	}
+	members, err := self.Members()
+	if err != nil {
+		return // the node has stopped
+	}
+	addrs := make(map[netip.Addr]bool)
+	for _, m := range members {
+		addrs[m.Addr.Addr().Unmap()] = true
+	}
+	e.SetNodes(addrs)
+}
+
 func (k *keeper) receive(u cluster.Update) {
+	if u.Members || u.Missed {
+		k.updateNodes()
+	}
 	for _, d := range u.Data {
 		if m := k.mirror.Load(); m != nil && mirror.IsMessage(d.Bytes) {
 			m.Receive(d.From, d.Bytes)
