@@ -192,7 +192,7 @@ func TestExampleDNS(t *testing.T) {
 	inBothWays(t, func(t *testing.T, by forwarding) {
 		port := weirtest.FreePort(s.balancer.T(t))
 		s.startExample(t, "dns", `address: ":53/udp"`, s.listen("relay", fmt.Sprint(port, "/udp")), `address: ":53/tcp"`, s.listen(by, fmt.Sprint(port, "/tcp")),
-			"10.0.0.1:53", first.Addr, "10.0.0.2:53", second.Addr, "healthCheck: {", "healthCheck: { interval: 100ms, ", "interval: 100ms, }", "interval: 100ms }")
+			"10.0.0.1:53", first.Addr, "10.0.0.2:53", second.Addr, "healthCheck: {", "healthCheck: { interval: 100ms, ")
 		dig := func(flag string) {
 			t.Helper()
 			eventuallyRun(s.client.T(t), "192.0.2.7", "dig", "@"+s.balancer.Addr.String(), "-p", strconv.Itoa(port), "+short", "+tries=1", "+time=2", flag, "shop.example.com")
