@@ -132,6 +132,7 @@ func checkRuleConditions(c *checker, at string, all []RuleCondition) {
 			checkTemplate(c, fmt.Sprintf("%s.equals[%d]", here, n), text)
 		}
 		c.regexp(here+".regex", w.Regex)
+		c.notEmpty(here+".any", len(w.Any))
 		if w.Any == "" {
 			c.variables.defineGroups(here, w.Regex)
 		} else if t, _ := variable.Parse(w.Value); t.HeaderName() == "" || w.Regex == "" {

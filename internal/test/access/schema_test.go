@@ -52,6 +52,7 @@ var refusingMiddlewares = []string{
 	`{"rules": {"request": [{"set": {"apiKey": "a"}},
 		{"when": [{"value": "{header.Key}", "not": true, "equals": ["{var.apiKey}"]}], "status": 403}]}}`,
 	`{"rules": {"request": [{"set": {"to": "{path}"}}, {"when": [{"value": "{var.to}", "prefix": "/admin"}], "status": 403}]}}`,
+	`{"rules": {"request": [{"when": [{"value": "{header.Groups}", "any": "item", "regex": "^banned$"}], "status": 403}]}}`,
 	`{"plugin": {"block": {"regex": ["^/private", "^/admin"]}}}`,
 	`{"plugin": {"geo": {"ipGeolocationHttpHeaderField": "Country", "blackListMode": true, "countries": ["DE", "FR"]}}}`,
 	`{"plugin": {"bouncer": {"enabled": true, "crowdsecLapiKey": "a", "crowdsecMode": "appsec",
@@ -89,7 +90,7 @@ var untestedKeys = map[string]string{
 	"jwt":             "jwksUrl jwksRefresh leeway allowNoExpiry forwardHeaders header cookie query removeToken",
 	"jwt/keys":        "file secretFile id",
 	"rules":           "reroutePoint",
-	"rules/request":   "rewrite body contentType reroute",
+	"rules/request":   "rewrite body contentType reroute addHeaders",
 	"rules/response":  "when location cookieDomain cookiePath cookieAttributes addHeaders",
 }
 
@@ -250,6 +251,7 @@ func checkRefusals(t *testing.T, address string, middlewares []any, correct int)
 		req.Host = fmt.Sprintf("site%d.test", i)
 		req.Header = http.Header{"X-Forwarded-For": {"192.0.2.1"}, "Country": {"FR"}, "Authorization": {"Bearer " + token}}
 		req.Header.Set("Role", "admin")
+		req.Header.Set("Groups", "guests, banned")
 		res, err := transport.RoundTrip(req)
 		if err != nil {
 			t.Fatal(err)
