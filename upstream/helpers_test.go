@@ -77,12 +77,7 @@ func inUse(p *Pool, backends []*Backend) []int {
 
 // allStrategies returns the strategies in a fixed order.
 func allStrategies() []Strategy {
-	var all []Strategy
-	for _, s := range Strategies() {
-		all = append(all, s)
-	}
-	slices.Sort(all)
-	return all
+	return slices.Sorted(slices.Values(Strategies()))
 }
 
 func percent(part, whole float64) string { return fmt.Sprintf("%.2f %%", 100*part/whole) }
