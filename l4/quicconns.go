@@ -18,10 +18,10 @@ func (e *Entrypoint) QUICConns() QUICConns { return QUICConns{e} }
 // entrypoint has none.
 func (c QUICConns) Admit(most int) bool {
 	e := c.entrypoint
-	set, own := e.settings.Load(), e.loopCounters[len(e.loopCounters)-1:]
-	e.Tally().Open(1)
+	set, own := e.settings.Load(), c.counters()
+	own[0].Open(1)
 	if (set.MaxConnections == 0 && sum(own).Active > int64(most)) || !e.admit(set) {
-		e.Tally().End(accesslog.Limit)
+		own[0].End(accesslog.Limit)
 		return false
 	}
 	return true
@@ -30,7 +30,13 @@ func (c QUICConns) Admit(most int) bool {
 // Leave is called at the end of an admitted connection.
 func (c QUICConns) Leave(client netip.Addr, why accesslog.Reason) {
 	c.entrypoint.release()
-	c.entrypoint.Tally().End(why)
+	c.counters()[0].End(why)
 	w := c.entrypoint.server.workers[0]
 	_ = w.loop.Post(func() { w.busiest.Add(limit.Client{Addr: client, Connections: 1}) }) // fails only if the loop has ended
+}
+
+// counters returns the one set of counters that no loop owns. Unlike Entrypoint.Tally, it does not affect the limit.
+func (c QUICConns) counters() []counters {
+	all := c.entrypoint.loopCounters
+	return all[len(all)-1:]
 }

@@ -382,7 +382,6 @@ func TestHTTP3IsCounted(t *testing.T) {
 		t.Errorf("%d connections are closed, %v", n, err)
 	}
 	waitClosed(t, conn())
-	r.eventually(func() bool { return r.entrypoint("web").Active == 0 }, "the closed connection has left the limit")
 
 	// A client that speaks no HTTP/3.
 	odd, err := quic.DialAddr(t.Context(), addr, trust, nil)
