@@ -50,7 +50,7 @@ var reasons = map[string]string{
 	"http":               "HAProxy does not normalize paths. Remove rawPath to make rules for /a cover //a too.",
 }
 
-// share moves those of the keys that all objects have to an anchor. Objects with another value than the first keep it.
+// share moves each given key that all objects have to an anchor. An object keeps a value that differs from the first.
 func share(document *Map, name string, objects []*Map, keys string) {
 	if len(objects) == 0 {
 		return

@@ -130,7 +130,7 @@ func (d *decoder) record() *offload.Record {
 	}}
 	r.Peers[0].PeerState, r.Peers[1].PeerState = f.Client, f.Server
 	for _, a := range addrsOf(r) {
-		ip, _ := netip.AddrFromSlice(d.text()) // those of the peers are checked below
+		ip, _ := netip.AddrFromSlice(d.text()) // the peers' addresses are checked below
 		*a = netip.AddrPortFrom(ip, order.Uint16(d.next(2)))
 	}
 	r.ServerName = bytes.Clone(d.text())

@@ -16,7 +16,7 @@ func xtTarget(name string) fates {
 	return dropped
 }
 
-// xtMatch evaluates an iptables match extension. The offsets are those of the structs in linux/netfilter/xt_*.h.
+// xtMatch evaluates an iptables match extension. The offsets follow the structs in linux/netfilter/xt_*.h.
 func (p packetClass) xtMatch(name string, revision uint32, data []byte) match {
 	var info [160]byte
 	copy(info[:], data)

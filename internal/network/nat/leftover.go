@@ -14,7 +14,7 @@ type Leftover struct {
 	UDP, KeepClient bool
 }
 
-// Leftovers returns the servers of a table that have open flows, except those of known services. It lists the flows only
+// Leftovers returns the servers of a table that have open flows, and skips known services. It lists the flows only
 // if the table has other services.
 func Leftovers(table string, known func(service string) bool) (map[Server]Leftover, error) {
 	m := newMarks(table)

@@ -25,7 +25,7 @@ func (a *Account) Connections(f admin.ConnectionFilter, byAge bool, limit int) (
 	return r.Connections, r.Count, nil
 }
 
-// ConnectionsByNode counts the matching connections of each node, and lists those of this node or of all.
+// ConnectionsByNode counts the matching connections of each node, and lists them for this node or for all nodes.
 func (a *Account) ConnectionsByNode(ctx context.Context, req admin.ConnectionQuery) (admin.ConnectionReport, error) {
 	q := query{Action: listAction, Filter: req.ConnectionFilter, ByAge: req.ByAge, Limit: req.Limit}
 	if err := a.resolve(&q); err != nil {
