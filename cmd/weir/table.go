@@ -90,10 +90,11 @@ var headings = map[string]string{
 // annotationHeadings are the columns of weir migrate ingress.
 var annotationHeadings = []string{"INGRESS", "ANNOTATION", "RESULT", "REASON"}
 
-// essentialColumns identify a row or explain its state. They are never omitted, and neither is the first column.
+// essentialColumns identify a row or explain its state. They are omitted only if they are empty. The first column
+// is never omitted.
 var essentialColumns = []string{
 	"SERVICE", "SERVER", "ADDRESS", "SOURCE", "RULE", "ROUTERS", "OVERRIDE", "VIRTUAL IP", "EXPIRES", "STATE", "STATUS",
-	"RESULT", "REASON", "CAUSE", "REQUEST", "EVENT", "ERROR", "LAST ERROR", "LAST CHECK", "NOTE", "ANNOTATION",
+	"RESULT", "REASON", "CAUSE", "REQUEST", "EVENT", "ERROR", "LAST ERROR", "LAST CHECK", "NOTE", "ANNOTATION", "CLIENT",
 }
 
 const (
@@ -102,8 +103,8 @@ const (
 	wrapWidth = 24
 )
 
-// format returns the table as text. For a terminal, it omits inessential columns from the right and wraps long cells
-// until the table fits. It never truncates a cell.
+// format returns the table as text. For a terminal, it omits empty columns, then inessential columns from the right,
+// and wraps long cells until the table fits. It never truncates a cell. omitted has only columns with content.
 func (t table) format(s screen) (text string, omitted []string) {
 	if s.width > 0 {
 		t = t.withRolesBeforeWeight()
@@ -130,8 +131,13 @@ func (t table) format(s screen) (text string, omitted []string) {
 		}
 		return s.width > 0 && total > s.width
 	}
+	for i := len(titles) - 1; i > 0 && tooWide(s.width); i-- {
+		if t.isEmpty(i) {
+			widths[i] = 0
+		}
+	}
 	for i := len(titles) - 1; i > 0 && tooWide(wrapWidth); i-- {
-		if !slices.Contains(essentialColumns, titles[i]) {
+		if widths[i] > 0 && !slices.Contains(essentialColumns, titles[i]) {
 			widths[i], omitted = 0, slices.Insert(omitted, 0, titles[i])
 		}
 	}
@@ -152,6 +158,12 @@ func (t table) format(s screen) (text string, omitted []string) {
 		})
 	}
 	return b.String(), omitted
+}
+
+// isEmpty reports whether the table has rows, and none has a value in a column.
+func (t table) isEmpty(column int) bool {
+	hasValue := func(row []string) bool { return row[column] != "" && row[column] != "-" }
+	return len(t) > 1 && !slices.ContainsFunc(t[1:], hasValue)
 }
 
 // withRolesBeforeWeight moves ROLE and LAG next to the state. A pipe has them last, where a terminal would omit them first.

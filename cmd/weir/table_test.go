@@ -132,3 +132,12 @@ func TestTopInATerminal(t *testing.T) {
 		}
 	}
 }
+
+func TestTablesDropEmptyColumnsFirst(t *testing.T) {
+	failures := table{{"TIME", "STATUS", "REQUEST", "ENTRYPOINT"}, {"12:00", "-", "", "orders"}}
+	for width, want := range map[int]string{20: "TIME   ENTRYPOINT\n", 80: "TIME   STATUS  REQUEST  ENTRYPOINT\n"} {
+		if text, omitted := failures.format(screen{width: width}); !strings.HasPrefix(text, want) || omitted != nil {
+			t.Errorf("width %d: got %q without %v, want %q", width, text, omitted, want)
+		}
+	}
+}
