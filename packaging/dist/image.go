@@ -196,5 +196,6 @@ func layerOf(files []imageFile, at time.Time) ([]byte, error) {
 			return nil, err
 		}
 	}
-	return out.Bytes(), w.Close()
+	err := w.Close() // pads the last file and ends the archive
+	return out.Bytes(), err
 }
