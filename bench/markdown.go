@@ -59,12 +59,33 @@ func syslogRates(all []*outcome) string {
 
 // readmeSection returns the text of the README's section Performance.
 func readmeSection(r *results) string {
-	return paragraphs(
-		generatedNote+"\n"+conclusions(r),
-		"!["+chartDescription+"]("+chartPath+")",
-		wrap("", "`make bench` measured this on "+r.Date.Format("2 January 2006")+". See [all figures, the hardware and "+
-			"the method]("+pagePath+"), or the [summary of all benchmarks](docs/reference/performance/README.md)."),
-	)
+	text := generatedNote + "\n"
+	var latencies []string
+	for _, mode := range [][2]string{{"tcp-5000", "relayed TCP round trip"}, {"tcp-offload", "Redis query offloaded to the kernel"}} {
+		i := slices.IndexFunc(r.Scenarios, func(o *outcome) bool { return o.Name == mode[0] })
+		if i >= 0 {
+			latencies = append(latencies, addedLatency(r.Scenarios[i], mode[1]))
+		}
+	}
+	if len(latencies) > 0 {
+		text += wrap("- ", "**Added time, at the median:** "+strings.Join(latencies, " "))
+	}
+	wins, ties, losses := verdicts(ranked(r.Scenarios, false))
+	cpu := fmt.Sprintf("**CPU time:** weir needs the least in %d of %d workloads.", len(wins), len(wins)+len(ties)+len(losses))
+	if len(losses) > 0 {
+		cpu += " Its worst ratio to the best rival is for " + losses[len(losses)-1] + "."
+	}
+	return paragraphs(text+wrap("- ", cpu), "See [all figures, the hardware and the method]("+pagePath+").")
+}
+
+// addedLatency returns a sentence about the median latency that weir and the best rival add to some work.
+func addedLatency(o *outcome, work string) string {
+	p50 := percentiles[0]
+	text := fmt.Sprintf("weir adds %.0f µs to a %s", median(o.added(o.row(weirName), p50)), work)
+	if rival, _ := o.latencyRatio(p50); rival != "" {
+		text += fmt.Sprintf(", where %s adds %.0f µs", displayName(rival), median(o.added(o.row(rival), p50)))
+	}
+	return text + "."
 }
 
 // conclusions shows the layer-4 rows, counts the wins, and names every loss.
@@ -74,7 +95,8 @@ func conclusions(r *results) string {
 	smaller, same, larger := verdicts(ranked(r.Scenarios, true))
 	text := paragraphs(
 		wrap("", "The rivals are "+versions(rivals)+". Each ratio is weir's figure divided by the best rival's, so lower "+
-			"is better. weir counts as ahead only if the quartiles of the rounds, in parentheses, exclude 1."),
+			fmt.Sprintf("is better. weir counts as behind above %.2f. It counts as ahead below %.2f, ", 1+tolerance, 1-tolerance)+
+			"but only if the quartiles of the rounds, in parentheses, exclude 1."),
 		markdownTable(layer4Table(r.Scenarios)),
 		wrap("", fmt.Sprintf("Including HTTP and TLS, weir needs the least CPU time in %d of %d workloads.",
 			len(wins), len(wins)+len(ties)+len(losses))),

@@ -45,14 +45,13 @@ func TestReport(t *testing.T) {
 	}
 	files["terminal"] = summaryText(r)
 	for name, wanted := range map[string][]string{
-		readmePath: {
-			"in 1 of 3 workloads", "**Largest leads:** Win (0.80).", "**More CPU time:** Loss (1.50)",
-			"**More memory:** Idle (2.00)", "| DNS | CPU time | nginx | 0.75 (0.25-1.25) | level |",
-			"| Loss | Added p99 latency | nginx | 0.71 | ahead |",
-		},
+		readmePath: {"in 1 of 3 workloads", "is for Loss (1.50)."},
 		chartPath:  {"0.80 of HAProxy", "1.50 of nginx"},
 		"terminal": {"2.00  worse", "0.75, missed"},
 		pagePath: {
+			"in 1 of 3 workloads", "**Largest leads:** Win (0.80).", "**More CPU time:** Loss (1.50)",
+			"**More memory:** Idle (2.00)", "| DNS | CPU time | nginx | 0.75 (0.25-1.25) | level |",
+			"| Loss | Added p99 latency | nginx | 0.71 | ahead |",
 			"| Win | µs | 8.00 | 10.0 | 20.0 | 0.80 |\n", "| Loss | p99 | 20 | +50 | overloaded | +70 |",
 			"nginx had 3 failed exchanges", "nginx failed: crash",
 		},

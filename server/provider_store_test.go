@@ -112,9 +112,9 @@ func TestConsulProvider(t *testing.T) {
 	}.follow(t)
 }
 
-// TestKeysOfTheManual writes the keys of docs/how-to/providers/key-value.md as it says.
+// TestKeysOfTheManual writes the keys of docs/reference/key-value.md as it says.
 func TestKeysOfTheManual(t *testing.T) {
-	manual, err := os.ReadFile("../docs/how-to/providers/key-value.md")
+	manual, err := os.ReadFile("../docs/reference/key-value.md")
 	if err != nil {
 		t.Fatal(err)
 	}

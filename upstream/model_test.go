@@ -18,7 +18,7 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// TestModel compares a pool with the table in docs/explanation/load-balancing-and-retries.md. It runs random events and
+// TestModel compares a pool with the table in docs/reference/load-balancing.md. It runs random events and
 // clients for every combination of features and each protocol.
 func TestModel(t *testing.T) {
 	for _, protocol := range []string{"tcp", "http", "udp"} {

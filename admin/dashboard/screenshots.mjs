@@ -209,7 +209,7 @@ if (directory) {
 } else {
   await resize(1440);
   await open('map');
-  await capture(path.join(here, '../../docs/how-to/operate/dashboard.png'), 'light');
+  await capture(path.join(here, '../../docs/reference/dashboard.png'), 'light');
 }
 await close();
 process.exit(0);

@@ -1,4 +1,4 @@
-# weir for Services of type LoadBalancer. See docs/tutorials/kubernetes-services.md.
+# weir for Services of type LoadBalancer. See docs/guide/kubernetes.md.
 
 image:
   repository: weir # the image from `make image`, in a registry that the cluster can reach

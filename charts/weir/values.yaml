@@ -1,4 +1,4 @@
-# weir for the Gateway API and ingresses. docs/how-to/providers/kubernetes.md explains both.
+# weir for the Gateway API and ingresses. docs/reference/kubernetes.md explains both.
 
 image:
   repository: weir # that of `make dist`, in a registry that the cluster can reach

@@ -44,6 +44,13 @@ func TestCLIReference(t *testing.T) {
 		}
 	}
 	page.WriteString(completionSection)
+	old, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	const end = "\n<!-- end of the generated part -->\n"
+	_, rest, _ := strings.Cut(string(old), end)
+	page.WriteString(end + rest)
 	if *update {
 		if err := os.WriteFile(path, []byte(page.String()), 0o644); err != nil {
 			t.Fatal(err)

@@ -15,21 +15,21 @@ import (
 
 var manualCurl = regexp.MustCompile(`^\$ curl -d '(.*)' http://127\.0\.0\.1:9901(/api/v1/\S+)$`)
 
-// manualCluster returns the cluster of the examples in docs/how-to/ha/cluster.md.
+// manualCluster returns the cluster of the examples in docs/reference/cluster.md.
 func manualCluster(now time.Time) (members []admin.Member, orders []admin.StandingOrder, commands admin.Commands) {
 	const old, fresh = "8f14e45fceea", "c9f0f895fb98"
 	ago := func(d time.Duration) time.Time { return now.Add(-d) }
 	members = []admin.Member{
-		{Name: "lb-1", Address: "10.0.0.11:7946", Self: true, State: "alive", Version: "1.2.3", ConfigHash: "5f2e00aa11bb", Generation: 7, SameConfig: true},
+		{Name: "lb-1", Address: "10.0.0.11:7946", Self: true, State: "alive", Version: "0.5.0", ConfigHash: "5f2e00aa11bb", Generation: 7, SameConfig: true},
 		{
-			Name: "lb-2", Address: "10.0.0.12:7946", State: "alive", Version: "1.2.3", ConfigHash: "5f2e00aa11bb", Generation: 3, SameConfig: true,
+			Name: "lb-2", Address: "10.0.0.12:7946", State: "alive", Version: "0.5.0", ConfigHash: "5f2e00aa11bb", Generation: 3, SameConfig: true,
 			LastHeard: now, DelaySeconds: 0.0042,
 		},
 		{
-			Name: "lb-3", Address: "10.0.0.13:7946", State: "alive", Version: "1.2.3", ConfigHash: "77d1c0ffee00", Generation: 12,
+			Name: "lb-3", Address: "10.0.0.13:7946", State: "alive", Version: "0.5.0", ConfigHash: "77d1c0ffee00", Generation: 12,
 			LastHeard: ago(2 * time.Second), DelaySeconds: 1.2, Doubt: "probes late",
 		},
-		{Name: "lb-4", Address: "10.0.0.14:7946", State: "failed", Since: ago(12 * time.Minute), Version: "1.2.3"},
+		{Name: "lb-4", Address: "10.0.0.14:7946", State: "failed", Since: ago(12 * time.Minute), Version: "0.5.0"},
 	}
 	orders = []admin.StandingOrder{
 		{Service: "orders", Protocol: "tcp", Backend: "10.0.0.1:5432", Drained: true, By: "alice", Node: "lb-1", Since: ago(2 * time.Minute)},
@@ -60,7 +60,7 @@ func manualCluster(now time.Time) (members []admin.Member, orders []admin.Standi
 // TestManualOfTheClusterIsTrue runs every command of the pages on the cluster and the admin API against an admin endpoint
 // with the cluster of the examples, and compares the output.
 func TestManualOfTheClusterIsTrue(t *testing.T) {
-	pages := []string{"docs/how-to/ha/cluster.md", "docs/reference/admin-api.md"}
+	pages := []string{"docs/reference/cluster.md", "docs/reference/admin-api.md"}
 	var text []byte
 	for _, page := range pages {
 		content, err := os.ReadFile("../../" + page)

@@ -84,7 +84,7 @@ func pair(l *lab) {
 	expectOwner(nodes[0], nodes[1], "FAULT") // although its script fails
 }
 
-// TestLivePair follows docs/how-to/migrate/haproxy-pair.md while clients write to Patroni, and logs each outage.
+// TestLivePair follows docs/guide/migrate.md while clients write to Patroni, and logs each outage.
 func TestLivePair(t *testing.T) {
 	t.Parallel()
 	l := newLab(t, true)

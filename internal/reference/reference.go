@@ -37,20 +37,20 @@ type checkUse struct {
 
 var healthChecks = map[string]checkUse{
 	"tcp.services.NAME.loadBalancer.healthCheck": {
-		types:   strings.Fields("tcp tls http grpc postgres mysql redis mongodb patroni dns command"),
+		types:   strings.Fields("tcp tls http grpc postgres mysql redis mongodb patroni dns ping command"),
 		refused: strings.Fields("mode followRedirects"),
 	},
 	"udp.services.NAME.loadBalancer.healthCheck": {
-		types:   strings.Fields("udp dns tftp tcp http command"),
+		types:   strings.Fields("udp dns tftp radius ntp stun sip ping tcp http command"),
 		refused: strings.Fields("mode followRedirects service " + databaseKeys),
 	},
 	"http.services.NAME.loadBalancer.healthCheck": {
 		types:   strings.Fields("http grpc tcp tls command"),
-		refused: strings.Fields("name recordType " + databaseKeys),
+		refused: strings.Fields("name recordType passwordEnv passwordFile " + databaseKeys),
 	},
 }
 
-const databaseKeys = "database maxLag passwordEnv passwordFile pgpassFile query role sentinel user"
+const databaseKeys = "database maxLag pgpassFile query role sentinel user"
 
 // Sections returns the keys that a schema from config.Schema describes. Keys of HTTP middlewares follow the section http, each
 // kind in a section of its own.

@@ -13,7 +13,7 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// These tests hold the forwarders to the rules in docs/reference/udp-flows.md.
+// These tests hold the forwarders to the rules in docs/reference/udp.md.
 
 // world has three servers behind a network that delays and reorders datagrams. The first server is the one that fails.
 // The seed decides whether the others are backups, and whether all pass a health check.

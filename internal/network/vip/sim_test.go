@@ -410,7 +410,7 @@ func TestPreferredNode(t *testing.T) {
 	}
 }
 
-// TestUnplanned has the times that docs/how-to/ha/virtual-ips.md promises.
+// TestUnplanned has the times that docs/reference/guarantees.md promises.
 func TestUnplanned(t *testing.T) {
 	for _, tt := range []struct {
 		name string

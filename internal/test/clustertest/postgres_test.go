@@ -54,15 +54,10 @@ func relayPostgres(t *testing.T, h *weirtest.Host, server string) {
 	}()
 }
 
-// TestPostgresPage carries out docs/tutorials/ha-postgresql.md with a real PostgreSQL, and kills the weir with the address.
+// TestPostgresPage runs the pair of docs/guide/get-started.md with a real PostgreSQL, and kills the weir with the address.
 func TestPostgresPage(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../../docs/tutorials/ha-postgresql.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, config, _ := strings.Cut(string(page), "```yaml weir\n")
-	config, _, _ = strings.Cut(config, "```")
+	config := guideBlock(t, "get-started", "yaml weir", "cluster:")
 
 	const password = "only for weir"
 	primary := weirtest.Postgres(t, weirtest.PostgresOptions{Auth: "scram-sha-256"})

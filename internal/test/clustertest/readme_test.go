@@ -63,7 +63,7 @@ func (o *office) example(name string) string {
 	return "bin/weir run " + path
 }
 
-// start runs weir with only the capabilities that the README grants. As on Debian, the host's own name is on loopback.
+// start runs weir with only the capabilities that the guide grants. As on Debian, the host's own name is on loopback.
 func (o *office) start(host, command string) *weirtest.Process {
 	const script = `cd "$0"; hostname "$1"; sed "s/.* $1$/127.0.1.1 $1/" hosts > "hosts-$1"
 mount --bind "hosts-$1" /etc/hosts; mount --bind resolv.conf /etc/resolv.conf

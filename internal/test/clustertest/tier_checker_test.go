@@ -9,13 +9,13 @@ import (
 	"time"
 )
 
-// The guarantees of docs/explanation/guarantees.md.
+// The guarantees of docs/reference/guarantees.md.
 const (
 	singleWriter = "single writer"
 	liveness     = "liveness"
 	health       = "health"
 	oneOwner     = "one owner"
-	invisible    = "planned changes are invisible"
+	invisible    = "planned changes keep connections"
 	sessionsKept = "brief faults lose no session"
 	nothingLeft  = "nothing is left behind"
 	agreement    = "agreement"

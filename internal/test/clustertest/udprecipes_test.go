@@ -17,7 +17,7 @@ import (
 
 // recipe returns the configuration below a heading of the UDP recipes.
 func recipe(t *testing.T, heading string) string {
-	page, err := os.ReadFile("../../../docs/how-to/protocols/udp-recipes.md")
+	page, err := os.ReadFile("../../../docs/guide/udp.md")
 	m := regexp.MustCompile("(?s)\n## " + heading + "\n.*?```yaml weir\n(.*?)```").FindSubmatch(page)
 	if m == nil {
 		t.Fatalf("the recipes have no configuration for %q: %v", heading, err)

@@ -16,11 +16,11 @@ import (
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
-// TestManualClientAddress follows "Transparent proxying" in docs/how-to/traffic/client-ip.md to the letter: its configuration and its
+// TestManualClientAddress follows "Transparent proxying" in docs/reference/client-ip.md to the letter: its configuration and its
 // commands, on hosts of their own.
 func TestManualClientAddress(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../../docs/how-to/traffic/client-ip.md")
+	text, err := os.ReadFile("../../../docs/reference/client-ip.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,13 +55,11 @@ func followClientAddressPage(t *testing.T, blocks [][]string, byHand bool) {
 	tellClients(t, server, "10.0.0.2:5432")
 	tellClients(t, server, "[2001:db8:2::2]:5432")
 
-	config := strings.NewReplacer("entryPoints:\n", `entryPoints:
+	config := blocks[0][2] + `  db6: { address: ":5433", keepClientAddress: true, servers: [ "[2001:db8:2::2]:5432" ] }
+entryPoints:
   datagrams:  { address: ":5432/udp", keepClientAddress: true, transport: { lifeCycle: { graceTimeOut: 1ms } } }
   more:       { address: ":5434/udp", keepClientAddress: true, transport: { lifeCycle: { graceTimeOut: 1ms } } }
-  db6:        { address: ":5433", keepClientAddress: true }
   datagrams6: { address: ":5433/udp", keepClientAddress: true, transport: { lifeCycle: { graceTimeOut: 1ms } } }
-`, "  routers:\n    db:\n", "  routers:\n    db6: { entryPoints: [db6], rule: \"HostSNI(`*`)\", service: db6 }\n    db:\n      entryPoints: [db]\n",
-		"  services:\n", "  services:\n    db6: { loadBalancer: { servers: [ { address: \"[2001:db8:2::2]:5432\" } ] } }\n").Replace(blocks[0][2]) + `
 udp:
   routers:  { db: { entryPoints: [datagrams, more], service: db }, db6: { entryPoints: [datagrams6], service: db6 } }
   services:

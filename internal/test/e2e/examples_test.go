@@ -57,7 +57,7 @@ func TestExamplesAreValid(t *testing.T) {
 }
 
 func TestComposeTutorialShowsTheExample(t *testing.T) {
-	page := readExample(t, "../../../docs/tutorials/docker-compose.md")
+	page := readExample(t, "../../../docs/reference/docker.md")
 	for _, file := range []string{"compose.yaml", "config/weir.yaml"} {
 		if !strings.Contains(page, "\n"+readExample(t, examplesDir+"/letsencrypt/"+file)+"```\n") {
 			t.Errorf("the tutorial differs from examples/letsencrypt/%s", file)

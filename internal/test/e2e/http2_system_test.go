@@ -89,11 +89,11 @@ func TestHTTP2WithPriorKnowledge(t *testing.T) {
 	}
 }
 
-// TestHTTP2OfTheManual tests the first configuration in docs/how-to/traffic/http.md with other HTTP/2 clients. Only
+// TestHTTP2OfTheManual tests the first configuration in docs/reference/http.md with other HTTP/2 clients. Only
 // addresses and the certificate are replaced.
 func TestHTTP2OfTheManual(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../../../docs/how-to/traffic/http.md")
+	text, err := os.ReadFile("../../../docs/reference/http.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -16,28 +15,22 @@ import (
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
-// translation is an example in docs/how-to/migrate: a configuration of another program, and the same for weir.
+// translation is an example in the manual: a configuration of another program, and the same for weir.
 type translation struct{ program, theirs, ours string }
 
 func translations(t *testing.T) (all []translation) {
 	t.Helper()
-	pages, err := filepath.Glob("../../../docs/how-to/migrate/*.md")
+	text, err := os.ReadFile("../../../docs/reference/migration.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	fenced := regexp.MustCompile("(?ms)^```([a-z][^\n]*)\n(.*?)^```$")
-	for _, page := range pages {
-		text, err := os.ReadFile(page)
-		if err != nil {
-			t.Fatal(err)
+	var last []string
+	for _, block := range fenced.FindAllStringSubmatch(string(text), -1) {
+		if block[1] == "yaml weir" && last != nil {
+			all = append(all, translation{last[1], last[2], block[2]})
 		}
-		var last []string
-		for _, block := range fenced.FindAllStringSubmatch(string(text), -1) {
-			if block[1] == "yaml weir" && last != nil {
-				all = append(all, translation{last[1], last[2], block[2]})
-			}
-			last = block
-		}
+		last = block
 	}
 	return all
 }

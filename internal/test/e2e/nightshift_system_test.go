@@ -14,7 +14,7 @@ import (
 )
 
 // TestNightShift has four faults at one time: a slow backend, a client that holds 2,000 connections, a certificate about to expire and
-// a refused reload. The manual (docs/how-to/troubleshooting.md) names a command for each, which must name the culprit; so must the
+// a refused reload. The manual (docs/guide/troubleshooting.md) names a command for each, which must name the culprit; so must the
 // first page of the dashboard.
 func TestNightShift(t *testing.T) {
 	t.Parallel()

@@ -17,7 +17,7 @@ import (
 // succeed, and print what the page shows.
 func TestQuickStart(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../../docs/tutorials/quick-start.md")
+	page, err := os.ReadFile("../../../docs/guide/http.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -51,7 +51,7 @@ spec: { type: LoadBalancer, loadBalancerClass: weir, loadBalancerIP: 10.99.0.200
 func TestKubernetesServicesTutorial(t *testing.T) {
 	t.Parallel()
 	image := file(t, firstRelease(t, "deb"), "weir-1*.tar")
-	script, want := tutorialScript(t, "kubernetes-services.md")
+	script, want := tutorialScript(t, "docs/guide/kubernetes.md", "Build and push the image", "Services of type LoadBalancer")
 	checkout, err := filepath.Abs("../../..")
 	if err != nil {
 		t.Fatal(err)

@@ -14,16 +14,25 @@ import (
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
-// tutorialScript returns a shell script that saves the files of a tutorial and types its commands, and the output that
-// the page shows for the last command.
-func tutorialScript(t *testing.T, name string) (script, lastOutput string) {
+// tutorialScript returns a shell script that saves the files in some sections of a page and types their commands, and the
+// output that the page shows for the last command.
+func tutorialScript(t *testing.T, path string, headings ...string) (script, lastOutput string) {
 	t.Helper()
-	page, err := os.ReadFile("../../../docs/tutorials/" + name)
+	page, err := os.ReadFile("../../../" + path)
 	if err != nil {
 		t.Fatal(err)
 	}
+	var text string
+	for _, heading := range headings {
+		_, section, ok := strings.Cut(string(page), "\n## "+heading+"\n")
+		if !ok {
+			t.Fatalf("%s has no section %q", path, heading)
+		}
+		section, _, _ = strings.Cut(section, "\n## ")
+		text += section
+	}
 	blocks := regexp.MustCompile("(?ms)^(?:Save this as `([^`]+)`:\n\n```yaml(?: weir)?|```console)\n(.*?)^```$")
-	for _, block := range blocks.FindAllStringSubmatch(string(page), -1) {
+	for _, block := range blocks.FindAllStringSubmatch(text, -1) {
 		if block[1] != "" {
 			script += "cat > " + block[1] + " <<'END'\n" + block[2] + "END\n"
 			continue
@@ -81,7 +90,7 @@ docker() {
 func TestComposeTutorial(t *testing.T) {
 	t.Parallel()
 	image := file(t, firstRelease(t, "deb"), "weir-1*.tar")
-	script, want := tutorialScript(t, "docker-compose.md")
+	script, want := tutorialScript(t, "docs/reference/docker.md", "Docker Compose with Let's Encrypt")
 	dir := t.TempDir()
 	writePebble(t, dir, "127.0.0.1")
 	openToAll(t, dir)
@@ -134,7 +143,7 @@ func writePebble(t *testing.T, dir, listenIP string) {
 func TestKubernetesTutorial(t *testing.T) {
 	t.Parallel()
 	image := file(t, firstRelease(t, "deb"), "weir-1*.tar")
-	script, want := tutorialScript(t, "kubernetes.md")
+	script, want := tutorialScript(t, "docs/guide/kubernetes.md", "Build and push the image", "Gateway API")
 	checkout, err := filepath.Abs("../../..")
 	if err != nil {
 		t.Fatal(err)

@@ -2,6 +2,7 @@ package repo_test
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -24,12 +25,18 @@ func TestManualCheckTypes(t *testing.T) {
 		t.Fatalf("got types for %d protocols, want 3", len(listed))
 	}
 	for protocol, types := range listed {
-		for _, kind := range slices.Concat(listed["tcp"], listed["udp"], listed["http"]) {
-			_, err := config.Parse("weir.yaml", fmt.Appendf(nil, file, protocol, kind))
-			want := !strings.Contains(fmt.Sprint(err), "does not fit")
-			if got := slices.Contains(types, kind); got != want {
-				t.Errorf("%s lists the type %s: got %t, want %t", protocol, kind, got, want)
-			}
+		misfit := "udp"
+		if protocol == "udp" {
+			misfit = "redis"
+		}
+		_, err := config.Parse("weir.yaml", fmt.Appendf(nil, file, protocol, misfit))
+		m := regexp.MustCompile(`does not fit .*\(one of (.*)\)`).FindStringSubmatch(fmt.Sprint(err))
+		if m == nil {
+			t.Fatalf("%s: the error does not list the types: %v", protocol, err)
+		}
+		want := slices.Sorted(strings.SplitSeq(m[1], ", "))
+		if got := slices.Sorted(slices.Values(types)); !slices.Equal(got, want) {
+			t.Errorf("%s lists the types %v, want %v", protocol, got, want)
 		}
 	}
 }

@@ -144,10 +144,9 @@ func TestMiddlewaresAreTraefiks(t *testing.T) {
 	}
 }
 
-// TestMiddlewarePages checks that every middleware has a page with a section for its keys, that the index links to it, and
-// that there are no other pages.
+// TestMiddlewarePages checks that every middleware has a section with its keys, and that the index links to it.
 func TestMiddlewarePages(t *testing.T) {
-	pages := middlewarePageTexts(t)
+	pages, paths := manual(t), middlewarePages(t)
 	kinds := map[string]bool{} // and whether they have keys
 	for _, section := range configSections(t) {
 		if kind, ok := strings.CutPrefix(section.Name, "http.middlewares.NAME."); ok {
@@ -164,52 +163,66 @@ func TestMiddlewarePages(t *testing.T) {
 		t.Fatal("the configuration has no HTTP middlewares")
 	}
 	for kind, hasKeys := range kinds {
-		text := pages[kind]
-		if !strings.HasPrefix(text, "# "+kind+"\n") {
-			t.Errorf("%s: no page with the title %s", middlewareDocsDir, kind)
+		path, ok := paths[kind]
+		if !ok {
+			t.Errorf("%s: no section with the title %s", middlewareDocsDir, kind)
+			continue
 		}
-		if _, keys, _ := strings.Cut(text, "\n## Keys\n"); hasKeys && !strings.Contains(keys, referenceBegin) {
-			t.Errorf("%s/%s.md: no generated section Keys", middlewareDocsDir, kind)
+		_, section, _ := strings.Cut(pages[path], "\n## "+kind+"\n")
+		section, _, _ = strings.Cut(section, "\n## ")
+		if hasKeys && !strings.Contains(section, referenceBegin) {
+			t.Errorf("%s: %s has no generated keys", path, kind)
 		}
-		if !strings.Contains(pages["README"], "("+kind+".md)") {
-			t.Errorf("%s/README.md: no link to %s.md", middlewareDocsDir, kind)
+		link := "(" + filepath.Base(path) + "#" + strings.ToLower(kind) + ")"
+		if !strings.Contains(pages[middlewareDocsDir+"/README.md"], link) {
+			t.Errorf("%s/README.md: no link %s", middlewareDocsDir, link)
 		}
 	}
-	for name := range pages {
-		if _, isKind := kinds[name]; !isKind && name != "README" {
-			t.Errorf("%s/%s.md: no such middleware", middlewareDocsDir, name)
+	for name, path := range paths {
+		if _, isKind := kinds[name]; !isKind {
+			t.Errorf("%s: no such middleware: %s", path, name)
 		}
 	}
 }
 
-// middlewareDocsDir has a page for each HTTP middleware, and the index README.md.
+// middlewareDocsDir has a page for each group of HTTP middlewares, and the index README.md.
 const middlewareDocsDir = "docs/reference/middlewares"
 
-// middlewarePageTexts returns the pages in middlewareDocsDir by file name, without the extension.
-func middlewarePageTexts(t *testing.T) map[string]string {
+// middlewarePages returns the path of the page that has each middleware's section.
+func middlewarePages(t *testing.T) map[string]string {
 	t.Helper()
-	pages := map[string]string{}
+	paths := map[string]string{}
 	for path, text := range manual(t) {
-		if filepath.Dir(path) == middlewareDocsDir {
-			pages[strings.TrimSuffix(filepath.Base(path), ".md")] = text
+		if filepath.Dir(path) != middlewareDocsDir {
+			continue
+		}
+		for _, m := range regexp.MustCompile(`(?m)^## ([a-z]\w+)$`).FindAllStringSubmatch(text, -1) {
+			paths[m[1]] = path
 		}
 	}
-	return pages
+	return paths
+}
+
+// responseRows returns the rows of a page's tables of responses.
+func responseRows(text string) (rows []string) {
+	for _, rest := range strings.Split(text, "| Status | Cause | `Reason` | `Detail` |\n|---|---|---|---|\n")[1:] {
+		table, _, _ := strings.Cut(rest, "\n\n")
+		rows = append(rows, strings.Split(strings.TrimSpace(table), "\n")...)
+	}
+	return rows
 }
 
 // TestManualAnswers compares the tables of responses on the pages of the middlewares with the source, in both directions.
 func TestManualAnswers(t *testing.T) {
 	documented := map[string]bool{}
-	for name, text := range middlewarePageTexts(t) {
-		_, table, found := strings.Cut(text, "| Status | Cause | `Reason` | `Detail` |\n|---|---|---|---|\n")
-		if !found {
-			continue // this middleware never responds itself
+	for path, text := range manual(t) {
+		if filepath.Dir(path) != middlewareDocsDir {
+			continue
 		}
-		table, _, _ = strings.Cut(table, "\n\n")
-		for row := range strings.SplitSeq(strings.TrimSpace(table), "\n") {
+		for _, row := range responseRows(text) {
 			cells := strings.Split(row, " | ")
 			if len(cells) != 4 {
-				t.Fatalf("%s.md: %q has %d cells", name, row, len(cells))
+				t.Fatalf("%s: %q has %d cells", path, row, len(cells))
 			}
 			for _, m := range regexp.MustCompile("`([^`]+)`").FindAllStringSubmatch(cells[3], -1) {
 				documented[m[1]] = true

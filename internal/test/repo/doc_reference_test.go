@@ -3,6 +3,7 @@ package repo_test
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 
@@ -18,34 +19,68 @@ const (
 	referenceEnd   = "<!-- end of the generated part -->\n"
 )
 
-// TestConfigurationReference compares the tables of keys in the docs with the JSON Schema, which is generated from the Go types. Each
-// section has a page, and so has each kind of HTTP middleware.
+const configDocsDir = "docs/reference/configuration/"
+
+// sectionPages has the page of each section that is not on other.md.
+var sectionPages = map[string]string{
+	"entryPoints": "entryPoints", "providers": "providers",
+	"tls": "tls", "certificatesResolvers": "tls",
+	"cluster": "cluster", "bgp": "cluster",
+}
+
+const notationNote = "See the [overview](README.md) for the notation.\n"
+
+// TestConfigurationReference compares the tables of keys in the docs with the JSON Schema, which is generated from the Go
+// types. TestProtocolReference covers the sections tcp, udp and http.
 func TestConfigurationReference(t *testing.T) {
+	middlewares := middlewarePages(t)
+	pages := map[string]string{"other": "# Other sections\n\n" + notationNote}
 	for _, s := range configSections(t) {
 		if kind, ok := strings.CutPrefix(s.Name, "http.middlewares.NAME."); ok {
-			checkGenerated(t, "docs/reference/middlewares/"+kind+".md", "Below `"+s.Name+"`:\n"+keyTable(s))
+			checkGeneratedBelow(t, middlewares[kind], "\n## "+kind+"\n", "Below `"+s.Name+"`:\n"+keyTable(s))
 			continue
 		}
-		intro := fmt.Sprintf("# `%s`\n\n%s\n\nSee the [overview](README.md) for the notation.\n", s.Name, s.Description)
-		checkGenerated(t, "docs/reference/configuration/"+s.Name+".md", intro+keyTable(s))
+		if slices.Contains(protocols, s.Name) {
+			continue
+		}
+		page, ok := sectionPages[s.Name]
+		if !ok {
+			page = "other"
+		}
+		if page == s.Name {
+			pages[page] += fmt.Sprintf("# `%s`\n\n%s\n\n%s", s.Name, s.Description, notationNote)
+		} else {
+			pages[page] += fmt.Sprintf("\n## `%s`\n\n%s\n", s.Name, s.Description)
+		}
+		pages[page] += keyTable(s)
+	}
+	for page, text := range pages {
+		checkGenerated(t, configDocsDir+page+".md", text)
 	}
 }
 
 // checkGenerated compares the generated part of a page with want, or updates it.
 func checkGenerated(t *testing.T, path, want string) {
 	t.Helper()
+	checkGeneratedBelow(t, path, "", want)
+}
+
+// checkGeneratedBelow is like checkGenerated for the first generated part after a heading.
+func checkGeneratedBelow(t *testing.T, path, heading, want string) {
+	t.Helper()
 	text, err := os.ReadFile(path)
 	if *update && os.IsNotExist(err) {
 		text, err = []byte(referenceBegin+referenceEnd), nil
 	}
-	before, rest, found := strings.Cut(string(text), referenceBegin)
+	above, below, _ := strings.Cut(string(text), heading)
+	before, rest, found := strings.Cut(below, referenceBegin)
 	got, after, closed := strings.Cut(rest, referenceEnd)
 	want += "\n"
 	switch {
 	case err != nil || !found || !closed:
 		t.Errorf("%s: no generated part: %v", path, err)
 	case *update:
-		if err := os.WriteFile(path, []byte(before+referenceBegin+want+referenceEnd+after), 0o644); err != nil {
+		if err := os.WriteFile(path, []byte(above+heading+before+referenceBegin+want+referenceEnd+after), 0o644); err != nil {
 			t.Error(err)
 		}
 	case got != want:

@@ -9,16 +9,17 @@ import (
 	"testing"
 )
 
-// TestSecurityModelNamesTests checks that every "never" of the security model names tests, and that they exist.
+// TestSecurityModelNamesTests checks that every "never" of the security model names tests in a comment, and that they exist.
 func TestSecurityModelNamesTests(t *testing.T) {
 	defined := testFunctions(t)
 	rules := 0
-	for line := range strings.Lines(manual(t)["docs/explanation/security-model.md"]) {
-		if !strings.HasPrefix(line, "| ") || strings.Contains(line, "| Tests |") {
+	parties, _, _ := strings.Cut(manual(t)["docs/reference/security.md"], "\n## Limits\n")
+	for line := range strings.Lines(parties) {
+		if !strings.HasPrefix(line, "- ") {
 			continue
 		}
 		rules++
-		named := regexp.MustCompile("`(Test\\w+)`").FindAllStringSubmatch(line, -1)
+		named := regexp.MustCompile(` (Test\w+)`).FindAllStringSubmatch(line, -1)
 		if len(named) == 0 {
 			t.Errorf("no test for %s", line)
 		}

@@ -98,6 +98,10 @@ func TestManualConfigurationsAreValid(t *testing.T) {
 			if _, err := config.Parse(fmt.Sprintf("%s:%d.yaml", b.file, b.line), []byte(b.text)); err != nil {
 				t.Errorf("%s:%d: %v", b.file, b.line, err)
 			}
+		case b.info == "yaml listen":
+			if _, err := config.Parse("weir.yaml", listenEntry(b.text)); err != nil {
+				t.Errorf("%s:%d: %v", b.file, b.line, err)
+			}
 		case strings.HasPrefix(b.info, "yaml") && strings.Contains(b.text, "entryPoints:"):
 			t.Errorf("%s:%d: a configuration must be marked %q, not %q", b.file, b.line, weirYAML, b.info)
 		}
@@ -105,6 +109,14 @@ func TestManualConfigurationsAreValid(t *testing.T) {
 	if checked < 3 {
 		t.Errorf("only %d configurations found in README.md and docs", checked)
 	}
+}
+
+// listenEntry returns a configuration with one TCP port that has the given keys.
+func listenEntry(keys string) []byte {
+	if !strings.HasPrefix(keys, "servers:") && !strings.HasPrefix(keys, "discovery:") {
+		keys += "servers: [mq1]\n"
+	}
+	return []byte("listen:\n  mqtt:" + strings.ReplaceAll("\naddress: ':1883'\n"+keys, "\n", "\n    "))
 }
 
 // commandLine matches weir commands in a console block.
@@ -209,7 +221,11 @@ func TestManualMakeTargetsExist(t *testing.T) {
 func TestManualLinks(t *testing.T) {
 	link := regexp.MustCompile(`\]\(([^)#:]*)(?:#([^)]*))?\)`)
 	pages := manual(t)
-	for _, path := range []string{"CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "bench/README.md", "examples/README.md"} {
+	benchmarks, err := filepath.Glob("bench/*.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, path := range append(benchmarks, "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "examples/README.md") {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)

@@ -215,7 +215,7 @@ func TestManualListsProblemCodes(t *testing.T) {
 		}
 		return codes
 	}
-	got := find("docs/how-to/troubleshooting.md", "`([a-z-]+)` . (critical|warning|notice) ")
+	got := find("docs/reference/problems.md", "`([a-z-]+)` . (critical|warning|notice) ")
 	want := find("server/internal/problem/kinds.go", `Kind\{\s*"([a-z-]+)", (\w+)`)
 	if len(want) == 0 || !slices.Equal(got, want) {
 		t.Errorf("the manual has the codes\n%q, want\n%q", got, want)

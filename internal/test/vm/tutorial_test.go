@@ -11,7 +11,7 @@ import (
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
-// followTutorial runs the commands of the PostgreSQL tutorial. The second node runs outside the machine.
+// followTutorial runs the commands of the guide's first page. The second node runs outside the machine.
 func followTutorial(m *machine) {
 	second, db1, db2 := m.network.Host(), m.network.Host(), m.network.Host()
 	options := weirtest.PostgresOptions{Port: 5432}
@@ -19,10 +19,12 @@ func followTutorial(m *machine) {
 	options.ReplicaOf = primary
 	weirtest.Postgres(db1.T(m.T), options)
 
-	text, err := os.ReadFile(root + "/docs/tutorials/ha-postgresql.md")
+	text, err := os.ReadFile(root + "/docs/guide/get-started.md")
 	m.must(err)
 	page := strings.NewReplacer("192.0.2.10", virtualIP, "192.0.2.11", machineIP, "192.0.2.12", second.Addr.String(),
 		"192.0.2.21", db1.Addr.String(), "192.0.2.22", db2.Addr.String()).Replace(string(text))
+	// TestGuidePostgreSQL in clustertest runs the first step, which does not use systemd.
+	page = regexp.MustCompile(`(?s)\n## 1\. .*?\n## `).ReplaceAllString(page, "\n## ")
 	var config string
 	queries := 0
 	for _, block := range regexp.MustCompile("(?s)```([a-z ]+)\n(.*?)```").FindAllStringSubmatch(page, -1) {
@@ -48,8 +50,8 @@ func followTutorial(m *machine) {
 			m.run(body)
 		}
 	}
-	if queries != 2 {
-		m.Errorf("the page has %d queries, want 2", queries)
+	if queries != 3 {
+		m.Errorf("the page has %d queries, want 3", queries)
 	}
 	m.await("weir status | grep '2 alive'") // systemd has restarted the first node
 }
