@@ -74,7 +74,7 @@ type DNSHost struct {
 	Resolver      string `yaml:"resolver" secret:"no" doc:"Name of the entry of resolvers to use. Default: the resolver named default."`
 	Family        string `yaml:"family" enum:"both|v4|v6" doc:"Address family of the servers: IPv4, IPv6 or both."`
 	Weight        int    `yaml:"weight" min:"0" max:"65535" doc:"Relative weight of each discovered server. With 0, the servers keep their open connections but get no new ones."`
-	Priority      int    `yaml:"priority" min:"0" max:"65535" doc:"Failover tier. Servers with a higher number are used only if no server with a lower number is usable."`
+	Priority      int    `yaml:"priority" min:"0" max:"65535" doc:"Rank for failover. Servers with a higher number are used only if no server with a lower number is usable."`
 	AllowLoopback bool   `yaml:"allowLoopback" doc:"Accepts loopback addresses from a DNS server that is not itself on a loopback address."`
 	Zone          string `yaml:"zone" json:",omitzero" secret:"no" doc:"Zone of the discovered servers, for preferZone. Default: the entry of zones whose networks have their address."`
 }

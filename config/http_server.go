@@ -14,7 +14,7 @@ type HTTPServer struct {
 	URL            string `yaml:"url" need:"true" secret:"url" provider:"address" doc:"URL of the server. The scheme is http, https, or h2c for HTTP/2 without TLS, and the default port is 80 or 443. A host name adds one server for each of its addresses. For a Unix socket, use unix:// and the socket's path."`
 	Weight         int    `yaml:"weight" min:"0" max:"65535" provider:"yes" doc:"Relative weight of the server. With 0, the server keeps its open connections but gets no new ones."`
 	PreservePath   bool   `yaml:"preservePath" provider:"yes" doc:"Prepends the URL's path to the path of every request."`
-	Priority       int    `yaml:"priority" min:"0" max:"65535" provider:"yes" doc:"Failover tier. Servers with a higher number are used only if no server with a lower number is usable."`
+	Priority       int    `yaml:"priority" min:"0" max:"65535" provider:"yes" doc:"Rank for failover. Servers with a higher number are used only if no server with a lower number is usable."`
 	MaxConnections int    `yaml:"maxConnections" min:"0" provider:"yes" doc:"Maximum number of concurrent requests to this server. Additional requests wait in the queue. 0 means no limit."`
 	CheckPort      int    `yaml:"checkPort" min:"1" max:"65535" provider:"yes" doc:"Port for this server's health checks. Default: healthCheck.port, or else the URL's port."`
 	Name           string `yaml:"name" json:",omitzero" secret:"no" provider:"yes" doc:"Name of the server in commands, tables and the dashboard. Default: its host name, if it has one."`

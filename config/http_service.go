@@ -17,7 +17,7 @@ type HTTPService struct {
 	Failover            *HTTPFailover        `yaml:"failover" provider:"yes" doc:"Uses a fallback service when the primary service has no usable server or responds with an error listed in errors."`
 	Mirroring           *Mirroring           `yaml:"mirroring" provider:"yes" doc:"Forwards requests to one service, and sends copies to other services."`
 	Reply               *Reply               `yaml:"reply" provider:"yes" doc:"Sends a fixed response to every request, without a server."`
-	Admin               *AdminPages          `yaml:"admin" provider:"no" doc:"Serves weir's dashboard, API or metrics through a router. See docs/how-to/operate/admin-access.md."`
+	Admin               *AdminPages          `yaml:"admin" provider:"no" doc:"Serves weir's dashboard, API or metrics through a router. See docs/reference/admin-access.md."`
 }
 
 // Reply is the response of a service without servers. It is always usable, so it keeps its share in a weighted service.

@@ -13,7 +13,7 @@ import (
 type Server struct {
 	Address        string `yaml:"address" need:"true" secret:"url" provider:"address" kernel:"checked" doc:"Address of the server, as ip:port or name:port. A host name adds one server for each of its addresses. A TCP server may also be unix:// and the path of a socket."`
 	Weight         int    `yaml:"weight" min:"0" max:"65535" provider:"yes" kernel:"yes" doc:"Relative weight of the server. With 0, the server keeps its open connections but gets no new ones."`
-	Priority       int    `yaml:"priority" min:"0" max:"65535" provider:"yes" kernel:"yes" doc:"Failover tier. Servers with a higher number are used only if no server with a lower number is usable."`
+	Priority       int    `yaml:"priority" min:"0" max:"65535" provider:"yes" kernel:"yes" doc:"Rank for failover. Servers with a higher number are used only if no server with a lower number is usable."`
 	MaxConnections int    `yaml:"maxConnections" min:"0" provider:"yes" kernel:"counts" doc:"Maximum number of TCP connections or UDP flows to this server. Additional connections wait in the queue, and additional flows use other servers. 0 means no limit."`
 	CheckPort      int    `yaml:"checkPort" min:"1" max:"65535" provider:"yes" kernel:"yes" doc:"Port for this server's health checks. Default: healthCheck.port, or else the port in address."`
 	Name           string `yaml:"name" json:",omitzero" secret:"no" provider:"yes" kernel:"yes" doc:"Name of the server in commands, tables and the dashboard. Default: its host name, if it has one."`
