@@ -46,7 +46,7 @@ fetch_kernel() (
 	ln -s usr/lib lib
 	dpkg-deb --fsys-tarfile ../linux-image-*.deb | tar -x --keep-directory-symlink
 	find lib/modules/*/kernel/{drivers,sound} -type f ! -name 'virtio*' ! -name 'net_failover*' ! -name 'veth*' \
-		! -name 'macvlan*' -delete
+		! -name 'macvlan*' ! -name 'e1000.*' -delete
 	depmod -b . "${package#linux-image-}"
 	mv boot/vmlinuz-* kernel
 	mv "$PWD" "$target"

@@ -33,21 +33,28 @@ type machine struct {
 	kernel         kernel
 	network        *weirtest.Network // of the client
 	client, server *weirtest.Host
+	hypervisor     *weirtest.Host
 	share          string   // /mnt in the machine
 	serial         *os.File // to testdata/agent
 	jobs           int
 }
 
-func boot(t *testing.T, cache string, k kernel) *machine {
+// These are QEMU's names of network cards.
+const (
+	virtio = "virtio-net-pci"
+	e1000  = "e1000"
+)
+
+func boot(t *testing.T, cache string, k kernel, card string) *machine {
 	m := &machine{T: t, kernel: k, network: weirtest.NewNetwork(t), share: t.TempDir()}
 	m.client = m.network.Host()
 	m.on(m.client, "ip address add 2001:db8::1/64 dev eth0 nodad")
 	servers := weirtest.NewNetwork(t)
 	m.server = servers.Host()
 	m.on(m.server, "ip address flush eth0; ip address add "+serverIP+"/24 dev eth0; ip route add default via "+gatewayIP)
-	hypervisor := m.network.Host()
-	servers.Connect(hypervisor, "eth1")
-	m.on(hypervisor, `ip address flush eth0; for i in 0 1; do
+	m.hypervisor = m.network.Host()
+	servers.Connect(m.hypervisor, "eth1")
+	m.on(m.hypervisor, `ip address flush eth0; for i in 0 1; do
 		ip link add br$i up type bridge mcast_snooping 0; ip tuntap add tap$i mode tap
 		ip link set eth$i master br$i; ip link set tap$i master br$i up; done`)
 
@@ -63,11 +70,11 @@ func boot(t *testing.T, cache string, k kernel) *machine {
 		-kernel %[1]s/%[2]s/kernel -initrd %[1]s/%[2]s/initrd -drive file=%[1]s/disk,format=raw,if=virtio,snapshot=on
 		-virtfs local,path=%[1]s/%[2]s/usr/lib/modules,mount_tag=modules,security_model=none,readonly=on
 		-virtfs local,path=%[3]s,mount_tag=share,security_model=none -serial stdio -serial pipe:%[4]s
-		-netdev tap,id=a,ifname=tap0,script=no,downscript=no -device virtio-net-pci,netdev=a,romfile=
-		-netdev tap,id=b,ifname=tap1,script=no,downscript=no -device virtio-net-pci,netdev=b,romfile=`,
-		cache, k.release, m.share, pipe))
+		-netdev tap,id=a,ifname=tap0,script=no,downscript=no -device %[5]s,netdev=a,romfile=
+		-netdev tap,id=b,ifname=tap1,script=no,downscript=no -device %[5]s,netdev=b,romfile=`,
+		cache, k.release, m.share, pipe, card))
 	args = append(args, "-append", "console=ttyS0 rw quiet net.ifnames=0 mitigations=off no_timer_check cryptomgr.notests")
-	hypervisor.Start("qemu-system-x86_64", args, nil, func(*weirtest.Process) bool { return true })
+	m.hypervisor.Start("qemu-system-x86_64", args, nil, func(*weirtest.Process) bool { return true })
 	m.awaitBoot()
 	return m
 }

@@ -43,7 +43,7 @@ func TestRules(t *testing.T) {
 	weirtest.RaisePriority()
 	for _, k := range kernels {
 		t.Run(k.version, func(t *testing.T) {
-			m := boot(t, cache, k)
+			m := boot(t, cache, k, virtio)
 			weirtest.Run(t, "cp", "-r", binaries, m.share+"/tests")
 			m.run("cp -r /mnt/tests /opt; systemctl stop 'systemd-udevd*'")
 			for _, test := range tests {

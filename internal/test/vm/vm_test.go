@@ -26,25 +26,21 @@ type kernel struct {
 var kernels = []kernel{{"5.10", "bullseye", false, false}, {"6.1", "bookworm", true, false}, {"6.12", "trixie", true, true}}
 
 // TestPackage follows the manual on one machine for each kernel. A step can be selected with -run, together with the
-// required steps before it. WEIR_VM_PACKAGE names a .deb to test instead of a new build.
+// required steps before it.
 func TestPackage(t *testing.T) {
 	cache := buildImages(t)
-	previous, current := filepath.Join(cache, previousRelease+".deb"), filepath.Join(t.TempDir(), "weir.deb")
+	previous := filepath.Join(cache, previousRelease+".deb")
 	if _, err := os.Stat(previous); err != nil {
 		source := t.TempDir()
 		build(t, "bash", "-c", `set -o pipefail; git archive "$0" | tar -x -C "$1"`, previousRelease, source)
 		buildPackage(t, source, "v1.0.0", previous)
 	}
-	if built := os.Getenv("WEIR_VM_PACKAGE"); built != "" {
-		build(t, "cp", built, current)
-	} else {
-		buildPackage(t, ".", "v1.1.0", current)
-	}
+	current := currentPackage(t)
 	weirtest.Binary(t)
 	weirtest.RaisePriority() // the machine's leases and timeouts run in real time
 	for _, k := range kernels {
 		t.Run(k.version, func(t *testing.T) {
-			m := boot(t, cache, k)
+			m := boot(t, cache, k, virtio)
 			m.startServers()
 			weirtest.Run(t, "cp", previous, current, m.share)
 			if !m.step("install", install) {
@@ -68,6 +64,17 @@ func TestPackage(t *testing.T) {
 			m.step("reboot", reboot)
 		})
 	}
+}
+
+// currentPackage returns the path of weir.deb. WEIR_VM_PACKAGE names a .deb to test instead of a new build.
+func currentPackage(t *testing.T) string {
+	path := filepath.Join(t.TempDir(), "weir.deb")
+	if built := os.Getenv("WEIR_VM_PACKAGE"); built != "" {
+		build(t, "cp", built, path)
+	} else {
+		buildPackage(t, ".", "v1.1.0", path)
+	}
+	return path
 }
 
 // buildImages returns the directory with the disk and the kernels.
