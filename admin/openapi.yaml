@@ -1013,7 +1013,7 @@ components:
         unconfirmed: {type: integer, description: "connections whose copy the other nodes have not confirmed"}
         local: {type: integer, description: "connections that are relayed, or do not use a virtual IP"}
         copies: {type: integer, description: "copies of other nodes' connections"}
-        fallbacks: {type: array, items: {type: string}, description: "why this process has relayed connections"}
+        causes: {type: array, items: {type: string}, description: "why connections of this process have been local"}
     BackendCount:
       description: "Counts backends by state."
       type: object

@@ -46,8 +46,8 @@ func (c *downstreamConn) dialServer(from netip.Addr, to netip.AddrPort) error {
 
 func (c *downstreamConn) dialForOffload(from eventloop.Origin, to netip.AddrPort) error {
 	w := c.worker.offload
-	if c.settings.KeepConnections && !from.Own.IsValid() {
-		source := w.MovableSource(c.client.Local().Addr().Unmap(), to)
+	if c.settings.KeepConnections {
+		source := w.MovableSource(c.client.Local().Addr().Unmap(), from.Own, to)
 		// This fails if the address has just left, or has no free port.
 		if source.IsValid() && w.Dial(&c.client, &c.server, eventloop.Origin{Own: source}, to, c) == nil {
 			return nil

@@ -32,6 +32,7 @@ const (
 	Connections  = "connections/1" // server/internal/account
 	Sweep        = 'e'             // internal/network/sweep
 	Pins         = 'f'             // internal/network/nat
+	HostAddrs    = "host-addrs/1"  // server/internal/kernel
 	Inventory    = 'i'             // internal/provider/inventory
 	Mirror       = "mirror/1"      // internal/network/mirror
 	Sticks       = 's'             // internal/stick

@@ -39,6 +39,8 @@ type Engine struct {
 	virtual    atomic.Pointer[map[netip.Addr]*VirtualIP]
 	nodes      atomic.Pointer[map[netip.Addr]bool]
 
+	obstacles atomic.Uint32 // a bit for each obstacle that a connection has met
+
 	suspended   atomic.Bool
 	hasReleased atomic.Bool // the engine adopts its own flows again if the upgrade fails
 	alone       bool        // no other process existed when Orphans last ran

@@ -65,28 +65,42 @@ func (c *Conn) mayHaveMoved() bool {
 
 // MovableSource returns the source address that makes a connection movable, or the zero value if there is none. The
 // address must be on the interface that leads to the server, because responses to another one may have no route.
-func (w *Worker) MovableSource(called netip.Addr, to netip.AddrPort) netip.Addr {
+// configured is the service's source address, or the zero value.
+func (w *Worker) MovableSource(called, configured netip.Addr, to netip.AddrPort) netip.Addr {
+	source, o := w.movableSource(called, configured, to)
+	w.engine.noteObstacle(o)
+	return source
+}
+
+func (w *Worker) movableSource(called, configured netip.Addr, to netip.AddrPort) (none netip.Addr, _ obstacle) {
 	v := w.engine.VirtualIP(called)
-	if v == nil || called.Is4() != to.Addr().Is4() || !mayBeRemote(to.Addr()) {
-		return netip.Addr{}
+	switch {
+	case !w.engine.usable(), called.Is4() != to.Addr().Is4(), !mayBeRemote(to.Addr()):
+		return none, noObstacle // Start counts a fallback
+	case v == nil:
+		return none, notVirtual
+	case configured.IsValid():
+		return none, ownSource
+	case w.engine.isNode(to.Addr()):
+		return none, serverOnNode // that host cannot adopt the flow, and while it drains it delivers responses to itself
 	}
-	if w.engine.isNode(to.Addr()) {
-		return netip.Addr{} // that host cannot adopt the flow, and while it drains it delivers responses to itself
+	if l := v.Lease.Load(); l == nil || l.Leaving {
+		return none, addressMoving
 	}
 	key := translator.KeyOf(to, netip.AddrPortFrom(called, 0))
 	out, why := w.linkTo(&key)
-	if l := v.Lease.Load(); l == nil || l.Leaving || why != offloaded {
-		return netip.Addr{}
+	if why != offloaded {
+		return none, noObstacle
 	}
 	if w.kernel.hasAddr(out, called) {
-		return called
+		return called, noObstacle
 	}
 	for _, ip := range v.Addrs {
 		if ip != called && ip.Is4() == called.Is4() && w.kernel.hasAddr(out, ip) {
-			return ip
+			return ip, noObstacle
 		}
 	}
-	return netip.Addr{}
+	return none, otherInterface
 }
 
 // hasAddr reports whether an interface has an address. After a drain, lo has it too for a while.

@@ -220,7 +220,16 @@ func TestKeepConnectionsWithServerOnNode(t *testing.T) {
 	t.Parallel()
 	c := newKeepingPair(t)
 	c.server = c.nodes[0].host
-	c.serveUnprotected()
+	c.serveUnprotected("a server runs on a node")
+}
+
+func TestKeepConnectionsWithServerOnSecondAddressOfNode(t *testing.T) {
+	t.Parallel()
+	c := newKeepingPair(t)
+	c.server = new(*c.nodes[0].host)
+	c.server.Addr = netip.MustParseAddr("10.99.0.77")
+	weirtest.Run(c.server.T(t), "ip", "address", "add", "10.99.0.77/24", "dev", "eth0")
+	c.serveUnprotected("a server runs on a node")
 }
 
 func TestKeepConnectionsWithServerOnOtherInterface(t *testing.T) {
@@ -234,11 +243,11 @@ func TestKeepConnectionsWithServerOnOtherInterface(t *testing.T) {
 	}
 	c.server.SetLink(false)
 	c.server.Addr = netip.MustParseAddr("198.51.100.1")
-	c.serveUnprotected()
+	c.serveUnprotected("the interface toward a server has no virtual IP")
 }
 
 // serveUnprotected checks that each owner serves new clients, and does not count them as protected.
-func (c *keepingPair) serveUnprotected() {
+func (c *keepingPair) serveUnprotected(cause string) {
 	c.server.Serve(frontPort, weirtest.WhoWhenAsked("b1"))
 	c.start("healthCheck: false", fmt.Sprint(frontPort))
 	for range 3 {
@@ -252,6 +261,9 @@ func (c *keepingPair) serveUnprotected() {
 		}
 		_, standby := c.awaitKept(0, func() {})
 		c.moveTo(standby)
+	}
+	if _, status := c.nodes[1].Get("/api/v1/status"); !strings.Contains(status, cause) {
+		c.t.Errorf("the status lacks %q: %s", cause, status)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/internal/network/mirror"
 	"github.com/weirlb/weir/internal/network/offload"
 	"github.com/weirlb/weir/internal/network/vip"
@@ -20,6 +21,9 @@ import (
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
+// hostAddrsInterval is how often a node repeats its addresses, which can change at any time.
+const hostAddrsInterval = 2 * time.Second
+
 // keeper runs the mirror from the first configuration with keepConnections on. It implements vip.Keeper.
 type keeper struct {
 	offload *offloader
@@ -27,6 +31,7 @@ type keeper struct {
 	mirror  atomic.Pointer[mirror.Mirror] // nil until it is needed
 	plan    *plan.Plan
 	sources sourceCheck
+	addrs   nodeAddrs
 	stop    context.CancelFunc
 	running sync.WaitGroup
 }
@@ -85,6 +90,11 @@ func (k *keeper) start(e *offload.Engine) {
 	k.running.Go(func() { m.Run(ctx) })
 	k.sources.offload = k.offload
 	k.running.Go(func() { k.sources.run(ctx) })
+	k.running.Go(func() {
+		for backoff.Sleep(ctx, hostAddrsInterval) == nil {
+			k.sendHostAddrs()
+		}
+	})
 }
 
 func (k *keeper) close() {
@@ -119,18 +129,30 @@ func (k *keeper) updateNodes() {
 	if err != nil {
 		return // the node has stopped
 	}
-	addrs := make(map[netip.Addr]bool)
-	for _, m := range members {
-		addrs[m.Addr.Addr().Unmap()] = true
+	e.SetNodes(k.addrs.of(members))
+}
+
+func (k *keeper) sendHostAddrs() {
+	message, err := hostAddrsMessage(k.offload.engine.Load())
+	if err != nil {
+		return // the other nodes keep the previous list
 	}
-	e.SetNodes(addrs)
+	for _, peer := range k.peers() {
+		k.send(peer, message)
+	}
 }
 
 func (k *keeper) receive(u cluster.Update) {
 	if u.Members || u.Missed {
 		k.updateNodes()
 	}
+	if u.Members && k.mirror.Load() != nil {
+		k.sendHostAddrs()
+	}
 	for _, d := range u.Data {
+		if k.addrs.receive(d.From, d.Bytes) {
+			k.updateNodes()
+		}
 		if m := k.mirror.Load(); m != nil && mirror.IsMessage(d.Bytes) {
 			m.Receive(d.From, d.Bytes)
 		}
@@ -169,7 +191,7 @@ func (k *keeper) inherit(p *control.Parcel) {
 	}
 }
 
-// report must follow the offloader's report. It is safe on any goroutine.
+// report is safe on any goroutine.
 func (k *keeper) report(out *admin.State, v *topology.View) {
 	open, wanted := 0, false
 	for name, e := range v.Entrypoints {
@@ -188,9 +210,7 @@ func (k *keeper) report(out *admin.State, v *topology.View) {
 	out.Kept = &admin.KeptConnections{
 		Protected: s.Protected, Unconfirmed: s.Movable - s.Protected, Local: max(open-s.Movable, 0), Copies: s.Copies,
 	}
-	for _, reason := range control.SortedKeys(out.Offload.Relayed) {
-		if out.Offload.Relayed[reason] > 0 {
-			out.Kept.Fallbacks = append(out.Kept.Fallbacks, reason)
-		}
+	if e := k.offload.engine.Load(); e != nil {
+		out.Kept.Causes = e.Obstacles()
 	}
 }

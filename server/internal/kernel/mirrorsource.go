@@ -92,7 +92,8 @@ func (s *sourceCheck) round(ctx context.Context, probes map[sourcePath]topology.
 func (s *sourceCheck) sourceOf(path sourcePath) (source netip.Addr) {
 	loop := s.offload.topology.Engine().EventLoops()[0]
 	worker := s.offload.engine.Load().Worker(loop)
-	_ = loop.Call(func() { source = worker.MovableSource(path.called, path.server) }) // fails only if the loop has ended
+	// This fails only if the loop has ended.
+	_ = loop.Call(func() { source = worker.MovableSource(path.called, netip.Addr{}, path.server) })
 	return source
 }
 
