@@ -10,7 +10,8 @@ import (
 
 // buildNfpm compiles nfpm from the module that names its version, with the flags of weir's build, so that both share what is compiled.
 func (b *builder) buildNfpm() error {
-	_, err := b.goCommand("build", "-trimpath", "-modfile=tools/nfpm/go.mod", "-o", b.nfpm(), "github.com/goreleaser/nfpm/v2/cmd/nfpm")
+	_, err := b.goCommand("build", "-trimpath", "-gcflags=all=-dwarf=false", "-ldflags=-w",
+		"-modfile=tools/nfpm/go.mod", "-o", b.nfpm(), "github.com/goreleaser/nfpm/v2/cmd/nfpm")
 	return err
 }
 
