@@ -31,6 +31,8 @@ type Connection struct {
 
 	SourcePort int    `json:"sourcePort,omitempty"` // the port that the backend sees
 	Node       string `json:"node,omitempty"`       // only in a ConnectionReport
+
+	BackendName string `json:"backendName,omitempty"`
 }
 
 // connectionKinds lists the values of Connection.Kind. An HTTP connection and its requests are listed separately.

@@ -17,6 +17,8 @@ type Event struct {
 	Backend  string    `json:"backend,omitempty"` // address
 	Text     string    `json:"text"`
 	By       string    `json:"by,omitempty"` // name given by the operator
+
+	BackendName string `json:"backendName,omitempty"`
 }
 
 var eventKinds = []string{
@@ -45,6 +47,8 @@ type Failure struct {
 	// Skipped counts the failures with this reason that were omitted since the previous entry.
 	Skipped uint64          `json:"skipped,omitempty"`
 	Record  json.RawMessage `json:"record"` // as in the access log; contains untrusted text
+
+	BackendName string `json:"backendName,omitempty"`
 }
 
 // Description returns the text of the event for display.

@@ -44,6 +44,8 @@ type State struct {
 	StickTables  []StickTable        // only for metrics
 	Expiries     []CertificateExpiry // of certificates; only for metrics
 
+	Failovers []Failovers // set with Services or Backends
+
 	Traefik *TraefikMetrics `json:"-"` // nil unless TraefikPart was requested
 
 	OldProcesses []OldProcess // replaced processes that still have connections
@@ -207,6 +209,8 @@ type Backend struct {
 	HTTP *HTTPStats `json:"http,omitempty"` // nil = no HTTP
 
 	ReplicationError string `json:"replicationError,omitempty"` // why a replica does not get the primary's changes
+
+	BackendHistory
 }
 
 // Memory is the state of the memory budget. Its Limit is zero if there is no budget.

@@ -55,7 +55,9 @@ type BackendCount struct {
 	Ejected  int `json:"ejected"`
 	Draining int `json:"draining"`
 
-	OtherRole int `json:"otherRole,omitempty"` // healthy servers in Down; see Backend.OtherRole
+	OtherRole       int `json:"otherRole,omitempty"`       // healthy servers in Down; see Backend.OtherRole
+	UnusedPrimaries int `json:"unusedPrimaries,omitempty"` // the primaries in OtherRole
+	FailedAddresses int `json:"failedAddresses,omitempty"` // distinct addresses in Down that are not in OtherRole
 }
 
 // status returns the summary of s.
@@ -78,15 +80,27 @@ func (s *State) status() *Status {
 		out.HTTP3 = addHTTP3(out.HTTP3, s.Entrypoints[i].HTTP3)
 		out.UDP = addUDP(out.UDP, s.Entrypoints[i].UDP)
 	}
-	for i := range s.Backends {
-		out.Backends.add(&s.Backends[i])
-	}
+	out.Backends = countBackends(s.Backends)
 	out.Findings = Findings{Problems: []Finding{}, Notices: []Finding{}}
 	out.Primaries = primaries(s.Backends)
+	addFailovers(out.Primaries, s.Failovers)
 	out.RoleConflicts = roleConflicts(s.Backends)
 	out.Sources = countSources(s.Sources)
 	out.Cluster = s.Cluster.Status()
 	return out
+}
+
+func countBackends(all []Backend) (c BackendCount) {
+	failed := make(map[string]bool)
+	for i := range all {
+		b := &all[i]
+		c.add(b)
+		if b.Health == "down" && !b.OtherRole {
+			failed[b.Address] = true
+		}
+	}
+	c.FailedAddresses = len(failed)
+	return c
 }
 
 func (c *BackendCount) add(b *Backend) {
@@ -98,6 +112,9 @@ func (c *BackendCount) add(b *Backend) {
 		c.Down++
 		if b.OtherRole {
 			c.OtherRole++
+		}
+		if b.OtherRole && b.Role == "primary" {
+			c.UnusedPrimaries++
 		}
 	default:
 		c.Unknown++
@@ -140,7 +157,7 @@ type AffectedService struct {
 func roleConflicts(backends []Backend) (all []string) {
 	for i := range backends {
 		if b := &backends[i]; b.RoleConflict {
-			all = append(all, fmt.Sprintf("service %s, server %s: %s", b.Service, b.Address, b.LastCheckError))
+			all = append(all, fmt.Sprintf("service %s, server %s: %s", b.Service, named(b.Address, b.Name), b.LastCheckError))
 		}
 	}
 	return all
@@ -154,6 +171,10 @@ type Primary struct {
 	Name       string  `json:"name,omitempty"`
 	Standbys   int     `json:"standbys"`             // healthy servers that could take over
 	LagSeconds float64 `json:"lagSeconds,omitempty"` // of the standby that is furthest behind
+
+	Since    time.Time `json:"since,omitzero"`     // when the server was chosen
+	Changes  int64     `json:"changes,omitempty"`  // that this node has seen since its start
+	Previous string    `json:"previous,omitempty"` // address and name of the server before the last change
 }
 
 // onStandby reports whether a server is healthy, but gets no clients because of its role.

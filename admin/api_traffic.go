@@ -110,6 +110,9 @@ type BackendTraffic struct {
 	Active     int64     `json:"active"`
 	Max        int64     `json:"max"` // 0 = no limit
 	Recent
+
+	BackendHistory
+	Connections uint64 `json:"connections,omitempty"` // total
 }
 
 // The states, the worst first.

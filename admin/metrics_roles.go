@@ -14,5 +14,12 @@ func roleFamilies() []family {
 			}
 		}
 	}
-	return append(all, family{"weir_backend_role", "Always 1; the label has the role of a database.", gauge, roles})
+	changes := func(w *metricWriter, s *snapshot) {
+		for _, f := range label(s.Failovers, func(f *Failovers) labels { return labelsOf("protocol", f.Protocol, "service", f.Service) }) {
+			w.Sample(f.labels, float64(f.v.Changes))
+		}
+	}
+	return append(all,
+		family{"weir_backend_role", "Always 1; the label has the role of a database.", gauge, roles},
+		family{"weir_service_primary_changes_total", "Changes of the primary or active server.", counter, changes})
 }

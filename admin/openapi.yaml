@@ -839,6 +839,9 @@ components:
         name: {type: string}
         standbys: {type: integer, description: "healthy servers that could take over"}
         lagSeconds: {type: number, description: "of the standby that is furthest behind"}
+        since: {type: string, format: date-time, description: "when the server was chosen"}
+        changes: {type: integer, description: "that this node has seen since its start"}
+        previous: {type: string, description: "address and name of the server before the last change"}
     BGPSession:
       description: "A BGP session with a router."
       type: object
@@ -1026,6 +1029,8 @@ components:
         ejected: {type: integer}
         draining: {type: integer}
         otherRole: {type: integer, description: "healthy servers that down includes; see Backend"}
+        unusedPrimaries: {type: integer, description: "the primaries in otherRole"}
+        failedAddresses: {type: integer, description: "distinct addresses in down that are not in otherRole"}
     Entrypoint:
       description: "An entrypoint."
       type: object
@@ -1131,6 +1136,9 @@ components:
         replicationError: {type: string, description: "why a replica does not get the primary's changes"}
         wantedRole: {type: string, description: "primary or replica with a role check; active with activeStandby"}
         host: {type: string, description: "the configured host name"}
+        stateSince: {type: string, format: date-time, description: "when it went up, down or on standby, or was drained"}
+        downtimeSeconds: {type: number, description: "total time that it was down or ejected"}
+        peak: {type: integer, description: "most connections at once"}
     Traffic:
       description: "The rates and latencies of the last minutes, for everything and for each entrypoint."
       type: object
@@ -1243,6 +1251,10 @@ components:
         last5m: {$ref: "#/components/schemas/Rates"}
         role: {type: string, description: "as in Backend"}
         lagSeconds: {type: number, description: "as in Backend"}
+        stateSince: {type: string, format: date-time, description: "when it went up, down or on standby, or was drained"}
+        downtimeSeconds: {type: number, description: "total time that it was down or ejected"}
+        peak: {type: integer, description: "most connections at once"}
+        connections: {type: integer, description: "total"}
     ClientTraffic:
       description: "What a client has open and did in the last minute. Rates are per second."
       type: object
@@ -1277,6 +1289,7 @@ components:
         path: {type: string, description: "a query is shown as ?(hidden)"}
         sourcePort: {type: integer, description: "the port that the backend sees"}
         node: {type: string, description: "only in a ConnectionReport"}
+        backendName: {type: string}
     ConnectionReport:
       description: "The first matching connections, and their number on each node."
       type: object
@@ -1330,6 +1343,7 @@ components:
         backend: {type: string, description: "address"}
         text: {type: string}
         by: {type: string, description: "name given by the operator"}
+        backendName: {type: string}
     Failure:
       description: "A connection, flow or request that failed."
       type: object
@@ -1352,6 +1366,7 @@ components:
         hint: {type: string, description: "the setting or action that fixes the failure"}
         skipped: {type: integer, format: int64, minimum: 0, description: "others with this reason that were not kept since the one before"}
         record: {type: object, description: "as in the access log, with the query and header values hidden; texts from the client may be anything"}
+        backendName: {type: string}
     Explanation:
       description: "The route that a request would take from one entrypoint."
       type: object

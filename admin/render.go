@@ -61,6 +61,7 @@ func table(v any, now time.Time) ([][]string, error) {
 		insertColumns(rows, "LAST CHECK", "SOURCES", v, backendSources)
 		insertColumns(rows, "LAST CHECK", "REASON", v, backendReason)
 		appendColumns(rows, roleHeading, v, func(b *Backend) []string { return roleCells(b.Role, b.LagSeconds) })
+		appendColumns(rows, historyHeading, v, func(b *Backend) []string { return b.cells(now) })
 		return rows, nil
 	case []Source:
 		return rowsOf(sourceHeading, v, func(s *Source) []string { return sourceRow(s, now) }), nil
@@ -198,11 +199,15 @@ func serviceRow(s *Service) []string {
 	}
 }
 
-func backendRow(b *Backend) []string {
-	address := b.Address
-	if b.Name != "" {
-		address += " (" + b.Name + ")"
+// named returns the address of a server, followed by its name if it has one.
+func named(address, name string) string {
+	if name == "" {
+		return address
 	}
+	return address + " (" + name + ")"
+}
+
+func backendRow(b *Backend) []string {
 	check := orDash(b.LastCheckError)
 	if b.LastCheckError == "" && !b.LastCheck.IsZero() {
 		check = "ok"
@@ -211,7 +216,7 @@ func backendRow(b *Backend) []string {
 		check = "replication is broken: " + b.ReplicationError
 	}
 	return []string{
-		b.Service, b.Protocol, address, backendState(b), strconv.Itoa(b.Weight), ofMax(b.Active, b.Max),
+		b.Service, b.Protocol, named(b.Address, b.Name), backendState(b), strconv.Itoa(b.Weight), ofMax(b.Active, b.Max),
 		strconv.FormatUint(b.Connections, 10), strconv.FormatUint(b.ConnectFailures, 10), size(b.BytesIn), size(b.BytesOut), check,
 	}
 }

@@ -99,7 +99,8 @@ func backendCounts(c BackendCount) string {
 		n    int
 		what string
 	}{
-		{c.OtherRole, "standby"}, {c.Down - c.OtherRole, "down"}, {c.Unknown, "not checked"}, {c.Ejected, "ejected"},
+		{c.OtherRole - c.UnusedPrimaries, "standby"}, {c.UnusedPrimaries, "unused"},
+		{c.Down - c.OtherRole, "down"}, {c.Unknown, "not checked"}, {c.Ejected, "ejected"},
 		{c.Draining, "draining"},
 	} {
 		if p.n > 0 {
@@ -113,7 +114,13 @@ func backendCounts(c BackendCount) string {
 func primaryRows(all []Primary) (rows [][]string) {
 	const maxRows = 20
 	for _, p := range all[:min(len(all), maxRows)] {
-		text := fmt.Sprintf("%s: %s, %s", p.Service, cmp.Or(p.Address, "none"), amount(p.Standbys, "standby"))
+		text := fmt.Sprintf("%s: %s, %s", p.Service, cmp.Or(named(p.Address, p.Name), "none"), amount(p.Standbys, "standby"))
+		if !p.Since.IsZero() {
+			text += ", since " + p.Since.Format(time.RFC3339)
+		}
+		if p.Previous != "" {
+			text += ", previously " + p.Previous
+		}
 		rows = append(rows, []string{"primary", text})
 	}
 	return rows

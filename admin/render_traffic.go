@@ -91,11 +91,7 @@ func writeTraffic(w io.Writer, t *TrafficReport) error {
 
 func backendTrafficRows(title string, list []BackendTraffic, now time.Time) [][]string {
 	rows := rowsOf(title+"\tSERVICE\tSTATE\tACTIVE\t"+trafficHeading+"\tREASON", list, func(b *BackendTraffic) []string {
-		address := b.Address
-		if b.Name != "" {
-			address += " (" + b.Name + ")"
-		}
-		cells := []string{address, b.Service, b.State, ofMax(b.Active, b.Max)}
+		cells := []string{named(b.Address, b.Name), b.Service, b.State, ofMax(b.Active, b.Max)}
 		return append(append(cells, trafficCells(&b.Recent)...), reasonSince(b.Reason, b.Since, now))
 	})
 	role := func(b *BackendTraffic) []string { return roleCells(b.Role, b.LagSeconds) }

@@ -149,7 +149,7 @@ func TestEmptyListsAreLists(t *testing.T) {
 func TestStatusCounts(t *testing.T) {
 	state := busy()
 	got := state.status()
-	if want := (BackendCount{Total: 3, Up: 1, Down: 1, Unknown: 1, Ejected: 1, Draining: 1}); got.Backends != want {
+	if want := (BackendCount{Total: 3, Up: 1, Down: 1, Unknown: 1, Ejected: 1, Draining: 1, FailedAddresses: 1}); got.Backends != want {
 		t.Errorf("backends %+v, want %+v", got.Backends, want)
 	}
 	if got.UptimeSeconds != 5400.5 || !got.Ready {

@@ -20,6 +20,14 @@ groups:
           summary: "No server of the {{ $labels.protocol }} service {{ $labels.service }} can be used on {{ $labels.instance }}"
           description: "Clients get errors. `weir servers --service {{ $labels.service }}` says why each server is not used."
 
+      - alert: WeirPrimaryChanged
+        # It has no instance label, because every node sees the change.
+        expr: max by (job, protocol, service) (increase(weir_service_primary_changes_total[10m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The primary or active server of {{ $labels.service }} has changed"
+          description: "`weir events --kind primary-changed` names both servers. Check that the service has a standby again."
+
       - alert: WeirRequestsFail
         expr: |
           sum by (job, instance, service) (rate(weir_service_http_requests_total{code=~"5xx|aborted"}[5m]))

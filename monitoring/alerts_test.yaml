@@ -278,3 +278,15 @@ tests:
       - expr: count by (instance) (ALERTS{alertname="WeirAccessLogIncomplete", alertstate="firing"})
         eval_time: 12m
         exp_samples: [ { labels: '{instance="above"}', value: 1 } ]
+
+  - interval: 1m # WeirPrimaryChanged
+    input_series:
+      - { series: 'weir_service_primary_changes_total{instance="lb1", service="above"}', values: '0x14 1x10' }
+      - { series: 'weir_service_primary_changes_total{instance="lb2", service="above"}', values: '2x14 3x10' }
+      - { series: 'weir_service_primary_changes_total{instance="lb1", service="below"}', values: '0 1x25' }
+      - { series: 'weir_service_primary_changes_total{instance="lb1", service="reset"}', values: '5x14 0x10' }
+      - { series: 'weir_service_primary_changes_total{instance="lb1", service="gone"}', values: '0 0 5 stale' }
+    promql_expr_test:
+      - expr: count by (service) (ALERTS{alertname="WeirPrimaryChanged", alertstate="firing"})
+        eval_time: 17m
+        exp_samples: [ { labels: '{service="above"}', value: 1 } ]

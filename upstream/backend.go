@@ -86,7 +86,8 @@ type Backend struct {
 	firstByte average       // time to the first byte
 	pickedAt  atomic.Uint64 // value of the cursor when LeastTime last picked the backend
 	reserved  atomic.Int64  // see Pool.Reserve
-	_         [cacheLine - 48]byte
+	peak      atomic.Int64  // highest value of active
+	_         [cacheLine - 56]byte
 
 	streak          atomic.Uint64 // consecutive failures; see streak.go
 	ejectionDue     atomic.Bool   // the streak has reached its limit; the next Update ejects the backend
@@ -243,7 +244,7 @@ func (b *Backend) change(edit func(*Status)) {
 func (b *Backend) acquire() bool {
 	limit := b.limit.Load()
 	if limit == 0 {
-		b.active.Add(1)
+		b.raisePeak(b.active.Add(1))
 		b.total.Add(1)
 		return true
 	}
@@ -253,11 +254,21 @@ func (b *Backend) acquire() bool {
 			return false
 		}
 		if b.active.CompareAndSwap(n, n+1) {
+			b.raisePeak(n + 1)
 			b.total.Add(1)
 			return true
 		}
 	}
 }
+
+func (b *Backend) raisePeak(active int64) {
+	for peak := b.peak.Load(); peak < active; peak = b.peak.Load() {
+		b.peak.CompareAndSwap(peak, active)
+	}
+}
+
+// Peak returns the highest number of connections that were open at once.
+func (b *Backend) Peak() int64 { return b.peak.Load() }
 
 // AddBytes adds relayed bytes: in from the client to the backend, out from the backend to the client. Neither may be
 // negative.

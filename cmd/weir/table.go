@@ -37,7 +37,7 @@ func printTable(cmd *cobra.Command, v any) error {
 	case s.width == 0 || isKeys:
 		return admin.Render(out, "table", v, now)
 	default:
-		t = renderTables(v, now)[0]
+		t = renderTables(withServerNames(v), now)[0]
 	}
 	text, omitted := t.format(s)
 	if len(omitted) > 0 {
@@ -107,7 +107,7 @@ const (
 // and wraps long cells until the table fits. It never truncates a cell. omitted has only columns with content.
 func (t table) format(s screen) (text string, omitted []string) {
 	if s.width > 0 {
-		t = t.withRolesBeforeWeight()
+		t = t.withRolesBeforeWeight().withoutStandbyPrimaries()
 	} else {
 		t = t.splittable()
 	}

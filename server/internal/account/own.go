@@ -75,8 +75,11 @@ func (o ownConnections) list(v *topology.View, f *connlist.Filter, q query) resu
 	conns, n := connlist.Merge(append(lists, inKernel, http3))
 	r, now := failure(err), time.Now()
 	r.Count = n
+	names := topology.NamesOf(v)
 	for i := range conns {
-		r.Connections = append(r.Connections, describe(&conns[i], now))
+		c := describe(&conns[i], now)
+		c.BackendName = names[c.Backend]
+		r.Connections = append(r.Connections, c)
 	}
 	return r
 }

@@ -50,7 +50,7 @@ func TestCommands(t *testing.T) {
 		{"disable server db", "Require 'backend/server'.", ""},
 		{"set weight db/a -1", "Require <weight>", ""},
 		{"set server db/a addr 10.0.0.1", "Unknown command", ""},
-		{"show stat db 4 -1", "mode,\ndb,a,0,,3,,,0,0,0,,,,0,,,,UP,1,", ""},
+		{"show stat db 4 -1", "mode,\ndb,a,0,,3,0,,0,0,0,,,,0,,,,UP,1,", ""},
 		{"quit; disable server db/a", "", ""},
 	} {
 		response, changed := runCommands("admin", tt.input)

@@ -149,6 +149,7 @@ func serverRow(state *admin.State, b *backend, s *server, kind string) row {
 	for _, address := range s.addresses {
 		r.addTraffic(address.Active, address.Connections, address.BytesIn, address.BytesOut, address.HTTP)
 		r.numbers["lbtot"] += address.Connections
+		r.numbers["smax"] += uint64(address.Peak)
 		r.numbers["econ"] += address.ConnectFailures
 		r.numbers["chkfail"] += address.CheckFailures
 		if address.Max > 0 {
@@ -160,6 +161,7 @@ func serverRow(state *admin.State, b *backend, s *server, kind string) row {
 	r.numbers["qcur"] = 0 // only the service has a queue
 	r.numbers["weight"] = uint64(first.Weight)
 	r.numbers["lastchg"] = secondsSince(cmp.Or(first.Since, state.Started), state.Now)
+	r.numbers["downtime"] = uint64(first.DowntimeSeconds)
 	r.numbers["act"], r.numbers["bck"] = 1, 0
 	if first.Priority > 0 {
 		r.numbers["act"], r.numbers["bck"] = 0, 1

@@ -24,7 +24,7 @@ func backendState(v *topology.View, b topology.BackendView, now time.Time) admin
 		Connections: stats.Connections, ConnectFailures: stats.ConnectFailures, ConnectTimeouts: stats.ConnectTimeouts,
 		ConnectSeconds: stats.LastConnect.Seconds(), BytesIn: stats.BytesIn, BytesOut: stats.BytesOut,
 		Ejections: uint64(stats.Ejections), EjectedUntil: status.EjectedUntil, Draining: status.Draining,
-		Standby: b.IsStandby(), Host: status.ServerName(), Zone: b.Zone(),
+		Standby: b.IsStandby(), Host: status.ServerName(), Zone: b.Zone(), BackendHistory: backendHistory(b, now),
 	}
 	if !b.Removed {
 		out.WantedRole = wantedRole(v, b.Service)

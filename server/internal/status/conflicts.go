@@ -21,7 +21,7 @@ func addConflict(l *problem.List, b *serverSymptom) *admin.Finding {
 	server := upstream.Show(b.addr)
 	command := fmt.Sprintf(`"weir primary %s %s"`, b.service.Name, server)
 	if !hasOtherData(&b.check) {
-		f := l.Add(problem.PrimaryConflict, serviceObject(b.service), "server "+server+": "+b.check.Warning, affected(b.service))
+		f := l.Add(problem.PrimaryConflict, serviceObject(b.service), b.name()+": "+b.check.Warning, affected(b.service))
 		if f.Hint == problem.PrimaryConflict.Hint { // the reason is about the first server too
 			f.Hint += "; if it is this server, run " + command
 		}

@@ -135,6 +135,7 @@ func (r *Reader) Failures() (all []admin.Failure) {
 	if v.AccessLog == nil {
 		return nil // still starting
 	}
+	names := topology.NamesOf(v)
 	for _, failure := range v.AccessLog.Failures() {
 		f := parseFailure(&failure)
 		out := admin.Failure{
@@ -143,6 +144,7 @@ func (r *Reader) Failures() (all []admin.Failure) {
 			Method: f.RequestMethod, Host: f.RequestAddr, Path: f.RequestPath, Cause: f.Cause, Hint: f.Hint,
 			Skipped: f.Skipped, Record: redactRecord(f.Line), Client: f.client(),
 		}
+		out.BackendName = names[out.Backend]
 		all = append(all, out)
 	}
 	return all

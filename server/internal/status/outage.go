@@ -12,7 +12,6 @@ import (
 	"github.com/weirlb/weir/health"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/problem"
-	"github.com/weirlb/weir/upstream"
 )
 
 // outage is what this node knows about a service that has no usable server.
@@ -183,7 +182,7 @@ func failoverManager(c *plan.HealthCheck) string {
 	return ""
 }
 
-func (b *serverSymptom) name() string { return "server " + upstream.Show(b.addr) }
+func (b *serverSymptom) name() string { return "server " + b.title }
 
 // lostLink is a network whose interface is down or has no carrier.
 type lostLink struct {

@@ -2,6 +2,7 @@ package status
 
 import (
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -44,7 +45,22 @@ func (r *Reader) findings(refresh bool) admin.Findings {
 	found.diagnose(&l)
 	out := l.Finish(&r.problems.last, time.Now())
 	r.problems.last = l
+	nameServers(out.Problems, v)
+	nameServers(out.Notices, v)
 	return out
+}
+
+// nameServers adds the names of servers to the subjects. Objects keep only the address, because they label a metric.
+func nameServers(all []admin.Finding, v *topology.View) {
+	if len(all) == 0 {
+		return
+	}
+	names := topology.NamesOf(v)
+	for i, f := range all {
+		if addr, ok := strings.CutPrefix(f.Object, "server "); ok && names[addr] != "" {
+			all[i].Subject = strings.Replace(f.Subject, addr, addr+" ("+names[addr]+")", 1)
+		}
+	}
 }
 
 func diagnoseProcess(l *problem.List, v *topology.View) {

@@ -109,6 +109,9 @@ func (r *Reader) Fill(out *admin.State, parts admin.Part, f admin.Filter) {
 			out.Backends = append(out.Backends, state)
 		}
 	}
+	if parts&(admin.Services|admin.Backends) != 0 {
+		out.Failovers = failoverStates(v)
+	}
 	if parts&admin.TraefikPart != 0 {
 		out.Traefik = r.traefikMetrics(v, out.Started)
 	}

@@ -40,6 +40,7 @@ type symptom struct {
 type serverSymptom struct {
 	symptom
 	addr  netip.AddrPort
+	title string // the address and the name
 	check health.Status
 
 	drained, removed bool
@@ -178,7 +179,7 @@ func (s *symptoms) diagnoseServices(l *problem.List, sources, servers causes) {
 		case v.state == "down" && outage.onlyBarred():
 			for _, b := range outage.servers {
 				if isBarred(b) && !b.check.Conflict && !covered()[v.service] {
-					l.Add(problem.LoginRejected, b.name(), b.check.Warning).Severity = problem.Critical
+					l.Add(problem.LoginRejected, "server "+upstream.Show(b.addr), b.check.Warning).Severity = problem.Critical
 				}
 			}
 		case v.state == "down" && wantedRole(s.view, v.service) == "primary":
@@ -270,7 +271,7 @@ func (s *symptoms) withFallback(outages map[plan.ServiceKey]*outage) map[plan.Se
 // switchReason returns why the clients of a pool with activeStandby wait.
 func switchReason(pool *topology.PoolView) string {
 	if o := pool.Options(); o.Active != nil && !o.Switching {
-		return "this node cannot use the active server " + upstream.Show(o.Active.Addr()) +
+		return "this node cannot use the active server " + topology.ShowServer(o.Active.Endpoint()) +
 			", and the nodes have not chosen another"
 	}
 	return "clients wait until the nodes have agreed on the active server"

@@ -290,7 +290,8 @@ func (b *reportBuilder) addBackends() {
 		}
 		if (state != "up" && state != "unknown") || check.Warning != "" || check.Replication.Fault != "" || roleUnknown(&check) {
 			found := symptom{v.Service, state, reason, since, stillFailing(&judged)}
-			b.symptoms.servers = append(b.symptoms.servers, serverSymptom{found, status.Addr, check, status.Draining, v.Removed})
+			server := serverSymptom{found, status.Addr, topology.ShowServer(status.Endpoint), check, status.Draining, v.Removed}
+			b.symptoms.servers = append(b.symptoms.servers, server)
 		}
 		s.inTotal = len(b.view.HTTP.Entrypoints) == 0
 		if s.inTotal && s.latest != &noTotals {
@@ -307,6 +308,7 @@ func (b *reportBuilder) addBackends() {
 			Weight: status.Weight, Active: v.Backend.Active(), Max: int64(status.MaxConnections),
 			Recent: b.rates(&counted), State: state, Reason: reason, Since: since,
 			Role: string(check.Role), LagSeconds: check.Lag.Seconds(),
+			BackendHistory: backendHistory(v, b.Time), Connections: v.History().Connections,
 		}
 		b.Backends = append(b.Backends, out)
 

@@ -107,7 +107,12 @@ func (m *HealthMonitor) startCheck(p *Pool, b *Backend, c *plan.HealthCheck, pro
 		m.loop.Send(ctx, func() { m.handleTransition(b, transition) })
 	})
 	checker.OnWarning(func(s health.Status) { m.log.logCheckWarning(b, c.Kind, s) })
-	checker.OnCause(func(before, after health.Status) { m.log.logCause(b, before, after) })
+	checker.OnCause(func(before, after health.Status) {
+		m.log.logCause(b, before, after)
+		if before.Standby != after.Standby { // the health stays Down, so the pool is not updated
+			m.loop.Send(ctx, func() { b.states.observe(stateOf(p, b), time.Now()) })
+		}
+	})
 	onProbe := m.onProbe
 	var key cluster.Key
 	if b.evaluated = onProbe != nil; b.evaluated {

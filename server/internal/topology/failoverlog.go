@@ -3,9 +3,12 @@ package topology
 import (
 	"cmp"
 	"fmt"
+	"net/netip"
 	"slices"
+	"sync/atomic"
 	"time"
 
+	"github.com/weirlb/weir/health"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/upstream"
 )
@@ -15,6 +18,50 @@ type failoverLog struct {
 	loop   *control.Loop
 	last   *upstream.Backend // nil until the pool has had a primary
 	lostAt time.Time         // since when the pool has had none, or zero
+
+	history atomic.Pointer[PrimaryHistory]
+	record  atomic.Pointer[health.PrimaryRecord] // its time outlasts restarts, and is the same on all nodes
+}
+
+// PrimaryHistory is the past of a pool's primary or active server.
+type PrimaryHistory struct {
+	Addr     netip.AddrPort `json:"address"`
+	Since    time.Time      `json:"since"`
+	Changes  int64          `json:"changes"`
+	Previous string         `json:"previous"` // see ShowServer
+}
+
+// read is safe on any goroutine.
+func (f *failoverLog) read() PrimaryHistory {
+	h := valueOf(f.history.Load())
+	if r := f.record.Load(); r != nil && r.Addr == h.Addr && r.Since != 0 {
+		h.Since = time.UnixMilli(r.Since)
+	}
+	return h
+}
+
+// inherit continues the history of the previous process, which may have missed the latest change.
+func (f *failoverLog) inherit(h PrimaryHistory) {
+	if own := f.read(); own.Addr.IsValid() && own.Addr != h.Addr {
+		own.Changes += h.Changes
+		h = own
+	}
+	f.history.Store(&h)
+}
+
+func (f *failoverLog) addToHistory(next *upstream.Backend, now time.Time) {
+	h := f.read()
+	if h.Addr == next.Addr() {
+		return
+	}
+	if h.Addr.IsValid() {
+		h.Changes++
+		h.Previous = upstream.Show(h.Addr)
+	}
+	if f.last != nil {
+		h.Previous = ShowServer(f.last.Endpoint())
+	}
+	f.history.Store(&PrimaryHistory{next.Addr(), now, h.Changes, h.Previous})
 }
 
 // observe is called whenever the pool's primary may have changed.
@@ -24,6 +71,7 @@ func (f *failoverLog) observe(p *Pool, now time.Time) {
 	case title == "":
 		f.last = nil
 	case len(current) == 1:
+		f.addToHistory(current[0].live, now)
 		if f.last != nil && f.last.Addr() != current[0].live.Addr() {
 			f.report(title, current[0], now.Sub(cmp.Or(f.lostAt, now)).Round(time.Millisecond))
 		}
@@ -36,7 +84,8 @@ func (f *failoverLog) observe(p *Pool, now time.Time) {
 func (f *failoverLog) report(title string, next *Backend, waited time.Duration) {
 	from, to := upstream.Show(f.last.Addr()), upstream.Show(next.live.Addr())
 	f.loop.Log.Warn(title+" changed", "service", next.service.Name, "from", from, "to", to, "waited", waited)
-	text := fmt.Sprintf("%s changed from %s to %s; clients waited up to %v", title, from, to, waited)
+	text := fmt.Sprintf("%s changed from %s to %s; clients waited up to %v",
+		title, ShowServer(f.last.Endpoint()), ShowServer(next.live.Endpoint()), waited)
 	f.loop.Events.Warning(backendEvent("primary-changed", next, text))
 }
 

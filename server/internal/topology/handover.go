@@ -259,6 +259,7 @@ func (t *Topology) Export(p *control.Parcel) {
 	case control.Transfer:
 		p.Put("orders", t.overrides.All())
 		p.Put("holds", t.holdStates())
+		p.Put("serverHistories", exportHistories(t))
 	}
 }
 
@@ -271,10 +272,13 @@ func (t *Topology) Import(p *control.Parcel) {
 	case control.Transfer:
 		var overrides []cluster.OperatorOrder
 		var holds []holdState
+		var histories []poolHistory
+		p.Get("serverHistories", &histories)
 		p.Get("orders", &overrides)
 		p.Get("holds", &holds)
 		if p.Err() == nil {
 			t.inheritCommands(overrides, holds)
+			importHistories(t, histories, time.Now())
 		}
 	}
 }

@@ -63,9 +63,15 @@ func (l healthLog) backendLog(b *Backend) *slog.Logger {
 // logCause reports the new reason why a server fails its check. It is safe on any goroutine.
 func (l healthLog) logCause(b *Backend, before, after health.Status) {
 	switch log, cause := l.backendLog(b), after.Err.Error(); {
+	case after.Standby && after.Role == health.Primary:
+		log.Info("server is unused", "role", after.Role)
+		l.loop.Events.Info(backendEvent("standby", b, "server is unused in this service: its role is primary"))
 	case after.Standby:
 		log.Info("server is on standby", "role", after.Role)
 		l.loop.Events.Info(backendEvent("standby", b, "server is on standby: its role is "+string(after.Role)))
+	case before.Standby && before.Role == health.Primary:
+		log.Warn("backend is down", "cause", cause)
+		l.loop.Events.Warning(backendEvent("backend-down", b, "server is down: "+cause))
 	case before.Standby:
 		log.Warn("standby is down", "cause", cause)
 		l.loop.Events.Warning(backendEvent("backend-down", b, "standby is down: "+cause))
@@ -77,6 +83,6 @@ func (l healthLog) logCause(b *Backend, before, after health.Status) {
 func backendEvent(kind string, b *Backend, text string) admin.Event {
 	return admin.Event{
 		Kind: kind, Service: b.service.Name, Protocol: string(b.service.Protocol),
-		Backend: upstream.Show(b.live.Addr()), Text: text,
+		Backend: upstream.Show(b.live.Addr()), BackendName: b.live.Endpoint().Name, Text: text,
 	}
 }

@@ -63,6 +63,7 @@ type Backend struct {
 	inheritedRole string // the predecessor's checkedRole, until the first checker starts
 	grace         grace  // applies while it is in Pool.inGrace
 
+	states   stateLog
 	balanced time.Time // Status.Since when it last got its share of the long-lived connections
 
 	assignment cluster.ProbeAssignment // as last given to the checker
@@ -102,6 +103,9 @@ func (p *Pool) setOptions(o upstream.Options, now time.Time) {
 	p.next = p.live.Update(o, backends, now)
 	p.panicEnded = p.panicEnded || (wasPanic && !p.live.Stats().Panic)
 	p.updates++
+	for _, b := range p.backends {
+		b.states.observe(stateOf(p, b), now)
+	}
 	p.failovers.observe(p, now)
 	if o.Rebalance > 0 || p.rebalancing.moves != nil {
 		p.rebalancing.due = now

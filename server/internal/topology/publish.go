@@ -76,9 +76,9 @@ func (t *Topology) poolViews(all map[plan.ServiceKey]*PoolView,
 		case p == nil && last != nil:
 			own()
 			delete(all, key)
-		case p != nil && (last == nil || *last != PoolView{p.live, p.lastHold}):
+		case p != nil && (last == nil || *last != PoolView{p.live, p.lastHold, &p.failovers}):
 			own()
-			all[key] = &PoolView{p.live, p.lastHold}
+			all[key] = &PoolView{p.live, p.lastHold, &p.failovers}
 		}
 	}
 	return all
@@ -93,7 +93,7 @@ func (t *Topology) backendViews(last []BackendView, changed []plan.ServiceKey) [
 		}
 		if p := t.pools[key]; p != nil {
 			for _, b := range p.backends {
-				added = append(added, BackendView{key, b.live, b.checker, false, p.live})
+				added = append(added, BackendView{key, b.live, b.checker, false, p.live, &b.states})
 			}
 		}
 	}
@@ -102,7 +102,7 @@ func (t *Topology) backendViews(last []BackendView, changed []plan.ServiceKey) [
 	}
 	for _, item := range t.drains.draining {
 		if b := item.backend; b != nil {
-			added = append(added, BackendView{b.service, b.live, nil, true, nil})
+			added = append(added, BackendView{b.service, b.live, nil, true, nil, &b.states})
 		}
 	}
 	return sorted.Patch(last, removed, added, func(a, b BackendView) int {

@@ -104,6 +104,11 @@ func (h primariesHost) Collected(entries primaries.Entries) {
 	if t.health.cluster != nil {
 		t.health.cluster.PublishPrimaries(entries)
 	}
+	for service, e := range entries {
+		if p := t.pools[service]; p != nil {
+			p.failovers.record.Store(&e.Record)
+		}
+	}
 	// A former primary that is no longer listed has no health check that would close its sessions.
 	for _, item := range t.drains.draining {
 		if b := item.backend; b != nil {

@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/discovery"
@@ -41,8 +42,12 @@ type View struct {
 // PoolView is a pool with its last hold command.
 type PoolView struct {
 	*upstream.Pool
-	hold *Hold
+	hold      *Hold
+	failovers *failoverLog
 }
+
+// Primary returns the past of the pool's primary or active server.
+func (p *PoolView) Primary() PrimaryHistory { return p.failovers.read() }
 
 // PoolStats holds the counters of a pool, and its hold.
 type PoolStats struct {
@@ -66,7 +71,17 @@ type BackendView struct {
 	Checker *health.Checker // nil without a health check
 	Removed bool            // it is no longer in its pool, but still has connections
 
-	pool *upstream.Pool // nil if Removed
+	pool   *upstream.Pool // nil if Removed
+	states *stateLog
+}
+
+// History returns the past of the backend.
+func (b BackendView) History() ServerHistory {
+	h := b.states.read(b.Backend)
+	if b.Removed { // no pool observes its state
+		h.State, h.Since = "", time.Time{}
+	}
+	return h
 }
 
 // IsStandby reports whether the backend's service uses one server at a time, and that is another server.
