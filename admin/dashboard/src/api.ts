@@ -108,7 +108,7 @@ export interface Status {
   problems: Finding[];
   notices: Finding[];
   omittedProblems?: number;
-  primaries?: { service: string; protocol: string; address?: string; name?: string; standbys: number; lagSeconds?: number }[];
+  primaries?: { service: string; protocol: string; address?: string; name?: string; standbys: number; lagSeconds?: number; since?: string; changes?: number; previous?: string }[];
   /** Missing if no entrypoint serves HTTP. */
   requests?: object;
   /** Missing if no entrypoint serves UDP. */
@@ -124,10 +124,10 @@ export interface Status {
   entrypoints: number;
   routers: number;
   services: number;
-  backends: { total: number; up: number; down: number; unknown: number; ejected: number; draining: number; otherRole?: number };
+  backends: { total: number; up: number; down: number; unknown: number; ejected: number; draining: number; otherRole?: number; unusedPrimaries?: number; failedAddresses?: number };
   sources?: { total: number; outcomes: Record<string, number>; held: Record<string, number> };
+  keptConnections?: { protected: number; unconfirmed: number; local: number; copies: number; causes?: string[] };
   /** Processes that an upgrade has replaced, and that still have connections. */
-  keptConnections?: { protected: number; unconfirmed: number; local: number; copies: number; fallbacks?: string[] };
   oldProcesses?: { pid: number; version: string; connections: number }[];
   cluster?: {
     name: string;
@@ -198,6 +198,10 @@ export interface BackendTraffic extends Windows {
   state: string;
   reason?: string;
   since?: string;
+  stateSince?: string;
+  downtimeSeconds?: number;
+  peak?: number;
+  connections?: number;
   role?: string;
   lagSeconds?: number;
   draining: boolean;
@@ -235,6 +239,8 @@ export interface Backend {
   connectFailures: number;
   connectTimeouts: number;
   connectSeconds: number;
+  bytesIn: number;
+  bytesOut: number;
   ejections: number;
   ejectedUntil?: string;
   slowStartUntil?: string;
@@ -279,6 +285,7 @@ export interface Event {
   service?: string;
   protocol?: string;
   backend?: string;
+  backendName?: string;
   text: string;
   by?: string;
 }
@@ -293,6 +300,7 @@ export interface Failure {
   entrypoint?: string;
   service?: string;
   backend?: string;
+  backendName?: string;
   status?: number;
   /** How many earlier failures with this reason weir has not kept. */
   skipped?: number;
@@ -313,6 +321,7 @@ export interface Connection {
   entrypoint: string;
   service?: string;
   backend?: string;
+  backendName?: string;
   serverName?: string;
   method?: string;
   host?: string;

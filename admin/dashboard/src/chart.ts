@@ -85,7 +85,7 @@ function chart(title: string, points: Point[], lines: Line[], unit: (n: number |
   };
   return h(
     'figure',
-    { key: title, class: `card chart ${title.toLowerCase()}` },
+    { key: title, class: 'card chart', 'data-title': title },
     h(
       'figcaption',
       null,

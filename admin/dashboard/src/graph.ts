@@ -2,7 +2,7 @@
 
 import { get, type AllTraffic, type BackendTraffic, type Router, type Service, type ServiceTraffic, type Windows } from './api';
 import { amount, count, digits } from './format';
-import { inWindow, matches, pageOf, rate, serverKey, serviceKey } from './parts';
+import { inWindow, matches, pageOf, rate, serverKey, serverState, serviceKey } from './parts';
 import { link, type Place } from './place';
 import { childrenOf, fetchFor, fetchProblems, fetchServiceTraffic, fetchTopology, isBlocked, keyOf, routeOf, servicesBelow, targetOf, type Route, type Topology } from './topology';
 
@@ -219,8 +219,8 @@ class Builder {
     const from = this.nodes.get(`service ${serviceKey(service)}`)!;
     const addServer = (node: Omit<GraphNode, 'kind' | 'column'>) => this.edges.push({ from, to: this.add({ ...node, kind: 'server', column: this.serverColumn }), load: node.load });
     for (const s of listed.toSorted((a, b) => a.address.localeCompare(b.address, 'en', { numeric: true }))) {
-      const details = [s.state !== 'up' ? s.state : (s.name ?? s.role), rate(s.protocol, inWindow(s))].filter(Boolean).join(' · ');
-      addServer({ id: `server ${serverKey(s)}`, name: s.address, details, state: s.state, reason: s.reason, href: link(['server', s.protocol, s.service, s.address]), load: loadOf(s), busy: s.active > 0 });
+      const details = [s.state !== 'up' ? serverState(s) : s.role, rate(s.protocol, inWindow(s))].filter(Boolean).join(' · ');
+      addServer({ id: `server ${serverKey(s)}`, name: s.name ? `${s.name} (${s.address})` : s.address, details, state: s.state, reason: s.reason, href: link(['server', s.protocol, s.service, s.address]), load: loadOf(s), busy: s.active > 0 });
     }
     const rest = service.backends - listed.length;
     if (rest <= 0) return;

@@ -11,6 +11,7 @@ export interface Target {
   service: string;
   protocol: string;
   address?: string;
+  name?: string;
   draining?: boolean;
   state?: string;
   weight?: number;
@@ -37,7 +38,7 @@ function button(title: string, label: string, act: () => unknown): Item {
 
 function named(t: Target): Child {
   const service = ['service ', h('strong', null, text(t.service, 80)), ` (${t.protocol})`];
-  return t.address ? [h('strong', null, text(t.address, 80)), ' of ', service] : ['all servers of ', service];
+  return t.address ? [h('strong', null, text(t.name ? `${t.name} (${t.address})` : t.address, 80)), ' of ', service] : ['all servers of ', service];
 }
 
 async function drain(t: Target): Promise<void> {

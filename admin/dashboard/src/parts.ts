@@ -66,8 +66,15 @@ export function actionColumn<T>(cell: (row: T) => Child): Column<T>[] {
   return person().role === 'full' ? [{ title: '', cell, kind: 'buttons' }] : [];
 }
 
-/** A table. Headings sort it if there is a place. What below returns stands under a row, over the whole width. */
-export function table<T>(name: string, columns: Column<T>[], rows: T[], key: (row: T) => string, place?: Place, below?: (row: T) => Child): Item {
+/** Content over the whole width of a table, next to a row. */
+interface Extras<T> {
+  /** The title of the group that begins with the row. */
+  above?: (row: T, previous: T | undefined) => Child;
+  below?: (row: T) => Child;
+}
+
+/** A table. Headings sort it if there is a place. */
+export function table<T>(name: string, columns: Column<T>[], rows: T[], key: (row: T) => string, place?: Place, { above, below }: Extras<T> = {}): Item {
   const sorted = place?.query.sort ?? '';
   return h(
     'div',
@@ -92,9 +99,11 @@ export function table<T>(name: string, columns: Column<T>[], rows: T[], key: (ro
       h(
         'tbody',
         null,
-        rows.map((row) => {
+        rows.map((row, i) => {
+          const group = above?.(row, rows[i - 1]);
           const more = below?.(row);
           return [
+            group && h('tr', { key: `above ${key(row)}` }, h('th', { colspan: columns.length }, group)),
             h('tr', { key: key(row) }, columns.map((c) => h('td', { class: c.kind, 'data-title': c.title }, c.cell(row)))),
             more && h('tr', { key: `below ${key(row)}` }, h('td', { colspan: columns.length, class: 'below' }, more)),
           ];
@@ -210,6 +219,20 @@ export function stateAndAge(of: { state: string; since?: string }): Child {
   return [mark(of.state), ' ', since(of.since)];
 }
 
+/** The state of a server in words. To a database's operator, a standby is the opposite of a primary. */
+export function serverState(b: BackendTraffic): string {
+  return b.state === 'standby' && b.role === 'primary' ? 'unused' : b.state;
+}
+
+export function serverStateAndAge(b: BackendTraffic): Child {
+  return stateAndAge({ state: serverState(b), since: b.state === 'failing' ? b.since : (b.stateSince ?? b.since) });
+}
+
+export function downtime(b: BackendTraffic): string {
+  if (!b.downtimeSeconds) return none;
+  return b.downtimeSeconds < 1 ? latency(b.downtimeSeconds) : duration(b.downtimeSeconds);
+}
+
 export function serviceLink(s: { service?: string; protocol?: string }): Child {
   if (!s.service) return false;
   return h('span', { class: 'unbroken' }, h('a', { href: link(['service', s.protocol ?? '', s.service]) }, text(s.service, 40)), ' ', h('small', null, s.protocol));
@@ -217,9 +240,9 @@ export function serviceLink(s: { service?: string; protocol?: string }): Child {
 
 export function serverLink(b: { service?: string; protocol?: string; address?: string; name?: string }): Child {
   if (!b.address) return false;
-  const title = text(b.address, 60);
+  const title = text(b.name || b.address, 60);
   const it = b.service ? h('a', { href: link(['server', b.protocol ?? '', b.service, b.address]) }, title) : title;
-  return b.name ? [it, ' ', h('small', null, text(b.name, 40))] : it;
+  return b.name ? [it, ' ', h('small', { class: 'unbroken' }, text(b.address, 60))] : it;
 }
 
 export function roleAndLag(b: { role?: string; lagSeconds?: number }): Child {

@@ -63,7 +63,10 @@ export function start(views: Record<string, Entry>): void {
   addEventListener('hashchange', () => void refresh());
   document.addEventListener('visibilitychange', () => (document.hidden ? pause() : void refresh()));
   addEventListener('keydown', findField);
-  narrow.onchange = redraw;
+  addEventListener('resize', () => {
+    for (const table of document.querySelectorAll('.scroll')) table.removeAttribute('data-stacked');
+    redraw();
+  });
   document.getElementById('skip')!.onclick = (event) => {
     event.preventDefault();
     document.getElementById('content')!.focus();
@@ -127,6 +130,7 @@ export function redraw(): void {
   patch(document.getElementById('menu')!, menu(entries[name]!.below ?? name));
   const main = document.getElementById('content')!;
   patch(main, problem && !wantsLogin && failure(), wantsLogin ? login() : content && h('div', { key: `view ${path}` }, content()));
+  stackWideTables();
   document.title = `${entries[name]!.title} – weir${status?.cluster ? ` ${plain(status.cluster.node)}` : ''}`;
   const field = main.querySelector<HTMLInputElement>('.login input');
   if (field && !main.contains(document.activeElement)) field.focus();
@@ -134,6 +138,13 @@ export function redraw(): void {
   if (!field && fetched && shownPath !== undefined) main.focus({ preventScroll: true });
   scrollTo(0, 0);
   shownPath = path;
+}
+
+/** A table stays stacked until the window is resized, so that changing values do not switch its layout back and forth. */
+function stackWideTables(): void {
+  for (const table of document.querySelectorAll('.scroll')) {
+    if (narrow.matches || table.scrollWidth > table.clientWidth) table.toggleAttribute('data-stacked', true);
+  }
 }
 
 function header(): Child {

@@ -61,7 +61,7 @@ http:
 
 	p.tabTo("#menu", "Servers")
 	p.press("Enter")
-	p.await(`document.querySelector("#content h1").textContent === "Servers" && document.querySelectorAll("tbody tr").length === 3`)
+	p.await(`document.querySelector("#content h1").textContent === "Servers" && document.querySelectorAll("td[data-title=Server]").length === 3`)
 	p.tabTo("#content", "Drain "+good)
 	p.press("Enter")
 	p.await(`document.querySelector("dialog[open]")`)
@@ -115,7 +115,7 @@ http:
 	p.eval(`document.activeElement.select()`)
 	p.typeText(token)
 	p.press("Enter")
-	p.await(`document.querySelectorAll("tbody tr").length === 1 && document.querySelector("header").textContent.includes("viewer, read-only")`)
+	p.await(`document.querySelectorAll("td[data-title=Server]").length === 1 && document.querySelector("header").textContent.includes("viewer, read-only")`)
 	if got := p.eval(`[...document.querySelectorAll("button")].some((b) => b.textContent.includes("Drain"))`); got != false {
 		t.Error("a read-only user sees the Drain button")
 	}
@@ -256,8 +256,8 @@ func TestDashboardPages(t *testing.T) {
 		p.call("Emulation.setDeviceMetricsOverride", map[string]any{"width": width, "height": 800, "deviceScaleFactor": 1, "mobile": false}, nil)
 		for _, page := range slices.Sorted(maps.Keys(pages)) {
 			p.visit(page, pages[page]...)
-			if p.eval(`[...document.querySelectorAll("html, .scroll")].some((e) => e.scrollWidth > e.clientWidth)`) != false {
-				t.Errorf("the page %q scrolls sideways at %d pixels", page, width)
+			if errors := p.eval(layoutErrors); errors != "" {
+				t.Errorf("the page %q at %d pixels: %s", page, width, errors)
 			}
 		}
 	}
@@ -293,10 +293,10 @@ func TestDashboardTraffic(t *testing.T) {
 	p = openPage(t, "http://"+admins[1]+"/#/servers")
 	p.await(`document.querySelector("tbody a")`)
 	links := p.eval(`[...document.querySelectorAll("tbody a")].map((a) => a.hash.slice(2))`).([]any)
-	for i, uniqueText := range []string{"Last health check", "Servers in use"} { // the pages of the server and the service
+	for i, uniqueText := range []string{"Servers in use", "Last health check"} { // the pages of the service and the server
 		p.visit(links[i].(string), uniqueText)
-		for _, chart := range []string{"rate", "latency"} {
-			p.await(fmt.Sprintf(`document.querySelector(".chart.%s path.line0")?.getBBox().y < 100`, chart))
+		for _, chart := range []string{"Rate", "Latency"} {
+			p.await(fmt.Sprintf(`document.querySelector(".chart[data-title=%s] path.line0")?.getBBox().y < 100`, chart))
 		}
 	}
 }

@@ -114,7 +114,7 @@ export const connections: View = async (place) => {
             { title: 'Entrypoint', cell: (c) => text(c.entrypoint, 40), kind: 'name' },
             { title: 'Request or SNI', cell: requested, kind: 'text' },
             { title: 'Service', cell: serviceLink, kind: 'name' },
-            { title: 'Server', cell: (c) => serverLink({ ...c, address: c.backend }), kind: 'name' },
+            { title: 'Server', cell: (c) => serverLink({ ...c, address: c.backend, name: c.backendName }), kind: 'name' },
             ...actionColumn<Connection>((c) => closeButton({ ids: [c.id] }, `the ${c.kind} of ${c.client}`)),
           ],
           list.data,

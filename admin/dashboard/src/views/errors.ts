@@ -70,13 +70,13 @@ function samples(list: Failure[]): Item {
       { title: 'Time (UTC)', cell: time },
       { title: 'Client', cell: (f) => text(f.client), kind: 'name' },
       { title: 'Request or SNI', cell: (f) => text(requestOf(f)), kind: 'text' },
-      { title: 'Server', cell: (f) => serverLink({ ...f, address: f.backend }), kind: 'name' },
+      { title: 'Server', cell: (f) => serverLink({ ...f, address: f.backend, name: f.backendName }), kind: 'name' },
       { title: '', cell: (f) => toggle('Log record', openRecords.has(f.id), () => openRecords.delete(f.id) || openRecords.add(f.id)), kind: 'buttons' },
     ],
     list,
     (f) => String(f.id),
     undefined,
-    (f) => openRecords.has(f.id) && h('pre', { class: 'record' }, Object.entries(f.record).map(([k, v]) => `${plain(k)}: ${plain(JSON.stringify(v))}\n`).join('')),
+    { below: (f) => openRecords.has(f.id) && h('pre', { class: 'record' }, Object.entries(f.record).map(([k, v]) => `${plain(k)}: ${plain(JSON.stringify(v))}\n`).join('')) },
   );
 }
 
@@ -101,7 +101,7 @@ export function failureTable(list: Failure[]): Child {
       group(list),
       (g) => g.key,
       undefined,
-      (g) => openSamples.has(g.key) && samples(openSamples.get(g.key)!),
+      { below: (g) => openSamples.has(g.key) && samples(openSamples.get(g.key)!) },
     ),
     list.some((f) => f.skipped) && h('p', { class: 'note' }, 'weir keeps only samples of frequent errors, so counts with ≈ are estimates.'),
   ];

@@ -8,6 +8,7 @@ const kinds = ['start', 'stop', 'backend-up', 'backend-down', 'standby', 'primar
 
 /** Returns a kind of event in the manual's vocabulary. */
 function kindName(kind: string): string {
+  if (kind === 'standby') return 'other role';
   return kind === 'order' ? 'override' : kind.replace('backend', 'server').replace('-', ' ');
 }
 
@@ -15,7 +16,7 @@ function kindName(kind: string): string {
 export function eventTable(events: Event[], objects = true): Item {
   const about: Column<Event>[] = [
     { title: 'Service', cell: serviceLink, kind: 'name' },
-    { title: 'Server', cell: (e) => serverLink({ ...e, address: e.backend }), kind: 'name' },
+    { title: 'Server', cell: (e) => serverLink({ ...e, address: e.backend, name: e.backendName }), kind: 'name' },
   ];
   return table(
     'Events',

@@ -1,4 +1,4 @@
-import { age, get, maybe, type Hold, type Order } from '../api';
+import { age, get, maybe, type Backend, type Hold, type Order } from '../api';
 import type { Child } from '../dom';
 import { count, digits, duration, text } from '../format';
 import { releaseButton, undoButton } from '../overrides';
@@ -9,7 +9,7 @@ import type { View } from '../shell';
 interface Override {
   key: string;
   title: string;
-  target: { service: string; protocol: string; address?: string };
+  target: { service: string; protocol: string; address?: string; name?: string };
   by?: string;
   time: Child;
   button: Child;
@@ -20,11 +20,20 @@ function fromHold(hold: Hold): Override {
   return { key: `hold ${serviceKey(hold)}`, title: 'held', target: hold, by: hold.by, time, button: releaseButton(hold) };
 }
 
-function fromOrder(o: Order): Override {
+/** Only the first overrides get a name, because each needs a request. */
+const maxNames = 20;
+
+async function nameOf(o: Order): Promise<string | undefined> {
+  if (!o.backend) return undefined;
+  const found = await get<Backend[]>('backends', { service: o.service, protocol: o.protocol, backend: o.backend });
+  return found.data[0]?.name;
+}
+
+function fromOrder(o: Order, name: string | undefined): Override {
   return {
     key: `${serviceKey(o)} ${o.backend} ${o.drained}`,
     title: o.drained ? 'drained' : o.share ? `${digits(o.share)} % of the traffic` : `weight ${count(o.weight)}`,
-    target: { ...o, address: o.backend },
+    target: { ...o, address: o.backend, name },
     by: o.by,
     time: ['set ', since(o.since), ' ago on ', text(o.node)],
     button: undoButton(o),
@@ -33,7 +42,8 @@ function fromOrder(o: Order): Override {
 
 export const overrides: View = async () => {
   const [orders, holds] = await Promise.all([get<Order[]>('orders'), maybe<Hold[]>('holds')]);
-  const list = [...(holds?.data ?? []).map(fromHold), ...orders.data.map(fromOrder)];
+  const names = await Promise.all(orders.data.slice(0, maxNames).map(nameOf));
+  const list = [...(holds?.data ?? []).map(fromHold), ...orders.data.map((o, i) => fromOrder(o, names[i]))];
   return () => [
     heading('Overrides'),
     list.length === 0

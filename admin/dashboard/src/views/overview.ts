@@ -20,13 +20,15 @@ function view(path: string, title: string): Child {
   return h('a', { href: link([path]) }, title);
 }
 
+/** A server counts once, however many services it has. */
 export function serversDown(s: Status): number {
-  return s.backends.down - (s.backends.otherRole ?? 0);
+  return s.backends.failedAddresses ?? 0;
 }
 
 function serverStates(s: Status): string {
   const b = s.backends;
-  const states = Object.entries({ up: b.up, standby: b.otherRole ?? 0, down: serversDown(s), unchecked: b.unknown, ejected: b.ejected, draining: b.draining });
+  const { otherRole = 0, unusedPrimaries = 0 } = b;
+  const states = Object.entries({ up: b.up, standby: otherRole - unusedPrimaries, unused: unusedPrimaries, down: b.down - otherRole, unchecked: b.unknown, ejected: b.ejected, draining: b.draining });
   return states
     .filter(([, n]) => n > 0)
     .map(([name, n]) => `${count(n)} ${name}`)
@@ -76,6 +78,7 @@ function tier(s: Status, members: Member[] = []): Child {
         ['Nodes', tags(members.map((m) => mark(m.state, plain(m.state === 'alive' ? m.name : `${m.name} ${m.state}`))))],
         ...addresses.slice(0, most).map((a): [string, Child] => [`Virtual IP ${a.address}`, a.node ? [mark('ok', plain(a.node)), ' ', since(a.since)] : mark('down', 'no owner')]),
         ['More virtual IPs', addresses.length > most && view('cluster', count(addresses.length - most))],
+        ...keptConnections(s.keptConnections),
       ]),
     primaries.length > 0 &&
       table(
@@ -83,6 +86,9 @@ function tier(s: Status, members: Member[] = []): Child {
         [
           { title: primaries.length > most ? `Service, ${most} of ${count(primaries.length)}` : 'Service', cell: serviceLink, kind: 'name' },
           { title: 'Primary or active server', cell: (p) => serverLink(p) || mark('down', 'none'), kind: 'name' },
+          { title: 'For', cell: (p) => since(p.since) },
+          { title: 'Previously', cell: (p) => text(p.previous), kind: 'name' },
+          { title: 'Changes', cell: (p) => count(p.changes ?? 0), kind: 'number' },
           { title: 'Healthy standbys', cell: (p) => count(p.standbys), kind: 'number' },
           { title: 'Largest lag', cell: (p) => latency(p.lagSeconds), kind: 'number' },
         ],
@@ -128,10 +134,9 @@ export const overview: View = async (place) => {
       figures([
         ...trafficFigures(s.requests && (t.requests || !t.connections) ? 'http' : s.udp ? '' : 'tcp', t),
         ['Open connections', count(total.active), total.max > 0 && `limit ${count(total.max)}`],
-        ['Servers', count(s.backends.total), serverStates(s)],
+        ['Servers of services', count(s.backends.total), serverStates(s)],
       ]),
       trafficCharts(history, '', !!s.requests),
-      s.keptConnections && keptConnections(s.keptConnections),
       s.oldProcesses?.map((p) => h('p', { class: 'note' }, `The previous process ${p.pid} (version ${plain(p.version)}) still serves ${amount(p.connections, 'connection')}.`)),
       members && nodeTraffic(members.data),
       section(
@@ -179,9 +184,11 @@ export const overview: View = async (place) => {
   };
 };
 
-function keptConnections(k: NonNullable<Status['keptConnections']>) {
-  const sentences = [`Protected against a node failure: ${amount(k.protected, 'connection')} on this node, and ${count(k.copies)} copied from other nodes.`];
-  if (k.unconfirmed) sentences.push(`Not confirmed by other nodes: ${count(k.unconfirmed)}.`);
-  if (k.local) sentences.push(`Relayed or without a virtual IP: ${count(k.local)}${k.fallbacks ? ` (fallbacks: ${k.fallbacks.join(', ')})` : ''}.`);
-  return h('p', { class: 'note' }, sentences.join(' '));
+function keptConnections(k: Status['keptConnections']): [string, Child][] {
+  if (!k) return [];
+  return [
+    ['Protected connections', `${count(k.protected)} on this node, ${count(k.copies)} copied from other nodes`],
+    ['Not confirmed by other nodes', k.unconfirmed > 0 && count(k.unconfirmed)],
+    ['Relayed or without a virtual IP', k.local > 0 && [count(k.local), k.causes && h('small', null, ` causes since the start: ${k.causes.join('; ')}`)]],
+  ];
 }

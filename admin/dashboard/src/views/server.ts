@@ -1,9 +1,9 @@
 import { get, maybe, type Backend, type BackendTraffic, type Event, type Failure } from '../api';
 import { extendHistory, trafficCharts } from '../chart';
 import { h } from '../dom';
-import { count, latency, plain, text } from '../format';
+import { bytes, count, latency, plain, text } from '../format';
 import { overrideButtons } from '../overrides';
-import { active, banner, facts, figures, heading, inWindow, nothing, roleAndLag, section, serverKey, serviceLink, since, stateAndAge, trafficFigures, why, windowChoice } from '../parts';
+import { active, banner, downtime, facts, figures, heading, inWindow, nothing, roleAndLag, section, serverKey, serviceLink, serverStateAndAge, since, trafficFigures, why, windowChoice } from '../parts';
 import { link } from '../place';
 import { redraw, type View } from '../shell';
 import { failureTable } from './errors';
@@ -26,13 +26,12 @@ export const server: View = async (place) => {
   if (!b || !t) return missing;
   const history = extendHistory(serverKey(t), t.history ?? []);
   return () => [
-    heading(title, overrideButtons(t), windowChoice(redraw)),
-    banner(t.state, stateAndAge(t), ' ', why(t)),
+    heading(b.name ? ['Server ', text(b.name), ' ', h('small', null, text(address))] : title, overrideButtons(t), windowChoice(redraw)),
+    banner(t.state, serverStateAndAge(t), ' ', why(t)),
     figures([...trafficFigures(protocol, inWindow(t)), ['Active', active(b.active, b.max), h('a', { href: link(['connections'], which) }, 'Show connections')]]),
     trafficCharts(history, protocol),
     facts([
       ['Service', serviceLink(b)],
-      ['Name', b.name && text(b.name)],
       ['Role', roleAndLag(t)],
       ['Weight', count(b.weight)],
       ['Priority', b.priority > 0 && count(b.priority)],
@@ -40,6 +39,9 @@ export const server: View = async (place) => {
       ['Last health check', b.lastCheck ? [since(b.lastCheck), ' ago: ', b.lastCheckError ? text(b.lastCheckError, 1000) : 'passed'] : 'none'],
       ['Health checks', b.checks > 0 && `${count(b.checks)}, ${count(b.checkFailures)} failed`],
       ['Connections', `${count(b.connections)} opened, ${count(b.connectFailures)} failed${b.connectTimeouts ? ` (${count(b.connectTimeouts)} timed out)` : ''}`],
+      ['Peak connections', count(t.peak ?? 0)],
+      ['Transferred', `${bytes(b.bytesOut)} to clients, ${bytes(b.bytesIn)} from clients`],
+      ['Downtime', downtime(t)],
       ['Last connect time', b.connectSeconds > 0 && latency(b.connectSeconds)],
       ['Ejections', b.ejections > 0 && count(b.ejections)],
       ['Checked by', b.probers && plain(b.probers.join(', '))],

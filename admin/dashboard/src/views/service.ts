@@ -3,9 +3,9 @@ import { extendHistory, trafficCharts } from '../chart';
 import { h } from '../dom';
 import { count, text } from '../format';
 import { overrideButtons } from '../overrides';
-import { actionColumn, banner, facts, figures, heading, inWindow, nothing, section, serverKey, stateAndAge, table, trafficFigures, why, windowChoice } from '../parts';
+import { actionColumn, banner, facts, figures, heading, inWindow, nothing, section, serverKey, serverLink, since, stateAndAge, table, trafficFigures, why, windowChoice } from '../parts';
 import { link } from '../place';
-import { redraw, type View } from '../shell';
+import { currentStatus, redraw, type View } from '../shell';
 import { fetchTopology, keyOf, providerOf } from '../topology';
 import { failureTable } from './errors';
 import { fetchMap } from './map';
@@ -30,6 +30,7 @@ export const service: View = async (place) => {
   ]);
   const [t] = traffic.data;
   if (!t) return missing;
+  const primary = (await currentStatus()).primaries?.find((p) => p.service === name && p.protocol === protocol);
   const history = extendHistory(key, t.history ?? []);
   return () => [
     heading(title, t.backends > 0 && overrideButtons(t), windowChoice(redraw)),
@@ -37,6 +38,8 @@ export const service: View = async (place) => {
     figures([...trafficFigures(protocol, inWindow(t)), ['Active', count(t.active), `${count(t.waiting)} queued`]]),
     trafficCharts(history, protocol),
     facts([
+      ['Primary or active server', primary?.address && [serverLink(primary), primary.since && [' for ', since(primary.since)]]],
+      ['Previously', primary?.previous && text(primary.previous)],
       ['Type', s.kind],
       ['Strategy', s.strategy],
       ['Provider', text(providerOf(name))],
@@ -45,7 +48,7 @@ export const service: View = async (place) => {
     servers.total > 0 &&
       section(
         'Servers',
-        table('Servers', [...serverColumns(servers.data).filter((c) => c.title !== 'Service'), ...actionColumn<BackendTraffic>(overrideButtons)], servers.data, serverKey),
+        table('Servers', [...serverColumns(servers.data), ...actionColumn<BackendTraffic>(overrideButtons)], servers.data, serverKey),
         servers.total > maxServers && h('p', null, h('a', { href: link(['servers'], which) }, `All ${count(servers.total)} servers`)),
       ),
     !!errors?.total && section('Recent errors', failureTable(errors.data)),
