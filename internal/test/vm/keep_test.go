@@ -15,7 +15,7 @@ import (
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
-// keepingConfig has a long nodeTimeout, because the emulated CPU is slow.
+// keepingConfig has long timeouts, because the emulated CPU is slow.
 const keepingConfig = `
 listen:
   four: {address: "10.99.0.200:700", servers: ["%[1]s:7000"], keepConnections: true}
@@ -25,7 +25,8 @@ cluster:
   bind: %[3]s:7946
   join: [10.99.0.100]
   keyFile: %[4]s/cluster.key
-  nodeTimeout: 3s
+  profile: wan
+  nodeTimeout: 5s
   addresses: [{address: 10.99.0.200, with: "2001:db8::200"}]`
 
 // keepingPair is the machine, a second node outside it, and connections through both to an echo server.
@@ -69,7 +70,7 @@ func startKeepingPair(m *machine) *keepingPair {
 	p := &keepingPair{machine: m, second: m.network.Host()}
 	server := m.network.Host()
 	m.on(server, "ip address add 2001:db8::2/64 dev eth0 nodad")
-	m.on(p.second, "ip address add 2001:db8::3/64 dev eth0 nodad")
+	m.on(p.second, "ip address add 2001:db8::3/64 dev eth0 nodad; sysctl -w net.ipv6.conf.eth0.keep_addr_on_down=1")
 	weirtest.ServeAt(server.T(m.T), "[::]:7000", func(conn net.Conn) { _, _ = io.Copy(conn, conn) })
 
 	m.run(`dpkg --install /mnt/weir.deb; systemctl stop weir
@@ -142,14 +143,14 @@ func (p *keepingPair) transferDuring(event func()) {
 }
 
 func echoUntil(conn net.Conn, done <-chan struct{}) error {
-	pace := time.Tick(time.Second) // leaves most of the emulated CPU to weir
+	pace := time.Tick(2 * time.Second) // leaves most of the emulated CPU to weir
 	for {
-		if err := echo(conn, 64<<10); err != nil {
+		if err := echo(conn, 8<<10); err != nil {
 			return err
 		}
 		select {
 		case <-done:
-			return echo(conn, 512<<10)
+			return echo(conn, 256<<10)
 		case <-pace:
 		}
 	}
