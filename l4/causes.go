@@ -12,7 +12,7 @@ var (
 	errStalled        = cause("the connection was stalled while weir was short of memory", overloadHint)
 	errTooManyCancels = cause("too many PostgreSQL cancel requests", "")
 	errInFlightLimit  = cause("the client has too many open connections", "raise amount in the inFlightConn middleware")
-	errNotAllowed     = cause("the client's address is not allowed", "check sourceRange in the router's middlewares")
+	errNotAllowed     = cause("the client's address is not allowed", "check allow, or sourceRange in the router's middlewares")
 	errUntrustedPeer  = cause("the peer is not trusted to send the required PROXY protocol header",
 		"add its address to the entrypoint's proxyProtocol.trustedIPs")
 	errNoStartTLS = cause("the client did not ask for TLS", "enable STARTTLS in the client")

@@ -13,11 +13,8 @@ import (
 
 // sampleFailure implements flow.Options.OnFailure.
 func (d *udpListener) sampleFailure(f flow.Failure, now time.Time) {
-	route := d.settings.route
-	if f.Route != nil {
-		route = f.Route.Owner.(*UDPRoute)
-	}
-	if route == nil || route.Service == nil { // a reload has replaced the forwarder
+	route := d.routeToReport(f.Route)
+	if route == nil {
 		return
 	}
 	r := d.failureRecord(route.Service, f.Key, now)
@@ -28,6 +25,31 @@ func (d *udpListener) sampleFailure(f flow.Failure, now time.Time) {
 		r.Reason = accesslog.Refused
 	}
 	d.worker.log.KeepFailure(r)
+}
+
+// sampleDenial implements flow.Options.OnDenied.
+func (d *udpListener) sampleDenial(key flow.Key, chosen *flow.Route, now time.Time) {
+	route := d.routeToReport(chosen)
+	if route == nil {
+		return
+	}
+	r := d.failureRecord(route.Service, key, now)
+	r.Router, r.By, r.Reason, r.Err = route.Name, accesslog.Weir, accesslog.Denied, errUDPDenied
+	d.worker.log.KeepFailure(r)
+}
+
+var errUDPDenied = cause("the client's address is not allowed", "check allow, or the router's middlewares")
+
+// routeToReport returns the route of a failure, or nil if a reload has replaced the forwarder. chosen may be nil.
+func (d *udpListener) routeToReport(chosen *flow.Route) *UDPRoute {
+	route := d.settings.route
+	if chosen != nil {
+		route = chosen.Owner.(*UDPRoute)
+	}
+	if route == nil || route.Service == nil {
+		return nil
+	}
+	return route
 }
 
 // failPick counts a datagram for which a service has no backend.

@@ -28,3 +28,10 @@ func (o *Options) report(f Failure, now time.Time) {
 		o.OnFailure(f, now)
 	}
 }
+
+// reportDrop reports a dropped datagram if its client is denied.
+func (o *Options) reportDrop(why DropReason, key Key, route *Route, now time.Time) {
+	if why == Denied && o.OnDenied != nil {
+		o.OnDenied(key, route, now)
+	}
+}

@@ -30,6 +30,7 @@ func (t *Table) open(key Key, h uint64, now time.Time) (*Flow, DropReason) {
 		}
 	}
 	if why := o.admit(key.Client.Addr(), route.Gate, now); why != NotDropped {
+		o.reportDrop(why, key, route, now)
 		return nil, why
 	}
 	c, err := route.Pick(key, nil, now)

@@ -43,6 +43,9 @@ type Options struct {
 	Counters *Counters // of the entrypoint on this loop; nil = private ones
 
 	OnFailure func(Failure, time.Time) // may be nil; must not call the table or forwarder
+
+	// OnDenied is like OnFailure for a client that an Admission denies. The route is nil with shared sockets.
+	OnDenied func(Key, *Route, time.Time)
 }
 
 // Admission decides whether a source may open another flow, and counts its flows. Equal values (==) are treated as the

@@ -138,6 +138,7 @@ func (s *SharedForwarder) FromClient(key Key, msg []byte, now time.Time, dst []A
 	if why != NotDropped {
 		s.options.Counters.Dropped(why)
 		service.Dropped(why)
+		s.options.reportDrop(why, key, nil, now)
 		return append(dst, Action{Kind: Drop, Cause: why})
 	}
 	s.options.Counters.in(len(msg))

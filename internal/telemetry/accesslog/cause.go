@@ -34,6 +34,13 @@ var ErrSendTimeout error = &Cause{
 	"the client read nothing for too long", "raise the entrypoint's transport.respondingTimeouts.sendTimeout",
 }
 
+// errUnencryptedAlert replaces "bad record MAC" during a handshake. In TLS 1.3, OpenSSL rejects a certificate with an
+// unencrypted alert, which crypto/tls tries to decrypt.
+var errUnencryptedAlert error = &Cause{
+	"the client ended the TLS handshake with an unreadable message, probably because it does not trust weir's certificate",
+	`give the client the CA's certificate, and check the names in "weir certificates"`,
+}
+
 // Throttled is the detail of Limit for an HTTP/2 connection whose new requests are postponed.
 const Throttled = "h2-throttled"
 
@@ -51,6 +58,9 @@ func (r *Record) explain() {
 	reason, detail, err := r.Reason, r.Detail, r.Err
 	if original, ok := err.(*Replaced); ok {
 		reason, detail, err = original.Reason, original.Detail, original.Err
+	}
+	if reason == TLSHandshake && err != nil && mentions(err, "local error: tls: bad record MAC") {
+		err = errUnencryptedAlert
 	}
 	if c, ok := err.(*Cause); ok {
 		r.Cause, r.Hint = c.Text, c.Hint
