@@ -53,7 +53,8 @@ func (b *binding) bind(ctx context.Context, p *plan.Cluster, names peers) (netip
 	}
 	if !b.chosen.IsValid() {
 		return netip.AddrPort{}, errors.New("cluster: apart from virtual IPs, this host has no address that reaches " +
-			"the nodes in cluster.join; check their names and the network, or set cluster.bind")
+			"the nodes in cluster.join; a virtual IP must be an unused address, not the host's own; otherwise check " +
+			"the nodes' names and the network, or set cluster.bind")
 	}
 	return withBindPort(b.chosen, p), nil
 }

@@ -20,6 +20,11 @@ func CheckServiceFiles(cfg *config.Config, check func() error) (all []HostFindin
 	if u == nil || os.Geteuid() != 0 {
 		return nil
 	}
+	for _, named := range cfg.NamedFiles() {
+		if absolute, err := filepath.Abs(named.File); err == nil && absolute != filepath.Join("/", named.File) {
+			all = append(all, HostFinding{"the weir service would look for " + named.File + " in /", "write " + absolute})
+		}
+	}
 	err := u.impersonate(func() {
 		if err := check(); err != nil {
 			fix := fmt.Sprintf("let the user %s read the file, and keep it outside /home, /root and /tmp", u.user())

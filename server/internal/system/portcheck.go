@@ -13,11 +13,18 @@ import (
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
-// checkPorts reports entrypoints whose port another program uses, or on which the service may not listen.
+// checkPorts reports entrypoints whose address this host lacks, whose port another program uses, or on which the
+// service may not listen.
 func checkPorts(cfg *config.Config, u unit) (all []HostFinding) {
 	unprivileged := Sysctl("net.ipv4.ip_unprivileged_port_start")
 	for _, name := range control.SortedKeys(cfg.EntryPoints) {
 		l := cfg.EntryPoints[name].Listen()
+		if lacksAddress(cfg, l.Addr) {
+			all = append(all, HostFinding{
+				fmt.Sprintf("no interface of this host has the address %s of the entrypoint %s", l.Addr, name),
+				"correct the address, or if it moves between hosts, add it to cluster.addresses",
+			})
+		}
 		taken := slices.DeleteFunc(plan.ListenAddrs(l), func(a netip.AddrPort) bool { return !inUse(l.Network, a) })
 		if len(taken) > 0 {
 			if others := slices.DeleteFunc(portUsers(l.Network, taken), listensForWeir); len(others) > 0 {
@@ -34,6 +41,19 @@ func checkPorts(cfg *config.Config, u unit) (all []HostFinding) {
 		}
 	}
 	return all
+}
+
+// lacksAddress reports whether weir cannot listen on an IP address, because it is neither local nor managed by weir.
+func lacksAddress(cfg *config.Config, ip netip.Addr) bool {
+	for _, a := range plan.VirtualIPs(cfg.Cluster) {
+		if a.Has(ip) {
+			return false
+		}
+	}
+	if !ip.IsValid() || slices.Contains(plan.AnnouncedAddrs(cfg.BGP), ip) {
+		return false
+	}
+	return errors.Is(tryBind("tcp", netip.AddrPortFrom(ip, 0)), syscall.EADDRNOTAVAIL)
 }
 
 // conflictAdvice says what to do about addresses that another program uses.
@@ -60,8 +80,13 @@ func listensForWeir(user string) bool {
 	return strings.HasPrefix(user, "weir") || user == "systemd (PID 1)"
 }
 
-// inUse reports whether another socket prevents binding to an address. It does not listen.
+// inUse reports whether another socket prevents binding to an address.
 func inUse(network string, a netip.AddrPort) bool {
+	return errors.Is(tryBind(network, a), syscall.EADDRINUSE)
+}
+
+// tryBind returns the error of binding a socket to an address. It does not listen.
+func tryBind(network string, a netip.AddrPort) error {
 	kind := syscall.SOCK_STREAM
 	if network == "udp" {
 		kind = syscall.SOCK_DGRAM
@@ -74,11 +99,11 @@ func inUse(network string, a netip.AddrPort) bool {
 	}
 	fd, err := syscall.Socket(family, kind|syscall.SOCK_CLOEXEC, 0)
 	if err != nil {
-		return false
+		return err
 	}
 	defer syscall.Close(fd)
 	if network == "tcp" {
 		_ = syscall.SetsockoptInt(fd, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1) // ignore closed connections
 	}
-	return errors.Is(syscall.Bind(fd, addr), syscall.EADDRINUSE)
+	return syscall.Bind(fd, addr)
 }

@@ -27,3 +27,20 @@ func TestCheckPorts(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckPortsFindsAbsentAddress(t *testing.T) {
+	const absent = "entryPoints: {db: {address: '203.0.113.77:7000'}}\n"
+	for text, want := range map[string]bool{
+		absent: Sysctl("net.ipv4.ip_nonlocal_bind") != 1,
+		absent + "cluster: {bind: '127.0.0.1:7946', addresses: [{address: 203.0.113.77}]}": false,
+		"entryPoints: {a: {address: '127.0.0.9:0'}, b: {address: ':0/udp'}}":               false,
+	} {
+		cfg, err := config.Parse("weir.yaml", []byte(text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := fmt.Sprint(checkPorts(cfg, nil)); strings.Contains(got, "no interface") != want {
+			t.Errorf("%s: got %s, want a missing address: %t", text, got, want)
+		}
+	}
+}

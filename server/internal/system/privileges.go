@@ -134,17 +134,18 @@ func checkFeatures(features []feature, have, had capabilities) error {
 			affected = append(affected, f.name)
 		}
 		missing |= needed &^ have
-		grant |= needed | (f.uses & (have | capNetBindService)) // setcap replaces all capabilities of a file
+		grant |= needed | (f.uses & (have | capNetBindService | capBPF)) // setcap replaces all capabilities of a file
 	}
 	if missing == 0 {
 		return nil
 	}
 	program, _ := os.Executable() // the command is useful without it
 	names := missing.names()
+	added := (missing | (grant & capBPF &^ have)).names()
 	return fmt.Errorf("weir lacks %s, which it needs for %s\n"+
 		"run it as root, or after each installation of the program: sudo setcap %s=+ep %s\n"+
 		"with systemd, weir check --host prints the drop-in to install; in a container, use --user root%s",
 		strings.ToUpper(strings.Join(names, ", ")), strings.Join(affected, " and "),
 		strings.Join(grant.names(), ","), program,
-		strings.ReplaceAll(strings.ToUpper(strings.Join(names, "")), "CAP_", " --cap-add "))
+		strings.ReplaceAll(strings.ToUpper(strings.Join(added, "")), "CAP_", " --cap-add "))
 }

@@ -19,6 +19,7 @@ func TestCheckFeatures(t *testing.T) {
 		{"nothing is used", "", "", 0, network, ""},
 		{"virtual IP", "", virtualIP, capNetAdmin, 0, "lacks CAP_NET_RAW, which it needs for virtual IPs"},
 		{"the command keeps the others", "", virtualIP, capNetAdmin, 0, "setcap cap_net_admin,cap_net_raw=+ep"},
+		{"kept connections", "keepConnections: true", virtualIP, 0, 0, "setcap cap_net_admin,cap_net_raw,cap_bpf=+ep"},
 		{"virtual IP with both", "", virtualIP, network, network | capBPF, ""},
 		{"a fallback at the start", "forwarding: kernel", "", 0, 0, ""},
 		{"a fallback after an upgrade", "forwarding: kernel", "", 0, capNetAdmin, "setcap cap_net_admin=+ep"},
