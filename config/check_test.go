@@ -51,7 +51,7 @@ entryPoints: {a: {address: "80"}, b: {address: "db:80"}, c: {address: ":80/sctp"
 		{"PROXY protocol without trusted peers", `
 entryPoints: {a: {address: ":80", proxyProtocol: {require: true}}}
 `, []string{
-			`2:35: entryPoints.a.proxyProtocol: has no trusted proxies, so every PROXY header is ignored (list the proxies in trustedIPs)`,
+			`2:35: entryPoints.a.proxyProtocol: has no trusted proxies, so every PROXY header is ignored (list the proxies in trustedIPs; ` + sendProxyHint + ")",
 		}},
 		{"networks", `
 entryPoints: {a: {address: ":80", proxyProtocol: {trustedIPs: [10.0.0.0/33, "::1", host]}}}

@@ -31,6 +31,7 @@ func overallWarnings(cfg *Config) Problems {
 		t.warnIfSelfSigned(c)
 	}
 	warnOfPlaintextHTTPS(c)
+	warnOfHTTPOnDatabasePort(c)
 	warnOfUnusedAccessControl(c)
 	warnOfInterference(c)
 	warnOfUnpinnedFlows(c)

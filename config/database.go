@@ -153,3 +153,28 @@ func (l *LoadBalancer) checkRole(c *checker, at string) {
 	}
 	holdDuringFailover(c, at, &l.HoldFor, l.Queue)
 }
+
+// warnOfHTTPOnDatabasePort warns about entrypoints on a database's port that have only HTTP routers.
+func warnOfHTTPOnDatabasePort(c *checker) {
+	if c.cfg.Providers != nil { // a provider may add a TCP router
+		return
+	}
+	onlyHTTP := make(map[string]bool)
+	for _, r := range c.cfg.http().Routers {
+		for _, name := range r.EntryPoints {
+			onlyHTTP[name] = true
+		}
+	}
+	for _, r := range c.cfg.TCP.Routers {
+		for _, name := range r.EntryPoints {
+			delete(onlyHTTP, name)
+		}
+	}
+	for name, e := range c.cfg.EntryPoints {
+		port := e.Listen().First
+		if p := appproto.OnPort("tcp", port); onlyHTTP[name] && p.Database && p.HasPort(port) {
+			c.warnf("entryPoints."+name, "use a TCP router, or an entry of listen with the address "+p.Checks[0]+"://",
+				"has only HTTP routers, but port %d is usually a database's", port)
+		}
+	}
+}

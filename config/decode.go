@@ -93,6 +93,9 @@ func (d *decoder) wrongType(p tree.Path, n *tree.Node, expected string) {
 		hint = "it has " + textfile.NoBreakSpace
 	case n.Kind == tree.Integer && p.Shape == "entryPoints.*.address":
 		hint = fmt.Sprintf(`write ":%s" to listen on that port`, abbreviated(n.Value))
+	case n.Kind == tree.Mapping && strings.HasSuffix(strings.TrimSuffix(p.Shape, "[]"), ".middlewares"):
+		section := cmp.Or(siteOf(p.Shape).protocol, "http")
+		hint = "define the middleware under " + section + ".middlewares.NAME, and write middlewares: [NAME] here"
 	case exampleValues[p.Shape] != "":
 		hint = "write it like " + exampleValues[p.Shape]
 	case expected == "text" && n.Kind != tree.List && n.Kind != tree.Mapping:
@@ -168,14 +171,27 @@ func (d *decoder) structure(p tree.Path, f field, n *tree.Node, v reflect.Value)
 	}
 }
 
+// notAnObject reports a value in place of a mapping of the type t.
+func (d *decoder) notAnObject(p tree.Path, f field, n *tree.Node, t reflect.Type) {
+	message := "expected a map, found " + n.Describe()
+	switch example := objectExample(n, t); {
+	case textfile.FindNoBreakSpace([]byte(n.Value)) >= 0, n.Kind == tree.Null:
+		d.wrongType(p, n, "a map")
+	case f.key == "proxyProtocol":
+		d.report(p, n.Pos, message, sendProxyHint)
+	case example != "":
+		d.report(p, n.Pos, message, "write it like "+example)
+	case n.Kind == tree.Text && f.toggle != "":
+		d.report(p, n.Pos, message, "true means {}, false means absent")
+	default:
+		d.wrongType(p, n, "a map")
+	}
+}
+
 // object decodes a mapping with known keys.
 func (d *decoder) object(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 	if n.Kind != tree.Mapping {
-		if n.Kind == tree.Text && f.toggle != "" {
-			d.report(p, n.Pos, "expected a map, found "+n.Describe(), "true means {}, false means absent")
-			return
-		}
-		d.wrongType(p, n, "a map")
+		d.notAnObject(p, f, n, v.Type())
 		return
 	}
 	d.duplicates(p, n)
@@ -249,15 +265,12 @@ func (d *decoder) unknown(p tree.Path, n *tree.Node, e tree.Entry, fields []fiel
 	if p.Text == "" {
 		keys = append(keys, listenSection)
 	}
-	hint := cmp.Or(misplacedHint(n, fields, e.Key), suggestion(e.Key, keys))
+	hint := cmp.Or(misplacedHint(n, fields, e.Key), siteOf(p.Shape).hint(e.Key, keys))
 	if p.Text == "" && slices.Contains([]string{"routers", "services", "middlewares"}, strings.ToLower(e.Key)) {
 		hint = "it belongs to http, tcp or udp: indent it, and write that above it"
 	}
 	if textfile.FindNoBreakSpace([]byte(e.Key)) >= 0 {
 		hint = "it has " + textfile.NoBreakSpace
-	}
-	if hint == "" && len(keys) > 0 {
-		hint = "known here: " + strings.Join(keys, ", ")
 	}
 	d.report(tree.Path{Text: tree.JoinPath(p.Text, abbreviated(e.Key))}, e.Pos, "unknown key", hint)
 }
@@ -343,6 +356,9 @@ func (d *decoder) items(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 	case n.Provided && n.Kind == tree.Text && n.Value == "": // a label without value
 	case n.Kind == tree.Text && !isObject(v.Type().Elem()), n.Kind == tree.Integer && v.Type().Elem() == statusType:
 		n = n.AsList()
+	case objectExample(n, v.Type().Elem()) != "":
+		d.report(p, n.Pos, "expected a list, found "+n.Describe(), "write it like [ "+objectExample(n, v.Type().Elem())+" ]")
+		return
 	case n.Kind != tree.List:
 		d.wrongType(p, n, "a list")
 		return

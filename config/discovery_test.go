@@ -36,7 +36,7 @@ http: {services: {a: {loadBalancer: {discovery: [{}]}}}}
 			`6:24: tcp.services.c.loadBalancer.discovery: dnsSRV and http are mutually exclusive (write a list with an entry for each)`,
 			`7:9: tcp.services.d.loadBalancer.servers: the service has no servers (add one, such as { address: "10.0.0.1:5432" }, or write discovery)`,
 			`8:36: tcp.services.e.loadBalancer.discovery[0]: expected a map, found the number 5`,
-			`8:40: tcp.services.e.loadBalancer.discovery[1].consul: unknown key (known here: dnsSRV, dns, file, http, ec2)`,
+			`8:40: tcp.services.e.loadBalancer.discovery[1].consul: unknown key (it belongs under providers)`,
 			`9:36: tcp.services.f.loadBalancer.discovery.dsnSRV: unknown key (did you mean "dnsSRV"?)`,
 			`10:35: tcp.services.g.loadBalancer.discovery: expected a map or a list of maps, found the text "x"`,
 			`11:35: tcp.services.h.loadBalancer.discovery: expected a map or a list of maps, found nothing (remove the key, or give it a value)`,

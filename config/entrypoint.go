@@ -98,7 +98,8 @@ type ProxyProtocol struct {
 
 func (p *ProxyProtocol) check(c *checker, at string) {
 	if len(p.TrustedIPs) == 0 && !p.Insecure && !c.brokenWithin(at) {
-		c.fail(at, "has no trusted proxies, so every PROXY header is ignored", "list the proxies in trustedIPs")
+		c.fail(at, "has no trusted proxies, so every PROXY header is ignored",
+			"list the proxies in trustedIPs; "+sendProxyHint)
 	}
 }
 

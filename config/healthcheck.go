@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"fmt"
+	"os"
 	"reflect"
 	"slices"
 	"strings"
@@ -50,7 +51,7 @@ type HealthCheck struct {
 	Steps   []CheckStep `yaml:"steps" json:",omitempty" provider:"yes" doc:"Up to 32 exchanges on one connection, instead of send and expect, for the types tcp, tls and udp."`
 	TLS     *CheckTLS   `yaml:"tls" json:",omitzero" provider:"yes" doc:"Runs the check over TLS and verifies the server's certificate. These settings replace the TLS settings of serversTransport for the check, and do not apply to traffic."`
 
-	PasswordEnv string `yaml:"passwordEnv" json:",omitzero" secret:"no" provider:"no" doc:"Environment variable that contains the user's password, instead of passwordFile."`
+	PasswordEnv string `yaml:"passwordEnv" json:",omitzero" secret:"no" provider:"no" doc:"Environment variable that contains the user's password. If the variable is not set, weir reads passwordFile."`
 	PgpassFile  string `yaml:"pgpassFile" json:",omitzero" secret:"no" provider:"no" doc:"File in the format of PostgreSQL's .pgpass with the password for each server, instead of passwordFile. For the type postgres. weir reads the file again when it changes."`
 
 	Strict bool `yaml:"strict" json:",omitzero" provider:"yes" doc:"Fails a postgres or mysql check without role and query if the server is full or rejects the user. For mysql, a rejected login counts only if user is set."`
@@ -255,8 +256,6 @@ func (h *HealthCheck) checkValues(c *checker, at string) {
 		c.fail(at+".maxLag", "has no effect without role: replica", "")
 	case h.Sentinel != nil && h.Role == "":
 		c.fail(at+".sentinel", "has no effect without role", "add role: primary")
-	case h.PasswordEnv != "" && h.PasswordFile != "":
-		c.fail(at+".passwordEnv", "cannot be combined with passwordFile", "remove one of them")
 	case h.PgpassFile != "" && h.PasswordFile+h.PasswordEnv != "":
 		c.fail(at+".pgpassFile", "cannot be combined with passwordFile or passwordEnv", "remove one of them")
 	case h.PgpassFile != "" && h.Role == "" && h.Query == "":
@@ -299,6 +298,11 @@ func (h *HealthCheck) checkValues(c *checker, at string) {
 // normalize sets the defaults that depend on other keys. family is TCP, UDP or HTTP;
 // for HTTP, the scheme stays empty because the servers determine it.
 func (h *HealthCheck) normalize(family string) {
+	if os.Getenv(h.PasswordEnv) != "" {
+		h.PasswordFile = ""
+	} else if h.PasswordFile != "" {
+		h.PasswordEnv = ""
+	}
 	fast := Duration(500 * time.Millisecond)
 	if h.Type == "ntp" {
 		fast = ntpFastInterval

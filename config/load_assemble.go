@@ -38,6 +38,7 @@ func (a assembly) assemble() (*Config, error) {
 	if len(short.problems) > 0 {
 		return nil, asError(short.problems)
 	}
+	a.warnings = slices.Concat(a.warnings, short.warnings)
 	cfg, err := a.decode()
 	if problems, ok := errors.AsType[Problems](err); ok {
 		short.shortenPaths(problems)

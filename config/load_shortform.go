@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/weirlb/weir/config/internal/tree"
+	"github.com/weirlb/weir/internal/address"
+	"github.com/weirlb/weir/internal/appproto"
 )
 
 // The section listen is a short form. Before the tree is decoded, each of its entries is replaced by an entrypoint, a
@@ -48,6 +50,7 @@ func (k listenerKeys) all() []field {
 type shortForm struct {
 	entries  map[string]string // the entry's path for the path of each generated object
 	problems Problems
+	warnings Problems
 }
 
 // expandListen replaces the section listen of a tree by its long form.
@@ -67,11 +70,15 @@ func expandListen(root *tree.Node) *shortForm {
 		if !s.checkMap(at, e.Value) {
 			continue
 		}
-		long := s.expand(at, e)
-		s.problems = append(s.problems, normalizeKeys(long)...)
-		for _, p := range tree.Merge(root, long) {
-			s.fail(at, e.Pos, p.Path+" is "+p.Message,
-				"an entry of listen defines an entrypoint, a router and a service; choose another name")
+		entries, problems := resolveURLs(at, e)
+		s.problems = append(s.problems, problems...)
+		for _, e := range entries {
+			long := s.expand(at, e)
+			s.problems = append(s.problems, normalizeKeys(long)...)
+			for _, p := range tree.Merge(root, long) {
+				s.fail(at, e.Pos, p.Path+" is "+p.Message,
+					"an entry of listen defines an entrypoint, a router and a service; choose another name")
+			}
 		}
 	}
 	return s
@@ -93,9 +100,9 @@ func (s *shortForm) checkMap(at string, n *tree.Node) bool {
 	return n.Kind == tree.Mapping
 }
 
-// expand returns a document with the three objects of an entry.
+// expand returns a document with the three objects of an entry, which it consumes.
 func (s *shortForm) expand(at string, entry tree.Entry) *tree.Node {
-	written := entry.Value.Clone() // YAML aliases share nodes
+	written := entry.Value
 	written.FixCase("address", "readPort", "allow")
 	listen := listenAddress(written.Get("address"))
 	long := &tree.Node{Kind: tree.Mapping, Pos: entry.Pos}
@@ -132,7 +139,7 @@ func (s *shortForm) expand(at string, entry tree.Entry) *tree.Node {
 			s.refuseEmpty(at, e)
 		case e.Key == "readPort" && keys.readPort != nil:
 		default: // never tolerated, because it may be a misspelling of middlewares
-			s.fail(at+"."+abbreviated(e.Key), e.Pos, "unknown key", unknownListenerKeyHint(written, e.Key, keys.all()))
+			s.fail(at+"."+abbreviated(e.Key), e.Pos, "unknown key", unknownListenerKeyHint(written, e.Key, listen.Network))
 		}
 	}
 	s.completeServers(at, loadBalancer, listen)
@@ -186,53 +193,54 @@ func listenAddress(n *tree.Node) Listen {
 	return substitute
 }
 
-func unknownListenerKeyHint(entry *tree.Node, key string, fields []field) string {
+func unknownListenerKeyHint(entry *tree.Node, key, network string) string {
+	fields := listenerKeysOf(network).all()
 	if hint := misplacedHint(entry, fields, key); hint != "" {
 		return hint
 	}
-	if fieldByKey(listenerKeysOf("udp").all(), key) != nil {
+	site := keySite{listenerShape, network}
+	switch _, below := site.nearest(key); {
+	case !below && fieldByKey(listenerKeysOf("udp").all(), key) != nil:
 		return "only for an address that ends in /udp"
-	}
-	if fieldByKey(listenerKeysOf("tcp").all(), key) != nil {
+	case fieldByKey(listenerKeysOf("tcp").all(), key) != nil:
 		return "only for a TCP address"
 	}
 	var known []string
 	for _, f := range fields {
 		known = append(known, f.key)
 	}
-	if hint := suggestion(key, known); hint != "" {
-		return hint
-	}
-	return "known here: " + strings.Join(known, ", ")
+	return site.hint(key, known)
 }
 
-// completeServers converts the servers that are written as text to maps, and adds the default port.
+// completeServers adds the default port to the servers.
 func (s *shortForm) completeServers(at string, loadBalancer *tree.Node, listen Listen) {
-	loadBalancer.FixCase("servers", "keepPort")
-	servers := loadBalancer.Get("servers")
-	if servers == nil {
-		return
-	}
-	if servers.Kind == tree.Text {
-		*servers = *servers.AsList()
-	}
-	for i, server := range servers.Items {
-		if server.Kind != tree.Mapping {
-			address := server.Clone()
-			*server = tree.Node{Kind: tree.Mapping, Pos: address.Pos}
-			server.Put(tree.Entry{Key: "address", Pos: address.Pos, Value: address})
+	loadBalancer.FixCase("keepPort")
+	keepsPort := loadBalancer.Get("keepPort") != nil
+	protocol := appproto.Unknown
+	loadBalancer.Each("healthCheck.type", func(_ *tree.Node, _ tree.Path, e tree.Entry) {
+		protocol = appproto.Recognize(listen.Network, strings.ToLower(e.Value.Value), nil)
+	})
+	for i, server := range loadBalancer.Get("servers").Elements() {
+		here, n := fmt.Sprintf("%s.servers[%d]", at, i), server.Get("address")
+		if n != nil && address.LooksLikeSRV(n.Value) {
+			name, _, _ := strings.Cut(abbreviated(n.Value), ":")
+			s.warnings = append(s.warnings, n.Pos.Problem(here, "is looked up as a host", "for SRV records, write srv://"+name))
 		}
-		server.FixCase("address")
-		address := server.Get("address")
-		host, ok := hostWithoutPort(address)
+		host, ok := hostWithoutPort(n)
 		if !ok {
 			continue
 		}
-		if listen.First != listen.Last && loadBalancer.Get("keepPort") == nil {
-			s.fail(fmt.Sprintf("%s.servers[%d]", at, i), address.Pos, "has no port, and address has a range of ports",
+		n.Value = net.JoinHostPort(host, strconv.Itoa(int(listen.First)))
+		switch {
+		case keepsPort:
+		case listen.First != listen.Last:
+			s.fail(here, n.Pos, "has no port, and address has a range of ports",
 				"add a port, or set keepPort: true to use the port that the client connected to")
+		case protocol.Database && !protocol.HasPort(listen.First):
+			usual := net.JoinHostPort(host, strconv.Itoa(int(protocol.Ports[0])))
+			s.warnings = append(s.warnings, n.Pos.Problem(here, "has no port, so it gets the port of address",
+				fmt.Sprintf("write %q for the database's standard port, or %q if that is intended", usual, n.Value)))
 		}
-		address.Value = net.JoinHostPort(host, strconv.Itoa(int(listen.First)))
 	}
 }
 
@@ -252,8 +260,23 @@ func (s *shortForm) shortenPaths(problems Problems) {
 	for i, p := range problems {
 		if object, ok := ownerIn(s.entries, p.Path); ok {
 			problems[i].Path = s.entries[object] + strings.TrimPrefix(p.Path, object)
+			problems[i].Hint = shortHint(p, object)
 		}
 	}
+}
+
+// shortHint returns the hint of a problem in a generated object. For a misplaced key, it prefers a place in the entry.
+func shortHint(p Problem, object string) string {
+	parent, key := parentPath(p.Path), p.Path[strings.LastIndexByte(p.Path, '.')+1:]
+	general := strings.HasPrefix(p.Hint, belongs) || strings.HasPrefix(p.Hint, knownHere)
+	if p.Message != "unknown key" || !general {
+		return p.Hint
+	}
+	site := keySite{listenerShape + strings.TrimPrefix(parent, object), siteOf(object).protocol}
+	if where, _ := site.nearest(key); strings.Contains(where, listenSection+".") {
+		return belongs + where
+	}
+	return p.Hint
 }
 
 // listenSchema returns the JSON Schema of the section.
@@ -266,7 +289,7 @@ func listenSchema(s *schemas) map[string]any {
 			properties[f.key] = described(s.of(f.typ, f), f.doc)
 		}
 		properties["servers"] = described(map[string]any{"type": "array", "items": server},
-			"Servers, each as an address or a map. The default port is the port of address.")
+			"Servers, each as an address, a URL or a map. The default port comes from the scheme, or else from address.")
 		entries = append(entries, map[string]any{
 			"type": "object", "properties": properties, "required": []string{"address"}, "additionalProperties": false,
 		})

@@ -12,10 +12,10 @@ vendor: weir
 homepage: https://github.com/weirlb/weir
 license: Apache-2.0
 description: |
-  load balancer for TCP, UDP and HTTP
-  weir routes TCP by TLS server name and HTTP by host, path and more. It reads
-  the configuration language of Traefik v3, checks the health of servers, and
-  reloads without closing connections.
+  highly available load balancer for databases, TCP and UDP
+  weir fronts databases and TCP services, balances UDP, and runs as a highly
+  available tier with virtual IPs, without keepalived or an external store.
+  It also has an HTTP layer, and reads the configuration of Traefik v3.
 
 contents:
   - { src: prefix/bin/weir, dst: /usr/bin/weir }

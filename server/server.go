@@ -53,6 +53,8 @@ type Options struct {
 	// Instance is a name by which the server finds its files in StateDir, even if all its addresses and servers have
 	// changed. Serve uses the configuration's paths by default.
 	Instance string
+	// SpareAdminPorts is the number of following ports to try if the port of admin.address is in use.
+	SpareAdminPorts int
 
 	// dialCA, if set, connects to ACME CAs and DNS servers instead of the system's dialer and proxy.
 	dialCA func(ctx context.Context, network, address string) (net.Conn, error)

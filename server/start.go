@@ -28,7 +28,7 @@ func (s *Server) start(store *instance.Store) error {
 	s.overload.Open(int64(p.Start.MaxMemory), log)
 	defer s.reload.PaceStart(p)()
 	limits := system.ApplyLimits(p, log)
-	ln, err := s.upgrade.ListenAdmin(p.Start.Admin)
+	ln, err := s.upgrade.ListenAdmin(p.Start.Admin, s.options.SpareAdminPorts)
 	if err != nil {
 		return err
 	}

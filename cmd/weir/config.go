@@ -3,6 +3,9 @@ package main
 import (
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -21,8 +24,9 @@ func newCheck() *cobra.Command {
 and warnings. The command does not listen on the entrypoints or connect to servers or providers, so
 it is safe to use while weir runs. It does not detect a server that is down.
 
---host also reports low limits, old versions of Linux and systemd, and ports that other programs use.
-As root, it tries the files with the user and the mounts of the systemd service.
+--host also reports low limits, old versions of Linux and systemd, ports that other programs use,
+and addresses that this host lacks. As root, it tries the files with the user and the mounts of the
+systemd service.
 
 ` + configPathsHelp + "\n" + settingFlagsHelp + `
 
@@ -51,6 +55,7 @@ type checkResult struct {
 	Problems config.Problems `json:"problems"`
 	Warnings config.Problems `json:"warnings"`
 
+	Files      []string                  `json:"files,omitempty"` // the configuration files that were read
 	Hints      []string                  `json:"hints,omitempty"`
 	Host       []server.HostFinding      `json:"host,omitempty"`       // only with --host
 	Forwarding []config.ForwardingChoice `json:"forwarding,omitempty"` // for entrypoints with forwarding: auto
@@ -69,9 +74,12 @@ func check(cmd *cobra.Command, l config.Loader, host bool) error {
 	}
 	if cfg != nil {
 		r.Warnings, r.Forwarding = append(r.Warnings, cfg.Warnings()...), cfg.ForwardingChoices()
+		for _, text := range cfg.Texts() {
+			r.Files = append(r.Files, text.File)
+		}
 	}
 	if r.OK {
-		r.Hints = append(keyHints(cfg), metricsHints(cfg)...)
+		r.Hints = slices.Concat(keyHints(cfg), metricsHints(cfg), unreadHints(cmd, l))
 	}
 	if host && r.OK {
 		r.Host = append(server.CheckHost(cfg), server.CheckServiceFiles(cfg, l)...)
@@ -114,6 +122,27 @@ func printCheck(cmd *cobra.Command, r checkResult, cfg *config.Config) {
 	routers, services := countObjects(cfg)
 	fmt.Fprintf(out, "ok: %s, %s, %s\n",
 		count(len(cfg.EntryPoints), "entrypoint"), count(routers, "router"), count(services, "service"))
+	if len(r.Files) > 0 {
+		fmt.Fprintln(out, "read:", firstOf(r.Files, maxShown))
+	}
+}
+
+// unreadHints names the configurations that a check without arguments has not read, but that the user may have meant.
+func unreadHints(cmd *cobra.Command, l config.Loader) (hints []string) {
+	if cmd.Flags().NArg() > 0 || cmd.Flags().Changed("config") || len(l.Paths) == 0 {
+		return nil
+	}
+	read, _ := os.Stat(l.Paths[0]) // the loader has read it
+	for _, path := range defaultConfigPaths {
+		if other, err := os.Stat(path); err == nil && !os.SameFile(read, other) {
+			hints = append(hints, fmt.Sprintf(`%s is not the default configuration; run "weir check %[1]s"`, path))
+		}
+	}
+	dir := filepath.Dir(l.Paths[0])
+	if entries, _ := os.ReadDir(dir); filepath.IsAbs(dir) && len(entries) > 1 {
+		hints = append(hints, fmt.Sprintf(`the systemd service reads the whole directory; run "weir check %s"`, dir))
+	}
+	return hints
 }
 
 // countObjects returns the numbers of routers and services of all protocols.

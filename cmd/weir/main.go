@@ -77,7 +77,8 @@ func newRoot() *cobra.Command {
 	root := &cobra.Command{
 		Use:   "weir",
 		Short: "A clustered load balancer for databases, TCP, UDP and HTTP",
-		Long: `weir is a clustered load balancer for databases, TCP, UDP and HTTP.
+		Long: `weir is a layer-4 load balancer. It fronts databases and TCP services, balances UDP, and runs as a
+highly available tier with virtual IPs. It also has an HTTP layer.
 
 With -o json, commands print JSON. In a terminal, tables omit columns that do not fit, and use color
 unless NO_COLOR is set. In a pipe, tables have all columns, and call servers backends, like the JSON
@@ -86,7 +87,10 @@ and the metrics. Cells are at least two spaces apart, and new columns are added 
 ` + traefikHelp + `
 
 Exit codes: 0 success, 1 failure, 2 usage error, 3 the admin endpoint is unreachable.`,
-		Example: `  weir proxy --from app.localhost --to :3000
+		Example: `  weir proxy --from postgres://:5432 --to db1,db2,db3
+  weir proxy --from dns://:53 --to ns1,ns2 --allow 192.0.2.0/24
+  weir proxy --from redis://:6379 --to db1,db2 --vip 192.0.2.10 --join lb1,lb2 --key-file cluster.key
+  weir proxy --from app.localhost --to :3000
   weir check weir.yaml
   weir run weir.yaml
   weir status`,
@@ -132,6 +136,8 @@ func normalizeFlag(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 	switch {
 	case strings.EqualFold(name, "configFile"): // Traefik's name
 		return "config"
+	case name == "admin.address":
+		return "admin"
 	case name == "backend":
 		return "server"
 	}
@@ -170,6 +176,8 @@ var commandHints = map[string]string{
 	"validate": `use "weir check FILE"`,
 	"test":     `use "weir check FILE" or "weir routers test URL"`,
 	"init":     `"weir proxy --from ADDRESS --to ADDRESS --print" writes a configuration`,
+	"sessions": `use "weir connections"`,
+	"kill":     `use "weir connections close"`,
 	"untrust":  `use "weir trust --uninstall"`,
 }
 

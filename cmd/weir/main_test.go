@@ -372,7 +372,7 @@ func TestHelpExamples(t *testing.T) {
 				}
 				continue
 			}
-			if example.Flags().Lookup("admin") != nil {
+			if example.Flags().Lookup("token-file") != nil {
 				args = append(args, "--admin", address)
 			}
 			if code, stdout, stderr := weir(args...); code != exitOK {

@@ -134,6 +134,7 @@ func runManual(t *testing.T, block, config string) (ran int) {
 			args[at] = config
 		}
 		code, stdout, stderr := weir(args...)
+		stdout = strings.Replace(stdout, "read: "+config+"\n", "read: weir.yaml\n", 1)
 		var says []string
 		for _, next := range lines[i+1:] {
 			if strings.HasPrefix(next, "$ ") || strings.HasPrefix(next, "# ") {

@@ -14,6 +14,7 @@ import (
 	"github.com/weirlb/weir/cmd/weir/internal/localca"
 	"github.com/weirlb/weir/cmd/weir/internal/proxy"
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/server"
 )
 
 func newProxy() *cobra.Command {
@@ -24,6 +25,7 @@ func newProxy() *cobra.Command {
 server if a connection fails. "weir status" shows failed servers.
 
   --from postgres://:5432     the current primary; also mysql://, redis:// and mongodb://
+  --from rediss://NAME:6380   Redis over TLS, with the local CA unless --to is rediss:// too
   --from dns://:53            DNS over UDP and TCP
   --from tcp://:1883          TCP
   --from udp://:514           UDP
@@ -33,7 +35,10 @@ server if a connection fails. "weir status" shows failed servers.
   --from :8080                plain HTTP for all host names
 
 --to srv://NAME finds the servers by DNS SRV. A server's default port is the standard port of the
-scheme, or for TCP and UDP, the port in --from.
+scheme, or for TCP and UDP, the port in --from. --to also accepts a database's connection URL without
+the password. Health checks then use its user, database and TLS options.
+
+Without --admin, the admin endpoint is on the first free port from 127.0.0.1:9901.
 
 Except for MongoDB, the health check of a database logs in. Without --user and --password-file, it
 reads the variables of the database's client:
@@ -52,13 +57,14 @@ The local CA serves IP addresses, names without a dot, and names that end in .lo
   weir proxy --from redis://:6379 --to db1 --to db2 --vip 192.0.2.10 --join lb1,lb2 --key-file cluster.key
   weir proxy --from app.localhost --to :3000 --to :3001
   weir proxy --from shop.example.com --to :3000 --print > weir.yaml`,
-		Args: noArgs,
+		Args: proxyArgs,
 	}
+	cmd.SetFlagErrorFunc(explainProxyFlag)
 	var o proxy.Options
 	flags := cmd.Flags()
 	from := flags.StringArray("from", nil, "`address` that clients use: [SCHEME://][HOST][:PORT]")
 	flags.StringArrayVar(&o.To, "to", nil, "`address` of a server: [SCHEME://][HOST][:PORT], by default on 127.0.0.1; "+
-		"may be repeated")
+		"may be repeated, or a list with commas")
 	flags.StringVar(&o.Bind, "bind", "", "`IP` address to listen on (default: loopback for localhost, otherwise all)")
 	flags.StringSliceVar(&o.Allow, "allow", nil, "`networks` or addresses of clients, separated by commas (default: all)")
 	httpPort := flags.Int("http-port", 0, "`port` that redirects to HTTPS, or 0 for none "+
@@ -78,15 +84,17 @@ The local CA serves IP addresses, names without a dot, and names that end in .lo
 		if flags.Changed("http-port") {
 			o.HTTPPort = httpPort
 		}
+		o.Settings = changedSettings(cmd)
 		p, err := proxy.New(o)
 		if err != nil {
-			return usage(cmd, err)
+			return explainProxyOptions(cmd, err)
 		}
 		text, err := proxyConfig(p, *printOnly)
 		switch {
 		case err != nil:
 			return err
 		case *printOnly:
+			fmt.Fprint(cmd.ErrOrStderr(), p.Warnings())
 			return printYAML(cmd, text)
 		}
 		if err := p.Prepare(); err != nil {
@@ -95,9 +103,20 @@ The local CA serves IP addresses, names without a dot, and names that end in .lo
 		if !wantsJSON(cmd) {
 			fmt.Fprint(cmd.ErrOrStderr(), p.Describe())
 		}
-		return explainProxyError(serveText(cmd, text, p.Instance()), p)
+		return explainProxyError(serveText(cmd, text, p.Instance()), p, o.Cluster)
 	}
 	return cmd
+}
+
+// changedSettings returns the values of the flags that override configuration keys.
+func changedSettings(cmd *cobra.Command) map[string]string {
+	values := make(map[string]string)
+	for _, s := range config.Settings() {
+		if cmd.Flags().Changed(s.Path) {
+			values[s.Path] = flagValue(cmd, s.Path)
+		}
+	}
+	return values
 }
 
 func addLayer4Flags(cmd *cobra.Command, o *proxy.Options) {
@@ -123,7 +142,7 @@ func proxyConfig(p *proxy.Proxy, printed bool) ([]byte, error) {
 	if p.UsesLocalCA() {
 		ca, err := localca.Open(localCADir(), time.Now())
 		if err == nil {
-			certificate, err = ca.Certificate(p.From.Host, time.Now())
+			certificate, err = ca.Certificate(p.CertificateName(), time.Now())
 		}
 		if err != nil {
 			return nil, err
@@ -140,6 +159,9 @@ func proxyConfig(p *proxy.Proxy, printed bool) ([]byte, error) {
 	return []byte(text), err
 }
 
+// spareAdminPorts lets proxies run side by side, with admin endpoints up to port 9999.
+const spareAdminPorts = 98
+
 // serveText runs weir with a configuration in a temporary file, so that it behaves exactly like "weir run".
 func serveText(cmd *cobra.Command, text []byte, instance string) error {
 	dir, err := os.MkdirTemp("", "weir-proxy-")
@@ -154,26 +176,37 @@ func serveText(cmd *cobra.Command, text []byte, instance string) error {
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		return err
 	}
-	return serveConfig(cmd, config.Loader{Paths: []string{file}, Flags: cmd.Flags()}, instance)
+	o := server.Options{Instance: instance}
+	if !cmd.Flags().Changed("admin") && os.Getenv(adminVariable) == "" {
+		o.SpareAdminPorts = spareAdminPorts
+	}
+	return serveConfig(cmd, config.Loader{Paths: []string{file}, Flags: cmd.Flags()}, o)
 }
 
 // explainProxyError adds the flags that avoid a port which weir cannot listen on.
-func explainProxyError(err error, p *proxy.Proxy) error {
+func explainProxyError(err error, p *proxy.Proxy, cluster proxy.ClusterOptions) error {
 	switch {
 	case errors.Is(err, syscall.EACCES):
 		program, _ := os.Executable()
+		capabilities := "cap_net_bind_service" // setcap replaces all capabilities of a file
+		if len(cluster.VIPs) > 0 {
+			capabilities += ",cap_net_admin,cap_net_raw"
+		}
+		if cluster.KeepConnections {
+			capabilities += ",cap_bpf"
+		}
 		unprivileged := p.From
 		if unprivileged.Port < 1024 {
 			unprivileged.Port += 8000
 		}
-		return fmt.Errorf("%w\nrun it with sudo, or allow low ports once: sudo setcap cap_net_bind_service=+ep %s\n"+
-			"or use only ports from 1024, as in --from %s", err, program, unprivileged)
+		return fmt.Errorf("%w\nrun it with sudo, or allow low ports once: sudo setcap %s=+ep %s\n"+
+			"or use only ports from 1024, as in --from %s", err, capabilities, program, unprivileged)
 	case errors.Is(err, syscall.EADDRINUSE):
 		if command := p.BesideLocalResolver(os.Args); command != "" {
 			return fmt.Errorf("%w\nthis host may need that resolver, so listen on one address:\n  %s", err, command)
 		}
 		return fmt.Errorf("%w\nstop that program, or choose another port with --from, --http-port or "+
-			"--admin.address, or another address with --bind", err)
+			"--admin, or another address with --bind", err)
 	}
 	return err
 }

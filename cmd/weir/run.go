@@ -48,7 +48,7 @@ Exit codes: 0 stopped by a signal, 1 failure, 2 usage error.`,
 		} else if err != nil {
 			return err
 		}
-		return serveConfig(cmd, l, "")
+		return serveConfig(cmd, l, server.Options{})
 	}
 	return cmd
 }
@@ -57,14 +57,15 @@ Exit codes: 0 stopped by a signal, 1 failure, 2 usage error.`,
 const renewalInterval = time.Hour
 
 // serveConfig runs weir until a signal stops it.
-func serveConfig(cmd *cobra.Command, l config.Loader, instance string) error {
+func serveConfig(cmd *cobra.Command, l config.Loader, o server.Options) error {
 	if wantsJSON(cmd) {
 		_ = cmd.Flags().Set("log.format", "json") // accepts any text
 	}
 	log := server.NewLog(cmd.ErrOrStderr())
 	linkOldImageState(log.Logger)
 	defer renewLocalCertificates(log.Logger, renewalInterval)()
-	return server.Serve(l, server.Options{Log: log, Build: build(), Instance: instance})
+	o.Log, o.Build = log, build()
+	return server.Serve(l, o)
 }
 
 // renewLocalCertificates renews the certificates of the local CA now, and then periodically until stop is called. The

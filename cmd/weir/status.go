@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/internal/address"
 )
 
 // maxShown is how many problems or notices weir status prints as text.
@@ -29,9 +31,30 @@ are listed as notices. Problems do not change the exit code; use "weir health" i
 		if err != nil {
 			return err
 		}
-		return printResult(cmd, r, "%s", formatStatus(r, screenOf(cmd.OutOrStdout())))
+		if wantsJSON(cmd) {
+			return printJSON(cmd, r)
+		}
+		text := formatStatus(r, screenOf(cmd.OutOrStdout()))
+		return printResult(cmd, r, "%s%-*s%s\n", text, len(firstLabel.FindString(text)), "instance", describeInstance(cmd, r))
 	}
 	return cmd
+}
+
+// firstLabel matches the first cell of the summary with its padding.
+var firstLabel = regexp.MustCompile(`(?m)^version +`)
+
+// describeInstance says which weir a status is from, because a host may run several.
+func describeInstance(cmd *cobra.Command, r *admin.Status) string {
+	text := fmt.Sprintf("process %d at %s", r.PID, address.Redact(flagValue(cmd, "admin")))
+	entrypoints, _ := fetch(cmd, (*admin.Client).Entrypoints) // the line is useful without them
+	var names []string
+	for _, e := range entrypoints {
+		names = append(names, e.Name+" on "+e.Address)
+	}
+	if len(names) > 0 {
+		text += ", with " + firstOf(names, 3)
+	}
+	return printable(text)
 }
 
 func formatStatus(r *admin.Status, s screen) string {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"encoding/json"
+	"net"
 	"strings"
 	"testing"
 	"time"
@@ -99,5 +100,24 @@ http:
 		if code != tt.code || !strings.Contains(words, tt.want) || (tt.lacks != "" && strings.Contains(words, tt.lacks)) {
 			t.Errorf("weir %s: exit code %d\n%s%s", tt.line, code, stdout, stderr)
 		}
+	}
+}
+
+func TestErrorsShowDeniedUDPClients(t *testing.T) {
+	for _, keys := range []string{"affinity: source", "affinity: none"} {
+		listen := weirtest.FreeAddr(t)
+		address := serve(t, "listen: {a: {address: 'udp://"+listen+"', servers: ['127.0.0.1:1'], allow: 10.0.0.1, "+keys+"}}\n")
+		conn, err := net.Dial("udp", listen)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		if _, err := conn.Write([]byte("hello")); err != nil {
+			t.Fatal(err)
+		}
+		weirtest.Eventually(t, time.Minute, func() bool {
+			_, stdout, _ := weir("errors", "--admin", address)
+			return strings.Contains(stdout, conn.LocalAddr().String()) && strings.Contains(stdout, "not allowed")
+		}, "weir errors names the client")
 	}
 }

@@ -76,7 +76,7 @@ func TestParseProblems(t *testing.T) {
 		{name: "unknown key", document: "log:\n  levle: info\n", want: []string{`x.yaml:2:3: log.levle: unknown key (did you mean "level"?)`}},
 		{name: "far from every key", document: "log: {zzzzzzz: 1}\n", want: []string{`x.yaml:1:7: log.zzzzzzz: unknown key (known here: level, format, failures, path)`}},
 		{name: "wrong types", document: "log: info\nadmin: [a]\nengine: {loops: many, maxConnections: \"5\"}\nentryPoints: {a: {address: 80, asDefault: maybe}}\n", want: []string{
-			`x.yaml:1:6: log: expected a map, found the text "info"`,
+			`x.yaml:1:6: log: expected a map, found the text "info" (write it like { level: info })`,
 			`x.yaml:2:8: admin: expected a map, found a list`,
 			`x.yaml:3:17: engine.loops: expected a whole number, found the text "many"`,
 			`x.yaml:3:39: engine.maxConnections: expected a whole number, found the text "5" (remove the quotes)`,

@@ -3,6 +3,7 @@ package upgrade
 import (
 	"errors"
 	"fmt"
+	"math"
 	"net"
 	"net/netip"
 	"os"
@@ -88,7 +89,8 @@ func (p *Predecessor) Fail(err error) {
 }
 
 // ListenAdmin opens the admin endpoint's socket. It takes over the predecessor's socket if the address is unchanged.
-func (u *Upgrader) ListenAdmin(address string) (ln net.Listener, err error) {
+// If the port is in use, it tries as many of the following ports as spare says.
+func (u *Upgrader) ListenAdmin(address string, spare int) (ln net.Listener, err error) {
 	u.adminAddress = address
 	p, i := u.predecessor, -1
 	if p != nil {
@@ -100,10 +102,23 @@ func (u *Upgrader) ListenAdmin(address string) (ln net.Listener, err error) {
 	} else {
 		ln, err = admin.Listen(address)
 	}
-	if addr, parseErr := netip.ParseAddrPort(address); parseErr == nil {
-		err = system.ExplainListenError(err, "tcp", addr)
+	addr, parseErr := netip.ParseAddrPort(address)
+	if parseErr != nil {
+		return ln, err
 	}
-	return ln, err
+	if !errors.Is(err, syscall.EADDRINUSE) {
+		return ln, system.ExplainListenError(err, "tcp", addr)
+	}
+	for port := int(addr.Port()) + 1; port <= min(int(addr.Port())+spare, math.MaxUint16); port++ {
+		next := netip.AddrPortFrom(addr.Addr(), uint16(port)).String()
+		if ln, err := admin.Listen(next); err == nil {
+			u.log.Warn("the admin endpoint uses another port, because "+address+" is in use", "admin", next,
+				"remedy", "name this instance in commands, as in: weir status --admin "+next)
+			return ln, nil
+		}
+	}
+	return nil, fmt.Errorf("%w; a second weir needs its own admin endpoint, as in --admin 127.0.0.1:%d",
+		system.ExplainListenError(err, "tcp", addr), addr.Port()+1)
 }
 
 // AdminGate returns a channel that is closed when the admin endpoint may serve, or nil if it need not wait. The

@@ -31,7 +31,7 @@ func (p *Proxy) allowList() string {
 
 // openResolverWarning returns a line for a DNS proxy that serves everyone, or "".
 func (p *Proxy) openResolverWarning() string {
-	isDNS := p.From.Scheme == "dns" || p.From.Port == defaultPorts["dns"]
+	isDNS := p.From.Scheme == "dns" || p.From.Port == dnsPort
 	if !isDNS || len(p.options.Allow) > 0 || p.listen.isLoopback() {
 		return ""
 	}

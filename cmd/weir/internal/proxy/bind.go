@@ -11,11 +11,13 @@ import (
 	"syscall"
 )
 
+const dnsPort = 53
+
 // BesideLocalResolver returns a command line that avoids a local resolver on the proxy's port, such as the stub of
 // systemd-resolved. args are the current arguments. It returns "" if there is no such conflict, or no free address.
 func (p *Proxy) BesideLocalResolver(args []string) string {
 	wildcard := p.listen.Host == "" || net.ParseIP(p.listen.Host).IsUnspecified()
-	if !wildcard || p.listen.Port != defaultPorts["dns"] || !errors.Is(tryBind(p.listen), syscall.EADDRINUSE) {
+	if !wildcard || p.listen.Port != dnsPort || !errors.Is(tryBind(p.listen), syscall.EADDRINUSE) {
 		return ""
 	}
 	bind := p.freeAddress()
@@ -25,7 +27,12 @@ func (p *Proxy) BesideLocalResolver(args []string) string {
 	if vips := p.options.Cluster.VIPs; len(vips) > 0 {
 		bind = vips[0]
 	}
-	words := slices.Concat(args, []string{"--bind", bind})
+	return ShellLine(slices.Concat(args, []string{"--bind", bind})...)
+}
+
+// ShellLine quotes words for a shell, and joins them.
+func ShellLine(words ...string) string {
+	words = slices.Clone(words)
 	for i, word := range words {
 		if !shellWord.MatchString(word) {
 			words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"

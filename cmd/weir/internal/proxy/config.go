@@ -106,7 +106,7 @@ certificatesResolvers:
 // certificate and its key; otherwise it must be empty.
 func (p *Proxy) Config(certificate string) (string, error) {
 	if p.options.Cluster.KeepConnections || (!p.From.isHTTP() && p.From.Scheme != "tcp" && p.From.Scheme != "udp") {
-		return p.shortForm(), nil
+		return p.shortForm(certificate), nil
 	}
 	v := struct {
 		Protocol, Entrypoint, Address, HTTPAddress, Rule string
@@ -155,15 +155,6 @@ func (p *Proxy) Config(certificate string) (string, error) {
 	var text strings.Builder
 	err := configTemplate.Execute(&text, v)
 	return text.String() + p.otherSections(), err
-}
-
-// Printed is like Config, but also uses the short form for TCP and UDP. Config cannot: the short form renames the
-// entrypoint, whose name appears in the metrics of existing proxies.
-func (p *Proxy) Printed(certificate string) (string, error) {
-	if p.From.isHTTP() {
-		return p.Config(certificate)
-	}
-	return p.shortForm(), nil
 }
 
 // dnsCheck is the check of name servers. Without a name, it suits both resolvers and authoritative servers.

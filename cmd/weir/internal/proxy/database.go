@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/weirlb/weir/internal/address"
 	"github.com/weirlb/weir/internal/file/textfile"
 )
 
@@ -25,6 +26,9 @@ var databases = map[string]struct{ defaultUser, userVariable, passwordVariable s
 	"redis":    {"default", "", "REDISCLI_AUTH"},
 	"mongodb":  {},
 }
+
+// LogsIn reports whether the health check of a scheme uses a password.
+func LogsIn(scheme string) bool { return databases[scheme].passwordVariable != "" }
 
 func (o DatabaseOptions) check(from Address) error {
 	db, isDatabase := databases[from.Scheme]
@@ -46,21 +50,30 @@ func (o DatabaseOptions) check(from Address) error {
 // login is how the health check logs in. The configuration says only where the password is.
 type login struct {
 	scheme, user, database string
-	file, variable, pgpass string // with the password; at most one is set
-	tls                    string // the value of that key
+	file, variable, pgpass string // with the password
+	tls                    address.TLS
+	ownTLS                 bool // the check uses tls, and traffic does not
 }
 
-// findLogin reads the flags, and then the variables of the database's own client.
+// findLogin reads the flags, then the URLs, and then the variables of the database's own client.
 func findLogin(p *Proxy) (login, error) {
 	o, db := p.options.Database, databases[p.From.Scheme]
-	l := login{scheme: p.From.Scheme, user: cmp.Or(o.User, os.Getenv(db.userVariable)), file: o.PasswordFile}
+	url := p.service.Login
+	l := login{scheme: p.From.Scheme, user: cmp.Or(o.User, url.User, os.Getenv(db.userVariable)), file: o.PasswordFile}
 	if l.file == "" && os.Getenv(db.passwordVariable) != "" {
 		l.variable = db.passwordVariable
+	}
+	tls := p.service.ServerTLS()
+	if l.scheme == "postgres" {
+		tls = postgresTLS(url)
+	}
+	if tls != nil {
+		l.tls, l.ownTLS = *tls, !p.service.OriginatesTLS()
 	}
 	if l.scheme != "postgres" {
 		return l, nil
 	}
-	l.database, l.tls = os.Getenv("PGDATABASE"), postgresTLS()
+	l.database = cmp.Or(url.Database, os.Getenv("PGDATABASE"))
 	if l.file != "" || l.variable != "" {
 		return l, nil
 	}
@@ -76,19 +89,31 @@ func findLogin(p *Proxy) (login, error) {
 	return l, nil
 }
 
-// postgresTLS returns settings that are at least as strict as PGSSLMODE, or "".
-func postgresTLS() string {
-	switch mode, roots := os.Getenv("PGSSLMODE"), os.Getenv("PGSSLROOTCERT"); {
+// postgresTLS returns settings that are at least as strict as the URL's sslmode or else PGSSLMODE, or nil.
+func postgresTLS(url address.Login) *address.TLS {
+	mode, roots := cmp.Or(url.SSLMode, os.Getenv("PGSSLMODE")), cmp.Or(url.RootCA, os.Getenv("PGSSLROOTCERT"))
+	switch {
 	case roots == "system":
-		return "{}"
+		return &address.TLS{}
 	case slices.Contains([]string{"", "disable", "allow", "prefer"}, mode):
-		return ""
-	case roots != "":
-		return "{rootCAs: [" + scalar(roots) + "]}"
-	case mode == "require":
-		return "{insecureSkipVerify: true}"
+		return nil
+	case roots == "" && mode == "require":
+		return &address.TLS{Insecure: true}
+	case roots == "" && url.SSLMode == "":
+		roots = filepath.Join(os.Getenv("HOME"), ".postgresql/root.crt")
 	}
-	return "{rootCAs: [" + scalar(filepath.Join(os.Getenv("HOME"), ".postgresql/root.crt")) + "]}"
+	return &address.TLS{RootCA: roots}
+}
+
+// tlsValue returns the TLS settings in YAML.
+func (l login) tlsValue() string {
+	switch {
+	case l.tls.Insecure:
+		return "{insecureSkipVerify: true}"
+	case l.tls.RootCA != "":
+		return "{rootCAs: [" + scalar(l.tls.RootCA) + "]}"
+	}
+	return "{}"
 }
 
 // roleCheck returns the lines of the health check.
@@ -96,11 +121,11 @@ func (l login) roleCheck(role string) []string {
 	lines := []string{"type: " + l.scheme, "role: " + role}
 	lines = appendKey(lines, "user", l.user)
 	lines = appendKey(lines, "database", l.database)
-	lines = appendKey(lines, "passwordFile", l.file)
 	lines = appendKey(lines, "passwordEnv", l.variable)
+	lines = appendKey(lines, "passwordFile", l.file)
 	lines = appendKey(lines, "pgpassFile", l.pgpass)
-	if l.tls != "" {
-		lines = append(lines, "tls: "+l.tls)
+	if l.ownTLS {
+		lines = append(lines, "tls: "+l.tlsValue())
 	}
 	return lines
 }

@@ -6,13 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"net/netip"
-	"net/url"
 	"os"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/weirlb/weir/internal/address"
 )
 
 // Options are the flags of "weir proxy".
@@ -26,6 +25,8 @@ type Options struct {
 	CAServer   string   // ACME directory; empty means Let's Encrypt
 	Resolvers  []string // DNS servers; empty means those of the system
 	Allow      []string // addresses and networks of clients; nil means all
+
+	Settings map[string]string // values of flags such as --log.level, by key
 
 	Database DatabaseOptions
 	Cluster  ClusterOptions
@@ -44,12 +45,12 @@ func (a Address) hostPort() string { return net.JoinHostPort(a.Host, strconv.Ito
 func (a Address) String() string {
 	host := a.hostPort()
 	if a.isHTTP() || a.Scheme == "srv" {
-		host = strings.TrimSuffix(host, ":"+strconv.Itoa(defaultPorts[a.Scheme]))
+		host = strings.TrimSuffix(host, ":"+strconv.Itoa(address.DefaultPort(a.Scheme)))
 	}
 	return a.Scheme + "://" + host
 }
 
-func (a Address) isHTTP() bool { return slices.Contains(httpSchemes, a.Scheme) }
+func (a Address) isHTTP() bool { return address.IsHTTP(a.Scheme) }
 
 func (a Address) isIP() bool { return net.ParseIP(a.Host) != nil }
 
@@ -64,58 +65,13 @@ func (a Address) isPrivate() bool {
 		slices.ContainsFunc(suffixes, func(s string) bool { return strings.HasSuffix("."+a.Host, s) })
 }
 
-var (
-	defaultPorts = map[string]int{
-		"http": 80, "h2c": 80, "https": 443, "dns": 53, "postgres": 5432, "mysql": 3306, "redis": 6379, "mongodb": 27017,
-	}
-	httpSchemes = []string{"http", "https", "h2c"}
-	aliases     = map[string]string{"postgresql": "postgres", "mariadb": "mysql", "valkey": "redis"}
-	hostName    = regexp.MustCompile(`^[a-z0-9_-]{1,63}(\.[a-z0-9_-]{1,63})*$`)
-)
-
-// parseAddress parses [SCHEME://][HOST][:PORT], or a port alone. It leaves missing parts empty.
-func parseAddress(text string, schemes ...string) (Address, error) {
-	if _, err := strconv.Atoi(text); err == nil {
-		text = ":" + text
-	} else if ip, err := netip.ParseAddr(text); err == nil && ip.Is6() {
-		text = "[" + text + "]"
-	}
-	if !strings.Contains(text, "://") {
-		text = "//" + text
-	}
-	u, err := url.Parse(text)
-	if strings.Contains(text, "@") {
-		return Address{}, errors.New("other users can see credentials in arguments; use --user and --password-file")
-	}
-	if err != nil || u.Host == "" {
-		return Address{}, errors.New("not an address: write [SCHEME://][HOST][:PORT]")
-	}
-	a := Address{Scheme: cmp.Or(aliases[u.Scheme], u.Scheme)}
-	a.Host = strings.TrimSuffix(strings.ToLower(u.Hostname()), ".")
-	a.Port, err = strconv.Atoi(cmp.Or(u.Port(), "0"))
-	switch {
-	case a.Scheme != "" && !slices.Contains(schemes, a.Scheme):
-		list := strings.Replace(strings.Join(schemes, " or "), " or ", ", ", max(len(schemes)-2, 0))
-		return a, fmt.Errorf("the scheme must be %s", list)
-	case strings.Trim(u.Path, "/") != "" || u.RawQuery != "" || u.Fragment != "":
-		return a, errors.New("a path or query needs a configuration file; start with --print")
-	case a.Host != "" && !a.isIP() && !hostName.MatchString(a.Host):
-		return a, fmt.Errorf("%q is not a host name or an IP address", a.Host)
-	case u.Port() != "" && (err != nil || a.Port < 1 || a.Port > 65535):
-		return a, errors.New("the port must be from 1 to 65535")
-	}
-	if a.isIP() {
-		a.Host = net.ParseIP(a.Host).String()
-	}
-	return a, nil
-}
-
 // Proxy is a validated command line with its defaults filled in.
 type Proxy struct {
 	From Address
 	To   []Address
 	SRV  []Address // names of SRV records
 
+	service  *address.Service
 	login    login
 	options  Options
 	listen   Address
@@ -125,13 +81,8 @@ type Proxy struct {
 // New validates the options. The errors name the flag.
 func New(o Options) (*Proxy, error) {
 	p := &Proxy{options: o}
-	if err := p.setFrom(); err != nil {
-		return nil, fmt.Errorf("--from %s: %w", withoutCredentials(o.From), err)
-	}
-	for _, to := range o.To {
-		if err := p.addServer(to); err != nil {
-			return nil, fmt.Errorf("--to %s: %w", withoutCredentials(to), err)
-		}
+	if err := p.setAddresses(); err != nil {
+		return nil, err
 	}
 	if err := cmp.Or(o.Cluster.check(), o.Database.check(p.From), checkAllow(o.Allow)); err != nil {
 		return nil, err
@@ -159,19 +110,42 @@ func New(o Options) (*Proxy, error) {
 	return p, nil
 }
 
-func withoutCredentials(text string) string { return text[strings.LastIndexByte(text, '@')+1:] }
+func (p *Proxy) setAddresses() (err error) {
+	o := p.options
+	servers := make([][]address.Address, len(o.To))
+	for i, text := range o.To {
+		if servers[i], err = address.Parse(text); err != nil {
+			return fmt.Errorf("--to %s: %w", address.Redact(text), err)
+		}
+	}
+	if err := p.setFrom(slices.Concat(servers...)); err != nil {
+		return fmt.Errorf("--from %s: %w", address.Redact(o.From), err)
+	}
+	for i, text := range o.To {
+		for _, server := range servers[i] {
+			if err := p.addServer(server); err != nil {
+				return fmt.Errorf("--to %s: %w", address.Redact(text), err)
+			}
+		}
+	}
+	return nil
+}
 
-func (p *Proxy) setFrom() error {
-	from, err := parseAddress(p.options.From,
-		"https", "http", "tcp", "udp", "dns", "postgres", "mysql", "redis", "mongodb")
+func (p *Proxy) setFrom(servers []address.Address) error {
+	parsed, err := address.ParseOne(p.options.From)
 	if err != nil {
 		return err
 	}
+	if p.service, err = address.NewService(parsed, servers); err != nil {
+		return err
+	}
+	from := Address{p.service.From.Scheme, parsed.Host, p.service.From.Port}
 	if from.Scheme == "" && (from.Port == 80 || (from.Host == "" && from.Port != 443)) {
 		from.Scheme = "http"
 	}
 	from.Scheme = cmp.Or(from.Scheme, "https")
-	from.Port = cmp.Or(from.Port, defaultPorts[from.Scheme])
+	from.Port = cmp.Or(from.Port, address.DefaultPort(from.Scheme))
+	p.service.From.Scheme = from.Scheme
 	p.From, p.listen = from, Address{Host: p.options.Bind, Port: from.Port}
 	switch {
 	case from.Port == 0:
@@ -183,30 +157,26 @@ func (p *Proxy) setFrom() error {
 		p.listen.Host = from.Host
 	case from.isLoopback():
 		p.listen.Host = "127.0.0.1"
-	case from.Host != "" && !from.isHTTP():
-		return errors.New("the host must be an IP address to listen on, or empty")
+	case from.Host != "" && !from.isHTTP() && !p.service.From.TLS:
+		return fmt.Errorf("the host must be an IP address to listen on, or empty, as in %s://:%d", from.Scheme, from.Port)
 	}
 	return nil
 }
 
-func (p *Proxy) addServer(text string) error {
-	schemes := []string{p.From.Scheme}
-	if p.From.isHTTP() {
-		schemes = slices.Clone(httpSchemes)
-	}
-	to, err := parseAddress(text, append(schemes, "srv")...)
+func (p *Proxy) addServer(server address.Address) error {
+	server, err := p.service.Add(server)
 	if err != nil {
 		return err
 	}
-	if to.Scheme == "srv" {
-		if to.Port != 0 || to.isIP() || slices.Contains(p.SRV, to) {
-			return errors.New("list each SRV name once and without a port, as in srv://_dns._udp.example.com")
+	if server.SRV {
+		name := Address{Scheme: "srv", Host: server.Host}
+		if slices.Contains(p.SRV, name) {
+			return errors.New("this SRV name is listed twice")
 		}
-		p.SRV = append(p.SRV, to)
+		p.SRV = append(p.SRV, name)
 		return nil
 	}
-	to.Scheme, to.Host = cmp.Or(to.Scheme, schemes[0]), cmp.Or(to.Host, "127.0.0.1")
-	to.Port = cmp.Or(to.Port, defaultPorts[to.Scheme], p.From.Port)
+	to := Address{server.Scheme, server.Host, cmp.Or(server.Port, p.From.Port)}
 	sameHost := to.Host == p.listen.Host || (p.listen.Host == "" && to.isLoopback()) ||
 		(p.listen.Host == "127.0.0.1" && to.Host == "localhost")
 	switch {
@@ -224,8 +194,13 @@ func (p *Proxy) addServer(text string) error {
 // Instance identifies the proxy across restarts, by the address that it listens on.
 func (p *Proxy) Instance() string { return "proxy " + p.From.Scheme + " " + p.listen.hostPort() }
 
-// UsesLocalCA reports whether the proxy needs a certificate of the local CA for From.Host.
-func (p *Proxy) UsesLocalCA() bool { return p.From.Scheme == "https" && p.From.isPrivate() }
+// UsesLocalCA reports whether the proxy needs a certificate of the local CA for CertificateName.
+func (p *Proxy) UsesLocalCA() bool {
+	return (p.From.Scheme == "https" && p.From.isPrivate()) || p.service.TerminatesTLS()
+}
+
+// CertificateName returns the host name that clients verify.
+func (p *Proxy) CertificateName() string { return cmp.Or(p.From.Host, "localhost") }
 
 func (p *Proxy) usesACME() bool { return p.From.Scheme == "https" && !p.From.isPrivate() }
 
@@ -244,8 +219,16 @@ func (p *Proxy) Describe() string {
 		servers = append(servers, to.String())
 	}
 	text := fmt.Sprintf("Starting a proxy from %s to %s.\n", p.From, strings.Join(servers, ", "))
+	switch {
+	case p.service.TerminatesTLS():
+		text += "Clients use TLS with the name " + p.CertificateName() + ". If the servers use TLS too, write rediss:// in --to.\n"
+	case p.service.OriginatesTLS():
+		text += "Only the servers use TLS. If clients use TLS too, write rediss:// in --from.\n"
+	case p.service.From.TLS:
+		text += "Clients use TLS, which weir passes through to the servers.\n"
+	}
 	if p.UsesLocalCA() {
 		text += "The certificate is from weir's local CA. Run \"weir trust\" once so that clients accept it.\n"
 	}
-	return text + p.login.describe() + p.openResolverWarning()
+	return text + p.login.describe() + p.Warnings()
 }

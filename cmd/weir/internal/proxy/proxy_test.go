@@ -29,9 +29,9 @@ func TestConfig(t *testing.T) {
 		{Options{From: "tcp://:5432", To: []string{"10.0.0.1"}}, []string{"HostSNI", `"10.0.0.1:5432"`, "type: postgres"}, nil},
 		{Options{From: "tcp://10.0.0.9:3306", To: []string{"10.0.0.1"}}, []string{`"10.0.0.9:3306"`, "type: mysql"}, nil},
 		{Options{From: "udp://:53", To: []string{"10.0.0.1"}}, []string{`":53/udp"`, "type: dns"}, []string{"rule"}},
-		{Options{From: "postgresql://:6432", To: []string{"db1", "null:6432"}}, []string{`["db1:5432", "null"]`, "role: primary"}, []string{"replica"}},
-		{Options{From: "mysql://:3306", To: []string{"a", "b"}, Database: DatabaseOptions{3307, 3308, `{{ env "X" }}`, "p"}},
-			[]string{"[a, b]", `":3307"`, "role: replica", "strategy: hrw", "readPort: 3308", "passwordFile: p"}, []string{"{{"}},
+		{Options{From: "postgresql://:6432", To: []string{"db1", "db2:6432"}}, []string{`["db1:5432", "db2:6432"]`, "role: primary"}, []string{"replica"}},
+		{Options{From: "mysql://:3306", To: []string{"a", "null"}, Database: DatabaseOptions{3307, 3308, `{{ env "X" }}`, "p"}},
+			[]string{`[a, "null"]`, `":3307"`, "role: replica", "strategy: hrw", "readPort: 3308", "passwordFile: p"}, []string{"{{"}},
 		{Options{From: "mongodb://:1", Cluster: ClusterOptions{VIPs: []string{"2001:db8::1"}, Join: []string{"a", "srv://_w._tcp.test"}, KeyFile: "k"}},
 			[]string{"type: mongodb", `"2001:db8::1"`, "srv+_w"}, []string{"bind"}},
 		{Options{From: "tcp://:1", Cluster: ClusterOptions{VIPs: []string{"192.0.2.10"}, Join: []string{"a"}, KeyFile: "k", KeepConnections: true}},
@@ -107,8 +107,8 @@ func TestErrors(t *testing.T) {
 		"--to 127.0.0.1:1: this server is listed":  {From: "a", To: []string{":1", "127.0.0.1:1"}},
 		"all servers must use the same scheme":     {From: "a", To: []string{":1", "https://b"}},
 		"--to http://b: the scheme must be udp":    {From: "udp://:53", To: []string{"http://b"}},
-		"--to db: other users can see credentials": {From: "redis://:1", To: []string{"redis://a:se/cret@db"}},
-		"SRV name once and without a port":         {From: "dns://:53", To: []string{"srv://a:53"}},
+		"--to redis://a:@db: an address must not":  {From: "redis://:1", To: []string{"redis://a:se/cret@db"}},
+		"SRV name without a port":                  {From: "dns://:53", To: []string{"srv://a:53"}},
 		"a cluster needs --key-file":               {From: "dns://:53", Cluster: ClusterOptions{Join: []string{"a"}}},
 		"--vip 192.0.2.1/24":                       {From: "dns://:53", Cluster: ClusterOptions{VIPs: []string{"192.0.2.1/24"}}},
 		"--replica-port needs":                     {From: "dns://:53", Database: DatabaseOptions{ReplicaPort: 1}},
@@ -168,7 +168,7 @@ func TestCredentials(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if text := p.shortForm() + p.Describe(); !strings.Contains(text, tt.want) || strings.Contains(text, "se:cr") {
+		if text := p.shortForm("") + p.Describe(); !strings.Contains(text, tt.want) || strings.Contains(text, "se:cr") {
 			t.Errorf("%s: want %q and no password in:\n%s", tt.environment, tt.want, text)
 		}
 		if err := p.Prepare(); err != nil || (tt.variable != "" && os.Getenv(tt.variable) != secret) {

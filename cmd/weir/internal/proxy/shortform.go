@@ -6,10 +6,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/weirlb/weir/internal/address"
 )
 
 // shortForm returns the configuration of a proxy for another protocol than HTTP.
-func (p *Proxy) shortForm() string {
+func (p *Proxy) shortForm(certificate string) string {
 	text := "listen:\n"
 	switch scheme, port := p.From.Scheme, p.From.Port; scheme {
 	case "tcp":
@@ -30,6 +32,10 @@ func (p *Proxy) shortForm() string {
 			text += p.listener(scheme+"-replicas", port, "", p.login.roleCheck("replica"), "strategy: hrw")
 		}
 	}
+	if certificate != "" { // Redis clients often send no server name
+		text += fmt.Sprintf("\ntls:\n  stores:\n    default:\n      defaultCertificate: {certFile: %s, keyFile: %[1]s}\n",
+			scalar(certificate))
+	}
 	return text + p.otherSections()
 }
 
@@ -42,7 +48,7 @@ func (p *Proxy) listener(name string, port int, suffix string, check []string, m
 	var servers []string
 	for _, to := range p.To {
 		server := to.hostPort()
-		if to.Port == port {
+		if to.Port == port && (!address.IsDatabase(to.Scheme) || port == address.DefaultPort(to.Scheme)) {
 			server = to.Host
 		}
 		servers = append(servers, server)
@@ -55,6 +61,12 @@ func (p *Proxy) listener(name string, port int, suffix string, check []string, m
 	}
 	if allow := p.allowList(); allow != "" {
 		lines = append(lines, "allow: "+allow)
+	}
+	if p.service.TerminatesTLS() {
+		lines = append(lines, "tls: {}")
+	}
+	if p.service.OriginatesTLS() {
+		lines = append(lines, "serversTransport: {tls: "+p.login.tlsValue()+"}")
 	}
 	lines = append(lines, more...)
 	if len(check) > 0 {
