@@ -137,6 +137,19 @@ type Move struct {
 	By      string `json:"by,omitempty"` // name of the operator, up to 64 bytes
 }
 
+// Forget is the body of the request to forget a retired node.
+type Forget struct {
+	Node string `json:"node"`
+	By   string `json:"by,omitempty"` // name of the operator, up to 64 bytes
+}
+
+// Forgotten is the response to Forget.
+type Forgotten struct {
+	Node    string   `json:"node"`
+	Acked   []string `json:"acked"`   // members that have forgotten the node
+	Missing []string `json:"missing"` // members that have not confirmed yet
+}
+
 // SetPrimary is the request body to choose the primary or the active server of a service.
 type SetPrimary struct {
 	Service string `json:"service"`

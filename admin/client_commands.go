@@ -36,6 +36,15 @@ func (c *Client) Move(ctx context.Context, m Move) error {
 	return c.do(ctx, http.MethodPost, "/api/v1/move", m, &m)
 }
 
+// Forget makes all nodes forget a node that has failed or left.
+func (c *Client) Forget(ctx context.Context, f Forget) (*Forgotten, error) {
+	var done Forgotten
+	if err := c.do(ctx, http.MethodPost, "/api/v1/forget", f, &done); err != nil {
+		return nil, err
+	}
+	return &done, nil
+}
+
 // SetPrimary makes a server the primary of a service on all nodes. It returns an *APIError with status 404 if there is
 // no such service or server, and 422 if the server does not accept writes.
 func (c *Client) SetPrimary(ctx context.Context, want SetPrimary) (*Ordered, error) {

@@ -519,6 +519,22 @@ paths:
         "422": {$ref: "#/components/responses/Problem"}
         "500": {$ref: "#/components/responses/Problem"}
         "501": {$ref: "#/components/responses/Problem"}
+  /api/v1/forget:
+    post:
+      summary: Make all nodes forget a node that has failed or left. The node can still join again.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/Forget"}}}
+      responses:
+        "200":
+          description: This node has forgotten the node.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Forgotten"}}}
+        "400": {$ref: "#/components/responses/Problem"}
+        "403": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "422": {$ref: "#/components/responses/Problem"}
+        "500": {$ref: "#/components/responses/Problem"}
+        "501": {$ref: "#/components/responses/Problem"}
   /api/v1/keys:
     get:
       summary: Fingerprints of the keys that encrypt traffic between the nodes.
@@ -1583,6 +1599,21 @@ components:
         address: {type: string}
         node: {type: string, description: "node that has it; missing = none, or the member that it is listed for"}
         since: {type: string, format: date-time, description: "since when the node has it"}
+    Forget:
+      description: "Request body to forget a retired node."
+      type: object
+      required: [node]
+      properties:
+        node: {type: string}
+        by: {type: string, description: "name to record for the command, up to 64 bytes"}
+    Forgotten:
+      description: "Response to a request to forget a node."
+      type: object
+      required: [node, acked, missing]
+      properties:
+        node: {type: string}
+        acked: {type: array, items: {type: string}, description: "members that have forgotten the node"}
+        missing: {type: array, items: {type: string}, description: "members that have not confirmed yet"}
     Move:
       description: "Request body to move a virtual IP to another node, and the response to that."
       type: object

@@ -25,6 +25,9 @@ type Commands struct {
 	Keys func(context.Context) (Keys, error)
 	// ChangeKeys changes the keys on all nodes. It must not retain the secret or include it in errors.
 	ChangeKeys func(context.Context, KeyChange) (Keys, error)
+
+	// ForgetNode makes all nodes forget a node that has failed or left.
+	ForgetNode func(context.Context, Forget) (Forgotten, error)
 }
 
 func (s *Server) drain(w http.ResponseWriter, r *http.Request)   { s.setDrained(w, r, true) }

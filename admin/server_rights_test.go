@@ -15,7 +15,7 @@ import (
 var operations = []string{
 	"/api/v1/certificates/renew",
 	"/api/v1/sources/confirm", "/api/v1/primary", "/api/v1/connections/close", "/api/v1/drain", "/api/v1/undrain", "/api/v1/weight",
-	"/api/v1/hold", "/api/v1/release", "/api/v1/move", "/api/v1/log-level",
+	"/api/v1/hold", "/api/v1/release", "/api/v1/move", "/api/v1/forget", "/api/v1/log-level",
 }
 
 // knownOwner is a TCP client that is privileged or not.

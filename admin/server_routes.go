@@ -58,6 +58,7 @@ func (s *Server) routes() []route {
 		{"POST", "/api/v1/hold", rightOperate, s.hold},
 		{"POST", "/api/v1/release", rightOperate, s.release},
 		{"POST", "/api/v1/move", rightOperate, s.move},
+		{"POST", "/api/v1/forget", rightOperate, s.forget},
 		{"GET", "/api/v1/keys", rightRead, s.keys},
 		{"POST", "/api/v1/keys", rightConfigure, s.changeKeys},
 		{"GET", "/api/v1/config", rightRead, s.dumps.pass(s.config)},

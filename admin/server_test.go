@@ -398,7 +398,7 @@ func TestOpenAPISchemasAreTheTypes(t *testing.T) {
 	types := []any{
 		Status{}, Reloads{}, LastReload{}, Loop{}, Connections{}, Flows{}, Memory{}, AccessLog{}, Spans{}, BackendCount{},
 		Entrypoint{}, Router{}, Service{}, Backend{}, HTTPStats{}, HTTP2Stats{}, HTTP3Stats{}, Histogram{}, UDPStats{}, BGPSession{}, BFDSession{}, Source{}, SourceCount{}, RenewCertificates{}, ConfirmSources{}, ConfirmedSources{}, Version{}, WhoAmI{}, Reloaded{}, LogLevel{}, Upgrade{}, Upgraded{}, OldProcess{},
-		Cluster{}, ClusterSent{}, ClusterReceived{}, Member{}, VirtualAddress{}, Move{}, Table{}, TableGroup{}, NameConflict{}, ClusterStatus{},
+		Cluster{}, ClusterSent{}, ClusterReceived{}, Member{}, VirtualAddress{}, Move{}, Forget{}, Forgotten{}, Table{}, TableGroup{}, NameConflict{}, ClusterStatus{},
 		ConfigRecord{}, Rollback{}, Apply{}, ConfigText{}, Applied{}, NodeResult{}, ConfigChanges{}, Drain{}, Weight{}, Steps{}, Ordered{}, StandingOrder{}, Held{}, HeldNode{}, HoldRequest{}, ReleaseRequest{}, Keys{}, KeyChange{}, Certificate{}, CertificateUse{},
 		Finding{}, AffectedService{}, Primary{}, SetPrimary{}, Explanation{}, Verdict{}, ExplainedService{}, ExplainedServer{},
 		Traffic{}, TotalTraffic{}, EntrypointTraffic{}, TrafficPoint{}, Rates{}, ServiceTraffic{}, BackendTraffic{}, Event{}, Failure{}, ClientTraffic{}, Connection{}, CloseConnections{}, ClosedConnections{},

@@ -26,6 +26,7 @@ func (s *Saved) retirePeers(join []string) {
 		s.FormerPeers = slices.Concat(s.FormerPeers, s.Peers)
 		s.FormerPeers = s.FormerPeers[max(0, len(s.FormerPeers)-maxPeers):]
 		s.Peers = nil
+		s.Roster = slices.DeleteFunc(s.Roster, func(k KnownNode) bool { return !k.Forgotten })
 	}
 }
 

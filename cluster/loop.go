@@ -30,6 +30,7 @@ type loop struct {
 	saver          stateSaver
 	sentHeartbeats sentHeartbeats
 	counts         counts
+	roster         roster
 	savedPeers     []Peer // from the state file, not seen since the start
 
 	savedBoot       uint64    // the boot in the state file
@@ -124,6 +125,7 @@ func (l *loop) receive(now time.Time) {
 	}
 	if len(changes) > 0 {
 		l.acceptMembers()
+		l.roster.enroll(l, now)
 	}
 	update := l.applyMessages(now)
 	for _, c := range changes {
@@ -134,7 +136,9 @@ func (l *loop) receive(now time.Time) {
 			l.members.markLeft(c.name, record.Boot)
 		}
 		l.replica.Leave(c.name, now)
+		l.roster.recheck(l, c.name, now)
 	}
+	l.roster.absorb(l, update.Cells, now)
 	update.Members = update.Members || len(changes) > 0
 	l.saver.peers = l.saver.peers || update.Members
 	l.watcher.notify(update)
@@ -344,6 +348,7 @@ func (l *loop) checkSettled(now time.Time) {
 func (l *loop) sweep(now time.Time) {
 	l.swept = now
 	l.members.sweep(now)
+	l.roster.enroll(l, now)
 	for _, key := range l.orders.Sweep(now) {
 		l.replica.Delete(key, now)
 		l.saver.dirty = true
@@ -414,6 +419,7 @@ func (l *loop) stateToSave(now time.Time) Saved {
 	s := Saved{
 		Boot: l.replica.Store().Boot(), Commands: l.orders.All(), Ring: l.keys.keyRing, RingFrom: l.keys.settingsHash,
 		Peers: slices.Clone(l.savedPeers), PeersFrom: joinHash(l.options.Join), FormerPeers: l.former.list(),
+		Roster: l.roster.list(),
 	}
 	for _, p := range l.members.snapshot() {
 		seen := now

@@ -128,7 +128,7 @@ func (r *memberList) set(n *memberlist.Node, now time.Time) {
 	p.meta = parseMeta(n.Meta)
 	if p.state != MemberAlive {
 		p.state, p.since = MemberAlive, now
-		p.ack, p.link = probeAck{}, link{}
+		p.ack, p.link = probeAck{}, link{replied: now}
 		r.alive++
 	}
 	r.markChanged(n.Name)
@@ -157,6 +157,18 @@ func (r *memberList) markLeft(name string, boot uint64) bool {
 		return false
 	}
 	p.state = MemberLeft
+	return true
+}
+
+// remove drops a node, and reports whether it is gone. A node whose departure the loop has not handled yet stays.
+func (r *memberList) remove(name string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	_, changed := r.dirty[name]
+	if p := r.peers[name]; p != nil && (p.state == MemberAlive || changed) {
+		return false
+	}
+	delete(r.peers, name)
 	return true
 }
 

@@ -24,6 +24,7 @@ type MemberView struct {
 	Awareness int           // its memberlist health score: how slowly it responds; 0 = healthy
 	RTT       time.Duration // of probes, moving average; zero: not measured yet
 	Delay     time.Duration // one-way delay of heartbeats from this node to it, moving average; zero: not measured yet
+	NoUDP     bool          // it is alive, but responds to probes only over TCP
 
 	// Deprecated: reports are never ignored for being wrong, so it is false.
 	Distrust bool
@@ -46,7 +47,7 @@ func (n *Node) SetConfig(sum, generation uint64) error {
 // Members returns all current and former members, sorted by name.
 func (n *Node) Members() ([]MemberView, error) {
 	var views []MemberView
-	err := n.do(func(l *loop, _ time.Time) {
+	err := n.do(func(l *loop, now time.Time) {
 		views = append(views, l.view(MemberView{
 			Name: l.options.Node, Addr: l.addr, Self: true, Version: l.options.Version, Awareness: l.score,
 		}))
@@ -54,6 +55,7 @@ func (n *Node) Members() ([]MemberView, error) {
 			views = append(views, l.view(MemberView{
 				Name: p.node.Name, Addr: addrOf(&p.node), State: p.state, Since: p.since, Version: p.meta.version,
 				Awareness: p.link.score, RTT: p.link.rtt, Delay: p.link.delay,
+				NoUDP: p.state == MemberAlive && p.link.lacksUDP(l.timing, l.members.size(), now),
 			}))
 		}
 	})

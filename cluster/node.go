@@ -179,8 +179,10 @@ func (n *Node) connect(keyring *memberlist.Keyring) error {
 func newLoop(n *Node, saved Saved, r keyState, k stateSaver) *loop {
 	l := &loop{
 		Node: n, replica: NewReplica(n.options.Node, saved.Boot), orders: NewOperatorOrders(n.options.Node, saved.Commands),
-		keys: r, saver: k, savedPeers: saved.Peers, savedBoot: saved.Boot,
+		keys: r, saver: k, savedPeers: saved.Peers, savedBoot: saved.Boot, roster: newRoster(saved),
 	}
+	delete(l.roster, n.options.Node)
+	l.roster.publish(l.replica, time.Now())
 	l.saver.dirty = true
 	if k.lost {
 		l.file = fileUnusable

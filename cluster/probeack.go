@@ -92,17 +92,26 @@ type link struct {
 	delay time.Duration // one-way, of heartbeats, moving average
 	score int
 	beat  uint32 // of the last measured heartbeat
+
+	replied time.Time // the last reply over UDP; at first, when the member joined
 }
 
 // add adds a reply. sent is when the heartbeat that it mentions was sent; zero: no longer known.
 func (l *link) add(p probeAck, sent time.Time) {
 	l.rtt = smooth(l.rtt, p.rtt)
 	l.score = p.score
+	l.replied = p.at
 	if !p.known || sent.IsZero() || p.beat == l.beat {
 		return
 	}
 	l.beat = p.beat
 	l.delay = smooth(l.delay, max(0, p.at.Sub(sent)-p.age-p.rtt/2))
+}
+
+// lacksUDP reports whether several probes of a live member must have fallen back to TCP.
+func (l *link) lacksUDP(t timing, members int, now time.Time) bool {
+	longestRound := time.Duration(members*t.awarenessMax) * t.probeInterval
+	return now.Sub(l.replied) > max(t.pushPull, 3*longestRound)
 }
 
 // smooth returns the moving average; the first value counts fully.

@@ -30,7 +30,7 @@ type rejoiner struct {
 
 	seeds      []string
 	resolve    func(ctx context.Context, name string) ([]netip.AddrPort, error)
-	savedPeers []netip.AddrPort // addresses in the state file
+	savedPeers []netip.AddrPort // addresses in the state file; needs mu
 	former     *formerPeers
 	report     func(error) // reports names that cannot be resolved
 
@@ -151,12 +151,21 @@ func (n *Node) Unjoined() map[string]string {
 	return all
 }
 
+// forget stops looking for a node from the state file.
+func (s *rejoiner) forget(addr netip.AddrPort) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.savedPeers = slices.DeleteFunc(s.savedPeers, func(saved netip.AddrPort) bool { return saved == addr })
+}
+
 // remembered returns the addresses of nodes that have not left.
 func (s *rejoiner) remembered() []netip.AddrPort {
 	addrs := map[netip.AddrPort]bool{}
+	s.mu.Lock()
 	for _, addr := range s.savedPeers {
 		addrs[addr] = true
 	}
+	s.mu.Unlock()
 	for _, p := range s.members.snapshot() {
 		addrs[addrOf(&p.node)] = p.state != MemberLeft
 	}

@@ -28,6 +28,8 @@ type Saved struct {
 
 	PeersFrom   string // hash of NodeOptions.Join when Peers was written; empty: unknown
 	FormerPeers []Peer // peers from before a change of NodeOptions.Join
+
+	Roster []KnownNode // includes the nodes that have left or are forgotten
 }
 
 // Peer is another node in the state file.
@@ -47,6 +49,8 @@ type savedFile struct {
 
 	PeersFrom   string `json:"peersFrom,omitempty"`
 	FormerPeers []Peer `json:"formerPeers,omitempty"`
+
+	Roster []KnownNode `json:"roster,omitempty"`
 }
 
 type savedRing struct {
@@ -85,6 +89,7 @@ func (s Saved) Encode() ([]byte, error) {
 	file := savedFile{Format: savedFormat, Boot: s.Boot, Commands: make([]savedOrder, 0, len(s.Commands)), Peers: s.Peers}
 	file.PeersFrom = s.PeersFrom
 	file.FormerPeers = s.FormerPeers
+	file.Roster = s.Roster
 	for _, c := range s.Commands {
 		saved := savedOrder{What: c.Aspect.String(), Service: c.Service, On: c.On, Weight: c.Value, By: c.By, Stamp: c.Stamp, Share: c.Share, Within: c.Within, Over: c.Over}
 		if c.Backend.IsValid() {
@@ -121,10 +126,12 @@ func DecodeSaved(b []byte) (Saved, error) {
 		return Saved{}, fmt.Errorf("%w: %d peers, at most %d", ErrSaved, len(file.Peers), maxPeers)
 	case len(file.FormerPeers) > maxPeers:
 		return Saved{}, fmt.Errorf("%w: %d former peers, at most %d", ErrSaved, len(file.FormerPeers), maxPeers)
+	case len(file.Roster) > maxPeers:
+		return Saved{}, fmt.Errorf("%w: %d known nodes, at most %d", ErrSaved, len(file.Roster), maxPeers)
 	case file.Boot > MaxBoot:
 		return Saved{}, fmt.Errorf("%w: boot %d, at most %d", ErrSaved, file.Boot, uint64(MaxBoot))
 	}
-	s := Saved{Boot: file.Boot, Peers: file.Peers, PeersFrom: file.PeersFrom, FormerPeers: file.FormerPeers}
+	s := Saved{Boot: file.Boot, Peers: file.Peers, PeersFrom: file.PeersFrom, FormerPeers: file.FormerPeers, Roster: file.Roster}
 	for i, peer := range slices.Concat(file.Peers, file.FormerPeers) {
 		if !peer.Addr.IsValid() {
 			return Saved{}, fmt.Errorf("%w: peers[%d]: no address", ErrSaved, i)

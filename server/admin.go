@@ -31,7 +31,7 @@ func (s *Server) adminOptions(access admin.Access) admin.Options {
 		},
 		Commands: admin.Commands{
 			Order: s.operator.Override, Orders: query(s, s.operator.Overrides),
-			Keys: s.node.Keys, ChangeKeys: s.node.ChangeKeys,
+			Keys: s.node.Keys, ChangeKeys: s.node.ChangeKeys, ForgetNode: s.node.Forget,
 		},
 		Holds:          admin.Holds{Hold: s.operator.Hold, Held: query(s, s.operator.HeldServices)},
 		Addresses:      admin.Addresses{MoveAddress: s.announce.MoveVirtualIP},

@@ -16,7 +16,7 @@ import (
 
 func newCluster() *cobra.Command {
 	cmd := &cobra.Command{Use: "cluster", Short: "List nodes, move virtual IPs and rotate cluster keys"}
-	return newParent(cmd, newNodes(), newMove(), newKeys())
+	return newParent(cmd, newNodes(), newMove(), newForget(), newKeys())
 }
 
 func newNodes() *cobra.Command {
@@ -24,24 +24,25 @@ func newNodes() *cobra.Command {
 	return newView(cmd, func(ctx context.Context, c *admin.Client) ([]admin.Member, error) { return c.Members(ctx) })
 }
 
-func newMove() *cobra.Command {
+func newForget() *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "move ADDRESS NODE",
-		Short: "Move a virtual IP to another node",
-		Long: `Move a virtual IP to another node, and wait until that node owns it. No new connection is refused
-during the move. The previous owner serves its open connections until they end or it stops.
-"weir cluster nodes" shows the owners.`,
-		Example: "  weir cluster move 192.0.2.10 lb-2",
-		Args:    argCount(2, 2),
+		Use:        "forget NODE",
+		SuggestFor: []string{"remove", "delete", "leave"},
+		Short:      "Forget a retired node",
+		Long: `Make all nodes forget a node that has failed or left, also after their restarts. Stop the node first.
+If it starts again, it joins as usual. Remove it from cluster.join before the next restart.`,
+		Example: "  weir cluster forget lb-3",
+		Args:    argCount(1, 1),
 	}
 	addAdminFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return call(cmd, func(ctx context.Context, c *admin.Client) error {
-			move := admin.Move{Address: args[0], Node: args[1], By: operator()}
-			if err := c.Move(ctx, move); err != nil {
+			done, err := c.Forget(ctx, admin.Forget{Node: args[0], By: operator()})
+			if err != nil {
 				return err
 			}
-			return printResult(cmd, move, "%s is on %s\n", move.Address, move.Node)
+			acks := confirmations(len(done.Acked), done.Missing, "runs a release with this command")
+			return printResult(cmd, done, "forgot %s%s", done.Node, acks)
 		})
 	}
 	return cmd

@@ -18,7 +18,7 @@ func newDrain() *cobra.Command {
 		Use:   "drain SERVICE [SERVER]",
 		Short: "Stop sending new traffic to a server or service",
 		Long: `Stop sending new connections, requests and UDP flows to a server or service. Open connections
-continue. SERVER alone drains it in all services.
+continue. SERVER alone drains it in all services. The name of a node moves its virtual IPs away.
 
 With --over, weir closes open connections gradually over that time, so that their clients do not all
 reconnect at once. Requests in flight may finish. With --wait, the command returns when no
@@ -45,7 +45,7 @@ connections are left on any node and you can stop the server. It fails if it can
 		drain := admin.Order{Drain: new(true), Over: *over}
 		for _, t := range targets {
 			if err := applyOverride(cmd, t, drain, "drained "+t.String()); err != nil {
-				return err
+				return drainNode(cmd, args, err)
 			}
 		}
 		if *wait {
@@ -76,7 +76,7 @@ drain is active. SERVER alone ends its drain in all services.
 				err = applyOverride(cmd, t, admin.Order{Drain: new(false)}, "undrained "+t.String())
 			}
 		}
-		return err
+		return drainNode(cmd, args, err)
 	}
 	return cmd
 }

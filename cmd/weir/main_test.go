@@ -303,6 +303,7 @@ func TestHelpExamples(t *testing.T) {
 			},
 			Keys:       func(context.Context) (admin.Keys, error) { return admin.Keys{}, nil },
 			ChangeKeys: func(context.Context, admin.KeyChange) (admin.Keys, error) { return admin.Keys{}, nil },
+			ForgetNode: func(context.Context, admin.Forget) (admin.Forgotten, error) { return admin.Forgotten{}, nil },
 		},
 		Holds: admin.Holds{
 			Hold: func(context.Context, admin.Hold) (admin.Held, error) { return admin.Held{}, nil },

@@ -21,7 +21,9 @@ const (
 	TrafficRecord      = 'r'
 	TicketsRecord      = 's'
 	TableRecord        = 't'
+	OfferRecord        = 'u' // server/internal/announce
 	RevisionRecord     = 'v' // server/internal/history
+	ForgottenRecord    = 'x' // cluster/roster.go
 )
 
 // The messages of Node.Broadcast and Node.Send. Node.Signal has no tags; it only carries the election of virtual IPs.

@@ -23,8 +23,17 @@ func (n *Node) Diagnose(l *problem.List) {
 			l.Add(problem.NodeStateUnsaved, "node "+m.Name, "it cannot write its state file")
 		}
 	}
+	members, _ := self.Members() // both calls fail only if the node has stopped
+	known, _ := self.Roster()
+	for _, m := range members {
+		if m.NoUDP {
+			l.Add(problem.NodeNoUDP, "node "+m.Name, "it responds at "+m.Addr.String()+" over TCP, but not over UDP")
+		}
+	}
 	for node, cause := range self.Unjoined() {
-		l.Add(problem.NodeNotJoined, "node "+node, "it has not joined the cluster: "+cause)
+		if !lastNodeAt(known, node).Forgotten {
+			l.Add(problem.NodeNotJoined, "node "+node, "it has not joined the cluster: "+cause)
+		}
 	}
 	summary := state.Cluster.Status()
 	for _, name := range summary.Contested {

@@ -14,6 +14,7 @@ type Kind struct{ Code, Severity, State, Hint string }
 var (
 	NotReady        = Kind{"not-ready", Critical, "down", "see the log for what weir is waiting for"}
 	ReloadFailed    = Kind{"reload-failed", Warning, "failed", `correct the cause (see "weir check"), then reload`}
+	RestartNeeded   = Kind{"restart-needed", Warning, "pending", `restart weir, or run "weir upgrade"`}
 	InvalidObject   = Kind{"invalid-object", Warning, "failed", "correct the file, label or resource"}
 	Overloaded      = Kind{"overloaded", Warning, "warning", "raise the memory limit, or add nodes"}
 	NearLimit       = Kind{"near-limit", Warning, "warning", `raise the limit; see "weir check --host"`}
@@ -42,8 +43,10 @@ var (
 	CertificateExpiring = Kind{"certificate-expiring", Warning, "expiring", "replace or renew the certificate"}
 	CertificateExpired  = Kind{"certificate-expired", Critical, "expired", "replace or renew the certificate"}
 	NodeFailed          = Kind{
-		"node-failed", Warning, "failed", "check the node and the network path to its cluster port",
+		"node-failed", Warning, "failed", `check the node and its cluster port; if it is retired, run "weir cluster forget"`,
 	}
+	NodeNoUDP        = Kind{"node-no-udp", Warning, "failed", "allow UDP on the cluster port, in both directions"}
+	NoStandby        = Kind{"no-standby", Warning, "warning", "start or repair another node before you stop the owner"}
 	NodeNotJoined    = Kind{"node-not-joined", Warning, "failed", "check the node, its cluster port, name and key"}
 	NodeNameConflict = Kind{"node-name-conflict", Warning, "warning", "give each node its own cluster.node"}
 	NodeStateUnsaved = Kind{"node-state-unsaved", Warning, "warning", "check its disk and the file's permissions"}

@@ -77,7 +77,7 @@ func worst(all []admin.Finding) []admin.Finding {
 func rank(code string) int {
 	switch code {
 	case NoPrimary.Code, NoActiveServer.Code, ServiceDown.Code, ServicePanic.Code, ServiceQueueing.Code,
-		ServiceFailing.Code, DatagramsLost.Code:
+		ServiceFailing.Code, DatagramsLost.Code, NoStandby.Code:
 		return 1
 	}
 	return 0
