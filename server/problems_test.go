@@ -111,6 +111,16 @@ func TestOneCauseIsOneProblem(t *testing.T) {
 	}
 }
 
+func TestProblemOfSettingThatNeedsRestart(t *testing.T) {
+	t.Parallel()
+	text := tcpConfig("127.0.0.1:0", weirtest.Refused(t))
+	r := start(t, text)
+	r.mustReload(text + "cluster: { node: a, bind: \"127.0.0.1:7946\" }\n")
+	r.awaitProblems("warning restart-needed configuration")
+	r.mustReload(text)
+	r.awaitProblems()
+}
+
 func TestProblemOfNodeThatNeverJoined(t *testing.T) {
 	t.Parallel()
 	other := weirtest.Refused(t)

@@ -25,7 +25,8 @@ func newReload() *cobra.Command {
 		Use:   "reload",
 		Short: "Reload the configuration files of a running weir",
 		Long: `Reload the configuration files and wait for the result. If they are invalid, the command prints the
-errors and exits with 1, and the active configuration stays unchanged.
+errors and exits with 1, and the active configuration stays unchanged. It also names the changed
+settings that wait for a restart.
 
 A configuration that removes most routers or servers, such as an empty file, needs --yes.
 
@@ -48,8 +49,7 @@ A configuration that removes most routers or servers, such as an empty file, nee
 			if err != nil {
 				return err
 			}
-			return printResult(cmd, map[string]uint64{"generation": generation},
-				"generation %d is active\n", generation)
+			return printReloaded(ctx, c, cmd, generation)
 		})
 	}
 	return cmd
