@@ -66,6 +66,7 @@ type address struct {
 	usable   bool    // the interface is up
 	mac      macAddr // the interface's MAC address; zero if this node cannot drain connections
 	failedAt time.Time
+	failure  string // why the node has stood back at failedAt
 	term     uint64 // the highest known term
 	since    time.Time
 	lease    lease

@@ -24,15 +24,24 @@ func (m *Manager) Diagnose() (all []Diagnosis) {
 		for _, a := range m.elector.addrs {
 			d := m.elector.diagnose(a, now)
 			d.Owned = owned[a.IP]
-			for _, b := range a.group() {
-				if err := m.host.usable(b); err != nil {
-					d.Fault = err.Error()
-				}
-			}
+			d.Fault = m.faultOf(a, now)
 			all = append(all, d)
 		}
 	})
 	return all
+}
+
+// faultOf returns Diagnosis.Fault.
+func (m *Manager) faultOf(a *address, now time.Time) string {
+	for _, b := range a.group() {
+		if err := m.host.usable(b); err != nil {
+			return err.Error()
+		}
+	}
+	if a.role == Standby && now.Sub(a.failedAt) < 2*retryDelay {
+		return a.failure
+	}
+	return a.conditions.Failure
 }
 
 // FailedWitnesses returns the configured witnesses that do not respond.
@@ -46,10 +55,7 @@ func (m *Manager) FailedWitnesses() (all []FailedWitness) {
 }
 
 func (e *Elector) diagnose(a *address, now time.Time) Diagnosis {
-	d := Diagnosis{IP: a.IP, Fault: a.conditions.Failure, Delay: "the nodes have not elected an owner yet"}
-	if a.role == Standby && now.Sub(a.failedAt) < 2*retryDelay {
-		d.Fault = "weir cannot configure the address; it needs CAP_NET_ADMIN and CAP_NET_RAW"
-	}
+	d := Diagnosis{IP: a.IP, Delay: "the nodes have not elected an owner yet"}
 	switch {
 	case e.status.Reason != "":
 		d.Delay = e.status.Reason

@@ -26,7 +26,8 @@ type driverCalls struct {
 	aborted    bool      // the result of the running call is to be ignored
 	due        time.Time // of the next call; zero while a call runs, unless another call must follow at once
 
-	failures, successes int // consecutive
+	failures, successes int    // consecutive
+	failure             string // the last error
 }
 
 // restart makes a call due now. c may be nil.
@@ -101,6 +102,7 @@ func (e *Elector) DriverDone(ip netip.Addr, err error, now time.Time) {
 	case aborted:
 	case err != nil:
 		c.failures++
+		c.failure = err.Error()
 		c.due = now.Add(backoff.Delay(c.failures, firstRetry, lastRetry))
 		if c.failures&(c.failures-1) == 0 { // powers of two
 			e.events = append(e.events, Event{ip, DriverFailed, "", err.Error()})

@@ -313,11 +313,12 @@ func (e *Elector) moveRequested(a *address, now time.Time) bool {
 }
 
 // Failed records that this node cannot own an address for now: adding it has failed, or capabilities are missing.
-func (e *Elector) Failed(ip netip.Addr, now time.Time) {
+func (e *Elector) Failed(ip netip.Addr, cause error, now time.Time) {
 	a := e.find(ip)
 	if a == nil {
 		return
 	}
+	a.failure = "weir cannot configure the address: " + cause.Error()
 	a.failedAt, a.wantedSince, a.querying = now, time.Time{}, false
 	if a.role != Standby {
 		e.release(a, "", "it cannot be added to the interface", now)

@@ -486,6 +486,7 @@ func (e *Elector) resolveByARP(a *address, now time.Time) (kept bool) {
 		const reason = "only a node that cannot reach this node has a usable server for it"
 		e.suspend(a, Event{Kind: Yielded, Reason: reason}, now)
 		a.failedAt = now // gives the other node time to take the address
+		a.failure = reason
 		return false
 	}
 	return true

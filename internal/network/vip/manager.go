@@ -1,6 +1,7 @@
 package vip
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -70,6 +71,8 @@ type host interface {
 	refresh(all []Address)
 	// usable returns why the address cannot be added to an interface, or nil.
 	usable(a Address) error
+	// testAccess returns the addresses that this process would not be able to add or to announce, with the reasons.
+	testAccess(all []Address) map[netip.Addr]error
 	// has reports whether the address is on an interface. leased is false if weir did not add it.
 	has(ip netip.Addr) (present, leased bool)
 	// assign adds the address, or renews its lease.
@@ -613,18 +616,18 @@ func (m *Manager) assign(a Action, decided time.Time) {
 		m.elector.Renewed(a.IP, extension, began) // a slow job is not a pause, and this host does not answer yet
 		return
 	}
-	failed := false
+	var failed error
 	for _, b := range a.group() {
 		err := m.host.assign(b, m.elector.timers.lease+extension)
 		m.logError("assign", b, err)
-		failed = failed || err != nil
+		failed = cmp.Or(failed, err)
 	}
 	m.chores.load.record(began, time.Now(), len(m.chores.renewals) == 0)
 	switch {
-	case !failed:
+	case failed == nil:
 		m.elector.Renewed(a.IP, extension, began)
 	case a.Kind == Take:
-		m.elector.Failed(a.IP, began)
+		m.elector.Failed(a.IP, failed, began)
 	}
 }
 
@@ -660,7 +663,7 @@ func (m *Manager) query(group []Address, mark macAddr) {
 			for i, r := range results {
 				m.logError("send an ARP or NDP query for", group[i], r.err)
 				if errors.Is(r.err, syscall.EPERM) { // announcing would fail too
-					m.elector.Failed(group[0].IP, now)
+					m.elector.Failed(group[0].IP, r.err, now)
 					return
 				}
 				answered, known = answered || r.answered, known && r.err == nil

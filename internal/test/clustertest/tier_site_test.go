@@ -246,9 +246,12 @@ protocol bfd { interface "*" { interval 300 ms; multiplier 3; }; }
 }
 
 // paths returns how many nodes the router sends traffic to.
-func (c *tier) paths() int {
+func (c *tier) paths() int { return strings.Count(c.route(), "via ") }
+
+// route returns the router's route to the common address.
+func (c *tier) route() string {
 	family := map[bool]string{false: "-4", true: "-6"}[c.ipv6]
-	return strings.Count(c.on(c.site.client, "", "ip", family, "route", "show", c.site.address.String()), "via ")
+	return c.on(c.site.client, "", "ip", family, "route", "show", c.site.address.String())
 }
 
 // hasPrependedPath reports whether a node announces a longer AS path, as it does for 5 s after its servers have recovered.

@@ -161,6 +161,9 @@ func runTier(t *testing.T, binary string, seed uint64) {
 			return
 		}
 	}
+	if c.size > 1 {
+		c.killWhenVouched(rand.New(rand.NewPCG(seed, 2)))
+	}
 }
 
 // steps returns a function for each step. It draws the step when that is due, because the possible events change.

@@ -34,6 +34,7 @@ type coverage struct {
 // addressGroup is a set of addresses that have the same entrypoints.
 type addressGroup struct {
 	virtual, announced []netip.Addr
+	ports              []string // see portsOf
 	services           []*service
 	coverage           vip.Coverage // as last measured
 	probing            bool         // a service has no usable server yet, and a first health check is pending
@@ -54,7 +55,7 @@ func (c *coverage) setPlan(p *plan.Plan) bool {
 		})
 		id := strings.Join(names, "\n")
 		if byEntrypoints[id] == nil {
-			g := new(addressGroup)
+			g := &addressGroup{ports: portsOf(p, names)}
 			for _, key := range p.ServicesOf(names) {
 				if c.services[key] == nil {
 					c.services[key] = cmp.Or(before[key], newService(key))
@@ -107,18 +108,16 @@ func (c *coverage) measure(t *topology.Topology, q *vip.ProbeRequests, now time.
 
 // measure counts the served and missing services of the group.
 func (g *addressGroup) measure(q *vip.ProbeRequests, now time.Time) {
-	inUse, wanted := len(g.announced) > 0, time.Time{}
+	var wanted time.Time
 	for _, ip := range g.virtual {
-		inUse, wanted = inUse || q.Owned[ip], control.Later(wanted, q.Wanted[ip])
+		wanted = control.Later(wanted, q.Wanted[ip])
 	}
 	g.coverage, g.probing = vip.Coverage{}, false
 	for _, s := range g.services {
 		switch s.state {
 		case serviceServed:
 			g.coverage.Served++
-			if inUse {
-				s.ensureProbed(now)
-			}
+			s.ensureProbed(now)
 			if !wanted.IsZero() && !g.coverage.Confirmed && g.coverage.Served <= maxProbedAtOnce {
 				g.coverage.Confirmed = s.confirm(wanted, now)
 			}

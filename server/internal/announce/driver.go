@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"os/exec"
 	"time"
 
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/file/textfile"
 	"github.com/weirlb/weir/internal/network/vip"
 	"github.com/weirlb/weir/internal/network/vip/driver"
 )
@@ -42,6 +44,18 @@ func driverFunc(c *config.AddressDriver) driver.Func {
 		return awsDriver(c.AWS)
 	}
 	return driver.Command(c.Command)
+}
+
+// checkDriver tests as much of a driver, which may be nil, as is possible without moving its address.
+func checkDriver(c *config.AddressDriver) (err error) {
+	switch {
+	case c == nil:
+	case c.Hetzner != nil:
+		_, err = textfile.Read(c.Hetzner.TokenFile, textfile.MaxSize)
+	case len(c.Command) > 0:
+		_, err = exec.LookPath(c.Command[0])
+	}
+	return err
 }
 
 func withTimeout(limit config.Duration, f func(context.Context) error) func(context.Context) error {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weirlb/weir/admin"
+	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/problem"
 )
 
@@ -17,14 +18,17 @@ func (a *Announcer) Diagnose(l *problem.List) {
 	a.local.diagnose(l)
 	a.rings.diagnose(l)
 	a.provided.diagnose(l)
-	m := a.manager.Load()
-	if m == nil {
+	m, self := a.manager.Load(), a.node.Current()
+	if m == nil || self == nil {
 		return
 	}
+	tier := newRedundancy(self.Name, self.Others(), readOffers(self), m.Candidates())
+	tier.diagnose(l, plan.AnnouncedAddrs(a.topology.View().Plan.BGP))
 	for _, w := range m.FailedWitnesses() {
 		l.Add(problem.WitnessDown, "witness "+w.IP.String(), w.Reason)
 	}
 	for _, d := range m.Diagnose() {
+		d.Owned = d.Owned || tier.unheardOwner(d.IP) != ""
 		d = a.provided.explain(d)
 		switch object := "virtual IP " + d.IP.String(); {
 		case !d.Owned:

@@ -1,0 +1,175 @@
+package announce
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/weirlb/weir/internal/network/vip"
+	"github.com/weirlb/weir/server/internal/problem"
+)
+
+// maxReasons limits the nodes that one problem describes.
+const maxReasons = 4
+
+// redundancy finds the addresses that depend on one node. It does no I/O.
+type redundancy struct {
+	nodes    []string          // the members first
+	absences map[string]string // see node.Member.Others
+	offers   map[string]offers // by node
+	virtual  map[netip.Addr]vip.Candidates
+}
+
+func newRedundancy(self string, others map[string]string, o map[string]offers, virtual map[netip.Addr]vip.Candidates) *redundancy {
+	nodes := append(slices.Collect(maps.Keys(others)), self)
+	slices.SortFunc(nodes, func(a, b string) int { return cmp.Or(cmp.Compare(others[a], others[b]), cmp.Compare(a, b)) })
+	return &redundancy{nodes: nodes, absences: others, offers: o, virtual: virtual}
+}
+
+// diagnose adds one problem for all addresses that lack a standby for the same reasons.
+func (r *redundancy) diagnose(l *problem.List, announced []netip.Addr) {
+	type cause struct{ kind, reasons string }
+	affected := make(map[cause][]netip.Addr)
+	check := func(kind string, ip netip.Addr, owner string) {
+		if c := (cause{kind, r.reasons(ip, owner)}); c.reasons != "" {
+			affected[c] = append(affected[c], ip)
+		} else {
+			r.comparePorts(l, ip, owner)
+		}
+	}
+	for ip := range r.virtual {
+		if owner := r.owner(ip); owner != "" { // otherwise the problem is vip-no-owner
+			check("virtual IP", ip, owner)
+		}
+	}
+	for _, ip := range announced {
+		if _, elected := r.virtual[ip]; !elected {
+			check("BGP address", ip, r.bestAnnouncer(ip))
+		}
+	}
+	for c, addrs := range affected {
+		object := c.kind + " " + slices.MinFunc(addrs, netip.Addr.Compare).String()
+		if len(addrs) > 1 {
+			object += fmt.Sprintf(" and %d more", len(addrs)-1)
+		}
+		l.Add(problem.NoStandby, object, "no other node could take over: "+c.reasons)
+	}
+}
+
+// comparePorts reports the nodes that lack a port of the owner. Such a node may get the clients although another node
+// has the port, because neither the election nor routers consider ports.
+func (r *redundancy) comparePorts(l *problem.List, ip netip.Addr, owner string) {
+	for _, name := range r.nodes {
+		o, owners := r.offers[name][ip], r.offers[owner][ip]
+		if o == nil || owners == nil || o.Fault != "" {
+			continue
+		}
+		if port := o.missingPort(owners); port != "" {
+			l.Add(problem.NodesDiffer, "node "+name, "unlike "+owner+", it does not listen on port "+port)
+		}
+	}
+}
+
+// owner returns the owner of a virtual IP, even if its heartbeats do not arrive, or "".
+func (r *redundancy) owner(ip netip.Addr) string {
+	return cmp.Or(r.virtual[ip].Owner, r.unheardOwner(ip))
+}
+
+// unheardOwner returns a member that owns a virtual IP and whose heartbeats do not arrive, or "".
+func (r *redundancy) unheardOwner(ip netip.Addr) string {
+	for _, name := range r.nodes {
+		_, heard := r.virtual[ip].Obstacles[name]
+		if o := r.offers[name][ip]; o != nil && o.Owns && !heard {
+			return name
+		}
+	}
+	return ""
+}
+
+// bestAnnouncer returns the node that serves most at a BGP address, or "".
+func (r *redundancy) bestAnnouncer(ip netip.Addr) (best string) {
+	for _, name := range r.nodes {
+		o := r.offers[name][ip]
+		if o != nil && o.Fault == "" && (best == "" || r.offers[best][ip].shortfall(o) != "") {
+			best = name
+		}
+	}
+	return best
+}
+
+// reasons returns why no node could replace an owner. It returns "" if one could, or if the tier has only one node.
+func (r *redundancy) reasons(ip netip.Addr, owner string) string {
+	var all []string
+	for _, name := range r.nodes {
+		if name == owner || len(r.nodes) == 1 {
+			continue
+		}
+		obstacle := r.obstacle(name, ip, owner)
+		if obstacle == "" {
+			return ""
+		}
+		all = append(all, name+" "+obstacle)
+	}
+	if len(all) > maxReasons {
+		all = append(all[:maxReasons], fmt.Sprintf("and %d more", len(all)-maxReasons))
+	}
+	return strings.Join(all, "; ")
+}
+
+// obstacle returns why a node could not replace an owner, or "". Offers have the details, but heartbeats are more
+// recent, and earlier releases send them too.
+func (r *redundancy) obstacle(name string, ip netip.Addr, owner string) string {
+	o := r.offers[name][ip]
+	candidates, elected := r.virtual[ip]
+	byHeartbeat, heard := candidates.Obstacles[name]
+	switch {
+	case r.absences[name] != "":
+		return r.absences[name]
+	case o == nil && r.offers[name] != nil:
+		return vip.Unconfigured
+	case o == nil && !elected:
+		return "has not reported its routes; it is starting, or runs an earlier release"
+	case o != nil && o.Fault != "":
+		return "reports: " + o.Fault
+	case elected && !heard:
+		return vip.Unheard
+	case elected && candidates.Owner == "":
+		return "cannot replace " + owner + ", which " + vip.Unheard
+	}
+	return cmp.Or(o.shortfall(r.offers[owner][ip]), byHeartbeat)
+}
+
+// shortfall returns what an offer lacks in comparison with another, or "". Both may be nil.
+func (o *offer) shortfall(other *offer) string {
+	if o == nil || other == nil {
+		return ""
+	}
+	if port := o.missingPort(other); port != "" {
+		return "does not listen on port " + port
+	}
+	for _, service := range o.Missing {
+		if len(other.Missing) < maxMissing && !slices.Contains(other.Missing, service) {
+			return "has no usable server of service " + service
+		}
+	}
+	if o.Served < other.Served {
+		return fmt.Sprintf("serves only %d of %d services", o.Served, other.Served)
+	}
+	return ""
+}
+
+// missingPort returns a port that only the other offer has, or "".
+func (o *offer) missingPort(other *offer) string {
+	if slices.Equal(o.Ports, other.Ports) {
+		return ""
+	}
+	for _, port := range other.Ports {
+		if _, found := slices.BinarySearch(o.Ports, port); !found {
+			return port
+		}
+	}
+	return ""
+}

@@ -1,0 +1,127 @@
+package announce
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/weirlb/weir/internal/network/bgp"
+	"github.com/weirlb/weir/server/internal/node"
+	"github.com/weirlb/weir/server/internal/plan"
+)
+
+const selfCheckInterval = 500 * time.Millisecond
+
+// selfCheck keeps checking whether this node could serve its addresses, and publishes the result as offers.
+type selfCheck struct {
+	announcer *Announcer
+	member    *node.Member // that has the published offers
+	published []*offer
+}
+
+// Start implements control.Starter.
+func (a *Announcer) Start() {
+	if a.topology.Plan().Start.Cluster != nil {
+		a.loop.Every(selfCheckInterval, (&selfCheck{announcer: a}).run)
+	}
+}
+
+func (s *selfCheck) run(time.Time) {
+	a := s.announcer
+	self := a.node.Current()
+	if self == nil || !a.loop.Phase().Serving() {
+		return
+	}
+	var list []*offer
+	if m := a.manager.Load(); m != nil {
+		faults, owned := m.Faults(), m.ProbeRequests().Owned
+		for _, c := range a.topology.View().Plan.AddressConfigs {
+			if err := checkDriver(c.Driver); err != nil {
+				faults[c.IP()] = "its driver cannot run: " + err.Error()
+			}
+		}
+		if !a.loop.Call(func() { list = s.collect(faults, owned) }) {
+			return
+		}
+	}
+	if self == s.member && reflect.DeepEqual(list, s.published) {
+		return
+	}
+	if publishOffers(self, list) == nil { // otherwise the next check retries
+		s.member, s.published = self, list
+	}
+}
+
+// collect returns the offers, given the state of the virtual IPs. It runs on the control goroutine.
+func (s *selfCheck) collect(faults map[netip.Addr]string, owned map[netip.Addr]bool) (list []*offer) {
+	a := s.announcer
+	var sessions []bgp.State
+	if a.routes.speaker != nil {
+		sessions = a.routes.speaker.States()
+	}
+	for _, ip := range plan.AnnouncedAddrs(a.topology.Plan().BGP) {
+		faults[ip] = cmp.Or(faults[ip], s.routeFault(ip, sessions))
+	}
+	type state struct {
+		fault string
+		owns  bool
+	}
+	for _, g := range a.coverage.groups {
+		var missing []string
+		for _, o := range g.coverage.Missing[:min(len(g.coverage.Missing), maxMissing)] {
+			missing = append(missing, o.Name)
+		}
+		byState := make(map[state]*offer)
+		for _, ip := range slices.Concat(g.virtual, g.announced) {
+			key := state{faults[ip], owned[ip]}
+			o := byState[key]
+			if o == nil {
+				o = &offer{Owns: key.owns, Fault: key.fault, Ports: g.ports, Served: g.coverage.Served, Missing: missing}
+				byState[key] = o
+				list = append(list, o)
+			}
+			o.Addrs = append(o.Addrs, ip)
+		}
+	}
+	return list
+}
+
+// routeFault returns why no router has this node's route to an address, or "".
+func (s *selfCheck) routeFault(ip netip.Addr, sessions []bgp.State) string {
+	a := s.announcer
+	carries := func(session bgp.State) bool { return session.Up && session.Peer.Addr().Is4() == ip.Is4() }
+	_, sent := a.routes.sent[ip]
+	switch hostErr := mapOf(&a.local.faults)[ip]; {
+	case a.loop.Phase().Stopping():
+		return "stopping"
+	case !slices.ContainsFunc(sessions, carries):
+		return "it has no BGP session over " + ipVersion(ip)
+	case hostErr != nil && mapOf(&a.local.wanted)[ip]:
+		return hostErr.Error()
+	case !sent:
+		return "it does not announce the route yet"
+	}
+	return a.provided.conditions(ip).Failure
+}
+
+// portsOf returns the ports of entrypoints, such as 53/udp or 5000-5009/tcp.
+func portsOf(p *plan.Plan, entrypoints []string) (ports []string) {
+	for _, name := range entrypoints {
+		e := p.Entrypoints[name]
+		first, last := e.Addrs[0].Port(), e.Addrs[len(e.Addrs)-1].Port()
+		text := fmt.Sprint(first)
+		if last != first {
+			text += fmt.Sprint("-", last)
+		}
+		if e.UDP == nil {
+			ports = append(ports, text+"/tcp")
+		} else {
+			ports = append(ports, text+"/udp")
+		}
+	}
+	slices.Sort(ports)
+	return ports
+}
