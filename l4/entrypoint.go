@@ -28,6 +28,7 @@ type EntrypointOptions struct {
 	Offload           bool // leave routed connections to the kernel where possible; see Server.SetOffload
 	KeepConnections   bool // with Offload, connect to servers from the virtual IP, so that connections can move with it
 	WaitWhenFull      bool // at a connection limit, leave new connections in the kernel's queue
+	ReportClients     bool // report new connections to the sweeper; see Server.SetSweeper
 }
 
 // ProxyOptions say from which peers a PROXY protocol header is accepted.
@@ -176,6 +177,7 @@ func (d *acceptor) Accept(ln *eventloop.Listener, fd int, from netip.AddrPort) {
 		d.refuse(fd, from, errOverloaded)
 	case d.reserved || d.entrypoint.admit(set):
 		d.reserved = false
+		d.worker.newClients.add(d.worker, ln, set.ReportClients)
 		d.worker.newConn().begin(set, ln, fd, from)
 	case atLimit(d.entrypoint.Active(), set.MaxConnections):
 		d.refuse(fd, from, errEntrypointFull)

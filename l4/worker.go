@@ -40,6 +40,7 @@ type worker struct {
 	openCancels int             // PostgreSQL CancelRequests in progress
 	offload     *offload.Worker // nil until SetOffload
 	sweeper     *sweep.Sweeper  // nil until SetSweeper
+	newClients  newClients
 
 	batcher      *eventloop.Batcher // for all UDP sockets; nil until there is one
 	udpListeners []*udpListener     // including those that are closing

@@ -180,6 +180,7 @@ type Listener struct {
 	accepting bool // acceptUpTo is running
 	held      bool // see Hold
 	closed    bool
+	acks      ackMode
 	pauses    atomic.Int64
 }
 

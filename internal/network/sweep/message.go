@@ -15,6 +15,7 @@ import (
 const (
 	messageKind    = clustertag.Sweep
 	messageVersion = 1
+	recentVersion  = 2 // the same format, for the clients of Sweeper.Accepted
 	messageHeader  = 17
 	maxMessage     = 1100 // the limit of a cluster's datagram
 	maxRecord      = 1 + 2*(16+2) + 16
@@ -80,7 +81,7 @@ func decode(b []byte) (records []record, err error) {
 	if len(b) < messageHeader || len(b) > maxMessage || b[0] != messageKind {
 		return nil, errMessage
 	}
-	if b[1] != messageVersion {
+	if b[1] != messageVersion && b[1] != recentVersion {
 		return nil, nil
 	}
 	for b = b[messageHeader:]; len(b) > 0; {

@@ -58,6 +58,8 @@ type Sweeper struct {
 	hasClients atomic.Bool
 	absence    absence
 	sockets    Lister
+	accepted   chan End
+	recent     recentClients
 
 	dialing sync.Map      // the servers for which a goroutine runs
 	dials   chan struct{} // a semaphore
@@ -75,6 +77,7 @@ func New(o Options) *Sweeper {
 		return flows != nil && flows.Failed(server)
 	}
 	s := &Sweeper{options: o, ledger: newLedger(failed), dials: make(chan struct{}, maxDials)}
+	s.accepted = make(chan End, maxUnsent)
 	s.sockets.States = Unfinished
 	s.addrs.Store(new(map[netip.Addr]Presence))
 	return s
@@ -137,7 +140,11 @@ func (s *Sweeper) Receive(b []byte) bool {
 	if err != nil {
 		s.options.Log.Debug("cluster: invalid message about connections", "error", err)
 	}
-	s.ledger.receive(records, s.addresses(), time.Now())
+	if err == nil && b[1] == recentVersion {
+		s.recent.add(records, time.Now())
+	} else {
+		s.ledger.receive(records, s.addresses(), time.Now())
+	}
 	return true
 }
 
@@ -167,6 +174,7 @@ func (s *Sweeper) Import(state State) {
 // Run works until the context ends.
 func (s *Sweeper) Run(ctx context.Context) {
 	defer s.running.Wait()
+	s.running.Go(func() { s.reportAccepted(ctx) })
 	for backoff.Sleep(ctx, roundInterval) == nil {
 		s.round(ctx, &s.running)
 	}
@@ -187,6 +195,7 @@ func (s *Sweeper) round(ctx context.Context, running *sync.WaitGroup) {
 	err := errors.Join(s.inspectHost(time.Now()), s.verifyReturned(), s.verifySockets())
 	if s.gained.Swap(false) {
 		s.ledger.inherit(s.addresses(), time.Now())
+		s.ledger.lose(time.Now(), s.recent.take(s.addresses(), time.Now())...)
 	}
 	w := s.ledger.plan(s.addresses(), time.Now())
 	for server, ends := range w.servers {

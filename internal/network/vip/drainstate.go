@@ -279,17 +279,6 @@ func (n *interfaces) sawForwarded(a Address, other macAddr) (found bool, err err
 	return found, err
 }
 
-func (n *interfaces) withholdResets(ips []netip.Addr) error {
-	if len(ips) > 0 {
-		n.filtering.Store(true)
-		return n.resets.Load(func(c *nft.Contents) { dropResets(c, ips) })
-	}
-	if n.filtering.Swap(false) {
-		return n.resets.Remove()
-	}
-	return nil
-}
-
 func (n *interfaces) release(a Address) error {
 	return errors.Join(n.remove(a, func(int) bool { return true }), n.removeRules(a))
 }

@@ -35,8 +35,10 @@ type interfaces struct {
 	observed chan Observation                    // packets about virtual IPs; dropped when full
 
 	rules       nft.Host
-	resets      *nft.Table      // see resetFilter
-	filtering   atomic.Bool     // the kernel may have that table
+	resets      *nft.Table          // see resetFilter
+	filtering   atomic.Bool         // the kernel may have that table
+	filtered    map[netip.Addr]bool // by the last call of withholdResets
+	sweeper     *sweep.Sweeper
 	acceptLocal func() error    // see acceptLocalOnLoopback
 	tables      map[string]bool // from listRules
 	sockets     sweep.Lister
@@ -65,7 +67,7 @@ func newInterfaces(o Options) host {
 	n := &interfaces{
 		log: o.Log, observed: make(chan Observation, maxQueued), segments: make(map[int]*segment),
 		drains: make(map[netip.Addr]drainState), supported: make(map[int]bool), subnets: make(recentSubnets),
-		assigned: make(map[netip.Addr][]int), sockets: sweep.Lister{States: sweep.Connected},
+		assigned: make(map[netip.Addr][]int), sockets: sweep.Lister{States: sweep.Connected}, sweeper: o.Sweeper,
 	}
 	n.rules.Log = o.Log
 	n.acceptLocal = sync.OnceValue(acceptLocalOnLoopback)

@@ -125,12 +125,14 @@ func dropResets(c *nft.Contents, ips []netip.Addr) {
 		Name: "leaving", Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookPostrouting,
 		Priority: nftables.ChainPriorityRef(afterSNAT),
 	})
-	for _, unspecified := range []netip.Addr{netip.IPv4Unspecified(), netip.IPv6Unspecified()} {
+	for _, unspecified := range unspecifiedAddrs {
 		family, name := nft.FamilyOf(unspecified), fmt.Sprint("addresses", unspecified.BitLen())
 		other := func(ip netip.Addr) bool { return ip.Is4() != unspecified.Is4() }
 		set := addExpiringSet(c, name, family, filterExpiry, slices.DeleteFunc(slices.Clone(ips), other))
-		c.Rule(chain, nft.IsProtocol(syscall.IPPROTO_TCP), nft.HasFlags(nft.RST|nft.ACK, nft.RST),
-			nft.Equals(nft.Meta(expr.MetaKeyNFPROTO), byte(family.Table)), []expr.Any{family.LoadSource()}, isIn(set), drop)
+		isWithheld := slices.Concat(nft.IsProtocol(syscall.IPPROTO_TCP), nft.HasFlags(nft.RST|nft.ACK, nft.RST),
+			nft.Equals(nft.Meta(expr.MetaKeyNFPROTO), byte(family.Table)), []expr.Any{family.LoadSource()}, isIn(set))
+		c.Rule(chain, isWithheld, recordWithheld(c, family))
+		c.Rule(chain, isWithheld, drop)
 	}
 }
 

@@ -5,11 +5,13 @@ package clustertest
 import (
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"net/http"
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
@@ -118,6 +120,28 @@ func TestReturningNodeClosesResetSessions(t *testing.T) {
 	weirtest.Await(t, soon, func() string {
 		return output(t, former, "ss", "-Htn", "state", "established", "sport", fmt.Sprint(frontPort))
 	})
+}
+
+// Clients that only wait must get a reset, even if they have connected just before their node died.
+func TestNewClientsOfDeadNodeAreReset(t *testing.T) {
+	t.Parallel()
+	c, network, _ := newAddressPair(t)
+	former := c.owner(alone, c.nodes...)
+	c.openSessions() // resolves the neighbors
+	// Without TCP keepalive and retransmissions, only a probe can reveal the loss.
+	open := c.openSessions()
+	for _, conn := range open {
+		if err := errors.Join(conn.(*net.TCPConn).SetKeepAlive(false), conn.SetDeadline(time.Now().Add(soon))); err != nil {
+			t.Fatal(err)
+		}
+	}
+	time.Sleep(500 * time.Millisecond) // their age, which is too short for two listings
+	cutOff(network, former)
+	for _, conn := range open {
+		if _, err := io.Copy(io.Discard, conn); !errors.Is(err, syscall.ECONNRESET) {
+			t.Errorf("client %v: %v, want a reset", conn.LocalAddr(), err)
+		}
+	}
 }
 
 func TestChangedMACAddressIsAnnounced(t *testing.T) {

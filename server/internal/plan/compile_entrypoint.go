@@ -38,6 +38,8 @@ func (c *compiler) entrypoint(name string, e *config.EntryPoint) Entrypoint {
 	})
 	p.NonLocal = p.NonLocal || slices.Contains(AnnouncedAddrs(c.cfg.BGP), listen.Addr.Unmap())
 	p.NonLocal = p.NonLocal || objectid.FromLoadBalancer(name)
+	hasVirtualIPs := c.cfg.Cluster != nil && (len(c.cfg.Cluster.Addresses) > 0 || objectid.FromLoadBalancer(name))
+	p.Options.ReportClients = hasVirtualIPs && (p.NonLocal || !listen.Addr.IsValid() || listen.Addr.IsUnspecified())
 	if proxy := e.ProxyProtocol; proxy != nil {
 		p.Options.Proxy = l4.ProxyOptions{Trusted: trusted(proxy.TrustedIPs, proxy.Insecure), Require: proxy.Require}
 	}
