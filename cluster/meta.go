@@ -8,12 +8,17 @@ const metaVersion = 1
 // meta is the metadata that memberlist distributes for a node. memberlist panics if it is larger than 512 bytes. It
 // does not change while the node runs.
 type meta struct {
-	boot    uint64
-	version string
+	boot      uint64
+	version   string
+	lifelines bool // its release accepts them
 }
 
 func (m meta) encode() []byte {
-	return appendString(binary.AppendUvarint([]byte{metaVersion}, m.boot), m.version[:min(len(m.version), maxVersion)])
+	b := appendString(binary.AppendUvarint([]byte{metaVersion}, m.boot), m.version[:min(len(m.version), maxVersion)])
+	if m.lifelines {
+		b = append(b, lifelineMark)
+	}
+	return b
 }
 
 // parseMeta reads metadata. If it comes from an unknown release, the result is empty.
@@ -26,5 +31,6 @@ func parseMeta(b []byte) meta {
 	if r.err != nil || (m.version != "" && nameError(m.version, maxVersion) != nil) {
 		return meta{}
 	}
+	m.lifelines = len(r.rest) > 0 && r.rest[0] == lifelineMark
 	return m
 }

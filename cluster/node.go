@@ -91,7 +91,7 @@ func New(options NodeOptions) (*Node, error) {
 	n.timing, _ = o.Profile.timing()
 	n.room = packetSize - packetOverhead - len(o.label())
 	n.ctx, n.stop = context.WithCancel(context.Background())
-	n.assemble(meta{boot: saved.Boot, version: o.Version}.encode())
+	n.assemble(meta{boot: saved.Boot, version: o.Version, lifelines: true}.encode())
 	if err := n.connect(r.memberlistKeys); err != nil {
 		n.stop()
 		return nil, err

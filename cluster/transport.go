@@ -38,6 +38,8 @@ type meteredTransport struct {
 	running sync.WaitGroup
 	once    sync.Once
 
+	lifelines lifelines
+
 	inbound  atomic.Int64
 	unread   atomic.Int64
 	rejected atomic.Uint64 // connections closed because of maxInbound
@@ -167,6 +169,7 @@ func (t *meteredTransport) DialAddressTimeout(to memberlist.Address, timeout tim
 func (t *meteredTransport) Shutdown() (err error) {
 	t.once.Do(func() {
 		close(t.closing)
+		t.lifelines.close()
 		err = t.NodeAwareTransport.Shutdown()
 		close(t.stop)
 		t.running.Wait()
@@ -188,6 +191,12 @@ func (c *inboundConn) Read(b []byte) (int, error) {
 		return 0, errUnread
 	}
 	n, err := c.Conn.Read(b)
+	if n == 1 && b[0] == lifelineMark && c.held.Load() == 0 {
+		c.release()
+		c.transport.lifelines.serve(c.Conn)
+		_ = c.Close()
+		return 0, errLifeline
+	}
 	c.held.Add(int64(n))
 	c.transport.unread.Add(int64(n))
 	c.transport.received.streamBytes.Add(uint64(n))
@@ -203,11 +212,16 @@ func (c *inboundConn) Write(b []byte) (int, error) {
 
 // Close implements net.Conn.
 func (c *inboundConn) Close() error {
+	c.release()
+	return c.Conn.Close()
+}
+
+// release stops counting the connection toward the limits.
+func (c *inboundConn) release() {
 	c.once.Do(func() {
 		c.transport.unread.Add(-c.held.Load())
 		c.transport.inbound.Add(-1)
 	})
-	return c.Conn.Close()
 }
 
 // outboundConn is a connection to another node.

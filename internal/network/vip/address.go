@@ -102,6 +102,9 @@ type address struct {
 	rivalSince    time.Time // since when another node also owns it; zero if none does
 	preemptions   []time.Time
 
+	vacancy vacancy
+	remnant remnant
+
 	acquisition acquisition // only with a driver
 	conditions  Conditions
 

@@ -92,6 +92,10 @@ func (e *Elector) Observe(s Observation, now time.Time) {
 		a.drain.confirmed = now
 		return
 	}
+	if now.Before(a.remnant.until) && s.Mark == (macAddr{}) && a.role == Owner && a.conflict.first.IsZero() {
+		a.remnant.answered = now
+		return
+	}
 	a.answeredBy = s.From
 	if a.role != Owner || (now.Before(a.overlapUntil) && !a.hasDeafHolder(now)) {
 		return

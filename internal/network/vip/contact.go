@@ -30,7 +30,7 @@ type Contact struct {
 
 // trackContact finds the addresses on whose networks this node receives nothing.
 func (e *Elector) trackContact(now time.Time) {
-	alone := len(e.live(now)) == 0
+	alone := len(e.live(now)) == 0 && now.Sub(e.lastCrash) > peerTimeout // the news of a crash came over the network
 	hears := !alone
 	for _, a := range e.addrs {
 		heard := now.Sub(a.contact.Heard) <= witnessTimeout && a.contact.Heard.Sub(e.lastHeartbeat) > heartbeatMargin

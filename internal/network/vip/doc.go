@@ -8,7 +8,7 @@
 // Every node sends a Heartbeat several times a second, with the addresses that it owns and whether it can take more.
 // When a node falls silent, all others choose the same new owner for each of its addresses: the first preferred node,
 // or else the node with the fewest addresses. Before that node takes an address, it checks that no host still answers
-// for it.
+// for it. Evidence that a process or a host has died shortens the wait (suspicion.go).
 //
 // A node with more addresses than fit into a heartbeat sends their state only when it changes (table.go), and a hash
 // replaces the number of addresses in the choice of an owner.

@@ -161,6 +161,9 @@ func (e *Elector) claim(now time.Time) {
 		if owner == nil && a.advertised.Node != 0 {
 			e.changed = true // peers take the address only when no node sees an owner
 		}
+		if owner != nil {
+			a.vacancy.until = time.Time{}
+		}
 		if owner != nil && c.Role == Leaving && c.Node == e.id && e.status.Ready && a.available(now) {
 			e.takeOver(a, now) // the previous owner keeps serving until it sees this
 			continue
@@ -204,7 +207,8 @@ func (e *Elector) patience(now time.Time) time.Duration {
 
 // want begins, continues or ends the attempt to take a free address.
 func (e *Elector) want(a *address, wanted bool, now time.Time) {
-	e.withholdResets(a, a.drain.serving() || (wanted && forwarder{e, a, now}.waits())) // while the query runs
+	imminent := wanted || a.vacancy.hears || now.Before(a.vacancy.until)
+	e.withholdResets(a, a.drain.serving() || (imminent && forwarder{e, a, now}.waits())) // while the query runs
 	if !wanted {
 		a.wantedSince = time.Time{}
 		return
@@ -214,6 +218,8 @@ func (e *Elector) want(a *address, wanted bool, now time.Time) {
 	}
 	if a.Driver != nil {
 		e.claimWithDriver(a, now)
+	} else if now.Before(a.vacancy.until) {
+		e.takeOver(a, now)
 	} else if !a.querying && !now.Before(a.nextQuery) {
 		a.querying = true
 		ask := Action{Kind: Query, Address: a.Address}
@@ -252,6 +258,7 @@ func (e *Elector) QueryDone(ip netip.Addr, answered, known bool, now time.Time) 
 		return
 	}
 	a.querying = false
+	detector{e, now}.queryDone(a, known && !answered)
 	a.nextQuery = now.Add(max(queryInterval, time.Duration(e.wanted)*requeryGap))
 	if a.wantedSince.IsZero() {
 		return // another node owns the address, or will
@@ -281,6 +288,7 @@ func (e *Elector) takeOver(a *address, now time.Time) {
 		reason, from = "", p.name
 	}
 	a.drain = drain{}
+	a.vacancy = vacancy{}
 	a.answeredBy = macAddr{}
 	a.freeSince = time.Time{}
 	forwarder{e, a, now}.begin(from)
@@ -318,6 +326,7 @@ func (e *Elector) Failed(ip netip.Addr, cause error, now time.Time) {
 	if a == nil {
 		return
 	}
+	a.vacancy = vacancy{}
 	a.failure = "weir cannot configure the address: " + cause.Error()
 	a.failedAt, a.wantedSince, a.querying = now, time.Time{}, false
 	if a.role != Standby {

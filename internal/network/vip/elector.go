@@ -130,6 +130,8 @@ type Elector struct {
 	isolation     isolation
 	lastHeartbeat time.Time // from any peer; at first, the start of this Elector
 	lastDeaf      time.Time // when this node last received nothing from any host
+	lastCrash     time.Time // when the crash of a peer was last confirmed
+	surveyDue     bool      // other hosts must be queried at once; see suspicion.go
 	joins         bool      // see Options.Joins
 	hasClients    bool      // see viewClients
 	arrivals      int       // how often a peer has appeared, returned or restarted
@@ -275,6 +277,7 @@ func (e *Elector) Tick(now time.Time) {
 		e.renewals = now
 	}
 	e.changed = e.changed || (e.hasTable() && e.table.resendDue(now))
+	detector{e, now}.run()
 	e.selectInline(now)
 	e.count()
 	e.trackContact(now)
@@ -474,6 +477,9 @@ func (e *Elector) resolveByARP(a *address, now time.Time) (kept bool) {
 		a.restartAnnouncements(now)
 	}
 	forwarder{e, a, now}.maintain()
+	if a.role == Owner && a.remnant.correct(now) {
+		e.emit(Announce, a)
+	}
 	if reason := e.detectConflict(a, now); reason != "" {
 		e.suspend(a, Event{Kind: Yielded, Reason: reason}, now)
 		return false

@@ -19,6 +19,8 @@ type Eligibility struct {
 	Ready    bool
 	Reason   string    // why the node is not ready
 	Services *Services // nil while another process serves; the last reported values then remain
+
+	Upgrading bool // another process would continue if this process died
 }
 
 // SetEligibility sets whether this node may own addresses.

@@ -44,7 +44,7 @@ func (m *Manager) publishTenure(a *address, taking bool, now time.Time) {
 		return
 	}
 	t := Tenure{
-		Role: a.role, Taking: taking, Claims: a.claims, Until: now.Add(m.elector.timers.timeout), lists: a.former.loaded.lists,
+		Role: a.role, Taking: taking, Claims: a.claims, Until: now.Add(m.elector.timers.earliest), lists: a.former.loaded.lists,
 	}
 	if owner, _ := m.elector.owner(a, now); owner != nil && a.role == Standby {
 		t.Other = owner.name

@@ -446,6 +446,9 @@ func (m *Manager) elect(now time.Time) {
 	m.batch = nil
 	m.elector.backlog = len(m.jobs)
 	m.elector.Tick(now)
+	if m.elector.surveyDue {
+		m.surroundings.survey(now)
+	}
 	m.apply(now)
 	if !m.stopping {
 		m.sessions.update(now)
@@ -526,7 +529,7 @@ func (m *Manager) flush(now time.Time) {
 // apply executes the elector's actions. If a heartbeat is due, it sends one and publishes the state.
 func (m *Manager) apply(now time.Time) {
 	m.flush(now)
-	if m.detached || (!m.changed && now.Sub(m.sent) < HeartbeatInterval) {
+	if m.detached || (!m.changed && now.Sub(m.sent) < HeartbeatInterval-tickInterval/2) {
 		return
 	}
 	m.send(now)

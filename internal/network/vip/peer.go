@@ -23,6 +23,7 @@ type peer struct {
 	epochSince  time.Time // first heartbeat of its current process
 	readySince  time.Time // zero if it is not ready
 	lastMove    uint32    // ID of its last move request
+	suspicion   suspicion
 }
 
 func (p *peer) fresh(now time.Time) bool { return !now.After(p.freshUntil) }
@@ -137,6 +138,7 @@ func (e *Elector) Receive(from string, hb *Heartbeat, now time.Time) (news bool)
 	if news {
 		for _, a := range e.addrs {
 			a.learn(p)
+			a.noticeMissedOwner(p, now)
 			if returned && p.owns(a.IP) {
 				e.supersede(a, now)
 			}
@@ -174,6 +176,14 @@ func (a *address) learn(p *peer) {
 	a.drainers = setMember(a.drainers, p, c.Role < Owner && p.drainMAC(a.IP) != macAddr{})
 }
 
+// noticeMissedOwner attracts the clients again if a standby's term shows that another node has had the address.
+func (a *address) noticeMissedOwner(p *peer, now time.Time) {
+	if c, _ := p.claim(a.IP); a.role == Owner && len(a.holders) == 0 && c.Term > a.term {
+		a.term = c.Term
+		a.restartAnnouncements(now)
+	}
+}
+
 // setMember adds a peer to a list that is sorted by name, or removes it.
 func setMember(sorted []*peer, p *peer, member bool) []*peer {
 	switch i, found := slices.BinarySearchFunc(sorted, p, byName); {
@@ -199,6 +209,7 @@ func (e *Elector) accept(p *peer, hb *Heartbeat, now time.Time) {
 	if p.upSince.Equal(now) || p.epochSince.Equal(now) {
 		e.arrivals++
 	}
+	p.suspicion.refute(p.epochSince.Equal(now), now)
 	p.Heartbeat, p.lastSeen = hb, now
 	p.freshUntil = now.Add(e.timers.timeout)
 	if !hb.deaf() {

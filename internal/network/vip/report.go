@@ -16,6 +16,7 @@ const (
 	flagKnowsPenalties = 2
 	flagListsSessions  = 4
 	flagWitnessSilent  = 8
+	flagSole           = 16
 
 	// Limits that keep a Report within one packet.
 	maxRequested = 48
@@ -40,6 +41,7 @@ type Report struct {
 	KnowsPenalties bool // the node's release takes AddressReport.TrackPenalty into account
 	ListsSessions  bool // the node's release lists the sessions of its drains, and sets WitnessSilent
 	WitnessSilent  bool // see WitnessState.Silent
+	Sole           bool // no other process would continue, and the node's release expects the takeovers of suspicion.go
 }
 
 // listsSessions is false for a legacy node, whose report is nil.
@@ -146,7 +148,7 @@ func (e *Elector) Report() *Report {
 	e.seq++
 	r := &Report{
 		Epoch: e.epoch, Seq: e.seq, Requested: e.requested, KnowsPenalties: true, ListsSessions: true,
-		WitnessSilent: e.isolation.Silent,
+		WitnessSilent: e.isolation.Silent, Sole: !e.status.Upgrading,
 	}
 	for i, a := range e.inline {
 		if a.exclusive() {
@@ -183,6 +185,9 @@ func (r *Report) Encode() []byte {
 	}
 	if r.WitnessSilent {
 		flags |= flagWitnessSilent
+	}
+	if r.Sole {
+		flags |= flagSole
 	}
 	b = append(b, flags, byte(len(r.Addresses)))
 	for _, a := range r.Addresses {
@@ -227,6 +232,7 @@ func DecodeReport(b []byte) (*Report, error) {
 	r.KnowsPenalties = flags&flagKnowsPenalties != 0
 	r.ListsSessions = flags&flagListsSessions != 0
 	r.WitnessSilent = flags&flagWitnessSilent != 0
+	r.Sole = flags&flagSole != 0
 	for range in.count(maxInline) {
 		r.Addresses = append(r.Addresses, AddressReport{
 			ID: uint32(in.id()), Shortfall: uint16(in.uvarint(servesNothing)),

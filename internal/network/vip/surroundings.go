@@ -51,13 +51,18 @@ func (s *surroundings) update(now time.Time) {
 			e.SetConnectivity(ip, connectivity)
 		}
 	}
-	if now.Sub(s.queried) < witnessInterval-tickInterval/2 {
-		return
+	if now.Sub(s.queried) >= witnessInterval-tickInterval/2 {
+		s.survey(now)
 	}
+}
+
+// survey starts a round of queries.
+func (s *surroundings) survey(now time.Time) {
 	s.queried = now
 	for _, ip := range s.targets(now) {
 		s.query(ip)
 	}
+	s.m.elector.surveyDue = false
 }
 
 // targets returns the hosts to query in a round.
@@ -77,7 +82,7 @@ func (s *surroundings) targets(now time.Time) []netip.Addr {
 		}
 		s.networks[i].neighbors = s.neighbors[n.name]
 	}
-	proposed, alone := e.proposals(now), now.Sub(e.lastHeartbeat) >= aloneAfter
+	proposed, alone := e.proposals(now), now.Sub(e.lastHeartbeat) >= aloneAfter || e.surveyDue
 	all := append(s.witnesses.round(s.networks, proposed, now), s.neighborhood.round(s.networks, proposed, alone, now)...)
 	slices.SortFunc(all, netip.Addr.Compare)
 	return slices.Compact(all)

@@ -17,7 +17,9 @@ const (
 // timers holds the durations that follow from the node timeout.
 type timers struct {
 	timeout time.Duration // how long a peer may send no heartbeat before it is considered down
-	lease   time.Duration // in whole seconds
+	// earliest is the shortest silence after which a running peer loses its addresses; see suspicion.go.
+	earliest time.Duration
+	lease    time.Duration // in whole seconds
 	// lateRenewal is when an owner that has not renewed the lease must assume that the lease has expired.
 	lateRenewal time.Duration
 	grace       time.Duration // how long a peer may be silent before its sessions are reset
@@ -26,6 +28,10 @@ type timers struct {
 // newTimers returns the timers for a node timeout. Zero selects the default.
 func newTimers(timeout time.Duration) timers {
 	t := timers{timeout: max(timeout, peerTimeout)}
+	t.earliest = t.timeout
+	if timeout == 0 {
+		t.earliest = suspectAfter + queryTimeout
+	}
 	t.lease = (t.timeout + Lease - peerTimeout + time.Second - 1).Truncate(time.Second)
 	t.lateRenewal = t.lease - decisionTimeout
 	t.grace = t.timeout + sessionGrace

@@ -93,6 +93,9 @@ func (a *Announcer) Import(p *control.Parcel) {
 	case control.Transfer:
 		a.importSessions(p)
 		p.Get("rings", &a.rings.inherited)
+		var probation time.Duration
+		p.Get("probation", &probation) // from package upgrade
+		a.virtual.probation = time.Now().Add(probation)
 	}
 }
 

@@ -34,6 +34,8 @@ type virtualIPs struct {
 	left        bool            // an earlier process or manager may have left addresses in the kernel
 	inherited   addressHandover // the state of that process or manager
 	taken       atomic.Uint64   // how often this node has taken an address
+	watcher     *node.Member    // reports crashes to the manager
+	probation   time.Time       // until when the previous process resumes if this process dies
 	eligibility eligibility
 	attachments attachments
 	notifier    notifier
@@ -96,6 +98,10 @@ func (a *Announcer) updateManager() {
 		m.SetNodeTimeout(v.plan.NodeTimeout)
 		m.SetWitnesses(v.plan.Witnesses)
 		m.Set(a.provided.attach(v.attachments.attach(v.plan, self.Name)), v.left, v.inherited.States)
+	}
+	if m != nil && v.watcher != self && len(v.plan.VirtualIPs) > 0 {
+		v.watcher = self
+		a.loop.Go(func() { self.WatchCrashes(m.Crashed) })
 	}
 	v.left = v.left && !a.loop.Phase().Ready() // a provider's addresses may still arrive
 }
@@ -282,6 +288,7 @@ func (a *Announcer) ineligibleReason() string {
 func (a *Announcer) updateEligibility() {
 	e := vip.Eligibility{Reason: a.ineligibleReason()}
 	e.Ready = e.Reason == ""
+	e.Upgrading = a.loop.Phase().Role != control.Active || time.Now().Before(a.virtual.probation)
 	if a.loop.Phase().Serving() {
 		e.Services = a.coverage.measured
 	}

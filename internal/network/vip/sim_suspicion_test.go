@@ -1,0 +1,72 @@
+package vip
+
+import (
+	"testing"
+	"time"
+)
+
+// reportCrash closes the lifelines of a node.
+func (s *sim) reportCrash(n *simNode) {
+	for _, o := range s.others(n) {
+		o.peers[n.name].suspicion.crashed = s.now
+	}
+}
+
+func TestEvidenceShortensFailover(t *testing.T) {
+	const ms, never = time.Millisecond, 5 * time.Second
+	powerOff := func(_ *sim, n *simNode) { n.gone = true }
+	kill := func(s *sim, n *simNode) {
+		n.dead = true
+		s.reportCrash(n)
+	}
+	for name, tt := range map[string]struct {
+		prepare     func(*simNode) // may be nil
+		fail        func(*sim, *simNode)
+		least, most time.Duration
+	}{
+		"host dies":             {nil, powerOff, 300 * ms, 500 * ms},
+		"configured timeout":    {func(n *simNode) { n.SetNodeTimeout(peerTimeout) }, powerOff, 650 * ms, 900 * ms},
+		"sessions cannot drain": {func(n *simNode) { n.at = macAddr{} }, powerOff, 650 * ms, 900 * ms},
+		"process dies":          {nil, kill, 0, 220 * ms},
+		"dies on probation":     {func(n *simNode) { n.fit.Upgrading = true }, kill, Lease - renewInterval, Lease + 300*ms},
+		"false report":          {nil, (*sim).reportCrash, never, never},
+		"firewall":              {nil, func(s *sim, _ *simNode) { s.firewalled = true }, never, never},
+	} {
+		for nodes := 2; nodes <= 3; nodes++ {
+			s := newSim(t, 1, nodes, Address{IP: ip1})
+			s.lossOneIn = 1 << 30
+			for _, n := range s.nodes {
+				if tt.prepare != nil {
+					tt.prepare(n)
+				}
+			}
+			s.run(4*time.Second, nil)
+			began, moves := s.now, s.moves
+			tt.fail(s, s.node(s.settled()[0]))
+			for s.moves == moves && s.now.Sub(began) < never {
+				s.run(simStep, nil)
+			}
+			between(t, name, s.now.Sub(began), tt.least, tt.most)
+			s.run(never, nil)
+			s.settled()
+			if s.moves > moves+1 {
+				t.Errorf("%s: the address has moved %d times", name, s.moves-moves)
+			}
+		}
+	}
+}
+
+// A standby can take the address and yield again before the owner has noticed anything.
+func TestOwnerAnnouncesLastAfterBriefFault(t *testing.T) {
+	for d := 300 * time.Millisecond; d < time.Second; d += 2 * simStep {
+		s := newSim(t, 1, 2, Address{IP: ip1})
+		s.run(15*time.Second+d, nil)
+		s.split(s.settled()[0])
+		s.run(d, nil)
+		clear(s.cut)
+		s.run(time.Second, nil)
+		if owner := s.node(s.settled()[0]); !owner.announced.After(s.others(owner)[0].announced) {
+			t.Errorf("after a fault of %v, the neighbors send to the standby", d)
+		}
+	}
+}
