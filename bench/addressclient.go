@@ -53,8 +53,9 @@ func (m *outageMeter) result(now time.Time) (longest time.Duration, ongoing bool
 }
 
 // measureOutage starts new clients until ctx ends, and returns their longest outage. Each value of changes starts a client
-// at once.
-func measureOutage(ctx context.Context, from *sceneHost, changes <-chan struct{}) (longest time.Duration, ongoing bool) {
+// at once. interval is the time between two clients during an outage.
+func measureOutage(ctx context.Context, from *sceneHost, interval time.Duration,
+	changes <-chan struct{}) (longest time.Duration, ongoing bool) {
 	var meter outageMeter
 	successes := make(chan struct{})
 	next := time.NewTimer(0)
@@ -72,7 +73,7 @@ func measureOutage(ctx context.Context, from *sceneHost, changes <-chan struct{}
 		}
 		began := time.Now()
 		meter.started(began)
-		next.Reset(outageInterval)
+		next.Reset(interval)
 		go func() {
 			if err := reachPrimary(from, sceneVirtual); err != nil {
 				log.Printf("the new client of %s has failed: %v", began.Format("15:04:05.000"), err)

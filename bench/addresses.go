@@ -27,13 +27,14 @@ const (
 
 // faultsOptions has the flags of that command.
 type faultsOptions struct {
-	programs map[string]string // paths by name
-	root     string            // of the repository
-	logs     string            // directory; empty = discard the logs
-	parallel int
-	series   failureSeries
-	rows     []faultRow
-	keepers  []addressKeeper
+	programs  map[string]string // paths by name
+	root      string            // of the repository
+	logs      string            // directory; empty = discard the logs
+	parallel  int
+	takeovers int // rounds; if positive, they replace the rows
+	series    failureSeries
+	rows      []faultRow
+	keepers   []addressKeeper
 }
 
 func parseFaults(args []string, errOut io.Writer) (o faultsOptions, err error) {
@@ -48,6 +49,7 @@ func parseFaults(args []string, errOut io.Writer) (o faultsOptions, err error) {
 	flags.IntVar(&o.series.Failures, "series", 0, "instead of the rows, fail the owner this often, with"+keepFlag)
 	flags.IntVar(&o.series.Sessions, "sessions", 10_000, "sessions of -series")
 	flags.IntVar(&o.series.MiB, "mib", 4200, "MiB that one session of -series carries")
+	flags.IntVar(&o.takeovers, "takeovers", 0, "instead of the rows, compare the outages of this many takeovers")
 	all := faultRows()
 	keepers := newFilter(flags, "contestant", addressKeepers, func(k addressKeeper) string { return k.name })
 	targets := newFilter(flags, "target", all, func(r faultRow) string { return r.Target })
@@ -65,6 +67,9 @@ func parseFaults(args []string, errOut io.Writer) (o faultsOptions, err error) {
 	o.keepers = keepers(addressKeepers)
 	if o.series.Failures > 0 {
 		o.keepers = addressKeepers[:1]
+	}
+	if o.takeovers > 0 {
+		o.keepers = addressKeepers
 	}
 	o.rows = targets(faults(durations(all)))
 	if len(o.rows) == 0 {
@@ -127,13 +132,20 @@ func benchFaults(ctx context.Context, o faultsOptions, out, progress io.Writer) 
 	if err := createDatabase(ctx, dir); err != nil {
 		return err
 	}
+	if o.takeovers > 0 {
+		table, err := benchTakeovers(ctx, common, o.takeovers)
+		fmt.Fprint(out, table)
+		return err
+	}
 	results := runTrials(ctx, o, common, progress)
 	if err := ctx.Err(); err != nil {
 		return err
 	}
 	fmt.Fprint(out, results.tables())
 	if len(o.rows) == len(faultRows()) && len(o.keepers) == len(addressKeepers) {
-		err = writeFaultsPage(ctx, o, results)
+		takeovers, failed := benchTakeovers(ctx, common, takeoverRounds)
+		fmt.Fprint(out, "\n", takeovers)
+		err = errors.Join(failed, writeFaultsPage(ctx, o, results, takeovers))
 	}
 	return errors.Join(err, results.check())
 }

@@ -39,6 +39,9 @@ type nodeSettings struct {
 // usualRival is the contestant that weir must not lose more sessions than.
 const usualRival = "usual"
 
+// fastRival is the contestant with weir's heartbeat interval.
+const fastRival = "fast"
+
 var addressKeepers = []addressKeeper{
 	{name: weirName, title: "weir", programs: []keeperProgram{
 		{"weir", "{{.Command}}", map[string]string{"cluster.key": "YmVuY2gta2V5LW9mLTMyLWJ5dGVzLWV4YWN0bHktLi4=\n"}},
@@ -46,7 +49,7 @@ var addressKeepers = []addressKeeper{
 	{name: usualRival, title: "rivals with their usual timers", programs: rivalPrograms, timers: rivalTimers{
 		Advert: "1", Connect: "4s", Check: "5s", Server: "inter 3s fall 3 rise 2",
 	}},
-	{name: "fast", title: "rivals with weir's timers", programs: rivalPrograms, timers: rivalTimers{
+	{name: fastRival, title: "rivals with weir's timers", programs: rivalPrograms, timers: rivalTimers{
 		Advert: "0.15", Connect: "1s", Check: "1s", Server: "inter 2s fastinter 500ms fall 3 rise 2",
 	}},
 }

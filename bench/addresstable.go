@@ -156,7 +156,7 @@ func (r faultResults) summary() string {
 }
 
 // writeFaultsPage replaces the generated part of the manual's page.
-func writeFaultsPage(ctx context.Context, o faultsOptions, r faultResults) error {
+func writeFaultsPage(ctx context.Context, o faultsOptions, r faultResults, takeovers string) error {
 	m, err := thisMachine()
 	if err != nil {
 		return err
@@ -169,7 +169,7 @@ func writeFaultsPage(ctx context.Context, o faultsOptions, r faultResults) error
 	if err != nil {
 		return err
 	}
-	text, err := withFaultResults(string(page), paragraphs(wrap("", origin), r.summary(), r.tables()))
+	text, err := withFaultResults(string(page), paragraphs(wrap("", origin), r.summary(), r.tables(), takeovers))
 	if err != nil {
 		return err
 	}

@@ -34,6 +34,7 @@ type trialKey struct {
 type trial struct {
 	trialKey
 	Series    failureSeries     // replaces the row if it has failures
+	Takeover  time.Duration     // if positive, only the outage is measured, and the fault begins after this time
 	Command   string            // the README's command for a tier
 	Programs  map[string]string // paths by name
 	Dir, Logs string            // Dir contains the database that createDatabase wrote
@@ -93,12 +94,16 @@ func (s *addressScene) measure() (trialResult, error) {
 	if err != nil {
 		return trialResult{}, err
 	}
+	if s.Takeover > 0 {
+		defer runtime.KeepAlive(sessions)
+		return s.measureTakeover()
+	}
 	watch, endWatch := context.WithCancel(context.Background())
 	defer endWatch()
 	var clients sync.WaitGroup
 	var result trialResult
 	changes := make(chan struct{})
-	clients.Go(func() { result.Outage, result.Ongoing = measureOutage(watch, s.client, changes) })
+	clients.Go(func() { result.Outage, result.Ongoing = measureOutage(watch, s.client, outageInterval, changes) })
 	for _, session := range sessions {
 		clients.Go(func() { session.work(watch) })
 	}
