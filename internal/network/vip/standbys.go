@@ -28,6 +28,7 @@ const (
 // Candidates says which nodes could take an address from its owner, as far as heartbeats show that.
 type Candidates struct {
 	Owner     string            // empty if none is known
+	InUse     bool              // a host answers for the address, or a peer hears an owner that this node does not hear
 	Obstacles map[string]string // for this node and its live peers; empty for a node that could take the address
 }
 
@@ -51,6 +52,7 @@ type candidacy struct {
 
 func candidatesFor(e *Elector, a *address, now time.Time) Candidates {
 	c := Candidates{Obstacles: make(map[string]string)}
+	c.InUse = (a.inUse && !a.wantedSince.IsZero()) || e.ownerUnreachable(a, now)
 	if a.role != Standby {
 		c.Owner = e.self
 	} else if p, _ := e.owner(a, now); p != nil {

@@ -144,6 +144,32 @@ func TestNewClientsOfDeadNodeAreReset(t *testing.T) {
 	}
 }
 
+// A client that no node has reported must not have to retransmit after the grace period.
+func TestWithheldResetsAreMadeUp(t *testing.T) {
+	t.Parallel()
+	c, network, _ := newAddressPair(t)
+	former := c.owner(alone, c.nodes...)
+	next := c.without(former)[0]
+	former.Pause()
+	defer former.Resume()
+	conn, err := c.client.Dial(t.Context(), "tcp", fmt.Sprint(alone, ":", frontPort))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	cutOff(network, former)
+	result := make(chan error, 1)
+	go func() { result <- request(conn, soon) }()
+	ports := fmt.Sprint(frontPort, " . ", conn.LocalAddr().(*net.TCPAddr).Port)
+	weirtest.Eventually(t, soon, func() bool {
+		return strings.Contains(output(t, next, "nft", "list", "ruleset"), ports)
+	}, "the new owner has withheld a reset")
+	output(t, next, "nft", "add table inet host { chain in { type filter hook input priority 0; tcp flags & psh != 0 ip daddr "+alone+" drop; }; }")
+	if err := <-result; !errors.Is(err, syscall.ECONNRESET) {
+		t.Errorf("got %v, want a reset", err)
+	}
+}
+
 func TestChangedMACAddressIsAnnounced(t *testing.T) {
 	t.Parallel()
 	const mac = "02:00:00:00:12:34"

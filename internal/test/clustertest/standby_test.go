@@ -56,6 +56,7 @@ cluster: {join: [lb1, lb2], keyFile: cluster.key, addresses: [{address: 192.0.2.
 	weirtest.Run(o.on("lb2"), "nft", "add table inet host { chain in { type filter hook input priority 0; udp dport 7946 drop; }; }")
 	status("lb2 receives no heartbeats from the owner; allow UDP")
 	status("over TCP, but not over UDP")
+	o.expect("lb2", "bin/weir status", "lb2 cannot replace lb1, which sends no heartbeats")
 	weirtest.Run(o.on("lb2"), "nft", "delete table inet host")
 
 	standby.Kill()

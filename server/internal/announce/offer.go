@@ -23,7 +23,6 @@ const (
 // offer says what a node serves at some addresses, or would serve after a takeover.
 type offer struct {
 	Addrs   []netip.Addr `json:"addrs"`
-	Owns    bool         `json:"owns,omitempty"`    // the node owns these virtual IPs
 	Fault   string       `json:"fault,omitempty"`   // why the node cannot attract their clients
 	Ports   []string     `json:"ports,omitempty"`   // sorted
 	Served  int          `json:"served,omitempty"`  // services with a usable server

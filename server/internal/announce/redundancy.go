@@ -78,11 +78,12 @@ func (r *redundancy) owner(ip netip.Addr) string {
 	return cmp.Or(r.virtual[ip].Owner, r.unheardOwner(ip))
 }
 
-// unheardOwner returns a member that owns a virtual IP and whose heartbeats do not arrive, or "".
+// unheardOwner returns a member that probably owns a virtual IP although its heartbeats do not arrive, or "".
 func (r *redundancy) unheardOwner(ip netip.Addr) string {
 	for _, name := range r.nodes {
 		_, heard := r.virtual[ip].Obstacles[name]
-		if o := r.offers[name][ip]; o != nil && o.Owns && !heard {
+		configured := r.offers[name] == nil || r.offers[name][ip] != nil
+		if r.virtual[ip].InUse && !heard && configured && r.absences[name] == "" {
 			return name
 		}
 	}

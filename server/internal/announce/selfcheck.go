@@ -37,13 +37,13 @@ func (s *selfCheck) run(time.Time) {
 	}
 	var list []*offer
 	if m := a.manager.Load(); m != nil {
-		faults, owned := m.Faults(), m.ProbeRequests().Owned
+		faults := m.Faults()
 		for _, c := range a.topology.View().Plan.AddressConfigs {
 			if err := checkDriver(c.Driver); err != nil {
 				faults[c.IP()] = "its driver cannot run: " + err.Error()
 			}
 		}
-		if !a.loop.Call(func() { list = s.collect(faults, owned) }) {
+		if !a.loop.Call(func() { list = s.collect(faults) }) {
 			return
 		}
 	}
@@ -55,8 +55,8 @@ func (s *selfCheck) run(time.Time) {
 	}
 }
 
-// collect returns the offers, given the state of the virtual IPs. It runs on the control goroutine.
-func (s *selfCheck) collect(faults map[netip.Addr]string, owned map[netip.Addr]bool) (list []*offer) {
+// collect returns the offers, given the faults of the virtual IPs. It runs on the control goroutine.
+func (s *selfCheck) collect(faults map[netip.Addr]string) (list []*offer) {
 	a := s.announcer
 	var sessions []bgp.State
 	if a.routes.speaker != nil {
@@ -65,22 +65,17 @@ func (s *selfCheck) collect(faults map[netip.Addr]string, owned map[netip.Addr]b
 	for _, ip := range plan.AnnouncedAddrs(a.topology.Plan().BGP) {
 		faults[ip] = cmp.Or(faults[ip], s.routeFault(ip, sessions))
 	}
-	type state struct {
-		fault string
-		owns  bool
-	}
 	for _, g := range a.coverage.groups {
 		var missing []string
 		for _, o := range g.coverage.Missing[:min(len(g.coverage.Missing), maxMissing)] {
 			missing = append(missing, o.Name)
 		}
-		byState := make(map[state]*offer)
+		byFault := make(map[string]*offer)
 		for _, ip := range slices.Concat(g.virtual, g.announced) {
-			key := state{faults[ip], owned[ip]}
-			o := byState[key]
+			o := byFault[faults[ip]]
 			if o == nil {
-				o = &offer{Owns: key.owns, Fault: key.fault, Ports: g.ports, Served: g.coverage.Served, Missing: missing}
-				byState[key] = o
+				o = &offer{Fault: faults[ip], Ports: g.ports, Served: g.coverage.Served, Missing: missing}
+				byFault[o.Fault] = o
 				list = append(list, o)
 			}
 			o.Addrs = append(o.Addrs, ip)
