@@ -198,10 +198,10 @@ tcp:
 		for _, row := range fields(weir(t, "backends", "--admin", w.Admin).stdout) {
 			rows[row[2]] = row
 		}
-		if got := rows["BACKEND"]; strings.Join(got, ",") != "SERVICE,PROTOCOL,BACKEND,STATE,WEIGHT,ACTIVE,CONNECTIONS,FAILURES,IN,OUT,LAST CHECK" {
+		if got := rows["BACKEND"]; strings.Join(got, ",") != "SERVICE,PROTOCOL,BACKEND,STATE,WEIGHT,ACTIVE,CONNECTIONS,FAILURES,IN,OUT,LAST CHECK,FOR,DOWNTIME,PEAK" {
 			t.Errorf("heading %q", got)
 		}
-		if got := strings.Join(rows[alive.Addr], ","); got != "echo,tcp,"+alive.Addr+",up,3,1,1,0,6 B,6 B,ok" {
+		if got := strings.Join(rows[alive.Addr], ","); !strings.HasPrefix(got, "echo,tcp,"+alive.Addr+",up,3,1,1,0,6 B,6 B,ok,") || !strings.HasSuffix(got, ",1") {
 			t.Errorf("the live backend: %s", got)
 		}
 		if got := strings.Join(rows[dead], ","); !strings.HasPrefix(got, "echo,tcp,"+dead+",down,1,0/7,0,0,0 B,0 B,") || !strings.Contains(got, "refused") {

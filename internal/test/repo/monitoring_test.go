@@ -199,8 +199,9 @@ type tierState struct{}
 
 func (tierState) State() *admin.State {
 	return &admin.State{
-		Backends: []admin.Backend{{Service: "db", Protocol: "tcp", Address: "a", Role: "primary", WantedRole: "primary"}},
-		Cluster:  &admin.Cluster{VirtualAddresses: []admin.VirtualAddress{{Address: "192.0.2.1"}}},
+		Backends:  []admin.Backend{{Service: "db", Protocol: "tcp", Address: "a", Role: "primary", WantedRole: "primary"}},
+		Failovers: []admin.Failovers{{Service: "db", Protocol: "tcp"}},
+		Cluster:   &admin.Cluster{VirtualAddresses: []admin.VirtualAddress{{Address: "192.0.2.1"}}},
 	}
 }
 
