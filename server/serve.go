@@ -22,6 +22,7 @@ import (
 // If the process is the main process of a systemd service and has WEIR_RESTART=handover in its environment, Serve does
 // all this in a child process, so that systemctl restart closes no connections.
 func Serve(from config.Loader, o Options) (err error) {
+	o.setDefaults()
 	if o.supervisor, err = system.FindSupervisor(); err != nil {
 		return err
 	}

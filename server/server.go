@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"fmt"
+	"log/slog"
 	"net"
 	"os"
 	"path/filepath"
@@ -35,14 +36,17 @@ import (
 	"github.com/weirlb/weir/server/internal/upgrade"
 )
 
-// Options configure a Server.
+// Options configure a Server. All fields are optional.
 type Options struct {
-	Config  *config.Config                 // must be valid, as config.Load returns it
+	Config  *config.Config                 // must be valid, as config.Load returns it; nil serves nothing
 	Load    func() (*config.Config, error) // loads the configuration for a reload; nil disables reloads
 	Watch   bool                           // reload when the configuration files change
 	Signals <-chan os.Signal               // delivers SIGHUP, SIGUSR1, SIGUSR2, SIGTERM and SIGINT; may be nil
 	Log     *Log
 	Build   Build
+
+	// LogHandler receives the records at or above log.level if Log is nil. Default: the handler of slog.Default.
+	LogHandler slog.Handler
 
 	// Middlewares are the custom HTTP middlewares, keyed by the KIND in http.middlewares.NAME.plugin.KIND.
 	Middlewares map[string]MiddlewareFactory
@@ -101,6 +105,10 @@ type Server struct {
 
 // New returns a Server that does nothing until Run is called.
 func New(o Options) *Server {
+	o.setDefaults()
+	if o.Config == nil {
+		o.Config = emptyConfig()
+	}
 	if o.history == nil {
 		o.history = history.Open(o.historyFile, o.Log.Logger)
 	}

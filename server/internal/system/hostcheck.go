@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/netip"
 	"os"
-	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -49,7 +48,7 @@ func CheckHost(cfg *config.Config) []HostFinding {
 	needs, keepsClient := hostNeeds{connections: cfg.Engine.MaxConnections}, false
 	for name, e := range cfg.EntryPoints {
 		l := e.Listen()
-		needs.listeners += (int(l.Last-l.First) + 1) * cmp.Or(cfg.Engine.Loops, runtime.GOMAXPROCS(0))
+		needs.listeners += (int(l.Last-l.First) + 1) * cmp.Or(cfg.Engine.Loops, defaultLoops())
 		needs.tcp, needs.udp = needs.tcp || l.Network == "tcp", needs.udp || l.Network == "udp"
 		needs.kernel = needs.kernel || cfg.UsesNftables(name)
 		keepsClient = keepsClient || (e.KeepClientAddress && !e.DirectServerReturn)

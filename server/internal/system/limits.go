@@ -7,6 +7,7 @@ import (
 	"math"
 	"os"
 	"runtime"
+	"sync"
 	"syscall"
 
 	"github.com/weirlb/weir/internal/eventloop"
@@ -73,6 +74,9 @@ func flowLimit(descriptors uint64, listeners int) int {
 	return descriptorShare(descriptors, listeners, func(free uint64) uint64 { return free * 75 / 100 })
 }
 
+// defaultLoops returns GOMAXPROCS as it was before any server of this process added its spare processor.
+var defaultLoops = sync.OnceValue(func() int { return runtime.GOMAXPROCS(0) })
+
 // addSpareProcessor sets GOMAXPROCS to one more than the number of event loops, unless the user has set it. If all
 // processors wait in epoll_wait, the runtime takes one from a waiting loop every 20 microseconds and returns it at the
 // next event. A spare processor avoids that, which typically saves 4 to 17 % of CPU time, and it runs health checks and
@@ -97,7 +101,7 @@ func ApplyLimits(first *plan.Plan, log *slog.Logger) Limits {
 	if err != nil {
 		log.Warn("cannot raise open file limit", "limit", descriptors, "error", err)
 	}
-	l := Limits{Loops: cmp.Or(first.Start.Loops, runtime.GOMAXPROCS(0))}
+	l := Limits{Loops: cmp.Or(first.Start.Loops, defaultLoops())}
 	eventloop.ReserveDescriptors(firstReservedDescriptor(descriptors, l.Loops))
 	addSpareProcessor(l.Loops)
 	listeners := 0

@@ -1,0 +1,5 @@
+// Package versioninfo has weir's version number.
+package versioninfo
+
+// Number is the version that binaries, packages, images and charts report. CONTRIBUTING.md says when it changes.
+const Number = "0.5.0"
