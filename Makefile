@@ -10,8 +10,8 @@ export CGO_ENABLED := 0
 BUILDFLAGS := -trimpath -gcflags=all=-dwarf=false '-toolexec=env GOGC=400 GOMEMLIMIT=1200MiB'
 export GOFLAGS := $(BUILDFLAGS) $(shell GOTOOLCHAIN=local go env GOFLAGS 2>/dev/null)
 
-VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
-COMMIT  ?= $(shell git rev-parse HEAD 2>/dev/null || echo unknown)
+VERSION ?= $(shell sed -n 's/^const Number = "\(.*\)"/\1/p' internal/versioninfo/versioninfo.go)
+COMMIT  ?= $(shell git describe --always --dirty --abbrev=40 --exclude='*' 2>/dev/null || echo unknown)
 # SOURCE_DATE_EPOCH is the time of all files that `make dist` writes: by default that of the commit.
 SOURCE_DATE_EPOCH ?= $(shell git log -1 --format=%ct 2>/dev/null)
 LDFLAGS := -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
@@ -62,7 +62,7 @@ TEST_TAGS   := system,dist,scale,mysql,switchover,vm
 STATICCHECK := go tool -modfile=tools/go.mod staticcheck
 
 .DEFAULT_GOAL := build
-.PHONY: build slim dist image demo dashboard deps test test-long race test-system test-tier test-vm soak dist-test mysql-test conformance lint fuzz clean help
+.PHONY: build slim dist release image demo dashboard deps test test-long race test-system test-tier test-vm soak dist-test mysql-test conformance lint fuzz clean help
 .PHONY: bench bench-faults bench-forwarding bench-wan bench-quick docs-performance bench-cluster bench-switchover microbench bench-compare
 
 build: ## write bin/weir
@@ -74,6 +74,11 @@ slim: ## write bin/slim/weir, without DNS providers, cloud SDKs, Kubernetes, etc
 dist: ## write packages, archives, images and checksums to dist/, for amd64 and arm64
 	rm -rf dist
 	go run ./packaging/dist -version '$(VERSION)' -commit '$(COMMIT)' -time '$(SOURCE_DATE_EPOCH)'
+
+release: ## run make dist, and upload its files as a draft release; needs the version's tag and gh
+	@git tag --points-at HEAD | grep -qxF 'v$(VERSION)' || { echo 'release: this commit lacks the tag v$(VERSION)'; exit 1; }
+	$(MAKE) dist
+	gh release create 'v$(VERSION)' --draft --verify-tag --title '$(VERSION)' --notes 'See CHANGELOG.md.' dist/*
 
 image: ## build the container images for this machine, and load them as weir and weir-traefik; DOCKER=podman selects Podman
 	rm -rf bin/image

@@ -35,6 +35,7 @@ contents:
   - { src: prefix/share/zsh/site-functions/_weir, dst: /usr/share/zsh/site-functions/_weir, packager: rpm }
   - { src: prefix/share/zsh/site-functions/_weir, dst: /usr/share/zsh/vendor-completions/_weir, packager: deb }
   - { src: packaging/needrestart, dst: /etc/needrestart/conf.d/weir.conf, type: config|noreplace, packager: deb }
+  - { src: packaging/lintian-overrides, dst: /usr/share/lintian/overrides/weir, packager: deb }
   - { src: changelog.gz, dst: /usr/share/doc/weir/changelog.gz, packager: deb }
 
 rpm:

@@ -1,6 +1,6 @@
 #!/bin/sh
 # Installs the programs that `make test-system` takes from conda-forge: Docker Compose, a Kubernetes node, Helm, Consul,
-# Nomad, MongoDB, moto, which implements the APIs of AWS, and Traefik, whose responses are compared with weir's.
+# Nomad, MongoDB, actionlint, moto, which implements the APIs of AWS, and Traefik, whose responses are compared with weir's.
 set -eu
 
 # install DIRECTORY PACKAGES... makes an environment with exactly these packages.
@@ -35,6 +35,7 @@ install /opt/weir-test-deps docker-compose=5.5.1 kubernetes-server=1.34.3 kubern
 install /opt/weir-test-deps-registries consul=1.7.3 nomad=1.11.3
 install /opt/weir-test-deps-moto moto=5.1.22
 install /opt/weir-test-deps-helm kubernetes-helm=4.2.0
+install /opt/weir-test-deps-actionlint actionlint=1.7.12
 install /opt/weir-test-deps-traefik traefik=3.7.1
 install /opt/weir-test-deps-mongodb mongodb=8.0.23
 echo "container-deps: everything is installed"

@@ -73,6 +73,8 @@ libc6-dev	/usr/include/stdio.h
 groff-base	groff
 logrotate	/usr/sbin/logrotate
 rpm	rpm
+lintian	lintian
+skopeo	skopeo
 debootstrap	debootstrap
 ca-certificates	/etc/ssl/certs/ca-certificates.crt'
 

@@ -35,7 +35,7 @@ The new binary has only the plugins that --with names. They run with all of weir
 			}
 			o.Plugins = append(o.Plugins, p)
 		}
-		o.Version, o.Log = build().Version, cmd.ErrOrStderr()
+		o.Version, o.Log = sourceVersion(), cmd.ErrOrStderr()
 		if err := buildWithPlugins(cmd.Context(), o); err != nil {
 			return err
 		}

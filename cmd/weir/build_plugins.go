@@ -88,7 +88,7 @@ func (b *builder) findSource() (err error) {
 		b.Source, err = filepath.Abs(b.Source)
 		return err
 	}
-	if b.Version == "(devel)" || b.Version == "unknown" || strings.HasSuffix(b.Version, "dirty") {
+	if b.Version == "unknown" || strings.HasSuffix(b.Version, "dirty") {
 		return fmt.Errorf("the version %s of weir cannot be downloaded; name a checkout with --source", b.Version)
 	}
 	var module struct{ Dir, Error string }
@@ -146,7 +146,7 @@ func (b *builder) addModules() error {
 func (b *builder) compile() error {
 	linker := "-w"
 	if b.Source == b.path("source") {
-		linker += " -X main.version=" + b.Version
+		linker += " -X main.commit=" + b.Version
 	}
 	_, err := b.run("build", "-trimpath", "-mod=mod", "-modfile", b.path("go.mod"), "-overlay", b.path("overlay.json"),
 		"-ldflags", linker, "-o", b.Output, "./cmd/weir")

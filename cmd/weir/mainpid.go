@@ -22,7 +22,7 @@ func addPIDFlag(cmd *cobra.Command) {
 	cmd.Flags().Int("pid", 0, "`ID` of weir's process or of its service's main process, instead of --admin")
 }
 
-// resolvePID points --admin at the local socket of the process in --pid. Release 50af88c4 and older have no such socket.
+// resolvePID points --admin at the local socket of the process in --pid. Release 0.3.0 and older have no such socket.
 // Their process gets a signal instead, and its ID is returned.
 func resolvePID(cmd *cobra.Command, fallback syscall.Signal) (signaled int, err error) {
 	if !cmd.Flags().Changed("pid") {

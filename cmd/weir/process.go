@@ -14,22 +14,31 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/internal/flavor"
+	"github.com/weirlb/weir/internal/versioninfo"
 	"github.com/weirlb/weir/server"
 )
 
-// version and commit are set by the linker, as in -X main.version=v1.2.3. If they are empty, the binary's build
-// information is used.
+// version and commit are set by the linker, as in -X main.version=v1.2.3. If they are empty, the source's version
+// and the binary's build information are used.
 var version, commit string
 
 // build returns the version and commit of this binary.
 func build() server.Build {
-	b := server.Build{Version: version, Commit: commit}
+	b := server.Build{Version: cmp.Or(version, versioninfo.Number), Commit: commit}
 	if info, ok := debug.ReadBuildInfo(); ok {
-		b.Version = cmp.Or(b.Version, info.Main.Version)
 		b.Commit = cmp.Or(b.Commit, revision(info.Settings))
 	}
-	b.Version, b.Commit = cmp.Or(b.Version, "unknown"), cmp.Or(b.Commit, "unknown")
+	b.Commit = cmp.Or(b.Commit, "unknown")
 	return b
+}
+
+// sourceVersion returns the query with which the go command finds this binary's source. The version number would not
+// do, because it needs no tag.
+func sourceVersion() string {
+	if info, ok := debug.ReadBuildInfo(); ok && strings.HasPrefix(info.Main.Version, "v") {
+		return info.Main.Version
+	}
+	return build().Commit
 }
 
 // revision returns the commit from the build settings, or an empty string if it is unknown.

@@ -44,7 +44,7 @@ func run() error {
 	r := release{name: "weir"}
 	flag.StringVar(&r.source, "source", ".", "checkout of weir")
 	flag.StringVar(&r.out, "out", "dist", "directory to write to")
-	flag.StringVar(&r.version, "version", "", "version, from git describe")
+	flag.StringVar(&r.version, "version", "", "version, such as 1.2.3 or the output of git describe")
 	flag.StringVar(&r.commit, "commit", "", "commit")
 	seconds := flag.Int64("time", 0, "time of the commit, in seconds of Unix time")
 	formats := flag.String("formats", strings.Join(allFormats, ","), "what to write")

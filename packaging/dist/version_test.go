@@ -11,6 +11,7 @@ func TestPackageVersion(t *testing.T) {
 	// In the order of their release.
 	tests := []struct{ version, want string }{
 		{"5ef5f89", "0~20261223160506.5ef5f89"},
+		{"0.5.0", "0.5.0"},
 		{"v1.2.3-rc.1", "1.2.3~rc.1"},
 		{"v1.2.3-rc.1-5-gabc1234", "1.2.3~rc.1+5.gabc1234"},
 		{"v1.2.3", "1.2.3"},

@@ -35,7 +35,7 @@ func TestExampleComposePostgreSQL(t *testing.T) {
 		t.Fatalf("the example has no commands: %v", err)
 	}
 	h := containertest.Docker(t)
-	h.Run("docker", "load", "--input", file(t, firstRelease(t, "deb"), "weir-1*.tar"))
+	h.Run("docker", "load", "--input", file(t, firstRelease(t), "weir-1*.tar"))
 	h.Run("sh", "-ec", postgresImage, "sh", dir, filepath.Dir(weirtest.Tool(t, "initdb")))
 	for _, m := range commands {
 		script := `cd "$0"; ` + strings.Replace(m[1], "docker compose", "docker-compose", 1)

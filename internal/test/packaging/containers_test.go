@@ -14,7 +14,7 @@ import (
 
 func TestExampleCompose(t *testing.T) {
 	t.Parallel()
-	image := file(t, firstRelease(t, "deb"), "weir-1*.tar")
+	image := file(t, firstRelease(t), "weir-1*.tar")
 	dir := t.TempDir()
 	for _, name := range []string{"compose.yaml", "weir.yaml"} {
 		text, err := os.ReadFile(filepath.Join("../../../examples/compose", name))
@@ -50,7 +50,7 @@ func TestExampleCompose(t *testing.T) {
 // TestExampleKubernetes also replaces all pods of weir and of its service, while clients go on. Then it tries the Gateway API in the same cluster.
 func TestExampleKubernetes(t *testing.T) {
 	t.Parallel()
-	image := file(t, firstRelease(t, "deb"), "weir-1*.tar")
+	image := file(t, firstRelease(t), "weir-1*.tar")
 	h := containertest.Kubernetes(t)
 	h.Import(image)
 	h.Import(h.Image("site:1", "hello from a pod", "8080"))

@@ -111,7 +111,7 @@ func socketOf(h *containertest.Host) string {
 // TestExampleDockerLabelsCompose runs weir in a container of its own, as the example has it.
 func TestExampleDockerLabelsCompose(t *testing.T) {
 	t.Parallel()
-	image := file(t, firstRelease(t, "deb"), "weir-1*.tar")
+	image := file(t, firstRelease(t), "weir-1*.tar")
 	dir := t.TempDir()
 	h := containertest.Docker(t)
 	socket := strings.TrimPrefix(socketOf(h), "unix://")

@@ -28,7 +28,7 @@ tar -c . | docker import --change 'ENTRYPOINT ["traefik"]' - traefik`
 // image back, and expects Traefik to serve the certificates that weir has renewed.
 func TestDropInImage(t *testing.T) {
 	t.Parallel()
-	image := file(t, firstRelease(t, "deb"), "weir-traefik-*.tar")
+	image := file(t, firstRelease(t), "weir-traefik-*.tar")
 	dir, h := dropInProject(t), containertest.Docker(t)
 	h.Run("docker", "load", "--input", image)
 	h.Run("docker", "load", "--input", h.Image("nginx:stable", "hello from the site", "80"))

@@ -14,7 +14,7 @@ import (
 // TestImage loads the image into Docker, and runs it as Kubernetes would: without root, capabilities and a writable file system.
 func TestImage(t *testing.T) {
 	t.Parallel()
-	image := file(t, firstRelease(t, "deb"), "weir-1*.tar")
+	image := file(t, firstRelease(t), "weir-1*.tar")
 	d := weirtest.StartDocker(t)
 	docker := func(args ...string) string {
 		t.Helper()

@@ -50,7 +50,7 @@ spec: { type: LoadBalancer, loadBalancerClass: weir, loadBalancerIP: 10.99.0.200
 // TestKubernetesServicesTutorial types the tutorial, and then checks the rest of the chart.
 func TestKubernetesServicesTutorial(t *testing.T) {
 	t.Parallel()
-	image := file(t, firstRelease(t, "deb"), "weir-1*.tar")
+	image := file(t, firstRelease(t), "weir-1*.tar")
 	script, want := tutorialScript(t, "docs/guide/kubernetes.md", "Build and push the image", "Services of type LoadBalancer")
 	checkout, err := filepath.Abs("../../..")
 	if err != nil {

@@ -52,10 +52,10 @@ func removeReleases() {
 	}
 }
 
-// firstRelease returns the directory of v1.0.0 as a package and as an image: one build serves the tests of both.
-func firstRelease(t *testing.T, format string) string {
+// firstRelease returns the directory of v1.0.0 in all formats of the default build, which all tests share.
+func firstRelease(t *testing.T) string {
 	t.Helper()
-	return dist(t, "v1.0.0", format+",image")
+	return dist(t, "v1.0.0", "deb,rpm,tar,image")
 }
 
 // file returns the only file in a directory that matches a pattern.
@@ -86,7 +86,7 @@ var dpkg = packageManager{"deb", []string{"dpkg", "--install"}, []string{"dpkg",
 
 // testLifecycle installs, upgrades and removes weir with traffic on.
 func testLifecycle(t *testing.T, root string, p packageManager) *machine {
-	first, second := file(t, firstRelease(t, p.format), "*."+p.format), file(t, dist(t, "v1.1.0", p.format), "*."+p.format)
+	first, second := file(t, firstRelease(t), "*."+p.format), file(t, dist(t, "v1.1.0", p.format), "*."+p.format)
 	m := newMachine(t, root)
 	copyTo := func(from, to string) string {
 		text, err := os.ReadFile(from)

@@ -89,7 +89,7 @@ docker() {
 // TestComposeTutorial types the Compose tutorial, whose files are those of examples/letsencrypt.
 func TestComposeTutorial(t *testing.T) {
 	t.Parallel()
-	image := file(t, firstRelease(t, "deb"), "weir-1*.tar")
+	image := file(t, firstRelease(t), "weir-1*.tar")
 	script, want := tutorialScript(t, "docs/reference/docker.md", "Docker Compose with Let's Encrypt")
 	dir := t.TempDir()
 	writePebble(t, dir, "127.0.0.1")
@@ -142,7 +142,7 @@ func writePebble(t *testing.T, dir, listenIP string) {
 // TestKubernetesTutorial types the Kubernetes tutorial. The node already has the images, instead of a registry.
 func TestKubernetesTutorial(t *testing.T) {
 	t.Parallel()
-	image := file(t, firstRelease(t, "deb"), "weir-1*.tar")
+	image := file(t, firstRelease(t), "weir-1*.tar")
 	script, want := tutorialScript(t, "docs/guide/kubernetes.md", "Build and push the image", "Gateway API")
 	checkout, err := filepath.Abs("../../..")
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
+	"github.com/weirlb/weir/internal/versioninfo"
 )
 
 const (
@@ -33,7 +34,7 @@ func TestPackage(t *testing.T) {
 	if _, err := os.Stat(previous); err != nil {
 		source := t.TempDir()
 		build(t, "bash", "-c", `set -o pipefail; git archive "$0" | tar -x -C "$1"`, previousRelease, source)
-		buildPackage(t, source, "v1.0.0", previous)
+		buildPackage(t, source, previousRelease, previous) // it has its commit as its version
 	}
 	current := currentPackage(t)
 	weirtest.Binary(t)
@@ -72,7 +73,7 @@ func currentPackage(t *testing.T) string {
 	if built := os.Getenv("WEIR_VM_PACKAGE"); built != "" {
 		build(t, "cp", built, path)
 	} else {
-		buildPackage(t, ".", "v1.1.0", path)
+		buildPackage(t, ".", versioninfo.Number, path)
 	}
 	return path
 }
