@@ -161,9 +161,7 @@ func (m *Mirror) round() {
 
 // publish sends the changes of the table, and updates the counts.
 func (m *Mirror) publish(wanted, now time.Time) {
-	for slot := range m.versions {
-		m.versions[slot] = m.options.Engine.Version(uint32(slot))
-	}
+	m.options.Engine.Versions(m.versions)
 	peers := m.options.Peers()
 	maps.DeleteFunc(m.feeds, func(node string, _ *feed) bool { return !slices.Contains(peers, node) })
 	for _, node := range peers {

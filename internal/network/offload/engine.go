@@ -28,9 +28,11 @@ type Options struct {
 }
 
 // Engine offloads the connections of one process. Its methods must not be called on an event loop, except Worker.
+// Only one goroutine at a time may call Versions, HasMovable, Resync or Yield.
 type Engine struct {
 	problems   []Problem // if there are any, workers only count connections
 	translator *translator.Translator
+	occupancy  *occupancy
 	dir        *os.File // has the pins; each process locks one byte, see alive
 	process    uint32
 	scarceFrom int // half of the limit of open files
@@ -86,6 +88,7 @@ func (e *Engine) open(o Options) (err error) {
 	if e.translator, err = translator.Open(dir, cmp.Or(o.Capacity, DefaultCapacity)); err != nil {
 		return err
 	}
+	e.occupancy = newOccupancy(e.translator.Flows)
 	e.translator.PruneQueues(e.alive)
 	var opening sync.WaitGroup
 	errs := make([]error, len(e.workers))

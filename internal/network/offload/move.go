@@ -60,8 +60,8 @@ func (e *Engine) Resync(match func(called netip.Addr) bool) {
 
 // HasMovable reports whether some virtual IPs have a movable flow.
 func (e *Engine) HasMovable(match func(called netip.Addr) bool) bool {
-	for slot := range uint32(len(e.translator.Flows)) {
-		if e.Version(slot) != 0 && match(e.translator.Flows[slot].Peers[client].Key.Local().Addr()) {
+	for slot := range e.occupancy.slots() {
+		if e.version(slot) != 0 && match(e.translator.Flows[slot].Peers[client].Key.Local().Addr()) {
 			return true
 		}
 	}
@@ -86,8 +86,8 @@ func (e *Engine) Yield(taken map[ID]bool) {
 // eachMovable visits the active, movable connections on their event loops, which serve others in between.
 func (e *Engine) eachMovable(visit func(c *Conn, nth int)) {
 	byOwner, visited := make(map[uint32][]uint32), 0
-	for slot := range uint32(len(e.translator.Flows)) {
-		if e.Version(slot) != 0 {
+	for slot := range e.occupancy.slots() {
+		if e.version(slot) != 0 {
 			owner := e.translator.Flows[slot].Owner.Load()
 			byOwner[owner] = append(byOwner[owner], slot)
 		}
@@ -96,7 +96,7 @@ func (e *Engine) eachMovable(visit func(c *Conn, nth int)) {
 		for batch := range slices.Chunk(byOwner[w.owner], 256) {
 			_ = w.loop.Call(func() { // fails only if the loop has ended
 				for _, slot := range batch {
-					if c := w.conns[slot]; c != nil && e.Version(slot) != 0 {
+					if c := w.conns[slot]; c != nil && e.version(slot) != 0 {
 						visit(c, visited)
 						visited++
 					}

@@ -76,6 +76,7 @@ func (e *Engine) Orphans() (all []Orphan, more bool) {
 
 func (e *Engine) claim(slot uint32) (o Orphan, ok bool) {
 	f := &e.translator.Flows[slot]
+	e.occupancy.mark(slot)
 	e.translator.Recover(slot)
 	if cancel(f) || f.State.Load() == translator.Lingering {
 		e.free(slot)

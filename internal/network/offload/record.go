@@ -47,9 +47,18 @@ func idOf(f *translator.Flow) ID { return ID{f.Peers[server].Key, f.Peers[server
 
 var versionSeed = maphash.MakeSeed()
 
-// Version returns 0 unless a slot has an active, movable flow of any process. Otherwise it returns an odd number that
+// Versions stores the version of each slot, which is 0 unless the slot has a Record.
+func (e *Engine) Versions(bySlot []uint64) {
+	clear(bySlot)
+	e.occupancy.refresh(e.locked(0, 0))
+	for slot := range e.occupancy.slots() {
+		bySlot[slot] = e.version(slot)
+	}
+}
+
+// version returns 0 unless a slot has an active, movable flow of any process. Otherwise it returns an odd number that
 // changes when other nodes need a new record. Progress changes it only once per GiB, so that counters stay unambiguous.
-func (e *Engine) Version(slot uint32) uint64 {
+func (e *Engine) version(slot uint32) uint64 {
 	f := &e.translator.Flows[slot]
 	if f.State.Load() != translator.Active || f.Peers[server].Indexed.Load() == 0 || e.movesWith(f) == nil {
 		return 0
@@ -68,12 +77,12 @@ func (e *Engine) Version(slot uint32) uint64 {
 // Record returns the record of a slot with its version, or nil and 0.
 func (e *Engine) Record(slot uint32) (*Record, uint64) {
 	for {
-		version := e.Version(slot)
+		version := e.version(slot)
 		if version == 0 {
 			return nil, 0
 		}
 		r := recordOf(&e.translator.Flows[slot])
-		if e.Version(slot) == version { // the slot may have been reused
+		if e.version(slot) == version { // the slot may have been reused
 			return r, version
 		}
 	}

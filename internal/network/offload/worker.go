@@ -85,6 +85,7 @@ func (e *Engine) allocate(by uint32) (slot uint32, ok bool) {
 	for range 128 {
 		slot = rand.Uint32N(uint32(len(flows)))
 		if owner := &flows[slot].Owner; owner.Load() == 0 && owner.CompareAndSwap(0, by) {
+			e.occupancy.mark(slot)
 			return slot, true
 		}
 	}

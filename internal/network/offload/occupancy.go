@@ -1,0 +1,56 @@
+package offload
+
+import (
+	"iter"
+	"sync/atomic"
+
+	"github.com/weirlb/weir/internal/network/offload/translator"
+)
+
+// occupancy marks the slots that may have an owner. Reading the marks is far cheaper than reading the table, where
+// every slot costs a cache miss. Only one goroutine at a time may call refresh or slots.
+type occupancy struct {
+	flows    []translator.Flow
+	marks    []atomic.Bool // by slot
+	complete bool          // no other process existed at the last refresh
+}
+
+func newOccupancy(flows []translator.Flow) *occupancy {
+	return &occupancy{flows: flows, marks: make([]atomic.Bool, len(flows))}
+}
+
+// mark must be called after this process has become the owner of a slot.
+func (o *occupancy) mark(slot uint32) { o.marks[slot].Store(true) }
+
+// refresh marks the slots of other processes. It reads the table while it is shared, and once more afterwards.
+func (o *occupancy) refresh(shared bool) {
+	if o.complete && !shared {
+		return
+	}
+	o.complete = !shared
+	for slot := range uint32(len(o.flows)) {
+		if o.flows[slot].Owner.Load() != 0 {
+			o.mark(slot)
+		}
+	}
+}
+
+// slots returns the marked slots that have an owner, and removes the other marks.
+func (o *occupancy) slots() iter.Seq[uint32] {
+	return func(yield func(uint32) bool) {
+		marks := o.marks
+		for slot := range marks {
+			if !marks[slot].Load() {
+				continue
+			}
+			marks[slot].Store(false) // first, because an event loop may allocate the slot at any time
+			if o.flows[slot].Owner.Load() == 0 {
+				continue
+			}
+			marks[slot].Store(true)
+			if !yield(uint32(slot)) {
+				return
+			}
+		}
+	}
+}
