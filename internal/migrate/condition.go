@@ -19,6 +19,7 @@ const (
 	UsesTLS                  // whether the connection starts with a TLS handshake
 	Handshake                // a field of that handshake
 	Request                  // a part of an HTTP request
+	Group                    // a condition in parentheses
 )
 
 // Test examines one property of a connection or request.
@@ -31,6 +32,7 @@ type Test struct {
 	Regexp   string         // and what it must match
 	Any      string         // for a header: line or item
 	Reason   string         // for Unknown
+	Inner    Condition      // for Group; without unknown tests
 }
 
 // Condition holds if all tests of at least one of its terms pass. A nil Condition never holds.
@@ -83,12 +85,23 @@ func (c Condition) Always() bool {
 	return slices.ContainsFunc(c, func(term []Test) bool { return len(term) == 0 })
 }
 
-// Tests returns the tests of all terms.
-func (c Condition) Tests() []Test { return slices.Concat(c...) }
+// Tests returns the tests of all terms and groups.
+func (c Condition) Tests() (tests []Test) {
+	for _, test := range slices.Concat(c...) {
+		if test.Subject == Group {
+			tests = append(tests, test.Inner.Tests()...)
+		} else {
+			tests = append(tests, test)
+		}
+	}
+	return tests
+}
 
 func (c Condition) size() (tests int) {
 	for _, term := range c {
-		tests += len(term)
+		for _, test := range term {
+			tests += max(test.Inner.size(), 1)
+		}
 	}
 	return tests
 }
@@ -133,12 +146,40 @@ func (c Condition) Not() Condition {
 	return opposite
 }
 
+// Grouped puts alternatives in parentheses, so that And does not multiply them.
+func (c Condition) Grouped() Condition {
+	if len(c) < 2 || c.Always() || c.Doubt() != "" {
+		return c
+	}
+	return If(Test{Subject: Group, Inner: c})
+}
+
+// GroupedNot is like Not, but uses parentheses where Not would multiply the tests.
+func (c Condition) GroupedNot() Condition {
+	if c.size() == len(c) || c.Always() || c.Doubt() != "" {
+		return c.Not()
+	}
+	return If(Test{Subject: Group, Inner: c, Not: true})
+}
+
 // replace removes the tests of a subject, whose results the function passes supplies.
 func (c Condition) replace(subject Subject, passes func(Test) bool) (rest Condition) {
-	hasSubject := func(t Test) bool { return t.Subject == subject }
 	for _, term := range c {
-		if !slices.ContainsFunc(term, func(t Test) bool { return hasSubject(t) && !passes(t) }) {
-			rest = append(rest, slices.DeleteFunc(slices.Clone(term), hasSubject))
+		var kept []Test
+		holds := true
+		for _, test := range term {
+			test.Inner = test.Inner.replace(subject, passes)
+			switch {
+			case test.Subject == subject:
+				holds = holds && passes(test)
+			case test.Subject == Group && (test.Inner == nil || test.Inner.Always()):
+				holds = holds && test.Inner.Always() != test.Not
+			default:
+				kept = append(kept, test)
+			}
+		}
+		if holds {
+			rest = append(rest, kept)
 		}
 	}
 	if rest.Always() {
@@ -180,11 +221,7 @@ func (c Condition) Rules(always string) []string {
 			alternatives = append(alternatives, term[0].Matchers...)
 			continue
 		}
-		var parts []string
-		for _, test := range term {
-			parts = append(parts, test.rule())
-		}
-		rules = append(rules, strings.Join(parts, " && "))
+		rules = append(rules, termRule(term))
 	}
 	for chunk := range slices.Chunk(alternatives, maxMatchers) {
 		rules = append(rules, strings.Join(chunk, " || "))
@@ -205,9 +242,24 @@ func hostsOf(text string) (named, anyName bool) {
 	return len(names) > 0, anyName
 }
 
+func termRule(term []Test) string {
+	var parts []string
+	for _, test := range term {
+		parts = append(parts, test.rule())
+	}
+	return strings.Join(parts, " && ")
+}
+
 func (t Test) rule() string {
 	text := strings.Join(t.Matchers, " || ")
-	if len(t.Matchers) > 1 {
+	if t.Subject == Group {
+		var terms []string
+		for _, term := range t.Inner {
+			terms = append(terms, termRule(term))
+		}
+		text = strings.Join(terms, " || ")
+	}
+	if len(t.Matchers) > 1 || t.Subject == Group {
 		text = "(" + text + ")"
 	}
 	if t.Not {

@@ -11,11 +11,13 @@ import (
 	"math/rand/v2"
 	"net"
 	"net/http"
+	"os"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/weirlb/weir/internal/migrate"
 	"github.com/weirlb/weir/internal/migrate/internal/grammar"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
@@ -63,11 +65,31 @@ func (g *generator) run() {
 	} else {
 		weirtest.Nginx(g.host.T(g), weirtest.NginxOptions{Stream: at(originalIP)})
 	}
-	g.host.Weir(g.migrate(g.program, g.write("input", at(translationIP))))
+	g.host.Weir(g.translation(g.program, at(translationIP)))
 	weirtest.Eventually(g, time.Minute, func() bool {
 		conn, err := g.host.Dial(g.Context(), "tcp", fmt.Sprint(originalIP, ":", firstPort+len(g.sites)-1))
 		return err == nil && conn.Close() == nil
 	}, "the original listens")
+}
+
+// translation converts a configuration, which must have no losses.
+func (l *lab) translation(program, input string) string {
+	host := migrate.LocalHost()
+	host.ReadFile = func(name string) ([]byte, error) {
+		if name == "input" {
+			return []byte(input), nil
+		}
+		return os.ReadFile(name)
+	}
+	t := migrate.New(host)
+	l.must(readers[program](t))
+	for _, loss := range t.Losses() {
+		l.Errorf("%v\n%s", loss, strings.Split(input, "\n")[loss.Line-1])
+	}
+	t.Root.At("admin").Set("address", "127.0.0.1:9901")
+	output, err := t.YAML()
+	l.must(err)
+	return string(output)
 }
 
 func (l *lab) listen(address string) (listener net.Listener) {
@@ -91,7 +113,7 @@ func describe(w http.ResponseWriter, r *http.Request) {
 
 var clients = grammar.Grammar{
 	"from":   {"127.0.0.1", "127.0.0.10", "127.0.0.20"},
-	"name":   {"", "a.test", "b.test", "www.a.test", "b.example"},
+	"name":   {"", "a.test", "A.test", "b.test", "www.a.test", "b.example"},
 	"method": {"GET", "GET", "POST"},
 	"path":   {"/", "/a", "/a", "/a/b", "/Admin", "//admin", "/%61", "/c/../a", "/bucket/a//b", "/b/c.js"},
 	"query":  {"", "", "?x=1", "?x=2&x=1", "?x=", "?x", "?X=1", "?y=2;x=1", "?x=%31", "?x=ab"},
@@ -181,7 +203,7 @@ func TestGeneratedHTTP(t *testing.T) {
 	site := func(front, back string) string {
 		bind := "bind @:%"
 		if strings.Contains(front, "ssl_") {
-			bind += " ssl crt " + g.path("site.pem")
+			bind += " ssl crt " + g.path("site.pem") + " alpn http/1.1"
 		}
 		return "backend one%\nserver s 127.0.1.1:8080\n" + back + "\nbackend two%\nserver s 127.0.1.2:8080\n" +
 			"frontend f%\n" + bind + "\ndefault_backend one%\n" + front
@@ -235,7 +257,7 @@ func TestGeneratedTCP(t *testing.T) {
 		for _, rule := range g.grammar["tcp-rule"] {
 			// The first rule makes HAProxy wait for the handshake.
 			g.must(g.try("backend two%\nmode tcp\nserver s 127.0.1.2:8443\nlisten f%\nmode tcp\nbind @:%\n" +
-				"tcp-request inspect-delay 1m\ntcp-request content accept if { req.ssl_sni never.test }\n" +
+				"tcp-request inspect-delay 1m\ntcp-request content accept if { req.ssl_sni -i never.test }\n" +
 				rule + "\nuse_backend two% if " + test + "\nserver s 127.0.1.1:8443"))
 		}
 	}

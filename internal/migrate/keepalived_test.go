@@ -82,8 +82,10 @@ func TestKeepalivedVirtualServer(t *testing.T) {
 		{"TCP_CHECK { } } inhibit_on_failure off", "onUnhealthy: close", ""},
 		{"HTTP_GET { url { status_code 200 | status_code 201 } } }", "status: 200, maxStatus: 201", ""},
 		{"} quorum 2", "", "lost quorum"},
-		{"} lb_kind DR | real_server 192.0.2.3 80 { }", "", "lost real_server"},
-		{"} persistence_timeout 50 | real_server 10.0.0.2 81 { }", "maglev", "lost persistence_timeout"},
+		{"} lb_kind DR | lb_algo rr | real_server 192.0.2.3 80 { }", "", "lost real_server"},
+		{"} lb_kind DR | real_server 10.0.0.2 80 { }", "", "lost virtual_server"},
+		{"} persistence_timeout 50 | real_server 10.0.0.2 81 { }", "tcp-80: {expire: 50s}", ""},
+		{"} lb_kind DR | persistence_timeout 50 | real_server 10.0.0.2 81 { }", "maglev", "lost persistence_timeout"},
 		{"HTTP_GET { url { digest 00 } } }", "", "lost digest"},
 	})
 }

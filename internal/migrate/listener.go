@@ -250,8 +250,11 @@ func (t *Translation) rulesOf(l *Listener, routes []Route) [][]string {
 			}
 			rules[i] = append(rules[i], rule)
 			named, _ := hostsOf(rule)
-			if !named && namesFollow && !strings.Contains(rule, "!HostSNIRegexp(`.`)") {
-				rules[i] = append(rules[i], "HostSNIRegexp(`.`) && ("+rule+")")
+			if !named && namesFollow {
+				withName := "HostSNIRegexp(`.`) && (" + rule + ")"
+				if some, all := hostsOf(withName); some || all {
+					rules[i] = append(rules[i], withName)
+				}
 			}
 			namesFollow = namesFollow || named
 		}

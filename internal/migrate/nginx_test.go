@@ -12,7 +12,8 @@ func TestNginxServer(t *testing.T) {
 		{"include acl/*.conf;", "sourceRange: [10.1.0.0/16]", ""},
 		{"limit_conn each 3;", "inFlightConn: {amount: 3}", ""},
 		{"proxy_bind $remote_addr transparent;", "keepClientAddress: true", ""},
-		{"proxy_ssl on; proxy_ssl_verify on; proxy_ssl_trusted_certificate /ca;", "{serverName: db9, rootCAs: [/ca]}", ""},
+		{"proxy_ssl on; proxy_ssl_verify on; proxy_ssl_trusted_certificate /ca;",
+			"{serverName: db9, rootCAs: [/ca]}", "lost proxy_ssl_verify"},
 		{"listen 2 ssl; ssl_certificate /c; ssl_certificate_key /k; ssl_verify_client on; ssl_client_certificate /ca;",
 			"clientAuth: {caFiles: [/ca]}", ""},
 		{"proxy_download_rate 1k;", "", "lost proxy_download_rate"},
@@ -27,7 +28,7 @@ func TestNginxServer(t *testing.T) {
 
 func TestNginxVariables(t *testing.T) {
 	checkExamples(t, readNginx, "%s server { listen 1; ssl_preread on; proxy_pass $to; }", []example{
-		{"map $ssl_preread_server_name $to { hostnames; ~x a:1; *.b b:1; c.b c:1; }", "service: c, priority: 3", ""},
+		{"map $ssl_preread_server_name $to { hostnames; ~*x a:1; *.b b:1; c.b c:1; }", "service: c, priority: 3", ""},
 		{`map $ssl_preread_alpn_protocols $to { ~\bh2\b a:1; }`, "ALPN(`h2`)", ""},
 		{`map $ssl_preread_protocol $to { "" ssh:22; default web:443; }`, "service: web, tls: {passthrough", ""},
 		{"geo $to { 10.0.0.0/8 a:1; 10.1.0.0/16 b:1; }", "service: b, priority: 2", ""},

@@ -1,29 +1,46 @@
 package migrate
 
 import (
-	"cmp"
 	"crypto/tls"
 	"fmt"
+	"regexp"
 	"strings"
 )
 
 // KeyPair returns an entry of a list of certificates.
 func KeyPair(certFile, keyFile string) *Map { return Of("certFile", certFile, "keyFile", keyFile) }
 
-// AddCertificates writes the key pairs of a listener, whose default is the first. weir has one default for all
-// listeners, so another default is reported with the given severity.
-func (t *Translation) AddCertificates(at Position, pairs []*Map, severity Severity) {
-	for i, pair := range pairs {
+// AddCertificates writes the key pairs of a listener, whose default is the first. weir has one list for all listeners,
+// so a list that differs from an earlier list is reported.
+func (t *Translation) AddCertificates(at Position, pairs []*Map) {
+	if t.firstPairs == nil {
+		t.firstPairs = pairs
+	}
+	if !Equal(pairs, t.firstPairs) {
+		t.Report(Lost, at, "all listeners share their certificates, and clients without a matching server name get %s",
+			t.firstPairs[0].Get("certFile"))
+	}
+	for _, pair := range pairs {
 		file := fmt.Sprint(pair.Get("certFile"))
-		t.defaultCert = cmp.Or(t.defaultCert, file)
-		if i == 0 && file != t.defaultCert {
-			t.Report(severity, at, "clients that send no matching server name get the certificate %s", t.defaultCert)
-		}
 		if !t.certificates[file] {
 			t.certificates[file] = true
 			t.Root.At("tls").Append("certificates", pair)
 		}
 	}
+}
+
+// OmitServerName changes the settings of unverified TLS connections so that they have no server name.
+func OmitServerName(settings *Map) {
+	settings.Set("serverName", "0.0.0.0").Comment("serverName", "With an address here, weir sends no server name (SNI).")
+}
+
+// notLiteral matches the parts of a regular expression whose letters are syntax or ignore case.
+var notLiteral = regexp.MustCompile(`\\.|\(\?P?<\w+>|^\^?\(\?i\).*|a-zA-Z|A-Za-z`)
+
+// DependsOnCase reports whether a regular expression may distinguish capitals, which weir ignores in server names.
+func DependsOnCase(pattern string) bool {
+	literal := notLiteral.ReplaceAllString(pattern, "")
+	return strings.ToLower(literal) != strings.ToUpper(literal)
 }
 
 // RouterTLS writes TLS options, and returns the value of the key tls for the routers that use them.

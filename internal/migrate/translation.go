@@ -70,8 +70,8 @@ type Translation struct {
 	names        map[[2]string]int // how often a kind and name was requested
 	addresses    map[string]bool
 	certificates map[string]bool
-	defaultCert  string
-	files, bytes int // read so far
+	firstPairs   []*Map // the certificates of the first listener with TLS
+	files, bytes int    // read so far
 	work         int
 }
 

@@ -97,18 +97,26 @@ func TestLimits(t *testing.T) {
 
 func TestOutputIsLinear(t *testing.T) {
 	const count = 30
+	const mixed = "tcp-request content accept if { req.ssl_sni -i a%[1]d } { src 10.0.0.%[1]d }\n" +
+		"tcp-request content reject if !{ req.ssl_sni -i b%[1]d } { src 10.0.%[1]d.0/24 }\n"
 	for _, tt := range []struct{ start, repeated, end string }{
 		{"mode http\n", "http-request allow if { path /%d } { src 10.0.0.1 }\n", "http-request deny"},
 		{"mode http\nhttp-request deny unless ", "{ path /%d } { src 10.0.0.1 } || ", "FALSE"},
-		{"", "tcp-request content accept if { req.ssl_sni a%d } { src 10.0.0.1 }\n", "tcp-request content reject"},
+		{"", "tcp-request content accept if { req.ssl_sni -i a%d } { src 10.0.0.1 }\n", "tcp-request content reject"},
+		{"tcp-request content reject unless ", "{ req.ssl_sni -i a%d } { src 10.0.0.1 } || ", "FALSE"},
+		{"", mixed + "use_backend a if { req.ssl_sni -i c%[1]d }\n", ""},
+		{"mode http\n", strings.ReplaceAll(mixed, "req.ssl_sni", "hdr(host)"), ""},
 	} {
 		input := "listen a :1\nserver a a:1\n" + tt.start
 		for i := range count {
 			input += fmt.Sprintf(tt.repeated, i)
 		}
 		output, losses, err := translate(readHAProxy, input+tt.end)
-		if lines := strings.Count(output, "\n"); err != nil || len(losses) > 0 || lines > 8*count {
-			t.Errorf("%q: got %d lines, %v and %v, want at most %d lines", tt.repeated, lines, losses, err, 8*count)
+		if err == nil {
+			_, err = config.Parse("output.yaml", []byte(output))
+		}
+		if limit := 8 * len(input); err != nil || len(losses) > 0 || len(output) > limit {
+			t.Errorf("%q: got %d bytes, %v and %v, want at most %d bytes", tt.repeated, len(output), losses, err, limit)
 		}
 	}
 }

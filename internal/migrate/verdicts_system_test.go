@@ -73,6 +73,9 @@ func (l *lab) checkedServers() map[string]string {
 	}
 	postgresError := func(code string) responder { return saying("", "E\x00\x00\x00\x17SFATAL\x00C"+code+"\x00Mno\x00\x00") }
 	packet := func(sequence byte, body string) string { return string([]byte{byte(len(body)), 0, 0, sequence}) + body }
+	ldapResult := func(code string) responder {
+		return saying("", "\x30\x0c\x02\x01\x01\x61\x07\x0a\x01"+code+"\x04\x00\x04\x00")
+	}
 	greeting := packet(0, "\x0a8.0.0\x00\x01\x00\x00\x0012345678\x00\x00\x82\x21\x02\x00\x00\x00\x15"+
 		strings.Repeat("\x00", 10)+"123456789012\x00")
 	return map[string]string{
@@ -81,6 +84,8 @@ func (l *lab) checkedServers() map[string]string {
 			postgresError("53300"), postgresError("57P03"), saying("", "+PONG\r\n"), saying("", "-LOADING\r\n")),
 		"mysql-check": l.responders(9002, saying(greeting, packet(2, "\x00\x00\x00\x02\x00\x00\x00")),
 			saying(greeting, packet(2, "\xff\x15\x04#28000Access denied")), saying(packet(0, "\xff\x10\x04Too many connections"))),
+		"binary-check": l.responders(9004, saying("", "\x15\x03\x00\x00\x02\x02\x28"), saying("", "\x16\x03\x00\x00\x01\x02"),
+			saying("", "HTTP/1.1 400 X\r\n\r\n"), ldapResult("\x00"), ldapResult("\x31")),
 		"smtp-check": l.responders(9003,
 			saying("220 a\r\n", "250 a\r\n", "221 a\r\n"), saying("220 a\r\n", "550 not 250\r\n")),
 	}
@@ -116,7 +121,7 @@ func TestGeneratedChecks(t *testing.T) {
 	g := newGenerator(t, "haproxy", haproxyStart+"listen stats\nbind @:80\nstats uri /\n", grammar.HAProxy())
 	const start = "listen f%\nmode tcp\nbind @:%\n"
 	servers := g.checkedServers()
-	for _, kind := range []string{"http-check", "request-check", "mysql-check", "smtp-check"} {
+	for _, kind := range []string{"http-check", "request-check", "mysql-check", "smtp-check", "binary-check"} {
 		for _, check := range g.grammar[kind] {
 			g.must(g.try(start + check + servers[kind]))
 		}

@@ -6,32 +6,58 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
-// TestVirtualServer sends clients through a translated virtual server with NAT, while its servers fail.
-func TestVirtualServer(t *testing.T) {
-	t.Parallel()
-	l := newLab(t, true)
+const realServer = "real_server %s 8080 {\nHTTP_GET {\nurl { path /up }\nconnect_timeout 30\nretry 0\n}\n}\n"
+
+// virtualServer runs a translated virtual server with NAT. %s in an entry is the address of its server.
+func (l *lab) virtualServer(wantLost string, entries ...string) (client func() string, servers []*server) {
 	director := l.network.Host()
-	weirtest.Run(director.T(t), "sysctl", "-w", "net.ipv4.ip_forward=1", "net.ipv4.conf.all.send_redirects=0",
+	weirtest.Run(director.T(l), "sysctl", "-w", "net.ipv4.ip_forward=1", "net.ipv4.conf.all.send_redirects=0",
 		"net.ipv4.conf.eth0.send_redirects=0")
 	text := fmt.Sprintf("virtual_server %s 80 {\nlb_algo rr\nlb_kind NAT\ndelay_loop 1\n", director.Addr)
-	const realServer = "real_server %s 8080 {\nHTTP_GET {\nurl { path /up }\nconnect_timeout 30\nretry 0\n}\n}\n"
-	var servers []*server
-	for i, entry := range []string{realServer, realServer, "sorry_server %s 8080\n"} {
+	for i, entry := range entries {
 		host := l.network.Host()
-		weirtest.Run(host.T(t), "ip", "route", "add", l.host.Addr.String(), "via", director.Addr.String())
+		weirtest.Run(host.T(l), "ip", "route", "add", l.host.Addr.String(), "via", director.Addr.String())
 		servers = append(servers, l.serve(host, fmt.Sprint("s", i+1), ":8080"))
 		text += fmt.Sprintf(entry, host.Addr)
 	}
 	output, losses, err := translate(readKeepalived, text+"}\n")
-	if err != nil || len(losses) != 1 || losses[0].Keyword != "sorry_server" {
-		t.Fatalf("got %v and the losses %v, want only the check of the sorry server", err, losses)
+	lost := ""
+	for _, loss := range losses {
+		lost += loss.Keyword
+	}
+	if err != nil || lost != wantLost {
+		l.Fatalf("got %v and the losses %v, want %q", err, losses, wantLost)
 	}
 	director.Weir(strings.Replace(output, "\nadmin:\n", "\nadmin:\n  address: 127.0.0.1:9901\n", 1))
-	client := l.get("http://" + director.Addr.String())
+	return l.get("http://" + director.Addr.String()), servers
+}
+
+func TestPersistentVirtualServer(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, true)
+	client, servers := l.virtualServer("", "persistence_timeout 600\n"+realServer, realServer)
+	for i, other := range []string{"s2", "s1"} {
+		servers[i].failing.Store("/up")
+		l.expect(other, client)
+		servers[i].failing.Store("")
+		risen := servers[i].requests.Load() + 2
+		weirtest.Eventually(t, time.Minute, func() bool { return servers[i].requests.Load() >= risen }, "checks pass")
+		if got := results(client); got != other {
+			t.Errorf("after its server has returned, the client got %s, want %s", got, other)
+		}
+	}
+}
+
+// TestVirtualServer sends clients through a virtual server while its servers fail.
+func TestVirtualServer(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, true)
+	client, servers := l.virtualServer("sorry_server", realServer, realServer, "sorry_server %s 8080\n")
 	l.expect("s1,s2", client)
 	servers[0].failing.Store("/up")
 	l.expect("s2", client)

@@ -70,6 +70,9 @@ func (s scope) condition(l line) migrate.Condition {
 		}
 		term, negated = term.And(operand), false
 	}
+	if words[0] == "unless" && (!s.isHTTP || l.Keyword == "tcp-request") {
+		return result.Or(term).GroupedNot()
+	}
 	if words[0] == "unless" {
 		return result.Or(term).Not()
 	}
@@ -204,7 +207,11 @@ func (s scope) translateMatch(m match) (migrate.Condition, error) {
 	case fetch == "ssl_fc_sni" && !terminates:
 		return nil, nil
 	case fetch == "req.ssl_sni" && passes, fetch == "ssl_fc_sni" && !s.isHTTP:
+		s.checkCase(m)
 		return m.serverNameTest()
+	case fetch == "ssl_fc_sni":
+		s.checkCase(m)
+		return m.requestTest()
 	case s.isHTTP && migrate.IsOneOf(fetch, "hdr_cnt req.hdr_cnt") && (operands == "0" || operands == "gt 0"):
 		found, err := match{fetch: "hdr", argument: m.argument, method: "found"}.requestTest()
 		if operands == "0" {
@@ -212,9 +219,26 @@ func (s scope) translateMatch(m match) (migrate.Condition, error) {
 		}
 		return found, err
 	case s.isHTTP:
+		if fetch == "url" && m.method != "end" {
+			s.checkURL()
+		}
 		return m.requestTest()
 	}
 	return nil, migrate.ErrUnsupported
+}
+
+// checkCase reports a test that distinguishes capitals in a server name.
+func (s scope) checkCase(m match) {
+	if !m.ignoreCase && migrate.DependsOnCase(m.regexp()) {
+		s.lose(s.header(), "weir ignores the letter case of server names: add -i to the tests of "+m.fetch)
+	}
+}
+
+// checkURL reports a use of the sample url if clients may speak HTTP/2.
+func (s scope) checkURL() {
+	if s.bind.has("ssl") && strings.Contains(cmp.Or(s.bind.value("alpn"), "h2"), "h2") {
+		s.lose(s.header(), "with HTTP/2, url starts with the scheme and the host only in HAProxy: use path or pathq")
+	}
 }
 
 func (m match) clients() (migrate.Condition, error) {

@@ -64,7 +64,12 @@ func (r *ruleSet) redirect(l line) (*migrate.Map, error) {
 
 var headerName = regexp.MustCompile(`^[\w.-]+$`)
 
-// header returns the name and value of set-header, add-header or del-header, or nil if weir manages that header.
+const omitsEmpty = "if the value is empty, weir sends no header instead of an empty one"
+
+// mayBeEmpty matches the values that consist of samples that a request may lack. Only addHeaders sends them empty.
+var mayBeEmpty = regexp.MustCompile(`^(\{(lastItem\.[^}]*|query|tls\.serverName|cert\.commonName)\})*$`)
+
+// headerEdit returns the name and value of set-header, add-header or del-header, or nil if weir manages that header.
 func (r *ruleSet) headerEdit(l line) (*migrate.Map, error) {
 	words := map[string]int{"set-header": 3, "add-header": 3, "del-header": 2}[l.arg(0)]
 	if len(l.args) != words || !headerName.MatchString(l.arg(1)) {
@@ -76,9 +81,6 @@ func (r *ruleSet) headerEdit(l line) (*migrate.Map, error) {
 		return nil, nil
 	}
 	value, err := r.format(strings.TrimSpace(l.arg(2)))
-	if value == "" && err == nil && l.arg(0) == "set-header" {
-		r.lose(l, "weir removes the header instead of sending an empty one")
-	}
 	return migrate.Of().Set(l.arg(1), value), err
 }
 
@@ -93,6 +95,13 @@ func (r *ruleSet) requestHeader(l line) (*migrate.Map, error) {
 	}
 	if l.arg(0) == "add-header" {
 		return migrate.Of("addHeaders", headers), nil
+	}
+	if value := headers.Get(l.arg(1)).(string); l.arg(0) == "set-header" && mayBeEmpty.MatchString(value) {
+		name := strings.ToLower(l.arg(1))
+		if name != "host" && !strings.Contains(strings.ToLower(value), "."+name+"}") {
+			return migrate.Of("headers", migrate.Of().Set(l.arg(1), ""), "addHeaders", headers), nil
+		}
+		r.lose(l, omitsEmpty)
 	}
 	return migrate.Of("headers", headers), nil
 }

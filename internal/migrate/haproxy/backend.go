@@ -27,6 +27,7 @@ func (c *converter) tcpService(b *backend, from bind) *migrate.Service {
 		return nil
 	}
 	b.checkClientPort(from, b.keepsPort())
+	b.checkVerifyField(from)
 	if b.tcp == nil {
 		b.tcp = &migrate.Service{Name: b.name, Settings: c.loadBalancer(b, from, false)}
 	}
@@ -39,6 +40,7 @@ func (c *converter) httpService(b *backend, from bind) string {
 		return c.t.Define("http.services", "unavailable", migrate.Of("reply", migrate.Of("status", 503)))
 	}
 	b.checkClientPort(from, false)
+	b.checkVerifyField(from)
 	if b.http == "" {
 		b.http = c.t.Define("http.services", b.name, migrate.Of("loadBalancer", c.loadBalancer(b, from, true)))
 	}
@@ -55,10 +57,11 @@ func (c *converter) loadBalancer(b *backend, from bind, isHTTP bool) *migrate.Ma
 	}
 	c.addHealthCheck(lb, b, isHTTP)
 	b.addFailover(lb)
+	b.checkRedispatch(lb)
 	lb.Add("serversTransport", c.serversTransport(b, isHTTP))
 	lb.Add("sourceAddress", b.sourceAddress())
 
-	if l := b.last("retry-on"); isHTTP && l.exists() && l.text() != "conn-failure" {
+	if l := b.last("retry-on"); l.text() == "none" || (isHTTP && l.exists() && l.text() != "conn-failure") {
 		b.lose(l, "weir retries only what cannot repeat a side effect; see the retry middleware")
 	}
 	connectTimeout := b.duration("timeout connect")
@@ -76,11 +79,33 @@ func (c *converter) loadBalancer(b *backend, from bind, isHTTP bool) *migrate.Ma
 		lb.Set("queue", migrate.Of("timeout", cmp.Or(b.duration("timeout queue"), connectTimeout, time.Hour)))
 	}
 	lb.Set("slowStart", b.common(migrate.Lost, "slowstart").duration("slowstart"))
-	failures := 0
-	if s := b.common(migrate.Lost, "observe", "error-limit"); s.has("observe") && s.value("observe") != "none" {
-		failures = s.number("error-limit", 10, migrate.MaxCount)
+	return lb.Set("passiveHealthCheck", migrate.Of().Set("maxFailedAttempts", 0))
+}
+
+// checkRedispatch reports the settings with which HAProxy decides otherwise whether a client changes its server.
+func (b *backend) checkRedispatch(lb *migrate.Map) {
+	hasAffinity := lb.Get("stickTable") != nil || lb.Get("sticky") != nil || lb.Get("strategy") == "maglev"
+	takesTurns := !hasAffinity && lb.Get("strategy") == nil && !b.has("stick-table") // clients wait in one queue
+	active := 0
+	for _, s := range b.servers {
+		if s.has("maxqueue") && s.has("maxconn") && !takesTurns {
+			s.lose(s.last("maxqueue"), "weir has one queue for all servers; see queue.limit")
+		}
+		if !s.has("backup") {
+			active++
+		}
 	}
-	return lb.Set("passiveHealthCheck", migrate.Of().Set("maxFailedAttempts", failures))
+	const retries = "weir tries another server if one refuses a connection"
+	switch {
+	case active < 2 || lb.Get("activeStandby") != nil:
+	case b.value("retries") == "0":
+		b.lose(b.last("retries"), retries)
+	case b.has("option redispatch") && b.value("option redispatch") != "0":
+	case hasAffinity && !b.anyServerHas("check"):
+		b.lose(b.header(), retries+", whereas HAProxy never moves these clients: add option redispatch")
+	default:
+		b.note(b.header(), retries+", as with option redispatch")
+	}
 }
 
 var strategies = map[string]string{
@@ -141,6 +166,8 @@ func (c *converter) addStickiness(lb *migrate.Map, b *backend, isHTTP bool) {
 		switch {
 		case !isPlain || owner == nil || l.arg(0) != rules[0].arg(0):
 			b.lose(l, "only one sample without a condition can be translated")
+		case !b.has("stick on") && b.has("stick match") != b.has("stick store-request"):
+			b.lose(l, "weir both reads and writes a table, like stick on")
 		case migrate.IsOneOf(l.arg(0), "dst dst_port be_id be_name fe_id always_true int(* str(*"):
 			lb.Set("activeStandby", true)
 		case key == nil:

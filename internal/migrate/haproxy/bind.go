@@ -83,11 +83,7 @@ func (c *converter) routerTLS(f *frontend, b bind) *migrate.Map {
 		b.close(b.header(), "has no certificate")
 		return nil
 	}
-	severity := migrate.Lost
-	if f.usesHTTP() { // HTTP clients send a server name
-		severity = migrate.Note
-	}
-	c.t.AddCertificates(b.at, pairs, severity)
+	c.t.AddCertificates(b.at, pairs)
 
 	options := tlsVersions(b)
 	ciphers := b.last("ciphers")
@@ -112,17 +108,21 @@ func (c *converter) routerTLS(f *frontend, b bind) *migrate.Map {
 func tlsVersions(b bind) *migrate.Map {
 	const tls12, tls13 = "VersionTLS12", "VersionTLS13"
 	lowest, highest := tls12, tls13
+	if !b.has("ssl-min-ver", "ssl-max-ver") { // which make HAProxy ignore the exclusions
+		if b.has("no-tlsv12") {
+			lowest = tls13
+		}
+		if b.has("no-tlsv13") {
+			highest = tls12
+		}
+	}
 	for _, l := range b.lines {
 		switch l.Keyword {
 		case "ssl-min-ver":
 			lowest = migrate.TLSVersions[l.arg(0)]
 		case "ssl-max-ver":
 			highest = migrate.TLSVersions[l.arg(0)]
-		case "no-tlsv12":
-			lowest = tls13
-		case "no-tlsv13":
-			highest = tls12
-		case "force-tlsv10", "force-tlsv11", "force-tlsv12", "force-tlsv13":
+		case "force-tlsv12", "force-tlsv13":
 			lowest = strings.Replace(l.Keyword, "force-tlsv", "VersionTLS", 1)
 			highest = lowest
 		}
@@ -173,6 +173,8 @@ func (c *converter) certificates(b bind) (pairs []*migrate.Map) {
 		for _, entry := range entries {
 			if strings.ContainsAny(entry, "[!") {
 				b.close(l, "options and exclusions for one certificate have no translation")
+			} else if len(strings.Fields(entry)) > 1 {
+				b.lose(l, "weir selects a certificate by its own names, not by the names in the list")
 			}
 			pairs = append(pairs, c.keyPairs(l, strings.Fields(entry)[0])...)
 		}

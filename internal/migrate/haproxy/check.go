@@ -147,6 +147,13 @@ const (
 	ldapSuccess = "\x0a\x01\x00"
 )
 
+// The messages of option ssl-hello-chk: a ClientHello of SSL 3.0, and the start of a handshake or an alert.
+const (
+	sslHello = "\x16\x03\x00\x00\x2d\x01\x00\x00\x29\x03\x00" + "a health check of weir, 32 bytes" +
+		"\x00\x00\x02\x00\x2f\x01\x00"
+	sslResponse = `^[\x15\x16]`
+)
+
 func (h *check) translateProtocol() {
 	var options []string
 	for name := range strings.FieldsSeq(checkOptions) {
@@ -163,7 +170,8 @@ func (h *check) translateProtocol() {
 		h.keys.Set("type", "postgres").Set("strict", true)
 		h.keys.Add("user", h.b.options(l, l.args, "user=").value("user"))
 	case "option ssl-hello-chk":
-		h.keys.Set("type", "tls")
+		h.send(sslHello)
+		h.match(sslResponse)
 	case "option redis-check":
 		h.send("PING\r\n")
 		h.expect("+PONG\r\n")
@@ -401,6 +409,8 @@ func (h *check) suggestion() string {
 	path, _ := h.keys.Get("path").(string)
 	port := h.b.servers[0].port
 	switch {
+	case len(h.steps) == 2 && h.steps[1].Get("regex") == sslResponse:
+		return "Like ssl-hello-chk, this accepts any TLS response. {type: tls} requires a complete handshake."
 	case migrate.IsOneOf(path, "/primary /master /leader /read-write") || (h.port == 8008 && len(path) <= 1):
 		return "For Patroni, {type: patroni, role: primary} follows a switchover sooner."
 	case strings.HasPrefix(path, "/replica"):

@@ -108,9 +108,9 @@ func (s scope) widen(l line, when migrate.Condition) migrate.Condition {
 const bookkeeping = "capture track-sc* sc-* set-var* unset-var* set-log-level set-nice"
 
 // rejected returns the condition under which the tcp-request rules refuse a client.
-func (s scope) rejected() (rejected migrate.Condition) {
-	accepted := make(map[string]migrate.Condition) // by phase
-	for _, l := range s.all("tcp-request") {
+func (s scope) rejected() migrate.Condition {
+	later := make(map[string]migrate.Condition) // by phase: the clients that the rules after the current rule reject
+	for _, l := range slices.Backward(s.all("tcp-request")) {
 		action, _ := splitCondition(l.args)
 		phase, verb := l.arg(0), l.arg(1)
 		when := s.condition(l)
@@ -119,36 +119,21 @@ func (s scope) rejected() (rejected migrate.Condition) {
 		}
 		switch {
 		case phase == "inspect-delay":
+		case !migrate.IsOneOf(phase, "connection session content"):
+			s.close(l, migrate.ErrUnsupported)
 		case migrate.IsOneOf(verb, bookkeeping):
 			s.note(l, "weir has no counters, variables or captures")
 		case verb == "accept" && len(action) == 2:
-			accepted[phase] = accepted[phase].Or(when)
+			if later[phase] != nil {
+				later[phase] = s.widen(l, when.GroupedNot().And(later[phase].Grouped()))
+			}
 		case verb == "reject" || verb == "silent-drop":
-			rejected = s.widen(l, rejected.Or(when.And(accepted[phase].Not())))
+			later[phase] = s.widen(l, when.Or(later[phase]))
 		default:
 			s.close(l, verb+" has no translation")
 		}
 	}
-	return rejected
-}
-
-// acceptList returns the admitted clients if the tcp-request rules accept some combinations of tests, and reject the
-// rest. The negation of such a list would grow exponentially. For other rules, it returns nil.
-func (s scope) acceptList() (admitted migrate.Condition) {
-	rules := slices.DeleteFunc(s.all("tcp-request"), func(l line) bool { return l.arg(0) == "inspect-delay" })
-	if len(rules) < 3 || rules[len(rules)-1].text() != "content reject" {
-		return nil
-	}
-	for _, l := range rules[:len(rules)-1] {
-		if !strings.HasPrefix(l.text(), "content accept if ") {
-			return nil
-		}
-		admitted = admitted.Or(s.condition(l))
-	}
-	if admitted.Doubt() != "" || len(admitted.Tests()) == len(admitted) {
-		return nil
-	}
-	return admitted
+	return s.widen(s.header(), later["connection"].Or(later["session"]).Or(later["content"]))
 }
 
 // entryPoint returns the name and the settings that do not depend on the mode.
@@ -199,17 +184,9 @@ func (c *converter) writeTCPFrontend(f *frontend, showsNames bool) {
 		}
 		s := scope{section: f.section, c: c, bind: b}
 		l := migrate.Listener{At: b.at, Address: b.address, TLS: c.routerTLS(f, b)}
-		admitted := s.acceptList()
-		if admitted == nil {
-			admitted, l.Refused = migrate.Constant(true), s.rejected()
-		}
+		l.Refused = s.rejected()
 		l.Name, l.Settings = f.entryPoint(b)
 		for _, r := range s.routes(f, nil) {
-			r.when = r.when.And(admitted)
-			if doubt := r.when.Doubt(); doubt != "" {
-				f.close(f.header(), doubt)
-				break
-			}
 			l.Routes = append(l.Routes, s.tcpRoutes(r)...)
 		}
 		if f.closed || b.closed {
@@ -258,7 +235,7 @@ func (s scope) tcpRoutes(r route) []migrate.Route {
 		}
 		return []migrate.Route{{When: r.when}}
 	case rejected != nil:
-		return []migrate.Route{{When: s.widen(s.header(), r.when.And(rejected))}, forward}
+		return []migrate.Route{{When: s.widen(s.header(), r.when.Grouped().And(rejected))}, forward}
 	}
 	return []migrate.Route{forward}
 }

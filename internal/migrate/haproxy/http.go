@@ -90,7 +90,7 @@ func (s scope) httpRoutes(f *frontend) (routes []httpRoute) {
 	if l := s.last("monitor-uri"); l.exists() {
 		path, query, _ := strings.Cut(l.arg(0), "?")
 		hasQuery := matching(migrate.Matcher("RawQueryRegexp", "^"+regexp.QuoteMeta(query)+"$"))
-		when := matching(migrate.Matcher("Path", path)).And(hasQuery).And(s.rejected().Not())
+		when := matching(migrate.Matcher("Path", path)).And(hasQuery).And(s.rejected().GroupedNot())
 		if when.Doubt() != "" {
 			s.lose(l, when.Doubt())
 		}

@@ -48,16 +48,16 @@ var globalKeywords = []keywords{
 var proxyKeywords = []keywords{
 	{translated, "", `mode bind maxconn disabled enabled default_backend use_backend acl balance server server-template
 		default-server source retries cookie stick-table stick:on stick:match stick:store-request log
-		tcp-request http-request http-response http-after-response redirect block reqadd rspadd reqdel reqidel rspdel
-		rspidel reqrep monitor-uri compression:algo compression:type http-check tcp-check external-check:command
+		tcp-request http-request http-response http-after-response redirect block reqadd rspadd reqidel
+		rspidel monitor-uri compression:algo compression:type http-check tcp-check external-check:command
 		timeout:client timeout:server timeout:connect timeout:check timeout:queue timeout:tunnel timeout:http-request
 		timeout:http-keep-alive option:allbackups option:forwardfor option:httpclose option:tcplog option:httplog
 		option:httpslog option:dontlognull option:dontlog-normal stats:enable stats:uri stats:auth stats:realm
 		stats:http-request stats:scope stats:refresh stats:hide-version stats:show-* stats:admin option:persist
-		force-persist ignore-persist option:forwarded retry-on ` + checkOptions},
+		force-persist ignore-persist option:forwarded retry-on option:redispatch ` + checkOptions},
 	{needless, "", `description id guid backlog bind-process fullconn hash-type http-reuse max-keep-alive-queue
 		load-server-state-from-file server-state-file-name clitcpka-* srvtcpka-* external-check:path compression:offload
-		dynamic-cookie-key timeout:tarpit option:redispatch option:tcpka option:clitcpka option:srvtcpka option:http-server-close
+		dynamic-cookie-key timeout:tarpit option:tcpka option:clitcpka option:srvtcpka option:http-server-close
 		option:http-keep-alive option:http-pretend-keepalive option:http-use-htx option:http-no-delay option:splice-*
 		option:tcp-smart-* option:contstats option:socket-stats option:abortonclose option:nolinger
 		option:log-health-checks option:independent-streams option:independant-streams option:http-ignore-probes
@@ -69,10 +69,11 @@ var proxyKeywords = []keywords{
 	{noted, "the idle timeout also applies to half-closed connections", "timeout:client-fin timeout:server-fin"},
 	{lost, "weir balances each request separately", "option:prefer-last-server"},
 	{noted, "see transport.lifeCycle", "grace"},
+	{closes, "was removed in HAProxy 2.1: use http-request", "reqdel reqrep"},
 	{closes, "has no translation", "option:checkcache option:http-restrict-req-hdr-names"},
 	{lost, "has no translation", `option:* timeout:* stick:* compression:* appsession persist
 		hash-* errorloc* http-error monitor monitor-net unique-id-header http-send-name-header
-		rsprep rspirep dispatch transparent`},
+		rspdel rsprep rspirep dispatch transparent`},
 }
 
 const checkOptions = `option:httpchk option:tcp-check option:mysql-check option:pgsql-check option:redis-check
@@ -82,30 +83,30 @@ const checkOptions = `option:httpchk option:tcp-check option:mysql-check option:
 
 var bindOptions = []keywords{
 	{translated, "", `ssl crt= crt-list= ca-file= ca-verify-file= crl-file= verify= alpn= ciphers= curves= ecdhe=
-		ssl-min-ver= ssl-max-ver= no-tlsv10 no-tlsv11 no-tlsv12 no-tlsv13 force-tlsv10 force-tlsv11 force-tlsv12
+		ssl-min-ver= ssl-max-ver= no-tlsv12 no-tlsv13 force-tlsv12
 		force-tlsv13 no-tls-tickets strict-sni accept-proxy v6only maxconn=`},
 	{needless, "", `name= id= tfo v4v6 defer-accept backlog= process= thread= shards= nice= mss= tcp-ut= npn= proto=
-		no-sslv3 allow-0rtt prefer-client-ciphers tls-ticket-keys= no-ca-names mode= user= group= uid= gid=`},
+		no-sslv3 no-tlsv10 no-tlsv11 allow-0rtt prefer-client-ciphers tls-ticket-keys= no-ca-names
+		mode= user= group= uid= gid=`},
 	{noted, "weir offers all cipher suites of TLS 1.3", "ciphersuites="},
 	{noted, "an address that is neither local nor a virtual IP of weir needs the sysctl ip_nonlocal_bind", "transparent"},
 	{lost, "weir refuses invalid client certificates", "ca-ignore-err= crt-ignore-err="},
-	{closes, "has no translation", "interface= namespace="},
+	{closes, "has no translation", "interface= namespace= force-tlsv10 force-tlsv11"},
 }
 
 var serverOptions = []keywords{
 	{translated, "", `check port= addr= inter= fastinter= downinter= rise= fall= weight= backup disabled maxconn=
-		slowstart= on-marked-down= on-marked-up= observe= error-limit= cookie= source= usesrc= ssl verify= verifyhost=
+		slowstart= on-marked-down= on-marked-up= maxqueue= cookie= source= usesrc= ssl verify= verifyhost=
 		ca-file= crt= sni= alpn= proto= check-ssl check-sni= check-send-proxy send-proxy send-proxy-v2 send-proxy-v2-ssl
 		send-proxy-v2-ssl-cn proxy-v2-options= agent-check agent-port= agent-inter= agent-send= resolvers= track=
 		ssl-min-ver=`},
 	{needless, "", `id= guid= init-addr= init-state= resolve-prefer= resolve-opts= tfo tcp-ut= pool-max-conn=
 		pool-low-conn= pool-purge-delay= max-reuse= ssl-reuse no-ssl-reuse no-sslv3 no-tlsv10 no-tlsv11 no-tls-tickets
-		tls-tickets allow-0rtt npn= ws= stick check-alpn=`},
+		tls-tickets allow-0rtt npn= ws= stick check-alpn= error-limit= on-error=`},
 	{noted, "weir uses TLS 1.2 or later with its own cipher suites", `ciphers= ciphersuites= ssl-max-ver=
 		force-tlsv12`},
-	{lost, "weir has one queue for all servers; see queue.limit", "maxqueue="},
 	{lost, "weir always allows maxconn connections", "minconn="},
-	{lost, "weir ejects the server for passiveHealthCheck.ejectionTime", "on-error="},
+	{lost, "failed traffic does not count as a failed check in weir; see passiveHealthCheck", "observe="},
 	{lost, "has no translation", "agent-addr= redir= non-stick resolve-net= check-proto= hash-key= force-tlsv10 force-tlsv11"},
 	{closes, "has no translation", "crl-file= namespace= socks4= interface="},
 }

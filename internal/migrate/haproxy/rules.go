@@ -13,8 +13,8 @@ import (
 
 // The directives that edit or answer HTTP messages, in the order in which HAProxy applies them.
 var (
-	requestKeywords  = []string{"block", "http-request", "reqdel", "reqidel", "reqrep", "reqadd", "redirect"}
-	responseKeywords = []string{"http-response", "rspdel", "rspidel", "rspadd", "http-after-response"}
+	requestKeywords  = []string{"block", "http-request", "reqidel", "reqadd", "redirect"}
+	responseKeywords = []string{"http-response", "rspidel", "rspadd", "http-after-response"}
 )
 
 // ruleSet translates the HTTP rules of a section to middlewares.
@@ -34,7 +34,7 @@ type ruleSet struct {
 func (s scope) translateRules(role string, edited []string) *ruleSet {
 	r := &ruleSet{scope: s, role: role, edited: slices.Clone(edited)}
 	const closeConnection = 444
-	r.addRequestRule(s.rejected(), migrate.Of("status", closeConnection))
+	r.addRequestRule(r.withoutGroups(s.rejected()), migrate.Of("status", closeConnection))
 	for _, keyword := range requestKeywords {
 		if keyword == "redirect" {
 			r.addStats()
@@ -67,12 +67,7 @@ func (r *ruleSet) flush() {
 	r.request, r.response = nil, nil
 }
 
-var (
-	wholeHeader = regexp.MustCompile(`^\^([\w-]+):? ?(\.\*)?\$?$`)
-
-	// prefixChange matches the arguments with which reqrep usually replaces the start of the path.
-	prefixChange = regexp.MustCompile(`^\^\(\[\^ :?\][*+]\) (/[\w/.?\[\]-]*)\(\.\*\)\$? \\1 (/[\w/.-]*)\\2$`)
-)
+var wholeHeader = regexp.MustCompile(`^\^([\w-]+): ?(\.\*\$?)?$`)
 
 // modernRule converts an obsolete directive to http-request or http-response syntax.
 func modernRule(l line) line {
@@ -81,14 +76,10 @@ func modernRule(l line) line {
 		l.args = slices.Concat([]string{"deny"}, l.args)
 	case "redirect":
 		l.args = slices.Concat([]string{"redirect", l.arg(0), strings.ReplaceAll(l.arg(1), "%", "%%")}, l.from(2))
-	case "reqrep":
-		if m := prefixChange.FindStringSubmatch(l.arg(0) + " " + l.arg(1)); m != nil {
-			l.args = slices.Concat([]string{"replace-path", "^" + m[1] + "(.*)", m[2] + `\1`}, l.from(2))
-		}
 	case "reqadd", "rspadd":
 		name, value, _ := strings.Cut(strings.ReplaceAll(l.arg(0), "%", "%%"), ":")
 		l.args = slices.Concat([]string{"add-header", name, value}, l.from(1))
-	case "reqdel", "reqidel", "rspdel", "rspidel":
+	case "reqidel", "rspidel":
 		l.args = slices.Concat([]string{"del-header", migrate.Arg(wholeHeader.FindStringSubmatch(l.arg(0)), 1)}, l.from(1))
 	}
 	return l
@@ -111,6 +102,23 @@ func (r *ruleSet) pending(l line) migrate.Condition { return r.condition(l).And(
 func (r *ruleSet) setFlag(name string, when migrate.Condition) migrate.Condition {
 	r.addRequestRule(when, migrate.Of("set", migrate.Of(r.role+name, "true")))
 	return migrate.If(migrate.Test{Subject: migrate.Request, Variable: "{var." + r.role + name + "}"})
+}
+
+// withoutGroups replaces the groups of a condition by variables, because a middleware has no parentheses.
+func (r *ruleSet) withoutGroups(when migrate.Condition) (flat migrate.Condition) {
+	for _, term := range when {
+		term = slices.Clone(term)
+		for i, test := range term {
+			if test.Subject == migrate.Group {
+				inner := r.withoutGroups(test.Inner)
+				r.flags++
+				term[i] = r.setFlag(fmt.Sprint("Match", r.flags), inner)[0][0]
+				term[i].Not = test.Not
+			}
+		}
+		flat = append(flat, term)
+	}
+	return flat
 }
 
 func (r *ruleSet) allow(l line) {
@@ -223,6 +231,9 @@ func (r *ruleSet) addResponseRule(l line) {
 	case testsRequest, verb == "add-header" && len(when) > 1:
 		r.lose(l, "its condition has no translation")
 	case headers == nil:
+	case verb == "set-header" && headers.Get(l.arg(1)) == "":
+		r.lose(l, omitsEmpty)
+		r.response = append(r.response, r.conditional(when, migrate.Of("headers", headers))...)
 	case verb == "add-header":
 		r.response = append(r.response, r.conditional(when, migrate.Of("addHeaders", headers))...)
 	default:

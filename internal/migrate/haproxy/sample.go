@@ -25,7 +25,7 @@ var (
 		"src": "{peerIP}", "%ci": "{peerIP}", "src_port": "{peerPort}", "%cp": "{peerPort}", "method": "{method}",
 		"%HM": "{method}", "path": "{path}", "%HP": "{path}", "url": "{uri}", "pathq": "{uri}", "query": "{query}",
 		"capture.req.uri": "{originalURI}", "%HU": "{originalURI}", "ssl_fc_sni": "{tls.serverName}",
-		"ssl_c_s_dn(cn)": "{cert.commonName}", "ssl_c_s_dn(CN)": "{cert.commonName}",
+		"ssl_c_s_dn(cn)": "{cert.commonName}", "ssl_c_s_dn(CN)": "{cert.commonName}", "ssl_fc_sni,lower": "{tls.serverName}",
 	}
 
 	// families maps the fetches that take a name.
@@ -66,6 +66,12 @@ func (r *ruleSet) format(text string) (result string, err error) {
 	result = formatTag.ReplaceAllStringFunc(text, func(tag string) string {
 		sample := strings.TrimSuffix(strings.TrimPrefix(tag, "%["), "]")
 		value := constants[sample] + variableOf(sample)
+		switch {
+		case sample == "url":
+			r.checkURL()
+		case sample == "ssl_fc_sni" && r.bind.has("ssl"):
+			r.lose(r.header(), "weir has the server name only in lowercase: write ssl_fc_sni,lower")
+		}
 		// Of repeated or malformed cookies and parameters, weir reads another one than HAProxy.
 		isStale := value == "{hostPort}" && slices.Contains(r.edited, "{header.host}")
 		if value == "" || isStale || migrate.IsOneOf(value, "{cookie.* {query.*") {

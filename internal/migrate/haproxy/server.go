@@ -35,7 +35,7 @@ func (c *converter) readBackend(p *section) *backend {
 		s.host, s.port = migrate.SplitAddress(withoutFamily(l.arg(1)))
 		if s.port != "" && (s.host == "" || s.host == "*" || s.host == "0.0.0.0") {
 			s.host = "127.0.0.1"
-			s.note(l, "weir connects to 127.0.0.1 instead of the address that the client connected to")
+			s.lose(l, "weir connects to 127.0.0.1 instead of the address that the client connected to")
 		}
 		_, err := migrate.ServerAddress(s.host, cmp.Or(s.port, "1"))
 		switch {
@@ -164,10 +164,10 @@ func (c *converter) serversTransport(b *backend, isHTTP bool) *migrate.Map {
 	}
 	switch {
 	case s.has("ssl") && isHTTP:
-		transport.Merge(c.serverTLS(b))
+		transport.Merge(c.trafficTLS(b))
 		transport.Add("disableHTTP2", !strings.Contains(s.value("alpn")+s.value("proto"), "h2"))
 	case s.has("ssl"):
-		transport.Set("tls", c.serverTLS(b))
+		transport.Set("tls", c.trafficTLS(b))
 		if s.has("alpn") {
 			b.lose(s.last("alpn"), "has no translation in TCP mode")
 		}
@@ -176,6 +176,16 @@ func (c *converter) serversTransport(b *backend, isHTTP bool) *migrate.Map {
 		transport.Add("forwardingTimeouts", migrate.Of("responseHeaderTimeout", b.duration("timeout server")))
 	}
 	return transport
+}
+
+// checkVerifyField reports PROXY headers that describe the TLS of a client without a certificate.
+func (b *backend) checkVerifyField(from bind) {
+	s := b.servers[0]
+	options := s.last(proxyOptions...).Keyword + s.value("proxy-v2-options")
+	describesTLS := strings.Contains(options, "ssl") || strings.Contains(options, "cert")
+	if describesTLS && from.has("ssl") && from.value("verify") != "required" {
+		b.lose(s.header(), "for a client without a certificate, weir's PROXY header has verify 1 instead of 0")
+	}
 }
 
 func (b *backend) proxyProtocol() *migrate.Map {
@@ -202,6 +212,20 @@ func (b *backend) proxyProtocol() *migrate.Map {
 	return migrate.Of("version", 2, "tlvs", tlvs)
 }
 
+// trafficTLS is serverTLS for the connections of clients, in which HAProxy sends a server name only with sni.
+func (c *converter) trafficTLS(b *backend) *migrate.Map {
+	settings := c.serverTLS(b)
+	hasName := func(s server) bool { return !migrate.IsIP(cmp.Or(s.value("verifyhost"), s.host)) }
+	switch {
+	case b.anyServerHas("sni") || !slices.ContainsFunc(b.servers, hasName):
+	case settings.Get("insecureSkipVerify") != nil:
+		migrate.OmitServerName(settings)
+	case b.anyServerHas("verifyhost"):
+		b.lose(b.servers[0].header(), "weir also sends the name of verifyhost to the server: add sni str(NAME)")
+	}
+	return settings
+}
+
 // serverTLS returns the settings for TLS connections to the servers.
 func (c *converter) serverTLS(b *backend) *migrate.Map {
 	s := b.common(migrate.Closed, "verify", "ca-file", "crt")
@@ -213,7 +237,7 @@ func (c *converter) serverTLS(b *backend) *migrate.Map {
 	} else {
 		settings.Add("rootCAs", c.caFiles(s.last("ca-file")))
 		if !s.has("verifyhost", "sni") {
-			b.lose(s.header(), "weir also verifies the name in the certificate: add verifyhost with that name")
+			b.lose(s.header(), "weir also verifies the name in the certificate: add sni str(NAME) with that name")
 		}
 	}
 	if l := s.last("ssl-min-ver"); l.arg(0) == "TLSv1.3" {

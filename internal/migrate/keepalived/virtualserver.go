@@ -48,10 +48,14 @@ func (c *converter) writeVirtualServer(d migrate.Directive) {
 			c.t.Report(migrate.Lost, d.Position, "only an IP address with a port can be translated")
 			continue
 		}
+		settings := migrate.Of("forwarding", "kernel", "directServerReturn", v.isDirect, "keepClientAddress", !v.isDirect)
+		if v.needsStickTable() {
+			settings.Set("forwarding", "relay")
+		}
 		c.t.AddListener(migrate.Listener{
 			At:       d.Position,
 			Address:  strings.TrimSuffix(address+"/"+network, "/tcp"),
-			Settings: migrate.Of("forwarding", "kernel", "directServerReturn", v.isDirect, "keepClientAddress", !v.isDirect),
+			Settings: settings,
 			Routes:   []migrate.Route{{When: migrate.Constant(true), Service: v.service()}},
 		})
 	}
@@ -110,6 +114,14 @@ func (v virtualServer) service() *migrate.Service {
 		return nil
 	}
 	lb := migrate.Of("servers", t.Servers(servers, ""), "keepPort", keepPort).Merge(v.strategy())
+	if v.needsStickTable() {
+		d := v.Block.Last("persistence_timeout")
+		table := migrate.Of("expire", v.c.seconds(d, 6*time.Minute))
+		name := t.Name("stickTables", v.network+"-"+v.port) // virtual servers do not share their clients
+		t.Root.At("stickTables").Set(name, table)
+		lb.Set("stickTable", name)
+		t.Report(migrate.Note, d.Position, "weir relays this service, because kernel forwarding has no stick tables")
+	}
 	lb.Add("healthCheck", check)
 	inhibit := slices.Concat(v.Block, v.Block.Within("real_server")).Last("inhibit_on_failure")
 	inhibits := inhibit.Exists() && !migrate.IsOneOf(inhibit.Arg(0), "off false no")
@@ -123,16 +135,22 @@ func (v virtualServer) service() *migrate.Service {
 	return &migrate.Service{Name: v.network + "-" + v.port, Settings: lb}
 }
 
+// persists reports whether IPVS remembers which of several servers a client has used.
+func (v virtualServer) persists() bool {
+	d := v.Block.Last("persistence_timeout")
+	return d.Exists() && d.Arg(0) != "0" && len(v.Block.All("real_server")) > 1
+}
+
+func (v virtualServer) needsStickTable() bool { return !v.isDirect && v.persists() }
+
 func (v virtualServer) strategy() *migrate.Map {
 	d := v.Block.Last("lb_algo", "lvs_sched")
 	persistence := v.Block.Last("persistence_timeout")
 	switch algorithm := cmp.Or(d.Arg(0), "wlc"); {
 	case algorithm == "fo":
 		v.c.t.Report(migrate.Lost, d.Position, "weir uses all servers: replace their weights with priorities")
-	case persistence.Exists() && persistence.Arg(0) != "0":
-		if len(v.Block.All("real_server")) > 1 {
-			v.c.t.Report(migrate.Lost, persistence.Position, "weir hashes the client's address, so clients move when a server returns")
-		}
+	case v.isDirect && v.persists():
+		v.c.t.Report(migrate.Lost, persistence.Position, "weir hashes the client's address, so clients move when a server returns")
 		return migrate.Of("strategy", "maglev")
 	case migrate.IsOneOf(algorithm, "sh mh") && v.Block.Has("sh-port", "mh-port"):
 		return migrate.Of("strategy", "maglev", "hashKey", "sourceIPPort")
@@ -140,8 +158,9 @@ func (v virtualServer) strategy() *migrate.Map {
 		return migrate.Of("strategy", "maglev")
 	case migrate.IsOneOf(algorithm, "lc wlc sed nq") && !v.isDirect:
 		return migrate.Of("strategy", "leastconn")
-	case d.Exists() && !migrate.IsOneOf(algorithm, "rr wrr"):
-		v.c.t.Report(migrate.Lost, d.Position, "has no translation with this lb_kind, so weir distributes by weight")
+	case !migrate.IsOneOf(algorithm, "rr wrr") && len(v.Block.All("real_server")) > 1:
+		v.c.t.Report(migrate.Lost, cmp.Or(d.Position, v.Position),
+			"%s has no translation with this lb_kind, so weir distributes by weight", algorithm)
 	}
 	return nil
 }

@@ -16,7 +16,7 @@ const oneArgument = `proxy_pass proxy_timeout proxy_connect_timeout proxy_respon
 	proxy_next_upstream proxy_next_upstream_tries allow deny set_real_ip_from ssl_preread preread_timeout
 	ssl_handshake_timeout ssl_certificate ssl_certificate_key ssl_ciphers ssl_ecdh_curve ssl_session_tickets
 	ssl_verify_client ssl_client_certificate ssl_trusted_certificate ssl_crl proxy_ssl proxy_ssl_verify proxy_ssl_name
-	proxy_ssl_trusted_certificate proxy_ssl_certificate proxy_ssl_certificate_key`
+	proxy_ssl_trusted_certificate proxy_ssl_certificate proxy_ssl_certificate_key proxy_ssl_server_name`
 
 var serverKeywords = []migrate.Keywords{
 	{Names: oneArgument},
@@ -25,7 +25,7 @@ var serverKeywords = []migrate.Keywords{
 	{Names: `error_log open_log_file_cache tcp_nodelay proxy_buffer_size preread_buffer_size proxy_socket_keepalive
 		proxy_half_close proxy_protocol_timeout proxy_next_upstream_timeout resolver_timeout map_hash_* variables_hash_*
 		server_names_hash_* limit_conn_log_level status_zone ssl_session_cache ssl_session_timeout ssl_session_ticket_key
-		ssl_prefer_server_ciphers ssl_dhparam proxy_ssl_session_reuse proxy_ssl_server_name`},
+		ssl_prefer_server_ciphers ssl_dhparam proxy_ssl_session_reuse`},
 	{Severity: migrate.Note, Message: "weir's access log is JSON", Names: "log_format"},
 	{Severity: migrate.Lost, Message: "weir accepts any valid chain", Names: "ssl_verify_depth proxy_ssl_verify_depth"},
 	{

@@ -97,6 +97,9 @@ func (l listener) cases(name string) (cases []mapCase, err error) {
 			continue
 		case source == l.serverNameVariable():
 			c.when, c.rank = matchServerName(d.Keyword, hostnames)
+			if c.rank == regexpRank && !strings.HasPrefix(d.Keyword, "~*") && migrate.DependsOnCase(d.Keyword[1:]) {
+				l.report(migrate.Lost, d, "weir ignores the letter case of server names: write ~* instead of ~")
+			}
 		case source == "$remote_addr" && l.network == "tcp" && (m.Keyword == "geo" || migrate.IsIP(d.Keyword)):
 			c.when, c.rank = l.matchClient(d.Keyword)
 		default:

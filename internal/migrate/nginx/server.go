@@ -140,6 +140,9 @@ func (s *server) writeListener(d migrate.Directive) {
 	if pass := s.own.Last("proxy_pass"); pass.Exists() {
 		out.Routes = l.routes(pass, pass.Arg(0), 0)
 	}
+	if n := len(out.Routes); n > 0 && out.Routes[n-1].Service != nil && s.isOn("ssl_preread") && s.Has("preread_timeout") {
+		s.report(migrate.Lost, s.Last("preread_timeout"), "weir sends a silent client to the default server")
+	}
 	if len(out.Routes) > 1 {
 		out.Name = l.name()
 	}
@@ -152,12 +155,20 @@ func (s *server) writeListener(d migrate.Directive) {
 func (l listener) name() string { return l.network + "-" + l.port }
 
 func (s *server) trustedProxies(listen migrate.Directive) (trusted []string) {
+	host, _ := migrate.SplitAddress(listen.Arg(0))
+	own, _ := netip.ParseAddr(host) // invalid if there is only a port
+	trustsAll := false
 	for _, d := range s.list("set_real_ip_from") {
 		if network, err := migrate.ParseNetwork(d.Arg(0)); err != nil {
 			s.report(migrate.Closed, d, err)
 		} else {
 			trusted = append(trusted, network.String())
+			trustsAll = trustsAll || (network.Bits() == 0 && network.Addr().Is6() == own.Is6()) ||
+				(own.IsLoopback() && network.Contains(own))
 		}
+	}
+	if len(trusted) > 0 && !trustsAll {
+		s.report(migrate.Lost, s.Last("set_real_ip_from"), "weir refuses other peers instead of ignoring their header")
 	}
 	if len(trusted) == 0 && (s.Has("deny", "limit_conn") || s.isOn("proxy_protocol") || s.isTransparent()) {
 		s.report(migrate.Closed, listen, "weir would believe the address in any PROXY header: add set_real_ip_from")

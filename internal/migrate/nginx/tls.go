@@ -19,7 +19,7 @@ func (l listener) routerTLS() *migrate.Map {
 		l.report(migrate.Closed, l.Last("listen"), "has no certificate")
 		return nil
 	}
-	t.AddCertificates(l.Last("ssl_certificate").Position, pairs, migrate.Lost)
+	t.AddCertificates(l.Last("ssl_certificate").Position, pairs)
 
 	options := migrate.Of()
 	var versions []string
@@ -96,9 +96,14 @@ func (s *server) serverTLS(name string) *migrate.Map {
 	}
 	verifies := s.isOn("proxy_ssl_verify")
 	switch {
-	case !verifies && !s.isOn("proxy_ssl_server_name"), migrate.IsIP(name):
+	case !verifies && !s.isOn("proxy_ssl_server_name"):
+		migrate.OmitServerName(settings)
+	case migrate.IsIP(name):
 	case migrate.IsHostName(name):
 		settings.Set("serverName", name)
+		if !s.isOn("proxy_ssl_server_name") {
+			s.report(migrate.Lost, s.Last("proxy_ssl_verify"), "weir also sends the name: add proxy_ssl_server_name on")
+		}
 	default:
 		s.report(migrate.Closed, s.Last("proxy_ssl_name"), "only a fixed server name can be translated")
 	}

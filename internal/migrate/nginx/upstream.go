@@ -11,7 +11,7 @@ import (
 )
 
 var serverParameters = []migrate.Keywords{
-	{Names: "weight max_conns max_fails fail_timeout backup down resolve slow_start"},
+	{Names: "weight max_conns max_fails fail_timeout backup down"},
 }
 
 // service translates a target of proxy_pass: an upstream or an address. It returns nil if there is no server.
@@ -138,8 +138,8 @@ func (l listener) failureSettings(upstream migrate.Block) *migrate.Map {
 	for _, d := range servers {
 		isLastResort := backups == 1 && parameters(d).Has("backup")
 		differs := func(name string) bool { return parameters(d).Value(name) != first.Value(name) }
-		if slices.ContainsFunc([]string{"max_fails", "fail_timeout", "slow_start"}, differs) && !isLastResort {
-			l.report(migrate.Lost, d, "all servers get max_fails, fail_timeout and slow_start of the first")
+		if slices.ContainsFunc([]string{"max_fails", "fail_timeout"}, differs) && !isLastResort {
+			l.report(migrate.Lost, d, "all servers get max_fails and fail_timeout of the first")
 		}
 	}
 	failures := l.c.t.Number(first.Last("max_fails"), 1, 0, migrate.MaxCount)
@@ -154,7 +154,7 @@ func (l listener) failureSettings(upstream migrate.Block) *migrate.Map {
 			passive.Set("maxEjectionPercent", 100)
 		}
 	}
-	settings := migrate.Of("passiveHealthCheck", passive).Set("slowStart", l.duration(first.Last("slow_start"), 0))
+	settings := migrate.Of("passiveHealthCheck", passive).Set("slowStart", time.Duration(0))
 	settings.Comment("passiveHealthCheck", "A healthCheck would find a failed server before a client does.")
 	return settings
 }
@@ -186,7 +186,7 @@ func (l listener) udpSettings() *migrate.Map {
 	}
 	responses := l.c.t.Number(l.Last("proxy_responses"), -1, 0, migrate.MaxCount)
 	requests := l.c.t.Number(l.Last("proxy_requests"), 0, 0, migrate.MaxCount)
-	if requests > 1 || (requests == 1 && responses < 0) {
+	if requests > 1 || (requests == 1 && responses != 0 && responses != 1) {
 		l.report(migrate.Lost, l.Last("proxy_requests"), "weir keeps a flow on its server")
 	}
 	switch {

@@ -2,6 +2,7 @@
 package grammar
 
 import (
+	"cmp"
 	_ "embed"
 	"math/rand/v2"
 	"regexp"
@@ -49,15 +50,35 @@ func (g Grammar) Expand(r *rand.Rand, text string) string {
 	})
 }
 
+// marked matches the part of an alternative that is under test: `part`, or `part ~ equivalent`.
+var marked = regexp.MustCompile("`([^`]*?)(?: ~ ([^`]*))?`")
+
+// With returns a text with its marked parts.
+func With(text string) string { return marked.ReplaceAllString(text, "$1") }
+
+// Without returns a text without its marked parts.
+func Without(text string) string { return marked.ReplaceAllString(text, "") }
+
+// WithEquivalents is like With, but prefers a part's equivalent.
+func WithEquivalents(text string) string {
+	return marked.ReplaceAllStringFunc(text, func(part string) string {
+		m := marked.FindStringSubmatch(part)
+		return cmp.Or(m[2], m[1])
+	})
+}
+
 // Missing returns the keywords of a table that the grammar does not mention.
 func (g Grammar) Missing(keywords string) (missing []string) {
 	var text strings.Builder
 	for _, all := range g {
-		text.WriteString(" " + strings.Join(all, " ") + " ")
+		for _, alternative := range all {
+			lines, _, _ := strings.Cut(alternative, " => ")
+			text.WriteString(" " + With(lines) + " ")
+		}
 	}
 	for keyword := range strings.FieldsSeq(keywords) {
 		pattern := strings.ReplaceAll(regexp.QuoteMeta(strings.TrimSuffix(keyword, "=")), ":", "[: ]")
-		if !regexp.MustCompile(`[\s\[]` + pattern + `[\s\](;=]`).MatchString(text.String()) {
+		if !regexp.MustCompile(`[\s\["]` + pattern + `[\s\](;="]`).MatchString(text.String()) {
 			missing = append(missing, keyword)
 		}
 	}
