@@ -119,11 +119,11 @@ func tcpScenarios() []scenario {
 	ping := load.Exchange{Request: askSize, Answer: answerSize}
 	bulk := load.Exchange{Request: askSize, Answer: 10 * megabyte}
 	return []scenario{
-		{name: "tcp-postgres", title: "PostgreSQL query", shape: shapeTCP, application: postgresApp{}, connections: 16, target: 0.9},
-		{name: "tcp-redis", title: "Redis request", shape: shapeTCP, application: redisApp{}, connections: 50, target: 0.9},
+		{name: "tcp-postgres", title: "PostgreSQL query", shape: shapeTCP, application: postgresApp{}, connections: 16},
+		{name: "tcp-redis", title: "Redis request", shape: shapeTCP, application: redisApp{}, connections: 50},
 		{name: "tcp-offload", title: "Redis session, offloaded", shape: shapeTCP, forwarding: "offload", target: 0.2},
 		{name: "tcp-kernel", title: "Redis session, kernel forwarding", shape: shapeTCP, forwarding: "kernel", target: 0.2},
-		{name: "tcp-keepalive", title: "TCP round trip", shape: shapeTCP, exchange: ping, connections: 64, target: 0.75},
+		{name: "tcp-keepalive", title: "TCP round trip", shape: shapeTCP, exchange: ping, connections: 64},
 		{name: "tcp-5000", title: "TCP round trip at 5,000/s", shape: shapeTCP, exchange: ping, connections: 64, rate: 5000},
 		{name: "tcp-20000", title: "TCP round trip at 20,000/s", shape: shapeTCP, exchange: ping, connections: 64, rate: 20_000},
 		{name: "tcp-connect", title: "Short TCP connection", shape: shapeTCP, exchange: closing(ping), connections: 64, target: 0.9},
@@ -140,7 +140,7 @@ func udpScenarios() []scenario {
 			name: "udp-roundtrip", title: "UDP round trip", shape: shapeUDP, connections: 32,
 			flows: &load.FlowSpec{InFlight: 4, Datagrams: small},
 		},
-		{name: "udp-dns", title: "DNS query, 16 clients", shape: shapeUDPDNS, application: dnsApp{}, connections: 16, target: 0.6},
+		{name: "udp-dns", title: "DNS query, 16 clients", shape: shapeUDPDNS, application: dnsApp{}, connections: 16},
 		{name: "udp-dns-256", title: "DNS query, 256 clients", shape: shapeUDPDNS, application: dnsApp{}, connections: 256},
 		{name: "udp-syslog", title: "Syslog message", shape: shapeSyslog, application: syslogApp{}, connections: 64},
 		{
