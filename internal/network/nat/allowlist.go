@@ -25,9 +25,8 @@ func (a AllowLists) admit(client netip.Addr) bool {
 func (a AllowLists) equal(b AllowLists) bool { return slices.EqualFunc(a, b, slices.Equal) }
 
 // mayDenyMore reports whether a service has allow lists that it did not have before.
-func (s Service) mayDenyMore(before []Service) bool {
-	return len(s.Allowed) > 0 &&
-		!slices.ContainsFunc(before, func(b Service) bool { return b.Name == s.Name && b.Allowed.equal(s.Allowed) })
+func (s Service) mayDenyMore(before Service) bool {
+	return len(s.Allowed) > 0 && !before.Allowed.equal(s.Allowed)
 }
 
 func (f family) allowSetName(s Service, list int) string {

@@ -45,7 +45,7 @@ type firewallMonitor struct {
 
 	// Owned by the goroutine of run.
 	prober    *prober
-	rounds    int
+	schedule  probeSchedule
 	clients   map[probedPath]netip.Addr // the last client that the firewall accepted
 	retry     time.Time                 // when to try opening the prober again
 	failure   string                    // why probing is not possible
@@ -106,15 +106,15 @@ func (m *firewallMonitor) pending(now time.Time) bool {
 func (m *firewallMonitor) apply(all, loaded []Service) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	index := byName(loaded)
 	for i := range all {
+		before := index[all[i].Name]
 		for k := range families {
 			all[i].blocked[k] = m.blocked[probedPath{all[i].Name, k}].newFlows || m.input.blocks(all[i], k)
 		}
 		for _, path := range pathsOf(all[i : i+1]) {
-			forwards := func(s Service) bool {
-				return s.Name == path.service && len(s.Targets) > 0 && !s.blocked[path.family]
-			}
-			if m.running && loaded != nil && m.unprobed(path) && !slices.ContainsFunc(loaded, forwards) {
+			forwards := len(before.Targets) > 0 && !before.blocked[path.family]
+			if m.running && loaded != nil && m.unprobed(path) && !forwards {
 				all[i].blocked[path.family] = true
 			}
 		}
@@ -166,9 +166,12 @@ func (m *firewallMonitor) round(now time.Time) {
 	m.mu.Lock()
 	services := m.services
 	all := slices.DeleteFunc(slices.Clone(services), func(s Service) bool { return s.Direct || len(s.Addrs) == 0 })
-	gone := func(path probedPath) bool {
-		return !slices.ContainsFunc(all, func(s Service) bool { return s.Name == path.service })
+	names := make(map[string]bool, len(all))
+	for _, s := range all {
+		names[s.Name] = true
 	}
+	gone := func(path probedPath) bool { return !names[path.service] }
+	maps.DeleteFunc(m.schedule.turns, func(name string, _ int) bool { return !names[name] })
 	maps.DeleteFunc(m.blocked, func(path probedPath, _ blockage) bool { return gone(path) })
 	maps.DeleteFunc(m.clients, func(path probedPath, _ netip.Addr) bool { return gone(path) })
 	maps.DeleteFunc(m.probed, func(path probedPath, _ bool) bool { return gone(path) })
@@ -183,7 +186,7 @@ func (m *firewallMonitor) round(now time.Time) {
 		m.closeProber()
 	case !now.Before(m.retry):
 		working := m.prober != nil
-		err := m.probeAll(all)
+		err := m.probeAll(m.schedule.next(all, m.input.version, m.isUrgent))
 		if err == nil {
 			m.failure = ""
 			break
@@ -202,6 +205,15 @@ func (m *firewallMonitor) round(now time.Time) {
 		m.mu.Unlock()
 		m.changed()
 	}
+}
+
+// isUrgent reports whether a service has a new or a blocked path.
+func (m *firewallMonitor) isUrgent(s Service) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.ContainsFunc(pathsOf([]Service{s}), func(path probedPath) bool {
+		return m.unprobed(path) || m.blocked[path].server.IsValid()
+	})
 }
 
 // warnFromRuleset logs what inspectRuleset finds. That is only a guess, so forwarding continues.
@@ -224,7 +236,7 @@ func (m *firewallMonitor) probeAll(all []Service) (err error) {
 			return err
 		}
 	}
-	m.rounds++
+	clear(m.prober.knownRoutes)
 	subnets := m.prober.subnets()
 	for _, s := range all {
 		for _, f := range families {
@@ -244,7 +256,7 @@ func (m *firewallMonitor) probe(s Service, f family, subnets []subnet) error {
 	before, timeout := m.blocked[path], probeTimeout // only this goroutine writes the map
 	var servers []netip.AddrPort
 	for i := range min(len(all), serversPerProbe) {
-		servers = append(servers, all[(m.rounds*serversPerProbe+i)%len(all)])
+		servers = append(servers, all[(m.schedule.turns[s.Name]*serversPerProbe+i)%len(all)])
 	}
 	if before.server.IsValid() {
 		i := slices.IndexFunc(all, func(a netip.AddrPort) bool {
@@ -360,8 +372,13 @@ func (p *prober) check(all []Service) (problems []Problem, err error) {
 			if len(servers) == 0 {
 				continue
 			}
-			clients := append(p.likelyClients(s, f, subnets, servers), servedClients(s, f)...)
+			clients := p.likelyClients(s, f, subnets, servers)
 			e, err := p.probeService(s, clients, servers, probeTimeout)
+			if err == nil && (!e.tested || e.server.IsValid()) { // servedClients reads all flows
+				if served := servedClients(s, f); len(served) > 0 {
+					e, err = p.probeService(s, append(clients, served...), servers, probeTimeout)
+				}
+			}
 			if err == nil && !e.tested {
 				var client netip.Addr
 				if client, err = p.addDummySubnet(f); err == nil {

@@ -144,18 +144,16 @@ func (e *flowEnder) endFlows(servers []server) error {
 // process are unknown.
 func (e *flowEnder) endStaleFlows(services []Service) error {
 	changed := make(map[string]func(*flow) bool) // whether a flow may continue
+	loaded := byName(e.rules.loaded)
 	for _, s := range services {
 		if s.Network != "udp" || s.Direct || len(s.Addrs) == 0 {
 			continue
 		}
 		addrs := addrSetOf(s)
-		lostAddr := slices.ContainsFunc(e.rules.loaded, func(b Service) bool {
-			return b.Name == s.Name && slices.ContainsFunc(b.Addrs, func(a netip.AddrPort) bool { return !addrs[a] })
-		})
-		drains := len(s.Draining) > 0 && !slices.ContainsFunc(e.rules.loaded, func(b Service) bool {
-			return b.Name == s.Name && slices.Equal(b.Draining, s.Draining)
-		})
-		if e.rules.loaded == nil || lostAddr || drains || s.mayDenyMore(e.rules.loaded) {
+		before := loaded[s.Name]
+		lostAddr := slices.ContainsFunc(before.Addrs, func(a netip.AddrPort) bool { return !addrs[a] })
+		drains := len(s.Draining) > 0 && !slices.Equal(before.Draining, s.Draining)
+		if e.rules.loaded == nil || lostAddr || drains || s.mayDenyMore(before) {
 			changed[encode(s.Name)] = func(fl *flow) bool {
 				if fl.status&statusSeenReply == 0 && slices.Contains(s.Draining, e.rules.marks.servers[fl.mark&numberMask].addr) {
 					return false

@@ -18,9 +18,10 @@ type inputMonitor struct {
 	results atomic.Pointer[map[string]inputResult] // by service; nil before the first update
 
 	// Owned by the caller of update.
-	reader nftReader
-	legacy [2]legacyTable // by family
-	chains [2][]inputChain
+	reader  nftReader
+	legacy  [2]legacyTable // by family
+	chains  [2][]inputChain
+	version int // grows when any nftables rule or the legacy filter table may have changed
 }
 
 type inputResult struct {
@@ -111,6 +112,7 @@ func (m *inputMonitor) refresh() bool {
 		m.legacy[i] = table
 	}
 	if changed {
+		m.version++
 		for i, f := range families {
 			m.chains[i] = append(m.reader.inputChains(f), m.legacy[i].inputChains(f)...)
 		}

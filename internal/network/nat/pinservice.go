@@ -40,6 +40,10 @@ func pinServicesOf(all []Service, m *marks,
 	before []*pinService) (services []*pinService, servers map[uint32]pinServer) {
 	servers = make(map[uint32]pinServer)
 	used := make(map[tuple]bool) // servers of earlier services
+	previous := make(map[string]*pinService, len(before))
+	for _, p := range before {
+		previous[p.name] = p
+	}
 	for _, s := range all {
 		if !s.canFailOver() {
 			continue
@@ -49,7 +53,7 @@ func pinServicesOf(all []Service, m *marks,
 			marks: make(map[netip.AddrPort]uint32), targets: s.Targets, nominal: s.Nominal, aliases: s.HashAddrs,
 			allowed: s.Allowed, pinsAll: s.TargetsVary,
 		}
-		p.fillSlots(before)
+		p.fillSlots(previous[s.Name])
 		at := s.Addrs[0]
 		oneAddress := at.Addr().IsValid() && !at.Addr().IsUnspecified() && (len(s.Addrs) == 1 || s.KeepPort)
 		add := func(addr netip.AddrPort, usable bool) {
@@ -81,13 +85,12 @@ func (p *pinService) serverKey(addr netip.AddrPort) netip.AddrPort {
 	return addr
 }
 
-func (p *pinService) fillSlots(before []*pinService) {
-	for _, b := range before {
-		if b.name == p.name && b.hash == p.hash && slices.Equal(b.targets, p.targets) &&
-			slices.Equal(b.nominal, p.nominal) && maps.Equal(b.aliases, p.aliases) {
-			p.slots = b.slots
-			return
-		}
+// fillSlots reuses the slots of the service's previous version if it can. before may be nil.
+func (p *pinService) fillSlots(before *pinService) {
+	if before != nil && before.hash == p.hash && slices.Equal(before.targets, p.targets) &&
+		slices.Equal(before.nominal, p.nominal) && maps.Equal(before.aliases, p.aliases) {
+		p.slots = before.slots
+		return
 	}
 	for i, f := range families {
 		p.slots[i] = append(p.slots[i], serversBySlot(f.targets(p.targets), p.hash, p.aliases))

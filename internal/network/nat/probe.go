@@ -108,7 +108,7 @@ func (p *prober) probeService(s Service, clients []netip.Addr, servers []netip.A
 			if first.protocol == unix.IPPROTO_TCP {
 				byClient = append(byClient, first)
 			}
-			if back, ok := p.route(server.Addr(), nil); ok && p.forwards(back.LinkIndex, server.Addr(), client) {
+			if back, ok := p.route(server.Addr()); ok && p.forwards(back.LinkIndex, server.Addr(), client) {
 				byServer = append(byServer, probe{
 					link: back.LinkIndex, protocol: first.protocol, flags: tcpACK, from: first.server, to: first.from,
 				})
@@ -143,7 +143,7 @@ func (p *prober) probeService(s Service, clients []netip.Addr, servers []netip.A
 // firstPacket returns the probe for a new flow, or false if routing would drop it regardless of the firewall.
 func (p *prober) firstPacket(s Service, client netip.Addr, server netip.AddrPort) (probe, bool) {
 	at, listens := s.addressFor(familyOf(client))
-	back, routed := p.route(client, nil)
+	back, routed := p.route(client)
 	if !listens || !routed || !p.forwards(back.LinkIndex, client, server.Addr()) {
 		return probe{}, false
 	}
@@ -170,18 +170,30 @@ func (s Service) addressFor(f family) (netip.AddrPort, bool) {
 	return netip.AddrPort{}, false
 }
 
+// routeQuery asks for the route of a forwarded packet, or of a local packet if it has only a destination.
+type routeQuery struct {
+	link     int
+	from, to netip.Addr
+}
+
 // route returns the route to another host.
-func (p *prober) route(to netip.Addr, o *netlink.RouteGetOptions) (netlink.Route, bool) {
-	routes, err := p.routes.RouteGetWithOptions(to.AsSlice(), o)
-	if err != nil || len(routes) == 0 {
-		return netlink.Route{}, false
+func (p *prober) route(to netip.Addr) (netlink.Route, bool) { return p.lookUpRoute(routeQuery{to: to}) }
+
+func (p *prober) lookUpRoute(q routeQuery) (netlink.Route, bool) {
+	route, known := p.knownRoutes[q]
+	if !known {
+		options := &netlink.RouteGetOptions{IifIndex: q.link, SrcAddr: q.from.AsSlice()}
+		if routes, err := p.routes.RouteGetWithOptions(q.to.AsSlice(), options); err == nil && len(routes) > 0 {
+			route = routes[0]
+		}
+		p.knownRoutes[q] = route
 	}
-	return routes[0], routes[0].Type == unix.RTN_UNICAST
+	return route, route.Type == unix.RTN_UNICAST
 }
 
 // forwards reports whether routing, including the reverse path filter, forwards a packet from an ingress interface.
 func (p *prober) forwards(link int, from, to netip.Addr) bool {
-	_, ok := p.route(to, &netlink.RouteGetOptions{IifIndex: link, SrcAddr: from.AsSlice()})
+	_, ok := p.lookUpRoute(routeQuery{link, from, to})
 	return ok
 }
 
@@ -228,7 +240,7 @@ func (p *prober) likelyClients(s Service, f family, subnets []subnet, servers []
 	if all := neighbors(func(n subnet) bool { return n.prefix.Contains(at.Addr()) }); len(all) > 0 {
 		return all
 	}
-	if r, ok := p.route(f.remoteAddr(), nil); ok {
+	if r, ok := p.route(f.remoteAddr()); ok {
 		return append(neighbors(func(n subnet) bool { return n.link == r.LinkIndex }), f.remoteAddr())
 	}
 	if all := neighbors(func(n subnet) bool { return !n.prefix.Contains(servers[0].Addr()) }); len(all) > 0 {

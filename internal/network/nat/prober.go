@@ -43,11 +43,13 @@ type prober struct {
 	lastID     uint32
 	filters    map[int]bool // interfaces that have a filter
 	dummyRules []*netlink.Rule
+
+	knownRoutes map[routeQuery]netlink.Route // a cache for one round
 }
 
 // openProber needs CAP_NET_ADMIN, CAP_NET_RAW, packet sockets, and Linux 5.12.
 func openProber() (*prober, error) {
-	p := &prober{socket: -1, filters: make(map[int]bool)}
+	p := &prober{socket: -1, filters: make(map[int]bool), knownRoutes: make(map[routeQuery]netlink.Route)}
 	_, _ = rand.Read(p.secret[:]) // never fails
 	if err := p.open(); err != nil {
 		p.close()
@@ -132,12 +134,20 @@ const (
 	passedSet  = "passed"  // probes that the firewall accepted
 )
 
-func (p *prober) readSet(name string) (elements []nftables.SetElement, err error) {
-	err = p.host.Read(func(conn *nftables.Conn) error {
-		elements, err = conn.GetSetElements(&nftables.Set{Table: tableOf(p.table.Name()), Name: name})
-		return err
-	})
-	return elements, err
+// readResult adds the result of one probe to the outcome of its group.
+func (p *prober) readResult(id uint32, sent *probe, o *outcome) error {
+	if o.passed != nil {
+		return nil
+	}
+	table, key := tableOf(p.table.Name()), binary.BigEndian.AppendUint32(nil, id)
+	passed, err := p.host.HasElement(table, passedSet, key)
+	switch {
+	case passed:
+		*o = outcome{passed: sent, entered: true}
+	case err == nil && !o.entered:
+		o.entered, err = p.host.HasElement(table, enteredSet, key)
+	}
+	return err
 }
 
 func (p *prober) addRules(c *nft.Contents) {
@@ -240,18 +250,9 @@ func (p *prober) sendGroups(groups [][]probe, timeout time.Duration) ([]outcome,
 		}
 		for _, wait := range []time.Duration{0, timeout / 2} {
 			time.Sleep(wait)
-			for _, name := range []string{enteredSet, passedSet} {
-				elements, err := p.readSet(name)
-				if err != nil {
+			for id, at := range sent {
+				if err := p.readResult(id, &groups[at.group][at.index], &outcomes[at.group]); err != nil {
 					return nil, fmt.Errorf("read the results of probes: %w", err)
-				}
-				for _, e := range elements {
-					if at, ours := sent[uint32(parseUint(e.Key))]; ours {
-						outcomes[at.group].entered = true
-						if name == passedSet {
-							outcomes[at.group].passed = &groups[at.group][at.index]
-						}
-					}
 				}
 			}
 			if !slices.ContainsFunc(outcomes, func(o outcome) bool { return o.passed == nil }) {
@@ -280,6 +281,7 @@ func (p *prober) send(r probe) error {
 func (p *prober) addDummySubnet(f family) (client netip.Addr, err error) {
 	const table, priority = replyRoutes + 1, 57000 // after the rule for the main table
 
+	clear(p.knownRoutes)
 	own := netip.MustParsePrefix([...]string{"198.18.87.1/30", "2001:2::5701/126"}[f.index()]) // benchmarking ranges
 	mask := net.CIDRMask(own.Bits(), own.Addr().BitLen())
 	addr := &netlink.Addr{IPNet: &net.IPNet{IP: own.Addr().AsSlice(), Mask: mask}, Flags: unix.IFA_F_NODAD}

@@ -3,7 +3,6 @@ package nat
 import (
 	"errors"
 	"net/netip"
-	"slices"
 	"time"
 
 	"github.com/ti-mo/conntrack"
@@ -50,11 +49,11 @@ func (rs *resetter) queueFlow(fl *flow) { rs.queued = fl.resets(rs.queued) }
 
 // queueServers queues resets for the connections to servers. Call it before the connections are deleted.
 func (rs *resetter) queueServers(servers []server) error {
+	loaded := byEncodedName(rs.rules.loaded)
 	ending := make(map[uint32]bool) // by server number
 	for _, s := range servers {
 		n, known := rs.rules.marks.numbers[s]
-		isUDP := func(l Service) bool { return l.Network == "udp" && encode(l.Name) == s.service }
-		if known && !slices.ContainsFunc(rs.rules.loaded, isUDP) {
+		if known && loaded[s.service].Network != "udp" {
 			ending[n] = true
 		}
 	}

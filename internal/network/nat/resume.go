@@ -24,10 +24,10 @@ func (c closingServers) update(services []Service, ended []server, drains []drai
 	for _, s := range ended {
 		c[s] = true
 	}
+	index := byEncodedName(services)
 	maps.DeleteFunc(c, func(e server, _ bool) bool {
-		return !slices.ContainsFunc(services, func(s Service) bool {
-			return encode(s.Name) == e.service && slices.Contains(s.Inactive, e.addr) && !s.hasTarget(e.addr)
-		})
+		s := index[e.service]
+		return !slices.Contains(s.Inactive, e.addr) || s.hasTarget(e.addr)
 	})
 }
 

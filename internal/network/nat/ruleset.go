@@ -27,7 +27,8 @@ func (r *ruleset) replace(want []Service, from sources) bool {
 	err := r.kernel.replaceTable(want, r.marks, from)
 	r.loadFailed = err != nil
 	r.report.setLoadResult(err)
-	if err != nil && slices.ContainsFunc(want, func(s Service) bool { return s.mayDenyMore(r.loaded) }) {
+	loaded := byName(r.loaded)
+	if err != nil && slices.ContainsFunc(want, func(s Service) bool { return s.mayDenyMore(loaded[s.Name]) }) {
 		r.removeOutdated()
 	}
 	return err == nil
@@ -77,11 +78,11 @@ func (r *ruleset) adoptMarks() {
 // newlyBlocked returns the UDP servers that the firewall has begun to block. Their flows must end, or clients that keep
 // sending would never reach the relay.
 func (r *ruleset) newlyBlocked(want []Service) (all []server) {
+	loaded := byName(r.loaded)
 	for _, s := range want {
 		for _, t := range s.Targets {
 			i := familyOf(t.Addr.Addr()).index()
-			wasBlocked := func(b Service) bool { return b.Name == s.Name && b.blocked[i] }
-			if s.Network == "udp" && s.blocked[i] && !slices.ContainsFunc(r.loaded, wasBlocked) {
+			if s.Network == "udp" && s.blocked[i] && !loaded[s.Name].blocked[i] {
 				all = append(all, server{encode(s.Name), t.Addr})
 			}
 		}

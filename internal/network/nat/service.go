@@ -96,6 +96,24 @@ const (
 	SourcePort      // the client's address and port
 )
 
+// byName indexes services by their names.
+func byName(all []Service) map[string]Service {
+	index := make(map[string]Service, len(all))
+	for _, s := range all {
+		index[s.Name] = s
+	}
+	return index
+}
+
+// byEncodedName indexes services by the names that type server uses.
+func byEncodedName(all []Service) map[string]Service {
+	index := make(map[string]Service, len(all))
+	for _, s := range all {
+		index[encode(s.Name)] = s
+	}
+	return index
+}
+
 // equalServices reports whether two lists need the same rules. A nil list differs from an empty one.
 func equalServices(a, b []Service) bool {
 	return (a == nil) == (b == nil) && slices.EqualFunc(a, b, Service.equal)

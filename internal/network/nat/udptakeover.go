@@ -33,9 +33,9 @@ type udpTakeover struct {
 func (u *udpTakeover) takeOverUnreplied(all []Service, now time.Time) error {
 	var taken []Service
 	var addrs []addrSet
+	loaded := byName(u.rules.loaded)
 	for _, s := range all {
-		took := slices.ContainsFunc(u.rules.loaded, func(b Service) bool { return b.Name == s.Name && b.takesNewFlows() })
-		if s.Network == "udp" && s.takesNewFlows() && !took {
+		if s.Network == "udp" && s.takesNewFlows() && !loaded[s.Name].takesNewFlows() {
 			taken, addrs = append(taken, s), append(addrs, addrSetOf(s))
 		}
 	}

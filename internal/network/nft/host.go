@@ -47,6 +47,32 @@ func (h *Host) Read(f func(*nftables.Conn) error) error {
 	return err
 }
 
+// HasElement reports whether a set has a key. Its cost does not depend on the size of the set.
+func (h *Host) HasElement(t *nftables.Table, set string, key []byte) (bool, error) {
+	for _, kind := range []uint16{
+		unix.NFTA_DATA_VALUE, unix.NFTA_SET_ELEM_KEY | netlink.Nested, unix.NFTA_LIST_ELEM | netlink.Nested,
+	} {
+		key = attribute(kind, key)
+	}
+	request := netlink.Message{
+		Header: netlink.Header{Type: messageType(unix.NFT_MSG_GETSETELEM), Flags: netlink.Request},
+		Data: slices.Concat([]byte{byte(t.Family), 0, 0, 0},
+			attribute(unix.NFTA_SET_ELEM_LIST_TABLE, []byte(t.Name+"\x00")),
+			attribute(unix.NFTA_SET_ELEM_LIST_SET, []byte(set+"\x00")),
+			attribute(unix.NFTA_SET_ELEM_LIST_ELEMENTS|netlink.Nested, key)),
+	}
+	err := h.Read(func(*nftables.Conn) error {
+		if _, err := h.socket.Send(request); err != nil {
+			return err
+		}
+		return drain(h.socket) // the kernel has responded when the write returns
+	})
+	if errors.Is(err, unix.ENOENT) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
 // Close releases all tables, and closes the sockets. A later call opens them again.
 func (h *Host) Close() {
 	h.mu.Lock()

@@ -74,14 +74,16 @@ func tableOf(m netlink.Message) string {
 	return ""
 }
 
+// attribute encodes a netlink attribute.
+func attribute(kind uint16, data []byte) []byte {
+	b, _ := netlink.MarshalAttributes([]netlink.Attribute{{Type: kind, Data: data}}) // fails only for long data
+	return b
+}
+
 // shortenDirection corrects a rule that loads the original destination port. Package nftables 0.3.0 sends the direction
 // as four bytes instead of one, for which the kernel logs a warning. Padding keeps the size of the rule.
 func shortenDirection(rule []byte) {
 	const dataHeaderSize, registerSize = 4, 8 // before and after the key
-	attribute := func(kind uint16, data []byte) []byte {
-		b, _ := netlink.MarshalAttributes([]netlink.Attribute{{Type: kind, Data: data}}) // fails only for long data
-		return b
-	}
 	key := attribute(unix.NFTA_CT_KEY, binaryutil.BigEndian.PutUint32(uint32(expr.CtKeyPROTODST)))
 	for _, after := range bytes.Split(rule, attribute(unix.NFTA_EXPR_NAME, []byte("ct\x00")))[1:] {
 		if rest, found := bytes.CutPrefix(after[min(dataHeaderSize, len(after)):], key); found {
