@@ -2,7 +2,6 @@ package config
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/weirlb/weir/internal/objectid"
@@ -81,13 +80,14 @@ func (l *UDPLoadBalancer) checkPayloadKey(c *checker, at string) {
 // checkPayloadRules reports payload keys on entrypoints with rules. The key identifies the flow, so it must be known
 // before the router is. leaders is the result of checkModes.
 func (u *UDP) checkPayloadRules(c *checker, leaders map[string]string) {
+	ruled := u.ruledEntryPoints()
 	for name, r := range sorted(u.Routers) {
 		leader := leaders[r.Service]
 		if leader == "" || u.Services[leader].LoadBalancer.HashPayload == nil {
 			continue
 		}
-		for other, o := range sorted(u.Routers) {
-			if o.Rule != "" && slices.ContainsFunc(o.EntryPoints, func(e string) bool { return slices.Contains(r.EntryPoints, e) }) {
+		for _, e := range r.EntryPoints {
+			if other := ruled[e]; other != "" {
 				c.fail(blamed("udp.routers."+name+".service", "udp.routers."+other+".rule", "udp.services."+leader+".loadBalancer"),
 					fmt.Sprintf("udp.services.%s has hashKey: payload, but udp.routers.%s has a rule at the same entrypoint", leader, other),
 					"use another entrypoint")

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"maps"
 	"net/netip"
 	"time"
 )
@@ -202,14 +203,15 @@ func (e *EntryPoint) mayUseKernel() bool { return e.Forwarding == "kernel" || e.
 // Of a TCP entrypoint with an address and one without, the first gets those to
 // its address.
 func checkPortClashes(c *checker, names []string, listens map[string]Listen) {
+	overlaps := findOverlaps(names, listens)
 	for i, name := range names {
 		l, ok := listens[name]
 		if !ok {
 			continue
 		}
 		at := "entryPoints." + name + ".address"
-		for _, other := range names[:i] {
-			if m, ok := listens[other]; ok && l.overlaps(m) && !(l.within(m) && !c.cfg.EntryPoints[name].mayUseKernel() && !c.cfg.EntryPoints[other].mayUseKernel()) {
+		for _, k := range overlaps[i] {
+			if other := names[k]; k < i && !(l.within(listens[other]) && !c.cfg.EntryPoints[name].mayUseKernel() && !c.cfg.EntryPoints[other].mayUseKernel()) {
 				file, line, col := c.cfg.Position("entryPoints." + other + ".address")
 				c.failf(at, "%s clashes with %s of entryPoints.%s at %s:%d:%d",
 					c.cfg.EntryPoints[name].Address, c.cfg.EntryPoints[other].Address, other, file, line, col)
@@ -223,7 +225,15 @@ func checkPortClashes(c *checker, names []string, listens map[string]Listen) {
 
 // checkHTTP3Ports checks that the UDP ports of HTTP/3 are free.
 func checkHTTP3Ports(c *checker, names []string, listens map[string]Listen) {
-	for _, name := range names {
+	withQUIC := maps.Clone(listens)
+	for name, l := range listens {
+		if c.cfg.EntryPoints[name].HTTP3 != nil {
+			l.Network = "udp"
+			withQUIC[name] = l
+		}
+	}
+	overlaps := findOverlaps(names, withQUIC)
+	for i, name := range names {
 		l, ok := listens[name]
 		if !ok || c.cfg.EntryPoints[name].HTTP3 == nil {
 			continue
@@ -236,9 +246,8 @@ func checkHTTP3Ports(c *checker, names []string, listens map[string]Listen) {
 		if l.First != l.Last {
 			c.fail(at, "needs an entrypoint with a single port", "")
 		}
-		l.Network = "udp"
-		for _, other := range names {
-			if m, ok := listens[other]; ok && l.overlaps(m) {
+		for _, k := range overlaps[i] {
+			if other := names[k]; listens[other].Network == "udp" {
 				c.failf(at, "the UDP port belongs to entryPoints.%s", other)
 			}
 		}

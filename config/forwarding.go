@@ -26,9 +26,9 @@ func (c *Config) ForwardingChoices() []ForwardingChoice { return c.forwardingCho
 func (c *forwardingCheck) choose(e *EntryPoint) {
 	d := *c.decoder
 	d.problems, d.broken, d.hasBroken = nil, maps.Clone(d.broken), maps.Clone(d.hasBroken)
-	trial := &forwardingCheck{&checker{decoder: &d, cfg: c.cfg}, c.entrypoint}
+	trial := &forwardingCheck{&checker{decoder: &d, cfg: c.cfg}, c.entryPointRouters, c.entrypoint}
 	entrypoints := make(map[*HTTPRouter][]string) // the checks change them
-	for _, r := range c.cfg.http().Routers {
+	for _, r := range c.httpRouters {
 		entrypoints[r] = slices.Clone(r.EntryPoints)
 	}
 	trial.checkEntryPoint(e)
@@ -51,23 +51,20 @@ func (c *forwardingCheck) choose(e *EntryPoint) {
 // checkRetries reports a service whose clients would notice a server that is down.
 func (c *forwardingCheck) checkRetries() {
 	routed := false
-	need := func(entrypoints []string, at string, check *HealthCheck) {
-		if !slices.Contains(entrypoints, c.entrypoint) {
-			return
-		}
+	need := func(at string, check *HealthCheck) {
 		routed = true
 		if check == nil {
 			c.fail(at, "has no healthCheck, and the kernel tries no other server if one refuses", "")
 		}
 	}
-	for _, r := range c.cfg.TCP.Routers {
+	for _, r := range c.tcpRouters {
 		if s := c.cfg.TCP.Services[r.Service]; s != nil && s.LoadBalancer != nil {
-			need(r.EntryPoints, "tcp.services."+r.Service+".loadBalancer", s.LoadBalancer.HealthCheck)
+			need("tcp.services."+r.Service+".loadBalancer", s.LoadBalancer.HealthCheck)
 		}
 	}
-	for _, r := range c.cfg.udp().Routers {
+	for _, r := range c.udpRouters {
 		if s := c.cfg.udp().Services[r.Service]; s != nil && s.LoadBalancer != nil {
-			need(r.EntryPoints, "udp.services."+r.Service+".loadBalancer", s.LoadBalancer.HealthCheck)
+			need("udp.services."+r.Service+".loadBalancer", s.LoadBalancer.HealthCheck)
 		}
 	}
 	if !routed {
@@ -83,14 +80,29 @@ func checkForwarding(c *checker) {
 		}
 	}
 	c.cfg.forwardingChoices = nil
-	for _, name := range sortedKeys(c.cfg.EntryPoints) {
-		(&forwardingCheck{c, name}).run(c.cfg.EntryPoints[name])
+	routers := make(routersByEntryPoint)
+	for name, e := range c.cfg.EntryPoints {
+		if !e.onlyRelays() {
+			routers[name] = new(entryPointRouters)
+		}
 	}
+	routers.addL4(c.cfg)
+	routers.addHTTP(c.cfg)
+	for name, own := range sorted(routers) {
+		(&forwardingCheck{c, own, name}).run(c.cfg.EntryPoints[name])
+	}
+}
+
+// onlyRelays reports whether all keys that forwardingCheck examines have their defaults.
+func (e *EntryPoint) onlyRelays() bool {
+	return !e.ForwardsInKernel() && e.Forwarding != "auto" && e.HasConntrackEvents() &&
+		!e.KeepConnections && !e.KeepClientAddress && !e.DirectServerReturn
 }
 
 // forwardingCheck checks the forwarding of one entrypoint.
 type forwardingCheck struct {
 	*checker
+	*entryPointRouters
 	entrypoint string
 }
 
@@ -116,7 +128,7 @@ func (c *forwardingCheck) run(e *EntryPoint) {
 		}
 		return
 	}
-	if c.cfg.Offloads(c.entrypoint) {
+	if c.cfg.offloads(c.entrypoint, c.tcpRouters) {
 		c.checkOffload(e)
 		return
 	}
@@ -132,9 +144,9 @@ func (c *forwardingCheck) needsKernel(key string) {
 // checkCancels reports services of PostgreSQL whose clients cannot cancel queries. They do so on a new connection, which a relay sends to all
 // servers, and the kernel to any of them.
 func (c *forwardingCheck) checkCancels(report func(at, message, hint string)) {
-	for _, r := range sorted(c.cfg.TCP.Routers) {
+	for _, r := range sorted(c.tcpRouters) {
 		s := c.cfg.TCP.Services[r.Service]
-		if !slices.Contains(r.EntryPoints, c.entrypoint) || s == nil || s.LoadBalancer == nil {
+		if s == nil || s.LoadBalancer == nil {
 			continue
 		}
 		l := s.LoadBalancer
@@ -168,8 +180,8 @@ func (c *forwardingCheck) checkFailover(e *EntryPoint) {
 
 // choosesRandomly reports whether the server of a TCP connection to an entrypoint does not follow from the client's address.
 func (c *forwardingCheck) choosesRandomly() bool {
-	for _, r := range c.cfg.TCP.Routers {
-		if s := c.cfg.TCP.Services[r.Service]; s != nil && s.LoadBalancer != nil && slices.Contains(r.EntryPoints, c.entrypoint) {
+	for _, r := range c.tcpRouters {
+		if s := c.cfg.TCP.Services[r.Service]; s != nil && s.LoadBalancer != nil {
 			l := s.LoadBalancer
 			onePrimary := l.HealthCheck != nil && l.HealthCheck.Role == "primary"
 			return !hashes(l.Strategy) && l.spreads() && !onePrimary
@@ -209,15 +221,15 @@ func (c *forwardingCheck) needsRelay(at, what, fix string) {
 
 // alternatives returns the kinds of forwarding that support more settings than the entrypoint's.
 func (c *forwardingCheck) alternatives() string {
-	if c.cfg.EntryPoints[c.entrypoint].Listen().Network == "tcp" && !c.cfg.Offloads(c.entrypoint) {
+	if c.cfg.EntryPoints[c.entrypoint].Listen().Network == "tcp" && !c.cfg.offloads(c.entrypoint, c.tcpRouters) {
 		return "forwarding: relay (or offload, without HTTP and TLS termination)"
 	}
 	return "forwarding: relay"
 }
 
 func (c *forwardingCheck) checkNoHTTP() {
-	for _, name := range sortedKeys(c.cfg.http().Routers) {
-		r, at := c.cfg.http().Routers[name], "http.routers."+name+".entryPoints"
+	for _, name := range sortedKeys(c.httpRouters) {
+		r, at := c.httpRouters[name], "http.routers."+name+".entryPoints"
 		if !c.cfg.Written(at) && len(r.EntryPoints) > 1 { // it uses all others
 			r.EntryPoints = slices.DeleteFunc(r.EntryPoints, func(e string) bool { return e == c.entrypoint })
 		}
@@ -230,11 +242,8 @@ func (c *forwardingCheck) checkNoHTTP() {
 func (c *forwardingCheck) checkTCP() {
 	c.checkNoHTTP()
 	first := ""
-	for _, name := range filesFirst(c.cfg.TCP.Routers) {
-		r, at := c.cfg.TCP.Routers[name], "tcp.routers."+name
-		if !slices.Contains(r.EntryPoints, c.entrypoint) {
-			continue
-		}
+	for _, name := range filesFirst(c.tcpRouters) {
+		r, at := c.tcpRouters[name], "tcp.routers."+name
 		if first != "" {
 			c.fail(at+".entryPoints", fmt.Sprintf("entryPoints.%s has the router %s already, and the kernel knows one only", c.entrypoint, first),
 				"name other entrypoints, or write "+c.alternatives()+" there")
@@ -288,11 +297,8 @@ func (c *forwardingCheck) checkTCPService(name, router string) {
 }
 
 func (c *forwardingCheck) checkUDP() {
-	for _, name := range sortedKeys(c.cfg.udp().Routers) {
-		r, at := c.cfg.udp().Routers[name], "udp.routers."+name
-		if !slices.Contains(r.EntryPoints, c.entrypoint) {
-			continue
-		}
+	for _, name := range sortedKeys(c.udpRouters) {
+		r, at := c.udpRouters[name], "udp.routers."+name
 		c.checkKeys(at, r)
 		for _, name := range r.Middlewares {
 			m := c.cfg.UDP.Middlewares[name]
@@ -329,15 +335,15 @@ func (c *forwardingCheck) checkDirectReturn(e *EntryPoint) {
 	if c.cfg.Written(at+".keepClientAddress") && !e.KeepClientAddress {
 		c.fail(at+".keepClientAddress", "cannot be false with directServerReturn: servers need the client's address to respond", "remove it")
 	}
-	for _, router := range sortedKeys(c.cfg.udp().Routers) {
-		r := c.cfg.udp().Routers[router]
-		if s := c.cfg.udp().Services[r.Service]; s != nil && s.LoadBalancer != nil && slices.Contains(r.EntryPoints, c.entrypoint) {
+	for _, router := range sortedKeys(c.udpRouters) {
+		r := c.udpRouters[router]
+		if s := c.cfg.udp().Services[r.Service]; s != nil && s.LoadBalancer != nil {
 			c.checkDirectService("udp.services."+r.Service+".loadBalancer", s.LoadBalancer.Servers, s.LoadBalancer.KeepPort, l)
 		}
 	}
-	for name, r := range sorted(c.cfg.TCP.Routers) {
+	for name, r := range sorted(c.tcpRouters) {
 		s := c.cfg.TCP.Services[r.Service]
-		if s != nil && s.LoadBalancer != nil && slices.Contains(r.EntryPoints, c.entrypoint) {
+		if s != nil && s.LoadBalancer != nil {
 			at, b := "tcp.services."+r.Service+".loadBalancer", s.LoadBalancer
 			c.blameRouter("tcp.routers."+name, func() { c.checkDirectService(at, b.Servers, b.KeepPort, l) })
 		}
@@ -356,14 +362,14 @@ func (c *forwardingCheck) checkDirectService(at string, servers []Server, keepPo
 
 // checkClientAddress reports where a relay cannot keep the addresses of clients.
 func (c *forwardingCheck) checkClientAddress() {
-	for _, r := range sorted(c.cfg.udp().Routers) {
-		if s := c.cfg.udp().Services[r.Service]; slices.Contains(r.EntryPoints, c.entrypoint) && s != nil && s.LoadBalancer != nil && s.LoadBalancer.Affinity == "none" {
+	for _, r := range sorted(c.udpRouters) {
+		if s := c.cfg.udp().Services[r.Service]; s != nil && s.LoadBalancer != nil && s.LoadBalancer.Affinity == "none" {
 			c.fail("entryPoints."+c.entrypoint+".keepClientAddress", "cannot be used with affinity: none, which sends the datagrams of all clients from one address",
 				"write affinity: source at udp.services."+r.Service+", or remove the key")
 		}
 	}
-	for _, name := range sortedKeys(c.cfg.http().Routers) {
-		if slices.Contains(c.cfg.http().Routers[name].EntryPoints, c.entrypoint) {
+	for _, name := range sortedKeys(c.httpRouters) {
+		if slices.Contains(c.httpRouters[name].EntryPoints, c.entrypoint) {
 			c.warn("entryPoints."+c.entrypoint+".keepClientAddress", "has no effect for http.routers."+name,
 				"HTTP servers find the address in X-Forwarded-For, or in a PROXY header with serversTransport.proxyProtocol")
 			return

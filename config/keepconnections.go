@@ -25,9 +25,9 @@ func (c *forwardingCheck) checkKeepConnections(e *EntryPoint) {
 		c.fail(key, "needs a virtual IP that moves by ARP or NDP; BGP and cloud drivers are not supported",
 			"listen on an address of cluster.addresses that has no driver")
 	}
-	for _, r := range sorted(c.cfg.TCP.Routers) {
+	for _, r := range sorted(c.tcpRouters) {
 		s := c.cfg.TCP.Services[r.Service]
-		if slices.Contains(r.EntryPoints, c.entrypoint) && s != nil && s.LoadBalancer != nil && s.LoadBalancer.SourceAddress != "" {
+		if s != nil && s.LoadBalancer != nil && s.LoadBalancer.SourceAddress != "" {
 			c.warn("tcp.services."+r.Service+".loadBalancer.sourceAddress",
 				"keeps the service's connections from moving, although "+key+" is set", "remove it, so that servers see the virtual IP")
 		}

@@ -10,7 +10,10 @@ import (
 // Offloads reports whether weir routes the connections of an entrypoint itself, and then offloads them to the kernel.
 // It does so with forwarding: offload, and with forwarding: kernel if a router has TLS passthrough. Providers' routers
 // count only if the files give the entrypoint no router, so that they cannot change how the files' routers work.
-func (c *Config) Offloads(entryPoint string) bool {
+func (c *Config) Offloads(entryPoint string) bool { return c.offloads(entryPoint, c.TCP.Routers) }
+
+// offloads implements Offloads. routers must include all TCP routers of the entrypoint.
+func (c *Config) offloads(entryPoint string, routers map[string]*TCPRouter) bool {
 	e := c.EntryPoints[entryPoint]
 	if e == nil || !e.ForwardsInKernel() || e.DirectServerReturn || e.Listen().Network != "tcp" {
 		return false
@@ -19,7 +22,7 @@ func (c *Config) Offloads(entryPoint string) bool {
 		return true
 	}
 	inFiles, provided := false, false
-	for name, r := range c.TCP.Routers {
+	for name, r := range routers {
 		switch passthrough := r.TLS != nil && r.TLS.Passthrough; {
 		case !slices.Contains(r.EntryPoints, entryPoint):
 		case objectid.HasProvider(name):
@@ -48,10 +51,7 @@ func (c *forwardingCheck) checkOffload(e *EntryPoint) {
 	}
 	c.checkOffloadKeys("entryPoints."+c.entrypoint, e)
 	c.checkNoHTTP()
-	for name, r := range sorted(c.cfg.TCP.Routers) {
-		if !slices.Contains(r.EntryPoints, c.entrypoint) {
-			continue
-		}
+	for name, r := range sorted(c.tcpRouters) {
 		if r.TLS != nil && !r.TLS.Passthrough {
 			c.needsRelay("tcp.routers."+name+".tls", "TLS termination", "write passthrough: true")
 		}

@@ -75,14 +75,7 @@ func (u *UDP) checkDefaultRouters(c *checker) {
 // checkRulesHaveFlows reports services without flows at entrypoints whose routers have rules: only the first datagrams of a
 // connection have what a rule is about.
 func (u *UDP) checkRulesHaveFlows(c *checker, leaders map[string]string) {
-	ruled := map[string]string{} // for each entrypoint, its first router with a rule
-	for _, name := range filesFirst(u.Routers) {
-		for _, e := range u.Routers[name].EntryPoints {
-			if u.Routers[name].Rule != "" && ruled[e] == "" {
-				ruled[e] = name
-			}
-		}
-	}
+	ruled := u.ruledEntryPoints()
 	for name, r := range sorted(u.Routers) {
 		leader := leaders[r.Service]
 		if leader == "" || u.Services[leader].LoadBalancer.Affinity != "none" {
@@ -98,6 +91,19 @@ func (u *UDP) checkRulesHaveFlows(c *checker, leaders map[string]string) {
 			}
 		}
 	}
+}
+
+// ruledEntryPoints returns the first router with a rule for each entrypoint that has such a router.
+func (u *UDP) ruledEntryPoints() map[string]string {
+	ruled := map[string]string{}
+	for _, name := range filesFirst(u.Routers) {
+		for _, e := range u.Routers[name].EntryPoints {
+			if u.Routers[name].Rule != "" && ruled[e] == "" {
+				ruled[e] = name
+			}
+		}
+	}
+	return ruled
 }
 
 // checkFlowLimits reports flow limits on the way to a service without flows. They would

@@ -3,7 +3,6 @@ package l4
 import (
 	"hash/maphash"
 	"net/netip"
-	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -16,58 +15,49 @@ import (
 
 // ownEntrypoints knows the TCP entrypoints of this process, and the open hops to them.
 type ownEntrypoints struct {
-	mu    sync.Mutex // guards open; event loops do not take it
-	open  []*Entrypoint
-	addrs atomic.Pointer[map[uint32][]netip.Addr] // the bound addresses, by port; nil before the first entrypoint
-	host  hostAddrs                               // empty until an entrypoint listens on all addresses
-	hops  atomic.Pointer[hopTable]                // nil until the first hop
-	udp   atomic.Pointer[localSockets]            // Server.localSockets, for other goroutines
+	mu    sync.Mutex // guards open and changes of addrs; event loops do not take it
+	open  map[*Entrypoint]bool
+	addrs boundAddrs
+	host  hostAddrs                    // empty until an entrypoint listens on all addresses
+	hops  atomic.Pointer[hopTable]     // nil until the first hop
+	udp   atomic.Pointer[localSockets] // Server.localSockets, for other goroutines
 }
 
 func (s *Server) addOwn(e *Entrypoint) {
 	s.own.mu.Lock()
 	defer s.own.mu.Unlock()
-	s.own.open = append(s.own.open, e)
-	s.publishOwn()
+	if s.own.open == nil {
+		s.own.open = make(map[*Entrypoint]bool)
+	}
+	s.own.open[e] = true
+	for _, addr := range e.sockets.Addrs() {
+		if addr.Addr().Unmap().WithZone("").IsUnspecified() && s.own.host.Load() == nil {
+			s.own.host.refresh()
+			s.keepRefreshing(&s.own.host)
+		}
+		s.own.addrs.add(addr, 1)
+	}
 }
 
 func (s *Server) removeOwn(e *Entrypoint) {
 	s.own.mu.Lock()
 	defer s.own.mu.Unlock()
-	s.own.open = slices.DeleteFunc(s.own.open, func(other *Entrypoint) bool { return other == e })
-	s.publishOwn()
-}
-
-func (s *Server) publishOwn() {
-	byPort := make(map[uint32][]netip.Addr)
-	for _, e := range s.own.open {
-		for _, addr := range e.sockets.Addrs() {
-			ip, port := addr.Addr().Unmap().WithZone(""), uint32(addr.Port())
-			byPort[port] = append(byPort[port], ip)
-			if ip.IsUnspecified() && s.own.host.Load() == nil {
-				s.own.host.refresh()
-				s.keepRefreshing(&s.own.host)
-			}
-		}
+	if !s.own.open[e] {
+		return
 	}
-	s.own.addrs.Store(&byPort)
+	delete(s.own.open, e)
+	for _, addr := range e.sockets.Addrs() {
+		s.own.addrs.add(addr, -1)
+	}
 }
 
 // IsEntrypoint reports whether a TCP entrypoint of this server listens on the address. It is safe on any goroutine.
 func (s *Server) IsEntrypoint(addr netip.AddrPort) bool {
-	byPort := s.own.addrs.Load()
-	if byPort == nil {
-		return false
+	bound, ip, port := &s.own.addrs, addr.Addr().Unmap().WithZone(""), addr.Port()
+	if ip.IsUnspecified() { // Linux connects to loopback instead
+		return bound.hasWildcard(port) || bound.hasLoopback(port)
 	}
-	for _, bound := range (*byPort)[uint32(addr.Port())] {
-		ip := addr.Addr().Unmap().WithZone("")
-		// Linux connects to loopback in place of an unspecified address.
-		if ip == bound || (ip.IsUnspecified() && bound.IsLoopback()) ||
-			(bound.IsUnspecified() && (ip.IsUnspecified() || s.own.host.isHost(ip))) {
-			return true
-		}
-	}
-	return false
+	return bound.has(ip, port) || (bound.hasWildcard(port) && s.own.host.isHost(ip))
 }
 
 // hop identifies a connection to an entrypoint in 40 bits: its source port, and above that a hash of its source address

@@ -2,7 +2,6 @@ package l4
 
 import (
 	"hash/maphash"
-	"maps"
 	"net"
 	"net/netip"
 	"sync/atomic"
@@ -16,8 +15,8 @@ const hostRefresh = 10 * time.Second
 // dropped: two sockets that answer each other would loop forever (CVE-2024-2169).
 type localSockets struct {
 	seed  maphash.Seed
-	ports []localPort                            // by port number
-	bound atomic.Pointer[map[netip.AddrPort]int] // addresses of entrypoints with the number of sockets; writer: the owner of the topology
+	ports []localPort // by port number
+	bound boundAddrs  // writer: the owner of the topology
 	hostAddrs
 	quarantine *portQuarantine
 }
@@ -71,7 +70,6 @@ func (s *Server) keepRefreshing(addrs *hostAddrs) {
 func newLocalSockets() *localSockets {
 	o := &localSockets{seed: maphash.MakeSeed(), ports: make([]localPort, 1<<16)}
 	o.quarantine = &portQuarantine{epoch: time.Now()}
-	o.bound.Store(&map[netip.AddrPort]int{})
 	o.refresh()
 	return o
 }
@@ -96,14 +94,10 @@ func (o *localSockets) bind(addrs []netip.AddrPort)   { o.count(addrs, 1) }
 func (o *localSockets) unbind(addrs []netip.AddrPort) { o.count(addrs, -1) }
 
 func (o *localSockets) count(addrs []netip.AddrPort, n int) {
-	bound := maps.Clone(*o.bound.Load())
 	for _, addr := range addrs {
 		o.ports[addr.Port()].listeners.Add(int32(n))
-		if bound[addr] += n; bound[addr] == 0 {
-			delete(bound, addr)
-		}
+		o.bound.add(addr, n)
 	}
-	o.bound.Store(&bound)
 }
 
 // add and remove record a socket to a backend. Safe from any goroutine.
@@ -142,13 +136,6 @@ func (o *hostAddrs) isHost(ip netip.Addr) bool {
 // receives reports whether an entrypoint receives on the address. A wildcard socket receives on all addresses of this
 // host.
 func (o *localSockets) receives(addr netip.AddrPort) bool {
-	bound, ip := *o.bound.Load(), addr.Addr().WithZone("")
-	at := func(ip netip.Addr) bool { return bound[netip.AddrPortFrom(ip, addr.Port())] > 0 }
-	if at(ip) {
-		return true
-	}
-	if !at(netip.IPv4Unspecified()) && !at(netip.IPv6Unspecified()) {
-		return false
-	}
-	return o.isHost(ip)
+	ip := addr.Addr().WithZone("")
+	return o.bound.has(ip, addr.Port()) || (o.bound.hasWildcard(addr.Port()) && o.isHost(ip))
 }

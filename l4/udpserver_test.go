@@ -103,8 +103,10 @@ func (b *udpTestServer) checkLocalSockets() {
 			b.t.Errorf("port %d is still registered as a local socket", port)
 		}
 	}
-	if bound := *b.localSockets.bound.Load(); len(bound) != 0 {
-		b.t.Errorf("%v are still registered as local sockets", bound)
+	for i := range b.localSockets.bound {
+		if bound := b.localSockets.bound[i].Load(); bound != nil && len(*bound) != 0 {
+			b.t.Errorf("%v are still registered as local sockets", *bound)
+		}
 	}
 }
 

@@ -24,6 +24,7 @@ type Loop struct {
 	current    atomic.Pointer[Phase]
 	round      atomic.Pointer[round] // the latest; nil unless Run is running
 	tasks      chan func()
+	batched    chan func()
 	wake       chan struct{} // holds one pending wake-up
 	signals    []*loopSignal
 	exit       bool
@@ -39,7 +40,7 @@ type loopSignal struct {
 
 // NewLoop returns a loop that is idle until Run is called. inherited is true if an upgrade started this process.
 func NewLoop(log *slog.Logger, inherited bool) *Loop {
-	l := &Loop{Log: log, Inherited: inherited, tasks: make(chan func()), wake: make(chan struct{}, 1)}
+	l := &Loop{Log: log, Inherited: inherited, tasks: make(chan func()), batched: make(chan func()), wake: make(chan struct{}, 1)}
 	l.lifetime, l.cancel = context.WithCancel(context.Background())
 	l.current.Store(&Phase{Role: Active})
 	if inherited {
@@ -82,6 +83,8 @@ func (l *Loop) Run(parts []Part) {
 		timer.Reset(time.Until(next))
 		select {
 		case event = <-l.tasks:
+		case first := <-l.batched:
+			event = func() { l.runBatch(first) }
 		case <-l.wake:
 			event = func() {}
 		case <-timer.C:
@@ -107,9 +110,30 @@ func (l *Loop) Go(f func()) { l.background.Go(f) }
 
 // Send passes f to the control goroutine without waiting for f to return. It reports false, and f does not run, if ctx
 // ends or the loop is closed first.
-func (l *Loop) Send(ctx context.Context, f func()) bool {
+func (l *Loop) Send(ctx context.Context, f func()) bool { return l.send(ctx, l.tasks, f) }
+
+// SendBatched is like Send, but the parts reconcile only once for all such functions that are waiting. It is for events
+// that thousands of objects may have at the same time.
+func (l *Loop) SendBatched(ctx context.Context, f func()) bool { return l.send(ctx, l.batched, f) }
+
+// maxBatch limits how long batched functions delay other events.
+const maxBatch = 1024
+
+func (l *Loop) runBatch(first func()) {
+	first()
+	for range maxBatch - 1 {
+		select {
+		case f := <-l.batched:
+			f()
+		default:
+			return
+		}
+	}
+}
+
+func (l *Loop) send(ctx context.Context, to chan<- func(), f func()) bool {
 	select {
-	case l.tasks <- f:
+	case to <- f:
 		return true
 	case <-l.lifetime.Done():
 	case <-ctx.Done():

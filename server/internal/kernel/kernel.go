@@ -39,6 +39,7 @@ type Forwarder struct {
 	nat      atomic.Pointer[nat.Forwarder] // nil until it is needed
 	sweeper  *sweep.Sweeper
 
+	summary     planSummary
 	applied     ruleInputs
 	lastChange  atomic.Pointer[nat.Change] // nil before the first change
 	ending      []func()                   // end flows in the next Reconcile, once new clients get other servers
@@ -61,7 +62,7 @@ type Forwarder struct {
 type ruleInputs struct {
 	plan     *plan.Plan
 	updates  uint64 // sum of Pool.Updates
-	closed   int    // number of entrypoints that the shutdown has closed
+	closed   int    // number of forwarded entrypoints that the shutdown has closed
 	replaced bool
 }
 
@@ -118,15 +119,16 @@ func (k *Forwarder) poolOf(entrypoint string) *topology.Pool {
 
 // Reconcile implements control.Reconciler. It updates the kernel's rules if something has changed.
 func (k *Forwarder) Reconcile(now time.Time) (next time.Time) {
+	k.summary.update(k.topology.Plan())
 	k.updateRouting()
 	k.keeper.reconcile()
 	inputs := ruleInputs{plan: k.topology.Plan(), replaced: k.loop.Phase().Replaced()}
-	for name := range inputs.plan.Entrypoints {
+	for name, service := range k.summary.forwarded {
 		e := k.topology.Entrypoint(name)
 		if e != nil && e.Closed() {
 			inputs.closed++
 		}
-		if pool := k.poolOf(name); e != nil && pool != nil {
+		if pool := k.topology.Pool(service); e != nil && pool != nil {
 			inputs.updates += pool.Updates()
 		}
 	}

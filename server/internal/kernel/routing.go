@@ -110,7 +110,7 @@ func (c *clientRouting) close(log *slog.Logger) {
 // updateRouting makes the routing follow the active plan.
 func (k *Forwarder) updateRouting() {
 	c, p := &k.routing, k.topology.Plan()
-	need := routingNeedOf(p)
+	need := k.summary.routing
 	need.forwards = need.forwards || len(k.origins) > 0
 	c.set(need) // also undoes Prepare for a plan that was rolled back
 	if c.plan == nil && !c.need.wanted {

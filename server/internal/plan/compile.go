@@ -24,6 +24,7 @@ type compiler struct {
 	cfg      *config.Config
 	udp      *config.UDP  // cfg.UDP, or an empty section
 	http     *config.HTTP // cfg.HTTP, or an empty section
+	uses     map[string]config.EntryPointUse
 	files    Files
 	custom   *CustomMiddlewares
 	plan     *Plan
@@ -58,6 +59,7 @@ func Compile(custom *CustomMiddlewares, cfg *config.Config, files Files) (*Plan,
 	}
 	c := &compiler{cfg: cfg, files: files, custom: custom, plan: p, warned: make(map[config.Problem]bool)}
 	c.udp, c.http = cmp.Or(cfg.UDP, &config.UDP{}), cmp.Or(cfg.HTTP, &config.HTTP{})
+	c.uses = cfg.EntryPointUses()
 	c.checkFlavor()
 	c.compileZones()
 	c.compileTCP()

@@ -11,7 +11,6 @@ import (
 	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/l4/peek"
-	"github.com/weirlb/weir/server/internal/control"
 )
 
 func (c *compiler) entrypoint(name string, e *config.EntryPoint) Entrypoint {
@@ -26,7 +25,7 @@ func (c *compiler) entrypoint(name string, e *config.EntryPoint) Entrypoint {
 			MaxAge:            time.Duration(e.Transport.MaxConnectionAge),
 			StartTLS:          peek.StartTLSNames[e.Protocol],
 			KeepClientAddress: e.KeepClientAddress,
-			Offload:           c.cfg.Offloads(name),
+			Offload:           c.uses[name].Offloads,
 			KeepConnections:   e.KeepConnections,
 			NoAlerts:          !c.cfg.AlertsTLSClients(),
 		},
@@ -49,12 +48,8 @@ func (c *compiler) entrypoint(name string, e *config.EntryPoint) Entrypoint {
 	if listen.Network == "udp" {
 		p.UDP = c.udpEntrypoint(name, e)
 	}
-	for _, router := range control.SortedKeys(c.cfg.TCP.Routers) {
-		if slices.Contains(c.cfg.TCP.Routers[router].EntryPoints, name) {
-			p.Routers = append(p.Routers, router)
-		}
-	}
-	if c.cfg.UsesNftables(name) {
+	p.Routers = append(p.Routers, c.uses[name].TCPRouters...)
+	if c.uses[name].Nftables {
 		p.Kernel = c.kernel(name, p, e)
 	}
 	return p
@@ -63,7 +58,7 @@ func (c *compiler) entrypoint(name string, e *config.EntryPoint) Entrypoint {
 // kernel compiles kernel forwarding. It returns nil if the entrypoint has no router; package config allows at most one.
 func (c *compiler) kernel(name string, p Entrypoint, e *config.EntryPoint) *Kernel {
 	k := &Kernel{KeepClient: e.KeepClientAddress, DSR: e.DirectServerReturn, NoEvents: !e.HasConntrackEvents()}
-	k.Auto = IsAuto(c.cfg, name) && !k.DSR
+	k.Auto = c.uses[name].Auto && !k.DSR
 	switch {
 	case p.UDP != nil && len(p.UDP.Routers) > 0:
 		k.Router, k.Service = p.UDP.Routers[0], c.plan.UDPRouters[p.UDP.Routers[0]].Service
@@ -73,13 +68,6 @@ func (c *compiler) kernel(name string, p Entrypoint, e *config.EntryPoint) *Kern
 		return nil
 	}
 	return k
-}
-
-// IsAuto reports whether an entrypoint has forwarding: auto.
-func IsAuto(cfg *config.Config, entrypoint string) bool {
-	return slices.ContainsFunc(cfg.ForwardingChoices(), func(c config.ForwardingChoice) bool {
-		return c.EntryPoint == entrypoint
-	})
 }
 
 // ListenAddrs returns one address for each port of a listen address.
@@ -114,11 +102,7 @@ func (c *compiler) udpEntrypoint(name string, e *config.EntryPoint) *UDPEntrypoi
 	if e.ForwardsInKernel() && e.KeepClientAddress {
 		p.Options.IdleTimeout = min(p.Options.IdleTimeout, relayedFlowTimeout)
 	}
-	for _, router := range control.SortedKeys(c.udp.Routers) {
-		if slices.Contains(c.udp.Routers[router].EntryPoints, name) {
-			p.Routers = append(p.Routers, router)
-		}
-	}
+	p.Routers = append(p.Routers, c.uses[name].UDPRouters...)
 	return p
 }
 

@@ -146,8 +146,8 @@ func AddrSet(endpoints []upstream.Endpoint) map[netip.AddrPort]bool {
 // RouterEntrypoints maps each router to its entrypoints. It is built once per plan, because searching all entrypoints
 // for each router takes quadratic time.
 type RouterEntrypoints struct {
-	TCP  map[string][]string // sorted names of entrypoints
-	HTTP map[string]*HTTPRouterEntrypoints
+	TCP, UDP map[string][]string // sorted names of entrypoints
+	HTTP     map[string]*HTTPRouterEntrypoints
 }
 
 // HTTPRouterEntrypoints lists the entrypoints of an HTTP router, with the settings that they add to the router.
@@ -160,7 +160,8 @@ type HTTPRouterEntrypoints struct {
 // NewRouterEntrypoints builds the index for a plan.
 func NewRouterEntrypoints(p *Plan) *RouterEntrypoints {
 	out := &RouterEntrypoints{
-		TCP: make(map[string][]string), HTTP: make(map[string]*HTTPRouterEntrypoints, len(p.HTTP.Routers)),
+		TCP: make(map[string][]string), UDP: udpEntrypoints(p),
+		HTTP: make(map[string]*HTTPRouterEntrypoints, len(p.HTTP.Routers)),
 	}
 	for _, name := range control.SortedKeys(p.Entrypoints) {
 		e := p.Entrypoints[name]
@@ -172,10 +173,24 @@ func NewRouterEntrypoints(p *Plan) *RouterEntrypoints {
 	return out
 }
 
+func udpEntrypoints(p *Plan) map[string][]string {
+	byRouter := make(map[string][]string)
+	for _, name := range control.SortedKeys(p.Entrypoints) {
+		e := p.Entrypoints[name]
+		for _, router := range e.udpRouters() {
+			byRouter[router] = append(byRouter[router], name)
+		}
+	}
+	return byRouter
+}
+
 // Replace returns the index for a plan that Patch has derived from the plan of p.
 func (p *RouterEntrypoints) Replace(to *Plan, scope Scope) *RouterEntrypoints {
 	out, part := *p, NewRouterEntrypoints(to.only(scope))
 	patchMap(&out.TCP, p.TCP, part.TCP, scope.TCP.Routers)
+	if len(scope.UDP.Routers) > 0 {
+		out.UDP = udpEntrypoints(to)
+	}
 	patchMap(&out.HTTP, p.HTTP, part.HTTP, scope.HTTP.Routers)
 	return &out
 }

@@ -3,13 +3,11 @@ package status
 import (
 	"fmt"
 	"net/netip"
-	"slices"
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/l4/flow"
-	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/topology"
 )
@@ -88,11 +86,7 @@ func udpRouterState(v *topology.View, name string) admin.Router {
 	if p.Text != "" {
 		out.Priority = p.Priority
 	}
-	for _, entrypoint := range control.SortedKeys(v.Plan.Entrypoints) {
-		if udp := v.Plan.Entrypoints[entrypoint].UDP; udp != nil && slices.Contains(udp.Routers, name) {
-			out.Entrypoints = append(out.Entrypoints, entrypoint)
-		}
-	}
+	out.Entrypoints = v.RouterEntrypoints.UDP[name]
 	return out
 }
 

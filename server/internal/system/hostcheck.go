@@ -46,11 +46,12 @@ type hostNeeds struct {
 // CheckHost returns the problems of this machine for a valid configuration. It makes no permanent changes.
 func CheckHost(cfg *config.Config) []HostFinding {
 	needs, keepsClient := hostNeeds{connections: cfg.Engine.MaxConnections}, false
+	uses := cfg.EntryPointUses()
 	for name, e := range cfg.EntryPoints {
 		l := e.Listen()
 		needs.listeners += (int(l.Last-l.First) + 1) * cmp.Or(cfg.Engine.Loops, defaultLoops())
 		needs.tcp, needs.udp = needs.tcp || l.Network == "tcp", needs.udp || l.Network == "udp"
-		needs.kernel = needs.kernel || cfg.UsesNftables(name)
+		needs.kernel = needs.kernel || uses[name].Nftables
 		keepsClient = keepsClient || (e.KeepClientAddress && !e.DirectServerReturn)
 	}
 	u := findUnit()
@@ -81,19 +82,20 @@ func checkKernelForwarding(cfg *config.Config) (all []HostFinding) {
 	var relayed []netip.AddrPort
 	var services, directServices []nat.Service
 	shared := &plan.Plan{VirtualIPs: plan.VirtualIPs(cfg.Cluster), BGP: cfg.BGP}
+	uses := cfg.EntryPointUses()
 	for _, name := range control.SortedKeys(cfg.EntryPoints) {
 		e := cfg.EntryPoints[name]
-		if !cfg.UsesNftables(name) {
+		if !uses[name].Nftables {
 			if e.KeepClientAddress && e.Listen().Network == "tcp" {
-				relayed = append(relayed, serversBehind(cfg, name)...)
+				relayed = append(relayed, serversBehind(cfg, uses[name])...)
 			}
 			continue
 		}
-		servers, addrs := serversBehind(cfg, name), plan.ListenAddrs(e.Listen())
+		servers, addrs := serversBehind(cfg, uses[name]), plan.ListenAddrs(e.Listen())
 		if e.DirectServerReturn {
 			direct = append(direct, servers...)
 			directServices = append(directServices, nat.Service{
-				Name: name, Network: e.Listen().Network, Addrs: addrs, Inactive: addrs, Allowed: allowListsAt(cfg, name),
+				Name: name, Network: e.Listen().Network, Addrs: addrs, Inactive: addrs, Allowed: allowListsAt(cfg, uses[name]),
 			})
 			continue
 		}
@@ -105,7 +107,7 @@ func checkKernelForwarding(cfg *config.Config) (all []HostFinding) {
 		services = append(services, nat.Service{
 			Name: name, Network: e.Listen().Network, Addrs: addrs, KeepClient: e.KeepClientAddress, Inactive: servers,
 			Floating: shared.SharesAddress(plan.Entrypoint{Addrs: addrs}),
-			Allowed:  allowListsAt(cfg, name), ObeysInput: plan.IsAuto(cfg, name),
+			Allowed:  allowListsAt(cfg, uses[name]), ObeysInput: uses[name].Auto,
 		})
 	}
 	problems := slices.Concat(nat.CheckForwarding(translated), nat.CheckFirewall(services), nat.CheckFailover(services),
@@ -120,37 +122,39 @@ func checkKernelForwarding(cfg *config.Config) (all []HostFinding) {
 }
 
 // allowListsAt returns the allow lists that the files define for the router of a kernel entrypoint.
-func allowListsAt(cfg *config.Config, entrypoint string) (all nat.AllowLists) {
-	add := func(entrypoints []string, list *config.IPAllowList) {
-		if list != nil && slices.Contains(entrypoints, entrypoint) {
+func allowListsAt(cfg *config.Config, use config.EntryPointUse) (all nat.AllowLists) {
+	add := func(list *config.IPAllowList) {
+		if list != nil {
 			all = append(all, list.SourceRange)
 		}
 	}
-	for _, r := range cfg.TCP.Routers {
+	for _, router := range use.TCPRouters {
+		r := cfg.TCP.Routers[router]
 		for _, name := range r.Middlewares {
-			add(r.EntryPoints, cmp.Or(cfg.TCP.Middlewares[name], &config.TCPMiddleware{}).IPAllowList)
+			add(cmp.Or(cfg.TCP.Middlewares[name], &config.TCPMiddleware{}).IPAllowList)
 		}
 	}
-	for _, r := range cmp.Or(cfg.UDP, &config.UDP{}).Routers {
+	for _, router := range use.UDPRouters {
+		r := cfg.UDP.Routers[router]
 		for _, name := range r.Middlewares {
-			add(r.EntryPoints, cmp.Or(cfg.UDP.Middlewares[name], &config.UDPMiddleware{}).IPAllowList)
+			add(cmp.Or(cfg.UDP.Middlewares[name], &config.UDPMiddleware{}).IPAllowList)
 		}
 	}
 	return all
 }
 
 // serversBehind returns the listed servers of an entrypoint's TCP and UDP routers. A host name becomes 0.0.0.0:0.
-func serversBehind(cfg *config.Config, entrypoint string) (all []netip.AddrPort) {
+func serversBehind(cfg *config.Config, use config.EntryPointUse) (all []netip.AddrPort) {
 	var servers []config.Server
-	for _, r := range cfg.TCP.Routers {
-		if s := cfg.TCP.Services[r.Service]; s != nil && s.LoadBalancer != nil &&
-			slices.Contains(r.EntryPoints, entrypoint) {
+	for _, router := range use.TCPRouters {
+		r := cfg.TCP.Routers[router]
+		if s := cfg.TCP.Services[r.Service]; s != nil && s.LoadBalancer != nil {
 			servers = append(servers, s.LoadBalancer.Servers...)
 		}
 	}
-	for _, r := range cmp.Or(cfg.UDP, &config.UDP{}).Routers {
-		if s := cfg.UDP.Services[r.Service]; s != nil && s.LoadBalancer != nil &&
-			slices.Contains(r.EntryPoints, entrypoint) {
+	for _, router := range use.UDPRouters {
+		r := cfg.UDP.Routers[router]
+		if s := cfg.UDP.Services[r.Service]; s != nil && s.LoadBalancer != nil {
 			servers = append(servers, s.LoadBalancer.Servers...)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 )
@@ -17,7 +18,7 @@ func ExplainListenError(err error, network string, addrs ...netip.AddrPort) erro
 	privileged := func(a netip.AddrPort) bool { return a.Port() > 0 && a.Port() < 1024 }
 	switch {
 	case errors.Is(err, syscall.EADDRINUSE):
-		if users := portUsers(network, addrs); len(users) > 0 {
+		if users := make(portUsers).of(network, addrs); len(users) > 0 {
 			err = fmt.Errorf("%w: by %s", err, strings.Join(users, " and "))
 		}
 		if blockedByStub(network, addrs) {
@@ -33,37 +34,52 @@ func ExplainListenError(err error, network string, addrs ...netip.AddrPort) erro
 	return err
 }
 
-// portUsers returns the processes that listen on the port of one of the addresses, as far as /proc reveals them.
-func portUsers(network string, addrs []netip.AddrPort) (users []string) {
-	sockets := slices.Concat(boundSockets(network, addrs), boundSockets(network+"6", addrs))
-	if len(sockets) == 0 {
-		return nil
+// portUsers caches the listening processes by network and port, as far as /proc reveals them.
+type portUsers map[string]map[uint16][]string
+
+// of returns the processes that listen on the port of one of the addresses.
+func (p portUsers) of(network string, addrs []netip.AddrPort) (users []string) {
+	if p[network] == nil {
+		p[network] = readPortUsers(network)
 	}
+	for _, a := range addrs {
+		users = append(users, p[network][a.Port()]...)
+	}
+	slices.Sort(users)
+	return slices.Compact(users)
+}
+
+func readPortUsers(network string) map[uint16][]string {
+	users, ports := make(map[uint16][]string), boundSockets(network)
 	files, _ := filepath.Glob("/proc/[0-9]*/fd/*")
 	for _, file := range files {
-		if target, _ := os.Readlink(file); !slices.Contains(sockets, target) {
+		target, _ := os.Readlink(file)
+		port, bound := ports[target]
+		if !bound {
 			continue
 		}
 		pid := strings.Split(file, "/")[2]
 		name, _ := os.ReadFile("/proc/" + pid + "/comm")
-		users = append(users, fmt.Sprintf("%s (PID %s)", strings.TrimSpace(string(name)), pid))
+		users[port] = append(users[port], fmt.Sprintf("%s (PID %s)", strings.TrimSpace(string(name)), pid))
 	}
-	return slices.Compact(users) // the files of a process are adjacent
+	return users
 }
 
-// boundSockets returns the unconnected sockets in a table of /proc/net that use the port of one of the addresses. They
-// are named like the link targets in /proc/PID/fd.
-func boundSockets(table string, addrs []netip.AddrPort) (found []string) {
-	text, _ := os.ReadFile("/proc/net/" + table) // a missing table has no sockets
-	for line := range strings.Lines(string(text)) {
-		fields := strings.Fields(line)
-		if len(fields) < 10 {
-			continue
-		}
-		usesPort := func(a netip.AddrPort) bool { return strings.HasSuffix(fields[1], fmt.Sprintf(":%04X", a.Port())) }
-		if strings.HasSuffix(fields[2], ":0000") && slices.ContainsFunc(addrs, usesPort) {
-			found = append(found, "socket:["+fields[9]+"]")
+// boundSockets returns the ports of a network's unconnected sockets, by their link targets in /proc/PID/fd.
+func boundSockets(network string) map[string]uint16 {
+	ports := make(map[string]uint16)
+	for _, table := range []string{network, network + "6"} {
+		text, _ := os.ReadFile("/proc/net/" + table) // a missing table has no sockets
+		for line := range strings.Lines(string(text)) {
+			fields := strings.Fields(line)
+			if len(fields) < 10 || !strings.HasSuffix(fields[2], ":0000") {
+				continue
+			}
+			_, digits, _ := strings.Cut(fields[1], ":")
+			if port, err := strconv.ParseUint(digits, 16, 16); err == nil {
+				ports["socket:["+fields[9]+"]"] = uint16(port)
+			}
 		}
 	}
-	return found
+	return ports
 }

@@ -11,7 +11,8 @@ import (
 
 // checkOffload reports why weir would relay connections that the configuration wants offloaded.
 func checkOffload(cfg *config.Config) (all []HostFinding) {
-	if !slices.ContainsFunc(control.SortedKeys(cfg.EntryPoints), cfg.Offloads) {
+	uses := cfg.EntryPointUses()
+	if !slices.ContainsFunc(control.SortedKeys(uses), func(name string) bool { return uses[name].Offloads }) {
 		return nil
 	}
 	switch u := findUnit(); {

@@ -17,6 +17,7 @@ import (
 // service may not listen.
 func checkPorts(cfg *config.Config, u unit) (all []HostFinding) {
 	unprivileged := Sysctl("net.ipv4.ip_unprivileged_port_start")
+	users := make(portUsers)
 	for _, name := range control.SortedKeys(cfg.EntryPoints) {
 		l := cfg.EntryPoints[name].Listen()
 		if lacksAddress(cfg, l.Addr) {
@@ -27,7 +28,7 @@ func checkPorts(cfg *config.Config, u unit) (all []HostFinding) {
 		}
 		taken := slices.DeleteFunc(plan.ListenAddrs(l), func(a netip.AddrPort) bool { return !inUse(l.Network, a) })
 		if len(taken) > 0 {
-			if others := slices.DeleteFunc(portUsers(l.Network, taken), listensForWeir); len(others) > 0 {
+			if others := slices.DeleteFunc(users.of(l.Network, taken), listensForWeir); len(others) > 0 {
 				all = append(all, HostFinding{
 					fmt.Sprintf("the port of the entrypoint %s is in use by %s", name, strings.Join(others, " and ")),
 					conflictAdvice(l.Network, taken),
@@ -75,7 +76,7 @@ func blockedByStub(network string, addrs []netip.AddrPort) bool {
 		!inUse(network, netip.MustParseAddrPort("127.0.0.1:53"))
 }
 
-// listensForWeir reports whether a result of portUsers is weir, or systemd with socket activation.
+// listensForWeir reports whether a result of portUsers.of is weir, or systemd with socket activation.
 func listensForWeir(user string) bool {
 	return strings.HasPrefix(user, "weir") || user == "systemd (PID 1)"
 }

@@ -72,12 +72,13 @@ func featuresOf(cfg *config.Config, have capabilities) (all []feature) {
 	if have&network == 0 { // either is enough
 		transparent.required = capNetAdmin
 	}
+	uses := cfg.EntryPointUses()
 	firstUnprivileged := Sysctl("net.ipv4.ip_unprivileged_port_start")
 	for _, name := range control.SortedKeys(cfg.EntryPoints) {
 		e := cfg.EntryPoints[name]
 		port := int(e.Listen().First)
-		add(cfg.UsesNftables(name), feature{name: "kernel forwarding", uses: network})
-		add(cfg.Offloads(name), feature{name: "offloading", uses: network | capBPF})
+		add(uses[name].Nftables, feature{name: "kernel forwarding", uses: network})
+		add(uses[name].Offloads, feature{name: "offloading", uses: network | capBPF})
 		add(e.KeepClientAddress, transparent)
 		add(port > 0 && port < firstUnprivileged, feature{name: "privileged ports", uses: capNetBindService})
 	}

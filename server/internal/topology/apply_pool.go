@@ -82,7 +82,7 @@ func (a *applier) drainPool(key plan.ServiceKey) {
 		a.t.primaries.SyncSoon()
 	}
 	delete(a.t.pools, key)
-	a.t.drains.add(&draining{pool: p}, a.t.plan.Grace(), a.now)
+	a.t.drains.add(&draining{pool: p}, a.t.drains.gracePeriod(), a.now)
 }
 
 func (a *applier) makeService(key plan.ServiceKey) (undo func()) {

@@ -104,13 +104,13 @@ func (m *HealthMonitor) startCheck(p *Pool, b *Backend, c *plan.HealthCheck, pro
 	o := c.Options
 	o.Prober, o.Pace = prober, &m.pace
 	checker := health.NewChecker(b.live, o, func(transition health.Transition) {
-		m.loop.Send(ctx, func() { m.handleTransition(b, transition) })
+		m.loop.SendBatched(ctx, func() { m.handleTransition(b, transition) })
 	})
 	checker.OnWarning(func(s health.Status) { m.log.logCheckWarning(b, c.Kind, s) })
 	checker.OnCause(func(before, after health.Status) {
 		m.log.logCause(b, before, after)
 		if before.Standby != after.Standby { // the health stays Down, so the pool is not updated
-			m.loop.Send(ctx, func() { b.states.observe(stateOf(p, b), time.Now()) })
+			m.loop.SendBatched(ctx, func() { b.states.observe(stateOf(p, b), time.Now()) })
 		}
 	})
 	onProbe := m.onProbe

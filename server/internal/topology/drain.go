@@ -40,6 +40,9 @@ type Drainer struct {
 	plan      func() *plan.Plan
 	overrides func() *cluster.OperatorOrders
 
+	gracePlan *plan.Plan // the plan from which grace was computed
+	grace     time.Duration
+
 	trialEnd    time.Time // see Topology.SetTrialEnd
 	draining    []*draining
 	services    map[plan.ServiceKey]bool        // includes the services of all draining pools and backends
@@ -80,11 +83,19 @@ func (d *Drainer) index(item *draining) {
 	}
 }
 
+// gracePeriod caches Plan.Grace, which reads all entrypoints.
+func (d *Drainer) gracePeriod() time.Duration {
+	if p := d.plan(); p != d.gracePlan {
+		d.gracePlan, d.grace = p, p.Grace()
+	}
+	return d.grace
+}
+
 // drain starts to drain a backend that its pool no longer has.
 func (d *Drainer) drain(b *Backend, now time.Time) {
 	b.stopCheck()
 	b.live.SetDraining(true, now)
-	d.add(&draining{backend: b}, d.plan().Grace(), now)
+	d.add(&draining{backend: b}, d.gracePeriod(), now)
 }
 
 // endRemoved gradually ends the long-lived connections of removed objects, so that their clients do not all reconnect
@@ -138,6 +149,7 @@ func (item *draining) backends() []*Backend {
 
 // releaseDrained releases the objects that have no connections left or have reached their deadline.
 func (d *Drainer) releaseDrained(now time.Time) {
+	d.gracePlan = nil // lets a replaced plan be freed
 	d.endTimedDrains(now)
 	d.endRemoved(now)
 	d.services = make(map[plan.ServiceKey]bool)

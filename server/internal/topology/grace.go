@@ -123,7 +123,7 @@ func (m *HealthMonitor) scheduleGrace(p *Pool) {
 	running := slices.ContainsFunc(p.inGrace, func(b *Backend) bool { return !b.grace.paused.Load() })
 	if running && p.graceTimer == nil {
 		p.graceTimer = time.AfterFunc(GraceInterval, func() {
-			m.loop.Call(func() {
+			m.loop.SendBatched(m.loop.Context(), func() {
 				p.graceTimer = nil
 				m.reviewGrace(p, time.Now())
 			})
