@@ -49,7 +49,7 @@ func (s *Server) adminOptions(access admin.Access) admin.Options {
 		Certificates:      query(s, s.certs.States),
 		RenewCertificates: s.certs.Renew,
 		Live: admin.Live{
-			Traffic: query(s, s.status.Traffic), Clients: s.status.Clients, Events: query(s, s.loop.Events.List),
+			Traffic: query(s, s.status.Traffic), Clients: s.status.Clients, Events: query(s, s.status.Events),
 			Failures:    s.status.Failures,
 			Connections: s.account.Connections, CloseConnections: s.account.CloseConnections,
 			ConnectionsByNode: s.account.ConnectionsByNode, ActiveByNode: s.account.ActiveByNode,

@@ -10,7 +10,7 @@ const (
 // Kind is a kind of problem, with its usual severity and the next step.
 type Kind struct{ Code, Severity, State, Hint string }
 
-// The kinds. Their codes are stable, and docs/how-to/troubleshooting.md explains each.
+// The kinds. Their codes are stable, and docs/reference/problems.md explains each.
 var (
 	NotReady        = Kind{"not-ready", Critical, "down", "see the log for what weir is waiting for"}
 	ReloadFailed    = Kind{"reload-failed", Warning, "failed", `correct the cause (see "weir check"), then reload`}

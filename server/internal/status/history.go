@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/weirlb/weir/admin"
@@ -11,6 +12,16 @@ import (
 func backendHistory(b topology.BackendView, now time.Time) admin.BackendHistory {
 	h := b.History()
 	return admin.BackendHistory{StateSince: h.Since, DowntimeSeconds: h.DowntimeUntil(now).Seconds(), Peak: h.Peak}
+}
+
+// Events returns the latest events with the names of their servers, the newest first.
+func (r *Reader) Events() []admin.Event {
+	all := r.loop.Events.List()
+	names := topology.NamesOf(r.topology.View())
+	for i, e := range all {
+		all[i].BackendName = cmp.Or(e.BackendName, names[e.Backend])
+	}
+	return all
 }
 
 // failoverStates describes the services that have a primary or an active server.

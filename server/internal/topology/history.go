@@ -4,6 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/weirlb/weir/health"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/upstream"
 )
@@ -45,7 +46,7 @@ func (l *stateLog) read(b *upstream.Backend) ServerHistory {
 
 func stateOf(p *Pool, b *Backend) string {
 	switch status := b.live.Status(); {
-	case status.Ejected(), status.Health == upstream.Down && !b.lastStatus().Standby:
+	case status.Ejected(), status.Health == upstream.Down && !reportsRole(b.lastStatus()):
 		return "down"
 	case status.Draining:
 		return "draining"
@@ -55,6 +56,11 @@ func stateOf(p *Pool, b *Backend) string {
 		return "standby"
 	}
 	return "up"
+}
+
+// reportsRole reports whether a server works. After a promotion, its check passes before its health is up.
+func reportsRole(check health.Status) bool {
+	return check.Standby || (check.Role != "" && check.Err == nil)
 }
 
 // poolHistory is the past of a pool, as it is passed on in an upgrade.

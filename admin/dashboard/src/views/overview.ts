@@ -35,13 +35,13 @@ function serverStates(s: Status): string {
     .join(', ');
 }
 
-/** The page with the details of a problem, by the first word of its code. */
-const pages: Record<string, string> = { reload: 'configuration', invalid: 'discovery', discovery: 'discovery', near: 'connections', certificate: 'certificates', node: 'cluster', nodes: 'cluster', vip: 'cluster' };
+/** The page with the details of a problem, by its code or the first word of that. */
+const pages: Record<string, string> = { reload: 'configuration', invalid: 'discovery', discovery: 'discovery', near: 'connections', certificate: 'certificates', node: 'cluster', nodes: 'cluster', vip: 'cluster', 'no-standby': 'cluster', restart: 'configuration' };
 
 function subject(f: Finding): Child {
   const [kind, name = ''] = f.object.split(' ');
   const s = f.services?.[0];
-  const page = pages[f.code.split('-')[0]!];
+  const page = pages[f.code] ?? pages[f.code.split('-')[0]!];
   const path = page ? [page] : s && (kind === 'server' ? ['server', s.protocol, s.service, name] : ['service', s.protocol, s.service]);
   return path ? h('a', { href: link(path) }, text(f.subject, 120)) : text(f.subject, 120);
 }
