@@ -121,7 +121,7 @@ func New(o Options) *Server {
 	s.node = node.New(loop, s.topology, o.Build.Version)
 	s.providers = providers.New(loop, s.topology, s.node, o.Config, o.stateDir())
 	s.certs = certs.New(loop, s.topology, s.node, o.dialCA)
-	s.kernel = kernel.New(loop, s.topology, s.node, kernel.TableName(o.paths, o.Config))
+	s.kernel = kernel.New(loop, s.topology, s.node, o.kernelName())
 	s.account = account.New(loop, s.topology, s.node, s.kernel)
 	s.announce = announce.New(loop, s.topology, s.node, func() string { return s.rollout.StaleConfiguration() },
 		s.kernel.Replicate, s.kernel.Sweeper(), s.kernel.Keeper())

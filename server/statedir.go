@@ -8,6 +8,7 @@ import (
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/file/statefile"
 	"github.com/weirlb/weir/server/internal/instance"
+	"github.com/weirlb/weir/server/internal/kernel"
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
@@ -22,6 +23,14 @@ func (o *Options) instanceOptions(cfg *config.Config, p *plan.Plan) instance.Opt
 		Settings:  p.Start.Cluster,
 		NamedFile: cfg.Cluster != nil && cfg.Cluster.StateFile != "",
 	}
+}
+
+// kernelName returns the name by which the next process finds this server's connections in the kernel.
+func (o *Options) kernelName() string {
+	if o.Instance != "" { // its configuration may be a temporary file
+		return kernel.TableName([]string{"/instance/" + o.Instance}, o.Config)
+	}
+	return kernel.TableName(o.paths, o.Config)
 }
 
 // origin returns where the configuration comes from. It is empty for an embedded server without a name.
