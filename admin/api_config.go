@@ -100,4 +100,6 @@ type ReloadOptions struct {
 // Reloaded is the response to a successful reload.
 type Reloaded struct {
 	Generation uint64 `json:"generation"`
+
+	RestartNeeded string `json:"restartNeeded,omitempty"` // describes the settings that are not in effect
 }

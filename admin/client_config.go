@@ -44,11 +44,17 @@ func (c *Client) Reload(ctx context.Context) (uint64, error) {
 
 // ReloadBy is like Reload, but with options.
 func (c *Client) ReloadBy(ctx context.Context, o ReloadOptions) (uint64, error) {
+	got, err := c.ReloadResult(ctx, o)
+	return got.Generation, err
+}
+
+// ReloadResult is like ReloadBy, but returns the whole response.
+func (c *Client) ReloadResult(ctx context.Context, o ReloadOptions) (Reloaded, error) {
 	path := "/api/v1/reload"
 	if o.Confirmed {
 		path += "?confirm=true"
 	}
 	var got Reloaded
 	err := c.do(ctx, http.MethodPost, path, nil, &got)
-	return got.Generation, err
+	return got, err
 }

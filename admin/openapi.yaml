@@ -1848,6 +1848,7 @@ components:
       required: [generation]
       properties:
         generation: {type: integer, format: int64, minimum: 0}
+        restartNeeded: {type: string, description: "describes the settings that are not in effect"}
     Upgrade:
       description: "Body of an upgrade request."
       type: object

@@ -31,5 +31,11 @@ func (s *Server) reload(w http.ResponseWriter, r *http.Request) {
 		replyError(w, http.StatusUnprocessableEntity, err.Error())
 		return
 	}
-	replyJSON(w, http.StatusOK, Reloaded{s.state(0).Generation})
+	done := Reloaded{Generation: s.state(0).Generation}
+	for _, p := range s.findings().Problems { // the client may lack access to the status
+		if p.Code == "restart-needed" {
+			done.RestartNeeded = p.Reason + ": " + p.Hint
+		}
+	}
+	replyJSON(w, http.StatusOK, done)
 }

@@ -45,11 +45,15 @@ A configuration that removes most routers or servers, such as an empty file, nee
 			timeout = time.Hour
 		}
 		return callWithin(cmd, timeout, func(ctx context.Context, c *admin.Client) error {
-			generation, err := c.ReloadBy(ctx, admin.ReloadOptions{Confirmed: *yes})
+			done, err := c.ReloadResult(ctx, admin.ReloadOptions{Confirmed: *yes})
 			if err != nil {
 				return err
 			}
-			return printReloaded(ctx, c, cmd, generation)
+			text := fmt.Sprintf("generation %d is active\n", done.Generation)
+			if done.RestartNeeded != "" {
+				text += done.RestartNeeded + "\n"
+			}
+			return printResult(cmd, done, "%s", text)
 		})
 	}
 	return cmd

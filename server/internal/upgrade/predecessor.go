@@ -94,13 +94,16 @@ func (u *Upgrader) ListenAdmin(address string, spare int) (ln net.Listener, err 
 	u.adminAddress = address
 	p, i := u.predecessor, -1
 	if p != nil {
-		i = slices.IndexFunc(p.sockets, func(s offeredSocket) bool { return s.Kind == "admin" && s.Address == address })
+		i = slices.IndexFunc(p.sockets, func(s offeredSocket) bool { return s.Kind == "admin" })
 	}
-	if i >= 0 {
+	if i >= 0 && p.sockets[i].Address == address {
 		ln, err = admin.InheritListener(os.NewFile(uintptr(p.files[i]), "admin"))
 		p.files[i] = -1
 	} else {
 		ln, err = admin.Listen(address)
+	}
+	if i >= 0 && errors.Is(err, syscall.EADDRINUSE) {
+		ln, err = listenBeside(p.files[i], address)
 	}
 	addr, parseErr := netip.ParseAddrPort(address)
 	if parseErr != nil {
