@@ -21,7 +21,7 @@ import (
 // mysqlAccount logs in at MySQL, MariaDB and Galera and asks for the server's role. The account needs no privileges, but sees more with
 // the one for the replication status, which maxLag requires:
 //
-//	CREATE USER weir@'10.0.0.%' IDENTIFIED BY '...' WITH MAX_USER_CONNECTIONS 10;
+//	CREATE USER weir@'10.0.0.%' IDENTIFIED BY '...';
 //	GRANT REPLICA MONITOR ON *.* TO weir@'10.0.0.%'; -- MySQL: REPLICATION CLIENT
 type mysqlAccount struct {
 	target   target

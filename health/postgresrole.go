@@ -20,7 +20,7 @@ import (
 
 // postgresLogin logs in at PostgreSQL 10 or later and asks for the server's role. The account needs no rights but to log in:
 //
-//	CREATE ROLE weir LOGIN PASSWORD '...' CONNECTION LIMIT 10;
+//	CREATE ROLE weir LOGIN PASSWORD '...';
 type postgresLogin struct {
 	target   target
 	user     string

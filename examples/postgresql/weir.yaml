@@ -1,5 +1,5 @@
 # PostgreSQL with replicas. Port 5432 leads to the primary, whichever server that is. Port 5433 is for reading: it leads to the replicas,
-# or to the primary if there is none. Once, on the primary: CREATE ROLE weir LOGIN PASSWORD '...' CONNECTION LIMIT 10;
+# or to the primary if there is none. Once, on the primary: CREATE ROLE weir LOGIN PASSWORD '...';
 entryPoints:
   write: { address: ":5432" }
   read:  { address: ":5433" }
