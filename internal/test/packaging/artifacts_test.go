@@ -5,6 +5,7 @@ package packaging_test
 import (
 	"encoding/json"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -22,7 +23,10 @@ func TestArtifacts(t *testing.T) {
 	if got := weirtest.Run(t, "rpm", "--query", "--package", file(t, dir, "*.rpm")); !strings.Contains(got, "weir-1.0.0-1.") {
 		t.Errorf("rpm reads the package as %s", got)
 	}
-	weirtest.Run(t, "lintian", "--allow-root", "--fail-on", "error", file(t, dir, "*.deb"))
+	lintian := exec.Command("lintian", "--allow-root", "--fail-on", "error", file(t, dir, "*.deb")) // it can take minutes
+	if out, err := lintian.CombinedOutput(); err != nil {
+		t.Errorf("lintian: %v\n%s", err, out)
+	}
 	for _, pattern := range []string{"weir-1*.tar", "weir-traefik-*.tar"} {
 		checkLayers(t, "oci-archive:"+file(t, dir, pattern)+":1.0.0")
 	}
