@@ -95,6 +95,7 @@ var annotationHeadings = []string{"INGRESS", "ANNOTATION", "RESULT", "REASON"}
 var essentialColumns = []string{
 	"SERVICE", "SERVER", "ADDRESS", "SOURCE", "RULE", "ROUTERS", "OVERRIDE", "VIRTUAL IP", "EXPIRES", "STATE", "STATUS",
 	"RESULT", "REASON", "CAUSE", "REQUEST", "EVENT", "ERROR", "LAST ERROR", "LAST CHECK", "NOTE", "ANNOTATION", "CLIENT",
+	"ROLE",
 }
 
 const (

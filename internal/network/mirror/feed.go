@@ -19,6 +19,7 @@ const (
 
 // feed keeps another node's replica equal to this node's table. It has one message in flight.
 type feed struct {
+	started   time.Time
 	last      header
 	sent      time.Time
 	inFlight  map[uint32]uint64 // versions by slot; nil once the last message is confirmed
@@ -29,7 +30,7 @@ type feed struct {
 	current   time.Time // the replica has all flows from before this time
 }
 
-func newFeed() *feed { return &feed{last: header{Stream: rand.Uint64()}} }
+func newFeed() *feed { return &feed{started: time.Now(), last: header{Stream: rand.Uint64()}} }
 
 func (f *feed) responds(now time.Time) bool { return now.Sub(f.heard) < silenceTimeout }
 

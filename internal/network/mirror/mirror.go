@@ -60,6 +60,8 @@ type Stats struct {
 	Protected int // of those, the flows that every responding node has, if there is such a node
 	Copies    int // of responding nodes' flows
 
+	Silent []string // live nodes that do not respond
+
 	current time.Time // the responding nodes have all flows from before this time
 }
 
@@ -178,6 +180,11 @@ func (m *Mirror) publish(wanted, now time.Time) {
 func (m *Mirror) count(now time.Time) *Stats {
 	s := &Stats{current: now}
 	responding := slices.DeleteFunc(slices.Collect(maps.Values(m.feeds)), func(f *feed) bool { return !f.responds(now) })
+	for node, f := range m.feeds {
+		if !f.responds(now) && now.Sub(f.started) >= silenceTimeout {
+			s.Silent = append(s.Silent, node)
+		}
+	}
 	for _, f := range responding {
 		if f.current.Before(s.current) {
 			s.current = f.current

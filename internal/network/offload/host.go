@@ -72,7 +72,7 @@ func checkRequirements() (all []Problem) {
 	mayLoad := capable(unix.CAP_BPF) || capable(unix.CAP_SYS_ADMIN)
 	if !mayLoad || !capable(unix.CAP_NET_ADMIN) || !capable(unix.CAP_NET_RAW) {
 		all = append(all, Problem{"offloading needs CAP_BPF, CAP_NET_ADMIN and CAP_NET_RAW",
-			"with systemd, install the drop-in /usr/lib/weir/offload.conf; " +
+			"run weir as root; with systemd, install the drop-in /usr/lib/weir/offload.conf; " +
 				"in a container, use --cap-add BPF --cap-add NET_ADMIN --cap-add NET_RAW", noPermission})
 	} else if !translator.CanAttach() {
 		all = append(all, Problem{"offloading needs BPF programs on network interfaces (tcx)",
@@ -87,7 +87,7 @@ func checkRequirements() (all []Problem) {
 
 func mountProblem() Problem {
 	return Problem{"offloading needs a writable BPF file system at " + root(),
-		"mount -t bpf bpf " + root() + ", or set " + rootVariable + " to another one", noBPFFS}
+		"mount -t bpf bpf " + root() + ", or set " + rootVariable + " to one that weir's user can write", noBPFFS}
 }
 
 func loadProblem(err error) Problem {

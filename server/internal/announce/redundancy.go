@@ -67,8 +67,8 @@ func (r *redundancy) comparePorts(l *problem.List, ip netip.Addr, owner string) 
 		if o == nil || owners == nil || o.Fault != "" {
 			continue
 		}
-		if port := o.missingPort(owners); port != "" {
-			l.Add(problem.NodesDiffer, "node "+name, "unlike "+owner+", it does not listen on port "+port)
+		if fault := o.portFault(owners); fault != "" {
+			l.Add(problem.NodesDiffer, "node "+name, "unlike "+owner+", it "+fault)
 		}
 	}
 }
@@ -148,8 +148,8 @@ func (o *offer) shortfall(other *offer) string {
 	if o == nil || other == nil {
 		return ""
 	}
-	if port := o.missingPort(other); port != "" {
-		return "does not listen on port " + port
+	if fault := o.portFault(other); fault != "" {
+		return fault
 	}
 	for _, service := range o.Missing {
 		if len(other.Missing) < maxMissing && !slices.Contains(other.Missing, service) {
@@ -162,14 +162,25 @@ func (o *offer) shortfall(other *offer) string {
 	return ""
 }
 
-// missingPort returns a port that only the other offer has, or "".
-func (o *offer) missingPort(other *offer) string {
-	if slices.Equal(o.Ports, other.Ports) {
+// portFault describes a port that only the other offer serves, or returns "".
+func (o *offer) portFault(other *offer) string {
+	if port := firstMissing(other.Ports, o.Ports); port != "" {
+		return "does not listen on port " + port
+	}
+	if port := firstMissing(o.Blocked, other.Blocked); port != "" {
+		return "has a firewall that blocks port " + port
+	}
+	return ""
+}
+
+// firstMissing returns the first item that a sorted list lacks, or "".
+func firstMissing(items, sorted []string) string {
+	if slices.Equal(items, sorted) {
 		return ""
 	}
-	for _, port := range other.Ports {
-		if _, found := slices.BinarySearch(o.Ports, port); !found {
-			return port
+	for _, item := range items {
+		if _, found := slices.BinarySearch(sorted, item); !found {
+			return item
 		}
 	}
 	return ""

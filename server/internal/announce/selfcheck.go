@@ -6,9 +6,12 @@ import (
 	"net/netip"
 	"reflect"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/weirlb/weir/internal/network/bgp"
+	"github.com/weirlb/weir/internal/network/nat"
 	"github.com/weirlb/weir/server/internal/node"
 	"github.com/weirlb/weir/server/internal/plan"
 )
@@ -20,6 +23,7 @@ type selfCheck struct {
 	announcer *Announcer
 	member    *node.Member // that has the published offers
 	published []*offer
+	firewall  nat.PortCheck
 }
 
 // Start implements control.Starter.
@@ -29,7 +33,7 @@ func (a *Announcer) Start() {
 	}
 }
 
-func (s *selfCheck) run(time.Time) {
+func (s *selfCheck) run(now time.Time) {
 	a := s.announcer
 	self := a.node.Current()
 	if self == nil || !a.loop.Phase().Serving() {
@@ -47,12 +51,35 @@ func (s *selfCheck) run(time.Time) {
 			return
 		}
 	}
+	for _, o := range list {
+		o.Blocked = s.blockedPorts(o, now)
+	}
 	if self == s.member && reflect.DeepEqual(list, s.published) {
 		return
 	}
 	if publishOffers(self, list) == nil { // otherwise the next check retries
 		s.member, s.published = self, list
 	}
+}
+
+// blockedPorts returns the ports that the firewall closes at an offer's first IPv4 or first IPv6 address.
+func (s *selfCheck) blockedPorts(o *offer, now time.Time) (blocked []string) {
+	for _, inFamily := range []func(netip.Addr) bool{netip.Addr.Is4, netip.Addr.Is6} {
+		i := slices.IndexFunc(o.Addrs, inFamily)
+		if i < 0 {
+			continue
+		}
+		for _, text := range o.Ports {
+			numbers, network, _ := strings.Cut(text, "/")
+			first, _, _ := strings.Cut(numbers, "-")
+			port, _ := strconv.Atoi(first) // portsOf has written it
+			if s.firewall.Blocked(network, netip.AddrPortFrom(o.Addrs[i], uint16(port)), now) {
+				blocked = append(blocked, text)
+			}
+		}
+	}
+	slices.Sort(blocked)
+	return slices.Compact(blocked)
 }
 
 // collect returns the offers, given the faults of the virtual IPs. It runs on the control goroutine.

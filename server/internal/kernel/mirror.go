@@ -18,6 +18,7 @@ import (
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/node"
 	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/problem"
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
@@ -187,6 +188,16 @@ func (k *keeper) inherit(p *control.Parcel) {
 		p.Get("mirror", &messages)
 		for from, b := range messages {
 			m.Receive(from, b)
+		}
+	}
+}
+
+// diagnose is safe on any goroutine.
+func (k *keeper) diagnose(l *problem.List, kept *admin.KeptConnections) {
+	k.sources.diagnose(l)
+	if m := k.mirror.Load(); m != nil && kept != nil {
+		for _, name := range m.Stats().Silent {
+			l.Add(problem.NotMirrored, "node "+name, "it confirms no copies of connections, so a takeover would end them")
 		}
 	}
 }

@@ -9,9 +9,9 @@ import (
 
 // Diagnose implements problem.Source.
 func (k *Forwarder) Diagnose(l *problem.List) {
-	k.keeper.sources.diagnose(l)
 	var state admin.State
 	k.Report(&state, k.topology.View(), 0)
+	k.keeper.diagnose(l, state.Kept)
 	causes := state.Forwarding
 	if f := k.nat.Load(); f != nil {
 		causes = append(causes, f.Fallbacks()...)
@@ -20,6 +20,9 @@ func (k *Forwarder) Diagnose(l *problem.List) {
 		}
 	}
 	if len(causes) > 0 {
-		l.Add(problem.KernelFallback, "kernel forwarding", strings.Join(causes, "; "))
+		f := l.Add(problem.KernelFallback, "kernel forwarding", strings.Join(causes, "; "))
+		if e := k.offload.engine.Load(); e != nil && len(e.Problems()) > 0 {
+			f.Hint = e.Problems()[0].Fix
+		}
 	}
 }
