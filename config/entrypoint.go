@@ -23,6 +23,9 @@ type EntryPoint struct {
 
 	Observability *Observability `yaml:"observability" provider:"no" kernel:"yes" doc:"Excludes HTTP requests from the access log or from metrics, unless their router includes them."`
 
+	DirectTLS     bool `yaml:"directTLS" json:",omitzero" provider:"no" kernel:"yes" doc:"Turns off PostgreSQL's negotiation of TLS, with clients and with servers. As in HAProxy and nginx, its requests for encryption and cancellation are then routed like any plaintext."`
+	RawServerName bool `yaml:"rawServerName" json:",omitzero" provider:"no" kernel:"yes" doc:"Matches TCP routers against the server name as the client sent it, except for letter case. A trailing dot is then part of the name, and an IP address counts as a name."`
+
 	AllowACMEByPass bool `yaml:"allowACMEByPass" provider:"no" kernel:"yes" doc:"Exempts paths below /.well-known/acme-challenge/ from http.redirections, so that a router can forward them to a server that obtains its own certificates."`
 
 	Forwarding        string `yaml:"forwarding" enum:"relay|kernel|auto|offload" default:"\"relay\"" provider:"no" kernel:"yes" doc:"How traffic is forwarded. With relay, weir copies the data between client and server. With kernel, the Linux kernel forwards the packets, which uses less CPU time. That allows either TCP routers with TLS passthrough, or one TCP or UDP router that does not inspect the traffic. auto uses the kernel in the second case, if no configured feature needs the relay; weir check prints the choice. With offload, weir routes each TCP connection as with relay, and then leaves its data to the kernel. HTTP routers without entryPoints do not use a kernel or offload entrypoint."`
@@ -258,6 +261,8 @@ func checkHTTP3Ports(c *checker, names []string, listens map[string]Listen) {
 // that may be empty.
 var tcpKeys = map[string]string{
 	"asDefault":                      "a UDP router without entryPoints takes all UDP entrypoints",
+	"directTLS":                      "",
+	"rawServerName":                  "",
 	"protocol":                       "",
 	"proxyProtocol":                  "",
 	"forwardedHeaders":               "",

@@ -54,6 +54,8 @@ type HealthCheck struct {
 	PasswordEnv string `yaml:"passwordEnv" json:",omitzero" secret:"no" provider:"no" doc:"Environment variable that contains the user's password. If the variable is not set, weir reads passwordFile."`
 	PgpassFile  string `yaml:"pgpassFile" json:",omitzero" secret:"no" provider:"no" doc:"File in the format of PostgreSQL's .pgpass with the password for each server, instead of passwordFile. For the type postgres. weir reads the file again when it changes."`
 
+	ExpectWithin int `yaml:"expectWithin" json:",omitzero" min:"0" max:"65536" provider:"yes" doc:"Number of bytes at the start of a response, or of its HTTP body, in which expect and regex must match. For the types tcp, tls and http. 0 means 64 KiB."`
+
 	Strict bool `yaml:"strict" json:",omitzero" provider:"yes" doc:"Fails a postgres or mysql check without role and query if the server is full or rejects the user. For mysql, a rejected login counts only if user is set."`
 }
 
@@ -104,6 +106,7 @@ type AgentCheck struct {
 	Port     int      `yaml:"port" need:"true" min:"1" max:"65535" provider:"yes" doc:"TCP port of the agent, at the server's IP address."`
 	Send     string   `yaml:"send" secret:"all" provider:"yes" doc:"Data to send to the agent after connecting, in the same notation as the health check's send."`
 	Interval Duration `yaml:"interval" min:"1ms" provider:"yes" doc:"Time between polls of one agent. Default: the health check's interval."`
+	Strict   bool     `yaml:"strict" json:",omitzero" provider:"yes" doc:"Reads responses like HAProxy: weights are rounded down and at most 256, a comment must start a word, and fractions and unterminated lines are ignored."`
 }
 
 // Sentinel says who decides which Redis server is the master.
@@ -349,6 +352,7 @@ var healthTypes = map[string][]string{
 var healthKeys = map[string][]string{
 	"send":            {"tcp", "tls", "udp"},
 	"expect":          {"tcp", "tls", "udp", "http", "dns"},
+	"expectWithin":    {"tcp", "tls", "http"},
 	"steps":           {"tcp", "tls", "udp"},
 	"tls":             {"tcp", "tls", "http", "grpc", "postgres", "mysql", "redis", "mongodb", "patroni", "dns"},
 	"scheme":          {"http", "grpc", "patroni"},

@@ -24,7 +24,7 @@ type listenerKeys struct{ entryPoint, router, loadBalancer, readPort []field }
 
 func listenerKeysOf(network string) listenerKeys {
 	router, loadBalancer := reflect.TypeFor[TCPRouter](), reflect.TypeFor[LoadBalancer]()
-	entryPoint := []string{"maxConnections", "whenFull", "proxyProtocol", "keepConnections"}
+	entryPoint := []string{"maxConnections", "whenFull", "proxyProtocol", "keepConnections", "directTLS"}
 	readPort := keysOf(reflect.TypeFor[readPortKeys]())
 	if network == "udp" {
 		readPort = nil

@@ -26,6 +26,7 @@ type Agent struct {
 	Send     []byte
 	Interval time.Duration // default Options.Interval
 	Source   netip.Addr    // as in Params
+	Strict   bool          // ignore what HAProxy ignores in a response
 }
 
 // AgentState is the sum of an agent's responses: each setting stays until the agent changes it.
@@ -111,16 +112,40 @@ func (a *Agent) ask(ctx context.Context, server netip.AddrPort) (line string, er
 			}
 		}
 		line, err = readAgentLine(bufio.NewReaderSize(conn, maxAgentResponse))
+		if err == errUnterminated && !a.Strict {
+			return nil
+		}
 		return err
 	})
+	if a.Strict {
+		line = strictWords(line)
+	}
 	return line, err
 }
+
+// strictWords removes the words that contain a fraction or #. A comment stays.
+func strictWords(line string) string {
+	var kept []string
+	inComment := false
+	for word := range strings.FieldsSeq(strings.ReplaceAll(line, ",", " ")) {
+		inComment = inComment || word[0] == '#'
+		if inComment || !strings.ContainsAny(word, "#.") {
+			kept = append(kept, word)
+		}
+	}
+	return strings.Join(kept, " ")
+}
+
+var errUnterminated = errors.New("the response does not end with a line break")
 
 func readAgentLine(r io.ByteReader) (string, error) {
 	var line []byte
 	for len(line) <= maxAgentResponse {
 		c, err := r.ReadByte()
-		if err == io.EOF || c == '\r' || c == '\n' {
+		if err == io.EOF {
+			return string(line), errUnterminated
+		}
+		if c == '\r' || c == '\n' {
 			return string(line), nil
 		}
 		if err != nil {

@@ -34,6 +34,7 @@ type httpProber struct {
 	status  int         // 0 = any from 200 to 399
 	highest int         // the end of the range that begins at status
 	expect  []byte
+	within  int
 	follow  bool
 	readers *sync.Pool // of *bufio.Reader: reusing the buffers avoids most garbage
 
@@ -80,6 +81,7 @@ func newHTTP(t target, params Params) (Prober, error) {
 	p := httpProber{
 		target: t, scheme: scheme, host: o.Host, first: httpRequest{method: o.Method, path: o.Path}, fields: text.Bytes(),
 		status: o.Status, highest: max(o.Status, o.MaxStatus), expect: o.Expect, follow: o.FollowRedirects,
+		within:  params.ExpectWithin,
 		readers: &sync.Pool{New: func() any { return bufio.NewReader(nil) }},
 	}
 	fields.Del("Connection")
@@ -281,7 +283,7 @@ func (p httpProber) check(status int) error {
 
 // checkBody returns nil if a body contains the expected data. Errors omit the body, which may repeat secret headers.
 func (p httpProber) checkBody(body io.Reader) error {
-	response := responseReader{r: body}
+	response := responseReader{r: body, limit: p.within}
 	switch err := response.expect(p.expect); {
 	case err == nil:
 		return nil

@@ -42,6 +42,9 @@ type Params struct {
 	// StartTLS applies TLS also to postgres and mysql probes that have neither Role.Want nor a Query.
 	StartTLS bool
 
+	// ExpectWithin is the number of bytes of a response or body that tcp, tls and http search; 0 = 64 KiB.
+	ExpectWithin int
+
 	Exchange SendExpect   // tcp, tls, udp
 	Steps    []SendExpect // tcp, tls, udp: several exchanges on one connection, instead of Exchange
 	DNS      DNS          // dns

@@ -2,6 +2,7 @@ package health
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,6 +20,7 @@ type tcpProber struct {
 	target   target
 	steps    steps
 	patterns map[string]*regexp.Regexp // of the steps
+	within   int
 }
 
 func newTCP(t target, p Params) (Prober, error) {
@@ -35,7 +37,7 @@ func newTCP(t target, p Params) (Prober, error) {
 			return nil, fmt.Errorf("expect is longer than the %d bytes that are read", readLimit)
 		}
 	}
-	return tcpProber{target: t, steps: stepsOf(p), patterns: patterns}, nil
+	return tcpProber{target: t, steps: stepsOf(p), patterns: patterns, within: p.ExpectWithin}, nil
 }
 
 // newTLS returns a tcp prober with TLS: a failed handshake is a failure.
@@ -51,7 +53,7 @@ func (p tcpProber) Probe(ctx context.Context, addr netip.AddrPort) error {
 }
 
 func (p tcpProber) probeConn(conn net.Conn) error {
-	response := responseReader{r: conn, hidden: p.steps}
+	response := responseReader{r: conn, hidden: p.steps, limit: p.within}
 	err := p.steps.run(func(step SendExpect) error {
 		if len(step.Send) > 0 {
 			response.received = nil // an earlier response must not satisfy this step
@@ -82,13 +84,17 @@ type responseReader struct {
 	r        io.Reader
 	hidden   steps // errors must not repeat their payloads
 	received []byte
+	limit    int // 0 = readLimit
 }
 
-// match reads until the response matches a pattern, or has 64 KiB.
+// room returns the number of bytes that may still be read.
+func (r *responseReader) room() int { return cmp.Or(r.limit, readLimit) - len(r.received) }
+
+// match reads until the response matches a pattern, or reaches the limit.
 func (r *responseReader) match(pattern *regexp.Regexp) error {
 	chunk := make([]byte, 4096)
 	for len(r.received) == 0 || !pattern.Match(r.received) {
-		n, err := io.LimitReader(r.r, int64(readLimit-len(r.received))).Read(chunk)
+		n, err := io.LimitReader(r.r, int64(r.room())).Read(chunk)
 		if n == 0 && err != nil {
 			return fmt.Errorf("wait for a response that matches regex after %s: %w", r.quote(), reason(err))
 		}
@@ -97,14 +103,14 @@ func (r *responseReader) match(pattern *regexp.Regexp) error {
 	return nil
 }
 
-// expect reads until the response contains want, or has 64 KiB.
+// expect reads until the response contains want, or reaches the limit.
 func (r *responseReader) expect(want []byte) error {
 	if bytes.Contains(r.received, want) {
 		return nil
 	}
 	chunk := make([]byte, 4096)
-	for len(r.received) < readLimit {
-		n, err := r.r.Read(chunk)
+	for r.room() > 0 {
+		n, err := r.r.Read(chunk[:min(len(chunk), r.room())])
 		// A match can start at most len(want)-1 bytes before the new data.
 		from := max(0, len(r.received)-len(want)+1)
 		r.received = append(r.received, chunk[:n]...)

@@ -21,7 +21,7 @@ func (t *Table) Lookup(c Client) (route string, http bool) {
 	if secure {
 		r, handler = t.tlsRoute(&c.Hello, c.Addr)
 	}
-	switch session := (clientInfo{c.Addr, c.User, c.Database}); {
+	switch session := (clientInfo{addr: c.Addr, user: c.User, database: c.Database}); {
 	case !t.postgres.needsStartup(r):
 	case c.User == "":
 		r = nil

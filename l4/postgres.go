@@ -31,6 +31,8 @@ func (postgresProtocol) inspect(c *downstreamConn) verdict {
 	table := c.settings.table
 	asksEncryption := kind == peek.PostgresSSL || kind == peek.PostgresGSS
 	switch {
+	case c.settings.DirectTLS && kind != peek.PostgresStart:
+		return passOn
 	case kind == peek.PostgresCancel && !c.postgres:
 		return decidedIf(readCancel(c, held))
 	case asksEncryption && !table.acceptsTLS && (awaitsStartup(c) || encryptsForClients(c)):
@@ -52,7 +54,7 @@ func (postgresProtocol) inspect(c *downstreamConn) verdict {
 }
 
 func (postgresProtocol) connected(c *downstreamConn) bool {
-	if !asksPostgres(c) {
+	if c.settings.DirectTLS || !asksPostgres(c) {
 		return false
 	}
 	request := postgresSSLRequest{baseNegotiation{c}}

@@ -97,7 +97,7 @@ func readStartup(c *downstreamConn, held []byte) (done bool) {
 		c.fail(accesslog.Client, accesslog.MalformedPostgres, err)
 		return true
 	}
-	route, err := startupRoute(c, clientInfo{c.source().Addr(), view(user), view(database)})
+	route, err := startupRoute(c, clientInfo{addr: c.source().Addr(), user: view(user), database: view(database)})
 	if route == nil {
 		if err == nil {
 			err = cause(fmt.Sprintf("no router matches user %.63q and database %.63q", user, database),
@@ -120,6 +120,7 @@ func startupRoute(c *downstreamConn, client clientInfo) (*Route, error) {
 	}
 	handshake := c.details.unrouted
 	c.details.unrouted = nil
+	client.rawName = c.settings.RawServerName
 	route, _ := c.settings.table.tlsRouteFor(&handshake.hello, client)
 	if route != nil && !route.continuesTLS(handshake.config) {
 		return nil, errOtherTLS // the route may require a client certificate

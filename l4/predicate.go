@@ -15,6 +15,7 @@ type predicate func(hello *sni.Hello, client clientInfo) bool
 type clientInfo struct {
 	addr           netip.Addr
 	user, database string // from PostgreSQL's startup message; user is empty until that has been read
+	rawName        bool   // see EntrypointOptions.RawServerName
 }
 
 // compile turns a checked expression into a predicate; nil stays nil. Until PostgreSQL's startup message has been read,

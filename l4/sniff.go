@@ -139,7 +139,8 @@ func (c *downstreamConn) readHello(held []byte) (done bool) {
 		c.serve(v)
 		return true
 	}
-	route, handler := c.settings.table.tlsRoute(hello, c.source().Addr())
+	client := clientInfo{addr: c.source().Addr(), rawName: c.settings.RawServerName}
+	route, handler := c.settings.table.tlsRouteFor(hello, client)
 	switch {
 	case handler != nil:
 		c.serve(handler)

@@ -137,13 +137,17 @@ func (t *Table) tlsRoute(hello *sni.Hello, client netip.Addr) (*Route, Handler) 
 }
 
 func (t *Table) tlsRouteFor(hello *sni.Hello, client clientInfo) (*Route, Handler) {
-	if t.prefers == nil || !t.prefers(hello.ServerName) {
+	name := hello.ServerName // for HTTP routers
+	if client.rawName {
+		hello = hello.WithRawName()
+	}
+	if t.prefers == nil || !t.prefers(name) {
 		if r := t.selecting(hello, client); r != nil {
 			return r, nil
 		}
 	}
 	if t.https != nil {
-		if h := t.https.HandlerFor(hello.ServerName); h != nil {
+		if h := t.https.HandlerFor(name); h != nil {
 			return nil, h
 		}
 	}
@@ -168,7 +172,11 @@ func (t *Table) selecting(hello *sni.Hello, client clientInfo) *Route {
 			best = m.Route
 		}
 	}
-	for matches := range t.named.Lookup(hello.ServerName) {
+	name := hello.ServerName
+	if client.rawName && len(name) > 0 && name[len(name)-1] == '.' {
+		name = append(slices.Clip(name), '.') // Lookup removes one dot
+	}
+	for matches := range t.named.Lookup(name) {
 		consider(first(matches, hello, client))
 	}
 	if t.prefers != nil {

@@ -40,6 +40,7 @@ type Hello struct {
 	ECH bool
 
 	legacyVersion uint16
+	sentName      []byte // ServerName before it was normalized
 	versions      []byte // 2 bytes each; nil without the extension
 	protocols     []byte // names, each after a length byte; nil without the extension
 }
@@ -283,7 +284,10 @@ func (h *Hello) parseExtensions(rest []byte) (err error) {
 				return errDuplicate
 			}
 			named = true
-			h.ServerName, err = parseServerName(data)
+			h.sentName, err = parseServerName(data)
+			if h.sentName != nil {
+				h.ServerName, err = canonical(h.sentName)
+			}
 		case extensionALPN:
 			if h.protocols != nil {
 				return errDuplicate
@@ -329,10 +333,7 @@ func parseServerName(data []byte) (name []byte, err error) {
 			name = value
 		}
 	}
-	if name == nil {
-		return nil, nil
-	}
-	return canonical(name)
+	return name, nil
 }
 
 // parseProtocols validates an ALPN extension and returns its list (RFC 7301 section 3.1).

@@ -71,3 +71,14 @@ func hasCapital[S ~string | ~[]byte](s S) bool {
 	}
 	return false
 }
+
+// WithRawName returns a Hello whose ServerName is what the client sent, in lower case. It may end with a dot, or be an
+// IP address. Only such names cause an allocation.
+func (h *Hello) WithRawName() *Hello {
+	if len(h.sentName) <= len(h.ServerName) {
+		return h
+	}
+	raw := *h
+	raw.ServerName = bytes.ToLower(h.sentName)
+	return &raw
+}

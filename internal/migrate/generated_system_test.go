@@ -115,7 +115,7 @@ var clients = grammar.Grammar{
 	"from":   {"127.0.0.1", "127.0.0.10", "127.0.0.20"},
 	"name":   {"", "a.test", "A.test", "b.test", "www.a.test", "b.example"},
 	"method": {"GET", "GET", "POST"},
-	"path":   {"/", "/a", "/a", "/a/b", "/Admin", "//admin", "/%61", "/c/../a", "/bucket/a//b", "/b/c.js"},
+	"path":   {"/", "/a", "/a", "/a/b", "/Admin", "//admin", "/%61", "/%62/c.%6As", "/c/../a", "/bucket/a//b", "/b/c.js"},
 	"query":  {"", "", "?x=1", "?x=2&x=1", "?x=", "?x", "?X=1", "?y=2;x=1", "?x=%31", "?x=ab"},
 	"host":   {"a.test", "A.test", "a.test:8443", "b.test", "www.a.test", "a.test."},
 	"header": {
@@ -123,7 +123,7 @@ var clients = grammar.Grammar{
 		"X-Forwarded-For: 10.0.0.1, 192.0.2.1", "X-Forwarded-For: 127.0.0.9", "Cookie: c=2; c=1", "Cookie: c=",
 		`Cookie: d="; c=1; "`,
 	},
-	"login": {"", "Authorization: Basic YWRhOnNlY3JldA==\r\n"},
+	"login": {"", "Authorization: Basic YWRhOnNlY3JldA==\r\n", "Proxy-Authorization: Basic YTpi\r\n"},
 }
 
 // compareRequests sends the same generated requests to each site and its translation.
@@ -194,7 +194,7 @@ func (l *lab) send(from, to string, secure *tls.Config, text string) string {
 	case r.Header["X-Seen"] != nil:
 		return fmt.Sprint(r.Header["X-Seen"], r.Header["X-C"])
 	}
-	return fmt.Sprint(r.StatusCode, r.Header["Location"])
+	return fmt.Sprint(r.StatusCode, r.Header["Location"], r.Header["X-C"])
 }
 
 func TestGeneratedHTTP(t *testing.T) {

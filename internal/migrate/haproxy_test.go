@@ -44,6 +44,7 @@ func TestHAProxyTCP(t *testing.T) {
 		{"option tcp-check | tcp-check send-binary 00ff | tcp-check expect rstring up", "'hex:00ff', expect: up", ""},
 		{"tcp-request connection reject unless { src -f office.list }", "sourceRange: [10.1.0.0/16]", ""},
 		{"tcp-request content accept if { src 10.0.0.0/255.0.0.0 } | tcp-request content reject", "[10.0.0.0/8]", ""},
+		{`option tcp-check | tcp-check expect rstring '[$]\$$'`, `[$]\$\n?$`, ""},
 		{"tcp-request connection accept | tcp-request content reject", closed, ""},
 		{"tcp-request content accept if { req.len gt 0 }", "5000 servers", ""},
 	})
@@ -83,7 +84,7 @@ func TestHAProxyHTTP(t *testing.T) {
 		{"balance hdr(X-Tenant)", "hashBy: '{header.X-Tenant}'", ""},
 		{"compression algo gzip", "encodings: [gzip]", ""},
 		{"stats auth a:b", "Path(`/haproxy`) && RawQueryRegexp(`^stats`)", ""},
-		{"http-request auth unless { http_auth(staff) }", "middlewares: [web-login]", ""},
+		{"http-request auth unless { http_auth(staff) }", "middlewares: [web-login, forwarded]", ""},
 		{"http-request auth unless { http_auth_group(staff) ops }", refusesAll, "closed http-request"},
 		{"http-request deny if { path_beg /a } { sc0_conn_rate gt 1 }", "^/a}], status: 503", "closed http-request"},
 		{"http-request deny if { path_sub .. }", "status: 403", ""},
@@ -104,6 +105,7 @@ func TestHAProxyHTTP(t *testing.T) {
 
 func TestHAProxySections(t *testing.T) {
 	checkExamples(t, readHAProxy, "%s", []example{
+		{"global | maxconn 9 | listen db :1 | balance source | server a a:1 check maxconn 9 | server b b:1 check", "", ""},
 		{"listen db :1-9 | server a a", "keepPort: true", ""},
 		{"defaults x | retries 7 | defaults | listen db from x | bind :1 | server a a:1", "retries: 7", ""},
 		{"defaults | retries 7 | defaults | listen db :1 | server a a:1", "holdFor: 3s", ""},

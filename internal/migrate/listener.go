@@ -31,6 +31,8 @@ type Listener struct {
 	Refused     Condition // without unknown tests
 	Middlewares []string
 	Routes      []Route // the first match applies
+
+	IgnoresFinalDot bool // in server names
 }
 
 func (l *Listener) network() string {
@@ -84,10 +86,29 @@ func (t *Translation) AddListener(l Listener) {
 	service := l.Routes[first].Service
 	l.Name = cmp.Or(l.Name, service.Name)
 	t.restrict(&l)
+	l.addTLSSettings()
 	if !t.addShortForm(&l) {
 		l.Name = t.Define("entryPoints", l.Name, Of("address", l.Address).Merge(l.Settings))
 		t.Root.At("entryPoints").Comment(l.Name, l.Comment)
 		t.addRouters(&l, service)
+	}
+}
+
+// addTLSSettings turns off what only weir does with TLS: PostgreSQL's negotiation, and normalizing server names.
+func (l *Listener) addTLSSettings() {
+	var inspects, encrypts bool
+	for _, r := range l.Routes {
+		for _, test := range r.When.Tests() {
+			inspects = inspects || test.Subject == Handshake || test.Subject == UsesTLS
+		}
+		if r.Service != nil {
+			transport, ok := r.Service.Settings.Get("serversTransport").(*Map)
+			encrypts = encrypts || (ok && transport.Get("tls") != nil)
+		}
+	}
+	if l.network() == "tcp" && (inspects || encrypts || l.TLS != nil) {
+		l.Settings.Set("directTLS", true)
+		l.Settings.Add("rawServerName", inspects && !l.IgnoresFinalDot)
 	}
 }
 

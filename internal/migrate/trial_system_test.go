@@ -19,6 +19,7 @@ import (
 
 const (
 	serverPortOffset = 10000
+	bareHello        = "\x16\x03\x02"
 	stillWaiting     = "still waiting"
 )
 
@@ -58,6 +59,12 @@ func (r *trial) step(ctx context.Context, name string, options []string) string 
 	switch name {
 	case "get":
 		return r.get(options)
+	case "postgres":
+		return r.firstLine("\x00\x00\x00\x08\x04\xd2\x16\x2f")
+	case "hello":
+		return r.firstLine(clientHello(options[0]))
+	case "asterisk":
+		return r.firstLine("OPTIONS * HTTP/1.1\r\nHost: site.test\r\n\r\n")
 	case "dial":
 		r.open = append(r.open, r.dial(options))
 	case "begin":
@@ -100,6 +107,28 @@ func (r *trial) step(ctx context.Context, name string, options []string) string 
 		return r.s1.step(ctx, name)
 	}
 	return ""
+}
+
+// firstLine sends a message, and returns the start of the response. A TLS alert counts as no response.
+func (r *trial) firstLine(message string) string {
+	conn := r.dial(nil)
+	defer conn.Close()
+	io.WriteString(conn, message)
+	response := make([]byte, 64)
+	n, _ := conn.Read(response)
+	if n == 0 || response[0] < ' ' {
+		return "refused"
+	}
+	line, _, _ := strings.Cut(string(response[:n]), "\r")
+	return line
+}
+
+// clientHello returns a ClientHello with any server name. Its version tells a witness to respond with its own name.
+func clientHello(name string) string {
+	sized := func(s string) string { return string([]byte{0, byte(len(s))}) + s }
+	extension := "\x00\x00" + sized(sized("\x00"+sized(name)))
+	body := "\x03\x03" + strings.Repeat("\x00", 33) + sized("\xc0\x2b") + "\x01\x00" + sized(extension)
+	return bareHello + sized("\x01\x00"+sized(body))
 }
 
 func await(ctx context.Context, happened func() bool) string {

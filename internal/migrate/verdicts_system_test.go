@@ -71,6 +71,7 @@ func (l *lab) checkedServers() map[string]string {
 	for _, status := range []int{200, 201, 302, 404, 503} {
 		web = append(web, answering("", status, "up"), answering("", status, "down"))
 	}
+	web = append(web, answering("", 200, "up\n"), answering("", 200, strings.Repeat("x", 20_000)+"up"))
 	postgresError := func(code string) responder { return saying("", "E\x00\x00\x00\x17SFATAL\x00C"+code+"\x00Mno\x00\x00") }
 	packet := func(sequence byte, body string) string { return string([]byte{byte(len(body)), 0, 0, sequence}) + body }
 	ldapResult := func(code string) responder {

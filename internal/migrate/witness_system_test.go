@@ -65,6 +65,8 @@ func (w *witness) step(ctx context.Context, name string) string {
 		}
 	case "probed": // the next check shows that the previous result has arrived
 		return await(ctx, func() bool { return w.checks.Load() > w.decided+1 })
+	case "polled":
+		return await(ctx, func() bool { return w.agentQueries.Load() > 2 })
 	case "check":
 		return await(ctx, func() bool { return w.lastCheck.Load() != nil }) + fmt.Sprint(w.lastCheck.Load())
 	default:
@@ -88,7 +90,22 @@ func (w *witness) serve(conn net.Conn) {
 		}
 		conn.Close()
 		return
+	case "=": // an agent query with the response for s1
+		response, _ := reader.ReadString('\n')
+		if w.name == "s1" {
+			io.WriteString(conn, response[1:])
+		}
+		conn.Close()
+		w.agentQueries.Add(1)
+		return
+	case "\x00":
+		w.identify(conn)
+		return
 	case "\x16":
+		if start, _ := reader.Peek(len(bareHello)); string(start) == bareHello {
+			w.identify(conn)
+			return
+		}
 		conn = tls.Server(conn, w.lab.tls)
 	}
 	server := &http.Server{ErrorLog: log.New(io.Discard, "", 0), Protocols: new(http.Protocols)}
@@ -97,6 +114,12 @@ func (w *witness) serve(conn net.Conn) {
 	server.Protocols.SetUnencryptedHTTP2(true)
 	server.Handler = http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) { w.respond(out, r, seen) })
 	server.Serve(&singleListener{conn: conn})
+}
+
+func (w *witness) identify(conn net.Conn) {
+	defer conn.Close()
+	io.WriteString(conn, w.name)
+	io.Copy(io.Discard, conn)
 }
 
 func describeHeader(header *proxyproto.Header) string {

@@ -72,7 +72,7 @@ func Reroute(x *Exchange) Action {
 	for len(shared) > 0 && !shared[len(shared)-1].ReroutePoint {
 		shared = shared[:len(shared)-1]
 	}
-	n, in, t := len(shared), x.request.routeInput(), x.client.TLS
+	n, in, t := len(shared), x.request.routeInput(x.set), x.client.TLS
 	found, ok := x.set.Table.Match(in)
 	if !ok || n == 0 || len(found.Value.Middlewares) < n || !slices.Equal(found.Value.Middlewares[:n], shared) ||
 		(c.calls != nil && c.calls.index >= n) ||

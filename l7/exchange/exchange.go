@@ -129,7 +129,7 @@ func (x *Exchange) route(sent sentPath) {
 	c := x.client
 	x.log.readForwardedFor(x)
 	x.request.setForwardedHeaders(x.set) // first, so that rules do not see spoofed headers
-	r := x.request.routeInput()
+	r := x.request.routeInput(x.set)
 	found, ok := x.set.Table.Match(r)
 	if x.answerChallenge(r) {
 		return
@@ -169,7 +169,7 @@ func (x *Exchange) run() {
 			x.serve()
 			return
 		}
-		found, ok := x.router.Below.Match(x.request.routeInput()) // rules see the middlewares' changes
+		found, ok := x.router.Below.Match(x.request.routeInput(x.set)) // rules see the middlewares' changes
 		if !ok {
 			x.fail(404, accesslog.Weir, accesslog.NoRoute)
 			return

@@ -222,10 +222,11 @@ func (r *request) dropBody() {
 }
 
 // routeInput returns the input for routing rules. It is valid until the worker routes another request.
-func (r *request) routeInput() *route.Request {
+func (r *request) routeInput(set *settings) *route.Request {
 	c, in := r.client, &r.worker.request
 	r.worker.fields.head = &r.head
 	in.Host, in.Path, in.Method = r.head.Host(), r.head.Path(), r.head.Method()
+	in.RawPath = set.RawPaths
 	in.RawQuery, _ = r.head.Query()
 	in.Client, in.TLS = c.Stream.Remote().Addr(), c.TLS != nil
 	return in

@@ -15,6 +15,7 @@ type Request struct {
 	Headers  Headers    // nil if there are none
 	Client   netip.Addr // peer address, or the client's address as reported by a trusted proxy
 	TLS      bool       // the request came over TLS
+	RawPath  bool       // Path is as received, and regular expressions see it without decoding
 
 	host   []byte // Host in the form of rule.HostPattern
 	folded []byte // buffer of host
@@ -95,7 +96,7 @@ func appendLower(dst, s []byte) []byte {
 
 // pathText returns the path in the form for regular expressions, see the function pathText.
 func (r *Request) pathText() []byte {
-	if bytes.IndexByte(r.Path, '%') < 0 {
+	if r.RawPath || bytes.IndexByte(r.Path, '%') < 0 {
 		return r.Path
 	}
 	if r.text == nil {

@@ -58,6 +58,7 @@ func (c *converter) loadBalancer(b *backend, from bind, isHTTP bool) *migrate.Ma
 	c.addHealthCheck(lb, b, isHTTP)
 	b.addFailover(lb)
 	b.checkRedispatch(lb)
+	c.checkAffinityLimits(b, lb, isHTTP)
 	lb.Add("serversTransport", c.serversTransport(b, isHTTP))
 	lb.Add("sourceAddress", b.sourceAddress())
 
@@ -75,17 +76,39 @@ func (c *converter) loadBalancer(b *backend, from bind, isHTTP bool) *migrate.Ma
 		pause := min(time.Second, cmp.Or(connectTimeout, time.Second))
 		lb.Add("holdFor", min(time.Duration(retries)*pause, time.Hour))
 	}
-	if b.anyServerHas("maxconn") {
+	if b.anyServerHas("maxconn", "agent-check") { // an agent can set a limit
 		lb.Set("queue", migrate.Of("timeout", cmp.Or(b.duration("timeout queue"), connectTimeout, time.Hour)))
 	}
 	lb.Set("slowStart", b.common(migrate.Lost, "slowstart").duration("slowstart"))
 	return lb.Set("passiveHealthCheck", migrate.Of().Set("maxFailedAttempts", 0))
 }
 
+func hasAffinity(lb *migrate.Map) bool {
+	return lb.Get("stickTable") != nil || lb.Get("sticky") != nil || lb.Get("strategy") == "maglev"
+}
+
+// checkAffinityLimits reports the limits at which a client would leave its server.
+func (c *converter) checkAffinityLimits(b *backend, lb *migrate.Map, isHTTP bool) {
+	isSingle := len(b.servers) == 1 && !b.has("server-template")
+	if !hasAffinity(lb) || isSingle || lb.Get("activeStandby") != nil {
+		return
+	}
+	const moves = "if a client's server is full, HAProxy waits for it, but weir uses another server: "
+	total := c.global.number("maxconn", 0, migrate.MaxCount)
+	for _, s := range b.servers {
+		limit := s.number("maxconn", 0, migrate.MaxCount)
+		if limit > 0 && (isHTTP || total == 0 || limit < total) { // an HTTP/2 connection has many requests
+			s.lose(s.last("maxconn"), moves+"move maxconn from the servers to the frontend")
+		}
+		if s.has("agent-check") {
+			s.lose(s.last("agent-check"), moves+"make sure that the agent sends no maxconn")
+		}
+	}
+}
+
 // checkRedispatch reports the settings with which HAProxy decides otherwise whether a client changes its server.
 func (b *backend) checkRedispatch(lb *migrate.Map) {
-	hasAffinity := lb.Get("stickTable") != nil || lb.Get("sticky") != nil || lb.Get("strategy") == "maglev"
-	takesTurns := !hasAffinity && lb.Get("strategy") == nil && !b.has("stick-table") // clients wait in one queue
+	takesTurns := !hasAffinity(lb) && lb.Get("strategy") == nil && !b.has("stick-table") // clients wait in one queue
 	active := 0
 	for _, s := range b.servers {
 		if s.has("maxqueue") && s.has("maxconn") && !takesTurns {
@@ -101,7 +124,7 @@ func (b *backend) checkRedispatch(lb *migrate.Map) {
 	case b.value("retries") == "0":
 		b.lose(b.last("retries"), retries)
 	case b.has("option redispatch") && b.value("option redispatch") != "0":
-	case hasAffinity && !b.anyServerHas("check"):
+	case hasAffinity(lb) && !b.anyServerHas("check"):
 		b.lose(b.header(), retries+", whereas HAProxy never moves these clients: add option redispatch")
 	default:
 		b.note(b.header(), retries+", as with option redispatch")
@@ -207,6 +230,9 @@ func (c *converter) stickyCookie(b *backend) *migrate.Map {
 	if !options.has("insert") {
 		name += "-server"
 		b.note(l, "weir leaves the application's cookie unchanged, and adds the cookie "+name)
+	}
+	if options.has("insert") && options.has("indirect") {
+		b.note(l, "servers also receive the cookie "+name+", despite indirect")
 	}
 	b.note(l, "weir's cookies have other values, so each session may change its server once")
 	cookie := migrate.Of(

@@ -72,6 +72,9 @@ func (c *converter) addHealthCheck(lb *migrate.Map, b *backend, isHTTP bool) {
 	} else {
 		b.lose(s.header(), "weir also checks that the servers accept connections")
 	}
+	if b.has("tcp-check", "http-check") && (h.keys.Get("expect") != nil || h.keys.Get("steps") != nil) {
+		h.keys.Set("expectWithin", c.checkBufferSize())
+	}
 	h.addPort(s)
 	switch {
 	case h.keys.Get("type") == "command":
@@ -93,6 +96,16 @@ func (c *converter) addHealthCheck(lb *migrate.Map, b *backend, isHTTP bool) {
 	if !isHTTP {
 		lb.Comment("healthCheck", h.suggestion())
 	}
+}
+
+// checkBufferSize returns the number of bytes in which HAProxy searches for an expected text.
+func (c *converter) checkBufferSize() int {
+	const highest = 64 << 10
+	size := c.global.number("tune.bufsize", 16<<10, migrate.MaxCount)
+	if size > highest {
+		c.global.lose(c.global.last("tune.bufsize"), "weir's checks read 64 KiB: make sure that their responses fit")
+	}
+	return min(size, highest)
 }
 
 // addPort sets the port, which in weir also decides on the PROXY header: a check sends it only without a port.
@@ -138,7 +151,11 @@ func (h *check) addAgent() {
 		"port", s.number("agent-port", 0, 65535),
 		"send", migrate.Payload(s.value("agent-send")),
 		"interval", cmp.Or(s.duration("agent-inter"), 2*time.Second),
+		"strict", true,
 	))
+	if h.b.value("balance") == "static-rr" {
+		h.b.lose(h.b.last("balance"), "weir applies an agent's percentages, which static-rr ignores: use roundrobin")
+	}
 }
 
 // The messages of option ldap-check: an anonymous bind, and the result code for success.
@@ -263,7 +280,7 @@ func (h *check) tcpRule(l line) error {
 	}
 	data, err := checkData(l.args)
 	if err != nil && l.arg(0) == "rstring" && len(l.args) == 2 {
-		add, data = h.match, l.arg(1)
+		add, data = h.match, withPCREDollar(l.arg(1))
 		_, err = regexp.Compile(data)
 	}
 	if len(h.steps) == maxSteps {
@@ -273,6 +290,19 @@ func (h *check) tcpRule(l line) error {
 		add(data)
 	}
 	return err
+}
+
+// dollarOrLiteral matches $, and the parts of a regular expression in which $ is an ordinary character.
+var dollarOrLiteral = regexp.MustCompile(`\\Q.*?(?:\\E|$)|\\.|\[\^?\]?(?:\[:\w+:\]|\\.|[^\]])*\]|\$`)
+
+// withPCREDollar lets $ also match before a final line feed.
+func withPCREDollar(pattern string) string {
+	return dollarOrLiteral.ReplaceAllStringFunc(pattern, func(part string) string {
+		if part == "$" {
+			return `\n?$`
+		}
+		return part
+	})
 }
 
 // checkData returns the bytes that a notation and a value stand for.
@@ -290,7 +320,14 @@ func checkData(args []string) (string, error) {
 			}
 		}
 	}
-	return "", errors.New("only fixed data can be sent and expected")
+	switch {
+	case slices.Contains(args, "!"):
+		return "", errors.New("weir cannot test that a text is absent: expect a text that only healthy servers send")
+	case len(args) == 2 && args[0] == "rstring":
+		return "", errors.New("weir cannot match a body with a regular expression: use expect string")
+	}
+	return "", errors.New("this form has no translation: use send, send-binary, expect string or expect binary, " +
+		"with one value and no options")
 }
 
 func (h *check) startHTTP(l line) {

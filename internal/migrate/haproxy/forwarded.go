@@ -13,6 +13,9 @@ func (s scope) forwarded(b *backend) []string {
 		return nil
 	}
 	r := &ruleSet{scope: s}
+	// weir removes this header unless a rule has set it.
+	r.addRequestRule(r.expression([]string{"req.fhdr(Proxy-Authorization)", "-m", "found"}),
+		migrate.Of("headers", migrate.Of("Proxy-Authorization", "{header.Proxy-Authorization}")))
 	r.addForwardFor(b)
 	if l := b.last("option forwarded"); len(l.args) > 0 {
 		b.lose(l, "its arguments have no translation")
@@ -21,9 +24,6 @@ func (s scope) forwarded(b *backend) []string {
 		isIPv4 := s.expression([]string{"src", "0.0.0.0/0"})
 		r.addRequestRule(isIPv4, migrate.Of("addHeaders", migrate.Of("Forwarded", start+"{peerIP}")))
 		r.addRequestRule(isIPv4.Not(), migrate.Of("addHeaders", migrate.Of("Forwarded", start+`"[{peerIP}]"`)))
-	}
-	if len(r.request) == 0 {
-		return nil
 	}
 	return []string{s.t.Define("http.middlewares", "forwarded", migrate.Of("rules", migrate.Of("request", r.request)))}
 }

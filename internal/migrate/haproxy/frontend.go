@@ -78,8 +78,14 @@ func (s scope) routes(f *frontend, editedVariables []string) (routes []route) {
 		for _, term := range when {
 			for i, test := range term {
 				isEdited := slices.Contains(editedVariables, strings.ToLower(test.Variable))
-				if test.Subject == migrate.Request && (test.Matchers == nil || isEdited) {
-					term[i] = migrate.Test{Reason: "routers cannot apply this test of " + test.Variable}
+				switch {
+				case test.Subject != migrate.Request:
+				case isEdited:
+					term[i] = migrate.Test{Reason: "an http-request rule changes " + test.Variable +
+						", but weir chooses the backend first: test the original value, and move that rule to the backends"}
+				case test.Matchers == nil:
+					term[i] = migrate.Test{Reason: "weir cannot choose a backend by this test of " + test.Variable +
+						": test a header, a parameter, or a path without escapes"}
 				}
 			}
 		}
@@ -241,7 +247,8 @@ func (s scope) tcpRoutes(r route) []migrate.Route {
 }
 
 func ignoreHTTPRules(p *section) {
-	for _, l := range p.all(slices.Concat(requestKeywords, responseKeywords, []string{"stats uri", "monitor-uri"})...) {
+	others := []string{afterResponse, "stats uri", "monitor-uri"}
+	for _, l := range p.all(slices.Concat(requestKeywords, responseKeywords, others)...) {
 		p.note(l, "has no effect in TCP mode, as in HAProxy")
 	}
 }

@@ -10,6 +10,9 @@ import (
 	"github.com/weirlb/weir/internal/migrate"
 )
 
+// anyRequest also matches OPTIONS *.
+const anyRequest = "PathPrefix(`/`) || Method(`OPTIONS`)"
+
 // httpRoute becomes one or more HTTP routers.
 type httpRoute struct {
 	when        migrate.Condition
@@ -31,6 +34,7 @@ func (c *converter) writeHTTPFrontend(f *frontend) {
 		} else {
 			settings.At("http").Set("rawPath", true)
 		}
+		settings.Add("directTLS", tls != nil)
 		name = c.t.Define("entryPoints", name, migrate.Of("address", b.address).Merge(settings))
 		for i, r := range routes {
 			routerName := name
@@ -40,7 +44,7 @@ func (c *converter) writeHTTPFrontend(f *frontend) {
 			if f.closed || b.closed {
 				r.middlewares = c.closing(r.middlewares)
 			}
-			for _, rule := range r.when.Rules("PathPrefix(`/`)") {
+			for _, rule := range r.when.Rules(anyRequest) {
 				if !c.t.Spend(len(rule)) {
 					return
 				}
@@ -109,10 +113,13 @@ func (s scope) httpRoutes(f *frontend) (routes []httpRoute) {
 		}
 		forward := httpRoute{when: migrate.Constant(true), service: s.c.httpService(r.backend, s.bind), comment: r.comment}
 		forward.middlewares = s.forwarded(r.backend)
+		if r.backend != nil && len(r.backend.servers) > 0 {
+			forward.middlewares = append(forward.middlewares, front.inner...)
+		}
 		targets := []httpRoute{forward}
 		if r.backend != nil && r.backend.section != s.section {
 			back := scope{section: r.backend.section, c: s.c, bind: s.bind, isHTTP: true}.translateRules("backend", front.edited)
-			forward.middlewares = slices.Concat(back.middlewares, forward.middlewares)
+			forward.middlewares = slices.Concat(back.middlewares, forward.middlewares, back.inner)
 			targets = append(back.pages, forward)
 		}
 		for _, target := range targets {

@@ -31,7 +31,7 @@ var modernSpellings = map[string]string{
 
 var globalKeywords = []keywords{
 	{translated, "", `maxconn log log-tag stats:socket ca-base crt-base ssl-server-verify ssl-default-bind-options
-		ssl-default-bind-ciphers ssl-default-bind-curves`},
+		ssl-default-bind-ciphers ssl-default-bind-curves tune.bufsize`},
 	{needless, "", `daemon master-worker mworker-max-reloads user group uid gid chroot pidfile nbproc nbthread thread-group*
 		cpu-* numa-cpu-mapping debug quiet node description ulimit-n fd-hard-limit strict-limits tune.* spread-checks
 		max-spread-checks stats:timeout stats:maxconn stats:bind-process external-check* insecure-fork-wanted

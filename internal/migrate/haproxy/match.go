@@ -87,7 +87,7 @@ func (m match) serverNameTest() (migrate.Condition, error) {
 	switch {
 	case err != nil:
 		return nil, err
-	case m.method == "str" && m.every(migrate.IsHostName):
+	case m.method == "str" && m.every(func(p string) bool { return migrate.IsHostName(p) && !strings.HasSuffix(p, ".") }):
 		return m.test(migrate.Handshake, "", m.each("HostSNI"))
 	}
 	return m.test(migrate.Handshake, "", m.byRegexp("HostSNI"))

@@ -14,13 +14,17 @@ import (
 // The directives that edit or answer HTTP messages, in the order in which HAProxy applies them.
 var (
 	requestKeywords  = []string{"block", "http-request", "reqidel", "reqadd", "redirect"}
-	responseKeywords = []string{"http-response", "rspidel", "rspadd", "http-after-response"}
+	responseKeywords = []string{"http-response", "rspidel", "rspadd"}
 )
+
+// afterResponse also edits the responses of HAProxy itself.
+const afterResponse = "http-after-response"
 
 // ruleSet translates the HTTP rules of a section to middlewares.
 type ruleSet struct {
 	scope
 	middlewares []string
+	inner       []string    // middlewares that follow all others, so that they miss the responses of rules
 	pages       []httpRoute // statistics and metrics
 	edited      []string    // the variables that rules change, in lowercase
 	role        string      // frontend, backend or stats; it starts the names of variables
@@ -46,6 +50,13 @@ func (s scope) translateRules(role string, edited []string) *ruleSet {
 		for _, l := range s.all(keyword) {
 			r.addResponseRule(modernRule(l))
 		}
+	}
+	if len(r.response) > 0 {
+		r.inner = []string{r.define("response", migrate.Of("rules", migrate.Of("response", r.response)))}
+		r.response = nil
+	}
+	for _, l := range s.all(afterResponse) {
+		r.addResponseRule(l)
 	}
 	r.flush()
 	if s.has("compression algo") && s.value("compression algo") != "identity" {

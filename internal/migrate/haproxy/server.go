@@ -62,7 +62,8 @@ func (b *backend) common(severity migrate.Severity, options ...string) *section 
 	for _, s := range b.servers {
 		for _, option := range options {
 			if s.has(option) != model.has(option) || s.value(option) != model.value(option) {
-				b.t.Report(severity, s.at, "all servers get the option %s as %s has it", option, model.name)
+				b.t.Report(severity, s.at, "the servers %q and %q differ in the option %s, which weir sets for a whole "+
+					"service: give all servers the same setting, or split the backend", model.name, s.name, option)
 				b.closed = b.closed || severity == migrate.Closed
 			}
 		}

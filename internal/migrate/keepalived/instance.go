@@ -29,6 +29,9 @@ func (c *converter) writeCluster() {
 		entry.Add("preempt", len(order) > 0 && preempts(group[0]))
 		if delay := group[0].Block.Last("preempt_delay"); preempts(group[0]) && c.seconds(delay, 0) > 10*time.Second {
 			c.t.Report(migrate.Lost, delay.Position, "weir preempts after ten seconds")
+		} else if entry.Get("preempt") != nil {
+			c.t.Report(migrate.Note, group[0].Position, "the address returns to a preferred node ten seconds after that "+
+				"node is ready, and at most twice in three minutes; see weir cluster move")
 		}
 		entry.Add("track", c.weigh(group, c.conditions(group, entry.Get("interface"))))
 		entry.Add("notify", c.notifications(group))

@@ -97,6 +97,10 @@ func (l listener) cases(name string) (cases []mapCase, err error) {
 			continue
 		case source == l.serverNameVariable():
 			c.when, c.rank = matchServerName(d.Keyword, hostnames)
+			l.nameMaps[hostnames] = true
+			if c.rank != regexpRank && strings.HasSuffix(d.Keyword, ".") {
+				l.report(migrate.Lost, d, "weir matches this name without its final dot: write a regular expression")
+			}
 			if c.rank == regexpRank && !strings.HasPrefix(d.Keyword, "~*") && migrate.DependsOnCase(d.Keyword[1:]) {
 				l.report(migrate.Lost, d, "weir ignores the letter case of server names: write ~* instead of ~")
 			}

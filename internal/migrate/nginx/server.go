@@ -28,6 +28,7 @@ type listener struct {
 	network          string
 	terminatesTLS    bool
 	believesAnyProxy bool
+	nameMaps         map[bool]bool // whether it uses maps of the server name with hostnames, and without
 }
 
 func (s *server) report(severity migrate.Severity, d migrate.Directive, reason any) {
@@ -116,7 +117,7 @@ func (s *server) writeListener(d migrate.Directive) {
 	if flags.Value("ipv6only") == "off" {
 		address = strings.TrimPrefix(address, "[::]")
 	}
-	l := listener{server: s, port: port, network: "tcp", terminatesTLS: flags.Has("ssl")}
+	l := listener{server: s, port: port, network: "tcp", terminatesTLS: flags.Has("ssl"), nameMaps: make(map[bool]bool)}
 	out := migrate.Listener{At: d.Position, Address: address, Refused: s.denied()}
 	idle := s.duration(s.Last("proxy_timeout"), 10*time.Minute)
 	if flags.Has("udp") {
@@ -142,6 +143,10 @@ func (s *server) writeListener(d migrate.Directive) {
 	}
 	if n := len(out.Routes); n > 0 && out.Routes[n-1].Service != nil && s.isOn("ssl_preread") && s.Has("preread_timeout") {
 		s.report(migrate.Lost, s.Last("preread_timeout"), "weir sends a silent client to the default server")
+	}
+	out.IgnoresFinalDot = l.nameMaps[true]
+	if len(l.nameMaps) > 1 {
+		s.report(migrate.Lost, d, "weir ignores the final dot of a server name in all maps or in none: add hostnames to each")
 	}
 	if len(out.Routes) > 1 {
 		out.Name = l.name()

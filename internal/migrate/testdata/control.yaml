@@ -29,8 +29,14 @@ http:
       loadBalancer:
         <<: *service
         servers: [{name: s1, url: 'http://127.0.1.1:8080'}]
+  middlewares:
+    forwarded:
+      rules:
+        request:
+          - when: [{value: '{header.Proxy-Authorization}', any: line, regex: ^}]
+            headers: {Proxy-Authorization: '{header.Proxy-Authorization}'}
   routers:
-    uploads: {entryPoints: [uploads], rule: PathPrefix(`/`), service: uploads}
+    uploads: {entryPoints: [uploads], rule: PathPrefix(`/`) || Method(`OPTIONS`), middlewares: [forwarded], service: uploads}
 admin:
   # The systemd service needs a drop-in to create a socket outside /run/weir.
   haproxySockets: [{path: /run/lab/haproxy.sock, level: admin, mode: "600"}]

@@ -22,6 +22,7 @@ listen:
         - {send: AUTH example\r\n, expect: +OK}
         - {send: INFO replication\r\n, expect: 'role:master'}
         - {send: QUIT\r\n, expect: +OK}
+      expectWithin: 16384
       interval: 1s
       fastInterval: 1s
   amqp:

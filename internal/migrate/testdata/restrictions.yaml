@@ -8,7 +8,7 @@ x-service: &service
   # With 0 attempts, failed connections of clients never take a server out of use.
   passiveHealthCheck: {maxFailedAttempts: 0}
 entryPoints:
-  tls: {address: '0.0.0.0:443', transport: {idleTimeout: 1m, sniffTimeout: 30s}}
+  tls: {address: '0.0.0.0:443', transport: {idleTimeout: 1m, sniffTimeout: 30s}, directTLS: true, rawServerName: true}
   web:
     address: 0.0.0.0:80
     transport: {respondingTimeouts: {idleTimeout: 1m, streamIdleTimeout: 1m}}
@@ -105,7 +105,12 @@ http:
     web-public-or-login: {anyOf: {middlewares: [web-public, web-login]}}
     web-login-2: {basicAuth: {users: ['ada:{SHA}5en6G6MezRroT3XKqkdPOmY/BfQ='], realm: HAProxy Statistics}}
     web-rules-2: {rules: {request: [{when: [{value: '{path}', regex: ^/old$}], redirect: 'https://new.example.com{uri}'}]}}
-    forwarded: {rules: {request: [{addHeaders: {X-Forwarded-For: '{peerIP}'}}]}}
+    forwarded:
+      rules:
+        request:
+          - when: [{value: '{header.Proxy-Authorization}', any: line, regex: ^}]
+            headers: {Proxy-Authorization: '{header.Proxy-Authorization}'}
+          - {addHeaders: {X-Forwarded-For: '{peerIP}'}}
     api-rules:
       rules:
         request:
@@ -142,7 +147,7 @@ http:
       priority: 2
     web-site:
       entryPoints: [web]
-      rule: PathPrefix(`/`)
+      rule: PathPrefix(`/`) || Method(`OPTIONS`)
       middlewares: [web-rules, web-public-or-login, web-rules-2, forwarded]
       service: site
       priority: 1

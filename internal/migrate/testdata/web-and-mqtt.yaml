@@ -22,6 +22,7 @@ listen:
     servers: [{name: broker, address: '127.0.1.1:1883'}]
     healthCheck: {type: tcp, fastInterval: 2s, timeout: 2s}
     transport: {idleTimeout: 1m}
+    directTLS: true
 entryPoints:
   web:
     <<: *http
@@ -29,10 +30,16 @@ entryPoints:
   web-443:
     <<: *http
     address: 0.0.0.0:443
+    directTLS: true
 http:
   middlewares:
     web-rules: {rules: {request: [{redirect: 'https://{hostPort}{uri}', status: 301}]}}
-    forwarded: {rules: {request: [{addHeaders: {X-Forwarded-For: '{peerIP}'}}]}}
+    forwarded:
+      rules:
+        request:
+          - when: [{value: '{header.Proxy-Authorization}', any: line, regex: ^}]
+            headers: {Proxy-Authorization: '{header.Proxy-Authorization}'}
+          - {addHeaders: {X-Forwarded-For: '{peerIP}'}}
   services:
     unavailable: {reply: {status: 503}}
     assets:
@@ -49,10 +56,16 @@ http:
         sticky: {cookie: {name: NODE, key: 3aa47b8c46e18ac7fbb1fdd1}}
         healthCheck: {type: http, path: /, followRedirects: false, fastInterval: 2s, timeout: 2s}
   routers:
-    web: {entryPoints: [web], rule: PathPrefix(`/`), middlewares: [web-rules], service: unavailable}
+    web: {entryPoints: [web], rule: PathPrefix(`/`) || Method(`OPTIONS`), middlewares: [web-rules], service: unavailable}
     # if assets
     web-443-assets: {entryPoints: [web-443], rule: PathPrefix(`/assets`), middlewares: [forwarded], service: assets, priority: 2, tls: {}}
-    web-443-app: {entryPoints: [web-443], rule: PathPrefix(`/`), middlewares: [forwarded], service: app, priority: 1, tls: {}}
+    web-443-app:
+      entryPoints: [web-443]
+      rule: PathPrefix(`/`) || Method(`OPTIONS`)
+      middlewares: [forwarded]
+      service: app
+      priority: 1
+      tls: {}
 tls:
   certificates: [{certFile: /run/lab/site.pem, keyFile: /run/lab/site.pem}]
 admin:

@@ -23,6 +23,8 @@ func (c *compiler) entrypoint(name string, e *config.EntryPoint) Entrypoint {
 			MaxConnections:    e.MaxConnections,
 			WaitWhenFull:      cmp.Or(e.WhenFull, c.cfg.Engine.WhenFull) == "wait",
 			MaxAge:            time.Duration(e.Transport.MaxConnectionAge),
+			DirectTLS:         e.DirectTLS,
+			RawServerName:     e.RawServerName,
 			StartTLS:          peek.StartTLSNames[e.Protocol],
 			KeepClientAddress: e.KeepClientAddress,
 			Offload:           c.uses[name].Offloads,

@@ -77,7 +77,7 @@ func (c *compiler) password(file string) string {
 func (c *compiler) baseCheck(at string, h *config.HealthCheck, proxyVersion int) *HealthCheck {
 	p := &HealthCheck{
 		Kind:   h.Type,
-		Params: health.Params{Port: uint16(h.Port), Command: h.Command},
+		Params: health.Params{Port: uint16(h.Port), Command: h.Command, ExpectWithin: h.ExpectWithin},
 		Options: health.Options{
 			Interval:          time.Duration(h.Interval),
 			FastInterval:      time.Duration(h.FastInterval),
@@ -145,6 +145,7 @@ func (c *compiler) finishCheck(at string, h *config.HealthCheck, p *HealthCheck)
 	if a := h.Agent; a != nil {
 		p.Options.Agent = &health.Agent{
 			Port: uint16(a.Port), Send: c.payload(at+".agent.send", a.Send), Interval: time.Duration(a.Interval),
+			Strict: a.Strict,
 		}
 	}
 	text, _ := json.Marshal(h) // all its fields can be encoded

@@ -12,6 +12,7 @@ import (
 // agents applies the settings of the agents of a pool's servers. The checkers handle the state "down".
 type agents struct {
 	scale   int         // factor for all weights, so that percentages of small weights differ; 0 without agents
+	strict  bool        // percentages give whole weights, as in HAProxy
 	changed atomic.Bool // an agent's settings have not been applied yet
 }
 
@@ -21,6 +22,7 @@ func (a *agents) prepare(check *plan.HealthCheck, endpoints []upstream.Endpoint)
 	if !check.HasAgent() {
 		return
 	}
+	a.strict = check.Options.Agent.Strict
 	a.scale = 100
 	for _, e := range endpoints {
 		a.scale = min(a.scale, max(upstream.MaxWeight/max(e.Weight, 1), 1))
@@ -39,6 +41,9 @@ func (a *agents) adjust(b *Backend, e *upstream.Endpoint, overrides *cluster.Ope
 		e.Weight = 0 // sticky clients stay
 	case s.HasWeight && !overrides.Order(b.live.Key().Service, e.Addr).Weighed:
 		e.Weight = min(s.Weight*a.scale, upstream.MaxWeight)
+	case s.HasPercent && a.strict:
+		const highest = 256
+		e.Weight = min(e.Weight/a.scale*s.Percent/100, highest) * a.scale
 	case s.HasPercent:
 		e.Weight = min((e.Weight*s.Percent+99)/100, upstream.MaxWeight)
 	}
