@@ -151,7 +151,7 @@ var serverParts = []struct{ name, imports string }{
 	{"certindex", ""},
 	{"plan", `admin cluster config discovery health upstream l4 l4/flow l4/peek l7/exchange l7/http1 l7/middleware l7/route
 		internal/acme internal/aws internal/limit internal/network/portfilter internal/network/vip internal/rule internal/stick internal/telemetry/accesslog internal/telemetry/otlp`},
-	{"system", "config internal/eventloop internal/network/nat internal/network/offload internal/network/transparent internal/network/vip"},
+	{"system", "admin config internal/eventloop internal/network/nat internal/network/offload internal/network/transparent internal/network/vip"},
 	{"primaries", "health upstream"},
 	{"tlsstore", "admin internal/acme"},
 	{"topology", `admin cluster discovery health sni upstream l4 l4/flow l4/peek l7/exchange l7/http1 l7/middleware l7/route

@@ -103,7 +103,7 @@ func (u *Upgrader) ListenAdmin(address string, spare int) (ln net.Listener, err 
 		ln, err = admin.Listen(address)
 	}
 	if i >= 0 && errors.Is(err, syscall.EADDRINUSE) {
-		ln, err = listenBeside(p.files[i], address)
+		ln, err = system.ListenBeside(p.files[i], address)
 	}
 	addr, parseErr := netip.ParseAddrPort(address)
 	if parseErr != nil {

@@ -1,4 +1,4 @@
-package upgrade
+package system
 
 import (
 	"context"
@@ -10,9 +10,9 @@ import (
 	"github.com/weirlb/weir/admin"
 )
 
-// listenBeside opens an admin socket whose address overlaps with the predecessor's socket, as 0.0.0.0:9901 does with
+// ListenBeside opens an admin socket whose address overlaps with the predecessor's socket, as 0.0.0.0:9901 does with
 // 127.0.0.1:9901. The sockets allow that only during the call.
-func listenBeside(old int, address string) (net.Listener, error) {
+func ListenBeside(old int, address string) (net.Listener, error) {
 	reusePort := func(fd, on int) {
 		_ = unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_REUSEPORT, on) // Listen reports the consequence
 	}
