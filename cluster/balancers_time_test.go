@@ -81,10 +81,12 @@ func detectionBound(how condition, n int) time.Duration {
 func (s *balancerCluster) measureFailures(how condition, n, number int) {
 	s.t.Helper()
 	bound := detectionBound(how, n)
-	const away, apart = 6 * time.Second, 1100 * time.Millisecond
+	// At most two backends begin to fail within massFailureIntervals. Three can be most of the backends that one
+	// balancer probes, and its reports would then not count.
+	const away, apart, jitter = 6 * time.Second, 3 * time.Second, 1100 * time.Millisecond
 	failedAt := make([]time.Time, number)
 	for i, k := range s.backends[:number] {
-		time.Sleep(apart/2 + s.randomDuration(apart))
+		time.Sleep(apart + s.randomDuration(jitter))
 		failedAt[i] = time.Now()
 		s.setCondition(k, how)
 		time.AfterFunc(away, func() { s.setCondition(k, works) })
