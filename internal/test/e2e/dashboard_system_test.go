@@ -236,6 +236,9 @@ func TestDashboardPages(t *testing.T) {
 	p.tabTo("#dialog", "Release")
 	p.press("Enter")
 	p.await(`document.querySelector("#content").textContent.includes("No drain, weight or hold is active")`)
+	// The confirmation floats above the page for some seconds, and is not part of its layout.
+	p.await(`document.querySelector("#message").textContent.includes("Released service worker")`)
+	p.eval(`document.querySelector("#message").textContent = ""`)
 
 	pages := map[string][]string{
 		"":                             {"Error rate", "failing"},
