@@ -281,11 +281,11 @@ tests:
 
   - interval: 1m # WeirPrimaryChanged
     input_series:
-      - { series: 'weir_service_primary_changes_total{instance="lb1", service="above"}', values: '0x14 1x10' }
+      - { series: 'weir_service_primary_changes_total{instance="above", service="above"}', values: '0x14 1x10' }
       - { series: 'weir_service_primary_changes_total{instance="lb2", service="above"}', values: '2x14 3x10' }
-      - { series: 'weir_service_primary_changes_total{instance="lb1", service="below"}', values: '0 1x25' }
-      - { series: 'weir_service_primary_changes_total{instance="lb1", service="reset"}', values: '5x14 0x10' }
-      - { series: 'weir_service_primary_changes_total{instance="lb1", service="gone"}', values: '0 0 5 stale' }
+      - { series: 'weir_service_primary_changes_total{instance="below", service="below"}', values: '0 1x25' }
+      - { series: 'weir_service_primary_changes_total{instance="reset", service="reset"}', values: '5x14 0x10' }
+      - { series: 'weir_service_primary_changes_total{instance="gone", service="gone"}', values: '0 0 5 stale' }
     promql_expr_test:
       - expr: count by (service) (ALERTS{alertname="WeirPrimaryChanged", alertstate="firing"})
         eval_time: 17m
