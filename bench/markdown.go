@@ -28,7 +28,8 @@ func markdownPage(r *results) string {
 		problems(r.Scenarios),
 		"## Latency",
 		wrap("", "The table shows how many microseconds each balancer adds to the latency of the same load without a "+
-			"balancer. A few requests of each turn determine p99.9, so it varies widely between runs."),
+			"balancer. The ratios and their quartiles compare the medians of seven blocks of consecutive rounds. "+
+			"A few requests of each turn determine p99.9, so it varies widely between runs."),
 		markdownTable(latencyTable(r.Scenarios, r.Entrants)),
 		"## Method",
 		wrap("- ", "Date: "+r.Date.Format("2 January 2006"))+

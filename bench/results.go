@@ -171,7 +171,7 @@ func (o *outcome) latencyRatio(p latencyFigure) (rival string, _ ratio) {
 			rival, best = r.Balancer, added
 		}
 	}
-	return rival, compare(o.added(own, p), best)
+	return rival, compare(blockMedians(o.added(own, p)), blockMedians(best))
 }
 
 // failed reports whether a balancer could not be measured.

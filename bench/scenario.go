@@ -78,6 +78,8 @@ func (s scenario) network() string {
 // schedule returns the number of rounds and the length of a turn, given the usual ones.
 func (s scenario) schedule(rounds int, turn time.Duration) (int, time.Duration) {
 	switch {
+	case s.rate >= 20_000 && s.shape == shapeTCP: // the rivals are close, and queues make p99 vary
+		return 5 * rounds, 2 * turn
 	case s.rate > 0: // percentiles need many requests
 		return 2 * rounds, 2 * turn
 	case s.application != nil: // a turn includes the logins

@@ -15,6 +15,21 @@ func median(values []float64) float64 {
 	return (sorted[half-1] + sorted[half]) / 2
 }
 
+// latencyBlocks is the number of blocks of rounds in which latencies are compared.
+const latencyBlocks = 7
+
+// blockMedians returns the medians of up to latencyBlocks runs of consecutive values. One pause of the machine decides
+// the p99 of a turn, so the ratios of single rounds vary widely however many there are. The ratios of blocks converge.
+func blockMedians(values []float64) []float64 {
+	medians := make([]float64, min(len(values), latencyBlocks))
+	for i := range medians {
+		from := i * len(values) / len(medians)
+		to := (i + 1) * len(values) / len(medians)
+		medians[i] = median(values[from:to])
+	}
+	return medians
+}
+
 // ratio compares the costs of two balancers round by round. It is zero if they have no round in common.
 type ratio struct {
 	Median    float64

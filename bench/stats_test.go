@@ -2,6 +2,7 @@ package main
 
 import (
 	"math"
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -13,6 +14,19 @@ func TestMedian(t *testing.T) {
 	for want, values := range map[float64][]float64{0: nil, 7: {7}, 10: {12, 8, 10}, 2.5: {4, 1, 3, 2}} {
 		if got := median(values); got != want {
 			t.Errorf("median(%v) = %v, want %v", values, got, want)
+		}
+	}
+}
+
+func TestBlockMedians(t *testing.T) {
+	for _, tt := range []struct{ values, want []float64 }{
+		{nil, nil},
+		{[]float64{3, 900}, []float64{3, 900}},
+		{[]float64{1, 2, 3, 4, 5, 6, 7, 9}, []float64{1, 2, 3, 4, 5, 6, 8}},
+		{slices.Repeat([]float64{4, 900, 3}, 7), slices.Repeat([]float64{4}, 7)},
+	} {
+		if got := blockMedians(tt.values); !slices.Equal(got, tt.want) {
+			t.Errorf("blockMedians(%v) = %v, want %v", tt.values, got, tt.want)
 		}
 	}
 }
