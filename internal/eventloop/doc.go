@@ -16,9 +16,21 @@
 //   - closing truncates: what one write does not accept is dropped (4 of 16 MiB arrived);
 //   - one accept(2) that fails with EMFILE shuts the engine down with every connection on it.
 //
-// Its Polling is not used either: a loop calls epoll_wait itself, without the yield to the scheduler that Polling makes
-// whenever it finds no events. Nor is a loop locked to a thread: that gained nothing, and nothing in a loop depends on
-// its thread.
+// # Why a loop waits by itself
+//
+// A loop reads the poller's private epoll descriptor by reflection, and calls epoll_wait. The public Poller.Polling
+// makes an extra system call and yields to the scheduler before each wait. It also does not report the end of an
+// iteration, so a loop must either send after each event or call Poller.Trigger to keep its batches. With Loop.poll
+// replaced in these two ways, `go run ./bench -rounds 11` measures this much more CPU time on one Intel Xeon core:
+//
+//	scenario       after each event  with Trigger
+//	tcp-5000       32 %              48 %
+//	tcp-keepalive   7 %               4 %
+//	tcp-connect     2 %               2 %
+//	udp-roundtrip   5 %              10 %
+//	udp-dns         1 %               7 %
+//
+// A loop is not locked to a thread: that gains nothing, and nothing in a loop depends on its thread.
 //
 // # How a loop works
 //
