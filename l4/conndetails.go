@@ -25,8 +25,8 @@ type details struct {
 
 	hop hop // the connection to the backend, if that is an entrypoint of this process; otherwise zero
 
-	offloaded      *offload.Conn // set while the kernel moves the bytes
-	offloadRetries uint16
+	offloaded   *offload.Conn // set while the kernel moves the bytes
+	offloadWait offloadWait
 
 	nested []*Service // see nestedServices
 }
@@ -60,6 +60,7 @@ func (w *worker) newDetails() *details {
 
 // recycleDetails keeps d with its memory for another connection.
 func (w *worker) recycleDetails(d *details) {
+	w.loop.Disarm(&d.offloadWait.timer)
 	*d = details{serverName: d.serverName[:0], alpn: d.alpn[:0]}
 	if len(w.freeDetails) < maxFreeConns {
 		w.freeDetails = append(w.freeDetails, d)

@@ -273,7 +273,7 @@ func (c *downstreamConn) enterRelaying() {
 func (c *downstreamConn) relayAll() {
 	c.enterRelaying()
 	if c.wantsOffload() {
-		c.startOffload()
+		offloadCandidate{c}.begin()
 		return
 	}
 	if c.firstBytesChecked {

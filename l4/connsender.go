@@ -34,6 +34,7 @@ type PassedConn struct {
 	Passthrough  bool           `json:"passthrough,omitzero"`
 	Postgres     bool           `json:"postgres,omitzero"` // the service has had PostgreSQL sessions
 	ProxyChecked bool           `json:"proxyChecked,omitzero"`
+	Offload      bool           `json:"offload,omitzero"` // it is waiting to be offloaded
 
 	Start       time.Time     `json:"start"`
 	RouteTime   time.Duration `json:"routeTime"`
@@ -130,7 +131,8 @@ func (c *downstreamConn) describe(state eventloop.RelayState) PassedConn {
 		Backend: c.Backend.Key(), Local: c.listener.Addr(), Peer: c.peer(), Destination: c.destinationAddr(),
 		ServerName: c.serverName(), ALPN: c.alpn(), Passthrough: c.tls == accesslog.Passthrough,
 		Postgres: c.route.Service.postgres.Load(), ProxyChecked: c.proxyChecked,
-		Start: c.start, RouteTime: c.routeTime, QueueTime: c.queueTime, ConnectTime: c.connectTime,
+		Offload: c.details != nil && c.details.offloadWait.timer.Armed(),
+		Start:   c.start, RouteTime: c.routeTime, QueueTime: c.queueTime, ConnectTime: c.connectTime,
 		Retries: uint8(max(len(c.Tried)-1, 0)),
 	}
 }

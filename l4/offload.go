@@ -2,7 +2,6 @@ package l4
 
 import (
 	"net/netip"
-	"time"
 
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/network/offload"
@@ -78,39 +77,15 @@ func (c *downstreamConn) startOffload() {
 	}
 }
 
-// maxOffloadRetries bounds the attempts for a connection that always has data in flight. Each attempt waits for one more
-// message than the previous attempt.
-const maxOffloadRetries = 100
-
-// offloadCandidate is the relay's handler while a connection waits for its next attempt.
-type offloadCandidate struct{ *downstreamConn }
-
-// Interrupted implements eventloop.Interrupter.
-func (o offloadCandidate) Interrupted() {
-	c := o.downstreamConn
-	c.details.offloadRetries++
-	if c.details.offloadRetries > maxOffloadRetries || time.Since(c.start) > offload.RetryPeriod {
-		o.countFallback()
-		offloadHandler{c}.Canceled(offload.Fallback{})
-		return
-	}
-	c.startOffload()
-}
-
-func (o offloadCandidate) Relayed(r *eventloop.Relay, end eventloop.End) {
-	o.countFallback()
-	o.downstreamConn.Relayed(r, end)
-}
-
-func (o offloadCandidate) countFallback() {
-	in, _ := o.relay.Moved()
-	o.worker.offload.GiveUp(in)
-}
-
 // offloadHandler implements offload.Handler.
 type offloadHandler struct{ conn *downstreamConn }
 
-func (h offloadHandler) Ended(end eventloop.End) { h.conn.Relayed(nil, end) }
+func (h offloadHandler) Ended(end eventloop.End) {
+	if h.conn.details.offloaded.HadOneRequest() {
+		offloadCandidate{h.conn}.endedAfterOneRequest()
+	}
+	h.conn.Relayed(nil, end)
+}
 
 func (h offloadHandler) Canceled(f offload.Fallback) {
 	c := h.conn
@@ -118,7 +93,8 @@ func (h offloadHandler) Canceled(f offload.Fallback) {
 	var handler eventloop.Screener = c
 	next := eventloop.Continuation{Sent: f.Sent, Screen: !c.firstBytesChecked}
 	if f.Retry {
-		handler, next.InterruptAt = offloadCandidate{c}, 1+c.details.offloadRetries
+		handler, next.InterruptAt = offloadCandidate{c}, 1+c.details.offloadWait.retries
+		offloadCandidate{c}.checkLater()
 	}
 	c.relay.Continue(&c.client, &c.server, c.settings.IdleTimeout, handler, next)
 }

@@ -43,9 +43,17 @@ func (r *Relay) Continue(a, b *Conn, idle time.Duration, h Screener, c Continuat
 	r.start()
 }
 
+// InterruptNext replaces the handler, and interrupts the relay before the next chunk from a.
+func (r *Relay) InterruptNext(h Interrupter) { r.handler, r.interruptIn = h, 1 }
+
+// Interruptible reports whether the relay is past screening, and Release followed by Continue would lose nothing.
+func (r *Relay) Interruptible() bool {
+	return r.running && !r.screening && r.ab.restartable() && r.ba.restartable()
+}
+
 // moveOrInterrupt is move from a to b while the handler waits for an interruption.
 func (r *Relay) moveOrInterrupt() (int, error) {
-	if r.interruptIn > 1 || !r.ab.restartable() || !r.ba.restartable() {
+	if r.interruptIn > 1 || !r.Interruptible() {
 		n, err := r.ab.Move(math.MaxInt64)
 		if n > 0 && r.interruptIn > 1 {
 			r.interruptIn--

@@ -23,7 +23,7 @@ const (
 type tenures struct {
 	mu      sync.Mutex
 	byAddr  map[netip.Addr]vip.Tenure
-	wanted  time.Time     // when a planned move began to wait
+	wanted  time.Time     // a planned move waits for the flows from before this time
 	applied chan struct{} // closed when the next snapshot is in effect
 }
 
@@ -94,6 +94,9 @@ func (m *Mirror) Replicate(now time.Time) bool {
 	defer m.tenures.mu.Unlock()
 	if now.Sub(m.tenures.wanted) > moveWindow {
 		m.tenures.wanted = now
+		if attempted := m.options.Engine.PauseDeferrals(now.Add(moveWindow)); attempted.After(now) {
+			m.tenures.wanted = attempted
+		}
 	}
 	m.hurry()
 	return !m.Stats().current.Before(m.tenures.wanted)

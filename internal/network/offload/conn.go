@@ -33,7 +33,7 @@ type Handler interface {
 // Fallback describes a connection that the caller must relay.
 type Fallback struct {
 	Sent int64 // bytes of the preface that have gone to the server
-	// Retry means that a later message may succeed. The connection is not counted until the caller calls Worker.Start
+	// Retry means that a later attempt may succeed. The connection is not counted until the caller calls Worker.Start
 	// again, or Worker.GiveUp.
 	Retry bool
 }
@@ -100,6 +100,9 @@ func (c *Conn) Moved() (in, out int64) {
 	in = c.relayed[client] + int64(c.flow.Preface) + payload(&c.flow.Peers[client])
 	return in, c.relayed[server] + payload(&c.flow.Peers[server])
 }
+
+// HadOneRequest reports whether the preface is all that the client has sent.
+func (c *Conn) HadOneRequest() bool { return c.relayed[client]+payload(&c.flow.Peers[client]) == 0 }
 
 // Settled reports whether no data is in flight.
 func (c *Conn) Settled() bool {

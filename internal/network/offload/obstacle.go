@@ -48,7 +48,7 @@ func (e *Engine) Obstacles() (texts []string) {
 	}
 	relayed := e.Stats().Relayed
 	for r := offloaded + 1; r < numReasons; r++ {
-		if relayed[reasonNames[r]] > 0 {
+		if r != short && relayed[reasonNames[r]] > 0 {
 			texts = append(texts, reasonTexts[r])
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirlb/weir/internal/network/offload"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/internal/test/random"
 )
@@ -90,5 +91,41 @@ func TestOffloadInMidstream(t *testing.T) {
 		if got := to.entrypoint.Stats(); got.BytesIn != want || got.BytesOut != want+conns {
 			t.Errorf("got %d bytes in and %d out, want %d and %d", got.BytesIn, got.BytesOut, want, want+conns)
 		}
+	})
+}
+
+// TestShortConnections checks that they stay on the relay, and that idle and busy connections among them do not.
+func TestShortConnections(t *testing.T) {
+	inScene(t, 0, func(s *scene) {
+		const conns, size = 20, 10_000
+		r, to := random.New(t), s.site(false, back, 0)
+		var before offload.Stats
+		s.await("short connections are relayed", func() bool {
+			for range 200 {
+				check(t, to.open(front).finish(0, 100))
+			}
+			s.await("they have ended", func() bool { return s.server.Active() == 0 })
+			before = s.engine.Stats()
+			return before.Relayed["short"] > 100
+		})
+		var all sync.WaitGroup
+		open := make([]pair, conns)
+		for i := range open {
+			p, seed := to.open(front), r.Uint64()
+			open[i] = p
+			if i%2 == 0 {
+				all.Go(func() {
+					if err := trickle(p.server, p.client, 30*size, seed); err != nil {
+						t.Errorf("connection %d: %v", i, err)
+					}
+				})
+			}
+		}
+		all.Wait()
+		s.await("no further request is needed", func() bool { return s.engine.Stats().Offloaded == before.Offloaded+conns })
+		for i, p := range open {
+			check(t, p.finish(size+i, size))
+		}
+		to.awaitEnded(accesslog.Done, to.entrypoint.Stats().Opened)
 	})
 }

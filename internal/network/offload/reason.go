@@ -18,6 +18,7 @@ const (
 	tableFull
 	upgrading
 	failed
+	short
 	numReasons
 )
 
@@ -26,6 +27,7 @@ var reasonNames = [numReasons]string{
 	oldKernel: "kernel", noPermission: "capabilities", noBPFFS: "bpffs", onLoopback: "loopback",
 	mixedFamilies: "ip-version", unusablePath: "path", optionsDiffer: "options", mssTooLarge: "mss",
 	noPreface: "protocol", earlyData: "early-data", tableFull: "full", upgrading: "upgrade", failed: "error",
+	short: "short",
 }
 
 // Stats are the counters of an Engine.

@@ -40,7 +40,7 @@ func mayBeRemote(a netip.Addr) bool { return !a.IsLoopback() && a.Zone() == "" }
 
 // Request is a routed connection whose server has accepted.
 type Request struct {
-	Client, Server *eventloop.Conn // the bytes that Client has peeked are the preface
+	Client, Server *eventloop.Conn // the bytes that Client has peeked are the preface; see also Quiet
 	Peer           netip.AddrPort  // of the client's socket
 	Opaque         bool            // weir need not see or change any more bytes
 	Idle           time.Duration   // 0 = no idle timeout
@@ -63,24 +63,54 @@ func (w *Worker) Start(r *Request, h Handler) (*Conn, Fallback) {
 	if why := c.prepare(r); why != offloaded {
 		return nil, c.undo(why, 0)
 	}
-	if !c.sendPreface() && cancel(c.flow) {
+	if c.flow.Preface == 0 { // the server has acknowledged everything
+		c.flow.State.CompareAndSwap(translator.Pending, translator.Active)
+	}
+	if (c.flow.Preface == 0 || !c.sendPreface()) && cancel(c.flow) {
 		return nil, c.undo(earlyData, c.flow.Preface)
 	}
 	return c, Fallback{}
 }
 
-// fallBack counts a reason that is final.
-func (w *Worker) fallBack(why reason, sent uint32) Fallback {
-	if why != earlyData {
-		w.outcomes[why].Add(1)
+// Suspended reports whether another process serves the clients.
+func (w *Worker) Suspended() bool { return w.engine.suspended.Load() }
+
+// Quiet reports whether Start may succeed without a preface, because no data is in flight. If so, it sends any delayed
+// ACKs, whose timestamps would otherwise be ahead of the flow's.
+func (w *Worker) Quiet(a, b *eventloop.Conn) bool {
+	if w.Suspended() || !quiet(a) || !quiet(b) {
+		return false
 	}
-	return Fallback{Sent: int64(sent), Retry: why == earlyData}
+	a.Acknowledge()
+	b.Acknowledge()
+	return true
 }
 
-// GiveUp counts a connection that gets no further attempt after Fallback.Retry. Its client has sent in bytes.
-func (w *Worker) GiveUp(in int64) {
+func quiet(conn *eventloop.Conn) bool {
+	s := socket{fd: conn.Descriptor()}
+	info := s.info()
+	return info.idle() && conn.Buffered() == 0 && conn.UnreadBytes() == 0
+}
+
+// fallBack counts a reason that is final.
+func (w *Worker) fallBack(why reason, sent uint32) Fallback {
+	retry := why == earlyData || why == upgrading
+	if !retry {
+		w.outcomes[why].Add(1)
+	}
+	return Fallback{Sent: int64(sent), Retry: retry}
+}
+
+// GiveUp counts a connection that gets no further attempt after Fallback.Retry, or that has ended while it was
+// deferred. Its client has sent in bytes.
+func (w *Worker) GiveUp(in int64, deferred bool) {
 	why := earlyData
-	if in == 0 {
+	switch {
+	case deferred:
+		why = short
+	case w.Suspended():
+		why = upgrading
+	case in == 0:
 		why = noPreface
 	}
 	w.outcomes[why].Add(1)
@@ -90,7 +120,7 @@ func (w *Worker) admit(r *Request) (slot uint32, why reason) {
 	switch from, to := r.Peer.Addr().Unmap(), r.Server.Remote().Addr().Unmap(); {
 	case !w.engine.usable():
 		return 0, w.engine.problems[0].reason
-	case w.engine.suspended.Load():
+	case w.Suspended():
 		return 0, upgrading
 	case !mayBeRemote(from) || !mayBeRemote(to):
 		return 0, onLoopback
@@ -98,8 +128,10 @@ func (w *Worker) admit(r *Request) (slot uint32, why reason) {
 		return 0, mixedFamilies
 	case r.Client.Descriptor() < 0 || r.Server.Descriptor() < 0: // weir encrypts
 		return 0, noPreface
-	case !r.Opaque, len(r.Client.Peeked()) == 0, len(r.Server.Peeked()) > 0, r.Client.Buffered() > 0:
+	case !r.Opaque, len(r.Server.Peeked()) > 0, r.Client.Buffered() > 0:
 		return 0, earlyData
+	case len(r.Client.Peeked()) == 0 && (r.In+r.Out == 0 || r.Server.Buffered() > 0):
+		return 0, earlyData // only an acknowledgment or data proves that the server has the connection
 	}
 	slot, ok := w.engine.allocate(w.owner)
 	if !ok {

@@ -17,6 +17,8 @@ var lingerTime = 10 * time.Second
 
 // Worker is the part of an Engine that belongs to one event loop. Only that loop may use it.
 type Worker struct {
+	Deferral Deferral
+
 	engine *Engine
 	loop   *eventloop.Loop
 	owner  uint32

@@ -212,7 +212,53 @@ func TestKeptAndRelayedConnections(t *testing.T) {
 	for _, conn := range open {
 		_ = conn.Close()
 	}
-	c.awaitKept(0, func() {})
+	owner, _ := c.awaitKept(0, func() {})
+	c.keepDeferred(owner)
+}
+
+// keepDeferred upgrades and stops the owner just after it has deferred the offload of a connection, which then idles.
+func (c *keepingPair) keepDeferred(owner *balancer) {
+	open := func() net.Conn {
+		conn, err := c.open(alone, soon)
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		return conn
+	}
+	weirtest.Run(c.client.T(c.t), "sysctl", "-qw", "net.ipv4.tcp_timestamps=1")
+	var kept []net.Conn
+	p := c.processes[owner]
+	for _, signal := range []syscall.Signal{syscall.SIGUSR2, syscall.SIGTERM} {
+		pid := p.Serving()
+		for range 300 {
+			_ = open().Close()
+		}
+		conn := open()
+		defer conn.Close()
+		kept = append(kept, conn)
+		if err := syscall.Kill(pid, signal); err != nil {
+			c.t.Fatal(err)
+		}
+		if signal == syscall.SIGUSR2 {
+			p.AwaitServing(pid)
+			c.awaitKept(1, func() {})
+		}
+	}
+	weirtest.Await(c.t, soon, func() string {
+		var next struct {
+			Kept struct{ Protected, Unconfirmed int } `json:"keptConnections"`
+		}
+		c.without(owner)[0].JSON("/api/v1/status", &next)
+		if next.Kept.Protected+next.Kept.Unconfirmed == len(kept) {
+			return ""
+		}
+		return fmt.Sprintf("the next owner has %+v", next.Kept)
+	})
+	for i, conn := range kept {
+		if err := request(conn, soon); err != nil {
+			c.t.Errorf("deferred connection %d: %v", i, err)
+		}
+	}
 }
 
 // A draining node still has the virtual IP, so a server on it cannot respond to that address.
