@@ -79,8 +79,9 @@ func (o offloadCandidate) Interrupted() {
 	wait := &o.details.offloadWait
 	o.worker.loop.Disarm(&wait.timer)
 	wait.deferred = false
-	if !o.worker.offload.Suspended() { // the next process makes the attempts
-		wait.retries++
+	wait.retries++
+	if o.worker.offload.Suspended() { // remain a candidate, for the next process or a rollback
+		wait.retries = 1
 	}
 	if wait.retries > maxOffloadRetries || time.Since(o.start) > offload.RetryPeriod {
 		o.countFallback()
