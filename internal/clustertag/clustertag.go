@@ -16,6 +16,7 @@ const (
 	InventoryRecord    = 'i'
 	KeyRingRecord      = 'k'
 	LeaveRecord        = 'l'
+	NodeHealthRecord   = 'N' // server/internal/announce
 	OrderRecord        = 'o'
 	PrimaryRecord      = 'p'
 	TrafficRecord      = 'r'

@@ -42,11 +42,12 @@ type Options struct {
 
 // Settings can change while a Ring runs. All addresses have the same family, which must not change.
 type Settings struct {
-	Router    netip.Addr    // the clients' packets arrive on the interface toward it
-	Addrs     []netip.Addr  // the announced addresses
-	Unserved  []netip.Addr  // addresses whose UDP flows should move to other nodes
-	Stateless []Ports       // UDP ports whose datagrams any node can serve
-	Patience  time.Duration // how long this process may hang before the ring skips this node
+	Router     netip.Addr    // the clients' packets arrive on the interface toward it
+	Addrs      []netip.Addr  // the announced addresses
+	Unassigned []netip.Addr  // addresses whose connections do not need this process; see park.go
+	Unserved   []netip.Addr  // addresses whose UDP flows should move to other nodes
+	Stateless  []Ports       // UDP ports whose datagrams any node can serve
+	Patience   time.Duration // how long this process may hang before the ring skips this node
 }
 
 // Ports is a range of ports. An invalid or unspecified address stands for all addresses.
@@ -67,7 +68,7 @@ type Ring struct {
 	options  Options
 	settings atomic.Pointer[Settings]
 	status   atomic.Pointer[Status]
-	stop     chan bool // receives whether to leave the ring
+	stop     chan func() // receives the last action of the goroutine
 	done     chan struct{}
 
 	// Only the ring's goroutine uses the remaining fields.
@@ -78,11 +79,12 @@ type Ring struct {
 	prober  *prober // nil until the rules have been loaded
 	err     error   // why this node cannot take part
 	leaving bool
+	resumed bool // this process has found parked rules
 	rounds  int
 	faulty  int // rounds since the last one without a fault
 }
 
-// Start enters the ring. The caller must call either Leave or Detach, once.
+// Start enters the ring. The caller must call Leave, Stop or Detach, once.
 func Start(o Options, s Settings) *Ring {
 	r := newRing(o, s)
 	go r.run()
@@ -91,7 +93,7 @@ func Start(o Options, s Settings) *Ring {
 
 func newRing(o Options, s Settings) *Ring {
 	r := &Ring{
-		options: o, stop: make(chan bool, 1), done: make(chan struct{}),
+		options: o, stop: make(chan func(), 1), done: make(chan struct{}),
 		tables:  newTables(o.Node, nft.FamilyOf(s.Router), o.Log),
 		members: Members{Active: o.Inherited.Active, Peers: make(map[string]peer)},
 	}
@@ -109,26 +111,34 @@ func (r *Ring) Status() Status { return *r.status.Load() }
 
 // Leave removes the rules once the other nodes have stopped sending packets to this node. It then closes the channel.
 func (r *Ring) Leave() <-chan struct{} {
-	r.stop <- true
+	r.stop <- r.leave
+	return r.done
+}
+
+// Stop is like Leave, but the host stays in the ring if it has connections that do not need this process.
+func (r *Ring) Stop() <-chan struct{} {
+	r.stop <- func() {
+		if !r.park() {
+			r.leave()
+		}
+	}
 	return r.done
 }
 
 // Detach leaves the rules to the next process.
-func (r *Ring) Detach() { r.stop <- false }
+func (r *Ring) Detach() { r.stop <- func() { time.Sleep(backupLinger) } }
 
 func (r *Ring) run() {
 	defer close(r.done)
 	defer r.close()
+	r.resumed = r.tables.isParked()
+	r.members.Active = r.members.Active || r.resumed
 	for {
 		r.round()
 		select {
 		case <-time.After(roundInterval):
-		case leave := <-r.stop:
-			if leave {
-				r.leave()
-			} else {
-				time.Sleep(backupLinger)
-			}
+		case end := <-r.stop:
+			end()
 			return
 		}
 	}
@@ -170,6 +180,9 @@ func (r *Ring) round() {
 	if r.err == nil && ok {
 		m.update(records, r.link.addr, r.link.reaches)
 	}
+	if r.resumed && len(m.Peers) == 0 && r.rounds <= joinRounds {
+		return // the parked rules know more
+	}
 	fresh := !r.options.Inherited.Active && r.rounds <= connectionRounds-lingerRounds
 	r.hold.update(m.Peers, fresh && (len(m.Peers) == 0 || m.pending))
 	if r.err == nil {
@@ -203,7 +216,7 @@ func (r *Ring) load(s Settings) (err error) {
 	case r.prober != nil:
 		return nil
 	}
-	if !r.members.Active {
+	if !r.members.Active || r.resumed {
 		if err := syncConntrack(s.Addrs, r.options.Flows()); err != nil {
 			r.options.Log.Warn("BGP: cannot track the open connections; a change of paths can reset them", "error", err)
 		}
@@ -216,7 +229,7 @@ func (r *Ring) load(s Settings) (err error) {
 func (r *Ring) report(hasOthers bool) {
 	before, m := r.Status(), &r.members
 	s := Status{Members: Members{Active: m.Active, Peers: maps.Clone(m.Peers)}}
-	entered := m.Active && m.agree(r.options.Node)
+	entered := m.Active && m.agree(r.options.Node) && !(r.resumed && m.pending)
 	s.Settled = before.Settled || entered || r.err != nil || r.rounds > joinRounds+agreeRounds
 	fault := m.fault
 	if r.err != nil {

@@ -59,6 +59,7 @@ type rules struct {
 	loose     bool // conntrack picks up TCP connections without their handshake
 	entering  bool
 	leaving   bool
+	parked    bool
 
 	holdsConnections, holdsFlows bool // see hold
 }
@@ -78,6 +79,11 @@ func (b *builder) fill() {
 	b.rule(others, known, accept)   // a neighbor has taken it from the ring, and translated it for a server on this host
 	for _, n := range b.neighbors { // they may have addresses that this node lacks
 		b.rule(others, isFrom(n), goTo(pass))
+	}
+	if b.parked {
+		b.markParked()
+		// The router would return an untranslated packet to the ring.
+		b.rule(b.baseChain("untranslated", nftables.ChainHookForward), arrivesOn(b.link), announced, passing, drop)
 	}
 }
 

@@ -1,5 +1,7 @@
 // Package portfilter prepares a host for addresses that belong to others, such as Kubernetes Services. Only declared
 // ports are reachable at such an address, although the host's own servers and node ports listen on all addresses.
+//
+// An unassigned address exposes nothing of the host, so it needs no such filter.
 package portfilter
 
 import (
@@ -25,7 +27,10 @@ type Address struct {
 	IP         netip.Addr
 	Local      []Port // served by sockets on this host
 	Translated []Port // served by another program's destination NAT
-	Routed     bool   // no interface gets the address, so it needs a local route
+	Closed     []Port // translated by another program, although no client may reach them
+	Refused    []Port // without servers; their clients are refused unless another program translates them
+	Routed     bool   // routers send the packets here, so the address needs a local route unless it is unassigned
+	Unassigned bool   // the host does not get the address
 }
 
 // Port is a port of an IP protocol.
@@ -59,7 +64,8 @@ func (f *Filter) Invalidate() { f.current = false }
 // cheap if nothing has changed. Call it regularly, because other programs may delete routes or add addresses. After an
 // error, the previous ports stay in effect.
 func (f *Filter) Set(all []Address, now time.Time) (map[netip.Addr]error, error) {
-	faults, err := findConflicts(all)
+	all = slices.Clone(all)
+	faults, err := inspectHost(all)
 	if f.table.Lost() {
 		f.current, f.loaded = false, nil
 	}
@@ -71,7 +77,8 @@ func (f *Filter) Set(all []Address, now time.Time) (map[netip.Addr]error, error)
 		err = errors.New("weir needs CAP_NET_ADMIN")
 	}
 	for _, a := range all {
-		if _, filtered := slices.BinarySearchFunc(f.loaded, a, byIP); !filtered && faults[a.IP] == nil {
+		i, found := slices.BinarySearchFunc(f.loaded, a, byIP)
+		if ready := found && (a.Unassigned || !f.loaded[i].Unassigned); !ready && faults[a.IP] == nil {
 			faults[a.IP] = fmt.Errorf("cannot filter the ports of the address: %w", err)
 		}
 	}
@@ -89,7 +96,7 @@ func (f *Filter) lingering(wanted map[netip.Addr]error, now time.Time) (all []Ad
 		if !known {
 			since = now
 		}
-		if _, stays := wanted[a.IP]; !stays && now.Sub(since) < linger {
+		if _, stays := wanted[a.IP]; !stays && !a.Unassigned && now.Sub(since) < linger {
 			f.removed[a.IP] = since
 			all = append(all, Address{IP: a.IP})
 		}

@@ -17,34 +17,29 @@ const (
 	routeProtocol = 119
 	// maxLeaseSeconds exceeds the lifetime of a virtual IP. Other addresses are permanent or last for hours.
 	maxLeaseSeconds = 30
-	// ipvsInterface is where kube-proxy in IPVS mode puts the addresses of Services.
-	ipvsInterface = "kube-ipvs0"
 )
 
-var errIPVS = errors.New("kube-proxy runs in IPVS mode, which puts the address on every node; switch kube-proxy to " +
-	"nftables or iptables, or the Service to proxy mode")
-
-// findConflicts returns an entry for each address, which is an error if another program has given the address to this
-// host. Filtering the host's own address would lock its users out.
-func findConflicts(all []Address) (map[netip.Addr]error, error) {
-	faults := make(map[netip.Addr]error, len(all))
-	for _, a := range all {
+// inspectHost returns an entry for each address, which is an error if another program has given an assigned address to
+// this host. Filtering the host's own address would lock its users out. It also clears Unassigned while weir's lease of
+// the address remains from before a change.
+func inspectHost(all []Address) (map[netip.Addr]error, error) {
+	faults, byIP := make(map[netip.Addr]error, len(all)), make(map[netip.Addr]*Address, len(all))
+	for i, a := range all {
 		faults[a.IP] = nil
+		byIP[a.IP] = &all[i]
 	}
-	assigned, err := netlink.AddrList(nil, netlink.FAMILY_ALL)
+	present, err := netlink.AddrList(nil, netlink.FAMILY_ALL)
 	if err != nil && !errors.Is(err, netlink.ErrDumpInterrupted) {
 		return faults, fmt.Errorf("list addresses: %w", err)
 	}
-	ipvs, _ := netlink.LinkByName(ipvsInterface) // usually missing
-	for _, a := range assigned {
-		ip, _ := netip.AddrFromSlice(a.IP)
-		ip = ip.Unmap()
-		switch _, wanted := faults[ip]; {
-		case !wanted || (a.Flags&syscall.IFA_F_PERMANENT == 0 && a.ValidLft <= maxLeaseSeconds):
-		case ipvs != nil && ipvs.Attrs().Index == a.LinkIndex:
-			faults[ip] = errIPVS
-		default:
-			faults[ip] = errors.New("another program has put the address on this host; remove it there, or from the pool")
+	for _, found := range present {
+		ip, _ := netip.AddrFromSlice(found.IP)
+		switch a := byIP[ip.Unmap()]; {
+		case a == nil:
+		case found.Flags&syscall.IFA_F_PERMANENT == 0 && found.ValidLft <= maxLeaseSeconds:
+			a.Unassigned = false
+		case !a.Unassigned:
+			faults[a.IP] = errors.New("another program has put the address on this host; remove it there, or from the pool")
 		}
 	}
 	return faults, nil
@@ -58,7 +53,7 @@ func replaceRoutes(name string, all []Address) error {
 	}
 	missing := make(map[netip.Addr]bool)
 	for _, a := range all {
-		if a.Routed {
+		if a.Routed && !a.Unassigned {
 			missing[a.IP] = true
 		}
 	}

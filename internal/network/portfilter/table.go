@@ -11,13 +11,27 @@ import (
 	"github.com/weirlb/weir/internal/network/nft"
 )
 
-// The table has two chains. Before destination NAT, only the declared ports pass, which excludes node ports. After it,
+// The filter has two chains. Before destination NAT, only the declared ports pass, which excludes node ports. After it,
 // only the local ports pass, so that a port without a NAT rule does not lead to a server of the host.
 
 // builder fills the table or its backup.
 type builder struct{ *nft.Contents }
 
+var families = []nft.Family{nft.FamilyOf(netip.IPv4Unspecified()), nft.FamilyOf(netip.IPv6Unspecified())}
+
 func (b builder) fill(all []Address) {
+	if assigned := slices.DeleteFunc(slices.Clone(all), func(a Address) bool { return a.Unassigned }); len(assigned) > 0 {
+		b.filter(assigned)
+	}
+	for _, f := range families {
+		inFamily := slices.DeleteFunc(slices.Clone(all), func(a Address) bool { return nft.FamilyOf(a.IP) != f })
+		b.dropClosed(f, inFamily)
+		b.refuse(f, inFamily)
+		b.preventLoops(f, inFamily)
+	}
+}
+
+func (b builder) filter(all []Address) {
 	declared, local := b.chain("declared", nftables.ChainHookPrerouting), b.chain("local", nftables.ChainHookInput)
 	// The host's own connections to a local address also come from that address.
 	if slices.ContainsFunc(all, func(a Address) bool { return len(a.Translated) > 0 }) { // otherwise conntrack stays off
@@ -26,7 +40,7 @@ func (b builder) fill(all []Address) {
 		b.rule(declared, expr.VerdictAccept, isReply)
 		b.rule(local, expr.VerdictAccept, isReply)
 	}
-	for _, f := range []nft.Family{nft.FamilyOf(netip.IPv4Unspecified()), nft.FamilyOf(netip.IPv6Unspecified())} {
+	for _, f := range families {
 		var addrs, declaredPorts, localPorts []nftables.SetElement
 		for _, a := range all {
 			if nft.FamilyOf(a.IP) == f {
@@ -52,9 +66,7 @@ func (a Address) elements(ports []Port) (all []nftables.SetElement) {
 
 // chain adds a chain that accepts the host's own packets.
 func (b builder) chain(name string, hook *nftables.ChainHook) *nftables.Chain {
-	c := b.AddChain(&nftables.Chain{
-		Name: name, Type: nftables.ChainTypeFilter, Hooknum: hook, Priority: nftables.ChainPriorityMangle,
-	})
+	c := b.hook(name, hook, *nftables.ChainPriorityMangle)
 	loopback := binary.NativeEndian.AppendUint32(nil, loopbackIndex)
 	b.rule(c, expr.VerdictAccept, nft.Equals(nft.Meta(expr.MetaKeyIIF), loopback...))
 	return c
@@ -68,19 +80,33 @@ func (b builder) set(name string, key nftables.SetDatatype, elements []nftables.
 // dropOthers drops the packets to filtered addresses, except for ICMP and some ports. The rule does not match later
 // fragments, which have no port.
 func (b builder) dropOthers(c *nftables.Chain, f nft.Family, filtered string, ports []nftables.SetElement) {
-	key := nftables.MustConcatSetType(f.Addr, nftables.TypeInetProto, nftables.TypeInetService)
-	open := b.set(c.Name+"_"+f.Addr.Name, key, ports)
+	open := b.set(c.Name+"_"+f.Addr.Name, portType(f), ports)
+	isNotICMP := []expr.Any{nft.Meta(expr.MetaKeyL4PROTO), &expr.Cmp{Op: expr.CmpOpNeq, Register: nft.Reg0, Data: []byte{f.ICMP}}}
+	b.rule(c, expr.VerdictDrop, slices.Concat(isTo(f, filtered), isNotICMP, loadPort(f),
+		[]expr.Any{&expr.Lookup{SourceRegister: nft.Reg0, SetName: open, Invert: true}, &expr.Counter{}}))
+}
+
+func isFamily(f nft.Family) []expr.Any {
+	return nft.Equals(nft.Meta(expr.MetaKeyNFPROTO), byte(f.Table))
+}
+
+// isTo matches the packets to a set of addresses.
+func isTo(f nft.Family, set string) []expr.Any {
+	return append(isFamily(f), f.LoadDest(), &expr.Lookup{SourceRegister: nft.Reg0, SetName: set})
+}
+
+func portType(f nft.Family) nftables.SetDatatype {
+	return nftables.MustConcatSetType(f.Addr, nftables.TypeInetProto, nftables.TypeInetService)
+}
+
+// loadPort loads the destination of a packet as a portType.
+func loadPort(f nft.Family) []expr.Any {
 	next := nft.Reg0 + f.Addr.Bytes/4
-	b.rule(c, expr.VerdictDrop, append(nft.Equals(nft.Meta(expr.MetaKeyNFPROTO), byte(f.Table)),
-		f.LoadDest(),
-		&expr.Lookup{SourceRegister: nft.Reg0, SetName: filtered},
-		nft.Meta(expr.MetaKeyL4PROTO),
-		&expr.Cmp{Op: expr.CmpOpNeq, Register: nft.Reg0, Data: []byte{f.ICMP}},
+	return []expr.Any{
 		f.LoadDest(),
 		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: next},
 		&expr.Payload{DestRegister: next + 1, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2},
-		&expr.Lookup{SourceRegister: nft.Reg0, SetName: open, Invert: true},
-		&expr.Counter{}))
+	}
 }
 
 func (b builder) rule(c *nftables.Chain, verdict expr.VerdictKind, match []expr.Any) {

@@ -21,13 +21,14 @@ func Translated(match func(local netip.Addr) bool) (found []Socket, _ error) {
 		return nil, fmt.Errorf("list conntrack entries: %w", err)
 	}
 	defer conn.Close()
-	flows, err := conn.DumpFilter(conntrack.NewFilter().Status(conntrack.StatusDstNAT), nil)
+	flows, err := conn.DumpFilter(conntrack.NewFilter().Status(conntrack.StatusSeenReply), nil)
 	if err != nil {
 		return nil, fmt.Errorf("list conntrack entries: %w", err)
 	}
 	for _, f := range flows {
 		ip, ports, tcp := f.TupleOrig.IP, f.TupleOrig.Proto, f.ProtoInfo.TCP
-		if tcp != nil && tcp.State < timeWait && f.Status.DstNAT() && f.Status.SeenReply() && match(ip.DestinationAddress) {
+		translated := f.Status.DstNAT() || f.TupleReply.IP.SourceAddress != ip.DestinationAddress // IPVS sets no status
+		if tcp != nil && tcp.State < timeWait && translated && f.Status.SeenReply() && match(ip.DestinationAddress) {
 			local := netip.AddrPortFrom(ip.DestinationAddress, ports.DestinationPort)
 			client := netip.AddrPortFrom(ip.SourceAddress, ports.SourcePort)
 			found = append(found, Socket{End: ClientEnd(local, client), Opening: tcp.State < established})

@@ -17,6 +17,9 @@ type Address struct {
 	Preempt       bool           // move back to a preferred node that is ready again, or to a node with fewer addresses
 	FlowsFailOver bool           // connections depend on the packets of their servers reaching the owner, so they cannot drain
 	Translated    bool           // destination NAT carries connections to the address
+	Unassigned    bool           // the owner only answers ARP or NDP; requires Translated, and excludes Secondary
+	Beside        netip.Addr     // an address of this host, whose interface is used if no subnet contains IP
+	InterfaceKey  string         // the setting for Interface in messages; empty means cluster.addresses.interface
 	Driver        *Driver        // nil means that ARP or NDP moves the address
 
 	// Conditions returns whether this node meets the conditions for the address. It must not block, and may be nil.
@@ -30,6 +33,7 @@ type Conditions struct {
 	Failure string // why a condition has failed; the owner must give up the address
 	Unknown bool   // a first result is missing; an owner keeps the address, but no other node takes it
 	Penalty uint16 // the sum for the failed conditions that only lower the node's preference
+	Proven  bool   // the penalty is known to be this node's own, so a move needs no delay
 }
 
 // canDrain reports whether the previous owner can serve its connections after a move.
@@ -45,7 +49,10 @@ func (a *Address) ips() []netip.Addr { return append([]netip.Addr{a.IP}, a.Secon
 
 // group returns the address and its secondary addresses as separate entries.
 func (a *Address) group() []Address {
-	all := []Address{{IP: a.IP, Subnets: a.Subnets, Interface: a.Interface, Driver: a.Driver}}
+	all := []Address{{
+		IP: a.IP, Subnets: a.Subnets, Interface: a.Interface, Driver: a.Driver, Unassigned: a.Unassigned, Beside: a.Beside,
+		InterfaceKey: a.InterfaceKey,
+	}}
 	for _, ip := range a.Secondary {
 		all = append(all, Address{IP: ip, Subnets: a.Subnets, Driver: a.Driver, fallback: a.Interface})
 	}
@@ -200,6 +207,9 @@ func (e *Elector) adopt(m AddressState, state kernelState, now time.Time) {
 	if a.Driver != nil {
 		e.calls[a.IP] = &driverCalls{Address: a.Address, unreleased: m.Unreleased || state != stateNone}
 		a.acquisition.pendingSince = trueSince(time.Time{}, m.Pending || !m.Owner, now)
+	}
+	if a.Unassigned {
+		state = adoptedState(m, state)
 	}
 	switch state {
 	case stateNone:

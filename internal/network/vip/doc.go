@@ -33,6 +33,11 @@
 // that loses an address, as planned or not, keeps its sessions (drain.go). The new owner forwards their packets, and
 // resets nothing while a former owner may still return (formerowners.go).
 //
+// # Unassigned addresses
+//
+// If another program translates all traffic for an address, the owner only answers ARP and NDP for it (responder.go). Its
+// sessions outlive the process (unassigned.go).
+//
 // # Drivers
 //
 // In a network that ignores ARP, a Driver moves the address. The elected node's claim is pending until its driver has

@@ -28,13 +28,14 @@ const unheardOwner = "an unreachable node"
 
 // drain is the state of the sessions that this node keeps for an address that it does not own.
 type drain struct {
-	began     time.Time // zero if there is no drain
-	suspended bool      // this host does not have the address, so the sessions get no packets
-	loaded    time.Time // of the last Drain action
-	ownerMAC  macAddr   // in that action
-	owner     string    // empty while no owner is known
-	probed    time.Time // of the last probe with drainMark
-	confirmed time.Time // of the last probe with forwardMark
+	began      time.Time // zero if there is no drain
+	suspended  bool      // this host does not have the address, so the sessions get no packets
+	unattended bool      // this process is ending, and the kernel continues the drain
+	loaded     time.Time // of the last Drain action
+	ownerMAC   macAddr   // in that action
+	owner      string    // empty while no owner is known
+	probed     time.Time // of the last probe with drainMark
+	confirmed  time.Time // of the last probe with forwardMark
 
 	vacant   time.Time // since when no owner is known, or zero
 	cutOff   time.Time // since when this node cannot receive what the owner forwards, or zero
@@ -51,8 +52,8 @@ type drain struct {
 
 func (d *drain) active() bool { return !d.began.IsZero() }
 
-// serving reports whether the sessions get packets.
-func (d *drain) serving() bool { return d.active() && !d.suspended }
+// serving reports whether this process lets the sessions get packets.
+func (d *drain) serving() bool { return d.active() && !d.suspended && !d.unattended }
 
 // suspend removes an address after a fault, but keeps its sessions.
 func (e *Elector) suspend(a *address, event Event, now time.Time) {
@@ -98,6 +99,9 @@ func (e *Elector) maintainDrain(a *address, now time.Time) {
 		name = unheardOwner
 	}
 	d.owner = name
+	if a.drainsInKernel() { // it has no lease and no rules, and ends only with its sessions
+		return
+	}
 	d.vacant = trueSince(d.vacant, d.owner == "", now)
 	d.cutOff = trueSince(d.cutOff, unreachable, now)
 	d.ignored = trueSince(d.ignored, exclusive, now)

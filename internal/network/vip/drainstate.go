@@ -108,6 +108,10 @@ func (n *interfaces) prepare(a Address) (err error) {
 }
 
 func (n *interfaces) resume(a Address) kernelState {
+	if a.Unassigned && n.tables[tableOf(a.IP)] {
+		n.setDrain(a, drainState{table: n.tableFor(a)})
+		return stateForwarding
+	}
 	present, leased := n.has(a.IP)
 	_, l := n.drainOf(a)
 	if !present || !leased || l == nil {
@@ -161,6 +165,7 @@ func (n *interfaces) forward(a Address, f forwarding) (err error) {
 			err = errors.Join(err, n.removeRules(b))
 			continue
 		}
+		part.remoteOnly = a.Unassigned
 		own, failure := n.ownConnections(b.IP, a.Translated, part)
 		table := n.tableFor(b)
 		n.setDrain(b, drainState{table: table, unchecked: true})
@@ -201,6 +206,9 @@ func (n *interfaces) removeRules(a Address) error {
 
 // drain moves the addresses to the loopback interface. That stops NDP replies for them, but not ARP replies.
 func (n *interfaces) drain(a Address, owner forwarding, lease time.Duration) error {
+	if a.Unassigned {
+		return n.release(a)
+	}
 	_, first := n.drainOf(a)
 	for _, b := range a.group() {
 		_, l := n.drainOf(b)
@@ -210,7 +218,7 @@ func (n *interfaces) drain(a Address, owner forwarding, lease time.Duration) err
 		part := owner.part(b.IP, l.Index == first.Index)
 		var own []Flow
 		if !part.empty() { // only clients on this host depend on these calls, so their errors do not end the drain
-			own, _ = n.ownConnections(b.IP, false, part)
+			own, _ = n.ownConnections(b.IP, a.Translated, part)
 			_ = n.acceptLocal()
 		}
 		table := n.tableFor(b)
@@ -280,5 +288,6 @@ func (n *interfaces) sawForwarded(a Address, other macAddr) (found bool, err err
 }
 
 func (n *interfaces) release(a Address) error {
+	n.responder.stop(a.IP)
 	return errors.Join(n.remove(a, func(int) bool { return true }), n.removeRules(a))
 }

@@ -168,7 +168,7 @@ func (e *Elector) claim(now time.Time) {
 			e.takeOver(a, now) // the previous owner keeps serving until it sees this
 			continue
 		}
-		if owner != nil || !e.status.Ready || e.listening(a, now) || e.ownerUnreachable(a, now) {
+		if owner != nil || !e.status.Ready || e.listening(a, now) || e.ownerUnreachable(a, now) || e.ownerUpgrading(a, now) {
 			a.freeSince = time.Time{}
 			e.want(a, false, now)
 			continue

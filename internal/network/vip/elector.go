@@ -204,7 +204,11 @@ func (e *Elector) Set(all []Address, now time.Time) {
 func (e *Elector) reconfigure(a *address, c Address, now time.Time) {
 	before := a.Secondary
 	if slices.Equal(before, c.Secondary) {
+		switched := a.Unassigned != c.Unassigned
 		a.Address = c
+		if switched {
+			e.Relinked(a.IP, now)
+		}
 		return
 	}
 	withholds := a.former.withholds
@@ -297,7 +301,7 @@ func (e *Elector) Tick(now time.Time) {
 	for _, a := range e.addrs {
 		if a.role != Standby {
 			e.maintain(a, now)
-		} else if a.drain.active() {
+		} else if a.drain.active() && !a.drain.unattended {
 			e.maintainDrain(a, now)
 		}
 	}
@@ -402,7 +406,11 @@ func (e *Elector) ReleaseAll(reason string, now time.Time) {
 		if a.drain.suspended {
 			e.emit(Release, a)
 		}
-		e.endDrain(a)
+		if a.drainsInKernel() {
+			a.drain.unattended = true
+		} else {
+			e.endDrain(a)
+		}
 		e.withholdResets(a, false)
 	}
 }

@@ -130,7 +130,7 @@ func (e *Elector) advantage(a *address, p *peer, now time.Time) string {
 	if heldFor(c.connected, cutOffDelay+e.timers.timeout-peerTimeout, now) {
 		return "this node is cut off from the network of the address, and that node is not"
 	}
-	if heldFor(c.fitter, proofDelay, now) {
+	if heldFor(c.fitter, proofDelay, now) || (a.conditions.Proven && !c.fitter.IsZero()) {
 		return "a condition has failed on this node, and that node has a lower penalty"
 	}
 	if !heldFor(c.better, proofDelay, now) {

@@ -24,8 +24,9 @@ const (
 
 // forwarding says which packets the owner of an address forwards. The zero value means none.
 type forwarding struct {
-	previous macAddr        // gets the packets of all other TCP connections that have not begun here; may be zero
-	lists    []*sessionList // a list without a MAC address belongs to previous
+	previous   macAddr        // gets the packets of all other TCP connections that have not begun here; may be zero
+	lists      []*sessionList // a list without a MAC address belongs to previous
+	remoteOnly bool           // the clients on this host are translated here, whichever node owns the address
 }
 
 func (f forwarding) equal(g forwarding) bool {
@@ -187,12 +188,12 @@ func (w forwarder) next() (next forwarding) {
 		return next
 	}
 	for _, p := range a.drainers {
-		if w.mayReturn(p) {
+		if w.hasSessions(p) {
 			next.lists = append(next.lists, f.lists.of(p.name, &a.Address)...)
 		}
 	}
 	p := w.elector.peers[f.previous]
-	if p != nil && !p.owns(a.IP) && w.mayReturn(p) && f.lists.completed(p.name, &a.Address).IsZero() {
+	if p != nil && !p.owns(a.IP) && w.hasSessions(p) && f.lists.completed(p.name, &a.Address).IsZero() {
 		next.previous = p.drainMAC(a.IP)
 	}
 	if next.previous == (macAddr{}) {

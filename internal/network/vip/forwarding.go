@@ -131,7 +131,9 @@ func (r rules) forward(f forwarding, own []Flow) {
 	if r.Contents.Table.Family == nftables.TableFamilyNetdev {
 		base, chain := r.ingressChain("arriving", r.at.Name), r.forwardChain(f, own)
 		r.Rule(base, r.isTo(), goTo(chain))
-		r.serveLocalClients(base, chain)
+		if !f.remoteOnly {
+			r.serveLocalClients(base, chain)
+		}
 	}
 }
 

@@ -34,6 +34,7 @@ type interfaces struct {
 	watched  atomic.Pointer[map[netip.Addr]bool] // the virtual IPs
 	observed chan Observation                    // packets about virtual IPs; dropped when full
 
+	responder   *responder
 	rules       nft.Host
 	resets      *nft.Table          // see resetFilter
 	filtering   atomic.Bool         // the kernel may have that table
@@ -70,6 +71,7 @@ func newInterfaces(o Options) host {
 		assigned: make(map[netip.Addr][]int), sockets: sweep.Lister{States: sweep.Connected}, sweeper: o.Sweeper,
 	}
 	n.rules.Log = o.Log
+	n.responder = newResponder()
 	n.acceptLocal = sync.OnceValue(acceptLocalOnLoopback)
 	name := fmt.Sprintf("weir_resets_%08x", idOf(o.Instance))
 	n.resets = n.rules.Table(nft.Options{Name: name, Backup: name, Families: []nftables.TableFamily{nftables.TableFamilyINet}})
@@ -175,6 +177,9 @@ func (n *interfaces) linkOf(a Address) *link {
 	if a.Driver != nil { // the network routes the address to this host
 		return n.byIndex(loopbackIndex)
 	}
+	if found := n.present[a.Beside]; len(found) > 0 && found[0].LinkIndex != loopbackIndex {
+		return n.byIndex(found[0].LinkIndex)
+	}
 	return nil
 }
 
@@ -217,11 +222,16 @@ func (n *interfaces) usable(a Address) error {
 	defer n.mu.Unlock()
 	l := n.linkOf(a)
 	present, leased := n.find(a.IP)
+	key := cmp.Or(a.InterfaceKey, "cluster.addresses.interface")
 	switch {
+	case l == nil && a.Interface != "":
+		return fmt.Errorf("this host has no interface %s: correct %s", a.Interface, key)
 	case l == nil:
-		return errNoInterface
+		return fmt.Errorf("%w: set %s", errNoInterface, key)
 	case !l.running():
 		return fmt.Errorf("the interface %s is down", l.Name)
+	case a.Unassigned && !slices.ContainsFunc(n.present[a.IP], func(b netlink.Addr) bool { return b.LinkIndex == l.Index }):
+		// The translating program may keep the address on an interface of its own.
 	case present && !leased:
 		return errors.New("this host has it from its network settings or by DHCP: delete it there, or from " +
 			"cluster.addresses")
@@ -280,6 +290,10 @@ func netlinkAddr(ip netip.Addr, lease time.Duration) *netlink.Addr {
 }
 
 func (n *interfaces) assign(a Address, lease time.Duration) error {
+	if a.Unassigned {
+		return n.answer(a, lease)
+	}
+	n.responder.stop(a.IP)
 	n.assigning.Lock()
 	defer n.assigning.Unlock()
 	index, err := n.index(a)
@@ -355,8 +369,7 @@ func (n *interfaces) unassign(ip netip.Addr, from func(index int) bool) []int {
 	return all
 }
 
-var errNoInterface = errors.New("no interface of this host has a network with this address: set " +
-	"cluster.addresses.interface")
+var errNoInterface = errors.New("no interface of this host has a network with this address")
 
 func (n *interfaces) index(a Address) (int, error) {
 	n.mu.Lock()
@@ -510,6 +523,7 @@ func (n *interfaces) lastHeard(name string) time.Time {
 
 func (n *interfaces) close() {
 	n.rules.Close()
+	n.responder.close()
 	n.assigning.Lock()
 	if n.handle != nil {
 		n.handle.Close()

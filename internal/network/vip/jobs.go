@@ -117,7 +117,14 @@ func (m *Manager) announce(a Address) {
 
 func (m *Manager) drain(a Address, owner forwarding) {
 	lease := m.elector.timers.lease + m.chores.load.extension
-	m.enqueue(a.IP, job{work: func() error { return m.host.drain(a, owner, lease) }, finish: func(err error, _ time.Time) {
+	filter := m.resets.pending(a.IP)
+	work := func() error {
+		if a.Unassigned { // packets that this host has forwarded until now would reach a server that resets them
+			await(filter)
+		}
+		return m.host.drain(a, owner, lease)
+	}
+	m.enqueue(a.IP, job{work: work, finish: func(err error, _ time.Time) {
 		m.logError("drain", a, err)
 		if state := m.elector.find(a.IP); err != nil && state != nil {
 			m.elector.endDrain(state)

@@ -231,6 +231,13 @@ func (m *Manager) Set(all []Address, adopt bool, states []AddressState) {
 				"pass them on by nftables", "address", a.IP.String(), "error", err)
 		}
 	}
+	var inUse []netip.Addr
+	if len(before) == 0 || (len(added) > 0 && !m.options.Eligibility().Ready) {
+		var err error
+		if inUse, err = withSessions(m.host, all); err != nil {
+			m.options.Log.Warn("cannot keep the connections that this host carried before weir started", "error", err)
+		}
+	}
 	m.call(func(now time.Time) {
 		m.addrs = all
 		m.elector.Set(all, now)
@@ -248,9 +255,12 @@ func (m *Manager) Set(all []Address, adopt bool, states []AddressState) {
 			maps.DeleteFunc(failing, func(ip netip.Addr, _ bool) bool { return m.elector.find(ip) == nil })
 		}
 		m.updateUsable(now)
+		for _, ip := range inUse {
+			m.elector.resumeDrain(ip, now)
+		}
 		for _, a := range flatten(all) {
 			_, known := before[a.IP]
-			if present, leased := m.host.has(a.IP); present && leased && !known && !m.elector.Has(a.IP) {
+			if present, leased := m.host.has(a.IP); ((present && leased) || m.host.hasRules(a)) && !known && !m.elector.Has(a.IP) {
 				m.release(a, staleTimeout)
 			}
 		}
@@ -355,7 +365,7 @@ func (m *Manager) Detach() {
 	m.whenIdle(func() bool { return true }, func(now time.Time) {
 		m.closing, m.detached = true, true
 		for _, a := range m.addrs {
-			if m.elector.Has(a.IP) {
+			if m.elector.Has(a.IP) && !a.Unassigned {
 				for _, b := range a.group() {
 					m.logError("assign", b, m.host.assign(b, max(replacementLease, m.elector.timers.lease)))
 				}
@@ -466,7 +476,7 @@ func (m *Manager) tick(now time.Time) {
 	if b := m.elector.requests(now); b != nil && len(m.addrs) > 0 {
 		m.options.Send(b)
 	}
-	m.needsHandover.Store(m.elector.NeedsHandover(now))
+	m.needsHandover.Store(m.elector.NeedsHandover(now) || m.sessions.unlisted(now))
 	m.requests.Store(m.elector.ProbeRequests(now))
 }
 
@@ -613,6 +623,9 @@ func (m *Manager) assign(a Action, decided time.Time) {
 	began := time.Now() // the lease starts after this
 	if began.Sub(decided) > decisionTimeout {
 		return // the process was paused, so the elector must decide again
+	}
+	if state := m.elector.find(a.IP); state != nil && state.drainsInKernel() {
+		return // only the owner answers
 	}
 	extension := m.chores.load.extension
 	if m.taking(a.IP) {

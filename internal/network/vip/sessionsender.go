@@ -125,6 +125,9 @@ func (s *sessionSender) accept(a *address, lists map[netip.Addr]*sessionList, no
 		l.udp = slices.DeleteFunc(l.udp, a.drain.isForeign)
 		if now.Sub(a.drain.began) >= sessionGrace { // these clients have connected to another node instead
 			l.tcp = slices.DeleteFunc(l.tcp, func(f Flow) bool { return l.opening[f] })
+			if sent := s.lists[ip]; a.Unassigned && sent != nil { // later connections are from clients on this host
+				l.tcp = slices.DeleteFunc(l.tcp, func(f Flow) bool { return !containsFlow(sent.tcp, f) })
+			}
 		}
 		sessions += l.size()
 		s.replace(l, a.drain.began, now)

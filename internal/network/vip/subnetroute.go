@@ -71,7 +71,7 @@ func (n *interfaces) routeSubnet(a Address, lease time.Duration) error {
 
 // warnIfUnrouted warns if this host could not respond to the neighbors of an address.
 func (n *interfaces) warnIfUnrouted(a Address) {
-	if a.subnet().IsValid() || a.Driver != nil || n.outsideLink(a) == 0 {
+	if a.subnet().IsValid() || a.Driver != nil || a.Unassigned || n.outsideLink(a) == 0 {
 		return
 	}
 	if _, err := netlink.RouteGet(a.IP.AsSlice()); errors.Is(err, syscall.ENETUNREACH) {

@@ -1,6 +1,7 @@
 package vip
 
 import (
+	"errors"
 	"log/slog"
 	"net"
 	"net/netip"
@@ -31,7 +32,7 @@ func TestInterfaceLosesItsAddress(t *testing.T) {
 		{subnetGrace + time.Millisecond, "192.0.2.10", errNoInterface},
 	} {
 		n.subnets.update(n.links, start.Add(tt.after))
-		if got := n.usable(Address{IP: netip.MustParseAddr(tt.ip)}); got != tt.want {
+		if got := n.usable(Address{IP: netip.MustParseAddr(tt.ip)}); !errors.Is(got, tt.want) {
 			t.Errorf("%s after %v: got %v, want %v", tt.ip, tt.after, got, tt.want)
 		}
 	}

@@ -19,6 +19,7 @@ type surroundings struct {
 	witnesses    witnesses
 	neighborhood neighborhood
 	queried      time.Time
+	stopped      map[netip.Addr]*peer // see stoppedHosts
 
 	neighbors     map[string][]netip.Addr // by interface
 	neighborsRead time.Time
@@ -84,6 +85,8 @@ func (s *surroundings) targets(now time.Time) []netip.Addr {
 	}
 	proposed, alone := e.proposals(now), now.Sub(e.lastHeartbeat) >= aloneAfter || e.surveyDue
 	all := append(s.witnesses.round(s.networks, proposed, now), s.neighborhood.round(s.networks, proposed, alone, now)...)
+	s.stopped = s.stoppedHosts(now)
+	all = slices.AppendSeq(all, maps.Keys(s.stopped))
 	slices.SortFunc(all, netip.Addr.Compare)
 	return slices.Compact(all)
 }
@@ -97,6 +100,9 @@ func (s *surroundings) query(ip netip.Addr) {
 			if slices.Contains(s.witnesses.configured, ip) {
 				s.m.logError("send an ARP or NDP query for", Address{IP: ip}, err)
 				s.witnesses.recordError(ip, err, now)
+			}
+			if p := s.stopped[ip]; p != nil && answered {
+				p.hostSeen = now
 			}
 			if answered {
 				s.witnesses.recordReply(ip, now)

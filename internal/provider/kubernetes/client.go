@@ -70,6 +70,9 @@ func New(c *Config) *Client {
 	}
 }
 
+// SetPingInterval makes the client notice a silent server within twice the interval. Call it before the first request.
+func (c *Client) SetPingInterval(d time.Duration) { c.pingInterval = d }
+
 // connect returns the current connection, or loads the credentials for a new one.
 func (c *Client) connect() (*connection, error) {
 	c.mu.Lock()

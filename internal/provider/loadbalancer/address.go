@@ -21,6 +21,17 @@ type Address struct {
 	Translated []Port     `json:"translated,omitempty"` // the ports that kube-proxy serves
 	Ineligible string     `json:"ineligible,omitempty"` // why this node must not announce the address
 	Reluctant  bool       `json:"reluctant,omitempty"`  // other nodes should be preferred
+	Closed     []Port     `json:"closed,omitempty"`     // the ports whose source ranges kube-proxy does not enforce
+	Refused    []Port     `json:"refused,omitempty"`    // the translated ports without endpoints
+	Unassigned bool       `json:"unassigned,omitempty"` // no Service at the address is in proxy mode
+	Node       NodeState  `json:"node,omitzero"`
+}
+
+// NodeState describes the Node that this process runs on.
+type NodeState struct {
+	IP                 netip.Addr `json:"ip"`
+	Leaving            bool       `json:"leaving,omitempty"` // it is cordoned or not ready
+	NetworkUnavailable bool       `json:"networkUnavailable,omitempty"`
 }
 
 // Port is a port of an IP protocol.

@@ -203,10 +203,13 @@ const excludeLabel = "node.kubernetes.io/exclude-from-external-load-balancers"
 
 type node struct {
 	kubernetes.Base
+	Spec   struct{ Unschedulable bool }
 	Status struct {
-		Addresses []struct{ Type, Address string }
+		Addresses  []struct{ Type, Address string }
+		Conditions []struct{ Type, Status string }
 	}
 
+	state    NodeState
 	excluded bool
 	addrs    []netip.Addr // the internal addresses first
 }
@@ -222,6 +225,18 @@ func (n *node) Trim() {
 			}
 		}
 	}
-	n.Status.Addresses = nil
+	if len(n.addrs) > 0 {
+		n.state.IP = n.addrs[0]
+	}
+	n.state.Leaving = n.Spec.Unschedulable
+	for _, c := range n.Status.Conditions {
+		switch {
+		case c.Type == "Ready" && c.Status != "True":
+			n.state.Leaving = true
+		case c.Type == "NetworkUnavailable" && c.Status == "True":
+			n.state.NetworkUnavailable = true
+		}
+	}
+	n.Status.Addresses, n.Status.Conditions = nil, nil
 	n.Base.Trim()
 }

@@ -35,11 +35,14 @@ type sharedAddress struct {
 // translate returns this node's objects for the addresses that are already in the statuses.
 func translate(o *Options, c *cluster, assignments []*assignment) ([]provider.Item, []provider.Refusal) {
 	t := &translator{Options: o, cluster: c, addrs: make(map[netip.Addr]*sharedAddress), items: []provider.Item{}}
-	excluded := t.exclusion()
+	excluded, state := t.exclusion(), t.nodeState()
 	for _, x := range assignments {
 		for _, ip := range x.active {
 			if t.addrs[ip] == nil {
-				t.addrs[ip] = &sharedAddress{Address: Address{IP: ip, Ineligible: excluded}}
+				t.addrs[ip] = &sharedAddress{Address: Address{IP: ip, Ineligible: excluded, Unassigned: true, Node: state}}
+			}
+			if t.proxies(x.service) {
+				t.addrs[ip].Unassigned = false
 			}
 			t.addrs[ip].holders = append(t.addrs[ip].holders, x.service)
 		}
@@ -77,6 +80,15 @@ func (t *translator) exclusion() string {
 	return ""
 }
 
+func (t *translator) nodeState() NodeState {
+	for _, n := range t.nodes {
+		if n.Metadata.Name == t.Node {
+			return n.state
+		}
+	}
+	return NodeState{}
+}
+
 // serve opens the ports of a Service, unless its source ranges cannot be enforced.
 func (t *translator) serve(x *assignment) {
 	allowed, err := x.sourceRanges()
@@ -87,6 +99,9 @@ func (t *translator) serve(x *assignment) {
 	switch {
 	case err != nil:
 		t.refuse(x.service, rangesPath, fmt.Errorf("all clients are refused, because %w", err))
+		for _, ip := range x.active {
+			t.addrs[ip].Closed = append(t.addrs[ip].Closed, portsOf(x.service)...)
+		}
 	case len(x.active) == 0:
 	case proxied:
 		t.proxy(x, allowed)
@@ -97,18 +112,28 @@ func (t *translator) serve(x *assignment) {
 	}
 }
 
+func portsOf(s *service) (all []Port) {
+	for _, p := range s.Spec.Ports {
+		all = append(all, portOf(p.Protocol, p.Port))
+	}
+	return all
+}
+
 // announce leaves the traffic for one address of a Service to kube-proxy.
 func (t *translator) announce(s *service, a *sharedAddress, allowed []netip.Prefix) {
 	// kube-proxy admits all clients of a family that has no range.
 	if len(allowed) == 0 || slices.ContainsFunc(allowed, func(p netip.Prefix) bool { return p.Addr().Is4() == a.IP.Is4() }) {
-		for _, p := range s.Spec.Ports {
-			a.Translated = append(a.Translated, portOf(p.Protocol, p.Port))
-		}
+		a.Translated = append(a.Translated, portsOf(s)...)
+	} else {
+		a.Closed = append(a.Closed, portsOf(s)...)
+	}
+	all := t.endpoints(s, familyOf(a.IP))
+	if len(all) == 0 {
+		a.Refused = append(a.Refused, portsOf(s)...)
 	}
 	if !s.isLocal() {
 		return
 	}
-	all := t.endpoints(s, familyOf(a.IP))
 	if len(all) == 0 && len(a.holders) > 1 {
 		return // a stopped Service must not take down the others
 	}

@@ -30,7 +30,7 @@ func TestTranslate(t *testing.T) {
 		{services: "; a has=10.0.0.4; a has=10.9.9.9", has: "in no pool", lacks: "10.0.0.4@"},
 		{services: ".loadBalancerSourceRanges=[10.0.0.0/8,x]", has: "all clients are refused", lacks: "translated"},
 		{services: "mode=proxy " + rangesAnnotation + "=10.0.0.0/8,", has: "all clients are refused", lacks: "entryPoints"},
-		{services: "has=fd00::1 dual=Require .loadBalancerSourceRanges=[10.0.0.0/8]", has: `{"ip":"fd00::1"}`, lacks: "refused"},
+		{services: "has=fd00::1 dual=Require .loadBalancerSourceRanges=[10.0.0.0/8]", has: `{"ip":"fd00::1","closed":[{"protocol":6,"number":80}]`, lacks: "are refused"},
 		{services: local + "; a has=10.0.0.1 port=81" + local, has: `"number":81`, lacks: "ineligible"},
 		{services: "; a has=10.0.0.2" + local, has: "a/s1 has no ready endpoint", lacks: "reluctant"},
 		{services: "mode=proxy", has: "10.1.0.2:8080 weight:1] map[address:10.1.0.3:8080 weight:0]]", lacks: "translated"},

@@ -54,6 +54,8 @@ func TestPlannedChangesKeepServiceConnections(t *testing.T) {
 	}
 
 	during("a joining node", func() { s.startWeir(defaultPools, b, c) })
+	checkRollingReplacement(s)
+	moveTo(a)
 	during("an upgrade", a.upgradeWeir)
 	during("a new pool", func() {
 		settings := strings.Replace(defaultPools, "lan:", "more: { addresses: [ 10.99.0.20 ] }, lan:", 1)
@@ -74,10 +76,11 @@ func TestPlannedChangesKeepServiceConnections(t *testing.T) {
 	s.client.awaitServer("udp", announced, "pod")
 
 	owner := awaitOwners(s.nodes, announced)[0]
-	end := s.client.keepBusy("a stop", announced)
+	end := s.client.keepBusy("the stop of a cordoned Node", announced)
+	s.api.do(http.MethodPatch, "/api/v1/nodes/"+owner.name, "spec: { unschedulable: true }")
+	awaitOwners(s.others(owner), announced)
 	owner.weir.Signal(syscall.SIGTERM)
 	await(t, "the stop waits", func() bool { return strings.Contains(owner.weir.Log(), `kube-proxy carries" connections=`) })
-	awaitOwners(s.others(owner), announced)
 	s.client.awaitServer("tcp", announced, "pod")
 	end()
 	owner.awaitExit()

@@ -69,18 +69,23 @@ func (c *client) expectClosed(ip string, port int) {
 	}
 }
 
-// keepBusy opens ten connections to each address, and exchanges data on them until end is called. A lost connection
-// fails the test.
-func (c *client) keepBusy(during string, addrs ...string) (end func()) {
+// open opens ten connections to each address.
+func (c *client) open(addrs ...string) (conns []net.Conn) {
 	c.t.Helper()
-	var conns []net.Conn
 	for i := range 10 * len(addrs) {
 		conn, _, err := c.connect("tcp", hostPort(addrs[i/10], 80), soon)
 		if err != nil {
-			c.t.Fatalf("before %s: %v", during, err)
+			c.t.Fatal(err)
 		}
 		conns = append(conns, conn)
 	}
+	return conns
+}
+
+// keepBusy exchanges data on the connections of open until end is called. A lost connection fails the test.
+func (c *client) keepBusy(during string, addrs ...string) (end func()) {
+	c.t.Helper()
+	conns := c.open(addrs...)
 	check := func() {
 		for i := 0; i < len(conns) && !c.t.Failed(); i++ {
 			if err := echo(conns[i]); err != nil {

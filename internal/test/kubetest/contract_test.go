@@ -21,10 +21,12 @@ func TestServiceContract(t *testing.T) {
 	s.api.do(http.MethodPatch, servicePath("shop/adopted")+"/status", "status: { loadBalancer: { ingress: [ { ip: 10.99.0.77 } ] } }")
 	s.api.createEndpoints("shop/adopted", "IPv4", s.pod.endpoint())
 	passwords := "passwordDirectory: " + filepath.Dir(writeFile(t, "shop.redis", "secret")) + ", "
-	s.startWeir(passwords+strings.Replace(defaultPools, "lan:", "one: { addresses: [ 10.99.0.20 ], autoAssign: false }, lan:", 1), s.nodes...)
+	const more = "one: { addresses: [ 10.99.0.20 ], autoAssign: false }, outside: { addresses: [ 10.97.0.1 ], autoAssign: false }, "
+	s.startWeir(passwords+strings.Replace(defaultPools, "lan:", more+"lan:", 1), s.nodes...)
 	s.client.awaitServer("tcp", "10.99.0.77", "pod")
 	for _, check := range []func(*site){
 		checkDualStack, checkLocalPolicy, checkSourceRanges, checkProxyMode, checkDatabaseRole, checkProblems, checkIPVS, checkClosedPorts,
+		checkUnassigned, checkOutsideSubnet, checkNoEndpoints, checkChangeOfMode, checkImpairedNodes,
 	} {
 		check(s)
 	}
@@ -131,12 +133,14 @@ func checkIPVS(s *site) {
 	n := s.nodes[0]
 	n.run("ip link add kube-ipvs0 type bridge")
 	n.run("ip address add 10.99.0.99/32 dev kube-ipvs0")
-	s.expose("shop/ipvs", "", "loadBalancerIP: 10.99.0.99")
-	n.awaitProblem("kube-proxy runs in IPVS mode")
+	n.run("sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2")
+	ip := s.expose("shop/ipvs", "", "loadBalancerIP: 10.99.0.99", s.pod.endpoint())
+	s.move(ip, n)
+	s.client.awaitServer("tcp", ip, "pod")
 }
 
 func checkClosedPorts(s *site) {
-	const key, ssh = "shop/dual-vip", 22
+	const key, ssh = "shop/dual-proxy", 22
 	n := s.nodes[0] // in iptables mode, node ports are open on all local addresses
 	weirtest.ServeAt(n.T(s.t), fmt.Sprint(":", ssh), weirtest.Who("the node's server"))
 	service := s.api.service(key)

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
@@ -39,9 +38,12 @@ func TestServicesWithBGP(t *testing.T) {
 	file := writeFile(t, "bird.conf", config)
 	s.client.run("sysctl -w net.ipv4.fib_multipath_hash_policy=1")
 	s.client.Start("bird", []string{"-f", "-c", file, "-s", filepath.Join(t.TempDir(), "ctl")}, nil, started).RaisePriority()
-	for _, n := range s.nodes {
+	start := func(n *host) {
 		n.startWeir(s.config(n, "onNode: true, pools: { routed: { protocol: bgp, addresses: [ 192.0.2.0/28 ] } }") +
 			fmt.Sprintf("bgp: { as: 64512, peers: [ { address: %s, as: 64500 } ] }", s.client.Addr))
+	}
+	for _, n := range s.nodes {
+		start(n)
 	}
 	awaitRoute := func(ip string, via ...*host) {
 		t.Helper()
@@ -70,7 +72,21 @@ func TestServicesWithBGP(t *testing.T) {
 		})
 	}
 
-	end := s.client.keepBusy("another Service's change, or an upgrade", announced, proxied)
+	end := s.client.keepBusy("a rolling replacement", announced, announced, announced, announced)
+	for _, n := range s.nodes {
+		n.stopWeir()
+		awaitRoute(announced, s.others(n)...)
+		start(n)
+		awaitRoute(announced, a, b, c)
+	}
+	c.stopWeir()
+	c.kubeProxy.Kill()
+	start(c)
+	awaitRoute(proxied, a, b, c)
+	awaitRoute(announced, a, b)
+	end()
+
+	end = s.client.keepBusy("another Service's change, or an upgrade", announced, proxied)
 	local := s.expose("shop/local", "", "externalTrafficPolicy: Local", a.endpoint(), b.endpoint())
 	awaitRoute(local, a, b)
 	s.api.setEndpoints("shop/local", a.terminatingEndpoint(), b.endpoint())
@@ -81,14 +97,10 @@ func TestServicesWithBGP(t *testing.T) {
 	a.upgradeWeir()
 	end()
 
-	end = s.client.keepBusy("a stop", announced, announced, announced)
-	c.weir.Signal(syscall.SIGTERM)
-	awaitRoute(announced, a, b)
-	end()
-	c.awaitExit()
+	c.stopWeir()
 	s.client.awaitServer("udp", announced, "pod")
 	s.client.awaitServer("udp", proxied, "pod") // an earlier flow would have delayed the stop
-	if routes := c.run("ip route show table local"); strings.Contains(routes, announced) {
+	if routes := c.run("ip route show table local"); strings.Contains(routes, proxied) {
 		t.Errorf("the local routes outlive weir:\n%s", routes)
 	}
 }

@@ -33,11 +33,14 @@ type site struct {
 // host responds with its name at podPort, and may run weir.
 type host struct {
 	*weirtest.Host
-	t      testing.TB
-	name   string
-	addr6  string
-	server *weirtest.Backend
-	weir   *weirtest.UpgradableWeir
+	t         testing.TB
+	site      *site
+	name      string
+	mac       string
+	kubeProxy *weirtest.Process
+	addr6     string
+	server    *weirtest.Backend
+	weir      *weirtest.UpgradableWeir
 }
 
 // newHosts returns a site without Kubernetes, and the host for its API server.
@@ -60,17 +63,18 @@ func newSite(t testing.TB) *site {
 		s.api.do(http.MethodPost, "/api/v1/nodes", fmt.Sprintf(`
 metadata: { name: %s }
 status: { addresses: [ { type: InternalIP, address: %s }, { type: InternalIP, address: %q } ] }`, n.name, n.Addr, n.addr6))
-		proxy := n.Start(programs+"kube-proxy", []string{
+		n.kubeProxy = n.Start(programs+"kube-proxy", []string{
 			"--kubeconfig=" + writeFile(t, "kubeconfig", kubeconfig), "--hostname-override=" + n.name, "--proxy-mode=" + mode,
 			"--conntrack-max-per-core=0", "--conntrack-tcp-timeout-established=0", "--conntrack-tcp-timeout-close-wait=0",
 		}, []string{"PATH=/usr/sbin:/usr/bin:/sbin:/bin"}, started)
-		t.Cleanup(proxy.Kill)
+		t.Cleanup(n.kubeProxy.Kill)
 	}
 	return s
 }
 
 func (s *site) addHost(name string) *host {
-	h := &host{Host: s.network.Host(), t: s.t, name: name}
+	h := &host{Host: s.network.Host(), t: s.t, site: s, name: name}
+	h.mac = strings.Fields(h.run("ip -brief link show eth0"))[2]
 	h.addr6 = fmt.Sprintf("fd00:99::%d", h.Addr.As4()[3])
 	h.run("ip address add " + h.addr6 + "/64 dev eth0 nodad")
 	h.server = h.Serve(podPort, weirtest.Who(name))
@@ -155,29 +159,6 @@ func (s *site) awaitKubeProxies(ip string) {
 			return strings.Contains(string(out), ip+" ")
 		})
 	}
-}
-
-// awaitOwners waits until each address is on the interface of exactly one of some nodes, and returns these nodes.
-func awaitOwners(nodes []*host, addrs ...string) (owners []*host) {
-	t := nodes[0].t
-	t.Helper()
-	weirtest.Await(t, soon, func() string {
-		assigned := make(map[*host]string)
-		for _, n := range nodes {
-			assigned[n] = n.run("ip -brief address show eth0")
-		}
-		owners = nil
-		for _, ip := range addrs {
-			lacks := func(n *host) bool { return !strings.Contains(assigned[n], " "+ip+"/") }
-			found := slices.DeleteFunc(slices.Clone(nodes), lacks)
-			if len(found) != 1 {
-				return fmt.Sprintf("%s is on %d nodes", ip, len(found))
-			}
-			owners = append(owners, found[0])
-		}
-		return ""
-	})
-	return owners
 }
 
 func (s *site) awaitOwner(ip string, want *host) {

@@ -39,9 +39,10 @@ type Announcer struct {
 }
 
 // New returns an announcer. stale returns why this node's configuration is too old to attract clients, or "". replicate
-// reports whether the other nodes know the flows that they would take over, and must be safe on any goroutine.
+// reports whether the other nodes know the flows that they would take over, and servicesCurrent whether the Kubernetes
+// Services are up to date. Both must be safe on any goroutine.
 func New(loop *control.Loop, t *topology.Topology, n *node.Node, stale func() string,
-	replicate func(time.Time) bool, sweeper *sweep.Sweeper, keeper vip.Keeper) *Announcer {
+	replicate func(time.Time) bool, sweeper *sweep.Sweeper, keeper vip.Keeper, servicesCurrent func() bool) *Announcer {
 	a := &Announcer{
 		loop: loop, log: loop.Log, topology: t, node: n, stale: stale, replicate: replicate, sweeper: sweeper,
 		keeper: keeper,
@@ -52,6 +53,7 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, stale func() st
 	a.rings = newRings(loop, t, n)
 	a.virtual.bursts = newBursts(loop)
 	a.provided.loop, a.provided.sweeper = loop, sweeper
+	a.provided.health = &nodeHealth{loop: loop, topology: t, node: n, current: servicesCurrent}
 	a.flows = &flowLists{loop: loop, topology: t, node: n, received: make(map[string]*receivedFlows)}
 	n.Subscribe(node.Subscriber{Heartbeat: a.receiveHeartbeat, Update: a.flows.handleUpdate, Closing: a.stopManager})
 	return a

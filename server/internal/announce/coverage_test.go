@@ -167,7 +167,7 @@ func TestEligibilityDuringAnUpgrade(t *testing.T) {
 func newAnnouncer(inherited bool) *Announcer {
 	loop := control.NewLoop(slog.New(slog.DiscardHandler), inherited)
 	topo := topology.New(loop)
-	return New(loop, topo, node.New(loop, topo, "test"), func() string { return "" }, nil, nil, nil)
+	return New(loop, topo, node.New(loop, topo, "test"), func() string { return "" }, nil, nil, nil, nil)
 }
 
 // start returns an announcer whose topology runs a configuration until the test ends. It announces nothing.

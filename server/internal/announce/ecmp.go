@@ -96,7 +96,7 @@ func (r *rings) detach() {
 	clear(r.running)
 }
 
-// leave waits until this node has left all rings.
+// leave waits until this process has left all rings.
 func (r *rings) leave() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -105,7 +105,7 @@ func (r *rings) leave() {
 	}
 	var left []<-chan struct{}
 	for _, ring := range r.running {
-		left = append(left, ring.Leave())
+		left = append(left, ring.Stop())
 	}
 	for _, done := range left {
 		<-done
@@ -160,10 +160,12 @@ func ringSettings(t *topology.Topology) map[string]ecmp.Settings {
 			continue
 		}
 		foreign := func(a netip.Addr) bool { return a.IsValid() && a.Is4() != router.Is4() }
+		assigned := func(a netip.Addr) bool { return foreign(a) || !t.Plan().Provided.Addresses[a].Unassigned }
 		all[ipVersion(router)] = ecmp.Settings{
 			Router: router, Patience: max(minPatience, detectionTime(c, peer)),
-			Addrs:     slices.DeleteFunc(plan.AnnouncedAddrs(c), foreign),
-			Stateless: slices.DeleteFunc(statelessPorts(t), func(p ecmp.Ports) bool { return foreign(p.Addr) }),
+			Addrs:      slices.DeleteFunc(plan.AnnouncedAddrs(c), foreign),
+			Unassigned: slices.DeleteFunc(plan.AnnouncedAddrs(c), assigned),
+			Stateless:  slices.DeleteFunc(statelessPorts(t), func(p ecmp.Ports) bool { return foreign(p.Addr) }),
 		}
 	}
 	return all

@@ -12,6 +12,7 @@ import (
 	"github.com/weirlb/weir/internal/network/portfilter"
 	"github.com/weirlb/weir/internal/network/sweep"
 	"github.com/weirlb/weir/internal/network/vip"
+	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/problem"
@@ -29,10 +30,12 @@ const (
 type providedAddresses struct {
 	loop    *control.Loop
 	sweeper *sweep.Sweeper
+	health  *nodeHealth
 	changed chan struct{} // nil until run has started
 
-	plan   atomic.Pointer[plan.ProvidedAddresses] // nil until a plan has the provider
-	faults atomic.Pointer[map[netip.Addr]error]   // the last result of the filter
+	plan    atomic.Pointer[plan.ProvidedAddresses] // nil until a plan has the provider
+	faults  atomic.Pointer[map[netip.Addr]error]   // the last result of the filter
+	applied atomic.Pointer[plan.ProvidedAddresses] // the source of that result
 
 	counting bool        // count has started
 	drained  atomic.Bool // count has found no connection
@@ -46,6 +49,7 @@ func (p *providedAddresses) setPlan(next *plan.ProvidedAddresses) {
 	if p.changed == nil {
 		p.changed = make(chan struct{}, 1)
 		p.loop.Go(p.run)
+		p.loop.Every(nodeHealthInterval, p.health.check)
 	}
 	select {
 	case p.changed <- struct{}{}:
@@ -95,7 +99,8 @@ func (p *providedAddresses) maintain(filter *portfilter.Filter, name string) {
 			continue
 		}
 		var addrs []portfilter.Address
-		for _, a := range p.all() {
+		wanted := p.plan.Load()
+		for _, a := range wanted.Addresses {
 			addrs = append(addrs, a.Address)
 		}
 		faults, err := filter.Set(addrs, time.Now())
@@ -104,6 +109,7 @@ func (p *providedAddresses) maintain(filter *portfilter.Filter, name string) {
 		}
 		failing = err != nil
 		p.faults.Store(&faults)
+		p.applied.Store(wanted)
 		p.loop.Wake()
 	}
 }
@@ -114,6 +120,17 @@ func (p *providedAddresses) wait() {
 	case <-time.After(filterCheckInterval):
 	case <-p.loop.Context().Done():
 	}
+}
+
+// awaitsFilter reports whether an unassigned address is about to be assigned, and is not filtered yet.
+func (p *providedAddresses) awaitsFilter() bool {
+	applied := p.applied.Load()
+	for ip, a := range p.all() {
+		if applied != nil && applied.Addresses[ip].Unassigned && !a.Unassigned {
+			return true
+		}
+	}
+	return false
 }
 
 // fault returns the filter's result for an address.
@@ -128,12 +145,10 @@ func (p *providedAddresses) fault(ip netip.Addr) (known bool, err error) {
 func (p *providedAddresses) conditions(ip netip.Addr) vip.Conditions {
 	a := p.all()[ip]
 	known, err := p.fault(ip)
-	c := vip.Conditions{Failure: a.Ineligible, Unknown: !known}
+	penalty, compared := p.health.penalty(a)
+	c := vip.Conditions{Failure: a.Ineligible, Unknown: !known || !compared, Penalty: uint16(penalty), Proven: true}
 	if err != nil {
 		c.Failure = err.Error()
-	}
-	if a.Reluctant {
-		c.Penalty = 1
 	}
 	return c
 }
@@ -162,8 +177,10 @@ func (p *providedAddresses) restrict(routes map[netip.Addr]bgp.Preference) map[n
 		switch c := p.conditions(ip); {
 		case c.Failure != "" || c.Unknown:
 			delete(routes, ip)
-		case c.Penalty > 0 && preference != bgp.Draining:
+		case c.Penalty > uint16(nodeLeaving) && preference != bgp.Draining:
 			routes[ip] = bgp.Backup
+		case c.Penalty > 0 && preference == bgp.Normal:
+			routes[ip] = bgp.Degraded
 		}
 	}
 	return routes
@@ -184,6 +201,7 @@ func (a *Announcer) Pending() []string {
 
 // diagnose reports the addresses that this host cannot serve.
 func (p *providedAddresses) diagnose(l *problem.List) {
+	p.health.diagnose(l)
 	for ip := range p.all() {
 		if _, err := p.fault(ip); err != nil {
 			l.Add(problem.AddressUnusable, "address "+ip.String(), err.Error())
@@ -219,6 +237,18 @@ func (a *Announcer) AwaitsServices(now time.Time) bool {
 	return a.OwnsVirtualIP() || p.awaitsConnections()
 }
 
+// Attracts reports whether clients still reach the entrypoint of a Service on a stopping node.
+func (a *Announcer) Attracts(entrypoint string, now time.Time) bool {
+	if !objectid.FromLoadBalancer(entrypoint) {
+		return false
+	}
+	ip := a.topology.Plan().Entrypoints[entrypoint].Addrs[0].Addr()
+	if a.provided.all()[ip].Routed {
+		return now.Sub(a.loop.Phase().StopAt) < 2*routeWithdrawal
+	}
+	return a.probeRequests().Owned[ip]
+}
+
 // awaitsConnections must not be called while new clients are still being redirected to other nodes.
 func (p *providedAddresses) awaitsConnections() bool {
 	if !p.counting {
@@ -228,12 +258,13 @@ func (p *providedAddresses) awaitsConnections() bool {
 	return !p.drained.Load()
 }
 
-// count returns when kube-proxy carries no connection that depends on this process.
+// count returns when kube-proxy carries no connection that depends on this process, or on a Node that is leaving.
 func (p *providedAddresses) count() {
 	defer p.drained.Store(true)
 	isHere := func(ip netip.Addr) bool {
 		a := p.all()[ip]
-		return len(a.Translated) > 0 && (a.Routed || p.sweeper.Presence(ip) >= sweep.Shared)
+		endangered := !a.Unassigned || p.plan.Load().Node.Leaving
+		return endangered && len(a.Translated) > 0 && (a.Routed || p.sweeper.Presence(ip) >= sweep.Shared)
 	}
 	for first := true; slices.ContainsFunc(slices.Collect(maps.Keys(p.all())), isHere); first = false {
 		began := time.Now()

@@ -90,7 +90,7 @@ func (a *Announcer) updateManager() {
 		m, v.plan = a.newManager(self), nil
 		a.manager.Store(m)
 	}
-	if m != nil && v.plan != a.topology.Plan() {
+	if m != nil && v.plan != a.topology.Plan() && !a.provided.awaitsFilter() {
 		v.plan = a.topology.Plan()
 		v.notifier.configure(v.plan.AddressConfigs, self.Name, v.inherited.Notified)
 		v.inherited.Notified = nil

@@ -17,11 +17,21 @@ type ProvidedAddresses struct {
 	Filter    string        // the name of their port filter; empty without the provider
 	Grace     time.Duration // how long a shutdown waits for kube-proxy's connections
 	Addresses map[netip.Addr]ProvidedAddress
+	OnNode    bool
+	Node      NodeState // zero without addresses
+}
+
+// NodeState describes the Kubernetes Node that this process runs on.
+type NodeState struct {
+	IP                 netip.Addr
+	Leaving            bool // it is cordoned or not ready
+	NetworkUnavailable bool
 }
 
 // ProvidedAddress is a virtual IP, or a BGP address if it is routed.
 type ProvidedAddress struct {
 	portfilter.Address
+	Pool       string
 	Interface  string
 	Ineligible string // why this node must not announce the address
 	Reluctant  bool   // other nodes should be preferred
@@ -29,8 +39,9 @@ type ProvidedAddress struct {
 
 // Provide adds addresses to a plan that has just been compiled. It takes their local ports from the entrypoints, so the
 // port of a rejected entrypoint stays closed.
-func (p *Plan) Provide(filter string, grace time.Duration, all []ProvidedAddress) {
-	p.Provided = ProvidedAddresses{filter, grace, make(map[netip.Addr]ProvidedAddress, len(all))}
+func (p *Plan) Provide(settings ProvidedAddresses, all []ProvidedAddress) {
+	p.Provided = settings
+	p.Provided.Addresses = make(map[netip.Addr]ProvidedAddress, len(all))
 	if p.BGP != nil {
 		p.BGP = new(*p.BGP)
 		p.BGP.Addresses = slices.Clone(p.BGP.Addresses)
@@ -42,8 +53,10 @@ func (p *Plan) Provide(filter string, grace time.Duration, all []ProvidedAddress
 		if a.Routed {
 			p.BGP.Addresses = append(p.BGP.Addresses, a.IP.String())
 		} else {
-			virtual := vip.Address{IP: a.IP, Interface: a.Interface, Translated: len(a.Translated) > 0}
-			p.VirtualIPs = append(p.VirtualIPs, virtual)
+			p.VirtualIPs = append(p.VirtualIPs, vip.Address{
+				IP: a.IP, Interface: a.Interface, InterfaceKey: "pools." + a.Pool + ".interface", Beside: settings.Node.IP,
+				Translated: a.Unassigned || len(a.Translated) > 0, Unassigned: a.Unassigned,
+			})
 		}
 	}
 }

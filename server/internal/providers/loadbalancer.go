@@ -46,8 +46,19 @@ func (m *Manager) loadBalancerPlan(cfg *config.Config) providerPlan {
 	settings := loadBalancerSettings{c.Endpoint, o.Class, o.Node, c, o.MaxLayer2, o.MaxBGP}
 	return kubernetesPlan(objectid.LoadBalancer, settings, c.API(),
 		func(ctx context.Context, api *kubernetes.Config, emit emitFunc) {
-			loadbalancer.Run(ctx, kubernetes.New(api), o, emit)
+			client := kubernetes.New(api)
+			client.SetPingInterval(servicePingInterval)
+			loadbalancer.Run(ctx, client, o, emit)
 		})
+}
+
+// servicePingInterval is short, because a node with a stale view must give up its addresses.
+const servicePingInterval = 3 * time.Second
+
+// ServicesCurrent reports whether the provider for Services has contact with the API server. It is safe on any goroutine.
+func (m *Manager) ServicesCurrent() bool {
+	r := m.Latest().of(objectid.LoadBalancer)
+	return r.settled() && r.err == nil
 }
 
 func nodeName(cfg *config.Config) string {
@@ -85,7 +96,10 @@ func provideAddresses(p *plan.Plan, cfg *config.Config, objects []*config.Provid
 	if !cfg.HasServicePools() {
 		return
 	}
-	options := loadBalancerOptions(cfg)
+	c, options := cfg.Providers.KubernetesService, loadBalancerOptions(cfg)
+	settings := plan.ProvidedAddresses{
+		Filter: "weir_services_" + provider.Normalized(options.Class), Grace: time.Duration(c.GraceTimeOut), OnNode: c.OnNode,
+	}
 	var all []plan.ProvidedAddress
 	for _, o := range objects {
 		if !loadbalancer.IsAddress(o.Path) {
@@ -96,15 +110,22 @@ func provideAddresses(p *plan.Plan, cfg *config.Config, objects []*config.Provid
 		if !ok || pool == nil || (pool.BGP && p.BGP == nil) {
 			continue
 		}
-		filtered := portfilter.Address{IP: a.IP, Routed: pool.BGP}
-		for _, port := range a.Translated {
-			filtered.Translated = append(filtered.Translated, portfilter.Port(port))
+		filtered := portfilter.Address{
+			IP: a.IP, Routed: pool.BGP, Unassigned: a.Unassigned,
+			Translated: filterPorts(a.Translated), Closed: filterPorts(a.Closed), Refused: filterPorts(a.Refused),
 		}
+		settings.Node = plan.NodeState(a.Node)
 		all = append(all, plan.ProvidedAddress{
-			Address: filtered, Interface: pool.Interface, Ineligible: a.Ineligible, Reluctant: a.Reluctant,
+			Address: filtered, Pool: pool.Name, Interface: pool.Interface, Ineligible: a.Ineligible, Reluctant: a.Reluctant,
 		})
 	}
 	slices.SortFunc(all, func(a, b plan.ProvidedAddress) int { return a.IP.Compare(b.IP) })
-	grace := time.Duration(cfg.Providers.KubernetesService.GraceTimeOut)
-	p.Provide("weir_services_"+provider.Normalized(options.Class), grace, all)
+	p.Provide(settings, all)
+}
+
+func filterPorts(ports []loadbalancer.Port) (all []portfilter.Port) {
+	for _, port := range ports {
+		all = append(all, portfilter.Port(port))
+	}
+	return all
 }

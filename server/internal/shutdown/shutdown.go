@@ -140,7 +140,7 @@ func (s *Shutdown) Tick(now time.Time) {
 	s.tickedAt = now
 	closed, forced := true, true
 	for _, g := range s.stages {
-		if !g.closed && !now.Before(g.closeAt) && !s.announce.AwaitsMove(now) {
+		if !g.closed && !now.Before(g.closeAt) && !s.announce.AwaitsMove(now) && !s.staysOpen(g, now) {
 			g.closed = true
 			g.entrypoint.Close() // first, so that reconnecting clients are refused instead of accepted and closed
 			s.retire(g, now)
@@ -172,6 +172,12 @@ func (s *Shutdown) Tick(now time.Time) {
 	if idle || (forced && !s.topology.Drains().InProgress()) {
 		s.loop.Exit()
 	}
+}
+
+// staysOpen reports whether an entrypoint would refuse clients that cannot go elsewhere, while the process waits anyway.
+func (s *Shutdown) staysOpen(g *entrypointStop, now time.Time) bool {
+	return now.Before(g.forceCloseAt) && s.announce.Attracts(g.name, now) &&
+		(s.topology.OpenConnections() > 0 || s.announce.AwaitsServices(now))
 }
 
 // owesResets reports whether a replaced process has lost connections in the last minute whose servers it has not
