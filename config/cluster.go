@@ -163,12 +163,14 @@ type ClusterAddress struct {
 	With      []string `yaml:"with" secret:"no" doc:"Additional virtual IPs that always stay on the same node as address, such as the servers' gateway address."`
 	Interface string   `yaml:"interface" secret:"no" doc:"Network interface for the virtual IP. Default: the interface whose subnet contains the address, or else lo if the address has a driver."`
 	Prefer    []string `yaml:"prefer" secret:"no" doc:"Names of the nodes that should have the virtual IP, in order of preference. Default: the virtual IPs are spread over the nodes that are ready."`
-	Preempt   bool     `yaml:"preempt" doc:"Moves the virtual IP back to a preferred node, or to a node that lacks its share of the virtual IPs, ten seconds after that node is ready. By default the virtual IP stays, because sessions that outlast a move depend on both nodes."`
+	Preempt   bool     `yaml:"preempt" doc:"Moves the virtual IP back to a preferred node, or to a node that lacks its share of the virtual IPs, once that node has been ready for preemptDelay. By default the virtual IP stays, because sessions that outlast a move depend on both nodes."`
 
 	Driver *AddressDriver     `yaml:"driver" doc:"Moves the virtual IP in a network that ignores ARP, such as a public cloud. A node counts as the owner once its driver has succeeded."`
 	Track  []AddressCondition `yaml:"track" doc:"Conditions that a node must all meet to have the virtual IP. If no node meets them, no node has it. A condition with a penalty only lowers the node's preference."`
 
 	Notify []AddressNotification `yaml:"notify" json:",omitzero" doc:"Commands that run once for each change of this node's state for the virtual IP. Their results do not affect the address."`
+
+	PreemptDelay Duration `yaml:"preemptDelay" json:",omitzero" min:"0s" max:"1h" doc:"With preempt, how long a node must be ready before the owner hands the virtual IP over. 0 means ten seconds, and at most two such moves in three minutes."`
 }
 
 // IP returns Address without its prefix length.

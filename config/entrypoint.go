@@ -126,6 +126,8 @@ type Transport struct {
 	KeepAliveMaxTime     Duration           `yaml:"keepAliveMaxTime" min:"0s" kernel:"yes" doc:"Age after which weir closes a client's HTTP connection with the next request. Each connection gets a random 80 to 100% of this value. 0 means no limit."`
 	MaxConnectionAge     Duration           `yaml:"maxConnectionAge" min:"0s" kernel:"offload" doc:"Age at which weir closes a client's TCP, HTTP or WebSocket connection, even if it is busy. Requests in flight may finish. Each connection gets a random 80 to 100% of this value, so that clients do not all reconnect together. 0 means no limit."`
 	LifeCycle            LifeCycle          `yaml:"lifeCycle" kernel:"yes" doc:"Timing of a graceful shutdown."`
+
+	RequireData bool `yaml:"requireData" json:",omitzero" kernel:"offload" doc:"Closes a connection whose client sends nothing within sniffTimeout. By default, a TCP router without TLS gets that connection."`
 }
 
 func (t *Transport) setDefaults() {
@@ -271,6 +273,7 @@ var tcpKeys = map[string]string{
 	"maxConnections":                 "write udp.maxSessions",
 	"keepConnections":                "",
 	"whenFull":                       "",
+	"transport.requireData":          "",
 	"transport.sniffTimeout":         "",
 	"transport.idleTimeout":          "write udp.timeout",
 	"transport.respondingTimeouts":   "",

@@ -57,6 +57,10 @@ type HealthCheck struct {
 	ExpectWithin int `yaml:"expectWithin" json:",omitzero" min:"0" max:"65536" provider:"yes" doc:"Number of bytes at the start of a response, or of its HTTP body, in which expect and regex must match. For the types tcp, tls and http. 0 means 64 KiB."`
 
 	Strict bool `yaml:"strict" json:",omitzero" provider:"yes" doc:"Fails a postgres or mysql check without role and query if the server is full or rejects the user. For mysql, a rejected login counts only if user is set."`
+
+	HTTPVersion      string `yaml:"httpVersion" json:",omitzero" enum:"HTTP/1.0|HTTP/1.1" provider:"yes" doc:"Version of the request of an http check, which then uses no ALPN. Default: HTTP/1.1, or HTTP/2 if the server requires it."`
+	NoDefaultHeaders bool   `yaml:"noDefaultHeaders" json:",omitzero" provider:"yes" doc:"Omits User-Agent, Accept and Host from an http check, unless headers or hostname sets them."`
+	Conclusive       bool   `yaml:"conclusive" json:",omitzero" provider:"yes" doc:"Applies onUnhealthy and activeStandby as soon as a server is down. By default, a server that is silent or refuses connections keeps its sessions for the detection time."`
 }
 
 // CheckStep is one exchange of a health check.
@@ -350,29 +354,31 @@ var healthTypes = map[string][]string{
 
 // healthKeys lists the keys that apply to some check types only, with those types.
 var healthKeys = map[string][]string{
-	"send":            {"tcp", "tls", "udp"},
-	"expect":          {"tcp", "tls", "udp", "http", "dns"},
-	"expectWithin":    {"tcp", "tls", "http"},
-	"steps":           {"tcp", "tls", "udp"},
-	"tls":             {"tcp", "tls", "http", "grpc", "postgres", "mysql", "redis", "mongodb", "patroni", "dns"},
-	"scheme":          {"http", "grpc", "patroni"},
-	"service":         {"grpc"},
-	"path":            {"http", "patroni", "tftp"},
-	"method":          {"http"},
-	"status":          {"http"},
-	"maxStatus":       {"http"},
-	"strict":          {"postgres", "mysql"},
-	"headers":         {"http"},
-	"followRedirects": {"http"},
-	"hostname":        {"http", "tls", "grpc"},
-	"role":            {"postgres", "mysql", "redis", "mongodb", "patroni"},
-	"passwordEnv":     {"postgres", "mysql", "redis", "radius"},
-	"sentinel":        {"redis"},
-	"user":            {"postgres", "mysql"}, // and redis, with role
-	"pgpassFile":      {"postgres"},
-	"database":        {"postgres"},
-	"query":           {"postgres", "mysql"},
-	"command":         {"command"},
-	"name":            {"dns"},
-	"recordType":      {"dns"},
+	"send":             {"tcp", "tls", "udp"},
+	"expect":           {"tcp", "tls", "udp", "http", "dns"},
+	"expectWithin":     {"tcp", "tls", "http"},
+	"steps":            {"tcp", "tls", "udp"},
+	"tls":              {"tcp", "tls", "http", "grpc", "postgres", "mysql", "redis", "mongodb", "patroni", "dns"},
+	"scheme":           {"http", "grpc", "patroni"},
+	"service":          {"grpc"},
+	"path":             {"http", "patroni", "tftp"},
+	"method":           {"http"},
+	"status":           {"http"},
+	"httpVersion":      {"http"},
+	"noDefaultHeaders": {"http"},
+	"maxStatus":        {"http"},
+	"strict":           {"postgres", "mysql"},
+	"headers":          {"http"},
+	"followRedirects":  {"http"},
+	"hostname":         {"http", "tls", "grpc"},
+	"role":             {"postgres", "mysql", "redis", "mongodb", "patroni"},
+	"passwordEnv":      {"postgres", "mysql", "redis", "radius"},
+	"sentinel":         {"redis"},
+	"user":             {"postgres", "mysql"}, // and redis, with role
+	"pgpassFile":       {"postgres"},
+	"database":         {"postgres"},
+	"query":            {"postgres", "mysql"},
+	"command":          {"command"},
+	"name":             {"dns"},
+	"recordType":       {"dns"},
 }

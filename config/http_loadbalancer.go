@@ -3,6 +3,7 @@ package config
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -191,6 +192,9 @@ func (s *Sticky) check(c *checker, at string) {
 	if strings.ContainsFunc(s.Cookie.Domain, notInCookie) {
 		c.failf(at+".domain", "%q is not a domain", abbreviated(s.Cookie.Domain))
 	}
+	if p := s.Cookie.Plain; p != nil {
+		p.check(c, at+".plain")
+	}
 	if n := len(s.Cookie.Key); n > 0 && n < 16 {
 		c.fail(at+".key", "is shorter than 16 bytes", "create a key with: openssl rand -base64 32")
 	}
@@ -212,6 +216,28 @@ type Cookie struct {
 
 	SecureOverHTTPS bool   `yaml:"secureOverHTTPS" provider:"yes" doc:"Sets the Secure attribute if the client uses HTTPS."`
 	Key             string `yaml:"key" secret:"all" provider:"yes" doc:"Key that signs the cookie, at least 16 bytes long. keyFile takes precedence."`
+
+	Plain *PlainCookie `yaml:"plain" json:",omitzero" provider:"no" doc:"Uses fixed values instead of signed IDs, like HAProxy. Clients can then choose their server. Only for a load balancer."`
+}
+
+// PlainCookie has the settings of a sticky cookie with fixed values.
+type PlainCookie struct {
+	Values  map[string]string `yaml:"values" need:"true" secret:"no" doc:"Value of the cookie for each server, by the server's name."`
+	Mode    string            `yaml:"mode" enum:"insert|indirect|prefix" doc:"insert sets the cookie when the server changes, and removes a cookie with that name from responses. indirect also hides it from servers. prefix puts the value and ~ before the application's own cookie, and removes both from requests."`
+	Private bool              `yaml:"private" doc:"Adds Cache-Control: private to a response in which weir inserts the cookie."`
+}
+
+func (p *PlainCookie) setDefaults() { p.Mode = "insert" }
+
+func (p *PlainCookie) check(c *checker, at string) {
+	if strings.HasSuffix(at, ".weighted.sticky.cookie.plain") {
+		c.fail(at, "has no effect in a weighted service", "move it to a loadBalancer")
+	}
+	for _, name := range slices.Sorted(maps.Keys(p.Values)) {
+		if v := p.Values[name]; v == "" || strings.ContainsFunc(v, notInCookie) || strings.ContainsAny(v, `"\~`) {
+			c.fail(at+".values."+name, fmt.Sprintf("%q is not the value of a cookie", abbreviated(v)), "use letters and digits")
+		}
+	}
 }
 
 func (c *Cookie) setDefaults() { c.Path = "/" }

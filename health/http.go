@@ -38,6 +38,9 @@ type httpProber struct {
 	follow  bool
 	readers *sync.Pool // of *bufio.Reader: reusing the buffers avoids most garbage
 
+	version  string // of HTTP/1
+	omitHost bool
+
 	explain func(status int, body io.Reader) error // replaces the error for a wrong status; may be nil
 	// inspect gets the part of each body that was read; it may be nil.
 	inspect func(body []byte)
@@ -55,6 +58,9 @@ func newHTTP(t target, params Params) (Prober, error) {
 		return nil, err
 	}
 	fields := http.Header{"User-Agent": {"weir"}, "Accept": {"*/*"}}
+	if o.NoDefaultHeaders {
+		clear(fields)
+	}
 	for name, values := range o.Headers {
 		fields[http.CanonicalHeaderKey(name)] = values
 	}
@@ -69,11 +75,16 @@ func newHTTP(t target, params Params) (Prober, error) {
 		if !o.HTTP1 {
 			t.tls.NextProtos = append(t.tls.NextProtos, http2.NextProtoTLS)
 		}
+		if o.Version != "" {
+			t.tls.NextProtos = nil
+		}
 		if t.tls.ServerName == "" {
 			t.tls.ServerName = hostname(o.Host)
 		}
 	}
-	fields["Connection"] = []string{"close"}
+	if o.Version != "HTTP/1.0" {
+		fields["Connection"] = []string{"close"}
+	}
 	var text bytes.Buffer
 	if err := fields.Write(&text); err != nil {
 		return nil, err
@@ -81,12 +92,12 @@ func newHTTP(t target, params Params) (Prober, error) {
 	p := httpProber{
 		target: t, scheme: scheme, host: o.Host, first: httpRequest{method: o.Method, path: o.Path}, fields: text.Bytes(),
 		status: o.Status, highest: max(o.Status, o.MaxStatus), expect: o.Expect, follow: o.FollowRedirects,
-		within:  params.ExpectWithin,
+		within: params.ExpectWithin, version: cmp.Or(o.Version, "HTTP/1.1"), omitHost: o.NoDefaultHeaders && o.Host == "",
 		readers: &sync.Pool{New: func() any { return bufio.NewReader(nil) }},
 	}
 	fields.Del("Connection")
 	p.fields2 = fields
-	p.prior = o.HTTP2 && t.tls == nil
+	p.prior = o.HTTP2 && t.tls == nil && o.Version == ""
 	return p, nil
 }
 
@@ -236,9 +247,13 @@ func (p httpProber) send(ctx context.Context, conn net.Conn, in *bufio.Reader, r
 	return p.sendHTTP1(conn, in, r, host)
 }
 
-// sendHTTP1 sends a request over HTTP/1.1.
+// sendHTTP1 sends a request over HTTP/1.
 func (p httpProber) sendHTTP1(conn net.Conn, in *bufio.Reader, r httpRequest, host string) (*http.Response, error) {
-	request := fmt.Appendf(nil, "%s %s HTTP/1.1\r\n%sHost: %s\r\n\r\n", r.method, r.path, p.fields, host)
+	request := fmt.Appendf(nil, "%s %s %s\r\n%s", r.method, r.path, p.version, p.fields)
+	if !p.omitHost {
+		request = fmt.Appendf(request, "Host: %s\r\n", host)
+	}
+	request = append(request, "\r\n"...)
 	if err := write(conn, "the request", request); err != nil {
 		return nil, err
 	}

@@ -115,6 +115,9 @@ type HTTP struct {
 
 	HTTP2 bool // use HTTP/2 with prior knowledge if there is no TLS; with TLS the version is negotiated
 	HTTP1 bool // do not offer HTTP/2 with TLS
+
+	Version          string // HTTP/1.0 or HTTP/1.1, without ALPN; takes precedence over HTTP2
+	NoDefaultHeaders bool   // send User-Agent, Accept and Host only if they are set
 }
 
 // GRPC is the call of a grpc probe: Check of grpc.health.v1.Health. Only SERVING is a success.

@@ -98,6 +98,14 @@ func (c *downstreamConn) nextQueueCheck(patience time.Duration) time.Duration {
 // queueExpired ends the wait for a slot, extends it, or moves the connection to another pool.
 func (c *downstreamConn) queueExpired() {
 	now := time.Now()
+	if c.Paused() {
+		if b := c.Resume(now); b != nil {
+			c.Granted(b)
+		} else {
+			c.retry(now)
+		}
+		return
+	}
 	switch more := c.Patience(now); {
 	case more <= 0:
 		c.end(accesslog.Weir, accesslog.QueueTimeout)
@@ -187,11 +195,21 @@ func (c *downstreamConn) tryAnother(reason accesslog.Reason, err error, now time
 	c.connectTime += c.phaseTime(now)
 	c.leaveBackend()
 	c.lastFailure = reason
-	if !c.MayRetry(now) {
-		c.giveUp(reason)
-		return
+	c.retry(now)
+}
+
+// retry continues after a failed attempt.
+func (c *downstreamConn) retry(now time.Time) {
+	switch pause, repeats := c.Pause(c.lastFailure); {
+	case repeats:
+		c.phase = queueing
+		c.phaseStart = now.Sub(c.start)
+		c.setDeadline(pause)
+	case c.MayRetry(now):
+		c.pick(now)
+	default:
+		c.giveUp(c.lastFailure)
 	}
-	c.pick(now)
 }
 
 // leaveBackend closes the connection to the backend and releases its slot, or leaves the queue.

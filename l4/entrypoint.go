@@ -26,6 +26,7 @@ type EntrypointOptions struct {
 	KeepClientAddress bool // connect to servers from the clients' addresses
 	DirectTLS         bool // do not negotiate TLS in PostgreSQL's protocol, with clients or servers
 	RawServerName     bool // routes see a server name with its trailing dot, and an IP address as a name
+	RequireData       bool // never route a client that has sent nothing
 	NoAlerts          bool // close without a TLS alert if there is no server
 	Offload           bool // leave routed connections to the kernel where possible; see Server.SetOffload
 	KeepConnections   bool // with Offload, connect to servers from the virtual IP, so that connections can move with it

@@ -12,6 +12,7 @@ type Client struct {
 	TLS            bool      // it asks for TLS
 	Hello          sni.Hello // with TLS or QUIC
 	User, Database string    // of a PostgreSQL client; otherwise empty
+	RawServerName  bool      // the entrypoint has this option
 }
 
 // Lookup returns the name of the route that a client would get, or reports whether an HTTP handler would serve it.
@@ -19,9 +20,9 @@ func (t *Table) Lookup(c Client) (route string, http bool) {
 	r, handler := t.plainRoute(c.Addr), t.http
 	secure := c.TLS && t.acceptsTLS
 	if secure {
-		r, handler = t.tlsRoute(&c.Hello, c.Addr)
+		r, handler = t.tlsRouteFor(&c.Hello, clientInfo{addr: c.Addr, rawName: c.RawServerName})
 	}
-	switch session := (clientInfo{addr: c.Addr, user: c.User, database: c.Database}); {
+	switch session := (clientInfo{addr: c.Addr, user: c.User, database: c.Database, rawName: c.RawServerName}); {
 	case !t.postgres.needsStartup(r):
 	case c.User == "":
 		r = nil

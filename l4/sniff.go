@@ -158,7 +158,8 @@ func (c *downstreamConn) readHello(held []byte) (done bool) {
 // clientClosed handles a client that closed its side before it was routed. It may have sent its complete request, and a
 // server may still answer, so a plaintext route gets the connection if there is one.
 func (c *downstreamConn) clientClosed() {
-	if c.phase == sniffing && !c.encryptionAnswered && c.settings.StartTLS == 0 && !awaitsStartup(c) &&
+	lacksData := c.settings.RequireData && len(c.client.Peeked()) == 0
+	if c.phase == sniffing && !lacksData && !c.encryptionAnswered && c.settings.StartTLS == 0 && !awaitsStartup(c) &&
 		c.settings.table.plainRoute(c.source().Addr()) != nil {
 		c.routePlain()
 		return
@@ -170,7 +171,7 @@ func (c *downstreamConn) clientClosed() {
 // speak first, so it goes to the plaintext route if there is one.
 func (c *downstreamConn) sniffTimedOut() {
 	asked := (c.phase == readingProxy && c.settings.Proxy.Require) || c.encryptionAnswered || c.settings.StartTLS != 0
-	if len(c.client.Peeked()) == 0 && !asked && !awaitsStartup(c) &&
+	if len(c.client.Peeked()) == 0 && !asked && !c.settings.RequireData && !awaitsStartup(c) &&
 		c.settings.table.plainRoute(c.source().Addr()) != nil {
 		c.routePlain()
 		return
@@ -183,7 +184,7 @@ func (c *downstreamConn) sniffTimedOut() {
 // CancelRequest.
 func (c *downstreamConn) needsFirstBytes() bool {
 	table := c.settings.table
-	if table.acceptsTLS || c.settings.StartTLS != 0 {
+	if table.acceptsTLS || c.settings.StartTLS != 0 || c.settings.RequireData {
 		return true
 	}
 	if r := table.plainRoute(c.source().Addr()); r != nil {

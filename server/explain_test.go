@@ -80,7 +80,7 @@ func TestExplainShowsFailingService(t *testing.T) {
 func TestExplainConnections(t *testing.T) {
 	t.Parallel()
 	r := start(t, withRules(`
-entryPoints: { web: { address: "127.0.0.1:0" }, dns: { address: "127.0.0.1:0/udp" } }
+entryPoints: { web: { address: "127.0.0.1:0", rawServerName: true }, dns: { address: "127.0.0.1:0/udp" } }
 http:
   routers: { site: { rule: "PathPrefix('/')", service: site, tls: {} } }
   services: { site: { reply: { status: 200 } } }
@@ -99,7 +99,7 @@ udp:
 		"https://vault.test": "vault", "https://other.test": "site", "tls://VAULT.test": "vault",
 		"tls://vault.test?alpn=mqtt": "mqtt", "tcp://vault.test": "", "udp://" + r.addr("dns"): "dns",
 		"postgres://db.test/orders?sslmode=disable": "orders", "postgres://reports@db.test": "reports",
-		"postgres://other@db.test": "",
+		"postgres://other@db.test": "", "https://vault.test.": "site",
 	} {
 		q, err := admin.ParseQuestion(target, "", nil, "", "")
 		if err != nil {

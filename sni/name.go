@@ -72,6 +72,12 @@ func hasCapital[S ~string | ~[]byte](s S) bool {
 	return false
 }
 
+// WithSentName returns a copy of h for which WithRawName has the given name.
+func (h Hello) WithSentName(name string) Hello {
+	h.sentName = []byte(name)
+	return h
+}
+
 // WithRawName returns a Hello whose ServerName is what the client sent, in lower case. It may end with a dot, or be an
 // IP address. Only such names cause an allocation.
 func (h *Hello) WithRawName() *Hello {

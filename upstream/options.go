@@ -101,6 +101,8 @@ type PassiveOptions struct {
 type ConnectOptions struct {
 	Timeout time.Duration
 	Retries int // further attempts, on other backends
+
+	SameServer int // how many of the first Retries go to the same backend instead
 }
 
 // QueueOptions limit the queue of connections that wait for a slot.

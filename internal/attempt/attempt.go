@@ -22,6 +22,7 @@ type Attempt struct {
 	refused   bool                 // the backend has refused the connection
 	unreached bool                 // the last connection to a backend could not be established
 	refusals  uint8                // how many of Tried have done so
+	paused    bool                 // see Pause
 }
 
 // maxRefusals is how many backends may refuse a connection before it has failed.
@@ -42,6 +43,7 @@ func (a *Attempt) Reset() {
 	a.Tried = a.room[:0]
 	a.refused, a.unreached = false, false
 	a.refusals = 0
+	a.paused = false
 }
 
 // Grantee gets the slot that it was queued for.
@@ -117,6 +119,9 @@ func (a *Attempt) MayRetry(now time.Time) bool {
 	retries := a.Pool.Options().Connect.Retries
 	unreached := a.unreached
 	a.unreached = false
+	if same := a.Pool.Options().Connect.SameServer; same > 0 {
+		return unreached && same < len(a.Tried) && len(a.Tried) <= retries
+	}
 	if a.refused && retries > 0 {
 		a.refused, a.refusals = false, a.refusals+1
 		return a.refusals < maxRefusals && a.Pool.AllowRetryAfterRefusal(now)

@@ -15,7 +15,9 @@ func TestKeepalivedInstance(t *testing.T) {
 		{"nopreempt", "prefer: [lb1, lb2]}", ""},
 		{"nopreempt | track_interface { eth1 weight -50 }", "prefer: [lb1, lb2]}", ""},
 		{"priority 7 | track_interface { eth1 weight -50 }", "penalty: 50", "lost vrrp_instance"},
-		{"preempt_delay 300", "", "lost preempt_delay"},
+		{"advert_int 2", "nodeTimeout: 6.6s", ""},
+		{"strict_mode", "", "lost strict_mode"},
+		{"preempt_delay 300", "preemptDelay: 5m3.6s", "lost preempt_delay"},
 		{"nopreempt | priority 255", "preempt: true", ""},
 		{"notify_master /a | notify_master /b", "command: [/a]", ""},
 		{"track_process { p } } | vrrp_track_process p { process app | terminate_delay 9", "fall: 10, rise: 1", ""},
@@ -46,10 +48,10 @@ func TestKeepalivedWithoutNodes(t *testing.T) {
 
 func TestKeepalivedScript(t *testing.T) {
 	checkExamples(t, readKeepalived, instance+"track_script { s } } | vrrp_script s { script %s | }", []example{
-		{`"killall -0 haproxy"`, "preempt: true}", ""},
-		{"/etc/check_haproxy.sh", "preempt: true}", ""},
+		{`"killall -0 haproxy"`, "preemptDelay: 3.6s}", ""},
+		{"/etc/check_haproxy.sh", "preemptDelay: 3.6s}", ""},
 		{"'killall -0 mysqld' | weight 20", "[pgrep, -x, mysqld], fall: 1, rise: 1, penalty: 20", ""},
-		{"/bin/check | weight -9", "preempt: true}", ""},
+		{"/bin/check | weight -9", "preemptDelay: 3.6s}", ""},
 		{"/bin/check | weight -10", "penalty: 10", "lost vrrp_instance"},
 		{"/bin/check | weight -11", "penalty: 11", ""},
 		{`"check 1 >/dev/null 2>&1" | interval 3`, `[check, "1"], interval: 3s, timeout: 3s`, ""},
@@ -60,7 +62,7 @@ func TestKeepalivedScript(t *testing.T) {
 		{"/root/check", "hides home directories", "lost script"},
 		{`"exit 0"`, `command: ["false"]`, "closed script"},
 		{`"check $(id)"`, `command: ["false"]`, "closed script"},
-		{`"a|b" | weight -5`, "preempt: true}", "lost script"},
+		{`"a|b" | weight -5`, "preemptDelay: 3.6s}", "lost script"},
 	})
 }
 
@@ -68,19 +70,19 @@ func TestKeepalivedVirtualServer(t *testing.T) {
 	checkExamples(t, readKeepalived, "virtual_server 192.0.2.10 80 { real_server 10.0.0.1 81 { %s | }", []example{
 		{"} lb_algo wlc", "strategy: leastconn", ""},
 		{"TCP_CHECK { nb_get_retry 3 } } lb_kind DR | persistence_timeout 50", "fall: 4", ""},
-		{"SSL_GET { url { path /up | status_code 204 } } }", "path: /up, scheme: https, status: 204", ""},
+		{"SSL_GET { url { path /up | status_code 204 } } }", "path: /up scheme: https status: 204", ""},
 		{"DNS_CHECK { name a.test } } protocol UDP | sorry_server 10.0.0.2 81", "priority: 1", "lost sorry_server"},
 		{"} laddr_group_name g", "", "lost laddr_group_name"},
 		{"HTTP_GET { url { status_code 200-399 } } }", "", ""},
 		{"HTTP_GET { url { status_code 200 401 } } }", "", "lost status_code"},
-		{"HTTP_GET { url { path / } } }", "status: 200, maxStatus: 299", ""},
+		{"HTTP_GET { url { path / } } }", "status: 200 maxStatus: 299", ""},
 		{"} quorum 1 | hysteresis 0", "", ""},
 		{"} sh-port", "strategy: leastconn", ""},
 		{"} lb_algo fo | persistence_timeout 50", "", "lost lb_algo"},
 		{"} real_server 10.0.0.1 81 { }", "servers: ['10.0.0.1:81']", ""},
 		{"MISC_CHECK { misc_path /bin/check } } delay_loop 20", "timeout: 20s", ""},
 		{"TCP_CHECK { } } inhibit_on_failure off", "onUnhealthy: close", ""},
-		{"HTTP_GET { url { status_code 200 | status_code 201 } } }", "status: 200, maxStatus: 201", ""},
+		{"HTTP_GET { url { status_code 200 | status_code 201 } } }", "status: 200 maxStatus: 201", ""},
 		{"} quorum 2", "", "lost quorum"},
 		{"} lb_kind DR | lb_algo rr | real_server 192.0.2.3 80 { }", "", "lost real_server"},
 		{"} lb_kind DR | real_server 10.0.0.2 80 { }", "", "lost virtual_server"},

@@ -2,6 +2,12 @@ package migrate
 
 import "strings"
 
+// The findings for a hash of the client's address, and of anything else.
+const (
+	OtherClientHash = "weir's hash differs, so a client may change its server once"
+	OtherDataHash   = "weir's hash selects other servers: make sure that each server can serve every key"
+)
+
 // Server is a server of a load balancer.
 type Server struct {
 	At                                          Position

@@ -59,6 +59,8 @@ func (r *trial) step(ctx context.Context, name string, options []string) string 
 	switch name {
 	case "get":
 		return r.get(options)
+	case "cookie":
+		r.cookie = "Cookie: " + strings.ReplaceAll(options[0], ";", "; ") + "\r\n"
 	case "postgres":
 		return r.firstLine("\x00\x00\x00\x08\x04\xd2\x16\x2f")
 	case "hello":
@@ -278,6 +280,7 @@ func (r *trial) read(conn net.Conn) string {
 	}
 	h := response.Header
 	seen := fmt.Sprint(h.Get("X-Seen"), " ", response.StatusCode, h["X-C"], h["Content-Encoding"])
+	seen += strings.ToLower(fmt.Sprint(h["Set-Cookie"], h.Get("Cache-Control") == "private"))
 	if secure, ok := conn.(*tls.Conn); ok {
 		state := secure.ConnectionState()
 		seen += fmt.Sprintf(" alpn=%s resumed=%t", state.NegotiatedProtocol, state.DidResume)

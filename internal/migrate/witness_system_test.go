@@ -137,12 +137,14 @@ func (w *witness) respond(out http.ResponseWriter, r *http.Request, seen string)
 		}
 	}
 	if r.Method != "OPTIONS" {
-		out.Header().Set("X-Seen", fmt.Sprint(seen, " ", r.Proto, r.Header["X-B"], r.Header["Forwarded"]))
+		out.Header().Set("X-Seen", fmt.Sprint(seen, " ", r.Proto, r.Header["X-B"], r.Header["Forwarded"], r.Header["Cookie"]))
+		out.Header().Set("Set-Cookie", "ID=own")
+		out.Header().Set("ETag", `"1"`) // makes the response cacheable
 		out.Header().Set("X-C", "0")
 		io.WriteString(out, strings.Repeat("text ", 400))
 		return
 	}
-	w.lastCheck.Store(seen)
+	w.lastCheck.Store(fmt.Sprintln(seen, r.Proto, r.Host, r.Header["User-Agent"], r.Header["Accept"]))
 	fails := r.URL.Path == "/fail-first" && w.name == "s1"
 	if w.checks.Add(1) > 1 {
 		select {

@@ -27,13 +27,14 @@ type attempt struct {
 	limit  time.Duration // set by LimitAttempts; zero means no limit
 	until  time.Time     // when limit is reached
 
-	reused      bool             // conn has served other requests
-	replayed    bool             // the request was resent because its connection turned out to be closed
-	responded   bool             // the backend has sent data
-	hopCounted  bool             // hopsHeader includes this exchange
-	reported    bool             // the result was counted for or against the backend
-	failure     accesslog.Reason // why the current attempt failed
-	lastFailure accesslog.Reason // why the last backend was abandoned for another
+	reused       bool             // conn has served other requests
+	replayed     bool             // the request was resent because its connection turned out to be closed
+	responded    bool             // the backend has sent data
+	hopCounted   bool             // hopsHeader includes this exchange
+	cookieHidden bool             // Sticky.hide has edited the request
+	reported     bool             // the result was counted for or against the backend
+	failure      accesslog.Reason // why the current attempt failed
+	lastFailure  accesslog.Reason // why the last backend was abandoned for another
 
 	count       int           // one more than the retries by middlewares
 	began       time.Time     // start of the latest retry by a middleware

@@ -106,6 +106,14 @@ func (a *attempt) queue(key uint64, now time.Time) {
 
 // queueExpired ends the wait for a slot, unless the pool now allows a longer wait.
 func (a *attempt) queueExpired(now time.Time) {
+	if a.Paused() {
+		if b := a.Resume(now); b != nil {
+			a.Granted(b)
+		} else {
+			a.tryNextBackend(a.lastFailure, now)
+		}
+		return
+	}
 	if more := a.Patience(now); more > 0 {
 		a.arm(more)
 		return
@@ -251,6 +259,12 @@ func (a *attempt) tryNextBackend(reason accesslog.Reason, now time.Time) {
 	a.failure = reason
 	a.x.detach()
 	a.lastFailure = reason
+	if pause, repeats := a.Pause(reason); repeats {
+		a.x.phase = queueing
+		a.x.log.phaseBegan = now
+		a.arm(pause)
+		return
+	}
 	if !a.MayRetry(now) {
 		a.giveUp(reason)
 		return

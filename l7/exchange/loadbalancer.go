@@ -44,7 +44,11 @@ func (lb *LoadBalancer) choose(x *Exchange) selection {
 		return c
 	}
 	// A backend without weight still serves its sticky sessions.
-	if id, ok := lb.Sticky.read(x); ok {
+	if lb.Sticky.plain != nil {
+		if b := lb.Sticky.findPlain(x, lb.Pool); b != nil {
+			c.session, c.offer = b, sound
+		}
+	} else if id, ok := lb.Sticky.read(x); ok {
 		if b := lb.Pool.Find(id); b != nil && keeps(b) {
 			c.session, c.offer = b, sound
 		}

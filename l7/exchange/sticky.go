@@ -35,6 +35,7 @@ type Sticky struct {
 	autoSecure bool // add Secure for HTTPS clients
 	encoding   *base64.Encoding
 	signers    []signer // one for each loop
+	plain      *PlainCookie
 }
 
 // signer makes and checks tags without an allocation.
@@ -75,7 +76,7 @@ func (s *Server) NewSticky(service string, key []byte, c Cookie) (*Sticky, error
 	k := own.Sum(nil)
 	t := &Sticky{
 		name: c.Name, attributes: attributes, encoding: base64.RawURLEncoding.Strict(),
-		signers: make([]signer, len(s.workers)), autoSecure: c.SecureOverHTTPS && !c.Secure,
+		signers: make([]signer, len(s.workers)), autoSecure: c.SecureOverHTTPS && !c.Secure, plain: c.Plain,
 	}
 	for i := range t.signers {
 		t.signers[i].mac = hmac.New(sha256.New, k)
@@ -116,9 +117,14 @@ func (t *Sticky) parse(x *Exchange, value []byte) (uint64, bool) {
 func (t *Sticky) set(x *Exchange, id uint64) {
 	raw := binary.BigEndian.AppendUint64(make([]byte, 0, idSize+tagSize), id)
 	raw = append(raw, t.signers[x.worker.Loop.ID()].tag(id)...)
-	b := append(x.worker.scratch(), t.name...)
-	b = append(b, '=')
-	b = t.encoding.AppendEncode(b, raw)
+	t.finish(x, t.encoding.AppendEncode(t.begin(x), raw))
+}
+
+// begin returns the start of a Set-Cookie value in the scratch buffer.
+func (t *Sticky) begin(x *Exchange) []byte { return append(append(x.worker.scratch(), t.name...), '=') }
+
+// finish appends the attributes to a name and value, and adds the cookie to the response.
+func (t *Sticky) finish(x *Exchange, b []byte) {
 	b = append(b, t.attributes...)
 	if t.autoSecure && x.ClientScheme() == "https" {
 		b = append(b, "; Secure"...)
@@ -138,7 +144,11 @@ func (a *attempt) setStickyCookies() {
 	for _, m := range a.cookies.of[:a.cookies.n] {
 		m.sticky.set(a.x, m.id)
 	}
-	if t := a.lb.Sticky; t != nil && a.Backend != nil && a.Backend != a.session {
+	switch t := a.lb.Sticky; {
+	case t == nil || a.Backend == nil:
+	case t.plain != nil:
+		t.setPlain(a.x)
+	case a.Backend != a.session:
 		t.set(a.x, a.Backend.ID())
 	}
 }
@@ -154,6 +164,8 @@ type Cookie struct {
 	MaxAge   int    // seconds; 0 = a session cookie, negative = delete it
 
 	SecureOverHTTPS bool // Secure if the client uses HTTPS
+
+	Plain *PlainCookie // nil = signed IDs
 }
 
 // ErrCookie means that a Cookie is invalid.

@@ -18,6 +18,7 @@ func (x *Exchange) send() {
 	x.client.Progress()
 	a.markSent()
 	x.request.setHop()
+	a.lb.Sticky.hide(x)
 	x.trace.inject(x.worker, &x.request.head)
 	x.trace.attempt.version = a.conn.Version()
 	if x.mirroring.pending != 0 && x.mirroring.head == nil {

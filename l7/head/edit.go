@@ -47,6 +47,32 @@ func (h *Head) Delete(name string) error {
 	return nil
 }
 
+// Rewrite replaces the value of each field with that name by the result of change, which must be a valid value. An
+// empty result deletes the field. The errors are ErrName, ErrProtected and ErrFull.
+func (h *Head) Rewrite(name string, change func(value []byte) []byte) error {
+	k := Lookup(name)
+	if k == Host {
+		return ErrProtected
+	}
+	for i := h.find(k, name); i >= 0; i = h.next(i+1, name) {
+		old := h.bytes(h.fields[i].value)
+		value := change(old)
+		switch err := h.mayEdit(k, name, len(value)); {
+		case string(value) == string(old):
+		case err != nil:
+			return err
+		case len(value) == 0:
+			h.fields[i].deleted = true
+		default:
+			h.fields[i] = newField(h, k, name, value)
+		}
+	}
+	if k != Other {
+		h.recount(1 << k)
+	}
+	return nil
+}
+
 // drop deletes the fields with that name from index i on. i is the first or the second of them, or -1.
 func (h *Head) drop(i int, k Known, name string) {
 	if k != Other {

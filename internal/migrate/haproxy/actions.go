@@ -77,7 +77,11 @@ func (r *ruleSet) headerEdit(l line) (*migrate.Map, error) {
 	}
 	if migrate.IsOneOf(strings.ToLower(l.arg(1)), `connection keep-alive proxy-connection upgrade te trailer
 		transfer-encoding content-length`) {
-		r.note(l, "weir manages the header "+l.arg(1))
+		report := r.lose
+		if migrate.IsOneOf(strings.ToLower(l.arg(1)), "connection keep-alive proxy-connection") {
+			report = r.note
+		}
+		report(l, "weir manages the header "+l.arg(1))
 		return nil, nil
 	}
 	value, err := r.format(strings.TrimSpace(l.arg(2)))

@@ -2,8 +2,6 @@ package haproxy
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +17,7 @@ type backend struct {
 	tcp     *migrate.Service // set when a TCP route first uses the backend
 	http    string           // the name of the service, likewise
 	port    string           // of the bind that first used the backend
+	table   *migrate.Map     // its stick table, once a rule uses it
 }
 
 // tcpService returns nil if the backend has no servers. It may close the backend.
@@ -53,11 +52,14 @@ func (c *converter) loadBalancer(b *backend, from bind, isHTTP bool) *migrate.Ma
 	b.addStrategy(lb, isHTTP)
 	c.addStickiness(lb, b, isHTTP)
 	if isHTTP {
-		lb.Add("sticky", c.stickyCookie(b))
+		lb.Add("sticky", b.stickyCookie())
 	}
 	c.addHealthCheck(lb, b, isHTTP)
 	b.addFailover(lb)
-	b.checkRedispatch(lb)
+	if check, ok := lb.Get("healthCheck").(*migrate.Map); ok {
+		check.Add("conclusive", lb.Get("onUnhealthy") != nil || lb.Get("activeStandby") != nil)
+	}
+	b.checkQueues(lb)
 	c.checkAffinityLimits(b, lb, isHTTP)
 	lb.Add("serversTransport", c.serversTransport(b, isHTTP))
 	lb.Add("sourceAddress", b.sourceAddress())
@@ -65,23 +67,15 @@ func (c *converter) loadBalancer(b *backend, from bind, isHTTP bool) *migrate.Ma
 	if l := b.last("retry-on"); l.text() == "none" || (isHTTP && l.exists() && l.text() != "conn-failure") {
 		b.lose(l, "weir retries only what cannot repeat a side effect; see the retry middleware")
 	}
-	connectTimeout := b.duration("timeout connect")
-	retries := b.number("retries", 3, migrate.MaxCount)
-	connect := migrate.Of("timeout", connectTimeout)
-	if b.has("retries") {
-		connect.SetUnless("retries", min(retries, 16), 2)
-	}
-	lb.Add("connect", connect)
-	if lb.Get("activeStandby") == nil { // which waits longer by default
-		pause := min(time.Second, cmp.Or(connectTimeout, time.Second))
-		lb.Add("holdFor", min(time.Duration(retries)*pause, time.Hour))
-	}
+	b.addRetries(lb)
 	if b.anyServerHas("maxconn", "agent-check") { // an agent can set a limit
-		lb.Set("queue", migrate.Of("timeout", cmp.Or(b.duration("timeout queue"), connectTimeout, time.Hour)))
+		lb.Set("queue", migrate.Of("timeout", cmp.Or(b.duration("timeout queue"), b.duration("timeout connect"), time.Hour)))
 	}
 	lb.Set("slowStart", b.common(migrate.Lost, "slowstart").duration("slowstart"))
 	return lb.Set("passiveHealthCheck", migrate.Of().Set("maxFailedAttempts", 0))
 }
+
+func (b *backend) isSingle() bool { return len(b.servers) == 1 && !b.has("server-template") }
 
 func hasAffinity(lb *migrate.Map) bool {
 	return lb.Get("stickTable") != nil || lb.Get("sticky") != nil || lb.Get("strategy") == "maglev"
@@ -89,8 +83,7 @@ func hasAffinity(lb *migrate.Map) bool {
 
 // checkAffinityLimits reports the limits at which a client would leave its server.
 func (c *converter) checkAffinityLimits(b *backend, lb *migrate.Map, isHTTP bool) {
-	isSingle := len(b.servers) == 1 && !b.has("server-template")
-	if !hasAffinity(lb) || isSingle || lb.Get("activeStandby") != nil {
+	if !hasAffinity(lb) || b.isSingle() || lb.Get("activeStandby") != nil {
 		return
 	}
 	const moves = "if a client's server is full, HAProxy waits for it, but weir uses another server: "
@@ -106,28 +99,13 @@ func (c *converter) checkAffinityLimits(b *backend, lb *migrate.Map, isHTTP bool
 	}
 }
 
-// checkRedispatch reports the settings with which HAProxy decides otherwise whether a client changes its server.
-func (b *backend) checkRedispatch(lb *migrate.Map) {
+// checkQueues reports limits of the queues of single servers.
+func (b *backend) checkQueues(lb *migrate.Map) {
 	takesTurns := !hasAffinity(lb) && lb.Get("strategy") == nil && !b.has("stick-table") // clients wait in one queue
-	active := 0
 	for _, s := range b.servers {
 		if s.has("maxqueue") && s.has("maxconn") && !takesTurns {
 			s.lose(s.last("maxqueue"), "weir has one queue for all servers; see queue.limit")
 		}
-		if !s.has("backup") {
-			active++
-		}
-	}
-	const retries = "weir tries another server if one refuses a connection"
-	switch {
-	case active < 2 || lb.Get("activeStandby") != nil:
-	case b.value("retries") == "0":
-		b.lose(b.last("retries"), retries)
-	case b.has("option redispatch") && b.value("option redispatch") != "0":
-	case hasAffinity(lb) && !b.anyServerHas("check"):
-		b.lose(b.header(), retries+", whereas HAProxy never moves these clients: add option redispatch")
-	default:
-		b.note(b.header(), retries+", as with option redispatch")
 	}
 }
 
@@ -140,6 +118,9 @@ func (b *backend) addStrategy(lb *migrate.Map, isHTTP bool) {
 	l := b.last("balance")
 	if strategy := strategies[l.text()]; strategy != "" {
 		lb.SetUnless("strategy", strategy, "wrr")
+		if strategy == "maglev" && !b.isSingle() {
+			b.note(l, migrate.OtherClientHash)
+		}
 		return
 	}
 	sample := strings.TrimPrefix(l.text(), "hash ")
@@ -156,6 +137,9 @@ func (b *backend) addStrategy(lb *migrate.Map, isHTTP bool) {
 			key.Set("hashBy", "{header."+name+"}")
 		}
 		lb.Set("strategy", "maglev").Merge(key)
+		if !b.isSingle() {
+			b.lose(l, migrate.OtherDataHash)
+		}
 	} else {
 		b.lose(l, "has no translation, so weir uses round robin")
 	}
@@ -196,81 +180,31 @@ func (c *converter) addStickiness(lb *migrate.Map, b *backend, isHTTP bool) {
 		case key == nil:
 			b.lose(l, "affinity by this sample has no translation")
 		default:
-			lb.Set("stickTable", c.t.Define("stickTables", owner.name, owner.stickTable())).Merge(key)
+			lb.Set("stickTable", c.t.Define("stickTables", owner.name, c.stickTable(owner))).Merge(key)
 		}
 	}
 }
 
-func (b *backend) stickTable() *migrate.Map {
+func (c *converter) stickTable(b *backend) *migrate.Map {
+	const defaultSize, totalSize, longest = 100_000, 1_000_000, 720 * time.Hour
+	if b.table != nil {
+		return b.table
+	}
 	l := b.last("stick-table")
 	options := b.options(l, l.args, "type= len= size= expire= peers= store= srvkey= nopurge")
 	if !options.has("expire") && l.exists() {
-		b.note(l, "entries expire after 24 hours without use")
+		b.note(l, "entries expire after 30 days without use")
 	}
-	table := migrate.Of("expire", max(cmp.Or(options.duration("expire"), 24*time.Hour), time.Second))
-	const defaultSize = 100_000
 	digits := strings.NewReplacer("k", "000", "m", "000000").Replace(strings.ToLower(options.value("size")))
 	size, _ := strconv.Atoi(digits)
-	if size > defaultSize {
-		b.note(l, "the table holds 100,000 clients; raise its size if you have more")
-	} else if size > 0 {
-		table.SetUnless("size", max(size, 1000), defaultSize)
+	size = max(cmp.Or(size, defaultSize), 1000)
+	if size > totalSize-c.stickEntries {
+		b.lose(l, "weir's tables hold 1,000,000 clients together: lower the sizes")
+		size = defaultSize
 	}
-	return table
-}
-
-func (c *converter) stickyCookie(b *backend) *migrate.Map {
-	l := b.last("cookie")
-	if !l.exists() || (!b.anyServerHas("cookie") && !slices.Contains(l.args, "dynamic")) {
-		return nil
-	}
-	options := b.options(l, l.from(1), `insert rewrite prefix indirect nocache postonly preserve httponly secure dynamic
-		domain= maxidle= maxlife= attr=`)
-	name := c.cookieName(b, l)
-	if !options.has("insert") {
-		name += "-server"
-		b.note(l, "weir leaves the application's cookie unchanged, and adds the cookie "+name)
-	}
-	if options.has("insert") && options.has("indirect") {
-		b.note(l, "servers also receive the cookie "+name+", despite indirect")
-	}
-	b.note(l, "weir's cookies have other values, so each session may change its server once")
-	cookie := migrate.Of(
-		"name", name,
-		// All nodes need the same key. It need not be secret, because HAProxy lets clients choose their server too.
-		"key", fmt.Sprintf("%.12x", sha256.Sum256([]byte(b.name+" "+b.servers[0].host))),
-		"domain", strings.TrimPrefix(options.value("domain"), "."),
-		"httpOnly", options.has("httponly"),
-		"secure", options.has("secure"),
-	)
-	for _, option := range options.all("attr", "maxidle", "maxlife") {
-		if value, ok := strings.CutPrefix(strings.ToLower(option.arg(0)), "samesite="); ok {
-			cookie.Set("sameSite", value)
-		} else {
-			b.lose(option, migrate.ErrUnsupported)
-		}
-	}
-	return migrate.Of("cookie", cookie)
-}
-
-// cookieName returns a name that no other backend uses, because weir's cookies are valid for only one service.
-func (c *converter) cookieName(b *backend, l line) string {
-	name := l.arg(0)
-	others := c.cookies[name]
-	c.cookies[name] = append(others, b)
-	if len(others) == 0 {
-		return name
-	}
-	values := make(map[string]bool)
-	for _, s := range b.servers {
-		values[s.value("cookie")] = true
-	}
-	isShared := func(s server) bool { return c.t.Spend(0) && values[s.value("cookie")] }
-	hasShared := func(other *backend) bool { return slices.ContainsFunc(other.servers, isShared) }
-	if len(b.servers) > 1 && slices.ContainsFunc(others, hasShared) {
-		b.lose(l, "each backend gets its own cookie, so a session may use a different server in each")
-	}
-	return fmt.Sprint(name, "-", len(others)+1)
+	c.stickEntries += size
+	b.table = migrate.Of("expire", max(cmp.Or(options.duration("expire"), longest), time.Second))
+	return b.table.SetUnless("size", size, defaultSize)
 }
 
 // addFailover translates what happens to sessions when a server fails or returns.
@@ -281,7 +215,7 @@ func (b *backend) addFailover(lb *migrate.Map) {
 	if !b.anyServerHas("backup") {
 		return
 	}
-	if !b.anyServerHas("check", "track") {
+	if !b.anyServerHas("check", "track") && b.redispatches() {
 		b.lose(b.header(), "without health checks, HAProxy ignores the backups, but weir uses them if a server refuses")
 	}
 	regular := slices.DeleteFunc(slices.Clone(b.servers), func(s server) bool { return s.has("backup") })

@@ -91,6 +91,12 @@ func (c *converter) routerTLS(f *frontend, b bind) *migrate.Map {
 		ciphers = c.global.last("ssl-default-bind-ciphers")
 	}
 	options.Add("cipherSuites", c.t.CipherSuites(ciphers.Position, ciphers.arg(0)))
+	suites := cmp.Or(b.value("ciphersuites"), c.global.value("ssl-default-bind-ciphersuites"))
+	for _, name := range []string{"TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256"} {
+		if suites != "" && !strings.Contains(suites, name) {
+			b.lose(b.header(), "weir also accepts "+name+", which ciphersuites excludes")
+		}
+	}
 	curves, err := migrate.Curves(cmp.Or(b.last("curves", "ecdhe").arg(0), c.global.value("ssl-default-bind-curves")))
 	if err != nil {
 		b.close(b.header(), err)

@@ -75,11 +75,15 @@ func (c *converter) addHealthCheck(lb *migrate.Map, b *backend, isHTTP bool) {
 	if b.has("tcp-check", "http-check") && (h.keys.Get("expect") != nil || h.keys.Get("steps") != nil) {
 		h.keys.Set("expectWithin", c.checkBufferSize())
 	}
+	h.checkALPN(s.last("check-alpn"))
+	if s.value("proto") == "h2" && likeTraffic {
+		h.keys = migrate.Of().Merge(h.keys, "httpVersion")
+	}
 	h.addPort(s)
 	switch {
 	case h.keys.Get("type") == "command":
 	case h.usesTLS:
-		h.keys.Set("tls", c.serverTLS(b).Add("serverName", h.sni))
+		h.keys.Set("tls", h.withServerName(c.serverTLS(b)))
 	case isHTTP && s.has("ssl") && h.keys.Get("type") == "http":
 		h.keys.Set("scheme", "http")
 	}
@@ -95,6 +99,28 @@ func (c *converter) addHealthCheck(lb *migrate.Map, b *backend, isHTTP bool) {
 	lb.Set("healthCheck", h.keys)
 	if !isHTTP {
 		lb.Comment("healthCheck", h.suggestion())
+	}
+}
+
+// withServerName sets the server name of a check, which HAProxy sends only on request.
+func (h *check) withServerName(settings *migrate.Map) *migrate.Map {
+	hasName := settings.Get("serverName") != nil || h.keys.Get("hostname") != nil || h.keys.Get("headers") != nil ||
+		slices.ContainsFunc(h.b.servers, func(s server) bool { return !migrate.IsIP(s.host) })
+	switch {
+	case h.sni != "":
+		settings.Set("serverName", h.sni)
+	case !hasName:
+	case settings.Get("insecureSkipVerify") != nil:
+		migrate.OmitServerName(settings)
+	case h.b.anyServerHas("sni", "verifyhost"): // serverTLS reports the other case
+		h.b.lose(h.b.servers[0].header(), "weir's check sends the name that it verifies: add check-sni with that name")
+	}
+	return settings
+}
+
+func (h *check) checkALPN(l line) {
+	if l.exists() && l.arg(0) != "http/1.1" {
+		h.b.lose(l, "the translated check offers no protocols")
 	}
 }
 
@@ -247,6 +273,7 @@ func (h *check) connect(l line) error {
 	}
 	h.started = true
 	options := h.b.options(l, l.from(1), "default port= ssl sni= alpn= linger send-proxy")
+	h.checkALPN(options.last("alpn"))
 	h.port = options.number("port", h.port, 65535)
 	h.usesTLS = options.has("ssl") || (h.usesTLS && options.has("default"))
 	h.proxies = options.has("send-proxy") || (h.proxies && options.has("default"))
@@ -337,11 +364,22 @@ func (h *check) startHTTP(l line) {
 		method, path = "OPTIONS", l.arg(0)
 	}
 	h.setRequest(l, method, path)
+	version, _, _ := strings.Cut(l.arg(2), "\n")
+	h.setVersion(l, cmp.Or(strings.TrimSpace(version), "HTTP/1.0"))
+	h.keys.Set("noDefaultHeaders", true)
 	// Old configurations hide headers behind the version.
 	for _, header := range strings.Split(strings.Join(l.from(2), " "), "\n")[1:] {
 		if name, value, ok := strings.Cut(header, ":"); ok {
 			h.setHeader(strings.TrimSpace(name), strings.TrimSpace(value))
 		}
+	}
+}
+
+func (h *check) setVersion(l line, version string) {
+	if migrate.IsOneOf(version, "HTTP/1.0 HTTP/1.1") {
+		h.keys.Set("httpVersion", version)
+	} else {
+		h.b.lose(l, "only the versions HTTP/1.0 and HTTP/1.1 can be translated")
 	}
 }
 
@@ -352,6 +390,9 @@ func (h *check) setRequest(l line, method, path string) {
 		h.keys = migrate.Of().Merge(h.keys, "method")
 	} else {
 		h.keys.Add("method", method)
+	}
+	if absoluteURL.MatchString(path) {
+		h.b.lose(l, "weir requests only the path of the URL")
 	}
 	path = absoluteURL.ReplaceAllString(path, "/")
 	switch {
@@ -401,6 +442,7 @@ func (h *check) httpSend(l line) error {
 	for i := 1; i < len(l.args); i += 2 {
 		switch {
 		case l.arg(i) == "ver":
+			h.setVersion(l, l.arg(i+1))
 		case l.arg(i) == "meth":
 			h.setRequest(l, l.arg(i+1), "")
 		case l.arg(i) == "uri":

@@ -11,15 +11,15 @@ import (
 
 // converter has the sections of a configuration.
 type converter struct {
-	t         *migrate.Translation
-	global    *section
-	defaults  map[string]*section // by name; "" is the latest
-	userLists map[string]*section
-	resolvers map[string]*section
-	proxies   []*section            // frontend, backend and listen, in order
-	backends  map[string]*backend   // by name
-	patterns  map[string][]string   // by file
-	cookies   map[string][]*backend // by the name of their cookie
+	t            *migrate.Translation
+	global       *section
+	defaults     map[string]*section // by name; "" is the latest
+	userLists    map[string]*section
+	resolvers    map[string]*section
+	proxies      []*section          // frontend, backend and listen, in order
+	backends     map[string]*backend // by name
+	patterns     map[string][]string // by file
+	stickEntries int                 // the size of all stick tables
 }
 
 // Translate reads files or directories, like HAProxy's option -f.
@@ -47,7 +47,6 @@ func Translate(t *migrate.Translation, paths ...string) error {
 		resolvers: make(map[string]*section),
 		backends:  make(map[string]*backend),
 		patterns:  make(map[string][]string),
-		cookies:   make(map[string][]*backend),
 	}
 	c.readSections(lines)
 	c.readBackends()

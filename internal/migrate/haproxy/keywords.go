@@ -31,7 +31,7 @@ var modernSpellings = map[string]string{
 
 var globalKeywords = []keywords{
 	{translated, "", `maxconn log log-tag stats:socket ca-base crt-base ssl-server-verify ssl-default-bind-options
-		ssl-default-bind-ciphers ssl-default-bind-curves tune.bufsize`},
+		ssl-default-bind-ciphers ssl-default-bind-curves ssl-default-bind-ciphersuites tune.bufsize`},
 	{needless, "", `daemon master-worker mworker-max-reloads user group uid gid chroot pidfile nbproc nbthread thread-group*
 		cpu-* numa-cpu-mapping debug quiet node description ulimit-n fd-hard-limit strict-limits tune.* spread-checks
 		max-spread-checks stats:timeout stats:maxconn stats:bind-process external-check* insecure-fork-wanted
@@ -39,7 +39,6 @@ var globalKeywords = []keywords{
 		maxzlibmem maxcomp* busy-polling set-dumpable zero-warning expose-* profiling.* localpeer log-send-hostname
 		ssl-dh-param-file ssl-engine ssl-mode-async ssl-load-extra-* server-state-* unix-bind httpclient.* limited-quic`},
 	{noted, "weir uses TLS 1.2 or later with its own cipher suites", "ssl-default-server-*"},
-	{noted, "weir offers all cipher suites of TLS 1.3", "ssl-default-bind-ciphersuites"},
 	{noted, "see engine.upgradeDrainTimeout and transport.lifeCycle", "hard-stop-after grace close-spread-time"},
 	{noted, "weir accepts connections without this delay", "maxconnrate maxsessrate maxsslrate"},
 	{lost, "has no translation", "*"},
@@ -54,8 +53,8 @@ var proxyKeywords = []keywords{
 		timeout:http-keep-alive option:allbackups option:forwardfor option:httpclose option:tcplog option:httplog
 		option:httpslog option:dontlognull option:dontlog-normal stats:enable stats:uri stats:auth stats:realm
 		stats:http-request stats:scope stats:refresh stats:hide-version stats:show-* stats:admin option:persist
-		force-persist ignore-persist option:forwarded retry-on option:redispatch ` + checkOptions},
-	{needless, "", `description id guid backlog bind-process fullconn hash-type http-reuse max-keep-alive-queue
+		force-persist ignore-persist option:forwarded retry-on hash-type option:redispatch ` + checkOptions},
+	{needless, "", `description id guid backlog bind-process fullconn http-reuse max-keep-alive-queue
 		load-server-state-from-file server-state-file-name clitcpka-* srvtcpka-* external-check:path compression:offload
 		dynamic-cookie-key timeout:tarpit option:tcpka option:clitcpka option:srvtcpka option:http-server-close
 		option:http-keep-alive option:http-pretend-keepalive option:http-use-htx option:http-no-delay option:splice-*
@@ -84,11 +83,10 @@ const checkOptions = `option:httpchk option:tcp-check option:mysql-check option:
 var bindOptions = []keywords{
 	{translated, "", `ssl crt= crt-list= ca-file= ca-verify-file= crl-file= verify= alpn= ciphers= curves= ecdhe=
 		ssl-min-ver= ssl-max-ver= no-tlsv12 no-tlsv13 force-tlsv12
-		force-tlsv13 no-tls-tickets strict-sni accept-proxy v6only maxconn=`},
+		force-tlsv13 no-tls-tickets strict-sni accept-proxy v6only maxconn= ciphersuites=`},
 	{needless, "", `name= id= tfo v4v6 defer-accept backlog= process= thread= shards= nice= mss= tcp-ut= npn= proto=
 		no-sslv3 no-tlsv10 no-tlsv11 allow-0rtt prefer-client-ciphers tls-ticket-keys= no-ca-names
 		mode= user= group= uid= gid=`},
-	{noted, "weir offers all cipher suites of TLS 1.3", "ciphersuites="},
 	{noted, "an address that is neither local nor a virtual IP of weir needs the sysctl ip_nonlocal_bind", "transparent"},
 	{lost, "weir refuses invalid client certificates", "ca-ignore-err= crt-ignore-err="},
 	{closes, "has no translation", "interface= namespace= force-tlsv10 force-tlsv11"},
@@ -99,10 +97,10 @@ var serverOptions = []keywords{
 		slowstart= on-marked-down= on-marked-up= maxqueue= cookie= source= usesrc= ssl verify= verifyhost=
 		ca-file= crt= sni= alpn= proto= check-ssl check-sni= check-send-proxy send-proxy send-proxy-v2 send-proxy-v2-ssl
 		send-proxy-v2-ssl-cn proxy-v2-options= agent-check agent-port= agent-inter= agent-send= resolvers= track=
-		ssl-min-ver=`},
+		ssl-min-ver= check-alpn=`},
 	{needless, "", `id= guid= init-addr= init-state= resolve-prefer= resolve-opts= tfo tcp-ut= pool-max-conn=
 		pool-low-conn= pool-purge-delay= max-reuse= ssl-reuse no-ssl-reuse no-sslv3 no-tlsv10 no-tlsv11 no-tls-tickets
-		tls-tickets allow-0rtt npn= ws= stick check-alpn= error-limit= on-error=`},
+		tls-tickets allow-0rtt npn= ws= stick error-limit= on-error=`},
 	{noted, "weir uses TLS 1.2 or later with its own cipher suites", `ciphers= ciphersuites= ssl-max-ver=
 		force-tlsv12`},
 	{lost, "weir always allows maxconn connections", "minconn="},

@@ -115,7 +115,7 @@ func (c *converter) serverList(b *backend, from bind, isHTTP bool) *migrate.Map 
 				entry.CheckPort = s.checkPort()
 			}
 		}
-		if s.name == s.host {
+		if s.name == s.host && !s.has("cookie") {
 			entry.Name = ""
 		}
 		if s.has("disabled") {

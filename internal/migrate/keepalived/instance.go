@@ -20,6 +20,9 @@ func (c *converter) writeCluster() {
 	cluster, order := c.membership(first)
 	cluster.Set("keyFile", c.options.KeyFile)
 	cluster.Comment("keyFile", "All nodes need the same key. Create it with: openssl rand -base64 32")
+	timeout := c.nodeTimeout(instances)
+	cluster.Set("nodeTimeout", timeout)
+	cluster.Comment("nodeTimeout", "keepalived waits this long for a silent node. Remove the key on all nodes to fail over sooner.")
 	for _, group := range c.groups(instances) {
 		entry := c.addresses(group)
 		if entry == nil {
@@ -27,11 +30,8 @@ func (c *converter) writeCluster() {
 		}
 		entry.Add("prefer", c.preference(order, first, group[0]))
 		entry.Add("preempt", len(order) > 0 && preempts(group[0]))
-		if delay := group[0].Block.Last("preempt_delay"); preempts(group[0]) && c.seconds(delay, 0) > 10*time.Second {
-			c.t.Report(migrate.Lost, delay.Position, "weir preempts after ten seconds")
-		} else if entry.Get("preempt") != nil {
-			c.t.Report(migrate.Note, group[0].Position, "the address returns to a preferred node ten seconds after that "+
-				"node is ready, and at most twice in three minutes; see weir cluster move")
+		if entry.Get("preempt") != nil {
+			entry.Set("preemptDelay", timeout+c.preemptDelay(group[0]))
 		}
 		entry.Add("track", c.weigh(group, c.conditions(group, entry.Get("interface"))))
 		entry.Add("notify", c.notifications(group))
@@ -41,6 +41,33 @@ func (c *converter) writeCluster() {
 		cluster.Comment("addresses", "With two nodes, also set witness to the gateway's address.")
 		c.t.Root.Set("cluster", cluster)
 	}
+}
+
+// nodeTimeout returns how long a backup waits for advertisements (RFC 3768, section 6.1). All nodes need the same
+// value, so the skew is for the default priority.
+func (c *converter) nodeTimeout(instances migrate.Block) time.Duration {
+	const skew, longest = 600 * time.Millisecond, 30 * time.Second
+	of := func(d migrate.Directive) time.Duration {
+		return 3*c.seconds(d.Block.Last("advert_int"), time.Second) + skew
+	}
+	timeout := min(max(of(instances[0]), 700*time.Millisecond), longest)
+	for _, d := range instances {
+		if of(d) != timeout || c.seconds(d.Block.Last("advert_int"), time.Second) < time.Second {
+			c.t.Report(migrate.Lost, d.Position, "weir moves all addresses after a silence of %s; see advert_int", timeout)
+		}
+	}
+	return timeout
+}
+
+// preemptDelay returns preempt_delay, which keepalived ignores for a master.
+func (c *converter) preemptDelay(instance migrate.Directive) time.Duration {
+	d := instance.Block.Last("preempt_delay")
+	delay := c.seconds(d, 0)
+	if delay == 0 || isMaster(instance) {
+		return 0
+	}
+	c.t.Report(migrate.Lost, d.Position, "weir uses the owner's preemptDelay, and none for a penalty: set it on all nodes")
+	return delay
 }
 
 // groups returns the instances that move together, each list followed by its sync group if it has one.

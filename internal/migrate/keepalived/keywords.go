@@ -9,7 +9,7 @@ var (
 		Severity: migrate.Note, Message: "weir sends no mail: alert on its metrics", Names: "notification_email smtp_alert*",
 	}
 	strict = migrate.Keywords{
-		Severity: migrate.Note, Message: "weir does not block traffic to the virtual IPs", Names: "vrrp_strict strict_mode",
+		Severity: migrate.Lost, Message: "weir does not block traffic to the virtual IPs", Names: "vrrp_strict strict_mode",
 	}
 	scriptUser = migrate.Keywords{
 		Severity: migrate.Note, Message: "commands run as weir's user", Names: "user script_user",
@@ -39,12 +39,12 @@ const notifyNames = " notify notify_master notify_backup notify_fault notify_sto
 
 var instanceKeywords = []migrate.Keywords{
 	{Names: `state interface priority nopreempt preempt virtual_ipaddress virtual_ipaddress_excluded unicast_peer
-		preempt_delay unicast_src_ip mcast_src_ip track_script track_interface track_process` + notifyNames},
+		advert_int preempt_delay unicast_src_ip mcast_src_ip track_script track_interface track_process` + notifyNames},
 	mail,
 	strict,
-	{Names: `virtual_router_id advert_int authentication garp_* gna_* version native_ipv6 debug accept
+	{Names: `virtual_router_id authentication garp_* gna_* version native_ipv6 debug accept
 		lvs_sync_daemon_inte* skip_check_adv_addr unicast_fault_no_peer unicast_ttl check_unicast_src promote_secondaries
-		lower_prio_no_advert higher_prio_send_advert mcast_dst_ip vmac_xmit_base kernel_rx_buf_size down_timer_adverts`},
+		lower_prio_no_advert higher_prio_send_advert mcast_dst_ip vmac_xmit_base kernel_rx_buf_size`},
 	{Severity: migrate.Lost, Message: "weir always tracks the address's interface", Names: "dont_track_primary"},
 	{Severity: migrate.Lost, Message: "weir announces each node's own MAC address", Names: "use_vmac use_ipvlan"},
 	{Severity: migrate.Closed, Message: "has no translation", Names: "no_accept track_*"},
@@ -85,8 +85,9 @@ var realServerKeywords = []migrate.Keywords{
 
 var checkKeywords = []migrate.Keywords{
 	{Names: "connect_port connect_ip url path status_code helo_name name type misc_path misc_timeout" + checkTiming},
+	{Names: "enable_sni http_protocol"}, // also translated
 	scriptUser,
-	{Names: "alpha warmup enable_sni http_protocol log_all_failures fast_recovery"},
-	{Severity: migrate.Note, Message: "checks use the address of the route to the server", Names: "bindto bind_*"},
+	{Names: "alpha warmup log_all_failures fast_recovery"},
+	{Severity: migrate.Lost, Message: "checks use the address of the route to the server", Names: "bindto bind_*"},
 	{Severity: migrate.Lost, Message: "weir checks only the status; see healthCheck.expect", Names: "digest regex*"},
 }

@@ -127,6 +127,7 @@ func (v virtualServer) service() *migrate.Service {
 	inhibits := inhibit.Exists() && !migrate.IsOneOf(inhibit.Arg(0), "off false no")
 	if check != nil && v.network == "tcp" && !inhibits {
 		lb.Set("onUnhealthy", "close")
+		check.Set("conclusive", true)
 	}
 	lb.Set("slowStart", time.Duration(0))
 	if !v.isDirect {
@@ -155,6 +156,7 @@ func (v virtualServer) strategy() *migrate.Map {
 	case migrate.IsOneOf(algorithm, "sh mh") && v.Block.Has("sh-port", "mh-port"):
 		return migrate.Of("strategy", "maglev", "hashKey", "sourceIPPort")
 	case migrate.IsOneOf(algorithm, "sh mh"):
+		v.c.t.Report(migrate.Note, d.Position, migrate.OtherClientHash)
 		return migrate.Of("strategy", "maglev")
 	case migrate.IsOneOf(algorithm, "lc wlc sed nq") && !v.isDirect:
 		return migrate.Of("strategy", "leastconn")
@@ -199,6 +201,11 @@ func (v virtualServer) healthCheck(server migrate.Directive) *migrate.Map {
 		matches := func(code int) bool { return migrate.InRanges(code, ranges, "-") }
 		if !t.ExpectStatus(check, status.Position, matches) {
 			t.Report(migrate.Lost, status.Position, "matches no status")
+		}
+		check.Set("httpVersion", "HTTP/"+strings.TrimSuffix(cmp.Or(own.Value("http_protocol"), "1.0"), "C"))
+		check.At("headers").Set("User-Agent", "KeepAliveClient")
+		if d.Keyword == "SSL_GET" && settings.Has("virtualhost") && !own.Has("enable_sni") {
+			migrate.OmitServerName(check.At("tls").Set("insecureSkipVerify", true))
 		}
 	case "SMTP_CHECK":
 		hello := migrate.Payload("HELO " + cmp.Or(own.Value("helo_name"), "localhost") + "\r\n")

@@ -128,8 +128,7 @@ func (s *server) writeListener(d migrate.Directive) {
 			s.report(migrate.Closed, d, "udp cannot be combined with ssl or proxy_protocol")
 		}
 	} else {
-		sniff := s.duration(s.Last("preread_timeout", "ssl_handshake_timeout"), 0)
-		out.Settings = migrate.Of("transport", migrate.Of("idleTimeout", idle, "sniffTimeout", sniff))
+		out.Settings = migrate.Of("transport", migrate.Of("idleTimeout", idle).Merge(l.firstBytes()))
 		out.TLS = l.routerTLS()
 		if flags.Has("proxy_protocol") {
 			migrate.AcceptProxyProtocol(out.Settings, s.trustedProxies(d))
@@ -140,9 +139,6 @@ func (s *server) writeListener(d migrate.Directive) {
 	out.Middlewares = l.connectionLimits()
 	if pass := s.own.Last("proxy_pass"); pass.Exists() {
 		out.Routes = l.routes(pass, pass.Arg(0), 0)
-	}
-	if n := len(out.Routes); n > 0 && out.Routes[n-1].Service != nil && s.isOn("ssl_preread") && s.Has("preread_timeout") {
-		s.report(migrate.Lost, s.Last("preread_timeout"), "weir sends a silent client to the default server")
 	}
 	out.IgnoresFinalDot = l.nameMaps[true]
 	if len(l.nameMaps) > 1 {
@@ -155,6 +151,17 @@ func (s *server) writeListener(d migrate.Directive) {
 		out.Refused = migrate.Constant(true)
 	}
 	t.AddListener(out)
+}
+
+// firstBytes returns the keys of a transport that limit the wait for a client's first message.
+func (l listener) firstBytes() *migrate.Map {
+	switch {
+	case l.terminatesTLS:
+		return migrate.Of("sniffTimeout", l.duration(l.Last("ssl_handshake_timeout"), time.Minute))
+	case l.isOn("ssl_preread"):
+		return migrate.Of("sniffTimeout", l.duration(l.Last("preread_timeout"), 30*time.Second), "requireData", true)
+	}
+	return nil
 }
 
 func (l listener) name() string { return l.network + "-" + l.port }

@@ -49,6 +49,9 @@ func (l listener) service(at migrate.Directive, target string) *migrate.Service 
 		lb.Merge(l.udpSettings())
 	} else {
 		lb.Merge(l.tcpSettings(host, len(servers)))
+		if slices.ContainsFunc(servers, func(s *migrate.Map) bool { return s.Get("maxConnections") != nil }) {
+			lb.At("queue").Set("limit", 0)
+		}
 	}
 	lb.Add("sourceAddress", l.sourceAddress())
 	return l.c.sharedService(l.network, name, lb)
@@ -92,11 +95,8 @@ func (l listener) servers(upstream migrate.Block) []*migrate.Map {
 		if p.Has("backup") {
 			s.Priority = 1
 		}
-		switch {
-		case s.MaxConnections > 0 && s.Priority == 0 && hasBackup:
-			l.report(migrate.Lost, p.Last("max_conns"), "if all servers are full, clients wait instead of using a backup")
-		case s.MaxConnections > 0:
-			l.report(migrate.Note, p.Last("max_conns"), "if all servers are full, clients wait 1 s before they are refused")
+		if s.MaxConnections > 0 && s.Priority == 0 && hasBackup {
+			l.report(migrate.Lost, p.Last("max_conns"), "if all servers are full, clients are refused instead of using a backup")
 		}
 		servers = append(servers, s)
 	}
@@ -115,10 +115,12 @@ func (l listener) strategy(upstream migrate.Block) *migrate.Map {
 	case d.Keyword == "random":
 		return migrate.Of("strategy", "random")
 	case key == "$remote_addr" || key == "$proxy_protocol_addr":
+		l.report(migrate.Note, d, migrate.OtherClientHash)
 		return migrate.Of("strategy", "maglev")
 	case key == "$remote_addr$remote_port":
 		return migrate.Of("strategy", "maglev", "hashKey", "sourceIPPort")
 	case key == l.serverNameVariable():
+		l.report(migrate.Lost, d, migrate.OtherDataHash)
 		return migrate.Of("strategy", "maglev", "hashKey", "sni")
 	default:
 		l.report(migrate.Lost, d, "this key has no translation, so weir uses round robin")

@@ -1,8 +1,7 @@
 # Shared settings that keep the original's behavior where weir's defaults differ.
 x-service: &service
-  connect: {timeout: 5s}
-  # Clients wait this long for a server, as during HAProxy's retries.
-  holdFor: 3s
+  # Like HAProxy, sameServer retries a server that fails. Remove it to try another server at once.
+  connect: {timeout: 5s, retries: 3, sameServer: 3}
   # With 0s, a server that returns gets its full share at once.
   slowStart: 0s
   # With 0 attempts, failed connections of clients never take a server out of use.
@@ -28,7 +27,19 @@ tcp:
           - {address: 'cp1:6443'}
           - {address: 'cp2:6443'}
           - {address: 'cp3:6443'}
-        healthCheck: {type: http, path: /readyz, tls: {insecureSkipVerify: true}, fastInterval: 2s, timeout: 2s}
+        healthCheck:
+          type: http
+          path: /readyz
+          httpVersion: HTTP/1.0
+          noDefaultHeaders: true
+          tls:
+            insecureSkipVerify: true
+            # With an address here, weir sends no server name (SNI).
+            serverName: 0.0.0.0
+          fastInterval: 2s
+          timeout: 2s
+        connect: {timeout: 5s, retries: 3}
+        holdFor: 3s
   routers:
     control-plane: {entryPoints: [api], rule: HostSNI(`*`), service: control-plane}
 accessLog:

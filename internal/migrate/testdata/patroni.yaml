@@ -1,9 +1,8 @@
 # Shared settings that keep the original's behavior where weir's defaults differ.
 x-service: &service
   onUnhealthy: close
-  connect: {timeout: 4s}
-  # Clients wait this long for a server, as during HAProxy's retries.
-  holdFor: 2s
+  # Like HAProxy, sameServer retries a server that fails. Remove it to try another server at once.
+  connect: {timeout: 4s, sameServer: 2}
   queue: {timeout: 4s}
   # With 0s, a server that returns gets its full share at once.
   slowStart: 0s
@@ -19,7 +18,18 @@ listen:
       - {name: pg2, address: '127.0.1.2:5432', maxConnections: 20}
       - {name: pg3, address: '127.0.1.3:5432', maxConnections: 20}
     # For Patroni, {type: patroni, role: primary} follows a switchover sooner.
-    healthCheck: {type: http, method: OPTIONS, path: /primary, status: 200, port: 8008, interval: 3s, fastInterval: 3s, timeout: 5s}
+    healthCheck:
+      type: http
+      method: OPTIONS
+      path: /primary
+      httpVersion: HTTP/1.0
+      noDefaultHeaders: true
+      status: 200
+      port: 8008
+      interval: 3s
+      fastInterval: 3s
+      timeout: 5s
+      conclusive: true
   readers:
     <<: *service
     address: 0.0.0.0:5001
@@ -28,7 +38,16 @@ listen:
       - {name: pg2, address: '127.0.1.2:5432', maxConnections: 20}
       - {name: pg3, address: '127.0.1.3:5432', maxConnections: 20}
     # For Patroni, consider {type: patroni, role: replica}.
-    healthCheck: {type: http, path: '/replica?lag=4MB', port: 8008, interval: 3s, fastInterval: 3s, timeout: 5s}
+    healthCheck:
+      type: http
+      path: /replica?lag=4MB
+      httpVersion: HTTP/1.0
+      noDefaultHeaders: true
+      port: 8008
+      interval: 3s
+      fastInterval: 3s
+      timeout: 5s
+      conclusive: true
 entryPoints:
   status: {address: '0.0.0.0:7000', http: {rawPath: true}}
 http:

@@ -1,8 +1,7 @@
 # Shared settings that keep the original's behavior where weir's defaults differ.
 x-service: &service
-  connect: {timeout: 3s, retries: 3}
-  # Clients wait this long for a server, as during HAProxy's retries.
-  holdFor: 3s
+  # Like HAProxy, sameServer retries a server that fails. Remove it to try another server at once.
+  connect: {timeout: 3s, retries: 3, sameServer: 3}
   # With 0s, a server that returns gets its full share at once.
   slowStart: 0s
   # With 0 attempts, failed connections of clients never take a server out of use.

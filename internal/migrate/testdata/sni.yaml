@@ -1,5 +1,5 @@
 entryPoints:
-  tcp-443: {address: '0.0.0.0:443', transport: {idleTimeout: 10m}, directTLS: true}
+  tcp-443: {address: '0.0.0.0:443', transport: {idleTimeout: 10m, sniffTimeout: 30s, requireData: true}, directTLS: true}
 tcp:
   services:
     apps:

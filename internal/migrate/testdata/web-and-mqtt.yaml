@@ -1,8 +1,7 @@
 # Shared settings that keep the original's behavior where weir's defaults differ.
 x-service: &service
-  connect: {timeout: 5s}
-  # Clients wait this long for a server, as during HAProxy's retries.
-  holdFor: 3s
+  # Like HAProxy, sameServer retries a server that fails. Remove it to try another server at once.
+  connect: {timeout: 5s, retries: 3, sameServer: 3}
   # With 0s, a server that returns gets its full share at once.
   slowStart: 0s
   # With 0 attempts, failed connections of clients never take a server out of use.
@@ -53,8 +52,15 @@ http:
         servers:
           - {name: app1, url: 'http://127.0.1.1:8080'}
           - {name: app2, url: 'http://127.0.1.2:8080'}
-        sticky: {cookie: {name: NODE, key: 3aa47b8c46e18ac7fbb1fdd1}}
-        healthCheck: {type: http, path: /, followRedirects: false, fastInterval: 2s, timeout: 2s}
+        sticky: {cookie: {name: NODE, plain: {values: {app1: a, app2: b}, mode: indirect, private: true}}}
+        healthCheck:
+          type: http
+          path: /
+          httpVersion: HTTP/1.0
+          noDefaultHeaders: true
+          followRedirects: false
+          fastInterval: 2s
+          timeout: 2s
   routers:
     web: {entryPoints: [web], rule: PathPrefix(`/`) || Method(`OPTIONS`), middlewares: [web-rules], service: unavailable}
     # if assets

@@ -15,6 +15,7 @@ type Address struct {
 	Interface     string         // for IP; empty means the interface whose subnet contains it
 	Prefer        []string       // node names, most preferred first
 	Preempt       bool           // move back to a preferred node that is ready again, or to a node with fewer addresses
+	PreemptDelay  time.Duration  // if not zero, replaces preemptDelay and lifts maxPreemptions
 	FlowsFailOver bool           // connections depend on the packets of their servers reaching the owner, so they cannot drain
 	Translated    bool           // destination NAT carries connections to the address
 	Unassigned    bool           // the owner only answers ARP or NDP; requires Translated, and excludes Secondary

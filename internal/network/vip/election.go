@@ -17,7 +17,9 @@ func (e *Elector) preemptTarget(a *address, now time.Time) string {
 			recent++
 		}
 	}
-	if !a.Preempt || a.pinned || recent >= maxPreemptions || now.Sub(a.since) < preemptDelay ||
+	delay := cmp.Or(a.PreemptDelay, preemptDelay)
+	flaps := a.PreemptDelay == 0 && recent >= maxPreemptions
+	if !a.Preempt || a.pinned || flaps || now.Sub(a.since) < min(delay, preemptDelay) ||
 		slices.ContainsFunc(e.inline, func(b *address) bool { return b.role == Leaving }) {
 		return ""
 	}
@@ -27,8 +29,8 @@ func (e *Elector) preemptTarget(a *address, now time.Time) string {
 	}
 	to := e.choose(a, loads, now, "")
 	p := e.peers[to]
-	if p == nil || p.readySince.IsZero() || now.Sub(p.readySince) < preemptDelay ||
-		now.Sub(a.comparisons[to].worse) < preemptDelay {
+	if p == nil || p.readySince.IsZero() || now.Sub(p.readySince) < delay ||
+		now.Sub(a.comparisons[to].worse) < delay {
 		return ""
 	}
 	if a.shortfall == servesNothing && len(a.coverage.Missing) > 0 {

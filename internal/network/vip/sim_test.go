@@ -410,6 +410,24 @@ func TestPreferredNode(t *testing.T) {
 	}
 }
 
+func TestPreemptDelay(t *testing.T) {
+	for _, delay := range []time.Duration{3 * time.Second, 20 * time.Second} {
+		s := newSim(t, 1, 3, Address{IP: ip1, Prefer: []string{"lb-3", "lb-2"}, Preempt: true, PreemptDelay: delay})
+		s.run(3*time.Second, nil)
+		for range maxPreemptions + 1 {
+			s.node("lb-3").gone = true
+			s.run(3*time.Second, nil)
+			s.start(s.node("lb-3"))
+			s.run(delay-time.Second, nil)
+			before := s.owners(ip1)
+			s.run(5*time.Second, nil)
+			if after := s.owners(ip1); before != "lb-2" || after != "lb-3" {
+				t.Fatalf("%s: got the owners %s and %s, want lb-2 and lb-3", delay, before, after)
+			}
+		}
+	}
+}
+
 // TestUnplanned has the times that docs/reference/guarantees.md promises.
 func TestUnplanned(t *testing.T) {
 	for _, tt := range []struct {

@@ -25,6 +25,7 @@ func (c *compiler) entrypoint(name string, e *config.EntryPoint) Entrypoint {
 			MaxAge:            time.Duration(e.Transport.MaxConnectionAge),
 			DirectTLS:         e.DirectTLS,
 			RawServerName:     e.RawServerName,
+			RequireData:       e.Transport.RequireData,
 			StartTLS:          peek.StartTLSNames[e.Protocol],
 			KeepClientAddress: e.KeepClientAddress,
 			Offload:           c.uses[name].Offloads,

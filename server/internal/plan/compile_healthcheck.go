@@ -76,7 +76,7 @@ func (c *compiler) password(file string) string {
 // service sends, or zero. A check sends the header only if it uses the service's port.
 func (c *compiler) baseCheck(at string, h *config.HealthCheck, proxyVersion int) *HealthCheck {
 	p := &HealthCheck{
-		Kind:   h.Type,
+		Kind: h.Type, Conclusive: h.Conclusive,
 		Params: health.Params{Port: uint16(h.Port), Command: h.Command, ExpectWithin: h.ExpectWithin},
 		Options: health.Options{
 			Interval:          time.Duration(h.Interval),
@@ -106,6 +106,7 @@ func (c *compiler) baseCheck(at string, h *config.HealthCheck, proxyVersion int)
 		p.Params.HTTP = health.HTTP{
 			Method: h.Method, Path: h.Path, Host: h.Hostname, Headers: headersOf(h.Headers), Status: h.Status,
 			MaxStatus: h.MaxStatus, Expect: c.payload(at+".expect", h.Expect),
+			Version: h.HTTPVersion, NoDefaultHeaders: h.NoDefaultHeaders,
 		}
 	case "grpc":
 		p.Params.GRPC = health.GRPC{Host: h.Hostname, Service: h.Service}
@@ -233,7 +234,7 @@ func (c *HealthCheck) NewProber(e upstream.Endpoint, shared health.RoleCheck) (h
 		if params.Port != 0 {
 			host = net.JoinHostPort(e.ServerName(), strconv.Itoa(int(params.Port)))
 		}
-		if params.HTTP.Headers.Get("Host") == "" {
+		if params.HTTP.Headers.Get("Host") == "" && !params.HTTP.NoDefaultHeaders {
 			params.HTTP.Host = cmp.Or(params.HTTP.Host, host)
 		}
 		params.GRPC.Host = cmp.Or(params.GRPC.Host, host)

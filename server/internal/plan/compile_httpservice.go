@@ -65,6 +65,11 @@ func (c *compiler) sticky(at string, s *config.Sticky) *Sticky {
 		Name: k.Name, Path: k.Path, Domain: k.Domain, Secure: k.Secure, HTTPOnly: k.HTTPOnly,
 		SameSite: k.SameSite, MaxAge: k.MaxAge, SecureOverHTTPS: k.SecureOverHTTPS,
 	}}
+	if plain := k.Plain; plain != nil {
+		p.Cookie.Plain = &exchange.PlainCookie{
+			Values: plain.Values, Indirect: plain.Mode == "indirect", Prefix: plain.Mode == "prefix", Private: plain.Private,
+		}
+	}
 	if k.KeyFile != "" {
 		p.Key = c.secretFile(at+".sticky.cookie.keyFile", k.KeyFile, exchange.MinStickyKey)
 	} else if k.Key != "" {

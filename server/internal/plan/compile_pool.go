@@ -234,7 +234,7 @@ func passiveOf(p config.PassiveHealthCheck) upstream.PassiveOptions {
 }
 
 func connectOf(c config.Connect) upstream.ConnectOptions {
-	return upstream.ConnectOptions{Timeout: time.Duration(c.Timeout), Retries: c.Retries}
+	return upstream.ConnectOptions{Timeout: time.Duration(c.Timeout), Retries: c.Retries, SameServer: min(c.SameServer, c.Retries)}
 }
 
 func queueOf(q config.Queue) upstream.QueueOptions {

@@ -155,6 +155,8 @@ type HealthCheck struct {
 	pgpass     *pgpass    // has the password of each server; may be nil
 
 	variants map[string]*HealthCheck // of an implied check, by type; see Pool.CheckFor
+
+	Conclusive bool // a server that is down gets no detection time
 }
 
 // Pool returns the pool of a service, or nil if the service has none.

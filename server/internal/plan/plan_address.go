@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/network/vip"
@@ -18,6 +19,7 @@ func VirtualIPs(c *config.Cluster) (all []vip.Address) {
 		all = append(all, vip.Address{
 			IP: a.IP(), Secondary: parseAddrs(a.With...), Subnets: subnetsOf(a),
 			Interface: a.Interface, Prefer: slices.Clone(a.Prefer), Preempt: a.Preempt,
+			PreemptDelay: time.Duration(a.PreemptDelay),
 		})
 	}
 	return all

@@ -53,6 +53,7 @@ func clientOf(q admin.Question) l4.Client {
 	name := strings.ToLower(strings.TrimSuffix(q.URL.Hostname(), "."))
 	if _, err := netip.ParseAddr(name); err != nil && name != "" && c.TLS {
 		c.Hello.ServerName = []byte(name)
+		c.Hello = c.Hello.WithSentName(q.URL.Hostname())
 	}
 	return c
 }
@@ -67,6 +68,10 @@ func explainAt(v *topology.View, entrypoint string, c l4.Client) admin.Explanati
 	if udp := v.Plan.Entrypoints[entrypoint].UDP; udp != nil {
 		out.Protocol = "udp"
 		routers, state = udp.Routers, udpRouterState
+	}
+	c.RawServerName = v.Plan.Entrypoints[entrypoint].Options.RawServerName
+	if c.RawServerName {
+		out.Host = string(c.Hello.WithRawName().ServerName)
 	}
 	winner, http := v.Entrypoints[entrypoint].Lookup(c)
 	if http {

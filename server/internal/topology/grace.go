@@ -182,7 +182,7 @@ func (b *Backend) detectionTime() time.Duration {
 // AwaitsProof reports whether a backend that is down may have only a brief fault: it is recovering, or it has been
 // silent or has refused connections for less than the detection time. At the end of that time, it requests a probe.
 func (b *Backend) AwaitsProof(now time.Time) bool {
-	if b.checker == nil {
+	if b.checker == nil || b.check.Conclusive {
 		return false
 	}
 	s, detection := b.checker.Status(), b.detectionTime()
