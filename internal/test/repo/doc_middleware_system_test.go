@@ -56,18 +56,9 @@ func writeMiddleware(t *testing.T) (dir, config string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	module, err := os.ReadFile("go.mod")
-	if err != nil {
-		t.Fatal(err)
-	}
-	sums, err := os.ReadFile("go.sum")
-	if err != nil {
-		t.Fatal(err)
-	}
-	// Use the requirements of weir, so that nothing is downloaded.
-	rest := strings.Replace(string(module), "module github.com/weirlb/weir\n", "module example.com/tenants\n", 1)
-	put(t, filepath.Join(dir, "go.mod"), rest+"\nrequire github.com/weirlb/weir v0.0.0\nreplace github.com/weirlb/weir => "+root+"\n")
-	put(t, filepath.Join(dir, "go.sum"), string(sums))
+	// A workspace downloads nothing, and reuses weir's compiled packages. A replace directive would compile them again.
+	goIn(t, dir, "mod", "init", "example.com/tenants")
+	goIn(t, dir, "work", "init", ".", root)
 	return dir, config
 }
 
@@ -83,7 +74,7 @@ func goIn(t *testing.T, dir string, args ...string) {
 	t.Helper()
 	cmd := exec.Command("go", args...)
 	cmd.Dir = dir
-	cmd.Env = append(os.Environ(), "GOFLAGS="+os.Getenv("GOFLAGS")+" -mod=mod -trimpath", "CGO_ENABLED=0") // reuses make's build cache
+	cmd.Env = append(os.Environ(), "GOFLAGS="+os.Getenv("GOFLAGS")+" -trimpath", "CGO_ENABLED=0") // reuses make's build cache
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("go %s: %v\n%s", strings.Join(args, " "), err, out)
 	}
@@ -94,8 +85,8 @@ func goIn(t *testing.T, dir string, args ...string) {
 func TestManualMiddleware(t *testing.T) {
 	dir, config := writeMiddleware(t)
 	goIn(t, dir, "vet", ".")
-	goIn(t, dir, "test", "-count=1", ".")
-	goIn(t, dir, "build", "-o", "weir-tenants", ".")
+	goIn(t, dir, "test", "-count=1", "-vet=off", "-ldflags=-w", ".")
+	goIn(t, dir, "build", "-ldflags=-w", "-o", "weir-tenants", ".")
 	program := filepath.Join(dir, "weir-tenants")
 
 	shop := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
