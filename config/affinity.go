@@ -15,7 +15,7 @@ const (
 // StickTable remembers the server of each client, for the services that name the table.
 type StickTable struct {
 	Size   int      `yaml:"size" min:"1" max:"1000000" doc:"Number of clients that the table is sized for. Each takes about 32 bytes. All tables together may have a size of 1,000,000."`
-	Expire Duration `yaml:"expire" min:"1s" max:"720h" doc:"How long an entry stays after its last use."`
+	Expire Duration `yaml:"expire" min:"1s" max:"8760h" doc:"How long an entry stays after its last use."`
 }
 
 func (t *StickTable) setDefaults() {

@@ -107,7 +107,8 @@ type Connect struct {
 	Timeout Duration `yaml:"timeout" min:"1ms" provider:"yes" kernel:"ignored" doc:"Timeout of one connection attempt."`
 	Retries int      `yaml:"retries" min:"0" max:"16" provider:"yes" kernel:"ignored" doc:"Number of additional connection attempts, by default each to a different server."`
 
-	SameServer int `yaml:"sameServer" json:",omitzero" min:"0" max:"16" provider:"yes" kernel:"ignored" doc:"Number of the first retries that go to the same server, one second apart. Above 0, refused connections count toward retries, and a request that a server has received is not sent to another server."`
+	SameServer int  `yaml:"sameServer" json:",omitzero" min:"0" max:"16" provider:"yes" kernel:"ignored" doc:"Number of the first retries that go to the same server, one second apart. Above 0, refused connections count toward retries."`
+	NoResend   bool `yaml:"noResend" json:",omitzero" provider:"yes" kernel:"ignored" doc:"Leaves an HTTP request with the server that has received it, even if that server disconnects or goes down. TCP data is never resent."`
 }
 
 func (c *Connect) setDefaults() { *c = Connect{Timeout: Duration(3 * time.Second), Retries: 2} }

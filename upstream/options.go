@@ -102,7 +102,8 @@ type ConnectOptions struct {
 	Timeout time.Duration
 	Retries int // further attempts, on other backends
 
-	SameServer int // how many of the first Retries go to the same backend instead
+	SameServer int  // how many of the first Retries go to the same backend instead
+	NoResend   bool // a request that a backend has received goes to no other backend
 }
 
 // QueueOptions limit the queue of connections that wait for a slot.

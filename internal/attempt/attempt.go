@@ -119,8 +119,8 @@ func (a *Attempt) MayRetry(now time.Time) bool {
 	retries := a.Pool.Options().Connect.Retries
 	unreached := a.unreached
 	a.unreached = false
-	if same := a.Pool.Options().Connect.SameServer; same > 0 {
-		return unreached && same < len(a.Tried) && len(a.Tried) <= retries
+	if same := a.Pool.Options().Connect.SameServer; same > 0 && unreached {
+		return same < len(a.Tried) && len(a.Tried) <= retries
 	}
 	if a.refused && retries > 0 {
 		a.refused, a.refusals = false, a.refusals+1

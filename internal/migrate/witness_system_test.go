@@ -136,6 +136,9 @@ func (w *witness) respond(out http.ResponseWriter, r *http.Request, seen string)
 			seen += " as " + certificate.Subject.CommonName
 		}
 	}
+	if r.Header.Get("Cookie") == "abort="+w.name {
+		panic(http.ErrAbortHandler)
+	}
 	if r.Method != "OPTIONS" {
 		out.Header().Set("X-Seen", fmt.Sprint(seen, " ", r.Proto, r.Header["X-B"], r.Header["Forwarded"], r.Header["Cookie"]))
 		out.Header().Set("Set-Cookie", "ID=own")

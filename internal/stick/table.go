@@ -121,7 +121,10 @@ func (t *Table) age(b *bucket, slot int) uint32 {
 }
 
 // refreshStep is how old the time of the last use may get, in seconds. Each update causes a message.
-func (t *Table) refreshStep() uint32 { return max(t.expire.Load()/16, 1) }
+func (t *Table) refreshStep() uint32 {
+	const twoDays = 48 * 60 * 60 // a full table must still tell recent entries from old entries
+	return min(max(t.expire.Load()/16, 1), twoDays)
+}
 
 // maxAge is the age above which an entry is removed.
 func (t *Table) maxAge() uint32 { return t.expire.Load() + t.refreshStep() }

@@ -192,11 +192,16 @@ func (a *attempt) upstreamClosed(err error) {
 	x.log.detail = resetDetail(err)
 	x.log.setCause(accesslog.BackendAbort, err)
 	a.blame()
-	if !a.responded && (unserved || x.request.canResend()) {
+	if !a.responded && (unserved || a.mayMove()) {
 		a.tryNextBackend(accesslog.BackendAbort, now)
 		return
 	}
 	a.fail(502, accesslog.Backend, accesslog.BackendAbort)
+}
+
+// mayMove reports whether a request that its backend has received may go to another backend.
+func (a *attempt) mayMove() bool {
+	return a.x.request.canResend() && !a.Pool.Options().Connect.NoResend
 }
 
 // resetDetail returns the access log detail for an HTTP/2 error or reset, and "" for other errors.
@@ -213,7 +218,7 @@ func resetDetail(err error) string {
 // backendRemoved moves the request to another backend if it can be resent, and ends it otherwise.
 func (a *attempt) backendRemoved(reason accesslog.Reason) {
 	x := a.x
-	if x.phase == connecting || (x.phase == waiting && !a.responded && x.request.canResend()) {
+	if x.phase == connecting || (x.phase == waiting && !a.responded && a.mayMove()) {
 		a.tryNextBackend(reason, time.Now())
 		return
 	}
@@ -299,6 +304,7 @@ const silentPatience = 10 * time.Second
 func (a *attempt) backendUnresponsive() {
 	x := a.x
 	switch {
+	case x.phase != connecting && a.Pool.Options().Connect.NoResend: // only the timeouts end the request
 	case x.phase == connecting, x.phase == waiting && !a.responded && x.request.canResend():
 		a.tryNextBackend(accesslog.BackendDown, time.Now())
 	case x.phase == waiting && !x.response.sniffing:

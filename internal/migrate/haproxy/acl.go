@@ -234,11 +234,9 @@ func (s scope) checkCase(m match) {
 	}
 }
 
-// checkURL reports a use of the sample url if clients may speak HTTP/2.
+// checkURL reports a use of the sample url.
 func (s scope) checkURL() {
-	if s.bind.has("ssl") && strings.Contains(cmp.Or(s.bind.value("alpn"), "h2"), "h2") {
-		s.lose(s.header(), "with HTTP/2, url starts with the scheme and the host only in HAProxy: use path or pathq")
-	}
+	s.lose(s.header(), "weir's url lacks the scheme and the host of HTTP/2 and absolute requests: use path or pathq")
 }
 
 func (m match) clients() (migrate.Condition, error) {

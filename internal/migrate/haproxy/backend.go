@@ -67,7 +67,7 @@ func (c *converter) loadBalancer(b *backend, from bind, isHTTP bool) *migrate.Ma
 	if l := b.last("retry-on"); l.text() == "none" || (isHTTP && l.exists() && l.text() != "conn-failure") {
 		b.lose(l, "weir retries only what cannot repeat a side effect; see the retry middleware")
 	}
-	b.addRetries(lb)
+	b.addRetries(lb, isHTTP)
 	if b.anyServerHas("maxconn", "agent-check") { // an agent can set a limit
 		lb.Set("queue", migrate.Of("timeout", cmp.Or(b.duration("timeout queue"), b.duration("timeout connect"), time.Hour)))
 	}
@@ -186,14 +186,14 @@ func (c *converter) addStickiness(lb *migrate.Map, b *backend, isHTTP bool) {
 }
 
 func (c *converter) stickTable(b *backend) *migrate.Map {
-	const defaultSize, totalSize, longest = 100_000, 1_000_000, 720 * time.Hour
+	const defaultSize, totalSize, longest = 100_000, 1_000_000, 365 * 24 * time.Hour
 	if b.table != nil {
 		return b.table
 	}
 	l := b.last("stick-table")
 	options := b.options(l, l.args, "type= len= size= expire= peers= store= srvkey= nopurge")
 	if !options.has("expire") && l.exists() {
-		b.note(l, "entries expire after 30 days without use")
+		b.note(l, "entries expire after a year without use")
 	}
 	digits := strings.NewReplacer("k", "000", "m", "000000").Replace(strings.ToLower(options.value("size")))
 	size, _ := strconv.Atoi(digits)

@@ -17,11 +17,12 @@ func (b *backend) redispatches() bool {
 }
 
 // addRetries translates what follows a failed connection attempt.
-func (b *backend) addRetries(lb *migrate.Map) {
+func (b *backend) addRetries(lb *migrate.Map, isHTTP bool) {
 	timeout := b.duration("timeout connect")
 	retries := b.number("retries", 3, migrate.MaxCount)
 	same := b.retriesOnSameServer(lb, retries)
 	connect := migrate.Of("timeout", timeout).SetUnless("retries", min(retries, maxRetries), 2)
+	connect.Add("noResend", isHTTP)
 	lb.Set("connect", connect)
 	switch {
 	case lb.Get("activeStandby") != nil: // it waits longer by default

@@ -28,6 +28,8 @@ http:
       loadBalancer:
         <<: *service
         servers: [{name: s1, url: 'http://127.0.1.1:8080'}]
+        # Like HAProxy, sameServer retries a server that fails. Remove it to try another server at once.
+        connect: {timeout: 1m, retries: 3, noResend: true, sameServer: 3}
   middlewares:
     forwarded:
       rules:

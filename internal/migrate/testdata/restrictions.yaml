@@ -122,10 +122,14 @@ http:
       loadBalancer:
         <<: *service
         servers: [{name: s2, url: 'http://127.0.1.2:8080'}]
+        # Like HAProxy, sameServer retries a server that fails. Remove it to try another server at once.
+        connect: {timeout: 5s, retries: 3, noResend: true, sameServer: 3}
     site:
       loadBalancer:
         <<: *service
         servers: [{name: s1, url: 'http://127.0.1.1:8080'}]
+        # Like HAProxy, sameServer retries a server that fails. Remove it to try another server at once.
+        connect: {timeout: 5s, retries: 3, noResend: true, sameServer: 3}
   routers:
     web-monitor:
       entryPoints: [web]

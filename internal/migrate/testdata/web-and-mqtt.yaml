@@ -46,6 +46,8 @@ http:
         <<: *service
         servers: [{name: files, url: 'http://127.0.1.3:8080'}]
         healthCheck: {type: tcp, fastInterval: 2s, timeout: 2s}
+        # Like HAProxy, sameServer retries a server that fails. Remove it to try another server at once.
+        connect: {timeout: 5s, retries: 3, noResend: true, sameServer: 3}
     app:
       loadBalancer:
         <<: *service
@@ -61,6 +63,8 @@ http:
           followRedirects: false
           fastInterval: 2s
           timeout: 2s
+        # Like HAProxy, sameServer retries a server that fails. Remove it to try another server at once.
+        connect: {timeout: 5s, retries: 3, noResend: true, sameServer: 3}
   routers:
     web: {entryPoints: [web], rule: PathPrefix(`/`) || Method(`OPTIONS`), middlewares: [web-rules], service: unavailable}
     # if assets

@@ -234,7 +234,9 @@ func passiveOf(p config.PassiveHealthCheck) upstream.PassiveOptions {
 }
 
 func connectOf(c config.Connect) upstream.ConnectOptions {
-	return upstream.ConnectOptions{Timeout: time.Duration(c.Timeout), Retries: c.Retries, SameServer: min(c.SameServer, c.Retries)}
+	return upstream.ConnectOptions{
+		Timeout: time.Duration(c.Timeout), Retries: c.Retries, SameServer: min(c.SameServer, c.Retries), NoResend: c.NoResend,
+	}
 }
 
 func queueOf(q config.Queue) upstream.QueueOptions {
