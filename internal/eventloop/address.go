@@ -165,7 +165,7 @@ func (a *rawAddr) bindForeign(fd int, from, to netip.AddrPort) error {
 
 // bind binds fd to the address in a.
 func (a *rawAddr) bind(fd int) error {
-	_, _, errno := syscall.Syscall(syscall.SYS_BIND, uintptr(fd), uintptr(unsafe.Pointer(&a.sa)), uintptr(a.length))
+	_, _, errno := syscall.RawSyscall(syscall.SYS_BIND, uintptr(fd), uintptr(unsafe.Pointer(&a.sa)), uintptr(a.length))
 	if errno != 0 {
 		return errno
 	}

@@ -46,7 +46,7 @@ func (s *Conn) DialWithMSS(l *Loop, from Origin, addr netip.AddrPort, mss uint32
 		return fmt.Errorf("dial %s: socket: %w", addr, err)
 	}
 	if mss > 0 {
-		_ = unix.SetsockoptInt(fd, unix.IPPROTO_TCP, unix.TCP_MAXSEG, int(mss)) // the kernel refuses more than 32767
+		_ = setSocketOption(fd, unix.IPPROTO_TCP, unix.TCP_MAXSEG, int32(mss)) // the kernel refuses more than 32767
 	}
 	if err := from.bind(&l.addr, fd, addr); err != nil {
 		_ = unix.Close(fd)

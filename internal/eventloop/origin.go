@@ -22,7 +22,7 @@ func (o Origin) bind(raw *rawAddr, fd int, to netip.AddrPort) error {
 		return nil
 	}
 	// Let connect choose the port, so that connections to different servers can share one.
-	err := unix.SetsockoptInt(fd, unix.SOL_IP, unix.IP_BIND_ADDRESS_NO_PORT, 1)
+	err := setSocketOption(fd, unix.SOL_IP, unix.IP_BIND_ADDRESS_NO_PORT, 1)
 	if err == nil {
 		raw.set(netip.AddrPortFrom(o.Own, 0))
 		err = raw.bind(fd)

@@ -73,10 +73,15 @@ func sendFIN(fd int) error {
 }
 
 // setNoDelay turns Nagle's algorithm off. If it fails, bytes are only delayed.
-func setNoDelay(fd int) {
-	one := int32(1)
-	_, _, _ = syscall.RawSyscall6(syscall.SYS_SETSOCKOPT, uintptr(fd), syscall.IPPROTO_TCP, syscall.TCP_NODELAY,
-		uintptr(unsafe.Pointer(&one)), unsafe.Sizeof(one), 0)
+func setNoDelay(fd int) { _ = setSocketOption(fd, syscall.IPPROTO_TCP, syscall.TCP_NODELAY, 1) }
+
+func setSocketOption(fd, level, option int, value int32) error {
+	_, _, errno := syscall.RawSyscall6(syscall.SYS_SETSOCKOPT, uintptr(fd), uintptr(level), uintptr(option),
+		uintptr(unsafe.Pointer(&value)), unsafe.Sizeof(value), 0)
+	if errno != 0 {
+		return errno
+	}
+	return nil
 }
 
 func closeFD(fd int) { _, _, _ = syscall.RawSyscall(syscall.SYS_CLOSE, uintptr(fd), 0, 0) }
