@@ -152,16 +152,22 @@ func benchFaults(ctx context.Context, o faultsOptions, out, progress io.Writer) 
 
 // tierCommand returns the command that the README prints for a highly available tier, but relaying like the rivals.
 func tierCommand(readme string) (string, error) {
+	command, err := readmeCommand(readme, "--vip "+sceneVirtual)
+	return strings.Replace(command, keepFlag, "", 1), err
+}
+
+// readmeCommand returns the README's first proxy command that has an option.
+func readmeCommand(readme, option string) (string, error) {
 	text, err := os.ReadFile(readme)
 	if err != nil {
 		return "", err
 	}
 	for line := range strings.Lines(string(text)) {
-		if strings.HasPrefix(line, "$ bin/weir proxy ") && strings.Contains(line, " --vip "+sceneVirtual+" ") {
-			return strings.TrimSpace(strings.Replace(line[1:], keepFlag, "", 1)), nil
+		if strings.HasPrefix(line, "$ bin/weir proxy ") && strings.Contains(line, " "+option+" ") {
+			return strings.TrimSpace(line[1:]), nil
 		}
 	}
-	return "", fmt.Errorf("%s has no command bin/weir proxy with --vip %s; adapt bench/addressscene.go", readme, sceneVirtual)
+	return "", fmt.Errorf("%s has no command bin/weir proxy with %s; adapt bench/addressscene.go", readme, option)
 }
 
 // runTrials runs each row with each contestant. The contestants of a row run side by side, under the same load.
@@ -203,7 +209,8 @@ func (t trial) runIsolated(ctx context.Context) (result trialResult) {
 	if err != nil {
 		return trialResult{Error: err.Error()}
 	}
-	ctx, cancel := context.WithTimeout(ctx, trialLimit+time.Duration(t.Series.Failures)*failureLimit)
+	queries := time.Duration(t.Queries.Rounds*t.Queries.Turns) * time.Second
+	ctx, cancel := context.WithTimeout(ctx, trialLimit+queries+time.Duration(t.Series.Failures)*failureLimit)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, self, trialTool, string(spec))
 	cmd.SysProcAttr = &syscall.SysProcAttr{

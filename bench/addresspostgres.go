@@ -78,18 +78,18 @@ func createDatabase(ctx context.Context, dir string) error {
 	)
 }
 
-// startDatabases starts the primary, and a standby that streams from it.
-func (s *addressScene) startDatabases() error {
+// startDatabases starts the primary, and standbys that stream from it.
+func (s *addressScene) startDatabases(moreStandbys ...*sceneHost) error {
 	postgres, err := postgresProgram("postgres")
 	if err != nil {
 		return err
 	}
-	for _, h := range []*sceneHost{s.primary, s.replica} {
+	for _, h := range append([]*sceneHost{s.primary, s.replica}, moreStandbys...) {
 		if err := runLine(context.Background(), "", "cp", "-a", filepath.Join(s.Dir, "data"), h.Dir); err != nil {
 			return err
 		}
 		var want error
-		if h == s.replica {
+		if h != s.primary {
 			want = errStandby
 			if err := os.WriteFile(filepath.Join(h.Dir, "data/standby.signal"), nil, 0o666); err != nil {
 				return err

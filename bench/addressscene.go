@@ -52,9 +52,10 @@ type sceneHost struct {
 
 func (h *sceneHost) String() string { return h.Name }
 
-func (s *addressScene) startHosts() error {
+// startHosts creates the hosts of sceneHosts, and of more lines in that format.
+func (s *addressScene) startHosts(more string) error {
 	dir := filepath.Join(s.Dir, "scene")
-	if err := mountScene(dir); err != nil {
+	if err := mountScene(dir, sceneHosts+more); err != nil {
 		return err
 	}
 	for _, line := range []string{"ip link add br0 type bridge", "ip link set br0 up"} {
@@ -62,7 +63,7 @@ func (s *addressScene) startHosts() error {
 			return err
 		}
 	}
-	for line := range strings.Lines(sceneHosts) {
+	for line := range strings.Lines(sceneHosts + more) {
 		addr, name, _ := strings.Cut(strings.TrimSpace(line), " ")
 		if name == "localhost" {
 			continue
@@ -80,7 +81,7 @@ func (s *addressScene) startHosts() error {
 
 // start creates the scene, and waits until it serves.
 func (s *addressScene) start() error {
-	if err := s.startHosts(); err != nil {
+	if err := s.startHosts(""); err != nil {
 		return err
 	}
 	if err := s.startDatabases(); err != nil {
@@ -95,7 +96,7 @@ func (s *addressScene) start() error {
 }
 
 // mountScene gives the trial a private directory, its own hosts file, and a /proc with its own process IDs.
-func mountScene(dir string) error {
+func mountScene(dir, names string) error {
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
@@ -103,7 +104,7 @@ func mountScene(dir string) error {
 		return fmt.Errorf("mount %s: %w", dir, err)
 	}
 	hosts := filepath.Join(dir, "hosts")
-	if err := os.WriteFile(hosts, []byte(sceneHosts), 0o644); err != nil {
+	if err := os.WriteFile(hosts, []byte(names), 0o644); err != nil {
 		return err
 	}
 	if err := syscall.Mount(hosts, "/etc/hosts", "", syscall.MS_BIND, ""); err != nil {

@@ -19,7 +19,8 @@ import (
 
 const (
 	keepFlag    = " --keep-connections"
-	keptCommand = "env WEIR_BPF_DIR=bpf bin/weir run weir.yaml"
+	withOwnPins = "env WEIR_BPF_DIR=bpf " // see mountPins
+	keptCommand = withOwnPins + "bin/weir run weir.yaml"
 	keptConfig  = `engine: {maxConnections: %d}
 listen: {cache: {address: ":6379", servers: [db1], keepConnections: true}}
 cluster: {join: [lb1, lb2], keyFile: cluster.key, addresses: [{address: %s}]}
@@ -91,7 +92,7 @@ func (s *addressScene) measureSeries() (result trialResult, err error) {
 }
 
 func (s *addressScene) startSeries() (sessions []*echoSession, err error) {
-	if err := s.startHosts(); err != nil {
+	if err := s.startHosts(""); err != nil {
 		return nil, err
 	}
 	redis := fmt.Sprint("redis-server --protected-mode no --save '' --maxclients ", s.Series.Sessions+spareSessions)
@@ -131,11 +132,16 @@ func openEchoSession(client *sceneHost) (*echoSession, error) {
 	return e, e.err
 }
 
+// mountPins gives the host an empty BPF file system.
+func (h *sceneHost) mountPins() error {
+	dir := filepath.Join(h.Dir, "bpf")
+	_ = syscall.Unmount(dir, syscall.MNT_DETACH) // fails the first time
+	return errors.Join(os.MkdirAll(dir, 0o700), syscall.Mount("bpf", dir, "bpf", 0, ""))
+}
+
 // boot starts a node with an empty BPF file system.
 func (s *addressScene) boot(n *sceneHost) error {
-	dir := filepath.Join(n.Dir, "bpf")
-	_ = syscall.Unmount(dir, syscall.MNT_DETACH) // fails at the first boot
-	if err := errors.Join(os.MkdirAll(dir, 0o700), syscall.Mount("bpf", dir, "bpf", 0, "")); err != nil {
+	if err := n.mountPins(); err != nil {
 		return err
 	}
 	config := fmt.Appendf(nil, keptConfig, s.Series.Sessions+spareSessions, sceneVirtual)

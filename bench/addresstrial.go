@@ -34,6 +34,7 @@ type trialKey struct {
 type trial struct {
 	trialKey
 	Series    failureSeries     // replaces the row if it has failures
+	Queries   queryTrial        // replaces the row if it has rounds
 	Takeover  time.Duration     // if positive, only the outage is measured, and the fault begins after this time
 	Command   string            // the README's command for a tier
 	Programs  map[string]string // paths by name
@@ -45,6 +46,7 @@ type trialResult struct {
 	Lost    int           // sessions
 	Outage  time.Duration // of new clients
 	Ongoing bool          // the outage had not ended with the trial
+	Queries *outcome      // only of a queryTrial
 	Error   string        // why nothing was measured
 }
 
@@ -84,6 +86,9 @@ func runTrial(spec string, out io.Writer) error {
 }
 
 func (s *addressScene) measure() (trialResult, error) {
+	if s.Queries.Rounds > 0 {
+		return s.measureQueries()
+	}
 	if s.Series.Failures > 0 {
 		return s.measureSeries()
 	}

@@ -51,7 +51,7 @@ var bySNI = forwardTable{
 	name: "sni", reference: sniRelay, serverName: sniName,
 	ways: []way{
 		{name: routed, direct: true},
-		{name: "weir, kernel", program: "weir", args: []string{"run", "-c"}, config: fmt.Sprintf(weirSNI, "kernel"),
+		{name: "weir, offloaded", program: "weir", args: []string{"run", "-c"}, config: fmt.Sprintf(weirSNI, "kernel"),
 			offloads: true},
 		{name: sniRelay, program: "weir", args: []string{"run", "-c"}, config: fmt.Sprintf(weirSNI, "relay")},
 		{name: "nginx", program: "nginx", args: []string{"-p", ".", "-c"}, config: nginxSNI},

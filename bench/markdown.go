@@ -17,6 +17,7 @@ func markdownPage(r *results) string {
 		generatedNote+"\n# CPU time, memory and latency",
 		conclusions(r),
 		"!["+chartDescription+"](cpu.svg)",
+		querySection(r.Scenarios),
 		"## Costs",
 		wrap("", "The table shows the CPU time for one unit of work, or the memory for an idle connection. *Ratio* is "+
 			"weir's cost divided by the cheapest rival's cost: the median of the rounds, with the quartiles in "+
@@ -60,7 +61,7 @@ func syslogRates(all []*outcome) string {
 
 // readmeSection returns the text of the README's section Performance.
 func readmeSection(r *results) string {
-	text := generatedNote + "\n"
+	text := generatedNote + "\n" + queryItem(r.Scenarios)
 	var latencies []string
 	for _, mode := range [][2]string{{"tcp-5000", "relayed TCP round trip"}, {"tcp-offload", "Redis query offloaded to the kernel"}} {
 		i := slices.IndexFunc(r.Scenarios, func(o *outcome) bool { return o.Name == mode[0] })

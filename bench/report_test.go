@@ -67,6 +67,22 @@ func TestReport(t *testing.T) {
 	}
 }
 
+func TestReportOfReadmeCommands(t *testing.T) {
+	r := &results{Scenarios: []*outcome{{Name: readmeScenario, Unit: perExchange, Rows: []*row{
+		rowOf(directName, sample{Rate: 25_000}), rowOf(weirName, sample{Cost: 10, Rate: 20_000}),
+		rowOf(relayName, sample{Cost: 24, Rate: 15_625}), rowOf("nginx", sample{Cost: 40, Rate: 12_500}),
+	}}}}
+	got := strings.Join(strings.Fields(markdownPage(r)+readmeSection(r)), " ")
+	for _, want := range []string{
+		"| no balancer | 25,000 | - | - |", "| the first command | 15,625 | 24.0 | 0.60 |", "| CPU time | nginx | 0.25 |",
+		"20,000 with the tier command", "adds 0.25 of the time",
+	} {
+		if !strings.Contains(got, want) {
+			t.Errorf("the pages lack %q:\n%s", want, got)
+		}
+	}
+}
+
 // The published figures must match the committed results.
 func TestPerformancePage(t *testing.T) {
 	files, err := documents("..", "results/performance.json")

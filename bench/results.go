@@ -15,8 +15,9 @@ import (
 // The names of the rows that are not rivals.
 const (
 	weirName     = "weir"
-	baselineName = "baseline" // an earlier weir
-	directName   = "direct"   // no balancer
+	relayName    = "weir-relay" // the README's first command
+	baselineName = "baseline"   // an earlier weir
+	directName   = "direct"     // no balancer
 )
 
 // results is everything that a run found, as -json writes it.
@@ -83,7 +84,9 @@ func (r *row) values(figure func(sample) float64) (all []float64) {
 
 func (r *row) costs() []float64 { return r.values(func(s sample) float64 { return s.Cost }) }
 
-func isRival(name string) bool { return name != weirName && name != baselineName && name != directName }
+func isRival(name string) bool {
+	return name != weirName && name != relayName && name != baselineName && name != directName
+}
 
 func (o *outcome) add(balancer string) *row {
 	r := &row{Balancer: balancer}

@@ -36,6 +36,7 @@ const (
 type runner struct {
 	machine  machine
 	entrants []*entrant
+	root     string // of the repository; empty = the working directory
 	rounds   int
 	duration time.Duration // of a turn
 	profiles string        // directory for CPU profiles of weir; empty = none
@@ -114,6 +115,9 @@ type contestant struct {
 
 // scenario measures all balancers in one scenario. The failure of a balancer is recorded in its row.
 func (r *runner) scenario(ctx context.Context, sc scenario) (*outcome, error) {
+	if sc.name == readmeScenario {
+		return measureReadme(ctx, r, sc)
+	}
 	if sc.forwarding != "" {
 		return measureSession(ctx, r, sc)
 	}

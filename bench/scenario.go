@@ -122,6 +122,7 @@ func tcpScenarios() []scenario {
 	bulk := load.Exchange{Request: askSize, Answer: 10 * megabyte}
 	return []scenario{
 		{name: "tcp-postgres", title: "PostgreSQL query", shape: shapeTCP, application: postgresApp{}, connections: 16},
+		{name: readmeScenario, title: "PostgreSQL session, README's tier", shape: shapeTCP, forwarding: "offload", target: 0.15},
 		{name: "tcp-redis", title: "Redis request", shape: shapeTCP, application: redisApp{}, connections: 50},
 		{name: "tcp-offload", title: "Redis session, offloaded", shape: shapeTCP, forwarding: "offload", target: 0.2},
 		{name: "tcp-kernel", title: "Redis session, kernel forwarding", shape: shapeTCP, forwarding: "kernel", target: 0.2},

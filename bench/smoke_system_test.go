@@ -42,7 +42,7 @@ func TestSmoke(t *testing.T) {
 	}
 	res := &results{Entrants: installedBalancers(t), Rounds: 1}
 	var chosen []scenario
-	for _, name := range []string{"tcp-keepalive", "tcp-kernel", "udp-roundtrip", "udp-dns", "http-keepalive", "https-keepalive"} {
+	for _, name := range []string{readmeScenario, "tcp-keepalive", "tcp-kernel", "udp-roundtrip", "udp-dns", "http-keepalive", "https-keepalive"} {
 		sc := scenarioNamed(t, name)
 		sc.connections = min(sc.connections, 4)
 		chosen = append(chosen, sc)
@@ -51,6 +51,7 @@ func TestSmoke(t *testing.T) {
 	r := &runner{
 		machine:  machine{BalancerCPU: proc.Anywhere, LoadCPU: proc.Anywhere, NoFile: 1000},
 		entrants: res.Entrants,
+		root:     "..",
 		rounds:   res.Rounds,
 		duration: 250 * time.Millisecond,
 	}

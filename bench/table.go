@@ -36,7 +36,7 @@ func summaryText(r *results) string {
 	for i, o := range r.Scenarios {
 		costs[i+1] = append(costs[i+1], targetCell(o))
 	}
-	for _, t := range [][][]string{costs, latencyTable(r.Scenarios, r.Entrants), baselineTable(r.Scenarios)} {
+	for _, t := range [][][]string{costs, queryTable(r.Scenarios), latencyTable(r.Scenarios, r.Entrants), baselineTable(r.Scenarios)} {
 		if len(t) > 1 {
 			b.WriteString("\n" + columns(t))
 		}
