@@ -42,7 +42,8 @@ func (d *Deferral) Defers(group uint8, now time.Time) bool {
 
 // Ended records the end of a connection that had one request, and a response of some bytes.
 func (d *Deferral) Ended(group uint8, response int64, start, now time.Time) {
-	if t := now.Sub(epoch); response <= shortResponse && now.Sub(start) < ShortTime {
+	t := now.Sub(epoch)
+	if response <= shortResponse && now.Sub(start) < ShortTime {
 		d.emptyAt[group] = min(max(d.emptyAt[group], t)+shortGap, t+maxLevel)
 	}
 }
