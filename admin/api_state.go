@@ -42,6 +42,7 @@ type State struct {
 
 	Compressions []Compression       // of compress middlewares; only for metrics
 	StickTables  []StickTable        // only for metrics
+	AddressPools []AddressPool       // only for metrics
 	Expiries     []CertificateExpiry // of certificates; only for metrics
 
 	Failovers []Failovers // set with Services or Backends

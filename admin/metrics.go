@@ -153,6 +153,7 @@ func families() []family {
 			}},
 		},
 		httpFamilies(), http2Families(), http3Families(), udpFamilies(), sourceFamilies(), clusterFamilies(), bgpFamilies(), compressionFamilies(), stickTableFamilies(), certificateFamilies(),
+		addressPoolFamilies(),
 	)
 	slices.SortFunc(all, func(a, b family) int { return cmp.Compare(a.name, b.name) })
 	return all

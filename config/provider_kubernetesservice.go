@@ -12,16 +12,17 @@ import (
 
 // KubernetesServiceProvider implements Kubernetes Services of type LoadBalancer.
 type KubernetesServiceProvider struct {
-	Endpoint          string                  `yaml:"endpoint" secret:"url" doc:"URL of the Kubernetes API server. Default: the API server of the cluster that weir runs in, or of the file that KUBECONFIG names."`
-	Token             string                  `yaml:"token" secret:"all" doc:"Bearer token for the API server, or the path of a file that contains it. Default: the token of the pod's service account."`
-	CertAuthFilePath  string                  `yaml:"certAuthFilePath" secret:"no" doc:"PEM file with the CA certificate of the API server. Default: the CA certificate of the pod's service account."`
-	Pools             map[string]*AddressPool `yaml:"pools" need:"true" doc:"Address pools by name. A Service that requests no pool gets an address from the first suitable pool in alphabetical order."`
-	LoadBalancerClass string                  `yaml:"loadBalancerClass" secret:"no" doc:"Value of spec.loadBalancerClass that selects weir."`
-	DefaultClass      bool                    `yaml:"defaultClass" doc:"Also serves the Services that have no class. No other load balancer in the Kubernetes cluster may do so."`
-	OnNode            bool                    `yaml:"onNode" doc:"Declares that weir runs on the Kubernetes Node named cluster.node, by default the host name. kube-proxy then carries the traffic unless a Service requests proxy mode. Otherwise, weir proxies all Services."`
-	Targets           string                  `yaml:"targets" enum:"pods|nodePorts" doc:"Where weir sends the traffic in proxy mode. Use nodePorts if weir cannot reach the pods' addresses."`
-	PasswordDirectory string                  `yaml:"passwordDirectory" secret:"no" doc:"Directory with the passwords of health checks in proxy mode. A Service can use only the files named NAMESPACE.NAME with its own namespace."`
-	GraceTimeOut      Duration                `yaml:"graceTimeOut" min:"0s" max:"1m" doc:"How long a stopping node waits for the open connections of Services."`
+	Endpoint           string                  `yaml:"endpoint" secret:"url" doc:"URL of the Kubernetes API server. Default: the API server of the cluster that weir runs in, or of the file that KUBECONFIG names."`
+	Token              string                  `yaml:"token" secret:"all" doc:"Bearer token for the API server, or the path of a file that contains it. Default: the token of the pod's service account."`
+	CertAuthFilePath   string                  `yaml:"certAuthFilePath" secret:"no" doc:"PEM file with the CA certificate of the API server. Default: the CA certificate of the pod's service account."`
+	Pools              map[string]*AddressPool `yaml:"pools" need:"true" doc:"Address pools by name. A Service that requests no pool gets an address from the first suitable pool in alphabetical order, beginning with the pools that list its namespace."`
+	LoadBalancerClass  string                  `yaml:"loadBalancerClass" secret:"no" doc:"Value of spec.loadBalancerClass that selects weir."`
+	DefaultClass       bool                    `yaml:"defaultClass" doc:"Also serves the Services that have no class. No other load balancer in the Kubernetes cluster may do so."`
+	OnNode             bool                    `yaml:"onNode" doc:"Declares that weir runs on the Kubernetes Node named cluster.node, by default the host name. kube-proxy then carries the traffic unless a Service requests proxy mode. Otherwise, weir proxies all Services."`
+	IgnoreExcludeLabel bool                    `yaml:"ignoreExcludeLabel" doc:"Also uses the Nodes with the label node.kubernetes.io/exclude-from-external-load-balancers."`
+	Targets            string                  `yaml:"targets" enum:"pods|nodePorts" doc:"Where weir sends the traffic in proxy mode. Use nodePorts if weir cannot reach the pods' addresses."`
+	PasswordDirectory  string                  `yaml:"passwordDirectory" secret:"no" doc:"Directory with the passwords of health checks in proxy mode. A Service can use only the files named NAMESPACE.NAME with its own namespace."`
+	GraceTimeOut       Duration                `yaml:"graceTimeOut" min:"0s" max:"1m" doc:"How long a stopping node waits for the open connections of Services."`
 }
 
 // AddressPool is a set of addresses for Kubernetes Services.
@@ -30,6 +31,7 @@ type AddressPool struct {
 	Protocol              string   `yaml:"protocol" enum:"layer2|bgp" doc:"How the addresses are announced. layer2 makes them virtual IPs, and requires the cluster section. bgp requires the bgp section."`
 	Interface             string   `yaml:"interface" secret:"no" doc:"Network interface for the protocol layer2. Default: the interface whose subnet contains the address."`
 	Namespaces            []string `yaml:"namespaces" secret:"no" doc:"Namespaces whose Services may get an address from the pool. Default: all namespaces."`
+	Nodes                 []string `yaml:"nodes" secret:"no" doc:"Names of the nodes that may announce the addresses. Default: all nodes."`
 	AutoAssign            bool     `yaml:"autoAssign" doc:"Uses the pool for Services that request neither a pool nor an address."`
 	ShareAcrossNamespaces bool     `yaml:"shareAcrossNamespaces" doc:"Lets Services in different namespaces share an address if they have the same sharing key."`
 }
@@ -91,6 +93,7 @@ func rangesInUse(cfg *Config) map[string][]AddressRange {
 // check adds the pool's addresses to used.
 func (p *AddressPool) check(c *checker, at string, used map[string][]AddressRange) {
 	c.notEmpty(at+".namespaces", len(p.Namespaces))
+	c.notEmpty(at+".nodes", len(p.Nodes))
 	switch {
 	case p.Protocol == "layer2" && c.cfg.Cluster == nil:
 		c.fail(at, "the protocol layer2 needs a cluster, which elects the owner of each address", "add the cluster section")
@@ -196,6 +199,20 @@ func (r AddressRange) overlap(used map[string][]AddressRange) string {
 
 // affinityTableSize is the size of the stick table of a Kubernetes Service.
 const affinityTableSize = 10_000
+
+// affinityTableName matches the names that the provider for Services gives to its stick tables.
+var affinityTableName = regexp.MustCompile(`^[0-9a-f]{24}/`)
+
+// SpareAffinityTables returns how many Kubernetes Services may have a stick table.
+func (c *Config) SpareAffinityTables() int {
+	spare := maxStickEntries
+	for name, t := range c.StickTables {
+		if !affinityTableName.MatchString(name) {
+			spare -= t.Size
+		}
+	}
+	return spare / affinityTableSize
+}
 
 // defineAffinityTable defines the stick table of a Service with session affinity. Its name is ID/EXPIRY.
 func defineAffinityTable(c *checker, at, name string) {

@@ -125,6 +125,7 @@ func New(o Options) *Server {
 	s.account = account.New(loop, s.topology, s.node, s.kernel)
 	s.announce = announce.New(loop, s.topology, s.node, func() string { return s.rollout.StaleConfiguration() },
 		s.kernel.Replicate, s.kernel.Sweeper(), s.kernel.Keeper(), s.providers.ServicesCurrent)
+	s.providers.Services.Announcements = s.announce.Announcements
 	s.status = status.New(loop, s.topology)
 	standbys := standby.New(loop, s.topology, s.node)
 	s.operator = operator.New(loop, s.topology, s.node, s.kernel, standbys)

@@ -17,6 +17,8 @@ type assignment struct {
 	active []netip.Addr // the held addresses that weir announces
 	next   []netip.Addr // the addresses that the status should have
 	err    error        // why the Service lacks an address that it should have
+
+	moving bool // the Service has requested another pool
 }
 
 // allocator holds the state of one call of allocate.
@@ -49,11 +51,12 @@ func allocate(o *Options, services []*service, nodes []*node, reserved map[netip
 	slices.SortFunc(all, byAge)
 	for _, x := range byClaim(all) {
 		a.keep(x)
+		x.moving = a.changesPool(x)
 	}
 	for _, requests := range []bool{true, false} {
 		for _, x := range all {
 			if wanted, _ := x.requested(); (len(wanted) > 0) == requests {
-				x.err = cmp.Or(a.assign(x), x.err)
+				x.err = cmp.Or(a.assign(x), a.checkPool(x), x.err)
 			}
 		}
 	}
@@ -99,12 +102,15 @@ func byClaim(all []*assignment) []*assignment {
 func (a *allocator) keep(x *assignment) {
 	for _, ip := range x.addresses() {
 		family, pool := familyOf(ip), a.PoolOf(ip)
-		if !slices.Contains(x.Spec.IPFamilies, family) || inFamily(x.held, family).IsValid() || !a.mayStay(x.service, ip) {
+		// kube-vip gives a Service all addresses that it names.
+		surplus := inFamily(x.held, family).IsValid() && (!x.names(ip) || a.proxies(x.service))
+		if !slices.Contains(x.Spec.IPFamilies, family) || surplus || !a.mayStay(x.service, ip) {
 			a.foreign[ip] = true
 			continue
 		}
 		x.held = append(x.held, ip)
 		switch {
+		case a.isLeftover(x, ip): // assign replaces it, or fails
 		case pool == nil:
 			x.err = fmt.Errorf("%s is in no pool, so weir does not announce it; add it to a pool, or request another "+
 				"address", ip)
@@ -119,13 +125,10 @@ func (a *allocator) keep(x *assignment) {
 	}
 }
 
-// mayStay is more lenient than checkSharing, so that changing a sharing key or a pool renumbers no Service.
-func (a *allocator) mayStay(s *service, ip netip.Addr) bool {
-	pool := a.PoolOf(ip)
-	return !slices.ContainsFunc(a.holders[ip], func(other *service) bool {
-		related := sameNamespace(s, other) || sameKey(s, other) || (pool != nil && pool.ShareAcrossNamespaces)
-		return !related || portsOverlap(s, other)
-	})
+// isLeftover reports whether an earlier load balancer has published a Node's address for a Service. An address that weir
+// has assigned is not replaced, because the Node may list it by mistake.
+func (a *allocator) isLeftover(x *assignment, ip netip.Addr) bool {
+	return a.nodes[ip] && (a.PoolOf(ip) == nil || x.condition(assignedType) == condition{})
 }
 
 func (a *allocator) hold(s *service, ip netip.Addr) {
@@ -186,8 +189,10 @@ func (a *allocator) assign(x *assignment) error {
 // choose returns a Service's address in one family. request may be zero, and chosen has the other family's address.
 func (a *allocator) choose(x *assignment, family string, request netip.Addr,
 	chosen []netip.Addr) (ip netip.Addr, err error) {
-	switch held := inFamily(x.held, family); {
-	case held.IsValid() && (!request.IsValid() || request == held):
+	held := inFamily(x.held, family)
+	leaves := a.isLeftover(x, held) || (x.moving && a.inOtherPool(x.service, held))
+	switch {
+	case held.IsValid() && !leaves && (!request.IsValid() || request == held):
 		return held, nil
 	case request.IsValid():
 		ip, err = request, a.checkRequest(x.service, request)
@@ -219,21 +224,6 @@ func (a *allocator) checkRequest(s *service, ip netip.Addr) error {
 	return a.checkSharing(s, ip, pool)
 }
 
-func (a *allocator) checkSharing(s *service, ip netip.Addr, pool *Pool) error {
-	for _, other := range a.holders[ip] {
-		switch {
-		case !sameNamespace(s, other) && !pool.ShareAcrossNamespaces:
-			return fmt.Errorf("the requested address %s is in use in another namespace", ip)
-		case !sameKey(s, other):
-			return fmt.Errorf("the requested address %s is in use; to share it, give the Services the same %s", ip,
-				sharingAnnotations[0])
-		case portsOverlap(s, other):
-			return fmt.Errorf("another Service has the same port at the requested address %s", ip)
-		}
-	}
-	return nil
-}
-
 // find returns an address that the Service can share, or else its previous address, or else a free address.
 func (a *allocator) find(s *service, family string) (netip.Addr, error) {
 	named := s.annotation(poolAnnotations...)
@@ -241,8 +231,10 @@ func (a *allocator) find(s *service, family string) (netip.Addr, error) {
 		selected := p.Name == named || (named == "" && p.AutoAssign)
 		return !selected || !p.allows(s)
 	})
+	slices.SortStableFunc(pools, func(p, q *Pool) int { return trueFirst(len(p.Namespaces) > 0, len(q.Namespaces) > 0) })
 	for _, ip := range slices.Concat(a.shared[s.annotation(sharingAnnotations...)], a.previous[s.Metadata.Key()]) {
-		if familyOf(ip) == family && slices.Contains(pools, a.PoolOf(ip)) && a.checkRequest(s, ip) == nil {
+		suitable := familyOf(ip) == family && slices.Contains(pools, a.PoolOf(ip))
+		if suitable && a.suitsHolders(s, ip) && a.checkRequest(s, ip) == nil {
 			return ip, nil
 		}
 	}
@@ -270,19 +262,4 @@ func (a *allocator) firstFree(r Range) netip.Addr {
 	}
 	a.cursors[r] = ip
 	return ip
-}
-
-func sameNamespace(a, b *service) bool { return a.Metadata.Namespace == b.Metadata.Namespace }
-
-func sameKey(a, b *service) bool {
-	key := a.annotation(sharingAnnotations...)
-	return key != "" && key == b.annotation(sharingAnnotations...)
-}
-
-func portsOverlap(a, b *service) bool {
-	ports := make(map[Port]bool)
-	for _, p := range a.Spec.Ports {
-		ports[portOf(p.Protocol, p.Port)] = true
-	}
-	return slices.ContainsFunc(b.Spec.Ports, func(p servicePort) bool { return ports[portOf(p.Protocol, p.Port)] })
 }

@@ -21,7 +21,8 @@ func span(first, last string) Range {
 
 func testOptions() *Options {
 	return &Options{
-		Class: "weir", DefaultClass: true, Node: "here", MaxLayer2: 5, Usable: func(netip.AddrPort, bool) error { return nil },
+		Class: "weir", DefaultClass: true, Node: "here", Self: "here", MaxAffinity: 5,
+		MaxLayer2: 5, Usable: func(netip.AddrPort, bool) error { return nil },
 		Pools: []*Pool{
 			{Name: "auto", AutoAssign: true, Ranges: []Range{span("10.0.0.0", "10.0.0.4"), span("fd00::1", "fd00::1")}},
 			{Name: "common", ShareAcrossNamespaces: true, Ranges: []Range{span("10.0.1.1", "10.0.1.9")}},
@@ -72,6 +73,8 @@ func edit(s *service, word string) {
 		decode(s, "status: { loadBalancer: { ingress: [ { ports: [ { protocol: TCP, port: "+value+" } ] } ] } }")
 	case key == "port", key == "protocol":
 		decode(s, "spec: { ports: [ { "+key+": "+value+" } ] }")
+	case key == "app":
+		s.Spec.Selector = map[string]string{key: value}
 	case key == "dual":
 		s.Spec.IPFamilies, s.Spec.IPFamilyPolicy = []string{"IPv4", "IPv6"}, value+"DualStack"
 	case strings.HasPrefix(key, "."):
@@ -84,18 +87,27 @@ func edit(s *service, word string) {
 }
 
 func TestAllocate(t *testing.T) {
+	const kubeVIP, local = kubeVIPAddresses + "=10.0.0.1", "a sharing-key=k" + localPolicy + "app="
 	// "!" marks an error.
 	for _, tt := range []struct{ name, services, want string }{
 		{"exhausted", "a; a; a; a", "[10.0.0.1] [10.0.0.2] [10.0.0.3] []!"},
 		{"holders, then requests", "a; a .loadBalancerIP=10.0.0.2; b has=10.0.0.1", "[10.0.0.3] [10.0.0.2] [10.0.0.1]"},
 		{"older request", "a addresses=10.0.0.1; b has=10.0.0.1", "[]! [10.0.0.1]"},
 		{"other spelling", "a addresses=::ffff:10.0.0.1; b has=10.0.0.1", "[]! [10.0.0.1]"},
-		{"duplicate", "a has=10.0.0.1; b has=10.0.0.1 port=81", "[10.0.0.1] [10.0.0.2]"},
+		{"duplicate", "a has=10.0.0.1; b has=10.0.0.1", "[10.0.0.1] [10.0.0.2]"},
+		{"adopted sharers", "a has=10.0.0.1; b has=10.0.0.1 port=81", "[10.0.0.1] [10.0.0.1]"},
+		{"adopted pair", "a has=10.0.0.1 has=10.0.0.2 " + kubeVIP + ",10.0.0.2", "[10.0.0.1 10.0.0.2]!"},
+		{"published Node", "a has=10.0.0.4; b has=10.0.0.4 port=81 pool=none", "[10.0.0.1] [10.0.0.4]!"},
+		{"kube-vip's sharing", "a " + kubeVIP + "; a port=81 " + kubeVIP + "; b port=82 " + kubeVIP, "[10.0.0.1] [10.0.0.1] []!"},
+		{"unlike sharers", local + "x; " + local + "x port=81; " + local + "y port=82; a sharing-key=k port=83",
+			"[10.0.0.1] [10.0.0.1] [10.0.0.2] [10.0.0.3]"},
+		{"unlike request", local + "x has=10.0.0.1; " + local + "y port=81 addresses=10.0.0.1", "[10.0.0.1] []!"},
+		{"unlike modes", "a sharing-key=k; a sharing-key=k port=81 mode=proxy", "[10.0.0.1] [10.0.0.2]"},
 		{"other class", "a has=10.0.0.1 .loadBalancerClass=other; a", "[10.0.0.2]"},
 		{"new request", "a has=10.0.0.1 metallb.io/loadBalancerIPs=10.0.0.2; a", "[10.0.0.2] [10.0.0.3]"},
 		{"bad requests", "a has=10.0.0.1 addresses=x; a has=10.0.0.2 addresses=10.9.9.9", "[10.0.0.1]! [10.0.0.2]!"},
 		{"a Node's address", "a addresses=10.0.0.4", "[]!"},
-		{"edited pools", "a has=10.9.9.9; a has=10.0.2.1 pool=auto", "[10.9.9.9]! [10.0.2.1]"},
+		{"edited pools", "a has=10.9.9.9; a has=10.0.2.1 pool=auto", "[10.9.9.9]! [10.0.2.1]!"},
 		{"restricted pool", "a pool=private; a addresses=10.0.2.1; b pool=private", "[]! []! [10.0.2.1]"},
 		{"sharing", "a sharing-key=k; a metallb.io/allow-shared-ip=k protocol=UDP; a sharing-key=k; b sharing-key=k port=81",
 			"[10.0.0.1] [10.0.0.1] [10.0.0.2] [10.0.0.3]"},
@@ -111,6 +123,30 @@ func TestAllocate(t *testing.T) {
 			t.Errorf("%s: got %s, want %s", tt.name, got, tt.want)
 		}
 	}
+}
+
+func TestOnlyAnnotationsChangeThePool(t *testing.T) {
+	o, services := testOptions(), parseServices("b")
+	expect := func(what, want string) {
+		t.Helper()
+		for range 3 {
+			all := allocate(o, services, nil, nil)
+			if got := describe(all); got != want {
+				t.Fatalf("%s: got %s, want %s", what, got, want)
+			}
+			for _, u := range statusUpdates(o, services, all, time.Now()) {
+				u.Status = u.status
+			}
+		}
+	}
+	o.Pools[2].AutoAssign = true
+	expect("the namespace's pool", "[10.0.2.1]")
+	edit(services[0], "pool=misspelled")
+	expect("an unknown pool", "[10.0.2.1]!")
+	edit(services[0], "pool=common")
+	expect("another pool", "[10.0.1.1]")
+	o.Pools[0].Name, o.Pools[1].Name = "common", "auto"
+	expect("renamed pools", "[10.0.1.1]!")
 }
 
 func describe(all []*assignment) string {
@@ -160,6 +196,9 @@ func TestAllocationSurvivesPartialWrites(t *testing.T) {
 		for _, u := range pending() {
 			wanted, _ := u.requested()
 			for _, had := range u.addresses() {
+				if o.inOtherPool(u.service, had) {
+					continue
+				}
 				if next := inFamily(u.addrs, familyOf(had)); next != had && !slices.Contains(wanted, next) {
 					t.Fatalf("%s changes from %s to %s", u.service, had, next)
 				}

@@ -3,22 +3,23 @@ package loadbalancer
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"net/netip"
 	"slices"
 	"strings"
+	"time"
 )
 
 const (
 	prefix           = "weirlb.github.io/"
 	rangesAnnotation = "service.beta.kubernetes.io/load-balancer-source-ranges"
+	kubeVIPAddresses = "kube-vip.io/loadbalancerIPs"
 )
 
 // The annotations for one setting, in order of precedence.
 var (
 	addressAnnotations = []string{
 		prefix + "addresses", "metallb.io/loadBalancerIPs", "metallb.universe.tf/loadBalancerIPs",
-		"kube-vip.io/loadbalancerIPs",
+		kubeVIPAddresses,
 	}
 	poolAnnotations    = []string{prefix + "pool", "metallb.io/address-pool", "metallb.universe.tf/address-pool"}
 	sharingAnnotations = []string{
@@ -47,6 +48,21 @@ var balancerKeys = map[string]string{
 	"health-check-user":     "healthCheck.user",
 }
 
+// minimums keep the author of one Service from loading every node with health checks.
+var minimums = map[string]time.Duration{
+	"health-check-interval": 500 * time.Millisecond,
+	"health-check-timeout":  100 * time.Millisecond,
+}
+
+// bounded raises the value of a setting to its minimum. Package config rejects malformed values.
+func bounded(setting, value string) string {
+	least, limited := minimums[setting]
+	if d, err := time.ParseDuration(value); limited && err == nil && d < least {
+		return least.String()
+	}
+	return value
+}
+
 // annotation returns the first value that one of the keys has.
 func (s *service) annotation(keys ...string) string {
 	for _, key := range keys {
@@ -60,9 +76,9 @@ func (s *service) annotation(keys ...string) string {
 // portAnnotation returns a setting of proxy mode. NAME.PORT takes precedence over NAME, even if it is empty.
 func (s *service) portAnnotation(name string, p servicePort) string {
 	if value, ok := s.Metadata.Annotations[prefix+name+"."+p.Name]; ok {
-		return value
+		return bounded(name, value)
 	}
-	return s.Metadata.Annotations[prefix+name]
+	return bounded(name, s.Metadata.Annotations[prefix+name])
 }
 
 // proxies reports whether weir carries the traffic of a Service.
@@ -70,25 +86,12 @@ func (o *Options) proxies(s *service) bool {
 	return o.Node == "" || s.annotation(prefix+"mode") == "proxy"
 }
 
-// checkAnnotations returns an error for the first of weir's annotations that would have no effect.
-func (o *Options) checkAnnotations(s *service) error {
-	for _, key := range slices.Sorted(maps.Keys(s.Metadata.Annotations)) {
-		name, own := strings.CutPrefix(key, prefix)
-		setting, port, forPort := strings.Cut(name, ".")
-		switch value := s.annotation(key); {
-		case !own, name == "addresses", name == "pool", name == "sharing-key":
-		case name == "mode" && (value == "proxy" || (value == "announce" && o.Node != "")):
-		case name == "mode":
-			return fmt.Errorf("the annotation %s must be proxy, or announce if weir runs on the Nodes", key)
-		case balancerKeys[setting] == "":
-			return fmt.Errorf("the annotation %s is unknown; check its spelling", key)
-		case forPort && !slices.ContainsFunc(s.Spec.Ports, func(p servicePort) bool { return p.Name == port }):
-			return fmt.Errorf("the annotation %s names no port of the Service", key)
-		case !o.proxies(s):
-			return fmt.Errorf("the annotation %s has no effect without %smode: proxy", key, prefix)
-		}
-	}
-	return nil
+// names reports whether the annotation for addresses has an address, even if the request as a whole is invalid.
+func (s *service) names(ip netip.Addr) bool {
+	return slices.ContainsFunc(strings.Split(s.annotation(addressAnnotations...), ","), func(text string) bool {
+		named, err := parseAddr(text)
+		return err == nil && named == ip
+	})
 }
 
 // requested returns the addresses that a Service asks for, at most one for each family.
@@ -101,6 +104,8 @@ func (s *service) requested() (all []netip.Addr, _ error) {
 		switch ip, err := parseAddr(text); {
 		case err != nil:
 			return nil, fmt.Errorf("the requested address %.64q is not an IP address", text)
+		case ip.IsUnspecified():
+			return nil, fmt.Errorf("%s requests an address by DHCP, which weir does not support; remove the request", ip)
 		case !slices.Contains(s.Spec.IPFamilies, familyOf(ip)):
 			return nil, fmt.Errorf("%s is requested, but spec.ipFamilies lacks %s", ip, familyOf(ip))
 		case inFamily(all, familyOf(ip)).IsValid():

@@ -3,6 +3,8 @@ package loadbalancer
 import (
 	"context"
 	"fmt"
+	"regexp"
+	"strings"
 	"time"
 
 	"github.com/weirlb/weir/internal/provider"
@@ -36,19 +38,15 @@ func (e *events) post(ctx context.Context, services []*service, problems []provi
 	before, budget := e.due, maxEventsPerPass
 	e.due = make(map[eventKey]time.Time)
 	for _, s := range services {
-		for _, p := range byService[s.String()] {
-			reason, message := "InvalidService", p.Path+": "+p.Reason
-			if p.Path == allocationPath {
-				reason, message = "AllocationFailed", p.Reason
-			}
-			key := eventKey{s.Metadata.UID, message}
+		for _, warning := range warningsFor(byService[s.String()]) {
+			key := eventKey{s.Metadata.UID, warning.message}
 			e.due[key] = before[key]
 			if now.Before(before[key]) || budget == 0 || ctx.Err() != nil {
 				continue
 			}
 			budget--
 			e.due[key] = now.Add(repeatInterval)
-			if err := e.create(ctx, s, reason, message, now); err != nil {
+			if err := createEvent(ctx, e.client, s, warning, now); err != nil {
 				e.due[key] = now.Add(retryInterval)
 				failed = fmt.Errorf("create an Event: %w", err)
 			}
@@ -57,15 +55,67 @@ func (e *events) post(ctx context.Context, services []*service, problems []provi
 	return failed
 }
 
-func (e *events) create(ctx context.Context, s *service, reason, message string, now time.Time) error {
+type event struct {
+	reason, message string
+	normal          bool // otherwise it is a warning
+}
+
+// objectPath matches the protocol, section, port and key in the path of an object that proxy mode emits.
+var objectPath = regexp.MustCompile(`^(tcp|udp)\.(\w+)\.[^:]+:(\d+)@\w+(?:\.loadBalancer)?\.?(.*)`)
+
+// warningsFor restates the problems of one Service in terms of its fields and annotations.
+func warningsFor(problems []provider.Refusal) (all []event) {
+	rejected := make(map[string]bool) // the ports whose load balancer is invalid
+	for _, p := range problems {
+		if m := objectPath.FindStringSubmatch(p.Path); m != nil && m[2] == "services" {
+			rejected[m[1]+m[3]] = true
+		}
+	}
+	for _, p := range problems {
+		e := event{reason: "InvalidService", message: p.Path + ": " + p.Reason}
+		switch m := objectPath.FindStringSubmatch(p.Path); {
+		case p.Path == allocationPath:
+			e = event{reason: "AllocationFailed", message: p.Reason}
+		case m == nil:
+		case m[2] == "routers" && rejected[m[1]+m[3]]: // only a consequence
+			continue
+		default:
+			e.message = fmt.Sprintf("port %s/%s is closed: %s%s", m[3], strings.ToUpper(m[1]), sourceOf(m[4]), p.Reason)
+		}
+		all = append(all, e)
+	}
+	return all
+}
+
+// sourceOf returns the start of a message that names the annotations for a key of a load balancer, or "".
+func sourceOf(key string) string {
+	for name, path := range balancerKeys {
+		if path == key {
+			return "the annotation " + prefix + name + ": "
+		}
+	}
+	if strings.HasPrefix(key, "healthCheck") {
+		return "the annotations " + prefix + "health-check*: "
+	}
+	return ""
+}
+
+// shortened limits the length of a message.
+func shortened(message string) string { return fmt.Sprintf("%.1000s", message) }
+
+func createEvent(ctx context.Context, client *kubernetes.Client, s *service, e event, now time.Time) error {
+	kind := "Warning"
+	if e.normal {
+		kind = "Normal"
+	}
 	m, timestamp := s.Meta(), now.UTC().Format(time.RFC3339)
-	return e.client.Create(ctx, "/api/v1/namespaces/"+m.Namespace+"/events", map[string]any{
+	return client.Create(ctx, "/api/v1/namespaces/"+m.Namespace+"/events", map[string]any{
 		"apiVersion": "v1", "kind": "Event",
 		"metadata": map[string]string{"name": fmt.Sprintf("%s.%x", m.Name, time.Now().UnixNano())},
 		"involvedObject": map[string]string{
 			"apiVersion": "v1", "kind": "Service", "namespace": m.Namespace, "name": m.Name, "uid": m.UID,
 		},
-		"type": "Warning", "reason": reason, "message": fmt.Sprintf("%.1000s", message), "count": 1,
+		"type": kind, "reason": e.reason, "message": shortened(e.message), "count": 1,
 		"source": map[string]string{"component": "weir"}, "firstTimestamp": timestamp, "lastTimestamp": timestamp,
 	})
 }

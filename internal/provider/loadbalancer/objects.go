@@ -46,6 +46,7 @@ type service struct {
 	Spec struct {
 		Type                     string
 		Ports                    []servicePort
+		Selector                 map[string]string
 		IPFamilies               []string
 		IPFamilyPolicy           string
 		LoadBalancerClass        string
@@ -67,6 +68,7 @@ type servicePort struct {
 // Trim implements kubernetes.Object. It also fills in the API's defaults.
 func (s *service) Trim() {
 	if s.Spec.Type != "LoadBalancer" {
+		s.Spec.Selector = nil
 		s.Base.Trim()
 		return
 	}
@@ -200,6 +202,8 @@ func trueFirst(a, b bool) int {
 }
 
 const excludeLabel = "node.kubernetes.io/exclude-from-external-load-balancers"
+
+func (o *Options) excludes(n *node) bool { return n.excluded && !o.IgnoreExcludeLabel }
 
 type node struct {
 	kubernetes.Base

@@ -12,6 +12,7 @@ type Pool struct {
 	BGP                   bool // otherwise the addresses are virtual IPs
 	Interface             string
 	Namespaces            []string // empty means all
+	Nodes                 []string // that may announce the addresses; empty means all
 	AutoAssign            bool
 	ShareAcrossNamespaces bool
 }

@@ -28,6 +28,14 @@ func (t *translator) proxy(x *assignment, allowed []netip.Prefix) {
 		t.refuse(x.service, portsPath, fmt.Errorf("proxy mode allows at most %d ports", maxProxiedPorts))
 		return
 	}
+	if x.Spec.SessionAffinity == "ClientIP" { // the oldest Services come first, and keep their tables
+		t.sticky++
+		if t.sticky > t.MaxAffinity {
+			t.refuse(x.service, "spec.sessionAffinity", fmt.Errorf("all ports are closed, because proxy mode allows %d "+
+				"Services with affinity; use %sstrategy: maglev instead", t.MaxAffinity, prefix))
+			return
+		}
+	}
 	byPort := make(map[string][]endpoint)
 	for _, e := range t.endpoints(x.service, x.Spec.IPFamilies[0]) {
 		byPort[e.port] = append(byPort[e.port], e)
@@ -164,7 +172,7 @@ func (t *translator) nodeServers(s *service, p servicePort, endpoints []endpoint
 		if s.isLocal() {
 			weight, serves = byNode[n.Metadata.Name]
 		}
-		if ip := inFamily(n.addrs, s.Spec.IPFamilies[0]); ip.IsValid() && serves && !n.excluded {
+		if ip := inFamily(n.addrs, s.Spec.IPFamilies[0]); ip.IsValid() && serves && !t.excludes(n) {
 			all = append(all, dynamic.Server{Address: netip.AddrPortFrom(ip, p.NodePort).String(), Weight: &weight})
 		}
 	}

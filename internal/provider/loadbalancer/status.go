@@ -6,8 +6,11 @@ import (
 	"time"
 )
 
-// conditionType is the condition that says whether a Service has its addresses.
-const conditionType = prefix + "AddressAssigned"
+// The types of weir's conditions.
+const (
+	assignedType  = prefix + "AddressAssigned"
+	announcedType = prefix + "Announced"
+)
 
 type serviceStatus struct {
 	LoadBalancer struct {
@@ -38,7 +41,7 @@ type condition struct {
 	LastTransitionTime string `json:"lastTransitionTime,omitempty"`
 }
 
-func isOwn(c condition) bool { return c.Type == conditionType }
+func isOwn(c condition) bool { return c.Type == assignedType || c.Type == announcedType }
 
 // hasNewPorts reports whether the Service has got a port since weir wrote its status.
 func (s *service) hasNewPorts() bool {
@@ -62,7 +65,7 @@ type update struct {
 // statusUpdates returns the statuses that differ from the assignments. It also clears former load balancers.
 func statusUpdates(o *Options, services []*service, assignments []*assignment, now time.Time) (all []update) {
 	for _, x := range assignments {
-		status := serviceStatus{Conditions: x.conditions(now)}
+		status := serviceStatus{Conditions: x.withCondition(o.assigned(x), now)}
 		status.LoadBalancer.Ingress = x.ingress(o.proxies(x.service))
 		if !slices.Equal(x.Status.Conditions, status.Conditions) ||
 			!slices.EqualFunc(x.Status.LoadBalancer.Ingress, status.LoadBalancer.Ingress, satisfies) {
@@ -102,15 +105,32 @@ func (x *assignment) ingress(proxied bool) (all []ingress) {
 	return all
 }
 
-// conditions returns the Service's conditions with weir's condition updated.
-func (x *assignment) conditions(now time.Time) []condition {
-	own := condition{Type: conditionType, Status: "True", Reason: "Assigned"}
-	own.LastTransitionTime = now.UTC().Format(time.RFC3339)
-	if x.err != nil {
-		own.Status, own.Reason, own.Message = "False", "AllocationFailed", x.err.Error()
+// assigned returns the condition that says whether a Service has its addresses.
+func (o *Options) assigned(x *assignment) condition {
+	switch {
+	case x.err == nil:
+		return condition{Type: assignedType, Status: "True", Reason: "Assigned", Message: o.origin(x.next)}
+	case x.moving:
+		return condition{Type: assignedType, Status: "False", Reason: poolChangeReason, Message: x.err.Error()}
 	}
-	all := slices.Clone(x.Status.Conditions)
-	i := slices.IndexFunc(all, isOwn)
+	return condition{Type: assignedType, Status: "False", Reason: "AllocationFailed", Message: x.err.Error()}
+}
+
+// condition returns the condition of a type, or zero.
+func (s *service) condition(kind string) condition {
+	for _, c := range s.Status.Conditions {
+		if c.Type == kind {
+			return c
+		}
+	}
+	return condition{}
+}
+
+// withCondition returns the Service's conditions with one of them updated or added.
+func (s *service) withCondition(own condition, now time.Time) []condition {
+	own.LastTransitionTime = now.UTC().Format(time.RFC3339)
+	all := slices.Clone(s.Status.Conditions)
+	i := slices.IndexFunc(all, func(c condition) bool { return c.Type == own.Type })
 	if i < 0 {
 		return append(all, own)
 	}

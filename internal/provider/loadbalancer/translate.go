@@ -1,7 +1,6 @@
 package loadbalancer
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -25,6 +24,7 @@ type translator struct {
 	addrs   map[netip.Addr]*sharedAddress
 	items   []provider.Item
 	refused []provider.Refusal
+	sticky  int // the Services with a stick table so far
 }
 
 type sharedAddress struct {
@@ -53,6 +53,7 @@ func translate(o *Options, c *cluster, assignments []*assignment) ([]provider.It
 		t.serve(x)
 	}
 	for _, a := range t.addrs {
+		t.place(a)
 		t.items = append(t.items, a.item(a.holders[0].String()))
 	}
 	slices.SortFunc(t.items, provider.ByPath)
@@ -74,8 +75,8 @@ func (t *translator) exclusion() string {
 		reason := "the Kubernetes cluster has no Node " + t.Node
 		t.refused = append(t.refused, provider.Refusal{Path: "cluster.node", From: "the configuration", Reason: reason})
 		return reason
-	case t.nodes[i].excluded:
-		return "the Node " + t.Node + " has the label " + excludeLabel
+	case t.excludes(t.nodes[i]):
+		return "the Node " + t.Node + " has the label " + excludeLabel + "; remove it, or set ignoreExcludeLabel"
 	}
 	return ""
 }
@@ -127,20 +128,7 @@ func (t *translator) announce(s *service, a *sharedAddress, allowed []netip.Pref
 	} else {
 		a.Closed = append(a.Closed, portsOf(s)...)
 	}
-	all := t.endpoints(s, familyOf(a.IP))
-	if len(all) == 0 {
+	if len(t.endpoints(s, familyOf(a.IP))) == 0 {
 		a.Refused = append(a.Refused, portsOf(s)...)
-	}
-	if !s.isLocal() {
-		return
-	}
-	if len(all) == 0 && len(a.holders) > 1 {
-		return // a stopped Service must not take down the others
-	}
-	switch local := slices.DeleteFunc(all, func(e endpoint) bool { return e.node != t.Node }); {
-	case len(local) == 0:
-		a.Ineligible = cmp.Or(a.Ineligible, "the "+s.String()+" has no ready endpoint on this node")
-	case !slices.ContainsFunc(local, isReady):
-		a.Reluctant = true
 	}
 }

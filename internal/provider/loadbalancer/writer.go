@@ -35,6 +35,7 @@ type writer struct {
 	cluster  atomic.Pointer[cluster] // the last snapshot
 	outdated atomic.Bool             // a status in that snapshot needs an update
 	err      atomic.Pointer[error]   // of the last pass
+	leads    atomic.Bool             // the last renewal of the lease has succeeded
 	wake     chan struct{}
 }
 
@@ -92,6 +93,7 @@ func (w *writer) pass(ctx context.Context) (written int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, passTimeout)
 	defer cancel()
 	leads, err := w.lease.Renew(ctx)
+	w.leads.Store(leads)
 	if !leads {
 		return 0, err
 	}
@@ -142,6 +144,7 @@ func (w *writer) write(pass context.Context, u update) (applied bool, err error)
 
 // resign releases the lease, unless the next leader could miss a write. The lease then expires.
 func (w *writer) resign() {
+	w.leads.Store(false)
 	if time.Since(w.unanswered) > reuseDelay {
 		w.lease.Release()
 	}

@@ -25,8 +25,9 @@ func TestServiceContract(t *testing.T) {
 	s.startWeir(passwords+strings.Replace(defaultPools, "lan:", more+"lan:", 1), s.nodes...)
 	s.client.awaitServer("tcp", "10.99.0.77", "pod")
 	for _, check := range []func(*site){
-		checkDualStack, checkLocalPolicy, checkSourceRanges, checkProxyMode, checkDatabaseRole, checkProblems, checkIPVS, checkClosedPorts,
-		checkUnassigned, checkOutsideSubnet, checkNoEndpoints, checkChangeOfMode, checkImpairedNodes,
+		checkDualStack, checkLocalPolicy, checkSourceRanges, checkProxyMode, checkDatabaseRole, checkProblems, checkReports,
+		checkIPVS, checkClosedPorts,
+		checkUnassigned, checkOutsideSubnet, checkNoEndpoints, checkChangeOfMode, checkImpairedNodes, checkMembership,
 	} {
 		check(s)
 	}

@@ -171,7 +171,8 @@ var serverParts = []struct{ name, imports string }{
 	{"certs", "admin cluster config internal/acme"},
 	{"kernel", "admin cluster config internal/network/mirror internal/network/vip l4 l4/flow upstream internal/network/nat internal/network/offload internal/network/sweep internal/telemetry/accesslog internal/telemetry/connlist"},
 	{"account", "admin cluster l4 upstream internal/telemetry/accesslog internal/telemetry/connlist"},
-	{"announce", `admin cluster config upstream internal/aws internal/eventloop internal/network/bgp internal/network/vip
+	{"announce", `admin cluster config upstream internal/provider/loadbalancer
+		internal/aws internal/eventloop internal/network/bgp internal/network/vip
 		internal/network/vip/driver internal/network/vip/track internal/network/sweep internal/network/portfilter internal/network/ecmp internal/network/loopback
 		internal/network/nat l4 l4/flow`},
 	{"status", `admin config discovery health l4 l4/flow l7/exchange upstream internal/rule internal/telemetry/accesslog

@@ -124,7 +124,7 @@ func (s *selfCheck) routeFault(ip netip.Addr, sessions []bgp.State) string {
 	case hostErr != nil && mapOf(&a.local.wanted)[ip]:
 		return hostErr.Error()
 	case !sent:
-		return "it does not announce the route yet"
+		return cmp.Or(a.provided.conditions(ip).Failure, "it does not announce the route yet")
 	}
 	return a.provided.conditions(ip).Failure
 }

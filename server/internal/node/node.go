@@ -28,6 +28,7 @@ type Node struct {
 	version      string
 	subscribers  []Subscriber
 	localOnly    func(plan.ServiceKey, netip.AddrPort) bool
+	knownSRV     func(name string) []netip.AddrPort
 	member       atomic.Pointer[Member]
 	advertised   atomic.Pointer[netip.Addr] // nil before the first Join
 	session      *session                   // nil unless the node is running
@@ -79,6 +80,9 @@ func (n *Node) Subscribe(s Subscriber) { n.subscribers = append(n.subscribers, s
 
 // SetLocalOnly sets the function that reports whether a server's address means a different server on other nodes.
 func (n *Node) SetLocalOnly(f func(plan.ServiceKey, netip.AddrPort) bool) { n.localOnly = f }
+
+// SetKnownSRV sets a function that resolves SRV names in cluster.join without DNS, or returns nil. Call it before Join.
+func (n *Node) SetKnownSRV(f func(name string) []netip.AddrPort) { n.knownSRV = f }
 
 // Current returns the running node, or nil if there is no cluster or the node is suspended. It is safe on any
 // goroutine. Keep the result for the duration of one operation.
@@ -141,7 +145,7 @@ func (n *Node) Join(p *plan.Cluster) error {
 	if err != nil {
 		return fmt.Errorf("cluster.join: %w", err)
 	}
-	names := peers{Resolver: resolver}
+	names := peers{Resolver: resolver, knownSRV: n.knownSRV}
 	before, _ := n.hostAddrs() // bind reports the error
 	names.self, err = n.bind(n.loop.Context(), p, names)
 	if err != nil {
@@ -181,7 +185,7 @@ func (n *Node) Join(p *plan.Cluster) error {
 		}
 	})
 	if !p.Bind.IsValid() && len(p.Join) > 0 {
-		n.loop.Go(func() { n.reviseAddress(ctx, s, peers{Resolver: resolver}, before) })
+		n.loop.Go(func() { n.reviseAddress(ctx, s, peers{Resolver: resolver, knownSRV: n.knownSRV}, before) })
 	}
 	if n.suspended == nil && !n.loop.Inherited {
 		n.topology.Primaries().AwaitPeers()

@@ -20,7 +20,8 @@ const lookupTimeout = 3 * time.Second
 // peers resolves the names in cluster.join.
 type peers struct {
 	*discovery.Resolver
-	self netip.AddrPort // zero while it is being chosen
+	self     netip.AddrPort                     // zero while it is being chosen
+	knownSRV func(name string) []netip.AddrPort // see Node.SetKnownSRV; may be nil
 }
 
 // resolve returns the addresses for HOST, HOST:PORT, or srv+NAME, where NAME has an SRV record.
@@ -39,6 +40,9 @@ func (p peers) resolve(ctx context.Context, name string) (found []netip.AddrPort
 		}
 	}
 	if record, ok := strings.CutPrefix(name, "srv+"); ok {
+		if known := p.known(record); len(known) > 0 {
+			return known, nil
+		}
 		services, err := p.LookupSRV(ctx, record)
 		if err != nil {
 			return nil, err
@@ -64,6 +68,16 @@ func (p peers) resolve(ctx context.Context, name string) (found []netip.AddrPort
 	}
 	add(addrs, uint16(port))
 	return found, nil
+}
+
+// known returns the targets of an SRV record that are known without DNS, and that this node's socket can reach.
+func (p peers) known(record string) []netip.AddrPort {
+	if p.knownSRV == nil {
+		return nil
+	}
+	return slices.DeleteFunc(p.knownSRV(record), func(a netip.AddrPort) bool {
+		return p.self.Addr().IsGlobalUnicast() && a.Addr().Is4() != p.self.Addr().Is4()
+	})
 }
 
 // resolveAll returns the addresses of the names that resolve, in their order. The running node reports the other names.

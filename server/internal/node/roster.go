@@ -80,3 +80,21 @@ func (n *Node) Forget(ctx context.Context, f admin.Forget) (admin.Forgotten, err
 	}
 	return admin.Forgotten{Node: f.Node, Acked: acks.Holders, Missing: acks.Missing}, err
 }
+
+// Retain forgets the failed and stopped nodes that are not in a set. It is safe on any goroutine.
+func (n *Node) Retain(names map[string]bool) {
+	m := n.Current()
+	if m == nil || !m.IsSettled() {
+		return
+	}
+	known, _ := m.Roster() // fails only if the node has stopped
+	for _, k := range known {
+		if k.Forgotten || names[k.Name] || m.Others()[k.Name] == "" {
+			continue
+		}
+		if _, err := m.Forget(k.Name); err == nil {
+			n.log.Info("forgot a deleted node", "node", k.Name)
+			n.loop.Events.Info(admin.Event{Kind: "cluster", Text: "node " + k.Name + " was deleted, and is forgotten"})
+		}
+	}
+}

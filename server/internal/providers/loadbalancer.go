@@ -23,8 +23,8 @@ import (
 type loadBalancerSettings struct {
 	Endpoint, Class, Node string
 
-	all               *config.KubernetesServiceProvider
-	maxLayer2, maxBGP int
+	all                            *config.KubernetesServiceProvider
+	maxLayer2, maxBGP, maxAffinity int
 }
 
 func (m *Manager) loadBalancerPlan(cfg *config.Config) providerPlan {
@@ -35,6 +35,7 @@ func (m *Manager) loadBalancerPlan(cfg *config.Config) providerPlan {
 	ports := &portChecker{isOwn: m.mayListenOn, isVirtual: func(netip.Addr) bool { return true }}
 	o.Usable, o.Translated = ports.check, ports.endRound
 	o.Retired = func() bool { return m.loop.Phase().Ending() }
+	o.Observed, o.Announcements, o.RetainNodes = m.Services.view.Store, m.Services.Announcements, m.node.Retain
 	o.Problems = func() (all []provider.Refusal) {
 		if r := m.Latest().of(objectid.LoadBalancer); r != nil {
 			for _, p := range m.rejections(r) {
@@ -43,7 +44,7 @@ func (m *Manager) loadBalancerPlan(cfg *config.Config) providerPlan {
 		}
 		return all
 	}
-	settings := loadBalancerSettings{c.Endpoint, o.Class, o.Node, c, o.MaxLayer2, o.MaxBGP}
+	settings := loadBalancerSettings{c.Endpoint, o.Class, o.Node, c, o.MaxLayer2, o.MaxBGP, o.MaxAffinity}
 	return kubernetesPlan(objectid.LoadBalancer, settings, c.API(),
 		func(ctx context.Context, api *kubernetes.Config, emit emitFunc) {
 			client := kubernetes.New(api)
@@ -73,13 +74,14 @@ func loadBalancerOptions(cfg *config.Config) *loadbalancer.Options {
 	c := cfg.Providers.KubernetesService
 	o := &loadbalancer.Options{
 		Class: c.LoadBalancerClass, DefaultClass: c.DefaultClass, NodePorts: c.Targets == "nodePorts",
-		PasswordDirectory: c.PasswordDirectory,
+		PasswordDirectory: c.PasswordDirectory, IgnoreExcludeLabel: c.IgnoreExcludeLabel, Self: nodeName(cfg),
+		MaxAffinity: cfg.SpareAffinityTables(),
 	}
 	o.MaxLayer2, o.MaxBGP = cfg.SpareAddresses()
 	for _, name := range control.SortedKeys(c.Pools) {
 		p := c.Pools[name]
 		pool := &loadbalancer.Pool{
-			Name: name, BGP: p.Protocol == "bgp", Interface: p.Interface, Namespaces: p.Namespaces,
+			Name: name, BGP: p.Protocol == "bgp", Interface: p.Interface, Namespaces: p.Namespaces, Nodes: p.Nodes,
 			AutoAssign: p.AutoAssign, ShareAcrossNamespaces: p.ShareAcrossNamespaces,
 		}
 		for _, r := range p.Ranges() {

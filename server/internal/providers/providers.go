@@ -90,6 +90,7 @@ func findPlan(plans []providerPlan, name string) *providerPlan {
 // Manager runs the providers. Only the control goroutine may call its methods, unless a method says otherwise.
 type Manager struct {
 	control.Stateless // the successor reads the results from the file that Save writes
+	Services          ServiceLink
 	loop              *control.Loop
 	log               *slog.Logger
 	topology          *topology.Topology
@@ -133,6 +134,7 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, first *config.C
 		containers: newSharedContainers(), watchers: make(map[string]watcher), loggedAt: make(map[string]time.Time),
 	}
 	m.servers.held = make(map[string]hold)
+	n.SetKnownSRV(m.Services.lookupSRV)
 	n.SetLocalOnly(m.containers.isNodeLocal)
 	n.Subscribe(node.Subscriber{Joined: m.retractContainers, Update: m.containers.notify})
 	n.Subscribe(node.Subscriber{Joined: m.containers.joined})

@@ -16,6 +16,7 @@ func (m *Manager) Report(out *admin.State, _ *topology.View, parts admin.Part) {
 	if parts&admin.Sources == 0 {
 		return
 	}
+	out.AddressPools = m.Services.pools()
 	var all []admin.Source
 	for _, r := range m.Latest().all() {
 		source := r.source()
