@@ -33,6 +33,15 @@ func (c *Client) Ready(ctx context.Context) (reasons []string, err error) {
 	return reasons, nil
 }
 
+// Live returns an error unless /livez reports that the process responds.
+func (c *Client) Live(ctx context.Context) error {
+	status, text, err := c.getText(ctx, "/livez")
+	if err != nil || status == http.StatusOK {
+		return err
+	}
+	return c.apiError(status, text)
+}
+
 func (c *Client) getText(ctx context.Context, path string) (status int, text []byte, err error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.base+path, nil)
 	if err != nil {

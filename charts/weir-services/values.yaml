@@ -2,7 +2,7 @@
 
 image:
   repository: weir # the image from `make image`, in a registry that the cluster can reach
-  tag: latest
+  tag: "" # default: the chart's appVersion
   pullPolicy: IfNotPresent
   pullSecrets: []
 
@@ -13,6 +13,8 @@ pools: {}
 
 loadBalancerClass: weir
 defaultClass: false # also serve the Services that have no class
+# Also announce from Nodes with the label node.kubernetes.io/exclude-from-external-load-balancers.
+ignoreExcludeLabel: false
 
 # How long a stopping pod waits for open connections, at most 60.
 graceSeconds: 30
@@ -20,7 +22,6 @@ graceSeconds: 30
 # A Secret with the passwords of health checks in proxy mode. Its keys are NAMESPACE.NAME.
 passwordSecret: ""
 # A Secret with the entries key (the cluster key) and token (for the admin endpoint). By default, the chart creates one.
-# Set it if you deploy the output of `helm template`, which has new random values each time.
 existingSecret: ""
 
 # Ports on each Node. They differ from MetalLB's port and weir's defaults, so that these can run on the same Nodes.
@@ -37,5 +38,6 @@ resources:
 priorityClassName: system-node-critical
 podAnnotations: {}
 nodeSelector: { kubernetes.io/os: linux }
+tolerateControlPlane: true # adds the tolerations for the Nodes of the control plane
 tolerations: []
 affinity: {}

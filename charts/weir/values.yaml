@@ -1,8 +1,8 @@
 # weir for the Gateway API and ingresses. docs/reference/kubernetes.md explains both.
 
 image:
-  repository: weir # that of `make dist`, in a registry that the cluster can reach
-  tag: latest
+  repository: weir # the image from `make image`, in a registry that the cluster can reach
+  tag: "" # default: the chart's appVersion
   pullPolicy: IfNotPresent
   pullSecrets: []
 
@@ -65,6 +65,7 @@ drain: { acceptSeconds: 5, finishSeconds: 30 }
 resources: { requests: { cpu: 100m, memory: 64Mi }, limits: { memory: 512Mi } }
 podAnnotations: {}
 nodeSelector: {}
+tolerateControlPlane: false # adds the tolerations for the Nodes of the control plane
 tolerations: []
 affinity: {}
 topologySpreadConstraints: []

@@ -112,7 +112,7 @@ Exit codes: 0 success, 1 failure, 2 usage error, 3 the admin endpoint is unreach
 	addGroup(root, "Control a running weir:",
 		newDrain(), newUndrain(), newHold(), newRelease(), newWeight(), newPrimary(), newCluster(), newUpgrade(),
 		newLogLevel())
-	root.AddCommand(newBuild(), newVersion(), newMan())
+	root.AddCommand(newBuild(), newVersion(), newMan(), newChartSecret())
 	root.AddCommand(
 		alias("apply", newApply()), alias("rollback", newRollback()), alias("import", newMigrateTraefik()),
 		alias("backends", newServers()), alias("orders", newOverrides()), alias("demo-backend", newDemoServer(true)),

@@ -231,7 +231,7 @@ func TestCommands(t *testing.T) {
 			"health", "hold", "log-level", "middlewares", "migrate", "overrides", "primary", "proxy", "release", "reload", "routers", "run",
 			"servers", "services", "status", "top", "trust", "undrain", "upgrade", "version", "weight",
 		},
-		true: {"apply", "backends", "conns", "demo-backend", "import", "keys", "man", "members", "move", "orders", "rollback", "routes", "sources"},
+		true: {"apply", "backends", "chart-secret", "conns", "demo-backend", "import", "keys", "man", "members", "move", "orders", "rollback", "routes", "sources"},
 	}
 	if diff := cmp.Diff(want, names); diff != "" {
 		t.Errorf("-want +got:\n%s", diff)

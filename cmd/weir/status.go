@@ -95,6 +95,13 @@ func formatStatus(r *admin.Status, s screen) string {
 // healthTimeout is shorter than the time that container runtimes allow for a check.
 const healthTimeout = 5 * time.Second
 
+func checkLive(ctx context.Context, cmd *cobra.Command, c *admin.Client) error {
+	if err := c.Live(ctx); err != nil {
+		return errors.New(err.Error()) // not wrapped, so that the exit code is 1
+	}
+	return printResult(cmd, map[string]any{"live": true}, "live\n")
+}
+
 func newHealth() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "health",
@@ -107,8 +114,12 @@ Exit codes: 0 ready, 1 not ready or no response within 5 seconds, 2 usage error.
 		Args:    noArgs,
 	}
 	addAdminFlags(cmd)
+	live := cmd.Flags().Bool("live", false, "only check that weir responds, using /livez")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		return callWithin(cmd, healthTimeout, func(ctx context.Context, c *admin.Client) error {
+			if *live {
+				return checkLive(ctx, cmd, c)
+			}
 			reasons, err := c.Ready(ctx)
 			result := map[string]any{"ready": len(reasons) == 0, "notReady": append([]string{}, reasons...)}
 			switch {

@@ -12,12 +12,32 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 
+{{- define "weir-services.image" -}}
+"{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+{{- end }}
+
+{{- define "weir-services.tolerations" -}}
+{{- $all := .Values.tolerations | default list }}
+{{- if .Values.tolerateControlPlane }}
+{{- range list "control-plane" "master" }}
+{{- $all = append $all (dict "key" (print "node-role.kubernetes.io/" .) "operator" "Exists" "effect" "NoSchedule") }}
+{{- end }}
+{{- $all = append $all (dict "key" "CriticalAddonsOnly" "operator" "Exists") }}
+{{- end }}
+{{- toJson $all }}
+{{- end }}
+
 {{- /* weir's configuration, which is itself a template: it reads the Node's name and address from the environment. */ -}}
-{{- define "weir-services.config" -}}
+{{- define "weir-services.baseConfig" -}}
 {{- $name := include "weir-services.name" . }}
-{{- $pools := deepCopy .Values.pools }}
-{{- with .Values.addresses }}{{ $_ := set $pools "default" (dict "addresses" .) }}{{ end }}
+{{- $pools := deepCopy (.Values.pools | default dict) }}
+{{- if and .Values.addresses (dig "default" "addresses" "" $pools) }}{{ fail "addresses and pools.default.addresses define the same pool: remove one of them" }}{{ end }}
+{{- if eq (int .Values.clusterPort) (int .Values.adminPort) }}{{ fail "clusterPort and adminPort must differ" }}{{ end }}
+{{- with .Values.addresses }}{{ $_ := set $pools "default" (set ($pools.default | default dict) "addresses" .) }}{{ end }}
 {{- if not $pools }}{{ fail "no addresses: add --set 'addresses={192.0.2.10-192.0.2.50}' with a range of your network" }}{{ end }}
+{{- range $pool, $p := $pools }}
+{{- if not $p.addresses }}{{ fail (printf "pools.%s needs addresses" $pool) }}{{ end }}
+{{- end }}
 providers:
   kubernetesService:
     onNode: true
@@ -25,6 +45,9 @@ providers:
     loadBalancerClass: {{ quote .Values.loadBalancerClass }}
     defaultClass: {{ .Values.defaultClass }}
     graceTimeOut: {{ int .Values.graceSeconds }}s
+    {{- if .Values.ignoreExcludeLabel }}
+    ignoreExcludeLabel: true
+    {{- end }}
     {{- if .Values.passwordSecret }}
     passwordDirectory: /etc/weir-passwords
     {{- end }}
@@ -42,4 +65,8 @@ admin:
   publicMetrics: {{ .Values.metrics.enabled }}
   tokens:
     operator: { file: /etc/weir-secrets/token, role: full }
+{{- end }}
+
+{{- define "weir-services.config" -}}
+{{- mustMergeOverwrite (include "weir-services.baseConfig" . | fromYaml) (deepCopy .Values.config) | toYaml }}
 {{- end }}

@@ -6,4 +6,4 @@ metadata:
   labels: {{- include "weir-services.labels" . | nindent 4 }}
 data:
   weir.yaml: |
-    {{- mustMergeOverwrite (include "weir-services.config" . | fromYaml) (deepCopy .Values.config) | toYaml | nindent 4 }}
+    {{- include "weir-services.config" . | nindent 4 }}

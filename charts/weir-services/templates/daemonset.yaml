@@ -21,12 +21,12 @@ spec:
       priorityClassName: {{ quote .Values.priorityClassName }}
       imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
       nodeSelector: {{ toJson .Values.nodeSelector }}
-      tolerations: {{ toJson .Values.tolerations }}
+      tolerations: {{ include "weir-services.tolerations" . }}
       affinity: {{ toJson .Values.affinity }}
       terminationGracePeriodSeconds: {{ add .Values.graceSeconds 15 }}
       containers:
         - name: weir
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag }}"
+          image: {{ include "weir-services.image" . }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           env:
             - { name: NODE_NAME, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } }
@@ -43,6 +43,10 @@ spec:
             httpGet: { host: 127.0.0.1, port: {{ int .Values.adminPort }}, path: /readyz }
             periodSeconds: 2
             timeoutSeconds: 5
+          livenessProbe:
+            httpGet: { host: 127.0.0.1, port: {{ int .Values.adminPort }}, path: /livez }
+            timeoutSeconds: 5
+            failureThreshold: 6
           securityContext:
             runAsUser: 0 # Kubernetes gives added capabilities only to root
             allowPrivilegeEscalation: false

@@ -1,4 +1,4 @@
-# The pods find each other by this name before they are ready.
+# The pods find each other in this Service's EndpointSlices before they are ready.
 apiVersion: v1
 kind: Service
 metadata: { name: {{ include "weir-services.name" . }}-members }

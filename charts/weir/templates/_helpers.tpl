@@ -12,6 +12,21 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 
+{{- define "weir.image" -}}
+"{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+{{- end }}
+
+{{- define "weir.tolerations" -}}
+{{- $all := .Values.tolerations | default list }}
+{{- if .Values.tolerateControlPlane }}
+{{- range list "control-plane" "master" }}
+{{- $all = append $all (dict "key" (print "node-role.kubernetes.io/" .) "operator" "Exists" "effect" "NoSchedule") }}
+{{- end }}
+{{- $all = append $all (dict "key" "CriticalAddonsOnly" "operator" "Exists") }}
+{{- end }}
+{{- toJson $all }}
+{{- end }}
+
 {{- /* The configuration of weir, which is a template itself: it reads the pod's address from its environment. */ -}}
 {{- define "weir.config" -}}
 {{- $entryPoints := dict }}

@@ -27,7 +27,7 @@ spec:
       securityContext: { runAsNonRoot: true, seccompProfile: { type: RuntimeDefault }, fsGroup: 65532 }
       containers:
         - name: weir
-          image: "{{ .Values.image.repository }}:{{ .Values.image.tag }}"
+          image: {{ include "weir.image" . }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           env:
             - { name: POD_IP, valueFrom: { fieldRef: { fieldPath: status.podIP } } }
@@ -42,9 +42,11 @@ spec:
             {{- end }}
           {{- if .Values.metrics.enabled }}
           readinessProbe: { httpGet: { path: /readyz, port: metrics }, periodSeconds: 5, timeoutSeconds: 6 }
+          livenessProbe: { httpGet: { path: /livez, port: metrics }, timeoutSeconds: 6, failureThreshold: 12 }
           {{- else }}
-          # The admin endpoint is open to the pod only, so the probe is a command.
+          # The admin endpoint is open to the pod only, so the probes are commands.
           readinessProbe: { exec: { command: [weir, health] }, periodSeconds: 5, timeoutSeconds: 6 }
+          livenessProbe: { exec: { command: [weir, health, --live] }, timeoutSeconds: 6, failureThreshold: 12 }
           {{- end }}
           securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: [ALL] } }
           resources: {{- toYaml .Values.resources | nindent 12 }}
@@ -68,9 +70,7 @@ spec:
       {{- with .Values.nodeSelector }}
       nodeSelector: {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with .Values.tolerations }}
-      tolerations: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      tolerations: {{ include "weir.tolerations" . }}
       {{- with .Values.affinity }}
       affinity: {{- toYaml . | nindent 8 }}
       {{- end }}

@@ -14,7 +14,7 @@ func TestChartRequiresALogin(t *testing.T) {
 	for _, values := range []string{"metrics.enabled=false", "metrics.enabled=true", "cluster.enabled=true,cluster.existingSecret=own"} {
 		manifests := weirtest.Run(t, "/opt/weir-test-deps-helm/bin/helm", "template", "weir", "../../../charts/weir", "--set", values)
 		for _, want := range []string{
-			"login: always", "publicProbes: true", "file: /etc/weir-secrets/admin", "role: full", "kind: Secret",
+			"login: always", "publicProbes: true", "file: /etc/weir-secrets/admin", "role: full", "chart-secret, weir, admin, operator",
 			"name: WEIR_TOKEN", "mountPath: /etc/weir-secrets", "{ key: admin, path: admin }", "key: operator } } }", "fsGroup: 65532",
 		} {
 			if !strings.Contains(manifests, want) {

@@ -52,7 +52,7 @@ func TestExampleKubernetes(t *testing.T) {
 	t.Parallel()
 	image := file(t, firstRelease(t), "weir-1*.tar")
 	h := containertest.Kubernetes(t)
-	h.Import(image)
+	importForCharts(h, image)
 	h.Import(h.Image("site:1", "hello from a pod", "8080"))
 	manifests, err := filepath.Abs("../../../examples/kubernetes/weir.yaml")
 	if err != nil {

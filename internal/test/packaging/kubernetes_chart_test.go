@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirlb/weir/internal/test/containertest"
 	"github.com/weirlb/weir/internal/test/weirtest"
+	"github.com/weirlb/weir/internal/versioninfo"
 )
 
 const chartIngress = `
@@ -18,8 +19,15 @@ metadata: { name: chart }
 spec: { ingressClassName: chart, rules: [ { host: chart.example, http: { paths: [ { path: /, pathType: Prefix, backend: { service: { name: site, port: { number: 8080 } } } } ] } } ] }
 `
 
+// importForCharts imports the image of a test release, and also gives it the charts' default tag.
+func importForCharts(h *containertest.Host, image string) {
+	const name = "docker.io/library/weir:"
+	h.Import(image)
+	h.Run("ctr", "-n", "k8s.io", "images", "tag", "--force", name+"latest", name+versioninfo.Number)
+}
+
 // checkChart installs the Helm chart with most of its parts in a cluster that has the image of weir, the service site and the Gateway API. Then weir
-// serves an ingress, knows its other pods, and has all rights that it needs. An upgrade that changes no value leaves its pods and keys alone.
+// serves an ingress, knows its other pods, and has all rights that it needs. Upgrades keep the keys, also from version 0.4.0.
 func checkChart(t *testing.T, h *containertest.Host) {
 	t.Helper()
 	chart, err := filepath.Abs("../../../charts/weir")
@@ -35,7 +43,10 @@ func checkChart(t *testing.T, h *containertest.Host) {
 		t.Helper()
 		return h.Run("kubectl", append([]string{"--namespace=chart"}, args...)...)
 	}
-	helm("install", "--create-namespace")
+	earlier := filepath.Join(chart, "../../internal/test/packaging/testdata/chart-0.4.0")
+	h.Run("/opt/weir-test-deps-helm/bin/helm", "install", "chart", earlier, "--namespace=chart", "--create-namespace")
+	keys := kubectl("get", "secret/chart-weir", "-o", "jsonpath={.data}")
+	helm("upgrade")
 	h.Run("sh", "-c", `printf '%s' "$0" | kubectl apply --validate=strict -f -`, chartIngress)
 	address := kubectl("get", "service", "chart-weir", "-o", "jsonpath={.spec.clusterIP}")
 	weirtest.Eventually(t, soon, func() bool {
@@ -50,13 +61,14 @@ func checkChart(t *testing.T, h *containertest.Host) {
 	if sources := weir("sources"); !strings.Contains(sources, "kubernetesingress") || strings.Contains(sources, "forbidden") || strings.Contains(sources, "failed") {
 		t.Errorf("weir sources:\n%s", sources)
 	}
+	weir("health", "--live")
 	weir("reload") // the token in the pod has the role full
 	state := func() string {
 		return kubectl("get", "secret/chart-weir", "deployment/chart-weir", "-o", "jsonpath={range .items[*]}{.data}{.metadata.generation}{end}")
 	}
 	before := state()
 	helm("upgrade")
-	if after := state(); after != before {
+	if after := state(); after != before || !strings.HasPrefix(after, keys) {
 		t.Errorf("an upgrade to the same values changes the keys or the pods: %s, before %s", after, before)
 	}
 }

@@ -57,7 +57,7 @@ func TestKubernetesServicesTutorial(t *testing.T) {
 		t.Fatal(err)
 	}
 	h := containertest.Kubernetes(t)
-	h.Import(image)
+	importForCharts(h, image)
 	h.Import(h.Image("nginx:stable", want, "80"))
 	script = strings.ReplaceAll(script, "192.0.2.", "10.99.0.")
 	if got := h.Run("bash", "-c", servicesStandIns+script, checkout); !strings.HasSuffix(got, "\n"+want) {
@@ -81,6 +81,13 @@ func TestKubernetesServicesTutorial(t *testing.T) {
 	const asWeir = kubectl + "--as=system:serviceaccount:weir-services:weir-services "
 	awaitOutput("Forbidden", asWeir+"get secrets")
 	awaitOutput("Forbidden", asWeir+"get secret weir-services")
+
+	out, err := h.TryRun("/opt/weir-test-deps-helm/bin/helm", "upgrade", "weir-services", checkout+"/charts/weir-services",
+		"--namespace=weir-services", "--set", "addresses={10.99.0.100-10.99.0.150,10.99.0.120}")
+	if err == nil || strings.Contains(h.Run("sh", "-c", kubectl+"get configmap weir-services -o yaml"), "10.99.0.120") {
+		t.Errorf("the chart accepts overlapping addresses: %s", out)
+	}
+	awaitOutput("overlaps", kubectl+"logs --selector=app.kubernetes.io/name=weir-services-setup --container=check")
 
 	const state = kubectl + "get secret/weir-services daemonset/weir-services -o 'jsonpath={..data}{..generation}'"
 	before := h.Run("sh", "-c", state)

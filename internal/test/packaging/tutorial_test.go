@@ -149,7 +149,7 @@ func TestKubernetesTutorial(t *testing.T) {
 		t.Fatal(err)
 	}
 	h := containertest.Kubernetes(t)
-	h.Import(image)
+	importForCharts(h, image)
 	h.Import(h.Image("nginx:stable", want, "80"))
 	script = regexp.MustCompile(`https://github.com/\S+/standard-install.yaml`).ReplaceAllLiteralString(script, gatewayAPI(t, "standard"))
 	// The page runs port-forward in a second terminal, and a reader needs a moment to get there.

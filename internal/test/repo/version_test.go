@@ -24,3 +24,17 @@ func TestChartsHaveTheVersion(t *testing.T) {
 		}
 	}
 }
+
+// The guide must push the tag that the charts pull.
+func TestGuidePushesTheVersion(t *testing.T) {
+	const path = "docs/guide/kubernetes.md"
+	text, err := os.ReadFile(path)
+	want := regexp.MustCompile(`weir:[\w.]+`).ReplaceAllLiteral(text, []byte("weir:"+versioninfo.Number))
+	if err == nil && *update {
+		text = want
+		err = os.WriteFile(path, text, 0o644)
+	}
+	if err != nil || string(text) != string(want) {
+		t.Errorf("%s has another image tag than %s (%v); run this test with -update", path, versioninfo.Number, err)
+	}
+}
