@@ -13,6 +13,7 @@ import (
 type socket interface {
 	comparable
 	Addr() netip.AddrPort
+	SetPublicPort(uint16)
 	FD() int
 	DualStack() bool
 	Copied() bool
@@ -142,6 +143,15 @@ func withDualStack(addr netip.AddrPort, do func(addr netip.AddrPort, v6only bool
 
 // Addrs returns the bound addresses, in the order given to Bind.
 func (b *BoundSockets[S]) Addrs() []netip.AddrPort { return b.addrs }
+
+// SetPublicPort declares that clients reach the only bound address through destination NAT from another port. Addrs, logs
+// and PROXY headers then show that port. Call it before the entrypoint opens.
+func (b *BoundSockets[S]) SetPublicPort(port uint16) {
+	b.addrs[0] = netip.AddrPortFrom(b.addrs[0].Addr(), port)
+	for _, socket := range slices.Concat(b.perLoop...) {
+		socket.SetPublicPort(port)
+	}
+}
 
 // Close closes the sockets that no entrypoint owns.
 func (b *BoundSockets[S]) Close() {

@@ -192,6 +192,9 @@ func bindDatagrams(fd int, addr netip.AddrPort, v6only bool) (netip.AddrPort, er
 // Addr returns the bound address, with the port that the kernel selected if 0 was requested.
 func (s *UDPSocket) Addr() netip.AddrPort { return s.addr }
 
+// SetPublicPort makes Addr return the port from which destination NAT leads to the socket.
+func (s *UDPSocket) SetPublicPort(port uint16) { s.addr = netip.AddrPortFrom(s.addr.Addr(), port) }
+
 // FD returns the descriptor, which s still owns.
 func (s *UDPSocket) FD() int { return s.fd }
 

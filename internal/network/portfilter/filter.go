@@ -5,6 +5,7 @@
 package portfilter
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -25,12 +26,12 @@ const linger = 5 * time.Second
 // Address is an address with its reachable ports.
 type Address struct {
 	IP         netip.Addr
-	Local      []Port // served by sockets on this host
-	Translated []Port // served by another program's destination NAT
-	Closed     []Port // translated by another program, although no client may reach them
-	Refused    []Port // without servers; their clients are refused unless another program translates them
-	Routed     bool   // routers send the packets here, so the address needs a local route unless it is unassigned
-	Unassigned bool   // the host does not get the address
+	Local      []Listener // served by sockets on this host
+	Translated []Port     // served by another program's destination NAT
+	Closed     []Port     // translated by another program, although no client may reach them
+	Refused    []Port     // without servers; their clients are refused unless another program translates them
+	Routed     bool       // routers send the packets here, so the address needs a local route unless it is unassigned
+	Unassigned bool       // the host does not get the address
 }
 
 // Port is a port of an IP protocol.
@@ -39,6 +40,15 @@ type Port struct {
 	Number   uint16
 }
 
+// Listener is a port that a socket on this host serves.
+type Listener struct {
+	Port
+	Private uint16 // the socket's port if it differs, or 0; see redirect.go
+}
+
+// Bound returns the socket's port.
+func (l Listener) Bound() Port { return Port{l.Protocol, cmp.Or(l.Private, l.Number)} }
+
 // Filter maintains an nftables table and local routes. It is not safe for concurrent use.
 type Filter struct {
 	host    nft.Host
@@ -46,6 +56,7 @@ type Filter struct {
 	current bool      // loaded is what this process has last sent to the kernel
 	loaded  []Address // sorted by address
 	removed map[netip.Addr]time.Time
+	flows   udpRedirects
 }
 
 // New returns a Filter that replaces the table and the routes of an earlier Filter with the same name.
@@ -72,6 +83,9 @@ func (f *Filter) Set(all []Address, now time.Time) (map[netip.Addr]error, error)
 	if err == nil {
 		usable := slices.DeleteFunc(slices.Clone(all), func(a Address) bool { return faults[a.IP] != nil })
 		err = f.load(append(usable, f.lingering(faults, now)...))
+	}
+	if err == nil {
+		err = f.flows.update(f.loaded)
 	}
 	if errors.Is(err, syscall.EPERM) {
 		err = errors.New("weir needs CAP_NET_ADMIN")

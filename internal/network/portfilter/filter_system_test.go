@@ -15,17 +15,17 @@ import (
 
 func TestOnlyDeclaredPortsAreReachable(t *testing.T) {
 	t.Parallel()
-	t.Run("IPv4", func(t *testing.T) { testPorts(t, netip.MustParseAddr("192.0.2.10"), "10.99.0.1") })
-	t.Run("IPv6", func(t *testing.T) { testPorts(t, netip.MustParseAddr("2001:db8::10"), "fd99::1") })
+	t.Run("IPv4", func(t *testing.T) { testPorts(t, netip.MustParseAddr("192.0.2.10"), "10.99.0.1", 0) })
+	t.Run("IPv6", func(t *testing.T) { testPorts(t, netip.MustParseAddr("2001:db8::10"), "fd99::1", 61080) })
 }
 
-func testPorts(t *testing.T, ip netip.Addr, nodeIP string) {
+func testPorts(t *testing.T, ip netip.Addr, nodeIP string, private uint16) {
 	network := weirtest.NewNetwork(t)
 	node, client := network.Host(), network.Host()
 	sh := func(h *weirtest.Host, script string) string { return weirtest.Run(h.T(t), "sh", "-ec", script) }
 	sh(node, "ip address add fd99::1/64 dev eth0 nodad")
 	sh(client, fmt.Sprintf("ip address add fd99::2/64 dev eth0 nodad; ip route add %s via %s", ip, nodeIP))
-	weirtest.ServeAt(node.T(t), ":80", weirtest.Echo)
+	weirtest.ServeAt(node.T(t), fmt.Sprint(":", max(80, private)), weirtest.Echo)
 
 	f := New("weir_test", nil)
 	defer f.Close()
@@ -55,7 +55,7 @@ func testPorts(t *testing.T, ip netip.Addr, nodeIP string) {
 		}, fmt.Sprintf("chain %s has dropped %d packets", chain, want))
 	}
 
-	declared := Address{Local: []Port{{syscall.IPPROTO_TCP, 80}}, Translated: []Port{{syscall.IPPROTO_UDP, 53}}}
+	declared := Address{Local: []Listener{{Port{syscall.IPPROTO_TCP, 80}, private}}, Translated: []Port{{syscall.IPPROTO_UDP, 53}}}
 	set(declared)
 	for range 2 { // the second round uses the restored table
 		send("udp", 80) // the wrong protocol

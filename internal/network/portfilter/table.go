@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"net/netip"
 	"slices"
+	"syscall"
 
 	"github.com/google/nftables"
 	"github.com/google/nftables/expr"
@@ -25,6 +26,7 @@ func (b builder) fill(all []Address) {
 	}
 	for _, f := range families {
 		inFamily := slices.DeleteFunc(slices.Clone(all), func(a Address) bool { return nft.FamilyOf(a.IP) != f })
+		b.redirect(f, inFamily)
 		b.dropClosed(f, inFamily)
 		b.refuse(f, inFamily)
 		b.preventLoops(f, inFamily)
@@ -34,19 +36,26 @@ func (b builder) fill(all []Address) {
 func (b builder) filter(all []Address) {
 	declared, local := b.chain("declared", nftables.ChainHookPrerouting), b.chain("local", nftables.ChainHookInput)
 	// The host's own connections to a local address also come from that address.
-	if slices.ContainsFunc(all, func(a Address) bool { return len(a.Translated) > 0 }) { // otherwise conntrack stays off
+	if slices.ContainsFunc(all, func(a Address) bool { return len(a.Translated) > 0 || len(a.redirected()) > 0 }) { // otherwise conntrack stays off
 		const reply = 1
 		isReply := nft.Equals(&expr.Ct{Key: expr.CtKeyDIRECTION, Register: nft.Reg0}, reply)
 		b.rule(declared, expr.VerdictAccept, isReply)
 		b.rule(local, expr.VerdictAccept, isReply)
+		// A connection may be older than the redirect of its port.
+		established := binary.NativeEndian.AppendUint32(nil, expr.CtStateBitESTABLISHED)
+		b.rule(local, expr.VerdictAccept, append(nft.IsProtocol(syscall.IPPROTO_TCP),
+			nft.Equals(&expr.Ct{Key: expr.CtKeySTATE, Register: nft.Reg0}, established...)...))
 	}
 	for _, f := range families {
 		var addrs, declaredPorts, localPorts []nftables.SetElement
 		for _, a := range all {
 			if nft.FamilyOf(a.IP) == f {
 				addrs = append(addrs, nftables.SetElement{Key: a.IP.AsSlice()})
-				declaredPorts = append(declaredPorts, a.elements(slices.Concat(a.Local, a.Translated))...)
-				localPorts = append(localPorts, a.elements(a.Local)...)
+				declaredPorts = append(declaredPorts, a.elements(a.Translated...)...)
+				for _, l := range a.Local { // a former owner keeps redirecting the flows of its own clients
+					declaredPorts = append(declaredPorts, a.elements(l.Port, l.Bound())...)
+					localPorts = append(localPorts, a.elements(l.Bound())...)
+				}
 			}
 		}
 		filtered := b.set("filtered_"+f.Addr.Name, f.Addr, addrs)
@@ -56,7 +65,7 @@ func (b builder) filter(all []Address) {
 }
 
 // elements returns the keys for some ports of the address. Each field is padded to a register.
-func (a Address) elements(ports []Port) (all []nftables.SetElement) {
+func (a Address) elements(ports ...Port) (all []nftables.SetElement) {
 	for _, p := range ports {
 		key := append(a.IP.AsSlice(), p.Protocol, 0, 0, 0)
 		all = append(all, nftables.SetElement{Key: binary.BigEndian.AppendUint32(key, uint32(p.Number)<<16)})
@@ -100,12 +109,14 @@ func portType(f nft.Family) nftables.SetDatatype {
 }
 
 // loadPort loads the destination of a packet as a portType.
-func loadPort(f nft.Family) []expr.Any {
+func loadPort(f nft.Family) []expr.Any { return loadEnd(f, f.LoadDest(), 2) }
+
+func loadEnd(f nft.Family, loadAddr expr.Any, portOffset uint32) []expr.Any {
 	next := nft.Reg0 + f.Addr.Bytes/4
 	return []expr.Any{
-		f.LoadDest(),
+		loadAddr,
 		&expr.Meta{Key: expr.MetaKeyL4PROTO, Register: next},
-		&expr.Payload{DestRegister: next + 1, Base: expr.PayloadBaseTransportHeader, Offset: 2, Len: 2},
+		&expr.Payload{DestRegister: next + 1, Base: expr.PayloadBaseTransportHeader, Offset: portOffset, Len: 2},
 	}
 }
 

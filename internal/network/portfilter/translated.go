@@ -53,7 +53,7 @@ func (b builder) preventLoops(f nft.Family, all []Address) {
 func (b builder) isToPorts(name string, f nft.Family, all []Address, ports func(Address) []Port) []expr.Any {
 	var elements []nftables.SetElement
 	for _, a := range all {
-		elements = append(elements, a.elements(ports(a))...)
+		elements = append(elements, a.elements(ports(a)...)...)
 	}
 	if len(elements) == 0 {
 		return nil

@@ -41,7 +41,7 @@ func (s *Sweeper) inspectHost(now time.Time) (err error) {
 		}
 		for _, socket := range sockets {
 			if isHere(socket.Via) {
-				clients = append(clients, socket.End)
+				clients = append(clients, s.public(socket.End))
 			}
 		}
 		for e := range s.census.listed {

@@ -25,7 +25,7 @@ func (s *Sweeper) Accepted(clients []End) {
 			continue
 		}
 		select {
-		case s.accepted <- e:
+		case s.accepted <- s.public(e):
 		default: // the census lists it later
 		}
 	}

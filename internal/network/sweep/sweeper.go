@@ -52,9 +52,10 @@ type Sweeper struct {
 	options    Options
 	ledger     *ledger
 	addrs      atomic.Pointer[map[netip.Addr]Presence]
-	gained     atomic.Bool // this node may have become the owner of an address
-	returned   sync.Map    // the addresses that this node has gained, except in an upgrade
-	unverified sync.Map    // see Verify
+	ports      atomic.Pointer[map[netip.AddrPort]uint16] // see SetPublicPorts; may be nil
+	gained     atomic.Bool                               // this node may have become the owner of an address
+	returned   sync.Map                                  // the addresses that this node has gained, except in an upgrade
+	unverified sync.Map                                  // see Verify
 	hasClients atomic.Bool
 	absence    absence
 	sockets    Lister
@@ -95,6 +96,17 @@ func (s *Sweeper) SetAddresses(addrs map[netip.Addr]Presence) {
 
 func (s *Sweeper) addresses() map[netip.Addr]Presence { return *s.addrs.Load() }
 
+// SetPublicPorts sets the ports from which destination NAT leads to listeners. The map must not change afterward.
+func (s *Sweeper) SetPublicPorts(ports map[netip.AddrPort]uint16) { s.ports.Store(&ports) }
+
+// public returns the end of a socket as its client sees it.
+func (s *Sweeper) public(e End) End {
+	if ports := s.ports.Load(); ports != nil && (*ports)[e.Local] != 0 {
+		e.Local = netip.AddrPortFrom(e.Local.Addr(), (*ports)[e.Local])
+	}
+	return e
+}
+
 // Presence returns where a virtual IP is, or zero for another address.
 func (s *Sweeper) Presence(ip netip.Addr) Presence { return s.addresses()[ip] }
 
@@ -112,7 +124,7 @@ func (s *Sweeper) HasClients() bool { return s.hasClients.Load() }
 // Lost records that this host has dropped a connection, and that a peer may not have noticed.
 func (s *Sweeper) Lost(e End) {
 	if e.Local.IsValid() && e.Peer.Addr().IsGlobalUnicast() && e.Local.Addr().Is4() == e.Peer.Addr().Is4() {
-		s.ledger.lose(time.Now(), e)
+		s.ledger.lose(time.Now(), s.public(e))
 	}
 }
 

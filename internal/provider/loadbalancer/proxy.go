@@ -37,7 +37,7 @@ func (t *translator) proxy(x *assignment, allowed []netip.Prefix) {
 		}
 	}
 	byPort := make(map[string][]endpoint)
-	for _, e := range t.endpoints(x.service, x.Spec.IPFamilies[0]) {
+	for _, e := range slices.DeleteFunc(t.endpoints(x.service, x.Spec.IPFamilies[0]), t.isPrivate) {
 		byPort[e.port] = append(byPort[e.port], e)
 	}
 	for _, p := range x.Spec.Ports {
@@ -53,11 +53,17 @@ func (t *translator) proxy(x *assignment, allowed []netip.Prefix) {
 
 // route defines the objects for one port.
 func (t *translator) route(x *assignment, p servicePort, balancer *dynamic.LoadBalancer, allowed []netip.Prefix) error {
+	var sockets []netip.AddrPort
 	for _, ip := range x.active {
-		if err := t.Usable(netip.AddrPortFrom(ip, p.Port), p.Protocol == "UDP"); err != nil {
+		socket, err := t.bind(t.addrs[ip], p)
+		if err == nil {
+			err = t.Usable(socket, p.Protocol == "UDP")
+		}
+		if err != nil {
 			t.addrs[ip].Reluctant = true
 			return err
 		}
+		sockets = append(sockets, socket)
 	}
 	add := func(section, name string, value any) string {
 		name = qualified(name)
@@ -76,9 +82,9 @@ func (t *translator) route(x *assignment, p servicePort, balancer *dynamic.LoadB
 		}
 		router.Middlewares = []string{add(protocol+".middlewares", name, dynamic.Middleware{IPAllowList: list})}
 	}
-	for _, ip := range x.active {
-		entrypoint := dynamic.EntryPoint{Address: netip.AddrPortFrom(ip, p.Port).String() + "/" + protocol}
-		entrypointName := name + "/" + protocol + strings.TrimPrefix(familyOf(ip), "IPv")
+	for _, socket := range sockets {
+		entrypoint := dynamic.EntryPoint{Address: socket.String() + "/" + protocol}
+		entrypointName := name + "/" + protocol + strings.TrimPrefix(familyOf(socket.Addr()), "IPv")
 		router.EntryPoints = append(router.EntryPoints, add("entryPoints", entrypointName, entrypoint))
 	}
 	add(protocol+".routers", name, router)

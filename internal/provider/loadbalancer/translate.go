@@ -30,6 +30,7 @@ type translator struct {
 type sharedAddress struct {
 	Address
 	holders []*service
+	bound   map[Port]bool // the private ports in use
 }
 
 // translate returns this node's objects for the addresses that are already in the statuses.

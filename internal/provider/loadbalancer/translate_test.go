@@ -34,6 +34,8 @@ func TestTranslate(t *testing.T) {
 		{services: local + "; a has=10.0.0.1 port=81" + local, has: `"number":81`, lacks: "ineligible"},
 		{services: "; a has=10.0.0.2" + local, has: "a/s1 has no ready endpoint", lacks: "reluctant"},
 		{services: "mode=proxy", has: "10.1.0.2:8080 weight:1] map[address:10.1.0.3:8080 weight:0]]", lacks: "translated"},
+		{services: "mode=proxy; a has=10.0.0.1 mode=proxy port=4603", has: "10.0.0.1:61081/tcp", lacks: "10.0.0.1:80/"},
+		{services: "mode=proxy; a has=10.0.0.1 port=61080", has: "10.0.0.1:61081/tcp", lacks: "unassigned"},
 		{services: "mode=proxy protocol=SCTP", has: "only TCP and UDP", lacks: "entryPoints"},
 		{services: "mode=proxy health-check=tcp health-check.web=", has: "entryPoints", lacks: "healthCheck"},
 		{services: "mode=proxy health-check-password=db", has: "passwordFile:/passwords/a.db", lacks: "closed"},

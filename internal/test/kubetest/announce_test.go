@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"strings"
 	"syscall"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // checkUnassigned uses the Service of checkDualStack.
@@ -21,6 +23,19 @@ func checkUnassigned(s *site) {
 		await(s.t, "a unicast request for "+entry.IP+" is answered", func() bool {
 			return strings.Contains(s.client.run("ip neighbor show "+entry.IP), "REACHABLE")
 		})
+	}
+}
+
+// checkHostPorts gives the Services' port to a server of the Node, and to a rule like the one for a pod's hostPort.
+func checkHostPorts(s *site) {
+	n := s.nodes[1]
+	weirtest.ServeAt(n.T(s.t), ":80", weirtest.Who("the node's server"))
+	n.run("iptables -t nat -I PREROUTING -p tcp --dport 80 -m addrtype --dst-type LOCAL -j DNAT --to " + hostPort(n.Addr.String(), podPort))
+	s.client.awaitServer("tcp", n.Addr.String(), n.name)
+	for _, key := range []string{"shop/dual-vip", "shop/dual-proxy"} {
+		ip := s.api.awaitAddress(key)
+		s.move(ip, n)
+		s.client.awaitServer("tcp", ip, "pod")
 	}
 }
 

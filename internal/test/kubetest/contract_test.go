@@ -26,7 +26,7 @@ func TestServiceContract(t *testing.T) {
 	s.client.awaitServer("tcp", "10.99.0.77", "pod")
 	for _, check := range []func(*site){
 		checkDualStack, checkLocalPolicy, checkSourceRanges, checkProxyMode, checkDatabaseRole, checkProblems, checkReports,
-		checkIPVS, checkClosedPorts,
+		checkIPVS, checkHostPorts, checkClosedPorts,
 		checkUnassigned, checkOutsideSubnet, checkNoEndpoints, checkChangeOfMode, checkImpairedNodes, checkMembership,
 	} {
 		check(s)
@@ -98,7 +98,7 @@ func checkProxyMode(s *site) {
 
 	pods["one"].server.Behave(func(conn net.Conn) {
 		header, _ := bufio.NewReader(conn).ReadString('\n')
-		if strings.HasPrefix(header, "PROXY TCP4 "+s.client.Addr.String()+" ") {
+		if strings.HasPrefix(header, "PROXY TCP4 "+s.client.Addr.String()+" ") && strings.HasSuffix(header, " 80\r\n") {
 			weirtest.Who("client's address")(conn)
 		}
 	})
@@ -162,15 +162,15 @@ func checkClosedPorts(s *site) {
 	s.client.expectClosed(service.address(), ssh)
 
 	s.api.do(http.MethodPatch, servicePath("shop/dual-proxy"), "spec: { ports: [ { name: tcp, port: 22 } ] }")
-	n.awaitProblem("another program uses port 22")
 	ip := s.api.awaitAddress("shop/dual-proxy")
-	await(s.t, "another node serves the port", func() bool {
+	await(s.t, "the Service has the port too", func() bool {
 		name := s.client.ask("tcp", hostPort(ip, ssh), attemptTimeout)
 		if name != "" && name != "pod" {
 			s.t.Fatalf("a Service's port reaches %s", name)
 		}
 		return name == "pod"
 	})
+	s.awaitOwner(ip, n)
 }
 
 const redisPrimary = proxyMode + `, weirlb.github.io/health-check.tcp: redis, weirlb.github.io/health-check-role.tcp: primary,

@@ -141,7 +141,10 @@ func (r *rings) diagnose(l *problem.List) {
 func (r *rings) flows() (all []ecmp.Flow) {
 	if view := r.topology.View(); view != nil {
 		for key := range l4.UDPSessions(view.Engine) {
-			all = append(all, ecmp.Flow(key))
+			// A flow to a private port needs the conntrack entry that its next datagram creates.
+			if _, provided := view.Plan.Provided.Addresses[key.Local.Addr()]; !provided || !view.Plan.Provided.OnNode {
+				all = append(all, ecmp.Flow(key))
+			}
 		}
 	}
 	return all

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/weirlb/weir/internal/backoff"
@@ -46,6 +47,7 @@ func (p *providedAddresses) setPlan(next *plan.ProvidedAddresses) {
 		return
 	}
 	p.plan.Store(next)
+	p.sweeper.SetPublicPorts(publicPorts(next))
 	if p.changed == nil {
 		p.changed = make(chan struct{}, 1)
 		p.loop.Go(p.run)
@@ -62,6 +64,29 @@ func (p *providedAddresses) all() map[netip.Addr]plan.ProvidedAddress {
 		return current.Addresses
 	}
 	return nil
+}
+
+// publicPorts returns the public port for each private TCP address.
+func publicPorts(p *plan.ProvidedAddresses) map[netip.AddrPort]uint16 {
+	ports := make(map[netip.AddrPort]uint16)
+	for ip, a := range p.Addresses {
+		for _, l := range a.Local {
+			if l.Private != 0 && l.Protocol == syscall.IPPROTO_TCP {
+				ports[netip.AddrPortFrom(ip, l.Private)] = l.Number
+			}
+		}
+	}
+	return ports
+}
+
+// boundAddr returns the destination that a client's packet has when it reaches the host's firewall.
+func (p *providedAddresses) boundAddr(network string, public netip.AddrPort) netip.AddrPort {
+	for _, l := range p.all()[public.Addr()].Local {
+		if l.Number == public.Port() && (l.Protocol == syscall.IPPROTO_UDP) == (network == "udp") {
+			return netip.AddrPortFrom(public.Addr(), l.Bound().Number)
+		}
+	}
+	return public
 }
 
 // run maintains the port filter until the server ends.

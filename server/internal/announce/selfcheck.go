@@ -73,7 +73,8 @@ func (s *selfCheck) blockedPorts(o *offer, now time.Time) (blocked []string) {
 			numbers, network, _ := strings.Cut(text, "/")
 			first, _, _ := strings.Cut(numbers, "-")
 			port, _ := strconv.Atoi(first) // portsOf has written it
-			if s.firewall.Blocked(network, netip.AddrPortFrom(o.Addrs[i], uint16(port)), now) {
+			bound := s.announcer.provided.boundAddr(network, netip.AddrPortFrom(o.Addrs[i], uint16(port)))
+			if s.firewall.Blocked(network, bound, now) {
 				blocked = append(blocked, text)
 			}
 		}

@@ -35,6 +35,10 @@ func (c *compiler) entrypoint(name string, e *config.EntryPoint) Entrypoint {
 		AcceptGrace: time.Duration(e.Transport.LifeCycle.RequestAcceptGraceTimeout),
 		Grace:       time.Duration(e.Transport.LifeCycle.GraceTimeOut),
 	}
+	if port := servicePort(name); port != 0 && port != p.Addrs[0].Port() {
+		p.PrivatePort = p.Addrs[0].Port()
+		p.Addrs[0] = netip.AddrPortFrom(listen.Addr, port)
+	}
 	p.NonLocal = slices.ContainsFunc(VirtualIPs(c.cfg.Cluster), func(a vip.Address) bool {
 		return a.Has(listen.Addr.Unmap())
 	})

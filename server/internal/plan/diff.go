@@ -256,7 +256,7 @@ func (d *differ) entrypoints() {
 	for _, name := range union(d.from.Entrypoints, d.to.Entrypoints) {
 		old, was := d.from.Entrypoints[name]
 		now, is := d.to.Entrypoints[name]
-		if was && is && slices.Equal(old.Addrs, now.Addrs) && old.Network() == now.Network() {
+		if was && is && slices.Equal(old.Addrs, now.Addrs) && old.PrivatePort == now.PrivatePort && old.Network() == now.Network() {
 			if d.tcpDiffers(old, now) || d.httpDiffers(old.HTTP, now.HTTP) || d.udpDiffers(old.UDP, now.UDP) ||
 				!control.Equal(old.Kernel, now.Kernel) {
 				d.add(MakeTable, name)

@@ -82,6 +82,7 @@ type Start struct {
 // Entrypoint is a TCP or UDP entrypoint.
 type Entrypoint struct {
 	Addrs       []netip.AddrPort // an invalid IP with a port means all IPv4 and IPv6 addresses
+	PrivatePort uint16           // if not zero, the sockets have this port, and destination NAT leads to it
 	NonLocal    bool             // the address is a virtual IP or a BGP address, which this host may not have
 	Options     l4.EntrypointOptions
 	AcceptGrace time.Duration   // how long the entrypoint keeps accepting during a shutdown

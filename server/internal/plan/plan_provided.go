@@ -3,6 +3,8 @@ package plan
 import (
 	"net/netip"
 	"slices"
+	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -55,14 +57,34 @@ func (p *Plan) Provide(settings ProvidedAddresses, all []ProvidedAddress) {
 		} else {
 			p.VirtualIPs = append(p.VirtualIPs, vip.Address{
 				IP: a.IP, Interface: a.Interface, InterfaceKey: "pools." + a.Pool + ".interface", Beside: settings.Node.IP,
-				Translated: a.Unassigned || len(a.Translated) > 0, Unassigned: a.Unassigned,
+				Translated: settings.OnNode, Unassigned: a.Unassigned,
 			})
 		}
 	}
 }
 
-func (p *Plan) providedPorts() map[netip.Addr][]portfilter.Port {
-	ports := make(map[netip.Addr][]portfilter.Port)
+// servicePort returns the port in the name of a Service's entrypoint, such as shop/db:5432/tcp4@kubernetesservice. It
+// returns 0 for other entrypoints.
+func servicePort(entrypoint string) uint16 {
+	if !objectid.FromLoadBalancer(entrypoint) {
+		return 0
+	}
+	_, rest, _ := strings.Cut(entrypoint, ":")
+	number, _, _ := strings.Cut(rest, "/")
+	port, _ := strconv.ParseUint(number, 10, 16) // 0 for another form
+	return uint16(port)
+}
+
+// BoundAddrs returns the addresses of the entrypoint's sockets.
+func (p Entrypoint) BoundAddrs() []netip.AddrPort {
+	if p.PrivatePort == 0 {
+		return p.Addrs
+	}
+	return []netip.AddrPort{netip.AddrPortFrom(p.Addrs[0].Addr(), p.PrivatePort)}
+}
+
+func (p *Plan) providedPorts() map[netip.Addr][]portfilter.Listener {
+	ports := make(map[netip.Addr][]portfilter.Listener)
 	for _, name := range control.SortedKeys(p.Entrypoints) {
 		if !objectid.FromLoadBalancer(name) {
 			continue
@@ -72,7 +94,7 @@ func (p *Plan) providedPorts() map[netip.Addr][]portfilter.Port {
 		if e.UDP != nil {
 			port.Protocol = syscall.IPPROTO_UDP
 		}
-		ports[ip] = append(ports[ip], port)
+		ports[ip] = append(ports[ip], portfilter.Listener{Port: port, Private: e.PrivatePort})
 	}
 	return ports
 }

@@ -131,7 +131,7 @@ func (e Entrypoint) signatures() []string {
 	}
 	first := e.Addrs[0]
 	last := e.Addrs[len(e.Addrs)-1]
-	return []string{fmt.Sprintln(e.Network(), first.Addr(), first.Port(), last.Addr(), last.Port(), len(e.Addrs))}
+	return []string{fmt.Sprintln(e.Network(), first.Addr(), first.Port(), last.Addr(), last.Port(), len(e.Addrs), e.PrivatePort)}
 }
 
 // profile is what identifies a service apart from its name.

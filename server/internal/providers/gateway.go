@@ -127,7 +127,7 @@ func (m *Manager) mayListenOn(a netip.AddrPort) bool {
 		return m.loop.Inherited
 	}
 	for _, e := range v.Plan.Entrypoints {
-		if slices.Contains(e.Addrs, a) {
+		if slices.Contains(e.BoundAddrs(), a) {
 			return true
 		}
 	}

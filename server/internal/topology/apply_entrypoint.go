@@ -89,6 +89,13 @@ func (a *applier) bind(name string) (undo func(), err error) {
 	} else {
 		a.sockets[name], err = bindTCP(addrs)
 	}
+	switch {
+	case err != nil || p.PrivatePort == 0:
+	case p.UDP != nil:
+		a.udpSockets[name].SetPublicPort(p.Addrs[0].Port())
+	default:
+		a.sockets[name].SetPublicPort(p.Addrs[0].Port())
+	}
 	return func() {
 		if s := a.sockets[name]; s != nil {
 			s.Close()

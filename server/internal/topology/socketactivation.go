@@ -43,7 +43,7 @@ func (i *inheritance) addrsToBind(engine *l4.Server, name string, p plan.Entrypo
 		}
 	}
 	if all == nil {
-		return i.addrs.of(name, p.Addrs), nil
+		return i.addrs.of(name, p.BoundAddrs()), nil
 	}
 	return all, nil
 }
