@@ -60,6 +60,9 @@ func (e *Elector) suspend(a *address, event Event, now time.Time) {
 	a.beginDrain(now)
 	a.drain.suspended = true
 	e.stepDown(a, event, now)
+	if a.getsStrayPackets() {
+		e.withholdResets(a, true)
+	}
 	e.emit(Suspend, a)
 }
 
@@ -99,10 +102,13 @@ func (e *Elector) maintainDrain(a *address, now time.Time) {
 		name = unheardOwner
 	}
 	d.owner = name
-	if a.drainsInKernel() { // it has no lease and no rules, and ends only with its sessions
+	d.vacant = trueSince(d.vacant, d.owner == "", now)
+	if a.Unassigned { // its drain has no lease and no rules, and ends only with its sessions
+		if d.suspended && (d.owner != "" || heldFor(d.vacant, sweep.VacancyGrace, now)) {
+			e.serveDrain(a, now)
+		}
 		return
 	}
-	d.vacant = trueSince(d.vacant, d.owner == "", now)
 	d.cutOff = trueSince(d.cutOff, unreachable, now)
 	d.ignored = trueSince(d.ignored, exclusive, now)
 	a.unverified = a.unverified || exclusive || (d.owner == "" && !d.suspended) // the next owner has no list yet

@@ -210,7 +210,7 @@ func (e *Elector) patience(now time.Time) time.Duration {
 // want begins, continues or ends the attempt to take a free address.
 func (e *Elector) want(a *address, wanted bool, now time.Time) {
 	imminent := wanted || a.vacancy.hears || now.Before(a.vacancy.until)
-	e.withholdResets(a, a.drain.serving() || (imminent && forwarder{e, a, now}.waits())) // while the query runs
+	e.withholdResets(a, a.getsStrayPackets() || (imminent && forwarder{e, a, now}.waits())) // while the query runs
 	if !wanted {
 		a.wantedSince = time.Time{}
 		return

@@ -406,7 +406,7 @@ func (e *Elector) ReleaseAll(reason string, now time.Time) {
 		if a.drain.suspended {
 			e.emit(Release, a)
 		}
-		if a.drainsInKernel() {
+		if a.Unassigned && a.drain.active() {
 			a.drain.unattended = true
 		} else {
 			e.endDrain(a)

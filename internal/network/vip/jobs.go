@@ -117,11 +117,8 @@ func (m *Manager) announce(a Address) {
 
 func (m *Manager) drain(a Address, owner forwarding) {
 	lease := m.elector.timers.lease + m.chores.load.extension
-	filter := m.resets.pending(a.IP)
 	work := func() error {
-		if a.Unassigned { // packets that this host has forwarded until now would reach a server that resets them
-			await(filter)
-		}
+		m.awaitFilter(a)
 		return m.host.drain(a, owner, lease)
 	}
 	m.enqueue(a.IP, job{work: work, finish: func(err error, _ time.Time) {
@@ -135,6 +132,7 @@ func (m *Manager) drain(a Address, owner forwarding) {
 // suspend removes an address from this host, and leaves its connections open.
 func (m *Manager) suspend(a Address) {
 	work := func() (err error) {
+		m.awaitFilter(a)
 		for _, b := range a.group() {
 			err = errors.Join(err, m.host.release(b))
 		}

@@ -19,7 +19,7 @@ type peer struct {
 	lastSeen    time.Time
 	freshUntil  time.Time // lastSeen plus the node timeout
 	lastWorking time.Time // its last heartbeat that does not report it as deaf, or its last drainMark
-	hostSeen    time.Time // when its host last answered while it was silent; see stoppedHosts
+	host        stoppedHost
 	upSince     time.Time // start of its uninterrupted heartbeats
 	epochSince  time.Time // first heartbeat of its current process
 	readySince  time.Time // zero if it is not ready
@@ -212,6 +212,7 @@ func (e *Elector) accept(p *peer, hb *Heartbeat, now time.Time) {
 	}
 	p.suspicion.refute(p.epochSince.Equal(now), now)
 	p.Heartbeat, p.lastSeen = hb, now
+	p.host = stoppedHost{}
 	p.freshUntil = now.Add(e.timers.timeout)
 	if !hb.deaf() {
 		p.lastWorking = now

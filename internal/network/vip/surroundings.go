@@ -101,8 +101,8 @@ func (s *surroundings) query(ip netip.Addr) {
 				s.m.logError("send an ARP or NDP query for", Address{IP: ip}, err)
 				s.witnesses.recordError(ip, err, now)
 			}
-			if p := s.stopped[ip]; p != nil && answered {
-				p.hostSeen = now
+			if p := s.stopped[ip]; p != nil {
+				p.host.record(answered, s.m.elector.timers.grace, now)
 			}
 			if answered {
 				s.witnesses.recordReply(ip, now)

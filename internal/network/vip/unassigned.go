@@ -1,6 +1,7 @@
 package vip
 
 import (
+	"cmp"
 	"net/netip"
 	"slices"
 	"time"
@@ -15,6 +16,20 @@ const blindForwarding = 5 * time.Minute
 
 // drainsInKernel reports whether the address has a drain that would continue without this process.
 func (a *address) drainsInKernel() bool { return a.Unassigned && a.drain.serving() }
+
+// getsStrayPackets reports whether a former owner may handle packets of other nodes' sessions. A suspension does not keep
+// the kernel from translating them.
+func (a *address) getsStrayPackets() bool {
+	return a.drain.serving() || (a.Unassigned && a.drain.suspended && !a.drain.unattended)
+}
+
+// awaitFilter must precede the removal of an unassigned address's rules. The packets that they have forwarded would
+// otherwise reach a server that resets them.
+func (m *Manager) awaitFilter(a Address) {
+	if a.Unassigned && m.host.hasRules(a) {
+		await(m.resets.pending(a.IP))
+	}
+}
 
 // unlisted reports whether the other nodes may lack the list for a drain that will outlive this process.
 func (s *sessionSender) unlisted(now time.Time) bool {
@@ -64,9 +79,20 @@ func (e *Elector) ownerUpgrading(a *address, now time.Time) bool {
 	return a.Unassigned && slices.ContainsFunc(a.holders, func(p *peer) bool { return e.upgrading(p, now) })
 }
 
+// stoppedHost is the state of a silent node's host. Only unanswered queries count against it, not a pause of this process.
+type stoppedHost struct {
+	silent time.Time // the first of the unanswered queries in a row, or zero
+	lost   bool
+}
+
+func (h *stoppedHost) record(answered bool, grace time.Duration, now time.Time) {
+	h.silent = trueSince(h.silent, !answered, now)
+	h.lost = heldFor(h.silent, grace, now)
+}
+
 // hasSessions reports whether a former owner can still serve the packets that are forwarded to it.
 func (w forwarder) hasSessions(p *peer) bool {
-	return w.mayReturn(p) || (w.addr.Unassigned && w.now.Sub(p.hostSeen) < w.elector.timers.grace)
+	return w.mayReturn(p) || (w.addr.Unassigned && !p.host.lost)
 }
 
 // stoppedHosts returns the silent nodes that may still drain unassigned addresses, by the address of their host.
@@ -76,14 +102,14 @@ func (s *surroundings) stoppedHosts(now time.Time) map[netip.Addr]*peer {
 		for _, ip := range s.onNetwork[n.name] {
 			a := e.find(ip)
 			for _, p := range a.drainers {
-				r := e.reportOf(p)
-				if !a.Unassigned || r == nil || p.fresh(now) || !(forwarder{e, a, now}).hasSessions(p) {
+				r := cmp.Or(e.reportOf(p), new(Report))
+				if !a.Unassigned || p.fresh(now) {
 					continue
 				}
 				if i := slices.IndexFunc(r.Hosts, n.contains); i >= 0 {
 					hosts[r.Hosts[i]] = p
-				} else if now.Sub(p.lastSeen) < blindForwarding {
-					p.hostSeen = now
+				} else if now.Sub(p.lastSeen) > blindForwarding {
+					p.host.lost = true
 				}
 			}
 		}

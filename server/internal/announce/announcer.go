@@ -66,7 +66,7 @@ func (a *Announcer) Reconcile(now time.Time) (next time.Time) {
 	a.measureCoverage(!now.Before(a.coverage.next), now)
 	a.updateEligibility()
 	a.updateManager()
-	a.rings.update(a.routes.sent)
+	a.rings.update(a.routes.sent, a.provided.impaired)
 	a.announceRoutes(now)
 	if len(a.coverage.groups) == 0 {
 		return next

@@ -52,7 +52,7 @@ func ipVersion(addr netip.Addr) string {
 }
 
 // update starts, changes and stops the rings. routes has the current announcements.
-func (r *rings) update(routes map[netip.Addr]bgp.Preference) {
+func (r *rings) update(routes map[netip.Addr]bgp.Preference, impaired func(netip.Addr) bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if phase := r.loop.Phase(); !phase.Ready() || !phase.Serving() {
@@ -70,7 +70,7 @@ func (r *rings) update(routes map[netip.Addr]bgp.Preference) {
 	}
 	for version, s := range r.settings {
 		for _, addr := range s.Addrs {
-			if p := routes[addr]; p == bgp.Backup || p == bgp.Degraded {
+			if p := routes[addr]; p == bgp.Backup || p == bgp.Degraded || impaired(addr) {
 				s.Unserved = append(s.Unserved, addr)
 			}
 		}

@@ -178,6 +178,13 @@ func (p *providedAddresses) conditions(ip netip.Addr) vip.Conditions {
 	return c
 }
 
+// impaired reports whether this node's path to the pods behind an address may be broken.
+func (p *providedAddresses) impaired(ip netip.Addr) bool {
+	a, provided := p.all()[ip]
+	penalty, _ := p.health.penalty(a)
+	return provided && penalty >= viewStale
+}
+
 // attach sets the conditions of the provided virtual IPs, and returns its argument.
 func (p *providedAddresses) attach(addrs []vip.Address) []vip.Address {
 	for i := range addrs {
