@@ -3,6 +3,7 @@
 package portfilter
 
 import (
+	"errors"
 	"fmt"
 	"net/netip"
 	"strings"
@@ -56,7 +57,12 @@ func testPorts(t *testing.T, ip netip.Addr, nodeIP string, private uint16) {
 	}
 
 	declared := Address{Local: []Listener{{Port{syscall.IPPROTO_TCP, 80}, private}}, Translated: []Port{{syscall.IPPROTO_UDP, 53}}}
+	declared.Refused = []Port{{syscall.IPPROTO_TCP, 81}}
+	declared.Translated = append(declared.Translated, declared.Refused...)
 	set(declared)
+	if _, err := client.Dial(t.Context(), "tcp", netip.AddrPortFrom(ip, 81).String()); !errors.Is(err, syscall.ECONNREFUSED) {
+		t.Errorf("a port without servers gives %v", err)
+	}
 	for range 2 { // the second round uses the restored table
 		send("udp", 80) // the wrong protocol
 		send("udp", 54)

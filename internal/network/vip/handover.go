@@ -113,7 +113,9 @@ func (e *Elector) considerHandover(a *address, now time.Time) {
 		return
 	}
 	if to, reason := e.healthierNode(a, now); to != "" {
-		e.handOver(a, to, reason, now)
+		if !a.conditions.Proven || !e.awaitsReplication(a, now) { // a node with a mere penalty can keep its flows
+			e.handOver(a, to, reason, now)
+		}
 		return
 	}
 	switch to := e.preemptTarget(a, now); {

@@ -16,14 +16,14 @@ import (
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
-// askARP returns the MAC addresses that answer on an interface for each IPv4 address.
-func (h *host) askARP(device string, addrs ...string) map[string][]string {
+// askARP returns the MAC addresses that answer for each IPv4 address.
+func (h *host) askARP(addrs ...string) map[string][]string {
 	h.t.Helper()
 	var conn *arp.Client
 	var err error
 	h.Do(func() {
 		var link *net.Interface
-		if link, err = net.InterfaceByName(device); err == nil {
+		if link, err = net.InterfaceByName("eth0"); err == nil {
 			conn, err = arp.Dial(link)
 		}
 	})
@@ -38,7 +38,8 @@ func (h *host) askARP(device string, addrs ...string) map[string][]string {
 		}
 		_ = conn.SetReadDeadline(time.Now().Add(100 * time.Millisecond))
 		for p, _, err := conn.Read(); err == nil; p, _, err = conn.Read() {
-			if ip := p.SenderIP.String(); p.Operation == arp.OperationReply {
+			if p.Operation == arp.OperationReply {
+				ip := p.SenderIP.String()
 				replies[ip] = append(replies[ip], p.SenderHardwareAddr.String())
 			}
 		}
@@ -52,7 +53,7 @@ func awaitOwners(nodes []*host, addrs ...string) (owners []*host) {
 	t := nodes[0].t
 	t.Helper()
 	weirtest.Await(t, soon, func() string {
-		replies := nodes[0].site.pod.askARP("eth0", addrs...)
+		replies := nodes[0].site.pod.askARP(addrs...)
 		owners = nil
 		for _, ip := range addrs {
 			isSilent := func(n *host) bool { return !slices.Contains(replies[ip], n.mac) }

@@ -244,7 +244,7 @@ var owners = map[string][]string{
 	"golang.org/x/sys/...":              {"server/internal/system", "internal/eventloop", "internal/network/ecmp", "internal/network/nft", "internal/network/nat", "internal/network/offload/...", "internal/network/sweep", "internal/network/transparent", "internal/test/weirtest", "bench/..."},
 	"github.com/vishvananda/netlink":    {"internal/network/ecmp", "internal/network/loopback", "internal/network/nat", "internal/network/portfilter", "internal/network/offload", "internal/network/transparent", "internal/network/vip", "cmd/weir/internal/demo", "bench"},
 	"github.com/cilium/ebpf/...":        {"internal/network/offload/translator"},
-	"github.com/mdlayher/...":           {"internal/network/vip"},
+	"github.com/mdlayher/...":           {"internal/test/kubetest", "internal/network/vip"},
 	"github.com/tetratelabs/wazero/...": {"internal/plugin/wasm"},
 	"github.com/gaissmai/bart":          {"internal/network/ipset"},
 	"github.com/xdg-go/stringprep":      {"health"},
