@@ -170,7 +170,7 @@ func (e *Elector) endDrain(a *address) {
 	if !a.drain.active() {
 		return
 	}
-	if a.drain.serving() {
+	if a.drain.serving() || a.Unassigned {
 		e.emit(Release, a)
 	}
 	a.unverified = a.drain.suspended // the address can return before the sweeper's next round

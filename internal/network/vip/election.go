@@ -289,6 +289,9 @@ func (e *Elector) takeOver(a *address, now time.Time) {
 	if p, c := e.owner(a, now); p != nil && c.Role == Leaving {
 		reason, from = "", p.name
 	}
+	if a.Unassigned && a.drain.active() { // packets may arrive before the rules are loaded
+		a.former.withholdUntil = now.Add(listSettleTime)
+	}
 	a.drain = drain{}
 	a.vacancy = vacancy{}
 	a.answeredBy = macAddr{}

@@ -132,7 +132,10 @@ func (m *Manager) drain(a Address, owner forwarding) {
 // suspend removes an address from this host, and leaves its connections open.
 func (m *Manager) suspend(a Address) {
 	work := func() (err error) {
-		m.awaitFilter(a)
+		if a.Unassigned { // neighbors still send packets here, so its rules stay
+			m.host.silence(a)
+			return nil
+		}
 		for _, b := range a.group() {
 			err = errors.Join(err, m.host.release(b))
 		}

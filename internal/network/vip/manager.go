@@ -102,6 +102,8 @@ type host interface {
 	// withholdResets replaces the addresses of the resetFilter's table.
 	withholdResets(ips []netip.Addr) error
 	release(a Address) error
+	// silence stops answering for an unassigned address.
+	silence(a Address)
 	announce(a Address) error
 	// solicit sends an ARP or NDP request, so that a node and this host resolve each other immediately.
 	solicit(node netip.Addr) error

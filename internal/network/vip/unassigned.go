@@ -117,6 +117,8 @@ func (s *surroundings) stoppedHosts(now time.Time) map[netip.Addr]*peer {
 	return hosts
 }
 
+func (n *interfaces) silence(a Address) { n.responder.stop(a.IP) }
+
 // answer is assign for an unassigned address. It removes the address if it was assigned before.
 func (n *interfaces) answer(a Address, lease time.Duration) error {
 	_, l := n.drainOf(a)
