@@ -20,7 +20,7 @@ func TestHAProxyTCP(t *testing.T) {
 		{"stick-table type ip size 1 expire 500 | stick on src", "expire: 1s", ""},
 		{"default-server backup | server b b:1 check", "5432', priority: 2", ""},
 		{"option allbackups | default-server backup | server b b:1 check", "5432', priority: 1", ""},
-		{"server b b:1 check backup on-marked-up shutdown-backup-sessions", "failbackAfter: 1s", ""},
+		{"server b b:1 check backup on-marked-up shutdown-backup-sessions", "failbackAfter: 1s", "lost listen"},
 		{"default-server backup | default-server no-backup disabled", "5432', weight: 0}", ""},
 		{"server b 10.0.0.1:5432 check", "weight: 2", ""},
 		{"server b b:1 check port 81", "checkPort: 81", ""},

@@ -58,6 +58,9 @@ func (c *converter) loadBalancer(b *backend, from bind, isHTTP bool) *migrate.Ma
 	b.addFailover(lb)
 	if check, ok := lb.Get("healthCheck").(*migrate.Map); ok {
 		check.Add("conclusive", lb.Get("onUnhealthy") != nil || lb.Get("activeStandby") != nil)
+		if lb.Get("activeStandby") != nil && lb.Get("onUnhealthy") == nil && !b.isSingle() {
+			b.lose(b.header(), "weir closes the sessions of a failed active server: add on-marked-down shutdown-sessions")
+		}
 	}
 	b.checkQueues(lb)
 	c.checkAffinityLimits(b, lb, isHTTP)
