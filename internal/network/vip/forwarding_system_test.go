@@ -96,7 +96,7 @@ func TestDrainForwarding(t *testing.T) {
 
 		network.Filter("ether saddr " + net.HardwareAddr(ptr(at[next])[:]).String() + " tcp dport 80 drop")
 		lists := []*sessionList{{ip: address.IP, udp: flows}}
-		on(next, func(n *interfaces) error { return n.forward(address, forwarding{at[former], lists}) })
+		on(next, func(n *interfaces) error { return n.forward(address, forwarding{previous: at[former], lists: lists}) })
 		on(next, hold)
 		serveUDP(next)
 		weirtest.Eventually(t, time.Minute, func() (sent bool) { // for IPv6, the kernel first checks the address that it comes from
