@@ -78,10 +78,7 @@ func (h *Host) Close() {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	_ = h.release(newTransaction(), slices.Collect(maps.Keys(h.loaded))...) // closing the socket also deletes the owned tables
-	if h.monitor != nil {
-		_ = h.monitor.Close()
-		h.monitor = nil
-	}
+	h.unwatch()
 	if h.conn != nil {
 		_ = h.conn.CloseLasting()
 		h.conn = nil
@@ -126,6 +123,10 @@ func (h *Host) commit(tx *transaction) error {
 		return err
 	}
 	_ = drain(h.socket) // the rest of a failed read
+	if tx.elements >= manyElements {
+		unmute := muteMonitors()
+		defer unmute()
+	}
 	if _, err := h.socket.SendMessages(messages); err != nil {
 		return err
 	}

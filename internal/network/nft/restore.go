@@ -29,8 +29,18 @@ func (h *Host) watch() error {
 	}
 	_ = monitor.SetReadBuffer(monitorBuffer) // the default only overflows sooner
 	h.monitor = monitor
+	monitors.Store(monitor, nil)
 	go h.run(monitor)
 	return nil
+}
+
+// unwatch undoes watch.
+func (h *Host) unwatch() {
+	if h.monitor != nil {
+		monitors.Delete(h.monitor)
+		_ = h.monitor.Close()
+		h.monitor = nil
+	}
 }
 
 // run restores tables until the monitor is closed.
@@ -46,7 +56,7 @@ func (h *Host) run(monitor *netlink.Conn) {
 			return
 		}
 		if errors.Is(err, os.ErrDeadlineExceeded) {
-			suspects, lost = lost, nil
+			lost = nil                               // they are among the suspects
 			_ = monitor.SetReadDeadline(time.Time{}) // fails only after Close
 		} else if err != nil && !errors.Is(err, unix.ENOBUFS) {
 			time.Sleep(retryInterval) // the error may persist

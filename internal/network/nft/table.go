@@ -217,6 +217,9 @@ func (t *Table) Release() {
 	t.host.mu.Lock()
 	defer t.host.mu.Unlock()
 	_ = t.host.release(newTransaction(), t) // Host.Close deletes the backup in any case
+	if len(t.host.loaded) == 0 {
+		t.host.unwatch() // see manyElements
+	}
 }
 
 // Remove deletes the table and its backup, even if another process has loaded the table.

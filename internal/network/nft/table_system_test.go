@@ -94,6 +94,14 @@ func TestTableIsRestored(t *testing.T) {
 			h := b.host()
 			h.OldKernel = old
 			table := h.Table(options(nftables.TableFamilyNetdev, nftables.TableFamilyARP))
+			b.load(table, func(c *Contents) { // mutes the monitor
+				elements := make([]nftables.SetElement, manyElements)
+				for i := range elements {
+					elements[i].Key = []byte{byte(i >> 8), byte(i)}
+				}
+				c.Chain("large")
+				c.AddSet(&nftables.Set{Name: "large", KeyType: nftables.TypeInetService}, elements)
+			})
 			b.load(table, recordPorts("first"))
 			saved := b.sh("nft list table netdev weir_test")
 			b.load(table, recordPorts("second"))

@@ -25,10 +25,11 @@ const ownerFlag = 2
 // nor use a socket again after an error.
 type transaction struct {
 	*nftables.Conn
-	flags   map[string]uint32 // by table
-	encoded []netlink.Message
-	lastSet uint32 // the library's own counter is not safe for concurrent use
-	err     error
+	flags    map[string]uint32 // by table
+	encoded  []netlink.Message
+	lastSet  uint32 // the library's own counter is not safe for concurrent use
+	elements int    // added by addElements
+	err      error
 }
 
 func newTransaction() *transaction {
@@ -153,6 +154,7 @@ func (tx *transaction) updateSet(s, before filledSet) {
 }
 
 func (tx *transaction) addElements(set *nftables.Set, elements []nftables.SetElement) {
+	tx.elements += len(elements)
 	for chunk := range slices.Chunk(elements, MaxElements) {
 		tx.err = errors.Join(tx.err, tx.SetAddElements(set, chunk))
 	}
