@@ -64,6 +64,9 @@ func TestCostPerEntryDoesNotGrow(t *testing.T) {
 		for step := range small {
 			before, after := small[step]/few, large[step]/many
 			t.Logf("%s, %s: %.0f bytes for each of %d entries, %.0f for each of %d", kind, step, before, few, after, many)
+			if step == "open" && after > 400<<10 {
+				t.Errorf("%s: an entry allocates %.0f bytes", kind, after)
+			}
 			if after > 1.3*before {
 				t.Errorf("%s, %s: the cost of an entry grows with their number", kind, step)
 			}

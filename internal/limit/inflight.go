@@ -118,8 +118,10 @@ func (f *InFlight) ReleaseKey(k Key) {
 
 // Total returns the slots taken by all clients that are counted. It reads the whole table.
 func (f *InFlight) Total() (n int64) {
-	for i := range f.table.slots {
-		n += int64(f.table.slots[i].Load() & countMask)
+	for i := range sourceSlots {
+		if page := f.table.pages[i/pageSlots].Load(); page != nil {
+			n += int64(page[i%pageSlots].Load() & countMask)
+		}
 	}
 	return n
 }

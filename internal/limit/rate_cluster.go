@@ -16,7 +16,7 @@ func (l *Rate) report(w *writer, most int, now time.Time) int {
 	}
 	for _, e := range later {
 		// What a source owes no more matters no more.
-		if l.table.slots[e.slot].Load()&instantMask > l.tick(now) {
+		if l.table.slot(int(e.slot), 0).Load()&instantMask > l.tick(now) {
 			l.news.add(e.slot, e.key, e.n)
 		}
 	}

@@ -8,24 +8,28 @@ import (
 	"sync/atomic"
 )
 
-// Each source has its state in one atomic word of a fixed-size table, so that a flood of sources takes no memory and loops
-// neither lock nor allocate. An entry is in one of sourceProbes neighbouring slots. If others use all of them, the source
+// Each source has its state in one atomic word of a fixed-size table, so that a flood of sources takes bounded memory and
+// loops do not lock. An entry is in one of sourceProbes neighbouring slots. If others use all of them, the source
 // is not counted: honest clients are not rejected because of a flood, for which the limits of the entrypoint and the
 // process are meant.
 const (
 	sourceSlots  = 1 << 16
 	sourceProbes = 8
+	pageSlots    = 512
 )
+
+// sourcePage is a part of a table. It is allocated once, at its first use, because each UDP entrypoint has a table.
+type sourcePage [pageSlots]atomic.Uint64
 
 // sources is the table. The seed is secret, so that nobody can choose which clients to collide with.
 type sources struct {
 	seed   maphash.Seed
-	slots  []atomic.Uint64
+	pages  *[sourceSlots / pageSlots]atomic.Pointer[sourcePage]
 	common bool // keys are the same on all nodes of the cluster
 }
 
 func newSources() sources {
-	return sources{seed: maphash.MakeSeed(), slots: make([]atomic.Uint64, sourceSlots)}
+	return sources{seed: maphash.MakeSeed(), pages: new([sourceSlots / pageSlots]atomic.Pointer[sourcePage])}
 }
 
 // client returns the key of a client. IPv6 clients are counted by /64, which is what a single customer has.
@@ -73,4 +77,11 @@ func commonKey(b []byte) Key {
 // mappedPrefix is how the 16 bytes of an IPv4 address begin.
 const mappedPrefix = "\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\xff\xff"
 
-func (s *sources) slot(first, i int) *atomic.Uint64 { return &s.slots[(first+i)%sourceSlots] }
+func (s *sources) slot(first, i int) *atomic.Uint64 {
+	at := uint(first+i) % sourceSlots
+	page := &s.pages[at/pageSlots]
+	if page.Load() == nil {
+		page.CompareAndSwap(nil, new(sourcePage))
+	}
+	return &page.Load()[at%pageSlots]
+}
