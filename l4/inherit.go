@@ -3,6 +3,7 @@ package l4
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"net/netip"
 	"slices"
 
@@ -22,7 +23,8 @@ type inheritedByProtocol struct {
 	udp inheritedSockets[*eventloop.UDPSocket]
 }
 
-type inheritedSockets[S socket] []inheritedSocket[S]
+// inheritedSockets holds sockets by port and IP address.
+type inheritedSockets[S socket] map[uint16]map[netip.Addr][]inheritedSocket[S]
 
 type inheritedSocket[S socket] struct {
 	socket S
@@ -57,14 +59,25 @@ func (l *inheritedSockets[S]) add(p PassedSocket, open func(fd int) (S, error)) 
 		eventloop.CloseDescriptor(p.FD)
 		return netip.AddrPort{}, err
 	}
-	*l = append(*l, inheritedSocket[S]{socket, p.Loop})
+	if *l == nil {
+		*l = make(inheritedSockets[S])
+	}
+	ip, port := socket.Addr().Addr(), socket.Addr().Port()
+	if (*l)[port] == nil {
+		(*l)[port] = make(map[netip.Addr][]inheritedSocket[S])
+	}
+	(*l)[port][ip] = append((*l)[port][ip], inheritedSocket[S]{socket, p.Loop})
 	return socket.Addr(), nil
 }
 
 func (l *inheritedSockets[S]) drop() (closed []int) {
-	for _, i := range *l {
-		closed = append(closed, i.socket.FD())
-		_ = i.socket.Close() // the other process still has it
+	for _, byIP := range *l {
+		for _, sockets := range byIP {
+			for _, i := range sockets {
+				closed = append(closed, i.socket.FD())
+				_ = i.socket.Close() // the other process still has it
+			}
+		}
 	}
 	*l = nil
 	return closed
@@ -72,18 +85,26 @@ func (l *inheritedSockets[S]) drop() (closed []int) {
 
 // onPort reports whether there is a socket on a port. Another one can then be bound there.
 func (l inheritedSockets[S]) onPort(port uint16) bool {
-	return slices.ContainsFunc(l, func(i inheritedSocket[S]) bool { return i.socket.Addr().Port() == port })
+	return len(l[port]) > 0
 }
 
 // takeInherited removes and returns the sockets of a configured address, in the order of their former loops.
 func (n network[S]) takeInherited(addr netip.AddrPort) (taken []inheritedSocket[S]) {
-	*n.inherited = slices.DeleteFunc(*n.inherited, func(i inheritedSocket[S]) bool {
-		if !isBoundTo(i.socket, addr) {
-			return false
+	byIP, ips := (*n.inherited)[addr.Port()], []netip.Addr{addr.Addr()}
+	if !addr.Addr().IsValid() {
+		ips = slices.SortedFunc(maps.Keys(byIP), netip.Addr.Compare)
+	}
+	for _, ip := range ips {
+		sockets := byIP[ip]
+		delete(byIP, ip)
+		for _, i := range sockets {
+			if isBoundTo(i.socket, addr) {
+				taken = append(taken, i)
+			} else {
+				byIP[ip] = append(byIP[ip], i)
+			}
 		}
-		taken = append(taken, i)
-		return true
-	})
+	}
 	slices.SortStableFunc(taken, func(a, b inheritedSocket[S]) int { return cmp.Compare(a.loop, b.loop) })
 	return taken
 }

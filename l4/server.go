@@ -58,7 +58,7 @@ type Server struct {
 	ports, udpPorts map[uint16]int // number of sockets of this server by port
 	inherited       inheritedByProtocol
 	holding         bool // see Hold
-	lingering       []*UDPEntrypoint
+	lingering       map[uint16]*UDPEntrypoint
 	running         sync.WaitGroup
 }
 

@@ -146,10 +146,15 @@ func (e *UDPEntrypoint) Close() {
 		return
 	}
 	e.stopped = true
-	e.server.lingering = append(e.server.lingering, e)
 	if slices.ContainsFunc(e.ports, func(port uint16) bool { return e.server.udpPorts[port] > 1 }) {
 		e.CloseNow(flow.Removed)
 		return
+	}
+	if e.server.lingering == nil {
+		e.server.lingering = make(map[uint16]*UDPEntrypoint)
+	}
+	for _, port := range e.ports {
+		e.server.lingering[port] = e
 	}
 	e.eachListener((*udpListener).stop)
 }
@@ -164,7 +169,11 @@ func (e *UDPEntrypoint) CloseNow(why flow.EndReason) {
 	e.eachListener(func(d *udpListener) { d.close(why) })
 	e.server.localSockets.unbind(e.sockets.addrs)
 	e.sockets.releasePorts()
-	e.server.lingering = slices.DeleteFunc(e.server.lingering, func(l *UDPEntrypoint) bool { return l == e })
+	for _, port := range e.ports {
+		if e.server.lingering[port] == e {
+			delete(e.server.lingering, port)
+		}
+	}
 }
 
 // eachListener calls do on every loop that has a listener, one after the other, and waits.
@@ -178,8 +187,8 @@ func (e *UDPEntrypoint) eachListener(do func(*udpListener)) {
 
 // closeLingering closes entrypoints that still serve old flows on one of the ports in addrs.
 func (s *Server) closeLingering(addrs []netip.AddrPort) {
-	for _, e := range slices.Clone(s.lingering) {
-		if slices.ContainsFunc(addrs, func(a netip.AddrPort) bool { return slices.Contains(e.ports, a.Port()) }) {
+	for _, a := range addrs {
+		if e := s.lingering[a.Port()]; e != nil {
 			e.CloseNow(flow.Removed)
 		}
 	}
@@ -188,9 +197,14 @@ func (s *Server) closeLingering(addrs []netip.AddrPort) {
 // CloseBackendFlows ends the flows of a backend and its pending queries, which may continue for a moment after the
 // call.
 func (s *Server) CloseBackendFlows(b *upstream.Backend) {
+	s.CloseFlowsTo(map[*upstream.Backend]bool{b: true})
+}
+
+// CloseFlowsTo is like CloseBackendFlows for several backends. The map must not change afterward.
+func (s *Server) CloseFlowsTo(all map[*upstream.Backend]bool) {
 	s.eachWorker(func(w *worker) {
 		for _, d := range w.udpListeners {
-			d.closeBackend(b)
+			d.closeBackends(all)
 		}
 	})
 }

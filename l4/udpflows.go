@@ -91,8 +91,8 @@ func (f *flowForwarder) endAll(why flow.EndReason, now time.Time) (more bool) {
 	return f.table.Len() > 0
 }
 
-func (f *flowForwarder) endBackend(b *upstream.Backend, now time.Time) (more bool) {
-	actions, more := f.table.EndBackend(b, flow.Lost, now, f.actions)
+func (f *flowForwarder) endBackends(all map[*upstream.Backend]bool, now time.Time) (more bool) {
+	actions, more := f.table.EndBackends(all, flow.Lost, now, f.actions)
 	f.execute(actions, nil, now)
 	return more
 }

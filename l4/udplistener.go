@@ -22,10 +22,10 @@ type forwarder interface {
 	expire(now time.Time)
 	// stop accepts no new flows.
 	stop()
-	// endAll ends flows and pending queries, endBackend those of one backend. If there are many, only some are ended
+	// endAll ends flows and pending queries, endBackends only for some backends. If there are many, only some are ended
 	// and more is true.
 	endAll(why flow.EndReason, now time.Time) (more bool)
-	endBackend(b *upstream.Backend, now time.Time) (more bool)
+	endBackends(all map[*upstream.Backend]bool, now time.Time) (more bool)
 }
 
 // udpListener is a UDP entrypoint on one loop.
@@ -217,10 +217,10 @@ func (d *udpListener) removeIfDone() {
 	}
 }
 
-// closeBackend ends the flows and queries of a backend, a limited number in each loop iteration.
-func (d *udpListener) closeBackend(b *upstream.Backend) {
-	if d.current != nil && d.current.endBackend(b, time.Now()) {
-		_ = d.worker.loop.Post(func() { d.closeBackend(b) }) // fails only if the loop has ended, which ended all flows
+// closeBackends ends the flows and queries of backends, a limited number in each loop iteration.
+func (d *udpListener) closeBackends(all map[*upstream.Backend]bool) {
+	if d.current != nil && d.current.endBackends(all, time.Now()) {
+		_ = d.worker.loop.Post(func() { d.closeBackends(all) }) // fails only if the loop has ended, which ended all flows
 	}
 }
 

@@ -138,8 +138,8 @@ func (s *sharedForwarder) endAll(why flow.EndReason, now time.Time) (more bool) 
 	return false
 }
 
-func (s *sharedForwarder) endBackend(b *upstream.Backend, now time.Time) (more bool) {
-	s.close(s.shared.EndBackend(b, flow.Lost, now, s.actions))
+func (s *sharedForwarder) endBackends(all map[*upstream.Backend]bool, now time.Time) (more bool) {
+	s.close(s.shared.EndBackends(all, flow.Lost, now, s.actions))
 	return false
 }
 

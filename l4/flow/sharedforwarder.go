@@ -409,6 +409,16 @@ func (s *SharedForwarder) EndBackend(b *upstream.Backend, why EndReason, now tim
 	return append(dst, Action{Kind: Close, Peer: p})
 }
 
+// EndBackends is like EndBackend for several backends.
+func (s *SharedForwarder) EndBackends(all map[*upstream.Backend]bool, why EndReason, now time.Time, dst []Action) []Action {
+	for b := range s.sockets {
+		if all[b] {
+			dst = s.EndBackend(b, why, now, dst)
+		}
+	}
+	return dst
+}
+
 // Sync updates the counters of the backends, which are a few datagrams behind.
 func (s *SharedForwarder) Sync() {
 	for _, p := range s.order {

@@ -270,11 +270,16 @@ func (t *Table) EndAll(why EndReason, now time.Time, dst []Action) []Action {
 // EndBackend ends up to 256 flows of a backend, and reports whether there may be more; the caller then repeats the
 // call. It looks at every flow.
 func (t *Table) EndBackend(b *upstream.Backend, why EndReason, now time.Time, dst []Action) (actions []Action, more bool) {
+	return t.EndBackends(map[*upstream.Backend]bool{b: true}, why, now, dst)
+}
+
+// EndBackends is like EndBackend for several backends.
+func (t *Table) EndBackends(all map[*upstream.Backend]bool, why EndReason, now time.Time, dst []Action) (actions []Action, more bool) {
 	t.tick(now)
 	budget := maxEndedPerCall
 	for f := t.order.head; f != nil; {
 		next := f.next
-		if f.hasSlot && f.assignment.Backend == b {
+		if f.hasSlot && all[f.assignment.Backend] {
 			if budget == 0 {
 				return dst, true
 			}

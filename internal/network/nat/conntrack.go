@@ -172,6 +172,10 @@ func sendRequests(all []tuple, appendRequest func(tuple, []byte) []byte) error {
 
 // deleteServerFlows deletes the conntrack entries of the servers with the given numbers.
 func deleteServerFlows(numbers map[uint32]bool) error {
+	const few = 8 // each deletion visits the kernel's whole table, as a listing does
+	if len(numbers) > few {
+		numbers = withFlows(numbers)
+	}
 	conn, err := conntrack.Dial(nil)
 	if err != nil {
 		return err
@@ -183,6 +187,20 @@ func deleteServerFlows(numbers map[uint32]bool) error {
 		errs = append(errs, conn.FlushFilter(filter))
 	}
 	return errors.Join(errs...)
+}
+
+// withFlows returns the numbers of the servers that may have flows.
+func withFlows(numbers map[uint32]bool) map[uint32]bool {
+	used := make(map[uint32]bool)
+	err := eachFlow(func(f *flow) {
+		if n := f.mark & numberMask; numbers[n] {
+			used[n] = true
+		}
+	})
+	if err != nil {
+		return numbers
+	}
+	return used
 }
 
 func (e tuple) appendDelete(b []byte) []byte { return e.appendRequest(b, flowDelete, nil) }

@@ -107,7 +107,7 @@ func (p *process) expireClaims(t *topology.Topology, now time.Time) time.Time {
 // fence schedules the end of the connections to the matching backends, whatever their entrypoint.
 func (p *process) fence(match topology.FlowFilter, reason accesslog.Reason) {
 	for key, s := range p.servers {
-		if s.backend != nil && match("", s.backend) {
+		if match.Backends[s.backend] {
 			p.fences[key] = reason
 		}
 	}

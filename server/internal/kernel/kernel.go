@@ -47,6 +47,7 @@ type Forwarder struct {
 	origins     map[nat.Server]*origin
 	formerPools []*topology.Pool    // the pools of former origins
 	counters    map[route]*counters // of the origins
+	index       counterIndex
 	flows       map[*upstream.Backend]*backendFlows
 	adopted     chan struct{}     // closed when the flows of earlier processes have been counted
 	records     *accesslog.Buffer // shared by all counters
@@ -334,35 +335,6 @@ func hashOf(o upstream.Options) nat.Hash {
 		return nat.SourcePort
 	}
 	return nat.Source
-}
-
-// EndFlows implements topology.Offload.
-func (k *Forwarder) EndFlows(match topology.FlowFilter, reason accesslog.Reason, deadline time.Time) (cancel func()) {
-	if k.applied == (ruleInputs{}) && deadline.IsZero() {
-		// The rules of a previous process may still send clients to the backend.
-		stillMatches := func(entrypoint string, b *upstream.Backend) bool {
-			return match(entrypoint, b) && (b.Health() == upstream.Down || b.Status().Draining)
-		}
-		k.early = append(k.early, func() { k.EndFlows(stillMatches, reason, deadline) })
-		return func() {}
-	}
-	schedule := func(end func(route)) {
-		for r, c := range k.counters {
-			if match(r.entrypoint, r.backend) {
-				c.ended.Store(uint32(reason))
-				k.ending = append(k.ending, func() { end(r) })
-			}
-		}
-	}
-	if deadline.IsZero() {
-		schedule(func(r route) { k.nat.Load().EndFlows(r.server.Service, r.server.Addr) })
-		return func() {}
-	}
-	drain := func(until time.Time) {
-		schedule(func(r route) { k.nat.Load().Drain(r.server.Service, r.server.Addr, until) })
-	}
-	drain(deadline)
-	return func() { drain(time.Time{}) }
 }
 
 // Replicate reports whether the other nodes know the flows that they would take over, and hurries the replication if

@@ -47,6 +47,7 @@ func (k *Forwarder) updateCounters() map[nat.Server]nat.Counters {
 			k.counters[c.route], all[server], used[c.backend] = c, c, true
 		}
 	}
+	k.index = indexCounters(k.counters)
 	maps.DeleteFunc(k.flows, func(b *upstream.Backend, f *backendFlows) bool {
 		return !used[b] && f.open.Load() == 0 && f.inherited.Load() <= 0
 	})

@@ -76,10 +76,15 @@ func (r *Registry) Inherit(service plan.ServiceKey) {
 		return
 	}
 	p, _ := r.host.Pool(service)
+	if p.Servers == nil {
+		return
+	}
 	var candidates []plan.ServiceKey
-	for old, e := range r.entries {
-		if old.Protocol == service.Protocol && e.Record.Addr.IsValid() && r.isOrphan(old) && hasServer(p, e.Record.Addr) {
-			candidates = append(candidates, old)
+	for addr := range p.Servers {
+		for _, old := range r.orphansAt(addr) {
+			if old.Protocol == service.Protocol && r.isOrphan(old) {
+				candidates = append(candidates, old)
+			}
 		}
 	}
 	if len(candidates) == 0 {
@@ -91,6 +96,22 @@ func (r *Registry) Inherit(service plan.ServiceKey) {
 	r.loop.Log.Info("service continues with the primary of another name", "service", service.Name, "from", old.Name)
 	r.Rename(old, service)
 }
+
+// orphansAt returns the orphans whose primary has an address. Some may have been taken since.
+func (r *Registry) orphansAt(addr netip.AddrPort) []plan.ServiceKey {
+	if r.orphans == nil {
+		r.orphans = make(map[netip.AddrPort][]plan.ServiceKey)
+		for name, e := range r.entries {
+			if e.Record.Addr.IsValid() && r.isOrphan(name) {
+				r.orphans[e.Record.Addr] = append(r.orphans[e.Record.Addr], name)
+			}
+		}
+	}
+	return r.orphans[addr]
+}
+
+// PoolRemoved must follow the removal of a pool, so that another service can inherit its record.
+func (r *Registry) PoolRemoved() { r.orphans = nil }
 
 // isOrphan reports whether a name is neither a service of this node nor an alias of one.
 func (r *Registry) isOrphan(name plan.ServiceKey) bool {

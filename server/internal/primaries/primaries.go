@@ -54,8 +54,9 @@ type Pool struct {
 type Registry struct {
 	entries   Entries
 	aliases   aliases
-	unsettled bool                   // the records of the other nodes have not arrived yet
-	readers   map[*health.Peers]bool // the pools that updateReaders has seen
+	orphans   map[netip.AddrPort][]plan.ServiceKey // see orphansAt; nil if it is outdated
+	unsettled bool                                 // the records of the other nodes have not arrived yet
+	readers   map[*health.Peers]bool               // the pools that updateReaders has seen
 
 	loop    *control.Loop
 	host    Host
@@ -155,6 +156,7 @@ func (e Entry) Merge(record health.PrimaryRecord) Entry {
 
 // Restore adds the entries from the file or from the predecessor.
 func (r *Registry) Restore(entries Entries) {
+	r.orphans = nil
 	for service, e := range entries {
 		r.entries[service] = e.Merge(r.entries[service].Record)
 	}
@@ -166,6 +168,9 @@ func (r *Registry) Adopt(service plan.ServiceKey, record health.PrimaryRecord) {
 	if current, isAlias := r.aliases.current[service]; isAlias && !exists {
 		service = current
 		p, exists = r.host.Pool(service)
+	}
+	if !exists {
+		r.orphans = nil
 	}
 	if e, known := r.entries[service]; known || exists || len(r.entries) < maxPrimaries {
 		e.foreign = e.foreign || !known
@@ -246,6 +251,7 @@ func (r *Registry) Collect(now time.Time) Entries {
 		}
 	}
 	r.updateAliases()
+	r.orphans = nil
 	own := maps.Clone(r.entries)
 	maps.DeleteFunc(own, func(_ plan.ServiceKey, e Entry) bool {
 		return e.foreign || e.Record.Equal(health.PrimaryRecord{})

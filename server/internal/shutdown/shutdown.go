@@ -12,7 +12,6 @@ import (
 	"github.com/weirlb/weir/server/internal/kernel"
 	"github.com/weirlb/weir/server/internal/system"
 	"github.com/weirlb/weir/server/internal/topology"
-	"github.com/weirlb/weir/upstream"
 )
 
 // Shutdown stops the server gracefully. Readiness fails immediately. Each entrypoint keeps accepting connections for
@@ -50,10 +49,6 @@ type entrypointStop struct {
 	closed       bool
 	forceClosed  bool
 	cancel       func() // cancels the closes that closeGradually has scheduled; nil before its first call
-}
-
-func (g *entrypointStop) hasFlow(entrypoint string, _ *upstream.Backend) bool {
-	return entrypoint == g.name
 }
 
 // drainPoll is how often the shutdown checks for remaining connections.
@@ -149,7 +144,7 @@ func (s *Shutdown) Tick(now time.Time) {
 		if !g.forceClosed && !now.Before(g.forceCloseAt) {
 			g.forceClosed = true
 			s.topology.Closer().ForceCloseEntrypoint(g.entrypoint, accesslog.Shutdown)
-			s.kernel.EndFlows(g.hasFlow, accesslog.Shutdown, time.Time{})
+			s.kernel.EndFlows(topology.FlowFilter{Entrypoint: g.name}, accesslog.Shutdown, time.Time{})
 		}
 		closed, forced = closed && g.closed, forced && g.forceClosed
 	}
@@ -224,7 +219,7 @@ func (s *Shutdown) closeGradually(g *entrypointStop, now time.Time) {
 	if g.entrypoint.UDP() == nil {
 		http := s.topology.HTTPEntrypoint(g.name)
 		cancel := s.topology.Closer().EndLongLived(g.entrypoint, http, accesslog.Shutdown, now, g.forceCloseAt)
-		cancelKernel := s.kernel.EndFlows(g.hasFlow, accesslog.Shutdown, g.forceCloseAt)
+		cancelKernel := s.kernel.EndFlows(topology.FlowFilter{Entrypoint: g.name}, accesslog.Shutdown, g.forceCloseAt)
 		g.cancel = func() { cancel(); cancelKernel() }
 	}
 }

@@ -24,12 +24,16 @@ func (a *applier) makePool(key plan.ServiceKey) (undo func()) {
 	for _, b := range backends {
 		if p.find(b.live.Addr()) == nil { // the configuration no longer has this backend
 			b.live.SetDraining(true, a.now)
-			drains.draining = append(drains.draining, &draining{from: old.from, until: old.until, backend: b})
+			item := &draining{from: old.from, until: old.until, backend: b}
+			drains.draining = append(drains.draining, item)
+			drains.index(item)
 		}
 	}
 	return func() {
 		delete(a.t.pools, key)
+		a.t.primaries.PoolRemoved()
 		for _, item := range drains.draining[before:] {
+			item.reclaimed.Store(true)
 			item.backend.live.SetDraining(false, a.now)
 		}
 		drains.draining = drains.draining[:before]
@@ -82,6 +86,7 @@ func (a *applier) drainPool(key plan.ServiceKey) {
 		a.t.primaries.SyncSoon()
 	}
 	delete(a.t.pools, key)
+	a.t.primaries.PoolRemoved()
 	a.t.drains.add(&draining{pool: p}, a.t.drains.gracePeriod(), a.now)
 }
 

@@ -20,15 +20,31 @@ type ConnCloser struct {
 
 // closeBackend closes all connections and flows to a backend.
 func (c *ConnCloser) closeBackend(b *Backend, reason accesslog.Reason) {
-	match := func(_ string, other *upstream.Backend) bool { return other == b.live }
-	c.offload.EndFlows(match, reason, time.Time{})
-	switch b.service.Protocol {
-	case plan.HTTP:
-		c.http.CloseBackend(b.live, reason)
-	case plan.UDP:
-		c.engine.CloseBackendFlows(b.live)
-	default:
-		c.engine.CloseBackend(b.live, reason)
+	c.closeBackends([]*Backend{b}, reason)
+}
+
+// closeBackends is like closeBackend, but visits the UDP entrypoints only once.
+func (c *ConnCloser) closeBackends(backends []*Backend, reason accesslog.Reason) {
+	if len(backends) == 0 {
+		return
+	}
+	all, udp := make(map[*upstream.Backend]bool), make(map[*upstream.Backend]bool)
+	for _, b := range backends {
+		all[b.live] = true
+	}
+	c.offload.EndFlows(FlowFilter{Backends: all}, reason, time.Time{})
+	for _, b := range backends {
+		switch b.service.Protocol {
+		case plan.HTTP:
+			c.http.CloseBackend(b.live, reason)
+		case plan.UDP:
+			udp[b.live] = true
+		default:
+			c.engine.CloseBackend(b.live, reason)
+		}
+	}
+	if len(udp) > 0 {
+		c.engine.CloseFlowsTo(udp)
 	}
 }
 
@@ -85,8 +101,7 @@ func (c *ConnCloser) endBackendConns(f connFilter, now, until time.Time) (cancel
 	if f.moves != nil {
 		return cancelRelayed // config rejects rebalancing with kernel forwarding
 	}
-	match := func(_ string, b *upstream.Backend) bool { return f.backends[b] }
-	cancelKernel := c.offload.EndFlows(match, reason, until)
+	cancelKernel := c.offload.EndFlows(FlowFilter{Backends: f.backends}, reason, until)
 	return func() { cancelRelayed(); cancelKernel() }
 }
 
@@ -103,5 +118,8 @@ type Offload interface {
 	EndFlows(match FlowFilter, reason accesslog.Reason, deadline time.Time) (cancel func())
 }
 
-// FlowFilter selects connections by their entrypoint and backend.
-type FlowFilter func(entrypoint string, backend *upstream.Backend) bool
+// FlowFilter selects the connections of an entrypoint, or else to some backends.
+type FlowFilter struct {
+	Entrypoint string
+	Backends   map[*upstream.Backend]bool
+}

@@ -44,12 +44,34 @@ func Locate(t *Topology, p Path) Path {
 	return found[0]
 }
 
+// entrypointIndex has the names of entrypoints by address. Wildcards have no IP address.
+type entrypointIndex map[netip.AddrPort][]string
+
+func anyIP(a netip.AddrPort) netip.AddrPort { return netip.AddrPortFrom(netip.Addr{}, a.Port()) }
+
+func indexEntrypoints(all map[string]*Entrypoint) entrypointIndex {
+	index := make(entrypointIndex)
+	for name, e := range all {
+		for _, addr := range e.addrs {
+			if addr.Addr().IsUnspecified() {
+				addr = anyIP(addr)
+			}
+			index[addr] = append(index[addr], name)
+		}
+	}
+	return index
+}
+
 // entrypointAt returns the entrypoint that gets the clients of an address.
 func entrypointAt(t *Topology, local netip.AddrPort, udp bool) (name string, ok bool) {
 	if !local.IsValid() {
 		return "", false
 	}
-	for candidate, e := range t.entrypoints {
+	if t.byAddr == nil {
+		t.byAddr = indexEntrypoints(t.entrypoints)
+	}
+	for _, candidate := range slices.Concat(t.byAddr[local], t.byAddr[anyIP(local)]) {
+		e := t.entrypoints[candidate]
 		for _, addr := range e.addrs {
 			switch {
 			case (e.udp != nil) != udp || addr.Port() != local.Port():

@@ -45,7 +45,7 @@ type Drainer struct {
 
 	trialEnd    time.Time // see Topology.SetTrialEnd
 	draining    []*draining
-	services    map[plan.ServiceKey]bool        // includes the services of all draining pools and backends
+	services    map[plan.ServiceKey][]*draining // the draining pools and backends, and some reclaimed ones
 	timedDrains map[plan.ServiceKey]*timedDrain // by pool
 }
 
@@ -77,9 +77,16 @@ func (d *Drainer) add(item *draining, grace time.Duration, now time.Time) *drain
 // index records the service of a draining pool or backend.
 func (d *Drainer) index(item *draining) {
 	if item.pool != nil {
-		d.services[item.pool.service] = true
+		d.services[item.pool.service] = append(d.services[item.pool.service], item)
 	} else if item.backend != nil {
-		d.services[item.backend.service] = true
+		d.services[item.backend.service] = append(d.services[item.backend.service], item)
+	}
+}
+
+func (d *Drainer) reindex() {
+	d.services = make(map[plan.ServiceKey][]*draining)
+	for _, item := range d.draining {
+		d.index(item)
 	}
 }
 
@@ -152,24 +159,23 @@ func (d *Drainer) releaseDrained(now time.Time) {
 	d.gracePlan = nil // lets a replaced plan be freed
 	d.endTimedDrains(now)
 	d.endRemoved(now)
-	d.services = make(map[plan.ServiceKey]bool)
+	var released []*Backend
 	d.draining = slices.DeleteFunc(d.draining, func(item *draining) bool {
 		if now.Before(item.until) && !item.empty() {
-			d.index(item)
 			return false
 		}
 		// This is needed even without active connections: HTTP keeps idle connections and counters.
 		if item.entrypoint != nil {
 			d.closer.ForceCloseEntrypoint(item.entrypoint, accesslog.Drain)
 		}
-		for _, b := range item.backends() {
-			d.closer.closeBackend(b, accesslog.Drain)
-		}
+		released = append(released, item.backends()...)
 		if item.backend != nil {
 			d.retained.retain(item.backend, now)
 		}
 		return true
 	})
+	d.reindex()
+	d.closer.closeBackends(released, accesslog.Drain)
 }
 
 // nextRelease returns when releaseDrained is due, or zero if nothing is draining.
@@ -195,23 +201,21 @@ func (d *Drainer) nextRelease(now time.Time) (next time.Time) {
 
 // reclaim stops draining the first matching object of a service and returns it, or returns nil.
 func (d *Drainer) reclaim(service plan.ServiceKey, wanted func(*draining) bool) *draining {
-	if !d.services[service] { // replacing all services would otherwise take quadratic time
-		return nil
+	for _, item := range d.services[service] {
+		if !item.reclaimed.Load() && wanted(item) {
+			item.reclaimed.Store(true)
+			i := slices.Index(d.draining, item)
+			d.draining = slices.Delete(d.draining, i, i+1)
+			return item
+		}
 	}
-	i := slices.IndexFunc(d.draining, wanted)
-	if i < 0 {
-		return nil
-	}
-	item := d.draining[i]
-	item.reclaimed.Store(true)
-	d.draining = slices.Delete(d.draining, i, i+1)
-	return item
+	return nil
 }
 
 // Backends returns the removed backends of a service that still have connections.
 func (d *Drainer) Backends(service plan.ServiceKey) (all []*upstream.Backend) {
-	for _, item := range d.draining {
-		if item.backend != nil && item.backend.service == service {
+	for _, item := range d.services[service] {
+		if item.backend != nil && !item.reclaimed.Load() {
 			all = append(all, item.backend.live)
 		}
 	}

@@ -63,6 +63,7 @@ func (r renamer) servers(p *plan.Plan, key plan.ServiceKey) (all []string) {
 func (r renamer) rename(names plan.Renames, renamed *plan.Plan, now time.Time) {
 	t := r.t
 	t.plan = renamed
+	t.byAddr = nil
 	for old, name := range names.Entrypoints {
 		r.renameEntrypoint(old, name)
 	}
@@ -80,9 +81,9 @@ func (r renamer) rename(names plan.Renames, renamed *plan.Plan, now time.Time) {
 	for _, item := range t.drains.draining {
 		if b := item.backend; b != nil {
 			b.rename(cmp.Or(names.Services[b.service], b.service))
-			t.drains.index(item)
 		}
 	}
+	t.drains.reindex()
 	slices.SortFunc(t.sorted, func(a, b *Pool) int { return a.service.Compare(b.service) })
 }
 

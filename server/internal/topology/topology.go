@@ -71,6 +71,7 @@ type Topology struct {
 	choosers    map[plan.ServiceKey]upstream.Chooser // how each service selects a backend
 	http        httpTopology
 	entrypoints map[string]*Entrypoint
+	byAddr      entrypointIndex // nil until it is needed
 	retained    healthCache
 	overrides   *cluster.OperatorOrders // operators' drains and weights
 	inherited   inheritance
@@ -126,7 +127,7 @@ func New(loop *control.Loop) *Topology {
 	}
 	t.drains = Drainer{
 		pools: t.pools, closer: &t.closer, retained: t.retained, plan: t.Plan, overrides: t.Overrides,
-		services: make(map[plan.ServiceKey]bool), timedDrains: make(map[plan.ServiceKey]*timedDrain),
+		services: make(map[plan.ServiceKey][]*draining), timedDrains: make(map[plan.ServiceKey]*timedDrain),
 	}
 	t.http3 = http3State{log: t.log, listeners: make(map[string]http3Listener)}
 	_, _ = rand.Read(t.http3.resetKey[:]) // never fails
@@ -177,6 +178,7 @@ func (t *Topology) Apply(to *plan.Plan, now time.Time) ([]plan.Step, error) {
 	t.sticks.Add(to.StickTables, now)
 	defer func() { t.sticks.Set(t.plan.StickTables) }() // after a failure, that is still the old plan
 	steps, err := applySteps(t, to, now)
+	t.byAddr = nil
 	if err != nil {
 		return nil, err
 	}
