@@ -79,10 +79,13 @@ func (p program) packet() {
 	p.block(func(found string) {
 		p.block(func(missing string) {
 			p.findFlow(missing)
+			p.jumpIf(state, asm.JGE, Active, found)
+			p.block(p.recordData) // for the next attempt; it overwrites rFlow
+			p.findFlow(pass)
 			p.jump(found)
 		})
 		// User space adds a flow and then reads Seen. With the opposite order here, one of the two notices the other.
-		p.recordData()
+		p.recordData(pass)
 		p.findFlow(pass)
 	})
 	p.set(seqOffset, oldTCP.seq, asm.Sub, sender.seqBase)
@@ -156,9 +159,9 @@ func (p program) recordHandshake() {
 	p.jump(pass)
 }
 
-func (p program) recordData() {
-	p.jumpIf(segmentLen, asm.JEq, 0, pass)
-	p.jumpIf(p.call(asm.FnMapLookupElem, p.handshakes, key), asm.JEq, 0, pass)
+func (p program) recordData(skipped string) {
+	p.jumpIf(segmentLen, asm.JEq, 0, skipped)
+	p.jumpIf(p.call(asm.FnMapLookupElem, p.handshakes, key), asm.JEq, 0, skipped)
 	p.load(rSpare, r0)
 	p.compute(r3, oldTCP.seq, asm.Add, segmentLen)
 	p.advance(seenAt(buffer{base: rSpare}))

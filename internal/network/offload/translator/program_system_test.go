@@ -209,3 +209,21 @@ func TestResync(t *testing.T) {
 		}
 	}
 }
+
+// TestCanceledFlow checks that Handshake follows the data that cancels a flow. The next attempt fails otherwise.
+func TestCanceledFlow(t *testing.T) {
+	tr, r := open(t), random.New(t)
+	for side := range 2 {
+		p := &randomFlow(r, tr, Pending).Peers[side]
+		tr.Unindex(testSlot)
+		run(t, tr, segment{key: p.Key, flags: SYN, seq: p.SeqBase - 1}.encode())
+		tr.Index(testSlot)
+		for i := range uint32(2) {
+			s := segment{key: p.Key, flags: ACK, seq: p.SeqBase + i, ack: p.AckBase - 1, payload: []byte{1}}
+			verdict, _ := run(t, tr, s.encode())
+			if h, _ := tr.Handshake(&p.Key); verdict != verdictPass || uint32(h.Seen) != s.seq+1 {
+				t.Errorf("side %d: verdict %d, seen %d, want %d", side, verdict, uint32(h.Seen), s.seq+1)
+			}
+		}
+	}
+}
