@@ -29,7 +29,7 @@ type KubernetesServiceProvider struct {
 type AddressPool struct {
 	Addresses             []string `yaml:"addresses" need:"true" secret:"no" doc:"IP addresses, networks such as 192.0.2.16/28, or ranges such as 192.0.2.10-192.0.2.50."`
 	Protocol              string   `yaml:"protocol" enum:"layer2|bgp" doc:"How the addresses are announced. layer2 makes them virtual IPs, and requires the cluster section. bgp requires the bgp section."`
-	Interface             string   `yaml:"interface" secret:"no" doc:"Network interface for the protocol layer2. Default: the interface whose subnet contains the address."`
+	Interface             string   `yaml:"interface" secret:"no" doc:"Network interface for the protocol layer2. Default: the interface whose subnet contains the address, or else the interface with the Node's address."`
 	Namespaces            []string `yaml:"namespaces" secret:"no" doc:"Namespaces whose Services may get an address from the pool. Default: all namespaces."`
 	Nodes                 []string `yaml:"nodes" secret:"no" doc:"Names of the nodes that may announce the addresses. Default: all nodes."`
 	AutoAssign            bool     `yaml:"autoAssign" doc:"Uses the pool for Services that request neither a pool nor an address."`

@@ -19,10 +19,14 @@ func (a *apiServer) awaitCondition(key, text string) {
 
 // checkReports uses the Services of earlier checks.
 func checkReports(s *site) {
+	s.pod.run("ip address add 10.99.0.240/24 dev eth0")
+	s.expose("shop/taken", "", "loadBalancerIP: 10.99.0.240")
 	const ip = "10.99.0.77"
 	s.api.awaitCondition("shop/adopted", ip+" is announced by Node "+awaitOwners(s.nodes, ip)[0].name)
 	s.api.awaitCondition("shop/local", "no ready endpoint")
 	s.api.awaitEvent("blog/invalid", "port 80/TCP is closed: the annotation weirlb.github.io/strategy")
+	s.api.awaitCondition("shop/taken", "another host answers for the address")
+	s.api.do(http.MethodDelete, servicePath("shop/taken"), "")
 	const want = `weir_address_pool_used_addresses{pool="lan",family="IPv6"} 2`
 	if _, metrics := s.nodes[0].weir.Get("/metrics"); !strings.Contains(metrics, want) {
 		s.t.Errorf("the metrics lack %s", want)

@@ -1,7 +1,6 @@
 package announce
 
 import (
-	"cmp"
 	"net/netip"
 	"slices"
 	"sync"
@@ -38,7 +37,7 @@ func announcementOf(r *redundancy, ip netip.Addr) loadbalancer.Announcement {
 	out := loadbalancer.Announcement{Faults: make(map[string]string)}
 	candidates, elected := r.virtual[ip]
 	for _, name := range r.nodes {
-		obstacle, heard := candidates.Obstacles[name]
+		_, heard := candidates.Obstacles[name]
 		switch o := r.offers[name][ip]; {
 		case r.absences[name] != "":
 			out.Faults[name] = "weir " + r.absences[name]
@@ -50,12 +49,24 @@ func announcementOf(r *redundancy, ip netip.Addr) loadbalancer.Announcement {
 			out.Nodes = append(out.Nodes, name)
 		case !heard:
 			out.Faults[name] = "weir " + vip.Unheard
-		case candidates.InUse:
-			out.Faults[name] = "another host answers for the address; stop the previous load balancer, or request another address"
 		default:
-			out.Faults[name] = "weir " + cmp.Or(obstacle, "has not won the election")
+			out.Faults[name] = "weir has not been elected"
 		}
 	}
 	slices.Sort(out.Nodes)
 	return out
+}
+
+// addConflicts adds a fault for each address that another host uses. Only the elected node notices such a host, but any
+// node may have to report it.
+func (p *providedAddresses) addConflicts(faults map[netip.Addr]string, m *vip.Manager) {
+	if len(p.all()) == 0 {
+		return
+	}
+	virtual := m.Candidates()
+	for ip := range p.all() {
+		if c := virtual[ip]; c.InUse && c.Owner == "" && faults[ip] == "" {
+			faults[ip] = "another host answers for the address: stop the previous load balancer, or request another address"
+		}
+	}
 }

@@ -42,6 +42,7 @@ func (s *selfCheck) run(now time.Time) {
 	var list []*offer
 	if m := a.manager.Load(); m != nil {
 		faults := m.Faults()
+		a.provided.addConflicts(faults, m)
 		for _, c := range a.topology.View().Plan.AddressConfigs {
 			if err := checkDriver(c.Driver); err != nil {
 				faults[c.IP()] = "its driver cannot run: " + err.Error()
