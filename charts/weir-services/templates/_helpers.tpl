@@ -68,5 +68,5 @@ admin:
 {{- end }}
 
 {{- define "weir-services.config" -}}
-{{- mustMergeOverwrite (include "weir-services.baseConfig" . | fromYaml) (deepCopy .Values.config) | toYaml }}
+{{- mustMergeOverwrite (include "weir-services.baseConfig" . | fromYaml) (deepCopy (.Values.config | default dict)) | toYaml }}
 {{- end }}

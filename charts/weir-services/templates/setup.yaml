@@ -64,10 +64,11 @@ spec:
       labels:
         app.kubernetes.io/name: {{ .Chart.Name }}-setup
         app.kubernetes.io/instance: {{ .Release.Name }}
+        sidecar.istio.io/inject: "false" # a sidecar would keep the Job running
+      annotations: { linkerd.io/inject: disabled }
     spec:
       restartPolicy: Never
       serviceAccountName: {{ $name }}-setup
-      hostNetwork: true
       enableServiceLinks: false
       imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
       nodeSelector: {{ toJson .Values.nodeSelector }}

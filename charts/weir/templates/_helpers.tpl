@@ -66,5 +66,5 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- /* The cluster's domain, such as cluster.local, is only in the search list. */ -}}
 {{- $_ := set $config "resolvers" (dict "default" (dict "search" true)) }}
 {{- end }}
-{{- mustMergeOverwrite $config (deepCopy .Values.config) | toYaml }}
+{{- mustMergeOverwrite $config (deepCopy (.Values.config | default dict)) | toYaml }}
 {{- end }}
