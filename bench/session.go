@@ -20,7 +20,7 @@ const sessionResolution = 0.3
 
 // sessionWay returns how a balancer carries a session, or false if it takes no part.
 func sessionWay(name, forwarding string) (way, bool) {
-	if name != weirName {
+	if name != weirName && name != baselineName {
 		i := slices.IndexFunc(ways, func(w way) bool { return w.program == name })
 		if i < 0 {
 			return way{}, false
