@@ -400,7 +400,10 @@ func (e *Elector) Has(ip netip.Addr) bool {
 // ReleaseAll releases all addresses, for a process that is stopping.
 func (e *Elector) ReleaseAll(reason string, now time.Time) {
 	for _, a := range e.addrs {
-		if a.role != Standby {
+		if a.Unassigned && a.role != Standby && len(a.former.loaded.lists) > 0 {
+			e.stepDown(a, Event{Kind: Released, Reason: reason}, now)
+			e.emit(Suspend, a) // without a successor, other nodes' connections still arrive here
+		} else if a.role != Standby {
 			e.release(a, "", reason, now)
 		}
 		if a.drain.suspended {

@@ -257,12 +257,17 @@ func (m *Manager) Set(all []Address, adopt bool, states []AddressState) {
 			maps.DeleteFunc(failing, func(ip netip.Addr, _ bool) bool { return m.elector.find(ip) == nil })
 		}
 		m.updateUsable(now)
+		for ip, state := range added {
+			if state == stateForwarding {
+				m.elector.resumeForwarding(ip, now)
+			}
+		}
 		for _, ip := range inUse {
 			m.elector.resumeDrain(ip, now)
 		}
 		for _, a := range flatten(all) {
 			_, known := before[a.IP]
-			if present, leased := m.host.has(a.IP); ((present && leased) || m.host.hasRules(a)) && !known && !m.elector.Has(a.IP) {
+			if present, leased := m.host.has(a.IP); present && leased && !known && !m.elector.Has(a.IP) {
 				m.release(a, staleTimeout)
 			}
 		}
@@ -272,7 +277,7 @@ func (m *Manager) Set(all []Address, adopt bool, states []AddressState) {
 
 // prepare sets up a new address on the caller's goroutine, and returns what there is to adopt.
 func (m *Manager) prepare(a Address, adopt bool) (state kernelState) {
-	if adopt {
+	if adopt || a.Unassigned {
 		state = m.host.resume(a)
 	}
 	if state == stateForwarding || state == stateDraining {

@@ -61,6 +61,13 @@ func (e *Elector) resumeDrain(ip netip.Addr, now time.Time) {
 	}
 }
 
+// resumeForwarding keeps the rules that an earlier process has left for an unassigned address, until it has an owner.
+func (e *Elector) resumeForwarding(ip netip.Addr, now time.Time) {
+	if a := e.find(ip); a.Unassigned && a.role == Standby && !a.drain.active() {
+		a.drain = drain{began: now, suspended: true}
+	}
+}
+
 // adoptedState returns the state of an unassigned address after an upgrade. The kernel does not show its role.
 func adoptedState(saved AddressState, found kernelState) kernelState {
 	switch {
