@@ -95,7 +95,7 @@ func (e *Elector) entryOf(a *address, now time.Time) entry {
 	if a.role == Leaving {
 		out.Node = idOf(a.successor)
 	}
-	if a.role == Leaving || a.drain.active() || a.former.hasForwarded(a.IP) {
+	if a.role == Leaving || a.drain.active() || a.former.hasForwarded(a.IP) || e.survivesCrash(a, now) {
 		out.drain = a.mac
 	}
 	return out

@@ -199,6 +199,7 @@ func (w forwarder) next() (next forwarding) {
 	if next.previous == (macAddr{}) {
 		f.previous = ""
 		f.previousFlows = nil
+		next.previous = w.crashedOwner()
 	}
 	next.lists = append(next.lists, f.previousFlows...)
 	return next

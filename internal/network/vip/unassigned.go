@@ -90,10 +90,12 @@ func (e *Elector) ownerUpgrading(a *address, now time.Time) bool {
 type stoppedHost struct {
 	silent time.Time // the first of the unanswered queries in a row, or zero
 	lost   bool
+	seen   bool // it has answered a query
 }
 
 func (h *stoppedHost) record(answered bool, grace time.Duration, now time.Time) {
 	h.silent = trueSince(h.silent, !answered, now)
+	h.seen = h.seen || answered
 	h.lost = heldFor(h.silent, grace, now)
 }
 
@@ -102,13 +104,31 @@ func (w forwarder) hasSessions(p *peer) bool {
 	return w.mayReturn(p) || (w.addr.Unassigned && !p.host.lost)
 }
 
+// survivesCrash reports whether an owner advertises its MAC address for crashedOwner. Earlier releases would conclude that
+// it has forwarded packets.
+func (e *Elector) survivesCrash(a *address, now time.Time) bool {
+	isEarlier := func(p *peer) bool { return !e.reportOf(p).listsSessions() }
+	return a.Unassigned && a.role == Owner && !slices.ContainsFunc(e.live(now), isEarlier)
+}
+
+// crashedOwner returns the MAC address of a running host whose process has died or hung without sending a list, or zero.
+func (w forwarder) crashedOwner() macAddr {
+	for _, p := range w.addr.holders {
+		running := !p.host.lost && (p.host.seen || !p.suspicion.crashed.IsZero())
+		if w.addr.Unassigned && !p.fresh(w.now) && running {
+			return p.drainMAC(w.addr.IP)
+		}
+	}
+	return macAddr{}
+}
+
 // stoppedHosts returns the silent nodes that may still drain unassigned addresses, by the address of their host.
 func (s *surroundings) stoppedHosts(now time.Time) map[netip.Addr]*peer {
 	e, hosts := s.m.elector, make(map[netip.Addr]*peer)
 	for _, n := range s.networks {
 		for _, ip := range s.onNetwork[n.name] {
 			a := e.find(ip)
-			for _, p := range a.drainers {
+			for _, p := range slices.Concat(a.drainers, a.holders) {
 				r := cmp.Or(e.reportOf(p), new(Report))
 				if !a.Unassigned || p.fresh(now) {
 					continue
