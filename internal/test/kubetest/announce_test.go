@@ -91,6 +91,16 @@ func (s *site) setNetworkUnavailable(n *host, status string) {
 		"status: { conditions: [ { type: NetworkUnavailable, status: '"+status+"' } ] }")
 }
 
+// checkCrash kills the weir of an address's owner. The Node's connections must work before its weir returns.
+func checkCrash(s *site, ip string) {
+	owner := awaitOwners(s.nodes, ip)[0]
+	end := s.client.keepBusy("a crash", ip)
+	owner.weir.Kill()
+	awaitOwners(s.others(owner), ip)
+	end()
+	s.startWeir(defaultPools, owner)
+}
+
 // checkRollingReplacement replaces the weir of each node while 40 connections are busy, and 40 are idle.
 func checkRollingReplacement(s *site) {
 	var addrs []string

@@ -55,6 +55,7 @@ func TestPlannedChangesKeepServiceConnections(t *testing.T) {
 
 	during("a joining node", func() { s.startWeir(defaultPools, b, c) })
 	checkRollingReplacement(s)
+	checkCrash(s, announced)
 	moveTo(a)
 	during("an upgrade", a.upgradeWeir)
 	during("a new pool", func() {
