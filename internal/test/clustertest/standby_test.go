@@ -43,7 +43,7 @@ cluster: {join: [lb1, lb2], keyFile: cluster.key, addresses: [{address: 192.0.2.
 	for _, tt := range []struct{ old, changed, want string }{
 		{`":7000"`, `":7001"`, "lb2 does not listen on port 7000/tcp"},
 		{".10}", ".10, track: [{interface: eth9}]}", "eth9"},
-		{".10}", ".10, interface: eth8}", "lb2 reports: no interface"},
+		{".10}", ".10, interface: eth8}", "lb2 reports: this host has no interface eth8"},
 		{".10}", ".10, driver: {command: [/missing]}}", "lb2 reports: its driver cannot run"},
 		{".10}", ".11}", "lb2 does not have the address"},
 	} {
