@@ -175,7 +175,7 @@ fuzz: ## run every fuzz target for FUZZTIME
 		done; \
 	done
 
-bench: build deps ## compare CPU time, memory and latency with HAProxy, nginx, dnsdist, Traefik and Caddy; takes 13 minutes
+bench: build deps ## compare CPU time, memory and latency with HAProxy, nginx, dnsdist, Traefik and Caddy; takes 15 minutes
 	./scripts/bench-rivals.sh
 	go run ./bench $(BENCHFLAGS)
 
