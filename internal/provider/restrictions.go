@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/weirlb/weir/internal/objectid"
 	"github.com/weirlb/weir/internal/provider/dynamic"
 )
 
@@ -15,6 +14,20 @@ import (
 // harmlessKeys are the keys of a router, and of its tls, that restrict nothing. Any other key may be a misspelling.
 var harmlessKeys = strings.Fields(`entryPoints rule ruleSyntax priority service observability respondingTimeouts
 	certResolver domains`)
+
+// harmlessMiddlewares admit the same clients with any settings.
+var harmlessMiddlewares = strings.Fields(`buffering circuitBreaker compress contentType errors headers inFlightConn
+	inFlightReq rateLimit retry`)
+
+// isHarmlessMiddleware reports whether a definition is a middleware that restricts nothing.
+func isHarmlessMiddleware(d *definition) bool {
+	for kind, settings := range dynamic.AsTree(d.value) {
+		if known(harmlessMiddlewares, kind) == "" || dynamic.AsTree(settings).GetFold("allowedHosts") != nil {
+			return false
+		}
+	}
+	return !hasRestrictingKey(d.value)
+}
 
 // routerRestrictions returns the settings of a router that may restrict access, in a comparable form.
 func routerRestrictions(router any) string {
@@ -42,19 +55,20 @@ func restrictionsOf(service *definition) map[string]string {
 		all[router.path] = routerRestrictions(router.value)
 		all[service.routes[i]] += all[router.path]
 		for _, used := range router.uses {
-			all[used.path] = used.deepSum()
+			all[used.path] = ""
+			if !isHarmlessMiddleware(used) {
+				all[used.path] = used.deepSum()
+			}
 		}
 	}
 	return all
 }
 
 // separateRestrictions groups the members of a pool by how they contradict the earlier members' restrictions.
-// Within one application, a middleware may change its settings: rank decides when the new ones apply to all replicas.
 func separateRestrictions(pool []*definition) [][]*definition {
 	if len(pool) == 1 {
 		return [][]*definition{pool}
 	}
-	oneApplication := !slices.ContainsFunc(pool, func(d *definition) bool { return d.object.Base != pool[0].object.Base })
 	earlier := make(map[string]string)
 	return groupBy(pool, func(d *definition) string {
 		differences := make(map[string]string)
@@ -62,8 +76,7 @@ func separateRestrictions(pool []*definition) [][]*definition {
 			switch first, seen := earlier[key]; {
 			case !seen:
 				earlier[key] = value
-			case value == first, oneApplication && objectid.Parse(key).Kind == "middlewares":
-			default:
+			case value != first:
 				differences[key] = value
 			}
 		}

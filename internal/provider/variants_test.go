@@ -140,10 +140,14 @@ func TestSameNames(t *testing.T) {
 		{"a rolling update has just begun", []Object{
 			replica(1, router("a", "bank", "auth")+web+auth+"alice"), replica(2, router("a", "bank", "auth")+web+auth+"alice"),
 			replica(3, router("a", "bank", "auth")+web+auth+"carol"),
-		}, []string{"bank [basicauth.users=alice] [1 2 3]"}},
+		}, []string{"bank [basicauth.users=alice] [1 2]"}},
 		{"a rolling update is half done", []Object{
 			replica(2, router("a", "bank", "auth")+web+auth+"alice"), replica(3, router("a", "bank", "auth")+web+auth+"carol"),
-		}, []string{"bank [basicauth.users=carol] [2 3]"}},
+		}, []string{"bank [basicauth.users=carol] [3]"}},
+		{"a rolling update changes a middleware that restricts nothing", []Object{
+			replica(1, router("a", "bank", "m")+web+"http.middlewares.m.retry.attempts=2"),
+			replica(2, router("a", "bank", "m")+web+"http.middlewares.m.retry.attempts=3"),
+		}, []string{"bank [retry.attempts=3] [1 2]"}},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			for range 2 {
