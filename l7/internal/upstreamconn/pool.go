@@ -125,6 +125,18 @@ func (w *Pools) GetIdle(h Handler, b *upstream.Backend, t *Transport, certain, a
 	return nil
 }
 
+// StaleAfter is shorter than the idle timeouts of servers, which begin at one second.
+const StaleAfter = 900 * time.Millisecond
+
+// CloseIfStale closes the shared idle connections to a backend if none was used recently. The server might close such a
+// connection while a request is on its way.
+func (w *Pools) CloseIfStale(b *upstream.Backend, now time.Time) {
+	p := w.ByBackend[b]
+	for p != nil && p.newest != nil && now.Sub(p.newest.IdleSince) > StaleAfter {
+		p.newest.discard()
+	}
+}
+
 // PutIdle keeps a connection for the next request. Those above MaxIdle are closed by the next sweep, not at once: hundreds of
 // HTTP/2 requests can end in one loop iteration, and the next ones would have to dial again.
 func (w *Pools) PutIdle(l *Conn, now time.Time) {
