@@ -43,9 +43,9 @@ func (s *SharedForwarder) deferAnswer(p *BackendSocket, e *query, answer []byte)
 	if e.sibling == nil || s.options.Reply == nil || !s.awaitsPreferred(p, e, answer) {
 		return false
 	}
-	kept := s.saved.save(answer)
+	kept := s.saved.saveResponse(answer)
 	if kept == nil {
-		return false
+		return isNegative(answer) // a client repeats a lost query, but caches a negative answer
 	}
 	s.saved.release(e.saved.withheld)
 	e.saved.withheld = kept

@@ -10,10 +10,13 @@ import (
 func TestBackupAnswerWaitsForPreferredServer(t *testing.T) {
 	for name, tt := range map[string]struct {
 		records            byte
+		padding            int
 		busy, probed, down bool          // the preferred server
 		want               time.Duration // until the client gets the backup's answer; 0 = it gets the other
 	}{
 		"negative, busy":   {busy: true},
+		"negative, large":  {busy: true, padding: 900},
+		"large, silent":    {padding: 900, want: upstream.BriefSilence},
 		"negative, probed": {probed: true},
 		"negative, silent": {want: upstream.BriefSilence},
 		"negative, down":   {probed: true, down: true, want: 2 * defaultRetryDelay},
@@ -28,14 +31,19 @@ func TestBackupAnswerWaitsForPreferredServer(t *testing.T) {
 		}
 		r.pool.Update(o, r.backends, start)
 		var got time.Duration
-		r.shared.options.Reply = func(Key, []byte) { got = r.now.Sub(start) }
+		r.shared.options.Reply = func(_ Key, msg []byte) {
+			got = r.now.Sub(start)
+			if len(msg) < tt.padding {
+				t.Errorf("%s: got only %d bytes", name, len(msg))
+			}
+		}
 		first := r.query(1, queryOf(7, "internal.test"))
 		for range 8 {
 			if tt.busy {
 				r.pool.Succeeded(r.backends[0], r.now.Add(defaultRetryDelay))
 			}
 			for _, q := range r.wait(defaultRetryDelay) {
-				answer := answerTo(q.msg)
+				answer := append(answerTo(q.msg), make([]byte, tt.padding)...)
 				answer[7] = tt.records
 				if to, why := r.shared.FromBackend(q.to, answer, r.now); why == NotDropped {
 					r.shared.options.Reply(to, answer)

@@ -1,5 +1,7 @@
 package flow
 
+import "slices"
+
 const (
 	maxSavedQuery   = 512 // bytes; longer queries are not retried
 	savedQueryBytes = 576 // the allocator's size class for a savedQuery
@@ -9,11 +11,17 @@ const (
 // savedQuery is a copy of a DNS query for retries, or of an error response.
 type savedQuery struct {
 	withheld *savedQuery // the first error response to the query, or a backup's answer; may be nil
+	large    []byte      // replaces bytes for a longer response
 	size     int
 	bytes    [maxSavedQuery]byte
 }
 
-func (q *savedQuery) message() []byte { return q.bytes[:q.size] }
+func (q *savedQuery) message() []byte {
+	if q.large != nil {
+		return q.large
+	}
+	return q.bytes[:q.size]
+}
 
 // Error names the question. It is called only for the failures that are kept as samples.
 func (q *savedQuery) Error() string { return describeQuery(q.message()) }
@@ -42,6 +50,20 @@ func (s *savedQueries) save(msg []byte) *savedQuery {
 	return q
 }
 
+// saveResponse is like save for a message of any size.
+func (s *savedQueries) saveResponse(msg []byte) *savedQuery {
+	if len(msg) <= maxSavedQuery {
+		return s.save(msg)
+	}
+	q := s.save(nil)
+	if q == nil || !s.charge(len(msg)) {
+		s.release(q)
+		return nil
+	}
+	q.large = slices.Clone(msg)
+	return q
+}
+
 // release takes back a result of save.
 func (s *savedQueries) release(q *savedQuery) {
 	if q == nil {
@@ -50,6 +72,10 @@ func (s *savedQueries) release(q *savedQuery) {
 	if q.withheld != nil {
 		s.release(q.withheld)
 		q.withheld = nil
+	}
+	if q.large != nil {
+		s.charge(-len(q.large))
+		q.large = nil
 	}
 	if len(s.free) < maxFreeQueries {
 		s.free = append(s.free, q)
