@@ -21,6 +21,10 @@ func (s *SharedForwarder) judgeAttempts(from *BackendSocket, last *query, now ti
 			p.faulty = false
 		case e.failed:
 			p.faulty = true
+			equal := !isBackup(Assignment{Backend: from.Backend, Pool: last.pool}, p)
+			if equal && p.failures.varied && p.failsAll(lastingFailure) {
+				p.blamedBy = netip.Addr{} // one client is enough, because an equal server takes over
+			}
 			p.blameError(e.key.Client.Addr(), now)
 		case e.sent < last.sent:
 			p.faulty = true

@@ -14,6 +14,9 @@ func isServerError(response []byte) bool {
 // withhold retries a query after an error response. It reports whether the client must wait for another attempt.
 func (s *SharedForwarder) withhold(p *BackendSocket, e *query, response []byte, now time.Time) bool {
 	e.failed = true
+	if isServerFailure(response) {
+		p.addServerFailure(e.question, s.latest)
+	}
 	if s.options.Resend == nil || s.options.Reply == nil || e.saved == nil {
 		return false
 	}
@@ -26,6 +29,12 @@ func (s *SharedForwarder) withhold(p *BackendSocket, e *query, response []byte, 
 		actions, msg = s.addAttempt(p, e, c, s.actions[:0])
 	}
 	e.retried = true
+	if msg == nil && isServerFailure(response) && !e.awaitsOthers() {
+		actions, msg = s.approachBackup(p, e, now)
+	}
+	if msg == nil && e.stage == withoutValidation {
+		return s.deliverWithheld(p, e)
+	}
 	if msg == nil {
 		return e.awaitsOthers()
 	}

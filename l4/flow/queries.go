@@ -26,6 +26,7 @@ type query struct {
 	failed     bool   // the backend has sent an error response, or deferred is set
 	deferred   bool   // the backend is a backup whose answer is withheld; sent is the time of the last review
 	waiting    bool   // the slot is in use
+	stage      backupStage
 }
 
 const (

@@ -45,6 +45,10 @@ func (s *SharedForwarder) Retry(now time.Time, dst []Action) (actions []Action, 
 				s.reviewDeferred(p, e, now)
 				continue
 			}
+			if e.stage == withoutValidation {
+				s.deliverWithheld(p, e)
+				continue
+			}
 			c, later := s.pickRetry(p, e, now)
 			if c.Backend == nil && p.refused && !e.awaitsOthers() && s.deliverWithheld(p, e) {
 				continue
@@ -133,7 +137,7 @@ func (s *SharedForwarder) addAttempt(p *BackendSocket, e *query, c Assignment, d
 		next.sibling, next.siblingID = p, e.id
 	}
 	to, dst := s.socketFor(c, dst)
-	next.port, next.failed = to.port, false
+	next.port, next.failed, next.retried = to.port, false, false
 	id, added := to.queries.add(next)
 	if !added {
 		c.Pool.Release(c.Backend)

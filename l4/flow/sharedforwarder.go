@@ -87,6 +87,9 @@ type SharedForwarder struct {
 	tried    [maxTried + 1]*upstream.Backend // memory for Retry
 	actions  [2]Action                       // memory for Resend
 	stopping bool
+
+	preferred   []*upstream.Backend // memory for pickBackup
+	unvalidated []byte              // memory for approachBackup
 }
 
 // NewSharedForwarder returns a SharedForwarder whose clock starts at now.
@@ -278,6 +281,10 @@ func (s *SharedForwarder) FromPort(p *BackendSocket, port int, msg []byte, now t
 	p.Backend.AddFirstByte(at - e.sent)
 	binary.BigEndian.PutUint16(msg, e.original)
 	if failed && s.withhold(p, e, msg, now) {
+		return Key{}, Withheld
+	}
+	if !failed && !e.admitAnswer(msg) {
+		s.deliverWithheld(p, e)
 		return Key{}, Withheld
 	}
 	if !failed && s.deferAnswer(p, e, msg) {

@@ -1,0 +1,71 @@
+package flow
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/weirlb/weir/upstream"
+)
+
+// All servers pass their health check. The counts are for the last 20 of 60 queries.
+func TestServerWithOnlyServerFailures(t *testing.T) {
+	for name, tt := range map[string]struct {
+		preferred, failing, clients int
+		bogus, busy, unknown        bool
+		answers, ejected            int
+	}{
+		"equal servers":           {preferred: 3, failing: 1, clients: 1, answers: 20, ejected: 1},
+		"backup":                  {preferred: 1, failing: 1, clients: 5, answers: 20, ejected: 1},
+		"backup and one client":   {preferred: 1, failing: 1, clients: 1, answers: 20},
+		"backup of two":           {preferred: 2, failing: 2, clients: 5, answers: 20, ejected: 2},
+		"names fail everywhere":   {preferred: 1, failing: 3, clients: 5},
+		"names fail validation":   {preferred: 1, failing: 1, clients: 5, bogus: true},
+		"other names are working": {preferred: 1, failing: 1, clients: 5, busy: true},
+		"backup lacks the zone":   {preferred: 1, failing: 1, clients: 5, unknown: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, "", 0)
+			w.options.ProbedByRequest = true
+			fails := map[*upstream.Backend]bool{}
+			for i, b := range w.backends {
+				b.SetEndpoint(upstream.Endpoint{Weight: 1, Priority: min(i/tt.preferred, 1)})
+				b.SetHealth(upstream.Up, start)
+				fails[b] = i < tt.failing
+			}
+			w.update()
+			r := newRetrier(t)
+			r.backends, r.shared.options.Pick = w.backends, through(w.pool, 0, nil)
+			var responses, answers int
+			r.shared.options.Reply = func(_ Key, msg []byte) {
+				responses++
+				if responses > 40 && !isServerError(msg) {
+					answers++
+				}
+			}
+			for n := range 60 {
+				w.run(200*time.Millisecond, func() { r.wait(worldStep) })
+				if tt.busy {
+					w.pool.Succeeded(w.backends[0], r.now)
+				}
+				for r.query(n%tt.clients, queryOf(7, fmt.Sprint("host", n))); len(r.sent) > 0; r.sent = r.sent[1:] {
+					q := r.sent[0]
+					response := answerTo(q.msg)
+					if fails[q.to.Backend] && (!tt.bogus || q.msg[3]&0x10 == 0) {
+						response[3] = serverFailure
+					} else if !tt.unknown {
+						response[7] = 1
+					}
+					if to, why := r.shared.FromBackend(q.to, response, r.now); why == NotDropped {
+						r.shared.options.Reply(to, response)
+					}
+				}
+			}
+			if responses != 60 || answers != tt.answers {
+				t.Errorf("got %d responses and %d answers, want 60 and %d", responses, answers, tt.answers)
+			}
+			w.expectEjected(tt.ejected)
+			r.close()
+		})
+	}
+}
