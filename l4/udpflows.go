@@ -184,6 +184,7 @@ func (f *flowForwarder) toBackend(fl *flow.Flow, p []byte) {
 		fl.Service().Dropped(flow.WithoutSocket)
 		return
 	}
+	fl.Inspect(p)
 	f.routes.ids.fromClient(w, p)
 	if !w.Settled() {
 		w.SendTo(p, serverOf(fl), netip.Addr{})

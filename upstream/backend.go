@@ -103,6 +103,7 @@ type Backend struct {
 	unansweredAt    atomic.Int64  // nanoseconds since the pool's epoch; see silentFor
 	respondedAt     atomic.Int64  // like succeededAt, for Pool.Responded
 	closedAt        atomic.Int64  // like failedAt, for Pool.Refused
+	stalledAt       atomic.Int64  // like failedAt, for Pool.Stalled
 
 	bytesIn  atomic.Uint64
 	bytesOut atomic.Uint64

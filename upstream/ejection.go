@@ -164,6 +164,9 @@ func (e *ejector) needs(b *Backend) bool {
 // eject ejects the backend. An ejection counts as consecutive if it starts within the length of the previous one after
 // that has ended.
 func (b *Backend) eject(base time.Duration, now time.Time) {
+	if b.Stalled() {
+		base = min(base, MaxEjectionTime) * stalledEjectionFactor
+	}
 	b.change(func(s *Status) {
 		if s.ejectionRow > 0 && now.Sub(s.ejectionEnd) <= s.ejectionTime {
 			s.ejectionRow++

@@ -23,6 +23,7 @@ type Flow struct {
 	hash       uint64
 	prev, next *Flow // in the order of activity; of free flows only next is used
 	wait       responseWait
+	stall      stall
 
 	start, lastActive time.Duration // since the table's epoch; lastActive may be too early by up to activityStep
 	assignedAt        time.Duration // when the backend was assigned
@@ -86,7 +87,8 @@ func (t *Table) stale(f *Flow) bool {
 	if !f.hasSlot || f.generation != t.generation || f.rerouted || (b.Draining() && !f.isSession()) {
 		return true
 	}
-	if b.Ejected() && t.waitsInVain(f) {
+	mayBeOneWay := b.Ejected() && f.isSession() && b.Stalled() && !b.PortClosed() // hasStalled decides
+	if b.Ejected() && !mayBeOneWay && t.waitsInVain(f) {
 		return true
 	}
 	if b.Draining() && t.waitsInVain(f) && !slices.Contains(f.assignment.Pool.Backends(), b) {
@@ -157,6 +159,7 @@ func (f *Flow) assign(c Assignment, at time.Duration) {
 	f.backendReplied, f.unanswered, f.expectedReplies = false, false, 0
 	f.ignored, f.missed = false, 0
 	f.socketOpen = true
+	f.stall = stall{}
 }
 
 // leaveBackend releases the slot. The assignment is kept for the counters.
@@ -171,6 +174,7 @@ func (t *Table) leaveBackend(f *Flow) {
 // earlier may be tried again.
 func (t *Table) succeed(f *Flow, now time.Time) {
 	f.unanswered, f.missed = false, 0
+	f.stall.responded(t.latest, now)
 	if f.backendReplied {
 		if f.assignment.ResponseTimeout > 0 {
 			f.assignment.Pool.Succeeded(f.assignment.Backend, now)

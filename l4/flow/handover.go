@@ -55,6 +55,7 @@ func (t *Table) RestoreOn(r *Route, s Snapshot, a Assignment, now time.Time) *Fl
 	f.setRoute(t.generation)
 	f.in, f.out, f.expectedReplies, f.moves = s.In, s.Out, s.ExpectedReplies, s.Moves
 	f.backendReplied, f.clientSentTo, f.validated = s.BackendReplied, s.ClientSentTo, s.Validated
+	f.stall.turns = uint8(min(s.In.Datagrams/4, s.Out.Datagrams/4, minResponses)) // a handshake has several per turn
 	t.index.add(f)
 	t.order.push(f)
 	t.options.Counters.open()

@@ -94,6 +94,7 @@ func (t *Table) readmit(f *Flow, now time.Time) DropReason {
 // return the same backend, in panic mode or if only the routes have changed; the flow then stays.
 func (t *Table) move(f *Flow, now time.Time, dst []Action) []Action {
 	old, placed := f.assignment, f.hasSlot
+	f.stall.origin = Assignment{} // it may belong to another route
 	if placed {
 		t.leaveBackend(f) // before Pick, which may need this slot
 	}

@@ -2,7 +2,7 @@ package flow
 
 import "time"
 
-// The failures in this file are reported, but move no traffic: they do not prove that another server would do better.
+// The failures in this file are reported even if no other server can take the traffic.
 
 // Some protocols send one way after a handshake, or do not respond to keepalives. These limits exclude them.
 const (

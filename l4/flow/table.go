@@ -105,6 +105,10 @@ func (t *Table) FromClientWithPayloadKey(key Key, payloadKey uint64, n int, now 
 			}
 		}
 	}
+	f.stall.run.add(at)
+	if hasStalled(f, now) {
+		dst = t.leaveStalled(f, now, dst)
+	}
 	t.touch(f, at)
 	f.validated = f.validated || f.clientSentTo
 	f.sent(at)

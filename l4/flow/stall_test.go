@@ -1,0 +1,86 @@
+package flow
+
+import (
+	"testing"
+	"time"
+
+	"github.com/weirlb/weir/upstream"
+)
+
+// The first of two servers responds to the first datagrams of a client, and then to none.
+func TestFlowLeavesFrozenServer(t *testing.T) {
+	const s = time.Second
+	for name, tt := range map[string]struct {
+		answered, burst      int // datagrams that get responses, and further responses to each
+		gap                  time.Duration
+		twoWay, busy, probed bool
+		wireGuard, invalid   bool
+		moved, ejected       bool
+	}{
+		"session":              {answered: 10, gap: s, moved: true, ejected: true},
+		"new client":           {gap: 5 * s, twoWay: true, moved: true, ejected: true},
+		"idle WireGuard":       {answered: 1, gap: 5 * s, wireGuard: true, moved: true, ejected: true},
+		"invalid requests":     {gap: s, twoWay: true, invalid: true, moved: true},
+		"syslog":               {gap: s},
+		"syslog over DTLS":     {answered: 4, burst: 5, gap: s},
+		"keepalives":           {answered: 10, gap: 25 * s},
+		"brief pause":          {answered: 10, gap: s / 4},
+		"others get responses": {answered: 10, gap: s, busy: true},
+		"probes get responses": {answered: 10, gap: s, probed: true},
+	} {
+		o, backends := passive, backendsOf(2)
+		o.Strategy, o.Datagrams, o.ProbedByRequest = upstream.First, true, tt.probed
+		frozen := backends[0]
+		frozen.SetHealth(upstream.Up, start)
+		pool := poolOf(o, backends...)
+		if tt.twoWay {
+			pool.Succeeded(frozen, start)
+		}
+		x := newExecutor(t, Options{Pick: through(pool, 0, nil)})
+		datagram := make([]byte, 148)
+		if tt.wireGuard {
+			datagram[0] = 1
+		}
+		for n := range 60 {
+			x.after(tt.gap)
+			x.client(1, len(datagram))
+			x.flow(1).Inspect(datagram)
+			if n < tt.answered || (x.flow(1).Backend() != frozen && !tt.invalid) {
+				for range 1 + tt.burst {
+					x.backend(1, 10)
+				}
+			}
+			if tt.busy {
+				pool.Responded(frozen, x.now)
+			}
+			pool.Update(o, backends, x.now)
+		}
+		moved, ejected := x.flow(1).moves > 0, frozen.Stats().Ejections > 0
+		if moved != tt.moved || ejected != tt.ejected || backends[1].Stats().Ejections > 0 {
+			t.Errorf("%s: got moved %t and ejected %t, want %t and %t", name, moved, ejected, tt.moved, tt.ejected)
+		}
+		x.after(idle)
+		x.checkEmpty(backends)
+	}
+}
+
+func TestStalledClientDoesNotMoveOneWaySession(t *testing.T) {
+	o, backends := passive, backendsOf(2)
+	o.Strategy = upstream.First
+	pool := poolOf(o, backends...)
+	x := newExecutor(t, Options{Pick: through(pool, 0, nil)})
+	x.client(1, 10)
+	x.backend(1, 10)
+	for n := range 40 {
+		x.after(time.Second)
+		expect(t, "one-way session", x.client(1, 10), "backend")
+		x.client(2, 10)
+		if n < minResponses {
+			x.backend(2, 10)
+		}
+		pool.Update(o, backends, x.now)
+	}
+	if !backends[0].Ejected() {
+		t.Error("the server is not ejected")
+	}
+}
