@@ -162,6 +162,9 @@ func readRedisAnswer(r *bufio.Reader) (answer, error) {
 	return answer{rows: [][]string{row}}, err
 }
 
+// errBusy marks a refusal that lasts only as long as a script or a module's command.
+var errBusy = errors.New("the server is busy")
+
 // redisRefusal is an error message of Redis, without the sign before it.
 type redisRefusal string
 
@@ -172,6 +175,11 @@ func (e redisRefusal) meaning() error {
 	switch code, _, _ := strings.Cut(string(e), " "); code {
 	case "LOADING", "MASTERDOWN":
 		return &RoleError{reason: "not ready: " + e.Error()}
+	case "BUSY":
+		return fmt.Errorf("%w: %w: %s", errRoleUnknown, errBusy, e.Error())
+	}
+	if strings.HasPrefix(string(e), "ERR max number of clients") {
+		return fmt.Errorf("%w: %w: %s", errRoleUnknown, errFull, e.Error())
 	}
 	return fmt.Errorf("%w: %s", errRoleUnknown, e.Error())
 }

@@ -47,3 +47,17 @@ func TestPatroniShutdownIsNoDemotion(t *testing.T) {
 		}
 	}
 }
+
+func TestRedisUnderLoadRejectsNoLogin(t *testing.T) {
+	for refusal, want := range map[redisRefusal]bool{
+		"WRONGPASS invalid password": true, "BUSY running a script": false, "ERR max number of clients reached": false,
+	} {
+		l, sessions := &pipeLogin{fail: func(context.Context) error { return refusal.meaning() }}, new(Sessions)
+		s := sessions.use(serverAddr("a"), l, nil)
+		_, err := s.standing(t.Context(), time.Now())
+		check(t, err, "its role is unknown")
+		if got := s.rejection != ""; got != want {
+			t.Errorf("%v is a rejected login: %t, want %t", refusal, got, want)
+		}
+	}
+}

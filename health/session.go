@@ -272,7 +272,7 @@ func (s *session) connect(ctx context.Context) (*conversation, error) {
 	}
 	s.all.mu.Lock()
 	defer s.all.mu.Unlock()
-	if errors.Is(err, errRoleUnknown) && !errors.Is(err, errFull) {
+	if errors.Is(err, errRoleUnknown) && !errors.Is(err, errFull) && !errors.Is(err, errBusy) {
 		s.rejection = strings.TrimPrefix(err.Error(), errRoleUnknown.Error()+": ")
 	} else if !errors.Is(err, errLoginUnanswered) {
 		s.rejection = ""
