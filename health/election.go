@@ -245,7 +245,7 @@ func (p *Peers) elect(addr netip.AddrPort, now time.Time) {
 }
 
 // Appoint makes a server the primary by an operator's choice, accepts its data, and fences all others that claim the
-// role. The server must accept writes.
+// role. The server must accept writes, or reject the check's login.
 func (p *Peers) Appoint(addr netip.AddrPort) error { return p.appoint(addr, time.Now()) }
 
 func (p *Peers) appoint(addr netip.AddrPort, now time.Time) error {
@@ -253,6 +253,8 @@ func (p *Peers) appoint(addr netip.AddrPort, now time.Time) error {
 	defer p.mu.Unlock()
 	s := p.servers[addr]
 	switch {
+	case s != nil && s.lockout.active():
+		return p.appointLockedOut(addr, now)
 	case s == nil || !s.responds():
 		return errors.New("its last health check did not return its role")
 	case s.everywhere:

@@ -18,6 +18,7 @@ type testService struct {
 	t       interface{ Fatalf(string, ...any) }
 	now     time.Time
 	servers map[string]*standing // nil = unreachable
+	rotated bool                 // only open sessions work
 }
 
 // testNode is the role checks of one weir.
@@ -70,6 +71,10 @@ func (n *testNode) probe(names ...string) {
 			o := observation{start: n.tick(), end: n.tick(), err: errSick, detection: 6 * time.Second}
 			if st := n.servers[name]; st != nil && !strings.Contains(n.blind, name) {
 				o.standing, o.err = *st, nil
+			}
+			o.rejected = n.rotated
+			if n.servers[name] == lockedOut {
+				o.rejected, o.err = true, errRoleUnknown
 			}
 			if err := n.peers.observe(serverAddr(name), o, n.check); !errors.Is(err, errUndecided) {
 				n.results[name] = err

@@ -76,10 +76,15 @@ func (p *Peers) FollowWriter(r PrimaryRecord) {
 
 // AcceptData makes a server's data the data of the service, by an operator's choice. It is for services in which several
 // servers pass the check; otherwise use Appoint. It reports whether the server was refused because of its data.
+// A Galera server that rejects the check's login is accepted too.
 func (p *Peers) AcceptData(addr netip.AddrPort) (changed bool, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s := p.servers[addr]
+	if s != nil && s.lockout.active() && p.multiWriter {
+		s.trust()
+		return true, nil
+	}
 	if s == nil || !s.responds() || (!s.hasOtherData() && s.screening.verdict != eligibility.Outside) {
 		return false, nil
 	}

@@ -67,6 +67,7 @@ type peer struct {
 	restarts bool      // one of the missed probes has shown a restart
 
 	screening screening
+	lockout   lockout
 
 	claims     bool      // it claims to be the primary
 	since      time.Time // since when it has done so without interruption
@@ -190,6 +191,7 @@ func (p *Peers) adopt(r PrimaryRecord, now time.Time) {
 	defer p.mu.Unlock()
 	old := p.record
 	p.setRecord(old.Merge(r))
+	p.adoptAppointment(old, now)
 	// What the servers reported before may predate what the other node has seen, and must not undo it.
 	if p.record.Addr != old.Addr {
 		for _, s := range p.servers {
@@ -220,7 +222,7 @@ func (p *Peers) adopt(r PrimaryRecord, now time.Time) {
 func (s *peer) forget() {
 	*s = peer{
 		linked: s.linked, deposed: s.deposed, interrupt: s.interrupt, follower: s.follower, kept: s.kept,
-		screening: s.screening.retained(),
+		screening: s.screening.retained(), lockout: s.lockout,
 	}
 }
 
@@ -278,6 +280,7 @@ type observation struct {
 	standing   standing
 	err        error         // nil = standing is set
 	extra      bool          // a failure does not count toward RoleCheck.Fall
+	rejected   bool          // the server has rejected the last login, though an older session may work
 	detection  time.Duration // see withDetectionTime
 }
 
@@ -303,6 +306,9 @@ func (p *Peers) observe(addr netip.AddrPort, o observation, c RoleCheck) error {
 	case o.err != nil:
 		p.noteFailure(addr, o, c.Fall)
 		p.resolve(o.end)
+		if s.lockout.active() && (c.Want == Primary || s.lockout.appointed) {
+			return p.judgeLockout(addr, o.err)
+		}
 		return s.markStopped(o.err)
 	}
 	p.noteResponse(addr, o)
@@ -320,6 +326,7 @@ func (p *Peers) observe(addr netip.AddrPort, o observation, c RoleCheck) error {
 func (p *Peers) noteFailure(addr netip.AddrPort, o observation, fall int) {
 	s := p.servers[addr]
 	s.probed, s.verdict = o.start, ""
+	s.lockout.note(o)
 	if errors.Is(o.err, errRoleUnknown) {
 		return
 	}
@@ -343,6 +350,7 @@ func (p *Peers) noteFailure(addr netip.AddrPort, o observation, fall int) {
 func (p *Peers) noteResponse(addr netip.AddrPort, o observation) {
 	s, st := p.servers[addr], o.standing
 	s.screening.note(s.standing, o)
+	s.lockout.note(o)
 	switch {
 	case st.role != Primary || st.replicates:
 		s.promoted = time.Time{}

@@ -123,6 +123,9 @@ func (p roleProber) Probe(ctx context.Context, addr netip.AddrPort) error {
 	if err := p.probeRole(ctx, addr); err != nil || p.query == nil {
 		return err
 	}
+	if p.peers.trusts(addr) { // the query needs a login
+		return nil
+	}
 	return p.query.Probe(ctx, addr)
 }
 
@@ -132,7 +135,9 @@ func (p roleProber) probeRole(ctx context.Context, addr netip.AddrPort) error {
 	ctx, interrupt := context.WithCancel(ctx)
 	defer interrupt()
 	o := observation{start: time.Now(), detection: detectionTimeOf(ctx)}
-	if o.standing, o.err = s.standing(ctx, p.peers.begin(addr, interrupt)); o.err == nil {
+	o.standing, o.err = s.standing(ctx, p.peers.begin(addr, interrupt))
+	o.rejected = p.sessions.rejection(addr, p.login) != ""
+	if o.err == nil || o.rejected {
 		p.peers.awaitMaster(ctx)
 	}
 	o.end = time.Now()

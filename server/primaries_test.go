@@ -129,3 +129,17 @@ func TestEvaluatorFollowsPools(t *testing.T) {
 	})
 	r.eventually(func() bool { return added.Health() == upstream.Up }, "the new backend is up")
 }
+
+func TestClusterUsesChosenPrimaryWithoutLogin(t *testing.T) {
+	t.Parallel()
+	a, b := startRoleServer(t, "a", redisSilent), startRoleServer(t, "b", redisSilent)
+	c := startCluster(t, 2, checkedBy(primaryCheck, a, b))
+	c.eventually("the logins are rejected", func(r *running) bool {
+		return strings.Count(r.log.String(), "health check needs attention") >= 2 && r.backend(b.addr).Health == "down"
+	})
+	c.settle()
+	if _, err := c.nodes[0].SetPrimary(t.Context(), admin.SetPrimary{Service: "app", Backend: b.addr}); err != nil {
+		t.Fatal(err)
+	}
+	c.eventually("the operator's choice is up", func(r *running) bool { return r.backend(b.addr).Health == "up" })
+}

@@ -179,7 +179,12 @@ func (s *symptoms) diagnoseServices(l *problem.List, sources, servers causes) {
 		case v.state == "down" && outage.onlyBarred():
 			for _, b := range outage.servers {
 				if isBarred(b) && !b.check.Conflict && !covered()[v.service] {
-					l.Add(problem.LoginRejected, "server "+upstream.Show(b.addr), b.check.Warning).Severity = problem.Critical
+					f := l.Add(problem.LoginRejected, "server "+upstream.Show(b.addr), b.check.Warning)
+					f.Severity = problem.Critical
+					if s.view.Plan.Pool(v.service).ElectsPrimary() {
+						f.Hint = fmt.Sprintf(`%s; until then, if this server is the primary, run "weir primary %s %s"`,
+							problem.LoginRejected.Hint, v.service.Name, upstream.Show(b.addr))
+					}
 				}
 			}
 		case v.state == "down" && wantedRole(s.view, v.service) == "primary":
