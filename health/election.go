@@ -40,6 +40,7 @@ func (p *Peers) resolve(now time.Time) {
 
 // update applies the rules.
 func (p *Peers) update(now time.Time) {
+	p.fenceStaleStarts(now)
 	if len(p.sentinel.Servers) == 0 {
 		p.screen(now)
 	}
@@ -165,6 +166,7 @@ func (p *Peers) defend(current *peer, claimants []netip.AddrPort, now time.Time)
 	}
 	if r.Lineage.History != current.lineage.History {
 		p.written = nil // offsets start again
+		r.Directory.Written = 0
 	}
 	r.Lineage, r.Replicates, r.Revision = current.lineage, current.replicates, nextVersion(r.Revision, now)
 	p.setRecord(r)

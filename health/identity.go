@@ -50,6 +50,10 @@ type DataDirectory struct {
 	// has not been accepted yet.
 	StandbyPosition uint64 `json:"standbyPosition,omitempty"`
 	Rewound         bool   `json:"rewound,omitempty"`
+
+	// Written is a position in the log, or a number of GTIDs, that the primary has reached. It is updated only when a
+	// replica may be left behind.
+	Written uint64 `json:"written,omitempty"`
 }
 
 // after returns the description after a response of the primary. The margin allows for a binary log that loses its end

@@ -14,7 +14,7 @@ var (
 	mysqlVariables = mysqlQuery("SHOW GLOBAL VARIABLES WHERE Variable_name IN ('read_only', 'innodb_read_only', 'server_id', " +
 		"'server_uuid', 'gtid_mode', 'gtid_binlog_pos', 'gtid_current_pos', 'group_replication_group_name', 'wsrep_desync', " +
 		"'group_replication_single_primary_mode', 'wsrep_on', 'wsrep_sst_donor_rejects_queries', 'wsrep_reject_queries')")
-	mysqlStatus = mysqlQuery("SHOW GLOBAL STATUS WHERE Variable_name IN ('Slave_running', 'Slaves_running', 'Slaves_connected', " +
+	mysqlStatus = mysqlQuery("SHOW GLOBAL STATUS WHERE Variable_name IN ('Slave_running', 'Slaves_running', 'Slaves_connected', 'Uptime', " +
 		"'wsrep_cluster_state_uuid', 'wsrep_gcomm_uuid', 'wsrep_cluster_size', 'wsrep_last_committed', 'wsrep_desync_count', " +
 		"'Threads_running', 'wsrep_local_recv_queue', 'wsrep_local_state', 'wsrep_local_state_comment', 'wsrep_cluster_status')")
 	mysqlReplica   = mysqlQuery("SHOW REPLICA STATUS")
@@ -33,6 +33,9 @@ func (p mysqlAccount) standing(d dialog) (standing, error) {
 	}
 	status := a.pairs()
 	st := standing{role: Primary, lag: -1, id: fingerprint(variables["server_id"])}
+	if seconds, err := strconv.ParseUint(status["Uptime"], 10, 32); err == nil {
+		st.started = time.Now().Add(-time.Duration(seconds) * time.Second)
+	}
 	if variables["read_only"] != "OFF" || variables["innodb_read_only"] == "ON" {
 		st.role = Replica
 	}

@@ -64,10 +64,10 @@ type peer struct {
 	missed   int       // consecutive probes without a response
 	counted  int       // missed, without extra probes
 	gone     bool      // so many that another server may take its place
-	restarts bool      // one of the missed probes has shown a restart
 
 	screening screening
 	lockout   lockout
+	absence   absence
 
 	claims     bool      // it claims to be the primary
 	since      time.Time // since when it has done so without interruption
@@ -331,7 +331,7 @@ func (p *Peers) noteFailure(addr netip.AddrPort, o observation, fall int) {
 		return
 	}
 	s.missed++
-	s.restarts = s.restarts || showsRestart(o.err)
+	s.absence.restarted = s.absence.restarted || showsRestart(o.err)
 	if !o.extra {
 		s.counted++
 	}
@@ -342,6 +342,7 @@ func (p *Peers) noteFailure(addr netip.AddrPort, o observation, fall int) {
 		p.confirmed = false
 	}
 	if s.claims && s.missed == 1 {
+		p.recordWritten(s, max(s.written(), p.record.Directory.Written), o.end)
 		p.probeOthers(addr, o.end) // one of them may have been promoted
 	}
 }
@@ -349,6 +350,7 @@ func (p *Peers) noteFailure(addr netip.AddrPort, o observation, fall int) {
 // noteResponse records the role that a server has reported.
 func (p *Peers) noteResponse(addr netip.AddrPort, o observation) {
 	s, st := p.servers[addr], o.standing
+	s.absence.restarted = s.absence.restarted || p.mayHaveRestarted(s, st)
 	s.screening.note(s.standing, o)
 	s.lockout.note(o)
 	switch {
@@ -371,10 +373,6 @@ func (p *Peers) noteResponse(addr netip.AddrPort, o observation) {
 	}
 	s.standing, s.answered, s.probed, s.heard, s.missed, s.gone = st, true, o.start, o.start, 0, false
 	s.counted = 0
-	if s.restarts {
-		s.restarts = false
-		p.fenceStaleStart(addr, o.end)
-	}
 
 	switch f := p.record.fence(addr); {
 	case f.Kind == Lifted:
@@ -417,6 +415,7 @@ func (p *Peers) judgeClaim(addr netip.AddrPort, c RoleCheck, now time.Time) erro
 	if err == nil {
 		p.noteProgress(p.servers[addr].position, c.MaxLag, now)
 		p.recordDirectory(p.servers[addr], now)
+		p.recordLead(p.servers[addr], now)
 	}
 	if c.Want == Primary {
 		return err

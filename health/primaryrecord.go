@@ -112,6 +112,7 @@ func (r PrimaryRecord) compare(o PrimaryRecord) int {
 		cmp.Compare(r.Directory.MinTransactions, o.Directory.MinTransactions),
 		cmp.Compare(r.Directory.StandbyPosition, o.Directory.StandbyPosition),
 		compareBool(r.Directory.Rewound, o.Directory.Rewound),
+		cmp.Compare(r.Directory.Written, o.Directory.Written),
 	)
 }
 

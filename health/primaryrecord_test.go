@@ -24,7 +24,7 @@ func TestMergeInAnyOrder(t *testing.T) {
 			},
 			Directory: DataDirectory{
 				uint64(small.Draw(t, "instance")), uint64(small.Draw(t, "transactions")),
-				uint64(small.Draw(t, "standby")), rapid.Bool().Draw(t, "rewound"),
+				uint64(small.Draw(t, "standby")), rapid.Bool().Draw(t, "rewound"), uint64(small.Draw(t, "written")),
 			},
 		}
 		for range small.Draw(t, "fences") {

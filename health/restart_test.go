@@ -3,6 +3,7 @@ package health
 import (
 	"syscall"
 	"testing"
+	"time"
 )
 
 func TestReplicaThatStartsWritable(t *testing.T) {
@@ -32,6 +33,22 @@ func TestReplicaThatStartsWritable(t *testing.T) {
 		"mysql, current":     {mysql(100), mysql(100), syscall.ECONNREFUSED, true},
 		"mysql, only silent": {mysql(100), mysql(99), errSick, true},
 	} {
+		t.Run(name+", while weir is stopped", func(t *testing.T) {
+			s := newTestService(t, tt.primary, linkedReplica())
+			n := s.start(PrimaryRecord{})
+			n.expect("a")
+			s.servers["b"] = nil
+			n.expect("a")
+			started := *tt.started
+			started.started = s.tick()
+			if !showsRestart(tt.failure) {
+				started.started = s.now.Add(-time.Hour)
+			}
+			s.servers["a"], s.servers["b"] = nil, &started
+			if got := s.start(n.peers.Primary()).settle() == "b"; got != tt.takesOver {
+				t.Errorf("it takes over: %t, want %t", got, tt.takesOver)
+			}
+		})
 		t.Run(name, func(t *testing.T) {
 			s := newTestService(t, tt.primary, readOnly())
 			n := s.start(PrimaryRecord{})
@@ -51,5 +68,22 @@ func TestReplicaThatStartsWritable(t *testing.T) {
 			s.servers["a"] = tt.primary
 			n.expect("a")
 		})
+	}
+}
+
+func TestPositionIsRarelyRecorded(t *testing.T) {
+	for want, replica := range map[int]*standing{1: linkedReplica(), 8: nil} {
+		s := newTestService(t, onTimeline(1), replica)
+		n := s.start(PrimaryRecord{})
+		n.expect("a")
+		revisions := make(map[int64]bool)
+		for range 200 {
+			s.servers["a"].position++
+			n.expect("a")
+			revisions[n.peers.Primary().Revision] = true
+		}
+		if len(revisions) != want {
+			t.Errorf("got %d revisions, want %d", len(revisions), want)
+		}
 	}
 }
