@@ -80,10 +80,20 @@ func newMySQL(t target, p Params) (Prober, error) {
 }
 
 func (p mysqlProber) Probe(ctx context.Context, addr netip.AddrPort) error {
-	if h := p.logins.of(addr); h != nil && !p.needsLogin {
+	h := p.logins.of(addr)
+	if h == nil {
+		return p.logIn(ctx, addr, new(mysqlAttempt))
+	}
+	if h.limit > 0 && !p.needsLogin {
 		return h.probe(ctx, func() *mysqlAttempt { return p.startLogin(addr) })
 	}
-	return p.logIn(ctx, addr, new(mysqlAttempt))
+	return h.hung.attempt(ctx, func(ctx context.Context) error {
+		a, start := new(mysqlAttempt), time.Now()
+		a.err = p.logIn(ctx, addr, a)
+		a.took = time.Since(start)
+		h.pending = a
+		return h.finish()
+	})
 }
 
 // logIn connects and logs in, and notes in a how far it gets.

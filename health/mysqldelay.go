@@ -29,6 +29,7 @@ type mysqlHistory struct {
 	limit    time.Duration // for the response to a login; 0 = the timeout of the probe
 	rejected bool          // the last login was
 	pending  *mysqlAttempt // nil = none
+	hung     hungLogin     // for delays that connection control does not explain
 }
 
 // mysqlAttempt is a login that can outlast its probe.
@@ -56,6 +57,7 @@ func (p mysqlProber) follow(addr netip.AddrPort, _ func()) (stop func()) {
 	return func() {
 		p.logins.servers.CompareAndDelete(addr, h)
 		h.abandon()
+		h.hung.release()
 	}
 }
 
@@ -107,9 +109,7 @@ func (h *mysqlHistory) probe(ctx context.Context, start func() *mysqlAttempt) er
 		h.abandon()
 		return fmt.Errorf("read the response to the login: %w", ctx.Err())
 	}
-	if tcp, ok := (*conn).(*net.TCPConn); ok { // to notice a dead host
-		_ = tcp.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: time.Second, Interval: time.Second, Count: 2})
-	}
+	watchHost(*conn)
 	return h.overdue()
 }
 

@@ -13,6 +13,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // postgresProber sends a startup message. A password request, a session and a rejection of the user all show that the
@@ -26,6 +27,7 @@ type postgresProber struct {
 	target  target
 	startup []byte
 	strict  bool
+	hung    *sync.Map // *hungLogin by address, for the servers that a checker follows
 }
 
 // Message types of the PostgreSQL protocol.
@@ -64,7 +66,7 @@ func newPostgres(t target, p Params) (Prober, error) {
 	if !p.StartTLS {
 		t.tls = nil
 	}
-	return postgresProber{target: t, startup: postgresStartup(user, database), strict: p.Login.Strict}, nil
+	return postgresProber{target: t, startup: postgresStartup(user, database), strict: p.Login.Strict, hung: new(sync.Map)}, nil
 }
 
 // postgresStartup returns a StartupMessage of protocol 3.0.
@@ -81,6 +83,24 @@ func postgresStartup(user, database string) []byte {
 }
 
 func (p postgresProber) Probe(ctx context.Context, addr netip.AddrPort) error {
+	if h, ok := p.hung.Load(addr); ok {
+		return h.(*hungLogin).attempt(ctx, func(ctx context.Context) error { return p.logIn(ctx, addr) })
+	}
+	return p.logIn(ctx, addr)
+}
+
+func (p postgresProber) follow(addr netip.AddrPort, _ func()) (stop func()) {
+	h := new(hungLogin)
+	p.hung.Store(addr, h)
+	return func() {
+		p.hung.CompareAndDelete(addr, h)
+		h.release()
+	}
+}
+
+func (postgresProber) details(netip.AddrPort) details { return details{} }
+
+func (p postgresProber) logIn(ctx context.Context, addr netip.AddrPort) error {
 	return p.target.plaintext().runTCP(ctx, addr, func(conn net.Conn) error {
 		if p.target.tls == nil {
 			return p.probeConn(conn)

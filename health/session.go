@@ -69,6 +69,7 @@ type session struct {
 	denied  bool               // the last login to replace it was refused
 	refused map[string]refusal // by question
 	stall   stall
+	hung    hungLogin
 
 	loginErr error     // with which the server has rejected the last login
 	retryAt  time.Time // until then, loginErr is the result of every login
@@ -134,6 +135,7 @@ func (a *Sessions) leave(s *session, f *follower) {
 		return
 	}
 	s.stall.release()
+	s.hung.release()
 	if s.conv != nil {
 		s.conv.close()
 	}
@@ -266,7 +268,14 @@ func (s *session) connect(ctx context.Context) (*conversation, error) {
 	if time.Now().Before(s.retryAt) {
 		return nil, s.loginErr
 	}
-	conv, err := s.login.connect(ctx, s.addr)
+	var conv *conversation
+	err := s.hung.attempt(ctx, func(ctx context.Context) (err error) {
+		conv, err = s.login.connect(ctx, s.addr)
+		if !(Status{Err: err}).Responds() { // the server has not admitted the connection
+			s.hung.release()
+		}
+		return err
+	})
 	if isRejection(err) {
 		s.loginErr, s.retryAt = err, time.Now().Add(rejectionPause)
 	}

@@ -88,13 +88,13 @@ func (t target) probeAddr(addr netip.AddrPort) netip.AddrPort {
 // runTCP connects, sends the PROXY header, performs the TLS handshake and calls probe, all before ctx ends. Afterwards
 // the connection is closed normally unless probe has called abort. After an error it is reset, so that the socket does
 // not linger if the server never acknowledges.
-func (t target) runTCP(ctx context.Context, addr netip.AddrPort, probe func(conn net.Conn) error) error {
+func (t target) runTCP(ctx context.Context, addr netip.AddrPort, probe func(conn net.Conn) error) (err error) {
 	addr = t.probeAddr(addr)
 	raw, err := t.dial(ctx, addr)
 	if err != nil {
 		return fmt.Errorf("connect: %w", reason(err))
 	}
-	defer raw.Close()
+	defer func() { closeUnlessHung(ctx, raw, err) }()
 	release, err := applyContext(ctx, raw)
 	if err != nil {
 		return err
@@ -159,7 +159,7 @@ func (t target) converse(ctx context.Context, addr netip.AddrPort, begin func(co
 		err = raw.SetDeadline(time.Time{})
 	}
 	if err != nil {
-		raw.Close()
+		closeUnlessHung(ctx, raw, err)
 		return nil, t.secret.hide(err)
 	}
 	t.secret.guard(c)
