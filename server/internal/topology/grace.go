@@ -19,7 +19,8 @@ import (
 //   - A server that is silent or refuses connections keeps them for its check's detection time, because the fault may
 //     be brief, or in this node's network.
 //   - A server that fails its role check keeps them for sessionGrace, while no other server has the role. Patroni may
-//     be restarting, or Redis may be running a slow command, and the clients could not go elsewhere.
+//     be restarting, or Redis may be running a slow command, and the clients could not go elsewhere. That does not
+//     apply to a silent replica whose clients can use another service.
 //   - The grace period of a server with a role check is paused while the server responds. It may be shutting down or
 //     busy, and it ends its sessions itself.
 //
@@ -69,7 +70,7 @@ func (m *HealthMonitor) reviewGrace(p *Pool, now time.Time) {
 			if slices.Contains(p.live.Former(), b.live) { // it was removed, and drains unless it is replaced first
 				return false
 			}
-		case p.pauseGrace(b), p.keepsSessions(b, now):
+		case p.pauseGrace(b), p.keepsSessions(b, m.choosers, now):
 			return false
 		default:
 			b.live.SetSuspect(false)
@@ -160,15 +161,16 @@ func (p *Pool) servesDespiteCheck(b *Backend, now time.Time) bool {
 }
 
 // keepsSessions reports whether the sessions of a backend that is down may stay open.
-func (p *Pool) keepsSessions(b *Backend, now time.Time) bool {
+func (p *Pool) keepsSessions(b *Backend, choosers map[plan.ServiceKey]upstream.Chooser, now time.Time) bool {
 	if b.check == nil || p.hasReplaced(b) {
 		return false
 	}
 	s, elapsed := b.checker.Status(), now.Sub(b.grace.start)
+	elsewhere := p.hasServerUp() || (b.check.Role() != "" && isNoResponse(s.Err) && p.hasFallback(choosers))
 	switch {
 	case s.Demoted():
 		return false
-	case b.check.Role() != "" && (s.Stopping() || !p.hasServerUp()) && elapsed < sessionGrace:
+	case b.check.Role() != "" && (s.Stopping() || !elsewhere) && elapsed < sessionGrace:
 		return true
 	case b.grace.responded && isNetworkError(s.Err) && elapsed < b.detectionTime():
 		return true
@@ -183,6 +185,20 @@ func (p *Pool) hasReplaced(b *Backend) bool {
 	}
 	primary := p.peers.Primary().Addr
 	return p.hasServerUp() || (primary.IsValid() && primary != b.live.Addr())
+}
+
+// hasFallback reports whether another service takes the new clients of a pool of replicas.
+func (p *Pool) hasFallback(choosers map[plan.ServiceKey]upstream.Chooser) bool {
+	if p.wantsPrimary {
+		return false
+	}
+	for _, c := range choosers {
+		_, single := c.(*upstream.Pool)
+		if !single && slices.Contains(upstream.Pools(c), p.live) && upstream.HasAlternative(c, p.live) {
+			return true
+		}
+	}
+	return false
 }
 
 func (p *Pool) hasServerUp() bool {

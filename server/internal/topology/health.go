@@ -30,7 +30,8 @@ type HealthChange struct {
 type HealthMonitor struct {
 	loop        *control.Loop
 	log         healthLog
-	pools       map[plan.ServiceKey]*Pool // the Topology adds and removes them
+	pools       map[plan.ServiceKey]*Pool            // the Topology adds and removes them
+	choosers    map[plan.ServiceKey]upstream.Chooser // likewise
 	closer      *ConnCloser
 	primaries   *primaries.Registry
 	applyAgents func(context.Context, *Pool) // see Topology.applyAgents

@@ -123,7 +123,7 @@ func New(loop *control.Loop) *Topology {
 	t.discovery = newSourceManager(loop, t, t.primaries)
 	t.health = &HealthMonitor{
 		loop: loop, log: healthLog{loop}, pools: t.pools, closer: &t.closer, primaries: t.primaries,
-		applyAgents: t.applyAgents,
+		choosers: t.choosers, applyAgents: t.applyAgents,
 	}
 	t.drains = Drainer{
 		pools: t.pools, closer: &t.closer, retained: t.retained, plan: t.Plan, overrides: t.Overrides,

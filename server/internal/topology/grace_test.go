@@ -1,0 +1,47 @@
+package topology
+
+import (
+	"net/netip"
+	"os"
+	"testing"
+	"time"
+
+	"github.com/weirlb/weir/health"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/upstream"
+)
+
+func TestSessionsLeaveSilentReplicaForFallback(t *testing.T) {
+	now := time.Now()
+	poolOf := func(h upstream.Health) (*upstream.Pool, *upstream.Backend) {
+		b := upstream.NewBackend("db", upstream.Endpoint{Addr: netip.MustParseAddrPort("192.0.2.1:1"), Weight: 1})
+		b.SetHealth(h, now)
+		p := upstream.NewPool("db", nil)
+		p.Update(upstream.Options{HoldFor: time.Second}, []*upstream.Backend{b}, now)
+		return p, b
+	}
+	for name, tt := range map[string]struct {
+		role     health.Role
+		fallback upstream.Health
+		silent   time.Duration
+		want     bool
+	}{
+		"usable fallback": {health.Replica, upstream.Up, 10 * time.Second, false},
+		"brief fault":     {health.Replica, upstream.Up, 5 * time.Second, true},
+		"failed fallback": {health.Replica, upstream.Down, 10 * time.Second, true},
+		"primary":         {health.Primary, upstream.Up, 10 * time.Second, true},
+	} {
+		pool, live := poolOf(upstream.Down)
+		fallback, _ := poolOf(tt.fallback)
+		o := health.Options{Interval: time.Second, Timeout: time.Second, Fall: 3}
+		b := &Backend{live: live, check: &plan.HealthCheck{Kind: "redis", Options: o}, checker: health.NewChecker(live, o, nil)}
+		b.check.Params.Role.Want = tt.role
+		b.grace.start = now
+		b.checker.Resume(health.Status{Err: os.ErrDeadlineExceeded, At: now, FailingSince: now.Add(-tt.silent)})
+		p := &Pool{live: pool, peers: new(health.Peers), wantsPrimary: tt.role == health.Primary}
+		choosers := map[plan.ServiceKey]upstream.Chooser{plan.TCP.Key("read"): upstream.Failover{Service: pool, Fallback: fallback}}
+		if got := p.keepsSessions(b, choosers, now); got != tt.want {
+			t.Errorf("%s: the sessions stay: %t, want %t", name, got, tt.want)
+		}
+	}
+}
