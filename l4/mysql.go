@@ -60,7 +60,7 @@ func (mysqlProtocol) refusal(c *downstreamConn, _ accesslog.Reason, _ phase) []b
 	case c.settings.StartTLS == peek.MySQL:
 		return peek.MySQLRefusal(3, text) // the sequence number after a login inside TLS
 	case c.Pool.Options().MySQL:
-		return peek.MySQLRefusal(0, text)
+		return peek.MySQLRefusal(0, "weir: "+text) // PyMySQL skips six bytes, even if they are no SQL state
 	}
 	return nil
 }

@@ -90,7 +90,7 @@ tcp:
 			t.Errorf("while one of two servers stops: %v %s", err, out)
 		}
 	}
-	if out, err := query("none", "open", "--skip-ssl"); err == nil || !strings.Contains(out, "no server takes connections") {
+	if out, err := query("none", "open", "--skip-ssl"); err == nil || !strings.Contains(out, "weir: no server takes connections") {
 		t.Errorf("without a server: %v %s", err, out)
 	}
 	if out, err := query("passed", "shop", "--skip-ssl"); err == nil || !strings.Contains(out, "without TLS are not accepted") {
