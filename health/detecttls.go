@@ -8,15 +8,18 @@ import (
 	"net/netip"
 	"sync"
 	"time"
+
+	"github.com/weirlb/weir/internal/appproto"
 )
 
-// plaintextLifetime returns how long a server that passes only without TLS is spared further handshakes, which it may
-// log. Only a response in plaintext proves that the failure will last.
-func plaintextLifetime(overTLS error) time.Duration {
-	if errors.As(overTLS, new(tls.RecordHeaderError)) {
-		return time.Hour
-	}
-	return 10 * time.Second
+// secondHandshake is the time after which a failed handshake is repeated once, because the server may have been starting.
+// Servers log such handshakes, so no others follow until the check without TLS fails.
+const secondHandshake = time.Minute
+
+// negotiatesTLS reports whether a port belongs to a database whose connections begin in plaintext.
+func negotiatesTLS(port uint16) bool {
+	p := appproto.OnPort("tcp", port)
+	return p == appproto.Postgres || p == appproto.MySQL
 }
 
 // tlsDetectingProber is a tcp check for servers that get their traffic over TLS. That TLS may begin with the connection,
@@ -27,18 +30,20 @@ type tlsDetectingProber struct {
 }
 
 type detectedTLS struct {
-	direct         bool // TLS begins with the connection
-	plaintextUntil time.Time
+	direct    bool      // TLS begins with the connection
+	plaintext bool      // it does not
+	retryAt   time.Time // of the second handshake; zero = none has failed
 }
 
 func (p *tlsDetectingProber) Probe(ctx context.Context, addr netip.AddrPort) error {
 	plain := p.secure
 	plain.target = plain.target.plaintext()
 	stored, _ := p.servers.Load(addr)
-	switch known, _ := stored.(detectedTLS); {
+	known, _ := stored.(detectedTLS)
+	switch {
 	case known.direct:
 		return p.secure.Probe(ctx, addr)
-	case time.Now().Before(known.plaintextUntil):
+	case known.plaintext, time.Now().Before(known.retryAt), negotiatesTLS(addr.Port()):
 		err := plain.Probe(ctx, addr)
 		if err != nil {
 			p.servers.Delete(addr)
@@ -52,7 +57,8 @@ func (p *tlsDetectingProber) Probe(ctx context.Context, addr netip.AddrPort) err
 	}
 	err := plain.Probe(ctx, addr)
 	if err == nil {
-		p.servers.Store(addr, detectedTLS{plaintextUntil: time.Now().Add(plaintextLifetime(overTLS))})
+		certain := !known.retryAt.IsZero() || errors.As(overTLS, new(tls.RecordHeaderError))
+		p.servers.Store(addr, detectedTLS{plaintext: certain, retryAt: time.Now().Add(secondHandshake)})
 	} else if err.Error() != overTLS.Error() {
 		return fmt.Errorf("%v; without TLS: %w", overTLS, err)
 	}
