@@ -154,7 +154,16 @@ func ask(conn net.Conn, size int) (string, error) {
 	}
 	buf := make([]byte, 100)
 	n, err := conn.Read(buf)
+	if tcp, ok := conn.(*net.TCPConn); ok {
+		acknowledge(tcp)
+	}
 	return strings.TrimSpace(string(buf[:n])), err
+}
+
+// acknowledge sends a delayed ACK now. Otherwise, it could travel while the test's next step has broken the ring.
+func acknowledge(conn *net.TCPConn) {
+	raw, _ := conn.SyscallConn() // fails only for nil
+	_ = raw.Control(func(fd uintptr) { _ = unix.SetsockoptInt(int(fd), unix.IPPROTO_TCP, unix.TCP_QUICKACK, 1) })
 }
 
 func (l *lab) expect(want *labNode, conns ...net.Conn) {
