@@ -134,7 +134,8 @@ func (d *dumper) member(m reflect.Value, name string) *yaml.Node {
 			}
 		}
 	case *TCPService:
-		if l := o.LoadBalancer; l != nil && l.hasRole() && l.HoldFor == 0 {
+		written := !d.sums && d.config.Written("tcp.services."+name+".loadBalancer.holdFor")
+		if l := o.LoadBalancer; l != nil && (l.hasRole() || written) && l.HoldFor == 0 {
 			l := inside(n, "loadBalancer")
 			l.Content = append(l.Content, d.text("holdFor"), d.text("0s"))
 		}

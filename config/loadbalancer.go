@@ -26,7 +26,7 @@ type LoadBalancer struct {
 	PanicThreshold     int                 `yaml:"panicThreshold" min:"0" max:"100" provider:"yes" kernel:"yes" doc:"Ignores server health if less than this percentage of the servers is usable. 0 means never."`
 	Connect            Connect             `yaml:"connect" provider:"yes" kernel:"keys" doc:"Timeout and retries for connecting to servers."`
 	Queue              Queue               `yaml:"queue" provider:"no" kernel:"yes" doc:"Queue for connections that wait while all servers are at maxConnections."`
-	HoldFor            Duration            `yaml:"holdFor" min:"0s" max:"1h" provider:"no" kernel:"yes" doc:"How long new connections wait in the queue while no server is usable, for example during a restart. 0 means that they fail immediately. If the health check has a role, the default is 10s."`
+	HoldFor            Duration            `yaml:"holdFor" min:"0s" max:"1h" provider:"no" kernel:"yes" doc:"How long new connections wait in the queue while no server is usable, for example during a restart. 0 means that they fail immediately. If the health check has a role, the default is 10s. Otherwise, without this key, they wait only for a server that has just stopped responding."`
 	OnDemand           *OnDemand           `yaml:"onDemand" provider:"no" kernel:"yes" doc:"Starts a stopped server when connections are waiting and no server is usable. Requires holdFor."`
 	ServersTransport   ServersTransportRef `yaml:"serversTransport" provider:"yes" kernel:"checked" doc:"Settings for connections to the servers: the name of an entry of tcp.serversTransports, or inline settings."`
 

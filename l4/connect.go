@@ -15,11 +15,15 @@ import (
 
 // pick chooses a backend of the service and connects to it, or queues for a slot.
 func (c *downstreamConn) pick(now time.Time) {
-	c.phaseStart = now.Sub(c.start)
 	if c.upstreamState == nil {
 		c.upstreamState = c.worker.newUpstream()
 	}
-	pool := upstream.ChooseUntried(*c.route.Service.chooser.Load(), 0, c.Tried)
+	c.pickExcept(c.Tried, now)
+}
+
+func (c *downstreamConn) pickExcept(tried []*upstream.Backend, now time.Time) {
+	c.phaseStart = now.Sub(c.start)
+	pool := upstream.ChooseUntried(*c.route.Service.chooser.Load(), 0, tried)
 	if pool == nil {
 		c.giveUp(accesslog.NoBackend)
 		return
@@ -28,7 +32,7 @@ func (c *downstreamConn) pick(now time.Time) {
 	c.enterNested()
 	o := pool.Options()
 	key := c.key(o)
-	b, err := c.acquire(key, now)
+	b, err := c.acquire(key, tried, now)
 	switch {
 	case err == nil:
 		c.dial(b, o.Connect.Timeout)
@@ -48,13 +52,13 @@ func (c *downstreamConn) key(o upstream.Options) uint64 {
 }
 
 // acquire takes a slot on a backend. It prefers a backend to which connections are being rebalanced.
-func (c *downstreamConn) acquire(key uint64, now time.Time) (*upstream.Backend, error) {
+func (c *downstreamConn) acquire(key uint64, tried []*upstream.Backend, now time.Time) (*upstream.Backend, error) {
 	if len(c.Tried) == 0 {
 		if b := c.Pool.AcquireMoved(now); b != nil {
 			return b, nil
 		}
 	}
-	return c.Pool.Acquire(key, c.Tried, now)
+	return c.Pool.Acquire(key, tried, now)
 }
 
 // giveUp ends a connection for which no backend is left. If an attempt failed, its reason is reported.
@@ -66,6 +70,12 @@ func (c *downstreamConn) giveUp(reason accesslog.Reason) {
 		c.Reset()
 		c.pick(now)
 		return
+	}
+	if c.upstreamState != nil {
+		if pause, repeats := c.PauseAfterSilence(reason); repeats {
+			c.pauseRetry(pause, time.Now())
+			return
+		}
 	}
 	by := accesslog.Weir
 	switch reason {
@@ -98,6 +108,10 @@ func (c *downstreamConn) nextQueueCheck(patience time.Duration) time.Duration {
 // queueExpired ends the wait for a slot, extends it, or moves the connection to another pool.
 func (c *downstreamConn) queueExpired() {
 	now := time.Now()
+	if c.ResumeAfterSilence() {
+		c.pickExcept(nil, now)
+		return
+	}
 	if c.Paused() {
 		if b := c.Resume(now); b != nil {
 			c.Granted(b)
@@ -195,6 +209,7 @@ func (c *downstreamConn) tryAnother(reason accesslog.Reason, err error, now time
 	c.connectTime += c.phaseTime(now)
 	c.leaveBackend()
 	c.lastFailure = reason
+	c.NoteSilence(reason, err)
 	c.retry(now)
 }
 
@@ -202,14 +217,19 @@ func (c *downstreamConn) tryAnother(reason accesslog.Reason, err error, now time
 func (c *downstreamConn) retry(now time.Time) {
 	switch pause, repeats := c.Pause(c.lastFailure); {
 	case repeats:
-		c.phase = queueing
-		c.phaseStart = now.Sub(c.start)
-		c.setDeadline(pause)
+		c.pauseRetry(pause, now)
 	case c.MayRetry(now):
 		c.pick(now)
 	default:
 		c.giveUp(c.lastFailure)
 	}
+}
+
+// pauseRetry waits until queueExpired continues with the next attempt.
+func (c *downstreamConn) pauseRetry(pause time.Duration, now time.Time) {
+	c.phase = queueing
+	c.phaseStart = now.Sub(c.start)
+	c.setDeadline(pause)
 }
 
 // leaveBackend closes the connection to the backend and releases its slot, or leaves the queue.

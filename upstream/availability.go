@@ -52,7 +52,7 @@ func (p *Pool) availability() availability {
 	switch {
 	case !s.awaitingSince.IsZero(), s.held:
 		return available // the first health checks will finish in a moment, or an operator wants it: no reason to choose another pool
-	case s.options.HoldFor > 0 && s.exhausted(nil): // all backends are suspended, or there is none
+	case s.awaitsSilent, s.options.HoldFor > 0 && s.exhausted(nil): // all backends are suspended, or there is none
 		return waiting
 	case len(s.weighted) == 0:
 		return unavailable

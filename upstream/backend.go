@@ -57,6 +57,7 @@ type Status struct {
 	ejectionRow  int           // consecutive ejections; the length of the next one is multiplied by it
 	ejectionTime time.Duration // length of the last ejection
 	ejectionEnd  time.Time     // when the last ejection ended
+	awaitedUntil time.Time     // see SetAwaited
 }
 
 // Ejected reports whether passive health checks have ejected the backend.
@@ -190,6 +191,7 @@ func (b *Backend) SetHealth(h Health, now time.Time) {
 			b.avoidedBy.Store(0)
 		}
 		s.Health, s.Silent, s.Unproven = h, false, false
+		s.awaitedUntil = time.Time{}
 		s.Suspect = s.Suspect && h == Down
 	})
 	if h == Up {

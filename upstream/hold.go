@@ -69,7 +69,9 @@ func (p *Pool) held() {
 func (p *Pool) Held() bool { return p.snapshot.Load().held }
 
 // waits reports whether connections wait in the queue while there is no backend to use.
-func (s *snapshot) waits() bool { return s.held || s.options.HoldFor > 0 || !s.awaitingSince.IsZero() }
+func (s *snapshot) waits() bool {
+	return s.held || s.options.HoldFor > 0 || s.awaitsSilent || !s.awaitingSince.IsZero()
+}
 
 // Patience returns how much longer a connection may wait in the queue. began is when it first began to wait, queued when it did
 // for the last time; they differ if a backend that it got has refused it. Call Patience again when that has passed: the reason to
@@ -83,6 +85,8 @@ func (p *Pool) Patience(began, queued, now time.Time) time.Duration {
 		return o.HeldUntil.Sub(now) + max(o.Queue.Timeout, o.HoldFor)
 	case o.HoldFor > 0 && (len(s.weighted) == 0 || s.suspended()):
 		return max(forSlot, o.HoldFor-now.Sub(began))
+	case s.awaitsSilent:
+		return max(forSlot, silenceHold-now.Sub(began))
 	}
 	return forSlot
 }

@@ -97,13 +97,17 @@ type PassiveOptions struct {
 	EjectLast          bool          // eject any number, even the last usable backend
 }
 
-// ConnectOptions are for the code that connects; the pool does not use them.
+// ConnectOptions are for the code that connects.
 type ConnectOptions struct {
 	Timeout time.Duration
 	Retries int // further attempts, on other backends
 
 	SameServer int  // how many of the first Retries go to the same backend instead
 	NoResend   bool // a request that a backend has received goes to no other backend
+
+	// AwaitSilent gives unused Retries to backends that have not responded, and makes connections wait for a backend
+	// after SetAwaited.
+	AwaitSilent bool
 }
 
 // QueueOptions limit the queue of connections that wait for a slot.

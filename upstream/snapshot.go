@@ -26,6 +26,7 @@ type snapshot struct {
 
 	awaitingSince time.Time // since when connections wait for first health checks or a switchover; zero = they do not
 	held          bool      // all new connections wait, by Options.HeldUntil
+	awaitsSilent  bool      // see awaitSilent
 	hasBackups    bool      // fallbacks has usable backends of another zone or a later priority
 }
 
@@ -85,6 +86,7 @@ func buildSnapshot(old *snapshot, o Options, backends []*Backend, now time.Time,
 		s.chosen, s.panicked = nil, false
 		next = earlier(next, o.HeldUntil)
 	}
+	next = earlier(next, s.awaitSilent(now))
 	s.preferZone()
 	var weighted []WeightedBackend
 	for _, b := range s.chosen {

@@ -23,6 +23,8 @@ type Attempt struct {
 	unreached bool                 // the last connection to a backend could not be established
 	refusals  uint8                // how many of Tried have done so
 	paused    bool                 // see Pause
+	silent    bool                 // see NoteSilence
+	repeats   bool                 // see PauseAfterSilence
 }
 
 // maxRefusals is how many backends may refuse a connection before it has failed.
@@ -43,7 +45,7 @@ func (a *Attempt) Reset() {
 	a.Tried = a.room[:0]
 	a.refused, a.unreached = false, false
 	a.refusals = 0
-	a.paused = false
+	a.paused, a.silent, a.repeats = false, false, false
 }
 
 // Grantee gets the slot that it was queued for.

@@ -56,6 +56,7 @@ func (c *compiler) tcpPool(at string, l *config.LoadBalancer) *Pool {
 		l.Strategy, l.HashKey, l.SlowStart, l.PanicThreshold, l.PassiveHealthCheck, l.SourceAddress, l.PreferZone,
 	})
 	connectionKeys{l.Connect, l.Queue, l.OnUnhealthy, l.HoldFor, l.Rebalance}.addTo(&o)
+	o.Connect.AwaitSilent = l.HoldFor == 0 && l.Queue.Limit > 0 && !c.cfg.Written(at+".holdFor")
 	o.ProxyProtocol = proxyVersion(t.ProxyProtocol)
 	o.ProxyTLVs = uint8(proxyTLVs(t.ProxyProtocol))
 	o.KeepPort = l.KeepPort

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/health"
+	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -46,6 +47,17 @@ func (p *Pool) checkHold(now time.Time) {
 		p.holding.due = now.Add(holdInterval)
 	case suspended:
 		p.holding.due = now.Add(suspendedInterval)
+	}
+}
+
+// markAwaited lets clients wait for a server that has worked, and is down because it does not respond.
+func (b *Backend) markAwaited() {
+	if b.live.Health() != upstream.Down {
+		return
+	}
+	s := b.lastStatus()
+	if s.Probes > s.Failures && isNoResponse(s.Err) {
+		b.live.SetAwaited(control.Later(s.Since, s.FailingSince)) // a cluster can decide before the checker
 	}
 }
 

@@ -96,6 +96,7 @@ func (p *Pool) setOptions(o upstream.Options, now time.Time) {
 	backends := make([]*upstream.Backend, len(p.backends))
 	for i, b := range p.backends {
 		backends[i] = b.live
+		b.markAwaited()
 	}
 	rankReplicas(p.backends)
 	p.standby.restrict(&o)
