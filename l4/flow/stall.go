@@ -73,7 +73,7 @@ func stallTime(f *Flow) time.Duration {
 	switch handshakes := s.run.handshakes > 1; {
 	case handshakes && f.isSession():
 		return minSilence
-	case handshakes, !f.isSession() && !s.run.futile && a.Backend.Stalled():
+	case handshakes, !f.isSession() && !s.run.futile && s.origin.Backend == nil && a.Backend.Stalled():
 		return upstream.BriefSilence
 	case s.run.datagrams < minStalledRun, s.run.futile, f.isSession() && s.turns < minResponses:
 		return 0

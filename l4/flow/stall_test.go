@@ -84,3 +84,22 @@ func TestStalledClientDoesNotMoveOneWaySession(t *testing.T) {
 		t.Error("the server is not ejected")
 	}
 }
+
+// The second server was frozen earlier, and ignores a moved session until its client begins a handshake.
+func TestSessionWaitsAtRecoveredServer(t *testing.T) {
+	o, backends := passive, backendsOf(2)
+	o.Strategy = upstream.First
+	pool := poolOf(o, backends...)
+	pool.Stalled(backends[1], start) // without an Update, it is not ejected
+	x := newExecutor(t, Options{Pick: through(pool, 0, nil)})
+	for n := range minResponses + 25 {
+		x.after(time.Second)
+		x.client(1, 10)
+		if n < minResponses {
+			x.backend(1, 10)
+		}
+	}
+	if f := x.flow(1); f.moves != 1 {
+		t.Errorf("got %d moves, want 1", f.moves)
+	}
+}
