@@ -8,16 +8,21 @@ import (
 
 // dropIfAbandoned ends the connection of a database client that has closed its side while it waited. Otherwise, Redis
 // would execute commands that the client considers failed, and MySQL would count an aborted login against weir's
-// address. Clients of other services may close their side and still expect a response.
+// address. An MQTT login is dropped too, because it would end the client's newer session. Other clients may close their
+// side and still expect a response.
 //
 // If it returns true, the caller must not use c any more.
 func (c *downstreamConn) dropIfAbandoned() bool {
-	if !c.client.PeerClosed() || !c.isDatabaseClient() {
+	if !c.client.PeerClosed() {
 		return false
 	}
-	if !c.readWhileQueued() { // the sender of a CancelRequest need not wait
-		c.end(accesslog.Client, accesslog.ClientAbort)
+	if c.readWhileQueued() { // the sender of a CancelRequest need not wait
+		return true
 	}
+	if !c.isDatabaseClient() && !hasOnlyMQTTLogin(&c.client) {
+		return false
+	}
+	c.end(accesslog.Client, accesslog.ClientAbort)
 	return true
 }
 
