@@ -1,6 +1,7 @@
 package l4
 
 import (
+	"net/netip"
 	"testing"
 	"time"
 
@@ -30,4 +31,20 @@ func TestUnusedRetriesGoToSilentServer(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestBurstLeavesSilentServer(t *testing.T) {
+	b := newTestServer(t, 0)
+	o := upstream.Options{Strategy: upstream.First, Connect: upstream.ConnectOptions{Timeout: longTimeout, Retries: 1}}
+	v, _ := b.service(o,
+		upstream.Endpoint{Addr: netip.MustParseAddrPort(weirtest.Unanswered(t)), Weight: 1, Position: 1},
+		upstream.Endpoint{Addr: netip.MustParseAddrPort(weirtest.Serve(t, weirtest.Echo).Addr), Weight: 1, Position: 2})
+	_, addr := b.open(EntrypointOptions{}, mustTable(t, b.catchAll(v)))
+	const clients = 40
+	for range clients {
+		defer dial(t, addr).Close()
+	}
+	b.awaitPhase(connecting, clients)
+	b.elapse(longTimeout + time.Second)
+	b.awaitPhase(relaying, clients)
 }

@@ -131,6 +131,8 @@ func (a *Attempt) MayRetry(now time.Time) bool {
 	switch {
 	case len(a.Tried)-int(a.refusals) > retries:
 		return false
+	case a.silent: // the backend has done no work, so the retry adds no load
+		return true
 	case unreached:
 		return a.Pool.AllowReconnect(now)
 	}
