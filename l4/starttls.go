@@ -8,6 +8,7 @@ import (
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4/peek"
+	"github.com/weirlb/weir/upstream"
 )
 
 // startTLSProtocol serves entrypoints with the option StartTLS. weir acts as the server until the client begins TLS,
@@ -49,7 +50,7 @@ type startTLSSession struct {
 }
 
 // greetingDelay is the additional time for a mail server that has begun its greeting. Spam filters such as postscreen
-// pause there, to catch clients that do not wait.
+// pause there, to catch clients that do not wait. The last server to try gets it in any case, because it may be busy.
 const greetingDelay = 30 * time.Second
 
 // startTLSSessionOf returns the session of a connection, which it creates on first use.
@@ -193,6 +194,13 @@ func (s *startTLSSession) ready(from *eventloop.Conn) {
 	c.secureServer()
 }
 
+// isLastAttempt reports whether no other backend could take the client.
+func (s *startTLSSession) isLastAttempt() bool {
+	c := s.conn
+	_, single := (*c.route.Service.chooser.Load()).(*upstream.Pool)
+	return len(c.Tried) > c.Pool.Options().Connect.Retries || (single && len(c.Tried) >= c.Pool.Stats().Usable)
+}
+
 // readReply reads the backend's reply. It returns false if the reply is incomplete, or if the attempt has failed.
 func (s *startTLSSession) readReply(check func([]byte) error) bool {
 	c := s.conn
@@ -214,7 +222,7 @@ func (s *startTLSSession) readReply(check func([]byte) error) bool {
 		switch err {
 		case nil:
 		case eventloop.ErrAgain:
-			if c.settings.StartTLS == peek.SMTP && s.step == 0 && len(held) > 0 && !s.delayed {
+			if c.settings.StartTLS == peek.SMTP && s.step == 0 && !s.delayed && (len(held) > 0 || s.isLastAttempt()) {
 				s.delayed = true
 				c.setDeadline(c.Pool.Options().Connect.Timeout + greetingDelay)
 			}

@@ -12,12 +12,18 @@ import (
 )
 
 func TestDelayedGreetingOutlastsTheConnectTimeout(t *testing.T) {
+	t.Run("begun", func(t *testing.T) { testDelayedGreeting(t, "220-wait\r\n", weirtest.Refused(t)) })
+	t.Run("last server", func(t *testing.T) { testDelayedGreeting(t, "") })
+}
+
+func testDelayedGreeting(t *testing.T, beginning string, others ...string) {
 	b := newTestServer(t, 0)
 	server := weirtest.Serve(t, func(conn net.Conn) {
-		_, _ = io.WriteString(conn, "220-wait\r\n")
+		_, _ = io.WriteString(conn, beginning)
 		_, _ = io.Copy(io.Discard, conn)
 	})
-	v, _ := b.pool(upstream.Options{Connect: upstream.ConnectOptions{Timeout: longTimeout}}, server.Addr)
+	o := upstream.Options{Connect: upstream.ConnectOptions{Timeout: longTimeout, Retries: 2}}
+	v, _ := b.pool(o, append([]string{server.Addr}, others...)...)
 	_, addr := b.open(EntrypointOptions{StartTLS: peek.SMTP}, mustTable(t, b.passthrough("one.test", v)))
 	conn := dial(t, addr)
 	send(t, conn, "STARTTLS\r\n")
@@ -26,7 +32,7 @@ func TestDelayedGreetingOutlastsTheConnectTimeout(t *testing.T) {
 	b.awaitPhase(negotiating, 1)
 	weirtest.Eventually(t, patience, func() (begun bool) {
 		b.eachWorker(func(w *worker) { begun = begun || (w.openConns != nil && len(w.openConns.server.Peeked()) > 0) })
-		return begun
+		return begun || beginning == ""
 	}, "the greeting begins")
 	b.elapse(longTimeout + time.Second)
 	b.awaitPhase(negotiating, 1)
