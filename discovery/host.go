@@ -65,6 +65,7 @@ type hostLookup struct {
 	port     uint16
 	cache    *addressCache
 	policy   policy
+	routes   knownRoutes
 }
 
 func (l *hostLookup) look(ctx context.Context, how lookupOptions) lookupResult {
@@ -147,7 +148,7 @@ func (l *hostLookup) conclude(by hostAnswer, how lookupOptions, now time.Time) l
 	p := l.policy
 	p.loopback = p.loopback || by.local
 	allowed, refused := p.allow(l.cache.addresses(targets[0], now), l.port)
-	for _, addr := range reachable(allowed, l.resolver.hasRoute) {
+	for _, addr := range reachable(allowed, l.routes.next(l.resolver.hasRoute, now)) {
 		set = append(set, upstream.Endpoint{Addr: netip.AddrPortFrom(addr, l.port), Weight: 1, Name: shown(targets[0])})
 	}
 	unknown, problem := l.cache.problem(targets)

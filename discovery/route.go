@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 	"syscall"
+	"time"
 )
 
 // reachable removes addresses of a family that this machine has no route for, such as IPv6 addresses without IPv6
@@ -51,4 +52,31 @@ func hasRoute(addr netip.Addr) bool {
 	}
 	return !errors.Is(err, syscall.ENETUNREACH) && !errors.Is(err, syscall.EHOSTUNREACH) &&
 		!errors.Is(err, syscall.EADDRNOTAVAIL) && !errors.Is(err, syscall.EAFNOSUPPORT)
+}
+
+// routeGrace is how long an address stays in use without its route. Removing it would end its sessions.
+const routeGrace = time.Minute
+
+// knownRoutes has the addresses that had a route in the last lookup of a name, each with the time since which that route
+// is missing, or zero.
+type knownRoutes map[netip.Addr]time.Time
+
+// next returns the replacement of hasRoute for one lookup, which overlooks brief losses.
+func (k *knownRoutes) next(hasRoute func(netip.Addr) bool, now time.Time) func(netip.Addr) bool {
+	before, after := *k, make(knownRoutes)
+	*k = after
+	return func(addr netip.Addr) bool {
+		lost, known := before[addr]
+		switch {
+		case hasRoute(addr):
+			after[addr] = time.Time{}
+		case known && lost.IsZero():
+			after[addr] = now
+		case known && now.Sub(lost) < routeGrace:
+			after[addr] = lost
+		default:
+			return false
+		}
+		return true
+	}
 }

@@ -4,6 +4,7 @@ import (
 	"net/netip"
 	"slices"
 	"testing"
+	"time"
 )
 
 func TestReachable(t *testing.T) {
@@ -32,5 +33,22 @@ func TestReachable(t *testing.T) {
 	}
 	if !hasRoute(netip.MustParseAddr("127.0.0.1")) {
 		t.Error("there is no route to loopback")
+	}
+}
+
+func TestAddressOutlastsBriefLossOfItsRoute(t *testing.T) {
+	r := resolver(t, nil, "127.0.0.1:1")
+	l, err := newHostLookup(r, HostOptions{Name: "a.test", Port: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	now := time.Now()
+	for step, want := range []int{2, 2, 2, 1, 1} {
+		l.cache.storeLocal("a.test.", addrs("10.0.0.1", "2001:db8::1"), now)
+		if got := l.conclude(hostAnswer{local: true}, lookupOptions{}, now).set; len(got) != want {
+			t.Errorf("step %d: got %v, want %d addresses", step, got, want)
+		}
+		r.hasRoute = netip.Addr.Is4
+		now = now.Add(routeGrace / 2)
 	}
 }

@@ -64,6 +64,7 @@ type srvLookup struct {
 	name      string
 	cache     *addressCache
 	policy    policy
+	routes    knownRoutes
 	useHosts  bool
 	trySearch bool // until records are found
 }
@@ -151,7 +152,7 @@ func (l *srvLookup) conclude(a answer, targets []string, how lookupOptions, now 
 			unresolved = append(unresolved, target)
 		}
 	}
-	keepReachable(addrs, l.resolver.hasRoute)
+	keepReachable(addrs, l.routes.next(l.resolver.hasRoute, now))
 	set, refused := srvSet(a.services, func(target string) []netip.Addr { return addrs[target] }, l.policy)
 	unknown, problem := l.cache.problem(targets)
 	f := lookupResult{
