@@ -43,7 +43,7 @@ const (
 // ResolverOptions configures a Resolver. Fields that are zero have their default.
 type ResolverOptions struct {
 	// Nameservers are given as ip or ip:port. If there are none, those in ResolvConf are used, which is read again when it
-	// changes.
+	// changes. Nameservers are equals, of which the fastest is preferred; those in ResolvConf are queried in order.
 	Nameservers []string
 	ResolvConf  string // default /etc/resolv.conf
 
@@ -107,6 +107,7 @@ type Resolver struct {
 	queries  *queryGroup
 	private  bool // see allowsLoopback
 	hasRoute func(netip.Addr) bool
+	origins  origins
 
 	mu      sync.Mutex
 	conf    *resolvConf   // nil if it is not needed
@@ -286,7 +287,14 @@ func (r *Resolver) ask(ctx context.Context, q question, how lookupOptions) (answ
 	ttl, seen := maxTime, []string{q.name}
 	for range maxAliases {
 		a, err := r.queries.do(ctx, queryKey{q, how}, func(ctx context.Context) (answer, error) {
-			return r.race(ctx, q, how)
+			servers, err := r.current(time.Now())
+			if err != nil {
+				return answer{}, err
+			}
+			if len(r.options.Nameservers) == 0 && len(servers) > 1 {
+				return askInOrder(ctx, r, servers, q, how)
+			}
+			return r.race(ctx, servers, q, how)
 		})
 		if err != nil {
 			return answer{}, err
@@ -308,11 +316,7 @@ func (r *Resolver) ask(ctx context.Context, q question, how lookupOptions) (answ
 const maxQueries = 12
 
 // race queries the preferred server, and further ones after a delay or a failure. The first answer is used.
-func (r *Resolver) race(ctx context.Context, q question, how lookupOptions) (answer, error) {
-	servers, err := r.current(time.Now())
-	if err != nil {
-		return answer{}, err
-	}
+func (r *Resolver) race(ctx context.Context, servers []*nameserver, q question, how lookupOptions) (answer, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	try, attempts := r.try, r.options.Attempts
