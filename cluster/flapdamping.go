@@ -11,6 +11,9 @@ import (
 // default options and another usable backend, the state changes at most 10 times a minute.
 func (c DecisionInput) hold(state State, cause Cause, o Options, now time.Time) Decision {
 	last := c.Last
+	if last.State == Down && c.Pool.failedTogether() {
+		last.Falls, last.Until = 0, time.Time{}
+	}
 	if last.State == Down && state == Up && now.Before(last.Until) && c.Pool.Usable > 0 {
 		state, cause = Down, FlapDamped
 	}
@@ -20,7 +23,7 @@ func (c DecisionInput) hold(state State, cause Cause, o Options, now time.Time) 
 	}
 	next.Since = now
 	if state == Down {
-		if last.State == Up && now.Sub(last.Since) >= o.Calm {
+		if c.Burst || (last.State == Up && now.Sub(last.Since) >= o.Calm) {
 			next.Falls = 0
 		}
 		next.Falls++
@@ -28,6 +31,10 @@ func (c DecisionInput) hold(state State, cause Cause, o Options, now time.Time) 
 	}
 	return next
 }
+
+// failedTogether reports whether all of several backends are out, so that the network is the likely cause. Damping
+// would then send all traffic to the first backend that returns.
+func (p Pool) failedTogether() bool { return p.Total > 1 && p.Usable == 0 }
 
 // hold returns for how long a backend stays down after its nth failure.
 func (o Options) hold(falls int) time.Duration {
