@@ -138,7 +138,7 @@ func New(o Options) *Server {
 	s.endpoint = endpoint.New(loop, s.adminOptions)
 	s.haproxy = haproxy.New(haproxy.API{
 		State: s.StateOf, Override: s.operator.Override, Close: s.account.CloseConnections, View: s.topology.View,
-		Phase: loop.Phase,
+		Phase: loop.Phase, Overrides: s.operator.Overrides,
 	})
 	s.stop = shutdown.New(loop, s.topology, s.kernel, s.announce, s.endpoint, s.systemd)
 	s.upgrade = upgrade.New(upgrade.Options{

@@ -98,6 +98,28 @@ func TestAnsibleModule(t *testing.T) {
 	wantParts(t, s.Log(), "admin command", "disable server db/a", "uid 0")
 }
 
+func TestHAProxyDrainKeepsStickyClients(t *testing.T) {
+	t.Parallel()
+	socket, db := t.TempDir()+"/admin", weirtest.FreeAddr(t)
+	w := weirtest.WeirToUpgrade(t, fmt.Sprintf(`
+admin: { address: %q, haproxySockets: [ { path: %s, level: admin } ] }
+stickTables: { clients: {} }
+listen:
+  db: { address: %q, strategy: first, stickTable: clients, servers: [ { name: a, address: %q }, { name: b, address: %q } ] }
+`, weirtest.FreeAddr(t), socket, db, weirtest.Serve(t, weirtest.Who("a")).Addr, weirtest.Serve(t, weirtest.Who("b")).Addr))
+	w.Generation()
+	wantGreeting(t, dial(t, db), "a")
+	for _, step := range []struct{ commands, status, server string }{
+		{"set weight db/a 7; set server db/a state drain; set server db/a state drain", "DRAIN,0", "a"},
+		{"set server db/a state ready", "UP,7", "a"},
+		{"disable server db/a; set server db/a state drain", "DRAIN,0", "a"},
+		{"disable server db/a", "MAINT,7", "b"},
+	} {
+		wantParts(t, socketCommand(socket, step.commands+"; show stat"), step.status)
+		wantGreeting(t, dial(t, db), step.server)
+	}
+}
+
 func TestHAProxyExporter(t *testing.T) {
 	t.Parallel()
 	s := newToolsSite(t)

@@ -18,11 +18,12 @@ import (
 
 // API is what an Adapter needs of the server. The functions may block, and must be safe for concurrent use.
 type API struct {
-	State    func(admin.Part) *admin.State
-	Override func(context.Context, admin.Order) (admin.Ordered, error)
-	Close    func(admin.CloseConnections) (int, error)
-	View     func() *topology.View
-	Phase    func() control.Phase
+	State     func(admin.Part) *admin.State
+	Override  func(context.Context, admin.Order) (admin.Ordered, error)
+	Overrides func() []admin.StandingOrder
+	Close     func(admin.CloseConnections) (int, error)
+	View      func() *topology.View
+	Phase     func() control.Phase
 }
 
 // Adapter presents the server in HAProxy's terms. It is safe for concurrent use.

@@ -31,6 +31,7 @@ func runCommands(level, input string) (response, changed string) {
 			changed += o.Backend
 			return admin.Ordered{}, nil
 		},
+		Overrides: func() []admin.StandingOrder { return nil },
 		Close: func(c admin.CloseConnections) (int, error) {
 			changed += c.Backend
 			return 0, nil

@@ -1,6 +1,7 @@
 package haproxy
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -42,7 +43,7 @@ func (s *session) override(target *server, o admin.Order) error {
 	var result error = errNoServer
 	for _, b := range target.addresses {
 		o.Service, o.Protocol = b.Service, b.Protocol
-		o.Backend, o.By = b.Address, operatorName
+		o.Backend, o.By = b.Address, cmp.Or(o.By, operatorName)
 		switch _, err := s.api.Override(s.ctx, o); {
 		case err == nil:
 			result = nil
@@ -72,7 +73,7 @@ func setState(state string) func(*session, []string) error {
 		if state == "drain" && s.switchEndsSessions(target) {
 			return errActiveServer
 		}
-		if err := s.override(target, admin.Order{Drain: new(state != "ready")}); err != nil {
+		if err := s.applyState(target, state); err != nil {
 			return err
 		}
 		s.setMaintenance(target.path, state == "maint")
@@ -107,7 +108,11 @@ func (s *session) setWeight(target *server, args []string) error {
 	if weight == 0 && s.switchEndsSessions(target) {
 		return errActiveServer
 	}
-	if weight == configured {
+	return s.overrideWeight(target, weight)
+}
+
+func (s *session) overrideWeight(target *server, weight int) error {
+	if weight == configuredWeight(s.api.View(), target.addresses[0]) {
 		return s.override(target, admin.Order{ResetWeight: true})
 	}
 	return s.override(target, admin.Order{Weight: &weight})
