@@ -66,6 +66,25 @@ func TestKeepalivedScript(t *testing.T) {
 	})
 }
 
+func TestKeepalivedScriptThatUsesProxy(t *testing.T) {
+	scripts := map[string]string{"/etc/a.sh": "#!/bin/sh\npidof haproxy\n", "/etc/b.sh": "# not HAProxy\npidof mysqld\n"}
+	read := func(t *migrate.Translation) error {
+		readInput := t.Host.ReadFile
+		t.Host.ReadFile = func(name string) ([]byte, error) {
+			if script, ok := scripts[name]; ok {
+				return []byte(script), nil
+			}
+			return readInput(name)
+		}
+		return readKeepalived(t)
+	}
+	checkExamples(t, read, instance+"track_script { s } } | vrrp_script s { script %s | }", []example{
+		{"/etc/a.sh", "[/etc/a.sh]", "lost script"},
+		{`"/bin/sh /etc/a.sh"`, "/etc/a.sh]", "lost script"},
+		{"/etc/b.sh", "[/etc/b.sh]", ""},
+	})
+}
+
 func TestKeepalivedVirtualServer(t *testing.T) {
 	checkExamples(t, readKeepalived, "virtual_server 192.0.2.10 80 { real_server 10.0.0.1 81 { %s | }", []example{
 		{"} lb_algo wlc", "strategy: leastconn", ""},

@@ -108,6 +108,31 @@ func (c *converter) watchesProxy(subject migrate.Directive) bool {
 	return c.controlsProxy(subject.Text()) || c.namesProxy(filepath.Base(migrate.Arg(words, 0)))
 }
 
+// reportProxyInScript reports a condition whose script uses the replaced proxy, for example its process or its socket.
+// The condition stays, because the script may test other things too.
+func (c *converter) reportProxyInScript(at migrate.Position, condition *migrate.Map) {
+	command, _ := condition.Get("command").([]string)
+	if migrate.IsOneOf(filepath.Base(migrate.Arg(command, 0)), "sh bash python python3 perl") {
+		command = command[1:]
+	}
+	file := migrate.Arg(command, 0)
+	if c.options.Replaced == "" || !filepath.IsAbs(file) {
+		return
+	}
+	content, _ := c.t.Host.ReadFile(file) // the script may be on another host
+	script := string(content)
+	if strings.Contains(script, "\x00") || !c.t.Spend(len(script)) { // only text can be searched
+		return
+	}
+	for line := range strings.Lines(script) {
+		if c.namesProxy(line) && !strings.HasPrefix(strings.TrimSpace(line), "#") {
+			c.t.Report(migrate.Lost, at, "%s refers to %[2]s, and may keep the address off all nodes once %[2]s has "+
+				"stopped: change the script, or remove the condition", file, c.options.Replaced)
+			return
+		}
+	}
+}
+
 func (c *converter) namesProxy(text string) bool {
 	return c.options.Replaced != "" && strings.Contains(strings.ToLower(text), c.options.Replaced)
 }

@@ -119,6 +119,7 @@ func (c *converter) probe(subject migrate.Directive, definition migrate.Block) (
 		return nil, err
 	}
 	c.reportPrivileges(subject.Position, condition)
+	c.reportProxyInScript(subject.Position, condition)
 	for _, proxy := range []string{"haproxy", "nginx"} {
 		if strings.Contains(subject.Text(), proxy) {
 			c.t.Report(migrate.Note, subject.Position, "remove this condition if weir also replaces %s", proxy)
