@@ -177,7 +177,7 @@ func (a *attempt) upstreamClosed(err error) {
 	now := time.Now()
 	l := a.conn
 	unserved := l.Unserved() && x.Replayable(math.MaxInt64)
-	if !a.responded && !a.replayed && (unserved || (a.reused && x.request.canResend())) {
+	if !a.responded && !a.replayed && (unserved || (a.reused && a.mayReplay())) {
 		multiplexed := l.H2Stream != nil
 		a.conn, a.replayed = nil, true
 		l.Close()
@@ -197,6 +197,15 @@ func (a *attempt) upstreamClosed(err error) {
 		return
 	}
 	a.fail(502, accesslog.Backend, accesslog.BackendAbort)
+}
+
+// mayReplay reports whether a request may be sent again if a reused connection closes. The backend may have executed it.
+func (a *attempt) mayReplay() bool {
+	switch string(a.x.request.head.Method()) {
+	case "PUT", "DELETE":
+		return a.mayMove()
+	}
+	return a.x.request.canResend()
 }
 
 // mayMove reports whether a request that its backend has received may go to another backend.

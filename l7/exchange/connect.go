@@ -175,10 +175,11 @@ func countHop(h *head.Head) bool {
 // getConn gets an idle connection to the backend, or dials one.
 func (a *attempt) getConn() {
 	req, t := &a.x.request, a.lb.Transport
-	if a.x.client.Count == 1 && !req.canResend() { // the client would not repeat its first request either
+	once := !a.mayReplay()
+	if once && a.x.client.Count == 1 { // the client would not repeat its first request either
 		a.x.worker.CloseIfStale(a.Backend, time.Now())
 	}
-	if l := a.x.worker.GetIdle(a, a.Backend, t, !req.canResend(), req.needsDedicatedConn(t)); l != nil {
+	if l := a.x.worker.GetIdle(a, a.Backend, t, once, req.needsDedicatedConn(t)); l != nil {
 		a.conn, a.reused = l, l.Served > 0
 		a.x.send()
 		return

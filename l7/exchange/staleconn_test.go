@@ -13,6 +13,7 @@ import (
 
 	. "github.com/weirlb/weir/l7/internal/l7test"
 	"github.com/weirlb/weir/l7/internal/upstreamconn"
+	"github.com/weirlb/weir/upstream"
 )
 
 // oneRequestServer responds to the first request of each connection, and closes the connection at the next byte. The
@@ -66,6 +67,19 @@ func TestConnectionWithoutReuseIsResetOnlyAfterGet(t *testing.T) {
 			}
 			if got := <-ends; !errors.Is(got, want) {
 				t.Errorf("%s, %s: the server has read %v, want %v", version, method, got, want)
+			}
+		}
+	})
+}
+
+func TestNoResendReplaysOnlySafeMethods(t *testing.T) {
+	addr, _ := oneRequestServer(t)
+	pool := upstream.Options{Connect: upstream.ConnectOptions{Timeout: Patience, NoResend: true}}
+	b := NewTestServer(t, Setup{Backends: []netip.AddrPort{addr}, Pool: pool, loops: 1})
+	Clients(t, func(t testing.TB, version string, client *http.Client) {
+		for _, step := range [][2]string{{"GET", "200"}, {"GET", "200"}, {"DELETE", "502"}} {
+			if got := Ask(t, client, step[0], "http://"+b.Addr, "")[:3]; got != step[1] {
+				t.Errorf("%s, %s: got %s, want %s", version, step[0], got, step[1])
 			}
 		}
 	})
