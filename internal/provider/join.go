@@ -68,18 +68,25 @@ func groupBy[T any](all []T, key func(T) string) (groups [][]T) {
 // balancer returns the load balancer of used, with the distinct servers of all definitions that have its scheme.
 func balancer(used *definition, all []*definition) dynamic.Service {
 	b := &dynamic.LoadBalancer{Extra: dynamic.AsTree(used.value)}
-	byAddress := make(map[string]*dynamic.Server)
+	byAddress := make(map[string]dynamic.Server)
 	anyReady := slices.ContainsFunc(all, func(d *definition) bool { return d.server != nil && d.object.Ready })
 	for _, d := range all {
-		if anyReady && !d.object.Ready {
+		if d.server == nil {
 			continue
 		}
-		if s := d.server; s != nil && (s.URL == "" || strings.HasPrefix(s.URL, b.Extra.Text("scheme")+"://")) {
+		s := *d.server
+		if anyReady && !d.object.Ready {
+			if b.Extra.GetFold("sticky") == nil {
+				continue
+			}
+			s.Weight = new(0) // a paused object keeps its sticky clients
+		}
+		if s.URL == "" || strings.HasPrefix(s.URL, b.Extra.Text("scheme")+"://") {
 			byAddress[s.URL+";"+s.Address] = s
 		}
 	}
 	for _, address := range slices.Sorted(maps.Keys(byAddress)) {
-		b.Servers = append(b.Servers, *byAddress[address])
+		b.Servers = append(b.Servers, byAddress[address])
 	}
 	return dynamic.Service{LoadBalancer: b}
 }

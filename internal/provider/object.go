@@ -29,7 +29,7 @@ type Object struct {
 }
 
 // Paused is the value of Object.Waiting for an object whose kernel queues requests until it continues. Such an object
-// remains a server if its service has no other.
+// remains a server for its sticky clients, or if its service has no other.
 const Paused = "it is paused"
 
 // ByName orders objects by name.

@@ -214,3 +214,15 @@ func TestPausedContainerIsLastResort(t *testing.T) {
 		}
 	}
 }
+
+func TestPausedContainerKeepsStickyClients(t *testing.T) {
+	const labels = "http.routers.a.rule=x; http.services.a.loadbalancer.server.port=80; " +
+		"http.services.a.loadbalancer.sticky.cookie=true"
+	paused := container(1, labels)
+	paused.Ready, paused.Waiting = false, Paused
+	objects := []Object{paused, container(2, labels)}
+	items, _ := Join(objects, options())
+	if got := routes(objects)[0]; got != "x [] [1 2]" || strings.Count(fmt.Sprint(items), "weight:0") != 1 {
+		t.Errorf("got %s and %v, want both servers, one of them with weight 0", got, items)
+	}
+}
