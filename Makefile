@@ -62,7 +62,7 @@ TEST_TAGS   := system,dist,scale,mysql,switchover,vm
 STATICCHECK := go tool -modfile=tools/go.mod staticcheck
 
 .DEFAULT_GOAL := build
-.PHONY: build slim dist release image demo dashboard deps test test-long race test-system test-tier test-vm soak dist-test mysql-test conformance lint fuzz clean help
+.PHONY: build slim dist release image demo dashboard deps test test-long race test-system test-tier test-growth test-vm soak dist-test mysql-test conformance lint fuzz clean help
 .PHONY: bench bench-faults bench-forwarding bench-wan bench-quick docs-performance bench-cluster bench-switchover microbench bench-compare
 
 build: ## write bin/weir
@@ -129,13 +129,16 @@ endif
 test-tier: deps ## check the guarantees of a highly available tier under random faults; needs root
 	$(GOTEST) -tags system -run '^TestTier$$' $(TESTFLAGS) ./internal/test/clustertest
 
+test-growth: deps ## run one tier for an hour, and check that its use of resources does not grow; needs root
+	$(GOTEST) -timeout 2h -v -tags system,scale -run '^TestTierDoesNotGrow$$' $(TESTFLAGS) ./internal/test/clustertest
+
 test-vm: ## test the Debian package and the nftables rules on three kernels, and the arm64 binary; needs root
 	./scripts/test-deps.sh vm
 	$(GOTEST) -timeout 4h -v -tags system,vm $(TESTFLAGS) ./internal/test/vm
 
-soak: deps ## run test-long, test-system and test-tier with a new seed or WEIR_SEED, all sizes and exact durations
+soak: deps ## run test-long, test-system, test-tier and test-growth with a new seed or WEIR_SEED, all sizes and exact durations
 	seed=$${WEIR_SEED:-$$(od -An -N4 -tu4 /dev/urandom | tr -d ' ')} && echo "WEIR_SEED=$$seed" && \
-	WEIR_SEED=$$seed WEIR_SOAK=1 $(MAKE) --keep-going test-long test-system test-tier TEST_TIMEOUT=3h
+	WEIR_SEED=$$seed WEIR_SOAK=1 $(MAKE) --keep-going test-long test-system test-tier test-growth TEST_TIMEOUT=3h
 
 dist-test: deps ## test the release further: rpm, many containers, a minimal Debian, reproducible builds
 	./scripts/container-deps.sh

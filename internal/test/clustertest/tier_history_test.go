@@ -68,6 +68,7 @@ const (
 	keepWindow      windowKind = "earlier events excuse no lost session"
 	moveWindow      windowKind = "the address may move"
 	splitWindow     windowKind = "the address may have two owners"
+	dropWindow      windowKind = "a node may drop datagrams"
 	forbiddenWindow windowKind = "no requests allowed"
 )
 

@@ -105,14 +105,17 @@ func sendClientHello(name string) func(*session) error {
 
 var offloadedSome = regexp.MustCompile(`\nweir_offload_connections_total [1-9]`)
 
-func hasOffloaded(n *node) bool {
+func hasOffloaded(n *node) bool { return offloadedSome.Match(n.metrics()) }
+
+// metrics returns the node's metrics as text, or nil if it does not respond.
+func (n *node) metrics() []byte {
 	dial := func(context.Context, string, string) (net.Conn, error) { return net.Dial("unix", n.socket()) }
 	client := http.Client{Timeout: soon, Transport: &http.Transport{DisableKeepAlives: true, DialContext: dial}}
 	resp, err := client.Get("http://localhost/metrics")
 	if err != nil {
-		return false
+		return nil
 	}
 	defer resp.Body.Close()
 	text, _ := io.ReadAll(resp.Body)
-	return offloadedSome.Match(text)
+	return text
 }

@@ -104,6 +104,9 @@ func (c *tier) runStep(s *step) {
 		name += " + " + s.events[1].name
 	}
 	c.note("STEP %s", name)
+	if slices.ContainsFunc(s.events, interruptsNode) {
+		c.open(window{kind: dropWindow, node: s.victim.name})
+	}
 	var all sync.WaitGroup
 	for i, e := range s.events {
 		all.Go(func() {

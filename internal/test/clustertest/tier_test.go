@@ -53,10 +53,7 @@ func TestTier(t *testing.T) {
 			t.Fatalf("WEIR_TIER_LIST must be numbers separated by commas: %v", err)
 		}
 	}
-	binary := os.Getenv("WEIR_TIER_BINARY")
-	if binary == "" {
-		binary = weirtest.Binary(t)
-	}
+	binary := tierBinary(t)
 	slots := make(chan struct{}, numberIn(t, "WEIR_TIER_PARALLEL", tiersAtOnce))
 	var all sync.WaitGroup
 	for _, seed := range seeds {
@@ -67,6 +64,13 @@ func TestTier(t *testing.T) {
 		})
 	}
 	all.Wait()
+}
+
+func tierBinary(t *testing.T) string {
+	if binary := os.Getenv("WEIR_TIER_BINARY"); binary != "" {
+		return binary
+	}
+	return weirtest.Binary(t)
 }
 
 func numberIn(t *testing.T, variable string, byDefault int) int {
@@ -106,14 +110,18 @@ type tier struct {
 // largeTier lets a tier with hundreds of addresses run alone. Its nodes need most of two cores for their heartbeats.
 var largeTier sync.RWMutex
 
-func runTier(t *testing.T, binary string, seed uint64) {
-	r := rand.New(rand.NewPCG(seed, 0))
+func newTier(t *testing.T, binary string, s setup) *tier {
 	dir, err := os.MkdirTemp("", "weir-tier-") // t.TempDir is too long for Unix sockets
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
-	c := &tier{T: t, setup: drawSetup(seed, r), history: newHistory(), binary: binary, dir: dir, lastVersion: 1, versions: []int{1}}
+	return &tier{T: t, setup: s, history: newHistory(), binary: binary, dir: dir, lastVersion: 1, versions: []int{1}}
+}
+
+func runTier(t *testing.T, binary string, seed uint64) {
+	r := rand.New(rand.NewPCG(seed, 0))
+	c := newTier(t, binary, drawSetup(seed, r))
 	if !c.readme {
 		c.drawFeatures(seed)
 	}
@@ -124,13 +132,28 @@ func runTier(t *testing.T, binary string, seed uint64) {
 		largeTier.RLock()
 		t.Cleanup(largeTier.RUnlock)
 	}
+	c.operate(fmt.Sprint("WEIR_TIER_LIST=", seed), func() {
+		for _, draw := range c.steps(seed, r) {
+			if !c.recoversFrom(draw()) {
+				return
+			}
+		}
+		if c.size > 1 {
+			c.killWhenVouched(rand.New(rand.NewPCG(seed, 2)))
+		}
+	})
+}
+
+// operate starts the tier and its clients, calls runSteps, and checks the history. repeat is the variable that repeats
+// the run.
+func (c *tier) operate(repeat string, runSteps func()) {
 	c.harmlessStall = c.toleratedStall()
 	c.buildSite()
 	c.startServers()
 	c.features.start()
 	c.startDiscovery()
 	c.startNodes()
-	defer c.report(seed)
+	defer c.report(repeat)
 	defer c.watchStalls()()
 	if !c.settle() {
 		return
@@ -144,26 +167,23 @@ func runTier(t *testing.T, binary string, seed uint64) {
 	defer c.waiters.close()
 	c.openWaiters()
 	time.Sleep(time.Second)
-	for _, draw := range c.steps(seed, r) {
-		s := draw()
-		c.ringBroken.Store(s.breaksRing())
-		c.withWaiters(s, func() { c.runStep(s) })
-		if !c.settle() {
-			return
-		}
-		end := time.Now().Add(slack + time.Second) // requests after the last window show that the tier has recovered
-		for _, s := range c.services() {
-			c.expect(reactionTimeout, c.serves(s))
-		}
-		c.expect(reactionTimeout, c.listsNothing(errorRates...))
-		time.Sleep(time.Until(end))
-		if !c.checkWaiters() {
-			return
-		}
+	runSteps()
+}
+
+// recoversFrom runs a step, and reports whether the tier is ready for the next step.
+func (c *tier) recoversFrom(s *step) bool {
+	c.ringBroken.Store(s.breaksRing())
+	c.withWaiters(s, func() { c.runStep(s) })
+	if !c.settle() {
+		return false
 	}
-	if c.size > 1 {
-		c.killWhenVouched(rand.New(rand.NewPCG(seed, 2)))
+	end := time.Now().Add(slack + time.Second) // requests after the last window show that the tier has recovered
+	for _, s := range c.services() {
+		c.expect(reactionTimeout, c.serves(s))
 	}
+	c.expect(reactionTimeout, c.listsNothing(errorRates...))
+	time.Sleep(time.Until(end))
+	return c.checkWaiters()
 }
 
 // steps returns a function for each step. It draws the step when that is due, because the possible events change.
@@ -188,7 +208,7 @@ func (c *tier) services() []*service {
 }
 
 // report fails the test if the history has a violation, and then prints the timeline.
-func (c *tier) report(seed uint64) {
+func (c *tier) report(repeat string) {
 	c.checkPanics()
 	c.features.check()
 	checkUDPSessions(c)
@@ -197,5 +217,5 @@ func (c *tier) report(seed uint64) {
 		c.Logf("%v: %s", c.setup, c.summary())
 		return
 	}
-	c.Errorf("%v\nrepeat with WEIR_TIER_LIST=%d\n%s", c.setup, seed, c.timeline(violations, c.logs()))
+	c.Errorf("%v\nrepeat with %s\n%s", c.setup, repeat, c.timeline(violations, c.logs()))
 }

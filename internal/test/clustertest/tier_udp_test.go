@@ -11,7 +11,7 @@ import (
 const udpSessions = "UDP sessions"
 
 // checkUDPSessions checks what happens to relayed flows when the virtual IP moves. It also allows the datagrams to be
-// lost that a former owner receives while its connections may end.
+// lost that a former owner receives while its connections may end, or while its links drop frames.
 func checkUDPSessions(c *tier) {
 	if !c.udp || c.bgp || c.inKernel() {
 		return
@@ -34,7 +34,7 @@ func checkUDPSessions(c *tier) {
 			opened, known := first[a.client]
 			if a.err != nil {
 				onFormerOwner := func(o attempt) bool {
-					return o.source == opened.source && c.movedBetween(o.start, a.end) && c.flowMayEnd(o, a)
+					return o.source == opened.source && c.movedBetween(o.start, a.end) && (c.flowMayEnd(o, a) || c.flowInterrupted(o, a))
 				}
 				if c.handsOn() && slices.ContainsFunc(openings[a.client], onFormerOwner) {
 					c.windows = append(c.windows, &window{kind: outageWindow, service: c.echo, from: a.start, to: a.start})
@@ -74,4 +74,16 @@ func (h *history) movedBetween(from, to time.Time) bool {
 func (h *history) flowMayEnd(opened, last attempt) bool {
 	return slices.ContainsFunc(h.windows, func(w *window) bool { return h.excuses(w, loss{opened, last}) }) ||
 		h.movedBetween(opened.start, opened.end.Add(slack))
+}
+
+func interruptsNode(e *event) bool {
+	return e.class == nodeFault && (slices.Contains(briefFaults, e) || e.name == "link flap")
+}
+
+// flowInterrupted reports whether the node on which a flow began had a brief fault during a request.
+func (h *history) flowInterrupted(opened, request attempt) bool {
+	return slices.ContainsFunc(h.windows, func(w *window) bool {
+		hasFlow := func(t *tenure) bool { return t.node == w.node && t.from.Before(opened.end) && t.to.After(opened.start) }
+		return w.kind == dropWindow && w.covers(nil, request.start, request.end) && slices.ContainsFunc(h.tenures, hasFlow)
+	})
 }

@@ -1,0 +1,90 @@
+//go:build system && scale && !race
+
+package clustertest
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/weirlb/weir/internal/test/random"
+)
+
+// TestTierDoesNotGrow runs one tier for an hour, or for WEIR_TIER_MINUTES, and measures its resources after each step.
+func TestTierDoesNotGrow(t *testing.T) {
+	duration := time.Duration(numberIn(t, "WEIR_TIER_MINUTES", 60)) * time.Minute
+	seed := random.Seed(t)
+	r := rand.New(rand.NewPCG(seed, 0))
+	c := newTier(t, tierBinary(t), setup{
+		size: 3, clustered: true, forwarding: "relay", source: "dns", strategy: "maglev", database: "standIn",
+		udp: true, witness: true, firewall: "allows", featureNames: []string{"takeover"},
+	})
+	c.features = features{drawKeepConnections(c, r)}
+	c.operate(fmt.Sprint("WEIR_SEED=", seed), func() {
+		oldest := c.nodes[0].pid()
+		series := make(map[string][]int)
+		for start := time.Now(); time.Since(start) < duration; {
+			s := drawAgingStep(c, r)
+			if !c.recoversFrom(s) {
+				return
+			}
+			c.waiters.close() // their number depends on the step
+			time.Sleep(slack)
+			for _, n := range c.nodes {
+				used := resourcesOf(n)
+				t.Logf("%v, %s after %s: %v", time.Since(start).Round(time.Second), n.name, s.events[0].name, used)
+				for resource, amount := range used {
+					key := resource + " of " + n.name
+					series[key] = append(series[key], amount)
+				}
+			}
+		}
+		if c.nodes[0].pid() != oldest {
+			t.Error("an event has replaced the first node's process: add the event to restartingEvents")
+		}
+		checkGrowth(t, series)
+	})
+}
+
+var restartingEvents = []string{
+	"kill", "crash with a quick restart", "restart", "restart with an empty disk", "restart without discovery", "power failure",
+}
+
+// drawAgingStep draws a step that hides no leak. The first node keeps its process, the second node may be upgraded, and
+// only the third node may restart.
+func drawAgingStep(c *tier, r *rand.Rand) *step {
+	for {
+		s := c.drawStep(r)
+		if r.IntN(4) == 0 {
+			s = c.drawBriefStep(r)
+		}
+		hidesLeak := func(e *event) bool {
+			return e.name == "upgrade of all nodes" || (e.name == "upgrade" && s.admin == c.nodes[0]) ||
+				(slices.Contains(restartingEvents, e.name) && s.victim != c.nodes[2])
+		}
+		if !slices.ContainsFunc(s.events, hidesLeak) {
+			return s
+		}
+	}
+}
+
+// checkGrowth compares the minimum of each resource in the second and in the last quarter of the steps. Traffic raises
+// single samples, but only a leak raises the minimum. Caches fill during the first quarter.
+func checkGrowth(t *testing.T, series map[string][]int) {
+	for _, name := range slices.Sorted(maps.Keys(series)) {
+		samples := series[name]
+		quarter := len(samples) / 4
+		if quarter == 0 {
+			t.Fatalf("%d steps are too few: raise WEIR_TIER_MINUTES", len(samples))
+		}
+		early := slices.Min(samples[quarter : 2*quarter])
+		late := slices.Min(samples[3*quarter:])
+		t.Logf("%s: %d, then %d", name, early, late)
+		if limit := early + early/10 + 2; late > limit {
+			t.Errorf("%s: grew from %d to %d, want at most %d", name, early, late, limit)
+		}
+	}
+}
