@@ -70,6 +70,9 @@ func (l *HTTPLoadBalancer) check(c *checker, at string) {
 		l.Servers = slices.Delete(l.Servers, i, i+1)
 	}
 	l.Sticky.check(c, at+".sticky")
+	if l.Sticky != nil && c.cfg.likeTraefik() && !c.cfg.Written(at+".passiveHealthCheck") {
+		l.PassiveHealthCheck.MaxFailedAttempts = 0 // an ejection would move all clients of a server permanently
+	}
 	if l.HealthCheck != nil {
 		l.HealthCheck.check(c, at+".healthCheck", "HTTP")
 	}
@@ -211,7 +214,7 @@ type Cookie struct {
 	SameSite string `yaml:"sameSite" enum:"none|lax|strict" provider:"yes" doc:"SameSite attribute of the cookie. Default: the attribute is omitted."`
 	MaxAge   int    `yaml:"maxAge" min:"0" provider:"yes" doc:"Lifetime of the cookie in seconds. 0 means until the browser is closed."`
 	Path     string `yaml:"path" secret:"no" provider:"yes" doc:"Path attribute of the cookie."`
-	KeyFile  string `yaml:"keyFile" secret:"no" provider:"no" doc:"File with the key that signs the cookie, at least 16 bytes long. Use the same key on all nodes, so that a client keeps its server on every node. Without a key, cookies are valid until weir restarts."`
+	KeyFile  string `yaml:"keyFile" secret:"no" provider:"no" doc:"File with the key that signs the cookie, at least 16 bytes long. Use the same key on all nodes, so that a client keeps its server on every node. Without a key, each node stores its own."`
 	Domain   string `yaml:"domain" secret:"no" provider:"yes" doc:"Domain attribute of the cookie. Default: the host of the request."`
 
 	SecureOverHTTPS bool   `yaml:"secureOverHTTPS" provider:"yes" doc:"Sets the Secure attribute if the client uses HTTPS."`

@@ -52,6 +52,8 @@ func (lb *LoadBalancer) choose(x *Exchange) selection {
 		if b := lb.Pool.Find(id); b != nil && keeps(b) {
 			c.session, c.offer = b, sound
 		}
+	} else if b := lb.Sticky.findHashed(x, lb); b != nil {
+		c.session, c.offer = b, sound
 	}
 	return c
 }

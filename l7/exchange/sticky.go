@@ -36,6 +36,7 @@ type Sticky struct {
 	encoding   *base64.Encoding
 	signers    []signer // one for each loop
 	plain      *PlainCookie
+	hashed     bool // see Cookie.AcceptHashes
 }
 
 // signer makes and checks tags without an allocation.
@@ -77,6 +78,7 @@ func (s *Server) NewSticky(service string, key []byte, c Cookie) (*Sticky, error
 	t := &Sticky{
 		name: c.Name, attributes: attributes, encoding: base64.RawURLEncoding.Strict(),
 		signers: make([]signer, len(s.workers)), autoSecure: c.SecureOverHTTPS && !c.Secure, plain: c.Plain,
+		hashed: c.AcceptHashes,
 	}
 	for i := range t.signers {
 		t.signers[i].mac = hmac.New(sha256.New, k)
@@ -164,6 +166,7 @@ type Cookie struct {
 	MaxAge   int    // seconds; 0 = a session cookie, negative = delete it
 
 	SecureOverHTTPS bool // Secure if the client uses HTTPS
+	AcceptHashes    bool // also accept Traefik's values, which are not signed
 
 	Plain *PlainCookie // nil = signed IDs
 }

@@ -230,7 +230,7 @@ func TestNewSticky(t *testing.T) {
 		err        error
 	}{
 		{"everything", "; Path=/a; Domain=shop.test; Max-Age=60; HttpOnly; Secure; SameSite=Lax", stickyKey,
-			Cookie{"n", "/a", "shop.test", true, true, "lax", 60, false, nil}, nil},
+			Cookie{"n", "/a", "shop.test", true, true, "lax", 60, false, false, nil}, nil},
 		{"nothing", "; Path=/", stickyKey, Cookie{}, nil},
 		{"to be forgotten", "; Path=/; Max-Age=0; SameSite=None", stickyKey, Cookie{MaxAge: -1, SameSite: "None"}, nil},
 		{"short key", "", stickyKey[1:], Cookie{}, ErrStickyKey},

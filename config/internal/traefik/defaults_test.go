@@ -196,3 +196,16 @@ http: { services: { s: { loadBalancer: { healthCheck: { `+check+` }, servers: [ 
 		}
 	}
 }
+
+func TestStickyServiceEjectsOnlyOnRequest(t *testing.T) {
+	const sticky = "sticky: { cookie: {} }, "
+	for keys, want := range map[string]int{"": 5, sticky: 0, sticky + "passiveHealthCheck: { failureWindow: 5s }, ": 1} {
+		cfg := mustParse(t, "x.yaml", `
+defaults: traefik
+http: { services: { s: { loadBalancer: { `+keys+`servers: [ { url: "http://10.0.0.1" } ] } } } }
+`)
+		if got := cfg.HTTP.Services["s"].LoadBalancer.PassiveHealthCheck.MaxFailedAttempts; got != want {
+			t.Errorf("%s: got maxFailedAttempts %d, want %d", keys, got, want)
+		}
+	}
+}

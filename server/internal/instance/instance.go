@@ -156,6 +156,7 @@ func (o Options) carryOver(from *directory, to Files) error {
 	records := cmp.Or(o.resolve(from.owner.Primaries), primaries.Path(nil, from.path))
 	err := errors.Join(
 		copyIfNewer(records, to.Primaries),
+		copyIfNewer(filepath.Join(from.path, topology.CookieKeyFile), filepath.Join(to.Dir, topology.CookieKeyFile)),
 		copyIfNewer(filepath.Join(from.path, topology.DNSResultsFile), filepath.Join(to.Dir, topology.DNSResultsFile)),
 	)
 	if o.sameNode(from.owner) && !o.NamedFile {

@@ -74,6 +74,8 @@ func (c *compiler) sticky(at string, s *config.Sticky) *Sticky {
 		p.Key = c.secretFile(at+".sticky.cookie.keyFile", k.KeyFile, exchange.MinStickyKey)
 	} else if k.Key != "" {
 		p.Key = []byte(k.Key)
+	} else {
+		p.Cookie.AcceptHashes = c.cfg.HasTraefikDefaults()
 	}
 	return p
 }

@@ -82,7 +82,7 @@ type Balancer struct {
 // Sticky configures the cookie for sticky sessions.
 type Sticky struct {
 	Cookie exchange.Cookie
-	Key    []byte // signs the cookie; nil means a random key per process
+	Key    []byte // signs the cookie; nil means the node's default key
 }
 
 // HTTPWeighted is a weighted HTTP service.

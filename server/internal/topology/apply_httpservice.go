@@ -80,7 +80,7 @@ func (a *applier) sticky(name string, p *plan.Sticky) (*exchange.Sticky, error) 
 	}
 	key := p.Key
 	if key == nil {
-		key = a.t.http.key
+		key = a.t.http.cookieKey.get(a.t.options.StateDir, p.Cookie.AcceptHashes, a.t.loop.Log)
 	}
 	return a.t.http.server.NewSticky(name, key, p.Cookie)
 }

@@ -62,7 +62,7 @@ type backendState struct {
 func (t *Topology) inheritedState() inheritedState {
 	state := inheritedState{
 		Overrides: t.overrides.All(), Holds: t.holdStates(), Primaries: t.primaries.Collect(time.Now()),
-		CookieKey: t.http.key, Tickets: t.tls.TicketKeys(), ResetKey: t.http3.resetKey[:],
+		CookieKey: t.http.cookieKey.bytes, Tickets: t.tls.TicketKeys(), ResetKey: t.http3.resetKey[:],
 	}
 	for p, s := range t.sources {
 		switch list := s.endpoints(); {
@@ -98,8 +98,8 @@ func (t *Topology) inheritedState() inheritedState {
 func (t *Topology) inherit(state inheritedState, now time.Time) {
 	t.overrides = cluster.NewOperatorOrders("", state.Overrides) // a cluster node replaces them when it joins
 	t.inherited.holds = state.Holds
-	if len(state.CookieKey) == len(t.http.key) {
-		t.http.key = state.CookieKey
+	if len(state.CookieKey) == cookieKeySize {
+		t.http.cookieKey.bytes = state.CookieKey
 	}
 	if len(state.Tickets) > 0 {
 		t.tls.InheritTicketKeys(state.Tickets)

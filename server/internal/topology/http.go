@@ -1,7 +1,6 @@
 package topology
 
 import (
-	"crypto/rand"
 	"sync/atomic"
 
 	"github.com/weirlb/weir/admin"
@@ -18,17 +17,14 @@ type httpTopology struct {
 	services    map[string]*exchange.Service
 	transports  map[string]*exchange.Transport // by service
 	routers     map[string]*exchange.Counters  // counters, kept when a router's rule or service changes
-	key         []byte                         // signs cookies that need not be valid after a restart
-	admin       *atomic.Pointer[admin.Server]  // for routers that expose the admin API
+	cookieKey   cookieKey
+	admin       *atomic.Pointer[admin.Server] // for routers that expose the admin API
 }
 
 func newHTTPTopology(server *exchange.Server, endpoint *atomic.Pointer[admin.Server]) httpTopology {
-	key := make([]byte, 32)
-	_, _ = rand.Read(key) // never fails
 	return httpTopology{
 		server:      server,
 		encoders:    middleware.NewEncoders(server.Loops()),
-		key:         key,
 		admin:       endpoint,
 		entrypoints: make(map[string]*exchange.Entrypoint),
 		middlewares: make(map[string]*exchange.Middleware),
