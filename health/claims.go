@@ -24,6 +24,11 @@ func (p *Peers) updateClaims(now time.Time) {
 			s.claims, s.since = claims, now
 			p.probeOthers(netip.AddrPort{}, now)
 		}
+		if !claims {
+			s.tenure = time.Time{}
+		} else if s.tenure.IsZero() {
+			s.tenure = now
+		}
 		if !claims && s.responds() && s.screening.verdict != eligibility.Pending {
 			s.absent = s.heard
 			s.wasReplica = s.eligible()

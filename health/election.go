@@ -141,6 +141,15 @@ func (s *peer) outranks(o *peer) bool {
 	return s.supersedes(o) && (s.feeds || !o.feeds || !s.farBehind(o))
 }
 
+func (s *peer) hasFewerGTIDs(o *peer) bool {
+	return s.transactions != 0 && s.transactions < o.transactions
+}
+
+// merelyStopped reports whether a claimant has only stopped replicating, and has no more transactions than the primary.
+func (s *peer) merelyStopped(primary *peer) bool {
+	return s.onlyStopped && s.transactions != 0 && s.transactions <= primary.transactions
+}
+
 // defend handles the other claimants while the primary claims the role.
 func (p *Peers) defend(current *peer, claimants []netip.AddrPort, now time.Time) {
 	for _, addr := range claimants {
@@ -148,7 +157,7 @@ func (p *Peers) defend(current *peer, claimants []netip.AddrPort, now time.Time)
 		case s == current || s.circular || p.record.fence(addr).Kind != Lifted:
 		case current.supersedes(s):
 			p.setRecord(p.record.withFence(addr, Replaced, s.lineage.claim(), now))
-		case current.since.After(s.absent):
+		case current.tenure.After(s.absent) && !s.merelyStopped(current):
 			p.contested = append(p.contested, addr)
 		case !current.heard.Before(s.since):
 			p.setRecord(p.record.withFence(addr, Rival, s.lineage.claim(), now))
@@ -218,6 +227,8 @@ func (p *Peers) objection(addr netip.AddrPort, now time.Time) string {
 		return "it was promoted with far older data while " + last + " was working and had a standby"
 	case kind == Replaced, r.Lineage.follows(s.lineage):
 		return "it was replaced by " + last + ", which was promoted later"
+	case demoted && !current.replicates && (kind == Rival || s.onlyStopped) && s.hasFewerGTIDs(current):
+		return "it lacks transactions that " + last + " has"
 	case kind == Rival && demoted && !s.promoted.IsZero() && now.Sub(s.promoted) < switchoverWindow:
 		return ""
 	case kind == Rival && (listed || s.wasReplica): // otherwise the service has moved to a new address

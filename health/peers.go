@@ -69,14 +69,16 @@ type peer struct {
 	lockout   lockout
 	absence   absence
 
-	claims     bool      // it claims to be the primary
-	since      time.Time // since when it has done so without interruption
-	absent     time.Time // start of the last probe that found it a replica, or gone
-	promoted   time.Time // when it was seen to change from replica to primary without a restart; zero = it was not
-	wasReplica bool
-	circular   bool          // it takes part in circular replication
-	linked     time.Time     // when it was last connected to its source
-	behind     time.Duration // as last computed
+	claims      bool      // it claims to be the primary
+	since       time.Time // since when it has done so without interruption
+	absent      time.Time // start of the last probe that found it a replica, or gone
+	promoted    time.Time // when it was seen to change from replica to primary without a restart; zero = it was not
+	onlyStopped bool      // MySQL: in that change, it stopped replicating while read_only was already off
+	tenure      time.Time // like since, but a few missed probes are no interruption
+	wasReplica  bool
+	circular    bool          // it takes part in circular replication
+	linked      time.Time     // when it was last connected to its source
+	behind      time.Duration // as last computed
 
 	verdict   string             // last result for a server that claims the role; a change causes another probe
 	deposed   bool               // another server has become the primary, and no probe has reported that yet
@@ -356,12 +358,17 @@ func (p *Peers) noteResponse(addr netip.AddrPort, o observation) {
 	switch {
 	case st.role != Primary || st.replicates:
 		s.promoted = time.Time{}
+		s.onlyStopped = false
 	case s.answered && s.session == st.session && (s.role != Primary || s.replicates):
 		s.promoted = o.end
+		s.onlyStopped = s.role == Primary
 	case s.answered && s.session == st.session && st.parent != 0 && s.lineage.History != st.lineage.History:
 		s.promoted = o.end // it was a replica between two probes
 	case s.lineage.History != st.lineage.History:
 		s.promoted = time.Time{}
+	}
+	if (s.absence.restarted && s.missed > 0) || s.lineage.History != st.lineage.History || s.replicates != st.replicates {
+		s.tenure = o.end
 	}
 	if s.claims && (s.missed > 0 || s.lineage.History != st.lineage.History || s.replicates != st.replicates) {
 		s.claims = false // the claim starts again
