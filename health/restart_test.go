@@ -87,3 +87,15 @@ func TestPositionIsRarelyRecorded(t *testing.T) {
 		}
 	}
 }
+
+func TestResetLogIsNoLossWithoutRestart(t *testing.T) {
+	for later, want := range map[time.Duration]string{time.Second: "a", time.Hour: ""} {
+		before, after := mysqlStanding(Primary, 0, 200, 1), mysqlStanding(Primary, 0, 0, 2)
+		before.started = time.Now().Add(-time.Hour)
+		after.started = before.started.Add(later)
+		n := newTestService(t, before, readOnly()).start(PrimaryRecord{})
+		n.expect("a")
+		n.servers["a"] = after
+		n.expect(want)
+	}
+}

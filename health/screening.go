@@ -36,11 +36,12 @@ type evidence struct {
 type screening struct {
 	verdict   eligibility.Verdict
 	since     time.Time // see eligibility.Server.Since
+	seen      time.Time // start of the probe of its last response
 	moved     time.Time // when it was first seen at its position
 	following time.Time // see eligibility.Server.Following
 	pause     pause
 	blocked   bool       // see eligibility.Server.Blocked
-	verified  bool       // it has been a replica or the primary in this session
+	verified  bool       // it has been a replica or the primary since it may last have restarted
 	split     bool       // its last response had the verdict eligibility.Split
 	outdated  bool       // it was fenced because of eligibility.Outdated
 	trail     []progress // its latest positions, one a second
@@ -74,13 +75,23 @@ func (c *screening) note(last standing, o observation) {
 	case c.following.IsZero():
 		c.following = o.end
 	}
-	c.verified = st.follows() || (c.verified && st.session == last.session)
+	c.verified = st.follows() || (c.verified && (st.session == last.session || sameProcess(last, st, c.seen)))
+	c.seen = o.start
 	if n := len(c.trail); n == 0 || o.end.Sub(c.trail[n-1].at) >= time.Second {
 		c.trail = append(c.trail, progress{o.end, st.position})
 	}
 	for len(c.trail) > 1 && o.end.Sub(c.trail[1].at) > 2*farOlder {
 		c.trail = slices.Delete(c.trail, 0, 1)
 	}
+}
+
+// sameProcess reports whether a server's uptime shows that it has kept running since a response, which it gave at seen.
+func sameProcess(last, next standing, seen time.Time) bool {
+	const rounding, drift = 2 * time.Second, 10 * time.Second
+	if next.started.IsZero() || next.id != last.id || next.instance != last.instance {
+		return false
+	}
+	return seen.Sub(next.started) > rounding && next.started.Sub(last.started).Abs() < drift
 }
 
 // noteDonor finds out whether a server is a blocked donor.
