@@ -67,11 +67,8 @@ func (p *tlsDetectingProber) Probe(ctx context.Context, addr netip.AddrPort) err
 
 // tryTLS leaves half of the time for a probe without TLS.
 func (p *tlsDetectingProber) tryTLS(ctx context.Context, addr netip.AddrPort) error {
-	if deadline, limited := ctx.Deadline(); limited {
-		var cancel func()
-		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)/2)
-		defer cancel()
-	}
+	ctx, cancel := withHalfTime(ctx)
+	defer cancel()
 	return p.secure.Probe(ctx, addr)
 }
 

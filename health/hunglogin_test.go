@@ -11,10 +11,18 @@ import (
 
 func TestLoginsDoNotPileUp(t *testing.T) {
 	weirtest.Bubble(t, func(t *testing.T) {
-		var client, server net.Conn
+		resumed := make(chan struct{})
 		l := &pipeLogin{fail: func(ctx context.Context) error {
-			client, server = net.Pipe()
-			<-ctx.Done()
+			select {
+			case <-resumed:
+				return nil
+			case <-ctx.Done():
+			}
+			client, server := net.Pipe()
+			go func() {
+				<-resumed
+				_, _ = server.Write([]byte("R"))
+			}()
 			closeUnlessHung(ctx, client, ctx.Err())
 			return respondingError{ctx.Err()}
 		}}
@@ -34,8 +42,7 @@ func TestLoginsDoNotPileUp(t *testing.T) {
 		if n := l.logins.Load(); n < 4 || n > 10 {
 			t.Errorf("60 probes have begun %d logins, want 4 to 10", n)
 		}
-		l.fail = nil
-		go func() { _, _ = server.Write([]byte("R")) }()
+		close(resumed)
 		check(t, probe(), "")
 	})
 }

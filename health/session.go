@@ -69,7 +69,11 @@ type session struct {
 	denied  bool               // the last login to replace it was refused
 	refused map[string]refusal // by question
 	stall   stall
-	hung    hungLogin
+	slow    slowLogin
+	hung    hungLogin // belongs to logIn
+
+	overdue bool // the last login to replace conv has timed out
+	role    Role // as last reported while logins worked
 
 	loginErr error     // with which the server has rejected the last login
 	retryAt  time.Time // until then, loginErr is the result of every login
@@ -135,6 +139,7 @@ func (a *Sessions) leave(s *session, f *follower) {
 		return
 	}
 	s.stall.release()
+	s.slow.stop()
 	s.hung.release()
 	if s.conv != nil {
 		s.conv.close()
@@ -173,6 +178,7 @@ func (s *session) standing(ctx context.Context, notBefore time.Time) (standing, 
 		s.at = time.Time{} // it may have ended for a reason of the caller's
 	case s.err == nil:
 		s.bye = nil
+		s.role = s.last.role
 		if before.role != s.last.role {
 			s.changed()
 		}
@@ -190,16 +196,16 @@ func (s *session) ask(ctx context.Context) (standing, error) {
 		}
 		if err := connect(ctx); err != nil {
 			s.stall.release()
+			if begun && s.stillServes(ctx) {
+				err = respondingError{err}
+			}
 			return standing{}, err
 		}
 		if err := s.stall.await(ctx); err != nil {
 			s.conv.end(0)
 			return standing{}, respondingError{err}
 		}
-		st, err := s.login.standing(dialog{
-			ask: func(question []byte) (answer, error) { return s.conv.ask(ctx, question) },
-			try: func(question []byte) (answer, error) { return s.try(ctx, question) },
-		})
+		st, err := s.query(ctx)
 		if errors.Is(err, errRoleChanged) && !repeated {
 			repeated = true
 			continue
@@ -220,6 +226,27 @@ func (s *session) ask(ctx context.Context) (standing, error) {
 			return st, err
 		}
 	}
+}
+
+// query sends the queries of a probe.
+func (s *session) query(ctx context.Context) (standing, error) {
+	return s.login.standing(dialog{
+		ask: func(question []byte) (answer, error) { return s.conv.ask(ctx, question) },
+		try: func(question []byte) (answer, error) { return s.try(ctx, question) },
+	})
+}
+
+// stillServes reports whether a server that admits no new session works as before in the open one.
+func (s *session) stillServes(ctx context.Context) bool {
+	deadline, limited := ctx.Deadline()
+	if ctx.Err() != nil || (limited && time.Until(deadline) <= 0) || s.conv.ended() {
+		return false
+	}
+	st, err := s.query(ctx)
+	if err != nil && !errors.Is(err, errRoleUnknown) {
+		s.conv.end(0)
+	}
+	return err == nil && st.role == s.role && st.fault == nil && !st.minority
 }
 
 // try sends an optional query, unless the server has recently refused it.
@@ -244,8 +271,16 @@ func (s *session) renew(ctx context.Context) error {
 	if time.Now().Before(s.renewAt) {
 		return nil
 	}
+	if s.overdue || s.slow.timeout != nil { // the old conversation needs time too
+		var cancel context.CancelFunc
+		ctx, cancel = withHalfTime(ctx)
+		defer cancel()
+	}
 	conv, err := s.connect(ctx)
+	s.overdue = isTimeout(err)
 	switch {
+	case errors.As(err, new(pendingLoginError)) && !s.slow.failed:
+		return nil
 	case err == nil:
 		if s.conv.ended() {
 			s.lost++
@@ -268,14 +303,11 @@ func (s *session) connect(ctx context.Context) (*conversation, error) {
 	if time.Now().Before(s.retryAt) {
 		return nil, s.loginErr
 	}
-	var conv *conversation
-	err := s.hung.attempt(ctx, func(ctx context.Context) (err error) {
-		conv, err = s.login.connect(ctx, s.addr)
-		if !(Status{Err: err}).Responds() { // the server has not admitted the connection
-			s.hung.release()
-		}
-		return err
-	})
+	r := s.slow.run(ctx, s.addr, s.logIn)
+	conv, err := r.conv, r.err
+	if errors.As(err, new(pendingLoginError)) {
+		return nil, err
+	}
 	if isRejection(err) {
 		s.loginErr, s.retryAt = err, time.Now().Add(rejectionPause)
 	}
@@ -287,6 +319,18 @@ func (s *session) connect(ctx context.Context) (*conversation, error) {
 		s.rejection = ""
 	}
 	return conv, err
+}
+
+// logIn may run without the turn, but only one call runs at a time.
+func (s *session) logIn(ctx context.Context) (r loginResult) {
+	r.err = s.hung.attempt(ctx, func(ctx context.Context) (err error) {
+		r.conv, err = s.login.connect(ctx, s.addr)
+		if !(Status{Err: err}).Responds() { // the server has not admitted the connection
+			s.hung.release()
+		}
+		return err
+	})
+	return r
 }
 
 // rejection returns why a server has rejected the last login, or "".
@@ -301,6 +345,7 @@ func (a *Sessions) rejection(addr netip.AddrPort, l login) string {
 // start makes a conversation the current one.
 func (s *session) start(conv *conversation) {
 	s.conv, s.renewAt, s.denied = conv, time.Now().Add(sessionLifetime), false
+	s.overdue = false
 	conv.start(s.changed)
 }
 

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
@@ -27,7 +28,9 @@ func (l *pipeLogin) same(other login) bool { return other == login(l) }
 func (l *pipeLogin) connect(ctx context.Context, _ netip.AddrPort) (*conversation, error) {
 	l.logins.Add(1)
 	if l.fail != nil {
-		return nil, l.fail(ctx)
+		if err := l.fail(ctx); err != nil {
+			return nil, err
+		}
 	}
 	client, server := net.Pipe()
 	go func() { _, _ = io.Copy(server, server) }()
@@ -65,9 +68,11 @@ func TestSessionIsRenewed(t *testing.T) {
 
 		l.fail = func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() } // as a hung postmaster
 		after(refusalPause, "deadline", 4)
-		after(time.Second, "deadline", 5)
+		after(time.Second, "", 5) // it may only be slow
+		after(slowLoginLimit, "deadline", 6)
+		synctest.Wait()
 		l.fail = nil
-		after(time.Second, "", 6)
+		after(slowLoginLimit, "", 7)
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -125,6 +126,14 @@ func (t target) dial(ctx context.Context, addr netip.AddrPort) (net.Conn, error)
 	return dialer.DialContext(ctx, "tcp", addr.String())
 }
 
+// withHalfTime returns a context that ends halfway to the deadline of ctx.
+func withHalfTime(ctx context.Context) (context.Context, context.CancelFunc) {
+	if deadline, limited := ctx.Deadline(); limited {
+		return context.WithTimeout(ctx, time.Until(deadline)/2)
+	}
+	return context.WithCancel(ctx)
+}
+
 // applyContext makes reads and writes on conn fail when ctx ends, until release is called.
 func applyContext(ctx context.Context, conn net.Conn) (release func() bool, err error) {
 	if deadline, ok := ctx.Deadline(); ok {
@@ -135,12 +144,15 @@ func applyContext(ctx context.Context, conn net.Conn) (release func() bool, err 
 	return context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) }), nil
 }
 
+// errConnect marks a conversation that has failed before it had a connection.
+var errConnect = errors.New("connect")
+
 // converse connects, sends the PROXY header and calls begin, all before ctx ends. After that, the connection has no
 // deadline.
 func (t target) converse(ctx context.Context, addr netip.AddrPort, begin func(conn net.Conn) (*conversation, error)) (*conversation, error) {
 	raw, err := t.dial(ctx, t.probeAddr(addr))
 	if err != nil {
-		return nil, fmt.Errorf("connect: %w", reason(err))
+		return nil, fmt.Errorf("%w: %w", errConnect, reason(err))
 	}
 	release, err := applyContext(ctx, raw)
 	if err != nil {
