@@ -103,7 +103,10 @@ func (p redisLogin) standing(d dialog) (standing, error) {
 	}
 	st.position, _ = strconv.ParseUint(offset, 10, 64) // 0 = unknown
 	if a, err = d.try(redisCommand("INFO", "replication")); err == nil && len(a.rows) == 1 && len(a.rows[0]) == 1 {
-		return st, addRedisInfo(&st, row[0], a.rows[0][0])
+		if err := addRedisInfo(&st, row[0], a.rows[0][0]); err != nil || st.role != Primary {
+			return st, err
+		}
+		st.warning, err = redisWriteWarning(d, a.rows[0][0])
 	}
 	return st, err
 }

@@ -127,6 +127,8 @@ func (s *symptoms) diagnoseServers(l *problem.List) causes {
 			unchecked = append(unchecked, b)
 		case b.state == "draining":
 			add(b, problem.ServerDraining, b.reason)
+		case b.check.MayRefuseWrites():
+			add(b, problem.ServerFailing, b.check.Warning).Hint = "check the server's log, disk and replicas"
 		case b.check.Warning != "":
 			add(b, problem.CheckIncomplete, b.check.Warning)
 		case roleUnknown(&b.check):

@@ -1,0 +1,19 @@
+package health
+
+import "testing"
+
+func TestRedisThatRefusesWrites(t *testing.T) {
+	reply := func(text string) func([]byte) (answer, error) {
+		return func([]byte) (answer, error) { return answer{rows: [][]string{{text}}}, nil }
+	}
+	for info, want := range map[string]bool{
+		"rdb_last_bgsave_status:ok": false, "rdb_last_bgsave_status:err": true, "aof_last_write_status:err": true,
+		"min_slaves_good_slaves:1": false, "min_slaves_good_slaves:0": true,
+	} {
+		st, err := redisLogin{}.standing(dialog{ask: reply("master"), try: reply(info)})
+		check(t, err, "")
+		if got := (Status{Warning: st.warning}).MayRefuseWrites(); got != want {
+			t.Errorf("%s: got the warning %q, want one: %t", info, st.warning, want)
+		}
+	}
+}
