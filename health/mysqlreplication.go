@@ -33,9 +33,7 @@ func (p mysqlAccount) standing(d dialog) (standing, error) {
 	}
 	status := a.pairs()
 	st := standing{role: Primary, lag: -1, id: fingerprint(variables["server_id"])}
-	if seconds, err := strconv.ParseUint(status["Uptime"], 10, 32); err == nil {
-		st.started = time.Now().Add(-time.Duration(seconds) * time.Second)
-	}
+	st.started = startTime(status["Uptime"])
 	if variables["read_only"] != "OFF" || variables["innodb_read_only"] == "ON" {
 		st.role = Replica
 	}

@@ -106,9 +106,26 @@ func (p redisLogin) standing(d dialog) (standing, error) {
 		if err := addRedisInfo(&st, row[0], a.rows[0][0]); err != nil || st.role != Primary {
 			return st, err
 		}
+		if err := addRedisStart(&st, d); err != nil {
+			return st, err
+		}
 		st.warning, err = redisWriteWarning(d, a.rows[0][0])
 	}
 	return st, err
+}
+
+// addRedisStart adds when a master has started, if its backlog does not tell a promotion from a restart.
+func addRedisStart(st *standing, d dialog) error {
+	if st.parent == 0 || st.promotedLive {
+		return nil
+	}
+	a, err := d.try(redisCommand("INFO", "server"))
+	if len(a.rows) == 1 && len(a.rows[0]) == 1 {
+		_, rest, _ := strings.Cut(a.rows[0][0], "uptime_in_seconds:")
+		uptime, _, _ := strings.Cut(rest, "\r")
+		st.started = startTime(uptime)
+	}
+	return err
 }
 
 // redisPingPeriod is the default of repl-ping-replica-period, the longest time for which a master sends nothing, plus a second for rounding.

@@ -3,6 +3,7 @@ package health
 import (
 	"cmp"
 	"errors"
+	"strconv"
 	"syscall"
 	"time"
 )
@@ -22,12 +23,21 @@ func showsRestart(err error) bool {
 	return errors.Is(err, syscall.ECONNREFUSED) || Status{Err: err}.Stopping()
 }
 
+// startTime converts an uptime in seconds. It returns zero for anything but a number.
+func startTime(uptime string) time.Time {
+	seconds, err := strconv.ParseUint(uptime, 10, 32)
+	if err != nil {
+		return time.Time{}
+	}
+	return time.Now().Add(-time.Duration(seconds) * time.Second)
+}
+
 // mayHaveRestarted reports whether a response may follow a restart that no probe has seen.
 func (p *Peers) mayHaveRestarted(s *peer, next standing) bool {
 	switch {
 	case s.answered && s.session == next.session:
 		return false
-	case next.lineage != Lineage{}: // the data would show a promotion
+	case next.lineage.Timeline != 0: // the data would show a promotion
 		return true
 	case s.answered:
 		return next.started.After(s.heard)

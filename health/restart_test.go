@@ -4,6 +4,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 func TestReplicaThatStartsWritable(t *testing.T) {
@@ -29,6 +31,7 @@ func TestReplicaThatStartsWritable(t *testing.T) {
 		"redis, stale":       {redis(1, 0, 100, false), redis(2, 1, 99, false), syscall.ECONNREFUSED, false},
 		"redis, current":     {redis(1, 0, 100, false), redis(2, 1, 100, false), syscall.ECONNREFUSED, true},
 		"redis, promoted":    {redis(1, 0, 100, false), redis(2, 1, 99, true), syscall.ECONNREFUSED, true},
+		"redis, only silent": {redis(1, 0, 100, false), redis(2, 1, 99, false), errSick, true},
 		"mysql, stale":       {mysql(100), mysql(99), stoppingError("shutdown"), false},
 		"mysql, current":     {mysql(100), mysql(100), syscall.ECONNREFUSED, true},
 		"mysql, only silent": {mysql(100), mysql(99), errSick, true},
@@ -98,4 +101,17 @@ func TestResetLogIsNoLossWithoutRestart(t *testing.T) {
 		n.servers["a"] = after
 		n.expect(want)
 	}
+}
+
+func TestRedisUptime(t *testing.T) {
+	weirtest.Bubble(t, func(t *testing.T) {
+		st := redisMaster(2, 1, false)
+		info := func([]byte) (answer, error) {
+			return answer{rows: [][]string{{"uptime_in_seconds:60\r\nhz:10\r\n"}}}, nil
+		}
+		check(t, addRedisStart(st, dialog{try: info}), "")
+		if got := time.Since(st.started); got != time.Minute {
+			t.Errorf("got the uptime %v, want a minute", got)
+		}
+	})
 }

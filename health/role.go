@@ -58,7 +58,7 @@ type standing struct {
 	id       uint64 // by which its replicas know it
 	session  uint64 // changes when the session with the server was lost, as in a restart
 
-	started time.Time // MySQL: when its process started, by this host's clock; zero = unknown
+	started time.Time // MySQL, Redis: when its process started, by this host's clock; zero = unknown
 
 	evidence
 
