@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"net"
 	"net/netip"
 	"reflect"
 	"slices"
@@ -81,10 +80,7 @@ func unroutedVersions(p *plan.Plan) (versions []string) {
 		if !slices.ContainsFunc(addrs, func(ip netip.Addr) bool { return ip.Is4() == distant.Is4() }) {
 			continue
 		}
-		conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(netip.AddrPortFrom(distant, 1)))
-		if err == nil {
-			_ = conn.Close() // it has no data
-		} else if errors.Is(err, syscall.ENETUNREACH) {
+		if _, err := node.RouteSource(distant); errors.Is(err, syscall.ENETUNREACH) {
 			versions = append(versions, ipVersion(distant))
 		}
 	}

@@ -77,7 +77,10 @@ func (b *binding) hostAddrs() (hostAddrs, error) {
 	if err != nil {
 		return hostAddrs{}, fmt.Errorf("cluster: cannot list this host's addresses: %w; set cluster.bind", err)
 	}
-	h := hostAddrs{sourceFor: routeSource}
+	h := hostAddrs{sourceFor: func(destination netip.Addr) netip.Addr {
+		source, _ := RouteSource(destination) // zero without a route
+		return source
+	}}
 	for _, a := range assigned {
 		prefix, err := netip.ParsePrefix(a.String())
 		if err == nil && prefix.Addr().IsGlobalUnicast() && !slices.Contains(b.virtual, prefix.Addr()) {
@@ -136,12 +139,12 @@ func (h hostAddrs) facing(destinations []netip.Addr) netip.AddrPort {
 	return netip.AddrPort{}
 }
 
-// routeSource returns the source address of the route to a destination, or zero. It sends nothing.
-func routeSource(destination netip.Addr) netip.Addr {
+// RouteSource returns the source address of the route to a destination. It sends nothing.
+func RouteSource(destination netip.Addr) (netip.Addr, error) {
 	conn, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(netip.AddrPortFrom(destination, cluster.DefaultPort)))
 	if err != nil {
-		return netip.Addr{}
+		return netip.Addr{}, err
 	}
 	defer conn.Close()
-	return conn.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap()
+	return conn.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap(), nil
 }
