@@ -34,7 +34,19 @@ func (e *Elector) trackIsolation(now time.Time) {
 		s.ignored = s.ignored || e.owned > 0 || e.view(now)&viewHears != 0
 	case s.LastReply.Sub(e.lastHeartbeat) > e.timers.grace: // no other node was left
 		s.ignored = true
+	case e.owned > 0 && e.wasLastCandidate():
+		s.ignored = true
 	}
+}
+
+// wasLastCandidate reports whether the peers were already silent or stopping when the witnesses failed.
+func (e *Elector) wasLastCandidate() bool {
+	for _, p := range e.peers {
+		if p.Ready && e.isolation.LastReply.Sub(p.lastSeen) <= heartbeatMargin {
+			return false
+		}
+	}
+	return true
 }
 
 // isolated reports whether this node has lost both its peers and the witnesses.

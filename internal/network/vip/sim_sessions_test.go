@@ -304,6 +304,24 @@ func TestWitnessThatAllNodesHaveLostIsIgnored(t *testing.T) {
 	}
 }
 
+func TestOwnerOutlastsStandbyAndThenWitness(t *testing.T) {
+	for _, tt := range []struct {
+		stopped bool
+		gap     time.Duration
+	}{{true, 0}, {true, 4 * time.Second}, {false, 500 * time.Millisecond}, {false, 4 * time.Second}} {
+		s, owner := newServingSim(t, 1, 2)
+		standby := s.others(owner)[0]
+		standby.fit.Ready = !tt.stopped
+		s.run(2*HeartbeatInterval, nil)
+		standby.gone = true
+		s.run(tt.gap+peerTimeout+HeartbeatInterval, nil)
+		owner.isolation.WitnessState = WitnessState{Silent: true, LastReply: s.now.Add(-peerTimeout - HeartbeatInterval)}
+		if none, _ := s.outage(ip1, 15*time.Second); none > 0 {
+			t.Errorf("%+v: no owner for %s", tt, none)
+		}
+	}
+}
+
 func TestNamingTheInterfaceKeepsTheAddress(t *testing.T) {
 	s, owner := newServingSim(t, 1, 2)
 	owner.Set([]Address{{IP: ip1, Interface: "eth0"}}, s.now)
