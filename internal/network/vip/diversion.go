@@ -16,8 +16,9 @@ import (
 // A former owner has the address on its loopback interface, so it also gets the new clients on its own host. If it cannot
 // serve them, it diverts them to the owner. They then need the host's own address as their source.
 //
-// A route could select that source, but it would outlive a killed process. An alias has a lease: it is the host's address
-// on the loopback interface, with the virtual IP as its peer. It must be added before the virtual IP. IPv6 has no equivalent.
+// An IPv4 route could select that source, but it would outlive a killed process. An alias has a lease: it is the host's
+// address on the loopback interface, with the virtual IP as its peer. It must be added before the virtual IP. The alias of
+// an IPv6 address is a route; see aliasroute.go.
 
 // diverts reports whether the owner of an address would serve the clients on this host better.
 func (e *Elector) diverts(a *address, now time.Time) bool {
@@ -31,7 +32,7 @@ func (e *Elector) diverts(a *address, now time.Time) bool {
 
 // divertedSource returns the source for the diverted clients of an address. It is invalid if none are diverted.
 func (f forwarding) divertedSource(ip netip.Addr, l *link) netip.Addr {
-	if own := l.localAddrFor(ip); f.diverts && f.previous != (macAddr{}) && ip.Is4() && !own.IsUnspecified() {
+	if own := l.localAddrFor(ip); f.diverts && f.previous != (macAddr{}) && !own.IsUnspecified() {
 		return own
 	}
 	return netip.Addr{}
@@ -56,6 +57,22 @@ func newAlias(ip, source netip.Addr, lease time.Duration) *netlink.Addr {
 	alias.LinkIndex = loopbackIndex
 	alias.Flags = 0 // its prefix route selects the source
 	return alias
+}
+
+// renewAlias adds or renews an alias. The caller must hold n.assigning.
+func (n *interfaces) renewAlias(ip, source netip.Addr, lease time.Duration) error {
+	if ip.Is6() {
+		return renewAliasRoute(ip, source, lease)
+	}
+	return n.handle.AddrReplace(nil, newAlias(ip, source, lease))
+}
+
+func deleteAlias(ip, source netip.Addr) error {
+	if ip.Is6() {
+		_, err := deleteLocalRoute(ip, aliasProtocol)
+		return err
+	}
+	return deleteAddr(*newAlias(ip, source, Lease))
 }
 
 func isAlias(a netlink.Addr) bool {
@@ -86,7 +103,7 @@ func (n *interfaces) setAlias(ip, source netip.Addr) error {
 	}
 	var err error
 	if before.IsValid() {
-		err = deleteAddr(*newAlias(ip, before, Lease))
+		err = deleteAlias(ip, before)
 	}
 	return errors.Join(err, deleteAddr(netlink.Addr{IPNet: netlinkAddr(ip, Lease).IPNet, LinkIndex: loopbackIndex}))
 }
@@ -95,6 +112,9 @@ func (n *interfaces) setAlias(ip, source netip.Addr) error {
 func (n *interfaces) resumeAlias(ip netip.Addr) {
 	n.assigning.Lock()
 	defer n.assigning.Unlock()
+	if source := aliasRouteSource(ip); source.IsValid() {
+		n.aliases[ip] = source
+	}
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if i := slices.IndexFunc(n.present[ip], isAlias); i >= 0 {

@@ -17,9 +17,17 @@ import (
 
 func TestDiversion(t *testing.T) {
 	t.Parallel()
+	for family, ip := range map[string]string{"inet": "10.99.0.200", "inet6": "fd00:99::200"} {
+		t.Run(family, func(t *testing.T) { testDiversion(t, family, Address{IP: netip.MustParseAddr(ip)}) })
+	}
+}
+
+func testDiversion(t *testing.T, family string, a Address) {
 	network := weirtest.NewNetwork(t)
 	former, owner := network.Host(), network.Host()
-	a := Address{IP: netip.MustParseAddr("10.99.0.200")}
+	own := map[string]string{"inet": former.Addr.String(), "inet6": "fd00:99::1"}[family]
+	weirtest.Run(former.T(t), "ip", "address", "add", "fd00:99::1/64", "dev", "eth0", "nodad")
+	weirtest.Run(owner.T(t), "ip", "address", "add", "fd00:99::2/64", "dev", "eth0", "nodad")
 	var n *interfaces
 	var ownerMAC macAddr
 	on := func(h *weirtest.Host, do func() error) {
@@ -48,7 +56,16 @@ func TestDiversion(t *testing.T) {
 	var open []net.Conn
 	for _, want := range []*weirtest.Host{former, owner, former, owner} {
 		on(former, func() error { return n.drain(a, forwarding{previous: ownerMAC, diverts: want == owner}, maxLease) })
-		conn, err := former.Dial(t.Context(), "tcp", "10.99.0.200:80")
+		on(former, func() error { // as after an upgrade
+			clear(n.aliases)
+			n.refresh(nil)
+			n.resumeAlias(a.IP)
+			return n.assign(a, maxLease)
+		})
+		weirtest.Eventually(t, time.Minute, func() bool { // the kernel adds IPv6 routes in the background
+			return strings.HasPrefix(weirtest.Run(former.T(t), "ip", "route", "get", a.IP.String()), "local")
+		}, "the address is local")
+		conn, err := former.Dial(t.Context(), "tcp", netip.AddrPortFrom(a.IP, 80).String())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -71,8 +88,8 @@ func TestDiversion(t *testing.T) {
 	}
 	for _, remove := range []func() error{func() error { return RemoveStale(a) }, func() error { return n.release(a) }} {
 		on(former, func() error { return errors.Join(n.assign(a, maxLease), remove()) })
-		out, err := former.Command("ip", "route", "show", "table", "local").Output()
-		if err != nil || strings.Contains(string(out), a.IP.String()) || !strings.Contains(string(out), former.Addr.String()) {
+		out, err := former.Command("ip", "-family", family, "route", "show", "table", "local").Output()
+		if err != nil || strings.Contains(string(out), a.IP.String()) || !strings.Contains(string(out), own) {
 			t.Errorf("local routes after the drain (%v):\n%s", err, out)
 		}
 	}

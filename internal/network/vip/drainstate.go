@@ -229,6 +229,7 @@ func (n *interfaces) drain(a Address, owner forwarding, lease time.Duration) err
 		if err := table.Load(fill); err != nil {
 			return err
 		}
+		reroutes := source.Is6() && source != aliasRouteSource(b.IP)
 		if err := n.setAlias(b.IP, source); err != nil {
 			return err
 		}
@@ -237,6 +238,9 @@ func (n *interfaces) drain(a Address, owner forwarding, lease time.Duration) err
 		}
 		if err := n.remove(b, func(index int) bool { return index != loopbackIndex }); err != nil {
 			return err
+		}
+		if reroutes {
+			activateAliasRoute(b.IP)
 		}
 	}
 	return nil

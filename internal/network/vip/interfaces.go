@@ -274,6 +274,9 @@ func RemoveStale(only ...Address) error {
 			continue
 		}
 		failed = errors.Join(failed, explainEPERM(deleteAddr(a)))
+		if ip := listedAs(a); ip.Is6() && a.LinkIndex == loopbackIndex {
+			_, _ = deleteLocalRoute(ip, aliasProtocol) // otherwise it expires
+		}
 	}
 	return failed
 }
@@ -316,7 +319,7 @@ func (n *interfaces) assign(a Address, lease time.Duration) error {
 		}
 	}
 	if source := n.aliases[a.IP]; source.IsValid() && index == loopbackIndex {
-		if err := n.handle.AddrReplace(nil, newAlias(a.IP, source, lease)); err != nil {
+		if err := n.renewAlias(a.IP, source, lease); err != nil {
 			return explainEPERM(err)
 		}
 	}
