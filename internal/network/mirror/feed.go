@@ -13,13 +13,16 @@ const (
 	resendInterval = time.Second
 	// silenceTimeout is when a node no longer counts as responding.
 	silenceTimeout = 3 * resendInterval
+	// maxResends is how often a message is repeated before the node is reported as silent. Unlike a duration, the count
+	// does not grow while this process gets no CPU time.
+	maxResends = 6
 	// unknown differs from the version of every slot.
 	unknown = 2
 )
 
 // feed keeps another node's replica equal to this node's table. It has one message in flight.
 type feed struct {
-	started   time.Time
+	resends   int // since the last proof that the node receives the flows
 	last      header
 	sent      time.Time
 	inFlight  map[uint32]uint64 // versions by slot; nil once the last message is confirmed
@@ -30,7 +33,7 @@ type feed struct {
 	current   time.Time // the replica has all flows from before this time
 }
 
-func newFeed() *feed { return &feed{started: time.Now(), last: header{Stream: rand.Uint64()}} }
+func newFeed() *feed { return &feed{last: header{Stream: rand.Uint64()}} }
 
 func (f *feed) responds(now time.Time) bool { return now.Sub(f.heard) < silenceTimeout }
 
@@ -39,6 +42,9 @@ func (f *feed) next(versions []uint64, read func(uint32) (*offload.Record, uint6
 	overdue := now.Sub(f.sent) >= resendInterval
 	if f.inFlight != nil && !overdue {
 		return nil
+	}
+	if f.inFlight != nil {
+		f.resends++
 	}
 	var changes []change
 	inFlight, records := make(map[uint32]uint64), 0
@@ -63,9 +69,16 @@ func (f *feed) next(versions []uint64, read func(uint32) (*offload.Record, uint6
 
 // confirm handles a confirmation.
 func (f *feed) confirm(h header, now time.Time) {
-	if h.Stream != f.last.Stream || h.Seq != f.last.Seq {
+	if h.Stream != f.last.Stream {
 		return
 	}
+	if h.Seq != f.last.Seq {
+		if h.Replica == f.replica && !f.partial { // the node is slow, but each message has all changes
+			f.resends = 0
+		}
+		return
+	}
+	f.resends = 0
 	if h.Replica != f.replica {
 		f.replica, f.partial = h.Replica, true
 		f.confirmed = make([]uint64, offload.DefaultCapacity)

@@ -181,7 +181,7 @@ func (m *Mirror) count(now time.Time) *Stats {
 	s := &Stats{current: now}
 	responding := slices.DeleteFunc(slices.Collect(maps.Values(m.feeds)), func(f *feed) bool { return !f.responds(now) })
 	for node, f := range m.feeds {
-		if !f.responds(now) && now.Sub(f.started) >= silenceTimeout {
+		if f.resends >= maxResends {
 			s.Silent = append(s.Silent, node)
 		}
 	}

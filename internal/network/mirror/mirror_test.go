@@ -115,3 +115,32 @@ func TestReplicaConverges(t *testing.T) {
 		}
 	}
 }
+
+func TestBusyNodesAreNotSilent(t *testing.T) {
+	m, f, now := New(Options{}), newFeed(), time.Now()
+	m.feeds["lb-2"] = f
+	send := func(after time.Duration) (confirmation header) {
+		now = now.Add(after)
+		f.next(m.versions, func(uint32) (*offload.Record, uint64) { return nil, 0 }, time.Time{}, now)
+		return header{f.last.Stream, f.last.Seq, 1}
+	}
+	check := func(after string, want int) {
+		if got := m.count(now).Silent; len(got) != want {
+			t.Errorf("after %s: silent nodes %v, want %d", after, got, want)
+		}
+	}
+	f.confirm(send(0), now)
+	f.confirm(send(0), now)
+	late := send(time.Minute)
+	check("a pause of this node", 0)
+	for range 10 {
+		next := send(resendInterval)
+		f.confirm(late, now)
+		late = next
+	}
+	check("late confirmations", 0)
+	for range 10 {
+		send(resendInterval)
+	}
+	check("no confirmations", 1)
+}
