@@ -27,6 +27,7 @@ type details struct {
 
 	offloaded   *offload.Conn // set while the kernel moves the bytes
 	offloadWait offloadWait
+	exposure    offload.Exposure
 
 	nested []*Service // see nestedServices
 }
@@ -61,6 +62,7 @@ func (w *worker) newDetails() *details {
 // recycleDetails keeps d with its memory for another connection.
 func (w *worker) recycleDetails(d *details) {
 	w.loop.Disarm(&d.offloadWait.timer)
+	d.exposure.End()
 	*d = details{serverName: d.serverName[:0], alpn: d.alpn[:0]}
 	if len(w.freeDetails) < maxFreeConns {
 		w.freeDetails = append(w.freeDetails, d)

@@ -46,7 +46,7 @@ func (c *downstreamConn) dialServer(from netip.Addr, to netip.AddrPort) error {
 func (c *downstreamConn) dialForOffload(from eventloop.Origin, to netip.AddrPort) error {
 	w := c.worker.offload
 	if c.settings.KeepConnections {
-		source := w.MovableSource(c.client.Local().Addr().Unmap(), from.Own, to)
+		source := w.MovableSource(c.client.Local().Addr().Unmap(), from.Own, to, &c.ownDetails().exposure)
 		// This fails if the address has just left, or has no free port.
 		if source.IsValid() && w.Dial(&c.client, &c.server, eventloop.Origin{Own: source}, to, c) == nil {
 			return nil
@@ -90,6 +90,9 @@ func (h offloadHandler) Ended(end eventloop.End) {
 func (h offloadHandler) Canceled(f offload.Fallback) {
 	c := h.conn
 	c.details.offloaded = nil
+	if c.settings.KeepConnections {
+		c.details.exposure.NoteFallback(c.worker.offload, f)
+	}
 	var handler eventloop.Screener = c
 	next := eventloop.Continuation{Sent: f.Sent, Screen: !c.firstBytesChecked}
 	if f.Retry {

@@ -36,6 +36,8 @@ type Fallback struct {
 	// Retry means that a later attempt may succeed. The connection is not counted until the caller calls Worker.Start
 	// again, or Worker.GiveUp.
 	Retry bool
+
+	reason reason
 }
 
 // Conn is an offloaded connection. It takes the place of an eventloop.Relay.

@@ -55,17 +55,6 @@ func (e *Engine) Obstacles() (texts []string) {
 	return texts
 }
 
-// IsLasting reports whether a text from Obstacles results from the setup, and so keeps affecting remote clients of a
-// virtual IP.
-func IsLasting(text string) bool {
-	switch text {
-	case obstacleTexts[serverOnNode], obstacleTexts[otherInterface], obstacleTexts[ownSource],
-		reasonTexts[mixedFamilies], reasonTexts[optionsDiffer], reasonTexts[mssTooLarge]:
-		return true
-	}
-	return false
-}
-
 func (e *Engine) noteObstacle(o obstacle) {
 	if e.obstacles.Load()&(1<<o) == 0 { // the loops share the cache line
 		e.obstacles.Or(1 << o)

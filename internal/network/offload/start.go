@@ -98,7 +98,7 @@ func (w *Worker) fallBack(why reason, sent uint32) Fallback {
 	if !retry {
 		w.outcomes[why].Add(1)
 	}
-	return Fallback{Sent: int64(sent), Retry: retry}
+	return Fallback{Sent: int64(sent), Retry: retry, reason: why}
 }
 
 // GiveUp counts a connection that gets no further attempt after Fallback.Retry, or that has ended while it was

@@ -65,10 +65,14 @@ func (c *Conn) mayHaveMoved() bool {
 
 // MovableSource returns the source address that makes a connection movable, or the zero value if there is none. The
 // address must be on the interface that leads to the server, because responses to another one may have no route.
-// configured is the service's source address, or the zero value.
-func (w *Worker) MovableSource(called, configured netip.Addr, to netip.AddrPort) netip.Addr {
+// configured is the service's source address, or the zero value. x is nil if there is no connection.
+func (w *Worker) MovableSource(called, configured netip.Addr, to netip.AddrPort, x *Exposure) netip.Addr {
 	source, o := w.movableSource(called, configured, to)
 	w.engine.noteObstacle(o)
+	if x != nil {
+		x.End() // an earlier attempt may have had another server
+		x.note(w, obstacleTexts[o])
+	}
 	return source
 }
 
@@ -99,6 +103,9 @@ func (w *Worker) movableSource(called, configured netip.Addr, to netip.AddrPort)
 		if ip != called && ip.Is4() == called.Is4() && w.kernel.hasAddr(out, ip) {
 			return ip, noObstacle
 		}
+	}
+	if kind, _ := w.kernel.route(netip.Addr{}, called, 0); kind != unix.RTN_LOCAL || !v.owned() {
+		return none, addressMoving // the lease has ended, as after a pause
 	}
 	return none, otherInterface
 }

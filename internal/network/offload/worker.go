@@ -37,6 +37,8 @@ type Worker struct {
 
 	outcomes [numReasons]atomic.Uint64
 	entries  atomic.Int64
+
+	exposures exposures
 }
 
 type closedFlow struct {

@@ -316,6 +316,27 @@ func (c *keepingPair) serveUnprotected(cause string) {
 	}
 }
 
+// The owner's own client is never protected, which is not a fault of the setup.
+func TestUnprotectedEndsWithItsConnections(t *testing.T) {
+	t.Parallel()
+	c := newKeepingPair(t)
+	c.server.Serve(frontPort, weirtest.WhoWhenAsked("b1"))
+	owner, _ := c.start("healthCheck: false", fmt.Sprint(frontPort))
+	weirtest.Run(c.client.T(t), "sysctl", "-qw", "net.ipv4.tcp_timestamps=0")
+	var conns []net.Conn
+	for _, c.client = range []*weirtest.Host{c.client, owner.host} {
+		conn, err := c.open(alone, soon)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		conns = append(conns, conn)
+	}
+	c.awaitProblem(owner, "unprotected", true)
+	_ = conns[0].Close()
+	c.awaitProblem(owner, "unprotected", false)
+}
+
 // awaitProblem waits until a node lists a problem, or no longer lists it.
 func (c *keepingPair) awaitProblem(b *balancer, code string, listed bool) {
 	c.t.Helper()

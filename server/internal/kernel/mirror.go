@@ -195,15 +195,15 @@ func (k *keeper) inherit(p *control.Parcel) {
 // diagnose is safe on any goroutine.
 func (k *keeper) diagnose(l *problem.List, kept *admin.KeptConnections) {
 	k.sources.diagnose(l)
-	m := k.mirror.Load()
-	if m == nil || kept == nil {
+	m, e := k.mirror.Load(), k.offload.engine.Load()
+	if m == nil || e == nil || kept == nil {
 		return
 	}
 	for _, name := range m.Stats().Silent {
 		l.Add(problem.NotMirrored, "node "+name, "it confirms no copies of connections, so a takeover would end them")
 	}
-	if i := slices.IndexFunc(kept.Causes, offload.IsLasting); i >= 0 && kept.Local > 0 {
-		l.Add(problem.Unprotected, "keepConnections", "some connections would end with this node: "+kept.Causes[i])
+	if fault := e.SetupFault(); fault != "" {
+		l.Add(problem.Unprotected, "keepConnections", "some connections would end with this node: "+fault)
 	}
 }
 

@@ -100,7 +100,7 @@ func (s *sourceCheck) sourceOf(path sourcePath) (source netip.Addr) {
 	loop := s.offload.topology.Engine().EventLoops()[0]
 	worker := s.offload.engine.Load().Worker(loop)
 	// This fails only if the loop has ended.
-	_ = loop.Call(func() { source = worker.MovableSource(path.called, netip.Addr{}, path.server) })
+	_ = loop.Call(func() { source = worker.MovableSource(path.called, netip.Addr{}, path.server, nil) })
 	return source
 }
 
