@@ -339,6 +339,7 @@ func TestClusterWithoutDisk(t *testing.T) {
 }
 
 func TestClusterStartFails(t *testing.T) {
+	t.Parallel() // weir waits for the address
 	for name, tt := range map[string]struct{ keys, want string }{
 		"bind address of another host": {`bind: "192.0.2.1:7946", keyFile: KEY`, "192.0.2.1:7946"},
 	} {

@@ -28,6 +28,9 @@ func (s *Server) start(store *instance.Store) error {
 	s.overload.Open(int64(p.Start.MaxMemory), log)
 	defer s.reload.PaceStart(p)()
 	limits := system.ApplyLimits(p, log)
+	if s.options.predecessor == nil {
+		system.AwaitAddress(s.loop.Context(), log, func() error { return system.CheckListenAddrs(p, s.systemd.Sockets()) })
+	}
 	ln, err := s.upgrade.ListenAdmin(p.Start.Admin, s.options.SpareAdminPorts)
 	if err != nil {
 		return err

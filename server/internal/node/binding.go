@@ -15,7 +15,7 @@ import (
 )
 
 // binding chooses the node's address if cluster.bind has none. The choice lasts through upgrades, so that they do not
-// depend on DNS. If it was a guess, it can be revised; see rebind.go.
+// depend on DNS. It is revised if it was a guess, or if the host loses the address; see rebind.go.
 type binding struct {
 	virtual []netip.Addr
 	chosen  netip.AddrPort

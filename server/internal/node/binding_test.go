@@ -69,3 +69,30 @@ func TestBetterAddress(t *testing.T) {
 		}
 	}
 }
+
+func TestReplacementAddress(t *testing.T) {
+	lost := netip.MustParseAddrPort("10.0.0.11:7000")
+	for _, tt := range []struct {
+		name, own     string
+		isNew, chosen bool
+	}{
+		{"renumbered", "10.0.0.31/24", true, true},
+		{"moved to another subnet", "10.1.0.11/24", true, true},
+		{"a second address remains", "10.0.0.31/24", false, true},
+		{"only the management network remains", "198.51.100.5/24", false, false},
+	} {
+		own := netip.MustParsePrefix(tt.own)
+		h := hostAddrs{own: []netip.Prefix{own}, sourceFor: func(netip.Addr) netip.Addr { return own.Addr() }}
+		var before hostAddrs
+		if !tt.isNew {
+			before = h
+		}
+		var want netip.AddrPort
+		if tt.chosen {
+			want = netip.AddrPortFrom(own.Addr(), lost.Port())
+		}
+		if got := h.replacement(lost, []netip.AddrPort{netip.MustParseAddrPort("10.9.0.12:7000")}, before); got != want {
+			t.Errorf("%s: got %v, want %v", tt.name, got, want)
+		}
+	}
+}

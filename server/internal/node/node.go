@@ -15,6 +15,7 @@ import (
 	"github.com/weirlb/weir/discovery"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/system"
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
@@ -146,8 +147,15 @@ func (n *Node) Join(p *plan.Cluster) error {
 		return fmt.Errorf("cluster.join: %w", err)
 	}
 	names := peers{Resolver: resolver, knownSRV: n.knownSRV}
-	before, _ := n.hostAddrs() // bind reports the error
-	names.self, err = n.bind(n.loop.Context(), p, names)
+	var before hostAddrs
+	system.AwaitAddress(n.loop.Context(), n.log, func() error {
+		before, _ = n.hostAddrs() // bind reports the error
+		names.self, err = n.bind(n.loop.Context(), p, names)
+		if n.suspended != nil || n.loop.Inherited {
+			return nil // the virtual IPs of a running node cannot wait
+		}
+		return cmp.Or(err, system.CheckAddress(names.self.Addr()))
+	})
 	if err != nil {
 		return err
 	}
@@ -184,8 +192,9 @@ func (n *Node) Join(p *plan.Cluster) error {
 		case <-ctx.Done():
 		}
 	})
-	if !p.Bind.IsValid() && len(p.Join) > 0 {
-		n.loop.Go(func() { n.reviseAddress(ctx, s, peers{Resolver: resolver, knownSRV: n.knownSRV}, before) })
+	if !p.Bind.IsValid() {
+		r := &rebinder{node: n, session: s, addr: names.self, before: before, settled: len(p.Join) == 0}
+		n.loop.Go(func() { r.run(ctx, peers{Resolver: resolver, knownSRV: n.knownSRV}) })
 	}
 	if n.suspended == nil && !n.loop.Inherited {
 		n.topology.Primaries().AwaitPeers()
