@@ -33,6 +33,7 @@ type bfdFailure struct {
 // bfdPeer runs the BFD session with one peer, independently of BGP. It does nothing if BFD is not configured.
 type bfdPeer struct {
 	peer    Peer
+	sources sources // shared with the BGP session
 	sockets *bfdSockets
 	log     *slog.Logger
 	failed  chan bfdFailure // holds the latest failure
@@ -207,7 +208,9 @@ func (b *bfdPeer) send(final bool) {
 func (b *bfdPeer) openSockets() {
 	local := b.local
 	if b.session.state != stateUp {
-		if local, b.socketErr = sourceFor(b.peer); b.socketErr != nil {
+		peer := b.peer
+		peer.Local = b.sources.candidates(peer)[0]
+		if local, b.socketErr = sourceFor(peer); b.socketErr != nil {
 			b.closeSockets() // the interface may come back with another index
 			return
 		}

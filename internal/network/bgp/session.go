@@ -110,26 +110,39 @@ func rootCause(err error) error {
 
 // connect runs one connection to the peer, and returns why it ended.
 func (s *session) connect(ctx, dialing context.Context) error {
+	var first error
+	for _, local := range s.bfd.sources.candidates(s.peer) {
+		c, err := s.establish(dialing, local)
+		if err == nil {
+			return c.serve(ctx)
+		}
+		first = cmp.Or(first, err)
+	}
+	return first
+}
+
+// establish opens a session from a local address, which may be zero.
+func (s *session) establish(dialing context.Context, local netip.Addr) (*connection, error) {
 	dialer := net.Dialer{Timeout: connectTimeout, Control: controlTCP(s.peer)}
-	if s.peer.Local.IsValid() {
-		dialer.LocalAddr = &net.TCPAddr{IP: s.peer.Local.AsSlice(), Zone: s.peer.Local.Zone()}
+	if local.IsValid() {
+		dialer.LocalAddr = &net.TCPAddr{IP: local.AsSlice(), Zone: local.Zone()}
 	}
 	conn, err := dialer.DialContext(dialing, "tcp", s.peer.Addr.String())
 	var timeout net.Error
 	if errors.As(err, &timeout) && timeout.Timeout() {
-		return errNoResponse
+		return nil, errNoResponse
 	}
 	if err != nil {
-		return err
+		return nil, err
 	}
 	c := s.newConnection(conn)
 	stopAbort := context.AfterFunc(dialing, func() { _ = conn.SetDeadline(time.Unix(1, 0)) })
 	err = s.contain(c.handshake)
 	if !stopAbort() || err != nil {
 		_ = conn.Close()
-		return cmp.Or(err, dialing.Err())
+		return nil, cmp.Or(err, dialing.Err())
 	}
-	return c.serve(ctx)
+	return c, nil
 }
 
 func (s *session) newConnection(conn net.Conn) *connection {
@@ -273,6 +286,7 @@ func (c *connection) established() {
 	c.speaker.mu.Lock()
 	c.state.Up, c.state.Since, c.state.Error, c.state.Routes = true, c.since, "", len(c.sent)
 	c.speaker.mu.Unlock()
+	c.bfd.sources.accepted.Store(new(c.local))
 	c.log.Info("BGP: session with the peer", "local", c.local.String(), "hold_time", c.holdTime.String())
 }
 
