@@ -78,6 +78,7 @@ func (b *builder) holdChain(announced, passing []expr.Any) *nftables.Chain {
 			count, drop)
 	}
 	if b.holdsFlows {
+		b.acceptPorts(unclaimed, b.OneWay)
 		b.rule(unclaimed, nft.IsProtocol(unix.IPPROTO_UDP), isNew, passing, setMark)
 	}
 	return unclaimed

@@ -74,6 +74,17 @@ func TestBriefFaultLosesNoSession(t *testing.T) {
 	})
 }
 
+func TestOneWayDatagramsAreNotHeld(t *testing.T) {
+	inLab(t, func(l *lab, a, b, c *labNode) {
+		l.form(a, b, c)
+		a.change(func(s *Settings) { s.OneWay = []Ports{{First: 80, Last: 80}} })
+		l.segment.SetPort(c.Port, false)
+		l.run(maxMisses+2, a, b)
+		l.routeTo(a)
+		l.expect(a, l.dial("udp", 80))
+	})
+}
+
 // The survivor hears no other node, but its router shows that the fault is not its own.
 func TestLastNodeResetsAfterGracePeriod(t *testing.T) {
 	inLab(t, func(l *lab, a, b, c *labNode) {

@@ -47,6 +47,7 @@ type Settings struct {
 	Unassigned []netip.Addr  // addresses whose connections do not need this process; see park.go
 	Unserved   []netip.Addr  // addresses whose UDP flows should move to other nodes
 	Stateless  []Ports       // UDP ports whose datagrams any node can serve
+	OneWay     []Ports       // UDP ports without responses, whose clients do not repeat a dropped datagram
 	Patience   time.Duration // how long this process may hang before the ring skips this node
 }
 

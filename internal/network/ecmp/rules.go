@@ -115,15 +115,19 @@ func (b *builder) clientChain(pass, unsure *nftables.Chain, running []expr.Any) 
 	}
 	b.rule(c, tcp, goTo(pass))
 	b.rule(c, nft.IsProtocol(b.ICMP), invalid, goTo(pass))
-	for _, p := range b.Stateless {
+	b.acceptPorts(c, b.Stateless)
+	b.rule(c, udp, goTo(pass))
+	return c
+}
+
+func (b *builder) acceptPorts(c *nftables.Chain, ports []Ports) {
+	for _, p := range ports {
 		var isTo []expr.Any
 		if p.Addr.IsValid() && !p.Addr.IsUnspecified() {
 			isTo = nft.Equals(b.LoadDest(), p.Addr.AsSlice()...)
 		}
 		b.rule(c, isTo, isUDPTo(p.First, p.Last), accept)
 	}
-	b.rule(c, udp, goTo(pass))
-	return c
 }
 
 // ignoredByClosedEntry matches if conntrack has the entry of a closing connection, but the packet has not renewed it.

@@ -36,6 +36,7 @@ type rings struct {
 	mu        sync.Mutex // held while running changes
 	plan      *plan.Plan // the source of settings
 	settings  map[string]ecmp.Settings
+	oneWay    oneWayPorts
 	running   map[string]*ecmp.Ring
 	inherited map[string]ecmp.Members // from the predecessor, or from before an upgrade that may still fail
 }
@@ -69,6 +70,7 @@ func (r *rings) update(routes map[netip.Addr]bgp.Preference, impaired func(netip
 		}
 	}
 	for version, s := range r.settings {
+		s.OneWay = r.oneWay.of(r.topology, s.Router, time.Now())
 		for _, addr := range s.Addrs {
 			if p := routes[addr]; p == bgp.Backup || p == bgp.Degraded || impaired(addr) {
 				s.Unserved = append(s.Unserved, addr)
@@ -196,13 +198,18 @@ func statelessPorts(t *topology.Topology) (all []ecmp.Ports) {
 		if e.UDP == nil || slices.ContainsFunc(e.UDP.Routers, hasSessions) {
 			continue
 		}
-		for _, a := range e.Addrs {
-			addr, last := a.Addr().Unmap(), len(all)-1
-			if last >= 0 && all[last].Addr == addr && int(all[last].Last)+1 == int(a.Port()) {
-				all[last].Last++
-			} else {
-				all = append(all, ecmp.Ports{Addr: addr, First: a.Port(), Last: a.Port()})
-			}
+		all = appendPorts(all, e.Addrs)
+	}
+	return all
+}
+
+func appendPorts(all []ecmp.Ports, addrs []netip.AddrPort) []ecmp.Ports {
+	for _, a := range addrs {
+		addr, last := a.Addr().Unmap(), len(all)-1
+		if last >= 0 && all[last].Addr == addr && int(all[last].Last)+1 == int(a.Port()) {
+			all[last].Last++
+		} else {
+			all = append(all, ecmp.Ports{Addr: addr, First: a.Port(), Last: a.Port()})
 		}
 	}
 	return all
