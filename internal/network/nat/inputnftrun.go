@@ -109,6 +109,9 @@ func (r *nftRun) evaluate(name string, e attrs, regs registers) match {
 		var value span
 		if e.number(unix.NFTA_CT_KEY) == unix.NFT_CT_STATE {
 			value = exactly(native32(ctStateNew)...)
+			if r.packet.isNDP() {
+				value = exactly(native32(expr.CtStateBitUNTRACKED)...)
+			}
 		}
 		regs.set(e.number(unix.NFTA_CT_DREG), value)
 	case "fib":

@@ -94,6 +94,9 @@ type packetClass struct {
 	port         span // of the destination
 }
 
+// isNDP reports whether the class is neighbor discovery, which conntrack does not track.
+func (p packetClass) isNDP() bool { return p.protocol == unix.IPPROTO_ICMPV6 }
+
 // ctStateNew is the bit of a first packet in the conntrack states of both nftables and iptables.
 const ctStateNew = 1 << 3
 

@@ -128,3 +128,22 @@ func TestLoopbackIsNotForwarded(t *testing.T) {
 	}
 	echoes(t, s.client, "tcp", "192.0.2.1:80", 10)
 }
+
+func TestBlockedNeighborDiscovery(t *testing.T) {
+	t.Parallel()
+	s := newTier(t)
+	for rules, want := range map[string]bool{
+		inputRules("accept", "meta l4proto ipv6-icmp drop"):                    true,
+		inputRules("drop", "ct state established accept; tcp dport 80 accept"): true,
+		inputRules("drop", "icmpv6 type nd-neighbor-solicit accept"):           false,
+		inputRules("drop", "ct state untracked accept"):                        false,
+		inputRules("accept", "ip6 saddr fd00::/8 drop"):                        false,
+	} {
+		s.sh(s.balancer, "nft flush ruleset; "+rules)
+		s.balancer.Do(func() {
+			if got := new(PortCheck).Blocked(ICMPv6, netip.AddrPort{}, time.Now()); got != want {
+				t.Errorf("%s\nblocked: %t", rules, got)
+			}
+		})
+	}
+}

@@ -32,6 +32,8 @@ func (p packetClass) xtMatch(name string, revision uint32, data []byte) match {
 		return always
 	case name == "rt": // an IPv6 routing header
 		return never
+	case p.isNDP():
+		return sometimes
 	case name == "udp":
 		return ports(info[8])
 	case name == "tcp" && info[8] == 0: // without --tcp-option

@@ -3,6 +3,8 @@ package nat
 import (
 	"net/netip"
 	"time"
+
+	"golang.org/x/sys/unix"
 )
 
 // portCheckInterval limits how often a PortCheck reads the rules, which can be large.
@@ -21,6 +23,9 @@ type checkedPort struct {
 	addr    netip.AddrPort
 }
 
+// ICMPv6 is the network for which Blocked examines neighbor discovery, and ignores the address.
+const ICMPv6 = "ICMPv6"
+
 // Blocked reports whether a chain drops all clients of a port. In doubt, it returns false.
 func (c *PortCheck) Blocked(network string, addr netip.AddrPort, now time.Time) bool {
 	if now.Sub(c.read) >= portCheckInterval {
@@ -31,16 +36,26 @@ func (c *PortCheck) Blocked(network string, addr netip.AddrPort, now time.Time) 
 	}
 	port := checkedPort{network, addr}
 	if _, known := c.results[port]; !known {
-		c.results[port] = c.dropsAll(Service{Network: network, Addrs: []netip.AddrPort{addr}})
+		c.results[port] = c.dropsAll(port)
 	}
 	return c.results[port]
 }
 
-func (c *PortCheck) dropsAll(s Service) bool {
+func (p checkedPort) packets(f family) []packetClass {
+	switch {
+	case p.network != ICMPv6:
+		return Service{Network: p.network, Addrs: []netip.AddrPort{p.addr}}.firstPackets(f)
+	case f.protocol == unix.NFPROTO_IPV6:
+		return []packetClass{{family: f, protocol: unix.IPPROTO_ICMPV6}}
+	}
+	return nil
+}
+
+func (c *PortCheck) dropsAll(port checkedPort) bool {
 	for i, f := range families {
 		for _, chain := range c.rules.chains[i] {
 			var all fates
-			for _, p := range s.firstPackets(f) {
+			for _, p := range port.packets(f) {
 				all |= chain.run(p)
 			}
 			if all == dropped {

@@ -25,7 +25,7 @@ type offer struct {
 	Addrs   []netip.Addr `json:"addrs"`
 	Fault   string       `json:"fault,omitempty"`   // why the node cannot attract their clients
 	Ports   []string     `json:"ports,omitempty"`   // sorted
-	Blocked []string     `json:"blocked,omitempty"` // the ports that its firewall closes; sorted
+	Blocked []string     `json:"blocked,omitempty"` // the ports that its firewall closes, and nat.ICMPv6; sorted
 	Served  int          `json:"served,omitempty"`  // services with a usable server
 	Missing []string     `json:"missing,omitempty"` // the first of the other services
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirlb/weir/internal/network/nat"
 	"github.com/weirlb/weir/internal/network/vip"
 	"github.com/weirlb/weir/server/internal/problem"
 )
@@ -73,7 +74,7 @@ func (r *redundancy) compareNodes(l *problem.List, ip netip.Addr, owner string) 
 		if fault := o.routeFault(owners); fault != "" {
 			l.Add(problem.NodesDiffer, "node "+name, "unlike "+owner+", it "+fault)
 		}
-		if fault := owners.routeFault(o); fault != "" {
+		if fault := cmp.Or(owners.firewallFault(o), owners.routeFault(o)); fault != "" {
 			l.Add(problem.NodesDiffer, "node "+owner, "unlike "+name+", it "+fault)
 		}
 	}
@@ -173,10 +174,19 @@ func (o *offer) portFault(other *offer) string {
 	if port := firstMissing(other.Ports, o.Ports); port != "" {
 		return "does not listen on port " + port
 	}
-	if port := firstMissing(o.Blocked, other.Blocked); port != "" {
+	return o.firewallFault(other)
+}
+
+// firewallFault describes what only the other node's firewall admits, or returns "".
+func (o *offer) firewallFault(other *offer) string {
+	switch port := firstMissing(o.Blocked, other.Blocked); port {
+	case "":
+		return ""
+	case nat.ICMPv6:
+		return "has a firewall that blocks ICMPv6, which neighbor discovery needs"
+	default:
 		return "has a firewall that blocks port " + port
 	}
-	return ""
 }
 
 // routeFault describes a default route that only the other node has, or returns "".

@@ -58,6 +58,8 @@ func TestRedundancy(t *testing.T) {
 		"port, of three": {func(p *testPair) { p.standby.Ports, p.others["c"] = nil, "" }, "node b: unlike a"},
 		"route":          {func(p *testPair) { p.standby.Unrouted = []string{"IPv6"} }, "b has no IPv6 default route"},
 		"owner's route":  {func(p *testPair) { p.owner.Unrouted = []string{"IPv6"} }, "node a: unlike b, it has no IPv6"},
+		"owner's port":   {func(p *testPair) { p.owner.Blocked = []string{"53/udp"} }, "node a: unlike b, it has a firewall"},
+		"ICMPv6":         {func(p *testPair) { p.standby.Blocked = []string{"ICMPv6"} }, "b has a firewall that blocks ICMPv6"},
 		"no routes":      {func(p *testPair) { p.owner.Unrouted, p.standby.Unrouted = []string{"IPv6"}, []string{"IPv6"} }, ""},
 		"router":         {func(p *testPair) { p.standby.Served = 1 }, "b serves only 1 of 2"},
 		"servers":        {func(p *testPair) { p.standby = degraded }, "b has no usable server of service db"},

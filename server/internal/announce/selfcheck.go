@@ -104,6 +104,9 @@ func (s *selfCheck) blockedPorts(o *offer, now time.Time) (blocked []string) {
 			}
 		}
 	}
+	if slices.ContainsFunc(o.Addrs, netip.Addr.Is6) && s.firewall.Blocked(nat.ICMPv6, netip.AddrPort{}, now) {
+		blocked = append(blocked, nat.ICMPv6)
+	}
 	slices.Sort(blocked)
 	return slices.Compact(blocked)
 }
