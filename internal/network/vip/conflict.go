@@ -100,6 +100,7 @@ func (e *Elector) Observe(s Observation, now time.Time) {
 		return
 	}
 	a.answeredBy = s.From
+	a.foreign.answered = now
 	if s.Mark == (macAddr{}) && s.From != (macAddr{}) && !s.Announces && a.foreign.redirects(s.IP, now) {
 		member := a.group()[slices.Index(a.ips(), s.IP)]
 		e.actions = append(e.actions, Action{Kind: Redirect, Address: member, MAC: s.From})

@@ -83,6 +83,7 @@ type Action struct {
 	Kind ActionKind
 	Address
 	MAC        macAddr    // CheckForwarding, Redirect: the other host; Query, Probe: the mark
+	holder     macAddr    // Query: while this foreign host is silent, the address counts as in use; may be zero
 	forwarding forwarding // Take, Forward, Drain
 }
 

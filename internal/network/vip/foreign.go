@@ -4,6 +4,8 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/vishvananda/netlink"
 )
 
 // A foreign host answers for an address without the marks of a node. It may be keepalived during a migration, or a host
@@ -22,6 +24,7 @@ type foreignUse struct {
 	established bool      // a node has owned the address while none was missing, and no foreign host has kept it since
 	yielded     time.Time // when this node gave way; zero once a node owns the address again
 	ousted      bool      // the address was established then
+	answered    time.Time // when address.answeredBy was last set
 	redirected  map[netip.Addr]time.Time
 }
 
@@ -79,4 +82,43 @@ func (n *interfaces) redirect(a Address, to macAddr) error {
 		return err
 	}
 	return s.announce(a.IP, to[:])
+}
+
+// foreignHolder returns the foreign host that has answered for the address within a configured node timeout, or zero.
+func (a *address) foreignHolder(t timers, now time.Time) macAddr {
+	foreign := len(a.holders) == 0 && (a.inUse || !a.foreign.yielded.IsZero())
+	if foreign && t.earliest == t.timeout && now.Sub(a.foreign.answered) < t.timeout {
+		return a.answeredBy
+	}
+	return macAddr{}
+}
+
+// queryHeld is like host.query, but distinguishes a holder that has released the address from one that is silent.
+func queryHeld(h host, a Address, mark, holder macAddr) (inUse bool, err error) {
+	inUse, err = h.query(a, mark)
+	if inUse || err != nil || holder == (macAddr{}) {
+		return inUse, err
+	}
+	if !h.responds(holder) {
+		return true, nil
+	}
+	return h.query(a, mark) // the holder may have just returned
+}
+
+// responds reports whether a neighbor answers for one of its own addresses.
+func (n *interfaces) responds(neighbor macAddr) bool {
+	all, _ := netlink.NeighList(0, netlink.FAMILY_ALL) // an unknown neighbor counts as silent
+	left := hostsPerNetwork
+	for _, entry := range all {
+		ip, _ := netip.AddrFromSlice(entry.IP)
+		ip = ip.Unmap()
+		if left == 0 || macOf(entry.HardwareAddr) != neighbor || (*n.watched.Load())[ip] {
+			continue
+		}
+		left--
+		if answered, _ := n.query(Address{IP: ip}, macAddr{}); answered {
+			return true
+		}
+	}
+	return false
 }

@@ -107,6 +107,7 @@ type host interface {
 	announce(a Address) error
 	// redirect announces that another host has the address.
 	redirect(a Address, to macAddr) error
+	responds(neighbor macAddr) bool
 	// solicit sends an ARP or NDP request, so that a node and this host resolve each other immediately.
 	solicit(node netip.Addr) error
 	// query reports whether another host answers for the address.
@@ -619,7 +620,7 @@ func (m *Manager) execute(a Action, decided time.Time) {
 	case Redirect:
 		m.logError("announce the other host of", a.Address, m.host.redirect(a.Address, a.MAC))
 	case Query:
-		m.query(a.group(), a.MAC)
+		m.query(a.group(), a.MAC, a.holder)
 	case Probe:
 		m.logError("probe for", a.Address, m.host.probe(a.Address, a.MAC))
 	case CallAcquire:
@@ -675,7 +676,7 @@ func (m *Manager) callDriver(ip netip.Addr, call func(context.Context) error) {
 }
 
 // query checks a group of addresses in parallel. A reply for any of them counts as a reply for the first.
-func (m *Manager) query(group []Address, mark macAddr) {
+func (m *Manager) query(group []Address, mark, holder macAddr) {
 	type result struct {
 		answered bool
 		err      error
@@ -683,7 +684,7 @@ func (m *Manager) query(group []Address, mark macAddr) {
 	results := make([]result, len(group))
 	var queries sync.WaitGroup
 	for i, a := range group {
-		queries.Go(func() { results[i].answered, results[i].err = m.host.query(a, mark) })
+		queries.Go(func() { results[i].answered, results[i].err = queryHeld(m.host, a, mark, holder) })
 	}
 	m.running.Go(func() {
 		queries.Wait()

@@ -50,3 +50,29 @@ func TestStandbyBootsWithTheAddress(t *testing.T) {
 		}
 	}
 }
+
+// vacatedNetwork has no host that answers for a virtual IP.
+type vacatedNetwork struct {
+	host
+	holderRuns bool
+}
+
+func (vacatedNetwork) query(Address, macAddr) (bool, error) { return false, nil }
+func (n vacatedNetwork) responds(macAddr) bool              { return n.holderRuns }
+
+func TestNodeTimeoutAppliesToASilentForeignHost(t *testing.T) {
+	s := newSim(t, 1, 1, Address{IP: ip1})
+	n := s.nodes[0]
+	n.SetNodeTimeout(4 * time.Second)
+	s.foreign = true
+	s.run(15*time.Second, nil)
+	for _, tt := range []struct {
+		after       time.Duration
+		runs, inUse bool
+	}{{2 * time.Second, false, true}, {0, true, false}, {4 * time.Second, false, false}} {
+		holder := n.find(ip1).foreignHolder(n.timers, s.now.Add(tt.after))
+		if got, _ := queryHeld(vacatedNetwork{holderRuns: tt.runs}, Address{IP: ip1}, macAddr{}, holder); got != tt.inUse {
+			t.Errorf("%+v: in use %t", tt, got)
+		}
+	}
+}
