@@ -112,6 +112,7 @@ type address struct {
 
 	vacancy vacancy
 	remnant remnant
+	standIn standIn
 
 	acquisition acquisition // only with a driver
 	conditions  Conditions

@@ -293,6 +293,7 @@ func (e *Elector) takeOver(a *address, now time.Time) {
 		a.former.withholdUntil = now.Add(listSettleTime)
 	}
 	e.displaceForeignHost(a, now)
+	a.standIn.begin(a, from != "", e.timers.grace, now)
 	a.drain = drain{}
 	a.vacancy = vacancy{}
 	a.answeredBy = macAddr{}

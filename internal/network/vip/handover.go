@@ -118,6 +118,12 @@ func (e *Elector) considerHandover(a *address, now time.Time) {
 		}
 		return
 	}
+	if a.standIn.due(e, a, now) {
+		if !e.awaitsReplication(a, now) {
+			e.handOver(a, a.standIn.end(now), "that node is back after a brief fault", now)
+		}
+		return
+	}
 	switch to := e.preemptTarget(a, now); {
 	case to == "" && a.requested == "":
 		a.deferred = time.Time{}

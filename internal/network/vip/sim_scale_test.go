@@ -250,6 +250,7 @@ func TestHundredNodes(t *testing.T) {
 	}
 	s.split(minority...)
 	s.run(1500*time.Millisecond, nil)
+	s.endGracePeriods()
 	clear(s.cut)
 	s.run(time.Second, s.mustBeOwned)
 	for _, owner := range s.settled() {
@@ -265,6 +266,7 @@ func TestConflictBeyondTheListOfPeers(t *testing.T) {
 	s.run(3*time.Second, nil)
 	s.node("lb-9").takeOver(s.node("lb-9").find(ip1), s.now)
 	s.apply(s.node("lb-9"))
+	s.endGracePeriods()
 	s.run(unlistedTimeout+time.Second, s.mustBeOwned)
 	if got := s.settled()[0]; got != "lb-9" {
 		t.Errorf("got the owner %s, want lb-9, which has the higher term", got)

@@ -352,7 +352,7 @@ func TestResumedSessionsAreVerified(t *testing.T) {
 	s.run(4*time.Second, nil)
 	owner.paused = false
 	s.run(3*time.Second, nil)
-	if serving := owner.find(ip1).drain.serving(); !serving || !owner.verified {
+	if serving := s.serves(owner, ip1); !serving || !owner.verified {
 		t.Errorf("the former owner serves its sessions: %t, and has verified them: %t; want both", serving, owner.verified)
 	}
 }

@@ -471,7 +471,7 @@ func TestUnplanned(t *testing.T) {
 				clear(s.cut)
 				old.usable, old.paused = true, false
 				none, several = s.outage(ip1, 3*time.Second)
-				if none > 0 || several > 0 {
+				if none > 0 || several > overlap+2*HeartbeatInterval { // the address returns in a planned move
 					t.Errorf("seed %d, after its return: no owner for %s, several for %s", seed, none, several)
 				}
 			}

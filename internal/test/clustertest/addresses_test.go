@@ -305,7 +305,9 @@ func TestVirtualAddresses(t *testing.T) {
 			c.answers(gateway)
 		}
 		fault.mend(old)
-		if again := c.owner(address, c.nodes...); again != now {
+		if fault.name != "killed" { // the address returns if the fault was brief
+			weirtest.Poll(6*time.Second, func() bool { return c.owner(address, c.nodes...) == old })
+		} else if again := c.owner(address, c.nodes...); again != now {
 			t.Errorf("%s: %s went from %s back to %s", fault.name, address, now.name, again.name)
 		}
 	}

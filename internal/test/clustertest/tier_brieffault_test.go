@@ -127,6 +127,7 @@ func (a *action) interruptNode(kind interruption, d time.Duration) {
 		kind.set(a.victim.links(), false)
 		signal(syscall.SIGCONT)
 	})
+	a.awaitHandBack()
 }
 
 func (a *action) interruptSwitch(kind interruption) {
@@ -137,6 +138,7 @@ func (a *action) interruptSwitch(kind interruption) {
 	a.allowBriefOutage()
 	a.interrupt(string(kind)+" at the switch", a.drawDuration(briefTime), briefTime+slack,
 		func() { kind.set(links, true) }, func() { kind.set(links, false) })
+	a.awaitHandBack()
 }
 
 // interruptServer interrupts a machine with all its servers, for less than the detection time. If there is a database,

@@ -4,6 +4,7 @@ package clustertest
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -21,6 +22,7 @@ var nodeFaults = []*event{
 	{"link flap", nodeFault, 4, nil, flapLinks},
 	{"freeze", nodeFault, 2, nil, func(a *action) {
 		a.failNode("freezes", deadProcessTime, a.outlivesNode(), func() { a.victim.signal(syscall.SIGSTOP) }, func() { a.victim.signal(syscall.SIGCONT) })
+		a.awaitHandBack()
 	}},
 	{"restart with an empty disk", nodeFault, 3, several, func(a *action) {
 		a.failNode("loses its disk", deadProcessTime, a.outlivesNode(), func() { a.victim.end(syscall.SIGKILL); a.victim.wipe() }, a.victim.process.Start)
@@ -42,9 +44,13 @@ var nodeFaults = []*event{
 			}
 			a.site.front.SetPort(port, true)
 		})
+		a.awaitHandBack()
 	}},
 	{"cut off from the clients", nodeFault, 2, several, func(a *action) {
 		a.failNode("is cut off from the clients", cutOffTime, false, func() { a.site.front.Filter(drop(a.victim.frontPort, "")) }, func() { a.site.front.Filter("") })
+		if a.readme { // with a second network, the move was planned
+			a.awaitHandBack()
+		}
 	}},
 	{"cut off from the servers", nodeFault, 2, several, func(a *action) {
 		a.failNode("is cut off from the servers", unfitTime, false, func() { a.site.back.Filter(dropBetween(a.victim.host, a.site.machines...)) }, func() { a.site.back.Filter("") })
@@ -120,6 +126,24 @@ func (a *action) failNode(what string, failover time.Duration, connectionsSurviv
 	a.expire(healTime, untilHealed...)
 }
 
+// awaitHandBack lets the address return to an owner whose process has outlasted a fault.
+func (a *action) awaitHandBack() {
+	const handBackTime = 5 * time.Second
+	if a.bgp || a.size == 1 || a.uses(addressDriver) || !a.victimServes() {
+		return
+	}
+	moving := a.open(window{kind: moveWindow})
+	weirtest.Poll(handBackTime, func() bool {
+		back := slices.Equal(a.owners(), []string{a.victim.name})
+		if !back {
+			a.allowMove()
+			time.Sleep(healTime / 4)
+		}
+		return back
+	})
+	a.expire(healTime, moving)
+}
+
 // failStandby begins the fault of a node that does not own the address. Only the sessions that it has from its time as
 // the owner may end.
 func (a *action) failStandby(connectionsSurvive bool) {
@@ -165,6 +189,7 @@ func flapLinks(a *action) {
 	time.Sleep(down)
 	a.setPorts(true)
 	time.Sleep(healTime) // checks and heartbeats can still time out
+	a.awaitHandBack()
 }
 
 // restartWithoutDiscovery starts a node that finds no servers. It must not take the address.
@@ -195,6 +220,7 @@ func isolate(a *action) {
 		heal()
 	})
 	a.expire(healTime, split, move)
+	a.awaitHandBack()
 }
 
 // partition blocks only the cluster's own traffic. The address must stay, and clients must notice nothing.

@@ -97,6 +97,7 @@ func (p *keepingPair) failBothNodes() {
 	p.connect()
 	p.awaitProtected()
 	p.transferDuring(func() { p.hypervisor.SetLink(false) })
+	time.Sleep(8 * time.Second) // an owner that returns within the grace period gets its address back
 	p.hypervisor.SetLink(true)
 	p.await("weir cluster move " + virtualIP + " lb-2")
 	p.awaitCount("protected", 0)
@@ -104,6 +105,7 @@ func (p *keepingPair) failBothNodes() {
 	p.connect() // the machine's firewall never sees these connections start
 	p.awaitCount("copies", len(p.conns))
 	p.transferDuring(func() { p.second.SetLink(false) })
+	p.run("sleep 8") // likewise, by the machine's clock
 	p.second.SetLink(true)
 	p.awaitAddress()
 }

@@ -1,0 +1,47 @@
+package vip
+
+import (
+	"testing"
+	"time"
+)
+
+// endGracePeriods rules out hand-backs, as a longer fault would.
+func (s *sim) endGracePeriods() {
+	for _, n := range s.nodes {
+		for _, a := range n.addrs {
+			a.standIn = standIn{}
+		}
+	}
+}
+
+func TestOwnerGetsItsAddressBack(t *testing.T) {
+	for name, fault := range simFaults {
+		for _, d := range []time.Duration{time.Second, 6 * time.Second} {
+			s, owner := newServingSim(t, 1, 2)
+			s.blocked = true // as with port security
+			fault(owner, true)
+			s.protect(d, owner)
+			fault(owner, false)
+			s.protect(2*time.Second, owner)
+			if got := s.owners(ip1); got != owner.name {
+				t.Errorf("%s for %v: owners %q, want %s", name, d, got, owner.name)
+			}
+			s.protect(15*time.Second, owner)
+		}
+	}
+}
+
+func TestUnreliableOwnerDoesNotGetItsAddressBack(t *testing.T) {
+	for faults, d := range map[int]time.Duration{1: 10 * time.Second, maxPreemptions + 1: 2 * time.Second} {
+		s, owner := newServingSim(t, 1, 2)
+		for range faults {
+			simFaults["lost carrier"](owner, true)
+			s.run(d, nil)
+			simFaults["lost carrier"](owner, false)
+			s.run(10*time.Second, nil)
+		}
+		if s.settled()[0] == owner.name {
+			t.Errorf("the address has returned after %d faults of %v", faults, d)
+		}
+	}
+}
