@@ -24,6 +24,8 @@ type LoadBalancer struct {
 	HashBy func(*Exchange) []byte
 	// IdleTimeout replaces the entrypoint's IdleTimeout, unless it is zero.
 	IdleTimeout time.Duration
+	// PinnedTimeout replaces a shorter connect timeout for a client's sticky backend, and for the only backend.
+	PinnedTimeout time.Duration
 
 	reply *Reply // set if there is no pool, see NewReply
 }

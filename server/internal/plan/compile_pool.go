@@ -147,6 +147,10 @@ func (c *compiler) httpPool(at string, l *config.HTTPLoadBalancer) (*Pool, *Bala
 	p := &Pool{OnDemand: onDemandOf(l.OnDemand), Options: c.shareOptions(o)}
 	b := Balancer{RewriteHost: !l.PassHostHeader, CountErrors: c.cfg.Written(at + ".passiveHealthCheck")}
 	b.Sticky, p.StickTable = c.sticky(at, l.Sticky), l.StickTable
+	hasTimeout := c.cfg.Written(at+".connect.timeout") || c.cfg.HTTP.Transport(l).ForwardingTimeouts.DialTimeout > 0
+	if c.cfg.HasTraefikDefaults() && !hasTimeout {
+		b.PinnedTimeout = 10 * time.Second // covers three retransmissions of the SYN
+	}
 	for _, s := range l.Servers {
 		e := HTTPServerEndpoint(s)
 		name, port := s.HostPort()

@@ -43,7 +43,8 @@ func (a *applier) target(name string, p plan.HTTPService) (exchange.Target, erro
 		return &exchange.LoadBalancer{
 			Pool: a.t.pools[key].live, Transport: a.transport(name, p.Balancer.Transport), Sticky: sticky,
 			RewriteHost: p.Balancer.RewriteHost, CountErrors: p.Balancer.CountErrors,
-			HashBy: middleware.HashBy(p.Balancer.HashBy), IdleTimeout: p.Balancer.IdleTimeout,
+			PinnedTimeout: p.Balancer.PinnedTimeout,
+			HashBy:        middleware.HashBy(p.Balancer.HashBy), IdleTimeout: p.Balancer.IdleTimeout,
 		}, err
 	case p.Weighted != nil:
 		sticky, err := a.sticky(name, p.Weighted.Sticky)
