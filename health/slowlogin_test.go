@@ -11,13 +11,14 @@ import (
 )
 
 func TestOnlyLoginsAreSlow(t *testing.T) {
+	const slow = 3200 * time.Millisecond // a login that ends exactly at a deadline has either result
 	for name, tt := range map[string]struct {
 		delay          time.Duration
 		mark           error
 		opened, passes bool
 	}{
-		"slow":                {3 * time.Second, nil, true, true},
-		"slow from the start": {3 * time.Second, nil, false, true},
+		"slow":                {slow, nil, true, true},
+		"slow from the start": {slow, nil, false, true},
 		"hung":                {time.Hour, nil, true, false},
 		"dropped SYN":         {time.Hour, errConnect, true, false},
 	} {
