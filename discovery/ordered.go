@@ -11,7 +11,7 @@ import (
 // The later name servers of resolv.conf are fallbacks. They often lack an internal zone, or have another view of it.
 
 const (
-	fallbackDelay = 15 * time.Second // before a fallback's records replace those of an earlier server
+	fallbackDelay = 15 * time.Second // before a fallback's records replace an earlier server's records
 	fallbackTTL   = 5 * time.Second  // of a fallback's answer without records
 	maxOrigins    = 1 << 16
 )
