@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/test/random"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // TestTierDoesNotGrow runs one tier for an hour, or for WEIR_TIER_MINUTES, and measures its resources after each step.
@@ -32,7 +33,7 @@ func TestTierDoesNotGrow(t *testing.T) {
 				return
 			}
 			c.waiters.close() // their number depends on the step
-			time.Sleep(slack)
+			weirtest.Poll(closeTime, func() bool { return len(c.waiters.list()) == 0 })
 			for _, n := range c.nodes {
 				used := resourcesOf(n)
 				t.Logf("%v, %s after %s: %v", time.Since(start).Round(time.Second), n.name, s.events[0].name, used)
