@@ -58,7 +58,7 @@ BASE ?=
 COMPARE_PACKAGES ?=
 
 # TEST_TAGS are the build tags of all tests, so that the linters see every file.
-TEST_TAGS   := system,dist,scale,mysql,switchover,vm
+TEST_TAGS   := system,conformance,dist,scale,mysql,switchover,vm
 STATICCHECK := go tool -modfile=tools/go.mod staticcheck
 
 .DEFAULT_GOAL := build
@@ -136,9 +136,9 @@ test-vm: ## test the Debian package and the nftables rules on three kernels, and
 	./scripts/test-deps.sh vm
 	$(GOTEST) -timeout 4h -v -tags system,vm $(TESTFLAGS) ./internal/test/vm
 
-soak: deps ## run test-long, test-system, test-tier and test-growth with a new seed or WEIR_SEED, all sizes and exact durations
+soak: deps ## run test-long, test-system, test-tier and test-growth with a new seed or WEIR_SEED, all sizes and exact durations; then conformance
 	seed=$${WEIR_SEED:-$$(od -An -N4 -tu4 /dev/urandom | tr -d ' ')} && echo "WEIR_SEED=$$seed" && \
-	WEIR_SEED=$$seed WEIR_SOAK=1 $(MAKE) --keep-going test-long test-system test-tier test-growth TEST_TIMEOUT=3h
+	WEIR_SEED=$$seed WEIR_SOAK=1 $(MAKE) --keep-going test-long test-system test-tier test-growth conformance TEST_TIMEOUT=3h
 
 dist-test: deps ## test the release further: rpm, many containers, a minimal Debian, reproducible builds
 	./scripts/container-deps.sh
@@ -148,10 +148,10 @@ mysql-test: deps ## test with MySQL 9 what test-system tests with MariaDB
 	./scripts/container-deps.sh mysql
 	$(GOTEST) -tags system,mysql -run '^TestMySQL(Group)?$$' $(TESTFLAGS) ./server ./internal/test/e2e
 
-conformance: deps ## run only the conformance tests of the Gateway API and write their report; CONFORMANCE has further flags
+conformance: deps ## run the conformance tests of the Gateway API and write their report; CONFORMANCE has further flags
 	./scripts/container-deps.sh
 	$(if $(CONFORMANCE),,CONFORMANCE_REPORT=$(CURDIR)/tools/conformance/report.yaml) \
-	$(GOTEST) -timeout 1h -tags system -run '^TestConformance$$' $(TESTFLAGS) ./internal/test/packaging
+	$(GOTEST) -timeout 1h -tags system,conformance -run '^TestConformance$$' $(TESTFLAGS) ./internal/test/packaging
 
 # The linters need a quarter less CPU time if they collect garbage seldom.
 lint: export GOGC := 400
