@@ -145,11 +145,6 @@ func (s *peer) hasFewerGTIDs(o *peer) bool {
 	return s.transactions != 0 && s.transactions < o.transactions
 }
 
-// merelyStopped reports whether a claimant has only stopped replicating, and has no more transactions than the primary.
-func (s *peer) merelyStopped(primary *peer) bool {
-	return s.onlyStopped && s.transactions != 0 && s.transactions <= primary.transactions
-}
-
 // defend handles the other claimants while the primary claims the role.
 func (p *Peers) defend(current *peer, claimants []netip.AddrPort, now time.Time) {
 	for _, addr := range claimants {
@@ -233,6 +228,8 @@ func (p *Peers) objection(addr netip.AddrPort, now time.Time) string {
 		return ""
 	case kind == Rival && (listed || s.wasReplica): // otherwise the service has moved to a new address
 		return "it started to accept writes while " + last + " was the primary"
+	case listed && s.yieldsTo(current, r, now):
+		return "it has only stopped replicating from " + last + " (RESET REPLICA ALL completes a promotion)"
 	case listed && r.Lineage.History != 0 && s.lineage.History != 0 && s.parent == 0 && !s.provesPromotion():
 		return "it started as a master and was not promoted from " + last
 	}

@@ -105,6 +105,7 @@ func (st *standing) addChannels(a answer) {
 		if strings.HasPrefix(channel["Channel_Name"], "group_replication_") {
 			continue
 		}
+		st.hasSource = true
 		if receiver := channel["Replica_IO_Running"]; cmp.Or(receiver, "No") != "No" || channel["Replica_SQL_Running"] == "Yes" {
 			st.replicates = true
 			if id := cmp.Or(channel["Source_Server_Id"], "0"); id != "0" {

@@ -73,7 +73,7 @@ type peer struct {
 	since       time.Time // since when it has done so without interruption
 	absent      time.Time // start of the last probe that found it a replica, or gone
 	promoted    time.Time // when it was seen to change from replica to primary without a restart; zero = it was not
-	onlyStopped bool      // MySQL: in that change, it stopped replicating while read_only was already off
+	onlyStopped bool      // MySQL: it stopped replicating while read_only was already off
 	tenure      time.Time // like since, but a few missed probes are no interruption
 	wasReplica  bool
 	circular    bool          // it takes part in circular replication
@@ -364,6 +364,8 @@ func (p *Peers) noteResponse(addr netip.AddrPort, o observation) {
 		s.onlyStopped = s.role == Primary
 	case s.answered && s.session == st.session && st.parent != 0 && s.lineage.History != st.lineage.History:
 		s.promoted = o.end // it was a replica between two probes
+	case s.role == Primary && s.replicates && st.hasSource && o.end.Sub(s.heard) < briefOutage:
+		s.onlyStopped = true // while the session was lost
 	case s.lineage.History != st.lineage.History:
 		s.promoted = time.Time{}
 	}

@@ -76,6 +76,7 @@ type standing struct {
 	broken  string         // why its replication does not work, apart from link; see Replication.Fault
 
 	replicates   bool // MySQL: replication runs, whatever role says
+	hasSource    bool // MySQL: a source is configured, even if replication is stopped
 	unsynced     bool // see Replication.NeverSynced
 	connecting   bool // MySQL: it tries to reach a source
 	feeds        bool // MariaDB, PostgreSQL, Redis: replicas are connected to it

@@ -1,6 +1,9 @@
 package health
 
-import "testing"
+import (
+	"cmp"
+	"testing"
+)
 
 func TestStoppedReplicaReplacesNoWorkingPrimary(t *testing.T) {
 	mysql := func(role Role, transactions uint64) *standing {
@@ -35,4 +38,40 @@ func TestStoppedReplicaReplacesNoWorkingPrimary(t *testing.T) {
 			n.expect("a")
 		}
 	})
+}
+
+func TestReplicaStopsDuringAnOutage(t *testing.T) {
+	for name, tt := range map[string]struct {
+		before                    Role
+		written, applied, session uint64
+		reset, long               bool
+		want                      string
+	}{
+		"brief":          {before: Primary, written: 100, applied: 100},
+		"without GTIDs":  {before: Primary},
+		"lost session":   {before: Primary, written: 100, applied: 100, session: 1},
+		"long, stale":    {before: Primary, written: 100, applied: 99, long: true},
+		"long":           {before: Primary, written: 100, applied: 100, long: true, want: "b"},
+		"source removed": {before: Primary, written: 100, applied: 99, reset: true, want: "b"},
+		"made writable":  {before: Replica, written: 100, applied: 99, want: "b"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			primary, stopped := writable(), writable()
+			primary.transactions = tt.written
+			stopped.transactions = tt.applied
+			stopped.session = tt.session
+			stopped.hasSource = !tt.reset
+			n := newTestService(t, primary, replicaOf(2, 1, tt.before)).start(PrimaryRecord{})
+			n.expect("a")
+			n.blind = "a"
+			n.expect("")
+			n.servers["b"] = stopped
+			if tt.long {
+				n.now = n.now.Add(briefOutage)
+			}
+			n.expect(tt.want)
+			n.blind = ""
+			n.expect(cmp.Or(tt.want, "a"))
+		})
+	}
 }

@@ -1,0 +1,23 @@
+package health
+
+import "time"
+
+// A MySQL replica with read_only off claims to be the primary as soon as its replication stops, for example for a
+// backup. The proof of a promotion is that its source is removed, or that read_only is turned off.
+
+// briefOutage is how long a failed primary keeps its role against a replica that has only stopped replicating.
+const briefOutage = 30 * time.Second
+
+// merelyStopped reports whether a claimant has only stopped replicating, and has no more transactions than the primary.
+func (s *peer) merelyStopped(primary *peer) bool {
+	return s.onlyStopped && (s.hasSource || s.transactions != 0) && s.transactions <= primary.transactions
+}
+
+// yieldsTo reports whether a claimant without proof of a promotion must wait for the failed primary, which may be nil.
+func (s *peer) yieldsTo(primary *peer, r PrimaryRecord, now time.Time) bool {
+	madeWritable := !s.promoted.IsZero() && !s.onlyStopped
+	if !s.hasSource || s.replicates || madeWritable || primary == nil || primary.missed == 0 {
+		return false
+	}
+	return s.lacksWritesOf(r) || now.Sub(earlier(primary.heard, s.tenure)) < briefOutage
+}
