@@ -174,7 +174,7 @@ func (s *session) standing(ctx context.Context, notBefore time.Time) (standing, 
 	s.last, s.err = s.ask(ctx)
 	s.last.session = s.lost
 	switch {
-	case ctx.Err() != nil:
+	case s.err != nil && ctx.Err() != nil:
 		s.at = time.Time{} // it may have ended for a reason of the caller's
 	case s.err == nil:
 		s.bye = nil
@@ -194,6 +194,7 @@ func (s *session) ask(ctx context.Context) (standing, error) {
 		if begun {
 			connect = s.renew
 		}
+		start := time.Now()
 		if err := connect(ctx); err != nil {
 			s.stall.release()
 			if begun && s.stillServes(ctx) {
@@ -205,7 +206,9 @@ func (s *session) ask(ctx context.Context) (standing, error) {
 			s.conv.end(0)
 			return standing{}, respondingError{err}
 		}
-		st, err := s.query(ctx)
+		queries, cancel := afterLogin(ctx, time.Since(start))
+		st, err := s.query(queries)
+		cancel()
 		if errors.Is(err, errRoleChanged) && !repeated {
 			repeated = true
 			continue

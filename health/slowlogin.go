@@ -10,6 +10,19 @@ import (
 // slowLoginLimit is how long a login may take after another one has timed out, unless the probe's timeout is longer.
 const slowLoginLimit = 5 * time.Second
 
+// minQueryTime is the time that a login leaves for the queries of its probe.
+const minQueryTime = 250 * time.Millisecond
+
+// afterLogin returns the context for the queries that follow a login. It outlasts the probe if the login has used up
+// their time, because a query that times out would cost the new session.
+func afterLogin(probe context.Context, took time.Duration) (context.Context, context.CancelFunc) {
+	needed := min(took, minQueryTime)
+	if deadline, limited := probe.Deadline(); limited && time.Until(deadline) < needed {
+		return context.WithTimeout(context.WithoutCancel(probe), needed)
+	}
+	return probe, func() {}
+}
+
 // slowLogin lets logins outlast their probes. A server can be slow to admit clients and yet serve them well, for example
 // while its reverse DNS lookups time out.
 type slowLogin struct {

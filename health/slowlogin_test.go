@@ -11,7 +11,7 @@ import (
 )
 
 func TestOnlyLoginsAreSlow(t *testing.T) {
-	const slow = 3200 * time.Millisecond // a login that ends exactly at a deadline has either result
+	const slow = 3 * time.Second
 	for name, tt := range map[string]struct {
 		delay          time.Duration
 		mark           error
@@ -47,4 +47,28 @@ func TestOnlyLoginsAreSlow(t *testing.T) {
 			}
 		})
 	}
+}
+
+// distantLogin is a server whose queries take a moment.
+type distantLogin struct{ pipeLogin }
+
+func (l *distantLogin) standing(d dialog) (standing, error) {
+	time.Sleep(10 * time.Millisecond)
+	return l.pipeLogin.standing(d)
+}
+
+func TestLoginEndsAtTheDeadline(t *testing.T) {
+	weirtest.Bubble(t, func(t *testing.T) {
+		l, sessions := new(distantLogin), new(Sessions)
+		l.fail = func(ctx context.Context) error { return backoff.Sleep(ctx, 999*time.Millisecond) }
+		s := sessions.use(serverAddr("a"), l, nil)
+		defer sessions.leave(s, nil)
+		for range 10 {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+			_, err := s.standing(ctx, time.Time{})
+			cancel()
+			check(t, err, "")
+			time.Sleep(time.Second)
+		}
+	})
 }
