@@ -70,7 +70,8 @@ func (p mysqlAccount) standing(d dialog) (standing, error) {
 	// Galera, Group Replication and shared storage, as in Aurora, need no channels.
 	needsChannel := variables["wsrep_on"] != "ON" && variables["group_replication_single_primary_mode"] == "" &&
 		variables["innodb_read_only"] != "ON"
-	if needsChannel && st.role == Replica && !st.replicates && (mariaDB || a.refusal == nil) {
+	st.readOnly = needsChannel && st.role == Replica && (mariaDB || a.refusal == nil)
+	if st.readOnly && !st.replicates {
 		st.broken = cmp.Or(st.broken, "its replication is stopped or not configured")
 	}
 	if variables["wsrep_on"] != "ON" {

@@ -75,6 +75,7 @@ type peer struct {
 	promoted    time.Time // when it was seen to change from replica to primary without a restart; zero = it was not
 	onlyStopped bool      // MySQL: it stopped replicating while read_only was already off
 	tenure      time.Time // like since, but a few missed probes are no interruption
+	bypassed    bool      // MySQL: it has committed transactions since read_only was turned on
 	wasReplica  bool
 	circular    bool          // it takes part in circular replication
 	linked      time.Time     // when it was last connected to its source
@@ -377,6 +378,7 @@ func (p *Peers) noteResponse(addr netip.AddrPort, o observation) {
 		p.confirmed = p.confirmed && addr != p.record.Addr
 		p.probeOthers(addr, o.end)
 	}
+	s.bypassed = s.readOnly && st.readOnly && (s.bypassed || st.transactions > s.transactions)
 	if st.link == linkUp {
 		s.linked = o.end
 	}
@@ -413,7 +415,8 @@ func (p *Peers) judge(addr netip.AddrPort, c RoleCheck, now time.Time) error {
 		if s.role == Primary {
 			reason += ": it replicates from another server, although read_only is off"
 		}
-		return &RoleError{reason: reason, standby: Replica}
+		onlyLocked := addr == p.record.primary() && s.readOnly && !s.bypassed && (!s.replicates || p.record.Replicates)
+		return &RoleError{reason: reason, standby: Replica, responds: onlyLocked}
 	}
 	return p.judgeLag(s, c.MaxLag, now)
 }

@@ -10,13 +10,22 @@ type respondingError struct{ error }
 
 func (e respondingError) Unwrap() error { return e.error }
 
+// hangError marks a login that has timed out although the server's host has accepted the connection.
+type hangError struct{ error }
+
+func (e hangError) Unwrap() error { return e.error }
+
+// Hangs reports whether a database has not responded to the last probe, although its host is reachable and its port is
+// open. Its sessions may continue later.
+func (s Status) Hangs() bool { return errors.As(s.Err, new(hangError)) }
+
 // stoppingError returns the error for a server which responds that it is shutting down or starting.
 func stoppingError(reason string) *RoleError {
 	return &RoleError{reason: reason, stopping: true, responds: true}
 }
 
 // Responds reports whether a database has failed the last probe only for a reason that does not concern its open
-// sessions. For example, it is shutting down, is busy, lags, or rejects the check's login.
+// sessions. For example, it is shutting down, is busy or read-only, lags, or rejects the check's login.
 func (s Status) Responds() bool {
 	if role, ok := errors.AsType[*RoleError](s.Err); ok {
 		return role.Serves || role.responds
@@ -28,7 +37,7 @@ func (s Status) Responds() bool {
 // Demoted reports whether the last probe has shown that a database must not serve its open sessions.
 func (s Status) Demoted() bool {
 	role, ok := errors.AsType[*RoleError](s.Err)
-	return ok && !role.Serves && !role.stopping
+	return ok && !role.Serves && !role.stopping && !role.responds
 }
 
 // Stopping reports whether a database has announced a shutdown, and is not ready again. It may no longer respond.

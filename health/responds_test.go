@@ -61,3 +61,26 @@ func TestRedisUnderLoadRejectsNoLogin(t *testing.T) {
 		}
 	}
 }
+
+func TestReadOnlyPrimaryIsDemotedOnlyOnProof(t *testing.T) {
+	for name, proof := range map[string]func(a, b *standing){
+		"it replicates":     func(a, _ *standing) { a.replicates = true },
+		"it commits writes": func(a, _ *standing) { a.transactions++ },
+		"it is replaced":    func(_, b *standing) { b.role = Primary },
+	} {
+		a, b := writable(), readOnly()
+		n := newTestService(t, a, b).start(PrimaryRecord{})
+		n.expect("a")
+		a.role = Replica
+		a.readOnly = true
+		n.expect("")
+		if s := (Status{Err: n.results["a"]}); s.Demoted() || !s.Responds() {
+			t.Errorf("the primary loses its sessions before %s", name)
+		}
+		proof(a, b)
+		n.settle()
+		if s := (Status{Err: n.results["a"]}); !s.Demoted() || s.Responds() {
+			t.Errorf("the primary keeps its sessions although %s", name)
+		}
+	}
+}

@@ -39,7 +39,7 @@ type RoleError struct {
 	OtherData bool
 
 	stopping bool // the reason is a shutdown or a start, and says nothing against the role
-	responds bool // the stopping server has given the reason just now
+	responds bool // the stopping or read-only server has given the reason just now
 	conflict bool // the server claims to be the primary, and an operator has to correct that
 	refused  bool // the server has closed its port since it gave the reason
 	standby  Role // the role of a healthy server that only lacks the wanted role
@@ -77,6 +77,7 @@ type standing struct {
 
 	replicates   bool // MySQL: replication runs, whatever role says
 	hasSource    bool // MySQL: a source is configured, even if replication is stopped
+	readOnly     bool // MySQL: read_only is on, and neither a group nor shared storage controls it
 	unsynced     bool // see Replication.NeverSynced
 	connecting   bool // MySQL: it tries to reach a source
 	feeds        bool // MariaDB, PostgreSQL, Redis: replicas are connected to it

@@ -365,6 +365,9 @@ func (s *session) begin(ctx context.Context) error {
 		s.start(conv)
 		return nil
 	}
+	if isTimeout(err) && !errors.Is(err, errConnect) {
+		err = hangError{err}
+	}
 	if s.hungUp {
 		err = hangUpError{err}
 	}

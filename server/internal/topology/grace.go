@@ -20,11 +20,13 @@ import (
 //     be brief, or in this node's network.
 //   - A server that fails its role check keeps them for sessionGrace, while no other server has the role. Patroni may
 //     be restarting, or Redis may be running a slow command, and the clients could not go elsewhere. That does not
-//     apply to a silent replica whose clients can use another service.
+//     apply to a silent replica whose clients can use another service. The time starts again while a server hangs on
+//     a reachable host.
 //   - The grace period of a server with a role check is paused while the server responds. It may be shutting down or
 //     busy, and it ends its sessions itself.
 //
-// The grace period ends at once if the server reports another role, or another server becomes the primary.
+// The grace period ends at once if the server reports another role, or another server becomes the primary. A MySQL
+// primary that is only read-only, as for a backup, counts as a server that responds.
 
 const (
 	// sessionGrace is the default TTL of Patroni's leader lock.
@@ -70,6 +72,12 @@ func (m *HealthMonitor) reviewGrace(p *Pool, now time.Time) {
 			if slices.Contains(p.live.Former(), b.live) { // it was removed, and drains unless it is replaced first
 				return false
 			}
+		case p.expectsSuccessor(b, now):
+			b.grace.paused.Store(false)
+			for _, server := range p.backends {
+				server.ProbeNow()
+			}
+			return false
 		case p.pauseGrace(b), p.keepsSessions(b, m.choosers, now):
 			return false
 		default:
@@ -80,6 +88,14 @@ func (m *HealthMonitor) reviewGrace(p *Pool, now time.Time) {
 		return true
 	})
 	m.scheduleGrace(p)
+}
+
+// expectsSuccessor reports whether a primary has recently become read-only, which may be the start of a switchover. Its
+// clients do not wait in the queue, so they cause no extra probes.
+func (p *Pool) expectsSuccessor(b *Backend, now time.Time) bool {
+	s := b.lastStatus()
+	readOnly := p.wantsPrimary && b.checker != nil && s.Standby && responds(s)
+	return readOnly && b.live.Addr() == p.peers.Primary().Addr && now.Sub(s.Since) < sessionGrace && !p.hasReplaced(b)
 }
 
 // pauseGrace pauses or continues the grace period of a backend, and reports whether it is paused.
@@ -170,6 +186,9 @@ func (p *Pool) keepsSessions(b *Backend, choosers map[plan.ServiceKey]upstream.C
 	switch {
 	case s.Demoted():
 		return false
+	case b.check.Role() != "" && s.Hangs() && !elsewhere:
+		b.grace.start = now
+		return true
 	case b.check.Role() != "" && (s.Stopping() || !elsewhere) && elapsed < sessionGrace:
 		return true
 	case b.grace.responded && isNetworkError(s.Err) && elapsed < b.detectionTime():

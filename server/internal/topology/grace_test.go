@@ -1,12 +1,15 @@
 package topology
 
 import (
+	"context"
+	"net"
 	"net/netip"
 	"os"
 	"testing"
 	"time"
 
 	"github.com/weirlb/weir/health"
+	"github.com/weirlb/weir/internal/test/weirtest"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/upstream"
 )
@@ -43,5 +46,46 @@ func TestSessionsLeaveSilentReplicaForFallback(t *testing.T) {
 		if got := p.keepsSessions(b, choosers, now); got != tt.want {
 			t.Errorf("%s: the sessions stay: %t, want %t", name, got, tt.want)
 		}
+	}
+}
+
+func TestHungPrimaryKeepsSessionsUntilReplaced(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	addr := netip.MustParseAddrPort(listener.Addr().String())
+	check := &plan.HealthCheck{Kind: "redis"}
+	check.Params.Role.Want = health.Primary
+	live := upstream.NewBackend("db", upstream.Endpoint{Addr: addr, Weight: 1})
+	prober, err := check.NewProber(live.Endpoint(), health.RoleCheck{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var hung health.Status
+	weirtest.Eventually(t, time.Minute, func() bool {
+		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
+		defer cancel()
+		hung.Err = prober.Probe(ctx, addr)
+		return hung.Hangs()
+	}, "a login times out")
+
+	p := &Pool{peers: new(health.Peers), wantsPrimary: true}
+	keeps := func(s health.Status) bool {
+		b := &Backend{live: live, check: check, checker: health.NewChecker(live, health.Options{}, nil)}
+		b.grace.start = time.Now().Add(-time.Hour)
+		b.checker.Resume(s)
+		return p.keepsSessions(b, nil, time.Now())
+	}
+	if !keeps(hung) {
+		t.Error("a hung primary loses its sessions without a successor")
+	}
+	if keeps(health.Status{Err: os.ErrDeadlineExceeded}) {
+		t.Error("an unreachable primary keeps its sessions")
+	}
+	p.peers.Adopt(health.PrimaryRecord{Addr: netip.MustParseAddrPort("192.0.2.1:1")})
+	if keeps(hung) {
+		t.Error("a replaced primary keeps its sessions")
 	}
 }
