@@ -153,6 +153,8 @@ type Checker struct {
 	counted time.Time // start of the last probe that counted toward Rise or Fall
 	cause   string    // as last reported, without digits
 	causeAt time.Time // when onCause was last called
+
+	starvation starvation
 }
 
 // ProbeSchedule lets checkers on several nodes share the probes of one backend. The zero value is for a checker that
@@ -515,10 +517,13 @@ func isTimeout(err error) bool {
 }
 
 func (c *Checker) runProber(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, c.options.Timeout)
-	defer cancel()
+	ctx, end := c.starvation.begin(ctx, c.options)
+	defer end()
 	defer c.options.Pace.watchTimer(c.options.Timeout)()
 	err := c.options.Prober.Probe(ctx, c.backend.Addr())
+	if starved(ctx, err) {
+		return errStarved
+	}
 	if isTimeout(err) {
 		return fmt.Errorf("timed out after %v: %w", c.options.Timeout, err)
 	}

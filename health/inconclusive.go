@@ -24,7 +24,7 @@ func isShortage(err error) bool {
 
 // isInconclusive reports whether a failed probe says nothing about the server's health.
 func isInconclusive(err error) bool {
-	return isShortage(err) || errors.Is(err, errNoProbe) || errors.Is(err, panics.Err)
+	return isShortage(err) || errors.Is(err, errNoProbe) || errors.Is(err, errStarved) || errors.Is(err, panics.Err)
 }
 
 // excuseOf returns the warning with which a failed probe passes, or "" if it does not pass.

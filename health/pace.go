@@ -25,6 +25,8 @@ const (
 type Pace struct {
 	next atomic.Int64 // earliest start of the next first probe, in Unix nanoseconds
 	late atomic.Int64 // when the process was last late, in Unix nanoseconds
+
+	delays delayMeter
 }
 
 // firstProbe returns the time for a first probe, and reserves it.

@@ -145,7 +145,7 @@ func (p roleProber) probeRole(ctx context.Context, addr netip.AddrPort) error {
 		p.peers.awaitMaster(ctx)
 	}
 	o.end = time.Now()
-	o.extra = o.end.Before(turnOf(ctx))
+	o.extra = o.end.Before(turnOf(ctx)) || starved(ctx, o.err)
 	return p.peers.observe(addr, o, p.check)
 }
 
