@@ -33,6 +33,7 @@ type dnsProber struct {
 	question dns.Question
 	tcp      bool
 	expect   string // see expectedRecord
+	hung     *hungQueries
 }
 
 func newDNS(t target, p Params) (Prober, error) {
@@ -52,7 +53,7 @@ func newDNS(t target, p Params) (Prober, error) {
 		t, err = newDatagramTarget(t, p.ProxyProtocol)
 	}
 	question := dns.Question{Name: name, Qtype: kind, Qclass: dns.ClassINET}
-	prober := dnsProber{target: t, question: question, tcp: p.DNS.TCP, expect: expect}
+	prober := dnsProber{target: t, question: question, tcp: p.DNS.TCP, expect: expect, hung: new(hungQueries)}
 	if p.DNS.Name == "" && p.Role.Peers != nil {
 		return comparingDNSProber{prober, &p.Role.Peers.dns}, err
 	}
@@ -60,7 +61,7 @@ func newDNS(t target, p Params) (Prober, error) {
 }
 
 func (p dnsProber) Probe(ctx context.Context, addr netip.AddrPort) error {
-	err := p.connect(ctx, addr, func(conn net.Conn) error { return p.resolve(ctx, conn) })
+	err := p.attempt(ctx, addr, func(conn net.Conn) error { return p.resolve(ctx, conn) })
 	if p.tcp || !errors.Is(err, errDNSTruncated) {
 		return err
 	}

@@ -21,17 +21,9 @@ type comparingDNSProber struct {
 }
 
 func (p comparingDNSProber) Probe(ctx context.Context, addr netip.AddrPort) error {
-	responds := false
-	err := p.connect(ctx, addr, func(conn net.Conn) error {
-		// A query without recursion does not depend on other servers.
-		if _, err := p.exchange(ctx, conn, p.query(false)); err != nil {
-			return err
-		}
-		responds = true
-		return p.resolve(ctx, conn)
-	})
+	err := p.queryTwice(ctx, addr)
 	p.peers.record(addr, err, time.Now())
-	if err == nil || !responds {
+	if err == nil || !errors.As(err, new(unresolvedError)) {
 		return err
 	}
 	if other, found := p.peers.findResolving(time.Now()); found && !p.peers.seemsAuthoritative(addr) {
@@ -40,8 +32,42 @@ func (p comparingDNSProber) Probe(ctx context.Context, addr netip.AddrPort) erro
 	return nil
 }
 
+// unresolvedError is the failure of a server that has responded to the query without recursion.
+type unresolvedError struct{ error }
+
+func (e unresolvedError) Unwrap() error { return e.error }
+
+// queryTwice sends the query without recursion, which does not depend on other servers, and then with recursion.
+func (p comparingDNSProber) queryTwice(ctx context.Context, addr netip.AddrPort) error {
+	local := func(conn net.Conn) error {
+		_, err := p.exchange(ctx, conn, p.query(false))
+		return err
+	}
+	// A server can pass while its recursive query hangs, so it must show that it still responds.
+	if h := p.hung.of(addr); h != nil && h.conn != nil && errors.As(h.err, new(unresolvedError)) {
+		if err := p.connect(ctx, addr, local); err != nil {
+			h.release()
+			return err
+		}
+	}
+	return p.attempt(ctx, addr, func(conn net.Conn) error {
+		if err := local(conn); err != nil {
+			return err
+		}
+		if err := p.resolve(ctx, conn); err != nil {
+			return unresolvedError{err}
+		}
+		return nil
+	})
+}
+
 func (p comparingDNSProber) follow(addr netip.AddrPort, changed func()) (stop func()) {
-	return p.peers.add(addr, changed)
+	release := p.dnsProber.follow(addr, changed)
+	remove := p.peers.add(addr, changed)
+	return func() {
+		remove()
+		release()
+	}
 }
 
 func (p comparingDNSProber) details(addr netip.AddrPort) details {
