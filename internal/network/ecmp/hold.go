@@ -20,10 +20,31 @@ const (
 	flowRounds = 16
 	// lingerRounds is how much later than this node another node may notice that a node is back.
 	lingerRounds = 4
+	// noticeRounds is how long the ring still uses a restarted node, so that all nodes hold before one skips it.
+	noticeRounds = 2
 )
 
 // heldMark is the conntrack mark of a packet to drop. Its entry is never confirmed.
 const heldMark = 0x59000000
+
+// absence counts the remaining rounds of a node that was in the ring, and now says that it is not. After a crash, its
+// kernel still has connections while the new process enters the ring.
+type absence struct{ used, awaited int }
+
+// countAbsences begins a round.
+func countAbsences(peers map[string]peer) {
+	for name, p := range peers {
+		a := absence{used: max(0, p.absence.used-1), awaited: max(0, p.absence.awaited-1)}
+		if p.entered() {
+			a = absence{used: noticeRounds + 1, awaited: connectionRounds - lingerRounds}
+		}
+		if !p.responds() || (!p.entered() && p.Misses > 0) {
+			a.used = 0
+		}
+		p.absence = a
+		peers[name] = p
+	}
+}
 
 // hold counts the remaining rounds in which unknown packets are dropped.
 type hold struct{ connections, flows int }
@@ -37,6 +58,9 @@ func (h *hold) update(peers map[string]peer, starting bool) {
 		h.connections = lingerRounds
 	}
 	for _, p := range peers {
+		if !p.entered() && p.absence.awaited > 0 {
+			h.connections = lingerRounds
+		}
 		if !p.Active || p.Misses == 0 {
 			continue
 		}

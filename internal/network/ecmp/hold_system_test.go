@@ -166,3 +166,24 @@ func TestRestartedNodeIsUsedOnceItIsReady(t *testing.T) {
 		l.form(a, b, c)
 	})
 }
+
+// Connections in the kernel outlast a crash. Node b skips the new process before node a does.
+func TestRestartedNodeKeepsItsConnections(t *testing.T) {
+	inLab(t, func(l *lab, a, b, c *labNode) {
+		l.form(a, b, c)
+		tcp, _ := l.open(c)
+		c.ring.close()
+		c.start()
+		l.run(1, c)
+		l.run(1, b)
+		for i := 0; i < noticeRounds && len(b.ring.members.uses()) > 1; i++ {
+			l.run(1, a, b)
+		}
+		l.routeTo(b)
+		if _, err := io.WriteString(tcp, "x\n"); err != nil {
+			l.Fatal(err)
+		}
+		l.form(a, b, c)
+		l.awaitResponse(c, tcp)
+	})
+}

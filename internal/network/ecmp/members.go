@@ -66,10 +66,13 @@ type peer struct {
 	Silence  int  `json:"silence"`
 	HasFlows bool `json:"hasFlows"` // the last response came from a running process
 	Entering bool `json:"entering"` // the last response was processEntering
+
+	absence absence
 }
 
 func (p peer) responds() bool { return p.Misses < maxMisses }
-func (p peer) usable() bool   { return p.Active && !p.Entering && p.responds() }
+func (p peer) entered() bool  { return p.Active && !p.Entering }
+func (p peer) usable() bool   { return (p.entered() || p.absence.used > 0) && p.responds() }
 
 // Members is a node's view of the ring. A process passes it to its successor as JSON.
 type Members struct {
@@ -93,7 +96,7 @@ func (m *Members) count(responded map[netip.Addr]response, connected func() bool
 		p.Misses = min(p.Misses+1, maxMisses)
 		p.HasFlows = p.HasFlows && responded[p.Addr] != processStopped
 		if got := responded[p.Addr]; got&processRunning != 0 {
-			p = peer{record: p.record, HasFlows: got == processRunning, Entering: got == processEntering}
+			p = peer{record: p.record, absence: p.absence, HasFlows: got == processRunning, Entering: got == processEntering}
 		} else if !cutOff {
 			p.Silence = min(p.Silence+1, forgetRounds)
 		}

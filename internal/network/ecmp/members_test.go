@@ -149,3 +149,17 @@ func FuzzParseRecord(f *testing.F) {
 		}
 	})
 }
+
+func TestHoldBeginsBeforeRestartedNodeIsSkipped(t *testing.T) {
+	m, h := viewOf(0, 2), hold{}
+	countAbsences(m.Peers)
+	for round := 1; round <= 2*connectionRounds; round++ {
+		m.count(map[netip.Addr]response{nodeAddr(1): processEntering}, nil)
+		countAbsences(m.Peers)
+		h.update(m.Peers, false)
+		used, held := m.Peers["1"].usable(), h.connections > 0
+		if used != (round <= noticeRounds) || held != (round < connectionRounds-1) || h.flows > 0 {
+			t.Errorf("round %d: used is %t, and the hold is %+v", round, used, h)
+		}
+	}
+}

@@ -184,6 +184,7 @@ func (r *Ring) round() {
 	if r.resumed && len(m.Peers) == 0 && r.rounds <= joinRounds {
 		return // the parked rules know more
 	}
+	countAbsences(m.Peers)
 	fresh := !r.options.Inherited.Active && r.rounds <= connectionRounds-lingerRounds
 	r.hold.update(m.Peers, fresh && (len(m.Peers) == 0 || m.pending))
 	if r.err == nil {
