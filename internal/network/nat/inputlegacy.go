@@ -129,7 +129,7 @@ func (r *legacyRun) from(start int) fates {
 }
 
 func (r *legacyRun) match(entry []byte) match {
-	const invertSource, invertDest, invertFragment, invertProtocol = 0x08, 0x10, 0x20, 0x40
+	const invertLink, invertSource, invertDest, invertFragment, invertProtocol = 0x01, 0x08, 0x10, 0x20, 0x40
 	p, n, inverted := r.packet, int(r.packet.family.addrBytes), entry[r.inverted]
 	source := p.source.masked(entry[2*n : 3*n]).within(exactly(entry[:n]...))
 	dest := p.dest.masked(entry[3*n : 4*n]).within(exactly(entry[n : 2*n]...))
@@ -140,8 +140,13 @@ func (r *legacyRun) match(entry []byte) match {
 	if entry[r.flags]&r.fragmentFlag != 0 {
 		m = min(m, never.invertedIf(inverted&invertFragment != 0))
 	}
-	if slices.Max(entry[r.interfaces:r.protocol]) != 0 {
-		m = min(m, sometimes)
+	if links := entry[r.interfaces:r.protocol]; slices.Max(links) != 0 {
+		name, mask := links[:unix.IFNAMSIZ], links[2*unix.IFNAMSIZ:3*unix.IFNAMSIZ]
+		incoming := p.linkName.masked(mask).within(exactly(name...).masked(mask))
+		if links[unix.IFNAMSIZ] != 0 { // the outgoing interface
+			incoming = sometimes
+		}
+		m = min(m, incoming.invertedIf(inverted&invertLink != 0))
 	}
 	for rest := entry[r.matches:]; len(rest) >= extensionHeader; {
 		size := min(max(int(binary.NativeEndian.Uint16(rest)), extensionHeader), len(rest))

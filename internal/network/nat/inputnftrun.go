@@ -107,7 +107,10 @@ func (r *nftRun) evaluate(name string, e attrs, regs registers) match {
 		regs.set(e.number(unix.NFTA_META_DREG), r.meta(e.number(unix.NFTA_META_KEY)))
 	case "ct":
 		var value span
-		if e.number(unix.NFTA_CT_KEY) == unix.NFT_CT_STATE {
+		switch e.number(unix.NFTA_CT_KEY) {
+		case unix.NFT_CT_STATUS:
+			value = r.packet.status
+		case unix.NFT_CT_STATE:
 			value = exactly(native32(ctStateNew)...)
 			if r.packet.isNDP() {
 				value = exactly(native32(expr.CtStateBitUNTRACKED)...)
@@ -150,6 +153,10 @@ func (r *nftRun) meta(key uint32) span {
 		return exactly(r.packet.family.protocol)
 	case unix.NFT_META_L4PROTO:
 		return exactly(r.packet.protocol)
+	case unix.NFT_META_IIF:
+		return r.packet.linkIndex
+	case unix.NFT_META_IIFNAME:
+		return r.packet.linkName
 	case unix.NFT_META_PKTTYPE:
 		return exactly(unix.PACKET_HOST)
 	}

@@ -92,6 +92,10 @@ type packetClass struct {
 	protocol     byte
 	source, dest span
 	port         span // of the destination
+
+	// Only a PortCheck sets the remaining fields.
+	linkIndex, linkName span // of the incoming interface
+	status              span // of the conntrack entry
 }
 
 // isNDP reports whether the class is neighbor discovery, which conntrack does not track.
@@ -168,7 +172,9 @@ func (s Service) firstPackets(f family) (all []packetClass) {
 	}
 	for _, source := range sources {
 		for _, dest := range dests {
-			all = append(all, packetClass{f, protocolOf(s.Network), source, dest, portSpan(first, last)})
+			all = append(all, packetClass{
+				family: f, protocol: protocolOf(s.Network), source: source, dest: dest, port: portSpan(first, last),
+			})
 		}
 	}
 	return all

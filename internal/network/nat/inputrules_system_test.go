@@ -141,9 +141,46 @@ func TestBlockedNeighborDiscovery(t *testing.T) {
 	} {
 		s.sh(s.balancer, "nft flush ruleset; "+rules)
 		s.balancer.Do(func() {
-			if got := new(PortCheck).Blocked(ICMPv6, netip.AddrPort{}, time.Now()); got != want {
+			if got := new(PortCheck).Blocked(ICMPv6, netip.AddrPort{}, false, time.Now()); got != want {
 				t.Errorf("%s\nblocked: %t", rules, got)
 			}
 		})
 	}
+}
+
+func TestPortCheckWithUsualRules(t *testing.T) {
+	t.Parallel()
+	blocks := map[string]bool{
+		inputRules("drop", "iif lo accept; ct state established,related accept"): true,
+		inputRules("accept", "ct status dnat accept; iifname lo accept; reject"): true,
+		inputRules("drop", "iifname vmap { lo : accept, eth0 : jump empty }"):    true,
+		inputRules("accept", "iif != lo drop"):                                   true,
+		inputRules("drop", "iif != lo accept"):                                   false,
+		inputRules("drop", "iifname { lo, eth0 } accept"):                        false,
+		inputRules("drop", "iif 256 iifname wg0 accept"):                         false,
+		inputRules("drop", `iifname "lo*" accept`):                               false,
+	}
+	for _, program := range []string{"ip6tables-nft", "ip6tables-legacy"} {
+		for rule, want := range map[string]bool{
+			"-i lo": true, "! -i lo": false, "-i lo+": false, "-i eth0": false,
+			"-m state --state ESTABLISHED": true, "-m state --state NEW,UNTRACKED": false,
+		} {
+			blocks[fmt.Sprintf("%s -w -A INPUT %s -j ACCEPT; %[1]s -w -A INPUT -j DROP", program, rule)] = want
+		}
+	}
+	s := newTier(t)
+	check := func(rules string, redirected, want bool) {
+		s.sh(s.balancer, "nft flush ruleset; ip6tables-legacy -w -F; "+rules)
+		s.balancer.Do(func() {
+			for _, network := range []string{"tcp", ICMPv6} {
+				if got := new(PortCheck).Blocked(network, addr("[2001:db8::1]:80"), redirected, time.Now()); got != want {
+					t.Errorf("%s\n%s is blocked: %t", rules, network, got)
+				}
+			}
+		})
+	}
+	for rules, want := range blocks {
+		check(rules, false, want)
+	}
+	check(inputRules("drop", "ct status dnat accept"), true, false)
 }

@@ -32,7 +32,7 @@ func (p packetClass) xtMatch(name string, revision uint32, data []byte) match {
 		return always
 	case name == "rt": // an IPv6 routing header
 		return never
-	case p.isNDP():
+	case p.isNDP() && name != "conntrack":
 		return sometimes
 	case name == "udp":
 		return ports(info[8])
@@ -54,8 +54,12 @@ func (p packetClass) xtMatch(name string, revision uint32, data []byte) match {
 		return matchIf(u32(0)&ctStateNew != 0)
 	case name == "conntrack" && revision >= 2:
 		const options, inverted, states, byState, stateAlias = 146, 148, 150, 1, 1 << 13
+		state := uint16(ctStateNew)
+		if p.isNDP() {
+			state = 1 << 8 // XT_CONNTRACK_STATE_UNTRACKED
+		}
 		if u16(options)&^stateAlias == byState {
-			return matchIf(u16(states)&ctStateNew != 0).invertedIf(u16(inverted)&byState != 0)
+			return matchIf(u16(states)&state != 0).invertedIf(u16(inverted)&byState != 0)
 		}
 	case name == "addrtype" && revision == 1 && u16(0) == 0 && u32(4)&^2 == 0: // only --dst-type
 		return matchIf(u16(2)&(1<<unix.RTN_LOCAL) != 0).invertedIf(u32(4) != 0)

@@ -99,12 +99,12 @@ func (s *selfCheck) blockedPorts(o *offer, now time.Time) (blocked []string) {
 			first, _, _ := strings.Cut(numbers, "-")
 			port, _ := strconv.Atoi(first) // portsOf has written it
 			bound := s.announcer.provided.boundAddr(network, netip.AddrPortFrom(o.Addrs[i], uint16(port)))
-			if s.firewall.Blocked(network, bound, now) {
+			if s.firewall.Blocked(network, bound, int(bound.Port()) != port, now) {
 				blocked = append(blocked, text)
 			}
 		}
 	}
-	if slices.ContainsFunc(o.Addrs, netip.Addr.Is6) && s.firewall.Blocked(nat.ICMPv6, netip.AddrPort{}, now) {
+	if slices.ContainsFunc(o.Addrs, netip.Addr.Is6) && s.firewall.Blocked(nat.ICMPv6, netip.AddrPort{}, false, now) {
 		blocked = append(blocked, nat.ICMPv6)
 	}
 	slices.Sort(blocked)
