@@ -85,6 +85,16 @@ func TestOneWayDatagramsAreNotHeld(t *testing.T) {
 	})
 }
 
+func TestOneShotDatagramsSkipTheRing(t *testing.T) {
+	inLab(t, func(l *lab, a, b, _ *labNode) {
+		l.form(a, b)
+		a.change(func(s *Settings) { s.OneShot = []Ports{{First: 80, Last: 80}} })
+		l.open(b)
+		l.segment.SetPort(b.Port, false)
+		l.open(a)
+	})
+}
+
 // The survivor hears no other node, but its router shows that the fault is not its own.
 func TestLastNodeResetsAfterGracePeriod(t *testing.T) {
 	inLab(t, func(l *lab, a, b, c *labNode) {

@@ -116,17 +116,18 @@ func (b *builder) clientChain(pass, unsure *nftables.Chain, running []expr.Any) 
 	b.rule(c, tcp, goTo(pass))
 	b.rule(c, nft.IsProtocol(b.ICMP), invalid, goTo(pass))
 	b.acceptPorts(c, b.Stateless)
+	b.acceptPorts(c, b.OneShot, b.hasTTL(expr.CmpOpNeq, minTTL, maxTTL)...) // another node's servers may respond
 	b.rule(c, udp, goTo(pass))
 	return c
 }
 
-func (b *builder) acceptPorts(c *nftables.Chain, ports []Ports) {
+func (b *builder) acceptPorts(c *nftables.Chain, ports []Ports, condition ...expr.Any) {
 	for _, p := range ports {
 		var isTo []expr.Any
 		if p.Addr.IsValid() && !p.Addr.IsUnspecified() {
 			isTo = nft.Equals(b.LoadDest(), p.Addr.AsSlice()...)
 		}
-		b.rule(c, isTo, isUDPTo(p.First, p.Last), accept)
+		b.rule(c, isTo, isUDPTo(p.First, p.Last), condition, accept)
 	}
 }
 

@@ -70,7 +70,7 @@ func (r *rings) update(routes map[netip.Addr]bgp.Preference, impaired func(netip
 		}
 	}
 	for version, s := range r.settings {
-		s.OneWay = r.oneWay.of(r.topology, s.Router, time.Now())
+		s.OneWay, s.OneShot = r.oneWay.of(r.topology, s.Router, time.Now())
 		for _, addr := range s.Addrs {
 			if p := routes[addr]; p == bgp.Backup || p == bgp.Degraded || impaired(addr) {
 				s.Unserved = append(s.Unserved, addr)
