@@ -22,6 +22,8 @@ import (
 // If the process is the main process of a systemd service and has WEIR_RESTART=handover in its environment, Serve does
 // all this in a child process, so that systemctl restart closes no connections.
 func Serve(from config.Loader, o Options) (err error) {
+	// Otherwise, a log line would end the process once standard error has no reader. Children would inherit Ignore.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
 	o.setDefaults()
 	if o.supervisor, err = system.FindSupervisor(); err != nil {
 		return err

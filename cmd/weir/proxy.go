@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/signal"
 	"os/user"
 	"path/filepath"
 	"syscall"
@@ -100,6 +101,7 @@ The local CA serves IP addresses, names without a dot, and names that end in .lo
 		if err := p.Prepare(); err != nil {
 			return err
 		}
+		signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // in an upgrade, standard error may have no reader
 		if !wantsJSON(cmd) {
 			fmt.Fprint(cmd.ErrOrStderr(), p.Describe())
 		}

@@ -132,3 +132,20 @@ func TestSIGHUPWithBrokenConfiguration(t *testing.T) {
 	w.Reload(good)
 	awaitMetric(t, w, "weir_config_last_reload_success", 1)
 }
+
+// The reader of the log may exit, as tee does, or a supervisor that has seen the first process end after an upgrade.
+func TestServesWithClosedLogPipe(t *testing.T) {
+	t.Parallel()
+	const script = `cd "$0"; echo 'admin: {}' >weir.yaml; mkfifo log; exec 3<>log 2>log 3<&-; TMPDIR=$0 exec "$@"`
+	echo := weirtest.Serve(t, weirtest.Echo)
+	for _, command := range []string{"run weir.yaml", "proxy --from tcp://" + weirtest.FreeAddr(t) + " --to " + echo.Addr} {
+		admin := weirtest.FreeAddr(t)
+		args := []string{"-ec", script, t.TempDir(), weirtest.Binary(t)}
+		args = append(args, strings.Fields(command+" --admin.address "+admin)...)
+		p := weirtest.Start(t, "sh", args, func() bool { return weir(t, "health", "--admin", admin).code == 0 })
+		p.Signal(syscall.SIGTERM)
+		if code := p.ExitCode(soon); code != 0 {
+			t.Errorf("weir %s: got exit code %d", command, code)
+		}
+	}
+}
