@@ -16,7 +16,7 @@ import (
 // TestExampleSwarm deploys the example, updates its service while a client goes on, and removes it.
 func TestExampleSwarm(t *testing.T) {
 	t.Parallel()
-	image := file(t, dist(t, "v1.0.0", "image"), "weir-1*.tar")
+	image := file(t, firstRelease(t), "weir-1*.tar")
 	dir := t.TempDir()
 	h := containertest.Docker(t)
 	socket := strings.TrimPrefix(socketOf(h), "unix://")
