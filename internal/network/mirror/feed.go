@@ -25,13 +25,17 @@ type feed struct {
 	resends   int // since the last proof that the node receives the flows
 	last      header
 	sent      time.Time
-	inFlight  map[uint32]uint64 // versions by slot; nil once the last message is confirmed
-	partial   bool              // the last message left changes for the next one
+	inFlight  map[uint32]unconfirmed // by slot; nil once the last message is confirmed
+	partial   bool                   // the last message left changes for the next one
 	replica   uint64
+	received  uint64    // the highest confirmed Seq
 	confirmed []uint64  // versions by slot; nil until the node has responded, which earlier releases never do
 	heard     time.Time // of the last confirmation
 	current   time.Time // the replica has all flows from before this time
 }
+
+// unconfirmed is the version of a slot in all messages from a Seq on.
+type unconfirmed struct{ version, since uint64 }
 
 func newFeed() *feed { return &feed{last: header{Stream: rand.Uint64()}} }
 
@@ -47,14 +51,19 @@ func (f *feed) next(versions []uint64, read func(uint32) (*offload.Record, uint6
 		f.resends++
 	}
 	var changes []change
-	inFlight, records := make(map[uint32]uint64), 0
+	inFlight, records := make(map[uint32]unconfirmed), 0
 	for slot := uint32(0); int(slot) < len(f.confirmed) && records < recordsPerMessage; slot++ {
 		if f.confirmed[slot] == versions[slot] {
 			continue
 		}
 		r, version := read(slot)
 		changes = append(changes, change{slot, r})
-		inFlight[slot], f.confirmed[slot] = version, unknown
+		u, repeated := f.inFlight[slot]
+		if !repeated || u.version != version {
+			u = unconfirmed{version, f.last.Seq + 1}
+		}
+		inFlight[slot] = u
+		f.confirmed[slot] = unknown
 		if r != nil {
 			records++
 		}
@@ -67,18 +76,14 @@ func (f *feed) next(versions []uint64, read func(uint32) (*offload.Record, uint6
 	return message{f.last, changes}.encode()
 }
 
-// confirm handles a confirmation.
+// confirm handles a confirmation. A late one counts too, or a busy node would get the same large message forever.
 func (f *feed) confirm(h header, now time.Time) {
-	if h.Stream != f.last.Stream {
+	if h.Stream != f.last.Stream || h.Seq < f.received || h.Seq > f.last.Seq {
 		return
 	}
-	if h.Seq != f.last.Seq {
-		if h.Replica == f.replica && !f.partial { // the node is slow, but each message has all changes
-			f.resends = 0
-		}
-		return
-	}
+	f.received = h.Seq
 	f.resends = 0
+	f.heard = now
 	if h.Replica != f.replica {
 		f.replica, f.partial = h.Replica, true
 		f.confirmed = make([]uint64, offload.DefaultCapacity)
@@ -86,10 +91,15 @@ func (f *feed) confirm(h header, now time.Time) {
 			f.confirmed[slot] = unknown
 		}
 	}
-	for slot, version := range f.inFlight {
-		f.confirmed[slot] = version
+	for slot, u := range f.inFlight {
+		if u.since <= h.Seq {
+			f.confirmed[slot] = u.version
+		}
 	}
-	f.inFlight, f.heard = nil, now
+	if h.Seq != f.last.Seq {
+		return
+	}
+	f.inFlight = nil
 	if !f.partial {
 		f.current = f.sent
 	}

@@ -144,3 +144,23 @@ func TestBusyNodesAreNotSilent(t *testing.T) {
 	}
 	check("no confirmations", 1)
 }
+
+// A new replica gets every slot, which can take a busy node longer than resendInterval.
+func TestLateConfirmationsCount(t *testing.T) {
+	m, f, now := New(Options{}), newFeed(), time.Now()
+	m.feeds["lb-2"] = f
+	read := func(slot uint32) (*offload.Record, uint64) { return nil, m.versions[slot] }
+	m.versions[0] = 1
+	m.versions[1] = 1
+	var last []byte
+	for range 6 {
+		now = now.Add(resendInterval)
+		m.versions[1] += 2
+		last = f.next(m.versions, read, time.Time{}, now)
+		f.confirm(header{f.last.Stream, f.last.Seq - 1, 1}, now)
+	}
+	sent, _ := decode(last)
+	if got := m.count(now).Protected; got != 1 || len(sent.changes) != 1 {
+		t.Errorf("got %d protected flows and %d repeated slots, want 1 of each", got, len(sent.changes))
+	}
+}
