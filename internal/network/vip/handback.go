@@ -23,13 +23,15 @@ type standIn struct {
 	handBacks []time.Time
 }
 
-// begin records whom this node replaces. An owner that keeps failing does not get the address back, and neither does
-// one whose return would end this node's sessions.
+// begin records whom this node replaces. An owner does not get the address back if that would end this node's sessions.
 func (s *standIn) begin(a *address, planned bool, grace time.Duration, now time.Time) {
 	expired := func(t time.Time) bool { return now.Sub(t) > preemptWindow }
 	*s = standIn{handBacks: slices.DeleteFunc(s.handBacks, expired)}
-	if planned || a.reclaims() || a.Unassigned || a.mac == (macAddr{}) || len(s.handBacks) >= maxPreemptions {
+	if planned || a.reclaims() || a.Unassigned || a.mac == (macAddr{}) {
 		return
+	}
+	if s.flaps() {
+		grace = briefFault + time.Second
 	}
 	for _, p := range a.holders {
 		if until := p.lastWorking.Add(grace); p.owns(a.IP) && until.After(s.until) {
@@ -39,6 +41,9 @@ func (s *standIn) begin(a *address, planned bool, grace time.Duration, now time.
 		}
 	}
 }
+
+// flaps reports whether the owner keeps failing. The address then returns only after a brief fault, and only to sessions.
+func (s *standIn) flaps() bool { return len(s.handBacks) >= maxPreemptions }
 
 // due reports whether to hand the address back now.
 func (s *standIn) due(e *Elector, a *address, now time.Time) bool {
@@ -54,6 +59,9 @@ func (s *standIn) due(e *Elector, a *address, now time.Time) bool {
 	}
 	heard := now.Sub(p.lastSeen) < handBackDelay && (p.sees(e.id) || p.peersFull())
 	s.back = trueSince(s.back, heard, now)
+	if s.flaps() && !slices.Contains(a.drainers, p) {
+		return false
+	}
 	return heldFor(s.back, handBackDelay, now) && p.canTake(a) && !p.owns(a.IP) && e.reportOf(p).listsSessions() &&
 		e.penalty(a, p.name, now) <= e.penalty(a, e.self, now) && e.compareTracks(a, p.name, e.self, now) <= 0
 }

@@ -32,7 +32,7 @@ func TestOwnerGetsItsAddressBack(t *testing.T) {
 }
 
 func TestUnreliableOwnerDoesNotGetItsAddressBack(t *testing.T) {
-	for faults, d := range map[int]time.Duration{1: 10 * time.Second, maxPreemptions + 1: 2 * time.Second} {
+	for faults, d := range map[int]time.Duration{1: 10 * time.Second, maxPreemptions + 1: 4 * time.Second} {
 		s, owner := newServingSim(t, 1, 2)
 		for range faults {
 			simFaults["lost carrier"](owner, true)
@@ -42,6 +42,19 @@ func TestUnreliableOwnerDoesNotGetItsAddressBack(t *testing.T) {
 		}
 		if s.settled()[0] == owner.name {
 			t.Errorf("the address has returned after %d faults of %v", faults, d)
+		}
+	}
+}
+
+func TestAddressKeepsReturningToItsSessions(t *testing.T) {
+	s, owner := newServingSim(t, 1, 2)
+	for i := range 2 * maxPreemptions {
+		simFaults["dropped frames"](owner, true)
+		s.protect(briefFault, owner)
+		simFaults["dropped frames"](owner, false)
+		s.protect(5*time.Second, owner)
+		if got := s.owners(ip1); got != owner.name {
+			t.Fatalf("after %d faults: owners %q, want %s", i+1, got, owner.name)
 		}
 	}
 }
