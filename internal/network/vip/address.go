@@ -92,7 +92,8 @@ type address struct {
 	superseded time.Time // when another owner returned from a silence in which it may have reset this node's clients
 	unverified bool      // another owner may have reset the clients of sessions that this host still has
 
-	answeredBy macAddr // the last other host that has answered for the address, or probed as its owner
+	answeredBy macAddr   // the last other host that has answered for the address, or probed as its owner
+	claimed    time.Time // when another host has last announced the address, or probed as its owner
 
 	contact             Contact
 	cutOffSince         time.Time // since when this node hears neither a peer nor a host on the network, or zero

@@ -99,6 +99,9 @@ func (e *Elector) Observe(s Observation, now time.Time) {
 		a.remnant.answered = now
 		return
 	}
+	if s.Announces || s.Mark != (macAddr{}) {
+		a.claimed = now
+	}
 	a.answeredBy = s.From
 	a.foreign.answered = now
 	if s.Mark == (macAddr{}) && s.From != (macAddr{}) && !s.Announces && a.foreign.redirects(s.IP, now) {

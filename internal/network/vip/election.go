@@ -224,7 +224,7 @@ func (e *Elector) want(a *address, wanted bool, now time.Time) {
 		e.takeOver(a, now)
 	} else if !a.querying && !now.Before(a.nextQuery) {
 		a.querying = true
-		ask := Action{Kind: Query, Address: a.Address, holder: a.foreignHolder(e.timers, now)}
+		ask := Action{Kind: Query, Address: a.Address, holder: a.foreignHolder(e.timers, now), pings: switchMayAnswer(e, a, now)}
 		if a.coverage.Confirmed {
 			ask.MAC = newMark(bidMark, 0, 0)
 		}

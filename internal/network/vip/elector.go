@@ -84,6 +84,7 @@ type Action struct {
 	Address
 	MAC        macAddr    // CheckForwarding, Redirect: the other host; Query, Probe: the mark
 	holder     macAddr    // Query: while this foreign host is silent, the address counts as in use; may be zero
+	pings      bool       // Query: a reply counts only if the address also responds to a ping
 	forwarding forwarding // Take, Forward, Drain
 }
 

@@ -94,15 +94,18 @@ func (a *address) foreignHolder(t timers, now time.Time) macAddr {
 }
 
 // queryHeld is like host.query, but distinguishes a holder that has released the address from one that is silent.
-func queryHeld(h host, a Address, mark, holder macAddr) (inUse bool, err error) {
-	inUse, err = h.query(a, mark)
-	if inUse || err != nil || holder == (macAddr{}) {
+func queryHeld(h host, a Address, ask Action) (inUse bool, err error) {
+	inUse, err = h.query(a, ask.MAC)
+	if inUse && ask.pings {
+		return !h.ignoresPings(a.IP), err
+	}
+	if inUse || err != nil || ask.holder == (macAddr{}) {
 		return inUse, err
 	}
-	if !h.responds(holder) {
+	if !h.responds(ask.holder) {
 		return true, nil
 	}
-	return h.query(a, mark) // the holder may have just returned
+	return h.query(a, ask.MAC) // the holder may have just returned
 }
 
 // responds reports whether a neighbor answers for one of its own addresses.

@@ -108,6 +108,7 @@ type host interface {
 	// redirect announces that another host has the address.
 	redirect(a Address, to macAddr) error
 	responds(neighbor macAddr) bool
+	ignoresPings(ip netip.Addr) bool
 	// solicit sends an ARP or NDP request, so that a node and this host resolve each other immediately.
 	solicit(node netip.Addr) error
 	// query reports whether another host answers for the address.
@@ -620,7 +621,7 @@ func (m *Manager) execute(a Action, decided time.Time) {
 	case Redirect:
 		m.logError("announce the other host of", a.Address, m.host.redirect(a.Address, a.MAC))
 	case Query:
-		m.query(a.group(), a.MAC, a.holder)
+		m.query(a.group(), a)
 	case Probe:
 		m.logError("probe for", a.Address, m.host.probe(a.Address, a.MAC))
 	case CallAcquire:
@@ -676,7 +677,7 @@ func (m *Manager) callDriver(ip netip.Addr, call func(context.Context) error) {
 }
 
 // query checks a group of addresses in parallel. A reply for any of them counts as a reply for the first.
-func (m *Manager) query(group []Address, mark, holder macAddr) {
+func (m *Manager) query(group []Address, ask Action) {
 	type result struct {
 		answered bool
 		err      error
@@ -684,7 +685,7 @@ func (m *Manager) query(group []Address, mark, holder macAddr) {
 	results := make([]result, len(group))
 	var queries sync.WaitGroup
 	for i, a := range group {
-		queries.Go(func() { results[i].answered, results[i].err = queryHeld(m.host, a, mark, holder) })
+		queries.Go(func() { results[i].answered, results[i].err = queryHeld(m.host, a, ask) })
 	}
 	m.running.Go(func() {
 		queries.Wait()

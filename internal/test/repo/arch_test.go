@@ -115,7 +115,7 @@ var mayImport = map[string][]string{
 	"internal/telemetry/trace":           {},
 	"internal/file/symlink":              {},
 	"internal/network/transparent":       {},
-	"internal/network/vip":               {"internal/network/sweep"},
+	"internal/network/vip":               {"internal/network/ping", "internal/network/sweep"},
 	"internal/network/vip/driver":        {},
 	"internal/network/vip/track":         {"internal/network/vip", "internal/network/ping"},
 	"internal/test/weirtest":             {},
