@@ -141,8 +141,8 @@ func (s *peer) outranks(o *peer) bool {
 	return s.supersedes(o) && (s.feeds || !o.feeds || !s.farBehind(o))
 }
 
-func (s *peer) hasFewerGTIDs(o *peer) bool {
-	return s.transactions != 0 && s.transactions < o.transactions
+func (s *peer) lacksGTIDsOf(o *peer) bool {
+	return s.transactions != 0 && (s.transactions < o.transactions || s.gtids.lacks(o.gtids))
 }
 
 // defend handles the other claimants while the primary claims the role.
@@ -222,7 +222,7 @@ func (p *Peers) objection(addr netip.AddrPort, now time.Time) string {
 		return "it was promoted with far older data while " + last + " was working and had a standby"
 	case kind == Replaced, r.Lineage.follows(s.lineage):
 		return "it was replaced by " + last + ", which was promoted later"
-	case demoted && !current.replicates && (kind == Rival || s.onlyStopped) && s.hasFewerGTIDs(current):
+	case demoted && !current.replicates && (kind == Rival || s.onlyStopped) && s.lacksGTIDsOf(current):
 		return "it lacks transactions that " + last + " has"
 	case kind == Rival && demoted && !s.promoted.IsZero() && now.Sub(s.promoted) < switchoverWindow:
 		return ""

@@ -34,6 +34,7 @@ func galeraEvidence(status, variables map[string]string) (e evidence) {
 func (p mysqlAccount) addEvidence(st *standing, d dialog, variables map[string]string, channels answer) error {
 	st.instance = fingerprint(variables["server_uuid"])
 	st.transactions = max(countMariaDBGTIDs(variables["gtid_binlog_pos"]), countMariaDBGTIDs(variables["gtid_current_pos"]))
+	st.gtids = mariaDBOrigins(variables)
 	if strings.HasPrefix(variables["gtid_mode"], "ON") {
 		a, err := d.try(mysqlGTIDs)
 		if err != nil {
@@ -41,6 +42,7 @@ func (p mysqlAccount) addEvidence(st *standing, d dialog, variables map[string]s
 		}
 		if len(a.rows) == 1 && len(a.rows[0]) == 1 {
 			st.transactions = countMySQLGTIDs(a.rows[0][0])
+			st.gtids = mysqlOrigins(a.rows[0][0], variables["server_uuid"])
 		}
 	}
 	st.outside = st.role == Primary && !st.replicates

@@ -13,6 +13,7 @@ import (
 var (
 	mysqlVariables = mysqlQuery("SHOW GLOBAL VARIABLES WHERE Variable_name IN ('read_only', 'innodb_read_only', 'server_id', " +
 		"'server_uuid', 'gtid_mode', 'gtid_binlog_pos', 'gtid_current_pos', 'group_replication_group_name', 'wsrep_desync', " +
+		"'gtid_slave_pos', 'gtid_binlog_state', " +
 		"'group_replication_single_primary_mode', 'wsrep_on', 'wsrep_sst_donor_rejects_queries', 'wsrep_reject_queries')")
 	mysqlStatus = mysqlQuery("SHOW GLOBAL STATUS WHERE Variable_name IN ('Slave_running', 'Slaves_running', 'Slaves_connected', 'Uptime', " +
 		"'wsrep_cluster_state_uuid', 'wsrep_gcomm_uuid', 'wsrep_cluster_size', 'wsrep_last_committed', 'wsrep_desync_count', " +

@@ -61,6 +61,7 @@ type standing struct {
 	started time.Time // MySQL, Redis: when its process started, by this host's clock; zero = unknown
 
 	evidence
+	gtids gtidOrigins
 
 	lineage      Lineage // of a primary
 	parent       uint64  // Redis: the Lineage.History that it had before it became a master

@@ -19,5 +19,5 @@ func (s *peer) yieldsTo(primary *peer, r PrimaryRecord, now time.Time) bool {
 	if !s.hasSource || s.replicates || madeWritable || primary == nil || primary.missed == 0 {
 		return false
 	}
-	return s.lacksWritesOf(r) || now.Sub(earlier(primary.heard, s.tenure)) < briefOutage
+	return s.lacksWritesOf(r) || s.lacksGTIDsOf(primary) || now.Sub(earlier(primary.heard, s.tenure)) < briefOutage
 }

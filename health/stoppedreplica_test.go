@@ -75,3 +75,27 @@ func TestReplicaStopsDuringAnOutage(t *testing.T) {
 		})
 	}
 }
+
+func TestLocalTransactionsHideNoMissingOnes(t *testing.T) {
+	mariaDB := func(id, current, applied string) gtidOrigins {
+		return mariaDBOrigins(map[string]string{"server_id": id, "gtid_current_pos": current, "gtid_slave_pos": applied})
+	}
+	for _, tt := range []struct {
+		primary, replica gtidOrigins
+		want             string
+	}{
+		{mariaDB("1", "0-1-25", ""), mariaDB("2", "0-2-30", "0-1-5"), ""},
+		{mariaDB("1", "0-1-25", ""), mariaDB("2", "0-2-30", "0-1-25"), "b"},
+		{mariaDB("1", "0-2-25", "0-2-25"), mariaDB("2", "0-2-30", ""), "b"},
+		{mysqlOrigins("a:1-25", "a"), mysqlOrigins("b:1-25,\na:1-5", "b"), ""},
+		{mysqlOrigins("a:1-25", "a"), mysqlOrigins("b:1-5,\na:1-25", "b"), "b"},
+	} {
+		primary := &standing{role: Primary, gtids: tt.primary, evidence: evidence{transactions: 25}}
+		n := newTestService(t, primary, replicaOf(2, 1, Primary)).start(PrimaryRecord{})
+		n.expect("a")
+		n.servers["b"] = &standing{role: Primary, gtids: tt.replica, evidence: evidence{transactions: 30}}
+		n.expect("a")
+		primary.role = Replica
+		n.expect(tt.want)
+	}
+}
