@@ -214,6 +214,8 @@ func (p *Peers) objection(addr netip.AddrPort, now time.Time) string {
 	}
 	demoted := current != nil && current.responds() && !current.claims
 	switch kind := r.fence(addr).Kind; {
+	case listed && s.fellBehind(current, r):
+		return "its replication from " + last + " is broken, so it may lack transactions"
 	case r.Addr.IsValid() && r.Addr == p.members.Removed && !listed, demoted && p.replicatesFrom(current, addr):
 		return ""
 	case s.members > 1 && (current == nil || !current.claims): // a majority of its group has elected it

@@ -120,6 +120,7 @@ func (st *standing) addChannels(a answer) {
 		}
 		if channel["Replica_IO_Running"] != "Yes" || channel["Replica_SQL_Running"] != "Yes" {
 			st.broken = mysqlChannelFault(channel)
+			st.halted = st.halted || channel["Replica_SQL_Running"] != "Yes" || channel["Replica_IO_Running"] == "No"
 			st.connecting = st.connecting || channel["Replica_IO_Running"] == "Connecting"
 		}
 		seconds, err := strconv.ParseInt(channel["Seconds_Behind_Source"], 10, 32)

@@ -79,6 +79,7 @@ type standing struct {
 	replicates   bool // MySQL: replication runs, whatever role says
 	hasSource    bool // MySQL: a source is configured, even if replication is stopped
 	readOnly     bool // MySQL: read_only is on, and neither a group nor shared storage controls it
+	halted       bool // MySQL: a replication thread has stopped
 	unsynced     bool // see Replication.NeverSynced
 	connecting   bool // MySQL: it tries to reach a source
 	feeds        bool // MariaDB, PostgreSQL, Redis: replicas are connected to it

@@ -21,3 +21,16 @@ func (s *peer) yieldsTo(primary *peer, r PrimaryRecord, now time.Time) bool {
 	}
 	return s.lacksWritesOf(r) || s.lacksGTIDsOf(primary) || now.Sub(earlier(primary.heard, s.tenure)) < briefOutage
 }
+
+// fellBehind reports whether a member of a ring must not replace the primary, which may be nil, because its replication
+// has broken for another reason than the primary's failure.
+func (s *peer) fellBehind(primary *peer, r PrimaryRecord) bool {
+	if !s.circular || s.multiPrimary || primary == nil || primary.claims {
+		return false
+	}
+	lacks := s.lacksWritesOf(r) || s.lacksGTIDsOf(primary)
+	if s.halted {
+		return lacks || s.transactions == 0
+	}
+	return lacks && s.reconnects() && primary.heard.Sub(s.linked) > farOlder
+}

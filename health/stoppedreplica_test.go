@@ -99,3 +99,37 @@ func TestLocalTransactionsHideNoMissingOnes(t *testing.T) {
 		n.expect(tt.want)
 	}
 }
+
+func TestBrokenRingMemberDoesNotTakeOver(t *testing.T) {
+	for name, tt := range map[string]struct {
+		halted, disconnected bool
+		applied              uint64
+		want                 string
+	}{
+		"working":         {applied: 99, want: "b"},
+		"halted":          {halted: true, applied: 99},
+		"without GTIDs":   {halted: true},
+		"halted, current": {halted: true, applied: 100, want: "b"},
+		"disconnected":    {disconnected: true, applied: 99},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a, b := replicaOf(1, 2, Primary), replicaOf(2, 1, Replica)
+			a.transactions = 100
+			n := newTestService(t, a, b).start(PrimaryRecord{})
+			n.expect("a")
+			b.role = Primary
+			b.halted = tt.halted
+			b.transactions = tt.applied
+			if tt.disconnected {
+				b.link = linkUnknown
+			}
+			n.now = n.now.Add(farOlder)
+			n.expect("a")
+			n.blind = "a"
+			b.link = linkUnknown
+			n.expect(tt.want)
+			n.blind = ""
+			n.expect(cmp.Or(tt.want, "a"))
+		})
+	}
+}
