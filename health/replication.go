@@ -88,7 +88,7 @@ func (p *Peers) replicaState(addr netip.AddrPort, now time.Time) replicaState {
 	if s.everywhere || (s.claims && (!s.circular || addr == p.record.Addr)) {
 		return replicaState{role: Primary}
 	}
-	fault := cmp.Or(p.divergenceFault(s), s.replicationFault(), p.sourceFault(s, now))
+	fault := cmp.Or(p.divergenceFault(s), s.replicationFault(), p.sourceFault(s, now), p.historyFault(s))
 	found := replicaState{role: Replica, fault: fault, unsynced: s.unsynced}
 	if !s.responds() {
 		return found
@@ -139,6 +139,23 @@ func (p *Peers) sourceFault(s *peer, now time.Time) (fault string) {
 			fault = max(fault, "it follows "+upstream.Show(addr)+", whose replication is broken")
 		default:
 			return ""
+		}
+	}
+	return fault
+}
+
+// historyFault reports a Redis replica that follows neither a server of the service nor the history of its master. The
+// lock is held.
+func (p *Peers) historyFault(s *peer) (fault string) {
+	if s.link != linkUp || len(s.sources) == 0 {
+		return ""
+	}
+	for addr, o := range p.servers {
+		if p.replicatesFrom(s, addr) || o.parent == s.sources[0] {
+			return ""
+		}
+		if o.lineage.History != 0 {
+			fault = "it follows a master outside of the service"
 		}
 	}
 	return fault

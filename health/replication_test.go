@@ -103,3 +103,14 @@ func TestStandbyOfStoppingPrimary(t *testing.T) {
 		}
 	}
 }
+
+func TestReplicaOfForeignMaster(t *testing.T) {
+	for history, broken := range map[uint64]bool{1: false, 2: false, 3: true} {
+		replica := &standing{role: Replica, link: linkUp, sources: []uint64{history}}
+		n := newTestService(t, redisMaster(2, 1, true), replica).start(PrimaryRecord{})
+		n.expect("a")
+		if got := n.peers.replicaState(serverAddr("b"), n.now).fault; (got != "") != broken {
+			t.Errorf("history %d: got the fault %q, want one: %t", history, got, broken)
+		}
+	}
+}
