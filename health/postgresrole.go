@@ -261,6 +261,9 @@ func (p postgresLogin) standing(d dialog) (standing, error) {
 		}
 	}
 	err = p.addOrigin(&st, d)
+	if err == nil && st.role == Primary {
+		err = addPostgresWriteWarning(&st, d)
+	}
 	return st, err
 }
 

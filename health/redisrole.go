@@ -103,13 +103,13 @@ func (p redisLogin) standing(d dialog) (standing, error) {
 	}
 	st.position, _ = strconv.ParseUint(offset, 10, 64) // 0 = unknown
 	if a, err = d.try(redisCommand("INFO", "replication")); err == nil && len(a.rows) == 1 && len(a.rows[0]) == 1 {
-		if err := addRedisInfo(&st, row[0], a.rows[0][0]); err != nil || st.role != Primary {
+		if err := addRedisInfo(&st, row[0], a.rows[0][0]); err != nil {
 			return st, err
 		}
 		if err := addRedisStart(&st, d); err != nil {
 			return st, err
 		}
-		st.warning, err = redisWriteWarning(d, a.rows[0][0])
+		err = addRedisRefusals(&st, d, a.rows[0][0])
 	}
 	return st, err
 }
@@ -133,11 +133,7 @@ const redisPingPeriod = 11 * time.Second
 
 // addRedisInfo adds the replication section of INFO. role is what ROLE has returned just before.
 func addRedisInfo(st *standing, role, info string) error {
-	fields := make(map[string]string)
-	for line := range strings.Lines(info) {
-		name, value, _ := strings.Cut(strings.TrimSpace(line), ":")
-		fields[name] = value
-	}
+	fields := redisFields(info)
 	number := func(name string) int64 {
 		n, _ := strconv.ParseInt(fields[name], 10, 64) // 0 if it is missing
 		return n

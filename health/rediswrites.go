@@ -2,26 +2,52 @@ package health
 
 import "strings"
 
-// writesAtRisk begins the warnings of redisWriteWarning.
-const writesAtRisk = "Redis may refuse all writes: "
+// writesAtRisk begins the warnings about a primary that may not commit.
+const writesAtRisk = "all writes may fail: "
 
 // MayRefuseWrites reports whether Warning is about a primary that passes the check, but may refuse all writes.
 func (s Status) MayRefuseWrites() bool { return strings.HasPrefix(s.Warning, writesAtRisk) }
 
-// redisWriteWarning returns why a master may refuse writes, or "". replication is that section of INFO.
-func redisWriteWarning(d dialog, replication string) (string, error) {
-	if strings.Contains(replication, "min_slaves_good_slaves:0") {
-		return writesAtRisk + "it has no current replica, but min-replicas-to-write is set", nil
+// addRedisRefusals adds why a server refuses commands although it responds to ROLE. replication is that section of INFO.
+func addRedisRefusals(st *standing, d dialog, replication string) error {
+	persistence, err := redisSection(d, "persistence")
+	if persistence["loading"] == "1" {
+		st.fault = &RoleError{reason: "not ready: it is loading its data", responds: true}
 	}
-	a, err := d.try(redisCommand("INFO", "persistence"))
+	if err != nil || st.role != Primary || st.fault != nil {
+		return err
+	}
+	memory, err := redisSection(d, "memory")
+	limit := parseCount(memory["maxmemory"])
+	// The usage of a full server varies around the limit.
+	full := limit > 0 && parseCount(memory["used_memory"]) > limit-limit/100+parseCount(memory["mem_not_counted_for_evict"])
+	switch {
+	case strings.Contains(replication, "min_slaves_good_slaves:0"):
+		st.warning = writesAtRisk + "it has no current replica, but min-replicas-to-write is set"
+	case persistence["rdb_last_bgsave_status"] == "err":
+		st.warning = writesAtRisk + "its last snapshot has failed"
+	case persistence["aof_last_write_status"] == "err":
+		st.warning = writesAtRisk + "it cannot write its append-only file"
+	case full && memory["maxmemory_policy"] == "noeviction":
+		st.warning = writesAtRisk + "it has reached maxmemory, and evicts no keys"
+	}
+	return err
+}
+
+// redisSection returns the fields of a section of INFO, or nil if the server refuses the command.
+func redisSection(d dialog, name string) (map[string]string, error) {
+	a, err := d.try(redisCommand("INFO", name))
 	if err != nil || len(a.rows) != 1 || len(a.rows[0]) != 1 {
-		return "", err
+		return nil, err
 	}
-	switch info := a.rows[0][0]; {
-	case strings.Contains(info, "rdb_last_bgsave_status:err"):
-		return writesAtRisk + "its last snapshot has failed", nil
-	case strings.Contains(info, "aof_last_write_status:err"):
-		return writesAtRisk + "it cannot write its append-only file", nil
+	return redisFields(a.rows[0][0]), nil
+}
+
+func redisFields(info string) map[string]string {
+	fields := make(map[string]string)
+	for line := range strings.Lines(info) {
+		name, value, _ := strings.Cut(strings.TrimSpace(line), ":")
+		fields[name] = value
 	}
-	return "", nil
+	return fields
 }

@@ -9,9 +9,16 @@ func TestRedisThatRefusesWrites(t *testing.T) {
 	for info, want := range map[string]bool{
 		"rdb_last_bgsave_status:ok": false, "rdb_last_bgsave_status:err": true, "aof_last_write_status:err": true,
 		"min_slaves_good_slaves:1": false, "min_slaves_good_slaves:0": true,
+		"loading:1": false, "async_loading:1": false,
+		"maxmemory:1000\nused_memory:999\nmaxmemory_policy:noeviction":  true,
+		"maxmemory:1000\nused_memory:999\nmaxmemory_policy:allkeys-lru": false,
+		"maxmemory:0\nused_memory:999\nmaxmemory_policy:noeviction":     false,
 	} {
 		st, err := redisLogin{}.standing(dialog{ask: reply("master"), try: reply(info)})
 		check(t, err, "")
+		if (st.fault != nil) != (info == "loading:1") {
+			t.Errorf("%s: got the fault %v", info, st.fault)
+		}
 		if got := (Status{Warning: st.warning}).MayRefuseWrites(); got != want {
 			t.Errorf("%s: got the warning %q, want one: %t", info, st.warning, want)
 		}

@@ -106,3 +106,20 @@ func TestRedisLineage(t *testing.T) {
 		t.Errorf("restarted from a snapshot: %+v", st)
 	}
 }
+
+func TestPostgresThatCannotCommit(t *testing.T) {
+	t.Parallel()
+	primary := weirtest.Postgres(t, weirtest.PostgresOptions{Settings: map[string]string{"synchronous_commit": "on"}})
+	primary.Query("CREATE ROLE weir LOGIN")
+	weirtest.Postgres(t, weirtest.PostgresOptions{ReplicaOf: primary, Settings: map[string]string{"cluster_name": "second"}})
+	expect := func(setting string, warns bool) {
+		primary.Query("ALTER SYSTEM SET " + setting)
+		primary.Query("SELECT pg_reload_conf()")
+		awaitStanding(t, "postgres", Login{}, primary.Addr, "the warning follows "+setting, func(st standing) bool {
+			return Status{Warning: st.warning}.MayRefuseWrites() == warns
+		})
+	}
+	expect("synchronous_standby_names = 'other'", true)
+	expect("synchronous_standby_names = 'ANY 1 (other, Second)'", false)
+	expect("default_transaction_read_only = on", true)
+}
