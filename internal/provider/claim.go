@@ -56,23 +56,17 @@ func claimOf(path string, value any, defined []*definition) claim {
 	return c
 }
 
-// claimKey is equal for routers that match the same requests.
-type claimKey struct {
-	traffic  string
-	priority int
-}
-
-// claimIndex groups routers by their claims.
+// claimIndex groups routers by the requests that they match.
 type claimIndex struct {
-	routers   map[claimKey][]*variant
-	contested map[claimKey]bool // the keys with more than one router
+	routers   map[string][]*variant
+	contested map[string]bool // the keys with more than one router
 }
 
 // update drops the stale variants, and adds others.
 func (x *claimIndex) update(stale, added []*variant) {
-	changed := make(map[claimKey]bool)
+	changed := make(map[string]bool)
 	for _, v := range slices.Concat(stale, added) {
-		if key := (claimKey{v.claim.traffic, v.claim.priority}); key.traffic != "" {
+		if key := v.claim.traffic; key != "" {
 			changed[key] = true
 			if !v.stale {
 				x.routers[key] = append(x.routers[key], v)
@@ -91,23 +85,58 @@ func (x *claimIndex) update(stale, added []*variant) {
 }
 
 // demoteDuplicates lowers the priority of each router that has the same claim as an older one, so that a new container
-// cannot take over the requests of another. It returns a refusal for each such router. items is sorted by path.
+// cannot take over the requests of another. It returns a refusal for each such router. It also puts the routers that
+// yield behind all others. items is sorted by path.
 func (x *claimIndex) demoteDuplicates(items []Item) (refused []Refusal) {
 	for key := range x.contested {
 		all := x.routers[key]
 		slices.SortFunc(all, func(a, b *variant) int {
-			return cmp.Or(a.claim.since.Compare(b.claim.since), byPath(a, b))
+			return cmp.Or(cmp.Compare(b.claim.priority, a.claim.priority), a.claim.since.Compare(b.claim.since), byPath(a, b))
 		})
-		winner := all[0].item
-		for n, v := range all[1:] {
+		yielding := countYielding(all)
+		for _, v := range all[:yielding] {
 			i, _ := Find(items, v.item.Path)
-			items[i] = withPriority(items[i], key.priority-n-1)
-			refused = append(refused, Refusal{Path: items[i].Path, From: items[i].From, Reason: fmt.Sprintf(
-				"%s of %s has the same rule and is older, so it gets the requests: change a rule or a priority",
-				winner.Path, winner.From)})
+			items[i] = withPriority(items[i], all[len(all)-1].claim.priority-len(all))
+		}
+		for _, equal := range groupBy(all[yielding:], func(v *variant) string { return strconv.Itoa(v.claim.priority) }) {
+			winner := equal[0].item
+			for n, v := range equal[1:] {
+				i, _ := Find(items, v.item.Path)
+				items[i] = withPriority(items[i], v.claim.priority-n-1)
+				refused = append(refused, Refusal{Path: items[i].Path, From: items[i].From, Reason: fmt.Sprintf(
+					"%s of %s has the same rule and is older, so it gets the requests: change a rule or a priority",
+					winner.Path, winner.From)})
+			}
 		}
 	}
 	return refused
+}
+
+// countYielding returns how many of the first routers leave their requests to a router with a lower priority, because
+// none of their objects is ready. A router with restrictions yields only to a router with the same restrictions.
+func countYielding(byPriority []*variant) int {
+	serves := func(d *definition) bool { return d.object.Ready || d.object.Waiting == Paused }
+	next := slices.IndexFunc(byPriority, func(v *variant) bool { return slices.ContainsFunc(v.members, serves) })
+	if next <= 0 {
+		return 0
+	}
+	fallback := byPriority[next]
+	for _, v := range byPriority[:next] {
+		own := v.restrictions()
+		if v.claim.priority == fallback.claim.priority || (own != "" && own != fallback.restrictions()) {
+			return 0
+		}
+	}
+	return next
+}
+
+// restrictions returns what may restrict access to a router, in a comparable form.
+func (v *variant) restrictions() string {
+	all := routerRestrictions(v.item.Value)
+	for _, used := range v.sources[0][0].uses {
+		all += used.deepSum()
+	}
+	return all
 }
 
 func withPriority(router Item, priority int) Item {

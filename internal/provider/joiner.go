@@ -35,7 +35,7 @@ func (j *Joiner) Join(objects []Object) ([]Item, []Refusal) {
 	if j.paths == nil {
 		j.items = []Item{}
 		j.paths, j.irregular = make(map[string]*joinedPath), make(map[string]*joinedPath)
-		j.claims = claimIndex{make(map[claimKey][]*variant), make(map[claimKey]bool)}
+		j.claims = claimIndex{make(map[string][]*variant), make(map[string]bool)}
 	}
 	removed, added, refused := j.updateObjects(objects)
 	j.updateVariants(j.updatePaths(removed, added))

@@ -226,3 +226,25 @@ func TestPausedContainerKeepsStickyClients(t *testing.T) {
 		t.Errorf("got %s and %v, want both servers, one of them with weight 0", got, items)
 	}
 }
+
+func TestUnreadyContainerYields(t *testing.T) {
+	const login = "; http.routers.b.middlewares=login@file"
+	for _, tt := range []struct {
+		name, labels string
+		ready        bool
+		want         string
+	}{
+		{"ready", "", true, "200"},
+		{"starting", "", false, "98"},
+		{"starting with a login", login, false, "200"},
+	} {
+		old := container(1, "http.routers.a.rule=x; http.routers.a.priority=100")
+		next := container(2, "http.routers.b.rule=x; http.routers.b.priority=200"+tt.labels)
+		next.Ready = tt.ready
+		items, _ := Join([]Object{old, next}, options())
+		i, _ := Find(items, "http.routers.b@docker")
+		if got := items[i].Value.(map[string]any)["priority"]; got != tt.want {
+			t.Errorf("%s: priority %v, want %s", tt.name, got, tt.want)
+		}
+	}
+}
