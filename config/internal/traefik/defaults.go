@@ -112,7 +112,7 @@ func clientDefaults(root *tree.Node) {
 	for _, protocol := range []string{"http", "tcp"} {
 		root.Each(protocol+".services.*.loadBalancer.healthCheck", func(_ *tree.Node, _ tree.Path, e tree.Entry) {
 			if e.Value.Kind == tree.Mapping {
-				setDefault(e.Value, "fall", "1")
+				checkFallDefault(e.Value)
 				setDefault(e.Value, "rise", "1")
 				checkTimeoutDefault(e.Value)
 			}
@@ -131,6 +131,15 @@ func clientDefaults(root *tree.Node) {
 		}
 	})
 	storeDefaults(root)
+}
+
+// checkFallDefault lets one failed check mark a server as down, unless the check has weir's default interval. That is
+// much shorter than Traefik's, so the check would catch brief faults that Traefik misses.
+func checkFallDefault(check *tree.Node) {
+	check.FixCase("interval")
+	if check.Get("interval") != nil {
+		setDefault(check, "fall", "1")
+	}
 }
 
 // checkTimeoutDefault gives a health check Traefik's timeout, unless it has the key type, which only weir has.

@@ -57,7 +57,7 @@ func TestServersMayBeMissing(t *testing.T) {
 func TestDefaults(t *testing.T) {
 	const site = `
 entryPoints: { web: { address: ":80" } }
-http: { services: { s: { loadBalancer: { healthCheck: { path: /up }, servers: [ { url: "http://10.0.0.1" } ] } } } }
+http: { services: { s: { loadBalancer: { healthCheck: { path: /up, interval: 9s }, servers: [ { url: "http://10.0.0.1" } ] } } } }
 `
 	for document, fall := range map[string]int{
 		site:                               3,
@@ -104,7 +104,7 @@ func TestLongHeads(t *testing.T) {
 func TestTraefiksDefaults(t *testing.T) {
 	const text = `
 entryPoints: { web: { address: ":80" }, long: { address: ":81", HTTP: { maxheaderbytes: 1310720, encodeQuerySemicolons: true } }, dns: { address: ":53/udp" } }
-http: { services: { a: { loadBalancer: { healthCheck: { path: /x }, servers: [ { url: "http://10.0.0.1" } ] } }, b: { loadBalancer: { healthCheck: { path: /x, Fall: 5 }, servers: [ { url: "http://10.0.0.1" } ] } } } }
+http: { services: { a: { loadBalancer: { healthCheck: { path: /x, Interval: 9s }, servers: [ { url: "http://10.0.0.1" } ] } }, b: { loadBalancer: { healthCheck: { path: /x, Fall: 5 }, servers: [ { url: "http://10.0.0.1" } ] } } } }
 tcp: { services: { a: { loadBalancer: { healthCheck: {}, servers: [ { address: "10.0.0.1:1" } ] } } } }
 tls: { options: { default: {} } }
 `
@@ -122,7 +122,7 @@ tls: { options: { default: {} } }
 			t.Fatal(err)
 		}
 		check, own, tcp := cfg.HTTP.Services["a"].LoadBalancer.HealthCheck, cfg.HTTP.Services["b"].LoadBalancer.HealthCheck, cfg.TCP.Services["a"].LoadBalancer.HealthCheck
-		if check.Fall != tt.fall || check.Rise != tt.rise || own.Fall != 5 || tcp.Fall != tt.fall {
+		if check.Fall != tt.fall || check.Rise != tt.rise || own.Fall != 5 || tcp.Fall != 3 || tcp.Rise != tt.rise {
 			t.Errorf("%q: checks %+v, %+v, %+v", tt.providers, check, own, tcp)
 		}
 		if cfg.EntryPoints["web"].HTTP.MaxHeaderBytes != tt.heads || cfg.EntryPoints["long"].HTTP.MaxHeaderBytes != tt.longerHeads {
