@@ -126,3 +126,10 @@ func TestHAProxyConnectionReuse(t *testing.T) {
 		{"backend b | option httpclose | option http-keep-alive | default-server max-reuse 4", "maxRequestsPerConn: 5", ""},
 	})
 }
+
+func TestHAProxyHostNameWithBackup(t *testing.T) {
+	checkExamples(t, readHAProxy, "listen web | mode http | bind :80 | %s | server a a.test:80 | server b b.test:80 backup", []example{
+		{"default-server check", "strategy: first", ""},
+		{"balance roundrobin", "", "lost server"},
+	})
+}

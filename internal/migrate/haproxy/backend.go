@@ -73,6 +73,7 @@ func (c *converter) loadBalancer(b *backend, from bind, isHTTP bool) *migrate.Ma
 		b.lose(l, "weir retries only what cannot repeat a side effect; see the retry middleware")
 	}
 	b.addRetries(lb, isHTTP)
+	b.checkHostNames(lb)
 	if b.anyServerHas("maxconn", "agent-check") { // an agent can set a limit
 		lb.Set("queue", migrate.Of("timeout", cmp.Or(b.duration("timeout queue"), b.duration("timeout connect"), time.Hour)))
 	}
