@@ -19,8 +19,7 @@ import (
 // overrideHelp ends the help of the commands for drains and weights.
 const overrideHelp = `SERVER is a server's name, host name or IP address, with or without its port. It stands for the
 addresses that it has now. Without SERVER, the command applies to all current and future servers of
-the service. In a cluster, drains and weights apply to all nodes and survive restarts. Without a
-cluster, they are lost when weir stops.`
+the service. Drains and weights survive restarts. In a cluster, they apply to all nodes.`
 
 // addTargetFlags adds the flags and the completion of a command whose first argument is SERVICE.
 func addTargetFlags(cmd *cobra.Command) {

@@ -15,7 +15,7 @@ import (
 )
 
 // operatorName appears in the list of overrides and in the events.
-const operatorName = "HAProxy socket"
+const operatorName = topology.SocketAuthor
 
 // onServer adapts a command whose first argument names a server. run gets the other arguments.
 func onServer(run func(s *session, target *server, args []string) error) func(*session, []string) error {

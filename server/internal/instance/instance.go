@@ -158,6 +158,7 @@ func (o Options) carryOver(from *directory, to Files) error {
 		copyIfNewer(records, to.Primaries),
 		copyIfNewer(filepath.Join(from.path, topology.CookieKeyFile), filepath.Join(to.Dir, topology.CookieKeyFile)),
 		copyIfNewer(filepath.Join(from.path, topology.DNSResultsFile), filepath.Join(to.Dir, topology.DNSResultsFile)),
+		copyIfNewer(filepath.Join(from.path, topology.OverridesFile), filepath.Join(to.Dir, topology.OverridesFile)),
 	)
 	if o.sameNode(from.owner) && !o.NamedFile {
 		err = errors.Join(err, copyIfNewer(o.resolve(from.owner.ClusterState), to.Cluster.StateFile))

@@ -166,7 +166,7 @@ func backendNames(pool *topology.Pool) string {
 	return cmp.Or(strings.Join(names, ", "), "none")
 }
 
-// issueLocally applies an override without a cluster. It stays active until the process ends.
+// issueLocally applies an override without a cluster.
 func (op *Operator) issueLocally(o cluster.OperatorOrder) error {
 	o, err := op.topology.Overrides().Issue(o, time.Now())
 	if err != nil {

@@ -35,6 +35,7 @@ type Plan struct {
 	UpgradeDrain time.Duration // how long connections may drain after an upgrade; zero means no limit
 	UpgradeMoves bool          // an upgrade moves relayed connections to the new process
 	KeepRemoved  bool          // removed servers keep their connections
+	CloseRemoved bool          // even the former addresses of a host name lose their connections
 	StickTables  map[string]stick.Options
 	Entrypoints  map[string]Entrypoint
 	Routers      map[string]Router

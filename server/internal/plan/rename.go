@@ -10,13 +10,16 @@ import (
 type Renames struct {
 	Entrypoints map[string]string
 	Services    map[ServiceKey]ServiceKey
+	Pools       map[ServiceKey]ServiceKey // pools that move without their service; see poolmove.go
 }
 
 // Empty reports whether nothing is renamed.
-func (r Renames) Empty() bool { return len(r.Entrypoints)+len(r.Services) == 0 }
+func (r Renames) Empty() bool { return len(r.Entrypoints)+len(r.Services)+len(r.Pools) == 0 }
 
 // Inverse returns the renames that undo r.
-func (r Renames) Inverse() Renames { return Renames{invert(r.Entrypoints), invert(r.Services)} }
+func (r Renames) Inverse() Renames {
+	return Renames{invert(r.Entrypoints), invert(r.Services), invert(r.Pools)}
+}
 
 func invert[K comparable](m map[K]K) map[K]K {
 	inverse := make(map[K]K, len(m))
@@ -32,6 +35,14 @@ type ServerLister func(*Plan, ServiceKey) []string
 // FindRenames pairs the objects that some steps remove with the objects that they add. A renamed entrypoint has the
 // same address. A renamed service has the same protocol and role, and one of the signatures of profile.
 func FindRenames(from, to *Plan, steps []Step, servers ServerLister) Renames {
+	r := findNames(from, to, steps, servers)
+	if _, patched := to.PatchScope(from); !patched {
+		r.Pools = findPoolMoves(from, to, steps, r, servers)
+	}
+	return r
+}
+
+func findNames(from, to *Plan, steps []Step, servers ServerLister) Renames {
 	var closed, opened []string
 	var dropped, made []ServiceKey
 	_, patched := to.PatchScope(from) // a rename would make a provider's small change cost as much as a full reload
@@ -51,7 +62,7 @@ func FindRenames(from, to *Plan, steps []Step, servers ServerLister) Renames {
 			made = append(made, http)
 		}
 	}
-	r := Renames{make(map[string]string), make(map[ServiceKey]ServiceKey)}
+	r := Renames{Entrypoints: make(map[string]string), Services: make(map[ServiceKey]ServiceKey)}
 	pair(r.Entrypoints, closed, opened, func(name string) []string {
 		return slices.Concat(from.Entrypoints[name].signatures(), to.Entrypoints[name].signatures())
 	})
@@ -218,9 +229,9 @@ func (s *profile) atEntrypoints(servers []string) (signatures []string) {
 	return signatures
 }
 
-// Apply returns a copy of a plan with the new names, as the starting point for Diff. Its routers are blank, so that
+// applyNames returns a copy of a plan with the new names of entrypoints and services. Its routers are blank, so that
 // all routing tables are built again.
-func (r Renames) Apply(p *Plan) *Plan {
+func (r Renames) applyNames(p *Plan) *Plan {
 	renamed := *p
 	renamed.Entrypoints = maps.Clone(p.Entrypoints)
 	renamed.Services = maps.Clone(p.Services)

@@ -2,6 +2,7 @@ package topology
 
 import (
 	"cmp"
+	"net/netip"
 	"slices"
 
 	"github.com/weirlb/weir/internal/provider/sorted"
@@ -154,6 +155,11 @@ func (a *applier) closeEntrypoint(name string) {
 		delete(a.t.entrypoints, name)
 	}
 	e.Close()
+	if widens(a.to.Entrypoints[name], a.t.plan.Entrypoints[name]) {
+		unused := func(old *l4.Entrypoint) bool { return old.Active() == 0 }
+		a.t.entrypoints[name].former = slices.DeleteFunc(e.withFormer(), unused)
+		return
+	}
 	grace := a.t.plan.Entrypoints[name].Grace
 	item := a.t.drains.add(&draining{entrypoint: e}, grace, a.now)
 	if http := a.t.http.entrypoints[name]; http != nil {
@@ -163,6 +169,27 @@ func (a *applier) closeEntrypoint(name string) {
 			delete(a.t.http.entrypoints, name)
 		}
 	}
+}
+
+// widens reports whether a TCP entrypoint listens on all addresses of the entrypoint that it replaces.
+func widens(next, old plan.Entrypoint) bool {
+	if next.UDP != nil || old.UDP != nil || len(next.Addrs) == 0 {
+		return false
+	}
+	has := setOf(next.Addrs)
+	for _, a := range old.Addrs {
+		var family netip.Addr // the zero value stands for both families
+		if a.Addr().Is4() {
+			family = netip.IPv4Unspecified()
+		} else if a.Addr().Is6() {
+			family = netip.IPv6Unspecified()
+		}
+		covered := has[a] || has[netip.AddrPortFrom(family, a.Port())] || has[netip.AddrPortFrom(netip.Addr{}, a.Port())]
+		if !covered || a.Port() == 0 {
+			return false
+		}
+	}
+	return true
 }
 
 // udpEntrypointRoute creates the route of a UDP entrypoint. It returns nil if there is no router.

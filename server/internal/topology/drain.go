@@ -100,16 +100,31 @@ func (d *Drainer) gracePeriod() time.Duration {
 }
 
 // drain starts to drain a backend that its pool no longer has.
-func (d *Drainer) drain(b *Backend, now time.Time) {
+func (d *Drainer) drain(b *Backend, now time.Time) *draining {
 	b.stopCheck()
 	b.live.SetDraining(true, now)
-	d.add(&draining{backend: b, kept: d.keeps(b.service)}, d.gracePeriod(), now)
+	return d.add(&draining{backend: b, kept: d.keeps(b.service)}, d.gracePeriod(), now)
 }
 
-// keeps reports whether the removed servers of a service keep their connections. They have no health check, so that is
-// unsafe for UDP, whose clients do not notice a dead server, and for services whose servers can lose their role.
+// drainOmitted is drain for a backend that a source no longer lists. A listed host name is still configured, so its
+// former addresses keep their connections. Databases are the exception, because they fail over by changing the name.
+func (d *Drainer) drainOmitted(p *Pool, s *source, b *Backend, now time.Time) {
+	healthy := b.live.Health() != upstream.Down
+	item := d.drain(b, now)
+	if s.isListed() && healthy && !d.plan().CloseRemoved && !p.Protocol().Database && !p.Options().CloseOnDown {
+		item.kept = d.canKeep(b.service)
+	}
+}
+
+// keeps reports whether the removed servers of a service keep their connections.
 func (d *Drainer) keeps(service plan.ServiceKey) bool {
-	if !d.plan().KeepRemoved || service.Protocol == plan.UDP {
+	return d.plan().KeepRemoved && d.canKeep(service)
+}
+
+// canKeep reports whether connections are safe on a removed server, which has no health check. They are unsafe for UDP,
+// whose clients do not notice a dead server, and for services whose servers can lose their role.
+func (d *Drainer) canKeep(service plan.ServiceKey) bool {
+	if service.Protocol == plan.UDP {
 		return false
 	}
 	pool := d.plan().Pool(service)

@@ -120,6 +120,7 @@ func (t *Topology) refill(p *Pool, s *source, now time.Time) sourceChange {
 	c := sourceChange{key: p.service, source: s, before: s.status, changed: true}
 	want := t.plan.Pool(p.service)
 	before := plan.AddrSet(endpointsOf(p.backends))
+	followName(t, p.service, s, now)
 	_, removed := t.fill(p, t.plan, p.endpoints(want.Endpoints), now)
 	for _, b := range p.backends {
 		if !before[b.live.Addr()] {
@@ -128,7 +129,7 @@ func (t *Topology) refill(p *Pool, s *source, now time.Time) sourceChange {
 	}
 	for _, b := range removed {
 		c.removed = append(c.removed, upstream.Show(b.live.Addr()))
-		t.drains.drain(b, now)
+		t.drains.drainOmitted(p, s, b, now)
 	}
 	c.total = len(p.backends)
 	if want.Check != nil {

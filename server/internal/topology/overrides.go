@@ -26,6 +26,7 @@ func (t *Topology) HasOverride(service string, addr netip.AddrPort) bool {
 
 // ApplyAllOverrides applies the active overrides to all services.
 func (t *Topology) ApplyAllOverrides() {
+	t.overrideFile.update(t)
 	for _, p := range t.pools {
 		t.applyPoolOverrides(p, time.Now())
 	}
@@ -35,6 +36,7 @@ func (t *Topology) ApplyAllOverrides() {
 // ApplyOverrides applies the active overrides for the Service of a cluster.Target, if it exists: to the backends of its
 // pool, or to its share of a weighted service.
 func (t *Topology) ApplyOverrides(target string) {
+	t.overrideFile.update(t)
 	service, _, isPart := cluster.CutPart(target)
 	switch key := plan.ParseServiceKey(service); {
 	case isPart && t.plan.WeightedChildren(key) != nil:

@@ -28,7 +28,7 @@ func applySteps(t *Topology, to *plan.Plan, now time.Time) ([]plan.Step, error) 
 	}
 	t.overrides = cluster.NewOperatorOrders("", r.renamedOverrides())
 	r.rename(r.Renames, r.Apply(r.before), now)
-	steps = plan.Diff(t.plan, to)
+	steps = r.Diff(r.before, to)
 	if err := newApplier(t, to, steps, now).run(steps); err != nil {
 		t.overrides = r.overrides
 		r.rename(r.Inverse(), r.before, now)
@@ -69,29 +69,39 @@ func (r renamer) rename(names plan.Renames, renamed *plan.Plan, now time.Time) {
 	}
 	for old, key := range names.Services {
 		r.renameService(old, key)
-		if p := plan.Move(t.pools, old, key); p != nil {
-			p.rename(key)
-			t.primaries.Rename(old, key)
-			if want := renamed.Pool(key); want.Check != nil {
-				t.health.updateChecks(p, want, now)
-			}
-		}
-		plan.Move(t.drains.timedDrains, old, key)
+		r.renamePool(old, key, now)
+	}
+	for old, key := range names.Pools {
+		r.renamePool(old, key, now)
 	}
 	for _, item := range t.drains.draining {
 		if b := item.backend; b != nil {
-			b.rename(cmp.Or(names.Services[b.service], b.service))
+			b.rename(cmp.Or(names.Services[b.service], names.Pools[b.service], b.service))
 		}
 	}
 	t.drains.reindex()
 	slices.SortFunc(t.sorted, func(a, b *Pool) int { return a.service.Compare(b.service) })
 }
 
+func (r renamer) renamePool(old, key plan.ServiceKey, now time.Time) {
+	t := r.t
+	if p := plan.Move(t.pools, old, key); p != nil {
+		p.rename(key)
+		t.primaries.Rename(old, key)
+		if want := t.plan.Pool(key); want.Check != nil {
+			t.health.updateChecks(p, want, now)
+		}
+	}
+	plan.Move(t.drains.timedDrains, old, key)
+}
+
 func (r renamer) renameEntrypoint(old, name string) {
 	if e := plan.Move(r.t.entrypoints, old, name); e.udp != nil {
 		e.udp.SetName(name)
 	} else {
-		e.live.SetName(name)
+		for _, live := range e.withFormer() {
+			live.SetName(name)
+		}
 	}
 	if e := plan.Move(r.t.http.entrypoints, old, name); e != nil {
 		e.SetName(name)
@@ -150,6 +160,8 @@ func (r renamer) renamedOverrides() []cluster.OperatorOrder {
 		all[i].Service = cmp.Or(r.Services[key], key).String()
 		if isChild {
 			all[i].Service = cluster.PartOf(all[i].Service, cmp.Or(r.Services[key.Protocol.Key(child)].Name, child))
+		} else if moved, ok := r.Pools[key]; ok {
+			all[i].Service = moved.String()
 		}
 	}
 	return all
@@ -165,6 +177,10 @@ func (r renamer) commit() {
 	for old, key := range r.Services {
 		t.log.Info("service renamed", "service", key.Name, "from", old.Name)
 	}
+	for old, key := range r.Pools {
+		t.log.Info("load balancer renamed", "service", key.Name, "from", old.Name)
+	}
+	t.overrideFile.update(t)
 	known := setOf(r.overrides.All())
 	for _, o := range t.overrides.All() {
 		if !known[o] && t.health.cluster != nil {

@@ -15,6 +15,7 @@ type source struct {
 	plan      plan.Source
 	resolver  *discovery.Resolver // nil unless the source uses DNS
 	result    []upstream.Endpoint // backends in the last result
+	lastFound []upstream.Endpoint // the last result that was not empty; see followName
 	previous  []upstream.Endpoint // backends before the results without a healthy server; otherwise empty
 	kept      []upstream.Endpoint // the previous backends that stay in use
 	inherited bool                // result comes from a replaced source, the predecessor or dnsResults
@@ -31,6 +32,9 @@ type source struct {
 func (s *source) awaitsFirstLookup() bool {
 	return s.cancel != nil && s.status.Outcome == discovery.NotAttempted
 }
+
+// isListed reports whether the source is a host name under servers.
+func (s *source) isListed() bool { return s.plan.Host != nil && s.plan.Host.Listed }
 
 // stop stops the source and keeps its result.
 func (s *source) stop() {

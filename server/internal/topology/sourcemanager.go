@@ -117,6 +117,9 @@ func (m *SourceManager) updateSource(p *Pool, s *source, u discovery.Update, now
 	}
 	set := s.plan.WithOptions(u.Endpoints)
 	s.inherited = false
+	if s.lastFound == nil { // the first result may equal the known or inherited servers
+		s.lastFound = s.result
+	}
 	if slices.Equal(set, s.result) {
 		return c
 	}
@@ -240,6 +243,7 @@ func takeSource(sources *[]*source, p plan.Source, r *discovery.Resolver) *sourc
 	for i, s := range *sources {
 		if (s.cancel != nil || s.plan.Provided != nil) && s.resolver == r && s.plan.SameQuery(p) {
 			s.plan, s.shown = p, nil
+			s.lastFound = p.WithOptions(s.lastFound)
 			if !s.inherited || s.restored {
 				s.result, s.previous, s.kept = p.WithOptions(s.result), p.WithOptions(s.previous), p.WithOptions(s.kept)
 			}

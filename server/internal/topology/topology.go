@@ -82,13 +82,15 @@ type Topology struct {
 	closer      ConnCloser
 	health      *HealthMonitor
 	discovery   *SourceManager
+
+	overrideFile overrideFile
 }
 
 // Options connect a topology to the rest of the server.
 type Options struct {
 	Limits        system.Limits
 	Version       string
-	StateDir      string                        // where DNS results are stored; empty disables that
+	StateDir      string                        // where DNS results and overrides are stored; empty disables that
 	PrimariesFile string                        // where elected primaries are stored; empty disables that
 	ACME          *acme.Manager                 // source of automatic certificates
 	Admin         *atomic.Pointer[admin.Server] // for routers that expose the admin API
@@ -161,12 +163,15 @@ func (t *Topology) Open(o Options) (err error) {
 	t.discovery.provided = o.Provided
 	t.views.http.Server = t.http.server
 	t.primaries.Open(o.PrimariesFile)
+	saved := t.overrideFile.open(t.loop, o.StateDir)
+	t.overrides = cluster.NewOperatorOrders("", saved)
 	return nil
 }
 
 // Start implements control.Starter.
 func (t *Topology) Start() {
 	t.discovery.start(t.options.StateDir)
+	t.overrideFile.start(t)
 	t.inheritServers(t.inherited.state)
 	t.inherited.state = inheritedState{}
 	t.primaries.Start()
