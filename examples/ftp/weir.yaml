@@ -14,4 +14,4 @@ tcp:
         strategy: hrw  # by the client's address
         keepPort: true # port 30007 leads to port 30007
         servers: [ { address: "10.0.0.1:21" }, { address: "10.0.0.2:21" } ]
-        healthCheck: { type: tcp, expect: "220 ", interval: 5s }
+        healthCheck: { type: tcp, expect: "220 ", interval: 5s, timeout: 5s }

@@ -13,5 +13,5 @@ tcp:
         strategy: leastconn
         servers: [ { address: "10.0.0.1:389" }, { address: "10.0.0.2:389" } ]
         # An anonymous login, which has to succeed: servers that only accept connections may have no database.
-        healthCheck: { type: tcp, send: "hex: 300c 020101 6007 020103 0400 8000", expect: "hex: 0a0100" }
+        healthCheck: { type: tcp, send: "hex: 300c 020101 6007 020103 0400 8000", expect: "hex: 0a0100", timeout: 3s }
         onUnhealthy: close # clients keep connections for hours

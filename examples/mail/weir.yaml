@@ -17,15 +17,15 @@ tcp:
       loadBalancer:
         servers: [ { address: "10.0.0.1:25" }, { address: "10.0.0.2:25" } ]
         serversTransport: { proxyProtocol: {} }
-        healthCheck: { type: tcp, expect: "220", interval: 5s }
+        healthCheck: { type: tcp, expect: "220", interval: 5s, timeout: 5s }
     submission:
       loadBalancer:
         servers: [ { address: "10.0.0.1:587" }, { address: "10.0.0.2:587" } ]
         serversTransport: { proxyProtocol: {} }
-        healthCheck: { type: tcp, expect: "220", interval: 5s }
+        healthCheck: { type: tcp, expect: "220", interval: 5s, timeout: 5s }
     imap:
       loadBalancer:
         strategy: hrw # a client's connections share a server, and its caches
         servers: [ { address: "10.0.0.1:143" }, { address: "10.0.0.2:143" } ]
         serversTransport: { proxyProtocol: {} }
-        healthCheck: { type: tcp, expect: "* OK", interval: 5s }
+        healthCheck: { type: tcp, expect: "* OK", interval: 5s, timeout: 5s }
