@@ -46,6 +46,7 @@ type Engine struct {
 	suspended   atomic.Bool
 	hasReleased atomic.Bool // the engine adopts its own flows again if the upgrade fails
 	alone       bool        // no other process existed when Orphans last ran
+	transient   bool        // a crash would remove the pins
 }
 
 // Open loads and attaches the program. If that fails, the engine leaves all connections to the relay; see Problems.
@@ -56,6 +57,7 @@ func Open(o Options) *Engine {
 			engine: e, loop: loop, owner: e.process<<loopBits | uint32(i), conns: make(map[uint32]*Conn),
 		})
 	}
+	e.transient = mustMount() && mountsEndWithProcess()
 	if e.usable() && mustMount() && unix.Mount("bpf", root(), "bpf", 0, "mode=0700") != nil {
 		e.problems = []Problem{mountProblem()}
 	}

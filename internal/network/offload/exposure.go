@@ -44,5 +44,8 @@ func (e *Engine) SetupFault() string {
 			}
 		}
 	}
+	if e.transient && e.Stats().Entries > 0 {
+		return "a crash of weir would unmount the BPF file system, and reset them; mount the host's " + defaultRoot
+	}
 	return ""
 }

@@ -54,6 +54,14 @@ func mustMount() bool {
 	return root() == defaultRoot && !isBPFFS(root()) && capable(unix.CAP_SYS_ADMIN)
 }
 
+// mountsEndWithProcess reports whether this process is the main process of a container,
+// or has other mounts than its parent.
+func mountsEndWithProcess() bool {
+	own, _ := os.Readlink("/proc/self/ns/mnt") // without /proc, the next call fails too
+	parents, err := os.Readlink(fmt.Sprintf("/proc/%d/ns/mnt", os.Getppid()))
+	return os.Getpid() == 1 || (err == nil && own != parents)
+}
+
 // Check returns what keeps this process from offloading. It makes no permanent changes.
 func Check() []Problem {
 	all := checkRequirements()

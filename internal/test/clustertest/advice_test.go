@@ -69,3 +69,23 @@ func TestUpgradeWidensAdminAddress(t *testing.T) {
 	o.upgrade("lb1")
 	o.expect("client", "bin/weir health --admin 192.0.2.21:9901", "ready")
 }
+
+func TestPrivateBPFFSIsUnprotected(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t, "db1", "lb1")
+	weirtest.ServeAt(o.on("db1"), "192.0.2.21:7000", weirtest.WhoWhenAsked("b1"))
+	const script = `cd "$0"; mount -t tmpfs none /sys/fs/bpf; unset WEIR_BPF_DIR; TMPDIR=$0 exec bin/weir proxy \
+--from tcp://:7000 --to 192.0.2.21 --vip 192.0.2.10 --join 192.0.2.22 --key-file cluster.key --keep-connections`
+	o.hosts["lb1"].Start("unshare", []string{"--mount", "sh", "-ec", script, o.dir}, nil, func(p *weirtest.Process) bool {
+		return strings.Contains(p.Log(), "is on this node now")
+	})
+	conn, err := o.hosts["client"].Dial(t.Context(), "tcp", "192.0.2.10:7000")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	if err := request(conn, soon); err != nil {
+		t.Fatal(err)
+	}
+	o.expect("lb1", "bin/weir status", "unmount the BPF file system")
+}
