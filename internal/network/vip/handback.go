@@ -21,6 +21,7 @@ type standIn struct {
 	until     time.Time // the end of the owner's grace period
 	back      time.Time // since when the owner exchanges heartbeats again, or zero
 	handBacks []time.Time
+	returned  bool // this node has handed the address back, and has not owned it since
 }
 
 // begin records whom this node replaces. An owner does not get the address back if that would end this node's sessions.
@@ -69,6 +70,6 @@ func (s *standIn) due(e *Elector, a *address, now time.Time) bool {
 // end records a hand-back, and returns the name of the owner.
 func (s *standIn) end(now time.Time) string {
 	name := s.owner.name
-	*s = standIn{handBacks: append(s.handBacks, now)}
+	*s = standIn{handBacks: append(s.handBacks, now), returned: true}
 	return name
 }

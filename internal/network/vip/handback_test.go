@@ -58,3 +58,17 @@ func TestAddressKeepsReturningToItsSessions(t *testing.T) {
 		}
 	}
 }
+
+func TestSessionsOfAStandInAreReported(t *testing.T) {
+	s, owner := newServingSim(t, 1, 2)
+	n := s.others(owner)[0]
+	simFaults["dropped frames"](owner, true)
+	s.run(briefFault, nil)
+	simFaults["dropped frames"](owner, false)
+	for _, n.sessions = range []bool{true, false} {
+		s.run(10*time.Second, nil)
+		if got := candidatesFor(n.Elector, n.find(ip1), s.now).Stranded; got != n.sessions {
+			t.Errorf("has sessions: %t, reports them: %t", n.sessions, got)
+		}
+	}
+}

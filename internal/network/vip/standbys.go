@@ -30,6 +30,7 @@ type Candidates struct {
 	Owner     string            // empty if none is known
 	InUse     bool              // a host answers for the address, or a peer hears an owner that this node does not hear
 	Obstacles map[string]string // for this node and its live peers; empty for a node that could take the address
+	Stranded  bool              // this node still serves sessions that began during a brief fault of the owner
 }
 
 // Candidates returns the candidates for each address.
@@ -58,6 +59,7 @@ func candidatesFor(e *Elector, a *address, now time.Time) Candidates {
 	} else if p, _ := e.owner(a, now); p != nil {
 		c.Owner = p.name
 	}
+	c.Stranded = a.standIn.returned && a.drain.serving() && a.drain.empty.IsZero()
 	own := candidacy{report: a.report(), witnessSilent: e.isolation.Silent}
 	if !e.status.Ready {
 		own.obstacle = unready

@@ -43,6 +43,8 @@ func (c *tier) listsNothing(lingering ...string) reaction {
 		switch p.Code {
 		case "kernel-fallback":
 			return c.firewall == "blocks"
+		case "standby-in-use": // sessions that began during a fault outlast it
+			return !c.bgp && c.size > 1
 		case "reload-failed":
 			return c.changeFailed
 		}

@@ -41,7 +41,11 @@ func (r *redundancy) diagnose(l *problem.List, announced []netip.Addr) {
 			r.compareNodes(l, ip, owner)
 		}
 	}
-	for ip := range r.virtual {
+	var stranded []netip.Addr
+	for ip, c := range r.virtual {
+		if c.Stranded {
+			stranded = append(stranded, ip)
+		}
 		if owner := r.owner(ip); owner != "" { // otherwise the problem is vip-no-owner
 			check("virtual IP", ip, owner)
 		}
@@ -52,12 +56,20 @@ func (r *redundancy) diagnose(l *problem.List, announced []netip.Addr) {
 		}
 	}
 	for c, addrs := range affected {
-		object := c.kind + " " + slices.MinFunc(addrs, netip.Addr.Compare).String()
-		if len(addrs) > 1 {
-			object += fmt.Sprintf(" and %d more", len(addrs)-1)
-		}
-		l.Add(problem.NoStandby, object, "no other node could take over: "+c.reasons)
+		l.Add(problem.NoStandby, nameAddresses(c.kind, addrs), "no other node could take over: "+c.reasons)
 	}
+	if len(stranded) > 0 {
+		l.Add(problem.StandbyInUse, nameAddresses("virtual IP", stranded),
+			"this node still serves sessions that began during a fault of the owner")
+	}
+}
+
+func nameAddresses(kind string, addrs []netip.Addr) string {
+	name := kind + " " + slices.MinFunc(addrs, netip.Addr.Compare).String()
+	if len(addrs) > 1 {
+		name += fmt.Sprintf(" and %d more", len(addrs)-1)
+	}
+	return name
 }
 
 // compareNodes reports the nodes that lack a port of the owner, or another node's default route. Such a node may get the

@@ -47,6 +47,7 @@ var (
 	}
 	NodeNoUDP        = Kind{"node-no-udp", Warning, "failed", "allow UDP on the cluster port, in both directions"}
 	NoStandby        = Kind{"no-standby", Warning, "warning", "start or repair another node before you stop the owner"}
+	StandbyInUse     = Kind{"standby-in-use", Warning, "warning", "reconnect these clients before you stop this node"}
 	NotMirrored      = Kind{"not-mirrored", Warning, "warning", "allow TCP on the cluster port, and check keepConnections there"}
 	Unprotected      = Kind{"unprotected", Warning, "warning", "remove the cause, and reconnect the clients"}
 	NodeNotJoined    = Kind{"node-not-joined", Warning, "failed", "check the node, its cluster port, name and key"}
