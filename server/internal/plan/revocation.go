@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/tls"
 	"crypto/x509"
+	"encoding/asn1"
 	"encoding/pem"
 	"errors"
 	"fmt"
@@ -24,7 +25,7 @@ type issuerAndSerial struct{ issuer, serial string }
 func revokedBy(lists [][]byte) revoked {
 	all := make(revoked)
 	for _, der := range lists {
-		if list, err := x509.ParseRevocationList(der); err == nil {
+		if list, err := parseRevocationList(der); err == nil {
 			for _, entry := range list.RevokedCertificateEntries {
 				all[issuerAndSerial{string(list.RawIssuer), entry.SerialNumber.String()}] = true
 			}
@@ -69,7 +70,7 @@ func (c *compiler) revocationLists(at string, files []string, clientCAs []byte) 
 }
 
 func (c *compiler) checkRevocationList(at, file string, der []byte, cas []*x509.Certificate) {
-	switch list, err := x509.ParseRevocationList(der); {
+	switch list, err := parseRevocationList(der); {
 	case err != nil:
 		c.fail(at, file+" contains data that is not a revocation list", "use lists in PEM, or a single list in DER")
 	case !slices.ContainsFunc(cas, func(ca *x509.Certificate) bool { return list.CheckSignatureFrom(ca) == nil }):
@@ -79,6 +80,29 @@ func (c *compiler) checkRevocationList(at, file string, der []byte, cas []*x509.
 		c.warn(at, fmt.Sprintf("%s expired on %s, but is still used", file, list.NextUpdate.Format(time.DateOnly)),
 			"get a new list from the CA")
 	}
+}
+
+// parseRevocationList also accepts version 1, which crypto/x509 rejects because it has no version field.
+func parseRevocationList(der []byte) (*x509.RevocationList, error) {
+	var parts struct{ Content, Algorithm, Signature asn1.RawValue }
+	_, err := asn1.Unmarshal(der, &parts)
+	if err != nil || bytes.HasPrefix(parts.Content.Bytes, []byte{asn1.TagInteger}) {
+		return x509.ParseRevocationList(der)
+	}
+	signed := parts.Content.FullBytes
+	versionTwo := []byte{asn1.TagInteger, 1, 1}
+	parts.Content.Bytes = slices.Concat(versionTwo, parts.Content.Bytes)
+	parts.Content.FullBytes = nil
+	converted, err := asn1.Marshal(parts)
+	if err != nil {
+		return nil, err
+	}
+	list, err := x509.ParseRevocationList(converted)
+	if err != nil {
+		return nil, err
+	}
+	list.RawTBSRevocationList = signed
+	return list, nil
 }
 
 // blocksOf returns the contents of the blocks in a PEM text. Any trailing data counts as a block too: it is either a

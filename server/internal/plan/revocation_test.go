@@ -61,3 +61,40 @@ http:
 		}
 	}
 }
+
+// versionOneList is a CA, and the output of "openssl ca -gencrl" without crlnumber. It revokes the serial number 7.
+const versionOneList = `
+-----BEGIN CERTIFICATE-----
+MIIBMDCB46ADAgECAhQNZEZIZKgZUCIWzeOigA360wIKOjAFBgMrZXAwDTELMAkG
+A1UEAwwCY2EwIBcNMjcwMTAxMDIyODAyWhgPMjA1MTA4MjMwMjI4MDJaMA0xCzAJ
+BgNVBAMMAmNhMCowBQYDK2VwAyEA+HWNGEDTHQH3KK2teRpK5FamAd+wmnJ5AEEb
+joeANIyjUzBRMB0GA1UdDgQWBBSx99hYmL6lHl8lMG8Jqh5KVa6/jTAfBgNVHSME
+GDAWgBSx99hYmL6lHl8lMG8Jqh5KVa6/jTAPBgNVHRMBAf8EBTADAQH/MAUGAytl
+cANBAKvFMupMFoy3Y/AgmgLhYzYg1gTF3OAkaS30lGlPxx32qvPkyYHKbs+FPaU/
+ra+Pwkg6OdS+Sm6xTcF3cjgt+gI=
+-----END CERTIFICATE-----
+-----BEGIN X509 CRL-----
+MIGYMEwwBQYDK2VwMA0xCzAJBgNVBAMMAmNhFw0yNzAxMDEwMjI4MDJaGA8yMDUx
+MDgyMzAyMjgwMlowFDASAgEHFw0yNjAxMDEwMDAwMDBaMAUGAytlcANBAL4vGR8o
+Y7yzCcVgd1qHfRQ7L8LfDEwiqjy7IpUZX4RBSpaVAHs92dQXe5kgXk2lnuYm156l
+geHwAj7DXrOP4AY=
+-----END X509 CRL-----
+`
+
+func TestRevocationListOfVersionOne(t *testing.T) {
+	blocks := blocksOf([]byte(versionOneList))
+	ca, err := x509.ParseCertificate(blocks[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	list, err := parseRevocationList(blocks[1])
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := list.CheckSignatureFrom(ca); err != nil {
+		t.Error(err)
+	}
+	if !revokedBy(blocks[1:])[issuerAndSerial{string(ca.RawSubject), "7"}] {
+		t.Error("the certificate is not revoked")
+	}
+}
