@@ -83,3 +83,14 @@ func describeQuery(msg []byte) string {
 	kind := binary.BigEndian.Uint16(rest[1:])
 	return fmt.Sprintf("query for %+q %s", cmp.Or(name, "."), cmp.Or(typeNames[kind], fmt.Sprint("TYPE", kind)))
 }
+
+// isBareEDNSError reports whether a response has only an OPT record with an error such as BADVERS, and no question
+// (RFC 6891, section 6.1.3).
+func isBareEDNSError(msg []byte) bool {
+	if len(msg) <= dnswire.HeaderSize+recordFixed || binary.BigEndian.Uint64(msg[4:]) != 1 {
+		return false
+	}
+	const nameAndType, extendedCode = "\x00\x00\x29", 5
+	record := msg[dnswire.HeaderSize:]
+	return string(record[:len(nameAndType)]) == nameAndType && record[extendedCode] != 0
+}

@@ -272,7 +272,7 @@ func (s *SharedForwarder) FromPort(p *BackendSocket, port int, msg []byte, now t
 		p.pool.Succeeded(p.Backend, now)
 	}
 	e := p.queries.find(m.ID)
-	if e == nil || e.failed || !m.Answers(e.question) || (port != 0 && port != int(e.port)) {
+	if e == nil || e.failed || (!m.Answers(e.question) && !isBareEDNSError(msg)) || (port != 0 && port != int(e.port)) {
 		s.options.Counters.Dropped(Unsolicited)
 		return Key{}, Unsolicited
 	}

@@ -186,6 +186,12 @@ func TestForgedAnswers(t *testing.T) {
 		return func(q []byte) []byte { return change(answerTo(q)) }
 	}
 	none := func(m []byte) []byte { m[5] = 0; return m[:dnswire.HeaderSize] }
+	withOPT := func(code byte) func([]byte) []byte {
+		return edit(func(m []byte) []byte {
+			m[7], m[11] = 0, 1
+			return append(none(m), 0, 0, 41, 16, 0, code, 0, 0, 0, 0, 0)
+		})
+	}
 	for _, tt := range []struct {
 		name string
 		make func(query []byte) []byte
@@ -198,6 +204,8 @@ func TestForgedAnswers(t *testing.T) {
 		{"another type", edit(func(m []byte) []byte { m[len(m)-3] = 28; return m }), Unsolicited},
 		{"no question", edit(none), Unsolicited},
 		{"no question, an error", edit(func(m []byte) []byte { m[3] |= 1; return none(m) }), NotDropped},
+		{"no question, BADVERS", withOPT(1), NotDropped},
+		{"no question, EDNS", withOPT(0), Unsolicited},
 		{"no question, an update", edit(func(m []byte) []byte { m[2] |= 5 << 3; return none(m) }), NotDropped},
 		{"two questions", edit(func(m []byte) []byte { m[5] = 2; return m }), Unsolicited},
 		{"cut short", edit(func(m []byte) []byte { return m[:len(m)-1] }), Unsolicited},
