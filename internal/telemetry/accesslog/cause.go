@@ -260,7 +260,7 @@ var reasonCauses = [NumReasons]Cause{
 // flowCauses replaces general causes for UDP.
 var flowCauses = map[Reason]Cause{
 	ResponseTimeout: {"the server did not respond to the datagram", "check the server and firewalls"},
-	Refused:         {"the server is unreachable (ICMP)", reasonCauses[Refused].Hint},
+	Refused:         {"the server is unreachable or returned an error", "check that the server is running, and read its log"},
 	QueueFull:       {"all usable servers are at their limit", "add servers, or raise their maxConnections"},
 	Internal:        {"cannot open a socket to the server", `see "weir check --host"`},
 }

@@ -68,7 +68,7 @@ var remedies = map[string]string{
 		"or amount of maxSessionsPerSource; for DNS, set responses: 1 or affinity: none",
 	flow.QueryLimit.String():    "the servers respond too slowly: add servers",
 	flow.BackendsFull.String():  "raise maxConnections of the servers, or add servers",
-	flow.WithoutSocket.String(): "raise the limit of open files",
+	flow.WithoutSocket.String(): "check the route to the servers, or raise the limit of open files",
 	flow.Amplified.String():     "raise udp.maxAmplification of the entrypoint",
 	flow.Overflow.String():      "raise net.core.rmem_max, or engine.loops",
 }
