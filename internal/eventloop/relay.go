@@ -454,5 +454,6 @@ func (r *Relay) keepAlive() {
 		r.keepAliveOn = true
 		r.a.KeepAlive()
 		r.b.KeepAlive()
+		delayProbesForSSH(r.a, r.b)
 	}
 }
