@@ -28,7 +28,7 @@ func NewHost(r *Resolver, o HostOptions) (Provider, error) {
 		return nil, err
 	}
 	hold := newHold(r, o.HoldObsolete, o.HoldEmpty, o.MaxStale)
-	return newRefresher(newEndpointHold("dns "+o.Name, hold), l.look), nil
+	return newRefresher(newEndpointHold("dns "+o.Name, hold), distrustFallbacks(r, l.look)), nil
 }
 
 // OwnHost returns what NewHost finds without DNS (see ResolverOptions.System); nil for all other names.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -90,4 +91,24 @@ func askInOrder(ctx context.Context, r *Resolver, servers []*nameserver, q quest
 		}
 	}
 	return answer{}, joinErrors(errs...)
+}
+
+// distrustFallbacks makes a fallback's answer without records a failure until the source has had records. The source may
+// have inherited its endpoints, whose origins this resolver does not know.
+func distrustFallbacks(r *Resolver, look lookupFunc) lookupFunc {
+	var hadRecords atomic.Bool
+	return func(ctx context.Context, how lookupOptions) lookupResult {
+		f := look(ctx, how)
+		if f.outcome == OK {
+			hadRecords.Store(true)
+		}
+		if f.outcome != Empty || hadRecords.Load() || len(r.options.Nameservers) > 0 {
+			return f
+		}
+		servers, _ := r.current(time.Now()) // after an error, there are none
+		if slices.IndexFunc(servers, func(s *nameserver) bool { return s.addr == f.server }) <= 0 {
+			return f
+		}
+		return failed(fmt.Errorf("the name server %v has failed, and its fallback %v has no records", servers[0].addr, f.server))
+	}
 }

@@ -34,3 +34,27 @@ func TestResolvConfIsUsedInOrder(t *testing.T) {
 	first.handle(zone(address("a", "10.0.0.1")))
 	expect("recovery", "10.0.0.1")
 }
+
+func TestFallbackCannotEmptyNewSource(t *testing.T) {
+	first, second := serve(t, zone()), serve(t, zone())
+	r := resolver(t, func(o *ResolverOptions) { o.ResolvConf = filepath.Join(t.TempDir(), "resolv.conf") })
+	r.conf = nil // the file cannot name ports
+	r.use([]netip.AddrPort{netip.MustParseAddrPort(first.Addr), netip.MustParseAddrPort(second.Addr)})
+	source, err := NewHost(r, HostOptions{Name: "a.example.test", Port: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	expect := func(want Outcome) {
+		t.Helper()
+		if got := source.(*refresher).look(t.Context(), lookupOptions{}); got.outcome != want {
+			t.Fatalf("got %v (%v), want %v", got.outcome, got.err, want)
+		}
+	}
+	expect(Empty)
+	first.handle(refuse(dns.RcodeServerFailure))
+	expect(Failed)
+	second.handle(zone(address("a", "10.0.0.2")))
+	expect(OK)
+	second.handle(zone())
+	expect(Empty)
+}

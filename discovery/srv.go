@@ -48,7 +48,7 @@ func NewSRV(r *Resolver, o SRVOptions) (Provider, error) {
 		trySearch: o.TrySearch && len(r.options.Nameservers) == 0 && !r.options.Search && !r.options.System,
 	}
 	hold := newHold(r, o.HoldObsolete, o.HoldEmpty, o.MaxStale)
-	return newRefresher(newEndpointHold("dnsSRV "+o.Name, hold), l.look), nil
+	return newRefresher(newEndpointHold("dnsSRV "+o.Name, hold), distrustFallbacks(r, l.look)), nil
 }
 
 func newHold(r *Resolver, obsolete, empty, maxStale time.Duration) holdOptions {
