@@ -54,7 +54,7 @@ func (s *snapshot) addGroups(byPriority map[int][]WeightedBackend, old *snapshot
 
 // checked reports whether the backends in use keep their clients until a health check fails. There must be such a backend.
 func (s *snapshot) checked() bool {
-	return !s.options.Datagrams && (s.options.Probed || s.chosen[0].Health() != Unknown)
+	return !s.options.Datagrams && !s.options.Stateless && (s.options.Probed || s.chosen[0].Health() != Unknown)
 }
 
 // groupFor returns the first group with a backend that has not refused the connection and is not suspended. If there is

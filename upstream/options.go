@@ -33,6 +33,9 @@ type Options struct {
 	// check. If no other one is usable, connections wait for it in the queue.
 	Probed bool
 
+	// Stateless lets a connection try a backup before a health check has found the preferred backends down.
+	Stateless bool
+
 	// HoldFor is how long a connection waits in the queue while no backend is usable, or all have just refused connections.
 	// 0 = it fails.
 	HoldFor time.Duration

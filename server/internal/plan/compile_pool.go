@@ -59,6 +59,7 @@ func (c *compiler) tcpPool(at string, l *config.LoadBalancer) *Pool {
 	o.Connect.AwaitSilent = l.HoldFor == 0 && l.Queue.Limit > 0 && !c.cfg.Written(at+".holdFor")
 	o.ProxyProtocol = proxyVersion(t.ProxyProtocol)
 	o.ProxyTLVs = uint8(proxyTLVs(t.ProxyProtocol))
+	o.Stateless = l.HealthCheck != nil && l.HealthCheck.Type == "dns"
 	o.KeepPort = l.KeepPort
 	p := &Pool{
 		Options: &o, TLS: c.tcpTLS(at, t.TLS), OnDemand: onDemandOf(l.OnDemand), recognition: recognition{network: "tcp"},
