@@ -105,6 +105,7 @@ type Backend struct {
 	respondedAt     atomic.Int64  // like succeededAt, for Pool.Responded
 	closedAt        atomic.Int64  // like failedAt, for Pool.Refused
 	stalledAt       atomic.Int64  // like failedAt, for Pool.Stalled
+	bypassedAt      atomic.Int64  // like failedAt, for Pool.Bypassed
 
 	bytesIn  atomic.Uint64
 	bytesOut atomic.Uint64

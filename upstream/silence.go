@@ -52,6 +52,20 @@ func (p *Pool) Unanswered(b *Backend, since, now time.Time) {
 	}
 }
 
+// Bypassed records that a backend has ignored a request, and that its client has then had a response from elsewhere.
+func (p *Pool) Bypassed(b *Backend, sent time.Time) {
+	b.bypassedAt.Store(int64(p.snapshot.Load().sinceEpoch(sent)))
+}
+
+// BypassedAt returns the time given to Bypassed, or zero if the backend has responded since.
+func (p *Pool) BypassedAt(b *Backend) time.Time {
+	at := b.bypassedAt.Load()
+	if at <= b.lastResponse() {
+		return time.Time{}
+	}
+	return p.snapshot.Load().epoch.Add(time.Duration(at))
+}
+
 // Refused is like Failed for a backend whose UDP port is closed. MaxEjectionPercent does not protect such a backend.
 func (p *Pool) Refused(b *Backend, now time.Time) {
 	b.closedAt.Store(max(int64(p.snapshot.Load().sinceEpoch(now)), 1))

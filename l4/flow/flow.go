@@ -47,6 +47,7 @@ type Flow struct {
 	backendReplied    bool // the current backend has responded
 	unanswered        bool // the current backend has not responded since the client's last datagram
 	ignored           bool // the unanswered datagrams span more than upstream.BriefSilence
+	independent       bool // the client's last datagram needs no state on the backend
 	clientSentTo      bool // a response was sent to the client
 	validated         bool // the client's address is validated: it has sent a datagram after a response
 }
@@ -79,7 +80,9 @@ type Record struct {
 
 // isSession reports whether the backend may have state for the flow, which a move would destroy. Flows that end with
 // their responses are independent requests.
-func (f *Flow) isSession() bool { return f.backendReplied && f.assignment.Responses == 0 }
+func (f *Flow) isSession() bool {
+	return f.backendReplied && f.assignment.Responses == 0 && !f.independent
+}
 
 // stale reports whether the flow must pick a backend again.
 func (t *Table) stale(f *Flow) bool {

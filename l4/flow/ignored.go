@@ -40,6 +40,7 @@ func (r *ignoredRequests) confirm(f *Flow, now time.Time) {
 		switch {
 		case now.Sub(q.sent) > maxIgnoredAge:
 		case q.client == f.Key.Client.Addr():
+			q.pool.Bypassed(q.backend, q.sent)
 			q.pool.Unanswered(q.backend, q.sent, now)
 		default:
 			kept = append(kept, q)

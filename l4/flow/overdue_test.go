@@ -72,3 +72,37 @@ func TestQuietBackends(t *testing.T) {
 		}
 	}
 }
+
+func TestRetransmissionMovesOnlyForAccounting(t *testing.T) {
+	const login, accounting = 1, 4
+	for code, want := range map[byte]bool{login: false, accounting: true} {
+		o, backends := passive, backendsOf(2)
+		o.Strategy = upstream.First
+		pool := poolOf(o, backends...)
+		pick := through(pool, 0, nil)
+		x := newExecutor(t, Options{Pick: func(key Key, tried []*upstream.Backend, now time.Time) (Assignment, error) {
+			c, err := pick(key, tried, now)
+			c.ResponseTimeout = 2 * time.Second
+			return c, err
+		}})
+		request := [20]byte{code, 0, 0, 20}
+		for _, answered := range []bool{true, false, true} {
+			x.after(3 * time.Second)
+			x.client(1, len(request))
+			x.flow(1).Inspect(request[:])
+			if answered {
+				x.backend(1, 20)
+			}
+		}
+		if moved := x.flow(1).Backend() != backends[0]; moved != want {
+			t.Errorf("code %d: got moved %t, want %t", code, moved, want)
+		}
+		if bypassed := !pool.BypassedAt(backends[0]).IsZero(); bypassed != want {
+			t.Errorf("code %d: got bypassed %t, want %t", code, bypassed, want)
+		}
+		pool.Succeeded(backends[0], x.now)
+		if !pool.BypassedAt(backends[0]).IsZero() {
+			t.Errorf("code %d: the server counts as bypassed after a response", code)
+		}
+	}
+}

@@ -43,8 +43,10 @@ func (r *unansweredRun) add(at time.Duration) {
 }
 
 // Inspect may be called with the datagram of the action ToBackend. It recognizes WireGuard's handshake, because an
-// idle tunnel has too few responses to show that it expects any, and its client never changes its port.
+// idle tunnel has too few responses to show that it expects any, and its client never changes its port. It also
+// recognizes RADIUS accounting.
 func (f *Flow) Inspect(datagram []byte) {
+	f.independent = f.assignment.ResponseTimeout > 0 && isAccountingRequest(datagram)
 	const initiationSize, initiationType = 148, "\x01\x00\x00\x00"
 	if len(datagram) == initiationSize && string(datagram[:4]) == initiationType {
 		f.stall.run.handshakes = min(f.stall.run.handshakes+1, 2)

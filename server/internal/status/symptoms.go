@@ -24,6 +24,7 @@ type symptoms struct {
 	view     *topology.View
 	servers  []serverSymptom
 	services []symptom
+	bypassed []bypassedServer
 	dropping map[string]uint64 // by UDP entrypoint: datagrams of the last minute that weir had no capacity for
 
 	at          time.Time
@@ -61,6 +62,7 @@ func affected(key plan.ServiceKey) admin.AffectedService {
 
 func (s *symptoms) diagnose(l *problem.List) {
 	s.diagnoseServices(l, s.diagnoseSources(l), s.diagnoseServers(l))
+	diagnoseBypassed(l, s.bypassed, s.at)
 	diagnoseOpenResolvers(l, s.view, s.at)
 	for name, n := range s.dropping {
 		cause := fmt.Sprintf("%d datagrams were dropped in the last minute, because a limit or buffer was full", n)

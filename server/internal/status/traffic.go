@@ -293,6 +293,9 @@ func (b *reportBuilder) addBackends() {
 			server := serverSymptom{found, status.Addr, topology.ShowServer(status.Endpoint), check, status.Draining, v.Removed}
 			b.symptoms.servers = append(b.symptoms.servers, server)
 		}
+		if at := v.BypassedAt(); state == "up" && !at.IsZero() {
+			b.symptoms.bypassed = append(b.symptoms.bypassed, bypassedServer{v.Service, status.Addr, at})
+		}
 		s.inTotal = len(b.view.HTTP.Entrypoints) == 0
 		if s.inTotal && s.latest != &noTotals {
 			for w := range counted {

@@ -1,0 +1,31 @@
+package status
+
+import (
+	"net/netip"
+	"time"
+
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/server/internal/problem"
+	"github.com/weirlb/weir/upstream"
+)
+
+// bypassedServer is a UDP server whose clients have left it before it could fail often enough for an ejection.
+type bypassedServer struct {
+	service plan.ServiceKey
+	addr    netip.AddrPort
+	at      time.Time
+}
+
+// bypassWarningTime limits the warning, because the network may have lost the request, and no other may follow.
+const bypassWarningTime = 5 * time.Minute
+
+func diagnoseBypassed(l *problem.List, servers []bypassedServer, now time.Time) {
+	const cause = "a client changed servers after a request without a response, and this server has responded to no client since"
+	for _, b := range servers {
+		kind := problem.ServerFailing
+		if now.Sub(b.at) > bypassWarningTime {
+			kind.Severity = problem.Notice
+		}
+		l.Add(kind, "server "+upstream.Show(b.addr), cause, affected(b.service))
+	}
+}
