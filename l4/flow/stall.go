@@ -22,8 +22,8 @@ type stall struct {
 	longest time.Duration // of the runs that have ended with a response
 	turns   uint8         // number of these runs, up to minResponses
 
-	origin     Assignment // that the flow has left; zero after a response
 	wasSession bool       // at origin
+	origin     Assignment // that the flow has left; zero after a response
 }
 
 // unansweredRun is a series of datagrams without a response or a pause.
@@ -81,8 +81,8 @@ func stallTime(f *Flow) time.Duration {
 		return 0
 	case f.isSession() && a.Backend.Stalled():
 		return max(newFlowWait, 3*s.longest)
-	case f.isSession():
-		return max(minSilence, 3*s.longest)
+	case f.isSession(): // it may have turned one-way, and a move cannot be undone
+		return 0
 	case s.origin.Backend != nil, a.Pool.SucceededSince(time.Time{}):
 		return max(newFlowWait, 3*a.Backend.Stats().FirstByte)
 	}

@@ -15,18 +15,20 @@ func TestFlowLeavesFrozenServer(t *testing.T) {
 		gap                  time.Duration
 		twoWay, busy, probed bool
 		wireGuard, invalid   bool
+		proven               bool // another client finds the server frozen
 		moved, ejected       bool
 	}{
-		"session":              {answered: 10, gap: s, moved: true, ejected: true},
+		"session":              {answered: 10, gap: s, proven: true, moved: true, ejected: true},
+		"turns one-way":        {answered: 10, gap: s},
 		"new client":           {gap: 5 * s, twoWay: true, moved: true, ejected: true},
 		"idle WireGuard":       {answered: 1, gap: 5 * s, wireGuard: true, moved: true, ejected: true},
 		"invalid requests":     {gap: s, twoWay: true, invalid: true, moved: true},
 		"syslog":               {gap: s},
-		"syslog over DTLS":     {answered: 4, burst: 5, gap: s},
-		"keepalives":           {answered: 10, gap: 25 * s},
-		"brief pause":          {answered: 10, gap: s / 4},
-		"others get responses": {answered: 10, gap: s, busy: true},
-		"probes get responses": {answered: 10, gap: s, probed: true},
+		"syslog over DTLS":     {answered: 4, burst: 5, gap: s, proven: true, ejected: true},
+		"keepalives":           {answered: 10, gap: 25 * s, proven: true, ejected: true},
+		"brief pause":          {answered: 10, gap: s / 5, proven: true, ejected: true},
+		"others get responses": {answered: 10, gap: s, wireGuard: true, busy: true},
+		"probes get responses": {answered: 10, gap: s, wireGuard: true, probed: true},
 	} {
 		o, backends := passive, backendsOf(2)
 		o.Strategy, o.Datagrams, o.ProbedByRequest = upstream.First, true, tt.probed
@@ -50,6 +52,9 @@ func TestFlowLeavesFrozenServer(t *testing.T) {
 					x.backend(1, 10)
 				}
 			}
+			if tt.proven && n == tt.answered {
+				pool.Stalled(frozen, x.now)
+			}
 			if tt.busy {
 				pool.Responded(frozen, x.now)
 			}
@@ -71,11 +76,11 @@ func TestStalledClientDoesNotMoveOneWaySession(t *testing.T) {
 	x := newExecutor(t, Options{Pick: through(pool, 0, nil)})
 	x.client(1, 10)
 	x.backend(1, 10)
-	for n := range 40 {
+	for range 40 {
 		x.after(time.Second)
 		expect(t, "one-way session", x.client(1, 10), "backend")
 		x.client(2, 10)
-		if n < minResponses {
+		if x.flow(2).Backend() != backends[0] {
 			x.backend(2, 10)
 		}
 		pool.Update(o, backends, x.now)
@@ -92,11 +97,13 @@ func TestSessionWaitsAtRecoveredServer(t *testing.T) {
 	pool := poolOf(o, backends...)
 	pool.Stalled(backends[1], start) // without an Update, it is not ejected
 	x := newExecutor(t, Options{Pick: through(pool, 0, nil)})
-	for n := range minResponses + 25 {
+	for n := range minResponses + 22 {
 		x.after(time.Second)
 		x.client(1, 10)
 		if n < minResponses {
 			x.backend(1, 10)
+		} else {
+			pool.Stalled(backends[0], x.now)
 		}
 	}
 	if f := x.flow(1); f.moves != 1 {
