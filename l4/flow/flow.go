@@ -28,6 +28,7 @@ type Flow struct {
 	start, lastActive time.Duration // since the table's epoch; lastActive may be too early by up to activityStep
 	assignedAt        time.Duration // when the backend was assigned
 	unansweredSince   time.Duration // the client's first datagram since the last response
+	doubtedSince      time.Duration // see mayLeave; 0 = no doubt
 	in, out           Traffic
 	expectedReplies   int64 // responses still expected, if Responses is set
 	tried             [maxTried]*upstream.Backend
@@ -49,6 +50,7 @@ type Flow struct {
 	ignored           bool // the unanswered datagrams span more than upstream.BriefSilence
 	independent       bool // the client's last datagram needs no state on the backend
 	clientSentTo      bool // a response was sent to the client
+	othersRespond     bool // another backend had responded at doubtedSince
 	validated         bool // the client's address is validated: it has sent a datagram after a response
 }
 
@@ -91,7 +93,7 @@ func (t *Table) stale(f *Flow) bool {
 		return true
 	}
 	mayBeOneWay := b.Ejected() && f.isSession() && b.Stalled() && !b.PortClosed() // hasStalled decides
-	if b.Ejected() && !mayBeOneWay && t.waitsInVain(f) {
+	if b.Ejected() && !mayBeOneWay && t.waitsInVain(f) && t.mayLeave(f) {
 		return true
 	}
 	if b.Draining() && t.waitsInVain(f) && !slices.Contains(f.assignment.Pool.Backends(), b) {
@@ -163,6 +165,7 @@ func (f *Flow) assign(c Assignment, at time.Duration) {
 	f.ignored, f.missed = false, 0
 	f.socketOpen = true
 	f.stall = stall{}
+	f.doubtedSince = 0
 }
 
 // leaveBackend releases the slot. The assignment is kept for the counters.
@@ -177,6 +180,7 @@ func (t *Table) leaveBackend(f *Flow) {
 // earlier may be tried again.
 func (t *Table) succeed(f *Flow, now time.Time) {
 	f.unanswered, f.missed = false, 0
+	f.doubtedSince = 0
 	f.stall.responded(t.latest, now)
 	if f.backendReplied {
 		if f.assignment.ResponseTimeout > 0 {

@@ -94,7 +94,7 @@ func (t *Table) leaveQuiet(f *Flow, now time.Time, dst []Action) []Action {
 	if t.latest-f.assignedAt >= t.options.IdleTimeout {
 		f.tries = 0
 	}
-	if !old.Pool.Quiet(old.Backend, t.epoch.Add(max(f.wait.since, f.unansweredSince))) {
+	if !old.Pool.Quiet(old.Backend, t.epoch.Add(max(f.wait.since, f.unansweredSince))) || !t.mayLeave(f) {
 		return dst
 	}
 	if !f.addFailed(old.Backend, old.Pool.Options().Connect.Retries) {
