@@ -132,6 +132,7 @@ func (d *dumper) member(m reflect.Value, name string) *yaml.Node {
 			for key := range tcpKeys {
 				without(n, strings.Split(key, "."))
 			}
+			d.omitDefaultFlowTimeout(n, name, o.UDP)
 		}
 	case *TCPService:
 		written := !d.sums && d.config.Written("tcp.services."+name+".loadBalancer.holdFor")
@@ -149,6 +150,16 @@ func (d *dumper) member(m reflect.Value, name string) *yaml.Node {
 		}
 	}
 	return n
+}
+
+// omitDefaultFlowTimeout removes udp.timeout unless it is set, because writing the default would shorten idle sessions.
+func (d *dumper) omitDefaultFlowTimeout(n *yaml.Node, name string, u *UDPSessions) {
+	if d.sums || u == nil || d.config.Written("entryPoints."+name+".udp.timeout") {
+		return
+	}
+	if u.Timeout == withDefaults[UDPSessions]().Timeout {
+		without(n, []string{"udp", "timeout"})
+	}
 }
 
 // keepRecognition corrects the keys of a service whose defaults depend on the servers that discovery will find.

@@ -90,7 +90,7 @@ func TestHiddenWithoutSuchObject(t *testing.T) {
 // Nodes of different releases compare their checksums, so converting one object at a time must not change it.
 func TestSumIsThatOfTheWholeTree(t *testing.T) {
 	for name, cfg := range dumpCases(t) {
-		h, d := sha256.New(), newDumper(cfg)
+		h, d := sha256.New(), &dumper{config: cfg, sums: true}
 		w := bufio.NewWriter(h)
 		d.hashNode(w, d.tree())
 		if err := w.Flush(); err != nil || fmt.Sprintf("%x", h.Sum(nil)) != fmt.Sprintf("%x", cfg.Sum()) {

@@ -383,7 +383,6 @@ func TestDumpOfUDPEntryPoint(t *testing.T) {
       lifeCycle:
         graceTimeOut: 5s
     udp:
-      timeout: 1m
       maxSessions: 65536
       maxSessionsPerSource: 4096
 `

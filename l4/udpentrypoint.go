@@ -15,6 +15,7 @@ import (
 // UDPOptions are the options that can change while a UDP entrypoint is open.
 type UDPOptions struct {
 	IdleTimeout       time.Duration // ends flows without a datagram in either direction
+	SessionTimeout    time.Duration // keeps idle sessions beyond IdleTimeout while few flows are in use
 	MaxFlows          int           // at the same time, at least 1; with shared sockets, pending queries
 	MaxFlowsPerSource int           // 0 = no limit; ignored with shared sockets
 	Amplification     int           // maximum ratio of response to request bytes until the client's address is validated; 0 = no limit

@@ -129,7 +129,7 @@ func (d *udpListener) flowOptions(set *udpSettings) flow.Options {
 	o := flow.Options{
 		Pick: d.pick, IdleTimeout: set.IdleTimeout, Flows: d.entrypoint.flows, Sockets: d.worker.server.flows,
 		Own: d.worker.server.localSockets.has, Amplification: set.Amplification, Counters: d.counters,
-		OnFailure: d.sampleFailure, OnDenied: d.sampleDenial,
+		OnFailure: d.sampleFailure, OnDenied: d.sampleDenial, SessionTimeout: set.SessionTimeout,
 	}
 	if a := set.admissions[set.route.Name]; a != nil {
 		o.Gate = a

@@ -26,6 +26,7 @@ type Flow struct {
 	stall      stall
 
 	start, lastActive time.Duration // since the table's epoch; lastActive may be too early by up to activityStep
+	idleBefore        time.Duration // idle time before lastActive; see extend
 	assignedAt        time.Duration // when the backend was assigned
 	unansweredSince   time.Duration // the client's first datagram since the last response
 	doubtedSince      time.Duration // see mayLeave; 0 = no doubt
@@ -191,6 +192,7 @@ func (t *Table) succeed(f *Flow, now time.Time) {
 		return
 	}
 	f.backendReplied = true
+	t.answeredFlows = min(t.answeredFlows+1, minResponses)
 	f.tries, f.tried = 0, [maxTried]*upstream.Backend{}
 	f.assignment.Pool.Succeeded(f.assignment.Backend, now)
 	f.assignment.Backend.AddFirstByte(t.latest - f.assignedAt)

@@ -18,6 +18,8 @@ type Snapshot struct {
 	ClientSentTo      bool
 	Validated         bool
 	PayloadKey        uint64 `json:",omitzero"`
+
+	IdleBefore time.Duration `json:",omitzero"` // idle time before LastActive
 }
 
 // Each calls do for every flow that has a backend, the longest idle first. do must not change the table.
@@ -30,7 +32,7 @@ func (t *Table) Each(do func(*Flow, Snapshot)) {
 			Key: f.Key, Backend: f.assignment.Backend.Key(), Start: t.epoch.Add(f.start), LastActive: t.epoch.Add(f.lastActive),
 			In: f.in, Out: f.out, ExpectedReplies: f.expectedReplies, Moves: f.moves,
 			BackendReplied: f.backendReplied, ClientSentTo: f.clientSentTo, Validated: f.validated,
-			PayloadKey: f.PayloadKey,
+			PayloadKey: f.PayloadKey, IdleBefore: f.idleBefore,
 		})
 	}
 }
@@ -56,6 +58,10 @@ func (t *Table) RestoreOn(r *Route, s Snapshot, a Assignment, now time.Time) *Fl
 	f.in, f.out, f.expectedReplies, f.moves = s.In, s.Out, s.ExpectedReplies, s.Moves
 	f.backendReplied, f.clientSentTo, f.validated = s.BackendReplied, s.ClientSentTo, s.Validated
 	f.stall.turns = uint8(min(s.In.Datagrams/4, s.Out.Datagrams/4, minResponses)) // a handshake has several per turn
+	f.idleBefore = s.IdleBefore
+	if f.idleBefore > 0 {
+		t.suspendAdmission(f)
+	}
 	t.index.add(f)
 	t.order.push(f)
 	t.options.Counters.open()

@@ -21,6 +21,9 @@ type Options struct {
 
 	IdleTimeout time.Duration // ends flows, or shared sockets, without a datagram in either direction, up to 1/64 late; 0 = 60 s
 
+	// SessionTimeout keeps idle sessions beyond IdleTimeout while few flows are in use. Only Table uses it.
+	SessionTimeout time.Duration
+
 	Flows   *Limit    // of the entrypoint, for all loops; nil = 65,536 for this one alone
 	Sockets *Limit    // of flows, for the whole process; nil = no limit. Shared sockets do not count
 	Gate    Admission // nil = no limit for each source

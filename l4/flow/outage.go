@@ -25,6 +25,23 @@ func (t *Table) reportSilence(f *Flow, now time.Time) {
 	}
 }
 
+// missedResponse reports whether an expired flow should have had a response. Without Responses, that is so if the
+// earlier flows had one, and its backend has since responded to nobody.
+func (t *Table) missedResponse(f *Flow) bool {
+	a := &f.assignment
+	switch {
+	case !f.hasSlot || !f.unanswered:
+		return false
+	case a.Responses > 0:
+		return true
+	case f.clientSentTo:
+		return false
+	case !a.Pool.Quiet(a.Backend, t.epoch.Add(f.assignedAt)): // working backends ignore some flows
+		t.answeredFlows = 0
+	}
+	return t.answeredFlows == minResponses
+}
+
 // reportErrorResponse counts an error response for a client as a failure if the service answers no other queries.
 func (s *SharedForwarder) reportErrorResponse(p *BackendSocket, e *query, response []byte) {
 	if !isServerError(response) {

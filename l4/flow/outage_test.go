@@ -47,3 +47,21 @@ func TestOnlyErrorResponsesAreReported(t *testing.T) {
 		r.wait(defaultQueryTimeout)
 	}
 }
+
+func TestUnansweredFlowFailsIfEarlierOnesHadResponses(t *testing.T) {
+	for answered, want := range map[int]bool{1: false, minResponses: true} {
+		failed := false
+		pick := through(poolOf(retries, backendsOf(1)...), 0, nil)
+		x := newExecutor(t, Options{Pick: pick, OnFailure: func(Failure, time.Time) { failed = true }})
+		for n := range answered {
+			x.client(n, 10)
+			x.backend(n, 10)
+		}
+		x.after(time.Second)
+		x.client(answered, 10)
+		x.after(idle)
+		if failed != want {
+			t.Errorf("after %d answered flows: got failed %t, want %t", answered, failed, want)
+		}
+	}
+}

@@ -31,6 +31,8 @@ type Table struct {
 	lent       bool  // see Lend
 	freeFlows  *Flow // free list, for reuse
 	freeCount  int
+
+	answeredFlows int // see missedResponse
 }
 
 // NewTable returns an empty table whose clock starts at now.
@@ -154,6 +156,7 @@ func (t *Table) FromBackend(f *Flow, n int, now time.Time, dst []Action) []Actio
 func (t *Table) activityStep() time.Duration { return t.options.IdleTimeout / 64 }
 
 func (t *Table) touch(f *Flow, at time.Duration) {
+	f.idleBefore = 0
 	if at-f.lastActive >= t.activityStep() {
 		t.order.remove(f)
 		t.order.push(f)
@@ -252,7 +255,11 @@ func (t *Table) Expire(now time.Time, dst []Action) []Action {
 		if f == nil || at-f.lastActive < t.options.IdleTimeout+t.activityStep() {
 			break
 		}
-		if a := &f.assignment; a.Responses > 0 && f.hasSlot && f.unanswered {
+		if t.extend(f) {
+			continue
+		}
+		if t.missedResponse(f) {
+			a := &f.assignment
 			t.options.fail(Failure{Key: f.Key, Route: f.route, Backend: a.Backend}, a.Counters, now)
 		}
 		dst = t.end(f, Idle, dst)

@@ -61,4 +61,6 @@ func (f *Flow) Sync() {
 }
 
 // Idle returns the time since a flow's last datagram. It may be too long by 1/64 of the idle timeout.
-func (t *Table) Idle(f *Flow, now time.Time) time.Duration { return t.tick(now) - f.lastActive }
+func (t *Table) Idle(f *Flow, now time.Time) time.Duration {
+	return t.tick(now) - f.lastActive + f.idleBefore
+}

@@ -98,6 +98,9 @@ func trusted(listed []netip.Prefix, insecure bool) []netip.Prefix {
 // socket with the client's address.
 const relayedFlowTimeout = 25 * time.Second
 
+// defaultSessionTimeout applies to UDP sessions unless udp.timeout is set.
+const defaultSessionTimeout = 10 * time.Minute
+
 func (c *compiler) udpEntrypoint(name string, e *config.EntryPoint) *UDPEntrypoint {
 	p := &UDPEntrypoint{Options: l4.UDPOptions{
 		IdleTimeout:       time.Duration(e.UDP.Timeout),
@@ -106,6 +109,9 @@ func (c *compiler) udpEntrypoint(name string, e *config.EntryPoint) *UDPEntrypoi
 		Amplification:     e.UDP.MaxAmplification,
 		KeepClientAddress: e.KeepClientAddress,
 	}}
+	if !e.ForwardsInKernel() && !c.cfg.Written("entryPoints."+name+".udp.timeout") {
+		p.Options.SessionTimeout = defaultSessionTimeout
+	}
 	if e.ForwardsInKernel() && e.KeepClientAddress {
 		p.Options.IdleTimeout = min(p.Options.IdleTimeout, relayedFlowTimeout)
 	}
