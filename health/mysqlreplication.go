@@ -17,6 +17,7 @@ var (
 		"'group_replication_single_primary_mode', 'wsrep_on', 'wsrep_sst_donor_rejects_queries', 'wsrep_reject_queries')")
 	mysqlStatus = mysqlQuery("SHOW GLOBAL STATUS WHERE Variable_name IN ('Slave_running', 'Slaves_running', 'Slaves_connected', 'Uptime', " +
 		"'wsrep_cluster_state_uuid', 'wsrep_gcomm_uuid', 'wsrep_cluster_size', 'wsrep_last_committed', 'wsrep_desync_count', " +
+		"'Innodb_lsn_current', 'Innodb_os_log_written', " +
 		"'Threads_running', 'wsrep_local_recv_queue', 'wsrep_local_state', 'wsrep_local_state_comment', 'wsrep_cluster_status')")
 	mysqlReplica   = mysqlQuery("SHOW REPLICA STATUS")
 	mysqlSlave     = mysqlQuery("SHOW SLAVE STATUS")      // before MySQL 8.0.22
@@ -35,6 +36,7 @@ func (p mysqlAccount) standing(d dialog) (standing, error) {
 	status := a.pairs()
 	st := standing{role: Primary, lag: -1, id: fingerprint(variables["server_id"])}
 	st.started = startTime(status["Uptime"])
+	st.redo = parseRedoRange(status)
 	if variables["read_only"] != "OFF" || variables["innodb_read_only"] == "ON" {
 		st.role = Replica
 	}

@@ -25,6 +25,8 @@ type evidence struct {
 	sourceInstance uint64 // MySQL: the instance that it replicates from
 	standalone     bool   // MySQL: it has no source
 
+	redo redoRange // MariaDB
+
 	outside  bool // see eligibility.Server
 	minority bool // see eligibility.Server
 	members  int  // see eligibility.Server
@@ -40,8 +42,9 @@ type screening struct {
 	moved     time.Time // when it was first seen at its position
 	following time.Time // see eligibility.Server.Following
 	pause     pause
+	redo      redoHistory
 	blocked   bool       // see eligibility.Server.Blocked
-	verified  bool       // it has been a replica or the primary since it may last have restarted
+	verified  bool       // it has been a replica or the primary since its data may last have been replaced
 	split     bool       // its last response had the verdict eligibility.Split
 	outdated  bool       // it was fenced because of eligibility.Outdated
 	trail     []progress // its latest positions, one a second
@@ -75,7 +78,9 @@ func (c *screening) note(last standing, o observation) {
 	case c.following.IsZero():
 		c.following = o.end
 	}
-	c.verified = st.follows() || (c.verified && (st.session == last.session || sameProcess(last, st, c.seen)))
+	sameData := st.session == last.session || sameProcess(last, st, c.seen) || c.redo.continues(last, st)
+	c.redo.note(last, st, sameData)
+	c.verified = st.follows() || (c.verified && sameData)
 	c.seen = o.start
 	if n := len(c.trail); n == 0 || o.end.Sub(c.trail[n-1].at) >= time.Second {
 		c.trail = append(c.trail, progress{o.end, st.position})
