@@ -6,7 +6,8 @@ var postgresWrites = postgresPacket('Q', []byte(`SELECT CASE WHEN pg_catalog.cur
 THEN EXISTS (SELECT FROM pg_catalog.pg_settings WHERE name = 'default_transaction_read_only'
 AND source IN ('configuration file', 'command line', 'global')) END,
 CASE WHEN n <> '' AND pg_catalog.current_setting('synchronous_commit') NOT IN ('off', 'local')
-THEN NOT EXISTS (SELECT FROM pg_catalog.pg_stat_get_wal_senders() w, pg_catalog.pg_stat_get_activity(w.pid) a
+THEN COALESCE(pg_catalog.substring(n, '^[[:alpha:][:space:]]*([0-9]{1,9})[[:space:]]*[(]')::int, 1) >
+(SELECT pg_catalog.count(*) FROM pg_catalog.pg_stat_get_wal_senders() w, pg_catalog.pg_stat_get_activity(w.pid) a
 WHERE n LIKE '%*%' OR pg_catalog.strpos(pg_catalog.lower(n), pg_catalog.lower(a.application_name)) > 0) END
 FROM pg_catalog.current_setting('synchronous_standby_names') n`+"\x00"))
 
@@ -18,7 +19,7 @@ func addPostgresWriteWarning(st *standing, d dialog) error {
 	case a.rows[0][0] == "t":
 		st.warning = writesAtRisk + "default_transaction_read_only is on"
 	case a.rows[0][1] == "t":
-		st.warning = writesAtRisk + "no connected standby matches synchronous_standby_names"
+		st.warning = writesAtRisk + "too few connected standbys match synchronous_standby_names"
 	}
 	return err
 }

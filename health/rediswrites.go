@@ -30,8 +30,25 @@ func addRedisRefusals(st *standing, d dialog, replication string) error {
 		st.warning = writesAtRisk + "it cannot write its append-only file"
 	case full && memory["maxmemory_policy"] == "noeviction":
 		st.warning = writesAtRisk + "it has reached maxmemory, and evicts no keys"
+	case full && strings.HasPrefix(memory["maxmemory_policy"], "volatile-"):
+		return addRedisEvictionWarning(st, d)
 	}
 	return err
+}
+
+// addRedisEvictionWarning warns if a full server that evicts only keys with a TTL has none.
+func addRedisEvictionWarning(st *standing, d dialog) error {
+	databases, err := redisSection(d, "keyspace")
+	if databases == nil {
+		return err
+	}
+	for _, counts := range databases {
+		if strings.Contains(counts, ",expires=") && !strings.Contains(counts, ",expires=0") {
+			return nil
+		}
+	}
+	st.warning = writesAtRisk + "it has reached maxmemory, and has no key with a TTL to evict"
+	return nil
 }
 
 // redisSection returns the fields of a section of INFO, or nil if the server refuses the command.

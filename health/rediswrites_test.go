@@ -13,6 +13,9 @@ func TestRedisThatRefusesWrites(t *testing.T) {
 		"maxmemory:1000\nused_memory:999\nmaxmemory_policy:noeviction":  true,
 		"maxmemory:1000\nused_memory:999\nmaxmemory_policy:allkeys-lru": false,
 		"maxmemory:0\nused_memory:999\nmaxmemory_policy:noeviction":     false,
+
+		"maxmemory:9\nused_memory:10\nmaxmemory_policy:volatile-lru\ndb0:keys=5,expires=0":                       true,
+		"maxmemory:9\nused_memory:10\nmaxmemory_policy:volatile-lru\ndb0:keys=5,expires=0\ndb1:keys=5,expires=2": false,
 	} {
 		st, err := redisLogin{}.standing(dialog{ask: reply("master"), try: reply(info)})
 		check(t, err, "")

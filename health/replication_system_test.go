@@ -121,5 +121,7 @@ func TestPostgresThatCannotCommit(t *testing.T) {
 	}
 	expect("synchronous_standby_names = 'other'", true)
 	expect("synchronous_standby_names = 'ANY 1 (other, Second)'", false)
+	expect("synchronous_standby_names = 'FIRST 2 (other, second)'", true)
+	expect("synchronous_standby_names = 'db2, second'", false)
 	expect("default_transaction_read_only = on", true)
 }
