@@ -10,6 +10,9 @@ func (b *Backend) SetLastResort(rank int) {
 	}
 }
 
+// HasPreferred reports whether a chooser needs no last resort for a new connection. Like Usable, it changes nothing.
+func HasPreferred(c Chooser) bool { return availabilityOf(c) == available }
+
 // choosePreferred is like choose, but selects last resorts only if no other backend of any priority is usable.
 func choosePreferred(backends []*Backend, threshold int) selection {
 	all := choose(backends, threshold)

@@ -38,6 +38,7 @@ type Pool struct {
 
 	recognition  recognition
 	rebalancing  rebalancing
+	staleReaders staleReaders
 	agents       agents
 	failovers    failoverLog
 	wantsPrimary bool // the health check requires that role
@@ -99,6 +100,7 @@ func (p *Pool) setOptions(o upstream.Options, now time.Time) {
 		b.markAwaited()
 	}
 	rankReplicas(p.backends)
+	p.staleReaders.observe(backends, now)
 	p.standby.restrict(&o)
 	wasPanic := p.live.Stats().Panic
 	p.next = p.live.Update(o, backends, now)

@@ -44,7 +44,8 @@ func (w *poolWork) takeUnpublished() []plan.ServiceKey {
 
 // deadline returns when Tick has to look at the pool, or zero.
 func (p *Pool) deadline() time.Time {
-	return control.Earlier(p.next, control.Earlier(p.holding.due, p.rebalancing.due))
+	next := control.Earlier(p.next, p.staleReaders.due)
+	return control.Earlier(next, control.Earlier(p.holding.due, p.rebalancing.due))
 }
 
 // schedule must be called when a pool may have a new deadline.

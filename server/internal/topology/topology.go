@@ -351,6 +351,7 @@ func (t *Topology) Tick(now time.Time) {
 			rebalancer{t.log, &t.closer}.rebalance(p, t.TrialEnd(), now)
 		}
 	}
+	reviewStaleReaders(t, now)
 	t.drains.releaseDrained(now)
 	t.tls.RotateTicketKeys(now)
 	t.retained.dropExpired(now)
