@@ -248,7 +248,11 @@ func (e *Elector) Relinked(ip netip.Addr, now time.Time) {
 }
 
 // SetNodeTimeout sets how long a peer may be silent before it is considered down. Zero selects the default.
-func (e *Elector) SetNodeTimeout(d time.Duration) { e.timers = newTimers(d) }
+func (e *Elector) SetNodeTimeout(d time.Duration) {
+	filtered := e.timers.filtered
+	e.timers = newTimers(d)
+	e.timers.setFiltered(filtered)
+}
 
 // SetConnectivity sets whether a witness replies on the network of an address.
 func (e *Elector) SetConnectivity(ip netip.Addr, c Connectivity) {

@@ -172,6 +172,7 @@ type Manager struct {
 	links        map[netip.Addr]string // by address; see host.linkID
 	surroundings surroundings
 	sessions     sessionSender
+	sources      sourceCheck
 	resets       *resetFilter
 }
 
@@ -192,6 +193,7 @@ func New(o Options) *Manager {
 	}
 	m.surroundings = newSurroundings(m)
 	m.sessions = sessionSender{m: m, lists: make(map[netip.Addr]*sentList)}
+	m.sources = sourceCheck{m: m}
 	m.resets = newResetFilter(m.loadResetFilter)
 	m.elector.flows = o.Flows
 	m.elector.joins = o.Joins
@@ -452,7 +454,9 @@ func (m *Manager) beginBatch() {
 }
 
 func (m *Manager) receive(r message) {
-	if m.elector.handle(r, time.Now()) || m.elector.changed {
+	if r.probes != nil {
+		m.sources.respond(*r.probes)
+	} else if m.elector.handle(r, time.Now()) || m.elector.changed {
 		m.beginBatch()
 	}
 }
@@ -482,6 +486,7 @@ func (m *Manager) tick(now time.Time) {
 	if len(m.addrs) > 0 {
 		m.refresh(now)
 		m.surroundings.update(now)
+		m.sources.update(now)
 		m.solicitLost(now)
 	}
 	m.updateEligibility()

@@ -5,13 +5,14 @@ import "time"
 // maxMessage is how many bytes fit into a packet, with the longest names in a cluster.
 const maxMessage = 914
 
-// message is a heartbeat, a report, an update or a chunk from a peer.
+// message is a heartbeat, a report, an update, a chunk or a request for probes from a peer.
 type message struct {
 	from      string
 	heartbeat *Heartbeat
 	report    *Report
 	update    *update
 	chunk     *chunk
+	probes    *probeRequest
 }
 
 func decodeMessage(from string, b []byte) (m message, err error) {
@@ -24,6 +25,8 @@ func decodeMessage(from string, b []byte) (m message, err error) {
 		m.update, err = decodeUpdate(b)
 	case chunkFormat:
 		m.chunk, err = decodeChunk(b)
+	case probeFormat:
+		m.probes, err = decodeProbeRequest(&in)
 	default:
 		m.heartbeat, err = DecodeHeartbeat(b)
 	}
@@ -40,7 +43,8 @@ func (e *Elector) handle(m message, now time.Time) (news bool) {
 	case m.chunk != nil:
 		a := e.find(m.chunk.ip)
 		return a != nil && e.peers[m.from] != nil && a.former.lists.receive(m.from, m.chunk, now)
+	case m.report != nil:
+		e.ReceiveReport(m.from, m.report, now)
 	}
-	e.ReceiveReport(m.from, m.report, now)
 	return false
 }

@@ -19,6 +19,12 @@ func TestEvidenceShortensFailover(t *testing.T) {
 		n.dead = true
 		s.reportCrash(n)
 	}
+	filtered := func(timeout time.Duration) func(*simNode) {
+		return func(n *simNode) {
+			n.timers.setFiltered(true)
+			n.SetNodeTimeout(timeout) // as in a reload
+		}
+	}
 	for name, tt := range map[string]struct {
 		prepare     func(*simNode) // may be nil
 		fail        func(*sim, *simNode)
@@ -27,6 +33,9 @@ func TestEvidenceShortensFailover(t *testing.T) {
 		"host dies":             {nil, powerOff, 300 * ms, 500 * ms},
 		"configured timeout":    {func(n *simNode) { n.SetNodeTimeout(peerTimeout) }, powerOff, 650 * ms, 900 * ms},
 		"sessions cannot drain": {func(n *simNode) { n.at = macAddr{} }, powerOff, 650 * ms, 900 * ms},
+		"source filter":         {filtered(0), powerOff, 2800 * ms, 3300 * ms},
+		"filter and timeout":    {filtered(peerTimeout), powerOff, 650 * ms, 900 * ms},
+		"filter and crash":      {filtered(0), kill, 0, 220 * ms},
 		"process dies":          {nil, kill, 0, 220 * ms},
 		"dies on probation":     {func(n *simNode) { n.fit.Upgrading = true }, kill, Lease - renewInterval, Lease + 300*ms},
 		"false report":          {nil, (*sim).reportCrash, never, never},

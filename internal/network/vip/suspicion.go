@@ -76,7 +76,7 @@ func (d detector) run() {
 		case !p.fresh(d.now) || r == nil || !r.Sole || e.upgrading(p, d.now):
 		case !p.suspicion.crashed.IsZero() && silence >= crashSilence:
 			d.confirmCrash(p)
-		case p.suspicion.queried.IsZero() && silence >= suspectAfter && e.timers.earliest < e.timers.timeout:
+		case p.suspicion.queried.IsZero() && silence >= suspectAfter && e.timers.configured == 0 && !e.timers.filtered:
 			d.query(p)
 		}
 	}
