@@ -7,6 +7,7 @@ import (
 	"math/rand/v2"
 	"net/netip"
 	"os"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 
@@ -57,10 +58,10 @@ func Open(o Options) *Engine {
 			engine: e, loop: loop, owner: e.process<<loopBits | uint32(i), conns: make(map[uint32]*Conn),
 		})
 	}
-	e.transient = mustMount() && mountsEndWithProcess()
-	if e.usable() && mustMount() && unix.Mount("bpf", root(), "bpf", 0, "mode=0700") != nil {
+	if e.usable() && mustMount() && mount() != nil {
 		e.problems = []Problem{mountProblem()}
 	}
+	e.transient = unix.Access(filepath.Join(root(), transientMark), unix.F_OK) == nil
 	if e.usable() {
 		inherited := Exists(o.Name)
 		if err := e.open(o); err != nil {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -14,6 +16,8 @@ import (
 const (
 	rootVariable = "WEIR_BPF_DIR"
 	defaultRoot  = "/sys/fs/bpf"
+	// transientMark is a directory in a BPF file system that a crash would unmount. It outlasts upgrades.
+	transientMark = "weir_transient"
 )
 
 // Problem is a property of the host or the process that prevents all offloading.
@@ -54,12 +58,29 @@ func mustMount() bool {
 	return root() == defaultRoot && !isBPFFS(root()) && capable(unix.CAP_SYS_ADMIN)
 }
 
+func mount() error {
+	if err := unix.Mount("bpf", root(), "bpf", 0, "mode=0700"); err != nil {
+		return err
+	}
+	if mountsEndWithProcess() {
+		return os.Mkdir(filepath.Join(root(), transientMark), 0o700)
+	}
+	return nil
+}
+
+// isChildOfContainerInit reports whether the parent is a process 1 that exits with its child.
+func isChildOfContainerInit() bool {
+	name, _ := os.ReadFile("/proc/1/comm") // an unknown parent does not count
+	inits := []string{"tini", "tini-static", "docker-init", "podman-init", "catatonit", "dumb-init"}
+	return os.Getppid() == 1 && slices.Contains(inits, strings.TrimSpace(string(name)))
+}
+
 // mountsEndWithProcess reports whether this process is the main process of a container,
 // or has other mounts than its parent.
 func mountsEndWithProcess() bool {
 	own, _ := os.Readlink("/proc/self/ns/mnt") // without /proc, the next call fails too
 	parents, err := os.Readlink(fmt.Sprintf("/proc/%d/ns/mnt", os.Getppid()))
-	return os.Getpid() == 1 || (err == nil && own != parents)
+	return os.Getpid() == 1 || isChildOfContainerInit() || (err == nil && own != parents)
 }
 
 // Check returns what keeps this process from offloading. It makes no permanent changes.

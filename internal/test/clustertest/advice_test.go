@@ -88,4 +88,6 @@ func TestPrivateBPFFSIsUnprotected(t *testing.T) {
 		t.Fatal(err)
 	}
 	o.expect("lb1", "bin/weir status", "unmount the BPF file system")
+	o.upgrade("lb1")
+	o.expect("lb1", "bin/weir status", "unmount the BPF file system")
 }
