@@ -139,6 +139,8 @@ func checkFallDefault(check *tree.Node) {
 	check.FixCase("interval")
 	if check.Get("interval") != nil {
 		setDefault(check, "fall", "1")
+	} else {
+		setDefault(check, "fastInterval", "2s")
 	}
 }
 

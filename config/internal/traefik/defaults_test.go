@@ -125,6 +125,9 @@ tls: { options: { default: {} } }
 		if check.Fall != tt.fall || check.Rise != tt.rise || own.Fall != 5 || tcp.Fall != 3 || tcp.Rise != tt.rise {
 			t.Errorf("%q: checks %+v, %+v, %+v", tt.providers, check, own, tcp)
 		}
+		if patient := tcp.FastInterval == tcp.Interval; patient != (tt.providers != "") {
+			t.Errorf("%q: fastInterval is %v without interval", tt.providers, tcp.FastInterval)
+		}
 		if cfg.EntryPoints["web"].HTTP.MaxHeaderBytes != tt.heads || cfg.EntryPoints["long"].HTTP.MaxHeaderBytes != tt.longerHeads {
 			t.Errorf("%q: heads %d, %d", tt.providers, cfg.EntryPoints["web"].HTTP.MaxHeaderBytes, cfg.EntryPoints["long"].HTTP.MaxHeaderBytes)
 		}
