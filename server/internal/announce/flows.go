@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/internal/network/vip"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/server/internal/control"
@@ -22,6 +23,8 @@ const (
 	relistAfter = 250 * time.Millisecond
 	// listLifetime is how long a node keeps a received list.
 	listLifetime = 5 * time.Second
+	// handoverPoll is how often a new process checks whether it has the flows.
+	handoverPoll = 20 * time.Millisecond
 )
 
 // flowLists sends the relayed UDP flows to the other nodes before a planned move, so that the new owner can forward
@@ -63,8 +66,20 @@ func (l *flowLists) exist() bool {
 	return view != nil && view.Engine.Flows() > 0
 }
 
+// awaitsHandover reports whether the previous process may still have this node's flows. A list without them would make
+// the owner stop forwarding their datagrams.
+func (l *flowLists) awaitsHandover() bool {
+	if l.loop.Phase().Role != control.Standby {
+		return false
+	}
+	view := l.topology.View()
+	return view == nil || view.Plan == nil || len(view.Plan.UDPRouters) > 0
+}
+
 // local implements vip.Options.LocalFlows.
 func (l *flowLists) local() (flows []vip.Flow) {
+	for l.awaitsHandover() && backoff.Sleep(l.loop.Context(), handoverPoll) == nil {
+	}
 	if !l.exist() {
 		return nil
 	}
