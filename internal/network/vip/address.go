@@ -168,7 +168,7 @@ type AddressState struct {
 	Pending     bool        `json:"pending,omitempty"`    // the driver has not acquired the address yet
 	Unreleased  bool        `json:"unreleased,omitempty"` // the driver has not released the address yet
 	Withholds   bool        `json:"withholds,omitempty"`  // resets are withheld
-	FlowsMoved  bool        `json:"flowsMoved,omitempty"` // see drain.flowsMoved
+	Flows       flowFilter  `json:"flows,omitzero"`
 }
 
 // kernelState is what a previous process has left in the kernel for an address.
@@ -188,7 +188,7 @@ func (e *Elector) ExportState() (all []AddressState) {
 			IP: a.IP, Owner: a.role != Standby, Since: a.since, Term: a.term, Pinned: a.pinned,
 			Preemptions: slices.Clone(a.preemptions), DrainStart: a.drain.began, Shortfall: a.shortfall,
 			Pending: a.pending(), Unreleased: e.calls[a.IP] != nil && e.calls[a.IP].unreleased,
-			Withholds: a.former.withholds, FlowsMoved: a.drain.flowsMoved,
+			Withholds: a.former.withholds, Flows: a.drain.flows,
 		}
 		if a.role == Leaving {
 			state.Successor = a.successor
@@ -218,11 +218,11 @@ func (e *Elector) adopt(m AddressState, state kernelState, now time.Time) {
 	switch state {
 	case stateNone:
 		if m.Owner || !m.DrainStart.IsZero() {
-			a.drain = drain{began: now, suspended: true}
+			a.drain = drain{began: now, suspended: true, flows: m.Flows}
 		}
 		return
 	case stateDraining:
-		a.drain = drain{began: cmp.Or(m.DrainStart, now), flowsMoved: m.FlowsMoved}
+		a.drain = drain{began: cmp.Or(m.DrainStart, now), flows: m.Flows}
 		e.serveDrain(a, now)
 	case stateOwned, stateForwarding:
 		a.role, a.nextAnnounce, a.overlapUntil = Owner, now, now.Add(releaseGrace)

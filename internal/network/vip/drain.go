@@ -49,9 +49,8 @@ type drain struct {
 	checked  time.Time // of the last CheckForwarding action
 	arrived  bool      // forwarded packets have arrived
 
-	// This node can have UDP flows whose clients use another node's flows. It must not list these.
-	foreign    []*sessionList // the lists by which this node forwarded packets as the owner
-	flowsMoved bool           // another owner has served all flows for longer than the grace period
+	flows  flowFilter
+	listed [][]Flow // the UDP flows in the last listing
 }
 
 func (d *drain) active() bool { return !d.began.IsZero() }
@@ -85,7 +84,7 @@ func (e *Elector) startDrain(a *address, to string, now time.Time) {
 }
 
 func (a *address) beginDrain(now time.Time) {
-	a.drain = drain{began: now, foreign: a.former.loaded.lists, flowsMoved: now.Sub(a.superseded) < stableAfter}
+	a.drain = drain{began: now, flows: newFlowFilter(a, now)}
 }
 
 func (e *Elector) serveDrain(a *address, now time.Time) {

@@ -294,6 +294,9 @@ func (e *Elector) takeOver(a *address, now time.Time) {
 	}
 	e.displaceForeignHost(a, now)
 	a.standIn.begin(a, from != "", e.timers.grace, now)
+	if a.reclaims() {
+		a.former.recent = recentFilter{a.drain.flows, a.drain.began}
+	}
 	a.drain = drain{}
 	a.vacancy = vacancy{}
 	a.answeredBy = macAddr{}

@@ -78,6 +78,8 @@ type formerOwners struct {
 	forwarded map[macAddr]bool
 	checked   time.Time // of the last CheckForwarding action
 
+	recent recentFilter
+
 	withholds     bool
 	withholdUntil time.Time // even without a known former owner
 }
@@ -155,6 +157,9 @@ func (w forwarder) maintain() {
 		return
 	}
 	if next := w.next(); f.outdated || !next.equal(f.loaded) {
+		if len(a.holders) > 0 && len(next.lists) < len(f.loaded.lists) {
+			f.recent = recentFilter{newFlowFilter(a, w.now), w.now}
+		}
 		f.load(a.IP, next)
 		e.actions = append(e.actions, Action{Kind: Forward, Address: a.Address, forwarding: next})
 		e.changed = true

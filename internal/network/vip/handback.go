@@ -22,6 +22,8 @@ type standIn struct {
 	back      time.Time // since when the owner exchanges heartbeats again, or zero
 	handBacks []time.Time
 	returned  bool // this node has handed the address back, and has not owned it since
+
+	earlierFlows [][]Flow // the UDP sessions that this node had as a former owner
 }
 
 // begin records whom this node replaces. An owner does not get the address back if that would end this node's sessions.
@@ -39,6 +41,7 @@ func (s *standIn) begin(a *address, planned bool, grace time.Duration, now time.
 			s.owner = p
 			s.epoch = p.Epoch
 			s.until = until
+			s.earlierFlows = a.drain.listed
 		}
 	}
 }

@@ -120,6 +120,9 @@ func (e *Elector) considerHandover(a *address, now time.Time) {
 	}
 	if a.standIn.due(e, a, now) {
 		if !e.awaitsReplication(a, now) {
+			if slices.Contains(a.drainers, a.standIn.owner) { // its list may not have arrived
+				a.former.recent = recentFilter{newFlowFilter(a, now), now}
+			}
 			e.handOver(a, a.standIn.end(now), "that node is back after a brief fault", now)
 		}
 		return

@@ -153,7 +153,7 @@ func (e *Elector) Receive(from string, hb *Heartbeat, now time.Time) (news bool)
 func (e *Elector) supersede(a *address, now time.Time) {
 	if a.role != Standby || a.drain.active() {
 		a.superseded = now
-		a.drain.flowsMoved = a.drain.active()
+		a.drain.flows = flowFilter{OnlyOwn: a.drain.active()}
 		e.emit(Verify, a)
 	}
 }

@@ -117,12 +117,14 @@ func addFlows(lists map[netip.Addr]*sessionList, flows []Flow) {
 // accept takes the lists of an address from a listing.
 func (s *sessionSender) accept(a *address, lists map[netip.Addr]*sessionList, now time.Time) {
 	sessions := 0
+	a.drain.listed = nil
 	for _, ip := range a.ips() {
 		l := lists[ip]
 		if l == nil { // a reload has added the address meanwhile
 			return
 		}
-		l.udp = slices.DeleteFunc(l.udp, a.drain.isForeign)
+		l.udp = slices.DeleteFunc(l.udp, a.drain.flows.excludes)
+		a.drain.listed = append(a.drain.listed, l.udp)
 		if now.Sub(a.drain.began) >= sessionGrace { // these clients have connected to another node instead
 			l.tcp = slices.DeleteFunc(l.tcp, func(f Flow) bool { return l.opening[f] })
 			if sent := s.lists[ip]; a.Unassigned && sent != nil { // later connections are from clients on this host
@@ -133,11 +135,6 @@ func (s *sessionSender) accept(a *address, lists map[netip.Addr]*sessionList, no
 		s.replace(l, a.drain.began, now)
 	}
 	s.m.elector.SessionsListed(a.IP, sessions, now)
-}
-
-// isForeign reports whether the client of a UDP flow on this node uses another node's flow.
-func (d *drain) isForeign(f Flow) bool {
-	return d.flowsMoved || slices.ContainsFunc(d.foreign, func(l *sessionList) bool { return containsFlow(l.udp, f) })
 }
 
 // replace sends a new list from now on. A list that has only lost sessions can wait, so that a receiver can collect the

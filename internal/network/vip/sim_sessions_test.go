@@ -185,20 +185,6 @@ func TestDrainOutlastsBlockedClusterTraffic(t *testing.T) {
 	}
 }
 
-func TestFormerOwnerDoesNotListForwardedFlows(t *testing.T) {
-	s, first := newServingSim(t, 1, 2)
-	second := s.others(first)[0]
-	for _, next := range []*simNode{second, first} {
-		if err := first.Move(ip1, next.name, s.now); err != nil {
-			t.Fatal(err)
-		}
-		s.run(time.Second, nil)
-	}
-	if foreign := second.find(ip1).drain.foreign; len(foreign) != 1 || foreign[0].mac != first.at {
-		t.Errorf("the lists that the former owner excludes are %v, want the list of %s", foreign, first.name)
-	}
-}
-
 func TestRestartedDeafNodeTakesNothing(t *testing.T) {
 	s, owner := newServingSim(t, 1, 2)
 	standby := s.others(owner)[0]

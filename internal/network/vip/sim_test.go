@@ -223,6 +223,10 @@ func (s *sim) listSessions(n *simNode) {
 		if n.sessions {
 			list.tcp = []Flow{{netip.AddrPortFrom(a.IP.Next(), uint16(n.at[0])), netip.AddrPortFrom(a.IP, 80)}}
 		}
+		if n.sessions && a.IP == ip1 && !a.drain.flows.excludes(simFlow) {
+			list.udp = []Flow{simFlow}
+			a.drain.listed = [][]Flow{list.udp}
+		}
 		n.SessionsListed(a.IP, list.size(), s.now)
 		for _, b := range list.encode(n.nextVersion()) {
 			s.send(n, b)

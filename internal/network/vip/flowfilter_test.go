@@ -1,0 +1,60 @@
+package vip
+
+import (
+	"fmt"
+	"net/netip"
+	"testing"
+	"time"
+)
+
+// simFlow is the UDP flow that every simulated node with sessions has for one client.
+var simFlow = Flow{netip.AddrPortFrom(ip1.Next(), 5000), netip.AddrPortFrom(ip1, 53)}
+
+func (s *sim) moveTo(next *simNode) {
+	s.t.Helper()
+	if err := next.Move(ip1, next.name, s.now); err != nil {
+		s.t.Fatal(err)
+	}
+	s.run(3*time.Second, nil)
+}
+
+func TestOnlyTheNodeWithTheSessionListsItsFlow(t *testing.T) {
+	for name, fault := range simFaults {
+		for _, moved := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, "/moved=", moved), func(t *testing.T) {
+				for d := 300 * time.Millisecond; d <= 2*time.Second; d += d / 10 {
+					s, first := newServingSim(t, 1, 2)
+					owner, second := first, s.others(first)[0]
+					second.sessions = true
+					if moved {
+						owner = second
+						s.moveTo(second)
+					}
+					fault(owner, true)
+					s.run(d, nil)
+					fault(owner, false)
+					s.run(5*time.Second, func() {
+						for _, n := range s.nodes {
+							if drain := n.find(ip1).drain; drain.owner != "" && drain.flows.excludes(simFlow) != (n == second) {
+								t.Fatalf("after %v, %s has the filter %+v; %s has the session; events: %v",
+									d, n.name, drain.flows, first.name, s.events)
+							}
+						}
+					})
+				}
+			})
+		}
+	}
+}
+
+func TestFormerOwnerDoesNotListForwardedFlows(t *testing.T) {
+	s, first := newServingSim(t, 1, 2)
+	second := s.others(first)[0]
+	second.sessions = true
+	s.moveTo(second)
+	s.moveTo(first)
+	second.adopt(second.ExportState()[0], stateDraining, s.now) // as in an upgrade
+	if !second.find(ip1).drain.flows.excludes(simFlow) {
+		t.Errorf("%s lists the flow of %s", second.name, first.name)
+	}
+}
