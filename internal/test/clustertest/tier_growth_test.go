@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -72,6 +73,10 @@ func drawAgingStep(c *tier, r *rand.Rand) *step {
 	}
 }
 
+// variation is how far the minimum of a resource can rise without a leak. The flows of the four UDP clients can stay on
+// one node for a whole quarter, and the size of the configuration history depends on the recent steps.
+var variation = map[string]int{"sockets": 4, "descriptors": 4, "state bytes": 1024}
+
 // checkGrowth compares the minimum of each resource in the second and in the last quarter of the steps. Traffic raises
 // single samples, but only a leak raises the minimum. Caches fill during the first quarter.
 func checkGrowth(t *testing.T, series map[string][]int) {
@@ -84,7 +89,8 @@ func checkGrowth(t *testing.T, series map[string][]int) {
 		early := slices.Min(samples[quarter : 2*quarter])
 		late := slices.Min(samples[3*quarter:])
 		t.Logf("%s: %d, then %d", name, early, late)
-		if limit := early + early/10 + 2; late > limit {
+		resource, _, _ := strings.Cut(name, " of ")
+		if limit := early + early/10 + 2 + variation[resource]; late > limit {
 			t.Errorf("%s: grew from %d to %d, want at most %d", name, early, late, limit)
 		}
 	}

@@ -255,7 +255,7 @@ func (h *history) timeline(violations []violation, logs []entry) string {
 		if i == 0 {
 			focus = v.at
 		}
-		if counts[v.guarantee]++; counts[v.guarantee] <= 3 {
+		if counts[v.guarantee]++; counts[v.guarantee] <= 3 || v.at.Sub(violations[i-1].at) > patience {
 			all = append(all, entry{v.at, fmt.Sprintf("VIOLATION of %s: %s", v.guarantee, v.text)})
 		}
 	}

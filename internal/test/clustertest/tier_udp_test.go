@@ -4,6 +4,7 @@ package clustertest
 
 import (
 	"fmt"
+	"net"
 	"slices"
 	"time"
 )
@@ -48,6 +49,9 @@ func checkUDPSessions(c *tier) {
 			}
 			first[a.client] = a
 			openings[a.client] = append(openings[a.client], a)
+			if known && staysOnNode(before, a) && !c.movedBetween(before.start, a.end) {
+				openings[a.client] = append(openings[a.client], withSource(openings[a.client], before.source, a.source)...)
+			}
 			if !known || !c.relays() || !c.movedBetween(before.start.Add(-healTime), a.end) {
 				continue
 			}
@@ -62,6 +66,24 @@ func checkUDPSessions(c *tier) {
 			}
 		}
 	})
+}
+
+// staysOnNode reports whether a node has moved a flow to another server. A former owner then still serves the flow.
+func staysOnNode(before, after attempt) bool {
+	from, _, _ := net.SplitHostPort(before.source)
+	to, _, _ := net.SplitHostPort(after.source)
+	return from == to
+}
+
+// withSource returns copies of the openings from one source, with another source.
+func withSource(openings []attempt, old, source string) (copies []attempt) {
+	for _, o := range openings {
+		if o.source == old && old != source {
+			o.source = source
+			copies = append(copies, o)
+		}
+	}
+	return copies
 }
 
 // movedBetween reports whether a node took the address between two times.
