@@ -29,7 +29,7 @@ var kernelListings = map[string]string{
 	"nftables lines":    "nft list ruleset",
 	"routing objects":   "ip -o link; ip -o address; ip rule; ip -6 rule; ip route show table all; ip neighbor show nud permanent",
 	"sockets":           "ss -Hantuwx0 exclude time-wait",
-	"conntrack entries": "sed '/TIME_WAIT\\|CLOSE /d' /proc/net/nf_conntrack",
+	"conntrack entries": "awk '$5 > 180' /proc/net/nf_conntrack", // hundreds of probes' entries expire sooner
 }
 
 func (n *node) pid() int {
