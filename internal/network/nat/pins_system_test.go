@@ -12,6 +12,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -85,7 +86,7 @@ func (s *tier) connections(a tierAddrs, n int) (ends [][2]net.Conn) {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	defer l.Close()
+	defer stopListening(l.(*net.TCPListener))
 	for range n {
 		var pair [2]net.Conn
 		if pair[0], err = s.client.Dial(s.t.Context(), "tcp", a.virtual.String()); err == nil {
@@ -98,6 +99,13 @@ func (s *tier) connections(a tierAddrs, n int) (ends [][2]net.Conn) {
 		ends = append(ends, pair)
 	}
 	return ends
+}
+
+// stopListening frees a listener's port, even if a child process of a parallel test has the socket until its exec.
+func stopListening(l *net.TCPListener) {
+	raw, _ := l.SyscallConn() // fails only for nil
+	_ = raw.Control(func(fd uintptr) { _ = syscall.Shutdown(int(fd), syscall.SHUT_RD) })
+	_ = l.Close()
 }
 
 // passes checks that a line gets from one end to the other.
