@@ -48,7 +48,7 @@ type Settings struct {
 	Unserved   []netip.Addr  // addresses whose UDP flows should move to other nodes
 	Stateless  []Ports       // UDP ports whose datagrams any node can serve
 	OneWay     []Ports       // UDP ports without responses, whose clients do not repeat a dropped datagram
-	OneShot    []Ports       // those of OneWay whose flows are too short to be worth a lap, on which they could be lost
+	OneShot    []Ports       // OneWay ports with short flows; their datagrams skip the ring, which could lose them
 	Patience   time.Duration // how long this process may hang before the ring skips this node
 }
 
