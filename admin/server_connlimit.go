@@ -71,17 +71,12 @@ func (l *limited) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	c := &limitedConn{Conn: conn, listener: l}
-	for {
-		switch admitted, closed := l.admit(c, time.Now()); {
-		case admitted:
-			return c, nil
-		case closed:
-			_ = conn.Close()
-			return nil, net.ErrClosed
-		case !l.evict(time.Now()):
+	for !l.admit(c, time.Now()) {
+		if !l.evict(time.Now()) {
 			time.Sleep(retryInterval)
 		}
 	}
+	return c, nil
 }
 
 // awaitClient waits briefly for a connection in the accept queue. It returns false only if there certainly is none.
@@ -122,16 +117,17 @@ func (l *limited) freeDescriptor() bool {
 	return closeSpare() || (l.evict(time.Now()) && closeSpare())
 }
 
-// admit counts a connection if there is room for it.
-func (l *limited) admit(c *limitedConn, now time.Time) (admitted, closed bool) {
+// admit counts a connection if there is room for it. A closed listener always admits its last connection, because the
+// process that inherits the socket cannot serve that client.
+func (l *limited) admit(c *limitedConn, now time.Time) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.closed || len(l.conns) >= l.max {
-		return false, l.closed
+	if !l.closed && len(l.conns) >= l.max {
+		return false
 	}
 	c.accepted, c.since = now, now
 	l.conns = append(l.conns, c)
-	return true, false
+	return true
 }
 
 // evict closes one connection. It returns false if none may be closed yet.

@@ -149,3 +149,30 @@ func TestSpareDescriptorServesAProbe(t *testing.T) {
 	serveOn(t, ln, New(Options{Weir: &fixed{}}))
 	ask(t, dial(t, ln))
 }
+
+// hookedListener calls a function between accepting a connection and returning it.
+type hookedListener struct {
+	net.Listener
+	accepted func()
+}
+
+func (h *hookedListener) Accept() (net.Conn, error) {
+	conn, err := h.Listener.Accept()
+	if err == nil {
+		h.accepted()
+	}
+	return conn, err
+}
+
+// An upgrade releases the listener while clients keep connecting.
+func TestReleaseServesAcceptedConnection(t *testing.T) {
+	ln, err := Listen("127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := New(Options{Weir: &fixed{}})
+	l := ln.(*limited)
+	l.Listener = &hookedListener{l.Listener, s.Release}
+	serveOn(t, ln, s)
+	ask(t, dial(t, ln))
+}
