@@ -8,8 +8,12 @@ import (
 	"time"
 )
 
-// forgetAfter is how long a silent peer is remembered.
-const forgetAfter = time.Hour
+const (
+	// forgetAfter is how long a silent peer is remembered.
+	forgetAfter = time.Hour
+	// backlogTime is how long the heartbeats that a peer's kernel has queued during a fault take to arrive.
+	backlogTime = 2 * tickInterval
+)
 
 type peer struct {
 	*Heartbeat
@@ -33,6 +37,12 @@ func (p *peer) fresh(now time.Time) bool { return !now.After(p.freshUntil) }
 // shows whether it still answers for the address.
 func (p *peer) counts(a *address, now time.Time) bool {
 	return p.fresh(now) && (!p.deaf() || a.Driver != nil)
+}
+
+// outdated reports whether a claim may have been queued during a fault, in which another node has replaced the peer.
+// Such a claim still shows the view from before the fault, so only the next heartbeat proves that the claim holds.
+func (p *peer) outdated(a *address, c Claim) bool {
+	return c.Term < a.term && p.lastSeen.Sub(p.upSince) < backlogTime
 }
 
 // owns reports whether the peer's last heartbeat has the role Owner.
@@ -296,10 +306,10 @@ func (e *Elector) owner(a *address, now time.Time) (*peer, Claim) {
 	return nil, Claim{}
 }
 
-// rival returns a peer that owns the address and is not leaving it, or nil.
+// rival returns a peer that owns the address by a current claim and is not leaving it, or nil.
 func (e *Elector) rival(a *address, now time.Time) (*peer, Claim) {
 	for _, p := range a.holders {
-		if c, _ := p.claim(a.IP); c.Role == Owner && p.counts(a, now) {
+		if c, _ := p.claim(a.IP); c.Role == Owner && p.counts(a, now) && !p.outdated(a, c) {
 			return p, c
 		}
 	}

@@ -66,6 +66,7 @@ type simNode struct {
 
 	deaf      bool // it receives nothing
 	mute      bool // its packets are lost
+	queues    bool // its kernel delays its messages, as while it cannot resolve its neighbors
 	forgetful bool // it knows no host that responds to queries
 	sessions  bool // clients are connected to it
 	verified  bool // it has tested its sessions
@@ -142,7 +143,7 @@ func (s *sim) deliver() {
 	for _, d := range due {
 		to := d.to
 		switch {
-		case d.at.After(s.now) || to.paused:
+		case d.at.After(s.now) || to.paused || s.node(d.from).queues:
 			s.queue = append(s.queue, d)
 		case to.dead || to.gone:
 		case d.standing[0] == updateFormat && to.ignoresTables:
@@ -323,7 +324,7 @@ func (s *sim) apply(n *simNode) {
 func (s *sim) send(n *simNode, b []byte) {
 	s.bytes += len(b)
 	for _, o := range s.nodes {
-		if o != n && reaches(n, o) && !s.firewalled && !s.cut[[2]string{n.name, o.name}] && s.rng.IntN(s.lossOneIn) != 0 {
+		if o != n && (reaches(n, o) || n.queues) && !s.firewalled && !s.cut[[2]string{n.name, o.name}] && s.rng.IntN(s.lossOneIn) != 0 {
 			s.queue = append(s.queue, delivery{s.now.Add(time.Duration(s.rng.IntN(5)) * time.Millisecond), n.name, o, b})
 		}
 	}
