@@ -260,6 +260,9 @@ func (e *Elector) QueryDone(ip netip.Addr, answered, known bool, now time.Time) 
 		return
 	}
 	a.querying = false
+	if known && !answered {
+		noticeSwitch(e, a, now)
+	}
 	detector{e, now}.queryDone(a, known && !answered)
 	a.nextQuery = now.Add(max(queryInterval, time.Duration(e.wanted)*requeryGap))
 	if a.wantedSince.IsZero() {

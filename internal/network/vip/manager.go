@@ -688,9 +688,10 @@ func (m *Manager) query(group []Address, ask Action) {
 		err      error
 	}
 	results := make([]result, len(group))
+	holders := holderHosts(m.elector, ask.IP)
 	var queries sync.WaitGroup
 	for i, a := range group {
-		queries.Go(func() { results[i].answered, results[i].err = queryHeld(m.host, a, ask) })
+		queries.Go(func() { results[i].answered, results[i].err = queryHeld(m.host, a, ask, holders) })
 	}
 	m.running.Go(func() {
 		queries.Wait()

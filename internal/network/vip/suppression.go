@@ -1,6 +1,7 @@
 package vip
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/netip"
@@ -12,7 +13,8 @@ import (
 )
 
 // A switch with ARP or ND suppression, as in EVPN, keeps answering for a dead owner. Unlike a host, it neither probes
-// for the address, nor announces it, nor responds to pings.
+// for the address, nor announces it, nor responds to pings. Such a switch may also swallow the probes of a live owner,
+// so their absence alone proves nothing. An unassigned address responds to no ping, so its owner's host is pinged.
 
 const pingTimeout = 300 * time.Millisecond
 
@@ -22,8 +24,40 @@ func switchMayAnswer(e *Elector, a *address, now time.Time) bool {
 	mayBeHeld := func(p *peer) bool {
 		return !e.reportOf(p).listsSessions() || a.claimed.Sub(p.lastSeen) > peerTimeout
 	}
-	return !a.Unassigned && len(a.holders) > 0 && !slices.ContainsFunc(a.holders, mayBeHeld) &&
+	return len(a.holders) > 0 && !slices.ContainsFunc(a.holders, mayBeHeld) &&
 		heldFor(a.wantedSince, Lease+2*probeTurn, now)
+}
+
+// holderHosts returns Report.Hosts of each holder of an address.
+func holderHosts(e *Elector, ip netip.Addr) (holders [][]netip.Addr) {
+	if a := e.find(ip); a != nil {
+		for _, p := range a.holders {
+			holders = append(holders, cmp.Or(e.reportOf(p), new(Report)).Hosts)
+		}
+	}
+	return holders
+}
+
+// holderMayRun reports whether a reply for an address may come from a host. holders is the result of holderHosts.
+func holderMayRun(h host, a Address, holders [][]netip.Addr) bool {
+	if !a.Unassigned {
+		return !h.ignoresPings(a.IP)
+	}
+	n, _ := h.network(a) // the zero network contains no host
+	return len(holders) == 0 || slices.ContainsFunc(holders, func(hosts []netip.Addr) bool {
+		i := slices.IndexFunc(hosts, n.contains)
+		return i < 0 || !h.ignoresPings(hosts[i])
+	})
+}
+
+// noticeSwitch handles a query that has found an address free. If the query had a reply, a switch has sent it, and
+// also answers for the holders' own addresses.
+func noticeSwitch(e *Elector, a *address, now time.Time) {
+	if !a.foreign.answered.Before(a.nextQuery) && switchMayAnswer(e, a, now) {
+		for _, p := range a.holders {
+			p.host.proxied = true
+		}
+	}
 }
 
 // ignoresPings returns false in doubt.

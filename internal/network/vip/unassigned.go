@@ -91,9 +91,12 @@ type stoppedHost struct {
 	silent time.Time // the first of the unanswered queries in a row, or zero
 	lost   bool
 	seen   bool // it has answered a query
+
+	proxied bool // a switch answers for it, so replies do not count; see suppression.go
 }
 
 func (h *stoppedHost) record(answered bool, grace time.Duration, now time.Time) {
+	answered = answered && !h.proxied
 	h.silent = trueSince(h.silent, !answered, now)
 	h.seen = h.seen || answered
 	h.lost = heldFor(h.silent, grace, now)
