@@ -47,7 +47,7 @@ type Engine struct {
 	suspended   atomic.Bool
 	hasReleased atomic.Bool // the engine adopts its own flows again if the upgrade fails
 	alone       bool        // no other process existed when Orphans last ran
-	transient   bool        // a crash would remove the pins
+	transient   bool        // a crash can remove the pins
 }
 
 // Open loads and attaches the program. If that fails, the engine leaves all connections to the relay; see Problems.

@@ -45,7 +45,7 @@ func (e *Engine) SetupFault() string {
 		}
 	}
 	if e.transient && e.Stats().Entries > 0 {
-		return "a crash of weir would unmount the BPF file system, and reset them; mount the host's " + defaultRoot
+		return "a crash of weir can unmount the BPF file system, and reset them; mount the host's " + defaultRoot
 	}
 	return ""
 }

@@ -1,12 +1,11 @@
 package offload
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 
 	"golang.org/x/sys/unix"
 
@@ -16,8 +15,10 @@ import (
 const (
 	rootVariable = "WEIR_BPF_DIR"
 	defaultRoot  = "/sys/fs/bpf"
-	// transientMark is a directory in a BPF file system that a crash would unmount. It outlasts upgrades.
+	// transientMark is a directory in a BPF file system that a crash can unmount. It outlasts upgrades.
 	transientMark = "weir_transient"
+	// hostPIDNamespace is the inode of the initial PID namespace, PROC_PID_INIT_INO.
+	hostPIDNamespace = 0xEFFFFFFC
 )
 
 // Problem is a property of the host or the process that prevents all offloading.
@@ -62,25 +63,24 @@ func mount() error {
 	if err := unix.Mount("bpf", root(), "bpf", 0, "mode=0700"); err != nil {
 		return err
 	}
-	if mountsEndWithProcess() {
+	if !hostHasMount(root()) {
 		return os.Mkdir(filepath.Join(root(), transientMark), 0o700)
 	}
 	return nil
 }
 
-// isChildOfContainerInit reports whether the parent is a process 1 that exits with its child.
-func isChildOfContainerInit() bool {
-	name, _ := os.ReadFile("/proc/1/comm") // an unknown parent does not count
-	inits := []string{"tini", "tini-static", "docker-init", "podman-init", "catatonit", "dumb-init"}
-	return os.Getppid() == 1 && slices.Contains(inits, strings.TrimSpace(string(name)))
-}
-
-// mountsEndWithProcess reports whether this process is the main process of a container,
-// or has other mounts than its parent.
-func mountsEndWithProcess() bool {
-	own, _ := os.Readlink("/proc/self/ns/mnt") // without /proc, the next call fails too
-	parents, err := os.Readlink(fmt.Sprintf("/proc/%d/ns/mnt", os.Getppid()))
-	return os.Getpid() == 1 || isChildOfContainerInit() || (err == nil && own != parents)
+// hostHasMount reports whether the host's process 1 has the file system of a directory. Any other mount can end with
+// this process, because a container's process 1, whichever program it is, may exit with its child.
+func hostHasMount(dir string) bool {
+	var namespace, fs unix.Stat_t
+	if unix.Stat("/proc/self/ns/pid", &namespace) != nil || namespace.Ino != hostPIDNamespace {
+		return false
+	}
+	mounts, _ := os.ReadFile("/proc/1/mountinfo") // unknown mounts do not count
+	if unix.Stat(dir, &fs) != nil {
+		return false
+	}
+	return bytes.Contains(mounts, fmt.Appendf(nil, " %d:%d ", unix.Major(fs.Dev), unix.Minor(fs.Dev)))
 }
 
 // Check returns what keeps this process from offloading. It makes no permanent changes.
