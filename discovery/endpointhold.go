@@ -50,8 +50,8 @@ type member struct {
 //
 //   - New endpoints are used at once. Those missing in an answer stay for holdOptions.obsolete. This period starts
 //     only when a reliable answer confirms it, or when all answers have agreed for holdOptions.empty.
-//   - An answer without endpoints empties the set if a second server confirms it directly afterwards, or if there was no
-//     other answer for holdOptions.empty.
+//   - An answer without endpoints empties the set if there was no other answer for holdOptions.empty. A second server
+//     that agrees is no proof, because both may forward to one that has just restarted.
 //   - Failed lookups change nothing, until holdOptions.maxStale has passed.
 type endpointHold struct {
 	hold    holdOptions
@@ -216,19 +216,18 @@ func (h *endpointHold) dropExcess(now time.Time) {
 func (h *endpointHold) applyEmpty(f lookupResult, now time.Time, r float64) time.Duration {
 	h.failures = 0
 	again := h.hold.limits.refreshIn(f.ttl, r)
-	before := h.emptyBy
 	h.emptyBy = f.server
 	first := h.emptyFrom.IsZero()
 	if first {
-		h.emptyFrom, before = now, f.server
+		h.emptyFrom = now
 	}
-	if len(h.members) == 0 || f.server != before || now.Sub(h.emptyFrom) >= h.hold.empty {
+	if len(h.members) == 0 || now.Sub(h.emptyFrom) >= h.hold.empty {
 		clear(h.members)
 		h.emptyFrom = time.Time{}
 		h.status.Answered, h.status.TTL = now, f.ttl
 		return again
 	}
-	if first { // a second server need not wait for the TTL
+	if first { // another server may have the records
 		again = h.hold.limits.min
 	}
 	return min(again, h.emptyFrom.Add(h.hold.empty).Sub(now))

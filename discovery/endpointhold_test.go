@@ -105,12 +105,12 @@ func TestEndpointHold(t *testing.T) {
 		{name: "an answer without endpoints is a failure", steps: []step{do(0, ok("1 2"), "1 2"), do(5, lookupResult{outcome: OK, reliable: true}, "1 2 HS")}},
 
 		{name: "one server's empty answer", steps: []step{do(0, ok("1 2"), "1 2"), do(5, empty(first), "1 2 H"), do(34, empty(first), "1 2 H"), do(35, empty(first), "")}},
-		{name: "two servers' empty answers", steps: []step{do(0, ok("1 2"), "1 2"), do(5, empty(first), "1 2 H"), do(6, empty(second), "")}},
+		{name: "two servers' empty answers", steps: []step{do(0, ok("1 2"), "1 2"), do(5, empty(first), "1 2 H"), do(6, empty(second), "1 2 H"), do(35, empty(first), "")}},
 		{name: "empty answers with a failure between", steps: []step{do(0, ok("1 2"), "1 2"), do(5, empty(first), "1 2 H"), do(6, failed(errAsked), "1 2 HS"), do(7, empty(second), "1 2 H"),
 			do(36, empty(second), "1 2 H"), do(37, empty(second), "")}},
 		{name: "empty answers with another between", steps: []step{do(0, ok("1 2"), "1 2"), do(5, empty(first), "1 2 H"), do(6, ok("1 2"), "1 2"), do(7, empty(second), "1 2 H")}},
 		{name: "time alone believes nothing", steps: []step{do(0, ok("1 2"), "1 2"), do(5, empty(first), "1 2 H"), look(1000, "1 2 H")}},
-		{name: "empty and back", steps: []step{do(0, ok("1 2"), "1 2"), do(5, empty(first), "1 2 H"), do(6, empty(second), ""), do(7, failed(errAsked), ""), do(8, ok("3"), "3")}},
+		{name: "empty and back", steps: []step{do(0, ok("1 2"), "1 2"), do(5, empty(first), "1 2 H"), do(35, empty(second), ""), do(36, failed(errAsked), ""), do(37, ok("3"), "3")}},
 		{name: "empty from the start", steps: []step{do(0, empty(first), ""), do(1, ok("1"), "1")}},
 
 		{name: "a target without an answer keeps its endpoints", steps: []step{do(0, ok("1 2 3"), "1 2 3"), do(5, unsure("1 2", "h3"), "1 2 3 H"), look(100, "1 2 3 H")}},
@@ -237,8 +237,8 @@ func TestEndpointHoldIsBounded(t *testing.T) {
 	}
 }
 
-// TestEndpointHoldNeverEmpties checks with random sequences of answers and failures that a set stays non-empty, unless two
-// servers in a row, or one for the whole hold time, have answered that there are no records.
+// TestEndpointHoldNeverEmpties checks with random sequences of answers and failures that a set stays non-empty, unless all
+// answers have had no records for the whole hold time.
 func TestEndpointHoldNeverEmpties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		hold := testHold
@@ -267,22 +267,12 @@ func TestEndpointHoldNeverEmpties(t *testing.T) {
 				had = true
 				continue
 			}
-			if had && !believable(denials, now.Sub(denied) >= hold.empty) {
+			if had && (len(denials) < 2 || now.Sub(denied) < hold.empty) {
 				t.Fatalf("emptied after denials by %v over %v", denials, now.Sub(denied))
 			}
 			had = false
 		}
 	})
-}
-
-// believable reports whether two different servers have answered that there are no records, or one for long enough.
-func believable(denials []netip.AddrPort, long bool) bool {
-	for _, d := range denials {
-		if d != denials[0] {
-			return true
-		}
-	}
-	return len(denials) > 1 && long
 }
 
 func checkUpdate(t *rapid.T, h *endpointHold, u Update, f lookupResult, now time.Time) {

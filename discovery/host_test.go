@@ -62,7 +62,9 @@ func TestHostEmpty(t *testing.T) {
 	f.awaitSet("0 1 web.example.test 10.0.0.1:80")
 	one.handle(zone())
 	two.handle(zone())
-	f.awaitSet()
+	if u := f.await("several empty answers", func(u Update) bool { return u.Status.Counters.Empty > 4 }); len(u.Endpoints) != 1 {
+		t.Errorf("two name servers have emptied the set before the hold time: %+v", u.Status)
+	}
 
 	s := serve(t, records)
 	f = followHost(t, resolver(t, nil, s.Addr), func(o *HostOptions) { o.HoldEmpty = 300 * time.Millisecond })

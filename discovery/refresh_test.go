@@ -95,7 +95,7 @@ func TestRefreshConfirms(t *testing.T) {
 }
 
 func TestRefreshAsksAnotherServerWhenEmpty(t *testing.T) {
-	lookups, emitted := runScript(t, 25*time.Second, testHold, confirmed("1"), empty(first), empty(second))
+	lookups, emitted := runScript(t, time.Minute, testHold, confirmed("1"), empty(first), empty(second))
 	if len(lookups) < 3 || lookups[2].How != (lookupOptions{avoid: first}) {
 		t.Fatalf("lookups %+v", lookups)
 	}

@@ -19,7 +19,7 @@ type SRVOptions struct {
 	Family Family
 
 	HoldObsolete time.Duration // how long an endpoint that is missing in an answer stays in use; 0 = not at all
-	HoldEmpty    time.Duration // how long a single server has to answer that there are no records until it is believed; default 30 s
+	HoldEmpty    time.Duration // how long endpoints stay while all responses have no records; default 30 s
 	MaxStale     time.Duration // how long the last endpoints stay in use while lookups fail; 0 = no limit
 
 	// AllowLoopback accepts loopback addresses. They are always accepted if the resolver's name servers are all configured

@@ -135,7 +135,7 @@ func TestSRVEmpty(t *testing.T) {
 	for _, tt := range none {
 		t.Run(tt.name+", by two servers", func(t *testing.T) {
 			one, two := serve(t, records), serve(t, records)
-			f := followSRV(t, resolver(t, nil, one.Addr, two.Addr), func(o *SRVOptions) { o.HoldEmpty = time.Hour })
+			f := followSRV(t, resolver(t, nil, one.Addr, two.Addr), func(o *SRVOptions) { o.HoldEmpty = 50 * time.Millisecond })
 			f.awaitSet("0 1 a.example.test 10.0.0.1:1")
 			one.handle(tt.handler)
 			two.handle(tt.handler)

@@ -65,7 +65,10 @@ resolvers: { ours: { nameservers: [ %[2]q, %[3]q ], holdObsolete: 0s } }
 	weirtest.Eventually(t, soon, allServe, "all servers are in use")
 
 	update("update delete " + service)
-	unconfirmed(3, "no such name")
+	weirtest.Eventually(t, soon, func() bool { return source().Outcome == "empty" }, "there is no such name")
+	if !allServe() {
+		t.Error("no such name: not all servers are in use")
+	}
 	update("update add " + service + ` 1 TXT "x"`)
 	unconfirmed(3, "no such record")
 	update("update add " + srvRecord(service, addrs[0]))
