@@ -54,6 +54,9 @@ type DataDirectory struct {
 	// Written is a position in the log, or a number of GTIDs, that the primary has reached. It is updated only when a
 	// replica may be left behind.
 	Written uint64 `json:"written,omitempty"`
+
+	// Restart is set while the checks of a MariaDB primary fail or are stopped.
+	Restart RestartPoint `json:"restart,omitzero"`
 }
 
 // after returns the description after a response of the primary. The margin allows for a binary log that loses its end
@@ -139,6 +142,7 @@ func (p *Peers) recordDirectory(s *peer, now time.Time) {
 	r := p.record
 	r.Directory = r.Directory.after(s.evidence)
 	r.Directory.Rewound = false
+	r.Directory.Restart = RestartPoint{}
 	if s.position >= r.Directory.StandbyPosition {
 		r.Directory.StandbyPosition = 0
 	}

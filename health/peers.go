@@ -129,6 +129,9 @@ func (p *Peers) removeFollower(addr netip.AddrPort, f *follower) func() {
 	defer p.mu.Unlock()
 	if s := p.servers[addr]; s != nil && s.follower == f {
 		s.follower = nil
+		if !s.kept && s.missed == 0 {
+			p.recordRestartPoint(s, time.Now())
+		}
 		if !s.kept {
 			delete(p.servers, addr)
 		}
@@ -343,6 +346,9 @@ func (p *Peers) noteFailure(addr netip.AddrPort, o observation, fall int) {
 	}
 	if addr == p.record.Addr {
 		p.confirmed = false
+	}
+	if s.missed == 1 {
+		p.recordRestartPoint(s, o.end)
 	}
 	if s.claims && s.missed == 1 {
 		p.recordWritten(s, max(s.written(), p.record.Directory.Written), o.end)

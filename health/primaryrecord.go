@@ -113,6 +113,9 @@ func (r PrimaryRecord) compare(o PrimaryRecord) int {
 		cmp.Compare(r.Directory.StandbyPosition, o.Directory.StandbyPosition),
 		compareBool(r.Directory.Rewound, o.Directory.Rewound),
 		cmp.Compare(r.Directory.Written, o.Directory.Written),
+		cmp.Compare(r.Directory.Restart.MinLSN, o.Directory.Restart.MinLSN),
+		cmp.Compare(r.Directory.Restart.MaxLSN, o.Directory.Restart.MaxLSN),
+		cmp.Compare(r.Directory.Restart.Server, o.Directory.Restart.Server),
 	)
 }
 

@@ -25,6 +25,7 @@ func TestMergeInAnyOrder(t *testing.T) {
 			Directory: DataDirectory{
 				uint64(small.Draw(t, "instance")), uint64(small.Draw(t, "transactions")),
 				uint64(small.Draw(t, "standby")), rapid.Bool().Draw(t, "rewound"), uint64(small.Draw(t, "written")),
+				RestartPoint{uint64(small.Draw(t, "server")), uint64(small.Draw(t, "min LSN")), uint64(small.Draw(t, "max LSN"))},
 			},
 		}
 		for range small.Draw(t, "fences") {

@@ -1,6 +1,9 @@
 package health
 
-import "testing"
+import (
+	"encoding/json"
+	"testing"
+)
 
 func TestRestartWithoutBinaryLog(t *testing.T) {
 	status := func(lsn, written string) redoRange {
@@ -21,19 +24,88 @@ func TestRestartWithoutBinaryLog(t *testing.T) {
 		"other storage engine":   {60000, 0, status("60016", "0"), ""},
 		"unknown start":          {59000, 1000, status("60016", ""), ""},
 	} {
-		t.Run(name, func(t *testing.T) {
-			before, after := mysqlStanding(Primary, 0, 100, 1), mysqlStanding(Primary, 0, 0, 2)
-			before.redo = redoRange{45000, tt.lsn}
-			after.redo = tt.restarted
-			n := newTestService(t, before, readOnly()).start(PrimaryRecord{})
-			n.expect("a")
-			before.transactions += 100
-			before.redo.end += tt.growth
-			n.expect("a")
-			n.servers["a"] = nil
-			n.expect("")
-			n.servers["a"] = after
-			n.expect(tt.want)
-		})
+		for event, happen := range map[string]func(*testNode) *testNode{
+			"weir runs":                   (*testNode).losePrimary,
+			"weir crashes in the outage":  func(n *testNode) *testNode { return n.losePrimary().restart() },
+			"weir stops in the outage":    func(n *testNode) *testNode { return n.losePrimary().stop().restart() },
+			"weir stops before the fault": func(n *testNode) *testNode { return n.stop().restart() },
+			"weir restarts twice":         func(n *testNode) *testNode { return n.stop().restart().losePrimary().stop().restart() },
+		} {
+			t.Run(name+"/"+event, func(t *testing.T) {
+				n := happen(startWithRedo(t, tt.lsn, tt.growth))
+				n.servers["a"] = withoutGTIDs(tt.restarted, 2)
+				n.expect(tt.want)
+			})
+		}
 	}
+}
+
+func TestOutdatedRestartPoint(t *testing.T) {
+	t.Run("the primary has written more", func(t *testing.T) {
+		n := startWithRedo(t, 59000, 1000)
+		other := n.restart()
+		other.peers.adopt(n.stop().peers.Primary(), n.tick())
+		n.servers["a"].redo.end += 500
+		other.expect("a")
+		n = n.restart()
+		n.peers.adopt(other.peers.Primary(), n.tick())
+		n.servers["a"] = withoutGTIDs(redoRange{60016, 60016}, 2)
+		n.expect("")
+	})
+	t.Run("an older copy reaches it", func(t *testing.T) {
+		n := startWithRedo(t, 59000, 1000).losePrimary()
+		n.servers["a"] = withoutGTIDs(redoRange{50000, 50000}, 2)
+		n.expect("")
+		n.servers["a"] = withoutGTIDs(redoRange{60016, 60016}, 3)
+		n.expect("")
+		n.stop().restart().expect("")
+	})
+	t.Run("another server has the address", func(t *testing.T) {
+		n := startWithRedo(t, 59000, 1000).stop().restart()
+		n.servers["a"] = withoutGTIDs(redoRange{60016, 60016}, 2)
+		n.servers["a"].id++
+		n.expect("")
+	})
+}
+
+// startWithRedo returns a node that has seen the LSN of the primary grow.
+func startWithRedo(t *testing.T, lsn, growth uint64) *testNode {
+	primary := mysqlStanding(Primary, 0, 100, 1)
+	primary.redo = redoRange{45000, lsn}
+	n := newTestService(t, primary, readOnly()).start(PrimaryRecord{})
+	n.expect("a")
+	primary.transactions += 100
+	primary.redo.end += growth
+	n.expect("a")
+	return n
+}
+
+func withoutGTIDs(redo redoRange, session uint64) *standing {
+	st := mysqlStanding(Primary, 0, 0, session)
+	st.redo = redo
+	return st
+}
+
+func (n *testNode) losePrimary() *testNode {
+	n.servers["a"] = nil
+	n.expect("")
+	return n
+}
+
+// stop ends the checks, as in a shutdown.
+func (n *testNode) stop() *testNode {
+	for addr, s := range n.peers.servers {
+		n.peers.leave(addr, s.follower)
+	}
+	return n
+}
+
+// restart returns a node that starts with the stored form of the record.
+func (n *testNode) restart() *testNode {
+	var stored PrimaryRecord
+	text, _ := json.Marshal(n.peers.Primary())
+	if err := json.Unmarshal(text, &stored); err != nil {
+		n.t.Fatalf("%v", err)
+	}
+	return n.start(stored)
 }

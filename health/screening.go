@@ -152,6 +152,9 @@ func (p *Peers) screen(now time.Time) {
 			s.screening.outdated = true
 			verdict = eligibility.Eligible
 		}
+		if verdict == eligibility.LostData && s.responds() { // writes to the wrong data could reach the point
+			p.setRestartPoint(s, RestartPoint{}, now)
+		}
 		if s.responds() && in.Complete {
 			s.screening.split = verdict == eligibility.Split
 		}
@@ -193,7 +196,7 @@ func (p *Peers) describe(addrs []netip.AddrPort) eligibility.Service {
 			Fenced: r.fence(addr).Kind != Lifted && !removed, WasSplit: s.screening.split, Since: s.screening.since,
 			Identity: s.identity, Writable: s.role == Primary, Following: s.screening.following, Source: s.sourceInstance,
 			Instance: s.instance, Transactions: s.transactions,
-			Unverified: s.standalone && !s.screening.verified && !removed,
+			Unverified: s.standalone && !s.screening.verified && !removed && !p.resumes(s, r),
 			Outside:    s.outside, Minority: s.minority, Members: s.members,
 			Synced: s.everywhere && s.fault == nil && !s.donor, Blocked: s.screening.blocked,
 			Feeds: s.feeds, Behind: p.mayBeOutdated(addr),

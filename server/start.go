@@ -98,6 +98,7 @@ func (s *Server) close() {
 	s.announce.Close()
 	s.node.Leave()
 	s.topology.Close()
+	s.topology.Primaries().Close()
 	s.kernel.Close() // can take seconds with many flows, so it must not count against the timeout
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()

@@ -226,6 +226,20 @@ func TestMariaDBPrimaryReturnsEmpty(t *testing.T) {
 	w.expect("writes", b.Addr)
 }
 
+func TestMariaDBLosesBinaryLogWhileWeirIsStopped(t *testing.T) {
+	t.Parallel()
+	a := weirtest.MariaDB(t, weirtest.MariaDBOptions{Flags: []string{"--log-bin=log", "--server-id=1"}})
+	a.Query("CREATE DATABASE d; CREATE TABLE d.t (b LONGBLOB); INSERT INTO d.t VALUES (REPEAT('x', 4000000))")
+	w := startReplicated(t, "type: mysql", a.Addr, weirtest.FreeAddr(t)) // a service follows its only server to any data
+	w.expect("writes", a.Addr)
+	w.Stop()
+	a.Query("RESET MASTER")
+	a.Stop()
+	a.Start()
+	w.Start()
+	w.expect("writes", a.Addr)
+}
+
 func TestGaleraWithOtherCluster(t *testing.T) {
 	t.Parallel()
 	s := newLAN(t, 3)

@@ -203,7 +203,7 @@ func (r *Registry) Sync() {
 	entries := r.Collect(time.Now())
 	r.updateReaders()
 	r.host.Collected(entries)
-	if control.Equal(entries, r.synced) || len(entries)+len(r.synced) == 0 || r.loop.Phase().Replaced() {
+	if !r.needsSaving(entries) {
 		return
 	}
 	for service, e := range entries {
@@ -217,13 +217,29 @@ func (r *Registry) Sync() {
 			r.loop.Log.Warn("data identity changed", "service", service.Name)
 		}
 	}
+	r.save(entries)
+	r.loop.Relay.Send(messagePrimaries, entries)
+}
+
+// Close saves what the role checks have recorded when they stopped. Call it before the control loop is closed.
+func (r *Registry) Close() {
+	if entries := r.Collect(time.Now()); r.needsSaving(entries) {
+		r.save(entries)
+	}
+}
+
+func (r *Registry) needsSaving(entries Entries) bool {
+	return !control.Equal(entries, r.synced) && len(entries)+len(r.synced) > 0 && !r.loop.Phase().Replaced()
+}
+
+// save passes entries to the goroutine that writes the file.
+func (r *Registry) save(entries Entries) {
 	r.synced = entries
 	select {
 	case <-r.unsaved:
 	default:
 	}
 	r.unsaved <- entries
-	r.loop.Relay.Send(messagePrimaries, entries)
 }
 
 // Collect updates the entries from the pools, and returns the entries of the services that this node has or had.
