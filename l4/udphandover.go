@@ -36,9 +36,7 @@ func (e *UDPEntrypoint) Share() []PassedSocket {
 // the flows for another process.
 func (e *UDPEntrypoint) Hold() (flows []PassedFlow) {
 	e.eachListener(func(d *udpListener) {
-		for i := range d.sockets {
-			d.sockets[i].Hold()
-		}
+		d.hold()
 		f, ok := d.current.(*flowForwarder)
 		if !ok {
 			return
@@ -47,13 +45,26 @@ func (e *UDPEntrypoint) Hold() (flows []PassedFlow) {
 		f.table.Each(func(fl *flow.Flow, s flow.Snapshot) {
 			if w, ok := fl.Socket.(*flowSocket); ok {
 				w.Hold()
-				flows = append(flows, PassedFlow{
-					Snapshot: s, Loop: d.worker.loop.ID(), FD: w.Share(), Router: udpRouteOf(fl).Name, ID: slices.Clone(w.id.bytes[:w.id.size]),
-				})
+				flows = append(flows, w.pass(s))
 			}
 		})
 	})
 	return flows
+}
+
+// hold stops receiving from clients.
+func (d *udpListener) hold() {
+	for i := range d.sockets {
+		d.sockets[i].Hold()
+	}
+}
+
+// pass describes the socket's flow for its next owner.
+func (w *flowSocket) pass(s flow.Snapshot) PassedFlow {
+	return PassedFlow{
+		Snapshot: s, Loop: w.forwarder.listener.worker.loop.ID(), FD: w.Share(), Router: udpRouteOf(w.flow).Name,
+		ID: slices.Clone(w.id.bytes[:w.id.size]),
+	}
 }
 
 // Lend stops counting the flows that Hold has returned, because another process does.

@@ -119,6 +119,15 @@ func (d *UDPConn) Hold() {
 	}
 }
 
+// Detach is like Close, but leaves the descriptor open. The caller of Share owns it from now on.
+func (d *UDPConn) Detach() {
+	d.sendErrors = nil
+	d.Hold()
+	d.open = false
+	d.gen++
+	d.receiver = nil
+}
+
 // Resume receives again after Hold. If that fails, the socket is closed.
 func (d *UDPConn) Resume() error {
 	if !d.open || !d.held || (d.socket != nil && d.socket.copied) {

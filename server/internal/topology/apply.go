@@ -31,6 +31,11 @@ type applier struct {
 	removed          map[upstream.Key]*Backend
 	oldCertificates  *plan.CertificateIndex // nil unless the certificates have changed
 	hostsChanged     bool                   // the TLS settings by server name of an HTTP entrypoint were rebuilt
+
+	successors  successors
+	held        []*successor
+	closingUDP  map[uint16][]*Entrypoint // by port
+	replacedUDP map[*Entrypoint]bool     // closing UDP entrypoints that share a port with a successor
 }
 
 func newApplier(t *Topology, to *plan.Plan, steps []plan.Step, now time.Time) *applier {
@@ -43,6 +48,9 @@ func newApplier(t *Topology, to *plan.Plan, steps []plan.Step, now time.Time) *a
 		udpSockets:       make(map[string]*l4.UDPSockets),
 		moved:            make(map[string]*Entrypoint),
 		removed:          make(map[upstream.Key]*Backend),
+		successors:       make(successors),
+		closingUDP:       findClosingUDP(t, steps),
+		replacedUDP:      make(map[*Entrypoint]bool),
 	}
 	for _, s := range steps {
 		if s.Kind == plan.MakeService || s.Kind == plan.SetChooser {
@@ -80,6 +88,7 @@ func (a *applier) run(steps []plan.Step) error {
 	for _, s := range steps[commits:] {
 		a.commit(s)
 	}
+	a.continueFlows()
 	a.t.plugins.Activate(a.t.loop, a.to.Plugins())
 	for _, b := range a.removed { // left by removed discovery sources
 		a.t.drains.drain(b, a.now)

@@ -2,7 +2,6 @@ package topology
 
 import (
 	"cmp"
-	"net/netip"
 	"slices"
 
 	"github.com/weirlb/weir/internal/provider/sorted"
@@ -126,6 +125,7 @@ func (a *applier) open(name string) (undo func(), err error) {
 	}
 	undoOpen := replace(a.t.entrypoints, name,
 		&Entrypoint{live: live, addrs: bound, table: t.live, routes: t.routes, https: t.https})
+	a.successors.add(&successor{Entrypoint: a.t.entrypoints[name], name: name}, a.to.Entrypoints[name])
 	return func() {
 		undoOpen()
 		live.Close()
@@ -154,10 +154,11 @@ func (a *applier) closeEntrypoint(name string) {
 		e = a.t.entrypoints[name]
 		delete(a.t.entrypoints, name)
 	}
+	if a.replacedUDP[e] {
+		a.detachFlows(e)
+	}
 	e.Close()
-	if widens(a.to.Entrypoints[name], a.t.plan.Entrypoints[name]) {
-		unused := func(old *l4.Entrypoint) bool { return old.Active() == 0 }
-		a.t.entrypoints[name].former = slices.DeleteFunc(e.withFormer(), unused)
+	if e.udp == nil && a.moveConns(name, e) {
 		return
 	}
 	grace := a.t.plan.Entrypoints[name].Grace
@@ -169,27 +170,6 @@ func (a *applier) closeEntrypoint(name string) {
 			delete(a.t.http.entrypoints, name)
 		}
 	}
-}
-
-// widens reports whether a TCP entrypoint listens on all addresses of the entrypoint that it replaces.
-func widens(next, old plan.Entrypoint) bool {
-	if next.UDP != nil || old.UDP != nil || len(next.Addrs) == 0 {
-		return false
-	}
-	has := setOf(next.Addrs)
-	for _, a := range old.Addrs {
-		var family netip.Addr // the zero value stands for both families
-		if a.Addr().Is4() {
-			family = netip.IPv4Unspecified()
-		} else if a.Addr().Is6() {
-			family = netip.IPv6Unspecified()
-		}
-		covered := has[a] || has[netip.AddrPortFrom(family, a.Port())] || has[netip.AddrPortFrom(netip.Addr{}, a.Port())]
-		if !covered || a.Port() == 0 {
-			return false
-		}
-	}
-	return true
 }
 
 // udpEntrypointRoute creates the route of a UDP entrypoint. It returns nil if there is no router.
@@ -222,11 +202,19 @@ func (a *applier) openUDP(name string) (undo func(), err error) {
 	delete(a.udpSockets, name) // the entrypoint owns the sockets from now on, even if it fails to open
 	bound := slices.Clone(sockets.Addrs())
 	route := a.tables[name].udp
+	s := &successor{name: name, held: a.replacesUDP(p)}
+	if s.held {
+		a.held = append(a.held, s)
+		a.t.engine.Hold()
+		defer a.t.engine.EndHold()
+	}
 	live, err := a.t.engine.OpenUDP(name, sockets, p.UDP.Options, route)
 	if err != nil {
 		return nil, err
 	}
-	undoOpen := replace(a.t.entrypoints, name, &Entrypoint{udp: live, addrs: bound, route: route})
+	s.Entrypoint = &Entrypoint{udp: live, addrs: bound, route: route}
+	a.successors.add(s, p)
+	undoOpen := replace(a.t.entrypoints, name, s.Entrypoint)
 	return func() {
 		undoOpen()
 		live.CloseNow(flow.Removed)

@@ -52,9 +52,7 @@ func (c *ConnCloser) closeBackends(backends []*Backend, reason accesslog.Reason)
 func (c *ConnCloser) ForceCloseEntrypoint(e *Entrypoint, reason accesslog.Reason) {
 	switch {
 	case e.udp == nil:
-		for _, live := range e.withFormer() {
-			c.engine.CloseEntrypoint(live, reason)
-		}
+		c.engine.CloseEntrypoint(e.live, reason)
 	case reason == accesslog.Shutdown:
 		e.udp.CloseNow(flow.Stopped)
 	default:
@@ -73,11 +71,7 @@ func firstEnd(now, until time.Time) time.Time { return now.Add(min(activityWindo
 func (c *ConnCloser) EndLongLived(e *Entrypoint, http *exchange.Entrypoint, reason accesslog.Reason,
 	now, until time.Time) (cancel func()) {
 	from := firstEnd(now, until)
-	var cancels []func()
-	for _, live := range e.withFormer() {
-		cancelTCP := c.engine.EndLasting(l4.Lasting{Entrypoint: live, Reason: reason, From: from, Until: until})
-		cancels = append(cancels, cancelTCP)
-	}
+	cancels := []func(){c.engine.EndLasting(l4.Lasting{Entrypoint: e.live, Reason: reason, From: from, Until: until})}
 	if http != nil {
 		cancelHTTP := c.http.EndLasting(exchange.Lasting{Entrypoint: http, Reason: reason, From: from, Until: until})
 		cancels = append(cancels, cancelHTTP)

@@ -2,7 +2,6 @@ package topology
 
 import (
 	"net/netip"
-	"slices"
 
 	"github.com/weirlb/weir/l4"
 )
@@ -17,12 +16,7 @@ type Entrypoint struct {
 	https  l4.HostHandler // the TLS side of HTTP in the active routing table; may be nil
 	route  *l4.UDPRoute   // UDP route; nil if there is no router
 	closed bool
-
-	former []*l4.Entrypoint // have the connections from before the address was widened
 }
-
-// withFormer returns the TCP entrypoints that have this entrypoint's connections.
-func (e *Entrypoint) withFormer() []*l4.Entrypoint { return append(slices.Clip(e.former), e.live) }
 
 // Close stops accepting connections and flows.
 func (e *Entrypoint) Close() {

@@ -99,9 +99,7 @@ func (r renamer) renameEntrypoint(old, name string) {
 	if e := plan.Move(r.t.entrypoints, old, name); e.udp != nil {
 		e.udp.SetName(name)
 	} else {
-		for _, live := range e.withFormer() {
-			live.SetName(name)
-		}
+		e.live.SetName(name)
 	}
 	if e := plan.Move(r.t.http.entrypoints, old, name); e != nil {
 		e.SetName(name)

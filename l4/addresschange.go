@@ -1,0 +1,130 @@
+package l4
+
+import (
+	"net/netip"
+	"slices"
+	"time"
+
+	"github.com/weirlb/weir/internal/eventloop"
+	"github.com/weirlb/weir/l4/flow"
+)
+
+// MoveConns gives the connections of a closed entrypoint to the entrypoints that replace it, and returns how many
+// remain. successor returns the entrypoint for a local address, or nil, and is called on loops. A connection keeps its
+// options and routes. One without a backend moves only if the name stays, because a Handler belongs to that name.
+func MoveConns(from *Entrypoint, successor func(local netip.AddrPort) *Entrypoint) (remaining int) {
+	if from.Active() == 0 {
+		return 0
+	}
+	type move struct {
+		settings *settings
+		to       *Entrypoint
+	}
+	counts := make([]int, len(from.server.workers))
+	from.server.walk(func(w *worker) visitor {
+		copies := make(map[move]*settings)
+		return visitor{conn: func(c *downstreamConn) {
+			if c.settings.entrypoint != from {
+				return
+			}
+			to := successor(c.localAddr())
+			if to == nil || (c.upstreamState == nil && to.Name() != from.Name()) {
+				counts[w.loop.ID()]++
+				return
+			}
+			m := move{c.settings, to}
+			if copies[m] == nil {
+				copies[m] = new(*c.settings)
+				copies[m].entrypoint = to
+			}
+			c.countBytes()
+			c.entrypointCounters().adopted.Add(-1)
+			from.active.Add(-1)
+			c.settings = copies[m]
+			c.entrypointCounters().adopted.Add(1)
+			to.active.Add(1)
+		}}
+	})
+	for _, n := range counts {
+		remaining += n
+	}
+	return remaining
+}
+
+// localAddr returns the address at which the connection has arrived, whatever a PROXY header says. It is only the
+// listener's address if the connection has such a header and no open socket.
+func (c *downstreamConn) localAddr() netip.AddrPort {
+	switch local := c.client.Local(); {
+	case local.IsValid():
+		return local
+	case c.details != nil && c.details.destination.IsValid() && c.peer() == c.source():
+		return c.details.destination
+	case c.listener != nil:
+		return c.listener.Addr()
+	}
+	return netip.AddrPort{}
+}
+
+// DetachFlows closes an entrypoint, and returns the flows that keep selects for Continue of another entrypoint. The
+// caller owns their descriptors. The other flows end. keep is called on loops.
+func DetachFlows(e *UDPEntrypoint, keep func(PassedFlow) bool) (flows []PassedFlow) {
+	// All loops stop receiving first, because closing a socket sends clients to loops that do not have their flows.
+	e.eachListener((*udpListener).hold)
+	// The kernel gives the number of a closed socket to the last socket of the address. If the successor has the same
+	// address, closing in reverse keeps its sockets in the order that SteerFlows relies on.
+	for _, d := range slices.Backward(e.listeners) {
+		_ = d.worker.loop.Call(func() { // fails only if the loop has ended, which ended all flows
+			if f, ok := d.current.(*flowForwarder); ok {
+				flows = append(flows, f.detach(keep)...)
+			}
+			d.close(flow.Removed)
+		})
+	}
+	e.CloseNow(flow.Removed)
+	return flows
+}
+
+// detach empties the table, and returns the flows that keep selects.
+func (f *flowForwarder) detach(keep func(PassedFlow) bool) (flows []PassedFlow) {
+	var others []*flow.Flow
+	f.table.Each(func(fl *flow.Flow, s flow.Snapshot) {
+		w, ok := fl.Socket.(*flowSocket)
+		if !ok || !w.IsOpen() {
+			others = append(others, fl)
+			return
+		}
+		p := w.pass(s)
+		if !keep(p) {
+			others = append(others, fl)
+			return
+		}
+		w.Detach()
+		flows = append(flows, p)
+	})
+	now := time.Now()
+	for _, fl := range others {
+		f.execute(f.table.End(fl, flow.Removed, now, f.actions), nil, now)
+	}
+	f.table.Lend(true)
+	f.table.Forget(f.close)
+	return flows
+}
+
+// SteerFlows prepares a new entrypoint that does not receive yet for flows from other sockets. It assigns each flow to
+// the loop that will get its client's datagrams. Datagrams that have already arrived are lost.
+func SteerFlows(e *UDPEntrypoint, flows []PassedFlow) (err error) {
+	hasCopy := func(d *udpListener) bool { return d.sockets[0].Socket().Copied() }
+	if len(e.listeners) == 1 || slices.ContainsFunc(e.listeners, hasCopy) {
+		return nil // one loop reads all datagrams
+	}
+	steering := eventloop.NewSteering(len(e.listeners))
+	e.eachListener(func(d *udpListener) {
+		for i := 0; i < len(d.sockets) && err == nil; i++ {
+			err = d.sockets[i].Steer(steering)
+		}
+	})
+	for i := range flows {
+		flows[i].Loop = steering.SocketOf(flows[i].Key.Client)
+	}
+	return err
+}

@@ -1,0 +1,152 @@
+package topology
+
+import (
+	"cmp"
+	"net/netip"
+	"slices"
+
+	"github.com/weirlb/weir/l4"
+	"github.com/weirlb/weir/server/internal/plan"
+	"github.com/weirlb/weir/upstream"
+)
+
+// A reload that changes an address opens one entrypoint and closes another. A session continues on the opened
+// entrypoint that has its local address.
+
+// flowBatch is how many flows the event loops take over before they serve other traffic.
+const flowBatch = 256
+
+// successor is an entrypoint that the reload has opened.
+type successor struct {
+	*Entrypoint
+	name  string
+	held  bool            // it receives no datagrams until it has its flows
+	flows []l4.PassedFlow // from the closed entrypoints
+}
+
+// listenAddr is a configured IP address with a bound port.
+type listenAddr struct {
+	netip.AddrPort
+	udp bool
+}
+
+// successors are the opened entrypoints by address.
+type successors map[listenAddr]*successor
+
+func (all successors) add(s *successor, p plan.Entrypoint) {
+	for i, bound := range s.addrs {
+		ip := p.Addrs[min(i, len(p.Addrs)-1)].Addr() // systemd may pass more sockets
+		all[listenAddr{netip.AddrPortFrom(ip.Unmap().WithZone(""), bound.Port()), s.udp != nil}] = s
+	}
+}
+
+// at returns the entrypoint that gets the clients of a local address, or nil.
+func (all successors) at(local netip.AddrPort, udp bool) *successor {
+	ip, family := local.Addr().Unmap().WithZone(""), netip.IPv6Unspecified()
+	if ip.Is4() {
+		family = netip.IPv4Unspecified()
+	}
+	on := func(ip netip.Addr) *successor { return all[listenAddr{netip.AddrPortFrom(ip, local.Port()), udp}] }
+	return cmp.Or(on(ip), on(family), on(netip.Addr{}))
+}
+
+// moveConns passes on the connections of a closed TCP entrypoint. It reports whether nothing is left to drain.
+func (a *applier) moveConns(name string, e *Entrypoint) bool {
+	if len(a.successors) == 0 {
+		return false
+	}
+	privatePort := a.t.plan.Entrypoints[name].PrivatePort
+	remaining := l4.MoveConns(e.live, func(local netip.AddrPort) *l4.Entrypoint {
+		if local.Port() == privatePort {
+			local = netip.AddrPortFrom(local.Addr(), e.addrs[0].Port())
+		}
+		if s := a.successors.at(local, false); s != nil {
+			return s.live
+		}
+		return nil
+	})
+	return remaining == 0 && a.t.entrypoints[name] != nil
+}
+
+// findClosingUDP returns the active UDP entrypoints that some steps close, by port.
+func findClosingUDP(t *Topology, steps []plan.Step) map[uint16][]*Entrypoint {
+	byPort := make(map[uint16][]*Entrypoint)
+	if t.inherited.addrs != nil {
+		return byPort // the flows are still in the previous process
+	}
+	for _, s := range steps {
+		if s.Kind != plan.CloseEntrypoint || t.entrypoints[s.Name].udp == nil {
+			continue
+		}
+		for _, addr := range t.plan.Entrypoints[s.Name].BoundAddrs() {
+			byPort[addr.Port()] = append(byPort[addr.Port()], t.entrypoints[s.Name])
+		}
+	}
+	delete(byPort, 0)
+	return byPort
+}
+
+// replacesUDP marks the closing UDP entrypoints that share a port with a new one, and reports whether there are any.
+func (a *applier) replacesUDP(p plan.Entrypoint) (found bool) {
+	for _, addr := range p.BoundAddrs() {
+		for _, e := range a.closingUDP[addr.Port()] {
+			a.replacedUDP[e] = true
+			found = true
+		}
+	}
+	return found
+}
+
+// detachFlows closes a UDP entrypoint, and keeps the flows whose address and server a successor has.
+func (a *applier) detachFlows(e *Entrypoint) {
+	type path struct {
+		to      *successor
+		router  string
+		backend upstream.Key
+	}
+	known := make(map[path]bool)
+	flows := l4.DetachFlows(e.udp, func(f l4.PassedFlow) bool { // one loop at a time, while this goroutine waits
+		p := path{a.successors.at(f.Key.Local, true), f.Router, f.Backend}
+		if _, ok := known[p]; !ok {
+			known[p] = p.to != nil && p.to.held && a.leadsTo(p.to.name, p.router, p.backend)
+		}
+		return known[p]
+	})
+	for _, f := range flows {
+		s := a.successors.at(f.Key.Local, true)
+		s.flows = append(s.flows, f)
+	}
+}
+
+// leadsTo reports whether a router of a UDP entrypoint has a backend. The name of an only router does not matter.
+func (a *applier) leadsTo(entrypoint, router string, backend upstream.Key) bool {
+	routers := a.to.Entrypoints[entrypoint].UDP.Routers
+	if len(routers) == 1 {
+		router = routers[0]
+	}
+	if _, b := a.t.LiveBackend(backend); b == nil || !slices.Contains(routers, router) {
+		return false
+	}
+	for key := range a.to.Reachable(a.to.UDPRouters[router].Service) {
+		if key.String() == backend.Service {
+			return true
+		}
+	}
+	return false
+}
+
+// continueFlows gives the held entrypoints their flows, and lets them receive.
+func (a *applier) continueFlows() {
+	for _, s := range a.held {
+		if len(s.flows) > 0 {
+			if err := l4.SteerFlows(s.udp, s.flows); err != nil {
+				a.t.log.Warn("UDP flows may get new source ports", "entrypoint", s.name, "error", err)
+			}
+		}
+		slices.SortFunc(s.flows, func(a, b l4.PassedFlow) int { return a.LastActive.Compare(b.LastActive) })
+		for batch := range slices.Chunk(s.flows, flowBatch) {
+			s.udp.Continue(batch, a.t.LiveBackend)
+		}
+		s.Resume()
+	}
+}
