@@ -122,7 +122,7 @@ func (b *batch) addDSRConnections(f family, icmp icmpLayout, s Service, to *dsrD
 		b.Rule(opening, r.in(stage), r.remove(stage), clearPacketMark()) // an earlier connection with the same ports
 		b.Rule(about, quoted.in(stage), send)
 	}
-	local := equals(&expr.Meta{Key: expr.MetaKeyIIF, Register: reg0}, native32(loopbackIndex)...)
+	local := isFromLoopback()
 	continues, accept := hasFlags(tcpFIN|tcpRST, 0), verdict(expr.VerdictAccept)
 	b.Rule(known, local, accept)
 	b.Rule(known, isSYN(), goTo(opening))

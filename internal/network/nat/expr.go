@@ -37,6 +37,10 @@ func isForwarded() []expr.Any {
 	return masked(loadCT(expr.CtKeyMARK), ownerMask, expr.CmpOpEq, markOwner)
 }
 
+func isFromLoopback() []expr.Any {
+	return equals(&expr.Meta{Key: expr.MetaKeyIIF, Register: reg0}, native32(loopbackIndex)...)
+}
+
 func hasStatus(bits uint32) []expr.Any {
 	return masked(loadCT(expr.CtKeySTATUS), bits, expr.CmpOpNeq, 0)
 }

@@ -27,6 +27,8 @@ func (b *batch) dropInvalid(services []Service) {
 		}
 	}
 	input := b.filterChain("strays", nftables.ChainHookInput)
+	// The sweeper tests this host's sockets with SYN-ACKs in the name of their clients.
+	b.Rule(input, isFromLoopback(), isInvalidTCP(), hasFlags(tcpSYN|tcpACK, tcpSYN|tcpACK), verdict(expr.VerdictReturn))
 	for i, name := range []string{"server_ports", "entrypoint_ports"} {
 		set := b.portSet(name, ports[i])
 		b.Rule(input, isInvalidTCP(), []expr.Any{loadL4(reg0, uint32(2*i), 2), inSet(set)}, verdict(expr.VerdictDrop))

@@ -6,11 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
+	"net"
+	"net/netip"
 	"syscall"
 	"testing"
 	"time"
 
 	"github.com/weirlb/weir/internal/network/sweep"
+	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // This host has seen only the first SYN of a connection, which another node has completed and then lost.
@@ -40,5 +44,46 @@ func TestStaleHandshakeDoesNotHideALostClient(t *testing.T) {
 	_ = lost.SetReadDeadline(time.Now().Add(time.Minute))
 	if _, err := lost.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("the lost client got %v, want a reset", err)
+	}
+}
+
+// An entrypoint with kernel forwarding also has relayed connections, such as those that have waited for a server.
+func TestVerifyClosesRelayedConnection(t *testing.T) {
+	t.Parallel()
+	network := weirtest.NewNetwork(t)
+	s, client := &scene{t: t, host: network.Host()}, network.Host()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	runLine(t, s.host, "sysctl -w net.ipv4.ip_forward=1")
+	f := s.forwarder("weir_test")
+	f.Set([]Service{serviceTo("tcp")}) // without a server, the listener gets the connection
+	s.step(f)
+	address := netip.AddrPortFrom(s.host.Addr, 80)
+	var ln net.Listener
+	var err error
+	s.host.Do(func() { ln, err = (&net.ListenConfig{KeepAlive: -1}).Listen(t.Context(), "tcp", address.String()) })
+	must(err)
+	defer ln.Close()
+	far, err := client.Dial(t.Context(), "tcp", address.String())
+	must(err)
+	near, err := ln.Accept()
+	must(err)
+	defer near.Close()
+
+	network.Filter("tcp flags & rst == rst drop")
+	must(errors.Join(far.(*net.TCPConn).SetLinger(0), far.Close()))
+	network.Filter("")
+	sweeper := sweep.New(sweep.Options{
+		Log: slog.New(slog.NewTextHandler(t.Output(), nil)), Broadcast: func([]byte) {}, Flows: func() sweep.Flows { return nil },
+	})
+	sweeper.Verify(address.Addr())
+	s.host.Do(sweeper.Flush)
+	must(near.SetReadDeadline(time.Now().Add(time.Minute)))
+	if _, err := near.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
+		t.Errorf("the socket of the lost client got %v, want a reset", err)
 	}
 }
