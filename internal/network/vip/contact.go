@@ -38,7 +38,7 @@ func (e *Elector) trackContact(now time.Time) {
 		// A new process knows no host that should respond, but without a usable server it has no reason to guess.
 		useless := e.joins && len(e.peers) == 0 && a.coverage.Served == 0 && len(a.coverage.Missing) > 0
 		silent := !heard && (a.contact.Expected || (useless && a.role == Standby))
-		cutOff := alone && a.Driver == nil && (!a.usable || silent)
+		cutOff := alone && (!a.usable || (silent && a.Driver == nil))
 		e.changed = e.changed || cutOff == a.cutOffSince.IsZero()
 		a.cutOffSince = trueSince(a.cutOffSince, cutOff, now)
 		if heldFor(a.cutOffSince, absenceDelay, now) {

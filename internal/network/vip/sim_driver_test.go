@@ -238,3 +238,20 @@ func TestPenaltiesWithEarlierRelease(t *testing.T) {
 		t.Errorf("got the owner %q, want lb-1", got)
 	}
 }
+
+// After a lost carrier, the nodes have to resolve each other before their heartbeats arrive.
+func TestReturningStandbyListensBeforeCallingItsDriver(t *testing.T) {
+	s := newCloudSim(t, 1, 2)
+	standby, moves := s.node("lb-2"), s.moves
+	simFaults["lost carrier"](standby, true)
+	s.run(3*time.Second, nil)
+	simFaults["lost carrier"](standby, false)
+	s.firewalled = true
+	s.run(2*claimDelay, nil)
+	s.firewalled = false
+	s.run(5*time.Second, nil)
+	s.wantServedBy("lb-1")
+	if s.moves != moves {
+		t.Errorf("the address was taken %d times, want never", s.moves-moves)
+	}
+}
