@@ -28,9 +28,10 @@ type draining struct {
 	entrypoint *Entrypoint
 	http       *exchange.Entrypoint // the entrypoint's HTTP side, or nil
 
-	kept      bool        // the grace period is extended while it has connections
-	ending    bool        // its long-lived connections are being closed
-	reclaimed atomic.Bool // it is configured again; read by event loops
+	kept          bool        // the grace period is extended while it has connections
+	untilReplaced bool        // it is kept only while its pool has no backend
+	ending        bool        // its long-lived connections are being closed
+	reclaimed     atomic.Bool // it is configured again; read by event loops
 }
 
 // Drainer closes the connections of removed objects, and of backends that an operator has drained over a period.
@@ -107,12 +108,28 @@ func (d *Drainer) drain(b *Backend, now time.Time) *draining {
 }
 
 // drainOmitted is drain for a backend that a source no longer lists. A listed host name is still configured, so its
-// former addresses keep their connections. Databases are the exception, because they fail over by changing the name.
+// former addresses keep their connections. A database fails over by changing its name, so it keeps its connections
+// only until the pool has another server.
 func (d *Drainer) drainOmitted(p *Pool, s *source, b *Backend, now time.Time) {
 	healthy := b.live.Health() != upstream.Down
 	item := d.drain(b, now)
-	if s.isListed() && healthy && !d.plan().CloseRemoved && !p.Protocol().Database && !p.Options().CloseOnDown {
-		item.kept = d.canKeep(b.service)
+	if item.kept || !s.isListed() || !healthy || d.plan().CloseRemoved || p.Options().CloseOnDown || !d.canKeep(b.service) {
+		return
+	}
+	item.kept = true
+	item.untilReplaced = p.Protocol().Database
+	d.startGraceIfReplaced(item, now)
+}
+
+// startGraceIfReplaced starts the grace period of a backend that is kept until its pool has another backend.
+func (d *Drainer) startGraceIfReplaced(item *draining, now time.Time) {
+	if !item.untilReplaced {
+		return
+	}
+	if p := d.pools[item.backend.service]; p == nil || len(p.backends) > 0 {
+		item.kept, item.untilReplaced = false, false
+		item.from = control.Later(now, d.trialEnd)
+		item.until = item.from.Add(d.gracePeriod())
 	}
 }
 
@@ -182,6 +199,9 @@ func (item *draining) backends() []*Backend {
 
 // releaseDrained releases the objects that have no connections left or have reached their deadline.
 func (d *Drainer) releaseDrained(now time.Time) {
+	for _, item := range d.draining {
+		d.startGraceIfReplaced(item, now)
+	}
 	d.gracePlan = nil // lets a replaced plan be freed
 	d.endTimedDrains(now)
 	d.endRemoved(now)
