@@ -106,11 +106,12 @@ func (m *firewallMonitor) pending(now time.Time) bool {
 func (m *firewallMonitor) apply(all, loaded []Service) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	index := byName(loaded)
+	index := withRenames(byName(loaded), all, func(s Service) Service { return s })
+	input := withRenames(m.input.current(), all, func(r inputResult) Service { return r.service })
 	for i := range all {
 		before := index[all[i].Name]
 		for k := range families {
-			all[i].blocked[k] = m.blocked[probedPath{all[i].Name, k}].newFlows || m.input.blocks(all[i], k)
+			all[i].blocked[k] = m.blocked[probedPath{all[i].Name, k}].newFlows || input[all[i].Name].blocks(all[i], k)
 		}
 		for _, path := range pathsOf(all[i : i+1]) {
 			forwards := len(before.Targets) > 0 && !before.blocked[path.family]

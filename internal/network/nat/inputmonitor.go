@@ -131,8 +131,7 @@ func (m *inputMonitor) restrictingChains(s Service) (names [2]string) {
 }
 
 // blocks reports whether a service's clients of a family must pass the input rules, or may have to.
-func (m *inputMonitor) blocks(s Service, family int) bool {
-	r := m.current()[s.Name]
+func (r inputResult) blocks(s Service, family int) bool {
 	return s.ObeysInput && len(s.Addrs) > 0 && (!r.covers(s) || r.chains[family] != "")
 }
 

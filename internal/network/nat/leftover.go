@@ -1,6 +1,7 @@
 package nat
 
 import (
+	"maps"
 	"net/netip"
 	"net/url"
 	"strings"
@@ -58,6 +59,18 @@ func (m *marks) rename(services []Service) {
 			}
 		}
 	}
+}
+
+// withRenames returns a copy of an index by service name, in which renamed services also have their new names.
+func withRenames[T any](index map[string]T, services []Service, serviceOf func(T) Service) map[string]T {
+	listens := func(name string) bool { return len(serviceOf(index[name]).Addrs) > 0 }
+	renamed := maps.Clone(index)
+	for _, s := range services {
+		if s.RenamedTo != "" && listens(s.Name) && !listens(s.RenamedTo) {
+			renamed[s.RenamedTo] = index[s.Name]
+		}
+	}
+	return renamed
 }
 
 // ReplaceCounters calls replace for each open flow, and continues the flow with the result.
