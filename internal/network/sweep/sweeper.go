@@ -45,6 +45,8 @@ type Flows interface {
 	Intercept(clients []End) error
 	// Failed reports whether a server has recently been unusable for connections from other nodes.
 	Failed(server netip.AddrPort) bool
+	// HasFormerServices reports whether flows may exist for entrypoints that the kernel no longer forwards.
+	HasFormerServices() bool
 }
 
 // Sweeper closes lost ends. Its methods are safe for concurrent use.
@@ -120,6 +122,12 @@ func (s *Sweeper) Verify(ips ...netip.Addr) {
 
 // HasClients reports whether the last round has found a TCP connection to a virtual IP that this node has.
 func (s *Sweeper) HasClients() bool { return s.hasClients.Load() }
+
+// HasFormerFlows reports whether destination NAT may carry connections to addresses that no longer use it.
+func (s *Sweeper) HasFormerFlows() bool {
+	flows := s.options.Flows()
+	return flows != nil && flows.HasFormerServices()
+}
 
 // Lost records that this host has dropped a connection, and that a peer may not have noticed.
 func (s *Sweeper) Lost(e End) {

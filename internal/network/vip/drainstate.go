@@ -167,7 +167,7 @@ func (n *interfaces) forward(a Address, f forwarding) (err error) {
 			continue
 		}
 		part.remoteOnly = a.Unassigned
-		own, failure := n.ownConnections(b.IP, a.Translated, part)
+		own, failure := n.ownConnections(b.IP, n.translates(a), part)
 		table := n.tableFor(b)
 		n.setDrain(b, drainState{table: table, unchecked: true})
 		err = errors.Join(err, failure, n.acceptLocal(), table.Load(func(c *nft.Contents) {
@@ -175,6 +175,11 @@ func (n *interfaces) forward(a Address, f forwarding) (err error) {
 		}))
 	}
 	return err
+}
+
+// translates reports whether an address may have connections without a socket on this host.
+func (n *interfaces) translates(a Address) bool {
+	return a.Translated || (n.sweeper != nil && n.sweeper.HasFormerFlows())
 }
 
 // ownConnections returns the TCP connections of this host that f would otherwise forward. An incomplete handshake
@@ -219,7 +224,7 @@ func (n *interfaces) drain(a Address, owner forwarding, lease time.Duration) err
 		part := owner.part(b.IP, l.Index == first.Index)
 		var own []Flow
 		if !part.empty() { // only clients on this host depend on these calls, so their errors do not end the drain
-			own, _ = n.ownConnections(b.IP, a.Translated, part)
+			own, _ = n.ownConnections(b.IP, n.translates(a), part)
 			_ = n.acceptLocal()
 		}
 		table := n.tableFor(b)
@@ -252,7 +257,7 @@ func (n *interfaces) sessions(addrs []Address) (map[netip.Addr]*sessionList, err
 	for _, a := range addrs {
 		for _, b := range a.group() {
 			lists[b.IP] = &sessionList{ip: b.IP, mac: n.mac(b), opening: make(map[Flow]bool)}
-			translated[b.IP] = a.Translated
+			translated[b.IP] = n.translates(a)
 		}
 	}
 	open, err := sweep.Sockets(sweep.Unfinished, func(ip netip.Addr) bool { return lists[ip] != nil })

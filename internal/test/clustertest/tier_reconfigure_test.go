@@ -85,6 +85,9 @@ func drawPathChange(c *tier, r *rand.Rand) *feature {
 	change := &event{name: "change of the data path to " + next, class: exclusive, run: func(a *action) {
 		changed.Store(true)
 		reconfigure(a)
+		if c.inKernel() && c.handsOn() && c.size > 1 && !c.bgp { // the kernel still has the older connections
+			move(a)
+		}
 	}}
 	return &feature{
 		start: func() { weirtest.PrivateBPFFS(c.T) },
