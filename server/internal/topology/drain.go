@@ -41,6 +41,7 @@ type Drainer struct {
 	retained  healthCache
 	plan      func() *plan.Plan
 	overrides func() *cluster.OperatorOrders
+	phase     func() control.Phase
 
 	gracePlan *plan.Plan // the plan from which grace was computed
 	grace     time.Duration
@@ -121,12 +122,13 @@ func (d *Drainer) drainOmitted(p *Pool, s *source, b *Backend, now time.Time) {
 	d.startGraceIfReplaced(item, now)
 }
 
-// startGraceIfReplaced starts the grace period of a backend that is kept until its pool has another backend.
+// startGraceIfReplaced starts the grace period of a backend that is kept until its pool has another backend. A replaced
+// process cannot wait for that, because it does not learn of the servers in later configurations.
 func (d *Drainer) startGraceIfReplaced(item *draining, now time.Time) {
 	if !item.untilReplaced {
 		return
 	}
-	if p := d.pools[item.backend.service]; p == nil || len(p.backends) > 0 {
+	if p := d.pools[item.backend.service]; p == nil || len(p.backends) > 0 || d.phase().Replaced() {
 		item.kept, item.untilReplaced = false, false
 		item.from = control.Later(now, d.trialEnd)
 		item.until = item.from.Add(d.gracePeriod())

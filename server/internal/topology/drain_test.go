@@ -2,13 +2,11 @@ package topology
 
 import (
 	"fmt"
-	"net/netip"
 	"testing"
 	"time"
 
-	"github.com/weirlb/weir/discovery"
+	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plan"
-	"github.com/weirlb/weir/upstream"
 )
 
 func TestRemovedServersKeepConnections(t *testing.T) {
@@ -49,38 +47,36 @@ func TestRemovedServersKeepConnections(t *testing.T) {
 	}
 }
 
-func TestDatabaseKeepsConnectionsUntilItsNameHasAnotherAddress(t *testing.T) {
+func TestDatabaseKeepsConnectionsWhileItsNameHasNoAddress(t *testing.T) {
 	const text = `entryPoints: { db: { address: "127.0.0.1:0" } }
 resolvers: { default: { nameservers: [ "127.0.0.1:1" ] } }
 tcp: { services: { db: { loadBalancer: { servers: [ { address: "db.weir.test:5432" } ] } } } }`
-	topo, closeAll := openTopology(t)
-	t.Cleanup(closeAll)
-	now := time.Now()
-	if _, err := topo.Apply(mustCompile(t, text), now); err != nil {
-		t.Fatal(err)
-	}
-	p := topo.pools[plan.TCP.Key("db")]
-	resolve := func(addrs ...string) {
-		u := discovery.Update{Status: discovery.Status{Outcome: discovery.Empty, Answered: now}}
-		for _, addr := range addrs {
-			u.Endpoints = append(u.Endpoints, upstream.Endpoint{Addr: netip.MustParseAddrPort(addr), Weight: 1})
-			u.Status.Outcome = discovery.OK
+	for _, end := range []string{"another address", "upgrade"} {
+		topo, closeAll := openTopology(t)
+		t.Cleanup(closeAll)
+		now := time.Now()
+		if _, err := topo.Apply(mustCompile(t, text), now); err != nil {
+			t.Fatal(err)
 		}
-		topo.discovery.applySourceUpdate(p, p.sources[0], u, now)
-	}
-	keptAfter := func(d time.Duration) bool {
-		now = now.Add(d)
-		topo.drains.releaseDrained(now)
-		return len(topo.drains.Backends(p.service)) > 0
-	}
-	resolve("192.0.2.1:5432")
-	p.live.Occupy(p.live.Backends()[0])
-	resolve()
-	if !keptAfter(time.Hour) {
-		t.Fatal("a name without addresses has ended the connections")
-	}
-	resolve("192.0.2.2:5432")
-	if !keptAfter(0) || keptAfter(time.Hour) {
-		t.Error("the connections to the former address must end after the grace period")
+		p := topo.pools[plan.TCP.Key("db")]
+		keptAfter := func(d time.Duration) bool {
+			now = now.Add(d)
+			topo.drains.releaseDrained(now)
+			return len(topo.drains.Backends(p.service)) > 0
+		}
+		resolve(topo, p, now, "192.0.2.1:5432")
+		p.live.Occupy(p.live.Backends()[0])
+		resolve(topo, p, now)
+		if !keptAfter(time.Hour) {
+			t.Fatal("a name without addresses has ended the connections")
+		}
+		if end == "upgrade" {
+			topo.loop.SetRole(control.Replaced)
+		} else {
+			resolve(topo, p, now, "192.0.2.2:5432")
+		}
+		if !keptAfter(0) || keptAfter(time.Hour) {
+			t.Errorf("%s: the connections must end after the grace period", end)
+		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/discovery"
 	"github.com/weirlb/weir/health"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/server/internal/control"
@@ -145,6 +146,7 @@ func (t *Topology) inheritServers(state inheritedState) {
 		for _, s := range t.sourcesLike(saved) {
 			if len(s.result) == 0 && s.plan.Resolver == saved.Resolver {
 				s.result, s.inherited = s.plan.WithOptions(saved.Endpoints), true
+				s.heldUntil = time.Now().Add(discovery.DefaultHold)
 				t.refill(t.pools[saved.Pool], s, time.Now())
 			}
 		}

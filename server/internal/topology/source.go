@@ -20,6 +20,7 @@ type source struct {
 	kept      []upstream.Endpoint // the previous backends that stay in use
 	inherited bool                // result comes from a replaced source, the predecessor or dnsResults
 	restored  bool                // an inherited result comes from dnsResults
+	heldUntil time.Time           // until when the predecessor's result outlasts empty results
 	exact     bool                // servers that a result omits have stopped, so none is kept
 	status    discovery.Status    // from the last update
 	refresh   func()              // starts a lookup at once; nil if not supported

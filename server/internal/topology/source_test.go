@@ -123,3 +123,41 @@ func TestSourceFailuresAreLogged(t *testing.T) {
 }
 
 func emptyPool() *plan.Pool { return &plan.Pool{Options: new(upstream.Options)} }
+
+// resolve passes a result to the first source of a pool.
+func resolve(topo *Topology, p *Pool, now time.Time, addrs ...string) {
+	u := discovery.Update{Status: p.sources[0].status}
+	u.Status.Outcome, u.Status.Answered = discovery.Empty, now
+	for _, addr := range addrs {
+		u.Endpoints = append(u.Endpoints, upstream.Endpoint{Addr: netip.MustParseAddrPort(addr), Weight: 1})
+		u.Status.Outcome = discovery.OK
+	}
+	u.Status.Counters.Count(u.Status.Outcome)
+	topo.discovery.applySourceUpdate(p, p.sources[0], u, now)
+}
+
+func TestInheritedServersOutlastBriefNXDOMAIN(t *testing.T) {
+	const text = `resolvers: { default: { nameservers: [ "127.0.0.1:1" ] } }
+tcp: { services: { app: { loadBalancer: { servers: [ { address: "app.weir.test:80" } ] } } } }`
+	topo, closeAll := openTopology(t)
+	t.Cleanup(closeAll)
+	began := time.Now()
+	if _, err := topo.Apply(mustCompile(t, text), began); err != nil {
+		t.Fatal(err)
+	}
+	p := topo.pools[plan.TCP.Key("app")]
+	topo.inheritServers(inheritedState{Sources: []sourceState{{
+		Pool: p.service, Source: p.sources[0].plan.Name(), Resolver: p.sources[0].plan.Resolver,
+		Endpoints: []upstream.Endpoint{{Addr: netip.MustParseAddrPort("192.0.2.1:80")}},
+	}}})
+	for range 3 {
+		resolve(topo, p, began)
+	}
+	if len(p.backends) != 1 {
+		t.Error("the first empty results have removed the server")
+	}
+	resolve(topo, p, time.Now().Add(discovery.DefaultHold))
+	if len(p.backends) != 0 {
+		t.Error("the server has outlasted the hold time")
+	}
+}

@@ -105,8 +105,9 @@ func (m *SourceManager) updateSource(p *Pool, s *source, u discovery.Update, now
 	before := s.status
 	c = sourceChange{key: p.service, source: s, before: before}
 	s.status = u.Status
-	// A single empty result may be an error, so inherited backends survive it. A file yields only one result.
-	firstEmpty := s.plan.File == "" && u.Status.Outcome == discovery.Empty && u.Status.Counters.Empty < 2
+	// The first empty results may be errors, so inherited backends survive them. A file yields only one result.
+	early := u.Status.Counters.Empty < 2 || (s.resolver != nil && now.Before(s.heldUntil))
+	firstEmpty := s.plan.File == "" && u.Status.Outcome == discovery.Empty && early
 	defer p.endDiscovery(now)
 	if u.Status.Answered.IsZero() && s.resolver != nil && m.restoreSaved(p, s, now) {
 		c = m.host.refill(p, s, now)

@@ -128,7 +128,7 @@ func New(loop *control.Loop) *Topology {
 		choosers: t.choosers, applyAgents: t.applyAgents,
 	}
 	t.drains = Drainer{
-		pools: t.pools, closer: &t.closer, retained: t.retained, plan: t.Plan, overrides: t.Overrides,
+		pools: t.pools, closer: &t.closer, retained: t.retained, plan: t.Plan, overrides: t.Overrides, phase: loop.Phase,
 		services: make(map[plan.ServiceKey][]*draining), timedDrains: make(map[plan.ServiceKey]*timedDrain),
 	}
 	t.http3 = http3State{log: t.log, listeners: make(map[string]http3Listener)}
