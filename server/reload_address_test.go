@@ -133,3 +133,19 @@ func TestChangedUDPAddressFollowsItsRouter(t *testing.T) {
 		}
 	}
 }
+
+// The test is not parallel, for the same reason as TestChangedUDPAddressKeepsFlows.
+func TestSplitListenEntryKeepsUDPFlows(t *testing.T) {
+	server, port := serveSourcePorts(t), fmt.Sprint(":", weirtest.FreePort(t))
+	entry := func(name, ip string) string {
+		return fmt.Sprintf("  %s: { address: %q, servers: [ %q ] }\n", name, ip+port+"/udp", server)
+	}
+	r := start(t, "listen:\n"+entry("one", ""))
+	first, second := openUDPSessions(t, "127.0.0.1"+port), openUDPSessions(t, "127.0.0.2"+port)
+	for _, entries := range []string{entry("one", "127.0.0.1") + entry("two", "127.0.0.2"), entry("all", "")} {
+		r.mustReload("listen:\n" + entries)
+		r.endDraining()
+		first.check(t)
+		second.check(t)
+	}
+}

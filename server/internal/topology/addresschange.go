@@ -104,35 +104,39 @@ func (a *applier) detachFlows(e *Entrypoint) {
 		router  string
 		backend upstream.Key
 	}
-	known := make(map[path]bool)
+	pathOf := func(f l4.PassedFlow) path { return path{a.successors.at(f.Key.Local, true), f.Router, f.Backend} }
+	services := make(map[path]string)
 	flows := l4.DetachFlows(e.udp, func(f l4.PassedFlow) bool { // one loop at a time, while this goroutine waits
-		p := path{a.successors.at(f.Key.Local, true), f.Router, f.Backend}
-		if _, ok := known[p]; !ok {
-			known[p] = p.to != nil && p.to.held && a.leadsTo(p.to.name, p.router, p.backend)
+		p := pathOf(f)
+		if _, known := services[p]; !known && p.to != nil && p.to.held {
+			services[p] = a.serviceFor(p.to.name, p.router, p.backend)
 		}
-		return known[p]
+		return services[p] != ""
 	})
 	for _, f := range flows {
-		s := a.successors.at(f.Key.Local, true)
-		s.flows = append(s.flows, f)
+		p := pathOf(f)
+		f.Backend.Service = services[p]
+		p.to.flows = append(p.to.flows, f)
 	}
 }
 
-// leadsTo reports whether a router of a UDP entrypoint has a backend. The name of an only router does not matter.
-func (a *applier) leadsTo(entrypoint, router string, backend upstream.Key) bool {
+// serviceFor returns the service by which a router of a UDP entrypoint leads to a backend's address, or the empty
+// string. It prefers the backend's own service. The name of an only router does not matter.
+func (a *applier) serviceFor(entrypoint, router string, backend upstream.Key) (service string) {
 	routers := a.to.Entrypoints[entrypoint].UDP.Routers
 	if len(routers) == 1 {
 		router = routers[0]
 	}
-	if _, b := a.t.LiveBackend(backend); b == nil || !slices.Contains(routers, router) {
-		return false
+	if !slices.Contains(routers, router) {
+		return ""
 	}
 	for key := range a.to.Reachable(a.to.UDPRouters[router].Service) {
-		if key.String() == backend.Service {
-			return true
+		_, b := a.t.LiveBackend(upstream.Key{Service: key.String(), Addr: backend.Addr})
+		if b != nil && service != backend.Service {
+			service = key.String()
 		}
 	}
-	return false
+	return service
 }
 
 // continueFlows gives the held entrypoints their flows, and lets them receive.
