@@ -84,11 +84,6 @@ func (f *Forwarder) Masqueraded(to func(netip.Addr) bool) (ends []sweep.End, err
 	return ends, err
 }
 
-// HasFormerServices reports whether flows may exist for entrypoints that the kernel no longer forwards.
-func (f *Forwarder) HasFormerServices() bool {
-	return slices.ContainsFunc(f.inbox.services(), func(s Service) bool { return len(s.Addrs) == 0 })
-}
-
 // interceptTimeout is how long a client may take to respond to a probe.
 const interceptTimeout = 2 * time.Second
 

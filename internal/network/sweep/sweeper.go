@@ -45,24 +45,23 @@ type Flows interface {
 	Intercept(clients []End) error
 	// Failed reports whether a server has recently been unusable for connections from other nodes.
 	Failed(server netip.AddrPort) bool
-	// HasFormerServices reports whether flows may exist for entrypoints that the kernel no longer forwards.
-	HasFormerServices() bool
 }
 
 // Sweeper closes lost ends. Its methods are safe for concurrent use.
 type Sweeper struct {
-	options    Options
-	ledger     *ledger
-	addrs      atomic.Pointer[map[netip.Addr]Presence]
-	ports      atomic.Pointer[map[netip.AddrPort]uint16] // see SetPublicPorts; may be nil
-	gained     atomic.Bool                               // this node may have become the owner of an address
-	returned   sync.Map                                  // the addresses that this node has gained, except in an upgrade
-	unverified sync.Map                                  // see Verify
-	hasClients atomic.Bool
-	absence    absence
-	sockets    Lister
-	accepted   chan End
-	recent     recentClients
+	options     Options
+	ledger      *ledger
+	addrs       atomic.Pointer[map[netip.Addr]Presence]
+	ports       atomic.Pointer[map[netip.AddrPort]uint16] // see SetPublicPorts; may be nil
+	gained      atomic.Bool                               // this node may have become the owner of an address
+	returned    sync.Map                                  // the addresses that this node has gained, except in an upgrade
+	unverified  sync.Map                                  // see Verify
+	hasClients  atomic.Bool
+	formerFlows atomic.Bool
+	absence     absence
+	sockets     Lister
+	accepted    chan End
+	recent      recentClients
 
 	dialing sync.Map      // the servers for which a goroutine runs
 	dials   chan struct{} // a semaphore
@@ -124,10 +123,10 @@ func (s *Sweeper) Verify(ips ...netip.Addr) {
 func (s *Sweeper) HasClients() bool { return s.hasClients.Load() }
 
 // HasFormerFlows reports whether destination NAT may carry connections to addresses that no longer use it.
-func (s *Sweeper) HasFormerFlows() bool {
-	flows := s.options.Flows()
-	return flows != nil && flows.HasFormerServices()
-}
+func (s *Sweeper) HasFormerFlows() bool { return s.formerFlows.Load() }
+
+// SetFormerFlows sets the result of HasFormerFlows.
+func (s *Sweeper) SetFormerFlows(exist bool) { s.formerFlows.Store(exist) }
 
 // Lost records that this host has dropped a connection, and that a peer may not have noticed.
 func (s *Sweeper) Lost(e End) {

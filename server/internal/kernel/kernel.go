@@ -93,6 +93,7 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, table string) *
 	k.shares = shares{full: make(map[*upstream.Backend]bool), pools: make(map[*topology.Pool]*poolShares)}
 	n.Subscribe(node.Subscriber{Datagram: k.receivePins})
 	k.sweeper = newSweeper(k)
+	k.sweeper.SetFormerFlows(nat.TableExists(table)) // until the flows of earlier processes are known
 	n.Subscribe(node.Subscriber{Datagram: k.sweeper.Receive})
 	return k
 }
@@ -193,6 +194,7 @@ func (k *Forwarder) updateRules(inputs ruleInputs) {
 	f.SetRollbackDeadline(k.topology.TrialEnd())
 	former, pools := k.formerServices()
 	k.formerPools = pools
+	k.sweeper.SetFormerFlows(len(former) > 0)
 	f.Set(append(services, former...))
 	k.countUnseen()
 	k.countFormer()
