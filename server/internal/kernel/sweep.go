@@ -1,8 +1,13 @@
 package kernel
 
 import (
+	"net/netip"
+	"slices"
+
 	"github.com/weirlb/weir/internal/network/sweep"
+	"github.com/weirlb/weir/internal/network/vip"
 	"github.com/weirlb/weir/server/internal/control"
+	"github.com/weirlb/weir/server/internal/plan"
 )
 
 func newSweeper(k *Forwarder) *sweep.Sweeper {
@@ -51,11 +56,17 @@ func (k *Forwarder) Import(p *control.Parcel) {
 func (k *Forwarder) flowLost(e sweep.End) {
 	switch presence := k.sweeper.Presence(e.Via); {
 	case k.loop.Phase().Replaced(): // the successor gets the same events
-	case !e.Server && presence == 0: // without a virtual IP, the forwarder's own reset suffices
+	case !e.Server && presence == 0 && !isVirtualIP(k.topology.View().Plan, e.Via):
+		// The forwarder's own reset suffices. During an upgrade, only the plan knows the virtual IPs.
 	case e.Server && presence != 0 && presence < sweep.Forwarding: // the connection may continue on the owner
 		e.Movable = true
 		k.sweeper.Lost(e)
 	default:
 		k.sweeper.Lost(e)
 	}
+}
+
+// isVirtualIP reports whether a plan, which may be nil, has a virtual IP.
+func isVirtualIP(p *plan.Plan, ip netip.Addr) bool {
+	return p != nil && slices.ContainsFunc(p.VirtualIPs, func(a vip.Address) bool { return a.Has(ip) })
 }
