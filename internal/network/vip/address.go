@@ -220,6 +220,9 @@ func (e *Elector) adopt(m AddressState, state kernelState, now time.Time) {
 		if m.Owner || !m.DrainStart.IsZero() {
 			a.drain = drain{began: now, suspended: true, flows: m.Flows}
 		}
+		if m.Term > 0 { // the owner may have fallen silent before this process could hear it
+			a.former.withholdUntil = now.Add(e.timers.grace)
+		}
 		return
 	case stateDraining:
 		a.drain = drain{began: cmp.Or(m.DrainStart, now), flows: m.Flows}

@@ -383,3 +383,18 @@ func TestFormerOwnerDivertsClientsThatItCannotServe(t *testing.T) {
 		}
 	}
 }
+
+// The new process never hears the owner, whose fault begins during the upgrade.
+func TestUpgradedStandbyProtectsASilentOwnersSessions(t *testing.T) {
+	for name, fault := range simFaults {
+		t.Run(name, func(t *testing.T) {
+			s, owner := newServingSim(t, 1, 2)
+			fault(owner, true)
+			s.run(simStep, nil)
+			s.upgrade(s.others(owner)[0], 0, true)
+			s.protect(briefFault, owner)
+			fault(owner, false)
+			s.protect(15*time.Second, owner)
+		})
+	}
+}
