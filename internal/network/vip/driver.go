@@ -89,7 +89,7 @@ func (e *Elector) resolveWithDriver(a *address, now time.Time) (kept bool) {
 		e.reacquire(a, now)
 	case a.contested && !contested: // the other node's last call may have undone this node's
 		e.calls[a.IP].restart(now)
-		e.emit(Verify, a) // and that node may have reset this node's clients
+		a.unverified = true // and that node may have reset this node's clients
 	}
 	a.acquisition.succeeds, a.contested = succeeds, contested
 	return !a.acquisition.exhausted || e.standBack(a, now)

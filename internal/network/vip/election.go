@@ -313,10 +313,6 @@ func (e *Elector) takeOver(a *address, now time.Time) {
 	a.term++
 	a.restartAnnouncements(now)
 	e.actions = append(e.actions, Action{Kind: Take, Address: a.Address, forwarding: a.former.loaded})
-	if a.unverified {
-		a.unverified = false
-		e.emit(Verify, a)
-	}
 	e.changed = true
 	a.acquisition = (acquisition{})
 	if a.Driver != nil {

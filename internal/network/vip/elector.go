@@ -446,6 +446,10 @@ func (e *Elector) maintain(a *address, now time.Time) {
 	if !resolve(a, now) {
 		return
 	}
+	if a.unverified && !a.contested {
+		a.unverified = false
+		e.emit(Verify, a)
+	}
 	e.considerHandover(a, now)
 	if a.lease.due(e.renewals) {
 		e.emit(Renew, a)
@@ -496,6 +500,7 @@ func (e *Elector) resolveByARP(a *address, now time.Time) (kept bool) {
 		return false
 	case e.hasOtherOwner(a, now):
 		a.contested = true
+		a.unverified = a.unverified || other != nil
 	case a.contested: // neighbors may have cached the other owner's MAC address
 		a.contested = false
 		a.restartAnnouncements(now)
@@ -525,8 +530,7 @@ func (e *Elector) resolveByARP(a *address, now time.Time) (kept bool) {
 // shouldYield reports whether this node yields to another owner, which applies the same rule.
 func (e *Elector) shouldYield(a *address, other *peer, c Claim, now time.Time) bool {
 	if !other.sees(e.id) && (!other.peersFull() || heldFor(a.rivalSince, unlistedTimeout, now)) {
-		// The other owner is unaware of the conflict, so it cannot yield. After an upgrade, it needs time to listen.
-		return now.Sub(other.upSince) > oneWayTimeout && now.Sub(other.epochSince) > oneWayTimeout
+		return other.hasListened(now) // the other owner is unaware of the conflict, so it cannot yield
 	}
 	if a.pending() != other.isPending(a.IP) {
 		return a.pending()

@@ -23,6 +23,7 @@ type peer struct {
 	lastSeen    time.Time
 	freshUntil  time.Time // lastSeen plus the node timeout
 	lastWorking time.Time // its last heartbeat that does not report it as deaf, or its last drainMark
+	lastDeaf    time.Time // its last heartbeat that reports it as deaf
 	host        stoppedHost
 	upSince     time.Time // start of its uninterrupted heartbeats
 	epochSince  time.Time // first heartbeat of its current process
@@ -43,6 +44,13 @@ func (p *peer) counts(a *address, now time.Time) bool {
 // Such a claim still shows the view from before the fault, so only the next heartbeat proves that the claim holds.
 func (p *peer) outdated(a *address, c Claim) bool {
 	return c.Term < a.term && p.lastSeen.Sub(p.upSince) < backlogTime
+}
+
+// hasListened reports whether the peer has had the time to receive a heartbeat from every node, since its last fault or
+// upgrade. Only a driver lets a peer count while it is still deaf.
+func (p *peer) hasListened(now time.Time) bool {
+	recovering := !p.deaf() && now.Sub(p.lastDeaf) <= oneWayTimeout
+	return !recovering && now.Sub(p.upSince) > oneWayTimeout && now.Sub(p.epochSince) > oneWayTimeout
 }
 
 // owns reports whether the peer's last heartbeat has the role Owner.
@@ -188,10 +196,12 @@ func (a *address) learn(p *peer) {
 	a.drainers = setMember(a.drainers, p, c.Role < Owner && p.drainMAC(a.IP) != macAddr{})
 }
 
-// noticeMissedOwner attracts the clients again if a standby's term shows that another node has had the address.
+// noticeMissedOwner attracts the clients again if a standby's term shows that another node has had the address. That node
+// may also have reset some of the clients.
 func (a *address) noticeMissedOwner(p *peer, now time.Time) {
 	if c, _ := p.claim(a.IP); a.role == Owner && len(a.holders) == 0 && c.Term > a.term {
 		a.term = c.Term
+		a.unverified = true
 		a.restartAnnouncements(now)
 	}
 }
@@ -225,7 +235,9 @@ func (e *Elector) accept(p *peer, hb *Heartbeat, now time.Time) {
 	p.Heartbeat, p.lastSeen = hb, now
 	p.host = stoppedHost{}
 	p.freshUntil = now.Add(e.timers.timeout)
-	if !hb.deaf() {
+	if hb.deaf() {
+		p.lastDeaf = now
+	} else {
 		p.lastWorking = now
 	}
 	e.lastHeartbeat = now
