@@ -71,7 +71,7 @@ func (s *nearbyHosts) verify(now time.Time) []netip.Addr {
 		return nil
 	case s.expected && age < verifyInterval+searchInterval:
 		return []netip.Addr{s.host}
-	case now.Sub(s.searched) < searchInterval:
+	case len(s.others) == 0, now.Sub(s.searched) < searchInterval:
 		return nil
 	}
 	s.searched = now
@@ -91,6 +91,12 @@ func (h *neighborhood) recordReply(ip netip.Addr, now time.Time) {
 func (h *neighborhood) expected(name string) bool {
 	s := h.networks[name]
 	return s != nil && s.expected
+}
+
+// knowsHosts reports whether a network has a known host that is not a node.
+func (h *neighborhood) knowsHosts(name string) bool {
+	s := h.networks[name]
+	return s != nil && len(s.others) > 0
 }
 
 // proposedHosts returns the peers on a network, and the other hosts that this node or the peers know there.

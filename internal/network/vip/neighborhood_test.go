@@ -33,3 +33,15 @@ func TestSilenceCountsOnlyWhereAHostHasResponded(t *testing.T) {
 		}
 	}
 }
+
+func TestFirstKnownHostIsQueriedAtOnce(t *testing.T) {
+	peer, client := netip.MustParseAddr("192.0.2.12"), netip.MustParseAddr("192.0.2.100")
+	front := []network{{name: "front", own: []netip.Prefix{netip.MustParsePrefix("192.0.2.11/24")}}}
+	var h neighborhood
+	now := time.Unix(1e9, 0)
+	h.round(front, [][]netip.Addr{{peer}}, false, now)
+	got := h.round(front, [][]netip.Addr{{peer, client}}, false, now.Add(witnessInterval))
+	if !slices.Equal(got, []netip.Addr{client}) {
+		t.Errorf("got queries for %v, want %v", got, client)
+	}
+}

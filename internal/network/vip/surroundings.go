@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// neighborInterval is how often the kernel's neighbor table is read.
+// neighborInterval is how often the kernel's neighbor table is read. Every round reads it until a host is known.
 const neighborInterval = time.Second
 
 // surroundings queries the witnesses and the other hosts on the networks of the addresses, and passes the results to the
@@ -78,7 +78,7 @@ func (s *surroundings) targets(now time.Time) []netip.Addr {
 		s.neighborsRead = now
 	}
 	for i, n := range s.networks {
-		if reread {
+		if reread || !s.neighborhood.knowsHosts(n.name) {
 			s.readNeighbors(n)
 		}
 		s.networks[i].neighbors = s.neighbors[n.name]
