@@ -89,7 +89,7 @@ const interceptTimeout = 2 * time.Second
 
 // Intercept makes this host receive the next packets of clients whose connections were on another node.
 func (f *Forwarder) Intercept(clients []sweep.End) error {
-	if err := deleteHandshakes(&f.kernel, clients); err != nil {
+	if err := deleteStaleEntries(&f.kernel, clients); err != nil {
 		return err
 	}
 	// The rules for KeepClient would send relayed clients to a server, which cannot reset them if the firewall blocks
@@ -115,20 +115,22 @@ func (f *Forwarder) Intercept(clients []sweep.End) error {
 	return nil
 }
 
-// deleteHandshakes deletes the entries of clients that began their handshake here during a fault, and completed it on
-// another node. Conntrack would consider their packets invalid for up to two minutes, and dropInvalid would drop them.
-func deleteHandshakes(k *kernel, clients []sweep.End) error {
+// deleteStaleEntries deletes the entries by which conntrack would consider the packets of clients invalid for up to two
+// minutes, so that dropInvalid would drop them. Such a client began its handshake here during a fault and completed it
+// on another node, or it has reused the port of a connection that ended here.
+func deleteStaleEntries(k *kernel, clients []sweep.End) error {
 	lost := make(map[tuple]bool, len(clients))
 	for _, e := range clients {
 		lost[tuple{unix.IPPROTO_TCP, e.Peer, e.Local}] = true
 	}
 	var stale []tuple
-	err := k.eachFlow(func(fl *flow) {
-		if (fl.state == synSent || fl.state == synReceived) && lost[fl.tuple()] {
+	collect := func(fl *flow) {
+		opening := fl.mark&ownerMask == markOwner && (fl.state == synSent || fl.state == synReceived)
+		if (opening || fl.state == timeWait) && lost[fl.tuple()] {
 			stale = append(stale, fl.tuple())
 		}
-	})
-	if err != nil {
+	}
+	if err := errors.Join(k.eachFlow(collect), k.eachMarked(0, collect)); err != nil { // relayed connections have no mark
 		return err
 	}
 	return k.deleteFlows(stale)

@@ -13,6 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/weirlb/weir/internal/network/sweep"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
@@ -45,6 +47,69 @@ func TestStaleHandshakeDoesNotHideALostClient(t *testing.T) {
 	if _, err := lost.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("the lost client got %v, want a reset", err)
 	}
+}
+
+// A client has closed a connection through this host, and has reused its port for one that another node has lost.
+func TestEndedConnectionDoesNotHideALostClient(t *testing.T) {
+	t.Parallel()
+	paths := []string{"kernel"}
+	if weirtest.KernelAtLeast(t, 6, 1) { // it can destroy a socket in TIME_WAIT
+		paths = append(paths, "relay")
+	}
+	for _, path := range paths {
+		t.Run(path, func(t *testing.T) {
+			s, a := newTier(t), tierFamilies[0]
+			service := a.service(Source)
+			service.KeepClient = false
+			if path == "relay" { // without a server, a listener on the balancer gets the connection
+				service.Targets = nil
+				s.server = s.balancer
+			}
+			f := s.load(service)
+			ends := s.connections(a, 1)[0]
+			client := addrOfEnd(ends[0].LocalAddr())
+			_ = ends[1].Close()
+			_, _ = io.Copy(io.Discard, ends[0]) // waits for the FIN, so that the client's port is free at once
+			_ = ends[0].Close()
+			weirtest.Eventually(t, time.Minute, func() bool { return s.sh(s.client, "ss -Htan") == "" }, "the port is free")
+
+			lost := openWithoutHandshake(t, s.client, client, a.virtual)
+			sweeper := sweep.New(sweep.Options{
+				Log: slog.New(slog.NewTextHandler(t.Output(), nil)), Broadcast: func([]byte) {}, Flows: func() sweep.Flows { return f },
+			})
+			sweeper.Lost(sweep.ClientEnd(a.virtual, client))
+			s.balancer.Do(sweeper.Flush)
+			_ = lost.SetReadDeadline(time.Now().Add(30 * time.Second))
+			if _, err := lost.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
+				t.Errorf("the lost client got %v, want a reset", err)
+			}
+		})
+	}
+}
+
+// openWithoutHandshake returns a connection that only its own host knows.
+func openWithoutHandshake(t *testing.T, h *weirtest.Host, from, to netip.AddrPort) net.Conn {
+	setRepair := func(raw syscall.RawConn, mode int) error {
+		var failure error
+		err := raw.Control(func(fd uintptr) { failure = unix.SetsockoptInt(int(fd), unix.SOL_TCP, unix.TCP_REPAIR, mode) })
+		return errors.Join(err, failure)
+	}
+	d := net.Dialer{
+		LocalAddr: net.TCPAddrFromAddrPort(from), KeepAlive: -1,
+		Control: func(_, _ string, raw syscall.RawConn) error { return setRepair(raw, unix.TCP_REPAIR_ON) },
+	}
+	var conn net.Conn
+	var err error
+	h.Do(func() { conn, err = d.DialContext(t.Context(), "tcp", to.String()) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = conn.Close() })
+	raw, _ := conn.(*net.TCPConn).SyscallConn() // fails only for nil
+	if err := setRepair(raw, unix.TCP_REPAIR_OFF_NO_WP); err != nil {
+		t.Fatal(err)
+	}
+	return conn
 }
 
 // An entrypoint with kernel forwarding also has relayed connections, such as those that have waited for a server.

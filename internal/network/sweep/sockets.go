@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/vishvananda/netlink/nl"
@@ -77,4 +78,24 @@ func destroy(all []Socket, deadline time.Time) error {
 		}
 	}
 	return nil
+}
+
+// endTimeWait destroys the sockets in TIME_WAIT that have the addresses and ports of lost clients. Such a client has
+// reused its port on another node, and the socket would keep this host from resetting it. Older kernels do not destroy
+// these sockets.
+func endTimeWait(clients []End) error {
+	lost := make(map[End]bool, len(clients))
+	addrs := make(map[netip.Addr]bool)
+	for _, e := range clients {
+		if e.Via.IsValid() {
+			lost[ClientEnd(e.Local, e.Peer)] = true
+			addrs[e.Via] = true
+		}
+	}
+	if len(lost) == 0 {
+		return nil
+	}
+	all, err := Sockets(1<<unix.BPF_TCP_TIME_WAIT, func(ip netip.Addr) bool { return addrs[ip] })
+	all = slices.DeleteFunc(all, func(s Socket) bool { return !lost[s.End] })
+	return errors.Join(err, destroy(all, time.Now().Add(roundInterval)))
 }

@@ -228,6 +228,7 @@ func (s *Sweeper) round(ctx context.Context, running *sync.WaitGroup) {
 	if flows := s.options.Flows(); flows != nil && len(w.clients) > 0 {
 		err = errors.Join(err, flows.Intercept(w.clients))
 	}
+	err = errors.Join(err, endTimeWait(w.clients))
 	err = errors.Join(err, probeClients(w.clients))
 	for _, message := range encode(append(w.records, s.census.next()...)) {
 		s.options.Broadcast(message)
