@@ -125,6 +125,7 @@ func (d *dumper) member(m reflect.Value, name string) *yaml.Node {
 	n := d.yamlOf(v)
 	if !d.sums {
 		d.keepRecognition(n, name, v.Interface())
+		d.omitDefaultCheckTimeout(n, name, v.Interface())
 	}
 	switch o := v.Interface().(type) {
 	case *EntryPoint:
@@ -159,6 +160,26 @@ func (d *dumper) omitDefaultFlowTimeout(n *yaml.Node, name string, u *UDPSession
 	}
 	if u.Timeout == withDefaults[UDPSessions]().Timeout {
 		without(n, []string{"udp", "timeout"})
+	}
+}
+
+// omitDefaultCheckTimeout removes healthCheck.timeout unless it is set, because writing the default would take the
+// additional time from slow servers.
+func (d *dumper) omitDefaultCheckTimeout(n *yaml.Node, name string, object any) {
+	omit := func(protocol string, h *HealthCheck) {
+		isDefault := h != nil && h.Timeout == defaultCheckTimeout
+		if isDefault && !d.config.Written(protocol+".services."+name+".loadBalancer.healthCheck.timeout") {
+			without(n, []string{"loadBalancer", "healthCheck", "timeout"})
+		}
+	}
+	if s, ok := object.(*HTTPService); ok && s.LoadBalancer != nil {
+		omit("http", s.LoadBalancer.HealthCheck)
+	}
+	if s, ok := object.(*TCPService); ok && s.LoadBalancer != nil {
+		omit("tcp", s.LoadBalancer.HealthCheck)
+	}
+	if s, ok := object.(*UDPService); ok && s.LoadBalancer != nil {
+		omit("udp", s.LoadBalancer.HealthCheck)
 	}
 }
 

@@ -16,7 +16,7 @@ type HealthCheck struct {
 	Type            string            `yaml:"type" enum:"tcp|tls|http|grpc|postgres|mysql|redis|mongodb|patroni|dns|udp|tftp|radius|ntp|stun|sip|ping|command" provider:"yes" doc:"Protocol of the health check. Default: tcp for a TCP service, udp for a UDP service, and http for an HTTP service."`
 	Mode            string            `yaml:"mode" enum:"http|grpc" provider:"yes" doc:"Traefik's name for type, only for HTTP services. Cannot be combined with type."`
 	Interval        Duration          `yaml:"interval" min:"1ms" provider:"yes" doc:"Time between checks of one server. For the type ntp, the default is 16s."`
-	Timeout         Duration          `yaml:"timeout" min:"1ms" provider:"yes" doc:"Timeout of one check."`
+	Timeout         Duration          `yaml:"timeout" min:"1ms" provider:"yes" doc:"Timeout of one check. If this key is not set, most checks over TCP give a slow server up to 2s."`
 	Fall            int               `yaml:"fall" min:"1" max:"1000" provider:"yes" doc:"Number of consecutive failed checks that mark a server as down."`
 	Rise            int               `yaml:"rise" min:"1" max:"1000" provider:"yes" doc:"Number of consecutive successful checks that mark a server as up again."`
 	Jitter          int               `yaml:"jitter" min:"0" max:"100" provider:"yes" doc:"Random variation of each interval, in percent."`
@@ -129,9 +129,11 @@ const (
 	ntpFastInterval = Duration(4 * time.Second)
 )
 
+const defaultCheckTimeout = Duration(time.Second)
+
 func (h *HealthCheck) setDefaults() {
 	*h = HealthCheck{
-		Interval: Duration(2 * time.Second), Timeout: Duration(time.Second),
+		Interval: Duration(2 * time.Second), Timeout: defaultCheckTimeout,
 		Fall: 3, Rise: 2, Jitter: 10,
 	}
 }

@@ -45,6 +45,10 @@ type Options struct {
 	Pace *Pace
 
 	Agent *Agent // nil means that the server has no agent
+
+	// SlowTimeout replaces a shorter Timeout while the backend is not up, or has recently responded slowly. Timeout
+	// still limits each TCP connect. By default, Timeout applies to all probes.
+	SlowTimeout time.Duration
 }
 
 func (o Options) withDefaults() Options {
@@ -155,6 +159,7 @@ type Checker struct {
 	causeAt time.Time // when onCause was last called
 
 	starvation starvation
+	slow       slowServer
 }
 
 // ProbeSchedule lets checkers on several nodes share the probes of one backend. The zero value is for a checker that
@@ -418,6 +423,7 @@ func (c *Checker) probe(ctx context.Context, late time.Duration, turn time.Time)
 	if changed {
 		s.Since = end
 	}
+	c.slow.note(s, old, c.options)
 	c.addDetails(s, old)
 	if excuse != "" {
 		s.Warning = excuse
@@ -517,15 +523,22 @@ func isTimeout(err error) bool {
 }
 
 func (c *Checker) runProber(ctx context.Context) error {
-	ctx, end := c.starvation.begin(ctx, c.options)
+	timeout := c.slow.timeout(c.status.Load(), c.options, time.Now())
+	ctx, end := c.starvation.begin(ctx, c.options, timeout-c.options.Timeout)
 	defer end()
 	defer c.options.Pace.watchTimer(c.options.Timeout)()
+	if timeout > c.options.Timeout {
+		defer c.options.Pace.watchTimer(timeout)()
+	}
 	err := c.options.Prober.Probe(ctx, c.backend.Addr())
 	if starved(ctx, err) {
 		return errStarved
 	}
+	if errors.Is(err, errConnect) {
+		timeout = c.options.Timeout
+	}
 	if isTimeout(err) {
-		return fmt.Errorf("timed out after %v: %w", c.options.Timeout, err)
+		return fmt.Errorf("timed out after %v: %w", timeout, err)
 	}
 	return err
 }

@@ -85,7 +85,7 @@ func (p mysqlProber) Probe(ctx context.Context, addr netip.AddrPort) error {
 		return p.logIn(ctx, addr, new(mysqlAttempt))
 	}
 	if h.limit > 0 && !p.needsLogin {
-		return h.probe(ctx, func() *mysqlAttempt { return p.startLogin(addr) })
+		return h.probe(ctx, func() *mysqlAttempt { return p.startLogin(ctx, addr) })
 	}
 	return h.hung.attempt(ctx, func(ctx context.Context) error {
 		a, start := new(mysqlAttempt), time.Now()

@@ -70,8 +70,8 @@ func (p mysqlProber) details(addr netip.AddrPort) details {
 }
 
 // startLogin begins a login on its own goroutine.
-func (p mysqlProber) startLogin(addr netip.AddrPort) *mysqlAttempt {
-	ctx, cancel := context.WithTimeout(context.Background(), maxLoginDelay)
+func (p mysqlProber) startLogin(probe context.Context, addr netip.AddrPort) *mysqlAttempt {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(probe), maxLoginDelay)
 	a := &mysqlAttempt{start: time.Now(), cancel: cancel, done: make(chan struct{})}
 	go func() {
 		defer close(a.done)

@@ -119,7 +119,7 @@ func TestMySQLConnectionControl(t *testing.T) {
 		defer cancel()
 		started, result := make(chan *mysqlAttempt, 1), make(chan error)
 		go func() {
-			result <- h.probe(ctx, func() *mysqlAttempt { a := p.startLogin(addr); started <- a; return a })
+			result <- h.probe(ctx, func() *mysqlAttempt { a := p.startLogin(ctx, addr); started <- a; return a })
 		}()
 		a := <-started
 		weirtest.Eventually(t, time.Minute, func() bool { return logins.Load() == n && a.greeted.Load() != nil }, "the login is sent")

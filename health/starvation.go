@@ -60,10 +60,10 @@ type starvation struct {
 type starvationKey struct{}
 
 // begin returns the context of a probe. While the starvation lasts, the timeout is extended by the time that probes
-// lose. Otherwise a server that is down could never pass.
-func (s *starvation) begin(ctx context.Context, o Options) (_ context.Context, end func()) {
+// lose. Otherwise a server that is down could never pass. extra is the additional time for a slow server.
+func (s *starvation) begin(ctx context.Context, o Options, extra time.Duration) (_ context.Context, end func()) {
 	if o.Pace == nil {
-		return context.WithTimeout(ctx, o.Timeout)
+		return withTimeouts(ctx, o.Timeout, extra)
 	}
 	s.meter = &o.Pace.delays
 	s.timeout = o.Timeout
@@ -73,7 +73,7 @@ func (s *starvation) begin(ctx context.Context, o Options) (_ context.Context, e
 	if lost := min(s.lost[0], s.lost[1]); lost > max(lateThreshold, o.Timeout/4) {
 		limit += min(lost, maxExtension*o.Timeout)
 	}
-	ctx, cancel := context.WithTimeout(context.WithValue(ctx, starvationKey{}, s), limit)
+	ctx, cancel := withTimeouts(context.WithValue(ctx, starvationKey{}, s), limit, extra)
 	return ctx, func() {
 		cancel()
 		s.lost[1] = s.lost[0]

@@ -93,7 +93,7 @@ func (t target) runTCP(ctx context.Context, addr netip.AddrPort, probe func(conn
 	addr = t.probeAddr(addr)
 	raw, err := t.dial(ctx, addr)
 	if err != nil {
-		return fmt.Errorf("connect: %w", reason(err))
+		return fmt.Errorf("%w: %w", errConnect, reason(err))
 	}
 	defer func() { closeUnlessHung(ctx, raw, err) }()
 	release, err := applyContext(ctx, raw)
@@ -116,6 +116,7 @@ func (t target) plaintext() target {
 
 func (t target) dial(ctx context.Context, addr netip.AddrPort) (net.Conn, error) {
 	dialer := net.Dialer{KeepAlive: -1} // not needed for short connections; saves system calls
+	dialer.Timeout = connectTimeoutOf(ctx)
 	if path, ok := upstream.UnixPath(addr); ok {
 		return dialer.DialContext(ctx, "unix", path)
 	}
@@ -144,7 +145,7 @@ func applyContext(ctx context.Context, conn net.Conn) (release func() bool, err 
 	return context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Unix(1, 0)) }), nil
 }
 
-// errConnect marks a conversation that has failed before it had a connection.
+// errConnect marks a probe or conversation that has failed before it had a connection.
 var errConnect = errors.New("connect")
 
 // converse connects, sends the PROXY header and calls begin, all before ctx ends. After that, the connection has no

@@ -34,7 +34,11 @@ type detectionKey struct{}
 
 // withDetectionTime passes to role checks how long a fault must last until it may cost sessions.
 func withDetectionTime(ctx context.Context, o Options) context.Context {
-	return context.WithValue(ctx, detectionKey{}, time.Duration(o.Fall)*(o.Interval+o.Timeout))
+	return context.WithValue(ctx, detectionKey{}, o.detectionTime())
+}
+
+func (o Options) detectionTime() time.Duration {
+	return time.Duration(o.Fall) * (o.Interval + o.Timeout)
 }
 
 // detectionTimeOf returns the value of withDetectionTime, or zero.

@@ -6,6 +6,7 @@ func TestHAProxyTCP(t *testing.T) {
 	checkExamples(t, readHAProxy, "listen db | bind :5000 | %s | server a 10.0.0.1:5432 check", []example{
 		{"contimeout 1500 | clitimeout 15min | srvtimeout 1h | redispatch", "idleTimeout: 15m", ""},
 		{"timeout client 1m | timeout tunnel 2h", "idleTimeout: 2h", ""},
+		{"timeout check 1s", "timeout: 1s", ""},
 		{"timeout client soon", "", "lost timeout client"},
 		{"maxconn 20", "maxConnections: 20 engine: whenFull: wait removedServers: keep", ""},
 		{"balance first | source 10.0.0.9", "sourceAddress: 10.0.0.9", ""},

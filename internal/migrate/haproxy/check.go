@@ -163,7 +163,10 @@ func (h *check) addTiming() {
 	h.keys.SetUnless("interval", interval, 2*time.Second)
 	h.keys.SetUnless("fastInterval", cmp.Or(s.duration("fastinter"), interval), min(interval, time.Second/2))
 	h.keys.Add("unhealthyInterval", s.duration("downinter"))
-	h.keys.SetUnless("timeout", cmp.Or(h.b.duration("timeout check"), interval), time.Second)
+	timeout := cmp.Or(h.b.duration("timeout check"), interval)
+	if timeout != time.Second || interval > timeout { // without the key, a slow server would get more time
+		h.keys.Set("timeout", timeout)
+	}
 	h.keys.SetUnless("fall", max(s.number("fall", 3, 1000), 1), 3)
 	h.keys.SetUnless("rise", max(s.number("rise", 2, 1000), 1), 2)
 }

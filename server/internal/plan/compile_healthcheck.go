@@ -83,6 +83,7 @@ func (c *compiler) baseCheck(at string, h *config.HealthCheck, proxyVersion int)
 			FastInterval:      time.Duration(h.FastInterval),
 			UnhealthyInterval: time.Duration(h.Unhealthy),
 			Timeout:           time.Duration(h.Timeout),
+			SlowTimeout:       c.slowTimeout(at, h),
 			Rise:              h.Rise,
 			Fall:              h.Fall,
 			Jitter:            cmp.Or(h.Jitter, -1), // for package health, zero means the default
@@ -120,6 +121,28 @@ func (c *compiler) baseCheck(at string, h *config.HealthCheck, proxyVersion int)
 		p.Params.TLS = &health.TLS{} // the prober takes the server name from Host
 	}
 	return p
+}
+
+// slowTimeout returns the timeout for slow servers, or zero if the check's timeout is exact. It is at most the interval,
+// as in HAProxy, so that checks with a short interval keep their detection time.
+func (c *compiler) slowTimeout(at string, h *config.HealthCheck) time.Duration {
+	const limit = 2 * time.Second
+	configured := time.Duration(h.Timeout) != health.DefaultTimeout || c.cfg.Written(at+".timeout")
+	if configured || h.Interval <= h.Timeout || !connectsForEachProbe(at, h) {
+		return 0
+	}
+	return min(limit, time.Duration(h.Interval))
+}
+
+// connectsForEachProbe reports whether each probe opens a TCP connection, and decides no role.
+func connectsForEachProbe(at string, h *config.HealthCheck) bool {
+	switch h.Type {
+	case "tcp", "tls", "http", "grpc", "postgres", "mysql", "redis":
+		return h.Role == "" && h.Query == ""
+	case "dns":
+		return strings.HasPrefix(at, "tcp.")
+	}
+	return false
 }
 
 func (c *compiler) checkStep(at string, s config.CheckStep) health.SendExpect {

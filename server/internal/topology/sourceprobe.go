@@ -38,7 +38,7 @@ func (p SourceProbe) Run(ctx context.Context, source netip.Addr) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, check.Options.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, max(check.Options.Timeout, check.Options.SlowTimeout))
 	defer cancel()
 	if err := prober.Probe(ctx, p.Server.Addr); !errors.As(err, new(*health.RoleError)) {
 		return err
