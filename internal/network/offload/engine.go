@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"net/netip"
 	"os"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 
@@ -61,8 +60,8 @@ func Open(o Options) *Engine {
 	if e.usable() && mustMount() && mount() != nil {
 		e.problems = []Problem{mountProblem()}
 	}
-	e.transient = unix.Access(filepath.Join(root(), transientMark), unix.F_OK) == nil
 	if e.usable() {
+		e.transient = detectTransient()
 		inherited := Exists(o.Name)
 		if err := e.open(o); err != nil {
 			e.problems = []Problem{loadProblem(errors.Join(err, e.Close(!inherited)))}

@@ -69,6 +69,34 @@ func mount() error {
 	return nil
 }
 
+// detectTransient reports whether a crash can unmount the BPF file system. Call it before anything is pinned.
+//
+// A file system that a start script has mounted differs from a volume of the host only in its age. The runtime mounts
+// /proc when the container starts, so anything older has existed without the container.
+func detectTransient() bool {
+	var proc, marked unix.Stat_t
+	_ = unix.Stat("/proc", &proc) // without it, every mark counts
+	mark := filepath.Join(root(), transientMark)
+	if root() == defaultRoot && isUnusedAndNewer(root(), proc.Mtim) && initMayExit() && !hostHasMount(root()) {
+		_ = os.Mkdir(mark, 0o700) // pinning reports a directory that is not writable
+	}
+	return unix.Stat(mark, &marked) == nil && marked.Mtim.Nano() >= proc.Mtim.Nano()
+}
+
+// isUnusedAndNewer reports whether a directory has no subdirectories, and no timestamp before a time. A BPF file system
+// does not record when it was created.
+func isUnusedAndNewer(dir string, than unix.Timespec) bool {
+	var st unix.Stat_t
+	return unix.Stat(dir, &st) == nil && st.Nlink == 2 && min(st.Atim.Nano(), st.Mtim.Nano()) >= than.Nano()
+}
+
+// initMayExit reports whether process 1 is visible and is not systemd, which mounts the BPF file system of a
+// system container and outlasts its services.
+func initMayExit() bool {
+	name, err := os.ReadFile("/proc/1/comm")
+	return err == nil && string(name) != "systemd\n"
+}
+
 // hostHasMount reports whether the host's process 1 has the file system of a directory. Any other mount can end with
 // this process, because a container's process 1, whichever program it is, may exit with its child.
 func hostHasMount(dir string) bool {

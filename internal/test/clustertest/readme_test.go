@@ -70,7 +70,8 @@ mount --bind "hosts-$1" /etc/hosts; mount --bind resolv.conf /etc/resolv.conf
 exec setpriv --bounding-set -all,+net_admin,+net_raw,+net_bind_service`
 	line := script + " " + command
 	if strings.Contains(command, "--keep-connections") { // root also has CAP_BPF and the BPF file system
-		line = "mount -t bpf bpf /sys/fs/bpf; unset WEIR_BPF_DIR; " + script + ",+bpf " + command
+		const mountAsAtBoot = "mount -t bpf bpf /sys/fs/bpf; touch -d 2001-01-01 /sys/fs/bpf; "
+		line = mountAsAtBoot + "unset WEIR_BPF_DIR; " + script + ",+bpf " + command
 	}
 	env := append([]string{"STATE_DIRECTORY=" + o.t.TempDir(), "TMPDIR=" + o.dir, "PATH=" + os.Getenv("PATH")}, o.env...)
 	args := []string{"--mount", "--uts", "sh", "-ec", line, o.dir, host}
