@@ -11,7 +11,8 @@ import (
 
 // MoveConns gives the connections of a closed entrypoint to the entrypoints that replace it, and returns how many
 // remain. successor returns the entrypoint for a local address, or nil, and is called on loops. A connection keeps its
-// options and routes. One without a backend moves only if the name stays, because a Handler belongs to that name.
+// options. One without a backend moves only if the name stays, because a Handler belongs to that name. An established
+// connection also moves to the successor's service, if that service could have connected it to the same server.
 func MoveConns(from *Entrypoint, successor func(local netip.AddrPort) *Entrypoint) (remaining int) {
 	if from.Active() == 0 {
 		return 0
@@ -23,6 +24,7 @@ func MoveConns(from *Entrypoint, successor func(local netip.AddrPort) *Entrypoin
 	counts := make([]int, len(from.server.workers))
 	from.server.walk(func(w *worker) visitor {
 		copies := make(map[move]*settings)
+		backends := make(backendIndex)
 		return visitor{conn: func(c *downstreamConn) {
 			if c.settings.entrypoint != from {
 				return
@@ -43,6 +45,7 @@ func MoveConns(from *Entrypoint, successor func(local netip.AddrPort) *Entrypoin
 			c.settings = copies[m]
 			c.entrypointCounters().adopted.Add(1)
 			to.active.Add(1)
+			changeService(c, to.settings.Load(), backends)
 		}}
 	})
 	for _, n := range counts {
