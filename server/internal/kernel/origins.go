@@ -106,14 +106,15 @@ func (k *Forwarder) countersOf(server nat.Server, o *origin, pool *upstream.Pool
 	return &counters{route: r, flows: k.flowsOf(pool, b), log: k.records, full: k.reviewShares}
 }
 
-// moveCounts counts the flows of removed services toward the services that have taken over their origins.
+// moveCounts counts the flows of removed services and replaced entrypoints toward the objects that have taken over
+// their origins.
 func (k *Forwarder) moveCounts(before map[route]*counters) {
 	heir := func(c *counters) *counters {
 		o := k.origins[c.server]
-		if o == nil || o.counters == nil || o.counters.backend == c.backend {
+		if o == nil || o.counters == nil || (o.counters.backend == c.backend && o.counters.tallies == c.tallies) {
 			return c
 		}
-		if k.topology.Pool(o.path.Pool.Protocol.Key(c.service)) != nil {
+		if o.counters.backend != c.backend && k.topology.Pool(o.path.Pool.Protocol.Key(c.service)) != nil {
 			return c
 		}
 		return o.counters
@@ -124,10 +125,7 @@ func (k *Forwarder) moveCounts(before map[route]*counters) {
 	k.nat.Load().ReplaceCounters(func(old nat.Counters) nat.Counters {
 		from := old.(*counters)
 		to := heir(from)
-		if to != from {
-			to.Begin(true)
-			from.forget()
-		}
+		from.moveTo(to)
 		return to
 	})
 }

@@ -123,6 +123,21 @@ func (c *counters) forget() {
 	c.pool.Release(c.backend)
 }
 
+// moveTo counts an open flow on other counters from now on.
+func (c *counters) moveTo(to *counters) {
+	if to.backend != c.backend {
+		to.Begin(true)
+		c.forget()
+		return
+	}
+	for i, t := range c.tallies {
+		if to.tallies[i] != t {
+			to.tallies[i].Open(1)
+			t.Open(-1)
+		}
+	}
+}
+
 // reason converts the reason why a flow has ended for the access log.
 func (c *counters) reason(why nat.EndReason) (accesslog.Side, accesslog.Reason) {
 	switch why {
