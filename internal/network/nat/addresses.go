@@ -92,6 +92,11 @@ func addrSetOf(s Service) addrSet {
 	return set
 }
 
+// Matcher returns a function that reports whether some addresses, as in Service.Addrs, include a local address.
+func Matcher(addrs []netip.AddrPort) func(local netip.AddrPort) bool {
+	return addrSetOf(Service{Addrs: addrs}).has
+}
+
 // has reports whether a local address is in the set, directly or through a wildcard.
 func (a addrSet) has(local netip.AddrPort) bool {
 	all := netip.IPv6Unspecified()

@@ -145,6 +145,12 @@ func (e *flowEnder) endFlows(servers []server) error {
 func (e *flowEnder) endStaleFlows(services []Service) error {
 	changed := make(map[string]func(*flow) bool) // whether a flow may continue
 	loaded := byName(e.rules.loaded)
+	inherits := make(map[string]bool) // the services that take over the flows of another service now
+	for _, s := range services {
+		if s.RenamedTo != loaded[s.Name].RenamedTo {
+			inherits[s.RenamedTo] = true
+		}
+	}
 	for _, s := range services {
 		if s.Network != "udp" || s.Direct || len(s.Addrs) == 0 {
 			continue
@@ -153,7 +159,7 @@ func (e *flowEnder) endStaleFlows(services []Service) error {
 		before := loaded[s.Name]
 		lostAddr := slices.ContainsFunc(before.Addrs, func(a netip.AddrPort) bool { return !addrs[a] })
 		drains := len(s.Draining) > 0 && !slices.Equal(before.Draining, s.Draining)
-		if e.rules.loaded == nil || lostAddr || drains || s.mayDenyMore(before) {
+		if e.rules.loaded == nil || lostAddr || drains || inherits[s.Name] || s.mayDenyMore(before) {
 			changed[encode(s.Name)] = func(fl *flow) bool {
 				if fl.status&statusSeenReply == 0 && slices.Contains(s.Draining, e.rules.marks.servers[fl.mark&numberMask].addr) {
 					return false
@@ -164,6 +170,11 @@ func (e *flowEnder) endStaleFlows(services []Service) error {
 	}
 	if len(changed) == 0 {
 		return nil
+	}
+	for _, s := range services {
+		if continues := changed[encode(s.RenamedTo)]; continues != nil {
+			changed[encode(s.Name)] = continues // after a merge, the flows keep the marks of their former service
+		}
 	}
 	var stale []tuple
 	err := e.kernel.eachFlow(func(fl *flow) {

@@ -5,6 +5,8 @@ package e2e_test
 import (
 	"fmt"
 	"net/netip"
+	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -91,4 +93,42 @@ func TestKernelCountsFlowsAfterAddressChange(t *testing.T) {
 		s.process.Reload(s.config("db", ip))
 		s.awaitActive(1, tcp, udp)
 	}
+}
+
+func TestKernelKeepsOnlyFlowsToRemainingAddresses(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"db"} {
+		t.Run(name, func(t *testing.T) {
+			s := newAddressScene(t)
+			tcp, udp := s.open("tcp", secondAddress), s.open("udp", secondAddress)
+			lostTCP, lostUDP := s.open("tcp", s.balancer.Addr.String()), s.open("udp", s.balancer.Addr.String())
+			s.awaitActive(2, tcp, udp, lostUDP)
+
+			s.process.Reload(s.config(name, secondAddress))
+			s.awaitActive(1, tcp, udp)
+			if err := lostTCP(); err == nil || os.IsTimeout(err) {
+				t.Errorf("the connection to the removed address was not reset: %v", err)
+			}
+			s.process.Reload(s.config("db", "0.0.0.0"))
+			s.awaitKernel(t, s.process)
+			s.awaitActive(1, tcp, udp)
+		})
+	}
+}
+
+func TestKernelMergeEndsFlowsOfDeniedClients(t *testing.T) {
+	t.Parallel()
+	s := newAddressScene(t)
+	s.process.Reload(s.config("db", s.balancer.Addr.String()) + strings.TrimPrefix(s.config("two", secondAddress), "listen:\n"))
+	s.awaitKernel(t, s.process)
+	tcp, udp := s.open("tcp", secondAddress), s.open("udp", secondAddress)
+	s.process.Reload(s.config("db", ""))
+	s.awaitActive(1, tcp, udp)
+
+	s.process.Reload(strings.Replace(s.config("db", ""), `/udp",`, `/udp", allow: [ 192.0.2.1 ],`, 1))
+	weirtest.Eventually(t, time.Minute, func() bool {
+		var all []struct{ Protocol string }
+		s.process.JSON("/api/v1/connections", &all)
+		return len(all) == 1 && all[0].Protocol == "tcp"
+	}, "the flow of the denied client ends")
 }

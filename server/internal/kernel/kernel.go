@@ -51,6 +51,7 @@ type Forwarder struct {
 	flows       map[*upstream.Backend]*backendFlows
 	adopted     chan struct{}     // closed when the flows of earlier processes have been counted
 	records     *accesslog.Buffer // shared by all counters
+	removed     removedAddrs
 	shares      shares
 	routing     clientRouting
 	offload     offloader
@@ -148,7 +149,10 @@ func (k *Forwarder) Reconcile(now time.Time) (next time.Time) {
 		k.lastChange.Store(f.Change())
 	}
 	k.ending = nil
-	return k.offload.reconcile(now)
+	if due := k.removed.takeDue(now); len(due) > 0 && k.loop.Phase().Serving() {
+		k.endUnserved(due)
+	}
+	return control.Earlier(k.removed.next(), k.offload.reconcile(now))
 }
 
 // Settle implements control.Settler. It does not wait for the continuous adjustment of shares.
@@ -192,6 +196,7 @@ func (k *Forwarder) updateRules(inputs ruleInputs) {
 	f.SetCounters(k.updateCounters(), k.nearsLimit())
 	k.moveCounts(before)
 	f.SetRollbackDeadline(k.topology.TrialEnd())
+	k.removed.update(services, control.Later(time.Now(), k.topology.TrialEnd()))
 	former, pools := k.formerServices()
 	k.formerPools = pools
 	k.sweeper.SetFormerFlows(len(former) > 0)
