@@ -97,7 +97,7 @@ func TestKernelCountsFlowsAfterAddressChange(t *testing.T) {
 
 func TestKernelKeepsOnlyFlowsToRemainingAddresses(t *testing.T) {
 	t.Parallel()
-	for _, name := range []string{"db"} {
+	for _, name := range []string{"db", "renamed"} {
 		t.Run(name, func(t *testing.T) {
 			s := newAddressScene(t)
 			tcp, udp := s.open("tcp", secondAddress), s.open("udp", secondAddress)
@@ -109,7 +109,7 @@ func TestKernelKeepsOnlyFlowsToRemainingAddresses(t *testing.T) {
 			if err := lostTCP(); err == nil || os.IsTimeout(err) {
 				t.Errorf("the connection to the removed address was not reset: %v", err)
 			}
-			s.process.Reload(s.config("db", "0.0.0.0"))
+			s.process.Reload(s.config("wide", "0.0.0.0"))
 			s.awaitKernel(t, s.process)
 			s.awaitActive(1, tcp, udp)
 		})

@@ -15,7 +15,8 @@ import (
 // origin is an entrypoint that has sent flows to a server. The kernel knows a flow by that entrypoint's name. So an
 // origin lasts as long as its flows, even if the entrypoint is renamed, is removed, or begins to relay.
 type origin struct {
-	path                 topology.Path // with the present names
+	path                 topology.Path        // with the present names
+	entrypoint           *topology.Entrypoint // the last entrypoint of the path; nil if there has been none
 	keepClient, noEvents bool
 	direct               bool
 	counters             *counters // nil if the path has never led to a backend
@@ -70,7 +71,7 @@ func (k *Forwarder) configuredOrigins() map[nat.Server]*origin {
 		for _, b := range backends {
 			path.Server = b.Addr()
 			server := nat.Server{Service: name, Addr: b.Addr()}
-			o := &origin{path: path, keepClient: p.KeepClient, noEvents: p.NoEvents, direct: p.DSR}
+			o := &origin{path: path, entrypoint: e, keepClient: p.KeepClient, noEvents: p.NoEvents, direct: p.DSR}
 			o.counters = k.countersOf(server, o, pool.Live(), b)
 			all[server] = o
 		}
@@ -86,8 +87,13 @@ func (k *Forwarder) relocate(server nat.Server, o *origin) {
 		return // the entrypoint forwards to other servers
 	}
 	o.path = topology.Locate(k.topology, o.path)
+	if k.topology.Entrypoint(o.path.Entrypoint) == nil && o.entrypoint != nil {
+		o.path.Entrypoint = o.entrypoint.Name() // the address does not lead to a renamed entrypoint that has lost it
+		o.path = topology.Locate(k.topology, o.path)
+	}
 	o.path.Service = o.path.Pool
 	e := k.topology.Entrypoint(o.path.Entrypoint)
+	o.entrypoint = cmp.Or(e, o.entrypoint)
 	pool, b := k.topology.LiveBackend(upstream.Key{Service: o.path.Pool.String(), Addr: server.Addr})
 	if e != nil && b != nil && (e.UDP() != nil) == (o.path.Pool.Protocol == plan.UDP) {
 		o.pool, o.counters = k.topology.Pool(o.path.Pool), k.countersOf(server, o, pool, b)

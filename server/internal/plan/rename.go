@@ -3,6 +3,7 @@ package plan
 import (
 	"fmt"
 	"maps"
+	"net/netip"
 	"slices"
 )
 
@@ -33,7 +34,8 @@ func invert[K comparable](m map[K]K) map[K]K {
 type ServerLister func(*Plan, ServiceKey) []string
 
 // FindRenames pairs the objects that some steps remove with the objects that they add. A renamed entrypoint has the
-// same address. A renamed service has the same protocol and role, and one of the signatures of profile.
+// same address, or else an overlapping address. A renamed service has the same protocol and role, and one of the
+// signatures of profile.
 func FindRenames(from, to *Plan, steps []Step, servers ServerLister) Renames {
 	r := findNames(from, to, steps, servers)
 	if _, patched := to.PatchScope(from); !patched {
@@ -66,6 +68,11 @@ func findNames(from, to *Plan, steps []Step, servers ServerLister) Renames {
 	pair(r.Entrypoints, closed, opened, func(name string) []string {
 		return slices.Concat(from.Entrypoints[name].signatures(), to.Entrypoints[name].signatures())
 	})
+	if len(r.Entrypoints) < min(len(closed), len(opened)) {
+		pair(r.Entrypoints, closed, opened, func(name string) []string {
+			return slices.Concat(from.Entrypoints[name].overlap(false), to.Entrypoints[name].overlap(true))
+		})
+	}
 	if len(made) == 0 {
 		return r
 	}
@@ -143,6 +150,29 @@ func (e Entrypoint) signatures() []string {
 	first := e.Addrs[0]
 	last := e.Addrs[len(e.Addrs)-1]
 	return []string{fmt.Sprintln(e.Network(), first.Addr(), first.Port(), last.Addr(), last.Port(), len(e.Addrs), e.PrivatePort)}
+}
+
+// overlap returns signatures that an old and a new entrypoint share if an address of either includes an address of the
+// other, and both or neither serve HTTP. A signature names the wider address, and which entrypoint has it.
+func (e Entrypoint) overlap(isNew bool) (signatures []string) {
+	for _, addr := range e.Addrs {
+		if addr.Port() == 0 {
+			continue
+		}
+		add := func(wider netip.Addr, newOneHasIt bool) {
+			signatures = append(signatures, fmt.Sprintln(e.Network(), e.HTTP != nil, wider, addr.Port(), newOneHasIt))
+		}
+		ip := addr.Addr().Unmap()
+		add(ip, isNew)
+		add(ip, !isNew)
+		if ip.Is4() {
+			add(netip.IPv4Unspecified(), !isNew)
+		} else if ip.Is6() {
+			add(netip.IPv6Unspecified(), !isNew)
+		}
+		add(netip.Addr{}, !isNew)
+	}
+	return signatures
 }
 
 // profile is what identifies a service apart from its name.

@@ -44,6 +44,14 @@ func (t *Topology) OpenConnections() int64 {
 	return n
 }
 
+// Name returns the entrypoint's name. A reload renames an entrypoint before it replaces it for a changed address.
+func (e *Entrypoint) Name() string {
+	if e.udp != nil {
+		return e.udp.Name()
+	}
+	return e.live.Name()
+}
+
 // TCP returns the TCP entrypoint, or nil if this is a UDP entrypoint.
 func (e *Entrypoint) TCP() *l4.Entrypoint { return e.live }
 
