@@ -69,7 +69,8 @@ func (c *downstreamConn) localAddr() netip.AddrPort {
 }
 
 // DetachFlows closes an entrypoint, and returns the flows that keep selects for Continue of another entrypoint. The
-// caller owns their descriptors. The other flows end. keep is called on loops.
+// caller owns their descriptors. The other flows end. keep is called on loops. The entrypoint keeps its unread
+// datagrams for PassDatagrams.
 func DetachFlows(e *UDPEntrypoint, keep func(PassedFlow) bool) (flows []PassedFlow) {
 	// All loops stop receiving first, because closing a socket sends clients to loops that do not have their flows.
 	e.eachListener((*udpListener).hold)
@@ -79,6 +80,11 @@ func DetachFlows(e *UDPEntrypoint, keep func(PassedFlow) bool) (flows []PassedFl
 		_ = d.worker.loop.Call(func() { // fails only if the loop has ended, which ended all flows
 			if f, ok := d.current.(*flowForwarder); ok {
 				flows = append(flows, f.detach(keep)...)
+			}
+			d.retire(flow.Removed)
+			for i := range d.sockets {
+				d.sockets[i].Drain(&e.backlog)
+				d.sockets[i].Close() // at once, because a datagram that arrives in between is lost
 			}
 			d.close(flow.Removed)
 		})
@@ -113,21 +119,28 @@ func (f *flowForwarder) detach(keep func(PassedFlow) bool) (flows []PassedFlow) 
 	return flows
 }
 
-// SteerFlows prepares a new entrypoint that does not receive yet for flows from other sockets. It assigns each flow to
-// the loop that will get its client's datagrams. Datagrams that have already arrived are lost.
+// SteerFlows prepares a new entrypoint that does not receive yet for flows and datagrams from other sockets. It assigns
+// each of them to the loop that will get its client's datagrams.
 func SteerFlows(e *UDPEntrypoint, flows []PassedFlow) (err error) {
+	if len(flows)+len(e.backlog.datagrams) == 0 {
+		return nil
+	}
 	hasCopy := func(d *udpListener) bool { return d.sockets[0].Socket().Copied() }
 	if len(e.listeners) == 1 || slices.ContainsFunc(e.listeners, hasCopy) {
-		return nil // one loop reads all datagrams
+		return nil // the first loop reads all datagrams
 	}
 	steering := eventloop.NewSteering(len(e.listeners))
 	e.eachListener(func(d *udpListener) {
 		for i := 0; i < len(d.sockets) && err == nil; i++ {
 			err = d.sockets[i].Steer(steering)
+			d.sockets[i].Drain(&e.backlog)
 		}
 	})
 	for i := range flows {
 		flows[i].Loop = steering.SocketOf(flows[i].Key.Client)
+	}
+	for i, g := range e.backlog.datagrams {
+		e.backlog.datagrams[i].loop = steering.SocketOf(g.From)
 	}
 	return err
 }

@@ -33,6 +33,7 @@ type UDPEntrypoint struct {
 	ports        []uint16
 	listeners    []*udpListener // by loop; each belongs to its loop
 
+	backlog  udpBacklog // one loop at a time uses it, while the owner of the topology waits
 	settings *udpSettings
 	stopped  bool
 	closed   bool

@@ -76,7 +76,7 @@ func (e *UDPEntrypoint) Lend() {
 	})
 }
 
-// Resume receives again after Hold.
+// Resume receives again after Hold. It first forwards the datagrams from PassDatagrams and SteerFlows.
 func (e *UDPEntrypoint) Resume() {
 	e.eachListener(func(d *udpListener) {
 		if f, ok := d.current.(*flowForwarder); ok {
@@ -92,8 +92,10 @@ func (e *UDPEntrypoint) Resume() {
 				e.server.options.Log.Error("cannot receive datagrams again", "entrypoint", e.Name(), "error", err)
 			}
 		}
+		e.backlog.forward(d)
 		d.arm(time.Now())
 	})
+	e.backlog = udpBacklog{}
 }
 
 // Release leaves flows and sockets to the process that continues them. With shared sockets, the answers to pending queries

@@ -149,3 +149,22 @@ func TestSplitListenEntryKeepsUDPFlows(t *testing.T) {
 		second.check(t)
 	}
 }
+
+// The test is not parallel, for the same reason as TestChangedUDPAddressKeepsFlows.
+func TestChangedUDPAddressForwardsWaitingDatagrams(t *testing.T) {
+	server, port := serveSourcePorts(t), fmt.Sprint(":", weirtest.FreePort(t))
+	r := start(t, udpOn(server, port))
+	sessions := openUDPSessions(t, "127.0.0.1"+port)
+	for _, addr := range []string{"127.0.0.1" + port, port} {
+		r.loop.Do(t.Context(), func() { r.topology.Entrypoint("e0").Hold() })
+		for c := range sessions {
+			fmt.Fprint(c, "x")
+		}
+		r.mustReload(udpOn(server, addr))
+		for c, want := range sessions {
+			if got := c.answer(); got != want {
+				t.Fatalf("the datagram has left from port %s, want %s", got, want)
+			}
+		}
+	}
+}

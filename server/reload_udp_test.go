@@ -54,6 +54,11 @@ func (d udpClient) ask() string {
 	if _, err := d.Write([]byte("x")); err != nil {
 		d.t.Fatal(err)
 	}
+	return d.answer()
+}
+
+func (d udpClient) answer() string {
+	d.t.Helper()
 	_ = d.SetReadDeadline(time.Now().Add(time.Minute))
 	buf := make([]byte, 100)
 	n, err := d.Read(buf)

@@ -15,8 +15,8 @@ type Steering struct{ seed, sockets uint32 }
 const (
 	steeringFactor = 0x9e3779b1    // Fibonacci hashing
 	networkHeader  = 1<<32 - 1<<20 // SKF_NET_OFF
-	// maxDiscarded bounds Steer in a flood. It is more than a receive buffer holds.
-	maxDiscarded = 1 << 15
+	// maxDrained bounds Drain in a flood. It is more than a receive buffer holds.
+	maxDrained = 1 << 15
 )
 
 // NewSteering returns a random distribution among a number of sockets.
@@ -56,19 +56,27 @@ func (s Steering) program() []unix.SockFilter {
 	}
 }
 
-// Steer applies a distribution to all sockets that share d's address, for as long as they exist. It discards the
-// datagrams that are waiting in d, because they may belong to another socket.
+// Steer applies a distribution to all sockets that share d's address, for as long as they exist. The datagrams
+// that are already waiting in d may belong to another socket.
 func (d *UDPConn) Steer(s Steering) error {
 	program := s.program()
 	filter := unix.SockFprog{Len: uint16(len(program)), Filter: &program[0]}
 	if err := unix.SetsockoptSockFprog(int(d.fd), unix.SOL_SOCKET, unix.SO_ATTACH_REUSEPORT_CBPF, &filter); err != nil {
 		return fmt.Errorf("distribute the clients of %s/udp: %w", d.Addr(), err)
 	}
-	var first [1]byte
-	for range maxDiscarded {
-		if _, err := unix.Read(int(d.fd), first[:]); err != nil {
+	return nil
+}
+
+// Drain passes the datagrams that are waiting in a held socket to r, which must not close the socket.
+func (d *UDPConn) Drain(r Receiver) {
+	own := d.receiver
+	d.receiver = r
+	for left := maxDrained; d.open && left > 0; {
+		first, came, _, err := d.batcher.read(d)
+		if err != 0 {
 			break
 		}
+		left -= d.batcher.deliver(d, first, came)
 	}
-	return nil
+	d.receiver = own
 }

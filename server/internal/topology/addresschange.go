@@ -118,6 +118,12 @@ func (a *applier) detachFlows(e *Entrypoint) {
 		f.Backend.Service = services[p]
 		p.to.flows = append(p.to.flows, f)
 	}
+	l4.PassDatagrams(e.udp, func(local netip.AddrPort) *l4.UDPEntrypoint {
+		if s := a.successors.at(local, true); s != nil && s.held {
+			return s.udp
+		}
+		return nil
+	})
 }
 
 // serviceFor returns the service by which a router of a UDP entrypoint leads to a backend's address, or the empty
@@ -142,10 +148,8 @@ func (a *applier) serviceFor(entrypoint, router string, backend upstream.Key) (s
 // continueFlows gives the held entrypoints their flows, and lets them receive.
 func (a *applier) continueFlows() {
 	for _, s := range a.held {
-		if len(s.flows) > 0 {
-			if err := l4.SteerFlows(s.udp, s.flows); err != nil {
-				a.t.log.Warn("UDP flows may get new source ports", "entrypoint", s.name, "error", err)
-			}
+		if err := l4.SteerFlows(s.udp, s.flows); err != nil {
+			a.t.log.Warn("UDP flows may get new source ports", "entrypoint", s.name, "error", err)
 		}
 		slices.SortFunc(s.flows, func(a, b l4.PassedFlow) int { return a.LastActive.Compare(b.LastActive) })
 		for batch := range slices.Chunk(s.flows, flowBatch) {
