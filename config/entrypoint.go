@@ -8,7 +8,7 @@ import (
 
 // EntryPoint is an address range that weir listens on.
 type EntryPoint struct {
-	Address          string           `yaml:"address" need:"true" secret:"no" provider:"yes" kernel:"yes" doc:"Address to listen on: [ip]:port or [ip]:first-last, optionally followed by /tcp or /udp. Without an IP address, weir listens on all IPv4 and IPv6 addresses."`
+	Address          string           `yaml:"address" need:"true" secret:"no" provider:"yes" kernel:"yes" doc:"Address to listen on: [ip]:port or [ip]:first-last, optionally followed by /tcp or /udp. Without an IP address, weir listens on all IPv4 and IPv6 addresses. 0.0.0.0 is IPv4 only, and [::] is IPv6 only."`
 	Protocol         string           `yaml:"protocol" enum:"smtp|imap|pop3|ldap|mysql|ftp|xmpp|rdp" provider:"no" kernel:"ignored" doc:"Protocol in which clients negotiate TLS before the handshake, as with STARTTLS. weir performs the negotiation, and then routes by the TLS server name. Clients that do not start TLS are refused."`
 	AsDefault        bool             `yaml:"asDefault" provider:"no" kernel:"yes" doc:"Makes this a default entrypoint for TCP and HTTP routers without entryPoints. If no entrypoint has this key, such routers use all TCP entrypoints."`
 	Dedicated        bool             `yaml:"dedicated" json:",omitzero" provider:"no" kernel:"yes" doc:"Reserves the entrypoint for routers that name it in entryPoints. The entries of listen set this key."`
