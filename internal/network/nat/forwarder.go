@@ -265,6 +265,9 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 		f.log.Warn("another program has removed the nftables rules; loading them again", "table", f.rules.table)
 		f.rules.forget()
 	}
+	if goal.services == nil {
+		f.rules.restrictInherited(slices.Concat(pending.down, pending.toEnd))
+	}
 	want, problems := f.kernel.forwardable(goal.services)
 	maps.Copy(f.addrAdded, pending.newAddrs)
 	for i, s := range want {

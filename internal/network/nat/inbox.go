@@ -27,6 +27,7 @@ type goal struct {
 // requests is the work for a single step.
 type requests struct {
 	toEnd     []server
+	down      []server // see Forwarder.AvoidDown
 	drains    []drainRequest
 	resets    []reset
 	callbacks []func()                 // see Forwarder.AfterReconcile

@@ -20,6 +20,8 @@ type kernel struct {
 	forgetDSR    func(table string, all []Service, servers []server, m *marks) error
 	loadPins     func(*pins) error
 
+	disableServices func(table string, servers []server) error
+
 	// conntrack
 	eachMarked        func(owner uint32, fn func(*flow)) error
 	deleteFlows       func([]tuple) error
@@ -42,7 +44,7 @@ func hostKernel(pins *pinTable, l *loader) kernel {
 		eachMarked: eachMarked, deleteFlows: deleteFlows, deleteServerFlows: deleteServerFlows,
 		localAddrs: localAddrs, forwardable: forwardable, routedSources: routedSources,
 		checkSourceRouting: CheckSourceRouting, sendReset: reset.send,
-		prolongFlows: prolongFlows, tcpTimeouts: readTCPTimeouts,
+		prolongFlows: prolongFlows, tcpTimeouts: readTCPTimeouts, disableServices: disableServices,
 	}
 }
 

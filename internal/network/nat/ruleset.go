@@ -14,6 +14,8 @@ type ruleset struct {
 	marks      *marks
 	loaded     []Service // nil until this process has loaded the table
 	loadFailed bool      // the table may be older than the marks and pins
+
+	avoided map[server]bool // the servers that restrictInherited has handled
 }
 
 // needsLoad reports whether the table may differ from the wanted services.

@@ -346,7 +346,9 @@ func tableExists(name string) (bool, error) {
 func (f family) serversPrefix() string  { return "servers_" + f.name + "_" }
 func (f family) inactivePrefix() string { return "former_" + f.name + "_" }
 
-func chainName(service string) string { return "to_" + encode(service) }
+const chainPrefix = "to_"
+
+func chainName(service string) string { return chainPrefix + encode(service) }
 
 // encode maps a name to a unique identifier of letters, digits and underscores that is short enough for nftables.
 func encode(name string) string {

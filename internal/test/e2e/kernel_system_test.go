@@ -500,3 +500,33 @@ func TestRestartClosesConnectionsToDownServer(t *testing.T) {
 		t.Errorf("got %q, %v on the other connection, want b", got, err)
 	}
 }
+
+// The health check of the service ports takes a minute, and keeps the restarted process from loading its own rules.
+func TestRestartLeavesDownServerBeforeOtherChecksEnd(t *testing.T) {
+	t.Parallel()
+	s := newKernelScene(t, 1, "ADDRESS", "", "KEEP", "false", "STRATEGY", "wrr")
+	weir, addr := s.weirs[0], s.balancers[0].Addr.String()+":5432"
+	defer weir.Kill()
+	weir.Kill()
+	toA, toB := s.connectTo(addr, "a"), s.connectTo(addr, "b")
+	// The rule drops only the checks, so server a would still respond to forwarded clients.
+	s.run(s.balancers[0], "nft", "table ip checks { chain c { type filter hook output priority 0; ip daddr "+
+		s.servers[0].Addr.String()+" tcp flags syn drop; }; }")
+	weir.Start()
+	weirtest.Eventually(t, 50*time.Second, func() bool {
+		_, err := toA.ask()
+		return err != nil
+	}, "the connection to the server that is down ends")
+	if got, err := toB.ask(); got != "b" {
+		t.Errorf("got %q, %v on the other connection, want b", got, err)
+	}
+	for range 20 {
+		c, err := s.connect("tcp", addr)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := c.ask(); got != "b" {
+			t.Fatalf("a new client got %q, %v, want b", got, err)
+		}
+	}
+}

@@ -56,8 +56,25 @@ func (k *Forwarder) EndFlows(match topology.FlowFilter, reason accesslog.Reason,
 	}
 	if early {
 		k.early = append(k.early, end)
+		k.ending = append(k.ending, func() { k.endInherited(match) })
 	} else {
 		end()
 	}
 	return func() {}
+}
+
+// endInherited ends the flows to backends that are down while the rules of a previous process apply. Waiting for the
+// other health checks would let clients write to a replaced primary.
+func (k *Forwarder) endInherited(match topology.FlowFilter) {
+	f := k.nat.Load()
+	if f == nil || k.applied != (ruleInputs{}) || !k.loop.Phase().Serving() {
+		return
+	}
+	for entrypoint, service := range k.summary.forwarded {
+		for b := range match.Backends {
+			if b.Key().Service == service.String() && b.Health() == upstream.Down {
+				f.EndFlows(entrypoint, b.Addr())
+			}
+		}
+	}
 }

@@ -182,6 +182,9 @@ func (k *Forwarder) updateRules(inputs ruleInputs) {
 	}
 	if first && !k.knowsServers() {
 		f.StartProbing(services)
+		if k.loop.Phase().Serving() {
+			f.AvoidDown(services)
+		}
 		return // keep the previous process's rules, which are based on more knowledge
 	}
 	if !inputs.replaced && (first || k.applied.replaced) {

@@ -1,0 +1,74 @@
+package nat
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/google/nftables"
+	"golang.org/x/sys/unix"
+)
+
+// The rules of a previous process stay until the first Set, which waits for all health checks. One of their servers may
+// have failed or lost its role while weir was not running.
+
+// AvoidDown keeps the rules of a previous process from sending new clients to the servers in Service.Down. The clients
+// of an affected service reach this process instead. It has no effect after the first Set.
+func (f *Forwarder) AvoidDown(services []Service) {
+	var down []server
+	for _, s := range services {
+		for _, addr := range s.Down {
+			down = append(down, server{encode(s.Name), addr})
+		}
+	}
+	if len(down) > 0 {
+		f.inbox.post(func(r *requests) { r.down = down })
+	}
+}
+
+// restrictInherited disables the inherited rules of the services that have one of some servers as a target.
+func (r *ruleset) restrictInherited(servers []server) {
+	servers = slices.DeleteFunc(servers, func(s server) bool { return r.avoided[s] })
+	if len(servers) == 0 || !r.kernel.hasTable(r.table) {
+		return
+	}
+	if r.avoided == nil {
+		r.avoided = make(map[server]bool)
+		r.adoptMarks() // ending flows needs them
+	}
+	if err := r.kernel.disableServices(r.table, servers); err != nil {
+		r.report.logError(fmt.Errorf("cannot stop forwarding to servers that are down: %w", err))
+		return
+	}
+	for _, s := range servers {
+		r.avoided[s] = true
+	}
+}
+
+// disableServices empties the chains that lead to some servers. The maps stay, because they store the marks.
+func disableServices(table string, servers []server) error {
+	conn, err := dialNftables()
+	if err != nil {
+		return err
+	}
+	for _, s := range servers {
+		name := familyOf(s.addr.Addr()).serversPrefix() + s.service
+		set, err := conn.GetSetByName(tableOf(table), name)
+		if errors.Is(err, unix.ENOENT) {
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		targets, err := conn.GetSetElements(set)
+		if err != nil {
+			return err
+		}
+		want := serverElement(nil, s.addr).Val
+		if slices.ContainsFunc(targets, func(e nftables.SetElement) bool { return bytes.Equal(e.Val, want) }) {
+			conn.FlushChain(&nftables.Chain{Table: tableOf(table), Name: chainPrefix + s.service})
+		}
+	}
+	return conn.Flush()
+}
