@@ -200,6 +200,7 @@ func (h *History) Record(e Entry, peers map[string]RevisionRecord) {
 		h.log.Warn("configuration files are ignored", "why", e.Ignored.String())
 		return
 	}
+	h.updateHash(e)
 	switch last, revision := h.Active(); {
 	case e.Revision != nil:
 		h.setRevision(*e.Revision, false)

@@ -109,9 +109,3 @@ func ClusterSum(cfg *config.Config) uint64 {
 	sum := shared.Sum()
 	return binary.BigEndian.Uint64(sum[:])
 }
-
-// Hash returns the checksum of a configuration in hexadecimal.
-func Hash(cfg *config.Config) string {
-	sum := cfg.Sum()
-	return hex.EncodeToString(sum[:])
-}
