@@ -69,6 +69,9 @@ func reasonsToMove(c *tier, entries []entry) (reasons []*window) {
 		if strings.Contains(e.text, down) && !strings.Contains(e.text, "service:db") {
 			entries = append(entries, e)
 		}
+		if strings.Contains(e.text, "server is ejected") && !strings.Contains(e.text, "service:db") {
+			reasons = append(reasons, ejectionAfterFault(c, e)...)
+		}
 	}
 	slices.SortStableFunc(entries, func(a, b entry) int { return a.at.Compare(b.at) })
 	causes := []string{down, "server crash", "server hang", "drain", "cut off from the servers", "has stalled", "at the machine of"}
@@ -98,3 +101,17 @@ func reasonsToMove(c *tier, entries []entry) (reasons []*window) {
 
 // stickRepairTime is how long the nodes take to agree if they have missed each other's changes.
 const stickRepairTime = 5 * time.Second
+
+// ejectionAfterFault returns the time of a logged ejection, if connections were allowed to fail when it began. The tier
+// can settle before an ejection ends.
+func ejectionAfterFault(c *tier, logged entry) (windows []*window) {
+	_, text, _ := strings.Cut(logged.text, "until:")
+	text, _, _ = strings.Cut(text, ",")
+	until, err := time.Parse(time.RFC3339Nano, text)
+	c.record(func() {
+		if err == nil && c.within(outageWindow, c.app, logged.at, 0) {
+			windows = append(windows, &window{from: logged.at, to: until.Add(slack)})
+		}
+	})
+	return windows
+}
