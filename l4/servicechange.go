@@ -11,7 +11,7 @@ import (
 // changeService moves an established connection to the service of another entrypoint, if that entrypoint could have
 // connected the client to the same server. The new limits count the connection, but do not refuse it.
 func changeService(c *downstreamConn, to *settings, backends backendIndex) {
-	if c.phase != relaying || c.Backend == nil || c.Backend.Draining() {
+	if c.phase != relaying || c.Backend == nil {
 		return
 	}
 	route := equivalentRoute(c, to)
@@ -79,14 +79,10 @@ func connectAlike(a, b upstream.Options) bool {
 	return a.KeepPort == b.KeepPort && a.ProxyProtocol == b.ProxyProtocol && (a.TLS == nil) == (b.TLS == nil)
 }
 
-// takesSessions reports whether a backend may get the sessions of another pool. An unproven backend may have the wrong
-// role.
+// takesSessions reports whether a backend may get the sessions of another pool. If its first health check or the choice of
+// the active server is pending, that result closes the sessions if necessary.
 func takesSessions(o upstream.Options, b *upstream.Backend) bool {
-	s := b.Status()
-	if s.Draining || s.Health == upstream.Down || (s.Unproven && o.CloseOnDown) {
-		return false
-	}
-	return !o.ActiveStandby || o.Active == b
+	return b.Health() != upstream.Down && (!o.ActiveStandby || o.Active == nil || o.Active == b)
 }
 
 // backendIndex caches the backends of pools by address.

@@ -12,14 +12,17 @@ type Renames struct {
 	Entrypoints map[string]string
 	Services    map[ServiceKey]ServiceKey
 	Pools       map[ServiceKey]ServiceKey // pools that move without their service; see poolmove.go
+	Splits      map[ServiceKey]ServiceKey // by new service: the former name of the service that it is split from
 }
 
-// Empty reports whether nothing is renamed.
-func (r Renames) Empty() bool { return len(r.Entrypoints)+len(r.Services)+len(r.Pools) == 0 }
+// Empty reports whether nothing is renamed or split.
+func (r Renames) Empty() bool {
+	return len(r.Entrypoints)+len(r.Services)+len(r.Pools)+len(r.Splits) == 0
+}
 
 // Inverse returns the renames that undo r.
 func (r Renames) Inverse() Renames {
-	return Renames{invert(r.Entrypoints), invert(r.Services), invert(r.Pools)}
+	return Renames{Entrypoints: invert(r.Entrypoints), Services: invert(r.Services), Pools: invert(r.Pools)}
 }
 
 func invert[K comparable](m map[K]K) map[K]K {
@@ -80,13 +83,27 @@ func findNames(from, to *Plan, steps []Step, servers ServerLister) Renames {
 	if !patched {
 		replaced = slices.Concat(dropped, unrouted(from, to))
 	}
-	if len(replaced) == 0 {
+	readdressed := len(opened) > 0 && slices.ContainsFunc(steps, closesEntrypoint)
+	if len(replaced) == 0 && !readdressed {
 		return r
 	}
-	all := from.profiles(replaced, servers)
-	maps.Copy(all, to.profiles(made, servers))
+	all, added := from.profiles(replaced, servers), to.profiles(made, servers)
+	maps.Copy(all, added)
 	pair(r.Services, replaced, made, func(key ServiceKey) []string { return all[key].exact() })
 	pair(r.Services, dropped, made, func(key ServiceKey) []string { return all[key].overlap() })
+	if readdressed {
+		pair(r.Services, dropped, made, func(key ServiceKey) []string {
+			return all[key].nearby(all[key].onlyServers(), added[key] != nil)
+		})
+		pair(r.Services, dropped, made, func(key ServiceKey) []string {
+			return all[key].nearby(all[key].servers, added[key] != nil)
+		})
+		for _, renamed := range r.Services {
+			delete(added, renamed)
+		}
+		r.Splits = findSplits(from, steps, added, servers)
+		made = slices.DeleteFunc(made, func(key ServiceKey) bool { return r.Splits[key] != ServiceKey{} })
+	}
 	pair(r.Services, dropped, made, func(key ServiceKey) []string { return all[key].onlyServers() })
 	pair(r.Services, dropped, made, func(key ServiceKey) []string {
 		_, isNew := to.Services[key]
@@ -182,6 +199,8 @@ type profile struct {
 	entrypoints []string // their signatures
 	places      []string // like entrypoints, with the rule, for those whose only router has the service
 	discovers   bool
+
+	firstPorts []Entrypoint // the entrypoints, each with only its first address
 }
 
 func (p *Plan) profiles(keys []ServiceKey, servers ServerLister) map[ServiceKey]*profile {
@@ -205,10 +224,12 @@ func (p *Plan) profiles(keys []ServiceKey, servers ServerLister) map[ServiceKey]
 		if key, rule := p.onlyRoute(e); all[key] != nil && signatures != nil {
 			all[key].places = append(all[key].places, signatures[0]+rule)
 		}
+		e.Addrs = e.Addrs[:min(len(e.Addrs), 1)]
 		for _, routed := range p.ServicesOf([]string{name}) {
 			for _, key := range p.walk(routed, seen) {
 				if s := all[key]; s != nil {
 					s.entrypoints = append(s.entrypoints, signatures...)
+					s.firstPorts = append(s.firstPorts, e)
 				}
 			}
 		}
@@ -247,11 +268,20 @@ func (s *profile) onlyServers() []string {
 	return []string{fmt.Sprintln(s.kind, s.servers)}
 }
 
-func (s *profile) exact() []string   { return s.atEntrypoints(s.onlyServers()) }
-func (s *profile) overlap() []string { return s.atEntrypoints(s.servers) }
+func (s *profile) exact() []string   { return s.at(s.entrypoints, s.onlyServers()) }
+func (s *profile) overlap() []string { return s.at(s.entrypoints, s.servers) }
 
-func (s *profile) atEntrypoints(servers []string) (signatures []string) {
-	for _, entrypoint := range slices.Sorted(slices.Values(s.entrypoints)) {
+// nearby matches services that have one of some servers, and whose entrypoints have overlapping addresses.
+func (s *profile) nearby(servers []string, isNew bool) []string {
+	var entrypoints []string
+	for _, e := range s.firstPorts {
+		entrypoints = append(entrypoints, e.overlap(isNew)...)
+	}
+	return s.at(entrypoints, servers)
+}
+
+func (s *profile) at(entrypoints, servers []string) (signatures []string) {
+	for _, entrypoint := range slices.Sorted(slices.Values(entrypoints)) {
 		for _, server := range servers {
 			signatures = append(signatures, s.kind+entrypoint+server)
 		}

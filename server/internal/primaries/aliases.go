@@ -50,19 +50,32 @@ func (r *Registry) Names(service plan.ServiceKey) []plan.ServiceKey {
 // Rename gives the record of a service to its new name. A record that the new name has from an earlier service with
 // other servers is overruled.
 func (r *Registry) Rename(old, service plan.ServiceKey) {
+	p, _ := r.host.Pool(service)
+	if r.copyEntry(old, service, p) {
+		r.aliases.add(old, service)
+	}
+}
+
+// Split gives a copy of a running service's record to a service that is about to take over some of its clients.
+func (r *Registry) Split(from, service plan.ServiceKey) {
+	p, _ := r.host.Pool(from)
+	r.copyEntry(from, service, p)
+}
+
+// copyEntry copies the entry of a service whose servers are in p, and reports whether there is an entry.
+func (r *Registry) copyEntry(old, service plan.ServiceKey, p Pool) bool {
 	e, known := r.entries[old]
 	if !known {
-		return
+		return false
 	}
-	p, _ := r.host.Pool(service)
 	if other := r.Record(service); hasServer(p, other.Addr) { // another node may have been renamed first
 		e = e.Merge(other)
 	} else if other.Addr.IsValid() && e.Record.Addr.IsValid() {
 		e.Record.Term = max(e.Record.Term, other.Term+1)
 	}
 	r.entries[service] = e
-	r.aliases.add(old, service)
 	r.signal()
+	return true
 }
 
 func hasServer(p Pool, addr netip.AddrPort) bool {

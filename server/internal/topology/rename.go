@@ -26,7 +26,10 @@ func applySteps(t *Topology, to *plan.Plan, now time.Time) ([]plan.Step, error) 
 	if r.Empty() {
 		return steps, newApplier(t, to, steps, now).run(steps)
 	}
-	t.overrides = cluster.NewOperatorOrders("", r.renamedOverrides())
+	t.overrides = cluster.NewOperatorOrders("", append(r.renamedOverrides(), r.splitOverrides()...))
+	for service, from := range r.Splits {
+		t.primaries.Split(from, service)
+	}
 	r.rename(r.Renames, r.Apply(r.before), now)
 	steps = r.Diff(r.before, to)
 	if err := newApplier(t, to, steps, now).run(steps); err != nil {
@@ -165,6 +168,21 @@ func (r renamer) renamedOverrides() []cluster.OperatorOrder {
 	return all
 }
 
+// splitOverrides returns copies of the overrides of split services for their new parts.
+func (r renamer) splitOverrides() (copies []cluster.OperatorOrder) {
+	parts := make(map[string][]string)
+	for service, from := range r.Splits {
+		parts[from.String()] = append(parts[from.String()], service.String())
+	}
+	for _, o := range r.overrides.All() {
+		for _, part := range parts[o.Service] {
+			o.Service = part
+			copies = append(copies, o)
+		}
+	}
+	return copies
+}
+
 // commit reports the renames once the plan cannot fail any more.
 func (r renamer) commit() {
 	t := r.t
@@ -177,6 +195,9 @@ func (r renamer) commit() {
 	}
 	for old, key := range r.Pools {
 		t.log.Info("load balancer renamed", "service", key.Name, "from", old.Name)
+	}
+	for service, from := range r.Splits {
+		t.log.Info("service split", "service", service.Name, "from", from.Name)
 	}
 	t.overrideFile.update(t)
 	known := setOf(r.overrides.All())
