@@ -9,11 +9,14 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/health"
 	"github.com/weirlb/weir/internal/objectid"
 )
 
-const defaultFlowTimeout = time.Minute
+// The defaults of healthCheck.timeout and udp.timeout.
+const (
+	defaultCheckTimeout = time.Second
+	defaultFlowTimeout  = time.Minute
+)
 
 // Hash returns the checksum of a configuration in hexadecimal.
 func Hash(cfg *config.Config) string {
@@ -33,7 +36,7 @@ func writtenDefaults(cfg *config.Config) (keys []string) {
 		}
 	}
 	addCheck := func(section, name string, h *config.HealthCheck) {
-		if h != nil && time.Duration(h.Timeout) == health.DefaultTimeout {
+		if h != nil && time.Duration(h.Timeout) == defaultCheckTimeout {
 			add(section, name, ".loadBalancer.healthCheck.timeout")
 		}
 	}
