@@ -121,6 +121,20 @@ func (m mark) dial() (conn *net.UnixConn, pid int, err error) {
 	return conn, int(cred.Pid), nil
 }
 
+// checkMarks returns an error if a marked process has the socket or does not respond. A hung process does not hide that
+// another process has the socket.
+func checkMarks(marks []mark, inode uint32) (failure error) {
+	for _, m := range marks {
+		switch err := m.checkSocket(inode); {
+		case errors.Is(err, ErrFromWeir):
+			return err
+		case failure == nil:
+			failure = err
+		}
+	}
+	return failure
+}
+
 // checkSocket returns an error if the mark belongs to another process that has the socket or does not respond.
 func (m mark) checkSocket(inode uint32) error {
 	conn, pid, err := m.dial()

@@ -40,10 +40,8 @@ func checkSocket(s socket) error {
 		if couldBeOwn && hasSocket(s.inode) {
 			return ErrFromWeir
 		}
-		for _, m := range marks {
-			if err := m.checkSocket(s.inode); err != nil {
-				return err
-			}
+		if err := checkMarks(marks, s.inode); err != nil {
+			return err
 		}
 	}
 	// No weir has the socket now. That proves that none had it only if it is still open.
