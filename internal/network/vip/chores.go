@@ -69,7 +69,7 @@ func (m *Manager) doChores(now time.Time) {
 			continue
 		}
 		a := m.elector.find(c.ip)
-		valid := !a.lease.expired(m.elector.timers, now) || a.drain.serving()
+		valid := !a.lease.lost(m.elector, now) || a.drain.serving()
 		if valid && (c.kind == Renew || a.role == Owner || markKind(c.mark) == drainMark) {
 			m.execute(Action{Kind: c.kind, Address: a.Address, MAC: c.mark}, now)
 		}

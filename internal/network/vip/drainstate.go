@@ -235,13 +235,7 @@ func (n *interfaces) drain(a Address, owner forwarding, lease time.Duration) err
 			return err
 		}
 		reroutes := source.Is6() && source != aliasRouteSource(b.IP)
-		if err := n.setAlias(b.IP, source); err != nil {
-			return err
-		}
-		if err := n.assign(b, lease); err != nil {
-			return err
-		}
-		if err := n.remove(b, func(index int) bool { return index != loopbackIndex }); err != nil {
+		if err := n.moveToLoopback(b, source, lease); err != nil {
 			return err
 		}
 		if reroutes {
@@ -249,6 +243,18 @@ func (n *interfaces) drain(a Address, owner forwarding, lease time.Duration) err
 		}
 	}
 	return nil
+}
+
+func (n *interfaces) moveToLoopback(a Address, alias netip.Addr, lease time.Duration) error {
+	n.changing.Lock()
+	defer n.changing.Unlock()
+	if err := n.setAlias(a.IP, alias); err != nil {
+		return err
+	}
+	if err := n.assign(a, lease); err != nil {
+		return err
+	}
+	return n.remove(a, func(index int) bool { return index != loopbackIndex })
 }
 
 func (n *interfaces) sessions(addrs []Address) (map[netip.Addr]*sessionList, error) {
@@ -303,5 +309,8 @@ func (n *interfaces) sawForwarded(a Address, other macAddr) (found bool, err err
 
 func (n *interfaces) release(a Address) error {
 	n.responder.stop(a.IP)
-	return errors.Join(n.setAlias(a.IP, netip.Addr{}), n.remove(a, func(int) bool { return true }), n.removeRules(a))
+	n.changing.Lock()
+	err := errors.Join(n.setAlias(a.IP, netip.Addr{}), n.remove(a, func(int) bool { return true }))
+	n.changing.Unlock()
+	return errors.Join(err, n.removeRules(a))
 }

@@ -147,6 +147,7 @@ type Elector struct {
 
 	owned, leaving, wanted int       // numbers of addresses, counted by each Tick
 	backlog                int       // addresses for which the host has work in progress
+	renewalsWaiting        bool      // the host has postponed renewals
 	lastConflict           time.Time // when Observe last found a new conflict
 
 	reports        map[string]peerReport // by node
@@ -387,7 +388,7 @@ func (e *Elector) Renewed(ip netip.Addr, extension time.Duration, now time.Time)
 // prepared records that a delayed Take can complete, and reports whether it still should. The announcements restart.
 func (e *Elector) prepared(ip netip.Addr, now time.Time) bool {
 	a := e.find(ip)
-	if a == nil || a.role == Standby || a.lease.expired(e.timers, now) {
+	if a == nil || a.role == Standby || a.lease.lost(e, now) {
 		return false
 	}
 	a.restartAnnouncements(now)
@@ -467,7 +468,7 @@ func (e *Elector) maintain(a *address, now time.Time) {
 // fault returns why this node must give up an owned address without a successor, or the empty string.
 func (e *Elector) fault(a *address, now time.Time) string {
 	switch {
-	case a.lease.expired(e.timers, now):
+	case a.lease.lost(e, now):
 		return "this process has been paused for too long"
 	case !a.usable:
 		return "its interface is down"

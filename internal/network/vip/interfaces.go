@@ -45,7 +45,7 @@ type interfaces struct {
 	sockets     sweep.Lister
 	translated  sweep.Lister // replaces sockets for an address with Translated
 
-	removing  sync.Mutex                // keeps hundreds of removals from queuing in the kernel ahead of a renewal
+	changing  sync.Mutex                // keeps the address changes of many jobs from queuing ahead of each renewal
 	assigning sync.Mutex                // keeps a renewal from adding an address to an interface that drain has just left
 	handle    *netlink.Handle           // opened on first use; needs assigning
 	assigned  map[netip.Addr][]int      // the interfaces to which this process has added an address; needs assigning
@@ -346,10 +346,8 @@ func explainEPERM(err error) error {
 const loopbackIndex = 1
 
 // remove removes a leased address from the selected interfaces. It needs no new listing, which would skip entries while
-// other addresses are being removed.
+// other addresses are being removed. A job must hold n.changing.
 func (n *interfaces) remove(a Address, from func(index int) bool) error {
-	n.removing.Lock()
-	defer n.removing.Unlock()
 	n.mu.Lock()
 	addrs := slices.Clone(n.present[a.IP])
 	n.mu.Unlock()

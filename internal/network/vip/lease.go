@@ -49,3 +49,13 @@ func (l lease) due(round time.Time) bool { return l.renewed.Add(l.extension / 2)
 func (l lease) expired(t timers, now time.Time) bool {
 	return now.Sub(l.renewed) > t.lateRenewal+l.extension
 }
+
+// lost reports whether another node may have taken the address because of a late renewal. A node that is only slow to
+// renew has kept sending heartbeats, so it adds the address again.
+func (l lease) lost(e *Elector, now time.Time) bool {
+	paused := e.listenStart.After(l.renewed) || now.Sub(e.ticked) > peerTimeout
+	if e.renewalsWaiting && !paused && !e.HasLostPeers(now) {
+		l.extension += maxExtension
+	}
+	return l.expired(e.timers, now)
+}

@@ -32,26 +32,39 @@ func (h *contendedHost) assign(a Address, lease time.Duration) error {
 	return nil
 }
 
+// renewSlowly lets a Manager renew many addresses in rounds of the given durations. It returns the number of events.
+func renewSlowly(rounds ...time.Duration) (h *contendedHost, events int) {
+	h = &contendedHost{expiries: make(map[netip.Addr]time.Time)}
+	log := slog.New(slog.DiscardHandler)
+	m := New(Options{
+		Self: "lb-1", Log: log, Sweeper: sweep.New(sweep.Options{Log: log}), Send: func([]byte) {},
+		Event:       func(Event) { events++ },
+		Eligibility: func() Eligibility { return Eligibility{Ready: true} },
+		HasClients:  func() bool { return false },
+		host:        func(Options) host { return h },
+	})
+	m.Set(manyAddresses(MaxAddresses), true, nil)
+	for _, round := range rounds {
+		h.delay.Store(int64(round / MaxAddresses))
+		time.Sleep(2 * extensionMemory)
+	}
+	m.shutdown()
+	return h, events
+}
+
 func TestSlowRenewalsLoseNoAddress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h := &contendedHost{expiries: make(map[netip.Addr]time.Time)}
-		log := slog.New(slog.DiscardHandler)
-		events := 0
-		m := New(Options{
-			Self: "lb-1", Log: log, Sweeper: sweep.New(sweep.Options{Log: log}), Send: func([]byte) {},
-			Event:       func(Event) { events++ },
-			Eligibility: func() Eligibility { return Eligibility{Ready: true} },
-			HasClients:  func() bool { return false },
-			host:        func(Options) host { return h },
-		})
-		m.Set(manyAddresses(MaxAddresses), true, nil)
-		for _, round := range []time.Duration{time.Second, 3 * time.Second, 2 * time.Second, 0} {
-			h.delay.Store(int64(round / MaxAddresses))
-			time.Sleep(2 * extensionMemory)
-		}
-		m.shutdown()
+		h, events := renewSlowly(time.Second, 3*time.Second, 2*time.Second, 0)
 		if events > 0 || h.expired > 0 || h.lastLease != Lease {
 			t.Errorf("%d events, %d expired leases, then a lease of %v; want 0, 0, %v", events, h.expired, h.lastLease, Lease)
+		}
+	})
+}
+
+func TestSuddenlySlowRenewalsReleaseNoAddress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		if _, events := renewSlowly(0, 3*time.Second); events > 0 {
+			t.Errorf("%d events, want none", events)
 		}
 	})
 }

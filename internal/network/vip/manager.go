@@ -472,6 +472,7 @@ func (m *Manager) readInbox() time.Time {
 func (m *Manager) elect(now time.Time) {
 	m.batch = nil
 	m.elector.backlog = len(m.jobs)
+	m.elector.renewalsWaiting = len(m.chores.renewals) > 0
 	m.elector.Tick(now)
 	if m.elector.surveyDue {
 		m.surroundings.survey(now)
