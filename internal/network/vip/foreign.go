@@ -94,10 +94,10 @@ func (a *address) foreignHolder(t timers, now time.Time) macAddr {
 }
 
 // queryHeld is like host.query, but distinguishes a holder that has released the address from one that is silent.
-func queryHeld(h host, a Address, ask Action, holders [][]netip.Addr) (inUse bool, err error) {
+func queryHeld(h host, a Address, ask Action, holders holderHosts) (inUse bool, err error) {
 	inUse, err = h.query(a, ask.MAC)
 	if inUse && ask.pings {
-		return holderMayRun(h, a, holders), err
+		return holders.mayRun(h, a), err
 	}
 	if inUse || err != nil || ask.holder == (macAddr{}) {
 		return inUse, err

@@ -91,7 +91,7 @@ func TestElectionDoesNotWaitForTheHost(t *testing.T) {
 		m := New(Options{
 			Self: "lb-1", Send: send, Log: log, Sweeper: sweeper, Event: func(Event) {},
 			Eligibility: func() Eligibility { return Eligibility{Ready: true} },
-			LostNodes:   func() []netip.Addr { return nil }, host: func(Options) host { return h },
+			LostNodes:   func() map[string]netip.Addr { return nil }, host: func(Options) host { return h },
 			LocalFlows: func() []Flow { return nil }, HasClients: func() bool { return false },
 		})
 		defer m.Close()

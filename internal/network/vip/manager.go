@@ -47,13 +47,14 @@ type Options struct {
 	Eligibility func() Eligibility   // must not block
 	Replicate   func(time.Time) bool // see Elector.SetReplicator; must not block
 	Event       func(Event)          // must not block
-	LostNodes   func() []netip.Addr  // addresses of nodes that have failed or are partitioned
 	Sweeper     *sweep.Sweeper       // closes the connections of lost addresses
 	Keeper      Keeper               // may be nil
 	Log         *slog.Logger         // for errors
 	Inherited   []Assignment         // from the previous process; shown until heartbeats arrive
 	host        func(Options) host   // for tests; nil means this host's interfaces
 
+	// LostNodes returns the cluster addresses of the nodes that have failed or are partitioned, by name. It may block.
+	LostNodes func() map[string]netip.Addr
 	// Flows returns the UDP flows that a node has listed for a planned move. It must not block, and may be nil.
 	Flows func(node string, ip netip.Addr) []Flow
 	// LocalFlows returns this node's UDP flows. It may block.
@@ -689,7 +690,7 @@ func (m *Manager) query(group []Address, ask Action) {
 		err      error
 	}
 	results := make([]result, len(group))
-	holders := holderHosts(m.elector, ask.IP)
+	holders := newHolderHosts(m.elector, ask.IP, m.options.LostNodes)
 	var queries sync.WaitGroup
 	for i, a := range group {
 		queries.Go(func() { results[i].answered, results[i].err = queryHeld(m.host, a, ask, holders) })

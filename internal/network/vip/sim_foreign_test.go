@@ -71,7 +71,7 @@ func TestNodeTimeoutAppliesToASilentForeignHost(t *testing.T) {
 		runs, inUse bool
 	}{{2 * time.Second, false, true}, {0, true, false}, {4 * time.Second, false, false}} {
 		holder := n.find(ip1).foreignHolder(n.timers, s.now.Add(tt.after))
-		if got, _ := queryHeld(vacatedNetwork{holderRuns: tt.runs}, Address{IP: ip1}, Action{holder: holder}, nil); got != tt.inUse {
+		if got, _ := queryHeld(vacatedNetwork{holderRuns: tt.runs}, Address{IP: ip1}, Action{holder: holder}, holderHosts{}); got != tt.inUse {
 			t.Errorf("%+v: in use %t", tt, got)
 		}
 	}

@@ -28,26 +28,42 @@ func switchMayAnswer(e *Elector, a *address, now time.Time) bool {
 		heldFor(a.wantedSince, Lease+2*probeTurn, now)
 }
 
-// holderHosts returns Report.Hosts of each holder of an address.
-func holderHosts(e *Elector, ip netip.Addr) (holders [][]netip.Addr) {
-	if a := e.find(ip); a != nil {
-		for _, p := range a.holders {
-			holders = append(holders, cmp.Or(e.reportOf(p), new(Report)).Hosts)
-		}
-	}
-	return holders
+// holderHosts has the addresses at which the holders of an address respond to pings.
+type holderHosts struct {
+	reported map[string][]netip.Addr      // Report.Hosts, by node
+	lost     func() map[string]netip.Addr // see Options.LostNodes
 }
 
-// holderMayRun reports whether a reply for an address may come from a host. holders is the result of holderHosts.
-func holderMayRun(h host, a Address, holders [][]netip.Addr) bool {
+func newHolderHosts(e *Elector, ip netip.Addr, lost func() map[string]netip.Addr) holderHosts {
+	reported := make(map[string][]netip.Addr)
+	if a := e.find(ip); a != nil {
+		for _, p := range a.holders {
+			reported[p.name] = cmp.Or(e.reportOf(p), new(Report)).Hosts
+		}
+	}
+	return holderHosts{reported, lost}
+}
+
+// mayRun reports whether a reply for an address may come from a host.
+func (hs holderHosts) mayRun(h host, a Address) bool {
 	if !a.Unassigned {
 		return !h.ignoresPings(a.IP)
 	}
 	n, _ := h.network(a) // the zero network contains no host
-	return len(holders) == 0 || slices.ContainsFunc(holders, func(hosts []netip.Addr) bool {
-		i := slices.IndexFunc(hosts, n.contains)
-		return i < 0 || !h.ignoresPings(hosts[i])
-	})
+	for node := range hs.reported {
+		if ip := hs.addrOf(node, n); !ip.IsValid() || !h.ignoresPings(ip) {
+			return true
+		}
+	}
+	return len(hs.reported) == 0
+}
+
+// addrOf returns a node's address on a network, or else its cluster address if the cluster has lost the node.
+func (hs holderHosts) addrOf(node string, n network) netip.Addr {
+	if i := slices.IndexFunc(hs.reported[node], n.contains); i >= 0 {
+		return hs.reported[node][i]
+	}
+	return hs.lost()[node]
 }
 
 // noticeSwitch handles a query that has found an address free. If the query had a reply, a switch has sent it, and

@@ -36,7 +36,7 @@ func TestSwitchAnswersForADeadOwner(t *testing.T) {
 		n.Observe(tt.seen, s.now)
 		s.run(3*time.Second, nil)
 		ask := Action{pings: switchMayAnswer(n.Elector, n.find(ip1), s.now)}
-		if got, _ := queryHeld(answeringNetwork{pingable: tt.pingable}, Address{IP: ip1}, ask, nil); got != tt.inUse {
+		if got, _ := queryHeld(answeringNetwork{pingable: tt.pingable}, Address{IP: ip1}, ask, holderHosts{}); got != tt.inUse {
 			t.Errorf("%s: in use %t", name, got)
 		}
 	}
@@ -59,12 +59,16 @@ func TestSwitchAnswersForAnUnassignedAddress(t *testing.T) {
 	for name, tt := range map[string]struct {
 		hosts        []netip.Addr // in the owner's report
 		running      netip.Addr
+		lost         netip.Addr // the owner's cluster address, once the cluster has lost it
 		marks, moves bool
 	}{
-		"dead host":                       {hosts: []netip.Addr{elsewhere, own, router}, running: router, moves: true},
-		"blocked heartbeats and probes":   {hosts: []netip.Addr{elsewhere, own, router}, running: own},
-		"blocked heartbeats and pings":    {hosts: []netip.Addr{own}, marks: true},
-		"owner without an address nearby": {hosts: []netip.Addr{elsewhere}},
+		"dead host":                             {hosts: []netip.Addr{elsewhere, own, router}, running: router, moves: true},
+		"blocked heartbeats and probes":         {hosts: []netip.Addr{elsewhere, own, router}, running: own},
+		"blocked heartbeats and pings":          {hosts: []netip.Addr{own}, marks: true},
+		"no address nearby, still a member":     {hosts: []netip.Addr{elsewhere}},
+		"no address nearby, blocked heartbeats": {lost: elsewhere, running: elsewhere},
+		"no address nearby, partition":          {lost: elsewhere, marks: true},
+		"no address nearby, dead host":          {lost: elsewhere, moves: true},
 	} {
 		s := newSim(t, 1, 2, Address{IP: ip1, Translated: true, Unassigned: true})
 		s.run(4*time.Second, nil)
@@ -82,7 +86,8 @@ func TestSwitchAnswersForAnUnassignedAddress(t *testing.T) {
 		actions, _, _ := n.Elector.Flush()
 		ask := actions[len(actions)-1]
 		n.Observe(Observation{IP: ip1, From: owner.at}, s.now)
-		inUse, _ := queryHeld(suppressingNetwork{running: tt.running}, ask.Address, ask, holderHosts(n.Elector, ip1))
+		lost := func() map[string]netip.Addr { return map[string]netip.Addr{owner.name: tt.lost} }
+		inUse, _ := queryHeld(suppressingNetwork{running: tt.running}, ask.Address, ask, newHolderHosts(n.Elector, ip1, lost))
 		n.QueryDone(ip1, inUse, true, s.now)
 		if n.Has(ip1) != tt.moves {
 			t.Errorf("%s: moved %t, want %t", name, n.Has(ip1), tt.moves)

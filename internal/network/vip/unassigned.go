@@ -138,6 +138,8 @@ func (s *surroundings) stoppedHosts(now time.Time) map[netip.Addr]*peer {
 				}
 				if i := slices.IndexFunc(r.Hosts, n.contains); i >= 0 {
 					hosts[r.Hosts[i]] = p
+				} else if p.host.proxied {
+					p.host.record(false, e.timers.grace, now)
 				} else if now.Sub(p.lastSeen) > blindForwarding {
 					p.host.lost = true
 				}

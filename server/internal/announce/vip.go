@@ -117,11 +117,12 @@ func (a *Announcer) newManager(self *node.Member) *vip.Manager {
 		HasClients: func() bool { return a.sweeper.HasClients() || a.flows.exist() },
 		State:      a.virtual.notifier.observe,
 		Replicate:  func(now time.Time) bool { return a.replicate(now) && a.flows.replicate(now) },
-		LostNodes: func() (all []netip.Addr) {
+		LostNodes: func() map[string]netip.Addr {
+			all := make(map[string]netip.Addr)
 			members, _ := self.Members()
 			for _, m := range members {
 				if m.State == cluster.MemberFailed {
-					all = append(all, m.Addr.Addr().Unmap())
+					all[m.Name] = m.Addr.Addr().Unmap()
 				}
 			}
 			return all
