@@ -128,6 +128,8 @@ type Transport struct {
 	LifeCycle            LifeCycle          `yaml:"lifeCycle" kernel:"yes" doc:"Timing of a graceful shutdown."`
 
 	RequireData bool `yaml:"requireData" json:",omitzero" kernel:"offload" doc:"Closes a connection whose client sends nothing within sniffTimeout. By default, a TCP router without TLS gets that connection."`
+
+	OfflineTimeout Duration `yaml:"offlineTimeout" json:",omitzero" min:"2m" max:"9h" kernel:"offload" doc:"How long the client of a TCP router may be unreachable, counted from its last packet, before weir closes its connection. The default is 2m, or 2h for a server on port 22."`
 }
 
 func (t *Transport) setDefaults() {
@@ -273,6 +275,7 @@ var tcpKeys = map[string]string{
 	"maxConnections":                 "write udp.maxSessions",
 	"keepConnections":                "",
 	"whenFull":                       "",
+	"transport.offlineTimeout":       "",
 	"transport.requireData":          "",
 	"transport.sniffTimeout":         "",
 	"transport.idleTimeout":          "write udp.timeout",

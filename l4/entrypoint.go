@@ -32,6 +32,8 @@ type EntrypointOptions struct {
 	KeepConnections   bool // with Offload, connect to servers from the virtual IP, so that connections can move with it
 	WaitWhenFull      bool // at a connection limit, leave new connections in the kernel's queue
 	ReportClients     bool // report new connections to the sweeper; see Server.SetSweeper
+
+	OfflineTimeout time.Duration // how long a client may be unreachable, up to nine hours; 0 = the default
 }
 
 // ProxyOptions say from which peers a PROXY protocol header is accepted.

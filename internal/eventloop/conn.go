@@ -29,11 +29,13 @@ const (
 // peerTimeout is how long a peer may leave sent data or probes unacknowledged before it counts as gone.
 const peerTimeout = 2 * time.Minute
 
+const keepIdle = 60 // seconds
+
 // keepalive detects peers that are gone while nothing is sent to them: after 60 s of silence, six probes 10 s apart,
 // together peerTimeout.
 var keepalive = [...]struct{ level, option, value int }{
 	{unix.SOL_SOCKET, unix.SO_KEEPALIVE, 1},
-	{unix.IPPROTO_TCP, unix.TCP_KEEPIDLE, 60},
+	{unix.IPPROTO_TCP, unix.TCP_KEEPIDLE, keepIdle},
 	{unix.IPPROTO_TCP, unix.TCP_KEEPINTVL, 10},
 	{unix.IPPROTO_TCP, unix.TCP_KEEPCNT, 6},
 }
@@ -328,14 +330,14 @@ func (s *Conn) KeepAlive() {
 // peerTimedOut reports whether sent data was retransmitted without any acknowledgement for peerTimeout. Keepalive does not
 // cover that case, and the kernel gives up only after a quarter of an hour. TCP_USER_TIMEOUT is no alternative: it also
 // closes connections to peers that are alive and do not read, such as psql in its pager.
-func (s *Conn) peerTimedOut() bool {
+func (s *Conn) peerTimedOut(delay time.Duration) bool {
 	if !s.open || s.transport != nil {
 		return false
 	}
 	info, ok := tcpInfo(int(s.fd))
 	// A peer that does not read still acknowledges each probe, so a second unanswered one means that it is gone.
 	return ok && (info.Retransmits > 0 || info.Probes > 1) &&
-		time.Duration(info.Last_ack_recv)*time.Millisecond >= s.loop.peerTimeout
+		time.Duration(info.Last_ack_recv)*time.Millisecond >= s.loop.peerTimeout+delay
 }
 
 // abandon closes a connection whose handler panicked.

@@ -426,7 +426,7 @@ func (r *Relay) Expired(*Timer) {
 		return
 	}
 	for _, h := range [...]*half{&r.ab, &r.ba} {
-		if h.src.peerTimedOut() {
+		if h.src.peerTimedOut(r.probeDelay(h.side)) {
 			r.fail(h.side, unix.ETIMEDOUT)
 			return
 		}
@@ -454,6 +454,6 @@ func (r *Relay) keepAlive() {
 		r.keepAliveOn = true
 		r.a.KeepAlive()
 		r.b.KeepAlive()
-		delayProbesForSSH(r.a, r.b)
+		delayProbes(r.a, r.probeDelay(SideA))
 	}
 }

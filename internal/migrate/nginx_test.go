@@ -5,7 +5,7 @@ import "testing"
 func TestNginxServer(t *testing.T) {
 	const frame = "stream { limit_conn_zone $binary_remote_addr zone=each:1m; server { %s listen 1; proxy_pass ${DB}:2; } }"
 	checkExamples(t, readNginx, frame, []example{
-		{"proxy_timeout 1h30m;", "['db9:2'] connect: {timeout: 1m} transport: {idleTimeout: 1h30m}", ""},
+		{"proxy_timeout 1h30m;", "['db9:2'] connect: {timeout: 1m} transport: {idleTimeout: 1h30m, offlineTimeout: 1h30m}", ""},
 		{"listen 1 udp; proxy_responses 2;", "responses: 2", ""},
 		{"listen 1 udp; deny 10.0.0.1;", "10.0.0.0/32 - 10.0.0.2/31", ""},
 		{"deny 10.0.0.0/9; allow 10.0.0.0/8; deny all;", "sourceRange: [10.128.0.0/9]", ""},

@@ -218,7 +218,11 @@ func (f *frontend) tcpSettings() *migrate.Map {
 	if len(transparent) > 0 && len(transparent) < len(f.backends) {
 		f.lose(f.header(), "weir keeps the client's address for all its backends")
 	}
-	transport := migrate.Of("idleTimeout", f.idleTimeout(f.duration("timeout client")), "sniffTimeout", delay)
+	idle := f.idleTimeout(f.duration("timeout client"))
+	transport := migrate.Of("idleTimeout", idle, "sniffTimeout", delay)
+	if !f.has("option tcpka") && !f.has("option clitcpka") {
+		transport.Add("offlineTimeout", migrate.OfflineTimeout(idle))
+	}
 	return migrate.Of("transport", transport, "keepClientAddress", len(transparent) > 0)
 }
 

@@ -54,10 +54,10 @@ var proxyKeywords = []keywords{
 		option:httpslog option:dontlognull option:dontlog-normal stats:enable stats:uri stats:auth stats:realm
 		stats:http-request stats:scope stats:refresh stats:hide-version stats:show-* stats:admin option:persist
 		force-persist ignore-persist option:forwarded retry-on hash-type option:redispatch http-reuse
-		option:http-server-close option:http-keep-alive ` + checkOptions},
+		option:http-server-close option:http-keep-alive option:tcpka option:clitcpka ` + checkOptions},
 	{needless, "", `description id guid backlog bind-process fullconn max-keep-alive-queue
 		load-server-state-from-file server-state-file-name clitcpka-* srvtcpka-* external-check:path compression:offload
-		dynamic-cookie-key timeout:tarpit option:tcpka option:clitcpka option:srvtcpka
+		dynamic-cookie-key timeout:tarpit option:srvtcpka
 		option:http-pretend-keepalive option:http-use-htx option:http-no-delay option:splice-*
 		option:tcp-smart-* option:contstats option:socket-stats option:abortonclose option:nolinger
 		option:log-health-checks option:independent-streams option:independant-streams option:http-ignore-probes

@@ -128,7 +128,11 @@ func (s *server) writeListener(d migrate.Directive) {
 			s.report(migrate.Closed, d, "udp cannot be combined with ssl or proxy_protocol")
 		}
 	} else {
-		out.Settings = migrate.Of("transport", migrate.Of("idleTimeout", idle).Merge(l.firstBytes()))
+		transport := migrate.Of("idleTimeout", idle).Merge(l.firstBytes())
+		if !flags.Has("so_keepalive") || flags.Value("so_keepalive") == "off" {
+			transport.Add("offlineTimeout", migrate.OfflineTimeout(idle))
+		}
+		out.Settings = migrate.Of("transport", transport)
 		out.TLS = l.routerTLS()
 		if flags.Has("proxy_protocol") {
 			migrate.AcceptProxyProtocol(out.Settings, s.trustedProxies(d))

@@ -13,7 +13,7 @@ listen:
     servers: [{name: s1, address: '127.0.1.1:8080'}]
     healthCheck: {type: tcp, fastInterval: 2s, timeout: 2s, conclusive: true}
     onUnhealthy: close
-    transport: {idleTimeout: 1h}
+    transport: {idleTimeout: 1h, offlineTimeout: 1h}
 entryPoints:
   uploads:
     address: 0.0.0.0:80

@@ -22,7 +22,7 @@ listen:
     slowStart: 0s
     # With 0 attempts, failed connections of clients never take a server out of use.
     passiveHealthCheck: {maxFailedAttempts: 0}
-    transport: {idleTimeout: 1h30m}
+    transport: {idleTimeout: 1h30m, offlineTimeout: 1h30m}
 engine:
   removedServers: keep
 admin:

@@ -8,7 +8,7 @@ x-service: &service
   slowStart: 0s
   # With 0 attempts, failed connections of clients never take a server out of use.
   passiveHealthCheck: {maxFailedAttempts: 0}
-  transport: {idleTimeout: 20m}
+  transport: {idleTimeout: 20m, offlineTimeout: 20m}
 listen:
   writer:
     <<: *service

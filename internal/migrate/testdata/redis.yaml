@@ -6,7 +6,7 @@ x-service: &service
   slowStart: 0s
   # With 0 attempts, failed connections of clients never take a server out of use.
   passiveHealthCheck: {maxFailedAttempts: 0}
-  transport: {idleTimeout: 2h}
+  transport: {idleTimeout: 2h, offlineTimeout: 2h}
 listen:
   cache:
     <<: *service
@@ -29,6 +29,7 @@ listen:
     address: 0.0.0.0:5673
     servers: [{name: mq, address: '127.0.1.1:5672'}]
     healthCheck: {type: tcp, interval: 5s, fastInterval: 5s, timeout: 5s}
+    transport: {idleTimeout: 2h}
 engine:
   removedServers: keep
 admin:

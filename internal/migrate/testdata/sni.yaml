@@ -1,5 +1,8 @@
 entryPoints:
-  tcp-443: {address: '0.0.0.0:443', transport: {idleTimeout: 10m, sniffTimeout: 30s, requireData: true}, directTLS: true}
+  tcp-443:
+    address: 0.0.0.0:443
+    transport: {idleTimeout: 10m, sniffTimeout: 30s, requireData: true, offlineTimeout: 10m}
+    directTLS: true
 tcp:
   services:
     apps:

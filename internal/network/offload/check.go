@@ -102,6 +102,7 @@ func (c *Conn) check(now time.Time) eventloop.End {
 		case c.flow.Peers[side].Heard.Swap(0) != 0:
 			*p = silence{probeAt: now.Add(probeAfter)}
 		case now.Before(p.probeAt):
+		case side == client && p.probes == 0 && now.Sub(p.probeAt) < c.handler.ProbeDelay():
 		case p.probes == maxProbes:
 			return eventloop.End{By: relaySides[side], Err: unix.ETIMEDOUT}
 		default:

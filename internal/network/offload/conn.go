@@ -15,6 +15,7 @@ import (
 // Handler gets one call of Ended, Released, Yielded or Canceled for a connection, on its event loop. The Conn must not be used
 // after that call.
 type Handler interface {
+	eventloop.ProbeDelayer
 	// Reset precedes Ended if the peers were sent a reset. The server's connection was from source.
 	Reset(end eventloop.End, entrypoint netip.Addr, source, server netip.AddrPort)
 	// Ended is called when both sockets are closed. Moved is final.

@@ -20,6 +20,7 @@ func (c *compiler) entrypoint(name string, e *config.EntryPoint) Entrypoint {
 		Options: l4.EntrypointOptions{
 			SniffTimeout:      time.Duration(e.Transport.SniffTimeout),
 			IdleTimeout:       time.Duration(e.Transport.IdleTimeout),
+			OfflineTimeout:    time.Duration(e.Transport.OfflineTimeout),
 			MaxConnections:    e.MaxConnections,
 			WaitWhenFull:      cmp.Or(e.WhenFull, c.cfg.Engine.WhenFull) == "wait",
 			MaxAge:            time.Duration(e.Transport.MaxConnectionAge),
