@@ -380,7 +380,8 @@ func (c *Checker) probe(ctx context.Context, late time.Duration, turn time.Time)
 	defer awaitSlot(ctx, c.options.Prober)()
 	start, pace := time.Now(), c.options.Pace
 	pace.noteDelay(start, late)
-	err := c.agent.override(c.runProber(withTurn(ctx, turn)))
+	limit := new(limitReport)
+	err := c.agent.override(c.runProber(withLimitReport(withTurn(ctx, turn), limit)))
 	if ctx.Err() != nil {
 		return false
 	}
@@ -427,6 +428,9 @@ func (c *Checker) probe(ctx context.Context, late time.Duration, turn time.Time)
 	c.addDetails(s, old)
 	if excuse != "" {
 		s.Warning = excuse
+	}
+	if limit.reached.Load() && excuse == "" && !s.Conflict && !s.Rejected && !s.MayRefuseWrites() {
+		s.Warning = limitWarning
 	}
 	c.status.Store(s) // before the callbacks, which may read it
 	if c.onWarn != nil && s.Warning != "" && s.Warning != old.Warning {

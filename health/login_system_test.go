@@ -45,6 +45,9 @@ func TestSQLServersWithTLSAndConnectionLimit(t *testing.T) {
 		b := upstream.NewBackend("db", upstream.Endpoint{Addr: netip.MustParseAddrPort(addr)})
 		check(t, fill(t, p.(*queryProber).login, b.Addr()), "connection limit")
 		check(t, probe(t, plain, addr), "")
+		if kind == "mysql" && !statusAfterProbe(t, plain, b).AtConnectionLimit() { // PostgreSQL has reserved connections
+			t.Error("a full server has no warning")
+		}
 		for before, want := range map[upstream.Health]upstream.Health{
 			upstream.Unknown: upstream.Up, upstream.Up: upstream.Up, upstream.Down: upstream.Down,
 		} {
@@ -72,6 +75,35 @@ func TestFullRedisKeepsItsRole(t *testing.T) {
 	s.renewAt = time.Time{}
 	_, err = s.ask(t.Context())
 	check(t, err, "")
+}
+
+func statusAfterProbe(t *testing.T, p Prober, b *upstream.Backend) Status {
+	c := NewChecker(b, Options{Prober: p, Timeout: time.Minute, Rise: 1, Fall: 1}, func(Transition) {})
+	c.probe(t.Context(), 0, time.Time{})
+	return c.Status()
+}
+
+func TestOnlyTheServersConnectionLimitIsReported(t *testing.T) {
+	t.Parallel()
+	server := weirtest.Postgres(t, weirtest.PostgresOptions{Settings: map[string]string{"max_connections": "10"}})
+	server.Query("CREATE ROLE weir LOGIN CONNECTION LIMIT 1")
+	b := upstream.NewBackend("db", upstream.Endpoint{Addr: netip.MustParseAddrPort(server.Addr)})
+	p := newProber(t, "postgres", Params{Query: Query{Text: "SELECT 1", Timeout: time.Minute}}).(*queryProber)
+	s := p.sessions.use(b.Addr(), p.login, nil)
+	defer p.sessions.leave(s, nil)
+	expect := func(when string, full bool) {
+		s.renewAt, s.retryAt = time.Time{}, time.Time{}
+		if got := statusAfterProbe(t, p, b); got.Health != upstream.Up || got.AtConnectionLimit() != full {
+			t.Errorf("%s: %v with the warning %q", when, got.Health, got.Warning)
+		}
+	}
+	expect("first login", false)
+	expect("limit of the account", false)
+	server.Query("ALTER ROLE weir CONNECTION LIMIT -1")
+	check(t, fill(t, p.login, b.Addr()), "connection limit")
+	expect("limit of the server", true)
+	server.Query("ALTER ROLE weir SUPERUSER") // may use the reserved connections
+	expect("accepted again", false)
 }
 
 func TestPostgresNormalizesPasswords(t *testing.T) {

@@ -30,9 +30,12 @@ type mysqlProber struct {
 	target target
 	user   string
 	logins *mysqlLogins
+	limit  *limitReport // of the running probe
 
 	needsGreeting, needsLogin bool // any error in its place is a failure
 }
+
+const mysqlTooManyConnections = 1040
 
 // defaultUser is the default user name for database probes.
 const defaultUser = "weir"
@@ -80,6 +83,7 @@ func newMySQL(t target, p Params) (Prober, error) {
 }
 
 func (p mysqlProber) Probe(ctx context.Context, addr netip.AddrPort) error {
+	p.limit = limitReportOf(ctx)
 	h := p.logins.of(addr)
 	if h == nil {
 		return p.logIn(ctx, addr, new(mysqlAttempt))
@@ -109,6 +113,7 @@ func (p mysqlProber) probeConn(conn net.Conn, addr netip.AddrPort, a *mysqlAttem
 	}
 	greeting, err := parseMySQLGreeting(payload)
 	if serverError := (*mysqlServerError)(nil); errors.As(err, &serverError) && serverError.healthy() && !p.needsGreeting {
+		p.limit.setIf(serverError.code == mysqlTooManyConnections)
 		limitDrain(conn)
 		drain(conn) // the server closes after the error
 		return nil
@@ -179,8 +184,8 @@ func (p mysqlProber) checkLoginError(conn net.Conn, payload []byte, a *mysqlAtte
 	if !e.healthy() || p.needsLogin {
 		return e
 	}
-	const tooManyConnections = 1040
-	a.rejected = e.code != tooManyConnections
+	p.limit.setIf(e.code == mysqlTooManyConnections)
+	a.rejected = e.code != mysqlTooManyConnections
 	limitDrain(conn)
 	drain(conn) // the server closes after the error
 	return nil

@@ -198,7 +198,10 @@ func (e *mysqlServerError) meaning() error {
 	if slices.Contains([]uint16{1053, 1077, 1079, 1927}, e.code) { // shutdown, or connection killed
 		return stoppingError(e.Error())
 	}
-	if slices.Contains([]uint16{1040, 1203, 1226}, e.code) { // limits of the server or of the account
+	if e.code == 1203 || e.code == 1226 {
+		return fmt.Errorf("%w: %w: %w", errRoleUnknown, errAccountFull, e)
+	}
+	if e.code == mysqlTooManyConnections {
 		return fmt.Errorf("%w: %w: %w", errRoleUnknown, errFull, e)
 	}
 	if e.healthy() || e.code == 1227 {

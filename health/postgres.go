@@ -27,7 +27,8 @@ type postgresProber struct {
 	target  target
 	startup []byte
 	strict  bool
-	hung    *sync.Map // *hungLogin by address, for the servers that a checker follows
+	hung    *sync.Map    // *hungLogin by address, for the servers that a checker follows
+	limit   *limitReport // of the running probe
 }
 
 // Message types of the PostgreSQL protocol.
@@ -83,6 +84,7 @@ func postgresStartup(user, database string) []byte {
 }
 
 func (p postgresProber) Probe(ctx context.Context, addr netip.AddrPort) error {
+	p.limit = limitReportOf(ctx)
 	if h, ok := p.hung.Load(addr); ok {
 		return h.(*hungLogin).attempt(ctx, func(ctx context.Context) error { return p.logIn(ctx, addr) })
 	}
@@ -134,6 +136,7 @@ func (p postgresProber) probeConn(conn net.Conn) error {
 			if err := cmp.Or(e.failure(), e.outage(false)); err != nil {
 				return err
 			}
+			p.limit.setIf(e.full())
 			drain(conn) // the server closes after an error
 			if p.strict {
 				return fmt.Errorf("PostgreSQL error %s: %s", e.code, quoted(e.message))
@@ -183,6 +186,7 @@ func readPostgresMessage(r io.Reader) (kind byte, body []byte, err error) {
 type postgresServerError struct {
 	code    string // SQLSTATE
 	message string
+	routine string // the function that has raised the error
 }
 
 // parsePostgresError parses an ErrorResponse: fields of a type byte and zero-terminated text, and a final zero byte.
@@ -198,6 +202,8 @@ func parsePostgresError(body []byte) postgresServerError {
 			e.code = string(text)
 		case 'M':
 			e.message = string(text)
+		case 'R':
+			e.routine = string(text)
 		}
 		body = rest
 	}

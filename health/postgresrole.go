@@ -146,6 +146,9 @@ func (p postgresLogin) refused(e postgresServerError) error {
 	if err := e.failure(); err != nil {
 		return stoppingError(err.Error())
 	}
+	if e.full() && e.routine == "InitializeSessionUserId" { // the message may be translated
+		return fmt.Errorf("%w: %w: %s", errRoleUnknown, errAccountFull, quoted(e.message))
+	}
 	if e.full() {
 		return fmt.Errorf("%w: %w: %s", errRoleUnknown, errFull, quoted(e.message))
 	}

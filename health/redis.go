@@ -15,6 +15,7 @@ import (
 // loading its data, or a replica without its master that must not serve stale data, is not.
 type redisProber struct {
 	target target
+	limit  *limitReport // of the running probe
 }
 
 // redisLineLimit is the maximum length of the response line.
@@ -22,6 +23,9 @@ const redisLineLimit = 1 << 10
 
 // redisNoAuth is the beginning of the error for clients that are not authenticated.
 const redisNoAuth = "-NOAUTH"
+
+// redisFull is the beginning of the error at maxclients.
+const redisFull = "-ERR max number of clients"
 
 func newRedis(t target, p Params) (Prober, error) {
 	if p.Role.Want != "" {
@@ -31,6 +35,7 @@ func newRedis(t target, p Params) (Prober, error) {
 }
 
 func (p redisProber) Probe(ctx context.Context, addr netip.AddrPort) error {
+	p.limit = limitReportOf(ctx)
 	return p.target.runTCP(ctx, addr, p.probeConn)
 }
 
@@ -45,6 +50,7 @@ func (p redisProber) probeConn(conn net.Conn) error {
 	if err := checkPong(line); err != nil {
 		return err
 	}
+	p.limit.setIf(strings.HasPrefix(line, redisFull))
 	abort(conn)
 	return nil
 }
@@ -67,7 +73,7 @@ func readRedisLine(r io.Reader) (string, error) {
 
 // checkPong returns nil if the response to PING is that of a healthy server.
 func checkPong(line string) error {
-	if line == "+PONG" || strings.HasPrefix(line, "-ERR max number of clients") { // the latter is load, not an outage
+	if line == "+PONG" || strings.HasPrefix(line, redisFull) { // the latter is load, not an outage
 		return nil
 	}
 	code, _, _ := strings.Cut(line, " ")

@@ -72,6 +72,7 @@ type session struct {
 	slow    slowLogin
 	hung    hungLogin // belongs to logIn
 
+	full    bool // the last login has found the server at its connection limit
 	overdue bool // the last login to replace conv has timed out
 	role    Role // as last reported while logins worked
 
@@ -166,6 +167,7 @@ func (s *session) standing(ctx context.Context, notBefore time.Time) (standing, 
 		return standing{}, ctx.Err()
 	}
 	defer func() { <-s.turn }()
+	defer func() { limitReportOf(ctx).setIf(s.full) }()
 	if s.at.After(notBefore) && time.Since(s.at) < sharedFor && (s.err != nil || !s.conv.ended()) { // a server that has just ended the session may stop
 		return s.last, s.err
 	}
@@ -290,7 +292,11 @@ func (s *session) renew(ctx context.Context) error {
 		}
 		s.conv.close()
 		s.start(conv)
-	case errors.Is(err, errRoleUnknown), errors.Is(err, errDropped):
+	case s.full, errors.Is(err, errDropped):
+		s.full = true
+		s.renewAt = time.Now().Add(sessionLifetime)
+		return nil
+	case errors.Is(err, errRoleUnknown):
 		s.renewAt, s.denied = time.Now().Add(refusalPause), true
 		return nil
 	case s.denied && errors.Is(err, errLoginUnanswered):
@@ -311,6 +317,7 @@ func (s *session) connect(ctx context.Context) (*conversation, error) {
 	if errors.As(err, new(pendingLoginError)) {
 		return nil, err
 	}
+	s.full = errors.Is(err, errFull) && !errors.Is(err, errAccountFull)
 	if isRejection(err) {
 		s.loginErr, s.retryAt = err, time.Now().Add(rejectionPause)
 	}

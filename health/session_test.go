@@ -88,7 +88,7 @@ func TestPoolerOutageIsAFailure(t *testing.T) {
 		{"08P01", "no more connections allowed (max_client_conn)", true},
 		{"53300", "too many connections", true},
 	} {
-		if err := (postgresLogin{}).refused(postgresServerError{tt.code, tt.message}); errors.Is(err, errRoleUnknown) != tt.unknown {
+		if err := (postgresLogin{}).refused(postgresServerError{code: tt.code, message: tt.message}); errors.Is(err, errRoleUnknown) != tt.unknown {
 			t.Errorf("login: %v", err)
 		}
 	}

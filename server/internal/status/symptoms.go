@@ -131,6 +131,8 @@ func (s *symptoms) diagnoseServers(l *problem.List) causes {
 			add(b, problem.ServerDraining, b.reason)
 		case b.check.MayRefuseWrites():
 			add(b, problem.ServerFailing, b.check.Warning).Hint = "check the server's log, disk and replicas"
+		case b.check.AtConnectionLimit():
+			add(b, problem.ServerFailing, b.check.Warning).Hint = "raise the server's limit, or shrink the clients' pools"
 		case b.check.Warning != "":
 			add(b, problem.CheckIncomplete, b.check.Warning)
 		case roleUnknown(&b.check):
