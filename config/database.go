@@ -71,6 +71,14 @@ func (s *TCPService) checkMySQL(c *checker, at, name string) {
 	}
 }
 
+// checkMongoDB warns of a service that distributes the connections of one client over several MongoDB servers.
+func (l *LoadBalancer) checkMongoDB(c *checker, at string) {
+	usesPrimary := l.hasRole() && l.HealthCheck.Role == "primary"
+	if !usesPrimary && !l.sticks() && l.spreads() && l.protocol() == appproto.MongoDB {
+		c.warn(at, appproto.MongoDBCursors, appproto.UseHash)
+	}
+}
+
 // sticks reports whether a client's address decides which server it gets.
 func (l *LoadBalancer) sticks() bool {
 	return (hashes(l.Strategy) || l.StickTable != "") && l.HashKey == "sourceIP"

@@ -152,6 +152,19 @@ tcp:
 	}
 }
 
+func TestMongoDBCursorsNeedOneServer(t *testing.T) {
+	for settings, want := range map[string]bool{
+		"healthCheck: {type: mongodb}":                true,
+		"healthCheck: {type: mongodb}, strategy: hrw": false,
+		"healthCheck: {type: mongodb, role: primary}": false,
+	} {
+		cfg := mustParse(t, "weir.yaml", "listen: {db: {address: ':6000', servers: ['10.0.0.1:1', '10.0.0.2:1'], "+settings+"}}")
+		if got := strings.Contains(fmt.Sprint(cfg.Warnings()), "cursor"); got != want {
+			t.Errorf("%s: warning %t, want %t", settings, got, want)
+		}
+	}
+}
+
 // TestWithoutConntrackEvents checks that what needs them is refused.
 func TestWithoutConntrackEvents(t *testing.T) {
 	for _, network := range []struct{ suffix, section, rule string }{{"", "tcp", "rule: \"HostSNI(`*`)\", "}, {"/udp", "udp", ""}} {

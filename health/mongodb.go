@@ -93,7 +93,7 @@ func mongoStanding(hello bsonDocument) standing {
 		st.fault = &RoleError{reason: "is neither a primary nor a secondary"}
 		st.mismatch = st.fault
 	case hello.text("setName") == "": // also a member that runs alone for maintenance, whose writes would not replicate
-		st.fault = &RoleError{reason: "is not in a replica set; for mongos and standalone servers, remove role"}
+		st.fault = &RoleError{reason: "is not in a replica set; for mongos and standalone servers, remove role and write strategy: hrw"}
 	case hello.flag("hidden"):
 		st.fault = &RoleError{reason: "is a hidden member of its replica set", Serves: true}
 	case writable:

@@ -36,6 +36,7 @@ var (
 		Names: []string{"postgres"}, Database: true, DefaultCheck: "postgres",
 		WithoutLogin: "PostgreSQL writes a line to its log for every connection without a login",
 	}
+	MongoDB = &Protocol{Network: "tcp", Checks: []string{"mongodb"}, Ports: []uint16{27017}, Database: true}
 	// Resolvers use a new source port for each query, and would soon reach the limit of flows if these stayed open.
 	DNS = &Protocol{Network: "udp", Checks: []string{"dns"}, Ports: []uint16{53}, Responses: 1}
 )
@@ -45,7 +46,7 @@ var All = []*Protocol{
 	MySQL,
 	Postgres,
 	{Network: "tcp", Checks: []string{"redis"}, Ports: []uint16{6379}, Database: true},
-	{Network: "tcp", Checks: []string{"mongodb"}, Ports: []uint16{27017}, Database: true},
+	MongoDB,
 	DNS,
 	{Network: "udp", Ports: []uint16{123}, ResponseTimeout: 2 * time.Second}, // NTP
 	// RADIUS servers delay rejections by a second.
@@ -58,7 +59,8 @@ const (
 		"on another server, it can end a query of another client"
 	PostgresCancels = "PostgreSQL clients cancel a query on a new connection, which the kernel at entryPoints.%s " +
 		"may send to another server"
-	UseHash = "write strategy: hrw, which always uses the same server for a client address"
+	MongoDBCursors = "MongoDB clients continue a cursor on any of their connections, but only one server knows it"
+	UseHash        = "write strategy: hrw, which always uses the same server for a client address"
 )
 
 // Recognize returns the protocol of a service, or Unknown. The type of its health check, which may be empty, takes

@@ -103,6 +103,8 @@ func (p *Plan) Hazards(service ServiceKey, servers []upstream.Endpoint) (all []H
 	case !pool.SplitsClients(servers):
 	case protocol == appproto.MySQL:
 		all = append(all, Hazard{appproto.MySQLCancels, appproto.UseHash})
+	case protocol == appproto.MongoDB:
+		all = append(all, Hazard{appproto.MongoDBCursors, appproto.UseHash})
 	case protocol == appproto.Postgres:
 		for name, e := range p.Entrypoints {
 			if k := e.Kernel; k != nil && k.Service == service && !k.Auto {
