@@ -86,7 +86,7 @@ type addrSet map[netip.AddrPort]bool
 
 func addrSetOf(s Service) addrSet {
 	set := make(addrSet, len(s.Addrs))
-	for _, a := range s.Addrs {
+	for _, a := range s.ownAddrs() {
 		set[a] = true
 	}
 	return set
@@ -99,9 +99,15 @@ func Matcher(addrs []netip.AddrPort) func(local netip.AddrPort) bool {
 
 // has reports whether a local address is in the set, directly or through a wildcard.
 func (a addrSet) has(local netip.AddrPort) bool {
+	keys := withWildcards(local)
+	return a[keys[0]] || a[keys[1]] || a[keys[2]]
+}
+
+// withWildcards returns a local address and the wildcards that include it, the most specific first.
+func withWildcards(local netip.AddrPort) [3]netip.AddrPort {
 	all := netip.IPv6Unspecified()
 	if local.Addr().Is4() {
 		all = netip.IPv4Unspecified()
 	}
-	return a[local] || a[netip.AddrPortFrom(all, local.Port())] || a[netip.AddrPortFrom(netip.Addr{}, local.Port())]
+	return [...]netip.AddrPort{local, netip.AddrPortFrom(all, local.Port()), netip.AddrPortFrom(netip.Addr{}, local.Port())}
 }

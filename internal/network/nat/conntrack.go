@@ -147,7 +147,20 @@ func prolongFlows(all []tuple, timeout time.Duration) error {
 	return sendRequests(all, func(e tuple, b []byte) []byte { return e.appendRequest(b, flowNew, value) })
 }
 
-func sendRequests(all []tuple, appendRequest func(tuple, []byte) []byte) error {
+// markChange is a new mark for a conntrack entry.
+type markChange struct {
+	reply tuple // unlike the client's tuple, it cannot match a later flow to another server
+	mark  uint32
+}
+
+// changeMarks sets the marks of conntrack entries. It creates no entries.
+func changeMarks(all []markChange) error {
+	return sendRequests(all, func(c markChange, b []byte) []byte {
+		return c.reply.appendRequest(b, flowNew, appendAttribute(nil, attrMark, binary.BigEndian.AppendUint32(nil, c.mark)))
+	})
+}
+
+func sendRequests[T any](all []T, appendRequest func(T, []byte) []byte) error {
 	if len(all) == 0 {
 		return nil
 	}

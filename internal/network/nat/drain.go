@@ -45,6 +45,13 @@ func (dr *drainer) schedule(s server, from, until time.Time) {
 	dr.drains[s] = drain{last: from, until: until}
 }
 
+// dumpAgain makes a server's drain, if there is one, list its flows again.
+func (dr *drainer) dumpAgain(s server) {
+	if d, ok := dr.drains[s]; ok {
+		dr.schedule(s, d.last, d.until)
+	}
+}
+
 // dumpPauseFactor limits dumps to a tenth of the time. Dumping several hundred thousand entries takes a second.
 const dumpPauseFactor = 10
 

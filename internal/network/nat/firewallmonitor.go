@@ -111,7 +111,10 @@ func (m *firewallMonitor) apply(all, loaded []Service) {
 	for i := range all {
 		before := index[all[i].Name]
 		for k := range families {
-			all[i].blocked[k] = m.blocked[probedPath{all[i].Name, k}].newFlows || input[all[i].Name].blocks(all[i], k)
+			dropped := m.blocked[probedPath{all[i].Name, k}].newFlows
+			restricted := input[all[i].Name].blocks(all[i], k)
+			all[i].blocked[k] = dropped || restricted
+			all[i].provenBlocked[k] = dropped || (restricted && input[all[i].Name].covers(all[i]))
 		}
 		for _, path := range pathsOf(all[i : i+1]) {
 			forwards := len(before.Targets) > 0 && !before.blocked[path.family]

@@ -152,12 +152,12 @@ func (e *flowEnder) endStaleFlows(services []Service) error {
 		}
 	}
 	for _, s := range services {
-		if s.Network != "udp" || s.Direct || len(s.Addrs) == 0 {
+		if s.Network != "udp" || s.Direct || len(s.ownAddrs()) == 0 {
 			continue
 		}
 		addrs := addrSetOf(s)
 		before := loaded[s.Name]
-		lostAddr := slices.ContainsFunc(before.Addrs, func(a netip.AddrPort) bool { return !addrs[a] })
+		lostAddr := slices.ContainsFunc(before.ownAddrs(), func(a netip.AddrPort) bool { return !addrs[a] })
 		drains := len(s.Draining) > 0 && !slices.Equal(before.Draining, s.Draining)
 		if e.rules.loaded == nil || lostAddr || drains || inherits[s.Name] || s.mayDenyMore(before) {
 			changed[encode(s.Name)] = func(fl *flow) bool {

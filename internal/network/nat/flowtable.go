@@ -25,6 +25,8 @@ type Counters interface {
 	RefusedDatagrams(n int)
 	// HandOver reverts Begin, because another process counts the flow from now on.
 	HandOver()
+	// MoveTo counts an open flow on other counters from now on.
+	MoveTo(Counters)
 	// Record logs a flow that has ended. The kernel reports the final traffic only when it destroys the entry, two
 	// minutes after a TCP close. The record is valid only during the call.
 	Record(*Record)
@@ -129,6 +131,17 @@ func (t *flowTable) countersOf(f *flow) Counters {
 		return nil
 	}
 	return t.counters[t.servers[f.mark&numberMask]]
+}
+
+// recount moves an open flow to the counters of its mark.
+func (t *flowTable) recount(f *flow) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	e, to := t.entries[flowKey{f.id, f.client.Port()}], t.countersOf(f)
+	if e != nil && e.end == 0 && to != nil && to != e.counters {
+		e.counters.MoveTo(to)
+		e.counters = to
+	}
 }
 
 type eventKind byte

@@ -16,6 +16,7 @@ type recordingCounters struct{ lines []string }
 func (n *recordingCounters) add(format string, args ...any) {
 	n.lines = append(n.lines, fmt.Sprintf(format, args...))
 }
+func (n *recordingCounters) MoveTo(Counters)            { n.add("move") }
 func (n *recordingCounters) Begin(adopted bool)         { n.add("begin %t", adopted) }
 func (n *recordingCounters) AddTraffic(in, out Traffic) { n.add("pass %d %d", in.Bytes, out.Bytes) }
 func (n *recordingCounters) End(why EndReason)          { n.add("end %d", why) }

@@ -63,6 +63,7 @@ type Forwarder struct {
 	drainer     *drainer
 	halfOpen    *halfOpenCleaner
 	ender       *flowEnder
+	mover       *flowMover
 	refusals    *refusalReader
 	takeover    *udpTakeover
 	snat        *sourceCache
@@ -123,6 +124,10 @@ func New(table string, log *slog.Logger) *Forwarder {
 		kernel: k, rules: f.rules, report: f.report, flows: f.flows, pins: f.pins, events: f.events,
 		drainer: f.drainer, halfOpen: f.halfOpen, resetter: f.resetter,
 		expiring: make(map[server]time.Time), unended: make(map[server]time.Time),
+	}
+	f.mover = &flowMover{
+		kernel: k, rules: f.rules, report: f.report, flows: f.flows, events: f.events, drainer: f.drainer,
+		reconciler: f.reconciler,
 	}
 	f.refusals = &refusalReader{kernel: k, rules: f.rules, flows: f.flows}
 	f.takeover = &udpTakeover{kernel: k, hooks: &f.hooks, rules: f.rules}
@@ -291,6 +296,7 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 		f.drainer.schedule(s.server, now, s.until)
 	}
 	f.report.checkRoutes(want, now)
+	wait = min(wait, f.mover.step(f.rules.loaded, pending.toEnd, now))
 	wait = min(wait, f.ender.endDueFlows(pending.toEnd, now))
 	pending.change.finish()
 	wait = min(wait, f.drainer.step(now))
@@ -326,6 +332,8 @@ func (f *Forwarder) loadRules(want []Service, now, rollbackUntil time.Time) {
 		return
 	}
 	f.refusals.reset()
+	f.mover.schedule(want, now)
+	f.mover.step(want, nil, now) // before the former services end these flows
 	if err := f.takeover.takeOverUnreplied(want, now); err != nil {
 		f.report.logError(fmt.Errorf("cannot take over flows of UDP: %w", err))
 	}

@@ -27,6 +27,7 @@ type kernel struct {
 	deleteFlows       func([]tuple) error
 	deleteServerFlows func(numbers map[uint32]bool) error
 	prolongFlows      func([]tuple, time.Duration) error
+	changeMarks       func([]markChange) error
 	tcpTimeouts       func() tcpTimeouts
 
 	// addresses, routes and sockets
@@ -43,7 +44,7 @@ func hostKernel(pins *pinTable, l *loader) kernel {
 		readMarks: readMarks, readCounters: readCounters, forgetDSR: forgetDSRConnections, loadPins: pins.load,
 		eachMarked: eachMarked, deleteFlows: deleteFlows, deleteServerFlows: deleteServerFlows,
 		localAddrs: localAddrs, forwardable: forwardable, routedSources: routedSources,
-		checkSourceRouting: CheckSourceRouting, sendReset: reset.send,
+		checkSourceRouting: CheckSourceRouting, sendReset: reset.send, changeMarks: changeMarks,
 		prolongFlows: prolongFlows, tcpTimeouts: readTCPTimeouts, disableServices: disableServices,
 	}
 }

@@ -35,3 +35,21 @@ func TestRenameKeepsFirewallResults(t *testing.T) {
 		}
 	}
 }
+
+func TestPendingFirewallResultsEndNoFlows(t *testing.T) {
+	want := []Service{{
+		Name: "new", Network: "udp", Addrs: []netip.AddrPort{addr("10.0.1.1:53")},
+		Targets: []Target{{addr("10.0.0.1:53"), 1}}, ObeysInput: true,
+	}}
+	m, rules := firewallMonitor{running: true}, ruleset{loaded: []Service{}}
+	m.apply(want, rules.loaded)
+	if ended := rules.newlyBlocked(want); len(ended) > 0 {
+		t.Errorf("the flows of %v end before the first result", ended)
+	}
+	rules.setLoaded(want)
+	m.input.results.Store(&map[string]inputResult{"new": {service: want[0], chains: [2]string{"inet filter input"}}})
+	m.apply(want, rules.loaded)
+	if len(rules.newlyBlocked(want)) == 0 {
+		t.Error("the flows continue although the input rules restrict them")
+	}
+}

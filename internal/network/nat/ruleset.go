@@ -61,7 +61,7 @@ func (r *ruleset) assignMarks(want []Service) {
 		for _, t := range s.Targets {
 			r.marks.of(server{encode(s.Name), t.Addr})
 		}
-		for _, addr := range s.resumable {
+		for _, addr := range slices.Concat(s.resumable, s.Adopting, s.Down) {
 			r.marks.of(server{encode(s.Name), addr})
 		}
 	}
@@ -82,10 +82,14 @@ func (r *ruleset) adoptMarks() {
 func (r *ruleset) newlyBlocked(want []Service) (all []server) {
 	loaded := byName(r.loaded)
 	for _, s := range want {
+		servers := slices.Clone(s.Adopting)
 		for _, t := range s.Targets {
-			i := familyOf(t.Addr.Addr()).index()
-			if s.Network == "udp" && s.blocked[i] && !loaded[s.Name].blocked[i] {
-				all = append(all, server{encode(s.Name), t.Addr})
+			servers = append(servers, t.Addr)
+		}
+		for _, addr := range servers {
+			i := familyOf(addr.Addr()).index()
+			if s.Network == "udp" && s.provenBlocked[i] && !loaded[s.Name].provenBlocked[i] {
+				all = append(all, server{encode(s.Name), addr})
 			}
 		}
 	}

@@ -18,6 +18,7 @@ type Service struct {
 	Inactive []netip.AddrPort // servers that keep their flows but get no new ones
 	Down     []netip.AddrPort // the Inactive servers that may not respond; half-open connections are deleted
 	Draining []netip.AddrPort // the Inactive UDP servers that keep only the flows that have had a response
+	Adopting []netip.AddrPort // the Inactive servers that take over flows from other services; see flowMover
 	// Nominal is the targets with all servers at full weight, as another node may already see them; empty if unknown.
 	Nominal []Target
 	Grace   time.Duration // how long TCP connections to removed servers may continue; UDP flows end at once
@@ -27,6 +28,9 @@ type Service struct {
 
 	// RenamedTo is the service that takes over the flows to the Inactive servers. It may be empty.
 	RenamedTo string
+
+	// RelayedAddrs is where the process listens for a service without Addrs. The open flows there belong to the service.
+	RelayedAddrs []netip.AddrPort
 
 	// TargetsVary means that other hosts have other targets, so no hash can replace a flow's pin.
 	TargetsVary bool
@@ -53,7 +57,8 @@ type Service struct {
 
 	resumable []netip.AddrPort // servers for the rule of batch.resume; empty if the service needs no such rule
 
-	blocked [2]bool // by family: the firewall drops new flows, so the process relays them
+	blocked       [2]bool // by family: the firewall may drop new flows, so the process relays them
+	provenBlocked [2]bool // like blocked, but false while the result is pending
 
 	// Direct selects direct server return: packets are sent unchanged to servers that also have the service's address
 	// and reply directly to clients. Conntrack has no flows. A Hash of Random means SourcePort.

@@ -86,6 +86,7 @@ func (s *simulation) kernel() kernel {
 		readCounters:       func(*nftables.Table, map[refusalKey]uint64) error { return nil },
 		disableServices:    func(string, []server) error { return nil },
 		forgetDSR:          func(string, []Service, []server, *marks) error { return nil },
+		changeMarks:        func([]markChange) error { return nil },
 		loadPins:           func(*pins) error { return nil },
 		releaseTable:       func() {},
 		forwardable:        func(all []Service) ([]Service, []Problem) { return slices.Clone(all), nil },

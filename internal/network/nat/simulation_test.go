@@ -70,6 +70,8 @@ func (*simServer) AddTraffic(_, _ Traffic) {}
 func (*simServer) Unanswered()             {}
 func (*simServer) RefusedDatagrams(int)    {}
 
+func (v *simServer) MoveTo(Counters) { panic("no address changes its service") }
+
 func (v *simServer) Begin(adopted bool) {
 	v.open++
 	if adopted {

@@ -391,6 +391,13 @@ func TestConnectionsOutliveTheirBalancer(t *testing.T) {
 			})
 		}, "the other machine knows the servers of the connections")
 	}
+	config, err := os.ReadFile(s.weirs[0].File)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.weirs[0].Reload(strings.NewReplacer( // the names of the entrypoints do not matter
+		"db: { address", "ports: { address", "ports: { address", "db: { address",
+		"entryPoints: db", "entryPoints: ports", "entryPoints: ports", "entryPoints: db").Replace(string(config)))
 	awaitPins(s.balancers[1])
 	s.balancers[0].SetLink(false)
 	s.weirs[0].Kill()

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"net/netip"
 	"sync/atomic"
 	"time"
 
@@ -72,16 +73,21 @@ func (k *Forwarder) inheritOrigins() {
 		k.log.Error("cannot list the connections of former entrypoints; they will be closed", "error", err)
 	}
 	for server, flows := range found {
-		path := topology.Path{Entrypoint: server.Service, Local: flows.Local, Server: server.Addr, Pool: plan.TCP.Key("")}
-		if flows.UDP {
-			path.Pool = plan.UDP.Key("")
-		}
-		path = topology.Locate(k.topology, path)
-		if e := k.topology.Entrypoint(path.Entrypoint); e != nil && e.TCP() != nil && path.Router == "" {
-			path.Router, _ = e.Lookup(l4.Client{}) // the kernel forwards only for a router that takes all clients
-		}
-		k.origins[server] = &origin{path: path, keepClient: flows.KeepClient}
+		k.origins[server] = &origin{path: k.findPath(server, flows.Local, flows.UDP), keepClient: flows.KeepClient}
 	}
+}
+
+// findPath returns the path that the configuration has for a flow from a local address to a server.
+func (k *Forwarder) findPath(server nat.Server, local netip.AddrPort, udp bool) topology.Path {
+	path := topology.Path{Entrypoint: server.Service, Local: local, Server: server.Addr, Pool: plan.TCP.Key("")}
+	if udp {
+		path.Pool = plan.UDP.Key("")
+	}
+	path = topology.Locate(k.topology, path)
+	if e := k.topology.Entrypoint(path.Entrypoint); e != nil && e.TCP() != nil && path.Router == "" {
+		path.Router, _ = e.Lookup(l4.Client{}) // the kernel forwards only for a router that takes all clients
+	}
+	return path
 }
 
 // finishAdoption frees the slots of inherited flows that the first listing does not find.

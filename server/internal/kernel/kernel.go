@@ -190,10 +190,14 @@ func (k *Forwarder) updateRules(inputs ruleInputs) {
 	if !inputs.replaced && (first || k.applied.replaced) {
 		k.inheritOrigins()
 	}
+	newPlan := inputs.plan != k.applied.plan
 	k.applied = inputs
 	if inputs.replaced {
 		f.Suspend()
 		return
+	}
+	if newPlan {
+		k.addRelayedOrigins()
 	}
 	before := k.counters
 	f.SetCounters(k.updateCounters(), k.nearsLimit())
@@ -258,8 +262,9 @@ func (k *Forwarder) services(now time.Time) (all []nat.Service) {
 			service.Draining = k.drainingSessions(pool)
 			service.Inactive = append(service.Inactive, service.Draining...)
 		}
+		service.Adopting = adopting(pool, service.Inactive)
 		if !e.Closed() {
-			service.Addrs = matchAddrs(e.Addrs(), p.Addrs)
+			service.Addrs = k.addrsOf(name)
 		}
 		all = append(all, service)
 	}
@@ -282,6 +287,17 @@ func addInactive(s *nat.Service, b *upstream.Backend) {
 	if status.Health == upstream.Down || status.Ejected() {
 		s.Down = append(s.Down, b.Addr())
 	}
+}
+
+// adopting returns the candidates that may take over the flows of another pool. If a server's first health check or the
+// choice of the active server is pending, that result closes the flows if necessary.
+func adopting(p *topology.Pool, candidates []netip.AddrPort) []netip.AddrPort {
+	fit := make(map[netip.AddrPort]bool)
+	o := p.Live().Options()
+	for _, b := range p.Live().Backends() {
+		fit[b.Addr()] = b.Health() != upstream.Down && (!o.ActiveStandby || o.Active == nil || o.Active == b)
+	}
+	return slices.DeleteFunc(slices.Clone(candidates), func(a netip.AddrPort) bool { return !fit[a] })
 }
 
 // nominalTargets returns the servers that get new connections when all are healthy and none is drained, with their
@@ -323,6 +339,10 @@ func (k *Forwarder) drainingSessions(p *topology.Pool) (all []netip.AddrPort) {
 		}
 	}
 	return all
+}
+
+func (k *Forwarder) addrsOf(entrypoint string) []netip.AddrPort {
+	return matchAddrs(k.topology.Entrypoint(entrypoint).Addrs(), k.topology.Plan().Entrypoints[entrypoint].Addrs)
 }
 
 // matchAddrs returns the addresses that the rules match: the configured IPs with the bound ports. A configured port may

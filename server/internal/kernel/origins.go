@@ -35,9 +35,13 @@ func (o *origin) hasEnded() bool {
 func (k *Forwarder) updateCounters() map[nat.Server]nat.Counters {
 	previous := k.origins
 	k.origins = k.configuredOrigins()
+	configured := make(map[*upstream.Backend]*origin)
+	for _, o := range k.origins {
+		configured[o.counters.backend] = o
+	}
 	for server, o := range previous {
 		if k.origins[server] == nil && !o.direct && !o.hasEnded() {
-			k.relocate(server, o)
+			k.relocate(server, o, configured)
 			k.origins[server] = o
 		}
 	}
@@ -81,7 +85,7 @@ func (k *Forwarder) configuredOrigins() map[nat.Server]*origin {
 
 // relocate finds a former origin in the configuration. Without a place there, its flows end within the grace period,
 // and keep their last backend until then.
-func (k *Forwarder) relocate(server nat.Server, o *origin) {
+func (k *Forwarder) relocate(server nat.Server, o *origin, configured map[*upstream.Backend]*origin) {
 	o.former, o.pool = true, nil
 	if k.poolOf(server.Service) != nil {
 		return // the entrypoint forwards to other servers
@@ -90,6 +94,14 @@ func (k *Forwarder) relocate(server nat.Server, o *origin) {
 	if k.topology.Entrypoint(o.path.Entrypoint) == nil && o.entrypoint != nil {
 		o.path.Entrypoint = o.entrypoint.Name() // the address does not lead to a renamed entrypoint that has lost it
 		o.path = topology.Locate(k.topology, o.path)
+	}
+	_, found := k.topology.LiveBackend(upstream.Key{Service: o.path.Pool.String(), Addr: server.Addr})
+	if c := o.counters; c != nil && c.backend != found && k.poolOf(o.path.Entrypoint) != nil {
+		// After a merge or split, the flows that no entrypoint adopts stay with their backend, or end with it.
+		if configured[c.backend] == nil {
+			return
+		}
+		o.path = configured[c.backend].path
 	}
 	o.path.Service = o.path.Pool
 	e := k.topology.Entrypoint(o.path.Entrypoint)
@@ -131,7 +143,7 @@ func (k *Forwarder) moveCounts(before map[route]*counters) {
 	k.nat.Load().ReplaceCounters(func(old nat.Counters) nat.Counters {
 		from := old.(*counters)
 		to := heir(from)
-		from.moveTo(to)
+		from.MoveTo(to)
 		return to
 	})
 }
@@ -157,6 +169,9 @@ func (k *Forwarder) formerServices() (all []nat.Service, pools []*topology.Pool)
 		if s.Network == "udp" && slices.Contains(k.drainingSessions(o.pool), server.Addr) {
 			s.Inactive = append(s.Inactive, server.Addr)
 			s.Draining = append(s.Draining, server.Addr)
+		}
+		if i == len(kept)-1 || kept[i+1].Service != server.Service {
+			k.claimRelayed(s, o)
 		}
 		pools = append(pools, o.pool)
 	}

@@ -123,8 +123,9 @@ func (c *counters) forget() {
 	c.pool.Release(c.backend)
 }
 
-// moveTo counts an open flow on other counters from now on.
-func (c *counters) moveTo(to *counters) {
+// MoveTo implements nat.Counters.
+func (c *counters) MoveTo(other nat.Counters) {
+	to := other.(*counters)
 	if to.backend != c.backend {
 		to.Begin(true)
 		c.forget()
