@@ -112,12 +112,14 @@ func (d *dsrDispatch) add(f family, s Service, to *expr.Verdict) {
 	}
 }
 
+const dsrSlotsPrefix = "slots_"
+
 // dsrSlots returns expressions that hash a packet, or the packet in an ICMP error, and load the value of its target.
 func (b *batch) dsrSlots(s Service, f family, icmp icmpLayout, kind nftables.SetDatatype, value func(Target) []byte) (
 	byClient, byQuote []expr.Any) {
 	targets := f.targets(s.Targets)
 	set := &nftables.Set{
-		Table: b.Table, Name: "slots_" + encode(s.Name), IsMap: true, KeyType: nftables.TypeInteger,
+		Table: b.Table, Name: dsrSlotsPrefix + encode(s.Name), IsMap: true, KeyType: nftables.TypeInteger,
 		KeyByteOrder: binaryutil.NativeEndian, DataType: kind,
 	}
 	values := make([][]byte, len(targets))

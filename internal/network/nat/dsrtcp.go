@@ -45,10 +45,10 @@ func (s Service) hasDSRMaps(f family) bool {
 }
 
 // dsrMaps returns a service's maps from the client's address and both ports to the server's mark.
-func dsrMaps(t *nftables.Table, f family, s Service) (all []*nftables.Set) {
+func dsrMaps(t *nftables.Table, f family, encodedName string) (all []*nftables.Set) {
 	for _, stage := range dsrStages {
 		all = append(all, &nftables.Set{
-			Table: t, Name: stage.prefix + encode(s.Name), IsMap: true, Dynamic: true, Size: maxDSRConnections,
+			Table: t, Name: stage.prefix + encodedName, IsMap: true, Dynamic: true, Size: maxDSRConnections,
 			HasTimeout: true, Timeout: stage.timeout, KeyType: concatType(f.addr, portType, portType),
 			DataType: nftables.TypeMark,
 		})
@@ -110,7 +110,7 @@ func (b *batch) dsrServers(f family, s Service) []expr.Any {
 // connections reach the relay.
 func (b *batch) addDSRConnections(f family, icmp icmpLayout, s Service, to *dsrDispatches) {
 	port := reg0 + f.words()
-	r := dsrRules{dsrMaps(b.Table, f, s), []expr.Any{f.loadSource(), loadL4(port, 0, 2), loadL4(port+1, 2, 2)}}
+	r := dsrRules{dsrMaps(b.Table, f, encode(s.Name)), []expr.Any{f.loadSource(), loadL4(port, 0, 2), loadL4(port+1, 2, 2)}}
 	quoted := dsrRules{r.maps, []expr.Any{
 		loadL4(reg0, icmp.dest, f.addrBytes), loadL4(port, icmp.port+2, 2), loadL4(port+1, icmp.port, 2),
 	}}
@@ -154,19 +154,28 @@ func (b *batch) addDSRConnections(f family, icmp icmpLayout, s Service, to *dsrD
 }
 
 // forgetDSRConnections removes the connections of servers from the maps. Their next packets reach another server or
-// this host, which resets them.
+// this host, which resets them. services is nil while the rules of a previous process apply.
 func forgetDSRConnections(table string, services []Service, servers []server, m *marks) error {
 	var errs []error
-	for _, s := range services {
-		for _, gone := range servers {
-			if f := familyOf(gone.addr.Addr()); s.hasDSRMaps(f) && gone.service == encode(s.Name) {
-				for _, set := range dsrMaps(f.table(table), f, s) {
-					errs = append(errs, deleteByValue(set, native32(markOwner|m.numbers[gone])))
-				}
+	loaded := byEncodedName(services)
+	for _, gone := range servers {
+		f := familyOf(gone.addr.Addr())
+		maps := dsrMaps(f.table(table), f, gone.service)
+		if loaded[gone.service].hasDSRMaps(f) || (services == nil && mayExist(maps[0])) {
+			for _, set := range maps {
+				errs = append(errs, deleteByValue(set, native32(markOwner|m.numbers[gone])))
 			}
 		}
 	}
 	return errors.Join(errs...)
+}
+
+func mayExist(set *nftables.Set) bool {
+	conn, err := dialNftables()
+	if err == nil {
+		_, err = conn.GetSetByName(set.Table, set.Name)
+	}
+	return !errors.Is(err, unix.ENOENT)
 }
 
 func deleteByValue(m *nftables.Set, value []byte) error {

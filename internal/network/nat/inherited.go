@@ -13,14 +13,12 @@ import (
 // The rules of a previous process stay until the first Set, which waits for all health checks. One of their servers may
 // have failed or lost its role while weir was not running.
 
-// AvoidDown keeps the rules of a previous process from sending new clients to the servers in Service.Down. The clients
-// of an affected service reach this process instead. It has no effect after the first Set.
-func (f *Forwarder) AvoidDown(services []Service) {
+// AvoidDown keeps the rules of a previous process from sending new clients to some servers. The affected clients
+// reach this process instead. It has no effect after the first Set.
+func (f *Forwarder) AvoidDown(servers []Server) {
 	var down []server
-	for _, s := range services {
-		for _, addr := range s.Down {
-			down = append(down, server{encode(s.Name), addr})
-		}
+	for _, s := range servers {
+		down = append(down, server{encode(s.Service), s.Addr})
 	}
 	if len(down) > 0 {
 		f.inbox.post(func(r *requests) { r.down = down })
@@ -37,7 +35,7 @@ func (r *ruleset) restrictInherited(servers []server) {
 		r.avoided = make(map[server]bool)
 		r.adoptMarks() // ending flows needs them
 	}
-	if err := r.kernel.disableServices(r.table, servers); err != nil {
+	if err := r.kernel.disableServices(r.table, servers, r.marks); err != nil {
 		r.report.logError(fmt.Errorf("cannot stop forwarding to servers that are down: %w", err))
 		return
 	}
@@ -47,7 +45,7 @@ func (r *ruleset) restrictInherited(servers []server) {
 }
 
 // disableServices empties the chains that lead to some servers. The maps stay, because they store the marks.
-func disableServices(table string, servers []server) error {
+func disableServices(table string, servers []server, m *marks) error {
 	conn, err := dialNftables()
 	if err != nil {
 		return err
@@ -70,5 +68,25 @@ func disableServices(table string, servers []server) error {
 			conn.FlushChain(&nftables.Chain{Table: tableOf(table), Name: chainPrefix + s.service})
 		}
 	}
-	return conn.Flush()
+	err = conn.Flush()
+	for _, s := range servers {
+		err = errors.Join(err, deleteDSRSlots(conn, table, s, m))
+	}
+	return err
+}
+
+// deleteDSRSlots deletes a server's slots of direct server return. Emptying the chain would also interrupt the clients
+// of the other servers, because each of their packets needs the rules.
+func deleteDSRSlots(conn *nftables.Conn, table string, s server, m *marks) error {
+	slots, err := conn.GetSetByName(familyOf(s.addr.Addr()).table(table), dsrSlotsPrefix+s.service)
+	if errors.Is(err, unix.ENOENT) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if slots.DataType.Name == nftables.TypeMark.Name { // TCP
+		return deleteByValue(slots, native32(markOwner|m.numbers[s]))
+	}
+	return deleteByValue(slots, s.addr.Addr().AsSlice())
 }

@@ -20,7 +20,7 @@ type kernel struct {
 	forgetDSR    func(table string, all []Service, servers []server, m *marks) error
 	loadPins     func(*pins) error
 
-	disableServices func(table string, servers []server) error
+	disableServices func(table string, servers []server, m *marks) error
 
 	// conntrack
 	eachMarked        func(owner uint32, fn func(*flow)) error

@@ -84,7 +84,7 @@ func (s *simulation) kernel() kernel {
 
 		// Only the system tests cover the effects of these calls.
 		readCounters:       func(*nftables.Table, map[refusalKey]uint64) error { return nil },
-		disableServices:    func(string, []server) error { return nil },
+		disableServices:    func(string, []server, *marks) error { return nil },
 		forgetDSR:          func(string, []Service, []server, *marks) error { return nil },
 		changeMarks:        func([]markChange) error { return nil },
 		loadPins:           func(*pins) error { return nil },

@@ -3,6 +3,7 @@ package kernel
 import (
 	"time"
 
+	"github.com/weirlb/weir/internal/network/nat"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/server/internal/topology"
 	"github.com/weirlb/weir/upstream"
@@ -77,4 +78,20 @@ func (k *Forwarder) endInherited(match topology.FlowFilter) {
 			}
 		}
 	}
+}
+
+// downServers returns the servers of the kernel's entrypoints that are down or ejected.
+func (k *Forwarder) downServers() (all []nat.Server) {
+	for entrypoint := range k.summary.forwarded {
+		pool := k.poolOf(entrypoint)
+		if pool == nil {
+			continue
+		}
+		for _, b := range pool.Live().Backends() {
+			if status := b.Status(); status.Health == upstream.Down || status.Ejected() {
+				all = append(all, nat.Server{Service: entrypoint, Addr: b.Addr()})
+			}
+		}
+	}
+	return all
 }

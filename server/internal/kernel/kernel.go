@@ -183,7 +183,7 @@ func (k *Forwarder) updateRules(inputs ruleInputs) {
 	if first && !k.knowsServers() {
 		f.StartProbing(services)
 		if k.loop.Phase().Serving() {
-			f.AvoidDown(services)
+			f.AvoidDown(k.downServers())
 		}
 		return // keep the previous process's rules, which are based on more knowledge
 	}
