@@ -118,7 +118,7 @@ func (b *batch) addDSRConnections(f family, icmp icmpLayout, s Service, to *dsrD
 	opening := b.Chain("new_" + encode(s.Name))
 	known, about := b.dsrChain("to_", f, s, &to.packets), b.dsrChain("about_", f, s, &to.icmpErrors)
 	for stage, m := range r.maps {
-		b.KeepSet(m, nil)
+		b.KeepSet(m, s.moved[stage])
 		b.Rule(opening, r.in(stage), r.remove(stage), clearPacketMark()) // an earlier connection with the same ports
 		b.Rule(about, quoted.in(stage), send)
 	}

@@ -37,9 +37,11 @@ func testDirectReturnTCP(t *testing.T, prefix string) {
 		serveNumber(t, h, at("100"), byte(i+1))
 	}
 	var f *Forwarder
+	name := "web"
 	restart := func() { f = New("weir_test", slog.New(slog.NewTextHandler(t.Output(), nil))) }
 	use := func(hosts ...string) {
-		s := Service{Name: "web", Network: "tcp", Addrs: []netip.AddrPort{at("100")}, Direct: true, Grace: time.Hour}
+		s := Service{Name: name, Network: "tcp", Addrs: []netip.AddrPort{at("100")}, Direct: true, Grace: time.Hour}
+		s.Adopting = []netip.AddrPort{at("2"), at("3")}
 		for _, host := range hosts {
 			s.Targets = append(s.Targets, Target{at(host), 1})
 		}
@@ -78,6 +80,10 @@ func testDirectReturnTCP(t *testing.T, prefix string) {
 	restart()
 	use("3")
 	connect(client, 3)
+	for _, name = range []string{"renamed", "web"} {
+		use("3")
+		connect(client, 3)
+	}
 	f.EndFlows("web", at("2"))
 	ended = 2
 	use("3")

@@ -80,7 +80,7 @@ func (m *flowMover) move(owners ownerIndex, ending []server) (moved bool, err er
 		switch {
 		case to == from: // marks.rename may have moved it
 			m.flows.recount(fl)
-		case number != 0 && (owner.adopts(fl, to.addr) || slices.Contains(ending, to)):
+		case number != 0 && (owner.adopts(fl.client.Addr(), to.addr) || slices.Contains(ending, to)):
 			fl.mark = fl.mark&^numberMask | number
 			changes = append(changes, markChange{tuple{fl.protocol, fl.server, fl.source}, fl.mark})
 			m.flows.recount(fl)
@@ -100,11 +100,11 @@ func (m *flowMover) move(owners ownerIndex, ending []server) (moved bool, err er
 }
 
 // adopts reports whether a service takes over another service's flow to a server.
-func (s *Service) adopts(fl *flow, addr netip.AddrPort) bool {
+func (s *Service) adopts(client netip.Addr, addr netip.AddrPort) bool {
 	if s.Network == "udp" && s.provenBlocked[familyOf(addr.Addr()).index()] {
 		return false
 	}
-	return slices.Contains(s.Adopting, addr) && s.Allowed.admit(fl.client.Addr())
+	return slices.Contains(s.Adopting, addr) && s.Allowed.admit(client)
 }
 
 // ownAddrs returns the addresses whose flows belong to a service.

@@ -18,6 +18,7 @@ type kernel struct {
 	readMarks    func(table string, to *marks) error
 	readCounters func(table *nftables.Table, to map[refusalKey]uint64) error
 	forgetDSR    func(table string, all []Service, servers []server, m *marks) error
+	readDSR      func(table string, f family, encodedName string) (dsrConnections, error)
 	loadPins     func(*pins) error
 
 	disableServices func(table string, servers []server, m *marks) error
@@ -43,7 +44,7 @@ func hostKernel(pins *pinTable, l *loader) kernel {
 		tableExists: tableExists, replaceTable: l.load, removeTable: l.remove, releaseTable: l.host.Close,
 		readMarks: readMarks, readCounters: readCounters, forgetDSR: forgetDSRConnections, loadPins: pins.load,
 		eachMarked: eachMarked, deleteFlows: deleteFlows, deleteServerFlows: deleteServerFlows,
-		localAddrs: localAddrs, forwardable: forwardable, routedSources: routedSources,
+		localAddrs: localAddrs, forwardable: forwardable, routedSources: routedSources, readDSR: readDSRConnections,
 		checkSourceRouting: CheckSourceRouting, sendReset: reset.send, changeMarks: changeMarks,
 		prolongFlows: prolongFlows, tcpTimeouts: readTCPTimeouts, disableServices: disableServices,
 	}

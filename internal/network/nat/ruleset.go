@@ -26,7 +26,11 @@ func (r *ruleset) needsLoad(want []Service) bool {
 // replace replaces the table, and reports whether that succeeded. The loaded services stay until setLoaded, so that they
 // can be compared with the new ones.
 func (r *ruleset) replace(want []Service, from sources) bool {
-	err := r.kernel.replaceTable(want, r.marks, from)
+	want, err := r.withMovedConnections(want)
+	if err != nil {
+		r.report.logError(fmt.Errorf("cannot move connections to their new entrypoints: %w", err))
+	}
+	err = r.kernel.replaceTable(want, r.marks, from)
 	r.loadFailed = err != nil
 	r.report.setLoadResult(err)
 	loaded := byName(r.loaded)

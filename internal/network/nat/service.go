@@ -55,6 +55,8 @@ type Service struct {
 
 	addedAt time.Time // when the address was last added to this host; only for UDP with Floating
 
+	moved dsrConnections // from other services; set only during the load that moves them
+
 	resumable []netip.AddrPort // servers for the rule of batch.resume; empty if the service needs no such rule
 
 	blocked       [2]bool // by family: the firewall may drop new flows, so the process relays them
