@@ -98,6 +98,16 @@ func (e *flowEnder) endDueFlows(servers []server, now time.Time) (wait time.Dura
 	return wait
 }
 
+// dueRepeats returns the servers for which endDueFlows is about to repeat an earlier attempt.
+func (e *flowEnder) dueRepeats(now time.Time) (all []server) {
+	for s, at := range e.unended {
+		if !now.Before(at) && !e.rules.loadFailed && e.rules.loaded != nil {
+			all = append(all, s)
+		}
+	}
+	return all
+}
+
 // endFlows deletes the conntrack entries of servers. TCP connections are reset, and UDP clients get another server.
 func (e *flowEnder) endFlows(servers []server) error {
 	if len(servers) == 0 {

@@ -296,7 +296,7 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 		f.drainer.schedule(s.server, now, s.until)
 	}
 	f.report.checkRoutes(want, now)
-	wait = min(wait, f.mover.step(f.rules.loaded, pending.toEnd, now))
+	wait = min(wait, f.mover.step(f.rules.loaded, slices.Concat(pending.toEnd, f.ender.dueRepeats(now)), now))
 	wait = min(wait, f.ender.endDueFlows(pending.toEnd, now))
 	pending.change.finish()
 	wait = min(wait, f.drainer.step(now))

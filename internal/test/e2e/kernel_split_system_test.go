@@ -193,3 +193,19 @@ func TestKernelSplitKeepsConnectionToServerOfOtherPart(t *testing.T) {
 	s.awaitCounts(map[string]int64{"one": 2})
 	s.awaitEnd(udp)
 }
+
+// The restarted process finds the server down in one part before it can move any connection.
+func TestKernelSplitClosesOnlyConnectionsOfUnhealthyPart(t *testing.T) {
+	t.Parallel()
+	s := newSplitScene(t)
+	s.start(s.entry("one", "", "a"))
+	s.openBoth(s.first)
+	session := s.open("tcp", secondAddress)
+	two := strings.Replace(s.entry("two", secondAddress, "a"), "healthCheck: { type: tcp",
+		"onUnhealthy: close, healthCheck: { type: http, path: /", 1)
+	s.process.Kill()
+	s.process.Write(splitConfig + s.entry("one", s.first, "a") + two)
+	s.process.Start()
+	s.awaitEnd(session)
+	s.awaitCounts(map[string]int64{"one": 1})
+}
