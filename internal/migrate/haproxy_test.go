@@ -137,3 +137,21 @@ func TestHAProxyHostNameWithBackup(t *testing.T) {
 		{"balance roundrobin", "", "lost server"},
 	})
 }
+
+func TestHAProxyHostNameAddresses(t *testing.T) {
+	checkExamples(t, readHAProxy, "listen db | bind :80 | %s", []example{
+		{"server a dual:80", "strategy: first", ""},
+		{"server a ipv4@dual:80", "strategy: first", ""},
+		{"server a ipv4@unknown:80", "strategy: first", ""},
+		{"server a ipv6@dual:80", "", "lost server"},
+		{"server a dual:80 resolvers default resolve-prefer ipv6", "", "lost server"},
+		{"server a dual:80 maxconn 5", "", "lost server"},
+		{"server a localhost:81", "127.0.0.1:81", ""},
+		{"server a ipv6@localhost:81", "[::1]:81", ""},
+		{"server a two:80", "strategy: first", "lost server"},
+		{"server a dual:80 | server b 10.0.0.3:80", "", "lost server"},
+		{"server a ipv4@unknown:80 | server b 10.0.0.3:80", "", "lost server"},
+		{"server-template a 2 two:80 resolvers default resolve-prefer ipv4", "", ""},
+		{"bind dual:81 | server a 10.0.0.3:80", "10.0.0.1:81", ""},
+	})
+}

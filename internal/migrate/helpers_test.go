@@ -61,7 +61,16 @@ func translate(read reader, input string) (output string, losses []migrate.Findi
 		ReadFile:  files.ReadFile,
 		Glob:      files.Glob,
 		LookupEnv: func(name string) (string, bool) { return map[string]string{"DB": "db9"}[name], name == "DB" },
-		LookupIP:  func(string) ([]netip.Addr, error) { return nil, fs.ErrNotExist },
+		LookupIP: func(name string) ([]netip.Addr, error) {
+			ip := netip.MustParseAddr
+			switch name {
+			case "dual":
+				return []netip.Addr{ip("fd00::1"), ip("10.0.0.1")}, nil
+			case "two":
+				return []netip.Addr{ip("10.0.0.2"), ip("10.0.0.1")}, nil
+			}
+			return nil, fs.ErrNotExist
+		},
 	})
 	if err := read(t); err != nil {
 		return "", nil, err

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -56,8 +57,31 @@ func readRegularFile(name string) ([]byte, error) {
 func lookupIP(name string) ([]netip.Addr, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 3*time.Second)
 	defer cancel()
-	return net.DefaultResolver.LookupNetIP(ctx, "ip4", name)
+	return net.DefaultResolver.LookupNetIP(ctx, "ip", name)
 }
+
+// CountAddresses returns how many IPv4 and IPv6 addresses a name has. Both are 0 if the lookup fails, or if earlier
+// lookups have taken too long.
+func (t *Translation) CountAddresses(name string) (v4, v6 int) {
+	const maxLookupTime = 5 * time.Second
+	if t.lookupTime > maxLookupTime {
+		return 0, 0
+	}
+	start := time.Now()
+	found, _ := t.Host.LookupIP(name)
+	t.lookupTime += time.Since(start)
+	slices.SortFunc(found, netip.Addr.Compare)
+	for _, addr := range slices.Compact(found) {
+		if isIPv6(addr) {
+			v6++
+		} else {
+			v4++
+		}
+	}
+	return v4, v6
+}
+
+func isIPv6(addr netip.Addr) bool { return addr.Unmap().Is6() }
 
 // Read returns the text of an input file.
 func (t *Translation) Read(name string) (string, error) {

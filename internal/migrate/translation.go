@@ -11,6 +11,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
 )
 
@@ -73,6 +74,7 @@ type Translation struct {
 	firstPairs   []*Map // the certificates of the first listener with TLS
 	files, bytes int    // read so far
 	work         int
+	lookupTime   time.Duration // spent in CountAddresses
 }
 
 // New returns an empty translation.

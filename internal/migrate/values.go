@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/netip"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -97,6 +98,7 @@ func (t *Translation) ListenAddress(at Position, host, ports string) (string, er
 		host = "127.0.0.1"
 	case IsHostName(host) && t.Spend(lookupCost):
 		found, _ := t.Host.LookupIP(host)
+		found = slices.DeleteFunc(found, isIPv6)
 		if len(found) == 0 {
 			return "", fmt.Errorf("cannot resolve %q: write its IP address", host)
 		}

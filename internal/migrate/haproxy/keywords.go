@@ -98,8 +98,8 @@ var serverOptions = []keywords{
 		slowstart= on-marked-down= on-marked-up= maxqueue= cookie= source= usesrc= ssl verify= verifyhost=
 		ca-file= crt= sni= alpn= proto= check-ssl check-sni= check-send-proxy send-proxy send-proxy-v2 send-proxy-v2-ssl
 		send-proxy-v2-ssl-cn proxy-v2-options= agent-check agent-port= agent-inter= agent-send= resolvers= track=
-		ssl-min-ver= check-alpn= pool-max-conn= max-reuse=`},
-	{needless, "", `id= guid= init-addr= init-state= resolve-prefer= resolve-opts= tfo tcp-ut=
+		ssl-min-ver= check-alpn= pool-max-conn= max-reuse= resolve-prefer=`},
+	{needless, "", `id= guid= init-addr= init-state= resolve-opts= tfo tcp-ut=
 		pool-low-conn= pool-purge-delay= ssl-reuse no-ssl-reuse no-sslv3 no-tlsv10 no-tlsv11 no-tls-tickets
 		tls-tickets allow-0rtt npn= ws= stick error-limit= on-error=`},
 	{noted, "weir uses TLS 1.2 or later with its own cipher suites", `ciphers= ciphersuites= ssl-max-ver=

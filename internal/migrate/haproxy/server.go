@@ -11,8 +11,9 @@ import (
 // server is a server line with its own options and the default-server options.
 type server struct {
 	*section
-	host string // or the path of a Unix socket
-	port string // empty for the port that the client connected to
+	address string // as written
+	host    string // or the path of a Unix socket
+	port    string // empty for the port that the client connected to
 }
 
 func (s server) isSocket() bool { return strings.HasPrefix(s.host, "/") }
@@ -32,7 +33,9 @@ func (c *converter) readBackend(p *section) *backend {
 		}
 		s.addOptions(l.Position, l.from(2), serverOptions)
 		b.closed = b.closed || s.closed
-		s.host, s.port = migrate.SplitAddress(withoutFamily(l.arg(1)))
+		s.address = l.arg(1)
+		s.host, s.port = migrate.SplitAddress(withoutFamily(s.address))
+		s.resolveLocalhost()
 		if s.port != "" && (s.host == "" || s.host == "*" || s.host == "0.0.0.0") {
 			s.host = "127.0.0.1"
 			s.lose(l, "weir connects to 127.0.0.1 instead of the address that the client connected to")
