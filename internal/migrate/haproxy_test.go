@@ -1,6 +1,12 @@
 package migrate_test
 
-import "testing"
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/weirlb/weir/internal/migrate"
+)
 
 func TestHAProxyTCP(t *testing.T) {
 	checkExamples(t, readHAProxy, "listen db | bind :5000 | %s | server a 10.0.0.1:5432 check", []example{
@@ -154,4 +160,19 @@ func TestHAProxyHostNameAddresses(t *testing.T) {
 		{"server-template a 2 two:80 resolvers default resolve-prefer ipv4", "", ""},
 		{"bind dual:81 | server a 10.0.0.3:80", "10.0.0.1:81", ""},
 	})
+}
+
+func TestHAProxyNotesEmptyStickTable(t *testing.T) {
+	for sample, want := range map[string]string{"src": "cannot import", "dst": "weir primary"} {
+		var findings string
+		read := func(translation *migrate.Translation) error {
+			err := readHAProxy(translation)
+			findings = fmt.Sprint(translation.Findings())
+			return err
+		}
+		_, _, err := translate(read, "listen a :1\nserver a 10.0.0.1:1\nstick-table type ip size 1k\nstick on "+sample)
+		if err != nil || !strings.Contains(findings, want) {
+			t.Errorf("%s: got %v and %s, want %q", sample, err, findings, want)
+		}
+	}
 }

@@ -183,10 +183,12 @@ func (c *converter) addStickiness(lb *migrate.Map, b *backend, isHTTP bool) {
 			b.lose(l, "weir both reads and writes a table, like stick on")
 		case migrate.IsOneOf(l.arg(0), "dst dst_port be_id be_name fe_id always_true int(* str(*"):
 			lb.Set("activeStandby", true)
+			b.note(l, "weir does not know HAProxy's current server: choose it with weir primary before you move clients")
 		case key == nil:
 			b.lose(l, "affinity by this sample has no translation")
 		default:
 			lb.Set("stickTable", c.t.Define("stickTables", owner.name, c.stickTable(owner))).Merge(key)
+			b.note(l, "weir cannot import HAProxy's entries, so a client may change its server once: switch at a quiet time")
 		}
 	}
 }
