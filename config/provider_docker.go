@@ -20,7 +20,7 @@ type DockerProvider struct {
 	DefaultRule        string       `yaml:"defaultRule" secret:"rule" doc:"Template for the rule of HTTP routers that have no rule. Default: a Host matcher with the container's name."`
 	Network            string       `yaml:"network" secret:"no" doc:"Docker network through which weir connects to containers, unless the label traefik.docker.network names another network."`
 	UseBindPortIP      bool         `yaml:"useBindPortIP" doc:"Connects to the host address and port on which a container's port is published."`
-	AllowEmptyServices bool         `yaml:"allowEmptyServices" doc:"Accepted for compatibility with Traefik, and has no effect. A service whose containers are all unhealthy always remains, and responds with 503."`
+	AllowEmptyServices bool         `yaml:"allowEmptyServices" doc:"With Traefik's defaults, keeps the priority of a router without a ready container. Its requests then get 503 instead of reaching a broader router."`
 	TLS                *ProviderTLS `yaml:"tls" doc:"TLS settings for the Docker daemon. If this key is absent, DOCKER_CERT_PATH and DOCKER_TLS_VERIFY apply."`
 	Share              bool         `yaml:"share" doc:"In a cluster, serves the containers of all nodes."`
 	SharedNetworks     []string     `yaml:"sharedNetworks" secret:"no" doc:"Docker networks through which all nodes of a cluster can reach containers, such as overlay and macvlan networks. The name host means containers that use the host's network."`
@@ -75,7 +75,7 @@ type SwarmProvider struct {
 	DefaultRule        string       `yaml:"defaultRule" secret:"rule" doc:"Template for the rule of HTTP routers that have no rule. Default: a Host matcher with the service's name."`
 	Network            string       `yaml:"network" secret:"no" doc:"Docker network through which weir connects to tasks, unless the label traefik.swarm.network names another network."`
 	UseBindPortIP      bool         `yaml:"useBindPortIP" doc:"Connects to tasks through the ports that their nodes publish."`
-	AllowEmptyServices bool         `yaml:"allowEmptyServices" doc:"Accepted for compatibility with Traefik, and has no effect. A service without running tasks always remains, and responds with 503."`
+	AllowEmptyServices bool         `yaml:"allowEmptyServices" doc:"With Traefik's defaults, keeps the priority of a router without a running task. Its requests then get 503 instead of reaching a broader router."`
 	TLS                *ProviderTLS `yaml:"tls" doc:"TLS settings for the Docker daemon. If this key is absent, DOCKER_CERT_PATH and DOCKER_TLS_VERIFY apply."`
 }
 

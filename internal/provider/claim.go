@@ -115,7 +115,7 @@ func (x *claimIndex) demoteDuplicates(items []Item) (refused []Refusal) {
 // countYielding returns how many of the first routers leave their requests to a router with a lower priority, because
 // none of their objects is ready. A router with restrictions yields only to a router with the same restrictions.
 func countYielding(byPriority []*variant) int {
-	serves := func(d *definition) bool { return d.object.Ready || d.object.Waiting == Paused }
+	serves := func(d *definition) bool { return d.object.serves() }
 	next := slices.IndexFunc(byPriority, func(v *variant) bool { return slices.ContainsFunc(v.members, serves) })
 	if next <= 0 {
 		return 0

@@ -243,7 +243,7 @@ func (d *definer) service(protocol string, t *tree) {
 		value.DeleteFold("scheme")
 		value["scheme"] = schemeOf(balancer.get("server"))
 	}
-	if !d.object.Ready && d.object.Waiting != Paused {
+	if !d.object.serves() {
 		server = nil
 	}
 	d.add(path, qualified(value.Plain(), d.Provider, "serversTransport"), server)
@@ -330,7 +330,7 @@ func (o *Object) port(udp bool, label string) (found Port, err error) {
 			found = p
 		}
 	}
-	if found.Number == 0 && (o.Ready || o.Waiting == Paused) {
+	if found.Number == 0 && o.serves() {
 		return Port{}, errors.New("no port is known: name it by the label loadbalancer.server.port of a service")
 	}
 	return found, nil

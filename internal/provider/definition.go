@@ -14,10 +14,12 @@ type definition struct {
 	object *Object
 	value  any
 	server *dynamic.Server // for a service: the object as its server; nil unless it is ready or paused
+	yields bool            // for a router: see markYielding
 
 	// Set by link.
 	references []string      // paths of the objects that the value refers to
 	uses       []*definition // referenced middlewares and routers that the same object defines
+	service    *definition   // for a router: its service, if the same object defines it
 	routers    []*definition // for a service: the routers of the object that use it
 	routes     []string      // entrypoints and rule of each of these routers
 	restricted bool          // for a service: a router of the object that uses it may restrict access
@@ -71,6 +73,7 @@ func link(defined []*definition) {
 			case objectid.Parse(d.path).Kind == "routers":
 				router := dynamic.AsTree(d.value)
 				route := fmt.Sprint("route ", router.GetFold("entryPoints"), " ", router.GetFold("rule"))
+				d.service = target
 				target.routers = append(target.routers, d)
 				target.routes = append(target.routes, route)
 				target.restricted = target.restricted || hasRestrictingKey(router) || routerRestrictions(router) != ""

@@ -80,6 +80,9 @@ func (j *Joiner) updateObjects(objects []Object) (removed, added []*definition, 
 			o = &joinedObject{object: objects[i]}
 			o.defined, o.refused = define(&o.object, j.Options)
 			link(o.defined)
+			if j.UnreadyLast {
+				o.markYielding()
+			}
 			j.objects[i], j.changed, added = o, append(j.changed, &o.object), append(added, o.defined...)
 		}
 		refused = append(refused, o.refused...)

@@ -73,6 +73,7 @@ type Options struct {
 	HiddenByDefault bool                         // use only objects with the label traefik.enable=true
 	Network         string                       // preferred network, unless a label names another
 	HostPorts       bool                         // connect to the ports that the host publishes
+	UnreadyLast     bool                         // routers without a ready object come after all other routers
 }
 
 // Item is one object of the configuration. Snapshots store its JSON, so changing that requires a new snapshot format.

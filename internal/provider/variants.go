@@ -69,6 +69,7 @@ func joinPath(path string, all []*definition) *joinedPath {
 				groups[0][0].object.Name, objectid.Parse(own).Name)})
 		}
 	}
+	j.demoteUnready()
 	if len(groups) > 1 {
 		j.indexVariants(path)
 	}

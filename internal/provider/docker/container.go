@@ -6,7 +6,6 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -79,28 +78,15 @@ func (c *container) expose(number uint16, protocol string) {
 func (c *container) routable() bool {
 	switch c.State {
 	case "created", "configured", "initialized", "exited", "stopped", "dead", "removing":
-		return c.keepsRouters()
+		return provider.KeepsRouters(c.Labels)
 	}
 	return true
-}
-
-// keepsRouters reports whether the container has the label docker.allowNonRunning.
-func (c *container) keepsRouters() bool {
-	for label, value := range c.Labels {
-		switch strings.ToLower(label) {
-		case "traefik.docker.allownonrunning", "weir.docker.allownonrunning":
-			if keeps, _ := strconv.ParseBool(value); keeps {
-				return true
-			}
-		}
-	}
-	return false
 }
 
 // whyNotReady returns why the container is not ready, or "" if it is.
 func (c *container) whyNotReady() string {
 	switch {
-	case c.State == "paused" && c.keepsRouters():
+	case c.State == "paused" && provider.KeepsRouters(c.Labels):
 		return "it is paused, and has allowNonRunning"
 	case c.State == "paused":
 		return provider.Paused

@@ -24,13 +24,14 @@ func labelsPlan(
 	name, endpoint string, cfg any, labels provider.Options, follow func(context.Context, objectsFunc),
 ) providerPlan {
 	labels.Provider = name
-	return providerPlan{name: name, endpoint: endpoint, config: cfg, watch: func(ctx context.Context, emit emitFunc) {
+	watch := func(ctx context.Context, emit emitFunc) {
 		joiner := provider.Joiner{Options: labels}
 		follow(ctx, func(objects []provider.Object, err error) {
 			items, refused := joiner.Join(objects)
 			emit(items, refused, err)
 		})
-	}}
+	}
+	return providerPlan{name: name, endpoint: endpoint, config: cfg, unreadyLast: labels.UnreadyLast, watch: watch}
 }
 
 // byNamespace returns a provider called NAME-NAMESPACE for each namespace, or a single provider if there are none.
@@ -80,6 +81,7 @@ func consulCatalogPlans(cfg *config.Config) []providerPlan {
 	labels := provider.Options{
 		HiddenByDefault: !c.ExposedByDefault,
 		DefaultRule:     func(o provider.Object) (string, error) { return c.RuleOf(o.Base, o.Name, o.Labels) },
+		UnreadyLast:     cfg.HasTraefikDefaults(),
 	}
 	return byNamespace("consulcatalog", c.Namespaces, func(name, namespace string) providerPlan {
 		options := consulOptions(c, namespace)

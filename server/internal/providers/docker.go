@@ -15,9 +15,10 @@ import (
 	"github.com/weirlb/weir/server/internal/control"
 )
 
-func (m *Manager) dockerPlan(c *config.DockerProvider) providerPlan {
+func (m *Manager) dockerPlan(c *config.DockerProvider, unreadyLast bool) providerPlan {
 	watch := func(ctx context.Context, emit emitFunc) {
 		joiner := provider.Joiner{Options: dockerLabels(c)}
+		joiner.UnreadyLast = unreadyLast
 		convert := func(objects []provider.Object, err error) {
 			if err != nil && objects == nil {
 				emit(nil, nil, err)
@@ -42,7 +43,9 @@ func (m *Manager) dockerPlan(c *config.DockerProvider) providerPlan {
 			m.containers.watch(ctx, m, m.containerReach(c), c, convert)
 		}
 	}
-	return providerPlan{name: "docker", endpoint: c.Endpoint, exact: true, config: c, watch: watch}
+	return providerPlan{
+		name: "docker", endpoint: c.Endpoint, exact: true, config: c, unreadyLast: unreadyLast, watch: watch,
+	}
 }
 
 // watchUntilJoined emits only this node's containers until the node has joined the cluster. A node without a configured
@@ -136,7 +139,7 @@ func (m *Manager) retractContainers() {
 	}
 }
 
-func swarmPlan(c *config.SwarmProvider) providerPlan {
+func swarmPlan(c *config.SwarmProvider, unreadyLast bool) providerPlan {
 	options := docker.Options{
 		Endpoint: c.Endpoint, Username: c.Username, Password: c.Password, TLS: providerTLS(c.TLS),
 		Timeout: time.Duration(c.HTTPClientTimeout), Once: !c.Watch,
@@ -144,6 +147,7 @@ func swarmPlan(c *config.SwarmProvider) providerPlan {
 	labels := provider.Options{
 		HiddenByDefault: !c.ExposedByDefault, Network: c.Network, HostPorts: c.UseBindPortIP,
 		DefaultRule: func(o provider.Object) (string, error) { return c.RuleOf(o.Base, o.Labels) },
+		UnreadyLast: unreadyLast,
 	}
 	if c.Constraints != "" {
 		labels.Constraint, _ = provider.ParseConstraint(c.Constraints) // config has validated it

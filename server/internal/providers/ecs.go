@@ -13,8 +13,9 @@ import (
 	"github.com/weirlb/weir/internal/provider/ecs"
 )
 
-func ecsPlan(c *config.ECSProvider) providerPlan {
+func ecsPlan(c *config.ECSProvider, unreadyLast bool) providerPlan {
 	labels := provider.Options{
+		UnreadyLast:     unreadyLast,
 		HiddenByDefault: !c.ExposedByDefault,
 		DefaultRule:     func(o provider.Object) (string, error) { return c.RuleOf(o.Base, o.Labels) },
 	}

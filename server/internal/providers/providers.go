@@ -40,7 +40,9 @@ type providerPlan struct {
 	exact bool
 	// fixedAddresses means that people choose the addresses of servers, so they are never reassigned automatically.
 	fixedAddresses bool
-	watch          func(context.Context, emitFunc) // emits results until the context ends
+	// unreadyLast is provider.Options.UnreadyLast. A change restarts the provider, but its saved result stays valid.
+	unreadyLast bool
+	watch       func(context.Context, emitFunc) // emits results until the context ends
 }
 
 // plans returns the providers of a configuration.
@@ -49,13 +51,17 @@ func (m *Manager) plans(cfg *config.Config) []providerPlan {
 	if c == nil {
 		return nil
 	}
+	traefik := cfg.HasTraefikDefaults()
+	docker := func(c *config.DockerProvider) providerPlan { return m.dockerPlan(c, traefik && !c.AllowEmptyServices) }
+	swarm := func(c *config.SwarmProvider) providerPlan { return swarmPlan(c, traefik && !c.AllowEmptyServices) }
+	ecs := func(c *config.ECSProvider) providerPlan { return ecsPlan(c, traefik) }
 	gateway := func(*config.KubernetesGatewayProvider) providerPlan { return gatewayPlan(cfg, m.mayListenOn) }
 	ingress := func(*config.KubernetesIngressProvider) providerPlan { return kubernetesIngressPlan(cfg) }
 	nginx := func(*config.KubernetesIngressNGINXProvider) providerPlan { return ingressNginxPlan(cfg) }
 	services := func(*config.KubernetesServiceProvider) providerPlan { return m.loadBalancerPlan(cfg) }
 	return slices.Concat(
-		planIfSet(c.Docker, m.dockerPlan),
-		planIfSet(c.Swarm, swarmPlan),
+		planIfSet(c.Docker, docker),
+		planIfSet(c.Swarm, swarm),
 		planIfSet(c.HTTP, m.httpDocumentPlan),
 		planIfSet(c.Etcd, m.etcdPlan),
 		planIfSet(c.Redis, m.redisPlan),
@@ -63,7 +69,7 @@ func (m *Manager) plans(cfg *config.Config) []providerPlan {
 		m.consulPlans(cfg),
 		consulCatalogPlans(cfg),
 		nomadPlans(c.Nomad),
-		planIfSet(c.ECS, ecsPlan),
+		planIfSet(c.ECS, ecs),
 		planIfSet(c.KubernetesGateway, gateway),
 		planIfSet(c.KubernetesIngress, ingress),
 		planIfSet(c.KubernetesIngressNGINX, nginx),
@@ -188,10 +194,11 @@ func (m *Manager) pending(now time.Time, timeout time.Duration) (names []string)
 
 // watcher is a running provider.
 type watcher struct {
-	config  any
-	since   time.Time
-	emitted <-chan struct{} // closed after the first result or error
-	stop    func()
+	config      any
+	unreadyLast bool
+	since       time.Time
+	emitted     <-chan struct{} // closed after the first result or error
+	stop        func()
 }
 
 // Await starts the providers and waits briefly for their first results. A result that comes later causes a reload.
@@ -238,7 +245,8 @@ func closedBefore(c <-chan struct{}, deadline time.Time) bool {
 // updateWatchers stops the providers that were removed or changed, and starts those that do not run.
 func (m *Manager) updateWatchers(plans []providerPlan) (started []string) {
 	for name, w := range m.watchers {
-		if p := findPlan(plans, name); p == nil || !reflect.DeepEqual(p.config, w.config) {
+		p := findPlan(plans, name)
+		if p == nil || p.unreadyLast != w.unreadyLast || !reflect.DeepEqual(p.config, w.config) {
 			w.stop()
 			delete(m.watchers, name)
 		}
@@ -266,7 +274,7 @@ func (m *Manager) startWatcher(p providerPlan) watcher {
 		defer close(ended)
 		m.run(ctx, p, sync.OnceFunc(func() { close(emitted) }))
 	})
-	return watcher{p.config, time.Now(), emitted, func() { cancel(); <-ended }}
+	return watcher{p.config, p.unreadyLast, time.Now(), emitted, func() { cancel(); <-ended }}
 }
 
 // run runs a provider until ctx ends, and restarts it after a panic. It calls emitted after each result or error.
