@@ -13,7 +13,7 @@ import (
 // remain. successor returns the entrypoint for a local address, or nil, and is called on loops. A connection keeps its
 // options. One without a backend moves only if the name stays, because a Handler belongs to that name. An established
 // connection also moves to the successor's service, if that service could have connected it to the same server.
-func MoveConns(from *Entrypoint, successor func(local netip.AddrPort) *Entrypoint) (remaining int) {
+func MoveConns(from *Entrypoint, successor func(local netip.AddrPort) *Entrypoint, find BackendFinder) (remaining int) {
 	if from.Active() == 0 {
 		return 0
 	}
@@ -24,7 +24,7 @@ func MoveConns(from *Entrypoint, successor func(local netip.AddrPort) *Entrypoin
 	counts := make([]int, len(from.server.workers))
 	from.server.walk(func(w *worker) visitor {
 		copies := make(map[move]*settings)
-		backends := make(backendIndex)
+		backends := backendCache{find, make(map[backendQuery]ConnTarget)}
 		return visitor{conn: func(c *downstreamConn) {
 			if c.settings.entrypoint != from {
 				return

@@ -3,40 +3,54 @@ package l4
 import (
 	"net/netip"
 	"reflect"
+	"slices"
 	"time"
 
 	"github.com/weirlb/weir/upstream"
 )
 
-// changeService moves an established connection to the service of another entrypoint, if that entrypoint could have
-// connected the client to the same server. The new limits count the connection, but do not refuse it.
-func changeService(c *downstreamConn, to *settings, backends backendIndex) {
-	if c.phase != relaying || c.Backend == nil {
+// BackendFinder returns the pool and backend in which the sessions of a backend continue, or nil. It chooses among the
+// pools of one service, and is called on loops.
+type BackendFinder func(old *upstream.Backend, pools []*upstream.Pool) (*upstream.Pool, *upstream.Backend)
+
+// changeService moves a queued or established connection to the service of another entrypoint, if that entrypoint could
+// have connected the client to the same server. The new limits count the connection, but do not refuse it.
+func changeService(c *downstreamConn, to *settings, backends backendCache) {
+	queued := c.phase == queueing && c.Backend == nil
+	if !queued && (c.phase != relaying || c.Backend == nil) {
 		return
 	}
 	route := equivalentRoute(c, to)
 	if route == nil || !acceptsPeer(to, c) || !surelyAdmits(route, c.source().Addr()) {
 		return
 	}
-	pool, ok := (*route.Service.chooser.Load()).(*upstream.Pool)
-	if !ok || pool == c.Pool || !connectAlike(pool.Options(), c.Pool.Options()) {
+	pools := *route.Service.pools.Load()
+	differs := func(p *upstream.Pool) bool { return !connectAlike(p.Options(), c.Pool.Options()) }
+	if slices.Contains(pools, c.Pool) || slices.ContainsFunc(pools, differs) {
 		return
 	}
-	b := backends.find(pool, c.Backend.Addr())
-	if b == nil || !takesSessions(pool.Options(), b) {
-		return
+	now := time.Now()
+	if queued {
+		c.LeaveQueue()
+		c.countQueueTime(now)
+		c.Reset()
+		changeRoute(c, route, now)
+		c.pick(now)
+	} else if t := backends.get(c.Backend, route.Service); t.Backend != nil {
+		c.Transfer(t.Pool, t.Backend)
+		changeRoute(c, route, now)
 	}
+}
+
+// changeRoute counts a connection in the services and middlewares of another route.
+func changeRoute(c *downstreamConn, route *Route, now time.Time) {
 	if c.route.Service.postgres.Load() {
 		route.Service.hasPostgres()
 	}
 	c.countInServices(func(s *counters) { s.adopted.Add(-1) })
 	c.leaveMiddlewares()
-	c.Pool.Release(c.Backend)
-
 	c.route, c.admitted = route, 0
-	c.Pool, c.Backend, c.Tried[len(c.Tried)-1] = pool, b, b
-	c.Pool.Occupy(b)
-	c.countInMiddlewares(time.Now())
+	c.countInMiddlewares(now)
 	c.adoptInServices()
 }
 
@@ -79,21 +93,23 @@ func connectAlike(a, b upstream.Options) bool {
 	return a.KeepPort == b.KeepPort && a.ProxyProtocol == b.ProxyProtocol && (a.TLS == nil) == (b.TLS == nil)
 }
 
-// takesSessions reports whether a backend may get the sessions of another pool. If its first health check or the choice of
-// the active server is pending, that result closes the sessions if necessary.
-func takesSessions(o upstream.Options, b *upstream.Backend) bool {
-	return b.Health() != upstream.Down && (!o.ActiveStandby || o.Active == nil || o.Active == b)
+// backendCache keeps the results of a BackendFinder on one loop.
+type backendCache struct {
+	find  BackendFinder
+	known map[backendQuery]ConnTarget
 }
 
-// backendIndex caches the backends of pools by address.
-type backendIndex map[*upstream.Pool]map[netip.AddrPort]*upstream.Backend
+type backendQuery struct {
+	old     *upstream.Backend
+	service *Service
+}
 
-func (x backendIndex) find(pool *upstream.Pool, addr netip.AddrPort) *upstream.Backend {
-	if x[pool] == nil {
-		x[pool] = make(map[netip.AddrPort]*upstream.Backend)
-		for _, b := range pool.Backends() {
-			x[pool][b.Addr()] = b
-		}
+func (x backendCache) get(old *upstream.Backend, service *Service) ConnTarget {
+	query := backendQuery{old, service}
+	t, ok := x.known[query]
+	if !ok {
+		t.Pool, t.Backend = x.find(old, *service.pools.Load())
+		x.known[query] = t
 	}
-	return x[pool][addr]
+	return t
 }

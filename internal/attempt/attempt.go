@@ -48,6 +48,13 @@ func (a *Attempt) Reset() {
 	a.paused, a.silent, a.repeats = false, false, false
 }
 
+// Transfer exchanges the slot for a slot on the same server in another pool, even if that exceeds the pool's limit.
+func (a *Attempt) Transfer(pool *upstream.Pool, b *upstream.Backend) {
+	a.Pool.Release(a.Backend)
+	a.Pool, a.Backend, a.Tried[len(a.Tried)-1] = pool, b, b
+	pool.Occupy(b)
+}
+
 // Grantee gets the slot that it was queued for.
 type Grantee interface {
 	// Granted is called on the loop that has queued.

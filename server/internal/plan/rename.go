@@ -12,12 +12,12 @@ type Renames struct {
 	Entrypoints map[string]string
 	Services    map[ServiceKey]ServiceKey
 	Pools       map[ServiceKey]ServiceKey // pools that move without their service; see poolmove.go
-	Splits      map[ServiceKey]ServiceKey // by new service: the former name of the service that it is split from
+	Takeovers   []Takeover
 }
 
-// Empty reports whether nothing is renamed or split.
+// Empty reports whether nothing is renamed, merged or split.
 func (r Renames) Empty() bool {
-	return len(r.Entrypoints)+len(r.Services)+len(r.Pools)+len(r.Splits) == 0
+	return len(r.Entrypoints)+len(r.Services)+len(r.Pools)+len(r.Takeovers) == 0
 }
 
 // Inverse returns the renames that undo r.
@@ -76,14 +76,14 @@ func findNames(from, to *Plan, steps []Step, servers ServerLister) Renames {
 			return slices.Concat(from.Entrypoints[name].overlap(false), to.Entrypoints[name].overlap(true))
 		})
 	}
-	if len(made) == 0 {
+	readdressed := slices.ContainsFunc(steps, closesEntrypoint)
+	if len(made) == 0 && !readdressed {
 		return r
 	}
 	replaced := dropped
 	if !patched {
 		replaced = slices.Concat(dropped, unrouted(from, to))
 	}
-	readdressed := len(opened) > 0 && slices.ContainsFunc(steps, closesEntrypoint)
 	if len(replaced) == 0 && !readdressed {
 		return r
 	}
@@ -98,11 +98,9 @@ func findNames(from, to *Plan, steps []Step, servers ServerLister) Renames {
 		pair(r.Services, dropped, made, func(key ServiceKey) []string {
 			return all[key].nearby(all[key].servers, added[key] != nil)
 		})
-		for _, renamed := range r.Services {
-			delete(added, renamed)
-		}
-		r.Splits = findSplits(from, steps, added, servers)
-		made = slices.DeleteFunc(made, func(key ServiceKey) bool { return r.Splits[key] != ServiceKey{} })
+		r.Takeovers = findTakeovers(from, to, steps, r.Services, servers)
+		dropped = withoutTakeovers(dropped, r.Takeovers)
+		made = withoutTakeovers(made, r.Takeovers)
 	}
 	pair(r.Services, dropped, made, func(key ServiceKey) []string { return all[key].onlyServers() })
 	pair(r.Services, dropped, made, func(key ServiceKey) []string {
@@ -268,8 +266,9 @@ func (s *profile) onlyServers() []string {
 	return []string{fmt.Sprintln(s.kind, s.servers)}
 }
 
-func (s *profile) exact() []string   { return s.at(s.entrypoints, s.onlyServers()) }
-func (s *profile) overlap() []string { return s.at(s.entrypoints, s.servers) }
+func (s *profile) anyServer() []string { return s.at([]string{" "}, s.servers) }
+func (s *profile) exact() []string     { return s.at(s.entrypoints, s.onlyServers()) }
+func (s *profile) overlap() []string   { return s.at(s.entrypoints, s.servers) }
 
 // nearby matches services that have one of some servers, and whose entrypoints have overlapping addresses.
 func (s *profile) nearby(servers []string, isNew bool) []string {

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/weirlb/weir/health"
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
@@ -60,6 +61,28 @@ func (r *Registry) Rename(old, service plan.ServiceKey) {
 func (r *Registry) Split(from, service plan.ServiceKey) {
 	p, _ := r.host.Pool(from)
 	r.copyEntry(from, service, p)
+}
+
+// Merge adds the record of a service to the record of the running service that takes over its clients. The later
+// election wins, unless the running service lacks that server. The name of a removed service becomes an alias.
+func (r *Registry) Merge(from, service plan.ServiceKey, removed bool) {
+	record := r.Record(from)
+	if record.Equal(health.PrimaryRecord{}) {
+		return
+	}
+	p, _ := r.host.Pool(service)
+	if r.Record(service).Addr.IsValid() && !hasServer(p, record.Addr) {
+		record = health.PrimaryRecord{Fences: record.Fences}
+	} else if removed {
+		r.aliases.remove(from)
+		r.aliases.add(from, service)
+	}
+	e := r.entries[service].Merge(record)
+	if e.Record.Addr == record.Addr {
+		e.Listed = cmp.Or(e.Listed, r.entries[from].Listed)
+	}
+	r.entries[service] = e
+	r.signal()
 }
 
 // copyEntry copies the entry of a service whose servers are in p, and reports whether there is an entry.

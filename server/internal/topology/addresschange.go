@@ -64,7 +64,7 @@ func (a *applier) moveConns(name string, e *Entrypoint) bool {
 			return s.live
 		}
 		return nil
-	})
+	}, a.backendAfterMove)
 	return remaining == 0 && a.t.entrypoints[name] != nil
 }
 

@@ -32,6 +32,7 @@ type applier struct {
 	oldCertificates  *plan.CertificateIndex // nil unless the certificates have changed
 	hostsChanged     bool                   // the TLS settings by server name of an HTTP entrypoint were rebuilt
 
+	takeovers   takeovers
 	successors  successors
 	held        []*successor
 	closingUDP  map[uint16][]*Entrypoint // by port
@@ -85,10 +86,19 @@ func (a *applier) run(steps []plan.Step) error {
 		}
 	}
 	a.t.discovery.forwarded.update(a.to, a.t.pools)
-	for _, s := range steps[commits:] {
+	checks := sort.Search(len(steps), func(i int) bool { return steps[i].Kind >= plan.SetChecks })
+	for _, s := range steps[commits:checks] {
+		a.commit(s)
+	}
+	linkNested(a.t, a.to, steps)
+	a.takeOver()
+	for _, s := range steps[checks:] {
 		a.commit(s)
 	}
 	a.continueFlows()
+	for service := range a.takeovers {
+		a.t.drains.restartTimedDrains(service, a.now)
+	}
 	a.t.plugins.Activate(a.t.loop, a.to.Plugins())
 	for _, b := range a.removed { // left by removed discovery sources
 		a.t.drains.drain(b, a.now)

@@ -18,6 +18,7 @@ func (a *applier) makePool(key plan.ServiceKey) (undo func()) {
 		p = a.t.newPool(key)
 	}
 	backends, endpoints := p.backends, endpointsOf(p.backends)
+	a.takeovers.copyHold(p, a.now) // its entrypoint opens before takeOver runs
 	reclaimed := a.fill(p)
 	a.t.pools[key] = p
 	before := len(drains.draining)

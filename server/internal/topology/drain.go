@@ -285,6 +285,11 @@ type timedDrain struct {
 	cancel []func()
 }
 
+// drainDeadline returns when a timed drain has ended all connections.
+func drainDeadline(o cluster.OperatorOrder, now time.Time) time.Time {
+	return o.Given(now).Add(time.Duration(o.Within) * time.Second)
+}
+
 // startTimedDrains ends the connections of a pool's backends as the active overrides demand. If the deadlines have not
 // changed, the connections keep their schedule.
 func (d *Drainer) startTimedDrains(pool plan.ServiceKey, now time.Time) {
@@ -296,7 +301,7 @@ func (d *Drainer) startTimedDrains(pool plan.ServiceKey, now time.Time) {
 		}
 		for _, c := range o.By {
 			if c.Within > 0 {
-				want[b] = control.Earlier(want[b], c.Given(now).Add(time.Duration(c.Within)*time.Second))
+				want[b] = control.Earlier(want[b], drainDeadline(c, now))
 			}
 		}
 	}
@@ -338,14 +343,18 @@ func (d *Drainer) Reschedule(now time.Time) {
 		return
 	}
 	for pool := range d.pools {
-		if pool.Protocol == plan.HTTP {
-			continue
+		if pool.Protocol != plan.HTTP {
+			d.restartTimedDrains(pool, now)
 		}
-		if old := d.timedDrains[pool]; old != nil {
-			old.until = nil
-		}
-		d.startTimedDrains(pool, now)
 	}
+}
+
+// restartTimedDrains extends a pool's timed drains to the connections that it has taken over.
+func (d *Drainer) restartTimedDrains(pool plan.ServiceKey, now time.Time) {
+	if old := d.timedDrains[pool]; old != nil {
+		old.until = nil
+	}
+	d.startTimedDrains(pool, now)
 }
 
 // endTimedDrains closes the connections that remain after their deadline.

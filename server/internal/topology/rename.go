@@ -2,6 +2,7 @@ package topology
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
@@ -26,19 +27,20 @@ func applySteps(t *Topology, to *plan.Plan, now time.Time) ([]plan.Step, error) 
 	if r.Empty() {
 		return steps, newApplier(t, to, steps, now).run(steps)
 	}
-	t.overrides = cluster.NewOperatorOrders("", append(r.renamedOverrides(), r.splitOverrides()...))
-	for service, from := range r.Splits {
-		t.primaries.Split(from, service)
-	}
+	t.primaries.Collect(now) // the role checks may have later records
+	t.overrides = cluster.NewOperatorOrders("", r.renamedOverrides())
 	r.rename(r.Renames, r.Apply(r.before), now)
 	steps = r.Diff(r.before, to)
-	if err := newApplier(t, to, steps, now).run(steps); err != nil {
+	a := newApplier(t, to, steps, now)
+	a.takeovers = newTakeovers(t, to, r.Takeovers)
+	t.overrides = a.takeovers.overrides(t, now)
+	if err := a.run(steps); err != nil {
 		t.overrides = r.overrides
 		r.rename(r.Inverse(), r.before, now)
 		t.Publish() // the checkers are new
 		return nil, err
 	}
-	r.commit()
+	r.commit(now)
 	return steps, nil
 }
 
@@ -168,23 +170,8 @@ func (r renamer) renamedOverrides() []cluster.OperatorOrder {
 	return all
 }
 
-// splitOverrides returns copies of the overrides of split services for their new parts.
-func (r renamer) splitOverrides() (copies []cluster.OperatorOrder) {
-	parts := make(map[string][]string)
-	for service, from := range r.Splits {
-		parts[from.String()] = append(parts[from.String()], service.String())
-	}
-	for _, o := range r.overrides.All() {
-		for _, part := range parts[o.Service] {
-			o.Service = part
-			copies = append(copies, o)
-		}
-	}
-	return copies
-}
-
 // commit reports the renames once the plan cannot fail any more.
-func (r renamer) commit() {
+func (r renamer) commit(now time.Time) {
 	t := r.t
 	t.copyForViews([]plan.Step{{Kind: plan.MakeService}, {Kind: plan.MakeHTTPService}})
 	for old, name := range r.Entrypoints {
@@ -196,14 +183,19 @@ func (r renamer) commit() {
 	for old, key := range r.Pools {
 		t.log.Info("load balancer renamed", "service", key.Name, "from", old.Name)
 	}
-	for service, from := range r.Splits {
-		t.log.Info("service split", "service", service.Name, "from", from.Name)
+	former := r.Inverse().Services
+	for _, o := range r.Takeovers {
+		t.log.Info("service takes over clients", "service", o.To.Name, "from", cmp.Or(former[o.From], o.From).Name)
 	}
 	t.overrideFile.update(t)
 	known := setOf(r.overrides.All())
 	for _, o := range t.overrides.All() {
-		if !known[o] && t.health.cluster != nil {
-			t.health.cluster.PublishOverride(o)
+		if known[o] || t.health.cluster == nil {
+			continue
 		}
+		if o.Within > 0 { // the cluster counts the period from now
+			o.Within = min(max(int(math.Ceil(drainDeadline(o, now).Sub(now).Seconds())), 1), o.Within)
+		}
+		t.health.cluster.PublishOverride(o)
 	}
 }

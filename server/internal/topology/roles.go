@@ -109,15 +109,27 @@ func (h primariesHost) Collected(entries primaries.Entries) {
 			p.failovers.record.Store(&e.Record)
 		}
 	}
-	// A former primary that is no longer listed has no health check that would close its sessions.
+	// A former primary that is no longer listed, or whose pool is removed, has no health check to close its sessions.
 	for _, item := range t.drains.draining {
 		if b := item.backend; b != nil {
 			want, primary := t.plan.Pool(b.service), entries[b.service].Record.Addr
 			if want.ElectsPrimary() && want.Options.CloseOnDown && primary.IsValid() && primary != b.live.Addr() {
 				t.closer.closeBackend(b, accesslog.BackendDown)
 			}
+		} else if p := item.pool; p != nil && (p.Options().CloseOnDown || p.Options().ActiveStandby) {
+			for _, b := range p.backends {
+				if b.live.Active() > 0 && p.usesOther(entries[p.service].Record.Addr, b) {
+					t.closer.closeBackend(b, accesslog.BackendDown)
+				}
+			}
 		}
 	}
+}
+
+// usesOther reports whether the pool may use only the recorded server, and b is another server.
+func (p *Pool) usesOther(recorded netip.AddrPort, b *Backend) bool {
+	elects := p.wantsPrimary && p.peers.Primary().Addr.IsValid() && !p.peers.MultiWriter()
+	return (elects || p.Options().ActiveStandby) && recorded.IsValid() && recorded != b.live.Addr()
 }
 
 // setStandby applies the plan's settings, which may be nil. They take effect with the pool's next update.

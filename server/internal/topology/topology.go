@@ -190,7 +190,6 @@ func (t *Topology) Apply(to *plan.Plan, now time.Time) ([]plan.Step, error) {
 	warnings, missing := to.WarningsSince(t.plan), setOf(t.plan.Missing)
 	t.plan = to
 	t.sortPools(steps)
-	linkNested(t, steps)
 	t.dropAgents(steps, now)
 	t.copyForViews(steps)
 	t.accessLog.SetMissing(missingPaths(to))
