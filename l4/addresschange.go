@@ -9,11 +9,18 @@ import (
 	"github.com/weirlb/weir/l4/flow"
 )
 
+// Successors says where the connections of a closed entrypoint continue. Its functions are called on loops.
+type Successors struct {
+	Entrypoint func(local netip.AddrPort) *Entrypoint // returns nil if the address is no longer served
+	Backend    BackendFinder
+	Handled    map[*eventloop.Conn]bool // the connections that the successor's Handler has taken over
+}
+
 // MoveConns gives the connections of a closed entrypoint to the entrypoints that replace it, and returns how many
-// remain. successor returns the entrypoint for a local address, or nil, and is called on loops. A connection keeps its
-// options. One without a backend moves only if the name stays, because a Handler belongs to that name. An established
-// connection also moves to the successor's service, if that service could have connected it to the same server.
-func MoveConns(from *Entrypoint, successor func(local netip.AddrPort) *Entrypoint, find BackendFinder) (remaining int) {
+// remain. A connection keeps its options. A Handler belongs to an entrypoint's name, so a connection without a backend
+// moves only if the name stays or it is in next.Handled. Other connections also move to the successor's service, if
+// that service could have connected them to the same server.
+func MoveConns(from *Entrypoint, next Successors) (remaining int) {
 	if from.Active() == 0 {
 		return 0
 	}
@@ -24,13 +31,13 @@ func MoveConns(from *Entrypoint, successor func(local netip.AddrPort) *Entrypoin
 	counts := make([]int, len(from.server.workers))
 	from.server.walk(func(w *worker) visitor {
 		copies := make(map[move]*settings)
-		backends := backendCache{find, make(map[backendQuery]ConnTarget)}
+		backends := backendCache{next.Backend, make(map[backendQuery]ConnTarget)}
 		return visitor{conn: func(c *downstreamConn) {
 			if c.settings.entrypoint != from {
 				return
 			}
-			to := successor(c.localAddr())
-			if to == nil || (c.upstreamState == nil && to.Name() != from.Name()) {
+			to := next.Entrypoint(c.localAddr())
+			if to == nil || (c.upstreamState == nil && to.Name() != from.Name() && !next.Handled[&c.client]) {
 				counts[w.loop.ID()]++
 				return
 			}

@@ -24,6 +24,8 @@ type Router struct {
 	// IgnoresPath means that none of the middlewares rewrites the path or decides by it. Only then does
 	// EntrypointOptions.KeepPaths apply to a router with middlewares.
 	IgnoresPath bool
+	// Access is equal for routers with the same rule, TLS options and middlewares; see MoveConns.
+	Access uint64
 
 	Observability Observability // also applies to the routers in Below
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/weirlb/weir/l4"
+	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/upstream"
 )
@@ -56,15 +57,22 @@ func (a *applier) moveConns(name string, e *Entrypoint) bool {
 		return false
 	}
 	privatePort := a.t.plan.Entrypoints[name].PrivatePort
-	remaining := l4.MoveConns(e.live, func(local netip.AddrPort) *l4.Entrypoint {
+	at := func(local netip.AddrPort) *successor {
 		if local.Port() == privatePort {
 			local = netip.AddrPortFrom(local.Addr(), e.addrs[0].Port())
 		}
-		if s := a.successors.at(local, false); s != nil {
+		return a.successors.at(local, false)
+	}
+	next := l4.Successors{Backend: a.backendAfterMove, Entrypoint: func(local netip.AddrPort) *l4.Entrypoint {
+		if s := at(local); s != nil {
 			return s.live
 		}
 		return nil
-	}, a.backendAfterMove)
+	}}
+	if http := a.t.http.entrypoints[name]; http != nil && e.live.Active() > 0 {
+		next.Handled = exchange.MoveConns(http, a.httpSuccessors(name, at))
+	}
+	remaining := l4.MoveConns(e.live, next)
 	return remaining == 0 && a.t.entrypoints[name] != nil
 }
 

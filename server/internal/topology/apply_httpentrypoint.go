@@ -187,6 +187,7 @@ func (a *applier) httpRoutes(routes []plan.HTTPRoute) (all []*route.Route[*excha
 		r := &exchange.Router{
 			Name: at.Router, Rule: rule.Hide(p.Text), Service: http.services[p.Service],
 			Counters: http.routers[at.Router], IgnoresPath: true, Observability: p.Observability,
+			Access: accessOf(a.to, at),
 		}
 		if a.to.TLS[at.TLSKey].RequiresClientCert() {
 			r.Demands = a.t.tls.Configs()[at.TLSKey]

@@ -1,15 +1,17 @@
 package topology
 
 import (
+	"slices"
+
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/upstream"
 )
 
-// backendAfterMove returns the pool and backend in which a session continues, or nil if none of a service's pools can
-// take it. Event loops call it while the control goroutine waits.
+// backendAfterMove returns the pool and backend in which a session continues, or nil if the session keeps its
+// backend. pools belong to its new service. Event loops call it while the control goroutine waits.
 func (a *applier) backendAfterMove(old *upstream.Backend, pools []*upstream.Pool) (*upstream.Pool, *upstream.Backend) {
 	from := a.t.pools[plan.ParseServiceKey(old.Key().Service)]
-	if from == nil {
+	if from == nil || slices.Contains(pools, from.live) {
 		return nil, nil
 	}
 	for _, live := range pools {
