@@ -124,8 +124,7 @@ func (d *dumper) member(m reflect.Value, name string) *yaml.Node {
 	}
 	n := d.yamlOf(v)
 	if !d.sums {
-		d.keepRecognition(n, name, v.Interface())
-		d.omitDefaultCheckTimeout(n, name, v.Interface())
+		d.keepAdaptive(n, name, v.Interface())
 	}
 	switch o := v.Interface().(type) {
 	case *EntryPoint:
@@ -133,11 +132,9 @@ func (d *dumper) member(m reflect.Value, name string) *yaml.Node {
 			for key := range tcpKeys {
 				without(n, strings.Split(key, "."))
 			}
-			d.omitDefaultFlowTimeout(n, name, o.UDP)
 		}
 	case *TCPService:
-		written := !d.sums && d.config.Written("tcp.services."+name+".loadBalancer.holdFor")
-		if l := o.LoadBalancer; l != nil && (l.hasRole() || written) && l.HoldFor == 0 {
+		if l := o.LoadBalancer; l != nil && l.hasRole() && l.HoldFor == 0 {
 			l := inside(n, "loadBalancer")
 			l.Content = append(l.Content, d.text("holdFor"), d.text("0s"))
 		}
@@ -151,53 +148,6 @@ func (d *dumper) member(m reflect.Value, name string) *yaml.Node {
 		}
 	}
 	return n
-}
-
-// omitDefaultFlowTimeout removes udp.timeout unless it is set, because writing the default would shorten idle sessions.
-func (d *dumper) omitDefaultFlowTimeout(n *yaml.Node, name string, u *UDPSessions) {
-	if d.sums || u == nil || d.config.Written("entryPoints."+name+".udp.timeout") {
-		return
-	}
-	if u.Timeout == withDefaults[UDPSessions]().Timeout {
-		without(n, []string{"udp", "timeout"})
-	}
-}
-
-// omitDefaultCheckTimeout removes healthCheck.timeout unless it is set, because writing the default would take the
-// additional time from slow servers.
-func (d *dumper) omitDefaultCheckTimeout(n *yaml.Node, name string, object any) {
-	omit := func(protocol string, h *HealthCheck) {
-		isDefault := h != nil && h.Timeout == defaultCheckTimeout
-		if isDefault && !d.config.Written(protocol+".services."+name+".loadBalancer.healthCheck.timeout") {
-			without(n, []string{"loadBalancer", "healthCheck", "timeout"})
-		}
-	}
-	if s, ok := object.(*HTTPService); ok && s.LoadBalancer != nil {
-		omit("http", s.LoadBalancer.HealthCheck)
-	}
-	if s, ok := object.(*TCPService); ok && s.LoadBalancer != nil {
-		omit("tcp", s.LoadBalancer.HealthCheck)
-	}
-	if s, ok := object.(*UDPService); ok && s.LoadBalancer != nil {
-		omit("udp", s.LoadBalancer.HealthCheck)
-	}
-}
-
-// keepRecognition corrects the keys of a service whose defaults depend on the servers that discovery will find.
-func (d *dumper) keepRecognition(n *yaml.Node, name string, object any) {
-	switch s := object.(type) {
-	case *TCPService:
-		written := d.config.Written("tcp.services." + name + ".loadBalancer.healthCheck")
-		if l := s.LoadBalancer; l != nil && len(l.Discovery) > 0 && !written {
-			without(n, []string{"loadBalancer", "healthCheck"})
-		}
-	case *UDPService:
-		written := d.config.Written("udp.services." + name + ".loadBalancer.responses")
-		if l := s.LoadBalancer; l != nil && l.Responses == 0 && written {
-			l := inside(n, "loadBalancer")
-			l.Content = append(l.Content, d.text("responses"), d.node(yaml.ScalarNode, "!!int", "0"))
-		}
-	}
 }
 
 func (d *dumper) writeFalse(section *yaml.Node, key string) {

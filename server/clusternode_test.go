@@ -282,6 +282,24 @@ func TestClusterShowsDrift(t *testing.T) {
 	c.eventually("all is the same again", same)
 }
 
+func TestClusterShowsWrittenDefault(t *testing.T) {
+	t.Parallel()
+	const text = `listen: { app: { address: "127.0.0.1:0", servers: [ "127.0.0.1:1" ]%s } }` + "\n"
+	c := startCluster(t, 2, fmt.Sprintf(text, ""))
+	same := func(r *running) bool {
+		m := r.State().Cluster.Members
+		return m[0].SameConfig && m[1].SameConfig
+	}
+	c.eventually("all is the same", same)
+	c.nodes[0].mustReload(c.text(0, fmt.Sprintf(text, ", holdFor: 0s")))
+	c.eventually("it differs, but not for earlier releases", func(r *running) bool {
+		m := r.State().Cluster.Members
+		return !same(r) && m[0].ConfigHash == m[1].ConfigHash
+	})
+	c.nodes[1].mustReload(c.text(1, fmt.Sprintf(text, ", holdFor: 0s")))
+	c.eventually("all is the same again", same)
+}
+
 // The last node decides alone.
 func TestLastNodeDecidesAlone(t *testing.T) {
 	t.Parallel()

@@ -9,6 +9,7 @@ const (
 	StandbyRecord      = 'b'
 	ConfigRecord       = 'c'
 	DataRecord         = 'd'
+	DefaultsRecord     = 'D' // server/internal/node
 	RingRecord         = 'e' // server/internal/announce
 	FileRecord         = 'f'
 	HealthRecord       = 'h'

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
+	"github.com/weirlb/weir/internal/clustertag"
 	"github.com/weirlb/weir/server/internal/plan"
 )
 
@@ -23,16 +24,41 @@ type drift struct {
 	logged bool
 }
 
+// defaultsKey is the key of the checksum of a node's written defaults. Earlier releases do not publish it.
+const defaultsKey = cluster.Key(clustertag.DefaultsRecord)
+
+// PublishDefaults publishes the checksum of the active configuration's written defaults.
+func (m *Member) PublishDefaults(sum uint64) {
+	_ = m.Set(defaultsKey, cluster.AppendSum(nil, sum)) // fails only if the node has stopped
+}
+
+// knownGroups groups the nodes that publish a checksum.
+func knownGroups(store *cluster.Store, key cluster.Key, m cluster.Members) []cluster.Group {
+	return slices.DeleteFunc(store.Groups(key, m), func(g cluster.Group) bool { return !g.Known })
+}
+
+// otherDefaults returns the nodes whose written defaults are known to differ from this node's.
+func otherDefaults(store *cluster.Store, m cluster.Members, self string) (names []string) {
+	for _, g := range knownGroups(store, defaultsKey, m) {
+		if !slices.Contains(g.Members, self) {
+			names = append(names, g.Members...)
+		}
+	}
+	return names
+}
+
 // checkDrift logs once that the configurations differ, and once that they no longer do.
 func (n *Node) checkDrift(now time.Time) {
 	s := n.session
 	var groups []cluster.Group
 	if err := s.node.Read(func(table *cluster.Store, m cluster.Members, _ *cluster.OperatorOrders) {
-		groups = table.Groups(cluster.ConfigKey(), m)
+		groups = knownGroups(table, cluster.ConfigKey(), m)
+		if len(groups) < 2 {
+			groups = knownGroups(table, defaultsKey, m)
+		}
 	}); err != nil {
 		return // the node has stopped
 	}
-	groups = slices.DeleteFunc(groups, func(g cluster.Group) bool { return !g.Known })
 	switch {
 	case len(groups) < 2:
 		if s.drift.logged {

@@ -24,8 +24,10 @@ func (n *Node) Report(out *admin.State, v *topology.View, parts admin.Part) {
 		return // the node has stopped
 	}
 	tables := []admin.Table{}
+	var differing []string
 	var traffic map[string]*admin.Rates
 	_ = self.Read(func(store *cluster.Store, live cluster.Members, _ *cluster.OperatorOrders) {
+		differing = otherDefaults(store, live, self.Name)
 		traffic = sharedTraffic(store, live)
 		for _, key := range plan.SortedKeys(v.Pools) {
 			if o := v.Pools[key].Options(); o.Strategy == upstream.Maglev && o.Zones == nil { // each zone has its own table
@@ -36,6 +38,7 @@ func (n *Node) Report(out *admin.State, v *topology.View, parts admin.Part) {
 	out.Cluster = clusterState(self.clusterName, self.Name, members, stats, tables)
 	for i, m := range out.Cluster.Members {
 		out.Cluster.Members[i].Traffic = traffic[m.Name]
+		out.Cluster.Members[i].SameConfig = m.SameConfig && !slices.Contains(differing, m.Name)
 	}
 }
 

@@ -63,14 +63,15 @@ type Reloader struct {
 	tryFiles          func(*Candidate) error // see OnTrial
 	startOptions      plan.Start             // the settings that need a restart, as they were at the start
 
-	active     *config.Config
-	hash       string                 // of the active configuration
-	compiled   *providers.Compilation // of the active configuration
-	clusterSum func() uint64          // returns the history.ClusterSum of the active configuration
-	unreported unreported
-	gc         gcPacer
-	generation uint64
-	reloads    admin.Reloads
+	active      *config.Config
+	hash        string                 // of the active configuration
+	compiled    *providers.Compilation // of the active configuration
+	defaultsSum func() uint64          // returns the history.DefaultsSum of the active configuration
+	clusterSum  func() uint64          // returns the history.ClusterSum of the active configuration
+	unreported  unreported
+	gc          gcPacer
+	generation  uint64
+	reloads     admin.Reloads
 
 	newest    uint64 // the highest Candidate.number that was handled
 	postponed bool   // the files or the providers have changed during an upgrade
@@ -132,6 +133,7 @@ func (r *Reloader) setActive(c *Candidate, changes plan.Changes) {
 	r.reloads.Last = admin.LastReload{At: time.Now(), OK: true}
 	r.generation++
 	if cfg := c.Config; cfg != r.active {
+		r.defaultsSum = sync.OnceValue(func() uint64 { return history.DefaultsSum(cfg) })
 		r.clusterSum = sync.OnceValue(func() uint64 {
 			if h := r.options.History; cfg == h.LocalFiles() && cfg.Cluster != nil {
 				return h.Revision().Files
@@ -179,6 +181,7 @@ func (r *Reloader) publishToCluster() {
 	if err := self.SetConfig(r.clusterSum(), r.generation); err != nil {
 		r.log.Error("cluster: cannot publish configuration hash", "error", err)
 	}
+	self.PublishDefaults(r.defaultsSum())
 	r.options.History.PublishRevision(self)
 }
 

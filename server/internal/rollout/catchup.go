@@ -101,7 +101,7 @@ func (c *Coordinator) fetch(ctx context.Context, peer string) error {
 		return reload.Refusal{Cause: err}
 	}
 	// Stop waiting for the commit of this configuration.
-	sum := history.ClusterSum(cand.Config)
+	sum := history.RolloutSum(cand.Config)
 	c.slot.finishIf(nil, func(r *reservation) bool { return !r.local && r.sum == sum })
 	return err
 }

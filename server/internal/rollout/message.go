@@ -238,7 +238,7 @@ func (c *Coordinator) prepare(leader string, m message) (*reservation, error) {
 	}
 	now := time.Now()
 	r := &reservation{
-		id: m.ID, leader: leader, by: m.By, sum: history.ClusterSum(cand.Config), candidate: cand,
+		id: m.ID, leader: leader, by: m.By, sum: history.RolloutSum(cand.Config), candidate: cand,
 		expires: now.Add(time.Duration(m.Seconds * float64(time.Second))),
 	}
 	return r, c.slot.reserve(r, now)

@@ -23,7 +23,7 @@ type reservation struct {
 	leader    string // empty without a cluster
 	local     bool   // this node is the leader
 	by        string
-	sum       uint64            // the ClusterSum of the configuration
+	sum       uint64            // the RolloutSum of the configuration
 	candidate *reload.Candidate // nil if local is set
 	expires   time.Time         // after this time, the leader is considered dead
 	ended     chan struct{}     // closed when the rollout ends

@@ -147,7 +147,7 @@ func (c *Coordinator) rollOut(ctx context.Context, cand *reload.Candidate,
 	defer context.AfterFunc(c.loop.Context(), cancel)()
 	applied, now := c.reload.Preview(cand), time.Now()
 	r := &reservation{
-		id: strconv.FormatInt(now.UnixNano(), 36), by: cand.By, sum: history.ClusterSum(cand.Config),
+		id: strconv.FormatInt(now.UnixNano(), 36), by: cand.By, sum: history.RolloutSum(cand.Config),
 		local: true, offering: true, expires: now.Add(trial + offerTimeout + commitTimeout + 10*time.Second),
 	}
 	if self := c.node.Current(); self != nil {

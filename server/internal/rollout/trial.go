@@ -21,7 +21,7 @@ const headStart = 2 * time.Second
 
 // tryFiles rolls out this node's files, or waits until another node has rolled out the same files.
 func (c *Coordinator) tryFiles(cand *reload.Candidate) error {
-	sum := history.ClusterSum(cand.Config)
+	sum := history.RolloutSum(cand.Config)
 	for {
 		if other := c.awaitSame(sum); other != nil {
 			return c.followTrial(cand, other)
