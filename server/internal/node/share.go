@@ -113,11 +113,27 @@ func (n *Node) handlePrimaries(u cluster.Update) {
 				"error", err)
 			continue
 		}
-		n.topology.Primaries().Adopt(plan.ParseServiceKey(service), record)
+		registry, key := n.topology.Primaries(), plan.ParseServiceKey(service)
+		registry.Adopt(key, record)
+		for _, part := range registry.Parts(key, record) {
+			if n.lacksPrimary(r.Observer, part) {
+				registry.Adopt(part, record)
+			}
+		}
 	}
 	if u.Settled {
 		n.topology.Primaries().PeersArrived()
 	}
+}
+
+// lacksPrimary reports whether another node publishes no record for a service.
+func (n *Node) lacksPrimary(node string, service plan.ServiceKey) (lacks bool) {
+	// Read fails only if this node has stopped.
+	_ = n.session.node.Read(func(store *cluster.Store, _ cluster.Members, _ *cluster.OperatorOrders) {
+		r, ok := store.Get(node, cluster.PrimaryKey(service.String()))
+		lacks = !ok || r.Gone
+	})
+	return lacks && node != n.Name()
 }
 
 // Each node encrypts session tickets with its own keys and shares the keys, so that a client can resume its session at

@@ -57,12 +57,6 @@ func (r *Registry) Rename(old, service plan.ServiceKey) {
 	}
 }
 
-// Split gives a copy of a running service's record to a service that is about to take over some of its clients.
-func (r *Registry) Split(from, service plan.ServiceKey) {
-	p, _ := r.host.Pool(from)
-	r.copyEntry(from, service, p)
-}
-
 // Merge adds the record of a service to the record of the running service that takes over its clients. The later
 // election wins, unless the running service lacks that server. The name of a removed service becomes an alias.
 func (r *Registry) Merge(from, service plan.ServiceKey, removed bool) {
@@ -106,7 +100,8 @@ func hasServer(p Pool, addr netip.AddrPort) bool {
 }
 
 // Inherit recognizes a rename that this process has not seen, as after a restart. A service without a primary takes the
-// latest record that names one of its servers, from a service that this node does not have.
+// latest record that names one of its servers, from a service that this node does not have. Without such
+// a service, it takes only the fences of a running service, from which it may have been split.
 func (r *Registry) Inherit(service plan.ServiceKey) {
 	if r.Record(service).Addr.IsValid() {
 		return
@@ -117,8 +112,8 @@ func (r *Registry) Inherit(service plan.ServiceKey) {
 	}
 	var candidates []plan.ServiceKey
 	for addr := range p.Servers {
-		for _, old := range r.orphansAt(addr) {
-			if old.Protocol == service.Protocol && r.isOrphan(old) {
+		for _, old := range r.namesAt(addr) {
+			if old.Protocol == service.Protocol {
 				candidates = append(candidates, old)
 			}
 		}
@@ -126,28 +121,35 @@ func (r *Registry) Inherit(service plan.ServiceKey) {
 	if len(candidates) == 0 {
 		return
 	}
+	if slices.ContainsFunc(candidates, r.isOrphan) {
+		candidates = slices.DeleteFunc(candidates, func(name plan.ServiceKey) bool { return !r.isOrphan(name) })
+	}
 	old := slices.MaxFunc(candidates, func(a, b plan.ServiceKey) int {
 		return cmp.Or(cmp.Compare(r.Record(a).Since, r.Record(b).Since), b.Compare(a))
 	})
+	if !r.isOrphan(old) {
+		r.entries[service] = r.entries[service].Merge(health.PrimaryRecord{Fences: r.Record(old).Fences})
+		return
+	}
 	r.loop.Log.Info("service continues with the primary of another name", "service", service.Name, "from", old.Name)
 	r.Rename(old, service)
 }
 
-// orphansAt returns the orphans whose primary has an address. Some may have been taken since.
-func (r *Registry) orphansAt(addr netip.AddrPort) []plan.ServiceKey {
-	if r.orphans == nil {
-		r.orphans = make(map[netip.AddrPort][]plan.ServiceKey)
+// namesAt returns the names whose primary has an address, if they are orphans or have fences.
+func (r *Registry) namesAt(addr netip.AddrPort) []plan.ServiceKey {
+	if r.inheritable == nil {
+		r.inheritable = make(map[netip.AddrPort][]plan.ServiceKey)
 		for name, e := range r.entries {
-			if e.Record.Addr.IsValid() && r.isOrphan(name) {
-				r.orphans[e.Record.Addr] = append(r.orphans[e.Record.Addr], name)
+			if e.Record.Addr.IsValid() && (len(e.Record.Fences) > 0 || r.isOrphan(name)) {
+				r.inheritable[e.Record.Addr] = append(r.inheritable[e.Record.Addr], name)
 			}
 		}
 	}
-	return r.orphans[addr]
+	return r.inheritable[addr]
 }
 
 // PoolRemoved must follow the removal of a pool, so that another service can inherit its record.
-func (r *Registry) PoolRemoved() { r.orphans = nil }
+func (r *Registry) PoolRemoved() { r.inheritable = nil }
 
 // isOrphan reports whether a name is neither a service of this node nor an alias of one.
 func (r *Registry) isOrphan(name plan.ServiceKey) bool {
@@ -168,8 +170,9 @@ func (r *Registry) restoreAliases() {
 		return election{name.Protocol, record.Addr, record.Term, record.Since}
 	}
 	services := make(map[election]plan.ServiceKey)
-	for name, e := range r.entries {
-		if _, exists := r.host.Pool(name); exists && e.Record.Addr.IsValid() {
+	// The parts of a split have the same election. As in the reload, the first part gets the former name.
+	for _, name := range slices.Backward(plan.SortedKeys(r.entries)) {
+		if _, exists := r.host.Pool(name); exists && r.Record(name).Addr.IsValid() {
 			services[electionOf(name)] = name
 		}
 	}

@@ -52,11 +52,12 @@ type Pool struct {
 
 // Registry holds the records of all services' primaries. Only the control goroutine may call its methods.
 type Registry struct {
-	entries   Entries
-	aliases   aliases
-	orphans   map[netip.AddrPort][]plan.ServiceKey // see orphansAt; nil if it is outdated
-	unsettled bool                                 // the records of the other nodes have not arrived yet
-	readers   map[*health.Peers]bool               // the pools that updateReaders has seen
+	entries     Entries
+	aliases     aliases
+	parts       map[plan.ServiceKey][]plan.ServiceKey // by the name that they were split from
+	inheritable map[netip.AddrPort][]plan.ServiceKey  // see namesAt; nil if it is outdated
+	unsettled   bool                                  // the records of the other nodes have not arrived yet
+	readers     map[*health.Peers]bool                // the pools that updateReaders has seen
 
 	loop    *control.Loop
 	host    Host
@@ -82,6 +83,7 @@ type Entry struct {
 // New returns an empty registry.
 func New(loop *control.Loop, host Host) *Registry {
 	r := &Registry{loop: loop, host: host, entries: make(Entries), aliases: newAliases(), unsaved: make(chan Entries, 1)}
+	r.parts = make(map[plan.ServiceKey][]plan.ServiceKey)
 	r.signal = loop.NewSignal(r.Sync)
 	loop.Relay.Handle(messagePrimaries, r.receive)
 	return r
@@ -156,7 +158,7 @@ func (e Entry) Merge(record health.PrimaryRecord) Entry {
 
 // Restore adds the entries from the file or from the predecessor.
 func (r *Registry) Restore(entries Entries) {
-	r.orphans = nil
+	r.inheritable = nil
 	for service, e := range entries {
 		r.entries[service] = e.Merge(r.entries[service].Record)
 	}
@@ -170,7 +172,7 @@ func (r *Registry) Adopt(service plan.ServiceKey, record health.PrimaryRecord) {
 		p, exists = r.host.Pool(service)
 	}
 	if !exists {
-		r.orphans = nil
+		r.inheritable = nil
 	}
 	if e, known := r.entries[service]; known || exists || len(r.entries) < maxPrimaries {
 		e.foreign = e.foreign || !known
@@ -251,6 +253,7 @@ func (r *Registry) Collect(now time.Time) Entries {
 			r.entries[service] = e
 		case now.Sub(e.Unused) > primaryRetention:
 			delete(r.entries, service)
+			delete(r.parts, service)
 		}
 	}
 	for service, p := range r.host.Pools {
@@ -267,7 +270,7 @@ func (r *Registry) Collect(now time.Time) Entries {
 		}
 	}
 	r.updateAliases()
-	r.orphans = nil
+	r.inheritable = nil
 	own := maps.Clone(r.entries)
 	maps.DeleteFunc(own, func(_ plan.ServiceKey, e Entry) bool {
 		return e.foreign || e.Record.Equal(health.PrimaryRecord{})
