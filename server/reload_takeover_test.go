@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/internal/test/weirtest"
+	"github.com/weirlb/weir/server/internal/plan"
 )
 
 // twoEntries returns the entries one and two on the same port.
@@ -39,6 +40,7 @@ func TestMergeKeepsFencesOfBothEntries(t *testing.T) {
 			a, b := startRoleServer(t, "a", redisMaster), startRoleServer(t, "b", redisReplica)
 			port := fmt.Sprint(":", weirtest.FreePort(t))
 			keys := fmt.Sprintf("servers: [ %q, %q ], healthCheck: { %s }", a.addr, b.addr, primaryCheck)
+			keys += ", transport: { lifeCycle: { graceTimeOut: 1h } }"
 			r := start(t, twoEntries(port, keys, keys))
 			dial(t, hosts[informed]+port).expectServer(t, "a")
 			fenced := dial(t, hosts[stale]+port).expectServer(t, "a")
@@ -151,4 +153,28 @@ func TestMergeAndSplitKeepReadSessions(t *testing.T) {
 			t.Errorf("the primary, the replica and its service have %d connections, want 1 each", got)
 		}
 	})
+}
+
+// A check finds the demotion while the reload runs, and the first check of the new part hangs.
+func TestSplitClosesSessionsOfADemotedPrimary(t *testing.T) {
+	t.Parallel()
+	a, port := startRoleServer(t, "a", redisMaster), fmt.Sprint(":", weirtest.FreePort(t))
+	keys := fmt.Sprintf("servers: [ %q ], healthCheck: { %s }", a.addr, primaryCheck)
+	r := start(t, twoEntries(port, keys, keys))
+	split := r.topology.View().Plan
+	r.mustReload("listen:\n" + listenEntry("one", port, keys))
+	session := dial(t, "127.0.0.2"+port).expectServer(t, "a")
+	r.loop.Call(func() {
+		checker := r.topology.Pool(plan.TCP.Key("one")).Backends()[0].Checker()
+		a.role.Store(redisReplica)
+		r.eventually(func() bool { return checker.Status().Demoted() }, "a is demoted")
+		a.role.Store("")
+		if _, err := r.topology.Apply(split, time.Now()); err != nil {
+			t.Error(err)
+		}
+		if n := r.topology.Pool(plan.TCP.Key("two")).Backends()[0].Live().Active(); n != 0 {
+			t.Errorf("%d sessions have escaped the result of the check", n)
+		}
+	})
+	session.waitClosed()
 }
