@@ -70,15 +70,16 @@ type address struct {
 	holders    []*peer // whose last heartbeat has the role Owner or Leaving, sorted by name
 	drainers   []*peer // whose last heartbeat reports a drain, sorted by name
 
-	role     Role    // never Unavailable
-	usable   bool    // the interface is up
-	mac      macAddr // the interface's MAC address; zero if this node cannot drain connections
-	failedAt time.Time
-	failure  string // why the node has stood back at failedAt
-	term     uint64 // the highest known term
-	since    time.Time
-	lease    lease
-	claims   int // see Tenure.Claims
+	role       Role    // never Unavailable
+	usable     bool    // the interface is up
+	mac        macAddr // the interface's MAC address; zero if this node cannot drain connections
+	failedAt   time.Time
+	failure    string // why the node has stood back at failedAt
+	term       uint64 // the highest known term
+	since      time.Time
+	lease      lease
+	impairment impairment
+	claims     int // see Tenure.Claims
 
 	requested string    // the node to which an operator moves the address, while the move waits
 	deferred  time.Time // since when a planned move waits for replication; zero if none does

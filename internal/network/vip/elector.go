@@ -224,6 +224,7 @@ func (e *Elector) reconfigure(a *address, c Address, moved regrouping, now time.
 		}
 		return
 	}
+	a.impairment = impairment{} // the IP versions may differ
 	withholds := a.former.withholds
 	e.withholdResets(a, false)
 	a.Address = c
@@ -271,9 +272,15 @@ func (e *Elector) SetUsable(ip netip.Addr, usable bool) {
 
 // SetConditions sets whether this node meets the conditions for an address.
 func (e *Elector) SetConditions(ip netip.Addr, c Conditions) {
-	if a := e.find(ip); a != nil && a.conditions != c {
-		a.conditions, e.changed = c, true
+	a := e.find(ip)
+	if a == nil {
+		return
 	}
+	if a.Driver == nil && !c.Proven { // otherwise a move ends connections, or the provider compares the nodes
+		c.Penalty += a.impairment.penalty()
+	}
+	e.changed = e.changed || a.conditions != c
+	a.conditions = c
 }
 
 // SetMAC sets the MAC address at which this node can drain the connections to an address. Zero means that it cannot.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"net"
 	"net/netip"
 	"slices"
@@ -54,10 +55,12 @@ type interfaces struct {
 	mu        sync.Mutex // never held during a slow call
 	links     []link
 	present   map[netip.Addr][]netlink.Addr // all addresses of the host
-	subnets   recentSubnets
-	segments  map[int]*segment          // by interface index; opened on first use; nil after close
-	drains    map[netip.Addr]drainState // addresses that have rules
-	supported map[int]bool              // by address length: the result of the dry run
+	subnets   recentSubnets                 // within subnetGrace
+	former    recentSubnets                 // within impairmentTime
+	unrouted  []netip.Addr                  // see Unrouted
+	segments  map[int]*segment              // by interface index; opened on first use; nil after close
+	drains    map[netip.Addr]drainState     // addresses that have rules
+	supported map[int]bool                  // by address length: the result of the dry run
 }
 
 type link struct {
@@ -72,6 +75,7 @@ func newInterfaces(o Options) host {
 		assigned: make(map[netip.Addr][]int), sockets: sweep.Lister{States: sweep.Connected}, sweeper: o.Sweeper,
 	}
 	n.aliases = make(map[netip.Addr]netip.Addr)
+	n.former = make(recentSubnets)
 	n.rules.Log = o.Log
 	n.responder = newResponder()
 	n.acceptLocal = sync.OnceValue(acceptLocalOnLoopback)
@@ -110,9 +114,10 @@ func (n *interfaces) refresh(vips []Address) {
 	for _, i := range all {
 		links = append(links, link{i, withSubnet[i.Index]})
 	}
+	unrouted := Unrouted(slices.Collect(maps.Keys(watched)))
 	n.mu.Lock()
-	n.links, n.present = links, present
-	n.subnets.update(links, time.Now())
+	n.links, n.present, n.unrouted = links, present, unrouted
+	n.recordSubnets(time.Now())
 	var replaced []*segment
 	for index, s := range n.segments {
 		if l := n.byIndex(index); l == nil || l.HardwareAddr.String() != s.mac.String() {
@@ -151,9 +156,17 @@ func (n *interfaces) byIndex(index int) *link {
 	return nil
 }
 
-// linkOf returns the interface for an address, or nil. Like the kernel's routing, it prefers the longest prefix. The
-// caller must hold n.mu.
+// linkOf returns the interface for an address, or nil. The caller must hold n.mu.
 func (n *interfaces) linkOf(a Address) *link {
+	if l := n.currentLink(a); l != nil || a.Interface != "" {
+		return l
+	}
+	index, _ := n.former.find(a.IP)
+	return n.byIndex(index)
+}
+
+// currentLink is linkOf without former subnets. Like the kernel's routing, it prefers the longest prefix.
+func (n *interfaces) currentLink(a Address) *link {
 	if a.Interface != "" {
 		return n.byName(a.Interface)
 	}

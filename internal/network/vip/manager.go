@@ -72,6 +72,7 @@ type host interface {
 	refresh(all []Address)
 	// usable returns why the address cannot be added to an interface, or nil.
 	usable(a Address) error
+	setup(a Address) hostSetup
 	// testAccess returns the addresses that this process would not be able to add or to announce, with the reasons.
 	testAccess(all []Address) map[netip.Addr]error
 	// has reports whether the address is on an interface. leased is false if weir did not add it.
@@ -524,6 +525,11 @@ func (m *Manager) updateUsable(now time.Time) {
 			err := m.host.usable(b)
 			m.logError("use", b, err)
 			usable = usable && err == nil
+		}
+		state := m.elector.find(a.IP)
+		state.impairment.update(m.host.setup(a), usable && state.role != Owner, now)
+		if state.impairment.unnumbered && (m.elector.HasLostPeers(now) || state.conditions.Proven) {
+			usable = false // no penalty would move the address
 		}
 		m.elector.SetUsable(a.IP, usable)
 		links[a.IP] = m.host.linkID(a)

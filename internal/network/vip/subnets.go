@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// subnetGrace is how long a virtual IP stays on an interface that has lost its own address. systemd-networkd and DHCP
-// clients remove that address briefly when they restart, and releasing the virtual IP would reset its connections.
+// subnetGrace is how long an interface may lack its own address without any effect. systemd-networkd and DHCP clients
+// remove that address briefly when they restart. See impairment.go for longer gaps.
 const subnetGrace = 2 * time.Second
 
 // recentSubnets records when each interface last had an address in a subnet.
@@ -18,7 +18,13 @@ type linkSubnet struct {
 	prefix netip.Prefix
 }
 
-func (r recentSubnets) update(links []link, now time.Time) {
+// recordSubnets requires n.mu.
+func (n *interfaces) recordSubnets(now time.Time) {
+	n.subnets.update(n.links, subnetGrace, now)
+	n.former.update(n.links, impairmentTime, now)
+}
+
+func (r recentSubnets) update(links []link, memory time.Duration, now time.Time) {
 	for _, l := range links {
 		for _, a := range l.addrs {
 			if ones, bits := a.Mask.Size(); ones < bits && !isLeased(a) {
@@ -27,7 +33,7 @@ func (r recentSubnets) update(links []link, now time.Time) {
 			}
 		}
 	}
-	maps.DeleteFunc(r, func(_ linkSubnet, seen time.Time) bool { return now.Sub(seen) > subnetGrace })
+	maps.DeleteFunc(r, func(_ linkSubnet, seen time.Time) bool { return now.Sub(seen) > memory })
 }
 
 // find returns the interface that recently had the longest prefix with an address, and that length. The index is 0 if

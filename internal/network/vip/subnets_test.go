@@ -20,18 +20,23 @@ func TestInterfaceLosesItsAddress(t *testing.T) {
 		addrs:     []netlink.Addr{{IPNet: subnet, Flags: syscall.IFA_F_PERMANENT}},
 	}}
 	start := time.Now()
-	n.subnets.update(n.links, start)
+	n.recordSubnets(start)
 	n.links[0].addrs = nil
 	for _, tt := range []struct {
-		after time.Duration
-		ip    string
-		want  error
+		after   time.Duration
+		ip      string
+		want    error
+		penalty bool
 	}{
-		{subnetGrace, "192.0.2.10", nil},
-		{subnetGrace, "198.51.100.10", errNoInterface},
-		{subnetGrace + time.Millisecond, "192.0.2.10", errNoInterface},
+		{subnetGrace, "192.0.2.10", nil, false},
+		{subnetGrace, "198.51.100.10", errNoInterface, false},
+		{subnetGrace + time.Millisecond, "192.0.2.10", nil, true},
+		{impairmentTime + time.Millisecond, "192.0.2.10", errNoInterface, false},
 	} {
-		n.subnets.update(n.links, start.Add(tt.after))
+		n.recordSubnets(start.Add(tt.after))
+		if got := n.setup(Address{IP: netip.MustParseAddr(tt.ip)}).unnumbered; got != tt.penalty {
+			t.Errorf("%s after %v: unnumbered is %t", tt.ip, tt.after, got)
+		}
 		if got := n.usable(Address{IP: netip.MustParseAddr(tt.ip)}); !errors.Is(got, tt.want) {
 			t.Errorf("%s after %v: got %v, want %v", tt.ip, tt.after, got, tt.want)
 		}

@@ -2,18 +2,17 @@ package announce
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"net/netip"
 	"reflect"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/weirlb/weir/internal/network/bgp"
 	"github.com/weirlb/weir/internal/network/nat"
+	"github.com/weirlb/weir/internal/network/vip"
 	"github.com/weirlb/weir/server/internal/node"
 	"github.com/weirlb/weir/server/internal/plan"
 )
@@ -66,9 +65,6 @@ func (s *selfCheck) run(now time.Time) {
 	}
 }
 
-// distantAddrs are reserved (RFC 7600 and RFC 9637), so only a default route leads to them.
-var distantAddrs = []netip.Addr{netip.MustParseAddr("192.0.0.8"), netip.MustParseAddr("3fff::1")}
-
 // unroutedVersions returns the IP versions in use for which this host has no default route. It sends nothing.
 func unroutedVersions(p *plan.Plan) (versions []string) {
 	addrs := slices.Clone(plan.AnnouncedAddrs(p.BGP))
@@ -76,13 +72,8 @@ func unroutedVersions(p *plan.Plan) (versions []string) {
 		addrs = append(addrs, a.IP)
 		addrs = append(addrs, a.Secondary...)
 	}
-	for _, distant := range distantAddrs {
-		if !slices.ContainsFunc(addrs, func(ip netip.Addr) bool { return ip.Is4() == distant.Is4() }) {
-			continue
-		}
-		if _, err := node.RouteSource(distant); errors.Is(err, syscall.ENETUNREACH) {
-			versions = append(versions, ipVersion(distant))
-		}
+	for _, ip := range vip.Unrouted(addrs) {
+		versions = append(versions, ipVersion(ip))
 	}
 	return versions
 }
