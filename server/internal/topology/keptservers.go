@@ -41,9 +41,16 @@ func (s *source) endpoints() []upstream.Endpoint {
 	return discovery.Union(s.result, s.kept)
 }
 
+// hasFailedOver reports whether the host name of a database has other addresses now. Only a role check would keep writes
+// from its former primary.
+func (s *source) hasFailedOver(p *Pool) bool {
+	checksRole := func(b *Backend) bool { return b.check.Role() != "" }
+	return s.isListed() && len(s.result) > 0 && p.Protocol().Database && !slices.ContainsFunc(p.backends, checksRole)
+}
+
 // updateKept decides again which servers to keep although the last result omits them.
 func (s *source) updateKept(p *Pool, now time.Time) {
-	if s.exact {
+	if s.exact || s.hasFailedOver(p) {
 		s.previous, s.kept = nil, nil
 		return
 	}

@@ -61,3 +61,23 @@ func TestKeptProvidedServersAreInherited(t *testing.T) {
 		t.Errorf("the kept server is not in use and checked: %+v", m)
 	}
 }
+
+func TestDatabaseLeavesFormerAddressOfItsName(t *testing.T) {
+	for check, want := range map[string]int{"type: tcp": 2, "type: redis": 1, "type: redis, role: primary": 2} {
+		topo, closeAll := openTopology(t)
+		text := `resolvers: { default: { nameservers: [ "127.0.0.1:1" ] } }
+tcp: { services: { app: { loadBalancer: { servers: [ { address: "db.weir.test:1" } ], healthCheck: { ` + check + ` } } } } }`
+		now := time.Now()
+		if _, err := topo.Apply(mustCompile(t, text), now); err != nil {
+			t.Fatal(err)
+		}
+		p := topo.pools[plan.TCP.Key("app")]
+		resolve(topo, p, now, "127.0.0.1:1")
+		p.backends[0].live.SetHealth(upstream.Up, now)
+		resolve(topo, p, now, "127.0.0.2:1")
+		if len(p.backends) != want {
+			t.Errorf("%s: %d servers, want %d", check, len(p.backends), want)
+		}
+		closeAll()
+	}
+}

@@ -272,6 +272,14 @@ func (m *SourceManager) reviewKept() {
 	m.scheduleReview()
 }
 
+// serverUp reviews kept servers at once, so that clients do not alternate between them and their successors.
+func (m *SourceManager) serverUp(p *Pool) {
+	keeps := func(s *source) bool { return len(s.kept) > 0 }
+	if m.keptTimer != nil && slices.ContainsFunc(p.sources, keeps) && m.keptTimer.Stop() {
+		m.keptTimer.Reset(0)
+	}
+}
+
 // scheduleReview schedules reviewKept if any source has kept servers.
 func (m *SourceManager) scheduleReview() {
 	if m.keptTimer != nil {
