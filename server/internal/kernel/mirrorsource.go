@@ -74,7 +74,8 @@ func (s *sourceCheck) round(ctx context.Context, probes map[sourcePath]topology.
 	accepted, rejected := make(map[sourcePath]time.Time), make(map[netip.AddrPort]string)
 	for path, probe := range probes {
 		accepted[path] = s.accepted[path]
-		if time.Since(accepted[path]) < acceptanceLifetime || rejected[path.server] != "" {
+		recent := time.Since(accepted[path]) < acceptanceLifetime && !probe.ResetsErrorCount()
+		if recent || rejected[path.server] != "" {
 			continue
 		}
 		source := s.sourceOf(path)

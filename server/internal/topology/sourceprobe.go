@@ -30,6 +30,9 @@ func SourceProbes(t *Topology, service plan.ServiceKey) (all []SourceProbe) {
 	return all
 }
 
+// ResetsErrorCount reports whether the server blocks a source after many aborted handshakes without a login in between.
+func (p SourceProbe) ResetsErrorCount() bool { return p.check.Kind == "mysql" }
+
 // Run returns nil if the server accepts a source, whatever its role. The zero address stands for the usual source.
 func (p SourceProbe) Run(ctx context.Context, source netip.Addr) error {
 	check := *p.check
