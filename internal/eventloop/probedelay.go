@@ -24,8 +24,19 @@ func (r *Relay) probeDelay(side Side) time.Duration {
 
 // delayProbes postpones the first probe of KeepAlive.
 func delayProbes(s *Conn, delay time.Duration) {
-	if delay > 0 && s.open && s.transport == nil {
-		seconds := keepIdle + int(delay/time.Second)
+	if delay > 0 {
+		setKeepIdle(s, keepIdle+int(delay/time.Second))
+	}
+}
+
+// ProbeOften probes an idle peer every second, until the next call of KeepAlive.
+func ProbeOften(s *Conn) {
+	s.KeepAlive()
+	setKeepIdle(s, 1)
+}
+
+func setKeepIdle(s *Conn, seconds int) {
+	if s.open && s.transport == nil {
 		_ = unix.SetsockoptInt(int(s.fd), unix.IPPROTO_TCP, unix.TCP_KEEPIDLE, seconds) // or the usual time applies
 	}
 }

@@ -84,6 +84,17 @@ func (f *Forwarder) Masqueraded(to func(netip.Addr) bool) (ends []sweep.End, err
 	return ends, err
 }
 
+// ProbeServers makes the clients of some servers send an ACK. A server that has lost the connection resets its client.
+func (f *Forwarder) ProbeServers(servers map[netip.Addr]bool) error {
+	var clients []sweep.End
+	err := f.kernel.eachFlow(func(fl *flow) {
+		if fl.connected() && servers[fl.server.Addr()] {
+			clients = append(clients, sweep.ClientEnd(fl.local, fl.client))
+		}
+	})
+	return errors.Join(err, sweep.ProbeClients(clients))
+}
+
 // interceptTimeout is how long a client may take to respond to a probe.
 const interceptTimeout = 2 * time.Second
 

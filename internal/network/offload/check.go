@@ -113,6 +113,13 @@ func (c *Conn) check(now time.Time) eventloop.End {
 	return eventloop.End{}
 }
 
+// ProbeServer sends a keep-alive probe to the server now.
+func (c *Conn) ProbeServer() {
+	if c.flow.State.Load() == translator.Active && !c.mayHaveMoved() {
+		c.worker.kernel.probe(c.flow, server)
+	}
+}
+
 // silence is the keep-alive state of a peer.
 type silence struct {
 	probeAt time.Time

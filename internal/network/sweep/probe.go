@@ -18,9 +18,9 @@ import (
 // dialTimeout allows for one retransmission of the SYN.
 const dialTimeout = 1500 * time.Millisecond
 
-// probeClients sends each client a SYN-ACK. Conntrack creates no entry for it on this host, and lets it pass as a
+// ProbeClients sends each client a SYN-ACK. Conntrack creates no entry for it on this host, and lets it pass as a
 // retransmission on the way to the client.
-func probeClients(ends []End) error {
+func ProbeClients(ends []End) error {
 	sockets := make(map[int]int) // by family
 	defer func() {
 		for _, fd := range sockets {
@@ -87,7 +87,7 @@ func resetServer(ctx context.Context, e End) error {
 	if errors.Is(err, unix.EADDRINUSE) {
 		// Another socket has the port, which only connect can share. Connect cannot use a port that is not ephemeral or
 		// has a listener, but masquerading assigns such ports too. The probe covers them.
-		_ = probeClients([]End{e}) // a failure is like a lost packet
+		_ = ProbeClients([]End{e}) // a failure is like a lost packet
 		err = dial(ctx, e, 0)
 	}
 	if errors.Is(err, unix.ECONNREFUSED) {

@@ -51,7 +51,7 @@ func TestProbes(t *testing.T) {
 		near, far := conns[self], conns[peer]
 		defer far.Close()
 		e := End{Local: netip.MustParseAddrPort(near.LocalAddr().String()), Peer: netip.MustParseAddrPort(far.LocalAddr().String())}
-		probe := func() { err = probeClients([]End{e}) }
+		probe := func() { err = ProbeClients([]End{e}) }
 		if tt.listener == peer {
 			probe = func() { err = resetServer(t.Context(), e) }
 		}

@@ -229,7 +229,7 @@ func (s *Sweeper) round(ctx context.Context, running *sync.WaitGroup) {
 		err = errors.Join(err, flows.Intercept(w.clients))
 	}
 	err = errors.Join(err, endTimeWait(w.clients))
-	err = errors.Join(err, probeClients(w.clients))
+	err = errors.Join(err, ProbeClients(w.clients))
 	for _, message := range encode(append(w.records, s.census.next()...)) {
 		s.options.Broadcast(message)
 		time.Sleep(messageGap)

@@ -25,6 +25,7 @@ import (
 	"github.com/weirlb/weir/server/internal/node"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/topology"
+	"github.com/weirlb/weir/upstream"
 )
 
 // Account is the part that knows the connections. Only the control goroutine may call its methods, unless a method says
@@ -198,6 +199,9 @@ func (a *Account) publish() {
 
 // Prepare implements topology.Offload.
 func (a *Account) Prepare(to *plan.Plan, entrypoint string) { a.kernel.Prepare(to, entrypoint) }
+
+// ProbeFlows implements topology.Offload.
+func (a *Account) ProbeFlows(backends map[*upstream.Backend]bool) { a.kernel.ProbeFlows(backends) }
 
 // EndFlows implements topology.Offload for the kernel and the replaced processes. These processes take no part in a
 // gradual end, but its deadline reaches them.

@@ -120,6 +120,8 @@ type Offload interface {
 	// EndFlows ends the matching connections. With a zero deadline it ends them at once. Otherwise
 	// it ends them gradually until the deadline, and cancel keeps the remaining ones open.
 	EndFlows(match FlowFilter, reason accesslog.Reason, deadline time.Time) (cancel func())
+	// ProbeFlows lets some backends reset the TCP connections that they no longer have. It does not block.
+	ProbeFlows(map[*upstream.Backend]bool)
 }
 
 // FlowFilter selects the connections of an entrypoint, or else to some backends.

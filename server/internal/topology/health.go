@@ -35,6 +35,8 @@ type HealthMonitor struct {
 	closer      *ConnCloser
 	primaries   *primaries.Registry
 	applyAgents func(context.Context, *Pool) // see Topology.applyAgents
+	serverUp    func(*Pool)                  // see SourceManager.serverUp
+	prober      sessionProber
 
 	sessions health.Sessions   // connections of role checks
 	pace     health.Pace       // spreads the first probes over time
@@ -79,8 +81,14 @@ func (m *HealthMonitor) Apply(changes []HealthChange, now time.Time) {
 		if c.Health == upstream.Down {
 			m.closeDown(c.Pool, c.Backend, now)
 			c.Pool.RefreshSources()
+			continue
+		}
+		m.serverUp(c.Pool)
+		if before[i] == upstream.Down {
+			m.prober.add(c.Backend)
 		}
 	}
+	m.prober.start()
 	for p := range pools {
 		m.reviewGrace(p, now)
 	}

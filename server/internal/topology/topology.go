@@ -125,7 +125,8 @@ func New(loop *control.Loop) *Topology {
 	t.discovery = newSourceManager(loop, t, t.primaries)
 	t.health = &HealthMonitor{
 		loop: loop, log: healthLog{loop}, pools: t.pools, closer: &t.closer, primaries: t.primaries,
-		choosers: t.choosers, applyAgents: t.applyAgents,
+		choosers: t.choosers, applyAgents: t.applyAgents, serverUp: t.discovery.serverUp,
+		prober: sessionProber{loop: loop, closer: &t.closer},
 	}
 	t.drains = Drainer{
 		pools: t.pools, closer: &t.closer, retained: t.retained, plan: t.Plan, overrides: t.Overrides, phase: loop.Phase,

@@ -14,6 +14,7 @@ import (
 	"github.com/weirlb/weir/server/internal/parttest"
 	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/system"
+	"github.com/weirlb/weir/upstream"
 )
 
 func mustCompile(t testing.TB, text string) *plan.Plan {
@@ -54,4 +55,5 @@ type noOffload struct{}
 
 func (noOffload) Prepare(*plan.Plan, string) {}
 
+func (noOffload) ProbeFlows(map[*upstream.Backend]bool)                   {}
 func (noOffload) EndFlows(FlowFilter, accesslog.Reason, time.Time) func() { return func() {} }
