@@ -81,6 +81,18 @@ func TestMergeKeepsDrainsOfBothEntries(t *testing.T) {
 	}
 }
 
+func TestMergeEndsDrainOfWholeEntry(t *testing.T) {
+	t.Parallel()
+	const server, keys = "127.0.0.1:1", `servers: [ "127.0.0.1:1" ]`
+	port := fmt.Sprint(":", weirtest.FreePort(t))
+	r := start(t, twoEntries(port, keys, keys))
+	r.mustOverride(admin.Order{Service: "two", Drain: new(true), Force: true})
+	r.mustReload("listen:\n" + listenEntry("one", port, keys))
+	if r.serverOf("one", server).Draining {
+		t.Error("the drain of the removed entry stops the remaining entry")
+	}
+}
+
 // mergeAndSplit runs a test for both reloads. The clients of 127.0.0.2 move from one service to another.
 func mergeAndSplit(t *testing.T, keys string, test func(t *testing.T, r *running, addr, from, to, next string)) {
 	for from, to := range map[string]string{"two": "one", "one": "two"} {

@@ -43,6 +43,9 @@ func (all takeovers) overrides(t *Topology, now time.Time) *cluster.OperatorOrde
 			// The overrides of a new name are outdated, or come from nodes that have reloaded earlier.
 			isNew := i == 0 && t.pools[service] == nil
 			for _, o := range byService[from.service.String()] {
+				if !o.Backend.IsValid() && (!isNew || len(pools) > 1) {
+					continue // the drain of a whole entry must not stop the clients of the other entries
+				}
 				o.Service = service.String()
 				key := setting{o.Target, o.Aspect}
 				if (isNew && o.Stamp.Compare(result[key].Stamp) > 0) || (!isNew && prevails(o, result[key], now)) {
