@@ -86,7 +86,7 @@ func TestMergeEndsDrainOfWholeEntry(t *testing.T) {
 	const server, keys = "127.0.0.1:1", `servers: [ "127.0.0.1:1" ]`
 	port := fmt.Sprint(":", weirtest.FreePort(t))
 	r := start(t, twoEntries(port, keys, keys))
-	r.mustOverride(admin.Order{Service: "two", Drain: new(true), Force: true})
+	r.mustOverride(admin.Order{Service: "two", Drain: new(true)})
 	r.mustReload("listen:\n" + listenEntry("one", port, keys))
 	if r.serverOf("one", server).Draining {
 		t.Error("the drain of the removed entry stops the remaining entry")
