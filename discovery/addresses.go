@@ -248,6 +248,30 @@ func (b *addressCache) ttl(targets []string, ttl time.Duration, now time.Time) t
 	return max(0, ttl)
 }
 
+// gaps describes what failed queries mean for a result.
+type gaps struct {
+	stale   bool // a target has earlier addresses
+	missing bool // a target has no address
+}
+
+// gaps ignores failures for a family that a target does not need, because some name servers fail all AAAA queries.
+func (b *addressCache) gaps(targets []string, now time.Time) gaps {
+	g := gaps{missing: !b.covered(targets, now)}
+	for _, target := range targets {
+		for _, f := range b.family.families() {
+			key := addressKey{target, f}
+			if len(b.usable(key, now)) == 0 {
+				continue
+			}
+			g.stale = g.stale || b.known[key].err != nil
+			if b.family.exclusive() {
+				break
+			}
+		}
+	}
+	return g
+}
+
 // maxShownErrors limits how many targets an error mentions.
 const maxShownErrors = 3
 

@@ -22,6 +22,7 @@ type lookupResult struct {
 	err      error          // Failed: the reason; OK: what is missing
 
 	unresolved error // names the SRV targets without an address; unlike err, it causes no retry
+	gaps       gaps  // of an OK result
 }
 
 // failed returns the result of a failed lookup.
@@ -78,8 +79,8 @@ func (h *endpointHold) update() Update {
 	}
 	Sort(set)
 	u := Update{Endpoints: set, Status: h.status}
-	u.Status.Stale = len(set) > 0 && h.status.Outcome == Failed
-	u.Status.Held = len(set) > 0 && (held || h.status.Outcome != OK)
+	u.Status.Stale = len(set) > 0 && h.status.Stale
+	u.Status.Held = len(set) > 0 && (held || h.status.Stale || h.status.Outcome != OK)
 	return u
 }
 
@@ -124,6 +125,8 @@ func (h *endpointHold) apply(f lookupResult, now time.Time, r float64) {
 	}
 	h.status.Outcome, h.status.Asked, h.status.Error = f.outcome, now, ""
 	h.status.Counters.Count(f.outcome)
+	h.status.Stale = f.outcome == Failed || f.gaps.stale
+	h.status.Incomplete = f.gaps.stale || f.gaps.missing
 	h.status.Unresolved = f.unresolved != nil
 	if err := joinErrors(f.unresolved, f.err); err != nil {
 		h.status.Error = err.Error()

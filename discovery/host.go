@@ -161,6 +161,7 @@ func (l *hostLookup) conclude(by hostAnswer, how lookupOptions, now time.Time) l
 		return lookupResult{
 			outcome: OK, set: set, unknown: unknown, ttl: l.cache.ttl(targets, maxTime, now), server: by.server,
 			reliable: by.local || how.reliable || l.resolver.options.Transport != UDP, err: err,
+			gaps: l.cache.gaps(targets, now),
 		}
 	case err != nil:
 		return failed(joinErrors(errNoTarget, err))

@@ -91,12 +91,14 @@ type Status struct {
 	Counters Counters
 
 	// Held is true if the set contains endpoints that are not in the last answer, or if there was no answer. Stale is true
-	// if the last attempt failed, so that the whole set is an earlier one.
+	// if the last attempt failed, so that the set, or the addresses of a target, come from an earlier attempt.
 	Held  bool
 	Stale bool
 
 	// Unresolved is true if the last answer has SRV targets without an address. Error names them.
 	Unresolved bool
+	// Incomplete is true if the outcome is OK, but failed queries have left a target with stale addresses or none.
+	Incomplete bool
 }
 
 // Compare orders endpoints by priority, name in lower case, port and address. All nodes with the same endpoints therefore

@@ -161,6 +161,7 @@ func (l *srvLookup) conclude(a answer, targets []string, how lookupOptions, now 
 		err:      joinErrors(refused, problem), unresolved: describeUnresolved(unresolved, l.cache.family),
 	}
 	if len(set) > 0 {
+		f.gaps = l.cache.gaps(targets, now)
 		return f
 	}
 	if f.err != nil {

@@ -83,7 +83,10 @@ func (s *symptoms) diagnoseSources(l *problem.List) causes {
 			kind, cause = problem.DiscoveryFailed, "its last result is stale: "+status.Error
 		case status.Outcome == discovery.Failed:
 			kind, cause = problem.DiscoveryFailed, status.Error
-		case status.Outcome == discovery.OK && status.Unresolved: // this does not explain an outage of the other targets
+		case status.Incomplete: // this does not explain an outage of the other targets
+			l.Add(problem.DiscoveryFailed, "discovery "+source.Name, "addresses are stale or missing: "+status.Error, affected(source.Key))
+			continue
+		case status.Outcome == discovery.OK && status.Unresolved: // likewise
 			l.Add(problem.TargetUnresolved, "discovery "+source.Name, status.Error, affected(source.Key))
 			continue
 		case status.Outcome != discovery.Empty:
