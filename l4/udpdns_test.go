@@ -4,10 +4,12 @@ import (
 	"encoding/binary"
 	"net/netip"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
 	"github.com/weirlb/weir/l4/flow"
+	"github.com/weirlb/weir/upstream"
 )
 
 // dnsSockets are the options of an entrypoint for DNS only.
@@ -37,4 +39,20 @@ func dnsServer(t testing.TB) *weirtest.DatagramServer {
 		query[2] |= 0x80
 		return [][]byte{query}
 	})
+}
+
+func TestOnlyDNSResponsesMayBeFragmented(t *testing.T) {
+	const omit = 5 // IP_PMTUDISC_OMIT
+	b := newUDPTestServer(t, Options{})
+	service, _ := b.service(upstream.Options{})
+	sockets := b.bind(netip.MustParseAddrPort("127.0.0.1:0"))
+	fd := sockets.perLoop[0][0].FD()
+	e := b.openOn(sockets, UDPOptions{}, nil)
+	for _, shared := range []*SharedSockets{nil, dnsSockets, nil} {
+		e.Set(e.settings.UDPOptions, &UDPRoute{Service: service, Shared: shared})
+		mode, err := syscall.GetsockoptInt(fd, syscall.SOL_IP, syscall.IP_MTU_DISCOVER)
+		if isDNS := shared != nil; err != nil || (mode == omit) != isDNS {
+			t.Errorf("DNS %t: got IP_MTU_DISCOVER %d, %v", isDNS, mode, err)
+		}
+	}
 }

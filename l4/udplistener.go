@@ -114,6 +114,10 @@ func (d *udpListener) applySettings(set *udpSettings) {
 		d.retire(flow.Removed)
 		d.current = d.newForwarder(set)
 	}
+	for i := range d.sockets {
+		s := &d.sockets[i]
+		s.AllowFragments(set.route.respondsWithDNS(s.Addr().Port()))
+	}
 	d.arm(time.Now())
 }
 

@@ -36,6 +36,13 @@ func (r *UDPRoute) sameMode(other *UDPRoute) bool {
 	return r.Shared.Protocol == other.Shared.Protocol
 }
 
+// respondsWithDNS reports whether the responses from a port are DNS messages. Their senders do not repeat them in a
+// smaller size, so routers must be able to fragment them. QUIC forbids that (RFC 9000, section 14).
+func (r *UDPRoute) respondsWithDNS(port uint16) bool {
+	const dnsPort = 53
+	return r.Shared != nil || (port == dnsPort && r.byRule == nil)
+}
+
 // rateLimits returns the middlewares that apply to each datagram.
 func (r *UDPRoute) rateLimits() (rates []*RateLimit) {
 	for _, m := range r.Middlewares {
