@@ -106,6 +106,8 @@ type Backend struct {
 	closedAt        atomic.Int64  // like failedAt, for Pool.Refused
 	stalledAt       atomic.Int64  // like failedAt, for Pool.Stalled
 	bypassedAt      atomic.Int64  // like failedAt, for Pool.Bypassed
+	failedQueriesAt atomic.Int64  // like failedAt, for Pool.FailedQueries
+	ignoredFlows    ignoredFlows
 
 	bytesIn  atomic.Uint64
 	bytesOut atomic.Uint64

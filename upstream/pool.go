@@ -35,10 +35,11 @@ type Pool struct {
 	onFirstFailure func(*Backend) // set by OnFirstFailure; may be nil
 	onHold         func()         // set by OnHold; may be nil
 
-	snapshot    atomic.Pointer[snapshot]  // writer: Update
-	rebalance   atomic.Pointer[Rebalance] // nil = none
-	succeededAt atomic.Int64              // like Backend.succeededAt, for all backends
-	_           [cacheLine]byte
+	snapshot      atomic.Pointer[snapshot]  // writer: Update
+	rebalance     atomic.Pointer[Rebalance] // nil = none
+	succeededAt   atomic.Int64              // like Backend.succeededAt, for all backends
+	responseScore atomic.Int32              // see twoWayScore
+	_             [cacheLine]byte
 
 	cursor atomic.Uint64 // position of the round robin; kept across snapshots, so that an update does not favour the first backend
 	_      [cacheLine - 8]byte

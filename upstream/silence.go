@@ -109,7 +109,11 @@ func (p *Pool) Avoid(b *Backend, client netip.AddrPort, now time.Time) {
 }
 
 // Avoided reports whether Avoid applies to a client, and when it was last called. It may also apply to other clients.
+// All clients avoid a backend for the ejection time after IgnoredFlowsAt.
 func (p *Pool) Avoided(b *Backend, client netip.AddrPort, now time.Time) (since time.Time, avoided bool) {
+	if since, avoided := p.avoidedByAll(b, now); avoided {
+		return since, true
+	}
 	clients := b.avoidedBy.Load()
 	if clients == 0 || clients&clientBit(client) == 0 {
 		return time.Time{}, false

@@ -21,7 +21,8 @@ type BackendSocket struct {
 	timedOut bool       // a query has timed out since the backend's last response
 	faulty   bool       // another backend has answered the last query that this one has failed
 	blamedBy netip.Addr // the client whose query has last counted against the backend
-	failures failureRun
+	failures failureRun // SERVFAIL responses
+	bypasses failureRun // queries that another backend had to answer
 
 	port        uint8         // see Port
 	portQueries int           // queries since port has changed

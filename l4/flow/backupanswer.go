@@ -62,6 +62,6 @@ func (s *SharedForwarder) reviewDeferred(p *BackendSocket, e *query, now time.Ti
 		return
 	}
 	e.failed = false
-	s.judgeAttempts(p, e, now)
+	s.judgeAttempts(p, e, e.saved.withheld.message(), now)
 	s.deliverWithheld(p, e)
 }

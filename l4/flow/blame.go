@@ -11,26 +11,60 @@ import (
 // counts once, and the backend has time to answer other clients.
 const blameInterval = 100 * time.Millisecond
 
+// lastingFailure is how long a server must answer nobody before one client's queries show that it has failed.
+const lastingFailure = 5 * time.Second
+
 // judgeAttempts compares the attempts of a retried query, when the client gets the response to last.
-func (s *SharedForwarder) judgeAttempts(from *BackendSocket, last *query, now time.Time) {
+func (s *SharedForwarder) judgeAttempts(from *BackendSocket, last *query, response []byte, now time.Time) {
 	from.faulty = false
 	for p, e := range last.otherAttempts {
+		equal := !isBackup(Assignment{Backend: from.Backend, Pool: last.pool}, p)
 		switch {
 		case e.deferred:
 		case last.failed: // the name is at fault
 			p.faulty = false
 		case e.failed:
 			p.faulty = true
-			equal := !isBackup(Assignment{Backend: from.Backend, Pool: last.pool}, p)
-			if equal && p.failures.varied && p.failsAll(lastingFailure) {
+			if isServersFault(e.errorCode, response) {
+				s.addBypass(p, e, now)
+			}
+			if equal && p.failsSeveralNames() {
 				p.blamedBy = netip.Addr{} // one client is enough, because an equal server takes over
 			}
 			p.blameError(e.key.Client.Addr(), now)
 		case e.sent < last.sent:
 			p.faulty = true
+			if equal || !isNegative(response) { // a backup may lack the zone
+				s.addBypass(p, e, now)
+			}
 			p.blameSilence(e.key.Client.Addr(), s.epoch.Add(e.sent), now)
 		}
 	}
+}
+
+// isServersFault reports whether another server's answer shows that an error code is a fault. A healthy server may refuse
+// recursion, or lack a feature.
+func isServersFault(code uint8, answer []byte) bool {
+	const authoritative = 0x04
+	return code == serverFailure || (code == queryRefused && answer[2]&authoritative != 0)
+}
+
+// addBypass counts a query that another backend had to answer, and notifies the pool if the backend answers none.
+func (s *SharedForwarder) addBypass(p *BackendSocket, e *query, now time.Time) {
+	p.bypasses.add(p, e, s.latest)
+	if (p.failsSeveralClients(now) || p.failsSeveralNames()) && p.pool.Options().Passive.MaxFailedAttempts > 0 {
+		p.pool.FailedQueries(p.Backend, now)
+	}
+}
+
+// failsSeveralClients needs only a short run, because an ejection soon ends the queries.
+func (p *BackendSocket) failsSeveralClients(now time.Time) bool {
+	r := &p.bypasses
+	return r.severalClients && r.lasts(p, 2*blameInterval) && now.Sub(r.served) > upstream.BriefSilence
+}
+
+func (p *BackendSocket) failsSeveralNames() bool {
+	return p.bypasses.severalQuestions && p.bypasses.lasts(p, lastingFailure)
 }
 
 // mayBlame reports whether a client's failed query can count against the backend. A client can always find a name that

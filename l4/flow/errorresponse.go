@@ -14,8 +14,9 @@ func isServerError(response []byte) bool {
 // withhold retries a query after an error response. It reports whether the client must wait for another attempt.
 func (s *SharedForwarder) withhold(p *BackendSocket, e *query, response []byte, now time.Time) bool {
 	e.failed = true
+	e.errorCode = response[3] & 0x0f
 	if isServerFailure(response) {
-		p.addServerFailure(e.question, s.latest)
+		p.failures.add(p, e, s.latest)
 	}
 	if s.options.Resend == nil || s.options.Reply == nil || e.saved == nil {
 		return false

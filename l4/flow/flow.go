@@ -196,5 +196,8 @@ func (t *Table) succeed(f *Flow, now time.Time) {
 	f.tries, f.tried = 0, [maxTried]*upstream.Backend{}
 	f.assignment.Pool.Succeeded(f.assignment.Backend, now)
 	f.assignment.Backend.AddFirstByte(t.latest - f.assignedAt)
+	if f.assignment.ResponseTimeout == 0 {
+		f.assignment.Pool.FlowAnswered(f.assignment.Backend)
+	}
 	t.ignored.confirm(f, now)
 }

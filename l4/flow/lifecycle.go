@@ -43,6 +43,9 @@ func (t *Table) open(key Key, h uint64, now time.Time) (*Flow, DropReason) {
 	f.route, f.admission, f.optionsSet = route, route.Gate, t.optionsSet
 	f.assign(c, t.latest)
 	f.setRoute(t.generation)
+	if c.ResponseTimeout == 0 {
+		c.Pool.FlowOpened(c.Backend, now)
+	}
 	t.index.add(f)
 	t.order.push(f)
 	o.Counters.open()

@@ -24,6 +24,7 @@ type query struct {
 	port       uint8  // see BackendSocket.Port
 	retried    bool   // Retry has nothing to do for this attempt
 	failed     bool   // the backend has sent an error response, or deferred is set
+	errorCode  uint8  // of the response, if the attempt has failed
 	deferred   bool   // the backend is a backup whose answer is withheld; sent is the time of the last review
 	waiting    bool   // the slot is in use
 	stage      backupStage

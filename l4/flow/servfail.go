@@ -19,39 +19,7 @@ const (
 	passedToBackup
 )
 
-const (
-	minServerFailures = 3
-	// lastingFailure is how long a server must return only SERVFAIL before one client's queries can eject it.
-	lastingFailure = 5 * time.Second
-)
-
-// failureRun describes the SERVFAIL responses of a backend since its last answer.
-type failureRun struct {
-	served      time.Time // ConnResults.Served at the beginning
-	first, last time.Duration
-	count       int
-	question    uint64 // of the first query
-	varied      bool   // there was another question
-	confirmed   bool   // a backup had records for one of the queries
-}
-
 func isServerFailure(response []byte) bool { return response[3]&0x0f == serverFailure }
-
-func (p *BackendSocket) addServerFailure(question uint64, at time.Duration) {
-	r, served := &p.failures, p.pool.ConnResults(p.Backend).Served
-	if r.count == 0 || !served.Equal(r.served) {
-		*r = failureRun{served: served, first: at, question: question}
-	}
-	r.count++
-	r.last = at
-	r.varied = r.varied || question != r.question
-}
-
-// failsAll reports whether the backend has returned SERVFAIL and no answer for a time.
-func (p *BackendSocket) failsAll(d time.Duration) bool {
-	r := &p.failures
-	return r.count >= minServerFailures && r.last-r.first >= d && p.pool.ConnResults(p.Backend).Served.Equal(r.served)
-}
 
 // pickBackup takes a slot on a backup if all backends in use fail all queries.
 func (s *SharedForwarder) pickBackup(p *BackendSocket, e *query, now time.Time) (Assignment, bool) {
@@ -62,7 +30,7 @@ func (s *SharedForwarder) pickBackup(p *BackendSocket, e *query, now time.Time) 
 	}
 	s.preferred = s.preferred[:0]
 	for _, w := range e.pool.InUse() {
-		if peer := s.sockets[w.Backend]; peer == nil || !peer.failsAll(upstream.BriefSilence) {
+		if peer := s.sockets[w.Backend]; peer == nil || !peer.failures.lasts(peer, upstream.BriefSilence) {
 			return Assignment{}, false
 		}
 		s.preferred = append(s.preferred, w.Backend)

@@ -11,14 +11,18 @@ import (
 // All servers pass their health check. The counts are for the last 20 of 60 queries.
 func TestServerWithOnlyServerFailures(t *testing.T) {
 	for name, tt := range map[string]struct {
-		preferred, failing, clients int
-		bogus, busy, unknown        bool
-		answers, ejected            int
+		preferred, failing, clients      int
+		bogus, busy, unknown             bool
+		refuses, authoritative, reported bool
+		answers, ejected                 int
 	}{
-		"equal servers":           {preferred: 3, failing: 1, clients: 1, answers: 20, ejected: 1},
-		"backup":                  {preferred: 1, failing: 1, clients: 5, answers: 20, ejected: 1},
-		"backup and one client":   {preferred: 1, failing: 1, clients: 1, answers: 20},
-		"backup of two":           {preferred: 2, failing: 2, clients: 5, answers: 20, ejected: 2},
+		"equal servers":           {preferred: 3, failing: 1, clients: 1, reported: true, answers: 20, ejected: 1},
+		"backup":                  {preferred: 1, failing: 1, clients: 5, reported: true, answers: 20, ejected: 1},
+		"backup and one client":   {preferred: 1, failing: 1, clients: 1, reported: true, answers: 20},
+		"backup of two":           {preferred: 2, failing: 2, clients: 5, reported: true, answers: 20, ejected: 2},
+		"zone is missing":         {preferred: 3, failing: 1, clients: 1, refuses: true, authoritative: true, reported: true, answers: 20, ejected: 1},
+		"recursion is refused":    {preferred: 3, failing: 1, clients: 1, refuses: true, answers: 20},
+		"other zones are working": {preferred: 3, failing: 1, clients: 1, refuses: true, authoritative: true, busy: true, answers: 20},
 		"names fail everywhere":   {preferred: 1, failing: 3, clients: 5},
 		"names fail validation":   {preferred: 1, failing: 1, clients: 5, bogus: true},
 		"other names are working": {preferred: 1, failing: 1, clients: 5, busy: true},
@@ -51,7 +55,12 @@ func TestServerWithOnlyServerFailures(t *testing.T) {
 				for r.query(n%tt.clients, queryOf(7, fmt.Sprint("host", n))); len(r.sent) > 0; r.sent = r.sent[1:] {
 					q := r.sent[0]
 					response := answerTo(q.msg)
-					if fails[q.to.Backend] && (!tt.bogus || q.msg[3]&0x10 == 0) {
+					if tt.authoritative {
+						response[2] |= 0x04
+					}
+					if fails[q.to.Backend] && tt.refuses {
+						response[3] = queryRefused
+					} else if fails[q.to.Backend] && (!tt.bogus || q.msg[3]&0x10 == 0) {
 						response[3] = serverFailure
 					} else if !tt.unknown {
 						response[7] = 1
@@ -63,6 +72,9 @@ func TestServerWithOnlyServerFailures(t *testing.T) {
 			}
 			if responses != 60 || answers != tt.answers {
 				t.Errorf("got %d responses and %d answers, want 60 and %d", responses, answers, tt.answers)
+			}
+			if got := !w.pool.FailedQueriesAt(w.backends[0]).IsZero(); got != tt.reported {
+				t.Errorf("got reported %t, want %t", got, tt.reported)
 			}
 			w.expectEjected(tt.ejected)
 			r.close()

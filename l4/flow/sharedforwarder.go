@@ -297,7 +297,7 @@ func (s *SharedForwarder) FromPort(p *BackendSocket, port int, msg []byte, now t
 		s.options.Counters.publicRecursion.Store(now.Unix())
 	}
 	if e.sibling != nil {
-		s.judgeAttempts(p, e, now)
+		s.judgeAttempts(p, e, msg, now)
 	}
 	s.end(p, e, Done)
 	return e.key, NotDropped

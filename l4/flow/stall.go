@@ -75,7 +75,7 @@ func stallTime(f *Flow) time.Duration {
 	switch handshakes := s.run.handshakes > 1; {
 	case handshakes && f.isSession():
 		return minSilence
-	case handshakes, !f.isSession() && !s.run.futile && s.origin.Backend == nil && a.Backend.Stalled():
+	case handshakes, !f.isSession() && !s.run.futile && s.origin.Backend == nil && seemsFrozen(a):
 		return upstream.BriefSilence
 	case s.run.datagrams < minStalledRun, s.run.futile, f.isSession() && s.turns < minResponses:
 		return 0
@@ -87,6 +87,11 @@ func stallTime(f *Flow) time.Duration {
 		return max(newFlowWait, 3*a.Backend.Stats().FirstByte)
 	}
 	return 0
+}
+
+// seemsFrozen reports whether other flows have waited in vain for a backend.
+func seemsFrozen(a *Assignment) bool {
+	return a.Backend.Stalled() || !a.Pool.IgnoredFlowsAt(a.Backend).IsZero()
 }
 
 // hasStalled reports whether a flow should try another backend.

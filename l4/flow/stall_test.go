@@ -110,3 +110,43 @@ func TestSessionWaitsAtRecoveredServer(t *testing.T) {
 		t.Errorf("got %d moves, want 1", f.moves)
 	}
 }
+
+// Each flow has one datagram. The first server responds to none of the flows 30 to 59.
+func TestShortFlowsAvoidFrozenServer(t *testing.T) {
+	for name, tt := range map[string]struct {
+		gap         time.Duration
+		every, want int // every n-th flow expects a response; flows that reach the second server
+		busy        bool
+	}{
+		"requests":             {gap: time.Second, every: 1, want: 27},
+		"brief pause":          {gap: 60 * time.Millisecond, every: 1},
+		"occasional scans":     {gap: time.Minute, every: 1},
+		"mostly one-way":       {gap: time.Second, every: 3},
+		"one-way":              {gap: time.Second, every: 1000},
+		"others get responses": {gap: time.Second, every: 1, busy: true},
+	} {
+		o, backends := passive, backendsOf(2)
+		o.Strategy = upstream.First
+		pool := poolOf(o, backends...)
+		x := newExecutor(t, Options{Pick: through(pool, 0, nil)})
+		diverted := 0
+		for n := 1; n < 90; n++ {
+			x.after(tt.gap)
+			x.client(n, 10)
+			second := x.flow(n).Backend() == backends[1]
+			if second {
+				diverted++
+			}
+			if n%tt.every == 0 && (second || n < 30 || n >= 60) {
+				x.backend(n, 10)
+			}
+			if tt.busy {
+				pool.Responded(backends[0], x.now)
+			}
+			pool.Update(o, backends, x.now)
+		}
+		if ejections := backends[0].Stats().Ejections; diverted != tt.want || ejections > 0 {
+			t.Errorf("%s: got %d diverted flows and %d ejections, want %d and 0", name, diverted, ejections, tt.want)
+		}
+	}
+}

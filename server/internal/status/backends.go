@@ -139,7 +139,7 @@ func backendCondition(b topology.BackendView, status *upstream.Status, minute *T
 	case status.Ejected():
 		until := status.EjectedUntil.UTC().Format(time.TimeOnly)
 		if b.Service.Protocol == plan.UDP {
-			return "ejected", "gets no datagrams until " + until + " UTC, because it was unreachable or silent"
+			return "ejected", "gets no datagrams until " + until + " UTC, because it was unreachable or silent, or returned errors"
 		}
 		return "ejected", "gets no new connections until " + until + " UTC, because connections failed"
 	case b.Removed:
@@ -156,6 +156,8 @@ func backendCondition(b topology.BackendView, status *upstream.Status, minute *T
 		return "unknown", "not checked yet"
 	case b.IsStandby():
 		return "standby", "another server is active"
+	case status.LastResort > 0 && b.Check().Replication.Fault == "":
+		return "up", "used only as a last resort, because it fails DNS queries over UDP"
 	case status.LastResort > 0:
 		return "up", "used only as a last resort, because its replication is broken"
 	}

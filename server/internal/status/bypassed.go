@@ -9,23 +9,23 @@ import (
 	"github.com/weirlb/weir/upstream"
 )
 
-// bypassedServer is a UDP server whose clients have left it before it could fail often enough for an ejection.
+// bypassedServer is a UDP server that fails its clients, but is not ejected.
 type bypassedServer struct {
 	service plan.ServiceKey
 	addr    netip.AddrPort
 	at      time.Time
+	cause   string
 }
 
 // bypassWarningTime limits the warning, because the network may have lost the request, and no other may follow.
 const bypassWarningTime = 5 * time.Minute
 
 func diagnoseBypassed(l *problem.List, servers []bypassedServer, now time.Time) {
-	const cause = "a client changed servers after a request without a response, and this server has responded to no client since"
 	for _, b := range servers {
 		kind := problem.ServerFailing
 		if now.Sub(b.at) > bypassWarningTime {
 			kind.Severity = problem.Notice
 		}
-		l.Add(kind, "server "+upstream.Show(b.addr), cause, affected(b.service))
+		l.Add(kind, "server "+upstream.Show(b.addr), b.cause, affected(b.service))
 	}
 }

@@ -293,8 +293,8 @@ func (b *reportBuilder) addBackends() {
 			server := serverSymptom{found, status.Addr, topology.ShowServer(status.Endpoint), check, status.Draining, v.Removed}
 			b.symptoms.servers = append(b.symptoms.servers, server)
 		}
-		if at := v.BypassedAt(); state == "up" && !at.IsZero() {
-			b.symptoms.bypassed = append(b.symptoms.bypassed, bypassedServer{v.Service, status.Addr, at})
+		if at, cause := v.Bypassed(); (state == "up" || state == "failing") && !at.IsZero() {
+			b.symptoms.bypassed = append(b.symptoms.bypassed, bypassedServer{v.Service, status.Addr, at, cause})
 		}
 		s.inTotal = len(b.view.HTTP.Entrypoints) == 0
 		if s.inTotal && s.latest != &noTotals {

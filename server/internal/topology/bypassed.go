@@ -2,14 +2,21 @@ package topology
 
 import "time"
 
-// BypassedAt is like upstream.Pool.BypassedAt, but returns zero if the backend's health has changed since.
-func (b BackendView) BypassedAt() time.Time {
+// Bypassed returns when and why UDP traffic last had to pass over a backend that has not recovered since. The time is
+// zero if that has not happened.
+func (b BackendView) Bypassed() (at time.Time, cause string) {
 	if b.pool == nil {
-		return time.Time{}
+		return time.Time{}, ""
 	}
-	at := b.pool.BypassedAt(b.Backend)
+	if at := b.pool.FailedQueriesAt(b.Backend); !at.IsZero() {
+		return at, "it fails DNS queries that other servers answer, and has answered none since"
+	}
+	if at := b.pool.IgnoredFlowsAt(b.Backend); !at.IsZero() {
+		return at, "it has ignored several new flows in a row, and has responded to no client since"
+	}
+	at = b.pool.BypassedAt(b.Backend)
 	if at.IsZero() || at.Before(b.Check().Since) {
-		return time.Time{}
+		return time.Time{}, ""
 	}
-	return at
+	return at, "a client changed servers after a request without a response, and this server has responded to no client since"
 }

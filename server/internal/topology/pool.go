@@ -64,6 +64,8 @@ type Backend struct {
 	inheritedRole string // the predecessor's checkedRole, until the first checker starts
 	grace         grace  // applies while it is in Pool.inGrace
 
+	failsQueries bool // see failingNameServers
+
 	states   stateLog
 	balanced time.Time // Status.Since when it last got its share of the long-lived connections
 

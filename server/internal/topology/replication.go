@@ -35,7 +35,7 @@ const (
 // sameEvent is how far apart the checks may notice that replicas have lost the same primary.
 const sameEvent = 10 * time.Second
 
-// rankReplicas makes last resorts of the backends whose replication is broken.
+// rankReplicas makes last resorts of the backends whose replication is broken, and of failing name servers.
 func rankReplicas(backends []*Backend) {
 	var latest time.Time
 	for _, b := range backends {
@@ -44,7 +44,11 @@ func rankReplicas(backends []*Backend) {
 		}
 	}
 	for _, b := range backends {
-		b.live.SetLastResort(replicaRank(b.lastStatus().Replication, latest))
+		rank := replicaRank(b.lastStatus().Replication, latest)
+		if b.failsQueries {
+			rank = brokenLast
+		}
+		b.live.SetLastResort(rank)
 	}
 }
 

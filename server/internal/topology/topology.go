@@ -84,6 +84,8 @@ type Topology struct {
 	discovery   *SourceManager
 
 	overrideFile overrideFile
+
+	nameServers failingNameServers
 }
 
 // Options connect a topology to the rest of the server.
@@ -352,6 +354,7 @@ func (t *Topology) Tick(now time.Time) {
 		}
 	}
 	reviewStaleReaders(t, now)
+	t.nameServers.tick(t.pools, now)
 	t.drains.releaseDrained(now)
 	t.tls.RotateTicketKeys(now)
 	t.retained.dropExpired(now)
@@ -368,6 +371,7 @@ func (t *Topology) Reconcile(now time.Time) (next time.Time) {
 	if t.discovers {
 		next = control.Earlier(next, t.views.publishedAt.Add(viewInterval))
 	}
+	next = control.Earlier(next, t.nameServers.due)
 	return control.Earlier(next, t.drains.nextRelease(now))
 }
 
@@ -392,6 +396,7 @@ func (t *Topology) SetTrialEnd(end time.Time) { t.drains.trialEnd = end }
 // handleFailures handles what event loops have flagged in the pools.
 func (t *Topology) handleFailures() {
 	t.health.handleFailures()
+	t.nameServers.review(t.pools, time.Now())
 	t.checkHolds(time.Now())
 	t.health.logPanics()
 }
