@@ -34,6 +34,7 @@ func startExample(t testing.TB, name string, changes ...string) *weirtest.WeirPr
 		t.Fatalf("the test of example %s does not replace %s", name, left)
 	}
 	config = regexp.MustCompile(`(healthCheck: \{.*), timeout: \w+`).ReplaceAllString(config, "$1")
+	config = regexp.MustCompile(`(healthCheck:\n(?: +\w+: .*\n)*?) +timeout: .*\n`).ReplaceAllString(config, "$1")
 	config = regexp.MustCompile(`healthCheck: \{ *`).ReplaceAllString(config, "healthCheck: { timeout: 1m, ")
 	config = regexp.MustCompile(`(?m)^( +)healthCheck:\n`).ReplaceAllString(config, "${1}healthCheck:\n${1}  timeout: 1m\n")
 	w := weirtest.Weir(t, strings.ReplaceAll(config, ", }", " }"))
