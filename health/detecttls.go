@@ -26,7 +26,23 @@ func negotiatesTLS(port uint16) bool {
 // or after a request in plaintext, as in SMTP and PostgreSQL. The configuration does not always say which.
 type tlsDetectingProber struct {
 	secure  tcpProber
+	plain   tcpProber
+	direct  bool     // see TLS.Direct
+	opening Prober   // of TLS.Opening; may be nil
 	servers sync.Map // detectedTLS by address
+}
+
+func newTLSDetecting(secure tcpProber, o *TLS) (_ Prober, err error) {
+	p := &tlsDetectingProber{secure: secure, plain: secure, direct: o.Direct}
+	p.plain.target = secure.target.plaintext()
+	if o.Opening == nil {
+		return p, nil
+	}
+	if secure.steps.expectResponse() { // a server that waits for TLS cannot pass
+		return p.plain, nil
+	}
+	p.opening, err = newTCP(p.plain.target, Params{Exchange: *o.Opening})
+	return p, err
 }
 
 type detectedTLS struct {
@@ -36,26 +52,25 @@ type detectedTLS struct {
 }
 
 func (p *tlsDetectingProber) Probe(ctx context.Context, addr netip.AddrPort) error {
-	plain := p.secure
-	plain.target = plain.target.plaintext()
 	stored, _ := p.servers.Load(addr)
 	known, _ := stored.(detectedTLS)
 	switch {
 	case known.direct:
 		return p.secure.Probe(ctx, addr)
 	case known.plaintext, time.Now().Before(known.retryAt), negotiatesTLS(addr.Port()):
-		err := plain.Probe(ctx, addr)
-		if err != nil {
-			p.servers.Delete(addr)
-		}
-		return err
+		return p.probePlaintext(ctx, addr)
+	case p.direct:
+		return p.detectDirect(ctx, addr)
 	}
 	overTLS := p.tryTLS(ctx, addr)
-	if overTLS == nil || errors.As(overTLS, new(*tls.CertificateVerificationError)) {
+	if speaksTLS(overTLS) && p.opening != nil {
+		return p.probeOpening(ctx, addr)
+	}
+	if speaksTLS(overTLS) {
 		p.servers.Store(addr, detectedTLS{direct: true})
 		return overTLS
 	}
-	err := plain.Probe(ctx, addr)
+	err := p.plain.Probe(ctx, addr)
 	if err == nil {
 		certain := !known.retryAt.IsZero() || errors.As(overTLS, new(tls.RecordHeaderError))
 		p.servers.Store(addr, detectedTLS{plaintext: certain, retryAt: time.Now().Add(secondHandshake)})
@@ -63,6 +78,24 @@ func (p *tlsDetectingProber) Probe(ctx context.Context, addr netip.AddrPort) err
 		return fmt.Errorf("%v; without TLS: %w", overTLS, err)
 	}
 	return err
+}
+
+// probePlaintext forgets a server that fails, because it may return with other settings.
+func (p *tlsDetectingProber) probePlaintext(ctx context.Context, addr netip.AddrPort) error {
+	err := p.plain.Probe(ctx, addr)
+	if err != nil {
+		p.servers.Delete(addr)
+	}
+	return err
+}
+
+// probeOpening passes a server that has accepted TLS only if it accepts plaintext too.
+func (p *tlsDetectingProber) probeOpening(ctx context.Context, addr netip.AddrPort) error {
+	if p.opening.Probe(ctx, addr) != nil {
+		return errors.New("the server expects TLS at once, but the entrypoint's protocol needs a port with STARTTLS")
+	}
+	p.servers.Store(addr, detectedTLS{plaintext: true})
+	return nil
 }
 
 // tryTLS leaves half of the time for a probe without TLS.

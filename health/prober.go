@@ -73,6 +73,13 @@ type TLS struct {
 
 	// Detect makes a tcp check use plaintext for servers whose connections do not begin with TLS.
 	Detect bool
+
+	// Direct limits Detect to databases: any other server fails unless its connections begin with TLS.
+	Direct bool
+
+	// Opening is the first exchange of traffic that begins in plaintext. With Detect, it makes a server fail that
+	// accepts only TLS.
+	Opening *SendExpect
 }
 
 // SendExpect is the data for tcp, tls and udp probes. If it is empty, tcp and tls probes only connect, and udp probes

@@ -1,6 +1,9 @@
 package health
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // steps are the exchanges of a tcp, tls or udp probe. There is at least one.
 type steps []SendExpect
@@ -10,6 +13,10 @@ func stepsOf(p Params) steps {
 		return p.Steps
 	}
 	return steps{p.Exchange}
+}
+
+func (s steps) expectResponse() bool {
+	return slices.ContainsFunc(s, func(step SendExpect) bool { return len(step.Expect) > 0 || step.Regexp != "" })
 }
 
 // run calls exchange for each step until one fails.

@@ -39,7 +39,7 @@ func newTCP(t target, p Params) (Prober, error) {
 	}
 	prober := tcpProber{target: t, steps: stepsOf(p), patterns: patterns, within: p.ExpectWithin}
 	if p.TLS != nil && p.TLS.Detect {
-		return &tlsDetectingProber{secure: prober}, nil
+		return newTLSDetecting(prober, p.TLS)
 	}
 	return prober, nil
 }

@@ -68,6 +68,7 @@ func Compile(custom *CustomMiddlewares, cfg *config.Config, files Files) (*Plan,
 	c.compileUDP()
 	c.compileAffinity()
 	p.Entrypoints = compileEach(cfg.EntryPoints, c.entrypoint)
+	c.compileTLSStarts()
 	c.compileHTTP()
 	c.compileCertificates()
 	p.Access = c.adminAccess()

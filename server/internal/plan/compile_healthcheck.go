@@ -286,7 +286,9 @@ func (c *HealthCheck) NewProber(e upstream.Endpoint, shared health.RoleCheck) (h
 		}
 		server := transport
 		server.ServerName = cmp.Or(t.ServerName, e.ServerName())
-		server.Detect = c.Kind == "tcp" && settings == c.trafficTLS
+		if c.Kind == "tcp" && settings == c.trafficTLS {
+			c.tlsStart.applyTo(&server)
+		}
 		params.TLS = &server
 	}
 	return health.New(c.Kind, params)

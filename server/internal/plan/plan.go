@@ -155,9 +155,10 @@ type HealthCheck struct {
 	tls     *ClientTLS     // TLS settings that Params.TLS cannot express; may be nil
 
 	trafficTLS *ClientTLS // like tls on the service's port; on other ports, only its client certificates apply
+	tlsStart   tlsStart   // of the traffic that trafficTLS applies to
 	pgpass     *pgpass    // has the password of each server; may be nil
 
-	variants map[string]*HealthCheck // of an implied check, by type; see Pool.CheckFor
+	variants map[string]*HealthCheck // by the DefaultCheck of a protocol; see Pool.CheckFor
 
 	Conclusive bool // a server that is down gets no detection time
 }
