@@ -30,6 +30,11 @@ func adaptiveKeys(object any) (keys []adaptiveKey) {
 	if e, ok := object.(*EntryPoint); ok && e.UDP != nil && e.UDP.Timeout == withDefaults[UDPSessions]().Timeout {
 		keys = append(keys, adaptiveKey{section: entryPoints, key: "udp.timeout"})
 	}
+	if e, ok := object.(*EntryPoint); ok && e.Protocol != "" {
+		if e.Transport.SniffTimeout == withDefaults[Transport]().SniffTimeout {
+			keys = append(keys, adaptiveKey{section: entryPoints, key: "transport.sniffTimeout"})
+		}
+	}
 	if s, ok := object.(*HTTPService); ok && s.LoadBalancer != nil {
 		addCheck("http.services", s.LoadBalancer.HealthCheck)
 	}

@@ -18,7 +18,7 @@ func (c *compiler) entrypoint(name string, e *config.EntryPoint) Entrypoint {
 	p := Entrypoint{
 		Addrs: ListenAddrs(listen),
 		Options: l4.EntrypointOptions{
-			SniffTimeout:      time.Duration(e.Transport.SniffTimeout),
+			SniffTimeout:      c.sniffTimeout(name, e),
 			IdleTimeout:       time.Duration(e.Transport.IdleTimeout),
 			OfflineTimeout:    time.Duration(e.Transport.OfflineTimeout),
 			MaxConnections:    e.MaxConnections,
@@ -61,6 +61,17 @@ func (c *compiler) entrypoint(name string, e *config.EntryPoint) Entrypoint {
 		p.Kernel = c.kernel(name, p, e)
 	}
 	return p
+}
+
+// sniffTimeout returns the time that a client has until it is routed. The default is longer for the dialog of a
+// protocol, which takes several round trips, and in which clients expect the patience of a server.
+func (c *compiler) sniffTimeout(name string, e *config.EntryPoint) time.Duration {
+	const standard, forDialog = 10 * time.Second, time.Minute
+	timeout := time.Duration(e.Transport.SniffTimeout)
+	if e.Protocol == "" || timeout != standard || c.cfg.Written("entryPoints."+name+".transport.sniffTimeout") {
+		return timeout
+	}
+	return min(forDialog, cmp.Or(time.Duration(e.Transport.RespondingTimeouts.ReadTimeout), forDialog))
 }
 
 // kernel compiles kernel forwarding. It returns nil if the entrypoint has no router; package config allows at most one.
