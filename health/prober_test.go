@@ -230,9 +230,9 @@ func TestExchange(t *testing.T) {
 		{"byte by byte", split("n", "e", "e", "d", "l", "e"), SendExpect{Expect: []byte("needle")}, ""},
 		{"send and expect", weirtest.Echo, SendExpect{Send: []byte("ping"), Expect: []byte("ping")}, ""},
 		{"answer then stall is enough", weirtest.Stall("+PONG"), SendExpect{Send: []byte("PING"), Expect: []byte("PONG")}, ""},
-		{"wrong answer", weirtest.Answer("-ERR"), SendExpect{Send: []byte("PING"), Expect: []byte("+PONG")}, `closed without the expected response after sending "-ERR"`},
-		{"repeated payload", weirtest.Answer("-ERR unknown 'hunter2'"), SendExpect{Send: []byte("AUTH hunter2"), Expect: []byte("+OK")}, `after sending "-ERR unknown '" (the rest is hidden)`},
-		{"nothing", weirtest.Answer(""), SendExpect{Send: []byte("PING"), Expect: []byte("+PONG")}, `after sending ""`},
+		{"wrong answer", weirtest.Answer("-ERR"), SendExpect{Send: []byte("PING"), Expect: []byte("+PONG")}, `closed without the expected response after the server sent "-ERR"`},
+		{"repeated payload", weirtest.Answer("-ERR unknown 'hunter2'"), SendExpect{Send: []byte("AUTH hunter2"), Expect: []byte("+OK")}, `after the server sent "-ERR unknown '" (the rest is hidden)`},
+		{"nothing", weirtest.Answer(""), SendExpect{Send: []byte("PING"), Expect: []byte("+PONG")}, "closed the connection without a response"},
 		{"too late in the stream", split(strings.Repeat("x", readLimit+8192), "needle"), SendExpect{Expect: []byte("needle")}, "no expected response in the first"},
 	}
 	for _, tt := range tests {
@@ -347,7 +347,7 @@ func TestTLS(t *testing.T) {
 		{"protocol offered", s.Addr, &TLS{NextProtos: []string{"postgresql"}}, SendExpect{}, ""},
 		{"protocol not spoken", s.Addr, &TLS{NextProtos: []string{"redis"}}, SendExpect{}, "tls handshake"},
 		{"exchange inside", s.Addr, nil, SendExpect{Expect: []byte("orders\n")}, ""},
-		{"wrong answer inside", short.Addr, nil, SendExpect{Send: []byte("x"), Expect: []byte("orders\nxy")}, `closed without the expected response after sending "" (the rest is hidden)`},
+		{"wrong answer inside", short.Addr, nil, SendExpect{Send: []byte("x"), Expect: []byte("orders\nxy")}, `closed without the expected response after the server sent "" (the rest is hidden)`},
 		{"server is plain", plain.Addr, nil, SendExpect{}, "tls handshake"},
 	}
 	for _, tt := range tests {

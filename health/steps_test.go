@@ -25,7 +25,7 @@ func TestSteps(t *testing.T) {
 	for _, tt := range []struct{ kind, addr, steps, want string }{ // each step is SEND>EXPECT
 		{"tcp", server.Addr, ">220 secret\n>two >one NOOP\n>421", ""},
 		{"tcp", server.Addr, ">220 secret\n> >250 QUIT\n>", ""},
-		{"tcp", server.Addr, ">220 secret\n>250 NOOP\n>250", `step 3 of 3: closed without the expected response after sending "421 " (the rest is hidden)`},
+		{"tcp", server.Addr, ">220 secret\n>250 NOOP\n>250", `step 3 of 3: closed without the expected response after the server sent "421 " (the rest is hidden)`},
 		{"udp", weirtest.EchoUDP(t).Addr, "a>a b>b", ""},
 		{"udp", weirtest.RefusedUDP(t), "a>a b>b", "step 1 of 2"},
 	} {

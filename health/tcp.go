@@ -124,8 +124,11 @@ func (r *responseReader) expect(want []byte) error {
 		if bytes.HasPrefix(r.received, []byte(redisNoAuth)) && bytes.HasSuffix(r.received, []byte("\r\n")) {
 			return errRedisAuth
 		}
+		if errors.Is(err, io.EOF) && len(r.received) == 0 {
+			return errors.New("the server closed the connection without a response")
+		}
 		if errors.Is(err, io.EOF) {
-			return fmt.Errorf("closed without the expected response after sending %s", r.quote())
+			return fmt.Errorf("closed without the expected response after the server sent %s", r.quote())
 		}
 		if err != nil {
 			return fmt.Errorf("wait for the expected response after %s: %w", r.quote(), reason(err))
