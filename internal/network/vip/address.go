@@ -78,8 +78,8 @@ type address struct {
 	term       uint64 // the highest known term
 	since      time.Time
 	lease      lease
-	impairment impairment
-	claims     int // see Tenure.Claims
+	unnumbered bool // see host.unnumbered
+	claims     int  // see Tenure.Claims
 
 	requested string    // the node to which an operator moves the address, while the move waits
 	deferred  time.Time // since when a planned move waits for replication; zero if none does

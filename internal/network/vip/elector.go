@@ -131,13 +131,14 @@ type Elector struct {
 	census      census
 
 	isolation     isolation
-	lastHeartbeat time.Time // from any peer; at first, the start of this Elector
-	lastDeaf      time.Time // when this node last received nothing from any host
-	lastCrash     time.Time // when the crash of a peer was last confirmed
-	surveyDue     bool      // other hosts must be queried at once; see suspicion.go
-	joins         bool      // see Options.Joins
-	hasClients    bool      // see viewClients
-	arrivals      int       // how often a peer has appeared, returned or restarted
+	lastHeartbeat time.Time  // from any peer; at first, the start of this Elector
+	lastDeaf      time.Time  // when this node last received nothing from any host
+	lastCrash     time.Time  // when the crash of a peer was last confirmed
+	surveyDue     bool       // other hosts must be queried at once; see suspicion.go
+	joins         bool       // see Options.Joins
+	hasClients    bool       // see viewClients
+	unrouted      ipVersions // see Report.Unrouted
+	arrivals      int        // how often a peer has appeared, returned or restarted
 
 	byIP     map[netip.Addr]*address // includes secondary addresses
 	inline   []*address              // see selectInline
@@ -224,7 +225,6 @@ func (e *Elector) reconfigure(a *address, c Address, moved regrouping, now time.
 		}
 		return
 	}
-	a.impairment = impairment{} // the IP versions may differ
 	withholds := a.former.withholds
 	e.withholdResets(a, false)
 	a.Address = c
@@ -276,8 +276,8 @@ func (e *Elector) SetConditions(ip netip.Addr, c Conditions) {
 	if a == nil {
 		return
 	}
-	if a.Driver == nil && !c.Proven { // otherwise a move ends connections, or the provider compares the nodes
-		c.Penalty += a.impairment.penalty()
+	if a.unnumbered {
+		c.Penalty++
 	}
 	e.changed = e.changed || a.conditions != c
 	a.conditions = c

@@ -63,7 +63,7 @@ func (s *standIn) due(e *Elector, a *address, now time.Time) bool {
 	}
 	heard := now.Sub(p.lastSeen) < handBackDelay && (p.sees(e.id) || p.peersFull())
 	s.back = trueSince(s.back, heard, now)
-	if s.flaps() && !slices.Contains(a.drainers, p) {
+	if lacksRoute(e, p, a) || (s.flaps() && !slices.Contains(a.drainers, p)) {
 		return false
 	}
 	return heldFor(s.back, handBackDelay, now) && p.canTake(a) && !p.owns(a.IP) && e.reportOf(p).listsSessions() &&

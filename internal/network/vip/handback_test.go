@@ -46,6 +46,23 @@ func TestUnreliableOwnerDoesNotGetItsAddressBack(t *testing.T) {
 	}
 }
 
+func TestOwnerWithoutRouteDoesNotGetItsAddressBack(t *testing.T) {
+	for _, tt := range []struct {
+		owner, standby ipVersions
+		returns        bool
+	}{{version4, 0, false}, {version6, 0, true}, {version4, version4, true}, {0, version4, true}} {
+		s, owner := newServingSim(t, 1, 2)
+		simFaults["lost carrier"](owner, true)
+		owner.unrouted, s.others(owner)[0].unrouted = tt.owner, tt.standby
+		s.run(briefFault, nil)
+		simFaults["lost carrier"](owner, false)
+		s.run(10*time.Second, nil)
+		if got := s.settled()[0] == owner.name; got != tt.returns {
+			t.Errorf("%+v: returned %t", tt, got)
+		}
+	}
+}
+
 func TestAddressKeepsReturningToItsSessions(t *testing.T) {
 	s, owner := newServingSim(t, 1, 2)
 	for i := range 2 * maxPreemptions {

@@ -56,8 +56,8 @@ type interfaces struct {
 	links     []link
 	present   map[netip.Addr][]netlink.Addr // all addresses of the host
 	subnets   recentSubnets                 // within subnetGrace
-	former    recentSubnets                 // within impairmentTime
-	unrouted  []netip.Addr                  // see Unrouted
+	former    recentSubnets                 // within subnetMemory
+	noRoutes  ipVersions                    // see Unrouted
 	segments  map[int]*segment              // by interface index; opened on first use; nil after close
 	drains    map[netip.Addr]drainState     // addresses that have rules
 	supported map[int]bool                  // by address length: the result of the dry run
@@ -116,7 +116,7 @@ func (n *interfaces) refresh(vips []Address) {
 	}
 	unrouted := Unrouted(slices.Collect(maps.Keys(watched)))
 	n.mu.Lock()
-	n.links, n.present, n.unrouted = links, present, unrouted
+	n.links, n.present, n.noRoutes = links, present, versionsOf(unrouted...)
 	n.recordSubnets(time.Now())
 	var replaced []*segment
 	for index, s := range n.segments {

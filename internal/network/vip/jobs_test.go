@@ -31,7 +31,8 @@ func (h *slowHost) drain(Address, forwarding, time.Duration) error { return h.wa
 func (h *slowHost) release(Address) error                          { return h.wait() }
 func (h *slowHost) withholdResets([]netip.Addr) error              { return h.wait() }
 func (*slowHost) usable(Address) error                             { return nil }
-func (*slowHost) setup(Address) hostSetup                          { return hostSetup{} }
+func (*slowHost) unnumbered(Address) bool                          { return false }
+func (*slowHost) unrouted() ipVersions                             { return 0 }
 func (*slowHost) has(netip.Addr) (_, _ bool)                       { return false, false }
 func (*slowHost) hasRules(Address) bool                            { return false }
 func (*slowHost) mac(Address) macAddr                              { return macAddr{1} }

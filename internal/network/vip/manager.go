@@ -72,7 +72,10 @@ type host interface {
 	refresh(all []Address)
 	// usable returns why the address cannot be added to an interface, or nil.
 	usable(a Address) error
-	setup(a Address) hostSetup
+	// unnumbered reports whether only a former subnet selects the interface of an address.
+	unnumbered(a Address) bool
+	// unrouted returns the IP versions of the addresses that have no default route.
+	unrouted() ipVersions
 	// testAccess returns the addresses that this process would not be able to add or to announce, with the reasons.
 	testAccess(all []Address) map[netip.Addr]error
 	// has reports whether the address is on an interface. leased is false if weir did not add it.
@@ -517,6 +520,7 @@ func (m *Manager) updateEligibility() {
 
 func (m *Manager) updateUsable(now time.Time) {
 	m.surroundings.setNetworks(m.addrs)
+	m.elector.unrouted = m.host.unrouted()
 	links := make(map[netip.Addr]string, len(m.addrs))
 	for _, a := range m.addrs {
 		m.elector.SetMAC(a.IP, m.host.mac(a))
@@ -527,8 +531,8 @@ func (m *Manager) updateUsable(now time.Time) {
 			usable = usable && err == nil
 		}
 		state := m.elector.find(a.IP)
-		state.impairment.update(m.host.setup(a), usable && state.role != Owner, now)
-		if state.impairment.unnumbered && (m.elector.HasLostPeers(now) || state.conditions.Proven) {
+		state.unnumbered = m.host.unnumbered(a)
+		if state.unnumbered && m.elector.HasLostPeers(now) {
 			usable = false // no penalty would move the address
 		}
 		m.elector.SetUsable(a.IP, usable)

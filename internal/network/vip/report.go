@@ -17,6 +17,7 @@ const (
 	flagListsSessions  = 4
 	flagWitnessSilent  = 8
 	flagSole           = 16
+	unroutedShift      = 5 // the next two bits are Report.Unrouted
 
 	// Limits that keep a Report within one packet.
 	maxRequested = 48
@@ -42,6 +43,8 @@ type Report struct {
 	ListsSessions  bool // the node's release lists the sessions of its drains, and sets WitnessSilent
 	WitnessSilent  bool // see WitnessState.Silent
 	Sole           bool // no other process would continue, and the node's release expects the takeovers of suspicion.go
+
+	Unrouted ipVersions // in use, but without a default route
 }
 
 // listsSessions is false for a legacy node, whose report is nil.
@@ -148,7 +151,7 @@ func (e *Elector) Report() *Report {
 	e.seq++
 	r := &Report{
 		Epoch: e.epoch, Seq: e.seq, Requested: e.requested, KnowsPenalties: true, ListsSessions: true,
-		WitnessSilent: e.isolation.Silent, Sole: !e.status.Upgrading,
+		WitnessSilent: e.isolation.Silent, Sole: !e.status.Upgrading, Unrouted: e.unrouted,
 	}
 	for i, a := range e.inline {
 		if a.exclusive() {
@@ -173,7 +176,7 @@ func (r *Report) trim() {
 // Encode returns the wire format of the report. A later release may append bytes.
 func (r *Report) Encode() []byte {
 	b := binary.AppendUvarint(binary.AppendUvarint([]byte{reportFormat}, r.Epoch), r.Seq)
-	flags := byte(0)
+	flags := byte(r.Unrouted) << unroutedShift
 	if r.Upgrading {
 		flags |= flagUpgrading
 	}
@@ -233,6 +236,7 @@ func DecodeReport(b []byte) (*Report, error) {
 	r.ListsSessions = flags&flagListsSessions != 0
 	r.WitnessSilent = flags&flagWitnessSilent != 0
 	r.Sole = flags&flagSole != 0
+	r.Unrouted = ipVersions(flags>>unroutedShift) & (version4 | version6)
 	for range in.count(maxInline) {
 		r.Addresses = append(r.Addresses, AddressReport{
 			ID: uint32(in.id()), Shortfall: uint16(in.uvarint(servesNothing)),

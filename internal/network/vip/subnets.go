@@ -3,12 +3,23 @@ package vip
 import (
 	"maps"
 	"net/netip"
+	"slices"
 	"time"
 )
 
 // subnetGrace is how long an interface may lack its own address without any effect. systemd-networkd and DHCP clients
-// remove that address briefly when they restart. See impairment.go for longer gaps.
+// remove that address briefly when they restart.
 const subnetGrace = 2 * time.Second
+
+// subnetMemory is how long such an interface stays usable. Its node has a penalty, so the virtual IP moves with its
+// sessions, and only to a node that is intact. Routers send advertisements at least this often by default.
+const subnetMemory = 10 * time.Minute
+
+func (n *interfaces) unnumbered(a Address) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return slices.ContainsFunc(a.group(), func(b Address) bool { return n.currentLink(b) == nil && n.linkOf(b) != nil })
+}
 
 // recentSubnets records when each interface last had an address in a subnet.
 type recentSubnets map[linkSubnet]time.Time
@@ -21,7 +32,7 @@ type linkSubnet struct {
 // recordSubnets requires n.mu.
 func (n *interfaces) recordSubnets(now time.Time) {
 	n.subnets.update(n.links, subnetGrace, now)
-	n.former.update(n.links, impairmentTime, now)
+	n.former.update(n.links, subnetMemory, now)
 }
 
 func (r recentSubnets) update(links []link, memory time.Duration, now time.Time) {

@@ -31,10 +31,10 @@ func TestInterfaceLosesItsAddress(t *testing.T) {
 		{subnetGrace, "192.0.2.10", nil, false},
 		{subnetGrace, "198.51.100.10", errNoInterface, false},
 		{subnetGrace + time.Millisecond, "192.0.2.10", nil, true},
-		{impairmentTime + time.Millisecond, "192.0.2.10", errNoInterface, false},
+		{subnetMemory + time.Millisecond, "192.0.2.10", errNoInterface, false},
 	} {
 		n.recordSubnets(start.Add(tt.after))
-		if got := n.setup(Address{IP: netip.MustParseAddr(tt.ip)}).unnumbered; got != tt.penalty {
+		if got := n.unnumbered(Address{IP: netip.MustParseAddr(tt.ip)}); got != tt.penalty {
 			t.Errorf("%s after %v: unnumbered is %t", tt.ip, tt.after, got)
 		}
 		if got := n.usable(Address{IP: netip.MustParseAddr(tt.ip)}); !errors.Is(got, tt.want) {
