@@ -56,9 +56,10 @@ func (e *flowEnder) schedule(want []Service, now, rollbackUntil time.Time) {
 	}
 	for s := range e.rules.marks.numbers {
 		_, known := e.expiring[s]
-		if stays[s] {
+		if stays[s] && known {
 			delete(e.expiring, s)
-		} else if !known {
+			e.drainer.cancel(s) // even if the server returns drained or down
+		} else if !stays[s] && !known {
 			g, ok := grace[s.service]
 			if !ok {
 				g = unknownGrace
