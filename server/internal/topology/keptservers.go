@@ -45,7 +45,12 @@ func (s *source) endpoints() []upstream.Endpoint {
 // from its former primary.
 func (s *source) hasFailedOver(p *Pool) bool {
 	checksRole := func(b *Backend) bool { return b.check.Role() != "" }
-	return s.isListed() && len(s.result) > 0 && p.Protocol().Database && !slices.ContainsFunc(p.backends, checksRole)
+	replaces := func(e upstream.Endpoint) bool { // otherwise the name has only lost the records of one IP version
+		sameVersion := func(old upstream.Endpoint) bool { return old.Addr.Addr().Is4() == e.Addr.Addr().Is4() }
+		return slices.ContainsFunc(s.previous, sameVersion)
+	}
+	return s.isListed() && p.Protocol().Database && slices.ContainsFunc(s.result, replaces) &&
+		!slices.ContainsFunc(p.backends, checksRole)
 }
 
 // updateKept decides again which servers to keep although the last result omits them.

@@ -74,6 +74,10 @@ tcp: { services: { app: { loadBalancer: { servers: [ { address: "db.weir.test:1"
 		p := topo.pools[plan.TCP.Key("app")]
 		resolve(topo, p, now, "127.0.0.1:1")
 		p.backends[0].live.SetHealth(upstream.Up, now)
+		resolve(topo, p, now, "[::1]:1")
+		if len(p.backends) != 2 {
+			t.Errorf("%s: an address of another IP version has replaced the server", check)
+		}
 		resolve(topo, p, now, "127.0.0.2:1")
 		if len(p.backends) != want {
 			t.Errorf("%s: %d servers, want %d", check, len(p.backends), want)
