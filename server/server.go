@@ -24,6 +24,7 @@ import (
 	"github.com/weirlb/weir/server/internal/node"
 	"github.com/weirlb/weir/server/internal/operator"
 	"github.com/weirlb/weir/server/internal/overload"
+	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/providers"
 	"github.com/weirlb/weir/server/internal/reload"
 	"github.com/weirlb/weir/server/internal/rollout"
@@ -132,7 +133,7 @@ func New(o Options) *Server {
 	s.reload = reload.New(reload.Options{
 		Loop: loop, Topology: s.topology, Node: s.node, Providers: s.providers, Status: s.status, Systemd: s.systemd,
 		History: o.history, Load: o.Load, Watch: o.Watch, Middlewares: o.Middlewares, Baseline: o.baseline,
-		CheckHost: o.checkHost,
+		CheckHost: o.checkHost, BeforeApply: func(p *plan.Plan) { s.upgrade.BeforeApply(p) },
 	})
 	s.rollout = rollout.New(loop, s.topology, s.node, s.reload, s.status, s.announce)
 	s.endpoint = endpoint.New(loop, s.adminOptions)

@@ -43,6 +43,7 @@ type Options struct {
 
 	Load        func() (*config.Config, error) // reads the files; nil if reloads are not available
 	CheckHost   func(*config.Config) error     // refuses a configuration that this process cannot run; may be nil
+	BeforeApply func(*plan.Plan)               // may be nil
 	Watch       bool                           // reload when the files change
 	Middlewares map[string]plan.MiddlewareFactory
 	Baseline    time.Duration // how long outcomes are counted before a trial; zero means the default
@@ -360,6 +361,9 @@ func (r *Reloader) apply(c *Candidate) error {
 	}
 	if err == nil {
 		err = r.CheckRemovalFrom(before, c)
+	}
+	if err == nil && r.options.BeforeApply != nil {
+		r.options.BeforeApply(c.Plan)
 	}
 	if err == nil {
 		r.options.Providers.Prepare(c.results)

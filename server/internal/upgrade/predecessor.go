@@ -15,6 +15,7 @@ import (
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/handover"
+	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/system"
 	"github.com/weirlb/weir/server/internal/topology"
 )
@@ -319,6 +320,24 @@ func (u *Upgrader) continueFlows(name string, flows []l4.PassedFlow, files []int
 		_ = u.predecessor.link.Send(messageProgress, nil) // sending messageServing returns the same error
 	}
 	u.log.Debug("UDP flows taken over", "entrypoint", name, "flows", n, "of", len(flows))
+}
+
+// BeforeApply ends the probation if a plan closes listening sockets. The predecessor's copies would otherwise keep getting
+// clients, and serve none.
+func (u *Upgrader) BeforeApply(to *plan.Plan) {
+	if u.predecessor == nil || u.predecessor.probation == nil {
+		return
+	}
+	socketsOf := func(e plan.Entrypoint) string { return fmt.Sprint(e.Network(), e.Addrs, e.PrivatePort) }
+	kept := make(map[string]bool)
+	for _, e := range to.Entrypoints {
+		kept[socketsOf(e)] = true
+	}
+	for _, e := range u.topology.Plan().Entrypoints {
+		if !kept[socketsOf(e)] {
+			u.EndProbation()
+		}
+	}
 }
 
 // EndProbation ends the probation of this process, if there is one. The predecessor then closes its sockets.
