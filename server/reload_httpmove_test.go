@@ -5,6 +5,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
@@ -56,6 +57,44 @@ func TestMergeAndSplitKeepWebSockets(t *testing.T) {
 	r.mustReload(httpEntries(server, one, two))
 	r.endDraining()
 	clients[1].waitClosed()
+}
+
+func TestMergeKeepsEventStreams(t *testing.T) {
+	t.Parallel()
+	for _, scheme := range []string{"http://", "h2c://"} {
+		merged := make(chan struct{})
+		app := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
+			w.Header().Set("Content-Type", "text/event-stream")
+			w.(http.Flusher).Flush()
+			select {
+			case <-merged:
+				fmt.Fprint(w, "event")
+			case <-req.Context().Done():
+			}
+		}))
+		app.Config.Protocols = new(http.Protocols)
+		app.Config.Protocols.SetHTTP1(true)
+		app.Config.Protocols.SetUnencryptedHTTP2(true)
+		app.Start()
+		t.Cleanup(app.Close)
+		config := func(entries ...httpEntry) string {
+			return strings.ReplaceAll(httpEntries(app.Listener.Addr().String(), entries...), "http://", scheme)
+		}
+		port := fmt.Sprint(":", weirtest.FreePort(t))
+		r := start(t, config(httpEntry{"one", "127.0.0.1" + port, ""}, httpEntry{"two", "127.0.0.2" + port, ""}))
+		client := http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+		res, err := client.Get("http://127.0.0.2" + port)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.mustReload(config(httpEntry{"one", port, ""}))
+		r.endDraining()
+		close(merged)
+		if got, err := io.ReadAll(res.Body); string(got) != "event" || err != nil {
+			t.Errorf("%s: got %q and %v, want the event", scheme, got, err)
+		}
+		res.Body.Close()
+	}
 }
 
 func TestMovedHTTPConnectionsUseTheirNewRouters(t *testing.T) {

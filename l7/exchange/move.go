@@ -13,7 +13,7 @@ type Successor struct {
 	Entrypoint *Entrypoint
 	// Pools has the pools that each router of Entrypoint leads to, by Router.Access.
 	Pools map[uint64][]*upstream.Pool
-	// Find returns the pool and backend in which an upgraded connection continues, or nil if it keeps its backend.
+	// Find returns the pool and backend in which a response or WebSocket continues, or nil if it keeps its backend.
 	Find func(old *upstream.Backend, pools []*upstream.Pool) (*upstream.Pool, *upstream.Backend)
 }
 
@@ -52,11 +52,16 @@ func (s *Successor) take(client downstreamconn.Client) {
 			continue
 		}
 		x.entrypoint = s.Entrypoint
-		if x.phase != switched || x.attempt.Backend == nil {
-			continue // other requests return their upstream connection to its backend
+		if x.phase < wrapped || x.attempt.Backend == nil {
+			continue // a retry would need the former service
 		}
-		if pool, b := s.Find(x.attempt.Backend, s.Pools[x.router.Access]); b != nil {
-			x.attempt.Transfer(pool, b)
+		pool, b := s.Find(x.attempt.Backend, s.Pools[x.router.Access])
+		if b == nil {
+			continue
 		}
+		if former := x.worker.ByBackend[x.attempt.Backend]; former != nil {
+			former.Shared = true
+		}
+		x.attempt.Transfer(pool, b)
 	}
 }

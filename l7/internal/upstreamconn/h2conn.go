@@ -251,7 +251,7 @@ func (k *h2Conn) BeforePoll() {
 
 // closeIfUnused closes a connection that will get no more requests.
 func (k *h2Conn) closeIfUnused() {
-	if k.Core.Open() == 0 && (!k.acceptsRequests() || (k.transport.MaxIdle == 0 && k.served > 0) || k.pool.conns.Draining.Load() || k.pool.Backend.Draining()) {
+	if k.Core.Open() == 0 && (!k.acceptsRequests() || (k.transport.MaxIdle == 0 && k.served > 0) || k.pool.closing()) {
 		k.closeUnused()
 	}
 }

@@ -146,10 +146,14 @@ func (p *Pool) failQueue(err error) {
 	}
 }
 
-// closeH2 closes all connections and fails their requests.
+// closeH2 closes all connections and fails their requests. A Shared pool keeps the connections that have requests.
 func (p *Pool) closeH2() {
-	for len(p.Conns) > 0 {
-		k := p.Conns[0]
+	for kept := 0; len(p.Conns) > kept; {
+		k := p.Conns[kept]
+		if p.Shared && k.state == h2Open && k.Core.Open() > 0 {
+			kept++
+			continue
+		}
 		if k.state == h2Open && k.Core.Open() == 0 {
 			k.closeUnused()
 			continue

@@ -45,6 +45,9 @@ type Pool struct {
 	conns     *Pools
 	Backend   *upstream.Backend
 	idleCount *atomic.Int64 // for other goroutines to read
+
+	Shared    bool // some of its requests have moved to another backend, and outlast Forget
+	forgotten bool
 }
 
 // idleConns is a list of idle connections, ordered by when they became idle.
@@ -141,7 +144,7 @@ func (w *Pools) CloseIfStale(b *upstream.Backend, now time.Time) {
 // HTTP/2 requests can end in one loop iteration, and the next ones would have to dial again.
 func (w *Pools) PutIdle(l *Conn, now time.Time) {
 	p := l.Pool
-	if w.Draining.Load() || p.Backend.Draining() || (!l.private && l.Transport.MaxIdle <= 0) || (l.private && !l.handler.PrivateConns().add(l)) {
+	if p.closing() || (!l.private && l.Transport.MaxIdle <= 0) || (l.private && !l.handler.PrivateConns().add(l)) {
 		l.Close()
 		return
 	}
@@ -239,9 +242,13 @@ func (w *Pools) CloseIdle(meant func(*Conn) bool) {
 	}
 }
 
+// closing reports whether connections are closed after use.
+func (p *Pool) closing() bool { return p.forgotten || p.conns.Draining.Load() || p.Backend.Draining() }
+
 // Forget closes the connections to a removed backend that have no requests, and drops its pool.
 func (w *Pools) Forget(b *upstream.Backend) {
 	if p := w.ByBackend[b]; p != nil {
+		p.forgotten = true
 		p.closeH2()
 	}
 	w.CloseIdle(func(l *Conn) bool { return l.Pool.Backend == b })
