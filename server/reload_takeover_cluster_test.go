@@ -63,6 +63,27 @@ func TestSplitDuringRestartKeepsFences(t *testing.T) {
 	}, "both parts know that a was replaced")
 }
 
+func TestMergeDuringRestartKeepsFences(t *testing.T) {
+	t.Parallel()
+	a, b := startRoleServer(t, "a", redisMaster), startRoleServer(t, "b", redisReplica)
+	keys := fmt.Sprintf("servers: [ %q, %q ], healthCheck: { %s }", a.addr, b.addr, primaryCheck)
+	c, split := startEntryCluster(t, keys)
+	c.stop(1)
+	r := c.nodes[0]
+	r.mustReload(split(0))
+	r.eventually(func() bool {
+		return r.serverOf("one", a.addr).Health == "up" && r.serverOf("two", a.addr).Health == "up"
+	}, "a is up")
+	b.role.Store(redisMaster)
+	r.eventually(func() bool { return r.serverOf("two", b.addr).Role == "primary" }, "b claims the role")
+	if _, err := r.SetPrimary(t.Context(), admin.SetPrimary{Service: "two", Backend: b.addr}); err != nil {
+		t.Fatal(err)
+	}
+	c.stop(0)
+	r = start(t, c.text(0, "listen:\n"+listenEntry("one", weirtest.FreeAddr(t), keys)))
+	r.eventually(func() bool { return r.serverOf("one", a.addr).Health == "down" }, "a is fenced")
+}
+
 // The cluster counts the period of a drain from the time at which a node publishes it.
 func TestSplitPublishesTheRestOfATimedDrain(t *testing.T) {
 	t.Parallel()

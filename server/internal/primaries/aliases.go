@@ -103,6 +103,7 @@ func hasServer(p Pool, addr netip.AddrPort) bool {
 // latest record that names one of its servers, from a service that this node does not have. Without such
 // a service, it takes only the fences of a running service, from which it may have been split.
 func (r *Registry) Inherit(service plan.ServiceKey) {
+	r.inheritFences(service)
 	if r.Record(service).Addr.IsValid() {
 		return
 	}
@@ -133,6 +134,23 @@ func (r *Registry) Inherit(service plan.ServiceKey) {
 	}
 	r.loop.Log.Info("service continues with the primary of another name", "service", service.Name, "from", old.Name)
 	r.Rename(old, service)
+}
+
+// inheritFences adds the fences of the services that have just disappeared, and whose primary is one of a service's
+// servers. They may have been merged into that service.
+func (r *Registry) inheritFences(service plan.ServiceKey) {
+	p, exists := r.host.Pool(service)
+	if !exists {
+		return
+	}
+	for addr := range p.Servers {
+		for _, old := range r.namesAt(addr) {
+			e := r.entries[old]
+			if len(e.Record.Fences) > 0 && e.Unused.IsZero() && !e.foreign && old.Protocol == service.Protocol && r.isOrphan(old) {
+				r.entries[service] = r.entries[service].Merge(health.PrimaryRecord{Fences: e.Record.Fences})
+			}
+		}
+	}
 }
 
 // namesAt returns the names whose primary has an address, if they are orphans or have fences.
