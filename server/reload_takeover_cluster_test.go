@@ -84,6 +84,25 @@ func TestMergeDuringRestartKeepsFences(t *testing.T) {
 	r.eventually(func() bool { return r.serverOf("one", a.addr).Health == "down" }, "a is fenced")
 }
 
+func TestNodesListTheSameOverridesAfterARename(t *testing.T) {
+	t.Parallel()
+	a := startRoleServer(t, "a", redisMaster)
+	keys := fmt.Sprintf("servers: [ %q ]", a.addr)
+	c, _ := startEntryCluster(t, keys)
+	lists := func(want int) func(*running) bool {
+		return func(r *running) (ok bool) {
+			r.loop.Call(func() { ok = len(r.topology.Overrides().All()) == want })
+			return ok
+		}
+	}
+	c.nodes[0].mustOverride(admin.Order{Service: "all", Backend: a.addr, Drain: new(true)})
+	c.eventually("the drain has arrived", lists(1))
+	for i, r := range c.nodes {
+		r.mustReload(c.text(i, "listen:\n"+listenEntry("renamed", weirtest.FreeAddr(t), keys)))
+		c.eventually("both names have the drain", lists(2))
+	}
+}
+
 // The cluster counts the period of a drain from the time at which a node publishes it.
 func TestSplitPublishesTheRestOfATimedDrain(t *testing.T) {
 	t.Parallel()

@@ -198,4 +198,18 @@ func (r renamer) commit(now time.Time) {
 		}
 		t.health.cluster.PublishOverride(o)
 	}
+	if t.health.cluster != nil {
+		t.overrides = withFormerNames(t.overrides.All(), r.overrides.All())
+	}
+}
+
+// withFormerNames adds the overrides of names that no longer exist. The cluster keeps them for the nodes that have not
+// reloaded, and all nodes must list the same overrides.
+func withFormerNames(current, before []cluster.OperatorOrder) *cluster.OperatorOrders {
+	names := make(map[string]bool)
+	for _, o := range current {
+		names[o.Service] = true
+	}
+	before = slices.DeleteFunc(before, func(o cluster.OperatorOrder) bool { return names[o.Service] })
+	return cluster.NewOperatorOrders("", append(current, before...))
 }
