@@ -233,6 +233,18 @@ func (c *tier) latestFlows() map[string]attempt {
 	return flows
 }
 
+// firstResponse returns when a UDP client first had a response after a time, or that time if it had none.
+func (c *tier) firstResponse(client string, after time.Time) time.Time {
+	responded := func(a attempt) bool { return a.service == c.echo && a.client == client && a.err == nil && a.end.After(after) }
+	first := after
+	c.record(func() {
+		if i := slices.IndexFunc(c.attempts, responded); i >= 0 {
+			first = c.attempts[i].end
+		}
+	})
+	return first
+}
+
 // expectFlows records the loss of each flow that does not return to its server and source port. Another node may serve
 // its client in between.
 func (a *action) expectFlows(flows map[string]attempt) {
@@ -248,6 +260,7 @@ func (a *action) expectFlows(flows map[string]attempt) {
 		if a.isExcused(l) || weirtest.Poll(time.Until(deadline), returned) {
 			continue
 		}
+		l.last.end = a.firstResponse(client, since) // the client may have waited for a lost datagram until a later event
 		l.last.err = fmt.Errorf("the flow from %s continues from %s to %s", before.source, now.source, now.server.name)
 		a.lost(l)
 	}

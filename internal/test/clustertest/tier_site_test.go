@@ -116,6 +116,9 @@ func (c *tier) connectFront(n *node, address netip.Prefix) {
 	}
 	c.on(n.host, script, "ip", "-batch", "-")
 	c.on(n.host, "", "sysctl", "-qw", "net.ipv4.ip_forward=1", "net.ipv6.conf.all.forwarding=1")
+	if c.keepClient { // a documented requirement where the relay and the kernel serve the same clients
+		c.on(n.host, "", "sysctl", "-qw", "net.ipv4.tcp_early_demux=0")
+	}
 }
 
 func (c *tier) backHost() *weirtest.Host {
