@@ -168,6 +168,9 @@ func (s *nodeState) server(service string, server *server) serverState {
 // settleTimeout is generous, because a server that fails repeatedly stays out twice as long each time.
 const settleTimeout = 45 * time.Second
 
+// longestHoldOut is how long a server that keeps failing stays out. Only a long run has that many failures.
+const longestHoldOut = 5 * time.Minute
+
 // settle waits until all nodes are ready, agree with each other, and know the true health of all servers. That ends all open windows.
 func (c *tier) settle() bool {
 	for start := time.Now(); ; time.Sleep(250 * time.Millisecond) {
@@ -177,8 +180,12 @@ func (c *tier) settle() bool {
 			return true
 		}
 		// Each stall is a failure of all servers.
-		if took := time.Since(start); (took > reactionTimeout && !c.stalledSince(c.created)) || took > 4*settleTimeout {
-			c.violate(guarantee, "not settled after %v: %s", took.Round(time.Second), problem)
+		took := time.Since(start)
+		if guarantee == health && start.Sub(c.created) > longestHoldOut {
+			took -= longestHoldOut
+		}
+		if (took > reactionTimeout && !c.stalledSince(c.created)) || took > 4*settleTimeout {
+			c.violate(guarantee, "not settled after %v: %s", time.Since(start).Round(time.Second), problem)
 			return false
 		}
 	}
