@@ -18,6 +18,7 @@ import (
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/internal/test/random"
 	"github.com/weirlb/weir/internal/test/weirtest"
+	"github.com/weirlb/weir/l4"
 )
 
 func (s *scene) expectError(want error, conns ...net.Conn) {
@@ -90,6 +91,27 @@ func TestEnds(t *testing.T) {
 		}
 		s.awaitOutcomes(map[string]uint64{"offloaded": 10})
 		s.awaitUntracked()
+	})
+}
+
+func TestReleasedFlowsAreListed(t *testing.T) {
+	inScene(t, 0, func(s *scene) {
+		site := s.site(false, back, 0)
+		p := site.used()
+		defer p.close()
+		s.engine.Suspend(true)
+		s.await("the flow is released", func() bool { return s.server.Active() == 0 })
+		listed := make(map[string]netip.AddrPort)
+		s.engine.EachEnd(func(remote, local netip.AddrPort) { listed[remote.String()] = local })
+		if len(listed) != 2 || listed[p.client.LocalAddr().String()] != site.addr {
+			t.Errorf("got %v, want the client %v and its server", listed, p.client.LocalAddr())
+		}
+		s.engine.Suspend(false)
+		s.await("the flow is adopted", func() bool {
+			orphans, _ := s.engine.Orphans()
+			l4.NewConnReceiver(s.server, func(*l4.PassedConn) (none l4.ConnTarget) { return none }).Adopt(orphans, nil)
+			return len(orphans) == 1
+		})
 	})
 }
 

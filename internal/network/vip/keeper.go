@@ -14,6 +14,8 @@ type Keeper interface {
 	Observe(netip.Addr, Tenure)
 	// Await waits, for a limited time, until this node has the connections of the addresses that it is taking.
 	Await()
+	// Offloaded lists the TCP connections that may have no socket, whether they move or not. It may block.
+	Offloaded() []Flow
 }
 
 // Tenure says which node gets the packets for an address.

@@ -85,6 +85,9 @@ func (s *sessionSender) list(now time.Time) {
 	s.listed = began
 	go func() { // the Manager does not wait for it, because a stalled event loop blocks LocalFlows
 		lists, err := s.m.host.sessions(addrs)
+		if k := s.m.options.Keeper; k != nil {
+			addConnections(lists, k.Offloaded())
+		}
 		addFlows(lists, s.m.options.LocalFlows())
 		s.m.call(func(end time.Time) {
 			s.listing = false
@@ -98,6 +101,15 @@ func (s *sessionSender) list(now time.Time) {
 			s.update(end)
 		})
 	}()
+}
+
+// addConnections adds TCP connections to the lists of their addresses.
+func addConnections(lists map[netip.Addr]*sessionList, conns []Flow) {
+	for _, f := range conns {
+		if l := lists[f.Local.Addr()]; l != nil {
+			l.tcp = append(l.tcp, f)
+		}
+	}
 }
 
 // addFlows adds UDP flows to the lists of their addresses, and sorts the lists.

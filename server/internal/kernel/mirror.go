@@ -48,6 +48,13 @@ func (k *keeper) Keeps(ip netip.Addr) bool {
 func (k *keeper) Observe(ip netip.Addr, t vip.Tenure) { k.mirror.Load().Observe(ip, t) }
 func (k *keeper) Await()                              { k.mirror.Load().Await() }
 
+func (k *keeper) Offloaded() (all []vip.Flow) {
+	if e := k.offload.engine.Load(); e != nil {
+		e.EachEnd(func(remote, local netip.AddrPort) { all = append(all, vip.Flow{Client: remote, Local: local}) })
+	}
+	return all
+}
+
 func (k *keeper) replicate(now time.Time) bool {
 	m := k.mirror.Load()
 	return m == nil || m.Replicate(now)
