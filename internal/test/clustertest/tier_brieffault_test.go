@@ -235,7 +235,9 @@ func (c *tier) latestFlows() map[string]attempt {
 
 // firstResponse returns when a UDP client first had a response after a time, or that time if it had none.
 func (c *tier) firstResponse(client string, after time.Time) time.Time {
-	responded := func(a attempt) bool { return a.service == c.echo && a.client == client && a.err == nil && a.end.After(after) }
+	responded := func(a attempt) bool {
+		return a.service == c.echo && a.client == client && a.err == nil && a.end.After(after)
+	}
 	first := after
 	c.record(func() {
 		if i := slices.IndexFunc(c.attempts, responded); i >= 0 {
