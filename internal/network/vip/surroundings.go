@@ -61,7 +61,7 @@ func (s *surroundings) update(now time.Time) {
 func (s *surroundings) survey(now time.Time) {
 	s.queried = now
 	for _, ip := range s.targets(now) {
-		s.query(ip)
+		s.query(ip, now)
 	}
 	s.m.elector.surveyDue = false
 }
@@ -91,7 +91,7 @@ func (s *surroundings) targets(now time.Time) []netip.Addr {
 	return slices.Compact(all)
 }
 
-func (s *surroundings) query(ip netip.Addr) {
+func (s *surroundings) query(ip netip.Addr, began time.Time) {
 	s.witnesses.inFlight++
 	s.m.running.Go(func() {
 		answered, err := s.m.host.query(Address{IP: ip}, macAddr{})
@@ -107,6 +107,8 @@ func (s *surroundings) query(ip netip.Addr) {
 			if answered {
 				s.witnesses.recordReply(ip, now)
 				s.neighborhood.recordReply(ip, now)
+			} else {
+				s.witnesses.recordMiss(began)
 			}
 		})
 	})

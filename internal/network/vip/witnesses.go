@@ -13,7 +13,7 @@ const (
 	witnessTimeout = 700 * time.Millisecond
 	// witnessFallback is how long an automatic witness may be silent before others are tried.
 	witnessFallback = witnessInterval + witnessInterval/2
-	// witnessPatience is how long a busy node waits for the results of its own queries.
+	// witnessPatience is how long a busy node waits for the results of its own queries before it sends more.
 	witnessPatience = 2 * time.Second
 	// witnessReportDelay is how long a configured witness must be silent before that is a problem.
 	witnessReportDelay = 3 * time.Second
@@ -47,7 +47,8 @@ type witnesses struct {
 	cluster    netip.Addr // this node's cluster address
 	lastReply  map[netip.Addr]time.Time
 	networks   map[string]*networkState
-	inFlight   int // queries without a result
+	inFlight   int       // queries without a result
+	missed     time.Time // when the last unanswered query began
 
 	ignored  bool                 // all nodes have lost the configured witnesses, so automatic ones replace them
 	failures map[netip.Addr]error // by configured witness: why it cannot be queried
@@ -73,7 +74,7 @@ func (w *witnesses) configure(all []netip.Addr, now time.Time) {
 }
 
 // delayed reports whether the queries of a round of some age are overdue, as they can be behind the queries for hundreds
-// of addresses. Their silence then says nothing about the network.
+// of addresses.
 func (w *witnesses) delayed(age time.Duration) bool {
 	return w.inFlight > 0 && age > queryTimeout && age < witnessPatience
 }
@@ -154,8 +155,22 @@ func (w *witnesses) recordError(ip netip.Addr, err error, now time.Time) {
 	}
 }
 
+// recordMiss records that a query has received no reply.
+func (w *witnesses) recordMiss(began time.Time) {
+	if began.After(w.missed) {
+		w.missed = began
+	}
+}
+
+// silentSince reports whether the lack of replies since a time shows a fault. Time alone does not, because a busy node is
+// late to send its queries and to read their results.
+func (w *witnesses) silentSince(last, now time.Time) bool {
+	return now.Sub(last) > witnessTimeout && w.missed.After(last)
+}
+
 func (w *witnesses) state(now time.Time) WitnessState {
-	silent := len(w.configured) > 0 && w.firstReplying(w.configured, witnessTimeout, now) < 0
+	replies := func(ip netip.Addr) bool { return !w.silentSince(w.lastReply[ip], now) }
+	silent := len(w.configured) > 0 && !slices.ContainsFunc(w.configured, replies)
 	return WitnessState{Silent: silent, LastReply: w.replied}
 }
 
@@ -172,7 +187,7 @@ func (w *witnesses) failed(now time.Time) (all []FailedWitness) {
 			all = append(all, FailedWitness{ip, "it is not in a directly connected network"})
 		case err != nil:
 			all = append(all, FailedWitness{ip, "this node cannot query it: " + err.Error()})
-		case now.Sub(w.lastReply[ip]) < witnessReportDelay:
+		case now.Sub(w.lastReply[ip]) < witnessReportDelay, !w.silentSince(w.lastReply[ip], now):
 		case w.ignored:
 			all = append(all, FailedWitness{ip, "it responds to no node, so the election ignores it"})
 		default:
@@ -191,9 +206,9 @@ func (w *witnesses) firstReplying(hosts []netip.Addr, d time.Duration, now time.
 func (w *witnesses) connectivity(name string, now time.Time) Connectivity {
 	switch n := w.networks[name]; {
 	case n == nil || n.since.IsZero():
-	case now.Sub(n.lastReply) <= witnessTimeout:
+	case n.since.Sub(n.lastReply) <= witnessTimeout && !w.silentSince(n.lastReply, now):
 		return Connected
-	case now.Sub(n.since) > witnessTimeout:
+	case w.silentSince(n.since, now):
 		return CutOff
 	}
 	return Untested

@@ -37,6 +37,8 @@ func TestWitnesses(t *testing.T) {
 			for _, ip := range asked {
 				if slices.Contains(tt.answer, ip) {
 					w.recordReply(ip, now)
+				} else {
+					w.recordMiss(now)
 				}
 			}
 		}
@@ -52,5 +54,24 @@ func TestOverdueQueriesDelayTheVerdictForALimitedTime(t *testing.T) {
 		if busy.delayed(age) != want || idle.delayed(age) {
 			t.Errorf("after %v: got %v with a query and %v without, want %v and false", age, busy.delayed(age), idle.delayed(age), want)
 		}
+	}
+}
+
+func TestOnlyAnUnansweredQueryShowsAFault(t *testing.T) {
+	gateway := netip.MustParseAddr("192.0.2.1")
+	front := network{name: "front", own: []netip.Prefix{netip.MustParsePrefix("192.0.2.11/24")}}
+	now := time.Unix(1e9, 0)
+	w := witnesses{lastReply: map[netip.Addr]time.Time{}}
+	w.configure([]netip.Addr{gateway}, now)
+	w.round([]network{front}, nil, now)
+	w.recordReply(gateway, now)
+
+	now = now.Add(time.Minute)
+	if got := w.connectivity("front", now); got != Connected || w.state(now).Silent || len(w.failed(now)) > 0 {
+		t.Errorf("without a result: connectivity %d, %+v, failed %v; want no fault", got, w.state(now), w.failed(now))
+	}
+	w.recordMiss(now)
+	if got := w.connectivity("front", now); got != CutOff || !w.state(now).Silent || len(w.failed(now)) == 0 {
+		t.Errorf("after a miss: connectivity %d, %+v, failed %v; want a fault", got, w.state(now), w.failed(now))
 	}
 }
