@@ -190,7 +190,15 @@ func (e *Elector) claim(now time.Time) {
 
 // listening reports whether this node has to wait for heartbeats before it considers an address free.
 func (e *Elector) listening(a *address, now time.Time) bool {
-	return !a.reclaims() && (now.Sub(e.listenStart) < startupDelay || now.Sub(a.absent) < startupDelay)
+	return !a.reclaims() && (now.Sub(e.listenStart) < startupDelay || now.Sub(a.absent) < startupDelay || a.awaitsReclaim(now))
+}
+
+// awaitsReclaim reports whether the owner is about to take an address back, after a fault that has also cut off this node.
+// With hundreds of addresses, that takes longer than startupDelay, and every node would compete for all of them.
+func (a *address) awaitsReclaim(now time.Time) bool {
+	unable := func(p *peer) bool { return !p.counts(a, now) || !p.canTake(a) }
+	return now.Sub(a.absent) < startupDelay+busySuccessorTimeout && a.Driver == nil && len(a.holders) == 0 &&
+		len(a.drainers) > 0 && !slices.ContainsFunc(a.drainers, unable)
 }
 
 // reclaims reports whether this node takes an address back as soon as no other host answers for it.

@@ -359,6 +359,27 @@ func TestSessionsOutlastASwitchRestart(t *testing.T) {
 	}
 }
 
+func TestBusyOwnerReclaimsItsAddressAfterASwitchFault(t *testing.T) {
+	s, best := newServingSim(t, 1, 3)
+	best.sessions = false
+	owner := s.others(best)[0]
+	owner.sessions = true
+	if err := best.Move(ip1, owner.name, s.now); err != nil {
+		t.Fatal(err)
+	}
+	s.run(10*time.Second, nil)
+	owner.queryDelay = 2 * startupDelay
+	for _, on := range []bool{true, false} {
+		for _, n := range s.nodes {
+			simFaults["lost carrier"](n, on)
+		}
+		s.run(5*time.Second, nil)
+	}
+	if got := s.owners(ip1); got != owner.name {
+		t.Errorf("the owner is %q, want %s", got, owner.name)
+	}
+}
+
 // The sessions would keep their locks, while their clients use another node.
 func TestCutOffNodeEndsSessionsAtReachableServers(t *testing.T) {
 	s, owner := newServingSim(t, 1, 2)

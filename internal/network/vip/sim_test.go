@@ -55,6 +55,8 @@ type simNode struct {
 	sent   time.Time
 	asks   []simQuery
 
+	queryDelay time.Duration // of the results, as on a busy host
+
 	ignoresPenalties bool // it runs an earlier release
 	ignoresTables    bool // likewise
 
@@ -285,7 +287,7 @@ func (s *sim) apply(n *simNode) {
 		case CheckForwarding:
 			n.ForwardingChecked(a.IP, a.MAC, !s.blocked || n.find(a.IP).role != Standby, s.now)
 		case Query:
-			n.asks = append(n.asks, simQuery{a.IP, s.now.Add(queryTimeout)})
+			n.asks = append(n.asks, simQuery{a.IP, s.now.Add(queryTimeout + n.queryDelay)})
 			s.probe(n, a)
 		case Probe:
 			s.probe(n, a)
