@@ -27,6 +27,8 @@ type Host struct {
 	// OldKernel makes the kernel refuse owned tables, like Linux before 5.12. It is for tests.
 	OldKernel bool
 
+	bulkQueue sync.Mutex // see Table.lock
+
 	mu      sync.Mutex
 	conn    *nftables.Conn // nil if closed
 	socket  *netlink.Conn  // of conn; it owns the backups, so it stays open after errors

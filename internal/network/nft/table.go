@@ -17,6 +17,8 @@ type Options struct {
 	Families []nftables.TableFamily
 	// Backup begins the name of the backup, which ends with random digits. If it is empty, the table has no backup.
 	Backup string
+	// Bulk marks one of many tables that change at once. The Host's other tables do not wait for all of these changes.
+	Bulk bool
 	// OnLoss, if not nil, replaces the automatic restore, for callers that have fresher contents than the last
 	// load. It is called on the Host's goroutine without any lock, and again every second until the caller has called
 	// Load, Release or Remove. One call may still begin after these have returned.
@@ -70,6 +72,15 @@ func (h *Host) Table(o Options) *Table {
 // Name returns the name of the table.
 func (t *Table) Name() string { return t.options.Name }
 
+// lock locks the Host's mutex for a transaction. Only one bulk table at a time waits for that mutex.
+func (t *Table) lock() {
+	if t.options.Bulk {
+		t.host.bulkQueue.Lock()
+		defer t.host.bulkQueue.Unlock()
+	}
+	t.host.mu.Lock()
+}
+
 // Load changes the table and its backup in one transaction. Before it locks anything, it calls fill for each family,
 // once for the table and once for the backup. Contents without chains delete the table in that family.
 //
@@ -83,7 +94,7 @@ func (t *Table) Load(fill func(*Contents)) error {
 		fill(want[p])
 	}
 	h := t.host
-	h.mu.Lock()
+	t.lock()
 	defer h.mu.Unlock()
 	err := h.open()
 	if err == nil && !t.Owned() {
@@ -202,7 +213,7 @@ func (t *Table) Lost() bool {
 // from the connection, and must not call the Host or its tables.
 func (t *Table) Edit(f func(*nftables.Conn, *nftables.Table) error) error {
 	h, tx := t.host, newTransaction()
-	h.mu.Lock()
+	t.lock()
 	defer h.mu.Unlock()
 	for _, p := range t.parts {
 		if !p.loaded.empty() {
@@ -225,7 +236,7 @@ func (t *Table) Release() {
 // Remove deletes the table and its backup, even if another process has loaded the table.
 func (t *Table) Remove() error {
 	h, tx := t.host, newTransaction()
-	h.mu.Lock()
+	t.lock()
 	defer h.mu.Unlock()
 	err := h.open()
 	if err == nil {

@@ -46,7 +46,7 @@ func (n *interfaces) tableFor(a Address) *nft.Table {
 		return state.table
 	}
 	return n.rules.Table(nft.Options{
-		Name: tableOf(a.IP), Backup: tableOf(a.IP),
+		Name: tableOf(a.IP), Backup: tableOf(a.IP), Bulk: true,
 		Families: []nftables.TableFamily{nftables.TableFamilyNetdev, nftables.TableFamilyARP},
 	})
 }

@@ -115,6 +115,25 @@ func (m *Manager) announce(a Address) {
 	m.enqueue(a.IP, job{work: func() error { await(filter); return nil }, finish: send})
 }
 
+// allowResets removes an address from the resetFilter. Jobs that forward other nodes' packets or suspend the address must
+// finish first. A release needs the resets at once.
+func (m *Manager) allowResets(a Address) {
+	state := m.elector.find(a.IP)
+	released := state == nil || (state.role == Standby && !state.drain.active())
+	if released || len(m.jobs[a.IP]) == 0 {
+		m.resets.set(a.ips(), false)
+		return
+	}
+	withholds := func(ip netip.Addr) bool {
+		current := m.elector.find(ip)
+		return current != nil && current.former.withholds
+	}
+	m.enqueue(a.IP, job{
+		work:   func() error { return nil },
+		finish: func(error, time.Time) { m.resets.set(slices.DeleteFunc(a.ips(), withholds), false) },
+	})
+}
+
 func (m *Manager) drain(a Address, owner forwarding) {
 	lease := m.elector.timers.lease + m.chores.load.extension
 	work := func() error {

@@ -70,10 +70,23 @@ func (h *slowHost) sawForwarded(Address, macAddr) (bool, error) {
 	return true, h.wait()
 }
 
+// startManager starts the node lb-1 with the address ip1.
+func startManager(h host, send func([]byte)) *Manager {
+	log := slog.New(slog.DiscardHandler)
+	m := New(Options{
+		Self: "lb-1", Send: send, Log: log, Sweeper: sweep.New(sweep.Options{Log: log}), Event: func(Event) {},
+		Eligibility: func() Eligibility { return Eligibility{Ready: true} },
+		LostNodes:   func() map[string]netip.Addr { return nil }, host: func(Options) host { return h },
+		LocalFlows: func() []Flow { return nil }, HasClients: func() bool { return false },
+	})
+	m.Set([]Address{{IP: ip1}}, false, nil)
+	return m
+}
+
 // The address moves here and back, and then the drain ends with its last session.
 func TestElectionDoesNotWaitForTheHost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		h, log := new(slowHost), slog.New(slog.DiscardHandler)
+		h := new(slowHost)
 		var last atomic.Pointer[Heartbeat]
 		var sent time.Time
 		send := func(b []byte) {
@@ -89,15 +102,9 @@ func TestElectionDoesNotWaitForTheHost(t *testing.T) {
 				t.Error("the node has taken the address before its rules were loaded")
 			}
 		}
-		sweeper := sweep.New(sweep.Options{Log: log})
-		m := New(Options{
-			Self: "lb-1", Send: send, Log: log, Sweeper: sweeper, Event: func(Event) {},
-			Eligibility: func() Eligibility { return Eligibility{Ready: true} },
-			LostNodes:   func() map[string]netip.Addr { return nil }, host: func(Options) host { return h },
-			LocalFlows: func() []Flow { return nil }, HasClients: func() bool { return false },
-		})
+		m := startManager(h, send)
 		defer m.Close()
-		m.Set([]Address{{IP: ip1}}, false, nil)
+		sweeper := m.options.Sweeper
 		peer := Heartbeat{Epoch: 1, Ready: true, Peers: []nodeID{idOf("lb-1")}, Drains: []DrainInfo{{ip1, macAddr{2}}}}
 		expect := func(peerRole, role Role, presence sweep.Presence) {
 			t.Helper()

@@ -431,7 +431,7 @@ func (m *Manager) run() {
 		case <-m.ctx.Done():
 			return
 		case f := <-m.calls:
-			f(time.Now())
+			m.runCalls(f)
 		case r := <-m.inbox:
 			m.receive(r)
 		case <-m.chores.ready():
@@ -448,6 +448,21 @@ func (m *Manager) run() {
 		}
 		if m.changed {
 			m.beginBatch()
+		}
+	}
+}
+
+// runCalls runs a call, and for sliceTime the calls that wait behind it. On a busy host, an election is always due, and
+// would otherwise run between any two of them.
+func (m *Manager) runCalls(first func(time.Time)) {
+	began := time.Now()
+	first(began)
+	for time.Since(began) <= sliceTime {
+		select {
+		case next := <-m.calls:
+			next(time.Now())
+		default:
+			return
 		}
 	}
 }
@@ -629,8 +644,10 @@ func (m *Manager) execute(a Action, decided time.Time) {
 		m.forward(a)
 	case CheckForwarding:
 		m.checkForwarding(a.Address, a.MAC)
-	case WithholdResets, AllowResets:
-		m.resets.set(a.ips(), a.Kind == WithholdResets)
+	case WithholdResets:
+		m.resets.set(a.ips(), true)
+	case AllowResets:
+		m.allowResets(a.Address)
 	case Verify:
 		m.options.Sweeper.Verify(a.ips()...)
 	case Announce:

@@ -20,8 +20,9 @@ const (
 	// filterExpiry ends the filter of a process that was killed, and outlasts an upgrade.
 	filterExpiry  = replacementLease + 2*filterRefresh
 	filterRefresh = 5 * time.Second
-	// filterPatience is how long taking or announcing an address waits for the filter.
-	filterPatience = 500 * time.Millisecond
+	// filterPatience is how long taking or announcing an address waits for the filter. Clients retransmit meanwhile, but
+	// a reset ends their connections.
+	filterPatience = 3 * time.Second
 	// afterSNAT is a priority at which packets from translated servers have the virtual IP as their source.
 	afterSNAT = 110
 )
@@ -33,7 +34,7 @@ type resetFilter struct {
 	wake chan struct{}
 
 	mu    sync.Mutex
-	addrs map[netip.Addr]chan struct{} // closed once the address is in the table
+	addrs map[netip.Addr]chan struct{} // closed once the address is in the table, or is removed
 }
 
 func newResetFilter(load func([]netip.Addr)) *resetFilter {
@@ -45,10 +46,12 @@ func (f *resetFilter) set(ips []netip.Addr, withhold bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, ip := range ips {
-		if !withhold {
-			delete(f.addrs, ip)
-		} else if f.addrs[ip] == nil {
+		switch loaded := f.addrs[ip]; {
+		case withhold && loaded == nil:
 			f.addrs[ip] = make(chan struct{})
+		case !withhold && loaded != nil:
+			closeOnce(loaded)
+			delete(f.addrs, ip)
 		}
 	}
 	select {
@@ -75,6 +78,12 @@ func await(loaded <-chan struct{}) {
 	select {
 	case <-loaded:
 	case <-time.After(filterPatience):
+	}
+}
+
+func closeOnce(c chan struct{}) {
+	if !isClosed(c) {
+		close(c)
 	}
 }
 
@@ -110,10 +119,10 @@ func (f *resetFilter) update() int {
 	addrs := maps.Clone(f.addrs)
 	f.mu.Unlock()
 	f.load(slices.Collect(maps.Keys(addrs)))
+	f.mu.Lock()
+	defer f.mu.Unlock()
 	for _, loaded := range addrs {
-		if !isClosed(loaded) {
-			close(loaded)
-		}
+		closeOnce(loaded)
 	}
 	return len(addrs)
 }
