@@ -29,50 +29,56 @@ const heldMark = 0x59000000
 
 // absence counts the remaining rounds of a node that was in the ring, and now says that it is not. After a crash, its
 // kernel still has connections while the new process enters the ring.
-type absence struct{ used, awaited int }
+type absence struct {
+	Used    int `json:"used"`
+	Awaited int `json:"awaited"`
+}
 
 // countAbsences begins a round.
 func countAbsences(peers map[string]peer) {
 	for name, p := range peers {
-		a := absence{used: max(0, p.absence.used-1), awaited: max(0, p.absence.awaited-1)}
+		a := absence{Used: max(0, p.Absence.Used-1), Awaited: max(0, p.Absence.Awaited-1)}
 		if p.entered() {
-			a = absence{used: noticeRounds + 1, awaited: connectionRounds - lingerRounds}
+			a = absence{Used: noticeRounds + 1, Awaited: connectionRounds - lingerRounds}
 		}
 		if !p.responds() || (!p.entered() && p.Misses > 0) {
-			a.used = 0
+			a.Used = 0
 		}
-		p.absence = a
+		p.Absence = a
 		peers[name] = p
 	}
 }
 
 // hold counts the remaining rounds in which unknown packets are dropped.
-type hold struct{ connections, flows int }
+type hold struct {
+	Connections int `json:"connections"`
+	Flows       int `json:"flows"`
+}
 
 // update begins a round. A hold starts before the ring skips a node, because another node may skip it first. starting
 // means that this node may not know all other nodes yet.
 func (h *hold) update(peers map[string]peer, starting bool) {
-	h.connections = max(0, h.connections-1)
-	h.flows = max(0, h.flows-1)
+	h.Connections = max(0, h.Connections-1)
+	h.Flows = max(0, h.Flows-1)
 	if starting {
-		h.connections = lingerRounds
+		h.Connections = lingerRounds
 	}
 	for _, p := range peers {
-		if !p.entered() && p.absence.awaited > 0 {
-			h.connections = lingerRounds
+		if !p.entered() && p.Absence.Awaited > 0 {
+			h.Connections = lingerRounds
 		}
 		if !p.Active || p.Misses == 0 {
 			continue
 		}
 		if p.Silence <= connectionRounds-lingerRounds {
-			h.connections = lingerRounds
+			h.Connections = lingerRounds
 		}
 		switch {
 		case !p.HasFlows || p.Silence > flowRounds-lingerRounds:
 		case !p.responds():
-			h.flows = lingerRounds
+			h.Flows = lingerRounds
 		case p.Misses > 1: // a single lost probe must not delay new flows
-			h.flows = max(h.flows, 1)
+			h.Flows = max(h.Flows, 1)
 		}
 	}
 }

@@ -67,17 +67,18 @@ type peer struct {
 	HasFlows bool `json:"hasFlows"` // the last response came from a running process
 	Entering bool `json:"entering"` // the last response was processEntering
 
-	absence absence
+	Absence absence `json:"absence"`
 }
 
 func (p peer) responds() bool { return p.Misses < maxMisses }
 func (p peer) entered() bool  { return p.Active && !p.Entering }
-func (p peer) usable() bool   { return (p.entered() || p.absence.used > 0) && p.responds() }
+func (p peer) usable() bool   { return (p.entered() || p.Absence.Used > 0) && p.responds() }
 
 // Members is a node's view of the ring. A process passes it to its successor as JSON.
 type Members struct {
 	Active bool            `json:"active"` // see record.Active
 	Peers  map[string]peer `json:"peers"`
+	Hold   hold            `json:"hold"`
 
 	pending bool   // a live node has not published a record, or does not respond
 	fault   string // why some live node is not in the ring
@@ -96,7 +97,7 @@ func (m *Members) count(responded map[netip.Addr]response, connected func() bool
 		p.Misses = min(p.Misses+1, maxMisses)
 		p.HasFlows = p.HasFlows && responded[p.Addr] != processStopped
 		if got := responded[p.Addr]; got&processRunning != 0 {
-			p = peer{record: p.record, absence: p.absence, HasFlows: got == processRunning, Entering: got == processEntering}
+			p = peer{record: p.record, Absence: p.Absence, HasFlows: got == processRunning, Entering: got == processEntering}
 		} else if !cutOff {
 			p.Silence = min(p.Silence+1, forgetRounds)
 		}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"log/slog"
 	"math"
 	"net/netip"
 	"reflect"
@@ -90,8 +91,8 @@ func TestHoldLastsWhileSilenceIsBrief(t *testing.T) {
 		for round := range 2000 {
 			m.count(nil, func() bool { return round >= cutOff })
 			h.update(m.Peers, false)
-			got.connections += min(h.connections, 1)
-			got.flows += min(h.flows, 1)
+			got.Connections += min(h.Connections, 1)
+			got.Flows += min(h.Flows, 1)
 		}
 		extra := max(0, cutOff-1)
 		if want := (hold{connectionRounds - 1 + extra, flowRounds - 2 + extra}); got != want {
@@ -116,11 +117,52 @@ func TestFaults(t *testing.T) {
 
 func TestMembersSurviveHandover(t *testing.T) {
 	want := viewOf(0, 3)
-	text, _ := json.Marshal(want)
-	var got Members
-	if err := json.Unmarshal(text, &got); err != nil || !got.Active || !reflect.DeepEqual(got.Peers, want.Peers) {
-		t.Errorf("got %+v (%v), want %+v", got, err, want)
+	if got := handOver(t, *want); !got.Active || !reflect.DeepEqual(got.Peers, want.Peers) {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
+}
+
+func TestUpgradeDoesNotShortenAHold(t *testing.T) {
+	run := func(got response, upgradeAt int) (holds []hold) {
+		start := func(m Members) *Ring {
+			return newRing(Options{Inherited: m, Log: slog.New(slog.DiscardHandler)}, Settings{Router: nodeAddr(0)})
+		}
+		r := start(*viewOf(0, 2))
+		countAbsences(r.members.Peers)
+		for round := range 2 * connectionRounds {
+			m := &r.members
+			m.count(map[netip.Addr]response{nodeAddr(1): got}, func() bool { return true })
+			countAbsences(m.Peers)
+			m.Hold.update(m.Peers, false)
+			holds = append(holds, m.Hold)
+			if round == upgradeAt {
+				r.report(true)
+				r = start(handOver(t, r.Status().Members))
+			}
+		}
+		return holds
+	}
+	for _, got := range []response{silent, processEntering} {
+		want := run(got, -1)
+		for round := range connectionRounds {
+			if holds := run(got, round); !slices.Equal(holds, want) {
+				t.Fatalf("response %d, upgrade in round %d: got %v, want %v", got, round, holds, want)
+			}
+		}
+	}
+}
+
+// handOver returns what the next process receives.
+func handOver(t *testing.T, sent Members) (received Members) {
+	t.Helper()
+	text, err := json.Marshal(sent)
+	if err == nil {
+		err = json.Unmarshal(text, &received)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return received
 }
 
 func TestLargestRecordFits(t *testing.T) {
@@ -157,8 +199,8 @@ func TestHoldBeginsBeforeRestartedNodeIsSkipped(t *testing.T) {
 		m.count(map[netip.Addr]response{nodeAddr(1): processEntering}, nil)
 		countAbsences(m.Peers)
 		h.update(m.Peers, false)
-		used, held := m.Peers["1"].usable(), h.connections > 0
-		if used != (round <= noticeRounds) || held != (round < connectionRounds-1) || h.flows > 0 {
+		used, held := m.Peers["1"].usable(), h.Connections > 0
+		if used != (round <= noticeRounds) || held != (round < connectionRounds-1) || h.Flows > 0 {
 			t.Errorf("round %d: used is %t, and the hold is %+v", round, used, h)
 		}
 	}

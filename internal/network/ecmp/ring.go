@@ -75,7 +75,6 @@ type Ring struct {
 
 	// Only the ring's goroutine uses the remaining fields.
 	members Members
-	hold    hold
 	link    link
 	tables  *tables
 	prober  *prober // nil until the rules have been loaded
@@ -97,7 +96,7 @@ func newRing(o Options, s Settings) *Ring {
 	r := &Ring{
 		options: o, stop: make(chan func(), 1), done: make(chan struct{}),
 		tables:  newTables(o.Node, nft.FamilyOf(s.Router), o.Log),
-		members: Members{Active: o.Inherited.Active, Peers: make(map[string]peer)},
+		members: Members{Active: o.Inherited.Active, Peers: make(map[string]peer), Hold: o.Inherited.Hold},
 	}
 	maps.Copy(r.members.Peers, o.Inherited.Peers)
 	r.Set(s)
@@ -187,7 +186,7 @@ func (r *Ring) round() {
 	}
 	countAbsences(m.Peers)
 	fresh := !r.options.Inherited.Active && r.rounds <= connectionRounds-lingerRounds
-	r.hold.update(m.Peers, fresh && (len(m.Peers) == 0 || m.pending))
+	m.Hold.update(m.Peers, fresh && (len(m.Peers) == 0 || m.pending))
 	if r.err == nil {
 		r.err = r.load(s)
 	}
@@ -206,8 +205,8 @@ func (r *Ring) load(s Settings) (err error) {
 	want := rules{Settings: s, link: r.link.index, neighbors: r.members.neighbors(), loose: conntrackIsLoose()}
 	want.next, want.hops = r.members.route(r.link.addr)
 	want.entering = !r.members.Active
-	want.holdsConnections = r.hold.connections > 0
-	want.holdsFlows = r.hold.flows > 0
+	want.holdsConnections = r.members.Hold.Connections > 0
+	want.holdsFlows = r.members.Hold.Flows > 0
 	if r.leaving {
 		want.leaving, want.Unserved = true, s.Addrs
 	}
@@ -231,7 +230,7 @@ func (r *Ring) load(s Settings) (err error) {
 // report publishes the status. A node that is alone has no fault.
 func (r *Ring) report(hasOthers bool) {
 	before, m := r.Status(), &r.members
-	s := Status{Members: Members{Active: m.Active, Peers: maps.Clone(m.Peers)}}
+	s := Status{Members: Members{Active: m.Active, Peers: maps.Clone(m.Peers), Hold: m.Hold}}
 	entered := m.Active && m.agree(r.options.Node) && !(r.resumed && m.pending)
 	s.Settled = before.Settled || entered || r.err != nil || r.rounds > joinRounds+agreeRounds
 	fault := m.fault

@@ -115,7 +115,7 @@ func (l *lab) form(nodes ...*labNode) {
 			if n.ring.err != nil {
 				l.Fatal(n.ring.err)
 			}
-			if m := n.ring.members; !n.ring.Status().Settled || len(m.uses()) != len(nodes)-1 || n.ring.hold != (hold{}) {
+			if m := n.ring.members; !n.ring.Status().Settled || len(m.uses()) != len(nodes)-1 || n.ring.members.Hold != (hold{}) {
 				lacks = fmt.Sprintf("%s has %+v", n.Name, m)
 			}
 		}
