@@ -107,6 +107,7 @@ type Backend struct {
 	stalledAt       atomic.Int64  // like failedAt, for Pool.Stalled
 	bypassedAt      atomic.Int64  // like failedAt, for Pool.Bypassed
 	failedQueriesAt atomic.Int64  // like failedAt, for Pool.FailedQueries
+	failedWidelyAt  atomic.Int64  // like failedAt, for Pool.FailsWidely
 	ignoredFlows    ignoredFlows
 
 	bytesIn  atomic.Uint64

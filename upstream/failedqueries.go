@@ -3,12 +3,17 @@ package upstream
 import "time"
 
 // FailedQueries records that a name server has for some time answered no query, while other servers have answered its
-// queries. Unless it repeats a recent call, it calls the function given to NewPool. Lock-free.
-func (p *Pool) FailedQueries(b *Backend, now time.Time) {
+// queries. widely means that they came from several clients and had several names. Unless it repeats a recent call, it
+// calls the function given to NewPool. Lock-free.
+func (p *Pool) FailedQueries(b *Backend, widely bool, now time.Time) {
+	at := int64(p.snapshot.Load().sinceEpoch(now))
+	if widely && !p.FailsWidely(b) {
+		b.failedWidelyAt.Store(at)
+	}
 	if now.Sub(p.FailedQueriesAt(b)) < BriefSilence {
 		return
 	}
-	b.failedQueriesAt.Store(int64(p.snapshot.Load().sinceEpoch(now)))
+	b.failedQueriesAt.Store(at)
 	if p.onEjectionDue != nil {
 		p.onEjectionDue(b)
 	}
@@ -22,3 +27,6 @@ func (p *Pool) FailedQueriesAt(b *Backend) time.Time {
 	}
 	return p.snapshot.Load().epoch.Add(time.Duration(at))
 }
+
+// FailsWidely reports whether FailedQueries has been called with widely since the backend's last success.
+func (p *Pool) FailsWidely(b *Backend) bool { return b.failedWidelyAt.Load() > b.succeededAt.Load() }

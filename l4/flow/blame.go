@@ -53,7 +53,8 @@ func isServersFault(code uint8, answer []byte) bool {
 func (s *SharedForwarder) addBypass(p *BackendSocket, e *query, now time.Time) {
 	p.bypasses.add(p, e, s.latest)
 	if (p.failsSeveralClients(now) || p.failsSeveralNames()) && p.pool.Options().Passive.MaxFailedAttempts > 0 {
-		p.pool.FailedQueries(p.Backend, now)
+		widely := p.bypasses.severalClients && p.bypasses.severalNames
+		p.pool.FailedQueries(p.Backend, widely, now)
 	}
 }
 
@@ -64,7 +65,7 @@ func (p *BackendSocket) failsSeveralClients(now time.Time) bool {
 }
 
 func (p *BackendSocket) failsSeveralNames() bool {
-	return p.bypasses.severalQuestions && p.bypasses.lasts(p, lastingFailure)
+	return p.bypasses.severalNames && p.bypasses.lasts(p, lastingFailure)
 }
 
 // mayBlame reports whether a client's failed query can count against the backend. A client can always find a name that

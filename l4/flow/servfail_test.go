@@ -12,7 +12,7 @@ import (
 func TestServerWithOnlyServerFailures(t *testing.T) {
 	for name, tt := range map[string]struct {
 		preferred, failing, clients      int
-		bogus, busy, unknown             bool
+		bogus, busy, unknown, oneName    bool
 		refuses, authoritative, reported bool
 		answers, ejected                 int
 	}{
@@ -23,6 +23,8 @@ func TestServerWithOnlyServerFailures(t *testing.T) {
 		"zone is missing":         {preferred: 3, failing: 1, clients: 1, refuses: true, authoritative: true, reported: true, answers: 20, ejected: 1},
 		"recursion is refused":    {preferred: 3, failing: 1, clients: 1, refuses: true, answers: 20},
 		"other zones are working": {preferred: 3, failing: 1, clients: 1, refuses: true, authoritative: true, busy: true, answers: 20},
+		"types of one name":       {preferred: 3, failing: 1, clients: 1, oneName: true, answers: 20},
+		"clients of one name":     {preferred: 1, failing: 1, clients: 5, oneName: true, reported: true, answers: 20, ejected: 1},
 		"names fail everywhere":   {preferred: 1, failing: 3, clients: 5},
 		"names fail validation":   {preferred: 1, failing: 1, clients: 5, bogus: true},
 		"other names are working": {preferred: 1, failing: 1, clients: 5, busy: true},
@@ -52,7 +54,12 @@ func TestServerWithOnlyServerFailures(t *testing.T) {
 				if tt.busy {
 					w.pool.Succeeded(w.backends[0], r.now)
 				}
-				for r.query(n%tt.clients, queryOf(7, fmt.Sprint("host", n))); len(r.sent) > 0; r.sent = r.sent[1:] {
+				msg := queryOf(7, fmt.Sprint("host", n))
+				if tt.oneName {
+					msg = queryOf(7, []string{"host", "Host", "HOST"}[n%3])
+					msg[len(msg)-3] = byte(1 + n) // the type
+				}
+				for r.query(n%tt.clients, msg); len(r.sent) > 0; r.sent = r.sent[1:] {
 					q := r.sent[0]
 					response := answerTo(q.msg)
 					if tt.authoritative {
@@ -75,6 +82,9 @@ func TestServerWithOnlyServerFailures(t *testing.T) {
 			}
 			if got := !w.pool.FailedQueriesAt(w.backends[0]).IsZero(); got != tt.reported {
 				t.Errorf("got reported %t, want %t", got, tt.reported)
+			}
+			if got, want := w.pool.FailsWidely(w.backends[0]), tt.reported && tt.clients > 1 && !tt.oneName; got != want {
+				t.Errorf("got FailsWidely %t, want %t", got, want)
 			}
 			w.expectEjected(tt.ejected)
 			r.close()

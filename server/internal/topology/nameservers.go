@@ -78,12 +78,24 @@ func findTCPBackends(pools map[plan.ServiceKey]*Pool, failing map[netip.AddrPort
 			continue
 		}
 		for _, b := range p.backends {
-			if slices.ContainsFunc(failing[b.live.Addr()], p.hasOnlyServersOf) {
-				found[b] = p
+			for _, udp := range failing[b.live.Addr()] {
+				if p.hasOnlyServersOf(udp) && (udp.live.FailsWidely(udp.find(b.live.Addr()).live) || p.canSpare(b, failing)) {
+					found[b] = p
+				}
 			}
 		}
 	}
 	return found
+}
+
+// canSpare reports whether a working server can take all connections of b, so that a wrong demotion fails no client. A
+// backup cannot, because it may lack a zone or a blocklist.
+func (p *Pool) canSpare(b *Backend, failing map[netip.AddrPort][]*Pool) bool {
+	priority := b.live.Status().Priority
+	return slices.ContainsFunc(p.live.InUse(), func(other upstream.WeightedBackend) bool {
+		s := other.Backend.Status()
+		return s.Priority <= priority && s.MaxConnections == 0 && failing[s.Addr] == nil
+	})
 }
 
 func (p *Pool) hasOnlyServersOf(other *Pool) bool {

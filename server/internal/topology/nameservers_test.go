@@ -35,12 +35,42 @@ func TestTCPAvoidsNameServerThatFailsOverUDP(t *testing.T) {
 		}
 	}
 	failing := udp.Backends()[0]
-	udp.FailedQueries(failing, now)
+	udp.FailedQueries(failing, false, now)
 	n.review(pools, now)
 	expect("failed queries", time.Minute, 1)
 	udp.Succeeded(failing, now)
 	expect("an answer", nameServerReviewInterval, 2)
-	udp.FailedQueries(failing, now)
+	udp.FailedQueries(failing, false, now)
 	n.review(pools, now)
 	expect("the last query", failedQueriesLifetime, 2)
+}
+
+func TestOneClientDemotesOnlySpareNameServer(t *testing.T) {
+	for name, second := range map[string]upstream.Endpoint{
+		"backup":           {Weight: 1, Priority: 1},
+		"connection limit": {Weight: 1, MaxConnections: 10},
+		"unusable server":  {},
+	} {
+		now := time.Now()
+		pools := make(map[plan.ServiceKey]*Pool)
+		add := func(key plan.ServiceKey) *upstream.Pool {
+			var backends []*Backend
+			for i, e := range []upstream.Endpoint{{Weight: 1}, second, {Weight: 1, Priority: 1}} {
+				e.Addr = netip.AddrPortFrom(netip.AddrFrom4([4]byte{192, 0, 2, byte(i)}), 53)
+				backends = append(backends, &Backend{live: upstream.NewBackend(key.Name, e)})
+			}
+			pools[key] = &Pool{service: key, live: upstream.NewPool(key.Name, nil), work: newPoolWork()}
+			pools[key].set(upstream.Options{}, backends, now.Add(-time.Hour))
+			return pools[key].live
+		}
+		udp, tcp := add(plan.UDP.Key("dns")), add(plan.TCP.Key("dns"))
+		var n failingNameServers
+		for _, widely := range []bool{false, true} {
+			udp.FailedQueries(udp.Backends()[0], widely, now)
+			n.review(pools, now)
+			if demoted := tcp.Backends()[0].Status().LastResort > 0; demoted != widely {
+				t.Errorf("%s: got demoted %t, want %t", name, demoted, widely)
+			}
+		}
+	}
 }
