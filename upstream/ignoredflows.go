@@ -55,12 +55,18 @@ func (p *Pool) FlowAnswered(b *Backend) {
 	}
 }
 
+// TwoWay reports whether the pool's flows usually get a response.
+func (p *Pool) TwoWay() bool { return p.responseScore.Load() >= twoWayScore }
+
+// AssumeTwoWay makes TwoWay true until flows show otherwise.
+func (p *Pool) AssumeTwoWay() { p.responseScore.Store(maxScore) }
+
 // IgnoredFlowsAt returns when a backend got the last of several flows since its last response. It returns zero if there
 // are too few, or if the pool's flows usually get no response.
 func (p *Pool) IgnoredFlowsAt(b *Backend) time.Time {
 	r := &b.ignoredFlows
 	at := r.countedAt.Load()
-	if r.counted.Load() < minIgnoredFlows || at <= b.lastResponse() || p.responseScore.Load() < twoWayScore {
+	if r.counted.Load() < minIgnoredFlows || at <= b.lastResponse() || !p.TwoWay() {
 		return time.Time{}
 	}
 	s := p.snapshot.Load()

@@ -29,6 +29,7 @@ type inheritedState struct {
 	CookieKey []byte                  `json:"cookieKey,omitempty"`
 	Tickets   []tlsstore.TicketKey    `json:"tickets,omitempty"`
 	ResetKey  []byte                  `json:"resetKey,omitempty"`
+	TwoWay    []plan.ServiceKey       `json:"twoWay,omitempty"` // see upstream.Pool.TwoWay
 }
 
 // backendState is the health of a backend.
@@ -74,6 +75,9 @@ func (t *Topology) inheritedState() inheritedState {
 		}
 	}
 	for _, key := range plan.SortedKeys(t.pools) {
+		if t.pools[key].live.TwoWay() {
+			state.TwoWay = append(state.TwoWay, key)
+		}
 		for _, b := range t.pools[key].backends {
 			if b.live.Health() == upstream.Unknown {
 				continue
@@ -160,6 +164,15 @@ func (t *Topology) inheritServers(state inheritedState) {
 		}
 	}
 	t.discovery.scheduleReview()
+}
+
+// inheritTwoWay restores which pools expect responses. A pool whose preferred server is frozen cannot learn that again.
+func (t *Topology) inheritTwoWay(state inheritedState) {
+	for _, key := range state.TwoWay {
+		if p := t.pools[key]; p != nil {
+			p.live.AssumeTwoWay()
+		}
+	}
 }
 
 // sourcesLike returns the sources that have the pool and the name of a saved source.

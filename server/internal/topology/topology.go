@@ -176,6 +176,7 @@ func (t *Topology) Start() {
 	t.discovery.start(t.options.StateDir)
 	t.overrideFile.start(t)
 	t.inheritServers(t.inherited.state)
+	t.inheritTwoWay(t.inherited.state)
 	t.inherited.state = inheritedState{}
 	t.primaries.Start()
 	t.Publish()
