@@ -58,8 +58,32 @@ func (d *definition) mayBeBypassed() bool {
 	if len(d.uses) > 0 {
 		router.DeleteFold("middlewares")
 	}
-	restricts := func(used *definition) bool { return !isHarmlessMiddleware(used) }
-	return routerRestrictions(router) == "" && !slices.ContainsFunc(d.uses, restricts)
+	return routerRestrictions(router) == "" && d.usesOnlyOptional(make(map[*definition]bool))
+}
+
+// adaptingMiddlewares only adapt a request to the router's own service. addPrefix and replacePath are absent, because they
+// can confine clients to a part of an application.
+var adaptingMiddlewares = strings.Fields("grpcWeb requestID stripPrefix stripPrefixRegex timeout")
+
+// usesOnlyOptional reports whether a request may skip all middlewares of a router or chain.
+func (d *definition) usesOnlyOptional(seen map[*definition]bool) bool {
+	for _, used := range d.uses {
+		if seen[used] || isHarmlessMiddleware(used) {
+			continue
+		}
+		seen[used] = true
+		for kind, settings := range dynamic.AsTree(used.value) {
+			adapts := known(adaptingMiddlewares, kind) != "" && !hasRestrictingKey(settings)
+			chains := strings.EqualFold(kind, "chain") && len(dynamic.AsTree(settings)) == 1 && len(used.uses) > 0
+			if !adapts && !chains {
+				return false
+			}
+		}
+		if len(used.references) != len(used.uses) || !used.usesOnlyOptional(seen) {
+			return false
+		}
+	}
+	return true
 }
 
 // KeepsRouters reports whether the label docker.allowNonRunning is true.

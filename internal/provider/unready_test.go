@@ -4,6 +4,8 @@ import "testing"
 
 func TestUnreadyRouterComesLast(t *testing.T) {
 	const own = "; http.routers.a.middlewares=m; http.middlewares.m."
+	const strip = "; http.middlewares.s.stripprefix.prefixes=/a"
+	const login = "; http.middlewares.l.basicauth.users=u"
 	for labels, yields := range map[string]bool{
 		"":                                     true,
 		"; http.routers.a.tls.certresolver=le": true,
@@ -16,6 +18,16 @@ func TestUnreadyRouterComesLast(t *testing.T) {
 		"; http.services.a.middlewares=login":       false,
 		"; http.services.a.loadbalancer.holdfor=5s": false,
 		"; docker.allownonrunning=true":             false,
+
+		own + "stripprefix.prefixes=/a":               true,
+		own + "stripprefixregex.regex=/a":             true,
+		own + "addprefix.prefix=/public":              false,
+		own + "redirectscheme.scheme=https":           false,
+		own + "chain.middlewares=s" + strip:           true,
+		own + "chain.middlewares=s,l" + strip + login: false,
+		own + "chain.middlewares=m,l" + login:         false,
+		own + "chain.middlewares=s,l@file" + strip:    false,
+		own + "chain.midlewares=l" + login:            false,
 	} {
 		labels = "http.routers.a.rule=x; http.routers.a.priority=7; http.services.a.loadbalancer.server.port=80" + labels
 		unready := container(1, labels)
