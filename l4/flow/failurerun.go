@@ -37,7 +37,7 @@ func (r *failureRun) lasts(p *BackendSocket, d time.Duration) bool {
 	return r.count >= minRunFailures && r.last-r.first >= d && p.pool.ConnResults(p.Backend).Served.Equal(r.served)
 }
 
-// hashName returns a case-insensitive hash of the query's name, or 0 if the query has no copy. It omits the type,
+// hashName returns a case-insensitive hash of the query's name, or 0 if the name is unknown. It omits the type,
 // because one lookup asks for several types.
 func (e *query) hashName() (hash uint64) {
 	if e.saved == nil {
@@ -45,7 +45,10 @@ func (e *query) hashName() (hash uint64) {
 	}
 	const lowerCase, fnvPrime = 0x20, 1099511628211
 	msg := e.saved.message()
-	end, _ := skipName(msg, dnswire.HeaderSize)
+	end, ok := skipName(msg, dnswire.HeaderSize)
+	if !ok {
+		return 0
+	}
 	for i := dnswire.HeaderSize; i < end; i++ {
 		hash = (hash ^ uint64(msg[i]|lowerCase)) * fnvPrime
 	}
