@@ -342,7 +342,11 @@ func (c *Checker) due(now time.Time) time.Time {
 	case errors.As(s.Err, new(stoppedError)) && s.Streak <= c.options.Fall: // down, but it cannot be replaced yet
 		return latest(now, c.counted.Add(min(interval, c.options.FastInterval)))
 	case t.Next == nil || s.streak().inTransition():
-		return c.options.Pace.align(latest(now, c.counted.Add(jitter(interval, c.options.Jitter, rand.Float64()))), interval)
+		r := rand.Float64()
+		if resetsErrorCount(c.options.Prober) {
+			r /= 3 // only shortens the interval, and leaves time for the alignment
+		}
+		return c.options.Pace.align(latest(now, c.counted.Add(jitter(interval, c.options.Jitter, r))), interval)
 	default:
 		// At least a quarter of an interval after the last probe: skip a turn right after a requested probe.
 		return c.options.Pace.align(t.Next(latest(now, c.counted.Add(interval/4)), interval), interval)

@@ -354,7 +354,11 @@ func (a *Sessions) rejection(addr netip.AddrPort, l login) string {
 
 // start makes a conversation the current one.
 func (s *session) start(conv *conversation) {
-	s.conv, s.renewAt, s.denied = conv, time.Now().Add(sessionLifetime), false
+	lifetime := sessionLifetime
+	if resetsErrorCount(s.login) {
+		lifetime = mysqlSessionLifetime
+	}
+	s.conv, s.renewAt, s.denied = conv, time.Now().Add(lifetime), false
 	s.overdue = false
 	conv.start(s.changed)
 }

@@ -348,6 +348,20 @@ func (c *keepingPair) awaitProblem(b *balancer, code string, listed bool) {
 	})
 }
 
+// Only a login resets MariaDB's count of aborted handshakes, which it keeps for each address.
+func TestFrequentMySQLLoginsFromVirtualIP(t *testing.T) {
+	t.Parallel()
+	c := newKeepingPair(t)
+	db := weirtest.MariaDB(c.server.T(t), weirtest.MariaDBOptions{
+		Bind: "0.0.0.0", Port: 3306, Flags: []string{"--general-log", "--log-output=TABLE", "--skip-name-resolve"},
+	})
+	c.start("healthCheck: {type: mysql, role: primary}", "3306")
+	weirtest.Eventually(t, soon, func() bool {
+		return strings.TrimSpace(db.Query(`SELECT COUNT(*) >= 3 FROM mysql.general_log WHERE command_type = 'Connect'
+			AND argument LIKE 'weir@`+alone+` %' AND event_time > NOW(6) - INTERVAL 4 SECOND`)) == "1"
+	}, "three logins from the virtual IP within 4 s")
+}
+
 // With the role replica, the only server is a healthy server that gets no clients yet.
 func TestServerRejectsVirtualIP(t *testing.T) {
 	t.Parallel()

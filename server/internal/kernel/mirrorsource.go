@@ -14,7 +14,8 @@ import (
 )
 
 const (
-	sourceCheckInterval = 3 * time.Second
+	// sourceCheckInterval keeps the logins to MySQL less than 2 s apart; see SourceProbe.ResetsErrorCount.
+	sourceCheckInterval = 1500 * time.Millisecond
 	// acceptanceLifetime is how long a server that has accepted the virtual IP is not probed again.
 	acceptanceLifetime = 10 * time.Second
 )

@@ -167,7 +167,9 @@ func (b *Backend) ApplyDecision(d cluster.DecisionChange) {
 	b.decision = new(d.Verdict)
 	if d.Duty != b.assignment {
 		b.assignment = d.Duty
-		b.checker.SetSchedule(probeSchedule(cluster.IDOf(b.live.Key().Service, b.live.Addr()), d.Duty))
+		schedule := probeSchedule(cluster.IDOf(b.live.Key().Service, b.live.Addr()), d.Duty)
+		schedule.Off = schedule.Off && !resetsErrorCount(b.check) // the server counts for each node's address
+		b.checker.SetSchedule(schedule)
 	}
 	if d.Look {
 		b.checker.ProbeSoon(extraProbeSpread)

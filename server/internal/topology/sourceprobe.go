@@ -31,7 +31,9 @@ func SourceProbes(t *Topology, service plan.ServiceKey) (all []SourceProbe) {
 }
 
 // ResetsErrorCount reports whether the server blocks a source after many aborted handshakes without a login in between.
-func (p SourceProbe) ResetsErrorCount() bool { return p.check.Kind == "mysql" }
+func (p SourceProbe) ResetsErrorCount() bool { return resetsErrorCount(p.check) }
+
+func resetsErrorCount(check *plan.HealthCheck) bool { return check.Kind == "mysql" }
 
 // Run returns nil if the server accepts a source, whatever its role. The zero address stands for the usual source.
 func (p SourceProbe) Run(ctx context.Context, source netip.Addr) error {
