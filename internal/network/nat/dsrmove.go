@@ -12,46 +12,46 @@ import (
 // dsrConnections has elements for each map of a TCP service with direct server return.
 type dsrConnections [len(dsrStages)][]nftables.SetElement
 
+func isDirectTCP(s Service) bool { return s.hasDSRMaps(families[0]) || s.hasDSRMaps(families[1]) }
+
 // withMovedConnections does the work of flowMover for direct server return, whose connections are in the maps of their
 // service. It returns a copy of the wanted services with Service.moved, even after an error.
 func (r *ruleset) withMovedConnections(want []Service) ([]Service, error) {
-	isDirect := func(s Service) bool { return s.hasDSRMaps(families[0]) || s.hasDSRMaps(families[1]) }
-	if r.loadFailed || !slices.ContainsFunc(want, isDirect) { // the connections may have made the load fail
+	if r.loadFailed || !slices.ContainsFunc(want, isDirectTCP) { // the connections may have made the load fail
 		return want, nil
 	}
 	want = slices.Clone(want)
-	owners, loaded := indexOwners(r.loaded), byName(r.loaded)
-	var errs []error
+	owners, err := r.dsrOwners()
+	errs := []error{err}
 	for i, s := range want {
-		if !isDirect(s) {
+		if !isDirectTCP(s) {
 			continue
 		}
+		name := encode(s.Name)
 		ports := make(map[string]map[uint16]bool) // that s takes over, by the encoded name of their former service
 		for _, addr := range s.Addrs {
-			from := owners.find(protocolOf(s.Network), addr)
-			if from == nil || from.Name == s.Name || !isDirect(from.Service) {
+			from := owners[addr]
+			if from == "" || from == name {
 				continue
 			}
-			if ports[from.encodedName] == nil {
-				ports[from.encodedName] = make(map[uint16]bool)
+			if ports[from] == nil {
+				ports[from] = make(map[uint16]bool)
 			}
-			ports[from.encodedName][addr.Port()] = true
+			ports[from][addr.Port()] = true
 		}
 		if len(ports) > 0 {
-			errs = append(errs, r.adoptConnections(&want[i], loaded[s.Name], ports))
+			errs = append(errs, r.adoptConnections(&want[i], ports))
 		}
 	}
 	return want, errors.Join(errs...)
 }
 
 // adoptConnections adds to s.moved the connections to some ports of other services.
-func (r *ruleset) adoptConnections(s *Service, before Service, ports map[string]map[uint16]bool) (err error) {
+func (r *ruleset) adoptConnections(s *Service, ports map[string]map[uint16]bool) error {
 	f, name := familyOf(s.Addrs[0].Addr()), encode(s.Name)
-	var own dsrConnections
-	if before.hasDSRMaps(f) {
-		if own, err = r.kernel.readDSR(r.table, f, name); err != nil {
-			return err
-		}
+	own, err := r.kernel.readDSR(r.table, f, name)
+	if err != nil {
+		return err
 	}
 	taken := make(map[string]bool) // a second value for a key would make the load fail
 	for _, e := range slices.Concat(own[:]...) {
@@ -80,11 +80,15 @@ func (r *ruleset) adoptConnections(s *Service, before Service, ports map[string]
 }
 
 func readDSRConnections(table string, f family, encodedName string) (all dsrConnections, err error) {
+	maps := dsrMaps(f.table(table), f, encodedName)
+	if !mayExist(maps[0]) {
+		return all, nil
+	}
 	conn, err := dialNftables()
 	if err != nil {
 		return all, err
 	}
-	for stage, m := range dsrMaps(f.table(table), f, encodedName) {
+	for stage, m := range maps {
 		if all[stage], err = conn.GetSetElements(m); err != nil {
 			return all, err
 		}

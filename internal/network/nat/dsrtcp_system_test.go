@@ -37,10 +37,14 @@ func testDirectReturnTCP(t *testing.T, prefix string) {
 		serveNumber(t, h, at("100"), byte(i+1))
 	}
 	var f *Forwarder
-	name := "web"
+	name, ports := "web", uint16(1)
 	restart := func() { f = New("weir_test", slog.New(slog.NewTextHandler(t.Output(), nil))) }
 	use := func(hosts ...string) {
 		s := Service{Name: name, Network: "tcp", Addrs: []netip.AddrPort{at("100")}, Direct: true, Grace: time.Hour}
+		s.KeepPort = ports > 1
+		for i := range ports - 1 {
+			s.Addrs = append(s.Addrs, netip.AddrPortFrom(at("100").Addr(), 81+i))
+		}
 		s.Adopting = []netip.AddrPort{at("2"), at("3")}
 		for _, host := range hosts {
 			s.Targets = append(s.Targets, Target{at(host), 1})
@@ -81,6 +85,12 @@ func testDirectReturnTCP(t *testing.T, prefix string) {
 	use("3")
 	connect(client, 3)
 	for _, name = range []string{"renamed", "web"} {
+		use("3")
+		connect(client, 3)
+	}
+	ports = maxMapPorts + 1 // the first restart finds a single port, and the second restart a range
+	for _, name = range []string{"restarted", "web"} {
+		restart()
 		use("3")
 		connect(client, 3)
 	}

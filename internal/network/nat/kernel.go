@@ -21,6 +21,7 @@ type kernel struct {
 	readDSR      func(table string, f family, encodedName string) (dsrConnections, error)
 	loadPins     func(*pins) error
 
+	readDSROwners   func(table string) (dsrOwners, error)
 	disableServices func(table string, servers []server, m *marks) error
 
 	// conntrack
@@ -47,6 +48,7 @@ func hostKernel(pins *pinTable, l *loader) kernel {
 		localAddrs: localAddrs, forwardable: forwardable, routedSources: routedSources, readDSR: readDSRConnections,
 		checkSourceRouting: CheckSourceRouting, sendReset: reset.send, changeMarks: changeMarks,
 		prolongFlows: prolongFlows, tcpTimeouts: readTCPTimeouts, disableServices: disableServices,
+		readDSROwners: readDSROwners,
 	}
 }
 
