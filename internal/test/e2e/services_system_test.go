@@ -5,9 +5,13 @@ package e2e_test
 import (
 	"fmt"
 	"net/smtp"
+	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
@@ -48,6 +52,34 @@ func TestExampleMail(t *testing.T) {
 	awaitHealth(t, w, fmt.Sprint("127.0.0.2:", port), "up")
 	mailboxes[1].Stop()
 	serve()
+}
+
+// A mail server that does not expect the PROXY header greets, but then rejects the header as a command.
+func TestExampleMailWithoutProxyProtocol(t *testing.T) {
+	t.Parallel()
+	postfix, port := weirtest.FreeAddr(t), weirtest.FreePort(t)
+	weirtest.Postfix(t, postfix, "")
+	weirtest.Dovecot(t, "127.0.0.2", port, "haproxy = no")
+	config := readExample(t, filepath.Join(examplesDir, "mail", "weir.yaml"))
+	for pattern, text := range map[string]string{
+		`":\d+"`:                   `"127.0.0.1:0"`,
+		`10\.0\.0\.1:(25|587).*\d`: postfix,
+		`10\.0\.0\.1:143.*\d`:      fmt.Sprint("127.0.0.2:", port),
+		`timeout: \d+s`:            "timeout: 2s",
+	} {
+		config = regexp.MustCompile(pattern).ReplaceAllString(config, text)
+	}
+	w := weirtest.Weir(t, config)
+	var servers []admin.Backend
+	weirtest.Eventually(t, soon, func() bool {
+		w.JSON("/api/v1/backends", &servers)
+		return len(servers) == 3 && !slices.ContainsFunc(servers, func(b admin.Backend) bool { return b.Health == "unknown" })
+	}, "all servers are checked")
+	for _, b := range servers {
+		if b.Health != "down" {
+			t.Errorf("the server of %s is %s", b.Service, b.Health)
+		}
+	}
 }
 
 // TestExampleLDAP searches in two directories, one after the other.

@@ -3,12 +3,14 @@ package weirtest
 import (
 	"fmt"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
 // Dovecot starts a Dovecot that serves IMAP without TLS at the given address, behind a PROXY header, to all users with the password
 // "secret". It needs root.
-func Dovecot(t testing.TB, host string, port int) *Process {
+// settings are further lines for its listener.
+func Dovecot(t testing.TB, host string, port int, settings ...string) *Process {
 	t.Helper()
 	dir := serverDir(t, "dovecot", nil)
 	who := unprivileged(t, "mail")
@@ -37,9 +39,10 @@ service imap-login {
   inet_listener imap {
     port = %[3]d
     haproxy = yes
+    %[7]s
   }
 }
-`, dir, host, port, mail, who.Uid, who.Gid))
+`, dir, host, port, mail, who.Uid, who.Gid, strings.Join(settings, "\n")))
 	return startProcess(t, spec{
 		name: "dovecot", path: Tool(t, "dovecot"), args: []string{"-F", "-c", file}, dir: dir,
 		ready: accepting([]string{fmt.Sprintf("%s:%d", host, port)}),
