@@ -37,7 +37,7 @@ func (s *Server) start(store *instance.Store) error {
 	}
 	s.endpoint.Serve(ln, p, s.upgrade.AdminGate())
 	files := store.Open(s.options.instanceOptions(first.Config, p), log)
-	if err := s.open(p, limits, files); err != nil {
+	if err := s.open(p, s.reload.FormerPlan(first), limits, files); err != nil {
 		s.endpoint.Close()
 		return err
 	}
@@ -64,7 +64,7 @@ func (s *Server) start(store *instance.Store) error {
 }
 
 // open starts the event loops, takes over the predecessor's state, joins the cluster and applies the first plan.
-func (s *Server) open(p *plan.Plan, limits system.Limits, files instance.Files) error {
+func (s *Server) open(p *plan.Plan, former func() *plan.Plan, limits system.Limits, files instance.Files) error {
 	err := s.topology.Open(topology.Options{
 		Limits: limits, Version: s.options.Build.Version, ACME: s.certs.ACME(), Admin: &s.endpoint.Routed,
 		Offload: s.account, Provided: s.providers.Servers, SetLog: s.options.Log.set,
@@ -83,7 +83,7 @@ func (s *Server) open(p *plan.Plan, limits system.Limits, files instance.Files) 
 	}
 	if err == nil {
 		s.announce.RemoveStale(p)
-		_, err = s.topology.Apply(p, time.Now())
+		err = s.topology.ApplyFirst(p, former, time.Now())
 	}
 	if err != nil {
 		s.node.Leave()

@@ -119,6 +119,27 @@ func (r *Reloader) LoadFirst(cfg *config.Config) (*Candidate, error) {
 	return first, err
 }
 
+// FormerPlan returns a function that compiles the last configuration of the previous process. Its result is nil if that
+// configuration is unknown or unchanged. Call FormerPlan before ActivateFirst.
+func (r *Reloader) FormerPlan(first *Candidate) func() *plan.Plan {
+	last, _ := r.options.History.Active()
+	return func() *plan.Plan {
+		if len(last.Snapshot.Texts) == 0 || last.Hash == first.Hash {
+			return nil
+		}
+		cfg, err := last.Snapshot.Config(first.files)
+		former := &Candidate{Config: cfg, Hash: last.Hash, results: first.results}
+		if err == nil {
+			err = r.compile(former)
+		}
+		if err != nil {
+			r.log.Warn("cannot load the previous configuration; repeat the drains and weights of renamed services",
+				"error", err)
+		}
+		return former.Plan
+	}
+}
+
 // ActivateFirst records that the topology runs the result of LoadFirst, and starts to watch the files.
 func (r *Reloader) ActivateFirst(first *Candidate) {
 	r.startOptions = first.Plan.Start
@@ -152,6 +173,9 @@ func (r *Reloader) setActive(c *Candidate, changes plan.Changes) {
 	r.publish()
 }
 
+// SaveHistory writes the history in the background.
+func (r *Reloader) SaveHistory() { r.loop.Go(r.options.History.Save) }
+
 func (r *Reloader) addToHistory(c *Candidate, changes plan.Changes) {
 	if c.transient {
 		return
@@ -164,7 +188,7 @@ func (r *Reloader) addToHistory(c *Candidate, changes plan.Changes) {
 		},
 		Snapshot: c.Snapshot(), Files: c.files, Ignored: c.ignored, Revision: c.Revision,
 	}, history.PeerRevisions(self))
-	r.loop.Go(h.Save)
+	r.SaveHistory()
 	h.PublishRevision(self)
 }
 

@@ -227,8 +227,9 @@ func (t *Topology) inheritCommands(overrides []cluster.OperatorOrder, holds []ho
 	if t.health.cluster != nil {
 		return
 	}
-	if !slices.Equal(overrides, t.overrides.All()) {
-		t.overrides = cluster.NewOperatorOrders("", overrides)
+	latest := renameInherited(t, cluster.NewOperatorOrders("", overrides), t.inherited.formerPlan, t.plan, time.Now())
+	if !slices.Equal(latest.All(), t.overrides.All()) {
+		t.overrides = latest
 		t.ApplyAllOverrides()
 	}
 	for key, p := range t.pools {
@@ -263,6 +264,8 @@ type inheritance struct {
 	holds []holdState
 	addrs inheritedAddrs // nil after the takeover, or if there is no predecessor
 
+	formerPlan func() *plan.Plan // see ApplyFirst; nil after the takeover
+
 	sockets system.Sockets // from systemd; kept for reloads
 }
 
@@ -295,6 +298,7 @@ func (t *Topology) Import(p *control.Parcel) {
 			t.inheritCommands(overrides, holds)
 			importHistories(t, histories, time.Now())
 		}
+		t.inherited.formerPlan = nil
 	}
 }
 

@@ -26,6 +26,9 @@ type overrideFile struct {
 	written []cluster.OperatorOrder
 	latest  atomic.Pointer[[]cluster.OperatorOrder]
 	changed chan struct{} // capacity 1
+
+	standby bool        // another process of an upgrade serves
+	foreign atomic.Bool // that process may have written other names of services
 }
 
 // open returns the stored overrides. It renames an unusable file.
@@ -53,6 +56,7 @@ func (f *overrideFile) open(loop *control.Loop, stateDir string) []cluster.Opera
 // start keeps the file current.
 func (f *overrideFile) start(t *Topology) {
 	if f.path != "" {
+		f.followPhase(t)
 		f.update(t)
 		f.loop.Go(f.saveLoop)
 	}
@@ -74,6 +78,16 @@ func (f *overrideFile) update(t *Topology) {
 	}
 }
 
+// followPhase saves the overrides when this process takes over, after an upgrade or its rollback.
+func (f *overrideFile) followPhase(t *Topology) {
+	was := f.standby
+	f.standby = !t.loop.Phase().Serving()
+	if was && !f.standby {
+		f.foreign.Store(true)
+		f.update(t)
+	}
+}
+
 // saveLoop writes the file after changes, and when the loop is closed. In an upgrade, only the serving process writes.
 func (f *overrideFile) saveLoop() {
 	for stopping := false; !stopping; {
@@ -83,7 +97,8 @@ func (f *overrideFile) saveLoop() {
 			stopping = true
 		}
 		active := *f.latest.Load()
-		if slices.Equal(active, f.written) || !f.loop.Phase().Serving() {
+		foreign := f.foreign.Swap(false) && len(active) > 0
+		if (slices.Equal(active, f.written) && !foreign) || !f.loop.Phase().Serving() {
 			continue
 		}
 		if err := f.write(active); err != nil {

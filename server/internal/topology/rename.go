@@ -28,12 +28,12 @@ func applySteps(t *Topology, to *plan.Plan, now time.Time) ([]plan.Step, error) 
 		return steps, newApplier(t, to, steps, now).run(steps)
 	}
 	t.primaries.Collect(now) // the role checks may have later records
-	t.overrides = cluster.NewOperatorOrders("", r.renamedOverrides())
-	r.rename(r.Renames, r.Apply(r.before), now)
+	renamed := r.Apply(r.before)
+	t.overrides = r.overridesAfter(renamed, to, now)
+	r.rename(r.Renames, renamed, now)
 	steps = r.Diff(r.before, to)
 	a := newApplier(t, to, steps, now)
 	a.takeovers = newTakeovers(t, to, r.Takeovers)
-	t.overrides = a.takeovers.overrides(t, now)
 	if err := a.run(steps); err != nil {
 		t.overrides = r.overrides
 		r.rename(r.Inverse(), r.before, now)
@@ -187,6 +187,12 @@ func (r renamer) commit(now time.Time) {
 	for _, o := range r.Takeovers {
 		t.log.Info("service takes over clients", "service", o.To.Name, "from", cmp.Or(former[o.From], o.From).Name)
 	}
+	r.saveOverrides(now)
+}
+
+// saveOverrides passes the overrides with new names to the state file or the cluster.
+func (r renamer) saveOverrides(now time.Time) {
+	t := r.t
 	t.overrideFile.update(t)
 	known := setOf(r.overrides.All())
 	for _, o := range t.overrides.All() {

@@ -27,22 +27,29 @@ func newTakeovers(t *Topology, to *plan.Plan, found []plan.Takeover) takeovers {
 	return all
 }
 
-// overrides returns the topology's overrides, with copies for the services that take over.
-func (all takeovers) overrides(t *Topology, now time.Time) *cluster.OperatorOrders {
+// overridesAfter returns the overrides with their new names, and with copies for the services that take over. renamed is
+// the former plan with the new names.
+func (r renamer) overridesAfter(renamed, to *plan.Plan, now time.Time) *cluster.OperatorOrders {
+	all := make(map[plan.ServiceKey][]plan.ServiceKey)
+	for _, o := range r.Takeovers {
+		if renamed.Pool(o.From) != nil && to.Pool(o.To) != nil {
+			all[o.To] = append(all[o.To], o.From)
+		}
+	}
 	type setting struct {
 		cluster.Target
 		aspect cluster.OrderKind
 	}
 	byService, result := make(map[string][]cluster.OperatorOrder), make(map[setting]cluster.OperatorOrder)
-	for _, o := range t.overrides.All() {
+	for _, o := range cluster.NewOperatorOrders("", r.renamedOverrides()).All() {
 		byService[o.Service] = append(byService[o.Service], o)
 		result[setting{o.Target, o.Aspect}] = o
 	}
 	for service, pools := range all {
 		for i, from := range pools {
 			// The overrides of a new name are outdated, or come from nodes that have reloaded earlier.
-			isNew := i == 0 && t.pools[service] == nil
-			for _, o := range byService[from.service.String()] {
+			isNew := i == 0 && renamed.Pool(service) == nil
+			for _, o := range byService[from.String()] {
 				if !o.Backend.IsValid() && (!isNew || len(pools) > 1) {
 					continue // the drain of a whole entry must not stop the clients of the other entries
 				}

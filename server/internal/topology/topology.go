@@ -366,6 +366,7 @@ func (t *Topology) Tick(now time.Time) {
 
 // Reconcile implements control.Reconciler. It only computes when Tick is due.
 func (t *Topology) Reconcile(now time.Time) (next time.Time) {
+	t.overrideFile.followPhase(t)
 	for p := range t.timedPools {
 		next = control.Earlier(next, p.deadline())
 	}

@@ -187,6 +187,7 @@ func (u *Upgrader) begin(ctx context.Context, deadline time.Time,
 
 // abort makes this process the active one again after its successor has failed.
 func (u *Upgrader) abort() {
+	u.options.Reload.SaveHistory() // the successor may have recorded its configuration as the active one
 	u.setSuccessor(nil, control.Active)
 	u.options.Node.Resume()
 }
