@@ -3,6 +3,7 @@ package announce
 
 import (
 	"log/slog"
+	"net/netip"
 	"sync/atomic"
 	"time"
 
@@ -113,4 +114,18 @@ func (a *Announcer) Report(out *admin.State, _ *topology.View, _ admin.Part) {
 func (a *Announcer) OwnsVirtualIP() bool {
 	m := a.manager.Load()
 	return m != nil && m.NeedsHandover()
+}
+
+// Owner is the node that has a virtual IP.
+type Owner = vip.Assignment
+
+// Owners returns the owners of all virtual IPs. It is safe on any goroutine.
+func (a *Announcer) Owners() map[netip.Addr]Owner {
+	owners := make(map[netip.Addr]Owner)
+	if m := a.manager.Load(); m != nil {
+		for _, o := range m.Assignments() {
+			owners[o.IP] = o
+		}
+	}
+	return owners
 }

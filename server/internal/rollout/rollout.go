@@ -172,11 +172,15 @@ func (c *Coordinator) rollOut(ctx context.Context, cand *reload.Candidate,
 		ID: r.id, Origin: cand.Origin + " at " + r.leader, By: cand.By, Confirmed: cand.Confirmed, Snapshot: &snapshot,
 		SameAddress: sameAddresses(active, cand.Config), Seconds: time.Until(r.expires).Seconds(), Trial: trial,
 	}
+	var owners formerOwners
+	if !changesVirtualIPs(active, cand.Config) {
+		owners = c.announce.Owners()
+	}
 	trialNodes, err := c.offer(ctx, r.leader, peers, m)
 	if err = cmp.Or(c.slot.endOffer(r), err); err != nil { // a competing rollout is the real cause of any refusal
 		return nil, err
 	}
-	if err := c.tryAndActivate(ctx, cand, r.leader, trialNodes, m); err != nil {
+	if err := c.tryAndActivate(ctx, cand, r.leader, trialNodes, owners, m); err != nil {
 		return nil, err
 	}
 	applied.Generation = c.topology.View().Config.Generation
@@ -231,7 +235,7 @@ func (c *Coordinator) offer(ctx context.Context, self string, peers []string, m 
 // tryAndActivate runs the trial on the chosen nodes. If it passes everywhere, this node activates the candidate
 // permanently.
 func (c *Coordinator) tryAndActivate(
-	ctx context.Context, cand *reload.Candidate, self string, trialNodes []string, m message,
+	ctx context.Context, cand *reload.Candidate, self string, trialNodes []string, owners formerOwners, m message,
 ) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -250,7 +254,7 @@ func (c *Coordinator) tryAndActivate(
 		if cause := context.Cause(ctx); cause != nil && !errors.Is(cause, context.Canceled) {
 			return cause
 		}
-		return cmp.Or(result, ctx.Err())
+		return cmp.Or(result, ctx.Err(), owners.check(c.announce.Owners(), trialNodes, m.Trial, time.Now()))
 	}
 	if slices.Contains(trialNodes, self) {
 		return c.reload.Try(ctx, cand, m.Trial, decide)
