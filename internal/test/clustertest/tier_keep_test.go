@@ -38,10 +38,20 @@ func drawKeepConnections(c *tier, r *rand.Rand) *feature {
 			}
 		},
 		addSteps: func(steps []func() *step) []func() *step {
-			return append(steps, func() *step { return c.stepAt(r, keeping(c.drawEvent(r, ownerFaults()))) })
+			return append(steps,
+				func() *step { return c.stepAt(r, keeping(c.drawEvent(r, ownerFaults()))) },
+				func() *step { return c.stepAt(r, keeping(formerOwnerUpgrade)) })
 		},
 	})
 }
+
+var formerOwnerUpgrade = &event{name: "upgrade of a former owner", class: processChange, run: func(a *action) {
+	const emptyDrainTime = 4 * time.Second // after which a process that lists no session has ended its drain
+	move(a)
+	a.must(a.owner.run("upgrade", "--probation", "1s"))
+	a.awaitOneProcess(a.owner)
+	time.Sleep(emptyDrainTime)
+}}
 
 func ownerFaults() []*event {
 	names := []string{"kill", "crash with a quick restart", "freeze", "power failure", "link down", "isolation", "restart"}
