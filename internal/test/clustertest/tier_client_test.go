@@ -162,6 +162,9 @@ func (c *clients) sendDatagrams(s *service, source netip.Addr) {
 	buf := make([]byte, 256)
 	signature := fmt.Sprintf("client=%s request ", conn.LocalAddr())
 	for i := 0; c.pause(2 * requestInterval); i++ {
+		if c.pauseDatagrams.Load() {
+			continue
+		}
 		a, question, reply := attempt{service: s, client: conn.LocalAddr().String(), start: time.Now()}, fmt.Sprintf("%s%d", signature, i), ""
 		_ = conn.SetDeadline(a.start.Add(slow))
 		_, err := io.WriteString(conn, question)

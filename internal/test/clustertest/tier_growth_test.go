@@ -24,10 +24,11 @@ func TestTierDoesNotGrow(t *testing.T) {
 		size: 3, clustered: true, forwarding: "relay", source: "dns", strategy: "maglev", database: "standIn",
 		udp: true, witness: true, firewall: "allows", featureNames: []string{"takeover"},
 	})
-	c.features = features{drawKeepConnections(c, r)}
+	c.features = features{drawKeepConnections(c, r), {configureNode: limitIdleFlows}}
 	c.operate(fmt.Sprint("WEIR_SEED=", seed), func() {
 		oldest := c.nodes[0].pid()
 		series := make(map[string][]int)
+		flowsEnded := time.Now()
 		for start := time.Now(); time.Since(start) < duration; {
 			s := drawAgingStep(c, r)
 			if !c.recoversFrom(s) {
@@ -35,6 +36,14 @@ func TestTierDoesNotGrow(t *testing.T) {
 			}
 			c.waiters.close() // their number depends on the step
 			weirtest.Poll(closeTime, func() bool { return len(c.waiters.list()) == 0 })
+			if time.Since(flowsEnded) > duration/10 {
+				flowsEnded = time.Now()
+				s = c.stepAt(r, &event{name: "end of the UDP flows", class: exclusive, run: endFlows})
+				c.runStep(s)
+				if !c.settle() {
+					return
+				}
+			}
 			for _, n := range c.nodes {
 				used := resourcesOf(n)
 				t.Logf("%v, %s after %s: %v", time.Since(start).Round(time.Second), n.name, s.events[0].name, used)
@@ -49,6 +58,32 @@ func TestTierDoesNotGrow(t *testing.T) {
 		}
 		checkGrowth(t, series)
 	})
+}
+
+const flowTimeout = 20 * time.Second
+
+func limitIdleFlows(_ *node, cfg object) {
+	section(cfg, "entryPoints", "echo", "udp")["timeout"] = flowTimeout.String()
+}
+
+// endFlows lets the UDP flows expire, and requires that all drains end. A former owner keeps its rules for as long as it
+// has a flow, which would look like a leak.
+func endFlows(a *action) {
+	a.open(window{kind: outageWindow, service: a.echo})
+	a.pauseDatagrams.Store(true)
+	time.Sleep(flowTimeout)
+	for _, n := range a.nodes {
+		var rules string
+		drained := func() bool {
+			rules = weirtest.Run(n.host.T(a.T), "nft", "list", "ruleset")
+			return !strings.Contains(rules, "weir_address_")
+		}
+		if !weirtest.Poll(reactionTimeout, drained) {
+			a.Errorf("%s has the rules of a drain, although its sessions have ended:\n%s", n.name, rules)
+		}
+	}
+	a.pauseDatagrams.Store(false)
+	time.Sleep(time.Second) // the next step must find the new flows
 }
 
 var restartingEvents = []string{

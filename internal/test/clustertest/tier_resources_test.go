@@ -18,10 +18,9 @@ import (
 
 // resourceMetrics are the metrics of a process's resources.
 var resourceMetrics = map[string]string{
-	"goroutines":     "go_goroutines",
-	"heap target":    "go_memstats_next_gc_bytes", // proportional to the live heap
-	"resident bytes": "process_resident_memory_bytes",
-	"descriptors":    "process_open_fds",
+	"goroutines":  "go_goroutines",
+	"heap target": "go_memstats_next_gc_bytes", // proportional to the live heap
+	"descriptors": "process_open_fds",
 }
 
 // kernelListings are scripts that print a line for each object in a node's network namespace.
@@ -55,10 +54,24 @@ func resourcesOf(n *node) map[string]int {
 	for name, script := range kernelListings {
 		used[name] = strings.Count(weirtest.Run(n.host.T(n.tier.T), "sh", "-ec", script), "\n")
 	}
+	used["anonymous KiB"] = anonymousKiB(n)
 	used["state files"], used["state bytes"] = countFiles(n.stateDirectory())
 	used["BPF pins"], _ = countFiles(weirtest.PrivateBPFFS(n.tier.T)) // of all nodes
 	used["BPF entries"] = countBPFEntries(n.pid())
 	return used
+}
+
+// anonymousKiB returns a node's resident memory without the pages of files, which the kernel evicts and reads at any time.
+func anonymousKiB(n *node) (size int) {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.pid()))
+	if err == nil {
+		_, rest, _ := strings.Cut(string(status), "RssAnon:")
+		_, err = fmt.Sscan(rest, &size)
+	}
+	if err != nil {
+		n.tier.Fatalf("read the memory use of %s: %v", n.name, err)
+	}
+	return size
 }
 
 // countFiles ignores files that are removed while it counts.

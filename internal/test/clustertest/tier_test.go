@@ -97,6 +97,7 @@ type tier struct {
 
 	waiters         waiters
 	keepConnections atomic.Bool // clients do not replace their long-lived connections
+	pauseDatagrams  atomic.Bool // UDP clients send nothing
 	renamed         atomic.Bool // see applyRenames
 	ringBroken      atomic.Bool // see step.breaksRing
 
