@@ -10,6 +10,17 @@ import (
 // UDPSessions returns the approximate idle times of the flows that only a timeout ends. It omits flows whose backend
 // has failed. It is safe on any goroutine.
 func UDPSessions(s *Server) map[flow.Key]time.Duration {
+	return listUDPFlows(s, func(f *flow.Flow, _ time.Time) bool {
+		return f.Backend() != nil && !f.BackendFailed() && f.Pool().Options().Responses == 0
+	})
+}
+
+// UnansweredUDPFlows is like UDPSessions for the flows that flow.Flow.Unanswered selects.
+func UnansweredUDPFlows(s *Server) map[flow.Key]time.Duration {
+	return listUDPFlows(s, (*flow.Flow).Unanswered)
+}
+
+func listUDPFlows(s *Server, selects func(*flow.Flow, time.Time) bool) map[flow.Key]time.Duration {
 	now := time.Now()
 	var byLoop []map[flow.Key]time.Duration
 	s.walk(func(*worker) visitor {
@@ -18,7 +29,7 @@ func UDPSessions(s *Server) map[flow.Key]time.Duration {
 		return visitor{
 			conn: func(*downstreamConn) {},
 			flow: func(f *flowForwarder, fl *flow.Flow) {
-				if fl.Backend() != nil && !fl.BackendFailed() && fl.Pool().Options().Responses == 0 {
+				if selects(fl, now) {
 					idle[fl.Key] = f.table.Idle(fl, now)
 				}
 			},

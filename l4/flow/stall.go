@@ -111,6 +111,14 @@ func hasStalled(f *Flow, now time.Time) bool {
 		a.Pool.Options().Passive.MaxFailedAttempts > 0
 }
 
+// Unanswered reports whether the client keeps sending to a backend that responds to nobody, and whose health check, if
+// any, shows neither that it works nor that it is down. One-way traffic looks the same.
+func (f *Flow) Unanswered(now time.Time) bool {
+	b, pool := f.Backend(), f.Pool()
+	return b != nil && f.unanswered && f.ignored && b.Health() != upstream.Down && !pool.AnswersProbes(b) &&
+		pool.Quiet(b, now.Add(-upstream.BriefSilence))
+}
+
 // leaveStalled moves a flow that has stalled to the next backend, or back to its first one.
 func (t *Table) leaveStalled(f *Flow, now time.Time, dst []Action) []Action {
 	f.stall.run = unansweredRun{}

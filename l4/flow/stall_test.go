@@ -150,3 +150,37 @@ func TestShortFlowsAvoidFrozenServer(t *testing.T) {
 		}
 	}
 }
+
+func TestUnanswered(t *testing.T) {
+	for name, tt := range map[string]struct {
+		datagrams                    int
+		answered, busy, probed, want bool
+	}{
+		"silent server":        {datagrams: 4, want: true},
+		"idle client":          {datagrams: 1},
+		"responses":            {datagrams: 4, answered: true},
+		"others get responses": {datagrams: 4, busy: true},
+		"probes get responses": {datagrams: 4, probed: true},
+	} {
+		o, backends := passive, backendsOf(1)
+		o.ProbedByRequest = tt.probed
+		backends[0].SetHealth(upstream.Up, start)
+		pool := poolOf(o, backends...)
+		x := newExecutor(t, Options{Pick: through(pool, 0, nil)})
+		for n := range 4 {
+			x.after(time.Second)
+			if n < tt.datagrams {
+				x.client(1, 10)
+			}
+			if tt.answered {
+				x.backend(1, 10)
+			}
+			if tt.busy {
+				pool.Responded(backends[0], x.now)
+			}
+		}
+		if got := x.flow(1).Unanswered(x.now); got != tt.want {
+			t.Errorf("%s: got %t, want %t", name, got, tt.want)
+		}
+	}
+}

@@ -26,8 +26,13 @@ func (e *Elector) diverts(a *address, now time.Time) bool {
 	if owner == nil || a.Unassigned {
 		return false
 	}
-	theirs, reported := e.reportOn(owner, a)
-	return (!e.status.Ready && owner.Ready) || (reported && theirs.Shortfall < a.shortfall)
+	return (!e.status.Ready && owner.Ready) || servesMore(e, owner, a)
+}
+
+// servesMore reports whether a peer lacks fewer services behind an address than this node.
+func servesMore(e *Elector, p *peer, a *address) bool {
+	theirs, reported := e.reportOn(p, a)
+	return reported && theirs.Shortfall < a.shortfall
 }
 
 // divertedSource returns the source for the diverted clients of an address. It is invalid if none are diverted.

@@ -44,6 +44,7 @@ type drain struct {
 	vacant   time.Time // since when no owner is known, or zero
 	cutOff   time.Time // since when this node cannot receive what the owner forwards, or zero
 	ignored  time.Time // since when the owner forwards nothing, or zero
+	impaired time.Time // since when the owner can serve more than this node, or zero
 	empty    time.Time // since when there are no sessions, or zero
 	expected time.Time // since when the owner reports that it has forwarded packets, or zero
 	checked  time.Time // of the last CheckForwarding action
@@ -57,6 +58,10 @@ func (d *drain) active() bool { return !d.began.IsZero() }
 
 // serving reports whether this process lets the sessions get packets.
 func (d *drain) serving() bool { return d.active() && !d.suspended && !d.unattended }
+
+// mayLackServers reports whether this node has served less than the owner for so long that it may also have lost the
+// servers that have no health check.
+func (d *drain) mayLackServers(now time.Time) bool { return heldFor(d.impaired, 2*proofDelay, now) }
 
 // inBlackout reports whether this node has sessions, but reaches no node, neighbor or server, as while a switch restarts.
 // Its resets would arrive nowhere, and the sessions continue if no other node has ended them.
@@ -123,6 +128,7 @@ func (e *Elector) maintainDrain(a *address, now time.Time) {
 		return
 	}
 	d.cutOff = trueSince(d.cutOff, unreachable, now)
+	d.impaired = trueSince(d.impaired, owner != nil && servesMore(e, owner, a), now)
 	d.ignored = trueSince(d.ignored, exclusive, now)
 	a.unverified = a.unverified || exclusive || (d.owner == "" && !d.suspended) // the next owner has no list yet
 	if heldFor(d.vacant, sweep.VacancyGrace, now) || heldFor(d.cutOff, e.timers.grace, now) ||

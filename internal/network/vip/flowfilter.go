@@ -44,6 +44,13 @@ func (f flowFilter) excludes(flow Flow) bool {
 	return slices.ContainsFunc(f.Foreign, has) || (f.OnlyOwn && !slices.ContainsFunc(f.Own, has))
 }
 
+// exclude leaves some flows to the owner for good. Otherwise their clients would lose the sessions that they begin there.
+func (f *flowFilter) exclude(flows []Flow) {
+	all := append(slices.Concat(f.Foreign...), flows...)
+	slices.SortFunc(all, compareFlows)
+	f.Foreign = [][]Flow{all}
+}
+
 func udpFlowsOf(lists []*sessionList) (all [][]Flow) {
 	for _, l := range lists {
 		if len(l.udp) > 0 {

@@ -71,11 +71,13 @@ func (s *sessionSender) list(now time.Time) {
 	var addrs []Address
 	began := make(map[netip.Addr]time.Time)
 	due := !now.Before(s.nextList)
+	impaired := false
 	for _, a := range s.m.elector.addrs {
 		if d := &a.drain; d.owner != "" && (d.suspended || now.Sub(d.began) >= staleNeighborTime) {
 			addrs = append(addrs, a.Address)
 			began[a.IP] = d.began
 			due = due || s.listed[a.IP] != d.began
+			impaired = impaired || d.mayLackServers(now)
 		}
 	}
 	if len(addrs) == 0 || !due {
@@ -89,7 +91,12 @@ func (s *sessionSender) list(now time.Time) {
 			addConnections(lists, k.Offloaded())
 		}
 		addFlows(lists, s.m.options.LocalFlows())
+		var unanswered []Flow
+		if impaired {
+			unanswered = s.m.options.UnansweredFlows()
+		}
 		s.m.call(func(end time.Time) {
+			s.abandon(unanswered, end)
 			s.listing = false
 			s.nextList = end.Add(min(max(listInterval, listPauseFactor*s.cost.Observe(end.Sub(now))), maxResendDelay))
 			s.m.logError("list the connections through", addrs[0], err)
@@ -101,6 +108,21 @@ func (s *sessionSender) list(now time.Time) {
 			s.update(end)
 		})
 	}()
+}
+
+// abandon stops listing UDP flows whose servers this node may have lost. Nothing else would end them, because their clients
+// keep sending.
+func (s *sessionSender) abandon(unanswered []Flow, now time.Time) {
+	byAddress := make(map[*address][]Flow)
+	for _, f := range unanswered {
+		if a := s.m.elector.find(f.Local.Addr()); a != nil && a.drain.mayLackServers(now) && !a.drain.flows.excludes(f) {
+			byAddress[a] = append(byAddress[a], f)
+			delete(s.lists, f.Local.Addr()) // the shorter list must not wait
+		}
+	}
+	for a, flows := range byAddress {
+		a.drain.flows.exclude(flows)
+	}
 }
 
 // addConnections adds TCP connections to the lists of their addresses.

@@ -28,3 +28,23 @@ func TestClientsOnThisHostAreListed(t *testing.T) {
 		t.Error("the list is empty")
 	}
 }
+
+func TestFormerOwnerWithoutServersAbandonsUnansweredFlows(t *testing.T) {
+	s, former := newServingSim(t, 1, 2)
+	if err := former.Move(ip1, s.others(former)[0].name, s.now); err != nil {
+		t.Fatal(err)
+	}
+	sender := sessionSender{m: &Manager{elector: former.Elector}}
+	unanswered := Flow{netip.AddrPortFrom(ip2, 1024), netip.AddrPortFrom(ip1, 53)}
+	answered := Flow{netip.AddrPortFrom(ip2, 1025), netip.AddrPortFrom(ip1, 53)}
+	for _, tt := range []struct{ downForAll, blind, abandoned bool }{
+		{}, {downForAll: true}, {blind: true, abandoned: true}, {abandoned: true},
+	} {
+		s.down["db"] = tt.downForAll
+		former.blind["db"] = tt.blind
+		s.run(20*time.Second, func() { sender.abandon([]Flow{unanswered}, s.now) })
+		if f := former.find(ip1).drain.flows; f.excludes(unanswered) != tt.abandoned || f.excludes(answered) {
+			t.Errorf("%+v: got the filter %+v", tt, f)
+		}
+	}
+}

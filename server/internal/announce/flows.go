@@ -89,6 +89,17 @@ func (l *flowLists) local() (flows []vip.Flow) {
 	return flows
 }
 
+// unanswered implements vip.Options.UnansweredFlows.
+func (l *flowLists) unanswered() (flows []vip.Flow) {
+	if !l.exist() {
+		return nil
+	}
+	for key := range l4.UnansweredUDPFlows(l.topology.View().Engine) {
+		flows = append(flows, vip.Flow(key))
+	}
+	return flows
+}
+
 // listFlows returns the most recently used flows to virtual IPs.
 func listFlows(view *topology.View) (flows []listedFlow) {
 	virtual := make(map[netip.Addr]bool)
