@@ -109,8 +109,9 @@ func drawAgingStep(c *tier, r *rand.Rand) *step {
 }
 
 // variation is how far the minimum of a resource can rise without a leak. The flows of the four UDP clients can stay on
-// one node for a whole quarter, and the size of the configuration history depends on the recent steps.
-var variation = map[string]int{"sockets": 4, "descriptors": 4, "state bytes": 1024}
+// one node for a whole quarter, and the size of the configuration history depends on the recent steps. A process
+// needs about 5 MiB more after its first minutes, and a quarter may have no new process.
+var variation = map[string]int{"sockets": 4, "descriptors": 4, "state bytes": 1024, "anonymous KiB": 4096}
 
 // checkGrowth compares the minimum of each resource in the second and in the last quarter of the steps. Traffic raises
 // single samples, but only a leak raises the minimum. Caches fill during the first quarter.
