@@ -94,6 +94,7 @@ type address struct {
 	unverified bool      // another owner may have reset the clients of sessions that this host still has
 
 	answeredBy macAddr   // the last other host that has answered for the address, or probed as its owner
+	ownerMAC   macAddr   // like answeredBy, but not for secondary addresses, which may be on other networks
 	claimed    time.Time // when another host has last announced the address, or probed as its owner
 
 	contact             Contact

@@ -103,6 +103,9 @@ func (e *Elector) Observe(s Observation, now time.Time) {
 		a.claimed = now
 	}
 	a.answeredBy = s.From
+	if s.IP == a.IP {
+		a.ownerMAC = s.From
+	}
 	a.foreign.answered = now
 	if s.Mark == (macAddr{}) && s.From != (macAddr{}) && !s.Announces && a.foreign.redirects(s.IP, now) {
 		member := a.group()[slices.Index(a.ips(), s.IP)]

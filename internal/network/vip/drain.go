@@ -97,9 +97,9 @@ func (e *Elector) serveDrain(a *address, now time.Time) {
 	a.drain.loaded = now
 	a.lease.extension = 0     // loading the rules replaces the lease
 	e.withholdResets(a, true) // the owner may forward the packets of other nodes' sessions
-	a.drain.ownerMAC = a.answeredBy
+	a.drain.ownerMAC = a.ownerMAC
 	a.drain.diverts = e.diverts(a, now)
-	owner := forwarding{previous: a.answeredBy, diverts: a.drain.diverts}
+	owner := forwarding{previous: a.ownerMAC, diverts: a.drain.diverts}
 	e.actions = append(e.actions, Action{Kind: Drain, Address: a.Address, forwarding: owner})
 }
 
@@ -140,7 +140,7 @@ func (e *Elector) maintainDrain(a *address, now time.Time) {
 		a.unverified = false
 		e.emit(Verify, a)
 	}
-	switch outdated := d.ownerMAC != a.answeredBy || d.diverts != e.diverts(a, now); {
+	switch outdated := d.ownerMAC != a.ownerMAC || d.diverts != e.diverts(a, now); {
 	case d.suspended:
 		return
 	case now.Sub(d.loaded) >= drainRefresh, outdated && (d.ownerMAC == macAddr{} || now.Sub(d.loaded) >= forwardCheckInterval):

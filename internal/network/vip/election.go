@@ -311,6 +311,7 @@ func (e *Elector) takeOver(a *address, now time.Time) {
 	a.drain = drain{}
 	a.vacancy = vacancy{}
 	a.answeredBy = macAddr{}
+	a.ownerMAC = macAddr{}
 	a.freeSince = time.Time{}
 	forwarder{e, a, now}.begin(from)
 	a.role, a.since, a.wantedSince, a.querying, a.inUse = Owner, now, time.Time{}, false, false

@@ -41,6 +41,7 @@ func (r regrouping) inherit(a *address) {
 	a.mac = old.mac
 	a.term = max(a.term, old.term)
 	a.answeredBy = old.answeredBy
+	a.ownerMAC = old.ownerMAC
 	if old.role != Standby {
 		a.role = Owner
 		a.since = old.since
