@@ -1,7 +1,9 @@
 package vip
 
 import (
+	"cmp"
 	"errors"
+	"net"
 	"net/netip"
 	"slices"
 	"syscall"
@@ -91,6 +93,43 @@ func listedAs(a netlink.Addr) netip.Addr {
 		ip, _ = netip.AddrFromSlice(a.Peer.IP)
 	}
 	return ip.Unmap()
+}
+
+// assignWithAlias adds a drained address with an alias, or without one if source is invalid. The address stays local
+// while its alias changes, because its sessions would lose packets. The caller must hold n.changing.
+func (n *interfaces) assignWithAlias(a Address, source netip.Addr, lease time.Duration) (err error) {
+	n.assigning.Lock()
+	before := n.aliases[a.IP]
+	if a.IP.Is6() && before != source { // the route is replaced in place, and stays until the address is released
+		n.aliases[a.IP] = cmp.Or(source, a.IP)
+	}
+	n.assigning.Unlock()
+	if a.IP.Is4() && before != source {
+		placeholder := newPlaceholder(a.IP)
+		if err := netlink.AddrReplace(nil, placeholder); err != nil {
+			return explainEPERM(err)
+		}
+		defer func() { err = errors.Join(err, deleteAddr(*placeholder)) }()
+		if err := n.setAlias(a.IP, source); err != nil {
+			return err
+		}
+	}
+	return n.assign(a, lease)
+}
+
+var placeholderMask = net.CIDRMask(31, 32)
+
+// newPlaceholder returns a second copy of an IPv4 address for the loopback interface. Its prefix length differs, so the
+// kernel does not remove it together with the address or the alias.
+func newPlaceholder(ip netip.Addr) *netlink.Addr {
+	addr := netlinkAddr(ip, Lease)
+	addr.Mask = placeholderMask
+	addr.LinkIndex = loopbackIndex
+	return addr
+}
+
+func isPlaceholder(a netlink.Addr) bool {
+	return a.LinkIndex == loopbackIndex && isLeased(a) && slices.Equal(a.Mask, placeholderMask)
 }
 
 // setAlias selects the alias that assign adds, or none if source is invalid. A change removes the virtual IP from the

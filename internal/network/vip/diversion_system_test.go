@@ -62,9 +62,7 @@ func testDiversion(t *testing.T, family string, a Address) {
 			n.resumeAlias(a.IP)
 			return n.assign(a, maxLease)
 		})
-		weirtest.Eventually(t, time.Minute, func() bool { // the kernel adds IPv6 routes in the background
-			return strings.HasPrefix(weirtest.Run(former.T(t), "ip", "route", "get", a.IP.String()), "local")
-		}, "the address is local")
+		awaitLocal(t, former, a.IP)
 		conn, err := former.Dial(t.Context(), "tcp", netip.AddrPortFrom(a.IP, 80).String())
 		if err != nil {
 			t.Fatal(err)
@@ -93,4 +91,67 @@ func testDiversion(t *testing.T, family string, a Address) {
 			t.Errorf("local routes after the drain (%v):\n%s", err, out)
 		}
 	}
+}
+
+func TestDiversionLosesNoDatagram(t *testing.T) {
+	t.Parallel()
+	for _, ip := range []string{"10.99.0.200", "fd00:99::200"} {
+		t.Run(ip, func(t *testing.T) { testDiversionLosesNoDatagram(t, Address{IP: netip.MustParseAddr(ip)}) })
+	}
+}
+
+func testDiversionLosesNoDatagram(t *testing.T, a Address) {
+	network := weirtest.NewNetwork(t)
+	former, client := network.Host(), network.Host()
+	weirtest.Run(former.T(t), "ip", "address", "add", "fd00:99::1/64", "dev", "eth0", "nodad")
+	weirtest.Run(client.T(t), "ip", "address", "add", "fd00:99::2/64", "dev", "eth0", "nodad")
+	n := newInterfaces(Options{Log: slog.New(slog.DiscardHandler)}).(*interfaces)
+	defer n.close()
+	drain := func(diverts bool) {
+		former.Do(func() {
+			n.refresh(nil)
+			f := forwarding{previous: macAddr{2}, diverts: diverts}
+			if err := errors.Join(n.testRules(a), n.drain(a, f, maxLease)); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	drain(false)
+	awaitLocal(t, former, a.IP)
+	weirtest.Run(client.T(t), "ip", "neighbor", "add", a.IP.String(), "lladdr", n.mac(a).String(), "dev", "eth0")
+	server := netip.AddrPortFrom(a.IP, 7).String()
+	weirtest.ServeUDPAt(former.T(t), server, func(netip.AddrPort, []byte) [][]byte { return [][]byte{{1}} })
+	conn, err := client.Dial(t.Context(), "udp", server)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	exchange := func() error {
+		_ = conn.SetDeadline(time.Now().Add(10 * time.Second))
+		_, _ = conn.Write([]byte{0}) // after an error, the read fails too
+		_, err := conn.Read(make([]byte, 1))
+		return err
+	}
+	err = exchange() // resolves the neighbors
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		for i := range 200 {
+			drain(i%2 == 0)
+		}
+	}()
+	for err == nil && !isClosed(done) {
+		err = exchange()
+	}
+	<-done
+	if err != nil {
+		t.Error(err)
+	}
+}
+
+// awaitLocal waits for the route of an address, because the kernel adds IPv6 routes in the background.
+func awaitLocal(t *testing.T, h *weirtest.Host, ip netip.Addr) {
+	weirtest.Eventually(t, time.Minute, func() bool {
+		return strings.HasPrefix(weirtest.Run(h.T(t), "ip", "route", "get", ip.String()), "local")
+	}, "the address is local")
 }

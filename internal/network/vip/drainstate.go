@@ -217,7 +217,7 @@ func (n *interfaces) drain(a Address, owner forwarding, lease time.Duration) err
 	}
 	_, first := n.drainOf(a)
 	for _, b := range a.group() {
-		_, l := n.drainOf(b)
+		before, l := n.drainOf(b)
 		if l == nil || first == nil {
 			return errNoInterface
 		}
@@ -234,11 +234,10 @@ func (n *interfaces) drain(a Address, owner forwarding, lease time.Duration) err
 		if err := table.Load(fill); err != nil {
 			return err
 		}
-		reroutes := source.Is6() && source != aliasRouteSource(b.IP)
 		if err := n.moveToLoopback(b, source, lease); err != nil {
 			return err
 		}
-		if reroutes {
+		if source.Is6() && !before.draining {
 			activateAliasRoute(b.IP)
 		}
 	}
@@ -248,10 +247,7 @@ func (n *interfaces) drain(a Address, owner forwarding, lease time.Duration) err
 func (n *interfaces) moveToLoopback(a Address, alias netip.Addr, lease time.Duration) error {
 	n.changing.Lock()
 	defer n.changing.Unlock()
-	if err := n.setAlias(a.IP, alias); err != nil {
-		return err
-	}
-	if err := n.assign(a, lease); err != nil {
+	if err := n.assignWithAlias(a, alias, lease); err != nil {
 		return err
 	}
 	return n.remove(a, func(index int) bool { return index != loopbackIndex })

@@ -103,7 +103,7 @@ func (n *interfaces) refresh(vips []Address) {
 		return
 	}
 	present, withSubnet := make(map[netip.Addr][]netlink.Addr, len(addrs)), make(map[int][]netlink.Addr)
-	for _, a := range addrs {
+	for _, a := range slices.DeleteFunc(addrs, isPlaceholder) {
 		ip := listedAs(a)
 		present[ip] = append(present[ip], a)
 		if hasSubnet(a) {
