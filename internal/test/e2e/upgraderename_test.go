@@ -16,7 +16,7 @@ func TestDrainFollowsRenameDuringUpgrade(t *testing.T) {
 	t.Parallel()
 	const server, config = "127.0.0.1:1", "listen: { %s: { address: '127.0.0.1:0', servers: [ %q ] } }\n"
 	w := weirtest.WeirToUpgrade(t, fmt.Sprintf(config, "former", server))
-	weirtest.Run(t, w.Program, "drain", "former", server, "--admin", w.Admin)
+	weirtest.Run(t, weirtest.Binary(t), "drain", "former", server, "--admin", w.Admin)
 	dir := regexp.MustCompile(`state_directory\W+?(/[^"\s]+)`).FindStringSubmatch(w.Log())[1]
 	awaitFile := func(name, text string) {
 		weirtest.Eventually(t, soon, func() bool {
