@@ -59,7 +59,7 @@ type Options struct {
 	Flows func(node string, ip netip.Addr) []Flow
 	// LocalFlows returns this node's UDP flows. It may block.
 	LocalFlows func() []Flow
-	// UnansweredFlows returns those of them whose clients keep sending to a silent server. It may block.
+	// UnansweredFlows returns the UDP flows whose clients keep sending to a silent server. It may block.
 	UnansweredFlows func() []Flow
 	// HasClients reports whether this node has sessions. It must not block.
 	HasClients func() bool

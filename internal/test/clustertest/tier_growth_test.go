@@ -83,7 +83,12 @@ func endFlows(a *action) {
 		}
 	}
 	a.pauseDatagrams.Store(false)
-	time.Sleep(time.Second) // the next step must find the new flows
+	resumed := time.Now()
+	for client := range a.latestFlows() { // the next step must find the new flows
+		if !weirtest.Poll(reactionTimeout, func() bool { return a.latestFlows()[client].start.After(resumed) }) {
+			a.violate(liveness, "the UDP client %s has no new flow", client)
+		}
+	}
 }
 
 var restartingEvents = []string{
