@@ -24,6 +24,7 @@ type tenures struct {
 	mu      sync.Mutex
 	byAddr  map[netip.Addr]vip.Tenure
 	wanted  time.Time     // a planned move waits for the flows from before this time
+	expires time.Time     // when deferrals resume, so that a move needs a new confirmation
 	applied chan struct{} // closed when the next snapshot is in effect
 }
 
@@ -92,9 +93,10 @@ func (m *Mirror) Await() {
 func (m *Mirror) Replicate(now time.Time) bool {
 	m.tenures.mu.Lock()
 	defer m.tenures.mu.Unlock()
-	if now.Sub(m.tenures.wanted) > moveWindow {
+	if !now.Before(m.tenures.expires) {
+		m.tenures.expires = now.Add(moveWindow)
 		m.tenures.wanted = now
-		if attempted := m.options.Engine.PauseDeferrals(now.Add(moveWindow)); attempted.After(now) {
+		if attempted := m.options.Engine.PauseDeferrals(m.tenures.expires); attempted.After(now) {
 			m.tenures.wanted = attempted
 		}
 	}
