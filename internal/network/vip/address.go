@@ -86,7 +86,10 @@ type address struct {
 	successor string    // the next owner, while Leaving
 	giveUpAt  time.Time // when to choose another successor
 	replaced  time.Time // when the successor was first seen as owner; zero if not yet
-	pinned    bool      // an operator has moved the address here, which disables preemption
+
+	pinned    bool              // an operator has moved the address here, which disables preemption
+	pinUntil  time.Time         // a takeover before this time pins the address
+	lastMoves map[nodeID]uint32 // the ID of each peer's last move request
 
 	drain      drain
 	former     formerOwners

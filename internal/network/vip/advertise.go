@@ -64,9 +64,7 @@ func (e *Elector) Heartbeat(now time.Time) *Heartbeat {
 			hb.Peers = append(hb.Peers, p.id)
 		}
 	}
-	if now.Before(e.moveUntil) {
-		hb.Move = e.move
-	}
+	hb.Move = e.moves.next(e, now)
 	return hb
 }
 

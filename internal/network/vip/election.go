@@ -316,7 +316,9 @@ func (e *Elector) takeOver(a *address, now time.Time) {
 	forwarder{e, a, now}.begin(from)
 	a.role, a.since, a.wantedSince, a.querying, a.inUse = Owner, now, time.Time{}, false, false
 	a.lease = lease{renewed: now}
-	a.pinned, a.contested = e.moveRequested(a, now), false
+	a.pinned = now.Before(a.pinUntil)
+	a.pinUntil = time.Time{}
+	a.contested = false
 	a.comparisons, a.conflict, a.bid = nil, conflict{}, dispute{}
 	a.rivalSince = time.Time{}
 	a.term++
@@ -330,12 +332,6 @@ func (e *Elector) takeOver(a *address, now time.Time) {
 		e.events = append(e.events, Event{a.IP, Taken, from, reason})
 	}
 	e.maintain(a, now) // announces the address
-}
-
-// moveRequested reports whether an operator has just asked to move the address to this node.
-func (e *Elector) moveRequested(a *address, now time.Time) bool {
-	byPeer := func(p *peer) bool { return p.Move.ID != 0 && p.Move.IP == a.IP && p.Move.To == e.id }
-	return (e.move.IP == a.IP && e.move.To == e.id && now.Before(e.moveUntil)) || slices.ContainsFunc(e.live(now), byPeer)
 }
 
 // Failed records that this node cannot own an address for now: adding it has failed, or capabilities are missing.

@@ -123,8 +123,7 @@ type Elector struct {
 	addrs       []*address
 	peers       map[string]*peer
 	calls       map[netip.Addr]*driverCalls
-	move        MoveRequest
-	moveUntil   time.Time
+	moves       moveQueue
 	replicate   func(time.Time) bool                    // see SetReplicator; may be nil
 	taking      func(netip.Addr) bool                   // reports whether the host has yet to complete a Take
 	flows       func(node string, ip netip.Addr) []Flow // see Options.Flows; may be nil
@@ -170,7 +169,7 @@ func NewElector(self string, epoch uint64, now time.Time) *Elector {
 		reports: make(map[string]peerReport), calls: make(map[netip.Addr]*driverCalls),
 		replicas: make(map[string]*replica), census: census{ids: make(map[nodeID]bool)},
 		taking: func(netip.Addr) bool { return false }, timers: newTimers(0), lastHeartbeat: now,
-		move: MoveRequest{ID: uint32(epoch) >> 1}, // peers remember the previous process's last ID
+		moves: moveQueue{lastID: uint32(epoch) >> 1}, // peers remember the previous process's last ID
 	}
 }
 
@@ -300,7 +299,8 @@ func (e *Elector) Tick(now time.Time) {
 	if now.Sub(e.renewals) >= renewInterval {
 		e.renewals = now
 	}
-	e.changed = e.changed || (e.hasTable() && e.table.resendDue(now))
+	e.moves.prune(e, now)
+	e.changed = e.changed || e.moves.backlogged() || (e.hasTable() && e.table.resendDue(now))
 	detector{e, now}.run()
 	e.selectInline(now)
 	e.count()

@@ -56,7 +56,7 @@ func (s *standIn) due(e *Elector, a *address, now time.Time) bool {
 		return false
 	}
 	overdue := (s.back.IsZero() && now.After(s.until)) || heldFor(s.back, handBackTimeout, now)
-	preferred := a.pinned || e.moveRequested(a, now) || (a.Preempt && rank(a, e.self) < rank(a, p.name))
+	preferred := a.pinned || (a.Preempt && rank(a, e.self) < rank(a, p.name))
 	if overdue || preferred || p.Epoch != s.epoch {
 		s.owner = nil
 		return false

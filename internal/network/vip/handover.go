@@ -2,8 +2,6 @@ package vip
 
 import (
 	"cmp"
-	"fmt"
-	"net/netip"
 	"slices"
 	"time"
 )
@@ -27,67 +25,6 @@ func (e *Elector) awaitsReplication(a *address, now time.Time) bool {
 	waiting := e.replicate != nil && !e.replicate(now)
 	a.deferred = trueSince(a.deferred, waiting, now)
 	return waiting && !heldFor(a.deferred, replicationWait, now)
-}
-
-// Move applies an operator's request to move an address. A remote owner receives it with the next heartbeat.
-func (e *Elector) Move(ip netip.Addr, to string, now time.Time) error {
-	a := e.find(ip)
-	if a == nil {
-		return fmt.Errorf("%s is not among the virtual IPs of this node", ip)
-	}
-	if to == e.self && a.conditions.Failure != "" {
-		return fmt.Errorf("node %s cannot take %s: %s", to, ip, a.conditions.Failure)
-	}
-	if to != e.self {
-		p := e.peers[to]
-		if p == nil || !p.fresh(now) {
-			return fmt.Errorf("node %s does not respond, or has no virtual IPs in its configuration", to)
-		}
-		c, ok := p.claim(a.IP)
-		switch {
-		case !ok:
-			return fmt.Errorf("%s is not in the configuration of node %s", a.IP, to)
-		case c.Role == Unavailable && (a.Driver != nil || a.Conditions != nil):
-			return fmt.Errorf("node %s cannot take %s: a condition, its driver or its interface has failed", to, ip)
-		case c.Role == Unavailable:
-			return fmt.Errorf("node %s has no interface for %s that is up", to, ip)
-		case !p.Ready:
-			return fmt.Errorf("node %s is not ready", to)
-		}
-	}
-	owner := e.self
-	if p, _ := e.owner(a, now); p != nil {
-		owner = p.name
-	}
-	if e.compareTracks(a, to, owner, now) > 0 {
-		return fmt.Errorf("node %s would not keep %s: its failed conditions have a higher penalty", to, ip)
-	}
-	e.move = MoveRequest{ID: e.move.ID%(1<<31) + 1, IP: a.IP, To: idOf(to)}
-	e.moveUntil = now.Add(2 * time.Second)
-	e.changed = true
-	e.applyMove(e.move, now)
-	return nil
-}
-
-// applyMove starts a requested move if this node owns the address.
-func (e *Elector) applyMove(w MoveRequest, now time.Time) {
-	a := e.find(w.IP)
-	if a == nil || a.role == Standby {
-		return
-	}
-	for _, p := range e.live(now) {
-		if p.id == w.To {
-			a.requested = p.name
-			e.moveIfRequested(a, now)
-		}
-	}
-}
-
-// moveIfRequested starts the move that an operator has requested, unless it has to wait.
-func (e *Elector) moveIfRequested(a *address, now time.Time) {
-	if a.requested != "" && !e.awaitsReplication(a, now) {
-		e.handOver(a, a.requested, "an operator requested the move", now)
-	}
 }
 
 // considerHandover starts a move if there is a reason for one.

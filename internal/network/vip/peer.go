@@ -28,7 +28,6 @@ type peer struct {
 	upSince     time.Time // start of its uninterrupted heartbeats
 	epochSince  time.Time // first heartbeat of its current process
 	readySince  time.Time // zero if it is not ready
-	lastMove    uint32    // ID of its last move request
 	suspicion   suspicion
 }
 
@@ -248,10 +247,7 @@ func (e *Elector) accept(p *peer, hb *Heartbeat, now time.Time) {
 	case p.readySince.IsZero():
 		p.readySince = now
 	}
-	if hb.Move.ID != 0 && hb.Move.ID != p.lastMove {
-		p.lastMove = hb.Move.ID
-		e.applyMove(hb.Move, now)
-	}
+	e.receiveMove(p, now)
 }
 
 // forgetPeers drops the state of the nodes that have been silent for forgetAfter.
@@ -263,6 +259,7 @@ func (e *Elector) forgetPeers(now time.Time) {
 			for _, a := range e.addrs {
 				a.holders = slices.DeleteFunc(a.holders, silent)
 				a.drainers = slices.DeleteFunc(a.drainers, silent)
+				delete(a.lastMoves, p.id)
 			}
 		}
 	}

@@ -1,0 +1,93 @@
+package vip
+
+import (
+	"net/netip"
+	"strings"
+	"testing"
+	"time"
+)
+
+// requestMove enters an operator's command on a node.
+func (s *sim) requestMove(on *simNode, ip netip.Addr, to string) {
+	s.t.Helper()
+	if err := on.Move(ip, to, s.now); err != nil {
+		s.t.Fatal(err)
+	}
+	s.apply(on)
+}
+
+// A new process does not know which requests the previous process has carried out.
+func TestUpgradeDoesNotRepeatMove(t *testing.T) {
+	for seed := range seeds(t, 8) {
+		for _, requester := range []string{"lb-2", "lb-3"} {
+			s := newSim(t, seed, 3, Address{IP: ip1, Prefer: []string{"lb-1"}})
+			s.run(4*time.Second, nil)
+			first := s.node("lb-1")
+			s.requestMove(s.node(requester), ip1, "lb-2")
+			s.run(700*time.Millisecond, nil)
+			s.requestMove(first, ip1, first.name)
+			s.run(700*time.Millisecond, nil)
+			s.upgrade(first, 50*time.Millisecond, true)
+			s.run(3*time.Second, nil)
+			if got := s.settled()[0]; got != first.name {
+				t.Errorf("seed %d, request on %s: %s has the address, want %s", seed, requester, got, first.name)
+			}
+		}
+	}
+}
+
+// The owner misses the first heartbeats, and would preempt an address that is not pinned.
+func TestConcurrentMoves(t *testing.T) {
+	for _, count := range []int{2, 40} {
+		var addrs []Address
+		for ip := ip6; len(addrs) < count; ip = ip.Next() {
+			addrs = append(addrs, Address{IP: ip, Prefer: []string{"lb-1"}, Preempt: true})
+		}
+		for _, requester := range []string{"lb-1", "lb-2", "lb-3"} {
+			s := newSim(t, 1, 3, addrs...)
+			s.lossOneIn = 1 << 30
+			s.run(5*time.Second, nil)
+			s.cut[[2]string{requester, "lb-1"}] = true
+			for _, a := range addrs {
+				s.requestMove(s.node(requester), a.IP, "lb-2")
+			}
+			clear(s.cut)
+			s.run(preemptDelay+5*time.Second, nil)
+			if got := strings.Join(s.settled(), " "); strings.Count(got, "lb-2") != count {
+				t.Errorf("requests on %s: the owners are %s, want only lb-2", requester, got)
+			}
+		}
+	}
+}
+
+func TestConflictingMovesHaveOneSuccessor(t *testing.T) {
+	for seed := range seeds(t, 8) {
+		s := newSim(t, seed, 3, Address{IP: ip1, Prefer: []string{"lb-1"}})
+		s.run(4*time.Second, nil)
+		s.events = nil
+		s.requestMove(s.node("lb-1"), ip1, "lb-2")
+		s.requestMove(s.node("lb-1"), ip1, "lb-3")
+		none, _ := s.outage(ip1, 3*time.Second)
+		if got := s.settled()[0]; got == "lb-1" || none > 0 {
+			t.Errorf("seed %d: %s has the address, which had no owner for %s", seed, got, none)
+		}
+		for _, e := range s.events {
+			if e.Kind != Moving && e.Reason != "" {
+				t.Errorf("seed %d: the moves have ended in a conflict: %+v", seed, e)
+			}
+		}
+	}
+}
+
+func TestLateMoveRequestPinsAddress(t *testing.T) {
+	s := newSim(t, 1, 3, Address{IP: ip1, Prefer: []string{"lb-1"}, Preempt: true})
+	s.run(4*time.Second, nil)
+	s.cut[[2]string{"lb-3", "lb-2"}] = true
+	s.requestMove(s.node("lb-3"), ip1, "lb-2")
+	s.run(HeartbeatInterval, nil)
+	clear(s.cut)
+	s.run(preemptDelay+5*time.Second, nil)
+	if got := s.settled()[0]; got != "lb-2" {
+		t.Errorf("%s has the address, want lb-2", got)
+	}
+}
