@@ -82,7 +82,7 @@ type address struct {
 	claims     int  // see Tenure.Claims
 
 	requested string    // the node to which an operator moves the address, while the move waits
-	deferred  time.Time // since when a planned move waits for replication; zero if none does
+	deferred  time.Time // since when a planned move waits; zero if none does
 	successor string    // the next owner, while Leaving
 	giveUpAt  time.Time // when to choose another successor
 	replaced  time.Time // when the successor was first seen as owner; zero if not yet

@@ -20,9 +20,12 @@ const (
 // moves wait for it.
 func (e *Elector) SetReplicator(replicate func(now time.Time) bool) { e.replicate = replicate }
 
-// awaitsReplication reports whether a planned move of an address has to wait.
-func (e *Elector) awaitsReplication(a *address, now time.Time) bool {
-	waiting := e.replicate != nil && !e.replicate(now)
+// defersMove reports whether a planned move of an address has to wait, for replication or for the previous move. An
+// owner stops leaving only when it sees its successor as the owner.
+func (e *Elector) defersMove(a *address, now time.Time) bool {
+	_, previous := e.owner(a, now)
+	arriving := previous.Role == Leaving && a.Driver == nil
+	waiting := (e.replicate != nil && !e.replicate(now)) || arriving
 	a.deferred = trueSince(a.deferred, waiting, now)
 	return waiting && !heldFor(a.deferred, replicationWait, now)
 }
@@ -44,19 +47,19 @@ func (e *Elector) considerHandover(a *address, now time.Time) {
 		return
 	}
 	if reason := cmp.Or(e.ineligible(now), a.conditions.Failure); reason != "" {
-		if to := e.choose(a, e.loads(now), now, e.self); to != "" && !e.awaitsReplication(a, now) {
+		if to := e.choose(a, e.loads(now), now, e.self); to != "" && !e.defersMove(a, now) {
 			e.handOver(a, to, reason, now)
 		}
 		return
 	}
 	if to, reason := e.healthierNode(a, now); to != "" {
-		if !a.conditions.Proven || !e.awaitsReplication(a, now) { // a node with a mere penalty can keep its flows
+		if !a.conditions.Proven || !e.defersMove(a, now) { // a node with a mere penalty can keep its flows
 			e.handOver(a, to, reason, now)
 		}
 		return
 	}
 	if a.standIn.due(e, a, now) {
-		if !e.awaitsReplication(a, now) {
+		if !e.defersMove(a, now) {
 			if slices.Contains(a.drainers, a.standIn.owner) { // its list may not have arrived
 				a.former.recent = recentFilter{newFlowFilter(a, now), now}
 			}
@@ -67,7 +70,7 @@ func (e *Elector) considerHandover(a *address, now time.Time) {
 	switch to := e.preemptTarget(a, now); {
 	case to == "" && a.requested == "":
 		a.deferred = time.Time{}
-	case to != "" && !e.awaitsReplication(a, now):
+	case to != "" && !e.defersMove(a, now):
 		expired := func(t time.Time) bool { return now.Sub(t) > preemptWindow }
 		a.preemptions = append(slices.DeleteFunc(a.preemptions, expired), now)
 		e.handOver(a, to, "that node is its preferred owner", now)

@@ -141,7 +141,7 @@ func (e *Elector) applyMove(request MoveRequest, now time.Time) {
 // moveIfRequested starts the move that an operator has requested, unless it has to wait. A move in progress keeps its
 // successor, which may already be taking the address.
 func (e *Elector) moveIfRequested(a *address, now time.Time) {
-	if a.requested != "" && a.role == Owner && !e.awaitsReplication(a, now) {
+	if a.requested != "" && a.role == Owner && !e.defersMove(a, now) {
 		e.handOver(a, a.requested, "an operator requested the move", now)
 	}
 }

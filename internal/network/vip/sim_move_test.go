@@ -91,3 +91,22 @@ func TestLateMoveRequestPinsAddress(t *testing.T) {
 		t.Errorf("%s has the address, want lb-2", got)
 	}
 }
+
+// The first owner misses that its successor has taken the address, which that node then wants to hand over.
+func TestMoveWaitsForPreviousMove(t *testing.T) {
+	for seed := range seeds(t, 4) {
+		s := newSim(t, seed, 3, Address{IP: ip1, Prefer: []string{"lb-1"}})
+		s.lossOneIn = 1 << 30
+		s.run(4*time.Second, nil)
+		s.events = nil
+		s.cut[[2]string{"lb-2", "lb-1"}] = true
+		s.requestMove(s.node("lb-1"), ip1, "lb-2")
+		s.run(2*simStep, nil)
+		s.requestMove(s.node("lb-2"), ip1, "lb-3")
+		clear(s.cut)
+		s.run(successorTimeout/2, nil)
+		if got := s.owners(ip1); got != "lb-3" {
+			t.Errorf("seed %d: %q have the address, want lb-3; events %+v", seed, got, s.events)
+		}
+	}
+}
