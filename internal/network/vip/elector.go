@@ -370,7 +370,7 @@ func (e *Elector) Flush() (actions []Action, events []Event, changed bool) {
 func (e *Elector) Assignments(now time.Time) []Assignment {
 	all := make([]Assignment, 0, len(e.addrs))
 	for _, a := range e.addrs {
-		entry := Assignment{IP: a.IP}
+		entry := Assignment{IP: a.IP, Overlaps: a.overlaps(now)}
 		lingering := a.Driver != nil && a.role == Leaving && !a.replaced.IsZero()
 		if a.role != Standby && !a.pending() && !lingering {
 			entry.Node, entry.Since = e.self, a.since

@@ -145,3 +145,10 @@ func (e *Elector) moveIfRequested(a *address, now time.Time) {
 		e.handOver(a, a.requested, "an operator requested the move", now)
 	}
 }
+
+// overlaps reports whether a peer that cannot drain connections is still leaving the address.
+func (a *address) overlaps(now time.Time) bool {
+	return a.Driver == nil && slices.ContainsFunc(a.holders, func(p *peer) bool {
+		return p.counts(a, now) && !p.owns(a.IP) && p.drainMAC(a.IP) == macAddr{}
+	})
+}

@@ -110,3 +110,26 @@ func TestMoveWaitsForPreviousMove(t *testing.T) {
 		}
 	}
 }
+
+// With an even seed, the nodes cannot drain connections.
+func TestAssignmentReportsOverlap(t *testing.T) {
+	s := newSim(t, 2, 3, Address{IP: ip1, Prefer: []string{"lb-2"}})
+	s.lossOneIn = 1 << 30
+	s.run(4*time.Second, nil)
+	s.requestMove(s.node("lb-1"), ip1, "lb-1")
+	completed := make(map[string]bool)
+	s.run(time.Second, func() {
+		for _, n := range s.nodes {
+			got := n.Assignments(s.now)[0]
+			completed[n.name] = got.Node == "lb-1" && !got.Overlaps
+			if completed[n.name] && s.owners(ip1) != "lb-1" {
+				t.Fatalf("%s reports a complete move while %q answer", n.name, s.owners(ip1))
+			}
+		}
+	})
+	for name, done := range completed {
+		if !done {
+			t.Errorf("%s does not report a complete move", name)
+		}
+	}
+}

@@ -571,7 +571,8 @@ func TestAddressesTogether(t *testing.T) {
 	s := newSim(t, 1, 2, Address{IP: ip1, Secondary: []netip.Addr{ip2}})
 	s.run(3*time.Second, nil)
 	old := s.node(s.settled()[0])
-	want := []Assignment{{ip1, old.name, old.Assignments(s.now)[0].Since}, {ip2, old.name, old.Assignments(s.now)[0].Since}}
+	since := old.Assignments(s.now)[0].Since
+	want := []Assignment{{IP: ip1, Node: old.name, Since: since}, {IP: ip2, Node: old.name, Since: since}}
 	if got := old.Assignments(s.now); !slices.Equal(got, want) {
 		t.Errorf("places %v, want %v", got, want)
 	}

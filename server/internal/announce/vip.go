@@ -248,7 +248,7 @@ func (a *Announcer) MoveVirtualIP(ctx context.Context, o admin.Move) error {
 		return fmt.Errorf("%w: no virtual IPs are configured", admin.ErrNoSuch)
 	}
 	ip = ip.Unmap()
-	moved := func(p vip.Assignment) bool { return p.IP == ip && p.Node == o.Node }
+	moved := func(p vip.Assignment) bool { return p.IP == ip && p.Node == o.Node && !p.Overlaps }
 	if slices.ContainsFunc(m.Assignments(), moved) {
 		return nil
 	}
