@@ -40,6 +40,7 @@ type Engine struct {
 	workers    []*Worker
 	virtual    atomic.Pointer[map[netip.Addr]*VirtualIP]
 	nodes      atomic.Pointer[map[netip.Addr]bool]
+	rejections atomic.Pointer[map[netip.AddrPort]string]
 
 	obstacles atomic.Uint32 // a bit for each obstacle that a connection has met
 

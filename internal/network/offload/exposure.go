@@ -7,7 +7,7 @@ import (
 
 // setupFaults are the causes that result from the setup, and so keep affecting remote clients of a virtual IP.
 var setupFaults = [...]string{
-	obstacleTexts[serverOnNode], obstacleTexts[otherInterface], obstacleTexts[ownSource],
+	obstacleTexts[serverOnNode], obstacleTexts[otherInterface], obstacleTexts[ownSource], obstacleTexts[sourceRejected],
 	reasonTexts[mixedFamilies], reasonTexts[optionsDiffer], reasonTexts[mssTooLarge],
 }
 

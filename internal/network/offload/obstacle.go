@@ -10,6 +10,7 @@ const (
 	addressMoving
 	otherInterface
 	ownSource
+	sourceRejected
 	numObstacles
 )
 
@@ -19,6 +20,7 @@ var obstacleTexts = [numObstacles]string{
 	addressMoving:  "the virtual IP was moving",
 	otherInterface: `the interface toward a server has no virtual IP; add one in "with"`,
 	ownSource:      "a service has a sourceAddress",
+	sourceRejected: "a server rejected the virtual IP",
 }
 
 const unmetRequirement = `the host cannot offload; see "weir check --host"`

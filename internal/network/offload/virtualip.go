@@ -49,6 +49,18 @@ func (e *Engine) isNode(ip netip.Addr) bool {
 	return all != nil && (*all)[ip]
 }
 
+// SetRejections sets the servers that accept only this node's own address, with the causes. Their new connections are
+// not movable. The map must not change afterward.
+func (e *Engine) SetRejections(all map[netip.AddrPort]string) { e.rejections.Store(&all) }
+
+// Rejections returns the map of SetRejections. It is safe on any goroutine.
+func (e *Engine) Rejections() map[netip.AddrPort]string {
+	if all := e.rejections.Load(); all != nil {
+		return *all
+	}
+	return nil
+}
+
 // movesWith returns the group of a movable flow, and otherwise nil.
 func (e *Engine) movesWith(f *translator.Flow) *VirtualIP {
 	if v := e.VirtualIP(f.Peers[server].Key.Local().Addr()); v == e.VirtualIP(f.Peers[client].Key.Local().Addr()) {
@@ -65,9 +77,12 @@ func (c *Conn) mayHaveMoved() bool {
 
 // MovableSource returns the source address that makes a connection movable, or the zero value if there is none. The
 // address must be on the interface that leads to the server, because responses to another one may have no route.
-// configured is the service's source address, or the zero value. x is nil if there is no connection.
+// configured is the service's source address, or the zero value. x is nil for a probe, which ignores rejections.
 func (w *Worker) MovableSource(called, configured netip.Addr, to netip.AddrPort, x *Exposure) netip.Addr {
 	source, o := w.movableSource(called, configured, to)
+	if x != nil && source.IsValid() && w.engine.Rejections()[to] != "" {
+		source, o = netip.Addr{}, sourceRejected
+	}
 	w.engine.noteObstacle(o)
 	if x != nil {
 		x.End() // an earlier attempt may have had another server

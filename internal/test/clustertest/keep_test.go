@@ -378,6 +378,14 @@ func TestServerRejectsVirtualIP(t *testing.T) {
 			for _, method := range []string{"reject", "trust", "reject"} {
 				admit(method)
 				c.awaitProblem(owner, "vip-rejected", method == "reject")
+				if role == "replica" {
+					continue
+				}
+				want := map[string]string{"reject": owner.host.Addr.String(), "trust": alone}[method]
+				psql := c.converse(weirtest.Tool(t, "psql") + " -XAt -U postgres -h " + alone)
+				if got := psql("SELECT inet_client_addr();"); got != want {
+					t.Errorf("%s: the server sees %q, want %s", method, got, want)
+				}
 			}
 		})
 	}

@@ -201,10 +201,12 @@ func (k *keeper) inherit(p *control.Parcel) {
 
 // diagnose is safe on any goroutine.
 func (k *keeper) diagnose(l *problem.List, kept *admin.KeptConnections) {
-	k.sources.diagnose(l)
 	m, e := k.mirror.Load(), k.offload.engine.Load()
 	if m == nil || e == nil || kept == nil {
 		return
+	}
+	for server, cause := range e.Rejections() {
+		l.Add(problem.VIPRejected, "server "+server.String(), cause)
 	}
 	for _, name := range m.Stats().Silent {
 		l.Add(problem.NotMirrored, "node "+name, "it confirms no copies of connections, so a takeover would end them")

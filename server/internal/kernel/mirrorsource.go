@@ -5,11 +5,9 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/weirlb/weir/internal/backoff"
-	"github.com/weirlb/weir/server/internal/problem"
 	"github.com/weirlb/weir/server/internal/topology"
 )
 
@@ -25,7 +23,6 @@ const (
 type sourceCheck struct {
 	offload  *offloader
 	accepted map[sourcePath]time.Time
-	rejected atomic.Pointer[map[netip.AddrPort]string] // causes by server
 }
 
 type sourcePath struct {
@@ -95,7 +92,7 @@ func (s *sourceCheck) round(ctx context.Context, probes map[sourcePath]topology.
 		}
 	}
 	s.accepted = accepted
-	s.rejected.Store(&rejected)
+	s.offload.engine.Load().SetRejections(rejected)
 }
 
 func (s *sourceCheck) sourceOf(path sourcePath) (source netip.Addr) {
@@ -104,12 +101,4 @@ func (s *sourceCheck) sourceOf(path sourcePath) (source netip.Addr) {
 	// This fails only if the loop has ended.
 	_ = loop.Call(func() { source = worker.MovableSource(path.called, netip.Addr{}, path.server, nil) })
 	return source
-}
-
-func (s *sourceCheck) diagnose(l *problem.List) {
-	if rejected := s.rejected.Load(); rejected != nil {
-		for server, cause := range *rejected {
-			l.Add(problem.VIPRejected, "server "+server.String(), cause)
-		}
-	}
 }

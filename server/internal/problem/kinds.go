@@ -60,7 +60,7 @@ var (
 	}
 	VIPDuplicate       = Kind{"vip-duplicate", Critical, "conflict", "remove the address from the other host"}
 	VIPIneligible      = Kind{"vip-ineligible", Warning, "warning", "check the interface and the track conditions"}
-	VIPRejected        = Kind{"vip-rejected", Critical, "failed", "allow the virtual IP on the server and in its firewall"}
+	VIPRejected        = Kind{"vip-rejected", Critical, "failed", "allow or unblock the virtual IP on the server and in its firewall"}
 	WitnessDown        = Kind{"witness-down", Warning, "down", "check the host, or correct cluster.witness"}
 	BGPDown            = Kind{"bgp-down", Warning, "down", "check the router and the settings of the peer"}
 	BGPAddressMissing  = Kind{"bgp-address-missing", Warning, "failed", "fix the cause; weir retries"}
