@@ -37,6 +37,7 @@ type change struct {
 // fixedPart has the numbers of a record. Its addresses and texts follow, each with its length.
 type fixedPart struct {
 	Start                             int64
+	Term                              uint64
 	Entrypoint, Router, Service, Pool offload.Name
 	Preface                           uint32
 	TLS, Postgres                     bool
@@ -65,7 +66,7 @@ func (m message) encode() []byte {
 
 func appendRecord(b []byte, r *offload.Record) []byte {
 	b, _ = binary.Append(b, order, fixedPart{
-		r.Start.UnixNano(), r.Entrypoint, r.Router, r.Service, r.Pool, r.Preface, r.TLS, r.Postgres,
+		r.Start.UnixNano(), r.Term, r.Entrypoint, r.Router, r.Service, r.Pool, r.Preface, r.TLS, r.Postgres,
 		r.Peers[0].PeerState, r.Peers[1].PeerState,
 	})
 	for _, a := range addrsOf(r) {
@@ -124,7 +125,7 @@ func (d *decoder) fixed(into any) {
 func (d *decoder) record() *offload.Record {
 	var f fixedPart
 	d.fixed(&f)
-	r := &offload.Record{Preface: f.Preface, Label: offload.Label{
+	r := &offload.Record{Term: f.Term, Preface: f.Preface, Label: offload.Label{
 		Start: time.Unix(0, f.Start), Entrypoint: f.Entrypoint, Router: f.Router, Service: f.Service, Pool: f.Pool,
 		TLS: f.TLS, Postgres: f.Postgres,
 	}}

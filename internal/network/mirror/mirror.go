@@ -2,7 +2,7 @@
 //
 //   - Every node copies the records of its movable flows to all other nodes (feed.go, replica.go).
 //   - The owner of an address adopts each record for that address, at first before it announces the address.
-//   - Another node drops its own flow once the owner has sent a record of it.
+//   - Another node drops its own flow once the owner has sent a record of it in its current term.
 //
 // A flow that the owner lacks therefore stays where it is, and drains like a relayed connection. After a split, the
 // same rules merge the flows of both owners.

@@ -14,7 +14,7 @@ import (
 func sampleRecord(ip string, n uint32) *offload.Record {
 	at := func(port uint16) netip.AddrPort { return netip.AddrPortFrom(netip.MustParseAddr(ip), port) }
 	return &offload.Record{
-		Preface: 8,
+		Term: 3, Preface: 8,
 		Label: offload.Label{
 			Start: time.Unix(0, 1e18), Entrypoint: 1, Router: 2, Service: 3, Pool: 4, Client: at(5), Destination: at(6),
 			Backend: at(7), ServerName: []byte("db.test"), ALPN: []byte("postgresql"), TLS: true,

@@ -69,6 +69,9 @@ func (m *Mirror) Observe(ip netip.Addr, t vip.Tenure) {
 	}
 	m.tenures.mu.Lock()
 	defer m.tenures.mu.Unlock()
+	if t.Role != vip.Standby {
+		v.Term.Store(t.Term) // under the lock, so that no round publishes this term and then yields as a standby
+	}
 	if before := m.tenures.byAddr[ip]; before.Claims != t.Claims || before.Other != t.Other {
 		m.hurry()
 	}
@@ -152,16 +155,22 @@ func (m *Mirror) yield(tenures map[netip.Addr]vip.Tenure) {
 	if m.Stats().Movable == 0 || !m.options.Engine.HasMovable(stranded) {
 		return
 	}
+	m.options.Engine.Yield(m.takenFlows(tenures))
+}
+
+// takenFlows returns the flows that other nodes have as the current owners. A record from an earlier term is no proof:
+// its node may have yielded the flow to this node since.
+func (m *Mirror) takenFlows(tenures map[netip.Addr]vip.Tenure) map[offload.ID]bool {
 	taken := make(map[offload.ID]bool)
 	for node, r := range m.replicas {
 		if time.Since(r.heard) >= silenceTimeout {
 			continue
 		}
 		for _, e := range r.entries {
-			if tenures[e.Called()].Other == node {
+			if t := tenures[e.Called()]; t.Other == node && t.Term == e.Term {
 				taken[e.ID()] = true
 			}
 		}
 	}
-	m.options.Engine.Yield(taken)
+	return taken
 }

@@ -10,6 +10,7 @@ import (
 // Record is what another node needs to continue a movable flow.
 type Record struct {
 	Label
+	Term    uint64 // see VirtualIP.Term
 	Preface uint32
 	Peers   [2]PeerRecord // the client and the server
 }
@@ -65,8 +66,9 @@ func (e *Engine) version(slot uint32) uint64 {
 	}
 	state := struct {
 		id    ID
+		term  uint64
 		peers [2][4]uint64
-	}{id: idOf(f)}
+	}{id: idOf(f), term: e.termOf(f)}
 	for side := range f.Peers {
 		p := &f.Peers[side]
 		state.peers[side] = [4]uint64{p.Acked.Load() >> 30, p.Stamp.Load() >> 29, p.Fin.Load(), uint64(p.StampShift.Load())}
@@ -81,11 +83,20 @@ func (e *Engine) Record(slot uint32) (*Record, uint64) {
 		if version == 0 {
 			return nil, 0
 		}
-		r := recordOf(&e.translator.Flows[slot])
+		f := &e.translator.Flows[slot]
+		r := recordOf(f)
+		r.Term = e.termOf(f)
 		if e.version(slot) == version { // the slot may have been reused
 			return r, version
 		}
 	}
+}
+
+func (e *Engine) termOf(f *translator.Flow) uint64 {
+	if v := e.VirtualIP(f.Peers[client].Key.Local().Addr()); v != nil {
+		return v.Term.Load()
+	}
+	return 0
 }
 
 func recordOf(f *translator.Flow) *Record {

@@ -15,6 +15,7 @@ import (
 type VirtualIP struct {
 	Addrs []netip.Addr
 	Lease atomic.Pointer[Lease] // nil unless this node is the owner
+	Term  atomic.Uint64         // of the election in which this node was last the owner
 }
 
 // Lease describes this node's ownership of a VirtualIP.

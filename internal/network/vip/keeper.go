@@ -23,6 +23,7 @@ type Tenure struct {
 	Role   Role
 	Taking bool      // this node is the owner, but does not answer yet
 	Other  string    // the owner, if this node is a standby and knows one
+	Term   uint64    // of Other, or else of this node
 	Claims int       // increases when this node attracts packets that may have gone to another node
 	Until  time.Time // when the other nodes take over if this node falls silent now
 
@@ -46,10 +47,12 @@ func (m *Manager) publishTenure(a *address, taking bool, now time.Time) {
 		return
 	}
 	t := Tenure{
-		Role: a.role, Taking: taking, Claims: a.claims, Until: now.Add(m.elector.timers.earliest), lists: a.former.loaded.lists,
+		Role: a.role, Taking: taking, Term: a.term, Claims: a.claims, Until: now.Add(m.elector.timers.earliest),
+		lists: a.former.loaded.lists,
 	}
-	if owner, _ := m.elector.owner(a, now); owner != nil && a.role == Standby {
+	if owner, claim := m.elector.owner(a, now); owner != nil && a.role == Standby {
 		t.Other = owner.name
+		t.Term = claim.Term
 	}
 	m.options.Keeper.Observe(a.IP, t)
 }
