@@ -370,12 +370,14 @@ func (e *Elector) Flush() (actions []Action, events []Event, changed bool) {
 func (e *Elector) Assignments(now time.Time) []Assignment {
 	all := make([]Assignment, 0, len(e.addrs))
 	for _, a := range e.addrs {
-		entry := Assignment{IP: a.IP, Overlaps: a.overlaps(now)}
+		entry := Assignment{IP: a.IP}
 		lingering := a.Driver != nil && a.role == Leaving && !a.replaced.IsZero()
 		if a.role != Standby && !a.pending() && !lingering {
 			entry.Node, entry.Since = e.self, a.since
+			entry.Moving = a.role == Leaving || a.overlaps(now)
 		} else if p, c := e.acquiredBy(a, now); p != nil {
 			entry.Node, entry.Since = p.name, p.ownerSince(c, now)
+			entry.Moving = c.Role == Leaving || a.overlaps(now)
 		}
 		all = append(all, entry)
 		for _, entry.IP = range a.Secondary {

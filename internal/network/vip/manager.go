@@ -138,8 +138,8 @@ type Assignment struct {
 	IP    netip.Addr
 	Node  string // empty if no owner is known
 	Since time.Time
-	// Overlaps is set while a former owner still accepts connections that it cannot drain.
-	Overlaps bool `json:"-"`
+	// Moving is set while Node is leaving, or a former owner still accepts connections that it cannot drain.
+	Moving bool `json:"-"`
 }
 
 // Manager runs an Elector. Its methods are safe for concurrent use.

@@ -14,7 +14,8 @@ const (
 	pinWindow = replicationWait + busySuccessorTimeout
 )
 
-// moveQueue has the recent requests of this node's operators. A heartbeat has room for one request, so they rotate.
+// moveQueue has the recent requests that this node has made or carried out. A heartbeat has room for one request, so
+// they rotate.
 type moveQueue struct {
 	lastID  uint32
 	entries []*queuedMove // at most one for each address; the first entry is sent next
@@ -142,6 +143,7 @@ func (e *Elector) applyMove(request MoveRequest, now time.Time) {
 // successor, which may already be taking the address.
 func (e *Elector) moveIfRequested(a *address, now time.Time) {
 	if a.requested != "" && a.role == Owner && !e.defersMove(a, now) {
+		e.moves.add(a.IP, a.requested, now) // for the pin, if the target misses the request or is upgraded
 		e.handOver(a, a.requested, "an operator requested the move", now)
 	}
 }

@@ -121,7 +121,7 @@ func TestAssignmentReportsOverlap(t *testing.T) {
 	s.run(time.Second, func() {
 		for _, n := range s.nodes {
 			got := n.Assignments(s.now)[0]
-			completed[n.name] = got.Node == "lb-1" && !got.Overlaps
+			completed[n.name] = got.Node == "lb-1" && !got.Moving
 			if completed[n.name] && s.owners(ip1) != "lb-1" {
 				t.Fatalf("%s reports a complete move while %q answer", n.name, s.owners(ip1))
 			}
@@ -131,5 +131,29 @@ func TestAssignmentReportsOverlap(t *testing.T) {
 		if !done {
 			t.Errorf("%s does not report a complete move", name)
 		}
+	}
+}
+
+func TestLeavingOwnerReportsMove(t *testing.T) {
+	s := newSim(t, 1, 2, Address{IP: ip1, Prefer: []string{"lb-1"}})
+	s.run(4*time.Second, nil)
+	owner := s.node("lb-1")
+	s.requestMove(owner, ip1, "lb-2")
+	if got := owner.Assignments(s.now)[0]; !got.Moving {
+		t.Errorf("got %+v, want a move in progress", got)
+	}
+}
+
+// The new process has no state from after the request.
+func TestUpgradedTargetPinsAddress(t *testing.T) {
+	s := newSim(t, 1, 2, Address{IP: ip1, Prefer: []string{"lb-1"}, Preempt: true})
+	s.run(4*time.Second, nil)
+	target := s.node("lb-2")
+	s.requestMove(target, ip1, target.name)
+	s.run(2*HeartbeatInterval, nil)
+	s.upgrade(target, 50*time.Millisecond, false)
+	s.run(preemptDelay+5*time.Second, nil)
+	if got := s.settled()[0]; got != target.name {
+		t.Errorf("%s has the address, want %s", got, target.name)
 	}
 }

@@ -28,7 +28,7 @@ func moveLimit(p *plan.Plan) time.Duration {
 }
 
 // virtualIPs is the state that outlives a vip.Manager. Only the control goroutine uses it, except for taken,
-// eligibility, notifier and bursts.
+// eligibility, notifier, bursts and moves.
 type virtualIPs struct {
 	plan        *plan.Plan      // the plan whose addresses the manager has
 	left        bool            // an earlier process or manager may have left addresses in the kernel
@@ -40,6 +40,7 @@ type virtualIPs struct {
 	attachments attachments
 	notifier    notifier
 	bursts      *bursts
+	moves       chan struct{} // a semaphore of maxConcurrentMoves
 }
 
 // addressHandover is the state of the virtual IPs that a process passes to its successor.
@@ -117,7 +118,10 @@ func (a *Announcer) newManager(self *node.Member) *vip.Manager {
 		LocalFlows: a.flows.local, UnansweredFlows: a.flows.unanswered,
 		HasClients: func() bool { return a.sweeper.HasClients() || a.flows.exist() },
 		State:      a.virtual.notifier.observe,
-		Replicate:  func(now time.Time) bool { return a.replicate(now) && a.flows.replicate(now) },
+		Replicate: func(now time.Time) bool {
+			listed := a.flows.replicate(now) // even if the move stops waiting for the kernel's flows
+			return a.replicate(now) && listed
+		},
 		LostNodes: func() map[string]netip.Addr {
 			all := make(map[string]netip.Addr)
 			members, _ := self.Members()
@@ -236,6 +240,9 @@ func (a *Announcer) addAddresses(out *admin.Cluster) {
 	}
 }
 
+// maxConcurrentMoves limits the moves of operators, because both nodes load rules for each move. Further moves wait.
+const maxConcurrentMoves = 8
+
 // MoveVirtualIP moves a virtual IP to another node for an operator, and waits for the move. It is safe on any
 // goroutine.
 func (a *Announcer) MoveVirtualIP(ctx context.Context, o admin.Move) error {
@@ -247,12 +254,20 @@ func (a *Announcer) MoveVirtualIP(ctx context.Context, o admin.Move) error {
 	case m == nil || len(a.topology.View().Plan.VirtualIPs) == 0:
 		return fmt.Errorf("%w: no virtual IPs are configured", admin.ErrNoSuch)
 	}
+	select {
+	case a.virtual.moves <- struct{}{}:
+		defer func() { <-a.virtual.moves }()
+	case <-ctx.Done():
+		return fmt.Errorf("cannot move %s while other moves are in progress: %w", ip, ctx.Err())
+	}
 	ip = ip.Unmap()
-	moved := func(p vip.Assignment) bool { return p.IP == ip && p.Node == o.Node && !p.Overlaps }
-	if slices.ContainsFunc(m.Assignments(), moved) {
+	moved := func(p vip.Assignment) bool { return p.IP == ip && p.Node == o.Node && !p.Moving }
+	arrived := slices.ContainsFunc(m.Assignments(), moved)
+	err = m.Move(ip, o.Node) // also pins an address that is already there
+	if arrived {
 		return nil
 	}
-	if err := m.Move(ip, o.Node); err != nil {
+	if err != nil {
 		return fmt.Errorf("%w: %w", admin.ErrInvalid, err)
 	}
 	a.log.Info("operator command", "what", "move virtual IP "+ip.String()+" to "+o.Node, "by", o.By)
