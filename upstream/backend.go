@@ -92,6 +92,7 @@ type Backend struct {
 
 	streak          atomic.Uint64 // consecutive failures; see streak.go
 	ejectionDue     atomic.Bool   // the streak has reached its limit; the next Update ejects the backend
+	recovered       atomic.Bool   // the next Update ends the ejection; see Pool.Answered
 	failures        atomic.Uint32 // consecutive failures, independent of the passive options; see connresults.go
 	connectFailures atomic.Uint64
 	connectTimeouts atomic.Uint64

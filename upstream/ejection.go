@@ -17,13 +17,14 @@ func ejectionLimit(n, percent int) int {
 	return max(1, n*min(percent, 100)/100)
 }
 
-// updateEjections ends ejections whose time is over, and ejects backends with too many failures, within the limits. It
-// returns when the next ejection ends; zero = none. If the limits prevent an ejection, it is not postponed: the backend
-// must fail as often again.
+// updateEjections ends ejections whose time is over or whose backend has recovered, and ejects backends with too many
+// failures, within the limits. It returns when the next ejection ends; zero = none. If the limits prevent an ejection, it
+// is not postponed: the backend must fail as often again.
 func updateEjections(o *Options, backends []*Backend, now time.Time) (next time.Time) {
 	e := ejector{options: o, backends: backends, now: now, checkIgnored: ignoresCheck(o, backends)}
 	for _, b := range backends {
-		if s := b.status.Load(); s.Ejected() && (o.Passive.MaxFailedAttempts <= 0 || !now.Before(s.EjectedUntil)) {
+		recovered := b.recovered.Swap(false)
+		if s := b.status.Load(); s.Ejected() && (recovered || o.Passive.MaxFailedAttempts <= 0 || !now.Before(s.EjectedUntil)) {
 			b.readmit(now)
 		}
 	}

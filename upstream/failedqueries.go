@@ -19,6 +19,15 @@ func (p *Pool) FailedQueries(b *Backend, widely bool, now time.Time) {
 	}
 }
 
+// Answered is like Succeeded for a name server's answer. If the server is ejected, it also calls the function given to
+// NewPool, and the next Update ends the ejection. Lock-free.
+func (p *Pool) Answered(b *Backend, now time.Time) {
+	p.Succeeded(b, now)
+	if b.Ejected() && b.recovered.CompareAndSwap(false, true) && p.onEjectionDue != nil {
+		p.onEjectionDue(b)
+	}
+}
+
 // FailedQueriesAt returns about when FailedQueries was last called, or zero if the backend has succeeded since.
 func (p *Pool) FailedQueriesAt(b *Backend) time.Time {
 	at := b.failedQueriesAt.Load()

@@ -39,6 +39,9 @@ func (s *SharedForwarder) withhold(p *BackendSocket, e *query, response []byte, 
 	if msg == nil {
 		return e.awaitsOthers()
 	}
+	if e.failed && !e.awaitsOthers() { // the new attempt is a trial of a silent backend; msg stays valid
+		s.deliverWithheld(p, e)
+	}
 	s.options.Resend(actions, e.key, msg, now) // last, because it may end the query
 	return true
 }
@@ -46,7 +49,7 @@ func (s *SharedForwarder) withhold(p *BackendSocket, e *query, response []byte, 
 // awaitsOthers reports whether another attempt of the query may still get a response or be retried.
 func (e *query) awaitsOthers() bool {
 	for p, other := range e.otherAttempts {
-		if !other.failed && (!p.refused || !other.retried) {
+		if !other.failed && !other.isFailedTrial(p) && (!p.refused || !other.retried) {
 			return true
 		}
 	}

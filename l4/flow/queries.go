@@ -26,6 +26,7 @@ type query struct {
 	failed     bool   // the backend has sent an error response, or deferred is set
 	errorCode  uint8  // of the response, if the attempt has failed
 	deferred   bool   // the backend is a backup whose answer is withheld; sent is the time of the last review
+	trial      bool   // the attempt is a retry on an ejected backend
 	waiting    bool   // the slot is in use
 	stage      backupStage
 }

@@ -49,11 +49,14 @@ func (s *SharedForwarder) Retry(now time.Time, dst []Action) (actions []Action, 
 				s.deliverWithheld(p, e)
 				continue
 			}
+			if e.trial && !e.failed && e.pool.Quiet(p.Backend, s.epoch.Add(e.sent)) {
+				p.timedOut = true
+			}
 			c, later := s.pickRetry(p, e, now)
-			if c.Backend == nil && p.refused && !e.awaitsOthers() && s.deliverWithheld(p, e) {
+			if c.Backend == nil && (p.refused || e.trial) && !e.awaitsOthers() && s.deliverWithheld(p, e) {
 				continue
 			}
-			if later {
+			if later && !e.trial {
 				p.retryAfter = at + retryPoll
 				break
 			}
@@ -87,13 +90,21 @@ func (s *SharedForwarder) pickRetry(p *BackendSocket, e *query, now time.Time) (
 	if err != nil {
 		return Assignment{}, len(tried) == 1 // the following queries would find no backend either
 	}
-	if e.hasError() && isBackup(c, p) { // it may lack the DNSSEC validation or the blocklist that has caused the error
+	if e.hasError() && isBackup(c, p) {
+		c.Pool.Release(c.Backend)
+		var found bool
+		if c, found = s.pickEqual(p, e, tried, now); !found { // a pool offers backups before ejected backends
+			return Assignment{}, false
+		}
+	}
+	trial := c.Backend.Ejected()
+	if trial && !s.mayTry(p, e, now) {
 		c.Pool.Release(c.Backend)
 		return Assignment{}, false
 	}
 	since := now.Add(-p.retryDelay(&s.options))
 	// An attempt on a dead backend would delay the error response of a working one.
-	futile := !p.refused && !e.pool.Quiet(p.Backend, since) && s.seemsDead(c.Backend)
+	futile := !trial && !p.refused && !e.pool.Quiet(p.Backend, since) && s.seemsDead(c.Backend)
 	if futile || !p.allowRetry(e, since, now) {
 		c.Pool.Release(c.Backend)
 		return Assignment{}, true
@@ -133,6 +144,7 @@ func (s *SharedForwarder) addAttempt(p *BackendSocket, e *query, c Assignment, d
 	next := *e
 	next.pool = c.Pool
 	next.sent = s.latest
+	next.trial = c.Backend.Ejected()
 	if next.sibling == nil {
 		next.sibling, next.siblingID = p, e.id
 	}

@@ -23,19 +23,22 @@ func isServerFailure(response []byte) bool { return response[3]&0x0f == serverFa
 
 // pickBackup takes a slot on a backup if all backends in use fail all queries.
 func (s *SharedForwarder) pickBackup(p *BackendSocket, e *query, now time.Time) (Assignment, bool) {
+	if e.stage == passedToBackup || e.trial { // an ejected backend may fail a forged name even with CD
+		return Assignment{}, false
+	}
 	for other := range e.otherAttempts {
 		if isBackup(Assignment{Backend: other.Backend, Pool: other.pool}, p) { // it has had the query
 			return Assignment{}, false
 		}
 	}
-	s.preferred = s.preferred[:0]
+	s.skipped = s.skipped[:0]
 	for _, w := range e.pool.InUse() {
 		if peer := s.sockets[w.Backend]; peer == nil || !peer.failures.lasts(peer, upstream.BriefSilence) {
 			return Assignment{}, false
 		}
-		s.preferred = append(s.preferred, w.Backend)
+		s.skipped = append(s.skipped, w.Backend)
 	}
-	c, err := s.options.Pick(e.key, s.preferred, now)
+	c, err := s.options.Pick(e.key, s.skipped, now)
 	if err != nil {
 		return Assignment{}, false
 	}
@@ -49,7 +52,7 @@ func (s *SharedForwarder) pickBackup(p *BackendSocket, e *query, now time.Time) 
 // approachBackup takes a query whose last attempt has had SERVFAIL to its next stage. It returns the message to send, or
 // nil.
 func (s *SharedForwarder) approachBackup(p *BackendSocket, e *query, now time.Time) ([]Action, []byte) {
-	if e.stage == passedToBackup || e.saved.withheld == nil || !e.repeatable() || e.pool.Options().Connect.Retries == 0 {
+	if e.saved.withheld == nil || !e.repeatable() || e.pool.Options().Connect.Retries == 0 {
 		return nil, nil
 	}
 	c, found := s.pickBackup(p, e, now)

@@ -88,7 +88,7 @@ type SharedForwarder struct {
 	actions  [2]Action                       // memory for Resend
 	stopping bool
 
-	preferred   []*upstream.Backend // memory for pickBackup
+	skipped     []*upstream.Backend // memory for pickBackup and pickEqual
 	unvalidated []byte              // memory for approachBackup
 }
 
@@ -269,7 +269,7 @@ func (s *SharedForwarder) FromPort(p *BackendSocket, port int, msg []byte, now t
 	if failed {
 		p.pool.Responded(p.Backend, now)
 	} else {
-		p.pool.Succeeded(p.Backend, now)
+		p.pool.Answered(p.Backend, now)
 	}
 	e := p.queries.find(m.ID)
 	if e == nil || e.failed || (!m.Answers(e.question) && !isBareEDNSError(msg)) || (port != 0 && port != int(e.port)) {
@@ -336,7 +336,8 @@ func (s *SharedForwarder) markRefused(p *BackendSocket, now time.Time) {
 		p.retryAfter = 0
 	}
 	p.refused = true
-	if p.queries.oldest() == nil { // queries fail when they expire
+	afterTrial := p.timedOut && p.Backend.Ejected()
+	if p.queries.oldest() == nil && !afterTrial { // queries fail when they expire
 		s.options.fail(Failure{Backend: p.Backend, Refused: true}, p.service, now)
 	}
 }
