@@ -129,7 +129,7 @@ func (s *SharedForwarder) seemsDead(b *upstream.Backend) bool {
 // unresolvable names can therefore neither multiply the load nor use up the retries of a failover.
 func (p *BackendSocket) allowRetry(e *query, quietSince, now time.Time) bool {
 	switch b := p.Backend; {
-	case p.refused, b.Ejected(), p.faulty, e.pool.QuietAlone(b, quietSince):
+	case p.refused, b.Ejected(), p.faulty, e.pool.QuietAlone(b, quietSince), e.failed && p.stoppedAnswering(quietSince, now):
 		return e.pool.AllowRetryAfterRefusal(now)
 	case !e.pool.Quiet(b, quietSince):
 		return e.pool.AllowRetry(now)
@@ -137,6 +137,12 @@ func (p *BackendSocket) allowRetry(e *query, quietSince, now time.Time) bool {
 		return e.pool.AllowRetryAfterRefusal(now)
 	}
 	return e.pool.AllowReconnect(now)
+}
+
+// stoppedAnswering reports whether the backend has answered no query since a time, although its pool has recently.
+func (p *BackendSocket) stoppedAnswering(since, now time.Time) bool {
+	served := p.pool.ConnResults(p.Backend).Served
+	return served.Before(since) && p.pool.SucceededSince(now.Add(-upstream.BriefSilence))
 }
 
 // addAttempt adds an attempt on the assigned backend to the ring of e. It returns the message to send, or nil.

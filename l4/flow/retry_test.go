@@ -201,3 +201,20 @@ func TestRetryProperty(t *testing.T) {
 		}
 	})
 }
+
+func TestBrokenNamesLeaveRetriesForFailingServer(t *testing.T) {
+	n := newNameServers(t, 0)
+	var lost int
+	for range 100 {
+		n.pass(20 * time.Millisecond)
+		if answered, _ := n.resolve([3]byte{serverFailure, 0}); !answered {
+			lost++
+		}
+		for range 1 + n.IntN(4) {
+			n.resolve([3]byte{serverFailure, serverFailure})
+		}
+	}
+	if lost != 0 {
+		t.Errorf("got %d failed queries for working names, want 0", lost)
+	}
+}
