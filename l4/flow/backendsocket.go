@@ -19,6 +19,7 @@ type BackendSocket struct {
 	service  *Counters  // of the last datagram
 	refused  bool       // the backend has refused a datagram since its last response
 	timedOut bool       // a query has timed out, or a trial was overdue, since the backend's last response
+	onTrial  bool       // the backend has had a trial since its last answer
 	faulty   bool       // another backend has answered the last query that this one has failed
 	blamedBy netip.Addr // the client whose query has last counted against the backend
 	failures failureRun // SERVFAIL responses

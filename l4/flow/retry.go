@@ -161,6 +161,7 @@ func (s *SharedForwarder) addAttempt(p *BackendSocket, e *query, c Assignment, d
 		c.Pool.Release(c.Backend)
 		return dst, nil
 	}
+	to.onTrial = next.trial
 	e.sibling, e.siblingID = to, id
 	e.retried = true
 	msg := next.saved.message()

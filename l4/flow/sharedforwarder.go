@@ -269,7 +269,7 @@ func (s *SharedForwarder) FromPort(p *BackendSocket, port int, msg []byte, now t
 	if failed {
 		p.pool.Responded(p.Backend, now)
 	} else {
-		p.pool.Answered(p.Backend, now)
+		p.recordAnswer(now)
 	}
 	e := p.queries.find(m.ID)
 	if e == nil || e.failed || (!m.Answers(e.question) && !isBareEDNSError(msg)) || (port != 0 && port != int(e.port)) {

@@ -46,3 +46,13 @@ func (s *SharedForwarder) mayTry(p *BackendSocket, e *query, now time.Time) bool
 
 // isFailedTrial reports whether an attempt on p is a trial that no longer delays an error response.
 func (e *query) isFailedTrial(p *BackendSocket) bool { return e.trial && (e.retried || p.timedOut) }
+
+// recordAnswer counts an answer. Without a trial, it is a late answer to an earlier query, and ends no ejection.
+func (p *BackendSocket) recordAnswer(now time.Time) {
+	if !p.onTrial {
+		p.pool.Succeeded(p.Backend, now)
+		return
+	}
+	p.onTrial = false
+	p.pool.Answered(p.Backend, now)
+}

@@ -140,3 +140,19 @@ func TestRefusedTrialIsNoFailureOfTheService(t *testing.T) {
 	s.options.OnFailure = func(f Failure, _ time.Time) { t.Errorf("got the failure %v, want none", f) }
 	s.Unreachable(s.sockets[n.backends[0]], n.now)
 }
+
+func TestLateAnswerEndsNoEjection(t *testing.T) {
+	n := newNameServers(t, 0)
+	r := n.retrier
+	for i := range 4 {
+		r.query(i, queryOf(7, "slow"))
+	}
+	n.ejectFirst()
+	for _, q := range r.sent {
+		r.shared.FromBackend(q.to, answerTo(q.msg), r.now)
+	}
+	n.update()
+	if !n.backends[0].Ejected() {
+		t.Error("got a server in use after its late answer, want it ejected")
+	}
+}
