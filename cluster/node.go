@@ -301,6 +301,17 @@ func (n *Node) Issue(c OperatorOrder) (OperatorOrder, error) {
 	return c, nil
 }
 
+// Adopt publishes orders that already have a timestamp, such as the copies for a renamed service. Unlike Issue, it never
+// replaces a later order.
+func (n *Node) Adopt(orders []OperatorOrder) error {
+	records := make([]Record, len(orders))
+	for i, c := range orders {
+		records[i].Observer = n.options.Node
+		records[i].Key, records[i].Value = c.Record()
+	}
+	return n.do(func(l *loop, now time.Time) { l.watcher.notify(Update{Commands: l.absorbOrders(records, now)}) })
+}
+
 // Acknowledge tells the other nodes that this node has applied some orders; see NodeOptions.ManualAcks. It ignores
 // orders that have been superseded.
 func (n *Node) Acknowledge(orders []OperatorOrder) error {

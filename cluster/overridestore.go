@@ -53,14 +53,14 @@ func (c *OperatorOrders) setLatest(n OperatorOrder) bool {
 }
 
 // Issue stores an order given at this node, with a new timestamp. If the same order is in force already, that one is
-// returned, so that its acknowledgements stay valid.
+// returned, so that its acknowledgements stay valid, unless a later order contradicts it under another service name.
 func (c *OperatorOrders) Issue(n OperatorOrder, now time.Time) (OperatorOrder, error) {
 	n = n.canonical()
 	if err := n.check(); err != nil {
 		return OperatorOrder{}, err
 	}
 	old, ok := c.latest[n.key()]
-	if ok && old.On == n.On && old.Value == n.Value && old.Within == n.Within && old.Share == n.Share {
+	if ok && old.hasEffectOf(n) && !c.contradicts(old) {
 		return old, nil
 	}
 	if !ok && len(c.latest) >= MaxOrders {
@@ -73,6 +73,22 @@ func (c *OperatorOrders) Issue(n OperatorOrder, now time.Time) (OperatorOrder, e
 	n.Stamp = old.Stamp.next(c.self, now)
 	c.setLatest(n)
 	return n, nil
+}
+
+func (c OperatorOrder) hasEffectOf(d OperatorOrder) bool {
+	return c.On == d.On && c.Value == d.Value && c.Within == d.Within && c.Share == d.Share
+}
+
+// contradicts reports whether another node has since changed the same setting of the same backend in another service.
+// That may be the same service under another name, in which case the later order will replace n.
+func (c *OperatorOrders) contradicts(n OperatorOrder) bool {
+	for _, other := range c.latest {
+		sameSetting := other.Backend == n.Backend && other.Aspect == n.Aspect
+		if sameSetting && other.Stamp.Node != c.self && other.Stamp.Compare(n.Stamp) > 0 && !other.hasEffectOf(n) {
+			return true
+		}
+	}
+	return false
 }
 
 // merge stores an order of another node if it is later, and returns the order that is then in force.

@@ -90,6 +90,11 @@ func (n *Node) PublishOverride(o cluster.OperatorOrder) {
 	}
 }
 
+// PublishRenamed implements topology.ClusterDelegate.
+func (n *Node) PublishRenamed(overrides []cluster.OperatorOrder) {
+	_ = n.session.node.Adopt(overrides) // fails only when the node has stopped
+}
+
 // handlePrimaries applies the records in an update, and starts the elections once the other nodes' state has arrived.
 func (n *Node) handlePrimaries(u cluster.Update) {
 	records := u.Cells

@@ -46,22 +46,39 @@ func (op *Operator) Hold(ctx context.Context, req admin.Hold) (held admin.Held, 
 
 // applyHold applies a hold or release from an operator, another node or the successor, unless it is outdated.
 func (op *Operator) applyHold(h cluster.Hold, now time.Time) {
-	key := plan.ParseServiceKey(h.Service)
-	pool := op.topology.Pool(key)
-	if pool == nil || !h.Supersedes(pool.Hold().Hold) || h.Past(now) {
-		return
+	if h.For > 0 && h.Past(now) {
+		return // a release never gets too old to end an earlier hold
 	}
 	h.Open = 0
+	hold := topology.Hold{Hold: h, Until: now.Add(h.For)}
+	if op.topology.Pool(plan.ParseServiceKey(h.Service)) == nil {
+		op.unclaimed.add(hold)
+		hold.Service = op.topology.CurrentName(h.Service)
+	}
+	op.setHold(hold, now)
+}
+
+// setHold holds or releases a service, if it exists and has had no later command.
+func (op *Operator) setHold(h topology.Hold, now time.Time) {
+	key := plan.ParseServiceKey(h.Service)
+	pool := op.topology.Pool(key)
+	if pool == nil || !h.Supersedes(pool.Hold().Hold) {
+		return
+	}
+	if h.For == 0 && h.Past(now) && pool.Hold().Until.IsZero() {
+		pool.SetHold(topology.Hold{Hold: h.Hold}, now) // nothing changes, but earlier holds may still arrive
+		return
+	}
 	e := admin.Event{Text: "release service " + key.Name, By: h.By, Service: key.Name, Protocol: string(key.Protocol)}
 	if h.For > 0 {
 		e.Text = fmt.Sprintf("hold service %s for %v", key.Name, h.For)
 	}
-	pool.SetHold(topology.Hold{Hold: h, Until: now.Add(h.For)}, now)
+	pool.SetHold(h, now)
 	op.topology.Publish()
 	op.logCommand(e, "node", h.Stamp.Node)
 	op.kernel.Reconcile(now) // first, so that the count allows for connections that the kernel has not reported yet
 	op.countOpen(pool, now)
-	op.loop.Relay.Send(messageHold, h) // clients may be waiting in a replaced process
+	op.loop.Relay.Send(messageHold, h.Hold) // clients may be waiting in a replaced process
 }
 
 // Tick implements control.Ticker. It counts the open connections of held services.
@@ -73,9 +90,19 @@ func (op *Operator) Tick(now time.Time) {
 	}
 }
 
-// Reconcile implements control.Reconciler. It only computes when Tick is due.
-func (op *Operator) Reconcile(time.Time) (next time.Time) {
+// Reconcile implements control.Reconciler. It exchanges holds with the cluster after services have got new names, and
+// computes when Tick is due.
+func (op *Operator) Reconcile(now time.Time) (next time.Time) {
+	self := op.node.Current()
+	next = op.unclaimed.expire(now, self)
+	for _, h := range op.unclaimed.claim(op.topology, self) {
+		op.setHold(h, now)
+	}
+	op.unclaimed.publish(self, op.log)
 	for _, pool := range op.topology.Pools() {
+		if h := pool.Hold(); self != nil && h.Service != "" && !h.Published {
+			op.countOpen(pool, now)
+		}
 		if h := pool.Hold(); !h.Until.IsZero() {
 			next = control.Earlier(next, h.CountedAt.Add(holdCountInterval))
 		}
@@ -109,10 +136,11 @@ func (op *Operator) syncHolds(u cluster.Update) {
 	now, records := time.Now(), u.Cells
 	if u.Missed { // Read fails only if the node has stopped
 		_ = op.node.Current().Read(func(store *cluster.Store, members cluster.Members, _ *cluster.OperatorOrders) {
-			for service := range op.topology.Pools() {
-				for _, h := range store.Holds(service.String(), members) {
-					key, value := h.Record()
-					records = append(records, cluster.Record{Key: key, Value: value})
+			for _, name := range members.Names() {
+				for r := range store.All(name) {
+					if r.Key.Kind() == cluster.KindHold && r.Boot == members[name].Boot {
+						records = append(records, r)
+					}
 				}
 			}
 		})
@@ -124,6 +152,7 @@ func (op *Operator) syncHolds(u cluster.Update) {
 		if h, err := cluster.ParseHold(r.Key, r.Value); err != nil {
 			op.log.Warn("cannot read another node's hold command", "node", r.Observer, "error", err)
 		} else {
+			h.Service, _, _ = cluster.CutPart(h.Service) // see unclaimedName
 			op.applyHold(h, now)
 		}
 	}

@@ -38,13 +38,18 @@ type Operator struct {
 	node              *node.Node
 	kernel            *kernel.Forwarder
 	standby           *standby.Manager
+	unclaimed         unclaimedHolds
 }
 
 // New returns an operator that also applies the commands of other nodes and of a successor.
 func New(loop *control.Loop, t *topology.Topology, n *node.Node, k *kernel.Forwarder, s *standby.Manager) *Operator {
 	op := &Operator{loop: loop, log: loop.Log, topology: t, node: n, kernel: k, standby: s}
+	op.unclaimed = make(unclaimedHolds)
 	n.Subscribe(node.Subscriber{
-		Joined: func() { op.syncOverrides(cluster.Update{Missed: true}) },
+		Joined: func() {
+			clear(op.unclaimed) // the new session receives and publishes them again
+			op.syncOverrides(cluster.Update{Missed: true})
+		},
 		Update: op.handleUpdate,
 	})
 	loop.Relay.Handle(messageOverrides, func(decode func(any) error) {
@@ -66,12 +71,16 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, k *kernel.Forwa
 func (op *Operator) handleUpdate(u cluster.Update) {
 	if len(u.Commands) > 0 || u.Missed {
 		op.syncOverrides(u)
+		op.renameOverrides()
 		op.acknowledge(u)
 	}
 	for _, c := range u.Commands {
 		op.logCommand(overrideEvent(c), "node", c.Stamp.Node)
 	}
 	op.syncHolds(u)
+	if u.Settled {
+		op.topology.ForgetFormerNames()
+	}
 }
 
 // acknowledge acknowledges the overrides of an update to the other nodes, once they are in effect.

@@ -198,6 +198,21 @@ func (op *Operator) syncOverrides(u cluster.Update) {
 	op.relayOverrides()
 }
 
+// renameOverrides copies overrides to the services that were renamed at this process's start. The other nodes may know
+// later commands than the state file did.
+func (op *Operator) renameOverrides() {
+	var renamed []cluster.OperatorOrder
+	for _, o := range op.topology.Overrides().All() {
+		if name := op.topology.CurrentName(o.Service); name != o.Service {
+			o.Service = name
+			renamed = append(renamed, o)
+		}
+	}
+	if len(renamed) > 0 {
+		op.node.PublishRenamed(renamed)
+	}
+}
+
 // relayOverrides sends the overrides to the replaced processes, which may have connections to a drained backend.
 func (op *Operator) relayOverrides() {
 	op.loop.Relay.Send(messageOverrides, op.topology.Overrides().All())

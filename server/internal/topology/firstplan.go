@@ -9,14 +9,19 @@ import (
 )
 
 // ApplyFirst activates the first plan. The overrides of the previous process follow renames, merges and splits as in a
-// reload. former returns the plan of that process, or nil; it is called only if there are overrides.
+// reload, and its holds follow renames. former returns the plan of that process, or nil; it is called only if there are
+// overrides or holds.
 func (t *Topology) ApplyFirst(to *plan.Plan, former func() *plan.Plan, now time.Time) error {
-	if t.loop.Inherited {
-		former = sync.OnceValue(former)
-		t.inherited.formerPlan = former
+	change := sync.OnceValue(func() startChange { return findStartChange(t, former(), to) })
+	if t.loop.Inherited || t.health.cluster != nil {
+		t.inherited.change = change
 	}
+	t.inheritHolds(t.inherited.holds)
 	r := renamer{t: t, overrides: t.overrides}
-	t.overrides = renameInherited(t, t.overrides, former, to, now)
+	if len(t.overrides.All()) > 0 {
+		r.Renames = change().Renames
+		t.overrides = change().overridesAfter(t.overrides, to, now)
+	}
 	if _, err := t.Apply(to, now); err != nil {
 		return err
 	}
@@ -24,17 +29,34 @@ func (t *Topology) ApplyFirst(to *plan.Plan, former func() *plan.Plan, now time.
 	return nil
 }
 
-// renameInherited returns the overrides of the previous process with the names of a plan.
-func renameInherited(t *Topology, all *cluster.OperatorOrders, former func() *plan.Plan, to *plan.Plan,
-	now time.Time) *cluster.OperatorOrders {
-	if len(all.All()) == 0 || former == nil {
-		return all
-	}
-	from := former()
-	if from == nil {
-		return all
-	}
-	r := renamer{t: t, overrides: all}
-	r.Renames = plan.FindRenames(from, to, plan.Diff(from, to), r.servers)
-	return r.overridesAfter(r.Apply(from), to, now)
+// startChange is how the first plan differs from the plan of the previous process. It is zero if that plan is unknown.
+type startChange struct {
+	plan.Renames
+	renamed *plan.Plan // the previous plan with the new names
 }
+
+func findStartChange(t *Topology, from, to *plan.Plan) startChange {
+	if from == nil {
+		return startChange{}
+	}
+	names := plan.FindRenames(from, to, plan.Diff(from, to), renamer{t: t}.servers)
+	return startChange{names, names.Apply(from)}
+}
+
+// overridesAfter returns the overrides of the previous process with the names of a plan.
+func (c startChange) overridesAfter(all *cluster.OperatorOrders, to *plan.Plan, now time.Time) *cluster.OperatorOrders {
+	return renamer{Renames: c.Renames, overrides: all}.overridesAfter(c.renamed, to, now)
+}
+
+// CurrentName returns this process's name for the Service of an override or a hold, which may have the name that the
+// previous process used. After ForgetFormerNames, it returns its argument.
+func (t *Topology) CurrentName(service string) string {
+	if t.inherited.change == nil {
+		return service
+	}
+	return renameTarget(t.inherited.change().Renames, service)
+}
+
+// ForgetFormerNames must be called once the commands from before this process's start have arrived. Other services may
+// then use the names.
+func (t *Topology) ForgetFormerNames() { t.inherited.change = nil }

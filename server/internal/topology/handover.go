@@ -210,6 +210,14 @@ func (t *Topology) holdStates() (held []holdState) {
 	return held
 }
 
+// inheritHolds stores the predecessor's holds under the current names of their services.
+func (t *Topology) inheritHolds(holds []holdState) {
+	for i, h := range holds {
+		holds[i].Hold.Service = t.CurrentName(h.Hold.Service)
+	}
+	t.inherited.holds = holds
+}
+
 // inheritedHold returns the predecessor's hold on a service, or &noHold.
 func (t *Topology) inheritedHold(pool plan.ServiceKey) *Hold {
 	for _, h := range t.inherited.holds {
@@ -223,11 +231,15 @@ func (t *Topology) inheritedHold(pool plan.ServiceKey) *Hold {
 // inheritCommands applies the overrides and holds that changed while this process was starting. A cluster node gets
 // them from the cluster instead.
 func (t *Topology) inheritCommands(overrides []cluster.OperatorOrder, holds []holdState) {
-	t.inherited.holds = holds
+	t.inheritHolds(holds)
 	if t.health.cluster != nil {
 		return
 	}
-	latest := renameInherited(t, cluster.NewOperatorOrders("", overrides), t.inherited.formerPlan, t.plan, time.Now())
+	latest := cluster.NewOperatorOrders("", overrides)
+	if len(overrides) > 0 && t.inherited.change != nil {
+		latest = t.inherited.change().overridesAfter(latest, t.plan, time.Now())
+	}
+	t.ForgetFormerNames()
 	if !slices.Equal(latest.All(), t.overrides.All()) {
 		t.overrides = latest
 		t.ApplyAllOverrides()
@@ -264,7 +276,7 @@ type inheritance struct {
 	holds []holdState
 	addrs inheritedAddrs // nil after the takeover, or if there is no predecessor
 
-	formerPlan func() *plan.Plan // see ApplyFirst; nil after the takeover
+	change func() startChange // see ApplyFirst; nil after ForgetFormerNames
 
 	sockets system.Sockets // from systemd; kept for reloads
 }
@@ -298,7 +310,6 @@ func (t *Topology) Import(p *control.Parcel) {
 			t.inheritCommands(overrides, holds)
 			importHistories(t, histories, time.Now())
 		}
-		t.inherited.formerPlan = nil
 	}
 }
 

@@ -218,6 +218,8 @@ type ClusterDelegate interface {
 	ProbeChanged(cluster.Key)
 	// PublishPrimaries shares this node's records of primaries.
 	PublishPrimaries(primaries.Entries)
-	// PublishOverride shares an override that has followed its service to a new name.
+	// PublishOverride shares an override that was copied to another service or address, as a new command.
 	PublishOverride(cluster.OperatorOrder)
+	// PublishRenamed shares the overrides of renamed services. They keep their timestamps, so later commands win.
+	PublishRenamed([]cluster.OperatorOrder)
 }

@@ -158,16 +158,20 @@ func (b *Backend) rename(key plan.ServiceKey) {
 func (r renamer) renamedOverrides() []cluster.OperatorOrder {
 	all := r.overrides.All()
 	for i, o := range all {
-		service, child, isChild := cluster.CutPart(o.Service)
-		key := plan.ParseServiceKey(service)
-		all[i].Service = cmp.Or(r.Services[key], key).String()
-		if isChild {
-			all[i].Service = cluster.PartOf(all[i].Service, cmp.Or(r.Services[key.Protocol.Key(child)].Name, child))
-		} else if moved, ok := r.Pools[key]; ok {
-			all[i].Service = moved.String()
-		}
+		all[i].Service = renameTarget(r.Renames, o.Service)
 	}
 	return all
+}
+
+// renameTarget returns the new name for the Service of an override or a hold.
+func renameTarget(names plan.Renames, target string) string {
+	service, child, isChild := cluster.CutPart(target)
+	key := plan.ParseServiceKey(service)
+	if !isChild {
+		return cmp.Or(names.Pools[key], names.Services[key], key).String()
+	}
+	child = cmp.Or(names.Services[key.Protocol.Key(child)].Name, child)
+	return cluster.PartOf(cmp.Or(names.Services[key], key).String(), child)
 }
 
 // commit reports the renames once the plan cannot fail any more.
@@ -194,9 +198,14 @@ func (r renamer) commit(now time.Time) {
 func (r renamer) saveOverrides(now time.Time) {
 	t := r.t
 	t.overrideFile.update(t)
-	known := setOf(r.overrides.All())
+	if t.health.cluster == nil {
+		return
+	}
+	renamed := r.renamedOverrides()
+	t.health.cluster.PublishRenamed(renamed)
+	known := setOf(renamed)
 	for _, o := range t.overrides.All() {
-		if known[o] || t.health.cluster == nil {
+		if known[o] {
 			continue
 		}
 		if o.Within > 0 { // the cluster counts the period from now
@@ -204,9 +213,7 @@ func (r renamer) saveOverrides(now time.Time) {
 		}
 		t.health.cluster.PublishOverride(o)
 	}
-	if t.health.cluster != nil {
-		t.overrides = withFormerNames(t.overrides.All(), r.overrides.All())
-	}
+	t.overrides = withFormerNames(t.overrides.All(), r.overrides.All())
 }
 
 // withFormerNames adds the overrides of names that no longer exist. The cluster keeps them for the nodes that have not

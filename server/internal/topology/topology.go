@@ -186,6 +186,7 @@ func (t *Topology) Start() {
 func (t *Topology) Apply(to *plan.Plan, now time.Time) ([]plan.Step, error) {
 	t.sticks.Add(to.StickTables, now)
 	defer func() { t.sticks.Set(t.plan.StickTables) }() // after a failure, that is still the old plan
+	overrides := t.overrides
 	steps, err := applySteps(t, to, now)
 	t.byAddr = nil
 	if err != nil {
@@ -195,6 +196,9 @@ func (t *Topology) Apply(to *plan.Plan, now time.Time) ([]plan.Step, error) {
 	t.plan = to
 	t.sortPools(steps)
 	t.dropAgents(steps, now)
+	if t.overrides != overrides && len(t.overrides.All()) > 0 {
+		t.ApplyAllOverrides() // the new name of a service may have later overrides
+	}
 	t.copyForViews(steps)
 	t.accessLog.SetMissing(missingPaths(to))
 	t.http3.update(t.wantedHTTP3())
