@@ -137,7 +137,19 @@ func drainNode(cmd *cobra.Command, args []string, err error) error {
 	if err := moveAll(cmd, node.Addresses, nodesExcept(members, node.Name)); err != nil {
 		return err
 	}
+	return confirmDrained(cmd, node.Name)
+}
+
+// confirmDrained checks that no virtual IP has moved to a node while its addresses were moving away.
+func confirmDrained(cmd *cobra.Command, name string) error {
+	members, err := fetch(cmd, (*admin.Client).Members)
+	if err != nil {
+		return err
+	}
+	if node := findMember(members, name); node != nil && len(node.Addresses) > 0 {
+		return fmt.Errorf("%s has received %s during the drain; repeat the command", name, node.Addresses[0].Address)
+	}
 	fmt.Fprintf(cmd.ErrOrStderr(), "%s has no virtual IP; until you stop it, it serves its open connections and "+
-		"remains a standby\n", node.Name)
+		"remains a standby\n", name)
 	return nil
 }
