@@ -3,6 +3,7 @@ package vip
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 	"testing"
 	"time"
 )
@@ -56,5 +57,26 @@ func TestFormerOwnerDoesNotListForwardedFlows(t *testing.T) {
 	second.adopt(second.ExportState()[0], stateDraining, s.now) // as in an upgrade
 	if !second.find(ip1).drain.flows.excludes(simFlow) {
 		t.Errorf("%s lists the flow of %s", second.name, first.name)
+	}
+}
+
+// Only the second owner knows the first owner's flows, until that node has sent its list.
+func TestQuickMovesKeepForwardingToTheFirstOwner(t *testing.T) {
+	for _, listDelay := range []time.Duration{staleNeighborTime, time.Hour} { // earlier releases send no list
+		s, first := newServingSim(t, 1, 3)
+		s.lossOneIn = 1 << 30
+		second, third := s.others(first)[0], s.others(first)[1]
+		first.listed = s.now.Add(listDelay - minResendDelay)
+		s.requestMove(first, ip1, second.name)
+		s.run(overlap, nil)
+		s.requestMove(second, ip1, third.name)
+		s.run(min(listDelay, listWait)+HeartbeatInterval, func() {
+			if listDelay < listWait && third.Has(ip1) && !slices.Contains(third.forwards[ip1].targets(ip1), first.at) {
+				t.Fatalf("%s has the address, and forwards nothing to %s", third.name, first.name)
+			}
+		})
+		if got := s.owners(ip1); got != third.name {
+			t.Errorf("with a list after %v, the owner is %q, want %s", listDelay, got, third.name)
+		}
 	}
 }

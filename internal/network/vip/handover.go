@@ -9,6 +9,10 @@ import (
 // replicationWait is how long a planned move waits at most for the other nodes to learn this node's flows.
 const replicationWait = 1500 * time.Millisecond
 
+// listWait is how long after a move the next move waits at most for the previous owner's list. It must leave a part of
+// replicationWait for the replication, which begins afterwards so that it includes the latest flows.
+const listWait = time.Second
+
 const (
 	// maxLeaving limits the concurrent moves that drain connections, because both nodes load rules for each of them.
 	maxLeaving = 32
@@ -25,9 +29,15 @@ func (e *Elector) SetReplicator(replicate func(now time.Time) bool) { e.replicat
 func (e *Elector) defersMove(a *address, now time.Time) bool {
 	_, previous := e.owner(a, now)
 	arriving := previous.Role == Leaving && a.Driver == nil
-	waiting := (e.replicate != nil && !e.replicate(now)) || arriving
+	waiting := a.awaitsList(now) || (e.replicate != nil && !e.replicate(now)) || arriving
 	a.deferred = trueSince(a.deferred, waiting, now)
 	return waiting && !heldFor(a.deferred, replicationWait, now)
+}
+
+// awaitsList reports whether the previous owner is about to list its sessions. Until then, only this node can forward
+// their packets.
+func (a *address) awaitsList(now time.Time) bool {
+	return a.former.previous != "" && now.Sub(a.since) < listWait
 }
 
 // considerHandover starts a move if there is a reason for one.
