@@ -56,8 +56,9 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, stale func() st
 	a.virtual.moves = make(chan struct{}, maxConcurrentMoves)
 	a.provided.loop, a.provided.sweeper = loop, sweeper
 	a.provided.health = &nodeHealth{loop: loop, topology: t, node: n, current: servicesCurrent}
-	a.flows = &flowLists{loop: loop, topology: t, node: n, received: make(map[string]*receivedFlows)}
+	a.flows = &flowLists{loop: loop, topology: t, node: n}
 	n.Subscribe(node.Subscriber{Heartbeat: a.receiveHeartbeat, Update: a.flows.handleUpdate, Closing: a.stopManager})
+	n.Subscribe(node.Subscriber{Heartbeat: a.flows.handleSignal})
 	return a
 }
 

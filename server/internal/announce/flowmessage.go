@@ -12,10 +12,12 @@ import (
 )
 
 const (
-	flowMessageTag = clustertag.UDPFlows
-	listedFlowSize = 2*addrPortSize + 4 // client, virtual IP, and idle milliseconds
-	addrPortSize   = 16 + 2
-	maxListedFlows = 1 << 15
+	flowMessageTag   = clustertag.UDPFlows
+	listedFlowSize   = 2*addrPortSize + 4 // client, virtual IP, and idle milliseconds
+	addrPortSize     = 16 + 2
+	maxListedFlows   = 1 << 15
+	flowsPerPart     = 22 // fit into a signal, with the longest names in a cluster
+	maxRepeatedFlows = 1 << 11
 )
 
 // flowMessage lists UDP flows. A message without flows confirms the list with its ID.
@@ -37,6 +39,14 @@ func (m flowMessage) encode() []byte {
 		b = binary.BigEndian.AppendUint32(b, uint32(f.idle.Milliseconds()))
 	}
 	return b
+}
+
+// encodeParts returns the first flows as messages that each fit into a datagram.
+func (m flowMessage) encodeParts() (parts [][]byte) {
+	for flows := range slices.Chunk(m.flows[:min(len(m.flows), maxRepeatedFlows)], flowsPerPart) {
+		parts = append(parts, flowMessage{m.id, flows}.encode())
+	}
+	return parts
 }
 
 func decodeFlowMessage(b []byte) (m flowMessage, ok bool) {

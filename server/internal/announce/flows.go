@@ -21,8 +21,9 @@ const (
 	confirmTimeout = 500 * time.Millisecond
 	// relistAfter is how long after that wait a move may begin without a new list.
 	relistAfter = 250 * time.Millisecond
-	// listLifetime is how long a node keeps a received list.
-	listLifetime = 5 * time.Second
+	// An unconfirmed list is repeated in datagrams after each repeatInterval, with partGap between them.
+	repeatInterval = 50 * time.Millisecond
+	partGap        = 250 * time.Microsecond
 	// handoverPoll is how often a new process checks whether it has the flows.
 	handoverPoll = 20 * time.Millisecond
 )
@@ -33,16 +34,14 @@ type flowLists struct {
 	loop     *control.Loop
 	topology *topology.Topology
 	node     *node.Node
+	received receivedFlows
 
 	mu          sync.Mutex
 	id          uint64          // of the latest list of this node
 	listing     bool            // that list has not been sent yet
 	unconfirmed map[string]bool // nodes
 	waitUntil   time.Time
-	received    map[string]*receivedFlows // by node
 }
-
-type receivedFlows struct{ byAddress map[netip.Addr][]vip.Flow }
 
 // replicate reports whether a planned move may begin. It sends a list if there is no recent one, and does not block.
 func (l *flowLists) replicate(now time.Time) bool {
@@ -53,7 +52,7 @@ func (l *flowLists) replicate(now time.Time) bool {
 	defer l.mu.Unlock()
 	if !l.listing && now.Sub(l.waitUntil) > relistAfter {
 		l.listing = true
-		l.id++
+		l.id = max(l.id+1, uint64(now.UnixNano())) // also higher than in the previous process
 		l.waitUntil = now.Add(confirmTimeout)
 		l.loop.Go(func() { l.send(listFlows(l.topology.View())) })
 	}
@@ -128,13 +127,36 @@ func (l *flowLists) send(flows []listedFlow) {
 	defer l.mu.Unlock()
 	l.listing = false
 	l.unconfirmed = make(map[string]bool)
-	message := flowMessage{l.id, flows}.encode()
+	list := flowMessage{l.id, flows}
+	message := list.encode()
 	for name := range peers {
 		if self.Send(name, message) == nil {
 			l.unconfirmed[name] = true
 		}
 	}
 	l.endWaitIfConfirmed()
+	if len(l.unconfirmed) > 0 {
+		l.loop.Go(func() { l.repeat(list, self.Signal) })
+	}
+}
+
+// repeat sends a list in datagrams while a move waits for its confirmation. The whole list needs a new TCP connection,
+// and queues behind other messages, so a single lost packet can delay it until after the move.
+func (l *flowLists) repeat(list flowMessage, signal func([]byte) error) {
+	ctx := l.loop.Context()
+	for backoff.Sleep(ctx, repeatInterval) == nil && l.awaitsConfirmation(list.id) {
+		for _, part := range list.encodeParts() {
+			if signal(part) != nil || backoff.Sleep(ctx, partGap) != nil {
+				return
+			}
+		}
+	}
+}
+
+func (l *flowLists) awaitsConfirmation(id uint64) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return id == l.id && time.Now().Before(l.waitUntil)
 }
 
 func (l *flowLists) endWaitIfConfirmed() {
@@ -151,9 +173,15 @@ func (l *flowLists) handleUpdate(u cluster.Update) {
 		case len(m.flows) == 0:
 			l.confirm(d.From, m.id)
 		default:
-			engine := l.topology.Engine()
-			l.loop.Go(func() { l.receive(d.From, m, engine) })
+			l.loop.Go(func() { l.receive(d.From, m) })
 		}
+	}
+}
+
+// handleSignal receives the datagrams of repeat.
+func (l *flowLists) handleSignal(from string, data []byte) {
+	if m, ok := decodeFlowMessage(data); ok {
+		l.loop.Go(func() { l.received.addPart(from, m, l.own) })
 	}
 }
 
@@ -166,37 +194,19 @@ func (l *flowLists) confirm(from string, id uint64) {
 	}
 }
 
-func (l *flowLists) receive(from string, m flowMessage, engine *l4.Server) {
-	own := l4.UDPSessions(engine)
-	list := &receivedFlows{make(map[netip.Addr][]vip.Flow)}
-	for _, f := range m.flows {
-		// After earlier moves, both nodes can have the flow. The client uses the one with the later datagram.
-		if idle, both := own[f.Key]; !both || f.idle < idle {
-			ip := f.Local.Addr()
-			list.byAddress[ip] = append(list.byAddress[ip], vip.Flow(f.Key))
-		}
-	}
-	l.mu.Lock()
-	l.received[from] = list
-	l.mu.Unlock()
-	time.AfterFunc(listLifetime, func() {
-		l.mu.Lock()
-		defer l.mu.Unlock()
-		if l.received[from] == list {
-			delete(l.received, from)
-		}
-	})
+func (l *flowLists) receive(from string, m flowMessage) {
+	l.received.addWhole(from, m, l4.UDPSessions(l.topology.Engine()))
 	if self := l.node.Current(); self != nil {
 		_ = self.Send(from, flowMessage{id: m.id}.encode()) // the sender stops waiting soon anyway
 	}
 }
 
-// flowsOf implements vip.Options.Flows.
-func (l *flowLists) flowsOf(name string, ip netip.Addr) []vip.Flow {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if list := l.received[name]; list != nil {
-		return list.byAddress[ip]
+func (l *flowLists) own() idleTimes {
+	if view := l.topology.View(); view != nil && view.Engine != nil {
+		return l4.UDPSessions(view.Engine)
 	}
 	return nil
 }
+
+// flowsOf implements vip.Options.Flows.
+func (l *flowLists) flowsOf(name string, ip netip.Addr) []vip.Flow { return l.received.of(name, ip) }
