@@ -28,7 +28,8 @@ const (
 	ForgottenRecord    = 'x' // cluster/roster.go
 )
 
-// The messages of Node.Broadcast and Node.Send. Node.Signal has no tags; it only carries the election of virtual IPs.
+// The messages of Node.Broadcast and Node.Send. Node.Signal carries UDPFlows too, and the election of virtual IPs, which
+// has no tags.
 const (
 	Limits       = '\x01'          // internal/limit
 	Rollout      = "\x1f\x8b"      // server/internal/rollout; the header of gzip
