@@ -157,7 +157,7 @@ func (e *Elector) Receive(from string, hb *Heartbeat, now time.Time) (news bool)
 		for _, a := range e.addrs {
 			e.noticeRegrouping(a, p, now)
 			a.learn(p)
-			a.noticeMissedOwner(p, now)
+			a.noticeMissedOwner(p, e.peers, now)
 			if returned && p.owns(a.IP) {
 				e.supersede(a, now)
 			}
@@ -197,12 +197,20 @@ func (a *address) learn(p *peer) {
 
 // noticeMissedOwner attracts the clients again if a standby's term shows that another node has had the address. That node
 // may also have reset some of the clients.
-func (a *address) noticeMissedOwner(p *peer, now time.Time) {
-	if c, _ := p.claim(a.IP); a.role == Owner && len(a.holders) == 0 && c.Term > a.term {
-		a.term = c.Term
-		a.unverified = true
-		a.restartAnnouncements(now)
+func (a *address) noticeMissedOwner(standby *peer, peers map[string]*peer, now time.Time) {
+	c, _ := standby.claim(a.IP)
+	if a.role != Owner || len(a.holders) > 0 || c.Term <= a.term {
+		return
 	}
+	a.unverified = true
+	for _, p := range peers {
+		if last, known := p.claim(a.IP); known && last.Term < c.Term && (standby.sees(p.id) || standby.peersFull()) {
+			a.restartAnnouncements(now.Add(startupDelay)) // that peer may still be the owner, so its heartbeat must arrive first
+			return
+		}
+	}
+	a.term = c.Term
+	a.restartAnnouncements(now)
 }
 
 // setMember adds a peer to a list that is sorted by name, or removes it.

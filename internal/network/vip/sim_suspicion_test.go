@@ -67,15 +67,42 @@ func TestEvidenceShortensFailover(t *testing.T) {
 
 // A standby can take the address and yield again before the owner has noticed anything.
 func TestOwnerAnnouncesLastAfterBriefFault(t *testing.T) {
+	testOwnerAnnouncesLast(t, 2)
+	testOwnerAnnouncesLast(t, 3)
+}
+
+func testOwnerAnnouncesLast(t *testing.T, nodes int) {
 	for d := 300 * time.Millisecond; d < time.Second; d += 2 * simStep {
-		s := newSim(t, 1, 2, Address{IP: ip1})
+		s := newSim(t, 1, nodes, Address{IP: ip1})
 		s.run(15*time.Second+d, nil)
 		s.split(s.settled()[0])
 		s.run(d, nil)
 		clear(s.cut)
 		s.run(time.Second, nil)
-		if owner := s.node(s.settled()[0]); !owner.announced.After(s.others(owner)[0].announced) {
-			t.Errorf("after a fault of %v, the neighbors send to the standby", d)
+		owner := s.node(s.settled()[0])
+		for _, standby := range s.others(owner) {
+			if !owner.announced.After(standby.announced) {
+				t.Errorf("%d nodes: after a fault of %v, the neighbors send to a standby", nodes, d)
+			}
 		}
+	}
+}
+
+// After a fault, the owner may receive a standby's heartbeats before those of the node that has replaced it.
+func TestReturningOwnerDoesNotAttractClients(t *testing.T) {
+	s := newSim(t, 1, 3, Address{IP: ip1})
+	s.run(15*time.Second, nil)
+	former := s.node(s.settled()[0])
+	s.split(former.name)
+	s.run(1500*time.Millisecond, nil)
+	clear(s.cut)
+	for _, n := range s.others(former) {
+		s.cut[[2]string{n.name, former.name}] = n.Has(ip1)
+		s.cut[[2]string{former.name, n.name}] = n.Has(ip1)
+	}
+	before := former.announced
+	s.run(300*time.Millisecond, nil)
+	if !former.Has(ip1) || former.announced != before {
+		t.Errorf("the former owner has the address: %t, and announced it %v ago", former.Has(ip1), s.now.Sub(former.announced))
 	}
 }
