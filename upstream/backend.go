@@ -39,7 +39,7 @@ type Status struct {
 	Endpoint
 	Health   Health
 	Silent   bool // down without any response: no answer to pending requests can be expected
-	Suspect  bool // down, but perhaps only briefly: UDP sessions stay, and offloaded connections are adopted
+	Suspect  bool // down, but perhaps only briefly: UDP sessions stay, and connections in the kernel are adopted
 	Unproven bool // new, and its first health check is pending; see Options.Probed
 	Draining bool // removed, or drained by an operator: no new connections, not even in panic mode
 

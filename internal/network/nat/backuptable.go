@@ -7,12 +7,10 @@ import (
 	"github.com/google/nftables/expr"
 )
 
-func needsBackup(s Service) bool { return s.canFailOver() && s.Network == "tcp" }
-
 // fillBackup adds rules that forward new connections while the main table is missing, as after "nft flush ruleset". The
 // process would otherwise relay these connections, and they would end at the next failover.
 func (b *batch) fillBackup(all []Service) {
-	services := slices.DeleteFunc(slices.Clone(all), func(s Service) bool { return !needsBackup(s) })
+	services := slices.DeleteFunc(slices.Clone(all), func(s Service) bool { return !s.movesConnections() })
 	if len(services) == 0 {
 		return
 	}

@@ -132,6 +132,13 @@ func (b *batch) addDSRConnections(f family, icmp icmpLayout, s Service, to *dsrD
 	b.Rule(known, r.in(dsrClosing), r.store(dsrClosing), send)
 	b.Rule(known, continues, r.in(dsrOpening), r.store(dsrOpen), r.remove(dsrOpening), send)
 	b.Rule(known, r.in(dsrOpening), send)
+
+	stray := b.dsrChain("stray_", f, s, &to.strays)
+	relayed := hasStatus(statusSeenReply) // only relayed connections have replies on this host
+	b.Rule(stray, local, accept)
+	b.skipDeniedDSR(stray, s, f)
+	b.Rule(stray, relayed, accept)
+	b.awaitSuspects(stray, s, f)
 	if len(f.targets(s.Targets)) == 0 {
 		return
 	}
@@ -142,14 +149,10 @@ func (b *batch) addDSRConnections(f family, icmp icmpLayout, s Service, to *dsrD
 	b.Rule(opening, setPacketMark(byClient), r.store(dsrOpening))
 	b.Rule(opening, send)
 
-	const seenReply = 1 << 1 // IPS_SEEN_REPLY; only relayed connections have replies on this host
-	stray, aboutStray := b.dsrChain("stray_", f, s, &to.strays), b.dsrChain("quoted_", f, s, &to.strayErrors)
-	b.Rule(stray, local, accept)
-	b.skipDeniedDSR(stray, s, f)
-	b.Rule(stray, hasStatus(seenReply), accept)
+	aboutStray := b.dsrChain("quoted_", f, s, &to.strayErrors)
 	b.Rule(stray, setPacketMark(byClient), continues, r.store(dsrOpen))
 	b.Rule(stray, send)
-	b.Rule(aboutStray, hasStatus(seenReply), accept)
+	b.Rule(aboutStray, relayed, accept)
 	b.Rule(aboutStray, setPacketMark(byQuote), send)
 }
 

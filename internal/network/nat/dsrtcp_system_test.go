@@ -38,6 +38,7 @@ func testDirectReturnTCP(t *testing.T, prefix string) {
 	}
 	var f *Forwarder
 	name, ports := "web", uint16(1)
+	var suspect []netip.AddrPort
 	restart := func() { f = New("weir_test", slog.New(slog.NewTextHandler(t.Output(), nil))) }
 	use := func(hosts ...string) {
 		s := Service{Name: name, Network: "tcp", Addrs: []netip.AddrPort{at("100")}, Direct: true, Grace: time.Hour}
@@ -46,6 +47,8 @@ func testDirectReturnTCP(t *testing.T, prefix string) {
 			s.Addrs = append(s.Addrs, netip.AddrPortFrom(at("100").Addr(), 81+i))
 		}
 		s.Adopting = []netip.AddrPort{at("2"), at("3")}
+		s.Suspect = suspect
+		s.Nominal = []Target{{at("2"), 1}}
 		for _, host := range hosts {
 			s.Targets = append(s.Targets, Target{at(host), 1})
 		}
@@ -75,6 +78,23 @@ func testDirectReturnTCP(t *testing.T, prefix string) {
 	restart()
 	use("2")
 	connect(client, 2)
+	clear(open) // neighbor discovery has raised the first retransmission timeout to seconds
+	connect(client, 2)
+	for _, others := range [][]string{nil, {"3"}} { // the connection moves here while its server is a suspect
+		suspect = []netip.AddrPort{at("2")}
+		use(others...)
+		sh(balancer, "nft flush map ip weir_test open_web || nft flush map ip6 weir_test open_web")
+		for conn := range open {
+			_, _ = conn.Write([]byte{0})
+		}
+		suspect = nil
+		use("2")
+		for conn := range open {
+			if _, err := conn.Read([]byte{0}); err != nil {
+				t.Fatalf("after the recovery of the server: %v", err)
+			}
+		}
+	}
 	connect(balancer, 1)
 	sh(balancer, "nft flush map ip weir_test open_web || nft flush map ip6 weir_test open_web") // like a node that takes over the address
 	use("2")

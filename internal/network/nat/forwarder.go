@@ -281,7 +281,7 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 		}
 	}
 	f.closing.update(want, pending.toEnd, pending.drains)
-	f.closing.setResumable(want)
+	f.closing.setContinuing(want)
 	f.report.setHostProblems(problems)
 	// During the first probe, weir relays, or its predecessor's rules apply.
 	probing := f.rules.loaded == nil && f.firewall.pending(now)
@@ -291,6 +291,9 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 	} else if f.snat.update(want, now) || f.rules.needsLoad(want) {
 		pending.toEnd = append(pending.toEnd, f.rules.newlyBlocked(want)...)
 		f.loadRules(want, now, goal.rollbackUntil)
+	}
+	if len(pending.toEnd) > 0 && f.rules.loaded != nil { // an outdated pin would revive a flow to a failed server
+		_ = f.kernel.loadPins(f.pins) // runPins logs errors
 	}
 	for _, s := range pending.drains {
 		f.drainer.schedule(s.server, now, s.until)

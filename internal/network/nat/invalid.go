@@ -82,8 +82,11 @@ func (b *batch) dropForwardedInvalid(f family, services []Service) {
 	}
 	b.AddSet(set, elements)
 	ports := &nftables.Set{Table: b.Table, Name: "server_ports"}
-	b.Rule(b.invalidChain(), f.match(), []expr.Any{
-		f.loadSource(), inSet(set), loadL4(reg0, 0, 2), inSet(ports),
+	fromServer := append(f.match(), f.loadSource(), inSet(set), loadL4(reg0, 0, 2), inSet(ports))
+	if len(serverAddrs(f, services, Service.movesConnections)) > 0 {
+		b.awaitReplyPins(f, fromServer)
+	}
+	b.Rule(b.invalidChain(), fromServer, []expr.Any{
 		loadL4(reg0, 13, 1),
 		&expr.Bitwise{SourceRegister: reg0, DestRegister: reg0, Len: 1, Mask: []byte{tcpSYN | tcpACK}, Xor: []byte{0}},
 		&expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: []byte{tcpSYN | tcpACK}},

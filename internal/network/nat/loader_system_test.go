@@ -34,6 +34,10 @@ func randomService(r *rand.Rand, number int) Service {
 		s.Nominal = append(s.Nominal, Target{at(host), 1})
 		if r.IntN(2) == 0 {
 			s.Targets = append(s.Targets, Target{at(host), 1 + r.IntN(2)})
+		} else if r.IntN(2) == 0 {
+			s.Suspect = append(s.Suspect, at(host))
+		} else {
+			s.Adopting = append(s.Adopting, at(host))
 		}
 	}
 	if r.IntN(2) == 0 {
@@ -51,7 +55,7 @@ func TestMapsAreNotUsedAsSets(t *testing.T) {
 	r := random.New(t)
 	for number := range 500 {
 		services := []Service{randomService(r, number)}
-		closingServers{}.setResumable(services)
+		closingServers{}.setContinuing(services)
 		for _, table := range []*nftables.Table{tableOf("t"), families[0].table("t"), families[1].table("t")} {
 			c := nft.NewContents(table)
 			fillTable(c, services, newMarks("weir_test"), nil)
@@ -134,7 +138,7 @@ func TestUpdateEqualsReplace(t *testing.T) {
 		i := r.IntN(len(all))
 		all[i] = randomService(r, i)
 		services := all[:len(all)-r.IntN(2)]
-		closingServers{}.setResumable(services)
+		closingServers{}.setContinuing(services)
 		rules.assignMarks(services)
 		if step%10 == 9 {
 			weirtest.Run(updated.T(t), "nft", "flush table inet weir_test")

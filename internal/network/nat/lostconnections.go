@@ -165,7 +165,7 @@ func (s *failures) update(all []Service, now time.Time) {
 			continue
 		}
 		for _, addr := range service.Inactive {
-			usable[addr] = usable[addr] || !slices.Contains(service.Down, addr)
+			usable[addr] = usable[addr] || !service.hasFailed(addr)
 			down[addr] = !usable[addr]
 		}
 	}

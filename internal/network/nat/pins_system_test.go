@@ -350,6 +350,7 @@ func TestFlowsContinueAfterAChangeWithoutPins(t *testing.T) {
 		first, second := a.servers[0], a.servers[1]
 		service := a.service(SourcePort)
 		service.Nominal, service.Inactive = a.servers, []netip.AddrPort{first.Addr, second.Addr}
+		service.Adopting = service.Inactive
 		f := s.load(service)
 		ends := s.connections(a, 64)
 		set := func(targets ...Target) {

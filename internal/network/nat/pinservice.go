@@ -35,6 +35,9 @@ func (s Service) canFailOver() bool {
 	return s.Floating && s.KeepClient && !s.Direct && len(s.Addrs) > 0
 }
 
+// movesConnections is canFailOver for TCP only.
+func (s Service) movesConnections() bool { return s.canFailOver() && s.Network == "tcp" }
+
 // pinServicesOf returns the services that can fail over, and their servers by number. It reuses slots from before.
 func pinServicesOf(all []Service, m *marks,
 	before []*pinService) (services []*pinService, servers map[uint32]pinServer) {
@@ -71,7 +74,7 @@ func pinServicesOf(all []Service, m *marks,
 			add(t.Addr, true)
 		}
 		for _, addr := range s.Inactive {
-			add(addr, !slices.Contains(s.Down, addr))
+			add(addr, !s.hasFailed(addr))
 		}
 		services = append(services, p)
 	}

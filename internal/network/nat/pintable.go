@@ -127,30 +127,6 @@ func (t *pinTable) addRules(c *nft.Contents) {
 	}
 }
 
-// pinWait is how long another node's connection waits for its pin. Then it gets a random server, and probably a reset.
-const pinWait = 500 * time.Millisecond
-
-// awaitPins drops packets of unknown connections for pinWait. If a connection started just before the address moved,
-// its pin may still be in flight.
-func (b *batch) awaitPins(chain *nftables.Chain, s Service, f family) {
-	newSet := func(name string, timeout time.Duration) *nftables.Set {
-		return &nftables.Set{
-			Table: b.Table, Name: name + f.name + "_" + encode(s.Name), Concatenation: true, Dynamic: true,
-			HasTimeout: true, Timeout: timeout, Size: maxPins, KeyType: concatType(f.addr, portType),
-		}
-	}
-	// seen outlasts retransmission gaps
-	seen, waiting := newSet("unpinned_", 5*time.Minute), newSet("waiting_", pinWait)
-	client := slices.Concat(f.match(), hasFlags(tcpSYN, 0), []expr.Any{f.loadSource(), loadL4(reg0+f.words(), 0, 2)})
-	b.AddSet(seen, nil)
-	b.AddSet(waiting, nil)
-	b.Rule(chain, client, []expr.Any{
-		&expr.Lookup{SourceRegister: reg0, SetName: seen.Name, Invert: true},
-		addTo(seen), addTo(waiting),
-	})
-	b.Rule(chain, client, []expr.Any{inSet(waiting)}, verdict(expr.VerdictDrop))
-}
-
 func (e tuple) pinKey() []byte {
 	return slices.Concat(e.from.Addr().AsSlice(), e.to.Addr().AsSlice(), []byte{e.protocol, 0, 0, 0}, portBytes(e.from),
 		portBytes(e.to))

@@ -65,7 +65,7 @@ func (r *ruleset) assignMarks(want []Service) {
 		for _, t := range s.Targets {
 			r.marks.of(server{encode(s.Name), t.Addr})
 		}
-		for _, addr := range slices.Concat(s.resumable, s.Adopting, s.Down) {
+		for _, addr := range slices.Concat(s.Adopting, s.Down) {
 			r.marks.of(server{encode(s.Name), addr})
 		}
 	}

@@ -17,6 +17,7 @@ type Service struct {
 	Targets  []Target         // get new flows; if empty, new flows reach the process's own listener
 	Inactive []netip.AddrPort // servers that keep their flows but get no new ones
 	Down     []netip.AddrPort // the Inactive servers that may not respond; half-open connections are deleted
+	Suspect  []netip.AddrPort // the Down servers that are not proven down; they keep the flows that move here
 	Draining []netip.AddrPort // the Inactive UDP servers that keep only the flows that have had a response
 	Adopting []netip.AddrPort // the Inactive servers that take over flows from other services; see flowMover
 	// Nominal is the targets with all servers at full weight, as another node may already see them; empty if unknown.
@@ -57,7 +58,7 @@ type Service struct {
 
 	moved dsrConnections // from other services; set only during the load that moves them
 
-	resumable []netip.AddrPort // servers for the rule of batch.resume; empty if the service needs no such rule
+	continuing []netip.AddrPort // the servers other than Targets on which the flows of other nodes may continue
 
 	blocked       [2]bool // by family: the firewall may drop new flows, so the process relays them
 	provenBlocked [2]bool // like blocked, but false while the result is pending

@@ -98,9 +98,10 @@ func (b *batch) fill(services []Service) {
 	b.restoreMarks(postrouting, services)
 	b.masquerade(postrouting, services)
 	b.masqueradeHairpin(postrouting, services)
-	b.addFailoverRules(postrouting, withResumable(services))
+	senders := withContinuing(services)
+	b.addFailoverRules(postrouting, senders)
 	b.saveInactiveMarks(services)
-	b.dropInvalid(services)
+	b.dropInvalid(senders)
 }
 
 // addServices adds a chain for each service, and the verdict maps that dispatch to these chains.
@@ -115,9 +116,10 @@ func (b *batch) addServices(services []Service) {
 		for _, f := range families {
 			b.addAllowSets(s, f)
 			b.ifDenied(chain, s, f, append(f.match(), f.loadSource()), f.keepDestination())
+			b.resume(chain, s, f)
 			b.balance(chain, s, f)
 		}
-		if needsBackup(s) {
+		if s.movesConnections() {
 			b.overrideBackup(chain)
 		} else if len(s.Targets) == 0 {
 			continue
@@ -251,11 +253,6 @@ func (b *batch) balance(chain *nftables.Chain, s Service, f family) {
 	b.AddSet(servers, elements)
 	b.AddComputedSet(slots, slotValues{aliased(targets, s.HashAddrs), marked, s.Hash})
 	b.sampleClients(chain, s, f)
-	b.resume(chain, s, f)
-	needsPins := s.TargetsVary || (s.Hash == Random && len(targets) > 1)
-	if s.canFailOver() && s.Network == "tcp" && needsPins {
-		b.awaitPins(chain, s, f)
-	}
 	rule := f.match()
 	switch blocked := s.blocked[f.index()]; {
 	case blocked && (s.Network != "tcp" || !s.KeepClient):

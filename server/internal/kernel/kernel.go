@@ -7,7 +7,6 @@ import (
 	"encoding/hex"
 	"fmt"
 	"log/slog"
-	"math"
 	"net/netip"
 	"path/filepath"
 	"slices"
@@ -252,8 +251,9 @@ func (k *Forwarder) services(now time.Time) (all []nat.Service) {
 		if p.Kernel.Auto && pool.CancelsNeedRelay() {
 			service.Targets = nil
 		}
-		if service.Floating && service.KeepClient && !service.TargetsVary {
-			service.Nominal = nominalTargets(pool)
+		if service.Floating && (service.KeepClient || service.Direct) {
+			service.Suspect = suspects(pool, p.UDP != nil)
+			service.Nominal = nominalTargets(pool, service.Suspect)
 		}
 		for _, b := range pool.Backends() {
 			addInactive(&service, b.Live())
@@ -298,25 +298,6 @@ func adopting(p *topology.Pool, candidates []netip.AddrPort) []netip.AddrPort {
 		fit[b.Addr()] = b.Health() != upstream.Down && (!o.ActiveStandby || o.Active == nil || o.Active == b)
 	}
 	return slices.DeleteFunc(slices.Clone(candidates), func(a netip.AddrPort) bool { return !fit[a] })
-}
-
-// nominalTargets returns the servers that get new connections when all are healthy and none is drained, with their
-// configured weights. It returns nil if the servers' roles decide that.
-func nominalTargets(p *topology.Pool) (all []nat.Target) {
-	best := math.MaxInt
-	for _, b := range p.Backends() {
-		e := b.Live().Endpoint()
-		switch {
-		case p.Options().ActiveStandby, b.Check() != nil && b.Check().Params.Role.Want != "":
-			return nil
-		case e.Weight == 0 || e.Priority > best:
-			continue
-		case e.Priority < best:
-			all, best = nil, e.Priority
-		}
-		all = append(all, nat.Target{Addr: e.Addr, Weight: e.Weight})
-	}
-	return all
 }
 
 // reviewShares makes the next Reconcile compute the shares again. It is safe on any goroutine.

@@ -55,17 +55,15 @@ func (p *Pool) beginGrace(b *Backend, now time.Time) {
 // reviewGrace closes the sessions of backends whose grace period has ended, and repeats while any backend is left.
 func (m *HealthMonitor) reviewGrace(p *Pool, now time.Time) {
 	p.inGrace = slices.DeleteFunc(p.inGrace, func(b *Backend) bool {
-		udp := b.service.Protocol == plan.UDP
-		if udp && b.live.Suspect() && !p.keepsFlows(b, now) {
-			b.live.SetSuspect(false)
-			p.update(now)
-			m.loop.Wake()
+		untilClose := p.suspectUntilClose(b)
+		if !untilClose && b.live.Suspect() && !p.keepsFlows(b, now) {
+			m.clearSuspect(p, b, now)
 		}
 		if b.grace.paused.Load() {
 			b.grace.start, b.grace.responded = now, true
 		}
 		switch {
-		case udp && b.live.Suspect():
+		case !untilClose && b.live.Suspect():
 			return false
 		case b.live.Health() != upstream.Down || !p.Options().CloseOnDown:
 		case b.checker == nil && b.grace.responded && !p.hasReplaced(b):
@@ -81,13 +79,28 @@ func (m *HealthMonitor) reviewGrace(p *Pool, now time.Time) {
 		case p.pauseGrace(b), p.keepsSessions(b, m.choosers, now):
 			return false
 		default:
-			b.live.SetSuspect(false)
+			m.clearSuspect(p, b, now)
 			m.closer.closeBackend(b, accesslog.BackendDown)
 		}
 		b.grace.paused.Store(false)
 		return true
 	})
 	m.scheduleGrace(p)
+}
+
+// suspectUntilClose reports whether a backend that goes down is a suspect for its whole grace period. For other
+// backends, keepsFlows decides.
+func (p *Pool) suspectUntilClose(b *Backend) bool {
+	return b.service.Protocol == plan.TCP && p.Options().CloseOnDown
+}
+
+// clearSuspect records that a backend is proven down.
+func (m *HealthMonitor) clearSuspect(p *Pool, b *Backend, now time.Time) {
+	if b.live.Suspect() {
+		b.live.SetSuspect(false)
+		p.update(now)
+		m.loop.Wake()
+	}
 }
 
 // expectsSuccessor reports whether a primary has recently become read-only, which may be the start of a switchover. Its
@@ -121,8 +134,8 @@ func (m *HealthMonitor) inheritGrace(p *Pool, b *Backend, now time.Time) {
 	if b.live.Health() != upstream.Down || !inherited {
 		return
 	}
-	if b.service.Protocol == plan.TCP && p.Options().CloseOnDown {
-		b.live.SetSuspect(true) // offloaded connections are adopted
+	if b.service.Protocol == plan.TCP {
+		b.live.SetSuspect(true) // connections in the kernel are adopted
 	}
 	p.beginGrace(b, now)
 	m.scheduleGrace(p)
@@ -157,9 +170,12 @@ func (b *Backend) stillReplica() bool {
 	return b.checker != nil && errors.As(b.checker.Status().Err, &role) && role.Serves
 }
 
-// keepsFlows reports whether the UDP sessions of a backend that is down may stay with it. A closed port is proof, and
-// independent requests are no sessions.
+// keepsFlows reports whether a backend that is down keeps its UDP sessions, or the TCP connections that move here from
+// another node. For UDP, a closed port is proof, and independent requests are no sessions.
 func (p *Pool) keepsFlows(b *Backend, now time.Time) bool {
+	if b.service.Protocol == plan.TCP {
+		return p.suspectUntilClose(b) || b.AwaitsProof(now)
+	}
 	if b.service.Protocol != plan.UDP || p.Options().Responses != 0 {
 		return false
 	}

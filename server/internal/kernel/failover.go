@@ -1,0 +1,47 @@
+package kernel
+
+import (
+	"math"
+	"net/netip"
+	"slices"
+
+	"github.com/weirlb/weir/internal/network/nat"
+	"github.com/weirlb/weir/server/internal/topology"
+	"github.com/weirlb/weir/upstream"
+)
+
+// suspects returns the servers that are down or ejected, but keep the flows that move here from another node. The fault
+// that moves an address often makes a node's health checks fail too.
+func suspects(p *topology.Pool, udp bool) (all []netip.AddrPort) {
+	o := p.Live().Options()
+	for _, b := range p.Live().Backends() {
+		s := b.Status()
+		unproven := s.Suspect || (s.Ejected() && s.Health != upstream.Down)
+		if unproven && keepsFlows(udp, s) && (!o.ActiveStandby || o.Active == b) {
+			all = append(all, b.Addr())
+		}
+	}
+	return all
+}
+
+// nominalTargets returns the servers that get new connections when all are healthy and none is drained, with their
+// configured weights. If roles decide that, it returns the servers from before the suspects failed, or nil without
+// suspects. It also returns nil if the servers depend on the node's zone.
+func nominalTargets(p *topology.Pool, suspects []netip.AddrPort) (all []nat.Target) {
+	best := math.MaxInt
+	for _, b := range p.Backends() {
+		e := b.Live().Endpoint()
+		byRole := p.Options().ActiveStandby || (b.Check() != nil && b.Check().Params.Role.Want != "")
+		hasRole := slices.Contains(suspects, e.Addr) || (b.Live().Health() == upstream.Up && !p.Options().ActiveStandby)
+		switch {
+		case p.Options().Zones != nil, byRole && len(suspects) == 0:
+			return nil
+		case e.Weight == 0, e.Priority > best, byRole && !hasRole:
+			continue
+		case e.Priority < best:
+			all, best = nil, e.Priority
+		}
+		all = append(all, nat.Target{Addr: e.Addr, Weight: e.Weight})
+	}
+	return all
+}
