@@ -139,7 +139,8 @@ func backendCondition(b topology.BackendView, status *upstream.Status, minute *T
 	case status.Ejected():
 		until := status.EjectedUntil.UTC().Format(time.TimeOnly)
 		if b.Service.Protocol == plan.UDP {
-			return "ejected", "gets no datagrams until " + until + " UTC, because it was unreachable or silent, or returned errors"
+			return "ejected", "gets new traffic only as a last resort until " + until +
+				" UTC, because it was unreachable or silent, or returned errors"
 		}
 		return "ejected", "gets no new connections until " + until + " UTC, because connections failed"
 	case b.Removed:

@@ -1,9 +1,11 @@
 package status
 
 import (
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/weirlb/weir/server/internal/plan"
 	"github.com/weirlb/weir/server/internal/topology"
 	"github.com/weirlb/weir/upstream"
 )
@@ -60,5 +62,13 @@ func TestQueueingNamesItsCause(t *testing.T) {
 		if _, got := poolCondition(&topology.PoolStats{PoolStats: stats}, new(Totals)); got != "1 waiting, because "+want {
 			t.Errorf("got %q, want the cause %q", got, want)
 		}
+	}
+}
+
+func TestEjectedUDPServerIsLastResort(t *testing.T) {
+	b := topology.BackendView{Service: plan.UDP.Key("dns")}
+	_, reason := backendCondition(b, &upstream.Status{EjectedUntil: time.Unix(1, 0)}, &Totals{})
+	if !strings.Contains(reason, "last resort") {
+		t.Errorf("got %q, but the server still gets retries", reason)
 	}
 }
