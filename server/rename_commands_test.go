@@ -127,3 +127,22 @@ func TestOldReleaseEndsAnEarlierHold(t *testing.T) {
 		c.eventually("the command applies", func(r *running) bool { return (len(r.operator.HeldServices()) > 0) == (period > 0) })
 	}
 }
+
+func TestNodeWithAnotherNameDoesNotConfirmOverride(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 2, listenAs("old", "127.0.0.1:0", "strategy: wrr", renamedServer))
+	for _, tt := range []struct {
+		name, server string
+		missing      int
+	}{{"old", renamedServer, 0}, {"new", renamedServer, 1}, {"unrelated", "127.0.0.1:2", 0}} {
+		c.nodes[1].mustReload(c.text(1, listenAs(tt.name, "127.0.0.1:0", "strategy: leastconn", tt.server)))
+		for _, server := range []string{renamedServer, ""} {
+			for _, on := range []bool{true, false} {
+				got, err := c.nodes[0].operator.Override(t.Context(), admin.Order{Service: "old", Backend: server, Drain: &on})
+				if err != nil || len(got.Missing) != tt.missing || len(got.Acked) != 2-tt.missing {
+					t.Errorf("%s: drain %q %v: got %+v, %v; want %d missing", tt.name, server, on, got, err, tt.missing)
+				}
+			}
+		}
+	}
+}

@@ -129,7 +129,7 @@ func New(o Options) *Server {
 	s.providers.Services.Announcements = s.announce.Announcements
 	s.status = status.New(loop, s.topology)
 	standbys := standby.New(loop, s.topology, s.node)
-	s.operator = operator.New(loop, s.topology, s.node, s.kernel, standbys)
+	s.operator = operator.New(loop, s.topology, s.node, s.kernel, standbys, s.account)
 	s.reload = reload.New(reload.Options{
 		Loop: loop, Topology: s.topology, Node: s.node, Providers: s.providers, Status: s.status, Systemd: s.systemd,
 		History: o.history, Load: o.Load, Watch: o.Watch, Middlewares: o.Middlewares, Baseline: o.baseline,

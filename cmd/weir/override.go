@@ -137,7 +137,7 @@ func printOverrideResult(cmd *cobra.Command, r *admin.Ordered, done string) erro
 func confirmations(acked int, missing []string, condition string) string {
 	text := fmt.Sprintf(" (acked %d/%d)\n", acked, acked+len(missing))
 	if len(missing) > 0 {
-		text += fmt.Sprintf("not confirmed yet by %s: each node confirms once it is reachable and %s\n",
+		text += fmt.Sprintf("not confirmed yet by %s: each node confirms once it is reachable, uses this service name, and %s\n",
 			strings.Join(missing, ", "), condition)
 	}
 	return text

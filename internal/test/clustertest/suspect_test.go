@@ -35,7 +35,9 @@ cluster: { name: tier, node: lb-1, bind: %q, keyFile: %q, stateFile: %q, address
 `, alone, db.Addr, b.gossipAddr(), keyFile(t, dir, rightKey), dir+"/state", alone))
 	startAll(b)
 	c.owner(alone, b)
-	hasTarget := func() bool { return strings.Contains(weirtest.Run(b.host.T(t), "nft", "list", "ruleset"), "servers_ip4_db") }
+	hasTarget := func() bool {
+		return strings.Contains(weirtest.Run(b.host.T(t), "nft", "list", "ruleset"), "servers_ip4_db")
+	}
 	weirtest.Eventually(t, soon, hasTarget, "the kernel forwards to the primary")
 	s := holdLock(t, c.client, 5432)
 

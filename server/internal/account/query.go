@@ -19,6 +19,7 @@ const (
 	countAction = "count" // reads the backends' counters, and visits no connection
 	listAction  = "list"
 	closeAction = "close"
+	coverAction = "cover" // asks a node whether an override for Target covers its use of Servers
 )
 
 // query asks a process or a node about its connections. It and its result are a protocol between releases.
@@ -27,6 +28,7 @@ type query struct {
 	Filter  admin.ConnectionFilter `json:"filter"`
 	Backend netip.AddrPort         `json:"backend,omitzero"`  // the address in Filter
 	Servers []netip.AddrPort       `json:"servers,omitempty"` // some that Filter selects on the node of the command
+	Target  string                 `json:"target,omitzero"`   // the Service of a cluster.Target
 	ByAge   bool                   `json:"byAge,omitzero"`
 	Limit   int                    `json:"limit,omitzero"`
 	By      string                 `json:"by,omitzero"`
@@ -36,6 +38,7 @@ type result struct {
 	Count       int                `json:"count"`
 	Connections []admin.Connection `json:"connections,omitempty"`
 	Errors      []string           `json:"errors,omitempty"` // why it is incomplete
+	Uncovered   bool               `json:"uncovered,omitzero"` // see coverAction
 }
 
 // failure returns an empty result with an error, which may be nil.
@@ -88,6 +91,9 @@ func (q query) first(all []admin.Connection) []admin.Connection {
 
 // askNode runs a query on this node. It is safe on any goroutine except the control goroutine.
 func (a *Account) askNode(q query) result {
+	if q.Action == coverAction {
+		return result{Uncovered: !q.isCovered(a.topology.View())}
+	}
 	if q.Action == listAction && q.Filter.IDs == nil {
 		return a.cache.get(q, a.askProcesses)
 	}

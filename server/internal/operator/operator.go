@@ -13,6 +13,7 @@ import (
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/health"
 	"github.com/weirlb/weir/internal/backoff"
+	"github.com/weirlb/weir/server/internal/account"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/kernel"
 	"github.com/weirlb/weir/server/internal/node"
@@ -38,12 +39,14 @@ type Operator struct {
 	node              *node.Node
 	kernel            *kernel.Forwarder
 	standby           *standby.Manager
+	account           *account.Account
 	unclaimed         unclaimedHolds
 }
 
 // New returns an operator that also applies the commands of other nodes and of a successor.
-func New(loop *control.Loop, t *topology.Topology, n *node.Node, k *kernel.Forwarder, s *standby.Manager) *Operator {
-	op := &Operator{loop: loop, log: loop.Log, topology: t, node: n, kernel: k, standby: s}
+func New(loop *control.Loop, t *topology.Topology, n *node.Node, k *kernel.Forwarder, s *standby.Manager,
+	a *account.Account) *Operator {
+	op := &Operator{loop: loop, log: loop.Log, topology: t, node: n, kernel: k, standby: s, account: a}
 	op.unclaimed = make(unclaimedHolds)
 	n.Subscribe(node.Subscriber{
 		Joined: func() {

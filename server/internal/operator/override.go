@@ -61,7 +61,14 @@ func (op *Operator) Override(ctx context.Context, req admin.Order) (admin.Ordere
 		})
 	}
 	op.loop.Settle(ctx)
-	return awaitAcks(ctx, self, t.backends, func() (cluster.Acks, error) { return self.Acks(o) })
+	result, err := awaitAcks(ctx, self, t.backends, func() (cluster.Acks, error) { return self.Acks(o) })
+	if err != nil || self == nil {
+		return result, err
+	}
+	unapplied, err := op.account.Unapplied(ctx, self, o.Target, result.Acked)
+	result.Acked = slices.DeleteFunc(result.Acked, func(name string) bool { return slices.Contains(unapplied, name) })
+	result.Missing = append(result.Missing, unapplied...)
+	return result, err
 }
 
 // newOverride converts a request, except for its target.
