@@ -34,6 +34,10 @@ func TestClusterViews(t *testing.T) {
 		if want := "{\n  \"error\": \"weir is not in a cluster: set cluster in the configuration\"\n}\n"; rec.Code != 404 || rec.Body.String() != want {
 			t.Errorf("%s alone: %d %s", path, rec.Code, rec.Body)
 		}
+		rec = call(t, New(Options{Weir: &fixed{state: State{ClusterSuspended: true}}}), "GET", path, "")
+		if rec.Code != 503 {
+			t.Errorf("%s during an upgrade: %d %s", path, rec.Code, rec.Body)
+		}
 	}
 	empty := State{Cluster: &Cluster{}}
 	if got := call(t, New(Options{Weir: &fixed{state: empty}}), "GET", "/api/v1/members", "").Body.String(); got != "[]\n" {

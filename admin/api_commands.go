@@ -13,6 +13,8 @@ var (
 	ErrNoSuch = errors.New("not found")
 	// ErrInvalid means that a command is not possible. The response has status 422.
 	ErrInvalid = errors.New("not possible")
+	// ErrSuspended means that a command can be repeated after an upgrade. The response has status 503.
+	ErrSuspended = errors.New("an upgrade is in progress: try again when it has finished")
 )
 
 // Order is an override for a backend or a service. Exactly one of Drain, Weight and ResetWeight is set.

@@ -37,6 +37,8 @@ type State struct {
 	Cluster     *Cluster // nil = not in a cluster
 	BGP         []BGPSession
 
+	ClusterSuspended bool `json:"-"` // Cluster may be nil because of an upgrade
+
 	// Numbers of routers and services, set if Routers and Services are omitted.
 	TotalRouters, TotalServices int
 

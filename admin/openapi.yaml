@@ -383,6 +383,7 @@ paths:
           description: Success.
           content: {application/json: {schema: {$ref: "#/components/schemas/Cluster"}}}
         "404": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
   /api/v1/members:
     get:
       summary: Current and former members of the cluster.
@@ -391,6 +392,7 @@ paths:
           description: Success.
           content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Member"}}}}
         "404": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
   /api/v1/orders:
     get:
       summary: Active overrides of all nodes.
@@ -415,6 +417,7 @@ paths:
         "422": {$ref: "#/components/responses/Problem"}
         "500": {$ref: "#/components/responses/Problem"}
         "501": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
   /api/v1/primary:
     post:
       summary: Choose the primary of a TCP service with a role check, on all nodes.
@@ -431,6 +434,7 @@ paths:
         "422": {$ref: "#/components/responses/Problem"}
         "500": {$ref: "#/components/responses/Problem"}
         "501": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
   /api/v1/undrain:
     post:
       summary: Undo a drain.
@@ -447,6 +451,7 @@ paths:
         "422": {$ref: "#/components/responses/Problem"}
         "500": {$ref: "#/components/responses/Problem"}
         "501": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
   /api/v1/weight:
     post:
       summary: Set the weight of a backend or a service on all nodes. The override survives restarts.
@@ -463,6 +468,7 @@ paths:
         "422": {$ref: "#/components/responses/Problem"}
         "500": {$ref: "#/components/responses/Problem"}
         "501": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
   /api/v1/holds:
     get:
       summary: Services whose new clients wait because an operator holds them.
@@ -487,6 +493,7 @@ paths:
         "422": {$ref: "#/components/responses/Problem"}
         "500": {$ref: "#/components/responses/Problem"}
         "501": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
   /api/v1/release:
     post:
       summary: End a hold.
@@ -503,6 +510,7 @@ paths:
         "422": {$ref: "#/components/responses/Problem"}
         "500": {$ref: "#/components/responses/Problem"}
         "501": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
   /api/v1/move:
     post:
       summary: Move a virtual IP to another node of the cluster. No new connection is refused. Relayed connections can continue for up to a minute.
@@ -519,6 +527,7 @@ paths:
         "422": {$ref: "#/components/responses/Problem"}
         "500": {$ref: "#/components/responses/Problem"}
         "501": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
   /api/v1/forget:
     post:
       summary: Make all nodes forget a node that has failed or left. The node can still join again.
@@ -545,6 +554,7 @@ paths:
         "404": {$ref: "#/components/responses/Problem"}
         "500": {$ref: "#/components/responses/Problem"}
         "501": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
     post:
       summary: Change the keys on all nodes. All members must have confirmed a change before the next one.
       requestBody:
@@ -560,6 +570,7 @@ paths:
         "422": {$ref: "#/components/responses/Problem"}
         "500": {$ref: "#/components/responses/Problem"}
         "501": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
   /api/v1/config:
     get:
       summary: Effective configuration, including defaults, with secrets hidden.

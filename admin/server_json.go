@@ -14,6 +14,8 @@ func statusOf(err error) int {
 		return http.StatusNotFound
 	case errors.Is(err, ErrInvalid):
 		return http.StatusUnprocessableEntity
+	case errors.Is(err, ErrSuspended):
+		return http.StatusServiceUnavailable
 	}
 	return http.StatusInternalServerError
 }

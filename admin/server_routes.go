@@ -158,11 +158,15 @@ func replyOfService[T any](w http.ResponseWriter, r *http.Request, list []T, of 
 
 // clusterOf returns the state of the cluster. If there is none, it sends an error response and returns nil.
 func (s *Server) clusterOf(w http.ResponseWriter) *Cluster {
-	c := s.state(InCluster).Cluster
-	if c == nil {
+	state := s.state(InCluster)
+	switch {
+	case state.Cluster != nil:
+	case state.ClusterSuspended:
+		replyError(w, statusOf(ErrSuspended), ErrSuspended.Error())
+	default:
 		replyError(w, http.StatusNotFound, "weir is not in a cluster: set cluster in the configuration")
 	}
-	return c
+	return state.Cluster
 }
 
 func (s *Server) cluster(w http.ResponseWriter, _ *http.Request) {

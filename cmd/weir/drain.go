@@ -44,7 +44,8 @@ connections are left on any node and you can stop the server. It fails if it can
 		}
 		drain := admin.Order{Drain: new(true), Over: *over}
 		for _, t := range targets {
-			if err := applyOverride(cmd, t, drain, "drained "+t.String()); err != nil {
+			err := retryDuringUpgrade(func() error { return applyOverride(cmd, t, drain, "drained "+t.String()) })
+			if err != nil {
 				return drainNode(cmd, args, err)
 			}
 		}

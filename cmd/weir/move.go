@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -40,9 +41,29 @@ they end or it stops. "weir cluster nodes" shows the owners.`,
 	return cmd
 }
 
+// retryDuringUpgrade repeats a request for up to callTimeout while an upgrade suspends it.
+func retryDuringUpgrade(request func() error) error {
+	began := time.Now()
+	for {
+		err := request()
+		if !hasStatus(err, http.StatusServiceUnavailable) || time.Since(began) >= callTimeout {
+			return err
+		}
+		time.Sleep(drainPoll)
+	}
+}
+
+func fetchMembers(cmd *cobra.Command) (members []admin.Member, err error) {
+	err = retryDuringUpgrade(func() error {
+		members, err = fetch(cmd, (*admin.Client).Members)
+		return err
+	})
+	return members, err
+}
+
 // moveByName moves all virtual IPs to a node, or one virtual IP away from its owner.
 func moveByName(cmd *cobra.Command, name string) error {
-	members, err := fetch(cmd, (*admin.Client).Members)
+	members, err := fetchMembers(cmd)
 	if err != nil {
 		return err
 	}
@@ -91,7 +112,9 @@ func moveToAny(cmd *cobra.Command, address string, nodes []string) (move admin.M
 	}
 	for _, node := range nodes {
 		move = admin.Move{Address: address, Node: node, By: operator()}
-		err := call(cmd, func(ctx context.Context, c *admin.Client) error { return c.Move(ctx, move) })
+		err := retryDuringUpgrade(func() error {
+			return call(cmd, func(ctx context.Context, c *admin.Client) error { return c.Move(ctx, move) })
+		})
 		if !hasStatus(err, http.StatusUnprocessableEntity) {
 			return move, err
 		}
@@ -122,7 +145,7 @@ func drainNode(cmd *cobra.Command, args []string, err error) error {
 	if len(args) != 1 || !hasStatus(err, http.StatusNotFound) {
 		return err
 	}
-	members, _ := fetch(cmd, (*admin.Client).Members) // fails without a cluster
+	members, _ := fetchMembers(cmd) // fails without a cluster
 	node := findMember(members, args[0])
 	switch {
 	case node == nil:
@@ -142,7 +165,7 @@ func drainNode(cmd *cobra.Command, args []string, err error) error {
 
 // confirmDrained checks that no virtual IP has moved to a node while its addresses were moving away.
 func confirmDrained(cmd *cobra.Command, name string) error {
-	members, err := fetch(cmd, (*admin.Client).Members)
+	members, err := fetchMembers(cmd)
 	if err != nil {
 		return err
 	}

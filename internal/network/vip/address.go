@@ -81,11 +81,12 @@ type address struct {
 	unnumbered bool // see host.unnumbered
 	claims     int  // see Tenure.Claims
 
-	requested string    // the node to which an operator moves the address, while the move waits
-	deferred  time.Time // since when a planned move waits; zero if none does
-	successor string    // the next owner, while Leaving
-	giveUpAt  time.Time // when to choose another successor
-	replaced  time.Time // when the successor was first seen as owner; zero if not yet
+	requested   string // the node to which an operator moves the address, while the move waits
+	requestedAt time.Time
+	deferred    time.Time // since when a planned move waits; zero if none does
+	successor   string    // the next owner, while Leaving
+	giveUpAt    time.Time // when to choose another successor
+	replaced    time.Time // when the successor was first seen as owner; zero if not yet
 
 	pinned    bool              // an operator has moved the address here, which disables preemption
 	pinUntil  time.Time         // a takeover before this time pins the address
@@ -209,6 +210,7 @@ func (e *Elector) adopt(m AddressState, state kernelState, now time.Time) {
 	if a == nil || a.role != Standby {
 		return
 	}
+	e.pauseMoves(now)
 	a.term, a.preemptions = m.Term, m.Preemptions
 	if e.status.Services == nil {
 		a.shortfall = m.Shortfall

@@ -30,7 +30,7 @@ func (e *Elector) preemptTarget(a *address, now time.Time) string {
 	to := e.choose(a, loads, now, "")
 	p := e.peers[to]
 	if p == nil || p.readySince.IsZero() || now.Sub(p.readySince) < delay ||
-		now.Sub(a.comparisons[to].worse) < delay {
+		now.Sub(a.comparisons[to].worse) < delay || e.awaitsUpgrade(a, to, now) {
 		return ""
 	}
 	if a.shortfall == servesNothing && len(a.coverage.Missing) > 0 {

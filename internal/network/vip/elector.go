@@ -124,6 +124,7 @@ type Elector struct {
 	peers       map[string]*peer
 	calls       map[netip.Addr]*driverCalls
 	moves       moveQueue
+	pausedUntil time.Time                               // see pauseMoves
 	replicate   func(time.Time) bool                    // see SetReplicator; may be nil
 	taking      func(netip.Addr) bool                   // reports whether the host has yet to complete a Take
 	flows       func(node string, ip netip.Addr) []Flow // see Options.Flows; may be nil
@@ -298,6 +299,9 @@ func (e *Elector) Tick(now time.Time) {
 	// All leases are renewed together: after IPv6 renewals, Linux reports all multicast groups of the interface again.
 	if now.Sub(e.renewals) >= renewInterval {
 		e.renewals = now
+	}
+	if e.status.PausesMoves {
+		e.pauseMoves(now)
 	}
 	e.moves.prune(e, now)
 	e.changed = e.changed || e.moves.backlogged() || (e.hasTable() && e.table.resendDue(now))

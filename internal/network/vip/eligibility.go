@@ -20,7 +20,8 @@ type Eligibility struct {
 	Reason   string    // why the node is not ready
 	Services *Services // nil while another process serves; the last reported values then remain
 
-	Upgrading bool // another process would continue if this process died
+	Upgrading   bool // another process would continue if this process died
+	PausesMoves bool // an upgrade is in progress, not counting its probation
 }
 
 // SetEligibility sets whether this node may own addresses.

@@ -377,9 +377,12 @@ func (m *Manager) Close() {
 // ProbeRequests returns which services to probe, and the conclusions from earlier probes.
 func (m *Manager) ProbeRequests() *ProbeRequests { return m.requests.Load() }
 
-// ExportState returns the state for the process that replaces this one.
+// ExportState returns the state for the process that replaces this one, and pauses moves.
 func (m *Manager) ExportState() (all []AddressState) {
-	m.call(func(time.Time) { all = m.elector.ExportState() })
+	m.call(func(now time.Time) {
+		m.elector.pauseMoves(now)
+		all = m.elector.ExportState()
+	})
 	return all
 }
 

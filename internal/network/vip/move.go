@@ -133,6 +133,7 @@ func (e *Elector) applyMove(request MoveRequest, now time.Time) {
 		for _, p := range e.live(now) {
 			if p.id == request.To {
 				a.requested = p.name
+				a.requestedAt = now
 				e.moveIfRequested(a, now)
 			}
 		}
@@ -142,7 +143,14 @@ func (e *Elector) applyMove(request MoveRequest, now time.Time) {
 // moveIfRequested starts the move that an operator has requested, unless it has to wait. A move in progress keeps its
 // successor, which may already be taking the address.
 func (e *Elector) moveIfRequested(a *address, now time.Time) {
-	if a.requested != "" && a.role == Owner && !e.defersMove(a, now) {
+	switch {
+	case a.requested == "" || a.role != Owner:
+	case e.awaitsUpgrade(a, a.requested, now):
+		a.deferred = time.Time{}
+		if now.Sub(a.requestedAt) > moveRepeatTime {
+			a.requested = "" // the requester repeats it after the upgrade, unless the operator has given up
+		}
+	case !e.defersMove(a, now):
 		e.moves.add(a.IP, a.requested, now) // for the pin, if the target misses the request or is upgraded
 		e.handOver(a, a.requested, "an operator requested the move", now)
 	}

@@ -18,6 +18,7 @@ const (
 	flagWitnessSilent  = 8
 	flagSole           = 16
 	unroutedShift      = 5 // the next two bits are Report.Unrouted
+	flagPausesMoves    = 128
 
 	// Limits that keep a Report within one packet.
 	maxRequested = 48
@@ -43,6 +44,7 @@ type Report struct {
 	ListsSessions  bool // the node's release lists the sessions of its drains, and sets WitnessSilent
 	WitnessSilent  bool // see WitnessState.Silent
 	Sole           bool // no other process would continue, and the node's release expects the takeovers of suspicion.go
+	PausesMoves    bool // see upgradepause.go
 
 	Unrouted ipVersions // in use, but without a default route
 }
@@ -151,7 +153,7 @@ func (e *Elector) Report() *Report {
 	e.seq++
 	r := &Report{
 		Epoch: e.epoch, Seq: e.seq, Requested: e.requested, KnowsPenalties: true, ListsSessions: true,
-		WitnessSilent: e.isolation.Silent, Sole: !e.status.Upgrading, Unrouted: e.unrouted,
+		WitnessSilent: e.isolation.Silent, Sole: !e.status.Upgrading, Unrouted: e.unrouted, PausesMoves: e.pausesMoves(),
 	}
 	for i, a := range e.inline {
 		if a.exclusive() {
@@ -188,6 +190,9 @@ func (r *Report) Encode() []byte {
 	}
 	if r.WitnessSilent {
 		flags |= flagWitnessSilent
+	}
+	if r.PausesMoves {
+		flags |= flagPausesMoves
 	}
 	if r.Sole {
 		flags |= flagSole
@@ -235,6 +240,7 @@ func DecodeReport(b []byte) (*Report, error) {
 	r.KnowsPenalties = flags&flagKnowsPenalties != 0
 	r.ListsSessions = flags&flagListsSessions != 0
 	r.WitnessSilent = flags&flagWitnessSilent != 0
+	r.PausesMoves = flags&flagPausesMoves != 0
 	r.Sole = flags&flagSole != 0
 	r.Unrouted = ipVersions(flags>>unroutedShift) & (version4 | version6)
 	for range in.count(maxInline) {

@@ -157,3 +157,39 @@ func TestUpgradedTargetPinsAddress(t *testing.T) {
 		t.Errorf("%s has the address, want %s", got, target.name)
 	}
 }
+
+func TestMoveToOwnerPinsAddress(t *testing.T) {
+	for _, requester := range []string{"lb-1", "lb-2"} {
+		s := newSim(t, 1, 2, Address{IP: ip1, Prefer: []string{"lb-1"}, Preempt: true})
+		s.node("lb-1").fit.Ready = false
+		s.run(4*time.Second, nil)
+		s.node("lb-1").fit.Ready = true
+		s.requestMove(s.node(requester), ip1, "lb-2")
+		s.run(preemptDelay+5*time.Second, nil)
+		if got := s.settled()[0]; got != "lb-2" {
+			t.Errorf("request on %s: %s has the address, want lb-2", requester, got)
+		}
+	}
+}
+
+func TestUpgradePausesRequestsAndPreemption(t *testing.T) {
+	for _, upgraded := range []string{"lb-1", "lb-2"} {
+		s := newSim(t, 1, 3, Address{IP: ip1, Prefer: []string{"lb-1", "lb-2"}, Preempt: true})
+		s.node("lb-1").fit.Ready = false
+		s.run(4*time.Second, nil)
+		s.node("lb-1").fit.Ready = true
+		s.node(upgraded).fit.PausesMoves = true
+		s.run(time.Second, nil)
+		requester := s.node("lb-3")
+		s.requestMove(requester, ip1, "lb-1")
+		s.run(preemptDelay+5*time.Second, nil)
+		if got := s.settled()[0]; got != "lb-2" || !requester.awaitsUpgrade(requester.find(ip1), "lb-1", s.now) {
+			t.Errorf("during the upgrade of %s: %s has the address, want lb-2 and a waiting requester", upgraded, got)
+		}
+		s.node(upgraded).fit.PausesMoves = false
+		s.run(2*pauseAfterUpgrade, nil)
+		if got := s.settled()[0]; got != "lb-1" {
+			t.Errorf("after the upgrade of %s: %s has the address, want lb-1", upgraded, got)
+		}
+	}
+}

@@ -53,7 +53,7 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, stale func() st
 	a.local.loop = loop
 	a.rings = newRings(loop, t, n)
 	a.virtual.bursts = newBursts(loop)
-	a.virtual.moves = make(chan struct{}, maxConcurrentMoves)
+	a.virtual.moves = newMover(loop)
 	a.provided.loop, a.provided.sweeper = loop, sweeper
 	a.provided.health = &nodeHealth{loop: loop, topology: t, node: n, current: servicesCurrent}
 	a.flows = &flowLists{loop: loop, topology: t, node: n}

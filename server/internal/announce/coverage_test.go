@@ -157,7 +157,7 @@ func TestEligibilityDuringAnUpgrade(t *testing.T) {
 		s.coverage.measured = new(vip.Services)
 		s.virtual.inherit(addressHandover{Reason: obstacle})
 		s.updateEligibility()
-		if got, want := s.virtual.eligibility.load(), (vip.Eligibility{Ready: obstacle == "", Reason: obstacle, Upgrading: true}); got != want {
+		if got, want := s.virtual.eligibility.load(), (vip.Eligibility{Ready: obstacle == "", Reason: obstacle, Upgrading: true, PausesMoves: true}); got != want {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
 	}

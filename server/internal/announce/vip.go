@@ -1,8 +1,6 @@
 package announce
 
 import (
-	"context"
-	"fmt"
 	"net/netip"
 	"slices"
 	"sync/atomic"
@@ -11,7 +9,6 @@ import (
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/backoff"
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/network/vip"
 	"github.com/weirlb/weir/server/internal/control"
@@ -40,7 +37,7 @@ type virtualIPs struct {
 	attachments attachments
 	notifier    notifier
 	bursts      *bursts
-	moves       chan struct{} // a semaphore of maxConcurrentMoves
+	moves       *mover
 }
 
 // addressHandover is the state of the virtual IPs that a process passes to its successor.
@@ -240,47 +237,6 @@ func (a *Announcer) addAddresses(out *admin.Cluster) {
 	}
 }
 
-// maxConcurrentMoves limits the moves of operators, because both nodes load rules for each move. Further moves wait.
-const maxConcurrentMoves = 8
-
-// MoveVirtualIP moves a virtual IP to another node for an operator, and waits for the move. It is safe on any
-// goroutine.
-func (a *Announcer) MoveVirtualIP(ctx context.Context, o admin.Move) error {
-	m := a.manager.Load()
-	ip, err := netip.ParseAddr(o.Address)
-	switch {
-	case err != nil:
-		return fmt.Errorf("%w: %q is not an IP address", admin.ErrInvalid, o.Address)
-	case m == nil || len(a.topology.View().Plan.VirtualIPs) == 0:
-		return fmt.Errorf("%w: no virtual IPs are configured", admin.ErrNoSuch)
-	}
-	select {
-	case a.virtual.moves <- struct{}{}:
-		defer func() { <-a.virtual.moves }()
-	case <-ctx.Done():
-		return fmt.Errorf("cannot move %s while other moves are in progress: %w", ip, ctx.Err())
-	}
-	ip = ip.Unmap()
-	moved := func(p vip.Assignment) bool { return p.IP == ip && p.Node == o.Node && !p.Moving }
-	arrived := slices.ContainsFunc(m.Assignments(), moved)
-	err = m.Move(ip, o.Node) // also pins an address that is already there
-	if arrived {
-		return nil
-	}
-	if err != nil {
-		return fmt.Errorf("%w: %w", admin.ErrInvalid, err)
-	}
-	a.log.Info("operator command", "what", "move virtual IP "+ip.String()+" to "+o.Node, "by", o.By)
-	ctx, cancel := context.WithTimeout(ctx, moveLimit(a.topology.View().Plan))
-	defer cancel()
-	for !slices.ContainsFunc(m.Assignments(), moved) {
-		if backoff.Sleep(ctx, node.AckPoll) != nil {
-			return fmt.Errorf("%s has not taken over %s; see that node's log", o.Node, ip)
-		}
-	}
-	return nil
-}
-
 const (
 	loopCheckInterval = 250 * time.Millisecond
 	// loopStall is how long an event loop may be unresponsive before this node gives up its virtual IPs.
@@ -305,7 +261,8 @@ func (a *Announcer) ineligibleReason() string {
 func (a *Announcer) updateEligibility() {
 	e := vip.Eligibility{Reason: a.ineligibleReason()}
 	e.Ready = e.Reason == ""
-	e.Upgrading = a.loop.Phase().Role != control.Active || time.Now().Before(a.virtual.probation)
+	e.PausesMoves = a.loop.Phase().Role != control.Active
+	e.Upgrading = e.PausesMoves || time.Now().Before(a.virtual.probation)
 	if a.loop.Phase().Serving() {
 		e.Services = a.coverage.measured
 	}

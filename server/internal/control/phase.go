@@ -3,6 +3,8 @@ package control
 import (
 	"errors"
 	"time"
+
+	"github.com/weirlb/weir/admin"
 )
 
 // Phase is where the process is in its life cycle.
@@ -73,6 +75,6 @@ func (l *Loop) change(f func(*Phase)) {
 // Errors for requests that the current phase does not allow.
 var (
 	ErrStopping  = errors.New("weir is stopping")
-	ErrSuspended = errors.New("an upgrade is in progress: try again when it has finished")     // for admin commands
+	ErrSuspended = admin.ErrSuspended                                                          // for admin commands
 	ErrUpgrading = errors.New("an upgrade is already in progress: wait until it has finished") // for reloads, upgrades
 )

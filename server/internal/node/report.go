@@ -14,6 +14,7 @@ import (
 // Report implements status.Reporter. It adds the cluster, and the reasons for the health of backends.
 func (n *Node) Report(out *admin.State, v *topology.View, parts admin.Part) {
 	self := n.Current()
+	out.ClusterSuspended = n.IP().IsValid() && n.loop.Phase().HandingOver()
 	if self == nil || parts&(admin.Backends|admin.InCluster) == 0 {
 		return
 	}
