@@ -105,6 +105,7 @@ type address struct {
 	cutOffSince         time.Time // since when this node hears neither a peer nor a host on the network, or zero
 	absentSince, absent time.Time // the last period in which this node was cut off or paused
 
+	offered       time.Time // since when this standby sees the owner leaving, or zero
 	freeSince     time.Time // since when this node leaves the free address to another node, or zero
 	wantedSince   time.Time // when this node decided to take the address; zero if it has not
 	awaited       time.Time // see awaitsPeers

@@ -166,7 +166,8 @@ func (e *Elector) claim(now time.Time) {
 		if owner != nil {
 			a.vacancy.until = time.Time{}
 		}
-		if owner != nil && c.Role == Leaving && c.Node == e.id && e.status.Ready && a.available(now) {
+		a.offered = trueSince(a.offered, c.Role == Leaving, now)
+		if c.Role == Leaving && c.Node == e.id && e.status.Ready && a.available(now) && !e.defersTakeover(a, now) {
 			e.takeOver(a, now) // the previous owner keeps serving until it sees this
 			continue
 		}
@@ -309,6 +310,7 @@ func (e *Elector) takeOver(a *address, now time.Time) {
 		a.former.recent = recentFilter{a.drain.flows, a.drain.began}
 	}
 	a.drain = drain{}
+	a.offered = time.Time{}
 	a.vacancy = vacancy{}
 	a.answeredBy = macAddr{}
 	a.ownerMAC = macAddr{}

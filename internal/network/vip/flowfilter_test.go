@@ -70,7 +70,7 @@ func TestQuickMovesKeepForwardingToTheFirstOwner(t *testing.T) {
 		s.requestMove(first, ip1, second.name)
 		s.run(overlap, nil)
 		s.requestMove(second, ip1, third.name)
-		s.run(min(listDelay, listWait)+HeartbeatInterval, func() {
+		s.run(min(listDelay, listWait+takeoverWait)+HeartbeatInterval, func() {
 			if listDelay < listWait && third.Has(ip1) && !slices.Contains(third.forwards[ip1].targets(ip1), first.at) {
 				t.Fatalf("%s has the address, and forwards nothing to %s", third.name, first.name)
 			}

@@ -13,6 +13,9 @@ const replicationWait = 1500 * time.Millisecond
 // replicationWait for the replication, which begins afterwards so that it includes the latest flows.
 const listWait = time.Second
 
+// takeoverWait is how long a successor waits at most for the lists of earlier owners.
+const takeoverWait = successorTimeout / 2
+
 const (
 	// maxLeaving limits the concurrent moves that drain connections, because both nodes load rules for each of them.
 	maxLeaving = 32
@@ -38,6 +41,24 @@ func (e *Elector) defersMove(a *address, now time.Time) bool {
 // their packets.
 func (a *address) awaitsList(now time.Time) bool {
 	return a.former.previous != "" && now.Sub(a.since) < listWait
+}
+
+// defersTakeover reports whether a successor lacks the list of an earlier owner, and so would serve that node's UDP
+// flows itself. A second holder is an earlier owner whose latest heartbeat has been lost.
+func (e *Elector) defersTakeover(a *address, now time.Time) bool {
+	if a.mac == (macAddr{}) || heldFor(a.offered, takeoverWait, now) {
+		return false
+	}
+	owner, _ := e.owner(a, now)
+	return slices.ContainsFunc(a.holders, func(p *peer) bool { return p != owner && p.counts(a, now) }) ||
+		slices.ContainsFunc(a.drainers, func(p *peer) bool {
+			return p.counts(a, now) && e.reportOf(p).listsSessions() && a.former.lists.completed(p.name, &a.Address).IsZero()
+		})
+}
+
+// successorMayWait reports whether a move between two other nodes is slow enough to be waiting for this node's list.
+func (a *address) successorMayWait(now time.Time) bool {
+	return heldFor(a.offered, tickInterval, now) && !heldFor(a.offered, takeoverWait, now)
 }
 
 // considerHandover starts a move if there is a reason for one.

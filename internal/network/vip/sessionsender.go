@@ -38,6 +38,7 @@ type sentList struct {
 	messages [][]byte
 	delay    time.Duration
 	due      time.Time
+	sent     time.Time
 }
 
 // update starts the listing and the sending that are due.
@@ -192,8 +193,12 @@ func (s *sessionSender) replace(l *sessionList, began, now time.Time) {
 // send sends the lists that are due in the background.
 func (s *sessionSender) send(now time.Time) {
 	var messages [][]byte
-	for _, l := range s.lists {
+	for ip, l := range s.lists {
+		if now.Sub(l.sent) >= tickInterval && s.m.elector.find(ip).successorMayWait(now) {
+			l.restart(now)
+		}
 		if !now.Before(l.due) {
+			l.sent = now
 			messages = append(messages, l.messages...)
 			l.due = now.Add(l.delay)
 			l.delay = min(2*l.delay, maxResendDelay)

@@ -2,6 +2,7 @@ package vip
 
 import (
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -190,6 +191,34 @@ func TestUpgradePausesRequestsAndPreemption(t *testing.T) {
 		s.run(2*pauseAfterUpgrade, nil)
 		if got := s.settled()[0]; got != "lb-1" {
 			t.Errorf("after the upgrade of %s: %s has the address, want lb-1", upgraded, got)
+		}
+	}
+}
+
+// The third node misses the first owner's list, and maybe also the heartbeats that report its drain.
+func TestSuccessorWaitsForListOfEarlierOwner(t *testing.T) {
+	for _, heard := range []time.Duration{0, HeartbeatInterval} {
+		s := newSim(t, 1, 3, Address{IP: ip1, Prefer: []string{"lb-2"}})
+		s.lossOneIn = 1 << 30
+		s.run(4*time.Second, nil)
+		first, second, third := s.node("lb-2"), s.node("lb-1"), s.node("lb-3")
+		first.sessions = true
+		s.requestMove(first, ip1, second.name)
+		s.run(heard, nil)
+		s.cut[[2]string{first.name, third.name}] = true
+		s.run(HeartbeatInterval, nil)
+		clear(third.find(ip1).former.lists)
+		s.requestMove(second, ip1, third.name)
+		s.run(time.Second, func() {
+			if first.find(ip1).successorMayWait(s.now) {
+				clear(s.cut)
+			}
+			if third.Has(ip1) && !slices.Contains(third.forwards[ip1].targets(ip1), first.at) {
+				t.Fatalf("cut after %s: the successor does not forward to the first owner", heard)
+			}
+		})
+		if got := s.settled()[0]; got != third.name {
+			t.Errorf("cut after %s: %s has the address, want %s", heard, got, third.name)
 		}
 	}
 }
