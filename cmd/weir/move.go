@@ -67,11 +67,12 @@ func moveByName(cmd *cobra.Command, name string) error {
 	if err != nil {
 		return err
 	}
+	batch := newMoveBatch(cmd)
 	var all []admin.VirtualAddress
 	for _, m := range members {
 		for _, a := range m.Addresses {
 			if a.Address == name {
-				return moveAll(cmd, []admin.VirtualAddress{a}, nodesExcept(members, m.Name))
+				return batch.finish(batch.move([]admin.VirtualAddress{a}, nodesExcept(members, m.Name)))
 			}
 		}
 		all = append(all, m.Addresses...)
@@ -84,7 +85,7 @@ func moveByName(cmd *cobra.Command, name string) error {
 	case len(node.Addresses) == len(all):
 		fmt.Fprintf(cmd.ErrOrStderr(), "%[1]s already has all virtual IPs; to move them away, run \"weir drain %[1]s\"\n", name)
 	}
-	return moveAll(cmd, all, []string{name})
+	return batch.finish(batch.gather(all, name))
 }
 
 func findMember(members []admin.Member, name string) *admin.Member {
@@ -123,56 +124,51 @@ func moveToAny(cmd *cobra.Command, address string, nodes []string) (move admin.M
 	return move, failed
 }
 
-// moveAll moves addresses until a move fails, and prints the completed moves.
-func moveAll(cmd *cobra.Command, addresses []admin.VirtualAddress, nodes []string) (failed error) {
-	moves := []admin.Move{}
-	var text strings.Builder
+// moveBatch collects the completed moves of a command.
+type moveBatch struct {
+	cmd  *cobra.Command
+	done []admin.Move
+}
+
+func newMoveBatch(cmd *cobra.Command) *moveBatch { return &moveBatch{cmd, []admin.Move{}} }
+
+// move moves addresses until a move fails.
+func (b *moveBatch) move(addresses []admin.VirtualAddress, nodes []string) error {
 	for _, a := range addresses {
-		move, err := moveToAny(cmd, a.Address, nodes)
+		move, err := moveToAny(b.cmd, a.Address, nodes)
 		if err != nil {
-			failed = err
-			break
+			return err
 		}
-		moves = append(moves, move)
-		fmt.Fprintf(&text, "%s is on %s\n", move.Address, move.Node)
+		b.done = append(b.done, move)
 	}
-	return errors.Join(failed, printResult(cmd, moves, "%s", text.String()))
+	return nil
 }
 
-// drainNode handles the error of a drain or an undrain. If the only argument names a node rather than a service or a
-// server, a drain moves that node's virtual IPs away. Other errors are returned unchanged.
-func drainNode(cmd *cobra.Command, args []string, err error) error {
-	if len(args) != 1 || !hasStatus(err, http.StatusNotFound) {
+// gather moves addresses to a node, and then the addresses that were between two owners when they were listed.
+func (b *moveBatch) gather(listed []admin.VirtualAddress, node string) error {
+	if err := b.move(listed, []string{node}); err != nil {
 		return err
 	}
-	members, _ := fetchMembers(cmd) // fails without a cluster
-	node := findMember(members, args[0])
-	switch {
-	case node == nil:
-		return err
-	case cmd.Name() == "undrain":
-		return fmt.Errorf(`node %[1]s needs no undrain; to give it the virtual IPs, run "weir cluster move %[1]s"`, node.Name)
-	case cmd.Flags().Changed("over") || cmd.Flags().Changed("wait"):
-		return fmt.Errorf("--over and --wait do not apply to a node; to end its connections, stop weir on %s", node.Name)
-	case !slices.ContainsFunc(members, func(m admin.Member) bool { return len(m.Addresses) > 0 }):
-		return fmt.Errorf("no node has a virtual IP; to drain %s and withdraw its BGP routes, stop weir there", node.Name)
-	}
-	if err := moveAll(cmd, node.Addresses, nodesExcept(members, node.Name)); err != nil {
-		return err
-	}
-	return confirmDrained(cmd, node.Name)
-}
-
-// confirmDrained checks that no virtual IP has moved to a node while its addresses were moving away.
-func confirmDrained(cmd *cobra.Command, name string) error {
-	members, err := fetchMembers(cmd)
+	members, err := fetchMembers(b.cmd)
 	if err != nil {
 		return err
 	}
-	if node := findMember(members, name); node != nil && len(node.Addresses) > 0 {
-		return fmt.Errorf("%s has received %s during the drain; repeat the command", name, node.Addresses[0].Address)
+	var missed []admin.VirtualAddress
+	for _, m := range members {
+		missed = append(missed, slices.DeleteFunc(m.Addresses, b.hasMoved)...)
 	}
-	fmt.Fprintf(cmd.ErrOrStderr(), "%s has no virtual IP; until you stop it, it serves its open connections and "+
-		"remains a standby\n", name)
-	return nil
+	return b.move(missed, []string{node})
+}
+
+func (b *moveBatch) hasMoved(a admin.VirtualAddress) bool {
+	return slices.ContainsFunc(b.done, func(m admin.Move) bool { return m.Address == a.Address })
+}
+
+// finish prints the completed moves, and returns the command's error.
+func (b *moveBatch) finish(failed error) error {
+	var text strings.Builder
+	for _, move := range b.done {
+		fmt.Fprintf(&text, "%s is on %s\n", move.Address, move.Node)
+	}
+	return errors.Join(failed, printResult(b.cmd, b.done, "%s", text.String()))
 }
