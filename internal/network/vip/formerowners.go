@@ -182,9 +182,22 @@ func (w forwarder) resume() bool {
 			f.previous = p.name
 		}
 	}
+	if w.needsAdoptedRules() {
+		return false
+	}
 	f.adopted = time.Time{}
 	f.outdated = true
 	return true
+}
+
+// needsAdoptedRules reports whether the only former owner runs an earlier release. Such a node lists its UDP flows once
+// before the move, so only the rules of the previous process have them.
+func (w forwarder) needsAdoptedRules() bool {
+	a, f := w.addr, &w.addr.former
+	if len(a.drainers) != 1 || a.drainers[0].name != f.previous {
+		return false
+	}
+	return w.hasSessions(a.drainers[0]) && f.lists.completed(f.previous, &a.Address).IsZero()
 }
 
 // next returns the packets to forward. It ends the forwarding to the previous owner when that is due.

@@ -222,3 +222,25 @@ func TestSuccessorWaitsForListOfEarlierOwner(t *testing.T) {
 		}
 	}
 }
+
+func TestUpgradedOwnerKeepsRulesForEarlierRelease(t *testing.T) {
+	s := newSim(t, 1, 2, Address{IP: ip1, Prefer: []string{"lb-1"}})
+	s.run(4*time.Second, nil)
+	former, owner := s.node("lb-1"), s.node("lb-2")
+	former.sessions = true
+	s.requestMove(former, ip1, owner.name)
+	s.run(2*time.Second, nil)
+
+	a := owner.find(ip1)
+	lists := a.former.lists
+	a.former = formerOwners{adopted: s.now.Add(-startupDelay)}
+	owner.reportOf(owner.peers[former.name]).ListsSessions = false
+	w := forwarder{owner.Elector, a, s.now}
+	if w.resume() {
+		t.Error("the rules are replaced while only they have the former owner's UDP flows")
+	}
+	a.former.lists = lists // as after the former owner's own upgrade
+	if !w.resume() {
+		t.Error("the rules stay after the list has arrived")
+	}
+}
