@@ -37,7 +37,7 @@ type query struct {
 type result struct {
 	Count       int                `json:"count"`
 	Connections []admin.Connection `json:"connections,omitempty"`
-	Errors      []string           `json:"errors,omitempty"` // why it is incomplete
+	Errors      []string           `json:"errors,omitempty"`   // why it is incomplete
 	Uncovered   bool               `json:"uncovered,omitzero"` // see coverAction
 }
 
