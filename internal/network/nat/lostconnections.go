@@ -65,6 +65,8 @@ func (f *Forwarder) Abandon(to func(netip.Addr) bool) (ends []sweep.End, err err
 		if fl.masqueraded() {
 			f.flows.expectDeletion(fl.mark&numberMask, time.Now())
 			stranded = append(stranded, fl.tuple())
+		} else {
+			f.pins.offer(fl, time.Now())
 		}
 	})
 	if err != nil {

@@ -138,6 +138,23 @@ func (p *pins) observe(f *flow, destroyed bool, now time.Time) {
 	p.all[key] = pin{server: f.server, local: true, shared: e.shared, id: f.id, seen: now}
 }
 
+// offerLifetime outlasts the probes after which the owner forwards a connection, and announces the pin itself.
+const offerLifetime = time.Minute
+
+// offer announces a pin for an abandoned flow whose server this process does not know, as after a crash while discovery
+// is down. The previous process may have died before it sent the pin.
+func (p *pins) offer(f *flow, now time.Time) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	key := f.tuple()
+	_, known := p.servers[f.mark&numberMask]
+	_, pinned := p.all[key]
+	if !known && !pinned && len(p.all) < maxPins/2 {
+		p.all[key] = pin{server: f.server, shared: true, expires: now.Add(offerLifetime)}
+		p.queueUpdate(key)
+	}
+}
+
 // endUnseen ends the local pins of flows that a dump with the given start time did not include.
 func (p *pins) endUnseen(start time.Time) {
 	p.mu.Lock()

@@ -222,6 +222,22 @@ func TestPinsLeadToDrainedServersButNotToThoseThatAreDown(t *testing.T) {
 	}
 }
 
+func TestNodeWithoutServersOffersPins(t *testing.T) {
+	t.Parallel()
+	c := newPinCluster(t, 1, movableService(Random, three...))
+	owner, restarted := c.nodes[0], c.join(Service{})
+	f := restarted.flow(1, three[0].Addr)
+	restarted.offer(f, c.now)
+	c.run(pinTick)
+	if got := owner.route(f.tuple()).server; got != f.server {
+		t.Errorf("the owner sends the connection to %v, want %v", got, f.server)
+	}
+	c.run(2 * offerLifetime)
+	if left := len(owner.all) + len(restarted.all); left > 0 {
+		t.Errorf("%d unused pins are left", left)
+	}
+}
+
 func TestServerOfTwoEntrypointsNeedsPins(t *testing.T) {
 	t.Parallel()
 	first, second, m := movableService(Source, three[0]), movableService(Source, three[0]), newMarks("weir_test")
