@@ -1,6 +1,9 @@
 package nat
 
 import (
+	"fmt"
+	"hash/fnv"
+
 	"github.com/google/nftables"
 
 	"github.com/weirlb/weir/internal/network/nft"
@@ -22,6 +25,21 @@ type slotValues struct {
 	targets []Target
 	values  [][]byte // by target; the slots of a nil value have no element
 	hash    Hash
+}
+
+// digestSeparator precedes the digest in the name of a map. No encoded name has it.
+const digestSeparator = "."
+
+// addSlots adds a map of slots. It appends a digest of the values to the name of a map with hashSlots slots.
+func (b *batch) addSlots(set *nftables.Set, v slotValues) {
+	if !needsRendezvous(v.targets, v.hash) {
+		b.AddComputedSet(set, v)
+		return
+	}
+	digest := fnv.New64a()
+	fmt.Fprint(digest, v.targets, v.values, v.hash)
+	set.Name += fmt.Sprintf("%s%x", digestSeparator, digest.Sum64())
+	b.AddFixedSet(set, v)
 }
 
 // Elements implements nft.Elements.

@@ -126,7 +126,7 @@ func (b *batch) dsrSlots(s Service, f family, icmp icmpLayout, kind nftables.Set
 	for i, t := range targets {
 		values[i] = value(t)
 	}
-	b.AddComputedSet(set, slotValues{aliased(targets, s.HashAddrs), values, s.dsrHash()})
+	b.addSlots(set, slotValues{aliased(targets, s.HashAddrs), values, s.dsrHash()})
 	n := uint32(slotCount(targets, s.dsrHash()))
 	byClient = loadHashedSlot(s.dsrHash(), f, n, expr.PayloadBaseNetworkHeader, f.source, 0)
 	byQuote = loadHashedSlot(s.dsrHash(), f, n, expr.PayloadBaseTransportHeader, icmp.dest, icmp.port+2)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/google/nftables"
 	"golang.org/x/sys/unix"
@@ -78,15 +79,19 @@ func disableServices(table string, servers []server, m *marks) error {
 // deleteDSRSlots deletes a server's slots of direct server return. Emptying the chain would also interrupt the clients
 // of the other servers, because each of their packets needs the rules.
 func deleteDSRSlots(conn *nftables.Conn, table string, s server, m *marks) error {
-	slots, err := conn.GetSetByName(familyOf(s.addr.Addr()).table(table), dsrSlotsPrefix+s.service)
-	if errors.Is(err, unix.ENOENT) {
+	t := familyOf(s.addr.Addr()).table(table)
+	if _, err := conn.ListTableOfFamily(t.Name, t.Family); errors.Is(err, unix.ENOENT) {
 		return nil
 	}
-	if err != nil {
-		return err
+	sets, err := conn.GetSets(t)
+	for _, set := range sets {
+		value := s.addr.Addr().AsSlice()
+		if set.DataType.Name == nftables.TypeMark.Name { // TCP
+			value = native32(markOwner | m.numbers[s])
+		}
+		if name, _, _ := strings.Cut(set.Name, digestSeparator); name == dsrSlotsPrefix+s.service {
+			err = errors.Join(err, deleteByValue(set, value))
+		}
 	}
-	if slots.DataType.Name == nftables.TypeMark.Name { // TCP
-		return deleteByValue(slots, native32(markOwner|m.numbers[s]))
-	}
-	return deleteByValue(slots, s.addr.Addr().AsSlice())
+	return err
 }

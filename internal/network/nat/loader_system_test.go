@@ -36,6 +36,7 @@ func randomService(r *rand.Rand, number int) Service {
 			s.Targets = append(s.Targets, Target{at(host), 1 + r.IntN(2)})
 		} else if r.IntN(2) == 0 {
 			s.Suspect = append(s.Suspect, at(host))
+			s.Down = s.Suspect
 		} else {
 			s.Adopting = append(s.Adopting, at(host))
 		}

@@ -133,6 +133,6 @@ func (b *batch) nominalSlots(prefix string, s Service, f family, addrs []netip.A
 		return nil, 0
 	}
 	slots = b.slotMap(prefix + "slots_" + f.name + "_" + encode(s.Name))
-	b.AddComputedSet(slots, slotValues{aliased(nominal, s.HashAddrs), marks, s.Hash})
+	b.addSlots(slots, slotValues{aliased(nominal, s.HashAddrs), marks, s.Hash})
 	return slots, slotCount(nominal, s.Hash)
 }

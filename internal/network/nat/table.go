@@ -251,7 +251,7 @@ func (b *batch) balance(chain *nftables.Chain, s Service, f family) {
 	}
 	slots := b.slotMap("slots_" + f.name + "_" + encode(s.Name))
 	b.AddSet(servers, elements)
-	b.AddComputedSet(slots, slotValues{aliased(targets, s.HashAddrs), marked, s.Hash})
+	b.addSlots(slots, slotValues{aliased(targets, s.HashAddrs), marked, s.Hash})
 	b.sampleClients(chain, s, f)
 	rule := f.match()
 	switch blocked := s.blocked[f.index()]; {

@@ -32,6 +32,7 @@ type filledSet struct {
 	nftables.Set
 	source Elements
 	kept   bool
+	fixed  bool // see AddFixedSet
 }
 
 // NewContents returns empty contents. Only tests need it, because Table.Load creates the contents that it loads.

@@ -120,15 +120,20 @@ func (h *Host) open() error {
 
 // commit sends a transaction. The kernel has applied all of it, or nothing, when the write returns.
 func (h *Host) commit(tx *transaction) error {
+	if tx.elements >= manyElements {
+		unmute := muteMonitors()
+		defer unmute()
+	}
+	return h.send(tx)
+}
+
+// send is commit without muting.
+func (h *Host) send(tx *transaction) error {
 	messages, err := tx.messages()
 	if err != nil || len(messages) == 0 {
 		return err
 	}
 	_ = drain(h.socket) // the rest of a failed read
-	if tx.elements >= manyElements {
-		unmute := muteMonitors()
-		defer unmute()
-	}
 	if _, err := h.socket.SendMessages(messages); err != nil {
 		return err
 	}

@@ -124,7 +124,8 @@ func (t *Table) load(want map[*part]*Contents) error {
 		return nil
 	}
 	err := t.send(want, keepSets)
-	if errors.Is(err, unix.EEXIST) || errors.Is(err, unix.ENFILE) { // a kept set has another type, or is full
+	// An existing set has another type, is full, or has other values.
+	if errors.Is(err, unix.EEXIST) || errors.Is(err, unix.ENFILE) || errors.Is(err, unix.EBUSY) {
 		return t.send(want, keepNothing)
 	}
 	return err
@@ -136,6 +137,7 @@ func (t *Table) send(want map[*part]*Contents, how method) error {
 	parts := slices.DeleteFunc(slices.Clone(t.parts), func(p *part) bool {
 		return want[p] == nil || (p.owned && !h.canOwn)
 	})
+	tx.stages = how != keepNothing
 	var created []*part // their twins may have elements for the kept sets
 	for _, p := range parts {
 		c := want[p]
@@ -149,7 +151,7 @@ func (t *Table) send(want map[*part]*Contents, how method) error {
 		case how == sendChanges && !p.loaded.empty() && c.canFollow(p.loaded) && h.isCurrent(p):
 			tx.update(c, p.loaded)
 		default:
-			if how != keepNothing && c.keepsSets() {
+			if how != keepNothing && (c.keepsSets() || c.hasFixedSets()) {
 				tx.clear(c, h.conn)
 			} else {
 				tx.deleteTable(p.table)
@@ -165,7 +167,7 @@ func (t *Table) send(want map[*part]*Contents, how method) error {
 			tx.writeVersion(p.table, version)
 		}
 	}
-	if err := h.commit(tx); err != nil {
+	if err := h.commitStaged(tx); err != nil {
 		return err
 	}
 	for _, p := range parts {

@@ -30,6 +30,9 @@ type transaction struct {
 	lastSet  uint32 // the library's own counter is not safe for concurrent use
 	elements int    // added by addElements
 	err      error
+
+	stages bool        // new fixed sets go to staged
+	staged []filledSet // see commitStaged
 }
 
 func newTransaction() *transaction {
@@ -139,6 +142,9 @@ func (tx *transaction) update(c, before *Contents) {
 // updateSet creates or refills a set. before is zero if the set does not exist.
 func (tx *transaction) updateSet(s, before filledSet) {
 	switch {
+	case before.Name == "" && s.fixed && tx.stages:
+		tx.staged = append(tx.staged, s)
+		return
 	case before.Name == "":
 		tx.lastSet++
 		s.ID = tx.lastSet
@@ -160,7 +166,7 @@ func (tx *transaction) addElements(set *nftables.Set, elements []nftables.SetEle
 	}
 }
 
-// clear deletes everything in the table of c, except for the sets that c keeps.
+// clear deletes everything in the table of c, except for the kept and the fixed sets of c.
 func (tx *transaction) clear(c *Contents, kernel *nftables.Conn) {
 	if _, err := kernel.ListTableOfFamily(c.Table.Name, c.Table.Family); errors.Is(err, unix.ENOENT) {
 		return
@@ -171,7 +177,7 @@ func (tx *transaction) clear(c *Contents, kernel *nftables.Conn) {
 	tx.FlushTable(c.Table)
 	for _, set := range sets {
 		want := c.sets[set.Name]
-		if !want.kept && !set.Anonymous {
+		if !want.kept && !want.fixed && !set.Anonymous {
 			tx.DelSet(set)
 		}
 		if want.kept && !sameType(want.KeyType, set.KeyType) {
