@@ -23,7 +23,11 @@ type Removal struct {
 }
 
 // CheckRemoval returns a *Removal if a plan removes too many routers or servers, or all servers of a remaining service.
+// from is nil while the first plan is not active.
 func CheckRemoval(from, to *Plan) error {
+	if from == nil {
+		return nil
+	}
 	r := &Removal{ConfirmCommand: "weir reload --yes"}
 	r.checkLoss("router", routersOf(from), routersOf(to))
 	before, after := PoolsOf(from), PoolsOf(to)

@@ -26,6 +26,13 @@ func site(routers, serversEach int) string {
 	return "entryPoints: { web: { address: \"127.0.0.1:0\" } }\nhttp:\n  routers:\n" + r.String() + "  services:\n" + s.String()
 }
 
+// An upgrade can be requested while the process is still starting.
+func TestNothingIsRemovedBeforeTheFirstPlan(t *testing.T) {
+	if err := CheckRemoval(nil, new(Plan)); err != nil {
+		t.Error(err)
+	}
+}
+
 func TestCheckRemoval(t *testing.T) {
 	onlyUDP := "entryPoints: { dns: { address: \"127.0.0.1:0/udp\" } }\nudp:\n  routers: { dns: { service: dns } }\n  services: { dns: { loadBalancer: { servers: [ { address: \"127.0.0.1:53\" } ] } } }\n"
 	withRouters := func(base, routers string) string {
