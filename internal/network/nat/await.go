@@ -60,7 +60,8 @@ func (b *batch) awaitReplyPins(f family, fromServer []expr.Any) {
 	chain := b.midstreamChain()
 	recipient := []expr.Any{f.loadDest(), loadL4(reg0+f.words(), 2, 2)}
 	b.Rule(chain, isForwarded(), verdict(expr.VerdictReturn))
-	b.await(chain, f, f.name, slices.Concat(isProtocol(unix.IPPROTO_TCP), fromServer, recipient), pinWait)
+	b.Rule(chain, f.match(), goTo(b.untranslated))
+	b.await(b.untranslated, f, f.name, slices.Concat(isProtocol(unix.IPPROTO_TCP), fromServer, recipient), pinWait)
 }
 
 // awaitSuspects makes an unknown connection with direct server return wait if it may belong to a suspect server. Such

@@ -15,8 +15,10 @@ type batch struct {
 	marks   *marks
 	sources sources
 
-	invalid   *nftables.Chain // created by invalidChain
-	midstream *nftables.Chain // created by invalidChain
+	invalid      *nftables.Chain // created by invalidChain
+	midstream    *nftables.Chain // created by invalidChain
+	opening      *nftables.Chain // likewise; for forwarded SYNs that no rule has translated
+	untranslated *nftables.Chain // likewise; for the midstream packets that no rule has recognized
 }
 
 // slotValues describes a map from slots to the values of targets. It is much cheaper to build and to compare than the

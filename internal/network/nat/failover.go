@@ -151,7 +151,10 @@ func (b *batch) trackBypassed(postrouting *nftables.Chain, f family, services []
 	b.Rule(b.invalidChain(), f.match(), hasFlags(tcpSYN|tcpACK, tcpSYN|tcpACK), key, []expr.Any{&expr.Dynset{
 		SrcRegKey: reg0, SetName: set.Name, Operation: unix.NFT_DYNSET_OP_UPDATE, Timeout: bypassTimeout,
 	}})
+	isBypassed := slices.Concat(f.match(), isProtocol(unix.IPPROTO_TCP), key, []expr.Any{inSet(set)})
+	b.recordBypassers(f, isBypassed)
 	for _, chain := range []*nftables.Chain{b.midstreamChain(), postrouting} {
-		b.Rule(chain, f.match(), isProtocol(unix.IPPROTO_TCP), key, []expr.Any{inSet(set)}, verdict(expr.VerdictReturn))
+		b.Rule(chain, isBypassed, verdict(expr.VerdictReturn))
 	}
+	b.exemptBypassers(postrouting, f, services)
 }

@@ -48,6 +48,7 @@ type Forwarder struct {
 	pinTable    pinTable
 	firewall    firewallMonitor
 	failures    failures
+	bypassers   bypassers
 	connections atomic.Int64  // see Connections
 	addrRemoved chan struct{} // signaled when this host loses an address; capacity 1
 	removed     chan struct{} // closed by Remove
@@ -94,6 +95,7 @@ func New(table string, log *slog.Logger) *Forwarder {
 		blocked: make(map[probedPath]blockage), clients: make(map[probedPath]netip.Addr),
 		probed: make(map[probedPath]bool),
 	}
+	f.bypassers.changed = f.inbox.signal
 	f.SetHooks(Hooks{
 		Broadcast: func([]byte) {}, Release: func([]RelayedFlow) {}, Notify: func(bool, string) {},
 		Lost: func(sweep.End) {},
@@ -222,6 +224,7 @@ func (f *Forwarder) Run(ctx context.Context) {
 	defer cancel()
 	helpers.Go(func() { f.firewall.run(ctx) })
 	helpers.Go(func() { f.runPins(ctx) })
+	helpers.Go(func() { f.bypassers.run(ctx, f.rules.table, f.inbox.services, f.hooks.Broadcast) })
 	f.events.start()
 	defer watchAddresses(func() { wake(f.addrRemoved) }, f.onAddressAdded)()
 	f.purger.schedule(time.Now()) // addresses may have been removed while weir was not running
@@ -282,6 +285,7 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 	}
 	f.closing.update(want, pending.toEnd, pending.drains)
 	f.closing.setContinuing(want)
+	f.bypassers.apply(want)
 	f.report.setHostProblems(problems)
 	// During the first probe, weir relays, or its predecessor's rules apply.
 	probing := f.rules.loaded == nil && f.firewall.pending(now)

@@ -46,13 +46,15 @@ func (b *batch) invalidChain() *nftables.Chain {
 	if b.invalid == nil {
 		b.invalid = b.Chain("passing_strays")
 		b.midstream = b.Chain("passing_firsts")
+		b.opening = b.Chain("passing_syns")
+		b.untranslated = b.Chain("passing_unknown")
 		b.Rule(b.filterChainAt("passing", nftables.ChainHookForward, beforeFirewall),
 			masked(loadCT(expr.CtKeySTATE), expr.CtStateBitINVALID|expr.CtStateBitNEW, expr.CmpOpNeq, 0),
 			goTo(b.midstream))
 		b.Rule(b.midstream, isInvalidTCP(), goTo(b.invalid))
 		b.Rule(b.midstream, hasStatus(statusConfirmed|statusDNAT), verdict(expr.VerdictReturn))
 		b.Rule(b.midstream, isForwarded(), verdict(expr.VerdictReturn))
-		b.Rule(b.midstream, isProtocol(unix.IPPROTO_TCP), hasFlags(tcpSYN, tcpSYN), verdict(expr.VerdictReturn))
+		b.Rule(b.midstream, isProtocol(unix.IPPROTO_TCP), hasFlags(tcpSYN, tcpSYN), goTo(b.opening))
 	}
 	return b.invalid
 }
@@ -68,6 +70,13 @@ func isInvalidTCP() []expr.Any {
 	return append(invalid, isProtocol(unix.IPPROTO_TCP)...)
 }
 
+// isServer matches an address and a port, at an offset, that are in the sets of dropInvalid for servers.
+func (f family) isServer(addr expr.Any, port uint32) []expr.Any {
+	addrs := &nftables.Set{Name: "senders_" + f.name}
+	ports := &nftables.Set{Name: "server_ports"}
+	return append(f.match(), addr, inSet(addrs), loadL4(reg0, port, 2), inSet(ports))
+}
+
 // dropForwardedInvalid drops invalid packets from servers that see client addresses; no other servers send to clients.
 // It passes a SYN-ACK, which may be the first packet seen of a connection whose client bypassed this host.
 func (b *batch) dropForwardedInvalid(f family, services []Service) {
@@ -81,8 +90,7 @@ func (b *batch) dropForwardedInvalid(f family, services []Service) {
 		elements = append(elements, nftables.SetElement{Key: a.AsSlice()})
 	}
 	b.AddSet(set, elements)
-	ports := &nftables.Set{Table: b.Table, Name: "server_ports"}
-	fromServer := append(f.match(), f.loadSource(), inSet(set), loadL4(reg0, 0, 2), inSet(ports))
+	fromServer := f.isServer(f.loadSource(), 0)
 	if len(serverAddrs(f, services, Service.movesConnections)) > 0 {
 		b.awaitReplyPins(f, fromServer)
 	}

@@ -16,6 +16,8 @@ type pinService struct {
 	pinsAll  bool // Service.TargetsVary
 	allowed  AllowLists
 
+	bypassers map[netip.Addr]bool // only grows
+
 	marks   map[netip.AddrPort]uint32 // servers on which flows may continue, by serverKey
 	targets []Target
 	nominal []Target
@@ -54,7 +56,7 @@ func pinServicesOf(all []Service, m *marks,
 		p := &pinService{
 			name: s.Name, protocol: protocolOf(s.Network), addrs: addrSetOf(s), hash: s.Hash, keepPort: s.KeepPort,
 			marks: make(map[netip.AddrPort]uint32), targets: s.Targets, nominal: s.Nominal, aliases: s.HashAddrs,
-			allowed: s.Allowed, pinsAll: s.TargetsVary,
+			allowed: s.Allowed, pinsAll: s.TargetsVary, bypassers: s.bypassers,
 		}
 		p.fillSlots(previous[s.Name])
 		at := s.Addrs[0]
@@ -116,7 +118,8 @@ func serversBySlot(targets []Target, h Hash, aliases map[netip.AddrPort]netip.Ad
 // needsPin reports whether another node might choose a different server for a client.
 func (s pinServer) needsPin(client netip.AddrPort) bool {
 	tables := s.service.slots[familyOf(client.Addr()).index()]
-	return s.ambiguous || s.service.pinsAll || slices.ContainsFunc(tables, func(slots []netip.AddrPort) bool {
+	always := s.ambiguous || s.service.pinsAll || s.service.bypassers[client.Addr()]
+	return always || slices.ContainsFunc(tables, func(slots []netip.AddrPort) bool {
 		return len(slots) == 0 || slots[slotOf(s.service.hash, client, len(slots))] != s.addr
 	})
 }
@@ -134,5 +137,5 @@ func (p *pinService) sameRoutes(o *pinService) bool {
 // sameChoices reports whether two services choose the same servers.
 func (p *pinService) sameChoices(o *pinService) bool {
 	same := func(i int) bool { return slices.EqualFunc(p.slots[i], o.slots[i], slices.Equal) }
-	return p.hash == o.hash && p.pinsAll == o.pinsAll && same(0) && same(1)
+	return p.hash == o.hash && p.pinsAll == o.pinsAll && len(p.bypassers) == len(o.bypassers) && same(0) && same(1)
 }

@@ -215,7 +215,7 @@ func (t *pinTable) inherit() (records []pinRecord) {
 // ReceivePins applies a message that another node sent with Hooks.Broadcast. Messages may be lost, late or duplicated.
 func (f *Forwarder) ReceivePins(b []byte) error {
 	records, err := readPins(b)
-	f.pins.receive(records, time.Now())
+	f.pins.receive(f.bypassers.receive(records), time.Now())
 	return err
 }
 

@@ -60,6 +60,8 @@ type Service struct {
 
 	continuing []netip.AddrPort // the servers other than Targets on which the flows of other nodes may continue
 
+	bypassers map[netip.Addr]bool // see bypass.go
+
 	blocked       [2]bool // by family: the firewall may drop new flows, so the process relays them
 	provenBlocked [2]bool // like blocked, but false while the result is pending
 
