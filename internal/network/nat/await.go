@@ -64,6 +64,22 @@ func (b *batch) awaitReplyPins(f family, fromServer []expr.Any) {
 	b.await(b.untranslated, f, f.name, slices.Concat(isProtocol(unix.IPPROTO_TCP), fromServer, recipient), pinWait)
 }
 
+// withholdReplies keeps the servers of services with Withheld from resuming their connections.
+func (b *batch) withholdReplies(f family, services []Service) {
+	for _, s := range services {
+		if !s.Withheld || !s.movesConnections() {
+			continue
+		}
+		for _, t := range f.targets(s.Targets) {
+			sender := slices.Concat(f.match(), isProtocol(unix.IPPROTO_TCP), equals(f.loadSource(), t.Addr.Addr().AsSlice()...))
+			if !s.KeepPort {
+				sender = append(sender, equals(loadL4(reg0, 0, 2), portBytes(t.Addr)[:2]...)...)
+			}
+			b.Rule(b.midstreamChain(), sender, verdict(expr.VerdictDrop))
+		}
+	}
+}
+
 // awaitSuspects makes an unknown connection with direct server return wait if it may belong to a suspect server. Such
 // connections have no pins, and the hash over the current targets is right for those that began after the failure.
 func (b *batch) awaitSuspects(chain *nftables.Chain, s Service, f family) {

@@ -121,3 +121,30 @@ func TestServerSendsBeforeItsPinArrives(t *testing.T) {
 		passes(t, ends[1][1], ends[1][0])
 	}
 }
+
+func TestWithheldConnectionsWait(t *testing.T) {
+	t.Parallel()
+	s, a := newTier(t), tierFamilies[0]
+	healthy := a.service(Random)
+	healthy.Targets = a.servers[:1]
+	f := s.load(healthy)
+	ends := s.quickConnections(a, 2)
+	withheld := healthy
+	withheld.Targets = nil
+	withheld.Inactive = []netip.AddrPort{a.servers[0].Addr}
+	withheld.Down = withheld.Inactive
+	withheld.Suspect = withheld.Inactive
+	withheld.Withheld = true
+	s.takeOver(f, withheld)
+	s.pin(f, a, ends)
+	for i, pair := range ends {
+		_, _ = pair[i].Write([]byte("x"))
+	}
+	if flows := s.sh(s.balancer, "conntrack -L -p tcp 2>/dev/null"); flows != "" {
+		t.Errorf("connections have resumed:\n%s", flows)
+	}
+	s.takeOver(f, healthy)
+	for i, pair := range ends {
+		passes(t, pair[i], pair[1-i])
+	}
+}

@@ -156,5 +156,6 @@ func (b *batch) trackBypassed(postrouting *nftables.Chain, f family, services []
 	for _, chain := range []*nftables.Chain{b.midstreamChain(), postrouting} {
 		b.Rule(chain, isBypassed, verdict(expr.VerdictReturn))
 	}
+	b.withholdReplies(f, services)
 	b.exemptBypassers(postrouting, f, services)
 }

@@ -157,14 +157,19 @@ const failureMemory = 30 * time.Second
 type failures struct {
 	mu        sync.Mutex
 	down      map[netip.AddrPort]bool
+	withheld  []netip.AddrPort // their connections are intact if they recover
 	recovered map[netip.AddrPort]time.Time
 }
 
 func (s *failures) update(all []Service, now time.Time) {
 	down, usable := make(map[netip.AddrPort]bool), make(map[netip.AddrPort]bool)
+	var withheld []netip.AddrPort
 	for _, service := range all {
 		if !service.canFailOver() {
 			continue
+		}
+		if service.Withheld {
+			withheld = append(withheld, service.Suspect...)
 		}
 		for _, addr := range service.Inactive {
 			usable[addr] = usable[addr] || !service.hasFailed(addr)
@@ -183,6 +188,7 @@ func (s *failures) update(all []Service, now time.Time) {
 		}
 	}
 	s.down = down
+	s.withheld = withheld
 }
 
 // Failed reports whether connections that have recently moved here may have been kept from a server.
@@ -190,5 +196,5 @@ func (f *Forwarder) Failed(server netip.AddrPort) bool {
 	s := &f.failures
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.down[server] || time.Since(s.recovered[server]) <= failureMemory
+	return s.down[server] || slices.Contains(s.withheld, server) || time.Since(s.recovered[server]) <= failureMemory
 }

@@ -76,7 +76,7 @@ func pinServicesOf(all []Service, m *marks,
 			add(t.Addr, true)
 		}
 		for _, addr := range s.Inactive {
-			add(addr, !s.hasFailed(addr))
+			add(addr, !s.hasFailed(addr) && !s.Withheld)
 		}
 		services = append(services, p)
 	}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/google/nftables"
+	"github.com/google/nftables/expr"
 )
 
 // A flow has no pin only if the hash over the nominal targets leads to its server. A connection that moves here without
@@ -85,6 +86,10 @@ func withContinuing(services []Service) []Service {
 // for new connections chooses a server, or this host gets the connection and resets it.
 func (b *batch) resume(chain *nftables.Chain, s Service, f family) {
 	if !s.movesConnections() {
+		return
+	}
+	if s.Withheld {
+		b.Rule(chain, f.match(), hasFlags(tcpSYN, 0), verdict(expr.VerdictDrop))
 		return
 	}
 	// Without events, new connections have no pins for seconds, and the current targets fit them better.

@@ -36,6 +36,9 @@ type Service struct {
 	// TargetsVary means that other hosts have other targets, so no hash can replace a flow's pin.
 	TargetsVary bool
 
+	// Withheld makes the TCP connections of other nodes wait, because another server may have replaced the Suspect.
+	Withheld bool
+
 	// Allowed restricts the clients. The others reach the process's own listener, which must refuse them.
 	Allowed AllowLists
 

@@ -4,6 +4,7 @@ package clustertest
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -11,7 +12,7 @@ import (
 )
 
 // TestSessionMovesToNodeWithFailedChecks deletes a session's flow, as if the session came from another node, while the
-// primary's health checks time out.
+// primary's health checks time out. Another node could have replaced the primary, so the session must wait.
 func TestSessionMovesToNodeWithFailedChecks(t *testing.T) {
 	t.Parallel()
 	network, dir := weirtest.NewNetwork(t), t.TempDir()
@@ -44,7 +45,16 @@ cluster: { name: tier, node: lb-1, bind: %q, keyFile: %q, stateFile: %q, address
 	weirtest.Run(server, "iptables", "-A", "INPUT", "-s", b.host.Addr.String(), "-j", "DROP")
 	weirtest.Eventually(t, soon, func() bool { return !hasTarget() }, "the primary is down")
 	weirtest.Run(b.host.T(t), "conntrack", "-F")
-	if err := ping(s); err != nil {
+	result := make(chan error, 1)
+	go func() { result <- ping(s) }()
+	weirtest.Eventually(t, soon, func() bool {
+		return len(result) > 0 || regexp.MustCompile(`backoff:[3-9]`).MatchString(weirtest.Run(c.client.T(t), "ss", "-ti"))
+	}, "the client retransmits")
+	if len(result) > 0 {
+		t.Fatalf("the query has not waited for a health check: %v", <-result)
+	}
+	weirtest.Run(server, "iptables", "-F")
+	if err := <-result; err != nil {
 		t.Errorf("the session has ended: %v", err)
 	}
 }

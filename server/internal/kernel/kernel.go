@@ -254,6 +254,10 @@ func (k *Forwarder) services(now time.Time) (all []nat.Service) {
 		if service.Floating && (service.KeepClient || service.Direct) {
 			service.Suspect = suspects(pool, p.UDP != nil)
 			service.Nominal = nominalTargets(pool, service.Suspect)
+			if p.UDP == nil && len(service.Targets) == 0 && len(service.Suspect) > 0 {
+				service.Withheld = pool.SuspectMayBeReplaced()
+				dynamic = true // the result of a probe can change without an update of the pool
+			}
 		}
 		for _, b := range pool.Backends() {
 			addInactive(&service, b.Live())

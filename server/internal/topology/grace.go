@@ -94,6 +94,16 @@ func (p *Pool) suspectUntilClose(b *Backend) bool {
 	return b.service.Protocol == plan.TCP && p.Options().CloseOnDown
 }
 
+// SuspectMayBeReplaced reports whether the primary or active server is a suspect and does not respond. This node may be
+// cut off, and another node may have chosen a successor.
+func (p *Pool) SuspectMayBeReplaced() bool {
+	unconfirmed := func(b *Backend) bool {
+		s := b.lastStatus()
+		return b.live.Suspect() && s.Err != nil && !responds(s)
+	}
+	return (p.wantsPrimary || p.live.Options().ActiveStandby) && slices.ContainsFunc(p.backends, unconfirmed)
+}
+
 // clearSuspect records that a backend is proven down.
 func (m *HealthMonitor) clearSuspect(p *Pool, b *Backend, now time.Time) {
 	if b.live.Suspect() {
