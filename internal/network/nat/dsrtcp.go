@@ -142,13 +142,16 @@ func (b *batch) addDSRConnections(f family, icmp icmpLayout, s Service, to *dsrD
 	if len(f.targets(s.Targets)) == 0 {
 		return
 	}
-	byClient, byQuote := b.dsrSlots(s, f, icmp, nftables.TypeMark, func(t Target) []byte {
-		return native32(b.marks.of(server{encode(s.Name), t.Addr}))
-	})
+	markOf := func(t Target) []byte { return native32(b.marks.of(server{encode(s.Name), t.Addr})) }
+	byClient, byQuote := b.dsrSlots(s, f, icmp, nftables.TypeMark, markOf)
 	b.skipDeniedDSR(opening, s, f)
 	b.Rule(opening, setPacketMark(byClient), r.store(dsrOpening))
 	b.Rule(opening, send)
 
+	if len(f.targets(s.Settled)) > 0 { // most open connections are older than the slow start
+		s.Targets = s.Settled
+		byClient, byQuote = b.dsrSlots(s, f, icmp, nftables.TypeMark, markOf)
+	}
 	aboutStray := b.dsrChain("quoted_", f, s, &to.strayErrors)
 	b.Rule(stray, setPacketMark(byClient), continues, r.store(dsrOpen))
 	b.Rule(stray, send)

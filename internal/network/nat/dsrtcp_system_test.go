@@ -39,6 +39,7 @@ func testDirectReturnTCP(t *testing.T, prefix string) {
 	var f *Forwarder
 	name, ports := "web", uint16(1)
 	var suspect []netip.AddrPort
+	var settled []Target
 	restart := func() { f = New("weir_test", slog.New(slog.NewTextHandler(t.Output(), nil))) }
 	use := func(hosts ...string) {
 		s := Service{Name: name, Network: "tcp", Addrs: []netip.AddrPort{at("100")}, Direct: true, Grace: time.Hour}
@@ -48,6 +49,7 @@ func testDirectReturnTCP(t *testing.T, prefix string) {
 		}
 		s.Adopting = []netip.AddrPort{at("2"), at("3")}
 		s.Suspect = suspect
+		s.Settled = settled
 		s.Nominal = []Target{{at("2"), 1}}
 		for _, host := range hosts {
 			s.Targets = append(s.Targets, Target{at(host), 1})
@@ -88,7 +90,9 @@ func testDirectReturnTCP(t *testing.T, prefix string) {
 			_, _ = conn.Write([]byte{0})
 		}
 		suspect = nil
-		use("2")
+		settled = []Target{{at("2"), 1 << 30}, {at("3"), 1}}
+		use("3") // as at the beginning of a slow start
+		settled = nil
 		for conn := range open {
 			if _, err := conn.Read([]byte{0}); err != nil {
 				t.Fatalf("after the recovery of the server: %v", err)

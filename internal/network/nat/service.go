@@ -22,6 +22,8 @@ type Service struct {
 	Adopting []netip.AddrPort // the Inactive servers that take over flows from other services; see flowMover
 	// Nominal is the targets with all servers at full weight, as another node may already see them; empty if unknown.
 	Nominal []Target
+	// Settled is the targets with their weights after a slow start, or empty. It applies only to TCP with Direct.
+	Settled []Target
 	Grace   time.Duration // how long TCP connections to removed servers may continue; UDP flows end at once
 	Hash    Hash
 	// HashAddrs has the address that hashing uses in place of a server's address. It may be nil.

@@ -4,6 +4,7 @@ import (
 	"math"
 	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/weirlb/weir/internal/network/nat"
 	"github.com/weirlb/weir/server/internal/topology"
@@ -42,6 +43,20 @@ func nominalTargets(p *topology.Pool, suspects []netip.AddrPort) (all []nat.Targ
 			all, best = nil, e.Priority
 		}
 		all = append(all, nat.Target{Addr: e.Addr, Weight: e.Weight})
+	}
+	return all
+}
+
+// settledTargets returns the servers in use with their full weights, or nil if none of them is in a slow start.
+func settledTargets(p *topology.Pool, now time.Time) (all []nat.Target) {
+	starting := false
+	for _, b := range p.Live().InUse() {
+		s := b.Backend.Status()
+		starting = starting || now.Sub(s.Since) < p.Options().SlowStart
+		all = append(all, nat.Target{Addr: s.Addr, Weight: max(s.Weight, 1)})
+	}
+	if !starting {
+		return nil
 	}
 	return all
 }

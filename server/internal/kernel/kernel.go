@@ -259,6 +259,9 @@ func (k *Forwarder) services(now time.Time) (all []nat.Service) {
 				dynamic = true // the result of a probe can change without an update of the pool
 			}
 		}
+		if service.Floating && service.Direct && p.UDP == nil {
+			service.Settled = settledTargets(pool, now)
+		}
 		for _, b := range pool.Backends() {
 			addInactive(&service, b.Live())
 		}
