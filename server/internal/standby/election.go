@@ -40,6 +40,7 @@ type server struct {
 	since    time.Time // last change of its health
 	unproven bool      // it is down, but the fault may be brief
 
+	uncounted   bool   // it may have sessions that no live node counts
 	sessions    uint64 // open connections
 	connections uint64 // total
 }
@@ -47,7 +48,7 @@ type server struct {
 func (s server) usable() bool { return s.state >= pending }
 
 // needed reports whether an active server must stay: it is usable, or its sessions may outlast a brief fault.
-func (s server) needed() bool { return s.usable() || (s.unproven && s.sessions > 0) }
+func (s server) needed() bool { return s.usable() || (s.unproven && (s.sessions > 0 || s.uncounted)) }
 
 // election holds what the choice of the next active server depends on.
 type election struct {

@@ -49,6 +49,7 @@ func (p *pool) servers() []server {
 		s.sessions = uint64(max(stats.Active, 0))
 		s.connections = stats.Connections
 		s.unproven = s.state == down && s.addr == p.service.Chosen.Addr && b.AwaitsProof(time.Now())
+		s.uncounted = s.unproven && hasUncountedSessions(p.manager.topology.Plan(), p.Service())
 		if b.Checker() == nil {
 			s.failures = status.Ejections
 		} else {
@@ -67,6 +68,20 @@ func (p *pool) servers() []server {
 		all[i] = s
 	}
 	return all
+}
+
+// hasUncountedSessions reports whether a service uses direct server return, or its flows outlive their node.
+func hasUncountedSessions(p *plan.Plan, service plan.ServiceKey) bool {
+	var keeping []string
+	for name, e := range p.Entrypoints {
+		if e.Options.KeepConnections {
+			keeping = append(keeping, name)
+		}
+		if k := e.Kernel; k != nil && k.Service == service && (k.DSR || (k.KeepClient && p.SharesAddress(e))) {
+			return true
+		}
+	}
+	return len(keeping) > 0 && slices.Contains(p.ServicesOf(keeping), service)
 }
 
 // staleAfter is how long a replica may have broken replication before another one replaces it, which closes sessions.

@@ -324,3 +324,15 @@ func FuzzReport(f *testing.F) {
 		}
 	})
 }
+
+func TestUncountedSessionsDelayFailover(t *testing.T) {
+	s := newSimulation(t, 1, 1, 0)
+	s.nodes[0].idle = true
+	clear(s.nodes[0].sessions)
+	s.dead[0] = true
+	s.nodes[0].known[0].unproven = true
+	s.nodes[0].known[0].uncounted = true
+	s.expect(0)
+	s.nodes[0].known[0].unproven = false
+	s.expect(1)
+}
