@@ -18,6 +18,7 @@ func (s *Server) SetSweeper(sweeper *sweep.Sweeper) {
 
 // Resetting implements eventloop.ResetObserver.
 func (c *downstreamConn) Resetting(end eventloop.End) {
+	c.worker.newClients.reportIfOverdue()
 	if c.mayMissReset(end) {
 		c.reportServer(c.client.Local().Addr(), c.server.Local(), c.server.Remote())
 	}

@@ -29,6 +29,17 @@ func (n *newClients) add(w *worker, ln *eventloop.Listener, report bool) {
 	n.accepted++
 }
 
+// reportOverdueAfter is the delay of the timer from which the process must have been paused.
+const reportOverdueAfter = 100 * time.Millisecond
+
+// reportIfOverdue is called before a reset. After a pause, the virtual IP may be gone, so that the client misses the reset.
+func (n *newClients) reportIfOverdue() {
+	if n.timer.Armed() && time.Since(n.since) > reportOverdueAfter {
+		n.worker.loop.Disarm(&n.timer)
+		n.Expired(nil)
+	}
+}
+
 // Expired reports the connections that are still open.
 func (n *newClients) Expired(*eventloop.Timer) {
 	n.ends = n.ends[:0]

@@ -44,7 +44,7 @@ func (s *Sweeper) inspectHost(now time.Time) (err error) {
 				clients = append(clients, s.public(socket.End))
 			}
 		}
-		for e := range s.census.listed {
+		for _, e := range slices.AppendSeq(s.unlisted.rotate(), maps.Keys(s.census.listed)) {
 			if !isHere(e.Via) {
 				s.Lost(e) // even if it has just ended, because the link may have been down already
 			}

@@ -3,6 +3,7 @@ package sweep
 import (
 	"context"
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 )
@@ -21,7 +22,7 @@ const (
 // Accepted reports new clients of virtual IPs to the other nodes. It neither blocks nor keeps its argument.
 func (s *Sweeper) Accepted(clients []End) {
 	for _, e := range clients {
-		if s.Presence(e.Via) < Shared {
+		if s.Presence(e.Via) == 0 {
 			continue
 		}
 		select {
@@ -44,12 +45,39 @@ func (s *Sweeper) reportAccepted(ctx context.Context) {
 		for range len(s.accepted) {
 			records = append(records, record{<-s.accepted, stateOpen})
 		}
+		s.unlisted.add(records)
 		for _, message := range encode(records) {
 			message[1] = recentVersion
 			s.options.Broadcast(message)
 			time.Sleep(messageGap)
 		}
 	}
+}
+
+// unlistedClients holds this node's clients that are too new for its census. If the node was paused or cut off, their
+// report has missed the takeover, and their resets are lost too. It is safe for concurrent use.
+type unlistedClients struct {
+	mu                sync.Mutex
+	current, previous []End // the first census after a pause may not know yet that an address is gone
+}
+
+func (u *unlistedClients) add(records []record) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	for _, r := range records {
+		u.current = append(u.current, r.End)
+	}
+	u.current = u.current[max(len(u.current)-maxUnsent, 0):]
+}
+
+// rotate returns the clients that have connected since the call before the last one.
+func (u *unlistedClients) rotate() []End {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	all := slices.Concat(u.previous, u.current)
+	u.previous = u.current
+	u.current = nil
+	return all
 }
 
 // recentClients holds the latest clients of other nodes. It is safe for concurrent use.

@@ -62,6 +62,7 @@ type Sweeper struct {
 	sockets     Lister
 	accepted    chan End
 	recent      recentClients
+	unlisted    unlistedClients
 
 	dialing sync.Map      // the servers for which a goroutine runs
 	dials   chan struct{} // a semaphore
