@@ -15,6 +15,8 @@ const (
 	giveUpAfter = 135 * time.Minute
 	// clientProbes is how often a client is probed, with doubling delays. Its response cannot be observed.
 	clientProbes = 5
+	// minProbeTime is less than the time of all probes. An earlier confirmation is for probes that preceded the loss.
+	minProbeTime = 10 * time.Second
 	// movableDelay lets a client continue its connection on this node, which then protects it from resetServer.
 	movableDelay = 4 * time.Second
 	// reportInterval is how often a lost end is reported to the owner of its virtual IP.
@@ -82,6 +84,9 @@ func (l *ledger) lose(now time.Time, ends ...End) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, e := range ends {
+		if known := l.lost[e]; known != nil && !e.Server { // earlier probes may have found the connection working
+			*known = lostEnd{since: now, reported: known.reported}
+		}
 		l.add(e, false, now)
 	}
 }
@@ -107,7 +112,9 @@ func (l *ledger) receive(records []record, addrs map[netip.Addr]Presence, now ti
 		switch presence := addrs[r.Via]; {
 		case presence == 0:
 		case r.state == stateSwept:
-			delete(l.lost, r.End)
+			if known := l.lost[r.End]; known != nil && (r.Server || now.Sub(known.since) >= minProbeTime) {
+				delete(l.lost, r.End)
+			}
 		case l.confirmed[r.End]: // the report has crossed its confirmation
 		case presence == Owned, presence == Forwarding && r.state == stateLost:
 			l.add(r.End, r.state == stateLost, now)

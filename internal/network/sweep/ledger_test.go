@@ -115,3 +115,29 @@ func FuzzDecode(f *testing.F) {
 		}
 	})
 }
+
+// After several moves, the owner probes clients whose connections still work. One of them ends before the last probe.
+func TestLossDuringEarlierProbesGetsAllProbes(t *testing.T) {
+	end := ClientEnd(netip.MustParseAddrPort("192.0.2.200:80"), netip.MustParseAddrPort("192.0.2.1:4000"))
+	owned, shared := map[netip.Addr]Presence{end.Via: Forwarding}, map[netip.Addr]Presence{end.Via: Shared}
+	for loser := range 2 {
+		now := time.Unix(1e9, 0)
+		owner, former := newLedger(nil), newLedger(nil)
+		owner.receive([]record{{end, stateLost}}, owned, now)
+		probes := 0
+		for round := range 60 {
+			if round == 13 {
+				[]*ledger{owner, former}[loser].lose(now, end)
+				probes = 0
+			}
+			w := owner.plan(owned, now)
+			probes += len(w.clients)
+			former.receive(w.records, shared, now)
+			owner.receive(former.plan(shared, now).records, owned, now)
+			now = now.Add(roundInterval)
+		}
+		if left := len(owner.lost) + len(former.lost); probes < clientProbes || left > 0 {
+			t.Errorf("loss at node %d: %d probes have followed, and %d ends are left", loser, probes, left)
+		}
+	}
+}
