@@ -88,7 +88,7 @@ func testOwnerAnnouncesLast(t *testing.T, nodes int) {
 	}
 }
 
-// After a fault, the owner may receive a standby's heartbeats before those of the node that has replaced it.
+// After a fault, a standby's heartbeat may reach the former owner before the new owner's heartbeat.
 func TestReturningOwnerDoesNotAttractClients(t *testing.T) {
 	s := newSim(t, 1, 3, Address{IP: ip1})
 	s.run(15*time.Second, nil)
