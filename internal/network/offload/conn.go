@@ -145,7 +145,7 @@ func (c *Conn) endIfOver() bool {
 	switch state, by := f.State.Load(), f.EndedBy.Load(); state {
 	case translator.Closed:
 		c.closeSockets()
-		c.worker.kernel.untrack(f)
+		c.worker.conntrack.untrack(f)
 		c.worker.linger(c.slot)
 		c.count()
 		c.handler.Ended(eventloop.End{By: relaySides[by]})
@@ -169,7 +169,7 @@ func (c *Conn) abort(end eventloop.End, reset bool) {
 	silent := f.State.Load() == translator.Active && (refused || c.mayHaveMoved())
 	c.detach()
 	if silent {
-		w.kernel.untrack(f)
+		w.conntrack.untrack(f)
 	} else {
 		c.closePeers(end, reset)
 	}
@@ -195,17 +195,19 @@ func (c *Conn) detach() {
 
 func (c *Conn) closePeers(end eventloop.End, reset bool) {
 	w, f := c.worker, c.flow
-	if reset = reset || !c.Settled(); !reset {
-		w.kernel.untrack(f)
-		reset = !closeGracefully(f, client) || !closeGracefully(f, server)
+	if !reset && c.Settled() {
+		sockets := [2]int{closingSocket(f, client), closingSocket(f, server)}
+		if sockets[client] > 0 && sockets[server] > 0 {
+			w.conntrack.untrackAndClose(f, sockets)
+			return
+		}
+		closeAll(sockets[:]...)
 	}
-	if reset {
-		w.kernel.reset(f, client)
-		w.kernel.reset(f, server)
-		w.kernel.untrack(f)
-		key := &f.Peers[server].Key
-		c.handler.Reset(end, f.Peers[client].Key.Local().Addr(), key.Local(), key.Remote())
-	}
+	w.kernel.reset(f, client)
+	w.kernel.reset(f, server)
+	w.conntrack.untrack(f)
+	key := &f.Peers[server].Key
+	c.handler.Reset(end, f.Peers[client].Key.Local().Addr(), key.Local(), key.Remote())
 }
 
 // closeSockets sends nothing, because the sockets are in repair mode.

@@ -75,7 +75,7 @@ func (e *Engine) Yield(taken map[ID]bool) {
 			return
 		}
 		c.detach()
-		c.worker.kernel.untrack(c.flow)
+		c.worker.conntrack.untrack(c.flow)
 		c.count()
 		c.handler.Yielded()
 		c.worker.free(c.slot)

@@ -7,8 +7,6 @@ import (
 	"unsafe"
 
 	"golang.org/x/sys/unix"
-
-	"github.com/weirlb/weir/internal/network/offload/translator"
 )
 
 var native = binary.NativeEndian
@@ -16,9 +14,8 @@ var native = binary.NativeEndian
 // kernelSockets are a worker's raw and netlink sockets. The kernel handles these netlink requests during the write, so
 // an event loop never waits. The netlink libraries allocate and use Go's poller.
 type kernelSockets struct {
-	routes, conntrack, raw4, raw6 int // not positive if the socket is not open
-	tracked                       int // the file with the number of conntrack entries
-	buffer                        [1024]byte
+	routes, raw4, raw6 int // not positive if the socket is not open
+	buffer             [1024]byte
 }
 
 func (k *kernelSockets) open() error {
@@ -26,9 +23,7 @@ func (k *kernelSockets) open() error {
 	var errs [2]error
 	k.routes, errs[0] = unix.Socket(unix.AF_NETLINK, kind, unix.NETLINK_ROUTE)
 	k.raw4, errs[1] = unix.Socket(unix.AF_INET, kind, unix.IPPROTO_RAW)
-	k.raw6, _ = unix.Socket(unix.AF_INET6, kind, unix.IPPROTO_RAW) // the kernel may lack IPv6 and netfilter
-	k.conntrack, _ = unix.Socket(unix.AF_NETLINK, kind, unix.NETLINK_NETFILTER)
-	k.tracked, _ = unix.Open("/proc/sys/net/netfilter/nf_conntrack_count", unix.O_RDONLY|unix.O_CLOEXEC, 0)
+	k.raw6, _ = unix.Socket(unix.AF_INET6, kind, unix.IPPROTO_RAW) // the kernel may lack IPv6
 	for family, fd := range map[uint8]int{unix.AF_INET: k.raw4, unix.AF_INET6: k.raw6} {
 		s := socket{fd: fd}
 		s.allowForeignSource(family)
@@ -37,8 +32,11 @@ func (k *kernelSockets) open() error {
 	return cmp.Or(errs[:]...)
 }
 
-func (k *kernelSockets) close() {
-	for _, fd := range []int{k.routes, k.conntrack, k.raw4, k.raw6, k.tracked} {
+func (k *kernelSockets) close() { closeAll(k.routes, k.raw4, k.raw6) }
+
+// closeAll closes the positive descriptors.
+func closeAll(fds ...int) {
+	for _, fd := range fds {
 		if fd > 0 {
 			_ = unix.Close(fd)
 		}
@@ -54,11 +52,10 @@ func transfer(call uintptr, fd int, b []byte) []byte {
 	return b[:n]
 }
 
-// request sends a message whose first bytes are left for the header.
-func request(fd int, kind uint16, b []byte) {
+// putHeader completes a request whose first bytes are left for the header.
+func putHeader(b []byte, kind uint16) {
 	clear(b[:unix.SizeofNlMsghdr])
 	native.AppendUint16(native.AppendUint16(native.AppendUint32(b[:0], uint32(len(b))), kind), unix.NLM_F_REQUEST)
-	transfer(unix.SYS_WRITE, fd, b)
 }
 
 func appendAttribute(b []byte, kind uint16, size int) []byte {
@@ -85,7 +82,8 @@ func (k *kernelSockets) route(from, to netip.Addr, via uint32) (kind uint8, ifin
 		native.PutUint32(b[typeAt+1:], unix.RTM_F_FIB_MATCH) // or the interface of a local address would be lo
 		b = native.AppendUint32(appendAttribute(b, unix.RTA_OIF, 4), via)
 	}
-	request(k.routes, unix.RTM_GETROUTE, b)
+	putHeader(b, unix.RTM_GETROUTE)
+	transfer(unix.SYS_WRITE, k.routes, b)
 	b = transfer(unix.SYS_READ, k.routes, k.buffer[:])
 	if len(b) < attributesAt || native.Uint16(b[4:]) != unix.RTM_NEWROUTE {
 		return 0, 0
@@ -99,35 +97,4 @@ func (k *kernelSockets) route(from, to netip.Addr, via uint32) (kind uint8, ifin
 		}
 	}
 	return b[typeAt], ifindex
-}
-
-// untrack deletes the conntrack entries of a flow. Conntrack has seen only the handshakes, and would keep the entries
-// for days. Nobody reads the errors for missing entries; the kernel drops them when the socket is full.
-func (k *kernelSockets) untrack(f *translator.Flow) {
-	const ( // from linux/netfilter/nfnetlink_conntrack.h
-		deleteEntry               = unix.NFNL_SUBSYS_CTNETLINK<<8 | 2
-		tuple, addresses, service = unix.NLA_F_NESTED | 1, unix.NLA_F_NESTED | 1, unix.NLA_F_NESTED | 2
-		sourceV4, sourceV6        = 1, 3 // the destinations follow
-		protocol, sourcePort      = 1, 2
-		serviceLen                = 3 * 8
-	)
-	n, _, _ := unix.RawSyscall6(unix.SYS_PREAD64, uintptr(k.tracked), uintptr(unsafe.Pointer(&k.buffer)), 1, 0, 0, 0)
-	if n == 1 && k.buffer[0] == '0' {
-		return
-	}
-	for side := range f.Peers {
-		from, to := f.Peers[side].Key.Remote(), f.Peers[side].Key.Local() // either direction finds the entry
-		source, size := uint16(sourceV6), from.Addr().BitLen()/8
-		if from.Addr().Is4() {
-			source = sourceV4
-		}
-		b := append(k.buffer[:unix.SizeofNlMsghdr], familyOf(from.Addr()), 0, 0, 0)
-		b = appendAttribute(appendAttribute(b, tuple, 4+2*(4+size)+4+serviceLen), addresses, 2*(4+size))
-		b = appendAddr(appendAttribute(b, source, size), from.Addr())
-		b = appendAddr(appendAttribute(b, source+1, size), to.Addr())
-		b = append(appendAttribute(appendAttribute(b, service, serviceLen), protocol, 1), unix.IPPROTO_TCP, 0, 0, 0)
-		b = binary.BigEndian.AppendUint32(appendAttribute(b, sourcePort, 2), uint32(from.Port())<<16)
-		b = binary.BigEndian.AppendUint32(appendAttribute(b, sourcePort+1, 2), uint32(to.Port())<<16)
-		request(k.conntrack, deleteEntry, b)
-	}
 }

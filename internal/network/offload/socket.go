@@ -160,16 +160,15 @@ func localPort(fd int) int {
 	return 0
 }
 
-// closeGracefully closes the connection with one peer of a flow that has no data in flight. A real socket does that, so
-// that the kernel retransmits the FIN and completes the close.
-func closeGracefully(f *translator.Flow, side int) bool {
+// closingSocket returns a socket in repair mode for closeGracefully, or -1. The flow must have no data in flight. With a
+// real socket, the kernel retransmits the FIN and completes the close.
+func closingSocket(f *translator.Flow, side int) (fd int) {
 	p, other := &f.Peers[side], &f.Peers[1-side]
 	sendNext, receiveNext := p.AckBase+uint32(payload(other)), p.SeqBase+uint32(p.Sent.Load())
 	s := socket{fd: connectSilently(&p.Key, sendNext, receiveNext, side == server)}
 	if s.fd < 0 {
-		return false
+		return -1
 	}
-	defer unix.Close(s.fd)
 	if p.Timestamps {
 		option := unix.TCPRepairOpt{Code: unix.TCPOPT_TIMESTAMP}
 		s.write(unix.SOL_TCP, unix.TCP_REPAIR_OPTIONS, unsafe.Pointer(&option), unsafe.Sizeof(option))
@@ -178,6 +177,16 @@ func closeGracefully(f *translator.Flow, side int) bool {
 	const size = 0xffff
 	window := [5]uint32{receiveNext, size, size, size, receiveNext} // struct tcp_repair_window
 	s.write(unix.SOL_TCP, unix.TCP_REPAIR_WINDOW, unsafe.Pointer(&window), unsafe.Sizeof(window))
+	if s.errno != 0 {
+		_ = unix.Close(s.fd)
+		return -1
+	}
+	return s.fd
+}
+
+// closeGracefully closes a socket from closingSocket with a FIN.
+func closeGracefully(fd int) {
+	s := socket{fd: fd}
 	s.leaveRepair(unix.TCP_REPAIR_OFF) // sends an ACK, without which conntrack would take the FIN for invalid
-	return s.errno == 0
+	_ = unix.Close(fd)
 }

@@ -25,6 +25,8 @@ type Worker struct {
 	queue  *translator.Queue
 	kernel kernelSockets
 
+	conntrack untracker
+
 	conns     map[uint32]*Conn // by slot
 	freeConns []*Conn
 
@@ -49,6 +51,7 @@ type closedFlow struct {
 func (w *Worker) open() (err error) {
 	w.lingering = make([]closedFlow, max(1, len(w.engine.translator.Flows)/4/len(w.engine.workers)))
 	w.routes = make(map[[2]netip.Addr]link)
+	w.conntrack.open(w.loop)
 	if err := w.kernel.open(); err != nil {
 		return err
 	}
@@ -66,6 +69,7 @@ func (w *Worker) close() {
 		w.loop.Forget(w.queue.FD())
 		w.queue.Close()
 	}
+	w.conntrack.close()
 	w.kernel.close()
 }
 
