@@ -3,8 +3,13 @@ package server
 import (
 	"context"
 	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"path/filepath"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -145,4 +150,40 @@ func TestNodeWithAnotherNameDoesNotConfirmOverride(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestNodeWithAnotherNameFromProviderDoesNotConfirmOverride(t *testing.T) {
+	t.Parallel()
+	var polls atomic.Int64
+	site := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		_, _ = io.WriteString(w, siteOf(fmt.Sprint("version-", polls.Add(1)), "http://"+renamedServer))
+	}))
+	defer site.Close()
+	c := startCluster(t, 2, webOnly+fmt.Sprintf("providers: { http: { endpoint: %q, pollInterval: 1h } }\n", site.URL))
+	c.eventually("the service is loaded", func(r *running) bool { return len(r.topology.View().Backends) == 1 })
+	on := true
+	order := admin.Order{Service: c.nodes[0].topology.View().Backends[0].Service.Name, Drain: &on}
+	if got, err := c.nodes[0].operator.Override(t.Context(), order); err != nil || len(got.Missing) != 1 {
+		t.Errorf("got %+v, %v; want 1 missing node", got, err)
+	}
+}
+
+func TestSimultaneousOverridesAreConfirmed(t *testing.T) {
+	t.Parallel()
+	var servers []string
+	for i := range 100 {
+		servers = append(servers, fmt.Sprintf("127.0.0.%d:1", i+1))
+	}
+	c := startCluster(t, 2, listenAs("db", "127.0.0.1:0", "strategy: wrr", servers...))
+	on := true
+	var commands sync.WaitGroup
+	for i, server := range servers {
+		commands.Go(func() {
+			got, err := c.nodes[i%2].operator.Override(t.Context(), admin.Order{Service: "db", Backend: server, Drain: &on})
+			if err != nil || len(got.Acked) != 2 {
+				t.Errorf("drain %s: got %+v, %v; want both nodes", server, got, err)
+			}
+		})
+	}
+	commands.Wait()
 }

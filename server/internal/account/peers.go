@@ -26,6 +26,10 @@ const (
 	retryInterval = 2 * time.Second
 	maxResponding = 16   // queries of other nodes at a time
 	maxListed     = 1000 // connections in a result
+
+	// maxAsking is the number of queries to one node at a time. The queue to a node drops messages beyond eight, and
+	// also carries results and cluster state.
+	maxAsking = 3
 )
 
 var (
@@ -67,6 +71,7 @@ type peers struct {
 	node       *node.Node
 	askSelf    func(query) result
 	responding chan struct{} // a semaphore
+	asking     sync.Map      // a semaphore for each node's name
 	waiting    sync.Map      // a chan result for each ID
 }
 
@@ -80,6 +85,9 @@ func newPeers(loop *control.Loop, n *node.Node, askSelf func(query) result) *pee
 }
 
 func (p *peers) handleUpdate(u cluster.Update) {
+	if u.Members {
+		p.asking.Clear() // forgets the nodes that have left
+	}
 	for _, d := range u.Data {
 		switch m, ok := decodeMessage(d.Bytes); {
 		case !ok:
@@ -171,6 +179,14 @@ func isOutdated(self *node.Member, m cluster.MemberView) (outdated bool) {
 func (p *peers) ask(ctx context.Context, self *node.Member, to string, q query) result {
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
+	stored, _ := p.asking.LoadOrStore(to, make(chan struct{}, maxAsking))
+	asking := stored.(chan struct{})
+	select {
+	case asking <- struct{}{}:
+		defer func() { <-asking }()
+	case <-ctx.Done():
+		return failure(errUnreachable)
+	}
 	m, results := message{ID: rand.Text(), Query: &q}, make(chan result, 1)
 	p.waiting.Store(m.ID, results)
 	defer p.waiting.Delete(m.ID)

@@ -13,23 +13,23 @@ import (
 )
 
 // Unapplied returns the nodes on which a saved override may have no effect, because they use its servers under another
-// service name. It asks the given nodes whose configuration differs, and includes a node that does not respond.
-// Earlier releases reject the query, and their acknowledgment stands.
+// service name. It asks all given nodes, because providers can give other names to nodes with the same files. The result
+// includes a node that does not respond. Earlier releases reject the query, and their acknowledgment stands.
 func (a *Account) Unapplied(ctx context.Context, self *node.Member, t cluster.Target, nodes []string) ([]string, error) {
 	members, err := self.Members()
 	if err != nil {
 		return nil, err
 	}
-	var own cluster.MemberView
-	if i := slices.IndexFunc(members, func(m cluster.MemberView) bool { return m.Self }); i >= 0 {
-		own = members[i]
-	}
 	members = slices.DeleteFunc(members, func(m cluster.MemberView) bool {
-		return m.Config == own.Config || !slices.Contains(nodes, m.Name)
+		return m.Self || !slices.Contains(nodes, m.Name)
 	})
 	ctx, cancel := context.WithTimeout(ctx, node.AckWait)
 	defer cancel()
-	q := query{Action: coverAction, Target: t.Service, Servers: targetServers(a.topology.View(), t)}
+	view := a.topology.View()
+	q := query{Action: coverAction, Target: t.Service, Servers: targetServers(view, t)}
+	if !q.isCovered(view) {
+		return nil, nil // the command undoes the override of a removed child
+	}
 	inDoubt := make([]bool, len(members))
 	var asking sync.WaitGroup
 	for i, m := range members {
