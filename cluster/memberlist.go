@@ -64,6 +64,7 @@ type memberList struct {
 
 	mu        sync.Mutex
 	peers     map[string]*peer // by name, without this node
+	expected  map[string]*peer // nodes from the state file that have not joined yet; see expect
 	alive     int
 	dirty     map[string]struct{}
 	conflicts map[string]Conflict
@@ -87,6 +88,7 @@ func newMemberList(self string, conflictGrace time.Duration) *memberList {
 		conflictGrace: conflictGrace,
 		changed:       make(chan struct{}, 1),
 		peers:         map[string]*peer{},
+		expected:      map[string]*peer{},
 		dirty:         map[string]struct{}{},
 		conflicts:     map[string]Conflict{},
 	}
@@ -122,6 +124,7 @@ func (r *memberList) set(n *memberlist.Node, now time.Time) {
 		r.makeRoom()
 		p = &peer{state: MemberFailed}
 		r.peers[n.Name] = p
+		delete(r.expected, n.Name)
 	}
 	p.node = *n
 	p.node.Addr, p.node.Meta = slices.Clone(n.Addr), bytes.Clone(n.Meta)
@@ -169,6 +172,7 @@ func (r *memberList) remove(name string) bool {
 		return false
 	}
 	delete(r.peers, name)
+	delete(r.expected, name)
 	return true
 }
 
@@ -199,7 +203,9 @@ func (r *memberList) makeRoom() {
 func (r *memberList) sweep(now time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	maps.DeleteFunc(r.peers, func(_ string, p *peer) bool { return p.state != MemberAlive && now.Sub(p.since) > rememberFor })
+	expired := func(_ string, p *peer) bool { return p.state != MemberAlive && now.Sub(p.since) > rememberFor }
+	maps.DeleteFunc(r.peers, expired)
+	maps.DeleteFunc(r.expected, expired)
 	maps.DeleteFunc(r.conflicts, func(_ string, c Conflict) bool { return now.Sub(c.Last) > conflictFor })
 }
 

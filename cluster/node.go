@@ -92,6 +92,7 @@ func New(options NodeOptions) (*Node, error) {
 	n.room = packetSize - packetOverhead - len(o.label())
 	n.ctx, n.stop = context.WithCancel(context.Background())
 	n.assemble(meta{boot: saved.Boot, version: o.Version, lifelines: true}.encode())
+	n.members.expect(saved.Peers, now)
 	if err := n.connect(r.memberlistKeys); err != nil {
 		n.stop()
 		return nil, err

@@ -32,10 +32,23 @@ func (r *memberList) signalled(now time.Time, rare bool) []memberlist.Node {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	all := make([]memberlist.Node, 0, len(r.peers))
-	for _, p := range r.peers {
-		if p.state == MemberAlive || (p.state == MemberFailed && (rare || now.Sub(p.since) < recentlyFailed)) {
-			all = append(all, p.node)
+	for _, peers := range []map[string]*peer{r.peers, r.expected} {
+		for _, p := range peers {
+			if p.state == MemberAlive || (p.state == MemberFailed && (rare || now.Sub(p.since) < recentlyFailed)) {
+				all = append(all, p.node)
+			}
 		}
 	}
 	return all
+}
+
+// expect sends signals to the peers of the previous process, as if they had just failed. Joining needs both directions,
+// and a peer that can only receive would otherwise take this node for dead after an upgrade.
+func (r *memberList) expect(saved []Peer, now time.Time) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	for _, p := range saved {
+		node := memberlist.Node{Name: p.Name, Addr: p.Addr.Addr().AsSlice(), Port: p.Addr.Port()}
+		r.expected[p.Name] = &peer{node: node, state: MemberFailed, since: now}
+	}
 }

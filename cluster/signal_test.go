@@ -2,6 +2,8 @@ package cluster
 
 import (
 	"net"
+	"net/netip"
+	"slices"
 	"testing"
 	"time"
 
@@ -25,4 +27,26 @@ func TestSignalledNodes(t *testing.T) {
 	if got := len(r.signalled(now, true)); got != 3 {
 		t.Errorf("%d nodes when it is the turn of old failures, want 3", got)
 	}
+}
+
+func TestSavedPeersGetSignalsBeforeTheyJoin(t *testing.T) {
+	now := time.Unix(1e9, 0)
+	r := newMemberList("self", time.Minute)
+	check := func(want ...string) {
+		t.Helper()
+		var got []string
+		for _, n := range r.signalled(now, false) {
+			got = append(got, n.Name+" "+n.Address())
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("signals go to %q, want %q", got, want)
+		}
+	}
+	addr := netip.MustParseAddrPort("10.0.0.1:1")
+	r.expect([]Peer{{Name: "silent", Addr: addr}, {Name: "moved", Addr: addr}, {Name: "forgotten", Addr: addr}}, now)
+	r.remove("forgotten")
+	r.set(&memberlist.Node{Name: "moved", Addr: net.IPv4(10, 0, 0, 2), Port: 1}, now)
+	check("moved 10.0.0.2:1", "silent 10.0.0.1:1")
+	r.sweep(now.Add(2 * rememberFor))
+	check("moved 10.0.0.2:1")
 }

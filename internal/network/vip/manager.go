@@ -42,6 +42,7 @@ type Options struct {
 	Self        string               // name of this node
 	Instance    string               // distinguishes the nodes on one host, and survives an upgrade
 	Joins       bool                 // the configuration names other nodes
+	HadPeers    bool                 // an earlier process has seen other nodes
 	Addr        netip.Addr           // this node's cluster address
 	Send        func(message []byte) // sends to all other nodes, unreliably
 	Eligibility func() Eligibility   // must not block

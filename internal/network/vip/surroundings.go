@@ -18,6 +18,7 @@ type surroundings struct {
 	onNetwork    map[string][]netip.Addr // the addresses, by interface
 	witnesses    witnesses
 	neighborhood neighborhood
+	started      time.Time
 	queried      time.Time
 	stopped      map[netip.Addr]*peer // see stoppedHosts
 
@@ -27,7 +28,7 @@ type surroundings struct {
 
 func newSurroundings(m *Manager) surroundings {
 	return surroundings{
-		m: m, neighbors: make(map[string][]netip.Addr),
+		m: m, started: time.Now(), neighbors: make(map[string][]netip.Addr),
 		witnesses: witnesses{cluster: m.options.Addr, lastReply: make(map[netip.Addr]time.Time)},
 	}
 }
@@ -69,7 +70,9 @@ func (s *surroundings) survey(now time.Time) {
 // targets returns the hosts to query in a round.
 func (s *surroundings) targets(now time.Time) []netip.Addr {
 	e := s.m.elector
-	if len(e.peers) == 0 && e.owned == len(e.addrs) && len(s.witnesses.configured) == 0 { // nothing is left to decide
+	// A node that stops querying counts as deaf, and would lose its addresses to a peer that it has not heard yet.
+	hasPeers := len(e.peers) > 0 || (s.m.options.HadPeers && now.Sub(s.started) < forgetAfter)
+	if !hasPeers && e.owned == len(e.addrs) && len(s.witnesses.configured) == 0 { // nothing is left to decide
 		s.neighborhood = neighborhood{}
 		return nil
 	}

@@ -107,10 +107,12 @@ func (a *Announcer) updateManager() {
 func (a *Announcer) newManager(self *node.Member) *vip.Manager {
 	a.virtual.eligibility.stall.Store(int64(loopStall))
 	a.virtual.eligibility.watchLoops(a.loop, a.topology.Engine().EventLoops())
+	roster, _ := self.Roster() // fails only if the node has stopped
 	return vip.New(vip.Options{
 		Self: self.Name, Addr: self.Addr().Addr(), Eligibility: a.virtual.eligibility.load, Event: a.logEvent,
 		Log: a.log, Inherited: a.virtual.inherited.Assignments, Sweeper: a.sweeper, Flows: a.flows.flowsOf,
 		Joins:    len(a.topology.Plan().Start.Cluster.Join) > 0,
+		HadPeers: slices.ContainsFunc(roster, func(k cluster.KnownNode) bool { return !k.Forgotten }),
 		Instance: self.Name + " " + self.Addr().String(), Keeper: a.keeper,
 		LocalFlows: a.flows.local, UnansweredFlows: a.flows.unanswered,
 		HasClients: func() bool { return a.sweeper.HasClients() || a.flows.exist() },
