@@ -80,8 +80,8 @@ func (b *batch) withholdReplies(f family, services []Service) {
 	}
 }
 
-// awaitSuspects makes an unknown connection with direct server return wait if it may belong to a suspect server. Such
-// connections have no pins, and the hash over the current targets is right for those that began after the failure.
+// awaitSuspects makes an unknown connection with direct server return wait if it may belong to a suspect server. It has
+// no pin if only this node suspects the server.
 func (b *batch) awaitSuspects(chain *nftables.Chain, s Service, f family) {
 	s.Hash = s.dsrHash()
 	if slots, n := b.nominalSlots("suspect_", s, f, s.Suspect); slots != nil {

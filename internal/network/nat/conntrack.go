@@ -62,6 +62,15 @@ func readMessages(file io.Reader, buffer []byte, fn func(kind, flags uint16, f *
 
 // eachMessage parses each conntrack message into f and calls fn. ended is true if fn returns false or the dump ends.
 func eachMessage(b []byte, f *flow, fn func(kind, flags uint16, f *flow) bool) (ended bool, err error) {
+	return eachBody(b, unix.NFNL_SUBSYS_CTNETLINK, func(kind, flags uint16, body []byte) bool {
+		*f = flow{}
+		f.parse(body)
+		return fn(kind, flags, f)
+	})
+}
+
+// eachBody is like eachMessage for any netfilter subsystem, and passes the attributes unparsed.
+func eachBody(b []byte, subsystem uint16, fn func(kind, flags uint16, body []byte) bool) (ended bool, err error) {
 	for len(b) >= unix.SizeofNlMsghdr {
 		size := int(binary.NativeEndian.Uint32(b))
 		if size < unix.SizeofNlMsghdr || size > len(b) {
@@ -75,12 +84,10 @@ func eachMessage(b []byte, f *flow, fn func(kind, flags uint16, f *flow) bool) (
 			return true, nil
 		case kind == unix.NLMSG_ERROR && len(body) >= 4 && binary.NativeEndian.Uint32(body) != 0:
 			return true, syscall.Errno(-int32(binary.NativeEndian.Uint32(body)))
-		case kind>>8 != unix.NFNL_SUBSYS_CTNETLINK || size < headerSize:
+		case kind>>8 != subsystem || size < headerSize:
 			continue
 		}
-		*f = flow{}
-		f.parse(body[headerSize-unix.SizeofNlMsghdr:])
-		if !fn(kind, flags, f) {
+		if !fn(kind, flags, body[headerSize-unix.SizeofNlMsghdr:]) {
 			return true, nil
 		}
 	}

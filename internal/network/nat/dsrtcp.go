@@ -17,7 +17,7 @@ import (
 
 // Conntrack cannot follow a TCP connection whose replies bypass this host. Instead, the rules of direct server return
 // keep each connection's server in one of three maps, by what the client has sent. A connection that is in no map, for
-// example after a failover or if a map is full, gets the server that the hash selects.
+// example after a failover or if a map is full, gets the server of its pin, or else the server that the hash selects.
 const (
 	dsrOpening = iota // a SYN; a flood fills only this map
 	dsrOpen
@@ -63,6 +63,8 @@ type dsrRules struct {
 	key  []expr.Any
 }
 
+func loadPacketMark() expr.Any { return &expr.Meta{Key: expr.MetaKeyMARK, Register: reg0} }
+
 func setPacketMark(load ...[]expr.Any) []expr.Any {
 	return append(slices.Concat(load...), &expr.Meta{Key: expr.MetaKeyMARK, Register: reg0, SourceRegister: true})
 }
@@ -101,7 +103,7 @@ func (b *batch) dsrServers(f family, s Service) []expr.Any {
 	}
 	b.AddSet(set, elements)
 	return []expr.Any{
-		&expr.Meta{Key: expr.MetaKeyMARK, Register: reg0},
+		loadPacketMark(),
 		&expr.Lookup{SourceRegister: reg0, IsDestRegSet: true, SetName: set.Name},
 	}
 }
@@ -138,6 +140,16 @@ func (b *batch) addDSRConnections(f family, icmp icmpLayout, s Service, to *dsrD
 	b.Rule(stray, local, accept)
 	b.skipDeniedDSR(stray, s, f)
 	b.Rule(stray, relayed, accept)
+	aboutStray := b.dsrChain("quoted_", f, s, &to.strayErrors)
+	b.Rule(aboutStray, relayed, accept)
+	if s.Floating {
+		pinned := b.hasUsablePin(s, f)
+		b.Rule(stray, pinned, continues, r.store(dsrOpen), send)
+		b.Rule(stray, pinned, r.store(dsrClosing), send)
+		b.Rule(stray, pinned, send) // the maps are full
+		b.Rule(stray, masked(loadPacketMark(), ownerMask, expr.CmpOpEq, markOwner), clearPacketMark())
+		b.Rule(aboutStray, pinned, send)
+	}
 	b.awaitSuspects(stray, s, f)
 	if len(f.targets(s.Targets)) == 0 {
 		return
@@ -152,11 +164,29 @@ func (b *batch) addDSRConnections(f family, icmp icmpLayout, s Service, to *dsrD
 		s.Targets = s.Settled
 		byClient, byQuote = b.dsrSlots(s, f, icmp, nftables.TypeMark, markOf)
 	}
-	aboutStray := b.dsrChain("quoted_", f, s, &to.strayErrors)
 	b.Rule(stray, setPacketMark(byClient), continues, r.store(dsrOpen))
 	b.Rule(stray, send)
-	b.Rule(aboutStray, relayed, accept)
 	b.Rule(aboutStray, setPacketMark(byQuote), send)
+}
+
+// hasUsablePin matches the packets that a pinTable has marked, if their connections may continue on that server. The
+// table may be outdated, or belong to a previous process.
+func (b *batch) hasUsablePin(s Service, f family) []expr.Any {
+	usable := s.targetSet()
+	for _, addr := range s.continuing {
+		usable[addr] = true
+	}
+	var elements []nftables.SetElement
+	for addr := range usable {
+		if f.has(addr.Addr()) && !s.Withheld {
+			elements = append(elements, nftables.SetElement{Key: native32(b.marks.of(server{encode(s.Name), addr}))})
+		}
+	}
+	set := &nftables.Set{
+		Table: b.Table, Name: "usable_" + encode(s.Name), KeyType: nftables.TypeMark, KeyByteOrder: binaryutil.NativeEndian,
+	}
+	b.AddSet(set, elements)
+	return []expr.Any{loadPacketMark(), inSet(set)}
 }
 
 // forgetDSRConnections removes the connections of servers from the maps. Their next packets reach another server or
@@ -191,6 +221,10 @@ func deleteByValue(m *nftables.Set, value []byte) error {
 	}
 	all, err := conn.GetSetElements(m)
 	all = slices.DeleteFunc(all, func(e nftables.SetElement) bool { return !bytes.Equal(e.Val, value) })
+	return errors.Join(err, deleteElements(conn, m, all))
+}
+
+func deleteElements(conn *nftables.Conn, m *nftables.Set, all []nftables.SetElement) (err error) {
 	for chunk := range slices.Chunk(all, nft.MaxElements) {
 		// Adding them first keeps the transaction from failing if a connection has just ended.
 		err = errors.Join(err, conn.SetAddElements(m, chunk), conn.SetDeleteElements(m, chunk), conn.Flush())

@@ -46,6 +46,7 @@ type Forwarder struct {
 	flows       *flowTable
 	pins        *pins
 	pinTable    pinTable
+	dsrPinner   dsrPinner
 	firewall    firewallMonitor
 	failures    failures
 	bypassers   bypassers
@@ -94,6 +95,9 @@ func New(table string, log *slog.Logger) *Forwarder {
 		table: table, log: log, wake: make(chan struct{}, 1), changed: f.inbox.signal,
 		blocked: make(map[probedPath]blockage), clients: make(map[probedPath]netip.Addr),
 		probed: make(map[probedPath]bool),
+	}
+	f.dsrPinner = dsrPinner{
+		table: table, pins: f.pins, loadPins: f.pinTable.load, wake: make(chan struct{}, 1), linger: dsrLinger,
 	}
 	f.bypassers.changed = f.inbox.signal
 	f.SetHooks(Hooks{
@@ -224,6 +228,7 @@ func (f *Forwarder) Run(ctx context.Context) {
 	defer cancel()
 	helpers.Go(func() { f.firewall.run(ctx) })
 	helpers.Go(func() { f.runPins(ctx) })
+	helpers.Go(func() { f.dsrPinner.run(ctx, f.log) })
 	helpers.Go(func() { f.bypassers.run(ctx, f.rules.table, f.inbox.services, f.hooks.Broadcast) })
 	f.events.start()
 	defer watchAddresses(func() { wake(f.addrRemoved) }, f.onAddressAdded)()
@@ -236,6 +241,7 @@ func (f *Forwarder) Run(ctx context.Context) {
 		case <-f.removed:
 			return
 		case <-f.addrRemoved:
+			wake(f.dsrPinner.wake)
 			f.purger.schedule(time.Now())
 		case <-f.inbox.wake:
 		case <-time.After(wait):
@@ -259,6 +265,7 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 	if goal.suspended {
 		pending.change.finish()
 		f.flows.handOver()
+		f.dsrPinner.setServices(nil)
 		f.reconciler.runCallbacks()
 		f.kernel.releaseTable()
 		if f.suspendedAt = cmp.Or(f.suspendedAt, now); now.Sub(f.suspendedAt) >= pinHandoverTime {
@@ -338,6 +345,7 @@ func (f *Forwarder) loadRules(want []Service, now, rollbackUntil time.Time) {
 	if !f.rules.replace(want, f.snat.sources) {
 		return
 	}
+	f.dsrPinner.setServices(f.pins.services)
 	f.refusals.reset()
 	f.mover.schedule(want, now)
 	f.mover.step(want, nil, now) // before the former services end these flows
@@ -418,7 +426,7 @@ func (f *Forwarder) AfterReconcile(fn func()) {
 // Replicate reports whether the other nodes have been sent the pins that the last Set made necessary. If not, it starts
 // the dump that finds these flows without the usual pause. Call it repeatedly before an address moves.
 func (f *Forwarder) Replicate(now time.Time) (done bool) {
-	if f.inbox.hurryPins() {
+	if f.inbox.hurryPins() || f.dsrPinner.hurry() {
 		return false
 	}
 	return f.pins.backlogDelivered(now)

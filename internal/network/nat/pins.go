@@ -38,6 +38,7 @@ func pinLifetime(flow tuple) time.Duration {
 type pin struct {
 	server  netip.AddrPort
 	local   bool      // this node forwards the flow
+	direct  bool      // the local flow is in a map of direct server return, not in conntrack
 	shared  bool      // other nodes may have the pin
 	id      uint32    // conntrack ID of a local flow
 	seen    time.Time // when the local flow was last seen, or another node last announced the pin
@@ -49,6 +50,8 @@ type pinRoute struct {
 	server netip.AddrPort
 	mark   uint32
 }
+
+func (r pinRoute) isDirect() bool { return r.mark != 0 && r.mark&keepClientFlag == 0 }
 
 // pins holds the pins of all nodes. It does no I/O.
 type pins struct {
@@ -92,12 +95,13 @@ func (p *pins) setServices(all []Service, m *marks, now time.Time) (needsDump bo
 			switch {
 			case !e.local:
 				p.markDirty(flow)
-			case !slices.ContainsFunc(services, func(s *pinService) bool { return s.has(flow) }):
+			case !slices.ContainsFunc(services, func(s *pinService) bool { return s.direct == e.direct && s.has(flow) }):
 				p.disown(flow, now) // a stopping node deletes its flows, but they continue on the next node
 			}
 		}
 	}
-	return len(services) > 0 && (!sameRoutes || !slices.EqualFunc(before, services, (*pinService).sameChoices))
+	translates := slices.ContainsFunc(all, Service.canFailOver)
+	return translates && (!sameRoutes || !slices.EqualFunc(before, services, (*pinService).sameChoices))
 }
 
 // knowsServices reports whether setServices has been called. Only the goroutine that calls setServices may call it.
@@ -121,7 +125,9 @@ func (p *pins) observe(f *flow, destroyed bool, now time.Time) {
 	s, movable := p.servers[f.mark&numberMask]
 	switch {
 	case e.local: // even if its server has been removed
-	case !movable || f.source != f.client: // another node would not choose the same source translation
+	case !movable || s.service.direct:
+		return
+	case f.source != f.client: // another node would not choose the same source translation
 		return
 	case pinned: // this node has taken the flow over, and will announce its end
 	case f.protocol == unix.IPPROTO_UDP && f.status&statusAssured == 0: // a single query, or datagrams without replies
@@ -129,13 +135,76 @@ func (p *pins) observe(f *flow, destroyed bool, now time.Time) {
 	case !s.needsPin(f.client) || !p.makeRoom(key, now):
 		return
 	}
-	if e.server != f.server {
-		p.queueUpdate(key)
+	p.own(key, pin{server: f.server, id: f.id, seen: now})
+}
+
+// own stores the pin of a flow that this node forwards.
+func (p *pins) own(flow tuple, e pin) {
+	before, pinned := p.all[flow]
+	if before.server != e.server {
+		p.queueUpdate(flow)
 	}
-	if pinned && !e.local {
-		p.markDirty(key)
+	if pinned && !before.local {
+		p.markDirty(flow)
 	}
-	p.all[key] = pin{server: f.server, local: true, shared: e.shared, id: f.id, seen: now}
+	e.local = true
+	e.shared = before.shared
+	p.all[flow] = e
+}
+
+// observeDirect handles a connection with direct server return, and reports whether it was missing a pin.
+func (p *pins) observeDirect(e dsrEntry, now time.Time) (missing bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	s, known := p.servers[e.mark&numberMask]
+	if !known || !s.service.direct || !s.service.addrs.has(e.flow.to) {
+		return false
+	}
+	before, pinned := p.all[e.flow]
+	needed := s.needsPin(e.flow.from)
+	if pinned || (needed && p.makeRoom(e.flow, now)) {
+		p.own(e.flow, pin{server: s.addr, direct: true})
+	}
+	if pinned && !needed && before.server != s.addr { // the pin belongs to an earlier connection with the same ports
+		p.end(e.flow)
+	}
+	return needed && !pinned
+}
+
+// endDirect ends the pin of a connection with direct server return, if this node has forwarded the connection.
+func (p *pins) endDirect(flow tuple) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.all[flow].direct {
+		p.end(flow)
+	}
+}
+
+// flowsOf returns the pinned flows of some services.
+func (p *pins) flowsOf(services map[string]*pinService) map[*pinService][]tuple {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	byAddr := make(map[tuple][]tuple)
+	for flow := range p.all {
+		addr := tuple{protocol: flow.protocol, to: flow.to}
+		byAddr[addr] = append(byAddr[addr], flow)
+	}
+	flows := make(map[*pinService][]tuple)
+	for addr, all := range byAddr {
+		for _, s := range services {
+			if s.protocol == addr.protocol && s.addrs[addr.to] {
+				flows[s] = append(flows[s], all...)
+			}
+		}
+	}
+	return flows
+}
+
+// hasDirect reports whether a service uses direct server return.
+func (p *pins) hasDirect() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.ContainsFunc(p.services, func(s *pinService) bool { return s.direct })
 }
 
 // offerLifetime outlasts the probes after which the owner forwards a connection, and announces the pin itself.
@@ -160,7 +229,7 @@ func (p *pins) endUnseen(start time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for flow, e := range p.all {
-		if e.local && e.seen.Before(start) {
+		if e.local && !e.direct && e.seen.Before(start) {
 			p.end(flow)
 		}
 	}

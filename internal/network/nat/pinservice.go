@@ -16,6 +16,9 @@ type pinService struct {
 	pinsAll  bool // Service.TargetsVary
 	allowed  AllowLists
 
+	direct bool       // Service.Direct
+	ip     netip.Addr // of all addrs, if direct
+
 	bypassers map[netip.Addr]bool // only grows
 
 	marks   map[netip.AddrPort]uint32 // servers on which flows may continue, by serverKey
@@ -32,15 +35,18 @@ type pinServer struct {
 	ambiguous bool
 }
 
-// canFailOver reports whether the flows of a service can continue on another node.
+// canFailOver reports whether the translated flows of a service can continue on another node.
 func (s Service) canFailOver() bool {
 	return s.Floating && s.KeepClient && !s.Direct && len(s.Addrs) > 0
 }
 
+// hasPins reports whether the nodes replicate the flows of a service.
+func (s Service) hasPins() bool { return s.canFailOver() || (s.Floating && isDirectTCP(s)) }
+
 // movesConnections is canFailOver for TCP only.
 func (s Service) movesConnections() bool { return s.canFailOver() && s.Network == "tcp" }
 
-// pinServicesOf returns the services that can fail over, and their servers by number. It reuses slots from before.
+// pinServicesOf returns the services that have pins, and their servers by number. It reuses slots from before.
 func pinServicesOf(all []Service, m *marks,
 	before []*pinService) (services []*pinService, servers map[uint32]pinServer) {
 	servers = make(map[uint32]pinServer)
@@ -50,13 +56,19 @@ func pinServicesOf(all []Service, m *marks,
 		previous[p.name] = p
 	}
 	for _, s := range all {
-		if !s.canFailOver() {
+		if !s.hasPins() {
 			continue
+		}
+		if s.Direct {
+			s.Hash = s.dsrHash()
+			if len(s.Nominal) == 0 {
+				s.Nominal = s.Settled
+			}
 		}
 		p := &pinService{
 			name: s.Name, protocol: protocolOf(s.Network), addrs: addrSetOf(s), hash: s.Hash, keepPort: s.KeepPort,
 			marks: make(map[netip.AddrPort]uint32), targets: s.Targets, nominal: s.Nominal, aliases: s.HashAddrs,
-			allowed: s.Allowed, pinsAll: s.TargetsVary, bypassers: s.bypassers,
+			allowed: s.Allowed, pinsAll: s.TargetsVary, bypassers: s.bypassers, direct: s.Direct, ip: s.Addrs[0].Addr(),
 		}
 		p.fillSlots(previous[s.Name])
 		at := s.Addrs[0]
@@ -66,10 +78,16 @@ func pinServicesOf(all []Service, m *marks,
 			if _, known := servers[mark&numberMask]; known {
 				return
 			}
-			dest := tuple{protocol: p.protocol, to: s.destination(Target{Addr: addr}, at)}
-			servers[mark&numberMask], used[dest] = pinServer{p, addr, !oneAddress || used[dest]}, true
+			ambiguous := false
+			if !s.Direct {
+				dest := tuple{protocol: p.protocol, to: s.destination(Target{Addr: addr}, at)}
+				ambiguous = !oneAddress || used[dest]
+				used[dest] = true
+				mark |= keepClientFlag
+			}
+			servers[mark&numberMask] = pinServer{p, addr, ambiguous}
 			if usable {
-				p.marks[p.serverKey(addr)] = mark | keepClientFlag
+				p.marks[p.serverKey(addr)] = mark
 			}
 		}
 		for _, t := range s.Targets {
@@ -122,6 +140,12 @@ func (s pinServer) needsPin(client netip.AddrPort) bool {
 	return always || slices.ContainsFunc(tables, func(slots []netip.AddrPort) bool {
 		return len(slots) == 0 || slots[slotOf(s.service.hash, client, len(slots))] != s.addr
 	})
+}
+
+// pinsNewFlows reports whether new connections with direct server return may need pins.
+func (p *pinService) pinsNewFlows() bool {
+	tables := p.slots[familyOf(p.ip).index()]
+	return len(p.targets) > 0 && (p.pinsAll || !slices.Equal(tables[0], tables[len(tables)-1]))
 }
 
 func (p *pinService) has(flow tuple) bool {

@@ -27,7 +27,8 @@ type pinTable struct {
 	host    nft.Host
 	table   *nft.Table    // nil if not open
 	broken  bool          // a transaction has failed
-	maps    [2][2]pinMaps // by family and direction; the rules are added with the first pin
+	direct  bool          // the table has maps for fromDirectClient
+	maps    [2][3]pinMaps // by family and direction; the rules are added with the first pin
 	loaded  map[tuple]pinRoute
 	reverse map[tuple]tuple // from the tuple of a server's packets to their flow
 }
@@ -36,13 +37,21 @@ type pinTable struct {
 const (
 	fromClient = iota
 	fromServer
+	fromDirectClient // with direct server return; only inherit reads the addresses
 )
+
+func (r pinRoute) clientDirection() int {
+	if r.isDirect() {
+		return fromDirectClient
+	}
+	return fromClient
+}
 
 // pinMaps map a packet's tuple to its flow's mark, and to the address that replaces the entrypoint's or the server's.
 type pinMaps struct{ marks, addrs *nftables.Set }
 
 func pinMapName(kind string, f family, direction int) string {
-	return kind + [...]string{"_from_clients_", "_from_servers_"}[direction] + f.name
+	return kind + [...]string{"_from_clients_", "_from_servers_", "_direct_"}[direction] + f.name
 }
 
 // load opens the table if necessary, and brings it up to date.
@@ -50,6 +59,10 @@ func (t *pinTable) load(p *pins) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	fresh := t.broken || t.table == nil || !t.table.Current()
+	if !t.direct && p.hasDirect() {
+		t.direct = true
+		fresh = true
+	}
 	var err error
 	if fresh {
 		err = t.reset(p)
@@ -69,7 +82,7 @@ func (t *pinTable) reset(p *pins) (err error) {
 			return err
 		}
 	}
-	t.maps = [2][2]pinMaps{}
+	t.maps = [2][3]pinMaps{}
 	t.loaded, t.reverse = make(map[tuple]pinRoute), make(map[tuple]tuple)
 	return t.table.Load(func(c *nft.Contents) { addPinChains(&batch{Contents: c}) })
 }
@@ -99,6 +112,9 @@ func (t *pinTable) addRules(c *nft.Contents) {
 	}
 	for i, f := range families {
 		for direction := range t.maps[i] {
+			if direction == fromDirectClient && !t.direct {
+				continue
+			}
 			newMap := func(kind string, data nftables.SetDatatype) *nftables.Set {
 				return &nftables.Set{
 					Table: b.Table, Name: pinMapName(kind, f, direction), IsMap: true, Concatenation: true,
@@ -124,7 +140,23 @@ func (t *pinTable) addRules(c *nft.Contents) {
 			key, lookUp(client.addrs), translate(expr.NATTypeDestNAT))
 		b.Rule(prerouting, f.match(), key, lookUp(server.marks), setMark(), setEventMask(Service{}))
 		b.Rule(postrouting, f.match(), key, lookUp(server.addrs), translate(expr.NATTypeSourceNAT))
+		if t.direct {
+			b.markDirect(f, key, t.maps[i][fromDirectClient].marks)
+		}
 	}
+}
+
+// markDirect marks the packets of pinned connections that are in no map of direct server return, and the ICMP errors
+// about them. See hasUsablePin.
+func (b *batch) markDirect(f family, key []expr.Any, marks *nftables.Set) {
+	chain := b.filterChainAt("direct_"+f.name, nftables.ChainHookPrerouting, afterConntrack-1)
+	b.Rule(chain, f.match(), isProtocol(unix.IPPROTO_TCP), hasFlags(tcpSYN, 0), setPacketMark(key, lookUp(marks)))
+	icmp, protocol := icmpLayouts[f.index()], reg0+2*f.words()
+	quoted := []expr.Any{
+		loadL4(reg0, icmp.dest, f.addrBytes), loadL4(reg0+f.words(), icmp.source, f.addrBytes),
+		loadL4(protocol, icmp.protocol, 1), loadL4(protocol+1, icmp.port+2, 2), loadL4(protocol+2, icmp.port, 2),
+	}
+	b.Rule(chain, f.match(), isProtocol(icmp.icmp), setPacketMark(quoted, lookUp(marks)))
 }
 
 func (e tuple) pinKey() []byte {
@@ -149,14 +181,14 @@ func (t *pinTable) update(routes map[tuple]pinRoute) error {
 			continue
 		}
 		delete(t.loaded, flow)
-		del(fromClient, flow)
+		del(old.clientDirection(), flow)
 		if back := (tuple{flow.protocol, old.server, flow.from}); t.reverse[back] == flow {
 			delete(t.reverse, back)
 			del(fromServer, back)
 		}
 	}
 	for flow, route := range routes {
-		if route == t.loaded[flow] {
+		if route == t.loaded[flow] || (route.isDirect() && !t.direct) { // the next load adds the maps
 			continue
 		}
 		if t.maps[0][0].marks == nil {
@@ -165,8 +197,8 @@ func (t *pinTable) update(routes map[tuple]pinRoute) error {
 			}
 		}
 		t.loaded[flow] = route
-		add(fromClient, flow, route.mark, route.server)
-		if back := (tuple{flow.protocol, route.server, flow.from}); t.reverse[back] == (tuple{}) {
+		add(route.clientDirection(), flow, route.mark, route.server)
+		if back := (tuple{flow.protocol, route.server, flow.from}); !route.isDirect() && t.reverse[back] == (tuple{}) {
 			t.reverse[back] = flow
 			add(fromServer, back, route.mark, flow.to)
 		}
@@ -196,9 +228,12 @@ func (t *pinTable) inherit() (records []pinRecord) {
 	}
 	for _, name := range names {
 		for _, f := range families {
-			set := &nftables.Set{Table: tableOf(name), Name: pinMapName("addresses", f, fromClient)}
-			elements, _ := conn.GetSetElements(set) // the map is missing if there are no pins
-			for _, e := range elements {
+			read := func(direction int) []nftables.SetElement {
+				set := &nftables.Set{Table: tableOf(name), Name: pinMapName("addresses", f, direction)}
+				elements, _ := conn.GetSetElements(set) // the map is missing if there are no pins
+				return elements
+			}
+			for _, e := range append(read(fromClient), read(fromDirectClient)...) {
 				n := int(f.addrBytes)
 				if len(e.Key) != 2*n+12 || len(e.Val) != n+4 {
 					continue // written by another version

@@ -19,13 +19,15 @@ type closingServers map[server]bool
 
 // update records the requests to close connections, and forgets the servers that are targets again or removed.
 func (c closingServers) update(services []Service, ended []server, drains []drainRequest) {
+	index := byEncodedName(services)
 	for _, d := range drains {
-		c[d.server] = !d.until.IsZero()
+		if !index[d.server.service].Direct { // direct server return closes no connection before the deadline
+			c[d.server] = !d.until.IsZero()
+		}
 	}
 	for _, s := range ended {
 		c[s] = true
 	}
-	index := byEncodedName(services)
 	maps.DeleteFunc(c, func(e server, _ bool) bool {
 		s := index[e.service]
 		return !slices.Contains(s.Inactive, e.addr) || s.hasTarget(e.addr)
@@ -36,7 +38,7 @@ func (c closingServers) update(services []Service, ended []server, drains []drai
 func (c closingServers) setContinuing(services []Service) {
 	for i, s := range services {
 		services[i].continuing = nil
-		if !s.canFailOver() {
+		if !s.hasPins() {
 			continue
 		}
 		targets := s.targetSet()
@@ -73,7 +75,7 @@ func withContinuing(services []Service) []Service {
 	for i, s := range services {
 		targets := slices.Clone(s.Targets)
 		for _, addr := range s.continuing {
-			if !s.hasTarget(addr) {
+			if !s.Direct && !s.hasTarget(addr) {
 				targets = append(targets, Target{Addr: addr, Weight: 1})
 			}
 		}

@@ -53,7 +53,8 @@ type Service struct {
 	// KeepClient disables SNAT, so servers see client addresses. Replies must be routed back through this host.
 	KeepClient bool
 
-	// Floating means that Addrs may move here from another host, together with their flows. It requires KeepClient.
+	// Floating means that Addrs may move here from another host, together with their flows. It requires KeepClient
+	// or Direct.
 	Floating bool
 
 	// NoEvents avoids the cost of conntrack events. Counters then see only the flows in a dump, and get no records.
