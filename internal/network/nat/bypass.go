@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/nftables"
@@ -28,6 +29,9 @@ const (
 // bypassers holds the addresses of the clients that bypass the entrypoints. It is safe for concurrent use.
 type bypassers struct {
 	changed func() // must not block
+	// unused is set while a node has an earlier release. That node does not pin the forwarded connections of these
+	// clients, so all replies need the translation.
+	unused atomic.Bool
 
 	mu    sync.Mutex
 	addrs map[netip.Addr]bool // replaced, never changed
@@ -58,6 +62,9 @@ func (s *bypassers) add(addrs []netip.Addr) {
 // apply sets Service.bypassers.
 func (s *bypassers) apply(services []Service) {
 	addrs := s.load()
+	if s.unused.Load() {
+		addrs = nil
+	}
 	for i := range services {
 		if services[i].movesConnections() {
 			services[i].bypassers = addrs
@@ -90,14 +97,18 @@ func (s *bypassers) receive(records []pinRecord) (others []pinRecord) {
 }
 
 // run collects and broadcasts the addresses until the context ends.
-func (s *bypassers) run(ctx context.Context, table string, services func() []Service, broadcast func([]byte)) {
+func (s *bypassers) run(ctx context.Context, table string, services func() []Service, hooks *Hooks) {
 	for backoff.Sleep(ctx, bypassInterval) == nil {
 		if !slices.ContainsFunc(services(), Service.movesConnections) {
 			continue
 		}
+		legacy := hooks.HasLegacy()
+		if s.unused.Swap(legacy) != legacy {
+			s.changed()
+		}
 		s.add(readBypassers(table))
 		for _, b := range s.messages() {
-			broadcast(b)
+			hooks.Broadcast(b)
 		}
 	}
 }
@@ -110,14 +121,20 @@ func seenBypassers(t *nftables.Table, f family) *nftables.Set {
 	}
 }
 
+// knownBypassers returns the set of Service.bypassers.
+func knownBypassers(t *nftables.Table, f family) *nftables.Set {
+	return &nftables.Set{Table: t, Name: "bypassers_" + f.name, KeyType: f.addr}
+}
+
 func readBypassers(table string) (addrs []netip.Addr) {
 	conn, err := dialNftables()
 	if err != nil {
 		return nil
 	}
 	for _, f := range families {
-		elements, _ := conn.GetSetElements(seenBypassers(tableOf(table), f)) // the set is missing without servers
-		for _, e := range elements {
+		seen, _ := conn.GetSetElements(seenBypassers(tableOf(table), f)) // the sets are missing without servers
+		known, _ := conn.GetSetElements(knownBypassers(tableOf(table), f))
+		for _, e := range append(known, seen...) {
 			if addr, ok := netip.AddrFromSlice(e.Key); ok {
 				addrs = append(addrs, addr)
 			}
@@ -147,7 +164,7 @@ func (b *batch) exemptBypassers(postrouting *nftables.Chain, f family, services 
 			elements = append(elements, nftables.SetElement{Key: addr.AsSlice()})
 		}
 	}
-	known := &nftables.Set{Table: b.Table, Name: "bypassers_" + f.name, KeyType: f.addr}
+	known := knownBypassers(b.Table, f)
 	b.AddSet(known, elements)
 	toKnown := slices.Concat(f.match(), isProtocol(unix.IPPROTO_TCP), []expr.Any{f.loadDest(), inSet(known)})
 	b.Rule(b.midstreamChain(), toKnown, goTo(b.untranslated))

@@ -32,6 +32,7 @@ type Hooks struct {
 	Release   func([]RelayedFlow)             // ends relayed flows and waits until their sockets are closed
 	Notify    func(problem bool, text string) // reports that a firewall problem has begun or ended
 	Lost      func(sweep.End)                 // reports an end of a deleted connection, which may miss its reset
+	HasLegacy func() bool                     // reports whether another node has a release before 0.5.0
 }
 
 // Forwarder keeps an nftables table in sync with the services passed to Set. Run does the work, so that most other
@@ -102,7 +103,7 @@ func New(table string, log *slog.Logger) *Forwarder {
 	f.bypassers.changed = f.inbox.signal
 	f.SetHooks(Hooks{
 		Broadcast: func([]byte) {}, Release: func([]RelayedFlow) {}, Notify: func(bool, string) {},
-		Lost: func(sweep.End) {},
+		Lost: func(sweep.End) {}, HasLegacy: func() bool { return false },
 	})
 
 	k := &f.kernel
@@ -118,7 +119,7 @@ func New(table string, log *slog.Logger) *Forwarder {
 	}
 	f.purger = &purger{
 		kernel: k, hooks: &f.hooks, rules: f.rules, report: f.report, flows: f.flows, pins: f.pins, events: f.events,
-		unpurged: make(map[netip.Addr]time.Time),
+		bypassers: &f.bypassers, unpurged: make(map[netip.Addr]time.Time),
 	}
 	f.resetter = &resetter{kernel: k, hooks: &f.hooks, rules: f.rules}
 	f.drainer = &drainer{
@@ -221,6 +222,7 @@ func (f *Forwarder) Run(ctx context.Context) {
 	defer f.pinTable.close()
 	defer f.kernel.releaseTable()
 	f.pins.receive(f.pinTable.inherit(), time.Now())
+	f.bypassers.add(readBypassers(f.rules.table)) // of the previous process
 	f.firewall.running = true
 	ctx, cancel := context.WithCancel(ctx)
 	var helpers sync.WaitGroup
@@ -229,7 +231,7 @@ func (f *Forwarder) Run(ctx context.Context) {
 	helpers.Go(func() { f.firewall.run(ctx) })
 	helpers.Go(func() { f.runPins(ctx) })
 	helpers.Go(func() { f.dsrPinner.run(ctx, f.log) })
-	helpers.Go(func() { f.bypassers.run(ctx, f.rules.table, f.inbox.services, f.hooks.Broadcast) })
+	helpers.Go(func() { f.bypassers.run(ctx, f.rules.table, f.inbox.services, &f.hooks) })
 	f.events.start()
 	defer watchAddresses(func() { wake(f.addrRemoved) }, f.onAddressAdded)()
 	f.purger.schedule(time.Now()) // addresses may have been removed while weir was not running

@@ -29,6 +29,7 @@ type kernel struct {
 	deleteFlows       func([]tuple) error
 	deleteServerFlows func(numbers map[uint32]bool) error
 	prolongFlows      func([]tuple, time.Duration) error
+	ignoreWindows     func([]tuple) error
 	changeMarks       func([]markChange) error
 	tcpTimeouts       func() tcpTimeouts
 
@@ -48,7 +49,7 @@ func hostKernel(pins *pinTable, l *loader) kernel {
 		localAddrs: localAddrs, forwardable: forwardable, routedSources: routedSources, readDSR: readDSRConnections,
 		checkSourceRouting: CheckSourceRouting, sendReset: reset.send, changeMarks: changeMarks,
 		prolongFlows: prolongFlows, tcpTimeouts: readTCPTimeouts, disableServices: disableServices,
-		readDSROwners: readDSROwners,
+		readDSROwners: readDSROwners, ignoreWindows: ignoreWindows,
 	}
 }
 

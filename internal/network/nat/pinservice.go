@@ -19,7 +19,7 @@ type pinService struct {
 	direct bool       // Service.Direct
 	ip     netip.Addr // of all addrs, if direct
 
-	bypassers map[netip.Addr]bool // only grows
+	bypassers map[netip.Addr]bool // only grows, or becomes nil
 
 	marks   map[netip.AddrPort]uint32 // servers on which flows may continue, by serverKey
 	targets []Target

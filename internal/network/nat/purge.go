@@ -22,6 +22,8 @@ type purger struct {
 	pins   *pins
 	events *eventFeed
 
+	bypassers *bypassers
+
 	unpurged map[netip.Addr]time.Time // the added addresses that may still have stale flows
 	purgeAt  time.Time                // when to purge flows to removed addresses; zero if none
 }
@@ -96,23 +98,33 @@ func (p *purger) purgeMovedFlows(removed bool, added map[netip.Addr]time.Time) e
 	if err := p.kernel.deleteFlows(moved); err != nil {
 		return err
 	}
-	return p.purgeRouted(added)
+	return p.purgeRouted(added, local)
 }
 
 // purgeRouted deletes the entries of TCP packets that this host routed on because it did not have their address, as
 // happens just after it has lost the address. If such a connection moved here, its entry would prevent the translation.
-func (p *purger) purgeRouted(added map[netip.Addr]time.Time) error {
+//
+// Connections that bypass the entrypoints may have used another gateway meanwhile, so their TCP windows are outdated.
+// Their entries stay, because the added address may be unrelated, and a firewall may need them.
+func (p *purger) purgeRouted(added map[netip.Addr]time.Time, local map[netip.Addr]bool) error {
 	if len(added) == 0 {
 		return nil
 	}
-	var routed []tuple
+	var routed, bypassing []tuple
+	bypassers := p.bypassers.load()
 	err := p.kernel.eachMarked(0, func(fl *flow) {
 		_, isAdded := added[fl.local.Addr()]
 		if isAdded && fl.protocol == unix.IPPROTO_TCP && fl.status&(statusSeenReply|statusAssured|statusDNAT) == 0 {
 			routed = append(routed, fl.tuple())
 		}
+		if fl.protocol == unix.IPPROTO_TCP && bypassers[fl.client.Addr()] && !local[fl.local.Addr()] {
+			bypassing = append(bypassing, fl.tuple())
+		}
 	})
 	if err != nil {
+		return err
+	}
+	if err := p.kernel.ignoreWindows(bypassing); err != nil {
 		return err
 	}
 	return p.kernel.deleteFlows(routed)

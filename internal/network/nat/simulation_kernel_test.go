@@ -69,6 +69,7 @@ func (s *simulation) kernel() kernel {
 			}
 			return err
 		},
+		ignoreWindows: func([]tuple) error { return nil },
 		deleteFlows: func(all []tuple) error {
 			if len(all) == 0 {
 				return nil
