@@ -23,6 +23,7 @@ const (
 	TrafficRecord      = 'r'
 	TicketsRecord      = 's'
 	TableRecord        = 't'
+	HashInputsRecord   = 'T' // server/internal/kernel
 	OfferRecord        = 'u' // server/internal/announce
 	RevisionRecord     = 'v' // server/internal/history
 	ForgottenRecord    = 'x' // cluster/roster.go

@@ -132,10 +132,18 @@ func (p *pins) observe(f *flow, destroyed bool, now time.Time) {
 	case pinned: // this node has taken the flow over, and will announce its end
 	case f.protocol == unix.IPPROTO_UDP && f.status&statusAssured == 0: // a single query, or datagrams without replies
 		return
-	case !s.needsPin(f.client) || !p.makeRoom(key, now):
+	case !p.wants(s, f.client) || !p.makeRoom(key, now):
 		return
 	}
 	p.own(key, pin{server: f.server, id: f.id, seen: now})
+}
+
+// maxPrecautionaryPins leaves room for the pins that are certainly needed.
+const maxPrecautionaryPins = maxPins / 4
+
+// wants reports whether a client's flow to a server should get a pin.
+func (p *pins) wants(s pinServer, client netip.AddrPort) bool {
+	return s.needsPin(client) || (s.service.differs && len(p.all) < maxPrecautionaryPins)
 }
 
 // own stores the pin of a flow that this node forwards.
@@ -161,7 +169,7 @@ func (p *pins) observeDirect(e dsrEntry, now time.Time) (missing bool) {
 		return false
 	}
 	before, pinned := p.all[e.flow]
-	needed := s.needsPin(e.flow.from)
+	needed := p.wants(s, e.flow.from)
 	if pinned || (needed && p.makeRoom(e.flow, now)) {
 		p.own(e.flow, pin{server: s.addr, direct: true})
 	}

@@ -297,3 +297,23 @@ func TestAllFlowsAreReplicatedIfTargetsVary(t *testing.T) {
 		t.Errorf("the standby misroutes %d flows, want 0", n)
 	}
 }
+
+func TestFlowsAreReplicatedWhilePeersDiffer(t *testing.T) {
+	t.Parallel()
+	s := movableService(Source, three[:2]...)
+	c := newPinCluster(t, 1, s)
+	owner, standby := c.nodes[0], c.join(movableService(Source, three...))
+	s.PeersDiffer = true
+	if !owner.setServices([]Service{s}, owner.marks, c.now) {
+		t.Error("the open flows are not listed")
+	}
+	flows := c.open(owner, 300, three[:2])
+	c.run(time.Second)
+	if n := standby.wrong(flows); n > 0 {
+		t.Errorf("the node with an added server would misdirect %d flows", n)
+	}
+	c.open(owner, maxPrecautionaryPins+1, three[:2])
+	if len(owner.all) != maxPrecautionaryPins {
+		t.Errorf("%d pins, want %d", len(owner.all), maxPrecautionaryPins)
+	}
+}

@@ -14,6 +14,7 @@ type pinService struct {
 	hash     Hash
 	keepPort bool
 	pinsAll  bool // Service.TargetsVary
+	differs  bool // Service.PeersDiffer
 	allowed  AllowLists
 
 	direct bool       // Service.Direct
@@ -69,6 +70,7 @@ func pinServicesOf(all []Service, m *marks,
 			name: s.Name, protocol: protocolOf(s.Network), addrs: addrSetOf(s), hash: s.Hash, keepPort: s.KeepPort,
 			marks: make(map[netip.AddrPort]uint32), targets: s.Targets, nominal: s.Nominal, aliases: s.HashAddrs,
 			allowed: s.Allowed, pinsAll: s.TargetsVary, bypassers: s.bypassers, direct: s.Direct, ip: s.Addrs[0].Addr(),
+			differs: s.PeersDiffer,
 		}
 		p.fillSlots(previous[s.Name])
 		at := s.Addrs[0]
@@ -145,7 +147,7 @@ func (s pinServer) needsPin(client netip.AddrPort) bool {
 // pinsNewFlows reports whether new connections with direct server return may need pins.
 func (p *pinService) pinsNewFlows() bool {
 	tables := p.slots[familyOf(p.ip).index()]
-	return len(p.targets) > 0 && (p.pinsAll || !slices.Equal(tables[0], tables[len(tables)-1]))
+	return len(p.targets) > 0 && (p.pinsAll || p.differs || !slices.Equal(tables[0], tables[len(tables)-1]))
 }
 
 func (p *pinService) has(flow tuple) bool {
@@ -161,5 +163,6 @@ func (p *pinService) sameRoutes(o *pinService) bool {
 // sameChoices reports whether two services choose the same servers.
 func (p *pinService) sameChoices(o *pinService) bool {
 	same := func(i int) bool { return slices.EqualFunc(p.slots[i], o.slots[i], slices.Equal) }
-	return p.hash == o.hash && p.pinsAll == o.pinsAll && len(p.bypassers) == len(o.bypassers) && same(0) && same(1)
+	sameReasons := p.pinsAll == o.pinsAll && p.differs == o.differs && len(p.bypassers) == len(o.bypassers)
+	return p.hash == o.hash && sameReasons && same(0) && same(1)
 }

@@ -37,6 +37,8 @@ type Service struct {
 
 	// TargetsVary means that other hosts have other targets, so no hash can replace a flow's pin.
 	TargetsVary bool
+	// PeersDiffer means that another host may have other targets for now. Flows get pins up to maxPrecautionaryPins.
+	PeersDiffer bool
 
 	// Withheld makes the TCP connections of other nodes wait, because another server may have replaced the Suspect.
 	Withheld bool

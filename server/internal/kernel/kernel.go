@@ -52,6 +52,7 @@ type Forwarder struct {
 	records     *accesslog.Buffer // shared by all counters
 	removed     removedAddrs
 	shares      shares
+	hashInputs  *hashInputs
 	routing     clientRouting
 	offload     offloader
 	keeper      keeper
@@ -92,6 +93,7 @@ func New(loop *control.Loop, t *topology.Topology, n *node.Node, table string) *
 	n.Subscribe(node.Subscriber{Update: k.keeper.receive})
 	k.shares = shares{full: make(map[*upstream.Backend]bool), pools: make(map[*topology.Pool]*poolShares)}
 	n.Subscribe(node.Subscriber{Datagram: k.receivePins})
+	k.hashInputs = newHashInputs(n, k.reviewShares)
 	k.sweeper = newSweeper(k)
 	k.sweeper.SetFormerFlows(nat.TableExists(table)) // until the flows of earlier processes are known
 	n.Subscribe(node.Subscriber{Datagram: k.sweeper.Receive})
@@ -195,6 +197,7 @@ func (k *Forwarder) updateRules(inputs ruleInputs) {
 		f.Suspend()
 		return
 	}
+	k.hashInputs.apply(services, k.poolOf)
 	if newPlan {
 		k.addRelayedOrigins()
 	}
