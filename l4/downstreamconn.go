@@ -147,6 +147,10 @@ func (c *downstreamConn) Expired(t *eventloop.Timer) {
 	case queueing:
 		c.queueExpired()
 	case connecting:
+		if c.worker.loop.ExpiredInPause(t) {
+			c.setDeadline(c.Pool.Options().Connect.Timeout)
+			return
+		}
 		c.connectFailed(accesslog.ConnectTimeout, nil)
 	case negotiating:
 		c.negotiation().expired()

@@ -572,6 +572,21 @@ func TestRetriesOnAnotherBackend(t *testing.T) {
 	}
 }
 
+func TestConnectTimeoutRestartsAfterPause(t *testing.T) {
+	t.Parallel()
+	b := newTestServer(t, 0)
+	v, _ := b.pool(upstream.Options{Connect: upstream.ConnectOptions{Timeout: longTimeout}}, weirtest.Unanswered(t))
+	_, addr := b.open(EntrypointOptions{}, mustTable(t, b.catchAll(v)))
+	dial(t, addr)
+	b.awaitPhase(connecting, 1)
+	b.eachConn(func(c *downstreamConn) {
+		c.setDeadline(0)
+		time.Sleep(time.Second) // pauses the event loop
+	})
+	b.expire(connecting)
+	b.wantReason(accesslog.ConnectTimeout)
+}
+
 func TestBackendsThatDoNotAnswer(t *testing.T) {
 	for _, tt := range []struct {
 		name string

@@ -109,6 +109,15 @@ func (l *Loop) Arm(t *Timer, d time.Duration, e Expirer) {
 	l.timers.schedule()
 }
 
+// pauseThreshold is the delay of a timer from which the loop counts as paused, and not just busy.
+const pauseThreshold = 500 * time.Millisecond
+
+// ExpiredInPause reports, during Expired, whether the timer became due while the loop was not running. Such a timeout
+// says nothing about a peer.
+func (l *Loop) ExpiredInPause(t *Timer) bool {
+	return time.Duration((l.timers.tick()-t.at)<<tickShift) > pauseThreshold
+}
+
 // Disarm stops t. It does nothing if t is not armed.
 func (l *Loop) Disarm(t *Timer) { l.timers.wheel.remove(t) }
 

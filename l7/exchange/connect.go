@@ -207,6 +207,10 @@ func (a *attempt) connectExpired() {
 		a.fail(503, accesslog.Weir, accesslog.QueueTimeout)
 		return
 	}
+	if a.x.worker.Loop.ExpiredInPause(&a.timer) {
+		a.arm(a.Pool.Options().Connect.Timeout)
+		return
+	}
 	a.connectFailed(accesslog.ConnectTimeout)
 }
 
