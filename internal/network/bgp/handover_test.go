@@ -18,6 +18,7 @@ func TestReconfigureKeepsTheConnection(t *testing.T) {
 	defer router.Close()
 	peer := Peer{Addr: netip.MustParseAddrPort(router.Addr().String()), AS: 64500}
 	o := Options{AS: 64512, Log: slog.New(slog.DiscardHandler), Peers: []Peer{peer}, Communities: []uint32{0xfc000001}}
+	o.HoldTime = time.Hour
 	s := NewSpeaker(o)
 	defer func() { s.Close() }()
 	s.Announce(map[netip.Addr]Preference{netip.MustParseAddr("192.0.2.10"): Normal})
@@ -27,7 +28,7 @@ func TestReconfigureKeepsTheConnection(t *testing.T) {
 	}
 	defer conn.Close()
 	conn.SetDeadline(time.Now().Add(time.Minute))
-	conn.Write(appendMessage(nil, typeOpen, open{as: 64500, id: loopback(1)}.body(afiIPv4)))
+	conn.Write(appendMessage(nil, typeOpen, open{as: 64500, holdTime: time.Hour, id: loopback(1)}.body(afiIPv4)))
 	conn.Write(appendMessage(nil, typeKeepalive, nil))
 	in := newReader(conn)
 	awaitCommunity := func(value byte) {
@@ -46,6 +47,9 @@ func TestReconfigureKeepsTheConnection(t *testing.T) {
 	o.Peers = []Peer{{Addr: netip.AddrPortFrom(loopback(30), 1), AS: 64500}, peer}
 	o.Communities = []uint32{0xfc000002}
 	s = s.Reconfigure(o)
+	if kind, _, err := in.next(); kind != typeKeepalive {
+		t.Errorf("a handover delays the next keepalive: got type %d, %v", kind, err)
+	}
 	awaitCommunity(2)
 
 	o.AS++

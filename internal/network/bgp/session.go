@@ -240,6 +240,12 @@ func (c *connection) serve(ctx context.Context) error {
 		_ = c.Close()
 		<-received
 	}()
+	if inherited := !c.since.IsZero(); inherited && c.holdTime > 0 { // each handover restarts the ticker
+		_ = c.SetWriteDeadline(time.Now().Add(c.holdTime))
+		if err := c.send(typeKeepalive, nil); err != nil {
+			return err
+		}
+	}
 	c.established()
 	var keepalive <-chan time.Time
 	if c.holdTime > 0 {
