@@ -58,6 +58,10 @@ func (c *downstreamConn) acquire(key uint64, tried []*upstream.Backend, now time
 			return b, nil
 		}
 	}
+	// If no backend has responded during the timeout, this node may be at fault. All nodes share the stick table.
+	if c.lastFailure == accesslog.ConnectTimeout && !c.Pool.SucceededSince(now.Add(-c.Pool.Options().Connect.Timeout)) {
+		return c.Pool.AcquireTentatively(key, tried, now)
+	}
 	return c.Pool.Acquire(key, tried, now)
 }
 
@@ -281,6 +285,9 @@ func (c *downstreamConn) startRelay() {
 	c.connectTime += took
 	c.Backend.AddConnect(took)
 	c.Pool.Succeeded(c.Backend, now)
+	if c.lastFailure == accesslog.ConnectTimeout {
+		c.Pool.Remember(c.key(c.Pool.Options()), c.Tried[:len(c.Tried)-1], c.Backend)
+	}
 	c.worker.loop.Disarm(&c.client.Timer)
 	if c.worker.log.Enabled() {
 		c.destinationAddr() // the relay closes the client's socket before the record is written

@@ -113,21 +113,29 @@ func (p *Pool) Update(o Options, backends []*Backend, now time.Time) (next time.
 // on it until Release. The errors are ErrNoBackend and ErrFull. It takes no lock and allocates nothing.
 func (p *Pool) Acquire(key uint64, tried []*Backend, now time.Time) (*Backend, error) {
 	s := p.snapshot.Load()
+	if err := p.admit(s, tried, now); err != nil {
+		return nil, err
+	}
+	return s.acquire(key, tried)
+}
+
+// admit returns an error if a connection cannot get a backend now.
+func (p *Pool) admit(s *snapshot, tried []*Backend, now time.Time) error {
 	if len(s.weighted) == 0 {
 		if s.waits() {
-			return nil, ErrFull
+			return ErrFull
 		}
-		return nil, ErrNoBackend
+		return ErrNoBackend
 	}
 	if len(tried) == 0 {
 		p.budget.connection(s.sinceEpoch(now))
 	} else if s.exhausted(tried) {
-		return nil, ErrNoBackend
+		return ErrNoBackend
 	}
 	if p.queue.length.Load() > 0 && s.options.Queue.Limit > 0 {
-		return nil, ErrFull // a free slot belongs to the first connection in the queue
+		return ErrFull // a free slot belongs to the first connection in the queue
 	}
-	return s.acquire(key, tried)
+	return nil
 }
 
 // Release ends a connection that Acquire or Grant has counted, and grants its slot to the connection that has waited

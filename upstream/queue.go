@@ -87,7 +87,7 @@ func (q *queue) assignFreed(s *snapshot, b *Backend) *Waiter {
 		if !b.acquire() {
 			return nil
 		}
-		s.remember(w, b)
+		s.remember(w.Key, w.Tried, b)
 		q.assign(w, b)
 		return w
 	}

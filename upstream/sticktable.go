@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"net/netip"
 	"slices"
+	"time"
 
 	"github.com/cespare/xxhash/v2"
 )
@@ -98,12 +99,30 @@ func (s *snapshot) acquireSticky(key uint64, tried []*Backend) (b *Backend, err 
 	return s.balance(key, tried)
 }
 
-// remember records that a queued client has received b, unless the client has another usable backend.
-func (s *snapshot) remember(w *Waiter, b *Backend) {
+// AcquireTentatively is like Acquire, but does not change the stick table. Call Remember if the backend responds.
+func (p *Pool) AcquireTentatively(key uint64, tried []*Backend, now time.Time) (*Backend, error) {
+	s := p.snapshot.Load()
+	if err := p.admit(s, tried, now); err != nil {
+		return nil, err
+	}
+	if s.stickIndex != nil {
+		if _, b := s.remembered(key, tried); b != nil && !b.status.Load().Unproven && b.acquire() {
+			return b, nil
+		}
+	}
+	return s.balance(key, tried)
+}
+
+// Remember stores b in the stick table, unless the key has a usable backend that is not in tried.
+func (p *Pool) Remember(key uint64, tried []*Backend, b *Backend) {
+	p.snapshot.Load().remember(key, tried, b)
+}
+
+func (s *snapshot) remember(key uint64, tried []*Backend, b *Backend) {
 	if s.options.Stick == nil {
 		return
 	}
-	if server, known := s.remembered(w.Key, w.Tried); known == nil {
-		s.options.Stick.Swap(w.Key, server, stickID(b.Addr()))
+	if server, known := s.remembered(key, tried); known == nil {
+		s.options.Stick.Swap(key, server, stickID(b.Addr()))
 	}
 }
