@@ -71,6 +71,7 @@ func (e *Elector) reacquire(a *address, now time.Time) {
 
 // resolveWithDriver is resolveByARP for an address with a driver.
 func (e *Elector) resolveWithDriver(a *address, now time.Time) (kept bool) {
+	forwarder{e, a, now}.maintain() // ends the precautions of a process that has adopted the address
 	other, claim := e.rival(a, now)
 	switch {
 	case a.role == Leaving:

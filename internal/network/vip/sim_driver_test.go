@@ -255,3 +255,17 @@ func TestReturningStandbyListensBeforeCallingItsDriver(t *testing.T) {
 		t.Errorf("the address was taken %d times, want never", s.moves-moves)
 	}
 }
+
+// The previous process has taken the address after it exported its state.
+func TestAdoptedAddressWithDriverAllowsResets(t *testing.T) {
+	s := newCloudSim(t, 1, 2)
+	owner := s.node("lb-1")
+	a := owner.find(ip1)
+	a.role = Standby
+	owner.adopt(AddressState{IP: ip1, Term: a.term}, stateOwned, s.now)
+	s.run(2*sessionGrace, nil)
+	s.wantServedBy("lb-1")
+	if owner.withholds[ip1] {
+		t.Error("the owner still withholds resets")
+	}
+}
