@@ -1,6 +1,7 @@
 package l4
 
 import (
+	"math/rand/v2"
 	"net/netip"
 	"sync/atomic"
 	"time"
@@ -52,4 +53,10 @@ func (s *Server) EndFlows(keys map[flow.Key]bool) {
 			}
 		}}
 	})
+}
+
+// nonEphemeralPort returns a random port below the default ephemeral ranges of Linux, Windows and macOS.
+func nonEphemeralPort() uint16 {
+	const first, end = 10000, 32768
+	return first + rand.N[uint16](end-first)
 }

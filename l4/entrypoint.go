@@ -24,14 +24,17 @@ type EntrypointOptions struct {
 	StartTLS       peek.StartTLS // clients ask for TLS in this protocol; 0 = they begin it at once
 
 	KeepClientAddress bool // connect to servers from the clients' addresses
-	DirectTLS         bool // do not negotiate TLS in PostgreSQL's protocol, with clients or servers
-	RawServerName     bool // routes see a server name with its trailing dot, and an IP address as a name
-	RequireData       bool // never route a client that has sent nothing
-	NoAlerts          bool // close without a TLS alert if there is no server
-	Offload           bool // leave routed connections to the kernel where possible; see Server.SetOffload
-	KeepConnections   bool // with Offload, connect to servers from the virtual IP, so that connections can move with it
-	WaitWhenFull      bool // at a connection limit, leave new connections in the kernel's queue
-	ReportClients     bool // report new connections to the sweeper; see Server.SetSweeper
+	// AvoidClientPorts makes KeepClientAddress prefer source ports that clients rarely use. Set it if the kernel also
+	// forwards these clients with their own ports, because a server cannot distinguish two connections with one port.
+	AvoidClientPorts bool
+	DirectTLS        bool // do not negotiate TLS in PostgreSQL's protocol, with clients or servers
+	RawServerName    bool // routes see a server name with its trailing dot, and an IP address as a name
+	RequireData      bool // never route a client that has sent nothing
+	NoAlerts         bool // close without a TLS alert if there is no server
+	Offload          bool // leave routed connections to the kernel where possible; see Server.SetOffload
+	KeepConnections  bool // with Offload, connect to servers from the virtual IP, so that connections can move with it
+	WaitWhenFull     bool // at a connection limit, leave new connections in the kernel's queue
+	ReportClients    bool // report new connections to the sweeper; see Server.SetSweeper
 
 	OfflineTimeout time.Duration // how long a client may be unreachable, up to nine hours; 0 = the default
 }

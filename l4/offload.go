@@ -34,13 +34,20 @@ func (c *downstreamConn) wantsOffload() bool {
 }
 
 func (c *downstreamConn) dialServer(from netip.Addr, to netip.AddrPort) error {
+	if from.IsValid() && c.settings.AvoidClientPorts {
+		if err := c.dialFrom(netip.AddrPortFrom(from, nonEphemeralPort()), to); err == nil { // the port may be in use
+			return nil
+		}
+	}
+	return c.dialFrom(netip.AddrPortFrom(from, 0), to)
+}
+
+func (c *downstreamConn) dialFrom(client, to netip.AddrPort) error {
+	from := eventloop.Origin{Client: client, Own: c.Pool.Source(c.Backend)}
 	if c.wantsOffload() {
-		return c.dialForOffload(eventloop.Origin{Client: netip.AddrPortFrom(from, 0), Own: c.Pool.Source(c.Backend)}, to)
+		return c.dialForOffload(from, to)
 	}
-	if from.IsValid() {
-		return c.server.DialFrom(c.worker.loop, from, to, c)
-	}
-	return c.server.DialFromOwn(c.worker.loop, c.Pool.Source(c.Backend), to, c)
+	return c.server.DialWithMSS(c.worker.loop, from, to, 0, c)
 }
 
 func (c *downstreamConn) dialForOffload(from eventloop.Origin, to netip.AddrPort) error {

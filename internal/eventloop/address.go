@@ -130,8 +130,8 @@ func (a *rawAddr) name(call uintptr, fd int) error {
 // by another version of IP.
 var ErrForeign = errors.New("cannot use the address of the client")
 
-// bindForeign binds fd to an address of another host, before it connects. Port 0 stands for a free one, chosen when the socket connects. Another port
-// is that of a client's flow of UDP. If the client has a flow to the same server from there already, the kernel chooses a free one: it could not
+// bindForeign binds fd to an address of another host, before it connects. Port 0 stands for a free one, chosen when the socket connects. With another port,
+// a TCP socket can fail to connect. If the client has a UDP flow to the same server from there already, the kernel chooses a free one: it could not
 // tell their answers apart.
 func (a *rawAddr) bindForeign(fd int, from, to netip.AddrPort) error {
 	level, option := unix.SOL_IP, unix.IP_TRANSPARENT

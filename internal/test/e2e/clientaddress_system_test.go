@@ -6,6 +6,7 @@ import (
 	"context"
 	"io"
 	"net"
+	"net/netip"
 	"os"
 	"regexp"
 	"strings"
@@ -204,4 +205,28 @@ func tellClients(t *testing.T, host *weirtest.Host, addr string) {
 			_, _ = udp.WriteTo([]byte(from.String()), from)
 		}
 	}()
+}
+
+// The kernel cannot forward without net.ipv4.ip_forward, so weir relays.
+func TestFallbackAvoidsClientPorts(t *testing.T) {
+	t.Parallel()
+	n := weirtest.NewNetwork(t)
+	client, balancer, server := n.Host(), n.Host(), n.Host()
+	weirtest.Run(balancer.T(t), "sysctl", "-w", "net.ipv4.ip_forward=0")
+	weirtest.Run(server.T(t), "ip", "route", "add", client.Addr.String(), "via", balancer.Addr.String())
+	tellClients(t, server, server.Addr.String()+":7000")
+	balancer.Weir(`listen: { app: { address: ":7000", forwarding: kernel, keepClientAddress: true, servers: [ ` +
+		server.Addr.String() + " ] } }\n")
+	conn, err := client.Dial(t.Context(), "tcp", balancer.Addr.String()+":7000")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	_ = conn.SetDeadline(time.Now().Add(time.Minute))
+	_, _ = io.WriteString(conn, "who")
+	b := make([]byte, 100)
+	k, err := conn.Read(b)
+	if seen, _ := netip.ParseAddrPort(string(b[:k])); seen.Addr() != client.Addr || seen.Port() >= 32768 {
+		t.Errorf("the server sees %q, %v; want %v with a port below 32768", b[:k], err, client.Addr)
+	}
 }

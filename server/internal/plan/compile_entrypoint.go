@@ -29,6 +29,7 @@ func (c *compiler) entrypoint(name string, e *config.EntryPoint) Entrypoint {
 			RequireData:       e.Transport.RequireData,
 			StartTLS:          peek.StartTLSNames[e.Protocol],
 			KeepClientAddress: e.KeepClientAddress,
+			AvoidClientPorts:  e.KeepClientAddress && c.uses[name].Nftables,
 			Offload:           c.uses[name].Offloads,
 			KeepConnections:   e.KeepConnections,
 			NoAlerts:          !c.cfg.AlertsTLSClients(),
