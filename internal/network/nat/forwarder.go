@@ -32,6 +32,7 @@ type Hooks struct {
 	Release   func([]RelayedFlow)             // ends relayed flows and waits until their sockets are closed
 	Notify    func(problem bool, text string) // reports that a firewall problem has begun or ended
 	Lost      func(sweep.End)                 // reports an end of a deleted connection, which may miss its reset
+	Stranded  func(sweep.End)                 // like Lost, for an end that cannot continue on another node
 	HasLegacy func() bool                     // reports whether another node has a release before 0.5.0
 }
 
@@ -103,7 +104,7 @@ func New(table string, log *slog.Logger) *Forwarder {
 	f.bypassers.changed = f.inbox.signal
 	f.SetHooks(Hooks{
 		Broadcast: func([]byte) {}, Release: func([]RelayedFlow) {}, Notify: func(bool, string) {},
-		Lost: func(sweep.End) {}, HasLegacy: func() bool { return false },
+		Lost: func(sweep.End) {}, Stranded: func(sweep.End) {}, HasLegacy: func() bool { return false },
 	})
 
 	k := &f.kernel

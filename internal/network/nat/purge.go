@@ -132,10 +132,15 @@ func (p *purger) purgeRouted(added map[netip.Addr]time.Time, local map[netip.Add
 
 // reportMoved handles a flow that is deleted here because its address has moved.
 func (p *purger) reportMoved(fl *flow) {
-	if fl.connected() && !fl.masqueraded() {
-		client, server := fl.ends()
-		server.Movable = true
-		p.hooks.Lost(client)
-		p.hooks.Lost(server)
+	if !fl.connected() || fl.masqueraded() {
+		return
 	}
+	client, server := fl.ends()
+	p.hooks.Lost(client)
+	if fl.source != fl.client { // the kernel has changed a port that was in use, which no other node can repeat
+		p.hooks.Stranded(server)
+		return
+	}
+	server.Movable = true
+	p.hooks.Lost(server)
 }
