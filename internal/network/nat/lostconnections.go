@@ -131,22 +131,29 @@ func (f *Forwarder) Intercept(clients []sweep.End) error {
 // deleteStaleEntries deletes the entries by which conntrack would consider the packets of clients invalid for up to two
 // minutes, so that dropInvalid would drop them. Such a client began its handshake here during a fault and completed it
 // on another node, or it has reused the port of a connection that ended here.
+//
+// The entry of a relayed connection that a fault has ended looks like the entry of an open connection. It stays, but
+// accepts any sequence number.
 func deleteStaleEntries(k *kernel, clients []sweep.End) error {
 	lost := make(map[tuple]bool, len(clients))
 	for _, e := range clients {
 		lost[tuple{unix.IPPROTO_TCP, e.Peer, e.Local}] = true
 	}
-	var stale []tuple
+	var stale, relayed []tuple
 	collect := func(fl *flow) {
 		opening := fl.mark&ownerMask == markOwner && (fl.state == synSent || fl.state == synReceived)
-		if (opening || fl.state == timeWait) && lost[fl.tuple()] {
+		switch {
+		case !lost[fl.tuple()]:
+		case opening || fl.state == timeWait:
 			stale = append(stale, fl.tuple())
+		case fl.mark&ownerMask == 0:
+			relayed = append(relayed, fl.tuple())
 		}
 	}
 	if err := errors.Join(k.eachFlow(collect), k.eachMarked(0, collect)); err != nil { // relayed connections have no mark
 		return err
 	}
-	return k.deleteFlows(stale)
+	return errors.Join(k.deleteFlows(stale), k.ignoreWindows(relayed))
 }
 
 // failureMemory is how long a server that is up again still counts as failed.

@@ -52,7 +52,7 @@ func TestStaleHandshakeDoesNotHideALostClient(t *testing.T) {
 // A client has closed a connection through this host, and has reused its port for one that another node has lost.
 func TestEndedConnectionDoesNotHideALostClient(t *testing.T) {
 	t.Parallel()
-	paths := []string{"kernel"}
+	paths := []string{"kernel", "fault"}
 	if weirtest.KernelAtLeast(t, 6, 1) { // it can destroy a socket in TIME_WAIT
 		paths = append(paths, "relay")
 	}
@@ -61,13 +61,17 @@ func TestEndedConnectionDoesNotHideALostClient(t *testing.T) {
 			s, a := newTier(t), tierFamilies[0]
 			service := a.service(Source)
 			service.KeepClient = false
-			if path == "relay" { // without a server, a listener on the balancer gets the connection
+			if path != "kernel" { // without a server, a listener on the balancer gets the connection
 				service.Targets = nil
 				s.server = s.balancer
 			}
 			f := s.load(service)
 			ends := s.connections(a, 1)[0]
 			client := addrOfEnd(ends[0].LocalAddr())
+			if path == "fault" { // conntrack misses the end
+				s.sh(s.balancer, "nft 'table inet t { chain c { type filter hook output priority raw; tcp flags == rst|ack notrack; }; }'")
+				weirtest.Reset(ends[1])
+			}
 			_ = ends[1].Close()
 			_, _ = io.Copy(io.Discard, ends[0]) // waits for the FIN, so that the client's port is free at once
 			_ = ends[0].Close()
