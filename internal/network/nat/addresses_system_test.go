@@ -119,3 +119,38 @@ func TestConnectionWhoseSYNWasRouted(t *testing.T) {
 		t.Errorf("the server gets no data: %v", err)
 	}
 }
+
+// A client has reused the port of a relayed connection that ended here, for a connection that now moves here.
+func TestConnectionWhosePortWasRelayed(t *testing.T) {
+	t.Parallel()
+	for _, a := range tierFamilies {
+		s := newTier(t)
+		service := a.service(Random)
+		service.Targets = nil // without a server, a listener on the balancer gets the connection
+		f := s.load(service)
+		relay := *s
+		relay.server = s.balancer
+		ends := relay.connections(a, 1) // this one is still open
+
+		service.Targets = a.servers[:1]
+		f.Set([]Service{service})
+		s.balancer.Do(func() { f.step(time.Now()) })
+		const forward, reverse = "-s %v --sport %d -d %v --dport 80", "-d %v --dport %d -s %v --sport 80"
+		for _, stale := range []string{
+			forward + " --state ESTABLISHED", forward + " --state TIME_WAIT", reverse + " --state ESTABLISHED",
+		} {
+			pair := s.connections(a, 1)[0]
+			client := addrOfEnd(pair[0].LocalAddr())
+			for _, command := range []string{"-D -p tcp " + forward, "-I -p tcp -t 120 -u SEEN_REPLY,ASSURED " + stale} {
+				s.sh(s.balancer, "conntrack "+fmt.Sprintf(command, client.Addr(), client.Port(), a.virtual.Addr()))
+			}
+			ends = append(ends, pair)
+		}
+		f.onAddressAdded(a.virtual.Addr())
+		s.balancer.Do(func() { f.step(time.Now()) })
+		for _, pair := range ends {
+			passes(t, pair[0], pair[1])
+			passes(t, pair[1], pair[0])
+		}
+	}
+}

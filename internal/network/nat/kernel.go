@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/google/nftables"
+
+	"github.com/weirlb/weir/internal/network/sweep"
 )
 
 // kernel holds the calls by which Forwarder.step and Forwarder.Remove read and change the host. They do no other I/O, so
@@ -39,6 +41,7 @@ type kernel struct {
 	routedSources      func(servers []netip.Addr) sources
 	checkSourceRouting func(entrypoints []netip.Addr) []Problem
 	sendReset          func(reset)
+	sockets            func(states uint32, match func(local netip.Addr) bool) ([]sweep.Socket, error)
 }
 
 func hostKernel(pins *pinTable, l *loader) kernel {
@@ -49,7 +52,7 @@ func hostKernel(pins *pinTable, l *loader) kernel {
 		localAddrs: localAddrs, forwardable: forwardable, routedSources: routedSources, readDSR: readDSRConnections,
 		checkSourceRouting: CheckSourceRouting, sendReset: reset.send, changeMarks: changeMarks,
 		prolongFlows: prolongFlows, tcpTimeouts: readTCPTimeouts, disableServices: disableServices,
-		readDSROwners: readDSROwners, ignoreWindows: ignoreWindows,
+		readDSROwners: readDSROwners, ignoreWindows: ignoreWindows, sockets: sweep.Sockets,
 	}
 }
 

@@ -4,9 +4,12 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/weirlb/weir/internal/network/sweep"
 )
 
 // purgeDelay is how long flows outlive the removal of their address, because servers may still reply through this host.
@@ -98,27 +101,36 @@ func (p *purger) purgeMovedFlows(removed bool, added map[netip.Addr]time.Time) e
 	if err := p.kernel.deleteFlows(moved); err != nil {
 		return err
 	}
-	return p.purgeRouted(added, local)
+	return p.purgeUntranslated(added, local)
 }
 
-// purgeRouted deletes the entries of TCP packets that this host routed on because it did not have their address, as
-// happens just after it has lost the address. If such a connection moved here, its entry would prevent the translation.
+// purgeUntranslated deletes the TCP entries that would prevent the translation of a connection that moves here. They are
+// from packets that this host routed on while it did not have the address, or from relayed connections that have ended.
 //
 // Connections that bypass the entrypoints may have used another gateway meanwhile, so their TCP windows are outdated.
 // Their entries stay, because the added address may be unrelated, and a firewall may need them.
-func (p *purger) purgeRouted(added map[netip.Addr]time.Time, local map[netip.Addr]bool) error {
+func (p *purger) purgeUntranslated(added map[netip.Addr]time.Time, local map[netip.Addr]bool) error {
 	if len(added) == 0 {
 		return nil
 	}
 	var routed, bypassing []tuple
+	relayed := make(map[tuple]bool)
+	entrypoints := movingAddrs(p.rules.loaded)
 	bypassers := p.bypassers.load()
 	err := p.kernel.eachMarked(0, func(fl *flow) {
-		_, isAdded := added[fl.local.Addr()]
-		if isAdded && fl.protocol == unix.IPPROTO_TCP && fl.status&(statusSeenReply|statusAssured|statusDNAT) == 0 {
+		_, toAdded := added[fl.local.Addr()]
+		_, fromAdded := added[fl.client.Addr()]
+		switch {
+		case fl.protocol != unix.IPPROTO_TCP:
+		case toAdded && fl.status&(statusSeenReply|statusAssured|statusDNAT) == 0:
 			routed = append(routed, fl.tuple())
-		}
-		if fl.protocol == unix.IPPROTO_TCP && bypassers[fl.client.Addr()] && !local[fl.local.Addr()] {
+		case bypassers[fl.client.Addr()] && !local[fl.local.Addr()]:
 			bypassing = append(bypassing, fl.tuple())
+		case fl.status&statusDNAT != 0:
+		case toAdded && entrypoints.has(fl.local):
+			relayed[fl.tuple()] = true
+		case fromAdded && entrypoints.has(fl.client): // conntrack has seen a reply first
+			relayed[tuple{fl.protocol, fl.local, fl.client}] = true
 		}
 	})
 	if err != nil {
@@ -127,7 +139,37 @@ func (p *purger) purgeRouted(added map[netip.Addr]time.Time, local map[netip.Add
 	if err := p.kernel.ignoreWindows(bypassing); err != nil {
 		return err
 	}
-	return p.kernel.deleteFlows(routed)
+	if err := p.kernel.deleteFlows(routed); err != nil {
+		return err
+	}
+	return p.purgeEnded(relayed)
+}
+
+// purgeEnded deletes the entries of those relayed connections that have no socket. A socket that has lost its address
+// cannot send a reset, so its entry stays established for days.
+func (p *purger) purgeEnded(relayed map[tuple]bool) error {
+	if len(relayed) == 0 {
+		return nil
+	}
+	sockets, err := p.kernel.sockets(sweep.Unfinished, netip.Addr.IsValid)
+	if err != nil {
+		return err
+	}
+	for _, s := range sockets {
+		delete(relayed, tuple{unix.IPPROTO_TCP, s.Peer, s.Local})
+	}
+	return p.kernel.deleteFlows(slices.Collect(maps.Keys(relayed)))
+}
+
+// movingAddrs returns the addresses of the services whose TCP connections move between nodes.
+func movingAddrs(services []Service) addrSet {
+	addrs := make(addrSet)
+	for _, s := range services {
+		if s.movesConnections() {
+			maps.Copy(addrs, addrSetOf(s))
+		}
+	}
+	return addrs
 }
 
 // reportMoved handles a flow that is deleted here because its address has moved.
