@@ -97,6 +97,16 @@ func (f *Forwarder) ProbeServers(servers map[netip.Addr]bool) error {
 	return errors.Join(err, sweep.ProbeClients(clients))
 }
 
+// ReleasePorts deletes the entries of this host's own connections to servers from the ports of clients. While such an
+// entry exists, the kernel changes the port of a forwarded connection, which then cannot move to another node.
+func (f *Forwarder) ReleasePorts(servers []sweep.End) error {
+	var own []tuple
+	for _, e := range servers {
+		own = append(own, tuple{unix.IPPROTO_TCP, e.Local, e.Peer}) // no direction of a forwarded connection has this tuple
+	}
+	return f.kernel.deleteFlows(own)
+}
+
 // interceptTimeout is how long a client may take to respond to a probe.
 const interceptTimeout = 2 * time.Second
 

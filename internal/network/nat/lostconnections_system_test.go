@@ -156,3 +156,37 @@ func TestVerifyClosesRelayedConnection(t *testing.T) {
 		t.Errorf("the socket of the lost client got %v, want a reset", err)
 	}
 }
+
+// The sweeper resets a server from the client's port. An entry that remained would take that port from the client.
+func TestServerResetReleasesThePort(t *testing.T) {
+	if !weirtest.Isolated(t) {
+		return
+	}
+	weirtest.Run(t, "ip", "route", "add", "local", "192.0.2.0/24", "dev", "lo")
+	weirtest.Run(t, "nft", "table inet t { chain c { type filter hook output priority 0; ct state new; }; }")
+	ln, err := net.Listen("tcp", "192.0.2.2:80")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer ln.Close()
+	lost, inUse := addr("192.0.2.9:40000"), addr("192.0.2.9:40001")
+	dialer := net.Dialer{LocalAddr: net.TCPAddrFromAddrPort(inUse)}
+	relayed, err := dialer.Dial("tcp", ln.Addr().String())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer relayed.Close()
+
+	log := slog.New(slog.NewTextHandler(t.Output(), nil))
+	f := New("weir_test", log)
+	sweeper := sweep.New(sweep.Options{Log: log, Broadcast: func([]byte) {}, Flows: func() sweep.Flows { return f }})
+	for _, client := range []netip.AddrPort{lost, inUse} {
+		sweeper.Lost(sweep.End{Local: client, Peer: addrOfEnd(ln.Addr()), Server: true, Via: pinnedAt.Addr()})
+	}
+	sweeper.Flush()
+	var clients []netip.AddrPort
+	err = eachMarked(0, func(fl *flow) { clients = append(clients, fl.client) })
+	if err != nil || len(clients) != 1 || clients[0] != inUse {
+		t.Errorf("conntrack has entries from %v, error %v; want only %v", clients, err, inUse)
+	}
+}

@@ -80,20 +80,21 @@ func synAck(e End) []byte {
 }
 
 // resetServer connects to a server from the address and port of a lost connection. The kernel resets the old connection
-// in the process, so a nil result means that the server no longer has it. The handshake is aborted before its last
-// ACK, and the server's program sees no new connection.
-func resetServer(ctx context.Context, e End) error {
-	err := dial(ctx, e, e.Local.Port())
-	if errors.Is(err, unix.EADDRINUSE) {
+// in the process, so a nil error means that the server no longer has it. The handshake is aborted before its last
+// ACK, and the server's program sees no new connection. shared reports whether another socket has the port.
+func resetServer(ctx context.Context, e End) (shared bool, err error) {
+	err = dial(ctx, e, e.Local.Port())
+	shared = errors.Is(err, unix.EADDRINUSE)
+	if shared {
 		// Another socket has the port, which only connect can share. Connect cannot use a port that is not ephemeral or
 		// has a listener, but masquerading assigns such ports too. The probe covers them.
 		_ = ProbeClients([]End{e}) // a failure is like a lost packet
 		err = dial(ctx, e, 0)
 	}
 	if errors.Is(err, unix.ECONNREFUSED) {
-		return nil
+		return shared, nil
 	}
-	return err
+	return shared, err
 }
 
 // portBusy reports whether resetServer has failed because a socket on this host is in the way.

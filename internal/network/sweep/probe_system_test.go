@@ -53,7 +53,7 @@ func TestProbes(t *testing.T) {
 		e := End{Local: netip.MustParseAddrPort(near.LocalAddr().String()), Peer: netip.MustParseAddrPort(far.LocalAddr().String())}
 		probe := func() { err = ProbeClients([]End{e}) }
 		if tt.listener == peer {
-			probe = func() { err = resetServer(t.Context(), e) }
+			probe = func() { _, err = resetServer(t.Context(), e) }
 		}
 
 		self.Do(probe)
@@ -113,7 +113,7 @@ func TestResetFromThePortOfAListener(t *testing.T) {
 	on(self, func() { own, err = net.Listen("tcp", e.Local.String()) })
 	defer own.Close()
 
-	self.Do(func() { _ = resetServer(t.Context(), e) }) // the result depends on the kernel's version
+	self.Do(func() { _, _ = resetServer(t.Context(), e) }) // the result depends on the kernel's version
 	on(peer, func() { err = far.SetDeadline(time.Now().Add(time.Minute)) })
 	if _, err := far.Read(make([]byte, 1)); !errors.Is(err, syscall.ECONNRESET) {
 		t.Errorf("the server got %v, want a reset", err)

@@ -43,6 +43,8 @@ type Flows interface {
 	Abandon(to func(netip.Addr) bool) ([]End, error)
 	// Intercept makes this host receive the next packets of those clients that are not movable.
 	Intercept(clients []End) error
+	// ReleasePorts deletes what remains of this host's own connections to servers from the ports of clients.
+	ReleasePorts(servers []End) error
 	// Failed reports whether a server has recently been unusable for connections from other nodes.
 	Failed(server netip.AddrPort) bool
 }
@@ -262,11 +264,15 @@ func (s *Sweeper) resetAll(ctx context.Context, ends []End) {
 func (s *Sweeper) resetBatch(ctx context.Context, ends []End) bool {
 	var reachable atomic.Bool
 	var batch sync.WaitGroup
-	for _, e := range ends {
+	borrowed := make([]End, len(ends))
+	for i, e := range ends {
 		s.dials <- struct{}{}
 		batch.Go(func() {
 			defer func() { <-s.dials }()
-			err := resetServer(ctx, e)
+			shared, err := resetServer(ctx, e)
+			if !shared {
+				borrowed[i] = e
+			}
 			if err == nil {
 				s.ledger.closed(e)
 			}
@@ -276,5 +282,9 @@ func (s *Sweeper) resetBatch(ctx context.Context, ends []End) bool {
 		})
 	}
 	batch.Wait()
+	if flows := s.options.Flows(); flows != nil {
+		borrowed = slices.DeleteFunc(borrowed, func(e End) bool { return !e.Via.IsValid() })
+		_ = flows.ReleasePorts(borrowed) // otherwise the entries expire
+	}
 	return reachable.Load()
 }
