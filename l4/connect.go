@@ -195,10 +195,14 @@ func (c *downstreamConn) Connected(_ *eventloop.Conn, err error) {
 	c.connectFailed(reason, err)
 }
 
-// connectFailed counts a failed attempt against the backend and tries another one.
+// connectFailed counts a failed attempt against the backend, unless this node may be at fault, and tries another one.
 func (c *downstreamConn) connectFailed(reason accesslog.Reason, err error) {
 	now := time.Now()
-	c.Failed(reason, now)
+	if attempt.IsSilence(reason, err) && c.worker.awaySince(c.localAddr().Addr(), c.start) {
+		c.Unreached(reason)
+	} else {
+		c.Failed(reason, now)
+	}
 	c.tryAnother(reason, err, now)
 }
 

@@ -34,6 +34,7 @@ func newFlowForwarder(d *udpListener, set *udpSettings) *flowForwarder {
 func (f *flowForwarder) options(set *udpSettings) flow.Options {
 	o := f.listener.flowOptions(set)
 	o.Routes, o.Overloaded = &f.routes, f.overloaded
+	o.AwaySince = f.listener.worker.awaySince
 	return o
 }
 

@@ -118,6 +118,11 @@ func (a *Attempt) LeaveQueue() {
 func (a *Attempt) Failed(reason accesslog.Reason, now time.Time) {
 	a.Backend.AddConnectFailure(reason == accesslog.ConnectTimeout)
 	a.Pool.Failed(a.Backend, now)
+	a.Unreached(reason)
+}
+
+// Unreached is like Failed if the backend is not at fault.
+func (a *Attempt) Unreached(reason accesslog.Reason) {
 	a.refused = reason == accesslog.Refused
 	a.unreached = true
 }

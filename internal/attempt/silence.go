@@ -10,7 +10,12 @@ import (
 
 // NoteSilence records whether the last backend has failed without any response.
 func (a *Attempt) NoteSilence(reason accesslog.Reason, err error) {
-	a.silent = reason == accesslog.ConnectTimeout || errors.Is(err, syscall.EHOSTUNREACH) ||
+	a.silent = IsSilence(reason, err)
+}
+
+// IsSilence reports whether a connection has failed without any response from the backend.
+func IsSilence(reason accesslog.Reason, err error) bool {
+	return reason == accesslog.ConnectTimeout || errors.Is(err, syscall.EHOSTUNREACH) ||
 		errors.Is(err, syscall.ENETUNREACH)
 }
 

@@ -43,6 +43,10 @@ type Options struct {
 	// Overloaded reports whether new flows must be refused, with FlowLimit. It may be nil. Only Table uses it.
 	Overloaded func() bool
 
+	// AwaySince reports whether this host has lacked a local address at some point since a time. Missing responses to
+	// the flows of that address then do not count against backends. It may be nil. Only Table uses it.
+	AwaySince func(local netip.Addr, since time.Time) bool
+
 	Counters *Counters // of the entrypoint on this loop; nil = private ones
 
 	OnFailure func(Failure, time.Time) // may be nil; must not call the table or forwarder

@@ -63,7 +63,7 @@ func (t *Table) reportOverdue(now time.Time) {
 		t.waits.remove(f)
 		pool, b := f.assignment.Pool, f.assignment.Backend
 		since := t.epoch.Add(f.wait.since)
-		if pool.Options().Passive.MaxFailedAttempts <= 0 || !pool.Quiet(b, since) {
+		if pool.Options().Passive.MaxFailedAttempts <= 0 || !pool.Quiet(b, since) || t.awaySince(f, f.wait.since) {
 			f.missed = 0
 			continue
 		}

@@ -121,8 +121,12 @@ func (f *Flow) Unanswered(now time.Time) bool {
 
 // leaveStalled moves a flow that has stalled to the next backend, or back to its first one.
 func (t *Table) leaveStalled(f *Flow, now time.Time, dst []Action) []Action {
+	began := f.stall.run.first
 	f.stall.run = unansweredRun{}
 	f.stall.run.add(t.latest)
+	if t.awaySince(f, began) {
+		return dst
+	}
 	old, s := f.assignment, f.stall
 	if f.isSession() {
 		old.Pool.Stalled(old.Backend, now)

@@ -196,7 +196,8 @@ func (t *Table) NoRoute(f *Flow, now time.Time, dst []Action) []Action {
 		return dst
 	}
 	persists := pool.NoRoute(b, now)
-	if persists || (!f.isSession() && !pool.Options().ActiveStandby) { // a switchover would end all sessions
+	counts := persists || (!f.isSession() && !pool.Options().ActiveStandby) // a switchover would end all sessions
+	if counts && !t.awaySince(f, max(f.assignedAt, f.stall.run.last)) {
 		b.AddConnectFailure(false)
 		pool.Failed(b, now)
 	}
@@ -207,6 +208,11 @@ func (t *Table) NoRoute(f *Flow, now time.Time, dst []Action) []Action {
 		f.wait.overdue = true
 	}
 	return dst
+}
+
+// awaySince calls Options.AwaySince for a flow.
+func (t *Table) awaySince(f *Flow, since time.Duration) bool {
+	return t.options.AwaySince != nil && t.options.AwaySince(f.Key.Local.Addr(), t.epoch.Add(since))
 }
 
 // leaveUnreachable closes the flow's socket, and ends the flow unless it may try another backend.

@@ -54,6 +54,7 @@ type Sweeper struct {
 	options     Options
 	ledger      *ledger
 	addrs       atomic.Pointer[map[netip.Addr]Presence]
+	moves       atomic.Pointer[moveTimes]
 	ports       atomic.Pointer[map[netip.AddrPort]uint16] // see SetPublicPorts; may be nil
 	gained      atomic.Bool                               // this node may have become the owner of an address
 	returned    sync.Map                                  // the addresses that this node has gained, except in an upgrade
@@ -85,11 +86,14 @@ func New(o Options) *Sweeper {
 	s.accepted = make(chan End, maxUnsent)
 	s.sockets.States = Unfinished
 	s.addrs.Store(new(map[netip.Addr]Presence))
+	s.moves.Store(new(moveTimes))
 	return s
 }
 
 // SetAddresses sets where the virtual IPs are. The map must not change afterward. It does not block.
 func (s *Sweeper) SetAddresses(addrs map[netip.Addr]Presence) {
+	moves := s.moves.Load().updated(s.addresses(), addrs, time.Now())
+	s.moves.Store(&moves)
 	for ip, before := range *s.addrs.Swap(&addrs) {
 		if before < Forwarding && addrs[ip] >= Forwarding {
 			s.returned.Store(ip, true)
