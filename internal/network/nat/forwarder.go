@@ -257,6 +257,9 @@ func (f *Forwarder) step(now time.Time) (wait time.Duration) {
 	goal, pending := f.inbox.take()
 	f.reconciler.addCallbacks(pending.callbacks)
 	f.resetter.queue(pending.resets)
+	if pending.relist {
+		f.reconciler.requestPins()
+	}
 	if pending.moving {
 		f.reconciler.skipPause(now)
 	}
@@ -426,10 +429,10 @@ func (f *Forwarder) AfterReconcile(fn func()) {
 	f.inbox.post(func(r *requests) { r.callbacks = append(r.callbacks, fn) })
 }
 
-// Replicate reports whether the other nodes have been sent the pins that the last Set made necessary. If not, it starts
+// Replicate reports whether the other nodes have been sent the pins that the open flows need. If not, it starts
 // the dump that finds these flows without the usual pause. Call it repeatedly before an address moves.
 func (f *Forwarder) Replicate(now time.Time) (done bool) {
-	if f.inbox.hurryPins() || f.dsrPinner.hurry() {
+	if f.inbox.hurryPins(now) || f.dsrPinner.hurry() {
 		return false
 	}
 	return f.pins.backlogDelivered(now)

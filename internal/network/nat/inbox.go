@@ -2,6 +2,7 @@ package nat
 
 import (
 	"net/netip"
+	"slices"
 	"sync"
 	"time"
 )
@@ -10,10 +11,11 @@ import (
 type inbox struct {
 	wake chan struct{} // capacity 1
 
-	mu       sync.Mutex
-	goal     goal
-	pending  requests
-	unpinned bool // the services have been set, and open flows may still lack pins
+	mu        sync.Mutex
+	goal      goal
+	pending   requests
+	unpinned  bool      // the services have been set, and open flows may still lack pins
+	moveBegan time.Time // when hurryPins last set requests.relist
 }
 
 // goal is the state that every step works toward.
@@ -37,6 +39,7 @@ type requests struct {
 	lost      bool                     // another program has removed or replaced the rules
 	changed   bool                     // the services have been set
 	moving    bool                     // Forwarder.Replicate has asked for a dump
+	relist    bool                     // flows without events may have begun since the last dump
 }
 
 // signal requests a step.
@@ -97,9 +100,14 @@ func (in *inbox) startCounting() (first bool) {
 }
 
 // hurryPins reports whether open flows may lack pins. If so, it requests a dump without the usual pause.
-func (in *inbox) hurryPins() (unpinned bool) {
+func (in *inbox) hurryPins(now time.Time) (unpinned bool) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
+	if now.Sub(in.moveBegan) > moveWait && slices.ContainsFunc(in.goal.services, Service.pinsByDump) {
+		in.moveBegan = now
+		in.pending.relist = true
+		in.unpinned = true
+	}
 	if !in.unpinned || in.goal.suspended {
 		return false
 	}
@@ -112,5 +120,5 @@ func (in *inbox) hurryPins() (unpinned bool) {
 func (in *inbox) setUnpinned(unpinned bool) {
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	in.unpinned = unpinned || in.pending.changed
+	in.unpinned = unpinned || in.pending.changed || in.pending.relist
 }

@@ -342,6 +342,39 @@ func TestReplicateAfterAChangeOfServers(t *testing.T) {
 	}
 }
 
+func TestReplicateFlowsWithoutEvents(t *testing.T) {
+	t.Parallel()
+	for _, network := range []string{"tcp", "udp"} {
+		s, a := newTier(t), tierFamilies[0]
+		service := a.service(Random)
+		service.Network = network
+		service.NoEvents = network == "tcp"
+		f, now := s.load(service), time.Now()
+		for _, target := range a.servers {
+			serveEcho(t, s.server, target.Addr.String())
+		}
+		conn, err := s.client.Dial(t.Context(), network, a.virtual.String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		weirtest.Eventually(t, time.Minute, func() bool {
+			awaitEcho(t, conn, 1)
+			return strings.Contains(s.sh(s.balancer, "conntrack -L"), "ASSURED")
+		}, "the flow is old enough for a pin")
+		if f.Replicate(now) {
+			t.Errorf("%s: a move does not wait for a dump", network)
+		}
+		s.balancer.Do(func() { f.step(now) })
+		if messages, _ := f.pins.announce(now); len(messages) == 0 {
+			t.Errorf("%s: no pins were announced", network)
+		}
+		if !f.Replicate(now.Add(deliveryTime)) {
+			t.Errorf("%s: a move waits after the delivery", network)
+		}
+	}
+}
+
 // A drain or a new weight just before the owner dies leaves the next node without pins for the change.
 func TestFlowsContinueAfterAChangeWithoutPins(t *testing.T) {
 	t.Parallel()

@@ -47,6 +47,9 @@ func (s Service) hasPins() bool { return s.canFailOver() || (s.Floating && isDir
 // movesConnections is canFailOver for TCP only.
 func (s Service) movesConnections() bool { return s.canFailOver() && s.Network == "tcp" }
 
+// pinsByDump reports whether new flows get their pins only from a conntrack dump.
+func (s Service) pinsByDump() bool { return s.canFailOver() && (s.Network == "udp" || s.NoEvents) }
+
 // pinServicesOf returns the services that have pins, and their servers by number. It reuses slots from before.
 func pinServicesOf(all []Service, m *marks,
 	before []*pinService) (services []*pinService, servers map[uint32]pinServer) {
