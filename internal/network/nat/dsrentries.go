@@ -38,13 +38,15 @@ func (r *dsrReader) close() {
 	}
 }
 
-// list returns the open connections of a service.
-func (r *dsrReader) list(s *pinService) ([]dsrEntry, error) { return r.get(s, dsrOpen, nil) }
+// list returns the open connections of a service. It stops when it has more than limit.
+func (r *dsrReader) list(s *pinService, limit int) ([]dsrEntry, error) {
+	return r.get(s, dsrOpen, nil, limit)
+}
 
 // find looks up an open or closing connection.
 func (r *dsrReader) find(s *pinService, flow tuple) (e dsrEntry, found bool, err error) {
 	for _, stage := range [...]int{dsrOpen, dsrClosing} {
-		entries, err := r.get(s, stage, flow.dsrKey())
+		entries, err := r.get(s, stage, flow.dsrKey(), 1)
 		if err != nil {
 			return e, false, err
 		}
@@ -55,8 +57,8 @@ func (r *dsrReader) find(s *pinService, flow tuple) (e dsrEntry, found bool, err
 	return e, false, nil
 }
 
-// get returns the entry with a key, or all entries if the key is nil. A missing map has no entries.
-func (r *dsrReader) get(s *pinService, stage int, key []byte) (entries []dsrEntry, err error) {
+// get returns the entry with a key, or lists the entries if the key is nil. A missing map has no entries.
+func (r *dsrReader) get(s *pinService, stage int, key []byte, limit int) (entries []dsrEntry, err error) {
 	if r.socket == nil {
 		if r.socket, err = openNetfilter(); err != nil {
 			return nil, err
@@ -71,7 +73,7 @@ func (r *dsrReader) get(s *pinService, stage int, key []byte) (entries []dsrEntr
 				entries = append(entries, e)
 			}
 		}
-		return key == nil
+		return key == nil && len(entries) <= limit
 	}
 	for ended := false; !ended && err == nil; {
 		var n int
@@ -79,7 +81,7 @@ func (r *dsrReader) get(s *pinService, stage int, key []byte) (entries []dsrEntr
 			ended, err = eachBody(r.buffer[:n], unix.NFNL_SUBSYS_NFTABLES, parse)
 		}
 	}
-	if err != nil && !errors.Is(err, unix.ENOENT) {
+	if len(entries) > limit || (err != nil && !errors.Is(err, unix.ENOENT)) {
 		r.close() // the next request must not get the rest of this response
 		return entries, err
 	}

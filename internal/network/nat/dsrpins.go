@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"math"
 	"net/netip"
 	"sync"
 	"time"
@@ -17,13 +18,15 @@ const (
 	// dsrLinger is how long a client may be silent after its FIN before its pin ends. Only acknowledgments distinguish
 	// a half-closed connection from a closed connection.
 	dsrLinger = 5 * time.Second
+	// dsrRoutineInterval is the minimum time between two calls of addRoutinePins, except for a move.
+	dsrRoutineInterval = 2 * time.Second
 	// moveWait outlasts the calls of Forwarder.Replicate for one move.
 	moveWait = 2 * time.Second
 )
 
 // dsrPinner keeps the pins of direct server return in sync with the maps of connections, which have no events. Each pass
-// looks up the pinned connections. It lists a service's connections only if more of them may need pins. That can take
-// seconds, so passes have their own goroutine.
+// looks up the pinned connections. It lists all of a service's connections only if more of them may need pins. That can
+// take seconds, so passes have their own goroutine.
 type dsrPinner struct {
 	table    string
 	pins     *pins
@@ -37,6 +40,7 @@ type dsrPinner struct {
 	listed    map[string]bool        // the services whose connections have all pins that they need
 	requested time.Time              // a move waits for a pass that starts after this time
 	passed    time.Time              // the start of the last finished pass
+	routine   time.Time              // the start of the last pass that added routine pins
 }
 
 // setServices sets the services whose rules are loaded.
@@ -114,9 +118,13 @@ func (d *dsrPinner) pass(now time.Time) error {
 	maps := dsrReader{table: d.table}
 	defer maps.close()
 	services := d.currentServices()
+	routine := d.beginRoutine(now)
 	for _, s := range services {
 		if local[s.ip] || d.wasLocal[s.ip] {
 			err = errors.Join(err, d.addPins(&maps, s, now))
+		}
+		if left := d.wasLocal[s.ip] && !local[s.ip]; left || (routine && local[s.ip]) {
+			err = errors.Join(err, d.addRoutinePins(&maps, s))
 		}
 	}
 	d.wasLocal = local
@@ -145,7 +153,7 @@ func (d *dsrPinner) addPins(maps *dsrReader, s *pinService, now time.Time) error
 	if d.swapListed(s, true) && !s.pinsNewFlows() {
 		return nil
 	}
-	open, err := maps.list(s)
+	open, err := maps.list(s, math.MaxInt)
 	again := err != nil
 	for _, e := range open {
 		if d.pins.observeDirect(e, now) {
@@ -154,6 +162,27 @@ func (d *dsrPinner) addPins(maps *dsrReader, s *pinService, now time.Time) error
 	}
 	if again {
 		d.swapListed(s, false)
+	}
+	return err
+}
+
+// beginRoutine reports whether a pass has to add routine pins.
+func (d *dsrPinner) beginRoutine(now time.Time) bool {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	due := now.Sub(d.routine) >= dsrRoutineInterval || d.routine.Before(d.requested)
+	if due {
+		d.routine = now
+	}
+	return due
+}
+
+// addRoutinePins pins connections that the hash still places correctly. The next node learns of a connection only from
+// the client's next packet, and the servers may have changed by then.
+func (d *dsrPinner) addRoutinePins(maps *dsrReader, s *pinService) error {
+	open, err := maps.list(s, maxRoutinePins)
+	for _, e := range open {
+		d.pins.addRoutine(e)
 	}
 	return err
 }

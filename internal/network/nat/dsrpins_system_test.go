@@ -19,11 +19,12 @@ import (
 // TestDirectReturnPins moves the connections of a drained server between two nodes.
 func TestDirectReturnPins(t *testing.T) {
 	t.Parallel()
-	t.Run("IPv4", func(t *testing.T) { testDirectReturnPins(t, "10.99.0.") })
-	t.Run("IPv6", func(t *testing.T) { testDirectReturnPins(t, "fd99::") })
+	t.Run("IPv4", func(t *testing.T) { testDirectReturnPins(t, "10.99.0.", false) })
+	t.Run("IPv6", func(t *testing.T) { testDirectReturnPins(t, "fd99::", false) })
+	t.Run("drain after the move", func(t *testing.T) { testDirectReturnPins(t, "10.99.0.", true) })
 }
 
-func testDirectReturnPins(t *testing.T, prefix string) {
+func testDirectReturnPins(t *testing.T, prefix string, moveFirst bool) {
 	at := func(host int) netip.AddrPort {
 		return netip.AddrPortFrom(netip.MustParseAddr(fmt.Sprint(prefix, host)), 80)
 	}
@@ -51,6 +52,7 @@ func testDirectReturnPins(t *testing.T, prefix string) {
 	start := func(i int) {
 		f := New("weir_test", slog.New(slog.NewTextHandler(t.Output(), nil)))
 		f.dsrPinner.linger = 0
+		f.dsrPinner.routine = time.Now().Add(time.Hour)
 		hosts[i].Do(func() { f.pins.receive(f.pinTable.inherit(), time.Now()) })
 		t.Cleanup(func() { hosts[i].Do(f.pinTable.close) })
 		nodes[i] = f
@@ -85,7 +87,7 @@ func testDirectReturnPins(t *testing.T, prefix string) {
 	}
 	moveTo := func(i int) {
 		sh(hosts[1-i], "ip addr flush dev lo scope global")
-		sh(hosts[i], "ip addr add %s dev lo nodad", vip.Addr())
+		sh(hosts[i], "ip addr replace %s dev lo nodad", vip.Addr())
 		sh(client, "ip route replace %s via %s", vip.Addr(), at(i+1).Addr())
 	}
 	expect := func(conn net.Conn, want byte) {
@@ -119,6 +121,12 @@ func testDirectReturnPins(t *testing.T, prefix string) {
 		open = append(open, connect(2000+i, 3))
 	}
 	replicate(0)
+	if moveFirst {
+		nodes[0].dsrPinner.routine = time.Time{}
+		replicate(8)
+		nodes[0].dsrPinner.routine = time.Now().Add(time.Hour)
+		moveTo(1)
+	}
 	s.Targets = []Target{{at(4), 1}}
 	use(s)
 	replicate(8)
@@ -141,7 +149,7 @@ func testDirectReturnPins(t *testing.T, prefix string) {
 	moveTo(0)
 	expect(open[0], 3)
 	expect(reused, 4)
-	replicate(6)
+	replicate(7) // the node that has lost the address pins the remaining connection
 
 	for i, forbid := range []func(*Service){
 		func(s *Service) { s.Allowed = AllowLists{{}} },

@@ -164,8 +164,8 @@ func (p *pins) own(flow tuple, e pin) {
 func (p *pins) observeDirect(e dsrEntry, now time.Time) (missing bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	s, known := p.servers[e.mark&numberMask]
-	if !known || !s.service.direct || !s.service.addrs.has(e.flow.to) {
+	s, known := p.serverOf(e)
+	if !known {
 		return false
 	}
 	before, pinned := p.all[e.flow]
@@ -177,6 +177,23 @@ func (p *pins) observeDirect(e dsrEntry, now time.Time) (missing bool) {
 		p.end(e.flow)
 	}
 	return needed && !pinned
+}
+
+func (p *pins) serverOf(e dsrEntry) (s pinServer, known bool) {
+	s, known = p.servers[e.mark&numberMask]
+	return s, known && s.service.direct && s.service.addrs.has(e.flow.to)
+}
+
+// maxRoutinePins leaves room for precautionary pins, and limits the work of a node whose servers do not change.
+const maxRoutinePins = maxPrecautionaryPins / 2
+
+// addRoutine pins a connection with direct server return, unless there are many pins.
+func (p *pins) addRoutine(e dsrEntry) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if s, known := p.serverOf(e); known && len(p.all) < maxRoutinePins {
+		p.own(e.flow, pin{server: s.addr, direct: true})
+	}
 }
 
 // endDirect ends the pin of a connection with direct server return, if this node has forwarded the connection.
