@@ -175,6 +175,7 @@ type AddressState struct {
 	Pending     bool        `json:"pending,omitempty"`    // the driver has not acquired the address yet
 	Unreleased  bool        `json:"unreleased,omitempty"` // the driver has not released the address yet
 	Withholds   bool        `json:"withholds,omitempty"`  // resets are withheld
+	Deaf        bool        `json:"deaf,omitempty"`       // the node receives nothing
 	Flows       flowFilter  `json:"flows,omitzero"`
 }
 
@@ -195,7 +196,7 @@ func (e *Elector) ExportState() (all []AddressState) {
 			IP: a.IP, Owner: a.role != Standby, Since: a.since, Term: a.term, Pinned: a.pinned,
 			Preemptions: slices.Clone(a.preemptions), DrainStart: a.drain.began, Shortfall: a.shortfall,
 			Pending: a.pending(), Unreleased: e.calls[a.IP] != nil && e.calls[a.IP].unreleased,
-			Withholds: a.former.withholds, Flows: a.drain.flows,
+			Withholds: a.former.withholds, Flows: a.drain.flows, Deaf: e.deaf,
 		}
 		if a.role == Leaving {
 			state.Successor = a.successor
@@ -212,6 +213,9 @@ func (e *Elector) adopt(m AddressState, state kernelState, now time.Time) {
 		return
 	}
 	e.pauseMoves(now)
+	if m.Deaf {
+		e.inheritDeafness(now)
+	}
 	a.term, a.preemptions = m.Term, m.Preemptions
 	if e.status.Services == nil {
 		a.shortfall = m.Shortfall

@@ -129,6 +129,9 @@ func (e *Elector) Observe(s Observation, now time.Time) {
 		c.lastReply = now
 		c.announced = c.announced || s.Announces
 	}
+	if s.Announces && a.hasDeafHolder(now) && now.Sub(c.defended) >= tickInterval/2 {
+		e.changed = true // the clients' packets are lost until detectConflict runs
+	}
 }
 
 // detectConflict probes for other hosts that use an owned address. It returns a reason to yield, or the empty string.

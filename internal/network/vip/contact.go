@@ -45,7 +45,17 @@ func (e *Elector) trackContact(now time.Time) {
 			a.recordAbsence(a.cutOffSince, now)
 		}
 	}
-	if !hears && now.Sub(e.lastHeartbeat) > e.timers.timeout { // a new process has not had the time
+	e.deaf = !hears && (e.deaf || now.Sub(e.lastHeartbeat) > e.timers.timeout) // a new process has not had the time
+	if e.deaf {
+		e.lastDeaf = now
+	}
+}
+
+// inheritDeafness keeps this node deaf after an upgrade, until it receives something. Otherwise it would seem to have
+// recovered, and a working owner would yield to it.
+func (e *Elector) inheritDeafness(now time.Time) {
+	if len(e.peers) == 0 {
+		e.deaf = true
 		e.lastDeaf = now
 	}
 }

@@ -132,6 +132,7 @@ type Elector struct {
 
 	isolation     isolation
 	lastHeartbeat time.Time  // from any peer; at first, the start of this Elector
+	deaf          bool       // this node receives nothing from any host
 	lastDeaf      time.Time  // when this node last received nothing from any host
 	lastCrash     time.Time  // when the crash of a peer was last confirmed
 	surveyDue     bool       // other hosts must be queried at once; see suspicion.go

@@ -448,9 +448,7 @@ func (m *Manager) run() {
 		case <-m.batch:
 			m.elect(m.readInbox())
 		case s := <-m.host.observations():
-			if !m.host.isOwn(s.From) { // Linux replies to ARP from all of its interfaces on a network
-				m.elector.Observe(s, time.Now())
-			}
+			m.observe(s)
 		case <-tick.C:
 			m.tick(m.readInbox())
 		}
@@ -485,6 +483,16 @@ func (m *Manager) receive(r message) {
 	if r.probes != nil {
 		m.sources.respond(*r.probes)
 	} else if m.elector.handle(r, time.Now()) || m.elector.changed {
+		m.beginBatch()
+	}
+}
+
+func (m *Manager) observe(s Observation) {
+	if m.host.isOwn(s.From) { // Linux replies to ARP from all of its interfaces on a network
+		return
+	}
+	m.elector.Observe(s, time.Now())
+	if m.elector.changed {
 		m.beginBatch()
 	}
 }
