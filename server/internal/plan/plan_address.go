@@ -91,6 +91,18 @@ func (p *Plan) SharesAddress(e Entrypoint) bool {
 		slices.ContainsFunc(p.VirtualIPs, func(a vip.Address) bool { return e.ListensOn(a.IP) })
 }
 
+// UncountedServices returns the TCP services with direct server return. Their backends may have connections although
+// their counters are zero. UDP with direct server return has no sessions that stay with a drained server.
+func (p *Plan) UncountedServices() map[ServiceKey]bool {
+	all := make(map[ServiceKey]bool)
+	for _, e := range p.Entrypoints {
+		if e.Kernel != nil && e.Kernel.DSR && e.UDP == nil {
+			all[e.Kernel.Service] = true
+		}
+	}
+	return all
+}
+
 // Kernel holds the kernel forwarding settings of an entrypoint.
 type Kernel struct {
 	Router     string

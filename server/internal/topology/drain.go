@@ -3,6 +3,7 @@ package topology
 import (
 	"maps"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -55,8 +56,8 @@ type Drainer struct {
 // drainCheckInterval is how often draining objects are checked for remaining connections.
 const drainCheckInterval = time.Second
 
-// empty reports whether no connections are left. It is false for pools and TCP entrypoints, because a connection that
-// is still being routed may yet use them.
+// empty reports whether no counted connections are left. It is false for pools and TCP entrypoints, because a
+// connection that is still being routed may yet use them.
 func (item *draining) empty() bool {
 	switch {
 	case item.backend != nil:
@@ -207,12 +208,15 @@ func (d *Drainer) releaseDrained(now time.Time) {
 	d.gracePlan = nil // lets a replaced plan be freed
 	d.endTimedDrains(now)
 	d.endRemoved(now)
+	uncounted := sync.OnceValue(d.plan().UncountedServices)
+	// A switchover finds removed servers by their counters, so uncounted connections stay only where that is safe.
+	awaitsUncounted := func(b *Backend) bool { return b != nil && d.canKeep(b.service) && uncounted()[b.service] }
 	var released []*Backend
 	d.draining = slices.DeleteFunc(d.draining, func(item *draining) bool {
 		if item.kept && slices.ContainsFunc(item.backends(), func(b *Backend) bool { return b.live.Active() > 0 }) {
 			item.until = control.Later(item.until, now.Add(drainCheckInterval))
 		}
-		if now.Before(item.until) && !item.empty() {
+		if now.Before(item.until) && (!item.empty() || awaitsUncounted(item.backend)) {
 			return false
 		}
 		// This is needed even without active connections: HTTP keeps idle connections and counters.

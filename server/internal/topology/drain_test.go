@@ -47,6 +47,33 @@ func TestRemovedServersKeepConnections(t *testing.T) {
 	}
 }
 
+func TestRemovedServerWithDirectReturnHasGracePeriod(t *testing.T) {
+	const text = `listen: { a: { address: "127.0.0.1:0", forwarding: kernel, keepPort: true, servers: [ "%s:1" ], %s } }`
+	for settings, want := range map[string]bool{
+		"directServerReturn: false":                     false,
+		"directServerReturn: true":                      true,
+		"directServerReturn: true, activeStandby: true": false,
+	} {
+		topo, closeAll := openTopology(t)
+		t.Cleanup(closeAll)
+		now := time.Now()
+		for _, server := range []string{"127.0.0.2", "127.0.0.3"} {
+			if _, err := topo.Apply(mustCompile(t, fmt.Sprintf(text, server, settings)), now); err != nil {
+				t.Fatal(err)
+			}
+		}
+		end := now.Add(topo.plan.Grace())
+		topo.drains.releaseDrained(end.Add(-time.Second))
+		if got := topo.drains.InProgress(); got != want {
+			t.Errorf("%s: draining: %t, want %t", settings, got, want)
+		}
+		topo.drains.releaseDrained(end)
+		if topo.drains.InProgress() {
+			t.Errorf("%s: the server remains after its grace period", settings)
+		}
+	}
+}
+
 func TestDatabaseKeepsConnectionsWhileItsNameHasNoAddress(t *testing.T) {
 	const text = `entryPoints: { db: { address: "127.0.0.1:0" } }
 resolvers: { default: { nameservers: [ "127.0.0.1:1" ] } }
