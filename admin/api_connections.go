@@ -81,6 +81,9 @@ type NodeConnections struct {
 	Count    int    `json:"count"`
 	Error    string `json:"error,omitempty"`    // why Count may be too low
 	Outdated bool   `json:"outdated,omitempty"` // the node's release does not report connections
+
+	// Uncounted is set by ActiveByNode if Count omits TCP connections with direct server return.
+	Uncounted bool `json:"uncounted,omitempty"`
 }
 
 // ClosedConnections is the response to CloseConnections.

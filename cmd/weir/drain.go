@@ -90,7 +90,7 @@ const (
 )
 
 // waitUntilDrained waits until no node has connections to the targets. A node of an earlier release does not report
-// its connections, but has closed them at the end of a timed drain.
+// its connections, but has closed them at the end of a timed drain. The same applies to direct server return.
 func waitUntilDrained(cmd *cobra.Command, targets []target, drain admin.Order) error {
 	end := time.Now().Add(drain.Over + drainSkew)
 	confirmed, completeAt := false, time.Now()
@@ -102,7 +102,12 @@ func waitUntilDrained(cmd *cobra.Command, targets []target, drain admin.Order) e
 		if err != nil {
 			return err
 		}
-		closing := slices.ContainsFunc(nodes, isOutdated) && time.Now().Before(end)
+		uncounted := slices.ContainsFunc(nodes, isUncounted)
+		if uncounted && drain.Over == 0 {
+			return fmt.Errorf("the drain is active, but %w: check for open connections on the server, "+
+				"or add --over to end them at a deadline", errUncounted)
+		}
+		closing := (uncounted || slices.ContainsFunc(nodes, isOutdated)) && time.Now().Before(end)
 		if drain.Over > 0 {
 			nodes = slices.DeleteFunc(nodes, isOutdated)
 		}
@@ -114,7 +119,11 @@ func waitUntilDrained(cmd *cobra.Command, targets []target, drain admin.Order) e
 		case closing || slices.ContainsFunc(nodes, isKnownBusy):
 			if time.Since(reported) >= drainProgress {
 				reported = time.Now()
-				fmt.Fprintln(cmd.ErrOrStderr(), count(nodes.total(), "connection"), "left")
+				progress := count(nodes.total(), "connection") + " left"
+				if closing && uncounted {
+					progress = "waiting for the deadline: " + errUncounted.Error()
+				}
+				fmt.Fprintln(cmd.ErrOrStderr(), progress)
 			}
 		case incomplete != nil:
 			if time.Since(completeAt) >= drainPatience {

@@ -113,7 +113,10 @@ func waitUntilIdle(ctx context.Context, c *admin.Client, held *admin.Held) (*adm
 		case inFlight.total() > 0:
 		case inFlight.err() != nil:
 			return nil, fmt.Errorf("the hold has begun, but connections may be in flight: %w", inFlight.err())
-		case len(held.Missing) == 0:
+		case len(held.Missing) > 0:
+		case slices.ContainsFunc(inFlight, isUncounted):
+			return nil, fmt.Errorf("the hold has begun, but %w: check for open connections on the servers", errUncounted)
+		default:
 			return held, nil
 		}
 		if err := backoff.Sleep(ctx, holdPoll); err != nil {

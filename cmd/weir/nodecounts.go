@@ -10,6 +10,8 @@ import (
 	"github.com/weirlb/weir/admin"
 )
 
+var errUncounted = errors.New("weir cannot count connections with direct server return")
+
 // nodeCounts are numbers of connections on some nodes.
 type nodeCounts []admin.NodeConnections
 
@@ -50,6 +52,8 @@ func (nodes nodeCounts) err() error {
 func isKnownBusy(n admin.NodeConnections) bool { return n.Count > 0 && n.Error == "" }
 
 func isOutdated(n admin.NodeConnections) bool { return n.Outdated }
+
+func isUncounted(n admin.NodeConnections) bool { return n.Uncounted }
 
 // lacksRoute reports whether a request may have failed because weir is of an earlier release.
 func lacksRoute(err error) bool {

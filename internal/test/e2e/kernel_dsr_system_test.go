@@ -71,6 +71,42 @@ listen:
 	}
 }
 
+func TestCommandsDoNotReportDirectReturnAsIdle(t *testing.T) {
+	t.Parallel()
+	const addr = secondAddress + ":7000"
+	l := newLAN(t, 1)
+	s, server := &kernelScene{t: t, client: l.client}, l.servers[0]
+	s.run(l.balancer, "ip", "address", "add", secondAddress+"/32", "dev", "eth0")
+	s.run(server, "sysctl", "-w", "net.ipv4.conf.all.arp_ignore=1", "net.ipv4.conf.all.arp_announce=2")
+	s.run(server, "ip", "address", "add", secondAddress+"/32", "dev", "lo")
+	s.serve(server, ":7000", "a")
+	weir := l.balancer.Weir(fmt.Sprintf(`
+admin: { address: "127.0.0.1:9901" }
+listen: { db: { address: %q, forwarding: kernel, directServerReturn: true, servers: [ %v ] } }
+`, addr, server.Addr))
+	weirtest.Eventually(t, soon, func() bool {
+		return strings.Contains(s.run(l.balancer, "nft", "list", "ruleset"), "map slots_db")
+	}, "the rules are loaded")
+	c := s.connectTo(addr, "a")
+	run := func(line string) result {
+		return resultOf(t, l.balancer.Command(weirtest.Binary(t), strings.Fields(line+" --admin "+weir.Admin)...))
+	}
+	for _, line := range []string{"hold db", "drain db --wait"} {
+		if r := run(line); r.code == 0 || !strings.Contains(r.stderr, "cannot count") {
+			t.Errorf("%s: got %+v, want an error about uncounted connections", line, r)
+		}
+	}
+	if _, err := c.ask(); err != nil {
+		t.Fatal(err)
+	}
+	if r := run("drain db --over 2s --wait"); r.code != 0 {
+		t.Fatalf("the timed drain failed: %+v", r)
+	}
+	if _, err := c.ask(); err == nil {
+		t.Error("the connection is open after the timed drain")
+	}
+}
+
 func serveNameByUDP(t *testing.T, host *weirtest.Host, addr, name string) {
 	t.Helper()
 	var conn net.PacketConn

@@ -26,11 +26,13 @@ func (q query) checkService(v *topology.View) (err error) {
 	if len(q.Servers) == 0 {
 		return nil
 	}
+	uncounted := v.Plan.UncountedServices()
 	for _, b := range v.Backends {
 		if b.Service.Matches(q.Filter.Service, q.Filter.Protocol) {
 			return nil
 		}
-		if err == nil && b.Backend.Active() > 0 && slices.Contains(q.Servers, b.Backend.Addr()) {
+		inUse := b.Backend.Active() > 0 || uncounted[b.Service]
+		if err == nil && inUse && slices.Contains(q.Servers, b.Backend.Addr()) {
 			err = fmt.Errorf("it has no service %s, but its service %s has connections to %s: run the command there too",
 				q.Filter.Service, b.Service.Name, upstream.Show(b.Backend.Addr()))
 		}

@@ -46,8 +46,10 @@ func (o ownConnections) ask(q query) result {
 }
 
 func (o ownConnections) count(f *connlist.Filter) (r result) {
+	var uncounted map[plan.ServiceKey]bool
 	if !o.loop.Phase().Replaced() {
 		r = failure(o.kernel.AwaitAdoption())
+		uncounted = o.topology.View().Plan.UncountedServices()
 	}
 	for _, b := range o.topology.View().Backends {
 		c := connlist.Conn{Service: b.Service.Name, Protocol: string(b.Service.Protocol), Backend: b.Backend.Addr()}
@@ -56,6 +58,7 @@ func (o ownConnections) count(f *connlist.Filter) (r result) {
 		}
 		if f.Matches(&c) {
 			r.Count += int(b.Backend.Active())
+			r.Uncounted = r.Uncounted || uncounted[b.Service]
 		}
 	}
 	return r

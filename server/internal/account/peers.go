@@ -119,6 +119,7 @@ type nodeResult struct {
 func (r *nodeResult) summary() admin.NodeConnections {
 	return admin.NodeConnections{
 		Node: r.node, Self: r.self, Count: r.Count, Error: strings.Join(r.Errors, "; "), Outdated: r.outdated,
+		Uncounted: r.Uncounted,
 	}
 }
 

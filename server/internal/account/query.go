@@ -39,6 +39,7 @@ type result struct {
 	Connections []admin.Connection `json:"connections,omitempty"`
 	Errors      []string           `json:"errors,omitempty"`   // why it is incomplete
 	Uncovered   bool               `json:"uncovered,omitzero"` // see coverAction
+	Uncounted   bool               `json:"uncounted,omitzero"` // see admin.NodeConnections
 }
 
 // failure returns an empty result with an error, which may be nil.
@@ -51,6 +52,7 @@ func failure(err error) result {
 
 func (r *result) add(other result) {
 	r.Count += other.Count
+	r.Uncounted = r.Uncounted || other.Uncounted
 	r.Connections = append(r.Connections, other.Connections...)
 	r.Errors = append(r.Errors, other.Errors...)
 }

@@ -60,9 +60,9 @@ const errActiveServer = refusal("The backend uses one server at a time, so this 
 // switchEndsSessions reports whether a server is the active one of its service, and may have sessions on any node.
 // HAProxy keeps the sessions of a drained server, but weir closes them before it uses a standby.
 func (s *session) switchEndsSessions(target *server) bool {
-	clustered := s.api.View().Plan.Start.Cluster != nil
-	inUse := func(b *admin.Backend) bool { return !b.Standby && !b.Draining && (b.Active > 0 || clustered) }
-	own := target.addresses[0]
+	p, own := s.api.View().Plan, target.addresses[0]
+	uncounted := p.Start.Cluster != nil || p.UncountedServices()[plan.Protocol(own.Protocol).Key(own.Service)]
+	inUse := func(b *admin.Backend) bool { return !b.Standby && !b.Draining && (b.Active > 0 || uncounted) }
 	isStandby := func(b admin.Backend) bool { return b.Standby && b.Service == own.Service && b.Protocol == own.Protocol }
 	return slices.ContainsFunc(target.addresses, inUse) &&
 		slices.ContainsFunc(s.api.State(admin.Backends).Backends, isStandby)
