@@ -147,7 +147,12 @@ func (f *Forwarder) Intercept(clients []sweep.End) error {
 func deleteStaleEntries(k *kernel, clients []sweep.End) error {
 	lost := make(map[tuple]bool, len(clients))
 	for _, e := range clients {
-		lost[tuple{unix.IPPROTO_TCP, e.Peer, e.Local}] = true
+		if e.Via.IsValid() { // other connections were on this host
+			lost[tuple{unix.IPPROTO_TCP, e.Peer, e.Local}] = true
+		}
+	}
+	if len(lost) == 0 {
+		return nil
 	}
 	var stale, relayed []tuple
 	collect := func(fl *flow) {

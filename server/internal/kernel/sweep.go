@@ -57,7 +57,8 @@ func (k *Forwarder) flowLost(e sweep.End) {
 	switch presence := k.sweeper.Presence(e.Via); {
 	case k.loop.Phase().Replaced(): // the successor gets the same events
 	case !e.Server && presence == 0 && !isVirtualIP(k.topology.View().Plan, e.Via):
-		// The forwarder's own reset suffices. During an upgrade, only the plan knows the virtual IPs.
+		// The address does not move. During an upgrade, only the plan knows the virtual IPs.
+		k.sweeper.Lost(sweep.End{Local: e.Local, Peer: e.Peer})
 	case e.Server && presence != 0 && presence < sweep.Forwarding: // the connection may continue on the owner
 		e.Movable = true
 		k.sweeper.Lost(e)

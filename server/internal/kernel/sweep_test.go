@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"testing"
 	"time"
 
@@ -19,7 +20,7 @@ import (
 )
 
 // During an upgrade, the sweeper knows no virtual IPs, but the flows to a failed server still end.
-func TestClientsOfVirtualIPsAreSweptDuringAnUpgrade(t *testing.T) {
+func TestClientsOfAllAddressesAreSwept(t *testing.T) {
 	virtual := netip.MustParseAddr("192.0.2.200")
 	p, err := plan.Compile(new(plan.CustomMiddlewares), parttest.Parse(t, "engine: { loops: 1 }"), nil)
 	if err != nil {
@@ -28,13 +29,14 @@ func TestClientsOfVirtualIPsAreSweptDuringAnUpgrade(t *testing.T) {
 	p.VirtualIPs = []vip.Address{{IP: virtual}}
 	k := newForwarder(t, p)
 	client := netip.MustParseAddrPort("192.0.2.1:40000")
-	k.flowLost(sweep.ClientEnd(netip.MustParseAddrPort("192.0.2.2:80"), client))
-	if k.sweeper.Pending(time.Time{}) {
-		t.Error("the sweeper probes the client of the host's own address")
-	}
-	k.flowLost(sweep.ClientEnd(netip.AddrPortFrom(virtual, 80), client))
-	if !k.sweeper.Pending(time.Time{}) {
-		t.Error("the sweeper does not know the client of the virtual IP")
+	static := netip.MustParseAddrPort("192.0.2.2:80")
+	moving := sweep.ClientEnd(netip.AddrPortFrom(virtual, 80), client)
+	k.flowLost(sweep.ClientEnd(static, client))
+	k.flowLost(moving)
+	for _, want := range []sweep.End{{Local: static, Peer: client}, moving} {
+		if got := k.sweeper.Export().Lost; !slices.Contains(got, want) {
+			t.Errorf("the sweeper has %+v, want also %+v", got, want)
+		}
 	}
 }
 
