@@ -205,7 +205,8 @@ func (d *dsrPinner) followPins(maps *dsrReader, s *pinService, flows []tuple, no
 }
 
 // handOver deletes the entries of pinned connections while another node has their address. This node does not see them
-// end, so their entries would revive or override pins when the address returns.
+// end, so their entries would revive or override pins when the address returns. An entry stays if its pin cannot replace
+// it, as for a server that fails its checks, because the address may have left only for a moment.
 func (d *dsrPinner) handOver(maps *dsrReader, s *pinService, flows []tuple, now time.Time) error {
 	d.pins.moved(flows, now)
 	var stale []dsrEntry
@@ -214,7 +215,7 @@ func (d *dsrPinner) handOver(maps *dsrReader, s *pinService, flows []tuple, now 
 		if err != nil {
 			return err
 		}
-		if found {
+		if found && d.pins.hasRoute(flow) {
 			stale = append(stale, e)
 		}
 	}

@@ -151,6 +151,16 @@ func testDirectReturnPins(t *testing.T, prefix string, moveFirst bool) {
 	expect(reused, 4)
 	replicate(7) // the node that has lost the address pins the remaining connection
 
+	failing := s
+	failing.Down = both[:1]
+	use(failing)
+	sh(hosts[0], "ip addr flush dev lo scope global") // a brief loss of the link
+	replicate(7)
+	moveTo(0)
+	expect(open[0], 3)
+	use(s)
+	replicate(7)
+
 	for i, forbid := range []func(*Service){
 		func(s *Service) { s.Allowed = AllowLists{{}} },
 		func(s *Service) { s.Down = both[:1] },

@@ -473,6 +473,12 @@ func (p *pins) route(flow tuple) pinRoute {
 	return pinRoute{}
 }
 
+func (p *pins) hasRoute(flow tuple) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.route(flow).mark != 0
+}
+
 // routes returns the routes that may have changed since the last call, or all of them.
 func (p *pins) routes(all bool) map[tuple]pinRoute {
 	p.mu.Lock()
