@@ -16,25 +16,12 @@
 //   - closing truncates: what one write does not accept is dropped (4 of 16 MiB arrived);
 //   - one accept(2) that fails with EMFILE shuts the engine down with every connection on it.
 //
-// # Why a loop waits by itself
-//
-// A loop reads the poller's private epoll descriptor by reflection, and calls epoll_wait. The public Poller.Polling
-// makes an extra system call and yields to the scheduler before each wait. It also does not report the end of an
-// iteration, so a loop must either send after each event or call Poller.Trigger to keep its batches. With Loop.poll
-// replaced in these two ways, `go run ./bench -rounds 11` measures this much more CPU time on one Intel Xeon core:
-//
-//	scenario       after each event  with Trigger
-//	tcp-5000       32 %              48 %
-//	tcp-keepalive   7 %               4 %
-//	tcp-connect     2 %               2 %
-//	udp-roundtrip   5 %              10 %
-//	udp-dns         1 %               7 %
-//
-// A loop is not locked to a thread: that gains nothing, and nothing in a loop depends on its thread.
-//
 // # How a loop works
 //
-// Every descriptor is registered once, edge-triggered. An event is only a hint: it marks the connection as possibly
+// A loop waits in gnet's Poller.Polling, which reports the TCP and UDP entrypoints, and a nested epoll instance with all
+// other descriptors; see poller. A loop is not locked to a thread, because nothing in it depends on its thread.
+//
+// Every connection is registered once, edge-triggered. An event is only a hint: it marks the connection as possibly
 // readable or writable and calls its Handler. A stale event (for a descriptor that was closed, and its number reused,
 // earlier in the same batch) therefore costs at most one system call that returns EAGAIN. To pause a peer, a loop does
 // not read from it: TCP flow control does the rest.

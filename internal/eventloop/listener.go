@@ -191,7 +191,7 @@ type Listener struct {
 func (l *Loop) Listen(socket *ListenSocket, a Accepter) (*Listener, error) {
 	ln := &Listener{loop: l, socket: socket, accepter: a}
 	ln.gate, _ = a.(Gate)
-	if err := l.watchLevel(socket.fd, ln); err != nil {
+	if err := l.watchEntrypoint(socket.fd, ln); err != nil {
 		return nil, fmt.Errorf("listen on %s: %w", socket.addr, err)
 	}
 	return ln, nil
@@ -336,7 +336,7 @@ func (ln *Listener) pause(cause error) {
 
 // Expired ends a pause.
 func (ln *Listener) Expired(*Timer) {
-	if err := ln.loop.watchLevel(ln.socket.fd, ln); err != nil {
+	if err := ln.loop.watchEntrypoint(ln.socket.fd, ln); err != nil {
 		ln.pause(err)
 	}
 }

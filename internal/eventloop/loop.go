@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/panjf2000/gnet/v2/pkg/netpoll"
 	"golang.org/x/sys/unix"
 
 	"github.com/weirlb/weir/internal/memory"
@@ -35,9 +34,7 @@ const watcherChunk = 1024
 type Loop struct {
 	id      int
 	log     *slog.Logger
-	poller  *netpoll.Poller
-	parking parking
-	epoll   int               // the poller's epoll descriptor
+	poller  poller
 	limiter *HandshakeLimiter // bounds the CPU that TLS handshakes take from the loops
 
 	// Everything below is used by the loop's goroutine only.
@@ -52,9 +49,10 @@ type Loop struct {
 	ring        *ring // nil if io_uring is not available
 	writes      writeBatch
 	reads       prefetcher
-	reclaimFD   func() bool // see SetFDReclaimer; may be nil
-	eventCount  int         // events in this iteration
-	batcher     *Batcher    // sends queued datagrams after each iteration; nil when the loop has no UDP sockets
+	reclaimFD   func() bool   // see SetFDReclaimer; may be nil
+	eventCount  int           // events in this iteration
+	worked      time.Duration // since the loop last polled all descriptors
+	batcher     *Batcher      // sends queued datagrams after each iteration; nil when the loop has no UDP sockets
 	handshakes  handshakeQueue
 	postponed   postponedEvents
 	pollHooks   []PollHook
@@ -72,17 +70,12 @@ type Loop struct {
 // New opens a loop that is not running yet. id identifies it in logs. limiter may be shared between loops; with nil the
 // loop gets its own. The caller must call Run or Close.
 func New(id int, limiter *HandshakeLimiter, log *slog.Logger) (*Loop, error) {
-	poller, err := netpoll.OpenPoller()
-	if err != nil {
-		return nil, fmt.Errorf("loop %d: open poller: %w", id, err)
-	}
 	if limiter == nil {
 		limiter = NewHandshakeLimiter(1)
 	}
 	l := &Loop{
 		id:      id,
 		log:     log,
-		poller:  poller,
 		limiter: limiter,
 		buf:     make([]byte, readBufferSize),
 		done:    make(chan struct{}),
@@ -91,8 +84,8 @@ func New(id int, limiter *HandshakeLimiter, log *slog.Logger) (*Loop, error) {
 
 		peerTimeout: peerTimeout,
 	}
-	if err := l.open(); err != nil {
-		_ = poller.Close()
+	err := l.open()
+	if err != nil {
 		return nil, fmt.Errorf("loop %d: %w", id, err)
 	}
 	if l.ring, err = openRing(); err == nil {
@@ -104,20 +97,17 @@ func New(id int, limiter *HandshakeLimiter, log *slog.Logger) (*Loop, error) {
 	return l, nil
 }
 
-func (l *Loop) open() (err error) {
-	if l.epoll, err = descriptorOf(l.poller); err != nil {
-		return err
-	}
-	if err := l.parking.open(l.epoll); err != nil {
-		return err
+func (l *Loop) open() error {
+	if err := l.poller.open(); err != nil {
+		return fmt.Errorf("open poller: %w", err)
 	}
 	if err := l.tasks.open(l); err != nil {
-		l.parking.close()
+		l.poller.close()
 		return err
 	}
 	if err := l.timers.open(l); err != nil {
 		l.tasks.close()
-		l.parking.close()
+		l.poller.close()
 		return err
 	}
 	return nil
@@ -165,8 +155,7 @@ func (l *Loop) release() {
 	if l.ring != nil {
 		l.ring.close()
 	}
-	l.parking.close()
-	_ = l.poller.Close()
+	l.poller.close()
 	close(l.done)
 }
 
@@ -258,33 +247,29 @@ func (l *Loop) abandon(fd int) bool {
 }
 
 // watch registers fd edge-triggered, for reading and writing, and sends its events to w.
-func (l *Loop) watch(fd int, w watcher) error {
-	l.setWatcher(fd, w)
-	if err := l.poller.AddReadWrite(&netpoll.PollAttachment{FD: fd}, true); err != nil {
-		l.setWatcher(fd, nil)
-		return err
-	}
-	return nil
-}
+func (l *Loop) watch(fd int, w watcher) error { return l.watchFor(fd, edgeReadWrite, w) }
 
 // watchLevel registers fd for reading, level-triggered: the event repeats until everything is read.
-func (l *Loop) watchLevel(fd int, w watcher) error {
-	l.setWatcher(fd, w)
-	if err := l.poller.AddRead(&netpoll.PollAttachment{FD: fd}, false); err != nil {
-		l.setWatcher(fd, nil)
-		return err
-	}
-	return nil
-}
+func (l *Loop) watchLevel(fd int, w watcher) error { return l.watchFor(fd, levelRead, w) }
 
 // watchReads registers fd for reading only, edge-triggered. Registered for writing, an accepted connection would cause an
 // event at once, and a UDP socket one for each datagram sent.
-func (l *Loop) watchReads(fd int, w watcher) error {
-	l.setWatcher(fd, w)
-	if err := l.poller.AddRead(&netpoll.PollAttachment{FD: fd}, true); err != nil {
-		l.setWatcher(fd, nil)
+func (l *Loop) watchReads(fd int, w watcher) error { return l.watchFor(fd, edgeRead, w) }
+
+func (l *Loop) watchFor(fd int, interest uint32, w watcher) error {
+	if err := l.poller.add(fd, interest); err != nil {
 		return err
 	}
+	l.setWatcher(fd, w)
+	return nil
+}
+
+// watchEntrypoint is watchLevel for a listening TCP socket or a bound UDP socket.
+func (l *Loop) watchEntrypoint(fd int, w watcher) error {
+	if err := l.poller.addEntrypoint(fd); err != nil {
+		return err
+	}
+	l.setWatcher(fd, w)
 	return nil
 }
 
@@ -293,18 +278,14 @@ func (l *Loop) unwatch(fd int) {
 	if l.watcher(fd) != nil {
 		l.setWatcher(fd, nil)
 	}
-	_ = l.poller.Delete(fd) // fails only if fd is not registered
+	l.poller.remove(fd)
 }
 
 // rearm requests another event for an edge-triggered fd that is still ready. It comes after those of all other descriptors.
-func (l *Loop) rearm(fd int) {
-	_ = l.poller.ModReadWrite(&netpoll.PollAttachment{FD: fd}, true) // fails only if fd is not registered
-}
+func (l *Loop) rearm(fd int) { l.poller.modify(fd, edgeReadWrite) }
 
-// rearmReads is rearm for descriptors registered for reading only.
-func (l *Loop) rearmReads(fd int) {
-	_ = l.poller.ModRead(&netpoll.PollAttachment{FD: fd}, true)
-}
+// rearmReads is rearm for descriptors registered for reading only. It does nothing for an entrypoint, whose event repeats.
+func (l *Loop) rearmReads(fd int) { l.poller.modify(fd, edgeRead) }
 
 // closeWatched removes the watcher and closes fd, which also removes it from the poller, because it has no duplicates.
 func (l *Loop) closeWatched(fd int) {

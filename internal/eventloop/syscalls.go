@@ -86,6 +86,15 @@ func setSocketOption(fd, level, option int, value int32) error {
 
 func closeFD(fd int) { _, _, _ = syscall.RawSyscall(syscall.SYS_CLOSE, uintptr(fd), 0, 0) }
 
+// signalCounter causes an event of an eventfd.
+func signalCounter(fd int) error {
+	one := uint64(1)
+	if _, _, errno := syscall.RawSyscall(syscall.SYS_WRITE, uintptr(fd), uintptr(unsafe.Pointer(&one)), unsafe.Sizeof(one)); errno != 0 {
+		return errno
+	}
+	return nil
+}
+
 // readCounter empties an eventfd or a timerfd. It finds nothing if the event was stale.
 func readCounter(fd int) {
 	var count [8]byte

@@ -3,8 +3,6 @@ package eventloop
 import (
 	"fmt"
 	"sync"
-	"syscall"
-	"unsafe"
 
 	"golang.org/x/sys/unix"
 )
@@ -44,11 +42,7 @@ func (t *tasks) push(task func()) error {
 	if !alone {
 		return nil // the first task has woken the loop
 	}
-	one := uint64(1)
-	if _, _, errno := syscall.RawSyscall(syscall.SYS_WRITE, uintptr(t.fd), uintptr(unsafe.Pointer(&one)), unsafe.Sizeof(one)); errno != 0 {
-		return errno
-	}
-	return nil
+	return signalCounter(t.fd)
 }
 
 // event runs the queued tasks. Tasks that these post run after other events.

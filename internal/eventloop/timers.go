@@ -17,13 +17,13 @@ const tickShift = 24
 
 // timers runs the timer wheel of one loop with one timerfd, which is set only while timers are armed.
 type timers struct {
-	wheel  wheel
-	loop   *Loop
-	fd     int
-	epoch  time.Time
-	wakeAt int64 // tick for which the timerfd is set; 0 = not set
-	first  int64 // tick at which the timerfd was reported among so many events that there may be older ones; 0 = it was not
-	paused bool  // by PauseTimers
+	wheel    wheel
+	loop     *Loop
+	fd       int
+	epoch    time.Time
+	wakeAt   int64 // tick for which the timerfd is set; 0 = not set
+	deferred int64 // tick at which the timerfd was reported in an incomplete batch; 0 = it was not
+	paused   bool  // by PauseTimers
 }
 
 func (t *timers) open(l *Loop) error {
@@ -46,20 +46,18 @@ func (t *timers) event(uint32) {}
 
 // due returns up to which tick timers may fire once the events that epoll_wait has just returned are handled; 0 = none. When the loop has stood
 // still, because the machine is busy, a connection may have been established long before its timeout, and the loop has yet to learn of it.
-func (t *timers) due(events []unix.EpollEvent) int64 {
-	if !slices.ContainsFunc(events, func(e unix.EpollEvent) bool { return int(e.Fd) == t.fd }) {
-		return 0
+func (t *timers) due(events []unix.EpollEvent, complete bool) int64 {
+	expired := slices.ContainsFunc(events, func(e unix.EpollEvent) bool { return int(e.Fd) == t.fd })
+	switch tick := t.deferred; {
+	case tick != 0 && (expired || complete): // older events come before the timerfd is reported again
+		t.deferred = 0
+		return tick
+	case expired && complete:
+		return t.tick()
+	case expired:
+		t.deferred = t.tick()
 	}
-	now := t.first
-	t.first = 0
-	if now == 0 {
-		now = t.tick()
-		if len(events) == pollEvents { // older events come before the timerfd is reported again
-			t.first = now
-			return 0
-		}
-	}
-	return now
+	return 0
 }
 
 // fire fires the timers that are due at a tick and sets the timerfd for the next one.

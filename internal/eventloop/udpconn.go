@@ -141,7 +141,11 @@ func (d *UDPConn) begin(b *Batcher, fd int, r Receiver, sendErrors SendErrorHand
 }
 
 func (d *UDPConn) watch() error {
-	if err := d.batcher.loop.watchReads(int(d.fd), d); err != nil {
+	watch := d.batcher.loop.watchReads
+	if d.socket != nil {
+		watch = d.batcher.loop.watchEntrypoint
+	}
+	if err := watch(int(d.fd), d); err != nil {
 		d.Close()
 		return err
 	}
@@ -230,6 +234,7 @@ func (d *UDPConn) Close() {
 // event reads what has arrived. What the receiver sends to other sockets goes out at the end of the loop iteration.
 func (d *UDPConn) event(events uint32) {
 	if d.batcher.closed {
+		d.batcher.loop.unwatch(int(d.fd)) // the event of an entrypoint would repeat
 		return
 	}
 	if events&unix.EPOLLERR != 0 && !d.receiveErrors() {

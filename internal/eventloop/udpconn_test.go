@@ -490,6 +490,7 @@ func TestClosedWithinItsIteration(t *testing.T) {
 		for _, d := range sockets {
 			writeUDP(t, dialUDP(t, d.Addr()), []byte("x"))
 		}
+		b.loop.worked = fairShare // the next iteration serves all sockets
 	})
 	for range sockets {
 		expectUDP(t, server, []byte("bye"))
@@ -539,7 +540,7 @@ func TestMoreSocketsThanEvents(t *testing.T) {
 		await(t, got, "what was passed on")
 	}
 	on(t, b.loop, func() {
-		if len(seen) != sockets || full != pollEvents {
+		if len(seen) != sockets || full != gnetEvents {
 			t.Errorf("%d of %d sockets have received, up to %d in a turn", len(seen), sockets, full)
 		}
 		for _, n := range seen {

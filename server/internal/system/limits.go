@@ -41,7 +41,7 @@ func descriptorReserve(descriptors uint64) uint64 { return min(reservedDescripto
 // part of the reserve is below it, for the files that are always open: otherwise traffic could not reach its limits.
 func firstReservedDescriptor(descriptors uint64, loops int) int {
 	reserve := descriptorReserve(descriptors)
-	alwaysOpen := min(max(reserve/4, uint64(20+4*loops)), reserve*7/8)
+	alwaysOpen := min(max(reserve/4, uint64(20+5*loops)), reserve*7/8)
 	return int(min(descriptors-reserve+alwaysOpen, math.MaxInt32))
 }
 
