@@ -185,8 +185,7 @@ func (d *acceptor) Accept(ln *eventloop.Listener, fd int, from netip.AddrPort) {
 		d.refuse(fd, from, errOverloaded)
 	case d.reserved || d.entrypoint.admit(set):
 		d.reserved = false
-		d.worker.newClients.add(d.worker, ln, set.ReportClients)
-		d.worker.newConn().begin(set, ln, fd, from)
+		d.worker.newClients.begin(d.worker, set, ln, fd, from)
 	case atLimit(d.entrypoint.Active(), set.MaxConnections):
 		d.refuse(fd, from, errEntrypointFull)
 	default:

@@ -1,32 +1,39 @@
 package l4
 
 import (
+	"net/netip"
 	"time"
 
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/network/sweep"
 )
 
-// newClients reports a worker's new connections to the sweeper at the next tick of the timers. If this host dies, a
-// client whose request was acknowledged waits forever, unless the next owner of the virtual IP knows that client. The
-// ACK therefore waits for the report, or for the response. A client without an ACK retransmits, which reveals it.
+// newClients reports a worker's new connections to the sweeper: the first in a tick of the timers at once, and the others
+// together when the tick ends. If this host dies, a client whose request was acknowledged waits forever, unless the next
+// owner of the virtual IP knows that client. The ACK therefore waits for the report, or for the response. A client
+// without an ACK retransmits, which reveals it.
 type newClients struct {
 	worker   *worker
 	timer    eventloop.Timer
-	since    time.Time // when the timer was armed
+	since    time.Time // connections that began earlier need no report
 	accepted int       // since then
 	ends     []sweep.End
 }
 
-// add is called before a connection begins.
-func (n *newClients) add(w *worker, ln *eventloop.Listener, report bool) {
-	report = report && w.sweeper != nil
+// begin starts an accepted connection.
+func (n *newClients) begin(w *worker, set *settings, ln *eventloop.Listener, fd int, from netip.AddrPort) {
+	report := set.ReportClients && w.sweeper != nil
 	ln.DelayAcks(report)
-	if report && !n.timer.Armed() {
+	first := report && !n.timer.Armed()
+	if first {
 		n.worker, n.since, n.accepted = w, time.Now(), 0
 		w.loop.Arm(&n.timer, 0, n)
 	}
 	n.accepted++
+	w.newConn().begin(set, ln, fd, from)
+	if first {
+		n.report()
+	}
 }
 
 // reportOverdueAfter is the delay of the timer from which the process must have been paused.
@@ -36,12 +43,15 @@ const reportOverdueAfter = 100 * time.Millisecond
 func (n *newClients) reportIfOverdue() {
 	if n.timer.Armed() && time.Since(n.since) > reportOverdueAfter {
 		n.worker.loop.Disarm(&n.timer)
-		n.Expired(nil)
+		n.report()
 	}
 }
 
-// Expired reports the connections that are still open.
-func (n *newClients) Expired(*eventloop.Timer) {
+// Expired ends a tick.
+func (n *newClients) Expired(*eventloop.Timer) { n.report() }
+
+// report reports the new connections that are still open.
+func (n *newClients) report() {
 	n.ends = n.ends[:0]
 	for c, left := n.worker.openConns, n.accepted; c != nil && left > 0; c, left = c.next, left-1 {
 		if c.start.Before(n.since) || !c.settings.ReportClients {
@@ -50,5 +60,6 @@ func (n *newClients) Expired(*eventloop.Timer) {
 		n.ends = append(n.ends, sweep.ClientEnd(c.client.Local(), c.peer()))
 		c.client.Acknowledge()
 	}
+	n.since, n.accepted = time.Now(), 0
 	n.worker.sweeper.Accepted(n.ends)
 }
