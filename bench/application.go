@@ -15,10 +15,15 @@ import (
 	"github.com/weirlb/weir/bench/proc"
 )
 
-// application is a server with its client, in place of the tools of package load.
-type application interface {
+// realServer is a server in place of the tools of package load.
+type realServer interface {
 	// serve starts the server at the stage's first origin. It returns nil if the server runs only during a turn.
 	serve(ctx context.Context, s *stage) (*proc.Process, error)
+}
+
+// application is a server with its client.
+type application interface {
+	realServer
 	// drive sends load to an address for about d.
 	drive(ctx context.Context, s *stage, addr string, d time.Duration) (load.Result, error)
 }
@@ -114,7 +119,7 @@ func (a postgresApp) serve(ctx context.Context, s *stage) (*proc.Process, error)
 		return nil, err
 	}
 	host, port, _ := strings.Cut(s.origins[0], ":")
-	server := append(asUser, a.program("postgres"), "-D", "data", "-F", "-h", host, "-p", port, "-k", "")
+	server := append(asUser, a.program("postgres"), "-D", "data", "-F", "-h", host, "-p", port, "-k", "", "-N", "500")
 	return startServer(ctx, s, "ready to accept connections", server...)
 }
 

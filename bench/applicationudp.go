@@ -31,11 +31,11 @@ const unboundConfig = `server:
   directory: "."
   pidfile: ""
   use-syslog: no
-  do-tcp: no
   so-rcvbuf: 4m
   module-config: "iterator"
   local-zone: "." refuse
   local-zone: "bench.test." static
+  local-data: "www.bench.test. A 192.0.2.1"
 `
 
 func (dnsApp) serve(ctx context.Context, s *stage) (*proc.Process, error) {

@@ -161,7 +161,7 @@ func parse(args []string, errOut io.Writer) (options, error) {
 	var described []string
 	flags := flag.NewFlagSet("bench", flag.ContinueOnError)
 	flags.SetOutput(errOut)
-	flags.StringVar(&names, "scenario", "all", "scenarios or families (tcp, udp, http, https, http2, http3) to run, comma-separated; see -list")
+	flags.StringVar(&names, "scenario", "all", "scenarios or families (default, tcp, udp, http, https, http2, http3) to run, comma-separated; see -list")
 	flags.IntVar(&o.rounds, "rounds", 21, "rounds of each scenario, 1 to 100")
 	flags.DurationVar(&o.duration, "duration", 100*time.Millisecond, "time measured for each balancer in a round, 20ms to 10m")
 	flags.StringVar(&o.weir, "weir", "bin/weir", "path of weir; empty = measure only the rivals")

@@ -17,6 +17,7 @@ func markdownPage(r *results) string {
 		generatedNote+"\n# CPU time, memory and latency",
 		conclusions(r),
 		"!["+chartDescription+"](cpu.svg)",
+		defaultsSection(r),
 		querySection(r.Scenarios),
 		"## Costs",
 		wrap("", "The table shows the CPU time for one unit of work, or the memory for an idle connection. *Ratio* is "+
@@ -28,7 +29,7 @@ func markdownPage(r *results) string {
 		syslogRates(r.Scenarios),
 		problems(r.Scenarios),
 		"## Latency",
-		wrap("", "The table shows how many microseconds each balancer adds to the latency of the same load without a "+
+		wrap("", "The table shows how many microseconds each balancer, pinned to one CPU, adds to the latency of the same load without a "+
 			"balancer. The ratios and their quartiles compare the medians of seven blocks of consecutive rounds. "+
 			"A few requests of each turn determine p99.9, so it varies widely between runs."),
 		markdownTable(latencyTable(r.Scenarios, r.Entrants)),
@@ -61,33 +62,13 @@ func syslogRates(all []*outcome) string {
 
 // readmeSection returns the text of the README's section Performance.
 func readmeSection(r *results) string {
-	text := generatedNote + "\n" + queryItem(r.Scenarios)
-	var latencies []string
-	for _, mode := range [][2]string{{"tcp-5000", "relayed TCP round trip"}, {"tcp-offload", "Redis query offloaded to the kernel"}} {
-		i := slices.IndexFunc(r.Scenarios, func(o *outcome) bool { return o.Name == mode[0] })
-		if i >= 0 {
-			latencies = append(latencies, addedLatency(r.Scenarios[i], mode[1]))
-		}
-	}
-	if len(latencies) > 0 {
-		text += wrap("- ", "**Added time, at the median:** "+strings.Join(latencies, " "))
-	}
+	text := generatedNote + "\n" + defaultsItem(r.Defaults) + queryItem(r.Scenarios)
 	wins, ties, losses := verdicts(ranked(r.Scenarios, false))
-	cpu := fmt.Sprintf("**CPU time:** weir needs the least in %d of %d workloads.", len(wins), len(wins)+len(ties)+len(losses))
+	cpu := fmt.Sprintf("**CPU time:** On one core, weir needs the least in %d of %d workloads.", len(wins), len(wins)+len(ties)+len(losses))
 	if len(losses) > 0 {
 		cpu += " Its worst ratio to the best rival is for " + losses[len(losses)-1] + "."
 	}
 	return paragraphs(text+wrap("- ", cpu), "See [all figures, the hardware and the method]("+pagePath+").")
-}
-
-// addedLatency returns a sentence about the median latency that weir and the best rival add to some work.
-func addedLatency(o *outcome, work string) string {
-	p50 := percentiles[0]
-	text := fmt.Sprintf("weir adds %.0f µs to a %s", median(o.added(o.row(weirName), p50)), work)
-	if rival, _ := o.latencyRatio(p50); rival != "" {
-		text += fmt.Sprintf(", where %s adds %.0f µs", displayName(rival), median(o.added(o.row(rival), p50)))
-	}
-	return text + "."
 }
 
 // conclusions shows the layer-4 rows, counts the wins, and names every loss.

@@ -29,6 +29,7 @@ type results struct {
 	Turn      time.Duration `json:"turnNanoseconds"`
 	Entrants  []*entrant    `json:"balancers"`
 	Scenarios []*outcome    `json:"scenarios"`
+	Defaults  []*outcome    `json:"defaults,omitempty"` // see measureDefaults
 }
 
 // entrant is a balancer in this run.
@@ -44,7 +45,9 @@ type entrant struct {
 type outcome struct {
 	Name    string  `json:"name"`
 	Title   string  `json:"title"`
-	Unit    unit    `json:"unit"`
+	Unit    unit    `json:"unit,omitempty"`
+	Pattern string  `json:"pattern,omitempty"` // of the traffic, with default settings
+	Loops   int     `json:"loops,omitempty"`   // if they differ from the default settings
 	Offered float64 `json:"offered,omitempty"` // exchanges per second, if the rate is fixed
 	Target  float64 `json:"target,omitempty"`
 	Rows    []*row  `json:"rows"` // of the balancers that support the scenario
@@ -55,6 +58,7 @@ type row struct {
 	Balancer string   `json:"balancer"`
 	Failed   string   `json:"failed,omitempty"`
 	Samples  []sample `json:"samples,omitempty"` // by round; none after a failure
+	Total    sample   `json:"total,omitzero"`    // of all rounds, with default settings
 }
 
 // sample is one turn of one balancer. Latencies are microseconds.
@@ -64,6 +68,7 @@ type sample struct {
 	P50    int64   `json:"p50,omitempty"`
 	P99    int64   `json:"p99,omitempty"`
 	P999   int64   `json:"p999,omitempty"`
+	Max    int64   `json:"max,omitempty"`
 	Errors int     `json:"errors,omitempty"` // failed connections and lost datagrams
 }
 

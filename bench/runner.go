@@ -72,17 +72,31 @@ func measure(ctx context.Context, o options, out, progress io.Writer) error {
 func (r *runner) all(ctx context.Context, scenarios []scenario, res *results, progress io.Writer) error {
 	for i, sc := range scenarios {
 		began := time.Now()
-		got, err := r.scenario(ctx, sc)
+		summary, err := r.record(ctx, sc, res)
 		if ctx.Err() != nil {
 			return errInterrupted
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", sc.name, err)
 		}
-		res.Scenarios = append(res.Scenarios, got)
-		fmt.Fprintf(progress, "[%d/%d] %s, %.0f s: %s\n", i+1, len(scenarios), sc.name, time.Since(began).Seconds(), progressText(got))
+		fmt.Fprintf(progress, "[%d/%d] %s, %.0f s: %s\n", i+1, len(scenarios), sc.name, time.Since(began).Seconds(), summary)
 	}
 	return nil
+}
+
+// record adds the results of a scenario to res unless it is interrupted, and returns a summary.
+func (r *runner) record(ctx context.Context, sc scenario, res *results) (string, error) {
+	if sc.defaults != nil {
+		got, err := measureDefaults(ctx, r, sc)
+		res.Defaults = append(res.Defaults, got...)
+		return "done", err
+	}
+	got, err := r.scenario(ctx, sc)
+	if err != nil || ctx.Err() != nil {
+		return "", err
+	}
+	res.Scenarios = append(res.Scenarios, got)
+	return progressText(got), nil
 }
 
 // enter locates the programs.

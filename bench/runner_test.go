@@ -112,7 +112,7 @@ func TestChooseScenariosKeepsTheOrder(t *testing.T) {
 	if len(chosen) != 2 || chosen[0].name != "tcp-connect" || chosen[1].name != "tcp-idle" {
 		t.Errorf("chosen %d, first %s", len(chosen), chosen[0].name)
 	}
-	for names, want := range map[string]int{"all": len(scenarios()), "tcp,udp,http,https,http2,http3": len(scenarios()), "http2": 2, "https,https-rsa": 5} {
+	for names, want := range map[string]int{"all": len(scenarios()), "default,tcp,udp,http,https,http2,http3": len(scenarios()), "http2": 2, "https,https-rsa": 5} {
 		if got, unknown := chooseScenarios(scenarios(), names); len(got) != want || unknown != "" {
 			t.Errorf("%s: %d of %d, want %d; unknown %q", names, len(got), len(scenarios()), want, unknown)
 		}

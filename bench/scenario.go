@@ -43,8 +43,9 @@ const (
 type scenario struct {
 	name, title string
 	shape       shape
-	application application // nil means the tools of package load
-	forwarding  string      // weir's setting, if the kernel carries the traffic; see measureSession
+	application application   // nil means the tools of package load
+	defaults    *defaultsSpec // see measureDefaults
+	forwarding  string        // weir's setting, if the kernel carries the traffic; see measureSession
 	exchange    load.Exchange
 	connections int
 	streams     int // concurrent requests per connection, for HTTP/2 and HTTP/3
@@ -69,7 +70,7 @@ func (s scenario) unit() unit {
 
 // network returns the protocol between client and balancer.
 func (s scenario) network() string {
-	if s.called("udp") {
+	if s.called("udp") || s.shape == shapeUDPDNS {
 		return "udp"
 	}
 	return "tcp"
@@ -114,7 +115,7 @@ const (
 var sniNames = [2]string{"one.bench.test", "two.bench.test"}
 
 func scenarios() []scenario {
-	return slices.Concat(tcpScenarios(), udpScenarios(), httpScenarios(), tlsScenarios(), streamScenarios())
+	return slices.Concat(tcpScenarios(), udpScenarios(), httpScenarios(), tlsScenarios(), streamScenarios(), defaultsScenarios())
 }
 
 func tcpScenarios() []scenario {

@@ -72,6 +72,26 @@ func TestSmoke(t *testing.T) {
 	}
 }
 
+// TestDefaultsSmoke runs each client of the default scenarios against its real server, directly and through weir.
+func TestDefaultsSmoke(t *testing.T) {
+	weirtest.Binary(t)
+	if !weirtest.Isolated(t) {
+		return
+	}
+	r := &runner{machine: machine{NoFile: 1000}, entrants: installedBalancers(t)[:1], rounds: 1, duration: quietGap}
+	for _, name := range []string{"redis", "postgres-pool", "dns", "sni", "http"} {
+		all, err := measureDefaults(t.Context(), r, scenarioNamed(t, defaultsFamily+"-"+name))
+		if err != nil || len(all) == 0 {
+			t.Errorf("%s: %d outcomes, error %v", name, len(all), err)
+		}
+		for _, o := range all {
+			if o.row(weirName).Total.P50 == 0 || o.row(directName).Total.P50 == 0 {
+				t.Errorf("%s, %s: a row has no requests", name, o.Pattern)
+			}
+		}
+	}
+}
+
 // TestConfigurationsAreValid checks that each balancer accepts all its configurations without warnings.
 func TestConfigurationsAreValid(t *testing.T) {
 	for _, e := range installedBalancers(t) {

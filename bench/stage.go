@@ -51,12 +51,17 @@ func newStage(ctx context.Context, sc scenario, m machine) (_ *stage, err error)
 }
 
 func (s *stage) startBackend(ctx context.Context) (err error) {
-	if s.application != nil {
+	var server realServer = s.application
+	if s.defaults != nil {
+		server = s.defaults.server
+	}
+	if server != nil {
 		s.origins[0], err = freeAddr(s.network(), "127.0.0.2") // no balancer can take the address between turns
 		if err != nil {
 			return err
 		}
-		s.server, err = s.application.serve(ctx, s)
+		s.origins[1] = s.origins[0]
+		s.server, err = server.serve(ctx, s)
 		return err
 	}
 	j := job{serverTool, load.ServerSpec{Kinds: []load.Exchange{s.exchange, s.exchange}}}
@@ -88,24 +93,34 @@ type instance struct {
 	pids    []int // of all its processes; set after the warm-up, when its workers exist
 }
 
-// start configures a balancer for the scenario and runs it.
-func (s *stage) start(ctx context.Context, e *entrant) (in instance, err error) {
-	at := site{
-		Network: s.network(), Names: sniNames, Origins: s.origins, Dir: filepath.Join(s.dir, e.Name),
+// start runs a balancer with one loop.
+func (s *stage) start(ctx context.Context, e *entrant) (instance, error) {
+	at, err := s.configure(e, 1)
+	if err != nil {
+		return instance{}, err
+	}
+	p, err := e.balancer.start(ctx, e.Path, e.balancer.args, at, s.machine.BalancerCPU)
+	return instance{at: at, process: p}, err
+}
+
+// configure writes a balancer's files for the scenario.
+func (s *stage) configure(e *entrant, loops int) (at site, err error) {
+	at = site{
+		Network: s.network(), Names: sniNames, Origins: s.origins, Dir: filepath.Join(s.dir, fmt.Sprint(e.Name, "-", loops)),
 		NoFile: s.machine.NoFile, MaxConn: maxConn(s.machine.NoFile),
 	}
 	if at.Listen, err = freeAddr(at.Network, "127.0.0.1"); err != nil {
-		return in, err
+		return at, err
 	}
 	if at.Admin, err = freeAddr("tcp", "127.0.0.1", at.Listen); err != nil {
-		return in, err
+		return at, err
 	}
-	b := e.balancer
-	if err := cmp.Or(os.Mkdir(at.Dir, 0o755), at.addScenario(s.scenario), b.addPorts(&at), b.write(s.shape, &at)); err != nil {
-		return in, err
+	if err := cmp.Or(os.Mkdir(at.Dir, 0o755), at.addScenario(s.scenario), e.balancer.addPorts(&at)); err != nil {
+		return at, err
 	}
-	p, err := b.start(ctx, e.Path, b.args, at, s.machine.BalancerCPU)
-	return instance{at: at, process: p}, err
+	at.Loops = loops
+	err = e.balancer.write(s.shape, &at)
+	return at, err
 }
 
 // client returns the job of a load generator that measures for d after a warm-up.

@@ -36,7 +36,11 @@ func summaryText(r *results) string {
 	for i, o := range r.Scenarios {
 		costs[i+1] = append(costs[i+1], targetCell(o))
 	}
-	for _, t := range [][][]string{costs, queryTable(r.Scenarios), latencyTable(r.Scenarios, r.Entrants), baselineTable(r.Scenarios)} {
+	light, busy := defaultsTables(r)
+	for _, t := range [][][]string{
+		light, busy, defaultsBaselineTable(r.Defaults),
+		costs, queryTable(r.Scenarios), latencyTable(r.Scenarios, r.Entrants), baselineTable(r.Scenarios),
+	} {
 		if len(t) > 1 {
 			b.WriteString("\n" + columns(t))
 		}
