@@ -45,7 +45,7 @@ func TestReport(t *testing.T) {
 	}
 	files["terminal"] = summaryText(r)
 	for name, wanted := range map[string][]string{
-		readmePath: {"in 1 of 3 workloads", "is for Loss (1.50)."},
+		readmePath: {"in 1 of 3 workloads", "is for Loss\n  (1.50)."},
 		chartPath:  {"0.80 of HAProxy", "1.50 of nginx"},
 		"terminal": {"2.00  worse", "0.75, missed"},
 		pagePath: {
