@@ -1,4 +1,4 @@
-// Code generated from the exported API of 57d7eaf5. DO NOT EDIT.
+// Code generated from the exported API of cc979cd0. DO NOT EDIT.
 
 package api
 
@@ -66,6 +66,7 @@ func _(x *github_com_weirlb_weir_admin.Access) { var _ *crypto_tls.Certificate =
 func _(x *github_com_weirlb_weir_admin.Access) { var _ bool = x.PublicProbes }
 func _(x *github_com_weirlb_weir_admin.Access) { var _ bool = x.PublicMetrics }
 func _(x *github_com_weirlb_weir_admin.Access) { var _ string = x.AuditLog }
+func _(x *github_com_weirlb_weir_admin.Access) { var _ bool = x.OthersReadOnly }
 
 type _ = github_com_weirlb_weir_admin.AccessLog
 
@@ -73,6 +74,13 @@ func _(x *github_com_weirlb_weir_admin.AccessLog) { var _ uint64 = x.Written }
 func _(x *github_com_weirlb_weir_admin.AccessLog) { var _ uint64 = x.Dropped }
 func _(x *github_com_weirlb_weir_admin.AccessLog) { var _ uint64 = x.Errors }
 func _()                                          { var _ func(acked []string, missing []string) string = github_com_weirlb_weir_admin.Acks }
+
+type _ = github_com_weirlb_weir_admin.AddressPool
+
+func _(x *github_com_weirlb_weir_admin.AddressPool) { var _ string = x.Name }
+func _(x *github_com_weirlb_weir_admin.AddressPool) { var _ string = x.Family }
+func _(x *github_com_weirlb_weir_admin.AddressPool) { var _ int = x.Used }
+func _(x *github_com_weirlb_weir_admin.AddressPool) { var _ float64 = x.Free }
 
 type _ = github_com_weirlb_weir_admin.Addresses
 
@@ -172,6 +180,10 @@ func _(x *github_com_weirlb_weir_admin.Backend) { var _ []string = x.Probers }
 func _(x *github_com_weirlb_weir_admin.Backend) {
 	var _ *github_com_weirlb_weir_admin.HTTPStats = x.HTTP
 }
+func _(x *github_com_weirlb_weir_admin.Backend) { var _ string = x.ReplicationError }
+func _(x *github_com_weirlb_weir_admin.Backend) {
+	var _ github_com_weirlb_weir_admin.BackendHistory = x.BackendHistory
+}
 
 type _ = github_com_weirlb_weir_admin.BackendCount
 
@@ -182,6 +194,14 @@ func _(x *github_com_weirlb_weir_admin.BackendCount) { var _ int = x.Unknown }
 func _(x *github_com_weirlb_weir_admin.BackendCount) { var _ int = x.Ejected }
 func _(x *github_com_weirlb_weir_admin.BackendCount) { var _ int = x.Draining }
 func _(x *github_com_weirlb_weir_admin.BackendCount) { var _ int = x.OtherRole }
+func _(x *github_com_weirlb_weir_admin.BackendCount) { var _ int = x.UnusedPrimaries }
+func _(x *github_com_weirlb_weir_admin.BackendCount) { var _ int = x.FailedAddresses }
+
+type _ = github_com_weirlb_weir_admin.BackendHistory
+
+func _(x *github_com_weirlb_weir_admin.BackendHistory) { var _ time.Time = x.StateSince }
+func _(x *github_com_weirlb_weir_admin.BackendHistory) { var _ float64 = x.DowntimeSeconds }
+func _(x *github_com_weirlb_weir_admin.BackendHistory) { var _ int64 = x.Peak }
 
 type _ = github_com_weirlb_weir_admin.BackendTraffic
 
@@ -203,6 +223,10 @@ func _(x *github_com_weirlb_weir_admin.BackendTraffic) { var _ int64 = x.Max }
 func _(x *github_com_weirlb_weir_admin.BackendTraffic) {
 	var _ github_com_weirlb_weir_admin.Recent = x.Recent
 }
+func _(x *github_com_weirlb_weir_admin.BackendTraffic) {
+	var _ github_com_weirlb_weir_admin.BackendHistory = x.BackendHistory
+}
+func _(x *github_com_weirlb_weir_admin.BackendTraffic) { var _ uint64 = x.Connections }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_admin.Backends)-(4)]
 
@@ -238,6 +262,9 @@ func _(x *github_com_weirlb_weir_admin.CertificateUse) { var _ string = x.Protoc
 type _ = github_com_weirlb_weir_admin.Client
 
 func _(x *github_com_weirlb_weir_admin.Client) {
+	var _ func(ctx context.Context, service string, protocol string, backend string) ([]github_com_weirlb_weir_admin.NodeConnections, error) = x.ActiveByNode
+}
+func _(x *github_com_weirlb_weir_admin.Client) {
 	var _ func(ctx context.Context, a github_com_weirlb_weir_admin.Apply) (*github_com_weirlb_weir_admin.Applied, error) = x.Apply
 }
 func _(x *github_com_weirlb_weir_admin.Client) {
@@ -265,6 +292,9 @@ func _(x *github_com_weirlb_weir_admin.Client) {
 	var _ func(ctx context.Context, f github_com_weirlb_weir_admin.ConnectionFilter, sort string, limit int) (list []github_com_weirlb_weir_admin.Connection, matching int, err error) = x.Connections
 }
 func _(x *github_com_weirlb_weir_admin.Client) {
+	var _ func(ctx context.Context, q github_com_weirlb_weir_admin.ConnectionQuery) (github_com_weirlb_weir_admin.ConnectionReport, error) = x.ConnectionsByNode
+}
+func _(x *github_com_weirlb_weir_admin.Client) {
 	var _ func(ctx context.Context) ([]github_com_weirlb_weir_admin.Entrypoint, error) = x.Entrypoints
 }
 func _(x *github_com_weirlb_weir_admin.Client) {
@@ -275,6 +305,9 @@ func _(x *github_com_weirlb_weir_admin.Client) {
 }
 func _(x *github_com_weirlb_weir_admin.Client) {
 	var _ func(ctx context.Context, f github_com_weirlb_weir_admin.HistoryFilter) ([]github_com_weirlb_weir_admin.Failure, error) = x.Failures
+}
+func _(x *github_com_weirlb_weir_admin.Client) {
+	var _ func(ctx context.Context, f github_com_weirlb_weir_admin.Forget) (*github_com_weirlb_weir_admin.Forgotten, error) = x.Forget
 }
 func _(x *github_com_weirlb_weir_admin.Client) {
 	var _ func(ctx context.Context) ([]github_com_weirlb_weir_admin.ConfigRecord, error) = x.History
@@ -288,6 +321,7 @@ func _(x *github_com_weirlb_weir_admin.Client) {
 func _(x *github_com_weirlb_weir_admin.Client) {
 	var _ func(ctx context.Context) (*github_com_weirlb_weir_admin.Keys, error) = x.Keys
 }
+func _(x *github_com_weirlb_weir_admin.Client) { var _ func(ctx context.Context) error = x.Live }
 func _(x *github_com_weirlb_weir_admin.Client) {
 	var _ func(ctx context.Context) ([]github_com_weirlb_weir_admin.Member, error) = x.Members
 }
@@ -308,6 +342,9 @@ func _(x *github_com_weirlb_weir_admin.Client) {
 }
 func _(x *github_com_weirlb_weir_admin.Client) {
 	var _ func(ctx context.Context, o github_com_weirlb_weir_admin.ReloadOptions) (uint64, error) = x.ReloadBy
+}
+func _(x *github_com_weirlb_weir_admin.Client) {
+	var _ func(ctx context.Context, o github_com_weirlb_weir_admin.ReloadOptions) (github_com_weirlb_weir_admin.Reloaded, error) = x.ReloadResult
 }
 func _(x *github_com_weirlb_weir_admin.Client) {
 	var _ func(ctx context.Context, want github_com_weirlb_weir_admin.RenewCertificates) (list []github_com_weirlb_weir_admin.Certificate, err error) = x.RenewCertificates
@@ -364,6 +401,7 @@ func _(x *github_com_weirlb_weir_admin.CloseConnections) {
 }
 func _(x *github_com_weirlb_weir_admin.CloseConnections) { var _ bool = x.All }
 func _(x *github_com_weirlb_weir_admin.CloseConnections) { var _ string = x.By }
+func _(x *github_com_weirlb_weir_admin.CloseConnections) { var _ bool = x.AllNodes }
 func _(x *github_com_weirlb_weir_admin.CloseConnections) {
 	var _ func() (net_netip.Prefix, error) = x.ClientNetwork
 }
@@ -463,6 +501,9 @@ func _(x *github_com_weirlb_weir_admin.Commands) {
 func _(x *github_com_weirlb_weir_admin.Commands) {
 	var _ func(context.Context, github_com_weirlb_weir_admin.KeyChange) (github_com_weirlb_weir_admin.Keys, error) = x.ChangeKeys
 }
+func _(x *github_com_weirlb_weir_admin.Commands) {
+	var _ func(context.Context, github_com_weirlb_weir_admin.Forget) (github_com_weirlb_weir_admin.Forgotten, error) = x.ForgetNode
+}
 
 type _ = github_com_weirlb_weir_admin.Compression
 
@@ -560,6 +601,9 @@ func _(x *github_com_weirlb_weir_admin.Connection) { var _ int64 = x.BytesOut }
 func _(x *github_com_weirlb_weir_admin.Connection) { var _ string = x.Method }
 func _(x *github_com_weirlb_weir_admin.Connection) { var _ string = x.Host }
 func _(x *github_com_weirlb_weir_admin.Connection) { var _ string = x.Path }
+func _(x *github_com_weirlb_weir_admin.Connection) { var _ int = x.SourcePort }
+func _(x *github_com_weirlb_weir_admin.Connection) { var _ string = x.Node }
+func _(x *github_com_weirlb_weir_admin.Connection) { var _ string = x.BackendName }
 
 type _ = github_com_weirlb_weir_admin.ConnectionFilter
 
@@ -571,11 +615,35 @@ func _(x *github_com_weirlb_weir_admin.ConnectionFilter) { var _ string = x.Prot
 func _(x *github_com_weirlb_weir_admin.ConnectionFilter) { var _ string = x.Backend }
 func _(x *github_com_weirlb_weir_admin.ConnectionFilter) { var _ string = x.Entrypoint }
 func _(x *github_com_weirlb_weir_admin.ConnectionFilter) { var _ float64 = x.MinAge }
+func _(x *github_com_weirlb_weir_admin.ConnectionFilter) { var _ int = x.SourcePort }
 func _(x *github_com_weirlb_weir_admin.ConnectionFilter) {
 	var _ func() (net_netip.Prefix, error) = x.ClientNetwork
 }
 func _(x *github_com_weirlb_weir_admin.ConnectionFilter) { var _ func() bool = x.IsEmpty }
 func _(x *github_com_weirlb_weir_admin.ConnectionFilter) { var _ func() string = x.String }
+
+type _ = github_com_weirlb_weir_admin.ConnectionQuery
+
+func _(x *github_com_weirlb_weir_admin.ConnectionQuery) {
+	var _ github_com_weirlb_weir_admin.ConnectionFilter = x.ConnectionFilter
+}
+func _(x *github_com_weirlb_weir_admin.ConnectionQuery) { var _ bool = x.ByAge }
+func _(x *github_com_weirlb_weir_admin.ConnectionQuery) { var _ int = x.Limit }
+func _(x *github_com_weirlb_weir_admin.ConnectionQuery) { var _ bool = x.AllNodes }
+func _(x *github_com_weirlb_weir_admin.ConnectionQuery) {
+	var _ func() (net_netip.Prefix, error) = x.ClientNetwork
+}
+func _(x *github_com_weirlb_weir_admin.ConnectionQuery) { var _ func() bool = x.IsEmpty }
+func _(x *github_com_weirlb_weir_admin.ConnectionQuery) { var _ func() string = x.String }
+
+type _ = github_com_weirlb_weir_admin.ConnectionReport
+
+func _(x *github_com_weirlb_weir_admin.ConnectionReport) {
+	var _ []github_com_weirlb_weir_admin.Connection = x.Connections
+}
+func _(x *github_com_weirlb_weir_admin.ConnectionReport) {
+	var _ []github_com_weirlb_weir_admin.NodeConnections = x.Nodes
+}
 
 type _ = github_com_weirlb_weir_admin.Connections
 
@@ -643,6 +711,7 @@ func _(x *github_com_weirlb_weir_admin.EntrypointTraffic) {
 
 var _ = &github_com_weirlb_weir_admin.ErrInvalid
 var _ = &github_com_weirlb_weir_admin.ErrNoSuch
+var _ = &github_com_weirlb_weir_admin.ErrSuspended
 var _ = &github_com_weirlb_weir_admin.ErrUnreachable
 
 type _ = github_com_weirlb_weir_admin.Event
@@ -656,6 +725,7 @@ func _(x *github_com_weirlb_weir_admin.Event) { var _ string = x.Protocol }
 func _(x *github_com_weirlb_weir_admin.Event) { var _ string = x.Backend }
 func _(x *github_com_weirlb_weir_admin.Event) { var _ string = x.Text }
 func _(x *github_com_weirlb_weir_admin.Event) { var _ string = x.By }
+func _(x *github_com_weirlb_weir_admin.Event) { var _ string = x.BackendName }
 func _(x *github_com_weirlb_weir_admin.Event) { var _ func() string = x.Description }
 
 type _ = github_com_weirlb_weir_admin.ExplainedServer
@@ -696,6 +766,14 @@ func _(x *github_com_weirlb_weir_admin.Explanation) {
 	var _ []github_com_weirlb_weir_admin.ExplainedService = x.Services
 }
 
+type _ = github_com_weirlb_weir_admin.Failovers
+
+func _(x *github_com_weirlb_weir_admin.Failovers) { var _ string = x.Service }
+func _(x *github_com_weirlb_weir_admin.Failovers) { var _ string = x.Protocol }
+func _(x *github_com_weirlb_weir_admin.Failovers) { var _ time.Time = x.Since }
+func _(x *github_com_weirlb_weir_admin.Failovers) { var _ int64 = x.Changes }
+func _(x *github_com_weirlb_weir_admin.Failovers) { var _ string = x.Previous }
+
 type _ = github_com_weirlb_weir_admin.Failure
 
 func _(x *github_com_weirlb_weir_admin.Failure) { var _ uint64 = x.ID }
@@ -715,6 +793,7 @@ func _(x *github_com_weirlb_weir_admin.Failure) { var _ string = x.Cause }
 func _(x *github_com_weirlb_weir_admin.Failure) { var _ string = x.Hint }
 func _(x *github_com_weirlb_weir_admin.Failure) { var _ uint64 = x.Skipped }
 func _(x *github_com_weirlb_weir_admin.Failure) { var _ encoding_json.RawMessage = x.Record }
+func _(x *github_com_weirlb_weir_admin.Failure) { var _ string = x.BackendName }
 
 type _ = github_com_weirlb_weir_admin.Filter
 
@@ -766,6 +845,17 @@ type _ = github_com_weirlb_weir_admin.Flows
 
 func _(x *github_com_weirlb_weir_admin.Flows) { var _ int64 = x.Active }
 func _(x *github_com_weirlb_weir_admin.Flows) { var _ int64 = x.Max }
+
+type _ = github_com_weirlb_weir_admin.Forget
+
+func _(x *github_com_weirlb_weir_admin.Forget) { var _ string = x.Node }
+func _(x *github_com_weirlb_weir_admin.Forget) { var _ string = x.By }
+
+type _ = github_com_weirlb_weir_admin.Forgotten
+
+func _(x *github_com_weirlb_weir_admin.Forgotten) { var _ string = x.Node }
+func _(x *github_com_weirlb_weir_admin.Forgotten) { var _ []string = x.Acked }
+func _(x *github_com_weirlb_weir_admin.Forgotten) { var _ []string = x.Missing }
 
 type _ = github_com_weirlb_weir_admin.HTTP2Stats
 
@@ -857,6 +947,14 @@ func _() {
 	var _ func(file *os.File) (net.Listener, error) = github_com_weirlb_weir_admin.InheritListener
 }
 
+type _ = github_com_weirlb_weir_admin.KeptConnections
+
+func _(x *github_com_weirlb_weir_admin.KeptConnections) { var _ int = x.Protected }
+func _(x *github_com_weirlb_weir_admin.KeptConnections) { var _ int = x.Unconfirmed }
+func _(x *github_com_weirlb_weir_admin.KeptConnections) { var _ int = x.Local }
+func _(x *github_com_weirlb_weir_admin.KeptConnections) { var _ int = x.Copies }
+func _(x *github_com_weirlb_weir_admin.KeptConnections) { var _ []string = x.Causes }
+
 type _ = github_com_weirlb_weir_admin.KeyChange
 
 func _(x *github_com_weirlb_weir_admin.KeyChange) { var _ string = x.Do }
@@ -909,6 +1007,12 @@ func _(x *github_com_weirlb_weir_admin.Live) {
 }
 func _(x *github_com_weirlb_weir_admin.Live) {
 	var _ func(github_com_weirlb_weir_admin.CloseConnections) (closed int, err error) = x.CloseConnections
+}
+func _(x *github_com_weirlb_weir_admin.Live) {
+	var _ func(context.Context, github_com_weirlb_weir_admin.ConnectionQuery) (github_com_weirlb_weir_admin.ConnectionReport, error) = x.ConnectionsByNode
+}
+func _(x *github_com_weirlb_weir_admin.Live) {
+	var _ func(context.Context, github_com_weirlb_weir_admin.ConnectionFilter) ([]github_com_weirlb_weir_admin.NodeConnections, error) = x.ActiveByNode
 }
 
 type _ = github_com_weirlb_weir_admin.LogLevel
@@ -994,6 +1098,15 @@ func _() {
 func _() {
 	var _ func(address string, o github_com_weirlb_weir_admin.ClientOptions) (*github_com_weirlb_weir_admin.Client, error) = github_com_weirlb_weir_admin.NewClientWith
 }
+
+type _ = github_com_weirlb_weir_admin.NodeConnections
+
+func _(x *github_com_weirlb_weir_admin.NodeConnections) { var _ string = x.Node }
+func _(x *github_com_weirlb_weir_admin.NodeConnections) { var _ bool = x.Self }
+func _(x *github_com_weirlb_weir_admin.NodeConnections) { var _ int = x.Count }
+func _(x *github_com_weirlb_weir_admin.NodeConnections) { var _ string = x.Error }
+func _(x *github_com_weirlb_weir_admin.NodeConnections) { var _ bool = x.Outdated }
+func _(x *github_com_weirlb_weir_admin.NodeConnections) { var _ bool = x.Uncounted }
 
 type _ = github_com_weirlb_weir_admin.NodeResult
 
@@ -1107,6 +1220,9 @@ func _(x *github_com_weirlb_weir_admin.Primary) { var _ string = x.Address }
 func _(x *github_com_weirlb_weir_admin.Primary) { var _ string = x.Name }
 func _(x *github_com_weirlb_weir_admin.Primary) { var _ int = x.Standbys }
 func _(x *github_com_weirlb_weir_admin.Primary) { var _ float64 = x.LagSeconds }
+func _(x *github_com_weirlb_weir_admin.Primary) { var _ time.Time = x.Since }
+func _(x *github_com_weirlb_weir_admin.Primary) { var _ int64 = x.Changes }
+func _(x *github_com_weirlb_weir_admin.Primary) { var _ string = x.Previous }
 
 type _ = github_com_weirlb_weir_admin.PrimarySetter
 
@@ -1170,6 +1286,7 @@ func _(x *github_com_weirlb_weir_admin.ReloadOptions) { var _ bool = x.Confirmed
 type _ = github_com_weirlb_weir_admin.Reloaded
 
 func _(x *github_com_weirlb_weir_admin.Reloaded) { var _ uint64 = x.Generation }
+func _(x *github_com_weirlb_weir_admin.Reloaded) { var _ string = x.RestartNeeded }
 
 type _ = github_com_weirlb_weir_admin.Reloads
 
@@ -1369,6 +1486,9 @@ func _(x *github_com_weirlb_weir_admin.State) {
 	var _ github_com_weirlb_weir_admin.Conntrack = x.Conntrack
 }
 func _(x *github_com_weirlb_weir_admin.State) { var _ github_com_weirlb_weir_admin.Offload = x.Offload }
+func _(x *github_com_weirlb_weir_admin.State) {
+	var _ *github_com_weirlb_weir_admin.KeptConnections = x.Kept
+}
 func _(x *github_com_weirlb_weir_admin.State) { var _ github_com_weirlb_weir_admin.Memory = x.Memory }
 func _(x *github_com_weirlb_weir_admin.State) { var _ map[string]uint64 = x.Ended }
 func _(x *github_com_weirlb_weir_admin.State) {
@@ -1396,6 +1516,7 @@ func _(x *github_com_weirlb_weir_admin.State) {
 func _(x *github_com_weirlb_weir_admin.State) {
 	var _ []github_com_weirlb_weir_admin.BGPSession = x.BGP
 }
+func _(x *github_com_weirlb_weir_admin.State) { var _ bool = x.ClusterSuspended }
 func _(x *github_com_weirlb_weir_admin.State) { var _ int = x.TotalRouters }
 func _(x *github_com_weirlb_weir_admin.State) { var _ int = x.TotalServices }
 func _(x *github_com_weirlb_weir_admin.State) {
@@ -1405,7 +1526,13 @@ func _(x *github_com_weirlb_weir_admin.State) {
 	var _ []github_com_weirlb_weir_admin.StickTable = x.StickTables
 }
 func _(x *github_com_weirlb_weir_admin.State) {
+	var _ []github_com_weirlb_weir_admin.AddressPool = x.AddressPools
+}
+func _(x *github_com_weirlb_weir_admin.State) {
 	var _ []github_com_weirlb_weir_admin.CertificateExpiry = x.Expiries
+}
+func _(x *github_com_weirlb_weir_admin.State) {
+	var _ []github_com_weirlb_weir_admin.Failovers = x.Failovers
 }
 func _(x *github_com_weirlb_weir_admin.State) {
 	var _ *github_com_weirlb_weir_admin.TraefikMetrics = x.Traefik
@@ -1454,6 +1581,9 @@ func _(x *github_com_weirlb_weir_admin.Status) { var _ string = x.LogLevel }
 func _(x *github_com_weirlb_weir_admin.Status) { var _ []github_com_weirlb_weir_admin.Loop = x.Loops }
 func _(x *github_com_weirlb_weir_admin.Status) {
 	var _ github_com_weirlb_weir_admin.Connections = x.Connections
+}
+func _(x *github_com_weirlb_weir_admin.Status) {
+	var _ *github_com_weirlb_weir_admin.KeptConnections = x.Kept
 }
 func _(x *github_com_weirlb_weir_admin.Status) { var _ github_com_weirlb_weir_admin.Flows = x.Flows }
 func _(x *github_com_weirlb_weir_admin.Status) { var _ github_com_weirlb_weir_admin.Memory = x.Memory }
@@ -2493,11 +2623,13 @@ var _ = &github_com_weirlb_weir_cluster.ErrMalformed
 var _ = &github_com_weirlb_weir_cluster.ErrOrder
 var _ = &github_com_weirlb_weir_cluster.ErrPlain
 var _ = &github_com_weirlb_weir_cluster.ErrRing
+var _ = &github_com_weirlb_weir_cluster.ErrRunning
 var _ = &github_com_weirlb_weir_cluster.ErrSaved
 var _ = &github_com_weirlb_weir_cluster.ErrSettings
 var _ = &github_com_weirlb_weir_cluster.ErrStopped
 var _ = &github_com_weirlb_weir_cluster.ErrTooLarge
 var _ = &github_com_weirlb_weir_cluster.ErrTooMany
+var _ = &github_com_weirlb_weir_cluster.ErrUnknownNode
 
 type _ = github_com_weirlb_weir_cluster.EvaluationResult
 
@@ -2700,6 +2832,15 @@ var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.KindTable)-(116)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.KindTickets)-(115)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.KindTraffic)-(114)]
 
+type _ = github_com_weirlb_weir_cluster.KnownNode
+
+func _(x *github_com_weirlb_weir_cluster.KnownNode) {
+	var _ github_com_weirlb_weir_cluster.Peer = x.Peer
+}
+func _(x *github_com_weirlb_weir_cluster.KnownNode) { var _ uint64 = x.Boot }
+func _(x *github_com_weirlb_weir_cluster.KnownNode) { var _ bool = x.Forgotten }
+func _(x *github_com_weirlb_weir_cluster.KnownNode) { var _ func(entry string) bool = x.Matches }
+
 const _ = github_com_weirlb_weir_cluster.LAN
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_cluster.Late)-(1)]
@@ -2777,6 +2918,8 @@ func _(x *github_com_weirlb_weir_cluster.MemberView) {
 func _(x *github_com_weirlb_weir_cluster.MemberView) { var _ int = x.Awareness }
 func _(x *github_com_weirlb_weir_cluster.MemberView) { var _ time.Duration = x.RTT }
 func _(x *github_com_weirlb_weir_cluster.MemberView) { var _ time.Duration = x.Delay }
+func _(x *github_com_weirlb_weir_cluster.MemberView) { var _ bool = x.NoUDP }
+func _(x *github_com_weirlb_weir_cluster.MemberView) { var _ bool = x.Legacy }
 func _(x *github_com_weirlb_weir_cluster.MemberView) { var _ bool = x.Distrust }
 func _(x *github_com_weirlb_weir_cluster.MemberView) { var _ bool = x.Unsaved }
 func _(x *github_com_weirlb_weir_cluster.MemberView) { var _ bool = x.Unusable }
@@ -2873,6 +3016,9 @@ func _(x *github_com_weirlb_weir_cluster.Node) {
 	var _ func(c github_com_weirlb_weir_cluster.OperatorOrder) (github_com_weirlb_weir_cluster.Acks, error) = x.Acks
 }
 func _(x *github_com_weirlb_weir_cluster.Node) { var _ func() net_netip.AddrPort = x.Addr }
+func _(x *github_com_weirlb_weir_cluster.Node) {
+	var _ func(orders []github_com_weirlb_weir_cluster.OperatorOrder) error = x.Adopt
+}
 func _(x *github_com_weirlb_weir_cluster.Node) { var _ func(b []byte) error = x.Broadcast }
 func _(x *github_com_weirlb_weir_cluster.Node) { var _ func() error = x.Close }
 func _(x *github_com_weirlb_weir_cluster.Node) { var _ func() <-chan []byte = x.Datagrams }
@@ -2885,6 +3031,9 @@ func _(x *github_com_weirlb_weir_cluster.Node) {
 }
 func _(x *github_com_weirlb_weir_cluster.Node) {
 	var _ func(e *github_com_weirlb_weir_cluster.HealthEvaluator, named []github_com_weirlb_weir_cluster.Key) (github_com_weirlb_weir_cluster.EvaluationResult, error) = x.EvaluateHealth
+}
+func _(x *github_com_weirlb_weir_cluster.Node) {
+	var _ func(name string) (acks github_com_weirlb_weir_cluster.Acks, err error) = x.Forget
 }
 func _(x *github_com_weirlb_weir_cluster.Node) {
 	var _ func(secret []byte) (string, error) = x.InstallKey
@@ -2907,6 +3056,9 @@ func _(x *github_com_weirlb_weir_cluster.Node) {
 	var _ func(f func(t *github_com_weirlb_weir_cluster.Store, m github_com_weirlb_weir_cluster.Members, c *github_com_weirlb_weir_cluster.OperatorOrders)) error = x.Read
 }
 func _(x *github_com_weirlb_weir_cluster.Node) { var _ func(fingerprint string) error = x.RemoveKey }
+func _(x *github_com_weirlb_weir_cluster.Node) {
+	var _ func() (all []github_com_weirlb_weir_cluster.KnownNode, err error) = x.Roster
+}
 func _(x *github_com_weirlb_weir_cluster.Node) { var _ func(to string, data []byte) error = x.Send }
 func _(x *github_com_weirlb_weir_cluster.Node) {
 	var _ func(key github_com_weirlb_weir_cluster.Key, value []byte) error = x.Set
@@ -2925,6 +3077,9 @@ func _(x *github_com_weirlb_weir_cluster.Node) {
 func _(x *github_com_weirlb_weir_cluster.Node) { var _ func(version byte) error = x.Understand }
 func _(x *github_com_weirlb_weir_cluster.Node) { var _ func() map[string]string = x.Unjoined }
 func _(x *github_com_weirlb_weir_cluster.Node) { var _ func(fingerprint string) error = x.UseKey }
+func _(x *github_com_weirlb_weir_cluster.Node) {
+	var _ func(crashed func(name string)) = x.WatchCrashes
+}
 
 type _ = github_com_weirlb_weir_cluster.NodeOptions
 
@@ -3288,6 +3443,13 @@ func _(x *github_com_weirlb_weir_cluster.Saved) {
 	var _ github_com_weirlb_weir_cluster.KeyRing = x.Ring
 }
 func _(x *github_com_weirlb_weir_cluster.Saved) { var _ string = x.RingFrom }
+func _(x *github_com_weirlb_weir_cluster.Saved) { var _ string = x.PeersFrom }
+func _(x *github_com_weirlb_weir_cluster.Saved) {
+	var _ []github_com_weirlb_weir_cluster.Peer = x.FormerPeers
+}
+func _(x *github_com_weirlb_weir_cluster.Saved) {
+	var _ []github_com_weirlb_weir_cluster.KnownNode = x.Roster
+}
 func _(x *github_com_weirlb_weir_cluster.Saved) { var _ func() ([]byte, error) = x.Encode }
 
 type _ = github_com_weirlb_weir_cluster.SelfCheck
@@ -3789,6 +3951,7 @@ func _(x *github_com_weirlb_weir_config.AddressPool) { var _ []string = x.Addres
 func _(x *github_com_weirlb_weir_config.AddressPool) { var _ string = x.Protocol }
 func _(x *github_com_weirlb_weir_config.AddressPool) { var _ string = x.Interface }
 func _(x *github_com_weirlb_weir_config.AddressPool) { var _ []string = x.Namespaces }
+func _(x *github_com_weirlb_weir_config.AddressPool) { var _ []string = x.Nodes }
 func _(x *github_com_weirlb_weir_config.AddressPool) { var _ bool = x.AutoAssign }
 func _(x *github_com_weirlb_weir_config.AddressPool) { var _ bool = x.ShareAcrossNamespaces }
 func _(x *github_com_weirlb_weir_config.AddressPool) {
@@ -3804,6 +3967,7 @@ type _ = github_com_weirlb_weir_config.Admin
 
 func _(x *github_com_weirlb_weir_config.Admin) { var _ string = x.Address }
 func _(x *github_com_weirlb_weir_config.Admin) { var _ string = x.Login }
+func _(x *github_com_weirlb_weir_config.Admin) { var _ bool = x.OthersReadOnly }
 func _(x *github_com_weirlb_weir_config.Admin) {
 	var _ map[string]*github_com_weirlb_weir_config.AdminToken = x.Tokens
 }
@@ -3841,6 +4005,7 @@ func _(x *github_com_weirlb_weir_config.AgentCheck) { var _ string = x.Send }
 func _(x *github_com_weirlb_weir_config.AgentCheck) {
 	var _ github_com_weirlb_weir_config.Duration = x.Interval
 }
+func _(x *github_com_weirlb_weir_config.AgentCheck) { var _ bool = x.Strict }
 
 type _ = github_com_weirlb_weir_config.AnyOf
 
@@ -3941,6 +4106,7 @@ type _ = github_com_weirlb_weir_config.CheckStep
 
 func _(x *github_com_weirlb_weir_config.CheckStep) { var _ string = x.Send }
 func _(x *github_com_weirlb_weir_config.CheckStep) { var _ string = x.Expect }
+func _(x *github_com_weirlb_weir_config.CheckStep) { var _ string = x.Regex }
 
 type _ = github_com_weirlb_weir_config.CheckTLS
 
@@ -3985,6 +4151,9 @@ func _(x *github_com_weirlb_weir_config.Cluster) {
 	var _ []github_com_weirlb_weir_config.ClusterAddress = x.Addresses
 }
 func _(x *github_com_weirlb_weir_config.Cluster) { var _ []string = x.Witness }
+func _(x *github_com_weirlb_weir_config.Cluster) {
+	var _ github_com_weirlb_weir_config.Duration = x.NodeTimeout
+}
 
 type _ = github_com_weirlb_weir_config.ClusterAddress
 
@@ -4001,6 +4170,9 @@ func _(x *github_com_weirlb_weir_config.ClusterAddress) {
 }
 func _(x *github_com_weirlb_weir_config.ClusterAddress) {
 	var _ []github_com_weirlb_weir_config.AddressNotification = x.Notify
+}
+func _(x *github_com_weirlb_weir_config.ClusterAddress) {
+	var _ github_com_weirlb_weir_config.Duration = x.PreemptDelay
 }
 func _(x *github_com_weirlb_weir_config.ClusterAddress) { var _ func() net_netip.Addr = x.IP }
 
@@ -4077,6 +4249,9 @@ func _(x *github_com_weirlb_weir_config.Config) {
 	var _ func(base *github_com_weirlb_weir_config.Config) *github_com_weirlb_weir_config.Edit = x.EditOf
 }
 func _(x *github_com_weirlb_weir_config.Config) {
+	var _ func() map[string]github_com_weirlb_weir_config.EntryPointUse = x.EntryPointUses
+}
+func _(x *github_com_weirlb_weir_config.Config) {
 	var _ func(paths []string, names []string, udp bool, find func(path string) *github_com_weirlb_weir_config.Provided, check func(*github_com_weirlb_weir_config.Config) error) (*github_com_weirlb_weir_config.Config, github_com_weirlb_weir_config.Problems) = x.Excerpt
 }
 func _(x *github_com_weirlb_weir_config.Config) { var _ func() []string = x.Files }
@@ -4117,6 +4292,7 @@ func _(x *github_com_weirlb_weir_config.Config) { var _ func(protocol string) bo
 func _(x *github_com_weirlb_weir_config.Config) {
 	var _ func() (virtual int, bgp int) = x.SpareAddresses
 }
+func _(x *github_com_weirlb_weir_config.Config) { var _ func() int = x.SpareAffinityTables }
 func _(x *github_com_weirlb_weir_config.Config) { var _ func() (sum [32]byte) = x.Sum }
 func _(x *github_com_weirlb_weir_config.Config) { var _ func() bool = x.TakenForTraefiks }
 func _(x *github_com_weirlb_weir_config.Config) {
@@ -4136,6 +4312,7 @@ func _(x *github_com_weirlb_weir_config.Config) {
 	var _ func(err error) (without *github_com_weirlb_weir_config.Config, ok bool) = x.Without
 }
 func _(x *github_com_weirlb_weir_config.Config) { var _ func(path string) bool = x.Written }
+func _(x *github_com_weirlb_weir_config.Config) { var _ func() []string = x.WrittenDefaults }
 
 type _ = github_com_weirlb_weir_config.Confinement
 
@@ -4181,6 +4358,8 @@ func _(x *github_com_weirlb_weir_config.Connect) {
 	var _ github_com_weirlb_weir_config.Duration = x.Timeout
 }
 func _(x *github_com_weirlb_weir_config.Connect) { var _ int = x.Retries }
+func _(x *github_com_weirlb_weir_config.Connect) { var _ int = x.SameServer }
+func _(x *github_com_weirlb_weir_config.Connect) { var _ bool = x.NoResend }
 
 type _ = github_com_weirlb_weir_config.ConsulCatalogProvider
 
@@ -4250,6 +4429,9 @@ func _(x *github_com_weirlb_weir_config.Cookie) { var _ string = x.KeyFile }
 func _(x *github_com_weirlb_weir_config.Cookie) { var _ string = x.Domain }
 func _(x *github_com_weirlb_weir_config.Cookie) { var _ bool = x.SecureOverHTTPS }
 func _(x *github_com_weirlb_weir_config.Cookie) { var _ string = x.Key }
+func _(x *github_com_weirlb_weir_config.Cookie) {
+	var _ *github_com_weirlb_weir_config.PlainCookie = x.Plain
+}
 
 type _ = github_com_weirlb_weir_config.Core
 
@@ -4437,6 +4619,7 @@ func _(x *github_com_weirlb_weir_config.Engine) {
 	var _ github_com_weirlb_weir_config.Duration = x.UpgradeDrainTimeout
 }
 func _(x *github_com_weirlb_weir_config.Engine) { var _ string = x.WhenFull }
+func _(x *github_com_weirlb_weir_config.Engine) { var _ string = x.RemovedServers }
 
 type _ = github_com_weirlb_weir_config.EntryPoint
 
@@ -4469,9 +4652,12 @@ func _(x *github_com_weirlb_weir_config.EntryPoint) {
 func _(x *github_com_weirlb_weir_config.EntryPoint) {
 	var _ *github_com_weirlb_weir_config.Observability = x.Observability
 }
+func _(x *github_com_weirlb_weir_config.EntryPoint) { var _ bool = x.DirectTLS }
+func _(x *github_com_weirlb_weir_config.EntryPoint) { var _ bool = x.RawServerName }
 func _(x *github_com_weirlb_weir_config.EntryPoint) { var _ bool = x.AllowACMEByPass }
 func _(x *github_com_weirlb_weir_config.EntryPoint) { var _ string = x.Forwarding }
 func _(x *github_com_weirlb_weir_config.EntryPoint) { var _ bool = x.KeepClientAddress }
+func _(x *github_com_weirlb_weir_config.EntryPoint) { var _ bool = x.KeepConnections }
 func _(x *github_com_weirlb_weir_config.EntryPoint) { var _ bool = x.DirectServerReturn }
 func _(x *github_com_weirlb_weir_config.EntryPoint) { var _ *bool = x.ConntrackEvents }
 func _(x *github_com_weirlb_weir_config.EntryPoint) { var _ string = x.WhenFull }
@@ -4498,6 +4684,7 @@ func _(x *github_com_weirlb_weir_config.EntryPointHTTP) { var _ string = x.Alias
 func _(x *github_com_weirlb_weir_config.EntryPointHTTP) { var _ string = x.QuerySemicolons }
 func _(x *github_com_weirlb_weir_config.EntryPointHTTP) { var _ string = x.OtherHost }
 func _(x *github_com_weirlb_weir_config.EntryPointHTTP) { var _ bool = x.SanitizePath }
+func _(x *github_com_weirlb_weir_config.EntryPointHTTP) { var _ bool = x.RawPath }
 func _(x *github_com_weirlb_weir_config.EntryPointHTTP) {
 	var _ github_com_weirlb_weir_config.EncodedCharacters = x.EncodedCharacters
 }
@@ -4520,6 +4707,14 @@ func _(x *github_com_weirlb_weir_config.EntryPointRedirection) { var _ string = 
 func _(x *github_com_weirlb_weir_config.EntryPointRedirection) { var _ string = x.Scheme }
 func _(x *github_com_weirlb_weir_config.EntryPointRedirection) { var _ bool = x.Permanent }
 func _(x *github_com_weirlb_weir_config.EntryPointRedirection) { var _ int = x.Priority }
+
+type _ = github_com_weirlb_weir_config.EntryPointUse
+
+func _(x *github_com_weirlb_weir_config.EntryPointUse) { var _ []string = x.TCPRouters }
+func _(x *github_com_weirlb_weir_config.EntryPointUse) { var _ []string = x.UDPRouters }
+func _(x *github_com_weirlb_weir_config.EntryPointUse) { var _ bool = x.Offloads }
+func _(x *github_com_weirlb_weir_config.EntryPointUse) { var _ bool = x.Nftables }
+func _(x *github_com_weirlb_weir_config.EntryPointUse) { var _ bool = x.Auto }
 
 type _ = github_com_weirlb_weir_config.ErrorPages
 
@@ -4621,6 +4816,7 @@ type _ = github_com_weirlb_weir_config.ForwardedHeaders
 func _(x *github_com_weirlb_weir_config.ForwardedHeaders) { var _ []net_netip.Prefix = x.TrustedIPs }
 func _(x *github_com_weirlb_weir_config.ForwardedHeaders) { var _ bool = x.Insecure }
 func _(x *github_com_weirlb_weir_config.ForwardedHeaders) { var _ bool = x.NotAppendXForwardedFor }
+func _(x *github_com_weirlb_weir_config.ForwardedHeaders) { var _ bool = x.AddNone }
 
 type _ = github_com_weirlb_weir_config.ForwardingChoice
 
@@ -5172,6 +5368,12 @@ func _(x *github_com_weirlb_weir_config.HealthCheck) {
 	var _ *github_com_weirlb_weir_config.CheckTLS = x.TLS
 }
 func _(x *github_com_weirlb_weir_config.HealthCheck) { var _ string = x.PasswordEnv }
+func _(x *github_com_weirlb_weir_config.HealthCheck) { var _ string = x.PgpassFile }
+func _(x *github_com_weirlb_weir_config.HealthCheck) { var _ int = x.ExpectWithin }
+func _(x *github_com_weirlb_weir_config.HealthCheck) { var _ bool = x.Strict }
+func _(x *github_com_weirlb_weir_config.HealthCheck) { var _ string = x.HTTPVersion }
+func _(x *github_com_weirlb_weir_config.HealthCheck) { var _ bool = x.NoDefaultHeaders }
+func _(x *github_com_weirlb_weir_config.HealthCheck) { var _ bool = x.Conclusive }
 
 type _ = github_com_weirlb_weir_config.HetznerDriver
 
@@ -5516,6 +5718,7 @@ func _(x *github_com_weirlb_weir_config.KubernetesServiceProvider) {
 }
 func _(x *github_com_weirlb_weir_config.KubernetesServiceProvider) { var _ bool = x.DefaultClass }
 func _(x *github_com_weirlb_weir_config.KubernetesServiceProvider) { var _ bool = x.OnNode }
+func _(x *github_com_weirlb_weir_config.KubernetesServiceProvider) { var _ bool = x.IgnoreExcludeLabel }
 func _(x *github_com_weirlb_weir_config.KubernetesServiceProvider) { var _ string = x.Targets }
 func _(x *github_com_weirlb_weir_config.KubernetesServiceProvider) {
 	var _ string = x.PasswordDirectory
@@ -5841,6 +6044,12 @@ func _(x *github_com_weirlb_weir_config.Peer) { var _ string = x.Host }
 func _(x *github_com_weirlb_weir_config.Peer) { var _ uint16 = x.Port }
 func _(x *github_com_weirlb_weir_config.Peer) { var _ bool = x.SRV }
 
+type _ = github_com_weirlb_weir_config.PlainCookie
+
+func _(x *github_com_weirlb_weir_config.PlainCookie) { var _ map[string]string = x.Values }
+func _(x *github_com_weirlb_weir_config.PlainCookie) { var _ string = x.Mode }
+func _(x *github_com_weirlb_weir_config.PlainCookie) { var _ bool = x.Private }
+
 type _ = github_com_weirlb_weir_config.Plugin
 
 func _(x *github_com_weirlb_weir_config.Plugin) { var _ string = x.ModuleName }
@@ -6100,6 +6309,7 @@ func _(x *github_com_weirlb_weir_config.RequestRule) {
 }
 func _(x *github_com_weirlb_weir_config.RequestRule) { var _ map[string]string = x.Set }
 func _(x *github_com_weirlb_weir_config.RequestRule) { var _ map[string]string = x.Headers }
+func _(x *github_com_weirlb_weir_config.RequestRule) { var _ map[string]string = x.AddHeaders }
 func _(x *github_com_weirlb_weir_config.RequestRule) { var _ string = x.Rewrite }
 func _(x *github_com_weirlb_weir_config.RequestRule) { var _ string = x.Redirect }
 func _(x *github_com_weirlb_weir_config.RequestRule) { var _ int = x.Status }
@@ -6153,6 +6363,9 @@ func _(x *github_com_weirlb_weir_config.RespondingTimeouts) {
 }
 func _(x *github_com_weirlb_weir_config.RespondingTimeouts) {
 	var _ github_com_weirlb_weir_config.Duration = x.StreamIdleTimeout
+}
+func _(x *github_com_weirlb_weir_config.RespondingTimeouts) {
+	var _ github_com_weirlb_weir_config.Duration = x.ReadHeaderTimeout
 }
 
 type _ = github_com_weirlb_weir_config.ResponseForwarding
@@ -6243,6 +6456,7 @@ func _(x *github_com_weirlb_weir_config.RuleCondition) { var _ string = x.Prefix
 func _(x *github_com_weirlb_weir_config.RuleCondition) { var _ string = x.Regex }
 func _(x *github_com_weirlb_weir_config.RuleCondition) { var _ []net_netip.Prefix = x.SourceRange }
 func _(x *github_com_weirlb_weir_config.RuleCondition) { var _ bool = x.Not }
+func _(x *github_com_weirlb_weir_config.RuleCondition) { var _ string = x.Any }
 
 type _ = github_com_weirlb_weir_config.Rules
 
@@ -6643,6 +6857,10 @@ func _(x *github_com_weirlb_weir_config.Transport) {
 func _(x *github_com_weirlb_weir_config.Transport) {
 	var _ github_com_weirlb_weir_config.LifeCycle = x.LifeCycle
 }
+func _(x *github_com_weirlb_weir_config.Transport) { var _ bool = x.RequireData }
+func _(x *github_com_weirlb_weir_config.Transport) {
+	var _ github_com_weirlb_weir_config.Duration = x.OfflineTimeout
+}
 
 type _ = github_com_weirlb_weir_config.UDP
 
@@ -6966,6 +7184,12 @@ func _(x *github_com_weirlb_weir_discovery.ResolverOptions) { var _ time.Duratio
 func _(x *github_com_weirlb_weir_discovery.ResolverOptions) { var _ bool = x.Search }
 func _(x *github_com_weirlb_weir_discovery.ResolverOptions) { var _ bool = x.System }
 func _(x *github_com_weirlb_weir_discovery.ResolverOptions) { var _ string = x.HostsFile }
+func _(x *github_com_weirlb_weir_discovery.ResolverOptions) {
+	var _ func(net_netip.AddrPort) bool = x.IsOwn
+}
+func _(x *github_com_weirlb_weir_discovery.ResolverOptions) {
+	var _ func(net_netip.AddrPort) []net_netip.AddrPort = x.ForwardsTo
+}
 
 type _ = github_com_weirlb_weir_discovery.SRVOptions
 
@@ -6977,6 +7201,8 @@ func _(x *github_com_weirlb_weir_discovery.SRVOptions) { var _ time.Duration = x
 func _(x *github_com_weirlb_weir_discovery.SRVOptions) { var _ time.Duration = x.HoldEmpty }
 func _(x *github_com_weirlb_weir_discovery.SRVOptions) { var _ time.Duration = x.MaxStale }
 func _(x *github_com_weirlb_weir_discovery.SRVOptions) { var _ bool = x.AllowLoopback }
+func _(x *github_com_weirlb_weir_discovery.SRVOptions) { var _ bool = x.UseHosts }
+func _(x *github_com_weirlb_weir_discovery.SRVOptions) { var _ bool = x.TrySearch }
 
 type _ = github_com_weirlb_weir_discovery.SRVRecord
 
@@ -7027,6 +7253,8 @@ func _(x *github_com_weirlb_weir_discovery.Status) {
 }
 func _(x *github_com_weirlb_weir_discovery.Status) { var _ bool = x.Held }
 func _(x *github_com_weirlb_weir_discovery.Status) { var _ bool = x.Stale }
+func _(x *github_com_weirlb_weir_discovery.Status) { var _ bool = x.Unresolved }
+func _(x *github_com_weirlb_weir_discovery.Status) { var _ bool = x.Incomplete }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_discovery.TCP)-(1)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_discovery.TLS)-(2)]
@@ -7059,6 +7287,7 @@ func _(x *github_com_weirlb_weir_health.Agent) { var _ uint16 = x.Port }
 func _(x *github_com_weirlb_weir_health.Agent) { var _ []byte = x.Send }
 func _(x *github_com_weirlb_weir_health.Agent) { var _ time.Duration = x.Interval }
 func _(x *github_com_weirlb_weir_health.Agent) { var _ net_netip.Addr = x.Source }
+func _(x *github_com_weirlb_weir_health.Agent) { var _ bool = x.Strict }
 
 type _ = github_com_weirlb_weir_health.AgentState
 
@@ -7077,12 +7306,16 @@ type _ = github_com_weirlb_weir_health.Checker
 func _(x *github_com_weirlb_weir_health.Checker) {
 	var _ func() *github_com_weirlb_weir_upstream.Backend = x.Backend
 }
+func _(x *github_com_weirlb_weir_health.Checker) { var _ func() map[string]error = x.FailedSentinels }
 func _(x *github_com_weirlb_weir_health.Checker) { var _ func(within time.Duration) = x.Look }
 func _(x *github_com_weirlb_weir_health.Checker) { var _ func(f func()) = x.OnAgent }
 func _(x *github_com_weirlb_weir_health.Checker) {
 	var _ func(f func(before github_com_weirlb_weir_health.Status, after github_com_weirlb_weir_health.Status)) = x.OnCause
 }
 func _(x *github_com_weirlb_weir_health.Checker) { var _ func(f func()) = x.OnChange }
+func _(x *github_com_weirlb_weir_health.Checker) {
+	var _ func(f func(github_com_weirlb_weir_health.Status)) = x.OnReplication
+}
 func _(x *github_com_weirlb_weir_health.Checker) {
 	var _ func(f func(github_com_weirlb_weir_health.Status)) = x.OnWarning
 }
@@ -7108,6 +7341,31 @@ func _(x *github_com_weirlb_weir_health.DNS) { var _ string = x.Name }
 func _(x *github_com_weirlb_weir_health.DNS) { var _ string = x.RecordType }
 func _(x *github_com_weirlb_weir_health.DNS) { var _ bool = x.TCP }
 func _(x *github_com_weirlb_weir_health.DNS) { var _ string = x.Expect }
+
+type _ = github_com_weirlb_weir_health.DataCopies
+
+func _(x *github_com_weirlb_weir_health.DataCopies) { var _ uint8 = x.Most }
+func _(x *github_com_weirlb_weir_health.DataCopies) { var _ [8]uint32 = x.Servers }
+
+type _ = github_com_weirlb_weir_health.DataDirectory
+
+func _(x *github_com_weirlb_weir_health.DataDirectory) { var _ uint64 = x.Instance }
+func _(x *github_com_weirlb_weir_health.DataDirectory) { var _ uint64 = x.MinTransactions }
+func _(x *github_com_weirlb_weir_health.DataDirectory) { var _ uint64 = x.StandbyPosition }
+func _(x *github_com_weirlb_weir_health.DataDirectory) { var _ bool = x.Rewound }
+func _(x *github_com_weirlb_weir_health.DataDirectory) { var _ uint64 = x.Written }
+func _(x *github_com_weirlb_weir_health.DataDirectory) {
+	var _ github_com_weirlb_weir_health.RestartPoint = x.Restart
+}
+
+type _ = github_com_weirlb_weir_health.DataIdentity
+
+func _(x *github_com_weirlb_weir_health.DataIdentity) { var _ uint64 = x.ID }
+func _(x *github_com_weirlb_weir_health.DataIdentity) { var _ int64 = x.Term }
+func _(x *github_com_weirlb_weir_health.DataIdentity) { var _ int64 = x.Since }
+func _(x *github_com_weirlb_weir_health.DataIdentity) {
+	var _ github_com_weirlb_weir_health.DataCopies = x.Copies
+}
 func _() {
 	var _ func(b []byte) (github_com_weirlb_weir_health.PrimaryRecord, error) = github_com_weirlb_weir_health.DecodePrimaryRecord
 }
@@ -7123,6 +7381,7 @@ type _ = github_com_weirlb_weir_health.Exchange
 
 func _(x *github_com_weirlb_weir_health.Exchange)                                           { var _ []byte = x.Send }
 func _(x *github_com_weirlb_weir_health.Exchange)                                           { var _ []byte = x.Expect }
+func _(x *github_com_weirlb_weir_health.Exchange)                                           { var _ string = x.Regexp }
 func _(x *github_com_weirlb_weir_health.Exchange) *github_com_weirlb_weir_health.SendExpect { return x }
 
 type _ = github_com_weirlb_weir_health.Fence
@@ -7152,6 +7411,8 @@ func _(x *github_com_weirlb_weir_health.HTTP) { var _ int = x.MaxStatus }
 func _(x *github_com_weirlb_weir_health.HTTP) { var _ bool = x.FollowRedirects }
 func _(x *github_com_weirlb_weir_health.HTTP) { var _ bool = x.HTTP2 }
 func _(x *github_com_weirlb_weir_health.HTTP) { var _ bool = x.HTTP1 }
+func _(x *github_com_weirlb_weir_health.HTTP) { var _ string = x.Version }
+func _(x *github_com_weirlb_weir_health.HTTP) { var _ bool = x.NoDefaultHeaders }
 func _()                                      { var _ func() []string = github_com_weirlb_weir_health.Kinds }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_health.Lifted)-(0)]
@@ -7167,12 +7428,14 @@ type _ = github_com_weirlb_weir_health.Login
 func _(x *github_com_weirlb_weir_health.Login) { var _ string = x.User }
 func _(x *github_com_weirlb_weir_health.Login) { var _ string = x.Password }
 func _(x *github_com_weirlb_weir_health.Login) { var _ string = x.Database }
+func _(x *github_com_weirlb_weir_health.Login) { var _ bool = x.Strict }
 
 type _ = github_com_weirlb_weir_health.Members
 
 func _(x *github_com_weirlb_weir_health.Members) { var _ []net_netip.AddrPort = x.Listed }
 func _(x *github_com_weirlb_weir_health.Members) { var _ net_netip.AddrPort = x.Removed }
 func _(x *github_com_weirlb_weir_health.Members) { var _ bool = x.Incomplete }
+func _(x *github_com_weirlb_weir_health.Members) { var _ bool = x.Discovered }
 func _() {
 	var _ func(kind string, p github_com_weirlb_weir_health.Params) (github_com_weirlb_weir_health.Prober, error) = github_com_weirlb_weir_health.New
 }
@@ -7196,6 +7459,7 @@ func _(x *github_com_weirlb_weir_health.Options) { var _ *github_com_weirlb_weir
 func _(x *github_com_weirlb_weir_health.Options) {
 	var _ *github_com_weirlb_weir_health.Agent = x.Agent
 }
+func _(x *github_com_weirlb_weir_health.Options) { var _ time.Duration = x.SlowTimeout }
 
 type _ = github_com_weirlb_weir_health.Pace
 type _ = github_com_weirlb_weir_health.Params
@@ -7205,6 +7469,7 @@ func _(x *github_com_weirlb_weir_health.Params) { var _ int = x.ProxyProtocol }
 func _(x *github_com_weirlb_weir_health.Params) { var _ net_netip.Addr = x.Source }
 func _(x *github_com_weirlb_weir_health.Params) { var _ *github_com_weirlb_weir_health.TLS = x.TLS }
 func _(x *github_com_weirlb_weir_health.Params) { var _ bool = x.StartTLS }
+func _(x *github_com_weirlb_weir_health.Params) { var _ int = x.ExpectWithin }
 func _(x *github_com_weirlb_weir_health.Params) {
 	var _ github_com_weirlb_weir_health.SendExpect = x.Exchange
 }
@@ -7225,10 +7490,16 @@ func _()                                        { var _ func(s string) ([]byte, 
 type _ = github_com_weirlb_weir_health.Peers
 
 func _(x *github_com_weirlb_weir_health.Peers) {
+	var _ func(addr net_netip.AddrPort) (changed bool, err error) = x.AcceptData
+}
+func _(x *github_com_weirlb_weir_health.Peers) {
 	var _ func(r github_com_weirlb_weir_health.PrimaryRecord) = x.Adopt
 }
 func _(x *github_com_weirlb_weir_health.Peers) { var _ func(addr net_netip.AddrPort) error = x.Appoint }
 func _(x *github_com_weirlb_weir_health.Peers) { var _ func() = x.AssumeMultiWriter }
+func _(x *github_com_weirlb_weir_health.Peers) {
+	var _ func(r github_com_weirlb_weir_health.PrimaryRecord) = x.FollowWriter
+}
 func _(x *github_com_weirlb_weir_health.Peers) { var _ func(addr net_netip.AddrPort) = x.Keep }
 func _(x *github_com_weirlb_weir_health.Peers) { var _ func() bool = x.MultiWriter }
 func _(x *github_com_weirlb_weir_health.Peers) { var _ func(f func()) = x.OnChange }
@@ -7253,6 +7524,13 @@ func _(x *github_com_weirlb_weir_health.PrimaryRecord) {
 func _(x *github_com_weirlb_weir_health.PrimaryRecord) { var _ bool = x.Replicates }
 func _(x *github_com_weirlb_weir_health.PrimaryRecord) {
 	var _ []github_com_weirlb_weir_health.Fence = x.Fences
+}
+func _(x *github_com_weirlb_weir_health.PrimaryRecord) { var _ bool = x.Failover }
+func _(x *github_com_weirlb_weir_health.PrimaryRecord) {
+	var _ github_com_weirlb_weir_health.DataIdentity = x.Data
+}
+func _(x *github_com_weirlb_weir_health.PrimaryRecord) {
+	var _ github_com_weirlb_weir_health.DataDirectory = x.Directory
 }
 func _(x *github_com_weirlb_weir_health.PrimaryRecord) {
 	var _ func(addr net_netip.AddrPort, now time.Time) github_com_weirlb_weir_health.PrimaryRecord = x.Choose
@@ -7293,6 +7571,26 @@ var _ = [1]struct{}{}[int64(github_com_weirlb_weir_health.Replaced)-(2)]
 
 const _ = github_com_weirlb_weir_health.Replica
 
+type _ = github_com_weirlb_weir_health.Replication
+
+func _(x *github_com_weirlb_weir_health.Replication) { var _ string = x.Fault }
+func _(x *github_com_weirlb_weir_health.Replication) { var _ time.Time = x.Since }
+func _(x *github_com_weirlb_weir_health.Replication) { var _ bool = x.Connected }
+func _(x *github_com_weirlb_weir_health.Replication) { var _ bool = x.Disconnected }
+func _(x *github_com_weirlb_weir_health.Replication) { var _ bool = x.NeverSynced }
+func _(x *github_com_weirlb_weir_health.Replication) {
+	var _ github_com_weirlb_weir_health.Role = x.LastRole
+}
+func _(x *github_com_weirlb_weir_health.Replication) { var _ time.Time = x.RoleChanged }
+func _(x *github_com_weirlb_weir_health.Replication) { var _ uint64 = x.Position }
+func _(x *github_com_weirlb_weir_health.Replication) { var _ time.Time = x.StuckSince }
+
+type _ = github_com_weirlb_weir_health.RestartPoint
+
+func _(x *github_com_weirlb_weir_health.RestartPoint) { var _ uint64 = x.Server }
+func _(x *github_com_weirlb_weir_health.RestartPoint) { var _ uint64 = x.MinLSN }
+func _(x *github_com_weirlb_weir_health.RestartPoint) { var _ uint64 = x.MaxLSN }
+
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_health.Rival)-(1)]
 
 type _ = github_com_weirlb_weir_health.Role
@@ -7314,12 +7612,14 @@ func _(x *github_com_weirlb_weir_health.RoleCheck) {
 type _ = github_com_weirlb_weir_health.RoleError
 
 func _(x *github_com_weirlb_weir_health.RoleError) { var _ bool = x.Serves }
+func _(x *github_com_weirlb_weir_health.RoleError) { var _ bool = x.OtherData }
 func _(x *github_com_weirlb_weir_health.RoleError) { var _ func() string = x.Error }
 
 type _ = github_com_weirlb_weir_health.SendExpect
 
 func _(x *github_com_weirlb_weir_health.SendExpect) { var _ []byte = x.Send }
 func _(x *github_com_weirlb_weir_health.SendExpect) { var _ []byte = x.Expect }
+func _(x *github_com_weirlb_weir_health.SendExpect) { var _ string = x.Regexp }
 
 type _ = github_com_weirlb_weir_health.Sentinel
 
@@ -7340,10 +7640,12 @@ func _(x *github_com_weirlb_weir_health.Status) { var _ time.Time = x.Since }
 func _(x *github_com_weirlb_weir_health.Status) { var _ time.Time = x.At }
 func _(x *github_com_weirlb_weir_health.Status) { var _ time.Duration = x.Duration }
 func _(x *github_com_weirlb_weir_health.Status) { var _ error = x.Err }
+func _(x *github_com_weirlb_weir_health.Status) { var _ bool = x.Extra }
 func _(x *github_com_weirlb_weir_health.Status) { var _ int = x.Streak }
 func _(x *github_com_weirlb_weir_health.Status) { var _ time.Duration = x.Late }
 func _(x *github_com_weirlb_weir_health.Status) { var _ uint64 = x.Probes }
 func _(x *github_com_weirlb_weir_health.Status) { var _ uint64 = x.Failures }
+func _(x *github_com_weirlb_weir_health.Status) { var _ time.Time = x.FailingSince }
 func _(x *github_com_weirlb_weir_health.Status) { var _ github_com_weirlb_weir_health.Role = x.Role }
 func _(x *github_com_weirlb_weir_health.Status) { var _ time.Duration = x.Lag }
 func _(x *github_com_weirlb_weir_health.Status) { var _ bool = x.Conflict }
@@ -7351,9 +7653,19 @@ func _(x *github_com_weirlb_weir_health.Status) { var _ string = x.Warning }
 func _(x *github_com_weirlb_weir_health.Status) { var _ bool = x.Standby }
 func _(x *github_com_weirlb_weir_health.Status) { var _ bool = x.Rejected }
 func _(x *github_com_weirlb_weir_health.Status) {
+	var _ github_com_weirlb_weir_health.Replication = x.Replication
+}
+func _(x *github_com_weirlb_weir_health.Status) {
 	var _ github_com_weirlb_weir_health.AgentState = x.Agent
 }
+func _(x *github_com_weirlb_weir_health.Status) { var _ func() bool = x.AtConnectionLimit }
+func _(x *github_com_weirlb_weir_health.Status) { var _ func() bool = x.Demoted }
 func _(x *github_com_weirlb_weir_health.Status) { var _ func() time.Time = x.Ended }
+func _(x *github_com_weirlb_weir_health.Status) { var _ func() bool = x.Hangs }
+func _(x *github_com_weirlb_weir_health.Status) { var _ func() bool = x.MayRefuseWrites }
+func _(x *github_com_weirlb_weir_health.Status) { var _ func() bool = x.Refused }
+func _(x *github_com_weirlb_weir_health.Status) { var _ func() bool = x.Responds }
+func _(x *github_com_weirlb_weir_health.Status) { var _ func() bool = x.Stopping }
 
 type _ = github_com_weirlb_weir_health.TLS
 
@@ -7363,6 +7675,11 @@ func _(x *github_com_weirlb_weir_health.TLS) { var _ bool = x.Verify }
 func _(x *github_com_weirlb_weir_health.TLS) { var _ []string = x.NextProtos }
 func _(x *github_com_weirlb_weir_health.TLS) { var _ bool = x.InsecureSkipVerify }
 func _(x *github_com_weirlb_weir_health.TLS) { var _ []crypto_tls.Certificate = x.Certificates }
+func _(x *github_com_weirlb_weir_health.TLS) { var _ bool = x.Detect }
+func _(x *github_com_weirlb_weir_health.TLS) { var _ bool = x.Direct }
+func _(x *github_com_weirlb_weir_health.TLS) {
+	var _ *github_com_weirlb_weir_health.SendExpect = x.Opening
+}
 
 type _ = github_com_weirlb_weir_health.Transition
 
@@ -7381,6 +7698,17 @@ func _(x *github_com_weirlb_weir_health.Turn) {
 }
 func _(x *github_com_weirlb_weir_health.Turn) *github_com_weirlb_weir_health.ProbeSchedule { return x }
 
+type _ = github_com_weirlb_weir_l4.BackendFinder
+type _ = github_com_weirlb_weir_l4.Census
+
+func _(x *github_com_weirlb_weir_l4.Census) {
+	var _ map[github_com_weirlb_weir_l4.ConnGroup]int64 = x.Groups
+}
+func _(x *github_com_weirlb_weir_l4.Census) {
+	var _ map[*github_com_weirlb_weir_upstream.Pool]int64 = x.Waiting
+}
+func _(x *github_com_weirlb_weir_l4.Census) { var _ bool = x.Offloaded }
+
 type _ = github_com_weirlb_weir_l4.Client
 
 func _(x *github_com_weirlb_weir_l4.Client) { var _ net_netip.Addr = x.Addr }
@@ -7388,6 +7716,7 @@ func _(x *github_com_weirlb_weir_l4.Client) { var _ bool = x.TLS }
 func _(x *github_com_weirlb_weir_l4.Client) { var _ github_com_weirlb_weir_sni.Hello = x.Hello }
 func _(x *github_com_weirlb_weir_l4.Client) { var _ string = x.User }
 func _(x *github_com_weirlb_weir_l4.Client) { var _ string = x.Database }
+func _(x *github_com_weirlb_weir_l4.Client) { var _ bool = x.RawServerName }
 
 type _ = github_com_weirlb_weir_l4.CloseObserver
 
@@ -7403,8 +7732,18 @@ func _(x *github_com_weirlb_weir_l4.ConnBatch) {
 }
 func _(x *github_com_weirlb_weir_l4.ConnBatch) { var _ []bool = x.Taken }
 
+type _ = github_com_weirlb_weir_l4.ConnGroup
+
+func _(x *github_com_weirlb_weir_l4.ConnGroup) { var _ string = x.Entrypoint }
+func _(x *github_com_weirlb_weir_l4.ConnGroup) { var _ net_netip.AddrPort = x.Local }
+func _(x *github_com_weirlb_weir_l4.ConnGroup) { var _ string = x.Router }
+func _(x *github_com_weirlb_weir_l4.ConnGroup) { var _ string = x.Service }
+func _(x *github_com_weirlb_weir_l4.ConnGroup) { var _ github_com_weirlb_weir_upstream.Key = x.Backend }
+func _(x *github_com_weirlb_weir_l4.ConnGroup) { var _ net_netip.Addr = x.Client }
+
 type _ = github_com_weirlb_weir_l4.ConnReceiver
 
+func _(x *github_com_weirlb_weir_l4.ConnReceiver) { var _ *github_com_weirlb_weir_l4.Ledger = x.From }
 func _(x *github_com_weirlb_weir_l4.ConnReceiver) { var _ = x.Adopt }
 func _(x *github_com_weirlb_weir_l4.ConnReceiver) {
 	var _ func(conns []github_com_weirlb_weir_l4.PassedConn, confirm func(taken []bool) error) error = x.Receive
@@ -7428,6 +7767,10 @@ func _(x *github_com_weirlb_weir_l4.ConnTarget) { var _ *github_com_weirlb_weir_
 func _(x *github_com_weirlb_weir_l4.ConnTarget) {
 	var _ *github_com_weirlb_weir_upstream.Backend = x.Backend
 }
+func _(x *github_com_weirlb_weir_l4.ConnTarget) { var _ string = x.Router }
+func _() {
+	var _ func(e *github_com_weirlb_weir_l4.UDPEntrypoint, keep func(github_com_weirlb_weir_l4.PassedFlow) bool) (flows []github_com_weirlb_weir_l4.PassedFlow) = github_com_weirlb_weir_l4.DetachFlows
+}
 
 type _ = github_com_weirlb_weir_l4.Entrypoint
 
@@ -7445,6 +7788,7 @@ func _(x *github_com_weirlb_weir_l4.Entrypoint) { var _ func() = x.Resume }
 func _(x *github_com_weirlb_weir_l4.Entrypoint) {
 	var _ func(o github_com_weirlb_weir_l4.EntrypointOptions, t *github_com_weirlb_weir_l4.Table) = x.Set
 }
+func _(x *github_com_weirlb_weir_l4.Entrypoint) { var _ func(name string) = x.SetName }
 func _(x *github_com_weirlb_weir_l4.Entrypoint) {
 	var _ func() []github_com_weirlb_weir_l4.PassedSocket = x.Share
 }
@@ -7468,9 +7812,16 @@ func _(x *github_com_weirlb_weir_l4.EntrypointOptions) {
 	var _ github_com_weirlb_weir_l4_peek.StartTLS = x.StartTLS
 }
 func _(x *github_com_weirlb_weir_l4.EntrypointOptions) { var _ bool = x.KeepClientAddress }
+func _(x *github_com_weirlb_weir_l4.EntrypointOptions) { var _ bool = x.AvoidClientPorts }
+func _(x *github_com_weirlb_weir_l4.EntrypointOptions) { var _ bool = x.DirectTLS }
+func _(x *github_com_weirlb_weir_l4.EntrypointOptions) { var _ bool = x.RawServerName }
+func _(x *github_com_weirlb_weir_l4.EntrypointOptions) { var _ bool = x.RequireData }
 func _(x *github_com_weirlb_weir_l4.EntrypointOptions) { var _ bool = x.NoAlerts }
 func _(x *github_com_weirlb_weir_l4.EntrypointOptions) { var _ bool = x.Offload }
+func _(x *github_com_weirlb_weir_l4.EntrypointOptions) { var _ bool = x.KeepConnections }
 func _(x *github_com_weirlb_weir_l4.EntrypointOptions) { var _ bool = x.WaitWhenFull }
+func _(x *github_com_weirlb_weir_l4.EntrypointOptions) { var _ bool = x.ReportClients }
+func _(x *github_com_weirlb_weir_l4.EntrypointOptions) { var _ time.Duration = x.OfflineTimeout }
 
 type _ = github_com_weirlb_weir_l4.Handler
 
@@ -7513,6 +7864,7 @@ func _(x *github_com_weirlb_weir_l4.Lasting) {
 func _(x *github_com_weirlb_weir_l4.Lasting) {
 	var _ func(*github_com_weirlb_weir_upstream.Backend) bool = x.Spared
 }
+func _(x *github_com_weirlb_weir_l4.Lasting) { var _ time.Time = x.LastResortSince }
 
 type _ = github_com_weirlb_weir_l4.Leaver
 
@@ -7522,11 +7874,37 @@ func _(x interface{ Leave(client net_netip.Addr) }) {
 }
 func _(x *github_com_weirlb_weir_l4.Leaver) *github_com_weirlb_weir_l4.CloseObserver { return x }
 
+type _ = github_com_weirlb_weir_l4.Ledger
+
+func _(x *github_com_weirlb_weir_l4.Ledger) { var _ func() = x.HandOver }
+func _(x *github_com_weirlb_weir_l4.Ledger) {
+	var _ func(p *github_com_weirlb_weir_upstream.Pool, b *github_com_weirlb_weir_upstream.Backend) int64 = x.Open
+}
+func _(x *github_com_weirlb_weir_l4.Ledger) {
+	var _ func(entries []github_com_weirlb_weir_l4.LedgerEntry) = x.Set
+}
+func _(x *github_com_weirlb_weir_l4.Ledger) {
+	var _ func(p *github_com_weirlb_weir_upstream.Pool, b *github_com_weirlb_weir_upstream.Backend) int64 = x.Waiting
+}
+
+type _ = github_com_weirlb_weir_l4.LedgerEntry
+
+func _(x *github_com_weirlb_weir_l4.LedgerEntry) {
+	var _ github_com_weirlb_weir_l4.ConnTarget = x.ConnTarget
+}
+func _(x *github_com_weirlb_weir_l4.LedgerEntry) { var _ net_netip.Addr = x.Client }
+func _(x *github_com_weirlb_weir_l4.LedgerEntry) { var _ bool = x.Accepted }
+func _(x *github_com_weirlb_weir_l4.LedgerEntry) { var _ int64 = x.Open }
+func _(x *github_com_weirlb_weir_l4.LedgerEntry) { var _ int64 = x.Waiting }
+
 type _ = github_com_weirlb_weir_l4.Middleware
 
 func _(x github_com_weirlb_weir_l4.Middleware) { var _ = x.Admit }
-func _()                                       { var _ = github_com_weirlb_weir_l4.NewClusterInFlightConn }
-func _()                                       { var _ = github_com_weirlb_weir_l4.NewClusterRateLimit }
+func _() {
+	var _ func(from *github_com_weirlb_weir_l4.Entrypoint, next github_com_weirlb_weir_l4.Successors) (remaining int) = github_com_weirlb_weir_l4.MoveConns
+}
+func _() { var _ = github_com_weirlb_weir_l4.NewClusterInFlightConn }
+func _() { var _ = github_com_weirlb_weir_l4.NewClusterRateLimit }
 func _() {
 	var _ func(s *github_com_weirlb_weir_l4.Server, find func(*github_com_weirlb_weir_l4.PassedConn) github_com_weirlb_weir_l4.ConnTarget) *github_com_weirlb_weir_l4.ConnReceiver = github_com_weirlb_weir_l4.NewConnReceiver
 }
@@ -7538,6 +7916,9 @@ func _() {
 }
 func _() {
 	var _ func(amount int) *github_com_weirlb_weir_l4.InFlightConn = github_com_weirlb_weir_l4.NewInFlightConn
+}
+func _() {
+	var _ func(s *github_com_weirlb_weir_l4.Server) *github_com_weirlb_weir_l4.Ledger = github_com_weirlb_weir_l4.NewLedger
 }
 func _() {
 	var _ func(average int, burst int, period time.Duration, now time.Time) *github_com_weirlb_weir_l4.RateLimit = github_com_weirlb_weir_l4.NewRateLimit
@@ -7565,11 +7946,15 @@ func _(x *github_com_weirlb_weir_l4.Options) {
 	var _ func(serverName []byte) *crypto_tls.Config = x.Validation
 }
 func _(x *github_com_weirlb_weir_l4.Options) { var _ bool = x.InlineHandshakes }
+func _() {
+	var _ func(from *github_com_weirlb_weir_l4.UDPEntrypoint, successor func(local net_netip.AddrPort) *github_com_weirlb_weir_l4.UDPEntrypoint) = github_com_weirlb_weir_l4.PassDatagrams
+}
 
 type _ = github_com_weirlb_weir_l4.PassedConn
 
 func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ = x.Relay }
 func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ string = x.Entrypoint }
+func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ net_netip.AddrPort = x.Local }
 func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ string = x.Router }
 func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ string = x.Service }
 func _(x *github_com_weirlb_weir_l4.PassedConn) {
@@ -7582,6 +7967,7 @@ func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ []byte = x.ALPN }
 func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ bool = x.Passthrough }
 func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ bool = x.Postgres }
 func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ bool = x.ProxyChecked }
+func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ bool = x.Offload }
 func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ time.Time = x.Start }
 func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ time.Duration = x.RouteTime }
 func _(x *github_com_weirlb_weir_l4.PassedConn) { var _ time.Duration = x.QueueTime }
@@ -7611,6 +7997,9 @@ type _ = github_com_weirlb_weir_l4.PreferredHandler
 func _(x github_com_weirlb_weir_l4.PreferredHandler) { var _ func(serverName []byte) bool = x.Prefers }
 func _(x interface{ Prefers(serverName []byte) bool }) {
 	var _ github_com_weirlb_weir_l4.PreferredHandler = x
+}
+func _() {
+	var _ func(s *github_com_weirlb_weir_l4.Server, backends map[*github_com_weirlb_weir_upstream.Backend]bool) (stop func()) = github_com_weirlb_weir_l4.ProbeServers
 }
 
 type _ = github_com_weirlb_weir_l4.ProxyOptions
@@ -7681,14 +8070,19 @@ func _(x *github_com_weirlb_weir_l4.Server) {
 	var _ func(addrs []net_netip.AddrPort) (*github_com_weirlb_weir_l4.UDPSockets, error) = x.BindUDP
 }
 func _(x *github_com_weirlb_weir_l4.Server) { var _ = x.BusyClients }
+func _(x *github_com_weirlb_weir_l4.Server) { var _ func() github_com_weirlb_weir_l4.Census = x.Census }
 func _(x *github_com_weirlb_weir_l4.Server) { var _ func() = x.Close }
 func _(x *github_com_weirlb_weir_l4.Server) { var _ = x.CloseAll }
 func _(x *github_com_weirlb_weir_l4.Server) { var _ = x.CloseBackend }
 func _(x *github_com_weirlb_weir_l4.Server) {
 	var _ func(b *github_com_weirlb_weir_upstream.Backend) = x.CloseBackendFlows
 }
+func _(x *github_com_weirlb_weir_l4.Server) { var _ = x.CloseBackends }
 func _(x *github_com_weirlb_weir_l4.Server) { var _ = x.CloseConns }
 func _(x *github_com_weirlb_weir_l4.Server) { var _ = x.CloseEntrypoint }
+func _(x *github_com_weirlb_weir_l4.Server) {
+	var _ func(all map[*github_com_weirlb_weir_upstream.Backend]bool) = x.CloseFlowsTo
+}
 func _(x *github_com_weirlb_weir_l4.Server) { var _ = x.Conns }
 func _(x *github_com_weirlb_weir_l4.Server) {
 	var _ func(b *github_com_weirlb_weir_upstream.Backend) = x.CutBackend
@@ -7709,6 +8103,9 @@ func _(x *github_com_weirlb_weir_l4.Server) {
 }
 func _(x *github_com_weirlb_weir_l4.Server) {
 	var _ func(addr net_netip.AddrPort) bool = x.IsEntrypoint
+}
+func _(x *github_com_weirlb_weir_l4.Server) {
+	var _ func(addr net_netip.AddrPort) bool = x.IsUDPEntrypoint
 }
 func _(x *github_com_weirlb_weir_l4.Server) { var _ func() int = x.Loops }
 func _(x *github_com_weirlb_weir_l4.Server) {
@@ -7738,6 +8135,7 @@ func _(x *github_com_weirlb_weir_l4.Service) { var _ func() string = x.Name }
 func _(x *github_com_weirlb_weir_l4.Service) {
 	var _ func(c github_com_weirlb_weir_upstream.Chooser) = x.SetChooser
 }
+func _(x *github_com_weirlb_weir_l4.Service) { var _ func(name string) = x.SetName }
 func _(x *github_com_weirlb_weir_l4.Service) {
 	var _ func(paths map[*github_com_weirlb_weir_upstream.Pool][]*github_com_weirlb_weir_l4.Service) = x.SetNested
 }
@@ -7755,6 +8153,7 @@ type _ = github_com_weirlb_weir_l4.Sockets
 
 func _(x *github_com_weirlb_weir_l4.Sockets) { var _ func() []net_netip.AddrPort = x.Addrs }
 func _(x *github_com_weirlb_weir_l4.Sockets) { var _ func() = x.Close }
+func _(x *github_com_weirlb_weir_l4.Sockets) { var _ func(port uint16) = x.SetPublicPort }
 
 type _ = github_com_weirlb_weir_l4.Stats
 
@@ -7765,6 +8164,19 @@ func _(x *github_com_weirlb_weir_l4.Stats) { var _ int64 = x.BytesOut }
 func _(x *github_com_weirlb_weir_l4.Stats) { var _ int64 = x.Retries }
 func _(x *github_com_weirlb_weir_l4.Stats) { var _ time.Duration = x.Queued }
 func _(x *github_com_weirlb_weir_l4.Stats) { var _ [32]int64 = x.Ended }
+func _() {
+	var _ func(e *github_com_weirlb_weir_l4.UDPEntrypoint, flows []github_com_weirlb_weir_l4.PassedFlow) (err error) = github_com_weirlb_weir_l4.SteerFlows
+}
+
+type _ = github_com_weirlb_weir_l4.Successors
+
+func _(x *github_com_weirlb_weir_l4.Successors) {
+	var _ func(local net_netip.AddrPort) *github_com_weirlb_weir_l4.Entrypoint = x.Entrypoint
+}
+func _(x *github_com_weirlb_weir_l4.Successors) {
+	var _ github_com_weirlb_weir_l4.BackendFinder = x.Backend
+}
+func _(x *github_com_weirlb_weir_l4.Successors) { var _ = x.Handled }
 
 type _ = github_com_weirlb_weir_l4.TLSMode
 type _ = github_com_weirlb_weir_l4.Table
@@ -7810,6 +8222,7 @@ func _(x *github_com_weirlb_weir_l4.UDPEntrypoint) { var _ func() = x.Resume }
 func _(x *github_com_weirlb_weir_l4.UDPEntrypoint) {
 	var _ func(o github_com_weirlb_weir_l4.UDPOptions, r *github_com_weirlb_weir_l4.UDPRoute) = x.Set
 }
+func _(x *github_com_weirlb_weir_l4.UDPEntrypoint) { var _ func(name string) = x.SetName }
 func _(x *github_com_weirlb_weir_l4.UDPEntrypoint) {
 	var _ func(all []github_com_weirlb_weir_l4.QUICServers) = x.SetQUICServers
 }
@@ -7826,6 +8239,7 @@ func _(x *github_com_weirlb_weir_l4.UDPEntrypoint) {
 type _ = github_com_weirlb_weir_l4.UDPOptions
 
 func _(x *github_com_weirlb_weir_l4.UDPOptions) { var _ time.Duration = x.IdleTimeout }
+func _(x *github_com_weirlb_weir_l4.UDPOptions) { var _ time.Duration = x.SessionTimeout }
 func _(x *github_com_weirlb_weir_l4.UDPOptions) { var _ int = x.MaxFlows }
 func _(x *github_com_weirlb_weir_l4.UDPOptions) { var _ int = x.MaxFlowsPerSource }
 func _(x *github_com_weirlb_weir_l4.UDPOptions) { var _ int = x.Amplification }
@@ -7862,6 +8276,7 @@ func _(x *github_com_weirlb_weir_l4.UDPService) { var _ func() string = x.Name }
 func _(x *github_com_weirlb_weir_l4.UDPService) {
 	var _ func(c github_com_weirlb_weir_upstream.Chooser) = x.SetChooser
 }
+func _(x *github_com_weirlb_weir_l4.UDPService) { var _ func(name string) = x.SetName }
 func _(x *github_com_weirlb_weir_l4.UDPService) {
 	var _ func(paths map[*github_com_weirlb_weir_upstream.Pool][]*github_com_weirlb_weir_l4.UDPService) = x.SetNested
 }
@@ -7879,6 +8294,10 @@ type _ = github_com_weirlb_weir_l4.UDPSockets
 
 func _(x *github_com_weirlb_weir_l4.UDPSockets) { var _ func() []net_netip.AddrPort = x.Addrs }
 func _(x *github_com_weirlb_weir_l4.UDPSockets) { var _ func() = x.Close }
+func _(x *github_com_weirlb_weir_l4.UDPSockets) { var _ func(port uint16) = x.SetPublicPort }
+func _() {
+	var _ func(s *github_com_weirlb_weir_l4.Server) map[github_com_weirlb_weir_l4_flow.Key]time.Duration = github_com_weirlb_weir_l4.UnansweredUDPFlows
+}
 
 type _ = github_com_weirlb_weir_l4.UnnamedHandler
 
@@ -7942,6 +8361,7 @@ func _(x *github_com_weirlb_weir_l4_flow.BackendSocket) { var _ any = x.Socket }
 func _(x *github_com_weirlb_weir_l4_flow.BackendSocket) {
 	var _ func() *github_com_weirlb_weir_upstream.Pool = x.Pool
 }
+func _(x *github_com_weirlb_weir_l4_flow.BackendSocket) { var _ func() int = x.Port }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.BackendsFull)-(12)]
 
@@ -8034,6 +8454,7 @@ func _(x *github_com_weirlb_weir_l4_flow.Failure) {
 	var _ *github_com_weirlb_weir_upstream.Backend = x.Backend
 }
 func _(x *github_com_weirlb_weir_l4_flow.Failure) { var _ bool = x.Refused }
+func _(x *github_com_weirlb_weir_l4_flow.Failure) { var _ error = x.Query }
 
 type _ = github_com_weirlb_weir_l4_flow.Flow
 
@@ -8043,6 +8464,8 @@ func _(x *github_com_weirlb_weir_l4_flow.Flow) { var _ any = x.Socket }
 func _(x *github_com_weirlb_weir_l4_flow.Flow) {
 	var _ func() *github_com_weirlb_weir_upstream.Backend = x.Backend
 }
+func _(x *github_com_weirlb_weir_l4_flow.Flow) { var _ func() bool = x.BackendFailed }
+func _(x *github_com_weirlb_weir_l4_flow.Flow) { var _ func(datagram []byte) = x.Inspect }
 func _(x *github_com_weirlb_weir_l4_flow.Flow) { var _ func() bool = x.MayGetLateResponse }
 func _(x *github_com_weirlb_weir_l4_flow.Flow) {
 	var _ func() *github_com_weirlb_weir_upstream.Pool = x.Pool
@@ -8054,6 +8477,7 @@ func _(x *github_com_weirlb_weir_l4_flow.Flow) {
 	var _ func() *github_com_weirlb_weir_l4_flow.Counters = x.Service
 }
 func _(x *github_com_weirlb_weir_l4_flow.Flow) { var _ func() = x.Sync }
+func _(x *github_com_weirlb_weir_l4_flow.Flow) { var _ func(now time.Time) bool = x.Unanswered }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.FlowEnded)-(14)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.FlowLimit)-(8)]
@@ -8142,6 +8566,7 @@ func _(x *github_com_weirlb_weir_l4_flow.Options) {
 	var _ github_com_weirlb_weir_l4_flow.Routes = x.Routes
 }
 func _(x *github_com_weirlb_weir_l4_flow.Options) { var _ time.Duration = x.IdleTimeout }
+func _(x *github_com_weirlb_weir_l4_flow.Options) { var _ time.Duration = x.SessionTimeout }
 func _(x *github_com_weirlb_weir_l4_flow.Options) {
 	var _ *github_com_weirlb_weir_l4_flow.Limit = x.Flows
 }
@@ -8155,10 +8580,16 @@ func _(x *github_com_weirlb_weir_l4_flow.Options) { var _ func(source net_netip.
 func _(x *github_com_weirlb_weir_l4_flow.Options) { var _ int = x.Amplification }
 func _(x *github_com_weirlb_weir_l4_flow.Options) { var _ func() bool = x.Overloaded }
 func _(x *github_com_weirlb_weir_l4_flow.Options) {
+	var _ func(local net_netip.Addr, since time.Time) bool = x.AwaySince
+}
+func _(x *github_com_weirlb_weir_l4_flow.Options) {
 	var _ *github_com_weirlb_weir_l4_flow.Counters = x.Counters
 }
 func _(x *github_com_weirlb_weir_l4_flow.Options) {
 	var _ func(github_com_weirlb_weir_l4_flow.Failure, time.Time) = x.OnFailure
+}
+func _(x *github_com_weirlb_weir_l4_flow.Options) {
+	var _ func(github_com_weirlb_weir_l4_flow.Key, *github_com_weirlb_weir_l4_flow.Route, time.Time) = x.OnDenied
 }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.Overflow)-(19)]
@@ -8172,6 +8603,7 @@ func _(x *github_com_weirlb_weir_l4_flow.Peer) { var _ any = x.Socket }
 func _(x *github_com_weirlb_weir_l4_flow.Peer) {
 	var _ func() *github_com_weirlb_weir_upstream.Pool = x.Pool
 }
+func _(x *github_com_weirlb_weir_l4_flow.Peer) { var _ func() int = x.Port }
 func _(x *github_com_weirlb_weir_l4_flow.Peer) *github_com_weirlb_weir_l4_flow.BackendSocket {
 	return x
 }
@@ -8252,6 +8684,9 @@ func _(x *github_com_weirlb_weir_l4_flow.Shared) {
 	var _ func(b *github_com_weirlb_weir_upstream.Backend, why github_com_weirlb_weir_l4_flow.EndReason, now time.Time, dst []github_com_weirlb_weir_l4_flow.Action) []github_com_weirlb_weir_l4_flow.Action = x.EndBackend
 }
 func _(x *github_com_weirlb_weir_l4_flow.Shared) {
+	var _ func(all map[*github_com_weirlb_weir_upstream.Backend]bool, why github_com_weirlb_weir_l4_flow.EndReason, now time.Time, dst []github_com_weirlb_weir_l4_flow.Action) []github_com_weirlb_weir_l4_flow.Action = x.EndBackends
+}
+func _(x *github_com_weirlb_weir_l4_flow.Shared) {
 	var _ func(now time.Time, dst []github_com_weirlb_weir_l4_flow.Action) []github_com_weirlb_weir_l4_flow.Action = x.Expire
 }
 func _(x *github_com_weirlb_weir_l4_flow.Shared) {
@@ -8260,8 +8695,14 @@ func _(x *github_com_weirlb_weir_l4_flow.Shared) {
 func _(x *github_com_weirlb_weir_l4_flow.Shared) {
 	var _ func(key github_com_weirlb_weir_l4_flow.Key, msg []byte, now time.Time, dst []github_com_weirlb_weir_l4_flow.Action) []github_com_weirlb_weir_l4_flow.Action = x.FromClient
 }
+func _(x *github_com_weirlb_weir_l4_flow.Shared) {
+	var _ func(p *github_com_weirlb_weir_l4_flow.BackendSocket, port int, msg []byte, now time.Time) (to github_com_weirlb_weir_l4_flow.Key, why github_com_weirlb_weir_l4_flow.DropReason) = x.FromPort
+}
 func _(x *github_com_weirlb_weir_l4_flow.Shared) { var _ func() int = x.Len }
 func _(x *github_com_weirlb_weir_l4_flow.Shared) { var _ func() (time.Time, bool) = x.Next }
+func _(x *github_com_weirlb_weir_l4_flow.Shared) {
+	var _ func(p *github_com_weirlb_weir_l4_flow.BackendSocket, now time.Time) = x.NoRoute
+}
 func _(x *github_com_weirlb_weir_l4_flow.Shared) {
 	var _ func(p *github_com_weirlb_weir_l4_flow.BackendSocket, now time.Time) = x.NoSocket
 }
@@ -8298,6 +8739,9 @@ func _(x *github_com_weirlb_weir_l4_flow.SharedForwarder) {
 	var _ func(b *github_com_weirlb_weir_upstream.Backend, why github_com_weirlb_weir_l4_flow.EndReason, now time.Time, dst []github_com_weirlb_weir_l4_flow.Action) []github_com_weirlb_weir_l4_flow.Action = x.EndBackend
 }
 func _(x *github_com_weirlb_weir_l4_flow.SharedForwarder) {
+	var _ func(all map[*github_com_weirlb_weir_upstream.Backend]bool, why github_com_weirlb_weir_l4_flow.EndReason, now time.Time, dst []github_com_weirlb_weir_l4_flow.Action) []github_com_weirlb_weir_l4_flow.Action = x.EndBackends
+}
+func _(x *github_com_weirlb_weir_l4_flow.SharedForwarder) {
 	var _ func(now time.Time, dst []github_com_weirlb_weir_l4_flow.Action) []github_com_weirlb_weir_l4_flow.Action = x.Expire
 }
 func _(x *github_com_weirlb_weir_l4_flow.SharedForwarder) {
@@ -8306,8 +8750,14 @@ func _(x *github_com_weirlb_weir_l4_flow.SharedForwarder) {
 func _(x *github_com_weirlb_weir_l4_flow.SharedForwarder) {
 	var _ func(key github_com_weirlb_weir_l4_flow.Key, msg []byte, now time.Time, dst []github_com_weirlb_weir_l4_flow.Action) []github_com_weirlb_weir_l4_flow.Action = x.FromClient
 }
+func _(x *github_com_weirlb_weir_l4_flow.SharedForwarder) {
+	var _ func(p *github_com_weirlb_weir_l4_flow.BackendSocket, port int, msg []byte, now time.Time) (to github_com_weirlb_weir_l4_flow.Key, why github_com_weirlb_weir_l4_flow.DropReason) = x.FromPort
+}
 func _(x *github_com_weirlb_weir_l4_flow.SharedForwarder) { var _ func() int = x.Len }
 func _(x *github_com_weirlb_weir_l4_flow.SharedForwarder) { var _ func() (time.Time, bool) = x.Next }
+func _(x *github_com_weirlb_weir_l4_flow.SharedForwarder) {
+	var _ func(p *github_com_weirlb_weir_l4_flow.BackendSocket, now time.Time) = x.NoRoute
+}
 func _(x *github_com_weirlb_weir_l4_flow.SharedForwarder) {
 	var _ func(p *github_com_weirlb_weir_l4_flow.BackendSocket, now time.Time) = x.NoSocket
 }
@@ -8335,6 +8785,13 @@ func _(x *github_com_weirlb_weir_l4_flow.SharedOptions) { var _ time.Duration = 
 func _(x *github_com_weirlb_weir_l4_flow.SharedOptions) { var _ int = x.MaxQueries }
 func _(x *github_com_weirlb_weir_l4_flow.SharedOptions) { var _ func() uint32 = x.Draw }
 func _(x *github_com_weirlb_weir_l4_flow.SharedOptions) { var _ func(n int) (granted bool) = x.Charge }
+func _(x *github_com_weirlb_weir_l4_flow.SharedOptions) {
+	var _ func(actions []github_com_weirlb_weir_l4_flow.Action, client github_com_weirlb_weir_l4_flow.Key, msg []byte, now time.Time) = x.Resend
+}
+func _(x *github_com_weirlb_weir_l4_flow.SharedOptions) {
+	var _ func(client github_com_weirlb_weir_l4_flow.Key, msg []byte) = x.Reply
+}
+func _(x *github_com_weirlb_weir_l4_flow.SharedOptions) { var _ int = x.Ports }
 
 type _ = github_com_weirlb_weir_l4_flow.Snapshot
 
@@ -8356,6 +8813,7 @@ func _(x *github_com_weirlb_weir_l4_flow.Snapshot) { var _ bool = x.BackendRepli
 func _(x *github_com_weirlb_weir_l4_flow.Snapshot) { var _ bool = x.ClientSentTo }
 func _(x *github_com_weirlb_weir_l4_flow.Snapshot) { var _ bool = x.Validated }
 func _(x *github_com_weirlb_weir_l4_flow.Snapshot) { var _ uint64 = x.PayloadKey }
+func _(x *github_com_weirlb_weir_l4_flow.Snapshot) { var _ time.Duration = x.IdleBefore }
 
 type _ = github_com_weirlb_weir_l4_flow.Stats
 
@@ -8367,6 +8825,7 @@ func _(x *github_com_weirlb_weir_l4_flow.Stats) { var _ github_com_weirlb_weir_l
 func _(x *github_com_weirlb_weir_l4_flow.Stats) { var _ [11]uint64 = x.Ended }
 func _(x *github_com_weirlb_weir_l4_flow.Stats) { var _ [20]uint64 = x.Dropped }
 func _(x *github_com_weirlb_weir_l4_flow.Stats) { var _ uint64 = x.Failed }
+func _(x *github_com_weirlb_weir_l4_flow.Stats) { var _ int64 = x.LastPublicRecursion }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.Stopped)-(7)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.Stopping)-(4)]
@@ -8399,6 +8858,9 @@ func _(x *github_com_weirlb_weir_l4_flow.Table) {
 	var _ func(b *github_com_weirlb_weir_upstream.Backend, why github_com_weirlb_weir_l4_flow.EndReason, now time.Time, dst []github_com_weirlb_weir_l4_flow.Action) (actions []github_com_weirlb_weir_l4_flow.Action, more bool) = x.EndBackend
 }
 func _(x *github_com_weirlb_weir_l4_flow.Table) {
+	var _ func(all map[*github_com_weirlb_weir_upstream.Backend]bool, why github_com_weirlb_weir_l4_flow.EndReason, now time.Time, dst []github_com_weirlb_weir_l4_flow.Action) (actions []github_com_weirlb_weir_l4_flow.Action, more bool) = x.EndBackends
+}
+func _(x *github_com_weirlb_weir_l4_flow.Table) {
 	var _ func(now time.Time, dst []github_com_weirlb_weir_l4_flow.Action) []github_com_weirlb_weir_l4_flow.Action = x.Expire
 }
 func _(x *github_com_weirlb_weir_l4_flow.Table) {
@@ -8425,6 +8887,9 @@ func _(x *github_com_weirlb_weir_l4_flow.Table) {
 	var _ func(f *github_com_weirlb_weir_l4_flow.Flow) (r github_com_weirlb_weir_l4_flow.Record, id uint64) = x.Live
 }
 func _(x *github_com_weirlb_weir_l4_flow.Table) { var _ func() (time.Time, bool) = x.Next }
+func _(x *github_com_weirlb_weir_l4_flow.Table) {
+	var _ func(f *github_com_weirlb_weir_l4_flow.Flow, now time.Time, dst []github_com_weirlb_weir_l4_flow.Action) []github_com_weirlb_weir_l4_flow.Action = x.NoRoute
+}
 func _(x *github_com_weirlb_weir_l4_flow.Table) {
 	var _ func(f *github_com_weirlb_weir_l4_flow.Flow, now time.Time, dst []github_com_weirlb_weir_l4_flow.Action) []github_com_weirlb_weir_l4_flow.Action = x.NoSocket
 }
@@ -8476,6 +8941,7 @@ func _(x *github_com_weirlb_weir_l4_flow.Walk) {
 	var _ func(n int, do func(*github_com_weirlb_weir_l4_flow.Flow)) (more bool) = x.Visit
 }
 
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.Withheld)-(255)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.WithoutBackend)-(11)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.WithoutRoom)-(12)]
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l4_flow.WithoutSocket)-(13)]
@@ -8774,14 +9240,18 @@ func _() {
 
 type _ = github_com_weirlb_weir_l7.Cookie
 
-func _(x *github_com_weirlb_weir_l7.Cookie)                                            { var _ string = x.Name }
-func _(x *github_com_weirlb_weir_l7.Cookie)                                            { var _ string = x.Path }
-func _(x *github_com_weirlb_weir_l7.Cookie)                                            { var _ string = x.Domain }
-func _(x *github_com_weirlb_weir_l7.Cookie)                                            { var _ bool = x.Secure }
-func _(x *github_com_weirlb_weir_l7.Cookie)                                            { var _ bool = x.HTTPOnly }
-func _(x *github_com_weirlb_weir_l7.Cookie)                                            { var _ string = x.SameSite }
-func _(x *github_com_weirlb_weir_l7.Cookie)                                            { var _ int = x.MaxAge }
-func _(x *github_com_weirlb_weir_l7.Cookie)                                            { var _ bool = x.SecureOverHTTPS }
+func _(x *github_com_weirlb_weir_l7.Cookie) { var _ string = x.Name }
+func _(x *github_com_weirlb_weir_l7.Cookie) { var _ string = x.Path }
+func _(x *github_com_weirlb_weir_l7.Cookie) { var _ string = x.Domain }
+func _(x *github_com_weirlb_weir_l7.Cookie) { var _ bool = x.Secure }
+func _(x *github_com_weirlb_weir_l7.Cookie) { var _ bool = x.HTTPOnly }
+func _(x *github_com_weirlb_weir_l7.Cookie) { var _ string = x.SameSite }
+func _(x *github_com_weirlb_weir_l7.Cookie) { var _ int = x.MaxAge }
+func _(x *github_com_weirlb_weir_l7.Cookie) { var _ bool = x.SecureOverHTTPS }
+func _(x *github_com_weirlb_weir_l7.Cookie) { var _ bool = x.AcceptHashes }
+func _(x *github_com_weirlb_weir_l7.Cookie) {
+	var _ *github_com_weirlb_weir_l7_exchange.PlainCookie = x.Plain
+}
 func _(x *github_com_weirlb_weir_l7.Cookie) *github_com_weirlb_weir_l7_exchange.Cookie { return x }
 
 type _ = github_com_weirlb_weir_l7.Counters
@@ -9071,6 +9541,7 @@ func _(x *github_com_weirlb_weir_l7.Front) {
 func _(x *github_com_weirlb_weir_l7.Front) {
 	var _ func(set github_com_weirlb_weir_l7_exchange.EntrypointSettings) = x.Set
 }
+func _(x *github_com_weirlb_weir_l7.Front) { var _ func(name string) = x.SetName }
 func _(x *github_com_weirlb_weir_l7.Front) {
 	var _ func() github_com_weirlb_weir_l7_exchange.EntrypointSettings = x.Settings
 }
@@ -9112,6 +9583,9 @@ func _(x *github_com_weirlb_weir_l7.FrontOptions) { var _ time.Duration = x.Keep
 func _(x *github_com_weirlb_weir_l7.FrontOptions) { var _ time.Duration = x.MaxAge }
 func _(x *github_com_weirlb_weir_l7.FrontOptions) { var _ []net_netip.Prefix = x.Trusted }
 func _(x *github_com_weirlb_weir_l7.FrontOptions) { var _ bool = x.KeepForwardedFor }
+func _(x *github_com_weirlb_weir_l7.FrontOptions) { var _ bool = x.NoForwarded }
+func _(x *github_com_weirlb_weir_l7.FrontOptions) { var _ bool = x.RawPaths }
+func _(x *github_com_weirlb_weir_l7.FrontOptions) { var _ time.Duration = x.ReadHeaderTimeout }
 func _(x *github_com_weirlb_weir_l7.FrontOptions) {
 	var _ github_com_weirlb_weir_l7_exchange.Observability = x.Observability
 }
@@ -9257,6 +9731,7 @@ func _(x *github_com_weirlb_weir_l7.LoadBalancer) {
 	var _ func(*github_com_weirlb_weir_l7_exchange.Exchange) []byte = x.HashBy
 }
 func _(x *github_com_weirlb_weir_l7.LoadBalancer) { var _ time.Duration = x.IdleTimeout }
+func _(x *github_com_weirlb_weir_l7.LoadBalancer) { var _ time.Duration = x.PinnedTimeout }
 func _(x *github_com_weirlb_weir_l7.LoadBalancer) *github_com_weirlb_weir_l7_exchange.LoadBalancer {
 	return x
 }
@@ -9438,6 +9913,7 @@ func _(x *github_com_weirlb_weir_l7.Router) {
 	var _ *github_com_weirlb_weir_l7_exchange.Counters = x.Counters
 }
 func _(x *github_com_weirlb_weir_l7.Router) { var _ bool = x.IgnoresPath }
+func _(x *github_com_weirlb_weir_l7.Router) { var _ uint64 = x.Access }
 func _(x *github_com_weirlb_weir_l7.Router) {
 	var _ github_com_weirlb_weir_l7_exchange.Observability = x.Observability
 }
@@ -9559,6 +10035,7 @@ func _(x *github_com_weirlb_weir_l7.Service) {
 func _(x *github_com_weirlb_weir_l7.Service) {
 	var _ func(t github_com_weirlb_weir_l7_exchange.Target) = x.Set
 }
+func _(x *github_com_weirlb_weir_l7.Service) { var _ func(name string) = x.SetName }
 func _(x *github_com_weirlb_weir_l7.Service) {
 	var _ func() github_com_weirlb_weir_l7_exchange.Stats = x.Stats
 }
@@ -9787,6 +10264,10 @@ func _(x *github_com_weirlb_weir_l7_exchange.Cookie) { var _ bool = x.HTTPOnly }
 func _(x *github_com_weirlb_weir_l7_exchange.Cookie) { var _ string = x.SameSite }
 func _(x *github_com_weirlb_weir_l7_exchange.Cookie) { var _ int = x.MaxAge }
 func _(x *github_com_weirlb_weir_l7_exchange.Cookie) { var _ bool = x.SecureOverHTTPS }
+func _(x *github_com_weirlb_weir_l7_exchange.Cookie) { var _ bool = x.AcceptHashes }
+func _(x *github_com_weirlb_weir_l7_exchange.Cookie) {
+	var _ *github_com_weirlb_weir_l7_exchange.PlainCookie = x.Plain
+}
 
 type _ = github_com_weirlb_weir_l7_exchange.Counters
 
@@ -9851,6 +10332,7 @@ func _(x *github_com_weirlb_weir_l7_exchange.Entrypoint) {
 func _(x *github_com_weirlb_weir_l7_exchange.Entrypoint) {
 	var _ func(set github_com_weirlb_weir_l7_exchange.EntrypointSettings) = x.Set
 }
+func _(x *github_com_weirlb_weir_l7_exchange.Entrypoint) { var _ func(name string) = x.SetName }
 func _(x *github_com_weirlb_weir_l7_exchange.Entrypoint) {
 	var _ func() github_com_weirlb_weir_l7_exchange.EntrypointSettings = x.Settings
 }
@@ -9899,6 +10381,11 @@ func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) {
 func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) { var _ time.Duration = x.MaxAge }
 func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) { var _ []net_netip.Prefix = x.Trusted }
 func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) { var _ bool = x.KeepForwardedFor }
+func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) { var _ bool = x.NoForwarded }
+func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) { var _ bool = x.RawPaths }
+func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) {
+	var _ time.Duration = x.ReadHeaderTimeout
+}
 func _(x *github_com_weirlb_weir_l7_exchange.EntrypointOptions) {
 	var _ github_com_weirlb_weir_l7_exchange.Observability = x.Observability
 }
@@ -10099,6 +10586,9 @@ func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) { var _ time.Duration
 func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) { var _ time.Duration = x.MaxAge }
 func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) { var _ []net_netip.Prefix = x.Trusted }
 func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) { var _ bool = x.KeepForwardedFor }
+func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) { var _ bool = x.NoForwarded }
+func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) { var _ bool = x.RawPaths }
+func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) { var _ time.Duration = x.ReadHeaderTimeout }
 func _(x *github_com_weirlb_weir_l7_exchange.FrontOptions) {
 	var _ github_com_weirlb_weir_l7_exchange.Observability = x.Observability
 }
@@ -10183,8 +10673,16 @@ func _(x *github_com_weirlb_weir_l7_exchange.HTTP3Stream) { var _ func() = x.Los
 func _(x *github_com_weirlb_weir_l7_exchange.HTTP3Stream) { var _ func() = x.Resume }
 func _(x *github_com_weirlb_weir_l7_exchange.HTTP3Stream) { var _ func(lines []byte) = x.Trailers }
 func _()                                                  { var _ = github_com_weirlb_weir_l7_exchange.HandlerBudget }
+func _() {
+	var _ func(x *github_com_weirlb_weir_l7_exchange.Exchange) bool = github_com_weirlb_weir_l7_exchange.HasRawPath
+}
 
 type _ = github_com_weirlb_weir_l7_exchange.HighestRandomWeight
+
+func _() {
+	var _ func(h *github_com_weirlb_weir_l7_head.Head) []byte = github_com_weirlb_weir_l7_exchange.HostHeader
+}
+
 type _ = github_com_weirlb_weir_l7_exchange.HostTLS
 
 func _(x *github_com_weirlb_weir_l7_exchange.HostTLS) { var _ string = x.Name }
@@ -10230,6 +10728,7 @@ func _(x *github_com_weirlb_weir_l7_exchange.LoadBalancer) {
 	var _ func(*github_com_weirlb_weir_l7_exchange.Exchange) []byte = x.HashBy
 }
 func _(x *github_com_weirlb_weir_l7_exchange.LoadBalancer) { var _ time.Duration = x.IdleTimeout }
+func _(x *github_com_weirlb_weir_l7_exchange.LoadBalancer) { var _ time.Duration = x.PinnedTimeout }
 func _() {
 	var _ func(h *github_com_weirlb_weir_l7_head.Head) bool = github_com_weirlb_weir_l7_exchange.LogsInConnection
 }
@@ -10280,6 +10779,7 @@ func _(x *github_com_weirlb_weir_l7_exchange.MirrorTarget) { var _ int = x.Perce
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_exchange.More)-(0)]
 
+func _() { var _ = github_com_weirlb_weir_l7_exchange.MoveConns }
 func _() {
 	var _ func(n int, most int) *github_com_weirlb_weir_l7_exchange.BlockingPool = github_com_weirlb_weir_l7_exchange.NewBlockingPool
 }
@@ -10337,6 +10837,12 @@ func _(x *github_com_weirlb_weir_l7_exchange.Options) {
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_l7_exchange.Pause)-(1)]
 
+type _ = github_com_weirlb_weir_l7_exchange.PlainCookie
+
+func _(x *github_com_weirlb_weir_l7_exchange.PlainCookie) { var _ map[string]string = x.Values }
+func _(x *github_com_weirlb_weir_l7_exchange.PlainCookie) { var _ bool = x.Indirect }
+func _(x *github_com_weirlb_weir_l7_exchange.PlainCookie) { var _ bool = x.Prefix }
+func _(x *github_com_weirlb_weir_l7_exchange.PlainCookie) { var _ bool = x.Private }
 func _() {
 	var _ func(x *github_com_weirlb_weir_l7_exchange.Exchange) (forwardedFor []byte, realIP []byte) = github_com_weirlb_weir_l7_exchange.ProxyClaims
 }
@@ -10391,6 +10897,7 @@ func _(x *github_com_weirlb_weir_l7_exchange.Router) {
 	var _ *github_com_weirlb_weir_l7_exchange.Counters = x.Counters
 }
 func _(x *github_com_weirlb_weir_l7_exchange.Router) { var _ bool = x.IgnoresPath }
+func _(x *github_com_weirlb_weir_l7_exchange.Router) { var _ uint64 = x.Access }
 func _(x *github_com_weirlb_weir_l7_exchange.Router) {
 	var _ github_com_weirlb_weir_l7_exchange.Observability = x.Observability
 }
@@ -10480,6 +10987,7 @@ func _(x *github_com_weirlb_weir_l7_exchange.Service) {
 func _(x *github_com_weirlb_weir_l7_exchange.Service) {
 	var _ func(t github_com_weirlb_weir_l7_exchange.Target) = x.Set
 }
+func _(x *github_com_weirlb_weir_l7_exchange.Service) { var _ func(name string) = x.SetName }
 func _(x *github_com_weirlb_weir_l7_exchange.Service) {
 	var _ func() github_com_weirlb_weir_l7_exchange.Stats = x.Stats
 }
@@ -10521,6 +11029,18 @@ func _(x *github_com_weirlb_weir_l7_exchange.Statuses) { var _ func(code int) bo
 type _ = github_com_weirlb_weir_l7_exchange.Step
 type _ = github_com_weirlb_weir_l7_exchange.Sticky
 type _ = github_com_weirlb_weir_l7_exchange.Subrequest
+type _ = github_com_weirlb_weir_l7_exchange.Successor
+
+func _(x *github_com_weirlb_weir_l7_exchange.Successor) {
+	var _ *github_com_weirlb_weir_l7_exchange.Entrypoint = x.Entrypoint
+}
+func _(x *github_com_weirlb_weir_l7_exchange.Successor) {
+	var _ map[uint64][]*github_com_weirlb_weir_upstream.Pool = x.Pools
+}
+func _(x *github_com_weirlb_weir_l7_exchange.Successor) {
+	var _ func(old *github_com_weirlb_weir_upstream.Backend, pools []*github_com_weirlb_weir_upstream.Pool) (*github_com_weirlb_weir_upstream.Pool, *github_com_weirlb_weir_upstream.Backend) = x.Find
+}
+
 type _ = github_com_weirlb_weir_l7_exchange.Switch
 type _ = github_com_weirlb_weir_l7_exchange.TLSEntrypoint
 
@@ -10760,6 +11280,9 @@ func _(x *github_com_weirlb_weir_l7_head.Head) {
 	var _ func(k github_com_weirlb_weir_l7_head.Known) bool = x.Repeated
 }
 func _(x *github_com_weirlb_weir_l7_head.Head) { var _ func() = x.Reset }
+func _(x *github_com_weirlb_weir_l7_head.Head) {
+	var _ func(name string, change func(value []byte) []byte) error = x.Rewrite
+}
 func _(x *github_com_weirlb_weir_l7_head.Head) { var _ func() []byte = x.Scheme }
 func _(x *github_com_weirlb_weir_l7_head.Head) { var _ func(name string, value string) error = x.Set }
 func _(x *github_com_weirlb_weir_l7_head.Head) {
@@ -11374,6 +11897,8 @@ func _(x *github_com_weirlb_weir_l7_middleware.Condition) { var _ []byte = x.Pre
 func _(x *github_com_weirlb_weir_l7_middleware.Condition) { var _ *regexp.Regexp = x.Pattern }
 func _(x *github_com_weirlb_weir_l7_middleware.Condition) { var _ []net_netip.Prefix = x.Networks }
 func _(x *github_com_weirlb_weir_l7_middleware.Condition) { var _ bool = x.Not }
+func _(x *github_com_weirlb_weir_l7_middleware.Condition) { var _ bool = x.AnyLine }
+func _(x *github_com_weirlb_weir_l7_middleware.Condition) { var _ bool = x.AnyItem }
 func _() {
 	var _ func(name string) *github_com_weirlb_weir_l7_exchange.Middleware = github_com_weirlb_weir_l7_middleware.ContentType
 }
@@ -11703,6 +12228,9 @@ func _(x *github_com_weirlb_weir_l7_middleware.RequestRule) {
 func _(x *github_com_weirlb_weir_l7_middleware.RequestRule) {
 	var _ []github_com_weirlb_weir_l7_middleware.NamedTemplate = x.Headers
 }
+func _(x *github_com_weirlb_weir_l7_middleware.RequestRule) {
+	var _ []github_com_weirlb_weir_l7_middleware.NamedTemplate = x.AddHeaders
+}
 func _(x *github_com_weirlb_weir_l7_middleware.RequestRule) { var _ = x.Rewrite }
 func _(x *github_com_weirlb_weir_l7_middleware.RequestRule) { var _ int = x.Status }
 func _(x *github_com_weirlb_weir_l7_middleware.RequestRule) { var _ = x.Redirect }
@@ -11936,6 +12464,7 @@ func _(x *github_com_weirlb_weir_l7_route.Request) {
 }
 func _(x *github_com_weirlb_weir_l7_route.Request) { var _ net_netip.Addr = x.Client }
 func _(x *github_com_weirlb_weir_l7_route.Request) { var _ bool = x.TLS }
+func _(x *github_com_weirlb_weir_l7_route.Request) { var _ bool = x.RawPath }
 func _(x *github_com_weirlb_weir_l7_route.Request) { var _ func() []byte = x.Hostname }
 
 type _ = github_com_weirlb_weir_l7_route.Route[string]
@@ -12077,9 +12606,13 @@ func _(x *github_com_weirlb_weir_server.Options) { var _ bool = x.Watch }
 func _(x *github_com_weirlb_weir_server.Options) { var _ <-chan os.Signal = x.Signals }
 func _(x *github_com_weirlb_weir_server.Options) { var _ *github_com_weirlb_weir_server.Log = x.Log }
 func _(x *github_com_weirlb_weir_server.Options) { var _ github_com_weirlb_weir_server.Build = x.Build }
+func _(x *github_com_weirlb_weir_server.Options) { var _ log_slog.Handler = x.LogHandler }
 func _(x *github_com_weirlb_weir_server.Options) {
 	var _ map[string]github_com_weirlb_weir_server.MiddlewareFactory = x.Middlewares
 }
+func _(x *github_com_weirlb_weir_server.Options) { var _ string = x.StateDir }
+func _(x *github_com_weirlb_weir_server.Options) { var _ string = x.Instance }
+func _(x *github_com_weirlb_weir_server.Options) { var _ int = x.SpareAdminPorts }
 
 type _ = github_com_weirlb_weir_server.Question
 
@@ -12193,6 +12726,12 @@ func _(x *github_com_weirlb_weir_sni.Hello) { var _ func() iter.Seq[uint16] = x.
 func _(x *github_com_weirlb_weir_sni.Hello) {
 	var _ func(protocols ...string) github_com_weirlb_weir_sni.Hello = x.WithALPN
 }
+func _(x *github_com_weirlb_weir_sni.Hello) {
+	var _ func() *github_com_weirlb_weir_sni.Hello = x.WithRawName
+}
+func _(x *github_com_weirlb_weir_sni.Hello) {
+	var _ func(name string) github_com_weirlb_weir_sni.Hello = x.WithSentName
+}
 
 type _ = github_com_weirlb_weir_sni.Kind
 
@@ -12250,6 +12789,10 @@ func _(x *github_com_weirlb_weir_upstream.Backend) { var _ func() uint64 = x.ID 
 func _(x *github_com_weirlb_weir_upstream.Backend) {
 	var _ func() github_com_weirlb_weir_upstream.Key = x.Key
 }
+func _(x *github_com_weirlb_weir_upstream.Backend) { var _ func() int64 = x.Peak }
+func _(x *github_com_weirlb_weir_upstream.Backend) { var _ func() bool = x.PortClosed }
+func _(x *github_com_weirlb_weir_upstream.Backend) { var _ func() int64 = x.Reserved }
+func _(x *github_com_weirlb_weir_upstream.Backend) { var _ func(since time.Time) = x.SetAwaited }
 func _(x *github_com_weirlb_weir_upstream.Backend) {
 	var _ func(on bool, now time.Time) = x.SetDraining
 }
@@ -12260,15 +12803,20 @@ func _(x *github_com_weirlb_weir_upstream.Backend) {
 	var _ func(h github_com_weirlb_weir_upstream.Health, now time.Time) = x.SetHealth
 }
 func _(x *github_com_weirlb_weir_upstream.Backend) { var _ func(since time.Time) = x.SetInService }
+func _(x *github_com_weirlb_weir_upstream.Backend) { var _ func(rank int) = x.SetLastResort }
+func _(x *github_com_weirlb_weir_upstream.Backend) { var _ func(service string) = x.SetService }
 func _(x *github_com_weirlb_weir_upstream.Backend) { var _ func() = x.SetSilent }
+func _(x *github_com_weirlb_weir_upstream.Backend) { var _ func(suspect bool) = x.SetSuspect }
 func _(x *github_com_weirlb_weir_upstream.Backend) { var _ func() = x.SetUnproven }
 func _(x *github_com_weirlb_weir_upstream.Backend) { var _ func() bool = x.Silent }
+func _(x *github_com_weirlb_weir_upstream.Backend) { var _ func() bool = x.Stalled }
 func _(x *github_com_weirlb_weir_upstream.Backend) {
 	var _ func() github_com_weirlb_weir_upstream.BackendStats = x.Stats
 }
 func _(x *github_com_weirlb_weir_upstream.Backend) {
 	var _ func() github_com_weirlb_weir_upstream.Status = x.Status
 }
+func _(x *github_com_weirlb_weir_upstream.Backend) { var _ func() bool = x.Suspect }
 func _(x *github_com_weirlb_weir_upstream.Backend) { var _ func() time.Time = x.SuspendedAt }
 
 type _ = github_com_weirlb_weir_upstream.BackendStats
@@ -12294,6 +12842,8 @@ func _(x interface {
 }) {
 	var _ github_com_weirlb_weir_upstream.Balancer = x
 }
+
+var _ = [1]struct{}{}[int64(github_com_weirlb_weir_upstream.BriefSilence)-(2000000000)]
 
 type _ = github_com_weirlb_weir_upstream.Child
 
@@ -12327,6 +12877,9 @@ type _ = github_com_weirlb_weir_upstream.ConnectOptions
 
 func _(x *github_com_weirlb_weir_upstream.ConnectOptions) { var _ time.Duration = x.Timeout }
 func _(x *github_com_weirlb_weir_upstream.ConnectOptions) { var _ int = x.Retries }
+func _(x *github_com_weirlb_weir_upstream.ConnectOptions) { var _ int = x.SameServer }
+func _(x *github_com_weirlb_weir_upstream.ConnectOptions) { var _ bool = x.NoResend }
+func _(x *github_com_weirlb_weir_upstream.ConnectOptions) { var _ bool = x.AwaitSilent }
 
 var _ = [1]struct{}{}[int64(github_com_weirlb_weir_upstream.Down)-(2)]
 
@@ -12371,6 +12924,13 @@ func _(x *github_com_weirlb_weir_upstream.Failover) {
 
 const _ = github_com_weirlb_weir_upstream.First
 const _ = github_com_weirlb_weir_upstream.HRW
+
+func _() {
+	var _ func(c github_com_weirlb_weir_upstream.Chooser, p *github_com_weirlb_weir_upstream.Pool) bool = github_com_weirlb_weir_upstream.HasAlternative
+}
+func _() {
+	var _ func(c github_com_weirlb_weir_upstream.Chooser) bool = github_com_weirlb_weir_upstream.HasPreferred
+}
 
 type _ = github_com_weirlb_weir_upstream.HashKey
 
@@ -12461,6 +13021,7 @@ func _(x *github_com_weirlb_weir_upstream.Options) {
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ time.Duration = x.SlowStart }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ int = x.PanicThreshold }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ bool = x.Probed }
+func _(x *github_com_weirlb_weir_upstream.Options) { var _ bool = x.Stateless }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ time.Duration = x.HoldFor }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ time.Time = x.HeldUntil }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ bool = x.Discovering }
@@ -12478,6 +13039,7 @@ func _(x *github_com_weirlb_weir_upstream.Options) {
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ int = x.ProxyProtocol }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ *crypto_tls.Config = x.TLS }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ bool = x.MySQL }
+func _(x *github_com_weirlb_weir_upstream.Options) { var _ bool = x.Database }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ *crypto_rsa.PrivateKey = x.PasswordKey }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ int = x.Responses }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ bool = x.CloseOnDown }
@@ -12487,9 +13049,12 @@ func _(x *github_com_weirlb_weir_upstream.Options) { var _ time.Duration = x.Res
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ bool = x.TFTP }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ uint8 = x.ProxyTLVs }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ net_netip.Addr = x.Source }
+func _(x *github_com_weirlb_weir_upstream.Options) { var _ bool = x.Datagrams }
+func _(x *github_com_weirlb_weir_upstream.Options) { var _ bool = x.ProbedByRequest }
 func _(x *github_com_weirlb_weir_upstream.Options) {
 	var _ *github_com_weirlb_weir_upstream.Zones = x.Zones
 }
+func _(x *github_com_weirlb_weir_upstream.Options) { var _ bool = x.Postgres }
 func _(x *github_com_weirlb_weir_upstream.Options) { var _ func() bool = x.UsesKey }
 
 const _ = github_com_weirlb_weir_upstream.P2C
@@ -12529,6 +13094,9 @@ func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func(now time.Time) *github_com_weirlb_weir_upstream.Backend = x.AcquireMoved
 }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
+	var _ func(key uint64, tried []*github_com_weirlb_weir_upstream.Backend, now time.Time) (*github_com_weirlb_weir_upstream.Backend, error) = x.AcquireTentatively
+}
+func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func(b *github_com_weirlb_weir_upstream.Backend, now time.Time) error = x.AcquireThis
 }
 func _(x *github_com_weirlb_weir_upstream.Pool) { var _ func(now time.Time) bool = x.AllowReconnect }
@@ -12537,6 +13105,13 @@ func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func(now time.Time) bool = x.AllowRetryAfterRefusal
 }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
+	var _ func(b *github_com_weirlb_weir_upstream.Backend, now time.Time) = x.Answered
+}
+func _(x *github_com_weirlb_weir_upstream.Pool) {
+	var _ func(b *github_com_weirlb_weir_upstream.Backend) bool = x.AnswersProbes
+}
+func _(x *github_com_weirlb_weir_upstream.Pool) { var _ func() = x.AssumeTwoWay }
+func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func(b *github_com_weirlb_weir_upstream.Backend, client net_netip.AddrPort, now time.Time) = x.Avoid
 }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
@@ -12544,6 +13119,12 @@ func _(x *github_com_weirlb_weir_upstream.Pool) {
 }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func() []*github_com_weirlb_weir_upstream.Backend = x.Backends
+}
+func _(x *github_com_weirlb_weir_upstream.Pool) {
+	var _ func(b *github_com_weirlb_weir_upstream.Backend, sent time.Time) = x.Bypassed
+}
+func _(x *github_com_weirlb_weir_upstream.Pool) {
+	var _ func(b *github_com_weirlb_weir_upstream.Backend) time.Time = x.BypassedAt
 }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func(w *github_com_weirlb_weir_upstream.Waiter) bool = x.Cancel
@@ -12561,7 +13142,22 @@ func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func(b *github_com_weirlb_weir_upstream.Backend, now time.Time) = x.Failed
 }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
+	var _ func(b *github_com_weirlb_weir_upstream.Backend, widely bool, now time.Time) = x.FailedQueries
+}
+func _(x *github_com_weirlb_weir_upstream.Pool) {
+	var _ func(b *github_com_weirlb_weir_upstream.Backend) time.Time = x.FailedQueriesAt
+}
+func _(x *github_com_weirlb_weir_upstream.Pool) {
+	var _ func(b *github_com_weirlb_weir_upstream.Backend) bool = x.FailsWidely
+}
+func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func(id uint64) *github_com_weirlb_weir_upstream.Backend = x.Find
+}
+func _(x *github_com_weirlb_weir_upstream.Pool) {
+	var _ func(b *github_com_weirlb_weir_upstream.Backend) = x.FlowAnswered
+}
+func _(x *github_com_weirlb_weir_upstream.Pool) {
+	var _ func(b *github_com_weirlb_weir_upstream.Backend, now time.Time) = x.FlowOpened
 }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func() []*github_com_weirlb_weir_upstream.Backend = x.Former
@@ -12572,12 +13168,18 @@ func _(x *github_com_weirlb_weir_upstream.Pool) {
 }
 func _(x *github_com_weirlb_weir_upstream.Pool) { var _ func() bool = x.Held }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
+	var _ func(b *github_com_weirlb_weir_upstream.Backend) time.Time = x.IgnoredFlowsAt
+}
+func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func() []github_com_weirlb_weir_upstream.WeightedBackend = x.InUse
 }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func(b *github_com_weirlb_weir_upstream.Backend) bool = x.IsStandby
 }
 func _(x *github_com_weirlb_weir_upstream.Pool) { var _ func() bool = x.Moving }
+func _(x *github_com_weirlb_weir_upstream.Pool) {
+	var _ func(b *github_com_weirlb_weir_upstream.Backend, now time.Time) bool = x.NoRoute
+}
 func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func(b *github_com_weirlb_weir_upstream.Backend) = x.Occupy
 }
@@ -12595,15 +13197,31 @@ func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func(b *github_com_weirlb_weir_upstream.Backend, since time.Time) bool = x.Quiet
 }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
+	var _ func(b *github_com_weirlb_weir_upstream.Backend, since time.Time) bool = x.QuietAlone
+}
+func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func(to []*github_com_weirlb_weir_upstream.Backend) *github_com_weirlb_weir_upstream.Rebalance = x.Rebalance
+}
+func _(x *github_com_weirlb_weir_upstream.Pool) {
+	var _ func(b *github_com_weirlb_weir_upstream.Backend, now time.Time) = x.Refused
 }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func(b *github_com_weirlb_weir_upstream.Backend) = x.Release
 }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
+	var _ func(key uint64, tried []*github_com_weirlb_weir_upstream.Backend, b *github_com_weirlb_weir_upstream.Backend) = x.Remember
+}
+func _(x *github_com_weirlb_weir_upstream.Pool) {
+	var _ func(b *github_com_weirlb_weir_upstream.Backend, n int64) = x.Reserve
+}
+func _(x *github_com_weirlb_weir_upstream.Pool) {
+	var _ func(b *github_com_weirlb_weir_upstream.Backend, now time.Time) = x.Responded
+}
+func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func(b *github_com_weirlb_weir_upstream.Backend) = x.Resume
 }
 func _(x *github_com_weirlb_weir_upstream.Pool) { var _ func() string = x.Service }
+func _(x *github_com_weirlb_weir_upstream.Pool) { var _ func(service string) = x.SetService }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func(b *github_com_weirlb_weir_upstream.Backend) github_com_weirlb_weir_upstream.ConnResults = x.Sight
 }
@@ -12612,15 +13230,20 @@ func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func(b *github_com_weirlb_weir_upstream.Backend) net_netip.Addr = x.Source
 }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
+	var _ func(b *github_com_weirlb_weir_upstream.Backend, now time.Time) = x.Stalled
+}
+func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func() github_com_weirlb_weir_upstream.PoolStats = x.Stats
 }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func(b *github_com_weirlb_weir_upstream.Backend, now time.Time) = x.Succeeded
 }
+func _(x *github_com_weirlb_weir_upstream.Pool) { var _ func(since time.Time) bool = x.SucceededSince }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func(refused []*github_com_weirlb_weir_upstream.Backend, now time.Time) bool = x.Suspend
 }
 func _(x *github_com_weirlb_weir_upstream.Pool) { var _ func() (sum uint64, ok bool) = x.TableSum }
+func _(x *github_com_weirlb_weir_upstream.Pool) { var _ func() bool = x.TwoWay }
 func _(x *github_com_weirlb_weir_upstream.Pool) {
 	var _ func(b *github_com_weirlb_weir_upstream.Backend, since time.Time, now time.Time) = x.Unanswered
 }
@@ -12649,6 +13272,7 @@ func _(x *github_com_weirlb_weir_upstream.PoolStats) { var _ uint64 = x.QueueOve
 func _(x *github_com_weirlb_weir_upstream.PoolStats) { var _ uint64 = x.Retries }
 func _(x *github_com_weirlb_weir_upstream.PoolStats) { var _ uint64 = x.RetriesRefused }
 func _(x *github_com_weirlb_weir_upstream.PoolStats) { var _ bool = x.Switching }
+func _(x *github_com_weirlb_weir_upstream.PoolStats) { var _ bool = x.Refusing }
 func _() {
 	var _ func(c github_com_weirlb_weir_upstream.Chooser) []*github_com_weirlb_weir_upstream.Pool = github_com_weirlb_weir_upstream.Pools
 }
@@ -12731,8 +13355,10 @@ func _(x *github_com_weirlb_weir_upstream.Status) {
 	var _ github_com_weirlb_weir_upstream.Health = x.Health
 }
 func _(x *github_com_weirlb_weir_upstream.Status) { var _ bool = x.Silent }
+func _(x *github_com_weirlb_weir_upstream.Status) { var _ bool = x.Suspect }
 func _(x *github_com_weirlb_weir_upstream.Status) { var _ bool = x.Unproven }
 func _(x *github_com_weirlb_weir_upstream.Status) { var _ bool = x.Draining }
+func _(x *github_com_weirlb_weir_upstream.Status) { var _ int = x.LastResort }
 func _(x *github_com_weirlb_weir_upstream.Status) { var _ time.Time = x.Since }
 func _(x *github_com_weirlb_weir_upstream.Status) { var _ time.Time = x.EjectedUntil }
 func _(x *github_com_weirlb_weir_upstream.Status) { var _ int64 = x.Ejections }
@@ -12753,13 +13379,27 @@ func _(x interface {
 }) {
 	var _ github_com_weirlb_weir_upstream.StickTable = x
 }
+func _() {
+	var _ func() (all []github_com_weirlb_weir_upstream.Strategy) = github_com_weirlb_weir_upstream.Strategies
+}
 
 type _ = github_com_weirlb_weir_upstream.Strategy
 
 func _(x *github_com_weirlb_weir_upstream.Strategy) { var _ func() bool = x.Hashes }
+func _(x *github_com_weirlb_weir_upstream.Strategy) {
+	var _ func() github_com_weirlb_weir_upstream.Traits = x.Traits
+}
 func _(x *github_com_weirlb_weir_upstream.Strategy) { var _ func() bool = x.Valid }
-func _()                                            { var _ func(weights []int) []int32 = github_com_weirlb_weir_upstream.Turns }
-func _()                                            { var _ func(path string) net_netip.AddrPort = github_com_weirlb_weir_upstream.UnixAddr }
+
+type _ = github_com_weirlb_weir_upstream.Traits
+
+func _(x *github_com_weirlb_weir_upstream.Traits) { var _ bool = x.Hashes }
+func _(x *github_com_weirlb_weir_upstream.Traits) { var _ bool = x.CountsConnections }
+func _(x *github_com_weirlb_weir_upstream.Traits) { var _ bool = x.Ordered }
+func _(x *github_com_weirlb_weir_upstream.Traits) { var _ bool = x.HTTPOnly }
+func _(x *github_com_weirlb_weir_upstream.Traits) { var _ bool = x.Kernel }
+func _()                                          { var _ func(weights []int) []int32 = github_com_weirlb_weir_upstream.Turns }
+func _()                                          { var _ func(path string) net_netip.AddrPort = github_com_weirlb_weir_upstream.UnixAddr }
 func _() {
 	var _ func(addr net_netip.AddrPort) (path string, ok bool) = github_com_weirlb_weir_upstream.UnixPath
 }
