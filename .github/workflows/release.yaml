@@ -12,6 +12,8 @@ jobs:
     runs-on: ubuntu-24.04
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # weirtest builds the previous release from the history
       - uses: actions/setup-go@v5
         with:
           go-version-file: go.mod

@@ -18,6 +18,8 @@ jobs:
         target: [lint, test, test-long, race]
     steps:
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # weirtest builds the previous release from the history
       - uses: actions/setup-go@v5
         with:
           go-version-file: go.mod
