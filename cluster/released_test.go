@@ -15,7 +15,7 @@ import (
 // releasedState has a directory for each release, with the files that the release wrote.
 const releasedState = "../internal/released/testdata"
 
-var releases = []string{"2cc9f569", "50af88c4", "57d7eaf5"}
+var releases = []string{"2cc9f569", "50af88c4", "57d7eaf5", "cc979cd0"}
 
 // The secrets of the cluster that wrote them: the one in its key file, and the one that replaced it by weir keys use.
 const (
@@ -52,6 +52,9 @@ func testReleasedStateFile(t *testing.T, release string) {
 		boot uint64
 
 		drain, weight, share, beforeUndrain, undrain, keys, seen int64
+
+		peersFrom string
+		roster    []KnownNode
 	}{
 		"2cc9f569": {
 			boot: 117851527194604140, drain: 1798271604512, weight: 1798271604574, share: 1798271604650,
@@ -64,6 +67,14 @@ func testReleasedStateFile(t *testing.T, release string) {
 		"57d7eaf5": {
 			boot: 117877597595237862, drain: 1798669421633, weight: 1798669421881, share: 1798669422122,
 			beforeUndrain: 1798669422363, undrain: 1798669422623, keys: 1798669423059, seen: 1798669427,
+		},
+		"cc979cd0": {
+			boot: 117893734570125225, drain: 1798915647659, weight: 1798915647879, share: 1798915648057,
+			beforeUndrain: 1798915648257, undrain: 1798915648489, keys: 1798915648961, seen: 1798915656,
+			peersFrom: "e87c5888c3b015b4d40c46be556deecb",
+			roster: []KnownNode{
+				{Peer: Peer{Name: "lb-2", Addr: addr("10.0.0.12:7946"), Seen: 1798915627}, Boot: 117893734571852566},
+			},
 		},
 	}[release]
 	want := Saved{
@@ -90,7 +101,9 @@ func testReleasedStateFile(t *testing.T, release string) {
 		Ring: KeyRing{
 			Keys: []EncryptionKey{key(releasedSecondSecret), key(releasedFirstSecret)}, Stamp: stamp(times.keys),
 		},
-		RingFrom: "9ae51121b7c4083dd9c8c05f8d88e846db5c73fd398a3f3497a12b33dc39d5ad",
+		RingFrom:  "9ae51121b7c4083dd9c8c05f8d88e846db5c73fd398a3f3497a12b33dc39d5ad",
+		PeersFrom: times.peersFrom,
+		Roster:    times.roster,
 	}
 	got := readReleasedState(t, release)
 	if diff := cmp.Diff(want, got, cmpopts.EquateComparable(netip.AddrPort{})); diff != "" {

@@ -44,6 +44,8 @@ func TestReleasedExitCodes(t *testing.T) {
 func fill(v reflect.Value) {
 	switch {
 	case !v.CanSet():
+	case v.Type() == reflect.TypeFor[time.Time]():
+		v.Set(reflect.ValueOf(time.Unix(1, 0)))
 	case v.Kind() == reflect.String:
 		v.SetString(" two  words ")
 	case v.CanInt():

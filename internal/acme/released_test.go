@@ -102,6 +102,22 @@ var releasedOrders = map[string]struct {
 		accountURL:   "https://127.0.0.1:14000/my-account/1ec98145721bee06",
 		registered:   "2026-12-30T22:23:08.911508946Z",
 	},
+	"cc979cd0": {
+		issued:       "2027-01-02T18:36:18.01899109Z",
+		expires:      "2027-04-02T18:36:16Z",
+		renewalID:    "gomgRkJuvlNyps7qkXQV343l_Yw.PNy0HeBmd5Q",
+		nextCheck:    "2027-01-03T00:36:18.018983036Z",
+		renewAt:      "2027-03-04T06:20:01.560844132Z",
+		renewFrom:    "2027-03-02T18:36:16Z",
+		renewUntil:   "2027-03-04T18:36:16Z",
+		orderURL:     "https://127.0.0.1:14000/my-order/RFlFVEPaFKnJFFMf1Iqd7nb748yScfaS8R-BEaDniEY",
+		settings:     "26885fcaf892790c",
+		failed:       "2027-01-02T18:36:17.193532147Z",
+		failureSaved: "2027-01-02T18:36:17.193734134Z",
+		failure:      "respond to the challenge",
+		accountURL:   "https://127.0.0.1:14000/my-account/4c4e6730ff98dcce",
+		registered:   "2027-01-02T18:36:17.16115046Z",
+	},
 }
 
 func TestReleasedCertificates(t *testing.T) {
@@ -186,7 +202,9 @@ func testReleasedCertificates(t *testing.T, release string) {
 
 // The resolver of this acme.json has changed its CA, so the file has all members that weir adds to Traefik's format.
 func TestReleasedTraefikFile(t *testing.T) {
-	for release, account := range map[string]string{"50af88c4": "33ace5b5044706fb", "57d7eaf5": "5b86782e828c4c43"} {
+	for release, account := range map[string]string{
+		"50af88c4": "33ace5b5044706fb", "57d7eaf5": "5b86782e828c4c43", "cc979cd0": "2503b5276b55ada7",
+	} {
 		t.Run(release, func(t *testing.T) { testReleasedTraefikFile(t, release, account) })
 	}
 }

@@ -58,6 +58,19 @@ func testReleasedHistory(t *testing.T, r parttest.Release) {
 			revision: Revision{Time: 1798669421367, RolledOut: true},
 			marker:   true,
 		},
+		"cc979cd0": {
+			times: [4]time.Time{
+				r.Time(7, 658113580), r.Time(10, 929392009), r.Time(27, 26375010), r.Time(27, 366606467),
+			},
+			hashes: [3]string{
+				"947371621e4bac3487658afe4408569ff4bbd7deacea1de2d118111a5155c572",
+				"b0fc37316b17a973769b491fc40957f490006aaf8ff9a82fe39db89795f81ab0",
+				"aacbdd4a684352714ca4bb238e8ea346a724dc55be786d5977797449aee94c84",
+			},
+			files:    "be0b15aefec19d2a05d8e0cf91cc080d08a2ffcf2141ec4df8eb631c8789a21b",
+			revision: Revision{Time: 1798915647366, RolledOut: true},
+			marker:   true,
+		},
 	}[r.Name]
 	files := parttest.ReleasedConfig(t)
 	h := Open("config-history.json.gz", slog.New(slog.NewTextHandler(t.Output(), nil)))

@@ -5,6 +5,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -89,14 +90,20 @@ func (r Release) Time(second, nanosecond int) time.Time {
 
 // EachRelease runs a subtest for each release, with a copy of its samples as the working directory. A copy is needed
 // because weir renames unreadable files, and the history refers to weir.yaml by a relative path.
-func EachRelease(t *testing.T, test func(*testing.T, Release)) {
+func EachRelease(t *testing.T, test func(*testing.T, Release)) { EachReleaseSince(t, "2cc9f569", test) }
+
+// EachReleaseSince is EachRelease for a file that the releases before first did not write.
+func EachReleaseSince(t *testing.T, first string, test func(*testing.T, Release)) {
 	root, err := weirtest.ModuleRoot()
 	must(t, err)
-	for _, r := range []Release{
+	all := []Release{
 		{"2cc9f569", time.Date(2026, 12, 26, 7, 53, 0, 0, time.UTC)},
 		{"50af88c4", time.Date(2026, 12, 29, 5, 30, 0, 0, time.UTC)},
 		{"57d7eaf5", time.Date(2026, 12, 30, 22, 23, 0, 0, time.UTC)},
-	} {
+		{"cc979cd0", time.Date(2027, 1, 2, 18, 47, 0, 0, time.UTC)},
+	}
+	start := slices.IndexFunc(all, func(r Release) bool { return r.Name == first })
+	for _, r := range all[start:] {
 		t.Run(r.Name, func(t *testing.T) {
 			dir := t.TempDir()
 			must(t, os.CopyFS(dir, os.DirFS(filepath.Join(root, "internal/released/testdata", r.Name))))

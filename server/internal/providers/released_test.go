@@ -64,6 +64,7 @@ func testReleasedProviders(t *testing.T, r parttest.Release) {
 		"2cc9f569": {r.Time(29, 859885162), r.Time(29, 859889060)},
 		"50af88c4": {r.Time(45, 641789251), r.Time(45, 641790684)},
 		"57d7eaf5": {r.Time(47, 410863404), r.Time(47, 410864712)},
+		"cc979cd0": {r.Time(36, 907770942), r.Time(36, 907772487)},
 	}[r.Name]
 	type object = map[string]any
 	for _, tt := range []struct {

@@ -4,7 +4,6 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
-	"io/fs"
 	"log/slog"
 	"net/netip"
 	"testing"
@@ -33,6 +32,7 @@ type releasedRedis struct {
 var (
 	redisOf50af88c4 = releasedRedis{11840841288898380801, 3901051893}
 	redisOf57d7eaf5 = releasedRedis{7923975475036057537, 1000607305}
+	redisOfcc979cd0 = releasedRedis{4536878376611997173, 4099361190}
 )
 
 // primaries returns the record of a Redis service whose replica was promoted at a time in Unix milliseconds.
@@ -47,12 +47,31 @@ func (r releasedRedis) primaries(promoted int64) primaries.Entries {
 	}}}
 }
 
+// standalonePrimariesOfcc979cd0 returns records with the additions of format 2: Data, Directory and Failover.
+func standalonePrimariesOfcc979cd0() primaries.Entries {
+	addr := netip.MustParseAddrPort
+	all := redisOfcc979cd0.primaries(1798915632680)
+	all[plan.TCP.Key("ledger")] = primaries.Entry{Listed: "10.0.1.1:5432", Record: health.PrimaryRecord{
+		Addr: addr("10.0.1.1:5432"), Since: 1798915627585,
+		Lineage: health.Lineage{System: 14576235022852403207, Timeline: 1},
+		Data:    health.DataIdentity{ID: 14576235022852403207, Since: 1798915627585},
+	}}
+	all[plan.TCP.Key("stock")] = primaries.Entry{Listed: "10.0.1.1:3306", Record: health.PrimaryRecord{
+		Addr: addr("10.0.1.1:3306"), Since: 1798915627539, Directory: health.DataDirectory{MinTransactions: 2627},
+	}}
+	all[plan.TCP.Key("queue")] = primaries.Entry{Record: health.PrimaryRecord{
+		Addr: addr("10.0.1.2:6379"), Term: 1798915632450, Since: 1798915632450, Failover: true,
+	}}
+	return all
+}
+
 func TestReleasedPrimaries(t *testing.T) {
 	parttest.EachRelease(t, func(t *testing.T, r parttest.Release) {
 		want := map[string]struct{ alone, clustered primaries.Entries }{
 			"2cc9f569": {}, // stored no primaries
 			"50af88c4": {redisOf50af88c4.primaries(1798522222252), redisOf50af88c4.primaries(1798522222284)},
 			"57d7eaf5": {redisOf57d7eaf5.primaries(1798669402127), redisOf57d7eaf5.primaries(1798669402029)},
+			"cc979cd0": {standalonePrimariesOfcc979cd0(), redisOfcc979cd0.primaries(1798915632730)},
 		}[r.Name]
 		check := func(path string, want primaries.Entries) {
 			got := primaries.Read(path, slog.New(slog.NewTextHandler(t.Output(), nil)))
@@ -64,23 +83,25 @@ func TestReleasedPrimaries(t *testing.T) {
 }
 
 // The sources of a released configuration must find their results, so the keys in the file must not change.
-func TestReleasedDNSResults(t *testing.T) { parttest.EachRelease(t, testReleasedDNSResults) }
+func TestReleasedDNSResults(t *testing.T) {
+	parttest.EachReleaseSince(t, "57d7eaf5", testReleasedDNSResults)
+}
 
 func testReleasedDNSResults(t *testing.T, r parttest.Release) {
 	addr := netip.MustParseAddrPort
-	used := r.Time(47, 438999904)
-	want, stored := map[string]map[string]dnsResult{"57d7eaf5": {
-		"orders": {Answered: r.Time(16, 859967462), Used: used, Servers: []dnsServer{
+	times := map[string]struct{ orders, cache, used time.Time }{
+		"57d7eaf5": {r.Time(16, 859967462), r.Time(43, 696149217), r.Time(47, 438999904)},
+		"cc979cd0": {r.Time(32, 418761374), r.Time(34, 933859076), r.Time(36, 953714349)},
+	}[r.Name]
+	want := map[string]dnsResult{
+		"orders": {Answered: times.orders, Used: times.used, Servers: []dnsServer{
 			{addr("10.0.1.1:5432"), "db1.example.com", 5, 10}, {addr("10.0.1.2:5433"), "db2.example.com", 1, 20},
 		}},
-		"cache": {Answered: r.Time(43, 696149217), Used: used, Servers: []dnsServer{
+		"cache": {Answered: times.cache, Used: times.used, Servers: []dnsServer{
 			{addr("10.0.1.3:6379"), "cache.example.com", 1, 0},
 		}},
-	}}[r.Name]
-	saved, err := readDNSResults(DNSResultsFile)
-	if !stored && errors.Is(err, fs.ErrNotExist) {
-		return
 	}
+	saved, err := readDNSResults(DNSResultsFile)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,6 +115,35 @@ func testReleasedDNSResults(t *testing.T, r parttest.Release) {
 		}
 	}
 	parttest.CheckReleased(t, DNSResultsFile, want, got)
+}
+
+func TestReleasedOverrides(t *testing.T) {
+	parttest.EachReleaseSince(t, "cc979cd0", testReleasedOverrides)
+}
+
+func testReleasedOverrides(t *testing.T, r parttest.Release) {
+	times := map[string]struct{ drain, weight int64 }{"cc979cd0": {1798915649166, 1798915649326}}[r.Name]
+	stamp := func(wall int64) cluster.Timestamp { return cluster.Timestamp{Wall: wall, Node: "local"} }
+	topo, closeAll := openTopology(t)
+	defer closeAll()
+	parttest.CheckReleased(t, OverridesFile, []cluster.OperatorOrder{
+		{
+			Target: cluster.Target{Service: "orders", Backend: netip.MustParseAddrPort("10.0.1.1:5432")},
+			Aspect: cluster.Drain, On: true, Within: 300, By: "alice", Stamp: stamp(times.drain),
+		},
+		{
+			Target: cluster.Target{Service: "orders", Backend: netip.MustParseAddrPort("10.0.1.2:5433")},
+			Aspect: cluster.Weight, On: true, Value: 3, By: "alice", Stamp: stamp(times.weight),
+		},
+	}, new(overrideFile).open(topo.loop, "."))
+}
+
+// A restart must find the same key that an upgrade passes on.
+func TestReleasedCookieKey(t *testing.T) {
+	parttest.EachReleaseSince(t, "cc979cd0", func(t *testing.T, r parttest.Release) {
+		key := new(cookieKey).get(".", false, slog.New(slog.NewTextHandler(t.Output(), nil)))
+		parttest.CheckReleased(t, CookieKeyFile, releasedOfferOf(r).cookieKey, base64.StdEncoding.EncodeToString(key))
+	})
 }
 
 // releasedOffer has the values in which the samples of upgrade-offer.json differ.
@@ -229,6 +279,60 @@ func releasedOfferOf(r parttest.Release) releasedOffer {
 			cookieKey: "adka+5Nc3bAs/t5D8OU2gqBR8NaW/lzJZEi9ZTMCvkQ=",
 			ticketKey: "LiUG3ao/+fU2qTPQxvNYXyJfY3d9PeYdlCE+1llsTw0=",
 			resetKey:  "ZlmlYumeksxE5glqk8nmOAOSNa24bmEAudNfZ2lbUBI=",
+		},
+		"cc979cd0": {
+			backends: []backendState{
+				{
+					Key: upstream.Key{Service: "db", Addr: addr("10.0.1.1:6379")}, Health: upstream.Down,
+					Since: r.Time(12, 732382912), At: r.Time(31, 475983507), Duration: 72632, Streak: 12,
+					Error: "connect: connection refused", FailingSince: r.Time(10, 901436207), NetworkError: true,
+					CheckedRole: "redis primary",
+					Replication: health.Replication{LastRole: "primary"},
+					Decision: cluster.Decision{
+						State: cluster.Down, Cause: cluster.OwnFailure,
+						Since: r.Time(12, 732422444),
+					},
+				},
+				{
+					Key: upstream.Key{Service: "db", Addr: addr("10.0.1.2:6379")}, Health: upstream.Up,
+					Since: r.Time(12, 737564817), At: r.Time(30, 925114449), Duration: 1352417, Streak: 11,
+					CheckedRole: "redis primary", Role: "primary", InService: r.Time(12, 737639245),
+					Replication: health.Replication{LastRole: "primary", RoleChanged: r.Time(12, 732124033)},
+					Decision: cluster.Decision{
+						State: cluster.Up, Cause: cluster.OwnSuccess,
+						Since: r.Time(12, 737643487),
+					},
+				},
+				{
+					Key: upstream.Key{Service: "files@http", Addr: addr("10.0.0.12:81")}, Health: upstream.Down,
+					Since: r.Time(7, 755848646), At: r.Time(32, 529203131), Duration: 184679, Streak: 14,
+					Error: "connect: connection refused", FailingSince: r.Time(7, 705152623), NetworkError: true,
+					InService: r.Time(28, 489676082),
+					Decision: cluster.Decision{
+						State: cluster.Down, Cause: cluster.OwnFailure, Down: 1,
+						Since: r.Time(7, 810147148),
+					},
+				},
+				{
+					Key: upstream.Key{Service: "files@http", Addr: addr("10.0.0.12:32770")}, Health: upstream.Up,
+					Since: r.Time(7, 768007457), At: r.Time(31, 350965511), Duration: 3077197, Streak: 13,
+					InService: r.Time(28, 489676082),
+					Decision: cluster.Decision{
+						State: cluster.Up, Cause: cluster.OwnSuccess, Up: 1,
+						Since: r.Time(7, 777862191),
+					},
+				},
+			},
+			primaries: redisOfcc979cd0.primaries(1798915632730),
+			stickID:   0x50964c8002,
+
+			drain: 1798915647659, weight: 1798915647879, share: 1798915648057,
+			beforeUndrain: 1798915648257, undrain: 1798915648489, hold: 1798915652516,
+			heldUntil: r.Time(62, 516219823), ticketCreated: r.Time(7, 284708909),
+
+			cookieKey: "5td/o/d8aRfI+0uIt7cHA8MQ1DYyjs/FtoNDb1ghRC4=",
+			ticketKey: "sDR0nT0ziOAyX9lxSxDwsS2N+hM5JqDKsfWZ5gmCaG8=",
+			resetKey:  "FMtQq6ZAHRrE7KGaGQvELxTIiYbVJBJ2ycQDcoGGO4I=",
 		},
 	}[r.Name]
 }

@@ -11,7 +11,7 @@ import (
 
 // Clients trust the root that a release has created, so weir must keep it and renew certificates with it.
 func TestReleasedCA(t *testing.T) {
-	for _, release := range []string{"50af88c4", "57d7eaf5"} {
+	for _, release := range []string{"50af88c4", "57d7eaf5", "cc979cd0"} {
 		t.Run(release, func(t *testing.T) { testReleasedCA(t, "../../../../internal/released/testdata/"+release+"/local-ca") })
 	}
 }
@@ -21,7 +21,7 @@ func testReleasedCA(t *testing.T, sample string) {
 	if err := os.CopyFS(dir, os.DirFS(sample)); err != nil {
 		t.Fatal(err)
 	}
-	now := time.Date(2026, 12, 31, 0, 0, 0, 0, time.UTC)
+	now := time.Date(2027, 1, 3, 0, 0, 0, 0, time.UTC)
 	ca := must(Open(dir, now))
 	file := must(ca.Certificate("app.localhost", now))
 	for name, path := range map[string]string{"/root.crt": ca.RootFile(), "/certificates/app.localhost.pem": file} {

@@ -21,7 +21,7 @@ tcp:
     db: { entryPoints: [db], rule: "HostSNI(`*`)", service: db }
   services:
     db: { failover: { service: primary, fallback: standby } }
-    primary: { loadBalancer: { servers: [ { address: "$SERVER" } ], healthCheck: {} } }
+    primary: { loadBalancer: { servers: [ { address: "$SERVER" } ], healthCheck: {}, activeStandby: true } }
     standby: { loadBalancer: { discovery: { http: { url: "http://$SERVER/servers.json" } } } }
 udp:
   routers:
