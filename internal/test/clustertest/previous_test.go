@@ -23,19 +23,19 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 	t.Parallel() // after the builds, which would take CPU time from other clusters
 
 	c := newRollingPair(t)
-	first := c.owner(alone, c.nodes...)
-	second := c.without(first)[0]
+	owner := c.owner(alone, c.nodes...)
+	standby := c.without(owner)[0]
 	for _, step := range []struct {
 		name string
 		run  func()
 	}{
-		{"drain a server", func() { c.weir(first, "drain", "relayed", c.drained.Addr) }},
-		{"upgrade the standby", func() { c.replace(second, current) }},
-		{"fail over to this build", func() { c.failOver(first, second) }},
-		{"fail over to the release", func() { c.failOver(second, first) }},
-		{"upgrade the owner", func() { c.replace(first, current) }},
-		{"roll back the standby", func() { c.replace(second, previous) }},
-		{"roll back the owner", func() { c.replace(first, previous) }},
+		{"drain a server", func() { c.weir(owner, "drain", "relayed", c.drained.Addr) }},
+		{"upgrade the standby", func() { c.replace(standby, current) }},
+		{"fail over to this build", func() { c.failOver(owner, standby) }},
+		{"upgrade the owner", func() { c.replace(owner, current) }},
+		{"roll back the standby", func() { c.replace(standby, previous) }},
+		{"fail over to the release", func() { c.failOver(owner, standby) }},
+		{"roll back the owner", func() { c.replace(owner, previous) }},
 	} {
 		t.Log(step.name)
 		step.run()
@@ -119,8 +119,8 @@ func executableOf(pid int) os.FileInfo {
 	return info
 }
 
-// failOver cuts the owner off until the standby serves new clients and the kept sessions. The owner's relayed sessions
-// continue when it returns.
+// failOver cuts the owner off until the standby serves new clients and the kept sessions. The fault is brief, so the
+// owner keeps its relayed sessions, and gets the address back.
 func (c *rollingPair) failOver(owner, standby *balancer) {
 	c.owner(alone, owner)
 	cutOff(c.network, owner)
@@ -128,8 +128,10 @@ func (c *rollingPair) failOver(owner, standby *balancer) {
 	c.check(c.kept)
 	c.relayed = append(c.relayed, c.openSession("tcp", frontPort))
 	c.network.Filter("")
-	c.settle()
-	c.moveTo(standby) // an address may return to an owner whose fault was brief
+	weirtest.Eventually(c.t, soon, func() bool {
+		c.check(c.relayed, c.kept)
+		return c.owner(alone, c.nodes...) == owner
+	}, "the address has returned")
 }
 
 func (c *rollingPair) addSessions() {
