@@ -38,7 +38,7 @@ RACED_SYSTEM_TESTS := internal/network/bgp internal/network/nat internal/provide
 	internal/test/clustertest internal/test/e2e/kernel_system_test.go
 # LONE_TESTS require that no connection is lost, which needs CPU time for heartbeats, or they take that time from others.
 # No other package runs next to them.
-LONE_TESTS := TestManyAddresses.*|TestConnectionsSurvivePathChanges|TestServicesFailOver.*|TestPlannedChangesKeepServiceConnections
+LONE_TESTS := TestManyAddresses.*|TestConnectionsSurvivePathChanges|TestServicesFailOver.*|TestPlannedChangesKeepServiceConnections|TestRollingUpgradeAndRollback
 LONE_PACKAGES := ./internal/test/clustertest ./internal/test/kubetest ./internal/network/ecmp
 # FUZZTIME is the time of each fuzz target. Targets behind sockets hardly cover the same twice, so little is tried to make inputs small.
 FUZZTIME ?= 10s

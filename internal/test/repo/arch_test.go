@@ -134,7 +134,7 @@ var mayImport = map[string][]string{
 	"internal/localsocket":               {},
 	"internal/telemetry/journal":         {},
 	"internal/released":                  {},
-	"internal/released/generate":         {},
+	"internal/released/generate":         {"internal/released"},
 }
 
 // serverParts lists the packages in server/internal, each with what it may import from outside server. A part may also
