@@ -35,6 +35,7 @@ type trial struct {
 	trialKey
 	Series    failureSeries     // replaces the row if it has failures
 	Queries   queryTrial        // replaces the row if it has rounds
+	Quiet     time.Duration     // if positive, it replaces the row; see quietPeriod
 	Takeover  time.Duration     // if positive, only the outage is measured, and the fault begins after this time
 	Command   string            // the README's command for a tier
 	Programs  map[string]string // paths by name
@@ -47,6 +48,7 @@ type trialResult struct {
 	Outage  time.Duration // of new clients
 	Ongoing bool          // the outage had not ended with the trial
 	Queries *outcome      // only of a queryTrial
+	Quiet   *quietPair    // only if trial.Quiet is set
 	Error   string        // why nothing was measured
 }
 
@@ -88,6 +90,9 @@ func runTrial(spec string, out io.Writer) error {
 func (s *addressScene) measure() (trialResult, error) {
 	if s.Queries.Rounds > 0 {
 		return s.measureQueries()
+	}
+	if s.Quiet > 0 {
+		return s.measureQuietPair()
 	}
 	if s.Series.Failures > 0 {
 		return s.measureSeries()
