@@ -156,7 +156,7 @@ func (n *Node) connect(keyring *memberlist.Keyring) error {
 		inner = sockets
 		n.addr = n.options.Advertise
 		if n.addr.Port() == 0 {
-			n.addr = netip.AddrPortFrom(n.addr.Addr(), uint16(sockets.GetAutoBindPort()))
+			n.addr = netip.AddrPortFrom(n.addr.Addr(), sockets.port())
 		}
 	} else {
 		n.addr = n.options.Advertise

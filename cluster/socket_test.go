@@ -262,3 +262,32 @@ func TestListenWaitsForItsPort(t *testing.T) {
 	}
 	_ = transport.Shutdown()
 }
+
+// Packets do not share the reader's buffer, and empty packets are dropped.
+func TestSocketsDeliverCopies(t *testing.T) {
+	s, err := listen(netip.MustParseAddrPort("127.0.0.1:0"), log.Default())
+	if err != nil {
+		t.Fatal(err)
+	}
+	large := string(make([]byte, 60_000))
+	for _, text := range []string{"", "first", large} {
+		if _, err := s.WriteTo([]byte(text), s.tcp.Addr().String()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var got [][]byte
+	for range 2 {
+		select {
+		case p := <-s.PacketCh():
+			got = append(got, p.Buf)
+		case <-time.After(time.Minute):
+			t.Fatal("a packet is missing")
+		}
+	}
+	if string(got[0]) != "first" || cap(got[0]) > packetSize || string(got[1]) != large {
+		t.Fatalf("got %q in a buffer of %d bytes, and then %d bytes", got[0], cap(got[0]), len(got[1]))
+	}
+	if err := s.Shutdown(); err != nil {
+		t.Error(err)
+	}
+}

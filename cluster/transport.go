@@ -2,14 +2,9 @@ package cluster
 
 import (
 	"errors"
-	"fmt"
-	"log"
 	"net"
-	"net/netip"
-	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/hashicorp/memberlist"
@@ -49,26 +44,6 @@ type meteredTransport struct {
 
 // traffic counts one direction.
 type traffic struct{ packets, packetBytes, streams, streamBytes atomic.Uint64 }
-
-// listen opens the sockets of a node.
-func listen(bind netip.AddrPort, logger *log.Logger) (*memberlist.NetTransport, error) {
-	config := &memberlist.NetTransportConfig{
-		BindAddrs: []string{bind.Addr().Unmap().String()}, BindPort: int(bind.Port()), Logger: logger,
-	}
-	// A random port that is free for TCP may be in use for UDP. A port that the previous process has closed stays in use
-	// while one of its children, such as a command check, is between fork and exec.
-	const tries, pause = 150, 20 * time.Millisecond
-	for try := 1; ; try++ {
-		t, err := memberlist.NewNetTransport(config)
-		if err == nil {
-			return t, nil
-		}
-		if try == tries || !strings.Contains(err.Error(), syscall.EADDRINUSE.Error()) { // memberlist does not wrap it
-			return nil, fmt.Errorf("cluster: %w", err)
-		}
-		time.Sleep(pause)
-	}
-}
 
 func newMeteredTransport(inner memberlist.NodeAwareTransport, timeout time.Duration, former *formerPeers) *meteredTransport {
 	t := &meteredTransport{
