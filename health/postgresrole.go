@@ -26,13 +26,14 @@ type postgresLogin struct {
 	user     string
 	password string
 	startup  []byte
+	cache    *scramCache
 }
 
 // defaultDatabase exists on every server, unless somebody has removed it.
 const defaultDatabase = "postgres"
 
 func newPostgresLogin(t target, l Login) (postgresLogin, error) {
-	p := postgresLogin{target: t, user: l.User, password: l.Password}
+	p := postgresLogin{target: t, user: l.User, password: l.Password, cache: new(scramCache)}
 	if p.user == "" {
 		p.user = defaultUser
 	}
@@ -198,7 +199,7 @@ func (p postgresLogin) authenticate(conn net.Conn, s **scram, body []byte) ([]by
 		return append(b, hello...), nil
 	case postgresSASLMore:
 		if *s != nil {
-			return (*s).respond(data)
+			return (*s).respond(data, p.cache)
 		}
 	case postgresSASLFinal:
 		if *s != nil {

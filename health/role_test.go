@@ -180,7 +180,7 @@ func FuzzSCRAM(f *testing.F) {
 			return // work is bounded, but not quick
 		}
 		own := strings.TrimPrefix(s.first, "n=,r=")
-		response, err := s.respond([]byte(strings.ReplaceAll(challenge, "NONCE", own)))
+		response, err := s.respond([]byte(strings.ReplaceAll(challenge, "NONCE", own)), new(scramCache))
 		if err == nil && !strings.HasPrefix(string(response), "c=biws,r="+own) {
 			t.Fatalf("response %q", response)
 		}

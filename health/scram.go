@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto"
 	"crypto/hmac"
-	"crypto/pbkdf2"
 	"crypto/rand"
 	"crypto/sha256"
 	_ "crypto/sha512" // for endPointHash
@@ -78,7 +77,7 @@ func endPointHash(c *x509.Certificate) []byte {
 func (s *scram) hello() []byte { return []byte(s.header + s.first) }
 
 // respond returns the response to the challenge of the server: r=nonce,s=salt,i=iterations.
-func (s *scram) respond(challenge []byte) ([]byte, error) {
+func (s *scram) respond(challenge []byte, cache *scramCache) ([]byte, error) {
 	fields := strings.Split(string(challenge), ",")
 	if len(fields) < 3 || !strings.HasPrefix(fields[0], "r=") || !strings.HasPrefix(fields[1], "s=") || !strings.HasPrefix(fields[2], "i=") {
 		return nil, fmt.Errorf("challenge is %s", quoted(challenge))
@@ -93,7 +92,7 @@ func (s *scram) respond(challenge []byte) ([]byte, error) {
 	case wrong != nil || err != nil || iterations < 1 || iterations > maxIterations:
 		return nil, fmt.Errorf("challenge is %s", quoted(challenge))
 	}
-	salted, err := pbkdf2.Key(sha256.New, s.password, salt, iterations, sha256.Size)
+	salted, err := cache.saltedPassword(scramInput{s.password, string(salt), iterations})
 	if err != nil {
 		return nil, err
 	}
