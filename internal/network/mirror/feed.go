@@ -30,6 +30,7 @@ type feed struct {
 	replica   uint64
 	received  uint64    // the highest confirmed Seq
 	confirmed []uint64  // versions by slot; nil until the node has responded, which earlier releases never do
+	matched   uint64    // a revision of the table that equals confirmed, or 0
 	heard     time.Time // of the last confirmation
 	current   time.Time // the replica has all flows from before this time
 }
@@ -42,7 +43,7 @@ func newFeed() *feed { return &feed{last: header{Stream: rand.Uint64()}} }
 func (f *feed) responds(now time.Time) bool { return now.Sub(f.heard) < silenceTimeout }
 
 // next returns the message that is due, or nil. Even without changes, one is due if none was sent since wanted.
-func (f *feed) next(versions []uint64, read func(uint32) (*offload.Record, uint64), wanted, now time.Time) []byte {
+func (f *feed) next(t *table, read func(uint32) (*offload.Record, uint64), wanted, now time.Time) []byte {
 	overdue := now.Sub(f.sent) >= resendInterval
 	if f.inFlight != nil && !overdue {
 		return nil
@@ -52,8 +53,12 @@ func (f *feed) next(versions []uint64, read func(uint32) (*offload.Record, uint6
 	}
 	var changes []change
 	inFlight, records := make(map[uint32]unconfirmed), 0
-	for slot := uint32(0); int(slot) < len(f.confirmed) && records < recordsPerMessage; slot++ {
-		if f.confirmed[slot] == versions[slot] {
+	slots := len(f.confirmed)
+	if f.matched == t.revision {
+		slots = 0
+	}
+	for slot := uint32(0); int(slot) < slots && records < recordsPerMessage; slot++ {
+		if f.confirmed[slot] == t.versions[slot] {
 			continue
 		}
 		r, version := read(slot)
@@ -67,6 +72,9 @@ func (f *feed) next(versions []uint64, read func(uint32) (*offload.Record, uint6
 		if r != nil {
 			records++
 		}
+	}
+	if len(changes) == 0 {
+		f.matched = t.revision
 	}
 	if len(changes) == 0 && !overdue && !f.sent.Before(wanted) {
 		return nil
@@ -86,6 +94,7 @@ func (f *feed) confirm(h header, now time.Time) {
 	f.heard = now
 	if h.Replica != f.replica {
 		f.replica, f.partial = h.Replica, true
+		f.matched = 0
 		f.confirmed = make([]uint64, offload.DefaultCapacity)
 		for slot := range f.confirmed {
 			f.confirmed[slot] = unknown

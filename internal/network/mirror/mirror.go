@@ -44,9 +44,10 @@ type Mirror struct {
 	mu       sync.Mutex // guards replicas and their contents against Export; only Run changes them
 	replicas map[string]*replica
 
-	feeds    map[string]*feed
-	versions []uint64 // by slot
-	claims   map[netip.Addr]int
+	feeds  map[string]*feed
+	table  *table
+	listed []offload.FlowVersion // a buffer
+	claims map[netip.Addr]int
 }
 
 type received struct {
@@ -69,7 +70,7 @@ type Stats struct {
 func New(o Options) *Mirror {
 	m := &Mirror{
 		options: o, inbox: make(chan received, 64), wake: make(chan struct{}, 1), replicas: make(map[string]*replica),
-		feeds: make(map[string]*feed), versions: make([]uint64, offload.DefaultCapacity), claims: make(map[netip.Addr]int),
+		feeds: make(map[string]*feed), table: newTable(), claims: make(map[netip.Addr]int),
 		tenures: tenures{byAddr: make(map[netip.Addr]vip.Tenure), applied: make(chan struct{})},
 	}
 	m.stats.Store(new(Stats))
@@ -163,14 +164,15 @@ func (m *Mirror) round() {
 
 // publish sends the changes of the table, and updates the counts.
 func (m *Mirror) publish(wanted, now time.Time) {
-	m.options.Engine.Versions(m.versions)
+	m.listed = m.options.Engine.Versions(m.listed[:0])
+	m.table.set(m.listed)
 	peers := m.options.Peers()
 	maps.DeleteFunc(m.feeds, func(node string, _ *feed) bool { return !slices.Contains(peers, node) })
 	for _, node := range peers {
 		if m.feeds[node] == nil {
 			m.feeds[node] = newFeed()
 		}
-		if b := m.feeds[node].next(m.versions, m.options.Engine.Record, wanted, now); b != nil {
+		if b := m.feeds[node].next(m.table, m.options.Engine.Record, wanted, now); b != nil {
 			m.options.Send(node, b)
 		}
 	}
@@ -178,7 +180,7 @@ func (m *Mirror) publish(wanted, now time.Time) {
 }
 
 func (m *Mirror) count(now time.Time) *Stats {
-	s := &Stats{current: now}
+	s := &Stats{Movable: len(m.table.flows), current: now}
 	responding := slices.DeleteFunc(slices.Collect(maps.Values(m.feeds)), func(f *feed) bool { return !f.responds(now) })
 	for node, f := range m.feeds {
 		if f.resends >= maxResends {
@@ -190,12 +192,8 @@ func (m *Mirror) count(now time.Time) *Stats {
 			s.current = f.current
 		}
 	}
-	for slot, version := range m.versions {
-		if version == 0 {
-			continue
-		}
-		s.Movable++
-		lacks := func(f *feed) bool { return f.confirmed[slot] != version }
+	for _, flow := range m.table.flows {
+		lacks := func(f *feed) bool { return f.confirmed[flow.Slot] != flow.Version }
 		if len(responding) > 0 && !slices.ContainsFunc(responding, lacks) {
 			s.Protected++
 		}

@@ -69,9 +69,10 @@ func FuzzDecode(f *testing.F) {
 func TestReplicaConverges(t *testing.T) {
 	const slots = 20
 	rand, now := random.New(t), time.Now()
-	f, r, versions := newFeed(), newReplica(), make([]uint64, offload.DefaultCapacity)
+	f, r, versions := newFeed(), newReplica(), make([]uint64, slots)
+	own := newTable()
 	read := func(slot uint32) (*offload.Record, uint64) {
-		if versions[slot] == 0 {
+		if own.versions[slot] == 0 {
 			return nil, 0
 		}
 		return sampleRecord("192.0.2.1", uint32(versions[slot])), versions[slot]
@@ -79,7 +80,8 @@ func TestReplicaConverges(t *testing.T) {
 	var sent [][]byte
 	send := func() []byte {
 		now = now.Add(resendInterval)
-		sent = append(sent, f.next(versions, read, time.Time{}, now))
+		setVersions(own, versions...)
+		sent = append(sent, f.next(own, read, time.Time{}, now))
 		return sent[len(sent)-1]
 	}
 	deliver := func(b []byte, confirm bool) {
@@ -121,7 +123,7 @@ func TestBusyNodesAreNotSilent(t *testing.T) {
 	m.feeds["lb-2"] = f
 	send := func(after time.Duration) (confirmation header) {
 		now = now.Add(after)
-		f.next(m.versions, func(uint32) (*offload.Record, uint64) { return nil, 0 }, time.Time{}, now)
+		f.next(m.table, func(uint32) (*offload.Record, uint64) { return nil, 0 }, time.Time{}, now)
 		return header{f.last.Stream, f.last.Seq, 1}
 	}
 	check := func(after string, want int) {
@@ -149,18 +151,61 @@ func TestBusyNodesAreNotSilent(t *testing.T) {
 func TestLateConfirmationsCount(t *testing.T) {
 	m, f, now := New(Options{}), newFeed(), time.Now()
 	m.feeds["lb-2"] = f
-	read := func(slot uint32) (*offload.Record, uint64) { return nil, m.versions[slot] }
-	m.versions[0] = 1
-	m.versions[1] = 1
+	read := func(slot uint32) (*offload.Record, uint64) { return nil, m.table.versions[slot] }
 	var last []byte
-	for range 6 {
+	for i := range uint64(6) {
 		now = now.Add(resendInterval)
-		m.versions[1] += 2
-		last = f.next(m.versions, read, time.Time{}, now)
+		setVersions(m.table, 1, 3+2*i)
+		last = f.next(m.table, read, time.Time{}, now)
 		f.confirm(header{f.last.Stream, f.last.Seq - 1, 1}, now)
 	}
 	sent, _ := decode(last)
 	if got := m.count(now).Protected; got != 1 || len(sent.changes) != 1 {
 		t.Errorf("got %d protected flows and %d repeated slots, want 1 of each", got, len(sent.changes))
+	}
+}
+
+// setVersions sets the versions of the first slots, and frees the other slots.
+func setVersions(t *table, bySlot ...uint64) {
+	var flows []offload.FlowVersion
+	for slot, version := range bySlot {
+		if version != 0 {
+			flows = append(flows, offload.FlowVersion{Slot: uint32(slot), Version: version})
+		}
+	}
+	t.set(flows)
+}
+
+// A feed that has stopped comparing slots starts again when the table or the replica changes.
+func TestQuietFeedResumes(t *testing.T) {
+	own, f, now := newTable(), newFeed(), time.Now()
+	read := func(slot uint32) (*offload.Record, uint64) { return nil, own.versions[slot] }
+	for _, step := range []struct {
+		name     string
+		replica  uint64
+		versions []uint64
+		want     int
+	}{
+		{"first replica", 1, nil, offload.DefaultCapacity},
+		{"new flows", 1, []uint64{1, 3}, 2},
+		{"no change", 1, []uint64{1, 3}, 0},
+		{"new version", 1, []uint64{1, 5}, 1},
+		{"ended flow", 1, []uint64{0, 5}, 1},
+		{"restarted node", 3, []uint64{0, 5}, offload.DefaultCapacity},
+	} {
+		changes := 0
+		for range 3 {
+			now = now.Add(resendInterval)
+			setVersions(own, step.versions...)
+			sent, err := decode(f.next(own, read, time.Time{}, now))
+			if err != nil {
+				t.Fatalf("%s: %v", step.name, err)
+			}
+			changes += len(sent.changes)
+			f.confirm(header{sent.Stream, sent.Seq, step.replica}, now)
+		}
+		if quiet := f.matched == own.revision; changes != step.want || !quiet {
+			t.Errorf("%s: sent %d changes, want %d; quiet again: %t", step.name, changes, step.want, quiet)
+		}
 	}
 }

@@ -8,7 +8,7 @@ import (
 )
 
 func TestOccupancy(t *testing.T) {
-	flows := make([]translator.Flow, 8)
+	flows := make([]translator.Flow, 130)
 	o := newOccupancy(flows)
 	for _, step := range []struct {
 		name           string
@@ -22,6 +22,8 @@ func TestOccupancy(t *testing.T) {
 		{name: "allocated by another process", slot: 3, owner: 8, shared: true, want: []uint32{2, 3}},
 		{name: "allocated just before that process ended", slot: 4, owner: 8, want: []uint32{2, 3, 4}},
 		{name: "a freed slot is not read again", slot: 1, owner: 8, want: []uint32{2, 3, 4}},
+		{name: "the last bit of a word", slot: 127, owner: 7, marked: true, want: []uint32{2, 3, 4, 127}},
+		{name: "the last slot", slot: 129, owner: 7, marked: true, want: []uint32{2, 3, 4, 127, 129}},
 	} {
 		flows[step.slot].Owner.Store(step.owner)
 		if step.marked {

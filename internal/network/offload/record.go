@@ -48,13 +48,21 @@ func idOf(f *translator.Flow) ID { return ID{f.Peers[server].Key, f.Peers[server
 
 var versionSeed = maphash.MakeSeed()
 
-// Versions stores the version of each slot, which is 0 unless the slot has a Record.
-func (e *Engine) Versions(bySlot []uint64) {
-	clear(bySlot)
+// FlowVersion identifies the Record of a slot. Version is never 0.
+type FlowVersion struct {
+	Slot    uint32
+	Version uint64
+}
+
+// Versions appends the slots that have a Record to all, in ascending order.
+func (e *Engine) Versions(all []FlowVersion) []FlowVersion {
 	e.occupancy.refresh(e.locked(0, 0))
 	for slot := range e.occupancy.slots() {
-		bySlot[slot] = e.version(slot)
+		if version := e.version(slot); version != 0 {
+			all = append(all, FlowVersion{slot, version})
+		}
 	}
+	return all
 }
 
 // version returns 0 unless a slot has an active, movable flow of any process. Otherwise it returns an odd number that
