@@ -77,7 +77,7 @@ func (n *Node) WatchCrashes(crashed func(name string)) {
 	var running sync.WaitGroup
 	defer running.Wait()
 	watches := make(map[string]watch)
-	for backoff.Sleep(n.ctx, lifelineInterval) == nil {
+	for backoff.Sleep(n.ctx, n.grid.Adjust(lifelineInterval)) == nil {
 		before := watches
 		watches = make(map[string]watch)
 		for _, p := range n.members.snapshot() {

@@ -15,6 +15,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/memberlist"
+
+	"github.com/weirlb/weir/internal/cadence"
 )
 
 // DefaultLeave is the recommended timeout of Node.Leave.
@@ -58,6 +60,7 @@ type Node struct {
 	rejoiner  *rejoiner
 	former    formerPeers
 
+	grid    *cadence.Grid // matches the tickers of memberlist
 	ops     chan func(*loop, time.Time)
 	settled chan struct{} // closed by the loop
 
@@ -173,6 +176,7 @@ func (n *Node) connect(keyring *memberlist.Keyring) error {
 		return errors.Join(fmt.Errorf("cluster: %w", err), n.transport.Shutdown())
 	}
 	n.list = list
+	n.grid = cadence.NewGrid()
 	return nil
 }
 

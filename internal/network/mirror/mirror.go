@@ -17,6 +17,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/weirlb/weir/internal/cadence"
 	"github.com/weirlb/weir/internal/network/offload"
 	"github.com/weirlb/weir/internal/network/vip"
 )
@@ -27,6 +28,7 @@ const roundInterval = 200 * time.Millisecond
 // Options connect a Mirror to the rest of the process. Run calls the functions.
 type Options struct {
 	Engine *offload.Engine
+	Grid   *cadence.Grid               // may be nil
 	Peers  func() []string             // the other live nodes
 	Send   func(node string, b []byte) // authenticated, but unreliable
 	// Adopt continues other nodes' flows. It returns false if this process cannot do that now.
@@ -101,7 +103,7 @@ func (m *Mirror) Export() map[string][]byte {
 
 // Run works until the context ends. The engine must stay open until Run has returned.
 func (m *Mirror) Run(ctx context.Context) {
-	tick := time.NewTicker(roundInterval)
+	tick := time.NewTimer(m.options.Grid.UntilNext(roundInterval))
 	defer tick.Stop()
 	for {
 		select {
@@ -112,6 +114,7 @@ func (m *Mirror) Run(ctx context.Context) {
 		case <-m.wake:
 			m.round()
 		case <-tick.C:
+			tick.Reset(m.options.Grid.UntilNext(roundInterval))
 			m.round()
 		}
 	}

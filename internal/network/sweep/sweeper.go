@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/backoff"
+	"github.com/weirlb/weir/internal/cadence"
 )
 
 const (
@@ -29,8 +30,9 @@ const (
 // Options connect a Sweeper to the rest of the process. The functions are called on any goroutine.
 type Options struct {
 	Log       *slog.Logger
-	Broadcast func([]byte) // sends a message to Receive on the other nodes, unreliably
-	Flows     func() Flows // returns nil while the kernel forwards nothing
+	Grid      *cadence.Grid // may be nil
+	Broadcast func([]byte)  // sends a message to Receive on the other nodes, unreliably
+	Flows     func() Flows  // returns nil while the kernel forwards nothing
 }
 
 // Flows gives access to the connections that the kernel forwards. The argument selects them by their virtual IP.
@@ -201,7 +203,7 @@ func (s *Sweeper) Import(state State) {
 func (s *Sweeper) Run(ctx context.Context) {
 	defer s.running.Wait()
 	s.running.Go(func() { s.reportAccepted(ctx) })
-	for backoff.Sleep(ctx, roundInterval) == nil {
+	for backoff.Sleep(ctx, s.options.Grid.Adjust(roundInterval)) == nil {
 		s.round(ctx, &s.running)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/weirlb/weir/internal/cadence"
 	"github.com/weirlb/weir/internal/network/sweep"
 	"github.com/weirlb/weir/internal/panics"
 )
@@ -50,6 +51,7 @@ type Options struct {
 	Event       func(Event)          // must not block
 	Sweeper     *sweep.Sweeper       // closes the connections of lost addresses
 	Keeper      Keeper               // may be nil
+	Grid        *cadence.Grid        // may be nil
 	Log         *slog.Logger         // for errors
 	Inherited   []Assignment         // from the previous process; shown until heartbeats arrive
 	host        func(Options) host   // for tests; nil means this host's interfaces
@@ -432,7 +434,7 @@ func (m *Manager) deliver(f func(now time.Time)) {
 }
 
 func (m *Manager) run() {
-	tick := time.NewTicker(tickInterval)
+	tick := time.NewTimer(m.options.Grid.UntilNext(tickInterval))
 	defer tick.Stop()
 	for {
 		select {
@@ -450,6 +452,7 @@ func (m *Manager) run() {
 		case s := <-m.host.observations():
 			m.observe(s)
 		case <-tick.C:
+			tick.Reset(m.options.Grid.UntilNext(tickInterval))
 			m.tick(m.readInbox())
 		}
 		if m.changed {

@@ -156,6 +156,7 @@ func (a *Announcer) measureCoverage(due bool, now time.Time) {
 	switch changed := a.coverage.setPlan(a.topology.Plan()); {
 	case changed || (due && len(a.coverage.groups) > 0 && !a.loop.Phase().Replaced()):
 		a.coverage.measure(a.topology, a.probeRequests(), now)
+		a.coverage.next = a.loop.Grid.Round(a.coverage.next)
 	case due:
 		a.coverage.next = now.Add(coverageInterval)
 	}

@@ -111,6 +111,7 @@ func (a *Announcer) newManager(self *node.Member) *vip.Manager {
 	return vip.New(vip.Options{
 		Self: self.Name, Addr: self.Addr().Addr(), Eligibility: a.virtual.eligibility.load, Event: a.logEvent,
 		Log: a.log, Inherited: a.virtual.inherited.Assignments, Sweeper: a.sweeper, Flows: a.flows.flowsOf,
+		Grid:     a.loop.Grid,
 		Joins:    len(a.topology.Plan().Start.Cluster.Join) > 0,
 		HadPeers: slices.ContainsFunc(roster, func(k cluster.KnownNode) bool { return !k.Forgotten }),
 		Instance: self.Name + " " + self.Addr().String(), Keeper: a.keeper,

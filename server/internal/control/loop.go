@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/cadence"
 )
 
 // Loop runs functions on the control goroutine, the only goroutine that changes the topology. It also holds what
@@ -19,7 +20,8 @@ type Loop struct {
 	Log       *slog.Logger
 	Events    Events
 	Relay     Relay
-	Inherited bool // an upgrade started this process
+	Grid      *cadence.Grid // for periodic work
+	Inherited bool          // an upgrade started this process
 
 	current    atomic.Pointer[Phase]
 	round      atomic.Pointer[round] // the latest; nil unless Run is running
@@ -41,6 +43,7 @@ type loopSignal struct {
 // NewLoop returns a loop that is idle until Run is called. inherited is true if an upgrade started this process.
 func NewLoop(log *slog.Logger, inherited bool) *Loop {
 	l := &Loop{Log: log, Inherited: inherited, tasks: make(chan func()), batched: make(chan func()), wake: make(chan struct{}, 1)}
+	l.Grid = cadence.NewGrid()
 	l.lifetime, l.cancel = context.WithCancel(context.Background())
 	l.current.Store(&Phase{Role: Active})
 	if inherited {
@@ -174,14 +177,15 @@ func (l *Loop) NewSignal(handle func()) (raise func()) {
 	}
 }
 
-// Every calls f on a background goroutine at each interval, until the loop is closed.
+// Every calls f on a background goroutine at each interval, until the loop is closed. The calls follow the grid.
 func (l *Loop) Every(interval time.Duration, f func(now time.Time)) {
 	l.Go(func() {
-		tick := time.NewTicker(interval)
+		tick := time.NewTimer(l.Grid.Adjust(interval))
 		defer tick.Stop()
 		for {
 			select {
 			case now := <-tick.C:
+				tick.Reset(l.Grid.Adjust(interval))
 				f(now)
 			case <-l.lifetime.Done():
 				return

@@ -85,7 +85,7 @@ func (k *keeper) reconcile() {
 func (k *keeper) start(e *offload.Engine) {
 	ctx, stop := context.WithCancel(k.offload.loop.Context())
 	m := mirror.New(mirror.Options{
-		Engine: e, Peers: k.peers, Send: k.send,
+		Engine: e, Grid: k.offload.loop.Grid, Peers: k.peers, Send: k.send,
 		Adopt: func(records []*offload.Record) bool {
 			var adopted atomic.Bool
 			k.offload.loop.Do(ctx, func() { adopted.Store(k.adopt(records)) })
@@ -99,7 +99,7 @@ func (k *keeper) start(e *offload.Engine) {
 	k.sources.offload = k.offload
 	k.running.Go(func() { k.sources.run(ctx) })
 	k.running.Go(func() {
-		for backoff.Sleep(ctx, hostAddrsInterval) == nil {
+		for backoff.Sleep(ctx, k.offload.loop.Grid.Adjust(hostAddrsInterval)) == nil {
 			k.sendHostAddrs()
 		}
 	})

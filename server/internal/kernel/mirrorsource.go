@@ -31,7 +31,7 @@ type sourcePath struct {
 }
 
 func (s *sourceCheck) run(ctx context.Context) {
-	for backoff.Sleep(ctx, sourceCheckInterval) == nil {
+	for backoff.Sleep(ctx, s.offload.loop.Grid.Adjust(sourceCheckInterval)) == nil {
 		var probes map[sourcePath]topology.SourceProbe
 		if s.offload.loop.Do(ctx, func() { probes = s.list() }) {
 			s.round(ctx, probes)

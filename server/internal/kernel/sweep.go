@@ -17,7 +17,7 @@ func newSweeper(k *Forwarder) *sweep.Sweeper {
 		}
 		return nil
 	}
-	return sweep.New(sweep.Options{Log: k.log, Broadcast: k.broadcast, Flows: flows})
+	return sweep.New(sweep.Options{Log: k.log, Grid: k.loop.Grid, Broadcast: k.broadcast, Flows: flows})
 }
 
 // Sweeper returns the sweeper that closes what lost connections leave behind. It is safe on any goroutine.

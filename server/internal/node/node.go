@@ -182,6 +182,7 @@ func (n *Node) Join(p *plan.Cluster) error {
 		stop()
 		return err
 	}
+	n.loop.Grid.Restart() // the node has just started its tickers
 	n.session = s
 	n.advertised.Store(new(s.node.Addr().Addr()))
 	n.member.Store(&Member{Node: s.node, Name: p.Node, clusterName: p.Name})

@@ -19,13 +19,14 @@ import (
 // shareLimits exchanges the counts of cluster-wide limits with the other nodes until ctx ends. It also passes the other
 // broadcasts to the subscribers.
 func (n *Node) shareLimits(ctx context.Context) {
-	tick := time.NewTicker(limit.TickInterval)
+	tick := time.NewTimer(n.loop.Grid.UntilNext(limit.TickInterval))
 	defer tick.Stop()
 	var node *Member
 	var datagrams <-chan []byte
 	for {
 		select {
 		case now := <-tick.C:
+			tick.Reset(n.loop.Grid.UntilNext(limit.TickInterval))
 			if current := n.Current(); current != node {
 				node, datagrams = current, nil
 				if node != nil {

@@ -37,10 +37,14 @@ func (n *Node) handleUpdate(u cluster.Update) {
 
 // Reconcile implements control.Reconciler. It only computes when Tick is due.
 func (n *Node) Reconcile(time.Time) (next time.Time) {
-	if s := n.session; s != nil {
-		next = s.evaluatedAt.Add(evaluationInterval)
+	if n.session != nil {
+		next = n.evaluationDue()
 	}
 	return next
+}
+
+func (n *Node) evaluationDue() time.Time {
+	return n.loop.Grid.Next(n.session.evaluatedAt, evaluationInterval)
 }
 
 // HasOtherNodes reports whether another node of the cluster is alive.
@@ -61,7 +65,7 @@ func (n *Node) Tick(now time.Time) {
 	if s == nil {
 		return
 	}
-	if now.Sub(s.evaluatedAt) >= evaluationInterval {
+	if !now.Before(n.evaluationDue()) {
 		n.evaluateHealth(nil)
 	}
 	if now.Sub(s.driftCheckedAt) >= driftInterval {

@@ -125,7 +125,8 @@ func (m *Manager) run(budget *memory.Budget, measured chan<- struct{}) {
 		}
 		used, room := budget.Usage()
 		untilShed := room*int64(memory.DropStalled.Threshold())/100 - used
-		timer.Reset(min(max(time.Duration(float64(untilShed)/fillRate*float64(time.Second)), minInterval), maxInterval))
+		pause := min(max(time.Duration(float64(untilShed)/fillRate*float64(time.Second)), minInterval), maxInterval)
+		timer.Reset(m.loop.Grid.Adjust(pause))
 	}
 }
 

@@ -51,7 +51,7 @@ func (c *Coordinator) catchUp(ctx context.Context, settled <-chan struct{}) {
 		return
 	}
 	// A running node fetches only if it is still behind after one interval, because the commit usually arrives by then.
-	for wasBehind, wait := true, time.Duration(0); backoff.Sleep(ctx, wait) == nil; {
+	for wasBehind, wait := true, time.Duration(0); backoff.Sleep(ctx, c.loop.Grid.Adjust(wait)) == nil; {
 		peer := c.history.Revision().NewestPeer(history.PeerRevisions(c.node.Current()))
 		wait = catchUpInterval
 		switch {

@@ -22,7 +22,7 @@ const (
 // watchFailures logs failures at each interval, and a last time when the loop is closed.
 func (r *Reader) watchFailures() {
 	for last, stopping := uint64(0), false; !stopping; {
-		stopping = backoff.Sleep(r.loop.Context(), failureLogInterval) != nil
+		stopping = backoff.Sleep(r.loop.Context(), r.loop.Grid.Adjust(failureLogInterval)) != nil
 		last = logFailures(r.log, r.topology.View(), last)
 	}
 }
