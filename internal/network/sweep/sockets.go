@@ -20,6 +20,10 @@ const (
 	Unfinished = Connected &^ (1 << unix.BPF_TCP_TIME_WAIT)
 )
 
+// listTCP is TCPDIAG_GETSOCK. Unlike SOCK_DIAG_BY_FAMILY, it lists both IP versions in one pass over the kernel's hash
+// table, which is slow even if it is empty.
+const listTCP = 18
+
 // Socket is a TCP socket of any process on this host.
 type Socket struct {
 	End
@@ -31,21 +35,21 @@ type Socket struct {
 
 // Sockets lists the sockets in some states whose local address matches.
 func Sockets(states uint32, match func(local netip.Addr) bool) (found []Socket, err error) {
-	for _, family := range []byte{unix.AF_INET, unix.AF_INET6} {
-		r := nl.NewNetlinkRequest(nl.SOCK_DIAG_BY_FAMILY, unix.NLM_F_DUMP)
-		r.AddRawData(Socket{family: family}.request(states))
-		err := r.ExecuteIter(unix.NETLINK_INET_DIAG, nl.SOCK_DIAG_BY_FAMILY, func(message []byte) bool {
-			s := Socket{family: family, Opening: message[1] == unix.BPF_TCP_SYN_RECV}
-			copy(s.id[:], message[4:])
-			s.End = ClientEnd(s.addr(4, 0), s.addr(20, 2))
-			if match(s.Via) {
-				found = append(found, s)
-			}
-			return true
-		})
-		if err != nil && !errors.Is(err, nl.ErrDumpInterrupted) {
-			return nil, fmt.Errorf("list connections: %w", err)
+	r := nl.NewNetlinkRequest(listTCP, unix.NLM_F_DUMP)
+	request := make([]byte, 60) // struct inet_diag_req
+	binary.NativeEndian.PutUint32(request[52:], states)
+	r.AddRawData(request)
+	err = r.ExecuteIter(unix.NETLINK_INET_DIAG, listTCP, func(message []byte) bool {
+		s := Socket{family: message[0], Opening: message[1] == unix.BPF_TCP_SYN_RECV}
+		copy(s.id[:], message[4:])
+		s.End = ClientEnd(s.addr(4, 0), s.addr(20, 2))
+		if match(s.Via) {
+			found = append(found, s)
 		}
+		return true
+	})
+	if err != nil && !errors.Is(err, nl.ErrDumpInterrupted) {
+		return nil, fmt.Errorf("list connections: %w", err)
 	}
 	return found, nil
 }
