@@ -40,7 +40,7 @@ type interfaces struct {
 	resets      *nft.Table          // see resetFilter
 	filtering   atomic.Bool         // the kernel may have that table
 	filtered    map[netip.Addr]bool // by the last call of withholdResets
-	sweeper     *sweep.Sweeper
+	sweeper     Sweeper
 	acceptLocal func() error    // see acceptLocalOnLoopback
 	tables      map[string]bool // from listRules
 	sockets     sweep.Lister

@@ -104,7 +104,7 @@ func TestElectionDoesNotWaitForTheHost(t *testing.T) {
 		}
 		m := startManager(h, send)
 		defer m.Close()
-		sweeper := m.options.Sweeper
+		sweeper := m.options.Sweeper.(*sweep.Sweeper)
 		peer := Heartbeat{Epoch: 1, Ready: true, Peers: []nodeID{idOf("lb-1")}, Drains: []DrainInfo{{ip1, macAddr{2}}}}
 		expect := func(peerRole, role Role, presence sweep.Presence) {
 			t.Helper()

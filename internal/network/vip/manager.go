@@ -49,7 +49,7 @@ type Options struct {
 	Eligibility func() Eligibility   // must not block
 	Replicate   func(time.Time) bool // see Elector.SetReplicator; must not block
 	Event       func(Event)          // must not block
-	Sweeper     *sweep.Sweeper       // closes the connections of lost addresses
+	Sweeper     Sweeper              // closes the connections of lost addresses
 	Keeper      Keeper               // may be nil
 	Grid        *cadence.Grid        // may be nil
 	Log         *slog.Logger         // for errors

@@ -193,7 +193,8 @@ func (s *sessionSender) replace(l *sessionList, began, now time.Time) {
 // send sends the lists that are due in the background.
 func (s *sessionSender) send(now time.Time) {
 	var messages [][]byte
-	for ip, l := range s.lists {
+	for _, ip := range slices.SortedFunc(maps.Keys(s.lists), netip.Addr.Compare) { // so that simulations repeat
+		l := s.lists[ip]
 		if now.Sub(l.sent) >= tickInterval && s.m.elector.find(ip).successorMayWait(now) {
 			l.restart(now)
 		}
