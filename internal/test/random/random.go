@@ -12,6 +12,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 
@@ -52,9 +53,36 @@ func Scaled(n int) int {
 
 // Seeds returns Scaled(n) consecutive seeds, starting with Seed.
 func Seeds(t testing.TB, n int) iter.Seq[uint64] {
-	first := Seed(t)
+	return consecutive(Seed(t), uint64(Scaled(n)))
+}
+
+// SimulationSeeds is like Seeds, unless the environment variable WEIR_SEEDS has one seed, or an inclusive range such
+// as 100-199.
+func SimulationSeeds(t testing.TB, n int) iter.Seq[uint64] {
+	text := os.Getenv("WEIR_SEEDS")
+	if text == "" {
+		return Seeds(t, n)
+	}
+	first, last, ok := parseRange(text)
+	if !ok {
+		t.Fatalf("WEIR_SEEDS must be a seed or a range such as 100-199, not %q", text)
+	}
+	return consecutive(first, last-first+1)
+}
+
+func parseRange(text string) (first, last uint64, ok bool) {
+	from, to, isRange := strings.Cut(text, "-")
+	if !isRange {
+		to = from
+	}
+	first, firstErr := strconv.ParseUint(from, 10, 63)
+	last, lastErr := strconv.ParseUint(to, 10, 63)
+	return first, last, firstErr == nil && lastErr == nil && first <= last
+}
+
+func consecutive(first, n uint64) iter.Seq[uint64] {
 	return func(yield func(uint64) bool) {
-		for i := range uint64(Scaled(n)) {
+		for i := range n {
 			if !yield(first + i) {
 				return
 			}

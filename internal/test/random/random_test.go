@@ -27,3 +27,17 @@ func TestSeeds(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+func TestSeedRange(t *testing.T) {
+	for text, want := range map[string][]uint64{"": {Seed(t)}, "7": {7}, "7-7": {7}, "7-9": {7, 8, 9}} {
+		t.Setenv("WEIR_SEEDS", text)
+		if got := slices.Collect(SimulationSeeds(t, 1)); !slices.Equal(got, want) {
+			t.Errorf("%q: got %v, want %v", text, got, want)
+		}
+	}
+	for _, text := range []string{"x", "7-", "-7", "9-7", "1-2-3"} {
+		if _, _, ok := parseRange(text); ok {
+			t.Errorf("%q is accepted", text)
+		}
+	}
+}
