@@ -24,24 +24,31 @@ func TestOnlyTheNodeWithTheSessionListsItsFlow(t *testing.T) {
 		for _, moved := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, "/moved=", moved), func(t *testing.T) {
 				for d := 300 * time.Millisecond; d <= 2*time.Second; d += d / 10 {
-					s, first := newServingSim(t, 1, 2)
+					s := newSim(t, 1, 2, Address{IP: ip1})
+					s.step = tickInterval // until the fault
+					s.run(4*time.Second, nil)
+					first := s.node(s.settled()[0])
 					owner, second := first, s.others(first)[0]
-					second.sessions = true
+					first.sessions, second.sessions = true, true
 					if moved {
 						owner = second
 						s.moveTo(second)
 					}
+					s.step = simStep
 					fault(owner, true)
 					s.run(d, nil)
 					fault(owner, false)
-					s.run(5*time.Second, func() {
+					check := func() {
 						for _, n := range s.nodes {
 							if drain := n.find(ip1).drain; drain.owner != "" && drain.flows.excludes(simFlow) != (n == second) {
 								t.Fatalf("after %v, %s has the filter %+v; %s has the session; events: %v",
 									d, n.name, drain.flows, first.name, s.events)
 							}
 						}
-					})
+					}
+					s.run(1500*time.Millisecond, check)
+					s.step = tickInterval // the conflict has ended
+					s.run(3500*time.Millisecond, check)
 				}
 			})
 		}

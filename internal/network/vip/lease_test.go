@@ -43,9 +43,10 @@ func renewSlowly(rounds ...time.Duration) (h *contendedHost, events int) {
 		HasClients:  func() bool { return false },
 		host:        func(Options) host { return h },
 	})
-	m.Set(manyAddresses(MaxAddresses), true, nil)
+	const addresses = 160 // enough to keep each renewal below sliceTime
+	m.Set(manyAddresses(addresses), true, nil)
 	for _, round := range rounds {
-		h.delay.Store(int64(round / MaxAddresses))
+		h.delay.Store(int64(round / addresses))
 		time.Sleep(2 * extensionMemory)
 	}
 	m.shutdown()
