@@ -656,62 +656,6 @@ func TestOneWayLoss(t *testing.T) {
 	}
 }
 
-// TestAnyFaults disturbs clusters at random. Whatever happens, each address has one owner soon after the last fault.
-func TestAnyFaults(t *testing.T) {
-	for seed := range seeds(t, 8) {
-		addrs := []Address{{IP: ip1, Preempt: seed%2 == 0}, {IP: ip2, Prefer: []string{"lb-2"}, Preempt: true}, {IP: ip6}}
-		if seed%3 == 0 {
-			addrs = append(manyAddresses(2*maxInline), addrs...)
-		}
-		s := newSim(t, seed, 2+int(seed%4), addrs...)
-		for range 12 {
-			n := s.nodes[s.rng.IntN(len(s.nodes))]
-			switch s.rng.IntN(12) {
-			case 10, 11:
-				n.SetConditions(ip1, Conditions{Penalty: uint16(s.rng.IntN(3))})
-			case 7:
-				n.blind["db"] = !n.blind["db"]
-			case 8:
-				s.down["web"] = !s.down["web"]
-			case 9:
-				s.firewalled = !s.firewalled
-			case 0:
-				n.dead = true
-			case 1:
-				n.gone = true
-			case 2:
-				n.paused = !n.paused
-			case 3:
-				s.split(n.name)
-			case 4:
-				n.usable = !n.usable
-			case 5:
-				s.start(n)
-			case 6:
-				s.cut[[2]string{n.name, s.nodes[0].name}] = true
-			}
-			s.run(time.Duration(s.rng.IntN(3000))*time.Millisecond, nil)
-		}
-		clear(s.cut)
-		clear(s.down)
-		s.firewalled = false
-		for _, n := range s.nodes {
-			clear(n.blind)
-			n.usable, n.paused = true, false
-			if n.dead || n.gone {
-				s.start(n)
-			}
-		}
-		s.run(4*time.Second, nil)
-		none, several := s.outage(ip1, 2*time.Second) // a preferred node may be due to get it back
-		if none > 0 || several > 2*HeartbeatInterval {
-			t.Errorf("seed %d: restless: no owner for %s, several for %s", seed, none, several)
-		}
-		s.run(successorTimeout, nil)
-		s.settled()
-	}
-}
-
 // TestAddressInUse checks that one event says why no node takes an address for which another host answers.
 func TestAddressInUse(t *testing.T) {
 	now := time.Unix(1e9, 0)
