@@ -40,6 +40,9 @@ RACED_SYSTEM_TESTS := internal/network/bgp internal/network/nat internal/provide
 # No other package runs next to them.
 LONE_TESTS := TestManyAddresses.*|TestConnectionsSurvivePathChanges|TestServicesFailOver.*|TestPlannedChangesKeepServiceConnections|TestRollingUpgradeAndRollback
 LONE_PACKAGES := ./internal/test/clustertest ./internal/test/kubetest ./internal/network/ecmp
+# SEEDS are one seed or a range for `make simulate`, and SIMULATIONS its packages.
+SEEDS ?= 0-399
+SIMULATIONS ?= ./internal/network/vip
 # FUZZTIME is the time of each fuzz target. Targets behind sockets hardly cover the same twice, so little is tried to make inputs small.
 FUZZTIME ?= 10s
 FUZZMINIMIZE ?= 20x
@@ -62,7 +65,7 @@ TEST_TAGS   := system,conformance,dist,scale,mysql,switchover,vm
 STATICCHECK := go tool -modfile=tools/go.mod staticcheck
 
 .DEFAULT_GOAL := build
-.PHONY: build slim dist release image demo dashboard deps test test-long race test-system test-tier test-growth test-vm soak dist-test mysql-test conformance lint fuzz clean help
+.PHONY: build slim dist release image demo dashboard deps check test simulate test-long race test-system test-tier test-growth test-vm soak dist-test mysql-test conformance lint fuzz clean help
 .PHONY: bench bench-faults bench-forwarding bench-wan bench-quick docs-performance bench-cluster bench-switchover microbench bench-compare
 
 build: ## write bin/weir
@@ -104,6 +107,18 @@ test: ## run the unit, property, in-process and loopback tests; needs only Go
 	@./scripts/build.sh bin/test/weir -ldflags=-w
 	WEIRTEST_BUILT=test $(GOTEST) -short $(OVERLAP) $(KEPT) $(TESTFLAGS)
 
+# go test repeats a package's tests if their code, or a file or variable that they read, has changed. WEIRTEST_BUILT
+# therefore carries the identity of the binary. SOURCE_TESTS read files through other programs, so they always run.
+SOURCE_TESTS := ./internal/test/repo ./internal/released
+check: lint ## run lint, and the tests of make test that a change can have affected since they last passed here
+	@./scripts/build.sh bin/test/weir -ldflags=-w
+	export WEIRTEST_BUILT=test:$$(go tool buildid bin/test/weir) && \
+	$(filter-out -count=1,$(GOTEST)) -short $(OVERLAP) $$(go list $(PACKAGES) | grep -vxF "$$(go list $(SOURCE_TESTS))") && \
+	$(GOTEST) -short $(SOURCE_TESTS)
+
+simulate: ## run the simulations in virtual time with SEEDS, such as 0-399, and print the timeline of a failing seed
+	WEIR_SEEDS=$(SEEDS) $(GOTEST) -timeout 0 -run '^TestSimulation$$' $(TESTFLAGS) $(SIMULATIONS)
+
 # Another seed, or a soak, can change any test. Otherwise, the tests that do not scale would only repeat `make test`.
 test-long: ## run the tests of make test that scale, with more seeds and larger sizes
 	@./scripts/build.sh bin/test/weir -ldflags=-w
@@ -116,13 +131,21 @@ race: ## run the tests of make test, and the weir processes that they start, und
 
 test-system: deps ## test with real databases, proxies, namespaces, containers and a browser; needs root, installs them
 	./scripts/container-deps.sh
+	@$(MAKE) --no-print-directory --keep-going -j1 system-shared system-lone system-raced
+
+# The parts of test-system. Each runs even if another has failed.
+.PHONY: system-shared system-lone system-raced
 ifneq ($(PACKAGES)$(TESTFLAGS),$(ALL_PACKAGES))
+system-shared:
 	$(GOTEST) -tags system -skip '^TestTier$$' $$(./scripts/system-tests.sh $(PACKAGES:/...=)) $(TESTFLAGS)
 else
+system-shared:
 	$(GOTEST) -tags system -skip '^(TestTier|$(LONE_TESTS))$$' $$(./scripts/system-tests.sh .)
+system-lone:
 	$(GOTEST) -tags system -p 1 -run '^($(LONE_TESTS))$$' $(LONE_PACKAGES)
 endif
 ifeq ($(PACKAGES),$(ALL_PACKAGES))
+system-raced:
 	$(RACETEST) -tags system $$(./scripts/system-tests.sh $(RACED_SYSTEM_TESTS)) $(TESTFLAGS)
 endif
 
@@ -178,7 +201,7 @@ fuzz: ## run every fuzz target for FUZZTIME
 		done; \
 	done
 
-bench: build deps ## compare CPU time, memory and latency with HAProxy, nginx, dnsdist, Traefik and Caddy; takes 15 minutes
+bench: build deps ## compare CPU time, memory and latency with HAProxy, nginx, dnsdist, Traefik and Caddy; takes 25 minutes
 	./scripts/bench-rivals.sh
 	go run ./bench $(BENCHFLAGS)
 

@@ -45,7 +45,7 @@ func build(place string, o buildOptions) (string, error) {
 	}
 	dir := filepath.Join(root, "bin", place)
 	path := filepath.Join(dir, "weir")
-	if os.Getenv("WEIRTEST_BUILT") == place { // by the Makefile, so that not every package checks it again
+	if built, _, _ := strings.Cut(os.Getenv("WEIRTEST_BUILT"), ":"); built == place { // by the Makefile, so that not every package checks it again
 		return path, nil
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
