@@ -38,6 +38,7 @@ func defaultsScenarios() []scenario {
 		of("dns", "DNS, new socket", shapeUDPDNS, defaultsSpec{"dns", dnsApp{}, dnsProtocol, false}),
 		of("sni", "TLS by SNI, new connection", shapeSNI, defaultsSpec{"", webServer{tls: true}, httpsProtocol, false}),
 		of("http", "HTTP, pool", shapeHTTP, defaultsSpec{"http", webServer{}, httpProtocol, true}),
+		{name: quietScenario, title: "Quiet nodes of the README's pair", shape: shapeTCP},
 	}
 }
 

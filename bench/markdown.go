@@ -18,6 +18,7 @@ func markdownPage(r *results) string {
 		conclusions(r),
 		"!["+chartDescription+"](cpu.svg)",
 		defaultsSection(r),
+		quietSection(r.Quiet),
 		querySection(r.Scenarios),
 		"## Costs",
 		wrap("", "The table shows the CPU time for one unit of work, or the memory for an idle connection. *Ratio* is "+

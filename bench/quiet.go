@@ -11,6 +11,8 @@ import (
 	"time"
 )
 
+const quietScenario = defaultsFamily + "-quiet"
+
 // quietPeriod is how long each load is measured. It is a multiple of most intervals of the contestants.
 const quietPeriod = 20 * time.Second
 

@@ -30,6 +30,7 @@ type results struct {
 	Entrants  []*entrant    `json:"balancers"`
 	Scenarios []*outcome    `json:"scenarios"`
 	Defaults  []*outcome    `json:"defaults,omitempty"` // see measureDefaults
+	Quiet     *quietResults `json:"quiet,omitempty"`
 }
 
 // entrant is a balancer in this run.

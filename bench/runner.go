@@ -85,7 +85,11 @@ func (r *runner) all(ctx context.Context, scenarios []scenario, res *results, pr
 }
 
 // record adds the results of a scenario to res unless it is interrupted, and returns a summary.
-func (r *runner) record(ctx context.Context, sc scenario, res *results) (string, error) {
+func (r *runner) record(ctx context.Context, sc scenario, res *results) (_ string, err error) {
+	if sc.name == quietScenario {
+		res.Quiet, err = measureQuiet(ctx, r)
+		return "done", err
+	}
 	if sc.defaults != nil {
 		got, err := measureDefaults(ctx, r, sc)
 		res.Defaults = append(res.Defaults, got...)

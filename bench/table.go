@@ -38,7 +38,7 @@ func summaryText(r *results) string {
 	}
 	light, busy := defaultsTables(r)
 	for _, t := range [][][]string{
-		light, busy, defaultsBaselineTable(r.Defaults),
+		light, busy, defaultsBaselineTable(r.Defaults), quietTable(r.Quiet),
 		costs, queryTable(r.Scenarios), latencyTable(r.Scenarios, r.Entrants), baselineTable(r.Scenarios),
 	} {
 		if len(t) > 1 {
