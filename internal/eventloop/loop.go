@@ -59,8 +59,9 @@ type Loop struct {
 	spareHooks  []PollHook    // memory for the next pollHooks
 	peerTimeout time.Duration // peerTimeout, shorter in tests
 
-	panics atomic.Int64 // events whose handler panicked; the connection is then closed
-	done   chan struct{}
+	waiting atomic.Bool  // see Waiting
+	panics  atomic.Int64 // events whose handler panicked; the connection is then closed
+	done    chan struct{}
 
 	mu      sync.RWMutex // read-locked while posting, so that the poller is not closed meanwhile
 	started bool         // Run has begun

@@ -46,8 +46,13 @@ func (l *Loop) nextEvents() ([]unix.EpollEvent, error) {
 		l.worked = 0
 		return l.poller.pollAll()
 	}
+	l.waiting.Store(true)
+	defer l.waiting.Store(false)
 	return l.poller.waitFirst()
 }
+
+// Waiting reports whether the loop waits for events, without waking it. It is safe on any goroutine.
+func (l *Loop) Waiting() bool { return l.waiting.Load() }
 
 // dispatchAll passes events to their watchers, and then fires the timers.
 func (l *Loop) dispatchAll(events []unix.EpollEvent) {

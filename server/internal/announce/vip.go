@@ -300,6 +300,9 @@ func (e *eligibility) watchLoops(loop *control.Loop, loops []*eventloop.Loop) {
 	e.pinged = make([]atomic.Int64, len(loops))
 	loop.Every(loopCheckInterval, func(now time.Time) {
 		for i, l := range loops {
+			if l.Waiting() { // so it is not stalled
+				continue
+			}
 			if e.pinged[i].CompareAndSwap(0, now.UnixNano()) && l.Post(func() { e.pinged[i].Store(0) }) != nil {
 				e.pinged[i].Store(0) // the event loop has ended with the server
 			}
