@@ -40,9 +40,17 @@ func descriptorReserve(descriptors uint64) uint64 { return min(reservedDescripto
 // descriptors is unknown. The limits on connections and flows are separate, so only this number bounds their sum. A
 // part of the reserve is below it, for the files that are always open: otherwise traffic could not reach its limits.
 func firstReservedDescriptor(descriptors uint64, loops int) int {
+	inReserve, _ := alwaysOpen(descriptors, loops)
+	return int(min(descriptors-descriptorReserve(descriptors)+inReserve, math.MaxInt32))
+}
+
+// alwaysOpen returns the part of the reserve for the files that are always open, and how many of them do not fit there.
+func alwaysOpen(descriptors uint64, loops int) (inReserve, excess uint64) {
+	const ofProcess, perLoop = 16, 7
+	needed := uint64(ofProcess + perLoop*loops)
 	reserve := descriptorReserve(descriptors)
-	alwaysOpen := min(max(reserve/4, uint64(20+5*loops)), reserve*7/8)
-	return int(min(descriptors-reserve+alwaysOpen, math.MaxInt32))
+	inReserve = min(max(reserve/4, needed), reserve*7/8)
+	return inReserve, needed - min(needed, inReserve)
 }
 
 // descriptorShare returns the share of the descriptors that remain after the listeners and the reserve, but at least 1.
@@ -104,7 +112,8 @@ func ApplyLimits(first *plan.Plan, log *slog.Logger) Limits {
 	l := Limits{Loops: cmp.Or(first.Start.Loops, defaultLoops())}
 	eventloop.ReserveDescriptors(firstReservedDescriptor(descriptors, l.Loops))
 	addSpareProcessor(l.Loops)
-	listeners := 0
+	_, excess := alwaysOpen(descriptors, l.Loops)
+	listeners := int(excess) // traffic cannot use these descriptors either
 	for _, e := range first.Entrypoints {
 		listeners += len(e.Addrs) * l.Loops
 	}
