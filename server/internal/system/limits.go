@@ -49,7 +49,7 @@ func alwaysOpen(descriptors uint64, loops int) (inReserve, excess uint64) {
 	const ofProcess, perLoop = 16, 7
 	needed := uint64(ofProcess + perLoop*loops)
 	reserve := descriptorReserve(descriptors)
-	inReserve = min(max(reserve/4, needed), reserve*7/8)
+	inReserve = min(max(reserve/4, uint64(20+4*loops)), reserve*7/8) // health checks need the rest
 	return inReserve, needed - min(needed, inReserve)
 }
 

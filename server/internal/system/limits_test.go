@@ -29,7 +29,7 @@ func TestConnectionLimit(t *testing.T) {
 }
 
 func TestFirstReservedDescriptor(t *testing.T) {
-	for descriptors, want := range map[uint64]int{0: 0, 128: 124, 256: 222, 1024: 832, 20000: 19616, math.MaxUint64: math.MaxInt32} {
+	for descriptors, want := range map[uint64]int{0: 0, 128: 124, 256: 220, 1024: 832, 20000: 19616, math.MaxUint64: math.MaxInt32} {
 		if got := firstReservedDescriptor(descriptors, 2); got != want {
 			t.Errorf("of %d descriptors, those from %d are reserved, want %d", descriptors, got, want)
 		}
