@@ -32,7 +32,7 @@ func TestReportOfDefaults(t *testing.T) {
 	for _, want := range []string{
 		"| DNS | bursts | 1 / 2 | 9 / 30 | 12 / 20 | 10 / 60 | 0.90 / 1.50 |",
 		"| 900 | 400 | 500 | 100 | 0.80 |", "| 2.00 | 8.00 | 4.00 | 0.50 |",
-		"a DNS query takes 9 µs (nginx: 10 µs)", "is 50 µs (HAProxy: 25 µs)",
+		"a DNS query takes 9 µs (nginx: 10 µs)", "takes 0.90 to 2.00 of its time",
 	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("the pages lack %q:\n%s", want, got)

@@ -101,7 +101,7 @@ func defaultsSection(r *results) string {
 		markdownTable(busy))
 }
 
-// defaultsItem returns a list item for the README with some medians and weir's worst one, or "".
+// defaultsItem returns a list item for the README with the range of the ratios at p50 and two examples, or "".
 func defaultsItem(all []*outcome) string {
 	p50 := percentiles[0]
 	all = slices.DeleteFunc(slices.Clone(all), func(o *outcome) bool { return o.Loops > 0 || o.Pattern == saturated.name })
@@ -119,8 +119,8 @@ func defaultsItem(all []*outcome) string {
 			examples = append(examples, work+" takes "+times(o))
 		}
 	}
-	worst := slices.MaxFunc(all, func(a, b *outcome) int { return cmp.Compare(timeRatio(a, p50), timeRatio(b, p50)) })
-	return wrap("- ", fmt.Sprintf("**Median latency with default settings:** With light traffic, %s. weir's worst result "+
-		"against the best rival is %s, for \"%s\" (%s).",
-		strings.Join(examples, ", and "), times(worst), worst.Title, worst.Pattern))
+	slices.SortFunc(all, func(a, b *outcome) int { return cmp.Compare(timeRatio(a, p50), timeRatio(b, p50)) })
+	return wrap("- ", fmt.Sprintf("**Median latency with default settings:** In %d light workloads, a request takes %.2f to "+
+		"%.2f of its time through the best rival. In short bursts, %s.",
+		len(all), timeRatio(all[0], p50), timeRatio(all[len(all)-1], p50), strings.Join(examples, ", and ")))
 }
