@@ -25,8 +25,10 @@ func (b *balancer) check(v *balancerView, r DecisionChange, now time.Time) {
 	if n := r.Verdict.Up + r.Verdict.Down; n > others {
 		b.violated("at %s %d reports count on %s, of %d others", b.name, n, v.name, others)
 	}
-	// Whatever happens, decisions change at most so often in a minute while another backend is usable.
-	recent := slices.DeleteFunc(slices.Clone(v.changes), func(c stateChange) bool { return c.undamped || now.Sub(c.at) >= time.Minute })
+	// Unless backends fail together, decisions change at most so often in a minute while another backend is usable.
+	recent := slices.DeleteFunc(slices.Clone(v.changes), func(c stateChange) bool {
+		return c.undamped || !c.at.After(b.forgiven) || now.Sub(c.at) >= time.Minute
+	})
 	if r.Verdict.State != r.Was && !b.undamped(v, r) && len(recent)+1 > maxChangesPerMinute {
 		b.violated("at %s %s has changed %d times within a minute", b.name, v.name, len(recent)+1)
 	}

@@ -90,6 +90,7 @@ type balancer struct {
 	views       map[Key]*balancerView // one for each backend
 	order       []*balancerView       // the same, in order of the backends
 	honestSince time.Time             // when it stopped falsifying observations
+	forgiven    time.Time             // when most or all backends last failed together, which restarts flap damping
 	falsify     func(s *LocalView)    // changes its own observations and so its reports; nil: nothing is changed
 	lag         time.Duration         // delay of its probes, which then fail, too
 	lost        float64               // share of its probes that fail at random
@@ -408,6 +409,9 @@ func (b *balancer) evaluate(keys []Key) {
 // apply applies a decision. The lock is held.
 func (b *balancer) apply(v *balancerView, r DecisionChange) {
 	now := time.Now()
+	if r.Verdict.State == Down && (b.usable(v) == 0 || b.evaluator.massFailure) {
+		b.forgiven = now
+	}
 	b.check(v, r, now)
 	if r.Verdict.State != r.Was {
 		v.changes = append(v.changes, stateChange{now, r.Verdict.State, b.undamped(v, r)})
