@@ -72,8 +72,12 @@ func TestPassingCheckKeepsClient(t *testing.T) {
 		timeout  time.Duration
 		priority int // of the second server
 		moves    bool
+
+		accounting bool
 	}{
 		"default timeout":        {probed: true},
+		"accounting":             {probed: true, accounting: true, moves: true},
+		"accounting and backup":  {probed: true, accounting: true, priority: 1},
 		"no check":               {moves: true},
 		"written timeout":        {probed: true, timeout: 2 * time.Second, moves: true},
 		"backup":                 {probed: true, timeout: 2 * time.Second, priority: 1},
@@ -86,6 +90,9 @@ func TestPassingCheckKeepsClient(t *testing.T) {
 		backends[1].SetEndpoint(upstream.Endpoint{Weight: 1, Priority: tt.priority})
 		x := newExecutor(t, Options{Pick: picking(poolOf(o, backends...), 1812, radiusRequest)})
 		x.client(1, 20)
+		if tt.accounting {
+			x.flow(1).Inspect([]byte{0: 4, 3: 20, 19: 0})
+		}
 		x.after(3 * time.Second)
 		for _, port := range []uint16{keyOf(1).Client.Port(), 5000} {
 			key := Key{netip.AddrPortFrom(keyOf(1).Client.Addr(), port), local}

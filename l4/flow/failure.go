@@ -51,10 +51,9 @@ func (t *Table) reportSilence(f *Flow, now time.Time) {
 	}
 }
 
-// missedResponse reports whether an expired flow lacks a response that was due. A session's last datagram needs none, and a
-// backend that passes its check may ignore invalid requests.
+// missedResponse reports whether an expired flow lacks a response that was due. A session's last datagram needs none.
 func (f *Flow) missedResponse() bool {
 	a := &f.assignment
 	due := a.Responses > 0 || a.ResponseTimeout > 0
-	return due && f.hasSlot && f.unanswered && !f.isSession() && !(a.portTimeout && a.Pool.AnswersProbes(a.Backend))
+	return due && f.hasSlot && f.unanswered && !f.isSession() && !f.checkOverrulesTimeout()
 }

@@ -70,7 +70,7 @@ func (t *Table) reportOverdue(now time.Time) {
 		if pool.Options().ResponsesToDNS && !f.assignment.otherProtocol && pool.AnswersProbes(b) {
 			pool.Overdue(b) // only a probe can overrule the passing check
 		}
-		if f.assignment.portTimeout && pool.AnswersProbes(b) { // the request may be slow, or invalid
+		if f.checkOverrulesTimeout() {
 			f.missed = 1 // it leaves as soon as the backend is down
 			continue
 		}
@@ -83,6 +83,14 @@ func (t *Table) reportOverdue(now time.Time) {
 			t.ignored.add(f, since)
 		}
 	}
+}
+
+// checkOverrulesTimeout reports whether a port's default timeout does not apply, because the backend passes its check and
+// the request may only be slow or invalid. Accounting is exempt: a server that cannot store a record must stay silent
+// (RFC 2866, section 2), although it still responds to Status-Server.
+func (f *Flow) checkOverrulesTimeout() bool {
+	a := &f.assignment
+	return a.portTimeout && !f.independent && a.Pool.AnswersProbes(a.Backend)
 }
 
 // miss counts a failure of a session, and reports whether it has had as many as eject a backend. One client cannot eject
