@@ -75,7 +75,8 @@ func (p *Election) mayReturnTo(s *peer, f Fence) bool {
 	if last == nil || !last.hasStopped() || s.Lineage.Timeline != 0 || s.Lineage.History != 0 {
 		return false
 	}
-	replicated := differ(last.occupant.self, c.self) && s.GTIDs.includes(last.GTIDs) && !s.lacksGTIDsOf(last)
+	succeeded := s.GTIDs.includes(last.GTIDs) || (last.Replicates && last.Link == LinkUp && slices.Contains(last.Sources, s.ID))
+	replicated := differ(last.occupant.self, c.self) && succeeded && !s.lacksGTIDsOf(last)
 	return replicated || (restarted && s.Transactions == 0)
 }
 

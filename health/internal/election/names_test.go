@@ -392,6 +392,30 @@ func TestOnlyNameFailsBack(t *testing.T) {
 	})
 }
 
+// A MariaDB replica shows no GTID of its own once it has replayed a transaction of its new source.
+func TestOnlyNameSwitchesBack(t *testing.T) {
+	for source, want := range map[uint64]string{1: "a", 3: ""} {
+		s := newNamedService(t, engines["mysql"])
+		first, second := s.primary("a"), s.replica("b")
+		s.dns["db"] = "a"
+		n := s.node(PrimaryRecord{})
+		n.expect("a")
+		s.failOver(first, second) // the node does not see the first server as a replica
+		s.point("db", "b")
+		n.expect("b")
+		n.blind = "a"
+		first.Transactions, second.Transactions = 10, 10
+		second.Role, second.Replicates = failure.Replica, true
+		second.Link, second.Sources = LinkUp, []uint64{source}
+		n.expect("")
+		n.blind = ""
+		s.point("db", "a")
+		n.peers.Leave(serverAddr("b"), n.peers.servers[serverAddr("b")].follower) // it is neither listed nor healthy
+		delete(s.servers, "b")
+		n.expect(want)
+	}
+}
+
 func TestNameOfSeveralInstancesDoesNotMove(t *testing.T) {
 	eachEngine(t, func(t *testing.T, s *namedService) {
 		db1, db2 := s.primary("a"), s.replica("b")
