@@ -8,7 +8,10 @@ import (
 )
 
 // loginChoice remembers whether a server needs the alternative of a login, because servers log each rejection.
-type loginChoice struct{ usesAlternative bool }
+type loginChoice struct {
+	usesAlternative bool
+	held            bool // the server has not answered the last login, which was not the alternative
+}
 
 // alternativeOf returns the login to try if a server rejects l, or nil.
 func alternativeOf(l login) login {
@@ -22,24 +25,27 @@ func alternativeOf(l login) login {
 }
 
 // connect tries the login that has worked last, and after a rejection the other login. If the server rejects both, the
-// error is the alternative's.
+// error is the alternative's. An unanswered login makes the next call begin with the alternative, because PgBouncer holds
+// the logins to a database that has recently rejected one.
 func (c *loginChoice) connect(ctx context.Context, req Request, l login) (*conversation, error) {
 	first, second := l, alternativeOf(l)
-	if c.usesAlternative {
+	swapped := second != nil && (c.usesAlternative || c.held)
+	if swapped {
 		first, second = second, first
 	}
 	conv, firstErr := first.connect(ctx, req)
+	c.held = !swapped && failure.IsTimeout(firstErr) && failure.Classify(firstErr).Responds
 	if second == nil || !isRejectedLogin(firstErr) {
 		return conv, firstErr
 	}
-	if c.usesAlternative && errors.Is(firstErr, failure.ErrFull) {
+	if swapped && errors.Is(firstErr, failure.ErrFull) {
 		return nil, firstErr
 	}
 	conv, err := second.connect(ctx, req)
 	if err == nil {
-		c.usesAlternative = !c.usesAlternative
+		c.usesAlternative = !swapped
 	}
-	if c.usesAlternative && isRejectedLogin(err) {
+	if swapped && isRejectedLogin(err) {
 		return nil, firstErr
 	}
 	return conv, err
