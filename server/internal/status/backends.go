@@ -133,7 +133,7 @@ func backendCondition(b topology.BackendView, status *upstream.Status, minute *T
 		until := status.EjectedUntil.UTC().Format(time.TimeOnly)
 		if b.Service.Protocol == plan.UDP {
 			return "ejected", "gets new traffic only as a last resort until " + until +
-				" UTC, because it was unreachable or silent, or returned errors (in DNS: SERVFAIL, REFUSED or NOTIMP)"
+				" UTC, because it was unreachable or silent, or failed DNS queries"
 		}
 		return "ejected", "gets no new connections until " + until + " UTC, because connections failed"
 	case s == verdict.Unlisted:

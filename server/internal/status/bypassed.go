@@ -34,7 +34,7 @@ func diagnoseBypassed(l *problem.List, servers []bypassedServer, now time.Time) 
 			kind.Severity = problem.Notice
 		}
 		if b.keepsQueries {
-			kind.Hint += "; to fail over to a backup on errors, set healthCheck.name"
+			kind.Hint += "; to fail over to a backup on errors, set healthCheck.name to a name with a short TTL"
 		}
 		l.Add(kind, "server "+upstream.Show(b.addr), b.cause, affected(b.service))
 	}

@@ -18,7 +18,7 @@ func hasOtherData(check *health.Status) bool {
 // addConflict adds the problem of a server whose data or whose claim to be the primary is refused.
 func addConflict(l *problem.List, b *serverSymptom, pool *topology.PoolView) *admin.Finding {
 	server := upstream.Show(b.addr)
-	command := fmt.Sprintf(`"weir primary %s %s"`, b.service.Name, server)
+	command := primaryCommand(b)
 	if !hasOtherData(&b.check) {
 		if primary := soleServer(pool); primary != "" {
 			kind := problem.PrimaryConflict
@@ -37,6 +37,21 @@ func addConflict(l *problem.List, b *serverSymptom, pool *topology.PoolView) *ad
 		f.Hint = problem.OtherData.Hint + "; if its data is right, as after an upgrade, run " + command
 	}
 	return f
+}
+
+func primaryCommand(b *serverSymptom) string {
+	return fmt.Sprintf(`"weir primary %s %s"`, b.service.Name, upstream.Show(b.addr))
+}
+
+// hintMovedName replaces the hint of a conflict if DNS lists the refused server instead of the one in use. The operator
+// may have corrected the record, and then the usual advice would destroy the right data.
+func hintMovedName(f *admin.Finding, b *serverSymptom, sources []*topology.SourceView) {
+	for _, source := range sources {
+		if source.Key == b.service && !source.Provided && source.Kept > 0 && b.check.Conflict {
+			f.Hint = "DNS no longer lists the recorded primary; if you have pointed the name at this server, run " +
+				primaryCommand(b) + "; otherwise correct the record"
+		}
+	}
 }
 
 // soleServer names the server that gets all new clients of a pool, or returns "". The pool may be nil.

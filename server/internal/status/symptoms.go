@@ -122,6 +122,7 @@ func (s *symptoms) diagnoseServers(l *problem.List) causes {
 		switch {
 		case b.check.Conflict, hasOtherData(&b.check):
 			found[b.service] = addConflict(l, &b, s.view.Pools[b.service])
+			hintMovedName(found[b.service], &b, s.view.Sources)
 		case b.check.Rejected:
 			found[b.service] = add(b, problem.LoginRejected, b.check.Warning)
 		case b.state == "down" && s.staysBroken(&b): // see diagnoseReplicas
