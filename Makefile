@@ -34,10 +34,10 @@ KEPT = -o bin/test/packages/ $$(go list -e -find -f '{{if or .TestGoFiles .XTest
 RACE_KEPT = $(subst bin/test/,bin/race/,$(KEPT))
 # RACETEST is GOTEST with the race detector, which by default makes every process wait for a second when it exits.
 RACETEST := CGO_ENABLED=1 $(GOTEST) -race -exec 'env CGO_ENABLED=0 GORACE=atexit_sleep_ms=0'
-# SEQUENTIAL_TESTS compute much in one goroutine, where the race detector has nothing to find. `make race` omits them.
+# SEQUENTIAL_TESTS compute much on one CPU, where the race detector has little to find. `make race` omits them.
 SEQUENTIAL_TESTS := TestTemplateBombs TestTemplateWithoutEnd TestDocumentBombs TestMissingReferencesAreLinear \
 	TestPoolMatchesModel TestTableStaysWithinItsSize TestSourcesOverflow TestMergeBounds TestRefreshMatchesTranslation \
-	TestPlainStatements TestManualLinks
+	TestPlainStatements TestManualLinks TestHTTP3AcceptsBurst
 # RACED_SYSTEM_TESTS reach concurrent code that no other test reaches, so they run with the race detector. RACED_ONLY do
 # the same without it, so only `make soak` runs them in both ways.
 RACED_ONLY := internal/network/bgp internal/network/nat internal/provider/store internal/network/vip server \

@@ -56,6 +56,9 @@ func (l *listener) begin(ctx context.Context, client *quic.ClientInfo) (context.
 		h.memory.close()
 		l.ended(h, context.Cause(ctx))
 	})
+	// quic-go refuses a connection if 32 others wait to be accepted, and a burst of handshakes can keep the accept loop
+	// from running. Each handshake therefore adds a waiting goroutine, which may receive any connection.
+	go l.accept(ctx)
 	return context.WithValue(ctx, handshakeKey{}, h), nil
 }
 

@@ -71,6 +71,7 @@ type listener struct {
 	grace   time.Duration // set before stop, as is why
 	why     GoAway
 	blocked blockedUploads
+	queue   atomic.Pointer[quic.EarlyListener] // nil until the listener serves
 
 	mutex sync.Mutex
 	conns map[*conn]struct{}
@@ -128,18 +129,28 @@ func (l *listener) run(ctx context.Context, tried func()) {
 		port = int(addrPort(socket.LocalAddr()).Port())
 	}
 	l.options.Entrypoint.AnnounceHTTP3(fmt.Sprintf(`h3=":%d"; ma=%d`, port, announcedSeconds))
+	l.queue.Store(ln)
 	tried()
 	go l.shed(ctx)
-	for {
-		conn, err := ln.Accept(ctx)
-		if err != nil {
-			break
-		}
-		go l.serve(conn)
+	for l.accept(ctx) {
 	}
 	l.options.Entrypoint.AnnounceHTTP3("")
 	_ = ln.Close()
 	l.drain()
+}
+
+// accept starts to serve the next connection. It returns false if ctx ends first, or if the listener does not serve.
+func (l *listener) accept(ctx context.Context) bool {
+	queue := l.queue.Load()
+	if queue == nil {
+		return false
+	}
+	conn, err := queue.Accept(ctx)
+	if err != nil {
+		return false
+	}
+	go l.serve(conn)
+	return true
 }
 
 // bind waits for the port, and calls failed after each failed attempt. It returns nil after Stop.
