@@ -46,4 +46,5 @@ func TestSavedRulesetLoads(t *testing.T) {
 		}
 	}
 	weirtest.CopyRuleset(t, host, rebooted)
+	weirtest.ReloadRuleset(t, host)
 }

@@ -74,7 +74,7 @@ func (p *prober) open() (err error) {
 	if err := p.table.Load(p.addRules); err != nil {
 		return fmt.Errorf("load nftables rules: %w", err)
 	}
-	name := "weir" + strings.TrimPrefix(p.table.Name(), probeTablePrefix+"_")
+	name := "weir" + strings.TrimSpace(strings.TrimPrefix(p.table.Name(), probeTablePrefix+"_"))
 	pair := netlink.NewVeth(netlink.NewLinkAttrs())
 	pair.Name, pair.PeerName, pair.PeerHardwareAddr = name+"a", name+"b", probeMAC
 	if err := p.routes.LinkAdd(pair); err != nil {
@@ -122,7 +122,8 @@ func removeProbeLinks() {
 	tables, err := nft.ProcessTables(probeTablePrefix)
 	for _, link := range links {
 		m := probeLinkName.FindStringSubmatch(link.Attrs().Name)
-		if err == nil && m != nil && link.Type() == "veth" && !slices.Contains(tables, probeTablePrefix+"_"+m[1]) {
+		isItsTable := func(name string) bool { return strings.HasPrefix(name, probeTablePrefix+"_"+m[1]) }
+		if err == nil && m != nil && link.Type() == "veth" && !slices.ContainsFunc(tables, isItsTable) {
 			_ = h.LinkDel(link)
 		}
 	}

@@ -55,6 +55,7 @@ func TestSavedRulesetLoads(t *testing.T) {
 		t.Fatal(err)
 	}
 	weirtest.CopyRuleset(t, node, rebooted)
+	weirtest.ReloadRuleset(t, node)
 
 	next := newLoader("weir_test", nil)
 	defer next.host.Close()
@@ -62,6 +63,41 @@ func TestSavedRulesetLoads(t *testing.T) {
 	if err != nil {
 		t.Fatalf("replace the copy: %v", err)
 	}
+}
+
+// No process listens here, so a connection succeeds only if the kernel forwards it.
+func TestConnectionsSurviveReloadOfSavedRuleset(t *testing.T) {
+	t.Parallel()
+	for _, a := range tierFamilies {
+		s := newTier(t)
+		service := a.service(SourcePort)
+		service.KeepClient = false
+		f := s.load(service)
+		ends := s.connections(a, 1)[0]
+		serveEcho(t, s.server, ":80")
+		weirtest.ReloadRuleset(t, s.balancer)
+		passes(t, ends[0], ends[1])
+		passes(t, ends[1], ends[0])
+		weirtest.Eventually(t, time.Minute, func() bool {
+			s.balancer.Do(func() { f.step(time.Now()) })
+			conn, err := s.client.Dial(t.Context(), "tcp", a.virtual.String())
+			return err == nil && conn.Close() == nil
+		}, "the kernel forwards new connections again")
+	}
+}
+
+func TestLinksOfRunningProberStay(t *testing.T) {
+	t.Parallel()
+	s := newTier(t)
+	var p *prober
+	var err error
+	s.balancer.Do(func() { p, err = openProber() })
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.close()
+	s.balancer.Do(removeProbeLinks)
+	s.sh(s.balancer, "ip link show "+p.out.Attrs().Name)
 }
 
 // nftLoadsIPv6Maps reports whether nft can load the rules of TCP with direct server return over IPv6. nft 1.0.6 aborts

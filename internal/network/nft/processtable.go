@@ -3,7 +3,6 @@ package nft
 import (
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"os"
 	"slices"
 	"strconv"
@@ -24,7 +23,7 @@ func (h *Host) ProcessTable(prefix string, onLoss func()) (*Table, error) {
 	}
 	name := fmt.Sprintf("%s_pid%d", prefix, os.Getpid())
 	if h.canOwn {
-		name = fmt.Sprintf("%s_%08x", prefix, rand.Uint32())
+		name = ownedName(prefix)
 	}
 	t := h.Table(Options{Name: name, Families: []nftables.TableFamily{nftables.TableFamilyINet}, OnLoss: onLoss})
 	t.parts[0].owned = h.canOwn

@@ -3,7 +3,6 @@ package nft
 import (
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 
 	"github.com/google/nftables"
@@ -15,7 +14,7 @@ type Options struct {
 	Name string
 	// Families lists the families in which the table may have contents. One transaction changes all of them.
 	Families []nftables.TableFamily
-	// Backup begins the name of the backup, which ends with random digits. If it is empty, the table has no backup.
+	// Backup begins the name of the backup, which ends with a random suffix. If it is empty, the table has no backup.
 	Backup string
 	// Bulk marks one of many tables that change at once. The Host's other tables do not wait for all of these changes.
 	Bulk bool
@@ -57,7 +56,7 @@ type part struct {
 // Table returns a table without calling the kernel.
 func (h *Host) Table(o Options) *Table {
 	t := &Table{host: h, options: o}
-	backupName := fmt.Sprintf("%s_%08x", o.Backup, rand.Uint32())
+	backupName := ownedName(o.Backup)
 	for _, family := range o.Families {
 		main := &part{table: &nftables.Table{Name: o.Name, Family: family}}
 		t.parts = append(t.parts, main)
@@ -155,7 +154,7 @@ func (t *Table) send(want map[*part]*Contents, how method) error {
 			tx.update(c, p.loaded)
 		default:
 			if how != keepNothing && (c.keepsSets() || c.hasFixedSets()) {
-				tx.clear(c, h.conn)
+				tx.clear(c, h.conn, h.readVersion(p.table) == copyVersion)
 			} else {
 				tx.deleteTable(p.table)
 			}

@@ -56,18 +56,27 @@ func (tx *transaction) messages() ([]netlink.Message, error) {
 		m.Header.Flags &^= netlink.Acknowledge | netlink.Echo
 		switch m.Header.Type {
 		case messageType(unix.NFT_MSG_NEWTABLE): // the flags are the last attribute
-			copy(m.Data[len(m.Data)-4:], binaryutil.BigEndian.PutUint32(tx.flags[tableOf(*m)]))
+			flags := tx.flags[tableOf(*m)]
+			copy(m.Data[len(m.Data)-4:], binaryutil.BigEndian.PutUint32(flags))
+			if flags == ownerFlag {
+				extend(m, ownedAttributes())
+			}
 		case messageType(unix.NFT_MSG_NEWRULE):
 			shortenDirection(m.Data)
 		case messageType(unix.NFT_MSG_NEWSET):
 			if declarations[0] != nil {
-				m.Data = append(m.Data, attribute(unix.NFTA_SET_USERDATA, declarations[0])...)
-				m.Header.Length = uint32(unix.NLMSG_HDRLEN + len(m.Data))
+				extend(m, attribute(unix.NFTA_SET_USERDATA, declarations[0]))
 			}
 			declarations = declarations[1:]
 		}
 	}
 	return tx.encoded, nil
+}
+
+// extend appends attributes to a message.
+func extend(m *netlink.Message, attributes []byte) {
+	m.Data = append(m.Data, attributes...)
+	m.Header.Length = uint32(unix.NLMSG_HDRLEN + len(m.Data))
 }
 
 func messageType(kind netlink.HeaderType) netlink.HeaderType {
@@ -132,7 +141,7 @@ func (tx *transaction) update(c, before *Contents) {
 			continue
 		}
 		if chain := c.chains[name]; c.guarded && chain.Hooknum != nil {
-			tx.addGuard(chain)
+			tx.addGuard(chain, copyComment)
 		}
 		for _, exprs := range rules {
 			tx.AddRule(&nftables.Rule{Table: c.Table, Chain: &nftables.Chain{Name: name}, Exprs: exprs})
@@ -177,8 +186,9 @@ func (tx *transaction) addElements(set *nftables.Set, elements []nftables.SetEle
 	}
 }
 
-// clear deletes everything in the table of c, except for the kept and the fixed sets of c.
-func (tx *transaction) clear(c *Contents, kernel *nftables.Conn) {
+// clear deletes everything in the table of c, except for the kept and the fixed sets of c. If the table is a saved copy,
+// the elements of the kept sets are outdated, so it deletes these sets too.
+func (tx *transaction) clear(c *Contents, kernel *nftables.Conn, isCopy bool) {
 	if _, err := kernel.ListTableOfFamily(c.Table.Name, c.Table.Family); errors.Is(err, unix.ENOENT) {
 		return
 	}
@@ -188,10 +198,11 @@ func (tx *transaction) clear(c *Contents, kernel *nftables.Conn) {
 	tx.FlushTable(c.Table)
 	for _, set := range sets {
 		want := c.sets[set.Name]
-		if !want.kept && !want.fixed && !set.Anonymous {
+		kept := want.kept && !isCopy
+		if !kept && !want.fixed && !set.Anonymous {
 			tx.DelSet(set)
 		}
-		if want.kept && !sameType(want.KeyType, set.KeyType) {
+		if kept && !sameType(want.KeyType, set.KeyType) {
 			tx.err = errors.Join(tx.err, unix.EEXIST) // as newer kernels respond; Linux 5.10 would keep the old type
 		}
 	}

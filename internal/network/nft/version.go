@@ -6,13 +6,16 @@ import (
 	"time"
 
 	"github.com/google/nftables"
-	"github.com/google/nftables/expr"
 	"github.com/google/nftables/userdata"
 )
 
 // versionChain is an unused chain in each table without an owner. The comment of its only rule is the time of the load.
-// The rule is missing after a flush, older in a saved copy, and newer in the table of a successor.
+// The rule is missing after a flush, and newer in the table of a successor. It is a guard, because a saved copy can have
+// the time of the last load.
 const versionChain = "version"
+
+// copyVersion is the version of every saved copy.
+const copyVersion = -1
 
 var lastVersion atomic.Int64
 
@@ -28,10 +31,7 @@ func nextVersion() int64 {
 func (tx *transaction) writeVersion(t *nftables.Table, version int64) {
 	chain := tx.AddChain(&nftables.Chain{Name: versionChain, Table: t})
 	tx.FlushChain(chain)
-	tx.AddRule(&nftables.Rule{
-		Table: t, Chain: chain, Exprs: []expr.Any{&expr.Verdict{Kind: expr.VerdictReturn}},
-		UserData: userdata.AppendString(nil, userdata.TypeComment, strconv.FormatInt(version, 10)),
-	})
+	tx.addGuard(chain, strconv.FormatInt(version, 10))
 }
 
 // readVersion returns 0 if the table has no valid version.
@@ -43,6 +43,9 @@ func (h *Host) readVersion(t *nftables.Table) int64 {
 	}
 	if len(rules) != 1 {
 		return 0
+	}
+	if isCopiedGuard(rules[0]) {
+		return copyVersion
 	}
 	comment, _ := userdata.GetString(rules[0].UserData, userdata.TypeComment)
 	version, _ := strconv.ParseInt(comment, 10, 64)

@@ -31,4 +31,5 @@ func TestSavedRulesetLoads(t *testing.T) {
 		t.Fatal(err)
 	}
 	weirtest.CopyRuleset(t, node, rebooted)
+	weirtest.ReloadRuleset(t, node)
 }

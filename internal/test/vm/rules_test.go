@@ -24,7 +24,7 @@ var (
 	// needOwnedTables are the tests of what the manual promises only for Linux 5.12 or later.
 	needOwnedTables = []string{
 		"TestProbes", "TestFirewallThatChanges", "TestLateServersAreProbedFirst", "TestFlushRuleset",
-		"TestNewConnectionsAfterFlushRuleset", "TestForwardingSurvivesFlushRuleset",
+		"TestNewConnectionsAfterFlushRuleset", "TestForwardingSurvivesFlushRuleset", "TestLinksOfRunningProberStay",
 	}
 )
 

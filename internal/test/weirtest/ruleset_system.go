@@ -8,6 +8,12 @@ import (
 	"testing"
 )
 
+// ReloadRuleset saves a host's firewall and loads it again, like "systemctl reload nftables".
+func ReloadRuleset(t testing.TB, h *Host) {
+	t.Helper()
+	CopyRuleset(t, h, h)
+}
+
 // CopyRuleset replaces a host's firewall with the output of "nft list ruleset" on another host, like a reboot with a
 // saved firewall.
 func CopyRuleset(t testing.TB, from, to *Host) {

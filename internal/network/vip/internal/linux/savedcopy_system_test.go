@@ -55,4 +55,5 @@ func TestSavedRulesetLoads(t *testing.T) {
 	}
 	weirtest.Run(node.T(t), "nft", "add element netdev", tableOf(ips[0]), targetsSet, "{ 0x020100000000 }")
 	weirtest.CopyRuleset(t, node, rebooted)
+	weirtest.ReloadRuleset(t, node)
 }
