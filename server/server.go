@@ -130,6 +130,7 @@ func New(o Options) *Server {
 	s.account = account.New(loop, s.topology, s.node, s.kernel)
 	s.announce = announce.New(loop, s.topology, s.node, func() string { return s.rollout.StaleConfiguration() },
 		s.kernel.Replicate, s.kernel.Sweeper(), s.kernel.Keeper(), s.providers.ServicesCurrent)
+	s.kernel.SetReannounce(s.announce.Reannounce)
 	s.providers.Services.Announcements = s.announce.Announcements
 	s.status = status.New(loop, s.topology)
 	s.timeline = timeline.New(loop, s.node, s.status.Events)

@@ -167,6 +167,11 @@ func (m *Manager) Crashed(name string) {
 	m.deliver(func(now time.Time) { m.elector.Crashed(name, now) })
 }
 
+// Announce repeats the announcement of an address if this node owns it, for a neighbor that may have missed a move.
+func (m *Manager) Announce(ip netip.Addr) {
+	m.call(func(now time.Time) { m.elector.Announce(ip, now) })
+}
+
 // Close stops the Manager and removes the addresses from this host.
 func (m *Manager) Close() {
 	m.call(func(now time.Time) {

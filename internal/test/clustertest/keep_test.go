@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -387,6 +388,44 @@ func TestFrequentMySQLLoginsFromVirtualIP(t *testing.T) {
 		return strings.TrimSpace(db.Query(`SELECT COUNT(*) >= 3 FROM mysql.general_log WHERE command_type = 'Connect'
 			AND argument LIKE 'weir@`+alone+` %' AND event_time > NOW(6) - INTERVAL 4 SECOND`)) == "1"
 	}, "three logins from the virtual IP within 4 s")
+}
+
+// A server that was unreachable during a move has an outdated neighbor entry for the virtual IP.
+func TestStaleNeighborIsNoRejection(t *testing.T) {
+	t.Parallel()
+	c := newKeepingPair(t)
+	var listener net.Listener
+	var err error
+	c.server.Do(func() { listener, err = net.Listen("tcp", ":6000") })
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	var probes atomic.Int32
+	go func() {
+		for {
+			conn, err := listener.Accept()
+			if err != nil {
+				return
+			}
+			if strings.HasPrefix(conn.RemoteAddr().String(), alone+":") {
+				probes.Add(1)
+			}
+			conn.Close()
+		}
+	}()
+	server := c.server.T(t)
+	weirtest.Run(server, "sysctl", "-q", "net.ipv4.neigh.eth0.base_reachable_time_ms=3600000")
+	owner, _ := c.start("healthCheck: {type: tcp}", "6000")
+	for n := int32(0); n < 4; n = probes.Load() { // the announcements of a new owner correct the first entries
+		weirtest.Eventually(t, soon, func() bool {
+			if _, status := owner.Get("/api/v1/status"); strings.Contains(status, "vip-rejected") {
+				t.Fatalf("status: %s", status)
+			}
+			return probes.Load() > n
+		}, "a probe from the virtual IP arrives")
+		weirtest.Run(server, "ip", "neighbor", "replace", alone, "lladdr", "02:00:00:00:00:99", "nud", "reachable", "dev", "eth0")
+	}
 }
 
 // With the role replica, the only server is a healthy server that gets no clients yet.

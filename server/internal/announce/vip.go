@@ -163,6 +163,13 @@ func (a *Announcer) receiveHeartbeat(from string, data []byte) {
 	}
 }
 
+// Reannounce calls vip.Manager.Announce. It is safe on any goroutine.
+func (a *Announcer) Reannounce(ip netip.Addr) {
+	if m := a.manager.Load(); m != nil {
+		m.Announce(ip)
+	}
+}
+
 // stopManager stops the manager. If the node leaves the cluster, its virtual IPs are removed from this host. Otherwise
 // they stay for the successor, or for this process if the upgrade fails.
 func (a *Announcer) stopManager(leave bool) {

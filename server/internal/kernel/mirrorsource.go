@@ -25,9 +25,13 @@ const (
 // sourceCheck finds servers that accept this node's own address, which health checks use, but not the virtual IP from
 // which kept connections come.
 type sourceCheck struct {
-	offload  *offloader
-	accepted map[sourcePath]time.Time
+	offload    *offloader
+	reannounce func(netip.Addr)
+	accepted   map[sourcePath]time.Time
 }
+
+// SetReannounce sets the function that announces a virtual IP again. Call it before the first Reconcile.
+func (k *Forwarder) SetReannounce(f func(netip.Addr)) { k.keeper.sources.reannounce = f }
 
 type sourcePath struct {
 	called netip.Addr
@@ -105,6 +109,9 @@ func (s *sourceCheck) round(ctx context.Context, probes map[sourcePath]topology.
 		}
 		if probe.Run(ctx, netip.Addr{}) != nil {
 			continue
+		}
+		if s.offload.engine.Load().Rejections()[path.server] == "" {
+			s.reannounce(source) // a server that has missed a move sends its replies to the former owner
 		}
 		err := probe.Run(ctx, source)
 		if err != nil && !mayHaveCollided(path.server, err) && s.sourceOf(path) == source { // so it was no brief fault or move

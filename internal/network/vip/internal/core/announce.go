@@ -1,6 +1,9 @@
 package core
 
-import "time"
+import (
+	"net/netip"
+	"time"
+)
 
 // announceSchedule is when a new owner announces an address; afterwards it does so every announceInterval. The second
 // announcement corrects neighbors that got replies from both owners during the move.
@@ -15,6 +18,14 @@ func (a *address) restartAnnouncements(now time.Time) {
 	a.Attractions++
 	a.Announcements = 0
 	a.NextAnnounce = now
+}
+
+// Announce sends the next announcement of an address now, if this node owns it and the budget has room.
+func (e *Elector) Announce(ip netip.Addr, now time.Time) {
+	if a := e.find(ip); a != nil {
+		a.NextAnnounce = now
+		e.announceIfDue(a, now)
+	}
 }
 
 // announceIfDue follows announceSchedule, and corrects the host of a dead process. Only a confirmed owner announces,
