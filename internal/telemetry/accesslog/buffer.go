@@ -19,7 +19,7 @@ type Buffer struct {
 	w        *Writer
 	current  chunk // used by the loop only
 	limits   [NumReasons]failureLimit
-	exceeded map[string]*failureLimit // for ExceedsLimit, by detail
+	exceeded map[limitKey]*failureLimit // see limitFor
 }
 
 // NewBuffer returns a buffer for one loop.

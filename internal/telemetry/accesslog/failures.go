@@ -93,19 +93,31 @@ func (b *Buffer) KeepFailure(r *Record) {
 	})
 }
 
+type limitKey struct {
+	reason Reason
+	name   string // a detail or an entrypoint
+	routed bool
+}
+
 // limitFor returns the rate limit for a failure. Each exceeded request limit has its own, so that malformed requests do
-// not hide the key to raise.
+// not hide the key to raise. Likewise, the limits of an entrypoint and those of its routers hide no other limit.
 func (b *Buffer) limitFor(r *Record) *failureLimit {
-	if !ExceedsLimit(r.Reason, r.Detail) {
+	var key limitKey
+	switch {
+	case ExceedsLimit(r.Reason, r.Detail):
+		key = limitKey{name: r.Detail}
+	case r.Reason.IsLimit():
+		key = limitKey{r.Reason, r.Entrypoint, r.Router != ""}
+	default:
 		return &b.limits[r.Reason]
 	}
 	if b.exceeded == nil {
-		b.exceeded = make(map[string]*failureLimit)
+		b.exceeded = make(map[limitKey]*failureLimit)
 	}
-	if b.exceeded[r.Detail] == nil {
-		b.exceeded[r.Detail] = new(failureLimit)
+	if b.exceeded[key] == nil {
+		b.exceeded[key] = new(failureLimit)
 	}
-	return b.exceeded[r.Detail]
+	return b.exceeded[key]
 }
 
 func (f *failures) add(next Failure) {

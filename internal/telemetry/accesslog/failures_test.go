@@ -80,3 +80,16 @@ func TestMalformedRequestsDoNotHideLimits(t *testing.T) {
 		t.Errorf("%d failures are kept", n)
 	}
 }
+
+func TestLimitsDoNotHideEachOther(t *testing.T) {
+	w := New(nil)
+	defer w.Close(t.Context())
+	b := w.NewBuffer()
+	for _, r := range []Record{{Entrypoint: "a"}, {Entrypoint: "a"}, {Entrypoint: "b"}, {Entrypoint: "a", Router: "r"}} {
+		r.Reason = Limit
+		b.Append(&r)
+	}
+	if n := len(w.Failures()); n != 3 {
+		t.Errorf("%d failures are kept, want 3", n)
+	}
+}

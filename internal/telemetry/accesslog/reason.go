@@ -101,6 +101,9 @@ func (r Reason) Label() string { return strings.ReplaceAll(r.String(), "-", "_")
 // backend. Only a request with an invalid, late or oversized body may have been partly forwarded.
 func (r Reason) Rejected() bool { return r >= Limit && r <= BodyTooLarge }
 
+// IsLimit reports whether r means that a limit of connections or of a rate was reached.
+func (r Reason) IsLimit() bool { return r == Limit || r == RateLimited }
+
 // Side is the party that ended a connection.
 type Side uint8
 

@@ -18,6 +18,7 @@ var (
 	InvalidObject   = Kind{"invalid-object", Warning, "failed", "correct the file, label or resource"}
 	Overloaded      = Kind{"overloaded", Warning, "warning", "raise the memory limit, or add nodes"}
 	NearLimit       = Kind{"near-limit", Warning, "warning", `raise the limit; see "weir check --host"`}
+	LimitReached    = Kind{"limit-reached", Warning, "failing", `see "weir errors"`}
 	ServiceDown     = Kind{"service-down", Critical, "down", `see "weir servers" for the state of each server`}
 	ServicePanic    = Kind{"service-panic", Critical, "panic", "restore the servers, or correct the health check"}
 	ServiceQueueing = Kind{"service-queueing", Warning, "queueing", "add servers, or raise their maxConnections"}
@@ -71,5 +72,6 @@ var (
 	AddressUnusable    = Kind{"service-address-unusable", Warning, "failed", "fix the cause; weir retries"}
 	ServiceHeld        = Kind{"service-held", Notice, "held", ""}
 	ServerDraining     = Kind{"server-draining", Notice, "draining", ""}
+	ClientsLimited     = Kind{"clients-limited", Notice, "limited", ""}
 	CertificatePending = Kind{"certificate-pending", Notice, "pending", ""}
 )

@@ -35,6 +35,9 @@ func (r *Reader) findings(refresh bool) admin.Findings {
 		source.Diagnose(&l)
 	}
 	diagnoseProcess(&l, v)
+	if v.AccessLog != nil {
+		diagnoseRefusals(&l, v.AccessLog.Failures(), time.Now())
+	}
 	r.traffic.mu.Lock()
 	found := r.traffic.sampled
 	if refresh || found == nil {
