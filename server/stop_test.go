@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/internal/test/weirtest"
 	"github.com/weirlb/weir/server/internal/parttest"
 )
@@ -27,6 +29,9 @@ func TestGracefulStopWaitsForConnections(t *testing.T) {
 	r.eventually(func() bool { conn, err := net.Dial("tcp", web); return err != nil || conn.Close() != nil }, "nothing is accepted any more")
 	if reasons := r.State().NotReady; len(reasons) != 1 || reasons[0] != "stopping" {
 		t.Errorf("not ready because of %v", reasons)
+	}
+	if !slices.ContainsFunc(r.loop.Events.List(), func(e admin.Event) bool { return e.Kind == "stop" && e.Impact == "open connections: 1" }) {
+		t.Errorf("no event counts the connection: %+v", r.loop.Events.List())
 	}
 	if got := c.say("y"); got != "a" {
 		t.Errorf("the open connection answers %q", got)

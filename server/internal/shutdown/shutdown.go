@@ -2,6 +2,7 @@
 package shutdown
 
 import (
+	"fmt"
 	"time"
 
 	"github.com/weirlb/weir/admin"
@@ -73,8 +74,12 @@ func (s *Shutdown) Begin(cause string) {
 	}
 	s.topology.HTTPServer().Terminate()
 	s.systemd.NotifyStopping()
-	s.loop.Events.Info(admin.Event{Kind: "stop", Text: "stopping: " + cause})
-	s.loop.Log.Info("stopping", "cause", cause, "connections", s.kernel.AllConnections())
+	event, open := admin.Event{Kind: "stop", Text: "stopping: " + cause}, s.kernel.AllConnections()
+	if open > 0 {
+		event.Impact = fmt.Sprint("open connections: ", open)
+	}
+	s.loop.Events.Info(event)
+	s.loop.Log.Info("stopping", "cause", cause, "connections", open)
 	s.Tick(now)
 }
 
