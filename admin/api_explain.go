@@ -65,7 +65,7 @@ type Explanation struct {
 	Verdicts []Verdict          `json:"verdicts"`           // all routers of the entrypoint, in evaluation order
 	Services []ExplainedService `json:"services,omitempty"` // Service, followed by the services nested in it
 
-	// RefusedBy is the TCP or UDP ipAllowList that refuses the client. Services is then the route of admitted clients.
+	// RefusedBy is the ipAllowList or ipDenyList that refuses the client. Services is then the route of admitted clients.
 	RefusedBy string `json:"refusedBy,omitempty"`
 	// NotEvaluated lists the middlewares whose decision about the client is unknown.
 	NotEvaluated []string `json:"notEvaluated,omitempty"`

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirlb/weir/internal/network/ipset"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4"
 )
@@ -18,6 +19,25 @@ func (p *Plan) HasUDPAllowList(entrypoint string) bool {
 		}
 	}
 	return true
+}
+
+// ScreenRequest is like Screen for an HTTP router. It evaluates only the lists that check the peer's address.
+func (p *Plan) ScreenRequest(middlewares []string, client netip.Addr) (refusedBy string, others []string) {
+	for _, name := range middlewares {
+		switch c := p.HTTP.Middlewares[name].Config; {
+		case c.IPAllowList != nil && c.IPAllowList.IPStrategy == nil:
+			if !ipset.New(c.IPAllowList.SourceRange).Contains(client.Unmap().WithZone("")) {
+				return name, others
+			}
+		case c.IPDenyList != nil && c.IPDenyList.IPStrategy == nil:
+			if ipset.New(c.IPDenyList.SourceRange).Contains(client.Unmap().WithZone("")) {
+				return name, others
+			}
+		default:
+			others = append(others, name)
+		}
+	}
+	return "", others
 }
 
 // Screen evaluates the allow lists among the middlewares of a TCP or UDP router. It returns the first list that refuses

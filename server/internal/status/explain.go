@@ -24,8 +24,9 @@ func (r *Reader) Explain(q admin.Question) ([]admin.Explanation, error) {
 	}
 	all, err := explain(v, q)
 	for i, e := range all {
-		all[i].NotEvaluated = e.Middlewares
-		if e.Protocol != "" {
+		if e.Protocol == "" {
+			all[i].RefusedBy, all[i].NotEvaluated = v.Plan.ScreenRequest(e.Middlewares, q.Client)
+		} else {
 			all[i].RefusedBy, all[i].NotEvaluated = v.Plan.Screen(plan.Protocol(e.Protocol), e.Middlewares, q.Client)
 		}
 		if e.Service != "" {
