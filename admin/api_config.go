@@ -75,7 +75,7 @@ type Applied struct {
 	Hash       string        `json:"hash"`       // of the configuration
 	Nodes      []NodeResult  `json:"nodes"`      // the other nodes; empty without a cluster
 	Changes    ConfigChanges `json:"changes"`
-	Warning    string        `json:"warning,omitempty"` // why the configuration will not survive a restart
+	Warning    string        `json:"warning,omitempty"` // why the configuration will not survive a restart, or a reload would not load it
 }
 
 // NodeResult says whether another node has activated a configuration.

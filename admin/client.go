@@ -37,6 +37,7 @@ type Client struct {
 	address string // as given, for messages
 	base    string
 	token   string
+	node    string // see OnNode
 	http    *http.Client
 }
 
@@ -79,6 +80,14 @@ func NewClientWith(address string, o ClientOptions) (*Client, error) {
 		return nil, fmt.Errorf("admin address %q is none of ip:port, unix:/path, http://host:port", address)
 	}
 	return c, nil
+}
+
+// OnNode returns a client whose queries another node of the cluster answers. It cannot send commands. An empty
+// name means the node at the address.
+func (c *Client) OnNode(name string) *Client {
+	remote := *c
+	remote.node = name
+	return &remote
 }
 
 // WhoAmI fetches the logged-in user.
@@ -200,6 +209,9 @@ func (c *Client) do(ctx context.Context, method, path string, body, into any) er
 // exchange is like do, but also returns the header of the response. Unknown keys are ignored, because client and server
 // may have different versions.
 func (c *Client) exchange(ctx context.Context, method, path string, body, into any) (http.Header, error) {
+	if c.node != "" {
+		path = remotePath + "?" + queryOf("node", c.node, "path", path)
+	}
 	var payload io.Reader
 	if body != nil {
 		text, err := json.Marshal(body)

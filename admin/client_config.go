@@ -2,7 +2,9 @@ package admin
 
 import (
 	"context"
+	"encoding/json"
 	"net/http"
+	"strconv"
 )
 
 // Certificates fetches the certificates for clients, sorted by expiry.
@@ -27,6 +29,18 @@ func (c *Client) Apply(ctx context.Context, a Apply) (*Applied, error) {
 // History fetches the recently active configurations, newest first.
 func (c *Client) History(ctx context.Context) ([]ConfigRecord, error) {
 	return get[[]ConfigRecord](ctx, c, "/api/v1/config/history")
+}
+
+// RecordedConfig is like Config, for a configuration with a number from History.
+func (c *Client) RecordedConfig(ctx context.Context, number int) (json.RawMessage, error) {
+	return get[json.RawMessage](ctx, c, "/api/v1/config/recorded?number="+strconv.Itoa(number))
+}
+
+// PreviewReload returns what a reload would change. If the files are invalid, it returns an *APIError.
+func (c *Client) PreviewReload(ctx context.Context) (*Applied, error) {
+	var preview Applied
+	err := c.do(ctx, http.MethodPost, "/api/v1/reload/preview", nil, &preview)
+	return &preview, err
 }
 
 // Rollback activates an earlier configuration on all nodes.

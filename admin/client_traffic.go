@@ -3,6 +3,7 @@ package admin
 import (
 	"context"
 	"fmt"
+	"net"
 	"net/http"
 	"net/url"
 	"slices"
@@ -87,7 +88,7 @@ func (c *Client) CloseConnections(ctx context.Context, want CloseConnections) (*
 // HistoryFilter selects events and failures. Empty fields select all.
 type HistoryFilter struct {
 	Kind                       string // comma-separated kinds of events
-	Service, Protocol, Backend string
+	Service, Protocol, Backend string // Backend may be an IP address, which selects all its ports
 	After                      uint64 // selects higher IDs
 
 	MaxAge time.Duration // selects newer events; not for failures
@@ -96,12 +97,21 @@ type HistoryFilter struct {
 // Selects reports whether the filter, except for After, selects an event.
 func (f *HistoryFilter) Selects(e *Event, now time.Time) bool {
 	is := func(wanted, value string) bool { return wanted == "" || wanted == value }
-	return is(f.Service, e.Service) && is(f.Protocol, e.Protocol) && is(f.Backend, e.Backend) &&
+	return is(f.Service, e.Service) && is(f.Protocol, e.Protocol) && f.selectsBackend(e.Backend) &&
 		(f.Kind == "" || slices.Contains(strings.Split(f.Kind, ","), e.Kind)) &&
 		(f.MaxAge == 0 || now.Sub(e.Time) <= f.MaxAge)
 }
 
+func (f *HistoryFilter) selectsBackend(address string) bool {
+	ip, _, _ := net.SplitHostPort(address) // empty for a Unix socket
+	return f.Backend == "" || f.Backend == address || f.Backend == ip
+}
+
 func (f *HistoryFilter) query() string {
+	backend := f.Backend
+	if net.ParseIP(backend) != nil {
+		backend = "" // the API needs a port, so the client filters the response
+	}
 	after := ""
 	if f.After > 0 {
 		after = strconv.FormatUint(f.After, 10)
@@ -110,7 +120,7 @@ func (f *HistoryFilter) query() string {
 	if f.MaxAge > 0 {
 		age = strconv.FormatFloat(f.MaxAge.Seconds(), 'f', 3, 64)
 	}
-	return queryOf("kind", f.Kind, "service", f.Service, "protocol", f.Protocol, "backend", f.Backend, "after", after,
+	return queryOf("kind", f.Kind, "service", f.Service, "protocol", f.Protocol, "backend", backend, "after", after,
 		"max_age", age)
 }
 
@@ -127,17 +137,21 @@ func queryOf(pairs ...string) string {
 
 // Events fetches the latest events, newest first.
 func (c *Client) Events(ctx context.Context, f HistoryFilter) ([]Event, error) {
-	return get[[]Event](ctx, c, "/api/v1/events?"+f.query())
+	list, err := get[[]Event](ctx, c, "/api/v1/events?"+f.query())
+	return slices.DeleteFunc(list, func(e Event) bool { return !f.selectsBackend(e.Backend) }), err
 }
 
 // Timeline fetches the events of all nodes. It ignores f.After.
 func (c *Client) Timeline(ctx context.Context, f HistoryFilter) (Timeline, error) {
-	return get[Timeline](ctx, c, "/api/v1/timeline?"+f.query())
+	t, err := get[Timeline](ctx, c, "/api/v1/timeline?"+f.query())
+	t.Events = slices.DeleteFunc(t.Events, func(e TimelineEvent) bool { return !f.selectsBackend(e.Backend) })
+	return t, err
 }
 
 // Failures fetches the connections, flows and requests that failed recently, newest first.
 func (c *Client) Failures(ctx context.Context, f HistoryFilter) ([]Failure, error) {
-	return get[[]Failure](ctx, c, "/api/v1/errors?"+f.query())
+	list, err := get[[]Failure](ctx, c, "/api/v1/errors?"+f.query())
+	return slices.DeleteFunc(list, func(e Failure) bool { return !f.selectsBackend(e.Backend) }), err
 }
 
 // Explain asks which router, middlewares, services and servers a request would get. weir does not send the request.

@@ -306,6 +306,21 @@ paths:
           content: {application/json: {schema: {$ref: "#/components/schemas/Timeline"}}}
         "400": {$ref: "#/components/responses/Problem"}
         "501": {$ref: "#/components/responses/Problem"}
+  /api/v1/remote:
+    get:
+      summary: The status and the body with which a node responds to a query. It waits up to 5 seconds.
+      parameters:
+        - {name: node, in: query, required: true, schema: {type: string}, description: The name of a node.}
+        - {name: path, in: query, required: true, schema: {type: string}, description: "A path below /api/v1/ with its parameters, except remote, timeline and whoami."}
+      responses:
+        "200":
+          description: Success.
+          content: {application/json: {schema: {description: As for the path.}}}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
+        "422": {$ref: "#/components/responses/Problem"}
+        "501": {$ref: "#/components/responses/Problem"}
+        "503": {$ref: "#/components/responses/Problem"}
   /api/v1/errors:
     get:
       summary: The last 200 connections, flows and requests that failed, the newest first. Of each reason, each event loop keeps one a second.
@@ -617,6 +632,29 @@ paths:
           description: The new configuration is in effect.
           content: {application/json: {schema: {$ref: "#/components/schemas/Reloaded"}}}
         "403": {$ref: "#/components/responses/Problem"}
+        "422": {$ref: "#/components/responses/Problem"}
+        "501": {$ref: "#/components/responses/Problem"}
+  /api/v1/reload/preview:
+    post:
+      summary: Load the configuration files, and report what a reload would change.
+      responses:
+        "200":
+          description: The files are valid.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Applied"}}}
+        "403": {$ref: "#/components/responses/Problem"}
+        "422": {$ref: "#/components/responses/Problem"}
+        "501": {$ref: "#/components/responses/Problem"}
+  /api/v1/config/recorded:
+    get:
+      summary: A configuration from the history, in the form of /api/v1/config.
+      parameters:
+        - {name: number, in: query, required: true, schema: {type: integer, minimum: 1}, description: Its number in the history.}
+      responses:
+        "200":
+          description: Success.
+          content: {application/json: {schema: {type: object}}}
+        "400": {$ref: "#/components/responses/Problem"}
+        "404": {$ref: "#/components/responses/Problem"}
         "422": {$ref: "#/components/responses/Problem"}
         "501": {$ref: "#/components/responses/Problem"}
   /api/v1/config/history:

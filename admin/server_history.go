@@ -15,6 +15,10 @@ import (
 type Configurations struct {
 	// Records returns the recently active configurations, newest first.
 	Records func() []ConfigRecord
+	// Recorded returns the configuration with a number from Records. Errors are as in Commands.
+	Recorded func(number int) (ConfigView, error)
+	// PreviewReload returns what a reload would change. Errors are as in Commands.
+	PreviewReload func() (*Applied, error)
 	// Rollback activates an earlier configuration on all nodes. Errors are as in Commands.
 	Rollback func(context.Context, Rollback) (*Applied, error)
 	// Apply tries a configuration on this node, and activates it on the others if the trial succeeds. Errors are as in
@@ -28,6 +32,25 @@ func (s *Server) configHistory(w http.ResponseWriter, _ *http.Request) {
 		return
 	}
 	replyJSON(w, http.StatusOK, notNil(s.o.Records()))
+}
+
+func (s *Server) recordedConfig(w http.ResponseWriter, r *http.Request) {
+	number, err := positive(r.URL.Query(), "number", 0)
+	if err != nil || number == 0 {
+		replyError(w, http.StatusBadRequest, "number must be the number of a configuration in the history")
+		return
+	}
+	if s.o.Recorded == nil {
+		replyError(w, http.StatusNotImplemented, "the history of configurations is not available")
+		return
+	}
+	view, err := s.o.Recorded(number)
+	if err != nil {
+		replyError(w, statusOf(err), err.Error())
+		return
+	}
+	w.Header().Set("Content-Type", "application/json")
+	_ = view.WriteJSON(w) // fails only if the client has disconnected
 }
 
 func (s *Server) rollback(w http.ResponseWriter, r *http.Request) {

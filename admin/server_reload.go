@@ -39,3 +39,13 @@ func (s *Server) reload(w http.ResponseWriter, r *http.Request) {
 	}
 	replyJSON(w, http.StatusOK, done)
 }
+
+// previewReload has its own path, because an earlier release would ignore a parameter and reload.
+func (s *Server) previewReload(w http.ResponseWriter, _ *http.Request) {
+	if s.o.PreviewReload == nil {
+		replyError(w, http.StatusNotImplemented, "reload is not available")
+		return
+	}
+	preview, err := s.o.PreviewReload()
+	replyApplied(w, preview, err)
+}

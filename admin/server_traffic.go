@@ -32,6 +32,8 @@ type Live struct {
 	Failures func() []Failure
 	// Timeline asks all nodes for their events.
 	Timeline func(context.Context, HistoryFilter) Timeline
+	// ViewOf returns the result of Server.ServeView on a node. Errors are as in Commands.
+	ViewOf func(ctx context.Context, node, target string) (View, error)
 	// Connections returns up to limit matching connections and flows, sorted by bytes or by age, and the number of
 	// matches. CloseConnections ends all matches and returns their number. Errors are as in Commands.
 	Connections      func(f ConnectionFilter, byAge bool, limit int) (list []Connection, matching int, err error)

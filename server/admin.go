@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"errors"
+	"net/http"
 	"os"
 	"runtime"
 	"strings"
@@ -39,6 +40,7 @@ func (s *Server) adminOptions(access admin.Access) admin.Options {
 
 		Configurations: admin.Configurations{
 			Records: query(s, s.options.history.List), Rollback: s.rollout.Rollback, Apply: s.rollout.Apply,
+			Recorded: s.reload.Recorded, PreviewReload: s.reload.PreviewFiles,
 		},
 
 		Explain: func(q admin.Question) ([]admin.Explanation, error) {
@@ -54,6 +56,7 @@ func (s *Server) adminOptions(access admin.Access) admin.Options {
 		Live: admin.Live{
 			Traffic: query(s, s.status.Traffic), Clients: s.status.Clients, Events: query(s, s.timeline.Events),
 			Timeline:    s.timeline.Query,
+			ViewOf:      s.timeline.ViewOf,
 			Failures:    s.status.Failures,
 			Connections: s.account.Connections, CloseConnections: s.account.CloseConnections,
 			ConnectionsByNode: s.account.ConnectionsByNode, ActiveByNode: s.account.ActiveByNode,
@@ -73,6 +76,14 @@ func query[T any](s *Server, read func() T) func() T {
 		defer s.loop.BeginQuery()()
 		return read()
 	}
+}
+
+// serveView responds to another node's query of the admin API.
+func (s *Server) serveView(ctx context.Context, target string) admin.View {
+	if endpoint := s.endpoint.Routed.Load(); endpoint != nil {
+		return endpoint.ServeView(ctx, target)
+	}
+	return admin.View{Status: http.StatusServiceUnavailable, Body: []byte(`{"error": "that node is starting"}`)}
 }
 
 // configView returns the active configuration without secrets.

@@ -245,3 +245,21 @@ func TestCertificateIsRenewedAfterARollback(t *testing.T) {
 		t.Error("the mistake has come back")
 	}
 }
+
+func TestPreviewOfAReloadChangesNothing(t *testing.T) {
+	t.Parallel()
+	r := start(t, tcpConfig("127.0.0.1:0", "127.0.0.1:1"))
+	r.mu.Lock()
+	r.text = tcpConfig("127.0.0.1:0", "127.0.0.1:1", "127.0.0.1:2")
+	r.mu.Unlock()
+	preview, err := r.reload.PreviewFiles()
+	if err != nil || len(preview.Changes.Added) != 1 || r.State().Generation != 1 {
+		t.Errorf("got %+v and %v, generation %d", preview, err, r.State().Generation)
+	}
+	r.mu.Lock()
+	r.text = "unknown: 1"
+	r.mu.Unlock()
+	if _, err := r.reload.PreviewFiles(); err == nil || !r.State().Reloads.Last.OK {
+		t.Errorf("got %v, last reload %+v", err, r.State().Reloads.Last)
+	}
+}

@@ -133,7 +133,7 @@ func New(o Options) *Server {
 	s.kernel.SetReannounce(s.announce.Reannounce)
 	s.providers.Services.Announcements = s.announce.Announcements
 	s.status = status.New(loop, s.topology)
-	s.timeline = timeline.New(loop, s.node, s.status.Events)
+	s.timeline = timeline.New(loop, s.node, s.status.Events, s.serveView)
 	standbys := standby.New(loop, s.topology, s.node)
 	s.operator = operator.New(loop, s.topology, s.node, s.kernel, standbys, s.account)
 	s.reload = reload.New(reload.Options{

@@ -74,3 +74,22 @@ func TestRepeatedDrainIsOneEvent(t *testing.T) {
 		}
 	}
 }
+
+func TestViewOfAnotherNode(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, 2, tcpConfig("127.0.0.1:0", weirtest.Serve(t, weirtest.Echo).Addr))
+	first := c.nodes[0]
+	for i, name := range []string{"lb-0", "lb-1"} {
+		view, err := first.timeline.ViewOf(t.Context(), name, "/api/v1/entrypoints")
+		if address := c.nodes[i].State().Entrypoints[0].Address; err != nil || !strings.Contains(string(view.Body), address) {
+			t.Errorf("%s: got %s and %v, want %s", name, view.Body, err, address)
+		}
+	}
+	c.stop(1)
+	for name, want := range map[string]string{"lb-1": "was stopped", "lb-9": "is none of"} {
+		first.eventually(func() bool {
+			_, err := first.timeline.ViewOf(t.Context(), name, "/api/v1/status")
+			return err != nil && strings.Contains(err.Error(), want)
+		}, name+" "+want)
+	}
+}

@@ -40,7 +40,8 @@ func (n *Node) Diagnose(l *problem.List) {
 		l.Add(problem.NodeNameConflict, "node "+name, "several nodes have this name")
 	}
 	if len(summary.ConfigDrift) > 0 {
-		l.Add(problem.NodesDiffer, "cluster", "the configuration differs on "+strings.Join(summary.ConfigDrift, ", "))
+		f := l.Add(problem.NodesDiffer, "cluster", "the configuration differs on "+strings.Join(summary.ConfigDrift, ", "))
+		f.Hint = `see "weir config diff ` + summary.ConfigDrift[0] + `"`
 	} else if len(summary.TableDrift) > 0 {
 		l.Add(problem.NodesDiffer, "cluster", "the hash tables differ for "+strings.Join(summary.TableDrift, ", "))
 	}

@@ -14,6 +14,11 @@ import (
 	"github.com/weirlb/weir/server/internal/providers"
 )
 
+var (
+	errStarting = errors.New("weir is starting")
+	errNoFiles  = errors.New("reload is not available: configuration is not from files")
+)
+
 // Candidate is a configuration that was loaded and compiled, but is not active yet.
 type Candidate struct {
 	Config    *config.Config
@@ -153,7 +158,7 @@ func (r *Reloader) compilePlan(cfg *config.Config) (*plan.Plan, error) {
 func (r *Reloader) LoadSnapshot(s history.Snapshot) (*Candidate, error) {
 	local := r.options.History.LocalFiles()
 	if local == nil {
-		return nil, errors.New("weir is starting")
+		return nil, errStarting
 	}
 	defer r.paceGC()()
 	c := &Candidate{results: r.options.Providers.Latest(), Addresses: s.Addresses}
@@ -190,6 +195,45 @@ func (r *Reloader) Preview(c *Candidate) *admin.Applied {
 		Added: changes.Added, Changed: changes.Changed, Removed: changes.Removed,
 		Rerouted: plan.Rerouted(v.Plan, c.Plan, v.HTTP.Server.RecentRequests(time.Now().Add(-plan.ReroutedWindow))),
 	}}
+}
+
+// PreviewFiles returns what a reload would change. It is safe on any goroutine except the control goroutine.
+func (r *Reloader) PreviewFiles() (*admin.Applied, error) {
+	if r.options.Load == nil {
+		return nil, Refusal{errNoFiles}
+	}
+	if r.topology.View().Engine == nil {
+		return nil, Refusal{errStarting}
+	}
+	defer r.lockIfLarge()()
+	c := r.load("preview", false)
+	if c.err != nil {
+		return nil, Refusal{c.err}
+	}
+	preview := r.Preview(c)
+	if c.ignored != nil {
+		preview.Warning = `an applied or restored configuration overrides the files; "weir reload --yes" returns to them`
+	} else if err := r.CheckRemoval(c); err != nil {
+		preview.Warning = err.Error()
+	}
+	return preview, nil
+}
+
+// Recorded returns a configuration from the history, without secrets. It is safe on any goroutine.
+func (r *Reloader) Recorded(number int) (admin.ConfigView, error) {
+	record, err := r.options.History.Find(number)
+	if err != nil {
+		return nil, err
+	}
+	local := r.options.History.LocalFiles()
+	if local == nil {
+		return nil, Refusal{errStarting}
+	}
+	cfg, err := loadSnapshot(record.Snapshot, local)
+	if err != nil {
+		return nil, Refusal{fmt.Errorf("configuration %d can no longer be loaded: %w", number, err)}
+	}
+	return cfg.Hidden(), nil
 }
 
 // Refusal is an error for which the admin endpoint responds with status 422.

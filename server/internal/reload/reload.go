@@ -284,7 +284,7 @@ func (r *Reloader) Reload(ctx context.Context, o admin.ReloadOptions) error {
 func (r *Reloader) Request(origin string, confirmed bool, reply chan error) {
 	switch phase := r.loop.Phase(); {
 	case r.options.Load == nil:
-		replyAll(errors.New("reload is not available: configuration is not from files"), reply)
+		replyAll(errNoFiles, reply)
 	case phase.Ending():
 		replyAll(control.ErrStopping, reply)
 	case phase.HandingOver():

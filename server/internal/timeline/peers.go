@@ -33,6 +33,7 @@ type message struct {
 	ID     string  `json:"id"`
 	Query  *query  `json:"query,omitempty"`
 	Report *report `json:"report,omitempty"`
+	View   string  `json:"view,omitempty"` // with Query: asks for this path of the admin API instead of events
 }
 
 // query is an admin.HistoryFilter as nodes exchange it. It has an age instead of a time, because clocks may differ.
@@ -70,13 +71,15 @@ type peers struct {
 	loop       *control.Loop
 	node       *node.Node
 	report     func(admin.HistoryFilter) report
+	view       func(context.Context, string) admin.View
 	responding chan struct{} // a semaphore
 	asking     sync.Map      // a semaphore for each node's name
 	waiting    sync.Map      // a chan report for each ID
 }
 
-func newPeers(loop *control.Loop, n *node.Node, own func(admin.HistoryFilter) report) *peers {
-	p := &peers{loop: loop, node: n, report: own, responding: make(chan struct{}, maxConcurrent)}
+func newPeers(loop *control.Loop, n *node.Node, own func(admin.HistoryFilter) report,
+	view func(context.Context, string) admin.View) *peers {
+	p := &peers{loop: loop, node: n, report: own, view: view, responding: make(chan struct{}, maxConcurrent)}
 	n.Subscribe(node.Subscriber{Update: p.handleUpdate})
 	return p
 }
@@ -109,17 +112,27 @@ func (p *peers) handle(from string, data []byte) {
 	default:
 		return // the other node asks again
 	}
-	r := p.report(admin.HistoryFilter(*m.Query))
-	if len(r.Events) > maxSent {
-		r.Events = r.Events[:maxSent]
-		r.Error = fmt.Sprintf("has sent only its latest %d events; select a kind or a service", maxSent)
-	}
+	r := p.respond(m)
 	if self := p.node.Current(); self != nil {
 		_ = message{ID: m.ID, Report: &r}.send(self, from) // the other node reports a missing response
 	}
 }
 
-func (p *peers) ask(ctx context.Context, self *node.Member, to string, f admin.HistoryFilter) report {
+func (p *peers) respond(m message) report {
+	if m.View != "" {
+		ctx, cancel := context.WithTimeout(p.loop.Context(), nodeTimeout)
+		defer cancel()
+		return report{View: new(p.view(ctx, m.View))}
+	}
+	r := p.report(admin.HistoryFilter(*m.Query))
+	if len(r.Events) > maxSent {
+		r.Events = r.Events[:maxSent]
+		r.Error = fmt.Sprintf("has sent only its latest %d events; select a kind or a service", maxSent)
+	}
+	return r
+}
+
+func (p *peers) ask(ctx context.Context, self *node.Member, to string, m message) report {
 	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
 	defer cancel()
 	stored, _ := p.asking.LoadOrStore(to, make(chan struct{}, maxConcurrent))
@@ -130,7 +143,7 @@ func (p *peers) ask(ctx context.Context, self *node.Member, to string, f admin.H
 	case <-ctx.Done():
 		return report{Error: noResponse}
 	}
-	m := message{ID: rand.Text(), Query: new(query(f))}
+	m.ID = rand.Text()
 	reports := make(chan report, 1)
 	p.waiting.Store(m.ID, reports)
 	defer p.waiting.Delete(m.ID)

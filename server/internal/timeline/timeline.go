@@ -1,5 +1,5 @@
 // Package timeline stores the events of a node, and merges the events of all nodes. Events are not replicated: each query
-// asks the other nodes.
+// asks the other nodes. The same messages carry other queries of the admin API.
 package timeline
 
 import (
@@ -23,10 +23,12 @@ type Timeline struct {
 	recorder atomic.Pointer[Recorder] // nil before Open
 }
 
-// New returns a Timeline that stores nothing until Open is called. list returns the loop's events for display.
-func New(loop *control.Loop, n *node.Node, list func() []admin.Event) *Timeline {
+// New returns a Timeline that stores nothing until Open is called. list returns the loop's events for display. view
+// responds to a query of the admin API.
+func New(loop *control.Loop, n *node.Node, list func() []admin.Event,
+	view func(ctx context.Context, target string) admin.View) *Timeline {
 	t := &Timeline{loop: loop, node: n, list: list}
-	t.peers = newPeers(loop, n, t.report)
+	t.peers = newPeers(loop, n, t.report, view)
 	return t
 }
 
@@ -49,6 +51,7 @@ type report struct {
 	Now    time.Time     `json:"now"`
 	Events []admin.Event `json:"events,omitempty"` // newest first
 	Error  string        `json:"error,omitempty"`
+	View   *admin.View   `json:"view,omitempty"` // see message.View
 
 	node   string
 	offset time.Duration // of its clock; zero unless it certainly differs
@@ -109,7 +112,7 @@ func (t *Timeline) Query(ctx context.Context, f admin.HistoryFilter) admin.Timel
 		asking.Go(func() {
 			r := report{Error: others[name]}
 			if r.Error == "" {
-				r = t.peers.ask(ctx, self, name, f)
+				r = t.peers.ask(ctx, self, name, message{Query: new(query(f))})
 			} else {
 				r.Error += ", so its events are missing"
 			}
