@@ -58,11 +58,14 @@ func callWithin(cmd *cobra.Command, timeout time.Duration, f func(context.Contex
 	if err != nil {
 		return usage(cmd, err)
 	}
+	client = client.OnNode(flagValue(cmd, "node"))
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	filter := filterOf(cmd)
-	if err = filter.resolve(ctx, client); err == nil {
-		_ = cmd.Flags().Set("server", filter.server) // fails only if the command has no such flag
+	if err = filter.resolve(ctx, client, isInspection(cmd)); err == nil {
+		if filter.server != "" {
+			_ = cmd.Flags().Set("server", filter.server) // fails only for an unknown flag
+		}
 		err = f(ctx, client)
 	}
 	var unknown *unknownNameError

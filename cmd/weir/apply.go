@@ -36,7 +36,11 @@ A configuration that removes most routers or servers, such as an empty file, nee
 	addAdminFlags(cmd)
 	addPIDFlag(cmd)
 	yes := cmd.Flags().Bool("yes", false, confirmRemovalUsage)
+	dryRun := cmd.Flags().Bool("dry-run", false, "only show what would change; it needs a login like other commands")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		if *dryRun {
+			return previewReload(cmd)
+		}
 		if signaled, err := resolvePID(cmd, syscall.SIGHUP); signaled != 0 || err != nil {
 			return err
 		}
@@ -57,6 +61,24 @@ A configuration that removes most routers or servers, such as an empty file, nee
 		})
 	}
 	return cmd
+}
+
+func previewReload(cmd *cobra.Command) error {
+	if cmd.Flags().Changed("pid") {
+		return usage(cmd, errors.New("--dry-run needs the admin endpoint: omit --pid"))
+	}
+	preview, err := fetch(cmd, (*admin.Client).PreviewReload)
+	if lacksRoute(err) {
+		return fmt.Errorf(`the running weir is too old for --dry-run; use "weir config apply --dry-run FILE": %w`, err)
+	}
+	if err != nil {
+		return err
+	}
+	text := formatChanges(&preview.Changes)
+	if preview.Warning != "" {
+		text += "warning: " + printable(preview.Warning) + "\n"
+	}
+	return printResult(cmd, preview, "%s", text)
 }
 
 func newApply() *cobra.Command {
@@ -86,7 +108,7 @@ The nodes' configuration files are not edited. weir ignores them until they chan
 		for _, t := range cfg.Texts() {
 			want.Texts = append(want.Texts, admin.ConfigText{File: t.File, Data: t.Data})
 		}
-		want.TrialSeconds, want.By = new(trial.Seconds()), operator()
+		want.TrialSeconds, want.By = new(trial.Seconds()), signature(cmd)
 		progress := cmd.OutOrStdout()
 		if wantsJSON(cmd) {
 			progress = cmd.ErrOrStderr()
@@ -178,7 +200,7 @@ The nodes' configuration files are not edited. weir ignores them until they chan
 	}
 	addAdminFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		want := admin.Rollback{By: operator()}
+		want := admin.Rollback{By: signature(cmd)}
 		if len(args) == 1 {
 			var err error
 			if want.Number, err = strconv.Atoi(args[0]); err != nil || want.Number < 1 {

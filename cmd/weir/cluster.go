@@ -16,11 +16,16 @@ import (
 
 func newCluster() *cobra.Command {
 	cmd := &cobra.Command{Use: "cluster", Short: "List nodes, move virtual IPs and rotate cluster keys"}
-	return newParent(cmd, newNodes(), newMove(), newForget(), newKeys())
+	return newParent(cmd, inspection(newNodes()), withReason(newMove()), newForget(), newKeys(),
+		alias("drain", withReason(newDrain())))
 }
 
 func newNodes() *cobra.Command {
-	cmd := &cobra.Command{Use: "nodes", Short: "List the nodes of the cluster and their virtual IPs"}
+	cmd := &cobra.Command{
+		Use:     "nodes",
+		Aliases: []string{"status", "list", "members"},
+		Short:   "List the nodes of the cluster and their virtual IPs",
+	}
 	return newView(cmd, func(ctx context.Context, c *admin.Client) ([]admin.Member, error) { return c.Members(ctx) })
 }
 

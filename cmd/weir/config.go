@@ -18,8 +18,9 @@ const settingFlagsHelp = `The flags of "weir run", such as --log.level, also wor
 
 func newCheck() *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "check [FILE|DIR...]",
-		Short: "Validate a configuration",
+		Use:     "check [FILE|DIR...]",
+		Aliases: []string{"validate"},
+		Short:   "Validate a configuration",
 		Long: `Validate a configuration and the certificates and other files that it names, and print all errors
 and warnings. The command does not listen on the entrypoints or connect to servers or providers, so
 it is safe to use while weir runs. It does not detect a server that is down.
@@ -190,7 +191,9 @@ func countObjects(cfg *config.Config) (routers, services int) {
 
 func newConfig() *cobra.Command {
 	return newParent(&cobra.Command{Use: "config", Short: "Print, apply or roll back a configuration"},
-		newConfigDump(), newConfigSchema(), newApply(), newConfigHistory(), newRollback())
+		newConfigDump(), inspection(newConfigShow()), newConfigDiff(), newConfigSchema(), withReason(newApply()),
+		inspection(newConfigHistory()), withReason(newRollback()),
+		alias("check", newCheck()), alias("reload", newReload()))
 }
 
 func newConfigSchema() *cobra.Command {

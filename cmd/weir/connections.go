@@ -2,9 +2,11 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -24,7 +26,7 @@ func newConnections() *cobra.Command {
 	addConnectionFilters(closeCmd)
 	addCloseFlags(closeCmd)
 	cmd := newConnectionList()
-	cmd.AddCommand(closeCmd)
+	cmd.AddCommand(withReason(closeCmd))
 	return cmd
 }
 
@@ -129,7 +131,8 @@ func findConnections(cmd *cobra.Command, ids []string, sort string, limit int) (
 		return found, fmt.Errorf("sort %q is none of bytes, age", sort)
 	}
 	err = call(cmd, func(ctx context.Context, c *admin.Client) error {
-		report, err := c.ConnectionsByNode(ctx, q)
+		q.Backend = filterOf(cmd).server // call has replaced a name
+		report, err := connectionsToHost(ctx, c, filterOf(cmd), q)
 		if lacksRoute(err) && !q.AllNodes && q.SourcePort == 0 {
 			report.Nodes = nodeCounts{{Self: true}}
 			report.Connections, report.Nodes[0].Count, err = c.Connections(ctx, q.ConnectionFilter, sort, limit)
@@ -148,6 +151,31 @@ func findConnections(cmd *cobra.Command, ids []string, sort string, limit int) (
 		return err
 	})
 	return found, err
+}
+
+// connectionsToHost is like Client.ConnectionsByNode, but the filter's server may be a host with several servers.
+func connectionsToHost(ctx context.Context, c *admin.Client, filter target,
+	q admin.ConnectionQuery) (all admin.ConnectionReport, err error) {
+	addresses, err := filter.addresses(ctx, c)
+	if err != nil {
+		return all, err
+	}
+	for _, q.Backend = range addresses {
+		part, err := c.ConnectionsByNode(ctx, q)
+		if err != nil || len(addresses) == 1 {
+			return part, err
+		}
+		all.Connections = append(part.Connections, all.Connections...)
+		all.Nodes = nodeCounts(all.Nodes).add(part.Nodes)
+	}
+	slices.SortStableFunc(all.Connections, func(a, b admin.Connection) int {
+		if q.ByAge {
+			return cmp.Compare(b.Seconds, a.Seconds)
+		}
+		return cmp.Compare(b.BytesIn+b.BytesOut, a.BytesIn+a.BytesOut)
+	})
+	all.Connections = all.Connections[:min(len(all.Connections), q.Limit)]
+	return all, nil
 }
 
 func closeConnections(cmd *cobra.Command, ids []string) error {
@@ -169,7 +197,7 @@ func closeConnections(cmd *cobra.Command, ids []string) error {
 	}
 	return call(cmd, func(ctx context.Context, c *admin.Client) error {
 		request := admin.CloseConnections{
-			ConnectionFilter: connectionFilter(cmd, ids), All: all, By: operator(), AllNodes: onAllNodes(cmd),
+			ConnectionFilter: connectionFilter(cmd, ids), All: all, By: signature(cmd), AllNodes: onAllNodes(cmd),
 		}
 		result, err := c.CloseConnections(ctx, request)
 		if err != nil {

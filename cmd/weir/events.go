@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,9 +16,7 @@ import (
 
 func newEvents() *cobra.Command {
 	var filter admin.HistoryFilter
-	var minAge time.Duration
-	began := time.Now()
-	isLate := func(e admin.Event) bool { return minAge > 0 && began.Sub(e.Time) < minAge }
+	var span window
 	cmd := newView(&cobra.Command{
 		Use:   "events",
 		Short: "List recent events, such as failed servers and reloads",
@@ -35,30 +34,29 @@ each event is then one line.`,
 		events, err := c.Events(ctx, filter)
 		now := time.Now()
 		events = slices.DeleteFunc(events, func(e admin.Event) bool { return !filter.Selects(&e, now) }) // for old releases
-		events = slices.DeleteFunc(events, isLate)
-		slices.Reverse(events)
-		return events, err
+		return latest(&span, events, func(e admin.Event) time.Time { return e.Time }), err
 	})
 	addHistoryFlags(cmd, &filter)
 	cmd.Flags().StringVar(&filter.Kind, "kind", "", "only these `kinds`, separated by commas")
-	since := cmd.Flags().String("since", "", "only events since this `time`: an age such as 12h or 2d, or a local time such as 03:00")
-	until := cmd.Flags().String("until", "", "only events up to this `time`, written as for --since")
+	span.addFlags(cmd)
 	allNodes := cmd.Flags().Bool("all-nodes", false, "merge the events of all nodes of the cluster")
 	follow, list := cmd.Flags().BoolP("follow", "f", false, "keep printing new events until interrupted"), cmd.RunE
+	cmd.Flags().BoolVarP(follow, "watch", "w", false, "same as --follow")
+	cmd.Flags().Lookup("watch").Hidden = true
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		var err error
-		filter.MaxAge, minAge, err = parseWindow(*since, *until, began)
+		err := span.parse()
+		filter.MaxAge = span.maxAge
 		switch {
 		case err != nil:
 			return usage(cmd, err)
-		case *follow && *until != "":
-			return usage(cmd, errors.New("--follow prints new events: omit --until"))
+		case *follow && (span.until != "" || span.limit > 0):
+			return usage(cmd, errors.New("--follow prints new events: omit --until and --limit"))
 		case *follow && *allNodes:
 			return usage(cmd, errors.New("--follow covers one node: omit --all-nodes"))
 		case *follow:
 			return followEvents(cmd, &filter)
 		case *allNodes:
-			return printTimeline(cmd, &filter, isLate)
+			return printTimeline(cmd, &filter, &span)
 		}
 		return list(cmd, args)
 	}
@@ -67,6 +65,7 @@ each event is then one line.`,
 
 func newErrors() *cobra.Command {
 	var filter admin.HistoryFilter
+	var span window
 	var cmd *cobra.Command
 	cmd = newView(&cobra.Command{
 		Use:   "errors",
@@ -75,27 +74,35 @@ func newErrors() *cobra.Command {
 if possible, a hint that names the setting to change. The reason "server error" means that the server
 itself responded with a 5xx status.
 
-Each event loop records one failure per reason per second, and MORE counts the rest. With -o json,
-"record" contains the access log record, even if the access log is off.`,
+Each event loop records one failure per reason per second, and MORE counts the rest. Limits are
+recorded for each entrypoint. With -o json, "record" contains the access log record, even if the
+access log is off.`,
 		Example: `  weir errors
   weir errors --client 203.0.113.9
   weir errors --service orders -o json`,
 	}, func(ctx context.Context, c *admin.Client) ([]admin.Failure, error) {
 		clients, err := (&admin.ConnectionFilter{Client: flagValue(cmd, "client")}).ClientNetwork()
-		if err != nil {
+		if err = cmp.Or(err, span.parse()); err != nil {
 			return nil, usage(cmd, err)
 		}
 		failures, err := c.Failures(ctx, filter)
+		failures = slices.DeleteFunc(failures, func(f admin.Failure) bool {
+			return cmp.Or(flagValue(cmd, "entrypoint"), f.Entrypoint) != f.Entrypoint ||
+				cmp.Or(flagValue(cmd, "reason"), f.Reason) != f.Reason ||
+				(span.maxAge > 0 && span.now.Sub(f.Time) > span.maxAge)
+		})
 		if clients.IsValid() {
 			failures = failuresOf(cmd, failures, clients)
 		}
-		if err == nil && len(failures) == 0 {
+		if err == nil && len(failures) == 0 && !onAllNodes(cmd) {
 			mentionOwners(ctx, c, cmd)
 		}
-		slices.Reverse(failures)
-		return failures, err
+		return latest(&span, failures, func(f admin.Failure) time.Time { return f.Time }), err
 	})
 	addHistoryFlags(cmd, &filter)
+	span.addFlags(cmd)
+	cmd.Flags().String("entrypoint", "", "only the entrypoint with this `name`")
+	cmd.Flags().String("reason", "", "only this `reason`, as in the access log")
 	cmd.Flags().String("client", "", "only clients with this IP `address`, or in a network such as 10.0.0.0/8")
 	return cmd
 }
@@ -132,7 +139,7 @@ func mentionOwners(ctx context.Context, c *admin.Client, cmd *cobra.Command) {
 		owners = append(owners, printable(m.Name))
 	}
 	if len(owners) > 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "note: this node has no virtual IP; run \"weir errors\" where the clients are, on %s\n",
+		fmt.Fprintf(cmd.ErrOrStderr(), "note: this node has no virtual IP; add --all-nodes to include the clients of %s\n",
 			firstOf(owners, 3))
 	}
 }
@@ -140,5 +147,5 @@ func mentionOwners(ctx context.Context, c *admin.Client, cmd *cobra.Command) {
 func addHistoryFlags(cmd *cobra.Command, f *admin.HistoryFilter) {
 	cmd.Flags().StringVar(&f.Service, "service", "", "only this service")
 	cmd.Flags().StringVar(&f.Protocol, "protocol", "", "only this protocol: tcp, udp or http")
-	cmd.Flags().StringVar(&f.Backend, "backend", "", "only this backend, by `address`")
+	cmd.Flags().StringVar(&f.Backend, "backend", "", "only the server with this `address` or name")
 }

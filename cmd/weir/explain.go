@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net"
 	"net/netip"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -24,9 +26,10 @@ func newExplain() *cobra.Command {
 why the other routers would not get it. The routers of providers are included. The command sends no
 request to the URL and runs no middleware.
 
-For TCP and UDP routers, use tcp://, tls://, postgres:// or udp://. The port selects the entrypoint.
-The command names the strategy, and the server that --client would get if that is determined. It
-evaluates the allow lists of these routers, and lists all other middlewares as unevaluated.
+For TCP and UDP routers, use tcp://, tls://, udp:// or a scheme of "weir proxy". The port selects the
+entrypoint. HOST:PORT or the name of an entrypoint also works. The command names the strategy, and
+the server that --client would get if that is determined. It evaluates allow lists and deny lists
+without ipStrategy, and lists all other middlewares as unevaluated.
 
 For a server, the servers of a service, or a virtual IP, show the state on this node, the evidence
 for it, and what would change it. A server may be given by address, IP address or name.
@@ -44,10 +47,11 @@ unreachable.`,
 	question := addRequestFlags(cmd)
 	addAdminFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		if !strings.Contains(args[0], "://") {
-			return explainAddress(cmd, args[0])
+		subject := subjectOf(cmd, args[0])
+		if !strings.Contains(subject, "://") {
+			return explainAddress(cmd, subject)
 		}
-		q, err := question(args[0])
+		q, err := question(subject)
 		if err != nil {
 			return usage(cmd, err)
 		}
@@ -68,6 +72,48 @@ unreachable.`,
 		return err
 	}
 	return cmd
+}
+
+// plainSchemes has the network and the port of the schemes whose protocols do not affect routing.
+var plainSchemes = map[string][2]string{
+	"redis": {"tcp", "6379"}, "rediss": {"tls", "6379"}, "mysql": {"tcp", "3306"}, "mongodb": {"tcp", "27017"},
+	"dns": {"udp", "53"},
+}
+
+// subjectOf returns an argument as a URL or a name that the admin API accepts. A name that is both a service and an
+// entrypoint means the entrypoint only with --client.
+func subjectOf(cmd *cobra.Command, arg string) string {
+	if strings.Contains(arg, "://") {
+		if u, err := url.Parse(arg); err == nil && plainSchemes[u.Scheme][0] != "" {
+			plain := plainSchemes[u.Scheme]
+			return plain[0] + "://" + net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), plain[1]))
+		}
+		return arg
+	}
+	servers, _ := fetch(cmd, func(c *admin.Client, ctx context.Context) ([]admin.Backend, error) {
+		return c.Backends(ctx, "", "")
+	}) // the next request reports an error
+	_, port, _ := net.SplitHostPort(arg)
+	for _, s := range servers {
+		if port != "" && isCalled(&s, arg) {
+			return s.Address
+		}
+	}
+	services, _ := fetch(cmd, (*admin.Client).Services)
+	if !cmd.Flags().Changed("client") && slices.ContainsFunc(services, func(s admin.Service) bool { return s.Name == arg }) {
+		return arg
+	}
+	entrypoints, _ := fetch(cmd, (*admin.Client).Entrypoints)
+	for _, e := range entrypoints {
+		if e.Name == arg && !slices.ContainsFunc(servers, func(s admin.Backend) bool { return isCalled(&s, arg) }) {
+			_ = cmd.Flags().Set("entrypoint", arg) // fails only for an unknown flag
+			return e.Protocol + "://127.0.0.1"
+		}
+		if port != "" && strings.HasSuffix(e.Address, ":"+port) {
+			return e.Protocol + "://" + arg
+		}
+	}
+	return arg
 }
 
 func explainAddress(cmd *cobra.Command, name string) error {
@@ -145,12 +191,16 @@ func formatExplanation(e *admin.Explanation, client netip.Addr, named bool) stri
 	if len(e.NotEvaluated) > 0 {
 		line("unevaluated", "%s: a middleware may refuse the client", strings.Join(e.NotEvaluated, ", "))
 	}
+	refusal := "is not in the allow list"
+	if e.Protocol == "" {
+		refusal = "is rejected by the list" // an allow list or a deny list
+	}
 	switch {
 	case e.RefusedBy != "" && named:
-		line("refused", "%s is not in the allow list %s, so it gets no server", client, e.RefusedBy)
+		line("refused", "%s %s %s, so it gets no server", client, refusal, e.RefusedBy)
 		return b.String()
 	case e.RefusedBy != "":
-		line("refused", "%s is not in the allow list %s; name another client with --client", client, e.RefusedBy)
+		line("refused", "%s %s %s; name another client with --client", client, refusal, e.RefusedBy)
 	}
 	if len(e.Below) > 0 {
 		line("then one of", "%s", strings.Join(e.Below, ", "))

@@ -44,7 +44,7 @@ a cluster, the hold applies to all nodes, and the command fails if it cannot ask
 			return usage(cmd, fmt.Errorf("--for %v: use a time up to %v", *length, maxHold))
 		}
 		return callWithin(cmd, *length+callTimeout, func(ctx context.Context, c *admin.Client) error {
-			hold := admin.Hold{Service: args[0], Protocol: flagValue(cmd, "protocol"), For: *length, By: operator()}
+			hold := admin.Hold{Service: args[0], Protocol: flagValue(cmd, "protocol"), For: *length, By: signature(cmd)}
 			held, err := c.Hold(ctx, hold)
 			if err != nil {
 				return err
@@ -74,7 +74,7 @@ func newRelease() *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		return call(cmd, func(ctx context.Context, c *admin.Client) error {
 			before, listErr := c.Holds(ctx)
-			held, err := c.Hold(ctx, admin.Hold{Service: args[0], Protocol: flagValue(cmd, "protocol"), By: operator()})
+			held, err := c.Hold(ctx, admin.Hold{Service: args[0], Protocol: flagValue(cmd, "protocol"), By: signature(cmd)})
 			if err != nil {
 				return err
 			}

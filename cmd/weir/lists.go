@@ -38,8 +38,12 @@ func newView[T any](cmd *cobra.Command, get func(context.Context, *admin.Client)
 
 func newEntrypoints() *cobra.Command {
 	cmd := &cobra.Command{Use: "entrypoints", Short: "List entrypoints and their addresses"}
+	addFilters(cmd, "entrypoint", "protocol")
 	return newView(cmd, func(ctx context.Context, c *admin.Client) ([]admin.Entrypoint, error) {
-		return c.Entrypoints(ctx)
+		list, err := c.Entrypoints(ctx)
+		return slices.DeleteFunc(list, func(e admin.Entrypoint) bool {
+			return cmp.Or(flagValue(cmd, "entrypoint"), e.Name) != e.Name || !filterOf(cmd).matches("", e.Protocol, "")
+		}), err
 	})
 }
 
@@ -75,13 +79,29 @@ func newServers() *cobra.Command {
   weir servers --service orders -o json`,
 		SuggestFor: []string{"backend", "upstreams"},
 	}, "service", "protocol", "server")
+	state := cmd.Flags().String("state", "", "only this `state` or role: "+strings.Join(serverStates, ", "))
 	return newView(cmd, func(ctx context.Context, c *admin.Client) ([]admin.Backend, error) {
-		filter := filterOf(cmd)
-		list, err := filter.servers(ctx, c)
-		return slices.DeleteFunc(list, func(s admin.Backend) bool {
-			return !filter.matches(filter.service, s.Protocol, s.Address)
-		}), err
+		if *state != "" && !slices.Contains(serverStates, *state) {
+			return nil, usage(cmd, fmt.Errorf("state %q is none of %s", *state, strings.Join(serverStates, ", ")))
+		}
+		list, err := selectedServers(ctx, c, filterOf(cmd))
+		return slices.DeleteFunc(list, func(s admin.Backend) bool { return *state != "" && !hasState(&s, *state) }), err
 	})
+}
+
+func selectedServers(ctx context.Context, c *admin.Client, filter target) ([]admin.Backend, error) {
+	list, err := filter.servers(ctx, c)
+	return slices.DeleteFunc(list, func(s admin.Backend) bool {
+		return !filter.matches(filter.service, s.Protocol, s.Address)
+	}), err
+}
+
+var serverStates = []string{"up", "down", "unknown", "standby", "draining", "ejected", "backup", "primary", "replica"}
+
+func hasState(s *admin.Backend, state string) bool {
+	t := renderTables([]admin.Backend{*s}, time.Time{})[0]
+	words := strings.Split(t[1][slices.Index(t[0], "STATE")], ",")
+	return slices.Contains(words, state) || s.Role == state || (s.Backup && state == "backup")
 }
 
 func newCertificates() *cobra.Command {

@@ -84,6 +84,9 @@ With -o json, commands print JSON. In a terminal, tables omit columns that do no
 unless NO_COLOR is set. In a pipe, tables have all columns, and call servers backends, like the JSON
 and the metrics. Cells are at least two spaces apart, and new columns are added at the end.
 
+Commands that inspect a running weir can ask other nodes, with --node or --all-nodes. A NAME after
+such a command selects that service, server, entrypoint, node or client, like the flag for it.
+
 ` + traefikHelp + `
 
 Exit codes: 0 success, 1 failure, 2 usage error, 3 the admin endpoint is unreachable.`,
@@ -113,12 +116,11 @@ Exit codes: 0 success, 1 failure, 2 usage error, 3 the admin endpoint is unreach
 	addGroup(root, "Run weir:", newProxy(), newRun(), newTrust(), newDemo())
 	addGroup(root, "Manage the configuration:", newCheck(), newReload(), newConfig(), newMigrate())
 	addGroup(root, "Inspect a running weir:",
-		newStatus(), newHealth(), newTop(), newErrors(), newExplain(), newEvents(), newConnections(), newEntrypoints(),
-		newRouters(), newMiddlewares(), newServices(), newServers(), newDiscovery(), newCertificates(),
-		newOverrides())
+		append(inspections(), newHealth())...)
 	addGroup(root, "Control a running weir:",
-		newDrain(), newUndrain(), newHold(), newRelease(), newWeight(), newPrimary(), newCluster(), newUpgrade(),
-		newLogLevel())
+		withTargetFlags(newDrain(), 0), withTargetFlags(newUndrain(), 0), withTargetFlags(newHold(), 0),
+		withTargetFlags(newRelease(), 0), withTargetFlags(newWeight(), 1), withTargetFlags(newPrimary(), 0),
+		newCluster(), newUpgrade(), newLogLevel())
 	root.AddCommand(newBuild(), newVersion(), newMan(), newChartSecret())
 	root.AddCommand(
 		alias("apply", newApply()), alias("rollback", newRollback()), alias("import", newMigrateTraefik()),
@@ -126,7 +128,30 @@ Exit codes: 0 success, 1 failure, 2 usage error, 3 the admin endpoint is unreach
 		alias("members", newNodes()), alias("move", newMove()), alias("keys", newKeys()),
 		alias("conns", newConns()), alias("sources", newSources()),
 		alias("routes", newParent(&cobra.Command{Short: "Test HTTP routing"}, newRoutersTest())))
+	nodes := alias("nodes", inspection(newNodes()))
+	nodes.Aliases = []string{"node", "vip", "vips"}
+	root.AddCommand(nodes)
 	return root
+}
+
+// synonyms are other words for the commands that inspect. Each plural also has its singular.
+var synonyms = map[string][]string{
+	"status": {"problems"}, "top": {"stats"}, "connections": {"sessions"}, "overrides": {"drains", "holds", "weights"},
+}
+
+func inspections() []*cobra.Command {
+	all := []*cobra.Command{
+		newStatus(), newTop(), newErrors(), newExplain(), newEvents(), newConnections(), newEntrypoints(), newRouters(),
+		newMiddlewares(), newServices(), newServers(), newDiscovery(), newCertificates(), newOverrides(),
+	}
+	for _, cmd := range all {
+		cmd.Aliases = append(cmd.Aliases, synonyms[cmd.Name()]...)
+		if singular, ok := strings.CutSuffix(cmd.Name(), "s"); ok && cmd.Name() != "status" {
+			cmd.Aliases = append(cmd.Aliases, singular)
+		}
+		inspection(cmd)
+	}
+	return all
 }
 
 // alias turns a command into a hidden one with an earlier name, which scripts may still use.
@@ -176,25 +201,29 @@ func usage(cmd *cobra.Command, err error) error {
 
 // commandHints say what to do instead of commands that other programs have.
 var commandHints = map[string]string{
-	"start":    `use "weir run FILE" or "weir proxy"`,
-	"serve":    `use "weir run FILE" or "weir proxy"`,
-	"stop":     `press Ctrl-C, send SIGTERM, or run "systemctl stop weir"`,
-	"restart":  `use "weir reload" for the configuration, or "weir upgrade" for the process`,
-	"validate": `use "weir check FILE"`,
-	"test":     `use "weir check FILE" or "weir routers test URL"`,
-	"init":     `"weir proxy --from ADDRESS --to ADDRESS --print" writes a configuration`,
-	"sessions": `use "weir connections"`,
-	"kill":     `use "weir connections close"`,
-	"logs":     `use "weir events", "weir errors" or "journalctl -u weir"`,
-	"untrust":  `use "weir trust --uninstall"`,
+	"start":   `use "weir run FILE" or "weir proxy"`,
+	"serve":   `use "weir run FILE" or "weir proxy"`,
+	"stop":    `press Ctrl-C, send SIGTERM, or run "systemctl stop weir"`,
+	"restart": `use "weir reload" for the configuration, or "weir upgrade" for the process`,
+	"test":    `use "weir check FILE" or "weir routers test URL"`,
+	"init":    `"weir proxy --from ADDRESS --to ADDRESS --print" writes a configuration`,
+	"kill":    `use "weir connections close"`,
+	"logs":    `use "weir events", "weir errors" or "journalctl -u weir"`,
+	"untrust": `use "weir trust --uninstall"`,
 
 	"report":         reportHint,
 	"support-bundle": reportHint,
-	"config show":    `use "weir config dump"`,
-	"config diff": `"weir config apply --dry-run FILE" shows what a file would change, ` +
-		`"weir cluster nodes" shows which nodes differ, and "weir config history" lists the changes; ` +
-		`for details, compare the output of "weir config dump"`,
+	"metrics":        `they are at /metrics of the admin endpoint, by default http://127.0.0.1:9901/metrics`,
+	"failover":       failoverHint,
+	"switchover":     failoverHint,
+	"block":          blockHint,
+	"deny":           blockHint,
 }
+
+const (
+	failoverHint = `"weir cluster move NODE" moves the virtual IPs; weir follows a database's promotion, but does not start it`
+	blockHint    = `see "Block a client" in the guide "Operate"; "weir connections close --client" ends its connections`
+)
 
 const reportHint = `collect the output of "weir status", "weir events --all-nodes", "weir errors" and "weir config dump"`
 

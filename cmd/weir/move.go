@@ -121,7 +121,7 @@ func moveToAny(cmd *cobra.Command, address string, nodes []string) (move admin.M
 		return move, fmt.Errorf("cannot move %s: no other node is running (see weir status)", address)
 	}
 	for _, node := range nodes {
-		move = admin.Move{Address: address, Node: node, By: operator()}
+		move = admin.Move{Address: address, Node: node, By: signature(cmd)}
 		err := retryDuringUpgrade(func() error {
 			return call(cmd, func(ctx context.Context, c *admin.Client) error { return c.Move(ctx, move) })
 		})

@@ -48,7 +48,13 @@ type target struct{ service, protocol, server string }
 
 func (t target) matches(service, protocol, server string) bool {
 	return cmp.Or(t.service, service) == service && cmp.Or(t.protocol, protocol) == protocol &&
-		sameAddress(cmp.Or(t.server, server), server)
+		(sameAddress(cmp.Or(t.server, server), server) || t.server == hostOf(server))
+}
+
+// hostOf returns an address without its port, or "" for a Unix socket.
+func hostOf(address string) string {
+	host, _, _ := net.SplitHostPort(address)
+	return host
 }
 
 func (t target) String() string { return cmp.Or(t.server, "all servers") + " of " + t.service }
@@ -111,23 +117,36 @@ func (t target) servers(ctx context.Context, c *admin.Client) ([]admin.Backend, 
 }
 
 // resolve replaces the name of a server by its address, which is what the lists of the admin API contain. It leaves an
-// unknown name unchanged.
-func (t *target) resolve(ctx context.Context, c *admin.Client) error {
+// unknown name unchanged. With anyPort, a host with several servers becomes its IP address.
+func (t *target) resolve(ctx context.Context, c *admin.Client, anyPort bool) error {
+	addresses, err := t.addresses(ctx, c)
+	host := hostOf(addresses[0])
+	switch {
+	case len(addresses) == 1:
+		t.server = addresses[0]
+	case anyPort && host != "" && !slices.ContainsFunc(addresses, func(a string) bool { return hostOf(a) != host }):
+		t.server = host
+	default:
+		return fmt.Errorf("server %s has several addresses: use one of %s", t.server, strings.Join(addresses, ", "))
+	}
+	return err
+}
+
+// addresses returns the addresses of the target's server, or else the text that names it.
+func (t target) addresses(ctx context.Context, c *admin.Client) (addresses []string, err error) {
 	if t.server == "" || isAddress(t.server) {
-		return nil
+		return []string{t.server}, nil
 	}
 	servers, err := t.servers(ctx, c)
-	var addresses []string
 	for _, s := range servers {
 		if isCalled(&s, t.server) && !slices.Contains(addresses, s.Address) {
 			addresses = append(addresses, s.Address)
 		}
 	}
-	if len(addresses) > 1 {
-		return fmt.Errorf("server %s has several addresses: use one of %s", t.server, strings.Join(addresses, ", "))
+	if len(addresses) == 0 {
+		return []string{t.server}, err
 	}
-	t.server = cmp.Or(append(addresses, t.server)...)
-	return err
+	return addresses, err
 }
 
 // unknownNameError reports a name that the running weir does not have.
@@ -141,7 +160,7 @@ func (e *unknownNameError) Error() string {
 // an empty result, so that a filter can still find the history of something that has been removed.
 func checkNames(ctx context.Context, c *admin.Client, cmd *cobra.Command) error {
 	filter := filterOf(cmd)
-	if first := cmd.Flags().Arg(0); strings.Contains(cmd.Use, " SERVICE") && !isAddress(first) {
+	if first := cmd.Flags().Arg(0); cmd.ValidArgsFunction != nil && !isAddress(first) {
 		filter.service = first
 	}
 	if filter.protocol != "" && !slices.Contains(protocols, filter.protocol) {
@@ -150,7 +169,7 @@ func checkNames(ctx context.Context, c *admin.Client, cmd *cobra.Command) error 
 	servers := func(ctx context.Context) (names []string, err error) {
 		all, err := c.Backends(ctx, "", "")
 		for _, s := range all {
-			names = append(names, s.Address, cmp.Or(s.Name, s.Address), cmp.Or(s.Host, s.Address))
+			names = append(names, s.Address, cmp.Or(s.Name, s.Address), cmp.Or(s.Host, s.Address), hostOf(s.Address))
 		}
 		return names, err
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -20,6 +21,20 @@ func (nodes nodeCounts) total() (sum int) {
 		sum += n.Count
 	}
 	return sum
+}
+
+// add returns the sums for each node.
+func (nodes nodeCounts) add(more nodeCounts) nodeCounts {
+	for _, m := range more {
+		i := slices.IndexFunc(nodes, func(n admin.NodeConnections) bool { return n.Node == m.Node })
+		if i < 0 {
+			nodes = append(nodes, m)
+			continue
+		}
+		nodes[i].Count += m.Count
+		nodes[i].Error = cmp.Or(nodes[i].Error, m.Error)
+	}
+	return nodes
 }
 
 // String names the nodes that have connections, such as "3 on lb1, 1 on lb2".

@@ -40,8 +40,9 @@ func findTargets(cmd *cobra.Command, args []string) (targets []target, err error
 	if len(args) > 1 {
 		scope.service = args[0]
 	}
+	onlyServer := len(args) == 1 && cmd.Flags().Changed("server")
 	err = call(cmd, func(ctx context.Context, c *admin.Client) error {
-		if len(args) == 1 {
+		if len(args) == 1 && !onlyServer {
 			services, err := c.Services(ctx)
 			if err != nil || slices.ContainsFunc(services, func(s admin.Service) bool { return s.Name == name }) {
 				return err
@@ -63,7 +64,7 @@ func findTargets(cmd *cobra.Command, args []string) (targets []target, err error
 	switch {
 	case err != nil || len(targets) > 0:
 		return targets, err
-	case isAddress(name):
+	case isAddress(name) || onlyServer:
 		return nil, fmt.Errorf("no service has a server %s (see weir servers)", name)
 	}
 	return []target{literal}, nil // weir reports an unknown name
@@ -71,7 +72,7 @@ func findTargets(cmd *cobra.Command, args []string) (targets []target, err error
 
 // sendOverride applies an override to a target.
 func sendOverride(cmd *cobra.Command, t target, o admin.Order) (*admin.Ordered, error) {
-	o.Service, o.Protocol, o.Backend, o.By = t.service, t.protocol, t.server, operator()
+	o.Service, o.Protocol, o.Backend, o.By = t.service, t.protocol, t.server, signature(cmd)
 	return fetch(cmd, func(c *admin.Client, ctx context.Context) (*admin.Ordered, error) { return c.Order(ctx, o) })
 }
 
@@ -265,9 +266,10 @@ func newOverrides() *cobra.Command {
 
 func newPrimary() *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "primary SERVICE [SERVER]",
+		Use:   "primary [SERVICE [SERVER]]",
 		Short: "Show or choose the primary or the active server of a service",
-		Long: `Without SERVER, print the address of the primary, or exit with 1 if there is none.
+		Long: `Without SERVER, print the address of the primary, or exit with 1 if there is none. Without
+SERVICE, list all primaries.
 
 With SERVER, choose the primary of a service that has role: primary, on all nodes. Use it if
 several servers claim the role, or if the last primary is lost and you accept an earlier one.
@@ -283,20 +285,23 @@ then receive neither writes nor reads. For a service with role: replica, it does
 With activeStandby, and with Galera, it chooses the active server. weir closes the sessions of the
 previous server first.`,
 		Example: `  weir primary orders 10.0.0.1:5432`,
-		Args:    argCount(1, 2),
+		Args:    argCount(0, 2),
 	}
 	addTargetFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) == 0 {
+			return listPrimaries(cmd)
+		}
 		if len(args) == 1 {
 			return printPrimary(cmd, args[0])
 		}
 		return call(cmd, func(ctx context.Context, c *admin.Client) error {
 			t := target{args[0], flagValue(cmd, "protocol"), args[1]}
-			if err := t.resolve(ctx, c); err != nil {
+			if err := t.resolve(ctx, c, false); err != nil {
 				return err
 			}
 			result, err := c.SetPrimary(ctx, admin.SetPrimary{
-				Service: t.service, Protocol: t.protocol, Backend: t.server, By: operator(),
+				Service: t.service, Protocol: t.protocol, Backend: t.server, By: signature(cmd),
 			})
 			if err != nil {
 				return err
@@ -305,6 +310,24 @@ previous server first.`,
 		})
 	}
 	return cmd
+}
+
+type primaryList []admin.Primary
+
+func (list primaryList) table(time.Time) table {
+	t := table{{"SERVICE", "PRIMARY", "STANDBYS"}}
+	for _, p := range list {
+		t = append(t, []string{p.Service, cmp.Or(withName(p.Address, p.Name), "none"), fmt.Sprint(p.Standbys)})
+	}
+	return t
+}
+
+func listPrimaries(cmd *cobra.Command) error {
+	status, err := fetch(cmd, (*admin.Client).Status)
+	if err != nil {
+		return err
+	}
+	return printTable(cmd, append(primaryList{}, status.Primaries...))
 }
 
 func printPrimary(cmd *cobra.Command, service string) error {

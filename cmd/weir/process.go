@@ -3,6 +3,7 @@ package main
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"runtime"
 	"runtime/debug"
@@ -124,17 +125,24 @@ reason and exits with 1. SIGUSR2 starts the same upgrade and logs the result.
 
 func newLogLevel() *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "log-level debug|info|warn|error",
-		Short: "Set the log level of a running weir",
+		Use:   "log-level [debug|info|warn|error]",
+		Short: "Show or set the log level of a running weir",
 		Long: "Set the log level until weir restarts or log.level changes in its configuration. With --for,\n" +
-			"the configured level returns after that time. To record every connection, enable the access log.",
+			"the configured level returns after that time. To record every connection, enable the access log.\n" +
+			"Without a level, print the current one.",
 		Example:   "  weir log-level debug --for 10m",
-		Args:      argCount(1, 1),
+		Args:      argCount(0, 1),
 		ValidArgs: []string{"debug", "info", "warn", "error"},
 	}
 	addAdminFlags(cmd)
 	limit := cmd.Flags().Duration("for", 0, "`time` after which the configured level returns, at most 24h; 0 means never")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) == 0 && *limit != 0 {
+			return usage(cmd, errors.New("--for needs a level"))
+		}
+		if len(args) == 0 {
+			return printLogLevel(cmd)
+		}
 		if !slices.Contains(cmd.ValidArgs, args[0]) {
 			return usage(cmd, fmt.Errorf("level %q is not one of %s", args[0], strings.Join(cmd.ValidArgs, ", ")))
 		}
@@ -146,4 +154,12 @@ func newLogLevel() *cobra.Command {
 		})
 	}
 	return cmd
+}
+
+func printLogLevel(cmd *cobra.Command) error {
+	status, err := fetch(cmd, (*admin.Client).Status)
+	if err != nil {
+		return err
+	}
+	return printResult(cmd, admin.LogLevel{Level: status.LogLevel}, "%s\n", printable(status.LogLevel))
 }

@@ -1,10 +1,12 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,17 +25,24 @@ func newStatus() *cobra.Command {
 		Short: "Show current problems and a summary",
 		Long: `Show current problems with their causes, followed by a summary. Held services and draining servers
 are listed as notices. Problems change the exit code only with --strict, which suits a cron job. Use
-"weir health" in probes.`,
+"weir health" in probes.
+
+For a service or a server, show only its problems, followed by its servers.`,
 		Args: noArgs,
 	}
 	addAdminFlags(cmd)
+	addFilters(cmd, "service", "protocol", "server")
 	strict := cmd.Flags().Bool("strict", false, "exit with 1 if there is a problem")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		r, err := fetch(cmd, (*admin.Client).Status)
 		if err != nil {
 			return err
 		}
-		err = printStatus(cmd, r)
+		if filterOf(cmd) == (target{}) {
+			err = printStatus(cmd, r)
+		} else {
+			err = printSelectedStatus(cmd, r)
+		}
 		healthy := r.Problems != nil && len(r.Problems) == 0 // an old release does not list its problems
 		if err == nil && *strict && !healthy {
 			return reportedError{}
@@ -48,7 +57,53 @@ func printStatus(cmd *cobra.Command, r *admin.Status) error {
 		return printJSON(cmd, r)
 	}
 	text := formatStatus(r, screenOf(cmd.OutOrStdout()))
-	return printResult(cmd, r, "%s%-*s%s\n", text, len(firstLabel.FindString(text)), "instance", describeInstance(cmd, r))
+	width := len(firstLabel.FindString(text))
+	if shared := describeSharedConfig(cmd); shared != "" {
+		text = strings.Replace(text, "\nlast load ", fmt.Sprintf("\n%-*s%s\nlast load ", width, "shared part", shared), 1)
+	}
+	return printResult(cmd, r, "%s%-*s%s\n", text, width, "instance", describeInstance(cmd, r))
+}
+
+// printSelectedStatus removes the findings about other services and servers from a status, and prints the rest.
+func printSelectedStatus(cmd *cobra.Command, r *admin.Status) error {
+	return call(cmd, func(ctx context.Context, c *admin.Client) error {
+		filter := filterOf(cmd)
+		servers, err := selectedServers(ctx, c, filter)
+		if err == nil && len(servers) == 0 {
+			err = checkNames(ctx, c, cmd)
+		}
+		if err != nil {
+			return err
+		}
+		isOther := func(f admin.Finding) bool { return !concerns(&f, filter, servers) }
+		r.Problems, r.Notices = slices.DeleteFunc(r.Problems, isOther), slices.DeleteFunc(r.Notices, isOther)
+		if err := printResult(cmd, r, "%s\n", formatFindings(r, screenOf(cmd.OutOrStdout()))); err != nil || wantsJSON(cmd) {
+			return err
+		}
+		return printTable(cmd, servers)
+	})
+}
+
+// concerns reports whether a finding may affect what a filter selects. One without services may affect anything.
+func concerns(f *admin.Finding, filter target, servers []admin.Backend) bool {
+	if address, ok := strings.CutPrefix(f.Object, "server "); ok && !filter.matches(filter.service, filter.protocol, address) {
+		return false
+	}
+	return len(f.Services) == 0 || slices.ContainsFunc(f.Services, func(a admin.AffectedService) bool {
+		return a.Service == filter.service ||
+			slices.ContainsFunc(servers, func(s admin.Backend) bool { return s.Service == a.Service && s.Protocol == a.Protocol })
+	})
+}
+
+// describeSharedConfig explains the hash in "weir cluster nodes", which differs from that of the whole configuration.
+func describeSharedConfig(cmd *cobra.Command) string {
+	members, _ := fetch(cmd, (*admin.Client).Members) // fails without a cluster
+	for _, m := range members {
+		if m.Self && m.ConfigHash != "" {
+			return printable(m.ConfigHash) + `: the settings that must be equal on all nodes, as in "weir cluster nodes"`
+		}
+	}
+	return ""
 }
 
 // firstLabel matches the first cell of the summary with its padding.
@@ -56,7 +111,7 @@ var firstLabel = regexp.MustCompile(`(?m)^version +`)
 
 // describeInstance says which weir a status is from, because a host may run several.
 func describeInstance(cmd *cobra.Command, r *admin.Status) string {
-	text := fmt.Sprintf("process %d at %s", r.PID, address.Redact(flagValue(cmd, "admin")))
+	text := fmt.Sprintf("process %d at %s", r.PID, cmp.Or(flagValue(cmd, "node"), address.Redact(flagValue(cmd, "admin"))))
 	entrypoints, _ := fetch(cmd, (*admin.Client).Entrypoints) // the line is useful without them
 	var names []string
 	for _, e := range entrypoints {
@@ -68,7 +123,7 @@ func describeInstance(cmd *cobra.Command, r *admin.Status) string {
 	return printable(text)
 }
 
-func formatStatus(r *admin.Status, s screen) string {
+func formatFindings(r *admin.Status, s screen) string {
 	var b strings.Builder
 	list := func(title string, findings []admin.Finding) {
 		if len(findings) == 0 {
@@ -95,7 +150,12 @@ func formatStatus(r *admin.Status, s screen) string {
 	}
 	list("Problems:", r.Problems)
 	list("Notices:", r.Notices)
-	b.WriteString("\n")
+	return b.String()
+}
+
+func formatStatus(r *admin.Status, s screen) string {
+	var b strings.Builder
+	b.WriteString(formatFindings(r, s) + "\n")
 	_ = admin.Render(&b, "table", r, time.Now()) // supports this type, and a strings.Builder never fails
 	if s.width == 0 {
 		return b.String()

@@ -89,7 +89,7 @@ http:
 		{"errors --service cart", exitFailure, `unknown service "cart" (see weir services)`, ""},
 		{"connections --service blgo", exitFailure, `did you mean "blog"?`, ""},
 		{"routers --entrypoint wbe", exitFailure, `did you mean "web"?`, ""},
-		{"overrides --server 127.0.0.1", exitFailure, "use one of 127.0.0.1:1, 127.0.0.1:2", ""},
+		{"primary shop 127.0.0.1", exitFailure, "use one of 127.0.0.1:1, 127.0.0.1:2", ""},
 		{"servers --server grene", exitFailure, `did you mean "green"?`, ""},
 		{"drain green", exitOK, "drained 127.0.0.1:2 of shop", "127.0.0.1:1"},
 		{"weight shop green:2 5", exitOK, "weight of 127.0.0.1:2 of shop is 5", ""},

@@ -15,6 +15,38 @@ import (
 	"github.com/weirlb/weir/admin"
 )
 
+// window holds the flags that select events and failures by their time.
+type window struct {
+	since, until string
+	limit        uint
+
+	now            time.Time // parse sets the remaining fields
+	maxAge, minAge time.Duration
+}
+
+func (w *window) addFlags(cmd *cobra.Command) {
+	flags := cmd.Flags()
+	flags.StringVar(&w.since, "since", "", "only those since this `time`: an age such as 12h or 2d, or a local time such as 03:00")
+	flags.StringVar(&w.until, "until", "", "only those up to this `time`, written as for --since")
+	flags.UintVarP(&w.limit, "limit", "n", 0, "only this `number` of the latest ones")
+}
+
+func (w *window) parse() (err error) {
+	w.now = time.Now()
+	w.maxAge, w.minAge, err = parseWindow(w.since, w.until, w.now)
+	return err
+}
+
+// latest applies --until and --limit to a list that is ordered newest first, and returns it oldest first.
+func latest[T any](w *window, list []T, timeOf func(T) time.Time) []T {
+	list = slices.DeleteFunc(list, func(v T) bool { return w.minAge > 0 && w.now.Sub(timeOf(v)) < w.minAge })
+	if w.limit > 0 {
+		list = list[:min(uint(len(list)), w.limit)]
+	}
+	slices.Reverse(list)
+	return list
+}
+
 // parseAge returns the age of the time in a flag, or zero for an empty text.
 func parseAge(flag, text string, now time.Time) (time.Duration, error) {
 	if text == "" {
@@ -59,7 +91,7 @@ func parseWindow(since, until string, now time.Time) (maxAge, minAge time.Durati
 	return 0, 0, errors.New("--until is before --since: swap them, or add the dates")
 }
 
-func printTimeline(cmd *cobra.Command, filter *admin.HistoryFilter, isLate func(admin.Event) bool) error {
+func printTimeline(cmd *cobra.Command, filter *admin.HistoryFilter, span *window) error {
 	return call(cmd, func(ctx context.Context, c *admin.Client) error {
 		t, err := c.Timeline(ctx, *filter)
 		if lacksRoute(err) {
@@ -71,8 +103,7 @@ func printTimeline(cmd *cobra.Command, filter *admin.HistoryFilter, isLate func(
 		if err != nil {
 			return err
 		}
-		t.Events = slices.DeleteFunc(t.Events, func(e admin.TimelineEvent) bool { return isLate(e.Event) })
-		slices.Reverse(t.Events)
+		t.Events = latest(span, t.Events, func(e admin.TimelineEvent) time.Time { return e.Time })
 		if err := printResult(cmd, t, "%s", formatTimeline(t, time.Local)); err != nil {
 			return err
 		}

@@ -122,7 +122,7 @@ func TestErrorsOfAClientOnAStandby(t *testing.T) {
 	for _, tt := range []struct{ client, want, unwanted string }{
 		{"192.0.2.1", "+2", "192.0.2.2"},
 		{"192.0.2.2", "counted 2 other failures", "lb2"},
-		{"10.0.0.0/8", "where the clients are, on lb2", "192.0.2."},
+		{"10.0.0.0/8", "add --all-nodes to include the clients of lb2", "192.0.2."},
 		{"app", "neither an address nor a network", "TIME"},
 	} {
 		_, stdout, stderr := weir("errors", "--client", tt.client, "--admin", address)

@@ -35,6 +35,7 @@ responds to a UDP flow.`,
 		Args: noArgs,
 	}
 	addAdminFlags(cmd)
+	addFilters(cmd, "service", "protocol", "server")
 	once := cmd.Flags().Bool("once", false, "print once, even in a terminal")
 	rows := cmd.Flags().Int("rows",
 		0, "`number` of rows in each table (default: as many as fit, or 10 if printed once)")
@@ -44,12 +45,12 @@ responds to a UDP flow.`,
 			return usage(cmd, errors.New("--rows must be at least 0, and --interval at least 1s"))
 		}
 		s := screenOf(cmd.OutOrStdout())
-		if s.width > 0 && !*once && !wantsJSON(cmd) {
+		if s.width > 0 && !*once && !onAllNodes(cmd) && !wantsJSON(cmd) {
 			return refreshTop(cmd, *rows, *interval)
 		}
 		return call(cmd, func(ctx context.Context, c *admin.Client) error {
 			n := cmp.Or(*rows, defaultTopRows)
-			report, err := c.Top(ctx, n)
+			report, err := selectedTop(ctx, c, cmd, n)
 			switch {
 			case err != nil:
 				return err
@@ -61,6 +62,29 @@ responds to a UDP flow.`,
 		})
 	}
 	return cmd
+}
+
+// selectedTop is like Client.Top, but applies the filters to services and servers. It then omits the clients.
+func selectedTop(ctx context.Context, c *admin.Client, cmd *cobra.Command, rows int) (*admin.TrafficReport, error) {
+	filter := filterOf(cmd)
+	if filter == (target{}) {
+		return c.Top(ctx, rows)
+	}
+	const allRows = 1_000_000
+	t, err := c.Top(ctx, allRows)
+	if err != nil {
+		return nil, err
+	}
+	t.Services = slices.DeleteFunc(t.Services, func(s admin.ServiceTraffic) bool { return !filter.matches(s.Service, s.Protocol, "") })
+	t.Backends = slices.DeleteFunc(t.Backends, func(b admin.BackendTraffic) bool {
+		return !filter.matches(b.Service, b.Protocol, b.Address)
+	})
+	t.Services, t.Backends = t.Services[:min(len(t.Services), rows)], t.Backends[:min(len(t.Backends), rows)]
+	t.Slowest, t.Clients = nil, nil
+	if len(t.Backends) == 0 {
+		err = checkNames(ctx, c, cmd)
+	}
+	return t, err
 }
 
 // refreshTop shows the traffic until the user quits. It waits for a weir that restarts, but fails if the first request
@@ -76,7 +100,7 @@ func refreshTop(cmd *cobra.Command, rows int, interval time.Duration) error {
 			ctx, cancel := context.WithCancel(ctx)
 			defer cancel()
 			defer context.AfterFunc(running, cancel)()
-			return c.Top(ctx, cmp.Or(rows, s.height))
+			return selectedTop(ctx, c, cmd, cmp.Or(rows, s.height))
 		})
 		text := ""
 		switch {
