@@ -88,6 +88,7 @@ func (s *SharedForwarder) reportErrorResponse(p *BackendSocket, e *query, respon
 	}
 	f := Failure{Key: e.key, Backend: p.Backend, Refused: true}
 	if e.saved != nil {
+		e.saved.code = response[3] & 0x0f
 		f.Query = failedQuery{e.saved}
 	}
 	s.options.report(f, now)
@@ -96,4 +97,6 @@ func (s *SharedForwarder) reportErrorResponse(p *BackendSocket, e *query, respon
 // failedQuery describes a query that has had an error response.
 type failedQuery struct{ query *savedQuery }
 
-func (f failedQuery) Error() string { return "SERVFAIL, REFUSED or NOTIMP for the " + f.query.Error() }
+func (f failedQuery) Error() string { return errorNames[f.query.code] + " for the " + f.query.Error() }
+
+var errorNames = map[uint8]string{serverFailure: "SERVFAIL", notImplemented: "NOTIMP", queryRefused: "REFUSED"}

@@ -378,3 +378,23 @@ func TestOneWayModel(t *testing.T) {
 		})
 	})
 }
+
+func TestFailureNamesTheResponseCode(t *testing.T) {
+	for code, name := range errorNames {
+		w := newWorld(t, "", 0)
+		w.update()
+		r := newRetrier(t)
+		r.shared.options.Pick = through(w.pool, 0, nil)
+		r.shared.options.Reply = func(Key, []byte) {}
+		var sample string
+		r.shared.options.OnFailure = func(f Failure, _ time.Time) { sample = f.Query.Error() }
+		for r.query(1, queryOf(7, "a.test")); len(r.sent) > 0; r.sent = r.sent[1:] {
+			response := answerTo(r.sent[0].msg)
+			response[3] |= code
+			r.shared.FromBackend(r.sent[0].to, response, r.now)
+		}
+		if want := name + ` for the query for "a.test." A`; sample != want {
+			t.Errorf("got %q, want %q", sample, want)
+		}
+	}
+}

@@ -10,6 +10,7 @@ const (
 type savedQuery struct {
 	withheld *savedQuery // the first error response to the query; may be nil
 	size     int
+	code     uint8 // of the error response that the client receives
 	bytes    [maxSavedQuery]byte
 }
 
