@@ -182,6 +182,7 @@ type Backend struct {
 	LastCheckError  string    `json:"lastCheckError,omitempty"` // empty = success
 	Role            string    `json:"role,omitempty"`           // primary or replica, as the server has reported to a role check
 	LagSeconds      float64   `json:"lagSeconds,omitempty"`     // of a replica
+	LagKnown        bool      `json:"lagKnown,omitempty"`       // a LagSeconds of zero was measured
 	RoleConflict    bool      `json:"roleConflict,omitempty"`   // it claims to be the primary and is not accepted; LastCheckError says why
 	Standby         bool      `json:"standby,omitempty"`        // the service uses one server at a time, and that is another server
 	OtherRole       bool      `json:"otherRole,omitempty"`      // it is healthy, and Health is down only because it lacks WantedRole

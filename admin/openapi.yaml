@@ -1200,6 +1200,7 @@ components:
         lastCheckError: {type: string, description: "empty = success"}
         role: {type: string, description: "primary or replica, as the server has reported to a postgres, mysql or redis check with a role; missing = unknown"}
         lagSeconds: {type: number, description: "of a replica; missing = 0 or unknown"}
+        lagKnown: {type: boolean, description: "the lag was measured, so a missing lagSeconds means 0"}
         roleConflict: {type: boolean, description: "it claims to be the primary and is not accepted; lastCheckError says why"}
         standby: {type: boolean, description: "the service uses one server at a time, and that is another server"}
         checks: {type: integer, format: int64, minimum: 0}
@@ -1345,6 +1346,7 @@ components:
         last5m: {$ref: "#/components/schemas/Rates"}
         role: {type: string, description: "as in Backend"}
         lagSeconds: {type: number, description: "as in Backend"}
+        lagKnown: {type: boolean, description: "as in Backend"}
         stateSince: {type: string, format: date-time, description: "when it went up, down or on standby, or was drained"}
         downtimeSeconds: {type: number, description: "total time that it was down or ejected"}
         peak: {type: integer, description: "most connections at once"}

@@ -22,6 +22,8 @@ type Replication struct {
 	Disconnected bool `json:"disconnected,omitempty"`
 	// NeverSynced means that a Redis replica knows no position in its master's history, so it is probably empty.
 	NeverSynced bool `json:"neverSynced,omitempty"`
+	// LagKnown means that the last probe has measured Status.Lag, so that zero means no lag.
+	LagKnown bool `json:"lagKnown,omitempty"`
 
 	LastRole    Role      `json:"lastRole,omitempty"`   // unlike Status.Role, it stays while the server is down
 	RoleChanged time.Time `json:"roleChanged,omitzero"` // when it was last promoted or demoted
@@ -40,6 +42,7 @@ func (r Replication) after(found election.ReplicaState, now time.Time) Replicati
 	next := Replication{
 		Fault: found.Fault, Position: found.Position, LastRole: cmp.Or(found.Role, r.LastRole), RoleChanged: r.RoleChanged,
 		Connected: found.Link == election.LinkUp, Disconnected: found.Link == election.LinkDown, NeverSynced: found.Unsynced,
+		LagKnown: found.LagKnown,
 	}
 	if r.LastRole != "" && next.LastRole != r.LastRole {
 		next.RoleChanged = now

@@ -555,3 +555,16 @@ func TestPeersKeep(t *testing.T) {
 		t.Errorf("role %q between two checkers, %q after the last", kept, removed)
 	}
 }
+
+func TestLagIsKnownOnlyIfMeasured(t *testing.T) {
+	for position, want := range map[uint64]bool{10: true, 0: false} {
+		at := func(role failure.Role) *Standing {
+			return &Standing{Role: role, Position: position, Lag: -1, Link: LinkUp, Lineage: Lineage{Timeline: 1}}
+		}
+		n := newTestService(t, at(failure.Primary), at(failure.Replica)).start(PrimaryRecord{})
+		n.expect("a")
+		if got := n.peers.ReplicaState(serverAddr("b"), n.tick()).LagKnown; got != want {
+			t.Errorf("position %d: got %v, want %v", position, got, want)
+		}
+	}
+}

@@ -17,6 +17,7 @@ type ReplicaState struct {
 	Fault    string
 	Link     Link
 	Unsynced bool
+	LagKnown bool
 	Position uint64        // 0 = unknown
 	Written  uint64        // position of the primary; 0 = unknown
 	MaxLag   time.Duration // of the check
@@ -42,6 +43,7 @@ func (p *Election) ReplicaState(addr netip.AddrPort, now time.Time) ReplicaState
 	if s.reconnects() {
 		found.Link = LinkDown
 	}
+	found.LagKnown = fault == "" && found.Link != LinkDown && p.lag(s.Standing) >= 0
 	return found
 }
 

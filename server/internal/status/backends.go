@@ -35,6 +35,7 @@ func backendState(v *topology.View, b topology.BackendView, now time.Time) admin
 		check := b.Checker.Status()
 		out.Since, out.LastCheck, out.Checks, out.CheckFailures = check.Since, check.At, check.Probes, check.Failures
 		out.Role, out.LagSeconds, out.RoleConflict = string(check.Role), check.Lag.Seconds(), check.Conflict
+		out.LagKnown = check.Replication.LagKnown
 		out.OtherRole = check.Standby && status.Health == upstream.Down
 		out.ReplicationError = check.Replication.Fault
 		if check.Err != nil {
