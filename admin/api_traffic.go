@@ -104,7 +104,6 @@ type BackendTraffic struct {
 	Health     string    `json:"health"`               // up, down or unknown
 	Role       string    `json:"role,omitempty"`       // as in Backend
 	LagSeconds float64   `json:"lagSeconds,omitempty"` // as in Backend
-	LagKnown   bool      `json:"lagKnown,omitempty"`   // as in Backend
 	Backup     bool      `json:"backup,omitempty"`     // as in Backend
 	Ejected    bool      `json:"ejected"`
 	Draining   bool      `json:"draining"`

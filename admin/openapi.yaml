@@ -1346,7 +1346,6 @@ components:
         last5m: {$ref: "#/components/schemas/Rates"}
         role: {type: string, description: "as in Backend"}
         lagSeconds: {type: number, description: "as in Backend"}
-        lagKnown: {type: boolean, description: "as in Backend"}
         stateSince: {type: string, format: date-time, description: "when it went up, down or on standby, or was drained"}
         downtimeSeconds: {type: number, description: "total time that it was down or ejected"}
         peak: {type: integer, description: "most connections at once"}

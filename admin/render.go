@@ -60,7 +60,7 @@ func table(v any, now time.Time) ([][]string, error) {
 		insertColumns(rows, "IN", httpHeading, v, func(b *Backend) []string { return httpRow(b.HTTP) })
 		insertColumns(rows, "LAST CHECK", "SOURCES", v, backendSources)
 		insertColumns(rows, "LAST CHECK", "REASON", v, backendReason)
-		appendColumns(rows, roleHeading, v, func(b *Backend) []string { return roleCells(b.Role, b.LagSeconds, b.LagKnown) })
+		appendColumns(rows, roleHeading, v, func(b *Backend) []string { return roleCells(b.Role, b.LagSeconds) })
 		appendColumns(rows, historyHeading, v, func(b *Backend) []string { return b.cells(now) })
 		return rows, nil
 	case []Source:

@@ -130,12 +130,9 @@ func primaryRows(all []Primary) (rows [][]string) {
 const roleHeading = "ROLE\tLAG"
 
 // roleCells returns the role and the lag of a server, or nil if it has no role.
-func roleCells(role string, lagSeconds float64, lagKnown bool) []string {
+func roleCells(role string, lagSeconds float64) []string {
 	if role == "" {
 		return nil
-	}
-	if lagKnown && lagSeconds == 0 {
-		return []string{role, "0s"}
 	}
 	return []string{role, quantile(lagSeconds)}
 }

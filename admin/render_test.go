@@ -129,11 +129,3 @@ func TestSize(t *testing.T) {
 		})
 	}
 }
-
-func TestZeroLagDiffersFromUnknownLag(t *testing.T) {
-	for known, want := range map[bool]string{true: "0s", false: "-"} {
-		if got := roleCells("replica", 0, known)[1]; got != want {
-			t.Errorf("known %v: got %q, want %q", known, got, want)
-		}
-	}
-}

@@ -94,7 +94,7 @@ func backendTrafficRows(title string, list []BackendTraffic, now time.Time) [][]
 		cells := []string{named(b.Address, b.Name), b.Service, b.State, ofMax(b.Active, b.Max)}
 		return append(append(cells, trafficCells(&b.Recent)...), reasonSince(b.Reason, b.Since, now))
 	})
-	role := func(b *BackendTraffic) []string { return roleCells(b.Role, b.LagSeconds, b.LagKnown) }
+	role := func(b *BackendTraffic) []string { return roleCells(b.Role, b.LagSeconds) }
 	appendColumns(rows, roleHeading, list, role)
 	return rows
 }

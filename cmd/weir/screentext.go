@@ -23,8 +23,8 @@ func withServerNames(list any) any {
 	return list
 }
 
-// serversForTerminal returns a table that calls a backup a backup, and has the cluster's reason in the column of the last
-// check.
+// serversForTerminal returns a table that calls a backup a backup, shows a measured lag of zero, and has the cluster's
+// reason in the column of the last check.
 func serversForTerminal(servers []admin.Backend, now time.Time) table {
 	t := renderTables(edited(servers, func(b *admin.Backend) {
 		switch {
@@ -36,8 +36,11 @@ func serversForTerminal(servers []admin.Backend, now time.Time) table {
 		}
 		b.Reason = ""
 	}), now)[0]
-	state := slices.Index(t[0], "STATE")
+	state, lag := slices.Index(t[0], "STATE"), slices.Index(t[0], "LAG")
 	for i, b := range servers {
+		if lag >= 0 && b.LagKnown && b.LagSeconds == 0 {
+			t[i+1][lag] = "0s"
+		}
 		if b.Backup {
 			t[i+1][state] = strings.Replace(t[i+1][state], fmt.Sprint("tier ", b.Priority), "backup", 1)
 		}

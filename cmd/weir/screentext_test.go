@@ -1,6 +1,7 @@
 package main
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -40,6 +41,15 @@ func TestServersForTerminal(t *testing.T) {
 	for want, found := range map[string]bool{"up,tier 10": true, "down,backup": true, "refused; 2 nodes agree": true, "REASON": false} {
 		if strings.Contains(got, want) != found {
 			t.Errorf("%q is present: %v, want %v:\n%s", want, !found, found, got)
+		}
+	}
+}
+
+func TestTerminalShowsZeroLagOnlyIfMeasured(t *testing.T) {
+	for known, want := range map[bool]string{true: "0s", false: "-"} {
+		table := serversForTerminal([]admin.Backend{{Role: "replica", LagKnown: known}}, time.Now())
+		if got := table[1][slices.Index(table[0], "LAG")]; got != want {
+			t.Errorf("known %t: got %q, want %q", known, got, want)
 		}
 	}
 }

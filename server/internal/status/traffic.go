@@ -311,7 +311,7 @@ func (b *reportBuilder) addBackends() {
 			Name: status.Name, Health: status.Health.String(), Ejected: status.Ejected(), Draining: status.Draining,
 			Weight: status.Weight, Active: v.Backend.Active(), Max: int64(status.MaxConnections),
 			Recent: b.rates(&counted), State: state, Reason: reason, Since: since,
-			Role: string(check.Role), LagSeconds: check.Lag.Seconds(), LagKnown: check.Replication.LagKnown,
+			Role: string(check.Role), LagSeconds: check.Lag.Seconds(),
 			BackendHistory: backendHistory(v, b.Time), Connections: v.History().Connections,
 		}
 		out.Backup, _ = v.IsBackup()
