@@ -17,7 +17,7 @@ type Cluster struct {
 	Bind      string   `yaml:"bind" secret:"no" doc:"Address for TCP and UDP traffic between nodes, as ip:port or :port. Default: this host's entry in join, or else port 7946 at the address from which it reaches the other nodes. A change requires a restart."`
 	Advertise string   `yaml:"advertise" secret:"no" doc:"Address at which other nodes reach this node, as ip:port or ip. Required if bind is 0.0.0.0 or [::]. Default: bind. A change requires a restart."`
 	Join      []string `yaml:"join" secret:"no" doc:"Nodes to contact at startup; one reachable node is enough. Each entry is ip:port, ip, host:port, host, or srv+NAME for an SRV record. The default port is 7946. A change requires a restart."`
-	KeyFile   string   `yaml:"keyFile" secret:"no" doc:"File with up to 4 cluster keys in base64, one per line, each at least 16 bytes long. The first key encrypts. Required unless all addresses are loopback addresses. A change requires a restart."`
+	KeyFile   string   `yaml:"keyFile" secret:"no" doc:"File with up to 4 cluster keys in base64, one per line, each at least 16 bytes long. The first key encrypts. Required unless all addresses are loopback addresses. A change requires a restart, unless weir cluster keys has rotated to the same keys."`
 	Profile   string   `yaml:"profile" enum:"lan|wan" doc:"Speed of failure detection. lan detects a failed node within one or two seconds. wan takes about fifteen seconds, and suits links with high latency. A change requires a restart."`
 	StateFile string   `yaml:"stateFile" secret:"no" doc:"File that stores the known nodes, overrides and rotated cluster keys across restarts. Default: cluster-NAME-NODE.json in $STATE_DIRECTORY, or else in /var/lib/weir for root, or else in $XDG_STATE_HOME/weir or ~/.local/state/weir. A change requires a restart."`
 
@@ -185,7 +185,7 @@ type ClusterAddress struct {
 	With      []string `yaml:"with" secret:"no" doc:"Additional virtual IPs that always stay on the same node as address, such as the servers' gateway address."`
 	Interface string   `yaml:"interface" secret:"no" doc:"Network interface for the virtual IP. Default: the interface whose subnet contains the address, or else lo if the address has a driver."`
 	Prefer    []string `yaml:"prefer" secret:"no" doc:"Names of the nodes that should have the virtual IP, in order of preference. Default: the virtual IPs are spread over the nodes that are ready."`
-	Preempt   bool     `yaml:"preempt" doc:"Moves the virtual IP back to a preferred node, or to a node that lacks its share of the virtual IPs, once that node has been ready for preemptDelay. By default the virtual IP stays, because sessions that outlast a move depend on both nodes."`
+	Preempt   bool     `yaml:"preempt" doc:"Moves the virtual IP back to a preferred node, or to a node that lacks its share of the virtual IPs, once that node has been ready for preemptDelay. By default the virtual IP returns only after a brief fault, because sessions that outlast a move depend on both nodes."`
 
 	Driver *AddressDriver     `yaml:"driver" doc:"Moves the virtual IP in a network that ignores ARP, such as a public cloud. A node counts as the owner once its driver has succeeded."`
 	Track  []AddressCondition `yaml:"track" doc:"Conditions that a node must all meet to have the virtual IP. If no node meets them, no node has it. A condition with a penalty only lowers the node's preference."`

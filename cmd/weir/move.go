@@ -24,7 +24,7 @@ to that node, and ADDRESS alone moves the address to any other node. "weir drain
 virtual IPs away from a node.
 
 No new connection is refused during the move. The previous owner serves its open connections until
-they end or it stops. "weir cluster nodes" shows the owners.`,
+they end or it stops, except those that keepConnections moves. "weir cluster nodes" shows the owners.`,
 		Example: "  weir cluster move 192.0.2.10 lb-2",
 		Args:    argCount(1, 2),
 	}
