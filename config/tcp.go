@@ -123,7 +123,7 @@ type IPAllowList struct {
 
 // InFlightConn limits the open connections of each client address.
 type InFlightConn struct {
-	Amount int    `yaml:"amount" need:"true" min:"1" provider:"yes" doc:"Maximum number of open connections per client address."`
+	Amount int    `yaml:"amount" need:"true" min:"1" provider:"yes" doc:"Maximum number of open connections per client address. Connections from before the middleware was added do not count."`
 	Scope  string `yaml:"scope" enum:"node|cluster" provider:"yes" doc:"Whether the limit applies to each node separately or to the whole cluster."`
 }
 

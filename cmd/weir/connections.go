@@ -18,7 +18,8 @@ func newConnections() *cobra.Command {
 	closeCmd := &cobra.Command{
 		Use:   "close [ID...]",
 		Short: "Close connections, UDP flows and HTTP requests",
-		Long:  "Close the connections, UDP flows and HTTP requests that match all filters, after a confirmation.",
+		Long: "Close the connections, UDP flows and HTTP requests that match all filters, after a confirmation.\n" +
+			"A database may finish a running query before it notices that its client is gone.",
 		Example: `  weir connections close --client 203.0.113.9
   weir connections close --service orders --older-than 1h --yes`,
 		RunE: closeConnections,

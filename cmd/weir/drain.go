@@ -28,7 +28,6 @@ For a node, --wait returns when that node has no connections.
 ` + overrideHelp,
 		Example: `  weir drain orders 10.0.0.1:5432
   weir drain orders
-  weir drain lb1 --wait
   weir drain orders 10.0.0.1:5432 --over 5m --wait`,
 		Args: argCount(1, 2),
 	}

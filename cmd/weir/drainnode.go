@@ -24,6 +24,8 @@ func drainNode(cmd *cobra.Command, args []string, err error) error {
 	members, _ := fetchMembers(cmd) // fails without a cluster
 	node := findMember(members, args[0])
 	switch {
+	case node == nil && cmd.Name() == "undrain":
+		return fmt.Errorf(`%w; for a server that was removed, use its address from "weir overrides"`, err)
 	case node == nil:
 		return err
 	case cmd.Name() == "undrain":

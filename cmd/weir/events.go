@@ -128,20 +128,27 @@ func failuresOf(cmd *cobra.Command, all []admin.Failure, clients netip.Prefix) [
 // mentionOwners prints a note if only other nodes have virtual IPs.
 func mentionOwners(ctx context.Context, c *admin.Client, cmd *cobra.Command) {
 	members, _ := c.Members(ctx) // fails without a cluster
+	if note := standbyNote(members); note != "" {
+		fmt.Fprintln(cmd.ErrOrStderr(), "note: "+note)
+	}
+}
+
+// standbyNote says where the clients are if only other nodes have virtual IPs. Otherwise it returns "".
+func standbyNote(members []admin.Member) string {
 	var owners []string
 	for _, m := range members {
 		if len(m.Addresses) == 0 {
 			continue
 		}
 		if m.Self {
-			return
+			return ""
 		}
 		owners = append(owners, printable(m.Name))
 	}
-	if len(owners) > 0 {
-		fmt.Fprintf(cmd.ErrOrStderr(), "note: this node has no virtual IP; add --all-nodes to include the clients of %s\n",
-			firstOf(owners, 3))
+	if len(owners) == 0 {
+		return ""
 	}
+	return "this node has no virtual IP; add --all-nodes to include the clients of " + firstOf(owners, 3)
 }
 
 func addHistoryFlags(cmd *cobra.Command, f *admin.HistoryFilter) {

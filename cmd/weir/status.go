@@ -58,7 +58,11 @@ func printStatus(cmd *cobra.Command, r *admin.Status) error {
 	}
 	text := formatStatus(r, screenOf(cmd.OutOrStdout()))
 	width := len(firstLabel.FindString(text))
-	if shared := describeSharedConfig(cmd); shared != "" {
+	members, _ := fetch(cmd, (*admin.Client).Members) // fails without a cluster
+	if note := standbyNote(members); note != "" && !onAllNodes(cmd) {
+		text = strings.Replace(text, "\n\n", "\nNote: "+note+".\n\n", 1)
+	}
+	if shared := describeSharedConfig(members); shared != "" {
 		text = strings.Replace(text, "\nlast load ", fmt.Sprintf("\n%-*s%s\nlast load ", width, "shared part", shared), 1)
 	}
 	return printResult(cmd, r, "%s%-*s%s\n", text, width, "instance", describeInstance(cmd, r))
@@ -96,8 +100,7 @@ func concerns(f *admin.Finding, filter target, servers []admin.Backend) bool {
 }
 
 // describeSharedConfig explains the hash in "weir cluster nodes", which differs from that of the whole configuration.
-func describeSharedConfig(cmd *cobra.Command) string {
-	members, _ := fetch(cmd, (*admin.Client).Members) // fails without a cluster
+func describeSharedConfig(members []admin.Member) string {
 	for _, m := range members {
 		if m.Self && m.ConfigHash != "" {
 			return printable(m.ConfigHash) + `: the settings that must be equal on all nodes, as in "weir cluster nodes"`

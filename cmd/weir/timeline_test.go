@@ -111,6 +111,18 @@ func TestParseWindow(t *testing.T) {
 	}
 }
 
+func TestStatusOfAStandbyNamesTheOwner(t *testing.T) {
+	for owner, want := range map[int]bool{0: false, 1: true} {
+		members := []admin.Member{{Name: "lb1", Self: true}, {Name: "lb2"}}
+		members[owner].Addresses = []admin.VirtualAddress{{Address: "192.0.2.10"}}
+		address := serveOptions(t, admin.Options{Weir: fixedState{admin.State{Cluster: &admin.Cluster{Members: members}}}})
+		_, stdout, stderr := weir("status", "--admin", address)
+		if strings.Contains(stdout, "--all-nodes to include the clients of") != want || stderr != "" {
+			t.Errorf("the owner is %s, but got %q and %q", members[owner].Name, stdout, stderr)
+		}
+	}
+}
+
 func TestErrorsOfAClientOnAStandby(t *testing.T) {
 	members := []admin.Member{{Name: "lb1", Self: true}, {Name: "lb2", Addresses: []admin.VirtualAddress{{Address: "192.0.2.10"}}}}
 	address := serveOptions(t, admin.Options{

@@ -129,6 +129,9 @@ func (s *symptoms) diagnoseServers(l *problem.List) causes {
 		case b.state == "down" && declinesHTTPCheck(s.view, &b) && elsewhere()[b.addr]: // it has another role
 		case b.state == "down":
 			found[b.service] = add(b, downProblem(b.check.Outcome), b.reason)
+			if b.drained {
+				found[b.service].Hint = `it is drained; after its maintenance, start it and run "weir undrain"`
+			}
 			if b.check.Health == upstream.Down && wantedRole(s.view, b.service) == "" { // a healthy standby is down too
 				found[b.service].Since = b.check.Since
 			}
