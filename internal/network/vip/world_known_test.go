@@ -42,7 +42,7 @@ var knownFaults = []knownFault{
 			}
 			return v.is(sessionClosed) && w.nodeTimeout > 0 && w.recently(0, long)
 		}},
-	{"a slow or late reload with other groups ends sessions", []uint64{1714, 273},
+	{"a slow or late reload with other groups ends sessions", []uint64{3000761, 3001734},
 		func(w *world, v violation) bool {
 			return v.is(sessionReset) && w.recently(resumeTime, ofKind(regroup)) &&
 				(w.nftTime > 100*ms || (v.attractedWithin(healTime) && !v.client.home.had(regroup)))
@@ -54,24 +54,16 @@ var knownFaults = []knownFault{
 			return v.is(flowMoved, sessionStalled) && v.client.strayed &&
 				(w.movesPlanned() || w.count(ofKind(upgrade)) > 0)
 		}},
-	{"a reload with other groups interrupts the forwarding", []uint64{2012, 354, 1465},
+	{"a reload with other groups interrupts the forwarding", []uint64{3000998, 3000805},
 		func(w *world, v violation) bool {
 			return v.is(flowMoved, sessionStalled) && w.recently(2*time.Second, ofKind(regroup))
 		}},
 
 	// Outages and owners.
-	{"with a driver, a second move disturbs the first", []uint64{701439, 701529},
+	{"with slow rules, the lease ends on a node that takes an address back at once", []uint64{5001250},
 		func(w *world, v violation) bool {
-			return v.is(outage, sessionStalled, sessionClosed, twoOwners) && w.drivers && w.count(mayMove) > 1 &&
-				w.recently(0, mayMove)
-		}},
-	{"a move becomes a conflict if its rules take more than 1 s", []uint64{2024, 215, 501},
-		func(w *world, v violation) bool {
-			moves := func(i *incident) bool { return mayMove(i) || i.failover > 0 }
-			stops := v.is(outage) && w.routes[v.ip].had(restart)
-			yields := v.is(sessionClosed) && v.by.had(move) // it accepts clients until its host removes the address
-			return (stops || yields || v.is(sessionStalled, flowMoved, wrongOwner)) && w.busy &&
-				(w.addrs[0].Preempt || w.count(moves) > 0)
+			return v.is(sessionStalled) && w.busy && w.count(mayMove) > 1 && v.client.home != w.routes[v.ip] &&
+				w.now() >= v.client.home.kernel(v.ip).expiry()
 		}},
 	{"the status shows no owner during a slow upgrade", []uint64{2272, 700071, 700130},
 		func(w *world, v violation) bool {

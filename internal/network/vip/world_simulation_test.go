@@ -36,12 +36,18 @@ func TestRareSeeds(t *testing.T) {
 		900861, // the owner misses a whole term of a former owner
 		703075, // a node stops just after a move to it
 		704765, // the owner stops just after an upgrade
+
+		701529,  // with a driver, the successor moves the address back before its driver has succeeded
+		3001076, // with a driver, an owner with sessions yields while its driver fails
+		3001991, // with a driver, the next move begins before the network has applied the last one
+		6004057, // a condition fails on the owner before the peer's new process has heard any host
 	}
 	judgeSeeds(t, slices.Values(seeds), 0)
 	withUpgrades := []uint64{
 		3002606, // a deaf owner yields to an owner whose announcements were lost
 		3001957, // a hung peer's host responds to queries, but is no neighbor
 		3002830, // the former owner of an unassigned address seems deaf after a long hang
+		5001815, // a condition fails on an owner whose new process has not heard its peer yet
 	}
 	judgeSeeds(t, slices.Values(withUpgrades), upgradeVariant)
 }
@@ -70,12 +76,14 @@ func TestTimelinesRepeat(t *testing.T) {
 
 func TestKnownFaultsStillOccur(t *testing.T) {
 	for _, k := range knownFaults[:random.Scaled(len(knownFaults))] {
+		occursIn := func(variant uint64) bool {
+			return slices.ContainsFunc(k.seeds, func(seed uint64) bool { return runSeed(t, seed, variant, k.name).known[k.name] })
+		}
 		found := false
 		for variant := uint64(0); variant < 30 && !found; variant++ { // most faults are races, which any change shifts
-			shows := func(seed uint64) bool { return runSeed(t, seed, variant, k.name).known[k.name] }
-			found = slices.ContainsFunc(k.seeds, shows)
+			found = occursIn(variant)
 		}
-		if !found {
+		if !found && !occursIn(upgradeVariant) {
 			t.Errorf("the seeds %v no longer show that %s; delete the entry if that is fixed", k.seeds, k.name)
 		}
 	}

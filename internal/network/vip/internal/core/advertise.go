@@ -43,10 +43,11 @@ func (e *Elector) Heartbeat(now time.Time) *wire.Heartbeat {
 		Epoch: e.epoch, Seq: e.seq, Ready: e.status.Ready, Health: wire.NeutralHealth, View: uint16(e.view(now)),
 	}
 	for _, a := range e.addrs {
-		// The previous owner must keep answering while this node is still taking the address.
+		// The previous owner must keep answering while this node is still taking the address, so only Pending shows that.
 		if !a.Advertised.IP.IsValid() || !a.taking() {
 			a.Advertised = e.entryOf(a, now)
 		}
+		a.Advertised.Pending = a.taking() || a.pending()
 	}
 	if e.hasTable() {
 		e.table.update(e.addrs, e.seq)
@@ -76,11 +77,10 @@ func (e *Elector) nextVersion() wire.Version {
 	return wire.Version{Epoch: e.epoch, Seq: e.seq}
 }
 
-// entryOf returns this node's state for an address.
+// entryOf returns this node's state for an address, except for Pending.
 func (e *Elector) entryOf(a *address, now time.Time) wire.Entry {
 	out := wire.Entry{
-		Claim: wire.Claim{IP: a.IP, Role: a.role(), Term: a.Term}, Report: a.report(), Pending: a.pending(),
-		Exclusive: a.exclusive(),
+		Claim: wire.Claim{IP: a.IP, Role: a.role(), Term: a.Term}, Report: a.report(), Exclusive: a.exclusive(),
 	}
 	if !a.holds() {
 		if a.Ownership.State == AddressUnavailable {

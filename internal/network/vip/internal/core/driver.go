@@ -24,7 +24,8 @@ const (
 	firstClaimDelay = 2 * time.Second
 	// lingerTime is how long the previous owner keeps an address, because a cloud applies a change after confirming it.
 	lingerTime = 2 * time.Second
-	// A node whose driver still fails after acquirePatience lets another node try, and stands back for benchTime.
+	// A node whose driver still fails after acquirePatience lets another node try, and stands back for benchTime. An
+	// owner waits as long for the host of its successor.
 	acquirePatience = 10 * time.Second
 	benchTime       = time.Minute
 )
@@ -121,7 +122,8 @@ func (e *Elector) awaitSuccessor(a *address, other *peer, now time.Time) (kept b
 		a.Successor, a.GiveUpAt = other.Name, now.Add(successorTimeout)
 		a.Replaced = trueSince(a.Replaced, !other.isPending(a.IP), now)
 	}
-	if heldFor(a.Replaced, lingerTime, now) || (!a.Replaced.IsZero() && (other == nil || a.pending())) {
+	unused := a.pending() && !e.hasClients // a call can have an effect although it fails or is aborted
+	if heldFor(a.Replaced, lingerTime, now) || (!a.Replaced.IsZero() && (other == nil || unused)) {
 		e.release(a, Event{Node: a.Successor, Cause: CauseHandover}, now)
 		return false
 	}

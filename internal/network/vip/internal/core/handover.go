@@ -40,10 +40,12 @@ type plannedMove struct {
 func (e *Elector) considerMove(a *address, now time.Time) {
 	crowded := e.leaving+e.backlog >= maxLeaving && a.mac != (wire.MAC{})
 	switch {
+	case a.taking(): // the other nodes could not see a move, because the heartbeats do not show this owner yet
+		return
 	case !a.leaves() && crowded && a.Requested == "":
 		return
 	case !a.leaves():
-	case !a.Replaced.IsZero() || now.Before(a.GiveUpAt):
+	case e.expectsSuccessor(a, now):
 		return
 	case a.Driver != nil: // the successor's calls may have had an effect
 		e.leaving--
@@ -64,7 +66,19 @@ func (e *Elector) considerMove(a *address, now time.Time) {
 		}
 		return
 	}
-	a.Deferred = time.Time{}
+	a.Deferred = trueSince(a.Deferred, necessaryMove(e, a, now).reason != "" && e.missesCandidate(a, now), now)
+}
+
+// expectsSuccessor reports whether a move may still succeed. Its timeout is for the successor's response, so it runs
+// neither while this node is paused, nor while the successor reports that it is preparing its host.
+func (e *Elector) expectsSuccessor(a *address, now time.Time) bool {
+	a.GiveUpAt = later(a.GiveUpAt, e.Resumed.Add(successorTimeout))
+	p := e.Peers[a.Successor]
+	prepares := p != nil && p.counts(a) && p.isPending(a.IP) && !slices.Contains(a.holders, p)
+	if prepares && !a.Ownership.heldFor(AddressLeaving, acquirePatience, now) {
+		a.GiveUpAt = later(a.GiveUpAt, now.Add(successorTimeout))
+	}
+	return !a.Replaced.IsZero() || now.Before(a.GiveUpAt)
 }
 
 // necessaryMove moves the address of a node that may not own it.
@@ -79,12 +93,29 @@ func necessaryMove(e *Elector, a *address, now time.Time) plannedMove {
 	return m
 }
 
+// hasSuccessor reports whether a peer can take an address, or the gate still waits for one.
+func (e *Elector) hasSuccessor(a *address, now time.Time) bool {
+	return e.choose(a, e.loads(), now, e.self) != "" ||
+		(e.missesCandidate(a, now) && !heldFor(a.Deferred, replicationWait, now))
+}
+
+// missesCandidate reports whether a peer may only seem unable to take an address: it is being upgraded, or this process
+// has not had the time to hear it since its start or pause.
+func (e *Elector) missesCandidate(a *address, now time.Time) bool {
+	listens := now.Sub(later(e.started, e.Resumed)) <= PeerTimeout
+	return slices.ContainsFunc(e.sorted, func(p *peer) bool {
+		return (e.inUpgrade(p, now) || (p.State == PeerSilent && listens)) && !a.unknownTo(p)
+	})
+}
+
 // passesGate reports whether a move may begin: no node is being upgraded, the previous move is complete, and the other
 // nodes know this node's flows. A move waits for that at most for replicationWait.
 func (e *Elector) passesGate(a *address, m plannedMove, now time.Time) bool {
-	_, previous := e.owner(a) // an owner stops leaving only when it sees its successor as the owner
-	arriving := previous.Role == wire.Leaving && a.Driver == nil
-	unlisted := a.Former.Previous != "" && now.Sub(a.Since) < listWait // only this node can forward these sessions
+	from, previous := e.owner(a) // an owner stops leaving only when it sees its successor as the owner
+	// With a driver, the next move ends that owner's lingering, unless it returns the address to that owner.
+	arriving := previous.Role == wire.Leaving && (a.Driver == nil || from.Name != m.to)
+	// Only this node can forward that owner's sessions. Their list is sent after the takeover, however long that took.
+	unlisted := a.Former.Previous != "" && now.Sub(a.Ownership.Since) < listWait
 	e.replicating = e.replicating || !unlisted
 	waits := arriving || unlisted || !e.replicated || e.awaitsUpgrade(a, m.to, now)
 	a.Deferred = trueSince(a.Deferred, waits, now)
@@ -203,9 +234,12 @@ func (e *Elector) AwaitsUpgrade(ip netip.Addr, to string, now time.Time) bool {
 
 // awaitsUpgrade reports whether this node, the owner of an address or the target of its move pauses moves.
 func (e *Elector) awaitsUpgrade(a *address, to string, now time.Time) bool {
-	pauses := func(p *peer) bool {
-		return e.announcesUpgrade(p, now) || (p.heard() && cmp.Or(e.reportOf(p), new(wire.Report)).PausesMoves)
-	}
+	pauses := func(p *peer) bool { return e.inUpgrade(p, now) }
 	target := e.Peers[to]
 	return e.pausesMoves() || (target != nil && pauses(target)) || slices.ContainsFunc(a.holders, pauses)
+}
+
+// inUpgrade reports whether a peer's process is being replaced, or its new process is still rejoining the cluster.
+func (e *Elector) inUpgrade(p *peer, now time.Time) bool {
+	return e.announcesUpgrade(p, now) || (p.heard() && cmp.Or(e.reportOf(p), new(wire.Report)).PausesMoves)
 }

@@ -249,7 +249,7 @@ func (e *Elector) fault(a *address, now time.Time) (_ Cause, reason string) {
 		return CauseInterfaceDown, "its interface is down"
 	case e.isolated() && now.Sub(e.Resumed) > witnessTimeout:
 		return CauseIsolated, isolatedReason
-	case a.conditions.Failure != "" && e.choose(a, e.loads(), now, e.self) == "":
+	case a.conditions.Failure != "" && !e.hasSuccessor(a, now):
 		return CauseConditionFailed, a.conditions.Failure
 	}
 	return "", ""
@@ -310,7 +310,7 @@ func (e *Elector) stepDown(a *address, event Event, now time.Time) {
 func (e *Elector) NeedsHandover(now time.Time) bool {
 	return e.lists.undelivered(e, now) || slices.ContainsFunc(e.addrs, func(a *address) bool {
 		return a.leaves() || (a.Drain.serving() && now.Sub(a.Drain.Began) < staleNeighborTime) ||
-			(a.owns() && e.choose(a, e.loads(), now, e.self) != "")
+			(a.owns() && e.hasSuccessor(a, now))
 	})
 }
 

@@ -61,6 +61,7 @@ type simNode struct {
 
 	replicate  func(time.Time) bool // may be nil
 	queryDelay time.Duration        // of the results, as on a busy host
+	stalled    bool                 // its host adds no address; see unstall
 
 	ignoresPenalties bool // it runs an earlier release
 	ignoresTables    bool // likewise
@@ -309,7 +310,7 @@ func (s *sim) place(n *simNode, h HostState) {
 	if h.Rules != 0 {
 		n.forwards[h.IP] = h.Forwarding
 	}
-	if h.Taking {
+	if h.Taking && !n.stalled {
 		n.leases[h.IP] = s.now.Add(n.Lease())
 		n.Placed(h.IP, s.now)
 	}

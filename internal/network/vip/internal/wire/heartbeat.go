@@ -67,7 +67,9 @@ type Heartbeat struct {
 	Move   MoveRequest // requested by an operator on this node
 	Drains []DrainInfo
 
-	Pending uint32 // a bit for each claim whose driver has not acquired the address yet
+	// Pending has a bit for each claim whose host or driver has not acquired the address yet. While the host has not, the
+	// claim keeps its previous role. Releases up to 0.5.0 use the bit only for a driver, and ignore it for a standby.
+	Pending uint32
 	// MoreDrains has a bit for each claim whose drain does not fit into Drains. Report.MACs has its MAC address.
 	MoreDrains uint32
 	Digest     uint64 // of the sender's table, which replaces Claims; zero if it has none
