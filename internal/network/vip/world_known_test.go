@@ -54,9 +54,10 @@ var knownFaults = []knownFault{
 			return v.is(flowMoved, sessionStalled) && v.client.strayed &&
 				(w.movesPlanned() || w.count(ofKind(upgrade)) > 0)
 		}},
-	{"a reload with other groups interrupts the forwarding", []uint64{3000998, 3000805},
+	{"a reload that joins groups interrupts the forwarding", []uint64{3000998, 3000805},
 		func(w *world, v violation) bool {
-			return v.is(flowMoved, sessionStalled) && w.recently(2*time.Second, ofKind(regroup))
+			joins := func(i *incident) bool { return i.is(regroup) && !i.node.ungrouped }
+			return v.is(flowMoved, sessionStalled) && w.recently(2*time.Second, joins)
 		}},
 
 	// Outages and owners.

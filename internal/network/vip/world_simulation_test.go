@@ -39,6 +39,7 @@ func TestRareSeeds(t *testing.T) {
 
 		701529,  // with a driver, the successor moves the address back before its driver has succeeded
 		3001076, // with a driver, an owner with sessions yields while its driver fails
+		3001461, // the owner splits a group before the node that has its sessions
 		3001991, // with a driver, the next move begins before the network has applied the last one
 		6004057, // a condition fails on the owner before the peer's new process has heard any host
 	}

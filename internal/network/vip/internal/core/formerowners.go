@@ -30,7 +30,7 @@ type formerOwners struct {
 
 	Loaded    Forwarding // in the last HostState
 	Outdated  bool       // the rules may differ from loaded
-	Adopted   time.Time  // when this process has adopted the rules of its predecessor; zero once it has replaced them
+	Adopted   time.Time  // since when a new process or group listens with its predecessor's rules; zero afterwards
 	Forwarded map[wire.MAC]bool
 	Checked   time.Time // of the last CheckForwarding action
 
@@ -107,9 +107,12 @@ func (w forwarder) maintain() {
 	}
 }
 
-// resume reports whether a new process has listened long enough to replace the rules of its predecessor.
+// resume reports whether a new process or group has listened long enough to replace the rules of its predecessor.
 func (w forwarder) resume() bool {
 	f := &w.addr.Former
+	if w.elector.awaitsRegrouping(w.addr, w.now) {
+		f.Adopted = w.now
+	}
 	if w.now.Sub(f.Adopted) < StartupDelay {
 		return false
 	}

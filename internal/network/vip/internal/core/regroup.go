@@ -50,6 +50,9 @@ func (r regrouping) inherit(e *Elector, a *address, now time.Time) {
 		a.Since = old.Since
 		a.Lease = old.Lease
 		a.Pinned = old.Pinned
+		if !old.Former.Loaded.Empty() || !old.Former.Adopted.IsZero() {
+			a.Former.Adopted = now // only the rules have the former owners, until these list the new group
+		}
 	}
 }
 
@@ -72,6 +75,11 @@ func (r regrouping) settle(e *Elector, a *address, now time.Time) {
 		e.loadDrain(a, now)
 		a.Unverified = true // the owner may have reloaded first, without knowing these sessions
 	}
+}
+
+// awaitsRegrouping reports whether a reload has made an address the first of a group, and a peer has yet to follow.
+func (e *Elector) awaitsRegrouping(a *address, now time.Time) bool {
+	return a.Unlisted.Cause == CauseReload && now.Before(a.Unlisted.Until) && slices.ContainsFunc(e.live(), a.unknownTo)
 }
 
 // noticeRegrouping protects the sessions of an owner that no longer lists an address. It may have moved the address to
