@@ -120,7 +120,7 @@ type ForwardedHeaders struct {
 // Transport has the timeouts of an entrypoint's connections.
 type Transport struct {
 	SniffTimeout         Duration           `yaml:"sniffTimeout" min:"1ms" kernel:"yes" doc:"Maximum time from accepting a connection to choosing its router. With protocol, the default is 1m. Either default is capped at respondingTimeouts.readTimeout."`
-	IdleTimeout          Duration           `yaml:"idleTimeout" min:"0s" kernel:"offload" doc:"Closes a TCP connection after this time without data in either direction. 0 means never. TCP keep-alive detects unreachable peers regardless of this setting."`
+	IdleTimeout          Duration           `yaml:"idleTimeout" min:"0s" kernel:"offload" doc:"Closes a TCP connection after this time without data in either direction. 0 means never. A reload does not add it to open connections. TCP keep-alive detects unreachable peers regardless of this setting."`
 	RespondingTimeouts   RespondingTimeouts `yaml:"respondingTimeouts" kernel:"yes" doc:"Timeouts of HTTP requests on the client side."`
 	KeepAliveMaxRequests int                `yaml:"keepAliveMaxRequests" min:"0" kernel:"yes" doc:"Number of HTTP requests after which weir closes a client connection. 0 means no limit."`
 	KeepAliveMaxTime     Duration           `yaml:"keepAliveMaxTime" min:"0s" kernel:"yes" doc:"Age after which weir closes a client's HTTP connection with the next request. Each connection gets a random 80 to 100% of this value. 0 means no limit."`

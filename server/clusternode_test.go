@@ -1,6 +1,7 @@
 package server
 
 import (
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -213,6 +214,31 @@ func TestClusterAppliesOrders(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.eventually("a has its own weight", func(r *running) bool { return r.backend(a.Addr).Weight == 1 })
+}
+
+// The drain would otherwise apply to a later service with the same name.
+func TestDrainOfRemovedServiceCanEnd(t *testing.T) {
+	a, b := weirtest.Serve(t, weirtest.WhoWhenAsked("a")), weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
+	for _, backend := range []string{"", a.Addr} {
+		r := start(t, checkedConfig("", a.Addr))
+		override := func(drain bool) error {
+			_, err := r.operator.Override(t.Context(), admin.Order{Service: "app", Backend: backend, Drain: &drain})
+			return err
+		}
+		if err := override(true); err != nil {
+			t.Fatal(err)
+		}
+		r.mustReload(strings.NewReplacer("app", "other", `"127.0.0.1:0"`, `"127.0.0.2:0"`).Replace(checkedConfig("", b.Addr)))
+		if err := override(true); !errors.Is(err, admin.ErrNoSuch) {
+			t.Errorf("server %q: a new drain of the removed service returns %v", backend, err)
+		}
+		if err := override(false); err != nil {
+			t.Errorf("server %q: %v", backend, err)
+		}
+		if err := override(false); !errors.Is(err, admin.ErrNoSuch) {
+			t.Errorf("server %q: the drain has not ended: %v", backend, err)
+		}
+	}
 }
 
 // Without a cluster, orders work as well, and invalid ones are rejected.

@@ -127,8 +127,11 @@ func flatten(values map[string]string, key string, value any) {
 		}
 		return
 	}
-	text, _ := json.Marshal(value) // it was decoded from JSON
-	values[key] = string(text)
+	var text strings.Builder
+	enc := json.NewEncoder(&text)
+	enc.SetEscapeHTML(false) // rules have "&&"
+	_ = enc.Encode(value)    // it was decoded from JSON
+	values[key] = strings.TrimSpace(text.String())
 }
 
 // difference is an item of "weir config diff". A missing value means that the configuration lacks the key.

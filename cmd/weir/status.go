@@ -103,7 +103,7 @@ func concerns(f *admin.Finding, filter target, servers []admin.Backend) bool {
 func describeSharedConfig(members []admin.Member) string {
 	for _, m := range members {
 		if m.Self && m.ConfigHash != "" {
-			return printable(m.ConfigHash) + `: the settings that must be equal on all nodes, as in "weir cluster nodes"`
+			return printable(m.ConfigHash) + `: the settings that the nodes compare, as in "weir cluster nodes"`
 		}
 	}
 	return ""

@@ -26,7 +26,8 @@ func newTop() *cobra.Command {
 		Long: `Show the rates, errors and latency of services, servers, entrypoints and clients, worst first. In a
 terminal, the view refreshes until you press q. Otherwise, it is printed once.
 
-Figures cover the last ten seconds, unless their heading says 1m or 5m. P50 covers the last minute.
+Figures cover the last ten seconds, unless their heading says 1m or 5m. P50 and the clients cover
+the last minute.
 Latency is the time until a server starts its HTTP response, accepts a TCP connection, or first
 responds to a UDP flow.`,
 		Example: `  weir top

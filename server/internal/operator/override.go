@@ -3,6 +3,7 @@ package operator
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"net/netip"
@@ -34,7 +35,11 @@ func (op *Operator) Override(ctx context.Context, req admin.Order) (admin.Ordere
 		if op.node.IsSuspended() {
 			return control.ErrSuspended
 		}
-		if t, err = op.resolve(req); err != nil {
+		t, err = op.resolve(req)
+		if errors.Is(err, admin.ErrNoSuch) && !o.On {
+			t, err = op.resolveRemoved(req, err)
+		}
+		if err != nil {
 			return err
 		}
 		o.Target = t.Target
@@ -150,6 +155,21 @@ func (op *Operator) resolve(req admin.Order) (t target, err error) {
 			admin.ErrNoSuch, req.Service, req.Backend, backendNames(pool))
 	}
 	return t, nil
+}
+
+// resolveRemoved finds the target of an override that has outlasted its service, or returns notFound.
+func (op *Operator) resolveRemoved(req admin.Order, notFound error) (target, error) {
+	backend, err := netip.ParseAddrPort(req.Backend)
+	if err != nil && req.Backend != "" {
+		return target{}, notFound
+	}
+	for _, protocol := range []plan.Protocol{plan.TCP, plan.UDP, plan.HTTP} {
+		key := protocol.Key(req.Service)
+		if key.Matches(req.Service, req.Protocol) && op.topology.HasOverride(key.String(), backend) {
+			return target{Target: cluster.Target{Service: key.String(), Backend: backend}, key: key}, nil
+		}
+	}
+	return target{}, notFound
 }
 
 // nestedPools returns the names of the services with servers that are nested in the service of a request.
