@@ -26,6 +26,7 @@ func TestGracefulStopWaitsForConnections(t *testing.T) {
 	c := dial(t, web)
 	c.say("x")
 	r.signals <- syscall.SIGTERM
+	r.eventually(func() bool { return strings.Contains(r.log.String(), "msg=stopping") }, "the stop has counted the connections")
 	r.eventually(func() bool { conn, err := net.Dial("tcp", web); return err != nil || conn.Close() != nil }, "nothing is accepted any more")
 	if reasons := r.State().NotReady; len(reasons) != 1 || reasons[0] != "stopping" {
 		t.Errorf("not ready because of %v", reasons)

@@ -106,7 +106,7 @@ func TestOtherNodes(t *testing.T) {
 		{"services --node lb2", exitOK, "remote", "local"},
 		{"services lb2", exitOK, "remote", "local"},
 		{"services --all-nodes", exitFailure, "== lb2 ==", "\x1b"},
-		{"status", exitOK, "1b00d8b83215: the settings that must be equal", ""},
+		{"status", exitOK, "1b00d8b83215: the settings that the nodes compare", ""},
 	}...)
 	_, out, stderr := weir("services", "--all-nodes", "-o", "json", "--admin", address)
 	var all map[string][]admin.Service
