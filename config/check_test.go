@@ -127,7 +127,7 @@ tcp:
 			`7:5: tcp.services.none: is empty (write one of loadBalancer, weighted, failover)`,
 			`8:5: tcp.services.both: weighted and failover are mutually exclusive (give each its own name)`,
 			`9:12: tcp.services.slip.loadBalancr: unknown key (did you mean "loadBalancer"?)`,
-			`10:17: tcp.middlewares.m: is empty (write one of ipAllowList, inFlightConn, rateLimit, crowdSec, geoBlock)`,
+			`10:17: tcp.middlewares.m: is empty (write one of ipAllowList, ipDenyList, inFlightConn, rateLimit, crowdSec, geoBlock)`,
 		}},
 		{"missing", sound + `
     w: {weighted: {services: []}}

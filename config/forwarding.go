@@ -256,7 +256,7 @@ func (c *forwardingCheck) checkTCP() {
 		c.checkKeys(at, r)
 		for _, name := range r.Middlewares {
 			m := c.cfg.TCP.Middlewares[name]
-			c.checkMiddleware(at, name, m == nil || m.IPAllowList != nil)
+			c.checkMiddleware(at, name, m == nil || m.IPAllowList != nil || m.IPDenyList != nil)
 		}
 		c.blameRouter(at, func() { c.checkTCPService(r.Service, at) })
 	}
@@ -270,10 +270,10 @@ func (c *forwardingCheck) checkMiddleware(router, name string, supported bool) {
 		c.relayOnly(at)
 	case supported:
 	case objectid.HasProvider(name) && !objectid.HasProvider(router): // a provider must not make the files invalid
-		c.warn(at, name+" is not an ipAllowList, so weir relays all clients of entryPoints."+c.entrypoint,
+		c.warn(at, name+" is not an ipAllowList or ipDenyList, so weir relays all clients of entryPoints."+c.entrypoint,
 			"write "+c.alternatives()+" at the entrypoint, or remove it")
 	default:
-		c.needsRelay(at, "a middleware other than ipAllowList", "remove "+name)
+		c.needsRelay(at, "a middleware other than ipAllowList or ipDenyList", "remove "+name)
 	}
 }
 
@@ -302,7 +302,7 @@ func (c *forwardingCheck) checkUDP() {
 		c.checkKeys(at, r)
 		for _, name := range r.Middlewares {
 			m := c.cfg.UDP.Middlewares[name]
-			c.checkMiddleware(at, name, m == nil || m.IPAllowList != nil)
+			c.checkMiddleware(at, name, m == nil || m.IPAllowList != nil || m.IPDenyList != nil)
 		}
 		c.blameRouter(at, func() { c.checkUDPService(r.Service, at) })
 	}

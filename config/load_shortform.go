@@ -43,7 +43,7 @@ func listenerKeysOf(network string) listenerKeys {
 }
 
 func (k listenerKeys) all() []field {
-	return slices.Concat(k.entryPoint, k.router, k.loadBalancer, k.readPort, keysOf(reflect.TypeFor[allowKeys]()))
+	return slices.Concat(k.entryPoint, k.router, k.loadBalancer, k.readPort, keysOf(reflect.TypeFor[clientListKeys]()))
 }
 
 // shortForm expands the section listen.
@@ -103,7 +103,7 @@ func (s *shortForm) checkMap(at string, n *tree.Node) bool {
 // expand returns a document with the three objects of an entry, which it consumes.
 func (s *shortForm) expand(at string, entry tree.Entry) *tree.Node {
 	written := entry.Value
-	written.FixCase("address", "readPort", "allow")
+	written.FixCase("address", "readPort", "allow", "deny")
 	listen := listenAddress(written.Get("address"))
 	long := &tree.Node{Kind: tree.Mapping, Pos: entry.Pos}
 	object := func(path ...string) *tree.Node {
@@ -135,7 +135,7 @@ func (s *shortForm) expand(at string, entry tree.Entry) *tree.Node {
 			router.Put(e)
 		case fieldByKey(keys.loadBalancer, e.Key) != nil:
 			loadBalancer.Put(e)
-		case e.Key == "allow":
+		case clientListKinds[e.Key] != "":
 			s.refuseEmpty(at, e)
 		case e.Key == "readPort" && keys.readPort != nil:
 		default: // never tolerated, because it may be a misspelling of middlewares
@@ -147,8 +147,10 @@ func (s *shortForm) expand(at string, entry tree.Entry) *tree.Node {
 		}
 	}
 	s.completeServers(at, loadBalancer, listen)
-	if e, ok := written.Lookup("allow"); ok {
-		s.addAllowList(at, listen.Network, entry.Key, e, long)
+	for _, key := range []string{"deny", "allow"} {
+		if e, ok := written.Lookup(key); ok {
+			s.addClientList(at, listen.Network, entry.Key, e, long)
+		}
 	}
 	if e, ok := written.Lookup("readPort"); ok && keys.readPort != nil {
 		s.addReadPort(at, entry.Key, e, long)
@@ -156,8 +158,8 @@ func (s *shortForm) expand(at string, entry tree.Entry) *tree.Node {
 	return long
 }
 
-// refuseEmpty reports an empty value of allow, middlewares, tls or tls.options, as left by an unset variable. The
-// decoder tolerates some of these for the sake of Traefik's files.
+// refuseEmpty reports an empty value of allow, deny, middlewares, tls or tls.options, as left by an unset variable.
+// The decoder tolerates some of these for the sake of Traefik's files.
 func (s *shortForm) refuseEmpty(at string, e tree.Entry) {
 	at += "." + e.Key
 	if isBlank(e.Value) {

@@ -48,7 +48,7 @@ tcp:
 `
 	for _, tt := range []struct{ forwarding, middlewares, want string }{
 		{"kernel", "office", "offloads false, nftables true"},
-		{"kernel", "office, few", "a middleware other than ipAllowList needs the relay"},
+		{"kernel", "office, few", "a middleware other than ipAllowList or ipDenyList needs the relay"},
 		{"auto", "", "offloads false, nftables true"},
 		{"auto", "office", "offloads false, nftables false"},
 		{"offload", "", "offloads true, nftables false"},

@@ -212,7 +212,7 @@ var keyAdvice = []struct {
 		"write allow: [10.0.0.0/8], or list a named ipAllowList in middlewares"},
 	{"deny denylist ipdenylist block blocklist ipblocklist blacklist ipblacklist",
 		regexp.MustCompile(`^listen\.\*$|^(tcp|udp)\.(routers|middlewares)\.\*$`),
-		"TCP and UDP have no deny list: block the address in a firewall, or list all other clients in an ipAllowList"},
+		"write deny: [192.0.2.1] in an entry of listen, or list a named ipDenyList in middlewares"},
 	{"maxconnectionsperclient maxconnectionsperip maxconnectionspersource maxconnsperclient maxconnsperip " +
 		"maxconnperip connectionsperclient connectionsperip perclientlimit limitconn",
 		regexp.MustCompile(`^listen\.\*$|^(tcp|udp)\.`),

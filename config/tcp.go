@@ -109,6 +109,7 @@ func (t *RouterTLS) checkPassthrough(c *checker, at string) {
 // TCPMiddleware has exactly one member set.
 type TCPMiddleware struct {
 	IPAllowList  *IPAllowList  `yaml:"ipAllowList" provider:"yes" restricts:"yes" doc:"Accepts only connections from the listed client addresses."`
+	IPDenyList   *IPDenyList   `yaml:"ipDenyList" provider:"yes" restricts:"yes" doc:"Rejects connections from the listed client addresses."`
 	InFlightConn *InFlightConn `yaml:"inFlightConn" provider:"yes" doc:"Limits the number of open connections per client address."`
 	RateLimit    *RateLimit    `yaml:"rateLimit" provider:"yes" doc:"Limits the rate of new connections per client address."`
 
@@ -119,6 +120,21 @@ type TCPMiddleware struct {
 // IPAllowList accepts only clients from the listed networks.
 type IPAllowList struct {
 	SourceRange []netip.Prefix `yaml:"sourceRange" need:"true" provider:"yes" doc:"Client addresses or networks to accept."`
+}
+
+// IPDenyList rejects TCP or UDP clients from the listed networks.
+type IPDenyList struct {
+	SourceRange []netip.Prefix `yaml:"sourceRange" need:"true" provider:"yes" doc:"Client addresses or networks to reject. At most 1,000."`
+}
+
+// maxDeniedNetworks limits the size of the allow list that a deny list is compiled to.
+const maxDeniedNetworks = 1000
+
+func (l *IPDenyList) check(c *checker, at string) {
+	if len(l.SourceRange) > maxDeniedNetworks {
+		c.fail(at+".sourceRange", fmt.Sprintf("has %d entries, but the limit is %d", len(l.SourceRange), maxDeniedNetworks),
+			"list networks instead of single addresses, or use a firewall or the middleware crowdSec")
+	}
 }
 
 // InFlightConn limits the open connections of each client address.

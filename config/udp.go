@@ -157,6 +157,7 @@ func (r *UDPRouter) check(c *checker, at string) {
 // UDPMiddleware has exactly one member set.
 type UDPMiddleware struct {
 	IPAllowList          *IPAllowList          `yaml:"ipAllowList" provider:"yes" restricts:"yes" doc:"Accepts only datagrams from the listed client addresses."`
+	IPDenyList           *IPDenyList           `yaml:"ipDenyList" provider:"yes" restricts:"yes" doc:"Rejects datagrams from the listed client addresses."`
 	RateLimit            *RateLimit            `yaml:"rateLimit" provider:"yes" doc:"Limits the rate of datagrams per client address."`
 	MaxSessionsPerSource *MaxSessionsPerSource `yaml:"maxSessionsPerSource" provider:"yes" doc:"Limits the number of flows per client address. Cannot be used for services with affinity none."`
 

@@ -137,14 +137,14 @@ entryPoints: {a: {address: ":53"}, b: {address: ":50-60/udp"}, c: {address: "10.
     e: {inFlightConn: {amount: 1}}
     f: {ipAllowList: {sourceRange: [10.0.0.0/33]}}
 `, []string{
-			`10:5: udp.middlewares.a: is empty (write one of ipAllowList, rateLimit, maxSessionsPerSource, crowdSec, geoBlock)`,
+			`10:5: udp.middlewares.a: is empty (write one of ipAllowList, ipDenyList, rateLimit, maxSessionsPerSource, crowdSec, geoBlock)`,
 			`11:5: udp.middlewares.b: ipAllowList and rateLimit are mutually exclusive (give each its own name)`,
 			`11:9: udp.middlewares.b.ipAllowList.sourceRange: missing (Client addresses or networks to accept)`,
 			`11:26: udp.middlewares.b.rateLimit.average: missing (Average number of new connections or datagrams allowed per period and client address)`,
 			`11:45: udp.middlewares.b.rateLimit.burst: 0 is below the minimum of 1`,
 			`12:9: udp.middlewares.c.maxSessionsPerSource.amount: missing (Maximum number of flows per client address)`,
 			`13:40: udp.middlewares.d.maxSessionsPerSource.amount: 0 is below the minimum of 1`,
-			`14:9: udp.middlewares.e.inFlightConn: unknown key (known here: ipAllowList, rateLimit, maxSessionsPerSource, crowdSec, geoBlock)`,
+			`14:9: udp.middlewares.e.inFlightConn: unknown key (known here: ipAllowList, ipDenyList, rateLimit, maxSessionsPerSource, crowdSec, geoBlock)`,
 			`15:37: udp.middlewares.f.ipAllowList.sourceRange[0]: "10.0.0.0/33" is not a prefix (write an address or a network such as "10.0.0.0/8")`,
 		}},
 		{"load balancers", soundUDP + `

@@ -191,16 +191,12 @@ func formatExplanation(e *admin.Explanation, client netip.Addr, named bool) stri
 	if len(e.NotEvaluated) > 0 {
 		line("unevaluated", "%s: a middleware may refuse the client", strings.Join(e.NotEvaluated, ", "))
 	}
-	refusal := "is not in the allow list"
-	if e.Protocol == "" {
-		refusal = "is rejected by the list" // an allow list or a deny list
-	}
 	switch {
 	case e.RefusedBy != "" && named:
-		line("refused", "%s %s %s, so it gets no server", client, refusal, e.RefusedBy)
+		line("refused", "%s is rejected by the list %s, so it gets no server", client, e.RefusedBy)
 		return b.String()
 	case e.RefusedBy != "":
-		line("refused", "%s %s %s; name another client with --client", client, refusal, e.RefusedBy)
+		line("refused", "%s is rejected by the list %s; name another client with --client", client, e.RefusedBy)
 	}
 	if len(e.Below) > 0 {
 		line("then one of", "%s", strings.Join(e.Below, ", "))

@@ -77,7 +77,7 @@ tcp:
   services: { db: { loadBalancer: { servers: [ { address: "127.0.0.1:1" } ] } } }
 `)
 	for _, tt := range []struct{ flag, want, unwanted string }{
-		{"--client=198.51.100.1", "198.51.100.1 is not in the allow list office", "127.0.0.1:1"},
+		{"--client=198.51.100.1", "198.51.100.1 is rejected by the list office", "127.0.0.1:1"},
 		{"--client=192.0.2.1", "unevaluated  few:", "refused"},
 		{"--entrypoint=db", "name another client with --client\nservice", "unevaluated"},
 	} {

@@ -67,7 +67,7 @@ func TestNaturalSpellings(t *testing.T) {
 		{"log-level", exitOK, "info", ""},
 		{"log-level --for 1m", exitUsage, "needs a level", ""},
 		{"primary -o json", exitOK, "[]", ""},
-		{"explain orders --client 198.51.100.1", exitOK, "not in the allow list orders-allow", ""},
+		{"explain orders --client 198.51.100.1", exitOK, "rejected by the list orders-allow", ""},
 		{"explain redis://127.0.0.1 --entrypoint cache", exitOK, "router       cache", ""},
 		{"reload --dry-run --pid 1", exitUsage, "omit --pid", ""},
 	}...)

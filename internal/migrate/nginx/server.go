@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/migrate"
+	"github.com/weirlb/weir/internal/network/ipset"
 )
 
 // server is a server block. Its Block starts with the directives of the stream block.
@@ -215,8 +216,8 @@ func (s *server) denied() migrate.Condition {
 		}
 		return s.c.t.Spend(0) && first < len(rules) && rules[first].Keyword == "deny"
 	}
-	denied := migrate.AllowList(networks, denies)
-	allowed := migrate.AllowList(networks, func(containing []netip.Prefix) bool { return !denies(containing) })
+	denied := ipset.AllowList(networks, denies)
+	allowed := ipset.AllowList(networks, func(containing []netip.Prefix) bool { return !denies(containing) })
 	if len(denied) < len(allowed) {
 		return migrate.FromNetworks(denied...)
 	}

@@ -132,3 +132,28 @@ func TestKernelMergeEndsFlowsOfDeniedClients(t *testing.T) {
 		return len(all) == 1 && all[0].Protocol == "tcp"
 	}, "the flow of the denied client ends")
 }
+
+func TestKernelAppliesDenyList(t *testing.T) {
+	t.Parallel()
+	s := newAddressScene(t)
+	deny := func(client string) {
+		s.process.Reload(strings.ReplaceAll(s.config("db", ""), "forwarding:", "deny: [ "+client+" ], forwarding:"))
+	}
+	deny(s.client.Addr.Next().String())
+	s.awaitKernel(t, s.process)
+	s.awaitActive(1, s.open("tcp", secondAddress), s.open("udp", secondAddress))
+
+	deny(s.client.Addr.String())
+	weirtest.Eventually(t, time.Minute, func() bool {
+		var all []struct{ Protocol string }
+		s.process.JSON("/api/v1/connections", &all)
+		return len(all) == 1 && all[0].Protocol == "tcp"
+	}, "the flow of the denied client ends")
+	c, err := (&kernelScene{t: t, client: s.client}).connect("tcp", secondAddress+":7000")
+	if err == nil {
+		_, err = c.ask()
+	}
+	if err == nil {
+		t.Error("a new connection of the denied client has reached the server")
+	}
+}

@@ -12,7 +12,10 @@ import (
 
 // HasUDPAllowList reports whether every router of a UDP entrypoint has an ipAllowList.
 func (p *Plan) HasUDPAllowList(entrypoint string) bool {
-	isList := func(name string) bool { return len(p.Middlewares[UDP.Key(name)].allow) > 0 }
+	isList := func(name string) bool {
+		m := p.Middlewares[UDP.Key(name)]
+		return len(m.allow) > 0 && !m.denyList
+	}
 	for _, router := range p.Entrypoints[entrypoint].UDP.Routers {
 		if !slices.ContainsFunc(p.UDPRouters[router].Middlewares, isList) {
 			return false
@@ -40,14 +43,14 @@ func (p *Plan) ScreenRequest(middlewares []string, client netip.Addr) (refusedBy
 	return "", others
 }
 
-// Screen evaluates the allow lists among the middlewares of a TCP or UDP router. It returns the first list that refuses
+// Screen evaluates the allow lists and deny lists of a TCP or UDP router. It returns the first list that refuses
 // a client, or "", and the middlewares of other kinds that run earlier.
 func (p *Plan) Screen(protocol Protocol, middlewares []string, client netip.Addr) (refusedBy string, others []string) {
 	for _, name := range middlewares {
-		allow := p.Middlewares[protocol.Key(name)].allow
-		if len(allow) == 0 {
+		m := p.Middlewares[protocol.Key(name)]
+		if len(m.allow) == 0 && !m.denyList {
 			others = append(others, name)
-		} else if l4.NewIPAllowList(allow).Admit(client, time.Time{}) == accesslog.Denied {
+		} else if l4.NewIPAllowList(m.allow).Admit(client, time.Time{}) == accesslog.Denied {
 			return name, others
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/limit"
+	"github.com/weirlb/weir/internal/network/ipset"
 	"github.com/weirlb/weir/l4"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/plugins"
@@ -58,6 +59,7 @@ func compositeService(w *config.Weighted, f *config.Failover) (p Service) {
 type Middleware struct {
 	plugin   *plugins.Middleware
 	allow    []netip.Prefix
+	denyList bool // allow is the complement of a deny list, and may be empty
 	inFlight int
 	rate     *rate
 	cluster  bool // the limit applies to all nodes together
@@ -72,6 +74,8 @@ func tcpMiddlewareOf(m *config.TCPMiddleware) Middleware {
 	switch {
 	case m.IPAllowList != nil:
 		return Middleware{allow: slices.Clone(m.IPAllowList.SourceRange)}
+	case m.IPDenyList != nil:
+		return denyListOf(m.IPDenyList)
 	case m.InFlightConn != nil:
 		return Middleware{inFlight: m.InFlightConn.Amount, cluster: m.InFlightConn.Scope == config.ScopeCluster}
 	case m.RateLimit != nil:
@@ -84,12 +88,19 @@ func udpMiddlewareOf(m *config.UDPMiddleware) Middleware {
 	switch {
 	case m.IPAllowList != nil:
 		return Middleware{allow: slices.Clone(m.IPAllowList.SourceRange)}
+	case m.IPDenyList != nil:
+		return denyListOf(m.IPDenyList)
 	case m.MaxSessionsPerSource != nil:
 		return Middleware{inFlight: m.MaxSessionsPerSource.Amount}
 	case m.RateLimit != nil:
 		return rateMiddlewareOf(m.RateLimit)
 	}
 	return Middleware{}
+}
+
+// denyListOf returns the allow list of all other clients, which every data path can apply.
+func denyListOf(l *config.IPDenyList) Middleware {
+	return Middleware{allow: ipset.Complement(l.SourceRange), denyList: true}
 }
 
 func rateMiddlewareOf(r *config.RateLimit) Middleware {

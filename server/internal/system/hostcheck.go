@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/network/ipset"
 	"github.com/weirlb/weir/internal/network/nat"
 	"github.com/weirlb/weir/internal/network/transparent"
 	"github.com/weirlb/weir/server/internal/control"
@@ -123,21 +124,26 @@ func checkKernelForwarding(cfg *config.Config) (all []HostFinding) {
 
 // allowListsAt returns the allow lists that the files define for the router of a kernel entrypoint.
 func allowListsAt(cfg *config.Config, use config.EntryPointUse) (all nat.AllowLists) {
-	add := func(list *config.IPAllowList) {
-		if list != nil {
-			all = append(all, list.SourceRange)
+	add := func(allow *config.IPAllowList, deny *config.IPDenyList) {
+		switch {
+		case allow != nil:
+			all = append(all, allow.SourceRange)
+		case deny != nil:
+			all = append(all, ipset.Complement(deny.SourceRange))
 		}
 	}
 	for _, router := range use.TCPRouters {
 		r := cfg.TCP.Routers[router]
 		for _, name := range r.Middlewares {
-			add(cmp.Or(cfg.TCP.Middlewares[name], &config.TCPMiddleware{}).IPAllowList)
+			m := cmp.Or(cfg.TCP.Middlewares[name], &config.TCPMiddleware{})
+			add(m.IPAllowList, m.IPDenyList)
 		}
 	}
 	for _, router := range use.UDPRouters {
 		r := cfg.UDP.Routers[router]
 		for _, name := range r.Middlewares {
-			add(cmp.Or(cfg.UDP.Middlewares[name], &config.UDPMiddleware{}).IPAllowList)
+			m := cmp.Or(cfg.UDP.Middlewares[name], &config.UDPMiddleware{})
+			add(m.IPAllowList, m.IPDenyList)
 		}
 	}
 	return all

@@ -43,3 +43,24 @@ func TestListenAllowErrors(t *testing.T) {
 		}
 	}
 }
+
+func TestListenDeny(t *testing.T) {
+	const entry = "listen: {a: {address: ':9', servers: [db], forwarding: kernel, allow: [10.0.0.0/8], deny: %s}}"
+	text := fmt.Sprintf(entry, "[10.0.0.1]")
+	cfg := mustParse(t, "x.yaml", text)
+	got := fmt.Sprint(cfg.TCP.Routers["a"].Middlewares, cfg.TCP.Middlewares["a-deny"].IPDenyList.SourceRange)
+	if want := "[a-allow a-deny] [10.0.0.1/32]"; got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+	if errs := schemaErrors(t, schemaOf(t), "x.yaml", text); len(errs) > 0 {
+		t.Errorf("the schema reports %v, want no error", errs)
+	}
+	longest := "[" + strings.Repeat("10.0.0.1, ", maxDeniedNetworks)
+	mustParse(t, "x.yaml", fmt.Sprintf(entry, longest+"]"))
+	for _, value := range []string{"[]", "null", `""`, "[office]", longest + "10.0.0.2]"} {
+		_, err := Parse("x.yaml", fmt.Appendf(nil, entry, value))
+		if err == nil || !strings.Contains(err.Error(), "listen.a.deny") {
+			t.Errorf("deny: %.30s: got %v, want an error about listen.a.deny", value, err)
+		}
+	}
+}
