@@ -158,6 +158,20 @@ func TestExplainServersAndTheirChoice(t *testing.T) {
 	expect(backup, "backup", "is in use", "100% of the weight", "usable again")
 }
 
+func TestExplainSlowStart(t *testing.T) {
+	t.Parallel()
+	a, b := startRoleServer(t, "a", redisMaster), startRoleServer(t, "b", redisMaster)
+	for strategy, want := range map[string]bool{"wrr": true, "hrw": false} {
+		keys := "slowStart: 1h, strategy: " + strategy + ", servers: [ " + a.addr
+		listen := weirtest.FreeAddr(t)
+		r := start(t, "listen:\n"+listenEntry("db", listen, keys+" ]"))
+		r.mustReload("listen:\n" + listenEntry("db", listen, keys+", "+b.addr+" ]"))
+		if got := fmt.Sprint(r.status.ExplainAddress(b.addr)); strings.Contains(got, "in slow start") != want {
+			t.Errorf("%s: got %s; want a note on the slow start: %t", strategy, got, want)
+		}
+	}
+}
+
 // withReadPort returns a configuration with the services db, db-read and db-read-replicas.
 func withReadPort(a, b *roleServer) string {
 	return withRules(`

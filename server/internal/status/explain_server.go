@@ -110,7 +110,13 @@ func (s *serviceReport) explain(v *topology.View, b topology.BackendView) admin.
 		note("it has reached its maxConnections of %d", limit)
 	}
 	for _, other := range s.state.Backends {
-		if other.Address == out.Address && other.Protocol == out.Protocol && other.Reason != "" && !other.OtherRole {
+		if other.Address != out.Address || other.Protocol != out.Protocol {
+			continue
+		}
+		if left := other.SlowStartUntil.Sub(s.state.Now); left > 0 && isRamping(v, b) {
+			note("it is in slow start, and gets its full weight in %v", left.Round(time.Second))
+		}
+		if other.Reason != "" && !other.OtherRole {
 			note("in the cluster: %s", other.Reason)
 			out.Evidence = append(out.Evidence, other.Votes...)
 		}
@@ -132,6 +138,13 @@ func stateWord(t *admin.BackendTraffic) string {
 		return "unused"
 	}
 	return t.State
+}
+
+// isRamping reports whether a slow start can affect a server's share. Hashing strategies ignore it.
+func isRamping(v *topology.View, b topology.BackendView) bool {
+	pool := v.Pools[b.Service]
+	isServer := func(w upstream.WeightedBackend) bool { return w.Backend == b.Backend }
+	return pool != nil && !pool.Options().Strategy.Hashes() && slices.ContainsFunc(pool.InUse(), isServer)
 }
 
 // describeShare says how many of its service's new clients a server gets.
