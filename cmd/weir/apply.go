@@ -75,6 +75,9 @@ func previewReload(cmd *cobra.Command) error {
 		return err
 	}
 	text := formatChanges(&preview.Changes)
+	if text == noChanges {
+		text += `By default, a saved file takes effect at once. To preview a change, edit a copy, and run "weir config diff COPY".` + "\n"
+	}
 	if preview.Warning != "" {
 		text += "warning: " + printable(preview.Warning) + "\n"
 	}
@@ -141,6 +144,8 @@ The nodes' configuration files are not edited. weir ignores them until they chan
 	return cmd
 }
 
+const noChanges = "no changes\n"
+
 func formatChanges(c *admin.ConfigChanges) string {
 	var b strings.Builder
 	for i, names := range [][]string{c.Added, c.Changed, c.Removed} {
@@ -149,7 +154,7 @@ func formatChanges(c *admin.ConfigChanges) string {
 		}
 	}
 	if b.Len() == 0 {
-		b.WriteString("no changes\n")
+		b.WriteString(noChanges)
 	}
 	if len(c.Rerouted) > 0 {
 		b.WriteString("these requests from the last 5 minutes would be routed differently:\n")

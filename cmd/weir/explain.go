@@ -20,7 +20,7 @@ const maxOtherRouters = 30
 
 func newExplain() *cobra.Command {
 	cmd := &cobra.Command{
-		Use:   "explain URL|SERVER|SERVICE|VIRTUAL-IP",
+		Use:   "explain URL|SERVICE|[SERVICE] SERVER|VIRTUAL-IP",
 		Short: "Explain the route of a request, or the state of a server or virtual IP",
 		Long: `Ask the running weir which router, middlewares, service and servers an HTTP request would get, and
 why the other routers would not get it. The routers of providers are included. The command sends no
@@ -42,14 +42,17 @@ unreachable.`,
   weir explain postgres://reports@db.example.com:5432/orders
   weir explain db2
   weir explain 192.0.2.10`,
-		Args: argCount(1, 1),
+		Args: argCount(1, 2),
 	}
 	question := addRequestFlags(cmd)
 	addAdminFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if len(args) == 2 {
+			return explainAddress(cmd, args[0], subjectOf(cmd, args[1]))
+		}
 		subject := subjectOf(cmd, args[0])
 		if !strings.Contains(subject, "://") {
-			return explainAddress(cmd, subject)
+			return explainAddress(cmd, "", subject)
 		}
 		q, err := question(subject)
 		if err != nil {
@@ -116,7 +119,8 @@ func subjectOf(cmd *cobra.Command, arg string) string {
 	return arg
 }
 
-func explainAddress(cmd *cobra.Command, name string) error {
+// explainAddress prints the state of the objects with a name. If service is not empty, they must be its servers.
+func explainAddress(cmd *cobra.Command, service, name string) error {
 	all, err := fetch(cmd, func(c *admin.Client, ctx context.Context) ([]admin.ExplainedAddress, error) {
 		return c.ExplainAddress(ctx, name)
 	})
@@ -129,6 +133,10 @@ func explainAddress(cmd *cobra.Command, name string) error {
 	case len(all) == 0:
 		return usage(cmd, fmt.Errorf(`%q is not in "weir servers", not a virtual IP, and %s%s`, name, noURL,
 			details(suggestFor(cmd, name))))
+	}
+	all = slices.DeleteFunc(all, func(e admin.ExplainedAddress) bool { return service != "" && e.Service != service })
+	if len(all) == 0 {
+		return usage(cmd, fmt.Errorf(`%q is not a server of the service %q; omit the service, or see "weir servers"`, name, service))
 	}
 	texts := make([]string, len(all))
 	for i := range all {

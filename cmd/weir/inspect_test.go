@@ -69,6 +69,8 @@ func TestNaturalSpellings(t *testing.T) {
 		{"primary -o json", exitOK, "[]", ""},
 		{"explain orders --client 198.51.100.1", exitOK, "rejected by the list orders-allow", ""},
 		{"explain redis://127.0.0.1 --entrypoint cache", exitOK, "router       cache", ""},
+		{"explain cache 127.0.0.1", exitOK, "service      cache", "orders"},
+		{"explain cache 127.0.0.2", exitUsage, "not a server of the service", ""},
 		{"reload --dry-run --pid 1", exitUsage, "omit --pid", ""},
 	}...)
 }
