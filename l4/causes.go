@@ -12,7 +12,7 @@ var (
 	errStalled        = cause("the connection was stalled while weir was short of memory", overloadHint)
 	errTooManyCancels = cause("too many PostgreSQL cancel requests", "")
 	errInFlightLimit  = cause("the client has too many open connections", "raise amount in the inFlightConn middleware")
-	errNotAllowed     = cause("the client's address is not allowed", "check allow, or sourceRange in the router's middlewares")
+	errNotAllowed     = cause("the client's address is not allowed", "check allow, deny, or the router's middlewares")
 	errUntrustedPeer  = cause("the peer is not trusted to send the required PROXY protocol header",
 		"add its address to the entrypoint's proxyProtocol.trustedIPs")
 	errNoStartTLS = cause("the client did not ask for TLS", "enable STARTTLS in the client")
@@ -21,6 +21,9 @@ var (
 		"use another entrypoint for other protocols")
 	errOtherTLS = cause("the router for this user and database has other TLS settings than the handshake used",
 		"use the same tls settings and ALPN matchers in all routers for this host name")
+
+	errNoneUsable = cause("no server became available in time: all were down or drained, or had the wrong role or data",
+		`see "weir events"; to let clients wait longer, as for a failover, raise holdFor`)
 
 	errTLSRefused   = cause("the server refused to use TLS", "enable TLS on the server")
 	errSSLReply     = cause("the server did not respond to the SSLRequest like PostgreSQL", "check the server's port")

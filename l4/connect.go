@@ -126,6 +126,9 @@ func (c *downstreamConn) queueExpired() {
 	}
 	switch more := c.Patience(now); {
 	case more <= 0 && c.CancelWait():
+		if c.Pool.Stats().Usable == 0 {
+			c.setCause(accesslog.QueueTimeout, errNoneUsable)
+		}
 		c.refuse(accesslog.Weir, accesslog.QueueTimeout)
 	case more <= 0: // the reason to wait has just ended
 		c.setDeadline(alternativeInterval)

@@ -265,7 +265,7 @@ func TestReturnOfPrimaryHasTheImpact(t *testing.T) {
 	a.role.Store(redisLoading)
 	r.awaitEvent("server is down")
 	readToEnd(r.addr("web"))
-	checkCause(t, r.failure("queue-timeout"), "no server became available", "raise holdFor")
+	checkCause(t, r.failure("queue-timeout"), "in time: all were down or drained", "raise holdFor")
 	a.role.Store(redisMaster)
 	r.eventually(func() bool {
 		return slices.ContainsFunc(r.loop.Events.List(), func(e admin.Event) bool {
