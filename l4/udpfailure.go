@@ -24,21 +24,33 @@ func (d *udpListener) sampleFailure(f flow.Failure, now time.Time) {
 	if f.Refused {
 		r.Reason = accesslog.Refused
 	}
+	if f.Retried {
+		r.Detail = accesslog.Retried
+	}
 	d.worker.log.KeepFailure(r)
 }
 
 // sampleDenial implements flow.Options.OnDenied.
 func (d *udpListener) sampleDenial(key flow.Key, chosen *flow.Route, now time.Time) {
+	d.sampleDrop(key, chosen, accesslog.Denied, errUDPDenied, now)
+}
+
+// sampleRateLimit is like sampleDenial for a datagram that exceeds a rate limit.
+func (d *udpListener) sampleRateLimit(key flow.Key, chosen *flow.Route, now time.Time) {
+	d.sampleDrop(key, chosen, accesslog.RateLimited, nil, now)
+}
+
+func (d *udpListener) sampleDrop(key flow.Key, chosen *flow.Route, reason accesslog.Reason, err error, now time.Time) {
 	route := d.routeToReport(chosen)
 	if route == nil {
 		return
 	}
 	r := d.failureRecord(route.Service, key, now)
-	r.Router, r.By, r.Reason, r.Err = route.Name, accesslog.Weir, accesslog.Denied, errUDPDenied
+	r.Router, r.By, r.Reason, r.Err = route.Name, accesslog.Weir, reason, err
 	d.worker.log.KeepFailure(r)
 }
 
-var errUDPDenied = cause("the client's address is not allowed", "check allow, or the router's middlewares")
+var errUDPDenied = cause("the client's address is not allowed", "check allow, deny, or the router's middlewares")
 
 // routeToReport returns the route of a failure, or nil if a reload has replaced the forwarder. chosen may be nil.
 func (d *udpListener) routeToReport(chosen *flow.Route) *UDPRoute {

@@ -58,7 +58,13 @@ func (r *flowRoutes) newRoute(set *udpSettings, route *UDPRoute) *flow.Route {
 		f.Gate = a
 	}
 	if rates := route.rateLimits(); len(rates) > 0 && r.table != nil { // without a table, the listener has applied them
-		f.Rate = func(source netip.Addr, now time.Time) flow.DropReason { return admitRate(rates, source, now) }
+		f.Rate = func(source netip.Addr, now time.Time) flow.DropReason {
+			why := admitRate(rates, source, now)
+			if why == flow.RateLimited {
+				r.listener.sampleRateLimit(flow.Key{Client: netip.AddrPortFrom(source, 0)}, f, now)
+			}
+			return why
+		}
 	}
 	return f
 }

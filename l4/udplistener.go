@@ -61,15 +61,19 @@ func (i *udpListenSocket) Received(_ *eventloop.UDPConn, batch []eventloop.Datag
 	}
 	for k := range batch {
 		g := &batch[k]
+		key := flow.Key{Client: g.From, Local: netip.AddrPortFrom(g.Local, port)}
 		if why := d.check(g, now); why != flow.NotDropped {
 			d.counters.Dropped(why)
+			if why == flow.RateLimited {
+				d.sampleRateLimit(key, nil, now)
+			}
 			continue
 		}
 		d.payloadKey = 0
 		if d.settings.route.Payload.Length > 0 {
 			d.payloadKey = d.settings.route.Payload.KeyOf(g.Bytes)
 		}
-		d.current.forward(flow.Key{Client: g.From, Local: netip.AddrPortFrom(g.Local, port)}, g.Bytes, now)
+		d.current.forward(key, g.Bytes, now)
 	}
 	d.arm(now)
 }

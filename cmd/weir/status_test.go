@@ -2,12 +2,15 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"net"
+	"net/netip"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/miekg/dns"
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/internal/test/weirtest"
@@ -150,4 +153,54 @@ func TestErrorsShowDeniedUDPClients(t *testing.T) {
 			return strings.Contains(stdout, conn.LocalAddr().String()) && strings.Contains(stdout, "not allowed")
 		}, "weir errors names the client")
 	}
+}
+
+func TestErrorsShowRateLimitedUDPClients(t *testing.T) {
+	for _, keys := range []string{"affinity: source", "affinity: none"} {
+		listen, server := weirtest.FreeAddr(t), weirtest.ServeUDP(t, func(netip.AddrPort, []byte) [][]byte { return nil })
+		address := serve(t, "listen: {a: {address: 'udp://"+listen+"', servers: ['"+server.Addr+"'], middlewares: [slow], "+keys+"}}\n"+
+			"udp: {middlewares: {slow: {rateLimit: {average: 1, period: 1h}}}}\n")
+		conn, err := net.Dial("udp", listen)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		weirtest.Eventually(t, time.Minute, func() bool {
+			if _, err := conn.Write([]byte("hello")); err != nil {
+				t.Fatal(err)
+			}
+			_, stdout, _ := weir("errors", "--admin", address)
+			return strings.Contains(stdout, conn.LocalAddr().String()) && strings.Contains(stdout, "exceeded a rate limit")
+		}, "weir errors names the client")
+	}
+}
+
+func TestErrorsNameTheNameServerThatFailsAQuery(t *testing.T) {
+	serveCode := func(code int) string {
+		return weirtest.ServeUDP(t, func(_ netip.AddrPort, packet []byte) [][]byte {
+			var query dns.Msg
+			if query.Unpack(packet) != nil {
+				return nil
+			}
+			response := new(dns.Msg).SetReply(&query)
+			if query.Question[0].Name == "broken.test." {
+				response.Rcode = code
+			}
+			packet, _ = response.Pack() // the question is valid
+			return [][]byte{packet}
+		}).Addr
+	}
+	listen, bad, good := weirtest.FreeAddr(t), serveCode(dns.RcodeServerFailure), serveCode(dns.RcodeSuccess)
+	address := serve(t, fmt.Sprintf("listen: {a: {address: 'udp://%s', servers: [%q, %q], affinity: none, protocol: dns}}\n",
+		listen, bad, good))
+	const cause = `another server answered after this one had returned an error: SERVFAIL for the query for "broken.test." A`
+	weirtest.Eventually(t, time.Minute, func() bool {
+		client := dns.Client{Timeout: time.Minute}
+		if _, _, err := client.Exchange(new(dns.Msg).SetQuestion("broken.test.", dns.TypeA), listen); err != nil {
+			t.Fatal(err)
+		}
+		_, stdout, _ := weir("errors", "--server", bad, "--admin", address)
+		return strings.Contains(stdout, cause)
+	}, "weir errors names the server and the query")
+	expect(t, address, expectation{"errors", exitOK, bad, good})
 }

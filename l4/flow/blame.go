@@ -24,6 +24,7 @@ func (s *SharedForwarder) judgeAttempts(from *BackendSocket, last *query, respon
 		case e.failed:
 			p.faulty = true
 			if isServersFault(e.errorCode, response) {
+				s.reportRetried(p, e, now)
 				s.addBypass(p, e, now)
 			}
 			if p.failsSeveralNames() {

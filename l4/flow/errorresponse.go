@@ -94,6 +94,16 @@ func (s *SharedForwarder) reportErrorResponse(p *BackendSocket, e *query, respon
 	s.options.report(f, now)
 }
 
+// reportRetried reports the error response to a query that another backend has answered.
+func (s *SharedForwarder) reportRetried(p *BackendSocket, e *query, now time.Time) {
+	f := Failure{Key: e.key, Backend: p.Backend, Refused: true, Retried: true}
+	if e.saved != nil {
+		e.saved.code = e.errorCode
+		f.Query = failedQuery{e.saved}
+	}
+	s.options.report(f, now)
+}
+
 // failedQuery describes a query that has had an error response.
 type failedQuery struct{ query *savedQuery }
 

@@ -12,6 +12,7 @@ type Failure struct {
 	Route   *Route // nil with shared sockets
 	Backend *upstream.Backend
 	Refused bool
+	Retried bool  // another backend has answered the query, so the client saw no failure
 	Query   error // names the DNS query; nil = unknown; valid only during the call
 }
 

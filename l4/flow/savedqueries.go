@@ -10,7 +10,7 @@ const (
 type savedQuery struct {
 	withheld *savedQuery // the first error response to the query; may be nil
 	size     int
-	code     uint8 // of the error response that the client receives
+	code     uint8 // of the error response that is being reported
 	bytes    [maxSavedQuery]byte
 }
 

@@ -44,6 +44,9 @@ var errUnencryptedAlert error = &Cause{
 // Throttled is the detail of Limit for an HTTP/2 connection whose new requests are postponed.
 const Throttled = "h2-throttled"
 
+// Retried is the detail of Refused for the error response to a DNS query that another server has answered.
+const Retried = "retried"
+
 // Replaced is the error of a request for which an error page replaced an error response of weir.
 type Replaced struct {
 	Reason Reason
@@ -350,6 +353,7 @@ var detailCauses = map[detailKey]Cause{
 		"weir has reached its limit of connections to servers",
 		`raise the limit of open files; see "weir check --host"`,
 	},
+	{Refused, Retried}:   {"another server answered after this one had returned an error", "read the server's log"},
 	{Limit, Throttled}:   {"the client cancels many requests, so its new requests are delayed", raiseResets},
 	{Limit, "in-flight"}: {"too many requests are in flight", "raise amount in the inFlightReq middleware"},
 	{Limit, "auth-busy"}: {"too many requests are waiting for authentication", ""},

@@ -100,11 +100,12 @@ type limitKey struct {
 }
 
 // limitFor returns the rate limit for a failure. Each exceeded request limit has its own, so that malformed requests do
-// not hide the key to raise. Likewise, the limits of an entrypoint and those of its routers hide no other limit.
+// not hide the key to raise. Likewise, the limits of an entrypoint and those of its routers hide no other limit, and
+// retried DNS queries hide no lost ones.
 func (b *Buffer) limitFor(r *Record) *failureLimit {
 	var key limitKey
 	switch {
-	case ExceedsLimit(r.Reason, r.Detail):
+	case ExceedsLimit(r.Reason, r.Detail), r.Detail == Retried:
 		key = limitKey{name: r.Detail}
 	case r.Reason.IsLimit():
 		key = limitKey{r.Reason, r.Entrypoint, r.Router != ""}

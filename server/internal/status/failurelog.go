@@ -81,10 +81,14 @@ func parseFailure(failure *accesslog.Failure) *loggedFailure {
 // client's fault, or the backend's own response.
 func (f *loggedFailure) isServerSide() bool {
 	switch f.Reason {
-	case accesslog.Limit, accesslog.RateLimited, accesslog.CircuitOpen, accesslog.BodyTooLarge:
+	case accesslog.Limit, accesslog.CircuitOpen, accesslog.BodyTooLarge:
 		return true
+	case accesslog.RateLimited:
+		return f.Protocol != accesslog.UDP // dropped datagrams have a warning of their own
 	case accesslog.BadRequest:
 		return accesslog.ExceedsLimit(f.Reason, f.Detail)
+	case accesslog.Refused:
+		return f.Detail != accesslog.Retried // the client has an answer
 	case accesslog.RequestTimeout:
 		return f.RouterName != "" // scanners often send incomplete headers
 	case accesslog.Done, accesslog.Answered, accesslog.ClientAbort, accesslog.Drain, accesslog.Shutdown,
