@@ -22,8 +22,11 @@ contents:
   - { src: packaging/upgrade-running, dst: /usr/lib/weir/upgrade-running }
   - { src: packaging/addresses.conf, dst: /usr/lib/weir/addresses.conf }
   - { src: packaging/offload.conf, dst: /usr/lib/weir/offload.conf }
-  # Any change of this file makes dpkg prompt users who have edited it, and unattended upgrades then skip the package.
-  - { src: packaging/weir.yaml, dst: /etc/weir/weir.yaml, type: config|noreplace }
+  - { src: packaging/weir.yaml, dst: /etc/weir/weir.yaml, type: config|noreplace, packager: rpm }
+  # deb-postinst copies the sample. As a conffile, each change of it would make dpkg prompt the users who have edited
+  # theirs, and unattended upgrades would skip the package.
+  - { src: packaging/weir.yaml, dst: /usr/share/weir/weir.yaml, packager: deb }
+  - { dst: /etc/weir, type: dir, packager: deb }
   - { src: packaging/logrotate, dst: /etc/logrotate.d/weir, type: config|noreplace }
   - { src: prefix/share/man/man1/weir.1.gz, dst: /usr/share/man/man1/weir.1.gz }
   - { src: prefix/share/man/man5/weir.yaml.5.gz, dst: /usr/share/man/man5/weir.yaml.5.gz }

@@ -198,6 +198,9 @@ func TestDebianPackage(t *testing.T) {
 	m := testLifecycle(t, "/", dpkg)
 	m.run("test", "-e", "/etc/weir/weir.yaml")
 	m.run("dpkg", "--install", "/tmp/second.deb")
+	if files := m.run("dpkg-query", "--show", "--showformat", "${Conffiles}", "weir"); strings.Contains(files, "/etc/weir/") {
+		t.Errorf("a change of the sample would make dpkg prompt in an upgrade; the conffiles are:\n%s", files)
+	}
 	if got := m.run("weir", "health"); got != "ready" {
 		t.Errorf("after the second installation: %s", got)
 	}
