@@ -20,8 +20,8 @@ func ejectionLimit(n, percent int) int {
 // updateEjections ends ejections whose time is over or whose backend has recovered, and ejects backends with too many
 // failures, within the limits. It returns when the next ejection ends; zero = none. If the limits prevent an ejection, it
 // is not postponed: the backend must fail as often again.
-func updateEjections(o *Options, backends []*Backend, now time.Time) (next time.Time) {
-	e := ejector{options: o, backends: backends, now: now, checkIgnored: ignoresCheck(o, backends)}
+func updateEjections(o *Options, backends []*Backend, epoch, now time.Time) (next time.Time) {
+	e := ejector{options: o, backends: backends, epoch: epoch, now: now, checkIgnored: ignoresCheck(o, backends)}
 	for _, b := range backends {
 		recovered := b.recovered.Swap(false)
 		if s := b.status.Load(); s.Ejected() && (recovered || o.Passive.MaxFailedAttempts <= 0 || !now.Before(s.EjectedUntil)) {
@@ -51,6 +51,7 @@ func updateEjections(o *Options, backends []*Backend, now time.Time) (next time.
 type ejector struct {
 	options  *Options
 	backends []*Backend
+	epoch    time.Time // of the pool
 	now      time.Time
 	checkIgnored
 
@@ -60,7 +61,7 @@ type ejector struct {
 
 	preferred       int  // the best rank of a backend that passes its health check; noRank for UDP
 	usablePreferred int  // usable backends with that rank
-	working         int  // the best rank of a usable backend whose last connection has not failed
+	working         int  // the best rank of a usable backend that has not failed recently
 	workingRemote   int  // the same for the backends of other zones
 	stuck           bool // a backend cannot be ejected, although all usable backends fail
 }
@@ -95,7 +96,7 @@ func (e *ejector) count() {
 		if s.Health == Up && !e.options.Datagrams {
 			e.preferred = min(e.preferred, e.rank(b))
 		}
-		if s.usable() && b.failures.Load() == 0 {
+		if s.usable() && !e.failedRecently(b) {
 			e.working = min(e.working, e.rank(b))
 			if e.options.Zones.isRemote(b) {
 				e.workingRemote = min(e.workingRemote, e.rank(b))
@@ -107,6 +108,13 @@ func (e *ejector) count() {
 			e.addUsable(b, 1)
 		}
 	}
+}
+
+// failedRecently reports whether a backend's last connection has failed, within the time of an ejection. An older failure
+// says nothing about a backup, which has had no connection since.
+func (e *ejector) failedRecently(b *Backend) bool {
+	failed := e.epoch.Add(time.Duration(b.failedAt.Load()))
+	return b.failures.Load() > 0 && e.now.Sub(failed) <= e.options.Passive.EjectionTime
 }
 
 func (e *ejector) addUsable(b *Backend, n int) {

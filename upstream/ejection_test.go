@@ -155,6 +155,26 @@ func TestEjectionLimits(t *testing.T) {
 	}
 }
 
+// A backup gets no connections, so nothing corrects its last failure. Only a recent one keeps clients away from it.
+func TestOldFailureDoesNotDisqualifyABackup(t *testing.T) {
+	for age, want := range map[time.Duration][]int{time.Second: {1}, time.Hour: {2}} {
+		o := Options{Passive: passive}
+		o.Passive.MaxEjectionPercent = 10
+		backends := backendsOf(equal(3)...)
+		edit(backends[2], func(e *Endpoint) { e.Priority = 1 })
+		p := poolOf(o, backends...)
+		p.Failed(backends[2], start)
+		now := start.Add(age)
+		for _, b := range backends[:2] {
+			failUntilEjection(p, b, now)
+			p.Update(o, backends, now)
+		}
+		if diff := cmp.Diff(want, inUse(p, backends)); diff != "" {
+			t.Errorf("in use %v after the backup's failure (-want +got):\n%s", age, diff)
+		}
+	}
+}
+
 // Consecutive ejections get longer up to the maximum; after a longer time without one they start again with the
 // shortest.
 func TestEjectionBacksOff(t *testing.T) {

@@ -102,7 +102,7 @@ func (p *Pool) Update(o Options, backends []*Backend, now time.Time) (next time.
 			b.resume()
 		}
 	}
-	next = updateEjections(&o, backends, now)
+	next = updateEjections(&o, backends, old.epoch, now)
 	s, step := buildSnapshot(old, o, backends, now, &p.cursor)
 	p.snapshot.Store(s)
 	p.serveQueue()
