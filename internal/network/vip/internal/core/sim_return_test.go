@@ -75,6 +75,8 @@ func TestOwnerWithholdsResetsWhileAPeerIsSilent(t *testing.T) {
 	for seed := range seeds(t, 4) {
 		s, owner := newServingSim(t, seed, 2)
 		standby := s.others(owner)[0]
+		s.lossOneIn = 1 << 30 // lost heartbeats are a silence too
+		s.run(time.Second, nil)
 		s.run(4*time.Second, func() {
 			if owner.withholds[ip1] {
 				t.Fatalf("seed %d: the owner withholds resets without a fault", seed)
