@@ -39,6 +39,11 @@ var knownFaults = []knownFault{
 			return v.is(requestFailed, requestDelayed, staleWrite) && w.kind == redis &&
 				(w.had("lost data") || w.had("turmoil")) && w.had("rival") && (w.had("upgrade") || w.had("restart"))
 		}},
+	{"a Redis master that restarts at the address of the server that it replaced is fenced", []uint64{1758326113},
+		func(w *world, v violation) bool {
+			return v.is(requestFailed, requestDelayed, falseProblem) && w.kind == redis && w.had("reused address") &&
+				w.noted["moved name"] > 0
+		}},
 	{"an accepted loss of changes hides the next older snapshot", []uint64{502505},
 		func(w *world, v violation) bool {
 			return v.is(staleWrite) && w.kind == postgres && w.had("snapshot") && w.acceptedLoss
