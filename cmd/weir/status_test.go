@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/miekg/dns"
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/internal/test/weirtest"
@@ -158,7 +158,8 @@ func TestErrorsShowDeniedUDPClients(t *testing.T) {
 func TestErrorsShowRateLimitedUDPClients(t *testing.T) {
 	for _, keys := range []string{"affinity: source", "affinity: none"} {
 		listen, server := weirtest.FreeAddr(t), weirtest.ServeUDP(t, func(netip.AddrPort, []byte) [][]byte { return nil })
-		address := serve(t, "listen: {a: {address: 'udp://"+listen+"', servers: ['"+server.Addr+"'], middlewares: [slow], "+keys+"}}\n"+
+		address := serve(t, "listen: {a: {address: 'udp://"+listen+"', servers: ['"+server.Addr+"'], middlewares: [slow], "+keys+
+			", transport: {lifeCycle: {graceTimeOut: 10ms}}}}\n"+
 			"udp: {middlewares: {slow: {rateLimit: {average: 1, period: 1h}}}}\n")
 		conn, err := net.Dial("udp", listen)
 		if err != nil {
@@ -176,27 +177,38 @@ func TestErrorsShowRateLimitedUDPClients(t *testing.T) {
 }
 
 func TestErrorsNameTheNameServerThatFailsAQuery(t *testing.T) {
-	serveCode := func(code int) string {
+	const (
+		query             = "\x00\x01\x01\x00\x00\x01\x00\x00\x00\x00\x00\x00" + "\x06broken\x04test\x00\x00\x01\x00\x01"
+		isResponse        = 0x80
+		noError, servFail = 0, 2
+	)
+	serveCode := func(code byte) string {
 		return weirtest.ServeUDP(t, func(_ netip.AddrPort, packet []byte) [][]byte {
-			var query dns.Msg
-			if query.Unpack(packet) != nil {
-				return nil
+			response := slices.Clone(packet)
+			response[2] |= isResponse
+			if strings.Contains(string(packet), "broken") {
+				response[3] = code
 			}
-			response := new(dns.Msg).SetReply(&query)
-			if query.Question[0].Name == "broken.test." {
-				response.Rcode = code
-			}
-			packet, _ = response.Pack() // the question is valid
-			return [][]byte{packet}
+			return [][]byte{response}
 		}).Addr
 	}
-	listen, bad, good := weirtest.FreeAddr(t), serveCode(dns.RcodeServerFailure), serveCode(dns.RcodeSuccess)
+	listen, bad, good := weirtest.FreeAddr(t), serveCode(servFail), serveCode(noError)
 	address := serve(t, fmt.Sprintf("listen: {a: {address: 'udp://%s', servers: [%q, %q], affinity: none, protocol: dns}}\n",
 		listen, bad, good))
+	conn, err := net.Dial("udp", listen)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	if err := conn.SetDeadline(time.Now().Add(time.Minute)); err != nil {
+		t.Fatal(err)
+	}
 	const cause = `another server answered after this one had returned an error: SERVFAIL for the query for "broken.test." A`
 	weirtest.Eventually(t, time.Minute, func() bool {
-		client := dns.Client{Timeout: time.Minute}
-		if _, _, err := client.Exchange(new(dns.Msg).SetQuestion("broken.test.", dns.TypeA), listen); err != nil {
+		if _, err := conn.Write([]byte(query)); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := conn.Read(make([]byte, 512)); err != nil {
 			t.Fatal(err)
 		}
 		_, stdout, _ := weir("errors", "--server", bad, "--admin", address)
