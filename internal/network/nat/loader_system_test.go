@@ -86,7 +86,8 @@ func listObjects(t *testing.T, host *weirtest.Host, l *loader) (all []string) {
 		case "table":
 			table = object
 		case "set", "map":
-			object += listElements(t, l, strings.Fields(table), words[1])
+			header, _, _ := strings.Cut(table, " {")
+			object += listElements(t, l, strings.SplitN(header, " ", 3), words[1]) // a backup's name ends with a space
 		}
 		all = append(all, nftVersion.ReplaceAllString(table+object, "version"))
 	}
