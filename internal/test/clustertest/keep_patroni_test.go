@@ -63,6 +63,8 @@ func startPatroniSite(t *testing.T) *patroniSite {
 	}
 	pool := netip.MustParseAddrPort(weirtest.PgBouncer(o.on("client"), s.vip+":5000").Addr)
 	s.psql = fmt.Sprintf("%s -XAtq -U postgres -h %s -p %d", weirtest.Tool(t, "psql"), pool.Addr(), pool.Port())
+	// inTransaction counts the connections, and PgBouncer can otherwise open one more than its clients need.
+	o.expect("client", s.psql+" -d pgbouncer -c 'SET default_pool_size = 3' -c 'SHOW CONFIG'", "default_pool_size|3|")
 	o.expect("db1", "bin/weir cluster nodes | grep -c alive", "3")
 	s.awaitPrimary("db1")
 	o.expect("client", s.psql+" -c 'CREATE TABLE IF NOT EXISTS t (n int)' -c 'SELECT 1'", "1")
