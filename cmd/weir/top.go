@@ -27,7 +27,7 @@ func newTop() *cobra.Command {
 terminal, the view refreshes until you press q. Otherwise, it is printed once.
 
 Figures cover the last ten seconds, unless their heading says 1m or 5m. P50 and the clients cover
-the last minute. The clients omit datagrams with affinity: none, and so most DNS queries.
+the last minute. The client list excludes UDP traffic with affinity: none, such as most DNS queries.
 Latency is the time until a server starts its HTTP response, accepts a TCP connection, or first
 responds to a UDP flow.`,
 		Example: `  weir top

@@ -99,9 +99,8 @@ type limitKey struct {
 	routed bool
 }
 
-// limitFor returns the rate limit for a failure. Each exceeded request limit has its own, so that malformed requests do
-// not hide the key to raise. Likewise, the limits of an entrypoint and those of its routers hide no other limit, and
-// retried DNS queries hide no lost ones.
+// limitFor returns the rate limit for a failure. Request limits, entrypoint limits, router limits and retried DNS
+// queries are sampled separately, so that a frequent kind of failure does not suppress a rare one.
 func (b *Buffer) limitFor(r *Record) *failureLimit {
 	var key limitKey
 	switch {
