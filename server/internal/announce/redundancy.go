@@ -35,11 +35,13 @@ func newRedundancy(self string, others map[string]string, o map[string]offers, v
 func (r *redundancy) diagnose(l *problem.List, announced []netip.Addr) {
 	type cause struct{ kind, reasons string }
 	affected := make(map[cause][]netip.Addr)
+	var covered []netip.Addr // those with a standby
 	check := func(kind string, ip netip.Addr, owner string) {
 		if c := (cause{kind, r.reasons(ip, owner)}); c.reasons != "" {
 			affected[c] = append(affected[c], ip)
 		} else {
 			r.compareNodes(l, ip, owner)
+			covered = append(covered, ip)
 		}
 	}
 	var stranded []netip.Addr
@@ -51,6 +53,7 @@ func (r *redundancy) diagnose(l *problem.List, announced []netip.Addr) {
 			check("virtual IP", ip, owner)
 		}
 	}
+	r.compareAddresses(l, covered)
 	for _, ip := range announced {
 		if _, elected := r.virtual[ip]; !elected {
 			check("BGP address", ip, r.bestAnnouncer(ip))
@@ -92,6 +95,20 @@ func (r *redundancy) compareNodes(l *problem.List, ip netip.Addr, owner string) 
 		}
 		if fault := cmp.Or(owners.firewallFault(o), owners.routeFault(o)); fault != "" {
 			l.Add(problem.NodesDiffer, "node "+owner, "unlike "+name+", it "+fault)
+		}
+	}
+}
+
+// compareAddresses reports the nodes that have some addresses, but lack virtual IPs. The checksum of the configuration
+// cannot show that: it omits the section cluster, and earlier releases compare it.
+func (r *redundancy) compareAddresses(l *problem.List, virtual []netip.Addr) {
+	for _, name := range r.nodes {
+		if len(r.offers[name]) == 0 || r.absences[name] != "" {
+			continue
+		}
+		missing := slices.DeleteFunc(slices.Clone(virtual), func(ip netip.Addr) bool { return r.offers[name][ip] != nil })
+		if len(missing) > 0 {
+			l.Add(problem.NodesDiffer, "node "+name, "its configuration lacks "+nameAddresses("virtual IP", missing))
 		}
 	}
 }

@@ -50,11 +50,18 @@ func TestRedundancy(t *testing.T) {
 		change func(*testPair)
 		want   string
 	}{
-		"healthy":        {func(*testPair) {}, ""},
-		"one node":       {func(p *testPair) { p.others = nil }, ""},
-		"third node":     {func(p *testPair) { p.others["c"] = "was stopped" }, ""},
-		"stopped":        {func(p *testPair) { p.others["b"] = "was stopped" }, "and 511 more: no other node could take over: b was stopped"},
-		"address":        {func(p *testPair) { p.standby.Addrs = healthy.Addrs[1:] }, "::1: no other node could take over: b does not have"},
+		"healthy":    {func(*testPair) {}, ""},
+		"one node":   {func(p *testPair) { p.others = nil }, ""},
+		"third node": {func(p *testPair) { p.others["c"] = "was stopped" }, ""},
+		"stopped":    {func(p *testPair) { p.others["b"] = "was stopped" }, "and 511 more: no other node could take over: b was stopped"},
+		"address":    {func(p *testPair) { p.standby.Addrs = healthy.Addrs[1:] }, "::1: no other node could take over: b does not have"},
+
+		"address, of three": {
+			func(p *testPair) { p.standby.Addrs, p.others["c"] = healthy.Addrs[2:], "" },
+			"node b: its configuration lacks virtual IP 2001:db8::1 and 1 more",
+		},
+		"no address, of three": {func(p *testPair) { p.standby.Addrs, p.others["c"] = nil, "" }, ""},
+
 		"port":           {func(p *testPair) { p.standby.Ports = healthy.Ports[:1] }, "b does not listen on port 5432/tcp"},
 		"port, of three": {func(p *testPair) { p.standby.Ports, p.others["c"] = nil, "" }, "node b: unlike a"},
 		"route":          {func(p *testPair) { p.standby.Unrouted = []string{"IPv6"} }, "b has no IPv6 default route"},
