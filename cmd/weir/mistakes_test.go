@@ -58,6 +58,9 @@ func TestMistakesInFlags(t *testing.T) {
 		{valid + "--idle-timeout 1h", exitUsage, "write a file with --print"},
 		{valid + "--admin 127.0.0.1:9902", exitOK, "admin:\n  address: \"127.0.0.1:9902\""},
 		{valid + "--vip 192.0.2.10 --join lb1,lb2", exitUsage, "openssl rand"},
+		{valid + "--vip 192.0.2.10 --key-file k --node-timeout 5s", exitOK, `nodeTimeout: "5s"`},
+		{valid + "--vip 192.0.2.10 --key-file k --node-timeout 1ms", exitFailure, "700ms"},
+		{valid + "--node-timeout 5s", exitUsage, "needs --vip"},
 		{valid + "--vip 192.0.2.10/24", exitUsage, "without a port or prefix length"},
 		{valid + "--vip 192.0.2.10 --key-file k", exitOK, "--join lb1,lb2"},
 	} {

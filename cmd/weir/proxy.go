@@ -137,6 +137,8 @@ func addLayer4Flags(cmd *cobra.Command, o *proxy.Options) {
 	flags.StringSliceVar(&o.Cluster.Join, "join", nil, "`nodes` of the cluster, separated by commas")
 	flags.StringVar(&o.Cluster.KeyFile, "key-file", "", "`file` with the cluster key")
 	flags.StringVar(&o.Cluster.Node, "node", "", "`name` of this node (default: the host name)")
+	flags.StringVar(&o.Cluster.NodeTimeout, "node-timeout", "", "`time` that a node may be silent before its virtual IPs "+
+		"move, from 700ms to 30s; the same on all nodes (default: auto)")
 	flags.StringVar(&o.Cluster.Bind, "cluster-bind", "", "`address` for traffic between nodes: [IP]:PORT "+
 		"(default: derived from --join)")
 }

@@ -15,6 +15,7 @@ type ClusterOptions struct {
 	VIPs, Join          []string
 	KeyFile, Node, Bind string
 	KeepConnections     bool
+	NodeTimeout         string // as in cluster.nodeTimeout; empty for the default
 }
 
 const keyHint = "create the key once with: (umask 077; openssl rand -base64 32 > cluster.key), " +
@@ -63,6 +64,9 @@ func (o ClusterOptions) check() error {
 	if o.KeepConnections && len(o.VIPs) == 0 {
 		return errors.New("--keep-connections needs --vip")
 	}
+	if o.NodeTimeout != "" && len(o.VIPs) == 0 {
+		return errors.New("--node-timeout needs --vip")
+	}
 	if o.KeyFile == "" && (len(o.VIPs)+len(o.Join) > 0 || o.Node+o.Bind != "") {
 		return errors.New("a cluster needs --key-file; " + keyHint)
 	}
@@ -87,6 +91,7 @@ func (o ClusterOptions) section() string {
 		lines = append(lines, "join: "+list("%s", peers))
 	}
 	lines = appendKey(lines, "keyFile", o.KeyFile)
+	lines = appendKey(lines, "nodeTimeout", o.NodeTimeout)
 	var entries []string
 	for _, group := range o.VIPs {
 		entries = append(entries, addressEntry(group))
