@@ -33,6 +33,9 @@ type Connection struct {
 	Node       string `json:"node,omitempty"`       // only in a ConnectionReport
 
 	BackendName string `json:"backendName,omitempty"`
+
+	// IdleSeconds is the time since data last moved. It is nil for requests, HTTP/3, and what the kernel forwards.
+	IdleSeconds *float64 `json:"idleSeconds,omitempty"`
 }
 
 // connectionKinds lists the values of Connection.Kind. An HTTP connection and its requests are listed separately.

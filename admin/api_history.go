@@ -27,6 +27,14 @@ func (h *BackendHistory) cells(now time.Time) []string {
 	return []string{duration(max(now.Sub(h.StateSince).Seconds(), 0)), downtime, strconv.FormatInt(h.Peak, 10)}
 }
 
+// peakCells returns nil for a service that has had no connection, and for an earlier release.
+func peakCells(s *Service) []string {
+	if s.Peak == 0 {
+		return nil
+	}
+	return []string{strconv.FormatInt(s.Peak, 10)}
+}
+
 // Failovers is the past of a service's primary or active server. See Primary for the fields.
 type Failovers struct {
 	Service, Protocol string

@@ -165,6 +165,10 @@ type Service struct {
 
 	Held bool `json:"held,omitempty"` // an operator holds the service, so new clients wait and InUse is zero
 
+	// Peak is the highest known value of Active. Active is sampled every five seconds, so a shorter burst counts only
+	// with its share on the busiest backend.
+	Peak int64 `json:"peak,omitempty"`
+
 	HTTP *HTTPStats `json:"http,omitempty"` // nil = no HTTP
 	UDP  *UDPStats  `json:"udp,omitempty"`  // nil = no UDP
 }

@@ -76,6 +76,8 @@ type EntrypointTraffic struct {
 	Max      int64  `json:"max"` // 0 = no separate limit
 	Recent
 	History []TrafficPoint `json:"history,omitempty"` // as in TotalTraffic
+
+	Flowless bool `json:"flowless,omitempty"` // UDP with affinity: none, whose clients are not recorded
 }
 
 // ServiceTraffic is the traffic of a service.

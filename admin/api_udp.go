@@ -7,8 +7,10 @@ type UDPStats struct {
 	DatagramsOut uint64            `json:"datagramsOut"` // from backends, forwarded to clients
 	Dropped      map[string]uint64 `json:"dropped"`      // dropped datagrams, both directions, by reason
 	Failed       uint64            `json:"failed"`       // datagrams that found no server, were refused, or got no expected response
-	Moved        uint64            `json:"moved"`        // number of times that a flow moved to another backend
+	Moved        uint64            `json:"moved"`        // number of times that a flow moved to another backend, including Retried
 	Ended        map[string]uint64 `json:"ended"`        // ended flows, by reason as in the access log
+
+	Retried uint64 `json:"retried,omitempty"` // number of times that a DNS query was sent to another backend
 }
 
 // addUDP adds u to sum and returns it. If sum is nil, it is created, unless u is nil too.
@@ -23,6 +25,7 @@ func addUDP(sum, u *UDPStats) *UDPStats {
 	sum.DatagramsOut += u.DatagramsOut
 	sum.Failed += u.Failed
 	sum.Moved += u.Moved
+	sum.Retried += u.Retried
 	for cause, n := range u.Dropped {
 		sum.Dropped[cause] += n
 	}

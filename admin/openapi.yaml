@@ -1180,6 +1180,7 @@ components:
         tier: {type: integer, description: "priority of these backends"}
         panic: {type: boolean, description: "health is ignored because too few backends are healthy"}
         held: {type: boolean, description: "an operator holds the service, so new clients wait and inUse is 0"}
+        peak: {type: integer, format: int64, description: "highest known value of active: the highest sample, taken every five seconds, or the peak of one of its backends"}
         ended: {type: object, additionalProperties: {type: integer, format: int64, minimum: 0}, description: "ended connections, by reason; empty for UDP, see udp"}
         http: {$ref: "#/components/schemas/HTTPStats", description: "missing = no HTTP"}
         udp: {$ref: "#/components/schemas/UDPStats", description: "missing = no UDP"}
@@ -1262,6 +1263,7 @@ components:
         address: {type: string}
         active: {type: integer, format: int64}
         max: {type: integer, format: int64, description: "0 = no separate limit"}
+        flowless: {type: boolean, description: "UDP with affinity: none, whose clients are not recorded"}
         last10s: {$ref: "#/components/schemas/Rates"}
         last1m: {$ref: "#/components/schemas/Rates"}
         last5m: {$ref: "#/components/schemas/Rates"}
@@ -1385,6 +1387,7 @@ components:
         sourcePort: {type: integer, description: "the port that the backend sees"}
         node: {type: string, description: "only in a ConnectionReport"}
         backendName: {type: string}
+        idleSeconds: {type: number, description: "time since data last moved; missing for requests, HTTP/3, and what the kernel forwards"}
     ConnectionReport:
       description: "The first matching connections, and their number on each node."
       type: object
@@ -1962,7 +1965,8 @@ components:
         datagramsIn: {type: integer, format: int64, minimum: 0, description: "from clients, forwarded to backends"}
         datagramsOut: {type: integer, format: int64, minimum: 0, description: "from backends, forwarded to clients"}
         dropped: {type: object, additionalProperties: {type: integer, format: int64, minimum: 0}, description: "dropped datagrams, both directions, by reason; for a service: those with a known service"}
-        moved: {type: integer, format: int64, minimum: 0, description: "number of times that a flow moved to another backend"}
+        moved: {type: integer, format: int64, minimum: 0, description: "number of times that a flow moved to another backend, including retried"}
+        retried: {type: integer, format: int64, minimum: 0, description: "number of times that a DNS query was sent to another backend"}
         ended: {type: object, additionalProperties: {type: integer, format: int64, minimum: 0}, description: "ended flows, by reason as in the access log"}
         failed: {type: integer, description: "datagrams that found no server, were refused, or got no expected response"}
     Version:

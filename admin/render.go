@@ -54,6 +54,7 @@ func table(v any, now time.Time) ([][]string, error) {
 		rows := rowsOf("NAME\tPROTOCOL\tKIND\tBACKENDS\tACTIVE\tWAITING\tCONNECTIONS\tRETRIES\tIN\tOUT", v, serviceRow)
 		insertColumns(rows, "IN", httpHeading, v, func(s *Service) []string { return httpRow(s.HTTP) })
 		insertColumns(rows, "IN", udpHeading, v, func(s *Service) []string { return udpRow(s.UDP) })
+		appendColumns(rows, "PEAK ACTIVE", v, peakCells)
 		return rows, nil
 	case []Backend:
 		rows := rowsOf("SERVICE\tPROTOCOL\tBACKEND\tSTATE\tWEIGHT\tACTIVE\tCONNECTIONS\tFAILURES\tIN\tOUT\tLAST CHECK", v, backendRow)
@@ -76,7 +77,9 @@ func table(v any, now time.Time) ([][]string, error) {
 	case []Certificate:
 		return rowsOf(certificateHeading, v, func(c *Certificate) []string { return certificateRow(c, now) }), nil
 	case []Connection:
-		return rowsOf(connectionHeading, v, connectionRow), nil
+		rows := rowsOf(connectionHeading, v, connectionRow)
+		appendColumns(rows, "IDLE", v, idleCells)
+		return rows, nil
 	case []Event:
 		return rowsOf(eventHeading, v, eventRow), nil
 	case []Failure:
@@ -192,6 +195,9 @@ func serviceRow(s *Service) []string {
 	waiting, retries := strconv.FormatInt(s.Waiting, 10), strconv.FormatUint(s.Retries, 10)
 	if s.Protocol == udp {
 		waiting, retries = "-", "-"
+	}
+	if s.UDP != nil && s.UDP.Retried > 0 {
+		retries = strconv.FormatUint(s.UDP.Retried, 10)
 	}
 	return []string{
 		s.Name, s.Protocol, kind, backends, strconv.FormatInt(s.Active, 10), waiting,

@@ -77,6 +77,13 @@ func connectionRow(c *Connection) []string {
 	}
 }
 
+func idleCells(c *Connection) []string {
+	if c.IdleSeconds == nil {
+		return nil
+	}
+	return []string{duration(*c.IdleSeconds)}
+}
+
 // eventHeading has the column names for eventRow.
 const eventHeading = "TIME\tKIND\tSERVICE\tBACKEND\tEVENT"
 

@@ -132,7 +132,7 @@ func udpRow(u *UDPStats) []string {
 	}
 	return []string{
 		fmt.Sprintf("%d/%d", u.DatagramsIn, u.DatagramsOut), strconv.FormatUint(totalOf(u.Dropped), 10),
-		strconv.FormatUint(u.Moved, 10),
+		strconv.FormatUint(u.Moved-u.Retried, 10),
 	}
 }
 

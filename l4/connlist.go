@@ -36,6 +36,14 @@ func (c *downstreamConn) live() connlist.Conn {
 	return l
 }
 
+// lastActive asks the kernel when the client's socket last carried data. It returns zero if the socket is bypassed.
+func (c *downstreamConn) lastActive() time.Time {
+	if c.isOffloaded() || !c.client.IsOpen() {
+		return time.Time{}
+	}
+	return time.Now().Add(-c.client.Quiet())
+}
+
 func (f *flowForwarder) live(fl *flow.Flow) connlist.Conn {
 	r, key := f.table.Live(fl)
 	l := connlist.Conn{
@@ -57,8 +65,18 @@ func (s *Server) Conns(want *connlist.Filter, by connlist.Order, limit int) []*c
 		f := connlist.NewFirst(want, by, limit)
 		found[w.loop.ID()] = f
 		return visitor{
-			conn: func(c *downstreamConn) { f.Add(c.live()) },
-			flow: func(t *flowForwarder, fl *flow.Flow) { f.Add(t.live(fl)) },
+			conn: func(c *downstreamConn) {
+				l := c.live()
+				if f.Keeps(&l) {
+					l.LastActive = c.lastActive()
+				}
+				f.Add(l)
+			},
+			flow: func(t *flowForwarder, fl *flow.Flow) {
+				l, now := t.live(fl), time.Now()
+				l.LastActive = now.Add(-t.table.Idle(fl, now))
+				f.Add(l)
+			},
 		}
 	})
 	return found

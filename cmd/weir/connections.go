@@ -50,17 +50,20 @@ func newConnectionList() *cobra.Command {
 		Use:   "connections [ID...]",
 		Short: "List or close open connections, UDP flows and HTTP requests",
 		Long: `List the open connections, UDP flows and HTTP requests that match all filters. weir keeps serving
-traffic while it collects the list, so anything that starts or ends during that time may be missing.`,
+traffic while it collects the list, so anything that starts or ends during that time may be missing.
+
+IDLE is the time since data last moved in either direction. It is unknown for requests, HTTP/3, and
+what the kernel forwards or offloads. --sort idle considers the 1000 oldest matches.`,
 		Example: `  weir connections --service orders --sort age
   weir connections --client 10.0.0.0/8 --older-than 1h
   weir connections --all-nodes --source-port 41234`,
 		Args: cobra.ArbitraryArgs,
 	}
 	addConnectionFilters(cmd)
-	sort := cmd.Flags().String("sort", "bytes", "sort `order`: bytes (most first) or age (oldest first)")
+	sort := cmd.Flags().String("sort", "bytes", "sort `order`: bytes (most first), age (oldest first) or idle (longest first)")
 	limit := cmd.Flags().Int("limit", 100, "maximum `number` of rows, up to 1000")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		found, err := findConnections(cmd, args, *sort, *limit)
+		found, err := findSorted(cmd, args, *sort, *limit)
 		if err != nil {
 			return err
 		}
@@ -71,6 +74,9 @@ traffic while it collects the list, so anything that starts or ends during that 
 			fmt.Fprintf(cmd.OutOrStdout(), "%d of %d; see --limit and the filters\n", len(found.list), matching)
 		}
 		found.mentionOthers(cmd)
+		if len(found.list) == 0 {
+			mentionFlowless(cmd)
+		}
 		if err := found.covered.err(); err != nil {
 			return fmt.Errorf("the list may be incomplete: %w", err)
 		}
@@ -120,6 +126,28 @@ func (f foundConnections) mentionOthers(cmd *cobra.Command) {
 
 func onAllNodes(cmd *cobra.Command) bool { return flagValue(cmd, "all-nodes") == "true" }
 
+// maxListed is the most connections that the admin API lists.
+const maxListed = 1000
+
+// findSorted is like findConnections, but can also sort by idle time. The admin API cannot, because that takes system
+// calls for every connection.
+func findSorted(cmd *cobra.Command, ids []string, sort string, limit int) (foundConnections, error) {
+	if sort != "idle" {
+		return findConnections(cmd, ids, sort, limit)
+	}
+	if limit < 1 || limit > maxListed {
+		return foundConnections{}, usage(cmd, fmt.Errorf("--limit must be from 1 to %d", maxListed))
+	}
+	found, err := findConnections(cmd, ids, "age", maxListed)
+	if found.covered.total() > maxListed {
+		fmt.Fprintf(cmd.ErrOrStderr(), "only the %d oldest matches were sorted; add filters to see others\n", maxListed)
+	}
+	idle := func(c admin.Connection) float64 { return *cmp.Or(c.IdleSeconds, new(-1.0)) }
+	slices.SortStableFunc(found.list, func(a, b admin.Connection) int { return cmp.Compare(idle(b), idle(a)) })
+	found.list = found.list[:min(len(found.list), limit)]
+	return found, err
+}
+
 // findConnections returns up to limit connections that match the filters, and how many match on each node.
 func findConnections(cmd *cobra.Command, ids []string, sort string, limit int) (found foundConnections, err error) {
 	q := admin.ConnectionQuery{
@@ -129,7 +157,7 @@ func findConnections(cmd *cobra.Command, ids []string, sort string, limit int) (
 		return found, usage(cmd, errors.New("--older-than must not be negative"))
 	}
 	if sort != "bytes" && sort != "age" {
-		return found, fmt.Errorf("sort %q is none of bytes, age", sort)
+		return found, fmt.Errorf("sort %q is none of bytes, age, idle", sort)
 	}
 	err = call(cmd, func(ctx context.Context, c *admin.Client) error {
 		q.Backend = filterOf(cmd).server // call has replaced a name

@@ -62,7 +62,13 @@ func newRouters() *cobra.Command {
 }
 
 func newServices() *cobra.Command {
-	cmd := addFilters(&cobra.Command{Use: "services", Short: "List services and their traffic"}, "service", "protocol")
+	cmd := addFilters(&cobra.Command{
+		Use:   "services",
+		Short: "List services and their traffic",
+		Long: `List services and their traffic on this node. PEAK ACTIVE is the highest known number of open
+connections. weir samples it every five seconds, so a shorter burst counts only with its share on
+the busiest server. An upgrade, or a reload that replaces the service, discards the samples.`,
+	}, "service", "protocol")
 	return newView(cmd, func(ctx context.Context, c *admin.Client) ([]admin.Service, error) {
 		list, err := c.Services(ctx)
 		return slices.DeleteFunc(list, func(s admin.Service) bool {

@@ -111,7 +111,7 @@ const (
 // and wraps long cells until the table fits. It never truncates a cell. omitted has only columns with content.
 func (t table) format(s screen) (text string, omitted []string) {
 	if s.width > 0 {
-		t = t.withRolesBeforeWeight().withoutStandbyPrimaries()
+		t = t.withRolesBeforeWeight().withColumnAfter("IDLE", "AGE").withColumnAfter("PEAK ACTIVE", "ACTIVE").withoutStandbyPrimaries()
 	} else {
 		t = t.splittable()
 	}
@@ -180,6 +180,19 @@ func (t table) withRolesBeforeWeight() table {
 	moved := make(table, len(t))
 	for i, row := range t {
 		moved[i] = slices.Concat(row[:weight], row[role:role+2], row[weight:role], row[role+2:])
+	}
+	return moved
+}
+
+// withColumnAfter moves a column to the left, next to a related one, if the table has both.
+func (t table) withColumnAfter(title, related string) table {
+	from, to := slices.Index(t[0], title), slices.Index(t[0], related)+1
+	if to == 0 || from < to {
+		return t
+	}
+	moved := make(table, len(t))
+	for i, row := range t {
+		moved[i] = slices.Concat(row[:to], row[from:from+1], row[to:from], row[from+1:])
 	}
 	return moved
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"slices"
@@ -55,7 +56,10 @@ responds to a UDP flow.`,
 			switch {
 			case err != nil:
 				return err
-			case wantsJSON(cmd) || s.width == 0:
+			case wantsJSON(cmd):
+				return printTable(cmd, report)
+			case s.width == 0:
+				defer fmt.Fprint(cmd.ErrOrStderr(), flowlessNote(report.Entrypoints))
 				return printTable(cmd, report)
 			}
 			_, err = io.WriteString(cmd.OutOrStdout(), formatTop(report, s, n, n))
@@ -156,6 +160,12 @@ func formatTop(report *admin.TrafficReport, s screen, rows, otherRows int) strin
 			text, _ := splitWindows(t[:min(len(t), limit+1)]).format(s)
 			_, _ = io.WriteString(out, "\n"+text) // a strings.Builder never fails
 		}
+	}
+	if note := flowlessNote(report.Entrypoints); note != "" && otherRows > 0 {
+		for line := range strings.Lines(note) {
+			others.WriteString("\n" + strings.Join(wrap(strings.TrimSpace(line), s.width), "\n"))
+		}
+		others.WriteString("\n")
 	}
 	return main.String() + others.String()
 }

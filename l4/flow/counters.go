@@ -13,7 +13,7 @@ type Counters struct {
 	outCount, outBytes atomic.Uint64
 	ended              [NumEndReasons]atomic.Uint64
 	dropped            [NumDropReasons]atomic.Uint64
-	failed             atomic.Uint64
+	failed, retried    atomic.Uint64
 	publicRecursion    atomic.Int64 // see Stats.LastPublicRecursion
 	joined             []*Counters  // see Join
 	_                  [64]byte
@@ -111,6 +111,12 @@ func (c *Counters) move() {
 	}
 }
 
+func (c *Counters) retry() {
+	for c := range c.each {
+		c.retried.Add(1)
+	}
+}
+
 func (c *Counters) end(why EndReason) {
 	for c := range c.each {
 		c.ended[why].Add(1)
@@ -132,7 +138,8 @@ func (t *Traffic) add(n int) {
 type Stats struct {
 	Opened  uint64  // flows
 	Active  uint64  // flows that have not ended
-	Moved   uint64  // times that a flow moved to another backend
+	Moved   uint64  // times that a flow moved to another backend, including Retried
+	Retried uint64  // times that a DNS query was sent to another backend
 	In      Traffic // from clients to backends
 	Out     Traffic // from backends to clients
 	Ended   [NumEndReasons]uint64
@@ -164,11 +171,13 @@ func Sum(shares ...*Counters) Stats {
 		s.Failed += c.failed.Load()
 		s.LastPublicRecursion = max(s.LastPublicRecursion, c.publicRecursion.Load())
 		s.Moved += c.moved.Load()
+		s.Retried += c.retried.Load()
 		s.In.Datagrams += c.inCount.Load()
 		s.In.Bytes += c.inBytes.Load()
 		s.Out.Datagrams += c.outCount.Load()
 		s.Out.Bytes += c.outBytes.Load()
 	}
+	s.Moved += s.Retried
 	s.Active = s.Opened - ended
 	return s
 }

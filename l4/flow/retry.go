@@ -161,8 +161,8 @@ func (s *SharedForwarder) addAttempt(p *BackendSocket, e *query, c Assignment, d
 	msg := next.saved.message()
 	binary.BigEndian.PutUint16(msg, id)
 	to.pending.add(to.Backend, len(msg), 0)
-	s.options.Counters.move()
-	e.counters.move()
+	s.options.Counters.retry()
+	e.counters.retry()
 	return append(dst, Action{Kind: ToBackend, Peer: to}), msg
 }
 

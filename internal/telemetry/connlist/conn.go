@@ -75,6 +75,7 @@ type Conn struct {
 	Phase      string
 	Start      time.Time
 	In, Out    int64
+	LastActive time.Time // when data last moved in either direction; zero if unknown
 
 	Method, Host, Path string // of a request
 }

@@ -26,19 +26,25 @@ func (f *First) Add(c Conn) {
 		return
 	}
 	f.Matching++
-	full := len(f.conns.list) == f.limit
-	if full && (f.limit == 0 || f.order.Compare(c, f.conns.list[0]) >= 0) {
+	if !f.hasPlaceFor(&c) {
 		return
 	}
 	for _, text := range []*string{&c.ServerName, &c.Method, &c.Host, &c.Path} {
 		*text = strings.Clone(*text) // their memory belongs to the connection
 	}
-	if full {
+	if len(f.conns.list) == f.limit {
 		f.conns.list[0] = c
 		heap.Fix(&f.conns, 0)
 		return
 	}
 	heap.Push(&f.conns, c)
+}
+
+// Keeps reports whether Add would keep c, so that the caller can omit expensive fields otherwise.
+func (f *First) Keeps(c *Conn) bool { return f.filter.Matches(c) && f.hasPlaceFor(c) }
+
+func (f *First) hasPlaceFor(c *Conn) bool {
+	return len(f.conns.list) < f.limit || (f.limit > 0 && f.order.Compare(*c, f.conns.list[0]) < 0)
 }
 
 // Merge returns the first connections of several loops in order, and how many matched.

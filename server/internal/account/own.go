@@ -101,12 +101,16 @@ func (o ownConnections) close(v *topology.View, f *connlist.Filter) result {
 func http3Loop(v *topology.View) int { return v.Engine.Loops() + 1 }
 
 func describe(c *connlist.Conn, now time.Time) admin.Connection {
-	return admin.Connection{
+	out := admin.Connection{
 		ID: c.ID.String(), Kind: c.ID.Kind.String(), Protocol: c.Protocol, State: c.Phase, Client: c.Client.String(),
 		Entrypoint: c.Entrypoint, Service: c.Service, Backend: ShowBackend(c.Backend), ServerName: c.ServerName,
 		Method: c.Method, Host: c.Host, Path: RedactQuery(c.Path), SourcePort: int(c.SourcePort),
 		Started: c.Start, Seconds: now.Sub(c.Start).Seconds(), BytesIn: c.In, BytesOut: c.Out,
 	}
+	if !c.LastActive.IsZero() {
+		out.IdleSeconds = new(min(now.Sub(c.LastActive).Seconds(), out.Seconds))
+	}
+	return out
 }
 
 // ShowBackend formats the address of a backend, or returns "" if there is none.

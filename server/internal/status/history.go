@@ -14,6 +14,27 @@ func backendHistory(b topology.BackendView, now time.Time) admin.BackendHistory 
 	return admin.BackendHistory{StateSince: h.Since, DowntimeSeconds: h.DowntimeUntil(now).Seconds(), Peak: h.Peak}
 }
 
+// addPeaks sets the peak of each service. An exact figure would need a counter that all event loops write.
+func (t *traffic) addPeaks(services []admin.Service, v *topology.View) {
+	ofServers := make(map[plan.ServiceKey]int64)
+	for _, b := range v.Backends {
+		if peak := b.History().Peak; peak > ofServers[b.Service] {
+			ofServers[b.Service] = peak
+		}
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for i := range services {
+		out := &services[i]
+		key := plan.Protocol(out.Protocol).Key(out.Name)
+		out.Peak = max(out.Active, ofServers[key])
+		if s := t.series[seriesKey(v, key)]; s != nil {
+			s.peak = max(s.peak, out.Peak)
+			out.Peak = s.peak
+		}
+	}
+}
+
 // Events returns the latest events with the names of their servers, the newest first.
 func (r *Reader) Events() []admin.Event {
 	all := r.loop.Events.List()

@@ -136,7 +136,7 @@ func addPool(out *admin.Service, v *topology.View, key plan.ServiceKey) {
 func udpStats(s flow.Stats) *admin.UDPStats {
 	out := &admin.UDPStats{
 		DatagramsIn: s.In.Datagrams, DatagramsOut: s.Out.Datagrams, Moved: s.Moved, Failed: udpTotals(s).Errors,
-		Dropped: map[string]uint64{}, Ended: map[string]uint64{},
+		Retried: s.Retried, Dropped: map[string]uint64{}, Ended: map[string]uint64{},
 	}
 	for i, n := range s.Dropped {
 		if n > 0 {

@@ -29,6 +29,8 @@ type series struct {
 	inTotal bool // its latencies count for the total; true for backends if no entrypoint serves HTTP
 	points  points
 
+	peak int64 // the most connections in a report; only for services
+
 	state string // as last reported
 	since time.Time
 }

@@ -91,6 +91,7 @@ func (r *Reader) Fill(out *admin.State, parts admin.Part, f admin.Filter) {
 		out.Services = appendStates(out.Services, v, plan.SortedKeys(v.Services), tcpServiceState)
 		out.Services = appendStates(out.Services, v, plan.SortedKeys(v.UDPServices), udpServiceState)
 		out.Services = append(out.Services, httpServiceStates(v)...)
+		r.traffic.addPeaks(out.Services, v)
 	}
 	if !isFiltered(f) {
 		out.Expiries = slices.Clone(v.Expiries())

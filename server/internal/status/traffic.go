@@ -1,6 +1,7 @@
 package status
 
 import (
+	"slices"
 	"sync"
 	"time"
 
@@ -88,16 +89,21 @@ func (r *Reader) History(service, protocol, backend string) []admin.TrafficPoint
 			object = b.Backend
 		}
 	}
-	switch {
-	case backend != "":
-	case key.Protocol == plan.HTTP:
-		object = v.HTTP.Services[service]
-	case key.Protocol == plan.TCP:
-		object = v.Services[key]
-	default:
-		object = v.UDPServices[key]
+	if backend == "" {
+		object = seriesKey(v, key)
 	}
 	return r.traffic.history(object, backends)
+}
+
+// seriesKey returns the key of a service's series.
+func seriesKey(v *topology.View, key plan.ServiceKey) any {
+	switch key.Protocol {
+	case plan.HTTP:
+		return v.HTTP.Services[key.Name]
+	case plan.TCP:
+		return v.Services[key]
+	}
+	return v.UDPServices[key]
 }
 
 // history returns what an object has counted between the stored samples, with the latencies of its backends added.
@@ -256,6 +262,7 @@ func (b *reportBuilder) addEntrypoints() {
 		var object any = e.TCP()
 		if e.UDP() != nil {
 			object, out.Protocol, out.Max = e.UDP(), "udp", int64(p.UDP.Options.MaxFlows)
+			out.Flowless = slices.ContainsFunc(p.UDP.Routers, func(r string) bool { return v.Plan.UDPRouters[r].Shared != nil })
 		}
 		s, counted := b.observe(object, current)
 		s.charted = true
@@ -303,6 +310,7 @@ func (b *reportBuilder) addBackends() {
 				b.total[w].Latency.Add(&counted[w].Latency)
 			}
 		}
+		b.active[v.Service] += v.Backend.Active()
 		if !b.details {
 			continue
 		}
@@ -317,7 +325,6 @@ func (b *reportBuilder) addBackends() {
 		out.Backup, _ = v.IsBackup()
 		b.Backends = append(b.Backends, out)
 
-		b.active[v.Service] += out.Active
 		if counted[fiveMinutes] == (Totals{}) {
 			continue
 		}
@@ -351,6 +358,7 @@ func (b *reportBuilder) addServices() {
 
 func (b *reportBuilder) addService(key plan.ServiceKey, object any, current Totals, active int64) {
 	s, counted := b.observe(object, current)
+	s.peak = max(s.peak, active)
 	out := admin.ServiceTraffic{Service: key.Name, Protocol: string(key.Protocol), Active: active, State: "ok"}
 	if latencies := b.latencies[key]; latencies != nil {
 		for w := range counted {
@@ -365,6 +373,7 @@ func (b *reportBuilder) addService(key plan.ServiceKey, object any, current Tota
 		out.State, out.Reason = poolCondition(&stats, &judged[oneMinute])
 	} else if len(b.view.Plan.ChildKeys(key)) > 0 {
 		out.State, out.Reason = parentCondition(b.view, key)
+		out.Backends, out.InUse = serversBelow(b.view, key)
 	}
 	out.Since = s.setState(out.State, "ok", b.Time)
 	if out.State != "ok" && out.State != "degraded" && b.view.Pools[key] != nil {
