@@ -35,7 +35,12 @@ For a node, --wait returns when that node has no connections.
 	over := cmd.Flags().Duration("over", 0,
 		"`time` over which to close open connections, such as 5m; 0 leaves them open")
 	wait := cmd.Flags().Bool("wait", false, "return when no connections are left")
+	expiry := cmd.Flags().Duration("for", 0, "refused, with a command line that ends the drain")
+	cmd.Flags().Lookup("for").Hidden = true
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if cmd.Flags().Changed("for") {
+			return refuseTimedDrain(cmd, args, *expiry)
+		}
 		if *over < 0 {
 			return usage(cmd, errors.New("--over must not be negative"))
 		}

@@ -19,6 +19,11 @@ const maxFlagHints = 3
 // or another command that has the flag.
 func explainFlag(cmd *cobra.Command, err error) error {
 	unknown, ok := errors.AsType[*pflag.NotExistError](err)
+	if ok {
+		if hint := recipeForFlag(cmd, unknown.GetSpecifiedName()); hint != "" {
+			return fmt.Errorf("%w: %s", err, hint)
+		}
+	}
 	if !ok || unknown.GetSpecifiedShortnames() != "" || config.IsTraefikFlag("--"+unknown.GetSpecifiedName()) {
 		return explainTraefikFlag(err)
 	}

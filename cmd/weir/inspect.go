@@ -69,6 +69,8 @@ func withNames(check cobra.PositionalArgs, run runFunc) runFunc {
 			case slices.Contains([]string{"list", "ls", "show"}, name):
 			case cmd.HasSubCommands():
 				others = append(others, name)
+			case recipeFor(name) != "":
+				return usage(cmd, fmt.Errorf("%q names nothing to select: %s", name, recipeFor(name)))
 			default:
 				return usage(cmd, fmt.Errorf(`%q names nothing to select; see "weir services" and "weir servers"`, name))
 			}

@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -236,7 +237,8 @@ func noArgs(cmd *cobra.Command, args []string) error {
 		return usage(cmd, fmt.Errorf("%s takes no arguments, got %q", cmd.CommandPath(), args[0]))
 	}
 	unknown := fmt.Errorf("unknown command %q for %s", args[0], cmd.CommandPath())
-	if hint := commandHints[strings.TrimPrefix(cmd.CommandPath()+" "+args[0], cmd.Root().Name()+" ")]; hint != "" {
+	typed := strings.TrimPrefix(cmd.CommandPath()+" "+args[0], cmd.Root().Name()+" ")
+	if hint := cmp.Or(commandHints[typed], recipeFor(typed)); hint != "" {
 		return usage(cmd, fmt.Errorf("%w: %s", unknown, hint))
 	}
 	cmd.SuggestionsMinimumDistance = 2

@@ -19,6 +19,9 @@ func (f *outputFormat) String() string { return string(*f) }
 func (f *outputFormat) Type() string { return "string" }
 
 func (f *outputFormat) Set(value string) error {
+	if value == "csv" || value == "tsv" {
+		return errors.New("use text or json; " + csvHint)
+	}
 	if value != "text" && value != "json" && value != "table" { // table is the older name of text
 		return errors.New("use text or json")
 	}
