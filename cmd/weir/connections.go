@@ -132,11 +132,11 @@ const maxListed = 1000
 // findSorted is like findConnections, but can also sort by idle time. The admin API cannot, because that takes system
 // calls for every connection.
 func findSorted(cmd *cobra.Command, ids []string, sort string, limit int) (foundConnections, error) {
+	if limit < 1 || limit > maxListed {
+		return foundConnections{}, fmt.Errorf("--limit must be from 1 to %d; add filters to see other connections", maxListed)
+	}
 	if sort != "idle" {
 		return findConnections(cmd, ids, sort, limit)
-	}
-	if limit < 1 || limit > maxListed {
-		return foundConnections{}, usage(cmd, fmt.Errorf("--limit must be from 1 to %d", maxListed))
 	}
 	found, err := findConnections(cmd, ids, "age", maxListed)
 	if found.covered.total() > maxListed {

@@ -45,6 +45,7 @@ func TestConns(t *testing.T) {
 		{"all", "conns --kill --yes --all", "", exitOK, "closed 5", "", admin.CloseConnections{All: true, By: "alice"}},
 		{"by age", "conns --kill --yes --older-than 90s -o json", "", exitOK, `"closed": 5`, "", admin.CloseConnections{ConnectionFilter: admin.ConnectionFilter{MinAge: 90}, By: "alice"}},
 		{"all by accident", "conns --kill --yes", "", exitUsage, "", "--all", admin.CloseConnections{}},
+		{"no limit", "conns --limit 0", "", exitFailure, "", "--limit must be", admin.CloseConnections{}},
 		{"a negative age", "conns --older-than -1s", "", exitUsage, "", "--older-than", admin.CloseConnections{}},
 		{"no network", "conns --client 10.0.0.0/40", "", exitFailure, "", "10.0.0.0/40", admin.CloseConnections{}},
 	} {

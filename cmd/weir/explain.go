@@ -7,6 +7,8 @@ import (
 	"net"
 	"net/netip"
 	"net/url"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -47,6 +49,9 @@ unreachable.`,
 	question := addRequestFlags(cmd)
 	addAdminFlags(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if i := slices.IndexFunc(args, isConfigFile); i >= 0 {
+			return usage(cmd, fmt.Errorf("%q is a file, but this command asks the running weir: %s", args[i], candidateHint))
+		}
 		if len(args) == 2 {
 			return explainAddress(cmd, args[0], subjectOf(cmd, args[1]))
 		}
@@ -75,6 +80,11 @@ unreachable.`,
 		return err
 	}
 	return cmd
+}
+
+func isConfigFile(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil && slices.Contains([]string{".yaml", ".yml", ".toml", ".json"}, filepath.Ext(path))
 }
 
 // plainSchemes has the network and the port of the schemes whose protocols do not affect routing.

@@ -67,10 +67,10 @@ func withNames(check cobra.PositionalArgs, run runFunc) runFunc {
 			case flag != "":
 				_ = cmd.Flags().Set(flag, name) // fails only for an unknown flag
 			case slices.Contains([]string{"list", "ls", "show"}, name):
+			case hintForVerb(cmd, name) != "":
+				return usage(cmd, fmt.Errorf("%q names nothing to select: %s", name, hintForVerb(cmd, name)))
 			case cmd.HasSubCommands():
 				others = append(others, name)
-			case recipeFor(name) != "":
-				return usage(cmd, fmt.Errorf("%q names nothing to select: %s", name, recipeFor(name)))
 			default:
 				return usage(cmd, fmt.Errorf(`%q names nothing to select; see "weir services" and "weir servers"`, name))
 			}

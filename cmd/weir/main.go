@@ -3,7 +3,6 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -200,34 +199,6 @@ func usage(cmd *cobra.Command, err error) error {
 	return usageError{fmt.Errorf("%w (see %s --help)", err, cmd.CommandPath())}
 }
 
-// commandHints say what to do instead of commands that other programs have.
-var commandHints = map[string]string{
-	"start":   `use "weir run FILE" or "weir proxy"`,
-	"serve":   `use "weir run FILE" or "weir proxy"`,
-	"stop":    `press Ctrl-C, send SIGTERM, or run "systemctl stop weir"`,
-	"restart": `use "weir reload" for the configuration, or "weir upgrade" for the process`,
-	"test":    `use "weir check FILE" or "weir routers test URL"`,
-	"init":    `"weir proxy --from ADDRESS --to ADDRESS --print" writes a configuration`,
-	"kill":    `use "weir connections close"`,
-	"logs":    `use "weir events", "weir errors" or "journalctl -u weir"`,
-	"untrust": `use "weir trust --uninstall"`,
-
-	"report":         reportHint,
-	"support-bundle": reportHint,
-	"metrics":        `they are at /metrics of the admin endpoint, by default http://127.0.0.1:9901/metrics`,
-	"failover":       failoverHint,
-	"switchover":     failoverHint,
-	"block":          blockHint,
-	"deny":           blockHint,
-}
-
-const (
-	failoverHint = `"weir cluster move NODE" moves the virtual IPs; weir follows a database's promotion, but does not start it`
-	blockHint    = `see "Block a client" in the guide "Operate"; "weir connections close --client" ends its connections`
-)
-
-const reportHint = `collect the output of "weir status", "weir events --all-nodes", "weir errors" and "weir config dump"`
-
 // noArgs refuses arguments. If the command has subcommands, it reports the argument as an unknown subcommand.
 func noArgs(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
@@ -237,8 +208,7 @@ func noArgs(cmd *cobra.Command, args []string) error {
 		return usage(cmd, fmt.Errorf("%s takes no arguments, got %q", cmd.CommandPath(), args[0]))
 	}
 	unknown := fmt.Errorf("unknown command %q for %s", args[0], cmd.CommandPath())
-	typed := strings.TrimPrefix(cmd.CommandPath()+" "+args[0], cmd.Root().Name()+" ")
-	if hint := cmp.Or(commandHints[typed], recipeFor(typed)); hint != "" {
+	if hint := hintForCommand(cmd, args); hint != "" {
 		return usage(cmd, fmt.Errorf("%w: %s", unknown, hint))
 	}
 	cmd.SuggestionsMinimumDistance = 2

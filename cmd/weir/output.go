@@ -19,14 +19,16 @@ func (f *outputFormat) String() string { return string(*f) }
 func (f *outputFormat) Type() string { return "string" }
 
 func (f *outputFormat) Set(value string) error {
-	if value == "csv" || value == "tsv" {
+	switch value {
+	case "text", "json", "table": // table is the older name of text
+		*f = outputFormat(value)
+		return nil
+	case "csv", "tsv":
 		return errors.New("use text or json; " + csvHint)
+	case "wide":
+		return errors.New(`use text or json; add "| cat" for all columns`)
 	}
-	if value != "text" && value != "json" && value != "table" { // table is the older name of text
-		return errors.New("use text or json")
-	}
-	*f = outputFormat(value)
-	return nil
+	return errors.New("use text or json")
 }
 
 // addOutputFlag adds --output, and --json as its older, hidden spelling.

@@ -39,10 +39,12 @@ func recipeFor(word string) string {
 	return ""
 }
 
-// recipeForFlag returns the hint for a flag that an inspection lacks, or "".
+// recipeForFlag returns the hint for a flag that a command lacks, or "".
 func recipeForFlag(cmd *cobra.Command, flag string) string {
 	isOneOf := func(names string) bool { return slices.Contains(strings.Fields(names), cmd.Name()) }
 	switch {
+	case isOneOf("undrain release") && flag == "all":
+		return `name each server or service; "weir overrides" lists them`
 	case !isInspection(cmd):
 		return ""
 	case flag == "since" && isOneOf("top services servers entrypoints routers"):
@@ -51,6 +53,16 @@ func recipeForFlag(cmd *cobra.Command, flag string) string {
 		return candidateHint
 	case isOneOf("connections") && strings.HasPrefix(flag, "idle"):
 		return "use --sort idle"
+	case isOneOf("servers") && slices.Contains([]string{"up", "down", "draining", "ejected"}, flag):
+		return "use --state " + flag
+	case isOneOf("events errors") && slices.Contains([]string{"tail", "last", "lines"}, flag):
+		return "use --limit"
+	case isOneOf("connections") && flag == "count":
+		return `"weir services" and "weir servers" show the number as ACTIVE`
+	case isOneOf("status") && (flag == "q" || flag == "quiet"):
+		return `use "weir status --strict > /dev/null"`
+	case flag == "no-headers" || flag == "no-header":
+		return "pipe the table through: tail -n +2"
 	case flag == "format":
 		return "use -o json; " + csvHint
 	}
