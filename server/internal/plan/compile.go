@@ -36,6 +36,7 @@ type compiler struct {
 
 	lastOptions  *upstream.Options // see shareOptions
 	lastBalancer *Balancer
+	nextBalancer Balancer // see shareBalancer
 
 	hostAddrs []netip.Addr // nil until a service has a sourceAddress
 	zones     upstream.Zones

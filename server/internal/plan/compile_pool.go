@@ -203,9 +203,11 @@ func (c *compiler) shareOptions(o upstream.Options) *upstream.Options {
 	return c.lastOptions
 }
 
-// shareBalancer is like shareOptions.
+// shareBalancer is like shareOptions. It compares without allocating: garbage between the pools, which are about as
+// large, would keep the runtime from returning that memory to the system.
 func (c *compiler) shareBalancer(b Balancer) *Balancer {
-	if c.lastBalancer == nil || !control.Equal(*c.lastBalancer, b) {
+	c.nextBalancer = b
+	if !control.Equal(c.lastBalancer, &c.nextBalancer) {
 		c.lastBalancer = new(b)
 	}
 	return c.lastBalancer
