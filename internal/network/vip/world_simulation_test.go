@@ -49,6 +49,8 @@ func TestRareSeeds(t *testing.T) {
 		3001957, // a hung peer's host responds to queries, but is no neighbor
 		3002830, // the former owner of an unassigned address seems deaf after a long hang
 		5001815, // a condition fails on an owner whose new process has not heard its peer yet
+		5001065, // an announcement becomes due during a hang that is shorter than the node timeout
+		7001002, // a mute standby hears an owner whose new process has not heard any host yet
 	}
 	judgeSeeds(t, slices.Values(withUpgrades), upgradeVariant)
 }

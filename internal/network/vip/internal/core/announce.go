@@ -20,6 +20,14 @@ func (a *address) restartAnnouncements(now time.Time) {
 	a.NextAnnounce = now
 }
 
+// awaitBacklog delays a repeated announcement until the heartbeats that were queued during a pause have been read. The
+// last of them may be from a new owner, whose connections this host would reset.
+func (a *address) awaitBacklog(now time.Time) {
+	if a.Announced {
+		a.NextAnnounce = later(a.NextAnnounce, now.Add(backlogTime))
+	}
+}
+
 // Announce sends the next announcement of an address now, if this node owns it and the budget has room.
 func (e *Elector) Announce(ip netip.Addr, now time.Time) {
 	if a := e.find(ip); a != nil {

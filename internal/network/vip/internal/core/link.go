@@ -43,6 +43,11 @@ type Contact struct {
 // silent themselves. An upgrade is such a gap too.
 func (e *Elector) noticePause(now time.Time) (absent bool) {
 	gap := now.Sub(e.Ticked)
+	if gap > e.Timers.Earliest-HeartbeatInterval {
+		for _, a := range e.addrs {
+			a.awaitBacklog(now)
+		}
+	}
 	if e.Ticked.IsZero() || gap <= PeerTimeout {
 		return false
 	}
@@ -72,7 +77,8 @@ func (e *Elector) updateLinks(now time.Time) (absent bool) {
 		e.updateLink(a, alone && (!a.usable || (silent && a.Driver == nil)), now)
 		absent = absent && a.Link.Absent.Equal(now)
 	}
-	e.Deaf = !hears && (e.Deaf || now.Sub(e.LastHeartbeat) > e.Timers.Timeout) // a new process has not had the time
+	listened := now.Sub(e.LastHeartbeat) > e.Timers.Timeout && now.Sub(e.started) > heartbeatMargin
+	e.Deaf = !hears && (e.Deaf || listened) // a new process has not had the time to query other hosts
 	if e.Deaf {
 		e.LastDeaf = now
 	}
