@@ -196,11 +196,14 @@ func (p *process) HasRules(a Address) bool {
 
 func (p *process) SawForwarded(a Address, other wire.MAC) (seen bool, _ error) {
 	p.work("nft", a.IP, ms, func() {
-		k := p.kernel(a.IP)
-		if k.unchecked {
-			clear(k.exchanged)
+		for _, ip := range a.IPs() {
+			k := p.kernel(ip)
+			if k.unchecked {
+				clear(k.exchanged)
+			}
+			seen = seen || k.exchanged[other]
+			k.unchecked = false
 		}
-		seen, k.unchecked = k.exchanged[other], false
 	})
 	return seen, nil
 }

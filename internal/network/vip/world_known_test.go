@@ -49,7 +49,7 @@ var knownFaults = []knownFault{
 		}},
 
 	// UDP flows.
-	{"a node lists the UDP flows that it has only stood in for", []uint64{354, 1404, 384},
+	{"a node lists the UDP flows that it has only stood in for", []uint64{7000036, 7001503, 7001912},
 		func(w *world, v violation) bool {
 			return v.is(flowMoved, sessionStalled) && v.client.strayed &&
 				(w.movesPlanned() || w.count(ofKind(upgrade)) > 0)

@@ -71,10 +71,21 @@ func (r regrouping) settle(e *Elector, a *address, now time.Time) {
 		e.renewNow(a)
 		a.restartAnnouncements(now)
 	case served && a.mac != wire.MAC{}:
-		e.beginDrain(a, SessionsDraining, newFlowFilter(a, now), CauseReload, now)
+		e.beginDrain(a, SessionsDraining, r.flowFilter(a, now), CauseReload, now)
 		e.loadDrain(a, now)
 		a.Unverified = true // the owner may have reloaded first, without knowing these sessions
 	}
+}
+
+// flowFilter returns the filter for the drain of a new group. It excludes the flows that were known to be foreign.
+func (r regrouping) flowFilter(a *address, now time.Time) flowFilter {
+	f := newFlowFilter(a, now)
+	f.Foreign = append(f.Foreign, a.Drain.Flows.Foreign...)
+	for _, ip := range a.IPs() {
+		old := r[ip]
+		f.Foreign = slices.Concat(f.Foreign, old.Drain.Flows.Foreign, udpFlowsOf(old.Former.Loaded.Lists))
+	}
+	return f
 }
 
 // awaitsRegrouping reports whether a reload has made an address the first of a group, and a peer has yet to follow.

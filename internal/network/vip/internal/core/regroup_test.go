@@ -7,6 +7,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/weirlb/weir/internal/network/vip/internal/wire"
 )
 
 func TestRegroupingKeepsSessions(t *testing.T) {
@@ -39,5 +41,20 @@ func TestRegroupingKeepsSessions(t *testing.T) {
 				t.Errorf("%s: the sessions get no packets", name)
 			}
 		}
+	}
+}
+
+func TestRegroupingListsNoForeignFlow(t *testing.T) {
+	s := newSim(t, 1, 2, Address{IP: ip1, Secondary: []netip.Addr{ip6}})
+	s.run(4*time.Second, nil)
+	former := s.node(s.settled()[0])
+	former.sessions = true
+	s.moveTo(s.others(former)[0])
+	foreign := wire.Flow{Client: netip.AddrPortFrom(ip6.Next(), 5000), Local: netip.AddrPortFrom(ip6, 53)}
+	former.find(ip6).Drain.Flows.exclude([]wire.Flow{foreign})
+
+	former.Set([]Address{{IP: ip1}, {IP: ip6}}, s.now)
+	if d := former.find(ip6).Drain; !d.serving() || !d.Flows.excludes(foreign) {
+		t.Errorf("the new group has the state %s and the filter %+v, want a drain that excludes %v", d.State, d.Flows, foreign)
 	}
 }
