@@ -62,6 +62,7 @@ type verdict struct {
 	firstOwner *machine    // of the first address, at the start of the episode
 	ended      bool
 	lost       int                          // connections, in the current episode
+	losses     int                          // connections and UDP flows, in all episodes
 	reported   map[string]bool              // in the current episode
 	single     map[netip.Addr]time.Duration // when an address last had at most one owner
 	moved      map[netip.Addr]time.Duration
@@ -151,10 +152,9 @@ func (w *world) chaotic() bool {
 
 func (w *world) movesPlanned() bool { return w.addrs[0].Preempt || w.count(mayMove) > 0 }
 
-// disturbs reports whether clients may notice an incident. A node that knows no neighbor, as after an upgrade,
-// cannot tell whose fault it is.
+// disturbs reports whether clients may notice an incident. A node that knows no neighbor cannot tell whose fault it is.
 func (w *world) disturbs(i *incident) bool {
-	harmless := (i.bystander && !i.node.had(upgrade) && !w.noNeighbors) || i.is(firewall, duplicate, silentRouter)
+	harmless := (i.bystander && !w.noNeighbors) || i.is(firewall, duplicate, silentRouter)
 	return !i.planned && (!harmless || w.drivers || w.movesPlanned())
 }
 
@@ -186,11 +186,12 @@ func (w *world) mayLose(c *client) bool {
 }
 
 func (w *world) judgeLoss(c *client, s symptom, by *machine) {
-	if c.broken > 0 {
+	if c.broken > 0 || w.ended {
 		return
 	}
 	c.broken = w.now()
 	w.lost++
+	w.losses++
 	if !w.mayLose(c) {
 		w.report(violation{s, c.ip(), by, c})
 	}
@@ -216,6 +217,9 @@ func (w *world) judgeDetour(c *client, to *machine) {
 	case !w.recently(resumeTime, w.disturbs):
 		w.report(violation{flowMoved, c.ip(), to, c})
 		c.home, c.began = to, w.now()
+	}
+	if c.home == to {
+		w.losses++
 	}
 }
 
