@@ -50,6 +50,7 @@ func TestRareSeeds(t *testing.T) {
 		3002830, // the former owner of an unassigned address seems deaf after a long hang
 		5001815, // a condition fails on an owner whose new process has not heard its peer yet
 		5001065, // an announcement becomes due during a hang that is shorter than the node timeout
+		7000231, // an upgrade interrupts a query, whose packets still count toward the ARP rate limit
 		7001002, // a mute standby hears an owner whose new process has not heard any host yet
 	}
 	judgeSeeds(t, slices.Values(withUpgrades), upgradeVariant)

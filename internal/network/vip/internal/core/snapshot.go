@@ -33,6 +33,7 @@ type savedAddress struct {
 func (e *Elector) Snapshot(now time.Time) ([]byte, error) {
 	s := snapshot{Self: e.self, Taken: now, Node: e.NodeData, Addresses: make(map[netip.Addr]savedAddress)}
 	for _, a := range e.addrs {
+		a.reservation.settle(now) // its query ends with this process, but its packets have been sent
 		s.Addresses[a.IP] = savedAddress{a.AddressData, a.Secondary, a.Unassigned, a.Driver != nil}
 	}
 	var b bytes.Buffer
