@@ -366,8 +366,6 @@ func (d *decoder) items(p tree.Path, f field, n *tree.Node, v reflect.Value) {
 	if len(n.Items) == 0 {
 		v.SetZero()
 		switch {
-		case f.mayBeEmpty && !n.Provided && !d.provided: // not nil, so that a dump has the key
-			v.Set(reflect.MakeSlice(v.Type(), 0, 0))
 		case f.need:
 			d.report(p, n.Pos, "must not be empty", requiredHint(p, f))
 		case v.Type() == reflect.TypeFor[[]HTTPServer](): // explicitly empty: every request gets 503

@@ -23,7 +23,6 @@ type field struct {
 	lone        bool              // a list that may be replaced by a single object
 	auto        bool              // the value auto is the default, and means that the key is not written
 	secret      secrecy
-	mayBeEmpty  bool
 	toggle      string
 	provider    string
 	restricts   string
@@ -58,8 +57,7 @@ func keysOf(t reflect.Type) []field {
 
 func fieldOf(f reflect.StructField, key string, index int) field {
 	out := field{
-		key: key, doc: f.Tag.Get("doc"), need: f.Tag.Get("need") != "",
-		mayBeEmpty:  f.Tag.Get("need") == "key",
+		key: key, doc: f.Tag.Get("doc"), need: f.Tag.Get("need") == "true",
 		defaultJSON: f.Tag.Get("default"),
 		quoted:      f.Tag.Get("quoted") == "true",
 		lone:        f.Tag.Get("lone") == "true",

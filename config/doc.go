@@ -14,7 +14,6 @@
 //	also:"a=b"     further names of values
 //	min, max       inclusive limits of numbers and durations
 //	need:"true"    the key is required and must not be empty
-//	need:"key"     the key is required, but a file may set it to an empty list
 //	default:"json" default, for the schema, of a value that depends on other keys
 //	quoted:"true"  a number that may be quoted, as in Traefik's manual
 //	auto:"true"    the value auto is the default, and means that the key is not written

@@ -18,7 +18,7 @@ func (l *HTTPIPAllowList) check(c *checker, at string) { l.IPStrategy.check(c, a
 
 // HTTPIPDenyList rejects requests from the listed networks.
 type HTTPIPDenyList struct {
-	SourceRange      []netip.Prefix `yaml:"sourceRange" need:"key" provider:"yes" doc:"Client addresses or networks to reject. In a file, the list may be []."`
+	SourceRange      []netip.Prefix `yaml:"sourceRange" need:"true" provider:"yes" doc:"Client addresses or networks to reject."`
 	IPStrategy       *IPStrategy    `yaml:"ipStrategy" toggle:"bool" provider:"yes" doc:"How to determine the client address. A request for which it finds no address is rejected. Default: the connection's peer address."`
 	RejectStatusCode int            `yaml:"rejectStatusCode" min:"200" max:"599" provider:"yes" doc:"Status code for rejected requests."`
 }

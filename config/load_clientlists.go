@@ -10,7 +10,7 @@ import (
 // clientListKeys are the keys of an entry of listen that define a middleware.
 type clientListKeys struct {
 	Allow []netip.Prefix `yaml:"allow" doc:"Client addresses or networks to accept. Default: all clients."`
-	Deny  []netip.Prefix `yaml:"deny" doc:"Client addresses or networks to reject, even if allow lists them. [] rejects no client."`
+	Deny  []netip.Prefix `yaml:"deny" doc:"Client addresses or networks to reject, even if allow lists them."`
 }
 
 // clientListKinds has the kind of middleware for each of these keys.

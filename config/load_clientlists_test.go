@@ -57,32 +57,10 @@ func TestListenDeny(t *testing.T) {
 	}
 	longest := "[" + strings.Repeat("10.0.0.1, ", maxDeniedNetworks)
 	mustParse(t, "x.yaml", fmt.Sprintf(entry, longest+"]"))
-	for _, value := range []string{`[""]`, "null", `""`, "[office]", longest + "10.0.0.2]"} {
+	for _, value := range []string{"[]", "null", `""`, "[office]", longest + "10.0.0.2]"} {
 		_, err := Parse("x.yaml", fmt.Appendf(nil, entry, value))
 		if err == nil || !strings.Contains(err.Error(), "listen.a.deny") {
 			t.Errorf("deny: %.30s: got %v, want an error about listen.a.deny", value, err)
-		}
-	}
-}
-
-func TestEmptyDenyLists(t *testing.T) {
-	for _, text := range []string{
-		"listen: {a: {address: ':9', servers: [db], deny: []}}",
-		"listen: {a: {address: ':9/udp', servers: [db], deny: []}}",
-		"tcp: {middlewares: {m: {ipDenyList: {sourceRange: []}}}}",
-		"http: {middlewares: {m: {ipDenyList: {sourceRange: []}}}}",
-	} {
-		var dump strings.Builder
-		if err := mustParse(t, "x.yaml", text).Hidden().WriteJSON(&dump); err != nil {
-			t.Fatal(err)
-		}
-		mustParse(t, "dump.json", dump.String())
-		if errs := schemaErrors(t, schemaOf(t), "x.yaml", text); len(errs) > 0 {
-			t.Errorf("%s: the schema reports %v, want no error", text, errs)
-		}
-		allow := strings.NewReplacer("deny", "allow", "Deny", "Allow").Replace(text)
-		if _, err := Parse("x.yaml", []byte(allow)); err == nil {
-			t.Errorf("%s: got no error", allow)
 		}
 	}
 }

@@ -162,12 +162,7 @@ func (s *shortForm) expand(at string, entry tree.Entry) *tree.Node {
 // The decoder tolerates some of these for the sake of Traefik's files.
 func (s *shortForm) refuseEmpty(at string, e tree.Entry) {
 	at += "." + e.Key
-	switch {
-	case !isBlank(e.Value):
-	case e.Key == "deny" && e.Value.Kind == tree.List && len(e.Value.Items) == 0:
-	case e.Key == "deny":
-		s.fail(at, e.Pos, "has no value", "write deny: [] to reject no client, or check for an unset variable")
-	default:
+	if isBlank(e.Value) {
 		s.fail(at, e.Pos, "must not be empty", "check for an unset variable, or remove the key")
 	}
 	for _, inner := range e.Value.Entries() {

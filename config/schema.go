@@ -69,7 +69,7 @@ func (s *schemas) of(t reflect.Type, f field) map[string]any {
 // list returns the schema of a list, or of a list or a single object.
 func (s *schemas) list(t reflect.Type, f field) map[string]any {
 	out := map[string]any{"type": "array", "items": s.of(t.Elem(), field{need: true})}
-	if f.need && !f.mayBeEmpty {
+	if f.need {
 		out["minItems"] = 1
 	}
 	if f.lone {

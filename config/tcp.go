@@ -124,7 +124,7 @@ type IPAllowList struct {
 
 // IPDenyList rejects TCP or UDP clients from the listed networks.
 type IPDenyList struct {
-	SourceRange []netip.Prefix `yaml:"sourceRange" need:"key" provider:"yes" doc:"Client addresses or networks to reject. At most 1,000. In a file, [] rejects no client."`
+	SourceRange []netip.Prefix `yaml:"sourceRange" need:"true" provider:"yes" doc:"Client addresses or networks to reject. At most 1,000."`
 }
 
 // maxDeniedNetworks limits the size of the allow list that a deny list is compiled to.

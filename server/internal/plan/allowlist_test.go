@@ -14,8 +14,6 @@ func TestDenyLists(t *testing.T) {
 		{"deny: [192.0.2.1]", "192.0.2.1", "a-deny", false},
 		{"deny: [192.0.2.1]", "::ffff:192.0.2.1", "a-deny", false},
 		{"deny: ['::ffff:192.0.2.0/120']", "192.0.2.1", "a-deny", false},
-		{"deny: []", "192.0.2.1", "", false},
-		{"deny: []", "2001:db8::1", "", false},
 		{"deny: [192.0.2.1]", "192.0.2.2", "", false},
 		{"deny: [192.0.2.1]", "2001:db8::1", "", false},
 		{"deny: ['fe80::/10']", "fe80::1%eth0", "a-deny", false},
