@@ -23,8 +23,11 @@ var noUpgrade = &incidentKind{name: "no upgrade", planned: true}
 // An episode that loses a session with an added upgrade must also lose one without it. This includes the losses that
 // the guarantees allow, and those of known faults.
 func TestUpgradesLoseNoSession(t *testing.T) {
-	needSnapshot := []uint64{8000132, 8000172, 8000522}
-	for _, seed := range slices.AppendSeq(needSnapshot, random.SimulationSeeds(t, 20)) {
+	rare := []uint64{
+		8000132, 8000172, 8000522, // these lose sessions without the snapshot
+		8009580, // with a driver, the former owner recovers while the node that claims its address is being upgraded
+	}
+	for _, seed := range slices.AppendSeq(rare, random.SimulationSeeds(t, 20)) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			w := runWithAdded(t, seed, upgrade, 0)
 			if w.losses == 0 {

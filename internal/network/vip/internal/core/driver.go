@@ -73,7 +73,8 @@ func (e *Elector) claimWithDriver(a *address, now time.Time) {
 			return // that node is running, and may own the address
 		}
 	}
-	if a.Ownership.heldFor(AddressClaiming, delay, now) {
+	listened := now.Sub(e.started) >= claimDelay // heartbeats are lost during an upgrade
+	if listened && a.Ownership.heldFor(AddressClaiming, delay, now) {
 		e.takeOver(a, now)
 	}
 }
