@@ -28,16 +28,17 @@ func suspects(p *topology.Pool, udp bool) (all []netip.AddrPort) {
 }
 
 // nominalTargets returns the servers that get new connections when all are healthy and none is drained, with their
-// configured weights. If roles decide that, it returns the servers from before the suspects failed, or nil without
-// suspects. It also returns nil if the servers depend on the node's zone.
+// configured weights. If roles decide that, it returns the servers from before the suspects failed or a hold began,
+// and otherwise nil. It also returns nil if the servers depend on the node's zone.
 func nominalTargets(p *topology.Pool, suspects []netip.AddrPort) (all []nat.Target) {
 	best := math.MaxInt
 	for _, b := range p.Backends() {
 		e := b.Live().Endpoint()
 		byRole := p.Options().ActiveStandby || (b.Check() != nil && b.Check().Params.Role.Want != "")
-		hasRole := slices.Contains(suspects, e.Addr) || (b.Live().Health() == upstream.Up && !p.Options().ActiveStandby)
+		hasRole := slices.Contains(suspects, e.Addr) || p.Options().Active == b.Live() ||
+			(b.Live().Health() == upstream.Up && !p.Options().ActiveStandby)
 		switch {
-		case p.Options().Zones != nil, byRole && len(suspects) == 0:
+		case p.Options().Zones != nil, byRole && len(suspects) == 0 && !p.Live().Held():
 			return nil
 		case e.Weight == 0, e.Priority > best, byRole && !hasRole:
 			continue
