@@ -117,6 +117,7 @@ func drawLimit(c *tier, r *rand.Rand) *feature {
 	atServer := r.IntN(2) == 0
 	upgrade := &event{name: "upgrade at a connection limit", class: exclusive, run: func(a *action) {
 		upgradeAtLimit(a, &accepted)
+		c.waiters.upgraded = time.Now()
 	}}
 	return &feature{
 		start: func() {
