@@ -238,6 +238,12 @@ func TestManyAddressesFailOver(t *testing.T) {
 	for range 3 {
 		c.grow()
 	}
+	for _, b := range c.nodes { // a new host cannot send NDP queries until it has its link-local address
+		weirtest.Eventually(t, soon, func() bool {
+			tentative, err := b.host.Command("ip", "-6", "address", "show", "tentative").Output()
+			return err == nil && len(tentative) == 0
+		}, "duplicate address detection is complete")
+	}
 	if os.Getenv("WEIR_ADDRESSES") != "" {
 		c.logIdleCost()
 	}
