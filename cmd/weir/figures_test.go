@@ -6,7 +6,6 @@ import (
 	"io"
 	"net"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -44,20 +43,6 @@ func roundTrip(t *testing.T, conn net.Conn, message string) {
 	_, _ = io.WriteString(conn, message) // the read fails too
 	if _, err := io.ReadFull(conn, make([]byte, len(message))); err != nil {
 		t.Fatal(err)
-	}
-}
-
-func TestTopCountsServersOfNestedServices(t *testing.T) {
-	address := serve(t, `entryPoints: { db: { address: "127.0.0.1:0" } }
-tcp:
-  routers: { db: { rule: "HostSNI(`+"`*`"+`)", service: both } }
-  services:
-    both: { failover: { service: a, fallback: b } }
-    a: { loadBalancer: { servers: [{ address: "127.0.0.1:1" }, { address: "127.0.0.2:1" }] } }
-    b: { loadBalancer: { servers: [{ address: "127.0.0.3:1" }] } }
-`)
-	if _, out, _ := weir("top", "--admin", address); !regexp.MustCompile(`both +tcp +\w+ +\d/3 `).MatchString(out) {
-		t.Errorf("got\n%swant three servers for the service both", out)
 	}
 }
 

@@ -231,15 +231,3 @@ func parentCondition(v *topology.View, key plan.ServiceKey) (state, reason strin
 	slices.Sort(down)
 	return state, "no usable server in " + strings.Join(down, ", ")
 }
-
-// serversBelow counts the servers of all services that a service distributes to, and those that these services use.
-func serversBelow(v *topology.View, key plan.ServiceKey) (all, inUse int) {
-	for below := range v.Plan.Reachable(key) {
-		if pool := v.Pools[below]; pool != nil {
-			stats := pool.Stats()
-			all += stats.Backends
-			inUse += stats.InUse
-		}
-	}
-	return all, inUse
-}

@@ -373,7 +373,6 @@ func (b *reportBuilder) addService(key plan.ServiceKey, object any, current Tota
 		out.State, out.Reason = poolCondition(&stats, &judged[oneMinute])
 	} else if len(b.view.Plan.ChildKeys(key)) > 0 {
 		out.State, out.Reason = parentCondition(b.view, key)
-		out.Backends, out.InUse = serversBelow(b.view, key)
 	}
 	out.Since = s.setState(out.State, "ok", b.Time)
 	if out.State != "ok" && out.State != "degraded" && b.view.Pools[key] != nil {
