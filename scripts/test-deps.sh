@@ -17,6 +17,7 @@ etcd-server	etcd
 etcd-client	etcdctl
 default-jre-headless	java
 nginx	nginx
+jq	jq
 chromium	chromium
 nodejs	node
 varnish	varnishtest

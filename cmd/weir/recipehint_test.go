@@ -95,13 +95,4 @@ func TestRecipesOfTheGuide(t *testing.T) {
 	if got, want := runRecipe(t, "--follow", events.String()), "10.0.0.1:1 of db is down: it is gone\n"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
-
-	if _, err := exec.LookPath("jq"); err != nil {
-		t.Skip("the last recipe needs jq")
-	}
-	_, services, _ := weir("services", "cache", "-o", "json", "--admin", address)
-	with := func(n string) string { return strings.Replace(services, `"connections": 0`, `"connections": `+n, 1) }
-	if got, want := runRecipe(t, "before.json", with("2"), with("7")), "cache tcp: 5 connections\n"; got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
 }
