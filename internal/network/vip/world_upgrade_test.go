@@ -20,8 +20,8 @@ const controlRuns = 300
 // noUpgrade replaces the added upgrade in a control run.
 var noUpgrade = &incidentKind{name: "no upgrade", planned: true}
 
-// An episode that loses a session with an added upgrade must also lose one without it. This includes the losses that
-// the guarantees allow, and those of known faults.
+// An episode that loses a session with an added upgrade must also lose one without it. All losses count, even if
+// the guarantees permit them or a known fault explains them.
 func TestUpgradesLoseNoSession(t *testing.T) {
 	rare := []uint64{
 		8000132, 8000172, 8000522, // these lose sessions without the snapshot

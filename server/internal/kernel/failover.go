@@ -28,8 +28,8 @@ func suspects(p *topology.Pool, udp bool) (all []netip.AddrPort) {
 }
 
 // nominalTargets returns the servers that get new connections when all are healthy and none is drained, with their
-// configured weights. If roles decide that, it returns the servers from before the suspects failed or a hold began,
-// and otherwise nil. It also returns nil if the servers depend on the node's zone.
+// configured weights. If roles decide that, it returns the suspects and the servers that have the role, but only if
+// there are suspects or the service is held. It returns nil if the servers depend on the node's zone.
 func nominalTargets(p *topology.Pool, suspects []netip.AddrPort) (all []nat.Target) {
 	best := math.MaxInt
 	for _, b := range p.Backends() {
