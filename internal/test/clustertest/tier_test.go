@@ -53,8 +53,22 @@ func TestTier(t *testing.T) {
 			t.Fatalf("WEIR_TIER_LIST must be numbers separated by commas: %v", err)
 		}
 	}
+	var small, large []uint64
+	for _, seed := range seeds {
+		if c, _ := drawTier(t, "", seed); c.uses("hundreds") {
+			large = append(large, seed)
+		} else {
+			small = append(small, seed)
+		}
+	}
+	runTiers(t, small, numberIn(t, "WEIR_TIER_PARALLEL", tiersAtOnce))
+	runTiers(t, large, 1) // with hundreds of addresses, the nodes need most of two cores for their heartbeats
+}
+
+// runTiers runs a subtest for each seed, with at most atOnce of them at a time.
+func runTiers(t *testing.T, seeds []uint64, atOnce int) {
 	binary := tierBinary(t)
-	slots := make(chan struct{}, numberIn(t, "WEIR_TIER_PARALLEL", tiersAtOnce))
+	slots := make(chan struct{}, atOnce)
 	var all sync.WaitGroup
 	for _, seed := range seeds {
 		slots <- struct{}{}
@@ -108,9 +122,6 @@ type tier struct {
 	weight       int   // the override of the first app server; 0 = none
 }
 
-// largeTier lets a tier with hundreds of addresses run alone. Its nodes need most of two cores for their heartbeats.
-var largeTier sync.RWMutex
-
 func newTier(t *testing.T, binary string, s setup) *tier {
 	dir, err := os.MkdirTemp("", "weir-tier-") // t.TempDir is too long for Unix sockets
 	if err != nil {
@@ -120,19 +131,18 @@ func newTier(t *testing.T, binary string, s setup) *tier {
 	return &tier{T: t, setup: s, history: newHistory(), binary: binary, dir: dir, lastVersion: 1, versions: []int{1}}
 }
 
-func runTier(t *testing.T, binary string, seed uint64) {
+// drawTier returns the tier of a seed, and the random numbers for its steps. It starts nothing.
+func drawTier(t *testing.T, binary string, seed uint64) (*tier, *rand.Rand) {
 	r := rand.New(rand.NewPCG(seed, 0))
 	c := newTier(t, binary, drawSetup(seed, r))
 	if !c.readme {
 		c.drawFeatures(seed)
 	}
-	if c.uses("hundreds") {
-		largeTier.Lock()
-		t.Cleanup(largeTier.Unlock)
-	} else {
-		largeTier.RLock()
-		t.Cleanup(largeTier.RUnlock)
-	}
+	return c, r
+}
+
+func runTier(t *testing.T, binary string, seed uint64) {
+	c, r := drawTier(t, binary, seed)
 	c.operate(fmt.Sprint("WEIR_TIER_LIST=", seed), func() {
 		for _, draw := range c.steps(seed, r) {
 			if !c.recoversFrom(draw()) {
