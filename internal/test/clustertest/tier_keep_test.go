@@ -6,8 +6,6 @@ import (
 	"math/rand/v2"
 	"slices"
 	"time"
-
-	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 // protectionTime is how long a connection may take to reach the other nodes.
@@ -23,7 +21,6 @@ func drawKeepConnections(c *tier, r *rand.Rand) *feature {
 	}
 	return expectOffloads(c, &feature{
 		start: func() {
-			weirtest.PrivateBPFFS(c.T)
 			if !c.uses("offload") && !c.uses("plain-offload") {
 				addChecksums(c)
 			}

@@ -18,6 +18,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"testing"
 	"time"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
@@ -38,13 +39,29 @@ func (n *node) path(name string) string { return filepath.Join(n.tier.dir, n.nam
 func (n *node) socket() string          { return n.path("sock") }
 func (n *node) stateDirectory() string  { return n.path("state") }
 
+// pinDirectory returns a directory for the BPF objects of one tier. Killed nodes leave them behind, with about 55 MB
+// of kernel memory each.
+func pinDirectory(t *testing.T) string {
+	dir, err := os.MkdirTemp(weirtest.PrivateBPFFS(t), "tier")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := os.RemoveAll(dir); err != nil {
+			t.Error(err)
+		}
+	})
+	return dir
+}
+
 func (c *tier) startNodes() {
+	pins := pinDirectory(c.T)
 	for _, n := range c.nodes {
 		n.wipe()
 		n.write("json", c.config(n, 1))
 		// The log is a file, because a pipe would end with the first process.
 		args := []string{"-c", `exec "$@" >>"$0" 2>&1`, n.path("log"), c.binary, "run", "-c", n.path("json")}
-		env := []string{"STATE_DIRECTORY=" + n.stateDirectory()}
+		env := []string{"STATE_DIRECTORY=" + n.stateDirectory(), "WEIR_BPF_DIR=" + pins}
 		if c.readme {
 			env = append(env, "PGUSER=postgres")
 		}

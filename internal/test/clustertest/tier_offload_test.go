@@ -12,8 +12,6 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
-
-	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 func init() {
@@ -29,7 +27,6 @@ func drawOffload(c *tier, _ *rand.Rand) *feature {
 	var services []*service
 	return expectOffloads(c, &feature{
 		start: func() {
-			weirtest.PrivateBPFFS(c.T)
 			addChecksums(c)
 			services = []*service{c.app}
 			if c.database == "standIn" {
@@ -56,10 +53,7 @@ func drawPlainOffload(c *tier, _ *rand.Rand) *feature {
 		return nil
 	}
 	return expectOffloads(c, &feature{
-		start: func() {
-			weirtest.PrivateBPFFS(c.T)
-			addChecksums(c)
-		},
+		start: func() { addChecksums(c) },
 		configureNode: func(_ *node, cfg object) {
 			for _, s := range c.services() {
 				if s.network == "tcp" {

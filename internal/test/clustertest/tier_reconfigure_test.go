@@ -90,7 +90,6 @@ func drawPathChange(c *tier, r *rand.Rand) *feature {
 		}
 	}}
 	return &feature{
-		start: func() { weirtest.PrivateBPFFS(c.T) },
 		configureNode: func(_ *node, cfg object) {
 			for _, s := range c.services() {
 				if changed.Load() && s.network == "tcp" {
