@@ -31,6 +31,7 @@ const (
 	detectionTime   = checkFall * (checkInterval + checkTimeout)
 	unfitTime       = detectionTime + 4*time.Second // the owner cannot reach the servers
 	healTime        = time.Second
+	leaseTime       = 2 * time.Second  // for which the host of a killed process keeps the address
 	closeTime       = 15 * time.Second // of both ends of a lost connection
 	listingTime     = 3 * time.Second  // until the other nodes know a client
 	holdFor         = 10 * time.Second

@@ -157,6 +157,7 @@ func crashAndRestart(a *action) {
 	if a.victimServes() {
 		a.allow(window{kind: outageWindow}, deadProcessTime)
 		a.open(window{kind: moveWindow})
+		a.closeAfter(leaseTime+slack, a.open(window{kind: splitWindow}))
 		a.open(window{kind: lossWindow, onlyRelayed: a.outlivesNode(), doomed: !a.outlivesNode()})
 	} else {
 		a.failStandby(a.outlivesNode())
