@@ -139,7 +139,9 @@ func (c *clients) stayConnected(s *service, slot int) {
 		for (time.Since(first.end) < keep || c.keepConnections.Load()) && c.pause(pause) {
 			a := attempt{service: s, client: first.client, inSession: true, start: time.Now()}
 			_ = open.SetDeadline(a.start.Add(patience))
+			c.awaitingReply.Store(open, a.start)
 			address, err := next(open)
+			c.awaitingReply.Delete(open)
 			if a = c.finish(a, address, err); a.err != nil {
 				if c.ctx.Err() == nil || a.end.Sub(a.start) > patience/2 {
 					c.lost(loss{opened: first, last: a})

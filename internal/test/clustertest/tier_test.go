@@ -110,6 +110,7 @@ type tier struct {
 	db, echo *service // nil = not in this setup
 
 	waiters         waiters
+	awaitingReply   sync.Map    // by *session, when its current request began
 	keepConnections atomic.Bool // clients do not replace their long-lived connections
 	pauseDatagrams  atomic.Bool // UDP clients send nothing
 	renamed         atomic.Bool // see applyRenames
