@@ -27,6 +27,10 @@ func TestBuildWithPlugin(t *testing.T) {
 	}))
 	addr, binary := addressOf(t, w.WeirProcess, "web"), filepath.Join(t.TempDir(), "weir")
 	checkPluginCases(t, addr, []pluginCase{{"good", "", "", " 503 "}})
+	// The build also reads the modules for other platforms, which no earlier build has downloaded.
+	if out, err := exec.Command("go", "mod", "download").CombinedOutput(); err != nil {
+		t.Fatalf("go mod download: %v\n%s", err, out)
+	}
 	build := exec.Command(weirtest.Binary(t), "build", "--with", "example.com/stamp=testdata/goplugin", "--source", "../../..", "--binary", binary)
 	build.Env = append(os.Environ(), "GOPROXY=off")
 	if out, err := build.CombinedOutput(); err != nil {
