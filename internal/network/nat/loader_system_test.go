@@ -72,7 +72,7 @@ func TestMapsAreNotUsedAsSets(t *testing.T) {
 }
 
 var (
-	nftObject  = regexp.MustCompile(`(?ms)^table.*?$|^\t\w.*?^\t}`)
+	nftObject  = regexp.MustCompile(`(?ms)^table.*?$|^\t(?:flags|comment) .*?$|^\t\w.*?^\t}`)
 	nftVersion = regexp.MustCompile(`comment "\d+"|backup_\w+`)
 )
 
