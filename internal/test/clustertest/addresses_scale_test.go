@@ -56,6 +56,7 @@ func newWideCluster(t *testing.T, addrs int) *wideCluster {
 	return c
 }
 
+// config has a long graceTimeOut, because a stopping node spreads the closing of its connections over that time.
 func (c *wideCluster) config(b *balancer) string {
 	var addresses strings.Builder
 	for _, ip := range c.addrs {
@@ -67,7 +68,7 @@ func (c *wideCluster) config(b *balancer) string {
 	}
 	return fmt.Sprintf(`
 engine: { loops: 1 }
-entryPoints: { front: { address: ":%d", transport: { lifeCycle: { graceTimeOut: 1m } } } }
+entryPoints: { front: { address: ":%d", transport: { lifeCycle: { graceTimeOut: 12h } } } }
 tcp:
   routers: { front: { rule: "HostSNI(%s)", service: who } }
   services: { who: { loadBalancer: { servers: [ { address: %q } ] } } }
