@@ -5,7 +5,6 @@ package clustertest
 import (
 	"fmt"
 	"math/rand/v2"
-	"net"
 	"slices"
 	"strings"
 	"syscall"
@@ -207,13 +206,12 @@ func (a *action) interrupt(what string, d, limit time.Duration, fail, heal func(
 	time.Sleep(time.Until(began.Add(d)))
 	heal()
 	a.note("the fault is over")
-	took := time.Since(began)
-	if took >= limit {
+	if took := time.Since(began); took >= limit {
 		a.note("the machine has stalled, so the fault took %v", took.Round(time.Millisecond))
 		a.open(window{kind: lossWindow})
 	}
 	time.Sleep(healTime) // checks and heartbeats can still time out
-	a.expectFlows(flows, took)
+	a.expectFlows(flows)
 	a.awaitReplies()
 }
 
@@ -265,9 +263,8 @@ func (c *tier) firstResponse(client string, after time.Time) time.Time {
 }
 
 // expectFlows records the loss of each flow that does not return to its server and source port. Another node may serve
-// its client in between. After a fault that has lasted for the detection time, a flow's node may move it to the server
-// that recovers first.
-func (a *action) expectFlows(flows map[string]attempt, fault time.Duration) {
+// its client in between.
+func (a *action) expectFlows(flows map[string]attempt) {
 	since := time.Now()
 	deadline := since.Add(patience)
 	for client, before := range flows {
@@ -280,17 +277,8 @@ func (a *action) expectFlows(flows map[string]attempt, fault time.Duration) {
 		if a.isExcused(l) || weirtest.Poll(time.Until(deadline), returned) {
 			continue
 		}
-		if fault >= detectionTime && now.server != before.server && now.sourceAddr() == before.sourceAddr() {
-			continue
-		}
 		l.last.end = a.firstResponse(client, since) // the client may have waited for a lost datagram until a later event
 		l.last.err = fmt.Errorf("the flow from %s continues from %s to %s", before.source, now.source, now.server.name)
 		a.lost(l)
 	}
-}
-
-// sourceAddr returns the address from which the server received a datagram.
-func (a attempt) sourceAddr() string {
-	host, _, _ := net.SplitHostPort(a.source) // the stand-in has formatted it
-	return host
 }
