@@ -347,7 +347,7 @@ func unreachableFromOne(c *testCluster) {
 	})
 }
 
-// flaps: a backend fails and recovers every second. Clients are served, the other backends remain unaffected, and
+// flaps: a backend fails and recovers about every second. Clients are served, the other backends remain unaffected, and
 // the backend returns without a penalty.
 func flaps(c *testCluster) {
 	before := c.snapshot(c.nodes...)
@@ -362,12 +362,18 @@ func flaps(c *testCluster) {
 			latest[b] = now
 		}
 	}
+	// A failure must outlast the fast interval of 500 ms to fail two checks. The period differs from the check interval,
+	// so that the checks meet every part of it.
+	phases := []struct {
+		begin  func()
+		length time.Duration
+	}{{c.backends[0].Kill, 800 * time.Millisecond}, {c.backends[0].Accept, 500 * time.Millisecond}}
 	const duration = 10 * time.Second
 	start := time.Now()
 	for time.Since(start) < duration || (len(changes) == 0 && time.Since(start) < timeLimit(3*duration, soon)) {
-		for _, do := range []func(){c.backends[0].Kill, c.backends[0].Accept} {
-			do()
-			for half := time.Now().Add(500 * time.Millisecond); time.Now().Before(half); time.Sleep(50 * time.Millisecond) {
+		for _, phase := range phases {
+			phase.begin()
+			for end := time.Now().Add(phase.length); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 				count()
 			}
 			for _, b := range c.nodes {
