@@ -34,8 +34,8 @@ func TestReproducible(t *testing.T) {
 		sums[i] = string(text)
 		weirtest.Run(t, "sh", "-c", "cd "+dir+"/dist && sha256sum --check --strict SHA256SUMS")
 	}
-	if sums[0] != sums[1] || strings.Count(sums[0], "\n") != 14 {
-		t.Errorf("two runs differ, or do not write 14 files:\n%s\n%s", sums[0], sums[1])
+	if sums[0] != sums[1] || strings.Count(sums[0], "\n") != 17 {
+		t.Errorf("two runs differ, or do not write 17 files:\n%s\n%s", sums[0], sums[1])
 	}
 }
 

@@ -26,7 +26,7 @@ func TestManyContainers(t *testing.T) {
 	text := `
 entryPoints: { web: { address: "127.0.0.1:8080" } }
 admin: { address: "127.0.0.1:9080" }
-providers: { docker: { endpoint: "` + h.Run("printenv", "DOCKER_HOST") + `" } }
+providers: { providersThrottleDuration: 2s, docker: { endpoint: "` + h.Run("printenv", "DOCKER_HOST") + `" } }
 `
 	if err := os.WriteFile(conf, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
