@@ -234,7 +234,7 @@ protocol kernel { merge paths on; %s { export all; }; }
 protocol bfd { interface "*" { interval 300 ms; multiplier 3; }; }
 `, family)
 	for i, n := range c.nodes {
-		config += fmt.Sprintf("protocol bgp lb%d { local %s as 64500; neighbor %s as 64512; passive on; bfd on; error wait time 1, 5; %s { import all; export none; }; }\n",
+		config += fmt.Sprintf("protocol bgp lb%d { local %s as 64500; neighbor %s as 64512; passive on; bfd on; error wait time 1, 2; %s { import all; export none; }; }\n",
 			i+1, c.site.router, n.front, family)
 	}
 	file, socket := filepath.Join(c.dir, "bird.conf"), filepath.Join(c.dir, "bird.sock")
