@@ -167,6 +167,7 @@ func (l *ledger) finish(e End) {
 type work struct {
 	clients []End
 	servers map[netip.AddrPort][]End
+	fresh   []End    // the ends in their first clientProbes attempts; later ones do not justify a listing of sockets
 	records []record // for the other nodes
 	dropped int
 }
@@ -203,10 +204,14 @@ func (l *ledger) plan(addrs map[netip.Addr]Presence, now time.Time) work {
 		case e.Server && e.Movable && state.probes == 1 && !l.failed(e.Peer):
 			l.finish(e)
 		case e.Server:
+			if state.probes < clientProbes {
+				w.fresh = append(w.fresh, e)
+			}
 			state.probes++
 			w.servers[e.Peer] = append(w.servers[e.Peer], e)
 		default:
 			w.clients = append(w.clients, e)
+			w.fresh = append(w.fresh, e)
 			state.due = early.Add(roundInterval << state.probes)
 			state.probes++
 			if state.probes == clientProbes {

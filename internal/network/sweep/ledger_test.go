@@ -48,6 +48,18 @@ func TestOwnerClosesReportedEnds(t *testing.T) {
 	}
 }
 
+// An unreachable server is tried for hours, which must not cost a listing of sockets in every round.
+func TestOnlyFirstAttemptsListSockets(t *testing.T) {
+	l := newLedger(nil)
+	l.lose(start, someServer)
+	for i := range 100 {
+		w := l.plan(at(Owned), inRound(i))
+		if want := i < clientProbes; len(w.servers) != 1 || slices.Contains(w.fresh, someServer) != want {
+			t.Fatalf("round %d plans %+v, want one server, which is fresh: %t", i, w, want)
+		}
+	}
+}
+
 func TestInheritedEnds(t *testing.T) {
 	movable := someServer
 	movable.Movable = true

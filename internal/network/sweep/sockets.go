@@ -84,16 +84,16 @@ func destroy(all []Socket, deadline time.Time) error {
 	return nil
 }
 
-// endTimeWait destroys the sockets in TIME_WAIT that have the addresses and ports of lost clients. Such a client has
-// reused its port on another node, and the socket would keep this host from resetting it. Older kernels do not destroy
+// endTimeWait destroys the sockets in TIME_WAIT that have the addresses and ports of lost ends. Another node has reused
+// them for the lost connection, and the socket would keep this host from resetting it. Older kernels do not destroy
 // these sockets.
-func endTimeWait(clients []End) error {
-	lost := make(map[End]bool, len(clients))
+func endTimeWait(ends []End) error {
+	lost := make(map[End]bool, len(ends))
 	addrs := make(map[netip.Addr]bool)
-	for _, e := range clients {
+	for _, e := range ends {
 		if e.Via.IsValid() {
 			lost[ClientEnd(e.Local, e.Peer)] = true
-			addrs[e.Via] = true
+			addrs[e.Local.Addr()] = true
 		}
 	}
 	if len(lost) == 0 {

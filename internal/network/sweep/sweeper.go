@@ -227,6 +227,7 @@ func (s *Sweeper) round(ctx context.Context, running *sync.WaitGroup) {
 		s.ledger.lose(time.Now(), s.recent.take(s.addresses(), time.Now())...)
 	}
 	w := s.ledger.plan(s.addresses(), time.Now())
+	err = errors.Join(err, endTimeWait(w.fresh))
 	for server, ends := range w.servers {
 		if _, busy := s.dialing.LoadOrStore(server, true); !busy {
 			running.Go(func() {
@@ -238,7 +239,6 @@ func (s *Sweeper) round(ctx context.Context, running *sync.WaitGroup) {
 	if flows := s.options.Flows(); flows != nil && len(w.clients) > 0 {
 		err = errors.Join(err, flows.Intercept(w.clients))
 	}
-	err = errors.Join(err, endTimeWait(w.clients))
 	err = errors.Join(err, ProbeClients(w.clients))
 	for _, message := range encode(append(w.records, s.census.next()...)) {
 		s.options.Broadcast(message)
