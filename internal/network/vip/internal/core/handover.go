@@ -140,7 +140,9 @@ func (e *Elector) Replicated(now time.Time) {
 func (e *Elector) startMove(a *address, m plannedMove, now time.Time) {
 	switch m.cause {
 	case CauseOperator:
-		e.Moves.add(a.IP, m.to, now) // for the pin, if the target misses the request or is upgraded
+		if !e.hasOtherOwner(a) { // that node would take the repetition for a new request, and repeat it in turn
+			e.Moves.add(a.IP, m.to, now) // for the pin, if the target misses the request or is upgraded
+		}
 	case CauseHandBack:
 		if slices.Contains(a.drainers, e.Peers[m.to]) { // its list may not have arrived
 			a.Former.Recent = recentFilter{newFlowFilter(a, now), now}

@@ -158,34 +158,44 @@ func TestRemovedAddressIsReleased(t *testing.T) {
 
 func TestDriversConverge(t *testing.T) {
 	for seed := range seeds(t, 8) {
-		s := newCloudSim(t, seed, 2+int(seed%3))
-		for range 20 {
-			switch n := s.nodes[s.rng.IntN(len(s.nodes))]; s.rng.IntN(7) {
-			case 0:
-				s.start(n)
-			case 1:
-				s.split(n.name)
-			case 2:
-				clear(s.cut)
-			case 3:
-				s.cloud.denied[n.name] = !s.cloud.denied[n.name]
-			case 4:
-				s.cloud.latency = time.Duration(s.rng.IntN(4000)) * time.Millisecond
-			case 5:
-				_ = n.Move(ip1, n.name, s.now) // a node may always ask for itself
-			case 6:
-				n.paused = !n.paused
-			}
-			s.run(time.Duration(s.rng.IntN(4000))*time.Millisecond, nil)
-		}
-		clear(s.cut)
-		clear(s.cloud.denied)
-		for _, n := range s.nodes {
-			n.paused = false
-		}
-		s.run(30*time.Second, nil)
-		s.wantServedBy(s.cloud.target)
+		checkDriversConverge(t, seed)
 	}
+}
+
+// With this seed, three nodes hold the address while the target of a requested move cannot take it.
+func TestHoldersDoNotEchoFailedMove(t *testing.T) {
+	checkDriversConverge(t, 1758327230)
+}
+
+// checkDriversConverge injects random faults and moves, and expects one owner once the faults have ended.
+func checkDriversConverge(t *testing.T, seed uint64) {
+	s := newCloudSim(t, seed, 2+int(seed%3))
+	for range 20 {
+		switch n := s.nodes[s.rng.IntN(len(s.nodes))]; s.rng.IntN(7) {
+		case 0:
+			s.start(n)
+		case 1:
+			s.split(n.name)
+		case 2:
+			clear(s.cut)
+		case 3:
+			s.cloud.denied[n.name] = !s.cloud.denied[n.name]
+		case 4:
+			s.cloud.latency = time.Duration(s.rng.IntN(4000)) * time.Millisecond
+		case 5:
+			_ = n.Move(ip1, n.name, s.now) // a node may always ask for itself
+		case 6:
+			n.paused = !n.paused
+		}
+		s.run(time.Duration(s.rng.IntN(4000))*time.Millisecond, nil)
+	}
+	clear(s.cut)
+	clear(s.cloud.denied)
+	for _, n := range s.nodes {
+		n.paused = false
+	}
+	s.run(30*time.Second, nil)
+	s.wantServedBy(s.cloud.target)
 }
 
 func TestConditions(t *testing.T) {
