@@ -71,8 +71,7 @@ func TestUpdateEqualsCompile(t *testing.T) {
 }
 
 // compareCompilations returns how two successors of a compilation differ. Only hints may differ, the order of messages,
-// which router the warning about a self-signed certificate names, and the warning about routers without entryPoints,
-// which only Compile can update.
+// and which router the warning about a self-signed certificate names.
 func compareCompilations(from, full, updated *Compilation) string {
 	type outcome struct {
 		Plan     plan.Plan
@@ -84,7 +83,7 @@ func compareCompilations(from, full, updated *Compilation) string {
 		o := outcome{Plan: *c.Plan, Steps: plan.Diff(from.Plan, c.Plan), Changes: plan.ChangesOf(from.Plan, c.Plan)}
 		o.Plan.Warnings, o.Plan.Missing = nil, append([]config.Missing{}, c.Plan.Missing...)
 		for _, w := range c.Plan.Warnings {
-			if !strings.Contains(w.Message, "self-signed") && !strings.HasPrefix(w.Message, "has no entryPoints, so it also") {
+			if !strings.Contains(w.Message, "self-signed") {
 				w.Hint = ""
 				o.Plan.Warnings = append(o.Plan.Warnings, w)
 			}
