@@ -1,56 +1,45 @@
 package config
 
 import (
-	"cmp"
-	"fmt"
 	"strings"
+
+	"github.com/weirlb/weir/internal/interference"
 )
 
-// warnOfInterference warns of routers without entryPoints that delay or take the traffic of a router which names its
-// entrypoint. It gives at most one warning for each entrypoint.
 func warnOfInterference(c *checker) {
 	if len(c.cfg.TCP.Routers) == 0 {
 		return
 	}
-	// kinds holds the path of the first router of each kind.
-	type kinds struct{ tls, plainTCP, plainHTTP, catchAll string }
-	explicit, implicit := make(map[string]kinds), make(map[string]kinds) // by entrypoint
+	for _, w := range interference.Find(c.cfg.RouterSummaries()) {
+		c.cfg.warnings = append(c.cfg.warnings, Problem(w))
+	}
+}
+
+// RouterSummaries returns what the warning about routers without entryPoints depends on, in sorted order.
+func (c *Config) RouterSummaries() (all []*interference.Router) {
 	for _, protocol := range []string{"tcp", "http"} {
-		for _, r := range c.routersOf(protocol) {
-			path, found := protocol+".routers."+r.name, explicit
-			if len(r.entryPoints) > 1 && !c.cfg.Written(path+".entryPoints") {
-				found = implicit
+		for _, r := range (&checker{cfg: c}).routersOf(protocol) {
+			if r.service == unavailable {
+				continue
 			}
-			for _, name := range r.entryPoints {
-				k := found[name]
-				switch {
-				case r.service == unavailable:
-				case r.tls:
-					k.tls = cmp.Or(k.tls, path)
-				case protocol == "http":
-					k.plainHTTP = cmp.Or(k.plainHTTP, path)
-				default:
-					k.plainTCP = cmp.Or(k.plainTCP, path)
-					if strings.TrimSpace(r.rule) == "HostSNI(`*`)" {
-						k.catchAll = cmp.Or(k.catchAll, path)
-					}
-				}
-				found[name] = k
-			}
+			path := protocol + ".routers." + r.name
+			s := &interference.Router{Path: path, Kind: interferenceKind(protocol, r), EntryPoints: r.entryPoints}
+			s.Implicit = len(r.entryPoints) > 1 && !c.Written(path+".entryPoints")
+			s.File, s.Line, s.Col = c.Position(path)
+			all = append(all, s)
 		}
 	}
-	for name, guest := range sorted(implicit) {
-		var at, effect string
-		switch own := explicit[name]; {
-		case guest.catchAll != "" && own.plainHTTP != "":
-			at, effect = guest.catchAll, "takes the plaintext connections of "+own.plainHTTP
-		case guest.tls != "" && own.plainTCP != "" && own.tls == "":
-			at = guest.tls
-			effect = "delays the clients of " + own.plainTCP + " by sniffTimeout if the server speaks first"
-		default:
-			continue
-		}
-		message := fmt.Sprintf("has no entryPoints, so it also uses entrypoint %s, where it %s", name, effect)
-		c.warn(at, message, "set entryPoints in this router")
+	return all
+}
+
+func interferenceKind(protocol string, r routerView) interference.Kind {
+	switch {
+	case r.tls:
+		return interference.TLS
+	case protocol == "http":
+		return interference.PlainHTTP
+	case strings.TrimSpace(r.rule) == "HostSNI(`*`)":
+		return interference.CatchAll
 	}
+	return interference.PlainTCP
 }

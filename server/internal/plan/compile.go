@@ -93,6 +93,7 @@ func (c *compiler) compile() (*Plan, error) {
 		return nil, c.problems
 	}
 	p.Missing = cfg.Missing()
+	p.summaries = cfg.RouterSummaries()
 	isolatePlaceholders(p)
 	p.Warnings = append(p.Warnings, cfg.Warnings()...)
 	return p, nil

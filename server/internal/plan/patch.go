@@ -46,6 +46,7 @@ func (x *patcher) patch() error {
 	if err := x.warnings(); err != nil {
 		return err
 	}
+	x.interference()
 	if !x.http() {
 		return errors.New("the changed HTTP objects affect other objects")
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/weirlb/weir/discovery"
 	"github.com/weirlb/weir/health"
 	"github.com/weirlb/weir/internal/acme"
+	"github.com/weirlb/weir/internal/interference"
 	"github.com/weirlb/weir/internal/network/vip"
 	"github.com/weirlb/weir/internal/rule"
 	"github.com/weirlb/weir/internal/stick"
@@ -61,8 +62,9 @@ type Plan struct {
 	HAProxySockets []config.HAProxySocket
 	Provided       ProvidedAddresses // they are also at the end of VirtualIPs and BGP.Addresses
 
-	sources certificateSources
-	origin  patchOrigin // zero unless Patch has made the plan
+	sources   certificateSources
+	summaries []*interference.Router // for Patch
+	origin    patchOrigin            // zero unless Patch has made the plan
 }
 
 // Log configures the program's log.

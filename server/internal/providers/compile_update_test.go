@@ -206,6 +206,32 @@ func TestUpdateOfInteractingRouters(t *testing.T) {
 	}
 }
 
+// The warning about a router without entryPoints depends on routers that have not changed.
+func TestUpdateRefreshesInterferenceWarning(t *testing.T) {
+	objects := manyObjects(2)
+	set := func(path string, value fields) { objects[path] = &config.Provided{Path: path, Value: value} }
+	set("tcp.services.db@docker", fields{"loadBalancer": fields{"servers": []any{}}})
+	set("tcp.routers.db@docker", fields{"rule": "HostSNI(`*`)", "entryPoints": "db", "service": "db@docker"})
+	files := strings.Replace(updateFiles[0], `":5432"`, `":5432", asDefault: true`, 1)
+	c, err := Compile(parttest.Parse(t, files), sortedObjects(objects), compilePlan)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, explicit := range []bool{false, true} {
+		router := fields{"rule": "HostSNI(`a.test`)", "tls": fields{"passthrough": "true"}, "service": "db@docker"}
+		if explicit {
+			router["entryPoints"] = "secure"
+		}
+		set("tcp.routers.guest@docker", router)
+		if c, err = c.Update(sortedObjects(objects), compilePlan); err != nil {
+			t.Fatal(err)
+		}
+		if warns := strings.Contains(fmt.Sprint(c.Plan.Warnings), "delays the clients of tcp.routers.db"); warns == explicit {
+			t.Errorf("with entryPoints: %t; got the warnings %v", explicit, c.Plan.Warnings)
+		}
+	}
+}
+
 func TestUpdateSaysWhyItDeclines(t *testing.T) {
 	files := updateFiles[0]
 	auto := strings.Replace(files, `":5432"`, `":5432", forwarding: auto`, 1)
