@@ -52,7 +52,7 @@ func (e *Elector) noticePause(now time.Time) (absent bool) {
 		return false
 	}
 	e.Resumed = now
-	if gap <= e.Timers.Timeout {
+	if !e.wasAbsent(now) {
 		return false
 	}
 	e.LastDeaf = now
@@ -60,6 +60,11 @@ func (e *Elector) noticePause(now time.Time) (absent bool) {
 		e.recordAbsence(a, CausePaused, now)
 	}
 	return true
+}
+
+// wasAbsent reports whether the gap since the last Tick is so long that the peers have taken this node for dead.
+func (e *Elector) wasAbsent(now time.Time) bool {
+	return !e.Ticked.IsZero() && now.Sub(e.Ticked) > e.Timers.Timeout
 }
 
 // updateLinks finds the addresses on whose networks this node receives nothing. It reports whether that is all of them.

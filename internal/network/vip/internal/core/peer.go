@@ -266,6 +266,9 @@ func (e *Elector) accept(p *peer, hb *wire.Heartbeat, now time.Time) {
 		p.LastWorking = now
 	}
 	e.LastHeartbeat = now
+	if e.wasAbsent(now) { // heartbeats that were queued during a pause can precede the next Tick
+		e.excusePeers(now)
+	}
 	e.updatePeer(p, CauseHeartbeat, now)
 	switch {
 	case !hb.Ready:

@@ -167,6 +167,13 @@ func TestHoldersDoNotEchoFailedMove(t *testing.T) {
 	checkDriversConverge(t, 1758327230)
 }
 
+// With these seeds, a node resumes from a pause and receives a deaf peer's heartbeat before its next Tick. The pause
+// must not use up that peer's grace period.
+func TestHeartbeatAfterPauseKeepsGrace(t *testing.T) {
+	checkDriversConverge(t, 5905)
+	checkDriversConverge(t, 6186)
+}
+
 // checkDriversConverge injects random faults and moves, and expects one owner once the faults have ended.
 func checkDriversConverge(t *testing.T, seed uint64) {
 	s := newCloudSim(t, seed, 2+int(seed%3))
