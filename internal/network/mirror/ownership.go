@@ -181,18 +181,24 @@ func (m *Mirror) yield(tenures map[netip.Addr]vip.Tenure) {
 	m.options.Engine.Yield(m.takenFlows(tenures))
 }
 
-// takenFlows returns the flows that other nodes have as the current owners. A record from an earlier term is no proof:
-// its node may have yielded the flow to this node since.
+// takenFlows returns the flows that other nodes have, or have just ended, as the current owners. A record from an earlier
+// term is no proof: its node may have yielded the flow to this node since.
 func (m *Mirror) takenFlows(tenures map[netip.Addr]vip.Tenure) map[offload.ID]bool {
 	taken := make(map[offload.ID]bool)
 	for node, r := range m.replicas {
 		if time.Since(r.heard) >= silenceTimeout {
 			continue
 		}
-		for _, e := range r.entries {
-			if t := tenures[e.Called()]; t.Other == node && t.Term == e.Term {
-				taken[e.ID()] = true
+		add := func(record *offload.Record) {
+			if t := tenures[record.Called()]; t.Other == node && t.Term == record.Term {
+				taken[record.ID()] = true
 			}
+		}
+		for _, e := range r.entries {
+			add(e.Record)
+		}
+		for _, e := range r.ended {
+			add(e.Record)
 		}
 	}
 	return taken

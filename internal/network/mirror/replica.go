@@ -12,12 +12,16 @@ import (
 // replicaLifetime is how long the records of a silent node are kept. It exceeds the longest failover.
 const replicaLifetime = 2 * time.Minute
 
+// endedLifetime is how long a removed record is kept. It exceeds the time until a former owner can drop its flows.
+const endedLifetime = 2 * time.Second
+
 // replica has the movable flows of another node.
 type replica struct {
 	id      uint64 // a new ID makes that node send everything again
 	last    header
 	heard   time.Time
 	entries map[uint32]*entry // by that node's slot
+	ended   []endedFlow       // the entries that the node has removed recently
 
 	examine examiner
 	refused map[uint32]offload.Problem // the entries that this host could not continue
@@ -29,6 +33,12 @@ type examiner func(*offload.Record) offload.Problem
 type entry struct {
 	*offload.Record
 	adopted bool // by this node as the current owner, so it must not be revived after its end
+}
+
+// endedFlow is a removed entry. It still proves that its node has had the flow.
+type endedFlow struct {
+	*offload.Record
+	at time.Time
 }
 
 func newReplicaID() uint64 { return rand.Uint64() | 1 }
@@ -48,13 +58,15 @@ func (r *replica) apply(m message, now time.Time) []byte {
 		r.id = newReplicaID()
 	}
 	r.last, r.heard = m.header, now
+	r.ended = slices.DeleteFunc(r.ended, func(e endedFlow) bool { return now.Sub(e.at) > endedLifetime })
 	for _, c := range m.changes {
 		switch known := r.entries[c.slot]; {
 		case c.record == nil:
-			delete(r.entries, c.slot)
+			r.remove(c.slot, now)
 		case known != nil && known.ID() == c.record.ID():
 			known.Record = c.record
 		default:
+			r.remove(c.slot, now)
 			r.entries[c.slot] = &entry{Record: c.record}
 		}
 		r.review(c.slot)
@@ -64,6 +76,13 @@ func (r *replica) apply(m message, now time.Time) []byte {
 		confirmation.changes = append(confirmation.changes, change{slot: slot})
 	}
 	return confirmation.encode()
+}
+
+func (r *replica) remove(slot uint32, now time.Time) {
+	if e := r.entries[slot]; e != nil {
+		r.ended = append(r.ended, endedFlow{e.Record, now})
+		delete(r.entries, slot)
+	}
 }
 
 // review decides whether this host could continue the flow in a slot.
