@@ -98,20 +98,7 @@ func (c *Conn) check(now time.Time) eventloop.End {
 	if !c.followRoutes() {
 		return eventloop.End{Err: errRouteChanged}
 	}
-	for side := range c.flow.Peers {
-		switch p := &c.silence[side]; {
-		case c.flow.Peers[side].Heard.Swap(0) != 0:
-			*p = silence{probeAt: now.Add(probeAfter)}
-		case now.Before(p.probeAt):
-		case side == client && p.probes == 0 && now.Sub(p.probeAt) < c.handler.ProbeDelay():
-		case p.probes == maxProbes:
-			return eventloop.End{By: relaySides[side], Err: unix.ETIMEDOUT}
-		default:
-			*p = silence{now.Add(checkInterval), p.probes + 1}
-			c.worker.kernel.probe(c.flow, side)
-		}
-	}
-	return eventloop.End{}
+	return c.keepAlive(now)
 }
 
 // ProbeServer sends a keep-alive probe to the server now.
@@ -119,12 +106,6 @@ func (c *Conn) ProbeServer() {
 	if c.flow.State.Load() == translator.Active && !c.mayHaveMoved() {
 		c.worker.kernel.probe(c.flow, server)
 	}
-}
-
-// silence is the keep-alive state of a peer.
-type silence struct {
-	probeAt time.Time
-	probes  int // without a response
 }
 
 // followRoutes updates the flow's interfaces, and reports whether they can carry it. A missing route may come back.

@@ -57,7 +57,7 @@ type Conn struct {
 	idle          time.Duration
 	moved         int64 // at the last check
 	movedAt       time.Time
-	silence       [2]silence
+	silence       silences
 	routesVersion uint64
 }
 

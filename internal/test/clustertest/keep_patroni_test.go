@@ -86,6 +86,9 @@ func (s *patroniSite) switchOver(from, to string) {
 	s.expect("client", fmt.Sprintf(`curl -s --noproxy '*' %s/switchover -d '{"leader": %q, "candidate": %q}' >/dev/null
 		curl -s --noproxy '*' -o /dev/null -w 'status %%{http_code}' %[1]s/primary`, api, from, to), "status 200")
 	s.awaitPrimary(to)
+	for _, host := range patroniHosts { // a node adopts only connections to a server that passes its own check
+		s.expectServers(host, 1, s.hosts[to].Addr.String()+`:5432.*\<up\>`)
+	}
 }
 
 // reboot gives a host the virtual IP, and then stops and starts both of its services.
@@ -103,6 +106,8 @@ func (s *patroniSite) reboot(host string) {
 // inTransaction runs an event between a write and its commit. The pool's connections must all be protected before.
 func (s *patroniSite) inTransaction(owner string, event func()) {
 	s.t.Helper()
+	// A connection that RECONNECT closes while two nodes have it can count as protected for minutes.
+	s.awaitStatus(owner, `, 0 copied from other nodes`)
 	var sessions []func(string) string
 	weirtest.Await(s.t, soon, func() string { // connections from the time of a move are not protected
 		s.expect("client", s.psql+" -d pgbouncer -c RECONNECT -c 'SHOW VERSION'", "PgBouncer")
