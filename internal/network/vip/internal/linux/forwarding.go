@@ -119,11 +119,18 @@ func (r rules) isFamily() []expr.Any {
 	return nft.Equals(nft.Meta(expr.MetaKeyPROTOCOL), binary.BigEndian.AppendUint16(nil, r.EtherType)...)
 }
 
+// isNotFlooded excludes frames for other hosts, which a promiscuous interface receives once a switch has forgotten their
+// recipient. Two nodes that forward to that recipient would otherwise pass each frame back and forth without end.
+func isNotFlooded() []expr.Any {
+	otherHost := []byte{syscall.PACKET_OTHERHOST}
+	return []expr.Any{nft.Meta(expr.MetaKeyPKTTYPE), &expr.Cmp{Op: expr.CmpOpNeq, Register: reg0, Data: otherHost}}
+}
+
 // forward adds the rules of the owner. own lists TCP connections of this host that could be taken for another node's.
 func (r rules) forward(f core.Forwarding, own []wire.Flow) {
 	if r.Contents.Table.Family == nftables.TableFamilyNetdev {
 		base, chain := r.ingressChain("arriving", r.at.Name), r.forwardChain(f, own)
-		r.Rule(base, r.isTo(), goTo(chain))
+		r.Rule(base, r.isTo(), isNotFlooded(), goTo(chain))
 		if !f.RemoteOnly {
 			r.serveLocalClients(base, chain)
 		}

@@ -3,6 +3,7 @@
 package linux
 
 import (
+	"errors"
 	"io"
 	"log/slog"
 	"net"
@@ -237,3 +238,56 @@ func passPathMTU(t *testing.T, ip netip.Addr, from, to *weirtest.Host) {
 }
 
 func ptr(h wire.MAC) *wire.MAC { return &h }
+
+// A switch floods the frames for a node that has died. If two nodes forwarded each other's frames, they would never stop.
+func TestFloodedFramesAreNotForwarded(t *testing.T) {
+	t.Parallel()
+	network := weirtest.NewNetwork(t)
+	node, client := network.Host(), network.Host()
+	address := core.Address{IP: netip.MustParseAddr("10.99.0.200")}
+	service := netip.AddrPortFrom(address.IP, 80)
+	n := NewHost(slog.New(slog.DiscardHandler), "", nil)
+	defer n.Close()
+
+	const flooded, direct = 0, 1
+	var conns [2]net.Conn
+	var lists []*wire.SessionList
+	for i := range conns {
+		conn, err := client.Dial(t.Context(), "udp", service.String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		conns[i] = conn
+		flow := wire.Flow{Client: netip.MustParseAddrPort(conn.LocalAddr().String()), Local: service}
+		lists = append(lists, &wire.SessionList{IP: address.IP, MAC: wire.MAC{2, 0, 0, 0, 1, byte(i)}, UDP: []wire.Flow{flow}})
+	}
+	var own wire.MAC
+	var err error
+	node.Do(func() {
+		n.Refresh(nil)
+		err = errors.Join(n.TestRules(address), n.Forward(address, core.Forwarding{Lists: lists}))
+		own = n.MAC(address)
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	wasForwarded := func(i int) (yes bool) {
+		node.Do(func() { yes, err = n.SawForwarded(address, lists[i].MAC) })
+		if err != nil {
+			t.Fatal(err)
+		}
+		return yes
+	}
+	wasForwarded(direct) // the first call clears the record
+	for i, to := range [...]wire.MAC{flooded: lists[flooded].MAC, direct: own} {
+		weirtest.Run(client.T(t), "ip", "neighbor", "replace", address.IP.String(), "dev", "eth0", "lladdr", net.HardwareAddr(to[:]).String())
+		if _, err := conns[i].Write([]byte("x")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	weirtest.Eventually(t, time.Minute, func() bool { return wasForwarded(direct) }, "the node forwards a frame that is addressed to it")
+	if wasForwarded(flooded) {
+		t.Error("the node has forwarded a frame that was addressed to another node")
+	}
+}
