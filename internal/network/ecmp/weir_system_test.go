@@ -341,16 +341,14 @@ func TestNodeAnnouncesOnlyAddressesThatItHas(t *testing.T) {
 	c := newTier(t, 1)
 	defer c.closeIf(func(*session) bool { return true })
 	h := c.hosts[0]
-	flush := func() {
-		c.sh(h, "ip address flush dev lo to %s; ip address flush dev lo to %s", announced[0], announced[1])
-	}
 	has := func(want int) func() bool {
 		return func() bool { return strings.Count(c.sh(h, "ip address show dev lo"), "deprecated") == want }
 	}
-	flush()
+	c.sh(h, "ip address flush dev lo to %s; ip address flush dev lo to %s", announced[0], announced[1])
 	node := h.WeirToUpgrade(c.config(0))
 	c.awaitPaths(1)
-	flush()
+	// A flush would repeat until the addresses stay away, but the node restores them at once.
+	c.sh(h, "ip address delete %s/32 dev lo && ip address delete %s/128 dev lo", announced[0], announced[1])
 	weirtest.Eventually(t, time.Minute, has(2), "the addresses are restored")
 
 	c.sh(h, "sysctl -w net.ipv6.conf.lo.disable_ipv6=1")
