@@ -12,7 +12,7 @@ import (
 // replicaLifetime is how long the records of a silent node are kept. It exceeds the longest failover.
 const replicaLifetime = 2 * time.Minute
 
-// endedLifetime is how long a removed record is kept. It exceeds the time until a former owner can drop its flows.
+// endedLifetime is how long a removed record is kept, so that a former owner has several rounds to drop its flow.
 const endedLifetime = 2 * time.Second
 
 // replica has the movable flows of another node.
