@@ -62,8 +62,9 @@ func killedDuringTrial(c *testCluster) {
 
 // applying is a "weir apply" under way.
 type applying struct {
-	c      *testCluster
-	result chan applied
+	c       *testCluster
+	process *os.Process
+	result  chan applied
 }
 
 type applied struct {
@@ -74,20 +75,32 @@ type applied struct {
 // startApply runs "weir apply" at a node, with a configuration that sends no clients to a backend. It returns when the node has it.
 func (c *testCluster) startApply(at *balancer, without int, trial time.Duration) applying {
 	c.t.Helper()
+	return c.startApplyFor(at, at, without, trial)
+}
+
+// startApplyFor is like startApply, but returns when trialNode has the configuration.
+func (c *testCluster) startApplyFor(at, trialNode *balancer, without int, trial time.Duration) applying {
+	c.t.Helper()
 	server := fmt.Sprintf("{ address: %q", c.backends[without].Addr)
 	text := strings.Replace(c.config(at, rightKey), server, server+", weight: 0", 1)
 	file := filepath.Join(c.t.TempDir(), "new.yaml")
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		c.t.Fatal(err)
 	}
-	before := at.Generation()
-	a := applying{c, make(chan applied, 1)}
+	before := trialNode.Generation()
+	var out strings.Builder
 	cmd := at.host.Command(weirtest.Binary(c.t), "apply", "--trial", trial.String(), "--admin", at.Admin, file)
+	cmd.Stdout, cmd.Stderr = &out, &out
+	if err := cmd.Start(); err != nil {
+		c.t.Fatal(err)
+	}
+	a := applying{c, cmd.Process, make(chan applied, 1)}
 	go func() {
-		out, _ := cmd.CombinedOutput()
-		a.result <- applied{cmd.ProcessState.ExitCode(), string(out)}
+		_ = cmd.Wait() // check compares the exit code
+		a.result <- applied{cmd.ProcessState.ExitCode(), out.String()}
 	}()
-	weirtest.Eventually(c.t, time.Minute, func() bool { return at.Generation() > before }, at.name+" has the configuration")
+	activated := func() bool { return trialNode.Generation() > before }
+	weirtest.Eventually(c.t, time.Minute, activated, trialNode.name+" has the configuration")
 	return a
 }
 

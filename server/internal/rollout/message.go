@@ -24,7 +24,7 @@ const (
 	kindOffer    = "offer"  // compile the configuration
 	kindTry      = "try"    // activate it for a trial; sent only to nodes that have reported their traffic
 	kindCommit   = "take"   // activate it permanently
-	kindAbort    = "drop"   // forget it, or roll it back; gets no response
+	kindAbort    = "drop"   // forget it, or roll it back
 	kindFetch    = "fetch"  // return your configuration; sent only to nodes that publish a revision
 	kindResponse = "answer" // the response to a request
 )
@@ -65,6 +65,9 @@ type response struct {
 	from string
 	err  error // nil if the node agrees
 }
+
+// arrived reports whether the node has responded, possibly with an error.
+func (r response) arrived() bool { return r.Kind == kindResponse }
 
 // request sends m to nodes and returns their responses. It calls onError, unless that is nil, as soon as a node fails.
 // Only one request for each ID may be in flight.
@@ -140,7 +143,6 @@ func (c *Coordinator) receive(d cluster.Data) {
 		if r := c.slot.find(m.ID, d.From); r != nil {
 			c.slot.finish(r, errors.New(m.Error))
 		}
-		return
 	case kindOffer:
 		if _, err = c.prepare(d.From, m); err == nil && m.Trial > 0 {
 			reply.Traffic = c.measureTraffic(c.loop.Context())

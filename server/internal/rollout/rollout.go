@@ -160,7 +160,7 @@ func (c *Coordinator) rollOut(ctx context.Context, cand *reload.Candidate,
 	defer func() {
 		c.slot.finish(r, err)
 		if err != nil {
-			c.abort(peers, r.id, err)
+			go c.deliver(peers, message{ID: r.id, Kind: kindAbort, Error: err.Error()}, r.expires)
 			err = reload.Refusal{Cause: err}
 		}
 	}()
@@ -185,7 +185,11 @@ func (c *Coordinator) rollOut(ctx context.Context, cand *reload.Candidate,
 	}
 	applied.Generation = c.topology.View().Config.Generation
 	m.Kind, m.Revision = kindCommit, cand.Revision
-	for name, resp := range c.request(c.loop.Context(), peers, m, commitTimeout, nil) {
+	responses := c.request(c.loop.Context(), peers, m, commitTimeout, nil)
+	// Nodes on trial do not catch up. Without the configuration, a late commit cannot replace a later rollout.
+	onTrial := slices.DeleteFunc(trialNodes, func(name string) bool { return name == r.leader || responses[name].arrived() })
+	go c.deliver(onTrial, message{ID: r.id, Kind: kindCommit, Revision: cand.Revision}, r.expires)
+	for name, resp := range responses {
 		applied.Nodes = append(applied.Nodes, admin.NodeResult{Node: name, Error: errorText(resp.err)})
 		if resp.err != nil {
 			c.log.Error("cluster: a node has not activated the configuration", "node", name, "error", resp.err)
@@ -266,11 +270,16 @@ func (c *Coordinator) tryAndActivate(
 	return err
 }
 
-// abort notifies the peers that a rollout has failed.
-func (c *Coordinator) abort(peers []string, id string, cause error) {
-	for _, name := range peers {
-		if err := c.send(name, message{ID: id, Kind: kindAbort, Error: cause.Error()}); err != nil {
-			c.log.Debug("cluster: cannot notify a node of a failed rollout", "node", name, "error", err)
+// deliver repeats a commit or an abort until each node has responded, or the rollout expires. A node that missed it would
+// keep the configuration on trial, and refuse other rollouts. Releases before 0.6.0 do not respond to an abort.
+func (c *Coordinator) deliver(nodes []string, decision message, expires time.Time) {
+	ctx, cancel := context.WithDeadline(c.loop.Context(), expires)
+	defer cancel()
+	for {
+		responses := c.request(ctx, nodes, decision, retryInterval, nil)
+		nodes = slices.DeleteFunc(nodes, func(name string) bool { return responses[name].arrived() })
+		if len(nodes) == 0 || backoff.Sleep(ctx, retryInterval) != nil {
+			return
 		}
 	}
 }
