@@ -2,6 +2,7 @@ package nat
 
 import (
 	"cmp"
+	"maps"
 	"net/netip"
 	"sync"
 	"time"
@@ -19,8 +20,9 @@ type Counters interface {
 	AddTraffic(in, out Traffic)
 	// End counts a flow that has ended.
 	End(EndReason)
-	// Unanswered counts a connection that the server neither accepts nor refuses. End follows later.
-	Unanswered()
+	// Unanswered counts a connection that the server neither accepts nor refuses. End follows later. outdated
+	// means that the server has since accepted a newer connection.
+	Unanswered(outdated bool)
 	// RefusedDatagrams counts datagrams that the server's host has refused by ICMP.
 	RefusedDatagrams(n int)
 	// HandOver reverts Begin, because another process counts the flow from now on.
@@ -68,6 +70,7 @@ type flowTable struct {
 	servers    map[uint32]server // by server number
 	entries    map[flowKey]*flowEntry
 	deleted    map[uint32]time.Time // when flows to each server were last deleted
+	accepted   map[uint32]int64     // the start of the newest connection that each server has accepted
 	paused     bool                 // another process counts the flows
 	adopting   bool                 // the current dump is the first after a pause
 	destroyed  map[flowKey]bool     // since the current dump began, which may still list them; nil between dumps
@@ -92,8 +95,10 @@ type flowEntry struct {
 	end           int64          // Unix nanoseconds; zero while the flow is open
 	in, out       Traffic
 	reason        EndReason
-	generation    int // the last dump that included the flow
+	generation    int    // the last dump that included the flow
+	number        uint32 // of the server
 	sourcePort    uint16
+	connecting    bool // when it was last seen
 	timedOut      bool // Unanswered has been called
 	tcp           bool
 	established   bool // when it was first seen, as is a connection that has moved here
@@ -102,7 +107,7 @@ type flowEntry struct {
 func newFlowTable() *flowTable {
 	return &flowTable{
 		entries: make(map[flowKey]*flowEntry), deleted: make(map[uint32]time.Time), paused: true,
-		urgent: func() bool { return false },
+		accepted: make(map[uint32]int64), urgent: func() bool { return false },
 	}
 }
 
@@ -110,6 +115,7 @@ func (t *flowTable) setServers(servers map[uint32]server) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.servers = servers
+	maps.DeleteFunc(t.accepted, func(number uint32, _ int64) bool { return servers[number] == server{} })
 }
 
 // startCounting counts all flows from now on as new. Call it before the first rules are loaded, if there are no rules
@@ -141,6 +147,7 @@ func (t *flowTable) recount(f *flow) {
 	if e != nil && e.end == 0 && to != nil && to != e.counters {
 		e.counters.MoveTo(to)
 		e.counters = to
+		e.number = f.mark & numberMask
 	}
 }
 
@@ -165,6 +172,7 @@ func (t *flowTable) handle(kind eventKind, f *flow, now time.Time) {
 			return
 		}
 	}
+	t.observeHandshake(e, f)
 	if kind == eventDestroy || (f.protocol == unix.IPPROTO_TCP && f.state >= timeWait) {
 		t.end(e, f, now)
 	}
@@ -196,6 +204,7 @@ func (t *flowTable) add(key flowKey, f *flow, now time.Time, adopted bool) *flow
 	}
 	e := freelist.Pop(&t.free)
 	*e = flowEntry{counters: a, client: f.client, local: f.local, start: f.start, generation: t.generation}
+	e.number = f.mark & numberMask
 	e.sourcePort = f.source.Port()
 	e.tcp = f.protocol == unix.IPPROTO_TCP
 	e.established = f.state > synReceived && f.state < timeWait
@@ -223,15 +232,25 @@ func (t *flowTable) end(e *flowEntry, f *flow, now time.Time) {
 	}
 	e.end, e.reason = now.UnixNano(), t.reason(e, f, now)
 	if e.reason == NoAnswer {
-		e.unanswered()
+		t.unanswered(e)
 	}
 	e.counters.End(e.reason)
 }
 
-func (e *flowEntry) unanswered() {
+// observeHandshake records whether the server has accepted a connection.
+func (t *flowTable) observeHandshake(e *flowEntry, f *flow) {
+	e.connecting = e.tcp && f.state == synSent
+	if e.tcp && f.status&statusAssured != 0 {
+		t.accepted[e.number] = max(t.accepted[e.number], e.start)
+	}
+}
+
+// unanswered counts a connection attempt once. Attempts are found late and in batches, so their order in time decides
+// whether they are consecutive failures.
+func (t *flowTable) unanswered(e *flowEntry) {
 	if !e.timedOut {
 		e.timedOut = true
-		e.counters.Unanswered()
+		e.counters.Unanswered(t.accepted[e.number] > e.start)
 	}
 }
 
@@ -305,11 +324,9 @@ func (t *flowTable) dumped(f *flow, now time.Time) {
 	}
 	e.generation = t.generation
 	e.addTraffic(f)
-	switch {
-	case ended:
+	t.observeHandshake(e, f)
+	if ended {
 		t.end(e, f, now)
-	case f.protocol == unix.IPPROTO_TCP && f.state == synSent && now.UnixNano()-e.start > int64(unansweredAfter):
-		e.unanswered()
 	}
 }
 
@@ -320,16 +337,19 @@ func (t *flowTable) abortDump() {
 	t.destroyed = nil
 }
 
-// endDump ends the flows that vanished without an event, with their last known traffic. Either the event was lost, or
-// the flow had no events because no process on the host was listening when it started.
+// endDump counts the unanswered connections, and ends the flows that vanished without an event, with their last known
+// traffic. Either the event was lost, or the flow had no events because no process was listening when it started.
 func (t *flowTable) endDump(now time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.destroyed = nil
 	for key, e := range t.entries {
-		if e.generation < t.generation-1 { // missing from two dumps, because its event may be in flight
+		switch {
+		case e.generation < t.generation-1: // missing from two dumps, because its event may be in flight
 			t.end(e, &flow{protocol: unix.IPPROTO_TCP, state: timeWait}, now)
 			t.remove(key, e)
+		case e.generation == t.generation && e.connecting && now.UnixNano()-e.start > int64(unansweredAfter):
+			t.unanswered(e)
 		}
 	}
 	for number, at := range t.deleted {

@@ -20,7 +20,7 @@ func (n *recordingCounters) MoveTo(Counters)            { n.add("move") }
 func (n *recordingCounters) Begin(adopted bool)         { n.add("begin %t", adopted) }
 func (n *recordingCounters) AddTraffic(in, out Traffic) { n.add("pass %d %d", in.Bytes, out.Bytes) }
 func (n *recordingCounters) End(why EndReason)          { n.add("end %d", why) }
-func (n *recordingCounters) Unanswered()                { n.add("unanswered") }
+func (n *recordingCounters) Unanswered(outdated bool)   { n.add("unanswered %t", outdated) }
 func (n *recordingCounters) RefusedDatagrams(int)       { n.add("refused") }
 func (n *recordingCounters) HandOver()                  { n.add("hand over") }
 func (n *recordingCounters) Record(r *Record) {
@@ -41,6 +41,18 @@ func TestFlowTable(t *testing.T) {
 		f := with(0, 0, in, out)
 		f.protocol = unix.IPPROTO_UDP
 		return f
+	}
+	other := func(state byte, status uint32) *flow {
+		f := with(state, status, 0, 0)
+		f.id = 2
+		return f
+	}
+	dump := func(l *flowTable, after time.Duration, flows ...*flow) {
+		l.beginDump()
+		for _, f := range flows {
+			l.dumped(f, at.Add(after))
+		}
+		l.endDump(at.Add(after))
 	}
 	const record = "record 192.0.2.1:4000 192.0.2.9:80"
 	for _, tt := range []struct {
@@ -75,11 +87,28 @@ func TestFlowTable(t *testing.T) {
 		}, []string{"begin false", "end 4"}},
 		{"without an answer", func(l *flowTable) {
 			l.handle(eventNew, with(synSent, 0, 0, 0), at)
-			l.dumped(with(synSent, 0, 100, 0), at.Add(time.Second))
-			l.dumped(with(synSent, 0, 200, 0), at.Add(5*time.Second))
-			l.dumped(with(synSent, 0, 200, 0), at.Add(9*time.Second))
-			l.handle(eventDestroy, with(synSent, 0, 200, 0), at.Add(time.Minute))
-		}, []string{"begin false", "pass 100 0", "pass 100 0", "unanswered", "end 2", record + " 1m0s 200 0"}},
+			dump(l, time.Second, with(synSent, 0, 100, 0))
+			dump(l, 5*time.Second, with(synSent, 0, 200, 0))
+			dump(l, 9*time.Second, with(synSent, 0, 300, 0))
+			l.handle(eventDestroy, with(synSent, 0, 300, 0), at.Add(time.Minute))
+		}, []string{"begin false", "pass 100 0", "pass 100 0", "unanswered false", "pass 100 0", "end 2", record + " 1m0s 300 0"}},
+		{"without an answer, before one that has finished", func(l *flowTable) {
+			l.handle(eventNew, with(synSent, 0, 0, 0), at)
+			l.handle(eventNew, other(synSent, 0), at.Add(time.Second))
+			l.handle(eventUpdate, other(timeWait, statusAssured), at.Add(time.Second))
+			dump(l, 5*time.Second, with(synSent, 0, 0, 0))
+		}, []string{"begin false", "begin false", "end 0", "unanswered true"}},
+		{"without an answer, before one that is open", func(l *flowTable) {
+			l.handle(eventNew, with(synSent, 0, 0, 0), at)
+			l.handle(eventNew, other(synSent, 0), at.Add(time.Second))
+			dump(l, 5*time.Second, with(synSent, 0, 0, 0), other(established, statusAssured))
+		}, []string{"begin false", "begin false", "unanswered true"}},
+		{"without an answer, while an older one finishes", func(l *flowTable) {
+			l.handle(eventNew, other(synSent, 0), at)
+			l.handle(eventNew, with(synSent, 0, 0, 0), at.Add(time.Second))
+			l.handle(eventUpdate, other(timeWait, statusAssured), at.Add(2*time.Second))
+			dump(l, 6*time.Second, with(synSent, 0, 0, 0))
+		}, []string{"begin false", "begin false", "end 0", "unanswered false"}},
 		{"datagrams", func(l *flowTable) {
 			l.handle(eventNew, datagrams(100, 0), at)
 			l.handle(eventDestroy, datagrams(300, 500), at.Add(time.Minute))

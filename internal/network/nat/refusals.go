@@ -168,7 +168,7 @@ func (t *flowTable) countRefused(key refusalKey, datagrams int) {
 		counters.RefusedDatagrams(datagrams)
 	default:
 		for range min(datagrams, 100) { // enough for any passive check
-			counters.Unanswered()
+			counters.Unanswered(false)
 		}
 	}
 }

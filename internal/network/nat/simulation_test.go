@@ -67,7 +67,7 @@ func (v *simServer) String() string        { return v.service + "/" + v.addr.Str
 func (v *simServer) End(EndReason)         { v.open-- }
 func (v *simServer) HandOver()             { v.open-- }
 func (*simServer) AddTraffic(_, _ Traffic) {}
-func (*simServer) Unanswered()             {}
+func (*simServer) Unanswered(bool)         {}
 func (*simServer) RefusedDatagrams(int)    {}
 
 func (v *simServer) MoveTo(Counters) { panic("no address changes its service") }

@@ -74,7 +74,12 @@ func (c *counters) AddTraffic(in, out nat.Traffic) {
 }
 
 // Unanswered implements nat.Counters.
-func (c *counters) Unanswered() { c.failed(true) }
+func (c *counters) Unanswered(outdated bool) {
+	c.backend.AddConnectFailure(true)
+	if !outdated {
+		c.pool.Failed(c.backend, time.Now())
+	}
+}
 
 // RefusedDatagrams implements nat.Counters.
 func (c *counters) RefusedDatagrams(n int) {
@@ -87,16 +92,12 @@ func (c *counters) RefusedDatagrams(n int) {
 	}
 }
 
-func (c *counters) failed(timedOut bool) {
-	c.backend.AddConnectFailure(timedOut)
-	c.pool.Failed(c.backend, time.Now())
-}
-
 // End implements nat.Counters.
 func (c *counters) End(why nat.EndReason) {
 	switch why {
 	case nat.Refused:
-		c.failed(false)
+		c.backend.AddConnectFailure(false)
+		c.pool.Failed(c.backend, time.Now())
 	case nat.Finished:
 		c.pool.Succeeded(c.backend, time.Now())
 	}
