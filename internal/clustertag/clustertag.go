@@ -43,6 +43,7 @@ const (
 	LocalServers = "local-servers/1" // server/internal/kernel
 	Mirror       = "mirror/1"        // internal/network/mirror
 	Events       = "timeline/1"      // server/internal/timeline
+	Receipts     = "Receipts/1"      // internal/network/mirror
 	Refusal      = "refusal/1"       // internal/network/mirror
 	Sticks       = 's'               // internal/stick
 	UDPFlows     = "udp-flows/1"     // server/internal/announce

@@ -52,7 +52,8 @@ func addrsOf(r *offload.Record) [7]*netip.AddrPort {
 
 // IsMessage reports whether data from another node is meant for Mirror.Receive.
 func IsMessage(b []byte) bool {
-	return bytes.HasPrefix(b, []byte(clustertag.Mirror)) || bytes.HasPrefix(b, []byte(clustertag.Refusal))
+	has := func(tag string) bool { return bytes.HasPrefix(b, []byte(tag)) }
+	return has(clustertag.Mirror) || has(clustertag.Refusal) || has(clustertag.Receipts)
 }
 
 func (m message) encode() []byte {

@@ -3,7 +3,7 @@
 //   - Every node copies the records of its movable flows to all other nodes (feed.go, replica.go).
 //     A node confirms only the flows that it could continue (refusal.go).
 //   - The owner of an address adopts each record for that address, at first before it announces the address.
-//   - Another node drops its own flow once the owner has sent a record of it in its current term.
+//   - Another node drops its own flow once the owner has sent a record of it in its current term (receipt.go).
 //
 // A flow that the owner lacks therefore stays where it is, and drains like a relayed connection. After a split, the
 // same rules merge the flows of both owners.
@@ -48,6 +48,8 @@ type Mirror struct {
 	mu       sync.Mutex // guards replicas and their contents against Export; only Run changes them
 	replicas map[string]*replica
 
+	receipts map[string][]*offload.Record // by sender, since the last round
+
 	feeds  map[string]*feed
 	table  *table
 	listed []offload.FlowVersion // a buffer
@@ -87,6 +89,7 @@ func New(o Options) *Mirror {
 		feeds: make(map[string]*feed), table: newTable(), claims: make(map[netip.Addr]int),
 		tenures: tenures{byAddr: make(map[netip.Addr]vip.Tenure), applied: make(chan struct{})},
 	}
+	m.receipts = make(map[string][]*offload.Record)
 	m.rerouted = make(map[netip.Addr]int)
 	m.examine = o.Engine.Examine
 	m.stats.Store(new(Stats))
@@ -147,6 +150,10 @@ func (m *Mirror) handle(r received, now time.Time) {
 		m.feeds[r.from].refusal = p
 		return
 	}
+	if receipts, ok := decodeReceipts(r.data); ok {
+		m.receipts[r.from] = receipts
+		return
+	}
 	msg, err := decode(r.data)
 	if err != nil {
 		return // without a confirmation, the sender reports its flows as unprotected
@@ -167,6 +174,9 @@ func (m *Mirror) handle(r received, now time.Time) {
 	}
 	if p := m.replicas[r.from].refusal(); p.Text != "" {
 		m.options.Send(r.from, encodeRefusal(p))
+	}
+	if receipts := m.replicas[r.from].receipts; len(receipts) > 0 {
+		m.options.Send(r.from, encodeReceipts(receipts))
 	}
 }
 
@@ -189,9 +199,11 @@ func (m *Mirror) round() {
 	}
 	tenures, wanted, applied := m.tenures.snapshot()
 	m.resync(tenures)
-	m.adopt(tenures)
+	adopted := m.adopt(tenures)
 	close(applied)
+	m.issueReceipts(adopted, tenures)
 	m.yield(tenures)
+	clear(m.receipts)
 	m.review(m.options.Engine.HostVersion())
 	m.publish(wanted, time.Now())
 	m.reroute(tenures)

@@ -52,8 +52,10 @@ func TestDecode(t *testing.T) {
 func FuzzDecode(f *testing.F) {
 	f.Add(sample.encode())
 	f.Add(encodeRefusal(unexplained))
+	f.Add(encodeReceipts(map[uint32]*offload.Record{0: sampleRecord("192.0.2.1", 1)}))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		decodeRefusal(b)
+		decodeReceipts(b)
 		m, err := decode(b)
 		if err != nil {
 			return

@@ -145,31 +145,32 @@ func (m *Mirror) reroute(tenures map[netip.Addr]vip.Tenure) {
 }
 
 // adopt continues the other nodes' flows to this node's addresses. The latest records come first, and win conflicts.
-func (m *Mirror) adopt(tenures map[netip.Addr]vip.Tenure) {
-	var entries []*entry
+func (m *Mirror) adopt(tenures map[netip.Addr]vip.Tenure) (adopted []location) {
 	var records []*offload.Record
 	m.mu.Lock()
 	for _, r := range slices.SortedFunc(maps.Values(m.replicas), func(a, b *replica) int { return b.heard.Compare(a.heard) }) {
-		for _, e := range r.entries {
+		for slot, e := range r.entries {
 			switch t, known := tenures[e.Called()]; {
 			case !known:
 			case t.Role == vip.Standby:
 				e.adopted = false
+				delete(r.receipts, slot)
 			case t.Role == vip.Owner && !e.adopted:
-				entries = append(entries, e)
+				adopted = append(adopted, location{r, slot})
 				records = append(records, e.Record)
 			}
 		}
 	}
 	m.mu.Unlock()
 	if len(records) == 0 || !m.options.Adopt(records) {
-		return
+		return nil
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, e := range entries {
-		e.adopted = true
+	for _, l := range adopted {
+		l.entry().adopted = true
 	}
+	return adopted
 }
 
 // yield drops this node's flows that the owners of their addresses have.
@@ -181,8 +182,8 @@ func (m *Mirror) yield(tenures map[netip.Addr]vip.Tenure) {
 	m.options.Engine.Yield(m.takenFlows(tenures))
 }
 
-// takenFlows returns the flows that other nodes have, or have just ended, as the current owners. A record from an earlier
-// term is no proof: its node may have yielded the flow to this node since.
+// takenFlows returns the flows that other nodes have had as the current owners. A record from an earlier term is no
+// proof: its node may have yielded the flow to this node since.
 func (m *Mirror) takenFlows(tenures map[netip.Addr]vip.Tenure) map[offload.ID]bool {
 	taken := make(map[offload.ID]bool)
 	for node, r := range m.replicas {
@@ -197,8 +198,8 @@ func (m *Mirror) takenFlows(tenures map[netip.Addr]vip.Tenure) map[offload.ID]bo
 		for _, e := range r.entries {
 			add(e.Record)
 		}
-		for _, e := range r.ended {
-			add(e.Record)
+		for _, receipt := range m.receipts[node] {
+			add(receipt)
 		}
 	}
 	return taken

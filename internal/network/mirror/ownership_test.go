@@ -37,21 +37,3 @@ func TestRecordOfEarlierTermIsNoProof(t *testing.T) {
 		}
 	}
 }
-
-// The new owner has adopted a connection, which has closed there before this node's next round.
-func TestEndedFlowCountsAsTaken(t *testing.T) {
-	record, now := sampleRecord("192.0.2.1", 1), time.Now()
-	tenures := map[netip.Addr]vip.Tenure{record.Called(): {Role: vip.Standby, Other: "lb-2", Term: record.Term}}
-	for name, next := range map[string]*offload.Record{"free slot": nil, "reused slot": sampleRecord("192.0.2.1", 2)} {
-		m := New(Options{Engine: new(offload.Engine), Send: func(string, []byte) {}})
-		m.handle(received{"lb-2", message{changes: []change{{0, record}}}.encode()}, now)
-		m.handle(received{"lb-2", message{changes: []change{{0, next}}}.encode()}, now)
-		if !m.takenFlows(tenures)[record.ID()] {
-			t.Errorf("%s: the flow does not count as taken", name)
-		}
-		m.handle(received{"lb-2", message{}.encode()}, now.Add(2*endedLifetime))
-		if m.takenFlows(tenures)[record.ID()] {
-			t.Errorf("%s: the record is never forgotten", name)
-		}
-	}
-}

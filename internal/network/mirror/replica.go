@@ -12,19 +12,17 @@ import (
 // replicaLifetime is how long the records of a silent node are kept. It exceeds the longest failover.
 const replicaLifetime = 2 * time.Minute
 
-// endedLifetime is how long a removed record is kept, so that a former owner has several rounds to drop its flow.
-const endedLifetime = 2 * time.Second
-
 // replica has the movable flows of another node.
 type replica struct {
 	id      uint64 // a new ID makes that node send everything again
 	last    header
 	heard   time.Time
 	entries map[uint32]*entry // by that node's slot
-	ended   []endedFlow       // the entries that the node has removed recently
 
 	examine examiner
 	refused map[uint32]offload.Problem // the entries that this host could not continue
+
+	receipts map[uint32]*offload.Record // for the entries that this node has adopted
 }
 
 // examiner returns why this host could not continue a flow, or the zero value.
@@ -35,17 +33,20 @@ type entry struct {
 	adopted bool // by this node as the current owner, so it must not be revived after its end
 }
 
-// endedFlow is a removed entry. It still proves that its node has had the flow.
-type endedFlow struct {
-	*offload.Record
-	at time.Time
+// location identifies an entry.
+type location struct {
+	replica *replica
+	slot    uint32
 }
+
+func (l location) entry() *entry { return l.replica.entries[l.slot] }
 
 func newReplicaID() uint64 { return rand.Uint64() | 1 }
 
 func newReplica(examine examiner) *replica {
 	return &replica{
 		id: newReplicaID(), entries: make(map[uint32]*entry), examine: examine, refused: make(map[uint32]offload.Problem),
+		receipts: make(map[uint32]*offload.Record),
 	}
 }
 
@@ -58,15 +59,14 @@ func (r *replica) apply(m message, now time.Time) []byte {
 		r.id = newReplicaID()
 	}
 	r.last, r.heard = m.header, now
-	r.ended = slices.DeleteFunc(r.ended, func(e endedFlow) bool { return now.Sub(e.at) > endedLifetime })
 	for _, c := range m.changes {
 		switch known := r.entries[c.slot]; {
 		case c.record == nil:
-			r.remove(c.slot, now)
+			r.remove(c.slot)
 		case known != nil && known.ID() == c.record.ID():
 			known.Record = c.record
 		default:
-			r.remove(c.slot, now)
+			r.remove(c.slot)
 			r.entries[c.slot] = &entry{Record: c.record}
 		}
 		r.review(c.slot)
@@ -78,11 +78,9 @@ func (r *replica) apply(m message, now time.Time) []byte {
 	return confirmation.encode()
 }
 
-func (r *replica) remove(slot uint32, now time.Time) {
-	if e := r.entries[slot]; e != nil {
-		r.ended = append(r.ended, endedFlow{e.Record, now})
-		delete(r.entries, slot)
-	}
+func (r *replica) remove(slot uint32) {
+	delete(r.entries, slot)
+	delete(r.receipts, slot)
 }
 
 // review decides whether this host could continue the flow in a slot.

@@ -41,6 +41,13 @@ func (e *Engine) Import(records []*Record) (all []Orphan, dropped int) {
 	return all, dropped
 }
 
+// Translates reports whether this node translates the packets of a record's flow, which may have closed recently.
+func (e *Engine) Translates(r *Record) bool {
+	id := r.ID()
+	f := e.translator.Find(&id.key)
+	return f != nil && idOf(f) == id
+}
+
 // Activate begins to translate the packets of an imported flow. If it fails, the caller must stop the connection.
 func (c *Conn) Activate() bool {
 	return !c.imported || (c.followRoutes() && c.worker.engine.translator.Index(c.slot))

@@ -266,6 +266,45 @@ func (c *keepingPair) keepDeferred(owner *balancer) {
 	}
 }
 
+// The former owner drops a connection that the new owner has adopted and closed before any message could list it.
+func TestKeptConnectionEndsBeforeItIsCopiedBack(t *testing.T) {
+	t.Parallel()
+	c := newKeepingPair(t)
+	c.server.Serve(frontPort, weirtest.WhoWhenAsked("b1"))
+	c.start("healthCheck: false", fmt.Sprint(frontPort))
+	conn, err := c.open(alone, soon)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer conn.Close()
+	check := func() {
+		if err := request(conn, soon); err != nil {
+			t.Fatal(err)
+		}
+	}
+	former, next := c.awaitKept(1, check)
+	awaitCount := func(b *balancer, want int) {
+		t.Helper()
+		weirtest.Eventually(t, soon, func() bool {
+			var status struct {
+				Kept struct{ Protected, Unconfirmed int } `json:"keptConnections"`
+			}
+			b.JSON("/api/v1/status", &status)
+			return status.Kept.Protected+status.Kept.Unconfirmed == want
+		}, fmt.Sprintf("%s has %d connections", b.name, want))
+	}
+
+	heal := loseMessages(next, former)
+	c.moveTo(next)
+	awaitCount(next, 1)
+	check()
+	_ = conn.Close()
+	awaitCount(next, 0)
+	awaitCount(former, 1)
+	heal()
+	awaitCount(former, 0)
+}
+
 // A draining node still has the virtual IP, so a server on it cannot respond to a new connection from that address.
 func TestKeepConnectionsWithServerOnDrainingNode(t *testing.T) {
 	t.Parallel()
