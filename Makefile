@@ -104,7 +104,7 @@ image: ## build the container images for this machine, and load them as weir and
 demo: slim ## run three nodes with sample servers, and show what clients see of failures; needs nothing installed
 	bin/slim/weir demo --scene tier
 
-# Node.js 20.19 or later and npm build the dashboard. Nothing else needs them: what they write is committed.
+# Node.js 26 or later and npm build the dashboard. Nothing else needs them: what they write is committed.
 dashboard: admin/dashboard/node_modules ## build the admin endpoint's web page, after a change of its sources
 	cd admin/dashboard && npm run --silent build && \
 	{ find src public -type f; ls index.html package*.json tsconfig.json vite.config.ts; } | LC_ALL=C sort | xargs sha256sum >built.sha256

@@ -274,9 +274,9 @@ func TestUnclassifiedKeysAreRefused(t *testing.T) {
 func TestProvidersCannotReachTheMachine(t *testing.T) {
 	const server = `servers: [ { url: "http://10.0.0.1" } ], `
 	for document, want := range map[string]string{
-		`http: { services: { s: { loadBalancer: { ` + server + `holdFor: 1s, ONDEMAND: { command: [ /bin/true ] } } } } }`:                   "cannot set this key",
-		`http: { services: { s: { loadBalancer: { discovery: { file: { path: /etc/passwd } } } } } }`:                                        "cannot set this key",
-		`http: { services: { s: { loadBalancer: { ` + server + `sticky: { cookie: { keyFile: /etc/passwd } } } } } }`:                        "cannot set this key",
+		`http: { services: { s: { loadBalancer: { ` + server + `holdFor: 1s, ONDEMAND: { command: [ /bin/true ] } } } } }`: "cannot set this key",
+		`http: { services: { s: { loadBalancer: { discovery: { file: { path: /etc/passwd } } } } } }`:                      "cannot set this key",
+		`http: { services: { s: { loadBalancer: { ` + server + `sticky: { cookie: { keyFile: /etc/passwd } } } } } }`:      "cannot set this key",
 		`http: { services: { s: { admin: {} } } }`:                                                                                           "cannot set this key",
 		`http: { services: { s: { loadBalancer: { servers: [ { url: "Unix:///run/docker.sock" } ] } } } }`:                                   "cannot name sockets",
 		`tcp: { services: { s: { loadBalancer: { servers: [ { address: "unix:/run/docker.sock" } ] } } } }`:                                  "cannot name sockets",

@@ -34,6 +34,7 @@ func server2(t testing.TB, streams int, h http.HandlerFunc) (addr netip.AddrPort
 	s.Config.Protocols = new(http.Protocols)
 	s.Config.Protocols.SetUnencryptedHTTP2(true)
 	s.Config.HTTP2 = &http.HTTP2Config{MaxConcurrentStreams: streams}
+	s.Config.MaxHeaderValueCount = 2000 // above weir's limit
 	s.Config.ConnState = func(_ net.Conn, state http.ConnState) {
 		if state == http.StateNew {
 			conns.Add(1)

@@ -1,8 +1,8 @@
 module github.com/weirlb/weir/tools/conformance
 
-go 1.26.0
+go 1.27.0
 
-toolchain go1.26.9
+toolchain go1.27.5
 
 require sigs.k8s.io/gateway-api/conformance v1.6.3
 

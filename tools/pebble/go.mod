@@ -1,9 +1,9 @@
 // Let's Encrypt's CA for tests, in a module of its own: what it needs is not what weir needs.
 module github.com/weirlb/weir/tools/pebble
 
-go 1.26.0
+go 1.27.0
 
-toolchain go1.26.9
+toolchain go1.27.5
 
 tool github.com/letsencrypt/pebble/v2/cmd/pebble
 

@@ -165,9 +165,9 @@ func explainForeignSyntax(data []byte, at int) string {
 		return "a Markdown code fence: remove this line and the one at the end"
 	case '/', '#':
 		return "JSON has no comments: remove it, or give the file the ending .yaml"
-	case '}', ']':
-		if before := bytes.TrimRight(data[:at], " \t\r\n"); bytes.HasSuffix(before, []byte{','}) {
-			return "JSON has no comma after the last value: remove the one before this bracket"
+	case ',':
+		if next := bytes.TrimLeft(data[at+1:], " \t\r\n"); len(next) > 0 && (next[0] == '}' || next[0] == ']') {
+			return "JSON has no comma after the last value: remove this comma"
 		}
 	}
 	return ""

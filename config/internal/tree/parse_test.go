@@ -97,7 +97,7 @@ func TestParseProblems(t *testing.T) {
 		{name: "merge of a scalar", document: "log: {<<: 5}\n", want: []string{`x.yaml:1:11: << takes a map or a list of maps, found the number 5`}},
 
 		{name: "JSON cut short", file: "x.json", document: `{"log": {"level": "info"`, want: []string{`x.json:1:25: not JSON: the document ends too early`}},
-		{name: "JSON with a comma", file: "x.json", document: "{\n\t\"log\": {},\n}", want: []string{`x.json:3:1: JSON has no comma after the last value: remove the one before this bracket`}},
+		{name: "JSON with a comma", file: "x.json", document: "{\n\t\"log\": {},\n}", want: []string{`x.json:2:11: JSON has no comma after the last value: remove this comma`}},
 		{name: "JSON twice", file: "x.json", document: "{\"log\": {}}\n{}", want: []string{`x.json:2:1: something follows the document`}},
 		{name: "JSON duplicate key", file: "x.json", document: "{\"log\": {},\n \"log\": {}}", want: []string{`x.json:2:2: log: duplicate key, first given on line 1`}},
 		{name: "JSON unknown key", file: "x.json", document: "{\n\t\"log\": {\"levle\": \"info\", \"format\": 5}\n}", want: []string{
@@ -232,7 +232,9 @@ func TestOtherSyntax(t *testing.T) {
 	for text, want := range map[string]string{
 		"```json\n{}\n```\n":                                   "x.json:1:1: a Markdown code fence",
 		"{\n  // the first\n  \"entryPoints\": {}}":            "x.json:2:3: JSON has no comments",
-		"{\"entryPoints\": {\"web\": {},\n}}":                  "x.json:2:1: JSON has no comma after the last value",
+		"{\"entryPoints\": {\"web\": {},\n}}":                  "x.json:1:27: JSON has no comma after the last value",
+		"{\"a\": [1, ]}":                                       "x.json:1:9: JSON has no comma after the last value",
+		"{\"a\": [1,, 2]}":                                     "x.json:1:10: not JSON: invalid character ','",
 		"```toml\n[entryPoints.web]\naddress = \":80\"\n```\n": "x.toml:1:1: a Markdown code fence",
 		"[entryPoints.web]\naddress =\u00a0\":80\"\n":          "x.toml:2:10: a no-break space",
 		"[entryPoints.web]\r# the first\raddress = :80\r":      "x.toml:3:11: not TOML",

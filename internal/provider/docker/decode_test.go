@@ -10,7 +10,8 @@ const goodContainer = `{"Id": "1", "Names": ["/good"], "State": "running", "Host
 
 var containerLists = []struct{ name, body, want string }{
 	{"wrong type", `[{"Id": "2", "Labels": [], "Names": ["/bad"]}, ` + goodContainer + `]`, `container bad \(fault\), container good`},
-	{"wrong health", `[{"Id": "2", "Health": 1, "Names": ["/bad"]}, ` + goodContainer + `]`, `container 2 \(fault\), container good`},
+	{"wrong health", `[{"Id": "2", "Health": 1, "Names": ["/bad"]}, ` + goodContainer + `]`, `container bad \(fault\), container good`},
+	{"wrong names", `[{"Id": "2", "Names": 1}, ` + goodContainer + `]`, `container 2 \(fault\), container good`},
 	{"no object", `[7, ` + goodContainer + `]`, `container good, container unnamed \(fault\)`},
 	{"null entry", `[null]`, `container unnamed \(fault\)`},
 	{"no name", `[{"Id": "0123456789abcdef", "State": "running", "HostConfig": {"NetworkMode": "host"}}]`, "container 0123456789ab"},

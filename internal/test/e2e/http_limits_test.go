@@ -14,11 +14,13 @@ import (
 
 // targetServer starts a server that responds with the request's target, and with a header as large as X-Size asks.
 func targetServer(t *testing.T) string {
-	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		n, _ := strconv.Atoi(r.Header.Get("X-Size"))
 		w.Header().Set("X-Large", strings.Repeat("a", n))
 		_, _ = io.WriteString(w, r.RequestURI)
 	}))
+	s.Config.MaxHeaderValueCount = 2000 // above weir's limit
+	s.Start()
 	t.Cleanup(s.Close)
 	return s.Listener.Addr().String()
 }

@@ -20,6 +20,7 @@ import (
 func Backend(t testing.TB, h http.HandlerFunc) netip.AddrPort {
 	t.Helper()
 	s := httptest.NewUnstartedServer(h)
+	s.Config.MaxHeaderValueCount = 2000 // above weir's limit
 	if BehindHTTP2 {
 		s.Config.Protocols = new(http.Protocols)
 		s.Config.Protocols.SetUnencryptedHTTP2(true)
