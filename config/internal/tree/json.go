@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"strings"
+	"unicode/utf8"
 )
 
 // jsonReader converts a valid JSON document. The YAML parser cannot be used for JSON: it rejects tabs and some escapes,
@@ -141,15 +142,15 @@ func (r *jsonReader) failed(err error) {
 	var syntax *json.SyntaxError
 	switch {
 	case errors.As(err, &syntax):
-		at = int(syntax.Offset)
+		read := r.data[:min(int(syntax.Offset), len(r.data))] // it ends with the invalid character
+		_, size := utf8.DecodeLastRune(read)
+		at = len(read) - size
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		message = "the document ends too early"
 	}
-	for _, at := range [...]int{at - 1, at} { // the offset points at the character or just after it
-		if cause := explainForeignSyntax(r.data, at); cause != "" {
-			r.report(r.locate(at), "%s", cause)
-			return
-		}
+	if cause := explainForeignSyntax(r.data, at); cause != "" {
+		r.report(r.locate(at), "%s", cause)
+		return
 	}
 	r.report(r.locate(at), "not JSON: %s", message)
 }
@@ -157,7 +158,7 @@ func (r *jsonReader) failed(err error) {
 // explainForeignSyntax explains a character that is valid in other formats but not in JSON. It returns "" for any other
 // character.
 func explainForeignSyntax(data []byte, at int) string {
-	if at < 0 || at >= len(data) {
+	if at >= len(data) {
 		return ""
 	}
 	switch data[at] {
