@@ -6,6 +6,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
@@ -78,4 +79,40 @@ func TestGatewayWaitsForItsPort(t *testing.T) {
 	g.expectConflict(t)
 	other.Close()
 	g.eventually(g.isOpen, "the port is opened without another change")
+}
+
+// A removed UDP entrypoint keeps its sockets while it has flows. They do not belong to another program.
+func TestGatewayTakesPortOfDrainingListener(t *testing.T) {
+	t.Parallel()
+	g := startGatewayPort(t)
+	_, port, _ := net.SplitHostPort(g.address)
+	manifests := gatewayManifests(port, weirtest.EchoUDP(t).Addr)
+	manifests = strings.NewReplacer("protocol: HTTP", "protocol: UDP", "ports: [ {", "ports: [ { protocol: UDP,").Replace(manifests)
+	g.api.Apply(manifests + `
+apiVersion: gateway.networking.k8s.io/v1
+kind: UDPRoute
+metadata: { name: echo, namespace: shop }
+spec: { parentRefs: [ { name: edge } ], rules: [ { backendRefs: [ { name: web, port: 80 } ] } ] }
+`)
+	client, err := net.Dial("udp", g.address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	g.eventually(func() bool {
+		_ = client.SetDeadline(time.Now().Add(100 * time.Millisecond))
+		_, _ = client.Write([]byte("ping"))
+		_, err := client.Read(make([]byte, 4))
+		return err == nil
+	}, "the listener has a flow")
+	g.eventually(g.isOpen, "the listener is published")
+	g.api.Delete(edgeGateway)
+	g.eventually(func() bool { return !g.isOpen() }, "the listener is removed")
+	g.api.Apply(manifests)
+	g.eventually(func() bool {
+		if status := fmt.Sprint(g.api.Object(edgeGateway)["status"]); strings.Contains(status, "PortUnavailable") {
+			t.Fatalf("weir takes its own sockets for another program's: %s", status)
+		}
+		return g.isOpen()
+	}, "the port is open again")
 }

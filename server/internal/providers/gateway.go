@@ -131,7 +131,7 @@ func (m *Manager) mayListenOn(a netip.AddrPort) bool {
 			return true
 		}
 	}
-	return false
+	return slices.Contains(v.DrainingUDP, a)
 }
 
 // check returns why weir cannot listen on an address, in which port 0 means any port. An address that weir has opened

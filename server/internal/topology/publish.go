@@ -56,6 +56,11 @@ func (t *Topology) Publish() {
 	for name, e := range t.entrypoints {
 		v.Entrypoints[name] = new(*e)
 	}
+	for _, item := range t.drains.draining {
+		if e := item.entrypoint; e != nil && e.udp != nil {
+			v.DrainingUDP = append(v.DrainingUDP, e.addrs...)
+		}
+	}
 	changed := t.work.takeUnpublished()
 	v.Pools, v.Sources = t.poolViews(last.Pools, changed), t.sourceViews(last.Sources, changed)
 	v.Backends = t.backendViews(last.Backends, changed)

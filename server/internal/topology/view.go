@@ -30,6 +30,7 @@ type View struct {
 	AccessLog         *accesslog.Writer
 	Spans             *span.Queue
 	Entrypoints       map[string]*Entrypoint
+	DrainingUDP       []netip.AddrPort // removed UDP entrypoints keep their sockets while they have flows
 	Services          map[plan.ServiceKey]*l4.Service
 	UDPServices       map[plan.ServiceKey]*l4.UDPService
 	Pools             map[plan.ServiceKey]*PoolView
