@@ -5,4 +5,4 @@ go 1.27.0
 
 toolchain go1.27.5
 
-require sigs.k8s.io/gateway-api v1.6.3
+require sigs.k8s.io/gateway-api v1.7.1

@@ -87,7 +87,8 @@ func Take[T any](t Tree, key string) T {
 // Encode returns a deep copy of a struct, a Tree or a JSON value that has only map[string]any, []any and string.
 //
 // The tag key names a field. An empty field is omitted so that its default applies, unless the tag has the option
-// always; a pointer is empty only if it is nil. The option inline merges a Tree. Later fields override earlier ones.
+// always; a pointer is empty only if it is nil. The option inline merges a Tree or a struct. Later fields override
+// earlier ones.
 func Encode(value any) any { return encode(reflect.ValueOf(value)) }
 
 func encode(v reflect.Value) any {
@@ -112,6 +113,8 @@ func encode(v reflect.Value) any {
 		m := make(map[string]any)
 		for i, tag := range tagsOf(v.Type()) {
 			switch f := v.Field(i); {
+			case tag.option == "inline" && f.Kind() == reflect.Struct:
+				maps.Copy(m, encode(f).(map[string]any))
 			case tag.option == "inline":
 				encodeEntries(m, f)
 			case tag.option == "always" || !isEmpty(f):

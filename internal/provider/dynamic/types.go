@@ -46,6 +46,8 @@ type LoadBalancer struct {
 	Transport      *Transport `key:"serversTransport"`
 	TransportName  string     `key:"serversTransport"`
 	HashBy         string     `key:"hashBy"`
+
+	TCPTransport *TCPTransport `key:"serversTransport"`
 }
 
 // Server is a server of a load balancer. It has a URL for HTTP, and an address otherwise.
@@ -77,12 +79,22 @@ type Cookie struct {
 
 // Transport configures the connections to HTTP servers.
 type Transport struct {
+	ServerTLS          `key:",inline"`
+	ForwardingTimeouts Timeouts `key:"forwardingTimeouts"`
+}
+
+// ServerTLS has the TLS settings for connections to servers.
+type ServerTLS struct {
 	ServerName         *string   `key:"serverName"`
 	InsecureSkipVerify bool      `key:"insecureSkipVerify"`
 	RootCAs            []string  `key:"rootCAs"`
 	Certificates       []KeyPair `key:"certificates"`
 	PeerCertSANs       []SAN     `key:"peerCertSANs"`
-	ForwardingTimeouts Timeouts  `key:"forwardingTimeouts"`
+}
+
+// TCPTransport has the connection settings for TCP servers.
+type TCPTransport struct {
+	TLS *ServerTLS `key:"tls"`
 }
 
 // SAN is a subject alternative name.

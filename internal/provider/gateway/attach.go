@@ -13,6 +13,7 @@ type parent struct {
 	accepted         verdict
 	resolved         verdict
 	partiallyInvalid string // message of the PartiallyInvalid condition
+	terminates       bool   // the route is a TLSRoute, and all these listeners terminate TLS
 }
 
 // attachment is a listener that accepts a route for some hosts. The empty host means all hosts.

@@ -58,6 +58,9 @@ func (t *translator) backend(r *Route, ref *BackendReference, parents []*parent)
 	}
 	port := s.Spec.Ports[i]
 	name = fmt.Sprintf("%s:%d", at, ref.Port)
+	if len(parents) > 0 && parents[0].terminates {
+		return t.terminatedPool(name, s, port, parents), v
+	}
 	if section := sectionOf[r.Kind]; section != "http" {
 		return t.pool(section+".services."+name, s, port, dynamic.LoadBalancer{}), v
 	}
@@ -67,11 +70,7 @@ func (t *translator) backend(r *Route, ref *BackendReference, parents []*parent)
 	case tls != nil && !tls.accepted.ok():
 		return t.invalidBackend(), v
 	case tls != nil:
-		name, transport := name+"/https", tls.transport()
-		if own := parents[0].clientCert(); own != nil { // all parents have the same certificate
-			name += "/as/" + own.Metadata.Key()
-			transport.Certificates = []dynamic.KeyPair{own.keyPair()}
-		}
+		name, transport := tls.transportAs(name+"/https", parents[0].clientCert()) // the same for all parents
 		return t.pool("http.services."+name, s, port, dynamic.LoadBalancer{Scheme: "https", Transport: transport}), v
 	case encrypted:
 		v.fail("UnsupportedProtocol",

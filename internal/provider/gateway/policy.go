@@ -129,6 +129,16 @@ func (p *policy) transport() *dynamic.Transport {
 	return t
 }
 
+// transportAs is transport with a client certificate, which may be nil. It adds the certificate to a service's name.
+func (p *policy) transportAs(name string, cert *Secret) (string, *dynamic.Transport) {
+	t := p.transport()
+	if cert != nil {
+		name += "/as/" + cert.Metadata.Key()
+		t.Certificates = []dynamic.KeyPair{cert.keyPair()}
+	}
+	return name, t
+}
+
 // policyStatuses returns the changed statuses. Each has one entry per gateway that uses the policy.
 func (t *translator) policyStatuses() (updates []Update) {
 	gateways := slices.Sorted(maps.Keys(t.gateways))

@@ -42,7 +42,8 @@ var grammar = map[string]string{
 	"Gateway": `metadata: { namespace: a, name: <g|g|h>, $AGE }, spec: { gatewayClassName: weir,
 		<||tls: { backend: { clientCertificateRef: { name: l } } },> allowedListeners: $FROM, listeners: [
 		{ name: http, port: 80, protocol: HTTP, allowedRoutes: $FROM }, $LISTENER,
-		{ name: tls, port: 53, protocol: TLS, tls: { mode: Passthrough }, allowedRoutes: $FROM },
+		{ name: tls, port: 53, protocol: TLS, allowedRoutes: $FROM,
+		  tls: { mode: <Passthrough|Terminate, certificateRefs: [ { name: k } ]> } },
 		{ name: tcp, port: 5432, protocol: TCP, allowedRoutes: $FROM } ] }`,
 	"LISTENER": `{ name: host, hostname: "$HOST", allowedRoutes: $FROM, <port: 80, protocol: HTTP|
 		port: 443, protocol: HTTPS, tls: { certificateRefs: [ { name: k, namespace: $NS } ] }> }`,

@@ -267,6 +267,6 @@ var supportedFeatures = []Feature{
 	{"HTTPRoutePortRedirect"}, {"HTTPRouteQueryParamMatching"}, {"HTTPRouteRequestMirror"},
 	{"HTTPRouteRequestMultipleMirrors"}, {"HTTPRouteRequestPercentageMirror"}, {"HTTPRouteRequestTimeout"},
 	{"HTTPRouteResponseHeaderModification"}, {"HTTPRouteRetry"}, {"HTTPRouteRetryBackendTimeout"},
-	{"HTTPRouteRetryConnectionError"}, {"HTTPRouteSchemeRedirect"}, {"ListenerSet"},
+	{"HTTPRouteRetryCodes"}, {"HTTPRouteRetryConnectionError"}, {"HTTPRouteSchemeRedirect"}, {"ListenerSet"},
 	{"ReferenceGrant"}, {"TCPRoute"}, {"TLSRoute"}, {"TLSRouteModeMixed"}, {"TLSRouteModeTerminate"}, {"UDPRoute"},
 }

@@ -3,6 +3,7 @@ package gateway
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/weirlb/weir/internal/provider/dynamic"
 )
@@ -14,14 +15,22 @@ func (t *translator) streamRoute(r *Route, parents []*parent) {
 	}
 	section, name := sectionOf[r.Kind], r.Metadata.Key()
 	t.deps.share(objectFact.of(name))
-	service := t.streamService(section, name, r, parents)
-	if service == "" {
+	plain, invalid := t.shares(r, 0, parents)
+	if invalid > 0 && len(plain) > 0 {
+		t.refuse(r, 0, "the share of services that cannot be used goes to the others")
+	}
+	plainService := t.streamService(section, name, r, plain)
+	if plainService == "" {
 		return // datagrams are dropped
 	}
 	for _, p := range parents {
 		for _, l := range p.listeners {
 			if !l.usable() {
 				continue
+			}
+			service := plainService
+			if r.Kind == "TLSRoute" && !l.passthrough() {
+				service = cmp.Or(t.policyService(r, l, plain), plainService)
 			}
 			for _, host := range l.hosts {
 				if r.Kind == "TLSRoute" && l.shadowed(host) {
@@ -34,11 +43,7 @@ func (t *translator) streamRoute(r *Route, parents []*parent) {
 }
 
 // streamService defines a route's service and returns its name. It returns "" for a UDPRoute without a valid backend.
-func (t *translator) streamService(section, name string, r *Route, parents []*parent) string {
-	all, invalid := t.shares(r, 0, parents)
-	if invalid > 0 && len(all) > 0 {
-		t.refuse(r, 0, "the share of services that cannot be used goes to the others")
-	}
+func (t *translator) streamService(section, name string, r *Route, all []share) string {
 	switch len(all) {
 	case 0:
 		if section == "tcp" {
@@ -49,6 +54,30 @@ func (t *translator) streamService(section, name string, r *Route, parents []*pa
 		return all[0].name
 	}
 	return t.add(section+".services."+name, r.String(), weighted(all))
+}
+
+// policyService defines the service of a TLSRoute at a listener that terminates TLS, and returns its name. It returns ""
+// if no backend has a BackendTLSPolicy.
+func (t *translator) policyService(r *Route, l attachment, plain []share) string {
+	all, _ := t.shares(r, 0, []*parent{{listeners: []attachment{l}, terminates: true}})
+	if slices.EqualFunc(all, plain, func(a, b share) bool { return a.name == b.name }) {
+		return ""
+	}
+	return t.streamService("tcp", r.Metadata.Key()+"/tls/"+l.gateway.Metadata.Key(), r, all)
+}
+
+// terminatedPool defines the service for a port that gets decrypted connections, and returns its name.
+func (t *translator) terminatedPool(name string, s *Service, port ServicePort, parents []*parent) string {
+	tls := t.policyFor(s, port, parents)
+	switch {
+	case tls == nil:
+		return t.pool("tcp.services."+name, s, port, dynamic.LoadBalancer{})
+	case !tls.accepted.ok():
+		return t.emptyService("tcp")
+	}
+	name, transport := tls.transportAs(name+"/tls", parents[0].clientCert())
+	settings := dynamic.LoadBalancer{TCPTransport: &dynamic.TCPTransport{TLS: &transport.ServerTLS}}
+	return t.pool("tcp.services."+name, s, port, settings)
 }
 
 // streamRouter adds a router for a listener, unless an older route already serves the same connections.

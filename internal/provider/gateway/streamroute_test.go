@@ -59,6 +59,65 @@ endpoints: [ { addresses: [ 10.0.0.2 ] } ]
 	}
 }
 
+// A BackendTLSPolicy applies to connections that weir has decrypted, and not to those that it passes through.
+func TestBackendTLSPolicyOfTLSRoute(t *testing.T) {
+	const objects = `
+kind: Gateway
+metadata: { name: tls, namespace: shop }
+spec:
+  gatewayClassName: weir
+  tls: { backend: { clientCertificateRef: { name: cert } } }
+  listeners:
+  - { name: through, port: 443, protocol: TLS, tls: { mode: Passthrough } }
+  - { name: ends, port: 5432, protocol: TLS, tls: { mode: Terminate, certificateRefs: [ { name: cert } ] } }
+---
+kind: TLSRoute
+metadata: { name: a, namespace: shop }
+spec: { parentRefs: [ { name: tls } ], hostnames: [ a.example ], rules: [ { backendRefs: [ BACKENDS ] } ] }
+---
+kind: BackendTLSPolicy
+metadata: { name: web, namespace: shop }
+spec: { targetRefs: [ { group: "", kind: Service, name: web } ], validation: { hostname: web.example, CA } }
+---
+`
+	const (
+		web, api   = "{ name: web, port: 80 }", "{ name: api, port: 80 }"
+		system     = "wellKnownCACertificates: System"
+		missing    = `caCertificateRefs: [ { group: "", kind: ConfigMap, name: none } ]`
+		passed     = "tcp.routers.shop/a/443/a.example.service="
+		terminated = "tcp.routers.shop/a/5432/a.example.service="
+		encrypted  = "shop/web:80/tls/as/shop/cert"
+		settings   = "tcp.services." + encrypted + ".loadBalancer.serversTransport.tls."
+	)
+	for _, tt := range []struct {
+		name, backends, ca string
+		want               []string
+	}{
+		{"policy", web, system, []string{
+			passed + "shop/web:80\n", terminated + encrypted + "\n",
+			settings + "serverName=web.example\n", settings + "certificates[0].certFile=",
+		}},
+		{"invalid policy", web, missing, []string{passed + "shop/web:80\n", terminated + "none\n"}},
+		{"no policy", api + ", " + api, system, []string{passed + "shop/a\n", terminated + "shop/a\n"}},
+		{"policy for one backend", web + ", " + api, system, []string{
+			passed + "shop/a\n", terminated + "shop/a/tls/shop/tls\n",
+			"tcp.services.shop/a.weighted.services[0].name=shop/web:80\n",
+			"tcp.services.shop/a/tls/shop/tls.weighted.services[0].name=" + encrypted + "\n",
+			"tcp.services.shop/a/tls/shop/tls.weighted.services[1].name=shop/api:80\n",
+		}},
+	} {
+		t.Run(tt.name, func(t *testing.T) {
+			manifests := strings.NewReplacer("BACKENDS", tt.backends, "CA }", tt.ca+" }").Replace(objects)
+			got := flat(Translate(parse(t, base+certificateManifest(t)+manifests), options()).Items) + "\n"
+			for _, want := range tt.want {
+				if !strings.Contains(got, want) {
+					t.Errorf("no %q in\n%s", want, got)
+				}
+			}
+		})
+	}
+}
+
 func TestEndpoints(t *testing.T) {
 	for _, tt := range []struct{ name, endpoints, want string }{
 		{"ready, or unknown", "[ { addresses: [ 10.0.0.3, 10.0.0.9 ] }, { addresses: [ 10.0.0.4 ], conditions: { ready: true } }, { addresses: [ 10.0.0.5 ], conditions: { ready: false } } ]", "10.0.0.3:80, 10.0.0.4:80"},

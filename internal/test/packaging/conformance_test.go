@@ -25,8 +25,9 @@ providers:
 `
 
 // The suite asks less often than by default, which leaves more of the CPUs to others, and has the patience that a busy machine needs.
+// It must give up a request in time to repeat it within a minute, because a datagram is lost if no pod is ready yet.
 const conformanceOptions = `
-timeoutConfig: { defaultPollInterval: 250ms, getTimeout: 2m, deleteTimeout: 2m, requestTimeout: 1m, defaultTestTimeout: 5m }
+timeoutConfig: { defaultPollInterval: 250ms, getTimeout: 2m, deleteTimeout: 2m, requestTimeout: 15s, defaultTestTimeout: 5m }
 usableNetworkAddresses: [ { type: IPAddress, value: 10.78.0.200 } ]
 unusableNetworkAddresses: [ { type: IPAddress, value: 192.0.2.1 } ]
 `
@@ -41,7 +42,7 @@ func TestConformance(t *testing.T) {
 		t.Helper()
 		cmd := exec.Command("go", append(append([]string{"-C", "../../../tools/conformance"}, args...), "-o", file(name))...)
 		if name == "echo" {
-			cmd.Args = append(cmd.Args, "sigs.k8s.io/gateway-api/conformance/echo-basic")
+			cmd.Args = append(cmd.Args, "sigs.k8s.io/gateway-api-conformance-images/echo-basic")
 		}
 		cmd.Env = append(os.Environ(), "CGO_ENABLED=0")
 		if out, err := cmd.CombinedOutput(); err != nil {
