@@ -26,7 +26,7 @@ func TestClouds(t *testing.T) {
 	var written atomic.Bool
 	ca := weirtest.CA(t)
 	api := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { serveClouds(w, r, &written) }))
-	api.TLS = &tls.Config{Certificates: []tls.Certificate{ca.Server("*.googleapis.com", "login.microsoftonline.com", "management.azure.com", "eu.api.ovh.com", "www.ovh.com").TLS}}
+	api.TLS = &tls.Config{Certificates: []tls.Certificate{ca.Server("*.googleapis.com", "login.microsoftonline.com", "management.azure.com", "api.eu.ovhcloud.com", "auth.eu.ovhcloud.com").TLS}}
 	api.StartTLS()
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		client, _, _ := http.NewResponseController(w).Hijack()
