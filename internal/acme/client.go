@@ -9,7 +9,6 @@ import (
 	"net"
 	"net/http"
 	"net/url"
-	"strconv"
 	"sync"
 	"time"
 
@@ -244,44 +243,4 @@ type boundConn struct {
 func (c *boundConn) Close() error {
 	c.stop()
 	return c.Conn.Close()
-}
-
-// responseInfo holds the status code and Retry-After header of the CA's last response.
-type responseInfo struct {
-	status     int
-	retryAfter time.Duration // zero if absent
-}
-
-type responseInfoKey struct{}
-
-// withResponseInfo returns a context whose requests update a responseInfo. The requests must not run concurrently.
-func withResponseInfo(ctx context.Context) (context.Context, *responseInfo) {
-	info := new(responseInfo)
-	return context.WithValue(ctx, responseInfoKey{}, info), info
-}
-
-// recordingTransport updates the responseInfo of each request. lego itself exposes Retry-After only for some errors.
-type recordingTransport struct{ next http.RoundTripper }
-
-func (t recordingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
-	resp, err := t.next.RoundTrip(r)
-	if info, ok := r.Context().Value(responseInfoKey{}).(*responseInfo); ok {
-		*info = responseInfo{}
-		if err == nil {
-			*info = responseInfo{resp.StatusCode, parseRetryAfter(resp.Header.Get("Retry-After"), time.Now())}
-		}
-	}
-	return resp, err
-}
-
-// parseRetryAfter parses a Retry-After header (RFC 9110, section 10.2.3). It returns zero if invalid or in the past.
-func parseRetryAfter(value string, now time.Time) time.Duration {
-	const limit = 366 * oneDay
-	if seconds, err := strconv.ParseUint(value, 10, 32); err == nil {
-		return min(time.Duration(seconds)*time.Second, limit)
-	}
-	if at, err := http.ParseTime(value); err == nil {
-		return min(max(at.Sub(now), 0), limit)
-	}
-	return 0
 }
