@@ -26,7 +26,7 @@ func TestClouds(t *testing.T) {
 	var written atomic.Bool
 	ca := weirtest.CA(t)
 	api := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { serveClouds(w, r, &written) }))
-	api.TLS = &tls.Config{Certificates: []tls.Certificate{ca.Server("*.googleapis.com", "login.microsoftonline.com", "management.azure.com", "api.eu.ovhcloud.com", "auth.eu.ovhcloud.com").TLS}}
+	api.TLS = &tls.Config{Certificates: []tls.Certificate{ca.Server("*.googleapis.com", "login.microsoftonline.com", "management.azure.com", "*.eu.ovhcloud.com", "*.ca.ovhcloud.com").TLS}}
 	api.StartTLS()
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		client, _, _ := http.NewResponseController(w).Hijack()
@@ -50,6 +50,8 @@ func TestClouds(t *testing.T) {
 		{"gcloud", "GCE_ACCESS_TOKEN", "granted", "GCE_PROJECT", "shop"},
 		{"ovh", "OVH_ACCESS_TOKEN", "granted"},
 		{"ovh", "OVH_CLIENT_SECRET_FILE", secret, "OVH_CLIENT_ID", "id"},
+		{"ovh", "OVH_ENDPOINT", "https://eu.api.ovh.com/1.0", "OVH_CLIENT_ID", "id", "OVH_CLIENT_SECRET", "sesame"},
+		{"ovh", "OVH_ENDPOINT", "https://ca.api.ovh.com/1.0/", "OVH_CLIENT_ID", "id", "OVH_CLIENT_SECRET", "sesame"},
 		{"ovh", "OVH_CONSUMER_KEY_FILE", secret, "OVH_APPLICATION_KEY", "key", "OVH_APPLICATION_SECRET", "x"},
 	} {
 		t.Run(tt[1], func(t *testing.T) {

@@ -11,6 +11,13 @@ import (
 	"github.com/go-acme/lego/v5/providers/dns/ovh"
 )
 
+// formerOVHEndpoints maps former URLs of the API to the names of their endpoints. OVH's client knows where to get an
+// OAuth token only for the current URLs.
+var formerOVHEndpoints = map[string]string{
+	"https://eu.api.ovh.com/1.0": "ovh-eu",
+	"https://ca.api.ovh.com/1.0": "ovh-ca",
+}
+
 // openOVH chooses among several kinds of credentials, which lego would reject.
 func openOVH(context.Context) (challenge.Provider, error) {
 	var env environment
@@ -20,6 +27,7 @@ func openOVH(context.Context) (challenge.Provider, error) {
 	switch id, secret := env.get("OVH_CLIENT_ID"), env.get("OVH_CLIENT_SECRET"); {
 	case c.AccessToken != "":
 	case id != "" && secret != "":
+		c.APIEndpoint = cmp.Or(formerOVHEndpoints[c.APIEndpoint], c.APIEndpoint)
 		c.OAuth2Config = &ovh.OAuth2Config{ClientID: id, ClientSecret: secret}
 	default:
 		c.ApplicationKey, c.ApplicationSecret = env.get("OVH_APPLICATION_KEY"), env.get("OVH_APPLICATION_SECRET")
