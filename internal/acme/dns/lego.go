@@ -3,6 +3,10 @@
 package dns
 
 import (
+	"context"
+	"errors"
+
+	"github.com/go-acme/lego/v5/challenge"
 	"github.com/go-acme/lego/v5/providers/dns/abion"
 	"github.com/go-acme/lego/v5/providers/dns/active24"
 	"github.com/go-acme/lego/v5/providers/dns/allinkl"
@@ -51,7 +55,6 @@ import (
 	"github.com/go-acme/lego/v5/providers/dns/dnsimple"
 	"github.com/go-acme/lego/v5/providers/dns/dnsla"
 	"github.com/go-acme/lego/v5/providers/dns/dnsmadeeasy"
-	"github.com/go-acme/lego/v5/providers/dns/dnsmint"
 	"github.com/go-acme/lego/v5/providers/dns/dnsservices"
 	"github.com/go-acme/lego/v5/providers/dns/dode"
 	"github.com/go-acme/lego/v5/providers/dns/domeneshop"
@@ -131,7 +134,6 @@ import (
 	"github.com/go-acme/lego/v5/providers/dns/netcupv1"
 	"github.com/go-acme/lego/v5/providers/dns/netlify"
 	"github.com/go-acme/lego/v5/providers/dns/netnod"
-	"github.com/go-acme/lego/v5/providers/dns/nexdns"
 	"github.com/go-acme/lego/v5/providers/dns/ngenix"
 	"github.com/go-acme/lego/v5/providers/dns/nicmanager"
 	"github.com/go-acme/lego/v5/providers/dns/nicru"
@@ -172,7 +174,6 @@ import (
 	"github.com/go-acme/lego/v5/providers/dns/simply"
 	"github.com/go-acme/lego/v5/providers/dns/sonic"
 	"github.com/go-acme/lego/v5/providers/dns/spaceship"
-	"github.com/go-acme/lego/v5/providers/dns/stackpath"
 	"github.com/go-acme/lego/v5/providers/dns/syse"
 	"github.com/go-acme/lego/v5/providers/dns/technitium"
 	"github.com/go-acme/lego/v5/providers/dns/tele3"
@@ -185,7 +186,6 @@ import (
 	"github.com/go-acme/lego/v5/providers/dns/veesp"
 	"github.com/go-acme/lego/v5/providers/dns/vegadns"
 	"github.com/go-acme/lego/v5/providers/dns/vercel"
-	"github.com/go-acme/lego/v5/providers/dns/versio"
 	"github.com/go-acme/lego/v5/providers/dns/vinyldns"
 	"github.com/go-acme/lego/v5/providers/dns/virtualname"
 	"github.com/go-acme/lego/v5/providers/dns/vkcloud"
@@ -412,12 +412,11 @@ var smallProviders = map[string]factory{
 	"zoneee":           fromLego(zoneee.NewDNSProvider),
 	"zonomi":           fromLego(zonomi.NewDNSProvider),
 
-	//lint:ignore SA1019 Configurations that name this provider must still load.
-	"dnsmint": fromLego(dnsmint.NewDNSProvider),
-	//lint:ignore SA1019 Configurations that name this provider must still load.
-	"nexdns": fromLego(nexdns.NewDNSProvider),
-	//lint:ignore SA1019 Configurations that name this provider must still load.
-	"stackpath": fromLego(stackpath.NewDNSProvider),
-	//lint:ignore SA1019 Configurations that name this provider must still load.
-	"versio": fromLego(versio.NewDNSProvider),
+	// Configurations that name these providers must still load.
+	"dnsmint": openClosed, "nexdns": openClosed, "stackpath": openClosed, "versio": openClosed,
+}
+
+// openClosed is the factory for a DNS service that has shut down.
+func openClosed(context.Context) (challenge.Provider, error) {
+	return nil, errors.New("the service has shut down: move the zone to another service, and change dnsChallenge.provider")
 }

@@ -285,6 +285,18 @@ func TestProviderLists(t *testing.T) {
 	}
 }
 
+func TestClosedProviders(t *testing.T) {
+	for _, name := range []string{"dnsmint", "nexdns", "stackpath", "versio"} {
+		if _, err := CheckProvider(name); err != nil {
+			t.Errorf("a configuration with %s does not load: %v", name, err)
+		}
+		_, err := NewSolver(t.Context(), &Challenge{Provider: name, Resolvers: []string{"127.0.0.1:53"}}, weirtest.DialLocalCA)
+		if want := "DNS provider " + name + ": the service has shut down"; err == nil || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
 func TestParseTSIGKey(t *testing.T) {
 	name, options := parseTSIGKey("# from tsig-keygen\nkey \"weir.example\" {\n\talgorithm hmac-sha256;\n\tsecret \"c2VjcmV0\";\n};\n")
 	if name != "weir.example" || options["algorithm"] != "hmac-sha256" || options["secret"] != "c2VjcmV0" {
