@@ -130,8 +130,12 @@ func measureCrowd(text string, out, progress io.Writer) error {
 			return s.startWeir(owner)
 		}},
 		{"its machine dies", func(owner *failoverHost) error {
+			// Cut the link first. Otherwise, the other node learns from the kernel that weir has exited.
+			if err := runLine(ctx, "", "ip", "link", "set", owner.port, "down"); err != nil {
+				return err
+			}
 			s.die(owner)
-			return runLine(ctx, "", "ip", "link", "set", owner.port, "down")
+			return nil
 		}},
 	} {
 		owner := s.owner(ctx)
