@@ -5,6 +5,7 @@ import (
 	"net"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/quic-go/quic-go"
@@ -13,15 +14,21 @@ import (
 	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
-// receivedTokens tells when a client gets an address token.
+// receivedTokens reports whether a client has an unused address token. Counting calls of Put would be wrong, because a
+// retransmission delivers a token twice.
 type receivedTokens struct {
 	quic.TokenStore
-	put chan struct{}
+	unused atomic.Bool
+}
+
+func (r *receivedTokens) Pop(key string) *quic.ClientToken {
+	r.unused.Store(false)
+	return r.TokenStore.Pop(key)
 }
 
 func (r *receivedTokens) Put(key string, token *quic.ClientToken) {
 	r.TokenStore.Put(key, token)
-	r.put <- struct{}{}
+	r.unused.Store(true)
 }
 
 // TestHTTP3EarlyData: requests that come before the end of the handshake are served if they change nothing, and if the client has a token of its
@@ -38,7 +45,7 @@ func TestHTTP3EarlyData(t *testing.T) {
 		t.Fatal(err)
 	}
 	secure := &tls.Config{RootCAs: site.ca.Pool(), ServerName: "a.example", NextProtos: []string{"h3"}, ClientSessionCache: tls.NewLRUClientSessionCache(1)}
-	tokens := &receivedTokens{quic.NewLRUTokenStore(1, 1), make(chan struct{}, 10)}
+	tokens := &receivedTokens{TokenStore: quic.NewLRUTokenStore(1, 1)}
 	// ask sends a request as early as possible, and returns what the server has got before the client hears anything, with the status.
 	ask := func(method, path string) (got string, status int) {
 		t.Helper()
@@ -72,7 +79,7 @@ func TestHTTP3EarlyData(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		<-tokens.put
+		r.eventually(tokens.unused.Load, "the client has a token")
 		r.eventually(func() bool { ticket, _ := secure.ClientSessionCache.Get("a.example"); return ticket != nil }, "the client has a ticket")
 		return got, res.StatusCode
 	}
@@ -106,7 +113,7 @@ func TestHTTP3EarlyData(t *testing.T) {
 				t.Fatal(err)
 			}
 			<-conn.HandshakeComplete()
-			<-tokens.put
+			r.eventually(tokens.unused.Load, "the client has a token")
 			r.eventually(func() bool { ticket, _ := secure.ClientSessionCache.Get(server); return ticket != nil }, "the client has a ticket")
 			if i == 1 && !conn.ConnectionState().TLS.DidResume {
 				t.Errorf("%s: the session is not resumed", server)
