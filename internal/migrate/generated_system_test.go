@@ -93,9 +93,8 @@ func (l *lab) translation(program, input string) string {
 	return string(output)
 }
 
-func (l *lab) listen(address string) (listener net.Listener) {
-	var err error
-	l.host.Do(func() { listener, err = net.Listen("tcp", address) })
+func (l *lab) listen(address string) net.Listener {
+	listener, err := l.host.Listen(address)
 	l.must(err)
 	l.Cleanup(func() { listener.Close() })
 	return listener

@@ -138,9 +138,7 @@ func (l *lab) serve(host *weirtest.Host, name, address string, layers ...func(ne
 			fmt.Fprint(w, strings.Join(r.Header["X-Forwarded-For"], ", "), r.Header["X-Forwarded-Proto"])
 		}
 	})
-	var listener net.Listener
-	var err error
-	host.Do(func() { listener, err = net.Listen("tcp", address) })
+	listener, err := host.Listen(address)
 	l.must(err)
 	for _, layer := range layers {
 		listener = layer(listener)

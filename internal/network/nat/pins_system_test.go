@@ -12,7 +12,6 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -80,13 +79,11 @@ func (s *tier) load(services ...Service) *Forwarder {
 // connections opens some through the balancer, and returns the ends of the client and of the server.
 func (s *tier) connections(a tierAddrs, n int) (ends [][2]net.Conn) {
 	s.t.Helper()
-	var l net.Listener
-	var err error
-	s.server.Do(func() { l, err = net.Listen("tcp", ":80") })
+	l, err := s.server.Listen(":80")
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	defer stopListening(l.(*net.TCPListener))
+	defer l.Close()
 	for range n {
 		var pair [2]net.Conn
 		if pair[0], err = s.client.Dial(s.t.Context(), "tcp", a.virtual.String()); err == nil {
@@ -99,13 +96,6 @@ func (s *tier) connections(a tierAddrs, n int) (ends [][2]net.Conn) {
 		ends = append(ends, pair)
 	}
 	return ends
-}
-
-// stopListening frees a listener's port, even if a child process of a parallel test has the socket until its exec.
-func stopListening(l *net.TCPListener) {
-	raw, _ := l.SyscallConn() // fails only for nil
-	_ = raw.Control(func(fd uintptr) { _ = syscall.Shutdown(int(fd), syscall.SHUT_RD) })
-	_ = l.Close()
 }
 
 // passes checks that a line gets from one end to the other.

@@ -60,13 +60,7 @@ func ServeAt(t testing.TB, addr string, b Behaviour) *Backend {
 // Serve starts a backend on a host; port 0 selects a free port.
 func (h *Host) Serve(port int, b Behaviour) *Backend {
 	h.t.Helper()
-	on := func(addr string) (l net.Listener, err error) {
-		if entered := h.enter(func() { l, err = listen(addr) }); entered != nil {
-			return nil, entered
-		}
-		return l, err
-	}
-	return serve(h.t, on, netip.AddrPortFrom(h.Addr, uint16(port)).String(), nil, b)
+	return serve(h.t, h.Listen, netip.AddrPortFrom(h.Addr, uint16(port)).String(), nil, b)
 }
 
 // ServeTLS is Serve with TLS: b gets a *tls.Conn after its handshake. next are the ALPN protocols to offer.

@@ -1,9 +1,16 @@
 package weirtest
 
 import (
+	"cmp"
 	"net"
 	"syscall"
 )
+
+// Listen opens a TCP listener on the host. Once it is closed, its port refuses connections and can be bound again.
+func (h *Host) Listen(addr string) (l net.Listener, err error) {
+	entered := h.enter(func() { l, err = listen(addr) })
+	return l, cmp.Or(entered, err)
+}
 
 // listen is net.Listen for a TCP server that a test stops and restarts.
 func listen(addr string) (net.Listener, error) {
