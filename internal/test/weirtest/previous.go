@@ -16,8 +16,8 @@ const (
 	previousCommit  = "cc979cd0638405ed8b1512f16f0ea11a89abc22b"
 )
 
-// PreviousBinary returns the path of the latest release's binary. It builds the release from the git history, and keeps
-// the binary in the user's cache directory.
+// PreviousBinary returns the path of the latest release's slim build, which compiles in a fraction of the time. It
+// builds the release from the git history, and keeps the binary in the user's cache directory.
 func PreviousBinary(t testing.TB) string {
 	t.Helper()
 	root, err := ModuleRoot()
@@ -28,7 +28,7 @@ func PreviousBinary(t testing.TB) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	path := filepath.Join(cache, "weir-releases", previousCommit+"-"+runtime.GOARCH, "weir")
+	path := filepath.Join(cache, "weir-releases", previousCommit+"-slim-"+runtime.GOARCH, "weir")
 	if _, err := os.Stat(path); err == nil {
 		return path
 	}
@@ -61,7 +61,7 @@ func buildPrevious(repository, path string) error {
 	}
 	// The compiler's flags come from GOFLAGS, as for Binary, so that both builds share the build cache.
 	ldflags := "-ldflags=-s -w -X main.version=" + previousVersion + " -X main.commit=" + previousCommit
-	if err := runIn(source, "go", "build", "-buildvcs=false", ldflags, "./cmd/weir"); err != nil {
+	if err := runIn(source, "go", "build", "-tags=slim", "-buildvcs=false", ldflags, "./cmd/weir"); err != nil {
 		return err
 	}
 	return os.Rename(filepath.Join(source, "weir"), path)
