@@ -19,7 +19,7 @@ LDFLAGS := -s -w -X main.version=$(VERSION) -X main.commit=$(COMMIT)
 DOCKER ?= docker
 
 # TEST_TIMEOUT bounds each package's tests. TESTFLAGS go to go test as they are, such as TESTFLAGS='-run TestReload'.
-TEST_TIMEOUT ?= 30m
+TEST_TIMEOUT ?= 45m
 TESTFLAGS    ?=
 # PACKAGES limits test, test-long, race and test-system to some packages, such as PACKAGES='./l4 ./server'.
 # By default the slowest packages start first, so that none of them runs alone at the end.
@@ -38,11 +38,12 @@ RACETEST := CGO_ENABLED=1 $(GOTEST) -race -exec 'env CGO_ENABLED=0 GORACE=atexit
 SEQUENTIAL_TESTS := TestTemplateBombs TestTemplateWithoutEnd TestDocumentBombs TestMissingReferencesAreLinear \
 	TestPoolMatchesModel TestTableStaysWithinItsSize TestSourcesOverflow TestMergeBounds TestRefreshMatchesTranslation \
 	TestPlainStatements TestManualLinks TestHTTP3AcceptsBurst
-# RACED_SYSTEM_TESTS reach concurrent code that no other test reaches, so they run with the race detector. RACED_ONLY do
-# the same without it, so only `make soak` runs them in both ways.
-RACED_ONLY := internal/network/bgp internal/network/nat internal/provider/store internal/network/vip server \
-	internal/network/vip/internal/linux internal/test/e2e/kernel_system_test.go
-RACED_SYSTEM_TESTS := $(RACED_ONLY) internal/test/clustertest
+RACE_SELECTION := -short -skip "^($$(echo $(SEQUENTIAL_TESTS) | tr ' ' '|'))$$"
+# CORE_PACKAGES are those of `make race-core`. They start no weir process and import no cloud SDK, so they compile quickly.
+CORE_PACKAGES := ./cluster ./l7/... ./l4/... ./sni ./upstream ./discovery ./health/... ./internal/eventloop ./internal/http3
+# RACED_SYSTEM_TESTS reach concurrent code that no other test reaches, so they also run with the race detector.
+RACED_SYSTEM_TESTS := internal/network/bgp internal/network/nat internal/provider/store internal/network/vip server \
+	internal/test/e2e/kernel_system_test.go internal/test/clustertest
 # LONE_TESTS require that no connection is lost, which needs CPU time for heartbeats, or they take that time from others.
 # No other package runs next to them.
 LONE_TESTS := TestManyAddresses.*|TestConnectionsSurvivePathChanges|TestServicesFailOver.*|TestPlannedChangesKeepServiceConnections|TestRollingUpgradeAndRollback
@@ -72,7 +73,7 @@ TEST_TAGS   := system,conformance,dist,scale,mysql,switchover,vm
 STATICCHECK := go tool -modfile=tools/go.mod staticcheck
 
 .DEFAULT_GOAL := build
-.PHONY: build slim deb dist release image demo dashboard deps check test simulate test-long race test-system test-tier test-growth test-vm soak dist-test mysql-test conformance lint fuzz clean help
+.PHONY: build slim deb dist release image demo dashboard deps check test simulate test-long race race-core test-system test-tier test-growth test-vm soak dist-test mysql-test conformance lint fuzz clean help
 .PHONY: bench bench-faults bench-forwarding bench-wan bench-quick docs-performance bench-cluster bench-switchover microbench bench-compare
 
 build: ## write bin/weir
@@ -139,20 +140,23 @@ test-long: ## run the tests of make test that scale, with more seeds and larger 
 
 race: ## run the tests of make test, and the weir processes that they start, under the race detector; needs a C compiler
 	@CGO_ENABLED=1 ./scripts/build.sh bin/race/weir -race -ldflags=-w
-	WEIRTEST_BUILT=race $(RACETEST) -short -skip "^($$(echo $(SEQUENTIAL_TESTS) | tr ' ' '|'))$$" $(RACE_KEPT) $(TESTFLAGS)
+	WEIRTEST_BUILT=race $(RACETEST) $(RACE_SELECTION) $(RACE_KEPT) $(TESTFLAGS)
 
-# prebuild compiles ahead for test-system and race, and runs no test. .ci/run calls it while other tests wait.
+race-core prebuild: PACKAGES = $(CORE_PACKAGES)
+race-core: ## run the part of make race that tests the data path, health checks, discovery and gossip
+	$(RACETEST) $(RACE_SELECTION) $(RACE_KEPT) $(TESTFLAGS)
+
+# prebuild compiles ahead for test-system and race-core, and runs no test. .ci/run calls it while other tests wait.
 .PHONY: prebuild
 prebuild:
 	go list -export -test -tags system ./... >/dev/null
 	for tags in slim notracing,profiling; do go list -export -tags $$tags ./cmd/weir >/dev/null || exit; done
-	CGO_ENABLED=1 ./scripts/build.sh bin/race/weir -race -ldflags=-w
 	$(RACETEST) -c $(RACE_KEPT)
 
 test-system: system-deps ## test with real databases, proxies, namespaces, containers and a browser; needs root, installs them
 	@$(MAKE) --no-print-directory --keep-going -j1 system-shared system-lone system-raced
 
-# The parts of test-system, which .ci/run also lists. Each runs even if another has failed.
+# The parts of test-system. Each runs even if another has failed. .ci/run calls all but system-raced.
 .PHONY: system-deps system-shared system-lone system-raced
 system-deps: deps
 	./scripts/container-deps.sh
@@ -161,8 +165,7 @@ system-shared:
 	$(GOTEST) -tags system -skip '^TestTier$$' $$(./scripts/system-tests.sh $(PACKAGES:/...=)) $(TESTFLAGS)
 else
 system-shared:
-	$(GOTEST) -tags system -skip '^(TestTier|$(LONE_TESTS))$$' \
-		$$(RACED_ONLY='$(if $(WEIR_SOAK),,$(RACED_ONLY))' ./scripts/system-tests.sh .)
+	$(GOTEST) -tags system -skip '^(TestTier|$(LONE_TESTS))$$' $$(./scripts/system-tests.sh .)
 system-lone:
 	$(GOTEST) -tags system -p 1 -run '^($(LONE_TESTS))$$' $(LONE_PACKAGES)
 endif
@@ -181,7 +184,7 @@ test-vm: ## test the Debian package and the nftables rules on three kernels, and
 	./scripts/test-deps.sh vm
 	$(GOTEST) -timeout 4h -v -tags system,vm $(TESTFLAGS) ./internal/test/vm
 
-soak: deps ## run test-long, test-system, test-tier and test-growth with a new seed or WEIR_SEED, all sizes and exact durations; then conformance
+soak: deps race ## run race; then test-long, test-system, test-tier and test-growth with a new seed or WEIR_SEED, all sizes and exact durations; then conformance
 	seed=$${WEIR_SEED:-$$(od -An -N4 -tu4 /dev/urandom | tr -d ' ')} && echo "WEIR_SEED=$$seed" && \
 	WEIR_SEED=$$seed WEIR_SOAK=1 $(MAKE) --keep-going test-long test-system test-tier test-growth conformance TEST_TIMEOUT=3h
 

@@ -3,11 +3,6 @@
 # Many packages also have other tests, which `make test` runs. The arguments are the files and directories to search.
 set -eu
 files=$(git grep --untracked -l '^//go:build system' -- "$@" | grep '_test\.go$')
-# RACED_ONLY has paths to omit. Files with further build constraints stay, because those can exclude the race detector.
-if [ -n "${RACED_ONLY:-}" ]; then
-	# shellcheck disable=SC2086
-	files=$(echo "$files" | grep -vxF "$(git grep --untracked -l '^//go:build system$' -- $RACED_ONLY)")
-fi
 # Unquoted: a list of paths without spaces.
 # shellcheck disable=SC2086
 tests=$(sed -n 's/^func \(Test[A-Za-z0-9_]*\)(t .*/\1/p' $files | sort -u | paste -s -d '|')
