@@ -60,7 +60,7 @@ func step(f *Flow, side uint32, s segment) int32 {
 	case s.flags&SYN != 0, state == Canceled, from.Indexed.Load() == 0:
 		return verdictPass
 	case state != Pending:
-	case side == Server && s.flags&(ACK|RST) == ACK && ack == 0:
+	case side == Server && f.Preface > 0 && s.flags&(ACK|RST) == ACK && ack == 0:
 		f.State.Store(Active)
 		if s.length() == 0 {
 			return verdictPass

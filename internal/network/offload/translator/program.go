@@ -175,11 +175,13 @@ func (p program) recordData(skipped string) {
 }
 
 // leavePending activates the flow when the server has acknowledged the preface. New data or a reset before that cancels
-// the flow, because the socket that receives the data becomes responsible for it.
+// the flow, because the socket that receives the data becomes responsible for it. Only the owner activates a flow
+// without a preface, because it must first check that the sockets have received nothing since it read their state.
 func (p program) leavePending() {
 	p.block(func(active string) {
 		p.block(func(other string) {
 			p.jumpIf(side, asm.JNE, Server, other)
+			p.jumpIf(preface, asm.JEq, 0, other)
 			p.jumpIf(p.flag(ACK|RST), asm.JNE, ACK, other)
 			p.jumpIf(ackOffset, asm.JNE, 0, other)
 			p.jumpIf(p.compareAndSwap(state, Pending, Active), asm.JEq, Canceled, pass)

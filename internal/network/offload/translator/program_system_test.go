@@ -69,6 +69,7 @@ func randomFlow(r *rand.Rand, tr *Translator, state uint32) *Flow {
 	*f = Flow{}
 	f.State.Store(state)
 	f.Owner.Store(testOwner)
+	f.Preface = oneOf[uint32](r, 0, 500)
 	for side := range f.Peers {
 		p := &f.Peers[side]
 		p.Key, p.SeqBase, p.AckBase = KeyOf(addr(), addr()), r.Uint32(), r.Uint32()
@@ -247,6 +248,25 @@ func TestCanceledFlow(t *testing.T) {
 			verdict, _ := run(t, tr, s.encode())
 			if h, _ := tr.Handshake(&p.Key); verdict != verdictPass || uint32(h.Seen) != s.seq+1 {
 				t.Errorf("side %d: verdict %d, seen %d, want %d", side, verdict, uint32(h.Seen), s.seq+1)
+			}
+		}
+	}
+}
+
+// TestFlowWithoutPreface checks that no segment activates such a flow. Its owner may still find that a socket has received
+// earlier data, and a translated segment would take the place of that data in the stream.
+func TestFlowWithoutPreface(t *testing.T) {
+	tr, r := open(t), random.New(t)
+	for side := range 2 {
+		for size, want := range []uint32{0: Pending, 1: Canceled} {
+			f := randomFlow(r, tr, Pending)
+			f.Preface = 0
+			p := &f.Peers[side]
+			s := segment{key: p.Key, flags: ACK, seq: p.SeqBase, ack: p.AckBase, payload: make([]byte, size)}
+			verdict, _ := run(t, tr, s.encode())
+			if state := f.State.Load(); verdict != verdictPass || state != want {
+				t.Errorf("side %d sends %d bytes: got verdict %d and state %d, want %d and %d",
+					side, size, verdict, state, verdictPass, want)
 			}
 		}
 	}

@@ -65,6 +65,7 @@ var (
 
 	state   = member(rFlow, unsafe.Offsetof(Flow{}.State), asm.Word)
 	endedBy = member(rFlow, unsafe.Offsetof(Flow{}.EndedBy), asm.Word)
+	preface = member(rFlow, unsafe.Offsetof(Flow{}.Preface), asm.Word)
 	owner   = buffer{rFlow, int16(unsafe.Offsetof(Flow{}.Owner))}
 	client  = buffer{rFlow, int16(unsafe.Offsetof(Flow{}.Peers))}
 	server  = client.plus(int(unsafe.Sizeof(Peer{})))
