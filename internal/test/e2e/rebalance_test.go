@@ -91,15 +91,17 @@ func TestRebalanceEndsWithTheServer(t *testing.T) {
 	t.Parallel()
 	const clients, over = 300, time.Minute // the server fails long before the end
 	one, next := weirtest.Serve(t, weirtest.Echo), weirtest.Serve(t, weirtest.Echo)
+	// Only the health check fails. Closing the listener of next would reset the connections in its accept queue.
+	checked := weirtest.Serve(t, weirtest.Echo)
 	config := func(servers ...string) string {
 		return strings.Replace(rebalanced("tcp", over, servers...), "slowStart", "healthCheck: { interval: 50ms, timeout: 1m, fall: 1 }, slowStart", 1)
 	}
 	w := weirtest.Weir(t, config(one.Addr))
 	in := addressOf(t, w, "in")
 	h := startHerd(t, connect, clients, func() string { return in }, oneByte)
-	w.Reload(config(one.Addr, next.Addr))
+	w.Reload(config(one.Addr, fmt.Sprint(next.Addr, ", checkPort: ", checked.AddrPort().Port())))
 	weirtest.Eventually(t, soon, func() bool { return backendAt(t, w, next.Addr).Active > 0 }, "the new server has connections")
-	next.Refuse()
+	checked.Refuse()
 	weirtest.Eventually(t, soon, func() bool { return strings.Contains(w.Log(), "stopped moving connections to new servers") }, "weir has stopped moving connections")
 	h.stop()
 	if len(h.errs) > 0 || len(h.ends) >= clients/2 {
