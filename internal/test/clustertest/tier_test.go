@@ -55,15 +55,19 @@ func TestTier(t *testing.T) {
 	}
 	var small, large []uint64
 	for _, seed := range seeds {
-		if c, _ := drawTier(t, "", seed); c.uses("hundreds") {
+		if c, _ := drawTier(t, "", seed); c.large() {
 			large = append(large, seed)
 		} else {
 			small = append(small, seed)
 		}
 	}
 	runTiers(t, small, numberIn(t, "WEIR_TIER_PARALLEL", tiersAtOnce))
-	runTiers(t, large, 1) // with hundreds of addresses, the nodes need most of two cores for their heartbeats
+	runTiers(t, large, 1)
 }
+
+// large reports whether the nodes can need most of two cores, so that the tier would starve others. Their work grows
+// with the number of nodes and of addresses.
+func (s setup) large() bool { return s.uses("hundreds") || (s.uses("many") && s.size > 3) }
 
 // runTiers runs a subtest for each seed, with at most atOnce of them at a time.
 func runTiers(t *testing.T, seeds []uint64, atOnce int) {
