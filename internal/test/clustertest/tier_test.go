@@ -21,7 +21,7 @@ import (
 
 const (
 	seedsInSoak = 300
-	tiersInSoak = 3 // at once; more large clusters can saturate two cores, and then their health checks time out
+	tiersInSoak = 3 // at once; more can saturate two cores, and then their health checks time out
 	stepsOfSeed = 4 // besides one brief fault
 )
 
