@@ -3,6 +3,7 @@ package l4
 import (
 	"net/netip"
 
+	"github.com/weirlb/weir/internal/dnswire"
 	"github.com/weirlb/weir/internal/network/offload"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 )
@@ -29,6 +30,8 @@ type details struct {
 	offloaded   *offload.Conn // set while the kernel moves the bytes
 	offloadWait offloadWait
 	protection  protection
+
+	dns dnswire.Stream // see recursionFilter
 
 	nested []*Service // see nestedServices
 }

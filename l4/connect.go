@@ -329,6 +329,11 @@ func (c *downstreamConn) enterRelaying() {
 // relayAll relays the rest of the connection, or offloads it to the kernel.
 func (c *downstreamConn) relayAll() {
 	c.enterRelaying()
+	if c.mayGetNoRecursion() {
+		c.ownDetails()
+		c.relay.StartFiltered(&c.client, &c.server, c.settings.IdleTimeout, recursionFilter{c})
+		return
+	}
 	if c.wantsOffload() {
 		offloadCandidate{c}.begin()
 		return

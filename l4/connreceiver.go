@@ -148,7 +148,9 @@ func (a arrival) resume(c *downstreamConn, now time.Time) {
 	c.Pool.Occupy(c.Backend)
 	c.countInMiddlewares(now)
 	c.enterRelaying()
-	if a.Offload && c.wantsOffload() {
+	if d.dns = a.DNS; c.mayGetNoRecursion() {
+		c.relay.SetFilter(recursionFilter{c})
+	} else if a.Offload && c.wantsOffload() {
 		offloadCandidate{c}.resume()
 	}
 	c.relay.Resume()

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirlb/weir/internal/dnswire"
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/upstream"
@@ -35,6 +36,7 @@ type PassedConn struct {
 	Postgres     bool           `json:"postgres,omitzero"` // the service has had PostgreSQL sessions
 	ProxyChecked bool           `json:"proxyChecked,omitzero"`
 	Offload      bool           `json:"offload,omitzero"` // it is waiting to be offloaded
+	DNS          dnswire.Stream `json:"dns,omitzero"`
 
 	Start       time.Time     `json:"start"`
 	RouteTime   time.Duration `json:"routeTime"`
@@ -133,7 +135,7 @@ func (c *downstreamConn) describe(state eventloop.RelayState) PassedConn {
 		Postgres: c.route.Service.postgres.Load(), ProxyChecked: c.proxyChecked,
 		Offload: c.details != nil && c.details.offloadWait.timer.Armed(),
 		Start:   c.start, RouteTime: c.routeTime, QueueTime: c.queueTime, ConnectTime: c.connectTime,
-		Retries: uint8(max(len(c.Tried)-1, 0)),
+		Retries: uint8(max(len(c.Tried)-1, 0)), DNS: c.ownDetails().dns,
 	}
 }
 

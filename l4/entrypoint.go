@@ -65,6 +65,8 @@ type Entrypoint struct {
 	loopCounters []counters               // one for each loop, and a last one for the kernel
 	sockets      *Sockets                 // passed to Open
 	listeners    []*eventloop.Listener    // several per loop for a port range; each belongs to its loop; complete when Open returns
+
+	lastRecursion atomic.Int64 // see LastPublicRecursion; written by the loops
 }
 
 // Open starts accepting from sockets, which belong to the entrypoint from now on.

@@ -18,7 +18,7 @@ type ownEntrypoints struct {
 	mu    sync.Mutex // guards open and changes of addrs; event loops do not take it
 	open  map[*Entrypoint]bool
 	addrs boundAddrs
-	host  hostAddrs                    // empty until an entrypoint listens on all addresses
+	host  hostAddrs                    // empty until the first entrypoint opens
 	hops  atomic.Pointer[hopTable]     // nil until the first hop
 	udp   atomic.Pointer[localSockets] // Server.localSockets, for other goroutines
 }
@@ -28,13 +28,11 @@ func (s *Server) addOwn(e *Entrypoint) {
 	defer s.own.mu.Unlock()
 	if s.own.open == nil {
 		s.own.open = make(map[*Entrypoint]bool)
+		s.own.host.refresh()
+		s.keepRefreshing(&s.own.host)
 	}
 	s.own.open[e] = true
 	for _, addr := range e.sockets.Addrs() {
-		if addr.Addr().Unmap().WithZone("").IsUnspecified() && s.own.host.Load() == nil {
-			s.own.host.refresh()
-			s.keepRefreshing(&s.own.host)
-		}
 		s.own.addrs.add(addr, 1)
 	}
 }

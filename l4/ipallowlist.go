@@ -9,11 +9,19 @@ import (
 )
 
 // IPAllowList admits only clients from the given networks.
-type IPAllowList struct{ ranges ipset.Set }
+type IPAllowList struct {
+	ranges     ipset.Set
+	complement bool // of a deny list
+}
 
 // NewIPAllowList returns an allow list. A single address is a prefix of full length.
 func NewIPAllowList(ranges []netip.Prefix) *IPAllowList {
 	return &IPAllowList{ranges: ipset.New(ranges)}
+}
+
+// NewIPDenyList is NewIPAllowList for the networks that a deny list leaves. Their clients get no DNS recursion by that.
+func NewIPDenyList(remaining []netip.Prefix) *IPAllowList {
+	return &IPAllowList{ranges: ipset.New(remaining), complement: true}
 }
 
 // Admit implements Middleware.

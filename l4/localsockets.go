@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"sync/atomic"
 	"time"
+
+	"github.com/weirlb/weir/internal/network/ipset"
 )
 
 // hostRefresh is how often the addresses of this host are read again. They change with failover.
@@ -24,6 +26,7 @@ type localSockets struct {
 // hostAddrs holds the addresses of this host. Only refresh writes it.
 type hostAddrs struct {
 	atomic.Pointer[map[netip.Addr]struct{}]
+	networks atomic.Pointer[ipset.Set] // that the addresses are in
 }
 
 // localPort counts this process's sockets on one port. Another CPU may see the fields half updated for a moment. A
@@ -77,6 +80,7 @@ func newLocalSockets() *localSockets {
 // refresh reads the addresses of this host. If that fails, the previous ones stay.
 func (o *hostAddrs) refresh() {
 	hosts := make(map[netip.Addr]struct{})
+	var networks []netip.Prefix
 	addrs, err := net.InterfaceAddrs()
 	if err != nil && o.Load() != nil {
 		return
@@ -84,8 +88,10 @@ func (o *hostAddrs) refresh() {
 	for _, a := range addrs {
 		if p, err := netip.ParsePrefix(a.String()); err == nil {
 			hosts[p.Addr().Unmap().WithZone("")] = struct{}{}
+			networks = append(networks, p.Masked())
 		}
 	}
+	o.networks.Store(new(ipset.New(networks)))
 	o.Store(&hosts)
 }
 

@@ -34,6 +34,8 @@ type UDPEntrypoint struct {
 	ports        []uint16
 	listeners    []*udpListener // by loop; each belongs to its loop
 
+	lastRecursion atomic.Int64 // see flow.Stats.LastPublicRecursion; written by the loops
+
 	backlog  udpBacklog // one loop at a time uses it, while the owner of the topology waits
 	settings *udpSettings
 	stopped  bool
@@ -140,7 +142,11 @@ func (e *UDPEntrypoint) SetQUICServers(all []QUICServers) {
 func (e *UDPEntrypoint) Flows() int64 { return e.flows.Used() }
 
 // Stats returns the entrypoint's counters. Safe from any goroutine.
-func (e *UDPEntrypoint) Stats() flow.Stats { return flow.Sum(e.loopCounters...) }
+func (e *UDPEntrypoint) Stats() flow.Stats {
+	s := flow.Sum(e.loopCounters...)
+	s.LastPublicRecursion = e.lastRecursion.Load()
+	return s
+}
 
 // Close accepts no new flows. Existing flows continue on the same sockets until CloseNow. If an entrypoint that was
 // opened later uses one of the ports, the kernel distributes datagrams between both, so this one is closed immediately.

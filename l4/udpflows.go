@@ -6,6 +6,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/weirlb/weir/internal/dnswire"
 	"github.com/weirlb/weir/internal/eventloop"
 	"github.com/weirlb/weir/internal/limit"
 	"github.com/weirlb/weir/internal/memory"
@@ -197,9 +198,17 @@ func (f *flowForwarder) toBackend(fl *flow.Flow, p []byte) {
 }
 
 func (f *flowForwarder) toClient(fl *flow.Flow, p []byte, now time.Time) {
-	if w, ok := fl.Socket.(*flowSocket); ok && w.quarantined && w.inQuarantine(now) {
+	w, ok := fl.Socket.(*flowSocket)
+	if ok && w.quarantined && w.inQuarantine(now) {
 		f.listener.counters.Dropped(flow.FlowEnded)
 		return
+	}
+	// A socket without a local address has the client's, so the server applies its own access lists.
+	if dnswire.MayBeRecursive(p) && ok && w.local.IsValid() {
+		// The flow may have ended with this response, and then only its record has the backend.
+		if b := f.table.Record(fl).Backend; isDNS(fl.Key.Local.Port(), fl.Pool(), b) {
+			p = f.listener.withoutRecursion(fl.Key, fl.Route(), fl.Pool(), b, p, now)
+		}
 	}
 	f.listener.reply(fl.Key, p)
 }

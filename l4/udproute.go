@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirlb/weir/internal/rule"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4/flow"
 	"github.com/weirlb/weir/upstream"
@@ -18,6 +19,7 @@ type UDPRoute struct {
 	Shared      *SharedSockets        // nil = a flow for each client
 	Payload     upstream.PayloadRange // for pools with the key upstream.Payload; ignored in routes with rules
 
+	rule   rule.Expr // by which a udpTable chooses this route; nil = none
 	byRule *udpTable // chooses among other routes; all else is empty then
 }
 

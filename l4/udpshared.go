@@ -188,7 +188,7 @@ func (w *sharedSocket) Received(_ *eventloop.UDPConn, batch []eventloop.Datagram
 		}
 		switch to, why := s.shared.FromPort(w.backend, w.port, batch[i].Bytes, now); why {
 		case flow.NotDropped:
-			s.listener.reply(to, batch[i].Bytes)
+			s.listener.reply(to, s.listener.withoutRecursion(to, nil, w.backend.Pool(), w.backend.Backend, batch[i].Bytes, now))
 		case flow.Withheld:
 			s.listener.arm(now)
 		}

@@ -31,7 +31,8 @@ func NewUDPRouteByRule(rules []UDPRule) (*UDPRoute, error) {
 	for _, r := range rules {
 		route := &Route{Name: r.Route.Name, Rule: r.Rule, Priority: r.Priority, TLS: Passthrough}
 		routes = append(routes, route)
-		t.routes[route] = r.Route
+		t.routes[route] = new(*r.Route)
+		t.routes[route].rule = r.Rule
 		for m := range rule.Matches(r.Rule) {
 			t.needsHello = t.needsHello || (m.Name != "ClientIP" && !(m.Name == "HostSNI" && m.Args[0] == "*"))
 		}

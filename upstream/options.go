@@ -58,6 +58,7 @@ type Options struct {
 	TLS           *tls.Config     // TCP: towards the backends; nil = plaintext. Without a ServerName, their name or address is used
 	MySQL         bool            // TCP: the backends are MySQL or MariaDB
 	Database      bool            // TCP: a waiting client that closes its side of the connection has left
+	DNS           bool            // the backends are name servers, whatever their ports
 	PasswordKey   *rsa.PrivateKey // MySQL with TLS: clients without TLS encrypt their password with it, if the backend wants that
 	Responses     int             // UDP: a flow ends after this many responses to each datagram; 0 = only by the idle timeout
 	CloseOnDown   bool            // close the connections of a backend that goes down

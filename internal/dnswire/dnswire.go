@@ -1,5 +1,6 @@
-// Package dnswire decides whether a DNS message is the response to a query. Forwarding, health checks and discovery
-// share this rule. Its functions accept arbitrary bytes and do not allocate.
+// Package dnswire decides whether a DNS message is the response to a query, and whether it is the result of
+// recursion. Forwarding, health checks and discovery share these rules. Its functions accept arbitrary bytes and do
+// not allocate.
 package dnswire
 
 import (

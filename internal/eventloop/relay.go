@@ -84,6 +84,7 @@ type Relay struct {
 	screening   bool // the handler is a Screener and has not returned enough yet
 	leaving     bool // Leave was called
 	observed    bool // the handler is an Observer
+	filtered    bool // the handler is a Filter that is not done
 	firstEnded  Side // side whose EOF came first
 	pendingEnd  End  // result to report once everything is sent
 	handler     RelayHandler
@@ -248,6 +249,8 @@ func (r *Relay) move(h *half) (int, error) {
 	switch {
 	case r.observed && h == &r.ba:
 		return r.moveObserved(h)
+	case r.filtered && h == &r.ba:
+		return r.moveFiltered(h)
 	case r.interruptIn > 0 && !r.screening && h == &r.ab:
 		return r.moveOrInterrupt()
 	case !r.screening || h != &r.ab:

@@ -14,8 +14,7 @@ type Counters struct {
 	ended              [NumEndReasons]atomic.Uint64
 	dropped            [NumDropReasons]atomic.Uint64
 	failed, retried    atomic.Uint64
-	publicRecursion    atomic.Int64 // see Stats.LastPublicRecursion
-	joined             []*Counters  // see Join
+	joined             []*Counters // see Join
 	_                  [64]byte
 }
 
@@ -149,8 +148,8 @@ type Stats struct {
 	// that ended as Unreachable.
 	Failed uint64
 
-	// LastPublicRecursion is the Unix time at which an entrypoint last forwarded a recursive DNS response to a public
-	// address, or zero.
+	// LastPublicRecursion is the Unix time at which an entrypoint last refused DNS recursion to a public address, or
+	// zero. The owner of the sockets sets it.
 	LastPublicRecursion int64
 }
 
@@ -169,7 +168,6 @@ func Sum(shares ...*Counters) Stats {
 		}
 		s.Opened += c.opened.Load() // after ended: Active is never negative
 		s.Failed += c.failed.Load()
-		s.LastPublicRecursion = max(s.LastPublicRecursion, c.publicRecursion.Load())
 		s.Moved += c.moved.Load()
 		s.Retried += c.retried.Load()
 		s.In.Datagrams += c.inCount.Load()

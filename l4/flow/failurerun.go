@@ -44,7 +44,7 @@ func (e *query) hashName() (hash uint64) {
 	}
 	const lowerCase, fnvPrime = 0x20, 1099511628211
 	msg := e.saved.message()
-	end, ok := skipName(msg, dnswire.HeaderSize)
+	end, _, ok := dnswire.SkipName(msg, dnswire.HeaderSize)
 	if !ok {
 		return 0
 	}

@@ -35,36 +35,18 @@ func isRequest(msg []byte) bool {
 // isComplete reports whether a message has exactly one question and the records that its header announces.
 func isComplete(msg []byte) bool {
 	count := func(at int) int { return int(binary.BigEndian.Uint16(msg[at:])) }
-	at, ok := skipName(msg, dnswire.HeaderSize)
-	if !ok || at+4 > len(msg) || msg[at-1] != 0 {
+	at, compressed, ok := dnswire.SkipName(msg, dnswire.HeaderSize)
+	if !ok || at+4 > len(msg) || compressed {
 		return false // a compressed name is invalid here
 	}
 	at += 4
 	for range count(6) + count(8) + count(10) {
-		if at, ok = skipName(msg, at); !ok || at+recordFixed > len(msg) {
+		if at, _, ok = dnswire.SkipName(msg, at); !ok || at+recordFixed > len(msg) {
 			return false
 		}
 		at += recordFixed + int(binary.BigEndian.Uint16(msg[at+recordFixed-2:]))
 	}
 	return at == len(msg)
-}
-
-// skipName returns the end of the name that starts at the given offset. A compression pointer ends a name (RFC 1035,
-// section 4.1.4).
-func skipName(msg []byte, at int) (end int, ok bool) {
-	for end = at; end < len(msg) && end-at < dnswire.MaxName; {
-		switch size := int(msg[end]); {
-		case size == 0:
-			return end + 1, true
-		case size >= 0xc0:
-			return end + 2, end+2 <= len(msg) && msg[end+1] != 0 // no pointer refers to the start of the message
-		case size > dnswire.MaxLabel:
-			return 0, false
-		default:
-			end += 1 + size
-		}
-	}
-	return 0, false
 }
 
 // isRepeatable reports whether msg is an ordinary query, which a second server may receive too. Updates, notifications,
@@ -74,7 +56,7 @@ func isRepeatable(msg []byte) bool {
 	if !isQuery(msg) {
 		return false
 	}
-	end, _ := skipName(msg, dnswire.HeaderSize)
+	end, _, _ := dnswire.SkipName(msg, dnswire.HeaderSize)
 	kind := binary.BigEndian.Uint16(msg[end:])
 	return kind != tkey && kind != ixfr && kind != axfr
 }

@@ -283,9 +283,6 @@ func (s *SharedForwarder) FromPort(p *BackendSocket, port int, msg []byte, now t
 	s.reportErrorResponse(p, e, msg)
 	s.options.Counters.out(len(msg))
 	e.counters.out(len(msg))
-	if isPublicRecursion(msg, e.key.Client.Addr()) {
-		s.options.Counters.publicRecursion.Store(now.Unix())
-	}
 	if e.sibling != nil {
 		s.judgeAttempts(p, e, msg, now)
 	}

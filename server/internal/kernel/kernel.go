@@ -15,6 +15,7 @@ import (
 
 	"github.com/weirlb/weir/admin"
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/network/ipset"
 	"github.com/weirlb/weir/internal/network/nat"
 	"github.com/weirlb/weir/internal/network/sweep"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
@@ -248,6 +249,9 @@ func (k *Forwarder) services(now time.Time) (all []nat.Service) {
 			HashAddrs: pool.Live().HashAddrs(), TargetsVary: pool.Options().Zones != nil,
 		}
 		service.Allowed = k.topology.Plan().AllowLists(p.Kernel)
+		if k.exposesRecursion(name, pool) {
+			service.Allowed = append(service.Allowed, ipset.Private)
+		}
 		service.Targets = k.shares.targets(pool, now)
 		dynamic = dynamic || isDynamic(pool)
 		service.ObeysInput = p.Kernel.Auto

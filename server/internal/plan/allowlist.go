@@ -6,18 +6,27 @@ import (
 	"time"
 
 	"github.com/weirlb/weir/internal/network/ipset"
+	"github.com/weirlb/weir/internal/rule"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4"
 )
 
-// HasUDPAllowList reports whether every router of a UDP entrypoint has an ipAllowList.
-func (p *Plan) HasUDPAllowList(entrypoint string) bool {
-	isList := func(name string) bool {
-		m := p.Middlewares[UDP.Key(name)]
-		return len(m.allow) > 0 && !m.denyList
+// HasAllowList reports whether every TCP or UDP router of an entrypoint lists its clients.
+func (p *Plan) HasAllowList(entrypoint string) bool {
+	lists := func(protocol Protocol, middlewares []string, expr rule.Expr) bool {
+		return rule.ListsClients(expr) || slices.ContainsFunc(middlewares, func(name string) bool {
+			m := p.Middlewares[protocol.Key(name)]
+			return len(m.allow) > 0 && !m.denyList
+		})
 	}
-	for _, router := range p.Entrypoints[entrypoint].UDP.Routers {
-		if !slices.ContainsFunc(p.UDPRouters[router].Middlewares, isList) {
+	e := p.Entrypoints[entrypoint]
+	for _, name := range e.Routers {
+		if r := p.Routers[name]; !lists(TCP, r.Middlewares, r.Rule) {
+			return false
+		}
+	}
+	for _, name := range e.udpRouters() {
+		if r := p.UDPRouters[name]; !lists(UDP, r.Middlewares, r.Rule) {
 			return false
 		}
 	}

@@ -30,8 +30,8 @@ func TestDenyLists(t *testing.T) {
 		if overTCP != tt.refusedBy || overUDP != tt.refusedBy {
 			t.Errorf("%s: %v is refused by %q and %q, want %q", tt.keys, client, overTCP, overUDP, tt.refusedBy)
 		}
-		if got := udp.HasUDPAllowList("a"); got != tt.hasAllowList {
-			t.Errorf("%s: HasUDPAllowList is %t", tt.keys, got)
+		if got := udp.HasAllowList("a"); got != tt.hasAllowList {
+			t.Errorf("%s: HasAllowList is %t", tt.keys, got)
 		}
 	}
 }

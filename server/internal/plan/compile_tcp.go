@@ -124,6 +124,8 @@ func NewMiddleware(key MiddlewareKey, p Middleware, c *limit.Cluster, now time.T
 		return l4.NewClusterInFlightConn(c, name, p.inFlight)
 	case p.inFlight > 0:
 		return l4.NewInFlightConn(p.inFlight)
+	case p.denyList:
+		return l4.NewIPDenyList(p.allow)
 	}
 	return l4.NewIPAllowList(p.allow)
 }

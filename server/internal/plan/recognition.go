@@ -39,6 +39,7 @@ func (p *Pool) OptionsFor(protocol *appproto.Protocol) upstream.Options {
 	o.MySQL = protocol == appproto.MySQL
 	o.Postgres = protocol == appproto.Postgres
 	o.Database = protocol.Database
+	o.DNS = slices.Contains(appproto.DNS.Checks, p.recognition.check)
 	if p.recognition.defaultResponses {
 		o.Responses = max(o.Responses, protocol.Responses)
 		o.ResponsesToDNS = o.Responses > 0

@@ -24,7 +24,7 @@ var (
 	ServiceQueueing = Kind{"service-queueing", Warning, "queueing", "add servers, or raise their maxConnections"}
 	ServiceFailing  = Kind{"service-failing", Warning, "failing", `see "weir errors"`}
 	DatagramsLost   = Kind{"datagrams-lost", Warning, "failing", `see "weir errors"`}
-	OpenResolver    = Kind{"open-resolver", Warning, "warning", "list your clients in --allow, allow or an ipAllowList"}
+	RecursionDenied = Kind{"recursion-denied", Warning, "warning", "list your clients in --allow, allow or an ipAllowList"}
 	NoPrimary       = Kind{"no-primary", Critical, "down", `see "weir servers" for the state of each server`}
 	PrimaryConflict = Kind{"primary-conflict", Critical, "conflict", "check which server has the latest data"}
 	OtherData       = Kind{"other-data", Critical, "conflict", "restore the server's data, or remove it from the service"}

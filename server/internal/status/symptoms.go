@@ -64,7 +64,7 @@ func affected(key plan.ServiceKey) admin.AffectedService {
 func (s *symptoms) diagnose(l *problem.List) {
 	s.diagnoseServices(l, s.diagnoseSources(l), s.diagnoseServers(l))
 	diagnoseBypassed(l, s.bypassed, s.at)
-	diagnoseOpenResolvers(l, s.view, s.at)
+	diagnoseRefusedRecursion(l, s.view, s.at)
 	for name, n := range s.dropping {
 		cause := fmt.Sprintf("%d datagrams were dropped in the last minute, because a limit or buffer was full", n)
 		l.Add(problem.DatagramsLost, "entrypoint "+name, cause).Hint = "raise the limit that the log names"

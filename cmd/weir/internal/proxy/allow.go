@@ -28,13 +28,3 @@ func (p *Proxy) allowList() string {
 	}
 	return list("%s", p.options.Allow)
 }
-
-// openResolverWarning returns a line for a DNS proxy that serves everyone, or "".
-func (p *Proxy) openResolverWarning() string {
-	isDNS := p.From.Scheme == "dns" || p.From.Port == dnsPort
-	if !isDNS || len(p.options.Allow) > 0 || p.listen.isLoopback() {
-		return ""
-	}
-	return "warning: the servers see weir's address, so their access lists do not apply, and this may be an open " +
-		"resolver; list your clients' networks with --allow\n"
-}

@@ -183,21 +183,3 @@ func TestCredentials(t *testing.T) {
 		}
 	}
 }
-
-func TestOpenResolverWarning(t *testing.T) {
-	for o, want := range map[*Options]bool{
-		{From: "dns://:5353"}:                        true,
-		{From: "udp://:53"}:                          true,
-		{From: "udp://:514"}:                         false,
-		{From: "dns://localhost"}:                    false,
-		{From: "dns://:53", Allow: []string{"::/0"}}: false,
-	} {
-		p, err := New(*o)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if got := p.Describe(); strings.Contains(got, "open resolver") != want {
-			t.Errorf("%+v: got %q, want a warning: %v", *o, got, want)
-		}
-	}
-}

@@ -9,7 +9,7 @@ import (
 
 // Warnings returns a line for each flag that is valid, but probably a mistake.
 func (p *Proxy) Warnings() string {
-	text := p.schemeWarning() + p.openResolverWarning()
+	text := p.schemeWarning()
 	for _, to := range p.To {
 		if address.LooksLikeSRV(to.Host) {
 			text += fmt.Sprintf("warning: weir looks up %s as a host; for SRV records, use --to srv://%[1]s\n", to.Host)
