@@ -15,7 +15,7 @@ import (
 // releasedState has a directory for each release, with the files that the release wrote.
 const releasedState = "../internal/released/testdata"
 
-var releases = []string{"2cc9f569", "50af88c4", "57d7eaf5", "cc979cd0"}
+var releases = []string{"2cc9f569", "50af88c4", "57d7eaf5", "cc979cd0", "ab1f96c7"}
 
 // The secrets of the cluster that wrote them: the one in its key file, and the one that replaced it by weir keys use.
 const (
@@ -74,6 +74,14 @@ func testReleasedStateFile(t *testing.T, release string) {
 			peersFrom: "e87c5888c3b015b4d40c46be556deecb",
 			roster: []KnownNode{
 				{Peer: Peer{Name: "lb-2", Addr: addr("10.0.0.12:7946"), Seen: 1798915627}, Boot: 117893734571852566},
+			},
+		},
+		"ab1f96c7": {
+			boot: 117937238817758862, drain: 1799579478906, weight: 1799579479125, share: 1799579479283,
+			beforeUndrain: 1799579479457, undrain: 1799579479642, keys: 1799579480018, seen: 1799579484,
+			peersFrom: "e87c5888c3b015b4d40c46be556deecb",
+			roster: []KnownNode{
+				{Peer: Peer{Name: "lb-2", Addr: addr("10.0.0.12:7946"), Seen: 1799579449}, Boot: 117937238810915709},
 			},
 		},
 	}[release]

@@ -92,6 +92,7 @@ func pipedResults(full bool) map[string]any {
 		"cluster keys":    &admin.Keys{Fingerprints: []string{"04d67cb45f55"}},
 		"discovery":       sourceList(sample[admin.Source](full)),
 		"overrides":       overrideList{sample[admin.StandingOrder](full)[0], sample[admin.Held](full)[0]},
+		"primary":         primaryList(sample[admin.Primary](full)),
 		"middlewares":     middlewareList(sample[middleware](full)),
 		"config history":  sample[admin.ConfigRecord](full),
 		"certificates":    sample[admin.Certificate](full),

@@ -86,4 +86,31 @@ func TestSettingsHashIsStable(t *testing.T) {
 	if got, want := r.settingsHash(), hex.EncodeToString(sum[:8]); got != want {
 		t.Errorf("hash %s, want %s: give a renamed field its old name in a JSON tag", got, want)
 	}
+
+	// These hashes are from records that release 0.6.0 has stored.
+	const ca = "https://127.0.0.1:14000/dir"
+	for want, r := range map[string]*Resolver{
+		"6ef9152ac50f5bb1": {
+			Name: "minimal", CA: ca, Storage: "/run/weir/minimal", KeyType: "EC256",
+			Timeout: 2 * time.Minute, HeaderTimeout: 30 * time.Second, TLSALPN: new(Challenge),
+		},
+		"ed852cc859db2007": {
+			Name: "full", CA: ca, Storage: "/run/weir/acme", TraefikFile: "/run/weir/acme.json",
+			Email: "admin@example.com", EAB: EAB{KeyID: "id", HMAC: "c2VjcmV0"},
+			KeyType: "EC384", Profile: "shortlived", PreferredChain: "Root",
+			SystemRoots: true, ServerName: "ca.example.com", Timeout: 20 * time.Second, HeaderTimeout: 10 * time.Second,
+			HTTP: &Challenge{Delay: time.Second}, TLSALPN: &Challenge{Delay: 2 * time.Second},
+			DNS: &DNSChallenge{
+				Provider: "acme-dns", Resolvers: []string{"10.0.0.53:53"}, Delay: 3 * time.Second,
+				SkipChecks: true, SkipAuthoritative: true,
+			},
+			OnDemand: &OnDemand{Names: []string{"*.example.com"}, URL: "http://127.0.0.1:9000/allowed"},
+		},
+	} {
+		if got := r.settingsHash(); got != want {
+			t.Errorf("resolver %s: hash %s, want %s: an upgrade would retry failed orders at once, and could exceed "+
+				"the CA's rate limits; keep the JSON names and the order of the fields, and tag new ones omitzero",
+				r.Name, got, want)
+		}
+	}
 }

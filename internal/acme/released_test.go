@@ -50,7 +50,8 @@ func (releasedKeys) Open(sealed []byte) (text []byte, current bool, err error) {
 	return text, true, err
 }
 
-// releasedOrders has the values in which the samples differ. The CA of 50af88c4 suggested no renewal window.
+// releasedOrders has the values in which the samples differ. The CAs of 50af88c4 and ab1f96c7 suggested no
+// renewal window.
 var releasedOrders = map[string]struct {
 	issued, expires                                      string
 	renewalID, nextCheck, renewAt, renewFrom, renewUntil string
@@ -117,6 +118,19 @@ var releasedOrders = map[string]struct {
 		failure:      "respond to the challenge",
 		accountURL:   "https://127.0.0.1:14000/my-account/4c4e6730ff98dcce",
 		registered:   "2027-01-02T18:36:17.16115046Z",
+	},
+	"ab1f96c7": {
+		issued:       "2027-01-10T11:10:40.085487695Z",
+		expires:      "2032-01-10T11:10:38Z",
+		renewalID:    "1zcOYBBgCny8Mf8WKTDQfvHVfnI.HBk4U5hufbQ",
+		nextCheck:    "2027-01-10T23:10:40.085485491Z",
+		orderURL:     "https://127.0.0.1:14000/my-order/0o7MC5VA7Do3CPS9y7NWPMHgFf8SQOmGbIrsMml-Ftw",
+		settings:     "89e31430029e82ac",
+		failed:       "2027-01-10T11:10:39.045376432Z",
+		failureSaved: "2027-01-10T11:10:39.045502418Z",
+		failure:      "respond to the challenge",
+		accountURL:   "https://127.0.0.1:14000/my-account/b3bf5d33f5cd801",
+		registered:   "2027-01-10T11:10:38.9924775Z",
 	},
 }
 
@@ -204,6 +218,7 @@ func testReleasedCertificates(t *testing.T, release string) {
 func TestReleasedTraefikFile(t *testing.T) {
 	for release, account := range map[string]string{
 		"50af88c4": "33ace5b5044706fb", "57d7eaf5": "5b86782e828c4c43", "cc979cd0": "2503b5276b55ada7",
+		"ab1f96c7": "60f9486f81af1aba",
 	} {
 		t.Run(release, func(t *testing.T) { testReleasedTraefikFile(t, release, account) })
 	}

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"fmt"
 	"log/slog"
 	"strings"
 	"testing"
@@ -71,6 +72,19 @@ func testReleasedHistory(t *testing.T, r parttest.Release) {
 			revision: Revision{Time: 1798915647366, RolledOut: true},
 			marker:   true,
 		},
+		"ab1f96c7": {
+			times: [4]time.Time{
+				r.Time(-11, 889422612), r.Time(0, 354311450), r.Time(18, 299136488), r.Time(18, 642998284),
+			},
+			hashes: [3]string{
+				"947371621e4bac3487658afe4408569ff4bbd7deacea1de2d118111a5155c572",
+				"b0fc37316b17a973769b491fc40957f490006aaf8ff9a82fe39db89795f81ab0",
+				"aacbdd4a684352714ca4bb238e8ea346a724dc55be786d5977797449aee94c84",
+			},
+			files:    "be0b15aefec19d2a05d8e0cf91cc080d08a2ffcf2141ec4df8eb631c8789a21b",
+			revision: Revision{Time: 1799579478642, RolledOut: true},
+			marker:   true,
+		},
 	}[r.Name]
 	files := parttest.ReleasedConfig(t)
 	h := Open("config-history.json.gz", slog.New(slog.NewTextHandler(t.Output(), nil)))
@@ -127,5 +141,24 @@ func testReleasedHistory(t *testing.T, r parttest.Release) {
 	err = Open("lost.json.gz", h.log).CheckLostOverride(files)
 	if detected := err != nil; detected != want.marker {
 		t.Errorf("without the history: got error %v, want an error = %t", err, want.marker)
+	}
+}
+
+// The checksums are those that release 0.6.0 shows in "weir config history" and "weir cluster nodes".
+func TestReleasedChecksums(t *testing.T) {
+	for _, tt := range []struct{ file, hash, cluster string }{
+		{"providers-minimal.yaml", "896dd373743d4f4e68afbb5ca70d8210c6af3104fad2869183e3cab1221c74bb", "d6dc5134eb33"},
+		{"providers-full.yaml", "be2a905643d2b10e25330b70711759c49b6caed45fb06e89a6fab2f4c6da963b", "e1a06d03defa"},
+		{"checks.yaml", "ad90fc5e9232e6e088fbd6fda9e48bf2d0da45822233bc13da83c6a7a170273b", "3cdbbcb0067f"},
+	} {
+		cfg := parttest.HashedConfig(t, tt.file)
+		if got := Hash(cfg); got != tt.hash {
+			t.Errorf("%s: got the hash %s, want %s: an upgrade would add a record to the history, and the next "+
+				"rollback would change nothing", tt.file, got, tt.hash)
+		}
+		if got := fmt.Sprintf("%016x", ClusterSum(cfg))[:12]; got != tt.cluster {
+			t.Errorf("%s: got the cluster's checksum %s, want %s: during an upgrade, nodes with the same files would "+
+				"report different configurations", tt.file, got, tt.cluster)
+		}
 	}
 }

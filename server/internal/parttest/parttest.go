@@ -101,6 +101,7 @@ func EachReleaseSince(t *testing.T, first string, test func(*testing.T, Release)
 		{"50af88c4", time.Date(2026, 12, 29, 5, 30, 0, 0, time.UTC)},
 		{"57d7eaf5", time.Date(2026, 12, 30, 22, 23, 0, 0, time.UTC)},
 		{"cc979cd0", time.Date(2027, 1, 2, 18, 47, 0, 0, time.UTC)},
+		{"ab1f96c7", time.Date(2027, 1, 10, 11, 11, 0, 0, time.UTC)},
 	}
 	start := slices.IndexFunc(all, func(r Release) bool { return r.Name == first })
 	for _, r := range all[start:] {
@@ -117,6 +118,18 @@ func EachReleaseSince(t *testing.T, first string, test func(*testing.T, Release)
 func ReleasedConfig(t *testing.T) *config.Config {
 	t.Helper()
 	cfg, err := config.Load("weir.yaml")
+	must(t, err)
+	return cfg
+}
+
+// HashedConfig loads a configuration whose hashes are known from a release.
+func HashedConfig(t *testing.T, name string) *config.Config {
+	t.Helper()
+	root, err := weirtest.ModuleRoot()
+	must(t, err)
+	t.Setenv("MONITOR_PASSWORD", "secret")
+	t.Setenv("CONSUL_HTTP_ADDR", "")
+	cfg, err := config.Load(filepath.Join(root, "internal/released/testdata/hashes", name))
 	must(t, err)
 	return cfg
 }

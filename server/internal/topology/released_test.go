@@ -15,6 +15,7 @@ import (
 
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/health"
+	"github.com/weirlb/weir/internal/outcome"
 	"github.com/weirlb/weir/internal/stick"
 	"github.com/weirlb/weir/server/internal/control"
 	"github.com/weirlb/weir/server/internal/handover"
@@ -67,6 +68,83 @@ func standalonePrimariesOfcc979cd0() primaries.Entries {
 	return all
 }
 
+// standalonePrimariesOfab1f96c7 returns records with the additions of format 3: Server, Located and Groups, and a
+// fence's Server, Left and WasReplica.
+func standalonePrimariesOfab1f96c7() primaries.Entries {
+	addr := netip.MustParseAddrPort
+	return primaries.Entries{
+		plan.TCP.Key("carts"): {Listed: "server carts.example.com:6381", Record: health.PrimaryRecord{
+			Addr: addr("10.0.1.2:6381"), Server: health.ServerID{Run: 2826302000}, Term: 1799579458208,
+			Since: 1799579458208, Revision: 1799579458208, Lineage: health.Lineage{History: 7813336070519068163},
+			Fences: []health.Fence{{
+				Addr: addr("10.0.1.1:6381"), Kind: health.Replaced, Claim: 3182229178, Version: 1799579458208,
+				Server: health.ServerID{Run: 842955129},
+			}},
+			Directory: health.DataDirectory{Written: 28}, Groups: health.GroupNames{2365913655},
+		}},
+		plan.TCP.Key("db"): {Listed: "10.0.1.2:6379", Record: health.PrimaryRecord{
+			Addr: addr("10.0.1.2:6379"), Server: health.ServerID{Run: 2249197831}, Term: 1799579458651,
+			Since: 1799579458651, Revision: 1799579458651, Lineage: health.Lineage{History: 3219782805163573635},
+			Fences: []health.Fence{{
+				Addr: addr("10.0.1.1:6379"), Kind: health.Replaced, Claim: 3636627967, Version: 1799579458651,
+				Server: health.ServerID{Run: 1257639425},
+			}},
+			Directory: health.DataDirectory{Written: 28},
+		}},
+		plan.TCP.Key("jobs"): {Listed: "server jobs.example.com:6380", Record: health.PrimaryRecord{
+			Addr: addr("10.0.1.2:6380"), Server: health.ServerID{Run: 768029344}, Term: 1799579457832,
+			Since: 1799579457832, Lineage: health.Lineage{History: 13605622988294332524},
+			Fences: []health.Fence{{
+				Addr: addr("10.0.1.1:6380"), Kind: health.Rival, Claim: 4151380948, Version: 1799579457832,
+				Server: health.ServerID{Run: 3263384545}, Left: true,
+			}},
+		}},
+		plan.TCP.Key("ledger"): {Listed: "10.0.1.1:5432", Record: health.PrimaryRecord{
+			Addr: addr("10.0.1.1:5432"), Server: health.ServerID{Run: 4154738118}, Located: 1799579457471,
+			Since: 1799579449890, Revision: 1799579455258,
+			Lineage:   health.Lineage{System: 4000323056436123016, Timeline: 1},
+			Data:      health.DataIdentity{ID: 4000323056436123016, Since: 1799579449890},
+			Directory: health.DataDirectory{Written: 22022072},
+		}},
+		plan.TCP.Key("queue"): {Record: health.PrimaryRecord{
+			Addr: addr("10.0.1.2:6379"), Term: 1799579456557, Since: 1799579456557, Failover: true,
+		}},
+		plan.TCP.Key("sessions"): {Listed: "server db1.example.com:6382", Record: health.PrimaryRecord{
+			Addr: addr("10.0.1.1:6382"), Server: health.ServerID{Name: 333258216, Run: 3976069191},
+			Since: 1799579450574, Revision: 1799579456639,
+			Lineage: health.Lineage{History: 13568897367651430784},
+			Fences: []health.Fence{{
+				Addr: addr("10.0.1.2:6382"), Kind: health.Rival, Claim: 4201059519, Version: 1799579456639,
+				Server: health.ServerID{Name: 202544411, Run: 772943314}, WasReplica: true,
+			}},
+			Directory: health.DataDirectory{Written: 28},
+		}},
+		plan.TCP.Key("stock"): {Listed: "10.0.1.1:3306", Record: health.PrimaryRecord{
+			Addr: addr("10.0.1.1:3306"), Server: health.ServerID{Self: 2248252156, Run: 2329973411},
+			Since: 1799579449850, Revision: 1799579483958,
+			Directory: health.DataDirectory{
+				MinTransactions: 2629,
+				Restart:         health.RestartPoint{Server: 12638134423997487868, MinLSN: 822678, MaxLSN: 920059},
+			},
+		}},
+	}
+}
+
+func clusterPrimariesOfab1f96c7() primaries.Entries {
+	addr := netip.MustParseAddrPort
+	return primaries.Entries{
+		plan.TCP.Key("db"): {Listed: "10.0.1.2:6379", Record: health.PrimaryRecord{
+			Addr: addr("10.0.1.2:6379"), Server: health.ServerID{Run: 2249197831}, Term: 1799579457178,
+			Since: 1799579457178, Revision: 1799579457178, Lineage: health.Lineage{History: 3219782805163573635},
+			Fences: []health.Fence{{
+				Addr: addr("10.0.1.1:6379"), Kind: health.Replaced, Claim: 3636627967, Version: 1799579457178,
+				Server: health.ServerID{Run: 1257639425},
+			}},
+			Directory: health.DataDirectory{Written: 28},
+		}},
+	}
+}
+
 func TestReleasedPrimaries(t *testing.T) {
 	parttest.EachRelease(t, func(t *testing.T, r parttest.Release) {
 		want := map[string]struct{ alone, clustered primaries.Entries }{
@@ -74,6 +152,7 @@ func TestReleasedPrimaries(t *testing.T) {
 			"50af88c4": {redisOf50af88c4.primaries(1798522222252), redisOf50af88c4.primaries(1798522222284)},
 			"57d7eaf5": {redisOf57d7eaf5.primaries(1798669402127), redisOf57d7eaf5.primaries(1798669402029)},
 			"cc979cd0": {standalonePrimariesOfcc979cd0(), redisOfcc979cd0.primaries(1798915632730)},
+			"ab1f96c7": {standalonePrimariesOfab1f96c7(), clusterPrimariesOfab1f96c7()},
 		}[r.Name]
 		check := func(path string, want primaries.Entries) {
 			got := primaries.Read(path, slog.New(slog.NewTextHandler(t.Output(), nil)))
@@ -94,6 +173,7 @@ func testReleasedDNSResults(t *testing.T, r parttest.Release) {
 	times := map[string]struct{ orders, cache, used time.Time }{
 		"57d7eaf5": {r.Time(16, 859967462), r.Time(43, 696149217), r.Time(47, 438999904)},
 		"cc979cd0": {r.Time(32, 418761374), r.Time(34, 933859076), r.Time(36, 953714349)},
+		"ab1f96c7": {r.Time(23, 730992693), r.Time(23, 829186687), r.Time(23, 978555113)},
 	}[r.Name]
 	want := map[string]dnsResult{
 		"orders": {Answered: times.orders, Used: times.used, Servers: []dnsServer{
@@ -124,7 +204,10 @@ func TestReleasedOverrides(t *testing.T) {
 }
 
 func testReleasedOverrides(t *testing.T, r parttest.Release) {
-	times := map[string]struct{ drain, weight int64 }{"cc979cd0": {1798915649166, 1798915649326}}[r.Name]
+	times := map[string]struct{ drain, weight int64 }{
+		"cc979cd0": {1798915649166, 1798915649326},
+		"ab1f96c7": {1799579480230, 1799579480399},
+	}[r.Name]
 	stamp := func(wall int64) cluster.Timestamp { return cluster.Timestamp{Wall: wall, Node: "local"} }
 	topo, closeAll := openTopology(t)
 	defer closeAll()
@@ -335,6 +418,61 @@ func releasedOfferOf(r parttest.Release) releasedOffer {
 			cookieKey: "5td/o/d8aRfI+0uIt7cHA8MQ1DYyjs/FtoNDb1ghRC4=",
 			ticketKey: "sDR0nT0ziOAyX9lxSxDwsS2N+hM5JqDKsfWZ5gmCaG8=",
 			resetKey:  "FMtQq6ZAHRrE7KGaGQvELxTIiYbVJBJ2ycQDcoGGO4I=",
+		},
+		"ab1f96c7": {
+			backends: []backendState{
+				{
+					Key: upstream.Key{Service: "db", Addr: addr("10.0.1.1:6379")}, Health: upstream.Down,
+					Since: r.Time(-4, 901688836), At: r.Time(23, 1034530), Duration: 378730,
+					Error: "connect: connection refused", Streak: 17, FailingSince: r.Time(-5, 373638098),
+					Outcome: outcome.Outcome{Kind: outcome.Refused, PortClosed: true}, NetworkError: true,
+					CheckedRole: "redis primary",
+					Decision: cluster.Decision{
+						State: cluster.Down, Cause: cluster.OwnFailure, Since: r.Time(-4, 901770609),
+					},
+					Replication: health.Replication{LastRole: "primary"},
+				},
+				{
+					Key: upstream.Key{Service: "db", Addr: addr("10.0.1.2:6379")}, Health: upstream.Up,
+					Since: r.Time(-3, 207653403), At: r.Time(22, 975044269), Duration: 2906123, Streak: 15,
+					Outcome: outcome.Outcome{Kind: outcome.Passed}, CheckedRole: "redis primary", Role: "primary",
+					InService: r.Time(-3, 208057921),
+					Decision: cluster.Decision{
+						State: cluster.Up, Cause: cluster.OwnSuccess, Since: r.Time(-3, 208067569),
+					},
+					Replication: health.Replication{LastRole: "primary", RoleChanged: r.Time(-3, 197651112)},
+				},
+				{
+					Key: upstream.Key{Service: "files@http", Addr: addr("10.0.0.12:81")}, Health: upstream.Down,
+					Since: r.Time(-11, 972907261), At: r.Time(22, 526098166), Duration: 227286,
+					Error: "connect: connection refused", Streak: 18, FailingSince: r.Time(-11, 944310328),
+					Outcome: outcome.Outcome{Kind: outcome.Refused, PortClosed: true}, NetworkError: true,
+					InService: r.Time(19, 644569716),
+					Decision: cluster.Decision{
+						State: cluster.Down, Cause: cluster.OwnFailure, Since: r.Time(-11, 990895917),
+						Looked: r.Time(-11, 902575263), Down: 1,
+					},
+				},
+				{
+					Key: upstream.Key{Service: "files@http", Addr: addr("10.0.0.12:32770")}, Health: upstream.Up,
+					Since: r.Time(-11, 990263323), At: r.Time(23, 350825329), Duration: 1388039, Streak: 18,
+					Outcome: outcome.Outcome{Kind: outcome.Passed}, InService: r.Time(19, 644569716),
+					Decision: cluster.Decision{
+						State: cluster.Up, Cause: cluster.OwnSuccess, Since: r.Time(-11, 990895917),
+						Looked: r.Time(-11, 902575263), Up: 1,
+					},
+				},
+			},
+			primaries: clusterPrimariesOfab1f96c7(),
+			stickID:   0x50964c8002,
+
+			drain: 1799579478906, weight: 1799579479125, share: 1799579479283,
+			beforeUndrain: 1799579479457, undrain: 1799579479642, hold: 1799579483678,
+			heldUntil: r.Time(53, 678636397), ticketCreated: r.Time(-11, 416350430),
+
+			cookieKey: "6jieO8YbL4PVHRS8PymXne9gobeXcSekwIE+Vl0YTuU=",
+			ticketKey: "FeuRwnxCxAwJwRRulNV8sC6BVhJn6rf1He5pWdo4DB4=",
+			resetKey:  "gxZuxikTPedS6j2wXnf/14Fj/YRh0nQu/gv5O3n6KAM=",
 		},
 	}[r.Name]
 }

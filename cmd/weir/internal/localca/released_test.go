@@ -6,12 +6,11 @@ import (
 	"crypto/x509"
 	"os"
 	"testing"
-	"time"
 )
 
 // Clients trust the root that a release has created, so weir must keep it and renew certificates with it.
 func TestReleasedCA(t *testing.T) {
-	for _, release := range []string{"50af88c4", "57d7eaf5", "cc979cd0"} {
+	for _, release := range []string{"50af88c4", "57d7eaf5", "cc979cd0", "ab1f96c7"} {
 		t.Run(release, func(t *testing.T) { testReleasedCA(t, "../../../../internal/released/testdata/"+release+"/local-ca") })
 	}
 }
@@ -21,7 +20,8 @@ func testReleasedCA(t *testing.T, sample string) {
 	if err := os.CopyFS(dir, os.DirFS(sample)); err != nil {
 		t.Fatal(err)
 	}
-	now := time.Date(2027, 1, 3, 0, 0, 0, 0, time.UTC)
+	leaf := sample + "/certificates/app.localhost.pem"
+	now := must(tls.LoadX509KeyPair(leaf, leaf)).Leaf.NotBefore.AddDate(0, 0, 1)
 	ca := must(Open(dir, now))
 	file := must(ca.Certificate("app.localhost", now))
 	for name, path := range map[string]string{"/root.crt": ca.RootFile(), "/certificates/app.localhost.pem": file} {
