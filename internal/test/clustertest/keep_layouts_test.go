@@ -165,19 +165,6 @@ func TestStandbyWithdrawsConfirmation(t *testing.T) {
 	s.echoDuring(func() { s.powerOff("lb1") })
 }
 
-// Release 0.5.0 confirms every copy, also of connections to its own host.
-func TestRolledBackServerHostProtectsNothing(t *testing.T) {
-	previous := weirtest.PreviousBinary(t)
-	t.Parallel()
-	s := startLayout(t, layout{to: "192.0.2.23"})
-	s.openSessions()
-	s.awaitProtected("lb1", len(s.sessions))
-	s.nodes["lb2"].Stop()
-	s.start("lb2", strings.Replace(s.command, "bin/weir", previous, 1))
-	s.awaitStatus("lb2", "2 copied from other nodes")
-	s.awaitStatus("lb1", `(?m)^protected +0 on this node`, "upgrade that node")
-}
-
 // TestKeptSessionsLeaveTheirServersHost moves the address to the server's host and back, and then crashes weir there.
 // A relayed connection keeps that host draining, and thus keeps the virtual IP on it.
 func TestKeptSessionsLeaveTheirServersHost(t *testing.T) {
@@ -236,7 +223,6 @@ type layoutSite struct {
 	*office
 	layout   layout
 	vip      string
-	command  string // of each node
 	nodes    map[string]*weirtest.Process
 	sessions []net.Conn
 }
@@ -267,11 +253,11 @@ func startLayout(t *testing.T, l layout) *layoutSite {
 func (s *layoutSite) startNodes(from, to string) {
 	vips := cmp.Or(s.layout.vip, "192.0.2.10")
 	s.vip, _, _ = strings.Cut(vips, "+")
-	s.command = fmt.Sprintf("bin/weir proxy --from %s --to '%s' --vip %s --join 192.0.2.22,192.0.2.23 --key-file cluster.key "+
+	command := fmt.Sprintf("bin/weir proxy --from %s --to '%s' --vip %s --join 192.0.2.22,192.0.2.23 --key-file cluster.key "+
 		"--keep-connections", from, to, vips)
 	hosts := append([]string{"lb1", "lb2"}, s.layout.nodes...)
 	for _, host := range hosts {
-		s.nodes[host] = s.start(host, s.command)
+		s.nodes[host] = s.start(host, command)
 	}
 	s.expect("lb1", "bin/weir cluster nodes | grep -c alive", fmt.Sprintln(len(hosts)))
 	if log := s.nodes["lb1"].Log(); !strings.Contains(log, "Allow "+s.vip) {

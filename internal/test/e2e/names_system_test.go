@@ -99,8 +99,7 @@ func TestOneInstanceAtTwoAddresses(t *testing.T) {
 	}
 }
 
-// The latest release identifies servers only by their addresses. It must share its fences, and read them after a
-// rollback.
+// The latest release and this build must share their fences, and read each other's after an upgrade or a rollback.
 func TestFencesInMixedCluster(t *testing.T) {
 	t.Parallel()
 	previousBinary := weirtest.PreviousBinary(t)

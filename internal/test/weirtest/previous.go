@@ -12,8 +12,8 @@ import (
 
 // The latest release.
 const (
-	previousVersion = "0.5.0"
-	previousCommit  = "cc979cd0638405ed8b1512f16f0ea11a89abc22b"
+	previousVersion = "0.6.0"
+	previousCommit  = "ab1f96c7fae0a7743caff3c368847927d4ee7132"
 )
 
 // PreviousBinary returns the path of the latest release's slim build, which compiles in a fraction of the time. It
