@@ -4,7 +4,6 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/weirlb/weir/internal/quic"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l4/flow"
 	"github.com/weirlb/weir/upstream"
@@ -18,7 +17,8 @@ type flowRoutes struct {
 	sole     *flow.Route            // if there is no table
 	chosen   choice                 // of the datagram that is being forwarded
 	plain    []byte                 // memory for what is decrypted
-	waiting  waitingFlows
+	waiting  waitingFlows           // handshakes whose ClientHello is not complete
+	routed   waitingFlows           // recent handshakes whose ClientHello is complete
 	ids      connectionIDs
 }
 
@@ -26,7 +26,7 @@ type flowRoutes struct {
 type choice struct {
 	route *flow.Route
 	known *quicServer // the server of a connection whose client has a new address; nil = any
-	id    quicID      // its connection ID
+	id    quicID      // has the size of its connection IDs
 }
 
 func (r *flowRoutes) set(set *udpSettings) {
@@ -107,54 +107,4 @@ func (r *flowRoutes) of(route *UDPRoute) *flow.Route {
 		return nil
 	}
 	return r.byName[route.Name]
-}
-
-// decide finds the route of a datagram that belongs to no flow. It forwards the datagram, or keeps it until the ClientHello is complete.
-func (f *flowForwarder) decide(key flow.Key, p []byte, now time.Time) {
-	r := &f.routes
-	w := r.waiting.find(key)
-	if w == nil {
-		if c := r.ids.find(p, key.Client.Addr(), r.byName); c.route != nil {
-			f.forwardTo(c, key, p, now)
-			return
-		}
-		if !r.table.needsHello || !quic.IsLong(p) {
-			f.forwardTo(choice{route: r.unnamed(key)}, key, p, now)
-			return
-		}
-		w = r.waiting.new(key)
-	}
-	c := choice{}
-	switch hello, err := w.hello.Add(p, &r.plain); err {
-	case nil:
-		c.route = r.of(r.table.find(&hello, key.Client.Addr()))
-	case quic.ErrShort:
-		f.dropWaiting(r.waiting.hold(w, p, now))
-		return
-	default:
-		c.route = r.unnamed(key)
-	}
-	for held := range w.datagrams() {
-		f.forwardTo(c, key, held, now)
-	}
-	f.forwardTo(c, key, p, now)
-	r.waiting.free(w)
-}
-
-// forwardTo forwards a datagram whose route is known if it belongs to no flow.
-func (f *flowForwarder) forwardTo(c choice, key flow.Key, p []byte, now time.Time) {
-	if c.route == nil {
-		f.listener.counters.Dropped(flow.Unrouted)
-		return
-	}
-	f.routes.chosen = c
-	f.execute(f.table.FromClient(key, len(p), now, f.actions), p, now)
-	f.routes.chosen = choice{}
-}
-
-// dropWaiting counts datagrams that were kept in vain.
-func (f *flowForwarder) dropWaiting(n int) {
-	if n > 0 {
-		f.listener.counters.DroppedMany(flow.Malformed, uint64(n))
-	}
 }

@@ -20,13 +20,14 @@ type flowForwarder struct {
 	listener *udpListener
 	table    *flow.Table
 	routes   flowRoutes
+	shared   sharedClients
 	actions  []flow.Action // reused for the next call
 
 	portsScarce bool // the last flow has found no port outside the quarantine
 }
 
 func newFlowForwarder(d *udpListener, set *udpSettings) *flowForwarder {
-	f := &flowForwarder{listener: d, routes: flowRoutes{listener: d}}
+	f := &flowForwarder{listener: d, routes: flowRoutes{listener: d}, shared: sharedClients{}}
 	f.routes.set(set)
 	f.table = flow.NewTable(f.options(set), time.Now())
 	return f
@@ -60,11 +61,10 @@ func udpRouteOf(fl *flow.Flow) *UDPRoute { return fl.Route().Owner.(*UDPRoute) }
 
 func (f *flowForwarder) forward(key flow.Key, p []byte, now time.Time) {
 	f.listener.datagram = p
-	actions := f.table.FromClientWithPayloadKey(key, f.listener.payloadKey, len(p), now, f.actions)
-	if len(actions) == 1 && actions[0].Kind == flow.Undecided {
-		f.decide(key, p, now)
+	if f.routes.table != nil {
+		f.dispatch(key, p, now)
 	} else {
-		f.execute(actions, p, now)
+		f.execute(f.table.FromClientWithPayloadKey(key, f.listener.payloadKey, len(p), now, f.actions), p, now)
 	}
 	f.listener.datagram = nil
 }
@@ -76,8 +76,10 @@ func (f *flowForwarder) applySettings(set *udpSettings, _ bool) {
 
 func (f *flowForwarder) nextExpiry() (time.Time, bool) {
 	next, any := f.table.Next()
-	if w, waits := f.routes.waiting.nextExpiry(); waits && (!any || w.Before(next)) {
-		return w, true
+	for _, handshakes := range [...]*waitingFlows{&f.routes.waiting, &f.routes.routed} {
+		if w, waits := handshakes.nextExpiry(); waits && (!any || w.Before(next)) {
+			next, any = w, true
+		}
 	}
 	return next, any
 }
@@ -85,12 +87,13 @@ func (f *flowForwarder) nextExpiry() (time.Time, bool) {
 func (f *flowForwarder) stop() { f.table.Stop() }
 
 func (f *flowForwarder) expire(now time.Time) {
-	f.dropWaiting(f.routes.waiting.expire(now))
+	f.routes.routed.expire(now)
+	f.dropMalformed(f.routes.waiting.expire(now))
 	f.execute(f.table.Expire(now, f.actions), nil, now)
 }
 
 func (f *flowForwarder) endAll(why flow.EndReason, now time.Time) (more bool) {
-	f.dropWaiting(f.routes.waiting.clear())
+	f.dropMalformed(f.routes.waiting.clear())
 	f.execute(f.table.EndAll(why, now, f.actions), nil, now)
 	return f.table.Len() > 0
 }
@@ -220,6 +223,7 @@ func (f *flowForwarder) end(fl *flow.Flow) {
 	if w.log.Needs(ReasonOf(r.Reason), 0) {
 		f.record(w, fl, r)
 	}
+	f.shared.remove(fl)
 	f.table.Free(fl)
 }
 
@@ -269,6 +273,9 @@ type flowSocket struct {
 	forwarder *flowForwarder
 	flow      *flow.Flow
 	id        quicID // of a QUIC connection
+	unnamed   bool   // the flow has the route of datagrams without a ClientHello
+
+	lastResponse time.Duration // since sourceEpoch
 
 	quarantined bool   // the port was in quarantine when the socket was opened
 	serverPort  uint16 // or anyServerPort
@@ -277,7 +284,7 @@ type flowSocket struct {
 // Received forwards the backend's datagrams to the client.
 func (w *flowSocket) Received(_ *eventloop.UDPConn, batch []eventloop.Datagram) {
 	f, fl, now := w.forwarder, w.flow, time.Now()
-	w.watch = sourceWatch{answered: true}
+	w.watch, w.lastResponse = sourceWatch{answered: true}, now.Sub(sourceEpoch)
 	if !w.Settled() {
 		batch = w.settle(batch)
 	}

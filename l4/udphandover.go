@@ -154,6 +154,7 @@ func (d *udpListener) resume(p PassedFlow, find func(upstream.Key) (*upstream.Po
 		eventloop.CloseDescriptor(p.FD)
 		return false
 	}
+	f.shared.add(fl)
 	w := d.worker.newUDPSocket()
 	w.forwarder, w.flow, w.id = f, fl, quicID{}
 	if f.routes.ids.known != nil && len(p.ID) <= quic.MaxID {

@@ -371,8 +371,8 @@ func TestQUICServerIDs(t *testing.T) {
 // TestWaitingFlows: incomplete ClientHellos use a bounded amount of memory for a bounded time.
 func TestWaitingFlows(t *testing.T) {
 	now := time.Now()
-	keyOf := func(n int) flow.Key {
-		return flow.Key{Client: netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, byte(n >> 8), byte(n)}), 1)}
+	keyOf := func(n int) handshakeKey {
+		return handshakeKey{Key: flow.Key{Client: netip.AddrPortFrom(netip.AddrFrom4([4]byte{10, 0, byte(n >> 8), byte(n)}), 1)}}
 	}
 	var all waitingFlows
 	dropped := 0

@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/weirlb/weir/internal/quic"
-	"github.com/weirlb/weir/l4/flow"
 	"github.com/weirlb/weir/upstream"
 )
 
@@ -15,6 +14,8 @@ type quicServer struct {
 	router  string
 	pool    *upstream.Pool
 	backend *upstream.Backend
+	idSize  uint8
+	next    *quicServer // another server that may have the connection, or nil
 }
 
 // maxQUICServers is how many a loop remembers. Beyond it, it begins anew.
@@ -50,6 +51,8 @@ type connectionIDs struct {
 	known   *knownConnections // nil = not needed
 	written []QUICServers     // with IDs of this loop's own
 	servers map[quicServer]*quicServer
+
+	ambiguous bool // the datagram that is being forwarded may belong to another flow
 }
 
 // newKnownConnections returns room for the flows of an entrypoint, or what old has.
@@ -71,22 +74,22 @@ func (c *connectionIDs) reset(set *udpSettings) {
 	}
 }
 
-// find returns the route and the server of a datagram that belongs to a known connection.
-func (c *connectionIDs) find(p []byte, client netip.Addr, routes map[string]*flow.Route) (found choice) {
-	server, id := c.read(p)
-	if server == nil {
-		server, id = c.known.byID.Find(p)
+// find returns the servers that may have the connection of a datagram, and its ID. hasFlow: the client's address is not new.
+func (c *connectionIDs) find(p []byte, client netip.Addr, hasFlow bool) (servers *quicServer, id []byte) {
+	if hasFlow {
+		if servers, id = c.known.byID.Find(p); servers == nil {
+			servers, id = c.read(p)
+		}
+		return servers, id
 	}
-	if server == nil && isPathProbe(p) {
+	if servers, id = c.read(p); servers == nil {
+		servers, id = c.known.byID.Find(p)
+	}
+	if servers == nil && isPathProbe(p) {
 		at := client.As16()
-		server = c.known.byClient.Get(at[:])
+		servers = c.known.byClient.Get(at[:])
 	}
-	if server == nil {
-		return found
-	}
-	found = choice{route: routes[server.router], known: server}
-	found.id.set(id)
-	return found
+	return servers, id
 }
 
 // isPathProbe reports whether a datagram can be the first one of a client that has changed its address on purpose. It has to be as long as the
@@ -113,7 +116,7 @@ func (c *connectionIDs) read(p []byte) (*quicServer, []byte) {
 		}
 		for _, b := range s.Pool.Backends() {
 			if b.Addr() == addr {
-				return c.remember(quicServer{s.Router, s.Pool, b}), p[1 : 1+s.IDs.Len()]
+				return c.remember(quicServer{s.Router, s.Pool, b, uint8(s.IDs.Len()), nil}), p[1 : 1+s.IDs.Len()]
 			}
 		}
 	}
@@ -127,9 +130,19 @@ func (c *connectionIDs) learn(w *flowSocket, id []byte) {
 	}
 	w.id.changes++
 	w.id.set(id)
-	server, client := c.remember(quicServer{udpRouteOf(w.flow).Name, w.flow.Pool(), w.flow.Backend()}), w.flow.Key.Client.Addr().As16()
-	c.known.byID.Set(id, server)
-	c.known.byClient.Set(client[:], server)
+	c.setOwners(id, w.flow.Key.Client.Addr(), c.serverOf(w, nil))
+}
+
+// serverOf returns the server of a flow, followed by others.
+func (c *connectionIDs) serverOf(w *flowSocket, others *quicServer) *quicServer {
+	return c.remember(quicServer{udpRouteOf(w.flow).Name, w.flow.Pool(), w.flow.Backend(), w.id.size, others})
+}
+
+// setOwners remembers the servers that may have a client's connection.
+func (c *connectionIDs) setOwners(id []byte, client netip.Addr, servers *quicServer) {
+	at := client.As16()
+	c.known.byID.Set(id, servers)
+	c.known.byClient.Set(at[:], servers)
 }
 
 // remember returns a pointer that is the same for the same server.
@@ -140,8 +153,8 @@ func (c *connectionIDs) remember(s quicServer) *quicServer {
 	if len(c.servers) == maxQUICServers {
 		clear(c.servers)
 	}
-	c.servers[s] = &s
-	return &s
+	c.servers[s] = new(s)
+	return c.servers[s]
 }
 
 // fromServer learns from a datagram of a server: the ID in its handshake.
@@ -156,7 +169,7 @@ func (c *connectionIDs) fromServer(w *flowSocket, p []byte) {
 
 // fromClient learns from a datagram of a client: the ID after the handshake, which is as long as that in the handshake.
 func (c *connectionIDs) fromClient(w *flowSocket, p []byte) {
-	if c.known == nil || w.id.size == 0 {
+	if c.known == nil || w.id.size == 0 || c.ambiguous {
 		return
 	}
 	if id, ok := quic.ShortID(p, int(w.id.size)); ok {

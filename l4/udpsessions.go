@@ -29,7 +29,8 @@ func listUDPFlows(s *Server, selects func(*flow.Flow, time.Time) bool) map[flow.
 		return visitor{
 			conn: func(*downstreamConn) {},
 			flow: func(f *flowForwarder, fl *flow.Flow) {
-				if selects(fl, now) {
+				// A client's socket can have several flows.
+				if other, seen := idle[fl.Key]; selects(fl, now) && (!seen || f.table.Idle(fl, now) < other) {
 					idle[fl.Key] = f.table.Idle(fl, now)
 				}
 			},

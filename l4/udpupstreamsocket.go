@@ -75,7 +75,7 @@ func (k *worker) newUDPSocket() *flowSocket {
 // recycleUDPSocket keeps a closed flowSocket for reuse.
 func (k *worker) recycleUDPSocket(w *flowSocket) {
 	w.forwarder, w.flow = nil, nil
-	w.quarantined = false
+	w.quarantined, w.unnamed = false, false
 	w.watch = sourceWatch{}
 	w.serverPort = anyServerPort
 	if len(k.freeSockets) < maxFreeSockets {

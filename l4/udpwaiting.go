@@ -18,10 +18,17 @@ const (
 	maxFreeWaiting      = 32
 )
 
-// waitingFlows are the connections whose ClientHello is not complete. Beyond a limit the oldest is forgotten, so that a flood of forged
+// handshakeKey identifies one of the handshakes of a client's socket.
+type handshakeKey struct {
+	flow.Key
+	id      quicID
+	version uint32
+}
+
+// waitingFlows are connections in their handshake. Beyond a limit the oldest is forgotten, so that a flood of forged
 // datagrams does not keep others out for long.
 type waitingFlows struct {
-	byKey  map[flow.Key]*waitingFlow
+	byKey  map[handshakeKey]*waitingFlow
 	first  *waitingFlow // that will expire first
 	last   *waitingFlow
 	bytes  int
@@ -30,7 +37,7 @@ type waitingFlows struct {
 
 // waitingFlow is one of them with its datagrams.
 type waitingFlow struct {
-	key        flow.Key
+	key        handshakeKey
 	hello      quic.Hello
 	data       []byte // all datagrams
 	ends       []int  // where each one ends in data
@@ -51,7 +58,7 @@ func (w *waitingFlow) datagrams() iter.Seq[[]byte] {
 	}
 }
 
-func (a *waitingFlows) find(key flow.Key) *waitingFlow {
+func (a *waitingFlows) find(key handshakeKey) *waitingFlow {
 	if len(a.byKey) == 0 {
 		return nil
 	}
@@ -59,7 +66,7 @@ func (a *waitingFlows) find(key flow.Key) *waitingFlow {
 }
 
 // new returns an empty waitingFlow, which counts only after hold.
-func (a *waitingFlows) new(key flow.Key) *waitingFlow {
+func (a *waitingFlows) new(key handshakeKey) *waitingFlow {
 	w := new(waitingFlow)
 	if n := len(a.unused); n > 0 {
 		w, a.unused = a.unused[n-1], a.unused[:n-1]
@@ -82,6 +89,16 @@ func (a *waitingFlows) hold(w *waitingFlow, p []byte, now time.Time) (dropped in
 		dropped += a.forget()
 	}
 	return dropped
+}
+
+// takeHello keeps the complete ClientHello of w, to which the connection's later Initial packets are compared.
+func (a *waitingFlows) takeHello(key handshakeKey, w *waitingFlow, now time.Time) {
+	if old := a.find(key); old != nil {
+		a.free(old)
+	}
+	kept := a.new(key)
+	kept.hello, w.hello = w.hello, kept.hello
+	a.hold(kept, nil, now)
 }
 
 // forget forgets the oldest one and returns how many datagrams it had.
@@ -115,7 +132,7 @@ func (a *waitingFlows) nextExpiry() (time.Time, bool) {
 
 func (a *waitingFlows) list(w *waitingFlow) {
 	if a.byKey == nil {
-		a.byKey = make(map[flow.Key]*waitingFlow)
+		a.byKey = make(map[handshakeKey]*waitingFlow)
 	}
 	a.byKey[w.key] = w
 	a.bytes += len(w.data)

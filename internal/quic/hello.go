@@ -31,6 +31,7 @@ type Hello struct {
 
 	record []byte  // the record header that package sni expects, and the message
 	pieces []piece // that have arrived, sorted, with gaps between them
+	closed bool    // the client has given up
 }
 
 // piece is a part of the message.
@@ -47,6 +48,26 @@ func (h *Hello) Reset() {
 // Add adds a datagram and returns the ClientHello if it is complete. It refers to memory of h. Errors other than ErrShort are
 // final. plain is memory for what is decrypted, and grows as needed. The datagram is changed during the call only.
 func (h *Hello) Add(datagram []byte, plain *[]byte) (sni.Hello, error) {
+	if err := h.addPackets(datagram, plain, true); err != nil {
+		return sni.Hello{}, err
+	}
+	if h.closed {
+		return sni.Hello{}, ErrNoHello
+	}
+	return h.parse()
+}
+
+// Continue is Add for the later datagrams of a connection whose ClientHello is complete. It returns ErrNoHello for the
+// Initial packets of another connection, and ErrInvalid for packets that would show the server another name.
+func (h *Hello) Continue(datagram []byte, plain *[]byte) (sni.Hello, error) {
+	if err := h.addPackets(datagram, plain, false); err != nil {
+		return sni.Hello{}, err
+	}
+	return h.parse()
+}
+
+// addPackets adds the Initial packets of a datagram. If first is set, their keys follow from their own connection ID.
+func (h *Hello) addPackets(datagram []byte, plain *[]byte, first bool) error {
 	if len(datagram) > cap(*plain) {
 		*plain = make([]byte, 0, max(len(datagram), 2048))
 	}
@@ -57,37 +78,39 @@ func (h *Hello) Add(datagram []byte, plain *[]byte) (sni.Hello, error) {
 		if !ok || (kind != initial && kind != zeroRTT) {
 			break // padding, or a later part of the handshake
 		}
-		if kind == initial {
-			_, head.rest, ok = cutBytes(head.rest) // the token
-		}
-		body, next, complete := cutBytes(head.rest)
-		if !ok || !complete {
-			return sni.Hello{}, ErrInvalid
+		body, next, ok := head.cutBody(kind)
+		if !ok {
+			return ErrInvalid
 		}
 		seen = true
 		if kind == initial {
 			size := len(rest) - len(next)
-			if err := h.addPacket(&head, rest[:size:size], size-len(body), *plain); err != nil {
-				return sni.Hello{}, err
+			if err := h.addPacket(&head, rest[:size:size], size-len(body), *plain, first); err != nil {
+				return err
 			}
 		}
 		rest = next
 	}
 	if !seen {
-		return sni.Hello{}, ErrNoHello
+		return ErrNoHello
 	}
-	return h.parse()
+	return nil
 }
 
 // addPacket adds an Initial packet, whose number begins at byte number.
-func (h *Hello) addPacket(head *header, packet []byte, number int, plain []byte) error {
-	if h.keys.packet == nil || h.version != head.version || !bytes.Equal(h.id[:h.idSize], head.to) {
-		k, err := newKeys(head.version, head.to)
+func (h *Hello) addPacket(head *header, packet []byte, number int, plain []byte, first bool) error {
+	id := h.id[:h.idSize]
+	if first && (h.keys.packet == nil || h.version != head.version || !bytes.Equal(id, head.to)) {
+		h.Reset() // the client has begun another connection
+		h.idSize = copy(h.id[:], head.to)
+		id = h.id[:h.idSize]
+	}
+	if h.version != head.version { // later, the server may choose the other version (RFC 9368)
+		k, err := newKeys(head.version, id)
 		if err != nil {
 			return ErrInvalid
 		}
-		h.Reset() // the client has begun another connection
-		h.keys, h.version, h.idSize = k, head.version, copy(h.id[:], head.to)
+		h.keys, h.version = k, head.version
 	}
 	frames, ok := h.keys.open(plain, packet, number)
 	if !ok {
@@ -125,7 +148,8 @@ func (h *Hello) addFrames(b []byte) error {
 				return ErrInvalid
 			}
 		case frameClose:
-			return ErrNoHello
+			h.closed = true
+			return nil
 		default:
 			return ErrInvalid
 		}
@@ -159,7 +183,7 @@ func skipAck(b []byte, ecn bool) (rest []byte, ok bool) {
 	return b, ok
 }
 
-// addPiece adds a part of the message. It returns false beyond the limits.
+// addPiece adds a part of the message. It returns false beyond the limits, and if the part contradicts an earlier one.
 func (h *Hello) addPiece(at uint64, data []byte) bool {
 	if at > MaxHello || at+uint64(len(data)) > MaxHello {
 		return false
@@ -168,6 +192,12 @@ func (h *Hello) addPiece(at uint64, data []byte) bool {
 		return true
 	}
 	p := piece{int(at), int(at) + len(data)}
+	for _, old := range h.pieces {
+		start, end := max(old.start, p.start), min(old.end, p.end)
+		if start < end && !bytes.Equal(h.record[recordHeader+start:recordHeader+end], data[start-p.start:end-p.start]) {
+			return false
+		}
+	}
 	if need := recordHeader + p.end; len(h.record) < need {
 		if cap(h.record) < need {
 			h.record = append(make([]byte, 0, max(2*need, 2048)), h.record...)
@@ -200,20 +230,38 @@ func (h *Hello) addPiece(at uint64, data []byte) bool {
 	return true
 }
 
-// parse parses the message if it is complete.
+// parse parses the message if it is complete. A second one, after a HelloRetryRequest, must have the same name.
 func (h *Hello) parse() (sni.Hello, error) {
-	const messageHeader = 4
-	if len(h.pieces) == 0 || h.pieces[0].start > 0 || h.pieces[0].end < messageHeader {
+	if len(h.pieces) == 0 || h.pieces[0].start > 0 {
 		return sni.Hello{}, ErrShort
 	}
-	message := h.record[recordHeader:]
-	size := messageHeader + int(message[1])<<16 + int(message[2])<<8 + int(message[3])
+	received := h.record[:recordHeader+h.pieces[0].end]
+	hello, size, err := parseMessage(received)
+	if err != nil || recordHeader+size == len(received) {
+		return hello, err
+	}
+	second, _, err := parseMessage(bytes.Clone(received[size:]))
+	if err != ErrShort && (err != nil || !bytes.Equal(second.ServerName, hello.ServerName)) {
+		return sni.Hello{}, ErrInvalid
+	}
+	return hello, nil
+}
+
+// parseMessage parses the message that follows the room for a record header, and returns its size.
+func parseMessage(record []byte) (hello sni.Hello, size int, err error) {
+	const messageHeader = 4
+	message := record[recordHeader:]
+	if len(message) < messageHeader {
+		return hello, 0, ErrShort
+	}
+	size = messageHeader + int(message[1])<<16 + int(message[2])<<8 + int(message[3])
 	switch {
 	case size > MaxHello:
-		return sni.Hello{}, ErrInvalid
-	case h.pieces[0].end < size:
-		return sni.Hello{}, ErrShort
+		return hello, 0, ErrInvalid
+	case len(message) < size:
+		return hello, 0, ErrShort
 	}
-	copy(h.record, []byte{22, 3, 1, byte(size >> 8), byte(size)})
-	return sni.Parse(h.record[:recordHeader+size])
+	copy(record, []byte{22, 3, 1, byte(size >> 8), byte(size)})
+	hello, err = sni.Parse(record[:recordHeader+size])
+	return hello, size, err
 }

@@ -283,3 +283,48 @@ func FuzzFrames(f *testing.F) {
 		}
 	})
 }
+
+// TestContinue: the later Initial packets of a connection cannot show the server another name.
+func TestContinue(t *testing.T) {
+	id, allowed, denied := []byte("first id"), message("a.example", 100), message("b.example", 100)
+	for name, tt := range map[string]struct {
+		packet []byte
+		want   error
+	}{
+		"a repeated part":          {seal(version1, id, 1, cryptoFrame(50, allowed[50:])), nil},
+		"the other version":        {seal(version2, id, 1, cryptoFrame(50, allowed[50:])), nil},
+		"a second ClientHello":     {seal(version1, id, 1, cryptoFrame(len(allowed), message("a.example", 200))), nil},
+		"another connection":       {seal(version1, []byte("other id"), 0, cryptoFrame(0, denied)), ErrNoHello},
+		"another name":             {seal(version1, id, 1, cryptoFrame(50, denied[50:])), ErrInvalid},
+		"a second with other name": {seal(version1, id, 1, cryptoFrame(len(allowed), denied)), ErrInvalid},
+	} {
+		var h Hello
+		var plain []byte
+		if _, err := h.Add(seal(version1, id, 0, cryptoFrame(0, allowed)), &plain); err != nil {
+			t.Fatal(err)
+		}
+		if hello, err := h.Continue(tt.packet, &plain); err != tt.want || (err == nil && string(hello.ServerName) != "a.example") {
+			t.Errorf("%s: name %q, %v", name, hello.ServerName, err)
+		}
+	}
+}
+
+func TestReadFlight(t *testing.T) {
+	const handshake = "\xe0\x00\x00\x00\x01\x02id\x00\x03abc"
+	frames := cryptoFrame(0, message("a.example", 0))
+	own, other := string(seal(version1, []byte("id"), 0, frames)), string(seal(version1, []byte("other"), 0, frames))
+	for name, tt := range map[string]struct {
+		datagram string
+		initials int // -1 = invalid
+	}{
+		"coalesced and padded":    {own + own + handshake + "\x00\x00", 2 * len(own)},
+		"no Initial":              {handshake + "\x40 short", 0},
+		"two connections":         {own + other, -1},
+		"behind another type":     {handshake + own, -1},
+		"longer than the payload": {own[:len(own)-1], -1},
+	} {
+		if f, ok := ReadFlight([]byte(tt.datagram)); ok != (tt.initials >= 0) || (ok && f.Initials != tt.initials) {
+			t.Errorf("%s: got %+v, %v", name, f, ok)
+		}
+	}
+}

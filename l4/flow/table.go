@@ -84,38 +84,76 @@ func (t *Table) hashOf(key *Key, payloadKey uint64) uint64 {
 
 // FromClientWithPayloadKey is like FromClient for a datagram with a key from upstream.PayloadRange.KeyOf.
 func (t *Table) FromClientWithPayloadKey(key Key, payloadKey uint64, n int, now time.Time, dst []Action) []Action {
-	at := t.tick(now)
 	h := t.hashOf(&key, payloadKey)
-	f := t.index.find(&key, h)
-	if f == nil {
-		var why DropReason
-		f, dst, why = t.open(key, h, now, dst)
-		if f == nil {
-			if why == NotDropped {
-				return append(dst, Action{Kind: Undecided})
-			}
-			return t.drop(why, nil, dst)
-		}
+	if f := t.index.find(&key, h); f != nil {
+		return t.FromClientOf(f, n, now, dst)
+	}
+	t.tick(now)
+	f, dst, why := t.open(key, h, now, dst)
+	switch {
+	case f != nil:
 		f.PayloadKey = payloadKey
-		dst = append(dst, Action{Kind: Open, Flow: f})
-	} else {
-		dst = t.recheck(f, now, dst)
-		if f.reason != Live {
-			return dst
-		}
-		if f.route.Rate != nil {
-			if why := f.route.Rate(key.Client.Addr(), now); why != NotDropped {
-				return t.drop(why, f.assignment.Counters, dst)
-			}
+		return t.await(f, n, now, append(dst, Action{Kind: Open, Flow: f}))
+	case why == NotDropped:
+		return append(dst, Action{Kind: Undecided})
+	}
+	return t.drop(why, nil, dst)
+}
+
+// Find returns a flow, or nil.
+func (t *Table) Find(key Key, payloadKey uint64) *Flow {
+	return t.index.find(&key, t.hashOf(&key, payloadKey))
+}
+
+// FromClientOf is like FromClient for a flow from Find.
+func (t *Table) FromClientOf(f *Flow, n int, now time.Time, dst []Action) []Action {
+	dst, ok := t.accept(f, now, dst)
+	if !ok {
+		return dst
+	}
+	return t.await(f, n, now, dst)
+}
+
+// CopyFromClient is like FromClientOf for a datagram that may be meant for another flow. It does not keep the flow
+// open, and the backend need not respond.
+func (t *Table) CopyFromClient(f *Flow, n int, now time.Time, dst []Action) []Action {
+	dst, ok := t.accept(f, now, dst)
+	if !ok {
+		return dst
+	}
+	return t.pass(f, n, dst)
+}
+
+// accept reports whether an existing flow may forward a datagram of its client.
+func (t *Table) accept(f *Flow, now time.Time, dst []Action) (actions []Action, ok bool) {
+	t.tick(now)
+	dst = t.recheck(f, now, dst)
+	if f.reason != Live {
+		return dst, false
+	}
+	if f.route.Rate != nil {
+		if why := f.route.Rate(f.Key.Client.Addr(), now); why != NotDropped {
+			return t.drop(why, f.assignment.Counters, dst), false
 		}
 	}
+	return dst, true
+}
+
+// await forwards a datagram of the client, and begins to wait for the response.
+func (t *Table) await(f *Flow, n int, now time.Time, dst []Action) []Action {
+	at := t.latest
 	t.touch(f, at)
-	f.validated = f.validated || f.clientSentTo
 	f.sent(at)
 	t.reportSilence(f, now)
 	t.waits.add(f, at)
 	t.oneWay.update(f, at)
 	f.expectedReplies += int64(f.assignment.Responses)
+	return t.pass(f, n, dst)
+}
+
+// pass counts and forwards a datagram of the client.
+func (t *Table) pass(f *Flow, n int, dst []Action) []Action {
+	f.validated = f.validated || f.clientSentTo
 	f.in.add(n)
 	f.pending.add(f.assignment.Backend, n, 0)
 	t.options.Counters.in(n)

@@ -279,7 +279,7 @@ var owners = map[string][]string{
 	"github.com/spf13/cobra":            {"cmd/weir"},
 	"github.com/prometheus/...":         {"admin"},
 	"github.com/quic-go/quic-go":        {"internal/http3", "bench/load", "bench/wan", "l4", "server", "internal/test/e2e"}, // the last three in tests
-	"github.com/quic-go/quic-go/...":    {"internal/http3", "bench/load", "bench/wan", "server", "internal/test/e2e"},
+	"github.com/quic-go/quic-go/...":    {"internal/http3", "bench/load", "bench/wan", "l4", "server", "internal/test/e2e"},
 	"github.com/klauspost/compress/...": {"l7/middleware", "l7/internal/l7test"},
 	"github.com/andybalholm/brotli":     {"l7/middleware", "l7/internal/l7test"},
 	"google.golang.org/grpc/...":        {"internal/provider/store/etcd", "internal/telemetry/otlp", "l7/exchange", "l7/internal/l7test", "l7/middleware", "internal/test/e2e"}, // all but the first in tests
