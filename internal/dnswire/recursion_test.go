@@ -99,6 +99,17 @@ func TestStreamHoldsNothingOfOtherProtocols(t *testing.T) {
 	}
 }
 
+// TestStreamJoinsOpenConnections: a release that has no Stream can pass on a connection.
+func TestStreamJoinsOpenConnections(t *testing.T) {
+	recursive, refusal := framed(response(0x8180, 1, 0, question+address)), framed(response(0x8105, 0, 0, question))
+	const short, record = "\x17\x03\x03\x00\x80", "\x00\x10\x03\x00\x80 encrypted bytes \xff\xff\xff"
+	for server, want := range map[string]string{string(recursive): string(refusal), short: short, record: record} {
+		if got, _, _ := new(Stream).Filter([]byte(server), 1000); string(got) != want {
+			t.Errorf("for %q, the client gets %q", server, got)
+		}
+	}
+}
+
 func FuzzStream(f *testing.F) {
 	f.Add(framed(response(0x8080, 0, 1, question+"\xc0\x10"+nsData), response(0x8180, 1, 0, question+address)))
 	f.Fuzz(func(t *testing.T, stream []byte) {
