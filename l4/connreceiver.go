@@ -148,7 +148,8 @@ func (a arrival) resume(c *downstreamConn, now time.Time) {
 	c.Pool.Occupy(c.Backend)
 	c.countInMiddlewares(now)
 	c.enterRelaying()
-	if d.dns = a.DNS; c.mayGetNoRecursion() {
+	d.dns = a.DNS
+	if c.mayGetNoRecursion() {
 		c.relay.SetFilter(recursionFilter{c})
 	} else if a.Offload && c.wantsOffload() {
 		offloadCandidate{c}.resume()

@@ -51,7 +51,8 @@ func (d *udpListener) withoutRecursion(key flow.Key, chosen *flow.Route, pool *u
 		return p
 	}
 	route := d.routeToReport(chosen)
-	if route != nil && (hasAllowList(route.Middlewares) || rule.ListsClients(route.rule)) || !dnswire.IsRecursive(p) {
+	listed := route != nil && (hasAllowList(route.Middlewares) || rule.ListsClients(route.rule))
+	if listed || !dnswire.IsRecursive(p) {
 		return p
 	}
 	d.entrypoint.lastRecursion.Store(now.Unix())

@@ -124,7 +124,8 @@ func TestQUICNamesShareASocket(t *testing.T) {
 				}
 			})
 		}
-		if requests.Wait(); t.Failed() {
+		requests.Wait()
+		if t.Failed() {
 			t.FailNow()
 		}
 	}
