@@ -114,8 +114,9 @@ func TestKeepalivedReadsScripts(t *testing.T) {
 
 func TestKeepalivedVirtualServer(t *testing.T) {
 	checkExamples(t, readKeepalived, "virtual_server 192.0.2.10 80 { real_server 10.0.0.1 81 { %s | }", []example{
+		{"TCP_CHECK { } }", "forwarding: auto", ""},
 		{"} lb_algo wlc", "strategy: leastconn", ""},
-		{"TCP_CHECK { nb_get_retry 3 } } lb_kind DR | persistence_timeout 50", "fall: 4", ""},
+		{"TCP_CHECK { nb_get_retry 3 } } lb_kind DR | persistence_timeout 50", "fall: 4", "lost lb_kind"},
 		{"SSL_GET { url { path /up | status_code 204 } } }", "path: /up scheme: https status: 204", ""},
 		{"DNS_CHECK { name a.test } } protocol UDP | sorry_server 10.0.0.2 81", "priority: 1", "lost sorry_server"},
 		{"} laddr_group_name g", "", "lost laddr_group_name"},
@@ -130,10 +131,10 @@ func TestKeepalivedVirtualServer(t *testing.T) {
 		{"TCP_CHECK { } } inhibit_on_failure off", "onUnhealthy: close", ""},
 		{"HTTP_GET { url { status_code 200 | status_code 201 } } }", "status: 200 maxStatus: 201", ""},
 		{"} quorum 2", "", "lost quorum"},
-		{"} lb_kind DR | lb_algo rr | real_server 192.0.2.3 80 { }", "", "lost real_server"},
-		{"} lb_kind DR | real_server 10.0.0.2 80 { }", "", "lost virtual_server"},
+		{"} lb_kind DR | lb_algo rr | real_server 192.0.2.3 80 { }", "", "lost lb_kind, lost real_server"},
+		{"} lb_kind DR | real_server 10.0.0.2 80 { }", "", "lost lb_kind, lost virtual_server"},
 		{"} persistence_timeout 50 | real_server 10.0.0.2 81 { }", "tcp-80: {expire: 50s}", ""},
-		{"} lb_kind DR | persistence_timeout 50 | real_server 10.0.0.2 81 { }", "maglev", "lost persistence_timeout"},
+		{"} lb_kind DR | persistence_timeout 50 | real_server 10.0.0.2 81 { }", "maglev", "lost lb_kind, lost persistence_timeout"},
 		{"HTTP_GET { url { digest 00 } } }", "", "lost digest"},
 	})
 }

@@ -15,7 +15,10 @@ const realServer = "real_server %s 8080 {\nHTTP_GET {\nurl { path /up }\nconnect
 
 // virtualServer runs a translated virtual server with NAT. %s in an entry is the address of its server.
 func (l *lab) virtualServer(wantLost string, entries ...string) (client func() string, servers []*server) {
-	director := l.network.Host()
+	return l.virtualServerOn(l.network.Host(), wantLost, entries...)
+}
+
+func (l *lab) virtualServerOn(director *weirtest.Host, wantLost string, entries ...string) (client func() string, servers []*server) {
 	weirtest.Run(director.T(l), "sysctl", "-w", "net.ipv4.ip_forward=1", "net.ipv4.conf.all.send_redirects=0",
 		"net.ipv4.conf.eth0.send_redirects=0")
 	text := fmt.Sprintf("virtual_server %s 80 {\nlb_algo rr\nlb_kind NAT\ndelay_loop 1\n", director.Addr)
@@ -64,5 +67,21 @@ func TestVirtualServer(t *testing.T) {
 	servers[1].failing.Store("/up")
 	l.expect("s3", client)
 	servers[0].failing.Store("")
+	l.expect("s1", client)
+}
+
+// As with IPVS, the input chain of the director's firewall decides which clients are served.
+func TestVirtualServerObeysTheFirewall(t *testing.T) {
+	t.Parallel()
+	l := newLab(t, true)
+	director := l.network.Host()
+	nft := func(commands string) { weirtest.Run(director.T(l), "nft", commands) }
+	nft("add table inet host; add chain inet host in { type filter hook input priority 0; }; " +
+		"add rule inet host in tcp dport 80 ip saddr != 192.0.2.1 reject with tcp reset")
+	client, _ := l.virtualServerOn(director, "", realServer)
+	if got := results(client); strings.Contains(got, "s1") {
+		t.Errorf("a client that the firewall rejects got %s", got)
+	}
+	nft("flush chain inet host in")
 	l.expect("s1", client)
 }

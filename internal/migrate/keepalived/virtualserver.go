@@ -48,10 +48,7 @@ func (c *converter) writeVirtualServer(d migrate.Directive) {
 			c.t.Report(migrate.Lost, d.Position, "only an IP address with a port can be translated: write ADDRESS PORT")
 			continue
 		}
-		settings := migrate.Of("forwarding", "kernel", "directServerReturn", v.isDirect, "keepClientAddress", !v.isDirect)
-		if v.needsStickTable() {
-			settings.Set("forwarding", "relay")
-		}
+		settings := migrate.Of("forwarding", v.forwarding(), "directServerReturn", v.isDirect, "keepClientAddress", !v.isDirect)
 		c.t.AddListener(migrate.Listener{
 			At:       d.Position,
 			Address:  strings.TrimSuffix(address+"/"+network, "/tcp"),
@@ -59,6 +56,21 @@ func (c *converter) writeVirtualServer(d migrate.Directive) {
 			Routes:   []migrate.Route{{When: migrate.Constant(true), Service: v.service()}},
 		})
 	}
+}
+
+// forwarding returns the listener's data path. IPVS obeys the firewall's input chain, which forwarded packets do not pass.
+func (v virtualServer) forwarding() string {
+	switch {
+	case v.isDirect:
+		v.c.t.Report(migrate.Lost, v.Block.Last("lb_kind", "lvs_method").Position,
+			"with DR, clients bypass the input chain of the host's firewall: write the clients that it accepts in allow")
+		return "kernel"
+	case v.needsStickTable():
+		return "relay"
+	}
+	v.c.t.Report(migrate.Note, v.Position, "weir relays this service while the host's firewall restricts its port, "+
+		"or if it has no health check; otherwise the kernel forwards it")
+	return "auto"
 }
 
 func (v virtualServer) service() *migrate.Service {
