@@ -20,7 +20,7 @@ type EntryPointHTTP struct {
 	QuerySemicolons     string            `yaml:"querySemicolons" enum:"keep|separate|encode" doc:"Handling of semicolons in the query string. keep leaves them unchanged, separate replaces them with &, and encode replaces them with %3B."`
 	OtherHost           string            `yaml:"otherHost" enum:"refuse|ignore" doc:"Handling of a Host header that differs from the host in an absolute request URL. refuse responds with 400. ignore forwards the URL's host, and is the default if defaults is traefik."`
 	SanitizePath        bool              `yaml:"sanitizePath" doc:"Forwards the normalized path that rules match. With false, weir forwards the path as the client sent it, including backslashes and encoded dot segments, unless that could bypass a router or a middleware."`
-	RawPath             bool              `yaml:"rawPath" json:",omitzero" doc:"Matches and forwards the path as the client sent it, like HAProxy, regardless of sanitizePath. A rule for /admin then does not cover //admin or /%61dmin."`
+	RawPath             bool              `yaml:"rawPath" json:",omitzero" doc:"Matches and forwards the path as the client sent it, like HAProxy, regardless of sanitizePath. A rule for /admin then covers //admin or /%61dmin only if its router restricts access."`
 	EncodedCharacters   EncodedCharacters `yaml:"encodedCharacters" doc:"Percent-encoded characters that are allowed in a path. Requests with a disallowed character get 400."`
 }
 

@@ -52,6 +52,11 @@ func (s *Scope) Reset() {
 	*s = Scope{Host: reuse(s.Host), custom: s.custom[:0], stored: reuse(s.stored), pieces: s.pieces, out: s.out}
 }
 
+// Clone returns a scope with the same variables, whose changes do not affect s.
+func (s *Scope) Clone() *Scope {
+	return &Scope{Source: s.Source, Host: s.Host, Auth: s.Auth, groups: s.groups, custom: slices.Clone(s.custom)}
+}
+
 // Release invalidates all results of expansions.
 func (s *Scope) Release() {
 	clear(s.pieces)

@@ -177,6 +177,14 @@ func Quote(text string) string {
 // IsEmpty reports whether the template is the empty text.
 func (t Template) IsEmpty() bool { return len(t.parts) == 0 }
 
+// LiteralPrefix returns the text before the first variable.
+func (t Template) LiteralPrefix() []byte {
+	if t.IsEmpty() || t.parts[0].id != none {
+		return nil
+	}
+	return t.parts[0].text
+}
+
 // Custom returns the names of the template's custom variables and groups, such as var.user and 1.
 func (t Template) Custom() (names []string) {
 	for _, p := range t.parts {

@@ -74,14 +74,22 @@ func Reroute(x *Exchange) Action {
 	}
 	n, in, t := len(shared), x.request.routeInput(x.set), x.client.TLS
 	found, ok := x.set.Table.Match(in)
-	if !ok || n == 0 || len(found.Value.Middlewares) < n || !slices.Equal(found.Value.Middlewares[:n], shared) ||
+	var router *Router
+	if ok {
+		c.paths.reset()
+		var err error
+		if router, err = x.selectRouter(x.set.Table, found); err != nil {
+			return rejectPath(x, err)
+		}
+	}
+	if !ok || n == 0 || len(router.Middlewares) < n || !slices.Equal(router.Middlewares[:n], shared) ||
 		(c.calls != nil && c.calls.index >= n) ||
-		(t != nil && !x.set.secures(in.Hostname(), found.Value, t.Config, t.Options)) {
+		(t != nil && !x.set.secures(in.Hostname(), router, t.Config, t.Options)) {
 		x.SetCause(errRerouteTarget)
 		x.Reject(404, accesslog.NoRoute)
 		return Answered
 	}
-	x.router, x.log.observability, c.next = found.Value, found.Value.Observability, n
+	x.router, x.log.observability, c.next = router, router.Observability, n
 	return Next
 }
 

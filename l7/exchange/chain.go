@@ -19,12 +19,16 @@ type chain struct {
 	calls     *handlerCall      // the call of the last net/http middleware, or nil; see Wrap
 	anyOf     alternatives
 	reroutes  uint8
+	paths     pathChecks
 	variables *variable.Scope // nil until a template needs it; reused with the exchange
 }
 
 // onRequest calls the remaining Request hooks and reports whether all of them returned Next.
 func (c *chain) onRequest(x *Exchange) bool {
-	for c.hasNext(x) {
+	for c.hasNext(x) || x.addGuards() {
+		if x.router.Middlewares[c.next].Serves {
+			x.addGuards()
+		}
 		m := x.router.Middlewares[c.next]
 		c.next++ // every middleware that was called sees the response
 		c.outcomes = c.next - 1
@@ -211,5 +215,6 @@ func (c *chain) emptied() chain {
 	if c.variables != nil && c.variables.Source != nil {
 		c.variables.Reset()
 	}
-	return chain{slots: c.slots[:0], values: c.values[:0], variables: c.variables}
+	c.paths.reset()
+	return chain{slots: c.slots[:0], values: c.values[:0], paths: c.paths, variables: c.variables}
 }

@@ -142,17 +142,25 @@ func (x *Exchange) route(sent sentPath) {
 		x.fail(404, accesslog.Weir, accesslog.NoRoute)
 		return
 	}
-	x.router, x.log.observability = found.Value, found.Value.Observability
+	x.router = found.Value
 	x.log.routed = x.log.phaseBegan.Sub(x.log.began) // routing takes no measurable time
-	if c.TLS != nil && !x.set.secures(r.Hostname(), x.router, c.TLS.Config, c.TLS.Options) {
+	var err error
+	switch {
+	case sent.path != nil && x.request.restorePath(sent.path, x.set.Table, x.router, r):
+	case sent.hidesDots:
+		err = errAmbiguousPath
+	default:
+		x.router, err = x.selectRouter(x.set.Table, found)
+	}
+	x.log.observability = x.router.Observability
+	switch {
+	case c.TLS != nil && !x.set.secures(r.Hostname(), x.router, c.TLS.Config, c.TLS.Options):
 		x.misdirected()
-		return
+	case err != nil:
+		x.refusePath(err)
+	default:
+		x.run()
 	}
-	if sent.path != nil && !x.request.restorePath(sent.path, x.set.Table, x.router, r) && sent.hidesDots {
-		x.refusePath(errAmbiguousPath)
-		return
-	}
-	x.run()
 }
 
 // misdirected tells the client that the request needs another connection (RFC 9110 section 15.5.20).
@@ -174,7 +182,11 @@ func (x *Exchange) run() {
 			x.fail(404, accesslog.Weir, accesslog.NoRoute)
 			return
 		}
-		x.router = found.Value
+		var err error
+		if x.router, err = x.selectRouter(x.router.Below, found); err != nil {
+			x.refusePath(err)
+			return
+		}
 	}
 }
 

@@ -43,6 +43,8 @@ type Middleware struct {
 	DropIdentity func(*head.Head)
 	// ReroutePoint marks where a request continues after Reroute.
 	ReroutePoint bool
+	// Serves means that the middleware responds to every request, in place of a service.
+	Serves bool
 }
 
 // Client is the client's address: the peer's, or that of a PROXY header.

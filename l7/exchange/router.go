@@ -24,6 +24,11 @@ type Router struct {
 	// IgnoresPath means that none of the middlewares rewrites the path or decides by it. Only then does
 	// EntrypointOptions.KeepPaths apply to a router with middlewares.
 	IgnoresPath bool
+	// Guards are the router's restrictions, under the names in the Guards of its route.
+	Guards []Guard
+	// Serverless means that the router restricts access, but has no servers of its own: it responds with an error, or has
+	// child routers.
+	Serverless bool
 	// Access is equal for routers with the same rule, TLS options and middlewares; see MoveConns.
 	Access uint64
 
@@ -120,10 +125,15 @@ func (r *request) restorePath(sent []byte, table *Table, router *Router, in *rou
 	}) {
 		return false
 	}
+	return r.replacePath(sent) == nil
+}
+
+// replacePath sets the path as it is, and keeps the query.
+func (r *request) replacePath(path []byte) error {
 	if query, ok := r.head.Query(); ok {
-		sent = slices.Concat(sent, []byte("?"), query)
+		path = slices.Concat(path, []byte("?"), query)
 	}
-	return r.head.SetTargetBytes(sent) == nil
+	return r.head.SetTargetBytes(path)
 }
 
 // equivalent reports whether two routers treat a request in the same way.
@@ -141,10 +151,7 @@ func (x *Exchange) SetPath(before string, path []byte) Action {
 	if bytes.Contains(out, dotSegment) {
 		clean, _, err := x.set.Paths.Path(out)
 		if err != nil {
-			x.SetDetail("bad-path")
-			x.SetCause(err)
-			x.Reject(400, accesslog.BadRequest)
-			return Answered
+			return rejectPath(x, err)
 		}
 		out = append(out[:0], clean...)
 	}
@@ -159,4 +166,12 @@ func (x *Exchange) SetPath(before string, path []byte) Action {
 		return Answered
 	}
 	return Next
+}
+
+// rejectPath responds with 400. For Request hooks, which return its result.
+func rejectPath(x *Exchange, err error) Action {
+	x.SetDetail("bad-path")
+	x.SetCause(err)
+	x.Reject(400, accesslog.BadRequest)
+	return Answered
 }

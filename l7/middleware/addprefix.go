@@ -19,7 +19,7 @@ func AddPrefix(name, prefix string) *exchange.Middleware {
 			if emptied && len(path) == 1 && before != "" && !strings.HasSuffix(prefix, "/") {
 				path = nil
 			}
-			return x.SetPath(before, path)
+			return exchange.RewritePath(x, before, path)
 		}
 		return exchange.Next
 	}}

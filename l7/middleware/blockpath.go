@@ -15,19 +15,11 @@ func BlockPath(name string, patterns []*regexp.Regexp, status int) *exchange.Mid
 		return !matchesAny(patterns, path) && (bytes.IndexByte(path, '%') < 0 || !matchesAny(patterns, decoded(path)))
 	}
 	return &exchange.Middleware{Name: name, Request: func(x *exchange.Exchange) exchange.Action {
-		if everyReading(x.Head().Path(), allowed) {
+		if route.EveryReading(x.Head().Path(), allowed) {
 			return exchange.Next
 		}
 		x.SetDetail("blocked-path")
 		x.Reject(status, accesslog.Denied)
 		return exchange.Answered
 	}}
-}
-
-// everyReading is route.EveryReading without allocations for a path that has only one reading.
-func everyReading(path []byte, accept func([]byte) bool) bool {
-	if bytes.ContainsAny(path, `%;\`) || bytes.Contains(path, []byte("//")) || bytes.Contains(path, []byte("/.")) {
-		return route.EveryReading(path, accept)
-	}
-	return accept(path)
 }

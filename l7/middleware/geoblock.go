@@ -11,6 +11,7 @@ import (
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/exchange"
 	"github.com/weirlb/weir/l7/head"
+	"github.com/weirlb/weir/l7/route"
 )
 
 const countryCacheTime = 30 * 24 * time.Hour
@@ -79,7 +80,7 @@ func (g *geoBlock) request(x *exchange.Exchange) exchange.Action {
 
 // excludes reports whether the request is exempt, however the server reads its path.
 func (g *geoBlock) excludes(x *exchange.Exchange) bool {
-	return len(g.Excluded) > 0 && everyReading(x.Head().Path(), func(path []byte) bool {
+	return len(g.Excluded) > 0 && route.EveryReading(x.Head().Path(), func(path []byte) bool {
 		return matchesAny(g.Excluded, append(append(x.Scratch(), x.Head().Host()...), path...))
 	})
 }

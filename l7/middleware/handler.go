@@ -30,7 +30,7 @@ type HandlerOptions struct {
 // Handler returns a middleware that answers with what a Go handler writes. The whole response is held in memory.
 func Handler(name string, o HandlerOptions) *exchange.Middleware {
 	pool := exchange.NewBlockingPool(maxHandled, maxHandleWaiting)
-	return &exchange.Middleware{Name: name, Request: func(x *exchange.Exchange) exchange.Action {
+	return &exchange.Middleware{Name: name, Serves: true, Request: func(x *exchange.Exchange) exchange.Action {
 		switch action, err := x.ReadBody(o.MaxBody); {
 		case err == exchange.ErrLongBody:
 			x.Reject(413, accesslog.BodyTooLarge)

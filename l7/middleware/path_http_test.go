@@ -38,8 +38,6 @@ func TestPathMiddlewares(t *testing.T) {
 		{"strip decoded", strip("/a b/ü"), "/a%20b/%C3%BC%2Fc/d", "/%2Fc/d|/a%20b/%C3%BC|"},
 		{"strip nothing decoded", strip("/b"), "/a%20b", "/a%20b||"},
 		{"fixed strip with a space", middleware.StripPrefix("strip", []string{"/a b"}), "/a%20b/c", "/c|/a b|"},
-		{"strip leaves no dot segments", strip("/api"), "/api../etc", "/etc|/api|"},
-		{"fixed strip leaves none either", middleware.StripPrefix("strip", []string{"/api"}), "/api../etc", "/etc|/api|"},
 		{"replace", middleware.ReplacePath("replace", "/new"), "/old/a%2Fb?q=1", "/new?q=1||/old/a%2Fb"},
 		{"replace without slash", middleware.ReplacePath("replace", "new path"), "/old", "/new%20path||/old"},
 		{"replace by itself", middleware.ReplacePath("replace", "/a"), "/a", "/a||/a"},
@@ -50,7 +48,6 @@ func TestPathMiddlewares(t *testing.T) {
 		{"replace by nothing", replace(".*", ""), "/a", "/||/a"},
 		{"replace by what is no path", replace("^/", "x?y#z %zz"), "/a", "/x%3Fy%23z%20%25zza||/a"},
 		{"replace keeps escapes", replace("^/a", ""), "/a/%2F%20", "/%2F%20||/a/%2F%20"},
-		{"replace leads out of nothing", replace("^/static(.*)$", "/files/$1"), "/static../x", "/x||/static../x"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			o := NewRecordingServer(t, RespondWith(OKResponse))
@@ -69,6 +66,19 @@ func TestPathMiddlewares(t *testing.T) {
 				t.Errorf("fields are there twice:\n%s", sent)
 			}
 		})
+	}
+}
+
+func TestRewritesCreateNoDotSegments(t *testing.T) {
+	for _, m := range []*Middleware{
+		middleware.StripPrefix("strip", []string{"/static"}),
+		middleware.StripPrefixRegex("strip", []*regexp.Regexp{regexp.MustCompile("/static")}),
+		middleware.ReplacePathRegex("replace", regexp.MustCompile("^/static(.*)$"), "/files/$1"),
+	} {
+		b := newTestServer(t, setup{Backends: []netip.AddrPort{Backend(t, echoPath)}, Middlewares: []*Middleware{m}})
+		for path, status := range map[string]string{"../x": "400", "./x": "400", "..%2Fx": "400", "..x": "200", "/a...b": "200"} {
+			Has(t, b.Exchange("GET /static"+path+" HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n"), "HTTP/1.1 "+status)
+		}
 	}
 }
 

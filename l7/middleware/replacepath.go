@@ -17,7 +17,7 @@ func ReplacePath(name, path string) *exchange.Middleware {
 			return exchange.Next
 		}
 		setReplacedPath(x.Head(), before)
-		return x.SetPath(fixed, nil)
+		return exchange.RewritePath(x, fixed, nil)
 	}}
 }
 

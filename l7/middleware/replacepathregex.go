@@ -1,6 +1,7 @@
 package middleware
 
 import (
+	"bytes"
 	"regexp"
 
 	"github.com/weirlb/weir/l7/exchange"
@@ -8,9 +9,11 @@ import (
 
 // ReplacePathRegex returns a middleware that replaces each match of the expression in the path, as
 // [regexp.Regexp.ReplaceAllString] does; the replacement may contain $1 and ${name}. The old path is sent in
-// X-Replaced-Path. The new path is normalized like that of a request, so it cannot leave the root.
+// X-Replaced-Path. A path whose replacement has a dot segment is refused.
 func ReplacePathRegex(name string, expression *regexp.Regexp, replacement string) *exchange.Middleware {
 	with := []byte(replacement)
+	literal, _, _ := bytes.Cut(with, []byte("$"))
+	base := string(escapePath(literal))
 	return &exchange.Middleware{Name: name, Request: func(x *exchange.Exchange) exchange.Action {
 		path := x.Head().Path()
 		if path[0] != '/' || !expression.Match(path) {
@@ -18,7 +21,10 @@ func ReplacePathRegex(name string, expression *regexp.Regexp, replacement string
 		}
 		after := escapePath(expression.ReplaceAll(path, with))
 		setReplacedPath(x.Head(), path)
-		return x.SetPath("", after)
+		if len(after) < len(base) || string(after[:len(base)]) != base {
+			return exchange.RewritePath(x, "/", after[1:])
+		}
+		return exchange.RewritePath(x, base, after[len(base):])
 	}}
 }
 

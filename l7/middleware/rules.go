@@ -60,9 +60,14 @@ const statusDrop = 444
 // Rules returns a middleware that edits, redirects or responds to requests, and edits responses.
 func Rules(name string, o RulesOptions) *exchange.Middleware {
 	m := &exchange.Middleware{Name: name, ReroutePoint: o.ReroutePoint}
+	denies := slices.ContainsFunc(o.Request, RequestRule.denies)
 	m.Request = func(x *exchange.Exchange) exchange.Action {
-		s := variables(x)
+		s, newPath := variables(x), true
 		for i := range o.Request {
+			if denies && newPath && route.IsAmbiguous(x.Head().Path()) && denyOtherReading(x, s, o.Request[i:]) {
+				return exchange.Answered
+			}
+			newPath = false
 			r := &o.Request[i]
 			applies := allHold(x, s, r.When)
 			if s.Err != nil {
@@ -73,6 +78,7 @@ func Rules(name string, o RulesOptions) *exchange.Middleware {
 			if action := r.apply(x, s); action != exchange.Next || r.Last || r.Reroute {
 				return action
 			}
+			newPath = !r.Rewrite.IsEmpty()
 		}
 		s.Release()
 		return exchange.Next
@@ -84,11 +90,16 @@ func Rules(name string, o RulesOptions) *exchange.Middleware {
 }
 
 func allHold(x *exchange.Exchange, s *variable.Scope, all []Condition) bool {
-	s.Release()
 	s.Source = testedValues{x}
 	defer func() { s.Source = requestValues{x} }()
+	return conditionsHold(s, x.Head(), all)
+}
+
+// conditionsHold is allHold for the values of s.Source.
+func conditionsHold(s *variable.Scope, h *head.Head, all []Condition) bool {
+	s.Release()
 	for i := range all {
-		if all[i].test(s, x.Head()) == all[i].Not {
+		if all[i].test(s, h) == all[i].Not {
 			return false
 		}
 	}
@@ -146,7 +157,7 @@ func (r *RequestRule) apply(x *exchange.Exchange, s *variable.Scope) exchange.Ac
 		err = cmp.Or(err, s.Err, x.Head().AddBytes(t.Name, value))
 	}
 	if err == nil && !r.Rewrite.IsEmpty() {
-		err = rewriteTarget(s, x.Head(), r.Rewrite, exchange.HasRawPath(x))
+		err = rewriteTarget(x, s, r.Rewrite)
 	}
 	switch {
 	case err != nil:
@@ -162,7 +173,8 @@ func (r *RequestRule) apply(x *exchange.Exchange, s *variable.Scope) exchange.Ac
 	return exchange.Next
 }
 
-func rewriteTarget(s *variable.Scope, h *head.Head, t variable.Template, raw bool) (err error) {
+func rewriteTarget(x *exchange.Exchange, s *variable.Scope, t variable.Template) (err error) {
+	h := x.Head()
 	path, query, replaced := bytes.Cut(s.Expand(t, variable.URL), []byte("?"))
 	if !replaced {
 		query, _ = h.Query()
@@ -171,12 +183,18 @@ func rewriteTarget(s *variable.Scope, h *head.Head, t variable.Template, raw boo
 	if !bytes.HasPrefix(path, []byte("/")) {
 		path = append([]byte("/"), path...)
 	}
-	if !raw {
-		path, _, err = route.NormalizePath(path) // later rules and routers expect a normalized path
+	fixed := min(len(t.LiteralPrefix()), len(path))
+	if !exchange.HasRawPath(x) {
+		normal, _, invalid := route.NormalizePath(path) // later rules and routers expect a normalized path
+		if err = invalid; err == nil && route.HasDotSegment(path[max(fixed-1, 0):]) {
+			err = route.ErrTraversal
+		}
+		path = normal
 	}
 	if err = cmp.Or(s.Err, err); err != nil {
 		return err
 	}
+	exchange.NoteRewrite(x, path[min(max(fixed, 1), len(path)):])
 	target = append(target, path...)
 	if len(query) > 0 {
 		target = append(append(target, '?'), query...)

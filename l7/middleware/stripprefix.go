@@ -42,5 +42,5 @@ var pathEmptied = new(exchange.Middleware)
 // setStrippedPath sets the path to what remains after a prefix.
 func setStrippedPath(x *exchange.Exchange, rest []byte) exchange.Action {
 	x.SetValue(pathEmptied, len(rest) == 0)
-	return x.SetPath("/", bytes.TrimLeft(rest, "/")) // with two slashes, it would name another host
+	return exchange.RewritePath(x, "/", bytes.TrimLeft(rest, "/")) // with two slashes, it would name another host
 }

@@ -8,6 +8,7 @@
 //
 // [NormalizePath] converts a request's path to the normal form that rules evaluate and backends receive. Rules and
 // backends must see the same path, or a request could be routed by one interpretation and served by another.
+// Servers still disagree on paths such as /a%2Fb and /a;b, so [Table.Select] applies the restrictions of every reading.
 //
 // The package has no socket, no clock and no goroutine.
 package route

@@ -1,11 +1,14 @@
 package route
 
-import "bytes"
+import (
+	"bytes"
+	slashpath "path"
+)
 
 // Limits of the work for one path. A path with more readings counts as unsafe.
 const (
 	maxReadings     = 256
-	maxReadingBytes = 128 << 10
+	maxReadingBytes = 512 << 10
 )
 
 // Lenient is like Path, but it encodes backslashes instead of rejecting them, and reports hidden dot segments instead
@@ -25,6 +28,7 @@ func (n Normalizer) Lenient(raw []byte) (path []byte, hiddenDots bool, err error
 // its argument.
 var readingSteps = [...]func(path []byte) []byte{
 	recodeLeniently,
+	decodeSymbols,
 	replacing("/", "%2F", "%2f"),
 	replacing("/", `\`),
 	replacing("/", "%5C", "%5c"),
@@ -32,11 +36,16 @@ var readingSteps = [...]func(path []byte) []byte{
 	removeParameters,
 	mergeSlashes,
 	func(path []byte) []byte { return Normalizer{KeepEmpty: true}.resolve(bytes.Clone(path)) },
+	cleanFinalDots,
 }
 
 // EveryReading reports whether accept returns true for every path that a server might read in raw, including raw
-// itself. It returns false if there are too many readings. raw is a path that Lenient accepts.
+// itself. It returns false if there are too many readings. raw is a path that Lenient accepts. A path with one
+// reading causes no allocation.
 func EveryReading(raw []byte, accept func(path []byte) bool) bool {
+	if !IsAmbiguous(raw) {
+		return accept(raw)
+	}
 	seen, size := map[string]bool{string(raw): true}, len(raw)
 	for queue := [][]byte{raw}; len(queue) > 0; queue = queue[1:] {
 		if !accept(queue[0]) {
@@ -57,13 +66,28 @@ func EveryReading(raw []byte, accept func(path []byte) bool) bool {
 	return true
 }
 
+// IsAmbiguous reports whether a path may have more than one reading.
+func IsAmbiguous(path []byte) bool {
+	if !(Normalizer{}).isNormal(path) || bytes.IndexByte(path, ';') >= 0 {
+		return true
+	}
+	for {
+		_, escape, found := bytes.Cut(path, []byte("%"))
+		if !found || isEncodedSymbol(escape) {
+			return found
+		}
+		path = escape
+	}
+}
+
+// HasDotSegment reports whether a server might find the segment . or .. in a path with valid percent-encodings.
+func HasDotSegment(path []byte) bool {
+	return !(Normalizer{}).isNormal(path) && hidesDots(recodeLeniently(path))
+}
+
 // LeavesRoot reports whether a server might read a path as leading above the root. It is false for normalized paths.
 func LeavesRoot(path []byte) bool {
-	has := func(s string) bool { return bytes.Contains(path, []byte(s)) }
-	if (!has("..") && !has("%2e") && !has("%2E")) || !hidesDots(recodeLeniently(path)) {
-		return false
-	}
-	return !EveryReading(path, func(path []byte) bool {
+	return HasDotSegment(path) && !EveryReading(path, func(path []byte) bool {
 		depth := 0
 		for segment := range bytes.SplitSeq(path, []byte("/")) {
 			switch string(segment) {
@@ -88,6 +112,34 @@ func recodeLeniently(path []byte) []byte {
 		return recoded
 	}
 	return path
+}
+
+// isEncodedSymbol reports whether the two digits at the start of an escape stand for a character such as @ or +, which
+// a path may also contain unencoded. Slashes and semicolons have their own steps.
+func isEncodedSymbol(digits []byte) bool {
+	c := unhex(digits[0])<<4 | unhex(digits[1])
+	return charClass[c]&(reserved|inPath) == reserved|inPath && c != '/' && c != ';'
+}
+
+func decodeSymbols(path []byte) []byte {
+	out := make([]byte, 0, len(path))
+	for i := 0; i < len(path); i++ {
+		c := path[i]
+		if c == '%' && i+2 < len(path) && isEncodedSymbol(path[i+1:]) {
+			c = unhex(path[i+1])<<4 | unhex(path[i+2])
+			i += 2
+		}
+		out = append(out, c)
+	}
+	return out
+}
+
+// cleanFinalDots reads /a/. as the file /a, like Go's file server. RFC 3986 makes it /a/.
+func cleanFinalDots(p []byte) []byte {
+	if bytes.HasSuffix(p, []byte("/.")) || bytes.HasSuffix(p, []byte("/..")) {
+		return []byte(slashpath.Clean(string(p)))
+	}
+	return p
 }
 
 // replacing returns a step that replaces each of the spellings with text.

@@ -37,6 +37,7 @@ func (t *Table[T]) Replace(names []string, routes []*Route[T]) (*Table[T], error
 	}
 	e.reindex(false)
 	e.reindex(true)
+	e.table.guarded = hasGuards(e.table.routes)
 	return e.table, nil
 }
 
@@ -75,6 +76,7 @@ func (t *Table[T]) withValues(replaced map[string]bool, routes []*Route[T]) *Tab
 	for _, r := range routes {
 		next.routes[slots[r.Name]] = r
 	}
+	next.guarded = hasGuards(next.routes)
 	return &next
 }
 

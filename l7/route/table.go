@@ -20,6 +20,7 @@ type Route[T any] struct {
 	Priority int       // higher values first; from the configuration, or rule.Priority
 	Rank     int       // of routes with equal priorities, lower values first
 	TLS      bool      // matches only requests over TLS; otherwise only those without
+	Guards   []string  // names of everything by which the route restricts access; see Table.Select
 	Value    T
 }
 
@@ -30,6 +31,8 @@ type Table[T any] struct {
 	order  []rank      // of all routes, sorted
 	plain  hosts
 	tls    hosts
+
+	guarded bool // some route has Guards
 }
 
 // ErrNeverMatches means that a rule contradicts itself.
@@ -73,6 +76,7 @@ func compileRoutes[T any](routes []*Route[T]) (*Table[T], error) {
 
 // index ranks the routes, which must be sorted, and adds them to the index.
 func (t *Table[T]) index() {
+	t.guarded = hasGuards(t.routes)
 	t.order = make([]rank, len(t.routes))
 	gap := none.position() / int64(len(t.routes)+1)
 	for slot, places := range t.places {

@@ -224,7 +224,7 @@ func TestPathTypes(t *testing.T) {
 	const x = "web http://x.example"
 	runAccessCases(t, []accessCase{
 		{name: "specific", objects: admin("Specific /admin", office), want: outcomes{x + "/admin.php": "b ipAllowList", x + "/adm": "a"}},
-		{name: "prefix", replaces: "nginx", objects: admin("Prefix /admin", office), want: outcomes{x + "/admin.php": "a", x + "/admin%2Fx": "b ipAllowList", x + "/%2Fadmin": "b ipAllowList"}},
+		{name: "prefix", replaces: "nginx", objects: admin("Prefix /admin", office), want: outcomes{x + "/admin.php": "a", x + "/admin/x": "b ipAllowList"}},
 		{name: "prefix of Traefik", objects: admin("Prefix /admin", login), want: outcomes{x + "/admin.php": "b auth@file"}},
 		{name: "strict prefix", objects: admin("Prefix /admin", login), options: func(o *Options, _ *CustomOptions) { o.ForIngresses.StrictPrefix = true },
 			want: outcomes{x + "/admin.php": "a", x + "/admin/x": "b auth@file"}},

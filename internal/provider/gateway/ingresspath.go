@@ -36,27 +36,21 @@ func (i *ingress) path(h *hostSettings, p *IngressPath, protected, named bool) (
 		kind = cmp.Or(i.pathMatcher, kind)
 	}
 	r.traefik, r.prefix = i.traefikText(kind, value), i.traefikText("PathPrefix", value)
-	var pattern string // matches the same paths as nginx
 	switch {
 	case h.regex && !own && (protected || i.Regex || !i.asTraefik):
-		pattern = r.nginxRegex(value, exact, protected)
+		r.nginxRegex(value, exact, protected)
 	case i.asTraefik || named || own:
 		v2 := i.ruleSyntax == "v2" || (i.ruleSyntax != "v3" && protected) // v2 may have been Traefik's default
 		// A classless Ingress may be for ingress-nginx, so protected prefixes match more and open ones less.
 		elements := p.PathType == "Prefix" && ((protected && strings.HasSuffix(value, "/")) || (!protected && h.likeNginx))
-		pattern = r.literal(value, kind == "Path", elements || i.ForIngresses.StrictPrefix)
+		r.literal(value, kind == "Path", elements || i.ForIngresses.StrictPrefix)
 		err = r.traefikPattern(kind, value, v2)
 	default:
-		pattern = r.literal(value, exact, p.PathType == "Prefix")
+		r.literal(value, exact, p.PathType == "Prefix")
 	}
 	if err = cmp.Or(err, checkPathRule(r.expr)); err != nil || (i.foreignPaths && !exact) {
 		r.expr = coveringRule(value, kind != "PathRegexp")
 		return r, err
-	}
-	if protected && r.expr != nil && !(i.asTraefik && named) && kind != "PathRegexp" {
-		if wide := (rule.Or{r.expr, matcher("PathRegexp", withEncodings(pattern))}); checkPathRule(wide) == nil {
-			r.expr = wide
-		}
 	}
 	if len(r.except) > 0 {
 		r.expr = append(rule.And{r.expr}, r.except...)
@@ -71,24 +65,22 @@ func (i *ingress) traefikText(kind, value string) string {
 	return matcher(kind, value).String()
 }
 
-// literal sets the condition for an exact path, a segment prefix or a string prefix, and returns it as an expression.
-func (r *pathRule) literal(value string, exact, elements bool) (pattern string) {
+// literal sets the condition for an exact path, a segment prefix or a string prefix.
+func (r *pathRule) literal(value string, exact, elements bool) {
 	trimmed := strings.TrimRight(value, "/")
 	r.key.path = TypedValue{"PathPrefix", value}.precedence()
 	switch {
 	case exact:
 		r.expr, r.key.path = matcher("Path", value), TypedValue{"Exact", value}.precedence()
-		return "^" + quotePath(value) + "$"
 	case trimmed == "":
-		return ""
 	case elements:
 		r.expr = TypedValue{"PathPrefix", value}.terms()[0]
-		return "^" + quotePath(trimmed) + "(?:/|$)"
-	case trimmed == value: // it matches more than the segment prefix, so it ranks just below that
-		r.key.path, r.key.method = r.key.path-1, true
+	default:
+		r.expr = matcher("PathPrefix", value)
+		if trimmed == value { // it matches more than the segment prefix, so it ranks just below that
+			r.key.path, r.key.method = r.key.path-1, true
+		}
 	}
-	r.expr = matcher("PathPrefix", value)
-	return "^" + quotePath(value)
 }
 
 // traefikPattern replaces the condition if the path is a Traefik pattern: a PathRegexp, or v2 syntax with braces.
@@ -113,8 +105,8 @@ func (r *pathRule) traefikPattern(kind, value string, v2 bool) error {
 
 // nginxRegex sets the condition for a path on a host that uses regular expressions. ingress-nginx then treats every
 // path as a case-insensitive expression, longest first. An exact path stays exact unless it is protected.
-func (r *pathRule) nginxRegex(value string, exact, protected bool) (pattern string) {
-	pattern = "(?i)^" + value
+func (r *pathRule) nginxRegex(value string, exact, protected bool) {
+	pattern := "(?i)^" + value
 	if strings.Contains(value, "(?!") {
 		if p, err := snippet.ParsePattern(pattern); err == nil {
 			pattern = p.Match
@@ -131,7 +123,6 @@ func (r *pathRule) nginxRegex(value string, exact, protected bool) (pattern stri
 	case protected && regexp.QuoteMeta(value) != value: // another Ingress may have enabled expressions
 		r.expr = rule.Or{r.expr, matcher("PathPrefix", value)}
 	}
-	return pattern
 }
 
 func checkPathRule(e rule.Expr) error {
@@ -155,37 +146,4 @@ func coveringRule(value string, anchored bool) rule.Expr {
 		prefix = "^" + prefix
 	}
 	return matcher("PathRegexp", "(?i)"+prefix)
-}
-
-// pathEscaper escapes the reserved characters that [regexp.QuoteMeta] leaves alone.
-var pathEscaper = strings.NewReplacer(":", `\:`, "=", `\=`, ",", `\,`, "!", `\!`, "'", `\'`)
-
-// quotePath returns an expression for a literal path, in the form that withEncodings needs.
-func quotePath(path string) string { return pathEscaper.Replace(regexp.QuoteMeta(path)) }
-
-// anySlashes matches what nginx decodes and merges into one slash.
-const anySlashes = `(?:(?:/|%2F)+)`
-
-// withEncodings extends an expression to percent-encoded reserved characters. nginx decodes them before it matches a
-// path and weir does not, so /admin%2Fusers would bypass the login for /admin/.
-func withEncodings(pattern string) string {
-	var b strings.Builder
-	inClass := false
-	for n := 0; n < len(pattern); n++ {
-		text, reserved := pattern[n:n+1], ";@&"
-		if text == `\` && n+1 < len(pattern) {
-			text, reserved = pattern[n:n+2], ";@&:=,!'+$*()[]"
-			n++
-		}
-		switch c := pattern[n]; {
-		case !inClass && c == '/':
-			b.WriteString(anySlashes)
-		case !inClass && strings.IndexByte(reserved, c) >= 0:
-			fmt.Fprintf(&b, `(?:%s|%%%02X)`, text, c)
-		default:
-			inClass = text == "[" || (inClass && text != "]")
-			b.WriteString(text)
-		}
-	}
-	return b.String()
 }

@@ -159,10 +159,6 @@ func (r ingressRoute) slashRedirect(path string) *ingressRoute {
 	i, bare := r.from, strings.TrimSuffix(path, "/")
 	r.path, _ = i.path(r.shared, &IngressPath{Path: bare}, false, false) // only its rank is used
 	r.path.expr = matcher("Path", bare)
-	wide := matcher("PathRegexp", withEncodings("^"+quotePath(bare)+"$"))
-	if r.protected && checkPathRule(wide) == nil {
-		r.path.expr = rule.Or{r.path.expr, wide}
-	}
 	redirect := dynamic.RequestRules(dynamic.RequestRule{Redirect: "{scheme}://{hostPort}{path}/?{query}", Status: 301})
 	r.name += "/slash"
 	r.service = i.reply("404")

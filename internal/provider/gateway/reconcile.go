@@ -314,7 +314,7 @@ func commonPrefix(e rule.Expr) (prefix string) {
 		case e.Name == "Path" || e.Name == "PathPrefix":
 			return e.Args[0]
 		case e.Name == "PathRegexp" && strings.HasPrefix(strings.TrimPrefix(e.Args[0], "(?i)"), "^"):
-			return literalPrefix(strings.ReplaceAll(e.Args[0], anySlashes, "/"))
+			return literalPrefix(e.Args[0])
 		}
 	}
 	return prefix

@@ -157,3 +157,28 @@ func (p Spec) IgnoresPath() bool {
 		c.GeoBlock != nil || // it checks every reading of an excluded path
 		(c.Errors != nil && c.Errors.Query != "") // without a query, the path goes to another service
 }
+
+// Restricts reports whether the middleware keeps some clients away from a router's paths. An unknown kind does.
+func (p Spec) Restricts() bool {
+	c := &p.Config
+	if c.Rules != nil {
+		return slices.ContainsFunc(c.Rules.Request, func(r config.RequestRule) bool {
+			return r.Status != 0 || r.Redirect != "" || r.Body != "" || len(r.Set) > 0 // later rules may test variables
+		})
+	}
+	harmless := p.Rewrites() || p.Admin != nil || c.CircuitBreaker != nil || c.Retry != nil || c.Timeout != nil ||
+		c.Headers != nil || c.RequestID != nil || c.PassTLSClientCert != nil || c.ContentType != nil ||
+		c.Compress != nil || c.Buffering != nil || c.GRPCWeb != nil || c.RealIP != nil || c.RewriteHeaders != nil ||
+		c.RewriteBody != nil || c.Errors != nil || c.EncodedCharacters != nil
+	return !harmless
+}
+
+// Rewrites reports whether the middleware may change the request's path or router. Plugins do not count.
+func (p Spec) Rewrites() bool {
+	c := &p.Config
+	if c.Rules != nil {
+		return slices.ContainsFunc(c.Rules.Request, func(r config.RequestRule) bool { return r.Rewrite != "" || r.Reroute })
+	}
+	return c.AddPrefix != nil || c.StripPrefix != nil || c.StripPrefixRegex != nil || c.ReplacePath != nil ||
+		c.ReplacePathRegex != nil
+}

@@ -342,10 +342,10 @@ func (d *differ) httpDiffers(old, now *HTTPEntrypoint) bool {
 func (d *differ) httpRouteDiffers(r HTTPRoute) bool {
 	from, to := d.from.HTTP, d.to.HTTP
 	service := to.Routers[r.Router].Service
-	_, existed := from.Services[service]
-	_, exists := to.Services[service]
+	old, existed := from.Services[service]
+	now, exists := to.Services[service]
 	middlewareDiffers := func(name string) bool { return differs(from.Middlewares, to.Middlewares, name) }
-	return existed != exists || differs(from.Routers, to.Routers, r.Router) ||
+	return existed != exists || old.refuses() != now.refuses() || differs(from.Routers, to.Routers, r.Router) ||
 		slices.ContainsFunc(r.Middlewares, middlewareDiffers) || slices.ContainsFunc(r.Children, d.httpRouteDiffers)
 }
 

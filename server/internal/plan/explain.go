@@ -90,12 +90,23 @@ func (p *Plan) explain(entrypoint string, e *HTTPEntrypoint, q Question, redact 
 	if err != nil {
 		return Route{}, err
 	}
-	x := table.Explain(&route.Request{
+	request := &route.Request{
 		Host: []byte(q.URL.Host), Path: path, RawQuery: []byte(q.URL.RawQuery), Method: []byte(q.Method),
 		Headers: ruleHeaders(q.Header), Client: q.Client, TLS: q.URL.Scheme == "https",
-	})
+	}
+	x := table.Explain(request)
 	out := Route{Entrypoint: entrypoint, Host: x.Host, Path: x.Path, Why: x.Why}
 	if x.Winner != nil {
+		serving, others, err := table.Select(request, x.Winner)
+		if err != nil {
+			return Route{}, fmt.Errorf("entrypoint %s responds with 400: %w", entrypoint, err)
+		}
+		if serving.Route != x.Winner {
+			x.Winner, out.Why = serving.Route, fmt.Sprintf("a server may read the path as %s", serving.Path)
+		}
+		for _, o := range others {
+			out.Why += fmt.Sprintf("; the restrictions of %s apply too, for the path %s", o.Route.Name, o.Path)
+		}
 		out.Router, out.Middlewares = x.Winner.Name, x.Winner.Value.Middlewares
 		out.Service = p.HTTP.Routers[out.Router].Service
 		for _, child := range x.Winner.Value.Children {
@@ -120,6 +131,7 @@ func httpTable(p *Plan, routes []HTTPRoute) (*route.Table[HTTPRoute], error) {
 		r := p.HTTP.Routers[at.Router]
 		entries = append(entries, &route.Route[HTTPRoute]{
 			Name: at.Router, Rule: r.Rule, Priority: r.Priority, Rank: r.Rank, TLS: at.TLSKey != "", Value: at,
+			Guards: p.GuardsOf(at).Names(),
 		})
 	}
 	return route.NewTable(entries)

@@ -200,6 +200,11 @@ func (a *applier) httpRoutes(routes []plan.HTTPRoute) (all []*route.Route[*excha
 			r.Middlewares = append(r.Middlewares, used)
 			r.IgnoresPath = r.IgnoresPath && a.to.HTTP.Middlewares[m].IgnoresPath()
 		}
+		guards := a.to.GuardsOf(at)
+		for _, g := range guards {
+			r.Guards = append(r.Guards, exchange.Guard{Name: g.Name, Middlewares: r.Middlewares[g.First:g.End]})
+			r.Serverless = r.Serverless || g.Serverless
+		}
 		if len(at.Children) > 0 {
 			if r.Below, err = a.httpTable(at.Children); err != nil {
 				return nil, err
@@ -207,6 +212,7 @@ func (a *applier) httpRoutes(routes []plan.HTTPRoute) (all []*route.Route[*excha
 		}
 		all = append(all, &route.Route[*exchange.Router]{
 			Name: at.Router, Rule: p.Rule, Priority: p.Priority, Rank: p.Rank, TLS: at.TLSKey != "", Value: r,
+			Guards: guards.Names(),
 		})
 	}
 	return all, nil
