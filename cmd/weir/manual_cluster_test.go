@@ -20,16 +20,16 @@ func manualCluster(now time.Time) (members []admin.Member, orders []admin.Standi
 	const old, fresh = "8f14e45fceea", "c9f0f895fb98"
 	ago := func(d time.Duration) time.Time { return now.Add(-d) }
 	members = []admin.Member{
-		{Name: "lb-1", Address: "10.0.0.11:7946", Self: true, State: "alive", Version: "0.6.0", ConfigHash: "5f2e00aa11bb", Generation: 7, SameConfig: true},
+		{Name: "lb-1", Address: "10.0.0.11:7946", Self: true, State: "alive", Version: "0.7.0", ConfigHash: "5f2e00aa11bb", Generation: 7, SameConfig: true},
 		{
-			Name: "lb-2", Address: "10.0.0.12:7946", State: "alive", Version: "0.6.0", ConfigHash: "5f2e00aa11bb", Generation: 3, SameConfig: true,
+			Name: "lb-2", Address: "10.0.0.12:7946", State: "alive", Version: "0.7.0", ConfigHash: "5f2e00aa11bb", Generation: 3, SameConfig: true,
 			LastHeard: now, DelaySeconds: 0.0042,
 		},
 		{
-			Name: "lb-3", Address: "10.0.0.13:7946", State: "alive", Version: "0.6.0", ConfigHash: "77d1c0ffee00", Generation: 12,
+			Name: "lb-3", Address: "10.0.0.13:7946", State: "alive", Version: "0.7.0", ConfigHash: "77d1c0ffee00", Generation: 12,
 			LastHeard: ago(2 * time.Second), DelaySeconds: 1.2, Doubt: "probes late",
 		},
-		{Name: "lb-4", Address: "10.0.0.14:7946", State: "failed", Since: ago(12 * time.Minute), Version: "0.6.0"},
+		{Name: "lb-4", Address: "10.0.0.14:7946", State: "failed", Since: ago(12 * time.Minute), Version: "0.7.0"},
 	}
 	orders = []admin.StandingOrder{
 		{Service: "orders", Protocol: "tcp", Backend: "10.0.0.1:5432", Drained: true, By: "alice", Node: "lb-1", Since: ago(2 * time.Minute)},

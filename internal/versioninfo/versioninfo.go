@@ -2,4 +2,4 @@
 package versioninfo
 
 // Number is the version that binaries, packages, images and charts report. CONTRIBUTING.md says when it changes.
-const Number = "0.6.0"
+const Number = "0.7.0"
