@@ -90,6 +90,8 @@ export interface Person {
   name: string;
   role: string; // full or readOnly
   login: string;
+  /** How a reader without a login gets more permissions. */
+  hint?: string;
 }
 
 export interface Finding {

@@ -7,7 +7,7 @@ export interface Question {
   title: string;
   /** What will happen. */
   text: Child;
-  /** Fields of the form. */
+  /** Fields of the form. They take defaultValue, because drawing the dialog again would restore a value. */
   fields?: Child;
   /** What the button says that does it. */
   action: string;

@@ -96,13 +96,15 @@ function update(element: HTMLElement, item: Item): void {
   for (const name in item.props) if (item.props[name] !== before[name]) set(element, name, item.props[name]);
   shown.set(element, item);
   patchChildren(element, item.children);
-  // After the children: a select has its options now. What somebody is typing stays.
+  // After the children: a select has its options now. What somebody is typing stays. A field with defaultValue instead of
+  // value keeps its text when it loses the focus.
   if ('value' in item.props && element !== document.activeElement) (element as HTMLInputElement).value = String(item.props.value);
 }
 
 function set(element: HTMLElement, name: string, value: unknown): void {
   if (name === 'key' || name === 'value') return;
-  if (name.startsWith('on')) Object.assign(element, { [name]: value ?? null });
+  if (name === 'defaultValue') Object.assign(element, { defaultValue: value ?? '' });
+  else if (name.startsWith('on')) Object.assign(element, { [name]: value ?? null });
   else if (name === 'style') Object.assign(element.style, { cssText: '' }, value);
   else if (value === true) element.setAttribute(name, '');
   else if (typeof value === 'string' || typeof value === 'number') element.setAttribute(name, String(value));

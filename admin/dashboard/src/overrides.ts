@@ -87,16 +87,26 @@ function weigh(t: Target): void {
     {
       title: 'Weight',
       text: h('p', null, 'Set the weight of ', named(t), ' on all nodes. A weight of 0 stops new traffic. An empty field restores the configured weight.'),
-      fields: [h('label', null, 'Weight', h('input', { name: 'weight', type: 'number', min: '0', step: '1', value: t.weight ?? '', key: 'weight' })), by()],
+      fields: [h('label', null, 'Weight', h('input', { name: 'weight', inputmode: 'numeric', autocomplete: 'off', defaultValue: t.weight, key: 'weight' })), by()],
       action: 'Set weight',
-      run: (values) => order('weight', t, values, { weight: values.weight === '' ? null : Number(values.weight) }, 'Weight set for'),
+      run: (values) => {
+        const weight = parseWeight(values.weight ?? '');
+        return order('weight', t, values, { weight }, weight === null ? 'Restored the configured weight of' : `Weight ${weight} set for`);
+      },
     },
     refresh,
   );
 }
 
+/** Returns null for an empty field. The field is text, because a number field reports what it cannot read as empty. */
+function parseWeight(typed: string): number | null {
+  if (typed === '') return null;
+  if (!/^\d{1,9}$/.test(typed)) throw new Error('The weight must be a whole number of at most nine digits, or empty.');
+  return Number(typed);
+}
+
 function by(): Item {
-  return h('label', null, 'Your name, for the event log', h('input', { name: 'by', maxlength: '64', value: person().name, autocomplete: 'username', key: 'by' }));
+  return h('label', null, 'Your name, for the event log', h('input', { name: 'by', maxlength: '64', defaultValue: person().name, autocomplete: 'username', key: 'by' }));
 }
 
 async function order(path: string, t: Target, values: Record<string, string>, more: object, done: string): Promise<string> {

@@ -102,6 +102,10 @@ export async function refresh(): Promise<void> {
   const entry = entries[nameOf(place)]!;
   try {
     if (!fetched || wantsLogin) who = (await maybe<Person>('whoami'))?.data ?? nobody;
+    if (who.hint && token()) {
+      setToken(''); // reading needs none
+      throw new Refused(401, 'weir does not accept this token');
+    }
     pendingStatus = get<Status>('status').then((response) => response.data);
     const [summary, draw] = await Promise.all([pendingStatus, entry.view(place)]);
     if (mine !== turn) return; // another view was opened meanwhile
@@ -129,7 +133,7 @@ export function redraw(): void {
   patch(document.getElementById('state')!, header());
   patch(document.getElementById('menu')!, menu(entries[name]!.below ?? name));
   const main = document.getElementById('content')!;
-  patch(main, problem && !wantsLogin && failure(), wantsLogin ? login() : content && h('div', { key: `view ${path}` }, content()));
+  patch(main, problem && !wantsLogin && failure(), !wantsLogin && readerHint(), wantsLogin ? login() : content && h('div', { key: `view ${path}` }, content()));
   stackWideTables();
   document.title = `${entries[name]!.title} – weir${status?.cluster ? ` ${plain(status.cluster.node)}` : ''}`;
   const field = main.querySelector<HTMLInputElement>('.login input');
@@ -181,6 +185,16 @@ function failure(): Child {
   return h('p', { class: 'failure', role: 'alert', key: 'failure' }, h('span', { class: 'shape', 'aria-hidden': 'true' }, '▲'), ` ${plain(problem)}. Retrying every ${count(interval / 1000)} s.${old}`);
 }
 
+function readerHint(): Child {
+  if (!who.hint) return false;
+  const open = () => {
+    pause();
+    wantsLogin = true;
+    redraw();
+  };
+  return h('p', { class: 'hint', key: 'reader' }, `You can only read. To change anything or to see hidden paths, ${plain(who.hint)}. `, h('button', { type: 'button', onclick: open }, 'Log in…'));
+}
+
 function login(): Child {
   const submit = (event: Event) => {
     event.preventDefault();
@@ -191,9 +205,10 @@ function login(): Child {
     'form',
     { class: 'login', onsubmit: submit, key: 'login' },
     h('h1', null, 'Log in'),
-    token() && h('p', { class: 'problem', role: 'alert' }, `✕ ${plain(problem)}`),
+    (token() || who.hint) && problem && h('p', { class: 'problem', role: 'alert' }, `✕ ${plain(problem)}`),
     h('label', null, 'Token', h('input', { name: 'token', type: 'password', autocomplete: 'current-password', required: true })),
     h('button', { type: 'submit', class: 'action' }, 'Log in'),
+    who.hint && h('button', { type: 'button', onclick: () => void refresh() }, 'Cancel'),
     h('p', { class: 'nothing' }, 'The token stays in this tab until you close it or log out.'),
   );
 }

@@ -3,11 +3,15 @@
 package e2e_test
 
 import (
+	"errors"
 	"fmt"
+	"io"
 	"maps"
+	"net"
 	"net/http"
 	"net/http/httputil"
 	"net/url"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -77,6 +81,84 @@ http:
 	}
 }
 
+// TestDashboardDialogs types into every dialog and clicks its button, which takes the focus from the field.
+func TestDashboardDialogs(t *testing.T) {
+	t.Parallel()
+	server := serveHTTP(t, func(http.ResponseWriter, *http.Request) {})
+	w := weirtest.Weir(t, fmt.Sprintf(`
+entryPoints: { web: { address: "127.0.0.1:0" } }
+http:
+  routers: { shop: { rule: "PathPrefix(%[1]s/%[1]s)", service: shop } }
+  services: { shop: { loadBalancer: { servers: [ { url: "http://%[2]s", weight: 3 } ] } } }
+`, "`", server))
+	p := openPage(t, "http://"+w.Admin+"/#/servers")
+	confirm := func(button, message string) {
+		t.Helper()
+		p.click("#dialog .buttons", button)
+		p.await(fmt.Sprintf(`!document.querySelector("dialog form") && document.querySelector("#message").textContent.includes(%q)`, message))
+		p.eval(`document.querySelector("#message").textContent = ""`) // it could cover a button
+	}
+	confirmAs := func(name, button, message string) {
+		t.Helper()
+		p.fill("#dialog", "Your name", name)
+		confirm(button, message)
+		var events []admin.Event
+		w.JSON("/api/v1/events", &events)
+		if !slices.ContainsFunc(events, func(e admin.Event) bool { return e.By == name }) {
+			t.Errorf("%s: no event is by %s: %+v", button, name, events)
+		}
+	}
+	expect := func(weight int, draining bool) {
+		t.Helper()
+		if b := backendAt(t, w, server); b.Weight != weight || b.Draining != draining {
+			t.Errorf("got weight %d and draining %t, want %d and %t", b.Weight, b.Draining, weight, draining)
+		}
+	}
+
+	p.click("#content", "Weight of "+server)
+	p.fill("#dialog", "Weight", "5")
+	confirmAs("ada", "Set weight", "Weight 5 set")
+	expect(5, false)
+
+	p.click("#content", "Weight of "+server)
+	p.fill("#dialog", "Weight", "abc")
+	p.click("#dialog .buttons", "Set weight")
+	p.await(`document.querySelector("#dialog [role=alert]") && document.querySelector("#dialog [name=weight]").value === "abc"`)
+	expect(5, false)
+	p.fill("#dialog", "Weight", "")
+	confirmAs("bob", "Set weight", "Restored the configured weight")
+	expect(3, false)
+
+	p.click("#content", "Drain "+server)
+	confirmAs("carol", "Drain", "Drained")
+	expect(3, true)
+	p.click("#content", "Undrain "+server)
+	confirmAs("dave", "Undrain", "Undrained")
+	expect(3, false)
+
+	weirtest.Run(t, weirtest.Binary(t), "hold", "shop", "--for", "10m", "--admin", w.Admin)
+	p.visit("overrides", "held")
+	p.click("#content", "Release shop")
+	confirmAs("erin", "Release", "Released")
+
+	client, err := net.Dial("tcp", addressOf(t, w, "web"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer client.Close()
+	_ = client.SetDeadline(time.Now().Add(soon))
+	_, _ = io.WriteString(client, "GET / HTTP/1.1\r\nHost: a\r\n\r\n")
+	if _, err := client.Read(make([]byte, 1)); err != nil {
+		t.Fatal(err)
+	}
+	p.visit("connections")
+	p.click("#content tbody", "Close")
+	confirm("Close", "1 connection closed")
+	if _, err := io.Copy(io.Discard, client); errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Error("the connection is still open")
+	}
+}
+
 // TestDashboardBelowAPrefix opens the page through another weir, without a slash at the end.
 func TestDashboardBelowAPrefix(t *testing.T) {
 	t.Parallel()
@@ -94,6 +176,27 @@ func TestDashboardBelowAPrefix(t *testing.T) {
 			t.Errorf("errors in the browser:\n%s", strings.Join(problems, "\n"))
 		}
 	}
+}
+
+// TestDashboardReader follows the hint for a client that may only read, as every client of another proxy is.
+func TestDashboardReader(t *testing.T) {
+	t.Parallel()
+	const token = "0123456789abcdef0123456789abcdef"
+	w := weirtest.Weir(t, fmt.Sprintf(`
+admin: { address: %q, tokens: { ops: { file: %s, role: full } } }
+listen: { app: { address: "127.0.0.1:0", servers: [ %q ] } }
+`, weirtest.FreeAddr(t), writeTemp(t, token), weirtest.FreeAddr(t)))
+	front := serveHTTP(t, httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: w.Admin}).ServeHTTP)
+	p := openPage(t, "http://"+front+"/#/servers")
+	const reads, drains = `document.body.textContent.includes("You can only read")`, `document.body.textContent.includes("Drain…")`
+	p.await(reads + ` && document.querySelector("td[data-title=Server]") && !` + drains)
+	p.click("#content", "Log in")
+	p.fill(".login", "Token", "wrong"+token)
+	p.click(".login", "Log in")
+	p.await(`document.querySelector("[role=alert]")?.textContent.includes("does not accept")`)
+	p.fill(".login", "Token", token)
+	p.click(".login", "Log in")
+	p.await(drains + " && !" + reads)
 }
 
 // TestDashboardLogin logs in with a token, which is read-only.

@@ -229,6 +229,30 @@ func (p *browserPage) typeText(text string) {
 	p.call("Input.insertText", map[string]any{"text": text}, nil)
 }
 
+// click clicks with the mouse on the element of an area whose text or label begins like this, once it exists.
+func (p *browserPage) click(area, name string) {
+	p.t.Helper()
+	element := fmt.Sprintf("[...document.querySelectorAll(%q)].find((e) => (e.ariaLabel ?? e.textContent).startsWith(%q))",
+		area+" :is(button, label)", name)
+	p.await(element)
+	at := p.eval(`((e) => {
+		e.scrollIntoView({ block: "center", inline: "center" });
+		const box = (e.control ?? e).getBoundingClientRect();
+		return [box.x + box.width / 2, box.y + box.height / 2];
+	})(` + element + ")").([]any)
+	for _, kind := range []string{"mousePressed", "mouseReleased"} {
+		p.call("Input.dispatchMouseEvent", map[string]any{"type": kind, "x": at[0], "y": at[1], "button": "left", "clickCount": 1}, nil)
+	}
+}
+
+// fill replaces the text of the field with a label.
+func (p *browserPage) fill(area, label, text string) {
+	p.t.Helper()
+	p.click(area, label)
+	p.eval(`document.activeElement.value = ""`)
+	p.typeText(text)
+}
+
 // complaints returns what the browser has logged as errors.
 func (p *browserPage) complaints() []string {
 	p.mu.Lock()
