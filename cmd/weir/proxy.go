@@ -66,7 +66,8 @@ The local CA serves IP addresses, names without a dot, and names that end in .lo
 	from := flags.StringArray("from", nil, "`address` that clients use: [SCHEME://][HOST][:PORT]")
 	flags.StringArrayVar(&o.To, "to", nil, "`address` of a server: [SCHEME://][HOST][:PORT], by default on 127.0.0.1; "+
 		"may be repeated, or a list with commas")
-	flags.StringVar(&o.Bind, "bind", "", "`IP` address to listen on (default: loopback for localhost, otherwise all)")
+	flags.StringVar(&o.Bind, "bind", "", "`IP` address to listen on "+
+		"(default: the IP in --from if it is this host's or a --vip, loopback for localhost, otherwise all)")
 	flags.StringSliceVar(&o.Allow, "allow", nil, "`networks` or addresses of clients, separated by commas (default: all)")
 	httpPort := flags.Int("http-port", 0, "`port` that redirects to HTTPS, or 0 for none "+
 		"(default: 80 for port 443 and for public names)")

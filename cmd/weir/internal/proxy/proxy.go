@@ -79,6 +79,8 @@ type Proxy struct {
 	options  Options
 	listen   Address
 	httpPort int // zero if no separate port redirects to HTTPS
+
+	boundForHTTP bool // listen has the host of From only because canBind allows that
 }
 
 // New validates the options. The errors name the flag.
@@ -175,12 +177,28 @@ func (p *Proxy) setFrom(servers []address.Address) error {
 	case p.listen.Host != "":
 	case from.isIP() && (from.isLoopback() || !from.isHTTP()):
 		p.listen.Host = from.Host
+	case p.canBind(from.Host):
+		p.listen.Host, p.boundForHTTP = from.Host, true
 	case from.isLoopback():
 		p.listen.Host = "127.0.0.1"
 	case from.Host != "" && !from.isHTTP() && !p.service.From.TLS:
 		return fmt.Errorf("the host must be an IP address to listen on, or empty, as in %s://:%d", from.Scheme, from.Port)
 	}
 	return nil
+}
+
+// canBind reports whether host is an IP address of this host, or a virtual IP. Clients reach any other address through
+// NAT or another proxy.
+func (p *Proxy) canBind(host string) bool {
+	ip := net.ParseIP(host)
+	if ip == nil || (ip.To4() == nil && ip.IsLinkLocalUnicast()) { // binding a link-local address needs its zone
+		return false
+	}
+	own, _ := net.InterfaceAddrs() // without addresses, the proxy listens on all
+	return slices.ContainsFunc(own, func(a net.Addr) bool {
+		network, ok := a.(*net.IPNet)
+		return ok && network.IP.Equal(ip)
+	}) || slices.ContainsFunc(p.options.Cluster.addresses(), func(vip string) bool { return ip.Equal(net.ParseIP(vip)) })
 }
 
 func (p *Proxy) addServer(server address.Address) error {
@@ -211,8 +229,15 @@ func (p *Proxy) addServer(server address.Address) error {
 	return nil
 }
 
-// Instance identifies the proxy across restarts, by the address that it listens on.
-func (p *Proxy) Instance() string { return "proxy " + p.From.Scheme + " " + p.listen.hostPort() }
+// Instance identifies the proxy across restarts, by the address that it listens on. The name depends only on the flags,
+// not on the addresses that the host has at the moment.
+func (p *Proxy) Instance() string {
+	listen := p.listen
+	if p.boundForHTTP {
+		listen.Host = ""
+	}
+	return "proxy " + p.From.Scheme + " " + listen.hostPort()
+}
 
 // UsesLocalCA reports whether the proxy needs a certificate of the local CA for CertificateName.
 func (p *Proxy) UsesLocalCA() bool {
