@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirlb/weir/server/internal/history"
 	"github.com/weirlb/weir/server/internal/parttest"
 )
 
@@ -28,7 +29,8 @@ func launchWithState(t *testing.T, text, dir string) (r *running, stop func()) {
 	t.Helper()
 	r = &running{t: t, text: text, log: parttest.NewLog(t), done: make(chan struct{}), signals: make(chan os.Signal, 2)}
 	r.Server = New(Options{
-		Config: parttest.Parse(t, configHead+text), Load: r.load, Signals: r.signals, Log: NewLog(r.log), historyFile: filepath.Join(dir, "config-history.json.gz"),
+		Config: parttest.Parse(t, configHead+text), Load: r.load, Signals: r.signals, Log: NewLog(r.log), StateDir: dir, resultsDir: dir,
+		history: history.Open(filepath.Join(dir, history.FileName), NewLog(r.log).Logger),
 	})
 	go func() {
 		defer close(r.done)

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -17,6 +18,7 @@ import (
 	"github.com/weirlb/weir/cluster"
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/test/weirtest"
+	"github.com/weirlb/weir/server/internal/history"
 	"github.com/weirlb/weir/server/internal/parttest"
 	"github.com/weirlb/weir/server/internal/plan"
 )
@@ -42,8 +44,8 @@ func (c *rollingRename) launch(i int) {
 	}
 	c.nodes[i] = launchAs(c.t, configHead+c.config(i), nil, func(r *running) {
 		r.options.Config = cfg
-		r.options.historyFile = filepath.Join(c.dir, fmt.Sprint("history-", i))
-		r.options.history = nil
+		r.options.StateDir = cmp.Or(r.options.StateDir, c.dir)
+		r.options.history = history.Open(filepath.Join(c.dir, fmt.Sprint("history-", i)), r.options.Log.Logger)
 		r.Server = New(r.options)
 	})
 }

@@ -80,7 +80,7 @@ func TestChangedFilesEndARollback(t *testing.T) {
 func TestRollbackSurvivesARestart(t *testing.T) {
 	a, b := weirtest.Serve(t, weirtest.WhoWhenAsked("a")), weirtest.Serve(t, weirtest.WhoWhenAsked("b"))
 	dir := t.TempDir()
-	file, history := filepath.Join(dir, "weir.yaml"), filepath.Join(dir, "config-history.json.gz")
+	file, stored := filepath.Join(dir, "weir.yaml"), filepath.Join(dir, history.FileName)
 	run := func() (*running, func()) {
 		load := config.Loader{Paths: []string{file}}.Load
 		cfg, err := load()
@@ -88,7 +88,7 @@ func TestRollbackSurvivesARestart(t *testing.T) {
 			t.Fatal(err)
 		}
 		r := &running{t: t, log: parttest.NewLog(t)}
-		r.Server = New(Options{Config: cfg, Load: load, Log: NewLog(r.log), historyFile: history})
+		r.Server = New(Options{Config: cfg, Load: load, Log: NewLog(r.log), StateDir: dir, history: history.Open(stored, NewLog(r.log).Logger)})
 		signals := make(chan os.Signal, 2)
 		r.options.Signals = signals
 		done := make(chan error, 1)
@@ -112,7 +112,7 @@ func TestRollbackSurvivesARestart(t *testing.T) {
 		t.Fatal(err)
 	}
 	stop()
-	if info, err := os.Stat(history); err != nil || info.Mode().Perm() != 0o600 {
+	if info, err := os.Stat(stored); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("history file: %v, %v", info, err)
 	}
 	r, stop = run()
@@ -120,13 +120,14 @@ func TestRollbackSurvivesARestart(t *testing.T) {
 		t.Errorf("answer %q after a restart", got)
 	}
 	stop()
-	parttest.Write(t, history, "damaged")
+	parttest.Write(t, stored, "damaged")
 	cfg, err := config.Load(file)
 	if err != nil {
 		t.Fatal(err)
 	}
 	marker := filepath.Join(dir, "config-override")
-	if err := New(Options{Config: cfg, Log: NewLog(parttest.NewLog(t)), historyFile: history}).Run(t.Context()); err == nil || !strings.Contains(err.Error(), marker) {
+	log := NewLog(parttest.NewLog(t))
+	if err := New(Options{Config: cfg, Log: log, StateDir: dir, history: history.Open(stored, log.Logger)}).Run(t.Context()); err == nil || !strings.Contains(err.Error(), marker) {
 		t.Fatalf("start without the history: %v, want an error that names the marker", err)
 	}
 	if err := os.Remove(marker); err != nil {

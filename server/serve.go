@@ -8,9 +8,7 @@ import (
 	"syscall"
 
 	"github.com/weirlb/weir/config"
-	"github.com/weirlb/weir/internal/file/statefile"
 	"github.com/weirlb/weir/internal/panics"
-	"github.com/weirlb/weir/server/internal/history"
 	"github.com/weirlb/weir/server/internal/system"
 	"github.com/weirlb/weir/server/internal/upgrade"
 )
@@ -55,13 +53,9 @@ func serve(from config.Loader, o Options) error {
 	signal.Notify(signals, syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGTERM, syscall.SIGINT)
 	defer signal.Stop(signals)
 	panics.SetLog(o.Log.Logger)
-	o.historyFile = history.Path(os.Getenv)
-	statefile.RemoveLeftovers(o.stateDir())
-	o.history = history.Open(o.historyFile, o.Log.Logger)
-	from.Previous = o.history.PreviousContent
-	from.Active = o.history.LocalFiles
+	o.paths = from.Paths
 	first := from
-	first.Starts = true
+	first.Starts, first.Previous = true, o.contentBeforeStart()
 	cfg, err := first.Load()
 	switch {
 	case err != nil && first.StartsInPart():
@@ -69,7 +63,10 @@ func serve(from config.Loader, o Options) error {
 	case err != nil:
 		return err
 	}
-	o.Config, o.Load, o.Watch, o.Signals, o.paths = cfg, from.Load, true, signals, from.Paths
+	o.openHistory(cfg)
+	defer o.historyDir.Release()
+	from.Previous, from.Active = o.history.PreviousContent, o.history.LocalFiles
+	o.Config, o.Load, o.Watch, o.Signals = cfg, from.Load, true, signals
 	if err := New(o).Run(context.Background()); err != nil {
 		return fmt.Errorf("run: %w", err)
 	}

@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"net"
 	"os"
-	"path/filepath"
 	"runtime/debug"
 	"time"
 
@@ -71,8 +70,9 @@ type Options struct {
 	predecessor *upgrade.Predecessor // nil unless an upgrade started this process
 	sockets     system.Sockets       // from socket activation
 	supervisor  *system.Supervisor   // nil if this process is the main process of its service
-	historyFile string               // stores previous configurations; if empty, they are kept only in memory
-	history     *history.History     // if nil, New opens historyFile
+	history     *history.History     // if nil, previous configurations are kept only in memory
+	historyDir  *instance.History    // nil unless Serve has opened the history
+	resultsDir  string               // stores the results of providers; if empty, they are kept only in memory
 	paths       []string             // configuration files and directories from the command line
 	baseline    time.Duration        // how long outcomes are counted before a trial; zero means the default
 }
@@ -114,7 +114,7 @@ func New(o Options) *Server {
 		o.Config = emptyConfig()
 	}
 	if o.history == nil {
-		o.history = history.Open(o.historyFile, o.Log.Logger)
+		o.history = history.Open("", o.Log.Logger)
 	}
 	loop := control.NewLoop(o.Log.Logger, o.predecessor != nil)
 	s := &Server{options: o, loop: loop}
@@ -124,7 +124,7 @@ func New(o Options) *Server {
 	s.logLevel = &logLevelOverride{log: o.Log, topology: s.topology}
 	s.overload = overload.New(loop, s.topology)
 	s.node = node.New(loop, s.topology, o.Build.Version)
-	s.providers = providers.New(loop, s.topology, s.node, o.Config, o.stateDir())
+	s.providers = providers.New(loop, s.topology, s.node, o.Config, o.resultsDir)
 	s.certs = certs.New(loop, s.topology, s.node, o.dialCA)
 	s.kernel = kernel.New(loop, s.topology, s.node, o.kernelName())
 	s.account = account.New(loop, s.topology, s.node, s.kernel)
@@ -165,14 +165,6 @@ func New(o Options) *Server {
 	return s
 }
 
-// stateDir returns the directory for the results of providers, or "" if there is none.
-func (o *Options) stateDir() string {
-	if o.historyFile == "" {
-		return ""
-	}
-	return filepath.Dir(o.historyFile)
-}
-
 // Ready returns a channel that is closed once all entrypoints are open, the first result of every provider is active,
 // and every discovery source has finished its first lookup, successfully or not. A node of a cluster also waits for the
 // state of the other nodes.
@@ -182,7 +174,7 @@ func (s *Server) Ready() <-chan struct{} { return s.readiness.ready }
 // lifeCycle options, and returns nil. Run may be called only once.
 func (s *Server) Run(ctx context.Context) error {
 	defer admin.MarkProcess(s.loop.Log)()
-	store := instance.New(s.loop.Phase)
+	store := instance.New(s.loop.Phase, s.options.historyDir)
 	defer store.Close()
 	defer s.loop.Close()
 	defer crashOnPanic()

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"os"
 	"path/filepath"
+	"sync"
 
 	"github.com/weirlb/weir/config"
 	"github.com/weirlb/weir/internal/file/statefile"
+	"github.com/weirlb/weir/server/internal/history"
 	"github.com/weirlb/weir/server/internal/instance"
 	"github.com/weirlb/weir/server/internal/kernel"
 	"github.com/weirlb/weir/server/internal/plan"
@@ -14,7 +16,7 @@ import (
 
 // instanceOptions describes the server that starts with a configuration and its plan.
 func (o *Options) instanceOptions(cfg *config.Config, p *plan.Plan) instance.Options {
-	named := cmp.Or(o.StateDir, o.stateDir(), statefile.NamedDir(os.Getenv))
+	named := cmp.Or(o.StateDir, statefile.NamedDir(os.Getenv))
 	return instance.Options{
 		Identity:  instance.Identify(o.origin(), p),
 		Root:      cmp.Or(named, statefile.Dir(os.Getenv)),
@@ -22,6 +24,52 @@ func (o *Options) instanceOptions(cfg *config.Config, p *plan.Plan) instance.Opt
 		Upgrade:   o.predecessor != nil,
 		Settings:  p.Start.Cluster,
 		NamedFile: cfg.Cluster != nil && cfg.Cluster.StateFile != "",
+	}
+}
+
+// historyOptions describes a server whose files are not loaded yet.
+func (o *Options) historyOptions() instance.Options {
+	named := cmp.Or(statefile.NamedDir(os.Getenv), o.StateDir)
+	return instance.Options{
+		Identity: instance.Identity{Origin: o.origin()},
+		Root:     cmp.Or(named, statefile.Dir(os.Getenv)),
+		Named:    named != "",
+		Upgrade:  o.predecessor != nil,
+	}
+}
+
+// contentBeforeStart returns config.Loader.Previous for the first load.
+func (o *Options) contentBeforeStart() func(file string) []byte {
+	likely := sync.OnceValue(func() (all []*history.History) {
+		for _, dir := range o.historyOptions().LikelyHistories() {
+			all = append(all, history.Peek(filepath.Join(dir, history.FileName)))
+		}
+		return all
+	})
+	return func(file string) []byte {
+		for _, h := range likely() {
+			if content := h.PreviousContent(file); content != nil {
+				return content
+			}
+		}
+		return nil
+	}
+}
+
+// openHistory opens the history of the server that starts with these files. The caller must release historyDir.
+func (o *Options) openHistory(files *config.Config) {
+	options := o.historyOptions()
+	options.Identity = instance.IdentifyFiles(options.Origin, files)
+	o.historyDir = options.OpenHistory(func(dir string) bool {
+		return history.Peek(filepath.Join(dir, history.FileName)).BelongsTo(files)
+	})
+	statefile.RemoveLeftovers(o.historyDir.Dir)
+	o.history = history.Open(filepath.Join(o.historyDir.Dir, history.FileName), o.Log.Logger)
+	if options.Named && options.Upgrade { // release 0.6.0 saves an override there, whichever instance it is
+		o.history.Inherit(filepath.Join(options.Root, history.FileName), files)
+	}
+	if statefile.NamedDir(os.Getenv) != "" {
+		o.resultsDir = o.historyDir.Dir
 	}
 }
 

@@ -165,13 +165,14 @@ func formatChanges(c *admin.ConfigChanges) string {
 	return b.String()
 }
 
-// printApplied prints the nodes on which a configuration is active. It returns an error for the other nodes.
+// printApplied prints the nodes on which a configuration is active. It returns an error for the other nodes, and if the
+// configuration will not survive a restart.
 func printApplied(cmd *cobra.Command, result *admin.Applied) error {
 	text := fmt.Sprintf("configuration %.12s is active, generation %d\n", result.Hash, result.Generation)
-	if result.Warning != "" {
-		text += "warning: " + result.Warning + "\n"
-	}
 	var errs []error
+	if result.Warning != "" {
+		errs = append(errs, errors.New("the configuration is not stored: "+result.Warning))
+	}
 	for _, n := range result.Nodes {
 		if n.Error != "" {
 			errs = append(errs, fmt.Errorf("failed on node %s: %s", n.Node, n.Error))

@@ -19,6 +19,7 @@ type installation struct {
 	*proxy
 	t          *testing.T
 	dir, admin string
+	state      string // the environment variable that selects the state directory, with its value
 }
 
 func newInstallation(t *testing.T) *installation {
@@ -28,6 +29,7 @@ func newInstallation(t *testing.T) *installation {
 			t.Fatal(err)
 		}
 	}
+	i.state = "STATE_DIRECTORY=" + i.path("state")
 	return i
 }
 
@@ -40,14 +42,14 @@ func (i *installation) config(rest string) string {
 // weir runs a command to its end.
 func (i *installation) weir(args ...string) (output string, err error) {
 	cmd := exec.CommandContext(i.t.Context(), weirtest.Binary(i.t), args...)
-	cmd.Env = append(os.Environ(), "STATE_DIRECTORY="+i.path("state"))
+	cmd.Env = append(os.Environ(), i.state)
 	out, err := cmd.CombinedOutput()
 	weirtest.CheckPanics(i.t, string(out))
 	return string(out), err
 }
 
 func (i *installation) start() *weirtest.Process {
-	args := []string{"-c", `STATE_DIRECTORY=$1 exec "$0" run -c "$2"`, weirtest.Binary(i.t), i.path("state"), i.path("weir.yaml")}
+	args := []string{"-c", `export "$1"; exec "$0" run -c "$2"`, weirtest.Binary(i.t), i.state, i.path("weir.yaml")}
 	return weirtest.Start(i.t, "sh", args, func() bool { return i.status("/") != 0 })
 }
 
@@ -119,6 +121,52 @@ func TestRestartKeepsAnAppliedLogin(t *testing.T) {
 	if got := i.status("/admin"); got != http.StatusOK {
 		t.Errorf("with changed files: %d", got)
 	}
+}
+
+func TestInstancesKeepTheirOwnConfiguration(t *testing.T) {
+	t.Parallel()
+	first, second := newInstallation(t), newInstallation(t)
+	second.state = first.state
+	for _, i := range []*installation{first, second} { // one at a time, so that no lock separates them
+		p, output, err := i.applyLogin(func() {
+			if output, err := i.weir("config", "rollback", "--admin", i.admin); err == nil {
+				t.Errorf("a new instance has a history: %s", output)
+			}
+		})
+		if err != nil {
+			t.Fatal(output)
+		}
+		p.Stop()
+	}
+	for _, i := range []*installation{second, first} {
+		i.start()
+		i.expectLogin("after a restart")
+	}
+}
+
+// The proxy's configuration is a new temporary file at each start.
+func TestProxyKeepsAnAppliedLogin(t *testing.T) {
+	t.Parallel()
+	i := newInstallation(t)
+	args := []string{
+		"-c", `export "$1"; shift; exec "$0" "$@"`, weirtest.Binary(t), i.state,
+		"proxy", "--from", "http://" + weirtest.FreeAddr(t), "--to", weirtest.FreeAddr(t), "--admin", i.admin,
+	}
+	start := func() *weirtest.Process {
+		return weirtest.Start(t, "sh", args, func() bool {
+			_, err := i.weir("health", "--admin", i.admin)
+			return err == nil
+		})
+	}
+	p := start()
+	writeFile(t, i.path("users"), userLine("alice"))
+	writeFile(t, i.path("closed.yaml"), i.config(protectedRouter("usersFile: "+i.path("users"))))
+	if output, err := i.weir("apply", i.path("closed.yaml"), "--trial", "0s", "--yes", "--admin", i.admin); err != nil {
+		t.Fatal(output)
+	}
+	p.Stop()
+	start()
+	i.expectLogin("after a restart")
 }
 
 func TestApplyReportsThatItCannotSave(t *testing.T) {

@@ -72,6 +72,16 @@ func (s *historyState) last() (r Record) {
 	return r
 }
 
+// lastFiles returns the configuration files that were last loaded, or nil if their record is gone.
+func (s *historyState) lastFiles() []config.Text {
+	for _, r := range slices.Backward(s.Records) {
+		if s.Ignored == nil || s.Ignored.Sum == textSum(r.Snapshot.Texts) {
+			return r.Snapshot.Texts
+		}
+	}
+	return nil
+}
+
 // Record is a configuration that is or was active.
 type Record struct {
 	admin.ConfigRecord
@@ -83,6 +93,14 @@ type Record struct {
 type IgnoredFiles struct {
 	Sum   string             `json:"sum"` // the textSum of the files
 	Since admin.ConfigRecord `json:"since"`
+
+	// Content is the contentSum of the files, which holds when they get other names. Earlier releases do not write it.
+	Content string `json:"content,omitempty"`
+}
+
+// covers reports whether these are the overridden files. i may be nil.
+func (i *IgnoredFiles) covers(files *config.Config) bool {
+	return i != nil && (i.Sum == textSum(files.Texts()) || i.Content == contentSum(files.Texts()))
 }
 
 // String explains the override to an operator.
@@ -95,22 +113,26 @@ func (i *IgnoredFiles) String() string {
 		"to use them again, change them or run weir reload --yes", i.Since.Origin, by, i.Since.At.Format(time.RFC3339))
 }
 
-// Path returns the path of the history in $STATE_DIRECTORY, which systemd sets, or "" if the variable is not set.
-func Path(env func(string) string) string {
-	dir := statefile.NamedDir(env)
-	if dir == "" {
-		return ""
-	}
-	return filepath.Join(dir, "config-history.json.gz")
-}
+// FileName is the name of the history in its directory.
+const FileName = "config-history.json.gz"
 
 // Open reads the history. It renames an unusable file, such as one that a later release has written, unless the file
 // may hold an override. With an empty file name, the history is kept only in memory.
 func Open(file string, log *slog.Logger) *History {
-	h := &History{file: file, log: log}
 	if file == "" {
-		return h
+		return &History{log: log}
 	}
+	h := Peek(file)
+	h.log = log
+	if _, err := os.Stat(h.markerFile()); err != nil && h.readErr != nil {
+		h.setAside()
+	}
+	return h
+}
+
+// Peek reads a history that may belong to another instance, only for BelongsTo and PreviousContent.
+func Peek(file string) *History {
+	h := &History{file: file}
 	var s historyState
 	data, err := os.ReadFile(file)
 	if err == nil {
@@ -119,18 +141,45 @@ func Open(file string, log *slog.Logger) *History {
 	if err == nil && s.Format != historyFormat {
 		err = fmt.Errorf("its format is %d, not %d", s.Format, historyFormat)
 	}
-	h.readErr = err
-	if err == nil {
+	if h.readErr = err; err == nil {
 		h.state = s
-	} else if _, err := os.Stat(h.markerFile()); err != nil {
-		h.setAside()
 	}
 	return h
 }
 
+// BelongsTo reports whether the history is empty, or was last used with these files: with their content, or with one of
+// their names.
+func (h *History) BelongsTo(files *config.Config) bool {
+	s, _ := h.read()
+	if len(s.Records) == 0 || s.Ignored.covers(files) {
+		return true
+	}
+	last := s.lastFiles()
+	return contentSum(last) == contentSum(files.Texts()) || slices.ContainsFunc(last, func(old config.Text) bool {
+		return slices.ContainsFunc(files.Texts(), func(t config.Text) bool { return t.File == old.File })
+	})
+}
+
+// Inherit fills an empty history from another file, if that history overrides these files. Call it before any other method.
+func (h *History) Inherit(file string, files *config.Config) {
+	if len(h.state.Records) > 0 {
+		return
+	}
+	if other := Peek(file); other.state.Ignored.covers(files) {
+		h.state = other.state
+	}
+}
+
+// hasDirectory reports whether the directory of the file exists. Many users run weir without a writable state directory,
+// which is an error only once there is an override to store.
+func (h *History) hasDirectory() bool {
+	_, err := os.Stat(filepath.Dir(h.file))
+	return err == nil
+}
+
 // setAside renames the file that could not be read.
 func (h *History) setAside() {
-	if !errors.Is(h.readErr, fs.ErrNotExist) {
+	if !errors.Is(h.readErr, fs.ErrNotExist) && h.hasDirectory() {
 		aside, err := statefile.SetAside(h.file, time.Now())
 		h.log.Error("cannot read the history of configurations; starting a new one",
 			"file", h.file, "renamed", aside, "error", errors.Join(h.readErr, err))
@@ -168,7 +217,7 @@ func (h *History) LocalFiles() *config.Config {
 
 // OverrideOf returns the configuration with which an operator has overridden these files, or nil if there is none.
 func (h *History) OverrideOf(files *config.Config) (*IgnoredFiles, Snapshot) {
-	if s, _ := h.read(); s.Ignored != nil && len(s.Records) > 0 && s.Ignored.Sum == textSum(files.Texts()) {
+	if s, _ := h.read(); len(s.Records) > 0 && s.Ignored.covers(files) {
 		return s.Ignored, s.last().Snapshot
 	}
 	return nil, Snapshot{}
@@ -214,9 +263,6 @@ func (h *History) Record(e Entry, peers map[string]RevisionRecord) {
 	h.add(e.Record, e.Snapshot, e.Files == nil && local != nil && Hash(local) != e.Record.Hash)
 	if reason := h.IgnoredReason(); reason != "" {
 		h.log.Warn("configuration files are ignored", "why", reason)
-		if h.file == "" {
-			h.log.Warn("a restart will return to the configuration files", "why", ErrNoStateDirectory.Error())
-		}
 	}
 }
 
@@ -248,7 +294,7 @@ func (h *History) add(r admin.ConfigRecord, snapshot Snapshot, overridesFiles bo
 	}
 	s.Ignored = nil
 	if overridesFiles {
-		s.Ignored = &IgnoredFiles{textSum(h.files.Texts()), r}
+		s.Ignored = &IgnoredFiles{Sum: textSum(h.files.Texts()), Since: r, Content: contentSum(h.files.Texts())}
 	}
 	size := 0
 	for i, old := range slices.Backward(s.Records) {
@@ -305,7 +351,7 @@ func (h *History) Save() {
 		return
 	}
 	h.saved = h.saves.Load()
-	if err := h.write(); err != nil {
+	if err := h.write(); err != nil && (h.hasDirectory() || h.IgnoredReason() != "") {
 		h.log.Error("cannot save the history of configurations; a restart would lose it", "file", h.file, "error", err)
 	}
 }
@@ -337,7 +383,7 @@ func (h *History) write() error {
 func (h *History) markerFile() string { return filepath.Join(filepath.Dir(h.file), "config-override") }
 
 // ErrNoStateDirectory is the reason why an override cannot be saved if the history is kept only in memory.
-var ErrNoStateDirectory = errors.New("weir has no state directory: set STATE_DIRECTORY")
+var ErrNoStateDirectory = errors.New("the program that embeds weir stores no history: start it with server.Serve")
 
 // CheckLostOverride returns an error if these files were overridden, but the history cannot be read.
 func (h *History) CheckLostOverride(files *config.Config) error {
@@ -364,11 +410,11 @@ func (h *History) CheckOverrideSaved() error {
 	return h.write()
 }
 
-// SaveOverride is like CheckOverrideSaved, but accepts a missing state directory, about which Record has warned.
+// SaveOverride is like CheckOverrideSaved, but accepts a history in memory, which the result of a rollout reports.
 func (h *History) SaveOverride() error {
 	if err := h.CheckOverrideSaved(); err != nil && h.file != "" {
 		return fmt.Errorf("the configuration is active, but a restart would return to the files, "+
-			"because it cannot be saved: %w", err)
+			"because it cannot be saved: %w; free disk space, or set a writable STATE_DIRECTORY", err)
 	}
 	return nil
 }
@@ -380,11 +426,7 @@ func (h *History) PreviousContent(file string) []byte {
 	if files != nil {
 		texts = files.Texts()
 	} else { // before the first load
-		for _, r := range s.Records {
-			if s.Ignored == nil || s.Ignored.Sum == textSum(r.Snapshot.Texts) {
-				texts = r.Snapshot.Texts
-			}
-		}
+		texts = s.lastFiles()
 	}
 	for _, t := range texts {
 		if t.File == file {

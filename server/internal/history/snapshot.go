@@ -86,6 +86,15 @@ func textSum(texts []config.Text) string {
 	return hex.EncodeToString(h.Sum(nil))
 }
 
+// contentSum is like textSum, but ignores the names of the files. "weir proxy" has a new temporary file at each start.
+func contentSum(texts []config.Text) string {
+	nameless := make([]config.Text, len(texts))
+	for i, t := range texts {
+		nameless[i].Data = t.Data
+	}
+	return textSum(nameless)
+}
+
 // ClusterSum returns the checksum of the settings that should be equal on all nodes. It omits addresses, logs, the
 // cluster, admin and engine sections, the connection to Docker, and the identity and peers of BGP.
 func ClusterSum(cfg *config.Config) uint64 {

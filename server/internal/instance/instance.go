@@ -1,4 +1,4 @@
-// Package instance chooses where a server stores its primaries, DNS results and cluster state.
+// Package instance chooses where a server stores its primaries, DNS results, cluster state and history.
 //
 // Several instances may have one state directory, and their settings change between starts. So each instance locks a
 // directory and describes itself there. A starting instance takes the free directory with the most similar description.
@@ -47,10 +47,13 @@ type Store struct {
 	phase   func() control.Phase
 	options Options
 	dir     *directory
+	history *History // may be nil
 }
 
-// New returns a Store without a directory.
-func New(phase func() control.Phase) *Store { return &Store{phase: phase} }
+// New returns a Store without a directory. It releases history, which may be nil, when the process is replaced.
+func New(phase func() control.Phase, history *History) *Store {
+	return &Store{phase: phase, history: history}
+}
 
 // Open chooses the directory, and copies files whose location has changed. The caller must call Close.
 func (s *Store) Open(o Options, log *slog.Logger) Files {
@@ -96,6 +99,7 @@ func (s *Store) Open(o Options, log *slog.Logger) Files {
 func (s *Store) Reconcile(time.Time) time.Time {
 	if s.phase().Replaced() {
 		s.dir.release()
+		s.history.Release()
 	}
 	return time.Time{}
 }
@@ -118,10 +122,14 @@ func (o Options) directories() []*directory {
 	for _, e := range entries {
 		all = append(all, readDirectory(filepath.Join(o.Root, subdirectory, e.Name())))
 	}
+	o.sortBySimilarity(all)
+	return all
+}
+
+func (o Options) sortBySimilarity(all []*directory) {
 	slices.SortStableFunc(all, func(a, b *directory) int {
 		return o.similarity(b.owner.Identity) - o.similarity(a.owner.Identity)
 	})
-	return all
 }
 
 // choose acquires the directory of this instance.

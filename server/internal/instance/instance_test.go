@@ -22,7 +22,7 @@ func start(t *testing.T, o Options) started {
 	if o.Cluster != "" {
 		o.Settings = &plan.Cluster{StateFile: "cluster-" + o.Cluster + "-" + o.Host + ".json"}
 	}
-	s := New(func() control.Phase { return control.Phase{Role: control.Replaced} })
+	s := New(func() control.Phase { return control.Phase{Role: control.Replaced} }, nil)
 	t.Cleanup(s.Close)
 	return started{s, s.Open(o, slog.New(slog.NewTextHandler(t.Output(), nil)))}
 }
@@ -155,7 +155,7 @@ func TestDamagedOwnerIsLogged(t *testing.T) {
 			t.Fatal(err)
 		}
 		var log strings.Builder
-		s := New(nil)
+		s := New(nil, nil)
 		s.Open(Options{Root: root}, slog.New(slog.NewTextHandler(&log, nil)))
 		s.Close()
 		if strings.Contains(log.String(), ownerFile) != damaged {

@@ -39,7 +39,7 @@ func testReleasedInstance(t *testing.T, _ parttest.Release) {
 	}
 	o := Options{Identity: Identify(want.Origin, p), Root: ".", Named: true, Settings: p.Start.Cluster}
 	o.Host = want.Host
-	s := New(nil)
+	s := New(nil, nil)
 	defer s.Close()
 	files := s.Open(o, slog.New(slog.NewTextHandler(t.Output(), nil)))
 	parttest.CheckReleased(t, "paths",
