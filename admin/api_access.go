@@ -28,6 +28,8 @@ type WhoAmI struct {
 	Name  string `json:"name"`  // name of the token or certificate; empty without a login
 	Role  Role   `json:"role"`  // readOnly or full
 	Login string `json:"login"` // token, certificate, router (an auth middleware) or none
+
+	Hint string `json:"hint,omitempty"` // how a reader without a login gets more permissions
 }
 
 // Secret is a key. It is only visible in requests, not in logs or formatted output.

@@ -11,8 +11,10 @@ info:
     header must be `localhost` or an IP address. Every GET also supports HEAD; other methods get 405. Clients must ignore
     unknown keys: new ones may be added at any time.
 
-    Without a login, POST to apply, reload, rollback, upgrade and keys is allowed only for root and weir's user on the same host,
-    and for clients of a Unix socket. A connection that weir itself opened gets 403 on all paths that are not public, unless it
+    Without a login, POST is allowed only for root and weir's user on the same host, and for clients of a Unix socket. Other
+    users of the host can read, but get `/(hidden)` for the paths of requests. Other hosts get only the probes and /metrics.
+    `admin.login` and `admin.othersReadOnly` can lift these limits, except for apply, reload, rollback, upgrade and keys.
+    A connection that weir itself opened gets 403 on all paths that are not public, unless it
     logs in. Responses have `(hidden)` in place of secrets.
 servers:
   - url: http://127.0.0.1:9901
@@ -1986,6 +1988,7 @@ components:
         name: {type: string, description: "of the token or the client certificate; empty = no login was needed"}
         role: {type: string, enum: [readOnly, full]}
         login: {type: string, enum: [token, certificate, router, none], description: "router = at a middleware of the router that the request came through"}
+        hint: {type: string, description: "how a reader without a login gets more permissions"}
     Reloaded:
       description: "Response to a successful reload."
       type: object

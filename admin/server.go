@@ -167,7 +167,7 @@ func (s *Server) handler(identify identifier) http.Handler {
 	crossOrigin.SetDenyHandler(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		replyError(w, http.StatusForbidden, "cross-origin request refused")
 	}))
-	authorized := m.authorize(crossOrigin.Handler(m.trackActivity(m)))
+	authorized := m.authorize(crossOrigin.Handler(m.trackActivity(hidePaths(m))))
 	return guard(s.contain(m.authenticate(identify, s.audit(m.ServeMux, authorized))))
 }
 

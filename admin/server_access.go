@@ -27,6 +27,9 @@ type Access struct {
 	AuditLog      string           // path of a file for the audit log; empty = only Options.Log
 
 	OthersReadOnly bool // without a login, only root and the process's own user can change anything
+	// RestrictOthers implies OthersReadOnly, and hides the paths of requests from such readers, also through a router.
+	// Other hosts get the role metrics.
+	RestrictOthers bool
 }
 
 // Token gives a role to everybody who knows the secret.
@@ -66,6 +69,9 @@ type user struct {
 	login string // token, certificate, router or none
 
 	privileged bool // may change the configuration without a login
+	hidesPaths bool // may not see the paths of requests
+
+	hint string // how a client without a login gets more permissions; empty if it has the role full
 }
 
 type userKey struct{}
@@ -125,8 +131,8 @@ func (s *Server) identify(r *http.Request, needed right) (user, *refusal) {
 		return u, refused
 	}
 	u, err := anonymous(r)
-	if a.OthersReadOnly && err == nil && !u.privileged {
-		u.role = RoleReadOnly
+	if err == nil && !u.privileged {
+		u = a.limit(u, peerOf(r).Remote())
 	}
 	switch {
 	case u.check(needed) != nil && a.offersLogin(r):
@@ -134,8 +140,31 @@ func (s *Server) identify(r *http.Request, needed right) (user, *refusal) {
 	case err != nil:
 		return user{}, &refusal{status: http.StatusForbidden, text: fmt.Sprintf("the admin endpoint requires a login because %v: "+
 			"connect directly, send a token (admin.tokens), or publish the dashboard with a service of the kind admin", err)}
+	case u.role != RoleFull && needed == rightRead && a.offersLogin(r):
+		// A credential that fails takes nothing away: it may be meant for a proxy in front of the endpoint.
+		if named, refused := s.login(a, r, time.Now()); refused == nil && named.role.includes(u.role) {
+			return named, nil
+		}
 	}
 	return u, nil
+}
+
+// How clients without a login get more permissions.
+const (
+	hintToken  = "log in with a token that has the role full (admin.tokens)"
+	hintLocal  = "connect as root or as weir's user (sudo), use a Unix socket (admin.address), or " + hintToken
+	hintRemote = "other hosts get only the probes and /metrics: connect on weir's host, or " + hintToken
+)
+
+// limit reduces the permissions of an unprivileged client without a login.
+func (a *access) limit(u user, remote bool) user {
+	switch {
+	case a.RestrictOthers && remote:
+		u.role, u.hint = RoleMetrics, hintRemote
+	case a.RestrictOthers || a.OthersReadOnly:
+		u.role, u.hint, u.hidesPaths = RoleReadOnly, hintLocal, a.RestrictOthers
+	}
+	return u
 }
 
 // offersLogin reports whether a request has a kind of credential that the endpoint accepts.
@@ -213,5 +242,5 @@ func (a *access) find(digest [sha256.Size]byte) *Token {
 
 func (s *Server) whoami(w http.ResponseWriter, r *http.Request) {
 	u := userOf(r)
-	replyJSON(w, http.StatusOK, WhoAmI{u.name, u.role, u.login})
+	replyJSON(w, http.StatusOK, WhoAmI{Name: u.name, Role: u.role, Login: u.login, Hint: u.hint})
 }

@@ -264,15 +264,15 @@ func TestClientCertificates(t *testing.T) {
 		do     func(*Client) error
 		status int // 0 = success
 	}{
-		{"named", access, alice, "", who(WhoAmI{"alice", RoleFull, "certificate"}), 0},
+		{"named", access, alice, "", who(WhoAmI{Name: "alice", Role: RoleFull, Login: "certificate"}), 0},
 		{"named, order", access, alice, "", reload, 0},
-		{"any other", access, bob, "", who(WhoAmI{"bob", RoleReadOnly, "certificate"}), 0},
+		{"any other", access, bob, "", who(WhoAmI{Name: "bob", Role: RoleReadOnly, Login: "certificate"}), 0},
 		{"any other, order", access, bob, "", reload, 403},
 		{"not named", strict, bob, "", who(WhoAmI{}), 401},
 		{"another CA", access, mallory, "", who(WhoAmI{}), 401},
 		{"a server's certificate", access, server, "", who(WhoAmI{}), 401},
 		{"none", access, nil, "", who(WhoAmI{}), 401},
-		{"none, with a token", access, nil, opsToken, who(WhoAmI{"ops", RoleFull, "token"}), 0},
+		{"none, with a token", access, nil, opsToken, who(WhoAmI{Name: "ops", Role: RoleFull, Login: "token"}), 0},
 		{"another CA, with a token", access, mallory, opsToken, reload, 0},
 		{"a certificate and a wrong token", access, alice, "wrong", reload, 401},
 	} {

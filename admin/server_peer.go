@@ -21,6 +21,7 @@ type connInfo struct {
 // owner identifies who has opened a connection; see peer.Peer.
 type owner interface {
 	Privileged(*http.Request) (bool, error)
+	Remote() bool
 	Credentials() *syscall.Ucred
 }
 

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"cmp"
 	"fmt"
 	"net/http"
 )
@@ -37,8 +36,10 @@ func (a *access) isPublic(r right) bool {
 // check returns an error unless the user has a right.
 func (u user) check(needed right) error {
 	switch {
+	case !u.role.includes(needed.role()) && u.login == "none":
+		return fmt.Errorf("a client without a token has the role %s, and this needs %s; %s", u.role, needed.role(), u.hint)
 	case !u.role.includes(needed.role()):
-		return fmt.Errorf("%s has the role %s, and this needs %s", cmp.Or(u.name, "a client without a token"), u.role, needed.role())
+		return fmt.Errorf("%s has the role %s, and this needs %s", u.name, u.role, needed.role())
 	case needed == rightConfigure && u.login == "none" && !u.privileged:
 		return errNotPrivileged
 	}

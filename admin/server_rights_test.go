@@ -22,6 +22,7 @@ var operations = []string{
 type knownOwner bool
 
 func (o knownOwner) Privileged(*http.Request) (bool, error) { return bool(o), nil }
+func (knownOwner) Remote() bool                             { return false }
 func (knownOwner) Credentials() *syscall.Ucred              { return nil }
 
 // from returns a request of a client that the endpoint has inspected already.
@@ -68,6 +69,55 @@ func TestRightsOfEveryRoute(t *testing.T) {
 			if (w.Code == http.StatusForbidden) != tt.refused || (tt.routed && profile && w.Code != http.StatusNotFound) {
 				t.Errorf("%s: %s %s: status %d", tt.name, route.method, route.path, w.Code)
 			}
+		}
+	}
+}
+
+// otherHost is a TCP client on another host.
+type otherHost struct{ knownOwner }
+
+func (otherHost) Remote() bool { return true }
+
+// askAs sends a request from a client that the endpoint has inspected already.
+func askAs(t *testing.T, s *Server, client owner, method, path string, header ...string) *httptest.ResponseRecorder {
+	r := httptest.NewRequestWithContext(context.WithValue(t.Context(), peerKey{}, &connInfo{owner: client}), method, path, nil)
+	if header != nil {
+		r.Header.Set(header[0], header[1])
+	}
+	w := httptest.NewRecorder()
+	s.Handler().ServeHTTP(w, r)
+	return w
+}
+
+func TestOthersAreRestrictedOnEveryRoute(t *testing.T) {
+	access := Access{RestrictOthers: true, Tokens: threeTokens().Tokens}
+	s := New(Options{Weir: &fixed{state: busy()}, Access: access})
+	public := []string{"/{$}", "/dashboard/{file}", "/metrics", "/livez", "/healthz", "/readyz"}
+	for _, route := range s.routes() {
+		command := route.method != http.MethodGet
+		for _, tt := range []struct {
+			name    string
+			client  owner
+			header  []string
+			refused bool
+			hint    string
+		}{
+			{"root", knownOwner(true), nil, false, ""},
+			{"another user", knownOwner(false), nil, command, "sudo"},
+			{"root's proxy", knownOwner(true), []string{"X-Forwarded-For", "192.0.2.1"}, command, "admin.tokens"},
+			{"another user with a full token", knownOwner(false), bearer(opsToken), false, ""},
+			{"another user with a metrics token", knownOwner(false), bearer(scrapeToken), command, "needs full"},
+			{"another host", otherHost{}, nil, !slices.Contains(public, route.path), "admin.tokens"},
+		} {
+			w := askAs(t, s, tt.client, route.method, strings.TrimSuffix(route.path, "{$}"), tt.header...)
+			if (w.Code == http.StatusForbidden) != tt.refused || (tt.refused && !strings.Contains(w.Body.String(), tt.hint)) {
+				t.Errorf("%s: %s %s: %d %.200s", tt.name, route.method, route.path, w.Code, w.Body)
+			}
+		}
+	}
+	for token, want := range map[string]string{opsToken: `"role": "full"`, "wrong": `"hint": "connect as root`} {
+		if w := askAs(t, s, knownOwner(false), "GET", "/api/v1/whoami", bearer(token)...); !strings.Contains(w.Body.String(), want) {
+			t.Errorf("whoami with the token %s: %s", token, w.Body)
 		}
 	}
 }

@@ -119,10 +119,11 @@ func (s *Server) identifyRouted(r *http.Request, needed right) (user, *refusal) 
 	if by, _ := r.Context().Value(routerUserKey{}).(string); by != "" {
 		return user{name: by, role: RoleReadOnly, login: "router"}, nil
 	}
-	if a := s.access.Load(); a.RoutedLogin || len(a.Tokens) > 0 {
+	a := s.access.Load()
+	if a.RoutedLogin || len(a.Tokens) > 0 {
 		if u, refused := s.login(a, r, time.Now()); refused == nil || (a.RoutedLogin && !a.isPublic(needed)) {
 			return u, refused
 		}
 	}
-	return user{role: RoleReadOnly, login: "none"}, nil
+	return user{role: RoleReadOnly, login: "none", hidesPaths: a.RestrictOthers, hint: hintToken}, nil
 }

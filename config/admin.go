@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/netip"
 	"path/filepath"
-	"strconv"
 	"strings"
 
 	"github.com/weirlb/weir/internal/file/textfile"
@@ -14,8 +13,8 @@ import (
 // Admin is the endpoint for operators and monitoring.
 type Admin struct {
 	Address        string                 `yaml:"address" need:"true" secret:"no" doc:"Address of the admin endpoint: ip:port, or unix:/path for a socket that its owner and group can use. A change requires a restart."`
-	Login          string                 `yaml:"login" enum:"remote|always|never" doc:"Which clients need a token or a client certificate. remote requires one unless address is a loopback address or a Unix socket. always requires one from every client. never requires none, even on a public address. Default: remote, except that an endpoint without tokens and client certificates stays open, with a warning."`
-	OthersReadOnly bool                   `yaml:"othersReadOnly" json:",omitzero" doc:"Without a login, only root and weir's own user can drain servers or change anything else. Other clients can only read."`
+	Login          string                 `yaml:"login" enum:"remote|always|never" doc:"Which clients need a token or a client certificate. remote requires one unless address is a loopback address or a Unix socket. always requires one from every client. never requires none: everyone who can connect may read and drain. Default: remote if there are tokens or client certificates. Without them, other hosts get only the probes and /metrics."`
+	OthersReadOnly bool                   `yaml:"othersReadOnly" json:",omitzero" doc:"Without a login, only root, weir's own user and clients of the Unix socket can change anything or see the paths of requests. false lets everyone who can connect read everything and drain servers. Default: true, unless login is never."`
 	Tokens         map[string]*AdminToken `yaml:"tokens" doc:"Access tokens, by the name that appears in the audit log."`
 	TLS            *AdminTLS              `yaml:"tls" doc:"Serves the admin endpoint over TLS, optionally with client certificates (mTLS)."`
 	PublicProbes   bool                   `yaml:"publicProbes" doc:"Serves /livez, /healthz and /readyz without authentication."`
@@ -23,6 +22,10 @@ type Admin struct {
 	AuditLog       string                 `yaml:"auditLog" secret:"no" doc:"File for the audit log, with one JSON object per line. Default: audit records go only to weir's log."`
 
 	HAProxySockets []HAProxySocket `yaml:"haproxySockets" json:",omitzero" doc:"Unix sockets that accept common commands of HAProxy's runtime API. The permissions of the socket file control access, instead of tokens."`
+
+	// othersOperate records a written othersReadOnly: false. OthersReadOnly is false for a missing key too, because the
+	// checksum of a configuration must be equal in all releases.
+	othersOperate bool
 }
 
 func (a *Admin) setDefaults() {
@@ -30,6 +33,7 @@ func (a *Admin) setDefaults() {
 }
 
 func (a *Admin) check(c *checker) {
+	a.othersOperate = !a.OthersReadOnly && c.cfg.Written("admin.othersReadOnly")
 	checkHAProxySockets(c, a)
 	if a.checkAddress(c) {
 		a.checkTLS(c)
@@ -95,29 +99,23 @@ func (a *Admin) checkTLS(c *checker) {
 	c.enumValues("admin.tls.roles", t.Roles, []string{"metrics", "readOnly", "full"}, "role")
 }
 
-// checkLogin checks who needs a login. Releases without login accepted every address, so a configuration that says nothing
-// about access stays valid and open, with a warning. One that does must say so if the endpoint is to be open.
+// checkLogin checks who needs a login.
 func (a *Admin) checkLogin(c *checker) {
-	const at = "admin.address"
-	open := fmt.Sprintf("anyone who can connect to %s can control weir: the admin endpoint has no login", a.Address)
-	remedy := "add admin.tokens or admin.tls.caFiles, or listen on this host only: "
-	if l, err := ParseListen(a.Address); err == nil {
-		remedy += `"127.0.0.1:` + strconv.Itoa(int(l.First)) + `"`
-	}
+	const at, addLogin = "admin.address", "add admin.tokens or admin.tls.caFiles"
 	switch {
 	case a.Login == "never" && a.hasLogin():
 		c.warn("admin.login", "with login: never, clients can read and drain without the tokens and client certificates", "write login: always; only if the endpoint must be open, remove the tokens and caFiles")
 	case a.Login == "never":
-	case a.Login == "always" && !a.hasLogin():
-		c.fail("admin.login", "no client could log in", "add admin.tokens or admin.tls.caFiles")
-	case a.isLocal() && a.hasLogin() && a.Login != "always" && !routesAdmin(c):
-		c.warnf("admin.login", "write login: always, or remove the tokens and caFiles",
-			"clients do not need to log in at %s, because only this host can reach it", a.Address)
+	case !a.hasLogin() && (a.Login == "always" || (a.Login == "remote" && !a.isLocal())):
+		c.fail("admin.login", "no client could log in", addLogin)
 	case a.isLocal():
-	case !a.hasLogin() && (a.TLS != nil || a.Login != ""):
-		c.fail(at, open, remedy+". If it must be open, write admin.login: never")
-	case !a.hasLogin():
-		c.warn(at, open, remedy+". If it must be open, write admin.login: never")
+	case !a.hasLogin() && a.othersOperate:
+		c.warn(at, "with othersReadOnly: false, anyone who can connect to "+a.Address+" can control weir",
+			addLogin+". If the endpoint must be open, write admin.login: never")
+	case !a.hasLogin() && !a.PublicMetrics:
+		c.warn(at, "other hosts get only the probes and /metrics at "+a.Address+", because they cannot log in",
+			"if that is enough, write admin.publicMetrics: true. For commands and the dashboard, "+addLogin+
+				", or open them to everyone with admin.login: never")
 	case len(a.Tokens) > 0 && a.TLS == nil:
 		c.warn("admin.tokens", "the network can read the tokens, because the endpoint has no TLS", "add admin.tls")
 	}
@@ -164,6 +162,9 @@ func (a *Admin) NeedsLogin() bool {
 
 // NeedsRoutedLogin reports whether requests that come to the endpoint through a router require a token.
 func (a *Admin) NeedsRoutedLogin() bool { return a.Login != "never" && a.hasLogin() }
+
+// RestrictsOthers reports whether clients without a login are restricted unless they are root or weir's user.
+func (a *Admin) RestrictsOthers() bool { return a.Login != "never" && !a.othersOperate }
 
 // tokenFiles returns the files with tokens.
 func (a *Admin) tokenFiles() []NamedFile {

@@ -21,18 +21,20 @@ func TestAdminAccess(t *testing.T) {
 		{"default", ``, false, "", ""},
 		{"loopback", `address: "127.0.0.1:9901"`, false, "", ""},
 		{"socket", `address: "unix:/run/weir.sock"`, false, "", ""},
-		{"released: open to others", `address: ":9901"`, false, "", "admin.address: anyone who can connect to :9901 can control weir"},
-		{"released: open to a network", `address: "10.0.0.5:9901"`, false, "", `listen on this host only: "127.0.0.1:9901"`},
+		{"on the network", `address: ":9901"`, false, "", "admin.address: other hosts get only the probes and /metrics at :9901"},
+		{"on the network, for metrics", `address: "10.0.0.5:9901", publicMetrics: true`, false, "", ""},
+		{"open to all users", `othersReadOnly: false`, false, "", ""},
+		{"open to all hosts", `address: ":9901", othersReadOnly: false`, false, "", "anyone who can connect to :9901 can control weir"},
 		{"open on purpose", `address: ":9901", login: never`, false, "", ""},
-		{"open, and others are to log in", `address: ":9901", login: remote`, false, "admin.address: anyone who can connect", ""},
-		{"open, with TLS", `address: ":9901", tls: { ` + pair + ` }`, false, "admin.tokens or admin.tls.caFiles", ""},
+		{"open, and others are to log in", `address: ":9901", login: remote`, false, "admin.login: no client could log in", ""},
+		{"only TLS", `address: ":9901", tls: { ` + pair + ` }`, false, "", "admin.tokens or admin.tls.caFiles"},
 		{"open on purpose, with TLS", `address: ":9901", login: never, tls: { ` + pair + ` }`, false, "", ""},
 		{"everybody is to log in, and cannot", `login: always`, false, "admin.login: no client could log in", ""},
 		{"tokens", `address: ":9901", ` + tokens, true, "", "admin.tokens: the network can read the tokens"},
 		{"tokens with TLS", `address: ":9901", tls: { ` + pair + ` }, ` + tokens, true, "", ""},
 		{"client certificates", `address: ":9901", ` + certs, true, "", ""},
 		{"tokens for nobody", `address: ":9901", login: never, ` + tokens, false, "", "admin.login: with login: never, clients can read"},
-		{"tokens on loopback", tokens, false, "", "admin.login: clients do not need to log in at 127.0.0.1:9901"},
+		{"tokens on loopback", tokens, false, "", ""},
 		{"tokens on loopback for everybody", `login: always, ` + tokens, true, "", ""},
 		{"certificates without roles", `address: ":9901", tls: { ` + pair + `, caFiles: ca.pem }`, false, "roles is missing", ""},
 		{"roles without certificates", `tls: { ` + pair + `, roles: { a: full } }`, false, "admin.tls.roles: has no effect", ""},
@@ -65,6 +67,27 @@ func TestAdminAccess(t *testing.T) {
 				t.Errorf("the dump is refused: %v", err)
 			}
 		})
+	}
+}
+
+func TestOthersAreRestrictedUnlessWritten(t *testing.T) {
+	for text, want := range map[string]bool{
+		"log: {}":                                         true,
+		"providers: { docker: {} }":                       true,
+		"admin: { othersReadOnly: true }":                 true,
+		"admin: { tokens: { ops: { file: ops.token } } }": true,
+		"admin: { othersReadOnly: false }":                false,
+		"admin: { othersreadonly: false }":                false,
+		"admin: { login: never }":                         false,
+	} {
+		cfg := mustParse(t, "weir.yaml", text)
+		dump, err := cfg.Dump()
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, again := cfg.Admin.RestrictsOthers(), mustParse(t, "dump.yaml", string(dump)).Admin.RestrictsOthers(); got != want || again != want {
+			t.Errorf("%s: restricted %t, after a dump %t, want %t", text, got, again, want)
+		}
 	}
 }
 

@@ -67,6 +67,9 @@ func (d *dumper) tree() *yaml.Node {
 		}
 		d.writeFalse(inside(root, "rollout"), "allowRemoval")
 	}
+	if c.Admin.othersOperate && !d.sums {
+		d.writeFalse(inside(root, "admin"), "othersReadOnly")
+	}
 	return root
 }
 

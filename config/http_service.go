@@ -214,17 +214,6 @@ func (p *AdminPages) check(c *checker, at string) {
 	}
 }
 
-// routesAdmin reports whether a router leads to the admin endpoint.
-func routesAdmin(c *checker) bool {
-	for _, r := range c.cfg.http().Routers {
-		if s := c.cfg.http().Services[objectid.Named(r.Service).Key()]; (s != nil && s.Admin != nil) ||
-			internalServices[r.Service].Admin != nil {
-			return true
-		}
-	}
-	return false
-}
-
 // onlyRouted reports a reference to such a service from something else than a router.
 func (c *checker) onlyRouted(at, service string) {
 	if s := c.cfg.HTTP.Services[service]; s != nil && s.Admin != nil {

@@ -22,6 +22,7 @@ import (
 // sameConfig compares configurations without positions.
 var sameConfig = cmp.Options{
 	cmpopts.IgnoreUnexported(Config{}),
+	cmp.AllowUnexported(Admin{}),
 	cmp.Comparer(func(a, b netip.Prefix) bool { return a == b }),
 }
 

@@ -32,6 +32,7 @@ type Peer struct {
 
 	known      bool // the fields below are set
 	privileged bool
+	remote     bool
 	refused    error
 }
 
@@ -62,6 +63,9 @@ func (p *Peer) Privileged(r *http.Request) (bool, error) {
 	}
 	return p.privileged && p.refused == nil, p.refused
 }
+
+// Remote reports whether Privileged has found the peer to be on another host, or in another network namespace.
+func (p *Peer) Remote() bool { return p.remote }
 
 // inspect is Privileged without the cache.
 func (p *Peer) inspect(r *http.Request) (privileged bool, err error) {
@@ -98,7 +102,8 @@ func (p *Peer) inspectTCP(local netip.AddrPort, remoteAddr string) (privileged b
 	case !found && isOwnAddress(remote.Addr()):
 		return false, ErrNoSocket
 	case !found:
-		return false, nil // a client on another host
+		p.remote = true
+		return false, nil
 	case s.inode == 0:
 		return false, ErrClosed
 	}

@@ -22,7 +22,7 @@ import (
 
 // sameConfig compares configurations without positions.
 var sameConfig = cmp.Options{
-	cmpopts.IgnoreUnexported(config.Config{}),
+	cmpopts.IgnoreUnexported(config.Config{}, config.Admin{}),
 	cmp.Comparer(func(a, b netip.Prefix) bool { return a == b }),
 }
 

@@ -41,7 +41,7 @@ func TestOpenAdminRefusesForwardedConnections(t *testing.T) {
 				return strings.Contains(response, want)
 			}, want)
 			wantResponse(t, adminRequest(t, dialFrom(t, client, admin), "GET", "/metrics"), " 200 ")
-			wantResponse(t, adminRequest(t, dialFrom(t, client, admin), "POST", "/api/v1/reload"), " 403 ", "as root or as that user")
+			wantResponse(t, adminRequest(t, dialFrom(t, client, admin), "POST", "/api/v1/reload"), " 403 ", "as root or as weir's user")
 			wantResponse(t, adminRequest(t, dialFrom(t, host, admin), "POST", "/api/v1/reload"), " 200 ")
 		})
 	}
@@ -87,7 +87,10 @@ func TestAdminPermissionsOfLocalUsers(t *testing.T) {
 	start(0, 9903, false)
 	start(other, 9904, false)
 	for _, uid := range []int{0, own, other} {
-		if out, err := run(as(uid, false, "log-level", "info")); err != nil {
+		if out, err := run(as(uid, false, "status")); err != nil {
+			t.Errorf("status as user %d: %v\n%s", uid, err, out)
+		}
+		if out, err := run(as(uid, false, "log-level", "info")); (err != nil) != (uid == other) {
 			t.Errorf("log-level as user %d: %v\n%s", uid, err, out)
 		}
 		if out, err := run(as(uid, false, "reload")); (err != nil) != (uid == other) {
@@ -97,6 +100,28 @@ func TestAdminPermissionsOfLocalUsers(t *testing.T) {
 	for _, args := range [][]string{{"rollback"}, {"upgrade"}, {"keys", "use", "8f14e45fceea"}} {
 		if out, err := run(as(other, false, args...)); err == nil || !strings.Contains(out, "as root or as that user") {
 			t.Errorf("%s as another user: %v\n%s", args, err, out)
+		}
+	}
+}
+
+func TestAdminPermissionsOfOtherHosts(t *testing.T) {
+	t.Parallel()
+	network := weirtest.NewNetwork(t)
+	host, client := network.Host(), network.Host()
+	const config = `admin: { address: ":9901"%s }`
+	w := host.Weir(fmt.Sprintf(config, ""))
+	for _, tt := range []struct{ keys, others string }{
+		{"", " 403 "}, {", othersReadOnly: false", " 200 "}, {", othersReadOnly: true", " 403 "}, {", login: never", " 200 "},
+	} {
+		w.Write(fmt.Sprintf(config, tt.keys))
+		weirtest.Run(host.T(t), weirtest.Binary(t), "reload")
+		address := host.Addr.String() + ":9901"
+		for path, want := range map[string]string{"/readyz": " 200 ", "/metrics": " 200 ", "/api/v1/status": tt.others} {
+			wantResponse(t, adminRequest(t, dialFrom(t, client, address), "GET", path), want, "")
+		}
+		out, err := weirtest.TryRun(client.T(t), weirtest.Binary(t), "log-level", "info", "--admin", address)
+		if (err == nil) != (tt.others == " 200 ") {
+			t.Errorf("log-level with the keys %q: %v\n%s", tt.keys, err, out)
 		}
 	}
 }

@@ -15,17 +15,18 @@ func metricsOf(m *config.Metrics) admin.MetricsSelection {
 	}
 }
 
-// AdminAccess is the access control of the admin endpoint. The zero value allows everything.
+// AdminAccess is the access control of the admin endpoint. The zero value has the defaults.
 type AdminAccess struct {
 	options       admin.Access // without the settings in the fields below
 	certificate   *Certificate // nil means no TLS
 	clientCAs     []byte       // PEM
 	privateProbes bool
+	openToOthers  bool
 }
 
 func (c *compiler) adminAccess() AdminAccess {
 	a := &c.cfg.Admin
-	p := AdminAccess{privateProbes: !a.PublicProbes, options: admin.Access{
+	p := AdminAccess{privateProbes: !a.PublicProbes, openToOthers: !a.RestrictsOthers(), options: admin.Access{
 		OthersReadOnly: a.OthersReadOnly,
 		Login:          a.NeedsLogin(), RoutedLogin: a.NeedsRoutedLogin(), Tokens: c.adminTokens(),
 		PublicMetrics: a.PublicMetrics, AuditLog: a.AuditLog,
@@ -62,7 +63,7 @@ func (c *compiler) adminTokens() (all []admin.Token) {
 // Build returns the settings in the form that package admin uses.
 func (p AdminAccess) Build() admin.Access {
 	a := p.options
-	a.PublicProbes, a.ClientCAs = !p.privateProbes, certPool(p.clientCAs)
+	a.PublicProbes, a.RestrictOthers, a.ClientCAs = !p.privateProbes, !p.openToOthers, certPool(p.clientCAs)
 	if p.certificate != nil {
 		a.Certificate, _ = p.certificate.Load() // Compile has validated it
 	}
