@@ -41,7 +41,7 @@ func TestOpenAdminRefusesForwardedConnections(t *testing.T) {
 				return strings.Contains(response, want)
 			}, want)
 			wantResponse(t, adminRequest(t, dialFrom(t, client, admin), "GET", "/metrics"), " 200 ")
-			wantResponse(t, adminRequest(t, dialFrom(t, client, admin), "POST", "/api/v1/reload"), " 403 ", "as root or as weir's user")
+			wantResponse(t, adminRequest(t, dialFrom(t, client, admin), "POST", "/api/v1/reload"), " 403 ", "as root or as that user")
 			wantResponse(t, adminRequest(t, dialFrom(t, host, admin), "POST", "/api/v1/reload"), " 200 ")
 		})
 	}
@@ -98,7 +98,7 @@ func TestAdminPermissionsOfLocalUsers(t *testing.T) {
 		}
 	}
 	for _, args := range [][]string{{"rollback"}, {"upgrade"}, {"keys", "use", "8f14e45fceea"}} {
-		if out, err := run(as(other, false, args...)); err == nil || !strings.Contains(out, "as root or as that user") {
+		if out, err := run(as(other, false, args...)); err == nil || !strings.Contains(out, "as root or as weir's user") {
 			t.Errorf("%s as another user: %v\n%s", args, err, out)
 		}
 	}

@@ -110,7 +110,9 @@ http:
 	}
 	expect := func(weight int, draining bool) {
 		t.Helper()
-		if b := backendAt(t, w, server); b.Weight != weight || b.Draining != draining {
+		var servers []admin.Backend
+		w.JSON("/api/v1/backends", &servers)
+		if b := servers[0]; b.Weight != weight || b.Draining != draining {
 			t.Errorf("got weight %d and draining %t, want %d and %t", b.Weight, b.Draining, weight, draining)
 		}
 	}
