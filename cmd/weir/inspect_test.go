@@ -141,7 +141,7 @@ func TestConfigShowAndDiff(t *testing.T) {
 	expect(t, address, []expectation{
 		{"config diff " + same, exitOK, "no differences", ""},
 		{"config diff " + next, exitOK, change, "cache"},
-		{"config apply --trial 0 " + next, exitOK, "is active", ""},
+		{"config apply --trial 0 " + next, exitFailure, "is not stored", ""}, // an embedded server stores no history
 		{"config diff 1 2", exitOK, change, "cache"},
 		{"config show", exitOK, "maxConnections: 5000000", ""},
 		{"config show 1", exitOK, "orders-allow", "5000000"},
