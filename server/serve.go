@@ -8,6 +8,7 @@ import (
 	"syscall"
 
 	"github.com/weirlb/weir/config"
+	"github.com/weirlb/weir/internal/file/statefile"
 	"github.com/weirlb/weir/internal/panics"
 	"github.com/weirlb/weir/server/internal/system"
 	"github.com/weirlb/weir/server/internal/upgrade"
@@ -53,7 +54,8 @@ func serve(from config.Loader, o Options) error {
 	signal.Notify(signals, syscall.SIGHUP, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGTERM, syscall.SIGINT)
 	defer signal.Stop(signals)
 	panics.SetLog(o.Log.Logger)
-	o.paths = from.Paths
+	o.paths, o.resultsDir = from.Paths, statefile.NamedDir(os.Getenv)
+	statefile.RemoveLeftovers(o.resultsDir)
 	first := from
 	first.Starts, first.Previous = true, o.contentBeforeStart()
 	cfg, err := first.Load()

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 
 	"github.com/weirlb/weir/config"
@@ -59,7 +60,12 @@ func (o *Options) contentBeforeStart() func(file string) []byte {
 // openHistory opens the history of the server that starts with these files. The caller must release historyDir.
 func (o *Options) openHistory(files *config.Config) {
 	options := o.historyOptions()
-	options.Identity = instance.IdentifyFiles(options.Origin, files)
+	options.Admin = files.Admin.Address
+	options.Host, _ = os.Hostname() // the other settings are enough
+	for _, e := range files.EntryPoints {
+		options.Listen = append(options.Listen, e.Address)
+	}
+	slices.Sort(options.Listen)
 	o.historyDir = options.OpenHistory(func(dir string) bool {
 		return history.Peek(filepath.Join(dir, history.FileName)).BelongsTo(files)
 	})
@@ -67,9 +73,6 @@ func (o *Options) openHistory(files *config.Config) {
 	o.history = history.Open(filepath.Join(o.historyDir.Dir, history.FileName), o.Log.Logger)
 	if options.Named && options.Upgrade { // release 0.6.0 saves an override there, whichever instance it is
 		o.history.Inherit(filepath.Join(options.Root, history.FileName), files)
-	}
-	if statefile.NamedDir(os.Getenv) != "" {
-		o.resultsDir = o.historyDir.Dir
 	}
 }
 

@@ -141,7 +141,8 @@ func Peek(file string) *History {
 	if err == nil && s.Format != historyFormat {
 		err = fmt.Errorf("its format is %d, not %d", s.Format, historyFormat)
 	}
-	if h.readErr = err; err == nil {
+	h.readErr = err
+	if err == nil {
 		h.state = s
 	}
 	return h

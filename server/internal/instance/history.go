@@ -5,8 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-
-	"github.com/weirlb/weir/config"
 )
 
 const (
@@ -23,17 +21,6 @@ const (
 type History struct {
 	Dir  string
 	lock *directory
-}
-
-// IdentifyFiles returns the identity by which an instance finds its history.
-func IdentifyFiles(origin []string, files *config.Config) Identity {
-	id := Identity{Origin: origin, Admin: files.Admin.Address}
-	id.Host, _ = os.Hostname() // the other settings are enough
-	for _, e := range files.EntryPoints {
-		id.Listen = append(id.Listen, e.Address)
-	}
-	slices.Sort(id.Listen)
-	return id
 }
 
 // OpenHistory chooses the directory of the history. belongs reports whether the history in a directory was last used with
