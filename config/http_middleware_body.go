@@ -10,16 +10,16 @@ import (
 	"github.com/weirlb/weir/internal/rule/expression"
 )
 
-// Buffering buffers the bodies of requests and responses in memory. In a loaded
-// Config the two Mem sizes are not 0.
+// Buffering buffers the bodies of requests and responses. In a loaded Config the two Mem sizes are not 0.
 type Buffering struct {
 	MaxRequestBodyBytes  int    `yaml:"maxRequestBodyBytes" min:"0" provider:"yes" doc:"Maximum size of a request body. 0 means no limit."`
-	MemRequestBodyBytes  int    `yaml:"memRequestBodyBytes" min:"0" max:"16777216" provider:"yes" doc:"Number of bytes of a request body to buffer. Larger bodies are streamed. 0 means the default."`
+	MemRequestBodyBytes  int    `yaml:"memRequestBodyBytes" min:"0" max:"16777216" provider:"yes" doc:"Number of bytes of a request body to buffer in memory. Larger bodies go to a temporary file. 0 means the default."`
 	MaxResponseBodyBytes int    `yaml:"maxResponseBodyBytes" min:"0" provider:"yes" doc:"Maximum size of a response body. 0 means no limit."`
 	MemResponseBodyBytes int    `yaml:"memResponseBodyBytes" min:"0" max:"16777216" provider:"yes" doc:"Number of bytes of a response body to buffer. Larger bodies are streamed. 0 means the default."`
 	RequestsOnly         bool   `yaml:"requestsOnly" provider:"yes" doc:"Buffers only request bodies, and streams responses."`
 	RetryExpression      string `yaml:"retryExpression" secret:"no" provider:"yes" doc:"Condition for retrying a request. It compares Attempts(), ResponseCode(), IsNetworkError() and RequestMethod() with numbers and strings, and combines them with &&, ||, ! and parentheses."`
 	LimitsOnly           bool   `yaml:"limitsOnly" provider:"yes" doc:"Streams all bodies, and only enforces their maximum sizes."`
+	ChunkedOnly          bool   `yaml:"chunkedOnly" json:",omitzero" provider:"yes" doc:"Buffers a request body only if it has no Content-Length, and streams other request bodies."`
 }
 
 const defaultBufferBytes = 1 << 20

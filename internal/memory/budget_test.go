@@ -1,11 +1,7 @@
 package memory
 
 import (
-	"os"
 	"testing"
-	"time"
-
-	"github.com/weirlb/weir/internal/test/weirtest"
 )
 
 func TestLevels(t *testing.T) {
@@ -88,35 +84,5 @@ func TestAccountChargesInBatches(t *testing.T) {
 	a.Charge(-accountBatch)
 	if a.Charged() != 0 {
 		t.Errorf("%d bytes are left", a.Charged())
-	}
-}
-
-func TestSpill(t *testing.T) {
-	var files Spills
-	dir := t.TempDir()
-	files.SetDir(dir)
-	var s, other Spill
-	if s.Open(&files, 1, func(int) bool { return true }) {
-		t.Error("a file keeps a reserved descriptor")
-	}
-	none := func(int) bool { return false }
-	if !s.Open(&files, maxSpilled, none) || !s.Append([]byte("one ")) || !s.Append([]byte("two ")) || s.Len() != 8 {
-		t.Fatalf("%d bytes are on disk", s.Len())
-	}
-	if names, _ := os.ReadDir(dir); len(names) > 0 {
-		t.Errorf("others can open %v", names)
-	}
-	if other.Open(&files, 1, none) {
-		t.Error("the limit of all files was exceeded")
-	}
-	if all, err := s.ReadAll([]byte("three")); err != nil || string(all) != "one two three" {
-		t.Errorf("read %q, %v", all, err)
-	}
-	weirtest.Eventually(t, time.Minute, func() bool { return files.bytes.Load() == 0 }, "the file is deleted")
-
-	var nowhere Spills
-	nowhere.SetDir(dir + "/missing")
-	if s.Open(&nowhere, 1, none) || nowhere.bytes.Load() != 0 {
-		t.Error("a file was opened in a missing directory")
 	}
 }

@@ -1,117 +1,169 @@
 package memory
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
+	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
 )
 
-// maxSpilled is how many bytes all spill files may reserve together.
-const maxSpilled = 512 << 20
-
 const (
 	tmpfsMagic = 0x01021994 // TMPFS_MAGIC of statfs(2)
-	mayWrite   = 2          // W_OK of access(2)
+	tmpfsShare = 4          // files in memory may take this fraction of the budget's room
 )
 
-// Spills creates the temporary files that hold request bodies while memory is short. The zero value uses the first of
-// the temporary directory and /var/tmp that is writable and is not itself in memory.
+// diskSlots bounds the threads that wait for the disk.
+var diskSlots = make(chan struct{}, 16)
+
+var (
+	errDiskFull     = errors.New("the disk is full: request bodies may take only half of its free space")
+	errTmpfsFull    = errors.New("the disk is full: it is a tmpfs, and weir's memory limit allows no more")
+	errNoDescriptor = fmt.Errorf("no descriptor is left for a file: %w", syscall.EMFILE)
+)
+
+// Spills is the place of the temporary files that hold request bodies. The zero value uses the temporary directory,
+// /var/tmp or $STATE_DIRECTORY, and prefers a directory that is not itself in memory.
 type Spills struct {
-	once     sync.Once
-	dir      string       // empty if there is none
-	bytes    atomic.Int64 // reserved by open files
-	deleting sync.Mutex
+	dirs  atomic.Pointer[[]string] // nil means the default
+	bytes atomic.Int64             // in open files
 }
 
-// SetDir makes all files go to dir. It has no effect after the first file.
-func (s *Spills) SetDir(dir string) { s.once.Do(func() { s.dir = dir }) }
+// SetDirs replaces the directories that are tried for new files.
+func (s *Spills) SetDirs(dirs ...string) { s.dirs.Store(&dirs) }
 
-func (s *Spills) create() (*os.File, error) {
-	s.once.Do(func() {
-		for _, dir := range []string{os.TempDir(), "/var/tmp"} {
-			var fs syscall.Statfs_t
-			if syscall.Statfs(dir, &fs) == nil && fs.Type != tmpfsMagic && syscall.Access(dir, mayWrite) == nil {
-				s.dir = dir
-				return
-			}
+// Bytes returns the size of all open files.
+func (s *Spills) Bytes() int64 { return s.bytes.Load() }
+
+// create returns a file without a name in the first directory that accepts one.
+func (s *Spills) create() (f *os.File, dir string, err error) {
+	dirs := append([]string{os.TempDir(), "/var/tmp"}, filepath.SplitList(os.Getenv("STATE_DIRECTORY"))...)
+	if set := s.dirs.Load(); set != nil {
+		dirs = *set
+	}
+	onDisk := slices.DeleteFunc(slices.Clone(dirs), isTmpfs)
+	var first error
+	for _, dir := range slices.Concat(onDisk, dirs) {
+		if f, err = os.CreateTemp(dir, "weir-body-"); err == nil {
+			_ = os.Remove(f.Name()) // the data lives until the file is closed
+			return f, dir, nil
 		}
-	})
-	if s.dir == "" {
-		return nil, os.ErrNotExist
+		first = cmp.Or(first, inDir(dir, err))
 	}
-	f, err := os.CreateTemp(s.dir, "weir-body-")
-	if err == nil {
-		_ = os.Remove(f.Name()) // the data lives until the file is closed
-	}
-	return f, err
+	return nil, "", first
 }
 
-// Spill is the part of one body that is on disk. The zero value is closed and empty.
+func isTmpfs(dir string) bool {
+	var info syscall.Statfs_t
+	return syscall.Statfs(dir, &info) == nil && info.Type == tmpfsMagic
+}
+
+// inDir replaces the random name of a file in an error with its directory.
+func inDir(dir string, err error) error {
+	if e, ok := errors.AsType[*fs.PathError](err); ok {
+		err = e.Err
+	}
+	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+		return fmt.Errorf("%s: the disk is full: %w", dir, err)
+	}
+	return fmt.Errorf("%s: %w", dir, err)
+}
+
+// Spill is the temporary file of one body. Its methods never wait: the work runs on another goroutine, which then calls
+// done. Until that call, the caller must not change the buffer or start another operation, except Close.
 type Spill struct {
-	spills   *Spills
-	file     *os.File
-	size     int
-	reserved int64
+	budget   *Budget
+	reserved func(fd int) bool
+
+	mu     sync.Mutex // held during an operation
+	file   *os.File   // nil until the first Append
+	dir    string
+	size   int64
+	closed bool
 }
 
-// IsOpen reports whether Open has succeeded.
-func (p *Spill) IsOpen() bool { return p.file != nil }
+// NewSpill returns an empty file. It keeps no descriptor for which reserved returns true.
+func (b *Budget) NewSpill(reserved func(fd int) bool) *Spill {
+	return &Spill{budget: b, reserved: reserved}
+}
 
-// Open creates the file for a body of at most the given size, and reports whether there is room for it. It keeps no
-// descriptor for which reserved returns true.
-func (p *Spill) Open(in *Spills, size int64, reserved func(fd int) bool) bool {
-	if size > maxSpilled {
-		return false
-	}
-	if in.bytes.Add(size) <= maxSpilled {
-		if f, err := in.create(); err == nil {
-			if !reserved(int(f.Fd())) {
-				*p = Spill{spills: in, file: f, reserved: size}
-				return true
-			}
-			_ = f.Close() // it is empty
+// start runs an operation, unless the file is closed before the operation's turn.
+func (p *Spill) start(operation func() error, done func(error)) {
+	go func() {
+		diskSlots <- struct{}{}
+		p.mu.Lock()
+		err := os.ErrClosed
+		if !p.closed {
+			err = operation()
 		}
-	}
-	in.bytes.Add(-size)
-	return false
+		p.mu.Unlock()
+		<-diskSlots
+		done(err)
+	}()
 }
 
-// Len returns the number of bytes on disk.
-func (p *Spill) Len() int { return p.size }
-
-// Append writes b to the end of the open file, and reports whether it has. If not, the caller keeps b in memory.
-func (p *Spill) Append(b []byte) bool {
-	if _, err := p.file.WriteAt(b, int64(p.size)); err != nil {
-		return false
-	}
-	p.size += len(b)
-	return true
+// Append writes b to the end of the file.
+func (p *Spill) Append(b []byte, done func(error)) {
+	p.start(func() error {
+		spills, n := &p.budget.Spills, int64(len(b))
+		if p.file == nil {
+			var err error
+			if p.file, p.dir, err = spills.create(); err != nil {
+				return err
+			}
+		}
+		err := p.checkRoom(spills.bytes.Add(n), n)
+		if err == nil {
+			_, err = p.file.WriteAt(b, p.size)
+		}
+		if err != nil {
+			spills.bytes.Add(-n)
+			return inDir(p.dir, err)
+		}
+		p.size += n
+		return nil
+	}, done)
 }
 
-// ReadAll returns the bytes on disk followed by rest, and closes the spill.
-func (p *Spill) ReadAll(rest []byte) ([]byte, error) {
-	defer p.Close()
-	all := make([]byte, p.size, p.size+len(rest))
-	if _, err := p.file.ReadAt(all, 0); err != nil {
-		return nil, fmt.Errorf("read a request body back from disk: %w", err)
+// checkRoom returns an error unless n more bytes may be written, after which all files have the given total size. At
+// least as much as that total stays free, because logs and weir's state may be on the same disk.
+func (p *Spill) checkRoom(total, n int64) error {
+	fd := int(p.file.Fd())
+	var info syscall.Statfs_t
+	if err := syscall.Fstatfs(fd, &info); err != nil {
+		return err
 	}
-	return append(all, rest...), nil
+	switch room := p.budget.room.Load(); {
+	case p.size == 0 && p.reserved(fd):
+		return errNoDescriptor
+	case info.Blocks > 0 && info.Bavail*uint64(info.Bsize) < uint64(total+n): // without a size, there are no blocks
+		return errDiskFull
+	case info.Type == tmpfsMagic && room > 0 && total > room/tmpfsShare:
+		return errTmpfsFull
+	}
+	return nil
 }
 
-// Close deletes the bytes on disk.
+// ReadAt fills b with the bytes at an offset, which Append has written.
+func (p *Spill) ReadAt(b []byte, offset int64, done func(error)) {
+	p.start(func() error {
+		if _, err := p.file.ReadAt(b, offset); err != nil {
+			return inDir(p.dir, err)
+		}
+		return nil
+	}, done)
+}
+
+// Close deletes the file.
 func (p *Spill) Close() {
-	if p.file != nil {
-		go p.spills.delete(p.file, p.reserved)
-		*p = Spill{}
-	}
-}
-
-// delete closes a file. That may wait for the disk, so one file is closed at a time, and not by an event loop.
-func (s *Spills) delete(f *os.File, reserved int64) {
-	s.deleting.Lock()
-	defer s.deleting.Unlock()
-	_ = f.Close() // nothing is lost
-	s.bytes.Add(-reserved)
+	p.start(func() error {
+		p.closed = true
+		defer p.budget.Spills.bytes.Add(-p.size)
+		return p.file.Close() // accepts nil
+	}, func(error) {}) // nothing is lost
 }

@@ -102,7 +102,7 @@ func (a *attempt) startTimeouts() {
 	case a.x.request.awaitsContinue:
 		a.arm(continueWait)
 		return
-	case !a.x.request.body.Done():
+	case !a.x.request.forwarded():
 		return
 	}
 	d := a.lb.Transport.ResponseTimeout

@@ -2,11 +2,18 @@ package exchange
 
 // ReadBodyPrefix is like ReadBody, but stops once it has n bytes of content. The rest of the body is streamed.
 func (x *Exchange) ReadBodyPrefix(n int64) (Action, error) {
-	for r := &x.request; !r.body.Done() && r.body.Content() < n; {
+	for r := &x.request; !r.inMemory(); {
+		content := r.body.Content()
+		if r.spool != nil {
+			content = int64(len(x.Body()))
+		}
+		if content >= n {
+			break
+		}
 		if x.worker.bufferedBytes > maxKept {
 			return Answered, errFullLoop
 		}
-		x.startBuffering(int64(len(r.replay.sent)) + n - r.body.Content() - 1)
+		x.startBuffering(int64(len(r.replay.sent)) + n - content - 1)
 		switch {
 		case x.phase != routing:
 			return Answered, nil

@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"github.com/weirlb/weir/internal/eventloop"
-	"github.com/weirlb/weir/internal/memory"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/head"
 	"github.com/weirlb/weir/l7/http1"
@@ -25,13 +24,21 @@ func (x *Exchange) LimitBody(limit int64) bool {
 	return true
 }
 
-// BufferBody reads the request's body before the request is sent, up to about limit bytes; the rest of a longer one is
-// streamed. Use ReadBody to look at the content. For Request hooks, which return its result.
+// BufferBody reads the request's whole body before the request is sent: about limit bytes in memory, and a longer body
+// in a temporary file. The request gets a Content-Length unless it announces trailers. Use ReadBody to look at the
+// content. For Request hooks, which return its result.
 func (x *Exchange) BufferBody(limit int64) Action {
-	if x.request.body.Done() {
+	r := &x.request
+	if r.body.Done() {
 		return Next
 	}
-	x.startBuffering(limit)
+	r.whole, r.replay.limit = true, max(limit, 1)
+	if r.needsLength() { // another middleware may have read the start
+		content := unchunked(r.replay.sent)
+		r.worker.buffer(len(content) - len(r.replay.sent))
+		r.replay.sent = content
+	}
+	x.requestBody()
 	switch {
 	case x.phase != routing:
 		return Answered
@@ -41,8 +48,20 @@ func (x *Exchange) BufferBody(limit int64) Action {
 	return Next
 }
 
-// startBuffering starts to buffer the request body. request.buffering stays set while more is expected.
+// startBuffering starts to read the request body into memory, until more than limit bytes are there.
 func (x *Exchange) startBuffering(limit int64) {
+	r := &x.request
+	r.whole = false
+	if r.spool != nil {
+		r.spool.wanted = min(r.spool.size-1, limit) + 1
+	} else {
+		r.replay.limit = limit
+	}
+	x.requestBody()
+}
+
+// requestBody starts to buffer. request.buffering stays set while more is expected from the client or the disk.
+func (x *Exchange) requestBody() {
 	if x.request.awaitsContinue {
 		x.request.awaitsContinue = false
 		x.request.head.DeleteReceived(head.Expect) // weir requests the body, so the server must not
@@ -50,7 +69,6 @@ func (x *Exchange) startBuffering(limit int64) {
 			x.response.sendContinue()
 		}
 	}
-	x.request.replay.limit = limit
 	x.request.buffering = true
 	x.readBufferedRequest()
 }
@@ -69,7 +87,7 @@ func (x *Exchange) ReadBody(limit int64) (Action, error) {
 	if x.request.head.Framing().Kind == head.Chunked {
 		room = 2*limit + http1.MaxChunkExcess // for small chunks
 	}
-	for !x.request.body.Done() {
+	for !x.request.inMemory() {
 		switch {
 		case x.request.head.Framing().Length > limit, int64(len(x.request.replay.sent)) > room:
 			return Answered, ErrLongBody
@@ -104,98 +122,84 @@ func (x *Exchange) Body() []byte {
 func (x *Exchange) ReplaceBody(content []byte) { x.request.replaceBody(content) }
 
 func (r *request) replaceBody(content []byte) {
+	r.closeSpool()
 	r.worker.buffer(len(content) - len(r.replay.sent))
 	r.replay.sent = content
 	r.head.DeleteReceived(head.Trailer)
 	r.head.SetFraming(head.Framing{Kind: head.Length, Length: int64(len(content))})
 }
 
+// inMemory reports whether the whole body has arrived, and no part of it is only on disk.
+func (r *request) inMemory() bool { return r.body.Done() && r.spool == nil }
+
 // readBufferedRequest buffers more of the request body, and ends the exchange on an error.
 func (x *Exchange) readBufferedRequest() {
-	refusal, err := x.request.buffer()
-	if err == eventloop.ErrAgain {
-
+	r := &x.request
+	if r.waitsForDisk() {
 		return
 	}
-	x.request.buffering = false
+	refusal, err := r.buffer()
+	var diskErr error
+	if refusal == nil && (err == nil || err == eventloop.ErrAgain) {
+		if diskErr = x.useDisk(err == nil); diskErr == nil && (err != nil || r.waitsForDisk()) {
+			return
+		}
+	}
+	r.buffering = false
 	switch {
 	case refusal != nil:
 		x.refuse(refusal)
+	case diskErr != nil:
+		x.failSpool(diskErr)
 	case err != nil:
 		x.abort(accesslog.Client, accesslog.ClientAbort)
-	default:
-		if err := x.request.unspill(); err != nil {
-			x.log.setCause(accesslog.Limit, err)
-			x.fail(503, accesslog.Weir, accesslog.Limit)
-		} else if x.request.body.Done() {
-			x.request.unchunk()
-		}
+	case !r.body.Done() || !r.needsLength():
+	case r.whole:
+		r.head.SetFraming(head.Framing{Kind: head.Length, Length: r.body.Content()})
+	case r.inMemory():
+		r.replaceBody(unchunked(r.replay.sent))
 	}
 }
 
-// minSpilled is the size from which a body is worth a file.
-const minSpilled = 16 << 10
-
-// spill moves the buffered part of a body to disk if memory is short, followed by next. It reports whether next is on
-// disk.
-func (r *request) spill(next []byte) bool {
-	disk := &r.replay.spill
-	if !disk.IsOpen() {
-		if len(r.replay.sent)+len(next) < minSpilled || !r.worker.shortOfMemory() {
-			return false
-		}
-		size := r.replay.limit
-		if f := r.head.Framing(); f.Kind == head.Length {
-			size = min(size, f.Length)
-		}
-		budget := r.worker.Loop.Memory()
-		if !disk.Open(&budget.Spills, size, eventloop.IsReserved) {
-			return false
-		}
-		budget.Count(memory.Spilled)
-	}
-	if !disk.Append(r.replay.sent) {
-		return false
-	}
-	r.worker.buffer(-len(r.replay.sent))
-	r.replay.sent = nil
-	return disk.Append(next)
-}
-
-// hasBufferRoom reports whether more of the body may be buffered.
-func (r *request) hasBufferRoom() bool {
-	switch size := r.replay.spill.Len() + len(r.replay.sent); {
-	case int64(size) > r.replay.limit:
-		return false
-	case r.replay.spill.IsOpen():
-		return true
-	default:
-		return r.worker.bufferedBytes <= maxKept && (size < minSpilled || !r.worker.shortOfMemory())
-	}
-}
-
-// unspill reads the buffered body back into memory.
-func (r *request) unspill() error {
-	if !r.replay.spill.IsOpen() {
+// useDisk starts the write or read that is due, if any. enough says that nothing more is read from the client.
+// It returns an error if the request cannot continue.
+func (x *Exchange) useDisk(enough bool) error {
+	r := &x.request
+	x.spill()
+	switch s := r.spool; {
+	case s == nil, s.busy, !enough:
 		return nil
+	case s.err == nil:
+		if !s.sealed {
+			r.seal()
+		}
+		return x.load()
+	case s.size > 0, r.whole && !r.body.Done() && r.head.Framing().Kind != head.Length:
+		return s.err
 	}
-	if budget := r.worker.Loop.Memory(); budget.Level() == memory.Refuse {
-		budget.Count(memory.Refused)
-		r.dropReplay()
-		return errOverloaded
-	}
-	all, err := r.replay.spill.ReadAll(r.replay.sent)
-	r.worker.buffer(len(all) - len(r.replay.sent))
-	r.replay.sent = all
-	return err
+	r.closeSpool() // it is empty: the body is in memory, or the rest is streamed with its length
+	return nil
 }
 
-// buffer reads the body until it is complete or reaches the buffer limit. refusal is set for a malformed or oversized
-// body. err is the connection's error, or eventloop.ErrAgain if more is expected.
+// bufferedEnough reports whether no more of the body is to be read from the client for now.
+func (r *request) bufferedEnough() bool {
+	failed := r.spool != nil && r.spool.err != nil
+	switch {
+	case r.body.Done(), failed && r.spooled() > 0:
+		return true
+	case r.whole:
+		return failed && r.overflows()
+	}
+	return r.spooled()+int64(len(r.replay.sent)) > r.replay.limit ||
+		(r.spooled() == 0 && r.worker.bufferedBytes > maxKept)
+}
+
+// buffer reads the body until enough is buffered. refusal is set for a malformed or oversized body. err is the
+// connection's error, or eventloop.ErrAgain if more is expected.
 func (r *request) buffer() (refusal, err error) {
 	c := r.client
-	for budget := eventloop.Budget; !r.body.Done(); {
-		if budget <= 0 {
+	for budget := eventloop.Budget; !r.bufferedEnough(); {
+		if budget <= 0 || (r.worker.shortOfMemory() && r.shouldSpill()) {
 			c.Stream.Yield()
 			return nil, eventloop.ErrAgain
 		}
@@ -206,11 +210,13 @@ func (r *request) buffer() (refusal, err error) {
 			}
 			continue
 		}
-		data, n, bad := r.body.Pass(b)
-		if r.body.Done() || !r.spill(data) {
-			r.replay.sent = append(r.replay.sent, data...)
-			r.worker.buffer(len(data))
+		pass := (*http1.Body).Pass
+		if r.whole && r.needsLength() {
+			pass = passContent
 		}
+		data, n, bad := pass(&r.body, b)
+		r.replay.sent = append(r.replay.sent, data...)
+		r.worker.buffer(len(data))
 		c.Stream.Unread(b[n:])
 		budget -= n
 		r.bytes += int64(n)
@@ -220,34 +226,35 @@ func (r *request) buffer() (refusal, err error) {
 			return bad, nil
 		case r.tooLarge():
 			return errBodyTooLarge, nil
-		case !r.hasBufferRoom():
-			return nil, nil // the rest is streamed
 		}
 	}
 	return nil, nil
 }
 
-// unchunk gives a buffered body without trailers a Content-Length, which every server understands.
-func (r *request) unchunk() {
-	if r.head.Framing().Kind == head.Chunked && !r.head.Has(head.Trailer) {
-		r.replaceBody(unchunked(r.replay.sent))
-	}
+// needsLength reports whether a buffered body gets a Content-Length, which every server understands, in place of its
+// chunks. Only chunks can carry trailers.
+func (r *request) needsLength() bool {
+	return r.head.Framing().Kind == head.Chunked && !r.head.Has(head.Trailer)
 }
 
-// unchunked removes the chunk framing of a valid body, in place.
+// unchunked removes the chunk framing of a valid body or of its start, in place.
 func unchunked(b []byte) []byte {
 	var body http1.Body
 	body.BeginChecked(head.Framing{Kind: head.Chunked})
+	content, _, _ := passContent(&body, b)
+	return content
+}
+
+// passContent is like http1.Body.Pass, but returns only the content.
+func passContent(body *http1.Body, b []byte) (content []byte, n int, err error) {
 	size := 0
-	for rest := b; len(rest) > 0; {
-		n, piece, err := body.Next(rest)
-		if err != nil || n == 0 {
-			break
+	for n < len(b) && !body.Done() && err == nil {
+		var m int
+		var piece http1.Piece
+		if m, piece, err = body.Next(b[n:]); piece == http1.Data {
+			size += copy(b[size:], b[n:n+m])
 		}
-		if piece == http1.Data {
-			size += copy(b[size:], rest[:n])
-		}
-		rest = rest[n:]
+		n += m
 	}
-	return b[:size]
+	return b[:size], n, err
 }

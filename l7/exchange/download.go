@@ -32,7 +32,7 @@ func (x *Exchange) readResponseHead() {
 					}
 					x.attempt.arm(sniffWait)
 				}
-			case bad == nil && x.response.head.Status() == 101 && !x.request.body.Done() && l.Stream.Failed() == nil:
+			case bad == nil && x.response.head.Status() == 101 && !x.request.forwarded() && l.Stream.Failed() == nil:
 				l.Stream.Unread(b)
 				return // the client must end its request before the protocol switches
 			case bad == nil:
@@ -124,7 +124,7 @@ func (x *Exchange) sendResponse(rest []byte) {
 	if x.attempt.failOver(status, rest) || x.chain.onOutcome(x, x.response.clientStatus(status), rest) {
 		return
 	}
-	if x.attempt.limit > 0 && x.request.body.Done() {
+	if x.attempt.limit > 0 && x.request.forwarded() {
 		x.LimitTime(x.attempt.until.Sub(x.log.began))
 	}
 	if x.bufferResponse(rest) {

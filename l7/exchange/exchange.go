@@ -75,6 +75,7 @@ func (x *Exchange) loadSettings() {
 func (x *Exchange) recycle() {
 	w := x.worker
 	x.request.dropReplay()
+	x.request.closeSpool()
 	w.Loop.Memory().Charge(-x.request.charged - x.request.extra)
 	x.request.head.Reset()
 	x.response.head.Reset()
@@ -339,6 +340,7 @@ func (x *Exchange) close() {
 	x.worker.Loop.Disarm(&x.deadline)
 	x.chain.releaseSlots()
 	x.chain.calls.cancelFrom(0)
+	x.request.closeSpool()
 	x.response.dropFilters()
 	now := time.Now()
 	x.worker.countRequest(x, now.Sub(x.log.began))

@@ -93,7 +93,7 @@ func (m *mirroring) send(x *Exchange) {
 	body := x.request.replay.sent
 	if !by.Body || x.request.bytes == 0 {
 		body = nil
-	} else if !x.Replayable(by.MaxBody) {
+	} else if x.request.spool != nil || !x.Replayable(by.MaxBody) {
 		return // the body was too long to keep
 	}
 	for i, r := range by.Mirrors[:min(len(by.Mirrors), maxMirrors)] {

@@ -117,7 +117,7 @@ func (a *attempt) releaseConn(rest []byte) {
 			a.blame()
 		case x.response.body.Done():
 			a.countSuccess()
-			if x.request.body.Done() && x.response.head.KeepAlive && l.Reusable() {
+			if x.request.forwarded() && x.response.head.KeepAlive && l.Reusable() {
 				a.conn = nil
 				x.worker.PutIdle(l, x.response.headAt)
 			}

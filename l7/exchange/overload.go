@@ -50,14 +50,15 @@ func refusedForOverload(x *Exchange) bool {
 // BuffersBody implements downstreamconn.Request.
 func (c *clientSide) BuffersBody() bool { return c.request.buffering }
 
-// SpillBodies moves incomplete buffered request bodies to disk if memory is short. It must not be called on a loop.
+// SpillBodies starts to move incomplete buffered request bodies to disk if memory is short. It must not be called on a
+// loop.
 func (s *Server) SpillBodies() {
 	buffered := false
 	s.each(func(w *worker) { buffered = buffered || w.bufferedBytes >= minSpilled })
 	if buffered {
 		s.walk(func(_ *worker, x *Exchange) {
 			if x.request.buffering {
-				x.request.spill(nil)
+				x.spill()
 			}
 		})
 	}
@@ -124,7 +125,7 @@ func (s *Server) walkConns(conn func(*worker, *downstreamconn.Conn), h2 func(*wo
 // stallOf returns the stall of an exchange, or the zero value if ending the exchange would free too little.
 func stallOf(x *Exchange, now time.Time) (stall eventloop.Stall) {
 	c := x.client
-	if c.Stream == nil || x.phase == over {
+	if c.Stream == nil || x.phase == over || x.request.waitsForDisk() {
 		return stall
 	}
 	if x.phase == wrapped && x.response.status == 0 && x.response.body.Done() && !x.waitsForClient() {

@@ -49,14 +49,15 @@ func TestBodiesSpillToDisk(t *testing.T) {
 				Backends:    []netip.AddrPort{Backend(t, Echo)},
 				Middlewares: []*Middleware{buffering(t, middleware.BufferingOptions{MemRequest: 1 << 20})},
 			})
-			b.Loops[0].Memory().Spills.SetDir(t.TempDir())
+			b.Loops[0].Memory().Spills.SetDirs(t.TempDir())
 			c := b.Dial()
 			Send(t, c, "POST / HTTP/1.1\r\nHost: a\r\n"+parts[0])
 			weirtest.Eventually(t, Patience, func() bool { return b.KeptBytes() >= len(half) }, "the body is in memory")
 			budget := fill(b, memory.Shrink)
 			b.Server.SpillBodies()
-			if b.KeptBytes() >= 16<<10 || budget.Counted(memory.Spilled) != 1 {
-				t.Errorf("%d bytes are in memory after %d spills", b.KeptBytes(), budget.Counted(memory.Spilled))
+			weirtest.Eventually(t, Patience, func() bool { return b.KeptBytes() < 16<<10 }, "the body has left memory")
+			if n := budget.Counted(memory.Spilled); n != 1 {
+				t.Errorf("%d spills are counted", n)
 			}
 			Send(t, c, parts[1])
 			resp, err := http.ReadResponse(bufio.NewReader(c), nil)
@@ -245,7 +246,7 @@ func TestSentBodyIsNotKeptWhenMemoryIsShort(t *testing.T) {
 				<-received
 			})},
 		})
-		fill(b, level).Spills.SetDir(t.TempDir())
+		fill(b, level).Spills.SetDirs(t.TempDir())
 		Send(t, b.Dial(), "POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 30000\r\n\r\n"+body)
 		if got := <-received; string(got) != body || b.KeptBytes() != want {
 			t.Errorf("at the level %s, %d bytes were sent and %d are kept", level, len(got), b.KeptBytes())

@@ -18,7 +18,6 @@ const unprocessedKept = 64 << 10
 type replay struct {
 	limit int64 // zero means that nothing is kept
 	sent  []byte
-	spill memory.Spill // the bytes before sent; only while the request is buffering
 }
 
 func (r *replay) on() bool { return r.limit > 0 }
@@ -50,8 +49,8 @@ func (r *request) affordsReplay(n int) bool {
 
 func (r *request) dropReplay() {
 	r.worker.buffer(-len(r.replay.sent))
-	r.replay.spill.Close()
 	r.replay = replay{}
+	r.releaseSpool()
 }
 
 // startReplay starts to keep up to limit bytes, or more if a middleware asked, unless the body is known to be longer.
@@ -89,7 +88,7 @@ func (x *Exchange) Replayable(maxBody int64) bool {
 	if !r.head.Framing().HasBody() || r.bytes == 0 {
 		return true
 	}
-	return r.replay.on() && int64(len(r.replay.sent)) <= resolveMaxBody(maxBody)
+	return r.replay.on() && max(r.spooled(), int64(len(r.replay.sent))) <= resolveMaxBody(maxBody)
 }
 
 // copyPiece forwards one piece of the body, and keeps a copy if it may be resent.

@@ -35,12 +35,14 @@ type request struct {
 	continueSent   bool  // weir sent 100 (Continue) in place of the server
 	discard        bool  // the rest of the body is dropped
 	buffering      bool  // the body is being read before the request proceeds
+	whole          bool  // buffering continues on disk beyond replay.limit, and drops the chunk framing
 	maxBytes       int64 // the entrypoint's limit for bytes; zero means no limit
 	maxBody        int64 // a middleware's limit for the content; zero means no limit
 	keepBytes      int64 // body bytes that middlewares want kept for a retry
 	replay         replay
-	charged        int // bytes charged to the memory budget, without the body
-	extra          int // see ChargeExchange
+	spool          *spool // nil unless the body is in a temporary file
+	charged        int    // bytes charged to the memory budget, without the body
+	extra          int    // see ChargeExchange
 }
 
 // canResend reports whether the request can be resent even if a server has processed it: the method is idempotent and
@@ -186,9 +188,14 @@ func (r *request) acceptsTrailers() bool {
 	return false
 }
 
+// forwarded reports whether the current attempt has been given the whole body.
+func (r *request) forwarded() bool {
+	return r.body.Done() && (r.spool == nil || r.spool.next == r.spool.size)
+}
+
 // uploaded reports whether the whole request was sent on l.
 func (r *request) uploaded(l *upstreamconn.Conn) bool {
-	return r.body.Done() && l.Stream.Buffered() == 0
+	return r.forwarded() && l.Stream.Buffered() == 0
 }
 
 // maxInTransit is an upper bound for the bytes that TLS and a pipe buffer between two connections.
@@ -214,6 +221,7 @@ func (r *request) discardBody() {
 // dropBody turns the request into one without a body, for an error page.
 func (r *request) dropBody() {
 	r.dropReplay()
+	r.closeSpool()
 	r.discardBody()
 	r.discard = !r.body.Done()
 	r.client.CloseAfter = r.client.CloseAfter || r.discard

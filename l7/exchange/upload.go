@@ -56,6 +56,9 @@ const maxCopiedBody = 16 << 10
 func (r *request) writeStart(to *upstreamconn.Conn) error {
 	out, kept := to.AppendRequest(r.worker.scratch(), &r.head), r.replay.sent
 	headSize := len(out)
+	if r.spool != nil {
+		r.spool.next = int64(len(kept))
+	}
 	if len(kept) <= maxCopiedBody {
 		out, kept, headSize = append(out, kept...), nil, 0
 	}
@@ -79,12 +82,21 @@ func (r *request) writeStart(to *upstreamconn.Conn) error {
 
 // upload forwards as much of the request body as possible.
 func (x *Exchange) upload() {
-	if x.request.body.Done() || x.phase < waiting || x.phase >= switched || x.attempt.conn == nil {
+	if x.request.forwarded() || x.phase < waiting || x.phase >= switched || x.attempt.conn == nil {
 		return
 	}
 	dst := &x.attempt.conn.Stream
-	switch err := x.request.copyTo(dst); {
+	var err error
+	if x.request.spool != nil {
+		err = x.sendSpool(dst)
+	} else {
+		err = x.request.copyTo(dst)
+	}
+	switch {
 	case err == eventloop.ErrAgain:
+		return
+	case err != nil && x.request.spool != nil:
+		x.failSpool(err)
 		return
 	case err != nil && isRefusal(err):
 		x.refuse(err)

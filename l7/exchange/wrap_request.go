@@ -216,7 +216,7 @@ func (b *handlerBody) fill() error {
 		switch size := len(x.request.replay.sent); {
 		case b.call.state != callDeciding:
 			err = http.ErrBodyReadAfterClose
-		case started || x.request.body.Done():
+		case started || x.request.inMemory():
 		case size > maxHandlerBody:
 			x.Reject(413, accesslog.BodyTooLarge)
 		case x.worker.bufferedBytes > maxKept, size > bodyRead && x.worker.shortOfMemory():
@@ -230,7 +230,7 @@ func (b *handlerBody) fill() error {
 			return true
 		}
 		if !x.request.buffering {
-			b.content, b.complete = x.Body(), x.request.body.Done()
+			b.content, b.complete = x.Body(), x.request.inMemory()
 		}
 		return !x.request.buffering
 	})

@@ -1,9 +1,12 @@
 package middleware
 
 import (
+	"math"
+
 	"github.com/weirlb/weir/internal/rule/expression"
 	"github.com/weirlb/weir/internal/telemetry/accesslog"
 	"github.com/weirlb/weir/l7/exchange"
+	"github.com/weirlb/weir/l7/head"
 )
 
 // maxExpressionAttempts limits the attempts that a retry expression may cause, the first included.
@@ -11,14 +14,16 @@ const maxExpressionAttempts = 10
 
 // BufferingOptions configure a buffering middleware.
 type BufferingOptions struct {
-	MaxRequest, MemRequest   int64  // request body in bytes: the maximum size, 0 = no limit; the most that is buffered
-	MaxResponse, MemResponse int64  // the same for the response body
+	MaxRequest, MemRequest   int64  // request body in bytes: the maximum size, 0 = no limit; the most in memory, 0 = streamed
+	MaxResponse, MemResponse int64  // response body in bytes: the maximum size, 0 = no limit; the most that is buffered
 	RetryExpression          string // with the functions of [expression.Retry]; empty = no retry
+	ChunkedOnly              bool   // stream a request body whose length is known
 }
 
-// Buffering returns a middleware that forwards a request or response only after its whole body has arrived. A body that
-// exceeds the buffer is streamed from then on. A request body above the maximum size is answered with 413, a response
-// body above it with 500. Streaming responses are not buffered. The error is the expression's.
+// Buffering returns a middleware that forwards a request or response only after its whole body has arrived. A request
+// body that exceeds the memory goes to a temporary file, and such a response body is streamed from then on. A request
+// body above the maximum size is answered with 413, a response body above it with 500. gRPC calls and streaming
+// responses are not buffered. The error is the expression's.
 func Buffering(name string, o BufferingOptions) (*exchange.Middleware, error) {
 	m := &exchange.Middleware{Name: name, Request: o.request}
 	if o.RetryExpression == "" {
@@ -28,10 +33,13 @@ func Buffering(name string, o BufferingOptions) (*exchange.Middleware, error) {
 	if err != nil {
 		return nil, err
 	}
-	calls := condition.Calls()
+	calls, maxResent := condition.Calls(), int64(math.MaxInt64)
+	if o.MemRequest == 0 {
+		maxResent = 0
+	}
 	m.Outcome = func(x *exchange.Exchange, status int) bool {
 		n := x.Attempts()
-		if n == 0 || n >= maxExpressionAttempts || status < 200 || !x.Replayable(o.MemRequest) ||
+		if n == 0 || n >= maxExpressionAttempts || status < 200 || !x.Replayable(maxResent) ||
 			!condition.Holds(func(i int) expression.Value { return expressionValue(x, calls[i].Name, status) }) {
 			return false
 		}
@@ -59,8 +67,15 @@ func (o *BufferingOptions) request(x *exchange.Exchange) exchange.Action {
 		x.Reject(413, accesslog.BodyTooLarge)
 		return exchange.Answered
 	}
-	if x.Head().Framing().Length > o.MemRequest || o.MemRequest == 0 {
-		return exchange.Next
+	h := x.Head()
+	// A streaming gRPC call may wait for a response before it ends its body.
+	streamed := o.MemRequest == 0 || (o.ChunkedOnly && h.Framing().Kind == head.Length) ||
+		head.IsGRPC(h.Value(head.ContentType))
+	if !streamed {
+		return x.BufferBody(o.MemRequest)
 	}
-	return x.BufferBody(o.MemRequest)
+	if o.RetryExpression != "" {
+		x.KeepBody(o.MemRequest)
+	}
+	return exchange.Next
 }

@@ -263,11 +263,12 @@ type InFlightReq struct {
 	SourceCriterion SourceCriterion `key:"sourceCriterion"`
 }
 
-// Buffering limits the size of bodies.
+// Buffering buffers request bodies, and limits their size.
 type Buffering struct {
 	MaxRequestBodyBytes int  `key:"maxRequestBodyBytes"`
 	RequestsOnly        bool `key:"requestsOnly"`
 	LimitsOnly          bool `key:"limitsOnly"`
+	ChunkedOnly         bool `key:"chunkedOnly"`
 }
 
 // Headers edits headers and implements CORS.

@@ -15,7 +15,8 @@ const (
 	defaultKeys = "ssl-redirect force-ssl-redirect proxy-body-size proxy-connect-timeout proxy-read-timeout " +
 		"proxy-next-upstream proxy-next-upstream-tries proxy-next-upstream-timeout proxy-redirect-from " +
 		"proxy-redirect-to proxy-cookie-domain proxy-cookie-path load-balance custom-http-errors " +
-		"whitelist-source-range denylist-source-range enable-modsecurity modsecurity-snippet"
+		"whitelist-source-range denylist-source-range enable-modsecurity modsecurity-snippet " +
+		"proxy-request-buffering"
 	globalAuthKeys = "global-auth-url global-auth-method global-auth-signin global-auth-signin-redirect-param " +
 		"global-auth-response-headers global-auth-request-redirect global-auth-snippet global-auth-always-set-cookie"
 )

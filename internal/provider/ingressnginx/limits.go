@@ -82,23 +82,47 @@ func connectionLimit(s *Settings, value string) error {
 
 var size = regexp.MustCompile(`^(?:(\d{1,9})([kmg])|(\d{1,18}))$`)
 
-// bodySize limits request bodies. Sizes use nginx's notation, such as 8m; 0 means no limit.
+// bodySize limits and buffers request bodies. Sizes use nginx's notation, such as 8m; 0 means no limit.
 func bodySize(s *Settings, value string) error {
 	m := size.FindStringSubmatch(strings.ToLower(value))
 	if m == nil {
+		s.bufferRequests(0)
 		return errors.New("it is not a size such as 8m")
 	}
 	n, _ := strconv.Atoi(m[1] + m[3]) // the pattern limits the digits
-	// Buffering would stall a gRPC stream.
-	streams := strings.HasPrefix(strings.ToUpper(s.Value("backend-protocol")), "GRPC")
-	limit := &dynamic.Buffering{
-		MaxRequestBodyBytes: n << map[string]int{"k": 10, "m": 20, "g": 30}[m[2]], RequestsOnly: true,
-		LimitsOnly: streams || s.controller.Mode == Full || s.Value("proxy-request-buffering") == "off",
+	s.bufferRequests(n << map[string]int{"k": 10, "m": 20, "g": 30}[m[2]])
+	return nil
+}
+
+// requestBuffering checks proxy-request-buffering. If the Ingress has a body size, bodySize applies both annotations.
+func requestBuffering(s *Settings, value string) error {
+	if _, sized := s.values["proxy-body-size"]; !sized {
+		s.bufferRequests(0)
 	}
-	if n > 0 {
-		s.use(OrderLimit, dynamic.Middleware{Buffering: limit})
+	if !strings.EqualFold(value, "on") && !strings.EqualFold(value, "off") {
+		return errors.New("it is neither on nor off")
 	}
 	return nil
+}
+
+// bufferRequests adds the middlewares for request bodies of at most limit bytes; 0 means no limit. nginx sends every
+// buffered body with a Content-Length, and some applications read nothing without one.
+func (s *Settings) bufferRequests(limit int) {
+	full, mode := s.controller.Mode == Full, strings.ToLower(s.Value("proxy-request-buffering"))
+	grpc := strings.HasPrefix(strings.ToUpper(s.Value("backend-protocol")), "GRPC")
+	buffers := !grpc && mode != "off" && (full || limit > 0 || mode == "on")
+	order := OrderLimit
+	if s.HasLogin() { // only clients that have logged in may use the disk
+		order = OrderHeaders
+	}
+	if limit > 0 && (!buffers || order != OrderLimit) {
+		only := &dynamic.Buffering{MaxRequestBodyBytes: limit, RequestsOnly: true, LimitsOnly: true}
+		s.use(OrderLimit, dynamic.Middleware{Buffering: only})
+	}
+	if buffers {
+		b := &dynamic.Buffering{MaxRequestBodyBytes: limit, RequestsOnly: true, ChunkedOnly: full}
+		s.use(order, dynamic.Middleware{Buffering: b})
+	}
 }
 
 var ruleEngine = regexp.MustCompile(`(?im)^\s*SecRuleEngine\s+(\w+)\s*$|ctl:ruleEngine=On|` +

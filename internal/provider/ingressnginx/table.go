@@ -87,6 +87,7 @@ var Annotations = []Annotation{
 	guard("limit-connections", connectionLimit, "Excess requests get 429 instead of 503."),
 	option("limit-burst-multiplier limit-whitelist limit-allowlist", nil, ""),
 	option("proxy-body-size", bodySize, ""),
+	option("proxy-request-buffering", requestBuffering, "gRPC calls are never buffered."),
 
 	guard("ssl-passthrough", flag(func(s *Settings, on bool) { s.Passthrough = on }),
 		"If the host has a login, source range, limit or redirect, weir terminates TLS to enforce it."),
@@ -119,7 +120,7 @@ var Annotations = []Annotation{
 	guard("auth-snippet", authSnippet, "Request headers, and `if`, `set` and `return 2xx` to skip the login."),
 
 	unneeded("client-body-buffer-size proxy-buffer-size proxy-buffering proxy-buffers-number proxy-busy-buffers-size "+
-		"proxy-max-temp-file-size proxy-request-buffering", "weir streams bodies and sizes its own buffers."),
+		"proxy-max-temp-file-size", "weir streams responses and sizes its own buffers."),
 	unneeded("connection-proxy-header proxy-http-version proxy-send-timeout auth-keepalive auth-keepalive-requests "+
 		"auth-keepalive-share-vars auth-keepalive-timeout", "weir manages its own connections."),
 	unneeded("auth-cache-key auth-cache-duration", "weir queries the authentication server for every request."),

@@ -356,6 +356,9 @@ var detailCauses = map[detailKey]Cause{
 	{Refused, Retried}:   {"another server answered after this one had returned an error", "read the server's log"},
 	{Limit, Throttled}:   {"the client cancels many requests, so its new requests are delayed", raiseResets},
 	{Limit, "in-flight"}: {"too many requests are in flight", "raise amount in the inFlightReq middleware"},
+	{Limit, "body-file"}: {
+		"cannot buffer the request body in a temporary file", "free disk space, or set TMPDIR to a writable directory",
+	},
 	{Limit, "auth-busy"}: {"too many requests are waiting for authentication", ""},
 
 	{

@@ -217,7 +217,7 @@ func (w *world) transport() *http.Transport {
 }
 
 // send sends a request such as "POST /a | Name: value", and returns the lines of the response. The headers Cert, Sni
-// and Size select a client certificate, a server name and a body.
+// and Size select a client certificate, a server name and a body. With Chunked, the body has no length.
 func (w *world) send(host, request string) []string {
 	parts := strings.Split(w.expand(request), " | ")
 	words := append([]string{"GET"}, strings.Fields(parts[0])...)
@@ -238,6 +238,9 @@ func (w *world) send(host, request string) []string {
 	if n, _ := strconv.Atoi(r.Header.Get("Size")); n > 0 {
 		r.Header.Set("Expect", "100-continue") // a refusal must not race with the body
 		r.ContentLength, r.Body = int64(n), io.NopCloser(bytes.NewReader(make([]byte, n)))
+	}
+	if r.Header.Get("Chunked") != "" {
+		r.ContentLength = -1
 	}
 	t := w.transport()
 	t.ExpectContinueTimeout, t.TLSClientConfig.ServerName = time.Minute, r.Header.Get("Sni")

@@ -17,7 +17,7 @@ func bufferingOptions(b *config.Buffering) middleware.BufferingOptions {
 	o := middleware.BufferingOptions{
 		MaxRequest: int64(b.MaxRequestBodyBytes), MemRequest: int64(b.MemRequestBodyBytes),
 		MaxResponse: int64(b.MaxResponseBodyBytes), MemResponse: int64(b.MemResponseBodyBytes),
-		RetryExpression: b.RetryExpression,
+		RetryExpression: b.RetryExpression, ChunkedOnly: b.ChunkedOnly,
 	}
 	if b.LimitsOnly {
 		o.MemRequest = 0

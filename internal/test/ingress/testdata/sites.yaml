@@ -18,8 +18,19 @@ full-defaults:
   checks: |
     https://HOST/ | Proxy: a => Strict-Transport-Security: max-age=31536000; includeSubDomains | !>Proxy: *
     POST / | Size: 1048577 => 413
+    POST / | Size: 1000 | Chunked: yes => >Content-Length: 1000
     / | X-Request-Id: abc => >X-Request-Id: abc
     / | Send-X-Accel-Redirect: /a => !X-Accel-Redirect: *
+buffering:
+  annotations: {proxy-request-buffering: "on", proxy-body-size: "0"}
+  location: client_max_body_size 0;
+  more:
+    - annotations: {proxy-request-buffering: "off"}
+      paths: [/streamed]
+      location: proxy_request_buffering off;
+  checks: |
+    POST / | Size: 1500000 | Chunked: yes => >Content-Length: 1500000
+    POST /streamed | Size: 100000 | Chunked: yes => main /streamed | !>Content-Length: *
 targets:
   full: true
   paths: [/, /app/ other, /both/ other, /both]
