@@ -18,7 +18,7 @@ type Headers struct {
 	AccessControlAllowCredentials     bool     `yaml:"accessControlAllowCredentials" provider:"yes" doc:"Sends Access-Control-Allow-Credentials, which allows cross-origin (CORS) requests with cookies and credentials."`
 	AccessControlAllowHeaders         []string `yaml:"accessControlAllowHeaders" secret:"no" provider:"yes" doc:"Request headers that are allowed in cross-origin requests."`
 	AccessControlAllowMethods         []string `yaml:"accessControlAllowMethods" secret:"no" provider:"yes" doc:"Methods that are allowed in cross-origin requests."`
-	AccessControlAllowOriginList      []string `yaml:"accessControlAllowOriginList" secret:"no" provider:"yes" doc:"Origins that may read responses. * allows all origins."`
+	AccessControlAllowOriginList      []string `yaml:"accessControlAllowOriginList" secret:"no" provider:"yes" doc:"Origins that may read responses. * allows all origins, but only for requests without credentials."`
 	AccessControlAllowOriginListRegex []string `yaml:"accessControlAllowOriginListRegex" secret:"no" provider:"yes" doc:"Regular expressions for origins that may read responses. Anchor them with ^ and $, because a partial match is enough."`
 	AccessControlExposeHeaders        []string `yaml:"accessControlExposeHeaders" secret:"no" provider:"yes" doc:"Response headers that scripts from other origins may read."`
 	AccessControlMaxAge               int      `yaml:"accessControlMaxAge" min:"0" provider:"yes" doc:"Number of seconds for which browsers may cache a preflight response."`
@@ -64,6 +64,10 @@ func (h *Headers) check(c *checker, at string) {
 	c.tokens(at+".hostsProxyHeaders", h.HostsProxyHeaders, "a token")
 	for i, origin := range h.AccessControlAllowOriginList {
 		checkHeaderValue(c, fmt.Sprintf("%s.accessControlAllowOriginList[%d]", at, i), origin)
+	}
+	if h.AccessControlAllowCredentials && slices.Contains(h.AccessControlAllowOriginList, "*") && !c.cfg.likeTraefik() {
+		c.warn(at+".accessControlAllowOriginList", `browsers block requests with credentials from origins that only "*" allows`,
+			`replace "*" with the origins of your sites, or remove accessControlAllowCredentials`)
 	}
 	for _, v := range []struct{ key, value string }{
 		{"contentSecurityPolicy", h.ContentSecurityPolicy}, {"contentSecurityPolicyReportOnly", h.ContentSecurityPolicyReportOnly},

@@ -56,10 +56,13 @@ func TestMiddlewareStatePerRouter(t *testing.T) {
 func TestWildcardOriginWithCredentials(t *testing.T) {
 	t.Parallel()
 	const cors = `headers: { accessControlAllowOriginList: ["*"], accessControlAllowCredentials: true }`
-	for defaults, want := range map[string]string{"weir": "https://other.test", "traefik": "*"} {
-		res := getWithHeader(t, start(t, twoRouters(defaults, cors, 200)), "Origin", "https://other.test")
-		if got := res.Header.Get("Access-Control-Allow-Origin"); got != want {
-			t.Errorf("with the defaults of %s: got %q, want %q", defaults, got, want)
+	for defaults, warns := range map[string]bool{"weir": true, "traefik": false} {
+		r := start(t, twoRouters(defaults, cors, 200))
+		if got := getWithHeader(t, r, "Origin", "https://other.test").Header.Get("Access-Control-Allow-Origin"); got != "*" {
+			t.Errorf("with the defaults of %s: got the origin %q", defaults, got)
+		}
+		if log := r.log.String(); strings.Contains(log, "browsers block requests with credentials") != warns {
+			t.Errorf("with the defaults of %s: unexpected log:\n%s", defaults, log)
 		}
 	}
 }

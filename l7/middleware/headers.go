@@ -24,8 +24,9 @@ type HeadersOptions struct {
 	Security SecurityHeaderOptions
 }
 
-// CORSOptions configure cross-origin requests (Fetch standard, section 3.3). * allows anything; browsers do not accept
-// * together with credentials, so the requested value is returned instead.
+// CORSOptions configure cross-origin requests (Fetch standard, section 3.3). * allows anything, but browsers do not
+// accept it together with credentials. The requested methods and headers are then returned instead. The origin * is
+// always sent as it is, so that unknown sites cannot read responses to logged-in users.
 type CORSOptions struct {
 	Credentials   bool
 	Headers       []string // request fields that scripts may send
@@ -35,7 +36,9 @@ type CORSOptions struct {
 	Expose        []string // response fields that scripts may read
 	MaxAge        int      // seconds that browsers may cache a preflight response; 0 = the field is not sent
 	Vary          bool     // always send Vary: Origin
-	KeepWildcard  bool     // send the origin * even with Credentials, so that browsers allow only requests without cookies
+
+	// Deprecated: KeepWildcard has no effect.
+	KeepWildcard bool
 }
 
 // SecurityHeaderOptions configure allowed hosts and security-related response headers.
@@ -223,18 +226,20 @@ func (h *headers) allowRequested(req, res *head.Head, what string, list []string
 
 // allowed returns the value of Access-Control-Allow-Origin for an origin, nil if it is not allowed.
 func (c *CORSOptions) allowed(origin []byte) []byte {
-	for _, o := range c.Origins {
-		if (o == "*" && c.Credentials && !c.KeepWildcard) || string(origin) == o {
-			return origin
-		} else if o == "*" {
-			return []byte(o)
-		}
-	}
-	if len(origin) > 0 && slices.ContainsFunc(c.OriginRegexps, func(r *regexp.Regexp) bool { return r.Match(origin) }) {
+	wildcard := slices.Contains(c.Origins, "*")
+	switch {
+	case len(origin) == 0, wildcard && !c.Credentials:
+	case containsOrigin(c.Origins, origin),
+		slices.ContainsFunc(c.OriginRegexps, func(r *regexp.Regexp) bool { return r.Match(origin) }):
 		return origin
+	}
+	if wildcard {
+		return anyOrigin
 	}
 	return nil
 }
+
+var anyOrigin = []byte("*")
 
 // editResponse edits a response head. origin is the client's Origin; secure says whether it uses HTTPS.
 func (h *headers) editResponse(origin []byte, res *head.Head, secure bool) {

@@ -134,13 +134,14 @@ func setRequestHeader(name, value string) dynamic.Middleware {
 }
 
 // value returns the headers middleware for CORS. The * in https://*.example.com matches one or more labels.
+// With credentials, the Gateway API requires the caller's origin in place of the origin *.
 func (c *CORS) value() dynamic.Middleware {
 	h := &dynamic.Headers{
 		AllowMethods: c.AllowMethods, AllowHeaders: c.AllowHeaders, ExposeHeaders: c.ExposeHeaders,
 		AllowCredentials: &c.AllowCredentials, MaxAge: &c.MaxAge, AddVaryHeader: true,
 	}
 	for _, origin := range c.AllowOrigins {
-		if before, after, wild := strings.Cut(origin, "*"); wild && origin != "*" {
+		if before, after, wild := strings.Cut(origin, "*"); wild && (origin != "*" || c.AllowCredentials) {
 			expression := "^" + regexp.QuoteMeta(before) + ".+" + regexp.QuoteMeta(after) + "$"
 			h.AllowOriginsRegex = append(h.AllowOriginsRegex, expression)
 		} else {

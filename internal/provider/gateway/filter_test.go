@@ -70,3 +70,13 @@ func TestRewrites(t *testing.T) {
 		}
 	}
 }
+
+func TestWildcardOriginIsEchoedOnlyWithCredentials(t *testing.T) {
+	h := (&CORS{AllowOrigins: []string{"*"}, AllowCredentials: true}).value().Headers
+	if len(h.AllowOrigins) > 0 || !regexp.MustCompile(h.AllowOriginsRegex[0]).MatchString("https://a.example") {
+		t.Errorf("with credentials: got %q and %q", h.AllowOrigins, h.AllowOriginsRegex)
+	}
+	if h = (&CORS{AllowOrigins: []string{"*"}}).value().Headers; len(h.AllowOriginsRegex) > 0 || h.AllowOrigins[0] != "*" {
+		t.Errorf("without credentials: got %q and %q", h.AllowOrigins, h.AllowOriginsRegex)
+	}
+}

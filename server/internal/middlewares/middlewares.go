@@ -66,7 +66,7 @@ func (p Spec) Build(name string, env Env) (*exchange.Middleware, error) {
 	case c.GRPCWeb != nil:
 		return middleware.GRPCWeb(name, c.GRPCWeb.AllowOrigins), nil
 	case c.Headers != nil:
-		return headers(name, c.Headers, p.Traefik)
+		return headers(name, c.Headers)
 	case c.InFlightReq != nil:
 		return inFlightReq(name, c.InFlightReq, p.Traefik, env), nil
 	case c.IPAllowList != nil:

@@ -55,7 +55,7 @@ func errorPages(name string, e *config.ErrorPages, env Env) (*exchange.Middlewar
 	return middleware.ErrorPages(name, o), c.err
 }
 
-func headers(name string, h *config.Headers, keepWildcard bool) (*exchange.Middleware, error) {
+func headers(name string, h *config.Headers) (*exchange.Middleware, error) {
 	o := middleware.HeadersOptions{
 		Request:     editsOf(h.CustomRequestHeaders),
 		Response:    editsOf(h.CustomResponseHeaders),
@@ -69,8 +69,6 @@ func headers(name string, h *config.Headers, keepWildcard bool) (*exchange.Middl
 			Expose:      h.AccessControlExposeHeaders,
 			MaxAge:      h.AccessControlMaxAge,
 			Vary:        h.AddVaryHeader,
-
-			KeepWildcard: keepWildcard,
 		},
 		Security: middleware.SecurityHeaderOptions{
 			AllowedHosts:     h.AllowedHosts,
