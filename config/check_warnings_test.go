@@ -105,10 +105,10 @@ func TestLiteralVariable(t *testing.T) {
 
 func TestSuspicionExplainsError(t *testing.T) {
 	for document, want := range map[string]string{
-		"entryPoints: { web: { address: ':${PORT}' } }":                             `{{ env "PORT" }}`,
-		"engine: { loops: '${LOOPS}' }":                                             "weir does not expand",
-		"http: { middlewares: { m: { jwt: { keys: [ { secret: '${KEY}' } ] } } } }": `{{ env "KEY" }}`,
-		"rollout: { trial: 5000 }":                                                  "write 5000ms",
+		"entryPoints: { web: { address: ':${PORT}' } }":                                            `{{ env "PORT" }}`,
+		"engine: { loops: '${LOOPS}' }":                                                            "weir does not expand",
+		"http: { middlewares: { m: { jwt: { keys: [ { secret: '${KEY}' } ], audience: [a] } } } }": `{{ env "KEY" }}`,
+		"rollout: { trial: 5000 }":                                                                 "write 5000ms",
 	} {
 		_, err := Parse("x.yaml", []byte(document))
 		if got := problemsOf(t, err); len(got) != 1 || !strings.Contains(got[0].Hint, want) {
@@ -170,7 +170,7 @@ func TestUnusedAccessControl(t *testing.T) {
 		{"{ basicAuth: { usersFile: f } }", "", "", "", unused},
 		{"{ digestAuth: { usersFile: f } }", "", "", "", unused},
 		{"{ forwardAuth: { address: 'http://a' } }", "", "", "", unused},
-		{"{ jwt: { jwksUrl: 'http://a' } }", "", "", "", unused},
+		{"{ jwt: { jwksUrl: 'http://a', audience: [a] } }", "", "", "", unused},
 		{"{ headers: { allowedHosts: [a] } }", "", "", "", unused},
 		{office, "", "middlewares: [m]", "tcp: { middlewares: { m: " + office + " } }", "tcp" + unused},
 		{office, "", "middlewares: [m]", "udp: { middlewares: { m: " + office + " } }", "udp" + unused},

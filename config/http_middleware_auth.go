@@ -191,7 +191,7 @@ type JWT struct {
 	JWKSRefresh    Duration          `yaml:"jwksRefresh" min:"1s" provider:"yes" doc:"Age after which weir fetches the key set again. The cached key set stays in use during the refresh."`
 	Algorithms     []string          `yaml:"algorithms" secret:"no" provider:"yes" doc:"Accepted signature algorithms. Default: the algorithms that fit the keys, excluding HS256, HS384 and HS512 for a key set."`
 	Issuer         string            `yaml:"issuer" secret:"no" provider:"yes" doc:"Required value of the iss claim. Default: any issuer."`
-	Audience       []string          `yaml:"audience" secret:"no" provider:"yes" doc:"Accepted values of the aud claim. Default: any audience."`
+	Audience       []string          `yaml:"audience" secret:"no" provider:"yes" doc:"Accepted values of the aud claim. * accepts any audience. Default: only tokens without an audience are accepted."`
 	Leeway         Duration          `yaml:"leeway" max:"1h" provider:"yes" doc:"Tolerated clock skew for the exp, nbf and iat claims."`
 	AllowNoExpiry  bool              `yaml:"allowNoExpiry" provider:"yes" doc:"Accepts tokens without an exp claim, which never expire."`
 	RequiredClaims map[string]string `yaml:"requiredClaims" secret:"no" provider:"yes" doc:"Required claims and their values. If a claim is a list, it must contain the value."`
@@ -213,6 +213,10 @@ func (j *JWT) check(c *checker, at string) {
 	c.webURL(at+".jwksUrl", j.JWKSURL)
 	c.notEmpty(at+".issuer", len(j.Issuer))
 	c.notEmpty(at+".audience", len(j.Audience))
+	if _, required := j.RequiredClaims["aud"]; len(j.Audience) == 0 && !required && !c.brokenWithin(at) {
+		c.warn(at, "has no audience, so it rejects every token with an aud claim",
+			`if your tokens have one, write its value as audience; "weir status" shows the value of rejected tokens`)
+	}
 	c.notEmpty(at+".algorithms", len(j.Algorithms))
 	c.notEmpty(at+".requiredClaims", len(j.RequiredClaims))
 	secrets := false

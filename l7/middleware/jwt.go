@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net/url"
 	"slices"
@@ -35,7 +36,7 @@ type JWTOptions struct {
 	Algorithms []string      // accepted signature algorithms; none = all that fit the keys
 
 	Issuer        string   // empty = any
-	Audience      []string // accepted audiences; none = any
+	Audience      []string // accepted audiences; * = any; none = only tokens that name no audience
 	Leeway        time.Duration
 	AllowNoExpiry bool
 	Required      []FieldEdit // required claims and their values
@@ -94,16 +95,17 @@ func (f *tokenError) Error() string { return f.word }
 
 // Reasons to reject a request. errNoToken has no code because the client sent no token (RFC 6750 section 3.1).
 var (
-	errNoToken      = &tokenError{401, "no-token", ""}
-	errBadToken     = &tokenError{401, "bad-token", "invalid_token"}
-	errUnknownKey   = &tokenError{401, "unknown-key", "invalid_token"}
-	errBadSignature = &tokenError{401, "bad-signature", "invalid_token"}
-	errExpired      = &tokenError{401, "token-expired", "invalid_token"}
-	errNotYet       = &tokenError{401, "token-not-yet", "invalid_token"}
-	errNoExpiry     = &tokenError{401, "no-expiry", "invalid_token"}
-	errIssuer       = &tokenError{401, "wrong-issuer", "invalid_token"}
-	errAudience     = &tokenError{401, "wrong-audience", "invalid_token"}
-	errClaim        = &tokenError{403, "wrong-claim", "insufficient_scope"}
+	errNoToken            = &tokenError{401, "no-token", ""}
+	errBadToken           = &tokenError{401, "bad-token", "invalid_token"}
+	errUnknownKey         = &tokenError{401, "unknown-key", "invalid_token"}
+	errBadSignature       = &tokenError{401, "bad-signature", "invalid_token"}
+	errExpired            = &tokenError{401, "token-expired", "invalid_token"}
+	errNotYet             = &tokenError{401, "token-not-yet", "invalid_token"}
+	errNoExpiry           = &tokenError{401, "no-expiry", "invalid_token"}
+	errIssuer             = &tokenError{401, "wrong-issuer", "invalid_token"}
+	errAudience           = &tokenError{401, "wrong-audience", "invalid_token"}
+	errUnexpectedAudience = &tokenError{401, accesslog.UnexpectedAudience, "invalid_token"}
+	errClaim              = &tokenError{403, "wrong-claim", "insufficient_scope"}
 )
 
 func (j *jwtAuth) request(x *exchange.Exchange) exchange.Action {
@@ -120,7 +122,7 @@ func (j *jwtAuth) request(x *exchange.Exchange) exchange.Action {
 		return j.admit(x, c)
 	}
 	if err != errUnknownKey || j.set == nil {
-		return j.refuse(x, err)
+		return j.refuseToken(x, c, err)
 	}
 	if !j.set.due(x.Now(), true) {
 		if j.set.last.Load() == nil {
@@ -157,7 +159,7 @@ func (j *jwtAuth) retry(x *exchange.Exchange, token string) {
 	}
 	c, err := j.verify(token, j.keys(), x.Now())
 	if err != nil {
-		j.refuse(x, err)
+		j.refuseToken(x, c, err)
 		return
 	}
 	if j.admit(x, c) == exchange.Next {
@@ -178,6 +180,14 @@ func (j *jwtAuth) keys() []JWTKey {
 		return k.list
 	}
 	return slices.Concat(j.Keys, k.list)
+}
+
+// refuseToken is refuse for a token with the claims c, which are nil unless its signature is valid.
+func (j *jwtAuth) refuseToken(x *exchange.Exchange, c claims, f *tokenError) exchange.Action {
+	if f == errUnexpectedAudience {
+		x.SetCause(fmt.Errorf("aud is %.200s", fmt.Sprintf("%q", c["aud"])))
+	}
+	return j.refuse(x, f)
 }
 
 // refuse answers the request with an error.
@@ -368,7 +378,11 @@ func (j *jwtAuth) checkClaims(std *jwt.Claims, all claims, now time.Time) *token
 	if std.Expiry == nil && !j.AllowNoExpiry {
 		return errNoExpiry
 	}
-	switch err := std.ValidateWithLeeway(jwt.Expected{Issuer: j.Issuer, AnyAudience: j.Audience, Time: now}, j.Leeway); {
+	expected := jwt.Expected{Issuer: j.Issuer, Time: now}
+	if !slices.Contains(j.Audience, "*") {
+		expected.AnyAudience = j.Audience
+	}
+	switch err := std.ValidateWithLeeway(expected, j.Leeway); {
 	case err == nil:
 	case errors.Is(err, jwt.ErrExpired):
 		return errExpired
@@ -385,6 +399,11 @@ func (j *jwtAuth) checkClaims(std *jwt.Claims, all claims, now time.Time) *token
 		if !claimHas(all.find(r.Name), r.Value) {
 			return errClaim
 		}
+	}
+	// A recipient that does not identify itself with the claim must reject the token (RFC 7519 section 4.1.3).
+	if len(j.Audience) == 0 && slices.ContainsFunc(std.Audience, func(name string) bool { return name != "" }) &&
+		!slices.ContainsFunc(j.Required, func(r FieldEdit) bool { return r.Name == "aud" }) {
+		return errUnexpectedAudience
 	}
 	return nil
 }

@@ -102,6 +102,12 @@ func TestJWT(t *testing.T) {
 		{name: "issuer", m: with(func(o *middleware.JWTOptions) { o.Issuer = "i" }), request: hs(map[string]any{"iss": "i"})},
 		{name: "another issuer", m: with(func(o *middleware.JWTOptions) { o.Issuer = "i" }), request: hs(map[string]any{"iss": "j"}), status: 401, record: []string{`"wrong-issuer"`}},
 		{name: "audience", m: with(func(o *middleware.JWTOptions) { o.Audience = []string{"a", "b"} }), request: hs(map[string]any{"aud": []string{"c", "b"}})},
+		{name: "an audience where none is configured", m: plain, request: hs(map[string]any{"aud": []string{"wiki"}}), status: 401, record: []string{`"unexpected-audience"`, `aud is [\"wiki\"]`}},
+		{name: "an empty audience", m: plain, request: hs(map[string]any{"aud": ""})},
+		{name: "any audience", m: with(func(o *middleware.JWTOptions) { o.Audience = []string{"*"} }), request: hs(map[string]any{"aud": "c"})},
+		{name: "any audience, and none", m: with(func(o *middleware.JWTOptions) { o.Audience = []string{"*"} }), request: hs(nil)},
+		{name: "a token for any audience", m: with(func(o *middleware.JWTOptions) { o.Audience = []string{"a"} }), request: hs(map[string]any{"aud": "*"}), status: 401},
+		{name: "the audience as a required claim", m: with(func(o *middleware.JWTOptions) { o.Required = []middleware.FieldEdit{{Name: "aud", Value: "a"}} }), request: hs(map[string]any{"aud": "a"})},
 		{name: "another audience", m: with(func(o *middleware.JWTOptions) { o.Audience = []string{"a"} }), request: hs(map[string]any{"aud": "c"}), status: 401, record: []string{`"wrong-audience"`}},
 		{name: "claim", m: with(func(o *middleware.JWTOptions) {
 			o.Required = []middleware.FieldEdit{{Name: "groups", Value: "b"}, {Name: "a.b", Value: "7"}, {Name: "ok", Value: "true"}}

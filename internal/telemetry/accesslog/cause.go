@@ -47,6 +47,9 @@ const Throttled = "h2-throttled"
 // Retried is the detail of Refused for the error response to a DNS query that another server has answered.
 const Retried = "retried"
 
+// UnexpectedAudience is the detail of Denied for a valid token that names an audience, where none is configured.
+const UnexpectedAudience = "unexpected-audience"
+
 // Replaced is the error of a request for which an error page replaced an error response of weir.
 type Replaced struct {
 	Reason Reason
@@ -389,6 +392,10 @@ var detailCauses = map[detailKey]Cause{
 	{Denied, "wrong-issuer"}:    {"the token has another issuer", ""},
 	{Denied, "wrong-audience"}:  {"the token has another audience", ""},
 	{Denied, "wrong-claim"}:     {"the token lacks a required claim", ""},
+	{Denied, UnexpectedAudience}: {
+		"a valid token was rejected, because it names an audience and the middleware has none",
+		"if the token is meant for this application, set audience in the jwt middleware",
+	},
 
 	{Answered, "bad-location"}: {"the redirect's location is invalid", "check replacement in the middleware"},
 }

@@ -99,12 +99,13 @@ type limitKey struct {
 	routed bool
 }
 
-// limitFor returns the rate limit for a failure. Request limits, entrypoint limits, router limits and retried DNS
-// queries are sampled separately, so that a frequent kind of failure does not suppress a rare one.
+// limitFor returns the rate limit for a failure. Request limits, entrypoint limits, router limits, retried DNS
+// queries and unexpected audiences are sampled separately, so that a frequent kind of failure does not suppress a rare
+// one.
 func (b *Buffer) limitFor(r *Record) *failureLimit {
 	var key limitKey
 	switch {
-	case ExceedsLimit(r.Reason, r.Detail), r.Detail == Retried:
+	case ExceedsLimit(r.Reason, r.Detail), r.Detail == Retried, r.Detail == UnexpectedAudience:
 		key = limitKey{name: r.Detail}
 	case r.Reason.IsLimit():
 		key = limitKey{r.Reason, r.Entrypoint, r.Router != ""}

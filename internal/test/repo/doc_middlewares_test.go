@@ -229,7 +229,8 @@ func TestManualAnswers(t *testing.T) {
 			}
 		}
 	}
-	inSource := map[string]bool{"long-response": true, "bad-path": true, "long-path": true} // set by package exchange
+	inSource := map[string]bool{"long-response": true, "bad-path": true, "long-path": true, "body-file": true} // set by package exchange
+	inSource["unexpected-audience"] = true                                                                     // a constant of package accesslog
 	files, err := filepath.Glob("l7/middleware/*.go")
 	if err != nil || len(files) == 0 {
 		t.Fatal("no middlewares", err)

@@ -70,6 +70,7 @@ var (
 	FirewallBypassed   = Kind{"firewall-bypassed", Warning, "warning", "add an ipAllowList, or set forwarding: auto"}
 	SocketFailed       = Kind{"socket-failed", Warning, "failed", "check the path and its permissions; weir retries"}
 	AddressUnusable    = Kind{"service-address-unusable", Warning, "failed", "fix the cause; weir retries"}
+	AudienceMissing    = Kind{"audience-missing", Warning, "warning", "set the audience of your application in the middleware"}
 	ServiceHeld        = Kind{"service-held", Notice, "held", ""}
 	ServerDraining     = Kind{"server-draining", Notice, "draining", ""}
 	ClientsLimited     = Kind{"clients-limited", Notice, "limited", ""}

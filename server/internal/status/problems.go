@@ -36,7 +36,9 @@ func (r *Reader) findings(refresh bool) admin.Findings {
 	}
 	diagnoseProcess(&l, v)
 	if v.AccessLog != nil {
-		diagnoseRefusals(&l, v.AccessLog.Failures(), time.Now())
+		failures := v.AccessLog.Failures()
+		diagnoseRefusals(&l, failures, time.Now())
+		diagnoseAudiences(&l, failures, time.Now())
 	}
 	r.traffic.mu.Lock()
 	found := r.traffic.sampled
